@@ -254,7 +254,8 @@ parse_capabilities(struct backend_model *model, const json_t *list)
 }
 
 void
-ollama_parse_show(const char *body, size_t length, struct backend_model *model)
+ollama_parse_show(const char *body, size_t length, struct backend_model *model,
+    char store[MANIFEST_STORE_BYTES])
 {
 	json_t *root = backend_json_parse(body, length);
 	const json_t *info = json_object_get(root, "model_info");
@@ -269,6 +270,7 @@ ollama_parse_show(const char *body, size_t length, struct backend_model *model)
 	else
 		snprintf(model->weights, sizeof(model->weights), "%.7s",
 		    model->digest);
+	(void)manifests_parse_store(json_get_string(root, "modelfile"), store);
 	parse_capabilities(model, json_object_get(root, "capabilities"));
 	backend_json_text(info, "general.architecture", architecture,
 	    sizeof(architecture));

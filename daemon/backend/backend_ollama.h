@@ -7,6 +7,7 @@
 #define DROVER_BACKEND_BACKEND_OLLAMA_H
 
 #include "backend/backend_models.h"
+#include "backend/manifests.h"
 
 int	ollama_parse_version(const char *body, size_t length, char *version,
 	    size_t size);
@@ -18,10 +19,10 @@ int	ollama_parse_ps(const char *body, size_t length,
 /*
  * Set a model's weights, capabilities and context limit from the response to
  * POST /api/show.  If the response names no files, the model's digest is used
- * to identify the weights.
+ * to identify the weights, and the path of the model store is left unchanged.
  */
 void	ollama_parse_show(const char *body, size_t length,
-	    struct backend_model *model);
+	    struct backend_model *model, char store[MANIFEST_STORE_BYTES]);
 
 /*
  * Convert an RFC 3339 time to UNIX time in nanoseconds.  Returns 0 if it is

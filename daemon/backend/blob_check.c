@@ -28,29 +28,21 @@ struct blob_check {
 	void		*piece;
 };
 
-static int
-open_blob(int blobs, const char *name, int *error)
-{
-	int fd = openat(blobs, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW |
-	    O_NONBLOCK);
-	struct stat status;
-
-	*error = fd == -1 || fstat(fd, &status) != 0 ? errno :
-	    S_ISREG(status.st_mode) ? 0 : EINVAL;
-	if (*error == 0)
-		(void)fcntl(fd, F_SETFL, O_DIRECT);
-	return fd;
-}
-
 struct blob_check *
 blob_check_begin(int blobs, const char *name)
 {
 	struct blob_check *check = calloc(1, sizeof(*check));
+	struct stat status;
 
 	if (check == NULL)
 		return NULL;
 	str_copy(check->name, sizeof(check->name), name);
-	check->fd = open_blob(blobs, name, &check->error);
+	check->fd = openat(blobs, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW |
+	    O_NONBLOCK);
+	check->error = check->fd == -1 || fstat(check->fd, &status) != 0 ?
+	    errno : S_ISREG(status.st_mode) ? 0 : EINVAL;
+	if (check->error == 0)
+		(void)fcntl(check->fd, F_SETFL, O_DIRECT);
 	check->piece = aligned_alloc(ALIGNMENT, PIECE_BYTES);
 	if (check->piece != NULL && SHA256_Init(&check->hash) == 1)
 		return check;

@@ -76,6 +76,9 @@ struct backend_status {
 	int64_t			sense_ms;
 	/* Changes whenever the engine makes progress; NaN if not reported. */
 	double			steps;
+	/* The pid of the server or 0, and its model store or "". */
+	int			server;
+	const char		*store;
 	/* Input for the hang detector, or NULL if it is not monitored. */
 	const struct hang_row	*hang;
 	double			value[BACKEND_METRICS];
@@ -109,6 +112,8 @@ void	backend_watch_key(struct backend_watch *watch, const char *key,
 	    int error);
 /* Set the slot count for a server that does not report it, such as Ollama. */
 void	backend_watch_slots(struct backend_watch *watch, unsigned int slots);
+/* Return the model store that the server with this pid reported, or "". */
+const char *backend_watch_store(struct backend_watch *watch, int server);
 /* Request a canary as soon as one may be sent. */
 void	backend_watch_want_canary(struct backend_watch *watch);
 /* See canary_cancel(). */

@@ -12,21 +12,20 @@
 struct filesystem {
 	struct background		*background;
 	struct filesystem_context	*context;
-	const char			*name;	/* e.g. "filesystem/models" */
+	char				 name[64];	/* device name */
+	/* Why the directory could not be read, as an errno, or 0. */
+	int				 error;
 	enum node_metric		 free;
 	enum node_metric		 free_share;
 	enum node_metric		 inodes_free;
 };
 
 /*
- * Monitor the model store.  If directory is NULL or "", try OLLAMA_MODELS,
- * ~/.ollama/models and /usr/share/ollama/.ollama/models under root.  If memory
- * or a thread cannot be allocated, the metrics stay NaN.
+ * Monitor a model store.  NULL or "" selects the one that Ollama's installer
+ * creates under root.  If a thread cannot be started, the metrics stay NaN.
  */
 void	filesystem_open_store(struct filesystem *filesystem,
 	    const char *root, const char *directory);
-/* Open the model store, which may block.  Returns an fd or -errno. */
-int	filesystem_open_models(const char *directory);
 void	filesystem_open_state(struct filesystem *filesystem,
 	    const char *directory);
 void	filesystem_close(struct filesystem *filesystem);

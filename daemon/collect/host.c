@@ -122,6 +122,12 @@ host_collector_close(struct host_collector *collector)
 	free(collector);
 }
 
+struct filesystem *
+host_collector_store(struct host_collector *collector)
+{
+	return &collector->store;
+}
+
 static void
 sample_clear(struct sample *sample)
 {

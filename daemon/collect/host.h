@@ -18,7 +18,7 @@ struct host_collector;
 
 struct host_options {
 	const char	*root;		/* "" or the root of a test tree */
-	/* Path of the model store; NULL or "" to search for it. */
+	/* Path of the model store; NULL or "" for the default. */
 	const char	*model_store;
 	/* drover's state directory, or NULL. */
 	const char	*state_directory;
@@ -45,6 +45,8 @@ void	host_collector_close(struct host_collector *collector);
  */
 void	host_collector_sample(struct host_collector *collector,
 	    struct sample *sample);
+/* Return the monitor of the model store, which the caller may reopen. */
+struct filesystem *host_collector_store(struct host_collector *collector);
 void	sample_free(struct sample *sample);
 
 /* Describe the system, for example "Debian GNU/Linux 12, Linux 6.1.0". */

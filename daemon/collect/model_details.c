@@ -39,7 +39,7 @@ on_done(void *context, const struct http_result *result)
 		model->described = true;
 		if (result->error == 0)
 			ollama_parse_show(result->body, result->body_bytes,
-			    model);
+			    model, details->store);
 	}
 	model_details_stop(details);
 	query_next(watch);
@@ -76,6 +76,21 @@ query_next(struct backend_watch *watch)
 		model_details_stop(details);
 	free(body);
 	json_decref(query);
+}
+
+const char *
+backend_watch_store(struct backend_watch *watch, int server)
+{
+	size_t i;
+
+	/* A restarted server may use another store, so ask it again. */
+	if (watch->details.server != 0 && watch->details.server != server) {
+		watch->details.store[0] = '\0';
+		for (i = 0; i < watch->models.count; i++)
+			watch->models.models[i].described = false;
+	}
+	watch->details.server = server;
+	return server != 0 ? watch->details.store : "";
 }
 
 void

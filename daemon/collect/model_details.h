@@ -7,6 +7,7 @@
 #define DROVER_COLLECT_MODEL_DETAILS_H
 
 #include "backend/backend_models.h"
+#include "backend/manifests.h"
 #include "http/http_client.h"
 
 struct backend_watch;
@@ -18,6 +19,9 @@ struct model_details {
 	char			 name[MODEL_NAME_BYTES], digest[24];
 	unsigned int		 left;		/* queries in this poll */
 	uint64_t		 next_ms;	/* earliest time to poll */
+	/* The model store, and the pid of the server that reported it. */
+	char			 store[MANIFEST_STORE_BYTES];
+	int			 server;
 };
 
 /* Query the next few models that are not described yet. */

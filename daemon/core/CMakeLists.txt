@@ -16,14 +16,13 @@ add_library(drover-core-parts STATIC
 	state/leader_tasks.c state/reload.c state/reload_make.c
 	state/reload_text.c state/replicas.c state/shared.c
 	state/shared_forget.c state/shared_machine.c state/shared_marks.c
-	state/key_totals.c
 	state/shared_open.c state/shared_own.c state/shared_rows.c
 
 	serving/copies.c serving/names.c serving/service.c serving/serving.c
 	serving/share.c serving/shares.c serving/survey.c serving/wanted.c
 
 	faults/anomalies.c faults/faults.c
-	faults/faults_damage.c faults/faults_detect.c faults/faults_failing.c
+	faults/faults_detect.c faults/faults_failing.c
 	faults/faults_foresight.c faults/faults_gpu.c faults/faults_hang.c
 	faults/faults_why.c faults/findings.c faults/predictions.c
 	faults/reconcile.c faults/reconcile_next.c faults/reconcile_propose.c
@@ -50,6 +49,7 @@ add_library(drover-core-parts STATIC
 	cluster/roles.c cluster/rosters.c cluster/steps.c cluster/tasks.c
 	cluster/usage_sync.c cluster/view.c
 
+	model_stores.c
 	audit.c core.c drain_next.c endpoint.c healing.c hosts.c own.c provider.c
 	provider_cluster.c provider_config.c provider_log.c provider_plans.c
 	provider_simulate.c show.c sleep.c tick.c)

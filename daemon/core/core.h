@@ -198,6 +198,9 @@ int	hosts_add_rows(struct core *core);
 const struct backend_status *hosts_find_backend(const struct core *core,
 	    const char *name);
 
+/* model_stores.c: add the model stores to the sample, and check them. */
+void	model_stores_sample(struct core *core);
+
 /* own.c: build this node's rows in core->own. */
 int	own_name(struct core *core);
 /* Add a backend's models.  If steady is set, emit events for their changes. */

@@ -12,7 +12,6 @@
 #include "core/heal/evidence.h"
 #include "core/notify/notify.h"
 #include "core/sample/router_progress.h"
-#include "core/sample/scrubber.h"
 
 static int64_t
 now_ms(const struct core *core)
@@ -316,23 +315,6 @@ want_copies(struct core *core)
 	    copies_wanted(&tables, core->copies));
 }
 
-/* Return the scrub report, or NULL if no backend has a model store. */
-static const struct scrub_report *
-poll_scrubber(const struct core *core)
-{
-	const struct backend_status *status = core->backends.statuses;
-	bool stores = false, busy = false;
-	size_t i;
-
-	for (i = 0; i < core->backends.shown; i++, status++) {
-		stores |= backend_traits(status->kind)->manages_models;
-		busy |= status->value[BACKEND_METRIC_in_flight] > 0;
-	}
-	return !stores ? NULL : scrubber_poll(core->config,
-	    core->options.state_directory, busy,
-	    core->sample.wall_ns / 1000000);
-}
-
 static void
 check_failing(struct core *core)
 {
@@ -371,7 +353,7 @@ healing_sample(struct core *core)
 {
 	struct backends *backends = &core->backends;
 	struct faults_input seen = { core->gpus.gpus, core->gpus.count,
-		backends->statuses, backends->shown, poll_scrubber(core) };
+		backends->statuses, backends->shown };
 	const struct cluster_state *model = shared_model(&core->shared, NULL,
 	    NULL);
 
@@ -384,6 +366,7 @@ healing_sample(struct core *core)
 	want_copies(core);
 	faults_read_round_trips(core->faults, publisher_table(&core->publisher,
 	    DROVER_TABLE_MEMBER));
+	model_stores_sample(core);
 	faults_sample(core->faults, &core->sample, &seen);
 	faults_explain_crashes(core->faults, &core->own[DROVER_TABLE_BACKEND]);
 	check_failing(core);

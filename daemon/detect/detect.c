@@ -146,8 +146,7 @@ make_backend(struct detect *detect)
 
 /* Fault classes of models that are detected by other modules. */
 static const enum fault_class conditions[] = {
-	FAULT_MODEL_MISSING, FAULT_MODEL_COPIES, FAULT_MODEL_OFFGPU,
-	FAULT_MODEL_DAMAGED
+	FAULT_MODEL_MISSING, FAULT_MODEL_COPIES, FAULT_MODEL_OFFGPU
 };
 #define CONDITIONS	ARRAY_SIZE(conditions)
 

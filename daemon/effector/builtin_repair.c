@@ -14,7 +14,6 @@
 
 #include "backend/blob_check.h"
 #include "backend/manifests.h"
-#include "collect/filesystem.h"
 #include "effector/ask.h"
 #include "effector/builtin.h"
 #include "rules/plan.h"
@@ -173,6 +172,8 @@ model_repair(const struct builtin_case *asked)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
 	struct repair repair = { .model = asked->argument, .blobs = -1 };
+	const char *store = asked->config->collect.model_store;
+	char found[MANIFEST_STORE_BYTES];
 	int code;
 
 	if (backend == NULL)
@@ -180,8 +181,11 @@ model_repair(const struct builtin_case *asked)
 	snprintf(repair.kept, sizeof(repair.kept), MANIFEST_KEPT "%016" PRIx64,
 	    name_hash(repair.model, strlen(repair.model)));
 	restore(backend, &repair);
-	repair.store = filesystem_open_models(
-	    asked->config->collect.model_store);
+	if (store[0] == '\0' && asked->runtime_directory != NULL &&
+	    manifests_find_store(asked->runtime_directory, backend->name,
+	    found))
+		store = found;
+	repair.store = open(store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (repair.store >= 0)
 		repair.blobs = manifests_open_blobs(repair.store);
 	if (repair.blobs >= 0)

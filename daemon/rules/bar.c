@@ -25,6 +25,7 @@ has_bar(int64_t class)
 	case FAULT_MODEL_COPIES:
 	case FAULT_MODEL_DAMAGED:
 	case FAULT_MODEL_MISMATCH:
+	case FAULT_MODEL_UNREADABLE:
 	case FAULT_MODEL_UNAVAILABLE:
 	case FAULT_TUNE_TRIAL:
 		return false;

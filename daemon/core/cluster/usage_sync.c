@@ -7,6 +7,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +15,6 @@
 #include <unistd.h>
 
 #include "core/cluster/cluster.h"
-#include "core/state/key_totals.h"
 #include "lib/clock.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -319,6 +319,33 @@ usage_sync_receive(struct usage_sync *sync, const struct peers_node *node,
 	schedule_job(sync);
 }
 
+/*
+ * Keep the larger of the local total and the row's.  A non-member's database
+ * has only its own requests, but its rows are copied from a Raft member and
+ * hold the cluster's totals.
+ */
+static void
+fill_totals(struct table_image *keys, const json_t *totals, int64_t day)
+{
+	/* Use the end of the day, so that idle rows do not change. */
+	int64_t counted = (day + 1) * UTC_DAY_NS - 1;
+	struct drover_key_row *key;
+	const json_t *own;
+
+	TABLE_IMAGE_EACH(key, keys) {
+		if (!(key->day_limit > 0 || key->month_limit > 0))
+			continue;
+		own = json_object_get(totals, key->name);
+		key->day_tokens = fmax(key->counted == counted ?
+		    key->day_tokens : 0,
+		    json_number_value(json_array_get(own, 0)));
+		key->month_tokens = fmax(utc_month_end(key->counted) ==
+		    utc_month_end(counted) ? key->month_tokens : 0,
+		    json_number_value(json_array_get(own, 1)));
+		key->counted = counted;
+	}
+}
+
 void
 usage_sync_fill_keys(struct usage_sync *sync, struct table_image *keys)
 {
@@ -328,7 +355,7 @@ usage_sync_fill_keys(struct usage_sync *sync, struct table_image *keys)
 	if (sync->day != utc_day(clock_ns(CLOCK_REALTIME)) ||
 	    !uv_is_active((uv_handle_t *)&sync->watch))
 		schedule_job(sync);
-	key_totals_fill(keys, sync->totals, sync->day);
+	fill_totals(keys, sync->totals, sync->day);
 }
 
 const char *

@@ -14,7 +14,6 @@
 #include "collect/backend.h"
 #include "collect/sample.h"
 #include "config/config.h"
-#include "core/sample/scrub.h"
 #include "core/serving/copies.h"
 #include "core/faults/findings.h"
 #include "core/publish/table_image.h"
@@ -81,8 +80,6 @@ struct faults_input {
 	size_t				 gpu_count;
 	const struct backend_status	*backends;
 	size_t				 backend_count;
-	/* NULL if model files are not being checked. */
-	const struct scrub_report	*scrubbed;
 };
 
 /* Run the detectors on a sample.  Times are from CLOCK_BOOTTIME. */
@@ -94,6 +91,11 @@ void	faults_explain_crashes(struct faults *faults,
 /* After a sample, make the model.failing findings match the router's rows. */
 void	faults_check_failing(struct faults *faults,
 	    const struct progress_row *rows, size_t count);
+/* Raise or keep a finding for a device of a backend, or of the node if NULL. */
+void	faults_confirm(struct faults *faults, enum fault_class class,
+	    const char *backend, const char *device, const char *text);
+/* Clear a class's findings that were not confirmed since the last sweep. */
+void	faults_sweep(struct faults *faults, enum fault_class class);
 /* Accept a finding from another detector; usable as a struct finding_sink. */
 void	faults_add_finding(void *faults, const struct finding *finding);
 /* Return true if a canary would help to judge the backend. */

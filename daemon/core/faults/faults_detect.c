@@ -652,7 +652,6 @@ faults_sample(struct faults *faults, const struct sample *sample,
 		step_copy(faults, faults->copies[i].backend,
 		    faults->copies[i].model);
 	clear_unwanted(faults);
-	faults_check_files(faults, seen);
 	forget_gone(faults, faults->looked_ms);
 	update_texts(faults);
 	if (faults->others)

@@ -20,8 +20,6 @@ struct faults_object {
 	bool		 down;		/* backend was down in the last
 					   sample */
 	bool		 wanted;	/* the model should be present */
-	bool		 damaged;	/* model was damaged in the last
-					   sample */
 	/* Highest fraction of the model seen in GPU memory. */
 	double		 gpu_share;
 };
@@ -86,9 +84,6 @@ void	faults_check_gpus(struct faults *faults,
 /* Replace the generic texts of a GPU's findings with specific ones. */
 void	faults_explain_gpu(struct faults *faults,
 	    const struct sample_device *gpu);
-/* Check for damaged model files.  Call after all other checks of a sample. */
-void	faults_check_files(struct faults *faults,
-	    const struct faults_input *seen);
 /* Return the bytes of GPU memory that no backend claims, or NaN. */
 double	faults_count_unclaimed(const struct faults_input *seen, size_t gpu);
 

@@ -50,6 +50,7 @@ struct finding_standing {
 	int64_t			probability_ppm;
 	int64_t			horizon_ms;
 	char			text[FINDINGS_TEXT_BYTES];
+	bool			stale;	/* see faults_sweep() */
 };
 
 /*

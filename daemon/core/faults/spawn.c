@@ -14,12 +14,17 @@ struct spawn {
 	uv_pipe_t	 input, complaints;
 	uv_write_t	 write;
 	char		*text;		/* copy of the input */
-	char		 said[SPAWN_SAID_BYTES];
+	char		 said[2048];
 	size_t		 length;
+	bool		 captures;	/* standard output is read instead */
 	int		 handles;
 	spawn_done	*done;
 	void		*context;
 };
+
+static char *const plain_environment[] = { "LANG=C.UTF-8",
+	"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+	NULL };
 
 static void
 handle_close(uv_handle_t *handle)
@@ -69,7 +74,9 @@ handle_exit(uv_process_t *process, int64_t status, int number)
 	struct spawn *spawn = process->data;
 
 	read_remaining(spawn);
-	spawn->said[strcspn(spawn->said, "\n")] = '\0';
+	spawn->said[strcspn(spawn->said, "\r\n")] = '\0';
+	if (!spawn->captures)
+		spawn->said[SPAWN_SAID_BYTES - 1] = '\0';
 	line_make(spawn->said);
 	if (spawn->done != NULL)
 		spawn->done(spawn->context, number != 0 ? 128 + number :
@@ -126,14 +133,15 @@ start_process(struct spawn *spawn, uv_loop_t *loop, char *const words[],
 		{ .flags = spawn->text == NULL ? UV_IGNORE :
 		    UV_CREATE_PIPE | UV_READABLE_PIPE,
 		    .data.stream = (uv_stream_t *)&spawn->input },
-		{ .flags = UV_IGNORE },
-		{ .flags = UV_CREATE_PIPE | UV_WRITABLE_PIPE,
-		    .data.stream = (uv_stream_t *)&spawn->complaints } };
+		{ .flags = UV_IGNORE }, { .flags = UV_IGNORE } };
 	uv_process_options_t options = { .exit_cb = handle_exit,
 		.file = words[0], .args = (char **)(uintptr_t)words,
 		.env = (char **)(uintptr_t)variables, .stdio = streams,
 		.stdio_count = 3, .flags = UV_PROCESS_DETACHED };
 
+	streams[spawn->captures ? 1 : 2] = (uv_stdio_container_t){
+		.flags = UV_CREATE_PIPE | UV_WRITABLE_PIPE,
+		.data.stream = (uv_stream_t *)&spawn->complaints };
 	uv_timer_init(loop, &spawn->limit);
 	uv_pipe_init(loop, &spawn->input, 0);
 	uv_pipe_init(loop, &spawn->complaints, 0);
@@ -170,6 +178,7 @@ spawn_run(uv_loop_t *loop, char *const words[], char *const variables[],
 		*error = -ENOMEM;
 		return NULL;
 	}
+	spawn->captures = variables == plain_environment;
 	*error = start_process(spawn, loop, words, variables);
 	if (*error != 0) {
 		close_all(spawn);
@@ -177,7 +186,9 @@ spawn_run(uv_loop_t *loop, char *const words[], char *const variables[],
 	}
 	spawn->done = done;
 	spawn->context = context;
-	uv_timer_start(&spawn->limit, handle_timeout, SPAWN_LIMIT_MS, 0);
+	if (!spawn->captures)
+		uv_timer_start(&spawn->limit, handle_timeout, SPAWN_LIMIT_MS,
+		    0);
 	write_input(spawn);
 	(void)uv_read_start((uv_stream_t *)&spawn->complaints, allocate_buffer,
 	    handle_stderr);
@@ -185,6 +196,23 @@ spawn_run(uv_loop_t *loop, char *const words[], char *const variables[],
 	uv_unref((uv_handle_t *)&spawn->process);
 	uv_unref((uv_handle_t *)&spawn->complaints);
 	return spawn;
+}
+
+struct spawn *
+spawn_capture(uv_loop_t *loop, char *const words[], spawn_done *done,
+    void *context, int *error)
+{
+	return spawn_run(loop, words, plain_environment, NULL, done, context,
+	    error);
+}
+
+void
+spawn_kill(struct spawn *spawn)
+{
+	if (spawn == NULL)
+		return;
+	spawn->done = NULL;
+	handle_timeout(&spawn->limit);
 }
 
 void

@@ -28,6 +28,14 @@ typedef void	spawn_done(void *context, int status, const char *said);
 struct spawn *spawn_run(uv_loop_t *loop, char *const words[],
 	    char *const variables[], const char *input, spawn_done *done,
 	    void *context, int *error);
+/*
+ * Like spawn_run(), with a minimal environment and no time limit.  "said" is
+ * the first line of standard output, and can exceed SPAWN_SAID_BYTES.
+ */
+struct spawn *spawn_capture(uv_loop_t *loop, char *const words[],
+	    spawn_done *done, void *context, int *error);
+/* Cancel the callback and kill the process group.  spawn may be NULL. */
+void	spawn_kill(struct spawn *spawn);
 /* Cancel the callback.  The program keeps running. */
 void	spawn_forget(struct spawn *spawn);
 

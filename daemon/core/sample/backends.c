@@ -518,6 +518,8 @@ sample_work(struct backends *backends, size_t which,
 	backend_watch_use(entry->watch, get_use(count,
 	    router_reader_in_flight(router, status->name) +
 	    entry->traffic.ended));
+	status->server = entry->work.server;
+	status->store = backend_watch_store(entry->watch, status->server);
 	status->listens = count->listener_inode != 0;
 	waiting_sample(&entry->waiting, &(struct waiting_input){
 	    .router = router, .status = status, .processes = &entry->report,

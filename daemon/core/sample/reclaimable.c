@@ -35,22 +35,6 @@ scan_store(void *unused)
 	return unused;
 }
 
-static void
-start_scan(const char *store, const char *state, int64_t now_ms)
-{
-	pthread_t thread;
-
-	scan.began = true;
-	scan.began_ms = now_ms;
-	str_copy(scan.store, sizeof(scan.store), store);
-	str_copy(scan.state, sizeof(scan.state), state);
-	atomic_store(&scan.busy, true);
-	if (pthread_create(&thread, NULL, scan_store, NULL) == 0)
-		(void)pthread_detach(thread);
-	else
-		atomic_store(&scan.busy, false);
-}
-
 static int64_t
 scan_interval_ms(const struct reclaimable_disk *disk, int64_t now_ms)
 {
@@ -69,13 +53,23 @@ reclaimable_poll(const char *store, const char *state,
     const struct reclaimable_disk *disk, int64_t now_ms)
 {
 	int64_t every_ms = scan_interval_ms(disk, now_ms);
+	pthread_t thread;
 
 	if (store[0] == '\0')
 		return (struct reclaimable_report){ .known = false };
 	if (atomic_load(&scan.busy))
 		return scan.last;
 	scan.last = scan.next;
-	if (!scan.began || now_ms - scan.began_ms >= every_ms)
-		start_scan(store, state, now_ms);
+	if (scan.began && now_ms - scan.began_ms < every_ms)
+		return scan.last;
+	scan.began = true;
+	scan.began_ms = now_ms;
+	str_copy(scan.store, sizeof(scan.store), store);
+	str_copy(scan.state, sizeof(scan.state), state);
+	atomic_store(&scan.busy, true);
+	if (pthread_create(&thread, NULL, scan_store, NULL) == 0)
+		(void)pthread_detach(thread);
+	else
+		atomic_store(&scan.busy, false);
 	return scan.last;
 }

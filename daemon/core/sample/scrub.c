@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +14,6 @@
 
 #include "backend/blob_check.h"
 #include "backend/manifests.h"
-#include "collect/filesystem.h"
 #include "lib/file.h"
 
 /* The state of one blob, which is saved as a JSON array under its name. */
@@ -25,8 +25,7 @@ struct scrub_record {
 };
 
 struct scrub {
-	char			*store;
-	char			*file;
+	char			 store[PATH_MAX], file[PATH_MAX];
 	json_t			*records; /* records of the blobs in use */
 	bool			 unsaved;
 	/* Time of the last manifest scan; 0 if none. */
@@ -55,12 +54,9 @@ scrub_new(const char *store, const char *file)
 
 	if (scrub == NULL)
 		return NULL;
-	scrub->store = strdup(store);
-	scrub->file = strdup(file);
-	if (scrub->store != NULL && scrub->file != NULL)
-		return scrub;
-	scrub_free(scrub);
-	return NULL;
+	str_copy(scrub->store, sizeof(scrub->store), store);
+	str_copy(scrub->file, sizeof(scrub->file), file);
+	return scrub;
 }
 
 void
@@ -70,8 +66,6 @@ scrub_free(struct scrub *scrub)
 		return;
 	blob_check_end(scrub->check);
 	json_decref(scrub->records);
-	free(scrub->store);
-	free(scrub->file);
 	free(scrub);
 }
 
@@ -165,7 +159,7 @@ scan_blob(void *context, const struct manifest_blob *blob)
 static int
 open_blobs(struct scrub *scrub, bool looks)
 {
-	int store = filesystem_open_models(scrub->store);
+	int store = open(scrub->store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	struct scrub_scan scan = { scrub,
 		store < 0 ? -1 : manifests_open_blobs(store), NULL };
 

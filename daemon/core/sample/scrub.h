@@ -42,10 +42,7 @@ struct scrub_order {
 
 struct scrub;
 
-/*
- * Create a scrub of store, which is passed to filesystem_open_models(). file
- * holds the results.  Returns NULL if out of memory.
- */
+/* Create a scrub whose results are saved in file.  Returns NULL on ENOMEM. */
 struct scrub *scrub_new(const char *store, const char *file);
 void	scrub_free(struct scrub *scrub);
 /* Run one step.  Bytes over the budget are charged to the next step. */

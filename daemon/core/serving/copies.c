@@ -146,21 +146,14 @@ can_take(const struct site *site, double size)
 }
 
 static bool
-share_failure_domain(const struct drover_node_row *one,
-    const struct drover_node_row *other)
-{
-	return strcmp(one->name, other->name) == 0 ||
-	    (one->zone[0] != '\0' && strcmp(one->zone, other->zone) == 0);
-}
-
-static bool
 is_in_new_zone(const struct sites *sites, const struct site *site)
 {
-	size_t i;
+	const struct site *other = sites->list;
 
-	for (i = 0; i < sites->count; i++)
-		if (sites->list[i].has &&
-		    share_failure_domain(sites->list[i].node, site->node))
+	for (; other < sites->list + sites->count; other++)
+		if (other->has && (other->node == site->node ||
+		    (site->node->zone[0] != '\0' &&
+		    strcmp(other->node->zone, site->node->zone) == 0)))
 			return false;
 	return true;
 }

@@ -455,7 +455,8 @@ test_model_details_parsed(void)
 	/* A truncated response provides no information. */
 	for (length = 0; length < sizeof(show); length++) {
 		backend_model_init(&model, DROVER_MODEL_STATE_STORED);
-		ollama_parse_show(show, length, &model);
+		ollama_parse_show(show, length, &model,
+		    (char[MANIFEST_STORE_BYTES]){ "" });
 		CU_ASSERT_EQUAL(model.lacks != 0, length == sizeof(show) - 1);
 	}
 	CU_ASSERT_STRING_EQUAL(model.weights, "00001a1");

@@ -219,18 +219,16 @@ test_no_allocation(void)
 static void
 test_store_places(void)
 {
-	unsetenv("OLLAMA_MODELS");
-	setenv("HOME", "/home/someone", 1);
 	begin("linux-6.18-vm", NULL);
 	CU_ASSERT(isnan(sample.node[NODE_METRIC_store_free]));
 	CU_ASSERT(find_device(&sample, "filesystem/models") == NULL);
 	/* A store that is created later is found. */
-	put("home/someone/.ollama/models/blob", "");
+	put("usr/share/ollama/.ollama/models/blob", "");
 	CU_ASSERT(wait_known(NODE_METRIC_store_free, true));
 	CU_ASSERT(strstr(find_device(&sample, "filesystem/models")->label,
-	    "/home/someone/.ollama/models") != NULL);
+	    "/usr/share/ollama/.ollama/models") != NULL);
 	/* A store that is removed becomes unknown again. */
-	tree_remove(&tree, "home");
+	tree_remove(&tree, "usr");
 	CU_ASSERT(wait_known(NODE_METRIC_store_free, false));
 	end();
 }
@@ -242,7 +240,8 @@ test_store_variable(void)
 	begin("linux-6.1", NULL);
 	put("srv/models/blob", "");
 	CU_ASSERT(wait_known(NODE_METRIC_store_free, true));
-	host_collector_sample(collector, &sample);
+	CU_ASSERT(strstr(find_device(&sample, "filesystem/models")->label,
+	    "/.ollama/models") != NULL);
 	end();
 	unsetenv("OLLAMA_MODELS");
 }
@@ -306,7 +305,7 @@ static const struct suite_test tests[] = {
 	{"a sample of the same devices allocates nothing",
 	    test_no_allocation},
 	{"the model store is found even if created later", test_store_places},
-	{"OLLAMA_MODELS names the model store", test_store_variable},
+	{"droverd's own OLLAMA_MODELS is ignored", test_store_variable},
 	{"only the configured model store is used", test_store_option},
 	{"a core counts once regardless of its threads", test_cores},
 };

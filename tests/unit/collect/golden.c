@@ -206,8 +206,6 @@ open_on(const struct tree *tree)
 	    .state_directory = tree->root};
 	struct host_collector *collector = NULL;
 
-	unsetenv("OLLAMA_MODELS");
-	setenv("HOME", "/nonexistent", 1);
 	CU_ASSERT_EQUAL_FATAL(host_collector_open(&collector, &options), 0);
 	return collector;
 }

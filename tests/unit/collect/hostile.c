@@ -30,8 +30,6 @@ begin(const char *name)
 	struct host_options options = {.root = tree.root,
 	    .state_directory = tree.root};
 
-	unsetenv("OLLAMA_MODELS");
-	setenv("HOME", "/nonexistent", 1);
 	CU_ASSERT_EQUAL_FATAL(tree_open(&tree, name), 0);
 	CU_ASSERT_EQUAL_FATAL(host_collector_open(&collector, &options), 0);
 	memset(&sample, 0, sizeof(sample));

@@ -293,8 +293,7 @@ tell_standing(struct node *node)
 static void
 step(struct node *node, int64_t timestamp)
 {
-	const struct faults_input seen = { &node->gpu, 1, &node->backend, 1,
-		NULL };
+	const struct faults_input seen = { &node->gpu, 1, &node->backend, 1 };
 
 	node->alarm = NULL;
 	node->timestamp = timestamp;

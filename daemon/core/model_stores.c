@@ -1,0 +1,192 @@
+/*
+ * Finds, monitors and scrubs the model store of each local Ollama server.  The
+ * other processes find a store through manifests_find_store().
+ */
+#include <errno.h>
+#include <pwd.h>
+
+#include "backend/manifests.h"
+#include "collect/filesystem.h"
+#include "config/backend_kind.h"
+#include "core/core.h"
+#include "core/faults/spawn.h"
+#include "core/sample/scrubber.h"
+#include "lib/str.h"
+#include "schedule/model_name.h"
+
+#define STORES_MAX	16
+#define VARIABLE	"OLLAMA_MODELS=/"
+
+/* This is static because a hung scrub may outlive the core. */
+static struct model_store {
+	char		 backend[64];
+	int		 server;	/* pid of the backend's server */
+	/* The store that the server's environment selects, or "". */
+	char		 expected[MANIFEST_STORE_BYTES];
+	char		 linked[MANIFEST_STORE_BYTES];
+	char		 monitored[MANIFEST_STORE_BYTES];
+	struct spawn	*query;		/* running systemctl, or NULL */
+	struct filesystem filesystem;
+	struct scrubber	 scrubber;
+} stores[STORES_MAX];
+
+static void
+on_unit_environment(void *context, int status, const char *text)
+{
+	struct model_store *store = context;
+	const char *at = status == 0 ? strstr(text, VARIABLE) : NULL;
+
+	store->query = NULL;
+	/* systemctl quotes an assignment that contains a space. */
+	if (at != NULL)
+		(void)sscanf(at + strlen(VARIABLE) - 1, at > text &&
+		    at[-1] == '"' ? "%511[^\"]" : "%511s", store->expected);
+}
+
+/*
+ * Derive the store from the server's environment.  An unprivileged core cannot
+ * read that of another user's process, and asks for that of its unit instead.
+ */
+static void
+read_environment(struct model_store *store, uv_loop_t *loop)
+{
+	char text[32768], unit[128], *at;
+	char *words[] = { "systemctl", "show", "-pEnvironment", "--", unit,
+		NULL };
+	size_t length = process_read_file(store->server, "environ", text,
+	    sizeof(text));
+	struct process_stat server;
+	const struct passwd *user;
+	int error;
+
+	if (length == 0 && process_read(store->server, &server) &&
+	    (user = getpwuid(server.uid)) != NULL)
+		snprintf(store->expected, sizeof(store->expected),
+		    "%.490s/.ollama/models", user->pw_dir);
+	for (at = text; at < text + length; at += strlen(at) + 1)
+		if (str_has_prefix(at, VARIABLE))
+			str_copy(store->expected, sizeof(store->expected),
+			    strchr(at, '/'));
+		else if (str_has_prefix(at, "HOME=/") && !store->expected[0])
+			snprintf(store->expected, sizeof(store->expected),
+			    "%.490s/.ollama/models", strchr(at, '/'));
+	if (length == 0 && process_read_file(store->server, "cgroup", text,
+	    sizeof(text)) > 0 && (at = strstr(text, ".service\n")) != NULL &&
+	    (at = memrchr(text, '/', (size_t)(at - text))) != NULL &&
+	    sscanf(at, "/%127s", unit) == 1)
+		store->query = spawn_capture(loop, words, on_unit_environment,
+		    store, &error);
+}
+
+/*
+ * Update the store's link.  The path that Ollama reports takes precedence, but
+ * is available only if Ollama has a model.  While the server is down, the last
+ * known store remains in effect.
+ */
+static void
+locate_store(struct core *core, struct model_store *store,
+    const struct backend_status *status)
+{
+	const char *path = status->store[0] != '\0' ? status->store :
+	    store->expected;
+	bool other = strcmp(store->backend, status->name) != 0;
+
+	if (other || (status->server != 0 && status->server != store->server)) {
+		spawn_kill(store->query);
+		store->query = NULL;
+		store->expected[0] = '\0';
+		store->server = status->server;
+		if (store->server != 0)
+			read_environment(store, &core->loop);
+	}
+	str_copy(store->backend, sizeof(store->backend), status->name);
+	if (store->query != NULL || path[0] == '\0')
+		path = other ? "" : store->linked;
+	if (other || strcmp(store->linked, path) != 0)
+		(void)manifests_link_store(core->options.runtime_directory,
+		    store->backend, path);
+	str_copy(store->linked, sizeof(store->linked), path);
+}
+
+/*
+ * Monitor a directory, or none if path is "".  The first store takes over the
+ * host collector's device, for which "" selects the default location.
+ */
+static void
+monitor_store(struct core *core, struct model_store *store, const char *path)
+{
+	struct filesystem *filesystem = store == stores ?
+	    host_collector_store(core->collector) : &store->filesystem;
+	char text[256];
+
+	filesystem_sample(&store->filesystem, &(struct collect_round){
+	    .sample = &core->sample });
+	if (strncmp(store->monitored, path, MANIFEST_STORE_BYTES - 1) != 0) {
+		str_copy(store->monitored, sizeof(store->monitored), path);
+		filesystem_close(filesystem);
+		if (store == stores || path[0] != '\0')
+			filesystem_open_store(filesystem, "", path);
+		snprintf(store->filesystem.name, sizeof(filesystem->name),
+		    "filesystem/models-%.45s", store->backend);
+	} else if (path[0] != '\0' && filesystem->error != 0) {
+		snprintf(text, sizeof(text), "cannot read model store %.80s: "
+		    "%s; %s", path, strerror(filesystem->error),
+		    filesystem->error != EACCES ? "see drover-model-stores(7)" :
+		    "add users drover and drover-router to its group");
+		faults_confirm(core->faults, FAULT_MODEL_UNREADABLE, NULL,
+		    filesystem->name, text);
+	}
+}
+
+static void
+report_damage(struct core *core, const struct backend_status *status,
+    const struct scrub_report *report)
+{
+	for (size_t i = 0; i < report->count; i++)
+		for (size_t j = 0; j < status->model_count; j++)
+			if (model_name_same(status->models[j].name,
+			    report->damage[i].model))
+				faults_confirm(core->faults,
+				    FAULT_MODEL_DAMAGED, status->name,
+				    status->models[j].name,
+				    report->damage[i].text);
+}
+
+void
+model_stores_sample(struct core *core)
+{
+	const char *configured = core->config->collect.model_store, *path;
+	const struct backend_status *status = core->backends.statuses;
+	struct model_store *store = stores, *owner;
+	char file[PATH_MAX];
+	bool busy = false;
+
+	for (size_t i = 0; i < core->backends.shown; i++)
+		busy |= status[i].value[BACKEND_METRIC_in_flight] > 0;
+	for (size_t i = 0; i < core->backends.shown; i++, status++) {
+		if (!backend_traits(status->kind)->manages_models ||
+		    store == stores + STORES_MAX)
+			continue;
+		locate_store(core, store, status);
+		path = configured[0] != '\0' ? configured : store->linked;
+		/* The first user of a shared store is in charge of it. */
+		for (owner = stores; owner < store && (path[0] == '\0' ||
+		    strcmp(owner->monitored, path) != 0);)
+			owner++;
+		monitor_store(core, store, owner == store ? path : "");
+		snprintf(file, sizeof(file), "%s/scrub%s%s.json",
+		    core->options.state_directory, store == stores ? "" : "-",
+		    store == stores ? "" : store->backend);
+		if (owner == store && path[0] != '\0')
+			scrubber_poll(&store->scrubber, core->config,
+			    &(struct scrubber_input){ path, file, busy,
+			    core->sample.wall_ns / 1000000 });
+		if (path[0] != '\0')
+			report_damage(core, status, &owner->scrubber.shown);
+		store++;
+	}
+	for (; store < stores + STORES_MAX; store++)
+		monitor_store(core, store, store == stores ? configured : "");
+	faults_sweep(core->faults, FAULT_MODEL_UNREADABLE);
+	faults_sweep(core->faults, FAULT_MODEL_DAMAGED);
+}

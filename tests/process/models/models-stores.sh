@@ -1,0 +1,87 @@
+#!/bin/bash
+# Each Ollama's store is found without configuration.  A copy reports why it
+# failed, checks the free space, and survives a restart of the receiver.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/placement-library.sh"
+
+real_start ollama 0 "OLLAMA_MODELS=$work/other-models"
+other=$real_url
+real_start ollama 0 "OLLAMA_MODELS=$work/n1-models"
+real_post /api/copy '{"source": "tiny", "destination": "shared"}'
+url_of[n1]=$real_url
+found_cluster transfers: '  bandwidth: 0B' scrub: '  interval: 2s' \
+    backends: '  - name: ollama' "    url: $real_url" \
+    '  - name: other' "    url: $other"
+node_with_ollama n2 two
+await_placement 2
+
+# monitors NODE DEVICE DIRECTORY
+monitors() {
+	"$bin/droverstat" -1 -d "$work/$1/run" -j -t device | jq -e "
+	    .tables.device | any(.node == \"$1\" and .free > 0 and
+	    .name == \"filesystem/$2\" and (.label | endswith(\"/$3\")))"
+}
+await 30 'the first store' monitors n1 models n1-models
+await 30 'the second store' monitors n1 models-other other-models
+
+# Damage is attributed only to the backend whose store has it.
+truncate -s -1 "$(find "$work/other-models/blobs" -size +100k)"
+await 60 'the damage to be found' has n1 faults '[.faults[] |
+    select(.class == "model.damaged").target] == ["n1/other"]'
+
+# restart_n2 DIRECTORY: restart n2's Ollama with that store, without models.
+restart_n2() {
+	kill -KILL "$real_pid"
+	await 10 'Ollama to exit' ended "$real_pid"
+	real_command ollama "$real_port" "OLLAMA_MODELS=$work/$1" \
+	    HTTPS_PROXY=http://127.0.0.1:9
+	start server "$work/ollama-$real_port"
+	real_pid=$last
+	await 60 'the moved store' monitors n2 models "$1"
+	await 60 'the backend' has n2 backends '.backends | all(.state == "up")'
+}
+pull() {
+	curl -sSN --max-time 200 "http://$(router_of n2)/api/pull" \
+	    -H 'Drover-Backend: n2/ollama' -d '{"model": "shared"}' \
+	    >"$work/pull.log"
+}
+ends_with() {
+	tail -n 1 "$work/pull.log" | finds -- "$1" || fail "expected: $1"
+}
+restart_n2 moved
+await 30 'n2 to see the model' has n2 models \
+    '.models | any(.name == "shared:latest")'
+
+manifest=$work/n1-models/manifests/registry.ollama.ai/library/shared/latest
+cp "$manifest" "$work/manifest"
+jq -c '.layers[0].size = 900000000000000' "$work/manifest" >"$manifest"
+pull
+ends_with "no space left for the model: 900000000.0 MB needed.*/moved"
+[ -z "$(ls "$work/moved/blobs")" ] || fail 'the transfer was started'
+cp "$work/manifest" "$manifest"
+
+weights=$(find "$work/n1-models/blobs" -size +100k)
+cp "$weights" "$work/weights"
+printf damaged | dd of="$weights" bs=1 seek=300000 conv=notrunc status=none
+pull
+ends_with '"error":"digest mismatch: .* on node n1 is damaged'
+cp "$work/weights" "$weights"
+
+set_bandwidth() {
+	sed -i "s/bandwidth: .*/bandwidth: $1/" "$work/n1/drover.conf"
+	ctl n1 config reload >"$work/reload.out"
+}
+set_bandwidth 30kB
+: >"$work/pull.log"
+pull &
+client=$!
+await 30 'progress' grep -q '"completed":[1-9][0-9]\{4\}' "$work/pull.log"
+kill -STOP "$real_pid"
+set_bandwidth 0B
+restart_n2 last
+wait "$client"
+ends_with '{"status":"success"}'
+grep -q 'waiting for Ollama to restart' "$work/pull.log" ||
+    fail 'the pull did not wait'
+[ "$(grep -c 'msg="downloading' "$work/server.log")" = 1 ] ||
+    fail 'the small files were pulled instead of uploaded'
