@@ -211,7 +211,7 @@ usage_db_commit(struct usage_db *db)
 #define ADD_RECORD							\
 	"WITH r AS (SELECT value, " TEXT(key) " AS k, " NUMBER(keyed)	\
 	" AS a, " TEXT(model) " AS m, CASE WHEN " NUMBER(errors) " < "	\
-	NUMBER(requests) " THEN 1 ELSE 4 END AS cost "			\
+	"max(1, " NUMBER(requests) ") THEN 1 ELSE 4 END AS cost "	\
 	"FROM (SELECT ?1 AS value)), "					\
 	"checked AS (SELECT *, CASE "					\
 	"WHEN EXISTS (SELECT 1 " OWN " AND key = k AND keyed = a AND "	\
@@ -339,14 +339,17 @@ usage_db_report(struct usage_db *db, int64_t first, int64_t last,
 	}
 	(void)run_sql(db, &text, "SELECT CASE WHEN count(*) <= %d THEN "
 	    "json_group_array(json_object(%s%s, 'ttft_ms', ttft_sum_ms / "
-	    "completed, 'duration_ms', duration_sum_ms / completed)) END FROM "
+	    "completed, 'duration_ms', duration_sum_ms / completed, "
+	    "'estimated_wh', round(nullif(energy_mj, 0) / 3.6e6, 3), "
+	    "'estimated_cost', round(nullif(energy_mj * %f, 0) / 3.6e9, 4))) "
+	    "END FROM "
 	    "(SELECT %s%s FROM (SELECT date(day * 86400, 'unixepoch') AS day, "
 	    "strftime('%%Y-%%m', day * 86400, 'unixepoch') AS month, node, "
 	    "key, model%s FROM usage WHERE usage.day BETWEEN %lld AND %lld) "
 	    "%s %s %s %s LIMIT %d + 1)", USAGE_REPORT_ROWS, labels, members + 1,
-	    *by != '\0' ? by : "0", sums, names, (long long)first,
-	    (long long)last, *by != '\0' ? "GROUP BY" : "", by,
-	    *by != '\0' ? "ORDER BY" : "", by, USAGE_REPORT_ROWS);
+	    db->energy_price, *by != '\0' ? by : "0", sums, names,
+	    (long long)first, (long long)last, *by != '\0' ? "GROUP BY" : "",
+	    by, *by != '\0' ? "ORDER BY" : "", by, USAGE_REPORT_ROWS);
 	if (text == NULL && db->status == SQLITE_OK)
 		snprintf(db->error, sizeof(db->error), "the report has more "
 		    "than %d rows; choose a shorter period or fewer groups",

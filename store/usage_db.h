@@ -22,6 +22,7 @@
 /* Set directory and node, and zero the rest, before the first transaction. */
 struct usage_db {
 	const char	*directory, *node;
+	double		 energy_price;	/* per kWh, for reports; 0 if none */
 	struct sqlite3	*handle;
 	int64_t		 run, sequence, pruned_day;
 	int		 status;	/* first SQLite error */

@@ -7,7 +7,7 @@
 
 #include <jansson.h>
 
-#define LIST_COLUMNS_MAX	12
+#define LIST_COLUMNS_MAX	14
 
 /*
  * "unit" selects the format: "ms" and "ns" are Unix times, "ppm" is shown as a

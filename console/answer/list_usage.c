@@ -14,6 +14,7 @@ static const struct list_column figures[] = {
 	{ "tokens in", "prompt_tokens", "" },
 	{ "tokens out", "output_tokens", "" }, { "ttft ms", "ttft_ms", "" },
 	{ "total ms", "duration_ms", "" }, { "cached", "cached", "" },
+	{ "est. Wh", "estimated_wh", "" }, { "est. cost", "estimated_cost", "" }
 };
 
 static size_t
@@ -33,7 +34,11 @@ get_columns(const json_t *answer, struct list_column *columns)
 			    json_string_value(name)) == 0)
 				columns[count++] = known[j];
 	memcpy(columns + count, figures, sizeof(figures));
-	return count + ARRAY_SIZE(figures);
+	/* Omit the energy and its cost if they are not known. */
+	for (count += ARRAY_SIZE(figures), i = 0; i < 2; i++)
+		count -= !json_is_real(json_object_get(json_object_get(answer,
+		    "total"), columns[count - 1].member));
+	return count;
 }
 
 void
@@ -112,6 +117,8 @@ list_usage_csv(FILE *stream, const json_t *answer)
 			else if (json_is_integer(value))
 				fprintf(stream, "%" JSON_INTEGER_FORMAT,
 				    json_integer_value(value));
+			else if (json_is_real(value))
+				fprintf(stream, "%.4f", json_real_value(value));
 			fputc(',', stream);
 		}
 		fputs(json_get_flag(answer, "complete") ?

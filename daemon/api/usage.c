@@ -8,6 +8,7 @@
 #include "api/resources.h"
 #include "api/server.h"
 #include "lib/clock.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "rules/model.h"
@@ -171,6 +172,8 @@ resource_usage(struct api_exchange *exchange)
 		exchange_refuse(exchange, REPLY_BAD_FIELD, why);
 		return;
 	}
+	query.db.energy_price = provider->config(provider->context,
+	    &why)->usage.energy_price;
 	missing = json_array();
 	for (i = 0; provider->usage_gap != NULL &&
 	    i < model_count(model, ROW_TABLE_NODE); i++) {
@@ -194,12 +197,6 @@ raise_counter(json_t *row, const char *name, json_int_t stored)
 {
 	if (json_number_value(json_object_get(row, name)) <= (double)stored)
 		json_object_set_new(row, name, json_integer(stored));
-}
-
-static json_int_t
-number_of(const json_t *row, const char *name)
-{
-	return json_integer_value(json_object_get(row, name));
 }
 
 /* Find the indexed row with the same key and node, or add this one. */
@@ -231,7 +228,8 @@ send_keys(struct usage_query *query)
 		(void)index_row(index, row);
 	json_array_foreach(stored, i, sums) {
 		key = json_object_get(sums, "key");
-		if (json_object_get(names, json_string_value(key)) == NULL)
+		if (json_object_get(names, json_string_value(key)) == NULL ||
+		    json_get_integer(sums, "requests") == 0)
 			continue;
 		fresh = json_pack("{s:O, s:O, s:i, s:n, s:n}", "key", key,
 		    "node", json_object_get(sums, "node"), "in_flight", 0,
@@ -240,10 +238,13 @@ send_keys(struct usage_query *query)
 		if (row == fresh)
 			json_array_append(live, row);
 		json_decref(fresh);
-		raise_counter(row, "requests", number_of(sums, "requests"));
-		raise_counter(row, "refused", number_of(sums, "limited"));
-		raise_counter(row, "tokens", number_of(sums, "prompt_tokens") +
-		    number_of(sums, "output_tokens"));
+		raise_counter(row, "requests",
+		    json_get_integer(sums, "requests"));
+		raise_counter(row, "refused",
+		    json_get_integer(sums, "limited"));
+		raise_counter(row, "tokens",
+		    json_get_integer(sums, "prompt_tokens") +
+		    json_get_integer(sums, "output_tokens"));
 	}
 	json_decref(index);
 	json_decref(names);

@@ -358,7 +358,7 @@ kind_of(enum config_type type)
 	case CONFIG_COUNT:
 		return "a whole number";
 	case CONFIG_SHARE:
-		return "a share";
+		return "a decimal number";
 	case CONFIG_FLAG:
 		return "true or false";
 	case CONFIG_WORD:

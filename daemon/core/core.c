@@ -608,6 +608,7 @@ shut_down_core(struct core *core)
 	shared_stop(&core->shared);
 	backends_stop(&core->hosts);
 	free(core->hosts_config.backends);
+	energy_finish(core);
 	/* Pending container queries refer to the backends. */
 	log_reader_stop(&core->logs);
 	backends_stop(&core->backends);

@@ -198,6 +198,9 @@ int	hosts_add_rows(struct core *core);
 const struct backend_status *hosts_find_backend(const struct core *core,
 	    const char *name);
 
+/* energy.c: account for the latest GPU sample, or for the rest at exit. */
+void	energy_sample(const struct core *core);
+void	energy_finish(const struct core *core);
 /* model_stores.c: add the model stores to the sample, and check them. */
 void	model_stores_sample(struct core *core);
 

@@ -44,6 +44,7 @@ drover_unit_test(core-foresight SOURCES foresight_test.c
 	LIBS drover-core-parts detect-virtual)
 drover_unit_test(core-reconcile SOURCES reconcile_test.c
 	LIBS drover-core-parts rules-generate)
+drover_unit_test(core-energy SOURCES energy_test.c LIBS drover-core-parts)
 drover_unit_test(core-availability SOURCES availability_test.c rows.c
 	LIBS drover-core-parts)
 drover_unit_test(core-service SOURCES service_test.c rows.c

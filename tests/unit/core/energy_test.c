@@ -1,0 +1,163 @@
+/* The attribution of GPU energy to requests, as the usage report shows it. */
+#include <glob.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "core/core.h"
+#include "lib/json_get.h"
+#include "lib/util.h"
+#include "store/usage_db.h"
+#include "tests/unit/suite.h"
+#include "text/utc.h"
+
+#define START_S	INT64_C(1798000000)
+
+static struct core core;
+static struct config config;
+static struct drover_request_row rows[256];
+static struct backend_status backends[] = {
+	{ .name = "local", .listens = true }, { .name = "hosted" } };
+static char directory[64], path[128];
+static int64_t base_s = START_S;
+static json_t *report;
+
+static void
+sample_at(int64_t second)
+{
+	core.sample.wall_ns = (base_s + second) * NS_PER_S;
+	energy_sample(&core);
+}
+
+/* Two GPUs draw 3600 W together, which is 1 Wh in each second. */
+static void
+begin(void)
+{
+	strcpy(directory, "/tmp/drover-energy-XXXXXX");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(mkdtemp(directory));
+	snprintf(path, sizeof(path), "%s/usage-spool", directory);
+	CU_ASSERT_EQUAL(mkdir(path, 0700), 0);
+	strcpy(core.name, "n1");
+	config.collect.interval_ms = 1000;
+	core.config = &config;
+	core.options.state_directory = directory;
+	core.backends = (struct backends){ .statuses = backends, .shown = 2 };
+	core.gpus.count = 3;
+	core.gpus.gpus[0].value[DEVICE_METRIC_power] = 3000;
+	core.gpus.gpus[1].value[DEVICE_METRIC_power] = NAN;
+	core.gpus.gpus[2].value[DEVICE_METRIC_power] = 600;
+	core.router.tables[ROUTER_TABLE_REQUEST] = (struct table_rows){
+		.binding.row_bytes = sizeof(rows[0]), .rows = (void *)rows };
+	base_s += 1000;
+	sample_at(0);
+}
+
+static struct drover_request_row *
+add_request(const char *key, double from_s, double to_s)
+{
+	struct drover_request_row *row =
+	    &rows[core.router.tables[ROUTER_TABLE_REQUEST].count++];
+
+	*row = (struct drover_request_row){ .model = "tiny:latest",
+		.backend = "local", .backend_node = "n1",
+		.state = DROVER_REQUEST_STATE_DONE,
+		.started = base_s * NS_PER_S + llround(from_s * 1e9),
+		.duration = (to_s - from_s) * 1000 };
+	strcpy(row->key, key);
+	return row;
+}
+
+static void
+make_report(double price)
+{
+	struct usage_db db = { .directory = directory, .node = "n1",
+		.energy_price = price };
+	char pattern[160], *text;
+	glob_t files;
+
+	energy_finish(&core);
+	snprintf(pattern, sizeof(pattern), "%s/*", path);
+	CU_ASSERT_EQUAL_FATAL(glob(pattern, 0, NULL, &files), 0);
+	usage_db_begin(&db, utc_day(core.sample.wall_ns));
+	for (size_t i = 0; i < files.gl_pathc; i++) {
+		json_t *records = json_load_file(files.gl_pathv[i], 0, NULL);
+
+		usage_db_add(&db, files.gl_pathv[i], records);
+		json_decref(records);
+		(void)remove(files.gl_pathv[i]);
+	}
+	globfree(&files);
+	text = usage_db_report(&db, 0, INT32_MAX, "key,model");
+	report = json_loads(text != NULL ? text : "", 0, NULL);
+	free(text);
+	usage_db_close(&db);
+	snprintf(pattern, sizeof(pattern), "%s/usage.db", directory);
+	CU_ASSERT(remove(pattern) + remove(path) + remove(directory) == 0);
+}
+
+static void
+expect(size_t index, const char *key, const char *member, double value)
+{
+	const json_t *row = json_array_get(report, index);
+
+	CU_ASSERT_STRING_EQUAL(json_get_text(row, "key"), key);
+	CU_ASSERT_DOUBLE_EQUAL(json_get_number(row, member), value, 1e-6);
+}
+
+static void
+energy_follows_running_time(void)
+{
+	begin();
+	(void)add_request("ann", 2, 8);
+	add_request("bob", 2, 8)->wait = 4000;
+	strcpy(add_request("cloud", 0, 10)->backend, "hosted");
+	strcpy(add_request("far", 0, 10)->backend_node, "n2");
+	for (int64_t second = 1; second <= 11; second++)
+		sample_at(second);
+	make_report(250);
+	CU_ASSERT_EQUAL(json_array_size(report), 3);
+	expect(0, "(none)", "estimated_wh", 5);
+	expect(1, "ann", "estimated_wh", 5);
+	expect(2, "bob", "estimated_wh", 1);
+	expect(2, "bob", "estimated_cost", 0.25);
+	CU_ASSERT_STRING_EQUAL(json_get_text(json_array_get(report, 2),
+	    "model"), "tiny");
+	json_decref(report);
+}
+
+static void
+gaps_add_no_energy(void)
+{
+	static const int64_t seconds[] = { 1, 2, 500, 501, 100, 101 };
+
+	begin();
+	for (size_t i = 0; i < ARRAY_SIZE(seconds); i++)
+		sample_at(seconds[i]);
+	make_report(0);
+	expect(0, "(none)", "estimated_wh", 4);
+	CU_ASSERT(json_is_null(json_object_get(json_array_get(report, 0),
+	    "estimated_cost")));
+	json_decref(report);
+}
+
+static void
+recent_requests_replace_lost_ones(void)
+{
+	begin();
+	for (int i = 0; i < 256; i++)
+		(void)add_request("batch", 3.5 + i / 1000.0, 3.6 + i / 1000.0);
+	for (int64_t second = 1; second <= 4; second++)
+		sample_at(second);
+	make_report(0);
+	expect(0, "batch", "estimated_wh", 4);
+	json_decref(report);
+}
+
+static const struct suite_test tests[] = {
+	{ "energy is divided by running time", energy_follows_running_time },
+	{ "a suspend or a step of the clock adds no energy",
+	    gaps_add_no_energy },
+	{ "recent requests stand in for those that are no longer listed",
+	    recent_requests_replace_lost_ones },
+};
+
+SUITE_MAIN("energy", tests)
