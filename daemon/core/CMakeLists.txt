@@ -49,7 +49,7 @@ add_library(drover-core-parts STATIC
 	cluster/roles.c cluster/rosters.c cluster/steps.c cluster/tasks.c
 	cluster/usage_sync.c cluster/view.c
 
-	energy.c model_stores.c
+	checks.c energy.c model_stores.c
 	audit.c core.c drain_next.c endpoint.c healing.c hosts.c own.c provider.c
 	provider_cluster.c provider_config.c provider_log.c provider_plans.c
 	provider_simulate.c show.c sleep.c tick.c)

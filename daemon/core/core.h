@@ -198,6 +198,9 @@ int	hosts_add_rows(struct core *core);
 const struct backend_status *hosts_find_backend(const struct core *core,
 	    const char *name);
 
+/* checks.c: start the site checks that are due, and report their results. */
+void	checks_poll(struct core *core);
+void	checks_stop(void);
 /* energy.c: account for the latest GPU sample, or for the rest at exit. */
 void	energy_sample(const struct core *core);
 void	energy_finish(const struct core *core);

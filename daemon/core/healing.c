@@ -272,6 +272,7 @@ healing_stop(struct core *core)
 {
 	step_route_stop(&core->route);
 	healer_stop(&core->healer);
+	checks_stop();
 	notify_free(core->notify);
 	core->notify = NULL;
 }
@@ -368,6 +369,7 @@ healing_sample(struct core *core)
 	    DROVER_TABLE_MEMBER));
 	model_stores_sample(core);
 	faults_sample(core->faults, &core->sample, &seen);
+	checks_poll(core);
 	faults_explain_crashes(core->faults, &core->own[DROVER_TABLE_BACKEND]);
 	check_failing(core);
 	collect_findings(core);

@@ -470,8 +470,8 @@ unusual_space_characters_reported(void)
 	    "allowed: a duration from 100ms to 1m\n");
 	expect("\xc3\xbc: 1\n\tnode:\n", "test:1:1: unknown key \"\xc3\xbc\"; "
 	    "allowed: node, cluster, log, api, router, transfers, "
-	    "collect, scrub, store, telemetry, backend, rpc, healing, "
-	    "detection, recovery, circuit_breaker, fault_tolerance, "
+	    "collect, scrub, checks, usage, store, telemetry, backend, rpc, "
+	    "healing, detection, recovery, circuit_breaker, fault_tolerance, "
 	    "certificates, routes, peers, backends, policies, notify\n"
 	    "test:2:1: a tab; allowed: indentation with spaces\n");
 	expect("node:\xc2\xa0n1\n", "test:1:1: the file contains a no-break "

@@ -103,6 +103,8 @@ every_class_has_a_detector(void)
 		    kind->number == FAULT_MODEL_DAMAGED ||
 		    kind->number == FAULT_MODEL_FAILING ||
 		    kind->number == FAULT_MODEL_UNREADABLE ||
+		    kind->number == FAULT_CHECK_WARNING ||
+		    kind->number == FAULT_CHECK_CRITICAL ||
 		    kind->number == FAULT_MODEL_UNAVAILABLE ||
 		    kind->number == FAULT_MODEL_MISMATCH ||
 		    kind->number == FAULT_QUORUM_LOST ||
