@@ -520,6 +520,11 @@ sample_work(struct backends *backends, size_t which,
 	    entry->traffic.ended));
 	status->server = entry->work.server;
 	status->store = backend_watch_store(entry->watch, status->server);
+	/* A server in a container knows only the container's paths. */
+	if (entry->has_container) {
+		status->store = entry->container.store;
+		status->server = 0;
+	}
 	status->listens = count->listener_inode != 0;
 	waiting_sample(&entry->waiting, &(struct waiting_input){
 	    .router = router, .status = status, .processes = &entry->report,
