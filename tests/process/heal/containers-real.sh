@@ -28,8 +28,8 @@ cd "$work"
 as_owner=(setpriv --reuid daemon --regid daemon --clear-groups
     env "HOME=$engine" "XDG_RUNTIME_DIR=$engine/xdg")
 podman_start
-podman_run ollama 11434 -v /run/real:/opt:ro -v "$work/home:/root/.ollama" \
-    -e HOME=/root -e OLLAMA_HOST=0.0.0.0 -e OLLAMA_NO_CLOUD=1 \
+podman_run ollama 11434 -v /run/real:/opt:ro -v "$work/home:/data/.ollama" \
+    -e HOME=/data -e OLLAMA_HOST=0.0.0.0 -e OLLAMA_NO_CLOUD=1 \
     localhost/empty /opt/bin/ollama serve
 real_url=http://127.0.0.1:11434
 await 60 "Ollama to respond" answers_at $real_url/api/version

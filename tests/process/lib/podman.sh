@@ -59,6 +59,7 @@ podman_run() {
 
 # The container's control groups would outlive the test.
 cleanup_test() {
+	pod unpause -a >/dev/null 2>&1
 	pod rm -fa -t 0 >/dev/null 2>&1
 	kill_marked "DROVER_TEST_DIRECTORY=$work"
 }

@@ -52,7 +52,7 @@ expect_store(const char *variable, const char *store)
 	    "\"Mounts\":[{\"Source\":\"/b\",\"Destination\":\"/data/big/\"},"
 	    "{\"Source\":\"/a\",\"Destination\":\"/data\"},"
 	    "{\"Source\":\"\",\"Destination\":\"/data/tmp\"},{},"
-	    "{\"Source\":\"/v\",\"Destination\":\"/root/.ollama\"}]}",
+	    "{\"Source\":\"/v\",\"Destination\":\"/root\"}]}",
 	    variable);
 	parse(text);
 	CU_ASSERT_STRING_EQUAL(container.store, store);
@@ -61,8 +61,8 @@ expect_store(const char *variable, const char *store)
 static void
 store_follows_innermost_mount(void)
 {
-	expect_store("PATH=/bin", "/v/models");
-	expect_store("OLLAMA_MODELS=", "/v/models");
+	expect_store("PATH=/bin", "/v/.ollama/models");
+	expect_store("OLLAMA_MODELS=", "/v/.ollama/models");
 	expect_store("HOME=/data", "/a/.ollama/models");
 	expect_store("OLLAMA_MODELS=/data", "/a");
 	expect_store("OLLAMA_MODELS=/data/big/m", "/b/m");

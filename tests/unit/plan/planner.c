@@ -426,25 +426,6 @@ restart_reloads_models_then_releases_backend(void)
 	CU_ASSERT_STRING_EQUAL(made.steps[1].argument, "");
 }
 
-/* The model must be loaded, or nothing shows that it is back on the GPU. */
-static void
-restart_loads_model_that_left_gpu_last(void)
-{
-	struct planner_case asked = begin_ollama(FAULT_MODEL_OFFGPU,
-	    DROVER_REPAIR_CONTAINER);
-	struct row_fault fallen = *asked.fault;
-
-	asked.fault = &fallen;
-	strcpy(fallen.device, "llama3:70b");
-	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
-	CU_ASSERT_STRING_EQUAL(made.steps[made.step_count - 3].argument,
-	    "embed:latest llama3:70b");
-	asked.model_count = 0;
-	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
-	CU_ASSERT_STRING_EQUAL(made.steps[made.step_count - 3].argument,
-	    "llama3:70b");
-}
-
 static void
 hung_runner_removed(void)
 {
@@ -798,8 +779,6 @@ static const struct suite_test tests[] = {
 	{ "attempts are limited to three per hour", three_attempts_per_hour },
 	{ "a restart reloads models, then releases the backend",
 	    restart_reloads_models_then_releases_backend },
-	{ "a restart loads the model that left the GPU last",
-	    restart_loads_model_that_left_gpu_last },
 	{ "a hung runner is removed without a restart", hung_runner_removed },
 	{ "an escalated fault does not get the same plan again",
 	    escalated_fault_does_not_get_same_plan_again },

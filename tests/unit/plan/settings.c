@@ -144,7 +144,28 @@ plan_verified_for_configured_time(void)
 	CU_ASSERT_EQUAL(facts.cluster_ms, 21000);
 }
 
+/* The model must be loaded, or nothing shows that it is back on the GPU. */
+static void
+restart_loads_model_that_left_gpu_last(void)
+{
+	struct planner_case asked = begin(FAULT_MODEL_OFFGPU);
+
+	strcpy(fault.device, "llama3:70b");
+	asked.backend.kind = DROVER_BACKEND_KIND_OLLAMA;
+	asked.backend.repair = DROVER_REPAIR_CONTAINER;
+	CU_ASSERT_EQUAL_FATAL(planner_make(&asked, &made), 0);
+	CU_ASSERT_STRING_EQUAL(made.steps[made.step_count - 3].argument,
+	    "llama3:70b");
+	asked.models[asked.model_count++] = "llama3:70b";
+	asked.models[asked.model_count++] = "embed:latest";
+	CU_ASSERT_EQUAL_FATAL(planner_make(&asked, &made), 0);
+	CU_ASSERT_STRING_EQUAL(made.steps[made.step_count - 3].argument,
+	    "embed:latest llama3:70b");
+}
+
 static const struct suite_test tests[] = {
+	{ "a restart loads the model that left the GPU last",
+	    restart_loads_model_that_left_gpu_last },
 	{ "a plan is verified for the configured time",
 	    plan_verified_for_configured_time },
 	{ "learning settings select the statistics used",
