@@ -416,8 +416,8 @@ static void
 query_daemon(struct doctor *doctor, const struct ctl_options *options)
 {
 	static const char *const targets[] = { "version", "config", "nodes",
-	    "devices", "backends", "models", "processes", "cluster", "faults",
-	    "notify" };
+	    "devices", "backends", "models", "processes", "cluster/status",
+	    "faults", "notify" };
 	struct session session = { .quiet = true };
 	enum client_fault fault = client_open(&session.client, &options->place,
 	    options->timeout_ms);

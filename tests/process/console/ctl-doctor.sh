@@ -112,7 +112,8 @@ says '^error: gpu: gpu on n1 is not running: .*none.so'
 says '^error: notify: cannot notify hook: .'
 says ': faults: model.failing on n1/one'
 unpack "$work/bundle.tar.gz"
-for part in doctor.json nodes.json faults.json drover.conf; do
+for part in doctor.json nodes.json faults.json cluster/status.json \
+    drover.conf; do
 	tar -xOzf "$work/bundle.tar.gz" "drover-bundle/$part" | finds n1 ||
 	    fail "the bundle lacks $part"
 done
