@@ -73,18 +73,6 @@ read_standard_input(char **body)
 	return 0;
 }
 
-static int
-print_answer(const struct ctl_options *options, const struct answer *answer)
-{
-	json_t *document;
-	int status = act_status(options, answer, &document), written;
-
-	fwrite(answer->body, 1, answer->length, stdout);
-	written = act_flush();
-	json_decref(document);
-	return status != 0 ? status : written;
-}
-
 int
 act_api(struct session *session, const struct ctl_options *options)
 {
@@ -94,7 +82,9 @@ act_api(struct session *session, const struct ctl_options *options)
 	struct client_request request = { .method = method,
 		.target = target, .body = given };
 	struct answer answer = { 0 };
+	json_t *document = NULL;
 	int status = read_method(options->call.arguments[0], method);
+	int written = 0;
 
 	if (status == 0)
 		status = read_path(options->call.arguments[1], target);
@@ -104,9 +94,13 @@ act_api(struct session *session, const struct ctl_options *options)
 	}
 	if (status == 0)
 		status = session_ask(session, &request, &answer);
-	if (status == 0)
-		status = print_answer(options, &answer);
+	if (status == 0) {
+		status = act_status(options, &answer, &document);
+		fwrite(answer.body, 1, answer.length, stdout);
+		written = act_flush();
+	}
+	json_decref(document);
 	answer_release(&answer);
 	free(body);
-	return status;
+	return status != 0 ? status : written;
 }

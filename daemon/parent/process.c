@@ -19,16 +19,9 @@
 /* Messages read per call, so that one child cannot starve the others. */
 #define MESSAGES_MAX	64
 
-struct process_entry {
-	const char	*name;
-	const char	*program;
-	unsigned long	 descriptors;
-	enum process_user user;
-};
-
-static const struct process_entry entries[PROCESSES] = {
-#define PROCESS(name, program, descriptors, user, help)			\
-	{ #name, program, descriptors, user },
+static const struct process entries[PROCESSES] = {
+#define PROCESS(word, file, limit, who, help)				\
+	{ .name = #word, .program = file, .descriptors = limit, .user = who },
 #include "parent/processes.def"
 #undef PROCESS
 };
@@ -61,11 +54,7 @@ void
 process_init(struct process *process, enum process_index index,
     const struct process_setup *setup)
 {
-	memset(process, 0, sizeof(*process));
-	process->name = entries[index].name;
-	process->program = entries[index].program;
-	process->descriptors = entries[index].descriptors;
-	process->user = entries[index].user;
+	*process = entries[index];
 	process->setup = setup;
 	process->control = -1;
 	/* Restart the router quickly, because clients are waiting. */
