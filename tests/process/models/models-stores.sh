@@ -1,6 +1,7 @@
 #!/bin/bash
 # Each Ollama's store is found without configuration.  A copy reports why it
-# failed, checks the free space, and survives a restart of the receiver.
+# failed, checks the free space, and survives a restart of the receiver.  The
+# energy of the mock GPUs of n1 is charged to a client of n2.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/placement-library.sh"
 
@@ -9,7 +10,10 @@ other=$real_url
 real_start ollama 0 "OLLAMA_MODELS=$work/n1-models"
 real_post /api/copy '{"source": "tiny", "destination": "shared"}'
 url_of[n1]=$real_url
-found_cluster transfers: '  bandwidth: 0B' scrub: '  interval: 2s' \
+collect_lines="  nvml_library: $DROVER_BUILD/tests/libfake-nvml-new.so
+  kernel_log: /dev/null" \
+    found_cluster transfers: '  bandwidth: 0B' scrub: '  interval: 2s' \
+    usage: '  energy_price: 320' \
     backends: '  - name: ollama' "    url: $real_url" \
     '  - name: other' "    url: $other"
 node_with_ollama n2 two
@@ -52,6 +56,9 @@ restart_n2 moved
 await 30 'n2 to see the model' has n2 models \
     '.models | any(.name == "shared:latest")'
 
+curl -sSf "http://$(router_of n2)/api/generate" -o "$work/answer" \
+    -d '{"model": "shared", "prompt": "a", "options": {"num_predict": 4}}'
+
 manifest=$work/n1-models/manifests/registry.ollama.ai/library/shared/latest
 cp "$manifest" "$work/manifest"
 jq -c '.layers[0].size = 900000000000000' "$work/manifest" >"$manifest"
@@ -85,3 +92,12 @@ grep -q 'waiting for Ollama to restart' "$work/pull.log" ||
     fail 'the pull did not wait'
 [ "$(grep -c 'msg="downloading' "$work/server.log")" = 1 ] ||
     fail 'the small files were pulled instead of uploaded'
+
+await 60 'the energy to be reported' has n2 usage '.usage | any(.model ==
+    "shared" and .requests == 1 and .estimated_wh > 0 and
+    (.estimated_cost / .estimated_wh * 100 | round) == 32)'
+ctl n2 usage | tee "$work/usage.log" | finds 'est. Wh  *est. cost' ||
+    fail 'the table has no energy'
+ctl n2 usage --csv | tee "$work/csv.log" |
+    finds '"shared",.*,[0-9]*[.][0-9]*,[0-9]*[.][0-9]*,' ||
+    fail 'the CSV has no energy'
