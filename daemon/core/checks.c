@@ -33,7 +33,7 @@ on_result(void *context, int status, const char *output)
 {
 	struct check *check = context;
 	int length = (int)strcspn(output, "|");
-	char state[32] = "UNKNOWN";
+	char state[40] = "UNKNOWN";
 
 	while (length > 0 && output[length - 1] == ' ')
 		length--;
