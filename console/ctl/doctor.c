@@ -299,7 +299,8 @@ check_cluster(struct doctor *doctor, const struct config *config)
 		report(doctor, WARNING, "clocks", "", "run chronyd or "
 		    "systemd-timesyncd", "this node's clock is unsynchronized");
 	EACH_ROW("nodes") {
-		if (is(row, "here", "yes") || !is(row, "state", "up"))
+		if (is(row, "here", "yes") || !is(row, "state", "up") ||
+		    is(row, "agentless", "yes"))
 			continue;
 		json_object_set(addresses, json_get_text(row, "router"),
 		    json_object_get(row, "name"));

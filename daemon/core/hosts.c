@@ -15,8 +15,9 @@
 #include "lib/hash.h"
 #include "lib/time_scale.h"
 
-/* A host is suspect for this long, so that a server restart is not a fault. */
-#define SUSPECT_NS	(policy_time(30000) * NS_PER_MS)
+/* A host is suspect for this long, because it may be busy or restarting. */
+#define DOWN_MS		30000
+#define AWAY_MS		10000
 /* The router's statistics need a backend name that is unique on this node. */
 #define BACKEND_FORMAT	"%.28s-server"
 #define BACKEND_BYTES	40
@@ -97,21 +98,22 @@ hosts_find_backend(const struct core *core, const char *name)
 /* Return the new state of a host whose row still has the previous state. */
 static enum drover_node_state
 judge_host(const struct drover_node_row *row, const struct row_node *host,
-    const struct backend_status *status)
+    const struct backend_status *status, int64_t now_ns)
 {
+	enum drover_node_state absent = host->intermittent ?
+	    DROVER_NODE_STATE_AWAY : DROVER_NODE_STATE_DOWN;
+
 	if (status->state == DROVER_BACKEND_STATE_UNKNOWN ||
 	    status->first_round)
 		return row->state;
 	if (status->state == DROVER_BACKEND_STATE_UP ||
 	    status->state == DROVER_BACKEND_STATE_LOADING)
 		return DROVER_NODE_STATE_UP;
-	if (host->intermittent)
-		return DROVER_NODE_STATE_AWAY;
-	return host->state == NODE_DOWN ||
-	    row->state == DROVER_NODE_STATE_DOWN ||
-	    (row->state == DROVER_NODE_STATE_SUSPECT &&
-	    row->sampled - row->state_since >= SUSPECT_NS) ?
-	    DROVER_NODE_STATE_DOWN : DROVER_NODE_STATE_SUSPECT;
+	if (host->state == NODE_DOWN || row->state == absent)
+		return absent;
+	return row->state == DROVER_NODE_STATE_SUSPECT &&
+	    now_ns - row->state_since >= policy_time(host->intermittent ?
+	    AWAY_MS : DOWN_MS) * NS_PER_MS ? absent : DROVER_NODE_STATE_SUSPECT;
 }
 
 static int
@@ -136,7 +138,7 @@ add_host_rows(struct core *core, const struct row_node *host,
 	row.in_flight = fmax(0, router_reader_in_flight(&core->router,
 	    status->name));
 	row.state = (uint8_t)judge_host(before != NULL ? before : &row, host,
-	    status);
+	    status, row.sampled);
 	row.state_since = before != NULL && before->state == row.state ?
 	    before->state_since : row.sampled;
 	COPY(row.name, host->name);
@@ -145,11 +147,12 @@ add_host_rows(struct core *core, const struct row_node *host,
 	COPY(row.model, model != NULL ? model : "");
 	row_of_backend(&backend, status, host->name);
 	backend.repair = DROVER_REPAIR_AGENTLESS;
-	/* As for any node, an outage is reported for the node alone. */
-	if (row.state != DROVER_NODE_STATE_UP) {
+	if (row.state != DROVER_NODE_STATE_UP)
 		COPY(row.state_reason, status->message);
+	/* As for any node, an outage is reported for the node alone. */
+	if (status->state == DROVER_BACKEND_STATE_DOWN ||
+	    status->state == DROVER_BACKEND_STATE_ERROR)
 		backend.state = DROVER_BACKEND_STATE_UNKNOWN;
-	}
 	error = table_image_name(nodes, row.name, &row, NULL);
 	/* The models of a host that is away must not count as unavailable. */
 	if (error != 0 || row.state == DROVER_NODE_STATE_AWAY ||

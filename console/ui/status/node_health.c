@@ -18,8 +18,8 @@ unsigned int
 node_health_severity(const struct drover_node_row *node)
 {
 	unsigned int least = DROVER_SEVERITY_INFO;
-	bool serves = node->drain == DROVER_NODE_DRAIN_NONE ||
-	    node->drain == DROVER_NODE_DRAIN_WAITING;
+	bool serves = (node->drain == DROVER_NODE_DRAIN_NONE ||
+	    node->drain == DROVER_NODE_DRAIN_WAITING) && !node->intermittent;
 
 	if (serves && node->state == DROVER_NODE_STATE_DOWN)
 		least = DROVER_SEVERITY_MAJOR;

@@ -274,7 +274,7 @@ put_backends(const struct model *model, const struct drover_node_row *node,
 		if (row != NULL && strcmp(row->node, node->name) == 0)
 			node_backend_draw(model, row, rows->grid, rows->y++, 0);
 	}
-	if (rows->y == first && node_health_is_up(node))
+	if (rows->y == first && node_health_is_up(node) && !node->agentless)
 		put_line(rows, ROLE_DIM,
 		    "no model server found; see backend in "
 		    "drover.conf(5)");
@@ -285,9 +285,10 @@ put_identity(const struct drover_node_row *node, struct rows *rows)
 {
 	char line[LINE_BYTES];
 
-	snprintf(line, sizeof(line), "%s  droverd %s  %s%s%s", node->system,
-	    node->version, node->address, node->zone[0] != '\0' ? "  in " :
-	    "", node->zone);
+	snprintf(line, sizeof(line), "%s  %s %s  %s%s%s", node->system,
+	    node->agentless ? "watched by" : "droverd",
+	    node->agentless ? node->router : node->version, node->address,
+	    node->zone[0] != '\0' ? "  in " : "", node->zone);
 	put_line(rows, ROLE_DIM, line);
 }
 

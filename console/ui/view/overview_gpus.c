@@ -171,9 +171,7 @@ draw_row(const struct meters *meters, struct meter_widths width,
 	if (meters->host != NULL) {
 		x += 2 + sign_draw(node_health_sign(meters->host), grid, y, x,
 		    end - x);
-		snprintf(text, sizeof(text), "no droverd, via %s",
-		    meters->host->router);
-		grid_text(grid, y, x, end - x, ROLE_DIM, text);
+		grid_text(grid, y, x, end - x, ROLE_DIM, meters->host->system);
 		return;
 	}
 	grid_text(grid, y, x, width.label - 1, ROLE_DIM, meters->label);

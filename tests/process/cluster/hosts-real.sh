@@ -47,6 +47,7 @@ has_history() {
 	    EPOCHSECONDS - 300))" 'any(.values[] | .. | numbers; . > 0)'
 }
 await 120 "tokens in the history" has_history
+await 120 "a graph" "$bin/drovergraph" -d "$work/n3/run" mac:tokens
 
 echo "no request fails while the watcher changes on purpose"
 ctl n1 drain n1 -r test -y

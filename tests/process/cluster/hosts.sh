@@ -36,6 +36,7 @@ await 30 "n1 to be ready" has n1 cluster/status '.state.feature_level >= 17'
 ctl n1 host add pc "http://127.0.0.1:$port/v1"
 host_is n1 ".address == \"http://127.0.0.1:$port\"" || fail "pc is not listed"
 await 30 "pc to serve" serves n1
+! output_has 'connect to pc' ctl n1 doctor || fail "doctor probes pc"
 refused 'invalid address "pc:99999"' host add other pc:99999
 refused 'invalid host name' host add 10.0.0.1:11434 mac
 refused 'n1 runs droverd' host add n1 127.0.0.1:9
