@@ -27,14 +27,15 @@ has_booted()
 }
 
 # systemd needs a cgroup of its own in each hierarchy that tracks processes.
+# They share a name, because systemd-nspawn copies it from one to the other.
 boot()
 {
-	local directory
+	local cgroup=drover-test-$RANDOM$RANDOM directory
 
 	cgroups=()
 	for directory in /sys/fs/cgroup{,/systemd,/unified}; do
 		[ ! -e "$directory/cgroup.procs" ] ||
-		    cgroups+=("$directory/drover-test-$RANDOM$RANDOM")
+		    cgroups+=("$directory/$cgroup")
 	done
 	mount -t proc proc /proc
 	# This view of the root lacks the mounts that chroot needs.
