@@ -24,7 +24,8 @@ mkdir -m 0700 "$engine/xdg"
 mkdir "$work/home"
 chmod 0755 "$work"
 chown -R daemon: "$engine" "$work/home"
-cd "$work"
+cd "$work" || exit
+# shellcheck disable=SC2034 # podman.sh reads it.
 as_owner=(setpriv --reuid daemon --regid daemon --clear-groups
     env "HOME=$engine" "XDG_RUNTIME_DIR=$engine/xdg")
 podman_start
@@ -59,13 +60,14 @@ rmdir "$work/run" "$work/state"
 start droverd setpriv --no-new-privs --bounding-set "-all${rights,,}" \
     /run/bin/droverd --service --user nobody --router-user nobody \
     -f "$work/drover.conf" -r "$work/run" -s "$work/state"
+# shellcheck disable=SC2034 # finish reads it.
 droverd=$last
 await 60 "the server's processes to be measured" backend_has \
     '.repair == "container" and .message == "" and .models_loaded == 1'
 output_has 'Listening on' "$ctl" logs n1/ollama -l 1000 ||
     fail "the log is missing: $("$ctl" logs n1/ollama 2>&1)"
-await 30 "the host path of the store" eval '"$ctl" -j nodes |
-    jq -e ".nodes[0].model_store == \"$work/home/models\""'
+await 30 "the host path of the store" grep -qF \
+    "filesystem/models: $work/home/models " "$work/droverd.log"
 
 # No command line leads to the server, so only the engine can identify it.
 kill -STOP "$(pod inspect -f '{{.State.Pid}}' ollama)"
