@@ -399,6 +399,26 @@ check_idle_stop(const struct config *config, const struct origin *origin,
 		    "without models and spread", i);
 }
 
+static void
+check_suspend(const struct config *config, const struct origin *origin,
+    struct complaints *complaints)
+{
+#define OCTET	"[[:xdigit:]][[:xdigit:]]"
+#define NEXT	"[-:]" OCTET
+	const char *mac = config->node.mac;
+
+	if (mac[0] != '\0' &&
+	    fnmatch(OCTET NEXT NEXT NEXT NEXT NEXT, mac, 0) != 0)
+		complain(complaints, mark_of(origin, "node.mac"),
+		    "node.mac: \"%s\" is not a MAC address; allowed: six "
+		    "hexadecimal bytes, such as 3c:7c:3f:1e:a2:05", mac);
+	if (config->node.idle_suspend_ms > 0 &&
+	    (mac[0] == '\0' || config->rpc.head[0] != '\0'))
+		complain(complaints, mark_of(origin, "node.idle_suspend"),
+		    "node.idle_suspend: the node could not be woken; allowed: "
+		    "only with node.mac, and without rpc.head");
+}
+
 /* List the knobs that apply to the backend, as "slots, kv, context". */
 static void
 list_knobs(const struct config_backend_entry *backend, char *text, size_t size)
@@ -555,6 +575,7 @@ rules_check(const struct config *config, const struct origin *origin,
 		}
 	}
 	check_library(config, origin, complaints);
+	check_suspend(config, origin, complaints);
 	check_listen(config, origin, complaints);
 	check_certificate(config, origin, complaints);
 	check_file(complaints, mark_of(origin, "telemetry.headers"),

@@ -158,6 +158,10 @@ struct core {
 	uint64_t			 audited_ms;
 	/* Log index of the last late drain whose requests were reported. */
 	int64_t				 leftovers;
+	/* When the node was last in use and last checked, in CLOCK_BOOTTIME. */
+	int64_t				 used_ms, checked_ms;
+	/* The node has been idle for node.idle_suspend. */
+	bool				 idle;
 	/* drain_next.c has a proposal outstanding. */
 	bool				 drain_next;
 };
@@ -190,6 +194,8 @@ void	drain_next_poll(struct core *core);
 void	sleep_update_backend(void *core, struct backend_entry *entry,
 	    struct backend_status *status);
 void	sleep_task_done(void *core, const struct effector_message *result);
+/* Update core->idle, and wake the nodes that requests wait for. */
+void	sleep_update_nodes(struct core *core);
 
 /* hosts.c: read the latest polls, and add the hosts' rows to core->own. */
 void	hosts_sample(struct core *core);

@@ -93,6 +93,9 @@ set_node_row(struct core *core)
 	if (model != NULL)
 		snprintf(row.model, sizeof(row.model), "%.63s", model);
 	row.state = DROVER_NODE_STATE_UP;
+	if (core->idle)
+		str_copy(row.idle_mac, sizeof(row.idle_mac),
+		    core->config->node.mac);
 	row.severity = (uint8_t)worst_severity(core);
 	row_of_drain(&row, &core->shared);
 	image = &core->own[DROVER_TABLE_NODE];

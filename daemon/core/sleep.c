@@ -1,10 +1,15 @@
 /*
  * Stops the idle backends of this node, and starts them again when a router
- * reports requests that wait for them; see drover-sleep(7).  Like routing, this
- * needs no leader, so it uses the published rows and not the shared state.
+ * reports requests that wait for them.  Wakes suspended nodes likewise; see
+ * drover-sleep(7).  Like routing, this needs no leader, so it uses the
+ * published rows and not the shared state.
  */
+#include <ifaddrs.h>
+#include <net/if.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <drover/rows.h>
 
@@ -12,11 +17,14 @@
 #include "lib/str.h"
 #include "lib/time_scale.h"
 #include "lib/util.h"
+#include "rules/absence.h"
 #include "rules/plan.h"
 
 /* Time for all routers to learn that a backend is asleep before it stops. */
 #define CLOSING_MS	(policy_time(2000) + 1000)
 #define STOPPING_MS	60000
+#define MAC_BYTES	6
+#define WAKE_PORT	9
 
 #define PUBLISHED(core, NAME)						\
 	publisher_table(&(core)->publisher, DROVER_TABLE_##NAME)
@@ -149,9 +157,12 @@ sleep_update_backend(void *context, struct backend_entry *entry,
 	/* This clock stops while the machine is suspended. */
 	int64_t now_ms = (int64_t)uv_now(&core->loop);
 	size_t index = (size_t)(entry - core->backends.entries);
+	bool used = was_used(entry, status) || sleep->phase == SLEEP_STARTING;
 	enum sleep_phase phase;
 
-	if (was_used(entry, status) || sleep->used_ms == 0 ||
+	if (used)
+		core->used_ms = core->sample.boottime_ns / NS_PER_MS;
+	if (used || sleep->used_ms == 0 ||
 	    status->state != DROVER_BACKEND_STATE_UP)
 		sleep->used_ms = now_ms;
 	phase = next_phase(core, entry, status,
@@ -193,4 +204,78 @@ sleep_task_done(void *context, const struct effector_message *result)
 		enter_phase(&entry->sleep, SLEEP_AWAKE,
 		    (int64_t)uv_now(&core->loop));
 	}
+}
+
+/* Broadcast a magic packet: six bytes 0xff, then the address 16 times. */
+static void
+send_wake_packet(const char *mac)
+{
+	struct sockaddr_in to, mask;
+	unsigned char packet[17 * MAC_BYTES];
+	struct ifaddrs *all = NULL, *one;
+	int on = 1, fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	size_t i;
+
+	for (i = 0; i < sizeof(packet); i++)
+		packet[i] = i < MAC_BYTES ? 0xff :
+		    (unsigned char)strtoul(mac + 3 * (i % MAC_BYTES), NULL, 16);
+	(void)setsockopt(fd, SOL_SOCKET, SO_BROADCAST, &on, sizeof(on));
+	(void)getifaddrs(&all);
+	for (one = all; one != NULL; one = one->ifa_next) {
+		if ((one->ifa_flags & IFF_BROADCAST) == 0 ||
+		    one->ifa_addr == NULL ||
+		    one->ifa_addr->sa_family != AF_INET)
+			continue;
+		memcpy(&to, one->ifa_addr, sizeof(to));
+		memcpy(&mask, one->ifa_netmask, sizeof(mask));
+		to.sin_addr.s_addr |= ~mask.sin_addr.s_addr;
+		to.sin_port = htons(WAKE_PORT);
+		(void)sendto(fd, packet, sizeof(packet), MSG_DONTWAIT,
+		    (struct sockaddr *)&to, sizeof(to));
+	}
+	freeifaddrs(all);
+	close(fd);
+}
+
+/* Return true if this node's router has clients, or a model is being copied. */
+static bool
+is_routing(struct core *core)
+{
+	const struct drover_transfer_row *transfer;
+	const struct drover_queue_row *queue;
+	bool busy = false;
+
+	TABLE_IMAGE_EACH(queue, &core->own[DROVER_TABLE_QUEUE])
+		busy |= queue->waiting + queue->in_flight > 0 ||
+		    queue->request_rate > 0;
+	TABLE_IMAGE_EACH(transfer, PUBLISHED(core, TRANSFER))
+		busy |= transfer->state == DROVER_TRANSFER_STATE_RUNNING;
+	return busy;
+}
+
+void
+sleep_update_nodes(struct core *core)
+{
+	int64_t limit_ms = (int64_t)core->config->node.idle_suspend_ms;
+	int64_t now_ms = core->sample.boottime_ns / NS_PER_MS;
+	const struct drover_node_row *node;
+	size_t i;
+
+	/* Every node sends, since only some may share the sleeper's network. */
+	TABLE_IMAGE_EACH(node, PUBLISHED(core, NODE))
+		if (node->state == DROVER_NODE_STATE_ASLEEP &&
+		    str_has_prefix(node->state_reason, ABSENCE_ASLEEP) &&
+		    service_is_awaited(PUBLISHED(core, QUEUE), node->name,
+		    NULL))
+			send_wake_packet(node->state_reason +
+			    strlen(ABSENCE_ASLEEP));
+	/* A gap between samples means that the machine has just resumed. */
+	if (limit_ms == 0 || is_routing(core) || now_ms - core->checked_ms >
+	    (int64_t)core->config->collect.interval_ms + CLOSING_MS)
+		core->used_ms = now_ms;
+	core->checked_ms = now_ms;
+	core->idle = now_ms - core->used_ms > limit_ms;
+	for (i = 0; core->idle && i < core->backends.shown; i++)
+		core->idle = !must_stay_awake(core,
+		    core->backends.statuses[i].name);
 }

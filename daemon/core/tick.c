@@ -73,6 +73,7 @@ take_sample(struct core *core)
 	gpu_holders_update(&core->holders, &core->gpus, &core->backends);
 	hosts_sample(core);
 	energy_sample(core);
+	sleep_update_nodes(core);
 	summary_of_backends(sample, core->backends.statuses,
 	    core->backends.shown);
 	if (sample->boottime_ns - core->processes_measured_ns >=

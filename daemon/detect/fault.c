@@ -69,6 +69,13 @@ fault_kind_is_placement(int64_t number)
 }
 
 bool
+fault_kind_is_routine(int64_t number)
+{
+	return fault_kind_is_placement(number) || number == FAULT_TUNE_TRIAL ||
+	    number == FAULT_NODE_IDLE;
+}
+
+bool
 fault_class_matches(const char *pattern, const char *class)
 {
 	return fnmatch(pattern, class, 0) == 0 ||

@@ -48,6 +48,8 @@ const struct fault_kind *fault_kind_by_name(const char *name);
 bool	fault_kind_is_predicted(unsigned int number);
 /* Return true for a class that concerns model placement. */
 bool	fault_kind_is_placement(int64_t number);
+/* Return true for a class that starts routine work instead of a repair. */
+bool	fault_kind_is_routine(int64_t number);
 /*
  * Match a class against the fnmatch(3) pattern of a policy or receiver.  For
  * compatibility, a pattern for node.down also matches node.isolated.

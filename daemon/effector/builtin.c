@@ -18,6 +18,7 @@ static const struct builtin builtins[] = {
 	{ "backend.reload", backend_reload, NULL },
 	{ "backend.stop", backend_stop, NULL },
 	{ "backend.wake", backend_wake, NULL },
+	{ "node.suspend", node_suspend, NULL },
 	{ "tune.try", tune_try, NULL },
 	{ "tune.keep", tune_keep, NULL },
 	{ "tune.undo", tune_undo, NULL },

@@ -97,6 +97,7 @@ builtin_function	backend_start;
 builtin_function	backend_reload;
 builtin_function	backend_stop;
 builtin_function	backend_wake;
+builtin_function	node_suspend;
 builtin_function	model_load;
 builtin_function	model_keep;
 builtin_function	model_load_probe;

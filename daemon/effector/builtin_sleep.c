@@ -1,4 +1,4 @@
-/* Stops idle backends and starts them on demand; see drover-sleep(7). */
+/* Stops and starts backends, and suspends the machine; see drover-sleep(7). */
 #include <unistd.h>
 
 #include "effector/builtin.h"
@@ -42,4 +42,14 @@ int
 backend_wake(const struct builtin_case *asked)
 {
 	return control_backend(asked, true);
+}
+
+/* The option makes systemctl refuse while a user is logged in. */
+int
+node_suspend(const struct builtin_case *asked)
+{
+	if (asked->config->node.idle_suspend_ms == 0)
+		return builtin_say(STEP_CODE_REFUSED,
+		    "node.idle_suspend is not set");
+	return run_systemctl("--check-inhibitors=yes", "suspend", NULL);
 }

@@ -77,12 +77,11 @@ is_informational(int64_t class)
 	return kind != NULL && kind->severity == DROVER_SEVERITY_INFO;
 }
 
-/* Ignore informational faults, except for idle replicas and tuning trials. */
+/* Ignore informational faults, except for those that start routine work. */
 bool
 planner_ignores(int64_t class)
 {
-	return is_informational(class) && class != FAULT_PLACEMENT_IDLE &&
-	    class != FAULT_TUNE_TRIAL;
+	return is_informational(class) && !fault_kind_is_routine(class);
 }
 
 /*
@@ -119,9 +118,8 @@ check_history(const struct planner_case *asked, enum strategy_number strategy)
 		if (!belongs_to_fault(asked, plan) ||
 		    plan->strategy != (int64_t)strategy)
 			continue;
-		/* Placement and tuning may have no other strategy to try. */
-		if ((fault_kind_is_placement(plan->class) ||
-		    plan->class == FAULT_TUNE_TRIAL) &&
+		/* Routine work may have no other strategy to try. */
+		if (fault_kind_is_routine(plan->class) &&
 		    asked->now_ms - plan->end_ms >= PLANNER_REJECTED_MS)
 			continue;
 		if (is_failure(plan))
@@ -355,8 +353,7 @@ count_attempts(const struct planner_case *asked)
 	int64_t count = 0;
 	size_t i;
 
-	if (fault_kind_is_placement(fault->class) ||
-	    fault->class == FAULT_TUNE_TRIAL)
+	if (fault_kind_is_routine(fault->class))
 		return 0;
 	for (i = 0; i < model_count(asked->model, ROW_TABLE_PLAN); i++) {
 		plan = model_at(asked->model, ROW_TABLE_PLAN, i);

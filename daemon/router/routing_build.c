@@ -170,6 +170,8 @@ make_backend(struct schedule_backend *built,
 		return;
 	str_copy(built->zone, sizeof(built->zone), node->zone);
 	built->leaves = is_drained(node);
+	if (node->state == DROVER_NODE_STATE_ASLEEP)
+		built->sleep = SCHEDULE_SUSPENDED;
 }
 
 /* A group is drained or out of service if any of its members is. */

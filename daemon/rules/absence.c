@@ -1,20 +1,32 @@
 #include "rules/absence.h"
 
-#include <string.h>
+#include "lib/str.h"
+#include "rules/strategy.h"
 
-static bool
-says_cut_off(const char *reason)
+bool
+absence_is_asleep(const struct row_node *node)
 {
-	return strncmp(reason, ABSENCE_CUT_OFF, strlen(ABSENCE_CUT_OFF)) == 0;
+	return node != NULL && node->state == NODE_DOWN &&
+	    str_has_prefix(node->state_reason, ABSENCE_ASLEEP);
+}
+
+const struct row_plan *
+absence_suspension(const struct cluster_state *model, const char *node)
+{
+	const struct row_plan *plan = model_plan_on(model, node);
+
+	return plan != NULL && plan->strategy == STRATEGY_NODE_SUSPEND ? plan :
+	    NULL;
 }
 
 /* Returns FAULT_NONE unless the node is known to be down or isolated. */
 static enum fault_class
 classify_node(const struct row_node *node)
 {
-	if (node->state != NODE_SUSPECT && node->state != NODE_DOWN)
+	if ((node->state != NODE_SUSPECT && node->state != NODE_DOWN) ||
+	    absence_is_asleep(node))
 		return FAULT_NONE;
-	if (says_cut_off(node->state_reason))
+	if (str_has_prefix(node->state_reason, ABSENCE_CUT_OFF))
 		return FAULT_NODE_ISOLATED;
 	return node->state == NODE_DOWN ? FAULT_NODE_DOWN : FAULT_NONE;
 }
@@ -46,7 +58,10 @@ bool
 absence_is_news(const struct cluster_state *model,
     const struct row_node *node, int64_t state, const char *reason)
 {
+	if (absence_is_asleep(node) && !str_has_prefix(reason, ABSENCE_ASLEEP))
+		return true;
 	return state != node->state || (state == NODE_SUSPECT &&
 	    model_meta(model)->feature_level >= MODEL_FEATURE_LEARNING &&
-	    says_cut_off(reason) && !says_cut_off(node->state_reason));
+	    str_has_prefix(reason, ABSENCE_CUT_OFF) &&
+	    !str_has_prefix(node->state_reason, ABSENCE_CUT_OFF));
 }

@@ -14,9 +14,16 @@
 
 /* Prefix of an isolated node's state reason, since MODEL_FEATURE_LEARNING. */
 #define ABSENCE_CUT_OFF	"cut off"
+/* Prefix of a suspended node's state reason.  Its MAC address follows. */
+#define ABSENCE_ASLEEP	"suspended while idle; Wake-on-LAN address "
 /* Grace period in which a lost link can reconnect without raising a fault. */
 #define ABSENCE_PATH_MS	10000
 
+/* Return whether the node is down because a plan has suspended it. */
+bool	absence_is_asleep(const struct row_node *node);
+/* Return the plan that is suspending the node, or NULL. */
+const struct row_plan *absence_suspension(const struct cluster_state *model,
+	    const char *node);
 /* Return whether the class is node.down or node.isolated. */
 bool	absence_is_class(int64_t class);
 /* Return the class of fault to raise for the node, or FAULT_NONE. */
@@ -28,7 +35,8 @@ enum fault_class absence_class(const struct row_node *node, int64_t now_ms);
 bool	absence_stands(const struct row_node *node, int64_t class);
 /*
  * Return whether the observation needs a log entry: either the state has
- * changed, or a suspect node has turned out to be isolated.
+ * changed, a suspect node has turned out to be isolated, or a suspended node
+ * has failed to wake.
  */
 bool	absence_is_news(const struct cluster_state *model,
 	    const struct row_node *node, int64_t state, const char *reason);

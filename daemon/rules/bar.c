@@ -27,10 +27,9 @@ has_bar(int64_t class)
 	case FAULT_MODEL_MISMATCH:
 	case FAULT_MODEL_UNREADABLE:
 	case FAULT_MODEL_UNAVAILABLE:
-	case FAULT_TUNE_TRIAL:
 		return false;
 	default:
-		return !fault_kind_is_placement(class);
+		return !fault_kind_is_routine(class);
 	}
 }
 

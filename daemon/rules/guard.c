@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "lib/util.h"
+#include "rules/absence.h"
 #include "rules/apply.h"
 #include "rules/drains.h"
 #include "rules/fault.h"
@@ -73,6 +74,7 @@ stops_a_node(const struct guard_case *input)
 {
 	return has_operation(input, OPERATION_NODE_REBOOT) ||
 	    has_operation(input, OPERATION_NODE_FENCE) ||
+	    has_operation(input, OPERATION_NODE_SUSPEND) ||
 	    has_operation(input, OPERATION_REPLICA_REPAIR);
 }
 
@@ -478,11 +480,12 @@ check_disk(const struct guard_case *input)
 	return denied(GUARD_DISK, room->value, GUARD_DISK_MIB);
 }
 
-/* Return whether the node went down without having been drained. */
+/* Return whether the node went down without being drained or suspended. */
 static bool
 has_vanished(const struct row_node *node)
 {
-	return node->state == NODE_DOWN && !drain_takes(node);
+	return node->state == NODE_DOWN && !drain_takes(node) &&
+	    !absence_is_asleep(node);
 }
 
 /*

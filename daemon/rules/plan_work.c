@@ -53,8 +53,7 @@ bool
 plan_is_attempt(const struct row_plan *plan)
 {
 	return !plan_is_asked(plan) && plan->strategy != STRATEGY_WATCH &&
-	    plan->strategy != STRATEGY_TUNE &&
-	    !fault_kind_is_placement(plan->class);
+	    !fault_kind_is_routine(plan->class);
 }
 
 /*

@@ -105,7 +105,8 @@ enum schedule_affinity {
 enum schedule_sleep {
 	SCHEDULE_AWAKE,
 	SCHEDULE_WAKING,
-	SCHEDULE_STOPPED
+	SCHEDULE_STOPPED,
+	SCHEDULE_SUSPENDED	/* its whole node is asleep */
 };
 
 /*

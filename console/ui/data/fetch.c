@@ -101,6 +101,7 @@ fetch_start(struct fetch *fetch, struct graph *graph, const struct model *model,
 			hung = model->liveness == DROVER_WRITER_HUNG;
 			lost = node != NULL && (hung ||
 			    node->state == DROVER_NODE_STATE_SUSPECT ||
+			    node->state == DROVER_NODE_STATE_ASLEEP ||
 			    node->state == DROVER_NODE_STATE_DOWN);
 			if (lost)
 				curve->partial = UNREACHABLE;

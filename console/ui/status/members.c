@@ -32,6 +32,8 @@ member_sign(const struct model *model, const struct drover_member_row *member)
 	unsigned int kind = quorum_kind(model, member);
 	bool standby = kind != DROVER_MEMBER_KIND_VOTER;
 
+	if (state == DROVER_NODE_STATE_ASLEEP)
+		return sign;
 	/* Show the role too, since a lost voter matters more than a standby. */
 	if (state == DROVER_NODE_STATE_DOWN ||
 	    state == DROVER_NODE_STATE_SUSPECT) {
@@ -53,6 +55,8 @@ certificate_s(const struct model *model, const struct drover_member_row *member)
 bool
 member_is_ill(const struct model *model, const struct drover_member_row *member)
 {
+	if (quorum_node_state(model, member) == DROVER_NODE_STATE_ASLEEP)
+		return false;
 	return member->problem[0] != '\0' || member->disk_full ||
 	    member->diverged || member->leader[0] == '\0' ||
 	    quorum_node_state(model, member) == DROVER_NODE_STATE_SUSPECT ||

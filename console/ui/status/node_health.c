@@ -36,6 +36,7 @@ rank_state(const struct drover_node_row *node)
 	case DROVER_NODE_STATE_UP:
 		return 5;
 	case DROVER_NODE_STATE_DRAIN:
+	case DROVER_NODE_STATE_ASLEEP:
 		return 4;
 	case DROVER_NODE_STATE_UNKNOWN:
 		return 3;
@@ -63,6 +64,7 @@ node_health_is_up(const struct drover_node_row *node)
 {
 	return node->state != DROVER_NODE_STATE_DOWN &&
 	    node->state != DROVER_NODE_STATE_SUSPECT &&
+	    node->state != DROVER_NODE_STATE_ASLEEP &&
 	    node->state != DROVER_NODE_STATE_UNKNOWN;
 }
 

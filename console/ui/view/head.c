@@ -17,7 +17,7 @@
 #define WIDE		100
 /* Warn when the data from other nodes is older than this. */
 #define OLD_NS		(INT64_C(10) * NS_PER_S)
-#define STATES		7
+#define STATES		8
 #define STATES_LEAST	8	/* columns needed for "1 down" and more */
 #define CLUSTER_WIDTH	16
 
@@ -148,7 +148,8 @@ states_text(const struct totals *sum, bool whole, char *text, size_t size)
 	static const unsigned int order[STATES] = {DROVER_NODE_STATE_UP,
 		DROVER_NODE_STATE_DOWN, DROVER_NODE_STATE_SUSPECT,
 		DROVER_NODE_STATE_QUARANTINE, DROVER_NODE_STATE_DRAIN,
-		DROVER_NODE_STATE_AWAY, DROVER_NODE_STATE_UNKNOWN};
+		DROVER_NODE_STATE_AWAY, DROVER_NODE_STATE_ASLEEP,
+		DROVER_NODE_STATE_UNKNOWN};
 	bool all_up = sum->by_state[DROVER_NODE_STATE_UP] == sum->nodes;
 	int i, length;
 

@@ -1,5 +1,6 @@
 /* Collects the information about each node that the leader's tasks need. */
 #include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,6 +9,8 @@
 #include "core/publish/publish.h"
 #include "core/serving/service.h"
 #include "core/state/leader_tasks.h"
+#include "rules/absence.h"
+#include "rules/plan.h"
 
 static enum node_member
 get_member_kind(const struct consensus_server *servers, size_t count,
@@ -75,6 +78,41 @@ group_requests(const struct cluster *cluster, const char *name)
 	    DROVER_TABLE_BACKEND), name);
 }
 
+/*
+ * Return true and set the node's reason if it is unreachable because a plan has
+ * suspended it.  The reason changes if the node does not wake in time.
+ */
+static bool
+explain_sleep(const struct cluster *cluster, struct peers_node *node,
+    const struct row_node *row)
+{
+	const struct cluster_state *model = cluster->shared->model;
+	int64_t now_ms = (int64_t)uv_now(cluster->loop);
+	int64_t limit_ms = (int64_t)cluster->config->router.wake_time_ms;
+	const struct row_plan *plan;
+
+	if (!absence_is_asleep(row) && node->woken_ms == 0) {
+		plan = absence_suspension(model, node->name);
+		if (plan == NULL || row->state == NODE_DOWN ||
+		    model_step(model, plan->id, 0)->begin_ms == 0)
+			return false;
+		snprintf(node->reason, sizeof(node->reason),
+		    ABSENCE_ASLEEP "%s", plan->device);
+		return true;
+	}
+	if (node->woken_ms == 0 && service_is_awaited(publisher_table(
+	    cluster->publisher, DROVER_TABLE_QUEUE), node->name, NULL))
+		node->woken_ms = now_ms;
+	if (node->woken_ms == 0 || now_ms - node->woken_ms < limit_ms)
+		snprintf(node->reason, sizeof(node->reason), "%.190s",
+		    row->state_reason);
+	else
+		snprintf(node->reason, sizeof(node->reason), "did not wake "
+		    "within %d s of Wake-on-LAN; see drover-sleep(7)",
+		    (int)(limit_ms / 1000));
+	return true;
+}
+
 static struct leader_tasks_node
 describe_node(const struct cluster *cluster, struct peers_node *node)
 {
@@ -88,6 +126,10 @@ describe_node(const struct cluster *cluster, struct peers_node *node)
 	/* The state of a node that has rejoined is not known yet. */
 	described.found = row != NULL && row->number != node->number ?
 	    NODE_UNKNOWN : (enum node_found)node->found;
+	if (described.found < NODE_SUSPECT)
+		node->woken_ms = 0;
+	else if (row != NULL && explain_sleep(cluster, node, row))
+		described.found = NODE_DOWN;
 	described.reason = node->reason;
 	described.in_flight = said == NULL ? NAN : said->in_flight;
 	described.sampled_ns = said == NULL ? 0 : said->sampled;

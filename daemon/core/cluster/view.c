@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "collect/sample.h"
+#include "config/backend_kind.h"
 #include "core/cluster/cluster.h"
 #include "core/publish/gaps.h"
 #include "core/publish/merge.h"
@@ -17,6 +18,7 @@
 #include "core/state/shared_rows.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "rules/absence.h"
 
 /* Switch to another member if the current one sends nothing for this long. */
 #define SILENT_MS	30000
@@ -54,6 +56,11 @@ get_node_state(const struct cluster *cluster, const char *name)
 	const struct peers_node *here = local_verdict(cluster, name);
 	const struct row_node *row = cluster_node_row(cluster, name);
 
+	/* Routers must avoid the node before it is actually suspended. */
+	if (here != NULL ? here->found != DROVER_NODE_STATE_UP &&
+	    absence_is_asleep(row) : absence_is_asleep(row) || (row != NULL &&
+	    absence_suspension(cluster_model(cluster), name) != NULL))
+		return DROVER_NODE_STATE_ASLEEP;
 	if (here != NULL)
 		return here->found;
 	return row == NULL ? DROVER_NODE_STATE_UNKNOWN :
@@ -71,7 +78,8 @@ adjust_node(const struct cluster *cluster, struct drover_node_row *row)
 	if (state != DROVER_NODE_STATE_UP)
 		gaps_clear(DROVER_TABLE_NODE, row, true);
 	row_of_drain(row, cluster->shared);
-	if (here == NULL || state == DROVER_NODE_STATE_UP)
+	if (here == NULL || state == DROVER_NODE_STATE_UP ||
+	    state == DROVER_NODE_STATE_ASLEEP)
 		return;
 	row->state_since = 0;
 	found = (struct row_node){.state = NODE_DOWN,
@@ -218,6 +226,23 @@ adjust_host(const struct cluster *cluster, enum drover_core_table table,
 	return watcher;
 }
 
+/* Show the working backends of a suspended node as asleep. */
+static void
+mark_asleep(enum drover_core_table table, void *row)
+{
+	struct drover_backend_row *backend = row;
+	bool works = table == DROVER_TABLE_BACKEND &&
+	    (backend->state == DROVER_BACKEND_STATE_UP ||
+	    backend_state_sleeps(backend->state));
+
+	gaps_silence(table, row, true);
+	if (works)
+		backend->state = DROVER_BACKEND_STATE_ASLEEP;
+	if (table == DROVER_TABLE_MODEL)
+		((struct drover_model_row *)row)->state =
+		    DROVER_MODEL_STATE_STORED;
+}
+
 struct reported_rows {
 	const struct cluster	*cluster;
 	const char		*node;
@@ -234,6 +259,7 @@ filter_reported_row(void *context, enum drover_core_table table, void *row)
 	const struct reported_rows *reported = context;
 	const char *watcher = adjust_host(reported->cluster, table, row);
 	bool down = reported->state == DROVER_NODE_STATE_DOWN;
+	bool asleep = reported->state == DROVER_NODE_STATE_ASLEEP;
 
 	if (watcher != NULL)
 		return strcmp(watcher, reported->node) == 0;
@@ -245,9 +271,11 @@ filter_reported_row(void *context, enum drover_core_table table, void *row)
 		adjust_node(reported->cluster, row);
 	if (table == DROVER_TABLE_BACKEND)
 		row_of_curb(row, reported->cluster->shared);
-	if (reported->state != DROVER_NODE_STATE_UP)
+	if (asleep)
+		mark_asleep(table, row);
+	else if (reported->state != DROVER_NODE_STATE_UP)
 		gaps_silence(table, row, down);
-	return !down || !is_router_table(table);
+	return !(down || asleep) || !is_router_table(table);
 }
 
 /* Add a row for a node that has not reported since this core started. */
@@ -284,13 +312,17 @@ is_missing(const struct cluster *cluster, const char *name)
 	enum drover_node_state state = get_node_state(cluster, name);
 
 	return (state == DROVER_NODE_STATE_SUSPECT ||
+	    state == DROVER_NODE_STATE_ASLEEP ||
 	    state == DROVER_NODE_STATE_DOWN) && !has_reported(cluster, name);
 }
 
 static bool
 filter_recalled_row(void *context, enum drover_core_table table, void *row)
 {
-	gaps_silence(table, row, true);
+	if (absence_is_asleep(cluster_node_row(context, node_of(table, row))))
+		mark_asleep(table, row);
+	else
+		gaps_silence(table, row, true);
 	return adjust_host(context, table, row) == NULL &&
 	    is_missing(context, node_of(table, row));
 }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "detect/accuracy.h"
+#include "rules/absence.h"
 #include "rules/kind.h"
 #include "rules/prediction.h"
 
@@ -73,6 +74,7 @@ predictions_build_outage(const struct cluster_state *model,
 	int64_t age_ms = cluster_ms - node->state_ms;
 
 	if (node->state != NODE_DOWN || age_ms > FINDINGS_KEEP_MS ||
+	    absence_is_asleep(node) ||
 	    (node->drain != DRAIN_NONE && model_prediction_of(model,
 	    FAULT_PREDICTED_NODE_DOWN, node->name, "") == NULL))
 		return false;

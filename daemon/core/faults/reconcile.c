@@ -210,7 +210,7 @@ bool
 reconcile_is_replica_class(int64_t class)
 {
 	return class == FAULT_MODEL_UNAVAILABLE ||
-	    class == FAULT_MODEL_MISMATCH ||
+	    class == FAULT_MODEL_MISMATCH || class == FAULT_NODE_IDLE ||
 	    fault_kind_is_placement(class);
 }
 

@@ -423,6 +423,28 @@ keep_unverifiable(struct availability *availability,
 	}
 }
 
+/* The finding carries the MAC address to the plan, and so to the node's row. */
+static void
+find_idle_nodes(struct availability *availability,
+    const struct replica_search *search, int64_t now_ms)
+{
+	const struct service_node *node = search->service->nodes;
+	const struct row_node *row;
+	size_t i;
+
+	for (i = 0; i < search->service->node_count; i++, node++) {
+		row = node->row->idle_mac[0] == '\0' ? NULL :
+		    model_node(search->state, node->row->name);
+		if (row != NULL && row->state == NODE_UP &&
+		    row->drain == DRAIN_NONE)
+			availability_add(availability, FAULT_NODE_IDLE,
+			    row->name, row->name, node->row->idle_mac,
+			    row->member != MEMBER_VOTER ? "the node is idle" :
+			    "the node is idle, but a voter is never suspended",
+			    now_ms);
+	}
+}
+
 void
 availability_find(struct availability *availability,
     const struct service *service, const struct table_image *replicas,
@@ -448,6 +470,7 @@ availability_find(struct availability *availability,
 	keep_unverifiable(availability, &search, now_ms);
 	availability->valid = availability_find_mismatches(availability,
 	    service, replicas, now_ms) == 0;
+	find_idle_nodes(availability, &search, now_ms);
 out:
 	free(search.backends);
 	free(search.lost);

@@ -18,8 +18,8 @@
 #define AVAILABILITY_FINDINGS_MAX	64
 
 /*
- * The leader's model.unavailable and model.mismatch findings.  Zero the
- * structure before its first use.
+ * The leader's model.unavailable, model.mismatch and node.idle findings.  Zero
+ * the structure before its first use.
  */
 struct availability {
 	struct reconcile_finding	findings[AVAILABILITY_FINDINGS_MAX];

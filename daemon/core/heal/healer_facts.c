@@ -420,14 +420,15 @@ unloads_one(const struct row_plan *plan)
 	    (plan_is_asked(plan) || plan->class == FAULT_PLACEMENT_IDLE);
 }
 
-/* Return true if the placement allows the model to have no ready replica. */
+/* Return true if the plan may leave a model without a ready replica. */
 static bool
 needs_none(const struct cluster_state *model, const struct row_plan *plan)
 {
 	const struct row_placement *wanted = plan->class ==
 	    FAULT_PLACEMENT_IDLE ? wanted_find(model, plan->device) : NULL;
 
-	return wanted != NULL && wanted->least == 0;
+	return plan->class == FAULT_NODE_IDLE ||
+	    (wanted != NULL && wanted->least == 0);
 }
 
 void

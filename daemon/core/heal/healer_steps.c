@@ -7,9 +7,12 @@
 #include "lib/str.h"
 #include "plan/obstacle.h"
 #include "plan/precondition.h"
+#include "rules/absence.h"
 #include "rules/kind.h"
 
 #define STRANGE_MS	2000
+/* Time for the routers to avoid a node, and for it to report a last request. */
+#define SUSPEND_DELAY_MS 4000
 
 /* Return the message's position in the queue, or heard_count if absent. */
 static size_t
@@ -191,6 +194,12 @@ why_obsolete(struct healer *healer, const struct cluster_state *model,
 	if (entry_fact(entry, FACT_FAULT_GONE, NULL) != NULL &&
 	    precondition_of(model, plan, step) == PRECONDITION_HUNG)
 		return "the backend has recovered";
+	if (step->operation == OPERATION_NODE_SUSPEND &&
+	    (entry_fact(entry, FACT_FAULT_GONE, NULL) != NULL ||
+	    model_node(model, step->node) == NULL ||
+	    model_node(model, step->node)->member == MEMBER_VOTER ||
+	    service_is_awaited(healer->queues, step->node, NULL)))
+		return "the node is needed again";
 	/* Do not wait for capacity, because the plan holds locks meanwhile. */
 	if (step->operation == OPERATION_DRAIN && obstacle_find(model, plan,
 	    entry, shared_time_ms(healer->shared), healer->text) ==
@@ -424,8 +433,18 @@ advance_step(struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan, const struct row_step *step)
 {
 	int64_t now_ms = shared_time_ms(healer->shared);
+	bool suspends = step->operation == OPERATION_NODE_SUSPEND;
 
+	if (suspends && step->state == STEP_STATE_RUNNING &&
+	    absence_is_asleep(model_node(model, step->node))) {
+		/* The effector cannot report until the machine resumes. */
+		propose_result(healer, step, STEP_CODE_DONE,
+		    "the node has stopped responding");
+		return true;
+	}
 	if (step->state == STEP_STATE_READY) {
+		if (suspends && now_ms - plan->start_ms < SUSPEND_DELAY_MS)
+			return false;
 		/* A guard may block the dispatch, so limit the retry rate. */
 		if (is_backing_off(healer, plan, step) || !healer_claim_attempt(
 		    healer->tries, 64 * plan->id + step->n, healer->now_ms,

@@ -21,6 +21,8 @@ struct peers_node {
 	enum drover_node_state found;	/* state as seen by this node */
 	char		 reason[200];	/* reason for that state */
 	int64_t		 found_ms;	/* loop time at which it was found */
+	/* Loop time of the first request that it should wake for, or 0. */
+	int64_t		 woken_ms;
 	/* The node's number at that time.  It changes on a rejoin. */
 	int64_t		 number;
 	struct report_stream telling;	/* queue for this node's rows */

@@ -152,6 +152,7 @@ add_nodes(struct service *service, const struct serving *serving)
 		    row->state != DROVER_NODE_STATE_DOWN &&
 		    row->state != DROVER_NODE_STATE_SUSPECT &&
 		    row->state != DROVER_NODE_STATE_AWAY &&
+		    row->state != DROVER_NODE_STATE_ASLEEP &&
 		    row->state != DROVER_NODE_STATE_QUARANTINE;
 	}
 	qsort(service->nodes, service->node_count, sizeof(*service->nodes),

@@ -62,6 +62,7 @@ count_routers(const struct shares_tables *tables)
 
 	TABLE_IMAGE_EACH(row, tables->nodes)
 		count += row->here || (row->router[0] != '\0' &&
+		    row->state != DROVER_NODE_STATE_ASLEEP &&
 		    !row->agentless && row->state != DROVER_NODE_STATE_DOWN);
 	return count == 0 ? 1 : count;
 }

@@ -15,6 +15,7 @@
 #include "lib/clock.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "rules/absence.h"
 #include "rules/fault.h"
 #include "rules/kind.h"
 #include "rules/plan.h"
@@ -152,11 +153,13 @@ report_node_state(struct shared *shared, const struct entry *entry,
 		[NODE_UP] = EVENT_NODE_UP,
 		[NODE_SUSPECT] = EVENT_NODE_SUSPECT,
 		[NODE_DOWN] = EVENT_NODE_DOWN };
+	const char *reason = entry_text(entry, ARGUMENT_REASON);
 
 	if (strcmp(entry->targets[0], shared->node) != 0)
-		event_emit(shared->applied_sink, events[entry_number(entry,
-		    ARGUMENT_STATE, NODE_UNKNOWN)], row->object, "%s",
-		    entry_text(entry, ARGUMENT_REASON));
+		event_emit(shared->applied_sink,
+		    str_has_prefix(reason, ABSENCE_ASLEEP) ? EVENT_NODE_ASLEEP :
+		    events[entry_number(entry, ARGUMENT_STATE, NODE_UNKNOWN)],
+		    row->object, "%s", reason);
 }
 
 /*
@@ -286,6 +289,9 @@ report_fault(struct shared *shared, const struct entry *entry,
 	char object[32], text[1024], shown[FAULT_TEXT_BYTES];
 	enum event_id id;
 
+	/* An idle node deserves no warning; its plan is reported instead. */
+	if (fault->class == FAULT_NODE_IDLE)
+		return;
 	if (is_open(before) != is_open(fault))
 		id = is_open(fault) ? EVENT_FAULT_OPENED : EVENT_FAULT_RESOLVED;
 	else if (fault->state == FAULT_STATE_ESCALATED && before != NULL &&

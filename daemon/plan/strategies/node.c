@@ -1,6 +1,6 @@
 /*
  * The strategies that take a whole node out of service: drain, gpu.reset,
- * node.reboot and node.fence.
+ * node.reboot, node.fence and node.suspend.
  */
 #include "plan/strategies/common.h"
 
@@ -47,6 +47,25 @@ build_fence(const struct planner_case *asked, struct planner_plan *plan)
 	strategy_add_leader_transfer(asked, plan);
 	(void)strategy_add_action(plan, OPERATION_NODE_FENCE, asked->fault, "");
 }
+
+/* Without this voter, one more failure could cost the cluster its quorum. */
+static const char *
+check_suspend(const struct planner_case *asked)
+{
+	return asked->voter ? "a voter is never suspended" : NULL;
+}
+
+static void
+build_suspend(const struct planner_case *asked, struct planner_plan *plan)
+{
+	(void)strategy_add_action(plan, OPERATION_NODE_SUSPEND, asked->fault,
+	    "");
+}
+
+const struct strategy_ops strategy_ops_NODE_SUSPEND = {
+	.check = check_suspend,
+	.build_steps = build_suspend,
+};
 
 const struct strategy_ops strategy_ops_DRAIN = {
 	.build_steps = build_drain,

@@ -1,0 +1,114 @@
+#!/bin/bash
+# An idle node is suspended by a plan and woken by Wake-on-LAN.  A voter stays
+# awake, and a node that does not wake is down.  No machine is suspended: the
+# hook stops droverd's processes, and a listener on the private network
+# continues them.  A mock systemctl guards against a missing hook.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/network-library.sh"
+time_scale 10
+routers=yes
+router_lines='  wake_time: 5s'
+nodes='n1 n2'
+
+add_hosts n1 n2
+mkdir -m 0755 "$work/hooks" "$work/path"
+printf '#!/bin/sh\necho "$*" >>%s/systemctl\nexit 1\n' "$work" \
+    >"$work/path/systemctl"
+cat >"$work/hooks/node.suspend" <<END
+#!/bin/sh
+pid=\$(cat "$work/\$DROVER_NODE/pid")
+echo \$pid \$(cat /proc/\$pid/task/\$pid/children) >"$work/frozen"
+kill -STOP \$(cat "$work/frozen")
+END
+chmod 0755 "$work/path/systemctl" "$work/hooks/node.suspend"
+PATH=$work/path:$PATH
+cleanup_test() {
+	xargs kill -CONT <"$work/frozen" 2>/dev/null || true
+}
+start_on n2 card python3 -c '
+import os, signal, socket, sys
+card = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+card.bind(("", 9))
+magic = b"\xff" * 6 + bytes.fromhex(sys.argv[1].replace(":", "")) * 16
+while True:
+    if card.recv(200) == magic and not os.path.exists(sys.argv[2] + "/deaf"):
+        print("woken", flush=True)
+        for pid in open(sys.argv[2] + "/frozen").read().split():
+            os.kill(int(pid), signal.SIGCONT)
+' "$(<"$work/n2/mac")" "$work"
+mock_on n2 b001 8001
+
+settings() {
+	node_lines=$(printf '  mac: %s\n  idle_suspend: 3s' "$(<"$work/$1/mac")")
+}
+node_is() {
+	has n1 nodes ".nodes[] | select(.name == \"$1\") | .state == \"$2\""
+}
+is_suspended() {
+	has n1 nodes '.nodes[] | select(.name == "n2") | .state == "asleep" and
+	    (.state_reason | startswith("suspended"))' &&
+	    has n1 plans 'all(.plans[]; .state | test("running|verifying") | not)'
+}
+route() {
+	local path=$1
+	shift
+	on_host n1 curl -sS --noproxy '*' --max-time 40 "$@" \
+	    "$(router_of n1)$path"
+}
+chat() {
+	route /v1/chat/completions -o "$work/response" -w '%{http_code}' \
+	    -d "{\"model\": \"$model\", \"max_tokens\": 2,
+	    \"messages\": [{\"role\": \"user\", \"content\": \"hi\"}]}"
+}
+
+settings n1
+found_cluster 'healing:' "  hooks: $work/hooks"
+settings n2
+join_node n2 'healing:' "  hooks: $work/hooks" 'backends:' '  - name: one' \
+    '    url: http://127.0.0.1:8001'
+for mac in 3c:7c:3f:1e:a2 3c7c3f1ea205 3c:7c:3f:1e:a2:0g '""'; do
+	sed "s/mac: .*/mac: $mac/" "$work/n2/drover.conf" >"$work/bad.conf"
+	! "$bin/droverd" -n -f "$work/bad.conf" 2>"$work/bad.err" ||
+	    fail "the MAC address $mac was accepted"
+	grep node.mac "$work/bad.err"
+done
+
+await 90 "n2 to be suspended" is_suspended
+ctl n1 nodes
+"$bin/drover" -d "$work/n1/run" --once | tee "$work/screen"
+grep -q '1 asleep' "$work/screen" || fail "the console does not say asleep"
+[ ! -s "$work/card.log" ] || fail "n2 was woken without a request"
+
+await 30 "the voter to say why it stays awake" has n1 faults \
+    'any(.faults[]; .target == "n1" and (.text | test("voter")))'
+
+# A restarted core still knows the node's models and address.
+kill_core n1
+lists_model() {
+	route /v1/models | jq -e '.data[0].id' && is_suspended
+}
+await 60 "the model to be listed" lists_model
+model=$(route /v1/models | jq -er '.data[0].id')
+[ "$(chat)" = 200 ] || fail "$(cat "$work/response")"
+grep -q woken "$work/card.log" || fail "no packet arrived"
+await 30 "n2 to be up" node_is n2 up
+has n1 faults 'all(.faults[]; .class == "node.idle" and .severity == "info")' ||
+    fail "$(ctl n1 faults)"
+has n1 plans 'all(.plans[]; .target == "n2")' || fail "$(ctl n1 plans --ended)"
+
+! grep 'warning: .*\(node\|fault\|backend\)\.' "$work/n1.log" ||
+    fail "sleeping caused a warning"
+
+# The second time, the node is not a Raft member.
+ctl n1 cluster role n2 plain -r "it sleeps"
+await 60 "n2 to leave Raft" members n1 standby 0
+await 90 "n2 to be suspended again" is_suspended
+touch "$work/deaf"
+[ "$(chat)" = 503 ] || fail "$(cat "$work/response")"
+await 30 "a fault" has n1 faults \
+    'any(.faults[]; .class == "node.down" and (.text | test("did not wake")))'
+node_is n2 down || fail "$(ctl n1 nodes)"
+cleanup_test
+await 60 "n2 to return" node_is n2 up
+ctl n1 plans --ended
+[ ! -e "$work/systemctl" ] || fail "systemctl was run"
