@@ -69,16 +69,13 @@ const struct row_plan *
 cover_find(const struct cluster_state *model, const struct row_fault *fault)
 {
 	const struct row_plan *plan;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_PLAN); i++) {
-		plan = model_at(model, ROW_TABLE_PLAN, i);
+	MODEL_EACH(plan, model, PLAN)
 		if (plan->fault != fault->id &&
 		    ((cover_is_shared(plan, fault) &&
 		    plan_is_live(plan->state)) ||
 		    keeps_drained(model, plan, fault)))
 			return plan;
-	}
 	return NULL;
 }
 
@@ -87,12 +84,10 @@ cover_find_shown(const struct cluster_state *model,
     const struct row_fault *fault)
 {
 	const struct row_plan *plan = cover_find(model, fault);
-	size_t i;
 
 	if (plan != NULL)
 		return plan;
-	for (i = 0; i < model_count(model, ROW_TABLE_PLAN); i++) {
-		plan = model_at(model, ROW_TABLE_PLAN, i);
+	MODEL_EACH(plan, model, PLAN)
 		if (plan_is_live(plan->state) &&
 		    plan->strategy != STRATEGY_WATCH &&
 		    strcmp(plan->target, fault->target) == 0 &&
@@ -100,7 +95,6 @@ cover_find_shown(const struct cluster_state *model,
 		    (!acts_on_device(plan->strategy) ||
 		    strcmp(plan->device, fault->device) == 0))
 			return plan;
-	}
 	return NULL;
 }
 
@@ -138,14 +132,11 @@ cover_find_duplicate(const struct cluster_state *model,
     const struct row_plan *plan)
 {
 	const struct row_plan *other;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_PLAN); i++) {
-		other = model_at(model, ROW_TABLE_PLAN, i);
+	MODEL_EACH(other, model, PLAN)
 		if (other->id != plan->id && !plan_is_asked(other) &&
 		    is_same_action(plan, other) && plan_is_live(other->state) &&
 		    starts_no_later(other, plan))
 			return other;
-	}
 	return NULL;
 }

@@ -52,10 +52,8 @@ is_backing_off(const struct planner_case *asked, enum strategy_number strategy)
 {
 	int64_t backoff_ms = PLANNER_WITHDRAWN_MS, wait_ms;
 	const struct row_plan *plan;
-	size_t i;
 
-	for (i = 0; i < model_count(asked->model, ROW_TABLE_PLAN); i++) {
-		plan = model_at(asked->model, ROW_TABLE_PLAN, i);
+	MODEL_EACH(plan, asked->model, PLAN) {
 		if (!belongs_to_fault(asked, plan) || !plan_is_withdrawn(plan))
 			continue;
 		wait_ms = PLANNER_WITHDRAWN_MS;
@@ -94,10 +92,8 @@ failed_risk(const struct planner_case *asked)
 	const struct strategy *strategy;
 	const struct row_plan *plan;
 	int64_t risk = 0;
-	size_t i;
 
-	for (i = 0; i < model_count(asked->model, ROW_TABLE_PLAN); i++) {
-		plan = model_at(asked->model, ROW_TABLE_PLAN, i);
+	MODEL_EACH(plan, asked->model, PLAN) {
 		strategy = strategy_find((unsigned int)plan->strategy);
 		if (belongs_to_fault(asked, plan) && is_failure(plan) &&
 		    strategy != NULL && !strategy_relieves(plan->strategy) &&
@@ -227,12 +223,10 @@ static size_t
 plans_of_fault(const struct planner_case *asked)
 {
 	const struct row_plan *plan;
-	size_t i, count = 0;
+	size_t count = 0;
 
-	for (i = 0; i < model_count(asked->model, ROW_TABLE_PLAN); i++) {
-		plan = model_at(asked->model, ROW_TABLE_PLAN, i);
+	MODEL_EACH(plan, asked->model, PLAN)
 		count += plan->fault == asked->fault->id;
-	}
 	return count;
 }
 
@@ -351,18 +345,15 @@ count_attempts(const struct planner_case *asked)
 	const struct row_fault *fault = asked->fault;
 	const struct row_plan *plan;
 	int64_t count = 0;
-	size_t i;
 
 	if (fault_kind_is_routine(fault->class))
 		return 0;
-	for (i = 0; i < model_count(asked->model, ROW_TABLE_PLAN); i++) {
-		plan = model_at(asked->model, ROW_TABLE_PLAN, i);
+	MODEL_EACH(plan, asked->model, PLAN)
 		if ((asked->now_ms - plan->start_ms < GUARD_ATTEMPTS_MS ||
 		    (asked->again && plan->fault == fault->id)) &&
 		    plan_is_attempt_for(asked->model, plan, fault->class,
 		    fault->target, fault->device))
 			count++;
-	}
 	return count;
 }
 

@@ -374,15 +374,12 @@ static int64_t
 first_open(const struct cluster_state *model)
 {
 	const struct row_fault *fault;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_FAULT); i++) {
-		fault = model_at(model, ROW_TABLE_FAULT, i);
+	MODEL_EACH(fault, model, FAULT)
 		if (!planner_ignores(fault->class) &&
 		    (fault->state == FAULT_STATE_OPEN ||
 		    fault->state == FAULT_STATE_PLANNED))
 			return fault->id;
-	}
 	return 0;
 }
 

@@ -58,12 +58,9 @@ count_tokens(const struct applying *applying, const char *account)
 {
 	const struct row_token *token;
 	int64_t count = 0;
-	size_t i;
 
-	for (i = 0; i < model_count(applying->model, ROW_TABLE_TOKEN); i++) {
-		token = model_at(applying->model, ROW_TABLE_TOKEN, i);
+	MODEL_EACH(token, applying->model, TOKEN)
 		count += strcmp(token->account, account) == 0;
-	}
 	return count;
 }
 
@@ -71,13 +68,10 @@ static void
 remove_tokens_of(struct applying *applying, const char *account)
 {
 	const struct row_token *token;
-	size_t i;
 
-	for (i = 0; i < model_count(applying->model, ROW_TABLE_TOKEN); i++) {
-		token = model_at(applying->model, ROW_TABLE_TOKEN, i);
+	MODEL_EACH(token, applying->model, TOKEN)
 		if (strcmp(token->account, account) == 0)
 			applying_delete(applying, ROW_TABLE_TOKEN, token);
-	}
 }
 
 /* Delete the tokens first, because they reference the account in SQLite. */

@@ -203,10 +203,8 @@ faults_forget(struct applying *applying)
 	const struct row_fault *before;
 	const struct row_plan *plan;
 	struct row_fault fault;
-	size_t i;
 
-	for (i = 0; i < model_count(applying->model, ROW_TABLE_FAULT); i++) {
-		before = model_at(applying->model, ROW_TABLE_FAULT, i);
+	MODEL_EACH(before, applying->model, FAULT) {
 		plan = model_plan_of(applying->model, before->id);
 		if (!fault_is_live(before->state) ||
 		    !is_forgotten(applying, before->node) || (plan != NULL &&

@@ -99,13 +99,10 @@ void
 holds_forget(struct applying *applying)
 {
 	const struct row_hold *hold;
-	size_t i;
 
-	for (i = 0; i < model_count(applying->model, ROW_TABLE_HOLD); i++) {
-		hold = model_at(applying->model, ROW_TABLE_HOLD, i);
+	MODEL_EACH(hold, applying->model, HOLD)
 		if (is_forgotten(applying, hold->scope))
 			release_hold(applying, hold);
-	}
 }
 
 int

@@ -33,16 +33,13 @@ remove_plan(struct applying *applying, const struct row_plan *plan)
 	const struct row_approval *approval;
 	const struct row_step *step;
 	int64_t n;
-	size_t i;
 
 	applying_delete(applying, ROW_TABLE_PLAN, plan);
 	for (n = 0; (step = model_step(model, plan->id, n)) != NULL; n++)
 		applying_delete(applying, ROW_TABLE_STEP, step);
-	for (i = 0; i < model_count(model, ROW_TABLE_APPROVAL); i++) {
-		approval = model_at(model, ROW_TABLE_APPROVAL, i);
+	MODEL_EACH(approval, model, APPROVAL)
 		if (approval->plan == plan->id)
 			applying_delete(applying, ROW_TABLE_APPROVAL, approval);
-	}
 }
 
 /* If the table is full, remove the oldest ended plans that hold no locks. */
@@ -182,17 +179,14 @@ static const struct row_plan *
 other_plan_on(const struct cluster_state *model, const char *target)
 {
 	const struct row_plan *plan;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_PLAN); i++) {
-		plan = model_at(model, ROW_TABLE_PLAN, i);
+	MODEL_EACH(plan, model, PLAN)
 		if (plan_is_live(plan->state) &&
 		    plan->state != PLAN_STATE_PROPOSED &&
 		    plan->strategy != STRATEGY_WATCH &&
 		    plan->strategy != STRATEGY_FAILOVER &&
 		    strcmp(plan->target, target) == 0)
 			return plan;
-	}
 	return NULL;
 }
 
@@ -278,14 +272,11 @@ count_approvals(const struct plan_work *work)
 	const struct cluster_state *model = work->applying->model;
 	const struct row_approval *approval;
 	int64_t count = 0;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_APPROVAL); i++) {
-		approval = model_at(model, ROW_TABLE_APPROVAL, i);
+	MODEL_EACH(approval, model, APPROVAL)
 		if (approval->plan == work->plan.id &&
 		    strcmp(approval->hash, work->plan.hash) == 0)
 			count++;
-	}
 	return count;
 }
 

@@ -88,19 +88,16 @@ is_acted_on(const struct applying *applying,
 	const struct row_node *node = model_node(applying->model,
 	    prediction->node);
 	const struct row_fault *fault;
-	size_t i;
 
 	if (node != NULL && node->drain_index > prediction->id)
 		return true;
-	for (i = 0; i < model_count(applying->model, ROW_TABLE_FAULT); i++) {
-		fault = model_at(applying->model, ROW_TABLE_FAULT, i);
+	MODEL_EACH(fault, applying->model, FAULT)
 		if (fault->class == prediction->class &&
 		    fault->last_ms >= prediction->made_ms &&
 		    fault->acknowledged_by[0] != '\0' &&
 		    strcmp(fault->target, prediction->target) == 0 &&
 		    strcmp(fault->device, prediction->device) == 0)
 			return true;
-	}
 	return false;
 }
 

@@ -9,14 +9,11 @@ static int
 check_no_plan_acts(struct applying *applying)
 {
 	const struct row_plan *plan;
-	size_t i;
 
-	for (i = 0; i < model_count(applying->model, ROW_TABLE_PLAN); i++) {
-		plan = model_at(applying->model, ROW_TABLE_PLAN, i);
+	MODEL_EACH(plan, applying->model, PLAN)
 		if (plan_bars_settings(applying->model, plan))
 			return refuse(applying, REPLY_GUARDED,
 			    "G13 one-change", plan->id, 0);
-	}
 	return REPLY_OK;
 }
 

@@ -129,15 +129,12 @@ bar_find(const struct cluster_state *model, int64_t class, const char *target,
     const char *device, int64_t threshold_milli)
 {
 	const struct row_bar *bar;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_BAR); i++) {
-		bar = model_at(model, ROW_TABLE_BAR, i);
+	MODEL_EACH(bar, model, BAR)
 		if (bar->class == class && strcmp(bar->target, target) == 0 &&
 		    strcmp(bar->device, device) == 0 && matches_detector(bar,
 		    threshold_milli < 0 ? 0 : threshold_milli))
 			return bar;
-	}
 	return NULL;
 }
 

@@ -74,14 +74,11 @@ find_cause(const struct cluster_state *model, const struct row_fault *fault,
     size_t cause)
 {
 	const struct row_fault *root;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_FAULT); i++) {
-		root = model_at(model, ROW_TABLE_FAULT, i);
+	MODEL_EACH(root, model, FAULT)
 		if (root->class == causes[cause].root &&
 		    is_cause(root, fault, causes[cause].where))
 			return root;
-	}
 	return NULL;
 }
 

@@ -19,16 +19,13 @@ bool
 drain_must_wait(const struct cluster_state *model, const struct row_node *node)
 {
 	const struct row_node *other;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_NODE); i++) {
-		other = model_at(model, ROW_TABLE_NODE, i);
+	MODEL_EACH(other, model, NODE)
 		if ((other->drain == DRAIN_RUNNING ||
 		    other->drain == DRAIN_LATE) &&
 		    other->state != NODE_DOWN &&
 		    !drain_is_of_zone(node, other))
 			return true;
-	}
 	return false;
 }
 
@@ -45,16 +42,13 @@ const struct row_node *
 drains_first(const struct cluster_state *model, const struct row_node *behind)
 {
 	const struct row_node *first = NULL, *node;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_NODE); i++) {
-		node = model_at(model, ROW_TABLE_NODE, i);
+	MODEL_EACH(node, model, NODE)
 		if (node->drain == DRAIN_WAITING &&
 		    (behind == NULL || waits_longer(behind, node)) &&
 		    (first == NULL || waits_longer(node, first)) &&
 		    !drain_must_wait(model, node))
 			first = node;
-	}
 	return first;
 }
 

@@ -70,27 +70,21 @@ static void
 end_plans(struct applying *applying)
 {
 	const struct row_plan *plan;
-	size_t i;
 
-	for (i = 0; i < model_count(applying->model, ROW_TABLE_PLAN); i++) {
-		plan = model_at(applying->model, ROW_TABLE_PLAN, i);
+	MODEL_EACH(plan, applying->model, PLAN)
 		if ((plan_is_live(plan->state) || plan->kept != 0) &&
 		    is_forgotten(applying, plan->node))
 			end_plan(applying, plan);
-	}
 }
 
 static void
 remove_curbs(struct applying *applying)
 {
 	const struct row_curb *curb;
-	size_t i;
 
-	for (i = 0; i < model_count(applying->model, ROW_TABLE_CURB); i++) {
-		curb = model_at(applying->model, ROW_TABLE_CURB, i);
+	MODEL_EACH(curb, applying->model, CURB)
 		if (is_forgotten(applying, curb->target))
 			applying_delete(applying, ROW_TABLE_CURB, curb);
-	}
 }
 
 /*
@@ -101,13 +95,10 @@ static void
 remove_bars(struct applying *applying)
 {
 	const struct row_bar *bar;
-	size_t i;
 
-	for (i = 0; i < model_count(applying->model, ROW_TABLE_BAR); i++) {
-		bar = model_at(applying->model, ROW_TABLE_BAR, i);
+	MODEL_EACH(bar, applying->model, BAR)
 		if (is_forgotten(applying, bar->target))
 			applying_delete(applying, ROW_TABLE_BAR, bar);
-	}
 }
 
 /* The next node to join under this name will have a different key. */

@@ -123,16 +123,13 @@ static bool
 is_unloaded_elsewhere(const struct guard_case *input)
 {
 	const struct row_plan *plan;
-	size_t i;
 
-	for (i = 0; i < model_count(input->model, ROW_TABLE_PLAN); i++) {
-		plan = model_at(input->model, ROW_TABLE_PLAN, i);
+	MODEL_EACH(plan, input->model, PLAN)
 		if (plan->id != input->plan->id && plan_is_asked(plan) &&
 		    plan->strategy == STRATEGY_MODEL_UNLOAD &&
 		    plan_is_acting(plan->state) && entry_fact(input->entry,
 		    FACT_READY_AFTER, plan->device) != NULL)
 			return true;
-	}
 	return false;
 }
 
@@ -194,18 +191,15 @@ acting_in_zone(const struct guard_case *input)
 	const struct cluster_state *model = input->model;
 	const char *zone = zone_of(model, input->plan);
 	const struct row_plan *plan;
-	size_t i;
 
 	if (!has_clusters(input) || zone[0] == '\0')
 		return 0;
-	for (i = 0; i < model_count(model, ROW_TABLE_PLAN); i++) {
-		plan = model_at(model, ROW_TABLE_PLAN, i);
+	MODEL_EACH(plan, model, PLAN)
 		if (plan->id != input->plan->id &&
 		    plan_is_acting(plan->state) &&
 		    plan_disrupts(model, plan) &&
 		    strcmp(zone_of(model, plan), zone) == 0)
 			return plan->id;
-	}
 	return 0;
 }
 
@@ -216,19 +210,16 @@ check_budget(const struct guard_case *input)
 	int64_t limit = (int64_t)model_count(model, ROW_TABLE_NODE) / 10;
 	const struct row_plan *plan;
 	int64_t count = 0, holder;
-	size_t i;
 
 	if (input->running)
 		return passed;
 	holder = plan_lock_held(model, input->plan);
 	if (holder != 0)
 		return denied(GUARD_BUDGET, holder, 0);
-	for (i = 0; i < model_count(model, ROW_TABLE_PLAN); i++) {
-		plan = model_at(model, ROW_TABLE_PLAN, i);
+	MODEL_EACH(plan, model, PLAN)
 		if (plan->id != input->plan->id &&
 		    plan_is_acting(plan->state) && plan_disrupts(model, plan))
 			count++;
-	}
 	if (limit < 1)
 		limit = 1;
 	if (disrupts(input) && count >= limit)
@@ -253,18 +244,15 @@ check_attempts(const struct guard_case *input)
 {
 	const struct row_plan *plan;
 	int64_t count = 0;
-	size_t i;
 
 	if (input->running || !plan_is_attempt(input->plan))
 		return passed;
-	for (i = 0; i < model_count(input->model, ROW_TABLE_PLAN); i++) {
-		plan = model_at(input->model, ROW_TABLE_PLAN, i);
+	MODEL_EACH(plan, input->model, PLAN)
 		if (plan->id != input->plan->id &&
 		    input->now_ms - plan->start_ms < GUARD_ATTEMPTS_MS &&
 		    plan_is_attempt_for(input->model, plan, input->plan->class,
 		    input->plan->target, input->plan->device))
 			count++;
-	}
 	return count >= GUARD_ATTEMPTS_MAX ?
 	    denied(GUARD_ATTEMPTS, count, GUARD_ATTEMPTS_MAX) : passed;
 }
@@ -306,17 +294,14 @@ check_drains(const struct guard_case *input)
 {
 	const struct row_step *step;
 	int64_t count = 0;
-	size_t i;
 
 	if (!has_operation(input, OPERATION_DRAIN))
 		return passed;
-	for (i = 0; i < model_count(input->model, ROW_TABLE_STEP); i++) {
-		step = model_at(input->model, ROW_TABLE_STEP, i);
+	MODEL_EACH(step, input->model, STEP)
 		if (step->operation == OPERATION_DRAIN &&
 		    step->begin_ms > 0 &&
 		    input->now_ms - step->begin_ms < GUARD_DRAINS_MS)
 			count++;
-	}
 	return count >= GUARD_DRAINS_MAX ?
 	    denied(GUARD_DRAINS, count, GUARD_DRAINS_MAX) : passed;
 }
@@ -391,15 +376,12 @@ check_hold(const struct guard_case *input)
 {
 	const struct row_plan *plan = input->plan;
 	const struct row_hold *found;
-	size_t i;
 
-	for (i = 0; i < model_count(input->model, ROW_TABLE_HOLD); i++) {
-		found = model_at(input->model, ROW_TABLE_HOLD, i);
+	MODEL_EACH(found, input->model, HOLD)
 		if (found->kind != HOLD_SILENCE &&
 		    found->until_ms > input->now_ms &&
 		    target_is_held(found->scope, plan->node, plan->target))
 			return denied(GUARD_HOLD, found->id, 0);
-	}
 	return passed;
 }
 
@@ -436,16 +418,13 @@ static struct guard_answer
 check_one_change(const struct guard_case *input)
 {
 	const struct row_plan *plan;
-	size_t i;
 
 	if (input->running || !has_operation(input, OPERATION_CONF_ROLLBACK))
 		return passed;
-	for (i = 0; i < model_count(input->model, ROW_TABLE_PLAN); i++) {
-		plan = model_at(input->model, ROW_TABLE_PLAN, i);
+	MODEL_EACH(plan, input->model, PLAN)
 		if (plan->id != input->plan->id &&
 		    plan_bars_settings(input->model, plan))
 			return denied(GUARD_ONE_CHANGE, plan->id, 0);
-	}
 	return passed;
 }
 

@@ -95,6 +95,12 @@ size_t	model_count(const struct cluster_state *model, enum row_table table);
 /* Return row i in key order, as a pointer to the table's struct row_NAME. */
 const void *model_at(const struct cluster_state *model, enum row_table table,
 	    size_t i);
+/* Run the following statement with "row" pointing to each row in key order. */
+#define MODEL_EACH(row, model, TABLE)					\
+	for (size_t row##_at = 0;					\
+	    row##_at < model_count(model, ROW_TABLE_##TABLE) &&		\
+	    ((row) = model_at(model, ROW_TABLE_##TABLE, row##_at), true); \
+	    row##_at++)
 /* Return the row whose key fields equal those of "key", or NULL. */
 const void *model_find(const struct cluster_state *model, enum row_table table,
 	    const void *key);

@@ -78,15 +78,12 @@ model_prediction_of(const struct cluster_state *model, int64_t class,
     const char *target, const char *device)
 {
 	const struct row_prediction *one;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_PREDICTION); i++) {
-		one = model_at(model, ROW_TABLE_PREDICTION, i);
+	MODEL_EACH(one, model, PREDICTION)
 		if (one->class == class && one->outcome == OUTCOME_OPEN &&
 		    strcmp(one->target, target) == 0 &&
 		    strcmp(one->device, device) == 0)
 			return one;
-	}
 	return NULL;
 }
 
@@ -218,15 +215,12 @@ model_hold_on(const struct cluster_state *model, enum hold_kind kind,
 {
 	int64_t now = model_meta(model)->cluster_ms;
 	const struct row_hold *hold;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_HOLD); i++) {
-		hold = model_at(model, ROW_TABLE_HOLD, i);
+	MODEL_EACH(hold, model, HOLD)
 		if (hold->kind == (int64_t)kind && hold->until_ms > now &&
 		    (strcmp(hold->scope, "cluster") == 0 ||
 		    strcmp(hold->scope, scope) == 0))
 			return hold;
-	}
 	return NULL;
 }
 
@@ -235,13 +229,10 @@ model_is_silenced(const struct cluster_state *model,
     const struct row_fault *fault, int64_t now_ms)
 {
 	const struct row_hold *hold;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_HOLD); i++) {
-		hold = model_at(model, ROW_TABLE_HOLD, i);
+	MODEL_EACH(hold, model, HOLD)
 		if (hold->kind == HOLD_SILENCE && hold->until_ms > now_ms &&
 		    target_is_held(hold->scope, fault->node, fault->target))
 			return true;
-	}
 	return false;
 }

@@ -28,15 +28,12 @@ acting_of_class(const struct cluster_state *model, const struct row_plan *plan)
 {
 	const struct row_plan *other;
 	int64_t count = 0;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_PLAN); i++) {
-		other = model_at(model, ROW_TABLE_PLAN, i);
+	MODEL_EACH(other, model, PLAN)
 		if (other->id != plan->id && other->class == plan->class &&
 		    plan_is_acting(other->state) &&
 		    !plan_is_passive(model, other))
 			count++;
-	}
 	return count;
 }
 

@@ -561,13 +561,10 @@ release_locks(struct plan_work *work)
 {
 	const struct cluster_state *model = work->applying->model;
 	const struct row_lock *lock;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_LOCK); i++) {
-		lock = model_at(model, ROW_TABLE_LOCK, i);
+	MODEL_EACH(lock, model, LOCK)
 		if (lock->plan == work->plan.id)
 			applying_delete(work->applying, ROW_TABLE_LOCK, lock);
-	}
 }
 
 int64_t

@@ -427,13 +427,10 @@ bool
 role_is_closed(const struct cluster_state *model)
 {
 	const struct row_node *node;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_NODE); i++) {
-		node = model_at(model, ROW_TABLE_NODE, i);
+	MODEL_EACH(node, model, NODE)
 		if (node->seat == SEAT_MEMBER)
 			return true;
-	}
 	return false;
 }
 
@@ -449,14 +446,12 @@ role_is_sure(const struct cluster_state *model, const struct row_node *node,
     size_t seats)
 {
 	const struct row_node *other;
-	size_t count = 0, i;
+	size_t count = 0;
 
 	if (node->seat == SEAT_MEMBER)
 		return true;
-	for (i = 0; i < model_count(model, ROW_TABLE_NODE); i++) {
-		other = model_at(model, ROW_TABLE_NODE, i);
+	MODEL_EACH(other, model, NODE)
 		count += other->seat != SEAT_PLAIN && other->address[0] != '\0';
-	}
 	return node->address[0] != '\0' && count <= seats &&
 	    role_is_open_to(model, node);
 }
@@ -488,10 +483,9 @@ role_lacks_names(const struct cluster_state *model, size_t seats,
     int64_t now_ms, char advice[ROLE_ADVICE_BYTES])
 {
 	const struct row_node *node, *other = NULL;
-	size_t filled = 0, i;
+	size_t filled = 0;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_NODE); i++) {
-		node = model_at(model, ROW_TABLE_NODE, i);
+	MODEL_EACH(node, model, NODE) {
 		filled += fills_seat(node, now_ms);
 		if (other == NULL && is_left_out(node, now_ms))
 			other = node;

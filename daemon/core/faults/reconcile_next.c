@@ -351,10 +351,8 @@ next_found_here(struct comparison *pass)
 	const struct reconcile_node *one;
 	const struct row_node *row;
 	enum fault_class class;
-	size_t i;
 
-	for (i = 0; i < model_count(pass->model, ROW_TABLE_NODE); i++) {
-		row = model_at(pass->model, ROW_TABLE_NODE, i);
+	MODEL_EACH(row, pass->model, NODE) {
 		class = get_node_class(pass, row);
 		if (class == FAULT_NONE)
 			continue;
@@ -455,10 +453,8 @@ next_ending(struct comparison *pass)
 {
 	const struct row_fault *fault;
 	enum entry_kind kind;
-	size_t i;
 
-	for (i = 0; i < model_count(pass->model, ROW_TABLE_FAULT); i++) {
-		fault = model_at(pass->model, ROW_TABLE_FAULT, i);
+	MODEL_EACH(fault, pass->model, FAULT) {
 		kind = get_ending_kind(pass, fault);
 		if (kind == 0)
 			continue;
@@ -590,11 +586,8 @@ next_due(struct comparison *pass)
 {
 	const struct row_prediction *one;
 	bool looked;
-	size_t i;
 
-	for (i = 0; i < model_count(pass->model, ROW_TABLE_PREDICTION);
-	    i++) {
-		one = model_at(pass->model, ROW_TABLE_PREDICTION, i);
+	MODEL_EACH(one, pass->model, PREDICTION) {
 		if (!predictions_is_due(one, pass->cluster_ms) ||
 		    !is_known(pass, one, &looked))
 			continue;

@@ -168,8 +168,7 @@ check_backends(struct replica_search *search)
 		    &service->backends[i]);
 		any |= search->backends[i].whole.reason != REASON_NONE;
 	}
-	for (i = 0; i < model_count(search->state, ROW_TABLE_FAULT); i++) {
-		fault = model_at(search->state, ROW_TABLE_FAULT, i);
+	MODEL_EACH(fault, search->state, FAULT) {
 		backend = reason_of_fault(fault) == REASON_NONE ? NULL :
 		    service_backend(service, fault->target);
 		if (backend == NULL)
@@ -404,10 +403,8 @@ keep_unverifiable(struct availability *availability,
 	const struct service_node *node;
 	const struct row_fault *fault;
 	char text[FAULT_TEXT_BYTES];
-	size_t i;
 
-	for (i = 0; i < model_count(search->state, ROW_TABLE_FAULT); i++) {
-		fault = model_at(search->state, ROW_TABLE_FAULT, i);
+	MODEL_EACH(fault, search->state, FAULT) {
 		if (fault->class != FAULT_MODEL_UNAVAILABLE || !is_open(fault))
 			continue;
 		node = service_node(search->service, fault->node);

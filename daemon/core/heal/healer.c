@@ -461,14 +461,11 @@ static bool
 has_live_plan(const struct cluster_state *model, const char *target)
 {
 	const struct row_plan *plan;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_PLAN); i++) {
-		plan = model_at(model, ROW_TABLE_PLAN, i);
+	MODEL_EACH(plan, model, PLAN)
 		if (strcmp(plan->target, target) == 0 &&
 		    plan_is_live(plan->state))
 			return true;
-	}
 	return false;
 }
 
@@ -500,10 +497,8 @@ next_fault(struct healer *healer, const struct cluster_state *model)
 	const struct row_fault *best = NULL, *fault;
 	struct planner_case input;
 	int64_t priority, most = 0;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_FAULT); i++) {
-		fault = model_at(model, ROW_TABLE_FAULT, i);
+	MODEL_EACH(fault, model, FAULT) {
 		if (!wants_plan(healer, model, fault) ||
 		    policies_ignore(healer->config, fault) ||
 		    policies_is_early(healer->config, model, fault,
@@ -619,13 +614,11 @@ reopen_escalated(struct healer *healer, const struct cluster_state *model)
 	struct entry entry = { .kind = ENTRY_FAULT_REOPEN };
 	char text[FAULT_TEXT_BYTES];
 	const struct row_fault *fault;
-	size_t i;
 
 	if (kind_find(ENTRY_FAULT_REOPEN)->since >
 	    model_meta(model)->feature_level)
 		return;
-	for (i = 0; i < model_count(model, ROW_TABLE_FAULT); i++) {
-		fault = model_at(model, ROW_TABLE_FAULT, i);
+	MODEL_EACH(fault, model, FAULT) {
 		if (!can_be_healed(healer, model, fault))
 			continue;
 		wording_get_symptom(text, NULL, fault);

@@ -66,13 +66,10 @@ count_approvals(const struct cluster_state *model, const struct row_plan *plan)
 {
 	const struct row_approval *approval;
 	int64_t count = 0;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_APPROVAL); i++) {
-		approval = model_at(model, ROW_TABLE_APPROVAL, i);
+	MODEL_EACH(approval, model, APPROVAL)
 		if (approval->plan == plan->id)
 			count++;
-	}
 	return count;
 }
 

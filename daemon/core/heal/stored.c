@@ -21,10 +21,8 @@ has_twin(const struct cluster_state *model, const struct row_plan *plan,
     const char *target)
 {
 	const struct row_plan *other;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_PLAN); i++) {
-		other = model_at(model, ROW_TABLE_PLAN, i);
+	MODEL_EACH(other, model, PLAN) {
 		if (other->strategy != plan->strategy ||
 		    other->id == plan->id || !plan_is_live(other->state) ||
 		    (target != NULL && strcmp(other->target, target) != 0) ||

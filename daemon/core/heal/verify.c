@@ -120,17 +120,14 @@ find_new_fault(const struct cluster_state *model, const struct row_plan *plan,
     const struct verify_facts *facts)
 {
 	const struct row_fault *fault;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_FAULT); i++) {
-		fault = model_at(model, ROW_TABLE_FAULT, i);
+	MODEL_EACH(fault, model, FAULT)
 		if (fault->id != plan->fault && fault->severity >= MAJOR &&
 		    fault->state == FAULT_STATE_OPEN &&
 		    fault->first_ms > plan->start_ms &&
 		    fault->since_ms > plan->start_ms &&
 		    plan_can_cause(model, plan, facts, fault))
 			return fault;
-	}
 	return NULL;
 }
 

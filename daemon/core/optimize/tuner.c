@@ -317,11 +317,9 @@ report_ended_trials(struct tuner *tuner)
 	int64_t told_ms = tuner->told_ms == 0 ? tuner->cluster_ms :
 	    tuner->told_ms;
 	const struct row_plan *plan;
-	size_t i;
 
 	tuner->told_ms = told_ms;
-	for (i = 0; i < model_count(tuner->shared, ROW_TABLE_PLAN); i++) {
-		plan = model_at(tuner->shared, ROW_TABLE_PLAN, i);
+	MODEL_EACH(plan, tuner->shared, PLAN) {
 		if (plan->class != FAULT_TUNE_TRIAL || plan->end_ms <= told_ms)
 			continue;
 		if (plan->end_ms > tuner->told_ms)

@@ -36,15 +36,12 @@ static bool
 has_turn(const struct tuner *tuner, const struct tuner_track *track)
 {
 	const struct row_fault *fault;
-	size_t i;
 
-	for (i = 0; i < model_count(tuner->shared, ROW_TABLE_FAULT); i++) {
-		fault = model_at(tuner->shared, ROW_TABLE_FAULT, i);
+	MODEL_EACH(fault, tuner->shared, FAULT)
 		if (fault->class == FAULT_TUNE_TRIAL && fault->end_ms == 0 &&
 		    fault_is_live(fault->state) &&
 		    is_of_pool(tuner, track, fault->target))
 			return strcmp(fault->target, track->target) == 0;
-	}
 	return true;
 }
 

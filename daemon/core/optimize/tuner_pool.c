@@ -73,10 +73,8 @@ has_fault(const struct cluster_state *shared,
     const struct service_backend *backend)
 {
 	const struct row_fault *fault;
-	size_t i;
 
-	for (i = 0; i < model_count(shared, ROW_TABLE_FAULT); i++) {
-		fault = model_at(shared, ROW_TABLE_FAULT, i);
+	MODEL_EACH(fault, shared, FAULT)
 		if (fault_is_live(fault->state) && fault->end_ms == 0 &&
 		    fault->state != FAULT_STATE_SUSPECTED &&
 		    fault->class != FAULT_CAP_SATURATED &&
@@ -85,7 +83,6 @@ has_fault(const struct cluster_state *shared,
 		    (strcmp(fault->target, backend->target) == 0 ||
 		    strcmp(fault->target, backend->row->node) == 0))
 			return true;
-	}
 	return false;
 }
 
@@ -111,16 +108,13 @@ static bool
 is_held(const struct tuner *tuner, const struct service_backend *backend)
 {
 	const struct row_hold *hold;
-	size_t i;
 
-	for (i = 0; i < model_count(tuner->shared, ROW_TABLE_HOLD); i++) {
-		hold = model_at(tuner->shared, ROW_TABLE_HOLD, i);
+	MODEL_EACH(hold, tuner->shared, HOLD)
 		if (hold->kind != HOLD_SILENCE &&
 		    hold->until_ms > tuner->cluster_ms &&
 		    target_is_held(hold->scope, backend->row->node,
 		    backend->target))
 			return true;
-	}
 	return false;
 }
 
@@ -147,16 +141,13 @@ static bool
 blocks_other_plan(const struct cluster_state *shared)
 {
 	const struct row_plan *plan;
-	size_t i;
 
-	for (i = 0; i < model_count(shared, ROW_TABLE_PLAN); i++) {
-		plan = model_at(shared, ROW_TABLE_PLAN, i);
+	MODEL_EACH(plan, shared, PLAN)
 		if (plan->state == PLAN_STATE_APPROVED &&
 		    plan->blocked_by == GUARD_BUDGET &&
 		    plan->class != FAULT_TUNE_TRIAL &&
 		    plan->strategy != STRATEGY_WATCH)
 			return true;
-	}
 	return false;
 }
 

@@ -282,10 +282,8 @@ apply_shared_state(struct service *service, const struct cluster_state *model)
 {
 	const struct row_fault *fault;
 	const struct row_curb *curb;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_FAULT); i++) {
-		fault = model_at(model, ROW_TABLE_FAULT, i);
+	MODEL_EACH(fault, model, FAULT) {
 		if (!is_out_of_order(fault))
 			continue;
 		if (fault->class == FAULT_BACKEND_STUCK)
@@ -293,11 +291,9 @@ apply_shared_state(struct service *service, const struct cluster_state *model)
 		else
 			mark_unusable(service, fault->target);
 	}
-	for (i = 0; i < model_count(model, ROW_TABLE_CURB); i++) {
-		curb = model_at(model, ROW_TABLE_CURB, i);
+	MODEL_EACH(curb, model, CURB)
 		if (curb->quarantined != 0)
 			mark_unusable(service, curb->target);
-	}
 }
 
 static void

@@ -353,8 +353,7 @@ note_plans(struct survey_work *work)
 	struct placement_copy *copy;
 	size_t i;
 
-	for (i = 0; i < model_count(source->shared, ROW_TABLE_PLAN); i++) {
-		plan = model_at(source->shared, ROW_TABLE_PLAN, i);
+	MODEL_EACH(plan, source->shared, PLAN) {
 		copy = !fault_kind_is_placement(plan->class) ? NULL : add_note(
 		    work, find_model(work, plan->device), plan->target);
 		if (copy == NULL)

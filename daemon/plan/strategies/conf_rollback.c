@@ -8,14 +8,11 @@ static const struct row_setting *
 find_newest_setting(const struct planner_case *asked)
 {
 	const struct row_setting *newest = NULL, *setting;
-	size_t i;
 
-	for (i = 0; i < model_count(asked->model, ROW_TABLE_SETTING); i++) {
-		setting = model_at(asked->model, ROW_TABLE_SETTING, i);
+	MODEL_EACH(setting, asked->model, SETTING)
 		if (asked->now_ms - setting->at_ms < SETTING_MS &&
 		    (newest == NULL || setting->revision > newest->revision))
 			newest = setting;
-	}
 	return newest;
 }
 
