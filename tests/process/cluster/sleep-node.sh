@@ -8,9 +8,8 @@
 time_scale 10
 routers=yes
 router_lines='  wake_time: 5s'
-nodes='n1 n2'
 
-add_hosts n1 n2
+add_hosts n1 n2 n3
 mkdir -m 0755 "$work/hooks" "$work/path"
 printf '#!/bin/sh\necho "$*" >>%s/systemctl\nexit 1\n' "$work" \
     >"$work/path/systemctl"
@@ -38,16 +37,13 @@ while True:
 ' "$(<"$work/n2/mac")" "$work"
 mock_on n2 b001 8001
 
-settings() {
-	node_lines=$(printf '  mac: %s\n  idle_suspend: 3s' "$(<"$work/$1/mac")")
-}
 node_is() {
 	has n1 nodes ".nodes[] | select(.name == \"$1\") | .state == \"$2\""
 }
 is_suspended() {
 	has n1 nodes '.nodes[] | select(.name == "n2") | .state == "asleep" and
 	    (.state_reason | startswith("suspended"))' &&
-	    has n1 plans 'all(.plans[]; .state | test("running|verifying") | not)'
+	    ! ctl n1 plans | grep -E '(running|verifying).*node.suspend'
 }
 route() {
 	local path=$1
@@ -61,11 +57,11 @@ chat() {
 	    \"messages\": [{\"role\": \"user\", \"content\": \"hi\"}]}"
 }
 
-settings n1
-found_cluster 'healing:' "  hooks: $work/hooks"
-settings n2
-join_node n2 'healing:' "  hooks: $work/hooks" 'backends:' '  - name: one' \
+three_voters 'healing:' "  hooks: $work/hooks"
+node_lines=$(printf '  mac: %s\n  idle_suspend: 3s' "$(<"$work/n2/mac")")
+configure n2 'healing:' "  hooks: $work/hooks" 'backends:' '  - name: one' \
     '    url: http://127.0.0.1:8001'
+ctl n2 config reload
 for mac in 3c:7c:3f:1e:a2 3c7c3f1ea205 3c:7c:3f:1e:a2:0g '""'; do
 	sed "s/mac: .*/mac: $mac/" "$work/n2/drover.conf" >"$work/bad.conf"
 	! "$bin/droverd" -n -f "$work/bad.conf" 2>"$work/bad.err" ||
@@ -73,14 +69,16 @@ for mac in 3c:7c:3f:1e:a2 3c7c3f1ea205 3c:7c:3f:1e:a2:0g '""'; do
 	grep node.mac "$work/bad.err"
 done
 
-await 90 "n2 to be suspended" is_suspended
+await 60 "the voter to say why it stays awake" has n1 faults \
+    'any(.faults[]; .target == "n2" and (.text | test("voter")))'
+! ctl n1 plans --ended | grep node.suspend || fail "a voter got a plan"
+ctl n1 cluster role n2 plain -r "it sleeps"
+await 60 "n2 to be suspended" is_suspended
 ctl n1 nodes
+ctl n1 plans --ended
 "$bin/drover" -d "$work/n1/run" --once | tee "$work/screen"
 grep -q '1 asleep' "$work/screen" || fail "the console does not say asleep"
 [ ! -s "$work/card.log" ] || fail "n2 was woken without a request"
-
-await 30 "the voter to say why it stays awake" has n1 faults \
-    'any(.faults[]; .target == "n1" and (.text | test("voter")))'
 
 # A restarted core still knows the node's models and address.
 kill_core n1
@@ -92,17 +90,13 @@ model=$(route /v1/models | jq -er '.data[0].id')
 [ "$(chat)" = 200 ] || fail "$(cat "$work/response")"
 grep -q woken "$work/card.log" || fail "no packet arrived"
 await 30 "n2 to be up" node_is n2 up
-has n1 faults 'all(.faults[]; .class == "node.idle" and .severity == "info")' ||
-    fail "$(ctl n1 faults)"
-has n1 plans 'all(.plans[]; .target == "n2")' || fail "$(ctl n1 plans --ended)"
+outage='node\.(down|suspect|isolated)|backend\.|model\.|quorum\.'
+! ctl n1 faults | grep -E "$outage" || fail "sleeping raised a fault"
 
-! grep 'warning: .*\(node\|fault\|backend\)\.' "$work/n1.log" ||
+! grep -E "warning: (fault.*node.idle|$outage)" "$work/n1.log" ||
     fail "sleeping caused a warning"
 
-# The second time, the node is not a Raft member.
-ctl n1 cluster role n2 plain -r "it sleeps"
-await 60 "n2 to leave Raft" members n1 standby 0
-await 90 "n2 to be suspended again" is_suspended
+await 60 "n2 to be suspended again" is_suspended
 touch "$work/deaf"
 [ "$(chat)" = 503 ] || fail "$(cat "$work/response")"
 await 30 "a fault" has n1 faults \

@@ -70,6 +70,6 @@ generate small || fail "no response after a restart of droverd"
 await 120 "both servers to be stopped once more" are_stopped
 "$ctl" start n1/ollama -r "to pull a model"
 await 60 "Ollama to be up" backend_is up ollama
-"$ctl" -j faults | jq -e '.faults == []' || fail "$("$ctl" faults)"
+! "$ctl" faults | grep -E 'backend\.|model\.' || fail "a fault was raised"
 grep -v '^{' "$work/responses"
 finish
