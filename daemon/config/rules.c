@@ -390,8 +390,8 @@ check_idle_stop(const struct config *config, const struct origin *origin,
 	const struct config_backend_entry *backend = &config->backends[i];
 
 	if (backend->idle_stop_ms > 0 && (backend->spread[0] != '\0' ||
-	    backend->models[0] != '\0' ||
-	    (backend->command[0] == '\0' && backend->unit[0] == '\0')))
+	    backend->models[0] != '\0' || (backend->command[0] == '\0' &&
+	    backend->unit[0] == '\0' && backend->container[0] == '\0')))
 		complain(complaints,
 		    rules_mark(origin, "backends", i, "idle_stop"),
 		    "backends[%zu].idle_stop: drover cannot stop this backend; "

@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include "effector/builtin.h"
+#include "effector/container.h"
 #include "lib/spawn.h"
 #include "rules/plan.h"
 
@@ -28,6 +29,8 @@ control_backend(const struct builtin_case *asked, bool starts)
 	if (backend->command[0] != '\0')
 		return starts ? backend_start_command(asked, backend) :
 		    backend_stop_command(asked, backend);
+	if (backend->unit[0] == '\0')
+		return container_control(backend, verb);
 	return run_systemctl(geteuid() == 0 ? "--system" : "--user", verb,
 	    backend->unit);
 }

@@ -78,6 +78,16 @@ await 180 "the restart" plan \
 curl -fsS --noproxy '*' -m 10 "$real_url/api/ps" |
     jq -e '.models[0].name == "tiny:latest"' >/dev/null ||
     fail "the model was not reloaded"
+
+# An idle container is stopped, and a request starts it again.
+sed -i '/container_socket:/a\    idle_stop: 3s' "$work/drover.conf"
+"$ctl" config reload
+await 60 "the container to be stopped" output_has '^false$' \
+    pod inspect -f '{{.State.Running}}' ollama
+backend_is asleep || fail "$("$ctl" backends)"
+curl -fsS --noproxy '*' -m 60 127.0.0.1:11435/api/generate -d '{"model":"tiny",
+    "prompt":"a","stream":false,"options":{"num_predict":1}}' | jq -e .done
+sed -i '/idle_stop:/d' "$work/drover.conf"
 finish
 
 mkdir -m 0700 "$work/user"
