@@ -2,6 +2,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -125,4 +126,14 @@ spawn_wait(pid_t pid)
 		if (errno != EINTR)
 			return -1;
 	return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+}
+
+void
+spawn_close_range(unsigned int first, unsigned int last)
+{
+	long limit = sysconf(_SC_OPEN_MAX);
+
+	if (syscall(__NR_close_range, first, last, 0) != 0)
+		for (long fd = first; fd <= last && fd < limit; fd++)
+			close((int)fd);
 }

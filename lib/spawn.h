@@ -43,5 +43,7 @@ pid_t	spawn_program(const struct spawn_options *options, int in, int out,
  * was killed, or if the system had no resources to start a process.
  */
 int	spawn_wait(pid_t pid);
+/* Close descriptors first to last, even on kernels before 5.9. */
+void	spawn_close_range(unsigned int first, unsigned int last);
 
 #endif

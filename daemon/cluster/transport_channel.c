@@ -106,8 +106,8 @@ channel_open(struct transport *transport, struct server *server,
 	uv_loop_t *loop = transport->links->common.loop;
 	uv_os_sock_t ends[2];
 
-	if (channel == NULL || other == NULL || uv_socketpair(SOCK_STREAM, 0,
-	    ends, UV_NONBLOCK_PIPE, UV_NONBLOCK_PIPE) != 0) {
+	if (channel == NULL || other == NULL || socketpair(AF_UNIX,
+	    SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) != 0) {
 		free(channel);
 		raft_free(other);
 		return NULL;

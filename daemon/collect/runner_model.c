@@ -32,7 +32,7 @@ read_cached(int root, const char *path, char text[MANIFEST_BYTES])
 	struct open_how how = { .flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK,
 		.resolve = RESOLVE_CACHED | RESOLVE_IN_ROOT };
 	struct iovec buffer = { text, MANIFEST_BYTES - 1 };
-	int fd = (int)syscall(SYS_openat2, root, path, &how, sizeof(how));
+	int fd = (int)syscall(__NR_openat2, root, path, &how, sizeof(how));
 	ssize_t length;
 
 	if (fd < 0)

@@ -188,7 +188,7 @@ start_tunnel(const struct keeper *keeper, const char *members, pid_t *pid)
 		fatal(1, "cannot start the tunnel: %s", strerror(errno));
 	if (*pid == 0) {
 		options.report = ends[1];
-		(void)close_range(3, (unsigned int)ends[1] - 1, 0);
+		spawn_close_range(3, (unsigned int)ends[1] - 1);
 		tunnel_run(&options);
 	}
 	close(ends[1]);

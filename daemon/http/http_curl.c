@@ -109,8 +109,8 @@ http_curl_prepare(struct http_curl *request, CURL *handle)
 	if (request->ca == NULL || request->ca[0] == '\0')
 		return;
 	SET(CAINFO, protected_path(request->ca, (char [PATH_MAX]){ 0 }));
-	if (request->trust == HTTP_CURL_TRUST_CA)
-		SET(CAPATH, NULL);
+	SET(CAPATH, request->trust == HTTP_CURL_TRUST_CA ? NULL :
+	    "/etc/ssl/certs");
 #undef SET
 }
 

@@ -12,6 +12,7 @@
 #include "lib/file.h"
 #include "lib/hash.h"
 #include "lib/protected.h"
+#include "lib/spawn.h"
 #include "process/log.h"
 
 #define LINKS_MAX	8
@@ -126,9 +127,10 @@ broker_accept(int listener, const struct settings *settings,
 		return;
 	}
 	alarm(PROTECTED_TIMEOUT_S);
-	if (dup2(client, STDIN_FILENO) == -1 ||
-	    close_range(STDERR_FILENO + 1, ~0U, 0) == -1 ||
-	    recv(STDIN_FILENO, path, sizeof(path) - 1, 0) <= 0)
+	if (dup2(client, STDIN_FILENO) == -1)
+		_exit(1);
+	spawn_close_range(STDERR_FILENO + 1, ~0U);
+	if (recv(STDIN_FILENO, path, sizeof(path) - 1, 0) <= 0)
 		_exit(1);
 	/* The configuration can run commands as root, so it is trusted. */
 	if (strcmp(path, settings->path) == 0)

@@ -12,6 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "lib/spawn.h"
 #include "process/child.h"
 
 #define EXIT_NOT_RUN	127
@@ -71,10 +72,10 @@ descriptors_arrange(const struct launch_plan *plan, int control)
 	error = sockets_arrange(plan, &control);
 	if (error != 0)
 		return error;
-	if (dup2(control, CHILD_CONTROL_FD) == -1 ||
-	    close_range(CHILD_SOCKETS_FD + (unsigned int)plan->socket_count,
-	    ~0U, 0) == -1)
+	if (dup2(control, CHILD_CONTROL_FD) == -1)
 		return -errno;
+	spawn_close_range(CHILD_SOCKETS_FD + (unsigned int)plan->socket_count,
+	    ~0U);
 	return 0;
 }
 

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "lib/spawn.h"
 #include "parent/broker.h"
 #include "process/child.h"
 #include "process/grant.h"
@@ -237,9 +238,10 @@ run_copier(struct lend *lend, pid_t parent, int answer)
 	struct lent_seen seen[LEND_FILES_MAX];
 	size_t i, bytes = (lend->count - LEND_OWN) * sizeof(seen[0]);
 
-	if (dup2(answer, STDIN_FILENO) == -1 ||
-	    close_range(STDERR_FILENO + 1, ~0U, 0) == -1 ||
-	    identity_borrow(lend->owner) != 0)
+	if (dup2(answer, STDIN_FILENO) == -1)
+		_exit(1);
+	spawn_close_range(STDERR_FILENO + 1, ~0U);
+	if (identity_borrow(lend->owner) != 0)
 		_exit(1);
 	for (i = LEND_OWN; i < lend->count; i++) {
 		/* Each change of user clears the parent-death signal. */

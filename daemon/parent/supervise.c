@@ -10,6 +10,11 @@
 #include "lib/util.h"
 #include "process/child.h"
 
+#if !__GLIBC_PREREQ(2, 32)
+extern const char *const sys_sigabbrev[NSIG];
+#define sigabbrev_np(number)	sys_sigabbrev[number]
+#endif
+
 #define RULES(first, stable) {						\
 	.first_ns = (first) * NS_PER_MS, .last_ns = 30 * NS_PER_S,	\
 	.stable_ns = (stable) * NS_PER_S, .absent_ns = 600 * NS_PER_S,	\

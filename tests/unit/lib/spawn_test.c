@@ -4,11 +4,16 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+
 #include "lib/file.h"
 #include "lib/spawn.h"
+#include "lib/util.h"
 #include "tests/unit/suite.h"
 
 #define WORDS(...)	((char *const *)(const char *[]){ __VA_ARGS__, NULL })
@@ -170,6 +175,47 @@ child_dies_with_parent(void)
 	CU_ASSERT(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
 }
 
+/* Make close_range() fail in this process, as it does before Linux 5.9. */
+static bool
+imitate_old_kernel(void)
+{
+	struct sock_filter filter[] = {
+		BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
+		    offsetof(struct seccomp_data, nr)),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, __NR_close_range, 0, 1),
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | ENOSYS),
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+	};
+	struct sock_fprog program = { ARRAY_SIZE(filter), filter };
+
+	return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+	    prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0;
+}
+
+static bool
+closes_only_the_range(void)
+{
+	for (int fd = 50; fd <= 53; fd++)
+		dup2(STDERR_FILENO, fd);
+	spawn_close_range(51, 52);
+	if (fcntl(50, F_GETFD) == -1 || fcntl(51, F_GETFD) != -1 ||
+	    fcntl(52, F_GETFD) != -1 || fcntl(53, F_GETFD) == -1)
+		return false;
+	spawn_close_range(51, ~0U);
+	return fcntl(50, F_GETFD) != -1 && fcntl(53, F_GETFD) == -1;
+}
+
+static void
+ranges_are_closed_on_any_kernel(void)
+{
+	pid_t pid = fork();
+
+	if (pid == 0)
+		_exit(!closes_only_the_range() || !imitate_old_kernel() ||
+		    !closes_only_the_range());
+	CU_ASSERT_EQUAL(spawn_wait(pid), 0);
+}
+
 static const struct suite_test tests[] = {
 	{ "failures are reported", failures_are_reported },
 	{ "the environment is passed", environment_is_passed },
@@ -178,6 +224,7 @@ static const struct suite_test tests[] = {
 	{ "low descriptors are not overwritten",
 	    low_descriptors_are_not_overwritten },
 	{ "the child dies with its parent", child_dies_with_parent },
+	{ "ranges are closed on any kernel", ranges_are_closed_on_any_kernel },
 };
 
 SUITE_MAIN("lib-spawn", tests)
