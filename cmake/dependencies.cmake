@@ -19,12 +19,13 @@ drover_pkg_config(NCURSESW ncursesw)
 drover_pkg_config(LIBUV libuv)
 drover_pkg_config(YAML yaml-0.1)
 drover_pkg_config(JANSSON jansson)
-drover_pkg_config(CURL libcurl)
-drover_pkg_config(URCU liburcu-memb)
-drover_pkg_config(CRYPTO libcrypto)
+drover_pkg_config(CURL "libcurl >= 7.74")
+drover_pkg_config(URCU liburcu)
+drover_pkg_config(CRYPTO "libcrypto >= 3.0")
 drover_pkg_config(SSL libssl)
 drover_pkg_config(NGHTTP2 libnghttp2)
-drover_pkg_config(SQLITE sqlite3)
+# The schema uses STRICT tables.
+drover_pkg_config(SQLITE "sqlite3 >= 3.37")
 drover_pkg_config(ZLIB zlib)
 drover_pkg_config(RRD librrd)
 # Debian's wslay has no pkg-config file.
@@ -49,7 +50,7 @@ if(NOT RAFT_HEADER_IS_NEW_ENOUGH)
 		"says otherwise: ${DROVER_INSTALL_HINT}")
 endif()
 # drover's packages must be installable on Debian without backports.
-if(DROVER_PACKAGE)
+if(DROVER_PACKAGE OR DROVER_SYSROOT)
 	drover_pkg_config(LZ4 liblz4)
 	find_library(RAFT_ARCHIVE libraft.a REQUIRED)
 	set_target_properties(PkgConfig::RAFT PROPERTIES
@@ -63,10 +64,10 @@ pkg_check_modules(LLHTTP IMPORTED_TARGET libllhttp)
 if(LLHTTP_FOUND)
 	add_library(llhttp ALIAS PkgConfig::LLHTTP)
 else()
-	set(LLHTTP_SOURCE_DIR /usr/share/llhttp CACHE PATH
+	set(LLHTTP_SOURCE_DIR ${CMAKE_SYSROOT}/usr/share/llhttp CACHE PATH
 		"directory of api.c, http.c and llhttp.c")
-	set(LLHTTP_INCLUDE_DIR /usr/share/include/llhttp CACHE PATH
-		"directory of llhttp.h")
+	set(LLHTTP_INCLUDE_DIR ${CMAKE_SYSROOT}/usr/share/include/llhttp
+		CACHE PATH "directory of llhttp.h")
 	if(NOT EXISTS ${LLHTTP_SOURCE_DIR}/llhttp.c)
 		message(FATAL_ERROR "llhttp.c is not in ${LLHTTP_SOURCE_DIR} "
 			"(node-llhttp): ${DROVER_INSTALL_HINT}")

@@ -26,6 +26,10 @@ add_compile_definitions(_GNU_SOURCE DROVER_OWN_SOURCE
 add_compile_options(-Wall -Wextra -Wshadow -Wstrict-prototypes
 	-Wmissing-prototypes -Wpointer-arith -Wformat=2 -Wundef
 	-fno-strict-aliasing -fstack-protector-strong)
+# char is unsigned on Arm.  Give it the same range on every node of a cluster.
+if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+	add_compile_options(-fsigned-char)
+endif()
 # Warnings differ between compilers, so they are errors only for developers.
 if(DROVER_WERROR)
 	add_compile_options(-Werror)
@@ -60,6 +64,16 @@ if(DROVER_PACKS_RELOCATIONS)
 	add_link_options(-Wl,-z,pack-relative-relocs)
 endif()
 add_link_options(-Wl,--as-needed,--gc-sections)
+if(DROVER_SYSROOT)
+	# These are separate libraries before glibc 2.34.  libpthread must be
+	# present from the start in a program that loads NVML or libcurl later.
+	set(CMAKE_C_STANDARD_LIBRARIES
+		"-lm -ldl -lrt -Wl,--no-as-needed -lpthread -Wl,--as-needed")
+	# Keep the linker away from this machine's libgcc_s and ncurses, which
+	# need a newer glibc.
+	add_link_options(-static-libgcc
+		-L${DROVER_SYSROOT}/lib/${CMAKE_LIBRARY_ARCHITECTURE})
+endif()
 if(DROVER_CCACHE AND NOT CMAKE_C_COMPILER_LAUNCHER)
 	set(CMAKE_C_COMPILER_LAUNCHER
 		${CMAKE_SOURCE_DIR}/cmake/compile ${CMAKE_SOURCE_DIR})
@@ -78,7 +92,11 @@ add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}/=
 set(CMAKE_BUILD_RPATH_USE_ORIGIN ON)
 # Use a relative RPATH so that an installed tree can be moved.  /usr needs
 # none.
-if(NOT CMAKE_INSTALL_PREFIX STREQUAL "/usr")
+if(DROVER_SYSROOT)
+	set(CMAKE_BUILD_WITH_INSTALL_RPATH ON)
+	set(CMAKE_INSTALL_RPATH "$ORIGIN/../lib/drover"
+		"$ORIGIN/../../lib/drover")
+elseif(NOT CMAKE_INSTALL_PREFIX STREQUAL "/usr")
 	set(CMAKE_INSTALL_RPATH "$ORIGIN/../${CMAKE_INSTALL_LIBDIR}"
 		"$ORIGIN/../../${CMAKE_INSTALL_LIBDIR}")
 endif()

@@ -17,6 +17,12 @@ install(FILES ${PROJECT_SOURCE_DIR}/examples/prometheus-rules.yaml
 	DESTINATION ${CMAKE_INSTALL_DATADIR}/drover)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/examples/hooks
 	DESTINATION ${CMAKE_INSTALL_DATADIR}/drover USE_SOURCE_PERMISSIONS)
+if(DROVER_SYSROOT)
+	install(CODE "execute_process(COMMAND_ERROR_IS_FATAL ANY COMMAND
+		\"${CMAKE_CURRENT_SOURCE_DIR}/portable/bundle\"
+		\"${DROVER_SYSROOT}\" ${CMAKE_LIBRARY_ARCHITECTURE}
+		\"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}\")")
+endif()
 if(DROVER_PACKAGE)
 	include(deb.cmake)
 endif()

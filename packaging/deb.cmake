@@ -71,4 +71,28 @@ set(CPACK_DEBIAN_LIBDROVER-DEV_PACKAGE_DEPENDS
 set(CPACK_COMPONENT_LIBDROVER-DEV_DESCRIPTION
 "headers of the library that reads what droverd shows
 What a program is compiled with that reads the state of a node.")
+
+# dpkg-shlibdeps sees only symbols.  It misses the SQL syntax and the libcurl
+# options that drover uses, and the loader's support for packed relocations.
+if(DROVER_SYSROOT)
+	set(CPACK_DEBIAN_PACKAGE_ARCHITECTURE ${DROVER_ARCHITECTURE})
+	set(CPACK_DEBIAN_DROVER_PACKAGE_SHLIBDEPS OFF)
+	set(CPACK_DEBIAN_LIBDROVER1_PACKAGE_SHLIBDEPS OFF)
+	set(CPACK_DEBIAN_LIBDROVER1_PACKAGE_DEPENDS "libc6 (>= 2.31)")
+	string(APPEND CPACK_DEBIAN_DROVER_PACKAGE_DEPENDS ", libc6 (>= 2.31)")
+	string(APPEND CPACK_DEBIAN_DROVER_PACKAGE_RECOMMENDS
+		", ca-certificates")
+else()
+	string(APPEND CPACK_DEBIAN_DROVER_PACKAGE_DEPENDS
+		", libsqlite3-0 (>= 3.37)")
+	if(CURL_VERSION VERSION_GREATER_EQUAL 7.85)
+		string(APPEND CPACK_DEBIAN_DROVER_PACKAGE_DEPENDS
+			", libcurl4 (>= 7.85)")
+	endif()
+	if(DROVER_PACKS_RELOCATIONS)
+		set(CPACK_DEBIAN_LIBDROVER1_PACKAGE_DEPENDS "libc6 (>= 2.36)")
+		string(APPEND CPACK_DEBIAN_DROVER_PACKAGE_DEPENDS
+			", libc6 (>= 2.36)")
+	endif()
+endif()
 include(CPack)

@@ -36,3 +36,21 @@ foreach(name bare-root bare-package)
 	set_tests_properties(${name} PROPERTIES
 		TIMEOUT 3600 LABELS "root;cpu" SKIP_RETURN_CODE 77)
 endforeach()
+
+# Each of these installs a portable package; see docs/packaging.md.
+foreach(name bare-tarball bare-cluster bare-arm64 bare-image)
+	set(script ${CMAKE_CURRENT_SOURCE_DIR}/${name}.sh)
+	if(name STREQUAL "bare-tarball")
+		add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/once
+			-i "'${script}' inputs" ${name} ${script})
+		set(labels root cpu)
+	else()
+		add_test(NAME ${name} COMMAND ${script})
+		set(labels nightly cpu)
+	endif()
+	# They share build/tarball-amd64 and build/packages.
+	set_tests_properties(${name} PROPERTIES
+		TIMEOUT 3600 LABELS "${labels}" SKIP_RETURN_CODE 77
+		ENVIRONMENT DROVER_BUILD=${CMAKE_BINARY_DIR}
+		RESOURCE_LOCK portable)
+endforeach()

@@ -4,7 +4,9 @@
 # namespace, so no mount or process is left when the copy is removed.
 #
 # The script that sources this file defines inside(), which is the test, and
-# inputs(), which prints everything that its result depends on.
+# inputs(), which prints everything that its result depends on.  It may set
+# private_network to run inside() in a network namespace too, and old_release
+# to use another Debian release than this machine's.
 # shellcheck shell=bash
 set -eu
 source_tree=$(cd "$(dirname "$0")/.." && pwd)
@@ -32,8 +34,9 @@ skip()
 # Run a command in $root.  Call this only inside the namespaces.
 in_root()
 {
-	chroot "$root" /usr/bin/env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin \
-	    LANG=C.UTF-8 TERM=dumb "$@" </dev/null
+	chroot "$root" /usr/bin/env -i LANG=C.UTF-8 TERM=dumb \
+	    PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
+	    "$@" </dev/null
 }
 
 mount_what_programs_need()
@@ -74,6 +77,13 @@ find_archive()
 		fi
 	done
 	[ ${#files[@]} -gt 0 ] || skip "no apt source serves $codename"
+	if [ -n "${old_release-}" ]; then
+		file=$(apt-get indextargets --format '$(REPO_URI)' \
+		    "Codename: $codename" | sed -n 1p)
+		codename=$old_release files=("$work/sources.list")
+		echo "deb ${DROVER_DEBIAN11_MIRROR:-$file} $codename main" \
+		    >"$work/sources.list"
+	fi
 	apt-config dump | grep -E '^Acquire::(https?::|Check-|Retries)' \
 	    >"$work/apt.conf" || :
 	key=$(echo "$codename ${base_packages[*]} $(dpkg --print-architecture)" |
@@ -133,6 +143,7 @@ bare_run()
 	    "$(du -shx "$work/root" | cut -f 1)"
 	! declare -F prepare >/dev/null || prepare "$work/root"
 	unshare --mount --propagation private --pid --fork --kill-child \
+	    ${private_network:+--net} \
 	    bash "$source_tree/tests/$name.sh" inside "$work/root" &
 	inner=$!
 	wait "$inner"

@@ -1,12 +1,12 @@
 /*
- * mock-backend [-l] [-k ollama|llama-server] [-n NAME] [-m MODEL] [-s SLOTS]
+ * mock-backend [-al] [-k ollama|llama-server] [-n NAME] [-m MODEL] [-s SLOTS]
  * [-u USEFUL] [-p PORTS] PORT
  *
  * See mock.h.  NAME must have four characters.  -u slows all requests down
  * when more than USEFUL run at once.  -p listens on that many ports, starting
  * at PORT, to imitate several backends.  -l logs the progress of each request
  * to standard output, unbuffered, so that the log is complete if the process
- * is killed.
+ * is killed.  -a listens on all addresses instead of loopback.
  */
 #include "load/mock.h"
 
@@ -21,6 +21,8 @@
 
 /* The coarsest resolution of the times in TCP_INFO. */
 #define JIFFY_MS	10
+
+static const char *listen_address = "127.0.0.1";
 
 struct sending {
 	uv_write_t	 write;
@@ -283,7 +285,7 @@ listen_on(struct mock *mock, int port)
 		return UV_ENOMEM;
 	uv_tcp_init(&mock->loop, listener);
 	listener->data = mock;
-	error = uv_ip4_addr("127.0.0.1", port, &address);
+	error = uv_ip4_addr(listen_address, port, &address);
 	if (error == 0)
 		error = uv_tcp_bind(listener, (struct sockaddr *)&address, 0);
 	return error != 0 ? error : uv_listen((uv_stream_t *)listener, 4096,
@@ -305,7 +307,7 @@ read_options(struct mock *mock, int argc, char **argv)
 {
 	int option;
 
-	while ((option = getopt(argc, argv, "lk:n:m:s:u:p:")) != -1)
+	while ((option = getopt(argc, argv, "alk:n:m:s:u:p:")) != -1)
 		switch (option) {
 		case 'l':
 			mock->logs = true;
@@ -315,6 +317,9 @@ read_options(struct mock *mock, int argc, char **argv)
 			break;
 		case 'n':
 			mock->name = optarg;
+			break;
+		case 'a':
+			listen_address = "0.0.0.0";
 			break;
 		case 'm':
 			mock->model = optarg;
@@ -345,7 +350,7 @@ main(int argc, char **argv)
 	int error = 0, i;
 
 	if (read_options(&mock, argc, argv) != 0) {
-		fputs("usage: mock-backend [-l] [-k ollama|llama-server] "
+		fputs("usage: mock-backend [-al] [-k ollama|llama-server] "
 		    "[-n NAME] [-m MODEL] [-s SLOTS] [-u USEFUL] [-p PORTS] "
 		    "PORT\n", stderr);
 		return 2;
