@@ -18,7 +18,7 @@ set(label_long api-idle core-hung demo quickstart router-abandoned
 	router-host-lost router-progress)
 set(label_root avahi)
 set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
-	containers-real hosts-real hung-model-real models-pull
+	containers containers-real hosts-real hung-model-real models-pull
 	sleep-node sleep-real
 	reproducible-build router-campaign tuning-confined)
 
