@@ -435,9 +435,3 @@ series_flush(struct series_set *set, const char *node)
 	}
 	return error;
 }
-
-uint64_t
-series_rows(const struct series_set *set)
-{
-	return set->rows;
-}

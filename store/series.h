@@ -69,7 +69,5 @@ int	series_flush(struct series_set *set, const char *node);
  * a restart, or 0 to replay all of it.
  */
 int64_t	series_since(struct series_set *set);
-/* Return the number of rows that this process has written. */
-uint64_t series_rows(const struct series_set *set);
 
 #endif

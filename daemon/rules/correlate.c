@@ -26,16 +26,6 @@ static const struct {
 };
 #define CAUSES	ARRAY_SIZE(causes)
 
-bool
-correlate_pair(size_t i, int64_t *root, int64_t *fault)
-{
-	if (i >= CAUSES)
-		return false;
-	*root = causes[i].root;
-	*fault = causes[i].fault;
-	return true;
-}
-
 /* Return whether the fault is confirmed and has not cleared. */
 static bool
 is_active(const struct row_fault *fault)

@@ -30,7 +30,4 @@ bool	correlate_is_symptom(const struct cluster_state *model,
 bool	correlate_waits(const struct cluster_state *model,
 	    const struct row_fault *fault);
 
-/* Get the classes in row i of causes.def.  Returns false past the last row. */
-bool	correlate_pair(size_t i, int64_t *root, int64_t *fault);
-
 #endif

@@ -24,9 +24,3 @@ kind_find(unsigned int number)
 			return &kinds[i];
 	return NULL;
 }
-
-const struct kind *
-kind_at(size_t i)
-{
-	return i < KINDS ? &kinds[i] : NULL;
-}

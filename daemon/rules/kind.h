@@ -27,7 +27,5 @@ struct kind {
 
 /* Return the kind with the given number, or NULL. */
 const struct kind *kind_find(unsigned int number);
-/* Return row i of the table, or NULL past the last row. */
-const struct kind *kind_at(size_t i);
 
 #endif

@@ -60,20 +60,6 @@ model_table_reserve(struct model_table *rows, uint32_t slots)
 	return 0;
 }
 
-void
-model_add(struct model *model, enum drover_core_table table, const void *row)
-{
-	struct model_table *rows = &model->table[table];
-	struct drover_row_header *header;
-
-	if (model_table_reserve(rows, rows->slots + 1) != 0)
-		return;
-	header = (void *)(rows->rows + (size_t)rows->slots * rows->row_bytes);
-	memcpy(header, row, rows->row_bytes);
-	header->generation = 1;
-	rows->slots++;
-}
-
 static uint64_t
 event_key(const struct drover_event *event)
 {

@@ -65,9 +65,6 @@ extern const uint32_t model_row_bytes[DROVER_TABLES];
 
 /* Reserve space for the given number of rows. Returns 0 or -ENOMEM. */
 int	model_table_reserve(struct model_table *table, uint32_t slots);
-/* Append a copy of a row. This is meant for tests and images. */
-void	model_add(struct model *model, enum drover_core_table table,
-	    const void *row);
 /*
  * Add an event, ignoring duplicates. They occur because a restarted core
  * republishes the events of its predecessor.

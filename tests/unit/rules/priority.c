@@ -54,6 +54,23 @@ waiting_fault_eventually_ranks_first(void)
 	CU_ASSERT_TRUE(priority_of(&bad) > priority_of(&small));
 }
 
+/* Get the classes in row i of causes.def.  Returns false past the last row. */
+static bool
+correlate_pair(size_t i, int64_t *root, int64_t *fault)
+{
+	static const int64_t causes[][2] = {
+#define CAUSE(ROOT, FAULT, WHERE)	{ FAULT_##ROOT, FAULT_##FAULT },
+#include <drover/tables/causes.def>
+#undef CAUSE
+	};
+
+	if (i >= sizeof(causes) / sizeof(causes[0]))
+		return false;
+	*root = causes[i][0];
+	*fault = causes[i][1];
+	return true;
+}
+
 static void
 nothing_is_its_own_cause(void)
 {

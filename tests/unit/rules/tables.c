@@ -70,6 +70,24 @@ texts_are_one_line_without_a_full_stop(void)
 	}
 }
 
+/* Return the kind in row i of entries.def, or NULL past the last row. */
+static const struct kind *
+kind_at(size_t i)
+{
+	static const unsigned int numbers[] = {
+#define ENTRY(NAME, number, ...)	number,
+#include <drover/tables/entries.def>
+#undef ENTRY
+	};
+	const struct kind *kind;
+
+	if (i >= sizeof(numbers) / sizeof(numbers[0]))
+		return NULL;
+	kind = kind_find(numbers[i]);
+	CU_ASSERT_TRUE(kind != NULL && kind->number == numbers[i]);
+	return kind;
+}
+
 static void
 kinds_are_found_by_number(void)
 {

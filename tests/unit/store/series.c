@@ -19,6 +19,7 @@
 #include "store/flight_log.h"
 #include "store/flight_reader.h"
 #include "store/series.h"
+#include "store/series_parts.h"
 #include "tests/unit/killing.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/store/moments.h"
@@ -457,9 +458,9 @@ record_until_killed(uint64_t from, uint64_t steps,
 			 * Save a copy of the file as it is before the next
 			 * batch.
 			 */
-			if (series_rows(set) != rows && system(copy) != 0)
+			if (set->rows != rows && system(copy) != 0)
 				_exit(4);
-			rows = series_rows(set);
+			rows = set->rows;
 			if (write(said, &moments.step,
 			    sizeof(moments.step)) < 0)
 				_exit(5);
@@ -600,8 +601,8 @@ steps_that_write(unsigned int along)
 		free(moments_next(&moments));
 		expect(&moments);
 		series_add_image(set, &moments.now);
-		steps += series_rows(set) != rows;
-		rows = series_rows(set);
+		steps += set->rows != rows;
+		rows = set->rows;
 	}
 	series_close(set);
 	CU_ASSERT_EQUAL(compare(0, 6, 72), 0);

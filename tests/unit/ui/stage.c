@@ -232,3 +232,17 @@ stage_shows(struct stage *stage, const char *text)
 {
 	return stage_row_of(stage, text) >= 0;
 }
+
+void
+model_add(struct model *model, enum drover_core_table table, const void *row)
+{
+	struct model_table *rows = &model->table[table];
+	struct drover_row_header *header;
+
+	if (model_table_reserve(rows, rows->slots + 1) != 0)
+		return;
+	header = (void *)(rows->rows + (size_t)rows->slots * rows->row_bytes);
+	memcpy(header, row, rows->row_bytes);
+	header->generation = 1;
+	rows->slots++;
+}

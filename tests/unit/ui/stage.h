@@ -25,5 +25,8 @@ void	stage_key(struct stage *stage, uint32_t code);
 bool	stage_shows(struct stage *stage, const char *text);
 /* Return the first screen row that contains the text, or -1. */
 int	stage_row_of(struct stage *stage, const char *text);
+/* Append a copy of a row. */
+void	model_add(struct model *model, enum drover_core_table table,
+	    const void *row);
 
 #endif
