@@ -164,6 +164,7 @@ apply_host_add(struct applying *applying)
 		.agentless = 1, .state_ms = applying->now_ms,
 		.registered_ms = applying->now_ms };
 	char object[129], old[1025] = "", new[1025];
+	bool same;
 	size_t i;
 
 	if (before != NULL) {
@@ -177,11 +178,12 @@ apply_host_add(struct applying *applying)
 	node.intermittent = entry_number(entry, ARGUMENT_INTERMITTENT, 0);
 	for (i = 0; i < model_count(applying->model, ROW_TABLE_NODE); i++) {
 		other = model_at(applying->model, ROW_TABLE_NODE, i);
-		if (other == before ? other->agentless :
+		same = strcmp(other->name, node.name) == 0;
+		if (same ? other->agentless :
 		    strcmp(other->address, node.address) != 0)
 			continue;
-		snprintf(new, sizeof(new), "%s %s", other->name, other ==
-		    before ? "runs droverd" : "has the same address");
+		snprintf(new, sizeof(new), "%s %s", other->name,
+		    same ? "runs droverd" : "has the same address");
 		return refuse(applying, REPLY_EXISTS, new, 0, 0);
 	}
 	describe_node(&node, new);
