@@ -282,7 +282,7 @@ asker_close(struct asker *asker)
 int
 asker_descriptor(const struct asker *asker)
 {
-	return asker->ready;
+	return asker == NULL ? -1 : asker->ready;
 }
 
 static struct asker_job *

@@ -43,7 +43,7 @@ int	asker_open(struct asker **asker, const struct client_place *place,
  */
 void	asker_close(struct asker *asker);
 
-/* Return a descriptor that becomes readable when a response is ready. */
+/* Return a descriptor that signals a response, or -1 if asker is NULL. */
 int	asker_descriptor(const struct asker *asker);
 /* Queue a copy of a request. Returns 0, -ENOMEM, or -EBUSY if full. */
 int	asker_ask(struct asker *asker, const struct asker_request *request);

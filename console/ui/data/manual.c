@@ -28,12 +28,6 @@
 extern char **environ;
 
 void
-manual_set_path(const char *path)
-{
-	page_file_set_path(path);
-}
-
-void
 manual_release(struct manual *manual)
 {
 	int i;

@@ -1,4 +1,5 @@
 #include "data/page_file.h"
+#include "data/manual.h"
 #include "lib/str.h"
 
 #include <errno.h>
@@ -12,7 +13,7 @@
 static char own_path[PATH_MAX];
 
 void
-page_file_set_path(const char *path)
+manual_set_path(const char *path)
 {
 	str_copy(own_path, sizeof(own_path), path);
 }

@@ -4,9 +4,6 @@
 
 #include <stddef.h>
 
-/* Set a colon-separated list of directories to search before all others. */
-void	page_file_set_path(const char *path);
-
 /*
  * Find the file for "name(section)", or for "name" in any section. The name
  * comes from a page or from the user, so it is rejected if it contains a slash

@@ -153,7 +153,7 @@ handle_click(struct ui *ui, const struct model *model, int y, int x)
 	const struct view *view = views[ui->screen];
 	int tab = frame_tab_at(ui, model, y, x), line;
 	struct ui_list *list = current_list(ui);
-	int first = view->first(model, ui);
+	int first = view_first(model, ui);
 
 	if (tab >= 0) {
 		ui_show(ui, (enum screen)tab);

@@ -382,12 +382,11 @@ wait_for_work(struct loop *loop, int tty)
 	/* poll() ignores descriptors of -1. */
 	struct pollfd wait[] = {{loop->signals, POLLIN, 0},
 		{loop->timer, POLLIN, 0}, {tty, POLLIN, 0},
-		{loop->asker != NULL ? asker_descriptor(loop->asker) : -1,
-		    POLLIN, 0},
+		{asker_descriptor(loop->asker), POLLIN, 0},
 		{loop->ui->frozen ? -1 : source_descriptor(loop->source),
 		    POLLIN, 0},
-		{past_descriptor(&loop->past), POLLIN, 0},
-		{loop_outlook_descriptor(loop), POLLIN, 0},
+		{asker_descriptor(loop->past.asker), POLLIN, 0},
+		{asker_descriptor(loop->outlook_asker), POLLIN, 0},
 		{fetch_descriptor(&loop->curves), POLLIN, 0},
 		{fetch_descriptor(&loop->totals), POLLIN, 0}};
 

@@ -46,13 +46,6 @@ loop_ask_outlook(struct loop *loop)
 		outlook_answered(outlook, strerror(-error), NULL, 0);
 }
 
-int
-loop_outlook_descriptor(const struct loop *loop)
-{
-	return loop->outlook_asker == NULL ? -1 :
-	    asker_descriptor(loop->outlook_asker);
-}
-
 void
 loop_apply_outlook(struct loop *loop)
 {
@@ -73,7 +66,7 @@ loop_await_outlook(struct loop *loop)
 	struct pollfd wait = { .events = POLLIN };
 
 	loop_ask_outlook(loop);
-	wait.fd = loop_outlook_descriptor(loop);
+	wait.fd = asker_descriptor(loop->outlook_asker);
 	while (get_report(loop->ui)->waiting &&
 	    (poll(&wait, 1, -1) >= 0 || errno == EINTR))
 		loop_apply_outlook(loop);

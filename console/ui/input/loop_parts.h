@@ -67,8 +67,6 @@ void	loop_apply_history(struct loop *loop);
  * current one (loop_outlook.c).
  */
 void	loop_ask_outlook(struct loop *loop);
-/* Return a descriptor that is readable when the forecast arrives, or -1. */
-int	loop_outlook_descriptor(const struct loop *loop);
 void	loop_apply_outlook(struct loop *loop);
 /* Request the forecast and wait for it. */
 void	loop_await_outlook(struct loop *loop);

@@ -83,140 +83,10 @@ set_wait(struct arguments *arguments, const char *value)
 #define DONE	1
 
 static int
-set_directory(struct arguments *arguments, struct ui *ui)
-{
-	(void)ui;
-	arguments->directory = optarg;
-	return 0;
-}
-
-static int
-set_image(struct arguments *arguments, struct ui *ui)
-{
-	(void)ui;
-	arguments->image = optarg;
-	return 0;
-}
-
-static int
-set_connect(struct arguments *arguments, struct ui *ui)
-{
-	(void)ui;
-	arguments->place.connect = optarg;
-	return 0;
-}
-
-static int
-set_ca(struct arguments *arguments, struct ui *ui)
-{
-	(void)ui;
-	arguments->place.ca = optarg;
-	return 0;
-}
-
-static int
-set_token_file(struct arguments *arguments, struct ui *ui)
-{
-	(void)ui;
-	arguments->place.token_file = optarg;
-	return 0;
-}
-
-static int
-set_visit(struct arguments *arguments, struct ui *ui)
-{
-	(void)arguments;
-	ui->visited = optarg;
-	return 0;
-}
-
-static int
-set_screen(struct arguments *arguments, struct ui *ui)
-{
-	(void)ui;
-	arguments->screen = optarg;
-	return 0;
-}
-
-static int
-set_once(struct arguments *arguments, struct ui *ui)
-{
-	(void)ui;
-	arguments->once = true;
-	return 0;
-}
-
-static int
-set_wait_option(struct arguments *arguments, struct ui *ui)
-{
-	(void)ui;
-	return set_wait(arguments, optarg);
-}
-
-static int
-set_plain(struct arguments *arguments, struct ui *ui)
-{
-	(void)ui;
-	arguments->plain = true;
-	return 0;
-}
-
-static int
-set_theme(struct arguments *arguments, struct ui *ui)
-{
-	(void)arguments;
-	return apply_setting(ui, "theme", optarg);
-}
-
-static int
-set_glyphs(struct arguments *arguments, struct ui *ui)
-{
-	(void)arguments;
-	return apply_setting(ui, "glyphs", optarg);
-}
-
-static int
-disable_mouse(struct arguments *arguments, struct ui *ui)
-{
-	(void)arguments;
-	ui->mouse = false;
-	return 0;
-}
-
-static int
-set_man_path(struct arguments *arguments, struct ui *ui)
-{
-	(void)arguments;
-	(void)ui;
-	manual_set_path(optarg);
-	return 0;
-}
-
-static int
-set_banner(struct arguments *arguments, struct ui *ui)
-{
-	(void)arguments;
-	ui_say(ui, false, "%s", optarg);
-	ui->message_ticks = INT_MAX;
-	return 0;
-}
-
-static int
-print_version(struct arguments *arguments, struct ui *ui)
-{
-	(void)arguments;
-	(void)ui;
-	printf("drover %s\n", DROVER_VERSION);
-	return DONE;
-}
-
-static int
-print_help(struct arguments *arguments, struct ui *ui)
+print_help(void)
 {
 	int i;
 
-	(void)arguments;
-	(void)ui;
 	printf("usage: drover [options]\n");
 	for (i = 0; i < OPTIONS; i++)
 		printf("  %c%c%s--%s %-*s %s\n", table[i].letter ? '-' : ' ',
@@ -228,35 +98,55 @@ print_help(struct arguments *arguments, struct ui *ui)
 	return DONE;
 }
 
-static const struct {
-	const char	*name;
-	int		(*take)(struct arguments *, struct ui *);
-} takers[] = {
-	{"connect", set_connect}, {"ca", set_ca},
-	{"token-file", set_token_file}, {"visit", set_visit},
-	{"directory", set_directory}, {"image", set_image},
-	{"screen", set_screen}, {"once", set_once}, {"wait", set_wait_option},
-	{"plain", set_plain}, {"theme", set_theme},
-	{"glyphs", set_glyphs}, {"no-mouse", disable_mouse},
-	{"man-path", set_man_path}, {"version", print_version},
-	{"help", print_help}, {"banner", set_banner},
-};
-_Static_assert(ARRAY_SIZE(takers) ==
-    ARRAY_SIZE(table), "every option needs a handler");
-
 static int
 apply_option(int value, struct arguments *arguments, struct ui *ui)
 {
-	int i, j;
+	const char *name = "";
+	int i;
 
-	for (i = 0; i < OPTIONS; i++) {
-		if (value != FIRST_LONG + i && value != table[i].letter)
-			continue;
-		for (j = 0; j < OPTIONS; j++)
-			if (strcmp(takers[j].name, table[i].name) == 0)
-				return takers[j].take(arguments, ui);
+	for (i = 0; i < OPTIONS; i++)
+		if (value == FIRST_LONG + i || value == table[i].letter)
+			name = table[i].name;
+	if (strcmp(name, "theme") == 0 || strcmp(name, "glyphs") == 0)
+		return apply_setting(ui, name, optarg);
+	if (strcmp(name, "wait") == 0)
+		return set_wait(arguments, optarg);
+	if (strcmp(name, "help") == 0)
+		return print_help();
+	if (strcmp(name, "version") == 0) {
+		printf("drover %s\n", DROVER_VERSION);
+		return DONE;
 	}
-	return -EINVAL;
+	if (strcmp(name, "banner") == 0) {
+		ui_say(ui, false, "%s", optarg);
+		ui->message_ticks = INT_MAX;
+		return 0;
+	}
+	if (strcmp(name, "connect") == 0)
+		arguments->place.connect = optarg;
+	else if (strcmp(name, "ca") == 0)
+		arguments->place.ca = optarg;
+	else if (strcmp(name, "token-file") == 0)
+		arguments->place.token_file = optarg;
+	else if (strcmp(name, "visit") == 0)
+		ui->visited = optarg;
+	else if (strcmp(name, "directory") == 0)
+		arguments->directory = optarg;
+	else if (strcmp(name, "image") == 0)
+		arguments->image = optarg;
+	else if (strcmp(name, "screen") == 0)
+		arguments->screen = optarg;
+	else if (strcmp(name, "once") == 0)
+		arguments->once = true;
+	else if (strcmp(name, "plain") == 0)
+		arguments->plain = true;
+	else if (strcmp(name, "no-mouse") == 0)
+		ui->mouse = false;
+	else if (strcmp(name, "man-path") == 0)
+		manual_set_path(optarg);
+	else
+		return -EINVAL;
+	return 0;
 }
 
 /* Build the option array and option string for getopt_long(). */

@@ -38,12 +38,6 @@ settings_path(char *path, size_t size)
 	    "console");
 }
 
-static int
-theme_path(char *path, size_t size)
-{
-	return build_path(path, size, "XDG_CONFIG_HOME", ".config", "theme");
-}
-
 int
 settings_token_path(char *path, size_t size, const char *cluster)
 {
@@ -57,7 +51,8 @@ int
 settings_load_theme(struct ui *ui)
 {
 	char path[PATH_MAX], line[256], complaint[160];
-	int error = theme_path(path, sizeof(path)), number = 0;
+	int error = build_path(path, sizeof(path), "XDG_CONFIG_HOME", ".config",
+	    "theme"), number = 0;
 	FILE *file = error == 0 ? fopen(path, "re") : NULL;
 
 	if (file == NULL) {

@@ -131,22 +131,15 @@ show_screen(struct ui *ui, const struct verb_call *call)
 }
 
 static int
-report_error(struct ui *ui, const char *complaint)
-{
-	ui_say(ui, true, "%s", complaint);
-	return -EINVAL;
-}
-
-static int
 show_plan(struct ui *ui, const struct verb_call *call)
 {
 	const char *name = call->arguments[0];
 	size_t length = strspn(name, "0123456789");
 
 	if (length == 0 || length > 18 || name[length] != '\0')
-		return report_error(ui, "expected a plan ID, such as 412");
+		return ui_refuse(ui, "expected a plan ID, such as 412");
 	if (call->options[VERB_OPTION_REASON] != NULL)
-		return report_error(ui,
+		return ui_refuse(ui,
 		    "review the plan first, then press a to approve it and "
 		    "enter a reason");
 	ui_show_plan(ui, strtoll(name, NULL, 10));
@@ -179,18 +172,18 @@ verb_line_run(struct ui *ui, int count, char **words)
 	int first;
 
 	if (count > WORDS_MAX)
-		return report_error(ui, "too many words");
+		return ui_refuse(ui, "too many words");
 	argv[0] = words[0];
 	memcpy(argv + 1, words, (size_t)count * sizeof(*argv));
 	argv[count + 1] = NULL;
 	first = verb_read_options(&call, count + 1, argv, NULL, complaint);
 	if (first < 0 || verb_read_words(&call, count + 1 - first,
 	    argv + first, complaint) != 0)
-		return report_error(ui, complaint);
+		return ui_refuse(ui, complaint);
 	if (!verb_is_offered(call.verb)) {
 		snprintf(complaint, sizeof(complaint),
 		    "use droverctl %s for this", call.verb->name);
-		return report_error(ui, complaint);
+		return ui_refuse(ui, complaint);
 	}
 	/* Show a plan before it can be approved. */
 	if (call.verb->id == VERB_PLAN || (call.verb->id == VERB_APPROVE &&
@@ -230,19 +223,18 @@ add_marked(struct names *names, const struct ui *ui,
 }
 
 static void
-act_on_nodes(struct ui *ui, const struct model *model, enum verb_id verb)
+act_on_nodes(struct ui *ui, const struct model *model,
+    const struct selection *here, enum verb_id verb)
 {
 	struct verb_call call = {.verb = &verbs[verb]};
 	struct names names = {.count = 0};
-	struct selection here;
 	bool marked;
 
 	if (ui->screen == SCREEN_NODES)
 		add_marked(&names, ui, model, verb);
 	marked = names.count > 0;
-	view_selection(ui, model, &here);
-	if (names.count == 0 && here.node != NULL)
-		add_name(&names, here.node->name);
+	if (names.count == 0 && here->node != NULL)
+		add_name(&names, here->node->name);
 	if (names.count == 0) {
 		ui_say(ui, true, "no node is selected");
 		return;
@@ -254,31 +246,20 @@ act_on_nodes(struct ui *ui, const struct model *model, enum verb_id verb)
 		ui->flow.act.marked = marked;
 }
 
-/* Drain the selected node, or start a rolling drain of the marked nodes. */
-static void
-drain_nodes(struct ui *ui, const struct model *model)
-{
-	if (ui->screen == SCREEN_NODES && roll_marked(ui, model) > 1)
-		roll_begin(ui, model);
-	else
-		act_on_nodes(ui, model, VERB_DRAIN);
-}
-
 /* Undrain the selected or marked nodes, or release the selected hold. */
 static void
-undrain_nodes(struct ui *ui, const struct model *model)
+undrain_nodes(struct ui *ui, const struct model *model,
+    const struct selection *here)
 {
 	char id[32], *arguments[] = {id};
 	struct verb_call call = {.verb = &verbs[VERB_RELEASE],
 		.arguments = arguments, .count = 1};
-	struct selection here;
 
-	view_selection(ui, model, &here);
-	if (here.hold == NULL) {
-		act_on_nodes(ui, model, VERB_UNDRAIN);
+	if (here->hold == NULL) {
+		act_on_nodes(ui, model, here, VERB_UNDRAIN);
 		return;
 	}
-	snprintf(id, sizeof(id), "%lld", (long long)here.hold->id);
+	snprintf(id, sizeof(id), "%lld", (long long)here->hold->id);
 	flow_begin_verb(ui, &call);
 }
 
@@ -300,7 +281,8 @@ find_plan(struct ui *ui, const struct model *model)
 
 /* Act on the selected plan, or on the plan waiting for the selected object. */
 static void
-act_on_plan(struct ui *ui, const struct model *model, enum verb_id verb)
+act_on_plan(struct ui *ui, const struct model *model,
+    const struct selection *here, enum verb_id verb)
 {
 	const char *event = verb == VERB_APPROVE ? "APPROVE" :
 	    verb == VERB_REJECT ? "REJECT" : "BACK";
@@ -308,11 +290,9 @@ act_on_plan(struct ui *ui, const struct model *model, enum verb_id verb)
 	struct verb_call call = {.verb = &verbs[verb],
 		.arguments = arguments, .count = 1};
 	const struct drover_plan_row *plan;
-	struct selection here;
 	char state[128];
 
-	view_selection(ui, model, &here);
-	plan = here.plan != NULL ? here.plan : here.waits;
+	plan = here->plan != NULL ? here->plan : here->waits;
 	if (plan == NULL) {
 		find_plan(ui, model);
 		return;
@@ -363,29 +343,23 @@ open_line(struct ui *ui, const char *verb, const char *name,
 
 /* Prefill a hold command for the selected node or the whole cluster. */
 static void
-prefill_hold(struct ui *ui, const struct model *model)
+prefill_hold(struct ui *ui, const struct selection *here)
 {
-	struct selection here;
-
-	view_selection(ui, model, &here);
 	/* On a peer cluster's row, do not default to holding this cluster. */
-	if (here.node == NULL && ui->screen == SCREEN_NODES &&
+	if (here->node == NULL && ui->screen == SCREEN_NODES &&
 	    ui->list[SCREEN_NODES].count > 0)
 		ui_say(ui, true, "no node is selected");
 	else
-		open_line(ui, "hold", here.node == NULL ? "cluster" :
-		    here.node->name, " --for 1h");
+		open_line(ui, "hold", here->node == NULL ? "cluster" :
+		    here->node->name, " --for 1h");
 }
 
 /* Prefill a verb and the model name. The user adds the node or the count. */
 static void
-prefill_model(struct ui *ui, const struct model *model, const char *verb)
+prefill_model(struct ui *ui, const struct selection *here, const char *verb)
 {
-	struct selection here;
-
-	view_selection(ui, model, &here);
-	if (here.copy != NULL)
-		open_line(ui, verb, here.copy->name, " ");
+	if (here->copy != NULL)
+		open_line(ui, verb, here->copy->name, " ");
 	else if (strcmp(verb, "model pull") == 0)
 		open_line(ui, verb, "", "");
 	else
@@ -393,68 +367,53 @@ prefill_model(struct ui *ui, const struct model *model, const char *verb)
 }
 
 static void
-prefill_wrong(struct ui *ui, const struct model *model)
+prefill_wrong(struct ui *ui, const struct selection *here)
 {
-	struct selection here;
 	char id[32];
 
-	view_selection(ui, model, &here);
-	if (here.fault == NULL) {
+	if (here->fault == NULL) {
 		ui_say(ui, true, "%s", ui->screen == SCREEN_PREDICTIONS ?
 		    "no prediction with a fault is selected" :
 		    "no fault is selected");
 		return;
 	}
-	snprintf(id, sizeof(id), "%lld", (long long)here.fault->id);
+	snprintf(id, sizeof(id), "%lld", (long long)here->fault->id);
 	open_line(ui, "fault wrong", id, "");
-}
-
-static void
-prefill_transfer(struct ui *ui, const struct model *model)
-{
-	struct selection here;
-
-	view_selection(ui, model, &here);
-	open_line(ui, "cluster transfer", here.node == NULL ? "" :
-	    here.node->name, "");
 }
 
 /* Restart the selected backend, or start it if it is not up. */
 static void
-restart_backend(struct ui *ui, const struct model *model)
+restart_backend(struct ui *ui, const struct selection *here)
 {
 	char name[160], *arguments[] = {name};
 	struct verb_call call = {.arguments = arguments, .count = 1};
-	struct selection here;
 
-	view_selection(ui, model, &here);
-	if (here.backend == NULL) {
+	if (here->backend == NULL) {
 		ui_say(ui, true, "no backend is selected; press t to show a "
 		    "node's backends");
 		return;
 	}
-	view_log_name(&here, name);
-	call.verb = &verbs[backend_is_up(here.backend) ? VERB_RESTART :
+	view_log_name(here, name);
+	call.verb = &verbs[backend_is_up(here->backend) ? VERB_RESTART :
 	    VERB_START];
 	flow_begin_verb(ui, &call);
 }
 
 static void
-toggle_load(struct ui *ui, const struct model *model)
+toggle_load(struct ui *ui, const struct selection *here)
 {
 	char name[160], copy[sizeof(((struct drover_model_row *)0)->name)];
 	char *arguments[] = {name, copy};
 	struct verb_call call = {.arguments = arguments, .count = 2};
-	struct selection here;
 
-	view_selection(ui, model, &here);
-	if (here.copy == NULL || here.backend == NULL) {
+	if (here->copy == NULL || here->backend == NULL) {
 		ui_say(ui, true, "no model replica is selected");
 		return;
 	}
-	view_log_name(&here, name);
-	str_copy(copy, sizeof(copy), here.copy->name);
-	call.verb = &verbs[copy_is_loaded(here.copy) ? VERB_UNLOAD : VERB_LOAD];
+	view_log_name(here, name);
+	str_copy(copy, sizeof(copy), here->copy->name);
+	call.verb = &verbs[copy_is_loaded(here->copy) ? VERB_UNLOAD :
+	    VERB_LOAD];
 	flow_begin_verb(ui, &call);
 }
 
@@ -490,34 +449,34 @@ acts_on_marked(const struct ui *ui, const struct model *model, enum key key)
  * meant the previous one. Warn and return true, so that the key is ignored.
  */
 static bool
-warn_if_moved(struct ui *ui, const struct model *model, enum key key)
+warn_if_moved(struct ui *ui, const struct model *model,
+    const struct selection *here, enum key key)
 {
 	bool about_plan = key == KEY_APPROVE || key == KEY_REJECT ||
 	    key == KEY_ROLLBACK;
 	struct ui_list *list = &ui->list[ui->screen];
-	struct selection here;
 	char name[160] = "another row";
 
 	if (list->strange == 0 || acts_on_marked(ui, model, key) ||
 	    !view_is_of_row(ui, model, about_plan))
 		return false;
-	view_selection(ui, model, &here);
 	/* Several rows offer the same plan, so their order may not matter. */
 	if (key == KEY_APPROVE && ui->screen == SCREEN_OVERVIEW &&
 	    (plans_waiting(model) == 1 ||
-	    (here.waits != NULL && here.waits->id == list->offered)))
+	    (here->waits != NULL && here->waits->id == list->offered)))
 		return false;
-	if (here.plan != NULL)
-		snprintf(name, sizeof(name), "P%lld", (long long)here.plan->id);
-	else if (here.hold != NULL)
+	if (here->plan != NULL)
+		snprintf(name, sizeof(name), "P%lld",
+		    (long long)here->plan->id);
+	else if (here->hold != NULL)
 		snprintf(name, sizeof(name), "hold %lld",
-		    (long long)here.hold->id);
-	else if (here.copy != NULL && ui->screen != SCREEN_MODEL)
-		snprintf(name, sizeof(name), "%.79s", here.copy->name);
-	else if (here.backend != NULL)
-		view_log_name(&here, name);
-	else if (here.node != NULL)
-		str_copy(name, sizeof(name), here.node->name);
+		    (long long)here->hold->id);
+	else if (here->copy != NULL && ui->screen != SCREEN_MODEL)
+		snprintf(name, sizeof(name), "%.79s", here->copy->name);
+	else if (here->backend != NULL)
+		view_log_name(here, name);
+	else if (here->node != NULL)
+		str_copy(name, sizeof(name), here->node->name);
 	ui_say(ui, true,
 	    "the selection just moved to %s; check it and press the key again",
 	    name);
@@ -528,53 +487,62 @@ warn_if_moved(struct ui *ui, const struct model *model, enum key key)
 bool
 verb_line_key(struct ui *ui, const struct model *model, enum key key)
 {
-	if (key_acts(key) && warn_if_moved(ui, model, key))
+	struct selection here;
+
+	if (!key_acts(key))
+		return false;
+	view_selection(ui, model, &here);
+	if (warn_if_moved(ui, model, &here, key))
 		return true;
 	switch (key) {
 	case KEY_DRAIN:
-		drain_nodes(ui, model);
+		if (ui->screen == SCREEN_NODES && roll_marked(ui, model) > 1)
+			roll_begin(ui, model);
+		else
+			act_on_nodes(ui, model, &here, VERB_DRAIN);
 		break;
 	case KEY_UNDRAIN:
-		undrain_nodes(ui, model);
+		undrain_nodes(ui, model, &here);
 		break;
 	case KEY_RESTART:
-		restart_backend(ui, model);
+		restart_backend(ui, &here);
 		break;
 	case KEY_LOAD:
-		toggle_load(ui, model);
+		toggle_load(ui, &here);
 		break;
 	case KEY_COPY:
-		prefill_model(ui, model, "model copy");
+		prefill_model(ui, &here, "model copy");
 		break;
 	case KEY_PULL:
-		prefill_model(ui, model, "model pull");
+		prefill_model(ui, &here, "model pull");
 		break;
 	case KEY_DELETE:
-		prefill_model(ui, model, "model remove");
+		prefill_model(ui, &here, "model remove");
 		break;
 	case KEY_WANT:
-		prefill_model(ui, model, "model want");
+		prefill_model(ui, &here, "model want");
 		break;
 	case KEY_WRONG:
-		prefill_wrong(ui, model);
+		prefill_wrong(ui, &here);
 		break;
 	case KEY_HOLD:
-		prefill_hold(ui, model);
+		prefill_hold(ui, &here);
 		break;
 	case KEY_LEAD:
-		prefill_transfer(ui, model);
+		open_line(ui, "cluster transfer",
+		    here.node == NULL ? "" : here.node->name, "");
 		break;
 	case KEY_REMOVE:
-		act_on_nodes(ui, model, VERB_CLUSTER_REMOVE);
+		act_on_nodes(ui, model, &here, VERB_CLUSTER_REMOVE);
 		break;
 	case KEY_APPROVE:
-		act_on_plan(ui, model, VERB_APPROVE);
+		act_on_plan(ui, model, &here, VERB_APPROVE);
 		break;
 	case KEY_REJECT:
-		act_on_plan(ui, model, VERB_REJECT);
+		act_on_plan(ui, model, &here, VERB_REJECT);
 		break;
 	case KEY_ROLLBACK:
-		act_on_plan(ui, model, VERB_ROLLBACK);
+		act_on_plan(ui, model, &here, VERB_ROLLBACK);
 		break;
 	default:
 		return false;

@@ -272,15 +272,6 @@ flow_previewed(struct ui *ui)
 		flow_next(ui);
 }
 
-/* Start over after a refusal. The name must be typed again. */
-static void
-repeat_preview(struct ui *ui)
-{
-	json_object_del(ui->flow.act.body, "typed");
-	json_object_del(ui->flow.act.body, "request");
-	start_action(ui);
-}
-
 static void
 handle_enter(struct ui *ui)
 {
@@ -291,7 +282,10 @@ handle_enter(struct ui *ui)
 		submit_action(ui);
 	} else if (flow->state == FLOW_RESULT &&
 	    flow->again == FLOW_LOOK_AGAIN) {
-		repeat_preview(ui);
+		/* Start over after a refusal. The name must be typed again. */
+		json_object_del(ui->flow.act.body, "typed");
+		json_object_del(ui->flow.act.body, "request");
+		start_action(ui);
 	} else if (flow->state == FLOW_RESULT) {
 		flow_next(ui);
 	} else if (flow->state == FLOW_PREVIEW && flow_is_barred(flow)) {
@@ -314,14 +308,6 @@ scroll_dialog(struct flow *flow, int rows)
 	flow->last = flow->act.follows && flow->top >= flow->rows - flow->page;
 }
 
-static void
-prompt_deadline(struct ui *ui)
-{
-	if (ui->flow.state == FLOW_PREVIEW && ui->flow.act.deadline &&
-	    !flow_is_barred(&ui->flow))
-		open_prompt(ui, FLOW_DEADLINE, PROMPT_DEADLINE);
-}
-
 void
 flow_key(struct ui *ui, uint32_t code)
 {
@@ -337,7 +323,9 @@ flow_key(struct ui *ui, uint32_t code)
 		abandon_flow(ui);
 		break;
 	case 't':
-		prompt_deadline(ui);
+		if (ui->flow.state == FLOW_PREVIEW && ui->flow.act.deadline &&
+		    !flow_is_barred(&ui->flow))
+			open_prompt(ui, FLOW_DEADLINE, PROMPT_DEADLINE);
 		break;
 	case 'k':
 	case KEY_CODE_UP:

@@ -299,24 +299,14 @@ add_effects(struct ui *ui, const json_t *effects)
 		    effect_line(effect, line));
 }
 
-static void
-add_warnings(struct ui *ui, const json_t *warnings)
-{
-	const json_t *warning;
-	size_t i;
-
-	json_array_foreach(warnings, i, warning)
-		if (json_is_string(warning))
-			flow_add(ui, ROLE_WARNING, label_at("warning", i), "%s",
-			    json_string_value(warning));
-}
-
 void
 flow_add_preview(struct ui *ui, const json_t *answer)
 {
 	const json_t *preview = json_object_get(answer, "preview");
 	const json_t *version = json_object_get(answer, "version");
 	const json_t *would = json_object_get(answer, "would");
+	const json_t *warning;
+	size_t i;
 
 	flow_clear(ui);
 	ui->flow.version = json_is_integer(version) ?
@@ -328,7 +318,10 @@ flow_add_preview(struct ui *ui, const json_t *answer)
 		flow_add(ui, ROLE_TEXT, "then", "%zu more, beginning with %s",
 		    json_array_size(ui->flow.act.rest),
 		    json_string_value(json_array_get(ui->flow.act.rest, 0)));
-	add_warnings(ui, json_object_get(answer, "warnings"));
+	json_array_foreach(json_object_get(answer, "warnings"), i, warning)
+		if (json_is_string(warning))
+			flow_add(ui, ROLE_WARNING, label_at("warning", i), "%s",
+			    json_string_value(warning));
 	add_effects(ui, json_object_get(answer, "effects"));
 	/*
 	 * Skip the details if the request is invalid, as for an unknown node.

@@ -12,13 +12,6 @@
 
 #define AUDIT_LIMIT	"200"	/* records per request */
 
-static int
-report_error(struct ui *ui, const char *complaint)
-{
-	ui_say(ui, true, "%s", complaint);
-	return -EINVAL;
-}
-
 /* Return true if each argument is a name, not a word of a sentence. */
 static bool
 takes_several_names(const struct verb *verb)
@@ -172,7 +165,7 @@ flow_begin_verb(struct ui *ui, struct verb_call *call)
 	int i, count = call->count;
 
 	if (ui->no_acts != NULL)
-		return report_error(ui, ui->no_acts);
+		return ui_refuse(ui, ui->no_acts);
 	/* Each node needs its own plan; flow_next() requests the others. */
 	if (verb_is_per_node(call->verb) && count > 2)
 		call->count = 2;
@@ -181,7 +174,7 @@ flow_begin_verb(struct ui *ui, struct verb_call *call)
 	if (act.previews)
 		call->options[VERB_OPTION_PREVIEW] = "";
 	if (verb_request(&request, call, complaint) != 0)
-		return report_error(ui, complaint);
+		return ui_refuse(ui, complaint);
 	act.verb = call->verb->id;
 	format_title(call, act.title);
 	format_success(call, act.title, act.done);

@@ -15,12 +15,6 @@ list_release(struct ui_list *list)
 }
 
 void
-list_clear(struct ui_list *list)
-{
-	list->count = 0;
-}
-
-void
 list_add(struct ui_list *list, uint32_t kind, uint32_t index, uint64_t key)
 {
 	if (vec_reserve(&list->items, &list->capacity,

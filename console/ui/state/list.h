@@ -7,7 +7,6 @@
 #include "state/ui.h"
 
 void	list_release(struct ui_list *list);
-void	list_clear(struct ui_list *list);
 /* Append an item. It is dropped if memory runs out. */
 void	list_add(struct ui_list *list, uint32_t kind, uint32_t index,
 	    uint64_t key);

@@ -209,12 +209,6 @@ past_ask(struct past *past, const struct client_place *place,
 	return asker_ask(past->asker, &request);
 }
 
-int
-past_descriptor(const struct past *past)
-{
-	return past->asker == NULL ? -1 : asker_descriptor(past->asker);
-}
-
 static int
 handle_response(struct past *past, const struct ui_source *source,
     struct asker_answer *answer, char *complaint, size_t size)

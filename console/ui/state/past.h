@@ -35,14 +35,12 @@ int	past_go(struct past *past, const struct ui_source *source,
 	    int64_t wall_ns, char *complaint, size_t size);
 /*
  * The asynchronous equivalent for an API source. Call past_ask(), then call
- * past_apply() when past_descriptor() becomes readable; the descriptor is -1
- * before the first request. past_apply() returns 1 if the state at *wall_ns was
- * loaded, 0 if it has not arrived, or a negative errno with a message in
- * "complaint".
+ * past_apply() when the descriptor of past->asker becomes readable. It returns
+ * 1 if the state at *wall_ns was loaded, 0 if it has not arrived, or a negative
+ * errno with a message in "complaint".
  */
 int	past_ask(struct past *past, const struct client_place *place,
 	    int64_t wall_ns, int64_t later_ns);
-int	past_descriptor(const struct past *past);
 int	past_apply(struct past *past, const struct ui_source *source,
 	    int64_t *wall_ns, char *complaint, size_t size);
 

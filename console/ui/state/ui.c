@@ -1,6 +1,7 @@
 #include "lib/str.h"
 #include "state/ui.h"
 
+#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -74,6 +75,13 @@ ui_say(struct ui *ui, bool bad, const char *format, ...)
 	ui->message_bad = bad;
 	ui->message_aside = false;
 	ui->message_ticks = UI_MESSAGE_TICKS;
+}
+
+int
+ui_refuse(struct ui *ui, const char *message)
+{
+	ui_say(ui, true, "%s", message);
+	return -EINVAL;
 }
 
 void

@@ -190,6 +190,8 @@ void	ui_release(struct ui *ui);
 /* Set the status message at the bottom of the screen. */
 void	ui_say(struct ui *ui, bool bad, const char *format, ...)
 	    __attribute__((format(printf, 3, 4)));
+/* Show an error message, and return -EINVAL. */
+int	ui_refuse(struct ui *ui, const char *message);
 void	ui_show(struct ui *ui, enum screen screen);
 void	ui_show_node(struct ui *ui, const char *name);
 void	ui_show_plan(struct ui *ui, int64_t id);

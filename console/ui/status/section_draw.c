@@ -65,12 +65,17 @@ draw_field(const struct section_field *field, const struct model *model,
 }
 
 void
-section_draw_noted(const struct section *section, const struct model *model,
+section_draw_row(const struct section *section, const struct model *model,
     uint32_t i, const char *note, struct grid *grid, int y)
 {
 	const void *row = model_row(model, section->table, i);
+	char own[SECTION_NOTE_BYTES];
 	int field, x = 3;
 
+	if (note == NULL) {
+		section_row_note(section, model, i, own);
+		note = own;
+	}
 	grid_text(grid, y, x, SECTION_NAME_WIDTH - 1, ROLE_NAME,
 	    section_row_name(section, model, i));
 	x += SECTION_NAME_WIDTH;
@@ -84,14 +89,4 @@ section_draw_noted(const struct section *section, const struct model *model,
 		    field_width(section, field), grid, y, x);
 	if (grid->width - x >= NOTE_LEAST)
 		grid_text(grid, y, x + 1, grid->width - x - 1, ROLE_DIM, note);
-}
-
-void
-section_draw_row(const struct section *section, const struct model *model,
-    uint32_t i, struct grid *grid, int y)
-{
-	char note[SECTION_NOTE_BYTES];
-
-	section_row_note(section, model, i, note);
-	section_draw_noted(section, model, i, note, grid, y);
 }

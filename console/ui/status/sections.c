@@ -9,6 +9,7 @@
 #include "status/drain.h"
 #include "status/faults.h"
 #include "status/members.h"
+#include "status/node_health.h"
 #include "text.h"
 
 #define FIELD(table, title, name, unit, width, type)			\
@@ -284,16 +285,18 @@ row_node(const struct section *section, const void *row)
 
 bool
 section_has(const struct section *section, const struct model *model,
-    const char *node, uint32_t i)
+    const struct drover_node_row *node, uint32_t i)
 {
 	const void *row;
 
+	/* For a node that is not up, hide the unknown metrics. */
 	if (section->fields == NULL)
-		return i >= section->first && i < section->end;
+		return node_health_is_up(node) ||
+		    !isnan(metric_value(&node_metrics[i], node));
 	row = model_row(model, section->table, i);
 	if (row != NULL && section->table == DROVER_TABLE_HOLD)
-		return hold_concerns(row, node);
-	if (row == NULL || strcmp(row_node(section, row), node) != 0)
+		return hold_concerns(row, node->name);
+	if (row == NULL || strcmp(row_node(section, row), node->name) != 0)
 		return false;
 	if (section->table == DROVER_TABLE_FAULT)
 		return !fault_is_over(row);

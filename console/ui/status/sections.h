@@ -55,7 +55,7 @@ bool	section_shows(const struct section *section,
 	    const struct model *model, uint32_t i);
 /* Return true if row i belongs in this section for the given node. */
 bool	section_has(const struct section *section, const struct model *model,
-	    const char *node, uint32_t i);
+	    const struct drover_node_row *node, uint32_t i);
 const char *section_row_name(const struct section *section,
 	    const struct model *model, uint32_t i);
 /* Return the list key of a row. "base" is the key of its section. */
@@ -69,10 +69,8 @@ void	section_row_note(const struct section *section,
 /* Draw a section's title with its column headings, or one of its rows. */
 void	section_draw_title(const struct section *section, bool folded,
 	    struct grid *grid, int y);
+/* If "note" is NULL, section_row_note() supplies it. */
 void	section_draw_row(const struct section *section,
-	    const struct model *model, uint32_t i, struct grid *grid, int y);
-/* Like section_draw_row(), but with the given note. */
-void	section_draw_noted(const struct section *section,
 	    const struct model *model, uint32_t i, const char *note,
 	    struct grid *grid, int y);
 

@@ -65,12 +65,6 @@ columns_wanted(const struct ui *ui, int chosen[UI_COLUMNS])
 	return USUAL;
 }
 
-static int
-get_rank(const struct ui *ui, int place)
-{
-	return ui->column_count > 0 ? place : usual[place].rank;
-}
-
 static bool
 some_node_drains(const struct model *model)
 {
@@ -190,7 +184,7 @@ node_columns_place(const struct ui *ui, const struct model *model,
 			continue;
 		placed[kept].column = chosen[i];
 		placed[kept].width = node_column_width(model, ui, chosen[i]);
-		ranks[kept++] = get_rank(ui, i);
+		ranks[kept++] = ui->column_count > 0 ? i : usual[i].rank;
 	}
 	kept = drop_columns(placed, ranks, kept, room);
 	assign_positions(placed, kept, room);

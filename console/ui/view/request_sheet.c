@@ -93,17 +93,6 @@ state_sort_key(const struct drover_request_row *row, double age)
 }
 
 static void
-fill_status(const struct drover_request_row *row, struct table_cell *cell)
-{
-	cell_value(cell, row->status == 0 ? NAN : (double)row->status,
-	    UNIT_code);
-	if (row->status >= 500)
-		cell->role = ROLE_MAJOR;
-	else if (row->status >= 400)
-		cell->role = ROLE_WARNING;
-}
-
-static void
 fill_backend(const struct drover_request_row *row, struct table_cell *cell)
 {
 	if (row->backend[0] == '\0') {
@@ -139,7 +128,12 @@ fill_cell(const struct model *model, const void *of, int column,
 		cell->text = row->model;
 		break;
 	case REQUEST_STATUS:
-		fill_status(row, cell);
+		cell_value(cell, row->status == 0 ? NAN : (double)row->status,
+		    UNIT_code);
+		if (row->status >= 500)
+			cell->role = ROLE_MAJOR;
+		else if (row->status >= 400)
+			cell->role = ROLE_WARNING;
 		break;
 	case REQUEST_BACKEND:
 		fill_backend(row, cell);
@@ -178,12 +172,5 @@ fill_cell(const struct model *model, const void *of, int column,
 	}
 }
 
-static const void *
-get_row(const struct model *model, const struct item *item)
-{
-	return model_row(model, DROVER_TABLE_REQUEST, item->index);
-}
-
-const struct table_view request_sheet = {columns, REQUEST_COLUMNS, get_row,
-    fill_cell,
-	REQUEST_STATE};
+const struct table_view request_sheet = {columns, REQUEST_COLUMNS,
+	DROVER_TABLE_REQUEST, fill_cell, REQUEST_STATE};

@@ -247,21 +247,16 @@ route_draw_why(const struct model *model, const struct drover_route_row *row,
 	    why);
 }
 
-static const void *
-get_row(const struct model *model, const struct item *item)
-{
-	return model_row(model, DROVER_TABLE_ROUTE, item->index);
-}
-
-const struct table_view route_sheet = {columns, ROUTE_COLUMNS, get_row,
-    fill_cell,
-	ROUTE_BACKEND};
+const struct table_view route_sheet = {columns, ROUTE_COLUMNS,
+	DROVER_TABLE_ROUTE, fill_cell, ROUTE_BACKEND};
 
 static int
 compare_routes(const void *one, const void *other, void *context)
 {
-	const struct drover_route_row *a = get_row(context, one);
-	const struct drover_route_row *b = get_row(context, other);
+	const struct drover_route_row *a = table_view_get(&route_sheet, context,
+	    one);
+	const struct drover_route_row *b = table_view_get(&route_sheet, context,
+	    other);
 	int order = (int)get_trouble(context, b) - (int)get_trouble(context, a);
 
 	if (order == 0)

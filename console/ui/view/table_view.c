@@ -8,6 +8,16 @@
 
 #define ROWS_MEASURED	200
 
+const void *
+table_view_get(const struct table_view *sheet, const struct model *model,
+    const struct item *item)
+{
+	if (sheet->table != DROVER_TABLES)
+		return model_row(model, sheet->table, item->index);
+	return item->index < model->serving.count ?
+	    &model->serving.models[item->index] : NULL;
+}
+
 /* Return the gap before a column.  Headings are at least two spaces apart. */
 static int
 gap_before(const struct table_view *sheet, const bool *gone, int i)
@@ -63,7 +73,8 @@ measure_column(const struct table_view *sheet, const struct model *model,
 	for (i = 0; i < row_count && i < ROWS_MEASURED; i++) {
 		cell.text = cell.made;
 		cell.glyph = GLYPHS;
-		sheet->fill(model, sheet->row(model, &rows[i]), column, &cell);
+		sheet->fill(model, table_view_get(sheet, model, &rows[i]),
+		    column, &cell);
 		columns = text_columns(cell.text, false);
 		most = columns > most ? columns : most;
 	}

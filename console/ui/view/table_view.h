@@ -44,9 +44,8 @@ struct table_view {
 	/* the first one identifies a row */
 	const struct column	*columns;
 	int			 count;
-	/* Return the row of an item. It points into the model. */
-	const void		*(*row)(const struct model *model,
-				    const struct item *item);
+	/* The source of the rows, or DROVER_TABLES for serving.models. */
+	enum drover_core_table	 table;
 	void			(*fill)(const struct model *model,
 				    const void *row, int column,
 				    struct table_cell *cell);
@@ -67,6 +66,9 @@ struct placed {
 int	table_view_place(const struct table_view *sheet,
 	    const struct model *model, const struct item *rows, int row_count,
 	    int width, struct placed placed[TABLE_VIEW_COLUMNS]);
+/* Return the row of an item. It points into the model. */
+const void *table_view_get(const struct table_view *sheet,
+	    const struct model *model, const struct item *item);
 /* Draw the headings. "sorted" is the sort column, or -1. */
 void	table_view_titles(const struct table_view *sheet,
 	    const struct placed *placed, int count, int sorted,

@@ -87,7 +87,7 @@ table_view_sort(const struct table_view *sheet, const struct model *model,
 	if (sorted == NULL)
 		return;
 	for (i = 0; i < list->count; i++) {
-		row = sheet->row(model, &list->items[i]);
+		row = table_view_get(sheet, model, &list->items[i]);
 		sorted[i].item = list->items[i];
 		sorted[i].order = read_cell(sheet, model, row, column,
 		    sorted[i].text);

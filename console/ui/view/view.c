@@ -9,6 +9,7 @@
 #include "status/quorum.h"
 #include "view/frame.h"
 #include "view/node_columns.h"
+#include "view/view_list.h"
 
 const struct view *const views[SCREENS] = {
 #define SCREEN(NAME, name, title, key, help)	&view_##NAME,
@@ -29,6 +30,15 @@ view_init(struct ui *ui)
 			ui->order[i].column = views[i]->sheet->sorted;
 }
 
+int
+view_first(const struct model *model, const struct ui *ui)
+{
+	const struct view *view = views[ui->screen];
+
+	return view->first != NULL ? view->first(model, ui) :
+	    frame_top(ui) + view->head_rows;
+}
+
 void
 view_settle(struct ui *ui, const struct model *model)
 {
@@ -36,9 +46,12 @@ view_settle(struct ui *ui, const struct model *model)
 	struct ui_list *list = &ui->list[ui->screen];
 	struct selection here;
 
+	list->count = 0;
 	if (view->items != NULL)
 		view->items(model, ui, list);
-	list->page = view->page(model, ui);
+	list->page = view->page != NULL ? view->page(model, ui) :
+	    frame_top(ui) + frame_body(ui) - view_first(model,
+	    ui) - view_detail_rows(ui);
 	list_settle(list, view->scrolls, ui->attended > 0 && !view->follows);
 	if (ui->screen == SCREEN_OVERVIEW && list->strange == 0) {
 		view_selection(ui, model, &here);
@@ -78,7 +91,8 @@ get_selection(const struct ui *ui, const struct model *model,
 	const struct drover_fault_row *fault;
 
 	memset(selection, 0, sizeof(*selection));
-	selection->page = "";
+	selection->page = views[ui->screen]->manual != NULL ?
+	    views[ui->screen]->manual : "";
 	if (views[ui->screen]->about != NULL)
 		views[ui->screen]->about(model, ui, item, selection);
 	if (selection->waits != NULL && !plan_takes(selection->waits,

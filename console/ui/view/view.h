@@ -40,15 +40,23 @@ struct view {
 	bool	scrolls;		/* scrolls as text, without a cursor */
 	bool	offline;		/* works without a segment */
 	bool	follows;		/* the cursor stays on the newest row */
+	int	head_rows;		/* fixed rows above the list */
+	int	detail_rows;		/* height of the panel below it, or 0 */
+	/* The body height that the panel needs, if that is more than usual. */
+	int	detail_body;
+	const char	*manual;	/* the screen's manual page, or NULL */
 	/* The foldable sections of the screen, or NULL. */
 	const struct section	*sections;
 	/* The sortable table, or NULL. The Nodes screen has its own columns. */
 	const struct table_view	*sheet;
 
-	/* Build the list of items. NULL if the screen has no list. */
+	/* Fill the empty list with items. NULL if the screen has no list. */
 	void	(*items)(const struct model *, const struct ui *,
 		    struct ui_list *);
-	/* Return the number of visible lines, and the row of the first one. */
+	/*
+	 * Return the number of visible lines, and the row of the first one.
+	 * Each is NULL if it follows from head_rows and detail_rows.
+	 */
 	int	(*page)(const struct model *, const struct ui *);
 	int	(*first)(const struct model *, const struct ui *);
 	/* Produce the text of an item for searching. */
@@ -86,6 +94,8 @@ extern const struct view *const views[SCREENS];
 void	view_init(struct ui *ui);
 /* Update the lists and cursors for the model and size. Call before drawing. */
 void	view_settle(struct ui *ui, const struct model *model);
+/* Return the row of the first line of the list. */
+int	view_first(const struct model *model, const struct ui *ui);
 void	view_draw(const struct ui *ui, const struct model *model,
 	    struct grid *grid);
 

@@ -63,7 +63,6 @@ audit_items(const struct model *model, const struct ui *ui,
 	const struct drover_audit_row *row = NULL;
 	char text[1024];
 
-	list_clear(list);
 	while ((row = model_next(model, DROVER_TABLE_AUDIT, row)) != NULL) {
 		row_text(row, text, sizeof(text));
 		/* Avoid the key 0, which means "the first row". */
@@ -347,8 +346,8 @@ const struct view view_AUDIT = {
 	.letter = 'A',
 	.follows = true,
 	.items = audit_items,
-	.page = view_list_page,
-	.first = view_list_first,
+	.detail_rows = VIEW_DETAIL_ROWS,
+	.head_rows = 1,
 	.text = audit_text,
 	.draw = audit_draw,
 	.about = audit_about,

@@ -96,7 +96,6 @@ capacity_items(const struct model *model, const struct ui *ui,
 	char text[2 * CAPACITY_CELL_BYTES];
 	struct item item = { 0 };
 
-	list_clear(list);
 	for (; get_row(ui, &item) != NULL; item.index++) {
 		capacity_text(model, ui, &item, text, sizeof(text));
 		if (*filter != '\0' ? text_contains(text, filter) :

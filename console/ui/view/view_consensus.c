@@ -21,18 +21,6 @@
 
 /* The kind of an item is the index of its section. */
 
-static uint64_t
-get_key(int section)
-{
-	return section_key(true, consensus_sections[section].title);
-}
-
-static bool
-is_folded(const struct ui *ui, int section)
-{
-	return ui_has(ui->turned, ui->turned_count, get_key(section));
-}
-
 static void
 consensus_text(const struct model *model, const struct ui *ui,
     const struct item *item, char *text, size_t size)
@@ -53,62 +41,13 @@ consensus_text(const struct model *model, const struct ui *ui,
 }
 
 static void
-add_section(const struct model *model, const struct ui *ui,
-    struct ui_list *list, int section)
-{
-	const struct section *part = &consensus_sections[section];
-	uint32_t i, count = section_rows(part, model);
-	uint64_t key = get_key(section);
-	int before = list->count;
-	char text[512];
-
-	list_add(list, (uint32_t)section, ITEM_TITLE, key);
-	if (is_folded(ui, section))
-		return;
-	for (i = 0; i < count; i++) {
-		struct item item = {(uint32_t)section, i, 0};
-
-		if (!section_shows(part, model, i))
-			continue;
-		consensus_text(model, ui, &item, text, sizeof(text));
-		if (text_contains(text, ui->filter[SCREEN_CONSENSUS]))
-			list_add(list, (uint32_t)section, i,
-			    section_row_key(part, model, i, key));
-	}
-	/* Omit empty sections. */
-	if (list->count == before + 1)
-		list->count = before;
-}
-
-static void
 consensus_items(const struct model *model, const struct ui *ui,
     struct ui_list *list)
 {
-	int section;
+	uint32_t section;
 
-	list_clear(list);
 	for (section = 0; section < CONSENSUS_SECTIONS; section++)
-		add_section(model, ui, list, section);
-}
-
-static int
-detail_rows(const struct ui *ui)
-{
-	return frame_body(ui) >= 16 ? DETAIL_ROWS : 0;
-}
-
-static int
-consensus_page(const struct model *model, const struct ui *ui)
-{
-	(void)model;
-	return frame_body(ui) - detail_rows(ui) - HEAD_ROWS;
-}
-
-static int
-consensus_first(const struct model *model, const struct ui *ui)
-{
-	(void)model;
-	return frame_top(ui) + HEAD_ROWS;
+		view_section_items(model, ui, list, section, NULL);
 }
 
 static void
@@ -155,10 +94,10 @@ draw_item(const struct model *model, const struct ui *ui,
 	const struct section *part = &consensus_sections[item->kind];
 
 	if (item->index == ITEM_TITLE)
-		section_draw_title(part, is_folded(ui, (int)item->kind),
-		    grid, y);
+		section_draw_title(part,
+		    ui_has(ui->turned, ui->turned_count, item->key), grid, y);
 	else
-		section_draw_row(part, model, item->index, grid, y);
+		section_draw_row(part, model, item->index, NULL, grid, y);
 }
 
 static void
@@ -175,9 +114,8 @@ consensus_draw(const struct model *model, const struct ui *ui,
 		view_list_mark(ui, list->top + i, grid, y + i);
 	}
 	view_list_nothing(ui, grid, y, "no Raft members");
-	if (here != NULL && detail_rows(ui) > 0)
-		draw_detail(model, here, grid,
-		    frame_top(ui) + frame_body(ui) - DETAIL_ROWS);
+	if (view_list_detail(ui) >= 0)
+		draw_detail(model, here, grid, view_list_detail(ui));
 }
 
 static void
@@ -208,8 +146,9 @@ const struct view view_CONSENSUS = {
 	.letter = 'C',
 	.sections = consensus_sections,
 	.items = consensus_items,
-	.page = consensus_page,
-	.first = consensus_first,
+	.head_rows = HEAD_ROWS,
+	.detail_rows = DETAIL_ROWS,
+	.detail_body = 16,
 	.text = consensus_text,
 	.draw = consensus_draw,
 	.about = consensus_about,

@@ -113,7 +113,6 @@ events_items(const struct model *model, const struct ui *ui,
 	char text[512];
 	uint64_t i;
 
-	list_clear(list);
 	for (i = 0; (event = model_event(model, i)) != NULL; i++) {
 		row_text(&event->event, text, sizeof(text));
 		if (text_contains(text, ui->filter[SCREEN_EVENTS]))
@@ -227,8 +226,8 @@ const struct view view_EVENTS = {
 	.letter = 'E',
 	.follows = true,
 	.items = events_items,
-	.page = view_list_page,
-	.first = view_list_first,
+	.detail_rows = VIEW_DETAIL_ROWS,
+	.head_rows = 1,
 	.text = events_text,
 	.draw = events_draw,
 	.about = events_about,

@@ -241,8 +241,8 @@ faults_enter(struct ui *ui, const struct model *model, const struct item *item)
 const struct view view_FAULTS = {
 	.letter = 'F',
 	.items = faults_items,
-	.page = view_list_page,
-	.first = view_list_first,
+	.detail_rows = VIEW_DETAIL_ROWS,
+	.head_rows = 1,
 	.text = faults_text,
 	.draw = faults_draw,
 	.about = faults_about,

@@ -48,17 +48,6 @@ format_title(const struct ui *ui, char title[FLOW_TITLE_BYTES + 32])
 	snprintf(title, FLOW_TITLE_BYTES + 32, "%s%s", flow->act.title, what);
 }
 
-static void
-format_name_prompt(const struct flow *flow, char text[256])
-{
-	if (flow->act.count > 1)
-		snprintf(text, 256, "%d nodes selected: to continue, type the "
-		    "name of the first, %s", flow->act.count, flow->act.name);
-	else
-		snprintf(text, 256, "To proceed anyway, type %s",
-		    flow->act.name);
-}
-
 /* Format the status line, which says what the dialog is waiting for. */
 static void
 format_status(const struct ui *ui, char text[256])
@@ -85,7 +74,13 @@ format_status(const struct ui *ui, char text[256])
 		    "Deadline, such as 90s, 10m or 2h; leave empty for none");
 		break;
 	case FLOW_TYPED:
-		format_name_prompt(flow, text);
+		if (flow->act.count > 1)
+			snprintf(text, 256, "%d nodes selected: to continue, "
+			    "type the name of the first, %s", flow->act.count,
+			    flow->act.name);
+		else
+			snprintf(text, 256, "To proceed anyway, type %s",
+			    flow->act.name);
 		break;
 	case FLOW_SUBMIT:
 		snprintf(text, 256, "sent; waiting for the response%s ...",
@@ -186,13 +181,6 @@ box_top(const struct ui *ui)
 	    (frame_body(ui) - box_rows(ui)) / 3);
 }
 
-/* On a very short screen, the status line replaces the content. */
-static bool
-is_shared(const struct ui *ui)
-{
-	return frame_body(ui) < 3;
-}
-
 void
 flow_settle(struct ui *ui, const struct model *model)
 {
@@ -278,7 +266,8 @@ draw_status(const struct ui *ui, struct grid *grid, int y)
 		format_age(span, (double)flow_deadline_s(flow));
 		snprintf(text, sizeof(text), "deadline %s", span);
 	}
-	if (is_shared(ui) && text[0] == '\0' && flow->note[0] == '\0')
+	/* On a very short screen, the status line replaces the content. */
+	if (frame_body(ui) < 3 && text[0] == '\0' && flow->note[0] == '\0')
 		return;
 	for (i = x; i < end; i++)
 		grid_put(grid, y, i, ROLE_TEXT, ' ');

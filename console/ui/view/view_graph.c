@@ -560,8 +560,6 @@ graph_key(struct ui *ui, enum key key)
 
 const struct view view_GRAPH = {
 	.letter = 'G',
-	.page = view_body_page,
-	.first = view_body_first,
 	.draw = graph_draw,
 	.key = graph_key,
 };

@@ -122,7 +122,6 @@ help_items(const struct model *model, const struct ui *ui, struct ui_list *list)
 	uint32_t i;
 
 	(void)model;
-	list_clear(list);
 	list_add(list, KIND_HERE, 0, 0);
 	add_keys(ui, list, true);
 	list_add(list, KIND_SPACE, 0, 0);
@@ -226,16 +225,6 @@ help_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 	}
 }
 
-static void
-help_about(const struct model *model, const struct ui *ui,
-    const struct item *item, struct selection *selection)
-{
-	(void)model;
-	(void)ui;
-	(void)item;
-	selection->page = "drover(1)";
-}
-
 static bool
 help_key(struct ui *ui, enum key key)
 {
@@ -247,10 +236,8 @@ const struct view view_HELP = {
 	.scrolls = true,
 	.offline = true,
 	.items = help_items,
-	.page = view_body_page,
-	.first = view_body_first,
 	.text = help_text,
 	.draw = help_draw,
-	.about = help_about,
+	.manual = "drover(1)",
 	.key = help_key,
 };

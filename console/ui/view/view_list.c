@@ -3,50 +3,19 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "status/members.h"
 #include "status/sections.h"
 #include "text.h"
 #include "view/frame.h"
 
-static int
-detail_rows(const struct ui *ui)
-{
-	return frame_body(ui) >= 14 ? VIEW_DETAIL_ROWS : 0;
-}
-
 int
-view_body_page(const struct model *model, const struct ui *ui)
+view_detail_rows(const struct ui *ui)
 {
-	(void)model;
-	return frame_body(ui);
-}
+	const struct view *view = views[ui->screen];
 
-int
-view_body_first(const struct model *model, const struct ui *ui)
-{
-	(void)model;
-	return frame_top(ui);
-}
-
-int
-view_lines_page(const struct model *model, const struct ui *ui)
-{
-	(void)model;
-	return frame_body(ui) - 1;
-}
-
-int
-view_list_page(const struct model *model, const struct ui *ui)
-{
-	(void)model;
-	return frame_body(ui) - 1 - detail_rows(ui);
-}
-
-int
-view_list_first(const struct model *model, const struct ui *ui)
-{
-	(void)model;
-	return frame_top(ui) + 1;
+	return frame_body(ui) >= MAX(14, view->detail_body) ?
+	    view->detail_rows : 0;
 }
 
 void
@@ -58,7 +27,6 @@ view_list_items(const struct model *model, const struct ui *ui,
 	struct item item = {0};
 	char text[768];
 
-	list_clear(list);
 	while ((row = model_next(model, table, row)) != NULL) {
 		item.index = model_slot(model, table, row);
 		describe(model, ui, &item, text, sizeof(text));
@@ -74,9 +42,10 @@ view_list_items(const struct model *model, const struct ui *ui,
 int
 view_list_detail(const struct ui *ui)
 {
-	if (detail_rows(ui) == 0 || list_here(&ui->list[ui->screen]) == NULL)
+	if (view_detail_rows(ui) == 0 ||
+	    list_here(&ui->list[ui->screen]) == NULL)
 		return -1;
-	return frame_top(ui) + frame_body(ui) - VIEW_DETAIL_ROWS;
+	return frame_top(ui) + frame_body(ui) - view_detail_rows(ui);
 }
 
 void
@@ -139,8 +108,9 @@ view_sheet_draw(const struct model *model, const struct ui *ui,
 	table_view_titles(sheet, placed, count, ui->order[ui->screen].column,
 	    ui->order[ui->screen].descending, grid, y++);
 	for (i = 0; i < list->page && list->top + i < list->count; i++) {
-		table_view_row(sheet, placed, count, model, sheet->row(model,
-		    &list->items[list->top + i]), grid, y + i);
+		table_view_row(sheet, placed, count, model,
+		    table_view_get(sheet, model, &list->items[list->top + i]),
+		    grid, y + i);
 		view_list_mark(ui, list->top + i, grid, y + i);
 	}
 	view_list_nothing(ui, grid, y, nothing);
@@ -179,4 +149,32 @@ view_section_about(const struct section *part, const struct model *model,
 	else
 		selection->wrong = part->sign != NULL &&
 		    part->sign(model, row).glyph == GLYPH_BAD;
+}
+
+void
+view_section_items(const struct model *model, const struct ui *ui,
+    struct ui_list *list, uint32_t section, const struct drover_node_row *node)
+{
+	const struct view *view = views[ui->screen];
+	const struct section *part = &view->sections[section];
+	struct item item = {section, part->first, 0};
+	uint64_t key = section_key(ui->screen == SCREEN_CONSENSUS, part->title);
+	int before = list->count;
+	char text[512];
+
+	list_add(list, section, ITEM_TITLE, key);
+	if (ui_has(ui->turned, ui->turned_count, key))
+		return;
+	for (; item.index < section_rows(part, model); item.index++) {
+		if (node == NULL ? !section_shows(part, model, item.index) :
+		    !section_has(part, model, node, item.index))
+			continue;
+		view->text(model, ui, &item, text, sizeof(text));
+		if (text_contains(text, ui->filter[ui->screen]))
+			list_add(list, section, item.index,
+			    section_row_key(part, model, item.index, key));
+	}
+	/* Omit empty sections. */
+	if (list->count == before + 1)
+		list->count = before;
 }

@@ -18,14 +18,6 @@
 typedef void	view_row(const struct model *model, const struct item *item,
 	    struct grid *grid, int y);
 
-/* page() and first() for a list that fills the body. */
-int	view_body_page(const struct model *model, const struct ui *ui);
-int	view_body_first(const struct model *model, const struct ui *ui);
-/* page() and first() for a list below a heading row. */
-int	view_lines_page(const struct model *model, const struct ui *ui);
-int	view_list_first(const struct model *model, const struct ui *ui);
-/* page() for a list below a heading row and above a detail panel. */
-int	view_list_page(const struct model *model, const struct ui *ui);
 /*
  * Build the items from the rows of a table that match the filter, and sort
  * them. "id" is the offset of the ID in a row.
@@ -52,8 +44,17 @@ void	view_list_nothing(const struct ui *ui, struct grid *grid, int y,
 	    const char *nothing);
 /* Highlight the search matches and the cursor in row y, after drawing it. */
 void	view_list_mark(const struct ui *ui, int line, struct grid *grid, int y);
+/* Return the height of the detail panel, or 0 if the screen is too short. */
+int	view_detail_rows(const struct ui *ui);
 /* Return the first row of the detail panel, or -1 if it is not shown. */
 int	view_list_detail(const struct ui *ui);
+/*
+ * Add the title of a section and its rows that match the filter.  The kind of
+ * each item is "section".  "node" is NULL on the Consensus screen.
+ */
+void	view_section_items(const struct model *model, const struct ui *ui,
+	    struct ui_list *list, uint32_t section,
+	    const struct drover_node_row *node);
 /* Fill in the selection for a row of a section. */
 void	view_section_about(const struct section *part,
 	    const struct model *model, const struct item *item,

@@ -16,7 +16,6 @@ manual_items(const struct model *model, const struct ui *ui,
 	int i;
 
 	(void)model;
-	list_clear(list);
 	for (i = 0; i < ui->manual.line_count; i++)
 		list_add(list, 0, (uint32_t)i, 0);
 }
@@ -195,8 +194,6 @@ const struct view view_MANUAL = {
 	.scrolls = true,
 	.offline = true,
 	.items = manual_items,
-	.page = view_body_page,
-	.first = view_body_first,
 	.text = manual_text,
 	.draw = manual_draw,
 	.enter = manual_enter,

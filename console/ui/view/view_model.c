@@ -73,14 +73,8 @@ fill_queue(const struct model *model, const void *of, int column,
 		cell->role = ROLE_WARNING;
 }
 
-static const void *
-get_queue(const struct model *model, const struct item *item)
-{
-	return model_row(model, DROVER_TABLE_QUEUE, item->index);
-}
-
 static const struct table_view queue_sheet = {queue_columns, QUEUE_COLUMNS,
-	get_queue, fill_queue, QUEUE_NODE};
+	DROVER_TABLE_QUEUE, fill_queue, QUEUE_NODE};
 
 static const struct table_view *const sheets[KINDS] = {
 	[KIND_ROUTE] = &route_sheet,
@@ -110,7 +104,8 @@ add_routes(const struct model *model, const struct served *served,
 		const struct item *item = &routes.items[i];
 
 		list_add(list, KIND_ROUTE, item->index, item->key);
-		if (route_is_ill(model, route_sheet.row(model, item)))
+		if (route_is_ill(model,
+		    table_view_get(&route_sheet, model, item)))
 			list_add(list, KIND_WHY, item->index, item->key + 1);
 	}
 	list_release(&routes);
@@ -184,7 +179,6 @@ model_items(const struct model *model, const struct ui *ui,
 {
 	const struct served *served = serving_find(&model->serving, ui->served);
 
-	list_clear(list);
 	if (served == NULL)
 		return;
 	begin_part(list, KIND_ROUTE);
@@ -196,20 +190,6 @@ model_items(const struct model *model, const struct ui *ui,
 	add_requests(model, served, list);
 	if (list->items[list->count - 1].index == ITEM_TITLE)
 		list->count--;
-}
-
-static int
-model_page(const struct model *model, const struct ui *ui)
-{
-	(void)model;
-	return frame_body(ui) - HEAD_ROWS;
-}
-
-static int
-model_first(const struct model *model, const struct ui *ui)
-{
-	(void)model;
-	return frame_top(ui) + HEAD_ROWS;
 }
 
 static void
@@ -234,62 +214,36 @@ model_text(const struct model *model, const struct ui *ui,
 		    text, size);
 		return;
 	}
-	sheet->fill(model, sheet->row(model, item), 0, &cell);
+	sheet->fill(model, table_view_get(sheet, model, item), 0, &cell);
 	str_copy(text, size, cell.text);
 }
 
-/* Return the node that an item refers to, or NULL. */
+/* Return the node that an item refers to, and store its backend, or NULL. */
 static const char *
-item_node(const struct model *model, const struct item *item)
+item_node(const struct model *model, const struct item *item,
+    const char **backend)
 {
-	const void *row = item->index == ITEM_TITLE ? NULL : item->kind ==
-	    KIND_COPY ? model_row(model, DROVER_TABLE_MODEL, item->index) :
-	    sheets[item->kind]->row(model, item);
+	const void *row = item == NULL || item->index == ITEM_TITLE ? NULL :
+	    item->kind == KIND_COPY ? model_row(model, DROVER_TABLE_MODEL,
+	    item->index) : table_view_get(sheets[item->kind], model, item);
 
+	*backend = NULL;
 	if (row == NULL)
 		return NULL;
 	switch ((enum kind)item->kind) {
 	case KIND_ROUTE:
 	case KIND_WHY:
+		*backend = ((const struct drover_route_row *)row)->backend;
 		return ((const struct drover_route_row *)row)->node;
 	case KIND_COPY:
+		*backend = ((const struct drover_model_row *)row)->backend;
 		return ((const struct drover_model_row *)row)->node;
 	case KIND_QUEUE:
 		return ((const struct drover_queue_row *)row)->node;
 	default:
+		*backend = ((const struct drover_request_row *)row)->backend;
 		return ((const struct drover_request_row *)row)->backend_node;
 	}
-}
-
-/* Return the backend that an item refers to, or NULL. */
-static const char *
-item_backend(const struct model *model, const struct item *item)
-{
-	const void *row = item->kind == KIND_COPY ? model_row(model,
-	    DROVER_TABLE_MODEL, item->index) :
-	    sheets[item->kind]->row(model, item);
-
-	switch ((enum kind)item->kind) {
-	case KIND_ROUTE:
-	case KIND_WHY:
-		return ((const struct drover_route_row *)row)->backend;
-	case KIND_COPY:
-		return ((const struct drover_model_row *)row)->backend;
-	case KIND_REQUEST:
-		return ((const struct drover_request_row *)row)->backend;
-	default:
-		return NULL;
-	}
-}
-
-static const char *
-item_request(const struct model *model, const struct item *item)
-{
-	const struct drover_request_row *row = item->index == ITEM_TITLE ||
-	    item->kind != KIND_REQUEST ? NULL :
-	    model_row(model, DROVER_TABLE_REQUEST, item->index);
-
-	return row == NULL ? NULL : row->id;
 }
 
 static void
@@ -348,12 +302,13 @@ draw_item(const struct model *model, const struct item *item,
 		draw_copy(model, model_row(model, DROVER_TABLE_MODEL,
 		    item->index), grid, y);
 	else if (item->kind == KIND_WHY)
-		route_draw_why(model, sheet->row(model, item), grid, y);
+		route_draw_why(model, table_view_get(sheet, model, item), grid,
+		    y);
 	else if (item->index == ITEM_TITLE)
 		table_view_titles(sheet, placed, count, -1, false, grid, y);
 	else
 		table_view_row(sheet, placed, count, model,
-		    sheet->row(model, item), grid, y);
+		    table_view_get(sheet, model, item), grid, y);
 }
 
 static int
@@ -447,8 +402,7 @@ model_about(const struct model *model, const struct ui *ui,
     const struct item *item, struct selection *selection)
 {
 	const struct served *served = serving_find(&model->serving, ui->served);
-	const char *node = item == NULL ? NULL : item_node(model, item);
-	const char *backend = node == NULL ? NULL : item_backend(model, item);
+	const char *backend, *node = item_node(model, item, &backend);
 
 	selection->page = served_page(served);
 	selection->copy = served_copy(served, model);
@@ -464,25 +418,27 @@ model_about(const struct model *model, const struct ui *ui,
 		selection->copy = find_replica(model, served,
 		    selection->backend);
 	selection->wrong = item->kind == KIND_ROUTE &&
-	    route_is_ill(model, route_sheet.row(model, item));
+	    route_is_ill(model, table_view_get(&route_sheet, model, item));
 }
 
 static void
 model_enter(struct ui *ui, const struct model *model, const struct item *item)
 {
-	const char *name = item_request(model, item);
+	const char *backend, *node = item_node(model, item, &backend);
+	const struct drover_request_row *row;
 
-	if (name != NULL)
-		ui_show_request(ui, name);
-	else if ((name = item_node(model, item)) != NULL)
-		view_enter_node(ui, model, name);
+	if (node != NULL && item->kind == KIND_REQUEST) {
+		row = model_row(model, DROVER_TABLE_REQUEST, item->index);
+		ui_show_request(ui, row->id);
+	} else if (node != NULL) {
+		view_enter_node(ui, model, node);
+	}
 }
 
 const struct view view_MODEL = {
 	.letter = 'D',
 	.items = model_items,
-	.page = model_page,
-	.first = model_first,
+	.head_rows = HEAD_ROWS,
 	.text = model_text,
 	.draw = model_draw,
 	.about = model_about,

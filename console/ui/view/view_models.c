@@ -188,13 +188,6 @@ size_panels(const struct model *model, const struct ui *ui)
 	return panels;
 }
 
-static const void *
-get_row(const struct model *model, const struct item *item)
-{
-	return item->index < model->serving.count ?
-	    &model->serving.models[item->index] : NULL;
-}
-
 /* Show an error count, highlighted while it is increasing. */
 static void
 fill_errors(struct table_cell *cell, double count, double per_s)
@@ -264,8 +257,8 @@ fill_cell(const struct model *model, const void *of, int column,
 	}
 }
 
-static const struct table_view models_sheet = {columns, MODEL_COLUMNS, get_row,
-	fill_cell, MODEL_STATE};
+static const struct table_view models_sheet = {columns, MODEL_COLUMNS,
+	DROVER_TABLES, fill_cell, MODEL_STATE};
 
 static void
 models_items(const struct model *model, const struct ui *ui,
@@ -274,7 +267,6 @@ models_items(const struct model *model, const struct ui *ui,
 	const struct served *row;
 	uint32_t i;
 
-	list_clear(list);
 	for (i = 0; i < model->serving.count; i++) {
 		row = &model->serving.models[i];
 		if (text_contains(row->name, ui->filter[SCREEN_MODELS]))
@@ -293,7 +285,7 @@ static void
 models_text(const struct model *model, const struct ui *ui,
     const struct item *item, char *text, size_t size)
 {
-	const struct served *row = get_row(model, item);
+	const struct served *row = table_view_get(&models_sheet, model, item);
 
 	(void)ui;
 	str_copy(text, size, row == NULL ? "" : row->name);
@@ -311,8 +303,8 @@ draw_routes(const struct model *model, const struct ui_list *routes,
 
 	table_view_titles(&route_sheet, placed, count, -1, false, grid, y++);
 	for (i = 0; i < routes->count && y < end; i++) {
-		const struct drover_route_row *row = route_sheet.row(model,
-		    &routes->items[i]);
+		const struct drover_route_row *row =
+		    table_view_get(&route_sheet, model, &routes->items[i]);
 
 		table_view_row(&route_sheet, placed, count, model, row, grid,
 		    y++);
@@ -366,7 +358,7 @@ models_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
 	const struct item *here = list_here(&ui->list[SCREEN_MODELS]);
 	const struct served *served = here == NULL ? NULL :
-	    get_row(model, here);
+	    table_view_get(&models_sheet, model, here);
 	struct models_panels panels = size_panels(model, ui);
 	int y = frame_top(ui);
 
@@ -384,7 +376,7 @@ models_about(const struct model *model, const struct ui *ui,
     const struct item *item, struct selection *selection)
 {
 	const struct served *served = item == NULL ? NULL :
-	    get_row(model, item);
+	    table_view_get(&models_sheet, model, item);
 
 	(void)ui;
 	selection->page = served_page(served);
@@ -408,7 +400,7 @@ const struct view view_MODELS = {
 	.sheet = &models_sheet,
 	.items = models_items,
 	.page = models_page,
-	.first = view_list_first,
+	.head_rows = 1,
 	.text = models_text,
 	.draw = models_draw,
 	.about = models_about,

@@ -106,12 +106,6 @@ head_rows(const struct model *model, const struct ui *ui)
 	    unusual_rows(model, ui, node);
 }
 
-static uint64_t
-get_key(int section)
-{
-	return section_key(false, sections[section].title);
-}
-
 static void
 node_text(const struct model *model, const struct ui *ui,
     const struct item *item, char *text, size_t size)
@@ -129,53 +123,14 @@ node_text(const struct model *model, const struct ui *ui,
 	    section_row_name(part, model, item->index), note);
 }
 
-/* Apply the filter. For a node that is not up, also hide unknown metrics. */
-static bool
-passes_filter(const struct model *model, const struct ui *ui,
-    const struct drover_node_row *node, int section, uint32_t index)
-{
-	struct item item = {(uint32_t)section, index, 0};
-	char text[512];
-
-	if (sections[section].fields == NULL && !node_health_is_up(node) &&
-	    isnan(metric_value(&node_metrics[index], node)))
-		return false;
-
-	node_text(model, ui, &item, text, sizeof(text));
-	return text_contains(text, ui->filter[SCREEN_NODE]);
-}
-
-static void
-add_section(const struct model *model, const struct ui *ui,
-    struct ui_list *list, const struct drover_node_row *node, int section)
-{
-	const struct section *part = &sections[section];
-	uint64_t key = get_key(section);
-	uint32_t i, count = section_rows(part, model);
-	int before = list->count;
-
-	list_add(list, (uint32_t)section, ITEM_TITLE, key);
-	if (ui_has(ui->turned, ui->turned_count, key))
-		return;
-	for (i = part->first; i < count; i++)
-		if (section_has(part, model, node->name, i) &&
-		    passes_filter(model, ui, node, section, i))
-			list_add(list, (uint32_t)section, i,
-			    section_row_key(part, model, i, key));
-	/* Omit empty sections. */
-	if (list->count == before + 1)
-		list->count = before;
-}
-
 static void
 node_items(const struct model *model, const struct ui *ui, struct ui_list *list)
 {
 	const struct drover_node_row *node = ui_node(ui, model);
-	int i;
+	uint32_t i;
 
-	list_clear(list);
 	for (i = 0; node != NULL && i < SECTIONS; i++)
-		add_section(model, ui, list, node, i);
+		view_section_items(model, ui, list, i, node);
 }
 
 static int
@@ -233,15 +188,15 @@ draw_item(const struct model *model, const struct ui *ui,
 	const struct drover_fault_row *fault;
 
 	if (item->index == ITEM_TITLE)
-		section_draw_title(part, ui_has(ui->turned, ui->turned_count,
-		    get_key((int)item->kind)), grid, y);
+		section_draw_title(part,
+		    ui_has(ui->turned, ui->turned_count, item->key), grid, y);
 	else if (part->fields == NULL)
 		draw_metric(model, ui, node, item->index, grid, y);
 	else if ((fault = fault_in_head(model, ui, item)) != NULL)
-		section_draw_noted(part, model, item->index, fault->target,
-		    grid, y);
+		section_draw_row(part, model, item->index, fault->target, grid,
+		    y);
 	else
-		section_draw_row(part, model, item->index, grid, y);
+		section_draw_row(part, model, item->index, NULL, grid, y);
 }
 
 static void

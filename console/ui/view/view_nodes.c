@@ -109,7 +109,6 @@ collect_nodes(const struct model *model, const struct ui *ui,
 	char text[640];
 	uint64_t key;
 
-	list_clear(list);
 	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL) {
 		row_text(node, text, sizeof(text));
 		if (!text_contains(text, ui->filter[SCREEN_NODES]))
@@ -196,7 +195,7 @@ nodes_items(const struct model *model, const struct ui *ui,
 		return;
 	}
 	memcpy(nodes, list->items, (size_t)count * sizeof(*nodes));
-	list_clear(list);
+	list->count = 0;
 	for (i = 0; i < count; i++) {
 		const struct drover_node_row *node =
 		    model_row(model, DROVER_TABLE_NODE, nodes[i].index);
@@ -442,7 +441,7 @@ const struct view view_NODES = {
 	.letter = 'N',
 	.items = nodes_items,
 	.page = nodes_page,
-	.first = view_list_first,
+	.head_rows = 1,
 	.text = nodes_text,
 	.draw = nodes_draw,
 	.about = nodes_about,

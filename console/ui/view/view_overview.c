@@ -143,7 +143,6 @@ overview_items(const struct model *model, const struct ui *ui,
 	char text[512];
 	int i, kept = 0;
 
-	list_clear(list);
 	overview_attention_items(model, ui, list);
 	/* Rows that are not drawn must not be selectable. */
 	if (frame_body(ui) >= 8) {
@@ -305,8 +304,6 @@ overview_enter(struct ui *ui, const struct model *model,
 const struct view view_OVERVIEW = {
 	.letter = 'V',
 	.items = overview_items,
-	.page = view_body_page,
-	.first = view_body_first,
 	.text = overview_text,
 	.draw = overview_draw,
 	.about = overview_about,

@@ -120,7 +120,6 @@ plan_items(const struct model *model, const struct ui *ui, struct ui_list *list)
 	const char *guard;
 	int i, count;
 
-	list_clear(list);
 	if (plan == NULL)
 		return;
 	add_line(list, LINE_REASON, 0);
@@ -442,8 +441,7 @@ plan_enter(struct ui *ui, const struct model *model, const struct item *item)
 const struct view view_PLAN = {
 	.letter = 'T',
 	.items = plan_items,
-	.page = view_lines_page,
-	.first = view_list_first,
+	.head_rows = 1,
 	.text = plan_text,
 	.draw = plan_draw,
 	.about = plan_about,

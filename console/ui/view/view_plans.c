@@ -157,8 +157,8 @@ plans_enter(struct ui *ui, const struct model *model, const struct item *item)
 const struct view view_PLANS = {
 	.letter = 'L',
 	.items = plans_items,
-	.page = view_list_page,
-	.first = view_list_first,
+	.detail_rows = VIEW_DETAIL_ROWS,
+	.head_rows = 1,
 	.text = plans_text,
 	.draw = plans_draw,
 	.about = plans_about,

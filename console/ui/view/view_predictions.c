@@ -266,16 +266,7 @@ predictions_draw(const struct model *model, const struct ui *ui,
 	view_list_draw(model, ui, grid, frame_top(ui) + 1, draw_row,
 	    quorum_none(model, "no predictions"));
 	if (detail >= 0)
-		draw_detail(model, prediction_row(model, here), grid,
-		    detail - MORE_ROWS);
-}
-
-static int
-predictions_page(const struct model *model, const struct ui *ui)
-{
-	int page = view_list_page(model, ui);
-
-	return page < view_lines_page(model, ui) ? page - MORE_ROWS : page;
+		draw_detail(model, prediction_row(model, here), grid, detail);
 }
 
 static void
@@ -306,8 +297,8 @@ predictions_enter(struct ui *ui, const struct model *model,
 const struct view view_PREDICTIONS = {
 	.letter = 'P',
 	.items = predictions_items,
-	.page = predictions_page,
-	.first = view_list_first,
+	.detail_rows = VIEW_DETAIL_ROWS + MORE_ROWS,
+	.head_rows = 1,
 	.text = predictions_text,
 	.draw = predictions_draw,
 	.about = predictions_about,

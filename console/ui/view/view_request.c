@@ -43,7 +43,6 @@ request_items(const struct model *model, const struct ui *ui,
 {
 	uint32_t line;
 
-	list_clear(list);
 	if (request_find(model, ui->request) == NULL)
 		return;
 	for (line = 0; line < LINES; line++)
@@ -212,8 +211,7 @@ request_about(const struct model *model, const struct ui *ui,
 const struct view view_REQUEST = {
 	.letter = 'Q',
 	.items = request_items,
-	.page = view_lines_page,
-	.first = view_list_first,
+	.head_rows = 1,
 	.text = request_text,
 	.draw = request_draw,
 	.about = request_about,

@@ -28,18 +28,6 @@ hurdle_rows(const struct model *model, const struct ui *ui)
 }
 
 static int
-detail_rows(const struct ui *ui)
-{
-	return frame_body(ui) >= 14 ? DETAIL_ROWS : 0;
-}
-
-static int
-requests_page(const struct model *model, const struct ui *ui)
-{
-	return frame_body(ui) - hurdle_rows(model, ui) - 1 - detail_rows(ui);
-}
-
-static int
 requests_first(const struct model *model, const struct ui *ui)
 {
 	return frame_top(ui) + hurdle_rows(model, ui) + 1;
@@ -61,7 +49,6 @@ requests_items(const struct model *model, const struct ui *ui,
 	const struct drover_request_row *row = NULL;
 	char text[640];
 
-	list_clear(list);
 	while ((row = model_next(model, DROVER_TABLE_REQUEST, row)) != NULL) {
 		if (ui->filter[SCREEN_REQUESTS][0] != '\0') {
 			row_text(row, text, sizeof(text));
@@ -134,9 +121,9 @@ requests_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 	draw_hurdles(model, rows, grid, y);
 	view_sheet_draw(model, ui, &request_sheet, grid, y + rows,
 	    "no requests yet; see drover-router(7)");
-	if (here != NULL && detail_rows(ui) > 0)
-		draw_detail(model_row(model, DROVER_TABLE_REQUEST,
-		    here->index), grid, y + frame_body(ui) - DETAIL_ROWS);
+	if (view_list_detail(ui) >= 0)
+		draw_detail(model_row(model, DROVER_TABLE_REQUEST, here->index),
+		    grid, view_list_detail(ui));
 }
 
 static void
@@ -168,7 +155,7 @@ const struct view view_REQUESTS = {
 	.follows = true,
 	.sheet = &request_sheet,
 	.items = requests_items,
-	.page = requests_page,
+	.detail_rows = DETAIL_ROWS,
 	.first = requests_first,
 	.text = requests_text,
 	.draw = requests_draw,

@@ -16,20 +16,6 @@ get_line(const struct ui *ui, size_t index)
 	    ui->usage.answer, index));
 }
 
-static int
-usage_first(const struct model *model, const struct ui *ui)
-{
-	(void)model;
-	return frame_top(ui) + HEAD_LINES;
-}
-
-static int
-usage_page(const struct model *model, const struct ui *ui)
-{
-	(void)model;
-	return frame_body(ui) - HEAD_LINES;
-}
-
 static void
 usage_text(const struct model *model, const struct ui *ui,
     const struct item *item, char *text, size_t size)
@@ -46,7 +32,6 @@ usage_items(const struct model *model, const struct ui *ui,
 	uint32_t i;
 
 	(void)model;
-	list_clear(list);
 	for (i = HEAD_LINES; (line = get_line(ui, i)) != NULL; i++)
 		if (text_contains(line, ui->filter[SCREEN_USAGE]))
 			list_add(list, 0, i, i);
@@ -75,16 +60,6 @@ usage_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 	}
 }
 
-static void
-usage_about(const struct model *model, const struct ui *ui,
-    const struct item *item, struct selection *selection)
-{
-	(void)model;
-	(void)ui;
-	(void)item;
-	selection->page = "drover-usage";
-}
-
 static bool
 usage_key(struct ui *ui, enum key key)
 {
@@ -100,10 +75,9 @@ usage_key(struct ui *ui, enum key key)
 const struct view view_USAGE = {
 	.letter = 'U',
 	.items = usage_items,
-	.page = usage_page,
-	.first = usage_first,
+	.head_rows = HEAD_LINES,
 	.text = usage_text,
 	.draw = usage_draw,
-	.about = usage_about,
+	.manual = "drover-usage",
 	.key = usage_key,
 };
