@@ -6,7 +6,9 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/network-library.sh"
 time_scale 10
+# shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes
+# shellcheck disable=SC2034 # for cluster-library.sh
 router_lines='  wake_time: 5s'
 
 add_hosts n1 n2 n3
@@ -58,6 +60,7 @@ chat() {
 }
 
 three_voters 'healing:' "  hooks: $work/hooks"
+# shellcheck disable=SC2034 # for cluster-library.sh
 node_lines=$(printf '  mac: %s\n  idle_suspend: 3s' "$(<"$work/n2/mac")")
 configure n2 'healing:' "  hooks: $work/hooks" 'backends:' '  - name: one' \
     '    url: http://127.0.0.1:8001'
