@@ -20,7 +20,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "http/chunks.h"
 #include "http/request.h"
 #include "lib/buf.h"
 #include "tls/stream.h"

@@ -7,12 +7,18 @@
 #ifndef DROVER_ROUTER_ACCESS_LOG_H
 #define DROVER_ROUTER_ACCESS_LOG_H
 
+#include <sys/types.h>
+
 #include <limits.h>
 #include <stddef.h>
-#include <sys/types.h>
 #include <time.h>
 
+#include <uv.h>
+
+#include "lib/json_writer.h"
 #include "router/engine/request_log.h"
+
+struct router;
 
 struct access_log {
 	int	fd;		/* -1 if it could not be opened */
@@ -28,5 +34,27 @@ void	access_open(struct access_log *log, const char *directory);
 void	access_log_poll(struct access_log *log);
 void	access_close(struct access_log *log);
 void	access_write(struct access_log *log, const struct journal_ended *ended);
+
+/*
+ * Hands the workers' usage counters to the core, as one JSON file per second
+ * in STATE/usage-spool.  Files outlast both processes, and an old and a new
+ * router can write them side by side.  Main thread only.
+ */
+
+/* Must be zeroed before first use. */
+struct usage_spool {
+	uv_work_t		work;
+	struct json_writer	text;		/* not written yet */
+	char			path[PATH_MAX];
+	_Atomic bool		writing; /* a thread owns the fields above */
+	bool			queued;		/* the work request is in use */
+	int			error;		/* last error logged */
+};
+
+/* Start writing the counters on a thread, if there are any. */
+void	usage_spool_flush(struct usage_spool *spool, struct router *router,
+	    uv_loop_t *loop);
+/* Write the remaining counters, after the workers and the loop have stopped. */
+void	usage_spool_finish(struct usage_spool *spool, struct router *router);
 
 #endif

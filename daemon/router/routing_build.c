@@ -13,7 +13,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "router/catalog/catalog.h"
-#include "router/routing_build.h"
+#include "router/routing_table.h"
 #include "router/upstream/remote_clusters.h"
 #include "router/upstream/resolve.h"
 #include "tls/listener_address.h"

@@ -9,7 +9,6 @@
 #include "router/cache/filter.h"
 #include "router/catalog/catalog.h"
 #include "router/engine/shared_state.h"
-#include "router/routing_build.h"
 #include "router/upstream/remote_clusters.h"
 
 #define SETTLE_MS	15000

@@ -1,10 +1,10 @@
-#include "router/tally.h"
 
 #include <math.h>
 
 #include "lib/hash.h"
 #include "lib/str.h"
 #include "lib/vec.h"
+#include "router/publish.h"
 #include "schedule/name.h"
 
 #define MODELS_MAX	500

@@ -1,4 +1,3 @@
-#include "router/usage_spool.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,6 +9,7 @@
 #include "lib/util.h"
 #include "process/grant.h"
 #include "process/log.h"
+#include "router/access_log.h"
 #include "router/engine/router.h"
 #include "router/engine/worker.h"
 

@@ -13,7 +13,6 @@
 #include "schedule/limit.h"
 #include "schedule/map.h"
 #include "schedule/outlier.h"
-#include "schedule/prompt_speed.h"
 #include "schedule/queue.h"
 #include "schedule/retry.h"
 #include "schedule/sense.h"

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "http/chunks.h"
 #include "http/request.h"
 
 static void

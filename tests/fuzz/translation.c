@@ -13,7 +13,6 @@
 
 #include "fuzz.h"
 #include "router/protocol/json_index.h"
-#include "router/protocol/json_syntax.h"
 #include "router/translate/ollama.h"
 
 static void

@@ -11,7 +11,7 @@
 #include <jansson.h>
 
 #include "fuzz.h"
-#include "router/protocol/json_syntax.h"
+#include "router/protocol/json_index.h"
 #include "router/translate/translator.h"
 
 static void

@@ -7,7 +7,6 @@
 
 #include "http/http_response.h"
 #include "lib/util.h"
-#include "router/batch/split.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"

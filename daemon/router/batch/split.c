@@ -1,11 +1,11 @@
-#include "router/batch/split.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/util.h"
-#include "router/protocol/json_edit.h"
+#include "router/batch/batch.h"
+#include "router/protocol/json_index.h"
 
 enum member {
 	EMBEDDINGS,	/* these four are Ollama's */

@@ -7,15 +7,13 @@
 #include <string.h>
 
 #include "router/cache/model_generation.h"
-#include "router/cache/policy.h"
 #include "router/cache/store.h"
 #include "router/catalog/core_snapshot.h"
 #include "router/engine/client.h"
-#include "router/engine/module.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
+#include "router/engine/router.h"
 #include "router/engine/worker.h"
-#include "router/protocol/multipart.h"
 #include "router/protocol/request_fields.h"
 #include "rules/digest.h"
 

@@ -1,10 +1,10 @@
-#include "router/cache/policy.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "lib/util.h"
+#include "router/cache/filter.h"
 
 /*
  * From this value up, llama.cpp picks a random seed or truncates it to 32

@@ -9,7 +9,6 @@
 
 #include "api/limits.h"
 #include "router/engine/endpoint.h"
-#include "router/engine/peer_socket.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/worker.h"

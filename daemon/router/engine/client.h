@@ -5,10 +5,13 @@
 #ifndef DROVER_ROUTER_ENGINE_CLIENT_H
 #define DROVER_ROUTER_ENGINE_CLIENT_H
 
+#include <netinet/in.h>
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <netinet/in.h>
+
+#include <uv.h>
 
 #include "http/httpd.h"
 #include "tls/identity.h"
@@ -47,5 +50,22 @@ bool	client_is_member(const struct client *client);
 void	client_cut_all(struct worker *worker);
 /* Enforce timeouts.  If "leaving" is set, also close idle connections. */
 void	client_sweep(struct worker *worker, bool leaving);
+
+/*
+ * Detect that the host at the other end of a connection between routers is
+ * gone.  TCP_USER_TIMEOUT is not used: it also aborts a connection whose peer
+ * is alive but does not read, as happens whenever a client reads slowly.
+ */
+
+/* A peer that acknowledges nothing for this long is dead. */
+#define PEER_SOCKET_DEAD_MS	10000
+
+/* Enable keep-alive probes, which fail an idle connection to a dead peer. */
+void	peer_socket_watch(uv_tcp_t *tcp);
+/*
+ * Check whether data is being retransmitted to a dead peer.  The kernel sends
+ * no keep-alive probes then, so the caller must poll this.
+ */
+bool	peer_socket_is_dead(const uv_tcp_t *tcp);
 
 #endif

@@ -1,6 +1,6 @@
-#include "router/engine/idle.h"
 
 #include "lib/util.h"
+#include "router/engine/router.h"
 
 void
 idle_init(struct router_idle *idle, uv_loop_t *loop, uv_async_cb wakeup,

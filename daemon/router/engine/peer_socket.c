@@ -1,4 +1,4 @@
-#include "router/engine/peer_socket.h"
+#include "router/engine/client.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>

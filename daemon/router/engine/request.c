@@ -1,20 +1,27 @@
-#include "lib/str.h"
-#include "router/engine/request.h"
-
 #include <math.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "lib/util.h"
+#include "process/log.h"
 #include "router/auth/origin.h"
 #include "router/engine/client.h"
+#include "router/engine/request.h"
 #include "router/engine/worker.h"
 #include "router/translate/translator.h"
 #include "schedule/name.h"
 #include "text/utc.h"
+
+static const char *const phase_names[PHASES] = {
+#define PHASE(NAME, name, handler)	name,
+#include "router/engine/phases.def"
+#undef PHASE
+};
 
 const char *
 request_header(const struct request *request, const char *name)
@@ -483,4 +490,28 @@ request_row(const struct request *request, struct drover_request_row *row)
 	}
 	if (request->forward != NULL)
 		request->forward_ops->describe(request->forward, row);
+}
+
+void
+phase_enter(struct request *request, enum request_phase phase)
+{
+	if (phase != request->phase)
+		log_debug("%s: phase %s -> %s", request->id,
+		    phase_names[request->phase], phase_names[phase]);
+	request->phase = phase;
+}
+
+void
+phase_run(struct request *request, enum request_phase phase)
+{
+	const struct phase_handler *handler;
+
+	while (phase < PHASES) {
+		phase_enter(request, phase);
+		handler = &request->worker->router->phases[phase];
+		phase = handler->run == NULL ? PHASE_AGAIN :
+		    handler->run(request);
+		if (phase == PHASE_NEXT)
+			phase = request->phase + 1;
+	}
 }

@@ -21,11 +21,39 @@
 #include "router/auth/caller.h"
 #include "router/catalog/alias_table.h"
 #include "router/engine/dispatch.h"
-#include "router/engine/phase.h"
 #include "router/protocol/cache_result.h"
 #include "router/protocol/request_fields.h"
 #include "router/protocol/traceparent.h"
 #include "schedule/schedule.h"
+
+struct request;
+
+/* The phases of a request; see phases.def. */
+enum request_phase {
+#define PHASE(NAME, name, handler)	PHASE_##NAME,
+#include "router/engine/phases.def"
+#undef PHASE
+	PHASES,
+
+	/* A handler returns one of these, or the phase to continue at. */
+	PHASE_NEXT,	/* continue with the following phase */
+	PHASE_AGAIN,	/* waiting; an event will continue or end the request */
+	PHASE_DONE	/* the request has ended, or a handler has taken over */
+};
+
+struct phase_handler {
+	/* NULL if the phase only waits. */
+	enum request_phase	(*run)(struct request *request);
+};
+
+/*
+ * Run a request from the given phase until a handler returns PHASE_AGAIN or
+ * PHASE_DONE.  The request may have been freed when this returns.  Passing
+ * either of those two values does nothing.
+ */
+void	phase_run(struct request *request, enum request_phase phase);
+/* Record and log a change of phase, without running its handler. */
+void	phase_enter(struct request *request, enum request_phase phase);
 
 #define REQUEST_ID_BYTES	64
 /* The content type that Ollama and llama-server send. */

@@ -1,6 +1,3 @@
-#include "lib/str.h"
-#include "router/engine/response.h"
-
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,10 +7,13 @@
 
 #include "lib/buf.h"
 #include "lib/json_writer.h"
+#include "lib/str.h"
 #include "router/engine/client.h"
 #include "router/engine/endpoint.h"
 #include "router/engine/request.h"
-#include "router/protocol/api_error.h"
+#include "router/engine/response.h"
+#include "router/engine/worker.h"
+#include "router/protocol/json_output.h"
 #include "rules/reply.h"
 
 void
@@ -216,4 +216,65 @@ response_upgrade(struct request *request, const char *protocol,
 	request->on_input = on_input;
 	request->drained = drained;
 	return request_reply(request, &reply);
+}
+
+static void
+on_work(uv_work_t *work)
+{
+	struct thread_job *job = (struct thread_job *)work;
+
+	job->run(job);
+}
+
+static void
+send_result(struct request *request, struct thread_job *job)
+{
+	request->gone = NULL;
+	if (job->status != 200 && job->status != 304) {
+		response_error(request, job->status, job->why);
+		return;
+	}
+	if (job->tag[0] != '\0') {
+		response_add_header(request, "ETag", job->tag);
+		response_add_header(request, "Cache-Control", "no-cache");
+	}
+	response_add_header(request, "X-Content-Type-Options", "nosniff");
+	response_send(request, job->status, job->type, job->body, job->length);
+	job->body = NULL;
+}
+
+static void
+on_worked(uv_work_t *work, int status)
+{
+	struct thread_job *job = (struct thread_job *)work;
+
+	(void)status;
+	if (job->request != NULL)
+		send_result(job->request, job);
+	free(job->body);
+	free(job);
+}
+
+static void
+on_gone(struct request *request)
+{
+	struct thread_job *job = request->context;
+
+	job->request = NULL;
+}
+
+void
+thread_job_start(struct request *request, struct thread_job *job)
+{
+	if (job != NULL) {
+		job->request = request;
+		request->context = job;
+		request->gone = on_gone;
+	}
+	if (job != NULL && uv_queue_work(&request->worker->loop,
+	    &job->work, on_work, on_worked) == 0)
+		return;
+	request->gone = NULL;
+	free(job);
+	response_error(request, 503, "out of memory");
 }

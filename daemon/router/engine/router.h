@@ -15,6 +15,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include <uv.h>
+
 #include "config/config.h"
 #include "process/child.h"
 #include "router/auth/backend_keys.h"
@@ -22,8 +24,65 @@
 #include "router/auth/tls_contexts.h"
 #include "router/catalog/alias_table.h"
 #include "router/engine/dispatch.h"
-#include "router/engine/idle.h"
-#include "router/engine/phase.h"
+#include "router/engine/request.h"
+
+struct router;
+struct worker;
+
+/*
+ * Idle mode.  Without clients, the workers stop sweeping and the main thread
+ * reads core.seg only when it publishes.  The first client ends idle mode, and
+ * waits for a fresh routing table.
+ */
+struct router_idle {
+	uv_mutex_t	mutex;
+	uv_cond_t	refreshed;
+	uv_async_t	wakeup;		/* wakes the main thread */
+	size_t		idle_workers;
+	bool		main_idle;	/* the main thread is idle too */
+};
+
+/*
+ * The callback is run on the given loop, with "context" as the handle's data.
+ * It must refresh the routing table and call idle_end().
+ */
+void	idle_init(struct router_idle *idle, uv_loop_t *loop,
+	    uv_async_cb wakeup, void *context);
+
+/* Main thread: enter idle mode and return true if all workers are idle. */
+bool	idle_begin(struct router_idle *idle, size_t workers);
+void	idle_end(struct router_idle *idle);
+
+/*
+ * Worker: enter and leave idle mode.  idle_wake() waits at most timeout_ms for
+ * the main thread to refresh the routing table.
+ */
+void	idle_sleep(struct router_idle *idle);
+void	idle_wake(struct router_idle *idle, uint64_t timeout_ms);
+
+/*
+ * The interface through which the engine calls the modules above it.  main.c
+ * lists the modules, and their hooks run in that order.  Every hook is
+ * optional.
+ */
+struct router_module {
+	const char	*name;
+	/* Main thread, before workers start.  Returns 0 or a negative errno. */
+	int		(*init)(struct router *router);
+
+	/* The other hooks run on a worker's thread. */
+
+	/* Called at every sweep; see WORKER_SWEEP_MS. */
+	void		(*worker_tick)(struct worker *worker);
+	/* Called after worker_wake(). */
+	void		(*worker_wake)(struct worker *worker);
+	/* Return true to keep the worker out of idle mode. */
+	bool		(*worker_is_busy)(const struct worker *worker);
+	/* The worker has stopped accepting connections. */
+	void		(*worker_leave)(struct worker *worker);
+	/* The worker's loop is about to stop. */
+	void		(*worker_stop)(struct worker *worker);
+};
 
 #define ROUTER_NODE_BYTES	SCHEDULE_NAME_BYTES
 /* The limit for all buffered request bodies together. */
@@ -54,7 +113,7 @@ struct router {
 	struct shared_state	*shared;
 	const struct endpoint	*endpoints;	/* see endpoint.h */
 	const struct phase_handler *phases;	/* indexed by phase */
-	/* Ends with NULL; see module.h. */
+	/* Ends with NULL; see struct router_module. */
 	const struct router_module *const *modules;
 
 	/* The private state of modules above the engine. */

@@ -11,8 +11,8 @@
 #include "lib/hash.h"
 #include "lib/util.h"
 #include "router/engine/client.h"
-#include "router/engine/module.h"
 #include "router/engine/request.h"
+#include "router/engine/router.h"
 
 #define BACKLOG		4096
 /* A worker becomes idle after this many sweeps without work. */

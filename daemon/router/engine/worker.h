@@ -74,7 +74,7 @@ struct worker {
 	void			*blocks[WORKER_BLOCKS_MAX];	/* free list */
 	size_t			 block_count;
 	struct websocket	*websockets;
-	struct load		*loads;		/* see proxy/load_keeper.h */
+	struct load		*loads;		/* see proxy/load_keeper.c */
 	uint64_t		 update;	/* last WebSocket update sent */
 	/* Shared; protected by the dispatch mutex. */
 	struct dispatch_waiter	*woken;
@@ -88,7 +88,7 @@ struct worker {
 	uint64_t		 random;
 	/* Consecutive sweeps without work. */
 	unsigned int		 idle_sweeps;
-	atomic_bool		 idle; /* see idle.h */
+	atomic_bool		 idle; /* see struct router_idle */
 	atomic_bool		 rows_wanted; /* publish the running requests */
 	atomic_bool		 stopping;
 	bool			 left;		/* no longer accepting */

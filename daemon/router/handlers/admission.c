@@ -1,4 +1,4 @@
-#include "router/handlers/admission.h"
+/* Access control: decides whether a client may use an endpoint. */
 
 #include <string.h>
 
@@ -10,6 +10,7 @@
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
+#include "router/handlers/common.h"
 #include "router/upstream/core_client.h"
 #include "rules/reply.h"
 

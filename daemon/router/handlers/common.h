@@ -1,11 +1,14 @@
-/* Helpers that the request handlers share. */
+/* The request handlers, their tables and modules, and their shared helpers. */
 #ifndef DROVER_ROUTER_HANDLERS_COMMON_H
 #define DROVER_ROUTER_HANDLERS_COMMON_H
 
 #include <stdbool.h>
 
 #include "router/catalog/catalog.h"
+#include "router/engine/endpoint.h"
 #include "router/engine/request.h"
+
+struct request;
 
 /*
  * Set the request's model, resolving an alias.  If the caller's key does not
@@ -69,5 +72,45 @@ bool	handle_named(struct request *request,
 /* Return the first selected backend of one of these kinds, or NULL. */
 const struct catalog_backend *handle_first(const struct catalog *catalog,
 	    const bool *chosen, unsigned int kinds);
+
+/* The table from endpoints.def.  It ends with an entry whose path is NULL. */
+extern const struct endpoint router_endpoints[];
+
+#define ENDPOINT(METHOD, path, DIALECT, access, handler, help)		\
+	void	handler(struct request *request);
+#define INFERENCE(path, DIALECT, KIND, canonical, help)
+#include "router/engine/endpoints.def"
+#undef INFERENCE
+#undef ENDPOINT
+
+/* The handlers of all request phases, for router->phases. */
+extern const struct phase_handler pipeline_phases[PHASES];
+
+/*
+ * Apply router.origins before any other processing.  Returns false if a
+ * response was sent, either to a preflight or to reject the origin.  Rejecting
+ * is necessary because browsers send simple requests without a preflight.
+ */
+bool	cors_pass(struct request *request, const char *origins);
+
+/*
+ * The handler of PHASE_ACCESS.  It needs only the head, so the body of a
+ * rejected request is never read.  It waits if the core must verify an account
+ * token.
+ */
+enum request_phase admission_check(struct request *request);
+
+/* The phases that prepare an inference request; see engine/phases.def. */
+enum request_phase inference_parse(struct request *request);
+enum request_phase inference_resolve(struct request *request);
+enum request_phase inference_unload(struct request *request);
+enum request_phase inference_fill_ticket(struct request *request);
+enum request_phase inference_translate(struct request *request);
+
+/* Resumes the background pulls that no router is running. */
+extern const struct router_module pull_module;
+
+/* Creates the feed and sends its updates to subscribers. */
+extern const struct router_module websocket_module;
 
 #endif

@@ -1,10 +1,10 @@
-#include "router/handlers/cors.h"
+/* Cross-origin resource sharing (CORS, https://fetch.spec.whatwg.org). */
 
 #include <string.h>
 
 #include "router/auth/origin.h"
 #include "router/engine/response.h"
-#include "router/handlers/endpoints.h"
+#include "router/handlers/common.h"
 
 /* The allowed methods and headers match Ollama's. */
 #define METHODS	"GET,POST,PUT,PATCH,DELETE,HEAD,OPTIONS"

@@ -20,9 +20,7 @@
 #include "router/engine/worker.h"
 #include "router/handlers/alias_lists.h"
 #include "router/handlers/common.h"
-#include "router/handlers/endpoints.h"
 #include "router/translate/ollama.h"
-#include "router/upstream/fanout.h"
 #include "router/upstream/subrequest.h"
 
 /* Backends serve these lists from memory. */

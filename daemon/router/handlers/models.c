@@ -19,13 +19,10 @@
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
-#include "router/handlers/endpoints.h"
 #include "router/protocol/request_fields.h"
 #include "router/proxy/alias.h"
 #include "router/proxy/forward_phases.h"
-#include "router/proxy/model_lookup.h"
 #include "router/transfer/catalog_wait.h"
-#include "router/upstream/fanout.h"
 #include "router/upstream/subrequest.h"
 
 /* Timeout for a copy or a delete. Deleting many GiB can be slow. */

@@ -1,6 +1,4 @@
-/* The phases that every request passes through, and the table of all phases. */
-#include "router/handlers/pipeline.h"
-
+/* The phases that every request passes through, and the dispatch tables. */
 #include <strings.h>
 
 #include "router/batch/batch.h"
@@ -8,12 +6,21 @@
 #include "router/engine/client.h"
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
-#include "router/handlers/admission.h"
-#include "router/handlers/cors.h"
-#include "router/handlers/endpoints.h"
-#include "router/handlers/inference.h"
+#include "router/handlers/common.h"
 #include "router/proxy/forward_phases.h"
 
+const struct endpoint router_endpoints[] = {
+#define ENDPOINT(METHOD, path, DIALECT, access, handler, help)		\
+	{ #METHOD, path, DIALECT_##DIALECT, ACCESS_##access, handler,	\
+	    help, KIND_OTHER, NULL },
+#define INFERENCE(path, DIALECT, KIND, canonical, help)			\
+	{ "POST", path, DIALECT_##DIALECT, ACCESS_KEY, NULL, help,	\
+	    KIND_##KIND, canonical },
+#include "router/engine/endpoints.def"
+#undef INFERENCE
+#undef ENDPOINT
+	{ .path = NULL }
+};
 /* Check for a compressed body. Backends would reject it as invalid JSON. */
 static bool
 is_encoded(const struct request *request)
@@ -74,7 +81,7 @@ pipeline_route(struct request *request)
 static enum request_phase
 pipeline_read_body(struct request *request)
 {
-	/* A blob is read only as the backend accepts it; see proxy/upload.h. */
+	/* A blob is read only as the backend accepts it; see proxy/upload.c. */
 	request->uploads = request->endpoint->handler == handle_blob &&
 	    http_has_body(&request->client->http.framing);
 	if (request->uploads)

@@ -12,7 +12,7 @@
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
-#include "router/handlers/endpoints.h"
+#include "router/handlers/common.h"
 
 #define CHECK_MS	1000
 /*

@@ -15,12 +15,9 @@
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
-#include "router/handlers/endpoints.h"
-#include "router/protocol/multipart.h"
 #include "router/protocol/request_fields.h"
+#include "router/proxy/forward.h"
 #include "router/proxy/forward_phases.h"
-#include "router/proxy/refusal.h"
-#include "router/proxy/stored_response.h"
 
 bool
 handle_accepts_only(struct request *request, char model[SCHEDULE_MODEL_BYTES])
@@ -75,7 +72,7 @@ pass_or_refuse(struct request *request, const struct catalog *catalog,
 		refuse_unable(request);
 }
 
-/* Ollama counts tokens only by evaluating them; see translate/anthropic.h. */
+/* Ollama counts tokens only by evaluating them; see translate/anthropic.c. */
 static void
 count_tokens(struct request *request, const struct catalog *catalog,
     const bool *chosen, size_t count)

@@ -15,12 +15,9 @@
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
-#include "router/handlers/endpoints.h"
-#include "router/protocol/json_syntax.h"
+#include "router/protocol/json_index.h"
 #include "router/proxy/forward_phases.h"
-#include "router/translate/ollama_show.h"
-#include "router/translate/ollama_validate.h"
-#include "router/upstream/fanout.h"
+#include "router/translate/ollama.h"
 #include "router/upstream/subrequest.h"
 
 /* Servers respond to these requests from memory. */

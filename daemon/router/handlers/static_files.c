@@ -16,9 +16,8 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "router/engine/response.h"
-#include "router/engine/thread_job.h"
 #include "router/engine/worker.h"
-#include "router/handlers/endpoints.h"
+#include "router/handlers/common.h"
 
 #define FILE_BYTES_MAX	((off_t)64 << 20)
 

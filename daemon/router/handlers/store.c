@@ -26,7 +26,7 @@
 #include "router/engine/response.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
-#include "router/handlers/endpoints.h"
+#include "router/handlers/common.h"
 #include "router/transfer/bandwidth.h"
 #include "router/transfer/digests.h"
 #include "router/transfer/gguf.h"

@@ -1,4 +1,7 @@
-#include "router/handlers/websocket.h"
+/*
+ * The WebSocket endpoint /ws (RFC 6455), with framing by libwslay.  Each
+ * message has "type", "data" and "timestamp".  topics.def lists the topics.
+ */
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,10 +15,10 @@
 #include "api/limits.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
-#include "router/engine/module.h"
 #include "router/engine/response.h"
+#include "router/engine/router.h"
 #include "router/engine/worker.h"
-#include "router/handlers/endpoints.h"
+#include "router/handlers/common.h"
 #include "router/handlers/websocket_feed.h"
 #include "router/upstream/core_client.h"
 #include "rules/reply.h"

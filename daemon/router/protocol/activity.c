@@ -1,4 +1,4 @@
-#include "router/protocol/activity.h"
+#include "router/protocol/token_count.h"
 
 #include <string.h>
 

@@ -1,4 +1,3 @@
-#include "router/protocol/decline.h"
 
 #include <fnmatch.h>
 #include <stdlib.h>

@@ -1,10 +1,10 @@
 #include "lib/hash.h"
 #include "lib/util.h"
-#include "router/protocol/fingerprint.h"
 
 #include <string.h>
 
 #include "lib/json_scan.h"
+#include "router/protocol/request_fields.h"
 
 /* Later messages are ignored, to bound the time spent on the event loop. */
 #define MESSAGES_MAX	10000

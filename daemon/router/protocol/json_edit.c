@@ -1,4 +1,4 @@
-#include "router/protocol/json_edit.h"
+#include "router/protocol/json_index.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -6,7 +6,11 @@
 #ifndef DROVER_ROUTER_PROTOCOL_JSON_INDEX_H
 #define DROVER_ROUTER_PROTOCOL_JSON_INDEX_H
 
+#include <stddef.h>
+#include <stdint.h>
+
 #include "lib/json_scan.h"
+#include "lib/json_writer.h"
 
 /* Any further members are scanned again for each lookup. */
 #define JSON_INDEX_MEMBERS	16
@@ -81,5 +85,49 @@ json_scan_array(struct json_part list)
 		(void)json_scan_begin(&scan, list, '[');
 	return scan;
 }
+
+/*
+ * Checks the complete syntax of a JSON text (RFC 8259) without allocating.
+ * This is slower than json_scan.h, so a request is checked only if it must be
+ * translated or has already failed.
+ */
+
+/*
+ * Return NULL if the text is valid, or else a message with the position of the
+ * first error.  The message is valid until the thread's next call.
+ */
+const char *json_syntax_error(struct json_part json);
+
+/*
+ * Applies several replacements or insertions to a JSON text in one pass.  Does
+ * no I/O.
+ */
+
+#define EDITS_MAX	12
+
+struct edit {
+	struct json_part	old;	/* if empty, insert here */
+	struct json_part	text;	/* if NULL, use number */
+	char			number[24];
+};
+
+/*
+ * Zero it before use.  Edits must not overlap, and may be added in any order.
+ * Edits at the same position keep their order.  Edits beyond EDITS_MAX are
+ * ignored.
+ */
+struct edits {
+	struct edit	all[EDITS_MAX];
+	size_t		count;
+};
+
+/* The text must remain valid until json_edit_write(). */
+void	json_edit_add(struct edits *edits, struct json_part old,
+	    struct json_part text);
+void	json_edit_number(struct edits *edits, struct json_part old,
+	    int64_t number);
+/* Append the JSON text to the writer, with the edits applied. */
+void	json_edit_write(const struct edits *edits, struct json_part json,
+	    struct json_writer *to);
 
 #endif

@@ -1,9 +1,9 @@
-#include "router/protocol/json_syntax.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "lib/str.h"
+#include "router/protocol/json_index.h"
 #include "router/protocol/json_member.h"
 
 #define DEPTH_MAX	2048

@@ -1,6 +1,5 @@
 #include "lib/hash.h"
 #include "lib/util.h"
-#include "router/protocol/load_error.h"
 
 #include <fnmatch.h>
 #include <stdio.h>

@@ -1,10 +1,10 @@
-#include "router/protocol/multipart.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
+#include "router/protocol/request_fields.h"
 #include "rules/line.h"
 
 #define TYPE		"multipart/form-data"

@@ -1,4 +1,4 @@
-#include "router/protocol/num_ctx.h"
+#include "router/protocol/request_fields.h"
 
 #include <stdio.h>
 #include <stdlib.h>

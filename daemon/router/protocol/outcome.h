@@ -10,7 +10,9 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
+#include "router/protocol/json_index.h"
 #include "schedule/schedule.h"
 
 /* Longer error bodies are truncated, also for the client. */
@@ -45,5 +47,38 @@ void	outcome_last_message(const char *tail, size_t length, char *message,
 	    size_t size);
 /* Recognize the error that LM Studio sends with status 200 instead of 404. */
 bool	outcome_is_unknown_path(const char *bytes, size_t length);
+
+/*
+ * Recognize the errors with which a healthy server declines a request that
+ * another replica might accept.  Does no I/O.
+ */
+
+/*
+ * Classify an error response.  Stores the missing capability, or the largest
+ * number of tokens that the message mentions, in *demanded.
+ */
+enum ticket_declined decline_parse(int status, const char *body, size_t length,
+	    uint32_t *demanded);
+/* Return the delay in a Retry-After header line in ms, or 0. */
+int64_t	decline_retry_after_ms(const char *lines, size_t length);
+
+/*
+ * Recognize the errors with which servers report that they cannot load a
+ * model, and the request options that can provoke them.  No I/O is done here.
+ */
+
+/* The options of a request that change how Ollama loads a model. */
+struct load_options {
+	uint64_t	key;		/* hash of the options, or 0 */
+	bool		demanding;	/* the options could make a load fail */
+};
+
+struct load_options load_options_parse(const struct json_index *body);
+/*
+ * Describe an error response, whose body may be JSON, a stream or plain text.
+ * The message is one valid line, and is never empty.
+ */
+void	load_error_parse(struct ticket_error *error, int status,
+	    const char *body, size_t length, bool demanding);
 
 #endif

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "lib/hash.h"
+#include "router/protocol/json_index.h"
 #include "router/protocol/json_member.h"
-#include "router/protocol/json_syntax.h"
 #include "router/protocol/request_fields.h"
 #include "rules/line.h"
 #include "schedule/name.h"

@@ -64,4 +64,53 @@ int	fields_read(struct request_fields *fields, const char *body,
 int	fields_model(char model[SCHEDULE_MODEL_BYTES], const char *body,
 	    size_t length, const char **why);
 
+/*
+ * Extracts the same fields as request_fields.h from a multipart/form-data
+ * request, which carries a file.  Does no I/O.
+ */
+
+/* Check whether a Content-Type is multipart/form-data. */
+bool	multipart_is_form(const char *type);
+
+/*
+ * Like fields_read().  Input that servers could interpret differently is
+ * rejected, because a key may be restricted to certain models.
+ */
+int	multipart_read(struct request_fields *fields, const char *type,
+	    const char *body, size_t length, const char **why);
+
+/*
+ * Computes a fingerprint of a request's structure: its options, formats,
+ * templates and tools, and whether it has images, but not its text.  Requests
+ * that a server accepts or rejects for their structure have the same
+ * fingerprint.  Does no I/O.
+ */
+
+/* Never returns 0. */
+uint64_t fingerprint_of(const char *path, const char *body, size_t length);
+
+/*
+ * Chooses the context size (num_ctx) for a request to Ollama.  Ollama reloads
+ * a model whenever a request asks for a different size, so a request for less
+ * than the loaded size is raised to that size.  Does no I/O.
+ */
+
+#define CONTEXT_TEXT_BYTES	48
+
+/* Context sizes in tokens; 0 means unknown or not set. */
+struct context {
+	unsigned int	loaded;		/* the loaded model's size */
+	unsigned int	fixed;		/* set by the route */
+	unsigned int	plain;		/* the server's default */
+	bool		unspecified;	/* output: the request sets no size */
+};
+
+/*
+ * Build the smallest patch that gives a native Ollama request the right context
+ * size.  The text buffer must stay valid while the patch is in use.  Returns
+ * false if no change is needed.
+ */
+bool	num_ctx_set(struct context *context, const struct json_index *body,
+	    char text[CONTEXT_TEXT_BYTES], struct json_patch *patch);
+
 #endif

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "config/backend_kind.h"
-#include "router/protocol/json_edit.h"
+#include "router/protocol/json_index.h"
 #include "router/protocol/json_member.h"
 #include "router/protocol/outcome.h"
 

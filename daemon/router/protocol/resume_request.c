@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "lib/util.h"
-#include "router/protocol/json_edit.h"
+#include "router/protocol/json_index.h"
 #include "router/protocol/resume.h"
 
 /*

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "schedule/prompt_speed.h"
+#include "schedule/silence.h"
 
 /* Largest number parsed; enough for decades in nanoseconds. */
 #define NUMBER_MAX	(UINT64_MAX / 16)

@@ -1,10 +1,10 @@
 #include "lib/util.h"
-#include "router/protocol/token_repeat.h"
 
 #include <stdbool.h>
 #include <string.h>
 
 #include "router/protocol/json_member.h"
+#include "router/protocol/token_count.h"
 
 /* The longest token, in bytes, that is recognized in non-streaming text. */
 #define PERIOD_MAX	8

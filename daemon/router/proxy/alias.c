@@ -14,7 +14,6 @@
 #include "router/engine/worker.h"
 #include "router/proxy/forward.h"
 #include "router/proxy/forward_phases.h"
-#include "router/proxy/stored_response.h"
 #include "router/translate/translator.h"
 #include "schedule/name.h"
 #include "schedule/prospect.h"

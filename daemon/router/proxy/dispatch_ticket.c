@@ -1,4 +1,4 @@
-#include "router/proxy/dispatch_ticket.h"
+/* Thread-safe wrappers for the scheduler calls on a forward's ticket. */
 
 #include <string.h>
 

@@ -15,9 +15,6 @@
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
 #include "router/protocol/resume.h"
-#include "router/proxy/dispatch_ticket.h"
-#include "router/proxy/load_keeper.h"
-#include "router/proxy/upload.h"
 #include "router/upstream/upstream.h"
 
 #define HANG_CHECK_MS	2000	/* minimum silence before checking for a hang */

@@ -18,9 +18,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "router/protocol/activity.h"
-#include "router/protocol/token_repeat.h"
+#include "router/protocol/token_count.h"
 #include "schedule/schedule.h"
+
+struct buf;
+struct request;
 
 /*
  * The end of a response is kept for its token counts.  The size is chosen so
@@ -111,7 +113,7 @@ struct forward *forward_create(struct request *request, char *body,
 void	forward_free(struct forward *forward);
 
 /*
- * The rest is internal to the forward*.c files.
+ * These functions are internal to the forward*.c files.
  *
  * forward_request.c: send the request to the ticket's backend.  Returns false
  * if it is unreachable.
@@ -143,17 +145,18 @@ void	forward_failed(struct forward *forward, bool unreached,
 	    const char *why);
 /* Stop the upstream request, and handle that as a failure. */
 void	forward_abort(struct forward *forward, const char *why);
+/* Return the number of tokens that the current backend has generated. */
+uint32_t forward_token_count(const struct forward *forward);
 /* Abort a response that cannot be resumed. */
 void	forward_interrupt(struct forward *forward, const char *why);
-/* forward_stall.c: give up on a response whose backend is hung. */
+
+/* forward_resume.c: give up on a response whose backend is hung. */
 void	forward_stalled(struct forward *forward);
 /* End a stalled stream with an error in the format of its API.  Returns false
    if the response has not stalled or cannot carry an error. */
 bool	forward_report_stall(struct forward *forward);
-/* Return the number of tokens that the current backend has generated. */
-uint32_t forward_token_count(const struct forward *forward);
 
-/* forward_resume.c: start recording a new response, if it can be resumed. */
+/* Start recording a new response, if it can be resumed. */
 void	forward_resume_begin(struct forward *forward);
 /*
  * Record stream data, and return the bytes to send to the client.  Returns NULL
@@ -182,15 +185,95 @@ struct upstream;
 struct upstream_options;
 bool	forward_probe_begin(struct forward *forward,
 	    const struct upstream *upstream, struct upstream_options *options);
-/* forward_model.c: put the backend's name for the model into the request. */
-void	forward_set_model(struct forward *forward,
-	    const struct upstream *upstream, struct upstream_options *options);
 /*
- * forward_resume.c: handle part of the response to the probe, and its end.  A
+ * Handle part of the response to the probe, and its end.  A
  * valid response is a single line.  If there is more, the request is aborted
  * and forward_probe_part() returns false.
  */
 bool	forward_probe_part(struct forward *forward);
 void	forward_probe_end(struct forward *forward);
+
+/* dispatch_ticket.c */
+
+/*
+ * Return the number of requests ahead in the queue, or -1 if unknown or not
+ * queued.
+ */
+int64_t	dispatch_queue_position(struct forward *forward);
+/* Each of these calls the ticket_*() function of the same name. */
+enum ticket_state dispatch_submit(struct forward *forward);
+void	dispatch_began(struct forward *forward);
+/*
+ * Check whether to abandon the backend, using ticket_is_lost() and
+ * ticket_hangs(), and store the outcome to report.  If the response has begun,
+ * only report its progress with ticket_goes_on(), and return false.
+ */
+bool	dispatch_is_lost(struct forward *forward, bool began,
+	    enum ticket_outcome *outcome);
+/* As ticket_is_stalled(). */
+bool	dispatch_is_stalled(struct forward *forward);
+/* As schedule_hangs(), for the backend that the request was sent to. */
+bool	dispatch_hangs(struct forward *forward);
+/* As ticket_progress_ms(). */
+int64_t	dispatch_progress_ms(struct forward *forward);
+/* As ticket_load_ms(). */
+int64_t	dispatch_load_ms(struct forward *forward);
+/* As ticket_hedge(). */
+bool	dispatch_hedge(struct forward *first, struct forward *second);
+/* As ticket_end().  Also wakes the requests that can now proceed. */
+enum ticket_state dispatch_end(struct forward *forward,
+	    enum ticket_outcome outcome, bool again);
+
+/*
+ * Respond to a request that was refused as TICKET_FAILING with the error that
+ * the backend last returned.  This function and the next two are in
+ * forward_error.c.
+ */
+void	dispatch_repeat_error(struct forward *forward);
+/* Set ticket->load_key, if a model has recently failed to load. */
+void	dispatch_prepare_key(struct forward *forward);
+/*
+ * Parse any error from the backend into *error, and attach it to the ticket.
+ * Returns the outcome to report to the scheduler.
+ */
+enum ticket_outcome dispatch_attach_error(struct forward *forward,
+	    enum ticket_outcome outcome, struct ticket_error *error);
+
+/* upload.c */
+
+/* Add Content-Length or Transfer-Encoding to the head for the backend. */
+void	upload_add_framing(const struct request *request, struct buf *lines);
+/* The callback for upstream_options.more, whose context is the forward. */
+void	upload_more(void *context);
+/* Handle the body and request events of struct httpd_events. */
+bool	upload_part(struct request *request, const char *bytes, size_t length);
+void	upload_end(struct request *request);
+
+/* load_keeper.c */
+
+/*
+ * Take over the upstream request of a departed client, if it is loading a
+ * model.
+ */
+void	load_take_over(struct forward *forward);
+/* Load the model on the ticket's Ollama in the background. */
+void	load_start(const struct forward *forward);
+
+/* Abandons the loads that time out. */
+extern const struct router_module load_keeper_module;
+
+/* stored_response.c */
+
+/* Record the backend, if the first bytes of its response contain an ID. */
+void	stored_response_record(const struct forward *forward, const char *bytes,
+	    size_t length);
+/* Check whether this model generated the request's previous_response_id. */
+bool	stored_response_continues(const struct request *request,
+	    const char *model);
+/* Pin the request's ticket to the backend that has its previous_response_id. */
+void	stored_response_pin(struct request *request);
+/* Forward a request for the response with this ID, or respond with 404. */
+void	stored_response_forward(struct request *request, const char *id,
+	    size_t length);
 
 #endif

@@ -7,9 +7,7 @@
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
-#include "router/protocol/decline.h"
-#include "router/protocol/load_error.h"
-#include "router/proxy/dispatch_ticket.h"
+#include "router/protocol/outcome.h"
 #include "router/proxy/forward.h"
 
 /* The upper limit of circuit_breaker.reset_timeout. */

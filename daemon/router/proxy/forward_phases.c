@@ -1,11 +1,9 @@
-#include "lib/str.h"
-#include "router/proxy/forward_phases.h"
-
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "process/log.h"
 #include "router/engine/endpoint.h"
@@ -14,12 +12,33 @@
 #include "router/protocol/priority.h"
 #include "router/protocol/resume.h"
 #include "router/proxy/alias.h"
-#include "router/proxy/dispatch_ticket.h"
 #include "router/proxy/forward.h"
-#include "router/proxy/load_keeper.h"
-#include "router/proxy/model_lookup.h"
-#include "router/proxy/refusal.h"
+#include "router/proxy/forward_phases.h"
 #include "router/upstream/remote_clusters.h"
+
+/* Ollama clients match this text and offer to pull the model. */
+void
+refuse_unserved(struct request *request)
+{
+	char why[SCHEDULE_MODEL_BYTES + 160];
+
+	snprintf(why, sizeof(why), "model \"%s\" not found, try pulling it "
+	    "first%s", request->model, request->alias == NULL ? "" : "; the "
+	    "other models of the alias are missing or not allowed for this "
+	    "request; see drover-aliases(7)");
+	response_error(request, 404, why);
+}
+
+void
+refuse_unable(struct request *request)
+{
+	char why[SCHEDULE_MODEL_BYTES + 128];
+
+	snprintf(why, sizeof(why), "no server that has the model "
+	    "\"%s\" supports %s %s; it requires llama-server", request->model,
+	    request->method, request->endpoint->path);
+	response_error(request, 501, why);
+}
 
 /*
  * Estimate the longest prompt, since each element of a list is run separately.

@@ -1,4 +1,6 @@
 /* Relays a backend's response to the client. */
+#include "router/protocol/json_index.h"
+#include "router/protocol/request_fields.h"
 #include "router/proxy/forward.h"
 
 #include <errno.h>
@@ -13,18 +15,11 @@
 #include "router/engine/response.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
-#include "router/protocol/decline.h"
-#include "router/protocol/fingerprint.h"
 #include "router/protocol/json_member.h"
-#include "router/protocol/json_syntax.h"
-#include "router/protocol/multipart.h"
 #include "router/protocol/outcome.h"
 #include "router/protocol/resume.h"
 #include "router/protocol/token_count.h"
-#include "router/protocol/usage_filter.h"
 #include "router/proxy/alias.h"
-#include "router/proxy/dispatch_ticket.h"
-#include "router/proxy/stored_response.h"
 #include "router/translate/translator.h"
 #include "router/upstream/upstream.h"
 

@@ -1,5 +1,9 @@
+/*
+ * Forwards a request that must be translated to another API
+ * (translate/translator.h).  Large requests are translated in the thread pool,
+ * because tens of megabytes of JSON would block the loop for seconds.
+ */
 #include "lib/str.h"
-#include "router/proxy/forward_translate.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,8 +18,9 @@
 #include "router/engine/response.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
-#include "router/protocol/json_syntax.h"
+#include "router/protocol/json_index.h"
 #include "router/proxy/forward.h"
+#include "router/proxy/forward_phases.h"
 #include "router/translate/translator.h"
 
 /* Bodies up to this size take only milliseconds to translate on the loop. */

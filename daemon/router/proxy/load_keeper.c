@@ -1,14 +1,19 @@
-#include "router/proxy/load_keeper.h"
+/*
+ * Keeps a model load going after its client has left.  Ollama aborts a load
+ * when the client disconnects, so the next request would start again from the
+ * beginning.  The router therefore keeps one abandoned request open for each
+ * model and backend.  A non-streaming response does not show when the load has
+ * finished, so that request is kept for as long as the load may take.
+ */
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/json_writer.h"
-#include "router/engine/module.h"
 #include "router/engine/request.h"
+#include "router/engine/router.h"
 #include "router/engine/worker.h"
-#include "router/proxy/dispatch_ticket.h"
 #include "router/proxy/forward.h"
 #include "router/upstream/subrequest.h"
 #include "router/upstream/upstream.h"

@@ -1,4 +1,8 @@
-#include "router/proxy/model_lookup.h"
+/*
+ * Looks for a model that no backend is known to have.  It may just have been
+ * added by "ollama create" or "ollama pull": the core polls an idle Ollama
+ * only occasionally, and other nodes learn of the model later still.
+ */
 
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +15,7 @@
 #include "router/engine/request.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
-#include "router/upstream/fanout.h"
+#include "router/proxy/forward_phases.h"
 #include "router/upstream/subrequest.h"
 #include "schedule/name.h"
 

@@ -1,4 +1,8 @@
-#include "router/proxy/stored_response.h"
+/*
+ * Remembers which backend produced each recent response of the Responses API.
+ * A server may store a response, and later requests for it must go there.  A
+ * response is found only for the caller that created it.
+ */
 
 #include <pthread.h>
 #include <string.h>

@@ -1,4 +1,11 @@
-#include "router/proxy/upload.h"
+/*
+ * Streams a blob upload to a backend.  A blob can have any size, so it is
+ * never buffered, and is read no faster than the backend accepts it.
+ *
+ * The handler runs before the body is read, and reading starts once the
+ * backend is connected.  The request is never retried, because the data
+ * already sent is gone.
+ */
 
 #include <errno.h>
 #include <stdint.h>

@@ -16,7 +16,7 @@
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "router/catalog/catalog.h"
-#include "router/engine/module.h"
+#include "router/engine/router.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/upstream/subrequest.h"

@@ -1,10 +1,19 @@
-#include "router/translate/anthropic.h"
+/*
+ * Provides Anthropic's POST /v1/messages on top of a server that has only
+ * OpenAI's POST /v1/chat/completions.  The events and members match those of
+ * an Ollama that implements the API.  Does no I/O.
+ *
+ * POST /v1/messages/count_tokens is sent as a request for one token.  The
+ * server reports the size of the prompt, and has it cached when the real
+ * request arrives.  The count is estimated if the prompt exceeds the context.
+ *
+ * Sources: docs.anthropic.com/en/api/messages, and docs/api in Ollama 0.24.
+ */
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "router/protocol/api_error.h"
-#include "router/protocol/sse.h"
+#include "router/protocol/json_output.h"
 #include "router/translate/chat_request.h"
 #include "router/translate/chat_response.h"
 #include "router/translate/translator.h"

@@ -3,11 +3,11 @@
  * user message can become several, with the tool results first.
  */
 #include "lib/util.h"
-#include "router/translate/anthropic.h"
 
 #include <string.h>
 
 #include "router/translate/chat_request.h"
+#include "router/translate/translator.h"
 
 static void
 convert_image(struct chat_request *request, const struct json_index *source,

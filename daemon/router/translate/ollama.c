@@ -14,12 +14,7 @@
 #include "lib/clock.h"
 #include "lib/json_scan.h"
 #include "lib/json_writer.h"
-#include "router/protocol/sse.h"
-#include "router/translate/ollama_embed.h"
-#include "router/translate/ollama_options.h"
-#include "router/translate/ollama_parts.h"
-#include "router/translate/ollama_request.h"
-#include "router/translate/ollama_validate.h"
+#include "router/protocol/json_output.h"
 #include "schedule/schedule.h"
 #include "text/utc.h"
 

@@ -1,4 +1,4 @@
-#include "router/translate/ollama_embed.h"
+/* Translates llama-server's embeddings to Ollama's format; see ollama.h. */
 
 #include <math.h>
 #include <stdio.h>
@@ -7,6 +7,7 @@
 #include <jansson.h>
 
 #include "router/protocol/json_index.h"
+#include "router/translate/ollama.h"
 
 /* Parse the next element as a number.  Returns false if there is none. */
 static bool

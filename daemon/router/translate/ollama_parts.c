@@ -1,4 +1,8 @@
-#include "router/translate/ollama_parts.h"
+/*
+ * Translates the parts of a response other than text to Ollama's format: tool
+ * calls, log probabilities and the final statistics.  See ollama.h.
+ */
+#include "router/translate/ollama.h"
 
 /*
  * Return the call that a fragment continues, or NULL if it starts a new one.

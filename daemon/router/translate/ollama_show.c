@@ -1,4 +1,7 @@
-#include "router/translate/ollama_show.h"
+/*
+ * Builds Ollama's response to POST /api/show from what a llama-server reports.
+ * Does no I/O.
+ */
 
 #include <string.h>
 
@@ -6,6 +9,7 @@
 
 #include "backend/backend_json.h"
 #include "backend/backend_llama.h"
+#include "router/translate/ollama.h"
 #include "schedule/schedule.h"
 
 /*

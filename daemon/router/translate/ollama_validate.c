@@ -1,5 +1,11 @@
+/*
+ * Validates the member types of an Ollama request, with Ollama's own error
+ * messages.  Like Ollama, it ignores unknown members.
+ *
+ * Source: the responses of Ollama 0.24 to each of these mistakes.
+ */
 #include "lib/util.h"
-#include "router/translate/ollama_validate.h"
+#include "router/translate/ollama.h"
 
 #include <stdbool.h>
 #include <stdlib.h>

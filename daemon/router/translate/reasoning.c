@@ -1,8 +1,8 @@
-#include "router/translate/reasoning.h"
 
 #include <string.h>
 
 #include "lib/util.h"
+#include "router/translate/chat_response.h"
 
 #define OPEN	"<think>"
 #define CLOSE	"</think>"

@@ -1,12 +1,18 @@
+/*
+ * Provides OpenAI's POST /v1/responses on top of a server that has only POST
+ * /v1/chat/completions.  The events and members match those of an Ollama that
+ * implements the API.  Does no I/O.
+ *
+ * Sources: platform.openai.com/docs/api-reference/responses, and docs/api in
+ * Ollama 0.24.
+ */
 #include "lib/util.h"
-#include "router/translate/responses.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-#include "router/protocol/api_error.h"
-#include "router/protocol/sse.h"
+#include "router/protocol/json_output.h"
 #include "router/translate/chat_request.h"
 #include "router/translate/chat_response.h"
 #include "router/translate/translator.h"

@@ -7,12 +7,11 @@
  * and a custom tool becomes a function with the one string argument "input".
  */
 #include "lib/util.h"
-#include "router/translate/responses.h"
 
 #include <string.h>
 
 #include "router/translate/chat_request.h"
-#include "router/translate/json_template.h"
+#include "router/translate/translator.h"
 
 static void
 convert_part(struct chat_request *request, const struct json_index *part,

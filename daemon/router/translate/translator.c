@@ -6,10 +6,7 @@
 
 #include "lib/str.h"
 #include "router/protocol/json_index.h"
-#include "router/protocol/json_syntax.h"
-#include "router/translate/anthropic.h"
 #include "router/translate/ollama.h"
-#include "router/translate/responses.h"
 
 struct translator {
 	const struct translator_api	*api;

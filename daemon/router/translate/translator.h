@@ -15,6 +15,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct chat_request;
 struct json_index;
 struct translator;
 
@@ -73,5 +74,23 @@ const char *translator_end(struct translator *translator, size_t *output);
  */
 const char *translator_type(const struct translator *translator);
 int	translator_status(const struct translator *translator);
+
+/* anthropic.c */
+extern const struct translator_api messages_api;
+
+/* Returns as chat_end() does.  The flag is set for count_tokens. */
+char	*anthropic_request(struct chat_request *request, const char *model,
+	    bool counts);
+
+/* responses.c */
+extern const struct translator_api responses_api;
+
+/*
+ * Returns as chat_end() does.  On success the caller also frees
+ * request->special, a JSON list of the tools that are not plain functions.
+ * Each element holds the name that the server sees, and an object with the
+ * members that identify a call to the tool for the client.
+ */
+char	*responses_request(struct chat_request *request, const char *model);
 
 #endif

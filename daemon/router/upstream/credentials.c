@@ -1,5 +1,4 @@
 #include "lib/util.h"
-#include "router/upstream/credentials.h"
 
 #include <string.h>
 
@@ -7,6 +6,7 @@
 #include "lib/buf.h"
 #include "router/engine/endpoint.h"
 #include "router/engine/worker.h"
+#include "router/upstream/upstream.h"
 
 /* Check for a session token, which is valid only on the node that issued it. */
 static bool

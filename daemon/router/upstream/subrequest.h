@@ -53,4 +53,35 @@ struct subrequest *subrequest_json(struct worker *worker,
 	    uint64_t timeout_ms, const struct subrequest_events *events);
 void	subrequest_stop(struct subrequest *subrequest);
 
+/*
+ * Sends subrequests to several backends in parallel, for model lists and for
+ * operations on all replicas of a model.
+ */
+
+/* The result of one subrequest.  The body is NULL without a response. */
+struct fanout_response {
+	struct backend_ref	 target;
+	unsigned int		 kind;
+	int			 error;
+	int			 status;
+	char			*body;		/* NUL-terminated */
+	size_t			 body_bytes;
+};
+
+struct fanout;
+
+/*
+ * Start the subrequests.  done() is called once, from the loop, when all
+ * backends have responded or timeout_ms has passed.  The responses are in
+ * request order and are valid only during the call.  Returns NULL if out of
+ * memory or if the count is 0.
+ */
+struct fanout *fanout_start(struct worker *worker,
+	    const struct subrequest_options *queries, size_t count,
+	    uint64_t timeout_ms, void (*done)(void *context,
+	    const struct fanout_response *responses, size_t count),
+	    void *context);
+/* Cancel all subrequests, without calling done(). */
+void	fanout_stop(struct fanout *fanout);
+
 #endif

@@ -9,7 +9,7 @@
 
 #include <openssl/ssl.h>
 
-#include "router/engine/peer_socket.h"
+#include "router/engine/client.h"
 #include "router/engine/worker.h"
 #include "router/upstream/connect_state.h"
 #include "router/upstream/remote_clusters.h"

@@ -18,6 +18,10 @@
 #include "lib/json_scan.h"
 #include "router/engine/dispatch.h"
 
+struct buf;
+struct request;
+struct upstream;
+
 /* The timeout for connecting and for the TLS handshake. */
 #define UPSTREAM_CONNECT_MS	3000
 /*
@@ -103,5 +107,19 @@ uint64_t upstream_silent_ms(const struct upstream_request *outgoing,
 bool	upstream_is_dead(const struct upstream_request *outgoing);
 /* Close the idle connections that have expired, or all of them. */
 void	upstream_sweep(struct worker *worker, bool all);
+
+/* Decides when a client's key is passed on to another node. */
+
+/*
+ * Add credentials to a request that manages models on another node.  Other
+ * nodes do not trust a node that is not a Raft member.  Such a node therefore
+ * forwards the client's key and redirects *upstream to a member, which checks
+ * the key and passes the request on.
+ */
+void	credentials_forward(const struct request *request,
+	    struct buf *lines, struct upstream *upstream);
+
+/* Closes idle connections and polls remote clusters. */
+extern const struct router_module upstream_module;
 
 #endif

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "http/chunks.h"
 #include "http/request.h"
 #include "tests/unit/suite.h"
 

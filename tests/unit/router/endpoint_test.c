@@ -1,6 +1,6 @@
 /* Test the access level that an endpoint requires. */
 #include "../suite.h"
-#include "router/handlers/endpoints.h"
+#include "router/handlers/common.h"
 
 /* A server's slots may reveal the prompts of other clients. */
 static void

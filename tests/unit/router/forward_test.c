@@ -13,7 +13,6 @@
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
 #include "router/protocol/resume.h"
-#include "router/proxy/dispatch_ticket.h"
 #include "router/proxy/forward.h"
 #include "router/proxy/forward_phases.h"
 #include "router/upstream/upstream.h"

@@ -1,5 +1,5 @@
 /* Test how the router interprets a backend.stuck fault. */
-#include "router/routing_build.h"
+#include "router/routing_table.h"
 #include "tests/unit/suite.h"
 
 static void

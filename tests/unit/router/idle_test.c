@@ -4,7 +4,7 @@
  */
 #include <stdatomic.h>
 
-#include "router/engine/idle.h"
+#include "router/engine/router.h"
 #include "tests/unit/suite.h"
 
 #define HOUR_MS	3600000

@@ -6,7 +6,7 @@
 
 #include "../suite.h"
 #include "router/catalog/model_list.h"
-#include "router/translate/ollama_show.h"
+#include "router/translate/ollama.h"
 #include "schedule/schedule.h"
 
 #define MODELS	"{\"data\":[{\"id\":\"/srv/tiny.gguf\",\"meta\":{"	\

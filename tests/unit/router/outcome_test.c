@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "router/protocol/fingerprint.h"
 #include "router/protocol/outcome.h"
+#include "router/protocol/request_fields.h"
 #include "tests/unit/suite.h"
 
 #define OLLAMA "{\"model\":\"m\",\"created_at\":\"2026-12-23T15:43:49Z\","

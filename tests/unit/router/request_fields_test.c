@@ -9,7 +9,7 @@
 #include <jansson.h>
 
 #include "../suite.h"
-#include "router/protocol/json_syntax.h"
+#include "router/protocol/json_index.h"
 #include "router/protocol/request_fields.h"
 
 static struct request_fields

@@ -4,7 +4,7 @@
 
 #include "../suite.h"
 #include "indexed.h"
-#include "router/batch/split.h"
+#include "router/batch/batch.h"
 
 static struct json_part
 json(const char *text)

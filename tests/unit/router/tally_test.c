@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "router/tally.h"
+#include "router/publish.h"
 #include "tests/unit/suite.h"
 
 static struct tally tally;
