@@ -87,7 +87,8 @@ parent_open(struct parent *parent, const struct run_plan *plan)
 	if (parent->signals == -1)
 		return -errno;
 	/* Orphans of our children are reparented to us instead of to init. */
-	if (prctl(PR_SET_CHILD_SUBREAPER, 1) == -1)
+	if (prctl(PR_SET_CHILD_SUBREAPER, 1) == -1 &&
+	    errno != EINVAL)	/* qemu-user does not support it */
 		return -errno;
 	parent->own = (struct child_status){ .name = "parent", .pid = getpid(),
 		.started_ns = clock_ns(CLOCK_REALTIME),
