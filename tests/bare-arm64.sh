@@ -25,7 +25,7 @@ inside()
 	local child map
 
 	mkfifo "$root/mapped"
-	DROVER_EMULATING=yes unshare --user --mount --keep-caps \
+	DROVER_EMULATING=yes unshare --user --mount --net --keep-caps \
 	    sh -c 'read -r _ <"$1/mapped"; exec bash "$0" inside "$1"' \
 	    "$source_tree/tests/$name.sh" "$root" &
 	child=$!
@@ -46,11 +46,11 @@ register_emulator()
 	cat /usr/lib/binfmt.d/qemu-aarch64.conf >"$root/binfmt/register"
 }
 
+# The Raft log cannot be tested, because qemu-user lacks io_setup().
 check_node()
 {
 	start_daemon droverd --service
-	in_root droverctl note "$(hostname -s)" "größer" >/dev/null
-	in_root droverctl notes | grep -q "größer" || fail "the note was changed"
+	in_root droverctl models | grep llama3 || fail "the model is not listed"
 	in_root drover --once | grep '^drover' || fail "no screen"
 	await "a graph" in_root drovergraph -o /tmp/graph.png cpu_busy
 	stop_daemon

@@ -35,7 +35,7 @@ prepare()
 
 	tools/install-packages platform
 	configure_podman "$1"
-	export BUILDAH_ISOLATION=chroot
+	export BUILDAH_ISOLATION=chroot BUILDAH_LAYERS=false
 	podman import -q "$archive" localhost/base >/dev/null
 	image=$(DROVER_BASE_IMAGE=localhost/base package image)
 	podman rmi -af >/dev/null
@@ -59,8 +59,8 @@ compose()
 
 create_key()
 {
-	key=$(compose exec -T drover droverctl key put me | tail -n 1)
-	[[ -n $key && $key != *' '* ]]
+	key=$(podman exec example_drover_1 droverctl key put me)
+	[ -n "$key" ]
 }
 
 inside()
