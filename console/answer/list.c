@@ -274,17 +274,16 @@ list_budgets(FILE *stream, const json_t *answer)
 		{ "monthly budget", "tokens_per_month", "" },
 	};
 	json_t *totals = json_object(), *rows = json_array(), *row;
-	char name[LIST_WORD_BYTES];
 	size_t i;
 
 	json_array_foreach(json_object_get(answer, "totals"), i, row)
-		json_object_set(totals, list_word(row, "name", name), row);
+		json_object_set(totals, LIST_WORD(row, "name"), row);
 	json_array_foreach(json_object_get(answer, "keys"), i, row) {
 		if (json_get_integer(row, "tokens_per_day") == 0 &&
 		    json_get_integer(row, "tokens_per_month") == 0)
 			continue;
-		json_object_update(row, json_object_get(totals,
-		    list_word(row, "name", name)));
+		json_object_update(row,
+		    json_object_get(totals, LIST_WORD(row, "name")));
 		json_array_append(rows, row);
 	}
 	if (json_array_size(rows) > 0) {

@@ -48,7 +48,6 @@ static void
 print_move(FILE *stream, const char *model, const json_t *move)
 {
 	char class[LIST_WORD_BYTES], target[LIST_WORD_BYTES];
-	char text[LIST_WORD_BYTES];
 
 	list_word(move, "class", class);
 	list_word(move, "target", target);
@@ -61,7 +60,7 @@ print_move(FILE *stream, const char *model, const json_t *move)
 	if (json_get_integer(move, "plan") != 0)
 		fprintf(stream, ", by plan %" JSON_INTEGER_FORMAT,
 		    json_get_integer(move, "plan"));
-	fprintf(stream, "; %s\n", list_word(move, "text", text));
+	fprintf(stream, "; %s\n", LIST_WORD(move, "text"));
 }
 
 void
@@ -74,7 +73,6 @@ list_placements(FILE *stream, const json_t *answer)
 	};
 	const json_t *all = json_object_get(answer, "placements");
 	const char *before = "\n";
-	char model[LIST_WORD_BYTES];
 	json_t *rows = json_deep_copy(all), *row, *moves, *move;
 	size_t i, j;
 
@@ -95,10 +93,9 @@ list_placements(FILE *stream, const json_t *answer)
 		if (json_array_size(moves) == 0)
 			fprintf(stream, "%s has too few replicas and is "
 			    "waiting to be scheduled\n",
-			    list_word(row, "model", model));
+			    LIST_WORD(row, "model"));
 		json_array_foreach(moves, j, move)
-			print_move(stream, list_word(row, "model", model),
-			    move);
+			print_move(stream, LIST_WORD(row, "model"), move);
 	}
 	json_decref(rows);
 }

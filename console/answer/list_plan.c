@@ -54,12 +54,12 @@ static void
 print_head(FILE *stream, const json_t *answer, const json_t *plan,
     const json_t *why)
 {
-	char a[LIST_WORD_BYTES], b[LIST_WORD_BYTES], c[LIST_WORD_BYTES];
+	char a[LIST_WORD_BYTES];
 
 	fprintf(stream, "%s\n\n", list_word(plan, "reason", a));
 	fprintf(stream, "plan %" JSON_INTEGER_FORMAT ": %s of %s, %s",
 	    json_get_integer(plan, "id"), list_word(plan, "strategy", a),
-	    list_word(plan, "target", b), list_word(plan, "state", c));
+	    LIST_WORD(plan, "target"), LIST_WORD(plan, "state"));
 	if (list_word(plan, "end_reason", a)[0] != '\0')
 		fprintf(stream, ": %s", a);
 	/* A plan requested by an operator has its own ID as its fault ID. */
@@ -67,10 +67,9 @@ print_head(FILE *stream, const json_t *answer, const json_t *plan,
 		fputs("\nno associated fault; requested by ", stream);
 	else
 		fprintf(stream, "\nfor fault %" JSON_INTEGER_FORMAT ", %s; "
-		    "mode %s, policy %s; proposed by ",
-		    json_get_integer(plan, "fault"), list_word(plan, "class",
-		    a), list_word(plan, "mode", b), list_word(plan, "policy",
-		    c));
+		    "mode %s, policy %s; proposed by ", json_get_integer(plan,
+		    "fault"), list_word(plan, "class", a),
+		    LIST_WORD(plan, "mode"), LIST_WORD(plan, "policy"));
 	fprintf(stream, "%s\n", list_word(plan, "proposer", a));
 	print_risk(stream, plan, why);
 	fprintf(stream, "estimated cost: %" JSON_INTEGER_FORMAT
@@ -105,7 +104,6 @@ list_plan_arms(FILE *stream, const json_t *list)
 static void
 add_undo_numbers(const json_t *steps)
 {
-	char state[LIST_WORD_BYTES];
 	json_t *step;
 	size_t i;
 
@@ -115,7 +113,7 @@ add_undo_numbers(const json_t *steps)
 		json_object_set_new(step, "undo",
 		    json_integer(json_get_integer(step, "undo_of") - 1));
 		if (json_object_get(step, "state") == NULL ||
-		    strcmp(list_word(step, "state", state), "waiting") == 0)
+		    strcmp(LIST_WORD(step, "state"), "waiting") == 0)
 			json_object_set_new(step, "result",
 			    json_string("runs only on rollback"));
 	}
@@ -174,15 +172,13 @@ list_plan(FILE *stream, const json_t *answer)
 static void
 print_act(FILE *stream, const json_t *act)
 {
-	char verb[LIST_WORD_BYTES], object[LIST_WORD_BYTES];
 	char old[LIST_WORD_BYTES];
-	char new[LIST_WORD_BYTES];
 
 	list_word(act, "old", old);
 	fprintf(stream, "%7.1f s  %-15s %-10s %s%s%s\n",
-	    (double)json_get_integer(act, "after_ms") / 1000, list_word(act,
-	    "verb", verb), list_word(act, "object", object), old,
-	    old[0] != '\0' ? " -> " : "", list_word(act, "new", new));
+	    (double)json_get_integer(act, "after_ms") / 1000,
+	    LIST_WORD(act, "verb"), LIST_WORD(act, "object"), old,
+	    old[0] != '\0' ? " -> " : "", LIST_WORD(act, "new"));
 }
 
 void
@@ -198,7 +194,6 @@ list_simulation(FILE *stream, const json_t *answer)
 		{ "lets it", "lets", "" }, { "have", "have", "" },
 		{ "need", "need", "" }, { "reason", "reason", "" },
 	};
-	char end[LIST_WORD_BYTES];
 	const json_t *act, *plan;
 	size_t i;
 
@@ -218,6 +213,6 @@ list_simulation(FILE *stream, const json_t *answer)
 	}
 	json_array_foreach(json_object_get(answer, "acts"), i, act)
 		print_act(stream, act);
-	fprintf(stream, "%soutcome: %s; nothing was changed\n", i > 0 ? "\n" :
-	    "", list_word(answer, "end", end));
+	fprintf(stream, "%soutcome: %s; nothing was changed\n",
+	    i > 0 ? "\n" : "", LIST_WORD(answer, "end"));
 }

@@ -32,5 +32,8 @@ const char *list_none(const json_t *answer, const char *none);
 #define LIST_WORD_BYTES		1024
 const char *list_word(const json_t *object, const char *member,
 	    char text[LIST_WORD_BYTES]);
+/* The same, in a buffer that is valid until the end of the enclosing block. */
+#define LIST_WORD(object, member)					\
+	list_word(object, member, (char[LIST_WORD_BYTES]){""})
 
 #endif

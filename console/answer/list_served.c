@@ -9,6 +9,10 @@
 
 #define LAST	5	/* number of recent requests shown */
 
+/* The results are valid until the end of the enclosing block. */
+#define VALUE(row, member) format_value(row, member, (char[FIGURE_BYTES]){""})
+#define SPAN(row, member) format_span(row, member, (char[FIGURE_BYTES]){""})
+
 /* Format a member as a column of the request table, or as "-" if unknown. */
 static const char *
 format_value(const json_t *row, const char *member, char text[FIGURE_BYTES])
@@ -67,8 +71,6 @@ find_newest_before(const json_t *requests, json_int_t before)
 static void
 print_recent(FILE *stream, const json_t *requests)
 {
-	char when[FIGURE_BYTES], node[FIGURE_BYTES], backend[FIGURE_BYTES];
-	char why[FIGURE_BYTES], state[FIGURE_BYTES];
 	const json_t *row = find_newest_before(requests, INT64_MAX);
 	int i;
 
@@ -76,12 +78,9 @@ print_recent(FILE *stream, const json_t *requests)
 		return;
 	fputs("\nrecent requests:\n", stream);
 	for (i = 0; i < LAST && row != NULL; i++) {
-		fprintf(stream, "  %s  %s/%s, %s: %s\n",
-		    format_value(row, "started", when),
-		    format_value(row, "backend_node", node),
-		    format_value(row, "backend", backend),
-		    format_value(row, "state", state), format_value(row, "why",
-		    why));
+		fprintf(stream, "  %s  %s/%s, %s: %s\n", VALUE(row, "started"),
+		    VALUE(row, "backend_node"), VALUE(row, "backend"),
+		    VALUE(row, "state"), VALUE(row, "why"));
 		row = find_newest_before(requests, json_get_integer(row,
 		    "started"));
 	}
@@ -155,12 +154,11 @@ list_requests(FILE *stream, const json_t *answer)
 static void
 print_caller(FILE *stream, const json_t *row)
 {
-	char when[FIGURE_BYTES], node[FIGURE_BYTES], key[FIGURE_BYTES];
+	char key[FIGURE_BYTES];
 	char address[FIGURE_BYTES];
 
-	fprintf(stream, "  received  %s on %s, from %s",
-	    format_value(row, "started", when), format_value(row, "node", node),
-	    format_value(row, "key", key));
+	fprintf(stream, "  received  %s on %s, from %s", VALUE(row, "started"),
+	    VALUE(row, "node"), format_value(row, "key", key));
 	if (strcmp(format_value(row, "address", address), "-") != 0 &&
 	    strcmp(address, key) != 0)
 		fprintf(stream, " at %s", address);
@@ -170,36 +168,25 @@ print_caller(FILE *stream, const json_t *row)
 static void
 print_backend(FILE *stream, const json_t *row)
 {
-	char node[FIGURE_BYTES], backend[FIGURE_BYTES], tried[FIGURE_BYTES];
-	char why[FIGURE_BYTES];
-
 	if (has_value(row, "backend"))
 		fprintf(stream, "  backend   %s/%s, %s tried\n",
-		    format_value(row, "backend_node", node),
-		    format_value(row, "backend", backend),
-		    format_value(row, "attempts", tried));
+		    VALUE(row, "backend_node"), VALUE(row, "backend"),
+		    VALUE(row, "attempts"));
 	if (has_value(row, "why"))
-		fprintf(stream, "  why       %s\n", format_value(row, "why",
-		    why));
+		fprintf(stream, "  why       %s\n", VALUE(row, "why"));
 	if (has_value(row, "excluded"))
-		fprintf(stream, "  excluded  %s\n",
-		    format_value(row, "excluded", why));
+		fprintf(stream, "  excluded  %s\n", VALUE(row, "excluded"));
 }
 
 static void
 print_answer(FILE *stream, const json_t *row)
 {
-	char first[FIGURE_BYTES], took[FIGURE_BYTES], tokens[FIGURE_BYTES];
-	char prompt[FIGURE_BYTES];
-
 	if (json_is_number(json_object_get(row, "ttft")))
-		fprintf(stream, "  TTFT      %s\n",
-		    format_span(row, "ttft", first));
+		fprintf(stream, "  TTFT      %s\n", SPAN(row, "ttft"));
 	if (has_value(row, "tokens") || has_value(row, "prompt_tokens"))
 		fprintf(stream, "  tokens    %s generated, %s in the prompt\n",
-		    format_value(row, "tokens", tokens),
-		    format_value(row, "prompt_tokens", prompt));
-	fprintf(stream, "  duration  %s\n", format_span(row, "duration", took));
+		    VALUE(row, "tokens"), VALUE(row, "prompt_tokens"));
+	fprintf(stream, "  duration  %s\n", SPAN(row, "duration"));
 }
 
 void
@@ -207,24 +194,17 @@ list_request(FILE *stream, const json_t *answer)
 {
 	const json_t *row = json_array_get(json_object_get(answer,
 	    "requests"), 0);
-	char id[FIGURE_BYTES], state[FIGURE_BYTES], status[FIGURE_BYTES];
-	char endpoint[FIGURE_BYTES], model[FIGURE_BYTES];
-	char wait[FIGURE_BYTES], trace[FIGURE_BYTES];
+	char wait[FIGURE_BYTES];
 
-	fprintf(stream, "%s  %s", format_value(row, "id", id),
-	    format_value(row, "state", state));
+	fprintf(stream, "%s  %s", VALUE(row, "id"), VALUE(row, "state"));
 	if (has_value(row, "status"))
-		fprintf(stream, ", HTTP %s", format_value(row, "status",
-		    status));
-	fprintf(stream, "\n  request   %s for %s\n",
-	    format_value(row, "endpoint", endpoint), format_value(row, "model",
-	    model));
+		fprintf(stream, ", HTTP %s", VALUE(row, "status"));
+	fprintf(stream, "\n  request   %s for %s\n", VALUE(row, "endpoint"),
+	    VALUE(row, "model"));
 	if (has_value(row, "alias"))
-		fprintf(stream, "  alias     %s\n",
-		    format_value(row, "alias", model));
+		fprintf(stream, "  alias     %s\n", VALUE(row, "alias"));
 	if (has_value(row, "passed_over"))
-		fprintf(stream, "  not used  %s\n",
-		    format_value(row, "passed_over", model));
+		fprintf(stream, "  not used  %s\n", VALUE(row, "passed_over"));
 	print_caller(stream, row);
 	if (json_is_number(json_object_get(row, "ahead")))
 		fprintf(stream, "  waiting   for a slot, behind %s others\n",
@@ -235,6 +215,5 @@ list_request(FILE *stream, const json_t *answer)
 	print_backend(stream, row);
 	print_answer(stream, row);
 	if (has_value(row, "trace"))
-		fprintf(stream, "  trace     %s\n",
-		    format_value(row, "trace", trace));
+		fprintf(stream, "  trace     %s\n", VALUE(row, "trace"));
 }

@@ -44,28 +44,26 @@ get_columns(const json_t *answer, struct list_column *columns)
 void
 list_usage_missing(FILE *stream, const json_t *answer)
 {
-	char node[LIST_WORD_BYTES], reason[LIST_WORD_BYTES];
 	json_t *row;
 	size_t i;
 
 	json_array_foreach(json_object_get(answer, "missing"), i, row)
-		fprintf(stream, "incomplete: %s %s\n", list_word(row, "node",
-		    node), list_word(row, "reason", reason));
+		fprintf(stream, "incomplete: %s %s\n", LIST_WORD(row, "node"),
+		    LIST_WORD(row, "reason"));
 }
 
 void
 list_usage(FILE *stream, const json_t *answer)
 {
 	struct list_column columns[DIMENSIONS + ARRAY_SIZE(figures)];
-	char since[LIST_WORD_BYTES], until[LIST_WORD_BYTES];
 	json_t *rows = json_copy(json_object_get(answer, "usage"));
 	json_t *total = json_copy(json_object_get(answer, "total"));
 	size_t count = get_columns(answer, columns);
 	bool complete = json_get_flag(answer, "complete");
 
 	fprintf(stream, "Usage from %s to %s (whole days, UTC)%s\n",
-	    list_word(answer, "since", since), list_word(answer, "until",
-	    until), complete ? "" : ", INCOMPLETE: see the last lines");
+	    LIST_WORD(answer, "since"), LIST_WORD(answer, "until"),
+	    complete ? "" : ", INCOMPLETE: see the last lines");
 	json_object_set_new(total, columns[0].member, json_string(complete ?
 	    "TOTAL" : "PARTIAL"));
 	if (json_array_size(rows) > 1)
@@ -102,7 +100,6 @@ list_usage_csv(FILE *stream, const json_t *answer)
 {
 	struct list_column columns[DIMENSIONS + ARRAY_SIZE(figures)];
 	size_t count = get_columns(answer, columns), i, j;
-	char text[LIST_WORD_BYTES];
 	json_t *row, *value;
 
 	for (j = 0; j < count; j++)
@@ -112,8 +109,8 @@ list_usage_csv(FILE *stream, const json_t *answer)
 		for (j = 0; j < count; j++) {
 			value = json_object_get(row, columns[j].member);
 			if (json_is_string(value))
-				print_text(stream, list_word(row,
-				    columns[j].member, text));
+				print_text(stream,
+				    LIST_WORD(row, columns[j].member));
 			else if (json_is_integer(value))
 				fprintf(stream, "%" JSON_INTEGER_FORMAT,
 				    json_integer_value(value));

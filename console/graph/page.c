@@ -193,12 +193,10 @@ overlaps_range(int64_t began_ns, int64_t ended_ns, int64_t start_s,
 static void
 report_faults(const struct graph_place *place, int64_t start_s, int64_t end_s)
 {
-	const struct drover_fault_row *fault = NULL;
 	int count = 0;
 
 	puts("\nFAULTS");
-	while ((fault = model_next(&place->model, DROVER_TABLE_FAULT,
-	    fault)) != NULL) {
+	MODEL_EACH(fault, &place->model, FAULT) {
 		if (strcmp(fault->node, place->node) != 0 ||
 		    !overlaps_range(fault->since, fault->ended, start_s, end_s))
 			continue;
@@ -218,12 +216,10 @@ report_faults(const struct graph_place *place, int64_t start_s, int64_t end_s)
 static void
 report_plans(const struct graph_place *place, int64_t start_s, int64_t end_s)
 {
-	const struct drover_plan_row *plan = NULL;
 	int count = 0;
 
 	puts("\nPLANS");
-	while ((plan = model_next(&place->model, DROVER_TABLE_PLAN,
-	    plan)) != NULL) {
+	MODEL_EACH(plan, &place->model, PLAN) {
 		if (strcmp(plan->node, place->node) != 0 ||
 		    !overlaps_range(plan->proposed, plan->ended, start_s,
 		    end_s))

@@ -296,17 +296,15 @@ add_marks(struct rrd_arguments *arguments, const struct graph_place *place,
     const struct graph *graph, int64_t start_s, int64_t end_s)
 {
 	const struct model *model = &place->model;
-	const struct drover_fault_row *fault = NULL;
-	const struct drover_plan_row *plan = NULL;
 	const char *node = graph->curves[0].node;
 
-	while ((fault = model_next(model, DROVER_TABLE_FAULT, fault)) != NULL) {
+	MODEL_EACH(fault, model, FAULT) {
 		if (strcmp(fault->node, node) != 0)
 			continue;
 		add_rule(arguments, fault->since, start_s, end_s, "d00000");
 		add_rule(arguments, fault->ended, start_s, end_s, "00a000");
 	}
-	while ((plan = model_next(model, DROVER_TABLE_PLAN, plan)) != NULL)
+	MODEL_EACH(plan, model, PLAN)
 		if (strcmp(plan->node, node) == 0)
 			add_rule(arguments, plan->started, start_s, end_s,
 			    "8040c0");

@@ -88,10 +88,9 @@ model_add_event(struct model *model, const struct drover_event *event)
 void
 model_note(struct model *model)
 {
-	const struct drover_node_row *node = NULL;
 	bool others = false, news = false, newer;
 
-	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL) {
+	MODEL_EACH(node, model, NODE) {
 		newer = trend_note(&model->trends,
 		    model_node_hash(node->name), node);
 		if (node->here || (node->state != DROVER_NODE_STATE_UP &&
@@ -145,9 +144,7 @@ model_next(const struct model *model, enum drover_core_table table,
 const struct drover_node_row *
 model_node(const struct model *model, const char *name)
 {
-	const struct drover_node_row *node = NULL;
-
-	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL)
+	MODEL_EACH(node, model, NODE)
 		if (strcmp(node->name, name) == 0)
 			return node;
 	return NULL;
@@ -156,13 +153,11 @@ model_node(const struct model *model, const char *name)
 const struct drover_backend_row *
 model_backend(const struct model *model, const char *node, const char *name)
 {
-	const struct drover_backend_row *row = NULL;
-
-	while ((row = model_next(model, DROVER_TABLE_BACKEND, row)) != NULL)
+	MODEL_EACH(row, model, BACKEND)
 		if (strcmp(row->name, name) == 0 &&
 		    strcmp(row->node, node) == 0)
-			break;
-	return row;
+			return row;
+	return NULL;
 }
 
 bool

@@ -18,6 +18,12 @@
 
 #define MODEL_EVENTS	1024	/* events kept; a power of two */
 
+/* The row type of each table, for MODEL_EACH(). */
+#define TABLE(name, NAME, rows_max, help)				\
+	typedef struct drover_##name##_row model_row_##NAME;
+#include <drover/tables/tables.def>
+#undef TABLE
+
 /* Rows indexed by slot. An empty slot has generation 0. */
 struct model_table {
 	unsigned char	*rows;
@@ -79,6 +85,10 @@ const void *model_row(const struct model *model,
 /* Return the next used row, or NULL at the end. Pass NULL to get the first. */
 const void *model_next(const struct model *model,
 	    enum drover_core_table table, const void *row);
+/* Run the following statement with a new variable "row" for each used row. */
+#define MODEL_EACH(row, model, TABLE)					\
+	for (const model_row_##TABLE *row = NULL;			\
+	    (row = model_next(model, DROVER_TABLE_##TABLE, row)) != NULL;)
 /* Return the slot number of a row. */
 uint32_t model_slot(const struct model *model, enum drover_core_table table,
 	    const void *row);

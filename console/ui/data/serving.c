@@ -88,12 +88,10 @@ backend_key(const char *node, const char *backend)
 static void
 note_backends(struct ui_serving *serving, const struct model *model)
 {
-	const struct drover_backend_row *row = NULL;
-
 	if (lookup_begin(&serving->backends,
 	    model->table[DROVER_TABLE_BACKEND].slots) != 0)
 		return;
-	while ((row = model_next(model, DROVER_TABLE_BACKEND, row)) != NULL)
+	MODEL_EACH(row, model, BACKEND)
 		lookup_put(&serving->backends,
 		    backend_key(row->node, row->name),
 		    model_slot(model, DROVER_TABLE_BACKEND, row));
@@ -191,12 +189,10 @@ serving_is_pulling(const struct ui_serving *serving,
 static void
 note_replicas(struct ui_serving *serving, const struct model *model)
 {
-	const struct drover_transfer_row *transfer = NULL;
-	const struct drover_model_row *row = NULL;
 	enum replica_state state;
 	struct served *served;
 
-	while ((row = model_next(model, DROVER_TABLE_MODEL, row)) != NULL) {
+	MODEL_EACH(row, model, MODEL) {
 		served = get_model(serving, row->name);
 		if (served == NULL)
 			continue;
@@ -217,8 +213,7 @@ note_replicas(struct ui_serving *serving, const struct model *model)
 		served->copy = model_slot(model, DROVER_TABLE_MODEL, row);
 		served->mute += is_silent(find_backend(model, row));
 	}
-	while ((transfer = model_next(model, DROVER_TABLE_TRANSFER,
-	    transfer)) != NULL)
+	MODEL_EACH(transfer, model, TRANSFER)
 		if (serving_is_pulling(serving, transfer) &&
 		    (served = get_model(serving, transfer->model)) != NULL)
 			served->replicas[REPLICA_PULLING]++;
@@ -260,13 +255,12 @@ add_route(struct served *served, const struct drover_route_row *row)
 static void
 note_routes(struct ui_serving *serving, const struct model *model)
 {
-	const struct drover_route_row *row = NULL;
 	struct served *served;
 	uint64_t key;
 
 	(void)lookup_begin(&serving->blocked,
 	    model->table[DROVER_TABLE_ROUTE].slots);
-	while ((row = model_next(model, DROVER_TABLE_ROUTE, row)) != NULL) {
+	MODEL_EACH(row, model, ROUTE) {
 		served = serving_is_away(serving, row->node) ? NULL :
 		    get_model(serving, row->model);
 		if (served == NULL)
@@ -315,10 +309,9 @@ add_queue(struct served *served, const struct drover_queue_row *row,
 static void
 note_queues(struct ui_serving *serving, const struct model *model)
 {
-	const struct drover_queue_row *row = NULL;
 	struct served *served;
 
-	while ((row = model_next(model, DROVER_TABLE_QUEUE, row)) != NULL) {
+	MODEL_EACH(row, model, QUEUE) {
 		served = serving_is_away(serving, row->node) ? NULL :
 		    get_model(serving, row->model);
 		if (served == NULL)
@@ -335,10 +328,9 @@ note_queues(struct ui_serving *serving, const struct model *model)
 static void
 note_wanted(struct ui_serving *serving, const struct model *model)
 {
-	const struct drover_fault_row *row = NULL;
 	struct served *served;
 
-	while ((row = model_next(model, DROVER_TABLE_FAULT, row)) != NULL)
+	MODEL_EACH(row, model, FAULT)
 		if (row->ended == 0 && str_has_prefix(row->class,
 		    "placement.") && str_has_prefix(row->text, "0 of ") &&
 		    (served = get_model(serving, row->device)) != NULL &&
@@ -398,13 +390,12 @@ note_keys(struct ui_serving *serving, const struct model *model)
 static void
 note_usage(struct ui_serving *serving, const struct model *model)
 {
-	const struct drover_usage_row *row = NULL;
 	const struct ui_rate *rate;
 	struct key_use *use;
 	uint32_t found;
 	uint64_t key;
 
-	while ((row = model_next(model, DROVER_TABLE_USAGE, row)) != NULL) {
+	MODEL_EACH(row, model, USAGE) {
 		if (serving_is_away(serving, row->node))
 			continue;
 		key = name_key(row->key);

@@ -64,95 +64,92 @@ format_load(char text[FORMAT_BYTES], double value)
 		format_scaled(text, value, 1000, "kMGTP", "");
 }
 
-void
+const char *
 format_short(char text[FORMAT_BYTES], double value, enum unit unit)
 {
-	if (!isfinite(value)) {
-		strcpy(text, "-");
-		return;
-	}
+	if (!isfinite(value))
+		return strcpy(text, "-");
 	switch (unit) {
 	case UNIT_percent:
 		format_percent(text, value);
-		return;
+		break;
 	case UNIT_bytes:
 	case UNIT_bytes_per_s:
 		format_scaled(text, value, 1024, "KMGTP", "");
-		return;
+		break;
 	case UNIT_ms:
 		format_ms(text, value);
-		return;
+		break;
 	case UNIT_us:
 		format_ms(text, value / 1000);
-		return;
+		break;
 	case UNIT_ns:
 		format_ms(text, value / 1000000);
-		return;
+		break;
 	case UNIT_seconds:
 		format_age(text, value);
-		return;
+		break;
 	case UNIT_celsius:
 		print(text, "%.0fC", value);
-		return;
+		break;
 	case UNIT_watts:
 		print(text, "%.0fW", value);
-		return;
+		break;
 	case UNIT_flag:
 		strcpy(text, value != 0 ? "yes" : "no");
-		return;
+		break;
 	case UNIT_bits:
 		snprintf(text, FORMAT_BYTES, "0x%llx",
 		    (unsigned long long)(value < 0 ? 0 : value));
-		return;
+		break;
 	case UNIT_tasks:
 		format_load(text, value);
-		return;
+		break;
 	case UNIT_tokens:
-		if (value > 99999) {
+		if (value > 99999)
 			format_scaled(text, value, 1000, "kMGTP", "");
-			return;
-		}
-		print(text, "%.0f", value);
-		return;
+		else
+			print(text, "%.0f", value);
+		break;
 	case UNIT_code:
 		print(text, "%.0f", value);
-		return;
+		break;
 	default:
 		format_scaled(text, value, 1000, "kMGTP", "");
 	}
+	return text;
 }
 
-void
+const char *
 format_long(char text[FORMAT_BYTES], double value, enum unit unit)
 {
-	if (!isfinite(value)) {
-		strcpy(text, "-");
-		return;
-	}
+	if (!isfinite(value))
+		return strcpy(text, "-");
 	switch (unit) {
 	case UNIT_bytes:
 		format_scaled(text, value, 1024, "KMGTP",
 		    fabs(value) < 1023.5 ? "B" : "iB");
-		return;
+		break;
 	case UNIT_bytes_per_s:
 		format_scaled(text, value, 1024, "KMGTP",
 		    fabs(value) < 1023.5 ? "B/s" : "iB/s");
-		return;
+		break;
 	case UNIT_bits_per_s:
 		format_scaled(text, value, 1000, "kMGTP", "bit/s");
-		return;
+		break;
 	case UNIT_per_s:
 		format_scaled(text, value, 1000, "kMGTP", "/s");
-		return;
+		break;
 	case UNIT_mhz:
 		print(text, "%.0f MHz", value);
-		return;
+		break;
 	case UNIT_celsius:
 		print(text, "%.0f C", value);
-		return;
+		break;
 	default:
 		format_short(text, value, unit);
 	}
+	return text;
 }
 
 static bool shown_local;
@@ -189,7 +186,7 @@ split_time(int64_t time_ns, struct tm *parts)
 	return time_ns > 0 && gmtime_r(&seconds, parts) != NULL;
 }
 
-void
+const char *
 format_date(char text[FORMAT_BYTES], int64_t time_ns)
 {
 	struct tm parts;
@@ -197,9 +194,10 @@ format_date(char text[FORMAT_BYTES], int64_t time_ns)
 	if (!split_time(time_ns, &parts) || strftime(text, FORMAT_BYTES,
 	    shown_local ? "%m-%d %H:%M:%S" : "%m-%d %H:%M:%SZ", &parts) == 0)
 		strcpy(text, "-");
+	return text;
 }
 
-void
+const char *
 format_clock(char text[FORMAT_BYTES], int64_t time_ns)
 {
 	struct tm parts;
@@ -207,34 +205,32 @@ format_clock(char text[FORMAT_BYTES], int64_t time_ns)
 	if (!split_time(time_ns, &parts) || strftime(text, FORMAT_BYTES,
 	    "%H:%M:%S", &parts) == 0)
 		strcpy(text, "-");
+	return text;
 }
 
-void
+const char *
 format_moment(char text[FORMAT_BYTES], int64_t time_ns, int64_t now_ns)
 {
 	struct tm parts, today;
 	bool dated;
 
-	if (!split_time(time_ns, &parts)) {
-		strcpy(text, "-");
-		return;
-	}
+	if (!split_time(time_ns, &parts))
+		return strcpy(text, "-");
 	dated = !split_time(now_ns, &today) || parts.tm_yday != today.tm_yday ||
 	    parts.tm_year != today.tm_year;
 	if (strftime(text, FORMAT_BYTES, dated ? "%m-%d %H:%M" : "%H:%M",
 	    &parts) == 0)
 		strcpy(text, "-");
+	return text;
 }
 
-void
+const char *
 format_age(char text[FORMAT_BYTES], double seconds)
 {
 	long long s;
 
-	if (!isfinite(seconds) || seconds > 1e15) {
-		strcpy(text, "-");
-		return;
-	}
+	if (!isfinite(seconds) || seconds > 1e15)
+		return strcpy(text, "-");
 	s = seconds < 0 ? 0 : (long long)seconds;
 	if (s < 60)
 		snprintf(text, FORMAT_BYTES, "%llds", s);
@@ -248,4 +244,5 @@ format_age(char text[FORMAT_BYTES], double seconds)
 		    s / 3600 % 24);
 	else
 		snprintf(text, FORMAT_BYTES, "%lldd", s / 86400);
+	return text;
 }

@@ -20,9 +20,9 @@ enum unit {
 #define FORMAT_BYTES	24
 
 /* Format a value in at most 6 columns, or as "-" if it is not finite. */
-void	format_short(char text[FORMAT_BYTES], double value, enum unit unit);
+const char *format_short(char text[FORMAT_BYTES], double value, enum unit unit);
 /* Format a value with its full unit, as in "62.8 GiB" or "1.2 MiB/s". */
-void	format_long(char text[FORMAT_BYTES], double value, enum unit unit);
+const char *format_long(char text[FORMAT_BYTES], double value, enum unit unit);
 
 /* Show times in the local time zone instead of UTC. This is not thread-safe. */
 void	format_set_local(bool local);
@@ -34,10 +34,23 @@ int64_t	format_offset_s(int64_t second);
  * Format a date as "11-21 00:12:07Z" (without the Z for local time), or a time
  * of day as "00:12:07". format_age() gives "12s", "3m05s" or "2d04h".
  */
-void	format_date(char text[FORMAT_BYTES], int64_t time_ns);
-void	format_clock(char text[FORMAT_BYTES], int64_t time_ns);
+const char *format_date(char text[FORMAT_BYTES], int64_t time_ns);
+const char *format_clock(char text[FORMAT_BYTES], int64_t time_ns);
 /* Format a time as "00:12", or as "11-20 00:12" on a day other than today. */
-void	format_moment(char text[FORMAT_BYTES], int64_t time_ns, int64_t now_ns);
-void	format_age(char text[FORMAT_BYTES], double seconds);
+const char *format_moment(char text[FORMAT_BYTES], int64_t time_ns,
+	    int64_t now_ns);
+const char *format_age(char text[FORMAT_BYTES], double seconds);
+
+/*
+ * The formatting functions return "text".  These macros supply a temporary
+ * buffer, which is valid until the end of the enclosing block.
+ */
+#define FORMAT_BUFFER		((char[FORMAT_BYTES]){""})
+#define FORMAT_SHORT(...)	format_short(FORMAT_BUFFER, __VA_ARGS__)
+#define FORMAT_LONG(...)	format_long(FORMAT_BUFFER, __VA_ARGS__)
+#define FORMAT_DATE(...)	format_date(FORMAT_BUFFER, __VA_ARGS__)
+#define FORMAT_CLOCK(...)	format_clock(FORMAT_BUFFER, __VA_ARGS__)
+#define FORMAT_MOMENT(...)	format_moment(FORMAT_BUFFER, __VA_ARGS__)
+#define FORMAT_AGE(...)	format_age(FORMAT_BUFFER, __VA_ARGS__)
 
 #endif

@@ -143,6 +143,12 @@ grid_text(struct grid *grid, int y, int x, int columns, enum role role,
 }
 
 int
+grid_rest(struct grid *grid, int y, int x, enum role role, const char *text)
+{
+	return grid_text(grid, y, x, grid->width - x, role, text);
+}
+
+int
 grid_right(struct grid *grid, int y, int x, int columns, enum role role,
     const char *text)
 {

@@ -64,6 +64,9 @@ void	grid_clear(struct grid *grid);
  */
 int	grid_text(struct grid *grid, int y, int x, int columns,
 	    enum role role, const char *text);
+/* Like grid_text(), but use all columns from x to the end of the row. */
+int	grid_rest(struct grid *grid, int y, int x, enum role role,
+	    const char *text);
 /*
  * Return how many bytes fit in "columns", breaking between words if possible.
  */

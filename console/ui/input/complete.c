@@ -45,9 +45,7 @@ offer_word(struct completion *completion, const char *word)
 static void
 offer_nodes(struct completion *completion, const struct model *model)
 {
-	const struct drover_node_row *node = NULL;
-
-	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL)
+	MODEL_EACH(node, model, NODE)
 		offer_word(completion, node->name);
 }
 

@@ -149,14 +149,13 @@ show_plan(struct ui *ui, const struct verb_call *call)
 void
 verb_line_expand_all(struct ui *ui, const struct model *model)
 {
-	const struct drover_backend_row *row = NULL;
 	struct flow_act *act = &ui->flow.act;
 
 	if (act->rest != NULL || !verb_is_per_node(&verbs[act->verb]) ||
 	    strcmp(json_get_text(act->body, "node"), "all") != 0)
 		return;
 	act->rest = json_array();
-	while ((row = model_next(model, DROVER_TABLE_BACKEND, row)) != NULL)
+	MODEL_EACH(row, model, BACKEND)
 		if (backend_traits(row->kind)->manages_models)
 			json_array_append_new(act->rest,
 			    json_sprintf("%s/%s", row->node, row->name));

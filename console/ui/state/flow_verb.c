@@ -123,19 +123,19 @@ show_record(struct ui *ui, const json_t *act)
 	const char *old = json_get_text(act, "old");
 	const char *new = json_get_text(act, "new");
 	const char *note = json_get_text(act, "note");
-	char when[FORMAT_BYTES], what[256];
+	char what[256];
 	bool refused = reply >= FLOW_REFUSED;
 
-	format_date(when, json_get_integer(act, "time"));
 	if (refused)
 		snprintf(what, sizeof(what), "! refused %lld", reply);
 	else
 		snprintf(what, sizeof(what), "%.120s -> %.120s",
 		    *old != '\0' ? old : "-", *new != '\0' ? new : "-");
 	flow_add(ui, refused ? ROLE_MAJOR : ROLE_TEXT, "",
-	    "%s  %s  %s  %s  %s%s%s", when, json_get_text(act, "actor"),
-	    json_get_text(act, "verb"), json_get_text(act, "object"), what,
-	    *note != '\0' ? ": " : "", note);
+	    "%s  %s  %s  %s  %s%s%s",
+	    FORMAT_DATE(json_get_integer(act, "time")), json_get_text(act,
+	    "actor"), json_get_text(act, "verb"), json_get_text(act, "object"),
+	    what, *note != '\0' ? ": " : "", note);
 }
 
 /* Show audit records, followed by the command that fetches older ones. */

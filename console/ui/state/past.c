@@ -43,8 +43,6 @@ open_reader(struct past *past, const struct ui_source *source)
 static void
 format_error(const struct past *past, int error, char *complaint, size_t size)
 {
-	char date[FORMAT_BYTES];
-
 	if (error == -ENOTSUP)
 		snprintf(complaint, size,
 		    "replay is not available when viewing an image");
@@ -54,8 +52,8 @@ format_error(const struct past *past, int error, char *complaint, size_t size)
 		    "no flight log found; is the recorder running?" :
 		    strerror(-error));
 	else if (error == -ENOENT && flight_reader_first(past->reader) != 0) {
-		format_date(date, flight_reader_first(past->reader));
-		snprintf(complaint, size, "the flight log starts at %s", date);
+		snprintf(complaint, size, "the flight log starts at %s",
+		    FORMAT_DATE(flight_reader_first(past->reader)));
 	} else {
 		snprintf(complaint, size, "flight log: %s", strerror(-error));
 	}
@@ -277,14 +275,11 @@ static void
 consider_model(const struct model *model, int64_t wall_ns, bool before,
     int64_t *found)
 {
-	const struct drover_fault_row *fault = NULL;
-	const struct drover_plan_row *plan = NULL;
-
-	while ((fault = model_next(model, DROVER_TABLE_FAULT, fault)) != NULL) {
+	MODEL_EACH(fault, model, FAULT) {
 		consider_time(fault->since, wall_ns, before, found);
 		consider_time(fault->ended, wall_ns, before, found);
 	}
-	while ((plan = model_next(model, DROVER_TABLE_PLAN, plan)) != NULL) {
+	MODEL_EACH(plan, model, PLAN) {
 		consider_time(plan->proposed, wall_ns, before, found);
 		consider_time(plan->decided, wall_ns, before, found);
 		consider_time(plan->started, wall_ns, before, found);

@@ -215,11 +215,11 @@ ui_toggle(uint64_t *set, int *count, uint64_t key)
 const struct drover_node_row *
 ui_node(const struct ui *ui, const struct model *model)
 {
-	const struct drover_node_row *first = NULL, *node = NULL;
+	const struct drover_node_row *first = NULL;
 
 	if (ui->node[0] != '\0')
 		return model_node(model, ui->node);
-	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL) {
+	MODEL_EACH(node, model, NODE) {
 		if (node->here)
 			return node;
 		if (first == NULL)

@@ -72,10 +72,9 @@ bool
 backend_version_differs(const struct model *model,
     const struct drover_backend_row *backend)
 {
-	const struct drover_backend_row *row = NULL;
 	int lead = 0;
 
-	while ((row = model_next(model, DROVER_TABLE_BACKEND, row)) != NULL)
+	MODEL_EACH(row, model, BACKEND)
 		if (row->kind == backend->kind && row->version[0] != '\0')
 			lead += strcmp(row->version, backend->version) ? -1 : 1;
 	/* Generic OpenAI-compatible servers may be unrelated products. */

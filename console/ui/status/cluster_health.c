@@ -51,22 +51,17 @@ cluster_health_of(const struct model *model)
 {
 	struct cluster_health health = {.severity = DROVER_SEVERITY_INFO,
 	    .plans = plans_waiting(model)};
-	const struct drover_process_row *process = NULL;
-	const struct drover_fault_row *fault = NULL;
-	const struct drover_node_row *node = NULL;
-	const struct drover_plan_row *plan = NULL;
 
-	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL)
+	MODEL_EACH(node, model, NODE)
 		raise_severity(&health.severity, node_health_severity(node));
-	while ((fault = model_next(model, DROVER_TABLE_FAULT, fault)) != NULL)
+	MODEL_EACH(fault, model, FAULT)
 		if (fault_is_confirmed(fault))
 			raise_severity(&health.severity, fault->severity);
-	while ((process = model_next(model, DROVER_TABLE_PROCESS,
-	    process)) != NULL)
+	MODEL_EACH(process, model, PROCESS)
 		if (process_is_ill(model, process) && (health.process == NULL ||
 		    process->state == DROVER_PROCESS_STATE_HUNG))
 			health.process = process;
-	while ((plan = model_next(model, DROVER_TABLE_PLAN, plan)) != NULL)
+	MODEL_EACH(plan, model, PLAN)
 		health.proposed += plan->state == DROVER_PLAN_STATE_PROPOSED &&
 		    plan->veto_until == 0;
 	if (model->serving.worst != NULL)

@@ -29,24 +29,22 @@ void
 drain_line(const struct drover_node_row *node, int64_t now_ns,
     char line[DRAIN_LINE_BYTES])
 {
-	char since[FORMAT_BYTES], until[FORMAT_BYTES], left[FORMAT_BYTES];
 	int length;
 
 	line[0] = '\0';
 	if (node->drain == DROVER_NODE_DRAIN_NONE)
 		return;
-	format_moment(since, node->drain_since, now_ns);
 	length = snprintf(line, DRAIN_LINE_BYTES, "%s%s by %s since %s",
 	    drain_word(node), node->drain_forced ? ", forced," : "",
-	    node->drain_who, since);
+	    node->drain_who, FORMAT_MOMENT(node->drain_since, now_ns));
 	if (node->drain_deadline != 0) {
-		format_moment(until, node->drain_deadline, now_ns);
-		length += snprintf(line + length,
-		    DRAIN_LINE_BYTES - (size_t)length, " (until %s)", until);
+		length +=
+		    snprintf(line + length, DRAIN_LINE_BYTES - (size_t)length,
+		    " (until %s)", FORMAT_MOMENT(node->drain_deadline, now_ns));
 	}
-	format_short(left, node->in_flight, UNIT_count);
 	snprintf(line + length, DRAIN_LINE_BYTES - (size_t)length,
-	    ": %s - in flight %s", node->drain_reason, left);
+	    ": %s - in flight %s", node->drain_reason,
+	    FORMAT_SHORT(node->in_flight, UNIT_count));
 }
 
 bool
@@ -63,22 +61,17 @@ void
 hold_line(const struct drover_hold_row *hold, int64_t now_ns,
     char line[DRAIN_LINE_BYTES])
 {
-	char until[FORMAT_BYTES];
-
-	format_moment(until, hold->until, now_ns);
 	snprintf(line, DRAIN_LINE_BYTES,
 	    "hold %lld, %s of %s by %s until %s: %s", (long long)hold->id,
-	    sign_hold_kind(hold->kind).word, hold->scope, hold->who, until,
-	    hold->reason);
+	    sign_hold_kind(hold->kind).word, hold->scope, hold->who,
+	    FORMAT_MOMENT(hold->until, now_ns), hold->reason);
 }
 
 void
 note_line(const struct drover_note_row *note, int64_t now_ns,
     char line[DRAIN_LINE_BYTES])
 {
-	char when[FORMAT_BYTES];
-
-	format_moment(when, note->time, now_ns);
 	snprintf(line, DRAIN_LINE_BYTES, "note %lld on %s by %s, %s: %s",
-	    (long long)note->id, note->object, note->who, when, note->text);
+	    (long long)note->id, note->object, note->who,
+	    FORMAT_MOMENT(note->time, now_ns), note->text);
 }

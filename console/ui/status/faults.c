@@ -27,9 +27,9 @@ fault_of_prediction(const struct model *model,
 {
 	int64_t end = prediction->outcome == DROVER_OUTCOME_OPEN ? INT64_MAX :
 	    prediction->settled;
-	const struct drover_fault_row *row = NULL, *found = NULL;
+	const struct drover_fault_row *found = NULL;
 
-	while ((row = model_next(model, DROVER_TABLE_FAULT, row)) != NULL)
+	MODEL_EACH(row, model, FAULT)
 		if (strcmp(row->class, prediction->class) == 0 &&
 		    strcmp(row->target, prediction->target) == 0 &&
 		    strcmp(row->device, prediction->device) == 0 &&

@@ -34,30 +34,28 @@ route_why(const struct drover_route_row *row, int64_t now_ns, char *text,
     size_t size)
 {
 	bool closed = row->breaker == DROVER_BREAKER_CLOSED;
-	char since[FORMAT_BYTES], age[FORMAT_BYTES];
+	char age[FORMAT_BYTES];
 
 	*text = '\0';
 	if (closed && !row->ejected) {
 		str_copy(text, size, row->message);
 		return;
 	}
-	format_moment(since, row->since, now_ns);
 	format_age(age, (double)(now_ns - row->since) / (double)NS_PER_S);
 	snprintf(text, size, "%s since %s, %s%s%s", closed ? "ejected" :
-	    sign_breaker(row->breaker).word, since, age,
-	    row->message[0] != '\0' ? ": " : "", row->message);
+	    sign_breaker(row->breaker).word, FORMAT_MOMENT(row->since, now_ns),
+	    age, row->message[0] != '\0' ? ": " : "", row->message);
 }
 
 /* Find either the ejected routes or those whose breaker is not closed. */
 static void
 find_routes(const struct model *model, bool ejected, struct found *found)
 {
-	const struct drover_route_row *row = NULL;
 	struct hurdle *hurdle;
 	char age[FORMAT_BYTES];
 	struct sign sign;
 
-	while ((row = model_next(model, DROVER_TABLE_ROUTE, row)) != NULL) {
+	MODEL_EACH(row, model, ROUTE) {
 		if ((row->breaker == DROVER_BREAKER_CLOSED) != ejected ||
 		    (ejected && !row->ejected) ||
 		    serving_is_away(&model->serving, row->node))
@@ -79,8 +77,6 @@ find_routes(const struct model *model, bool ejected, struct found *found)
 static void
 find_queues(const struct model *model, struct found *found)
 {
-	char count[FORMAT_BYTES], longest[FORMAT_BYTES];
-	char busy[FORMAT_BYTES], limit[FORMAT_BYTES];
 	const struct served *served;
 	struct hurdle *hurdle;
 	uint32_t i;
@@ -92,14 +88,13 @@ find_queues(const struct model *model, struct found *found)
 		hurdle = add_hurdle(found, ROLE_WARNING, GLYPH_BUSY);
 		if (hurdle == NULL)
 			continue;
-		format_short(count, served->waiting, UNIT_count);
-		format_short(longest, served->longest, UNIT_ms);
-		format_short(busy, served->in_flight, UNIT_count);
-		format_short(limit, served->limit, UNIT_count);
 		snprintf(hurdle->text, sizeof(hurdle->text), served->routes >
 		    0 ? "%s: %s queued, oldest for %s; %s of %s slots busy" :
 		    "%s: %s queued, oldest for %s; no backend has it",
-		    served->name, count, longest, busy, limit);
+		    served->name, FORMAT_SHORT(served->waiting, UNIT_count),
+		    FORMAT_SHORT(served->longest, UNIT_ms),
+		    FORMAT_SHORT(served->in_flight, UNIT_count),
+		    FORMAT_SHORT(served->limit, UNIT_count));
 	}
 }
 
@@ -108,13 +103,10 @@ static int
 append_usage(char *text, size_t size, double used, double limit,
     const char *what)
 {
-	char value[FORMAT_BYTES], most[FORMAT_BYTES];
-
 	if (!(limit > 0) || isnan(used))
 		return 0;
-	format_short(value, used, UNIT_count);
-	format_short(most, limit, UNIT_count);
-	return snprintf(text, size, ", %s of %s %s", value, most, what);
+	return snprintf(text, size, ", %s of %s %s", FORMAT_SHORT(used,
+	    UNIT_count), FORMAT_SHORT(limit, UNIT_count), what);
 }
 
 static void

@@ -133,7 +133,7 @@ member_quorum_draw(const struct model *model, struct grid *grid, int y)
 		return;
 	if (quorum.removed) {
 		x = 1 + grid_glyph(grid, y, 0, ROLE_MAJOR, GLYPH_ALARM);
-		grid_text(grid, y, x, grid->width - x, ROLE_MAJOR,
+		grid_rest(grid, y, x, ROLE_MAJOR,
 		    "this node was removed from the cluster");
 		return;
 	}
@@ -143,8 +143,7 @@ member_quorum_draw(const struct model *model, struct grid *grid, int y)
 		x += grid_print(grid, y, x, ROLE_STRONG, "%s is the leader",
 		    quorum.leader);
 	else
-		x += grid_text(grid, y, x, grid->width - x, ROLE_MAJOR,
-		    "no leader");
+		x += grid_rest(grid, y, x, ROLE_MAJOR, "no leader");
 	if (quorum.voters > 0)
 		x += grid_print(grid, y, x, quorum.reachable < quorum.needed ?
 		    ROLE_MAJOR : quorum.reachable < quorum.voters ?
@@ -155,8 +154,7 @@ member_quorum_draw(const struct model *model, struct grid *grid, int y)
 		grid_print(grid, y, x, ROLE_DIM, "; term %lld",
 		    (long long)quorum.term);
 	else
-		grid_text(grid, y, x, grid->width - x, ROLE_MAJOR,
-		    ": changes are blocked");
+		grid_rest(grid, y, x, ROLE_MAJOR, ": changes are blocked");
 }
 
 /* Draw a name and its value. Returns the column for the next pair. */
@@ -164,11 +162,9 @@ static int
 draw_value(struct grid *grid, int y, int x, const char *name, double value,
     enum unit unit)
 {
-	char text[FORMAT_BYTES];
-
-	format_long(text, value, unit);
 	x += grid_print(grid, y, x, ROLE_DIM, "%s ", name);
-	return x + 2 + grid_print(grid, y, x, ROLE_TEXT, "%s", text);
+	return x + 2 +
+	    grid_print(grid, y, x, ROLE_TEXT, "%s", FORMAT_LONG(value, unit));
 }
 
 static void
@@ -199,8 +195,7 @@ draw_disk(const struct drover_member_row *row, struct grid *grid, int y)
 	x = draw_value(grid, y + 1, x, "state", row->state_size, UNIT_bytes);
 	x = draw_value(grid, y + 1, x, "pending", row->outstanding, UNIT_count);
 	if (row->disk_full)
-		grid_text(grid, y + 1, x, grid->width - x, ROLE_MAJOR,
-		    "! the disk is full");
+		grid_rest(grid, y + 1, x, ROLE_MAJOR, "! the disk is full");
 }
 
 /* Draw the member's problems, one per row. Returns the next free row. */
@@ -214,10 +209,10 @@ draw_problems(const struct model *model, const struct drover_member_row *row,
 	if (node != NULL)
 		node_health_line(node, model->now_ns, line);
 	if (line[0] != '\0')
-		grid_text(grid, y++, 0, grid->width,
-		    sign_node_state(node->state).role, line);
+		grid_rest(grid, y++, 0, sign_node_state(node->state).role,
+		    line);
 	if (row->diverged)
-		grid_text(grid, y++, 0, grid->width, ROLE_CRITICAL,
+		grid_rest(grid, y++, 0, ROLE_CRITICAL,
 		    "! its state has diverged from this node's; remove it and "
 		    "join it again");
 	else if (row->problem[0] != '\0' && (node == NULL ||
@@ -230,22 +225,17 @@ void
 member_draw(const struct model *model, const struct drover_member_row *row,
     struct grid *grid, int y)
 {
-	char voters[FORMAT_BYTES], until[FORMAT_BYTES];
-
 	grid_rule(grid, y, row->name);
 	y = draw_problems(model, row, grid, y + 1);
-	format_short(voters, row->voters, UNIT_count);
 	grid_print(grid, y, 0, ROLE_TEXT, "%s, of %s in all%s%s; %s%s, "
 	    "term %lld", sign_member_kind(quorum_kind(model, row)).word,
-	    voters,
-	    row->address[0] != '\0' ? ", at " : "", row->address,
-	    row->leader[0] != '\0' ? "led by " : "without a leader",
-	    row->leader, (long long)row->term);
+	    FORMAT_SHORT(row->voters, UNIT_count), row->address[0] != '\0' ?
+	    ", at " : "", row->address, row->leader[0] != '\0' ? "led by " :
+	    "without a leader", row->leader, (long long)row->term);
 	draw_log(row, grid, y + 1);
 	draw_disk(row, grid, y + 2);
-	format_date(until, row->certificate);
 	grid_print(grid, y + 4, 0, ROLE_DIM, "feature level %lld  chain %s%s"
 	    "%s", (long long)row->feature_level, row->chain,
 	    row->certificate != 0 ? "  certificate until " : "",
-	    row->certificate != 0 ? until : "");
+	    row->certificate != 0 ? FORMAT_DATE(row->certificate) : "");
 }

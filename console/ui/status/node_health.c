@@ -72,7 +72,7 @@ void
 node_health_line(const struct drover_node_row *node, int64_t now_ns,
     char line[STANDING_LINE_BYTES])
 {
-	char since[FORMAT_BYTES], age[FORMAT_BYTES];
+	char age[FORMAT_BYTES];
 	int length;
 
 	line[0] = '\0';
@@ -85,12 +85,11 @@ node_health_line(const struct drover_node_row *node, int64_t now_ns,
 	length = snprintf(line, STANDING_LINE_BYTES, "%s",
 	    sign_node_state(node->state).word);
 	if (node->state_since != 0) {
-		format_moment(since, node->state_since, now_ns);
 		format_age(age, (double)(now_ns - node->state_since) /
 		    (double)NS_PER_S);
 		length += snprintf(line + length,
 		    STANDING_LINE_BYTES - (size_t)length, " since %s, %s",
-		    since, age);
+		    FORMAT_MOMENT(node->state_since, now_ns), age);
 	}
 	if (node->state_reason[0] != '\0')
 		snprintf(line + length, STANDING_LINE_BYTES - (size_t)length,

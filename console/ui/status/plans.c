@@ -19,9 +19,7 @@ plan_is_manual(const struct drover_plan_row *plan)
 const struct drover_plan_row *
 plan_find(const struct model *model, int64_t id)
 {
-	const struct drover_plan_row *row = NULL;
-
-	while ((row = model_next(model, DROVER_TABLE_PLAN, row)) != NULL)
+	MODEL_EACH(row, model, PLAN)
 		if (row->id == id)
 			return row;
 	return NULL;
@@ -30,16 +28,15 @@ plan_find(const struct model *model, int64_t id)
 const struct drover_plan_row *
 plan_of_fault(const struct model *model, int64_t fault)
 {
-	const struct drover_plan_row *newest = NULL, *row = NULL;
-	const struct drover_fault_row *one = NULL;
+	const struct drover_plan_row *newest = NULL;
 
 	/* A plan that was made for another fault may cover this one. */
-	while ((one = model_next(model, DROVER_TABLE_FAULT, one)) != NULL)
+	MODEL_EACH(one, model, FAULT)
 		if (one->id == fault && one->plan != 0)
 			newest = plan_find(model, one->plan);
 	if (newest != NULL)
 		return newest;
-	while ((row = model_next(model, DROVER_TABLE_PLAN, row)) != NULL)
+	MODEL_EACH(row, model, PLAN)
 		if (row->fault == fault &&
 		    (newest == NULL || row->id > newest->id))
 			newest = row;
@@ -49,9 +46,9 @@ plan_of_fault(const struct model *model, int64_t fault)
 const struct drover_plan_row *
 plan_of_node(const struct model *model, const char *node)
 {
-	const struct drover_plan_row *found = NULL, *row = NULL;
+	const struct drover_plan_row *found = NULL;
 
-	while ((row = model_next(model, DROVER_TABLE_PLAN, row)) != NULL)
+	MODEL_EACH(row, model, PLAN)
 		if (strcmp(row->node, node) == 0 &&
 		    row->state == DROVER_PLAN_STATE_PROPOSED &&
 		    (found == NULL || row->priority > found->priority))
@@ -62,10 +59,9 @@ plan_of_node(const struct model *model, const char *node)
 int
 plans_waiting(const struct model *model)
 {
-	const struct drover_plan_row *row = NULL;
 	int count = 0;
 
-	while ((row = model_next(model, DROVER_TABLE_PLAN, row)) != NULL)
+	MODEL_EACH(row, model, PLAN)
 		count += plan_waits(row);
 	return count;
 }
@@ -73,9 +69,7 @@ plans_waiting(const struct model *model)
 const struct drover_fault_row *
 plan_fault(const struct model *model, const struct drover_plan_row *plan)
 {
-	const struct drover_fault_row *row = NULL;
-
-	while ((row = model_next(model, DROVER_TABLE_FAULT, row)) != NULL)
+	MODEL_EACH(row, model, FAULT)
 		if (row->id == plan->fault)
 			return row;
 	return NULL;

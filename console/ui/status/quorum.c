@@ -43,10 +43,9 @@ is_active(const struct model *model, const struct drover_member_row *member)
 static const struct drover_member_row *
 find_best_member(const struct model *model)
 {
-	const struct drover_member_row *member = NULL, *best = NULL;
+	const struct drover_member_row *best = NULL;
 
-	while ((member = model_next(model, DROVER_TABLE_MEMBER,
-	    member)) != NULL) {
+	MODEL_EACH(member, model, MEMBER) {
 		if (!is_active(model, member))
 			continue;
 		if (quorum_is_here(model, member))
@@ -60,10 +59,7 @@ find_best_member(const struct model *model)
 static void
 count_members(const struct model *model, struct quorum *quorum)
 {
-	const struct drover_member_row *member = NULL;
-
-	while ((member = model_next(model, DROVER_TABLE_MEMBER,
-	    member)) != NULL) {
+	MODEL_EACH(member, model, MEMBER) {
 		quorum->members++;
 		if (member->role == DROVER_MEMBER_ROLE_REMOVED &&
 		    quorum_is_here(model, member))

@@ -32,7 +32,7 @@ section_draw_title(const struct section *section, bool folded,
 	int i, x;
 
 	grid_glyph(grid, y, 1, ROLE_RULE, folded ? GLYPH_CLOSED : GLYPH_OPEN);
-	grid_text(grid, y, 3, grid->width - 3, ROLE_HEAD, section->title);
+	grid_rest(grid, y, 3, ROLE_HEAD, section->title);
 	if (section->fields == NULL || folded)
 		return;
 	x = 3 + SECTION_NAME_WIDTH + sign_width(section);
@@ -43,8 +43,7 @@ section_draw_title(const struct section *section, bool folded,
 		    ROLE_DIM, section->fields[i].title);
 		x += field_width(section, i) + 1;
 	}
-	grid_text(grid, y, x + 1, grid->width - x - 1, ROLE_DIM,
-	    section->note_title);
+	grid_rest(grid, y, x + 1, ROLE_DIM, section->note_title);
 }
 
 static int
@@ -88,5 +87,5 @@ section_draw_row(const struct section *section, const struct model *model,
 		x += draw_field(&section->fields[field], model, row,
 		    field_width(section, field), grid, y, x);
 	if (grid->width - x >= NOTE_LEAST)
-		grid_text(grid, y, x + 1, grid->width - x - 1, ROLE_DIM, note);
+		grid_rest(grid, y, x + 1, ROLE_DIM, note);
 }

@@ -23,10 +23,9 @@
 static const struct drover_hold_row *
 find_hold(const struct model *model, const char *id)
 {
-	const struct drover_hold_row *hold = NULL;
 	char text[32];
 
-	while ((hold = model_next(model, DROVER_TABLE_HOLD, hold)) != NULL) {
+	MODEL_EACH(hold, model, HOLD) {
 		snprintf(text, sizeof(text), "%lld", (long long)hold->id);
 		if (strcmp(text, id) == 0)
 			return hold;
@@ -189,13 +188,11 @@ is_reversible(const struct drover_plan_row *plan)
 static const struct drover_arm_row *
 find_statistics(const struct model *model, const struct drover_plan_row *plan)
 {
-	const struct drover_arm_row *arm = NULL;
-
-	while ((arm = model_next(model, DROVER_TABLE_ARM, arm)) != NULL)
+	MODEL_EACH(arm, model, ARM)
 		if (strcmp(arm->class, plan->class) == 0 &&
 		    strcmp(arm->strategy, plan->strategy) == 0)
-			break;
-	return arm;
+			return arm;
+	return NULL;
 }
 
 /* Add the effect on models and running requests. */
@@ -227,7 +224,7 @@ add_risk(struct flow *flow, const struct model *model,
 {
 	const struct drover_arm_row *arm = find_statistics(model, plan);
 	const char *guards = plan->guards, *label = "blocked";
-	char guard[GUARD_PHRASE_BYTES], last[FORMAT_BYTES], took[FORMAT_BYTES];
+	char guard[GUARD_PHRASE_BYTES];
 
 	add_line(flow, plan->risk < RISK_MEDIUM ? ROLE_TEXT : ROLE_WARNING,
 	    "risk", "%s (%lld of 100)%s", plan->risk < RISK_MEDIUM ? "low" :
@@ -237,13 +234,12 @@ add_risk(struct flow *flow, const struct model *model,
 		add_line(flow, ROLE_TEXT, "history", "never tried for %s",
 		    plan->class);
 	} else {
-		format_moment(last, arm->last, model->now_ns);
-		format_age(took, arm->duration);
 		add_line(flow, ROLE_TEXT, "history", arm->last == 0 ?
 		    "worked %lld of %lld times, did harm %lld" :
 		    "worked %lld of %lld times, did harm %lld; last %s; "
 		    "takes %s", (long long)arm->helped, (long long)arm->tried,
-		    (long long)arm->worse, last, took);
+		    (long long)arm->worse, FORMAT_MOMENT(arm->last,
+		    model->now_ns), FORMAT_AGE(arm->duration));
 	}
 	if (*guards == '\0' || strcmp(guards, "all pass") == 0)
 		return;
@@ -289,7 +285,6 @@ add_plan(struct flow *flow, const struct model *model)
 static void
 add_voters(struct flow *flow, const struct model *model)
 {
-	const struct drover_member_row *member = NULL;
 	struct quorum quorum = quorum_of(model);
 	const char *next = NULL;
 	bool votes = false;
@@ -297,8 +292,7 @@ add_voters(struct flow *flow, const struct model *model)
 	if (flow->state == FLOW_NONE || flow->act.verb != VERB_CLUSTER_REMOVE ||
 	    flow->act.count != 1 || quorum.voters == 0)
 		return;
-	while ((member = model_next(model, DROVER_TABLE_MEMBER,
-	    member)) != NULL) {
+	MODEL_EACH(member, model, MEMBER) {
 		if (strcmp(member->name, flow->act.name) == 0)
 			votes = quorum_kind(model, member) ==
 			    DROVER_MEMBER_KIND_VOTER;

@@ -117,17 +117,15 @@ walk_tabs(const struct ui *ui, const struct model *model, struct grid *grid,
 		if (lower)
 			spaced = label[length - 1] == ' ';
 		if (grid != NULL)
-			grid_text(grid, y, x, grid->width - x,
-			    i == (int)ui->screen ? ROLE_TAB_HERE : ROLE_TAB,
-			    label);
+			grid_rest(grid, y, x, i == (int)ui->screen ?
+			    ROLE_TAB_HERE : ROLE_TAB, label);
 		if (grid != NULL && i != (int)ui->screen)
 			grid_put(grid, y, x + 1, ROLE_KEY, (uint32_t)label[1]);
 		if (row == y && at >= x && at < x + length)
 			return i;
 		x += length;
 		if (grid != NULL && i == SCREEN_EVENTS)
-			grid_text(grid, y, x, grid->width - x, ROLE_MAJOR,
-			    fresh);
+			grid_rest(grid, y, x, ROLE_MAJOR, fresh);
 		ends[lower] = x + (i == SCREEN_EVENTS ? (int)strlen(fresh) : 0);
 	}
 	return -1;
@@ -274,17 +272,16 @@ draw_message(const struct ui *ui, struct grid *grid, int y)
 
 	if (ui->message_bad)
 		grid_glyph(grid, y, 0, ROLE_MAJOR, GLYPH_ALARM);
-	grid_text(grid, y, x, grid->width - x, ui->message_bad ? ROLE_MAJOR :
-	    ROLE_STRONG, ui->message);
+	grid_rest(grid, y, x, ui->message_bad ? ROLE_MAJOR : ROLE_STRONG,
+	    ui->message);
 }
 
 static void
 draw_prompt(const struct ui *ui, struct grid *grid, int y)
 {
-	int x = grid_text(grid, y, 0, grid->width, ROLE_KEY, prompt_sign(ui));
+	int x = grid_rest(grid, y, 0, ROLE_KEY, prompt_sign(ui));
 
-	grid_text(grid, y, x, grid->width - x, ROLE_PROMPT,
-	    ui->prompt.text + prompt_skip(ui));
+	grid_rest(grid, y, x, ROLE_PROMPT, ui->prompt.text + prompt_skip(ui));
 	if (ui->message[0] == '\0')
 		return;
 	/* Show completions and errors above the prompt. */
@@ -308,7 +305,7 @@ draw_foot(const struct ui *ui, const struct model *model, struct grid *grid)
 	} else if (ui->message[0] != '\0' && !aside) {
 		draw_message(ui, grid, y);
 	} else if (ui->flow.state != FLOW_NONE) {
-		grid_text(grid, y, 0, grid->width, ROLE_KEY, flow_hint(ui));
+		grid_rest(grid, y, 0, ROLE_KEY, flow_hint(ui));
 	} else if (!ui->plain && ui->chooser == CHOOSER_NONE) {
 		draw_keys(ui, model, grid, y);
 	}

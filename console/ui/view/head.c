@@ -33,15 +33,13 @@ struct totals {
 static struct totals
 compute_totals(const struct model *model)
 {
-	const struct drover_node_row *node = NULL;
-	const struct drover_backend_row *backend = NULL;
 	const struct served *routed = &model->serving.total;
 	struct totals sum = {.requests = NAN, .tokens = NAN, .ttft = NAN,
 	    .waiting = routed->waiting, .errors = served_error_percent(routed),
 	    .cpu = NAN, .memory = NAN};
 	unsigned int state;
 
-	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL) {
+	MODEL_EACH(node, model, NODE) {
 		sum.nodes++;
 		state = drain_state(node);
 		sum.by_state[state < STATES ? state : 0]++;
@@ -54,8 +52,7 @@ compute_totals(const struct model *model)
 		sum.memory = fmax(sum.memory, node->memory_used);
 	}
 	/* Count the rows, because a node that is down reports no totals. */
-	while ((backend = model_next(model, DROVER_TABLE_BACKEND,
-	    backend)) != NULL) {
+	MODEL_EACH(backend, model, BACKEND) {
 		sum.backends++;
 		sum.backends_asleep +=
 		    backend->state == DROVER_BACKEND_STATE_ASLEEP;
@@ -268,13 +265,12 @@ others_age_ns(const struct ui *ui, const struct model *model)
 static int
 draw_age(const struct ui *ui, int64_t age_ns, struct grid *grid, int x, int end)
 {
-	char age[FORMAT_BYTES], text[FORMAT_BYTES + 16];
+	char text[FORMAT_BYTES + 16];
 
 	if (age_ns == 0)
 		return x;
-	format_age(age, (double)age_ns / NS_PER_S);
-	snprintf(text, sizeof(text), "others %s%sold", ui->plain ? "" : age,
-	    ui->plain ? "" : " ");
+	snprintf(text, sizeof(text), "others %s%sold", ui->plain ? "" :
+	    FORMAT_AGE((double)age_ns / NS_PER_S), ui->plain ? "" : " ");
 	return x + 2 + grid_text(grid, 0, x, end - x, ROLE_WARNING, text);
 }
 
@@ -354,7 +350,7 @@ draw_quorum(const struct quorum *quorum, bool old, struct grid *grid)
 		role = ROLE_MAJOR;
 	else if (old || quorum->reachable < quorum->voters)
 		role = ROLE_WARNING;
-	grid_text(grid, 1, x, grid->width - x, role, text);
+	grid_rest(grid, 1, x, role, text);
 	if (role != ROLE_TEXT)
 		grid_glyph(grid, 1, --x, role, role == ROLE_MAJOR ?
 		    GLYPH_ALARM : GLYPH_WARNING);
@@ -378,10 +374,8 @@ static int
 draw_value(struct grid *grid, int x, int end, const char *before,
     double value, enum unit unit, const char *after)
 {
-	char text[FORMAT_BYTES];
-
-	format_short(text, value, unit);
-	return draw_total(grid, x, end, before, text, ROLE_TEXT, after);
+	return draw_total(grid, x, end, before, FORMAT_SHORT(value, unit),
+	    ROLE_TEXT, after);
 }
 
 static int
@@ -429,7 +423,7 @@ static void
 draw_lost(const struct model *model, struct grid *grid)
 {
 	grid_glyph(grid, 1, 0, ROLE_MAJOR, GLYPH_ALARM);
-	grid_text(grid, 1, 2, grid->width - 2, ROLE_MAJOR, model->problem);
+	grid_rest(grid, 1, 2, ROLE_MAJOR, model->problem);
 }
 
 void

@@ -76,8 +76,6 @@ void
 mark_row_fill(struct mark_row *row, const struct model *model)
 {
 	const struct drover_prediction_row *prediction = NULL;
-	const struct drover_fault_row *fault = NULL;
-	const struct drover_plan_row *plan = NULL;
 
 	while ((prediction = next_prediction(row, model, prediction)) != NULL)
 		if (prediction->expected != 0)
@@ -85,14 +83,14 @@ mark_row_fill(struct mark_row *row, const struct model *model)
 	while ((prediction = next_prediction(row, model, prediction)) != NULL)
 		put_mark(row, prediction->expected != 0 ? prediction->expected :
 		    prediction->due, MARK_FORESEEN, marks[MARK_FORESEEN].role);
-	while ((fault = model_next(model, DROVER_TABLE_FAULT, fault)) != NULL) {
+	MODEL_EACH(fault, model, FAULT) {
 		if (!graph_has_node(row->graph, fault->node))
 			continue;
 		put_mark(row, fault->ended, MARK_ENDED, marks[MARK_ENDED].role);
 		put_mark(row, fault->since, MARK_BEGAN,
 		    sign_severity(fault->severity).role);
 	}
-	while ((plan = model_next(model, DROVER_TABLE_PLAN, plan)) != NULL)
+	MODEL_EACH(plan, model, PLAN)
 		if (graph_has_node(row->graph, plan->node))
 			put_mark(row, plan->started, MARK_PLAN,
 			    marks[MARK_PLAN].role);
@@ -118,7 +116,6 @@ mark_row_explain(const struct mark_row *row, struct grid *grid, int y)
 		if (!row->seen[i])
 			continue;
 		grid_put(grid, y, x, marks[i].role, (uint32_t)marks[i].sign);
-		x += 4 + grid_text(grid, y, x + 2, grid->width - x - 2,
-		    ROLE_DIM, marks[i].means);
+		x += 4 + grid_rest(grid, y, x + 2, ROLE_DIM, marks[i].means);
 	}
 }

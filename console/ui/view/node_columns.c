@@ -207,11 +207,9 @@ draw_metric(const struct drover_node_row *node, const struct placed *place,
 	const struct metric *metric =
 	    &node_metrics[place->column - NODE_COLUMN_METRIC];
 	double value = metric_value(metric, node);
-	char text[FORMAT_BYTES];
 
-	format_short(text, value, metric->unit);
-	grid_right(grid, y, place->x, place->width,
-	    value_role(metric, value), text);
+	grid_right(grid, y, place->x, place->width, value_role(metric, value),
+	    FORMAT_SHORT(value, metric->unit));
 }
 
 static void

@@ -30,25 +30,24 @@ node_backend_draw(const struct model *model,
     const struct drover_backend_row *row, struct grid *grid, int y, int x)
 {
 	bool differs = backend_version_differs(model, row);
-	char text[FORMAT_BYTES];
 
 	x += 1 + grid_text(grid, y, x, 20, ROLE_TEXT, row->name);
 	x += 2 + sign_draw(sign_backend_state(row->state), grid, y, x,
 	    grid->width - x);
 	if (row->state != DROVER_BACKEND_STATE_UP) {
-		grid_text(grid, y, x, grid->width - x, ROLE_TEXT, row->message);
+		grid_rest(grid, y, x, ROLE_TEXT, row->message);
 		return;
 	}
 	if (row->version[0] != '\0')
 		x += grid_print(grid, y, x, differs ? ROLE_WARNING : ROLE_TEXT,
 		    "%s%s  ", row->version, differs ? " (differs)" : "");
-	format_short(text, row->models_loaded, UNIT_count);
-	x += grid_print(grid, y, x, ROLE_TEXT, "%s loaded", text);
-	format_short(text, row->probe_time, UNIT_ms);
-	x += grid_print(grid, y, x, ROLE_TEXT, "  responds in %s", text);
-	format_short(text, row->tokens, UNIT_per_s);
+	x += grid_print(grid, y, x, ROLE_TEXT, "%s loaded",
+	    FORMAT_SHORT(row->models_loaded, UNIT_count));
+	x += grid_print(grid, y, x, ROLE_TEXT, "  responds in %s",
+	    FORMAT_SHORT(row->probe_time, UNIT_ms));
 	if (isfinite(row->tokens))
-		x += grid_print(grid, y, x, ROLE_TEXT, "  %s tok/s", text);
+		x += grid_print(grid, y, x, ROLE_TEXT, "  %s tok/s",
+		    FORMAT_SHORT(row->tokens, UNIT_per_s));
 	grid_print(grid, y, x + 2, ROLE_DIM, "%s", row->url);
 }
 
@@ -76,10 +75,9 @@ static int
 collect_faults(const struct model *model, const char *node,
     const struct drover_fault_row *faults[FAULTS_MOST])
 {
-	const struct drover_fault_row *row = NULL;
 	int count = 0, i;
 
-	while ((row = model_next(model, DROVER_TABLE_FAULT, row)) != NULL) {
+	MODEL_EACH(row, model, FAULT) {
 		if (strcmp(row->node, node) != 0 || fault_is_over(row))
 			continue;
 		for (i = count; i > 0 && fault_order(model, row,
@@ -130,14 +128,13 @@ put_fault(const struct model *model, const struct drover_node_row *node,
 	const struct drover_plan_row *plan = plan_of_fault(model, fault->id);
 	/* Do not repeat the reason why the node is down. */
 	bool said = strcmp(fault->text, node->state_reason) == 0;
-	char line[LINE_BYTES], since[FORMAT_BYTES], phrase[192];
+	char line[LINE_BYTES], phrase[192];
 	int length;
 
-	format_moment(since, fault->since, model->now_ns);
 	length = snprintf(line, sizeof(line), "%sF%lld %s of %s%s%s since "
-	    "%s%s%s", fault_is_trouble(fault) ? "!" : "",
-	    (long long)fault->id, fault->class, fault->target,
-	    fault->device[0] != '\0' ? " " : "", fault->device, since,
+	    "%s%s%s", fault_is_trouble(fault) ? "!" : "", (long long)fault->id,
+	    fault->class, fault->target, fault->device[0] != '\0' ? " " : "",
+	    fault->device, FORMAT_MOMENT(fault->since, model->now_ns),
 	    said ? "" : ": ", said ? "" : fault->text);
 	/* Name the runbook only if it fits; the m key works either way. */
 	if (fault->page[0] != '\0' && length + 4 +
@@ -156,18 +153,16 @@ put_fault(const struct model *model, const struct drover_node_row *node,
 static void
 put_predictions(const struct model *model, const char *node, struct rows *rows)
 {
-	const struct drover_prediction_row *row = NULL;
-	char line[LINE_BYTES], due[FORMAT_BYTES];
+	char line[LINE_BYTES];
 
-	while ((row = model_next(model, DROVER_TABLE_PREDICTION,
-	    row)) != NULL) {
+	MODEL_EACH(row, model, PREDICTION) {
 		if (row->outcome != DROVER_OUTCOME_OPEN ||
 		    strcmp(row->node, node) != 0)
 			continue;
-		format_moment(due, row->due, model->now_ns);
 		snprintf(line, sizeof(line), "~%lld %s %s until %s, "
 		    "%.0f%% likely: %s", (long long)row->id, row->class,
-		    row->device, due, row->latest, row->text);
+		    row->device, FORMAT_MOMENT(row->due, model->now_ns),
+		    row->latest, row->text);
 		put_line(rows, ROLE_NOTICE, line);
 	}
 }
@@ -176,10 +171,9 @@ put_predictions(const struct model *model, const char *node, struct rows *rows)
 static void
 put_processes(const struct model *model, const char *node, struct rows *rows)
 {
-	const struct drover_process_row *row = NULL;
 	char line[LINE_BYTES];
 
-	while ((row = model_next(model, DROVER_TABLE_PROCESS, row)) != NULL) {
+	MODEL_EACH(row, model, PROCESS) {
 		if (strcmp(row->node, node) != 0 || !process_is_ill(model, row))
 			continue;
 		snprintf(line, sizeof(line), "droverd process %s %s%s%s",
@@ -193,17 +187,15 @@ static void
 put_holds_and_notes(const struct model *model, const char *node,
     struct rows *rows)
 {
-	const struct drover_hold_row *hold = NULL;
-	const struct drover_note_row *note = NULL;
 	char line[DRAIN_LINE_BYTES];
 
-	while ((hold = model_next(model, DROVER_TABLE_HOLD, hold)) != NULL) {
+	MODEL_EACH(hold, model, HOLD) {
 		if (!hold_concerns(hold, node))
 			continue;
 		hold_line(hold, model->now_ns, line);
 		put_line(rows, ROLE_NOTICE, line);
 	}
-	while ((note = model_next(model, DROVER_TABLE_NOTE, note)) != NULL) {
+	MODEL_EACH(note, model, NOTE) {
 		if (strcmp(note->object, node) != 0)
 			continue;
 		note_line(note, model->now_ns, line);
@@ -235,15 +227,13 @@ put_problems(const struct model *model, const struct drover_node_row *node,
 static void
 put_machine(const struct drover_node_row *node, struct rows *rows)
 {
-	char memory[FORMAT_BYTES], total[FORMAT_BYTES], up[FORMAT_BYTES];
-	char cpus[FORMAT_BYTES], line[LINE_BYTES];
+	char line[LINE_BYTES];
 
-	format_long(memory, node->memory_available, UNIT_bytes);
-	format_long(total, node->memory_total, UNIT_bytes);
-	format_age(up, node->uptime);
-	format_short(cpus, node->cpus, UNIT_count);
 	snprintf(line, sizeof(line), "%s CPUs  %s of %s available  up %s",
-	    cpus, memory, total, up);
+	    FORMAT_SHORT(node->cpus, UNIT_count),
+	    FORMAT_LONG(node->memory_available, UNIT_bytes),
+	    FORMAT_LONG(node->memory_total, UNIT_bytes),
+	    FORMAT_AGE(node->uptime));
 	put_line(rows, ROLE_TEXT, line);
 }
 

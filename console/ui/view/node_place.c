@@ -68,9 +68,7 @@ columns_wanted(const struct ui *ui, int chosen[UI_COLUMNS])
 static bool
 some_node_drains(const struct model *model)
 {
-	const struct drover_node_row *node = NULL;
-
-	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL)
+	MODEL_EACH(node, model, NODE)
 		if (node->drain != DROVER_NODE_DRAIN_NONE)
 			return true;
 	return false;
@@ -97,9 +95,8 @@ static bool
 is_missing(const struct model *model, int column)
 {
 	uint32_t slots = model->table[DROVER_TABLE_NODE].slots;
-	const struct drover_node_row *node = NULL;
 
-	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL)
+	MODEL_EACH(node, model, NODE)
 		if (has_value(node, column))
 			return false;
 	return slots > 0;

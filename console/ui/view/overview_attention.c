@@ -105,12 +105,10 @@ add_item(struct ui_list *list, enum overview_kind kind, uint32_t index,
 static void
 add_faults(const struct model *model, bool lost, struct ui_list *list)
 {
-	const struct drover_fault_row *fault = NULL;
-	const struct drover_node_row *node = NULL;
 	struct lookup reported = {0};
 
 	(void)lookup_begin(&reported, model->table[DROVER_TABLE_FAULT].slots);
-	while ((fault = model_next(model, DROVER_TABLE_FAULT, fault)) != NULL) {
+	MODEL_EACH(fault, model, FAULT) {
 		if (!fault_is_over(fault) &&
 		    fault->state != DROVER_FAULT_STATE_SUSPECTED &&
 		    strcmp(fault->class, "node.down") == 0)
@@ -120,7 +118,7 @@ add_faults(const struct model *model, bool lost, struct ui_list *list)
 			    DROVER_TABLE_FAULT, fault), (uint64_t)fault->id);
 	}
 	/* Without a leader, no fault is opened for a node that goes down. */
-	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL)
+	MODEL_EACH(node, model, NODE)
 		if (!node_health_is_up(node) &&
 		    node_health_severity(node) > DROVER_SEVERITY_INFO &&
 		    lookup_find(&reported, model_node_hash(node->name)) ==
@@ -135,8 +133,6 @@ void
 overview_attention_items(const struct model *model, const struct ui *ui,
     struct ui_list *list)
 {
-	const struct drover_process_row *process = NULL;
-	const struct drover_plan_row *plan = NULL;
 	const struct drover_fault_row *fault;
 	struct quorum quorum = quorum_of(model);
 	bool lost = quorum_is_lost(&quorum);
@@ -153,13 +149,12 @@ overview_attention_items(const struct model *model, const struct ui *ui,
 			add_item(list, OVERVIEW_OUTAGE, i,
 			    model->serving.models[i].key);
 	add_faults(model, lost, list);
-	while ((process = model_next(model, DROVER_TABLE_PROCESS,
-	    process)) != NULL)
+	MODEL_EACH(process, model, PROCESS)
 		if (process_is_ill(model, process))
 			add_item(list, OVERVIEW_PROCESS, model_slot(model,
 			    DROVER_TABLE_PROCESS, process), text_hash(
 			    model_node_hash(process->node), process->name));
-	while ((plan = model_next(model, DROVER_TABLE_PLAN, plan)) != NULL) {
+	MODEL_EACH(plan, model, PLAN) {
 		if (!plan_waits(plan) && plan->state !=
 		    DROVER_PLAN_STATE_APPROVED)
 			continue;
@@ -179,22 +174,20 @@ describe_outage(const struct model *model, const struct served *served,
     char *text, size_t size)
 {
 	const struct drover_model_row *replica = served_broken(served, model);
-	char share[FORMAT_BYTES], wait[FORMAT_BYTES];
 	char cause[TEXT_BYTES / 2] = "";
 
 	if (replica != NULL)
 		serving_explain(model, replica, cause, sizeof(cause));
-	format_short(share, served_error_percent(served), UNIT_percent);
-	format_age(wait, served->longest / 1000);
 	if (served_is_stalled(served))
 		snprintf(text, size, "%s is stalled: a request has been queued "
-		    "for %s", served->name, wait);
+		    "for %s", served->name, FORMAT_AGE(served->longest / 1000));
 	else if (served_is_unavailable(served))
 		snprintf(text, size, "%s is unavailable: %s", served->name,
 		    replica != NULL ? cause : "no backend has it");
 	else
 		snprintf(text, size, "%s fails %s of its requests%s%s",
-		    served->name, share, replica != NULL ? ": " : "", cause);
+		    served->name, FORMAT_SHORT(served_error_percent(served),
+		    UNIT_percent), replica != NULL ? ": " : "", cause);
 }
 
 void
@@ -268,7 +261,6 @@ select_cause(const struct model *model, const struct served *served,
     struct selection *selection)
 {
 	const struct drover_model_row *replica = served_broken(served, model);
-	const struct drover_plan_row *plan = NULL;
 	char target[2 * sizeof(replica->node)];
 	bool down;
 
@@ -291,7 +283,7 @@ select_cause(const struct model *model, const struct served *served,
 		    replica->backend);
 	snprintf(target, sizeof(target), "%s/%s", replica->node,
 	    replica->backend);
-	while ((plan = model_next(model, DROVER_TABLE_PLAN, plan)) != NULL)
+	MODEL_EACH(plan, model, PLAN)
 		if (plan_goes_on(plan) && (down ?
 		    strcmp(plan->class, "node.down") == 0 &&
 		    plan_fault(model, plan) != NULL &&
@@ -332,7 +324,6 @@ static void
 describe_affected(const struct model *model, const struct selection *about,
     char text[TEXT_BYTES])
 {
-	const struct drover_model_row *row = NULL;
 	const struct served *served, *named[MODELS_NAMED];
 	/* The device of a fault may be a model. */
 	const struct served *only = about->fault == NULL ? NULL :
@@ -340,8 +331,7 @@ describe_affected(const struct model *model, const struct selection *about,
 	int count = 0, length = 0, pass, i;
 
 	for (pass = 0; pass < 2; pass++)
-		while ((row = model_next(model, DROVER_TABLE_MODEL,
-		    row)) != NULL) {
+		MODEL_EACH(row, model, MODEL) {
 			if (strcmp(row->node, about->node->name) != 0 ||
 			    (about->backend != NULL &&
 			    strcmp(row->backend, about->backend->name) != 0))
@@ -372,18 +362,17 @@ describe_impact(const struct model *model, const struct item *item,
     const struct selection *about, char text[TEXT_BYTES])
 {
 	const struct served *served = get_row(model, item);
-	char share[FORMAT_BYTES], rate[FORMAT_BYTES];
 
 	text[0] = '\0';
 	if (item->kind == OVERVIEW_QUORUM) {
 		str_copy(text, TEXT_BYTES,
 		    "no repairs or drains until a majority is back");
 	} else if (item->kind == OVERVIEW_OUTAGE) {
-		format_short(share, served_error_percent(served), UNIT_percent);
-		format_short(rate, served->requests, UNIT_per_s);
 		if (served->errors > 0)
-			snprintf(text, TEXT_BYTES, "%s of %s req/s fail", share,
-			    rate);
+			snprintf(text, TEXT_BYTES, "%s of %s req/s fail",
+			    FORMAT_SHORT(served_error_percent(served),
+			    UNIT_percent),
+			    FORMAT_SHORT(served->requests, UNIT_per_s));
 		else if (served->waiting > 0)
 			snprintf(text, TEXT_BYTES, "queued requests: %.0f",
 			    served->waiting);

@@ -28,14 +28,13 @@ static void
 merge_direct(const struct model *model, const double *routed,
     enum node_metric metric, double values[RECENT_STEPS])
 {
-	const struct drover_node_row *node = NULL;
 	const struct ui_trend *trend;
 	int64_t step;
 	int i;
 
 	for (i = 0; i < RECENT_STEPS; i++)
 		values[i] = routed[i];
-	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL) {
+	MODEL_EACH(node, model, NODE) {
 		trend = trend_of(&model->trends, model_node_hash(node->name));
 		for (i = 0; trend != NULL && i < RECENT_STEPS; i++) {
 			step = (model->recent.step - (RECENT_STEPS - 1 - i)) *
@@ -83,7 +82,7 @@ draw_chart(const struct chart *chart, int steps, struct panel panel,
 	const double *values = chart->values + RECENT_STEPS - steps;
 	double top = find_top(values, steps, chart->least);
 	int x = panel_frame(grid, panel, chart->role, chart->title);
-	char text[2 * FORMAT_BYTES], number[FORMAT_BYTES];
+	char text[2 * FORMAT_BYTES];
 
 	x = panel_label(grid, panel, panel.y, x, chart->role, chart->now[0]);
 	panel_label(grid, panel, panel.y, x - 1, chart->front != NULL ?
@@ -97,8 +96,7 @@ draw_chart(const struct chart *chart, int steps, struct panel panel,
 	snprintf(text, sizeof(text), "%d min", steps / MINUTE_STEPS);
 	panel_label(grid, panel, panel.y + panel.height - 1, panel.x + 1,
 	    ROLE_DIM, text);
-	format_short(number, top, chart->unit);
-	snprintf(text, sizeof(text), "0 to %s", number);
+	snprintf(text, sizeof(text), "0 to %s", FORMAT_SHORT(top, chart->unit));
 	panel_footer(grid, panel, ROLE_DIM, text);
 }
 
@@ -106,11 +104,8 @@ static void
 set_now(struct chart *chart, int i, const char *before, double value,
     enum unit unit, const char *after)
 {
-	char number[FORMAT_BYTES];
-
-	format_short(number, value, unit);
-	snprintf(chart->now[i], sizeof(chart->now[i]), "%s%s%s", before, number,
-	    after);
+	snprintf(chart->now[i], sizeof(chart->now[i]), "%s%s%s", before,
+	    FORMAT_SHORT(value, unit), after);
 }
 
 void

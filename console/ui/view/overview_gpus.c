@@ -82,14 +82,12 @@ compare_meters(const void *one, const void *other, void *context)
 void
 overview_gpus_items(const struct model *model, int many, struct ui_list *list)
 {
-	const struct drover_device_row *gpu = NULL;
-	const struct drover_node_row *node = NULL;
 	struct lookup equipped = {0};
 	int first = list->count;
 	uint64_t key;
 
 	(void)lookup_begin(&equipped, model->table[DROVER_TABLE_DEVICE].slots);
-	while ((gpu = model_next(model, DROVER_TABLE_DEVICE, gpu)) != NULL) {
+	MODEL_EACH(gpu, model, DEVICE) {
 		if (gpu->kind != DROVER_DEVICE_KIND_GPU)
 			continue;
 		key = model_node_hash(gpu->node);
@@ -97,7 +95,7 @@ overview_gpus_items(const struct model *model, int many, struct ui_list *list)
 		list_add(list, OVERVIEW_GPU, model_slot(model,
 		    DROVER_TABLE_DEVICE, gpu), text_hash(key, gpu->name));
 	}
-	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL) {
+	MODEL_EACH(node, model, NODE) {
 		key = model_node_hash(node->name);
 		if (lookup_find(&equipped, key) == LOOKUP_NONE)
 			list_add(list, OVERVIEW_HOST, model_slot(model,
@@ -161,7 +159,7 @@ static void
 draw_row(const struct meters *meters, struct meter_widths width,
     struct grid *grid, int y, int x, int end)
 {
-	char text[160], used[FORMAT_BYTES], size[FORMAT_BYTES];
+	char text[160];
 
 	snprintf(text, sizeof(text), "%s%s", width.single ? "" : meters->node,
 	    meters->device + (width.single && meters->device[0] != '\0'));
@@ -188,9 +186,8 @@ draw_row(const struct meters *meters, struct meter_widths width,
 	    meters->share >= FULL_PERCENT ? ROLE_NOTICE : ROLE_TREND);
 	x = draw_value(grid, y, x + width.bar, meters->share, UNIT_percent,
 	    ROLE_TEXT);
-	format_short(used, meters->used, UNIT_bytes);
-	format_short(size, meters->size, UNIT_bytes);
-	snprintf(text, sizeof(text), "%s/%s", used, size);
+	snprintf(text, sizeof(text), "%s/%s", FORMAT_SHORT(meters->used,
+	    UNIT_bytes), FORMAT_SHORT(meters->size, UNIT_bytes));
 	if (width.sizes > 0 && meters->size > 0)
 		grid_right(grid, y, x, width.sizes - 1, ROLE_DIM, text);
 	if (width.temperature > 0)

@@ -87,10 +87,9 @@ shorten_name(const struct served *served, char text[sizeof(served->name)])
 static int
 collect_nodes(const struct model *model, struct model_grid *columns)
 {
-	const struct drover_node_row *node = NULL;
 	int i, longest = 0;
 
-	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL) {
+	MODEL_EACH(node, model, NODE) {
 		if (columns->count == NODES_MOST)
 			return columns->count = 0;
 		for (i = columns->count++; i > 0 && strverscmp(node->name,
@@ -139,7 +138,6 @@ static void
 draw_replicas(const struct model *model, const struct overview_list *list,
     const struct model_grid *columns, struct grid *grid)
 {
-	const struct drover_transfer_row *transfer = NULL;
 	const struct drover_model_row *row;
 	int state, x, y;
 
@@ -152,8 +150,7 @@ draw_replicas(const struct model *model, const struct overview_list *list,
 			    row->node, &y, &x))
 				grid_glyph(grid, y, x, signs[state].role,
 				    signs[state].glyph);
-	while ((transfer = model_next(model, DROVER_TABLE_TRANSFER,
-	    transfer)) != NULL) {
+	MODEL_EACH(transfer, model, TRANSFER) {
 		if (!serving_is_pulling(&model->serving, transfer) ||
 		    !locate_cell(model, list, columns, transfer->model,
 		    transfer->node, &y, &x))

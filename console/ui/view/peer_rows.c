@@ -15,9 +15,7 @@ struct total {
 const struct drover_peer_row *
 peer_row_find(const struct model *model, const char *name)
 {
-	const struct drover_peer_row *row = NULL;
-
-	while ((row = model_next(model, DROVER_TABLE_PEER, row)) != NULL)
+	MODEL_EACH(row, model, PEER)
 		if (strcmp(row->name, name) == 0)
 			return row;
 	return NULL;
@@ -35,9 +33,7 @@ peer_next(const struct model *model, const struct drover_peer_row *row)
 const struct drover_peer_row *
 peer_worst(const struct model *model, const struct drover_peer_row *peer)
 {
-	const struct drover_peer_row *row = NULL;
-
-	while ((row = model_next(model, DROVER_TABLE_PEER, row)) != NULL)
+	MODEL_EACH(row, model, PEER)
 		if (strcmp(row->name, peer->name) == 0 &&
 		    row->state != DROVER_BACKEND_STATE_UP)
 			return row;
@@ -47,10 +43,9 @@ peer_worst(const struct model *model, const struct drover_peer_row *peer)
 static struct total
 compute_totals(const struct model *model, const char *name)
 {
-	const struct drover_peer_row *row = NULL;
 	struct total total = { 0 };
 
-	while ((row = model_next(model, DROVER_TABLE_PEER, row)) != NULL) {
+	MODEL_EACH(row, model, PEER) {
 		if (strcmp(row->name, name) != 0)
 			continue;
 		if (row->models > total.models)
@@ -70,26 +65,24 @@ peer_draw(const struct model *model, const struct drover_peer_row *peer,
 {
 	const struct drover_peer_row *worst = peer_worst(model, peer);
 	struct total total = compute_totals(model, peer->name);
-	char text[FORMAT_BYTES];
 	int x = 2;
 
 	x += 1 + grid_print(grid, y, x, ROLE_TEXT, "@%.20s", peer->name);
 	x += 2 + sign_draw(sign_backend_state(worst->state), grid, y, x,
 	    grid->width - x);
-	format_short(text, total.models, UNIT_count);
-	x += 2 + grid_print(grid, y, x, ROLE_TEXT, "%s model%s", text,
+	x += 2 + grid_print(grid, y, x, ROLE_TEXT, "%s model%s",
+	    FORMAT_SHORT(total.models, UNIT_count),
 	    total.models == 1 ? "" : "s");
 	x += 2 + grid_print(grid, y, x, ROLE_TEXT, "busy %.0f of %.0f",
 	    total.in_flight, total.limit);
-	format_short(text, total.requests, UNIT_count);
-	x += 2 + grid_print(grid, y, x, ROLE_TEXT, "sent %s", text);
+	x += 2 + grid_print(grid, y, x, ROLE_TEXT, "sent %s",
+	    FORMAT_SHORT(total.requests, UNIT_count));
 	if (total.failures > 0) {
-		format_short(text, total.failures, UNIT_count);
-		x += 2 + grid_print(grid, y, x, ROLE_TEXT, "failed %s", text);
+		x += 2 + grid_print(grid, y, x, ROLE_TEXT, "failed %s",
+		    FORMAT_SHORT(total.failures, UNIT_count));
 	}
 	if (worst->state != DROVER_BACKEND_STATE_UP)
-		grid_text(grid, y, x, grid->width - x, ROLE_TEXT,
-		    worst->message);
+		grid_rest(grid, y, x, ROLE_TEXT, worst->message);
 }
 
 void

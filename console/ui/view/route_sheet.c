@@ -48,16 +48,13 @@ static const struct column columns[ROUTE_COLUMNS] = {
 void
 cell_share(struct table_cell *cell, double part, double whole)
 {
-	char first[FORMAT_BYTES], second[FORMAT_BYTES];
-
 	cell->order = part;
 	if (isnan(part) && isnan(whole)) {
 		cell_value(cell, NAN, UNIT_count);
 		return;
 	}
-	format_short(first, part, UNIT_count);
-	format_short(second, whole, UNIT_count);
-	snprintf(cell->made, sizeof(cell->made), "%s/%s", first, second);
+	snprintf(cell->made, sizeof(cell->made), "%s/%s",
+	    FORMAT_SHORT(part, UNIT_count), FORMAT_SHORT(whole, UNIT_count));
 	if (part >= whole && whole > 0)
 		cell->role = ROLE_NOTICE;
 }
@@ -241,10 +238,8 @@ route_draw_why(const struct model *model, const struct drover_route_row *row,
 
 	route_why(row, model->now_ns, why, sizeof(why));
 	grid_glyph(grid, y, TABLE_VIEW_FIRST, ROLE_DIM, GLYPH_BRANCH);
-	grid_text(grid, y, TABLE_VIEW_FIRST + 2,
-	    grid->width - TABLE_VIEW_FIRST - 2,
-	    row->breaker == DROVER_BREAKER_OPEN ? ROLE_MAJOR : ROLE_WARNING,
-	    why);
+	grid_rest(grid, y, TABLE_VIEW_FIRST + 2, row->breaker ==
+	    DROVER_BREAKER_OPEN ? ROLE_MAJOR : ROLE_WARNING, why);
 }
 
 const struct table_view route_sheet = {columns, ROUTE_COLUMNS,
@@ -268,10 +263,9 @@ void
 route_items(const struct model *model, const struct served *served,
     uint32_t kind, struct ui_list *list)
 {
-	const struct drover_route_row *row = NULL;
 	int first = list->count;
 
-	while ((row = model_next(model, DROVER_TABLE_ROUTE, row)) != NULL)
+	MODEL_EACH(row, model, ROUTE)
 		if (serving_find(&model->serving, row->model) == served)
 			list_add(list, kind, model_slot(model,
 			    DROVER_TABLE_ROUTE, row), text_hash(text_hash(

@@ -72,7 +72,7 @@ view_draw(const struct ui *ui, const struct model *model, struct grid *grid)
 	grid->mode = ui->glyphs;
 	grid_clear(grid);
 	if (ui->width < UI_LEAST_WIDTH || ui->height < UI_LEAST_HEIGHT) {
-		grid_text(grid, 0, 0, grid->width, ROLE_TEXT, "too small");
+		grid_rest(grid, 0, 0, ROLE_TEXT, "too small");
 		return;
 	}
 	if (!model->attached && !views[ui->screen]->offline)

@@ -60,10 +60,9 @@ static void
 audit_items(const struct model *model, const struct ui *ui,
     struct ui_list *list)
 {
-	const struct drover_audit_row *row = NULL;
 	char text[1024];
 
-	while ((row = model_next(model, DROVER_TABLE_AUDIT, row)) != NULL) {
+	MODEL_EACH(row, model, AUDIT) {
 		row_text(row, text, sizeof(text));
 		/* Avoid the key 0, which means "the first row". */
 		if ((ui->audit_all || !is_automatic(row)) &&
@@ -103,43 +102,39 @@ draw_change(const struct drover_audit_row *row, struct grid *grid, int y, int x)
 		    detail, sizeof(detail));
 		x += 1 + grid_print(grid, y, x, ROLE_MINOR, "%lld",
 		    (long long)row->reply);
-		x += grid_text(grid, y, x, grid->width - x, ROLE_MINOR,
-		    reply_text(row->reply));
+		x += grid_rest(grid, y, x, ROLE_MINOR, reply_text(row->reply));
 		if (detail[0] != '\0')
 			grid_print(grid, y, x, ROLE_TEXT, ": %s", detail);
 		return;
 	}
 	if (row->before[0] == '\0' && row->after[0] == '\0') {
-		grid_text(grid, y, x, grid->width - x, ROLE_DIM,
-		    reply_text(row->reply));
+		grid_rest(grid, y, x, ROLE_DIM, reply_text(row->reply));
 		return;
 	}
-	x += grid_text(grid, y, x, grid->width - x, ROLE_DIM,
+	x += grid_rest(grid, y, x, ROLE_DIM,
 	    row->before[0] != '\0' ? row->before : "-");
 	grid_put(grid, y, x, ROLE_TEXT, ' ');
 	grid_glyph(grid, y, x + 1, ROLE_DIM, GLYPH_ARROW);
 	x += 3;
-	grid_text(grid, y, x, grid->width - x, ROLE_TEXT,
-	    row->after[0] != '\0' ? row->after : "-");
+	grid_rest(grid, y, x, ROLE_TEXT, row->after[0] != '\0' ? row->after :
+	    "-");
 }
 
 static void
 draw_row(const struct drover_audit_row *row, struct grid *grid, int y)
 {
 	struct sign sign = sign_reply(row->reply);
-	char when[FORMAT_BYTES];
 	int x = 2;
 
 	if (grid->width < VIEW_WIDE) {
-		format_clock(when, row->time);
-		x += 1 + grid_text(grid, y, x, 8, ROLE_DIM, when);
+		x += 1 +
+		    grid_text(grid, y, x, 8, ROLE_DIM, FORMAT_CLOCK(row->time));
 		x += 1 + grid_glyph(grid, y, x, sign.role, sign.glyph);
 		x += 1 + grid_text(grid, y, x, 13, ROLE_TEXT, row->verb);
-		grid_text(grid, y, x, grid->width - x, ROLE_NAME, row->object);
+		grid_rest(grid, y, x, ROLE_NAME, row->object);
 		return;
 	}
-	format_date(when, row->time);
-	grid_text(grid, y, x, 15, ROLE_DIM, when);
+	grid_text(grid, y, x, 15, ROLE_DIM, FORMAT_DATE(row->time));
 	grid_glyph(grid, y, x + 16, sign.role, sign.glyph);
 	grid_text(grid, y, x + 18, 9, ROLE_NAME, row->actor);
 	grid_text(grid, y, x + 28, 13, ROLE_TEXT, row->verb);
@@ -178,19 +173,18 @@ draw_outcome(const struct drover_audit_row *row, struct grid *grid, int y)
 static void
 draw_detail(const struct drover_audit_row *row, struct grid *grid, int y)
 {
-	char title[128], when[FORMAT_BYTES], detail[256];
+	char title[128], detail[256];
 
 	snprintf(title, sizeof(title), "%s %s", row->verb, row->object);
 	grid_rule(grid, y, title);
-	format_date(when, row->time);
 	grid_print(grid, y + 1, 0, ROLE_TEXT, "%s by %s%s%s, entry %lld",
-	    when, row->actor, row->origin[0] != '\0' ? ", " : "",
-	    row->origin, (long long)row->id);
+	    FORMAT_DATE(row->time), row->actor, row->origin[0] != '\0' ? ", " :
+	    "", row->origin, (long long)row->id);
 	draw_outcome(row, grid, y + 2);
 	if (row->reply >= 3000) {
 		reply_detail(row->reply, row->note, row->have, row->need,
 		    detail, sizeof(detail));
-		grid_text(grid, y + 3, 0, grid->width, ROLE_STRONG, detail);
+		grid_rest(grid, y + 3, 0, ROLE_STRONG, detail);
 		return;
 	}
 	grid_print(grid, y + 3, 0, ROLE_DIM, "before: %s",
@@ -207,7 +201,7 @@ draw_item(const struct model *model, const struct item *item,
     struct grid *grid, int y)
 {
 	if (item->kind == KIND_OLDER)
-		grid_text(grid, y, 2, grid->width - 2, ROLE_DIM, older);
+		grid_rest(grid, y, 2, ROLE_DIM, older);
 	else
 		draw_row(audit_row(model, item), grid, y);
 }

@@ -239,7 +239,6 @@ draw_plot(const json_t *row, struct capacity_plot *plot, struct grid *grid,
     int y, int rows)
 {
 	double limit = json_get_number(row, "limit"), most;
-	char text[FORMAT_BYTES];
 	struct canvas canvas;
 	int x, line;
 
@@ -252,8 +251,8 @@ draw_plot(const json_t *row, struct capacity_plot *plot, struct grid *grid,
 	    fmax(limit, most) : most, 1e-3) };
 	draw_points(plot, &canvas);
 	canvas_draw(&canvas, grid, y, GRAPH_AXIS);
-	format_short(text, plot->scale.high, get_unit(row));
-	grid_right(grid, y, 0, GRAPH_AXIS - 1, ROLE_DIM, text);
+	grid_right(grid, y, 0, GRAPH_AXIS - 1, ROLE_DIM,
+	    FORMAT_SHORT(plot->scale.high, get_unit(row)));
 	grid_right(grid, y + rows - 1, 0, GRAPH_AXIS - 1, ROLE_DIM, "0");
 	if (limit <= plot->scale.high) {
 		line = y + dot_row(plot, &canvas, limit) / canvas.down;
@@ -311,8 +310,8 @@ capacity_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 		return;
 	}
 	for (i = 0; i < count; i++)
-		grid_text(grid, y++, 0, grid->width, i == 0 ? ROLE_STRONG :
-		    ROLE_TEXT, lines[i]);
+		grid_rest(grid, y++, 0, i == 0 ? ROLE_STRONG : ROLE_TEXT,
+		    lines[i]);
 	draw_cells(capacity_headings, ROLE_HEAD, grid, y++);
 	for (i = 0; i < list->page && list->top + i < list->count; i++) {
 		draw_row(ui, get_row(ui, &list->items[list->top + i]), grid,

@@ -81,7 +81,7 @@ event_line(const struct model *model, const struct model_event *shown,
 		format_date(when, event->time_ns);
 	else
 		format_clock(when, event->time_ns);
-	x += 1 + grid_text(grid, y, x, grid->width - x, ROLE_DIM, when);
+	x += 1 + grid_rest(grid, y, x, ROLE_DIM, when);
 	grid_glyph(grid, y, x, sign.role, sign.glyph);
 	grid_text(grid, y, x + 1, 8, sign.role, sign.word);
 	x += 10;
@@ -91,10 +91,10 @@ event_line(const struct model *model, const struct model_event *shown,
 	/* If the object is the node itself, show the event kind instead. */
 	x += 1 + grid_text(grid, y, x, 24, ROLE_TEXT,
 	    whole_node(event) != NULL ? event->kind : event->object);
-	x += grid_text(grid, y, x, grid->width - x, ROLE_TEXT, event->text);
+	x += grid_rest(grid, y, x, ROLE_TEXT, event->text);
 	/* A text that fills its field was truncated by the daemon. */
 	if (strlen(event->text) == sizeof(event->text) - 1)
-		grid_text(grid, y, x, grid->width - x, ROLE_TEXT, " ...");
+		grid_rest(grid, y, x, ROLE_TEXT, " ...");
 }
 
 static void
@@ -145,11 +145,10 @@ draw_detail(const struct drover_event *event, struct grid *grid, int y)
 	    whole_node(event) != NULL ? "" : " on ", event_node(event),
 	    kinds[find_kind(event->kind)].help);
 	if (*page == '\0') {
-		grid_text(grid, y + 3, 0, grid->width, ROLE_DIM,
-		    "no action needed");
+		grid_rest(grid, y + 3, 0, ROLE_DIM, "no action needed");
 		return;
 	}
-	x = grid_text(grid, y + 3, 0, grid->width, ROLE_TEXT, "runbook: ");
+	x = grid_rest(grid, y + 3, 0, ROLE_TEXT, "runbook: ");
 	grid_print(grid, y + 3, x, ROLE_LINK, "%s(7)", page);
 }
 

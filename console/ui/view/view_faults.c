@@ -76,7 +76,6 @@ draw_row(const struct model *model, const struct item *item,
 	struct sign state = state_sign(row);
 	struct sign severity = sign_severity(row->severity);
 	enum role role = fault_is_over(row) ? ROLE_DIM : ROLE_TEXT;
-	char since[FORMAT_BYTES];
 	int x = 2;
 
 	x += 1 + grid_print(grid, y, x, ROLE_DIM, "F%lld", (long long)row->id);
@@ -86,8 +85,8 @@ draw_row(const struct model *model, const struct item *item,
 	x += 12;
 	if (grid->width >= VIEW_WIDE) {
 		grid_text(grid, y, x, 8, severity.role, severity.word);
-		format_clock(since, row->since);
-		grid_text(grid, y, x + 9, 8, ROLE_DIM, since);
+		grid_text(grid, y, x + 9, 8, ROLE_DIM,
+		    FORMAT_CLOCK(row->since));
 		x += 18;
 	}
 	view_list_subject(&(struct view_subject){ row->target, row->device,
@@ -111,14 +110,13 @@ draw_titles(const struct ui *ui, struct grid *grid, int y)
 static void
 draw_history(const struct drover_fault_row *row, struct grid *grid, int y)
 {
-	char since[FORMAT_BYTES], ended[FORMAT_BYTES];
 	int x;
 
-	format_date(since, row->since);
-	x = grid_print(grid, y, 0, ROLE_TEXT, "since %s", since);
+	x = grid_print(grid, y, 0, ROLE_TEXT, "since %s",
+	    FORMAT_DATE(row->since));
 	if (row->ended != 0) {
-		format_date(ended, row->ended);
-		x += grid_print(grid, y, x, ROLE_TEXT, ", ended %s", ended);
+		x += grid_print(grid, y, x, ROLE_TEXT, ", ended %s",
+		    FORMAT_DATE(row->ended));
 	}
 	if (row->flaps > 0)
 		x += grid_print(grid, y, x, ROLE_NOTICE,
@@ -172,11 +170,10 @@ draw_detail(const struct drover_fault_row *row, struct grid *grid, int y)
 	if (y < end)
 		draw_history(row, grid, y++);
 	if (y < end)
-		grid_text(grid, y++, 0, grid->width, ROLE_DIM,
-		    class_help(row->class));
+		grid_rest(grid, y++, 0, ROLE_DIM, class_help(row->class));
 	if (!page)
 		return;
-	x = grid_text(grid, y, 0, grid->width, ROLE_TEXT, "runbook: ");
+	x = grid_rest(grid, y, 0, ROLE_TEXT, "runbook: ");
 	grid_print(grid, y, x, ROLE_LINK, "%s(7)", row->page);
 }
 

@@ -258,13 +258,13 @@ draw_status(const struct ui *ui, struct grid *grid, int y)
 	const struct flow *flow = &ui->flow;
 	int hidden = flow->rows - flow->top - flow->page;
 	int x = box_left(ui) + 2, end = x + box_width(ui) - 4, i;
-	char text[256], span[FORMAT_BYTES];
+	char text[256];
 
 	format_status(ui, text);
 	if (text[0] == '\0' && flow->state == FLOW_PREVIEW &&
 	    flow_deadline_s(flow) > 0) {
-		format_age(span, (double)flow_deadline_s(flow));
-		snprintf(text, sizeof(text), "deadline %s", span);
+		snprintf(text, sizeof(text), "deadline %s",
+		    FORMAT_AGE((double)flow_deadline_s(flow)));
 	}
 	/* On a very short screen, the status line replaces the content. */
 	if (frame_body(ui) < 3 && text[0] == '\0' && flow->note[0] == '\0')

@@ -252,8 +252,7 @@ draw_times(const struct graph *graph, struct grid *grid,
 		format_tick(graph, second, text);
 		if (x < free || x + (int)strlen(text) > grid->width)
 			continue;
-		free = x + 2 + grid_text(grid, layout->axis, x,
-		    grid->width - x, ROLE_DIM, text);
+		free = x + 2 + grid_rest(grid, layout->axis, x, ROLE_DIM, text);
 	}
 }
 
@@ -337,8 +336,8 @@ draw_title(const struct graph *graph, struct grid *grid, int y)
 	int x;
 
 	format_width(graph->span_s, column);
-	x = 2 + grid_text(grid, y, 0, grid->width, ROLE_STRONG,
-	    graph->window < 0 ? column : graph_windows[graph->window].name);
+	x = 2 + grid_rest(grid, y, 0, ROLE_STRONG, graph->window < 0 ? column :
+	    graph_windows[graph->window].name);
 	format_width(first->data.step_s, step);
 	format_width(graph->column_s, column);
 	graph_title(graph, title);
@@ -379,11 +378,8 @@ static int
 draw_figure(struct grid *grid, int y, int x, const char *title,
     double value, enum unit unit)
 {
-	char text[FORMAT_BYTES];
-
-	format_short(text, value, unit);
-	x += 1 + grid_text(grid, y, x, grid->width - x, ROLE_DIM, title);
-	grid_right(grid, y, x, 7, ROLE_TEXT, text);
+	x += 1 + grid_rest(grid, y, x, ROLE_DIM, title);
+	grid_right(grid, y, x, 7, ROLE_TEXT, FORMAT_SHORT(value, unit));
 	return x + 8;
 }
 
@@ -428,8 +424,7 @@ draw_legend(const struct graph *graph, struct grid *grid, int y, int curve)
 	}
 	grid_text(grid, y, 2, name, curve_role(curve), spec);
 	if (shown->error != 0) {
-		grid_text(grid, y, name + 3, grid->width - name - 3,
-		    ROLE_WARNING,
+		grid_rest(grid, y, name + 3, ROLE_WARNING,
 		    describe_error(shown->error, why, sizeof(why)));
 		return;
 	}
@@ -439,7 +434,7 @@ draw_legend(const struct graph *graph, struct grid *grid, int y, int curve)
 	x = draw_figure(grid, y, x, "mean", figures.mean, unit);
 	x = draw_figure(grid, y, x, "max", figures.most, unit);
 	if (!graph_has_axis(graph, curve))
-		grid_text(grid, y, x, grid->width - x, ROLE_DIM, "(own scale)");
+		grid_rest(grid, y, x, ROLE_DIM, "(own scale)");
 }
 
 static void
@@ -468,7 +463,7 @@ graph_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 	layout = compute_layout(ui, !mark_row_is_empty(&marks),
 	    graph_warning(graph, warning));
 	if (graph->count == 0 || graph->columns == 0 || layout.rows < 3) {
-		grid_text(grid, layout.top + 1, 0, grid->width, ROLE_DIM,
+		grid_rest(grid, layout.top + 1, 0, ROLE_DIM,
 		    layout.rows < 3 ? "too small for a graph" :
 		    "choose curves with :graph [node:][object:]metric ...");
 		return;
@@ -478,8 +473,7 @@ graph_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 		layout.foreseen[i] = foreseen_curve(model, graph, i);
 	}
 	if (layout.warning > 0)
-		grid_text(grid, layout.warning, 0, grid->width, ROLE_WARNING,
-		    warning);
+		grid_rest(grid, layout.warning, 0, ROLE_WARNING, warning);
 	draw_title(graph, grid, layout.top);
 	draw_axis(graph, grid, &layout, 0);
 	if (graph_right(graph) > 0)

@@ -179,7 +179,7 @@ draw_title(const struct ui *ui, enum kind kind, struct grid *grid, int y)
 		grid_print(grid, y, 0, ROLE_HEAD, "KEYS of the %s screen",
 		    screen_titles[screen]);
 	else
-		grid_text(grid, y, 0, grid->width, ROLE_HEAD, titles[kind]);
+		grid_rest(grid, y, 0, ROLE_HEAD, titles[kind]);
 }
 
 static void
@@ -197,18 +197,17 @@ draw_item(const struct ui *ui, const struct item *item, struct grid *grid,
 		return;
 	}
 	if (item->kind == KIND_SIGN) {
-		grid_text(grid, y, 2, grid->width - 2, ROLE_TEXT,
-		    signs[item->index]);
+		grid_rest(grid, y, 2, ROLE_TEXT, signs[item->index]);
 		return;
 	}
 	x = help_column(grid->width, item);
 	format_term(item, left, sizeof(left));
 	if (item->key == 0)
-		grid_text(grid, y, 2, grid->width - 2, ROLE_KEY, left);
+		grid_rest(grid, y, 2, ROLE_KEY, left);
 	text = get_help(item) + item->key;
 	snprintf(row, sizeof(row), "%.*s", grid_fit(text, grid->width - x,
 	    grid->mode == GLYPH_MODE_ASCII), text);
-	grid_text(grid, y, x, grid->width - x, ROLE_TEXT, row);
+	grid_rest(grid, y, x, ROLE_TEXT, row);
 }
 
 static void

@@ -66,9 +66,9 @@ view_list_subject(const struct view_subject *subject, enum role role,
 	x += 1 + grid_text(grid, y, x, 24, ROLE_NAME, subject->target);
 	if (subject->device[0] != '\0')
 		x += 1 + grid_text(grid, y, x, 24, ROLE_NAME, subject->device);
-	x += 1 + grid_text(grid, y, x, grid->width - x, role, subject->class);
+	x += 1 + grid_rest(grid, y, x, role, subject->class);
 	if (grid->width >= VIEW_WIDE && x < grid->width)
-		grid_text(grid, y, x, grid->width - x, role, subject->text);
+		grid_rest(grid, y, x, role, subject->text);
 }
 
 void
@@ -76,9 +76,8 @@ view_list_nothing(const struct ui *ui, struct grid *grid, int y,
     const char *nothing)
 {
 	if (ui->list[ui->screen].count == 0)
-		grid_text(grid, y + 1, 2, grid->width - 2, ROLE_DIM,
-		    ui->filter[ui->screen][0] != '\0' ?
-		    "no matches; Esc clears the filter" : nothing);
+		grid_rest(grid, y + 1, 2, ROLE_DIM, ui->filter[ui->screen][0] !=
+		    '\0' ? "no matches; Esc clears the filter" : nothing);
 }
 
 void

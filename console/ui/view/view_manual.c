@@ -49,7 +49,7 @@ draw_line(const struct manual_line *line, struct grid *grid, int y, int left)
 
 		code = text_next(&text);
 		utf8_encode(code, one);
-		x += grid_text(grid, y, x, grid->width - x, role, one);
+		x += grid_rest(grid, y, x, role, one);
 	}
 }
 
@@ -87,7 +87,7 @@ manual_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 
 	(void)model;
 	if (manual->line_count == 0) {
-		grid_text(grid, y + 1, 2, grid->width - 2, ROLE_DIM,
+		grid_rest(grid, y + 1, 2, ROLE_DIM,
 		    "no page loaded; use :man PAGE");
 		return;
 	}

@@ -116,7 +116,6 @@ static void
 add_copies(const struct model *model, const struct served *served,
     struct ui_list *list)
 {
-	const struct drover_model_row *row = NULL;
 	struct lookup known = {0};
 	uint64_t key;
 	int i;
@@ -125,7 +124,7 @@ add_copies(const struct model *model, const struct served *served,
 		return;
 	for (i = 0; i < list->count; i++)
 		lookup_put(&known, list->items[i].key, 0);
-	while ((row = model_next(model, DROVER_TABLE_MODEL, row)) != NULL) {
+	MODEL_EACH(row, model, MODEL) {
 		if (!names_model(model, served, row->name))
 			continue;
 		key = text_hash(text_hash(TEXT_HASH_START, row->node),
@@ -141,9 +140,7 @@ static void
 add_queues(const struct model *model, const struct served *served,
     struct ui_list *list)
 {
-	const struct drover_queue_row *row = NULL;
-
-	while ((row = model_next(model, DROVER_TABLE_QUEUE, row)) != NULL)
+	MODEL_EACH(row, model, QUEUE)
 		if (names_model(model, served, row->model))
 			list_add(list, KIND_QUEUE, model_slot(model,
 			    DROVER_TABLE_QUEUE, row),
@@ -154,9 +151,7 @@ static void
 add_requests(const struct model *model, const struct served *served,
     struct ui_list *list)
 {
-	const struct drover_request_row *row = NULL;
-
-	while ((row = model_next(model, DROVER_TABLE_REQUEST, row)) != NULL)
+	MODEL_EACH(row, model, REQUEST)
 		if (!request_is_over(row) && names_model(model, served,
 		    row->model))
 			list_add(list, KIND_REQUEST, model_slot(model,
@@ -258,7 +253,7 @@ draw_copy(const struct model *model, const struct drover_model_row *row,
 	x += 2 + grid_text(grid, y, x, grid->width / 2, ROLE_NAME, name);
 	x += 2 + sign_draw(sign_model_state(row->state), grid, y, x,
 	    grid->width - x);
-	grid_text(grid, y, x, grid->width - x, away ? ROLE_MAJOR : ROLE_DIM,
+	grid_rest(grid, y, x, away ? ROLE_MAJOR : ROLE_DIM,
 	    away ? "its node is down" : "no requests yet");
 }
 
@@ -315,12 +310,9 @@ static int
 put_value(struct grid *grid, int y, int x, const char *before, double value,
     enum unit unit, const char *after)
 {
-	char text[FORMAT_BYTES];
-
-	format_short(text, value, unit);
-	x += grid_text(grid, y, x, grid->width - x, ROLE_DIM, before);
-	x += grid_text(grid, y, x, grid->width - x, ROLE_TEXT, text);
-	return x + 2 + grid_text(grid, y, x, grid->width - x, ROLE_DIM, after);
+	x += grid_rest(grid, y, x, ROLE_DIM, before);
+	x += grid_rest(grid, y, x, ROLE_TEXT, FORMAT_SHORT(value, unit));
+	return x + 2 + grid_rest(grid, y, x, ROLE_DIM, after);
 }
 
 static int
@@ -330,8 +322,8 @@ put_share(struct grid *grid, int y, int x, double part, double whole,
 	struct table_cell cell = {.text = cell.made, .role = ROLE_TEXT};
 
 	cell_share(&cell, part, whole);
-	x += grid_text(grid, y, x, grid->width - x, cell.role, cell.text);
-	return x + 2 + grid_text(grid, y, x, grid->width - x, ROLE_DIM, after);
+	x += grid_rest(grid, y, x, cell.role, cell.text);
+	return x + 2 + grid_rest(grid, y, x, ROLE_DIM, after);
 }
 
 static void
@@ -368,7 +360,7 @@ model_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 	int i, y = frame_top(ui);
 
 	if (served == NULL) {
-		grid_text(grid, y + 1, 2, grid->width - 2, ROLE_DIM,
+		grid_rest(grid, y + 1, 2, ROLE_DIM,
 		    "this model is no longer available");
 		return;
 	}
@@ -387,14 +379,12 @@ static const struct drover_model_row *
 find_replica(const struct model *model, const struct served *served,
     const struct drover_backend_row *backend)
 {
-	const struct drover_model_row *row = NULL;
-
-	while ((row = model_next(model, DROVER_TABLE_MODEL, row)) != NULL)
+	MODEL_EACH(row, model, MODEL)
 		if (strcmp(row->node, backend->node) == 0 &&
 		    strcmp(row->backend, backend->name) == 0 &&
 		    names_model(model, served, row->name))
-			break;
-	return row;
+			return row;
+	return NULL;
 }
 
 static void

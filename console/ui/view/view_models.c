@@ -85,11 +85,10 @@ static int
 pick_transfers(const struct model *model, int most,
     const struct drover_transfer_row *picked[TRANSFERS_MOST])
 {
-	const struct drover_transfer_row *row = NULL;
 	int count = 0, i;
 
 	most = most < TRANSFERS_MOST ? most : TRANSFERS_MOST;
-	while ((row = model_next(model, DROVER_TABLE_TRANSFER, row)) != NULL) {
+	MODEL_EACH(row, model, TRANSFER) {
 		if (!is_running(row) && model->now_ns - row->ended > SHOWN_NS)
 			continue;
 		for (i = count; i > 0 && sorts_before(row, picked[i - 1]); i--)
@@ -120,17 +119,15 @@ static void
 progress_text(const struct model *model,
     const struct drover_transfer_row *row, char *text, size_t size)
 {
-	char done[FORMAT_BYTES], whole[FORMAT_BYTES], left[FORMAT_BYTES];
 	double seconds = (double)(model->now_ns - row->started) /
 	    (double)NS_PER_S;
 
 	*text = '\0';
-	format_short(done, row->done, UNIT_bytes);
-	format_short(whole, row->size, UNIT_bytes);
 	if (!(row->done > 0) || !(row->size >= row->done))
 		return;
-	format_age(left, seconds * (row->size - row->done) / row->done);
-	snprintf(text, size, "%s of %s, %s left", done, whole, left);
+	snprintf(text, size, "%s of %s, %s left", FORMAT_SHORT(row->done,
+	    UNIT_bytes), FORMAT_SHORT(row->size, UNIT_bytes),
+	    FORMAT_AGE(seconds * (row->size - row->done) / row->done));
 }
 
 static void
@@ -141,7 +138,7 @@ transfer_draw(const struct model *model,
 	double share = row->size > 0 ? row->done / row->size : NAN;
 	int x = 2, wide = grid->width / 5;
 	struct sign sign = sign_transfer_state(row->state);
-	char text[3 * FORMAT_BYTES + 16], percent[FORMAT_BYTES];
+	char text[3 * FORMAT_BYTES + 16];
 
 	wide = wide < BAR_MOST ? wide : BAR_MOST;
 	grid_glyph(grid, y, 0, sign.role, sign.glyph);
@@ -150,8 +147,8 @@ transfer_draw(const struct model *model,
 	else
 		grid_text(grid, y, x, wide, sign.role, sign.word);
 	x += wide + 1;
-	format_short(percent, 100 * share, UNIT_percent);
-	grid_right(grid, y, x, 4, ROLE_STRONG, is_running(row) ? percent : "");
+	grid_right(grid, y, x, 4, ROLE_STRONG,
+	    is_running(row) ? FORMAT_SHORT(100 * share, UNIT_percent) : "");
 	x += 5;
 	x += 1 + grid_text(grid, y, x, grid->width / 4, ROLE_NAME, row->model);
 	grid_glyph(grid, y, x, ROLE_DIM, GLYPH_ARROW);
@@ -159,10 +156,9 @@ transfer_draw(const struct model *model,
 	    row->backend);
 	progress_text(model, row, text, sizeof(text));
 	if (is_running(row) && *text != '\0')
-		x += 2 + grid_text(grid, y, x, grid->width - x, ROLE_TEXT,
-		    text);
+		x += 2 + grid_rest(grid, y, x, ROLE_TEXT, text);
 	if (x < grid->width)
-		grid_text(grid, y, x, grid->width - x, ROLE_DIM, row->message);
+		grid_rest(grid, y, x, ROLE_DIM, row->message);
 }
 
 /* The heights of the model table, the backend panel and the transfer panel. */
@@ -332,9 +328,9 @@ draw_backends(const struct model *model, const struct served *served,
 	    routes.count);
 	grid_rule(grid, y, title);
 	if (routes.count == 0)
-		grid_text(grid, y + 1, 2, grid->width - 2, ROLE_DIM,
-		    served_is_missing(served) ? "no backend has it" :
-		    served->copies < served->expected ? "its node is down" :
+		grid_rest(grid, y + 1, 2, ROLE_DIM, served_is_missing(served) ?
+		    "no backend has it" : served->copies < served->expected ?
+		    "its node is down" :
 		    "no router has sent a request to it yet");
 	list_release(&routes);
 }

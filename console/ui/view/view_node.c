@@ -155,18 +155,16 @@ draw_metric(const struct model *model, const struct ui *ui,
 	    model_node_hash(node->name));
 	double value = metric_value(metric, node);
 	int columns = has_help(grid->width) ? 24 : 32, x = 3;
-	char text[FORMAT_BYTES];
 
 	grid_text(grid, y, x, NAME_WIDTH - 1, ROLE_TEXT, metric->title);
 	x += NAME_WIDTH;
-	format_long(text, value, metric->unit);
-	grid_right(grid, y, x, VALUE_WIDTH, isnan(value) ? ROLE_DIM :
-	    ROLE_NAME, text);
+	grid_right(grid, y, x, VALUE_WIDTH, isnan(value) ? ROLE_DIM : ROLE_NAME,
+	    FORMAT_LONG(value, metric->unit));
 	x += VALUE_WIDTH + 1;
 	if (metric->semantics == DROVER_SEMANTICS_COUNTER && trend != NULL &&
 	    isfinite(trend->rate[index])) {
-		format_long(text, trend->rate[index], UNIT_per_s);
-		grid_right(grid, y, x, RATE_WIDTH, ROLE_TEXT, text);
+		grid_right(grid, y, x, RATE_WIDTH, ROLE_TEXT,
+		    FORMAT_LONG(trend->rate[index], UNIT_per_s));
 	}
 	x += RATE_WIDTH + 2;
 	if (!ui->plain && !isnan(value)) {
@@ -176,7 +174,7 @@ draw_metric(const struct model *model, const struct ui *ui,
 	if (!has_help(grid->width) && !ui->plain)
 		return;
 	x += ui->plain ? 0 : columns + 2;
-	grid_text(grid, y, x, grid->width - x, ROLE_DIM, metric->help);
+	grid_rest(grid, y, x, ROLE_DIM, metric->help);
 }
 
 static void
@@ -203,7 +201,7 @@ static void
 draw_head(const struct drover_node_row *node, int64_t now_ns,
     struct grid *grid, int y)
 {
-	char line[DRAIN_LINE_BYTES], sampled[FORMAT_BYTES];
+	char line[DRAIN_LINE_BYTES];
 	int x = 1;
 
 	x += 2 + grid_text(grid, y, x, 24, ROLE_NAME, node->name);
@@ -213,19 +211,18 @@ draw_head(const struct drover_node_row *node, int64_t now_ns,
 		    grid, y, x, grid->width - x);
 	/* The values are stale, so show when they were sampled. */
 	if (!node_health_is_up(node) && node->sampled != 0) {
-		format_clock(sampled, node->sampled);
 		x += 2 + grid_print(grid, y, x, ROLE_NOTICE, "as of %s",
-		    sampled);
+		    FORMAT_CLOCK(node->sampled));
 	}
 	grid_print(grid, y, x, ROLE_DIM, "%s%s%s  %s  droverd %s",
 	    node->zone, node->zone[0] != '\0' ? "  " : "", node->address,
 	    node->system, node->version);
 	node_health_line(node, now_ns, line);
 	if (line[0] != '\0')
-		grid_text(grid, ++y, 1, grid->width - 1,
-		    sign_node_state(node->state).role, line);
+		grid_rest(grid, ++y, 1, sign_node_state(node->state).role,
+		    line);
 	drain_line(node, now_ns, line);
-	grid_text(grid, y + 1, 1, grid->width - 1, ROLE_NOTICE, line);
+	grid_rest(grid, y + 1, 1, ROLE_NOTICE, line);
 }
 
 /* Draw the anomalies in the rows just above "end". */
@@ -241,7 +238,7 @@ draw_unusual(const struct model *model, const struct ui *ui,
 		fault = fault_next_unusual(model, node->name, fault);
 		unusual_label(fault, label);
 		x = 2 + grid_print(grid, y, 1, ROLE_DIM, "%s", label);
-		grid_text(grid, y, x, grid->width - x, ROLE_TEXT, fault->text);
+		grid_rest(grid, y, x, ROLE_TEXT, fault->text);
 	}
 }
 

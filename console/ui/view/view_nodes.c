@@ -105,11 +105,10 @@ collect_nodes(const struct model *model, const struct ui *ui,
     struct ui_list *list)
 {
 	struct sorting sorting = {model, ui, list};
-	const struct drover_node_row *node = NULL;
 	char text[640];
 	uint64_t key;
 
-	while ((node = model_next(model, DROVER_TABLE_NODE, node)) != NULL) {
+	MODEL_EACH(node, model, NODE) {
 		row_text(node, text, sizeof(text));
 		if (!text_contains(text, ui->filter[SCREEN_NODES]))
 			continue;
@@ -129,9 +128,7 @@ static void
 add_models(const struct model *model, struct ui_list *list,
     const struct drover_backend_row *backend, uint64_t key)
 {
-	const struct drover_model_row *row = NULL;
-
-	while ((row = model_next(model, DROVER_TABLE_MODEL, row)) != NULL)
+	MODEL_EACH(row, model, MODEL)
 		if (row->state == DROVER_MODEL_STATE_LOADED &&
 		    strcmp(row->backend, backend->name) == 0 &&
 		    strcmp(row->node, backend->node) == 0)
@@ -144,10 +141,9 @@ static void
 add_backends(const struct model *model, struct ui_list *list, const char *node,
     uint64_t node_key)
 {
-	const struct drover_backend_row *row = NULL;
 	uint64_t key;
 
-	while ((row = model_next(model, DROVER_TABLE_BACKEND, row)) != NULL) {
+	MODEL_EACH(row, model, BACKEND) {
 		if (strcmp(row->node, node) != 0)
 			continue;
 		key = text_hash(node_key, row->name);
@@ -267,13 +263,11 @@ draw_titles(const struct ui *ui, const struct placed *placed, int count,
 static void
 draw_model(const struct drover_model_row *row, struct grid *grid, int y, int x)
 {
-	char text[FORMAT_BYTES];
-
 	x += 2 + grid_text(grid, y, x, 32, ROLE_TEXT, row->name);
 	x += 2 + sign_draw(sign_model_state(row->state), grid, y, x,
 	    grid->width - x);
-	format_long(text, row->memory, UNIT_bytes);
-	grid_print(grid, y, x, ROLE_TEXT, "%s  %s", text, row->quantization);
+	grid_print(grid, y, x, ROLE_TEXT, "%s  %s",
+	    FORMAT_LONG(row->memory, UNIT_bytes), row->quantization);
 }
 
 static void

@@ -47,9 +47,7 @@ static void
 add_arms(const struct model *model, const struct drover_plan_row *plan,
     struct ui_list *list)
 {
-	const struct drover_arm_row *arm = NULL;
-
-	while ((arm = model_next(model, DROVER_TABLE_ARM, arm)) != NULL)
+	MODEL_EACH(arm, model, ARM)
 		if (strcmp(arm->class, plan->class) == 0)
 			add_line(list, LINE_ARM, model_slot(model,
 			    DROVER_TABLE_ARM, arm));
@@ -86,10 +84,9 @@ static void
 add_acts(const struct model *model, const struct drover_plan_row *plan,
     struct ui_list *list)
 {
-	const struct drover_audit_row *act = NULL;
 	int first = list->count;
 
-	while ((act = model_next(model, DROVER_TABLE_AUDIT, act)) != NULL)
+	MODEL_EACH(act, model, AUDIT)
 		if (is_about(act, plan->id))
 			add_line(list, LINE_ACT, model_slot(model,
 			    DROVER_TABLE_AUDIT, act));
@@ -195,25 +192,24 @@ draw_state(const struct model *model, const struct drover_plan_row *plan,
 	grid_glyph(grid, y, 2, state.role, state.glyph);
 	grid_text(grid, y, 4, 12, state.role, state.word);
 	plan_phrase(plan, model->now_ns, phrase, sizeof(phrase));
-	grid_text(grid, y, 17, grid->width - 17, ROLE_STRONG, phrase);
+	grid_rest(grid, y, 17, ROLE_STRONG, phrase);
 }
 
 static void
 draw_service(const struct drover_plan_row *plan, struct grid *grid, int y)
 {
-	char started[FORMAT_BYTES], ended[FORMAT_BYTES];
 	int x = 2 + grid_print(grid, y, 2, ROLE_TEXT, "costs %lld "
 	    "slot-seconds (slots x time), may save %lld",
 	    (long long)plan->cost, (long long)plan->gain);
 
 	if (plan->started == 0)
 		return;
-	format_clock(started, plan->started);
-	x += grid_print(grid, y, x, ROLE_DIM, "  started %s", started);
+	x += grid_print(grid, y, x, ROLE_DIM, "  started %s",
+	    FORMAT_CLOCK(plan->started));
 	if (plan->ended == 0)
 		return;
-	format_clock(ended, plan->ended);
-	grid_print(grid, y, x, ROLE_DIM, "  ended %s", ended);
+	grid_print(grid, y, x, ROLE_DIM, "  ended %s",
+	    FORMAT_CLOCK(plan->ended));
 }
 
 static void
@@ -226,7 +222,7 @@ draw_fault(const struct model *model, const struct drover_plan_row *plan,
 	    ROLE_TEXT, "fault %lld %s of ", (long long)plan->fault,
 	    plan->class));
 
-	x += grid_text(grid, y, x, grid->width - x, ROLE_NAME, plan->target);
+	x += grid_rest(grid, y, x, ROLE_NAME, plan->target);
 	if (fault == NULL)
 		return;
 	x += grid_print(grid, y, x, ROLE_TEXT, ", %s: %s",
@@ -250,7 +246,7 @@ draw_step(const struct drover_step_row *step, struct grid *grid, int y)
 		x += grid_print(grid, y, x, ROLE_DIM, "undo %lld: ",
 		    (long long)step->undo_of - 1);
 	step_text(step, text, sizeof(text));
-	grid_text(grid, y, x, grid->width - x, ROLE_TEXT, text);
+	grid_rest(grid, y, x, ROLE_TEXT, text);
 }
 
 static void
@@ -309,7 +305,7 @@ draw_users(const struct model *model, const struct drover_plan_row *plan,
 	char text[PLAN_CUTS_BYTES];
 
 	if (plan_cuts(model, steps, count, text))
-		grid_text(grid, y, 2, grid->width - 2, ROLE_NOTICE, text);
+		grid_rest(grid, y, 2, ROLE_NOTICE, text);
 }
 
 static void
@@ -326,14 +322,12 @@ draw_guard(const char *guard, struct grid *grid, int y)
 static void
 draw_act(const struct drover_audit_row *act, struct grid *grid, int y)
 {
-	char when[FORMAT_BYTES];
 	int x = 2;
 
-	format_clock(when, act->time);
-	x += 1 + grid_text(grid, y, x, 8, ROLE_DIM, when);
+	x += 1 + grid_text(grid, y, x, 8, ROLE_DIM, FORMAT_CLOCK(act->time));
 	x += 1 + grid_text(grid, y, x, 16, ROLE_NAME, act->actor);
 	x += 1 + grid_text(grid, y, x, 16, ROLE_TEXT, act->verb);
-	x += grid_text(grid, y, x, grid->width - x, ROLE_TEXT, act->after);
+	x += grid_rest(grid, y, x, ROLE_TEXT, act->after);
 	if (act->note[0] != '\0' && x < grid->width)
 		grid_print(grid, y, x, ROLE_DIM, "  '%s'", act->note);
 }
@@ -348,7 +342,7 @@ draw_line(const struct model *model, const struct drover_plan_row *plan,
 		    (int)reason_cut(plan, grid->width - 2), plan->reason);
 		break;
 	case LINE_REASON_MORE:
-		grid_text(grid, y, 2, grid->width - 2, ROLE_STRONG,
+		grid_rest(grid, y, 2, ROLE_STRONG,
 		    plan->reason + reason_cut(plan, grid->width - 2) + 1);
 		break;
 	case LINE_STATE:
@@ -409,7 +403,7 @@ plan_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 	char title[160];
 
 	if (plan == NULL) {
-		grid_text(grid, y + 1, 2, grid->width - 2, ROLE_DIM,
+		grid_rest(grid, y + 1, 2, ROLE_DIM,
 		    "this plan is no longer listed; use droverctl plan");
 		return;
 	}

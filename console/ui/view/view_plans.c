@@ -80,10 +80,10 @@ draw_row(const struct model *model, const struct item *item,
 		x += 6;
 	}
 	x += 1 + grid_text(grid, y, x, 24, ROLE_NAME, row->target);
-	x += 1 + grid_text(grid, y, x, grid->width - x, role, row->strategy);
+	x += 1 + grid_rest(grid, y, x, role, row->strategy);
 	plan_phrase(row, model->now_ns, phrase, sizeof(phrase));
 	if (grid->width >= VIEW_WIDE && x < grid->width)
-		grid_text(grid, y, x, grid->width - x, role, phrase);
+		grid_rest(grid, y, x, role, phrase);
 }
 
 static void
@@ -101,24 +101,23 @@ static void
 draw_detail(const struct model *model, const struct drover_plan_row *row,
     struct grid *grid, int y)
 {
-	char title[160], phrase[192], when[FORMAT_BYTES], fault[64] = "";
+	char title[160], phrase[192], fault[64] = "";
 
 	snprintf(title, sizeof(title), "P%lld  %s of %s",
 	    (long long)row->id, row->strategy, row->target);
 	grid_rule(grid, y, title);
-	grid_text(grid, y + 1, 0, grid->width, ROLE_STRONG, row->reason);
-	format_date(when, row->proposed);
+	grid_rest(grid, y + 1, 0, ROLE_STRONG, row->reason);
 	if (!plan_is_manual(row))
 		snprintf(fault, sizeof(fault), " for fault %lld, %s",
 		    (long long)row->fault, row->class);
 	grid_print(grid, y + 2, 0, ROLE_TEXT, "%s at %s%s, risk %lld, mode %s",
-	    plan_is_manual(row) ? "requested" : "proposed", when, fault,
-	    (long long)row->risk, row->mode ==
-	    DROVER_PLAN_MODE_AUTO ? "auto" : row->mode ==
-	    DROVER_PLAN_MODE_VETO ? "veto" : row->mode ==
-	    DROVER_PLAN_MODE_TWO ? "two" : "manual");
+	    plan_is_manual(row) ? "requested" : "proposed",
+	    FORMAT_DATE(row->proposed), fault, (long long)row->risk,
+	    row->mode == DROVER_PLAN_MODE_AUTO ? "auto" : row->mode ==
+	    DROVER_PLAN_MODE_VETO ? "veto" : row->mode == DROVER_PLAN_MODE_TWO ?
+	    "two" : "manual");
 	plan_phrase(row, model->now_ns, phrase, sizeof(phrase));
-	grid_text(grid, y + 3, 0, grid->width, ROLE_TEXT, phrase);
+	grid_rest(grid, y + 3, 0, ROLE_TEXT, phrase);
 	if (row->decided_by[0] != '\0')
 		grid_print(grid, y + 4, 0, ROLE_TEXT, "decided by %s",
 		    row->decided_by);

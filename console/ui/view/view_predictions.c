@@ -31,9 +31,7 @@ prediction_row(const struct model *model, const struct item *item)
 static const struct drover_accuracy_row *
 accuracy_row(const struct model *model, const char *class)
 {
-	const struct drover_accuracy_row *row = NULL;
-
-	while ((row = model_next(model, DROVER_TABLE_ACCURACY, row)) != NULL)
+	MODEL_EACH(row, model, ACCURACY)
 		if (strcmp(row->class, class) == 0)
 			return row;
 	return NULL;
@@ -92,7 +90,6 @@ draw_row(const struct model *model, const struct item *item,
 	struct sign outcome = sign_outcome(row->outcome);
 	bool open = row->outcome == DROVER_OUTCOME_OPEN;
 	enum role role = open ? ROLE_TEXT : ROLE_DIM;
-	char due[FORMAT_BYTES];
 	int x = 2;
 
 	x += 1 + grid_print(grid, y, x, ROLE_DIM, "~%lld", (long long)row->id);
@@ -103,8 +100,8 @@ draw_row(const struct model *model, const struct item *item,
 	if (grid->width >= VIEW_WIDE) {
 		grid_print(grid, y, x, role, "%4.0f%%",
 		    open ? row->latest : row->probability);
-		format_clock(due, open ? row->due : row->settled);
-		grid_text(grid, y, x + 7, 8, ROLE_DIM, due);
+		grid_text(grid, y, x + 7, 8, ROLE_DIM,
+		    FORMAT_CLOCK(open ? row->due : row->settled));
 		x += 16;
 	}
 	view_list_subject(&(struct view_subject){ row->target, row->device,
@@ -128,20 +125,16 @@ draw_titles(const struct ui *ui, struct grid *grid, int y)
 static void
 draw_history(const struct drover_prediction_row *row, struct grid *grid, int y)
 {
-	char made[FORMAT_BYTES], ended[FORMAT_BYTES];
 	int x;
 
-	format_date(made, row->made);
-	x = grid_print(grid, y, 0, ROLE_TEXT, "made at %s with %.0f%%", made,
-	    row->probability);
+	x = grid_print(grid, y, 0, ROLE_TEXT, "made at %s with %.0f%%",
+	    FORMAT_DATE(row->made), row->probability);
 	if (row->outcome == DROVER_OUTCOME_OPEN) {
-		format_date(ended, row->due);
-		grid_print(grid, y, x, ROLE_TEXT,
-		    ", now %.0f%%, until %s", row->latest, ended);
+		grid_print(grid, y, x, ROLE_TEXT, ", now %.0f%%, until %s",
+		    row->latest, FORMAT_DATE(row->due));
 	} else {
-		format_date(ended, row->settled);
 		grid_print(grid, y, x, ROLE_TEXT, ", %s at %s",
-		    sign_outcome(row->outcome).word, ended);
+		    sign_outcome(row->outcome).word, FORMAT_DATE(row->settled));
 	}
 }
 
@@ -160,7 +153,7 @@ draw_accuracy(const struct drover_accuracy_row *row, struct grid *grid, int y)
 	int x;
 
 	if (row == NULL) {
-		grid_text(grid, y, 0, grid->width, ROLE_DIM,
+		grid_rest(grid, y, 0, ROLE_DIM,
 		    "no prediction of this class has an outcome yet");
 		return;
 	}
@@ -215,15 +208,13 @@ static void
 draw_band(const struct drover_prediction_row *row, int64_t now_ns,
     struct grid *grid, int y)
 {
-	char expected[FORMAT_BYTES], begin[FORMAT_BYTES], end[FORMAT_BYTES];
+	char begin[FORMAT_BYTES], end[FORMAT_BYTES];
 
 	if (row->expected == 0) {
-		grid_text(grid, y, 0, grid->width, ROLE_DIM,
-		    "no time estimate");
+		grid_rest(grid, y, 0, ROLE_DIM, "no time estimate");
 		return;
 	}
 	draw_timeline(row, now_ns, grid, y);
-	format_date(expected, row->expected);
 	format_clock(begin, row->band_begin);
 	format_clock(end, row->band_end);
 	if (row->band_end - row->band_begin >= DAY_NS / 2) {
@@ -231,8 +222,8 @@ draw_band(const struct drover_prediction_row *row, int64_t now_ns,
 		format_date(end, row->band_end);
 	}
 	grid_print(grid, y + 1, 0, ROLE_TEXT, "| %s  ~ %s, between %s and %s",
-	    row->outcome == DROVER_OUTCOME_OPEN ? "now" : "settled", expected,
-	    begin, end);
+	    row->outcome == DROVER_OUTCOME_OPEN ? "now" : "settled",
+	    FORMAT_DATE(row->expected), begin, end);
 }
 
 static void
@@ -251,7 +242,7 @@ draw_detail(const struct model *model,
 	draw_accuracy(accuracy_row(model, row->class), grid, y + 6);
 	if (row->page[0] == '\0')
 		return;
-	x = grid_text(grid, y + 8, 0, grid->width, ROLE_TEXT, "runbook: ");
+	x = grid_rest(grid, y + 8, 0, ROLE_TEXT, "runbook: ");
 	grid_print(grid, y + 8, x, ROLE_LINK, "%s(7)", row->page);
 }
 

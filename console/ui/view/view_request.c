@@ -29,9 +29,7 @@ static const char *const labels[LINES] = {
 static const struct drover_request_row *
 request_find(const struct model *model, const char *id)
 {
-	const struct drover_request_row *row = NULL;
-
-	while ((row = model_next(model, DROVER_TABLE_REQUEST, row)) != NULL)
+	MODEL_EACH(row, model, REQUEST)
 		if (strcmp(row->id, id) == 0)
 			return row;
 	return NULL;
@@ -52,13 +50,10 @@ request_items(const struct model *model, const struct ui *ui,
 static void
 tokens_text(const struct drover_request_row *row, char *text, size_t size)
 {
-	char prompt[FORMAT_BYTES], tokens[FORMAT_BYTES], speed[FORMAT_BYTES];
-
-	format_short(prompt, row->prompt_tokens, UNIT_tokens);
-	format_short(tokens, row->tokens, UNIT_tokens);
-	format_short(speed, request_speed(row), UNIT_per_s);
 	snprintf(text, size, "%s generated, %s in the prompt; %s per second",
-	    tokens, prompt, speed);
+	    FORMAT_SHORT(row->tokens, UNIT_tokens),
+	    FORMAT_SHORT(row->prompt_tokens, UNIT_tokens),
+	    FORMAT_SHORT(request_speed(row), UNIT_per_s));
 }
 
 static void
@@ -175,7 +170,7 @@ draw_line(const struct model *model, const struct drover_request_row *row,
 		role = state.role;
 	}
 	line_text(model, row, line, text, sizeof(text));
-	grid_text(grid, y, x, grid->width - x, role, text);
+	grid_rest(grid, y, x, role, text);
 }
 
 static void

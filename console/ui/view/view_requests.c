@@ -46,10 +46,9 @@ static void
 requests_items(const struct model *model, const struct ui *ui,
     struct ui_list *list)
 {
-	const struct drover_request_row *row = NULL;
 	char text[640];
 
-	while ((row = model_next(model, DROVER_TABLE_REQUEST, row)) != NULL) {
+	MODEL_EACH(row, model, REQUEST) {
 		if (ui->filter[SCREEN_REQUESTS][0] != '\0') {
 			row_text(row, text, sizeof(text));
 			if (!text_contains(text, ui->filter[SCREEN_REQUESTS]))
@@ -89,8 +88,7 @@ draw_hurdles(const struct model *model, int rows, struct grid *grid, int y)
 	}
 	for (i = 0; i < rows; i++) {
 		grid_glyph(grid, y + i, 0, hurdles[i].role, hurdles[i].glyph);
-		grid_text(grid, y + i, 2, grid->width - 2, hurdles[i].role,
-		    hurdles[i].text);
+		grid_rest(grid, y + i, 2, hurdles[i].role, hurdles[i].text);
 	}
 }
 
@@ -98,18 +96,16 @@ draw_hurdles(const struct model *model, int rows, struct grid *grid, int y)
 static void
 draw_detail(const struct drover_request_row *row, struct grid *grid, int y)
 {
-	char came[FORMAT_BYTES];
 	int x;
 
 	grid_rule(grid, y, row->id);
-	format_clock(came, row->started);
-	x = grid_print(grid, y + 1, 0, ROLE_TEXT, "%s at %s, ",
-	    row->endpoint, came);
+	x = grid_print(grid, y + 1, 0, ROLE_TEXT, "%s at %s, ", row->endpoint,
+	    FORMAT_CLOCK(row->started));
 	x += grid_print(grid, y + 1, x, ROLE_TEXT, "from ");
 	x += grid_print(grid, y + 1, x, ROLE_NAME, "%s", row->key);
 	grid_print(grid, y + 1, x, ROLE_TEXT, " via %s", row->node);
-	grid_text(grid, y + 2, 0, grid->width, ROLE_STRONG, row->model);
-	grid_text(grid, y + 3, 0, grid->width, ROLE_TEXT, row->why);
+	grid_rest(grid, y + 2, 0, ROLE_STRONG, row->model);
+	grid_rest(grid, y + 3, 0, ROLE_TEXT, row->why);
 }
 
 static void

@@ -51,10 +51,10 @@ usage_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 		    ui->usage.problem : "waiting for droverd ...");
 		return;
 	}
-	grid_text(grid, y++, 0, grid->width, ROLE_STRONG, get_line(ui, 0));
-	grid_text(grid, y++, 2, grid->width - 2, ROLE_HEAD, get_line(ui, 1));
+	grid_rest(grid, y++, 0, ROLE_STRONG, get_line(ui, 0));
+	grid_rest(grid, y++, 2, ROLE_HEAD, get_line(ui, 1));
 	for (i = 0; i < list->page && list->top + i < list->count; i++) {
-		grid_text(grid, y + i, 2, grid->width - 2, ROLE_TEXT,
+		grid_rest(grid, y + i, 2, ROLE_TEXT,
 		    get_line(ui, list->items[list->top + i].index));
 		view_list_mark(ui, list->top + i, grid, y + i);
 	}
