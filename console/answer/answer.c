@@ -1,16 +1,10 @@
-#include "answer.h"
-#include "lib/util.h"
-
 #include <string.h>
 
+#include "answer.h"
 #include "capacity.h"
 #include "lib/json_get.h"
+#include "lib/util.h"
 #include "list.h"
-#include "list_plan.h"
-#include "list_served.h"
-#include "list_usage.h"
-#include "list_why.h"
-#include "show.h"
 
 /* Verbs that print the rows of one table. */
 static const struct {

@@ -1,10 +1,9 @@
-#include "capacity.h"
-
 #include <math.h>
 #include <string.h>
 
+#include "capacity.h"
 #include "lib/json_get.h"
-#include "list_rows.h"
+#include "list.h"
 #include "text.h"
 
 #define HOUR_S		3600

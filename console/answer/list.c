@@ -1,15 +1,13 @@
-#include "lib/str.h"
-#include "list.h"
-
 #include <stdbool.h>
 #include <string.h>
 
 #include "aligned.h"
+#include "answer.h"
 #include "field.h"
 #include "lib/json_get.h"
-#include "list_rows.h"
+#include "lib/str.h"
+#include "list.h"
 #include "reply_detail.h"
-#include "show.h"
 #include "text.h"
 
 #define TEXT_BYTES	FIGURE_BYTES

@@ -6,6 +6,7 @@
 #define DROVER_ANSWER_LIST_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdio.h>
 
 #include <jansson.h>
@@ -39,5 +40,87 @@ void	list_targets(FILE *stream, const json_t *rows);
 void	list_moved(FILE *stream, const json_t *rows);
 /* Print one audit record: the actor, action, object, outcome and reason. */
 void	list_act(FILE *stream, const json_t *row);
+
+/* Print an array of JSON objects as a table with aligned columns. */
+#define LIST_COLUMNS_MAX	14
+
+/*
+ * "unit" selects the format: "ms" and "ns" are Unix times, "ppm" is shown as a
+ * percentage, and "flag" as yes or no.
+ */
+struct list_column {
+	const char	*heading;
+	const char	*member;
+	const char	*unit;
+};
+
+/* Print a table, or the text "none" if there are no rows. */
+void	list_rows(FILE *stream, const struct list_column *columns,
+	    size_t count, const json_t *rows, const char *none);
+#define LIST(stream, columns, rows, none)				\
+	list_rows(stream, columns, sizeof(columns) / sizeof((columns)[0]), \
+	    rows, none)
+/* Return the text for an empty list, or a warning if the response is stale. */
+const char *list_none(const json_t *answer, const char *none);
+
+/* Return a sanitized string member, or "" if it is missing. */
+#define LIST_WORD_BYTES		1024
+const char *list_word(const json_t *object, const char *member,
+	    char text[LIST_WORD_BYTES]);
+/* The same, in a buffer that is valid until the end of the enclosing block. */
+#define LIST_WORD(object, member)					\
+	list_word(object, member, (char[LIST_WORD_BYTES]){""})
+
+/*
+ * list_plan.c: Print a plan: a summary sentence followed by the supporting
+ * details.
+ */
+
+/* Print the response of /plans/:name. */
+void	list_plan(FILE *stream, const json_t *answer);
+/* Print the strategies that were considered for a plan. */
+void	list_plan_arms(FILE *stream, const json_t *list);
+/* Print the response of /simulate. */
+void	list_simulation(FILE *stream, const json_t *answer);
+
+/* Print the steps of a previewed plan. */
+void	list_steps_to_be(FILE *stream, const json_t *steps);
+/* Print the member "impact" of an object on one line, if it has one. */
+void	list_impact(FILE *stream, const json_t *object);
+
+/* Format the changes listed in the preview of an action. */
+#define EFFECT_BYTES	1024
+
+/* Format an entry of "effects" as in "config/a.b: 1s -> 2s". Returns "line". */
+const char *effect_line(const json_t *effect, char line[EFFECT_BYTES]);
+
+/* list_served.c: Print routes, queues and requests. */
+
+/* Print the routes of all models, or one model with its queues and requests. */
+void	list_route(FILE *stream, const json_t *answer);
+/* Print the queue statistics and the waiting requests. */
+void	list_queues(FILE *stream, const json_t *answer);
+/* Print running and finished requests in order of arrival. */
+void	list_requests(FILE *stream, const json_t *answer);
+/* Print the trace of one request. */
+void	list_request(FILE *stream, const json_t *answer);
+
+/* list_usage.c: Print the usage report; see drover-usage(7). */
+void	list_usage(FILE *stream, const json_t *answer);
+void	list_usage_csv(FILE *stream, const json_t *answer);
+/* Print a line for each node whose counters are incomplete. */
+void	list_usage_missing(FILE *stream, const json_t *answer);
+
+/*
+ * list_why.c: Print the reasoning behind a plan, the policies, and notification
+ * receivers.
+ */
+
+/* Print the response of /plans/:name/why. */
+void	list_why(FILE *stream, const json_t *answer);
+/* Print the response of /notify. */
+void	list_notify(FILE *stream, const json_t *answer);
+/* Print the response of /policies. */
+void	list_policies(FILE *stream, const json_t *answer);
 
 #endif

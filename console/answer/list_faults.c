@@ -1,4 +1,5 @@
 /* List faults by severity, with each cause before the faults that it caused. */
+
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -6,7 +7,6 @@
 #include "lib/json_get.h"
 #include "lib/util.h"
 #include "list.h"
-#include "list_rows.h"
 #include "text/fault_order.h"
 
 #define WORD(dictionary, NAME, value, text)	{ text, value },

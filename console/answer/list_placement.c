@@ -1,9 +1,9 @@
 /* Print the desired and actual replicas of each model. */
+
 #include <string.h>
 
 #include "lib/json_get.h"
 #include "list.h"
-#include "list_rows.h"
 
 /* List at most this many backends per line; the JSON output has all of them. */
 #define NAMED_MAX	4

@@ -1,10 +1,8 @@
-#include "list_plan.h"
-
 #include <string.h>
 
 #include "guard_text.h"
 #include "lib/json_get.h"
-#include "list_rows.h"
+#include "list.h"
 
 static void
 print_guard(FILE *stream, const json_t *plan)
@@ -215,4 +213,18 @@ list_simulation(FILE *stream, const json_t *answer)
 		print_act(stream, act);
 	fprintf(stream, "%soutcome: %s; nothing was changed\n",
 	    i > 0 ? "\n" : "", LIST_WORD(answer, "end"));
+}
+
+const char *
+effect_line(const json_t *effect, char line[EFFECT_BYTES])
+{
+	char object[LIST_WORD_BYTES], old[LIST_WORD_BYTES];
+	char new[LIST_WORD_BYTES];
+
+	list_word(effect, "object", object);
+	list_word(effect, "old", old);
+	list_word(effect, "new", new);
+	snprintf(line, EFFECT_BYTES, "%.128s: %.440s%s%.440s", object, old,
+	    old[0] != '\0' ? " -> " : "", new[0] != '\0' ? new : "none");
+	return line;
 }

@@ -1,11 +1,10 @@
-#include "list_served.h"
-
 #include <stdlib.h>
 #include <string.h>
 
+#include "answer.h"
 #include "field.h"
 #include "lib/json_get.h"
-#include "show.h"
+#include "list.h"
 
 #define LAST	5	/* number of recent requests shown */
 

@@ -1,11 +1,9 @@
-#include "list_usage.h"
-
 #include <stdbool.h>
 #include <string.h>
 
 #include "lib/json_get.h"
 #include "lib/util.h"
-#include "list_rows.h"
+#include "list.h"
 
 #define DIMENSIONS	5
 

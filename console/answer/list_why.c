@@ -1,8 +1,5 @@
-#include "list_why.h"
-
 #include "lib/json_get.h"
-#include "list_plan.h"
-#include "list_rows.h"
+#include "list.h"
 #include "text.h"
 
 static void

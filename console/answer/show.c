@@ -1,12 +1,11 @@
-#include "lib/str.h"
-#include "lib/util.h"
-#include "show.h"
-
 #include <ctype.h>
 #include <string.h>
 
 #include "aligned.h"
+#include "answer.h"
 #include "field.h"
+#include "lib/str.h"
+#include "lib/util.h"
 #include "text.h"
 
 #define SHOW_COLUMNS_MAX	32

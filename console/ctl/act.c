@@ -1,18 +1,13 @@
-#include "act.h"
-
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "act.h"
 #include "answer.h"
 #include "lib/json_get.h"
 #include "list.h"
-#include "list_usage.h"
 #include "perform.h"
-#include "refusal.h"
 #include "request.h"
-#include "setting.h"
-#include "show.h"
 #include "text.h"
 
 int

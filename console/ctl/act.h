@@ -6,10 +6,13 @@
 #ifndef DROVER_CTL_ACT_H
 #define DROVER_CTL_ACT_H
 
+#include <stdbool.h>
+#include <stdio.h>
+
 #include <jansson.h>
 
-#include "session.h"
 #include "options.h"
+#include "session.h"
 
 int	act(const struct ctl_options *options);
 
@@ -77,5 +80,35 @@ int	act_store_flush(const struct ctl_options *options);
 /* Download a segment image and save it atomically (image.c). */
 int	act_image(struct session *session, const struct ctl_options *options,
 	    const char *target);
+
+/* setting.c: Extract one parameter from a configuration in normalized form. */
+
+/*
+ * Print the parameter or section with a dotted name such as "collect.interval".
+ * A value is printed with the comment that gives its origin. Returns false,
+ * without printing, if the name is not found.
+ */
+bool	setting_print(FILE *stream, const char *text, const char *name);
+
+/* refusal.c: Format an error reply as one line, with advice on what to do. */
+#define REFUSAL_BYTES	1024
+
+enum refusal_number {
+#define REPLY(number, NAME, http, text)	NUMBER_##NAME = (number),
+#include <drover/tables/replies.def>
+#undef REPLY
+};
+
+/* Return the reply code of a response, or 0 if it has none. */
+json_int_t	refusal_number(const json_t *document);
+/* Map a reply code to an exit status by its first digit. */
+int	refusal_status(json_int_t number);
+
+/*
+ * Format a reply as "NUMBER NAME: text: detail; advice" and return "line".
+ * "reply" and "leader" are members of the response; "leader" may be NULL.
+ */
+const char *refusal_line(const struct ctl_options *options, const json_t *reply,
+	    const json_t *leader, char line[REFUSAL_BYTES]);
 
 #endif

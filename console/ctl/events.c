@@ -1,12 +1,13 @@
 /* droverctl events: print the stored events and optionally follow new ones. */
+
 #include <stdlib.h>
 #include <string.h>
 
 #include "act.h"
+#include "answer.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "request.h"
-#include "show.h"
 
 #define PAGE_EVENTS	1000	/* maximum events per response */
 #define WAIT_SECONDS	30	/* long-poll timeout */

@@ -1,13 +1,13 @@
 /* droverctl logs: print the end of a log and optionally follow it. */
+
 #include <string.h>
 #include <time.h>
 
 #include "act.h"
+#include "answer.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
-#include "refusal.h"
 #include "request.h"
-#include "show.h"
 #include "text.h"
 
 /* Maximum number of lines per response. */

@@ -1,6 +1,3 @@
-#include "lib/str.h"
-#include "perform.h"
-
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -9,10 +6,9 @@
 #include "answer.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
-#include "list_plan.h"
-#include "person.h"
-#include "refusal.h"
-#include "report.h"
+#include "lib/str.h"
+#include "list.h"
+#include "perform.h"
 #include "request.h"
 
 /*

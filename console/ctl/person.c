@@ -1,5 +1,3 @@
-#include "person.h"
-
 #include <ctype.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -7,6 +5,8 @@
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
+
+#include "perform.h"
 
 bool
 person_is_there(void)

@@ -3,13 +3,11 @@
  * violated limits of a drain, or the steps of a requested plan.
  */
 
-#include "effect.h"
+#include "act.h"
 #include "lib/json_get.h"
 #include "list.h"
-#include "list_plan.h"
-#include "refusal.h"
+#include "perform.h"
 #include "reply_detail.h"
-#include "report.h"
 #include "text.h"
 
 #define NAME_BYTES	128

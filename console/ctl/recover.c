@@ -3,12 +3,13 @@
  * the voters is permanently lost. The state of its log is printed first, so
  * that the operator can pick the most up-to-date survivor.
  */
+
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 #include <sys/random.h>
+#include <unistd.h>
 
 #include "act.h"
 #include "cluster/recovery.h"
@@ -16,7 +17,7 @@
 #include "lib/file.h"
 #include "lib/str.h"
 #include "offline.h"
-#include "person.h"
+#include "perform.h"
 #include "store/state.h"
 #include "text.h"
 #include "tls/authority.h"

@@ -1,11 +1,10 @@
-#include "lib/str.h"
-#include "lib/util.h"
-#include "refusal.h"
-
 #include <ctype.h>
 #include <string.h>
 
+#include "act.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
+#include "lib/util.h"
 #include "request.h"
 #include "text.h"
 

@@ -1,10 +1,11 @@
 /* Print the changes made by a configuration reload, or its errors. */
+
 #include <string.h>
 #include <time.h>
 
 #include "config/idle.h"
 #include "lib/json_get.h"
-#include "report.h"
+#include "perform.h"
 #include "text.h"
 
 #define TEXT_BYTES	512

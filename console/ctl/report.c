@@ -1,12 +1,11 @@
-#include "lib/util.h"
-#include "list_rows.h"
-#include "report.h"
-
 #include <string.h>
 
 #include "config/idle.h"
 #include "lib/json_get.h"
+#include "lib/util.h"
+#include "list.h"
 #include "option.h"
+#include "perform.h"
 #include "text.h"
 
 #define NAMES_BYTES	512

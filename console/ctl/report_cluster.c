@@ -1,8 +1,8 @@
 /* Print the results of the cluster verbs init, token and transfer. */
 
 #include "lib/json_get.h"
-#include "list_rows.h"
-#include "report.h"
+#include "list.h"
+#include "perform.h"
 #include "text.h"
 
 #define TOKEN_BYTES	2048

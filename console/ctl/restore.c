@@ -3,6 +3,7 @@
  * Raft log is moved aside too, because it contains later entries. droverd then
  * starts a new log and records the restore in the audit log.
  */
+
 #include <errno.h>
 #include <string.h>
 #include <time.h>
@@ -11,7 +12,7 @@
 #include "act.h"
 #include "lib/file.h"
 #include "offline.h"
-#include "person.h"
+#include "perform.h"
 #include "store/state.h"
 
 struct restoring {

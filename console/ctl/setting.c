@@ -1,8 +1,7 @@
-#include "setting.h"
-
 #include <string.h>
 
-#include "show.h"
+#include "act.h"
+#include "answer.h"
 
 /* droverd indents each level by four spaces, and list items by two. */
 #define INDENT		4

@@ -1,6 +1,7 @@
 /*
  * drovergraph(1) shows metric history as a text graph, an image, CSV or JSON.
  */
+
 #include <errno.h>
 #include <locale.h>
 #include <signal.h>
@@ -9,13 +10,9 @@
 #include <sys/param.h>
 
 #include "data/foreseen.h"
+#include "drovergraph.h"
 #include "lib/clock.h"
 #include "lib/util.h"
-#include "options.h"
-#include "page.h"
-#include "picture.h"
-#include "place.h"
-#include "values.h"
 
 #define VALUES		600	/* values per curve, unless --step is given */
 #define PICTURE_COLUMNS	400	/* values per curve in an image */

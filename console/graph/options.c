@@ -1,5 +1,3 @@
-#include "options.h"
-
 #include <errno.h>
 #include <getopt.h>
 #include <stdlib.h>
@@ -9,6 +7,7 @@
 #include <rrd.h>
 
 #include "draw/theme.h"
+#include "drovergraph.h"
 #include "usage.h"
 
 /* Two axes and four columns of data; see graph_columns(). */

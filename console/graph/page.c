@@ -1,6 +1,3 @@
-#include "lib/util.h"
-#include "page.h"
-
 #include <errno.h>
 #include <langinfo.h>
 #include <stdlib.h>
@@ -12,11 +9,11 @@
 
 #include "draw/sign.h"
 #include "draw/theme.h"
+#include "drovergraph.h"
 #include "lib/clock.h"
-#include "status/plans.h"
-#include "status/quorum.h"
+#include "lib/util.h"
+#include "status/status.h"
 #include "text.h"
-#include "view/frame.h"
 #include "view/view.h"
 
 #define HEIGHT		20
@@ -196,7 +193,7 @@ report_faults(const struct graph_place *place, int64_t start_s, int64_t end_s)
 	int count = 0;
 
 	puts("\nFAULTS");
-	MODEL_EACH(fault, &place->model, FAULT) {
+	ROW_EACH(fault, &place->model, FAULT) {
 		if (strcmp(fault->node, place->node) != 0 ||
 		    !overlaps_range(fault->since, fault->ended, start_s, end_s))
 			continue;
@@ -219,7 +216,7 @@ report_plans(const struct graph_place *place, int64_t start_s, int64_t end_s)
 	int count = 0;
 
 	puts("\nPLANS");
-	MODEL_EACH(plan, &place->model, PLAN) {
+	ROW_EACH(plan, &place->model, PLAN) {
 		if (strcmp(plan->node, place->node) != 0 ||
 		    !overlaps_range(plan->proposed, plan->ended, start_s,
 		    end_s))

@@ -1,6 +1,3 @@
-#include "lib/util.h"
-#include "picture.h"
-
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -13,6 +10,8 @@
 #include <rrd.h>
 
 #include "data/foreseen.h"
+#include "drovergraph.h"
+#include "lib/util.h"
 
 #define ARGUMENTS_MAX	512
 #define WIDTH		800
@@ -298,13 +297,13 @@ add_marks(struct rrd_arguments *arguments, const struct graph_place *place,
 	const struct model *model = &place->model;
 	const char *node = graph->curves[0].node;
 
-	MODEL_EACH(fault, model, FAULT) {
+	ROW_EACH(fault, model, FAULT) {
 		if (strcmp(fault->node, node) != 0)
 			continue;
 		add_rule(arguments, fault->since, start_s, end_s, "d00000");
 		add_rule(arguments, fault->ended, start_s, end_s, "00a000");
 	}
-	MODEL_EACH(plan, model, PLAN)
+	ROW_EACH(plan, model, PLAN)
 		if (strcmp(plan->node, node) == 0)
 			add_rule(arguments, plan->started, start_s, end_s,
 			    "8040c0");

@@ -1,6 +1,3 @@
-#include "lib/str.h"
-#include "place.h"
-
 #include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -9,7 +6,8 @@
 
 #include "data/fetch.h"
 #include "data/source.h"
-#include "options.h"
+#include "drovergraph.h"
+#include "lib/str.h"
 #include "shm/place.h"
 #include "store/series_header.h"
 

@@ -1,5 +1,3 @@
-#include "values.h"
-
 #include <errno.h>
 #include <inttypes.h>
 #include <math.h>
@@ -7,6 +5,7 @@
 
 #include <jansson.h>
 
+#include "drovergraph.h"
 #include "utc.h"
 
 /* Unit names for JSON output, indexed by enum unit. */

@@ -1,11 +1,8 @@
-#include "follow.h"
-
-#include <sys/ioctl.h>
-
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "lib/clock.h"

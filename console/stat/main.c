@@ -2,16 +2,15 @@
  * droverstat(1) prints a segment as text, JSON or OpenMetrics. It reads the
  * segment only through the public reader library.
  */
+
 #include <errno.h>
 #include <locale.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "follow.h"
 #include "options.h"
 #include "output.h"
-#include "save.h"
 #include "selection.h"
 #include "source.h"
 

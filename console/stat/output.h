@@ -6,9 +6,12 @@
 #define DROVER_STAT_OUTPUT_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdio.h>
+#include <sys/types.h>
 
 #include "openmetrics.h"
+#include "options.h"
 #include "selection.h"
 #include "source.h"
 
@@ -41,5 +44,35 @@ void	output_metrics(FILE *stream, enum openmetrics_format format,
 	    const struct stat_selection *selection);
 
 void	output_event(FILE *stream, const struct drover_event *event);
+
+/*
+ * follow.c: Periodic output (droverstat -f) and event output (droverstat -e).
+ */
+
+/*
+ * Print values or events as the options request. Both return the exit status.
+ */
+int	follow_values(struct stat_source *source,
+	    const struct stat_options *options);
+int	follow_events(struct stat_source *source,
+	    const struct stat_options *options);
+
+/*
+ * Flush standard output. Returns 0 on success, or -EPIPE if the reader has
+ * closed the pipe, which is not an error. Other failures print a message and
+ * return -EIO.
+ */
+int	follow_flush(void);
+
+/* save.c: Write the output files of droverstat. */
+
+/*
+ * Replace a file atomically, so that readers never see partial contents. A path
+ * of "-" means standard output. The file is created with the given mode,
+ * modified by the umask. Returns 0, or prints an error and returns an exit
+ * status.
+ */
+int	save_whole(const char *path, const void *bytes, size_t length,
+	    mode_t mode);
 
 #endif

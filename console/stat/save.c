@@ -1,15 +1,13 @@
-#include "save.h"
-
-#include <sys/stat.h>
-
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "lib/file.h"
 #include "options.h"
+#include "output.h"
 
 /* Write a temporary file in the same directory, then rename it to path. */
 static int

@@ -4,18 +4,18 @@ add_library(drover-ui STATIC
 	draw/canvas.c draw/format.c draw/graph.c draw/grid.c draw/panel.c
 	draw/plain.c draw/scale.c draw/sign.c draw/term.c draw/theme.c
 
-	data/fault_metric.c data/forecast.c data/foreseen.c data/lookup.c
+	data/fault_metric.c data/foreseen.c data/lookup.c
 	data/gaps.c
 	data/manual.c data/fetch.c data/recent.c
-	data/metrics.c data/model.c data/page_file.c data/rates.c data/serving.c
+	data/model.c data/page_file.c data/rates.c data/serving.c
 	data/source.c data/source_api.c data/trend.c
 
 	status/backend_acts.c status/cluster_health.c status/drain.c
 	status/faults.c status/guards.c status/hurdles.c status/members.c
 	status/node_health.c status/plans.c status/quorum.c
-	status/section_draw.c status/sections.c
+	status/sections.c
 
-	state/begun.c state/command_table.c state/flow.c state/flow_answer.c
+	state/command_table.c state/flow.c state/flow_answer.c
 	state/flow_lines.c state/flow_log.c state/flow_verb.c
 	state/list.c state/outlook_state.c
 	state/past.c state/roll.c state/ui.c
@@ -23,13 +23,13 @@ add_library(drover-ui STATIC
 	view/flow_about.c view/frame.c view/head.c view/keys.c view/mark_row.c
 	view/node_columns.c view/node_detail.c view/node_place.c view/peer_rows.c
 	view/request_sheet.c view/route_sheet.c view/table_view.c
-	view/table_view_sort.c view/view.c view/view_audit.c view/view_chooser.c
+	view/view.c view/view_audit.c view/view_chooser.c
 	view/view_capacity.c view/view_consensus.c view/view_events.c view/view_faults.c
 	view/view_flow.c view/view_graph.c view/view_help.c view/view_list.c
 	view/view_manual.c view/view_model.c view/view_models.c
 	view/view_node.c view/view_nodes.c view/view_plan.c view/view_plans.c
 	view/view_predictions.c view/view_request.c view/view_requests.c
-	view/view_usage.c view/view_waiting.c
+	view/view_usage.c
 	view/view_overview.c view/overview_attention.c view/overview_charts.c
 	view/overview_gpus.c view/overview_models.c
 

@@ -1,10 +1,8 @@
-#include "call.h"
-
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "id.h"
+#include "call.h"
 #include "text.h"
 
 #define FIRST_CODE	512	/* getopt code of the first verb option */

@@ -1,13 +1,11 @@
-#include "client.h"
-#include "lib/str.h"
-
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include <openssl/x509_vfy.h>
 
-#include "place.h"
+#include "client.h"
+#include "lib/str.h"
 #include "request.h"
 #include "who_may.h"
 

@@ -40,7 +40,7 @@ enum client_fault {
 };
 
 /*
- * The server address and credentials. The functions in place.h validate them.
+ * The server address and credentials. The place_*() functions check them.
  */
 struct client_place {
 	const char	*directory;	/* socket directory; NULL to search */
@@ -124,5 +124,32 @@ size_t	client_descriptors(struct api_client *client,
 	    int *timeout_ms);
 /* Abandon the request. droverd may still execute it if it was already sent. */
 void	client_cancel(struct api_client *client);
+
+/*
+ * place.c: Resolve and validate the address and credentials of an API client.
+ * On failure, the functions store a message in client->complaint.
+ */
+
+/* Find the Unix socket, which is in the same directory as the segment. */
+enum client_fault place_socket(struct api_client *client,
+	    const char *directory);
+/*
+ * Parse HOST[:PORT], with an optional "https://" prefix. An IPv6 address must
+ * be in brackets if a port follows.
+ */
+enum client_fault place_host(struct api_client *client, const char *text);
+/* Read a token from a one-line file that only its owner can access. */
+enum client_fault place_token(struct api_client *client, const char *path);
+
+/*
+ * After a refused connection, wait briefly for droverd to restart its core.
+ * Returns true if the socket accepts connections again.
+ */
+bool	place_came_back(const struct api_client *client);
+/* Return a message that explains why nothing is listening on the socket. */
+const char *place_core_gone(const struct api_client *client);
+
+enum client_fault place_complain(struct api_client *client,
+	    enum client_fault fault, const char *name, const char *what);
 
 #endif

@@ -1,10 +1,10 @@
-#include "id.h"
-#include "lib/util.h"
-
 #include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "call.h"
+#include "lib/util.h"
 
 enum id_kind { ID_FAULT, ID_PLAN, ID_PREDICTION, ID_HOLD, ID_NOTE, ID_NONE };
 

@@ -1,18 +1,16 @@
-#include "lib/str.h"
-#include "place.h"
-
-#include <sys/socket.h>
-#include <sys/stat.h>
-#include <sys/un.h>
-
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "client.h"
+#include "lib/str.h"
 #include "shm/place.h"
 #include "text.h"
 #include "who_may.h"

@@ -1,18 +1,16 @@
-#include "lib/util.h"
-#include "request.h"
-
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
 #include <sys/random.h>
 
-#include "id.h"
+#include "call.h"
 #include "lib/clock.h"
+#include "lib/util.h"
 #include "option.h"
+#include "request.h"
 #include "when.h"
 
 #define JOINED_BYTES	4096

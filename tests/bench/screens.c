@@ -7,7 +7,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "input/command.h"
+#include "input/input.h"
 #include "lib/clock.h"
 #include "tests/unit/ui/cluster.h"
 

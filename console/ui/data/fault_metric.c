@@ -1,15 +1,14 @@
-#include "data/fault_metric.h"
-#include "lib/str.h"
-
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "data/foreseen.h"
 #include "detect/fault.h"
 #include "detect/features.h"
 #include "detect/metric.h"
 #include "detect/threshold.h"
 #include "draw/graph.h"
+#include "lib/str.h"
 #include "store/series_traffic.h"
 
 bool

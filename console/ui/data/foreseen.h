@@ -2,9 +2,39 @@
 #ifndef DROVER_UI_FORESEEN_H
 #define DROVER_UI_FORESEEN_H
 
-#include "data/forecast.h"
+#include <stdbool.h>
+#include <stddef.h>
+
 #include "data/model.h"
 #include "draw/graph.h"
+#include "store/history.h"
+
+/*
+ * Extrapolate a curve into the future. The trend estimator of droverd
+ * (detect/trend.h) fits a line to the last third of the visible data; the band
+ * comes from the slope's confidence interval and the residual spread.
+ */
+struct forecast {
+	bool	known;
+	int	now;		/* column of the current time */
+	double	level;		/* fitted value at that column */
+	double	slope;		/* change per column */
+	double	slope_low;
+	double	slope_high;
+	double	spread;
+	double	floor;		/* bounds of the forecast */
+	double	ceiling;
+};
+
+/*
+ * Fit a forecast. "now" is the first future column, and "ceiling" is the
+ * largest possible value or INFINITY. A curve that has never been negative is
+ * assumed to stay non-negative.
+ */
+void	forecast_make(const struct history_curve *curve, int now,
+	    double ceiling, struct forecast *forecast);
+/* Return the forecast for a future column, with an 80% prediction interval. */
+struct history_column forecast_at(const struct forecast *forecast, int column);
 
 struct foreseen {
 	struct forecast	forecast;
@@ -26,5 +56,22 @@ int64_t	foreseen_until(const struct model *model, const struct graph *graph);
  */
 struct scale foreseen_scale(const struct model *model,
 	    const struct graph *graph, int curve);
+
+/*
+ * fault_metric.c: Map a fault or a prediction to the metric that illustrates
+ * it.
+ */
+bool	fault_class_is_unusual(const char *class);
+
+/*
+ * Write a graph spec, such as "filesystem/models:used_share", for the metric
+ * that triggers a fault class. For an anomaly, use the first metric named in
+ * the text. If there is no such metric, name only the object, or write "" for a
+ * node. "target", "device" and "text" come from the fault's row.
+ */
+void	fault_metric(const char *class, const char *target, const char *device,
+	    const char *text, char *spec, size_t size);
+/* Return the threshold whose crossing this class predicts, or NaN. */
+double	fault_metric_limit(const char *class);
 
 #endif

@@ -1,5 +1,3 @@
-#include "data/gaps.h"
-
 #include <math.h>
 
 #include "data/model.h"

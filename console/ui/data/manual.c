@@ -1,6 +1,3 @@
-#include "data/manual.h"
-#include "lib/str.h"
-
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -14,9 +11,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "data/page_file.h"
+#include "data/manual.h"
 #include "lib/clock.h"
 #include "lib/spawn.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "text.h"
 

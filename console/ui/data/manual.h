@@ -6,6 +6,7 @@
 #define DROVER_UI_MANUAL_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #define MANUAL_NAME_BYTES	80
@@ -52,5 +53,14 @@ void	manual_release(struct manual *manual);
 
 /* Parse formatted output into lines and links. This is exported for tests. */
 int	manual_parse(struct manual *manual, const char *text, int length);
+
+/* page_file.c: Locate the source file of a manual page. */
+
+/*
+ * Find the file for "name(section)", or for "name" in any section. The name
+ * comes from a page or from the user, so it is rejected if it contains a slash
+ * or starts with a dash. Returns 0, -EINVAL or -ENOENT.
+ */
+int	page_file_find(const char *page, char *path, size_t size);
 
 #endif

@@ -18,7 +18,7 @@
 
 #define MODEL_EVENTS	1024	/* events kept; a power of two */
 
-/* The row type of each table, for MODEL_EACH(). */
+/* The row type of each table, for ROW_EACH(). */
 #define TABLE(name, NAME, rows_max, help)				\
 	typedef struct drover_##name##_row model_row_##NAME;
 #include <drover/tables/tables.def>
@@ -86,7 +86,7 @@ const void *model_row(const struct model *model,
 const void *model_next(const struct model *model,
 	    enum drover_core_table table, const void *row);
 /* Run the following statement with a new variable "row" for each used row. */
-#define MODEL_EACH(row, model, TABLE)					\
+#define ROW_EACH(row, model, TABLE)					\
 	for (const model_row_##TABLE *row = NULL;			\
 	    (row = model_next(model, DROVER_TABLE_##TABLE, row)) != NULL;)
 /* Return the slot number of a row. */
@@ -102,5 +102,14 @@ const struct model_event *model_event(const struct model *model, uint64_t i);
 uint64_t model_events(const struct model *model);
 
 uint64_t model_node_hash(const char *name);
+
+/* gaps.c: Discard the last values of nodes that are down. */
+
+/*
+ * Set the measurements of such nodes to NaN, and remove their unfinished
+ * requests.  Older daemons and their flight logs keep these values.  Call this
+ * after serving_note().
+ */
+void	gaps_apply(struct model *model);
 
 #endif

@@ -1,7 +1,3 @@
-#include "data/page_file.h"
-#include "data/manual.h"
-#include "lib/str.h"
-
 #include <errno.h>
 #include <libgen.h>
 #include <limits.h>
@@ -9,6 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "data/manual.h"
+#include "lib/str.h"
 
 static char own_path[PATH_MAX];
 

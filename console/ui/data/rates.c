@@ -1,10 +1,10 @@
-#include "data/rates.h"
-#include "lib/util.h"
-
 #include <math.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "data/serving.h"
+#include "lib/util.h"
 
 /* A rate is averaged over one to two of these intervals. */
 #define STEP_NS		(7 * NS_PER_S)

@@ -1,7 +1,3 @@
-#include "data/source.h"
-#include "lib/str.h"
-#include "lib/util.h"
-
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -11,9 +7,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "data/source_parts.h"
+#include "data/source.h"
 #include "lib/clock.h"
 #include "lib/file.h"
+#include "lib/str.h"
+#include "lib/util.h"
 #include "shm/place.h"
 #include "who_may.h"
 

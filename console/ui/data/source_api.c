@@ -1,4 +1,5 @@
 /* A source that polls droverd's API for segment images. */
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,7 +8,7 @@
 
 #include <jansson.h>
 
-#include "data/source_parts.h"
+#include "data/source.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/str.h"

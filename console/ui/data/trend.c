@@ -1,9 +1,9 @@
-#include "data/trend.h"
-#include "lib/util.h"
-
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "data/trend.h"
+#include "lib/util.h"
 
 /* A cell shows two steps, either side by side or as their mean. */
 #define STEPS_PER_CELL	2
@@ -256,4 +256,27 @@ trend_draw(const struct ui_trend *trend, enum node_metric metric,
 		    step_value(trend, metric, step),
 		    step_value(trend, metric, step + 1), top));
 	}
+}
+
+const struct metric node_metrics[NODE_METRICS] = {
+#define METRIC(name, unit, semantics, key, title, help)			\
+	{#name, title, help, offsetof(struct drover_node_row, name),	\
+	    UNIT_##unit, DROVER_SEMANTICS_##semantics},
+#include <drover/tables/metrics_node.def>
+#undef METRIC
+};
+
+double
+metric_value(const struct metric *metric, const void *row)
+{
+	double value;
+
+	memcpy(&value, (const char *)row + metric->offset, sizeof(value));
+	return value;
+}
+
+double
+metric_plus(double a, double b)
+{
+	return isnan(a) ? b : isnan(b) ? a : a + b;
 }

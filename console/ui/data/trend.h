@@ -8,10 +8,38 @@
 #define DROVER_UI_TREND_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
-#include "data/metrics.h"
+#include <drover/rows.h>
+
+#include "draw/format.h"
 #include "draw/grid.h"
+
+/* The node metrics from tables/metrics_*.def as an array. */
+enum node_metric {
+#define METRIC(name, unit, semantics, key, title, help)			\
+	NODE_METRIC_##name,
+#include <drover/tables/metrics_node.def>
+#undef METRIC
+	NODE_METRICS
+};
+
+struct metric {
+	const char		*name;
+	const char		*title;
+	const char		*help;
+	/* offset of the double in its row */
+	size_t			 offset;
+	enum unit		 unit;
+	enum drover_semantics	 semantics;
+};
+
+extern const struct metric node_metrics[NODE_METRICS];
+
+double	metric_value(const struct metric *metric, const void *row);
+/* Add two values, ignoring NaN. The result is NaN only if both are. */
+double	metric_plus(double a, double b);
 
 #define TREND_STEPS	64
 #define TREND_STEP_S	5

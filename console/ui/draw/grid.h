@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
 enum role {
 #define ROLE(NAME, ...)	ROLE_##NAME,
@@ -92,5 +93,24 @@ void	grid_find(struct grid *grid, int y, const char *text, enum role role);
 size_t	grid_line(const struct grid *grid, int y, char *text, size_t size);
 /* The buffer size that grid_line() needs for a grid of this width. */
 #define GRID_LINE_BYTES(width)	((size_t)(width) * 4 + 1)
+
+/*
+ * plain.c: Write screens as plain text, either whole or as changed lines only.
+ */
+
+/* The hashes of the lines in the previous screen. */
+struct plain {
+	uint64_t	*said;
+	int		 count;
+};
+
+/* Write all rows except trailing blank ones. */
+int	plain_write(const struct grid *grid, FILE *file);
+/* Write only the lines that were not in the previous screen. */
+int	plain_write_changes(struct plain *plain, const struct grid *grid,
+	    FILE *file);
+void	plain_release(struct plain *plain);
+/* Save a screen to a file. Returns 0 or a negative errno. */
+int	plain_dump(const struct grid *grid, const char *path);
 
 #endif

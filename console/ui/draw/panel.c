@@ -1,5 +1,3 @@
-#include "draw/panel.h"
-
 #include <math.h>
 
 #include "draw/canvas.h"

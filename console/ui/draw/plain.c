@@ -1,10 +1,9 @@
-#include "draw/plain.h"
-
 #include <errno.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "draw/grid.h"
 #include "text.h"
 
 int

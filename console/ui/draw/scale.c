@@ -1,6 +1,6 @@
-#include "draw/scale.h"
-
 #include <math.h>
+
+#include "draw/graph.h"
 
 /* Round up to 1, 2 or 5 times a power of ten. */
 static double

@@ -1,13 +1,9 @@
-#include "input/act.h"
-
 #include <stdio.h>
 #include <string.h>
 
-#include "input/verb_line.h"
-#include "state/list.h"
+#include "input/input.h"
 #include "state/past.h"
-#include "view/frame.h"
-#include "view/keys.h"
+#include "state/ui.h"
 #include "view/view.h"
 
 #define REDRAW_CODE	12	/* Ctrl-L */

@@ -1,14 +1,12 @@
 /*
  * The chooser for the sort column, and for the columns of the Nodes screen.
  */
-#include "input/act.h"
 
 #include <string.h>
 
-#include "state/list.h"
-#include "view/frame.h"
-#include "view/keys.h"
-#include "view/node_columns.h"
+#include "input/input.h"
+#include "state/ui.h"
+#include "view/nodes.h"
 #include "view/view.h"
 
 static void

@@ -1,18 +1,14 @@
-#include "input/command.h"
-#include "lib/str.h"
-
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
 #include "draw/theme.h"
-#include "input/settings.h"
-#include "input/verb_line.h"
-#include "input/words.h"
+#include "input/input.h"
+#include "lib/str.h"
 #include "option.h"
-#include "state/list.h"
-#include "view/node_columns.h"
+#include "state/ui.h"
+#include "view/nodes.h"
 #include "view/view.h"
 
 #define WORDS_MOST	64

@@ -1,15 +1,14 @@
 /* Tab completion for the ':' line. */
+
 #include <stdio.h>
 #include <string.h>
 
 #include "draw/theme.h"
-#include "input/command.h"
-#include "input/verb_line.h"
-#include "input/words.h"
+#include "input/input.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "option.h"
-#include "view/node_columns.h"
+#include "view/nodes.h"
 #include "view/view.h"
 
 #define COMPLETE_WORDS	64
@@ -45,7 +44,7 @@ offer_word(struct completion *completion, const char *word)
 static void
 offer_nodes(struct completion *completion, const struct model *model)
 {
-	MODEL_EACH(node, model, NODE)
+	ROW_EACH(node, model, NODE)
 		offer_word(completion, node->name);
 }
 

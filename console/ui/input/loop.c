@@ -1,7 +1,3 @@
-#include "input/loop.h"
-#include "lib/str.h"
-#include "lib/util.h"
-
 #include <errno.h>
 #include <limits.h>
 #include <poll.h>
@@ -15,11 +11,11 @@
 #include <unistd.h>
 
 #include "draw/term.h"
-#include "input/act.h"
+#include "input/input.h"
 #include "input/loop_parts.h"
-#include "input/settings.h"
-#include "state/begun.h"
-#include "view/frame.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "state/flow.h"
 #include "view/view.h"
 
 #define EXIT_GONE	1

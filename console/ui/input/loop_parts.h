@@ -10,7 +10,6 @@
 #include "data/source.h"
 #include "draw/format.h"
 #include "draw/grid.h"
-#include "draw/plain.h"
 #include "state/past.h"
 #include "state/ui.h"
 

@@ -2,6 +2,7 @@
  * Show a peer cluster by starting a second console, which connects to it with
  * the user's token for that cluster and has the terminal until it exits.
  */
+
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -12,10 +13,10 @@
 #include <unistd.h>
 
 #include "draw/term.h"
+#include "input/input.h"
 #include "input/loop_parts.h"
-#include "input/settings.h"
 #include "lib/spawn.h"
-#include "view/peer_rows.h"
+#include "view/nodes.h"
 
 #define SELF	"/proc/self/exe"
 

@@ -1,4 +1,5 @@
 /* drover(1), the interactive console. */
+
 #include <errno.h>
 #include <getopt.h>
 #include <langinfo.h>
@@ -10,10 +11,9 @@
 #include <sysexits.h>
 #include <unistd.h>
 
+#include "data/source.h"
 #include "draw/theme.h"
-#include "input/command.h"
-#include "input/loop.h"
-#include "input/settings.h"
+#include "input/input.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "view/view.h"

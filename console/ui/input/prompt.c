@@ -1,12 +1,10 @@
 /* Line editing and history for the prompt at the bottom of the screen. */
-#include "input/act.h"
-#include "lib/str.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "input/command.h"
-#include "input/verb_line.h"
+#include "input/input.h"
+#include "lib/str.h"
 #include "state/past.h"
 #include "text.h"
 #include "when.h"

@@ -1,6 +1,3 @@
-#include "input/settings.h"
-#include "lib/str.h"
-
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -10,8 +7,9 @@
 #include <unistd.h>
 
 #include "draw/theme.h"
-#include "input/command.h"
-#include "view/node_columns.h"
+#include "input/input.h"
+#include "lib/str.h"
+#include "view/nodes.h"
 #include "view/view.h"
 
 /* Build a path under an XDG directory, or under its default in $HOME. */

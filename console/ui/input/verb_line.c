@@ -1,22 +1,19 @@
-#include "input/verb_line.h"
-#include "lib/json_get.h"
-#include "lib/str.h"
-#include "lib/util.h"
-
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "call.h"
 #include "config/backend_kind.h"
-#include "id.h"
+#include "input/input.h"
+#include "lib/json_get.h"
+#include "lib/str.h"
+#include "lib/util.h"
 #include "state/command_table.h"
-#include "state/flow_verb.h"
+#include "state/flow.h"
 #include "state/roll.h"
-#include "status/backend_acts.h"
-#include "status/plans.h"
-#include "status/quorum.h"
 #include "status/sections.h"
+#include "status/status.h"
 #include "view/view.h"
 
 #define WORDS_MAX	64
@@ -155,7 +152,7 @@ verb_line_expand_all(struct ui *ui, const struct model *model)
 	    strcmp(json_get_text(act->body, "node"), "all") != 0)
 		return;
 	act->rest = json_array();
-	MODEL_EACH(row, model, BACKEND)
+	ROW_EACH(row, model, BACKEND)
 		if (backend_traits(row->kind)->manages_models)
 			json_array_append_new(act->rest,
 			    json_sprintf("%s/%s", row->node, row->name));

@@ -1,9 +1,9 @@
-#include "input/words.h"
-
 #include <errno.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
+
+#include "input/input.h"
 
 /*
  * Unquote one word and advance *at. Returns -EINVAL if a quote is not closed.

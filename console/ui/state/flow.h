@@ -36,6 +36,7 @@
 
 struct model;
 struct ui;
+struct verb_call;
 
 enum flow_state {
 	FLOW_NONE,
@@ -227,5 +228,23 @@ void	flow_add_object(struct ui *ui, const json_t *object);
  * Show a response as droverctl would. Returns false if the verb has no format.
  */
 bool	flow_add_printed(struct ui *ui, const json_t *answer);
+
+/* flow_verb.c: Run droverctl(8) verbs through the action dialog. */
+
+/*
+ * Start the dialog for a parsed verb. The contents of "call" are copied.
+ * Returns 0, or -EINVAL after setting the status message.
+ */
+int	flow_begin_verb(struct ui *ui, struct verb_call *call);
+/* Show the audit records that precede the given entry. */
+void	flow_ask_audit(struct ui *ui, int64_t before);
+
+/* Track the plan that the user last started, and report its outcome. */
+
+/* Remember the plan, if the completed action started one or rolled one back. */
+void	begun_keep(struct ui *ui, const struct flow_act *act,
+	    const json_t *answer);
+/* Report the plan's outcome if it has ended. Call this once per second. */
+void	begun_poll(struct ui *ui, const struct model *model);
 
 #endif

@@ -1,4 +1,5 @@
 /* Convert responses to the lines of an action's dialog. */
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -6,11 +7,11 @@
 
 #include "answer.h"
 #include "draw/format.h"
-#include "effect.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
+#include "list.h"
 #include "reply_detail.h"
 #include "state/flow.h"
 #include "state/ui.h"

@@ -1,14 +1,13 @@
-#include "lib/str.h"
-#include "state/flow_verb.h"
-
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "draw/format.h"
+#include "call.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "request.h"
-#include "state/flow.h"
+#include "state/ui.h"
 
 #define AUDIT_LIMIT	"200"	/* records per request */
 

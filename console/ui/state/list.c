@@ -1,10 +1,9 @@
-#include "state/list.h"
-
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/vec.h"
+#include "state/ui.h"
 
 void
 list_release(struct ui_list *list)

@@ -1,13 +1,11 @@
-#include "lib/util.h"
-#include "state/outlook_state.h"
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "detect/season.h"
-#include "list_rows.h"
-#include "list_usage.h"
+#include "lib/util.h"
+#include "list.h"
+#include "state/outlook_state.h"
 
 /* Refresh rarely, because the underlying series gain one row per hour. */
 #define AGAIN_TICKS	300

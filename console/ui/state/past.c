@@ -1,16 +1,15 @@
-#include "lib/str.h"
-#include "lib/util.h"
-#include "state/past.h"
-
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "asker.h"
-#include "data/source_parts.h"
+#include "data/source.h"
 #include "data/trend.h"
 #include "draw/format.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "state/past.h"
 #include "store/flight_reader.h"
 #include "store/replay.h"
 #include "when.h"
@@ -275,11 +274,11 @@ static void
 consider_model(const struct model *model, int64_t wall_ns, bool before,
     int64_t *found)
 {
-	MODEL_EACH(fault, model, FAULT) {
+	ROW_EACH(fault, model, FAULT) {
 		consider_time(fault->since, wall_ns, before, found);
 		consider_time(fault->ended, wall_ns, before, found);
 	}
-	MODEL_EACH(plan, model, PLAN) {
+	ROW_EACH(plan, model, PLAN) {
 		consider_time(plan->proposed, wall_ns, before, found);
 		consider_time(plan->decided, wall_ns, before, found);
 		consider_time(plan->started, wall_ns, before, found);

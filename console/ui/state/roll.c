@@ -1,11 +1,11 @@
-#include "lib/str.h"
-#include "state/roll.h"
-
 #include <stdio.h>
 #include <string.h>
 
+#include "call.h"
 #include "lib/json_get.h"
-#include "state/flow_verb.h"
+#include "lib/str.h"
+#include "state/flow.h"
+#include "state/roll.h"
 #include "state/ui.h"
 
 const struct drover_node_row *

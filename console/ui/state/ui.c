@@ -1,13 +1,11 @@
-#include "lib/str.h"
-#include "state/ui.h"
-
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "state/list.h"
+#include "lib/str.h"
+#include "state/ui.h"
 
 const char *const screen_names[SCREENS] = {
 #define SCREEN(NAME, name, title, key, help)	name,
@@ -219,7 +217,7 @@ ui_node(const struct ui *ui, const struct model *model)
 
 	if (ui->node[0] != '\0')
 		return model_node(model, ui->node);
-	MODEL_EACH(node, model, NODE) {
+	ROW_EACH(node, model, NODE) {
 		if (node->here)
 			return node;
 		if (first == NULL)

@@ -174,7 +174,7 @@ struct ui {
 
 	struct flow	 flow;		/* the action dialog */
 	struct roll	 roll;		/* the rolling drain */
-	int64_t		 begun;		/* tracked plan, or 0 (begun.h) */
+	int64_t		 begun;		/* tracked plan, or 0 */
 	const char	*no_acts;	/* why actions are disabled, or NULL */
 	const char	*visited;	/* name of the visited peer, or NULL */
 
@@ -220,5 +220,31 @@ void	ui_tick(struct ui *ui);
 extern const char *const screen_names[SCREENS];
 extern const char *const screen_titles[SCREENS];
 extern const char screen_keys[SCREENS];	/* 0 if the screen has no key */
+
+/*
+ * list.c: A list whose cursor stays on the same object as rows are added and
+ * removed.
+ */
+void	list_release(struct ui_list *list);
+/* Append an item. It is dropped if memory runs out. */
+void	list_add(struct ui_list *list, uint32_t kind, uint32_t index,
+	    uint64_t key);
+const struct item *list_here(const struct ui_list *list);
+
+/* Save the current order. list_rank() returns a key's index, or INT_MAX. */
+void	list_keep_order(struct ui_list *list);
+int	list_rank(const struct ui_list *list, uint64_t key);
+
+/*
+ * Restore the cursor and scroll position after the items were rebuilt. A cursor
+ * that the user has not moved goes to the first row, unless "stays" is set and
+ * its previous row is still on the first page.
+ */
+void	list_settle(struct ui_list *list, bool scrolls, bool stays);
+/* Unless the user has moved the cursor, reset it to the first row. */
+void	list_begin(struct ui_list *list);
+/* Move by a number of lines, and suspend re-sorting for a while. */
+void	list_move(struct ui_list *list, int lines, bool scrolls);
+void	list_go(struct ui_list *list, int line, bool scrolls);
 
 #endif

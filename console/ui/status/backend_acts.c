@@ -1,10 +1,9 @@
-#include "config/backend_kind.h"
-#include "status/backend_acts.h"
-
 #include <stdio.h>
 #include <string.h>
 
+#include "config/backend_kind.h"
 #include "lib/str.h"
+#include "status/status.h"
 
 bool
 backend_is_up(const struct drover_backend_row *backend)
@@ -74,7 +73,7 @@ backend_version_differs(const struct model *model,
 {
 	int lead = 0;
 
-	MODEL_EACH(row, model, BACKEND)
+	ROW_EACH(row, model, BACKEND)
 		if (row->kind == backend->kind && row->version[0] != '\0')
 			lead += strcmp(row->version, backend->version) ? -1 : 1;
 	/* Generic OpenAI-compatible servers may be unrelated products. */

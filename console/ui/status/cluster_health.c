@@ -1,7 +1,4 @@
-#include "status/cluster_health.h"
-
-#include "status/node_health.h"
-#include "status/plans.h"
+#include "status/status.h"
 
 bool
 fault_is_confirmed(const struct drover_fault_row *fault)
@@ -52,16 +49,16 @@ cluster_health_of(const struct model *model)
 	struct cluster_health health = {.severity = DROVER_SEVERITY_INFO,
 	    .plans = plans_waiting(model)};
 
-	MODEL_EACH(node, model, NODE)
+	ROW_EACH(node, model, NODE)
 		raise_severity(&health.severity, node_health_severity(node));
-	MODEL_EACH(fault, model, FAULT)
+	ROW_EACH(fault, model, FAULT)
 		if (fault_is_confirmed(fault))
 			raise_severity(&health.severity, fault->severity);
-	MODEL_EACH(process, model, PROCESS)
+	ROW_EACH(process, model, PROCESS)
 		if (process_is_ill(model, process) && (health.process == NULL ||
 		    process->state == DROVER_PROCESS_STATE_HUNG))
 			health.process = process;
-	MODEL_EACH(plan, model, PLAN)
+	ROW_EACH(plan, model, PLAN)
 		health.proposed += plan->state == DROVER_PLAN_STATE_PROPOSED &&
 		    plan->veto_until == 0;
 	if (model->serving.worst != NULL)

@@ -1,12 +1,11 @@
-#include "lib/util.h"
-#include "status/drain.h"
-
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "draw/format.h"
 #include "draw/sign.h"
+#include "lib/util.h"
+#include "status/status.h"
 
 unsigned int
 drain_state(const struct drover_node_row *node)

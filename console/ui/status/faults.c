@@ -1,8 +1,7 @@
-#include "status/faults.h"
-
 #include <string.h>
 
-#include "data/fault_metric.h"
+#include "data/foreseen.h"
+#include "status/status.h"
 
 bool
 fault_is_trouble(const struct drover_fault_row *row)
@@ -29,7 +28,7 @@ fault_of_prediction(const struct model *model,
 	    prediction->settled;
 	const struct drover_fault_row *found = NULL;
 
-	MODEL_EACH(row, model, FAULT)
+	ROW_EACH(row, model, FAULT)
 		if (strcmp(row->class, prediction->class) == 0 &&
 		    strcmp(row->target, prediction->target) == 0 &&
 		    strcmp(row->device, prediction->device) == 0 &&

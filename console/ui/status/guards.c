@@ -1,9 +1,8 @@
-#include "status/guards.h"
-
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "status/status.h"
 #include "text/guard_text.h"
 
 void

@@ -1,12 +1,11 @@
-#include "lib/str.h"
-#include "lib/util.h"
-#include "status/hurdles.h"
-
 #include <math.h>
 #include <stdio.h>
 
 #include "draw/format.h"
 #include "draw/sign.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "status/status.h"
 
 #define NEAR		80	/* percentage of a limit */
 
@@ -55,7 +54,7 @@ find_routes(const struct model *model, bool ejected, struct found *found)
 	char age[FORMAT_BYTES];
 	struct sign sign;
 
-	MODEL_EACH(row, model, ROUTE) {
+	ROW_EACH(row, model, ROUTE) {
 		if ((row->breaker == DROVER_BREAKER_CLOSED) != ejected ||
 		    (ejected && !row->ejected) ||
 		    serving_is_away(&model->serving, row->node))

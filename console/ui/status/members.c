@@ -1,12 +1,9 @@
-#include "lib/util.h"
-#include "status/members.h"
-
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "status/quorum.h"
-#include "status/node_health.h"
+#include "lib/util.h"
+#include "status/status.h"
 
 /* Certificates are renewed earlier, so less time left means a failure. */
 #define CERTIFICATE_LOW_S	(7 * 86400.0)

@@ -1,10 +1,8 @@
-#include "lib/util.h"
-#include "status/node_health.h"
-
 #include <stdio.h>
 
 #include "draw/format.h"
-#include "status/drain.h"
+#include "lib/util.h"
+#include "status/status.h"
 
 struct sign
 node_health_sign(const struct drover_node_row *node)

@@ -1,14 +1,12 @@
-#include "lib/str.h"
-#include "lib/util.h"
-#include "status/plans.h"
-
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "draw/format.h"
 #include "draw/sign.h"
-#include "status/guards.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "status/status.h"
 
 bool
 plan_is_manual(const struct drover_plan_row *plan)
@@ -19,7 +17,7 @@ plan_is_manual(const struct drover_plan_row *plan)
 const struct drover_plan_row *
 plan_find(const struct model *model, int64_t id)
 {
-	MODEL_EACH(row, model, PLAN)
+	ROW_EACH(row, model, PLAN)
 		if (row->id == id)
 			return row;
 	return NULL;
@@ -31,12 +29,12 @@ plan_of_fault(const struct model *model, int64_t fault)
 	const struct drover_plan_row *newest = NULL;
 
 	/* A plan that was made for another fault may cover this one. */
-	MODEL_EACH(one, model, FAULT)
+	ROW_EACH(one, model, FAULT)
 		if (one->id == fault && one->plan != 0)
 			newest = plan_find(model, one->plan);
 	if (newest != NULL)
 		return newest;
-	MODEL_EACH(row, model, PLAN)
+	ROW_EACH(row, model, PLAN)
 		if (row->fault == fault &&
 		    (newest == NULL || row->id > newest->id))
 			newest = row;
@@ -48,7 +46,7 @@ plan_of_node(const struct model *model, const char *node)
 {
 	const struct drover_plan_row *found = NULL;
 
-	MODEL_EACH(row, model, PLAN)
+	ROW_EACH(row, model, PLAN)
 		if (strcmp(row->node, node) == 0 &&
 		    row->state == DROVER_PLAN_STATE_PROPOSED &&
 		    (found == NULL || row->priority > found->priority))
@@ -61,7 +59,7 @@ plans_waiting(const struct model *model)
 {
 	int count = 0;
 
-	MODEL_EACH(row, model, PLAN)
+	ROW_EACH(row, model, PLAN)
 		count += plan_waits(row);
 	return count;
 }
@@ -69,7 +67,7 @@ plans_waiting(const struct model *model)
 const struct drover_fault_row *
 plan_fault(const struct model *model, const struct drover_plan_row *plan)
 {
-	MODEL_EACH(row, model, FAULT)
+	ROW_EACH(row, model, FAULT)
 		if (row->id == plan->fault)
 			return row;
 	return NULL;

@@ -1,6 +1,6 @@
-#include "status/quorum.h"
-
 #include <math.h>
+
+#include "status/status.h"
 
 unsigned int
 quorum_node_state(const struct model *model,
@@ -45,7 +45,7 @@ find_best_member(const struct model *model)
 {
 	const struct drover_member_row *best = NULL;
 
-	MODEL_EACH(member, model, MEMBER) {
+	ROW_EACH(member, model, MEMBER) {
 		if (!is_active(model, member))
 			continue;
 		if (quorum_is_here(model, member))
@@ -59,7 +59,7 @@ find_best_member(const struct model *model)
 static void
 count_members(const struct model *model, struct quorum *quorum)
 {
-	MODEL_EACH(member, model, MEMBER) {
+	ROW_EACH(member, model, MEMBER) {
 		quorum->members++;
 		if (member->role == DROVER_MEMBER_ROLE_REMOVED &&
 		    quorum_is_here(model, member))

@@ -1,4 +1,5 @@
 /* Add details about the target of an action to its dialog. */
+
 #include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -8,11 +9,7 @@
 #include "draw/format.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "status/backend_acts.h"
-#include "status/drain.h"
-#include "status/guards.h"
-#include "status/plans.h"
-#include "status/quorum.h"
+#include "status/status.h"
 #include "view/view.h"
 
 #define STEP_BYTES	256
@@ -25,7 +22,7 @@ find_hold(const struct model *model, const char *id)
 {
 	char text[32];
 
-	MODEL_EACH(hold, model, HOLD) {
+	ROW_EACH(hold, model, HOLD) {
 		snprintf(text, sizeof(text), "%lld", (long long)hold->id);
 		if (strcmp(text, id) == 0)
 			return hold;
@@ -188,7 +185,7 @@ is_reversible(const struct drover_plan_row *plan)
 static const struct drover_arm_row *
 find_statistics(const struct model *model, const struct drover_plan_row *plan)
 {
-	MODEL_EACH(arm, model, ARM)
+	ROW_EACH(arm, model, ARM)
 		if (strcmp(arm->class, plan->class) == 0 &&
 		    strcmp(arm->strategy, plan->strategy) == 0)
 			return arm;
@@ -292,7 +289,7 @@ add_voters(struct flow *flow, const struct model *model)
 	if (flow->state == FLOW_NONE || flow->act.verb != VERB_CLUSTER_REMOVE ||
 	    flow->act.count != 1 || quorum.voters == 0)
 		return;
-	MODEL_EACH(member, model, MEMBER) {
+	ROW_EACH(member, model, MEMBER) {
 		if (strcmp(member->name, flow->act.name) == 0)
 			votes = quorum_kind(model, member) ==
 			    DROVER_MEMBER_KIND_VOTER;

@@ -1,13 +1,9 @@
-#include "view/frame.h"
-
 #include <stdio.h>
 #include <string.h>
 
 #include "lib/util.h"
-#include "status/backend_acts.h"
-#include "status/plans.h"
+#include "status/status.h"
 #include "text.h"
-#include "view/keys.h"
 #include "view/view.h"
 
 #define FIRST_TABS_WIDTH	65	/* of the upper row, if there are two */

@@ -1,17 +1,15 @@
 /* The header of every screen, which has one or two rows. */
-#include "lib/util.h"
-#include "view/frame.h"
 
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "draw/sign.h"
+#include "lib/util.h"
 #include "state/past.h"
-#include "status/cluster_health.h"
-#include "status/drain.h"
-#include "status/quorum.h"
+#include "status/status.h"
 #include "text.h"
+#include "view/view.h"
 
 #define NARROW		60	/* below this width, omit the date */
 #define WIDE		100
@@ -39,7 +37,7 @@ compute_totals(const struct model *model)
 	    .cpu = NAN, .memory = NAN};
 	unsigned int state;
 
-	MODEL_EACH(node, model, NODE) {
+	ROW_EACH(node, model, NODE) {
 		sum.nodes++;
 		state = drain_state(node);
 		sum.by_state[state < STATES ? state : 0]++;
@@ -52,7 +50,7 @@ compute_totals(const struct model *model)
 		sum.memory = fmax(sum.memory, node->memory_used);
 	}
 	/* Count the rows, because a node that is down reports no totals. */
-	MODEL_EACH(backend, model, BACKEND) {
+	ROW_EACH(backend, model, BACKEND) {
 		sum.backends++;
 		sum.backends_asleep +=
 		    backend->state == DROVER_BACKEND_STATE_ASLEEP;

@@ -1,5 +1,3 @@
-#include "view/keys.h"
-
 #include <string.h>
 
 #include "view/view.h"

@@ -1,13 +1,11 @@
-#include "view/node_columns.h"
-
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "draw/sign.h"
-#include "status/drain.h"
-#include "status/node_health.h"
+#include "status/status.h"
 #include "text.h"
+#include "view/nodes.h"
 
 #define NUMBER_WIDTH	6
 #define TITLE_MOST	15

@@ -1,18 +1,11 @@
-#include "view/node_detail.h"
-
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "draw/format.h"
 #include "draw/sign.h"
-#include "status/backend_acts.h"
-#include "status/cluster_health.h"
-#include "status/drain.h"
-#include "status/faults.h"
-#include "status/plans.h"
-#include "status/quorum.h"
-#include "status/node_health.h"
+#include "status/status.h"
+#include "view/nodes.h"
 #include "view/view.h"
 
 #define FAULTS_MOST	4
@@ -77,7 +70,7 @@ collect_faults(const struct model *model, const char *node,
 {
 	int count = 0, i;
 
-	MODEL_EACH(row, model, FAULT) {
+	ROW_EACH(row, model, FAULT) {
 		if (strcmp(row->node, node) != 0 || fault_is_over(row))
 			continue;
 		for (i = count; i > 0 && fault_order(model, row,
@@ -155,7 +148,7 @@ put_predictions(const struct model *model, const char *node, struct rows *rows)
 {
 	char line[LINE_BYTES];
 
-	MODEL_EACH(row, model, PREDICTION) {
+	ROW_EACH(row, model, PREDICTION) {
 		if (row->outcome != DROVER_OUTCOME_OPEN ||
 		    strcmp(row->node, node) != 0)
 			continue;
@@ -173,7 +166,7 @@ put_processes(const struct model *model, const char *node, struct rows *rows)
 {
 	char line[LINE_BYTES];
 
-	MODEL_EACH(row, model, PROCESS) {
+	ROW_EACH(row, model, PROCESS) {
 		if (strcmp(row->node, node) != 0 || !process_is_ill(model, row))
 			continue;
 		snprintf(line, sizeof(line), "droverd process %s %s%s%s",
@@ -189,13 +182,13 @@ put_holds_and_notes(const struct model *model, const char *node,
 {
 	char line[DRAIN_LINE_BYTES];
 
-	MODEL_EACH(hold, model, HOLD) {
+	ROW_EACH(hold, model, HOLD) {
 		if (!hold_concerns(hold, node))
 			continue;
 		hold_line(hold, model->now_ns, line);
 		put_line(rows, ROLE_NOTICE, line);
 	}
-	MODEL_EACH(note, model, NOTE) {
+	ROW_EACH(note, model, NOTE) {
 		if (strcmp(note->object, node) != 0)
 			continue;
 		note_line(note, model->now_ns, line);

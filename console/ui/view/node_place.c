@@ -1,9 +1,10 @@
 /* Choose and lay out the columns of the Nodes screen. */
+
 #include <math.h>
 #include <string.h>
 
 #include "lib/util.h"
-#include "view/node_columns.h"
+#include "view/nodes.h"
 
 #define CURSOR_WIDTH	2
 #define TREND_MOST	32
@@ -68,7 +69,7 @@ columns_wanted(const struct ui *ui, int chosen[UI_COLUMNS])
 static bool
 some_node_drains(const struct model *model)
 {
-	MODEL_EACH(node, model, NODE)
+	ROW_EACH(node, model, NODE)
 		if (node->drain != DROVER_NODE_DRAIN_NONE)
 			return true;
 	return false;
@@ -96,7 +97,7 @@ is_missing(const struct model *model, int column)
 {
 	uint32_t slots = model->table[DROVER_TABLE_NODE].slots;
 
-	MODEL_EACH(node, model, NODE)
+	ROW_EACH(node, model, NODE)
 		if (has_value(node, column))
 			return false;
 	return slots > 0;

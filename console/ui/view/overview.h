@@ -2,7 +2,7 @@
 #ifndef DROVER_UI_OVERVIEW_H
 #define DROVER_UI_OVERVIEW_H
 
-#include "draw/panel.h"
+#include "draw/canvas.h"
 #include "view/view.h"
 
 /* The kinds of rows.  The comments say what the index of an item refers to. */

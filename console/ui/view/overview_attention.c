@@ -2,20 +2,15 @@
  * The "Needs attention" panel of the Overview screen.  Each entry says what is
  * wrong, which models are affected, and which key addresses it.
  */
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/str.h"
 #include "lib/util.h"
-#include "state/list.h"
-#include "status/backend_acts.h"
-#include "status/cluster_health.h"
-#include "status/drain.h"
-#include "status/faults.h"
-#include "status/node_health.h"
-#include "status/plans.h"
-#include "status/quorum.h"
+#include "state/ui.h"
+#include "status/status.h"
 #include "text.h"
 #include "view/overview.h"
 
@@ -108,7 +103,7 @@ add_faults(const struct model *model, bool lost, struct ui_list *list)
 	struct lookup reported = {0};
 
 	(void)lookup_begin(&reported, model->table[DROVER_TABLE_FAULT].slots);
-	MODEL_EACH(fault, model, FAULT) {
+	ROW_EACH(fault, model, FAULT) {
 		if (!fault_is_over(fault) &&
 		    fault->state != DROVER_FAULT_STATE_SUSPECTED &&
 		    strcmp(fault->class, "node.down") == 0)
@@ -118,7 +113,7 @@ add_faults(const struct model *model, bool lost, struct ui_list *list)
 			    DROVER_TABLE_FAULT, fault), (uint64_t)fault->id);
 	}
 	/* Without a leader, no fault is opened for a node that goes down. */
-	MODEL_EACH(node, model, NODE)
+	ROW_EACH(node, model, NODE)
 		if (!node_health_is_up(node) &&
 		    node_health_severity(node) > DROVER_SEVERITY_INFO &&
 		    lookup_find(&reported, model_node_hash(node->name)) ==
@@ -149,12 +144,12 @@ overview_attention_items(const struct model *model, const struct ui *ui,
 			add_item(list, OVERVIEW_OUTAGE, i,
 			    model->serving.models[i].key);
 	add_faults(model, lost, list);
-	MODEL_EACH(process, model, PROCESS)
+	ROW_EACH(process, model, PROCESS)
 		if (process_is_ill(model, process))
 			add_item(list, OVERVIEW_PROCESS, model_slot(model,
 			    DROVER_TABLE_PROCESS, process), text_hash(
 			    model_node_hash(process->node), process->name));
-	MODEL_EACH(plan, model, PLAN) {
+	ROW_EACH(plan, model, PLAN) {
 		if (!plan_waits(plan) && plan->state !=
 		    DROVER_PLAN_STATE_APPROVED)
 			continue;
@@ -283,7 +278,7 @@ select_cause(const struct model *model, const struct served *served,
 		    replica->backend);
 	snprintf(target, sizeof(target), "%s/%s", replica->node,
 	    replica->backend);
-	MODEL_EACH(plan, model, PLAN)
+	ROW_EACH(plan, model, PLAN)
 		if (plan_goes_on(plan) && (down ?
 		    strcmp(plan->class, "node.down") == 0 &&
 		    plan_fault(model, plan) != NULL &&
@@ -331,7 +326,7 @@ describe_affected(const struct model *model, const struct selection *about,
 	int count = 0, length = 0, pass, i;
 
 	for (pass = 0; pass < 2; pass++)
-		MODEL_EACH(row, model, MODEL) {
+		ROW_EACH(row, model, MODEL) {
 			if (strcmp(row->node, about->node->name) != 0 ||
 			    (about->backend != NULL &&
 			    strcmp(row->backend, about->backend->name) != 0))

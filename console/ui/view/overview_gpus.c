@@ -2,14 +2,15 @@
  * The GPU panel of the Overview screen.  A node without a GPU shows its CPU and
  * main memory instead.
  */
+
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/util.h"
-#include "state/list.h"
-#include "status/node_health.h"
+#include "state/ui.h"
+#include "status/status.h"
 #include "text.h"
 #include "view/overview.h"
 
@@ -87,7 +88,7 @@ overview_gpus_items(const struct model *model, int many, struct ui_list *list)
 	uint64_t key;
 
 	(void)lookup_begin(&equipped, model->table[DROVER_TABLE_DEVICE].slots);
-	MODEL_EACH(gpu, model, DEVICE) {
+	ROW_EACH(gpu, model, DEVICE) {
 		if (gpu->kind != DROVER_DEVICE_KIND_GPU)
 			continue;
 		key = model_node_hash(gpu->node);
@@ -95,7 +96,7 @@ overview_gpus_items(const struct model *model, int many, struct ui_list *list)
 		list_add(list, OVERVIEW_GPU, model_slot(model,
 		    DROVER_TABLE_DEVICE, gpu), text_hash(key, gpu->name));
 	}
-	MODEL_EACH(node, model, NODE) {
+	ROW_EACH(node, model, NODE) {
 		key = model_node_hash(node->name);
 		if (lookup_find(&equipped, key) == LOOKUP_NONE)
 			list_add(list, OVERVIEW_HOST, model_slot(model,

@@ -1,4 +1,5 @@
 /* The Models panel of the Overview screen: a grid of models by nodes. */
+
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -6,11 +7,11 @@
 
 #include "lib/str.h"
 #include "lib/util.h"
-#include "state/list.h"
-#include "status/node_health.h"
+#include "state/ui.h"
+#include "status/status.h"
 #include "text.h"
 #include "view/overview.h"
-#include "view/route_sheet.h"
+#include "view/table_view.h"
 
 #define NODES_MOST	48	/* with more nodes, replicas are counted */
 #define NODE_LEAST	3	/* limits of the width of a node's column */
@@ -89,7 +90,7 @@ collect_nodes(const struct model *model, struct model_grid *columns)
 {
 	int i, longest = 0;
 
-	MODEL_EACH(node, model, NODE) {
+	ROW_EACH(node, model, NODE) {
 		if (columns->count == NODES_MOST)
 			return columns->count = 0;
 		for (i = columns->count++; i > 0 && strverscmp(node->name,
@@ -150,7 +151,7 @@ draw_replicas(const struct model *model, const struct overview_list *list,
 			    row->node, &y, &x))
 				grid_glyph(grid, y, x, signs[state].role,
 				    signs[state].glyph);
-	MODEL_EACH(transfer, model, TRANSFER) {
+	ROW_EACH(transfer, model, TRANSFER) {
 		if (!serving_is_pulling(&model->serving, transfer) ||
 		    !locate_cell(model, list, columns, transfer->model,
 		    transfer->node, &y, &x))

@@ -1,10 +1,9 @@
-#include "view/peer_rows.h"
-
 #include <stdio.h>
 #include <string.h>
 
 #include "draw/format.h"
 #include "draw/sign.h"
+#include "view/nodes.h"
 
 /* Totals over all nodes that send requests to a peer. */
 struct total {
@@ -15,7 +14,7 @@ struct total {
 const struct drover_peer_row *
 peer_row_find(const struct model *model, const char *name)
 {
-	MODEL_EACH(row, model, PEER)
+	ROW_EACH(row, model, PEER)
 		if (strcmp(row->name, name) == 0)
 			return row;
 	return NULL;
@@ -33,7 +32,7 @@ peer_next(const struct model *model, const struct drover_peer_row *row)
 const struct drover_peer_row *
 peer_worst(const struct model *model, const struct drover_peer_row *peer)
 {
-	MODEL_EACH(row, model, PEER)
+	ROW_EACH(row, model, PEER)
 		if (strcmp(row->name, peer->name) == 0 &&
 		    row->state != DROVER_BACKEND_STATE_UP)
 			return row;
@@ -45,7 +44,7 @@ compute_totals(const struct model *model, const char *name)
 {
 	struct total total = { 0 };
 
-	MODEL_EACH(row, model, PEER) {
+	ROW_EACH(row, model, PEER) {
 		if (strcmp(row->name, name) != 0)
 			continue;
 		if (row->models > total.models)

@@ -1,10 +1,9 @@
-#include "lib/util.h"
-#include "view/request_sheet.h"
-
 #include <math.h>
 #include <stdio.h>
 
-#include "state/list.h"
+#include "lib/util.h"
+#include "state/ui.h"
+#include "view/table_view.h"
 
 #define FIRST		1e15	/* larger than any age in ms */
 

@@ -1,14 +1,12 @@
-#include "view/route_sheet.h"
-
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "state/list.h"
-#include "status/backend_acts.h"
-#include "status/hurdles.h"
+#include "state/ui.h"
+#include "status/status.h"
 #include "text.h"
+#include "view/table_view.h"
 
 enum route_column { ROUTE_BACKEND, ROUTE_BREAKER, ROUTE_SLOTS,
 	ROUTE_REQUESTS, ROUTE_TOKENS, ROUTE_TTFT, ROUTE_TTFT_90, ROUTE_TPOT,
@@ -265,7 +263,7 @@ route_items(const struct model *model, const struct served *served,
 {
 	int first = list->count;
 
-	MODEL_EACH(row, model, ROUTE)
+	ROW_EACH(row, model, ROUTE)
 		if (serving_find(&model->serving, row->model) == served)
 			list_add(list, kind, model_slot(model,
 			    DROVER_TABLE_ROUTE, row), text_hash(text_hash(

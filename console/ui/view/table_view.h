@@ -91,4 +91,43 @@ int	table_view_find(const struct table_view *sheet, const char *name);
 void	cell_value(struct table_cell *cell, double value, enum unit unit);
 void	cell_sign(struct table_cell *cell, struct sign sign, double order);
 
+/*
+ * request_sheet.c: The table of router requests, and helpers for showing a
+ * single request.
+ */
+extern const struct table_view request_sheet;
+
+bool	request_is_over(const struct drover_request_row *row);
+/* Return the time since the request arrived, in ms. */
+double	request_age(const struct drover_request_row *row, int64_t now_ns);
+/* Return the tokens per second after the first token, or NaN if unknown. */
+double	request_speed(const struct drover_request_row *row);
+
+/* Return the manual page for troubleshooting queued or failed requests. */
+const char *requests_page_of(const struct model *model);
+
+/* route_sheet.c: The table of a model's routes, with one row per backend. */
+extern const struct table_view route_sheet;
+
+/*
+ * Append a model's routes as items of the given kind. Unhealthy routes come
+ * first, then the rest by name.
+ */
+void	route_items(const struct model *model, const struct served *served,
+	    uint32_t kind, struct ui_list *list);
+/* Return true if the route is receiving no requests or fewer than normal. */
+bool	route_is_ill(const struct model *model,
+	    const struct drover_route_row *row);
+/* Draw a line that explains why the route is unhealthy, and since when. */
+void	route_draw_why(const struct model *model,
+	    const struct drover_route_row *row, struct grid *grid, int y);
+/* Fill a cell with the overall state of a model. */
+void	served_state(const struct served *served, struct table_cell *cell);
+/* Return the manual page for a model's problem. "served" may be NULL. */
+const char *served_page(const struct served *served);
+/* Fill a cell with a fraction such as "7/8". */
+void	cell_share(struct table_cell *cell, double part, double whole);
+/* Fill a cell with the usable and the total number of replicas. */
+void	cell_ready(struct table_cell *cell, const struct served *served);
+
 #endif

@@ -8,12 +8,38 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "data/model.h"
 #include "draw/grid.h"
 #include "state/ui.h"
-#include "view/keys.h"
 #include "view/table_view.h"
+
+/* The key bindings, defined in tables/keys.def. */
+enum key {
+#define KEY(NAME, keys, bar, screens, help, ...)	KEY_##NAME,
+#include <drover/tables/keys.def>
+#undef KEY
+	KEYS
+};
+
+struct key_entry {
+	const char	*keys;
+	const char	*bar;
+	const char	*screens;
+	const char	*help;
+	uint32_t	 codes[10];
+};
+
+extern const struct key_entry keys[KEYS];
+
+/* Return the binding of a key code on a screen, or KEYS if there is none. */
+enum key key_find(uint32_t code, enum screen screen);
+bool	key_on_screen(enum key key, enum screen screen);
+/* Return true if the key starts an action that changes the cluster. */
+bool	key_acts(enum key key);
+/* Return the screen that a key code selects, or SCREENS if there is none. */
+enum screen key_screen(uint32_t code);
 
 struct section;
 
@@ -164,5 +190,103 @@ void	flow_settle(struct ui *ui, const struct model *model);
 void	flow_draw(const struct ui *ui, struct grid *grid);
 /* Return the key hints for the dialog's current state. */
 const char *flow_hint(const struct ui *ui);
+
+/*
+ * frame.c: The frame around every screen: the header, the tabs and the bottom
+ * line.
+ */
+
+/* The screen widths at which all tab titles fit on two rows and on one. */
+#define FRAME_TABS_WRAP		80
+#define FRAME_TABS_WIDTH	160
+
+/* Return the row of the tabs.  A short screen has no totals line above them. */
+static inline int
+frame_tabs(const struct ui *ui)
+{
+	return ui->height < 12 ? 1 : 2;
+}
+
+/* Return the first row of the body.  The tabs may take two rows. */
+static inline int
+frame_top(const struct ui *ui)
+{
+	return frame_tabs(ui) + 1 + (ui->height >= 20 &&
+	    ui->width >= FRAME_TABS_WRAP && ui->width < FRAME_TABS_WIDTH);
+}
+
+/* Return the number of rows in the body. */
+static inline int
+frame_body(const struct ui *ui)
+{
+	return ui->height - frame_top(ui) - 1;
+}
+
+void	frame_draw(const struct ui *ui, const struct model *model,
+	    struct grid *grid);
+/* Draw the header with the cluster's health, leader and totals (head.c). */
+void	head_draw(const struct ui *ui, const struct model *model,
+	    struct grid *grid);
+/* Return the cursor column in the prompt, or -1 if no prompt is open. */
+int	frame_prompt_column(const struct ui *ui);
+/* Return the screen whose tab is at a position, or -1. */
+int	frame_tab_at(const struct ui *ui, const struct model *model, int y,
+	    int x);
+
+/*
+ * view_list.c: Helpers for screens that show a list of rows above a detail
+ * panel. Like the views, they do no I/O.
+ */
+#define VIEW_DETAIL_ROWS	6
+#define VIEW_WIDE		60	/* minimum width for all columns */
+
+typedef void	view_row(const struct model *model, const struct item *item,
+	    struct grid *grid, int y);
+
+/*
+ * Build the items from the rows of a table that match the filter, and sort
+ * them. "id" is the offset of the ID in a row.
+ */
+void	view_list_items(const struct model *model, const struct ui *ui,
+	    struct ui_list *list, enum drover_core_table table, size_t id,
+	    view_text *describe, int (*compare)(const void *, const void *,
+	    void *));
+/* Draw the rows from row y, or the text "nothing" if there are none. */
+void	view_list_draw(const struct model *model, const struct ui *ui,
+	    struct grid *grid, int y, view_row *draw, const char *nothing);
+/* Like view_list_draw(), for a table view whose headings go in row y. */
+void	view_sheet_draw(const struct model *model, const struct ui *ui,
+	    const struct table_view *sheet, struct grid *grid, int y,
+	    const char *nothing);
+/* The subject of a fault or a prediction, for view_list_subject(). */
+struct view_subject {
+	const char	*target, *device, *class, *text;
+};
+void	view_list_subject(const struct view_subject *subject, enum role role,
+	    struct grid *grid, int y, int x);
+/* If the list is empty, draw "nothing", or a hint if a filter is active. */
+void	view_list_nothing(const struct ui *ui, struct grid *grid, int y,
+	    const char *nothing);
+/* Highlight the search matches and the cursor in row y, after drawing it. */
+void	view_list_mark(const struct ui *ui, int line, struct grid *grid, int y);
+/* Return the height of the detail panel, or 0 if the screen is too short. */
+int	view_detail_rows(const struct ui *ui);
+/* Return the first row of the detail panel, or -1 if it is not shown. */
+int	view_list_detail(const struct ui *ui);
+/*
+ * Add the title of a section and its rows that match the filter.  The kind of
+ * each item is "section".  "node" is NULL on the Consensus screen.
+ */
+void	view_section_items(const struct model *model, const struct ui *ui,
+	    struct ui_list *list, uint32_t section,
+	    const struct drover_node_row *node);
+/* Fill in the selection for a row of a section. */
+void	view_section_about(const struct section *part,
+	    const struct model *model, const struct item *item,
+	    struct selection *selection);
+
+/* Select a model replica together with its backend. */
+void	view_copy_about(const struct model *model,
+	    const struct drover_model_row *copy, struct selection *selection);
 
 #endif

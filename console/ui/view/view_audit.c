@@ -1,4 +1,5 @@
 /* The Audit screen lists operator actions, and optionally drover's own. */
+
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,13 +9,11 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "reply_detail.h"
-#include "state/flow_verb.h"
-#include "state/list.h"
+#include "state/flow.h"
+#include "state/ui.h"
 #include "status/sections.h"
 #include "text.h"
-#include "view/frame.h"
 #include "view/view.h"
-#include "view/view_list.h"
 
 /* An item is an audit record or the trailing "older records" line. */
 enum kind { KIND_ROW, KIND_OLDER };
@@ -62,7 +61,7 @@ audit_items(const struct model *model, const struct ui *ui,
 {
 	char text[1024];
 
-	MODEL_EACH(row, model, AUDIT) {
+	ROW_EACH(row, model, AUDIT) {
 		row_text(row, text, sizeof(text));
 		/* Avoid the key 0, which means "the first row". */
 		if ((ui->audit_all || !is_automatic(row)) &&

@@ -3,19 +3,18 @@
  * resource of the cluster and its fullest nodes, and a graph of the selected
  * row.
  */
+
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "capacity.h"
 #include "draw/canvas.h"
-#include "draw/scale.h"
+#include "draw/graph.h"
 #include "lib/json_get.h"
-#include "state/list.h"
+#include "state/ui.h"
 #include "text.h"
-#include "view/frame.h"
 #include "view/view.h"
-#include "view/view_list.h"
 
 #define CURVE_LEAST	14	/* minimum body height for the graph */
 

@@ -1,8 +1,8 @@
 /* The column chooser, drawn as a box over a table. */
+
 #include <stdio.h>
 
-#include "view/frame.h"
-#include "view/node_columns.h"
+#include "view/nodes.h"
 #include "view/view.h"
 
 #define BOX_WIDTH	60

@@ -2,18 +2,16 @@
  * The Consensus screen shows the Raft members and the shared drains, holds and
  * notes, with details of the selected row at the bottom.
  */
+
 #include <stdio.h>
 #include <string.h>
 
 #include "lib/str.h"
-#include "state/list.h"
-#include "status/drain.h"
-#include "status/members.h"
+#include "state/ui.h"
 #include "status/sections.h"
+#include "status/status.h"
 #include "text.h"
-#include "view/frame.h"
 #include "view/view.h"
-#include "view/view_list.h"
 
 #define DETAIL_ROWS	MEMBER_ROWS
 

@@ -1,17 +1,16 @@
 /*
  * The Events screen lists events, newest first, with links to their runbooks.
  */
+
 #include <stdio.h>
 #include <string.h>
 
 #include "draw/sign.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "state/list.h"
+#include "state/ui.h"
 #include "text.h"
-#include "view/frame.h"
 #include "view/view.h"
-#include "view/view_list.h"
 
 static const struct {
 	const char	*kind;

@@ -1,19 +1,16 @@
 /* The Faults screen lists faults, most severe first. */
+
 #include <math.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "data/fault_metric.h"
+#include "data/foreseen.h"
 #include "detect/fault.h"
 #include "draw/sign.h"
-#include "state/list.h"
-#include "status/faults.h"
-#include "status/plans.h"
-#include "status/quorum.h"
-#include "view/frame.h"
+#include "state/ui.h"
+#include "status/status.h"
 #include "view/view.h"
-#include "view/view_list.h"
 
 static const char *
 class_help(const char *name)

@@ -1,14 +1,14 @@
 /* Draw the action dialog over the current screen. */
+
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "draw/canvas.h"
 #include "draw/format.h"
-#include "draw/panel.h"
 #include "lib/util.h"
 #include "text.h"
-#include "view/frame.h"
 #include "view/view.h"
 
 #define LABEL_WIDTH	11

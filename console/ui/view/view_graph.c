@@ -2,24 +2,21 @@
  * The Graphs screen shows curves with their min/max bands, forecasts, and
  * markers for faults, plans and predictions.
  */
+
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
-#include "data/forecast.h"
 #include "data/foreseen.h"
 #include "draw/canvas.h"
 #include "draw/graph.h"
-#include "draw/scale.h"
 #include "draw/sign.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "view/frame.h"
 #include "view/mark_row.h"
 #include "view/view.h"
-#include "view/view_list.h"
 
 #define LETTERS		"*ox+#@"
 #define LEGEND_HEAD	10	/* bytes kept from the start of a long name */

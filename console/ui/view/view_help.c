@@ -1,15 +1,13 @@
 /* The Help screen lists all keys and commands, generated from their tables. */
+
 #include <stdio.h>
 #include <string.h>
 
 #include "lib/str.h"
 #include "lib/util.h"
 #include "state/command_table.h"
-#include "state/list.h"
-#include "view/frame.h"
-#include "view/keys.h"
+#include "state/ui.h"
 #include "view/view.h"
-#include "view/view_list.h"
 
 #define INDENT		22
 

@@ -1,13 +1,11 @@
-#include "view/view_list.h"
-
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/util.h"
-#include "status/members.h"
 #include "status/sections.h"
+#include "status/status.h"
 #include "text.h"
-#include "view/frame.h"
+#include "view/view.h"
 
 int
 view_detail_rows(const struct ui *ui)

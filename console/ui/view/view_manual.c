@@ -1,13 +1,12 @@
 /* The Manual screen shows a manual page with links that can be followed. */
+
 #include <stdio.h>
 #include <string.h>
 
 #include "lib/str.h"
-#include "state/list.h"
+#include "state/ui.h"
 #include "text.h"
-#include "view/frame.h"
 #include "view/view.h"
-#include "view/view_list.h"
 
 static void
 manual_items(const struct model *model, const struct ui *ui,

@@ -2,18 +2,16 @@
  * The Model screen shows one model with its backends, its queue on each router,
  * and its active requests.
  */
+
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "lib/str.h"
-#include "state/list.h"
+#include "state/ui.h"
 #include "text.h"
-#include "view/frame.h"
-#include "view/request_sheet.h"
-#include "view/route_sheet.h"
+#include "view/table_view.h"
 #include "view/view.h"
-#include "view/view_list.h"
 
 enum kind { KIND_ROUTE, KIND_WHY, KIND_COPY, KIND_QUEUE, KIND_REQUEST,
 	KINDS };
@@ -124,7 +122,7 @@ add_copies(const struct model *model, const struct served *served,
 		return;
 	for (i = 0; i < list->count; i++)
 		lookup_put(&known, list->items[i].key, 0);
-	MODEL_EACH(row, model, MODEL) {
+	ROW_EACH(row, model, MODEL) {
 		if (!names_model(model, served, row->name))
 			continue;
 		key = text_hash(text_hash(TEXT_HASH_START, row->node),
@@ -140,7 +138,7 @@ static void
 add_queues(const struct model *model, const struct served *served,
     struct ui_list *list)
 {
-	MODEL_EACH(row, model, QUEUE)
+	ROW_EACH(row, model, QUEUE)
 		if (names_model(model, served, row->model))
 			list_add(list, KIND_QUEUE, model_slot(model,
 			    DROVER_TABLE_QUEUE, row),
@@ -151,7 +149,7 @@ static void
 add_requests(const struct model *model, const struct served *served,
     struct ui_list *list)
 {
-	MODEL_EACH(row, model, REQUEST)
+	ROW_EACH(row, model, REQUEST)
 		if (!request_is_over(row) && names_model(model, served,
 		    row->model))
 			list_add(list, KIND_REQUEST, model_slot(model,
@@ -379,7 +377,7 @@ static const struct drover_model_row *
 find_replica(const struct model *model, const struct served *served,
     const struct drover_backend_row *backend)
 {
-	MODEL_EACH(row, model, MODEL)
+	ROW_EACH(row, model, MODEL)
 		if (strcmp(row->node, backend->node) == 0 &&
 		    strcmp(row->backend, backend->name) == 0 &&
 		    names_model(model, served, row->name))

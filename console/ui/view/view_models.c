@@ -2,6 +2,7 @@
  * The Models screen lists each model of the cluster, the backends of the
  * selected model, and model transfers.
  */
+
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,12 +11,10 @@
 #include "draw/sign.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "state/list.h"
+#include "state/ui.h"
 #include "text.h"
-#include "view/frame.h"
-#include "view/route_sheet.h"
+#include "view/table_view.h"
 #include "view/view.h"
-#include "view/view_list.h"
 
 #define TRANSFERS_MOST	8
 /* after a transfer ends */
@@ -88,7 +87,7 @@ pick_transfers(const struct model *model, int most,
 	int count = 0, i;
 
 	most = most < TRANSFERS_MOST ? most : TRANSFERS_MOST;
-	MODEL_EACH(row, model, TRANSFER) {
+	ROW_EACH(row, model, TRANSFER) {
 		if (!is_running(row) && model->now_ns - row->ended > SHOWN_NS)
 			continue;
 		for (i = count; i > 0 && sorts_before(row, picked[i - 1]); i--)

@@ -1,4 +1,5 @@
 /* The Node screen shows everything known about one node, in sections. */
+
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -6,17 +7,12 @@
 #include "draw/sign.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "state/list.h"
-#include "status/drain.h"
-#include "status/faults.h"
+#include "state/ui.h"
 #include "status/sections.h"
-#include "status/node_health.h"
-#include "status/plans.h"
+#include "status/status.h"
 #include "text.h"
-#include "view/frame.h"
-#include "view/node_detail.h"
+#include "view/nodes.h"
 #include "view/view.h"
-#include "view/view_list.h"
 
 #define NAME_WIDTH	SECTION_NAME_WIDTH
 #define VALUE_WIDTH	10

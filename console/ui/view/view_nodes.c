@@ -1,6 +1,7 @@
 /*
  * The Nodes screen shows the node table, details of the selection and events.
  */
+
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,17 +9,11 @@
 
 #include "draw/sign.h"
 #include "lib/str.h"
-#include "state/list.h"
-#include "status/drain.h"
-#include "status/node_health.h"
-#include "status/plans.h"
+#include "state/ui.h"
+#include "status/status.h"
 #include "text.h"
-#include "view/frame.h"
-#include "view/node_columns.h"
-#include "view/node_detail.h"
-#include "view/peer_rows.h"
+#include "view/nodes.h"
 #include "view/view.h"
-#include "view/view_list.h"
 
 enum kind { KIND_NODE, KIND_BACKEND, KIND_MODEL, KIND_PEER };
 
@@ -108,7 +103,7 @@ collect_nodes(const struct model *model, const struct ui *ui,
 	char text[640];
 	uint64_t key;
 
-	MODEL_EACH(node, model, NODE) {
+	ROW_EACH(node, model, NODE) {
 		row_text(node, text, sizeof(text));
 		if (!text_contains(text, ui->filter[SCREEN_NODES]))
 			continue;
@@ -128,7 +123,7 @@ static void
 add_models(const struct model *model, struct ui_list *list,
     const struct drover_backend_row *backend, uint64_t key)
 {
-	MODEL_EACH(row, model, MODEL)
+	ROW_EACH(row, model, MODEL)
 		if (row->state == DROVER_MODEL_STATE_LOADED &&
 		    strcmp(row->backend, backend->name) == 0 &&
 		    strcmp(row->node, backend->node) == 0)
@@ -143,7 +138,7 @@ add_backends(const struct model *model, struct ui_list *list, const char *node,
 {
 	uint64_t key;
 
-	MODEL_EACH(row, model, BACKEND) {
+	ROW_EACH(row, model, BACKEND) {
 		if (strcmp(row->node, node) != 0)
 			continue;
 		key = text_hash(node_key, row->name);

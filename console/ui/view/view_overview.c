@@ -3,18 +3,18 @@
  * the replicas of each model and the load of each GPU. One cursor moves through
  * the rows of all panels.
  */
+
 #include <stdio.h>
 #include <string.h>
 
 #include "lib/str.h"
 #include "lib/util.h"
-#include "state/list.h"
-#include "status/plans.h"
+#include "state/ui.h"
+#include "status/status.h"
 #include "text.h"
-#include "view/frame.h"
 #include "view/overview.h"
-#include "view/route_sheet.h"
-#include "view/view_list.h"
+#include "view/table_view.h"
+#include "view/view.h"
 
 #define NARROW		72	/* below this width, only two panels fit */
 #define ONE_LINE_WIDTH	160	/* a problem and its impact fit on one line */

@@ -2,6 +2,7 @@
  * The Plan screen shows one plan: its reason and state, the progress of its
  * steps, the statistics of the candidate strategies, and its audit records.
  */
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,13 +11,10 @@
 #include "draw/format.h"
 #include "draw/sign.h"
 #include "lib/str.h"
-#include "state/list.h"
-#include "status/guards.h"
-#include "status/plans.h"
+#include "state/ui.h"
+#include "status/status.h"
 #include "text.h"
-#include "view/frame.h"
 #include "view/view.h"
-#include "view/view_list.h"
 
 enum line {
 	LINE_REASON,
@@ -47,7 +45,7 @@ static void
 add_arms(const struct model *model, const struct drover_plan_row *plan,
     struct ui_list *list)
 {
-	MODEL_EACH(arm, model, ARM)
+	ROW_EACH(arm, model, ARM)
 		if (strcmp(arm->class, plan->class) == 0)
 			add_line(list, LINE_ARM, model_slot(model,
 			    DROVER_TABLE_ARM, arm));
@@ -86,7 +84,7 @@ add_acts(const struct model *model, const struct drover_plan_row *plan,
 {
 	int first = list->count;
 
-	MODEL_EACH(act, model, AUDIT)
+	ROW_EACH(act, model, AUDIT)
 		if (is_about(act, plan->id))
 			add_line(list, LINE_ACT, model_slot(model,
 			    DROVER_TABLE_AUDIT, act));

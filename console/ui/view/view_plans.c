@@ -2,18 +2,16 @@
  * The Plans screen lists plans that await approval, then those that need
  * review, then running and finished ones.
  */
+
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "draw/format.h"
 #include "draw/sign.h"
-#include "state/list.h"
-#include "status/plans.h"
-#include "status/quorum.h"
-#include "view/frame.h"
+#include "state/ui.h"
+#include "status/status.h"
 #include "view/view.h"
-#include "view/view_list.h"
 
 static const struct drover_plan_row *
 plan_row(const struct model *model, const struct item *item)

@@ -2,19 +2,17 @@
  * The Predictions screen lists predictions, soonest first, with their outcomes
  * and the accuracy of their class.
  */
+
 #include <math.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "data/fault_metric.h"
+#include "data/foreseen.h"
 #include "draw/sign.h"
-#include "state/list.h"
-#include "status/faults.h"
-#include "status/quorum.h"
-#include "view/frame.h"
+#include "state/ui.h"
+#include "status/status.h"
 #include "view/view.h"
-#include "view/view_list.h"
 
 /* Extra rows in the detail panel, for a longer text and the timeline. */
 #define MORE_ROWS	3
@@ -31,7 +29,7 @@ prediction_row(const struct model *model, const struct item *item)
 static const struct drover_accuracy_row *
 accuracy_row(const struct model *model, const char *class)
 {
-	MODEL_EACH(row, model, ACCURACY)
+	ROW_EACH(row, model, ACCURACY)
 		if (strcmp(row->class, class) == 0)
 			return row;
 	return NULL;

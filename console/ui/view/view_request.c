@@ -1,15 +1,14 @@
 /* The Request screen shows the details of one request. */
+
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "lib/str.h"
-#include "state/list.h"
+#include "state/ui.h"
 #include "text.h"
-#include "view/frame.h"
-#include "view/request_sheet.h"
+#include "view/table_view.h"
 #include "view/view.h"
-#include "view/view_list.h"
 
 #define LABEL_WIDTH	12
 #define LINE_BYTES	320
@@ -29,7 +28,7 @@ static const char *const labels[LINES] = {
 static const struct drover_request_row *
 request_find(const struct model *model, const char *id)
 {
-	MODEL_EACH(row, model, REQUEST)
+	ROW_EACH(row, model, REQUEST)
 		if (strcmp(row->id, id) == 0)
 			return row;
 	return NULL;

@@ -2,15 +2,14 @@
  * The Requests screen shows what is delaying requests, followed by the waiting,
  * running and recently finished requests.
  */
+
 #include <stdio.h>
 
-#include "state/list.h"
-#include "status/hurdles.h"
+#include "state/ui.h"
+#include "status/status.h"
 #include "text.h"
-#include "view/frame.h"
-#include "view/request_sheet.h"
+#include "view/table_view.h"
 #include "view/view.h"
-#include "view/view_list.h"
 
 #define DETAIL_ROWS	4
 
@@ -48,7 +47,7 @@ requests_items(const struct model *model, const struct ui *ui,
 {
 	char text[640];
 
-	MODEL_EACH(row, model, REQUEST) {
+	ROW_EACH(row, model, REQUEST) {
 		if (ui->filter[SCREEN_REQUESTS][0] != '\0') {
 			row_text(row, text, sizeof(text));
 			if (!text_contains(text, ui->filter[SCREEN_REQUESTS]))

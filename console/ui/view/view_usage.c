@@ -1,10 +1,9 @@
 /* The Usage screen shows the table that "droverctl usage" prints. */
+
 #include "lib/str.h"
-#include "state/list.h"
+#include "state/ui.h"
 #include "text.h"
-#include "view/frame.h"
 #include "view/view.h"
-#include "view/view_list.h"
 
 /* The period and the headings precede the rows, and do not scroll. */
 #define HEAD_LINES	2

@@ -1,16 +1,13 @@
 /*
  * Check how droverctl prints previews, results, refusals, faults and settings.
  */
-#include "report.h"
+#include "perform.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "list.h"
-#include "list_plan.h"
-#include "perform.h"
-#include "refusal.h"
-#include "setting.h"
+#include "act.h"
 #include "tests/unit/suite.h"
 
 static char *output;

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "list_served.h"
+#include "list.h"
 #include "tests/unit/suite.h"
 
 static char output[4096];

@@ -1,11 +1,10 @@
 /* Check how droverctl formats API responses as tables and text. */
-#include "show.h"
+#include "answer.h"
 
 #include <locale.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "answer.h"
 #include "field.h"
 #include "tests/unit/suite.h"
 

@@ -1,5 +1,5 @@
 /* Check the console's keys and commands, without a terminal. */
-#include "input/act.h"
+#include "input/input.h"
 
 #include <locale.h>
 #include <stdio.h>
@@ -9,13 +9,11 @@
 
 #include "draw/theme.h"
 #include "fixture.h"
-#include "input/command.h"
-#include "input/settings.h"
 #include "stage.h"
-#include "state/list.h"
+#include "state/ui.h"
 #include "tests/unit/suite.h"
-#include "view/keys.h"
-#include "view/node_columns.h"
+#include "view/view.h"
+#include "view/nodes.h"
 
 static struct stage stage;
 

@@ -12,7 +12,7 @@
 #include "answers.h"
 #include "asked.h"
 #include "draw/key_code.h"
-#include "input/command.h"
+#include "input/input.h"
 #include "tests/unit/suite.h"
 
 static void

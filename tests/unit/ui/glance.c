@@ -8,8 +8,8 @@
 #include "answers.h"
 #include "cluster.h"
 #include "fixture.h"
-#include "input/command.h"
-#include "status/guards.h"
+#include "input/input.h"
+#include "status/status.h"
 #include "status/sections.h"
 #include "tests/unit/suite.h"
 

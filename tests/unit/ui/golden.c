@@ -11,9 +11,9 @@
 
 #include "answers.h"
 #include "cluster.h"
-#include "draw/plain.h"
+#include "draw/grid.h"
 #include "fixture.h"
-#include "input/command.h"
+#include "input/input.h"
 #include "outlook_answer.h"
 #include "stage.h"
 #include "tests/unit/suite.h"

@@ -5,10 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "data/forecast.h"
+#include "data/foreseen.h"
 #include "draw/canvas.h"
 #include "draw/graph.h"
-#include "draw/scale.h"
 #include "lib/hash.h"
 #include "tests/unit/suite.h"
 

@@ -7,10 +7,8 @@
 #include <string.h>
 
 #include "cluster.h"
-#include "input/command.h"
-#include "status/faults.h"
-#include "status/quorum.h"
-#include "status/node_health.h"
+#include "input/input.h"
+#include "status/status.h"
 #include "tests/unit/suite.h"
 
 #define SECOND_NS	INT64_C(1000000000)

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "data/forecast.h"
 #include "data/foreseen.h"
 #include "fixture.h"
 #include "outlook_answer.h"

@@ -9,9 +9,9 @@
 #include <string.h>
 
 #include "asked.h"
-#include "draw/plain.h"
+#include "draw/grid.h"
 #include "fixture.h"
-#include "input/act.h"
+#include "input/input.h"
 #include "lib/util.h"
 #include "tests/unit/suite.h"
 

@@ -6,8 +6,8 @@
 #include "answers.h"
 #include "fixture.h"
 #include "stage.h"
-#include "state/begun.h"
-#include "status/plans.h"
+#include "state/flow.h"
+#include "status/status.h"
 #include "tests/unit/suite.h"
 
 #define WOULD_BE_DONE	ANSWER_PREVIEWED "\"would\":{\"number\":1000,"	\

@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "data/lookup.h"
-#include "data/rates.h"
-#include "input/command.h"
+#include "data/serving.h"
+#include "input/input.h"
 #include "stage.h"
-#include "status/hurdles.h"
+#include "status/status.h"
 #include "tests/unit/suite.h"
 
 #define SECOND_NS	INT64_C(1000000000)

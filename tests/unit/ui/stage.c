@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "fixture_served.h"
-#include "input/act.h"
-#include "view/node_columns.h"
+#include "input/input.h"
+#include "view/nodes.h"
 
 static void
 add_rows(struct model *model)

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "input/command.h"
+#include "input/input.h"
 #include "stage.h"
 #include "tests/unit/suite.h"
 

@@ -1,5 +1,5 @@
 /* Check that command lines are split into words with shell-style quoting. */
-#include "input/words.h"
+#include "input/input.h"
 
 #include <errno.h>
 #include <stdio.h>

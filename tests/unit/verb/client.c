@@ -15,7 +15,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "place.h"
 #include "tests/unit/suite.h"
 #include "tls_server.h"
 

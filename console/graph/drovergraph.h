@@ -1,0 +1,113 @@
+/* The parts of drovergraph(1). */
+#ifndef DROVER_DROVERGRAPH_H
+#define DROVER_DROVERGRAPH_H
+
+#include <limits.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include "data/model.h"
+#include "draw/graph.h"
+
+/*
+ * options.c: Command-line parsing for drovergraph. The options are defined in
+ * tables/options_drovergraph.def.
+ */
+enum graph_exit {
+#define EXIT(NAME, status, help)	GRAPH_EXIT_##NAME = (status),
+#include <drover/tables/exits_drovergraph.def>
+#undef EXIT
+};
+
+enum graph_output { OUTPUT_TERMINAL, OUTPUT_PICTURE, OUTPUT_CSV,
+	OUTPUT_JSON, OUTPUT_LIST, OUTPUT_REPORT, OUTPUT_HELP,
+	OUTPUT_VERSION };
+
+struct graph_options {
+	enum graph_output	 output;
+	const char		*directory;	/* from -d, or NULL */
+	const char		*node;
+	const char		*start;
+	const char		*end;
+	const char		*file;
+	const char		*title;
+	const char		*glyphs;
+	bool			 svg;
+	int			 width;		/* 0 if not given */
+	int			 height;
+	int64_t			 step_s;
+	/* number of metric arguments */
+	int			 count;
+	char			**metrics;
+};
+
+/* Parse the command line. Returns 0, or prints an error and returns -EINVAL. */
+int	graph_options_parse(struct graph_options *options, int argc,
+	    char **argv);
+void	graph_options_usage(FILE *stream);
+/* Return the enum glyph_mode that --glyphs names, or -1. */
+int	options_glyphs(const struct graph_options *options);
+
+/*
+ * Convert --start and --end to Unix times. They use the "AT-STYLE TIME
+ * SPECIFICATION" of rrdtool(1) and are interpreted in UTC. Returns 0, or prints
+ * an error and returns -EINVAL.
+ */
+int	options_span(const struct graph_options *options, int64_t *start_s,
+	    int64_t *end_s);
+
+/* place.c: Locate the recorded history and list its contents. */
+struct graph_place {
+	/* holds the segments and the history */
+	char		directory[PATH_MAX];
+	char		node[64];		/* empty if no node was found */
+	/* current state, for fault and plan marks */
+	struct model	model;
+};
+
+/*
+ * Locate the history of a node. "wanted" and "node" are the arguments of -d and
+ * -n; either may be NULL. Returns 0, or prints an error and returns an exit
+ * status.
+ */
+int	graph_place_open(struct graph_place *place, const char *wanted,
+	    const char *node);
+/* Load the curves of a graph, from other nodes if necessary. */
+void	place_load(const struct graph_place *place, struct graph *graph);
+void	place_close(struct graph_place *place);
+/* Print a line "NODE OBJECT METRIC..." for each RRD file. */
+int	place_list(const struct graph_place *place, FILE *stream);
+
+/*
+ * page.c: Text output: a single graph, or a report on the main metrics of a
+ * node.
+ */
+
+/* Return the number of data columns that fit in --width or the terminal. */
+int	page_columns(const struct graph_options *options,
+	    const struct graph *graph);
+/* Print a graph of loaded curves. Returns 0 or an exit status. */
+int	page_graph(const struct graph_options *options,
+	    const struct graph_place *place, const struct graph *graph);
+int	page_report(const struct graph_options *options,
+	    const struct graph_place *place, int64_t start_s, int64_t end_s);
+
+/* picture.c: Render a graph as a PNG or SVG image with librrd. */
+
+/*
+ * Write an image of the graph. It shows each curve with its min/max band and
+ * forecast, and marks the faults and plans in its time range. Returns 0, or
+ * prints an error and returns an exit status.
+ */
+int	picture_make(const struct graph_options *options,
+	    const struct graph_place *place, const struct graph *graph);
+
+/* values.c: Export the values of a graph as CSV or JSON. */
+
+/* Print the time (ISO 8601), then the mean, min and max of each curve. */
+void	values_csv(const struct graph *graph, FILE *stream);
+/* Print the graph as JSON. Returns 0, -ENOMEM or -EIO. */
+int	values_json(const struct graph *graph, FILE *stream);
+
+#endif

@@ -1,0 +1,301 @@
+/*
+ * Derive the status of nodes, faults, plans and the cluster from the model, for
+ * several screens. These functions do no I/O.
+ */
+#ifndef DROVER_UI_STATUS_H
+#define DROVER_UI_STATUS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "data/model.h"
+#include "draw/format.h"
+#include "draw/grid.h"
+#include "draw/sign.h"
+#include "text/fault_order.h"
+
+/*
+ * node_health.c: Summarize the health of a node, and rank nodes by their need
+ * for attention.
+ */
+#define STANDING_LINE_BYTES	288
+
+/*
+ * Return the node's state, or its drain state if it was taken out of service.
+ */
+struct sign node_health_sign(const struct drover_node_row *node);
+/*
+ * Return the worst enum drover_severity of the node's open faults and its
+ * state. A drained node may be down without raising the severity.
+ */
+unsigned int node_health_severity(const struct drover_node_row *node);
+/* Compare like strcmp(). The node that most needs attention sorts first. */
+int	node_health_compare(const struct drover_node_row *a,
+	    const struct drover_node_row *b);
+/* Return true if the node is reachable, whether or not it is drained. */
+bool	node_health_is_up(const struct drover_node_row *node);
+/* Format "down since 00:05, 7m04s: REASON", or "" if the node is up. */
+void	node_health_line(const struct drover_node_row *node, int64_t now_ns,
+	    char line[STANDING_LINE_BYTES]);
+
+/*
+ * cluster_health.c: The overall health of the cluster, shown in the first line
+ * of every screen.
+ */
+struct cluster_health {
+	/* The worst severity of all nodes, faults, processes and models. */
+	unsigned int			 severity;
+	/* plans waiting for an operator */
+	int				 plans;
+	/* number of those that await approval, not a review */
+	int				 proposed;
+	/* A drover process that is hung or keeps exiting, or NULL. */
+	const struct drover_process_row	*process;
+	/* that process is the only problem */
+	bool				 hidden;
+};
+
+struct cluster_health cluster_health_of(const struct model *model);
+/* Return true for a fault that is open or under repair, and not silenced. */
+bool	fault_is_confirmed(const struct drover_fault_row *fault);
+/* Return true if droverd has unexpectedly stopped updating the data. */
+bool	cluster_is_stale(const struct model *model);
+/* Return true if the process is hung or in backoff, and its node is up. */
+bool	process_is_ill(const struct model *model,
+	    const struct drover_process_row *process);
+/* Describe the problem of such a process, as in "hangs" or "keeps exiting". */
+const char *process_trouble(const struct drover_process_row *process);
+
+/*
+ * drain.c: Format the operator actions that apply to a node: its drain, holds
+ * and notes.
+ */
+#define DRAIN_LINE_BYTES	512
+
+/*
+ * Return the enum drover_node_state to display. A drained node is shown as such
+ * unless it is down.
+ */
+unsigned int drain_state(const struct drover_node_row *node);
+/* Return the name of the drain state, or "" if the node is in service. */
+const char *drain_word(const struct drover_node_row *node);
+/*
+ * Format a drain as "draining by alice since 10:02 (until 10:30): new kernel -
+ * in flight 3", or as "" if the node is in service. Times on another day
+ * include the date.
+ */
+void	drain_line(const struct drover_node_row *node, int64_t now_ns,
+	    char line[DRAIN_LINE_BYTES]);
+
+/*
+ * Return true if the hold covers the node, an object on it such as "n1/ollama",
+ * or the whole cluster.
+ */
+bool	hold_concerns(const struct drover_hold_row *hold, const char *node);
+/* Format a hold as "hold 17, pause of n1 by alice until 12:00: firmware". */
+void	hold_line(const struct drover_hold_row *hold, int64_t now_ns,
+	    char line[DRAIN_LINE_BYTES]);
+/* Format a note as "note 18 on n1 by bob, 10:02: the text". */
+void	note_line(const struct drover_note_row *note, int64_t now_ns,
+	    char line[DRAIN_LINE_BYTES]);
+
+/*
+ * backend_acts.c: Determine which actions a backend supports, from what its
+ * node reports.
+ */
+
+/* These predicates return false for NULL, which means no selection. */
+bool	backend_is_up(const struct drover_backend_row *backend);
+/* Return true if drover knows how to restart the backend. */
+bool	backend_restarts(const struct drover_backend_row *backend);
+/* Say how the backend is restarted, as in "systemctl restart ollama". */
+#define BACKEND_METHOD_BYTES	128
+void	backend_method(const struct model *model,
+	    const struct drover_backend_row *backend,
+	    char text[BACKEND_METHOD_BYTES]);
+/* Return true if the backend can load and unload models on request. */
+bool	backend_loads(const struct drover_backend_row *backend);
+bool	copy_is_loaded(const struct drover_model_row *copy);
+/*
+ * Return true unless a majority of the backends of this kind run its version.
+ */
+bool	backend_version_differs(const struct model *model,
+	    const struct drover_backend_row *backend);
+
+/*
+ * faults.c: Fault queries shared by several screens. These functions do no I/O.
+ */
+
+/* Return true if the fault is active and more severe than "info". */
+bool	fault_is_trouble(const struct drover_fault_row *row);
+/* Return the next active anomaly on a node or its backends. Start with NULL. */
+const struct drover_fault_row *fault_next_unusual(const struct model *model,
+	    const char *node, const struct drover_fault_row *row);
+/* Return the fault that corresponds to a prediction, or NULL. */
+const struct drover_fault_row *fault_of_prediction(const struct model *model,
+	    const struct drover_prediction_row *prediction);
+/* Compare two faults with fault_set_order(), looking up causes in the model. */
+int	fault_order(const struct model *model, const struct drover_fault_row *a,
+	    const struct drover_fault_row *b);
+
+/*
+ * plans.c: Plan queries shared by several screens. These functions do no I/O.
+ */
+
+/*
+ * Return true if the plan was requested by an operator, not caused by a fault.
+ */
+bool	plan_is_manual(const struct drover_plan_row *plan);
+const struct drover_plan_row *plan_find(const struct model *model, int64_t id);
+/* Return the plan that covers a fault, or else its newest plan, or NULL. */
+const struct drover_plan_row *plan_of_fault(const struct model *model,
+	    int64_t fault);
+/* Return the node's highest-priority plan that awaits approval, or NULL. */
+const struct drover_plan_row *plan_of_node(const struct model *model,
+	    const char *node);
+/* Return the number of plans that are waiting for an operator. */
+int	plans_waiting(const struct model *model);
+const struct drover_fault_row *plan_fault(const struct model *model,
+	    const struct drover_plan_row *plan);
+/*
+ * Collect the steps in order, except cancelled undo steps. Returns the count.
+ */
+#define PLAN_STEPS_MOST	32
+int	plan_steps(const struct model *model,
+	    const struct drover_plan_row *plan,
+	    const struct drover_step_row *steps[PLAN_STEPS_MOST]);
+/* Format a step as "OPERATION TARGET ARGUMENT: RESULT". */
+void	step_text(const struct drover_step_row *step, char *text, size_t size);
+/* Return true if the state allows the event: "APPROVE", "REJECT" or "BACK". */
+bool	plan_takes(const struct drover_plan_row *plan, const char *event);
+/* Return true if the plan can be stopped or has steps that can be undone. */
+bool	plan_goes_back(const struct model *model,
+	    const struct drover_plan_row *plan);
+/*
+ * Describe the running requests that the steps would interrupt. Returns false
+ * if no step stops a backend, or if the node is drained first.
+ */
+#define PLAN_CUTS_BYTES	192
+bool	plan_cuts(const struct model *model,
+	    const struct drover_step_row *const *steps, int count,
+	    char text[PLAN_CUTS_BYTES]);
+/* Format the state and decision, as in "running; approved by alice 5s ago". */
+void	plan_decision(const struct drover_plan_row *plan, int64_t now_ns,
+	    char *text, size_t size);
+/* Return true if the plan is waiting for an operator. */
+bool	plan_waits(const struct drover_plan_row *plan);
+/* Return true if the plan has not finished. */
+bool	plan_goes_on(const struct drover_plan_row *plan);
+/* Describe a plan's progress, as in "starts in 37s unless rejected". */
+void	plan_phrase(const struct drover_plan_row *plan, int64_t now_ns,
+	    char *text, size_t size);
+/* Return whether the plan's impact column names any model. */
+bool	plan_has_impact(const struct drover_plan_row *plan);
+
+/*
+ * guards.c: Explain in plain words why a guard (see tables/guards.def) blocks a
+ * plan.
+ */
+#define GUARD_PHRASE_BYTES	128
+
+/* Format a denial, for example "hold 7 is in force (G10 hold)". */
+void	guard_phrase(const char *guard, int64_t have, int64_t need,
+	    char text[GUARD_PHRASE_BYTES]);
+/*
+ * Format the first item of a plan's "guards" column. Older daemons publish raw
+ * numbers there, which are converted to a sentence. Returns the next item, or
+ * NULL.
+ */
+const char *guard_next(const char *guards, char text[GUARD_PHRASE_BYTES]);
+
+/*
+ * hurdles.c: List what is currently delaying requests, worst first: open
+ * breakers, queues, keys near their limits, and ejected backends.
+ */
+#define HURDLES_MOST	16
+#define HURDLE_BYTES	416
+
+struct hurdle {
+	char		text[HURDLE_BYTES];
+	enum role	role;
+	enum glyph	glyph;
+};
+
+/* Fill in up to "most" entries and return the total number found. */
+int	hurdles_find(const struct model *model, int most,
+	    struct hurdle hurdles[HURDLES_MOST]);
+/* Explain a route's state, as in "open since 00:11, 1m05s: no connection". */
+void	route_why(const struct drover_route_row *row, int64_t now_ns,
+	    char *text, size_t size);
+
+/*
+ * quorum.c: Derive the leader and the quorum from the member table. The last
+ * reports of nodes that are down or suspect are ignored.
+ */
+struct quorum {
+	const char	*cluster;	/* cluster name, or "" */
+	const char	*leader;	/* "" if no leader is known */
+	int64_t		 term;
+	int		 members;	/* rows in the member table */
+	int		 voters;	/* total voters; 0 if unknown */
+	int		 reachable;	/* reachable voters */
+	int		 needed;	/* voters needed for a quorum */
+	bool		 removed;	/* this node has been removed */
+};
+
+/* Compute the quorum. The strings in the result point into the model. */
+struct quorum quorum_of(const struct model *model);
+/*
+ * Return the text for an empty list of faults, predictions or plans. Only the
+ * leader creates them, so without a leader return a warning in place of the
+ * given text.
+ */
+const char *quorum_none(const struct model *model, const char *none);
+/* Return true if there is a leader and a quorum, so that changes can commit. */
+bool	quorum_decides(const struct quorum *quorum);
+/* Return true if too few voters are reachable to elect a leader. */
+bool	quorum_is_lost(const struct quorum *quorum);
+/* Return the enum drover_node_state of the member's node. */
+unsigned int quorum_node_state(const struct model *model,
+	    const struct drover_member_row *member);
+/* Return true if the member is the node that the data comes from. */
+bool	quorum_is_here(const struct model *model,
+	    const struct drover_member_row *member);
+/* Return the enum drover_member_kind, from the node table if possible. */
+unsigned int quorum_kind(const struct model *model,
+	    const struct drover_member_row *member);
+
+/*
+ * members.c: Show the Raft members on the Consensus screen: the text cells of
+ * their rows, and the details of the selected member.
+ */
+#define MEMBER_ROWS	8	/* rows used by member_draw() */
+
+/* Return the member's Raft role, or its node state if it is down or suspect. */
+struct sign member_sign(const struct model *model,
+	    const struct drover_member_row *member);
+/* Return true if the member needs attention. */
+bool	member_is_ill(const struct model *model,
+	    const struct drover_member_row *member);
+
+/* Format the number of unapplied entries, unless the node is down. */
+void	member_lag(const struct model *model, const void *row,
+	    char text[FORMAT_BYTES], enum role *role);
+/* Show whether the member's state hash matches ours: "same" or "DIFFERS". */
+void	member_chain(const struct model *model, const void *row,
+	    char text[FORMAT_BYTES], enum role *role);
+/* Format the round-trip time to the member, or "here" for the local node. */
+void	member_link(const struct model *model, const void *row,
+	    char text[FORMAT_BYTES], enum role *role);
+/* Format the remaining lifetime of the member's certificate. */
+void	member_certificate(const struct model *model, const void *row,
+	    char text[FORMAT_BYTES], enum role *role);
+
+/* Draw one row with the leader and the state of the quorum. */
+void	member_quorum_draw(const struct model *model, struct grid *grid, int y);
+void	member_draw(const struct model *model,
+	    const struct drover_member_row *member, struct grid *grid,
+	    int y);
+
+#endif
