@@ -107,6 +107,11 @@ start_hosts()
 	receiver=http://127.0.0.1:$(cat "$root/port")
 }
 
+n1_routes()
+{
+	on n1 "curl -sf localhost:11435/api/generate -d '$request'"
+}
+
 check_upgrade()
 {
 	local pid
@@ -115,8 +120,7 @@ check_upgrade()
 	on n1 './drover-*/install'
 	[ "$(on n1 "readlink /proc/$pid/exe")" = /opt/drover/sbin/droverd ] ||
 	    fail "the supervisor did not switch to the new program"
-	await "a response after the upgrade" \
-	    on n1 "curl -sf localhost:11435/api/generate -d '$request'"
+	await "a response after the upgrade" n1_routes
 }
 
 inside()
@@ -131,7 +135,8 @@ inside()
 	step 3 n1
 	token=$(grep -o 'drover1\.[^ ]*' "$root/step.log")
 	step 4 n2
-	await "n1 to see the model of n2" on n1 'droverctl models | grep llama3'
+	# The routers need a moment after the join, which a person gives them.
+	await "n1 to reach the model of n2" n1_routes
 	step 5 n1
 	grep -q '"done":true' "$root/step.log" || fail "no response in step 5"
 	grep -qi test "$root/alerts.log" || fail "no test alert"
