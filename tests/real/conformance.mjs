@@ -173,10 +173,17 @@ const changingCalls = {
 	"list without them": async () => (await ollama.list()).models
 		.sort(byName).map(({ name }) => name),
 };
+// A router that already knows of the first pull tries to copy the model from
+// that node, and reports that server.mjs has no store to copy from.
+const withoutCopy = async function* (stream) {
+	for await (const part of stream)
+		if (!part.status?.startsWith("cannot pull from the cluster: "))
+			yield part;
+};
 const registryCalls = {
 	"pull": () => ollama.pull({ model: "pulled" }),
-	"pull, streamed": async () => collect(await ollama.pull({
-		model: "pulled", stream: true })),
+	"pull, streamed": async () => collect(withoutCopy(await ollama.pull({
+		model: "pulled", stream: true }))),
 	"pull of what is nowhere": () => ollama.pull({ model: "missing" }),
 	"pull of what is nowhere, streamed": async () => collect(
 		await ollama.pull({ model: "missing", stream: true })),
