@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "api/act.h"
-#include "api/body.h"
+#include "api/exchange.h"
 #include "api/pass.h"
 #include "api/resources.h"
 #include "api/rights.h"

@@ -15,6 +15,7 @@
 #include "api/fields.h"
 #include "rules/apply.h"
 #include "rules/digest.h"
+#include "rules/row.h"
 #include "schedule/alias_list.h"
 #include "tls/token.h"
 
@@ -89,5 +90,18 @@ void	act_open_cluster(struct act *act, json_t *body);
  * authority but no log entry.
  */
 bool	act_begins_again(const struct act *act);
+
+/* cluster.c: join tokens and certificates for the nodes of a cluster. */
+
+/*
+ * Replace "secret" with the complete join token, unless there is no cluster
+ * yet.  Returns REPLY_OK, or a refusal with a one-line message in "detail".
+ */
+enum reply cluster_word(const struct api_exchange *exchange,
+	    char secret[TOKEN_BYTES], char detail[FIELDS_DETAIL_BYTES]);
+
+/* Sign a PEM certificate request, and respond as api_join() describes. */
+void	cluster_certify(struct api_exchange *exchange,
+	    const struct row_node *node, const char *request);
 
 #endif

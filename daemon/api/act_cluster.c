@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "api/act.h"
-#include "api/body.h"
+#include "api/exchange.h"
 #include "api/resources.h"
 #include "api/server.h"
 #include "lib/str.h"

@@ -7,7 +7,6 @@
 #include <sys/random.h>
 
 #include "api/act.h"
-#include "api/cluster.h"
 #include "api/server.h"
 #include "lib/clock.h"
 #include "lib/str.h"

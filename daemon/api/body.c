@@ -1,4 +1,4 @@
-#include "api/body.h"
+#include "api/exchange.h"
 
 #include <stdio.h>
 

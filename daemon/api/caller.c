@@ -3,7 +3,7 @@
 
 #include <openssl/crypto.h>
 
-#include "api/caller.h"
+#include "api/rights.h"
 #include "lib/str.h"
 #include "rules/digest.h"
 

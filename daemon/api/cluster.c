@@ -1,4 +1,4 @@
-#include "api/cluster.h"
+#include "api/act.h"
 #include "lib/str.h"
 
 #include <errno.h>
@@ -9,8 +9,7 @@
 #include <openssl/crypto.h>
 #include <openssl/x509.h>
 
-#include "api/body.h"
-#include "api/caller.h"
+#include "api/exchange.h"
 #include "api/pass.h"
 #include "api/resources.h"
 #include "api/rights.h"

@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/serve.h"
 #include "api/server.h"
 
 #define HEAD_BYTES	512

@@ -6,7 +6,6 @@
 #include <sys/random.h>
 
 #include "api/exchange.h"
-#include "api/perform.h"
 #include "api/server.h"
 #include "rules/digest.h"
 

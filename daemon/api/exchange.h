@@ -70,4 +70,13 @@ void	exchange_relay(struct api_exchange *exchange,
 /* Generate a request ID if there is none.  Returns 0 or -EIO. */
 int	exchange_make_id(struct api_exchange *exchange);
 
+/* body.c: parse request bodies, which must be JSON objects with unique keys. */
+
+/*
+ * Return the body as an object, empty if there is no body, for the caller to
+ * json_decref().  Returns NULL after refusing the request, which frees the
+ * exchange.
+ */
+json_t	*body_object(struct api_exchange *exchange);
+
 #endif

@@ -11,7 +11,6 @@
 #include "api/pass.h"
 #include "api/resources.h"
 #include "api/server.h"
-#include "api/trace.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "store/history.h"

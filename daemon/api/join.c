@@ -10,9 +10,8 @@
 #include <openssl/crypto.h>
 #include <openssl/x509.h>
 
-#include "api/body.h"
-#include "api/cluster.h"
-#include "api/perform.h"
+#include "api/exchange.h"
+#include "api/act.h"
 #include "api/resources.h"
 #include "api/server.h"
 #include "lib/str.h"

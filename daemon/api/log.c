@@ -6,7 +6,6 @@
 #include "api/pass.h"
 #include "api/resources.h"
 #include "api/server.h"
-#include "api/trace.h"
 #include "lib/json_get.h"
 
 #define CURSOR_BYTES	512

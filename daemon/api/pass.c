@@ -4,11 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/relay.h"
 #include "api/resources.h"
-#include "api/serve.h"
 #include "api/server.h"
-#include "api/shared_json.h"
 
 #define CALLER_PATH	"/api/v1/cluster/caller"
 

@@ -7,7 +7,7 @@
  *	anyone else                   none
  *
  * The group counts only if it has access to the socket.  A TLS peer is known
- * only by its address until it presents a token; see caller.h.
+ * only by its address until it presents a token; see rights.h.
  */
 #ifndef DROVER_API_PEER_H
 #define DROVER_API_PEER_H

@@ -1,4 +1,3 @@
-#include "api/perform.h"
 #include "lib/str.h"
 
 #include <errno.h>
@@ -7,7 +6,6 @@
 #include <string.h>
 
 #include "api/rights.h"
-#include "api/serve.h"
 #include "api/server.h"
 
 void

@@ -1,4 +1,4 @@
-#include "api/relay.h"
+#include "api/pass.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/body.h"
+#include "api/exchange.h"
 #include "api/resources.h"
 #include "api/server.h"
 

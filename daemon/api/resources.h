@@ -10,10 +10,14 @@
 #define DROVER_API_RESOURCES_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include <jansson.h>
 
+#include "api/exchange.h"
 #include "api/route.h"
+#include "lib/json_writer.h"
+#include "rules/model.h"
 
 struct api_exchange;
 struct cluster_state;
@@ -49,5 +53,49 @@ json_t	*resource_alias_rows(struct api_exchange *exchange,
  * days, and respond.  Takes ownership of the body (usage.c).
  */
 void	resource_keys_reply(struct api_exchange *exchange, json_t *body);
+
+/*
+ * trace.c: looks up older requests in this node's access log; see
+ * drover-access-log(7).  The log is read in the thread pool.
+ */
+
+/* Get the name of this node, or "" if it is unknown. */
+void	trace_own_node(struct api_exchange *exchange,
+	    char node[ENTRY_NAME_MAX + 1]);
+/* Respond with the request that the path names, or with a refusal. */
+void	trace_find(struct api_exchange *exchange);
+
+/*
+ * Return an allocated copy of the last log line for id, or NULL.  Safe to call
+ * from any thread.
+ */
+char	*trace_line(const char *path, const char *id);
+
+/*
+ * shared_json.c: formats shared state rows as JSON, with keywords for
+ * enumerated fields.
+ */
+
+/*
+ * Append a row as an object, which the caller must close.  Secret hashes are
+ * omitted.  Cluster times are in ms, as stored.
+ */
+void	shared_add_row(struct json_writer *text, enum row_table table,
+	    const void *row);
+/* Append a member that holds a wall-clock time in ns. */
+void	shared_add_wall(struct json_writer *text, const char *name,
+	    int64_t wall_ms);
+/* Get the provider's local fault.  Returns false if there is none. */
+bool	shared_local_fault(const struct api_exchange *exchange,
+	    struct row_fault *fault);
+/*
+ * Add a member with the rows of the table that fits() accepts, or all rows if
+ * fits is NULL.  The fault table includes the local fault, and for that table
+ * model may be NULL.
+ */
+void	shared_add_table(struct api_exchange *exchange,
+	    struct json_writer *text, const struct cluster_state *model,
+	    const char *member, enum row_table table,
+	    bool (*fits)(const struct api_exchange *exchange, const void *row));
 
 #endif

@@ -1,7 +1,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/caller.h"
 #include "api/rights.h"
 #include "api/server.h"
 #include "lib/str.h"

@@ -1,9 +1,6 @@
-#include "api/caller.h"
 #include "api/pass.h"
 #include "api/rights.h"
-#include "api/serve.h"
 #include "api/server.h"
-#include "api/session.h"
 
 static const struct cluster_state *
 model_of(const struct api_exchange *exchange, enum reply *why,

@@ -5,7 +5,6 @@
 #include "api/pass.h"
 #include "api/resources.h"
 #include "api/server.h"
-#include "api/trace.h"
 #include "lib/util.h"
 #include "schedule/model_name.h"
 

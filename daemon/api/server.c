@@ -10,7 +10,6 @@
 
 #include "api/server.h"
 #include "lib/str.h"
-#include "api/session.h"
 
 #define BACKLOG			1024
 /* File descriptors reserved for the rest of the process. */

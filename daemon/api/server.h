@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <sys/types.h>
 #include <sys/un.h>
+
 #include <uv.h>
 
 #include "api/api.h"
@@ -14,6 +15,7 @@
 #include "api/request.h"
 #include "api/view.h"
 #include "http/httpd.h"
+#include "rules/reply.h"
 
 #define API_SUN_BYTES	sizeof(((struct sockaddr_un *)0)->sun_path)
 
@@ -146,5 +148,45 @@ void	connection_pause(struct api_connection *connection, uint64_t ms,
 char	*exchange_body(enum reply reply, const char *detail, json_t *body,
 	    const struct json_writer *more, size_t *length);
 void	exchange_free(struct api_exchange *exchange);
+
+/* serve.c: route, authenticate, authorize and forward complete requests. */
+
+/* Serve a request. exchange->peer holds the connection's peer; see peer.h. */
+void	serve(struct api_exchange *exchange);
+/*
+ * Continue serving a request after authentication.  If "reply" is REPLY_OK,
+ * exchange->peer is the caller.  Otherwise "reply" and "detail" give the reason
+ * for the failure.
+ */
+void	serve_caller(struct api_exchange *exchange, enum reply reply,
+	    const char *detail);
+
+/*
+ * session.c: login sessions for browsers, which should not store account
+ * tokens.  A session secret stands in for its token on the issuing node for
+ * API_SESSION_S.  It has only the token's current rights, and ends when the
+ * process exits.
+ */
+/*
+ * Before authentication, replace a session secret with its token, or for
+ * auth/login read the token from the body.  Returns false after refusing the
+ * request.
+ */
+bool	session_resolve(struct api_exchange *exchange);
+void	sessions_free(struct api *api);
+
+/* perform.c: serves requests from other nodes; see api_perform() in api.h. */
+
+/*
+ * Serve a request without a connection, for exchange->peer and exchange->node.
+ * Takes ownership of the exchange and responds as api_perform() does.
+ */
+void	perform(struct api *api, struct api_exchange *exchange,
+	    void (*done)(void *context, const void *bytes, size_t length),
+	    void *context);
+/* Send the response to a request from perform().  Takes ownership of "body". */
+void	perform_respond(struct api_exchange *exchange,
+	    const struct reply_row *row, const char *type, void *body,
+	    size_t length);
 
 #endif

@@ -1,5 +1,3 @@
-#include "api/session.h"
-
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,7 +5,7 @@
 
 #include <openssl/crypto.h>
 
-#include "api/body.h"
+#include "api/exchange.h"
 #include "api/resources.h"
 #include "api/server.h"
 #include "lib/json_get.h"

@@ -5,7 +5,6 @@
 
 #include "api/resources.h"
 #include "api/server.h"
-#include "api/shared_json.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
 #include "rules/prediction.h"

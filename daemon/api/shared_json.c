@@ -1,4 +1,4 @@
-#include "api/shared_json.h"
+#include "api/resources.h"
 
 #include <math.h>
 #include <stdlib.h>

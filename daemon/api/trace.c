@@ -1,4 +1,4 @@
-#include "api/trace.h"
+#include "api/resources.h"
 #include "lib/str.h"
 #include "lib/util.h"
 

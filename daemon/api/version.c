@@ -4,7 +4,7 @@
  */
 #include <stdio.h>
 
-#include "api/caller.h"
+#include "api/rights.h"
 #include "api/pass.h"
 #include "api/resources.h"
 #include "api/server.h"

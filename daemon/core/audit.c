@@ -1,4 +1,3 @@
-#include "core/audit.h"
 #include "lib/str.h"
 
 #include <inttypes.h>

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "core/core.h"
-#include "core/endpoint.h"
 #include "core/provider.h"
 #include "join/settle.h"
 #include "lib/clock.h"

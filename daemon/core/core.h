@@ -8,39 +8,40 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+
 #include <uv.h>
 
 #include "api/api.h"
+#include "api/peer.h"
 #include "collect/host.h"
 #include "collect/sample.h"
 #include "config/config.h"
-#include "core/audit.h"
-#include "core/sample/backends.h"
 #include "core/cluster/cluster.h"
-#include "core/sample/conditions.h"
-#include "core/serving/copies.h"
-#include "core/state/leader_tasks.h"
-#include "core/heal/availability.h"
+#include "core/faults/anomalies.h"
 #include "core/faults/faults.h"
-#include "core/publish/feed.h"
-#include "core/sample/gpu_reader.h"
-#include "core/sample/log_reader.h"
+#include "core/faults/reconcile.h"
+#include "core/heal/availability.h"
 #include "core/heal/healer.h"
+#include "core/heal/step_route.h"
 #include "core/optimize/placer.h"
 #include "core/optimize/tuner.h"
-#include "core/publish/dropped_rows.h"
-#include "core/sample/processes.h"
+#include "core/publish/feed.h"
 #include "core/publish/publish.h"
+#include "core/publish/report.h"
+#include "core/sample/backends.h"
+#include "core/sample/conditions.h"
+#include "core/sample/gpu_reader.h"
+#include "core/sample/log_reader.h"
+#include "core/sample/processes.h"
+#include "core/sample/router_reader.h"
+#include "core/serving/copies.h"
+#include "core/serving/shares.h"
+#include "core/state/leader_tasks.h"
 #include "core/state/reload.h"
 #include "core/state/replicas.h"
-#include "core/publish/report.h"
-#include "core/sample/router_reader.h"
 #include "core/state/shared.h"
-#include "core/serving/shares.h"
-#include "core/heal/step_route.h"
-#include "core/faults/anomalies.h"
-#include "core/faults/reconcile.h"
 #include "process/child.h"
+#include "rules/kind.h"
 
 /* The parts of core.seg to update.  Each level includes the previous ones. */
 enum show_reach {
@@ -243,5 +244,46 @@ int64_t	show_send(struct core *core);
  */
 int	show_name_nodes(struct core *core);
 void	show_all(struct core *core, int error);
+
+/*
+ * audit.c: queues audit records for actions that affect only this node.  The
+ * leader writes them to the cluster's audit log, so they wait while there is no
+ * leader.
+ */
+
+/* The maximum text size of a log entry. */
+#define AUDIT_TEXT_BYTES	1025
+
+struct audit_act;
+
+/*
+ * Queue a record of an action that does not change the shared state. peer is
+ * NULL if drover itself acted. text is a single line.
+ */
+void	audit_add(struct core *core, enum entry_kind kind,
+	    const struct peer *peer, const char *text);
+/* Submit the queued records.  Call once per tick. */
+void	audit_flush(struct core *core);
+void	audit_free(struct core *core);
+
+/*
+ * endpoint.c: the endpoints of the management API: a UNIX socket in the runtime
+ * directory, and TLS at api.listen.
+ */
+
+/* Start serving.  A failure is reported, and the node continues without it. */
+void	endpoint_start(struct core *core);
+/*
+ * Move the TLS listener to the address in a configuration that is about to
+ * become active.  Returns 0, or a negative errno with a one-line message in
+ * "detail" and the listener unchanged.
+ */
+int	endpoint_move(struct core *core, const struct config *config,
+	    char detail[TLS_DETAIL_BYTES]);
+/*
+ * Reload the certificate, which may have changed on disk or in the
+ * configuration.  If listening failed earlier, try again.
+ */
+void	endpoint_renew(struct core *core);
 
 #endif

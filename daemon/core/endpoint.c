@@ -3,7 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "core/endpoint.h"
+#include "core/core.h"
 #include "core/provider.h"
 #include "lib/str.h"
 #include "process/grant.h"

@@ -9,9 +9,9 @@
 
 #include "config/backend_kind.h"
 #include "core/core.h"
-#include "core/heal/evidence.h"
+#include "core/heal/step_route.h"
 #include "core/notify/notify.h"
-#include "core/sample/router_progress.h"
+#include "core/sample/router_reader.h"
 
 static int64_t
 now_ms(const struct core *core)

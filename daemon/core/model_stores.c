@@ -10,7 +10,7 @@
 #include "config/backend_kind.h"
 #include "core/core.h"
 #include "core/faults/spawn.h"
-#include "core/sample/scrubber.h"
+#include "core/sample/scrub.h"
 #include "lib/str.h"
 #include "schedule/model_name.h"
 

@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "core/core.h"
-#include "core/heal/repair.h"
-#include "core/sample/router_rows.h"
+#include "core/heal/policies.h"
+#include "core/sample/router_reader.h"
 #include "core/sample/rows.h"
-#include "core/serving/wanted.h"
+#include "core/serving/service.h"
 #include "core/state/shared_rows.h"
 #include "core/publish/summary.h"
 #include "core/sample/reclaimable.h"

@@ -3,12 +3,10 @@
 #include <string.h>
 
 #include "core/core.h"
-#include "core/heal/healer_ask.h"
+#include "core/heal/healer.h"
 #include "core/heal/impact.h"
-#include "core/heal/plan_preview.h"
 #include "core/notify/notify.h"
 #include "core/provider.h"
-#include "core/serving/names.h"
 #include "core/serving/serving.h"
 #include "core/state/shared.h"
 #include "process/log.h"

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "cluster/membership.h"
-#include "core/cluster/quorum_fault.h"
+#include "core/cluster/cluster.h"
 #include "core/core.h"
 #include "core/provider.h"
 #include "core/publish/row_text.h"

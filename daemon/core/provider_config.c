@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/audit.h"
 #include "core/core.h"
 #include "core/provider.h"
 #include "lib/json_writer.h"

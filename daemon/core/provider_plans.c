@@ -6,7 +6,7 @@
 
 #include "core/core.h"
 #include "core/heal/impact.h"
-#include "core/heal/planner_inputs.h"
+#include "core/heal/healer.h"
 #include "core/heal/policies.h"
 #include "core/provider.h"
 #include "detect/fault.h"

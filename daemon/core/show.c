@@ -7,10 +7,9 @@
 
 #include <drover/rows.h>
 
-#include "core/cluster/quorum_fault.h"
+#include "core/cluster/cluster.h"
 #include "core/core.h"
-#include "core/heal/fault_rows.h"
-#include "core/heal/plan_rows.h"
+#include "core/heal/healer.h"
 #include "core/state/shared_rows.h"
 #include "lib/clock.h"
 #include "process/log.h"

@@ -8,7 +8,7 @@
 
 #include "core/core.h"
 #include "core/publish/summary.h"
-#include "core/sample/interrupted.h"
+#include "core/sample/router_reader.h"
 #include "lib/clock.h"
 
 /*

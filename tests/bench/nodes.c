@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "cluster/links.h"
-#include "core/publish/hello.h"
+#include "core/publish/peers.h"
 #include "core/cluster/cluster.h"
 #include "core/publish/report.h"
 #include "core/sample/rows.h"

@@ -14,7 +14,7 @@
 
 #include <drover/rows.h>
 
-#include "core/publish/merge.h"
+#include "core/publish/publish.h"
 #include "core/publish/report.h"
 #include "lib/clock.h"
 #include "router/catalog/catalog.h"

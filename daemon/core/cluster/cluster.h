@@ -31,11 +31,11 @@
 #ifndef DROVER_CORE_CLUSTER_H
 #define DROVER_CORE_CLUSTER_H
 
+#include <net/if.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#include <net/if.h>
 #include <uv.h>
 
 #include "api/api.h"
@@ -44,6 +44,7 @@
 #include "cluster/suspicion.h"
 #include "core/heal/healer.h"
 #include "core/publish/peers.h"
+#include "rules/model.h"
 #include "tls/identity.h"
 
 struct api;
@@ -526,5 +527,21 @@ void	cluster_address(struct cluster *cluster, char *address, size_t size);
 /* Get the address to listen on, or "" if this node does not listen. */
 void	cluster_listen(const struct cluster *cluster, char *address,
 	    size_t size);
+
+/*
+ * quorum_fault.c: the fault quorum.lost.  Without a quorum nothing can be
+ * committed, so each node derives this fault from its own connections and never
+ * stores it.
+ */
+
+/*
+ * A fault's ID is the index of its log entry.  The first entry is never a
+ * fault, so this ID is free.
+ */
+#define QUORUM_FAULT_ID	1
+
+/* Fill in the fault and return true if this node has lost the quorum. */
+bool	quorum_fault_get(const struct cluster *cluster,
+	    struct row_fault *fault);
 
 #endif

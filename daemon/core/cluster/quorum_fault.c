@@ -1,4 +1,4 @@
-#include "core/cluster/quorum_fault.h"
+#include "core/cluster/cluster.h"
 
 #include <stdio.h>
 

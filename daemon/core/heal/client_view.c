@@ -1,4 +1,4 @@
-#include "core/heal/client_view.h"
+#include "core/heal/healer.h"
 
 #include <math.h>
 #include <string.h>

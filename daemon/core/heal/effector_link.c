@@ -1,4 +1,4 @@
-#include "core/heal/effector_link.h"
+#include "core/heal/step_route.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-#include "core/heal/evidence.h"
+#include "core/heal/step_route.h"
 
 #include <math.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "core/heal/fault_rows.h"
+#include "core/heal/healer.h"
 
 #include <inttypes.h>
 #include <math.h>

@@ -11,7 +11,7 @@
 
 #include "core/heal/healer_parts.h"
 #include "core/heal/policies.h"
-#include "core/heal/stored.h"
+#include "core/heal/impact.h"
 #include "core/publish/wording.h"
 #include "core/state/shared.h"
 #include "lib/time_scale.h"

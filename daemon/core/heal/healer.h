@@ -20,18 +20,45 @@
 #define DROVER_CORE_HEALER_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include <jansson.h>
+#include <uv.h>
 
 #include "config/config.h"
-#include "core/heal/pager.h"
+#include "core/faults/reconcile.h"
+#include "core/heal/verify.h"
+#include "core/publish/publish.h"
 #include "core/serving/service.h"
 #include "core/state/shared.h"
-#include "core/heal/verify.h"
-#include "core/faults/reconcile.h"
 #include "effector/message.h"
 #include "plan/planner.h"
+#include "rules/model.h"
+
+/*
+ * pager.c: runs the healing.notify command when an operator is needed: once for
+ * each plan that awaits a decision or its release, and once each time a fault
+ * is escalated.  Notifications are repeated after a restart, because a
+ * duplicate is better than none.  drover-plans(7) lists the environment
+ * variables.
+ */
+#define PAGER_TOLD_MAX		256
+
+struct pager {
+	uv_loop_t	*loop;
+	struct pager_record {
+		int64_t	 id;		/* 0 if unused */
+		int64_t	 open_ms;	/* when the fault opened */
+	}		 told[PAGER_TOLD_MAX];	/* ring buffer */
+	size_t		 at;
+	/* A failure to run the command was logged. */
+	bool		 complained;
+};
+
+/* Run the command, unless it is "", for each new plan or fault. */
+void	pager_notify(struct pager *pager, const char *command,
+	    const struct cluster_state *model);
 
 #define HEALER_HEARD_MAX	64
 #define HEALER_STARTS_MAX	256
@@ -185,5 +212,93 @@ void	healer_capture_input(struct healer *healer,
 	    const struct planner_case *asked);
 void	healer_save_input(struct healer *healer, int64_t plan);
 void	healer_drop_input(struct healer *healer);
+
+/*
+ * client_view.c: count the client requests that fail after a plan has acted,
+ * using the routers of all nodes.  A request that succeeds on a retry does not
+ * count as failed.
+ */
+
+/*
+ * Sum the routers' counters for the models that a plan affects.  The sums are
+ * zero if client requests say nothing about the plan's success.  Call from the
+ * core's loop.
+ */
+struct verify_clients client_view_count(const struct healer *healer,
+	    const struct cluster_state *model, const struct row_plan *plan);
+
+/*
+ * healer_ask.c: turns an operator's request into a plan.  The plan has the same
+ * steps as an automatic repair, and the request counts as its approval.
+ */
+
+/* Storage for the entry's texts, in addition to those in the healer. */
+struct healer_request {
+	struct row_plan	plan;		/* the target of the plan */
+	char		subject[129];	/* subject of a refusal */
+};
+
+/* Return true if the entry requests a plan. */
+bool	healer_is_request(const struct entry *entry);
+/*
+ * Add the plan to the entry, whose strings stay valid until the healer next
+ * runs.  Returns REPLY_OK, REPLY_UNCHANGED or the code of a refusal.
+ */
+enum reply healer_plan_request(struct healer *healer, struct entry *entry,
+	    struct healer_request *asked);
+/*
+ * After healer_plan_request(), return the steps and model slots; NULL if out of
+ * memory.
+ */
+json_t	*healer_list_steps(const struct healer *healer);
+
+/*
+ * planner_inputs.c: stores the planner's inputs as JSON files in inputs/ in the
+ * state directory.  A file is named after the resulting plan, or after "f" and
+ * the fault's id if no plan resulted.  The oldest files beyond
+ * PLANNER_INPUTS_MAX are deleted.  The files are only informational, so losing
+ * one is harmless.
+ */
+#define PLANNER_INPUTS_MAX	4000
+#define PLANNER_INPUTS_NAME_MAX	24
+
+/*
+ * Save an input. name must satisfy planner_inputs_is_name().  Returns 0 or a
+ * negative errno.
+ */
+int	planner_inputs_save(const char *state_directory, const char *name,
+	    const json_t *input);
+/* Return a new reference to an input, or NULL if it is missing or invalid. */
+json_t	*planner_inputs_load(const char *state_directory, const char *name);
+/* Return true for names such as "41" and "f12". */
+bool	planner_inputs_is_name(const char *name);
+
+/*
+ * fault_rows.c: converts the faults of the shared state to rows of core.seg,
+ * adding their impact on service and their priority, which are computed
+ * locally.
+ */
+
+/*
+ * Publish the faults of the shared state, and a local one that is not stored
+ * there.  healer, model and local may each be NULL.  Returns 0 or -ENOMEM;
+ * rows that do not fit into the table are omitted.
+ */
+int	fault_rows_publish(struct publisher *publisher,
+	    const struct healer *healer, const struct cluster_state *model,
+	    const struct row_fault *local);
+
+/*
+ * plan_rows.c: convert plans, steps and strategy statistics to rows of
+ * core.seg.
+ */
+
+/*
+ * Publish the newest plans. healer may be NULL.  Returns 0 or a negative
+ * errno.
+ */
+int	plan_rows_publish(struct publisher *publisher,
+	    const struct shared *shared, const struct healer *healer,
+	    const struct cluster_state *model);
 
 #endif

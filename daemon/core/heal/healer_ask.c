@@ -1,4 +1,4 @@
-#include "core/heal/healer_ask.h"
+#include "core/heal/healer.h"
 #include "lib/str.h"
 #include "lib/util.h"
 
@@ -8,7 +8,7 @@
 #include <drover/rows.h>
 
 #include "config/backend_kind.h"
-#include "core/heal/stored.h"
+#include "core/heal/impact.h"
 #include "plan/planner_parts.h"
 #include "rules/kind.h"
 #include "rules/plan_work.h"

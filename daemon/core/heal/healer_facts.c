@@ -4,12 +4,11 @@
 
 #include <drover/rows.h>
 
-#include "core/heal/client_view.h"
 #include "core/heal/healer.h"
 #include "core/heal/impact.h"
 #include "core/heal/policies.h"
 #include "core/faults/predictions.h"
-#include "core/serving/wanted.h"
+#include "core/serving/service.h"
 #include "detect/fault.h"
 #include "rules/absence.h"
 #include "rules/plan_work.h"

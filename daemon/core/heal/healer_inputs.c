@@ -5,7 +5,6 @@
 #include <time.h>
 
 #include "core/heal/healer.h"
-#include "core/heal/planner_inputs.h"
 #include "lib/clock.h"
 #include "plan/snapshot.h"
 #include "process/log.h"

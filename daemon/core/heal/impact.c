@@ -10,8 +10,6 @@
 #include <drover/rows.h>
 
 #include "config/knob.h"
-#include "core/heal/plan_preview.h"
-#include "core/heal/stored.h"
 #include "core/serving/serving.h"
 #include "detect/fault.h"
 #include "rules/line.h"

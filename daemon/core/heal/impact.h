@@ -51,4 +51,51 @@ void	impact_format(const struct impact *impact, char *text, size_t size);
 json_t	*impact_preview(const struct healer *healer,
 	    const struct cluster_state *model, const struct row_plan *plan);
 
+/*
+ * stored.c: coordinates the plans that pull or remove one model on several
+ * backends.
+ */
+
+/* The effect of a model.remove plan. */
+struct stored_loss {
+	double		bytes;
+	unsigned int	remaining;	/* usable replicas on other backends */
+	unsigned int	wanted;		/* replicas that drover maintains */
+	bool		used;		/* loaded or requested anywhere */
+};
+
+struct stored_loss stored_measure(const struct healer *healer,
+	    const struct cluster_state *model, const struct row_plan *plan);
+/*
+ * Return true if a pull must wait because another backend is fetching the
+ * first replica, which can then be copied instead of downloaded again.
+ */
+bool	stored_pull_waits(const struct healer *healer,
+	    const struct cluster_state *model, const struct row_plan *plan);
+
+/*
+ * plan_preview.c: information for deciding on a waiting plan: the factors of
+ * its risk, the capacity that it leaves in service, and the guards that would
+ * block it now.
+ */
+struct drover_plan_row;
+
+/* Fill in the row's risk, capacity and guard fields.  "healer" may be NULL. */
+void	plan_preview_fill_row(struct drover_plan_row *row,
+	    const struct healer *healer, const struct cluster_state *model,
+	    const struct row_plan *plan);
+/*
+ * Describe the files that a disk.clean plan would remove, as its node last
+ * reported them.  For any other plan, text is left unchanged.
+ */
+void	plan_preview_describe_cleanup(const struct healer *healer,
+	    const struct cluster_state *model, const struct row_plan *plan,
+	    char *text, size_t size);
+/*
+ * Describe the side effects of rolling back a plan, given the changes that the
+ * entry would make.  Returns a new JSON array; see "warnings" in drover-api(7).
+ */
+json_t	*plan_preview_rollback(const struct cluster_state *model, int64_t id,
+	    const struct changes *changes);
+
 #endif

@@ -1,4 +1,4 @@
-#include "core/heal/pager.h"
+#include "core/heal/healer.h"
 
 #include <stdlib.h>
 

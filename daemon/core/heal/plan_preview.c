@@ -1,4 +1,3 @@
-#include "core/heal/plan_preview.h"
 #include "lib/str.h"
 
 #include <inttypes.h>

@@ -1,4 +1,4 @@
-#include "core/heal/plan_rows.h"
+#include "core/heal/healer.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -6,7 +6,7 @@
 
 #include <drover/rows.h>
 
-#include "core/heal/plan_preview.h"
+#include "core/heal/impact.h"
 #include "core/publish/row_text.h"
 #include "detect/fault.h"
 #include "plan/draw.h"

@@ -1,4 +1,4 @@
-#include "core/heal/planner_inputs.h"
+#include "core/heal/healer.h"
 
 #include <dirent.h>
 #include <errno.h>

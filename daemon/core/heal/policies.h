@@ -5,6 +5,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include <drover/enums.h>
+
 #include "config/config.h"
 #include "rules/model.h"
 #include "rules/risk.h"
@@ -41,5 +43,26 @@ int64_t	policies_learning_ms(const struct config *config);
 bool	policies_is_early(const struct config *config,
 	    const struct cluster_state *model, const struct row_fault *fault,
 	    int64_t now_ms);
+
+/*
+ * repair.c: determines how a local backend can be restarted, as published in
+ * its row.
+ */
+
+/*
+ * Return the backend's restart method.  This is an estimate, because the
+ * effector may run as another user: a hook is assumed to work if this process
+ * can see it.
+ */
+enum drover_repair repair_get_method(const struct config *config,
+	    const char *backend);
+bool	repair_has_hook(const struct config *config, const char *operation);
+/*
+ * List the unit or command of each backend, as in "a=a.service;b=ollama serve".
+ * Secrets are masked.  A command that is too long or has quotes ends in "...",
+ * and entries that do not fit are omitted.
+ */
+void	repair_list_launchers(const struct config *config, char *text,
+	    size_t size);
 
 #endif

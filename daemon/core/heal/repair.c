@@ -1,4 +1,4 @@
-#include "core/heal/repair.h"
+#include "core/heal/policies.h"
 
 #include <stdbool.h>
 #include <stdio.h>

@@ -10,8 +10,33 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "core/heal/effector_link.h"
+#include "core/faults/faults.h"
+#include "core/publish/pipe_link.h"
+#include "effector/message.h"
 #include "plan/precondition.h"
+
+/*
+ * effector_link.c: the core's connection to RUNTIME/effector.sock; see
+ * pipe_link.h.  Messages sent while disconnected are dropped, because both ends
+ * resend them.
+ */
+typedef void	effector_link_heard(void *context,
+		    const struct effector_message *message);
+
+struct effector_link {
+	struct pipe_link	 link;
+	effector_link_heard	*heard;
+	void			*context;
+	struct effector_lines	 lines;
+};
+
+void	effector_link_start(struct effector_link *link, uv_loop_t *loop,
+	    const char *runtime_directory, effector_link_heard *heard,
+	    void *context);
+/* Close the link.  The caller must run the loop until it is empty. */
+void	effector_link_stop(struct effector_link *link);
+void	effector_link_send(struct effector_link *link,
+	    const struct effector_message *message);
 
 #define STEP_ROUTE_HELD_MAX	8
 
@@ -65,5 +90,23 @@ void	step_route_send(struct step_route *route, const char *node,
  */
 int	step_route_receive(struct step_route *route, const char *from,
 	    bool leads, const void *bytes, size_t length);
+
+/* evidence.c: the data that is checked before a destructive step. */
+struct evidence_source {
+	const struct faults		*faults;	/* may be NULL */
+	const struct backend_status	*backends;
+	size_t				 backend_count;
+	const struct table_image	*routes;
+	const char			*node;
+};
+
+/*
+ * Collect the evidence for a target from the latest sample.  If the target is a
+ * node, all its backends are included.  "model" may be "".  Call from the
+ * core's loop.
+ */
+void	evidence_collect(struct precondition_evidence *evidence,
+	    const struct evidence_source *source, const char *target,
+	    const char *model);
 
 #endif

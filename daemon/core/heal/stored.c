@@ -1,4 +1,4 @@
-#include "core/heal/stored.h"
+#include "core/heal/impact.h"
 
 #include <string.h>
 
@@ -6,7 +6,7 @@
 
 #include "core/serving/copies.h"
 #include "core/serving/serving.h"
-#include "core/serving/wanted.h"
+#include "core/serving/service.h"
 #include "lib/util.h"
 #include "rules/plan_work.h"
 #include "schedule/model_name.h"

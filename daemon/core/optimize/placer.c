@@ -6,8 +6,8 @@
 #include <drover/rows.h>
 
 #include "core/publish/row_text.h"
-#include "core/serving/survey.h"
-#include "core/serving/wanted.h"
+#include "core/serving/serving.h"
+#include "core/serving/service.h"
 #include "process/log.h"
 #include "rules/fault.h"
 #include "schedule/model_name.h"

@@ -1,4 +1,4 @@
-#include "core/publish/dropped_rows.h"
+#include "core/publish/publish.h"
 
 #include <assert.h>
 #include <inttypes.h>

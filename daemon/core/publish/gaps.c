@@ -1,4 +1,4 @@
-#include "core/publish/gaps.h"
+#include "core/publish/publish.h"
 
 #include <math.h>
 #include <string.h>

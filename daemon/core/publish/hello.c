@@ -1,4 +1,4 @@
-#include "core/publish/hello.h"
+#include "core/publish/peers.h"
 
 #include <errno.h>
 #include <inttypes.h>

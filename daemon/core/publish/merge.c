@@ -1,4 +1,4 @@
-#include "core/publish/merge.h"
+#include "core/publish/publish.h"
 #include "lib/util.h"
 
 #include <errno.h>

@@ -10,6 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include <drover/rows.h>
+
 #include "core/publish/events.h"
 #include "core/publish/table_image.h"
 #include "shm/writer.h"
@@ -62,5 +64,68 @@ void	publisher_foreign(struct publisher *publisher,
  */
 bool	publisher_relay(struct publisher *publisher,
 	    const struct drover_event *event);
+
+/*
+ * dropped_rows.c: reports rows that are omitted from core.seg because a table
+ * or the file system is full.  One event is emitted when the condition starts,
+ * and one when it ends.
+ */
+
+/* Must be zeroed before first use. */
+struct dropped_rows {
+	uint32_t	told;		/* bit mask of tables reported as
+					   full */
+};
+
+/* Check for omitted rows after each commit. own holds the local tables. */
+void	dropped_rows_check(struct dropped_rows *left_out,
+	    const struct publisher *publisher, const struct table_image *own,
+	    const struct event_sink *sink);
+
+/*
+ * merge.c: merges the rows of all nodes into core.seg.  Each node's rows are
+ * held in a separate image; see report.h.  Call merge_begin(), then merge_add()
+ * for each node, then merge_end().
+ */
+
+/*
+ * A filter that may modify a copy of each row before it is published.  Returns
+ * false to omit the row.
+ */
+typedef bool	merge_look(void *context, enum drover_core_table table,
+		    void *row);
+
+void	merge_begin(struct publisher *publisher);
+/*
+ * Add the rows of one node.  The filter may be NULL.  Rows that do not fit in
+ * their table are omitted.  Returns 0 or -ENOMEM.
+ */
+int	merge_add(struct publisher *publisher, const char *node,
+	    const struct flight_image *rows, merge_look *look,
+	    void *context);
+void	merge_end(struct publisher *publisher);
+/* Copy the cluster-wide tables from an image. */
+int	merge_shared(struct publisher *publisher,
+	    const struct flight_image *rows);
+
+/*
+ * gaps.c: turns values that are no longer measured into gaps.  The rows remain,
+ * so that totals still count what should exist.
+ */
+
+/* Set the gauges of a row to NaN, and its counters too if "all" is true. */
+void	gaps_clear(enum drover_core_table table, void *row, bool all);
+/*
+ * Clear the measurements in a row of an unreachable node.  If "down" is true,
+ * also set the state of its backends and loaded models to unknown.
+ */
+void	gaps_silence(enum drover_core_table table, void *row, bool down);
+/*
+ * Return the device, backend and model rows that were last recorded before this
+ * core started, or NULL.  The flight log is read only once.  "like" is an image
+ * with the current schema.
+ */
+const struct flight_image *gaps_recall(struct publisher *publisher,
+	    const struct flight_image *like);
 
 #endif

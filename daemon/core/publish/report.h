@@ -1,11 +1,11 @@
 /*
  * Reports carry a node's own core.seg rows to the Raft members, encoded as
  * differences in the format of store/flight_record.h.  A member stores the
- * rows of each node and publishes them with its own; see merge.h.
+ * rows of each node and publishes them with its own; see merge.c.
  *
  * A KEY record is self-contained and is sent to new receivers.  A STEP record
  * is relative to the previous record.  A node with a different schema is first
- * sent a SCHEMA record; see schema_compat.h.  The link must be ordered and
+ * sent a SCHEMA record; see schema_compat.c.  The link must be ordered and
  * lossless, and a STEP that is out of sequence is rejected.
  */
 #ifndef DROVER_CORE_REPORT_H
@@ -15,11 +15,34 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "core/publish/schema_compat.h"
 #include "core/publish/table_image.h"
 #include "store/bits.h"
 #include "store/flight_image.h"
 #include "store/flight_record.h"
+
+/*
+ * schema_compat.c: translates the rows of a node that runs a droverd version
+ * with a different schema.  The rows are stored as received, and tables and
+ * columns are matched by name.  Columns that the remote node lacks become NaN,
+ * 0 or ""; columns that only the remote node has are ignored.
+ */
+struct schema_compat;
+
+/*
+ * Create a translator for the remote node's schema.  "like" is an image with
+ * the local schema, and must outlive the translator.  Returns NULL if out of
+ * memory or if the schema is invalid.
+ */
+struct schema_compat *schema_compat_new(const void *schema, size_t bytes,
+	    const struct flight_image *like);
+void	schema_compat_free(struct schema_compat *compat);
+/*
+ * Apply a record from the remote node, and store the node's current rows in an
+ * image with the local schema.  Returns 0, -ENOMEM or an error from
+ * flight_record_apply().
+ */
+int	schema_compat_apply(struct schema_compat *compat,
+	    const struct flight_record *record, struct flight_image *rows);
 
 /* Maximum size of one record on a link, including one for the whole cluster. */
 #define REPORT_BYTES_MAX	(4u << 20)

@@ -1,4 +1,4 @@
-#include "core/publish/schema_compat.h"
+#include "core/publish/report.h"
 
 #include <errno.h>
 #include <math.h>

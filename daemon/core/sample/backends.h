@@ -9,16 +9,159 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
+
 #include <uv.h>
 
 #include "collect/backend.h"
+#include "collect/backend_progress.h"
 #include "collect/work.h"
 #include "config/config.h"
 #include "core/publish/events.h"
-#include "core/sample/container_watch.h"
+#include "core/publish/table_image.h"
+#include "core/sample/log_reader.h"
 #include "core/sample/router_reader.h"
-#include "core/sample/traffic.h"
-#include "core/sample/waiting.h"
+#include "detect/hang.h"
+
+/*
+ * waiting.c: summarizes the requests that a backend has, for the hang detector:
+ * those that came through this node's router, and those of clients that are
+ * connected to the backend directly.  Does no I/O.
+ */
+
+/* One task is reserved for direct clients. */
+#define WAITING_MODELS_MAX	(HANG_TASKS_MAX - 1)
+
+/* The state for one backend; zero it before use. */
+struct backend_waiting {
+	/* The models that had requests most recently. */
+	struct waiting_model {
+		char		name[96];
+		/* UNIX time of the last response byte. */
+		int64_t		output_ns;
+		int64_t		asked_ns; /* UNIX time of the last request */
+		/*
+		 * When the model may have begun loading; 0 once it has
+		 * responded.
+		 */
+		int64_t		unloaded_ns;
+		double		tokens; /* tokens of the running requests */
+		/* Number of samples in which the model had output. */
+		double		output;
+		bool		loaded;
+	}			models[WAITING_MODELS_MAX];
+	size_t			count;
+	/* Number of times that any model had output. */
+	double			output;
+	uint64_t		loaded;		/* hash of the loaded models */
+	/* When the set of loaded models last changed. */
+	int64_t			changed_ns;
+	struct hang_task	tasks[HANG_TASKS_MAX];
+	/* The age of the oldest request without output, or 0. */
+	double			silent_s;
+};
+
+struct waiting_input {
+	const struct router_reader	*router;
+	const struct backend_status	*status;
+	const struct work_report	*processes;
+	const struct client_count	*clients;
+	int64_t				 now_ns;	/* UNIX time */
+};
+
+/*
+ * Build the hang detector's sample, which points into "waiting" and the process
+ * report.  The time, the canary's outcome and the GPU load are added later.
+ */
+void	waiting_sample(struct backend_waiting *waiting,
+	    const struct waiting_input *input, struct hang_row *row);
+/* Return the name of the model with that hang_model_id(), or "". */
+const char *waiting_model_name(const struct backend_waiting *waiting,
+	    uint64_t model);
+/* Return the model that was last seen with a request, or "". */
+const char *waiting_latest_model(const struct backend_waiting *waiting);
+
+/*
+ * traffic.c: derives backend metrics from the requests that pass through this
+ * node's router, because model servers report little or nothing about their
+ * requests.
+ *
+ * Tokens are counted as they arrive, so that a long response shows continuous
+ * progress and a slow backend is not mistaken for a hung one.  Values that the
+ * server reports itself are left unchanged.
+ *
+ * Does no I/O.  The output is the metrics of metrics_backend.def.
+ */
+
+/* A failure is counted for between one and two of these windows. */
+#define TRAFFIC_WINDOW_MS	30000
+/* Minimum number of requests for a meaningful failure rate. */
+#define TRAFFIC_REQUESTS_MIN	5
+
+/* The router's counters, summed over all models of a backend. */
+struct traffic_sum {
+	double	requests;
+	double	failures;
+};
+
+/* The state for one backend.  Must be zeroed before first use. */
+struct traffic {
+	struct progress_counter	tokens;
+	struct progress_counter	requests;
+	/* Counters at the start of the previous window. */
+	struct traffic_sum	before;
+	/* Counters at the start of this window. */
+	struct traffic_sum	begin;
+	int64_t			begin_ms;
+	char			nonsense_model[96]; /* model with garbled
+						       output, or "" */
+	double			given;		/* total requests so far */
+	/* Requests finished since the last step. */
+	double			ended;
+	/* The router's timestamp of the last garbled output. */
+	int64_t			nonsense_ns;
+	/* When garbled output was last seen. */
+	int64_t			nonsense_ms;
+	/* When the garbled output was found to have ended. */
+	int64_t			sense_ms;
+	bool			seen;
+	/* A circuit breaker is open or half open. */
+	bool			open;
+};
+
+/*
+ * Update the metrics in status. now_ms is from CLOCK_BOOTTIME, and waiting is
+ * the queue table of all nodes, or NULL.  Without a router the state is reset,
+ * because the next router counts from zero.
+ */
+void	traffic_step(struct traffic *traffic,
+	    const struct router_reader *router,
+	    const struct table_image *waiting, int64_t now_ms,
+	    struct backend_status *status);
+
+/*
+ * container_watch.c: tracks the container of a backend.  The core has no access
+ * to the container engine, so it queries the effector; see
+ * effector/log_request.h.
+ */
+
+/* Zero it first, and do not move or free it while a query is pending. */
+struct container_watch {
+	int		pid;		/* of its first process, or 0 */
+	char		store[512];	/* host path of its models, or "" */
+	char		message[256];	/* "" while the container runs */
+	/* The last error that was logged, as a hash. */
+	uint64_t	logged;
+	/* Hash of the observations that trigger a query when they change. */
+	uint64_t	observed;
+	uint64_t	due_ms, delay_ms;
+	bool		known;		/* the last query succeeded */
+	bool		pending;
+};
+
+/* Query the container if that is due, and put its state in the status. */
+void	container_watch_update(struct container_watch *watch,
+	    struct log_reader *reader, struct backend_status *status);
 
 /* The stages of stopping an idle backend and starting it; see core/sleep.c. */
 enum sleep_phase {

@@ -1,4 +1,4 @@
-#include "core/sample/container_watch.h"
+#include "core/sample/backends.h"
 
 #include <errno.h>
 #include <signal.h>

@@ -1,4 +1,4 @@
-#include "core/sample/interrupted.h"
+#include "core/sample/router_reader.h"
 
 #include <stdio.h>
 #include <string.h>

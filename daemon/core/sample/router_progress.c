@@ -1,4 +1,4 @@
-#include "core/sample/router_progress.h"
+#include "core/sample/router_reader.h"
 
 #include <stddef.h>
 #include <string.h>

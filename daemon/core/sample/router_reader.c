@@ -3,7 +3,7 @@
 
 #include <drover/rows.h>
 
-#include "core/publish/gaps.h"
+#include "core/publish/publish.h"
 #include "core/sample/router_reader.h"
 #include "lib/str.h"
 #include "shm/sigbus.h"

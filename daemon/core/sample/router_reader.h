@@ -8,7 +8,13 @@
 #include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
+#include <drover/rows.h>
+
+#include "core/publish/events.h"
+#include "core/publish/table_image.h"
+#include "shm/progress_table.h"
 #include "shm/table_rows.h"
 
 /* TABLE(name, NAME) for each router table that the core republishes. */
@@ -73,5 +79,86 @@ bool	router_reader_event(struct router_reader *reader,
  */
 double	router_reader_in_flight(const struct router_reader *reader,
 	    const char *backend);
+
+/*
+ * router_progress.c: read the table "progress" of router.seg; see
+ * shm/progress_table.h.
+ */
+
+/*
+ * Return the UNIX time in ns of the last response byte on a route, or 0 if the
+ * route is idle or the time is not known.
+ */
+int64_t	router_progress_ns(const struct router_reader *reader,
+	    const struct drover_route_row *route);
+/* Check whether a route was ejected for not responding, not for being slow. */
+bool	router_progress_is_abandoned(const struct router_reader *reader,
+	    const struct drover_route_row *route);
+/*
+ * Copy the rows of at most max routes on which every request fails.  Returns
+ * their number, or -1 if the router cannot be read at the moment.
+ */
+int	router_progress_failing(const struct router_reader *reader,
+	    struct progress_row *rows, int max);
+
+/*
+ * router_rows.c: adds the router's rows to this node's rows, which are sent to
+ * other nodes.  Of the requests, only a selection of the most informative ones
+ * is included.
+ */
+struct drover_request_row;
+
+/* The most requests reported per node, and roughly the most per cluster. */
+#define ROUTER_REQUESTS_MAX	16
+#define ROUTER_REQUESTS_ALL	1024
+
+/* Return the number of requests to report in a cluster of that many nodes. */
+size_t	router_rows_requests(size_t nodes);
+/*
+ * Add the router's rows to this node's tables, an array of DROVER_TABLES, in a
+ * cluster of the given size.  In each table other than the requests, a node
+ * gets at least an equal share of the rows, and more if the published tables
+ * ("shown", which may be NULL) have free space.  Returns 0 or -ENOMEM.
+ */
+int	router_rows_name(struct table_image *tables,
+	    const struct router_reader *reader, size_t nodes,
+	    const struct table_image *shown);
+/*
+ * Choose the requests to show.  Half are the longest running, a quarter the
+ * most recently failed, and the rest the most recently finished.  Any unused
+ * share goes to the other groups.  Returns the number stored in chosen.
+ */
+size_t	router_rows_choose(const struct router_reader *reader, size_t most,
+	    const struct drover_request_row **chosen);
+
+/*
+ * Build the address at which other nodes reach the router, from the host of
+ * the node's address and the port of router.peers.  It is "" if there is none.
+ */
+void	router_rows_address(const char *node, const char *peers,
+	    char *address, size_t size);
+
+/*
+ * interrupted.c: emits events for requests that an operator should know about.
+ * These are the requests still running on this node when a drain reaches its
+ * deadline, which show who would be affected by proceeding, and those cut off
+ * by a router exit.
+ */
+struct drover_node_row;
+
+/* Maximum number of events.  The last one summarizes the rest. */
+#define INTERRUPTED_MAX	16
+
+/*
+ * Call after each sample with this node's published row.  *index identifies the
+ * last drain that was reported, and is initially 0.
+ */
+void	interrupted_report_drain(int64_t *index,
+	    const struct drover_node_row *node,
+	    const struct router_reader *router,
+	    const struct event_sink *sink);
+/* Call after router_reader_sample() has reported requests that were cut off. */
+void	interrupted_report_exit(const struct router_reader *router,
+	    const struct event_sink *sink);
 
 #endif

@@ -1,4 +1,4 @@
-#include "core/sample/router_rows.h"
+#include "core/sample/router_reader.h"
 
 #include <inttypes.h>
 #include <stdio.h>

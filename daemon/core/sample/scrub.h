@@ -4,7 +4,7 @@
  * due for one interval; a modified file is due immediately.  The results are
  * saved in a file, so that a restart neither loses them nor repeats the work.
  *
- * These functions block. scrubber.h runs them in a thread.
+ * These functions block.  scrubber.c runs them in a thread.
  */
 #ifndef DROVER_CORE_SCRUB_H
 #define DROVER_CORE_SCRUB_H
@@ -12,6 +12,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+#include "config/config.h"
 
 #define SCRUB_DAMAGE_MAX	32
 /*
@@ -48,5 +50,37 @@ void	scrub_free(struct scrub *scrub);
 /* Run one step.  Bytes over the budget are charged to the next step. */
 void	scrub_step(struct scrub *scrub, const struct scrub_order *order,
 	    struct scrub_report *report);
+
+/*
+ * scrubber.c: runs the scrub of a model store, at most one step
+ * per sample.  Each step has its own thread, so that a hung disk does not block
+ * the core.
+ */
+
+/*
+ * While requests are running, the bandwidth is divided by this.  The scrub
+ * does not pause, because a node may never be idle.
+ */
+#define SCRUBBER_BUSY_SHARE	20
+
+/* While a step runs, scrub, order and made belong to its thread. */
+struct scrubber {
+	struct scrub		*scrub;
+	uint64_t		 store_hash;
+	struct scrub_order	 order;
+	_Atomic bool		 runs;
+	struct scrub_report	 made;
+	struct scrub_report	 shown;	/* result of the last step */
+};
+
+struct scrubber_input {
+	const char	*store, *file;	/* see scrub_new() */
+	bool		 busy;
+	int64_t		 now_ms;	/* UNIX time */
+};
+
+/* Update "shown", and start the next step if it is due. */
+void	scrubber_poll(struct scrubber *scrubber, const struct config *config,
+	    const struct scrubber_input *input);
 
 #endif

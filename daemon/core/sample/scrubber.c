@@ -1,4 +1,4 @@
-#include "core/sample/scrubber.h"
+#include "core/sample/scrub.h"
 
 #include <pthread.h>
 #include <stdatomic.h>

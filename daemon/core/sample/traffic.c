@@ -1,4 +1,4 @@
-#include "core/sample/traffic.h"
+#include "core/sample/backends.h"
 #include "lib/str.h"
 
 #include <math.h>

@@ -1,4 +1,4 @@
-#include "core/sample/waiting.h"
+#include "core/sample/backends.h"
 #include "lib/str.h"
 
 #include <math.h>
@@ -7,7 +7,7 @@
 #include <drover/rows.h>
 
 #include "config/backend_kind.h"
-#include "core/sample/router_progress.h"
+#include "core/sample/router_reader.h"
 #include "lib/util.h"
 #include "schedule/model_name.h"
 

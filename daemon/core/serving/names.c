@@ -1,4 +1,4 @@
-#include "core/serving/names.h"
+#include "core/serving/serving.h"
 #include "lib/str.h"
 
 #include <stdio.h>
@@ -8,7 +8,7 @@
 #include <drover/rows.h>
 
 #include "config/backend_kind.h"
-#include "core/serving/wanted.h"
+#include "core/serving/service.h"
 #include "schedule/model_name.h"
 
 /* Find a node by its exact name, or else by a unique case-insensitive match. */

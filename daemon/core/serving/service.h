@@ -13,6 +13,7 @@
 #include <drover/enums.h>
 
 #include "core/publish/table_image.h"
+#include "rules/entry.h"
 #include "rules/model.h"
 #include "rules/target.h"
 
@@ -133,5 +134,16 @@ struct service_slots service_slots(const struct service *service,
 /* Check whether requests wait for a backend to wake.  NULL matches any. */
 bool	service_is_awaited(const struct table_image *queues, const char *node,
 	    const char *backend);
+
+/* wanted.c: maps a model name to its placement in the shared state. */
+
+/*
+ * Store the canonical form of a model name, such as "llama3" for
+ * "Llama3:latest".  Returns false if it is too long.
+ */
+bool	wanted_name(const char *model, char name[ENTRY_NAME_MAX + 1]);
+/* Return the placement for any spelling of a model name, or NULL. */
+const struct row_placement *wanted_find(const struct cluster_state *shared,
+	    const char *model);
 
 #endif

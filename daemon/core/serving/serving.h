@@ -12,8 +12,11 @@
 
 #include <jansson.h>
 
+#include "api/api.h"
 #include "core/serving/service.h"
+#include "plan/placement.h"
 #include "rules/entry.h"
+#include "rules/reply.h"
 
 /*
  * A model that the targets serve.  A replica counts if its backend can serve
@@ -60,5 +63,71 @@ void	serving_facts(const struct serving_model *models, size_t count,
 json_t	*serving_preview(const struct serving *serving,
 	    const char *const *targets, size_t target_count,
 	    const struct serving_model *models, size_t count);
+
+/*
+ * names.c: resolves the names that users type for nodes, backends and models.
+ * Every form that drover prints is accepted: "n1", "N1", "node/n1",
+ * "n1/ollama", "backend/ollama" as in events, and "ollama" if only one node has
+ * that backend.
+ */
+#define NAMES_DETAIL_BYTES	192
+
+/*
+ * Resolve a node or backend name, and store its canonical form in "name".  On
+ * failure, the input is copied there unchanged, and the reply is REPLY_SEVERAL,
+ * REPLY_NO_NODE or REPLY_NO_BACKEND.  "detail" then receives the candidates,
+ * the unknown name, or a note that the node has no Ollama.
+ */
+enum reply names_settle(const struct service *service, const char *given,
+	    enum api_named kind, char name[ENTRY_NAME_MAX + 1],
+	    char detail[NAMES_DETAIL_BYTES]);
+/*
+ * Resolve the name of a model that a backend has or that has a placement.
+ * Returns REPLY_NO_MODEL for any other name.
+ */
+enum reply names_settle_model(const struct serving *serving, const char *given,
+	    char name[ENTRY_NAME_MAX + 1], char detail[NAMES_DETAIL_BYTES]);
+
+/*
+ * survey.c: builds the input for plan/placement.h from the published rows and
+ * the shared state.  The result points into both of them and into the service,
+ * so free it before any of these changes.  Does no I/O.
+ */
+
+/* A move that was previously proposed for a model on a backend. */
+struct survey_move {
+	enum placement_kind	 kind;
+	const char		*target;
+	const char		*model;
+};
+
+struct survey_source {
+	const struct service		*service;
+	const struct cluster_state	*shared;
+	int64_t				 cluster_ms;
+	const struct table_image	*models;
+	const struct table_image	*devices;
+	const struct table_image	*routes;
+	const struct table_image	*queues;
+	const struct survey_move	*moves;
+	size_t				 move_count;
+};
+
+/*
+ * The input for placement.  Site i is backend i of the service.  Model i is
+ * placement i of the shared state, under the name that the backends use for
+ * it.  The models' histories are not filled in.
+ */
+struct survey {
+	struct placement_case	 asked;
+	struct placement_node	*nodes;
+	struct placement_site	*sites;
+	struct placement_model	*models;
+	struct placement_copy	*copies;
+};
+
+/* Build the survey.  Returns 0 or -ENOMEM.  Always call survey_free(). */
+int	survey_make(struct survey *survey, const struct survey_source *source);
+void	survey_free(struct survey *survey);
 
 #endif

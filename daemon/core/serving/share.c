@@ -1,4 +1,4 @@
-#include "core/serving/share.h"
+#include "core/serving/shares.h"
 
 static double
 target_share(const struct share_user *user, double floor, double rest,

@@ -1,5 +1,5 @@
 #include "collect/sample.h"
-#include "core/serving/survey.h"
+#include "core/serving/serving.h"
 
 #include <errno.h>
 #include <math.h>
@@ -9,7 +9,7 @@
 #include <drover/rows.h>
 
 #include "config/backend_kind.h"
-#include "core/serving/wanted.h"
+#include "core/serving/service.h"
 #include "detect/fault.h"
 #include "lib/vec.h"
 #include "plan/planner.h"

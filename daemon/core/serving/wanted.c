@@ -1,4 +1,4 @@
-#include "core/serving/wanted.h"
+#include "core/serving/service.h"
 
 #include <ctype.h>
 

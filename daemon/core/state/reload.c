@@ -9,8 +9,6 @@
 #include <time.h>
 
 #include "config/complain.h"
-#include "core/state/reload_make.h"
-#include "core/state/reload_text.h"
 #include "lib/clock.h"
 #include "process/log.h"
 

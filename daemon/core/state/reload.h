@@ -19,6 +19,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
 #include <uv.h>
 
 #include "config/config.h"
@@ -150,5 +151,45 @@ void	reload_settings(struct reload *reload);
  */
 enum config_fit reload_judge(const struct reload *reload, const char *name,
 	    const char *value, char *detail, size_t size);
+
+/*
+ * reload_text.c: reads the configuration file, and manages the saved text that
+ * replaces it until a change is confirmed; see reload.h.
+ */
+
+/* Read the file.  If path is NULL, use the file that config_find() finds. */
+int	reload_text_read(const char *path, struct reload_text *text,
+	    struct config_errors *errors);
+/*
+ * Save the active configuration text.  At startup, it is used in place of a
+ * file whose contents equal "refused".  Returns 0 or a negative errno.
+ */
+int	reload_text_keep(const char *directory,
+	    const struct reload_text *text,
+	    const struct reload_text *refused);
+/*
+ * Set text->kept to the state of the saved text.  If it was saved for this
+ * file, replace the contents of text with it.  Returns 0 or -ENOMEM.
+ */
+int	reload_text_restore(const char *directory, struct reload_text *text);
+/* Remove the saved text.  Returns 0 or a negative errno, which is logged. */
+int	reload_text_settle(const char *directory);
+/* Return the name of the text for use in messages. */
+const char *reload_text_name(const struct reload_text *text);
+
+/*
+ * reload_make.c: build a configuration from its text and the cluster settings.
+ */
+
+/*
+ * Build the configuration.  Invalid cluster settings are ignored and listed in
+ * errors. *config is NULL if the text itself is invalid or memory runs out.
+ * Returns 0 or an error as config_load_text() does.
+ */
+int	reload_make(const struct reload *reload,
+	    const struct reload_text *text, struct config **config,
+	    struct config_errors *errors);
+/* Return the shared state, or NULL if it is not available yet. */
+const struct cluster_state *reload_model(const struct reload *reload);
 
 #endif

@@ -3,8 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/state/reload_make.h"
-#include "core/state/reload_text.h"
+#include "core/state/reload.h"
 #include "lib/str.h"
 
 static int

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "core/state/reload_text.h"
+#include "core/state/reload.h"
 #include "lib/file.h"
 #include "lib/str.h"
 #include "process/log.h"

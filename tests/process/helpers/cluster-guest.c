@@ -18,7 +18,7 @@
 
 #include "api/passed.h"
 #include "cluster/links.h"
-#include "core/publish/hello.h"
+#include "core/publish/peers.h"
 #include "core/cluster/cluster.h"
 #include "effector/message.h"
 #include "tls/authority.h"

@@ -7,7 +7,7 @@
 #include "../collect/loop_await.h"
 #include "../loop_clock.h"
 #include "../suite.h"
-#include "api/caller.h"
+#include "api/rights.h"
 #include "api/route.h"
 #include "fixture.h"
 

@@ -10,7 +10,7 @@
 
 #include "../collect/loop_await.h"
 #include "../suite.h"
-#include "api/trace.h"
+#include "api/resources.h"
 #include "fixture.h"
 
 #define TAIL	" HTTP/1.1\r\nHost: x\r\n\r\n"

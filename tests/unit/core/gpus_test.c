@@ -4,7 +4,7 @@
 #include <drover/rows.h>
 
 #include "core/publish/summary.h"
-#include "core/serving/survey.h"
+#include "core/serving/serving.h"
 #include "tests/unit/suite.h"
 
 static struct drover_device_row card = { .node = "n1", .size = 24, .used = 4,

@@ -8,7 +8,7 @@
 
 #include <drover/rows.h>
 
-#include "core/heal/healer_ask.h"
+#include "core/heal/healer.h"
 #include "core/heal/impact.h"
 #include "rules/plan.h"
 #include "tests/unit/core/door.h"

@@ -4,7 +4,7 @@
 
 #include <drover/rows.h>
 
-#include "core/heal/plan_preview.h"
+#include "core/heal/impact.h"
 #include "plan/cover.h"
 #include "plan/obstacle.h"
 #include "rules/fault.h"

@@ -9,7 +9,7 @@
 #include <drover/rows.h>
 
 #include "core/heal/healer.h"
-#include "core/heal/plan_preview.h"
+#include "core/heal/impact.h"
 #include "rules/fault.h"
 #include "rules/guard.h"
 #include "rules/kind.h"

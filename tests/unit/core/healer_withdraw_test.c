@@ -9,7 +9,6 @@
 
 #include <drover/rows.h>
 
-#include "core/heal/evidence.h"
 #include "core/heal/impact.h"
 #include "core/heal/step_route.h"
 #include "core/optimize/tuner.h"

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/publish/hello.h"
+#include "core/publish/peers.h"
 #include "tests/unit/suite.h"
 
 /* A hello message as written by version 0.1.0. */

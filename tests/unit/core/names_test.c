@@ -3,7 +3,7 @@
 
 #include <drover/rows.h>
 
-#include "core/serving/names.h"
+#include "core/serving/serving.h"
 #include "tests/unit/suite.h"
 
 static struct drover_node_row node_rows[3];

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/heal/pager.h"
+#include "core/heal/healer.h"
 #include "detect/fault.h"
 #include "rules/fault.h"
 #include "tests/unit/suite.h"

@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "core/heal/planner_inputs.h"
+#include "core/heal/healer.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

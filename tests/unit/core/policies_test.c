@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "core/heal/policies.h"
-#include "core/heal/repair.h"
 #include "detect/fault.h"
 #include "rules/plan.h"
 #include "tests/unit/suite.h"

@@ -10,7 +10,7 @@
 
 #include <drover/rows.h>
 
-#include "core/publish/merge.h"
+#include "core/publish/publish.h"
 #include "core/publish/report.h"
 #include "shm/schema.h"
 #include "tests/unit/core/rows.h"

@@ -13,8 +13,7 @@
 #include <drover/rows.h>
 
 #include "collect/backend.h"
-#include "core/sample/interrupted.h"
-#include "core/sample/router_rows.h"
+#include "core/sample/router_reader.h"
 #include "tests/unit/suite.h"
 
 static struct router_reader reader;

@@ -11,7 +11,7 @@
 
 #include <drover/rows.h>
 
-#include "core/heal/plan_rows.h"
+#include "core/heal/healer.h"
 #include "core/publish/wording.h"
 #include "core/state/shared_rows.h"
 #include "lib/clock.h"

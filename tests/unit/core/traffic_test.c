@@ -8,7 +8,7 @@
 
 #include <drover/rows.h>
 
-#include "core/sample/traffic.h"
+#include "core/sample/backends.h"
 #include "tests/unit/suite.h"
 
 #define SECOND_NS	INT64_C(1000000000)

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/sample/router_progress.h"
-#include "core/sample/waiting.h"
+#include "core/sample/router_reader.h"
+#include "core/sample/backends.h"
 #include "detect/judge.h"
 
 #define START_S		1000

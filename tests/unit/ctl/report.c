@@ -358,7 +358,7 @@ single_parameter_found_in_configuration(void)
 		CU_ASSERT_PTR_NULL(setting(none[i]));
 }
 
-/* --wait must accept the same name forms as core/serving/names.h. */
+/* --wait must accept the same name forms as core/serving/names.c. */
 static void
 wait_option_accepts_every_name_form(void)
 {
