@@ -79,7 +79,18 @@ on_timer(uv_timer_t *timer)
 	}
 }
 
-static void	extend_lingering(struct httpd_connection *connection);
+/*
+ * Extend the lingering close.  Closing while the client is still sending would
+ * reset the connection, and the client could lose the response.
+ */
+static void
+extend_lingering(struct httpd_connection *connection)
+{
+	const struct httpd *server = connection->server;
+
+	if (uv_now(server->loop) < connection->linger_ms)
+		httpd_set_due(connection, server->limits.linger_ms);
+}
 
 /* Check whether a finished HTTP/2 stream still has unsent output. */
 static bool
@@ -177,19 +188,6 @@ on_ready(struct stream *stream)
 	connection->phase = HTTPD_IDLE;
 	httpd_set_due(connection, connection->server->limits.idle_ms);
 	connection->server->events->ready(connection);
-}
-
-/*
- * Extend the lingering close.  Closing while the client is still sending would
- * reset the connection, and the client could lose the response.
- */
-static void
-extend_lingering(struct httpd_connection *connection)
-{
-	const struct httpd *server = connection->server;
-
-	if (uv_now(server->loop) < connection->linger_ms)
-		httpd_set_due(connection, server->limits.linger_ms);
 }
 
 static void

@@ -24,7 +24,6 @@
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
 #include "router/handlers/websocket_feed.h"
-#include "router/old_process.h"
 #include "router/proxy/forward.h"
 #include "router/publish.h"
 #include "router/routing_table.h"
@@ -378,7 +377,7 @@ init_router(struct main_thread *thread)
 	if (error == 0)
 		error = dispatch_make(&router->dispatch, router->node, config);
 	if (error == 0)
-		error = alias_table_init(&router->aliases);
+		error = uv_mutex_init(&router->aliases.mutex);
 	if (error == 0)
 		error = callers_make(&router->callers, config, why);
 	if (why[0] != '\0')

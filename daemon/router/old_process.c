@@ -1,5 +1,4 @@
 #include "lib/str.h"
-#include "router/old_process.h"
 
 #include <dirent.h>
 #include <stdio.h>
@@ -10,6 +9,7 @@
 #include "process/log.h"
 #include "router/engine/router.h"
 #include "router/publish.h"
+#include "router/routing_table.h"
 
 #define ATTEMPTS	4
 #define ROUTES_MAX	1000
@@ -103,7 +103,7 @@ read_routes(struct table_rows *routes, const struct drover_segment *segment)
 }
 
 static void
-read_segment(struct old_routers *old_routers, const char *path, bool leaves)
+read_segment(struct table_rows *routes, const char *path, bool leaves)
 {
 	struct drover_segment *segment;
 	enum drover_liveness life;
@@ -112,7 +112,7 @@ read_segment(struct old_routers *old_routers, const char *path, bool leaves)
 		return;
 	life = drover_segment_liveness(segment, 0);
 	if (life == DROVER_WRITER_ALIVE || life == DROVER_WRITER_HUNG)
-		read_routes(&old_routers->routes, segment);
+		read_routes(routes, segment);
 	else if (leaves && life == DROVER_WRITER_DEAD)
 		/* The router was killed and could not remove the file. */
 		(void)unlink(path);
@@ -120,17 +120,15 @@ read_segment(struct old_routers *old_routers, const char *path, bool leaves)
 }
 
 static bool
-routes_differ(const struct old_routers *old_routers,
-    const struct old_routers *before)
+routes_differ(const struct table_rows *routes, const struct table_rows *before)
 {
 	const struct drover_route_row *now, *then;
 	size_t i;
 
-	if (old_routers->routes.count != before->routes.count)
+	if (routes->count != before->count)
 		return true;
-	for (i = 0; (now = table_rows_at(&old_routers->routes, i)) != NULL;
-	    i++) {
-		then = table_rows_at(&before->routes, i);
+	for (i = 0; (now = table_rows_at(routes, i)) != NULL; i++) {
+		then = table_rows_at(before, i);
 		if (now->in_flight != then->in_flight ||
 		    strcmp(now->backend, then->backend) != 0 ||
 		    strcmp(now->model, then->model) != 0)
@@ -140,10 +138,10 @@ routes_differ(const struct old_routers *old_routers,
 }
 
 bool
-old_processes_poll(struct old_routers *old_routers,
-    const char *runtime_directory, bool begins)
+old_processes_poll(struct table_rows *routes, const char *runtime_directory,
+    bool begins)
 {
-	struct old_routers now = { 0 };
+	struct table_rows now = { 0 };
 	char path[PATH_MAX], *name;
 	const struct dirent *entry;
 	DIR *directory;
@@ -166,31 +164,21 @@ old_processes_poll(struct old_routers *old_routers,
 	}
 	if (directory != NULL)
 		closedir(directory);
-	changed = routes_differ(&now, old_routers);
-	table_rows_free(&old_routers->routes);
-	*old_routers = now;
+	changed = routes_differ(&now, routes);
+	table_rows_free(routes);
+	*routes = now;
 	return changed;
 }
 
-bool
-old_processes_forget(struct old_routers *old_routers)
-{
-	bool had = old_routers->routes.count > 0;
-
-	old_routers->routes.count = 0;
-	return had;
-}
-
 unsigned int
-old_processes_in_flight(const struct old_routers *old_routers,
+old_processes_in_flight(const struct table_rows *routes,
     const char *backend, const char *model)
 {
 	const struct drover_route_row *route;
 	double count = 0;
 	size_t i;
 
-	for (i = 0; (route = table_rows_at(&old_routers->routes, i)) != NULL;
-	    i++)
+	for (i = 0; (route = table_rows_at(routes, i)) != NULL; i++)
 		if (route->in_flight > 0 &&
 		    strcmp(route->backend, backend) == 0 &&
 		    strcmp(route->model, model) == 0)

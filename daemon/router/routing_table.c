@@ -202,11 +202,14 @@ static bool
 old_routers_changed(struct table *table, bool begins)
 {
 	const struct router *router = table->router;
+	bool had = table->old_routers.count > 0;
 
-	return atomic_load(&router->leaving) ?
-	    old_processes_forget(&table->old_routers) :
-	    old_processes_poll(&table->old_routers,
-	    router->options.runtime_directory, begins);
+	if (!atomic_load(&router->leaving))
+		return old_processes_poll(&table->old_routers,
+		    router->options.runtime_directory, begins);
+	/* Stop counting them, now that this router has been replaced too. */
+	table->old_routers.count = 0;
+	return had;
 }
 
 void

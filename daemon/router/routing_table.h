@@ -14,7 +14,10 @@
 
 #include "router/catalog/core_snapshot.h"
 #include "router/engine/router.h"
-#include "router/old_process.h"
+#include "shm/table_rows.h"
+
+struct router;
+struct segment_writer;
 
 struct table {
 	struct router		*router;
@@ -29,7 +32,7 @@ struct table {
 	int64_t			 settled_ms;
 	int64_t			 began_ms;	/* when the router started */
 	int64_t			 names_ms;	/* no DNS lookups before this */
-	struct old_routers	 old_routers;
+	struct table_rows	 old_routers;	/* their routes */
 	bool			 applied;	/* a table has been applied */
 	bool			 dead;		/* the core's exit was logged */
 	char			 path[PATH_MAX];
@@ -70,5 +73,34 @@ void	routing_build_free(struct built_table *built);
  */
 enum schedule_hang routing_hang(const struct drover_fault_row *fault,
 	    const struct drover_backend_row *backend);
+
+/*
+ * A router that has been replaced (SIGUSR2) finishes its requests, which still
+ * occupy backend slots.  It publishes them in router.PID.seg, next to
+ * router.seg, so that its successor can count them.  Main thread only.
+ */
+
+/* The segment that this router publishes after it has been replaced. */
+struct old_router {
+	struct router		*router;
+	struct segment_writer	*writer;	/* NULL if there is none */
+	uint32_t		 shown;
+	char			 path[PATH_MAX];
+};
+
+/* If the segment cannot be created, the successor ignores our requests. */
+void	old_process_begin(struct old_router *old_router, struct router *router);
+void	old_process_report(struct old_router *old_router);
+void	old_process_end(struct old_router *old_router);
+
+/*
+ * Reread the routes that earlier routers still have in flight, and return true
+ * if anything changed.  If "begins" is set, router.seg still belongs to the
+ * outgoing router and is read too.
+ */
+bool	old_processes_poll(struct table_rows *routes,
+	    const char *runtime_directory, bool begins);
+unsigned int old_processes_in_flight(const struct table_rows *routes,
+	    const char *backend, const char *model);
 
 #endif

@@ -55,27 +55,22 @@ read_key(struct backend_key *key, char text[KEY_FILE_BYTES])
 	key->error = error;
 }
 
-/* Read the file without holding the mutex, since that can block. */
-static void
-reload_key(struct backend_keys *keys, struct backend_key *key)
-{
-	char text[KEY_FILE_BYTES];
-
-	read_key(key, text);
-	uv_mutex_lock(&keys->mutex);
-	memcpy(key->key, text, sizeof(key->key));
-	uv_mutex_unlock(&keys->mutex);
-	explicit_bzero(text, sizeof(text));
-}
-
+/* Read the files without holding the mutex, since that can block. */
 void
 backend_keys_poll(struct backend_keys *keys)
 {
+	char text[KEY_FILE_BYTES];
 	size_t i;
 
-	for (i = 0; i < atomic_load(&keys->count); i++)
-		if (has_changed(&keys->keys[i]))
-			reload_key(keys, &keys->keys[i]);
+	for (i = 0; i < atomic_load(&keys->count); i++) {
+		if (!has_changed(&keys->keys[i]))
+			continue;
+		read_key(&keys->keys[i], text);
+		uv_mutex_lock(&keys->mutex);
+		memcpy(keys->keys[i].key, text, sizeof(text));
+		uv_mutex_unlock(&keys->mutex);
+		explicit_bzero(text, sizeof(text));
+	}
 }
 
 static void

@@ -60,16 +60,6 @@ fingerprint_certificates(const struct config *config)
 	return hash;
 }
 
-/* Store the fingerprint, and return true if it has changed. */
-static bool
-update_fingerprint(uint64_t *stored, uint64_t now)
-{
-	bool same = *stored == now;
-
-	*stored = now;
-	return !same;
-}
-
 static void
 install_context(struct router_contexts *contexts, SSL_CTX *_Atomic *place,
     SSL_CTX *context)
@@ -145,6 +135,7 @@ reload_client_context(struct router_contexts *contexts,
 {
 	char detail[TLS_DETAIL_BYTES];
 	SSL_CTX *context;
+	uint64_t now;
 
 	if (config->router.certificate[0] == '\0') {
 		if (contexts->clients != NULL)
@@ -152,9 +143,10 @@ reload_client_context(struct router_contexts *contexts,
 		contexts->clients_fingerprint = FORCE_RELOAD;
 		return;
 	}
-	if (!update_fingerprint(&contexts->clients_fingerprint,
-	    fingerprint_certificates(config)))
+	now = fingerprint_certificates(config);
+	if (now == contexts->clients_fingerprint)
 		return;
+	contexts->clients_fingerprint = now;
 	context = make_for_clients(config, detail);
 	if (context != NULL)
 		install_context(contexts, &contexts->clients, context);
@@ -175,8 +167,10 @@ reload_peer_context(struct router_contexts *contexts)
 	snprintf(node, sizeof(node), "%.4050s/node.pem", directory);
 	snprintf(authority, sizeof(authority), "%.4050s/ca.crt", directory);
 	now = fingerprint_files(node, authority);
-	if (!update_fingerprint(&contexts->peers_fingerprint, now) ||
-	    now == MISSING)
+	if (now == contexts->peers_fingerprint)
+		return;
+	contexts->peers_fingerprint = now;
+	if (now == MISSING)
 		return;
 	context = tls_link_context(directory, detail);
 	if (context == NULL) {

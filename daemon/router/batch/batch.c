@@ -69,12 +69,6 @@ next_part(const struct batch *batch, size_t *index)
 }
 
 static void
-on_closed(uv_handle_t *handle)
-{
-	free(handle);
-}
-
-static void
 free_batch(struct batch *batch)
 {
 	struct router *router = batch->request->worker->router;
@@ -89,7 +83,7 @@ free_batch(struct batch *batch)
 		json_writer_free(&batch->parts[i].vectors);
 	}
 	atomic_fetch_sub(&router->held_bytes, batch->held_bytes);
-	uv_close((uv_handle_t *)&batch->timer, on_closed);
+	uv_close((uv_handle_t *)&batch->timer, worker_free_handle);
 }
 
 static void
@@ -235,7 +229,6 @@ static const struct batch_ops batch_ops = {
 static void
 copy_head(struct request *request, const struct request *parent, size_t number)
 {
-
 	request->endpoint = parent->endpoint;
 	request->dialect = parent->dialect;
 	request->method = parent->method;

@@ -12,12 +12,6 @@
 #include "schedule/name.h"
 
 int
-alias_table_init(struct alias_table *table)
-{
-	return uv_mutex_init(&table->mutex);
-}
-
-int
 alias_table_load(struct alias_table *table, const struct core_image *image)
 {
 	struct alias *aliases = calloc(image->aliases.count + 1,

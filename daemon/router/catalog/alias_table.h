@@ -20,14 +20,13 @@ struct alias {
 	struct alias_list	models;
 };
 
+/* Zero it and initialize the mutex before use. */
 struct alias_table {
 	uv_mutex_t	 mutex;
 	struct alias	*aliases;	/* NULL until first loaded */
 	atomic_size_t	 count;
 };
 
-/* Initialize a zeroed table.  Returns 0 or a negative errno. */
-int	alias_table_init(struct alias_table *table);
 /* Replace the aliases.  On -ENOMEM the previous ones remain. */
 int	alias_table_load(struct alias_table *table,
 	    const struct core_image *image);

@@ -1,3 +1,4 @@
+#include "lib/json_get.h"
 #include "lib/util.h"
 #include "router/catalog/model_list.h"
 
@@ -45,8 +46,7 @@ model_list_path(enum merge_list list, unsigned int kind)
 static const char *
 entry_name(enum merge_list list, const json_t *entry)
 {
-	const char *name = json_string_value(json_object_get(entry,
-	    lists[list].name));
+	const char *name = json_get_string(entry, lists[list].name);
 
 	return name == NULL ? "" : name;
 }

@@ -243,6 +243,12 @@ struct request {
 	struct header		 header_space[];
 };
 
+static inline struct json_part
+request_body(const struct request *request)
+{
+	return (struct json_part){ request->body, request->body_bytes };
+}
+
 /* Return a request header, or "" if it is absent.  Use a lower-case name. */
 const char *request_header(const struct request *request, const char *name);
 

@@ -132,10 +132,9 @@ response_error_object(const struct request *request, int status,
 void
 response_error(struct request *request, int status, const char *why)
 {
-	json_t *error = response_error_object(request, status, why);
-	char *body = error == NULL ? NULL : json_dumps(error, JSON_COMPACT);
+	char *body = json_output_text(response_error_object(request, status,
+	    why));
 
-	json_decref(error);
 	str_copy(request->ticket.why, sizeof(request->ticket.why), why);
 	/*
 	 * The OpenAI and Anthropic SDKs retry any 5xx status, but a 501 would

@@ -24,6 +24,14 @@ json_t	*response_error_object(const struct request *request, int status,
 /* Send a one-line error message in the format of the request's API. */
 void	response_error(struct request *request, int status, const char *why);
 
+/* Like response_error(), for the handler of a phase. */
+static inline enum request_phase
+response_refuse(struct request *request, int status, const char *why)
+{
+	response_error(request, status, why);
+	return PHASE_DONE;
+}
+
 /* Send 404, or 405 if the list of supported methods is not empty. */
 void	response_no_endpoint(struct request *request, const char *methods);
 

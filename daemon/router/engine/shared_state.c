@@ -67,11 +67,9 @@ shared_state_server(struct shared_state *shared,
 {
 	enum drover_backend_kind kind = DROVER_BACKEND_KIND_UNKNOWN;
 	const struct catalog_backend *backend;
-	char name[sizeof(*target)];
 
-	snprintf(name, sizeof(name), "%s/%s", target->node, target->backend);
 	uv_mutex_lock(&shared->mutex);
-	backend = catalog_find(&shared->catalog, name);
+	backend = catalog_find_target(&shared->catalog, target);
 	if (backend != NULL)
 		kind = backend->server;
 	uv_mutex_unlock(&shared->mutex);

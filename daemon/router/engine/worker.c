@@ -34,8 +34,6 @@
 			(*module)->hook(worker);			\
 } while (0)
 
-static void	publish_running(struct worker *worker);
-
 uint64_t
 worker_random(struct worker *worker)
 {
@@ -70,6 +68,58 @@ update_date(struct worker *worker)
 	gmtime_r(&now, &tm);
 	strftime(worker->date, sizeof(worker->date),
 	    "%a, %d %b %Y %H:%M:%S GMT", &tm);
+}
+
+/* Fill in a request's row, under the dispatch mutex if it is queued. */
+static void
+publish_request(struct worker *worker, const struct request *request,
+    struct drover_request_row *row)
+{
+	uv_mutex_t *mutex = &worker->router->dispatch.mutex;
+	bool waits = request->state == DROVER_REQUEST_STATE_WAITING;
+
+	if (waits)
+		uv_mutex_lock(mutex);
+	request_row(request, row);
+	if (waits)
+		uv_mutex_unlock(mutex);
+}
+
+/* Publish the parts of a split request, since the backends run those. */
+static void
+publish_parts(struct worker *worker, const struct request *whole)
+{
+	struct journal_running *running = &worker->journal.running;
+	const struct request *part;
+	size_t i = 0;
+
+	while (running->count < JOURNAL_RUNNING_MAX &&
+	    (part = whole->batch_ops->next(whole->batch, &i)) != NULL)
+		publish_request(worker, part, &running->rows[running->count++]);
+}
+
+static void
+publish_running(struct worker *worker)
+{
+	struct journal_running *running = &worker->journal.running;
+	const struct httpd_connection *http = worker->http.connections;
+	struct request *request;
+
+	uv_mutex_lock(&worker->journal.mutex);
+	if (running->rows == NULL)
+		running->rows = malloc(JOURNAL_RUNNING_MAX *
+		    sizeof(running->rows[0]));
+	running->count = 0;
+	for (; running->rows != NULL && http != NULL &&
+	    running->count < JOURNAL_RUNNING_MAX; http = http->next) {
+		request = ((const struct client *)http)->request;
+		if (request != NULL && request->batch != NULL)
+			publish_parts(worker, request);
+		else if (request != NULL && http->phase == HTTPD_ANSWER)
+			publish_request(worker, request, &running->rows[
+			    running->count++]);
+	}
+	uv_mutex_unlock(&worker->journal.mutex);
 }
 
 /* Set the sweep interval. An interval of 0 stops the timer. */
@@ -205,58 +255,6 @@ start_sweeps(struct worker *worker)
 	uv_poll_init(&worker->loop, &worker->sweep, timer);
 	sweep_every(worker, WORKER_SWEEP_MS);
 	return uv_poll_start(&worker->sweep, UV_READABLE, on_sweep);
-}
-
-/* Fill in a request's row, under the dispatch mutex if it is queued. */
-static void
-publish_request(struct worker *worker, const struct request *request,
-    struct drover_request_row *row)
-{
-	uv_mutex_t *mutex = &worker->router->dispatch.mutex;
-	bool waits = request->state == DROVER_REQUEST_STATE_WAITING;
-
-	if (waits)
-		uv_mutex_lock(mutex);
-	request_row(request, row);
-	if (waits)
-		uv_mutex_unlock(mutex);
-}
-
-/* Publish the parts of a split request, since the backends run those. */
-static void
-publish_parts(struct worker *worker, const struct request *whole)
-{
-	struct journal_running *running = &worker->journal.running;
-	const struct request *part;
-	size_t i = 0;
-
-	while (running->count < JOURNAL_RUNNING_MAX &&
-	    (part = whole->batch_ops->next(whole->batch, &i)) != NULL)
-		publish_request(worker, part, &running->rows[running->count++]);
-}
-
-static void
-publish_running(struct worker *worker)
-{
-	struct journal_running *running = &worker->journal.running;
-	const struct httpd_connection *http = worker->http.connections;
-	struct request *request;
-
-	uv_mutex_lock(&worker->journal.mutex);
-	if (running->rows == NULL)
-		running->rows = malloc(JOURNAL_RUNNING_MAX *
-		    sizeof(running->rows[0]));
-	running->count = 0;
-	for (; running->rows != NULL && http != NULL &&
-	    running->count < JOURNAL_RUNNING_MAX; http = http->next) {
-		request = ((const struct client *)http)->request;
-		if (request != NULL && request->batch != NULL)
-			publish_parts(worker, request);
-		else if (request != NULL && http->phase == HTTPD_ANSWER)
-			publish_request(worker, request, &running->rows[
-			    running->count++]);
-	}
-	uv_mutex_unlock(&worker->journal.mutex);
 }
 
 static void

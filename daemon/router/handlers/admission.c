@@ -149,7 +149,6 @@ admission_check(struct request *request)
 		return PHASE_DONE;
 	if (!models || request->caller.manages)
 		return PHASE_NEXT;
-	response_error(request, 403,
+	return response_refuse(request, 403,
 	    "your key does not allow managing models; see drover-keys(7)");
-	return PHASE_DONE;
 }

@@ -3,8 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/json_get.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
+#include "router/protocol/json_output.h"
 #include "schedule/map.h"
 #include "schedule/name.h"
 #include "text/utc.h"
@@ -69,8 +71,8 @@ add_aliases(struct request *request, enum merge_list list, const json_t *models)
 	size_t i;
 
 	json_array_foreach(models, i, entry) {
-		name = json_string_value(json_object_get(entry,
-		    list == MERGE_MODELS ? "id" : "name"));
+		name = json_get_string(entry,
+		    list == MERGE_MODELS ? "id" : "name");
 		if (name == NULL)
 			continue;
 		(void)map_add(&listed, name_hash_model(name), entry);
@@ -99,9 +101,8 @@ add_anthropic_members(json_t *root)
 		id = json_object_get(entry, "id");
 		json_object_set_new(entry, "type", json_string("model"));
 		json_object_set(entry, "display_name", id);
-		json_object_set_new(entry, "created_at", json_string(utc_text(
-		    when, json_integer_value(json_object_get(entry,
-		    "created")))));
+		json_object_set_new(entry, "created_at", json_string(
+		    utc_text(when, json_get_integer(entry, "created"))));
 		if (i == 0)
 			json_object_set(root, "first_id", id);
 		json_object_set(root, "last_id", id);
@@ -125,7 +126,5 @@ alias_lists_complete(struct request *request, enum merge_list list, char *text)
 	    add_aliases(request, list, json_object_get(root, member)));
 	if (anthropic)
 		add_anthropic_members(root);
-	text = json_dumps(root, JSON_COMPACT);
-	json_decref(root);
-	return text;
+	return json_output_text(root);
 }

@@ -46,9 +46,6 @@ void	handle_owners(struct request *request, unsigned int kinds,
 	    void (*next)(struct request *request,
 	    const struct catalog *catalog, const bool *chosen, size_t count));
 
-/* Unload the model on every backend that has it in memory. */
-void	handle_unload(struct request *request);
-
 /*
  * Copy the catalog for a request that modifies models.  A caller without a key
  * cannot place models on other nodes.
@@ -103,9 +100,10 @@ enum request_phase admission_check(struct request *request);
 /* The phases that prepare an inference request; see engine/phases.def. */
 enum request_phase inference_parse(struct request *request);
 enum request_phase inference_resolve(struct request *request);
-enum request_phase inference_unload(struct request *request);
 enum request_phase inference_fill_ticket(struct request *request);
 enum request_phase inference_translate(struct request *request);
+/* Unload the model on every backend that has it in memory. */
+enum request_phase inference_unload(struct request *request);
 
 /* Resumes the background pulls that no router is running. */
 extern const struct router_module pull_module;

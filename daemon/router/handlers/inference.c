@@ -162,13 +162,6 @@ is_buffered(struct request *request, const struct request_fields *fields)
 	return !wants_stream(request, fields) || fields->has_tools;
 }
 
-static enum request_phase
-refuse_request(struct request *request, int status, const char *why)
-{
-	response_error(request, status, why);
-	return PHASE_DONE;
-}
-
 /*
  * A path that is not listed may be administrative, such as one that loads an
  * adapter, so only a caller that may manage models can reach it.
@@ -182,7 +175,7 @@ check_unlisted(struct request *request)
 		response_no_endpoint(request, "");
 		return PHASE_DONE;
 	}
-	return request->caller.manages ? PHASE_NEXT : refuse_request(request,
+	return request->caller.manages ? PHASE_NEXT : response_refuse(request,
 	    403, "this path is not a known inference endpoint, and your key "
 	    "does not allow managing models; see drover-keys(7)");
 }
@@ -204,7 +197,7 @@ inference_parse(struct request *request)
 		request->fields.empty = request->fields.streams = false;
 	if (endpoint_is_default(request->endpoint))
 		return check_unlisted(request);
-	return status == 0 ? PHASE_NEXT : refuse_request(request, status, why);
+	return status == 0 ? PHASE_NEXT : response_refuse(request, status, why);
 }
 
 enum request_phase
@@ -213,10 +206,10 @@ inference_resolve(struct request *request)
 	char model[SCHEDULE_MODEL_BYTES];
 
 	if (parse_priority(request) != 0)
-		return refuse_request(request, 400, "invalid Drover-Priority: "
+		return response_refuse(request, 400, "invalid Drover-Priority: "
 		    "expected batch, normal or urgent");
 	if (parse_deadline(request) != 0)
-		return refuse_request(request, 400,
+		return response_refuse(request, 400,
 		    "invalid Drover-Deadline-Ms: "
 		    "expected a number of milliseconds");
 	/* Work on a copy, since this phase can run again with a new catalog. */
@@ -232,17 +225,10 @@ inference_resolve(struct request *request)
 		return PHASE_AGAIN;
 	}
 	if (model[0] == '\0')
-		return refuse_request(request, 400, "model is required");
+		return response_refuse(request, 400, "model is required");
 	if (request->fields.unloads && request->dialect == DIALECT_OLLAMA)
 		return PHASE_UNLOAD;
 	return PHASE_NEXT;
-}
-
-enum request_phase
-inference_unload(struct request *request)
-{
-	handle_unload(request);
-	return PHASE_DONE;
 }
 
 enum request_phase

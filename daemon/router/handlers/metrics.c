@@ -289,20 +289,6 @@ print_segment(FILE *stream, struct drover_segment *segment,
 	    drover_snapshot_valid(&snapshot) ? 0 : -EAGAIN;
 }
 
-/* Print to a new buffer, which is complete only if this returns 0. */
-static int
-print_once(struct drover_segment *segment, const struct scrape *scrape,
-    char **text, size_t *length)
-{
-	FILE *stream = open_memstream(text, length);
-	int error;
-
-	if (stream == NULL)
-		return -ENOMEM;
-	error = print_segment(stream, segment, scrape);
-	return fclose(stream) != 0 && error == 0 ? -ENOMEM : error;
-}
-
 static int
 scrape_segment(const struct scrape *scrape, const char *path, bool alive,
     FILE *stream)
@@ -310,6 +296,7 @@ scrape_segment(const struct scrape *scrape, const char *path, bool alive,
 	struct drover_segment *segment;
 	char *text = NULL;
 	size_t length;
+	FILE *attempt;
 	int i, error;
 
 	error = drover_segment_attach(&segment, path);
@@ -320,7 +307,11 @@ scrape_segment(const struct scrape *scrape, const char *path, bool alive,
 	for (i = 0; error == -EAGAIN && i < TRIES; i++) {
 		free(text);
 		text = NULL;
-		error = print_once(segment, scrape, &text, &length);
+		attempt = open_memstream(&text, &length);
+		error = attempt == NULL ? -ENOMEM :
+		    print_segment(attempt, segment, scrape);
+		if (attempt != NULL && fclose(attempt) != 0 && error == 0)
+			error = -ENOMEM;
 	}
 	if (error == 0)
 		fwrite(text, 1, length, stream);

@@ -19,6 +19,7 @@
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
+#include "router/protocol/json_output.h"
 #include "router/protocol/request_fields.h"
 #include "router/proxy/alias.h"
 #include "router/proxy/forward_phases.h"
@@ -28,16 +29,14 @@
 /* Timeout for a copy or a delete. Deleting many GiB can be slow. */
 #define TIMEOUT_MS	60000
 
+enum change_kind { CHANGE_COPY, CHANGE_DELETE, CHANGE_UNLOAD };
+
 /* One operation that runs on several backends. */
 struct model_change {
 	struct request		*request;
 	struct fanout		*fanout; /* NULL once all have responded */
 	struct catalog_wait	*catalog_wait;
-	enum {
-		CHANGE_COPY,
-		CHANGE_DELETE,
-		CHANGE_UNLOAD
-	}			 kind;
+	enum change_kind	 kind;
 	char			 model[SCHEDULE_MODEL_BYTES];
 };
 
@@ -413,51 +412,36 @@ on_changed(void *context, const struct fanout_response *answers, size_t count)
 		    strdup(answers[0].body), answers[0].body_bytes);
 }
 
-/* Send the same request to each selected backend. */
-static bool
-send_to_all(struct model_change *change,
-    const struct subrequest_options *query, const struct catalog *catalog,
-    const bool *chosen, size_t count)
+/* Send the body to each selected backend.  The change affects "model". */
+static void
+begin_change(struct request *request, enum change_kind kind, const char *model,
+    struct json_part body, const struct catalog *catalog, const bool *chosen,
+    size_t count)
 {
 	struct subrequest_options *queries = calloc(count, sizeof(*queries));
+	struct model_change *change = calloc(1, sizeof(*change));
 	size_t i, k = 0;
 
 	for (i = 0; queries != NULL && i < catalog->backend_count; i++)
-		if (chosen[i]) {
-			queries[k] = *query;
-			queries[k++].target = catalog->backends[i].target;
-		}
-	if (queries != NULL)
-		change->fanout = fanout_start(change->request->worker,
-		    queries, count, TIMEOUT_MS, on_changed, change);
+		if (chosen[i])
+			queries[k++] = (struct subrequest_options){
+				.target = catalog->backends[i].target,
+				.method = request->method,
+				.path = request->path, .request = request,
+				.body = body.at, .length = body.length,
+			};
+	if (change != NULL && queries != NULL)
+		change->fanout = fanout_start(request->worker, queries, count,
+		    TIMEOUT_MS, on_changed, change);
 	free(queries);
-	return change->fanout != NULL;
-}
-
-static void
-begin_change(struct request *request, struct model_change initial,
-    const char *body, size_t length, const struct catalog *catalog,
-    const bool *chosen, size_t count)
-{
-	struct subrequest_options query = {
-		.method = request->method,
-		.path = request->path,
-		.body = body,
-		.length = length,
-		.request = request,
-	};
-	struct model_change *change = malloc(sizeof(*change));
-
-	if (change != NULL) {
-		*change = initial;
-		change->request = request;
-	}
-	if (change == NULL || !send_to_all(change, &query, catalog, chosen,
-	    count)) {
+	if (change == NULL || change->fanout == NULL) {
 		free(change);
 		response_error(request, 503, "out of memory");
 		return;
 	}
+	change->request = request;
+	change->kind = kind;
+	str_copy(change->model, sizeof(change->model), model);
 	request->context = change;
 	request->gone = on_gone;
 }
@@ -466,13 +450,9 @@ static void
 delete_model(struct request *request, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
-	struct model_change initial = { .kind = CHANGE_DELETE };
-
-	if (!may_change(request, catalog, chosen))
-		return;
-	memcpy(initial.model, request->model, sizeof(initial.model));
-	begin_change(request, initial, request->body, request->body_bytes,
-	    catalog, chosen, count);
+	if (may_change(request, catalog, chosen))
+		begin_change(request, CHANGE_DELETE, request->model,
+		    request_body(request), catalog, chosen, count);
 }
 
 void
@@ -490,7 +470,6 @@ static void
 unload_model(struct request *request, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
-	struct model_change initial = { .kind = CHANGE_UNLOAD };
 	bool *ollamas = calloc(catalog->backend_count, sizeof(*ollamas));
 	size_t i;
 
@@ -502,18 +481,19 @@ unload_model(struct request *request, const struct catalog *catalog,
 	if (ollamas == NULL)
 		response_error(request, 503, "out of memory");
 	else if (count > 0)
-		begin_change(request, initial, request->body,
-		    request->body_bytes, catalog, ollamas, count);
+		begin_change(request, CHANGE_UNLOAD, request->model,
+		    request_body(request), catalog, ollamas, count);
 	else
 		response_error(request, 400, "cannot unload the model: "
 		    "llama-server keeps it in memory until it exits");
 	free(ollamas);
 }
 
-void
-handle_unload(struct request *request)
+enum request_phase
+inference_unload(struct request *request)
 {
 	handle_owners(request, SCHEDULE_ANY, unload_model);
+	return PHASE_DONE;
 }
 
 /*
@@ -528,8 +508,7 @@ parse_copy_names(struct request *request,
 	char source[SCHEDULE_MODEL_BYTES];
 	struct json_part values[2];
 
-	if (json_members((struct json_part){ request->body,
-	    request->body_bytes }, names, values, 2, NULL) != 0 ||
+	if (json_members(request_body(request), names, values, 2, NULL) != 0 ||
 	    json_part_text(values[0], source, sizeof(source)) <= 0 ||
 	    json_part_text(values[1], destination, sizeof(source)) <= 0) {
 		response_error(request, 400, "source and destination are "
@@ -544,24 +523,20 @@ static void
 copy_model(struct request *request, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
-	struct model_change initial = { .kind = CHANGE_COPY };
 	const char *destination = request->context;
-	json_t *names;
 	char *body;
 
 	if (!may_change(request, catalog, chosen))
 		return;
-	names = json_pack("{s:s, s:s}", "source", request->model,
-	    "destination", destination);
-	body = names == NULL ? NULL : json_dumps(names, JSON_COMPACT);
-	json_decref(names);
-	str_copy(initial.model, sizeof(initial.model), destination);
+	body = json_output_text(json_pack("{s:s, s:s}", "source",
+	    request->model, "destination", destination));
 	if (body == NULL)
 		response_error(request, 400,
 		    "the model names are not valid UTF-8");
 	else
-		begin_change(request, initial, body, strlen(body), catalog,
-		    chosen, count);
+		begin_change(request, CHANGE_COPY, destination,
+		    (struct json_part){ body, strlen(body) }, catalog, chosen,
+		    count);
 	free(body);
 }
 

@@ -73,9 +73,8 @@ pipeline_route(struct request *request)
 	if (peer || !is_encoded(request))
 		return PHASE_NEXT;
 	response_add_header(request, "Accept-Encoding", "identity");
-	response_error(request, 415,
+	return response_refuse(request, 415,
 	    "Content-Encoding is not supported; send the body uncompressed");
-	return PHASE_DONE;
 }
 
 static enum request_phase

@@ -25,6 +25,7 @@
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
+#include "router/protocol/json_output.h"
 #include "router/proxy/forward_phases.h"
 #include "router/transfer/background_pull.h"
 #include "router/transfer/catalog_wait.h"
@@ -107,10 +108,8 @@ send_progress(struct pull *pull, const char *line, size_t length)
 static void
 send_error(struct pull *pull, const char *why)
 {
-	json_t *error = json_pack("{s:s}", "error", why);
-	char *line = error == NULL ? NULL : json_dumps(error, JSON_COMPACT);
+	char *line = json_output_text(json_pack("{s:s}", "error", why));
 
-	json_decref(error);
 	if (line != NULL) {
 		send_progress(pull, line, strlen(line));
 		send_progress(pull, "\n", 1);
@@ -259,16 +258,13 @@ streamed_body(const struct request *request, bool *streams)
 {
 	json_t *body = request->body_bytes == 0 ? json_object() :
 	    json_loadb(request->body, request->body_bytes, 0, NULL);
-	char *text;
 
 	if (body == NULL)
 		return NULL;
 	*streams = !json_is_false(json_object_get(body, "stream"));
 	json_object_set_new(body, "stream", json_true());
 	json_object_set_new(body, "model", json_string(request->model));
-	text = json_dumps(body, JSON_COMPACT);
-	json_decref(body);
-	return text;
+	return json_output_text(body);
 }
 
 static struct pull *
@@ -434,8 +430,7 @@ parse_from(struct request *request, char from[SCHEDULE_MODEL_BYTES])
 {
 	static const char *const names[] = { "from", "modelfile" };
 	struct json_part values[2];
-	int error = json_members((struct json_part){ request->body,
-	    request->body_bytes }, names, values, 2, NULL);
+	int error = json_members(request_body(request), names, values, 2, NULL);
 
 	from[0] = '\0';
 	if (error == 0 && !json_part_none(values[1])) {

@@ -156,7 +156,7 @@ show(struct request *request, const struct catalog *catalog,
 {
 	const struct catalog_backend *ollama = handle_first(catalog, chosen,
 	    SCHEDULE_OLLAMA);
-	const struct json_part body = { request->body, request->body_bytes };
+	const struct json_part body = request_body(request);
 	const char *wrong;
 
 	(void)count;

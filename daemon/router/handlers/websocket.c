@@ -20,6 +20,7 @@
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
 #include "router/handlers/websocket_feed.h"
+#include "router/protocol/json_output.h"
 #include "router/upstream/core_client.h"
 #include "rules/reply.h"
 #include "text/utc.h"
@@ -96,13 +97,10 @@ queue_text(struct websocket *socket, const char *text, size_t length)
 static void
 send_message(struct websocket *socket, const char *type, json_t *data)
 {
-	char when[UTC_BYTES], *text;
-	json_t *message;
+	char when[UTC_BYTES];
+	char *text = json_output_text(json_pack("{s:s, s:s, s:o}", "type", type,
+	    "timestamp", utc_text(when, time(NULL)), "data", data));
 
-	message = json_pack("{s:s, s:s, s:o}", "type", type, "timestamp",
-	    utc_text(when, time(NULL)), "data", data);
-	text = message == NULL ? NULL : json_dumps(message, JSON_COMPACT);
-	json_decref(message);
 	if (text != NULL)
 		queue_text(socket, text, strlen(text));
 	free(text);
@@ -399,18 +397,8 @@ handle_websocket(struct request *request)
 		core_get(request, "/api/v1/version", token, on_caller);
 }
 
-static int
-init_feed(struct router *router)
-{
-	router->feed = malloc(sizeof(*router->feed));
-	if (router->feed == NULL)
-		return -ENOMEM;
-	feed_init(router->feed, router->options.runtime_directory);
-	return 0;
-}
-
 const struct router_module websocket_module = {
 	.name = "WebSocket",
-	.init = init_feed,
+	.init = feed_init,
 	.worker_wake = on_wake,
 };

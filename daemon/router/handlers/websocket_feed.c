@@ -1,5 +1,6 @@
 #include "router/handlers/websocket_feed.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -37,12 +38,16 @@ topic_name(enum topic topic)
 	return topics[topic].name;
 }
 
-void
-feed_init(struct router_feed *feed, const char *directory)
+int
+feed_init(struct router *router)
 {
-	memset(feed, 0, sizeof(*feed));
-	uv_mutex_init(&feed->mutex);
-	(void)api_view_init(&feed->view, directory, "core.seg");
+	router->feed = calloc(1, sizeof(*router->feed));
+	if (router->feed == NULL)
+		return -ENOMEM;
+	uv_mutex_init(&router->feed->mutex);
+	(void)api_view_init(&router->feed->view,
+	    router->options.runtime_directory, "core.seg");
+	return 0;
 }
 
 void

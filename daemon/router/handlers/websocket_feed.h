@@ -15,6 +15,7 @@
 #include <uv.h>
 
 #include "api/view.h"
+#include "router/engine/router.h"
 
 enum topic {
 #define TOPIC(NAME, name, type, table, part, help)	TOPIC_##NAME,
@@ -58,7 +59,8 @@ struct router_feed {
 	}		 tables[TOPICS];
 };
 
-void	feed_init(struct router_feed *feed, const char *directory);
+/* Create router->feed.  Returns 0 or -ENOMEM. */
+int	feed_init(struct router *router);
 /* Check for changes.  Returns true if a new update was published. */
 bool	feed_poll(struct router_feed *feed);
 /* Return the latest update, or NULL.  Release it with feed_release(). */

@@ -9,6 +9,11 @@ enum cache_result {
 	CACHE_BYPASS,		/* not cacheable */
 	CACHE_RESULTS
 };
-extern const char *const cache_words[CACHE_RESULTS];
+static const char *const cache_words[CACHE_RESULTS] = {
+	[CACHE_OFF] = "",
+	[CACHE_HIT] = "hit",
+	[CACHE_MISS] = "miss",
+	[CACHE_BYPASS] = "bypass",
+};
 
 #endif

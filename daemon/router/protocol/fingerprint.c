@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/json_scan.h"
+#include "router/protocol/json_index.h"
 #include "router/protocol/request_fields.h"
 
 /* Later messages are ignored, to bound the time spent on the event loop. */
@@ -93,13 +94,10 @@ static uint64_t
 bits_of_content(struct json_part content)
 {
 	static const char *const names[] = { "type" };
-	struct json_part none, part, type;
-	struct json_scan scan;
+	struct json_part part, type;
 	uint64_t bits = 0;
 
-	if (json_scan_begin(&scan, content, '[') != 0)
-		return 0;
-	while (json_scan_next(&scan, &none, &part) > 0)
+	JSON_EACH(part, content)
 		if (json_members(part, names, &type, 1, NULL) == 0 &&
 		    type.at != NULL)
 			bits |= bit_of(type, 1);

@@ -8,6 +8,7 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "lib/json_scan.h"
 #include "lib/json_writer.h"
@@ -49,6 +50,14 @@ static inline bool
 json_part_starts(struct json_part part, char first)
 {
 	return part.at != NULL && part.at[0] == first;
+}
+
+/* Compare the source text of a value, including any quotes, with a string. */
+static inline bool
+json_part_reads(struct json_part part, const char *text)
+{
+	return part.length == strlen(text) &&
+	    memcmp(part.at, text, part.length) == 0;
 }
 
 /* Check for a string that is not empty. */

@@ -5,105 +5,97 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "lib/json_get.h"
 #include "lib/json_writer.h"
 #include "lib/util.h"
 #include "router/protocol/json_output.h"
 
-struct status_type {
+/* The names of an error in each API.  NULL stands for the API's default. */
+struct error_names {
 	int		 status;
-	const char	*type;
+	const char	*openai_code, *anthropic, *server;
 };
 
-/* Look up a status in a list that ends with status 0. */
-static const char *
-type_of(const struct status_type *types, int status, const char *usual)
+static const struct error_names *
+find_names(int status)
 {
-	for (; types->status != 0; types++)
-		if (types->status == status)
-			return types->type;
-	return usual;
+	static const struct error_names all[] = {
+		{ 401, "invalid_api_key", "authentication_error",
+		    "authentication_error" },
+		{ 403, "access_denied", "permission_error",
+		    "permission_error" },
+		{ 404, "model_not_found", "not_found_error",
+		    "not_found_error" },
+		{ 413, NULL, "request_too_large", NULL },
+		{ 429, "rate_limit_exceeded", "rate_limit_error", NULL },
+		{ 501, NULL, NULL, "not_supported_error" },
+		{ 503, "overloaded", "overloaded_error", "unavailable_error" },
+		{ 0 }
+	};
+	const struct error_names *names = all;
+
+	while (names->status != 0 && names->status != status)
+		names++;
+	return names;
 }
 
 json_t *
 openai_error(int status, const char *why)
 {
-	static const struct {
-		int		 status;
-		const char	*type, *code;
-	} kinds[] = {
-		{ 401, "invalid_request_error", "invalid_api_key" },
-		{ 403, "invalid_request_error", "access_denied" },
-		{ 404, "invalid_request_error", "model_not_found" },
-		{ 429, "rate_limit_error", "rate_limit_exceeded" },
-		{ 503, "server_error", "overloaded" },
-	};
-	const char *type = status < 500 ? "invalid_request_error" :
-	    "server_error", *code = NULL;
-	size_t i;
-
-	for (i = 0; i < ARRAY_SIZE(kinds); i++)
-		if (kinds[i].status == status) {
-			type = kinds[i].type;
-			code = kinds[i].code;
-		}
 	return json_pack("{s:{s:o, s:s, s:n, s:s?}}", "error", "message",
-	    json_string_lossy(why), "type", type, "param", "code", code);
+	    json_string_lossy(why), "type", status == 429 ? "rate_limit_error" :
+	    status < 500 ? "invalid_request_error" : "server_error", "param",
+	    "code", find_names(status)->openai_code);
 }
 
 /* https://docs.anthropic.com/en/api/errors */
 json_t *
 anthropic_error(int status, const char *why)
 {
-	static const struct status_type types[] = {
-		{ 401, "authentication_error" },
-		{ 403, "permission_error" },
-		{ 404, "not_found_error" },
-		{ 413, "request_too_large" },
-		{ 429, "rate_limit_error" },
-		{ 503, "overloaded_error" },
-		{ 0, NULL }
-	};
+	const char *type = find_names(status)->anthropic;
 
+	if (type == NULL)
+		type = status < 500 ? "invalid_request_error" : "api_error";
 	return json_pack("{s:s, s:{s:s, s:o}}", "type", "error", "error",
-	    "type", type_of(types, status, status < 500 ?
-	    "invalid_request_error" : "api_error"), "message",
-	    json_string_lossy(why));
+	    "type", type, "message", json_string_lossy(why));
 }
 
 json_t *
 server_error(int status, const char *why)
 {
-	static const struct status_type types[] = {
-		{ 401, "authentication_error" },
-		{ 403, "permission_error" },
-		{ 404, "not_found_error" },
-		{ 501, "not_supported_error" },
-		{ 503, "unavailable_error" },
-		{ 0, NULL }
-	};
+	const char *type = find_names(status)->server;
 
+	if (type == NULL)
+		type = status < 500 ? "invalid_request_error" : "server_error";
 	return json_pack("{s:{s:i, s:o, s:s}}", "error", "code", status,
-	    "message", json_string_lossy(why), "type", type_of(types, status,
-	    status < 500 ? "invalid_request_error" : "server_error"));
+	    "message", json_string_lossy(why), "type", type);
+}
+
+char *
+json_output_text(json_t *data)
+{
+	char *text = data == NULL ? NULL : json_dumps(data, JSON_COMPACT);
+
+	json_decref(data);
+	return text;
 }
 
 void
 sse_add_whole(struct json_writer *to, json_t *data)
 {
-	char *text = data == NULL ? NULL : json_dumps(data, JSON_COMPACT);
+	char *text = json_output_text(data);
 
 	if (text == NULL)
 		to->failed = true;
 	else
 		json_writer_text(to, text);
 	free(text);
-	json_decref(data);
 }
 
 void
 sse_add(struct json_writer *to, json_t *data)
 {
-	const char *type = json_string_value(json_object_get(data, "type"));
+	const char *type = json_get_string(data, "type");
 
 	json_writer_text(to, "event: ");
 	json_writer_text(to, type != NULL ? type : "message");

@@ -7,9 +7,16 @@
 #include "lib/json_writer.h"
 
 /*
+ * Consume an object, and return its compact text, which the caller frees.
+ * Returns NULL if the object is NULL or memory runs out.
+ */
+char	*json_output_text(json_t *data);
+
+/*
  * Build the error objects of three APIs from an HTTP status.  The message is a
  * single line and may be truncated in the middle of a character.
  */
+
 /* {"error": {"message", "type", "param", "code"}} */
 json_t	*openai_error(int status, const char *why);
 /* {"type": "error", "error": {"type", "message"}} */

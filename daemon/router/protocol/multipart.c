@@ -31,6 +31,13 @@ span_is(struct span span, const char *word)
 	    strncasecmp(span.at, word, span.length) == 0;
 }
 
+static void
+skip_bytes(struct span *rest, size_t count)
+{
+	rest->at += count;
+	rest->length -= count;
+}
+
 /*
  * Split *rest at a delimiter, and store the text before it.  Returns false if
  * the delimiter is not found.
@@ -43,20 +50,16 @@ split_at(struct span *rest, const char *mark, size_t mark_bytes,
 
 	if (found == NULL)
 		return false;
-	before->at = rest->at;
-	before->length = (size_t)(found - rest->at);
-	rest->at = found + mark_bytes;
-	rest->length -= before->length + mark_bytes;
+	*before = (struct span){ rest->at, (size_t)(found - rest->at) };
+	skip_bytes(rest, before->length + mark_bytes);
 	return true;
 }
 
 static void
 skip_spaces(struct span *rest)
 {
-	while (rest->length > 0 && (*rest->at == ' ' || *rest->at == '\t')) {
-		rest->at++;
-		rest->length--;
-	}
+	while (rest->length > 0 && (*rest->at == ' ' || *rest->at == '\t'))
+		skip_bytes(rest, 1);
 }
 
 /* Parse "; NAME=VALUE", where the value may be quoted. */
@@ -68,8 +71,7 @@ parse_parameter(struct span *rest, struct span *name, struct span *value)
 	skip_spaces(rest);
 	if (rest->length == 0 || *rest->at != ';')
 		return -EINVAL;
-	rest->at++;
-	rest->length--;
+	skip_bytes(rest, 1);
 	skip_spaces(rest);
 	/*
 	 * A "*" marks an encoded or continued parameter.  Only filename* is
@@ -81,8 +83,7 @@ parse_parameter(struct span *rest, struct span *name, struct span *value)
 	    memchr(name->at, ' ', name->length) != NULL)
 		return -EINVAL;
 	if (rest->length > 0 && *rest->at == '"') {
-		rest->at++;
-		rest->length--;
+		skip_bytes(rest, 1);
 		return split_at(rest, "\"", 1, value) &&
 		    memchr(value->at, '\\', value->length) == NULL ? 0 :
 		    -EINVAL;
@@ -90,10 +91,8 @@ parse_parameter(struct span *rest, struct span *name, struct span *value)
 	for (length = 0; length < rest->length && rest->at[length] != ';' &&
 	    rest->at[length] != ' ' && rest->at[length] != '"'; length++)
 		;
-	value->at = rest->at;
-	value->length = length;
-	rest->at += length;
-	rest->length -= length;
+	*value = (struct span){ rest->at, length };
+	skip_bytes(rest, length);
 	return length > 0 ? 0 : -EINVAL;
 }
 
@@ -106,8 +105,7 @@ parse_disposition(struct part *part, struct span rest)
 	if (part->name.at != NULL || rest.length < 9 ||
 	    strncasecmp(rest.at, "form-data", 9) != 0)
 		return -EINVAL;
-	rest.at += 9;
-	rest.length -= 9;
+	skip_bytes(&rest, 9);
 	for (skip_spaces(&rest); rest.length > 0; skip_spaces(&rest)) {
 		if (parse_parameter(&rest, &name, &value) != 0)
 			return -EINVAL;
@@ -192,8 +190,7 @@ read_parts(struct span rest, const char *mark, struct span *fields)
 
 	if (rest.length < length || memcmp(rest.at, mark + 2, length) != 0)
 		return -EINVAL;
-	rest.at += length;
-	rest.length -= length;
+	skip_bytes(&rest, length);
 	while (error == 0) {
 		if (rest.length < 2)
 			return -EINVAL;
@@ -203,8 +200,7 @@ read_parts(struct span rest, const char *mark, struct span *fields)
 			    -EINVAL;
 		if (memcmp(rest.at, LINE_END, 2) != 0)
 			return -EINVAL;
-		rest.at += 2;
-		rest.length -= 2;
+		skip_bytes(&rest, 2);
 		error = parse_part(&rest, mark, &part);
 		if (error == 0)
 			error = store_field(fields, &part);

@@ -21,22 +21,15 @@ static const char *const limits[] = { "max_tokens", "max_completion_tokens",
 	"n_predict", "num_predict" };
 #define LIMITS	ARRAY_SIZE(limits)
 
-static bool
-is_word(struct json_part part, const char *word)
-{
-	return part.length == strlen(word) &&
-	    memcmp(part.at, word, part.length) == 0;
-}
-
 /* Check whether an option has its default value. */
 static bool
 is_default(const char *name, struct json_part part)
 {
-	return json_part_none(part) || is_word(part, "false") ||
-	    is_word(part, "0") || is_word(part, "\"\"") ||
+	return json_part_none(part) || json_part_reads(part, "false") ||
+	    json_part_reads(part, "0") || json_part_reads(part, "\"\"") ||
 	    json_part_empty(part, '[') || json_part_empty(part, '{') ||
-	    (is_word(part, "1") && (strcmp(name, "n") == 0 ||
-	    strcmp(name, "best_of") == 0));
+	    (json_part_reads(part, "1") &&
+	    (strcmp(name, "n") == 0 || strcmp(name, "best_of") == 0));
 }
 
 static bool
@@ -46,7 +39,7 @@ is_plain_format(struct json_part part)
 	struct json_part type;
 
 	return json_members(part, names, &type, 1, NULL) == 0 &&
-	    is_word(type, "\"text\"");
+	    json_part_reads(type, "\"text\"");
 }
 
 static bool
@@ -96,7 +89,7 @@ ends_with_model(struct json_part messages)
 	while (json_scan_next(&scan, &key, &message) > 0)
 		if (json_members(message, names, &role, 1, NULL) != 0)
 			return true;
-	return role.at == NULL || is_word(role, "\"assistant\"");
+	return role.at == NULL || json_part_reads(role, "\"assistant\"");
 }
 
 static struct json_part
@@ -136,7 +129,7 @@ add_prompt(const struct resume *resume, struct json_part body,
 
 	if (json_members(body, names, values, 2, NULL) != 0 ||
 	    values[0].at == NULL || values[0].at[0] != '"' ||
-	    (!resume->api->servers && !is_word(values[1], "true")))
+	    (!resume->api->servers && !json_part_reads(values[1], "true")))
 		return false;
 	json_edit_add(edits, before_end(values[0]), text);
 	return true;

@@ -42,13 +42,6 @@ usage_request(const struct json_index *body, struct json_patch *patch)
 	return true;
 }
 
-static bool
-is_key(struct json_part key, const char *name)
-{
-	return key.length == strlen(name) &&
-	    memcmp(key.at, name, key.length) == 0;
-}
-
 /*
  * Find the usage member, including its comma.  Sets *alone if the event
  * carries nothing else.
@@ -64,9 +57,9 @@ find_usage(struct json_part event, bool *alone)
 	if (json_scan_begin(&scan, event, '{') != 0)
 		return usage;
 	while (json_scan_next(&scan, &key, &value) > 0) {
-		if (is_key(key, "\"choices\""))
+		if (json_part_reads(key, "\"choices\""))
 			*alone = json_part_empty(value, '[');
-		if (is_key(key, "\"usage\"")) {
+		if (json_part_reads(key, "\"usage\"")) {
 			usage.at = before != NULL ? before : key.at;
 			usage.length = (size_t)(scan.at - usage.at) +
 			    (before == NULL && scan.at < scan.end &&

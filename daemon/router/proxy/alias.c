@@ -231,8 +231,7 @@ static bool
 rewrite_body(struct request *request)
 {
 	static const char *const names[] = { "model", "name" };
-	struct json_part values[2], old, whole = { request->body,
-		request->body_bytes };
+	struct json_part values[2], old, whole = request_body(request);
 	struct json_writer body = { 0 };
 
 	if (strcmp(request->fields.model, request->model) == 0 ||
@@ -254,8 +253,7 @@ rewrite_body(struct request *request)
 	request_set_body(request, body.bytes, body.length);
 	str_copy(request->fields.model, sizeof(request->fields.model),
 	    request->model);
-	(void)json_index_build(&request->fields.index,
-	    (struct json_part){ request->body, request->body_bytes });
+	(void)json_index_build(&request->fields.index, request_body(request));
 	return true;
 }
 

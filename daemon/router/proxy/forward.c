@@ -130,8 +130,9 @@ forward_interrupt(struct forward *forward, const char *why)
  * never restarted; it is resumed on another backend or visibly aborted.
  */
 void
-forward_failed(struct forward *forward, bool unreached, const char *why)
+forward_failed(void *context, bool unreached, const char *why)
 {
+	struct forward *forward = context;
 	struct request *request = forward->request;
 
 	if (!request->begun && !forward->direct) {

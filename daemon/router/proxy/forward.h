@@ -140,9 +140,8 @@ void	forward_end_incomplete(struct forward *forward);
 void	forward_end_hedge(struct forward *forward);
 /* Try another backend.  The upstream request must already have ended. */
 void	forward_retry(struct forward *forward, enum ticket_outcome outcome);
-/* Handle a failure of the upstream request. */
-void	forward_failed(struct forward *forward, bool unreached,
-	    const char *why);
+/* Handle a failure of the upstream request.  The context is the forward. */
+void	forward_failed(void *context, bool unreached, const char *why);
 /* Stop the upstream request, and handle that as a failure. */
 void	forward_abort(struct forward *forward, const char *why);
 /* Return the number of tokens that the current backend has generated. */

@@ -19,7 +19,7 @@ static struct load_options
 options_of(const struct forward *forward)
 {
 	const struct request *request = forward->request;
-	const struct json_part body = { request->body, request->body_bytes };
+	const struct json_part body = request_body(request);
 	struct json_index spare;
 
 	return load_options_parse(json_index_reuse(&request->fields.index, body,

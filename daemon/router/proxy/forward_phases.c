@@ -159,9 +159,8 @@ refuse_request(struct forward *forward)
 		    atomic_load(&forward->worker->router->informed))
 			return PHASE_LOOKUP;
 		response_add_header(request, "Retry-After", "1");
-		response_error(request, 503,
+		return response_refuse(request, 503,
 		    "the router is starting and knows no models yet");
-		return PHASE_DONE;
 	}
 	response_retry_after(request, ticket->retry_after_ms);
 	if (ticket->state == TICKET_REFUSED &&
@@ -171,9 +170,8 @@ refuse_request(struct forward *forward)
 	}
 	if (request->caller.peer)
 		response_add_header(request, "Drover-Busy", "1");
-	response_error(request, 503, ticket->why[0] != '\0' ? ticket->why :
-	    "no backend is responding");
-	return PHASE_DONE;
+	return response_refuse(request, 503,
+	    ticket->why[0] != '\0' ? ticket->why : "no backend is responding");
 }
 
 /*
@@ -296,10 +294,9 @@ forward_send_phase(struct request *request)
 	}
 	if (forward_send(forward))
 		return PHASE_NEXT;
-	if (forward->direct) {
-		response_error(request, 502, "the backend is unreachable");
-		return PHASE_DONE;
-	}
+	if (forward->direct)
+		return response_refuse(request, 502,
+		    "the backend is unreachable");
 	/* Nothing was sent, so this does not count as a retry. */
 	forward->decision = dispatch_end(forward,
 	    forward->cannot_resume ? TICKET_MOVED : TICKET_UNREACHED, true);
@@ -358,10 +355,9 @@ forward_peer(struct request *request)
 	    request_header(request, "drover-key"));
 	if (backend[0] == '\0' ||
 	    (strcmp(node, request->worker->router->node) != 0 && !is_for_host(
-	    request->worker->router, node, backend, model[0] != '\0'))) {
-		response_error(request, 421, "the request is for another node");
-		return PHASE_DONE;
-	}
+	    request->worker->router, node, backend, model[0] != '\0')))
+		return response_refuse(request, 421,
+		    "the request is for another node");
 	ticket->class = class_find(request_header(request, "drover-class"));
 	if (ticket->class == SCHEDULE_CLASSES)
 		ticket->class = SCHEDULE_NORMAL;

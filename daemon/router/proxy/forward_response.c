@@ -562,8 +562,7 @@ refuse_invalid_json(struct forward *forward)
 	    request->begun || request->translation != NULL ||
 	    multipart_is_form(request_header(request, "content-type")))
 		return false;
-	why = json_syntax_error((struct json_part){ request->body,
-	    request->body_bytes });
+	why = json_syntax_error(request_body(request));
 	if (why == NULL)
 		return false;
 	(void)dispatch_end(forward, TICKET_NEUTRAL, false);
@@ -635,15 +634,9 @@ on_done(void *context)
 	response_end(request);
 }
 
-static void
-on_failed(void *context, bool unreached, const char *why)
-{
-	forward_failed(context, unreached, why);
-}
-
 const struct upstream_events forward_events = {
 	.near = on_near,
 	.answer = { .head = on_head, .part = on_part },
 	.done = on_done,
-	.failed = on_failed,
+	.failed = forward_failed,
 };

@@ -81,8 +81,7 @@ forward_resume(struct forward *forward, enum ticket_outcome outcome,
 {
 	struct request *request = forward->request;
 	struct resume *resume = forward->resume;
-	const struct json_part body = { request->body,
-		request->body_bytes };
+	const struct json_part body = request_body(request);
 	size_t length;
 	char *text;
 

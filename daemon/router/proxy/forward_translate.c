@@ -55,10 +55,9 @@ attach_forward(struct request *request, char *text, const char *why)
 	const char *syntax;
 
 	if (text == NULL) {
-		syntax = json_syntax_error((struct json_part){ request->body,
-		    request->body_bytes });
-		response_error(request, 400, syntax != NULL ? syntax : why);
-		return PHASE_DONE;
+		syntax = json_syntax_error(request_body(request));
+		return response_refuse(request, 400,
+		    syntax != NULL ? syntax : why);
 	}
 	/* An Ollama request is translated only for other kinds of server. */
 	request->ticket.kinds = request->dialect == DIALECT_OLLAMA ?
@@ -146,10 +145,8 @@ start_job(struct request *request)
 {
 	struct translate_job *job = calloc(1, sizeof(*job));
 
-	if (job == NULL) {
-		response_error(request, 503, "out of memory");
-		return PHASE_DONE;
-	}
+	if (job == NULL)
+		return response_refuse(request, 503, "out of memory");
 	job->request = request;
 	job->router = request->worker->router;
 	str_copy(job->path, sizeof(job->path), request->path);

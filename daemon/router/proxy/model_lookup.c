@@ -15,6 +15,7 @@
 #include "router/engine/request.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
+#include "router/protocol/json_output.h"
 #include "router/proxy/forward_phases.h"
 #include "router/upstream/subrequest.h"
 #include "schedule/name.h"
@@ -32,36 +33,16 @@ struct model_search {
 	struct request	*request;
 	void		(*found)(struct request *request);
 	void		(*missing)(struct request *request);
-	struct fanout	*fanout;	/* NULL once all have responded */
-	char		*body;
+	struct fanout	*fanout;
 };
-
-static void
-free_lookup(struct model_search *lookup)
-{
-	free(lookup->body);
-	free(lookup);
-}
 
 static void
 on_gone(struct request *request)
 {
 	struct model_search *lookup = request->context;
 
-	if (lookup->fanout != NULL)
-		fanout_stop(lookup->fanout);
-	free_lookup(lookup);
-}
-
-static void
-finish_lookup(struct model_search *lookup,
-    void (*next)(struct request *request))
-{
-	struct request *request = lookup->request;
-
-	free_lookup(lookup);
-	request->gone = NULL;
-	next(request);
+	fanout_stop(lookup->fanout);
+	free(lookup);
 }
 
 /*
@@ -80,30 +61,31 @@ on_responses(void *context, const struct fanout_response *responses,
     size_t count)
 {
 	struct model_search *lookup = context;
-	struct router *router = lookup->request->worker->router;
+	struct request *request = lookup->request;
+	struct router *router = request->worker->router;
+	void (*next)(struct request *request) = lookup->missing;
 	const struct backend_ref *target;
-	bool found = false, confirmed = false;
+	bool confirmed = false;
 	size_t i;
 
-	lookup->fanout = NULL;
 	for (i = 0; i < count; i++)
 		confirmed |= responses[i].error == 0 &&
 		    responses[i].status == 200;
 	for (i = 0; i < count; i++) {
 		target = &responses[i].target;
 		if (!(confirmed ? responses[i].error == 0 &&
-		    responses[i].status == 200 :
-		    may_be_in_cloud(lookup->request->model, &responses[i])) ||
-		    dispatch_admit(&router->dispatch, target->node,
-		    target->backend, lookup->request->model) != 0)
+		    responses[i].status == 200 : may_be_in_cloud(request->model,
+		    &responses[i])) || dispatch_admit(&router->dispatch,
+		    target->node, target->backend, request->model) != 0)
 			continue;
-		found = true;
-		shared_state_add_model(router->shared, target,
-		    lookup->request->model);
+		next = lookup->found;
+		shared_state_add_model(router->shared, target, request->model);
 		if (strcmp(target->node, router->node) == 0)
 			shared_state_changed(router->shared, target->backend);
 	}
-	finish_lookup(lookup, found ? lookup->found : lookup->missing);
+	free(lookup);
+	request->gone = NULL;
+	next(request);
 }
 
 /* Apply the rate limit.  The oldest entry is reused once it has expired. */
@@ -134,12 +116,12 @@ may_query_peers(const struct request *request)
 }
 
 static size_t
-build_queries(const struct model_search *lookup,
+build_queries(const struct request *request, const char *body,
     struct subrequest_options queries[QUERIES_MAX])
 {
-	const struct worker *worker = lookup->request->worker;
+	const struct worker *worker = request->worker;
 	const struct catalog_backend *backend;
-	bool query_peers = may_query_peers(lookup->request);
+	bool query_peers = may_query_peers(request);
 	struct catalog catalog = { 0 };
 	size_t i, count = 0;
 
@@ -154,22 +136,12 @@ build_queries(const struct model_search *lookup,
 				.target = backend->target,
 				.method = "POST",
 				.path = "/api/show",
-				.body = lookup->body,
-				.length = strlen(lookup->body),
+				.body = body,
+				.length = strlen(body),
 			};
 	}
 	catalog_free(&catalog);
 	return count;
-}
-
-static char *
-body_for(const char *model)
-{
-	json_t *object = json_pack("{s:s}", "model", model);
-	char *body = object == NULL ? NULL : json_dumps(object, JSON_COMPACT);
-
-	json_decref(object);
-	return body;
 }
 
 bool
@@ -179,6 +151,7 @@ model_lookup_start(struct request *request,
 {
 	struct model_search *lookup = calloc(1, sizeof(*lookup));
 	struct subrequest_options queries[QUERIES_MAX];
+	char *body;
 	size_t count;
 
 	if (lookup == NULL)
@@ -186,13 +159,14 @@ model_lookup_start(struct request *request,
 	lookup->request = request;
 	lookup->found = found;
 	lookup->missing = missing;
-	lookup->body = body_for(request->model);
-	count = lookup->body == NULL ? 0 : build_queries(lookup, queries);
+	body = json_output_text(json_pack("{s:s}", "model", request->model));
+	count = body == NULL ? 0 : build_queries(request, body, queries);
 	if (count > 0)
 		lookup->fanout = fanout_start(request->worker, queries,
 		    count, TIMEOUT_MS, on_responses, lookup);
+	free(body);
 	if (lookup->fanout == NULL) {
-		free_lookup(lookup);
+		free(lookup);
 		return false;
 	}
 	request->context = lookup;

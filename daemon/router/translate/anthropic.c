@@ -42,10 +42,7 @@ static const struct {
 struct message_state {
 	struct chat_response	 parser;	/* must be first */
 	json_t			*base; /* the message's fixed members */
-	/* Finished blocks, if not streaming. */
-	json_t			*content;
 	enum block		 block;		/* the open block */
-	json_t			*call; /* the open tool call */
 	json_int_t		 count;		/* finished blocks */
 	json_int_t		 estimate;	/* estimated prompt tokens */
 	bool			 streams;
@@ -72,14 +69,11 @@ begin_events(struct message_state *messages)
 static json_t *
 value_of(const struct message_state *messages)
 {
-	const struct json_writer *text = &messages->parser.text;
 	json_t *value;
 
 	if (messages->block != BLOCK_CALL)
-		return json_stringn(text->length == 0 ? "" : text->bytes,
-		    text->length);
-	value = text->length == 0 ? NULL : json_loadb(text->bytes,
-	    text->length, JSON_ALLOW_NUL, NULL);
+		return chat_response_text(&messages->parser);
+	value = chat_response_arguments(&messages->parser);
 	if (json_is_object(value))
 		return value;
 	json_decref(value);
@@ -91,7 +85,7 @@ static json_t *
 block_of(const struct message_state *messages)
 {
 	json_t *block = messages->block == BLOCK_CALL ?
-	    json_copy(messages->call) : json_object();
+	    json_copy(messages->parser.open_call) : json_object();
 
 	json_object_set_new(block, "type",
 	    json_string(blocks[messages->block].type));
@@ -113,10 +107,11 @@ end_block(struct message_state *messages)
 		    "type",
 		    "content_block_stop", "index", messages->count));
 	else
-		json_array_append_new(messages->content, block_of(messages));
+		json_array_append_new(messages->parser.items,
+		    block_of(messages));
 	messages->count++;
-	json_decref(messages->call);
-	messages->call = NULL;
+	json_decref(messages->parser.open_call);
+	messages->parser.open_call = NULL;
 	messages->parser.text.length = 0;
 	messages->block = BLOCK_NONE;
 }
@@ -137,8 +132,7 @@ static void
 add_text(struct message_state *messages, const json_t *text)
 {
 	if (!messages->streams) {
-		json_writer_add(&messages->parser.text, json_string_value(text),
-		    json_string_length(text));
+		chat_response_add_text(&messages->parser, text);
 		return;
 	}
 	sse_add(&messages->parser.output, json_pack("{s:s, s:I, s:{s:s, s:O}}",
@@ -185,8 +179,8 @@ on_call(void *context, const char *id, const char *name)
 		sse_id(own, "toolu_");
 		id = own;
 	}
-	messages->call = json_pack("{s:o, s:s}", "id", json_string_lossy(id),
-	    "name", name);
+	messages->parser.open_call =
+	    json_pack("{s:o, s:s}", "id", json_string_lossy(id), "name", name);
 	begin_block(messages, BLOCK_CALL);
 }
 
@@ -218,20 +212,11 @@ make_base(const char *model)
 }
 
 static void
-reset_response(struct message_state *messages)
-{
-	chat_response_free(&messages->parser);
-	json_decref(messages->content);
-	json_decref(messages->call);
-	messages->content = messages->call = NULL;
-}
-
-static void
 messages_free(void *state)
 {
 	struct message_state *messages = state;
 
-	reset_response(messages);
+	chat_response_free(&messages->parser);
 	json_decref(messages->base);
 	free(messages);
 }
@@ -255,7 +240,6 @@ messages_make(void **state, const struct translator_request *request,
 		return NULL;
 	}
 	messages->parser.events = &chat_events;
-	messages->parser.context = messages;
 	messages->base = make_base(request->model);
 	messages->counts = counts;
 	messages->streams = !counts &&
@@ -271,9 +255,7 @@ messages_begin(void *state, int status)
 {
 	struct message_state *messages = state;
 
-	reset_response(messages);
 	chat_response_begin(&messages->parser, status);
-	messages->content = json_array();
 	messages->block = BLOCK_NONE;
 	messages->count = 0;
 }
@@ -338,7 +320,7 @@ end_whole(struct message_state *messages)
 	json_t *message = json_copy(messages->base);
 
 	end_block(messages);
-	json_object_set(message, "content", messages->content);
+	json_object_set(message, "content", messages->parser.items);
 	json_object_set_new(message, "stop_reason",
 	    json_string(stop_reason(&messages->parser)));
 	json_object_set_new(message, "usage", usage_of(&messages->parser));

@@ -195,7 +195,7 @@ chat_add_image(struct chat_content *content, const char *url, ...)
 	json_template(&content->parts, "}}");
 }
 
-void
+static void
 chat_free_content(struct chat_content *content)
 {
 	json_writer_free(&content->text);

@@ -75,7 +75,6 @@ bool	chat_add_text(struct chat_content *content, struct json_part text);
 void	chat_add_image(struct chat_content *content, const char *url, ...);
 /* Make the next text start on a new line. */
 void	chat_end_line(struct chat_content *content);
-void	chat_free_content(struct chat_content *content);
 
 /* Add a message, and free its content. */
 void	chat_add_message(struct chat_request *request, const char *role,

@@ -1,3 +1,4 @@
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "router/translate/chat_response.h"
 
@@ -15,19 +16,18 @@ chat_response_free(struct chat_response *response)
 	json_writer_free(&response->thought.held);
 	json_writer_free(&response->output);
 	json_writer_free(&response->text);
+	json_decref(response->items);
+	json_decref(response->open_call);
 }
 
 void
 chat_response_begin(struct chat_response *response, int status)
 {
 	const struct chat_events *events = response->events;
-	void *context = response->context;
 
 	chat_response_free(response);
-	memset(response, 0, sizeof(*response));
-	response->events = events;
-	response->context = context;
-	response->status = status;
+	*response = (struct chat_response){ .events = events, .status = status,
+		.items = json_array() };
 }
 
 void
@@ -41,7 +41,7 @@ chat_response_fail(struct chat_response *response, int status, const char *why)
 static void
 parse_error(struct chat_response *response, const json_t *error)
 {
-	json_int_t code = json_integer_value(json_object_get(error, "code"));
+	json_int_t code = json_get_integer(error, "code");
 	const char *message = json_string_value(json_is_string(error) ?
 	    error : json_object_get(error, "message"));
 
@@ -73,7 +73,7 @@ emit_string(struct chat_response *response, const json_t *text,
 
 	response->bytes += length;
 	if (length > 0)
-		event(response->context, text);
+		event(response, text);
 }
 
 /* Separate any inline reasoning.  "last" is set at the end of the text. */
@@ -102,17 +102,16 @@ parse_tool_call(struct chat_response *response, const json_t *part)
 {
 	const json_t *function = json_object_get(part, "function");
 	const json_t *arguments = json_object_get(function, "arguments");
-	const char *name = json_string_value(json_object_get(function, "name"));
-	const char *id = json_string_value(json_object_get(part, "id"));
-	json_int_t index = json_integer_value(json_object_get(part, "index"));
+	const char *name = json_get_string(function, "name");
+	const char *id = json_get_string(part, "id");
+	json_int_t index = json_get_integer(part, "index");
 
 	if (is_new_call(response, index, id, name)) {
 		response->calls = true;
 		response->call = index;
 		str_copy(response->call_id, sizeof(response->call_id),
 		    id != NULL ? id : "");
-		response->events->call(response->context, response->call_id,
-		    name);
+		response->events->call(response, response->call_id, name);
 	}
 	if (response->calls)
 		emit_string(response, arguments, response->events->arguments);
@@ -123,13 +122,10 @@ parse_usage(struct chat_response *response, const json_t *usage)
 {
 	if (!json_is_object(usage))
 		return;
-	response->prompt_tokens = json_integer_value(json_object_get(usage,
-	    "prompt_tokens"));
-	response->cached_tokens = json_integer_value(json_object_get(
-	    json_object_get(usage, "prompt_tokens_details"),
-	    "cached_tokens"));
-	response->tokens = json_integer_value(json_object_get(usage,
-	    "completion_tokens"));
+	response->prompt_tokens = json_get_integer(usage, "prompt_tokens");
+	response->cached_tokens = json_get_integer(json_object_get(usage,
+	    "prompt_tokens_details"), "cached_tokens");
+	response->tokens = json_get_integer(usage, "completion_tokens");
 }
 
 /* Return a delta's reasoning text, for which servers use two member names. */
@@ -149,8 +145,7 @@ parse_event(struct chat_response *response, const json_t *event)
 	    "choices"), 0), *delta = json_object_get(choice, "delta");
 	const json_t *calls = json_object_get(delta, "tool_calls"), *call;
 	const json_t *error = json_object_get(event, "error");
-	const char *reason = json_string_value(json_object_get(choice,
-	    "finish_reason"));
+	const char *reason = json_get_string(choice, "finish_reason");
 	size_t i;
 
 	if (error != NULL && !json_is_null(error)) {
@@ -213,6 +208,28 @@ parse_part(struct chat_response *response, const char *bytes, size_t length)
 	held->length -= used;
 	memmove(held->bytes, held->bytes + used, held->length);
 	return held->length + response->bytes <= CHAT_RESPONSE_BYTES_MAX;
+}
+
+void
+chat_response_add_text(struct chat_response *response, const json_t *text)
+{
+	json_writer_add(&response->text, json_string_value(text),
+	    json_string_length(text));
+}
+
+json_t *
+chat_response_text(const struct chat_response *response)
+{
+	const struct json_writer *text = &response->text;
+
+	return json_stringn(text->length == 0 ? "" : text->bytes, text->length);
+}
+
+json_t *
+chat_response_arguments(const struct chat_response *response)
+{
+	return response->text.length == 0 ? NULL : json_loadb(
+	    response->text.bytes, response->text.length, JSON_ALLOW_NUL, NULL);
 }
 
 const char *

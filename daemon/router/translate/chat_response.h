@@ -69,8 +69,7 @@ struct chat_events {
 };
 
 struct chat_response {
-	const struct chat_events *events;
-	void		*context;
+	const struct chat_events *events;	/* context is this struct */
 	struct json_writer held;	/* incomplete line or error body */
 	struct thought	 thought;
 	size_t		 bytes;		/* text so far */
@@ -86,10 +85,12 @@ struct chat_response {
 	/* The state of the translator that receives the events. */
 	struct json_writer	 output;	/* current output */
 	struct json_writer	 text;		/* the open block's text */
+	json_t		*items;		/* finished blocks */
+	json_t		*open_call;	/* the open tool call, or NULL */
 	bool		 begun;		/* an event has been sent */
 };
 
-/* Reset the parser for a new response, keeping events and context. */
+/* Reset the parser for a new response, keeping its events. */
 void	chat_response_begin(struct chat_response *response, int status);
 /*
  * Operations for struct translator_api.  The translator's state must start
@@ -99,6 +100,12 @@ const char *chat_response_part(void *state, const char *bytes, size_t length,
 	    size_t *output_bytes);
 const char *chat_response_type(const void *state);
 int	chat_response_status(const void *state, int status);
+/* Append to the open block's text, or return that text as a JSON string. */
+void	chat_response_add_text(struct chat_response *response,
+	    const json_t *text);
+json_t	*chat_response_text(const struct chat_response *response);
+/* Parse the open block's text as JSON.  Returns NULL if it is invalid. */
+json_t	*chat_response_arguments(const struct chat_response *response);
 /* Return the translator's current output, or NULL if out of memory. */
 const char *chat_response_output(const struct chat_response *response,
 	    size_t *length);

@@ -1,3 +1,4 @@
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "router/translate/ollama.h"
@@ -282,8 +283,7 @@ static void
 handle_choice(struct translation *translation, const json_t *choice)
 {
 	const json_t *delta = json_object_get(choice, "delta"), *call;
-	const char *reason = json_string_value(json_object_get(choice,
-	    "finish_reason"));
+	const char *reason = json_get_string(choice, "finish_reason");
 	size_t i;
 
 	if (translation->wants_logprobs)
@@ -308,11 +308,9 @@ handle_choice(struct translation *translation, const json_t *choice)
 static void
 handle_error(struct translation *translation, const json_t *error)
 {
-	const json_t *message = json_object_get(error, "message");
-
-	emit_error(translation, (int)json_integer_value(json_object_get(error,
-	    "code")), json_is_string(message) ? json_string_value(message) :
-	    json_is_string(error) ? json_string_value(error) : "");
+	emit_error(translation, (int)json_get_integer(error, "code"),
+	    json_is_string(error) ? json_string_value(error) :
+	    json_get_text(error, "message"));
 }
 
 /*
@@ -469,14 +467,9 @@ translation_loaded(const char *path, const char *model)
 {
 	struct translation translation = {
 		.kind = paths[find_path(path, false)].kind };
-	json_t *object;
-	char *text;
 
 	str_copy(translation.model, sizeof(translation.model), model);
-	object = build_loaded(&translation);
-	text = object == NULL ? NULL : json_dumps(object, JSON_COMPACT);
-	json_decref(object);
-	return text;
+	return json_output_text(build_loaded(&translation));
 }
 
 const char *

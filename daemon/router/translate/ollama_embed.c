@@ -6,6 +6,7 @@
 
 #include <jansson.h>
 
+#include "lib/json_get.h"
 #include "router/protocol/json_index.h"
 #include "router/translate/ollama.h"
 
@@ -100,8 +101,7 @@ prompt_tokens(struct json_part usage)
 {
 	json_t *root = usage.at == NULL ? NULL : json_loadb(usage.at,
 	    usage.length, 0, NULL);
-	int64_t tokens = json_integer_value(json_object_get(root,
-	    "prompt_tokens"));
+	int64_t tokens = json_get_integer(root, "prompt_tokens");
 
 	json_decref(root);
 	return tokens;
@@ -126,19 +126,16 @@ translate_vectors(struct json_writer *to, struct json_part response,
 		json_writer_text(to, "}");
 		return true;
 	}
-	json_writer_text(to, "{\"model\":");
-	json_writer_string(to, wanted->model);
-	json_writer_text(to, ",\"embeddings\":[");
-	if (!wanted->none)
-		add_vectors(to, parts[0], wanted);
-	json_writer_text(to, "]");
-	if (!wanted->none) {
-		json_writer_text(to, ",\"total_duration\":");
-		json_writer_integer(to, wanted->took_ns);
-		json_writer_text(to, ",\"load_duration\":0");
-		json_writer_text(to, ",\"prompt_eval_count\":");
-		json_writer_integer(to, prompt_tokens(parts[1]));
+	json_template(to, "{'model':%s,'embeddings':[", wanted->model);
+	if (wanted->none) {
+		json_writer_text(to, "]}");
+		return true;
 	}
+	add_vectors(to, parts[0], wanted);
+	json_template(to, "],'total_duration':");
+	json_writer_integer(to, wanted->took_ns);
+	json_template(to, ",'load_duration':0,'prompt_eval_count':");
+	json_writer_integer(to, prompt_tokens(parts[1]));
 	json_writer_text(to, "}");
 	return true;
 }

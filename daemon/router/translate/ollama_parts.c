@@ -2,6 +2,7 @@
  * Translates the parts of a response other than text to Ollama's format: tool
  * calls, log probabilities and the final statistics.  See ollama.h.
  */
+#include "lib/json_get.h"
 #include "router/translate/ollama.h"
 
 /*
@@ -16,8 +17,7 @@ find_call(const json_t *calls, size_t index, const json_t *id,
 	json_t *call = json_array_get(calls, count - 1);
 	const json_t *known;
 
-	if (json_integer_value(json_object_get(call, "index")) !=
-	    (json_int_t)index)
+	if (json_get_integer(call, "index") != (json_int_t)index)
 		call = json_array_get(calls, index);
 	known = json_object_get(call, "id");
 	return json_string_length(name) > 0 && json_string_length(id) > 0 &&
@@ -27,13 +27,12 @@ find_call(const json_t *calls, size_t index, const json_t *id,
 void
 translate_call_part(json_t *calls, const json_t *part)
 {
-	size_t index = (size_t)json_integer_value(json_object_get(part,
-	    "index")), count = json_array_size(calls);
+	size_t index = (size_t)json_get_integer(part, "index"),
+	    count = json_array_size(calls);
 	const json_t *function = json_object_get(part, "function");
 	json_t *id = json_object_get(part, "id");
 	json_t *name = json_object_get(function, "name");
-	const char *more = json_string_value(json_object_get(function,
-	    "arguments"));
+	const char *more = json_get_string(function, "arguments");
 	json_t *call;
 
 	if (index > count)
@@ -50,8 +49,7 @@ translate_call_part(json_t *calls, const json_t *part)
 		json_object_set(call, "name", name);
 	if (more != NULL)
 		json_object_set_new(call, "arguments", json_sprintf("%s%s",
-		    json_string_value(json_object_get(call, "arguments")),
-		    more));
+		    json_get_string(call, "arguments"), more));
 }
 
 /* In Ollama's API, the arguments are an object. */
@@ -66,7 +64,7 @@ translate_calls(const json_t *calls)
 		return NULL;
 	list = json_array();
 	json_array_foreach(calls, i, call) {
-		text = json_string_value(json_object_get(call, "arguments"));
+		text = json_get_string(call, "arguments");
 		arguments = text == NULL ? NULL : json_loads(text, 0, NULL);
 		json_array_append_new(list, json_pack(
 		    "{s:O*, s:{s:I, s:O, s:o}}", "id",
@@ -115,10 +113,9 @@ translate_record_stats(struct response_stats *stats, const json_t *event)
 	const json_t *timings = json_object_get(event, "timings");
 
 	if (usage != NULL) {
-		stats->prompt_tokens = json_integer_value(json_object_get(
-		    usage, "prompt_tokens"));
-		stats->answer_tokens = json_integer_value(json_object_get(
-		    usage, "completion_tokens"));
+		stats->prompt_tokens = json_get_integer(usage, "prompt_tokens");
+		stats->answer_tokens =
+		    json_get_integer(usage, "completion_tokens");
 	}
 	if (timings != NULL) {
 		stats->prompt_ms = json_number_value(json_object_get(

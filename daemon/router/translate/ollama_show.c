@@ -9,6 +9,8 @@
 
 #include "backend/backend_json.h"
 #include "backend/backend_llama.h"
+#include "lib/json_get.h"
+#include "router/protocol/json_output.h"
 #include "router/translate/ollama.h"
 #include "schedule/schedule.h"
 
@@ -86,8 +88,8 @@ supports_tools(const json_t *props, const char *template)
 	const json_t *able = json_object_get(props, "chat_template_caps");
 
 	return able == NULL ? template_mentions(template, "tools") :
-	    json_is_true(json_object_get(able, "supports_tools")) ||
-	    json_is_true(json_object_get(able, "supports_tool_calls"));
+	    json_get_flag(able, "supports_tools") ||
+	    json_get_flag(able, "supports_tool_calls");
 }
 
 /*
@@ -106,8 +108,8 @@ capabilities_of(const json_t *props, const char *template,
 	    NULL ? supports_tools(props, template) :
 	    (facts->lacks & MODEL_TOOLS) == 0)
 		json_array_append_new(capabilities, json_string("tools"));
-	if ((facts->supports & MODEL_VISION) != 0 || json_is_true(
-	    json_object_get(json_object_get(props, "modalities"), "vision")))
+	if ((facts->supports & MODEL_VISION) != 0 ||
+	    json_get_flag(json_object_get(props, "modalities"), "vision"))
 		json_array_append_new(capabilities, json_string("vision"));
 	/* These are the options that "think" is translated to. */
 	if ((facts->supports & MODEL_THINKING) != 0 ||
@@ -140,18 +142,14 @@ char *
 translate_show(const json_t *entry, const struct show_facts *facts)
 {
 	json_t *props = backend_json_parse(facts->props, facts->props_bytes);
-	const char *template = json_string_value(json_object_get(props,
-	    "chat_template"));
+	const char *template = json_get_string(props, "chat_template");
 	json_t *response = json_pack("{s:o, s:s, s:o, s:o, s:o}", "parameters",
 	    parameters_of(context_of(entry, props)), "template",
 	    template != NULL ? template : "", "details",
 	    details_of(entry), "model_info",
 	    info_of(entry, props), "capabilities", capabilities_of(props,
 	    template, facts));
-	char *text = response == NULL ? NULL : json_dumps(response,
-	    JSON_COMPACT);
 
-	json_decref(response);
 	json_decref(props);
-	return text;
+	return json_output_text(response);
 }

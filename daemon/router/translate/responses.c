@@ -6,6 +6,7 @@
  * Sources: platform.openai.com/docs/api-reference/responses, and docs/api in
  * Ollama 0.24.
  */
+#include "lib/json_get.h"
 #include "lib/util.h"
 
 #include <stdlib.h>
@@ -32,10 +33,8 @@ enum item {
 struct responses {
 	struct chat_response	 parser;	/* must be first */
 	json_t			*base; /* the response's fixed members */
-	json_t			*items;		/* finished items */
 	enum item		 item;
 	char			 id[SSE_ID_BYTES];	/* the open item's ID */
-	json_t			*call;		/* the open tool call */
 	struct json_writer	 special;	/* see responses_request() */
 	bool			 cut;		/* the output is truncated */
 	bool			 streams;
@@ -56,8 +55,8 @@ emit_event(struct responses *responses, const char *type, json_t *event)
 static void
 emit_item_event(struct responses *responses, const char *type, json_t *event)
 {
-	json_object_set_new(event, "output_index", json_integer(
-	    (json_int_t)json_array_size(responses->items)));
+	json_object_set_new(event, "output_index",
+	    json_integer((json_int_t)json_array_size(responses->parser.items)));
 	if (json_object_get(event, "item") == NULL)
 		json_object_set_new(event, "item_id",
 		    json_string(responses->id));
@@ -82,7 +81,7 @@ response_of(const struct responses *responses, const char *status)
 	json_t *response = json_copy(responses->base);
 
 	json_object_set_new(response, "status", json_string(status));
-	json_object_set(response, "output", responses->items);
+	json_object_set(response, "output", responses->parser.items);
 	if (strcmp(status, "completed") == 0)
 		json_object_set_new(response, "completed_at",
 		    json_integer((json_int_t)time(NULL)));
@@ -117,18 +116,14 @@ begin_events(struct responses *responses)
 static json_t *
 text_of(const struct responses *responses)
 {
-	const struct json_writer *text = &responses->parser.text;
-
-	return json_stringn(text->length == 0 ? "" : text->bytes, text->length);
+	return chat_response_text(&responses->parser);
 }
 
 /* Return a custom tool's input, which the model may not wrap in an object. */
 static json_t *
 custom_input_of(const struct responses *responses)
 {
-	const struct json_writer *text = &responses->parser.text;
-	json_t *arguments = text->length == 0 ? NULL : json_loadb(text->bytes,
-	    text->length, JSON_ALLOW_NUL, NULL);
+	json_t *arguments = chat_response_arguments(&responses->parser);
 	json_t *input = json_object_get(arguments, "input");
 
 	input = json_is_string(input) ? json_incref(input) : text_of(responses);
@@ -160,10 +155,10 @@ item_of(const struct responses *responses, bool whole)
 	json_t *item;
 
 	if (responses->item == ITEM_CALL) {
-		item = json_copy(responses->call);
+		item = json_copy(responses->parser.open_call);
 		json_object_set_new(item, "arguments", text_of(responses));
 	} else if (responses->item == ITEM_CUSTOM_CALL) {
-		item = json_copy(responses->call);
+		item = json_copy(responses->parser.open_call);
 		json_object_set_new(item, "input", custom_input_of(responses));
 	} else if (responses->item == ITEM_TEXT)
 		item = json_pack("{s:s, s:s, s:o}", "type", "message", "role",
@@ -228,9 +223,9 @@ end_item(struct responses *responses)
 	item = item_of(responses, true);
 	if (responses->streams)
 		emit_item_end(responses, item);
-	json_array_append_new(responses->items, item);
-	json_decref(responses->call);
-	responses->call = NULL;
+	json_array_append_new(responses->parser.items, item);
+	json_decref(responses->parser.open_call);
+	responses->parser.open_call = NULL;
 	responses->parser.text.length = 0;
 	responses->item = ITEM_NONE;
 }
@@ -260,13 +255,6 @@ begin_item(struct responses *responses, enum item item)
 }
 
 static void
-add_text(struct responses *responses, const json_t *text)
-{
-	json_writer_add(&responses->parser.text, json_string_value(text),
-	    json_string_length(text));
-}
-
-static void
 on_text(void *context, const json_t *text)
 {
 	struct responses *responses = context;
@@ -275,7 +263,7 @@ on_text(void *context, const json_t *text)
 		end_item(responses);
 		begin_item(responses, ITEM_TEXT);
 	}
-	add_text(responses, text);
+	chat_response_add_text(&responses->parser, text);
 	if (responses->streams)
 		emit_item_event(responses, "response.output_text.delta",
 		    json_pack("{s:i, s:O, s:[]}", "content_index", 0, "delta",
@@ -291,7 +279,7 @@ on_thinking(void *context, const json_t *text)
 		end_item(responses);
 		begin_item(responses, ITEM_THINKING);
 	}
-	add_text(responses, text);
+	chat_response_add_text(&responses->parser, text);
 	if (responses->streams)
 		emit_item_event(responses,
 		    "response.reasoning_summary_text.delta",
@@ -330,9 +318,10 @@ on_call(void *context, const char *id, const char *name)
 		sse_id(own, "call_");
 		id = own;
 	}
-	responses->call = describe_call(responses, name);
-	json_object_set_new(responses->call, "call_id", json_string_lossy(id));
-	type = json_string_value(json_object_get(responses->call, "type"));
+	responses->parser.open_call = describe_call(responses, name);
+	json_object_set_new(responses->parser.open_call, "call_id",
+	    json_string_lossy(id));
+	type = json_get_string(responses->parser.open_call, "type");
 	begin_item(responses, type != NULL && strcmp(type, "function_call") !=
 	    0 ? ITEM_CUSTOM_CALL : ITEM_CALL);
 }
@@ -342,9 +331,9 @@ on_arguments(void *context, const json_t *text)
 {
 	struct responses *responses = context;
 
-	if (responses->call == NULL)
+	if (responses->parser.open_call == NULL)
 		return;
-	add_text(responses, text);
+	chat_response_add_text(&responses->parser, text);
 	if (responses->streams && responses->item == ITEM_CALL)
 		emit_item_event(responses,
 		    "response.function_call_arguments.delta",
@@ -414,20 +403,11 @@ make_base(const struct json_index *from, const char *model)
 }
 
 static void
-reset_response(struct responses *responses)
-{
-	chat_response_free(&responses->parser);
-	json_decref(responses->items);
-	json_decref(responses->call);
-	responses->items = responses->call = NULL;
-}
-
-static void
 responses_free(void *state)
 {
 	struct responses *responses = state;
 
-	reset_response(responses);
+	chat_response_free(&responses->parser);
 	json_decref(responses->base);
 	json_writer_free(&responses->special);
 	free(responses);
@@ -451,7 +431,6 @@ responses_make(void **state, const struct translator_request *request,
 		return NULL;
 	}
 	responses->parser.events = &chat_events;
-	responses->parser.context = responses;
 	responses->base = make_base(chat.from, request->model);
 	responses->special = chat.special;
 	responses->streams = json_part_starts(chat_get(&chat, "stream"), 't');
@@ -465,9 +444,7 @@ responses_begin(void *state, int status)
 {
 	struct responses *responses = state;
 
-	reset_response(responses);
 	chat_response_begin(&responses->parser, status);
-	responses->items = json_array();
 	responses->item = ITEM_NONE;
 	responses->cut = false;
 	responses->events = 0;
@@ -519,7 +496,7 @@ responses_end(void *state, size_t *length)
 		    "response.incomplete" : "response.completed", status);
 		return chat_response_output(&responses->parser, length);
 	}
-	if (json_array_size(responses->items) == 0) {
+	if (json_array_size(responses->parser.items) == 0) {
 		begin_item(responses, ITEM_TEXT);
 		end_item(responses);
 	}

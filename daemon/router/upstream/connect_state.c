@@ -70,9 +70,3 @@ connect_state_make(struct worker *worker,
 	pending->head_bytes = lines.length;
 	return pending;
 }
-
-void
-connect_state_free(struct worker *worker, struct connect_state *pending)
-{
-	worker_release(worker, pending, pending->bytes);
-}

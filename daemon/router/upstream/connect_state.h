@@ -39,10 +39,8 @@ struct connect_state {
 	char		head[];
 };
 
-/* Returns NULL if out of memory. */
+/* Returns NULL if out of memory.  Free the state with worker_release(). */
 struct connect_state *connect_state_make(struct worker *worker,
 	    const struct upstream_options *options);
-void	connect_state_free(struct worker *worker,
-	    struct connect_state *pending);
 
 #endif

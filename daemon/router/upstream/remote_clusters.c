@@ -48,16 +48,6 @@ struct poll_job {
 	char		 url[128];
 };
 
-int
-clusters_make(struct clusters **clusters)
-{
-	*clusters = calloc(1, sizeof(**clusters));
-	if (*clusters == NULL)
-		return -ENOMEM;
-	uv_mutex_init(&(*clusters)->mutex);
-	return 0;
-}
-
 /* Return the cluster, or NULL.  A NULL URL matches any.  Hold the mutex. */
 static struct member *
 find_cluster(const struct clusters *clusters, const char *name, const char *url)
@@ -165,13 +155,18 @@ clusters_changed(struct clusters *clusters)
 	return changed;
 }
 
-static void
-fill_view(const struct clusters *clusters, struct clusters_view *view)
+int
+clusters_view(struct clusters *clusters, struct clusters_view *view)
 {
 	const struct member *member;
-	size_t i;
+	size_t i, count = 1;
 
-	for (i = 0; i < clusters->count; i++) {
+	memset(view, 0, sizeof(*view));
+	uv_mutex_lock(&clusters->mutex);
+	for (i = 0; i < clusters->count; i++)
+		count += clusters->members[i].cluster.model_count;
+	view->models = calloc(count, sizeof(view->models[0]));
+	for (i = 0; view->models != NULL && i < clusters->count; i++) {
 		member = &clusters->members[i];
 		view->clusters[view->count++] = member->cluster;
 		if (member->cluster.model_count > 0)
@@ -180,20 +175,6 @@ fill_view(const struct clusters *clusters, struct clusters_view *view)
 			    sizeof(view->models[0]));
 		view->model_count += member->cluster.model_count;
 	}
-}
-
-int
-clusters_view(struct clusters *clusters, struct clusters_view *view)
-{
-	size_t i, count = 1;
-
-	memset(view, 0, sizeof(*view));
-	uv_mutex_lock(&clusters->mutex);
-	for (i = 0; i < clusters->count; i++)
-		count += clusters->members[i].cluster.model_count;
-	view->models = calloc(count, sizeof(view->models[0]));
-	if (view->models != NULL)
-		fill_view(clusters, view);
 	uv_mutex_unlock(&clusters->mutex);
 	return view->models == NULL ? -ENOMEM : 0;
 }
@@ -340,7 +321,8 @@ next_due(struct clusters *clusters, int64_t now_ms)
 	return NULL;
 }
 
-void
+/* Poll the clusters that are due.  Only one worker may call this. */
+static void
 clusters_poll(struct worker *worker)
 {
 	struct clusters *clusters = worker->router->clusters;
@@ -385,10 +367,11 @@ clusters_session(struct clusters *clusters, const char *name)
 static int
 init_clusters(struct router *router)
 {
-	int error = clusters_make(&router->clusters);
-
-	return error != 0 ? error :
-	    clusters_change(router->clusters, atomic_load(&router->config));
+	router->clusters = calloc(1, sizeof(*router->clusters));
+	if (router->clusters == NULL)
+		return -ENOMEM;
+	uv_mutex_init(&router->clusters->mutex);
+	return clusters_change(router->clusters, atomic_load(&router->config));
 }
 
 static void

@@ -51,8 +51,6 @@ struct clusters_view {
 	char		(*models)[SCHEDULE_MODEL_BYTES];
 };
 
-/* Returns 0 or -ENOMEM. */
-int	clusters_make(struct clusters **clusters);
 /*
  * Apply a new configuration, keeping the state of unchanged clusters.  On
  * -ENOMEM nothing changes.
@@ -64,8 +62,6 @@ bool	clusters_changed(struct clusters *clusters);
 int	clusters_view(struct clusters *clusters, struct clusters_view *view);
 void	clusters_view_free(struct clusters_view *view);
 
-/* Poll the clusters that are due.  Only one worker may call this. */
-void	clusters_poll(struct worker *worker);
 /*
  * Create a TLS session that verifies the cluster's router.  Returns NULL on
  * failure.  Thread-safe.

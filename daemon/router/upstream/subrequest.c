@@ -9,6 +9,7 @@
 #include "lib/str.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
+#include "router/protocol/json_output.h"
 #include "router/upstream/remote_clusters.h"
 #include "router/upstream/subrequest.h"
 #include "router/upstream/upstream.h"
@@ -212,13 +213,12 @@ struct subrequest *
 subrequest_json(struct worker *worker, struct subrequest_options query,
     json_t *body, uint64_t timeout_ms, const struct subrequest_events *events)
 {
-	char *text = json_dumps(body, JSON_COMPACT);
+	char *text = json_output_text(body);
 	struct subrequest *subrequest;
 
 	query.body = text;
 	query.length = text == NULL ? 0 : strlen(text);
 	subrequest = subrequest_start(worker, &query, timeout_ms, events);
-	json_decref(body);
 	free(text);
 	return subrequest;
 }

@@ -48,7 +48,8 @@ static void
 free_pending(struct upstream_request *outgoing)
 {
 	if (outgoing->pending != NULL)
-		connect_state_free(outgoing->worker, outgoing->pending);
+		worker_release(outgoing->worker, outgoing->pending,
+		    outgoing->pending->bytes);
 	outgoing->pending = NULL;
 }
 
