@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "http/http2_session.h"
+#include "lib/util.h"
 
 /* Output buffers up to this size are kept for reuse. */
 #define BEHIND_KEPT	((size_t)2 << 10)
@@ -49,8 +50,7 @@ on_output(nghttp2_session *nghttp2, int32_t id, uint8_t *place, size_t room,
 	(void)source;
 	if (stream == NULL || (count == 0 && !stream->stream->finished))
 		return NGHTTP2_ERR_DEFERRED;
-	if (count > room)
-		count = room;
+	count = MIN(room, count);
 	if (count > 0)
 		memcpy(place, stream->stream->behind + stream->done, count);
 	consume_output(stream, count);
@@ -308,4 +308,3 @@ http2_wake(struct http2_session *session)
 		stream = session->streams;
 	}
 }
-

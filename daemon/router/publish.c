@@ -149,22 +149,23 @@ publish_changed(struct seg_publisher *publisher, const char *backend)
 
 static void
 put_row(struct seg_publisher *publisher, enum drover_core_table table,
-    uint32_t *count, const void *row)
+    const void *row)
 {
-	if (*count < rows_max[table])
-		(void)segment_put(publisher->writer, table, (*count)++, row);
+	if (publisher->written[table] < rows_max[table])
+		(void)segment_put(publisher->writer, table,
+		    publisher->written[table]++, row);
 }
 
 /* Remove the rows that are left over from the previous update. */
 static void
-remove_stale_rows(struct seg_publisher *publisher, uint32_t table,
-    uint32_t count)
+finish_table(struct seg_publisher *publisher, uint32_t table)
 {
-	uint32_t slot;
+	uint32_t slot = publisher->written[table];
 
-	for (slot = count; slot < publisher->row_counts[table]; slot++)
+	for (; slot < publisher->row_counts[table]; slot++)
 		(void)segment_remove(publisher->writer, table, slot);
-	publisher->row_counts[table] = count;
+	publisher->row_counts[table] = publisher->written[table];
+	publisher->written[table] = 0;
 }
 
 /*
@@ -182,8 +183,8 @@ wall_ns(struct seg_publisher *publisher, int64_t then_ms, int64_t now_ms)
 }
 
 static void
-put_route(struct seg_publisher *publisher, uint32_t *count,
-    const struct schedule_route *route, int64_t now_ms)
+put_route(struct seg_publisher *publisher, const struct schedule_route *route,
+    int64_t now_ms)
 {
 	struct drover_route_row row;
 
@@ -206,13 +207,14 @@ put_route(struct seg_publisher *publisher, uint32_t *count,
 	row.tpot_p90 = route->tpot_p90;
 	row.prompt_speed = route->prompt_speed;
 	row.nonsense = wall_ns(publisher, route->nonsense_ms, now_ms);
-	put_row(publisher, DROVER_TABLE_ROUTE, count, &row);
+	put_row(publisher, DROVER_TABLE_ROUTE, &row);
 }
 
 static void
-put_progress(struct seg_publisher *publisher, uint32_t *count,
+put_progress(struct seg_publisher *publisher,
     const struct schedule_route *route, int64_t now_ms)
 {
+	uint32_t *count = &publisher->written[TABLE_PROGRESS];
 	struct progress_row row;
 
 	if ((route->in_flight == 0 && !route->ejected &&
@@ -229,8 +231,7 @@ put_progress(struct seg_publisher *publisher, uint32_t *count,
 }
 
 static void
-put_queue(struct seg_publisher *publisher, uint32_t *count,
-    const struct schedule_queue *queue)
+put_queue(struct seg_publisher *publisher, const struct schedule_queue *queue)
 {
 	struct drover_queue_row row;
 
@@ -249,11 +250,11 @@ put_queue(struct seg_publisher *publisher, uint32_t *count,
 	memcpy(row.wake_node, queue->wake_node, sizeof(row.wake_node));
 	memcpy(row.wake_backend, queue->wake_backend, sizeof(row.wake_backend));
 	tally_fill(&publisher->tally, &row);
-	put_row(publisher, DROVER_TABLE_QUEUE, count, &row);
+	put_row(publisher, DROVER_TABLE_QUEUE, &row);
 }
 
 static void
-put_latency(struct seg_publisher *publisher, uint32_t *count,
+put_latency(struct seg_publisher *publisher,
     const struct schedule_latency *latency)
 {
 	const struct histogram *histogram = &latency->histogram;
@@ -275,7 +276,7 @@ put_latency(struct seg_publisher *publisher, uint32_t *count,
 
 #include "lib/vec.h"
 #undef BOUND
-	put_row(publisher, DROVER_TABLE_LATENCY, count, &row);
+	put_row(publisher, DROVER_TABLE_LATENCY, &row);
 }
 
 static void
@@ -283,7 +284,6 @@ put_latencies(struct seg_publisher *publisher)
 {
 	struct dispatch *dispatch = &publisher->router->dispatch;
 	struct schedule_latency latency;
-	uint32_t count = 0;
 	bool found = true;
 	size_t i;
 
@@ -292,9 +292,9 @@ put_latencies(struct seg_publisher *publisher)
 		found = schedule_latency(dispatch->schedule, i, &latency);
 		uv_mutex_unlock(&dispatch->mutex);
 		if (found)
-			put_latency(publisher, &count, &latency);
+			put_latency(publisher, &latency);
 	}
-	remove_stale_rows(publisher, DROVER_TABLE_LATENCY, count);
+	finish_table(publisher, DROVER_TABLE_LATENCY);
 }
 
 /*
@@ -323,17 +323,16 @@ record_standings(struct seg_publisher *publisher, int64_t now_ms)
 }
 
 static void
-put_routes(struct seg_publisher *publisher, uint32_t *count,
-    uint32_t *progress_count, size_t route_count, enum schedule_standing wanted,
-    int64_t now_ms)
+put_routes(struct seg_publisher *publisher, size_t route_count,
+    enum schedule_standing wanted, int64_t now_ms)
 {
 	struct dispatch *dispatch = &publisher->router->dispatch;
 	struct schedule_route route;
 	bool found;
 	size_t i;
 
-	for (i = 0; i < route_count && *count < rows_max[DROVER_TABLE_ROUTE];
-	    i++) {
+	for (i = 0; i < route_count && publisher->written[DROVER_TABLE_ROUTE] <
+	    rows_max[DROVER_TABLE_ROUTE]; i++) {
 		if (publisher->standings[i] != wanted)
 			continue;
 		uv_mutex_lock(&dispatch->mutex);
@@ -342,9 +341,9 @@ put_routes(struct seg_publisher *publisher, uint32_t *count,
 		uv_mutex_unlock(&dispatch->mutex);
 		/* A remote cluster may have many unused models. */
 		if (found && (!route.abroad || wanted != SCHEDULE_UNUSED))
-			put_route(publisher, count, &route, now_ms);
+			put_route(publisher, &route, now_ms);
 		if (found)
-			put_progress(publisher, progress_count, &route, now_ms);
+			put_progress(publisher, &route, now_ms);
 	}
 }
 
@@ -352,7 +351,6 @@ static void
 put_schedule(struct seg_publisher *publisher)
 {
 	struct dispatch *dispatch = &publisher->router->dispatch;
-	uint32_t routes = 0, progress = 0, queues = 0;
 	struct schedule_queue queue;
 	int64_t now_ms = dispatch_now_ms();
 	size_t i, route_count = record_standings(publisher, now_ms);
@@ -360,17 +358,17 @@ put_schedule(struct seg_publisher *publisher)
 	int standing;
 
 	for (standing = 0; standing < SCHEDULE_STANDINGS; standing++)
-		put_routes(publisher, &routes, &progress, route_count,
+		put_routes(publisher, route_count,
 		    (enum schedule_standing)standing, now_ms);
-	remove_stale_rows(publisher, DROVER_TABLE_ROUTE, routes);
-	remove_stale_rows(publisher, TABLE_PROGRESS, progress);
+	finish_table(publisher, DROVER_TABLE_ROUTE);
+	finish_table(publisher, TABLE_PROGRESS);
 	for (i = 0; found; i++) {
 		uv_mutex_lock(&dispatch->mutex);
 		found = schedule_queue(dispatch->schedule, i, &queue,
 		    dispatch_now_ms());
 		uv_mutex_unlock(&dispatch->mutex);
 		if (found)
-			put_queue(publisher, &queues, &queue);
+			put_queue(publisher, &queue);
 	}
 	/* The scheduler does not list a model that has lost all backends. */
 	for (i = 0; i < publisher->tally.count; i++) {
@@ -380,9 +378,9 @@ put_schedule(struct seg_publisher *publisher)
 			continue;
 		queue = (struct schedule_queue){ .wait_p90 = NAN };
 		str_copy(queue.model, sizeof(queue.model), model->name);
-		put_queue(publisher, &queues, &queue);
+		put_queue(publisher, &queue);
 	}
-	remove_stale_rows(publisher, DROVER_TABLE_QUEUE, queues);
+	finish_table(publisher, DROVER_TABLE_QUEUE);
 }
 
 static void
@@ -391,14 +389,13 @@ put_requests(struct seg_publisher *publisher)
 	struct router *router = publisher->router;
 	struct access_journal *journal;
 	int64_t now_ms = dispatch_now_ms();
-	uint32_t count = 0;
 	size_t i, worker;
 
 	for (worker = 0; worker < router->worker_count; worker++) {
 		journal = &router->workers[worker].journal;
 		uv_mutex_lock(&journal->mutex);
 		for (i = 0; i < journal->running.count; i++) {
-			put_row(publisher, DROVER_TABLE_REQUEST, &count,
+			put_row(publisher, DROVER_TABLE_REQUEST,
 			    &journal->running.rows[i]);
 			tally_running(&publisher->tally,
 			    &journal->running.rows[i], now_ms);
@@ -412,9 +409,9 @@ put_requests(struct seg_publisher *publisher)
 	}
 	for (i = 0; i < PUBLISH_ENDED; i++)
 		if (publisher->ended[i].started != 0)
-			put_row(publisher, DROVER_TABLE_REQUEST, &count,
+			put_row(publisher, DROVER_TABLE_REQUEST,
 			    &publisher->ended[i]);
-	remove_stale_rows(publisher, DROVER_TABLE_REQUEST, count);
+	finish_table(publisher, DROVER_TABLE_REQUEST);
 }
 
 static void
@@ -424,7 +421,6 @@ put_workers(struct seg_publisher *publisher)
 	const struct worker_counters *counters;
 	const struct httpd_counters *http;
 	struct drover_worker_row row;
-	uint32_t count = 0;
 	size_t i;
 
 	for (i = 0; i < router->worker_count; i++) {
@@ -440,9 +436,9 @@ put_workers(struct seg_publisher *publisher)
 		row.malformed = (double)http->malformed;
 		row.received = (double)http->received;
 		row.sent = (double)http->sent;
-		put_row(publisher, DROVER_TABLE_WORKER, &count, &row);
+		put_row(publisher, DROVER_TABLE_WORKER, &row);
 	}
-	remove_stale_rows(publisher, DROVER_TABLE_WORKER, count);
+	finish_table(publisher, DROVER_TABLE_WORKER);
 }
 
 static void
@@ -450,20 +446,18 @@ put_usage(struct seg_publisher *publisher)
 {
 	struct drover_transfer_row transfer;
 	struct drover_usage_row usage;
-	uint32_t usages = 0, transfers = 0;
 	size_t i;
 
 	for (i = 0; callers_usage(publisher->router->callers, i, &usage); i++) {
 		str_copy(usage.node, sizeof(usage.node),
 		    publisher->router->node);
-		put_row(publisher, DROVER_TABLE_USAGE, &usages, &usage);
+		put_row(publisher, DROVER_TABLE_USAGE, &usage);
 	}
-	remove_stale_rows(publisher, DROVER_TABLE_USAGE, usages);
+	finish_table(publisher, DROVER_TABLE_USAGE);
 	for (i = 0; transfers_row(&publisher->router->transfer->transfers, i,
 	    &transfer, clock_ns(CLOCK_REALTIME)); i++)
-		put_row(publisher, DROVER_TABLE_TRANSFER, &transfers,
-		    &transfer);
-	remove_stale_rows(publisher, DROVER_TABLE_TRANSFER, transfers);
+		put_row(publisher, DROVER_TABLE_TRANSFER, &transfer);
+	finish_table(publisher, DROVER_TABLE_TRANSFER);
 }
 
 static void
@@ -474,7 +468,6 @@ put_clusters(struct seg_publisher *publisher)
 	struct schedule_abroad counts;
 	struct clusters_view view;
 	struct drover_peer_row row;
-	uint32_t count = 0;
 	size_t i;
 
 	if (clusters_view(publisher->router->clusters, &view) != 0)
@@ -500,17 +493,16 @@ put_clusters(struct seg_publisher *publisher)
 		row.in_flight = counts.in_flight;
 		row.requests = (double)counts.requests;
 		row.failures = (double)counts.failures;
-		put_row(publisher, DROVER_TABLE_PEER, &count, &row);
+		put_row(publisher, DROVER_TABLE_PEER, &row);
 	}
-	remove_stale_rows(publisher, DROVER_TABLE_PEER, count);
-	clusters_view_free(&view);
+	finish_table(publisher, DROVER_TABLE_PEER);
+	free(view.models);
 }
 
 static void
 put_process(struct seg_publisher *publisher)
 {
 	struct drover_process_row row;
-	uint32_t count = 0;
 
 	memset(&row, 0, sizeof(row));
 	memcpy(row.name, "router", sizeof("router"));
@@ -520,8 +512,8 @@ put_process(struct seg_publisher *publisher)
 	row.started = publisher->started_ns;
 	/* The core gets these from the parent and from /proc. */
 	row.restarts = row.cpu = row.memory = NAN;
-	put_row(publisher, DROVER_TABLE_PROCESS, &count, &row);
-	remove_stale_rows(publisher, DROVER_TABLE_PROCESS, count);
+	put_row(publisher, DROVER_TABLE_PROCESS, &row);
+	finish_table(publisher, DROVER_TABLE_PROCESS);
 }
 
 void

@@ -75,6 +75,8 @@ struct seg_publisher {
 	int64_t				 offset_ns;	/* wall time at 0 ms */
 	/* Rows published per table.  The last entry is the "progress" table. */
 	uint32_t			 row_counts[DROVER_TABLES + 1];
+	/* Rows written so far in the current update. */
+	uint32_t			 written[DROVER_TABLES + 1];
 	struct drover_request_row	 ended[PUBLISH_ENDED];
 	size_t				 ended_next;
 	/* Enum schedule_standing, per route. */

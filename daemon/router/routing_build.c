@@ -1,9 +1,14 @@
+/* Builds the dispatcher's input from the core's tables. */
+#include <netinet/in.h>
+
 #include <errno.h>
 #include <math.h>
+#include <netdb.h>
+#include <stdbool.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <netinet/in.h>
 
 #include "config/backend_kind.h"
 #include "config/group.h"
@@ -13,9 +18,9 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "router/catalog/catalog.h"
+#include "router/engine/dispatch.h"
 #include "router/routing_table.h"
 #include "router/upstream/remote_clusters.h"
-#include "router/upstream/resolve.h"
 #include "tls/listener_address.h"
 
 /* The default for a backend that does not report its slots. */
@@ -23,6 +28,87 @@
 #define CANARY_MS	120000	/* how long a failed canary counts */
 /* The confidence, in percent, of a hang in which the server was seen idle. */
 #define CONFIDENCE_IDLE	95
+
+/*
+ * Resolves the addresses of a local backend.
+ *
+ * An unresponsive name server blocks the main thread.  If that happened for
+ * every backend at every poll, the parent would consider the router hung.
+ * Results are therefore cached, names of backends that the core cannot reach
+ * are not resolved, and lookups pause after a slow one.
+ */
+
+/* How long a resolved address is cached. */
+#define RESOLVED_MS	10000
+#define NAMES_SLOW_MS	1000
+#define NAMES_PAUSE_MS	60000
+
+/* Add the first address of a family, if there is one. */
+static void
+add_address(struct upstream *upstream, const struct addrinfo *found, int family)
+{
+	while (found != NULL && found->ai_family != family)
+		found = found->ai_next;
+	if (found != NULL)
+		memcpy(&upstream->addresses[upstream->address_count++],
+		    found->ai_addr, found->ai_addrlen);
+}
+
+/* Returns false and leaves *upstream unchanged on failure. */
+static bool
+resolve_url(struct upstream *upstream, int flags)
+{
+	const struct http_url *url = &upstream->url;
+	struct addrinfo hints = { .ai_socktype = SOCK_STREAM,
+		.ai_flags = flags };
+	struct addrinfo *found;
+
+	if (getaddrinfo(url->host, url->port, &hints, &found) != 0)
+		return false;
+	memset(upstream->addresses, 0, sizeof(upstream->addresses));
+	upstream->address_count = 0;
+	/* Most backends listen on IPv4, so try it first. */
+	add_address(upstream, found, AF_INET);
+	add_address(upstream, found, AF_INET6);
+	freeaddrinfo(found);
+	return true;
+}
+
+/*
+ * Fill in upstream->addresses.  "reached" says whether the core can reach the
+ * backend.  No lookup is made before the time in *names_ms, which a slow lookup
+ * advances.
+ */
+static void
+resolve_upstream(struct dispatch *dispatch, struct upstream *upstream,
+    bool reached, int64_t *names_ms)
+{
+	int64_t now_ms = clock_ms(CLOCK_MONOTONIC), took_ms;
+	struct upstream cached;
+
+	if (resolve_url(upstream, AI_NUMERICHOST))
+		return;
+	if (dispatch_upstream(
+		dispatch, upstream->node, upstream->backend, &cached) &&
+	    strcmp(cached.url.authority, upstream->url.authority) == 0) {
+		memcpy(upstream->addresses, cached.addresses,
+		    sizeof(upstream->addresses));
+		upstream->address_count = cached.address_count;
+		upstream->resolved_ms = cached.resolved_ms;
+	}
+	/* A backend may come back with a different address. */
+	if (!reached)
+		upstream->resolved_ms = -RESOLVED_MS;
+	if (!reached || now_ms < *names_ms ||
+	    (upstream->address_count > 0 &&
+	    now_ms < upstream->resolved_ms + RESOLVED_MS))
+		return;
+	(void)resolve_url(upstream, 0);
+	upstream->resolved_ms = clock_ms(CLOCK_MONOTONIC);
+	took_ms = upstream->resolved_ms - now_ms;
+	if (took_ms > NAMES_SLOW_MS)
+		*names_ms = upstream->resolved_ms + NAMES_PAUSE_MS;
+}
 
 /* Check whether the backend responds to the core. */
 static bool
@@ -363,7 +449,7 @@ make_models(const struct table *table, struct schedule_model *built,
 
 /* Apply the concurrency limits that tuning has found for the routes. */
 static void
-apply_tuned_limits(struct built_table *built, const struct core_image *image)
+apply_tuned_limits(struct dispatch_table *built, const struct core_image *image)
 {
 	const struct drover_backend_row *rows =
 	    table_rows_at(&image->backends, 0), *row;
@@ -394,7 +480,7 @@ is_leaving(const struct drover_fault_row *fault)
  * resort, because a request would reload them.
  */
 static void
-mark_leaving(struct built_table *built, const struct core_image *image)
+mark_leaving(struct dispatch_table *built, const struct core_image *image)
 {
 	const struct drover_backend_row *rows =
 	    table_rows_at(&image->backends, 0), *row;
@@ -426,7 +512,7 @@ make_node(struct router_node *built, const struct drover_node_row *row)
 }
 
 static void
-make_cluster(struct table *table, struct built_table *built,
+make_cluster(struct table *table, struct dispatch_table *built,
     const struct remote_cluster *cluster)
 {
 	struct router *router = table->router;
@@ -456,7 +542,7 @@ make_cluster(struct table *table, struct built_table *built,
 
 /* Append the remote clusters as local backends. */
 static void
-make_clusters(struct table *table, struct built_table *built,
+make_clusters(struct table *table, struct dispatch_table *built,
     const struct clusters_view *view)
 {
 	struct schedule_model *model;
@@ -478,20 +564,21 @@ make_clusters(struct table *table, struct built_table *built,
 
 static int
 make_rows(struct table *table, const struct core_image *image,
-    const struct clusters_view *view, struct built_table *built)
+    const struct clusters_view *view, struct dispatch_table *built)
 {
 	const struct drover_backend_row *row;
 	const struct drover_node_row *node;
 	struct upstream *upstream;
 	size_t i;
 
-	*built = (struct built_table){
+	*built = (struct dispatch_table){
 		.upstreams = calloc(image->backends.count + view->count + 1,
 		    sizeof(*built->upstreams)),
 		.nodes = calloc(image->nodes.count + 1, sizeof(*built->nodes)),
 		.backends = calloc(image->backends.count + view->count + 1,
 		    sizeof(*built->backends)),
 		.backend_count = image->backends.count,
+		.node_count = image->nodes.count,
 		.models = calloc(image->models.count + view->model_count + 1,
 		    sizeof(*built->models)),
 	};
@@ -519,23 +606,14 @@ make_rows(struct table *table, const struct core_image *image,
 
 int
 routing_build(struct table *table, const struct core_image *image,
-    struct built_table *built)
+    struct dispatch_table *built)
 {
 	struct clusters_view view;
 	int error = clusters_view(table->router->clusters, &view);
 
-	*built = (struct built_table){ 0 };
+	*built = (struct dispatch_table){ 0 };
 	if (error == 0)
 		error = make_rows(table, image, &view, built);
-	clusters_view_free(&view);
+	free(view.models);
 	return error;
-}
-
-void
-routing_build_free(struct built_table *built)
-{
-	free(built->upstreams);
-	free(built->nodes);
-	free(built->backends);
-	free(built->models);
 }

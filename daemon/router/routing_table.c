@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/clock.h"
@@ -65,8 +66,7 @@ ensure_attached(struct table *table)
 
 /* Return -EAGAIN while a restarted core reports fewer models or nodes. */
 static int
-check_settled(struct table *table, const struct built_table *built,
-    size_t node_count)
+check_settled(struct table *table, const struct dispatch_table *built)
 {
 	size_t i, usable = 0;
 	bool less;
@@ -75,13 +75,13 @@ check_settled(struct table *table, const struct built_table *built,
 		usable +=
 		    built->backends[built->models[i].backend].in_service &&
 		    !built->backends[built->models[i].backend].abroad;
-	less = usable < table->usable || node_count < table->nodes;
+	less = usable < table->usable || built->node_count < table->nodes;
 	if (less && clock_ms(CLOCK_MONOTONIC) < table->settled_ms)
 		return -EAGAIN;
 	if (!less)
 		table->settled_ms = 0;
 	table->usable = usable;
-	table->nodes = node_count;
+	table->nodes = built->node_count;
 	return 0;
 }
 
@@ -89,27 +89,19 @@ check_settled(struct table *table, const struct built_table *built,
 static int
 update_dispatch(struct table *table, const struct core_image *image)
 {
-	struct built_table built;
+	struct dispatch_table built;
 	int error = routing_build(table, image, &built);
-	const struct dispatch_table given = {
-		.upstreams = built.upstreams,
-		.upstream_count = built.backend_count,
-		.nodes = built.nodes,
-		.node_count = image->nodes.count,
-		.backends = built.backends,
-		.backend_count = built.backend_count,
-		.models = built.models,
-		.model_count = built.model_count,
-	};
 
 	if (error == 0)
-		error = check_settled(table, &built, image->nodes.count);
+		error = check_settled(table, &built);
 	if (error == 0) {
-		built.upstreams = NULL;
-		built.nodes = NULL;
-		error = dispatch_table(&table->router->dispatch, &given);
+		error = dispatch_table(&table->router->dispatch, &built);
+	} else {
+		free(built.upstreams);
+		free(built.nodes);
 	}
-	routing_build_free(&built);
+	free(built.backends);
+	free(built.models);
 	return error;
 }
 

@@ -2,6 +2,7 @@
 
 #include "lib/hash.h"
 #include "schedule/balance.h"
+#include "lib/util.h"
 
 #define ALIKE	1.5	/* costs within this factor count as equal */
 
@@ -148,8 +149,7 @@ choose_soonest(const struct candidate *candidates, size_t count,
 
 	for (i = 1; i < count; i++) {
 		one = estimate_cost(&candidates[i], true, fastest_ms);
-		if (one < least)
-			least = one;
+		least = MIN(one, least);
 	}
 	for (i = 0; i < count; i++) {
 		hash = hash_mix(candidates[i].id ^ affinity);

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "schedule/breaker.h"
+#include "lib/util.h"
 
 enum drover_breaker
 breaker_state(const struct breaker *breaker, int64_t now_ms)
@@ -59,8 +60,7 @@ open_breaker(struct breaker *breaker, const struct breaker_rules *rules,
 	int64_t open_ms = breaker->open_ms == 0 ? BREAKER_OPEN_MS :
 	    2 * breaker->open_ms;
 
-	if (open_ms > rules->reset_ms)
-		open_ms = rules->reset_ms;
+	open_ms = MIN(rules->reset_ms, open_ms);
 	if (!breaker->open)
 		breaker->since_ms = now_ms;
 	reset_counters(breaker);
@@ -87,8 +87,7 @@ count_outcome(struct breaker *breaker, bool good, int64_t now_ms)
 	uint16_t *counter;
 
 	passed = number - breaker->part_number;
-	if (passed > BREAKER_PARTS)
-		passed = BREAKER_PARTS;
+	passed = MIN(BREAKER_PARTS, passed);
 	for (; passed > 0; passed--)
 		memset(&breaker->part[(number - passed + 1) % BREAKER_PARTS],
 		    0, sizeof(breaker->part[0]));

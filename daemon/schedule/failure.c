@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "lib/util.h"
 #include "schedule/internal.h"
 
 static void
@@ -30,8 +31,7 @@ back_off(struct failure *failure, const struct breaker_rules *rules,
 		return;
 	failure->delay_ms = failure->delay_ms == 0 ? FAILURE_BACKOFF_MS :
 	    2 * failure->delay_ms;
-	if (failure->delay_ms > rules->reset_ms)
-		failure->delay_ms = rules->reset_ms;
+	failure->delay_ms = MIN(rules->reset_ms, failure->delay_ms);
 	failure->until_ms = now_ms + failure->delay_ms;
 }
 

@@ -2,6 +2,7 @@
 #include <math.h>
 #include <stdio.h>
 
+#include "lib/util.h"
 #include "schedule/internal.h"
 
 #define PROMPT_MAX	512	/* tokens */
@@ -15,8 +16,7 @@ void
 hedge_earn(struct sched_model *model)
 {
 	model->hedges += SHARE;
-	if (model->hedges > CREDIT_MAX)
-		model->hedges = CREDIT_MAX;
+	model->hedges = MIN(CREDIT_MAX, model->hedges);
 }
 
 static bool

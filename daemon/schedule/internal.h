@@ -2,10 +2,30 @@
 #ifndef DROVER_SCHEDULE_PARTS_H
 #define DROVER_SCHEDULE_PARTS_H
 
+#include <stdint.h>
+
+#include "lib/util.h"
 #include "schedule/balance.h"
-#include "schedule/replica.h"
 #include "schedule/routes.h"
-#include "schedule/turns.h"
+
+/*
+ * Start-time fair queuing among the callers of a model.  A request's start
+ * tag, called its turn, is measured in tokens.  It is the end tag of the
+ * caller's previous request, or the most recently served turn if that is
+ * later.  The lowest turn is served first.  No I/O is done here.
+ */
+
+/* Size of the hash table of callers. */
+#define TURNS_CALLERS	4096
+/* Maximum lag in tokens, which bounds the penalty for unserved requests. */
+#define TURNS_AHEAD_MAX	200000
+
+struct turns {
+	struct turns_caller {
+		uint64_t	caller;
+		uint64_t	end;
+	}	callers[TURNS_CALLERS];
+};
 
 #define SCHEDULE_SEEN	1024	/* number of recent prompts remembered */
 #define SCHEDULE_CHATS	8192
@@ -43,8 +63,7 @@ struct schedule {
 static inline int64_t
 schedule_now(struct schedule *schedule, int64_t now_ms)
 {
-	if (schedule->now_ms < now_ms)
-		schedule->now_ms = now_ms;
+	schedule->now_ms = MAX(now_ms, schedule->now_ms);
 	return schedule->now_ms;
 }
 
@@ -141,5 +160,40 @@ void	hedge_earn(struct sched_model *model);
  */
 void	schedule_measure(struct histogram **histogram, double ms,
 	    int64_t now_ms);
+
+/* replica.c */
+
+/* The reasons to exclude a replica, from the most to the least fundamental. */
+enum replica_verdict {
+	REPLICA_NOT_REQUESTED,	/* the request is pinned to another backend */
+	REPLICA_OTHER_API,
+	REPLICA_TRIED,
+	REPLICA_OUT_OF_SERVICE,
+	REPLICA_DRAINING,
+	REPLICA_UNLIKE,		/* see struct replica_needs */
+	REPLICA_INCAPABLE,
+	REPLICA_TOO_SMALL,
+	REPLICA_UNVERIFIED,
+	REPLICA_SUITS
+};
+
+/* Check a replica against needs, which are the ticket's or relaxed ones. */
+enum replica_verdict replica_check(const struct sched_route *route,
+	    const struct ticket *ticket, const struct replica_needs *needs);
+/* Return the ticket's needs, relaxed until an available replica meets them. */
+struct replica_needs replica_relax(const struct sched_model *model,
+	    const struct ticket *ticket, int64_t now_ms);
+/* Return true if an available replica meets all of the ticket's needs. */
+bool	replica_any_suits(const struct sched_model *model,
+	    const struct ticket *ticket, int64_t now_ms);
+/* Set "excluded" and "load_only" in a ticket that has just got its route. */
+void	replica_explain(struct ticket *ticket, int64_t now_ms);
+/* Record why the route declined the request, for later routing decisions. */
+void	replica_learn(struct ticket *ticket);
+/*
+ * Return whether a replica is worth waiting for: it may be busy, but not
+ * failing.
+ */
+bool	replica_is_available(const struct sched_route *route, int64_t now_ms);
 
 #endif

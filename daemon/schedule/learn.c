@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/hash.h"
+#include "lib/util.h"
 #include "schedule/internal.h"
 
 #define TPOT_TOKENS_MIN	4	/* tokens needed to measure the TPOT */
@@ -181,8 +182,7 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	route_listen(route);
 	model->in_flight[ticket->class]++;
 	model->turn = route->id;
-	if (model->caller_turn < ticket->turn)
-		model->caller_turn = ticket->turn;
+	model->caller_turn = MAX(ticket->turn, model->caller_turn);
 	ticket->trial = route->guarded && breaker_admit(&route->breaker);
 	ticket->free_retry = ticket->trial || route->half_open;
 	if (ticket->free_retry || failure_is_confirmed(route) ||
@@ -259,8 +259,7 @@ overdue_ms(const struct sched_route *route,
 	for (i = 0; i < model->count; i++) {
 		other_ms = silence_overdue_ms(&model->routes[i]->silence,
 		    request, factor);
-		if (most_ms < other_ms)
-			most_ms = other_ms;
+		most_ms = MAX(other_ms, most_ms);
 	}
 	return most_ms;
 }
@@ -573,8 +572,7 @@ throttle_route(struct sched_route *route, const struct ticket *ticket,
 		return;
 	until_ms = now_ms + blame_pause_ms(route->blame, ticket->shape,
 	    ticket->prompt_tokens);
-	if (route->busy_ms < until_ms)
-		route->busy_ms = until_ms;
+	route->busy_ms = MAX(until_ms, route->busy_ms);
 }
 
 /*

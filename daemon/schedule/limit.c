@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "schedule/limit.h"
+#include "lib/util.h"
 
 #define GROW		1.25f
 /* Growth factor while the ideal limit exceeds FAR times the current one. */
@@ -154,8 +155,7 @@ count_time(struct limit *limit, int64_t now_ms)
 	server->shared_ms += (double)server->running *
 	    (double)(now_ms - server->shared_at_ms);
 	server->shared_at_ms = now_ms;
-	if (limit->server_peak < server->in_flight)
-		limit->server_peak = server->in_flight;
+	limit->server_peak = MAX(server->in_flight, limit->server_peak);
 	if (limit->server_running_peak < server->running)
 		limit->server_running_peak = server->running;
 	/* Every model is always allowed one request, so do not count those. */
@@ -181,8 +181,7 @@ limit_runs(struct limit *limit, struct limit_mark *mark, int64_t now_ms)
 	mark->runs = true;
 	limit->running++;
 	limit->server->running++;
-	if (limit->running_peak < limit->running)
-		limit->running_peak = limit->running;
+	limit->running_peak = MAX(limit->running, limit->running_peak);
 }
 
 void
@@ -285,8 +284,7 @@ learn_best(struct limit *limit, float n, float tpot_ms)
 {
 	float whole_n = (float)(int)(n + 0.5f), speed = n / tpot_ms;
 
-	if (limit->good < whole_n)
-		limit->good = whole_n;
+	limit->good = MAX(whole_n, limit->good);
 	if (speed > limit->best_speed) {
 		limit->best_speed = speed;
 		limit->best_n = n;
@@ -357,8 +355,7 @@ grow_limit(struct limit *limit, float right, int64_t now_ms)
 		if (now_ms < limit->again_ms && value >= limit->too_many)
 			value = limit->too_many - 1;
 	}
-	if (value > right)
-		value = right;
+	value = MIN(right, value);
 	if (value > limit->value)
 		set_limit(limit, value);
 }
@@ -381,8 +378,7 @@ ideal_limit(const struct limit *limit, const struct limit_wanted *wanted,
 	double alone_ms = (double)tpot_ms / (1 + slowdown * ((double)n - 1));
 	double allowed_ms = ALONE_FACTOR * alone_ms;
 
-	if (allowed_ms < wanted->tpot_ms)
-		allowed_ms = wanted->tpot_ms;
+	allowed_ms = MAX(wanted->tpot_ms, allowed_ms);
 	right = 1 + (allowed_ms / alone_ms - 1) / slowdown;
 	return slowdown > 0 && right < LIMIT_MAX ? (float)right : LIMIT_MAX;
 }
@@ -426,8 +422,7 @@ judge_window(struct limit *limit, const struct limit_wanted *wanted,
 	float n = limit->beside_ms / time_ms, tpot_ms = time_ms / limit->tokens;
 	float right;
 
-	if (n < 1)
-		n = 1;
+	n = MAX(1, n);
 	/* Let the excess requests finish before judging the limit. */
 	if (has_too_many(limit)) {
 		follow_others(limit, wanted, tpot_ms, now_ms);
@@ -493,8 +488,7 @@ limit_tokens(struct limit *limit, const struct limit_wanted *wanted,
 	if (tokens < before.tokens ||
 	    !is_in_window(limit, before.at_ms, now_ms))
 		return;
-	if (limit->since_ms > before.at_ms)
-		limit->since_ms = before.at_ms;
+	limit->since_ms = MIN(before.at_ms, limit->since_ms);
 	limit->tokens += (float)(tokens - before.tokens);
 	limit->time_ms += (float)(now_ms - before.at_ms);
 	limit->beside_ms += (float)(mark->shared_ms - before.shared_ms);

@@ -2,8 +2,10 @@
 #include <string.h>
 
 #include "lib/hash.h"
-#include "schedule/internal.h"
 #include "lib/time_scale.h"
+#include "lib/util.h"
+#include "schedule/internal.h"
+#include "schedule/schedule.h"
 
 /*
  * Maximum number of candidates.  A longer list is scanned from a random
@@ -72,8 +74,7 @@ ticket_meets_only(const struct sched_model *model,
 static void
 wake_by(struct offer *offer, int64_t then_ms)
 {
-	if (offer->later_ms > then_ms)
-		offer->later_ms = then_ms;
+	offer->later_ms = MIN(then_ms, offer->later_ms);
 }
 
 static bool
@@ -286,15 +287,13 @@ needs_trial(const struct sched_route *route, int64_t now_ms)
 	if (failure_is_confirmed(route) && !breaker->open) {
 		if (route->in_flight > 0)
 			return false;
-		if (since_ms < route->failure->last_ms)
-			since_ms = route->failure->last_ms;
+		since_ms = MAX(route->failure->last_ms, since_ms);
 	} else if (breaker_state(breaker, now_ms) == DROVER_BREAKER_HALF_OPEN) {
 		if (breaker->trials > 0)
 			return false;
 		if (since_ms <= breaker->opened_ms && !route->crowded)
 			return true;
-		if (since_ms < breaker->opened_ms)
-			since_ms = breaker->opened_ms;
+		since_ms = MAX(breaker->opened_ms, since_ms);
 	} else if (!route->half_open)
 		return false;
 	return now_ms - since_ms >= (route->crowded ? TRIAL_CROWDED_MS :
@@ -412,4 +411,31 @@ schedule_offer(struct schedule *schedule, const struct sched_model *model,
 	    &offer.reason);
 	offer.route = scan.choices[chosen].route;
 	return offer;
+}
+
+struct prospect
+prospect_of(struct schedule *schedule, const struct ticket *ticket,
+    int64_t now_ms)
+{
+	const struct sched_model *model = routes_model(&schedule->routes,
+	    ticket->model);
+	struct offer offer;
+
+	if (model == NULL)
+		return (struct prospect){ .slots = 1 };
+	offer = schedule_offer(schedule, model, ticket,
+	    schedule_now(schedule, now_ms));
+	return (struct prospect){
+		.known = offer.exists,
+		.available = offer.hopeful,
+		/*
+		 * Count a due trial as healthy, so that the model can recover.
+		 */
+		.healthy = offer.well ||
+		    (offer.route != NULL && offer.reason == BALANCE_TRIAL),
+		.suits = replica_any_suits(model, ticket, now_ms),
+		.free = offer.route != NULL && model->queue.count == 0,
+		.waiting = (unsigned int)model->queue.count,
+		.slots = model->limit > 0 ? model->limit : 1,
+	};
 }

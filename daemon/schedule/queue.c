@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "schedule/queue.h"
+#include "lib/util.h"
 
 /* Guaranteed share of the slots for each class, in percent. */
 static const unsigned int shares[SCHEDULE_CLASSES] = {
@@ -110,8 +111,7 @@ queue_put(struct queue *queue, struct ticket *ticket)
 	put_turn(queue, ticket);
 	queue->count++;
 	queue->restricted += ticket_is_restricted(ticket);
-	if (queue->due_ms > ticket->due_ms)
-		queue->due_ms = ticket->due_ms;
+	queue->due_ms = MIN(ticket->due_ms, queue->due_ms);
 }
 
 void
@@ -160,8 +160,7 @@ queue_late(struct queue *queue, int64_t now_ms)
 					queue->overload = true;
 				return ticket;
 			}
-			if (due_ms > ticket->due_ms)
-				due_ms = ticket->due_ms;
+			due_ms = MIN(ticket->due_ms, due_ms);
 		}
 	queue->due_ms = due_ms;
 	return NULL;
@@ -268,8 +267,7 @@ queue_longest_ms(const struct queue *queue, int64_t now_ms)
 		first = queue->first[class];
 		waits_ms = first == NULL ? 0 :
 		    first->waited_ms + now_ms - first->queued_ms;
-		if (longest_ms < waits_ms)
-			longest_ms = waits_ms;
+		longest_ms = MAX(waits_ms, longest_ms);
 	}
 	return longest_ms;
 }

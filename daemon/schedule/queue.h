@@ -22,7 +22,7 @@
 struct queue {
 	struct ticket	*first[SCHEDULE_CLASSES];	/* oldest */
 	struct ticket	*last[SCHEDULE_CLASSES];
-	/* The same tickets, in fair queuing order; see turns.h. */
+	/* The same tickets, in fair queuing order; see struct turns. */
 	struct ticket	*turn_first[SCHEDULE_CLASSES];
 	struct ticket	*turn_last[SCHEDULE_CLASSES];
 	uint32_t	 count;

@@ -1,3 +1,9 @@
+/*
+ * Decide which replicas of a model can serve a request.  An unknown property
+ * never excludes a replica.  Requirements that are only inferred from the
+ * request are relaxed if no available replica meets them, so that the server
+ * has the last word.
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -261,9 +267,7 @@ replica_learn(struct ticket *ticket)
 		route->model->lacks |= route->lacks;
 		needs->proven_capabilities |= ticket->demanded;
 	} else if (ticket->declined == TICKET_DECLINED_CONTEXT) {
-		if (context < ticket->demanded)
-			context = ticket->demanded;
-		if (needs->proven_context < context)
-			needs->proven_context = context;
+		context = MAX(ticket->demanded, context);
+		needs->proven_context = MAX(context, needs->proven_context);
 	}
 }

@@ -5,10 +5,10 @@
 
 #include "lib/hash.h"
 #include "lib/str.h"
+#include "lib/vec.h"
 #include "schedule/model_name.h"
 #include "schedule/name.h"
 #include "schedule/routes.h"
-#include "schedule/routes_make.h"
 
 #define CAPACITY_MIN 16
 
@@ -66,31 +66,15 @@ routes_find(const struct routes *routes, const struct backend *backend,
 	return route;
 }
 
-static int
-list_reserve(struct sched_list *list)
-{
-	size_t capacity = 2 * list->capacity;
-	void **larger;
-
-	if (list->count < list->capacity)
-		return 0;
-	if (capacity < CAPACITY_MIN)
-		capacity = CAPACITY_MIN;
-	larger = realloc(list->at, capacity * sizeof(*larger));
-	if (larger == NULL)
-		return -ENOMEM;
-	list->at = larger;
-	list->capacity = capacity;
-	return 0;
-}
-
 /* Add a zeroed item to the list and the map.  Returns NULL if out of memory. */
 static void *
 add_item(struct sched_list *list, struct map *map, uint64_t hash, size_t size)
 {
 	void *item;
 
-	if (list_reserve(list) != 0 || (item = calloc(1, size)) == NULL)
+	if (vec_reserve(&list->at, &list->capacity,
+	    MAX(list->count + 1, CAPACITY_MIN)) != 0 ||
+	    (item = calloc(1, size)) == NULL)
 		return NULL;
 	if (map_add(map, hash, item) != 0) {
 		free(item);

@@ -6,6 +6,7 @@
 #ifndef DROVER_SCHEDULE_PLACES_H
 #define DROVER_SCHEDULE_PLACES_H
 
+#include "lib/util.h"
 #include "schedule/blame.h"
 #include "schedule/breaker.h"
 #include "schedule/failure.h"
@@ -97,7 +98,7 @@ struct sched_model {
 	/* Kinds of backends that have no free slot until wake_ms. */
 	unsigned int	full;
 	uint64_t	turn;		/* round-robin position */
-	uint64_t	caller_turn;	/* latest turn served; see turns.h */
+	uint64_t	caller_turn;	/* last served; see struct turns */
 	/* A request shape (see blame.h) that has failed on two backends. */
 	uint64_t	faulty;
 	size_t		at;		/* index in routes.models */
@@ -257,8 +258,7 @@ route_limit(const struct sched_route *route)
 		    (route->in_flight == 0));
 		if (part > backend->most - beside)
 			part = backend->most - beside;
-		if (left < part)
-			left = part;
+		left = MAX(part, left);
 	}
 	return left < route->limit ? left : route->limit;
 }
@@ -292,5 +292,19 @@ struct backend *routes_backend(const struct routes *routes,
 	    const char *node, const char *name);
 struct sched_route *routes_find(const struct routes *routes,
 	    const struct backend *backend, const struct sched_model *model);
+
+/* Functions of routes.c that only routes_take.c may call. */
+
+/*
+ * Find or create an object.  Returns NULL if out of memory.  A new object is
+ * removed by the next sweep unless it is listed by then.
+ */
+struct backend *routes_add_backend(struct routes *routes, const char *node,
+	    const char *name);
+struct sched_model *routes_add_model(struct routes *routes, const char *name);
+struct sched_route *routes_add(struct routes *routes, struct backend *backend,
+	    struct sched_model *model);
+/* Free the objects that are unlisted and have no running or queued requests. */
+void	routes_sweep(struct routes *routes);
 
 #endif

@@ -4,8 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "schedule/name.h"
-#include "schedule/routes_make.h"
+#include "schedule/routes.h"
 
 /* Maximum age of the load that a backend's router reports. */
 #define REPORT_MS		3000
@@ -93,8 +94,7 @@ update_backend(struct backend *backend, const struct schedule_backend *given,
 	if (given->hang > backend->hang)
 		backend->hangs_ms = now_ms;
 	backend->hang = given->hang;
-	if (given->canary_ms > backend->answered_ms)
-		backend->answered_ms = given->canary_ms;
+	backend->answered_ms = MAX(given->canary_ms, backend->answered_ms);
 	backend->recovers = backend->ailing_ms != 0 && given->in_service &&
 	    !backend->ill && !backend->doubtful;
 	if (given->in_service && !given->ill)

@@ -604,4 +604,19 @@ bool	schedule_queue(const struct schedule *schedule, size_t index,
 bool	schedule_latency(const struct schedule *schedule, size_t index,
 	    struct schedule_latency *latency);
 
+/* Predicts what would happen to a request, to choose among several models. */
+struct prospect {
+	bool		known;		/* a backend has the model */
+	bool		available;	/* the request would not be refused */
+	bool		healthy;	/* a healthy backend could serve it */
+	bool		suits;		/* see replica_any_suits() */
+	bool		free;		/* it would start without waiting */
+	unsigned int	waiting;	/* queued requests */
+	unsigned int	slots;		/* at least 1 */
+};
+
+/* Evaluate a ticket that has not been submitted.  No statistics change. */
+struct prospect prospect_of(struct schedule *schedule,
+	    const struct ticket *ticket, int64_t now_ms);
+
 #endif

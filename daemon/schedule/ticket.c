@@ -17,6 +17,23 @@
 #define WAITING_MIN	4
 #define WAITING_MAX	64
 
+/*
+ * Return the turn of a caller's request for this many tokens.  now is the most
+ * recently served turn.
+ */
+static uint64_t
+turns_next(struct turns *turns, uint64_t caller, uint64_t tokens, uint64_t now)
+{
+	struct turns_caller *one = &turns->callers[caller % TURNS_CALLERS];
+	uint64_t turn = one->caller == caller && one->end > now ? one->end :
+	    now;
+
+	if (turn > now + TURNS_AHEAD_MAX)
+		turn = now + TURNS_AHEAD_MAX;
+	*one = (struct turns_caller){ caller, turn + tokens };
+	return turn;
+}
+
 static unsigned int
 estimate_tokens(const struct ticket *ticket)
 {
@@ -52,8 +69,7 @@ most_waiting(const struct schedule *schedule, const struct sched_model *model)
 	if (model->mean_ms > 0)
 		each = (double)schedule->options.queue_ms /
 		    (double)model->mean_ms;
-	if (each > WAITING_MAX)
-		each = WAITING_MAX;
+	each = MIN(WAITING_MAX, each);
 	return (uint64_t)((each < WAITING_MIN ? WAITING_MIN : each) *
 	    model->limit_alone);
 }
@@ -217,8 +233,7 @@ begin_wait(const struct schedule *schedule, struct ticket *ticket,
 	ticket->queued_ms = now_ms;
 	ticket->held_ms = 0;
 	ticket->due_ms = now_ms + (left_ms > 0 ? left_ms : 0);
-	if (ticket->due_ms > ticket->deadline_ms)
-		ticket->due_ms = ticket->deadline_ms;
+	ticket->due_ms = MIN(ticket->deadline_ms, ticket->due_ms);
 }
 
 enum ticket_state

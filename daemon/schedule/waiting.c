@@ -1,4 +1,5 @@
 /* Dispatch queued requests as slots become free. */
+#include "lib/util.h"
 #include "schedule/internal.h"
 
 /* State of one scan of a model's queue. */
@@ -33,8 +34,7 @@ scan_class(struct schedule *schedule, struct sched_model *model,
 			break;
 		if (!restricted && !ticket->selective)
 			found->full |= ticket->kinds;
-		if (found->wake_ms > later_ms)
-			found->wake_ms = later_ms;
+		found->wake_ms = MIN(later_ms, found->wake_ms);
 	}
 	if (ticket == NULL || ticket->state == TICKET_WAITS)
 		return NULL;
@@ -174,10 +174,8 @@ schedule_wake_ms(const struct schedule *schedule)
 	    model = model->next_waiting) {
 		if (model->queue.count == 0)
 			continue;
-		if (wake_ms > model->queue.due_ms)
-			wake_ms = model->queue.due_ms;
-		if (wake_ms > model->wake_ms)
-			wake_ms = model->wake_ms;
+		wake_ms = MIN(model->queue.due_ms, wake_ms);
+		wake_ms = MIN(model->wake_ms, wake_ms);
 	}
 	return wake_ms;
 }

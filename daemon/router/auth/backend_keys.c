@@ -10,7 +10,7 @@
 
 #include "http/http_url.h"
 #include "process/log.h"
-#include "router/catalog/target.h"
+#include "router/catalog/catalog.h"
 #include "schedule/schedule.h"
 
 struct backend_key {

@@ -13,7 +13,16 @@
 
 #include <drover/enums.h>
 
-#include "router/catalog/target.h"
+#include "schedule/schedule.h"
+
+/* A backend name that starts with this stands for a remote cluster. */
+#define CLUSTERS_MARK	'@'
+
+/* The name of a backend within the cluster. */
+struct backend_ref {
+	char		node[SCHEDULE_NAME_BYTES];
+	char		backend[SCHEDULE_NAME_BYTES];
+};
 
 #define CATALOG_VERSION_BYTES	24
 #define CATALOG_TRANSFER_BYTES	64

@@ -13,6 +13,7 @@
 #include "backend/backend_ollama.h"
 #include "backend/temporary_name.h"
 #include "router/catalog/catalog.h"
+#include "router/protocol/json_output.h"
 #include "schedule/model_name.h"
 #include "schedule/schedule.h"
 #include "text/utc.h"
@@ -46,9 +47,7 @@ model_list_path(enum merge_list list, unsigned int kind)
 static const char *
 entry_name(enum merge_list list, const json_t *entry)
 {
-	const char *name = json_get_string(entry, lists[list].name);
-
-	return name == NULL ? "" : name;
+	return json_get_text(entry, lists[list].name);
 }
 
 /* Ollama always includes the tag in a name. */
@@ -309,10 +308,9 @@ model_list_text(enum merge_list list, json_t *entries, size_t *length)
 	json_t *root = list == MERGE_MODELS ?
 	    json_pack("{s:s, s:O}", "object", "list", "data", entries) :
 	    json_pack("{s:O}", "models", entries);
-	char *text = root == NULL ? NULL : json_dumps(root, JSON_COMPACT);
+	char *text = json_output_text(root);
 
 	*length = text == NULL ? 0 : strlen(text);
-	json_decref(root);
 	return text;
 }
 
@@ -324,8 +322,7 @@ model_list_select(enum merge_list list, const char *text,
 	size_t i, length;
 	char *selected;
 
-	json_array_foreach(json_object_get(root, list == MERGE_MODELS ?
-	    "data" : "models"), i, entry)
+	json_array_foreach(json_object_get(root, lists[list].entries), i, entry)
 		if (is_wanted(context, entry_name(list, entry)))
 			json_array_append(kept, entry);
 	selected = root == NULL ? NULL : model_list_text(list, kept, &length);

@@ -117,7 +117,14 @@ dispatch_cancel_wakeup(struct dispatch_waiter *waiter)
 static void
 on_due(uv_timer_t *timer)
 {
-	dispatch_due(timer->data);
+	struct worker *worker = timer->data;
+	struct dispatch *dispatch = &worker->router->dispatch;
+	int64_t now_ms;
+
+	uv_mutex_lock(&dispatch->mutex);
+	now_ms = dispatch_now_ms();
+	dispatch_wake_waiters(dispatch, now_ms);
+	dispatch_unlock(dispatch, worker, now_ms);
 }
 
 /* Set this worker's timer for the scheduler's next deadline. */
@@ -142,18 +149,6 @@ dispatch_unlock(struct dispatch *dispatch, struct worker *worker,
 
 	uv_mutex_unlock(&dispatch->mutex);
 	arm_timer(worker, wake_ms, now_ms);
-}
-
-void
-dispatch_due(struct worker *worker)
-{
-	struct dispatch *dispatch = &worker->router->dispatch;
-	int64_t now_ms;
-
-	uv_mutex_lock(&dispatch->mutex);
-	now_ms = dispatch_now_ms();
-	dispatch_wake_waiters(dispatch, now_ms);
-	dispatch_unlock(dispatch, worker, now_ms);
 }
 
 static int
@@ -181,7 +176,7 @@ dispatch_table(struct dispatch *dispatch, const struct dispatch_table *table)
 	int error;
 
 	/* Sort for the binary search that every request makes. */
-	qsort(upstreams, table->upstream_count, sizeof(upstreams[0]),
+	qsort(upstreams, table->backend_count, sizeof(upstreams[0]),
 	    compare_upstreams);
 	uv_mutex_lock(&dispatch->mutex);
 	now_ms = dispatch_now_ms();
@@ -191,7 +186,7 @@ dispatch_table(struct dispatch *dispatch, const struct dispatch_table *table)
 		upstreams = dispatch->upstreams;
 		nodes = dispatch->nodes;
 		dispatch->upstreams = table->upstreams;
-		dispatch->upstream_count = table->upstream_count;
+		dispatch->upstream_count = table->backend_count;
 		dispatch->nodes = table->nodes;
 		dispatch->node_count = table->node_count;
 		dispatch_wake_waiters(dispatch, now_ms);

@@ -76,18 +76,17 @@ struct dispatch {
 };
 
 /*
- * The input for schedule_table().  dispatch_table() takes ownership of the
- * "upstreams" and "nodes" arrays.
+ * The input for schedule_table().  "upstreams" and "backends" are parallel
+ * arrays.  dispatch_table() takes ownership of "upstreams" and "nodes".
  */
 struct dispatch_table {
-	struct upstream			*upstreams;
-	size_t				 upstream_count;
-	struct router_node		*nodes;
-	size_t				 node_count;
-	const struct schedule_backend	*backends;
-	size_t				 backend_count;
-	const struct schedule_model	*models;
-	size_t				 model_count;
+	struct upstream		*upstreams;
+	struct schedule_backend	*backends;
+	size_t			 backend_count;
+	struct router_node	*nodes;
+	size_t			 node_count;
+	struct schedule_model	*models;
+	size_t			 model_count;
 };
 
 /* Create the scheduler for the named local node.  Returns 0 or -ENOMEM. */
@@ -151,7 +150,6 @@ size_t	dispatch_count_usable(struct dispatch *dispatch, const char *model,
 
 /* Return the worker's next request that has left the queue, or NULL. */
 struct dispatch_waiter *dispatch_woken(struct worker *worker);
-void	dispatch_due(struct worker *worker);
 /* Return the time on the scheduler's clock, in ms. */
 int64_t	dispatch_now_ms(void);
 

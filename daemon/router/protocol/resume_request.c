@@ -241,8 +241,7 @@ resume_is_open(const struct resume *resume, const char *tail, size_t length)
 	if (length < sizeof(end) - 1 || text == 0)
 		return false;
 	length -= sizeof(end) - 1;
-	if (text > length)
-		text = length;
+	text = MIN(length, text);
 	return memcmp(tail + length, end, sizeof(end) - 1) == 0 &&
 	    memcmp(tail + length - text, resume->text.bytes +
 	    resume->text.length - text, text) == 0;

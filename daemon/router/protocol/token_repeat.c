@@ -185,8 +185,7 @@ token_repeat_in_tail(const char *tail, size_t length)
 		return 0;
 	for (period = 1; period <= PERIOD_MAX; period++) {
 		count = count_repeats(text, length, period);
-		if (count > most)
-			most = count;
+		most = MAX(count, most);
 	}
 	return most;
 }

@@ -16,7 +16,7 @@
 #include "router/proxy/forward_phases.h"
 #include "router/translate/translator.h"
 #include "schedule/name.h"
-#include "schedule/prospect.h"
+#include "schedule/schedule.h"
 
 /* How well a model would serve the request, from best to worst. */
 enum fitness {

@@ -621,8 +621,7 @@ on_done(void *context)
 	if (request->translation != NULL || forward->usage != NULL)
 		flush_filter(forward);
 	if (!request->begun) {
-		if (forward->length < 0)
-			forward->length = 0;
+		forward->length = MAX(0, forward->length);
 		(void)begin_response(forward, NULL, 0);
 	}
 	if (!forward->direct)

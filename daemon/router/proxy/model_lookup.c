@@ -74,9 +74,10 @@ on_responses(void *context, const struct fanout_response *responses,
 	for (i = 0; i < count; i++) {
 		target = &responses[i].target;
 		if (!(confirmed ? responses[i].error == 0 &&
-		    responses[i].status == 200 : may_be_in_cloud(request->model,
-		    &responses[i])) || dispatch_admit(&router->dispatch,
-		    target->node, target->backend, request->model) != 0)
+		    responses[i].status == 200 :
+		    may_be_in_cloud(request->model, &responses[i])) ||
+		    dispatch_admit(&router->dispatch, target->node,
+		    target->backend, request->model) != 0)
 			continue;
 		next = lookup->found;
 		shared_state_add_model(router->shared, target, request->model);

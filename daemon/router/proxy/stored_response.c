@@ -9,7 +9,7 @@
 
 #include "lib/hash.h"
 #include "lib/str.h"
-#include "router/catalog/target.h"
+#include "router/catalog/catalog.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/protocol/json_member.h"

@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "router/catalog/target.h"
+#include "router/catalog/catalog.h"
 
 /* How long to wait for the core to list a pulled, created or deleted model. */
 #define CATALOG_WAIT_MS		20000

@@ -12,7 +12,7 @@
 #include "http/httpd.h"
 #include "lib/json_get.h"
 #include "lib/util.h"
-#include "router/catalog/target.h"
+#include "router/catalog/catalog.h"
 #include "router/engine/dispatch.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"

@@ -179,13 +179,6 @@ clusters_view(struct clusters *clusters, struct clusters_view *view)
 	return view->models == NULL ? -ENOMEM : 0;
 }
 
-void
-clusters_view_free(struct clusters_view *view)
-{
-	free(view->models);
-	memset(view, 0, sizeof(*view));
-}
-
 /* Update a remote cluster's state. The mutex must be held. */
 static void
 set_state(struct clusters *clusters, struct member *member,

@@ -18,7 +18,7 @@
 #include <drover/enums.h>
 
 #include "http/http_url.h"
-#include "router/catalog/target.h"
+#include "router/catalog/catalog.h"
 #include "schedule/schedule.h"
 
 #define CLUSTERS_MAX	16
@@ -58,9 +58,8 @@ struct clusters_view {
 int	clusters_change(struct clusters *clusters, const struct config *config);
 /* Check whether anything has changed since the last call. */
 bool	clusters_changed(struct clusters *clusters);
-/* Take a snapshot, for clusters_view_free().  On -ENOMEM it is empty. */
+/* Take a snapshot; the caller frees view->models.  On -ENOMEM it is empty. */
 int	clusters_view(struct clusters *clusters, struct clusters_view *view);
-void	clusters_view_free(struct clusters_view *view);
 
 /*
  * Create a TLS session that verifies the cluster's router.  Returns NULL on

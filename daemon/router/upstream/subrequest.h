@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "router/catalog/target.h"
+#include "router/catalog/catalog.h"
 
 struct json_t;
 struct request;

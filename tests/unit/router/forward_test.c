@@ -76,7 +76,7 @@ make_backends(struct dispatch *dispatch, unsigned int count)
 	struct schedule_model models[2] = { 0 };
 	struct dispatch_table table = { .backends = backends,
 		.backend_count = count, .models = models,
-		.model_count = count, .upstream_count = count,
+		.model_count = count,
 		.upstreams = calloc(count, sizeof(*table.upstreams)) };
 	unsigned int i;
 
