@@ -193,7 +193,7 @@ report_faults(const struct graph_place *place, int64_t start_s, int64_t end_s)
 	int count = 0;
 
 	puts("\nFAULTS");
-	ROW_EACH(fault, &place->model, FAULT) {
+	ROW_EACH(fault, &place->model, fault) {
 		if (strcmp(fault->node, place->node) != 0 ||
 		    !overlaps_range(fault->since, fault->ended, start_s, end_s))
 			continue;
@@ -216,7 +216,7 @@ report_plans(const struct graph_place *place, int64_t start_s, int64_t end_s)
 	int count = 0;
 
 	puts("\nPLANS");
-	ROW_EACH(plan, &place->model, PLAN) {
+	ROW_EACH(plan, &place->model, plan) {
 		if (strcmp(plan->node, place->node) != 0 ||
 		    !overlaps_range(plan->proposed, plan->ended, start_s,
 		    end_s))

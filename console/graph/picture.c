@@ -297,13 +297,13 @@ add_marks(struct rrd_arguments *arguments, const struct graph_place *place,
 	const struct model *model = &place->model;
 	const char *node = graph->curves[0].node;
 
-	ROW_EACH(fault, model, FAULT) {
+	ROW_EACH(fault, model, fault) {
 		if (strcmp(fault->node, node) != 0)
 			continue;
 		add_rule(arguments, fault->since, start_s, end_s, "d00000");
 		add_rule(arguments, fault->ended, start_s, end_s, "00a000");
 	}
-	ROW_EACH(plan, model, PLAN)
+	ROW_EACH(plan, model, plan)
 		if (strcmp(plan->node, node) == 0)
 			add_rule(arguments, plan->started, start_s, end_s,
 			    "8040c0");

@@ -88,7 +88,7 @@ model_note(struct model *model)
 {
 	bool others = false, news = false, newer;
 
-	ROW_EACH(node, model, NODE) {
+	ROW_EACH(node, model, node) {
 		newer = trend_note(&model->trends,
 		    model_node_hash(node->name), node);
 		if (node->here || (node->state != DROVER_NODE_STATE_UP &&
@@ -142,7 +142,7 @@ model_next(const struct model *model, enum drover_core_table table,
 const struct drover_node_row *
 model_node(const struct model *model, const char *name)
 {
-	ROW_EACH(node, model, NODE)
+	ROW_EACH(node, model, node)
 		if (strcmp(node->name, name) == 0)
 			return node;
 	return NULL;
@@ -151,7 +151,7 @@ model_node(const struct model *model, const char *name)
 const struct drover_backend_row *
 model_backend(const struct model *model, const char *node, const char *name)
 {
-	ROW_EACH(row, model, BACKEND)
+	ROW_EACH(row, model, backend)
 		if (strcmp(row->name, name) == 0 &&
 		    strcmp(row->node, node) == 0)
 			return row;

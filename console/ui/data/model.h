@@ -18,11 +18,13 @@
 
 #define MODEL_EVENTS	1024	/* events kept; a power of two */
 
-/* The row type of each table, for ROW_EACH(). */
+/* Table numbers by lower-case name, for ROW_EACH(). */
+enum {
 #define TABLE(name, NAME, rows_max, help)				\
-	typedef struct drover_##name##_row model_row_##NAME;
+	MODEL_TABLE_##name = DROVER_TABLE_##NAME,
 #include <drover/tables/tables.def>
 #undef TABLE
+};
 
 /* Rows indexed by slot. An empty slot has generation 0. */
 struct model_table {
@@ -86,9 +88,9 @@ const void *model_row(const struct model *model,
 const void *model_next(const struct model *model,
 	    enum drover_core_table table, const void *row);
 /* Run the following statement with a new variable "row" for each used row. */
-#define ROW_EACH(row, model, TABLE)					\
-	for (const model_row_##TABLE *row = NULL;			\
-	    (row = model_next(model, DROVER_TABLE_##TABLE, row)) != NULL;)
+#define ROW_EACH(row, model, table)					\
+	for (const struct drover_##table##_row *row = NULL;		\
+	    (row = model_next(model, (int)MODEL_TABLE_##table, row)) != NULL;)
 /* Return the slot number of a row. */
 uint32_t model_slot(const struct model *model, enum drover_core_table table,
 	    const void *row);

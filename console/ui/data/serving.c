@@ -91,7 +91,7 @@ note_backends(struct ui_serving *serving, const struct model *model)
 	if (lookup_begin(&serving->backends,
 	    model->table[DROVER_TABLE_BACKEND].slots) != 0)
 		return;
-	ROW_EACH(row, model, BACKEND)
+	ROW_EACH(row, model, backend)
 		lookup_put(&serving->backends,
 		    backend_key(row->node, row->name),
 		    model_slot(model, DROVER_TABLE_BACKEND, row));
@@ -192,7 +192,7 @@ note_replicas(struct ui_serving *serving, const struct model *model)
 	enum replica_state state;
 	struct served *served;
 
-	ROW_EACH(row, model, MODEL) {
+	ROW_EACH(row, model, model) {
 		served = get_model(serving, row->name);
 		if (served == NULL)
 			continue;
@@ -213,7 +213,7 @@ note_replicas(struct ui_serving *serving, const struct model *model)
 		served->copy = model_slot(model, DROVER_TABLE_MODEL, row);
 		served->mute += is_silent(find_backend(model, row));
 	}
-	ROW_EACH(transfer, model, TRANSFER)
+	ROW_EACH(transfer, model, transfer)
 		if (serving_is_pulling(serving, transfer) &&
 		    (served = get_model(serving, transfer->model)) != NULL)
 			served->replicas[REPLICA_PULLING]++;
@@ -260,7 +260,7 @@ note_routes(struct ui_serving *serving, const struct model *model)
 
 	(void)lookup_begin(&serving->blocked,
 	    model->table[DROVER_TABLE_ROUTE].slots);
-	ROW_EACH(row, model, ROUTE) {
+	ROW_EACH(row, model, route) {
 		served = serving_is_away(serving, row->node) ? NULL :
 		    get_model(serving, row->model);
 		if (served == NULL)
@@ -311,7 +311,7 @@ note_queues(struct ui_serving *serving, const struct model *model)
 {
 	struct served *served;
 
-	ROW_EACH(row, model, QUEUE) {
+	ROW_EACH(row, model, queue) {
 		served = serving_is_away(serving, row->node) ? NULL :
 		    get_model(serving, row->model);
 		if (served == NULL)
@@ -330,7 +330,7 @@ note_wanted(struct ui_serving *serving, const struct model *model)
 {
 	struct served *served;
 
-	ROW_EACH(row, model, FAULT)
+	ROW_EACH(row, model, fault)
 		if (row->ended == 0 && str_has_prefix(row->class,
 		    "placement.") && str_has_prefix(row->text, "0 of ") &&
 		    (served = get_model(serving, row->device)) != NULL &&
@@ -395,7 +395,7 @@ note_usage(struct ui_serving *serving, const struct model *model)
 	uint32_t found;
 	uint64_t key;
 
-	ROW_EACH(row, model, USAGE) {
+	ROW_EACH(row, model, usage) {
 		if (serving_is_away(serving, row->node))
 			continue;
 		key = name_key(row->key);

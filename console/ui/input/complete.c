@@ -44,7 +44,7 @@ offer_word(struct completion *completion, const char *word)
 static void
 offer_nodes(struct completion *completion, const struct model *model)
 {
-	ROW_EACH(node, model, NODE)
+	ROW_EACH(node, model, node)
 		offer_word(completion, node->name);
 }
 

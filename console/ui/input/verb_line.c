@@ -152,7 +152,7 @@ verb_line_expand_all(struct ui *ui, const struct model *model)
 	    strcmp(json_get_text(act->body, "node"), "all") != 0)
 		return;
 	act->rest = json_array();
-	ROW_EACH(row, model, BACKEND)
+	ROW_EACH(row, model, backend)
 		if (backend_traits(row->kind)->manages_models)
 			json_array_append_new(act->rest,
 			    json_sprintf("%s/%s", row->node, row->name));

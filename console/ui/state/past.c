@@ -274,11 +274,11 @@ static void
 consider_model(const struct model *model, int64_t wall_ns, bool before,
     int64_t *found)
 {
-	ROW_EACH(fault, model, FAULT) {
+	ROW_EACH(fault, model, fault) {
 		consider_time(fault->since, wall_ns, before, found);
 		consider_time(fault->ended, wall_ns, before, found);
 	}
-	ROW_EACH(plan, model, PLAN) {
+	ROW_EACH(plan, model, plan) {
 		consider_time(plan->proposed, wall_ns, before, found);
 		consider_time(plan->decided, wall_ns, before, found);
 		consider_time(plan->started, wall_ns, before, found);

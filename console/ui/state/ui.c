@@ -217,7 +217,7 @@ ui_node(const struct ui *ui, const struct model *model)
 
 	if (ui->node[0] != '\0')
 		return model_node(model, ui->node);
-	ROW_EACH(node, model, NODE) {
+	ROW_EACH(node, model, node) {
 		if (node->here)
 			return node;
 		if (first == NULL)

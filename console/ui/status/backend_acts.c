@@ -73,7 +73,7 @@ backend_version_differs(const struct model *model,
 {
 	int lead = 0;
 
-	ROW_EACH(row, model, BACKEND)
+	ROW_EACH(row, model, backend)
 		if (row->kind == backend->kind && row->version[0] != '\0')
 			lead += strcmp(row->version, backend->version) ? -1 : 1;
 	/* Generic OpenAI-compatible servers may be unrelated products. */

@@ -49,16 +49,16 @@ cluster_health_of(const struct model *model)
 	struct cluster_health health = {.severity = DROVER_SEVERITY_INFO,
 	    .plans = plans_waiting(model)};
 
-	ROW_EACH(node, model, NODE)
+	ROW_EACH(node, model, node)
 		raise_severity(&health.severity, node_health_severity(node));
-	ROW_EACH(fault, model, FAULT)
+	ROW_EACH(fault, model, fault)
 		if (fault_is_confirmed(fault))
 			raise_severity(&health.severity, fault->severity);
-	ROW_EACH(process, model, PROCESS)
+	ROW_EACH(process, model, process)
 		if (process_is_ill(model, process) && (health.process == NULL ||
 		    process->state == DROVER_PROCESS_STATE_HUNG))
 			health.process = process;
-	ROW_EACH(plan, model, PLAN)
+	ROW_EACH(plan, model, plan)
 		health.proposed += plan->state == DROVER_PLAN_STATE_PROPOSED &&
 		    plan->veto_until == 0;
 	if (model->serving.worst != NULL)

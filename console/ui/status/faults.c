@@ -28,7 +28,7 @@ fault_of_prediction(const struct model *model,
 	    prediction->settled;
 	const struct drover_fault_row *found = NULL;
 
-	ROW_EACH(row, model, FAULT)
+	ROW_EACH(row, model, fault)
 		if (strcmp(row->class, prediction->class) == 0 &&
 		    strcmp(row->target, prediction->target) == 0 &&
 		    strcmp(row->device, prediction->device) == 0 &&

@@ -54,7 +54,7 @@ find_routes(const struct model *model, bool ejected, struct found *found)
 	char age[FORMAT_BYTES];
 	struct sign sign;
 
-	ROW_EACH(row, model, ROUTE) {
+	ROW_EACH(row, model, route) {
 		if ((row->breaker == DROVER_BREAKER_CLOSED) != ejected ||
 		    (ejected && !row->ejected) ||
 		    serving_is_away(&model->serving, row->node))

@@ -17,7 +17,7 @@ plan_is_manual(const struct drover_plan_row *plan)
 const struct drover_plan_row *
 plan_find(const struct model *model, int64_t id)
 {
-	ROW_EACH(row, model, PLAN)
+	ROW_EACH(row, model, plan)
 		if (row->id == id)
 			return row;
 	return NULL;
@@ -29,12 +29,12 @@ plan_of_fault(const struct model *model, int64_t fault)
 	const struct drover_plan_row *newest = NULL;
 
 	/* A plan that was made for another fault may cover this one. */
-	ROW_EACH(one, model, FAULT)
+	ROW_EACH(one, model, fault)
 		if (one->id == fault && one->plan != 0)
 			newest = plan_find(model, one->plan);
 	if (newest != NULL)
 		return newest;
-	ROW_EACH(row, model, PLAN)
+	ROW_EACH(row, model, plan)
 		if (row->fault == fault &&
 		    (newest == NULL || row->id > newest->id))
 			newest = row;
@@ -46,7 +46,7 @@ plan_of_node(const struct model *model, const char *node)
 {
 	const struct drover_plan_row *found = NULL;
 
-	ROW_EACH(row, model, PLAN)
+	ROW_EACH(row, model, plan)
 		if (strcmp(row->node, node) == 0 &&
 		    row->state == DROVER_PLAN_STATE_PROPOSED &&
 		    (found == NULL || row->priority > found->priority))
@@ -59,7 +59,7 @@ plans_waiting(const struct model *model)
 {
 	int count = 0;
 
-	ROW_EACH(row, model, PLAN)
+	ROW_EACH(row, model, plan)
 		count += plan_waits(row);
 	return count;
 }
@@ -67,7 +67,7 @@ plans_waiting(const struct model *model)
 const struct drover_fault_row *
 plan_fault(const struct model *model, const struct drover_plan_row *plan)
 {
-	ROW_EACH(row, model, FAULT)
+	ROW_EACH(row, model, fault)
 		if (row->id == plan->fault)
 			return row;
 	return NULL;

@@ -45,7 +45,7 @@ find_best_member(const struct model *model)
 {
 	const struct drover_member_row *best = NULL;
 
-	ROW_EACH(member, model, MEMBER) {
+	ROW_EACH(member, model, member) {
 		if (!is_active(model, member))
 			continue;
 		if (quorum_is_here(model, member))
@@ -59,7 +59,7 @@ find_best_member(const struct model *model)
 static void
 count_members(const struct model *model, struct quorum *quorum)
 {
-	ROW_EACH(member, model, MEMBER) {
+	ROW_EACH(member, model, member) {
 		quorum->members++;
 		if (member->role == DROVER_MEMBER_ROLE_REMOVED &&
 		    quorum_is_here(model, member))

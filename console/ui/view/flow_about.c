@@ -22,7 +22,7 @@ find_hold(const struct model *model, const char *id)
 {
 	char text[32];
 
-	ROW_EACH(hold, model, HOLD) {
+	ROW_EACH(hold, model, hold) {
 		snprintf(text, sizeof(text), "%lld", (long long)hold->id);
 		if (strcmp(text, id) == 0)
 			return hold;
@@ -185,7 +185,7 @@ is_reversible(const struct drover_plan_row *plan)
 static const struct drover_arm_row *
 find_statistics(const struct model *model, const struct drover_plan_row *plan)
 {
-	ROW_EACH(arm, model, ARM)
+	ROW_EACH(arm, model, arm)
 		if (strcmp(arm->class, plan->class) == 0 &&
 		    strcmp(arm->strategy, plan->strategy) == 0)
 			return arm;
@@ -289,7 +289,7 @@ add_voters(struct flow *flow, const struct model *model)
 	if (flow->state == FLOW_NONE || flow->act.verb != VERB_CLUSTER_REMOVE ||
 	    flow->act.count != 1 || quorum.voters == 0)
 		return;
-	ROW_EACH(member, model, MEMBER) {
+	ROW_EACH(member, model, member) {
 		if (strcmp(member->name, flow->act.name) == 0)
 			votes = quorum_kind(model, member) ==
 			    DROVER_MEMBER_KIND_VOTER;

@@ -37,7 +37,7 @@ compute_totals(const struct model *model)
 	    .cpu = NAN, .memory = NAN};
 	unsigned int state;
 
-	ROW_EACH(node, model, NODE) {
+	ROW_EACH(node, model, node) {
 		sum.nodes++;
 		state = drain_state(node);
 		sum.by_state[state < STATES ? state : 0]++;
@@ -50,7 +50,7 @@ compute_totals(const struct model *model)
 		sum.memory = fmax(sum.memory, node->memory_used);
 	}
 	/* Count the rows, because a node that is down reports no totals. */
-	ROW_EACH(backend, model, BACKEND) {
+	ROW_EACH(backend, model, backend) {
 		sum.backends++;
 		sum.backends_asleep +=
 		    backend->state == DROVER_BACKEND_STATE_ASLEEP;

@@ -83,14 +83,14 @@ mark_row_fill(struct mark_row *row, const struct model *model)
 	while ((prediction = next_prediction(row, model, prediction)) != NULL)
 		put_mark(row, prediction->expected != 0 ? prediction->expected :
 		    prediction->due, MARK_FORESEEN, marks[MARK_FORESEEN].role);
-	ROW_EACH(fault, model, FAULT) {
+	ROW_EACH(fault, model, fault) {
 		if (!graph_has_node(row->graph, fault->node))
 			continue;
 		put_mark(row, fault->ended, MARK_ENDED, marks[MARK_ENDED].role);
 		put_mark(row, fault->since, MARK_BEGAN,
 		    sign_severity(fault->severity).role);
 	}
-	ROW_EACH(plan, model, PLAN)
+	ROW_EACH(plan, model, plan)
 		if (graph_has_node(row->graph, plan->node))
 			put_mark(row, plan->started, MARK_PLAN,
 			    marks[MARK_PLAN].role);

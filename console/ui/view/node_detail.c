@@ -70,7 +70,7 @@ collect_faults(const struct model *model, const char *node,
 {
 	int count = 0, i;
 
-	ROW_EACH(row, model, FAULT) {
+	ROW_EACH(row, model, fault) {
 		if (strcmp(row->node, node) != 0 || fault_is_over(row))
 			continue;
 		for (i = count; i > 0 && fault_order(model, row,
@@ -148,7 +148,7 @@ put_predictions(const struct model *model, const char *node, struct rows *rows)
 {
 	char line[LINE_BYTES];
 
-	ROW_EACH(row, model, PREDICTION) {
+	ROW_EACH(row, model, prediction) {
 		if (row->outcome != DROVER_OUTCOME_OPEN ||
 		    strcmp(row->node, node) != 0)
 			continue;
@@ -166,7 +166,7 @@ put_processes(const struct model *model, const char *node, struct rows *rows)
 {
 	char line[LINE_BYTES];
 
-	ROW_EACH(row, model, PROCESS) {
+	ROW_EACH(row, model, process) {
 		if (strcmp(row->node, node) != 0 || !process_is_ill(model, row))
 			continue;
 		snprintf(line, sizeof(line), "droverd process %s %s%s%s",
@@ -182,13 +182,13 @@ put_holds_and_notes(const struct model *model, const char *node,
 {
 	char line[DRAIN_LINE_BYTES];
 
-	ROW_EACH(hold, model, HOLD) {
+	ROW_EACH(hold, model, hold) {
 		if (!hold_concerns(hold, node))
 			continue;
 		hold_line(hold, model->now_ns, line);
 		put_line(rows, ROLE_NOTICE, line);
 	}
-	ROW_EACH(note, model, NOTE) {
+	ROW_EACH(note, model, note) {
 		if (strcmp(note->object, node) != 0)
 			continue;
 		note_line(note, model->now_ns, line);

@@ -69,7 +69,7 @@ columns_wanted(const struct ui *ui, int chosen[UI_COLUMNS])
 static bool
 some_node_drains(const struct model *model)
 {
-	ROW_EACH(node, model, NODE)
+	ROW_EACH(node, model, node)
 		if (node->drain != DROVER_NODE_DRAIN_NONE)
 			return true;
 	return false;
@@ -97,7 +97,7 @@ is_missing(const struct model *model, int column)
 {
 	uint32_t slots = model->table[DROVER_TABLE_NODE].slots;
 
-	ROW_EACH(node, model, NODE)
+	ROW_EACH(node, model, node)
 		if (has_value(node, column))
 			return false;
 	return slots > 0;

@@ -103,7 +103,7 @@ add_faults(const struct model *model, bool lost, struct ui_list *list)
 	struct lookup reported = {0};
 
 	(void)lookup_begin(&reported, model->table[DROVER_TABLE_FAULT].slots);
-	ROW_EACH(fault, model, FAULT) {
+	ROW_EACH(fault, model, fault) {
 		if (!fault_is_over(fault) &&
 		    fault->state != DROVER_FAULT_STATE_SUSPECTED &&
 		    strcmp(fault->class, "node.down") == 0)
@@ -113,7 +113,7 @@ add_faults(const struct model *model, bool lost, struct ui_list *list)
 			    DROVER_TABLE_FAULT, fault), (uint64_t)fault->id);
 	}
 	/* Without a leader, no fault is opened for a node that goes down. */
-	ROW_EACH(node, model, NODE)
+	ROW_EACH(node, model, node)
 		if (!node_health_is_up(node) &&
 		    node_health_severity(node) > DROVER_SEVERITY_INFO &&
 		    lookup_find(&reported, model_node_hash(node->name)) ==
@@ -144,12 +144,12 @@ overview_attention_items(const struct model *model, const struct ui *ui,
 			add_item(list, OVERVIEW_OUTAGE, i,
 			    model->serving.models[i].key);
 	add_faults(model, lost, list);
-	ROW_EACH(process, model, PROCESS)
+	ROW_EACH(process, model, process)
 		if (process_is_ill(model, process))
 			add_item(list, OVERVIEW_PROCESS, model_slot(model,
 			    DROVER_TABLE_PROCESS, process), text_hash(
 			    model_node_hash(process->node), process->name));
-	ROW_EACH(plan, model, PLAN) {
+	ROW_EACH(plan, model, plan) {
 		if (!plan_waits(plan) && plan->state !=
 		    DROVER_PLAN_STATE_APPROVED)
 			continue;
@@ -278,7 +278,7 @@ select_cause(const struct model *model, const struct served *served,
 		    replica->backend);
 	snprintf(target, sizeof(target), "%s/%s", replica->node,
 	    replica->backend);
-	ROW_EACH(plan, model, PLAN)
+	ROW_EACH(plan, model, plan)
 		if (plan_goes_on(plan) && (down ?
 		    strcmp(plan->class, "node.down") == 0 &&
 		    plan_fault(model, plan) != NULL &&
@@ -326,7 +326,7 @@ describe_affected(const struct model *model, const struct selection *about,
 	int count = 0, length = 0, pass, i;
 
 	for (pass = 0; pass < 2; pass++)
-		ROW_EACH(row, model, MODEL) {
+		ROW_EACH(row, model, model) {
 			if (strcmp(row->node, about->node->name) != 0 ||
 			    (about->backend != NULL &&
 			    strcmp(row->backend, about->backend->name) != 0))

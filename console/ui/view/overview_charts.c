@@ -34,7 +34,7 @@ merge_direct(const struct model *model, const double *routed,
 
 	for (i = 0; i < RECENT_STEPS; i++)
 		values[i] = routed[i];
-	ROW_EACH(node, model, NODE) {
+	ROW_EACH(node, model, node) {
 		trend = trend_of(&model->trends, model_node_hash(node->name));
 		for (i = 0; trend != NULL && i < RECENT_STEPS; i++) {
 			step = (model->recent.step - (RECENT_STEPS - 1 - i)) *

@@ -88,7 +88,7 @@ overview_gpus_items(const struct model *model, int many, struct ui_list *list)
 	uint64_t key;
 
 	(void)lookup_begin(&equipped, model->table[DROVER_TABLE_DEVICE].slots);
-	ROW_EACH(gpu, model, DEVICE) {
+	ROW_EACH(gpu, model, device) {
 		if (gpu->kind != DROVER_DEVICE_KIND_GPU)
 			continue;
 		key = model_node_hash(gpu->node);
@@ -96,7 +96,7 @@ overview_gpus_items(const struct model *model, int many, struct ui_list *list)
 		list_add(list, OVERVIEW_GPU, model_slot(model,
 		    DROVER_TABLE_DEVICE, gpu), text_hash(key, gpu->name));
 	}
-	ROW_EACH(node, model, NODE) {
+	ROW_EACH(node, model, node) {
 		key = model_node_hash(node->name);
 		if (lookup_find(&equipped, key) == LOOKUP_NONE)
 			list_add(list, OVERVIEW_HOST, model_slot(model,

@@ -90,7 +90,7 @@ collect_nodes(const struct model *model, struct model_grid *columns)
 {
 	int i, longest = 0;
 
-	ROW_EACH(node, model, NODE) {
+	ROW_EACH(node, model, node) {
 		if (columns->count == NODES_MOST)
 			return columns->count = 0;
 		for (i = columns->count++; i > 0 && strverscmp(node->name,
@@ -151,7 +151,7 @@ draw_replicas(const struct model *model, const struct overview_list *list,
 			    row->node, &y, &x))
 				grid_glyph(grid, y, x, signs[state].role,
 				    signs[state].glyph);
-	ROW_EACH(transfer, model, TRANSFER) {
+	ROW_EACH(transfer, model, transfer) {
 		if (!serving_is_pulling(&model->serving, transfer) ||
 		    !locate_cell(model, list, columns, transfer->model,
 		    transfer->node, &y, &x))

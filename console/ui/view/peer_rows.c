@@ -14,7 +14,7 @@ struct total {
 const struct drover_peer_row *
 peer_row_find(const struct model *model, const char *name)
 {
-	ROW_EACH(row, model, PEER)
+	ROW_EACH(row, model, peer)
 		if (strcmp(row->name, name) == 0)
 			return row;
 	return NULL;
@@ -32,7 +32,7 @@ peer_next(const struct model *model, const struct drover_peer_row *row)
 const struct drover_peer_row *
 peer_worst(const struct model *model, const struct drover_peer_row *peer)
 {
-	ROW_EACH(row, model, PEER)
+	ROW_EACH(row, model, peer)
 		if (strcmp(row->name, peer->name) == 0 &&
 		    row->state != DROVER_BACKEND_STATE_UP)
 			return row;
@@ -44,7 +44,7 @@ compute_totals(const struct model *model, const char *name)
 {
 	struct total total = { 0 };
 
-	ROW_EACH(row, model, PEER) {
+	ROW_EACH(row, model, peer) {
 		if (strcmp(row->name, name) != 0)
 			continue;
 		if (row->models > total.models)

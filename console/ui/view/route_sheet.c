@@ -263,7 +263,7 @@ route_items(const struct model *model, const struct served *served,
 {
 	int first = list->count;
 
-	ROW_EACH(row, model, ROUTE)
+	ROW_EACH(row, model, route)
 		if (serving_find(&model->serving, row->model) == served)
 			list_add(list, kind, model_slot(model,
 			    DROVER_TABLE_ROUTE, row), text_hash(text_hash(

@@ -61,7 +61,7 @@ audit_items(const struct model *model, const struct ui *ui,
 {
 	char text[1024];
 
-	ROW_EACH(row, model, AUDIT) {
+	ROW_EACH(row, model, audit) {
 		row_text(row, text, sizeof(text));
 		/* Avoid the key 0, which means "the first row". */
 		if ((ui->audit_all || !is_automatic(row)) &&

@@ -122,7 +122,7 @@ add_copies(const struct model *model, const struct served *served,
 		return;
 	for (i = 0; i < list->count; i++)
 		lookup_put(&known, list->items[i].key, 0);
-	ROW_EACH(row, model, MODEL) {
+	ROW_EACH(row, model, model) {
 		if (!names_model(model, served, row->name))
 			continue;
 		key = text_hash(text_hash(TEXT_HASH_START, row->node),
@@ -138,7 +138,7 @@ static void
 add_queues(const struct model *model, const struct served *served,
     struct ui_list *list)
 {
-	ROW_EACH(row, model, QUEUE)
+	ROW_EACH(row, model, queue)
 		if (names_model(model, served, row->model))
 			list_add(list, KIND_QUEUE, model_slot(model,
 			    DROVER_TABLE_QUEUE, row),
@@ -149,7 +149,7 @@ static void
 add_requests(const struct model *model, const struct served *served,
     struct ui_list *list)
 {
-	ROW_EACH(row, model, REQUEST)
+	ROW_EACH(row, model, request)
 		if (!request_is_over(row) && names_model(model, served,
 		    row->model))
 			list_add(list, KIND_REQUEST, model_slot(model,
@@ -377,7 +377,7 @@ static const struct drover_model_row *
 find_replica(const struct model *model, const struct served *served,
     const struct drover_backend_row *backend)
 {
-	ROW_EACH(row, model, MODEL)
+	ROW_EACH(row, model, model)
 		if (strcmp(row->node, backend->node) == 0 &&
 		    strcmp(row->backend, backend->name) == 0 &&
 		    names_model(model, served, row->name))

@@ -87,7 +87,7 @@ pick_transfers(const struct model *model, int most,
 	int count = 0, i;
 
 	most = most < TRANSFERS_MOST ? most : TRANSFERS_MOST;
-	ROW_EACH(row, model, TRANSFER) {
+	ROW_EACH(row, model, transfer) {
 		if (!is_running(row) && model->now_ns - row->ended > SHOWN_NS)
 			continue;
 		for (i = count; i > 0 && sorts_before(row, picked[i - 1]); i--)

@@ -103,7 +103,7 @@ collect_nodes(const struct model *model, const struct ui *ui,
 	char text[640];
 	uint64_t key;
 
-	ROW_EACH(node, model, NODE) {
+	ROW_EACH(node, model, node) {
 		row_text(node, text, sizeof(text));
 		if (!text_contains(text, ui->filter[SCREEN_NODES]))
 			continue;
@@ -123,7 +123,7 @@ static void
 add_models(const struct model *model, struct ui_list *list,
     const struct drover_backend_row *backend, uint64_t key)
 {
-	ROW_EACH(row, model, MODEL)
+	ROW_EACH(row, model, model)
 		if (row->state == DROVER_MODEL_STATE_LOADED &&
 		    strcmp(row->backend, backend->name) == 0 &&
 		    strcmp(row->node, backend->node) == 0)
@@ -138,7 +138,7 @@ add_backends(const struct model *model, struct ui_list *list, const char *node,
 {
 	uint64_t key;
 
-	ROW_EACH(row, model, BACKEND) {
+	ROW_EACH(row, model, backend) {
 		if (strcmp(row->node, node) != 0)
 			continue;
 		key = text_hash(node_key, row->name);

@@ -45,7 +45,7 @@ static void
 add_arms(const struct model *model, const struct drover_plan_row *plan,
     struct ui_list *list)
 {
-	ROW_EACH(arm, model, ARM)
+	ROW_EACH(arm, model, arm)
 		if (strcmp(arm->class, plan->class) == 0)
 			add_line(list, LINE_ARM, model_slot(model,
 			    DROVER_TABLE_ARM, arm));
@@ -84,7 +84,7 @@ add_acts(const struct model *model, const struct drover_plan_row *plan,
 {
 	int first = list->count;
 
-	ROW_EACH(act, model, AUDIT)
+	ROW_EACH(act, model, audit)
 		if (is_about(act, plan->id))
 			add_line(list, LINE_ACT, model_slot(model,
 			    DROVER_TABLE_AUDIT, act));

@@ -29,7 +29,7 @@ prediction_row(const struct model *model, const struct item *item)
 static const struct drover_accuracy_row *
 accuracy_row(const struct model *model, const char *class)
 {
-	ROW_EACH(row, model, ACCURACY)
+	ROW_EACH(row, model, accuracy)
 		if (strcmp(row->class, class) == 0)
 			return row;
 	return NULL;

@@ -28,7 +28,7 @@ static const char *const labels[LINES] = {
 static const struct drover_request_row *
 request_find(const struct model *model, const char *id)
 {
-	ROW_EACH(row, model, REQUEST)
+	ROW_EACH(row, model, request)
 		if (strcmp(row->id, id) == 0)
 			return row;
 	return NULL;

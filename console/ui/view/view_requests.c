@@ -47,7 +47,7 @@ requests_items(const struct model *model, const struct ui *ui,
 {
 	char text[640];
 
-	ROW_EACH(row, model, REQUEST) {
+	ROW_EACH(row, model, request) {
 		if (ui->filter[SCREEN_REQUESTS][0] != '\0') {
 			row_text(row, text, sizeof(text));
 			if (!text_contains(text, ui->filter[SCREEN_REQUESTS]))
