@@ -173,8 +173,8 @@ release_session(struct http2_session *session)
 	struct http2_session **place = &session->http2->changed;
 	struct stream *stream = &session->connection->stream, *output;
 
-	while (session->streams != NULL) {
-		output = session->streams->stream;
+	while (!LIST_EMPTY(&session->streams)) {
+		output = LIST_FIRST(&session->streams)->stream;
 		output->events->failed(output, "HTTP/2 connection closed");
 	}
 	while (session->changed && *place != session)
@@ -432,7 +432,7 @@ http2_poll(struct httpd_connection *connection, bool leaving)
 		(void)nghttp2_submit_shutdown_notice(session->nghttp2);
 		http2_change(session);
 	} else if (session->leaving ? now - session->noticed_ms >=
-	    HTTP2_NOTICE_MS : session->streams == NULL &&
+	    HTTP2_NOTICE_MS : LIST_EMPTY(&session->streams) &&
 	    now - session->used_ms >= connection->server->limits.idle_ms) {
 		session->last = true;
 		(void)nghttp2_submit_goaway(session->nghttp2,

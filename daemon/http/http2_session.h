@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include <nghttp2/nghttp2.h>
+#include <sys/queue.h>
 
 #include "http/http2.h"
 #include "http/http2_head.h"
@@ -17,7 +18,7 @@
 struct http2_stream {
 	struct http2_session	*session;
 	struct stream		*stream;	/* output stream */
-	struct http2_stream	*next, *previous;
+	LIST_ENTRY(http2_stream) of_session;
 	int32_t			 id;		/* 0 once closed */
 	bool			 chunked;	/* request is chunked */
 	bool			 answered;	/* response head sent */
@@ -33,7 +34,7 @@ struct http2_session {
 	struct http2			*http2;
 	struct httpd_connection		*connection;
 	const struct stream_events	*events;	/* original callbacks */
-	struct http2_stream		*streams;
+	LIST_HEAD(, http2_stream)	 streams;
 	struct http2_session		*next;		/* in http2->changed */
 	struct http2_head		 head;		/* being received */
 	size_t				 unsent; /* total of all streams */

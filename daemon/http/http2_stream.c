@@ -202,12 +202,7 @@ on_close(struct stream *output)
 	}
 	session->unsent -= left;
 	session->waiting -= stream->waits;
-	if (stream->previous != NULL)
-		stream->previous->next = stream->next;
-	else
-		session->streams = stream->next;
-	if (stream->next != NULL)
-		stream->next->previous = stream->previous;
+	LIST_REMOVE(stream, of_session);
 	session->used_ms = uv_now(session->connection->server->loop);
 	http2_change(session);
 	free(stream);
@@ -247,10 +242,7 @@ http2_open(struct http2_session *session, int32_t id)
 	stream->session = session;
 	stream->stream = &connection->stream;
 	stream->id = id;
-	stream->next = session->streams;
-	if (stream->next != NULL)
-		stream->next->previous = stream;
-	session->streams = stream;
+	LIST_INSERT_HEAD(&session->streams, stream, of_session);
 	(void)nghttp2_session_set_stream_user_data(session->nghttp2, id,
 	    stream);
 	httpd_carry(session->connection->server, connection, &carrier, stream);
@@ -294,17 +286,17 @@ http2_end_body(struct http2_session *session, int32_t id)
 void
 http2_wake(struct http2_session *session)
 {
-	struct http2_stream *stream = session->streams;
+	struct http2_stream *stream = LIST_FIRST(&session->streams);
 
 	while (session->waiting > 0 && stream != NULL) {
 		if (!stream->waits || unsent_bytes(stream) > 0) {
-			stream = stream->next;
+			stream = LIST_NEXT(stream, of_session);
 			continue;
 		}
 		stream->waits = false;
 		session->waiting--;
 		stream->stream->events->sent(stream->stream);
 		/* The callback may have closed any stream, so start over. */
-		stream = session->streams;
+		stream = LIST_FIRST(&session->streams);
 	}
 }

@@ -51,20 +51,6 @@ keep_best(struct candidate *candidates, size_t count,
 	return kept;
 }
 
-static bool
-choose_previous(const struct candidate *candidates, size_t count,
-    uint64_t stays_at, size_t *chosen)
-{
-	size_t i;
-
-	for (i = 0; i < count && stays_at != 0; i++)
-		if (candidates[i].id == stays_at) {
-			*chosen = i;
-			return true;
-		}
-	return false;
-}
-
 /* Choose the highest hash among the candidates that are not overloaded. */
 static bool
 choose_by_hash(const struct candidate *candidates, size_t count,
@@ -227,8 +213,13 @@ static bool
 choose_by_affinity(const struct candidate *candidates, size_t count,
     const struct balance *balance, size_t *chosen)
 {
-	if (choose_previous(candidates, count, balance->stays_at, chosen))
-		return candidates[*chosen].draws != SCHEDULE_DRAWS_NONE;
+	size_t i;
+
+	for (i = 0; i < count && balance->stays_at != 0; i++)
+		if (candidates[i].id == balance->stays_at) {
+			*chosen = i;
+			return candidates[i].draws != SCHEDULE_DRAWS_NONE;
+		}
 	if (balance->policy == SCHEDULE_AUTO)
 		*chosen = choose_soonest(candidates, count, balance->affinity);
 	else if (!choose_by_hash(candidates, count, balance->affinity, chosen))

@@ -58,23 +58,16 @@ rotate_periods(struct histogram *histogram, int64_t now_ms)
 	histogram->turned_ms = now_ms;
 }
 
-static void
-add_to_totals(struct histogram *histogram, double ms)
+void
+histogram_add(struct histogram *histogram, double ms, int64_t now_ms)
 {
 	size_t bucket = HISTOGRAM_BUCKETS;
+	uint16_t *count;
 
 	while (bucket > 0 && ms <= bounds_ms[bucket - 1])
 		histogram->within[--bucket]++;
 	histogram->all++;
 	histogram->sum_ms += ms;
-}
-
-void
-histogram_add(struct histogram *histogram, double ms, int64_t now_ms)
-{
-	uint16_t *count;
-
-	add_to_totals(histogram, ms);
 	rotate_periods(histogram, now_ms);
 	count = &histogram->count[0][step_of(ms)];
 	if (*count == UINT16_MAX)

@@ -341,7 +341,7 @@ struct ticket {
 	/* Private to the scheduler. */
 	struct ticket		*next, *previous;
 	struct ticket		*turn_next, *turn_previous;
-	uint64_t		 turn;		/* see turns.h */
+	uint64_t		 turn;		/* see struct turns */
 	int64_t			 asked_ms, queued_ms, due_ms;
 	int64_t			 given_ms, began_ms;
 	void			*route; /* the route, while the request runs */

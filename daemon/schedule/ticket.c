@@ -40,12 +40,6 @@ estimate_tokens(const struct ticket *ticket)
 	return ticket->prompt_tokens + RETRY_TOKENS;
 }
 
-static int64_t
-clamp(int64_t value, int64_t low, int64_t high)
-{
-	return value < low ? low : value > high ? high : value;
-}
-
 /* Estimate how long the currently queued requests will take to finish. */
 static int64_t
 queue_ends_ms(const struct sched_model *model)
@@ -81,7 +75,7 @@ ticket_refuse(struct sched_model *model, struct ticket *ticket,
 	ticket->state = TICKET_REFUSED;
 	ticket->refusal = refusal;
 	ticket->retry_after_ms = after_ms <= 0 ? 0 :
-	    clamp(after_ms, AFTER_MIN_MS, AFTER_MAX_MS);
+	    MIN(MAX(after_ms, AFTER_MIN_MS), AFTER_MAX_MS);
 	snprintf(ticket->why, sizeof(ticket->why), "%.127s", why);
 	if (model != NULL)
 		model->refused++;
@@ -462,16 +456,13 @@ ticket_end(struct schedule *schedule, struct ticket *ticket,
 	struct sched_model *model;
 
 	now_ms = schedule_now(schedule, now_ms);
-	if (ticket->state == TICKET_RUNS)
-		ticket->state = end_run(schedule, ticket, outcome, again,
-		    tokens, now_ms);
-	else if (ticket->state == TICKET_WAITS) {
+	if (ticket->state == TICKET_WAITS) {
 		model = routes_model(&schedule->routes, ticket->model);
 		assert(model != NULL);
 		queue_drop(&model->queue, ticket);
-		ticket->state = TICKET_ENDED;
-	} else
-		ticket->state = TICKET_ENDED;
+	}
+	ticket->state = ticket->state != TICKET_RUNS ? TICKET_ENDED :
+	    end_run(schedule, ticket, outcome, again, tokens, now_ms);
 	return ticket->state;
 }
 
@@ -504,17 +495,16 @@ is_overtaken(const struct sched_route *route, const struct ticket *ticket,
 	    now_ms - ticket->given_ms, ticket->begun, route->limit);
 }
 
-static bool
-offers_another(struct schedule *schedule, const struct ticket *ticket,
+/* Look for a route other than the one that the request is running on. */
+static struct offer
+offer_another(struct schedule *schedule, const struct ticket *ticket,
     int64_t now_ms)
 {
 	const struct sched_route *route = ticket->route;
 	struct ticket other = *ticket;
-	struct offer offer;
 
 	other.tried[other.tries++] = route->id;
-	offer = schedule_offer(schedule, route->model, &other, now_ms);
-	return offer.well && offer.route != NULL;
+	return schedule_offer(schedule, route->model, &other, now_ms);
 }
 
 bool
@@ -523,7 +513,6 @@ ticket_is_lost(struct schedule *schedule, const struct ticket *ticket,
 {
 	const struct sched_route *route = ticket->route;
 	const struct backend *backend;
-	struct ticket other = *ticket;
 	struct offer offer;
 	int64_t since_ms;
 
@@ -532,14 +521,13 @@ ticket_is_lost(struct schedule *schedule, const struct ticket *ticket,
 	    ticket->tries == ARRAY_SIZE(ticket->tried))
 		return false;
 	now_ms = schedule_now(schedule, now_ms);
-	if (route_is_hung(route)) {
-		other.tried[other.tries++] = route->id;
-		return schedule_offer(schedule, route->model, &other,
-		    now_ms).hopeful;
+	if (route_is_hung(route))
+		return offer_another(schedule, ticket, now_ms).hopeful;
+	if (is_overtaken(route, ticket, now_ms)) {
+		offer = offer_another(schedule, ticket, now_ms);
+		if (offer.well && offer.route != NULL)
+			return true;
 	}
-	if (is_overtaken(route, ticket, now_ms) &&
-	    offers_another(schedule, ticket, now_ms))
-		return true;
 	backend = route->backend;
 	since_ms = backend->ailing_ms > ticket->given_ms ?
 	    backend->ailing_ms : ticket->given_ms;
@@ -547,8 +535,7 @@ ticket_is_lost(struct schedule *schedule, const struct ticket *ticket,
 	    ((!route->loaded && !ticket->free_retry) ||
 	    !silence_is_lost(&route->silence, now_ms)))
 		return false;
-	other.tried[other.tries++] = route->id;
-	offer = schedule_offer(schedule, route->model, &other, now_ms);
+	offer = offer_another(schedule, ticket, now_ms);
 	/*
 	 * A silent route may recover by itself, so move the request only if
 	 * another route has a free slot.

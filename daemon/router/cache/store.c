@@ -18,7 +18,7 @@ struct cache {
 	uv_mutex_t		  mutex;
 	struct cache_entry	**buckets;
 	size_t			  bucket_count;	/* a power of two */
-	struct cache_entry	 *newest, *oldest;	/* LRU list */
+	TAILQ_HEAD(, cache_entry) lru;	/* least recently used first */
 	struct cache_counts	  counts;
 	int64_t			  time_ms;
 };
@@ -38,6 +38,7 @@ cache_make(struct cache **made)
 	}
 	cache->buckets = buckets;
 	cache->bucket_count = BUCKETS_FIRST;
+	TAILQ_INIT(&cache->lru);
 	*made = cache;
 	return 0;
 }
@@ -66,31 +67,6 @@ find_link(const struct cache *cache, const unsigned char *key)
 }
 
 static void
-lru_remove(struct cache *cache, const struct cache_entry *entry)
-{
-	if (entry == cache->newest)
-		cache->newest = entry->older;
-	else
-		entry->newer->older = entry->older;
-	if (entry == cache->oldest)
-		cache->oldest = entry->newer;
-	else
-		entry->older->newer = entry->newer;
-}
-
-static void
-lru_push(struct cache *cache, struct cache_entry *entry)
-{
-	entry->newer = NULL;
-	entry->older = cache->newest;
-	if (cache->newest != NULL)
-		cache->newest->newer = entry;
-	else
-		cache->oldest = entry;
-	cache->newest = entry;
-}
-
-static void
 release_entry(struct cache *cache, struct cache_entry *entry)
 {
 	if (--entry->users > 0)
@@ -104,7 +80,7 @@ static void
 evict_entry(struct cache *cache, struct cache_entry *entry)
 {
 	*find_link(cache, entry->key) = entry->next;
-	lru_remove(cache, entry);
+	TAILQ_REMOVE(&cache->lru, entry, of_lru);
 	cache->counts.entries--;
 	release_entry(cache, entry);
 }
@@ -115,8 +91,9 @@ reserve_bytes(struct cache *cache, size_t bytes)
 {
 	struct cache_counts *counts = &cache->counts;
 
-	while (counts->bytes + bytes > counts->size && cache->oldest != NULL)
-		evict_entry(cache, cache->oldest);
+	while (counts->bytes + bytes > counts->size &&
+	    !TAILQ_EMPTY(&cache->lru))
+		evict_entry(cache, TAILQ_FIRST(&cache->lru));
 	if (counts->bytes + bytes > counts->size)
 		return false;
 	counts->bytes += bytes;
@@ -139,9 +116,9 @@ cache_sweep(struct cache *cache, int64_t now_ms)
 	int i;
 
 	uv_mutex_lock(&cache->mutex);
-	for (i = 0; i < SWEPT_MAX && cache->oldest != NULL &&
-	    now_ms - cache->oldest->kept_ms >= cache->time_ms; i++)
-		evict_entry(cache, cache->oldest);
+	for (i = 0; i < SWEPT_MAX && !TAILQ_EMPTY(&cache->lru) &&
+	    now_ms - TAILQ_FIRST(&cache->lru)->kept_ms >= cache->time_ms; i++)
+		evict_entry(cache, TAILQ_FIRST(&cache->lru));
 	uv_mutex_unlock(&cache->mutex);
 }
 
@@ -158,8 +135,8 @@ cache_find(struct cache *cache, const unsigned char key[CACHE_KEY_BYTES],
 		entry = NULL;
 	if (entry != NULL) {
 		entry->users++;
-		lru_remove(cache, entry);
-		lru_push(cache, entry);
+		TAILQ_REMOVE(&cache->lru, entry, of_lru);
+		TAILQ_INSERT_TAIL(&cache->lru, entry, of_lru);
 	}
 	uv_mutex_unlock(&cache->mutex);
 	return entry;
@@ -231,7 +208,7 @@ double_buckets(struct cache *cache)
 	free(cache->buckets);
 	cache->buckets = buckets;
 	cache->bucket_count *= 2;
-	for (entry = cache->newest; entry != NULL; entry = entry->older) {
+	TAILQ_FOREACH(entry, &cache->lru, of_lru) {
 		entry->next = NULL;
 		*find_link(cache, entry->key) = entry;
 	}
@@ -258,7 +235,7 @@ cache_keep(struct cache *cache, struct cache_entry *entry, int64_t now_ms)
 	entry->kept_ms = now_ms;
 	entry->users++;
 	*find_link(cache, entry->key) = entry;
-	lru_push(cache, entry);
+	TAILQ_INSERT_TAIL(&cache->lru, entry, of_lru);
 	cache->counts.entries++;
 	/* The limit may have been lowered since the entry was started. */
 	(void)reserve_bytes(cache, 0);

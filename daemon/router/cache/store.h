@@ -6,6 +6,8 @@
 #ifndef DROVER_ROUTER_CACHE_STORE_H
 #define DROVER_ROUTER_CACHE_STORE_H
 
+#include <sys/queue.h>
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -31,7 +33,8 @@ struct cache_entry {
 	/* Private to the cache. */
 	size_t			 room;
 	unsigned int		 users;
-	struct cache_entry	*next, *newer, *older;
+	struct cache_entry	*next;
+	TAILQ_ENTRY(cache_entry) of_lru;
 };
 
 struct cache_counts {

@@ -372,24 +372,21 @@ can_close_idle(const struct httpd_connection *http, uint64_t now_ms)
 static void
 poll_request(struct request *request)
 {
-	/* A request in this phase is waiting for the first routing table. */
-	if (request->phase == PHASE_RESOLVE) {
+	struct request *part;
+	size_t i = 0;
+
+	if (request->batch != NULL) {
+		while ((part = request->batch_ops->next(request->batch, &i)) !=
+		    NULL)
+			poll_request(part);
+	} else if (request->phase == PHASE_RESOLVE) {
+		/* The request is waiting for the first routing table. */
 		request->lookup_ms = (int64_t)uv_now(&request->worker->loop) -
 		    request->arrived_ms;
 		phase_run(request, PHASE_RESOLVE);
 	} else if (request->forward != NULL) {
 		request->forward_ops->poll(request->forward);
 	}
-}
-
-static void
-poll_parts(const struct request *whole)
-{
-	struct request *part;
-	size_t i = 0;
-
-	while ((part = whole->batch_ops->next(whole->batch, &i)) != NULL)
-		poll_request(part);
 }
 
 void
@@ -410,8 +407,6 @@ client_sweep(struct worker *worker, bool leaving)
 		    ((struct client *)http)->peer &&
 		    peer_socket_is_dead(&http->stream.uv.tcp))
 			abort_connection(http);
-		else if (request != NULL && request->batch != NULL)
-			poll_parts(request);
 		else if (request != NULL)
 			poll_request(request);
 		else if (http->phase == HTTPD_SESSION)

@@ -17,13 +17,6 @@
 #define RECORDS_MAX	4096
 #define FAILURES_MAX	100
 
-void
-request_log_init(struct access_journal *journal)
-{
-	memset(journal, 0, sizeof(*journal));
-	uv_mutex_init(&journal->mutex);
-}
-
 static bool
 has_room(struct journal_ended *ended)
 {

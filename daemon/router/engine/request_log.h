@@ -75,7 +75,6 @@ struct access_journal {
 	size_t			 failures;
 };
 
-void	request_log_init(struct access_journal *journal);
 /*
  * Lock the journal and return a new entry, or NULL if it is dropped.  Always
  * call request_log_end().

@@ -303,7 +303,7 @@ init_worker(struct worker *worker)
 	if (worker->random != 0)
 		return;
 	uv_loop_init(&worker->loop);
-	request_log_init(&worker->journal);
+	uv_mutex_init(&worker->journal.mutex);
 	worker->ids = (uint64_t)clock_ms(CLOCK_REALTIME) << 8;
 	worker->random = (uint64_t)clock_ns(CLOCK_REALTIME) *
 	    (worker->number + 1) | 1;
@@ -366,4 +366,10 @@ void
 worker_free_handle(uv_handle_t *handle)
 {
 	free(handle);
+}
+
+void
+worker_free_data(uv_handle_t *handle)
+{
+	free(handle->data);
 }

@@ -6,6 +6,8 @@
 #ifndef DROVER_ROUTER_ENGINE_WORKER_H
 #define DROVER_ROUTER_ENGINE_WORKER_H
 
+#include <sys/queue.h>
+
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -73,8 +75,8 @@ struct worker {
 	size_t			 spare_request_count;
 	void			*blocks[WORKER_BLOCKS_MAX];	/* free list */
 	size_t			 block_count;
-	struct websocket	*websockets;
-	struct load		*loads;		/* see proxy/load_keeper.c */
+	LIST_HEAD(, websocket)	 websockets;
+	LIST_HEAD(, load)	 loads;		/* see proxy/load_keeper.c */
 	uint64_t		 update;	/* last WebSocket update sent */
 	/* Shared; protected by the dispatch mutex. */
 	struct dispatch_waiter	*woken;
@@ -117,5 +119,7 @@ void	worker_release(struct worker *worker, void *memory, size_t bytes);
 uint64_t worker_random(struct worker *worker);
 /* A uv_close() callback for a handle that is the start of an allocation. */
 void	worker_free_handle(uv_handle_t *handle);
+/* Likewise, for a handle whose data points to the allocation. */
+void	worker_free_data(uv_handle_t *handle);
 
 #endif

@@ -39,16 +39,10 @@ is_head(struct request *request)
 }
 
 static void
-on_timer_closed(uv_handle_t *timer)
-{
-	free(timer->data);
-}
-
-static void
 on_closed(struct stream *server)
 {
 	uv_close((uv_handle_t *)&((struct rpc *)server)->timer,
-	    on_timer_closed);
+	    worker_free_data);
 }
 
 static void

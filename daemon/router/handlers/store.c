@@ -61,12 +61,6 @@ struct store_reading {
 };
 
 static void
-on_closed(uv_handle_t *handle)
-{
-	free(handle->data);
-}
-
-static void
 free_reading(struct store_reading *reading)
 {
 	uv_fs_t closing;
@@ -78,7 +72,7 @@ free_reading(struct store_reading *reading)
 		    reading->file, NULL);
 		uv_fs_req_cleanup(&closing);
 	}
-	uv_close((uv_handle_t *)&reading->pause, on_closed);
+	uv_close((uv_handle_t *)&reading->pause, worker_free_data);
 }
 
 static void

@@ -35,7 +35,7 @@
 #define UPDATES_MAX		API_SESSION_S
 
 struct websocket {
-	struct websocket	*next, *previous;	/* the worker's list */
+	LIST_ENTRY(websocket)	 of_worker;
 	struct request		*request;
 	wslay_event_context_ptr	 frames;
 	const char		*input;		/* valid while parsing */
@@ -49,15 +49,8 @@ struct websocket {
 static void
 free_socket(struct websocket *socket)
 {
-	struct worker *worker = socket->request->worker;
-
-	if (socket->previous != NULL)
-		socket->previous->next = socket->next;
-	else
-		worker->websockets = socket->next;
-	if (socket->next != NULL)
-		socket->next->previous = socket->previous;
-	atomic_fetch_sub(&worker->router->feed->listeners, 1);
+	LIST_REMOVE(socket, of_worker);
+	atomic_fetch_sub(&socket->request->worker->router->feed->listeners, 1);
 	wslay_event_context_free(socket->frames);
 	free(socket);
 }
@@ -126,9 +119,12 @@ subscribe(struct websocket *socket, const json_t *message, bool wanted)
 	const json_t *data = json_object_get(message, "data");
 	const char *name = json_get_string(json_is_object(data) ? data :
 	    message, "topic");
-	int topic = name == NULL ? -1 : topic_find(name);
+	enum topic topic = 0;
 
-	if (topic < 0) {
+	while (topic < TOPICS &&
+	    (name == NULL || strcmp(topic_name(topic), name) != 0))
+		topic++;
+	if (topic == TOPICS) {
 		send_message(socket, "error", json_pack("{s:s, s:o}", "message",
 		    "unknown topic", "topics", topic_list(NULL)));
 		return;
@@ -250,11 +246,12 @@ static void
 on_wake(struct worker *worker)
 {
 	struct websocket *socket, *next;
-	struct feed_update *update = worker->websockets == NULL ? NULL :
+	struct feed_update *update = LIST_EMPTY(&worker->websockets) ? NULL :
 	    feed_acquire(worker->router->feed);
 
-	for (socket = worker->websockets; socket != NULL; socket = next) {
-		next = socket->next;
+	for (socket = LIST_FIRST(&worker->websockets); socket != NULL;
+	    socket = next) {
+		next = LIST_NEXT(socket, of_worker);
 		if (worker->left)
 			(void)wslay_event_queue_close(socket->frames,
 			    WSLAY_CODE_GOING_AWAY, NULL, 0);
@@ -310,10 +307,7 @@ new_socket(struct request *request)
 	wslay_event_config_set_max_recv_msg_length(socket->frames,
 	    MESSAGE_BYTES_MAX);
 	socket->request = request;
-	socket->next = worker->websockets;
-	if (socket->next != NULL)
-		socket->next->previous = socket;
-	worker->websockets = socket;
+	LIST_INSERT_HEAD(&worker->websockets, socket, of_worker);
 	atomic_fetch_add(&worker->router->feed->listeners, 1);
 	return socket;
 }

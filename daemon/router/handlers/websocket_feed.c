@@ -21,17 +21,6 @@ static const struct {
 #undef TOPIC
 };
 
-int
-topic_find(const char *name)
-{
-	int i;
-
-	for (i = 0; i < TOPICS; i++)
-		if (strcmp(topics[i].name, name) == 0)
-			return i;
-	return -1;
-}
-
 const char *
 topic_name(enum topic topic)
 {

@@ -24,8 +24,6 @@ enum topic {
 	TOPICS
 };
 
-/* Returns -1 for an unknown name. */
-int	topic_find(const char *name);
 const char *topic_name(enum topic topic);
 
 struct feed_update {

@@ -22,7 +22,7 @@ struct load {
 	struct worker		*worker;
 	struct upstream_request	*outgoing;
 	struct subrequest	*subrequest;	/* only for load_start() */
-	struct load		*next;
+	LIST_ENTRY(load)	 of_worker;
 	bool			 whole; /* the response is not streamed */
 	int64_t			 until_ms;	/* deadline in loop time */
 	struct backend_ref	 target;
@@ -32,11 +32,7 @@ struct load {
 static void
 free_load(struct load *load)
 {
-	struct load **link = &load->worker->loads;
-
-	while (*link != load)
-		link = &(*link)->next;
-	*link = load->next;
+	LIST_REMOVE(load, of_worker);
 	if (load->outgoing != NULL)
 		upstream_stop(load->outgoing);
 	if (load->subrequest != NULL)
@@ -90,13 +86,13 @@ add_load(const struct forward *forward)
 {
 	const struct ticket *ticket = forward->ticket;
 	struct worker *worker = forward->worker;
-	struct load *load = worker->loads;
+	struct load *load;
 
-	while (load != NULL && (strcmp(load->model,
-	    forward->request->model) != 0 ||
-	    strcmp(load->target.backend, ticket->backend) != 0 ||
-	    strcmp(load->target.node, ticket->node) != 0))
-		load = load->next;
+	LIST_FOREACH(load, &worker->loads, of_worker)
+		if (strcmp(load->model, forward->request->model) == 0 &&
+		    strcmp(load->target.backend, ticket->backend) == 0 &&
+		    strcmp(load->target.node, ticket->node) == 0)
+			break;
 	if (load != NULL || atomic_load(&worker->stopping) ||
 	    (load = calloc(1, sizeof(*load))) == NULL)
 		return NULL;
@@ -104,8 +100,7 @@ add_load(const struct forward *forward)
 	memcpy(load->target.node, ticket->node, sizeof(ticket->node));
 	memcpy(load->target.backend, ticket->backend, sizeof(ticket->backend));
 	memcpy(load->model, forward->request->model, sizeof(load->model));
-	load->next = worker->loads;
-	worker->loads = load;
+	LIST_INSERT_HEAD(&worker->loads, load, of_worker);
 	return load;
 }
 
@@ -172,8 +167,8 @@ sweep_loads(struct worker *worker, bool all)
 	struct load *load, *next;
 	bool connected;
 
-	for (load = worker->loads; load != NULL; load = next) {
-		next = load->next;
+	for (load = LIST_FIRST(&worker->loads); load != NULL; load = next) {
+		next = LIST_NEXT(load, of_worker);
 		if (all || (load->whole && now_ms >= load->until_ms) ||
 		    (load->outgoing != NULL &&
 		    upstream_silent_ms(load->outgoing, &connected) >=
@@ -197,7 +192,7 @@ on_stop(struct worker *worker)
 static bool
 has_loads(const struct worker *worker)
 {
-	return worker->loads != NULL;
+	return !LIST_EMPTY(&worker->loads);
 }
 
 const struct router_module load_keeper_module = {

@@ -183,22 +183,6 @@ upstream_to_core(const struct router *router, struct upstream *upstream)
 	upstream->here = true;
 }
 
-/* Forward no header that identifies the client, except for its token. */
-static void
-add_headers(struct request *request, struct buf *lines)
-{
-	static const char *const kept[][2] = {
-		{ "authorization", "Authorization" },
-		{ "content-type", "Content-Type" },
-	};
-	size_t i;
-
-	for (i = 0; i < ARRAY_SIZE(kept); i++)
-		if (request_header(request, kept[i][0])[0] != '\0')
-			buf_header(lines, kept[i][1],
-			    request_header(request, kept[i][0]));
-}
-
 /*
  * Send a request with the given headers.  The client's body is included only if
  * there is no callback, which means that the request is being proxied.
@@ -238,14 +222,23 @@ send_request(struct request *request, const char *method, const char *target,
 		    "the core on this node is not running");
 }
 
+/* Forward no header that identifies the client, except for its token. */
 void
 core_client_forward(struct request *request)
 {
+	static const char *const kept[][2] = {
+		{ "authorization", "Authorization" },
+		{ "content-type", "Content-Type" },
+	};
 	struct worker *worker = request->worker;
 	struct buf lines = { .text = worker->head,
 		.room = sizeof(worker->head) };
+	size_t i;
 
-	add_headers(request, &lines);
+	for (i = 0; i < ARRAY_SIZE(kept); i++)
+		if (request_header(request, kept[i][0])[0] != '\0')
+			buf_header(&lines, kept[i][1],
+			    request_header(request, kept[i][0]));
 	/* The HTTP server omits the body for a HEAD request. */
 	send_request(request, strcmp(request->method, "HEAD") == 0 ? "GET" :
 	    request->method, request->target, &lines, NULL);

@@ -598,30 +598,24 @@ upstream_is_dead(const struct upstream_request *outgoing)
 	    peer_socket_is_dead(&connection->http.stream.uv.tcp);
 }
 
-static void
-sweep_bucket(struct worker *worker, struct connection **link, bool all)
-{
-	uint64_t now_ms = uv_now(&worker->loop);
-	struct connection *connection;
-
-	while ((connection = *link) != NULL) {
-		if (!all && now_ms - connection->kept_ms <
-		    (connection->http.stream.secure ? UPSTREAM_KEEP_PEER_MS :
-		    UPSTREAM_KEEP_MS)) {
-			link = &connection->next;
-			continue;
-		}
-		*link = connection->next;
-		worker->kept_count--;
-		connection_close(connection);
-	}
-}
-
 void
 upstream_sweep(struct worker *worker, bool all)
 {
+	uint64_t now_ms = uv_now(&worker->loop), keep_ms;
+	struct connection *connection, **link;
 	size_t i;
 
 	for (i = 0; i < WORKER_IDLE_BUCKETS; i++)
-		sweep_bucket(worker, &worker->idle_connections[i], all);
+		for (link = &worker->idle_connections[i];
+		    (connection = *link) != NULL;) {
+			keep_ms = connection->http.stream.secure ?
+			    UPSTREAM_KEEP_PEER_MS : UPSTREAM_KEEP_MS;
+			if (!all && now_ms - connection->kept_ms < keep_ms) {
+				link = &connection->next;
+				continue;
+			}
+			*link = connection->next;
+			worker->kept_count--;
+			connection_close(connection);
+		}
 }
