@@ -5,12 +5,13 @@
 #ifndef DROVER_HTTP_HTTP2_SESSION_H
 #define DROVER_HTTP_HTTP2_SESSION_H
 
+#include <sys/queue.h>
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include <nghttp2/nghttp2.h>
-#include <sys/queue.h>
 
 #include "http/http2.h"
 #include "http/http2_head.h"

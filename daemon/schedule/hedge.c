@@ -1,5 +1,4 @@
 /* Hedging: send a request to a second backend if its first byte is late. */
-#include <math.h>
 #include <stdio.h>
 
 #include "lib/util.h"

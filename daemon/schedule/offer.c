@@ -1,5 +1,4 @@
 /* Find the routes that can accept a request, and choose one of them. */
-#include <string.h>
 
 #include "lib/hash.h"
 #include "lib/time_scale.h"

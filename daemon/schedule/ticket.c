@@ -1,7 +1,6 @@
 /* The life cycle of a request, from ticket_ask() to its end. */
 #include <assert.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "lib/hash.h"
 #include "lib/util.h"

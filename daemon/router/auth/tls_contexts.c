@@ -1,9 +1,7 @@
 #include "router/auth/tls_contexts.h"
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 
 #include <openssl/ssl.h>

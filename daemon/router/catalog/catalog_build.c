@@ -1,7 +1,5 @@
 /* Builds the catalog from the tables in core.seg. */
-#include <errno.h>
 #include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

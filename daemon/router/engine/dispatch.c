@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/config.h"
 #include "lib/clock.h"
 #include "router/engine/worker.h"
 #include "tls/listener_address.h"

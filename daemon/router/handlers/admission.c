@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "lib/buf.h"
 #include "lib/str.h"
 #include "router/engine/client.h"
 #include "router/engine/dispatch.h"

@@ -3,7 +3,6 @@
  * forwards the request to the backend that the scheduler selects.
  */
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -4,8 +4,6 @@
  * and go to any server that has the model.
  */
 #include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "config/backend_kind.h"

@@ -7,7 +7,6 @@
 
 #include "lib/json_get.h"
 #include "lib/json_writer.h"
-#include "lib/util.h"
 #include "router/protocol/json_output.h"
 
 /* The names of an error in each API.  NULL stands for the API's default. */

@@ -2,7 +2,6 @@
 #include "lib/util.h"
 #include "router/protocol/outcome.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "lib/json_scan.h"

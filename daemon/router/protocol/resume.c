@@ -1,7 +1,6 @@
 #include "lib/util.h"
 #include "router/protocol/resume.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 

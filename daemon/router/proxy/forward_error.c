@@ -1,6 +1,5 @@
 /* Pass the errors of backends to the scheduler; see schedule/failure.h. */
 #include <stdatomic.h>
-#include <stdio.h>
 
 #include "lib/str.h"
 #include "router/engine/dispatch.h"

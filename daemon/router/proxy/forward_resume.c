@@ -1,5 +1,4 @@
 /* Resumes an interrupted response on another backend; see protocol/resume.h. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -5,11 +5,9 @@
  */
 #include "lib/str.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <jansson.h>
 #include <uv.h>
 
 #include "lib/json_scan.h"

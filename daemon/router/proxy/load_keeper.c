@@ -6,7 +6,6 @@
  * finished, so that request is kept for as long as the load may take.
  */
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

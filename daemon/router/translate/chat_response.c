@@ -2,7 +2,6 @@
 #include "lib/str.h"
 #include "router/translate/chat_response.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "backend/backend_llama.h"

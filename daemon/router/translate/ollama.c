@@ -4,7 +4,6 @@
 #include "router/translate/ollama.h"
 
 #include <stdint.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>

@@ -1,8 +1,6 @@
-#include "lib/util.h"
 #include "router/translate/translator.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "lib/str.h"
 #include "router/protocol/json_index.h"
