@@ -68,32 +68,22 @@ static const struct {
 	{ VERB_QUEUES, list_queues },
 	{ VERB_REQUESTS, list_requests },
 	{ VERB_TRACE, list_request },
-	{ VERB_HOLDS, list_holds },
 	{ VERB_FAULT, print_fault },
 	{ VERB_FAULTS, list_faults },
-	{ VERB_PREDICTIONS, list_predictions },
-	{ VERB_ACCURACY, list_accuracy },
 	{ VERB_CAPACITY, capacity_print },
-	{ VERB_PLANS, list_plans },
 	{ VERB_PLAN, list_plan },
 	{ VERB_WHY, list_why },
 	{ VERB_POLICY, list_policies },
 	{ VERB_NOTIFY, list_notify },
 	{ VERB_NOTIFY_TEST, list_notify },
 	{ VERB_SIMULATE, list_simulation },
-	{ VERB_ARMS, list_arms },
-	{ VERB_NOTES, list_notes },
-	{ VERB_SETTINGS, list_settings },
-	{ VERB_FAULT_BARS, list_bars },
 	{ VERB_PLACEMENTS, list_placements },
 	{ VERB_ACCOUNTS, list_accounts },
 	{ VERB_KEYS, list_keys },
 	{ VERB_USAGE, list_usage },
 	{ VERB_ALIASES, list_aliases },
 	{ VERB_ALIAS_LIST, list_aliases },
-	{ VERB_HOSTS, list_hosts },
 	{ VERB_CLUSTER, list_cluster },
-	{ VERB_CLUSTER_TOKENS, list_invitations },
 };
 
 bool
@@ -112,5 +102,5 @@ answer_print(enum verb_id verb, FILE *stream, const json_t *answer)
 			printed[i].print(stream, answer);
 			return true;
 		}
-	return false;
+	return list_plain(verb, stream, answer);
 }

@@ -10,28 +10,23 @@
 #include <jansson.h>
 
 #include "figure.h"
-
-struct ctl_field {
-	const char	*table;
-	const char	*name;
-	const char	*unit;
-	bool		 counter;
-	bool		 figure;	/* the column is numeric */
-};
+#include "shm/writer.h"
 
 /* Look up a column. Returns NULL if this version does not know it. */
-const struct ctl_field *field_find(const char *table, const char *name);
+const struct segment_column *field_find(const char *table, const char *name);
 /* Return a table's default column at this index, or NULL past the last one. */
-const struct ctl_field *field_shown(const char *table, unsigned int index);
+const struct segment_column *field_shown(const char *table,
+	    unsigned int index);
+bool	field_is_number(const struct segment_column *field);
 
 /*
  * Format a value for a table cell. Text is sanitized, and a missing, null or
  * empty value becomes "-". "field" may be NULL.
  */
-void	field_short(char text[FIGURE_BYTES], const struct ctl_field *field,
+void	field_short(char text[FIGURE_BYTES], const struct segment_column *field,
 	    const json_t *value);
 /* Format a value with full precision and its unit. */
-void	field_exact(char text[FIGURE_BYTES], const struct ctl_field *field,
+void	field_exact(char text[FIGURE_BYTES], const struct segment_column *field,
 	    const json_t *value);
 
 #endif

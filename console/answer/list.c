@@ -6,6 +6,7 @@
 #include "field.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "list.h"
 #include "reply_detail.h"
 #include "text.h"
@@ -18,7 +19,7 @@ static void
 format_cell(char text[TEXT_BYTES], const struct list_column *column,
     const json_t *row)
 {
-	const struct ctl_field time = { .unit = "ns" };
+	const struct segment_column time = { .unit = "ns" };
 	json_t *value = json_object_get(row, column->member), *ns;
 
 	if (strcmp(column->unit, "ms") == 0 && json_is_integer(value)) {
@@ -109,111 +110,93 @@ list_none(const json_t *answer, const char *none)
 	LIST(stream, columns, json_object_get(answer, member),		\
 	    list_none(answer, none))
 
-void
-list_holds(FILE *stream, const json_t *answer)
-{
-	static const struct list_column columns[] = {
+/* Verbs that print one array of the response as a table. */
+static const struct plain_list {
+	enum verb_id		 verb;
+	const char		*member;
+	const char		*none;
+	/* terminated by an entry without a heading */
+	struct list_column	 columns[LIST_COLUMNS_MAX + 1];
+} plain_lists[] = {
+	{ VERB_HOLDS, "holds", "no holds", {
 		{ "HOLD", "id", "" }, { "kind", "kind", "" },
 		{ "scope", "scope", "" }, { "who", "who", "" },
 		{ "until", "until", "ns" }, { "reason", "reason", "" },
-	};
-
-	LIST_MEMBER(stream, columns, answer, "holds", "no holds");
-}
-
-void
-list_predictions(FILE *stream, const json_t *answer)
-{
-	static const struct list_column columns[] = {
+	} },
+	{ VERB_PREDICTIONS, "predictions", "no predictions", {
 		{ "PREDICTION", "id", "" }, { "outcome", "outcome", "" },
 		{ "likely", "probability_ppm", "ppm" },
 		{ "class", "class", "" }, { "target", "target", "" },
 		{ "device", "device", "" }, { "made", "made_wall_ms", "ms" },
 		{ "what", "text", "" },
-	};
-
-	LIST_MEMBER(stream, columns, answer, "predictions", "no predictions");
-}
-
-void
-list_accuracy(FILE *stream, const json_t *answer)
-{
-	static const struct list_column columns[] = {
+	} },
+	{ VERB_ACCURACY, "accuracy", "no prediction has an outcome yet", {
 		{ "CLASS", "class", "" }, { "hits", "hits", "" },
 		{ "misses", "misses", "" }, { "averted", "averted", "" },
 		{ "void", "voids", "" },
 		{ "unforeseen", "unforeseen", "" },
 		{ "precision", "precision_ppm", "ppm" },
 		{ "recall", "recall_ppm", "ppm" },
-	};
-
-	LIST_MEMBER(stream, columns, answer, "accuracy",
-	    "no prediction has an outcome yet");
-}
-
-void
-list_plans(FILE *stream, const json_t *answer)
-{
-	static const struct list_column columns[] = {
+	} },
+	{ VERB_PLANS, "plans", "no plans", {
 		{ "PLAN", "id", "" }, { "state", "state", "" },
 		{ "mode", "mode", "" }, { "risk", "risk", "" },
 		{ "strategy", "strategy", "" }, { "target", "target", "" },
 		{ "proposed", "proposed_wall_ms", "ms" },
 		{ "why", "reason", "" },
-	};
-
-	LIST_MEMBER(stream, columns, answer, "plans", "no plans");
-}
-
-void
-list_arms(FILE *stream, const json_t *answer)
-{
-	static const struct list_column columns[] = {
+	} },
+	{ VERB_ARMS, "arms", "no strategy statistics yet", {
 		{ "CLASS", "class", "" }, { "strategy", "strategy", "" },
 		{ "tried", "tried", "" }, { "helped", "helped", "" },
 		{ "worse", "worse", "" }, { "cost", "cost_slot_s", "" },
-	};
-
-	LIST_MEMBER(stream, columns, answer, "arms",
-	    "no strategy statistics yet");
-}
-
-void
-list_notes(FILE *stream, const json_t *answer)
-{
-	static const struct list_column columns[] = {
+	} },
+	{ VERB_NOTES, "notes", "no notes", {
 		{ "NOTE", "id", "" }, { "object", "object", "" },
 		{ "who", "who", "" }, { "when", "wall_ms", "ms" },
 		{ "text", "text", "" },
-	};
-
-	LIST_MEMBER(stream, columns, answer, "notes", "no notes");
-}
-
-void
-list_settings(FILE *stream, const json_t *answer)
-{
-	static const struct list_column columns[] = {
+	} },
+	{ VERB_SETTINGS, "settings", "no cluster-wide settings", {
 		{ "SETTING", "name", "" }, { "value", "value", "" },
 		{ "who", "who", "" }, { "when", "wall_ms", "ms" },
 		{ "reason", "reason", "" },
-	};
-
-	LIST_MEMBER(stream, columns, answer, "settings",
-	    "no cluster-wide settings");
-}
-
-void
-list_bars(FILE *stream, const json_t *answer)
-{
-	static const struct list_column columns[] = {
+	} },
+	{ VERB_FAULT_BARS, "bars", "no faults have been marked as wrong", {
 		{ "FAULT", "id", "" }, { "bar", "text", "" },
 		{ "who", "who", "" }, { "when", "wall_ms", "ms" },
 		{ "reason", "reason", "" },
-	};
+	} },
+	{ VERB_HOSTS, "hosts", "no hosts", {
+		{ "HOST", "name", "" }, { "address", "address", "" },
+		{ "state", "state", "" }, { "watcher", "router", "" },
+		{ "intermittent", "intermittent", "" },
+		{ "problem", "state_reason", "" },
+	} },
+	{ VERB_CLUSTER_TOKENS, "invitations", "no invitations", {
+		{ "INVITATION", "id", "" }, { "uses", "uses", "" },
+		{ "seat", "seat", "" }, { "who", "who", "" },
+		{ "made", "made_wall_ms", "ms" },
+		{ "expires", "expires_wall_ms", "ms" },
+	} },
+};
 
-	LIST_MEMBER(stream, columns, answer, "bars",
-	    "no faults have been marked as wrong");
+bool
+list_plain(enum verb_id verb, FILE *stream, const json_t *answer)
+{
+	const struct plain_list *list;
+	size_t count = 0;
+
+	for (size_t i = 0; i < ARRAY_SIZE(plain_lists); i++) {
+		list = &plain_lists[i];
+		if (list->verb != verb)
+			continue;
+		while (list->columns[count].heading != NULL)
+			count++;
+		list_rows(stream, list->columns, count,
+		    json_object_get(answer, list->member),
+		    list_none(answer, list->none));
+		return true;
+	}
+	return false;
 }
 
 void
@@ -246,19 +229,6 @@ list_aliases(FILE *stream, const json_t *answer)
 	};
 
 	LIST_MEMBER(stream, columns, answer, "aliases", "no aliases");
-}
-
-void
-list_hosts(FILE *stream, const json_t *answer)
-{
-	static const struct list_column columns[] = {
-		{ "HOST", "name", "" }, { "address", "address", "" },
-		{ "state", "state", "" }, { "watcher", "router", "" },
-		{ "intermittent", "intermittent", "" },
-		{ "problem", "state_reason", "" },
-	};
-
-	LIST_MEMBER(stream, columns, answer, "hosts", "no hosts");
 }
 
 /* Print the keys that have a token budget, with their totals. */
@@ -339,19 +309,6 @@ list_cluster(FILE *stream, const json_t *answer)
 		fputc('\n', stream);
 		show_object(stream, state);
 	}
-}
-
-void
-list_invitations(FILE *stream, const json_t *answer)
-{
-	static const struct list_column columns[] = {
-		{ "INVITATION", "id", "" }, { "uses", "uses", "" },
-		{ "seat", "seat", "" }, { "who", "who", "" },
-		{ "made", "made_wall_ms", "ms" },
-		{ "expires", "expires_wall_ms", "ms" },
-	};
-
-	LIST_MEMBER(stream, columns, answer, "invitations", "no invitations");
 }
 
 void

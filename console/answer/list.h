@@ -11,27 +11,21 @@
 
 #include <jansson.h>
 
+#include "verb.h"
+
 /*
  * Return true if the response may be stale for lack of contact with a leader.
  */
 bool	list_is_behind(const json_t *answer);
 
-void	list_holds(FILE *stream, const json_t *answer);
-void	list_notes(FILE *stream, const json_t *answer);
-void	list_settings(FILE *stream, const json_t *answer);
-void	list_bars(FILE *stream, const json_t *answer);
+/* Print the table of a verb that has only one. Returns false for others. */
+bool	list_plain(enum verb_id verb, FILE *stream, const json_t *answer);
 void	list_placements(FILE *stream, const json_t *answer);
 void	list_accounts(FILE *stream, const json_t *answer);
 void	list_aliases(FILE *stream, const json_t *answer);
-void	list_hosts(FILE *stream, const json_t *answer);
 void	list_keys(FILE *stream, const json_t *answer);
 void	list_faults(FILE *stream, const json_t *answer);
-void	list_predictions(FILE *stream, const json_t *answer);
-void	list_accuracy(FILE *stream, const json_t *answer);
-void	list_plans(FILE *stream, const json_t *answer);
-void	list_arms(FILE *stream, const json_t *answer);
 void	list_cluster(FILE *stream, const json_t *answer);
-void	list_invitations(FILE *stream, const json_t *answer);
 /*
  * Print the tables of a preview. The caller adds the display texts "flight" and
  * "ready" to the rows.

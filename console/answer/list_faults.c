@@ -1,6 +1,5 @@
 /* List faults by severity, with each cause before the faults that it caused. */
 
-#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -13,14 +13,15 @@
 #define SHOW_KEY_BYTES		256
 
 struct shown_column {
-	const struct ctl_field	*field;
+	const struct segment_column	*field;
 	struct aligned_cell	 cell;
 	char			 heading[64];
 };
 
 /* As in droverstat, the name column is headed by the name of the table. */
 static void
-format_heading(char heading[64], const struct ctl_field *field)
+format_heading(char heading[64], const char *table,
+    const struct segment_column *field)
 {
 	size_t i;
 
@@ -28,7 +29,7 @@ format_heading(char heading[64], const struct ctl_field *field)
 		str_copy(heading, 64, field->name);
 		return;
 	}
-	str_copy(heading, 64, field->table);
+	str_copy(heading, 64, table);
 	for (i = 0; heading[i] != '\0'; i++)
 		heading[i] = (char)toupper((unsigned char)heading[i]);
 }
@@ -38,7 +39,7 @@ format_heading(char heading[64], const struct ctl_field *field)
  * return the width of the heading.
  */
 static int
-measure_column(const struct ctl_field *field, const char *heading,
+measure_column(const struct segment_column *field, const char *heading,
     const json_t *rows)
 {
 	int width = aligned_width(0, heading);
@@ -59,7 +60,7 @@ static size_t
 choose_columns(struct shown_column columns[SHOW_COLUMNS_MAX], const char *table,
     const json_t *rows)
 {
-	const struct ctl_field *field;
+	const struct segment_column *field;
 	struct shown_column *column;
 	unsigned int i;
 	size_t count = 0;
@@ -68,8 +69,8 @@ choose_columns(struct shown_column columns[SHOW_COLUMNS_MAX], const char *table,
 	    (field = field_shown(table, i)) != NULL; i++) {
 		column = &columns[count];
 		*column = (struct shown_column){ .field = field };
-		format_heading(column->heading, field);
-		column->cell.figure = field->figure &&
+		format_heading(column->heading, table, field);
+		column->cell.figure = field_is_number(field) &&
 		    strcmp(field->unit, "ns") != 0;
 		column->cell.width = measure_column(field, column->heading,
 		    rows);

@@ -6,7 +6,6 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <stdarg.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>

@@ -1,8 +1,6 @@
-#include <errno.h>
 #include <langinfo.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/ioctl.h>
 #include <time.h>
 #include <unistd.h>
@@ -201,7 +199,7 @@ report_faults(const struct graph_place *place, int64_t start_s, int64_t end_s)
 		print_date(fault->since);
 		printf("  %-9s %-10s %s %s%s%s: %s\n",
 		    sign_severity(fault->severity).word,
-		    sign_fault_state(fault->state).word, fault->class,
+		    sign_of(SIGN_FAULT_STATE, fault->state).word, fault->class,
 		    fault->target, fault->device[0] != '\0' ? " " : "",
 		    fault->device, fault->text);
 		count++;
@@ -223,8 +221,8 @@ report_plans(const struct graph_place *place, int64_t start_s, int64_t end_s)
 			continue;
 		printf("  p%-5lld ", (long long)plan->id);
 		print_date(plan->proposed);
-		printf("  %-12s %s %s", sign_plan_state(plan->state).word,
-		    plan->strategy, plan->target);
+		printf("  %-12s %s %s", sign_of(SIGN_PLAN_STATE,
+		    plan->state).word, plan->strategy, plan->target);
 		if (plan_is_manual(plan))
 			printf(" for %s", plan->decided_by);
 		else
@@ -249,8 +247,8 @@ report_head(const struct graph_place *place, int64_t start_s, int64_t end_s)
 	print_date(end_s * NS_PER_S);
 	puts("");
 	if (node != NULL)
-		printf("%s, droverd %s, now %s\n", node->system,
-		    node->version, sign_node_state(node->state).word);
+		printf("%s, droverd %s, now %s\n", node->system, node->version,
+		    sign_of(SIGN_NODE_STATE, node->state).word);
 	else
 		puts("droverd is not running on this node");
 }

@@ -1,7 +1,5 @@
 #include <errno.h>
-#include <inttypes.h>
 #include <math.h>
-#include <string.h>
 
 #include <jansson.h>
 

@@ -11,6 +11,7 @@ install(TARGETS droverstat DESTINATION ${CMAKE_INSTALL_BINDIR})
 
 # A build-time tool generates the completion script of each program.
 add_executable(completion completion.c completion_verbs.c)
+target_link_libraries(completion PRIVATE drover-static)
 set_target_properties(completion PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 set(completions)

@@ -10,6 +10,7 @@
 
 #include "completion.h"
 #include "lib/util.h"
+#include "shm/writer.h"
 
 #define OPTION(letter, name, argument, complete, help)			\
 	{ letter, name, argument, complete },
@@ -64,141 +65,24 @@ static const struct program {
 	{ "droverstat", options_droverstat, false, false },
 };
 
-static const char *const tables[] = {
-#define TABLE(name, NAME, rows_max, help)	#name,
-#include <drover/tables/tables.def>
-#undef TABLE
-};
-
-#define COLUMN(name, type, argument, semantics, unit, help)	#name,
-static const char *const columns_node[] = {
-#include <drover/tables/node.def>
-	NULL
-};
-static const char *const columns_metric[] = {
-#include <drover/tables/metric.def>
-	NULL
-};
-static const char *const columns_device[] = {
-#include <drover/tables/device.def>
-	NULL
-};
-static const char *const columns_backend[] = {
-#include <drover/tables/backend.def>
-	NULL
-};
-static const char *const columns_model[] = {
-#include <drover/tables/model.def>
-	NULL
-};
-static const char *const columns_process[] = {
-#include <drover/tables/process.def>
-	NULL
-};
-static const char *const columns_member[] = {
-#include <drover/tables/member.def>
-	NULL
-};
-static const char *const columns_hold[] = {
-#include <drover/tables/hold.def>
-	NULL
-};
-static const char *const columns_note[] = {
-#include <drover/tables/note.def>
-	NULL
-};
-static const char *const columns_audit[] = {
-#include <drover/tables/audit.def>
-	NULL
-};
-static const char *const columns_fault[] = {
-#include <drover/tables/fault.def>
-	NULL
-};
-static const char *const columns_prediction[] = {
-#include <drover/tables/prediction.def>
-	NULL
-};
-static const char *const columns_accuracy[] = {
-#include <drover/tables/accuracy.def>
-	NULL
-};
-static const char *const columns_plan[] = {
-#include <drover/tables/plan.def>
-	NULL
-};
-static const char *const columns_step[] = {
-#include <drover/tables/step.def>
-	NULL
-};
-static const char *const columns_arm[] = {
-#include <drover/tables/arm.def>
-	NULL
-};
-static const char *const columns_route[] = {
-#include <drover/tables/route.def>
-	NULL
-};
-static const char *const columns_queue[] = {
-#include <drover/tables/queue.def>
-	NULL
-};
-static const char *const columns_request[] = {
-#include <drover/tables/request.def>
-	NULL
-};
-static const char *const columns_key[] = {
-#include <drover/tables/key.def>
-	NULL
-};
-static const char *const columns_usage[] = {
-#include <drover/tables/usage.def>
-	NULL
-};
-static const char *const columns_transfer[] = {
-#include <drover/tables/transfer.def>
-	NULL
-};
-static const char *const columns_worker[] = {
-#include <drover/tables/worker.def>
-	NULL
-};
-static const char *const columns_latency[] = {
-#include <drover/tables/latency.def>
-	NULL
-};
-static const char *const columns_peer[] = {
-#include <drover/tables/peer.def>
-	NULL
-};
-static const char *const columns_alias[] = {
-#include <drover/tables/alias.def>
-	NULL
-};
-#undef COLUMN
-
 static void
 print_tables(void)
 {
-	size_t i;
-
-	for (i = 0; i < ARRAY_SIZE(tables); i++)
-		printf("%s%s", i > 0 ? " " : "", tables[i]);
-}
-
-static void
-print_names(const char *table, const char *const *columns)
-{
-	for (; *columns != NULL; columns++)
-		printf("%s.%s ", table, *columns);
+	for (uint32_t i = 0; i < segment_core_schema.table_count; i++)
+		printf("%s%s", i > 0 ? " " : "",
+		    segment_core_schema.tables[i].name);
 }
 
 static void
 print_columns(void)
 {
-#define TABLE(name, NAME, rows_max, help) print_names(#name, columns_##name);
-#include <drover/tables/tables.def>
-#undef TABLE
+	const struct segment_table *table;
+
+	for (uint32_t i = 0; i < segment_core_schema.table_count; i++) {
+		table = &segment_core_schema.tables[i];
+		for (uint32_t j = 0; j < table->column_count; j++)
+			printf("%s.%s ", table->name, table->columns[j].name);
+	}
 }
 
 /* Complete the last item of a comma-separated list and keep the others. */

@@ -1,6 +1,5 @@
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -11,7 +10,6 @@
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/str.h"
-#include "lib/util.h"
 #include "shm/place.h"
 #include "who_may.h"
 

@@ -1,27 +1,19 @@
 #include "draw/sign.h"
 #include "lib/util.h"
 
-#include <drover/rows.h>
-
 #include "severity.h"
+#include "shm/writer.h"
 
-#define WORD(dictionary, name, value, text)	[value] = text,
+#define SIGN_VALUES	16	/* the most values in one set */
 #define NO_SIGN		(struct sign){"?", GLYPH_UNKNOWN, ROLE_WARNING}
-#define PICK(table, words, value)					\
-	((value) < ARRAY_SIZE(table) && (value) < ARRAY_SIZE(words) ?	\
-	    (struct sign){(words)[value], (table)[value].glyph,		\
-		(table)[value].role} : NO_SIGN)
 
 struct sign_look {
 	enum glyph	glyph;
 	enum role	role;
 };
 
-struct sign
-sign_node_state(unsigned int state)
-{
-	static const char *const words[] = {DROVER_DICTIONARY_NODE_STATE(WORD)};
-	static const struct sign_look looks[] = {
+static const struct sign_look signs[][SIGN_VALUES] = {
+	[SIGN_NODE_STATE] = {
 		[DROVER_NODE_STATE_UNKNOWN] = {GLYPH_UNKNOWN, ROLE_DIM},
 		[DROVER_NODE_STATE_UP] = {GLYPH_GOOD, ROLE_GOOD},
 		[DROVER_NODE_STATE_SUSPECT] = {GLYPH_BUSY, ROLE_WARNING},
@@ -30,17 +22,8 @@ sign_node_state(unsigned int state)
 		[DROVER_NODE_STATE_QUARANTINE] = {GLYPH_SHUT, ROLE_WARNING},
 		[DROVER_NODE_STATE_AWAY] = {GLYPH_AWAY, ROLE_DIM},
 		[DROVER_NODE_STATE_ASLEEP] = {GLYPH_IDLE, ROLE_DIM},
-	};
-
-	return PICK(looks, words, state);
-}
-
-struct sign
-sign_backend_state(unsigned int state)
-{
-	static const char *const words[] = {
-		DROVER_DICTIONARY_BACKEND_STATE(WORD)};
-	static const struct sign_look looks[] = {
+	},
+	[SIGN_BACKEND_STATE] = {
 		[DROVER_BACKEND_STATE_UNKNOWN] = {GLYPH_UNKNOWN, ROLE_DIM},
 		[DROVER_BACKEND_STATE_UP] = {GLYPH_GOOD, ROLE_GOOD},
 		[DROVER_BACKEND_STATE_LOADING] = {GLYPH_BUSY, ROLE_NOTICE},
@@ -49,32 +32,14 @@ sign_backend_state(unsigned int state)
 		[DROVER_BACKEND_STATE_ERROR] = {GLYPH_BAD, ROLE_MAJOR},
 		[DROVER_BACKEND_STATE_ASLEEP] = {GLYPH_IDLE, ROLE_DIM},
 		[DROVER_BACKEND_STATE_WAKING] = {GLYPH_BUSY, ROLE_NOTICE},
-	};
-
-	return PICK(looks, words, state);
-}
-
-struct sign
-sign_model_state(unsigned int state)
-{
-	static const char *const words[] = {
-		DROVER_DICTIONARY_MODEL_STATE(WORD)};
-	static const struct sign_look looks[] = {
+	},
+	[SIGN_MODEL_STATE] = {
 		[DROVER_MODEL_STATE_UNKNOWN] = {GLYPH_UNKNOWN, ROLE_DIM},
 		[DROVER_MODEL_STATE_STORED] = {GLYPH_IDLE, ROLE_TEXT},
 		[DROVER_MODEL_STATE_LOADED] = {GLYPH_GOOD, ROLE_GOOD},
 		[DROVER_MODEL_STATE_LOADING] = {GLYPH_BUSY, ROLE_NOTICE},
-	};
-
-	return PICK(looks, words, state);
-}
-
-struct sign
-sign_process_state(unsigned int state)
-{
-	static const char *const words[] = {
-		DROVER_DICTIONARY_PROCESS_STATE(WORD)};
-	static const struct sign_look looks[] = {
+	},
+	[SIGN_PROCESS_STATE] = {
 		[DROVER_PROCESS_STATE_UNKNOWN] = {GLYPH_UNKNOWN, ROLE_DIM},
 		[DROVER_PROCESS_STATE_STARTING] = {GLYPH_BUSY, ROLE_NOTICE},
 		[DROVER_PROCESS_STATE_UP] = {GLYPH_GOOD, ROLE_GOOD},
@@ -82,47 +47,21 @@ sign_process_state(unsigned int state)
 		[DROVER_PROCESS_STATE_STOPPED] = {GLYPH_BAD, ROLE_MINOR},
 		[DROVER_PROCESS_STATE_HUNG] = {GLYPH_BAD, ROLE_MAJOR},
 		[DROVER_PROCESS_STATE_ABSENT] = {GLYPH_IDLE, ROLE_DIM},
-	};
-
-	return PICK(looks, words, state);
-}
-
-struct sign
-sign_node_drain(unsigned int drain)
-{
-	static const char *const words[] = {DROVER_DICTIONARY_NODE_DRAIN(WORD)};
-	static const struct sign_look looks[] = {
+	},
+	[SIGN_NODE_DRAIN] = {
 		[DROVER_NODE_DRAIN_NONE] = {GLYPH_GOOD, ROLE_GOOD},
 		[DROVER_NODE_DRAIN_RUNNING] = {GLYPH_BUSY, ROLE_NOTICE},
 		[DROVER_NODE_DRAIN_DONE] = {GLYPH_AWAY, ROLE_NOTICE},
 		[DROVER_NODE_DRAIN_LATE] = {GLYPH_BAD, ROLE_WARNING},
 		[DROVER_NODE_DRAIN_WAITING] = {GLYPH_BUSY, ROLE_NOTICE},
-	};
-
-	return PICK(looks, words, drain);
-}
-
-struct sign
-sign_hold_kind(unsigned int kind)
-{
-	static const char *const words[] = {DROVER_DICTIONARY_HOLD_KIND(WORD)};
-	static const struct sign_look looks[] = {
+	},
+	[SIGN_HOLD_KIND] = {
 		[DROVER_HOLD_KIND_PAUSE] = {GLYPH_SHUT, ROLE_NOTICE},
 		[DROVER_HOLD_KIND_MAINTENANCE] = {GLYPH_SHUT, ROLE_NOTICE},
 		[DROVER_HOLD_KIND_SILENCE] = {GLYPH_IDLE, ROLE_NOTICE},
 		[DROVER_HOLD_KIND_VETO] = {GLYPH_BAD, ROLE_WARNING},
-	};
-
-	return PICK(looks, words, kind);
-}
-
-struct sign
-sign_plan_state(unsigned int state)
-{
-	static const char *const words[] = {
-		DROVER_DICTIONARY_PLAN_STATE(WORD)
-	};
-	static const struct sign_look looks[] = {
+	},
+	[SIGN_PLAN_STATE] = {
 		[DROVER_PLAN_STATE_NONE] = {GLYPH_IDLE, ROLE_DIM},
 		[DROVER_PLAN_STATE_PROPOSED] = {GLYPH_UNKNOWN, ROLE_WARNING},
 		[DROVER_PLAN_STATE_APPROVED] = {GLYPH_BUSY, ROLE_NOTICE},
@@ -135,18 +74,8 @@ sign_plan_state(unsigned int state)
 		[DROVER_PLAN_STATE_REJECTED] = {GLYPH_SHUT, ROLE_DIM},
 		[DROVER_PLAN_STATE_EXPIRED] = {GLYPH_IDLE, ROLE_DIM},
 		[DROVER_PLAN_STATE_SUPERSEDED] = {GLYPH_IDLE, ROLE_DIM},
-	};
-
-	return PICK(looks, words, state);
-}
-
-struct sign
-sign_step_state(unsigned int state)
-{
-	static const char *const words[] = {
-		DROVER_DICTIONARY_STEP_STATE(WORD)
-	};
-	static const struct sign_look looks[] = {
+	},
+	[SIGN_STEP_STATE] = {
 		[DROVER_STEP_STATE_NONE] = {GLYPH_IDLE, ROLE_DIM},
 		[DROVER_STEP_STATE_WAITING] = {GLYPH_IDLE, ROLE_DIM},
 		[DROVER_STEP_STATE_READY] = {GLYPH_IDLE, ROLE_TEXT},
@@ -156,18 +85,8 @@ sign_step_state(unsigned int state)
 		[DROVER_STEP_STATE_FAILED] = {GLYPH_BAD, ROLE_MAJOR},
 		[DROVER_STEP_STATE_UNKNOWN] = {GLYPH_UNKNOWN, ROLE_WARNING},
 		[DROVER_STEP_STATE_CANCELLED] = {GLYPH_SHUT, ROLE_DIM},
-	};
-
-	return PICK(looks, words, state);
-}
-
-struct sign
-sign_fault_state(unsigned int state)
-{
-	static const char *const words[] = {
-		DROVER_DICTIONARY_FAULT_STATE(WORD)
-	};
-	static const struct sign_look looks[] = {
+	},
+	[SIGN_FAULT_STATE] = {
 		[DROVER_FAULT_STATE_NONE] = {GLYPH_IDLE, ROLE_DIM},
 		[DROVER_FAULT_STATE_SUSPECTED] = {GLYPH_IDLE, ROLE_WARNING},
 		[DROVER_FAULT_STATE_OPEN] = {GLYPH_BAD, ROLE_MAJOR},
@@ -179,100 +98,59 @@ sign_fault_state(unsigned int state)
 		[DROVER_FAULT_STATE_CLEARED] = {GLYPH_GOOD, ROLE_GOOD},
 		[DROVER_FAULT_STATE_SILENCED] = {GLYPH_SHUT, ROLE_DIM},
 		[DROVER_FAULT_STATE_ESCALATED] = {GLYPH_BAD, ROLE_CRITICAL},
-	};
-
-	return PICK(looks, words, state);
-}
-
-struct sign
-sign_breaker(unsigned int breaker)
-{
-	static const char *const words[] = {DROVER_DICTIONARY_BREAKER(WORD)};
-	static const struct sign_look looks[] = {
+	},
+	[SIGN_BREAKER] = {
 		[DROVER_BREAKER_CLOSED] = {GLYPH_GOOD, ROLE_GOOD},
 		[DROVER_BREAKER_OPEN] = {GLYPH_BAD, ROLE_MAJOR},
 		[DROVER_BREAKER_HALF_OPEN] = {GLYPH_BUSY, ROLE_WARNING},
-	};
-
-	return PICK(looks, words, breaker);
-}
-
-struct sign
-sign_request_state(unsigned int state)
-{
-	static const char *const words[] = {
-		DROVER_DICTIONARY_REQUEST_STATE(WORD)};
-	static const struct sign_look looks[] = {
+	},
+	[SIGN_REQUEST_STATE] = {
 		[DROVER_REQUEST_STATE_WAITING] = {GLYPH_BUSY, ROLE_WARNING},
 		[DROVER_REQUEST_STATE_RUNNING] = {GLYPH_GOOD, ROLE_GOOD},
 		[DROVER_REQUEST_STATE_DONE] = {GLYPH_IDLE, ROLE_DIM},
 		[DROVER_REQUEST_STATE_FAILED] = {GLYPH_BAD, ROLE_MAJOR},
 		[DROVER_REQUEST_STATE_CANCELLED] = {GLYPH_AWAY, ROLE_DIM},
 		[DROVER_REQUEST_STATE_REFUSED] = {GLYPH_SHUT, ROLE_WARNING},
-	};
-
-	return PICK(looks, words, state);
-}
-
-struct sign
-sign_transfer_state(unsigned int state)
-{
-	static const char *const words[] = {
-		DROVER_DICTIONARY_TRANSFER_STATE(WORD)};
-	static const struct sign_look looks[] = {
+	},
+	[SIGN_TRANSFER_STATE] = {
 		[DROVER_TRANSFER_STATE_RUNNING] = {GLYPH_BUSY, ROLE_NOTICE},
 		[DROVER_TRANSFER_STATE_DONE] = {GLYPH_GOOD, ROLE_GOOD},
 		[DROVER_TRANSFER_STATE_FAILED] = {GLYPH_BAD, ROLE_MAJOR},
 		[DROVER_TRANSFER_STATE_CANCELLED] = {GLYPH_AWAY, ROLE_DIM},
-	};
-
-	return PICK(looks, words, state);
-}
-
-struct sign
-sign_outcome(unsigned int outcome)
-{
-	static const char *const words[] = {DROVER_DICTIONARY_OUTCOME(WORD)};
-	static const struct sign_look looks[] = {
+	},
+	[SIGN_OUTCOME] = {
 		[DROVER_OUTCOME_NONE] = {GLYPH_IDLE, ROLE_DIM},
 		[DROVER_OUTCOME_OPEN] = {GLYPH_ALARM, ROLE_WARNING},
 		[DROVER_OUTCOME_HIT] = {GLYPH_GOOD, ROLE_GOOD},
 		[DROVER_OUTCOME_MISS] = {GLYPH_BAD, ROLE_MINOR},
 		[DROVER_OUTCOME_AVERTED] = {GLYPH_SHUT, ROLE_NOTICE},
 		[DROVER_OUTCOME_VOID] = {GLYPH_IDLE, ROLE_DIM},
-	};
-
-	return PICK(looks, words, outcome);
-}
-
-struct sign
-sign_member_role(unsigned int role)
-{
-	static const char *const words[] = {
-		DROVER_DICTIONARY_MEMBER_ROLE(WORD)};
-	static const struct sign_look looks[] = {
+	},
+	[SIGN_MEMBER_ROLE] = {
 		[DROVER_MEMBER_ROLE_STOPPED] = {GLYPH_BAD, ROLE_MAJOR},
 		[DROVER_MEMBER_ROLE_FOLLOWS] = {GLYPH_IDLE, ROLE_GOOD},
 		[DROVER_MEMBER_ROLE_CANDIDATE] = {GLYPH_BUSY, ROLE_WARNING},
 		[DROVER_MEMBER_ROLE_LEADER] = {GLYPH_GOOD, ROLE_GOOD},
 		[DROVER_MEMBER_ROLE_REMOVED] = {GLYPH_BAD, ROLE_MAJOR},
-	};
-
-	return PICK(looks, words, role);
-}
-
-struct sign
-sign_member_kind(unsigned int kind)
-{
-	static const char *const words[] = {
-		DROVER_DICTIONARY_MEMBER_KIND(WORD)};
-	static const struct sign_look looks[] = {
+	},
+	[SIGN_MEMBER_KIND] = {
 		[DROVER_MEMBER_KIND_VOTER] = {GLYPH_IDLE, ROLE_GOOD},
 		[DROVER_MEMBER_KIND_STANDBY] = {GLYPH_INFO, ROLE_GOOD},
 		[DROVER_MEMBER_KIND_PLAIN] = {GLYPH_INFO, ROLE_DIM},
-	};
+	},
+};
 
-	return PICK(looks, words, kind);
+struct sign
+sign_of(enum sign_set set, unsigned int value)
+{
+	const struct segment_dictionary *words =
+	    &segment_core_schema.dictionaries[set];
+
+	if (set >= ARRAY_SIZE(signs) || value >= SIGN_VALUES ||
+	    value >= words->word_count)
+		return NO_SIGN;
+	return (struct sign){words->words[value], signs[set][value].glyph,
+	    signs[set][value].role};
 }
 
 struct sign

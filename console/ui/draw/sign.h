@@ -2,6 +2,8 @@
 #ifndef DROVER_UI_SIGN_H
 #define DROVER_UI_SIGN_H
 
+#include <drover/rows.h>
+
 #include "draw/grid.h"
 
 struct sign {
@@ -10,21 +12,15 @@ struct sign {
 	enum role	 role;
 };
 
-struct sign sign_node_state(unsigned int state);
-struct sign sign_backend_state(unsigned int state);
-struct sign sign_model_state(unsigned int state);
-struct sign sign_process_state(unsigned int state);
-struct sign sign_node_drain(unsigned int drain);
-struct sign sign_hold_kind(unsigned int kind);
-struct sign sign_member_role(unsigned int role);
-struct sign sign_member_kind(unsigned int kind);
-struct sign sign_outcome(unsigned int outcome);
-struct sign sign_plan_state(unsigned int state);
-struct sign sign_step_state(unsigned int state);
-struct sign sign_fault_state(unsigned int state);
-struct sign sign_breaker(unsigned int breaker);
-struct sign sign_request_state(unsigned int state);
-struct sign sign_transfer_state(unsigned int state);
+/* The dictionaries of the core schema, in its order. Only some have signs. */
+enum sign_set {
+#define DICTIONARY(name, NAME)	SIGN_##NAME,
+	DROVER_DICTIONARIES(DICTIONARY)
+#undef DICTIONARY
+};
+
+/* Return the sign for a value of a dictionary, or "?" for an unknown value. */
+struct sign sign_of(enum sign_set set, unsigned int value);
 /* Return the sign for a reply code: "done" or "refused". */
 struct sign sign_reply(int64_t number);
 struct sign sign_severity(unsigned int severity);

@@ -1,5 +1,4 @@
 /* The event loop's handling of replay. */
-#include <stdio.h>
 #include <string.h>
 
 #include "input/loop_parts.h"

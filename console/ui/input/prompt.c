@@ -1,6 +1,5 @@
 /* Line editing and history for the prompt at the bottom of the screen. */
 
-#include <stdio.h>
 #include <string.h>
 
 #include "input/input.h"

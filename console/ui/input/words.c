@@ -1,6 +1,4 @@
 #include <errno.h>
-#include <stdbool.h>
-#include <stddef.h>
 #include <string.h>
 
 #include "input/input.h"

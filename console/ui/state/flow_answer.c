@@ -2,7 +2,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "draw/sign.h"
 #include "lib/json_get.h"
@@ -234,7 +233,7 @@ begun_poll(struct ui *ui, const struct model *model)
 		return;
 	ui_say(ui, plan->state == DROVER_PLAN_STATE_FAILED,
 	    "P%lld %s of %s %s%s%s", (long long)plan->id, plan->strategy,
-	    plan->target, sign_plan_state(plan->state).word,
+	    plan->target, sign_of(SIGN_PLAN_STATE, plan->state).word,
 	    plan->end_reason[0] != '\0' ? ": " : "", plan->end_reason);
 	/* This message is unsolicited, so do not let it hide the key bar. */
 	ui->message_aside = true;

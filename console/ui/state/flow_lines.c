@@ -9,7 +9,6 @@
 #include "draw/format.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
-#include "lib/util.h"
 #include "lib/vec.h"
 #include "list.h"
 #include "reply_detail.h"

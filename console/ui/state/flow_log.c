@@ -1,6 +1,5 @@
 /* Show the end of a log in the dialog, and follow new lines. */
 #include <stdio.h>
-#include <string.h>
 
 #include "lib/str.h"
 #include "lib/json_get.h"

@@ -1,10 +1,8 @@
-#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "draw/format.h"
 #include "draw/sign.h"
-#include "lib/util.h"
 #include "status/status.h"
 
 unsigned int
@@ -21,7 +19,7 @@ const char *
 drain_word(const struct drover_node_row *node)
 {
 	return node->drain == DROVER_NODE_DRAIN_NONE ? "" :
-	    sign_node_drain(node->drain).word;
+	    sign_of(SIGN_NODE_DRAIN, node->drain).word;
 }
 
 void
@@ -62,7 +60,7 @@ hold_line(const struct drover_hold_row *hold, int64_t now_ns,
 {
 	snprintf(line, DRAIN_LINE_BYTES,
 	    "hold %lld, %s of %s by %s until %s: %s", (long long)hold->id,
-	    sign_hold_kind(hold->kind).word, hold->scope, hold->who,
+	    sign_of(SIGN_HOLD_KIND, hold->kind).word, hold->scope, hold->who,
 	    FORMAT_MOMENT(hold->until, now_ns), hold->reason);
 }
 

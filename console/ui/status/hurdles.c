@@ -42,8 +42,8 @@ route_why(const struct drover_route_row *row, int64_t now_ns, char *text,
 	}
 	format_age(age, (double)(now_ns - row->since) / (double)NS_PER_S);
 	snprintf(text, size, "%s since %s, %s%s%s", closed ? "ejected" :
-	    sign_breaker(row->breaker).word, FORMAT_MOMENT(row->since, now_ns),
-	    age, row->message[0] != '\0' ? ": " : "", row->message);
+	    sign_of(SIGN_BREAKER, row->breaker).word, FORMAT_MOMENT(row->since,
+	    now_ns), age, row->message[0] != '\0' ? ": " : "", row->message);
 }
 
 /* Find either the ejected routes or those whose breaker is not closed. */
@@ -59,7 +59,7 @@ find_routes(const struct model *model, bool ejected, struct found *found)
 		    (ejected && !row->ejected) ||
 		    serving_is_away(&model->serving, row->node))
 			continue;
-		sign = sign_breaker(row->breaker);
+		sign = sign_of(SIGN_BREAKER, row->breaker);
 		hurdle = add_hurdle(found, ejected ? ROLE_WARNING : sign.role,
 		    ejected ? GLYPH_AWAY : sign.glyph);
 		if (hurdle == NULL)

@@ -25,7 +25,7 @@ member_sign(const struct model *model, const struct drover_member_row *member)
 	static const char *const suspect[] = {"voter suspect",
 		"standby suspect"};
 	unsigned int state = quorum_node_state(model, member);
-	struct sign sign = sign_node_state(state);
+	struct sign sign = sign_of(SIGN_NODE_STATE, state);
 	unsigned int kind = quorum_kind(model, member);
 	bool standby = kind != DROVER_MEMBER_KIND_VOTER;
 
@@ -39,7 +39,8 @@ member_sign(const struct model *model, const struct drover_member_row *member)
 		return sign;
 	}
 	return member->role == DROVER_MEMBER_ROLE_FOLLOWS ?
-	    sign_member_kind(kind) : sign_member_role(member->role);
+	    sign_of(SIGN_MEMBER_KIND, kind) :
+	    sign_of(SIGN_MEMBER_ROLE, member->role);
 }
 
 static double
@@ -206,8 +207,8 @@ draw_problems(const struct model *model, const struct drover_member_row *row,
 	if (node != NULL)
 		node_health_line(node, model->now_ns, line);
 	if (line[0] != '\0')
-		grid_rest(grid, y++, 0, sign_node_state(node->state).role,
-		    line);
+		grid_rest(grid, y++, 0,
+		    sign_of(SIGN_NODE_STATE, node->state).role, line);
 	if (row->diverged)
 		grid_rest(grid, y++, 0, ROLE_CRITICAL,
 		    "! its state has diverged from this node's; remove it and "
@@ -225,7 +226,8 @@ member_draw(const struct model *model, const struct drover_member_row *row,
 	grid_rule(grid, y, row->name);
 	y = draw_problems(model, row, grid, y + 1);
 	grid_print(grid, y, 0, ROLE_TEXT, "%s, of %s in all%s%s; %s%s, "
-	    "term %lld", sign_member_kind(quorum_kind(model, row)).word,
+	    "term %lld",
+	    sign_of(SIGN_MEMBER_KIND, quorum_kind(model, row)).word,
 	    FORMAT_SHORT(row->voters, UNIT_count), row->address[0] != '\0' ?
 	    ", at " : "", row->address, row->leader[0] != '\0' ? "led by " :
 	    "without a leader", row->leader, (long long)row->term);

@@ -7,9 +7,9 @@
 struct sign
 node_health_sign(const struct drover_node_row *node)
 {
-	return drain_state(node) == DROVER_NODE_STATE_DRAIN &&
-	    node->drain != DROVER_NODE_DRAIN_NONE ?
-	    sign_node_drain(node->drain) : sign_node_state(drain_state(node));
+	return drain_state(node) == DROVER_NODE_STATE_DRAIN && node->drain !=
+	    DROVER_NODE_DRAIN_NONE ? sign_of(SIGN_NODE_DRAIN, node->drain) :
+	    sign_of(SIGN_NODE_STATE, drain_state(node));
 }
 
 unsigned int
@@ -81,7 +81,7 @@ node_health_line(const struct drover_node_row *node, int64_t now_ns,
 	if (node_health_is_up(node) && node->state != DROVER_NODE_STATE_AWAY)
 		return;
 	length = snprintf(line, STANDING_LINE_BYTES, "%s",
-	    sign_node_state(node->state).word);
+	    sign_of(SIGN_NODE_STATE, node->state).word);
 	if (node->state_since != 0) {
 		format_age(age, (double)(now_ns - node->state_since) /
 		    (double)NS_PER_S);

@@ -203,7 +203,7 @@ void
 plan_decision(const struct drover_plan_row *plan, int64_t now_ns, char *text,
     size_t size)
 {
-	const char *state = sign_plan_state(plan->state).word;
+	const char *state = sign_of(SIGN_PLAN_STATE, plan->state).word;
 	char age[FORMAT_BYTES];
 
 	if (plan->decided == 0 || plan->decided_by[0] == '\0') {

@@ -133,7 +133,7 @@ static struct sign
 backend_sign(const struct model *model, const void *row)
 {
 	(void)model;
-	return sign_backend_state(
+	return sign_of(SIGN_BACKEND_STATE,
 	    ((const struct drover_backend_row *)row)->state);
 }
 
@@ -148,7 +148,8 @@ static struct sign
 model_sign(const struct model *model, const void *row)
 {
 	(void)model;
-	return sign_model_state(((const struct drover_model_row *)row)->state);
+	return sign_of(SIGN_MODEL_STATE,
+	    ((const struct drover_model_row *)row)->state);
 }
 
 static struct sign
@@ -161,21 +162,23 @@ static struct sign
 drain_sign(const struct model *model, const void *row)
 {
 	(void)model;
-	return sign_node_drain(((const struct drover_node_row *)row)->drain);
+	return sign_of(SIGN_NODE_DRAIN,
+	    ((const struct drover_node_row *)row)->drain);
 }
 
 static struct sign
 hold_sign(const struct model *model, const void *row)
 {
 	(void)model;
-	return sign_hold_kind(((const struct drover_hold_row *)row)->kind);
+	return sign_of(SIGN_HOLD_KIND,
+	    ((const struct drover_hold_row *)row)->kind);
 }
 
 static struct sign
 process_sign(const struct model *model, const void *row)
 {
 	(void)model;
-	return sign_process_state(
+	return sign_of(SIGN_PROCESS_STATE,
 	    ((const struct drover_process_row *)row)->state);
 }
 

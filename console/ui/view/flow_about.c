@@ -1,6 +1,5 @@
 /* Add details about the target of an action to its dialog. */
 
-#include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>

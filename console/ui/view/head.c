@@ -152,10 +152,9 @@ states_text(const struct totals *sum, bool whole, char *text, size_t size)
 	    sum->nodes == 1 ? "" : "s");
 	for (i = whole || all_up ? 0 : 1; i < STATES; i++)
 		if (sum->by_state[order[i]] > 0)
-			length += snprintf(text + length,
-			    size - (size_t)length, " %d %s",
-			    sum->by_state[order[i]],
-			    sign_node_state(order[i]).word);
+			length += snprintf(text + length, size - (size_t)length,
+			    " %d %s", sum->by_state[order[i]],
+			    sign_of(SIGN_NODE_STATE, order[i]).word);
 	return length;
 }
 

@@ -1,5 +1,4 @@
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "draw/sign.h"
@@ -112,7 +111,7 @@ get_property(const struct drover_node_row *node, int column, int64_t now_ns,
 	case NODE_COLUMN_VERSION:
 		return node->version;
 	case NODE_COLUMN_ROLE:
-		return sign_member_kind(node->role).word;
+		return sign_of(SIGN_MEMBER_KIND, node->role).word;
 	case NODE_COLUMN_ZONE:
 		return node->zone;
 	case NODE_COLUMN_DRAIN:

@@ -25,7 +25,7 @@ node_backend_draw(const struct model *model,
 	bool differs = backend_version_differs(model, row);
 
 	x += 1 + grid_text(grid, y, x, 20, ROLE_TEXT, row->name);
-	x += 2 + sign_draw(sign_backend_state(row->state), grid, y, x,
+	x += 2 + sign_draw(sign_of(SIGN_BACKEND_STATE, row->state), grid, y, x,
 	    grid->width - x);
 	if (row->state != DROVER_BACKEND_STATE_UP) {
 		grid_rest(grid, y, x, ROLE_TEXT, row->message);
@@ -207,7 +207,7 @@ put_problems(const struct model *model, const struct drover_node_row *node,
 
 	put_quorum(model, rows);
 	node_health_line(node, model->now_ns, line);
-	put_line(rows, sign_node_state(node->state).role, line);
+	put_line(rows, sign_of(SIGN_NODE_STATE, node->state).role, line);
 	drain_line(node, model->now_ns, line);
 	put_line(rows, ROLE_NOTICE, line);
 	for (i = 0; i < count; i++)

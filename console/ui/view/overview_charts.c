@@ -2,7 +2,6 @@
 #include <math.h>
 #include <stdio.h>
 
-#include "lib/util.h"
 #include "view/overview.h"
 
 #define MINUTE_STEPS	6

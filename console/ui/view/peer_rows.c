@@ -1,4 +1,3 @@
-#include <stdio.h>
 #include <string.h>
 
 #include "draw/format.h"
@@ -67,8 +66,8 @@ peer_draw(const struct model *model, const struct drover_peer_row *peer,
 	int x = 2;
 
 	x += 1 + grid_print(grid, y, x, ROLE_TEXT, "@%.20s", peer->name);
-	x += 2 + sign_draw(sign_backend_state(worst->state), grid, y, x,
-	    grid->width - x);
+	x += 2 + sign_draw(sign_of(SIGN_BACKEND_STATE, worst->state), grid, y,
+	    x, grid->width - x);
 	x += 2 + grid_print(grid, y, x, ROLE_TEXT, "%s model%s",
 	    FORMAT_SHORT(total.models, UNIT_count),
 	    total.models == 1 ? "" : "s");

@@ -113,7 +113,7 @@ fill_cell(const struct model *model, const void *of, int column,
 		cell->role = ROLE_DIM;
 	switch ((enum request_column)column) {
 	case REQUEST_STATE:
-		cell_sign(cell, sign_request_state(row->state),
+		cell_sign(cell, sign_of(SIGN_REQUEST_STATE, row->state),
 		    state_sort_key(row, age));
 		break;
 	case REQUEST_AGE:

@@ -76,7 +76,7 @@ served_state(const struct served *served, struct table_cell *cell)
 		    served->used ? ROLE_CRITICAL : ROLE_WARNING},
 		    served->used ? -7 : -1);
 	} else if (served->open > 0) {
-		cell_sign(cell, sign_breaker(DROVER_BREAKER_OPEN),
+		cell_sign(cell, sign_of(SIGN_BREAKER, DROVER_BREAKER_OPEN),
 		    served->open == served->routes ? -6 : -5);
 		if (served->open == served->routes)
 			cell->role = ROLE_CRITICAL;
@@ -170,7 +170,8 @@ fill_state(enum trouble trouble, const struct drover_route_row *row,
 		cell_sign(cell, (struct sign){"ejected", GLYPH_AWAY,
 		    ROLE_WARNING}, -(double)trouble);
 	else
-		cell_sign(cell, sign_breaker(row->breaker), -(double)trouble);
+		cell_sign(cell, sign_of(SIGN_BREAKER, row->breaker),
+		    -(double)trouble);
 }
 
 static void

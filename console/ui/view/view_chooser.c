@@ -1,7 +1,5 @@
 /* The column chooser, drawn as a box over a table. */
 
-#include <stdio.h>
-
 #include "view/nodes.h"
 #include "view/view.h"
 

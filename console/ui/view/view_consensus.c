@@ -10,7 +10,6 @@
 #include "state/ui.h"
 #include "status/sections.h"
 #include "status/status.h"
-#include "text.h"
 #include "view/view.h"
 
 #define DETAIL_ROWS	MEMBER_ROWS

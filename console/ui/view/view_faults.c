@@ -41,7 +41,7 @@ faults_text(const struct model *model, const struct ui *ui,
 
 	(void)ui;
 	snprintf(text, size, "%s %s %s %s %s %s %s %s",
-	    sign_fault_state(row->state).word,
+	    sign_of(SIGN_FAULT_STATE, row->state).word,
 	    sign_severity(row->severity).word, row->class, row->target,
 	    row->device, row->node, row->text, row->acknowledged_by);
 }
@@ -58,7 +58,7 @@ faults_items(const struct model *model, const struct ui *ui,
 static struct sign
 state_sign(const struct drover_fault_row *row)
 {
-	struct sign sign = sign_fault_state(row->state);
+	struct sign sign = sign_of(SIGN_FAULT_STATE, row->state);
 
 	if (sign.glyph == GLYPH_BAD && !fault_is_trouble(row))
 		return (struct sign){ sign.word, GLYPH_INFO, ROLE_TEXT };

@@ -1,6 +1,5 @@
 /* The Manual screen shows a manual page with links that can be followed. */
 
-#include <stdio.h>
 #include <string.h>
 
 #include "lib/str.h"

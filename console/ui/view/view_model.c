@@ -249,7 +249,7 @@ draw_copy(const struct model *model, const struct drover_model_row *row,
 
 	copy_text(row, name, sizeof(name));
 	x += 2 + grid_text(grid, y, x, grid->width / 2, ROLE_NAME, name);
-	x += 2 + sign_draw(sign_model_state(row->state), grid, y, x,
+	x += 2 + sign_draw(sign_of(SIGN_MODEL_STATE, row->state), grid, y, x,
 	    grid->width - x);
 	grid_rest(grid, y, x, away ? ROLE_MAJOR : ROLE_DIM,
 	    away ? "its node is down" : "no requests yet");

@@ -5,7 +5,6 @@
 
 #include <math.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "draw/format.h"
 #include "draw/sign.h"
@@ -136,7 +135,7 @@ transfer_draw(const struct model *model,
 {
 	double share = row->size > 0 ? row->done / row->size : NAN;
 	int x = 2, wide = grid->width / 5;
-	struct sign sign = sign_transfer_state(row->state);
+	struct sign sign = sign_of(SIGN_TRANSFER_STATE, row->state);
 	char text[3 * FORMAT_BYTES + 16];
 
 	wide = wide < BAR_MOST ? wide : BAR_MOST;

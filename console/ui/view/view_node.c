@@ -6,11 +6,9 @@
 
 #include "draw/sign.h"
 #include "lib/str.h"
-#include "lib/util.h"
 #include "state/ui.h"
 #include "status/sections.h"
 #include "status/status.h"
-#include "text.h"
 #include "view/nodes.h"
 #include "view/view.h"
 
@@ -215,8 +213,8 @@ draw_head(const struct drover_node_row *node, int64_t now_ns,
 	    node->system, node->version);
 	node_health_line(node, now_ns, line);
 	if (line[0] != '\0')
-		grid_rest(grid, ++y, 1, sign_node_state(node->state).role,
-		    line);
+		grid_rest(grid, ++y, 1,
+		    sign_of(SIGN_NODE_STATE, node->state).role, line);
 	drain_line(node, now_ns, line);
 	grid_rest(grid, y + 1, 1, ROLE_NOTICE, line);
 }

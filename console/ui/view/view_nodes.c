@@ -259,7 +259,7 @@ static void
 draw_model(const struct drover_model_row *row, struct grid *grid, int y, int x)
 {
 	x += 2 + grid_text(grid, y, x, 32, ROLE_TEXT, row->name);
-	x += 2 + sign_draw(sign_model_state(row->state), grid, y, x,
+	x += 2 + sign_draw(sign_of(SIGN_MODEL_STATE, row->state), grid, y, x,
 	    grid->width - x);
 	grid_print(grid, y, x, ROLE_TEXT, "%s  %s",
 	    FORMAT_LONG(row->memory, UNIT_bytes), row->quantization);

@@ -13,7 +13,6 @@
 #include "lib/str.h"
 #include "state/ui.h"
 #include "status/status.h"
-#include "text.h"
 #include "view/view.h"
 
 enum line {
@@ -184,7 +183,7 @@ static void
 draw_state(const struct model *model, const struct drover_plan_row *plan,
     struct grid *grid, int y)
 {
-	struct sign state = sign_plan_state(plan->state);
+	struct sign state = sign_of(SIGN_PLAN_STATE, plan->state);
 	char phrase[192];
 
 	grid_glyph(grid, y, 2, state.role, state.glyph);
@@ -224,7 +223,7 @@ draw_fault(const struct model *model, const struct drover_plan_row *plan,
 	if (fault == NULL)
 		return;
 	x += grid_print(grid, y, x, ROLE_TEXT, ", %s: %s",
-	    sign_fault_state(fault->state).word, fault->text);
+	    sign_of(SIGN_FAULT_STATE, fault->state).word, fault->text);
 	if (fault->page[0] != '\0')
 		grid_print(grid, y, x, ROLE_LINK, "  %s(7)", fault->page);
 }
@@ -232,7 +231,7 @@ draw_fault(const struct model *model, const struct drover_plan_row *plan,
 static void
 draw_step(const struct drover_step_row *step, struct grid *grid, int y)
 {
-	struct sign state = sign_step_state(step->state);
+	struct sign state = sign_of(SIGN_STEP_STATE, step->state);
 	char text[400];
 	int x;
 

@@ -5,7 +5,6 @@
 
 #include <stddef.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "draw/format.h"
 #include "draw/sign.h"
@@ -46,8 +45,8 @@ plans_text(const struct model *model, const struct ui *ui,
 
 	(void)ui;
 	snprintf(text, size, "%s %s %s %s %s %s %s",
-	    sign_plan_state(row->state).word, row->strategy, row->class,
-	    row->target, row->device, row->node, row->reason);
+	    sign_of(SIGN_PLAN_STATE, row->state).word, row->strategy,
+	    row->class, row->target, row->device, row->node, row->reason);
 }
 
 static void
@@ -63,7 +62,7 @@ draw_row(const struct model *model, const struct item *item,
     struct grid *grid, int y)
 {
 	const struct drover_plan_row *row = plan_row(model, item);
-	struct sign state = sign_plan_state(row->state);
+	struct sign state = sign_of(SIGN_PLAN_STATE, row->state);
 	enum role role = rank_plan(row) < 3 ? ROLE_TEXT : ROLE_DIM;
 	char phrase[192];
 	int x = 2;

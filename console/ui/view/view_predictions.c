@@ -67,7 +67,7 @@ predictions_text(const struct model *model, const struct ui *ui,
 
 	(void)ui;
 	snprintf(text, size, "%s %s %s %s %s %s",
-	    sign_outcome(row->outcome).word, row->class, row->target,
+	    sign_of(SIGN_OUTCOME, row->outcome).word, row->class, row->target,
 	    row->device, row->node, row->text);
 }
 
@@ -85,7 +85,7 @@ draw_row(const struct model *model, const struct item *item,
     struct grid *grid, int y)
 {
 	const struct drover_prediction_row *row = prediction_row(model, item);
-	struct sign outcome = sign_outcome(row->outcome);
+	struct sign outcome = sign_of(SIGN_OUTCOME, row->outcome);
 	bool open = row->outcome == DROVER_OUTCOME_OPEN;
 	enum role role = open ? ROLE_TEXT : ROLE_DIM;
 	int x = 2;
@@ -132,7 +132,8 @@ draw_history(const struct drover_prediction_row *row, struct grid *grid, int y)
 		    row->latest, FORMAT_DATE(row->due));
 	} else {
 		grid_print(grid, y, x, ROLE_TEXT, ", %s at %s",
-		    sign_outcome(row->outcome).word, FORMAT_DATE(row->settled));
+		    sign_of(SIGN_OUTCOME, row->outcome).word,
+		    FORMAT_DATE(row->settled));
 	}
 }
 

@@ -6,7 +6,6 @@
 
 #include "lib/str.h"
 #include "state/ui.h"
-#include "text.h"
 #include "view/table_view.h"
 #include "view/view.h"
 
@@ -64,8 +63,8 @@ line_text(const struct model *model, const struct drover_request_row *row,
 	*text = '\0';
 	switch (line) {
 	case LINE_STATE:
-		snprintf(text, size, row->status != 0 ? "%s, HTTP %lld" :
-		    "%s", sign_request_state(row->state).word,
+		snprintf(text, size, row->status != 0 ? "%s, HTTP %lld" : "%s",
+		    sign_of(SIGN_REQUEST_STATE, row->state).word,
 		    (long long)row->status);
 		break;
 	case LINE_MODEL:
@@ -163,7 +162,7 @@ draw_line(const struct model *model, const struct drover_request_row *row,
 		return;
 	}
 	if (line == LINE_STATE) {
-		state = sign_request_state(row->state);
+		state = sign_of(SIGN_REQUEST_STATE, row->state);
 		grid_glyph(grid, y, x, state.role, state.glyph);
 		x += 2;
 		role = state.role;

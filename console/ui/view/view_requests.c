@@ -36,7 +36,7 @@ static void
 row_text(const struct drover_request_row *row, char *text, size_t size)
 {
 	snprintf(text, size, "%s %s %s %s %s/%s %s %lld %s",
-	    sign_request_state(row->state).word, row->model, row->key,
+	    sign_of(SIGN_REQUEST_STATE, row->state).word, row->model, row->key,
 	    row->endpoint, row->backend_node, row->backend, row->id,
 	    (long long)row->status, row->why);
 }

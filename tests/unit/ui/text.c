@@ -109,13 +109,13 @@ every_state_has_a_symbol_and_a_word(void)
 	unsigned int i;
 
 	for (i = 0; i < 256; i++) {
-		CU_ASSERT(sign_node_state(i).word != NULL);
-		CU_ASSERT(sign_backend_state(i).word != NULL);
-		CU_ASSERT(sign_process_state(i).word != NULL);
-		CU_ASSERT(sign_model_state(i).word != NULL);
+		CU_ASSERT(sign_of(SIGN_NODE_STATE, i).word != NULL);
+		CU_ASSERT(sign_of(SIGN_BACKEND_STATE, i).word != NULL);
+		CU_ASSERT(sign_of(SIGN_PROCESS_STATE, i).word != NULL);
+		CU_ASSERT(sign_of(SIGN_MODEL_STATE, i).word != NULL);
 		CU_ASSERT(sign_severity(i).word != NULL);
 	}
-	CU_ASSERT_STRING_EQUAL(sign_node_state(200).word, "?");
+	CU_ASSERT_STRING_EQUAL(sign_of(SIGN_NODE_STATE, 200).word, "?");
 }
 
 static void
