@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "api/act.h"
-#include "api/exchange.h"
 #include "api/pass.h"
 #include "api/resources.h"
 #include "api/rights.h"
@@ -13,6 +12,74 @@
 #include "lib/util.h"
 #include "rules/kind.h"
 #include "text/reply_detail.h"
+
+static const struct {
+	enum entry_kind	entry;
+	enum api_named	named;
+	/* Refuse unknown names here instead of in the state machine. */
+	bool		must;
+	/*
+	 * Refuse unknown names only if the client asks for that, because older
+	 * clients may place holds on objects that do not exist yet.
+	 */
+	bool		asked;
+} kinds[] = {
+	{ ENTRY_NODE_DRAIN, API_NAMED_NODE, false, false },
+	{ ENTRY_NODE_UNDRAIN, API_NAMED_NODE, false, false },
+	{ ENTRY_NODE_REMOVE, API_NAMED_NODE, false, false },
+	{ ENTRY_NODE_SEAT, API_NAMED_NODE, false, false },
+	{ ENTRY_HOLD_PUT, API_NAMED_ANY, true, true },
+	{ ENTRY_NOTE_PUT, API_NAMED_ANY, false, false },
+	{ ENTRY_BACKEND_RESTART, API_NAMED_BACKEND, true, false },
+	{ ENTRY_BACKEND_START, API_NAMED_BACKEND, true, false },
+	{ ENTRY_MODEL_LOAD, API_NAMED_BACKEND, true, false },
+	{ ENTRY_MODEL_UNLOAD, API_NAMED_BACKEND, true, false },
+	{ ENTRY_MODEL_COPY, API_NAMED_STORE, true, false },
+	{ ENTRY_MODEL_PULL, API_NAMED_STORE, true, false },
+	{ ENTRY_MODEL_REMOVE, API_NAMED_STORE, true, false },
+	{ ENTRY_PLACEMENT_PUT, API_NAMED_MODEL, true, false },
+	{ ENTRY_PLACEMENT_REMOVE, API_NAMED_MODEL, false, false },
+};
+
+static enum reply
+resolve_targets(struct act *act, size_t kind, char detail[FIELDS_DETAIL_BYTES])
+{
+	const struct api_provider *provider = &act->exchange->api->provider;
+	struct entry *entry = &act->entry;
+	enum reply reply;
+	size_t i;
+
+	for (i = 0; i < entry->target_count; i++) {
+		if (kinds[kind].named != API_NAMED_MODEL &&
+		    strcmp(entry->targets[i], "cluster") == 0)
+			continue;
+		reply = provider->name(provider->context, kinds[kind].named,
+		    entry->targets[i], act->names[i], detail);
+		if (reply == REPLY_OK)
+			entry->targets[i] = act->names[i];
+		else if (kinds[kind].must && (!kinds[kind].asked ||
+		    act->exchange->request.known_names))
+			return reply;
+	}
+	return REPLY_OK;
+}
+
+/*
+ * Resolve the targets to canonical names.  Returns REPLY_OK, or a refusal with
+ * the unknown name or the candidates in detail.
+ */
+static enum reply
+act_settle_names(struct act *act, char detail[FIELDS_DETAIL_BYTES])
+{
+	size_t i;
+
+	if (act->exchange->api->provider.name == NULL)
+		return REPLY_OK;
+	for (i = 0; i < ARRAY_SIZE(kinds); i++)
+		if (kinds[i].entry == act->entry.kind)
+			return resolve_targets(act, i, detail);
+	return REPLY_OK;
+}
 
 static void
 act_free(struct act *act)
@@ -137,16 +204,6 @@ name_request(struct act *act)
 	    exchange_make_id(act->exchange);
 }
 
-static void
-name_caller(struct act *act)
-{
-	struct peer *peer = &act->exchange->peer;
-
-	if (peer->via == VIA_LOCAL)
-		peer_name(peer);
-	act->entry.caller = peer_caller(peer);
-}
-
 static enum reply
 parse_id(struct act *act)
 {
@@ -234,7 +291,8 @@ make_entry(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 		reply = act_settle_names(act, detail);
 	if (reply != REPLY_OK)
 		return reply;
-	name_caller(act);
+	peer_name(&act->exchange->peer);
+	act->entry.caller = peer_caller(&act->exchange->peer);
 	if (name_request(act) != 0)
 		return REPLY_INTERNAL;
 	act->entry.measured_index = act->fields.version;
@@ -269,17 +327,6 @@ show_preview(struct act *act)
 	act_free(act);
 }
 
-/* Return true if the shared state is available, or else send a refusal. */
-static bool
-have_state(struct api_exchange *exchange)
-{
-	if (exchange->api->provider.propose == NULL) {
-		exchange_refuse(exchange, REPLY_STARTING, "");
-		return false;
-	}
-	return resource_model(exchange) != NULL;
-}
-
 void
 resource_act(struct api_exchange *exchange)
 {
@@ -289,7 +336,11 @@ resource_act(struct api_exchange *exchange)
 	struct act *act;
 	json_t *object;
 
-	if (!have_state(exchange))
+	if (provider->propose == NULL) {
+		exchange_refuse(exchange, REPLY_STARTING, "");
+		return;
+	}
+	if (resource_model(exchange) == NULL)
 		return;
 	object = body_object(exchange);
 	if (object == NULL)
@@ -303,7 +354,7 @@ resource_act(struct api_exchange *exchange)
 	act->exchange = exchange;
 	act->object = object;
 	act->entry.kind = exchange->match.route->entry;
-	act->now_ms = provider->time_ms(provider->context);
+	act->now_ms = exchange_time_ms(exchange);
 	reply = make_entry(act, detail);
 	if (reply == REPLY_ROLE)
 		notice_refused(exchange);

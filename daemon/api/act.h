@@ -42,12 +42,6 @@ struct act {
 };
 
 /*
- * Resolve the targets to canonical names (act_names.c).  Returns REPLY_OK, or
- * a refusal with the unknown name or the candidates in detail.
- */
-enum reply act_settle_names(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
-
-/*
  * Prepare an entry before it is proposed or previewed.  Each function returns
  * REPLY_OK, or a refusal with a one-line message in "detail".  The first four
  * are in act_secret.c, and the rest in act_cluster.c.
@@ -77,7 +71,7 @@ enum reply act_rekey(struct act *act, bool repeated,
 	    char detail[FIELDS_DETAIL_BYTES]);
 /*
  * Propose the revocation of all open invitations, which refer to the old
- * certificate authority (act_revoke.c).  Calls done() when all revocations are
+ * certificate authority.  Calls done() when all revocations are
  * committed.  Returns false without calling done() if there are no invitations.
  */
 bool	act_revoke_invitations(const struct act *act, api_done *done,

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "api/act.h"
-#include "api/exchange.h"
 #include "api/resources.h"
 #include "api/server.h"
 #include "lib/str.h"
@@ -24,8 +23,7 @@ bool
 act_begins_again(const struct act *act)
 {
 	const struct api_provider *provider = &act->exchange->api->provider;
-	const struct cluster_state *model = provider->model(provider->context,
-	    NULL, NULL);
+	const struct cluster_state *model = exchange_model(act->exchange);
 	char why[TLS_DETAIL_BYTES];
 	struct tls_peer node;
 
@@ -52,8 +50,8 @@ act_make_authority(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 	if (provider->authority[0] == '\0')
 		return REPLY_STARTING;
 	/* If the cluster exists, the rules will refuse the entry. */
-	if (act->fields.preview || (model_cluster(provider->model(
-	    provider->context, NULL, NULL)) != NULL &&
+	if (act->fields.preview ||
+	    (model_cluster(exchange_model(act->exchange)) != NULL &&
 	    !act_begins_again(act)))
 		return REPLY_OK;
 	error = authority_make(provider->authority, name, why);
@@ -78,12 +76,10 @@ act_open_cluster(struct act *act, json_t *body)
 enum reply
 act_check_seat(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 {
-	const struct api_provider *provider = &act->exchange->api->provider;
-	int64_t level = model_meta(provider->model(provider->context, NULL,
-	    NULL))->feature_level;
+	const struct cluster_state *model = exchange_model(act->exchange);
 
 	if (entry_number(&act->entry, ARGUMENT_SEAT, 0) != SEAT_MEMBER ||
-	    level >= MODEL_FEATURE_SEATS)
+	    model_meta(model)->feature_level >= MODEL_FEATURE_SEATS)
 		return REPLY_OK;
 	snprintf(detail, FIELDS_DETAIL_BYTES, "seat: member");
 	return REPLY_LEVEL_TOO_LOW;
@@ -139,15 +135,13 @@ static bool
 is_for_audit(const struct cluster_state *model)
 {
 	const struct row_node *node;
-	size_t voters = 0, i;
+	size_t voters = 0;
 
 	if (model == NULL ||
 	    model_meta(model)->feature_level < MODEL_FEATURE_SEATS)
 		return false;
-	for (i = 0; i < model_count(model, ROW_TABLE_NODE); i++) {
-		node = model_at(model, ROW_TABLE_NODE, i);
+	MODEL_EACH(node, model, NODE)
 		voters += node->member == MEMBER_VOTER;
-	}
 	return voters > 1;
 }
 
@@ -159,8 +153,7 @@ audit_transfer(struct handing_over *handing)
 	struct entry entry = { .kind = ENTRY_CLUSTER_TRANSFER,
 		.request = exchange->id, .measured_index = -1 };
 
-	if (exchange->peer.via == VIA_LOCAL)
-		peer_name(&exchange->peer);
+	peer_name(&exchange->peer);
 	entry.caller = peer_caller(&exchange->peer);
 	if (handing->node[0] != '\0')
 		(void)entry_add_target(&entry, handing->node);
@@ -171,7 +164,6 @@ audit_transfer(struct handing_over *handing)
 static void
 begin_handing_over(struct api_exchange *exchange, const char *node)
 {
-	const struct api_provider *provider = &exchange->api->provider;
 	struct handing_over *handing = calloc(1, sizeof(*handing));
 
 	if (handing == NULL || exchange_make_id(exchange) != 0) {
@@ -181,7 +173,7 @@ begin_handing_over(struct api_exchange *exchange, const char *node)
 	}
 	handing->exchange = exchange;
 	str_copy(handing->node, sizeof(handing->node), node);
-	if (is_for_audit(provider->model(provider->context, NULL, NULL)))
+	if (is_for_audit(exchange_model(exchange)))
 		audit_transfer(handing);
 	else
 		hand_over(handing);
@@ -231,4 +223,68 @@ enum reply
 act_rekey(struct act *act, bool repeated, char detail[FIELDS_DETAIL_BYTES])
 {
 	return rekey(act, repeated ? API_REKEY_DUE : API_REKEY_NOW, detail);
+}
+
+/* Revokes open invitations when the certificate authority is replaced. */
+
+#define REASON	"the certificate authority was replaced"
+
+typedef char	invitation_id[sizeof(((struct row_invitation *)0)->id)];
+
+/* List the invitations that are neither used up nor expired. */
+static size_t
+find_open(const struct act *act, const struct cluster_state *model,
+    invitation_id *found)
+{
+	int64_t now_ms = exchange_time_ms(act->exchange);
+	const struct row_invitation *row;
+	size_t count = 0;
+
+	MODEL_EACH(row, model, INVITATION)
+		if (row->uses > 0 && row->expires_ms > now_ms)
+			str_copy(found[count++], sizeof(*found), row->id);
+	return count;
+}
+
+static void
+propose_end(const struct act *act, const char *id, api_done *done,
+    void *context)
+{
+	const struct api_provider *provider = &act->exchange->api->provider;
+	struct entry entry = { .kind = ENTRY_INVITATION_REVOKE,
+		.measured_index = -1, .caller = act->entry.caller };
+	char request[ENTRY_NAME_MAX + 1];
+
+	snprintf(request, sizeof(request), "%.40s.%.20s", act->entry.request,
+	    id);
+	entry.request = request;
+	(void)entry_add_target(&entry, id);
+	(void)entry_add_text(&entry, ARGUMENT_REASON, REASON);
+	provider->propose(provider->context, &entry, done, context);
+}
+
+static void
+pass_over(void *context, const struct api_outcome *outcome)
+{
+	(void)context;
+	(void)outcome;
+}
+
+bool
+act_revoke_invitations(const struct act *act, api_done *done, void *context)
+{
+	const struct cluster_state *model = exchange_model(act->exchange);
+	invitation_id *ids;
+	size_t i, count = 0;
+
+	ids = model == NULL ? NULL : calloc(model_count(model,
+	    ROW_TABLE_INVITATION) + 1, sizeof(*ids));
+	if (ids != NULL)
+		count = find_open(act, model, ids);
+	/* Entries commit in order, so only the last needs a callback. */
+	for (i = 0; i < count; i++)
+		propose_end(act, ids[i], i + 1 == count ? done :
+		    pass_over, context);
+	free(ids);
+	return count > 0;
 }

@@ -16,13 +16,10 @@ static const struct row_alias *
 find_alias(const struct cluster_state *model, const char *name)
 {
 	const struct row_alias *alias;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_ALIAS); i++) {
-		alias = model_at(model, ROW_TABLE_ALIAS, i);
+	MODEL_EACH(alias, model, ALIAS)
 		if (model_name_same(alias->name, name))
 			return alias;
-	}
 	return NULL;
 }
 
@@ -41,9 +38,7 @@ is_only_alias(const struct cluster_state *model, const char *name)
 enum reply
 act_check_alias(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 {
-	const struct api_provider *provider = &act->exchange->api->provider;
-	const struct cluster_state *model = provider->model(provider->context,
-	    NULL, NULL);
+	const struct cluster_state *model = exchange_model(act->exchange);
 	struct entry *entry = &act->entry;
 	const struct row_alias *alias = find_alias(model, entry->targets[0]);
 	struct alias_list list;
@@ -164,10 +159,8 @@ resource_alias_rows(struct api_exchange *exchange,
 {
 	json_t *names = load_names(&exchange->api->view), *rows = json_array();
 	const struct row_alias *alias;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_ALIAS); i++) {
-		alias = model_at(model, ROW_TABLE_ALIAS, i);
+	MODEL_EACH(alias, model, ALIAS)
 		json_array_append_new(rows, json_pack(
 		    "{s:s, s:s, s:o, s:o, s:s, s:s, s:I}", "name", alias->name,
 		    "models", alias->models, "queue_limit",
@@ -176,7 +169,6 @@ resource_alias_rows(struct api_exchange *exchange,
 		    "missing", find_missing(names, alias->models),
 		    "who", alias->who, "reason", alias->reason,
 		    "wall_ms", (json_int_t)alias->wall_ms));
-	}
 	json_decref(names);
 	return rows;
 }

@@ -19,7 +19,7 @@
 
 #include "api/limits.h"
 #include "api/peer.h"
-#include "api/scope.h"
+#include "api/route.h"
 #include "config/config.h"
 #include "rules/apply.h"
 #include "store/state.h"

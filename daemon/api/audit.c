@@ -4,7 +4,6 @@
  */
 #include <stdio.h>
 
-#include "api/exchange.h"
 #include "api/resources.h"
 #include "api/rights.h"
 #include "api/server.h"

@@ -9,7 +9,6 @@
 #include <openssl/crypto.h>
 #include <openssl/x509.h>
 
-#include "api/exchange.h"
 #include "api/pass.h"
 #include "api/resources.h"
 #include "api/rights.h"
@@ -49,8 +48,7 @@ cluster_word(const struct api_exchange *exchange, char secret[TOKEN_BYTES],
     char detail[FIELDS_DETAIL_BYTES])
 {
 	const struct api_provider *provider = &exchange->api->provider;
-	const struct cluster_state *model = provider->model(provider->context,
-	    NULL, NULL);
+	const struct cluster_state *model = exchange_model(exchange);
 	struct token token = { .address_count = 0 };
 	char why[TLS_DETAIL_BYTES] = "", address[API_OPEN_BYTES];
 	size_t at = 0;
@@ -102,8 +100,7 @@ cluster_certify(struct api_exchange *exchange, const struct row_node *node,
     const char *request)
 {
 	const struct api_provider *provider = &exchange->api->provider;
-	const struct cluster_state *model = provider->model(provider->context,
-	    NULL, NULL);
+	const struct cluster_state *model = exchange_model(exchange);
 	char certificate[PEM_BYTES], authority[PEM_BYTES];
 	char detail[TLS_DETAIL_BYTES];
 	struct identity identity = { .number = (uint64_t)node->number };
@@ -155,7 +152,6 @@ add_roles(const struct api_exchange *exchange,
 void
 resource_cluster_caller(struct api_exchange *exchange)
 {
-	const struct api_provider *provider = &exchange->api->provider;
 	const struct cluster_state *model = resource_model(exchange);
 	struct peer peer = { .role = ROLE_OPERATOR, .via = VIA_LOCAL };
 	const struct row_account *account;
@@ -173,7 +169,7 @@ resource_cluster_caller(struct api_exchange *exchange)
 	str_copy(peer.name, sizeof(peer.name), name);
 	if (token != NULL)
 		reply = caller_of_token(model,
-		    provider->time_ms(provider->context), token, &peer);
+		    exchange_time_ms(exchange), token, &peer);
 	else if ((account = rights_account(model, name,
 	    exchange->node)) != NULL)
 		peer.role = (enum role)account->role;
@@ -284,16 +280,6 @@ read_key(const char *text, char key[IDENTITY_FINGERPRINT_BYTES])
 	X509_REQ_free(request);
 }
 
-/* Return true if this node is the leader, which alone may pin keys. */
-static bool
-leads(const struct api_exchange *exchange)
-{
-	const struct api_provider *provider = &exchange->api->provider;
-
-	return provider->answers == NULL ||
-	    provider->answers(provider->context, API_SCOPE_LEADER);
-}
-
 /* Forward the request to the leader, which pins the key and signs. */
 static void
 ask_leader(struct certifying *certifying)
@@ -339,12 +325,12 @@ resource_cluster_certificate(struct api_exchange *exchange)
 	if (certifying->key[0] == '\0' || (known != NULL &&
 	    strcmp(known->key, certifying->key) == 0))
 		certify(certifying);
-	else if (known != NULL && !leads(exchange))
+	else if (known != NULL && pass_is_elsewhere(exchange, API_SCOPE_LEADER))
 		ask_leader(certifying);
 	else if (known != NULL)
 		pin_key(certifying, node->number);
-	else if (leads(exchange) && model_meta(resource_model(
-	    exchange))->feature_level >= MODEL_FEATURE_PINS)
+	else if (!pass_is_elsewhere(exchange, API_SCOPE_LEADER) && model_meta(
+	    resource_model(exchange))->feature_level >= MODEL_FEATURE_PINS)
 		/* The node's current key is still being pinned. */
 		refuse_certificate(certifying, REPLY_BUSY);
 	else

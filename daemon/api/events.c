@@ -71,16 +71,6 @@ try_answer(struct api_exchange *exchange, const struct waiter *waiter,
 }
 
 static void
-finish(struct api_exchange *exchange, struct waiter *waiter)
-{
-	if (view_refresh(&exchange->api->view) != 0)
-		exchange_refuse(exchange, REPLY_STARTING, "");
-	else
-		(void)try_answer(exchange, waiter, true);
-	free(waiter);
-}
-
-static void
 waiter_unlink(struct api_exchange *exchange)
 {
 	struct api_exchange **at = &exchange->api->waiters;
@@ -99,7 +89,11 @@ hurry(struct api_exchange *exchange)
 	struct waiter *waiter = exchange->context;
 
 	waiter_unlink(exchange);
-	finish(exchange, waiter);
+	if (view_refresh(&exchange->api->view) != 0)
+		exchange_refuse(exchange, REPLY_STARTING, "");
+	else
+		(void)try_answer(exchange, waiter, true);
+	free(waiter);
 }
 
 /* Return true on a new event, a new segment or a timeout. */

@@ -1,5 +1,6 @@
 #include <assert.h>
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -170,4 +171,55 @@ exchange_make_id(struct api_exchange *exchange)
 		return -EIO;
 	digest_text(bytes, sizeof(bytes), exchange->id);
 	return 0;
+}
+
+const struct cluster_state *
+exchange_model(const struct api_exchange *exchange)
+{
+	const struct api_provider *provider = &exchange->api->provider;
+
+	return provider->model == NULL ? NULL :
+	    provider->model(provider->context, NULL, NULL);
+}
+
+const struct row_node *
+exchange_find_node(const struct api_exchange *exchange, const char *name)
+{
+	const struct cluster_state *model = exchange_model(exchange);
+
+	return model == NULL ? NULL : model_node(model, name);
+}
+
+int64_t
+exchange_time_ms(const struct api_exchange *exchange)
+{
+	return exchange->api->provider.time_ms(exchange->api->provider.context);
+}
+
+json_t *
+body_object(struct api_exchange *exchange)
+{
+	const struct api_request *request = &exchange->request;
+	json_error_t error;
+	char detail[192];
+	json_t *object;
+
+	if (request->body_bytes == 0)
+		return json_object();
+	if (!request->json) {
+		exchange_refuse(exchange, REPLY_BAD_TYPE, "");
+		return NULL;
+	}
+	object = json_loadb(request->body, request->body_bytes,
+	    JSON_REJECT_DUPLICATES, &error);
+	if (json_is_object(object))
+		return object;
+	if (object != NULL)
+		snprintf(detail, sizeof(detail), "the body must be an object");
+	else
+		snprintf(detail, sizeof(detail), "line %d, column %d: %.120s",
+		    error.line, error.column, error.text);
+	json_decref(object);
+	exchange_refuse(exchange, REPLY_BAD_JSON, detail);
+	return NULL;
 }

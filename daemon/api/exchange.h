@@ -69,8 +69,14 @@ void	exchange_relay(struct api_exchange *exchange,
 	    const struct passed_answer *answer);
 /* Generate a request ID if there is none.  Returns 0 or -EIO. */
 int	exchange_make_id(struct api_exchange *exchange);
+/* Return the shared state or a node's row in it, or NULL if there is none. */
+const struct cluster_state *exchange_model(const struct api_exchange *exchange);
+const struct row_node *exchange_find_node(const struct api_exchange *exchange,
+	    const char *name);
+/* Return the cluster time. */
+int64_t	exchange_time_ms(const struct api_exchange *exchange);
 
-/* body.c: parse request bodies, which must be JSON objects with unique keys. */
+/* Parse request bodies, which must be JSON objects with unique keys. */
 
 /*
  * Return the body as an object, empty if there is no body, for the caller to

@@ -44,6 +44,17 @@ static const int64_t limits[] = {
 #undef ARGUMENT
 };
 
+static const char *const holds[] = { [HOLD_PAUSE] = "pause",
+	[HOLD_MAINTENANCE] = "maintenance", [HOLD_SILENCE] = "silence",
+	[HOLD_VETO] = "veto" };
+static const char *const seats[] = { [SEAT_AUTO] = "auto",
+	[SEAT_PLAIN] = "plain", [SEAT_MEMBER] = "member" };
+static const char *const classes[] = {
+#define WORD(DICTIONARY, NAME, number, text)	[number] = text,
+	DROVER_DICTIONARY_REQUEST_CLASS(WORD)
+#undef WORD
+};
+
 struct fields_reading {
 	struct fields	*fields;
 	struct entry	*entry;
@@ -223,43 +234,6 @@ read_word(struct fields_reading *reading, const struct field *field,
 }
 
 static enum reply
-read_hold(struct fields_reading *reading, const struct field *field,
-    const json_t *value)
-{
-	static const char *const words[] = { [HOLD_PAUSE] = "pause",
-		[HOLD_MAINTENANCE] = "maintenance",
-		[HOLD_SILENCE] = "silence", [HOLD_VETO] = "veto" };
-
-	return read_word(reading, field, value, words,
-	    ARRAY_SIZE(words), "pause, maintenance, silence or veto");
-}
-
-static enum reply
-read_seat(struct fields_reading *reading, const struct field *field,
-    const json_t *value)
-{
-	static const char *const words[] = { [SEAT_AUTO] = "auto",
-		[SEAT_PLAIN] = "plain", [SEAT_MEMBER] = "member" };
-
-	return read_word(reading, field, value, words,
-	    ARRAY_SIZE(words), "auto, member or plain");
-}
-
-static enum reply
-read_class(struct fields_reading *reading, const struct field *field,
-    const json_t *value)
-{
-	static const char *const words[] = {
-#define WORD(DICTIONARY, NAME, number, text)	[number] = text,
-		DROVER_DICTIONARY_REQUEST_CLASS(WORD)
-#undef WORD
-	};
-
-	return read_word(reading, field, value, words,
-	    ARRAY_SIZE(words), "batch, normal or urgent");
-}
-
-static enum reply
 read_target(struct fields_reading *reading, const struct field *field,
     const json_t *value)
 {
@@ -308,11 +282,14 @@ read_field(struct fields_reading *reading, const struct field *field,
 	case ROLE:
 		return read_role(reading, field, value);
 	case HOLD:
-		return read_hold(reading, field, value);
+		return read_word(reading, field, value, holds,
+		    ARRAY_SIZE(holds), "pause, maintenance, silence or veto");
 	case SEAT:
-		return read_seat(reading, field, value);
+		return read_word(reading, field, value, seats,
+		    ARRAY_SIZE(seats), "auto, member or plain");
 	case CLASS:
-		return read_class(reading, field, value);
+		return read_word(reading, field, value, classes,
+		    ARRAY_SIZE(classes), "batch, normal or urgent");
 	case TARGET:
 		return read_target(reading, field, value);
 	case TARGETS:

@@ -4,7 +4,6 @@
  * Raft log.
  */
 #include <errno.h>
-#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -121,12 +120,9 @@ parse_query(const struct api_request *request, struct history_job *job,
 
 /* A host without droverd has no history but what the nodes have recorded. */
 static bool
-is_host(const struct api_provider *provider, const char *name)
+is_host(const struct api_exchange *exchange, const char *name)
 {
-	const struct cluster_state *model = provider->model == NULL ? NULL :
-	    provider->model(provider->context, NULL, NULL);
-	const struct row_node *node = model == NULL ? NULL :
-	    model_node(model, name);
+	const struct row_node *node = exchange_find_node(exchange, name);
 
 	return node != NULL && node->agentless;
 }
@@ -155,7 +151,7 @@ resource_history(struct api_exchange *exchange)
 		    exchange->match.route->query);
 	} else if (local[0] == '\0' && strcmp(job->node, own) != 0 &&
 	    series_traffic_model(job->object) == NULL &&
-	    !is_host(&api->provider, job->node)) {
+	    !is_host(exchange, job->node)) {
 		if (!pass_to(exchange, job->node, REPLY_NO_LINK,
 		    "local=yes returns what this node has recorded"))
 			exchange_refuse(exchange, REPLY_NO_NODE, job->node);

@@ -14,13 +14,10 @@
 enum reply
 act_check_host(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 {
-	const struct api_provider *provider = &act->exchange->api->provider;
-	const struct cluster_state *model = provider->model(provider->context,
-	    NULL, NULL);
+	const struct cluster_state *model = exchange_model(act->exchange);
 	const char *name = act->entry.targets[0];
 	const char *typed = entry_text(&act->entry, ARGUMENT_ADDRESS);
 	const struct row_node *node;
-	size_t i;
 
 	snprintf(detail, FIELDS_DETAIL_BYTES, "invalid host name \"%.32s\": "
 	    "expected at most %d letters, digits and . _ -, before the address",
@@ -35,8 +32,7 @@ act_check_host(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 		return REPLY_BAD_FIELD;
 	entry_replace_text(&act->entry, ARGUMENT_ADDRESS, act->value);
 	/* The feature level says nothing about nodes that are not members. */
-	for (i = 0; i < model_count(model, ROW_TABLE_NODE); i++) {
-		node = model_at(model, ROW_TABLE_NODE, i);
+	MODEL_EACH(node, model, NODE) {
 		if (node->agentless || strverscmp(node->version, "0.5") >= 0)
 			continue;
 		snprintf(detail, FIELDS_DETAIL_BYTES, "%.64s runs drover "

@@ -10,7 +10,6 @@
 #include <openssl/crypto.h>
 #include <openssl/x509.h>
 
-#include "api/exchange.h"
 #include "api/act.h"
 #include "api/resources.h"
 #include "api/server.h"
@@ -172,9 +171,7 @@ is_up(const struct cluster_state *model, const char *name)
 static enum reply
 predict_reply(const struct join_call *joining)
 {
-	const struct api_provider *provider = &joining->exchange->api->provider;
-	const struct cluster_state *model = provider->model(provider->context,
-	    NULL, NULL);
+	const struct cluster_state *model = exchange_model(joining->exchange);
 	const struct row_invitation *invitation = model == NULL ? NULL :
 	    model_invitation(model, joining->invitation);
 	const struct row_request *before = model == NULL ? NULL :
@@ -186,7 +183,7 @@ predict_reply(const struct join_call *joining)
 	if (invitation == NULL || strcmp(invitation->hash, joining->hash) != 0)
 		return REPLY_BAD_INVITATION;
 	if (invitation->uses == 0 || invitation->expires_ms <=
-	    provider->time_ms(provider->context))
+	    exchange_time_ms(joining->exchange))
 		return REPLY_SPENT_INVITATION;
 	return is_up(model, joining->name) ? REPLY_EXISTS : REPLY_OK;
 }
@@ -241,11 +238,8 @@ propose(struct join_call *joining)
 static const struct row_node *
 joined_node(const struct join_call *joining, const struct rules_result *result)
 {
-	const struct api_provider *provider = &joining->exchange->api->provider;
-	const struct cluster_state *model = provider->model(provider->context,
-	    NULL, NULL);
-	const struct row_node *node = model == NULL ? NULL :
-	    model_node(model, joining->name);
+	const struct row_node *node = exchange_find_node(joining->exchange,
+	    joining->name);
 
 	return reply_is_done(result->reply) && node != NULL &&
 	    node->number == result->index ? node : NULL;

@@ -36,14 +36,4 @@ bool	pass_must_identify(const struct api_exchange *exchange);
 /* Ask a member to identify the caller, then continue with serve_caller(). */
 void	pass_credentials(struct api_exchange *exchange);
 
-/*
- * relay.c: relays another node's response.  To provide read-your-writes
- * consistency, the response to an action waits up to a second until it is
- * applied locally.
- */
-
-/* Relay the response.  The caller keeps ownership of "answer". */
-void	relay(struct api_exchange *exchange,
-	    const struct passed_answer *answer);
-
 #endif

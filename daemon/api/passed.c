@@ -160,18 +160,6 @@ parse_caller(const json_t *head, struct peer *caller)
 }
 
 static int
-parse_method(const json_t *head, enum request_method *method)
-{
-	const char *name = json_get_string(head, "method");
-
-	for (*method = REQUEST_GET; name != NULL &&
-	    *method <= REQUEST_DELETE; (*method)++)
-		if (strcmp(name, request_method_name(*method)) == 0)
-			return 0;
-	return -EPROTO;
-}
-
-static int
 copy_body(struct api_request *request, const void *body, size_t body_bytes)
 {
 	if (body_bytes == 0)
@@ -205,7 +193,7 @@ passed_request_decode(const void *bytes, size_t length,
 	if (json_is_string(target) &&
 	    request_set_target(request, json_string_value(target),
 	    json_string_length(target), &why) == 0 &&
-	    parse_method(head, &request->method) == 0 &&
+	    request_set_method(request, json_get_text(head, "method")) == 0 &&
 	    parse_line(head, "id", id, PASSED_ID_BYTES) == 0 &&
 	    parse_line(head, "token", request->token,
 	    sizeof(request->token)) == 0 &&

@@ -57,16 +57,11 @@ name_origin(struct peer *peer, const char *node)
 static bool
 is_at_home(const struct api_exchange *exchange)
 {
-	const struct api_provider *provider = &exchange->api->provider;
-	const struct cluster_state *model = NULL;
-	const struct row_node *row;
-	const char *detail;
-	enum reply why;
+	const struct row_node *row = exchange_find_node(exchange,
+	    exchange->peer.home);
 
-	if (provider->model != NULL && rights_believe(exchange))
-		model = provider->model(provider->context, &why, &detail);
-	row = model == NULL ? NULL : model_node(model, exchange->peer.home);
-	return row != NULL && row->member == MEMBER_PLAIN;
+	return rights_believe(exchange) && row != NULL &&
+	    row->member == MEMBER_PLAIN;
 }
 
 static void

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/exchange.h"
 #include "api/resources.h"
 #include "api/server.h"
 

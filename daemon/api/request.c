@@ -135,9 +135,8 @@ parse_headers(struct api_request *request, const struct http_request *http,
 	    parse_authorization(request, own.authorization, refusal);
 }
 
-static int
-parse_method(struct api_request *request, const char *name,
-    struct request_refusal *refusal)
+int
+request_set_method(struct api_request *request, const char *name)
 {
 	enum request_method method;
 
@@ -146,8 +145,7 @@ parse_method(struct api_request *request, const char *name,
 			request->method = method;
 			return 0;
 		}
-	return refuse(refusal, REPLY_BAD_HTTP,
-	    "the method must be GET, HEAD, POST, PUT or DELETE");
+	return -EINVAL;
 }
 
 /* Accept RFC 3986 pchar and slashes.  The first "?" starts the query. */
@@ -219,8 +217,10 @@ request_read(struct api_request *request, const char *head, size_t length,
 		return request_refuse(refusal, &wrong);
 	if (http.framing.old)
 		return refuse(refusal, REPLY_HTTP_VERSION, "use HTTP/1.1");
-	if (parse_method(request, http.method, refusal) != 0 ||
-	    parse_headers(request, &http, refusal) != 0)
+	if (request_set_method(request, http.method) != 0)
+		return refuse(refusal, REPLY_BAD_HTTP,
+		    "the method must be GET, HEAD, POST, PUT or DELETE");
+	if (parse_headers(request, &http, refusal) != 0)
 		return -1;
 	if (request_set_target(request, http.target, strlen(http.target),
 	    &why) != 0)

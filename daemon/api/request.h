@@ -59,6 +59,8 @@ int	request_read(struct api_request *request, const char *head,
 int	request_set_target(struct api_request *request, const char *target,
 	    size_t length, const char **why);
 
+/* Set the method from its name.  Returns 0 or -EINVAL. */
+int	request_set_method(struct api_request *request, const char *name);
 const char *request_method_name(enum request_method method);
 
 #endif

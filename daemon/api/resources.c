@@ -1,7 +1,6 @@
 /* Resources that show the node's state.  Events are in events.c. */
 #include <errno.h>
 #include <limits.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

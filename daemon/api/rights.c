@@ -129,7 +129,6 @@ enum reply
 rights_identify(struct api_exchange *exchange,
     const struct cluster_state *model)
 {
-	const struct api_provider *provider = &exchange->api->provider;
 	bool believed = rights_believe(exchange);
 
 	/* A node without the shared state has links only to members. */
@@ -138,8 +137,7 @@ rights_identify(struct api_exchange *exchange,
 	if (!believed)
 		exchange->peer.home[0] = '\0';
 	if (exchange->request.token[0] != '\0')
-		return caller_of_token(model,
-		    provider->time_ms(provider->context),
+		return caller_of_token(model, exchange_time_ms(exchange),
 		    exchange->request.token, &exchange->peer);
 	if (!believed)
 		keep_at_home(&exchange->peer, model, exchange->node);
@@ -264,15 +262,12 @@ enum reply
 rights_of_act(const struct api_exchange *exchange, struct entry *entry,
     char detail[FIELDS_DETAIL_BYTES])
 {
-	const struct api_provider *provider = &exchange->api->provider;
 	const struct peer *peer = &exchange->peer;
 	const struct cluster_state *model;
-	enum reply why;
-	const char *line;
 
 	if (peer->role >= exchange->match.route->role)
 		return REPLY_OK;
-	model = provider->model(provider->context, &why, &line);
+	model = exchange_model(exchange);
 	if (model == NULL || !may_at_home(exchange) ||
 	    !is_on(model, entry, peer->home))
 		return refuse(exchange, detail);

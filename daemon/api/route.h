@@ -6,8 +6,15 @@
 #include <stdint.h>
 
 #include "api/request.h"
-#include "api/scope.h"
 #include "rules/reply.h"
+
+/* Which node serves a request; see tables/resources.def. */
+enum api_scope {
+	API_SCOPE_NODE, /* the receiving node; only for its own clients */
+	API_SCOPE_ANY, /* the receiving node; also for forwarded requests */
+	API_SCOPE_MEMBER,	/* any node with the shared state */
+	API_SCOPE_LEADER
+};
 
 #define ROUTE_NAME_BYTES	256
 #define ROUTE_ALLOW_BYTES	64

@@ -2,18 +2,6 @@
 #include "api/rights.h"
 #include "api/server.h"
 
-static const struct cluster_state *
-model_of(const struct api_exchange *exchange, enum reply *why,
-    const char **detail)
-{
-	const struct api_provider *provider = &exchange->api->provider;
-
-	*why = REPLY_STARTING;
-	*detail = "";
-	return provider->model == NULL ? NULL :
-	    provider->model(provider->context, why, detail);
-}
-
 /* Identify a local user.  An account overrides the group's default role. */
 static void
 identify_local(struct api_exchange *exchange, const struct cluster_state *model)
@@ -35,13 +23,14 @@ identify(struct api_exchange *exchange, const char **detail)
 {
 	const struct api_provider *provider = &exchange->api->provider;
 	const char *token = exchange->request.token;
-	const struct cluster_state *model;
-	enum reply why;
+	const struct cluster_state *model = NULL;
+	enum reply why = REPLY_STARTING;
 
 	*detail = "";
 	if (exchange->match.route->role == ROLE_NONE && token[0] == '\0')
 		return REPLY_OK;
-	model = model_of(exchange, &why, detail);
+	if (provider->model != NULL)
+		model = provider->model(provider->context, &why, detail);
 	if (exchange->performed != NULL) {
 		*detail = "";
 		return rights_identify(exchange, model);
@@ -53,7 +42,7 @@ identify(struct api_exchange *exchange, const char **detail)
 	}
 	if (model == NULL)
 		return token[0] == '\0' ? REPLY_NO_CREDENTIALS : why;
-	return caller_of_token(model, provider->time_ms(provider->context),
+	return caller_of_token(model, exchange_time_ms(exchange),
 	    token, &exchange->peer);
 }
 

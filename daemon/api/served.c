@@ -8,12 +8,6 @@
 #include "lib/util.h"
 #include "schedule/model_name.h"
 
-static bool
-is_same(const char *one, const char *other)
-{
-	return strcmp(one, other) == 0;
-}
-
 /*
  * Append the list of queued requests.  Only those of the local router are
  * known, because routers do not report them to other nodes.
@@ -29,7 +23,7 @@ add_waiting(struct api_exchange *exchange, const char *node,
 	json_writer_text(rows, "],\"waiting\":[");
 	if (node[0] == '\0' || strcmp(node, own) == 0)
 		count = view_rows_where(&exchange->api->view, "request",
-		    "state", "waiting", is_same, rows);
+		    "state", "waiting", NULL, rows);
 	json_writer_text(rows, "]");
 	return count;
 }
@@ -109,7 +103,7 @@ answer_id(struct api_exchange *exchange, const char *member, const char *table)
 
 	if (!resource_have_view(exchange))
 		return true;
-	found = add_named(exchange, &rows, member, table, "id", is_same);
+	found = add_named(exchange, &rows, member, table, "id", NULL);
 	if (found == 0) {
 		json_writer_free(&rows);
 		return false;

@@ -1,6 +1,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -10,6 +11,9 @@
 
 #include "api/server.h"
 #include "lib/str.h"
+#include "tls/certificate.h"
+#include "tls/context.h"
+#include "tls/listener.h"
 
 #define BACKLOG			1024
 /* File descriptors reserved for the rest of the process. */
@@ -31,21 +35,16 @@ const struct api_limits api_limits_usual = {
 	.output_bytes = API_OUTPUT_BYTES,
 };
 
-static void
-api_free(struct api *api)
+void
+api_handle_closed(struct api *api)
 {
+	if (--api->handles > 0)
+		return;
 	sessions_free(api);
 	view_close(&api->view);
 	SSL_CTX_free(api->tls);
 	free(api->origins);
 	free(api);
-}
-
-void
-api_handle_closed(struct api *api)
-{
-	if (--api->handles == 0)
-		api_free(api);
 }
 
 static void
@@ -253,4 +252,55 @@ api_stop(struct api *api)
 	for (http = api->http.connections; http != NULL; http = http->next)
 		connection_close((struct api_connection *)http);
 	close_handles(api);
+}
+
+/* The TLS listener of the management API. */
+
+void
+api_deafen(struct api *api)
+{
+	listener_end(&api->remote);
+}
+
+int
+api_listen(struct api *api, const struct api_remote *remote,
+    char detail[TLS_DETAIL_BYTES])
+{
+	int error = api_certificate(api, remote, detail);
+
+	if (error != 0)
+		return error;
+	error = listener_move(&api->remote, api->loop, remote->listen,
+	    on_connection, api);
+	if (error != 0)
+		snprintf(detail, TLS_DETAIL_BYTES, "api.listen: %.100s: %s",
+		    remote->listen, strerror(-error));
+	return error;
+}
+
+/* Existing connections keep the certificate that they were established with. */
+int
+api_certificate(struct api *api, const struct api_remote *remote,
+    char detail[TLS_DETAIL_BYTES])
+{
+	char certificate[CERTIFICATE_PATH_BYTES];
+	char key[CERTIFICATE_PATH_BYTES];
+	SSL_CTX *context;
+	int error = 0;
+
+	if (remote->certificate[0] == '\0') {
+		error = certificate_own(remote->directory, remote->names,
+		    certificate, key, detail);
+	} else {
+		str_copy(certificate, sizeof(certificate), remote->certificate);
+		str_copy(key, sizeof(key), remote->key);
+	}
+	if (error != 0)
+		return error;
+	context = tls_context(certificate, key, detail);
+	if (context == NULL)
+		return -EINVAL;
+	SSL_CTX_free(api->tls);
+	api->tls = context;
+	return 0;
 }

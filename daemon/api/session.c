@@ -5,7 +5,6 @@
 
 #include <openssl/crypto.h>
 
-#include "api/exchange.h"
 #include "api/resources.h"
 #include "api/server.h"
 #include "lib/json_get.h"

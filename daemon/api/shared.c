@@ -33,8 +33,7 @@ add_age(const struct api_exchange *exchange, json_t *body)
 	    provider->age_ms(provider->context);
 
 	/* A node without the shared state serves data from the segment. */
-	if (provider->model == NULL ||
-	    provider->model(provider->context, NULL, NULL) == NULL)
+	if (exchange_model(exchange) == NULL)
 		return;
 	json_object_set_new(body, "age_ms", age_ms < 0 ? json_null() :
 	    json_integer((json_int_t)age_ms));
@@ -68,14 +67,22 @@ answer_table(struct api_exchange *exchange, const char *member,
 	answer(exchange, json_object(), &text);
 }
 
+static bool
+query_is_yes(const struct api_exchange *exchange, const char *name)
+{
+	char value[8];
+
+	return route_query(&exchange->request, name, value,
+	    sizeof(value)) == 0 && strcmp(value, "yes") == 0;
+}
+
 /* Hide expired holds, which remain until the next hold is placed. */
 static bool
 holds(const struct api_exchange *exchange, const void *row)
 {
-	const struct api_provider *provider = &exchange->api->provider;
 	const struct row_hold *hold = row;
 
-	return hold->until_ms > provider->time_ms(provider->context);
+	return hold->until_ms > exchange_time_ms(exchange);
 }
 
 void
@@ -105,11 +112,8 @@ static bool
 is_wanted(const struct api_exchange *exchange, const void *row)
 {
 	const struct row_fault *fault = row;
-	char closed[8];
 
-	return fault_is_live(fault->state) ||
-	    (route_query(&exchange->request, "closed", closed,
-	    sizeof(closed)) == 0 && strcmp(closed, "yes") == 0);
+	return fault_is_live(fault->state) || query_is_yes(exchange, "closed");
 }
 
 /* The local fault can be shown even on a node without the shared state. */
@@ -117,11 +121,10 @@ static void
 answer_with_local_fault(struct api_exchange *exchange,
     bool (*fits)(const struct api_exchange *exchange, const void *row))
 {
-	const struct api_provider *provider = &exchange->api->provider;
 	struct json_writer text = { 0 };
 
-	shared_add_table(exchange, &text, provider->model(provider->context,
-	    NULL, NULL), "faults", ROW_TABLE_FAULT, fits);
+	shared_add_table(exchange, &text, exchange_model(exchange), "faults",
+	    ROW_TABLE_FAULT, fits);
 	answer(exchange, json_pack("{s:n}", "age_ms"), &text);
 }
 
@@ -174,11 +177,9 @@ static bool
 is_pending(const struct api_exchange *exchange, const void *row)
 {
 	const struct row_prediction *prediction = row;
-	char settled[8];
 
 	return prediction->outcome == OUTCOME_OPEN ||
-	    (route_query(&exchange->request, "settled", settled,
-	    sizeof(settled)) == 0 && strcmp(settled, "yes") == 0);
+	    query_is_yes(exchange, "settled");
 }
 
 void
@@ -198,11 +199,9 @@ static bool
 is_going_on(const struct api_exchange *exchange, const void *row)
 {
 	const struct row_plan *plan = row;
-	char ended[8];
 
 	return plan_is_live(plan->state) || plan->kept != 0 ||
-	    (route_query(&exchange->request, "ended", ended,
-	    sizeof(ended)) == 0 && strcmp(ended, "yes") == 0);
+	    query_is_yes(exchange, "ended");
 }
 
 void
@@ -307,12 +306,9 @@ resource_simulate(struct api_exchange *exchange)
 
 /* Return true if the plan ("412"), or a plan for the fault ("f398"), exists. */
 static bool
-is_known(const struct api_provider *provider, const char *name)
+is_known(const struct api_exchange *exchange, const char *name)
 {
-	enum reply why;
-	const char *detail;
-	const struct cluster_state *model = provider->model == NULL ? NULL :
-	    provider->model(provider->context, &why, &detail);
+	const struct cluster_state *model = exchange_model(exchange);
 	int64_t number = strtoll(name + (name[0] == 'f'), NULL, 10);
 
 	return model != NULL && number > 0 && (name[0] == 'f' ?
@@ -329,7 +325,7 @@ resource_plan_why(struct api_exchange *exchange)
 	    provider->why(provider->context, exchange->match.name, &body);
 
 	answer_provided(exchange, reply, body, reply == REPLY_NO_PLAN &&
-	    is_known(provider, exchange->match.name) ? "not on this leader; "
+	    is_known(exchange, exchange->match.name) ? "not on this leader; "
 	    "only the leader that made the decision keeps its inputs" :
 	    exchange->match.name);
 }
@@ -446,11 +442,10 @@ resource_aliases(struct api_exchange *exchange)
 static bool
 is_open(const struct api_exchange *exchange, const void *row)
 {
-	const struct api_provider *provider = &exchange->api->provider;
 	const struct row_invitation *invitation = row;
 
 	return invitation->uses > 0 && invitation->expires_ms >
-	    provider->time_ms(provider->context);
+	    exchange_time_ms(exchange);
 }
 
 void
@@ -516,7 +511,6 @@ read_audit_query(struct api_exchange *exchange,
 {
 	const struct api_request *request = &exchange->request;
 	unsigned long long before, after, limit;
-	char people[8];
 	int by_actor = route_query(request, "actor", actor, ROUTE_NAME_BYTES);
 	int by_object = route_query(request, "object", object,
 	    ROUTE_NAME_BYTES);
@@ -535,8 +529,7 @@ read_audit_query(struct api_exchange *exchange,
 	}
 	*query = (struct state_audit_query){ .before = (int64_t)before,
 		.after = (int64_t)after, .limit = limit,
-		.people = route_query(request, "people", people,
-		    sizeof(people)) == 0 && strcmp(people, "yes") == 0,
+		.people = query_is_yes(exchange, "people"),
 		.actor = by_actor == 0 ? actor : NULL,
 		.object = by_object == 0 ? object : NULL };
 	return true;

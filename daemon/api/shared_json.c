@@ -160,10 +160,8 @@ add_accuracy(struct json_writer *text, const struct row_accuracy *row)
 static int64_t
 wall_of(const struct api_exchange *exchange, int64_t cluster_ms)
 {
-	const struct api_provider *provider = &exchange->api->provider;
-
 	return clock_ms(CLOCK_REALTIME) + cluster_ms -
-	    provider->time_ms(provider->context);
+	    exchange_time_ms(exchange);
 }
 
 static void

@@ -90,15 +90,10 @@ ask_member(struct api_exchange *exchange)
 void
 resource_version(struct api_exchange *exchange)
 {
-	const struct api_provider *provider = &exchange->api->provider;
 	struct peer *peer = &exchange->peer;
-	const struct cluster_state *model = NULL;
-	enum reply why;
-	const char *detail;
+	const struct cluster_state *model = exchange_model(exchange);
 
 	peer_name(peer);
-	if (provider->model != NULL)
-		model = provider->model(provider->context, &why, &detail);
 	if (model != NULL)
 		caller_of_group(model, peer);
 	if (peer->via == VIA_LOCAL && peer->role > ROLE_NONE &&

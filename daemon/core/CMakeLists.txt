@@ -1,6 +1,6 @@
 # Everything but main() is a library, so that the tests can use it.
 add_library(drover-core-parts STATIC
-	publish/dropped_rows.c publish/events.c publish/feed.c publish/hello.c
+	publish/events.c publish/feed.c
 	publish/merge.c publish/peers.c publish/pipe_link.c publish/publish.c
 	publish/report.c publish/report_stream.c publish/schema_compat.c
 	publish/gaps.c publish/summary.c publish/table_image.c
@@ -10,16 +10,16 @@ add_library(drover-core-parts STATIC
 	sample/container_watch.c
 	sample/interrupted.c sample/log_reader.c sample/processes.c
 	sample/reclaimable.c sample/router_progress.c sample/router_reader.c
-	sample/router_rows.c sample/rows.c sample/scrub.c sample/scrubber.c
+	sample/router_rows.c sample/rows.c sample/scrub.c
 	sample/traffic.c sample/waiting.c
 
-	state/leader_tasks.c state/reload.c state/reload_make.c
+	state/leader_tasks.c state/reload.c
 	state/reload_text.c state/replicas.c state/shared.c
-	state/shared_forget.c state/shared_machine.c state/shared_marks.c
+	state/shared_machine.c state/shared_marks.c
 	state/shared_open.c state/shared_own.c state/shared_rows.c
 
 	serving/copies.c serving/names.c serving/service.c serving/serving.c
-	serving/share.c serving/shares.c serving/survey.c serving/wanted.c
+	serving/shares.c serving/survey.c
 
 	faults/anomalies.c faults/faults.c
 	faults/faults_detect.c faults/faults_failing.c
@@ -31,7 +31,7 @@ add_library(drover-core-parts STATIC
 	heal/mismatch.c heal/stored.c
 	heal/availability.c heal/client_view.c heal/effector_link.c
 	heal/evidence.c heal/fault_rows.c heal/healer.c heal/healer_ask.c
-	heal/healer_facts.c heal/healer_inputs.c heal/healer_offers.c
+	heal/healer_facts.c heal/healer_offers.c
 	heal/healer_steps.c heal/hook_env.c heal/impact.c heal/pager.c
 	heal/plan_preview.c heal/plan_rows.c heal/planner_inputs.c
 	heal/policies.c heal/repair.c heal/step_route.c heal/verify.c
@@ -43,15 +43,15 @@ add_library(drover-core-parts STATIC
 
 	cluster/address.c cluster/authority.c cluster/baseline_sync.c
 	cluster/certificate.c cluster/cluster.c cluster/epoch.c
-	cluster/external_address.c cluster/forward.c cluster/fragment.c
-	cluster/join.c cluster/leader.c cluster/liveness.c cluster/members.c
-	cluster/quorum_fault.c cluster/repair_audit.c cluster/report.c
+	cluster/forward.c
+	cluster/leader.c cluster/liveness.c cluster/members.c
+	cluster/repair_audit.c cluster/report.c
 	cluster/roles.c cluster/rosters.c cluster/steps.c cluster/tasks.c
 	cluster/usage_sync.c cluster/view.c
 
 	checks.c energy.c model_stores.c
 	audit.c core.c drain_next.c endpoint.c healing.c hosts.c own.c provider.c
-	provider_cluster.c provider_config.c provider_log.c provider_plans.c
+	provider_cluster.c provider_config.c provider_plans.c
 	provider_simulate.c show.c sleep.c tick.c)
 target_link_libraries(drover-core-parts PUBLIC
 	drover-static drover-plan drover-effector-message drover-api

@@ -135,8 +135,7 @@ audit_flush(struct core *core)
 static bool
 is_kind_supported(struct core *core, enum entry_kind kind)
 {
-	const struct cluster_state *shared = shared_model(&core->shared, NULL,
-	    NULL);
+	const struct cluster_state *shared = shared_current(&core->shared);
 
 	return kind == ENTRY_CONFIG_RELOAD || (shared != NULL &&
 	    model_meta(shared)->feature_level >= kind_find(kind)->since);

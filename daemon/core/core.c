@@ -191,7 +191,8 @@ configuration_settled(void *context)
 static void
 configuration_undone(void *context)
 {
-	reload_was_undone(context);
+	audit_add(context, ENTRY_CONFIG_RELOAD, NULL,
+	    "the change was not confirmed in time and was rolled back");
 }
 
 static const struct cluster_state *
@@ -199,7 +200,7 @@ settings_model(void *context)
 {
 	const struct core *core = context;
 
-	return shared_model(&core->shared, NULL, NULL);
+	return shared_current(&core->shared);
 }
 
 static void
@@ -453,8 +454,7 @@ prepare_shared(struct core *core)
 	log_reader_start(&core->logs, &core->loop,
 	    core->options.runtime_directory);
 	error = shared_start(&core->shared, &options);
-	core->shared.shown = publisher_table(&core->publisher,
-	    DROVER_TABLE_FAULT);
+	core->shared.shown = PUBLISHED(core, FAULT);
 	if (error != 0)
 		log_warnx("cannot initialize the shared state: %s",
 		    strerror(-error));
@@ -489,32 +489,12 @@ handle_recorder_status(void *context, enum recorder_answer_kind kind, int error,
 }
 
 static void
-start_timers(struct core *core)
-{
-	uv_timer_init(&core->loop, &core->sampler);
-	uv_timer_init(&core->loop, &core->heart);
-	core->sampler.data = core->heart.data = core;
-	uv_timer_start(&core->sampler, sampler_fired,
-	    core->config->collect.interval_ms,
-	    core->config->collect.interval_ms);
-	uv_timer_start(&core->heart, heart_fired, HEARTBEAT_MS, HEARTBEAT_MS);
-}
-
-static void
 start_signal(struct core *core, uv_signal_t *handle, uv_signal_cb called,
     int number)
 {
 	uv_signal_init(&core->loop, handle);
 	handle->data = core;
 	uv_signal_start(handle, called, number);
-}
-
-static void
-start_signals(struct core *core)
-{
-	start_signal(core, &core->terminate, stop_requested, SIGTERM);
-	start_signal(core, &core->interrupt, stop_requested, SIGINT);
-	start_signal(core, &core->hangup, reload_requested, SIGHUP);
 }
 
 /* Complete a pending join before any state is opened. */
@@ -549,8 +529,16 @@ start_core(struct core *core, struct reload_text *text)
 		error = open_segments(core);
 	if (error != 0)
 		return error;
-	start_signals(core);
-	start_timers(core);
+	start_signal(core, &core->terminate, stop_requested, SIGTERM);
+	start_signal(core, &core->interrupt, stop_requested, SIGINT);
+	start_signal(core, &core->hangup, reload_requested, SIGHUP);
+	uv_timer_init(&core->loop, &core->sampler);
+	uv_timer_init(&core->loop, &core->heart);
+	core->sampler.data = core->heart.data = core;
+	uv_timer_start(&core->sampler, sampler_fired,
+	    core->config->collect.interval_ms,
+	    core->config->collect.interval_ms);
+	uv_timer_start(&core->heart, heart_fired, HEARTBEAT_MS, HEARTBEAT_MS);
 	feed_start(&core->feed, &core->loop,
 	    core->options.runtime_directory, handle_recorder_status, core);
 	error = backends_start(&core->backends, &core->loop, core->config);

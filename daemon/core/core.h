@@ -167,6 +167,10 @@ struct core {
 	bool				 drain_next;
 };
 
+/* The published rows of all nodes in one table. */
+#define PUBLISHED(core, NAME)						\
+	publisher_table(&(core)->publisher, DROVER_TABLE_##NAME)
+
 /*
  * Run the core, taking ownership of config and of the text that it was parsed
  * from.  Returns the exit status.

@@ -9,10 +9,8 @@
 
 #include "core/core.h"
 #include "core/serving/serving.h"
-#include "core/state/shared.h"
 #include "process/log.h"
 #include "rules/drains.h"
-#include "rules/kind.h"
 
 /* Zones to try per check.  Each attempt examines all models. */
 #define TRIES_MAX	8
@@ -78,8 +76,7 @@ try_zone(struct core *core, const struct cluster_state *model,
 void
 drain_next_poll(struct core *core)
 {
-	const struct cluster_state *model = shared_model(&core->shared, NULL,
-	    NULL);
+	const struct cluster_state *model = shared_current(&core->shared);
 	const struct row_node *first = NULL;
 	int tries = 0;
 

@@ -7,11 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "config/backend_kind.h"
 #include "core/core.h"
-#include "core/heal/step_route.h"
 #include "core/notify/notify.h"
-#include "core/sample/router_reader.h"
 
 static int64_t
 now_ms(const struct core *core)
@@ -110,8 +107,7 @@ static bool
 has_diverged(void *context, const char *node)
 {
 	struct core *core = context;
-	const struct table_image *image = publisher_table(&core->publisher,
-	    DROVER_TABLE_MEMBER);
+	const struct table_image *image = PUBLISHED(core, MEMBER);
 	const struct drover_member_row *row;
 	size_t others = 0, differ = 0;
 	bool differs = false;
@@ -152,14 +148,13 @@ start_faults(struct core *core)
 		.soon = core_poll_soon, .diverged = has_diverged,
 		.unavailable = get_availability_findings,
 		.placed = get_placement_findings, .disproves = is_disproved,
-		.shown = publisher_table(&core->publisher, DROVER_TABLE_FAULT),
+		.shown = PUBLISHED(core, FAULT),
 		.context = core };
-	struct publisher *publisher = &core->publisher;
 
 	core->placer = placer_new(&(struct placer_tables){
-	    .devices = publisher_table(publisher, DROVER_TABLE_DEVICE),
-	    .routes = publisher_table(publisher, DROVER_TABLE_ROUTE),
-	    .queues = publisher_table(publisher, DROVER_TABLE_QUEUE) });
+	    .devices = PUBLISHED(core, DEVICE),
+	    .routes = PUBLISHED(core, ROUTE),
+	    .queues = PUBLISHED(core, QUEUE) });
 	core->watch = reconcile_new(core->name, &calls);
 	core->faults = faults_new(core->name);
 	if (core->faults == NULL)
@@ -214,20 +209,17 @@ pass_step(void *context, const char *node, const void *bytes, size_t length)
 static void
 start_healer(struct core *core)
 {
-	struct publisher *publisher = &core->publisher;
 	struct healer *healer = &core->healer;
 
 	healer->shared = &core->shared;
 	healer->watch = core->watch;
 	healer->rows = (struct serving){
-		.nodes = publisher_table(publisher, DROVER_TABLE_NODE),
-		.backends = publisher_table(publisher,
-		    DROVER_TABLE_BACKEND),
-		.models = publisher_table(publisher, DROVER_TABLE_MODEL),
-		.routes = publisher_table(publisher, DROVER_TABLE_ROUTE) };
-	core->availability.transfers = publisher_table(publisher,
-	    DROVER_TABLE_TRANSFER);
-	healer->queues = publisher_table(publisher, DROVER_TABLE_QUEUE);
+		.nodes = PUBLISHED(core, NODE),
+		.backends = PUBLISHED(core, BACKEND),
+		.models = PUBLISHED(core, MODEL),
+		.routes = PUBLISHED(core, ROUTE) };
+	core->availability.transfers = PUBLISHED(core, TRANSFER);
+	healer->queues = PUBLISHED(core, QUEUE);
 	healer->config = core->config;
 	healer->node = core->name;
 	healer->calls = (struct healer_calls){ .look_soon = core_poll_soon,
@@ -239,12 +231,9 @@ start_healer(struct core *core)
 	snprintf(healer->store, sizeof(healer->store), "%.1000s",
 	    core->config->collect.model_store);
 	core->tuner = tuner_new(healer, &(struct tuner_tables){
-	    .routes = publisher_table(publisher, DROVER_TABLE_ROUTE),
-	    .queues = publisher_table(publisher, DROVER_TABLE_QUEUE),
-	    .faults = publisher_table(publisher, DROVER_TABLE_FAULT),
-	    .plans = publisher_table(publisher, DROVER_TABLE_PLAN),
-	    .holds = publisher_table(publisher, DROVER_TABLE_HOLD) },
-	    &core->sink);
+	    .routes = PUBLISHED(core, ROUTE), .queues = PUBLISHED(core, QUEUE),
+	    .faults = PUBLISHED(core, FAULT), .plans = PUBLISHED(core, PLAN),
+	    .holds = PUBLISHED(core, HOLD) }, &core->sink);
 	healer_start(healer, &core->loop);
 }
 
@@ -300,13 +289,12 @@ collect_findings(struct core *core)
 static void
 want_copies(struct core *core)
 {
-	struct publisher *publisher = &core->publisher;
 	const struct copies_tables tables = {
-		.nodes = publisher_table(publisher, DROVER_TABLE_NODE),
-		.backends = publisher_table(publisher, DROVER_TABLE_BACKEND),
-		.models = publisher_table(publisher, DROVER_TABLE_MODEL),
-		.routes = publisher_table(publisher, DROVER_TABLE_ROUTE),
-		.queues = publisher_table(publisher, DROVER_TABLE_QUEUE),
+		.nodes = PUBLISHED(core, NODE),
+		.backends = PUBLISHED(core, BACKEND),
+		.models = PUBLISHED(core, MODEL),
+		.routes = PUBLISHED(core, ROUTE),
+		.queues = PUBLISHED(core, QUEUE),
 		.config = core->config, .node = core->name };
 
 	if (now_ms(core) - core->copies_ms < copies_poll_ms(core->config))
@@ -355,8 +343,7 @@ healing_sample(struct core *core)
 	struct backends *backends = &core->backends;
 	struct faults_input seen = { core->gpus.gpus, core->gpus.count,
 		backends->statuses, backends->shown };
-	const struct cluster_state *model = shared_model(&core->shared, NULL,
-	    NULL);
+	const struct cluster_state *model = shared_current(&core->shared);
 
 	if (core->faults == NULL)
 		return;
@@ -365,8 +352,7 @@ healing_sample(struct core *core)
 		faults_set_level(core->faults,
 		    model_meta(model)->feature_level);
 	want_copies(core);
-	faults_read_round_trips(core->faults, publisher_table(&core->publisher,
-	    DROVER_TABLE_MEMBER));
+	faults_read_round_trips(core->faults, PUBLISHED(core, MEMBER));
 	model_stores_sample(core);
 	faults_sample(core->faults, &core->sample, &seen);
 	checks_poll(core);

@@ -67,8 +67,7 @@ void
 hosts_sample(struct core *core)
 {
 	const struct backends_requests requests = { .router = &core->router,
-		.queues = publisher_table(&core->publisher,
-		    DROVER_TABLE_QUEUE) };
+		.queues = PUBLISHED(core, QUEUE) };
 	const struct row_node *row;
 	size_t at = 0, count = 0;
 	uint64_t digest = 0;

@@ -5,16 +5,6 @@
 #include "process/log.h"
 #include "process/memory.h"
 
-static void
-log_errors(struct config_errors *errors)
-{
-	size_t i;
-
-	for (i = 0; i < errors->count; i++)
-		log_warnx("%s", errors->errors[i].text);
-	config_errors_free(errors);
-}
-
 int
 main(int argc, char **argv)
 {
@@ -34,7 +24,9 @@ main(int argc, char **argv)
 		    "[-f CONFIGURATION]");
 	if (reload_load(options.configuration, options.state_directory,
 	    &text, &config, &errors) != 0) {
-		log_errors(&errors);
+		for (size_t i = 0; i < errors.count; i++)
+			log_warnx("%s", errors.errors[i].text);
+		config_errors_free(&errors);
 		return CHILD_EXIT_CONFIGURATION;
 	}
 	log_level_set((enum log_level)config->log.level);

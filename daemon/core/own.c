@@ -5,7 +5,6 @@
 
 #include "core/core.h"
 #include "core/heal/policies.h"
-#include "core/sample/router_reader.h"
 #include "core/sample/rows.h"
 #include "core/serving/service.h"
 #include "core/state/shared_rows.h"
@@ -27,8 +26,7 @@ max_severity(enum drover_severity one, enum drover_severity other)
 static enum drover_severity
 worst_severity(struct core *core)
 {
-	const struct table_image *holds = publisher_table(&core->publisher,
-	    DROVER_TABLE_HOLD);
+	const struct table_image *holds = PUBLISHED(core, HOLD);
 	enum drover_severity worst = shared_severity(&core->shared);
 
 	if (worst < DROVER_SEVERITY_CRITICAL &&
@@ -218,15 +216,6 @@ own_add_models(struct core *core, const struct backend_status *status,
 	return error;
 }
 
-static bool
-was_up(struct table_image *backends, const char *name)
-{
-	const struct drover_backend_row *row;
-
-	row = table_image_row(backends, name);
-	return row != NULL && row->state == DROVER_BACKEND_STATE_UP;
-}
-
 /*
  * If a multi-node server is not up, replace the connection error with the
  * status of its group.
@@ -251,6 +240,7 @@ set_backend_rows(struct core *core)
 {
 	struct table_image *backends, *models;
 	struct drover_backend_row row;
+	const struct drover_backend_row *before;
 	const struct backend_status *status;
 	bool steady;
 	size_t i;
@@ -262,8 +252,9 @@ set_backend_rows(struct core *core)
 	table_image_begin(models);
 	for (i = 0, error = 0; error == 0 && i < core->backends.shown; i++) {
 		status = &core->backends.statuses[i];
+		before = table_image_row(backends, status->name);
 		steady = status->state == DROVER_BACKEND_STATE_UP &&
-		    was_up(backends, status->name);
+		    before != NULL && before->state == DROVER_BACKEND_STATE_UP;
 		row_of_backend(&row, status, core->name);
 		row.repair = repair_get_method(core->config, status->name);
 		if (status->contained && row.message[0] == '\0' &&
@@ -308,8 +299,7 @@ static void
 fill_route_wanted(struct core *core)
 {
 	struct table_image *routes = &core->own[DROVER_TABLE_ROUTE];
-	const struct cluster_state *state = shared_model(&core->shared, NULL,
-	    NULL);
+	const struct cluster_state *state = shared_current(&core->shared);
 	const struct row_placement *placement;
 	struct drover_route_row *row;
 

@@ -3,14 +3,11 @@
 #include <string.h>
 
 #include "core/core.h"
-#include "core/heal/healer.h"
 #include "core/heal/impact.h"
 #include "core/notify/notify.h"
 #include "core/provider.h"
 #include "core/serving/serving.h"
-#include "core/state/shared.h"
 #include "process/log.h"
-#include "rules/kind.h"
 #include "rules/raft_role.h"
 
 struct asked {
@@ -67,14 +64,12 @@ get_time_ms(void *context)
 static struct serving
 serving_of(struct core *core)
 {
-	struct publisher *publisher = &core->publisher;
-
 	return (struct serving){
-		.nodes = publisher_table(publisher, DROVER_TABLE_NODE),
-		.backends = publisher_table(publisher, DROVER_TABLE_BACKEND),
-		.models = publisher_table(publisher, DROVER_TABLE_MODEL),
+		.nodes = PUBLISHED(core, NODE),
+		.backends = PUBLISHED(core, BACKEND),
+		.models = PUBLISHED(core, MODEL),
 		.shared = core->shared.model,
-		.routes = publisher_table(publisher, DROVER_TABLE_ROUTE),
+		.routes = PUBLISHED(core, ROUTE),
 	};
 }
 
@@ -181,8 +176,7 @@ resolve_target(void *context, enum api_named named, const char *given,
 	if (named == API_NAMED_MODEL)
 		return names_settle_model(&serving, given, name, detail);
 	return names_settle(healer_get_service(&core->healer,
-	    shared_model(&core->shared, NULL, NULL)), given, named, name,
-	    detail);
+	    shared_current(&core->shared)), given, named, name, detail);
 }
 
 /* Return true if the preview should list the old and new values. */
@@ -234,7 +228,7 @@ add_impact(struct core *core, const struct entry *entry,
 
 	if (healer_is_request(entry))
 		impact = impact_preview(&core->healer,
-		    shared_model(&core->shared, NULL, NULL), &asked->plan);
+		    shared_current(&core->shared), &asked->plan);
 	else if (entry->kind == ENTRY_PLAN_APPROVE)
 		impact = provide_impact(core,
 		    entry_number(entry, ARGUMENT_ID, 0));
@@ -265,7 +259,7 @@ preview_entry(void *context, struct entry *entry, struct rules_result *result)
 		json_object_set_new(body, "effects", list_effects(&changes));
 	if (body != NULL && entry->kind == ENTRY_PLAN_ROLLBACK)
 		json_object_set_new(body, "warnings", plan_preview_rollback(
-		    shared_model(&core->shared, NULL, NULL),
+		    shared_current(&core->shared),
 		    entry_number(entry, ARGUMENT_ID, 0), &changes));
 	changes_free(&changes);
 	if (body != NULL && entry->kind == ENTRY_NODE_DRAIN)
@@ -304,10 +298,9 @@ add_named(json_t *object, const struct cluster_state *shared)
 {
 	const struct row_node *node;
 	char names[1024] = "";
-	size_t i, length = 0;
+	size_t length = 0;
 
-	for (i = 0; i < model_count(shared, ROW_TABLE_NODE); i++) {
-		node = model_at(shared, ROW_TABLE_NODE, i);
+	MODEL_EACH(node, shared, NODE) {
 		if (node->seat != SEAT_MEMBER ||
 		    length + strlen(node->name) + 2 > sizeof(names))
 			continue;
@@ -361,8 +354,7 @@ static json_t *
 cluster(void *context)
 {
 	const struct core *core = context;
-	const struct cluster_state *shared = shared_model(&core->shared, NULL,
-	    NULL);
+	const struct cluster_state *shared = shared_current(&core->shared);
 
 	return json_pack("{s:o}", "state", shared == NULL ? json_null() :
 	    state_object(core, shared));
@@ -430,6 +422,31 @@ test_receivers(void *context, const char *name, api_listed *done,
 	struct core *core = context;
 
 	notify_test(core->notify, core->config, name, done, done_context);
+}
+
+/* The effector needs the URL to identify a backend that is not configured. */
+static const char *
+find_backend_url(const struct core *core, const char *backend)
+{
+	size_t i;
+
+	for (i = 0; i < core->backends.shown; i++)
+		if (strcmp(core->backends.statuses[i].name, backend) == 0)
+			return core->backends.statuses[i].url;
+	return "";
+}
+
+static void
+provide_log(void *context, const struct api_log *asked, api_joined *done,
+    void *done_context)
+{
+	struct core *core = context;
+	json_t *request = json_pack("{s:s, s:s, s:i, s:s}",
+	    "backend", asked->backend, "url", find_backend_url(core,
+	    asked->backend), "limit", (int)asked->limit, "after", asked->after);
+
+	log_reader_ask(&core->logs, request, done, done_context);
+	json_decref(request);
 }
 
 struct api_provider

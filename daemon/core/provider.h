@@ -22,8 +22,6 @@ void	provide_cluster(struct core *core, struct api_provider *provider);
 void	provide_config(struct api_provider *provider);
 /* Reload the configuration on SIGHUP, without a confirmation timeout. */
 void	reload_by_signal(struct core *core);
-/* Record in the audit log that a change was not confirmed in time. */
-void	reload_was_undone(struct core *core);
 /*
  * provide_impact() returns the expected impact of a plan. provide_why()
  * returns the planner's saved input for a plan ("41") or a fault ("f12"), and
@@ -36,8 +34,6 @@ enum reply provide_why(void *context, const char *name, json_t **body);
  * decides, and the strategies that are proven enough for the next stage.
  */
 enum reply provide_policies(void *context, json_t **body);
-void	provide_log(void *context, const struct api_log *asked,
-	    api_joined *done, void *done_context);
 enum reply provide_simulation(void *context,
 	    const struct api_simulate *asked, json_t **body);
 

@@ -6,15 +6,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster/membership.h"
 #include "core/cluster/cluster.h"
 #include "core/core.h"
 #include "core/provider.h"
 #include "core/publish/row_text.h"
 #include "core/publish/wording.h"
-#include "core/state/shared.h"
 #include "lib/str.h"
-#include "rules/kind.h"
 #include "tls/authority.h"
 
 /* A pending request to transfer the leadership. */
@@ -127,8 +124,7 @@ static const struct row_node *
 next_other(struct marking *marking)
 {
 	const struct core *core = marking->core;
-	const struct cluster_state *model = shared_model(&core->shared, NULL,
-	    NULL);
+	const struct cluster_state *model = shared_current(&core->shared);
 	const struct row_node *row;
 
 	while (model != NULL &&
@@ -255,8 +251,7 @@ update_text(void *context, enum row_table table, void *row)
 		return;
 	}
 	snprintf(text, sizeof(text), "%lld", (long long)prediction->id);
-	shown = table_image_row(publisher_table(&core->publisher,
-	    DROVER_TABLE_PREDICTION), text);
+	shown = table_image_row(PUBLISHED(core, PREDICTION), text);
 	if (shown != NULL && !str_has_prefix(prediction->text, shown->text))
 		COPY(prediction->text, shown->text);
 }

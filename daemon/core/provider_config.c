@@ -193,13 +193,6 @@ roll_back_reload(void *context, const struct peer *peer, json_t **body)
 	return result_to_reply(end, false);
 }
 
-void
-reload_was_undone(struct core *core)
-{
-	audit_add(core, ENTRY_CONFIG_RELOAD, NULL,
-	    "the change was not confirmed in time and was rolled back");
-}
-
 static int64_t
 confirm_by_ns(void *context)
 {

@@ -6,7 +6,6 @@
 
 #include "core/core.h"
 #include "core/heal/impact.h"
-#include "core/heal/healer.h"
 #include "core/heal/policies.h"
 #include "core/provider.h"
 #include "detect/fault.h"
@@ -59,8 +58,7 @@ replay_plan(const json_t *kept, json_t **body)
 static enum reply
 explain_requested_plan(struct core *core, const char *name, json_t **body)
 {
-	const struct cluster_state *model = shared_model(&core->shared, NULL,
-	    NULL);
+	const struct cluster_state *model = shared_current(&core->shared);
 	const struct row_plan *plan = model == NULL ? NULL :
 	    model_plan(model, strtoll(name, NULL, 10));
 
@@ -75,8 +73,7 @@ explain_requested_plan(struct core *core, const char *name, json_t **body)
 static json_t *
 load_last_plan(struct core *core, const char *name)
 {
-	const struct cluster_state *model = shared_model(&core->shared, NULL,
-	    NULL);
+	const struct cluster_state *model = shared_current(&core->shared);
 	const struct row_plan *plan;
 	char number[24], *end;
 	int64_t fault;
@@ -113,8 +110,7 @@ json_t *
 provide_impact(void *context, int64_t id)
 {
 	struct core *core = context;
-	const struct cluster_state *model = shared_model(&core->shared, NULL,
-	    NULL);
+	const struct cluster_state *model = shared_current(&core->shared);
 	const struct row_plan *plan = model == NULL ? NULL :
 	    model_plan(model, id);
 
@@ -162,8 +158,7 @@ is_proven(const struct row_arm *arm)
 static json_t *
 suggestions(const struct core *core)
 {
-	const struct cluster_state *model = shared_model(&core->shared, NULL,
-	    NULL);
+	const struct cluster_state *model = shared_current(&core->shared);
 	const struct strategy *strategy;
 	const struct fault_kind *kind;
 	json_t *list = json_array();

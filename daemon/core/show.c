@@ -9,7 +9,6 @@
 
 #include "core/cluster/cluster.h"
 #include "core/core.h"
-#include "core/heal/healer.h"
 #include "core/state/shared_rows.h"
 #include "lib/clock.h"
 #include "process/log.h"
@@ -97,8 +96,7 @@ log_publish_error(struct core *core, int error)
 static int
 set_healing_rows(struct core *core)
 {
-	const struct cluster_state *model = shared_model(&core->shared, NULL,
-	    NULL);
+	const struct cluster_state *model = shared_current(&core->shared);
 	struct row_fault quorum;
 	int error = fault_rows_publish(&core->publisher, &core->healer, model,
 	    quorum_fault_get(&core->cluster, &quorum) ? &quorum : NULL);
@@ -126,8 +124,7 @@ show_name_nodes(struct core *core)
 static int
 advance_member(struct core *core)
 {
-	struct table_image *image = publisher_table(&core->publisher,
-	    DROVER_TABLE_MEMBER);
+	struct table_image *image = PUBLISHED(core, MEMBER);
 	const struct drover_member_row *shown;
 	struct drover_member_row row;
 	size_t slot;
@@ -149,7 +146,7 @@ static void
 publish_rows(struct core *core, enum show_reach how_far, int error)
 {
 	struct publisher *publisher = &core->publisher;
-	struct table_image *keys = publisher_table(publisher, DROVER_TABLE_KEY);
+	struct table_image *keys = PUBLISHED(core, KEY);
 
 	shared_commit(&core->shared);
 	if (keys->touched_to > 0)
@@ -216,7 +213,7 @@ show_due(struct core *core)
 
 	if (how_far == SHOW_NOTHING || !core->sampled)
 		return 0;
-	if (shared_model(&core->shared, NULL, NULL) == NULL)
+	if (shared_current(&core->shared) == NULL)
 		how_far = SHOW_ALL;
 	if (how_far != SHOW_ROWS && show->cost_ns > cheap_ns && wait_ns > 0)
 		return wait_ns / 1000000 + 1;

@@ -26,9 +26,6 @@
 #define MAC_BYTES	6
 #define WAKE_PORT	9
 
-#define PUBLISHED(core, NAME)						\
-	publisher_table(&(core)->publisher, DROVER_TABLE_##NAME)
-
 /*
  * Return true if a hold or an unresolved fault concerns the backend, if a
  * placement needs it, or if it could not use its GPU after a new start.

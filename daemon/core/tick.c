@@ -8,7 +8,6 @@
 
 #include "core/core.h"
 #include "core/publish/summary.h"
-#include "core/sample/router_reader.h"
 #include "lib/clock.h"
 
 /*
@@ -58,7 +57,7 @@ take_sample(struct core *core)
 	    "router");
 	const struct backends_requests requests = { &core->router,
 		router.pid > 0 ? router.pid : 0,
-		publisher_table(&core->publisher, DROVER_TABLE_QUEUE),
+		PUBLISHED(core, QUEUE),
 		sleep_update_backend, core, &core->logs };
 	struct sample *sample = &core->sample;
 	int64_t start_ns;
@@ -119,23 +118,11 @@ measure_stores(struct core *core)
 		core->log_bytes = (double)bytes;
 }
 
-static void
-run_shared_tasks(struct core *core)
-{
-	measure_stores(core);
-	shared_watch(&core->shared);
-	cluster_tasks(&core->cluster);
-	healing_poll(core);
-	drain_next_poll(core);
-	audit_flush(core);
-}
-
 /* Use the published row, which exists on non-member nodes too. */
 static void
 check_leftovers(struct core *core)
 {
-	const struct table_image *image = publisher_table(&core->publisher,
-	    DROVER_TABLE_NODE);
+	const struct table_image *image = PUBLISHED(core, NODE);
 	const struct drover_node_row *row;
 
 	TABLE_IMAGE_EACH(row, image)
@@ -147,11 +134,10 @@ check_leftovers(struct core *core)
 static void
 spread_limits(struct core *core)
 {
-	struct publisher *publisher = &core->publisher;
 	const struct shares_tables tables = {
-		.nodes = publisher_table(publisher, DROVER_TABLE_NODE),
-		.keys = publisher_table(publisher, DROVER_TABLE_KEY),
-		.usage = publisher_table(publisher, DROVER_TABLE_USAGE),
+		.nodes = PUBLISHED(core, NODE),
+		.keys = PUBLISHED(core, KEY),
+		.usage = PUBLISHED(core, USAGE),
 		.node = core->name,
 		.cut_off = cluster_is_joined(&core->cluster) &&
 		    core->cluster.leader[0] == '\0' };
@@ -168,7 +154,12 @@ core_tick(struct core *core)
 	take_sample(core);
 	core->sampled = true;
 	error = show_name_nodes(core);
-	run_shared_tasks(core);
+	measure_stores(core);
+	shared_watch(&core->shared);
+	cluster_tasks(&core->cluster);
+	healing_poll(core);
+	drain_next_poll(core);
+	audit_flush(core);
 	spread_limits(core);
 	show_all(core, error);
 	check_leftovers(core);

@@ -123,22 +123,19 @@ find_incompatible_node(const struct cluster *cluster)
 {
 	const struct cluster_state *model = cluster->shared->model;
 	const struct row_node *node;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_NODE); i++) {
-		node = model_at(model, ROW_TABLE_NODE, i);
+	MODEL_EACH(node, model, NODE)
 		if (strcmp(node->name, cluster->name) != 0 &&
 		    !node->agentless && (model_pin(model, node->name) == NULL ||
 		    lacks_pinning(node->version)))
 			return node;
-	}
 	return NULL;
 }
 
 int
 cluster_certify_self(struct shared *shared, char detail[TLS_DETAIL_BYTES])
 {
-	const struct cluster_state *model = shared_model(shared, NULL, NULL);
+	const struct cluster_state *model = shared_current(shared);
 	const struct row_node *node = model == NULL ? NULL :
 	    model_node(model, shared->node);
 	char directory[PATH_MAX], request[PEM_BYTES];

@@ -29,14 +29,13 @@ baseline_sync_send(struct cluster *cluster)
 	struct anomalies *unusual = cluster->unusual;
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
 	const struct peers_node *node;
-	size_t length = 0, i;
+	size_t length = 0;
 	void *bytes = NULL;
 
 	if (unusual == NULL || now_ms < unusual->share_ms ||
 	    !baselines_know(&unusual->baselines))
 		return;
-	for (i = 0; i < cluster->known.count; i++) {
-		node = cluster->known.nodes[i];
+	PEERS_EACH(node, &cluster->known) {
 		if (!node->linked || !node->about.has_log)
 			continue;
 		if (bytes == NULL)

@@ -51,7 +51,7 @@ admit_peer(void *context, const struct identity *identity,
 {
 	struct cluster *cluster = context;
 	const struct shared *shared = cluster->shared;
-	const struct cluster_state *model = shared_model(shared, NULL, NULL);
+	const struct cluster_state *model = shared_current(shared);
 	const struct row_node *row;
 
 	snprintf(detail, LINKS_DETAIL_BYTES, "%.64s is not a node of %.64s",
@@ -371,16 +371,6 @@ start_links(struct cluster *cluster, const char *directory,
 	return error;
 }
 
-static void
-start_timer(struct cluster *cluster)
-{
-	uv_timer_init(cluster->loop, &cluster->timer);
-	cluster->timer.data = cluster;
-	cluster->due_ms = uv_now(cluster->loop) + POLL_MS;
-	cluster->led_ms = (int64_t)uv_now(cluster->loop);
-	uv_timer_start(&cluster->timer, run_periodic_checks, POLL_MS, POLL_MS);
-}
-
 /*
  * Return true if the node may send Raft messages as this server.  A node with
  * an empty Raft configuration accepts them from any node of its epoch.
@@ -444,7 +434,11 @@ start_networking(struct cluster *cluster, const char *directory)
 	attach_transport(cluster);
 	cluster_discover(cluster);
 	cluster_roster_load(cluster);
-	start_timer(cluster);
+	uv_timer_init(cluster->loop, &cluster->timer);
+	cluster->timer.data = cluster;
+	cluster->due_ms = uv_now(cluster->loop) + POLL_MS;
+	cluster->led_ms = (int64_t)uv_now(cluster->loop);
+	uv_timer_start(&cluster->timer, run_periodic_checks, POLL_MS, POLL_MS);
 }
 
 void

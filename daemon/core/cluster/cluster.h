@@ -5,18 +5,15 @@
  *
  *   cluster.c           startup, link events and message dispatch
  *   report.c            reports from this node to the members
- *   forward.c           requests forwarded to another node
- *   fragment.c          long responses to those requests
+ *   forward.c           forwarded requests, their responses and join requests
  *   liveness.c          failure detection: up, suspect or down
  *   rosters.c           the list of members and their addresses
- *   address.c           this node's address
- *   external_address.c  its external address, and address changes
+ *   address.c           this node's address, and changes to it
  *   leader.c            changes and loss of the leader
  *   members.c           which nodes have the authority of a Raft member
  *   roles.c             assignment of voters and standbys by the leader
  *   steps.c             plan steps that the leader runs itself
  *   view.c              the cluster view, also for non-member nodes
- *   join.c              join requests
  *   tasks.c             input for the leader's housekeeping tasks
  *   certificate.c       renewal of this node's certificate
  *   authority.c         replacement of the certificate authority
@@ -138,7 +135,7 @@ struct cluster {
 	bool				 anew;
 	uint64_t			 ends_ms;	/* restart deadline */
 
-	/* State of external_address.c. */
+	/* State of address.c. */
 	uint64_t			 moved_ms;	/* last check */
 	/* Consecutive checks that saw the new address. */
 	unsigned int			 moved;
@@ -164,7 +161,7 @@ struct cluster {
 
 	struct cluster_request		*requests;
 	uint64_t			 request_count;
-	/* Total size of the responses queued by fragment.c. */
+	/* Total size of the responses queued in parts. */
 	size_t				 parts_bytes;
 
 	struct usage_sync		*usage;		/* NULL until started */
@@ -279,20 +276,12 @@ void	cluster_forward_receive_request(struct cluster *cluster,
 void	cluster_forward_receive_response(struct cluster *cluster,
 	    struct peers_node *node, bool whole, const void *bytes,
 	    size_t length);
-/* Send the bytes, preceded by the number in little-endian byte order. */
-int	cluster_forward_send_frame(struct cluster *cluster, const char *node,
-	    enum cluster_message type, uint64_t number, const void *bytes,
-	    size_t length);
 /*
  * Fail the requests that have timed out, and those sent to node, whose link
  * has closed.  An empty name matches all nodes, and NULL matches none.
  */
 void	cluster_forward_fail_requests(struct cluster *cluster,
 	    const char *node);
-
-/* fragment.c: send a response of any length.  The bytes are copied. */
-void	fragment_send_response(struct cluster *cluster, const char *node,
-	    uint64_t number, const void *bytes, size_t length);
 
 /* Send a step message to a node, or to the leader if node is NULL. */
 void	cluster_forward_step(struct cluster *cluster, const char *node,
@@ -338,7 +327,7 @@ bool	cluster_roster_has(const struct cluster *cluster,
 bool	cluster_roster_knows(const struct cluster *cluster,
 	    const struct identity *identity);
 
-/* Functions in external_address.c. */
+/* address.c: track changes of the address. */
 void	external_address_check(struct cluster *cluster);
 /* Send the current address, in case the link predates an address change. */
 void	external_address_send(const struct cluster *cluster, const char *node);
@@ -372,9 +361,6 @@ bool	cluster_trusts(struct cluster *cluster, const char *node);
 
 /* leader.c: check for a change of leader.  Call after cluster_roster_poll(). */
 void	cluster_leader_poll(struct cluster *cluster);
-/* Count the voters, and those that are connected; 0 if they are not known. */
-void	cluster_count_voters(const struct cluster *cluster, int *reachable,
-	    int *voters);
 /*
  * Store the UNIX time since which there has been no leader, and the reason.
  * *since_ms is 0 if there is a leader, or if another reachable node is
@@ -515,7 +501,7 @@ int	cluster_merge(struct cluster *cluster);
 /* Send a new version of core.seg to the subscribers. */
 void	cluster_view_send(struct cluster *cluster);
 
-/* join.c: handle a join request from the holder of an invitation. */
+/* forward.c: handle a join request from the holder of an invitation. */
 void	cluster_hear_joining(void *cluster, uint64_t joiner,
 	    const char *address, const char *json);
 
@@ -529,7 +515,7 @@ void	cluster_listen(const struct cluster *cluster, char *address,
 	    size_t size);
 
 /*
- * quorum_fault.c: the fault quorum.lost.  Without a quorum nothing can be
+ * leader.c: the fault quorum.lost.  Without a quorum nothing can be
  * committed, so each node derives this fault from its own connections and never
  * stores it.
  */

@@ -99,11 +99,10 @@ static bool
 is_foreign(const struct cluster *cluster, const struct hello *other)
 {
 	const struct shared *shared = cluster->shared;
-	const struct cluster_state *model = shared_model(shared, NULL, NULL);
+	const struct cluster_state *model = shared_current(shared);
 	const char *own = cluster->about.recoveries, *list = other->recoveries;
 	const struct row_node *row;
 	int64_t number;
-	size_t i;
 
 	do
 		number = parse_number(&list);
@@ -114,11 +113,9 @@ is_foreign(const struct cluster *cluster, const struct hello *other)
 	 */
 	if (model == NULL || number == 0 || number > shared_applied(shared))
 		return false;
-	for (i = 0; i < model_count(model, ROW_TABLE_NODE); i++) {
-		row = model_at(model, ROW_TABLE_NODE, i);
+	MODEL_EACH(row, model, NODE)
 		if (row->number == number)
 			return false;
-	}
 	return true;
 }
 
@@ -295,12 +292,10 @@ void
 cluster_epoch_poll(struct cluster *cluster)
 {
 	struct peers_node *node;
-	size_t i;
 
 	if (cluster->begun_ms == 0)
 		cluster->begun_ms = uv_now(cluster->loop);
-	for (i = 0; i < cluster->known.count; i++) {
-		node = cluster->known.nodes[i];
+	PEERS_EACH(node, &cluster->known) {
 		if (node->linked && compare_epochs(cluster, node) < 0)
 			send_verdict(cluster, node);
 		check_refusal(cluster, node);

@@ -2,11 +2,13 @@
  * Forwards API requests to another node.  Each request carries a number, which
  * is returned with the response.
  */
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "api/passed.h"
 #include "core/cluster/cluster.h"
+#include "lib/str.h"
 
 #define ANSWER_MS	15000
 /* Grace period for a response that the former leader may already have sent. */
@@ -74,7 +76,8 @@ choose_target(const struct cluster *cluster, enum api_scope scope)
 	return NULL;
 }
 
-int
+/* Send the bytes, preceded by the number in little-endian byte order. */
+static int
 cluster_forward_send_frame(struct cluster *cluster, const char *node,
     enum cluster_message type, uint64_t number, const void *bytes,
     size_t length)
@@ -264,6 +267,88 @@ cluster_forward_fail_requests(struct cluster *cluster, const char *node)
 		finish_request(at, REPLY_UNCONFIRMED, NULL, 0);
 }
 
+/*
+ * Sends a response that is longer than a frame in parts.  Only a few parts are
+ * queued on the link at a time, so that log entries and heartbeats are not
+ * delayed.  The requester has indicated that it can reassemble them.
+ */
+
+#define PART_BYTES	((size_t)64 << 10)
+#define WAITING_BYTES	(2 * PART_BYTES)
+#define AGAIN_MS	2
+/* Limit on the total size of the responses that wait for slow readers. */
+#define BYTES_MAX	((size_t)512 << 20)
+
+struct parts {
+	uv_timer_t	 timer;
+	struct cluster	*cluster;
+	char		 node[65];
+	uint64_t	 number;
+	size_t		 sent;
+	size_t		 length;
+	unsigned char	 bytes[];
+};
+
+static void
+free_parts(uv_handle_t *timer)
+{
+	struct parts *parts = timer->data;
+
+	parts->cluster->parts_bytes -= parts->length;
+	free(parts);
+}
+
+static int
+send_part(struct parts *parts)
+{
+	size_t left = parts->length - parts->sent;
+	size_t length = left < PART_BYTES ? left : PART_BYTES;
+	int error = cluster_forward_send_frame(parts->cluster, parts->node,
+	    length < left ? MESSAGE_ANSWER_PART : MESSAGE_ANSWER,
+	    parts->number, parts->bytes + parts->sent, length);
+
+	parts->sent += length;
+	return error;
+}
+
+/* Continue until everything is sent or the link closes. */
+static void
+send_parts(uv_timer_t *timer)
+{
+	struct parts *parts = timer->data;
+	struct links *links = parts->cluster->links;
+	int error = links == NULL ? -ENOTCONN : 0;
+
+	while (error == 0 && parts->sent < parts->length &&
+	    links_waiting(links, parts->node) < WAITING_BYTES)
+		error = send_part(parts);
+	if (error != 0 || parts->sent == parts->length)
+		uv_close((uv_handle_t *)timer, free_parts);
+	else
+		uv_timer_start(timer, send_parts, AGAIN_MS, 0);
+}
+
+/* Send a response of any length.  The bytes are copied. */
+static void
+fragment_send_response(struct cluster *cluster, const char *node,
+    uint64_t number, const void *bytes, size_t length)
+{
+	struct parts *parts = cluster->parts_bytes + length > BYTES_MAX ?
+	    NULL : malloc(sizeof(*parts) + length);
+
+	/* The requester times out, as it does for any lost response. */
+	if (parts == NULL)
+		return;
+	cluster->parts_bytes += length;
+	*parts = (struct parts){ .cluster = cluster, .number = number,
+		.length = length };
+	str_copy(parts->node, sizeof(parts->node), node);
+	memcpy(parts->bytes, bytes, length);
+	uv_timer_init(cluster->loop, &parts->timer);
+	parts->timer.data = parts;
+	send_parts(&parts->timer);
+}
+
 static void
 send_response(void *context, const void *bytes, size_t length)
 {
@@ -310,4 +395,40 @@ cluster_forward_step(struct cluster *cluster, const char *node,
 	if (cluster_is_joined(cluster) && whom[0] != '\0')
 		(void)links_offer(cluster->links, whom, MESSAGE_EFFECT,
 		    bytes, length);
+}
+
+/* Passes join requests from the links to the API. */
+
+struct joining {
+	struct cluster	*cluster;
+	uint64_t	 joiner;
+};
+
+static void
+send_join_response(void *context, const char *json)
+{
+	struct joining *joining = context;
+
+	if (joining->cluster->links != NULL)
+		(void)links_joined(joining->cluster->links, joining->joiner,
+		    json);
+	free(joining);
+}
+
+void
+cluster_hear_joining(void *context, uint64_t joiner, const char *address,
+    const char *json)
+{
+	struct cluster *cluster = context;
+	struct joining *joining = malloc(sizeof(*joining));
+
+	if (joining == NULL)
+		return;
+	*joining = (struct joining){ cluster, joiner };
+	if (cluster->api == NULL || api_join(cluster->api,
+	    address, json, send_join_response, joining) != 0)
+		send_join_response(joining,
+		    "{\"reply\":{\"number\":5003,\"name\":"
+		    "\"STARTING\",\"text\":\"the state is still being "
+		    "read\",\"detail\":\"\"}}");
 }

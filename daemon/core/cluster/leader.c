@@ -10,6 +10,9 @@
 
 #include "core/cluster/cluster.h"
 #include "core/publish/publish.h"
+#include "core/publish/row_text.h"
+#include "detect/fault.h"
+#include "rules/fault.h"
 
 /* An election takes a second or two, and may fail once. */
 #define NO_LEADER_MS	10000
@@ -32,7 +35,8 @@ count_voters(const struct cluster *cluster, int *heard, int *voters)
 	}
 }
 
-void
+/* Count the voters, and those that are connected; 0 if they are not known. */
+static void
 cluster_count_voters(const struct cluster *cluster, int *reachable, int *voters)
 {
 	const struct table_image *nodes = publisher_table(cluster->publisher,
@@ -66,13 +70,10 @@ static const char *
 find_link_error(const struct cluster *cluster)
 {
 	const struct peers_node *node;
-	size_t i;
 
-	for (i = 0; i < cluster->known.count; i++) {
-		node = cluster->known.nodes[i];
+	PEERS_EACH(node, &cluster->known)
 		if (!node->linked && node->failed[0] != '\0')
 			return node->failed;
-	}
 	return "";
 }
 
@@ -98,16 +99,13 @@ cluster_leaderless(const struct cluster *cluster, int64_t *since_ms,
     char text[257])
 {
 	const struct peers_node *node;
-	size_t i;
 
 	*since_ms = 0;
 	if (!cluster->leaderless || cluster->removed)
 		return;
-	for (i = 0; i < cluster->known.count; i++) {
-		node = cluster->known.nodes[i];
+	PEERS_EACH(node, &cluster->known)
 		if (node->linked && strcmp(node->name, cluster->name) < 0)
 			return;
-	}
 	describe_quorum(cluster, text);
 	*since_ms = (int64_t)time(NULL) * 1000 - ((int64_t)uv_now(
 	    cluster->loop) - cluster->led_ms);
@@ -173,11 +171,9 @@ cluster_is_removed(struct cluster *cluster, char line[CLUSTER_REMOVAL_BYTES])
 	const struct peers_node *node;
 	size_t i, linked = 0, refused = 0;
 
-	for (i = 0; i < cluster->known.count; i++) {
-		node = cluster->known.nodes[i];
+	PEERS_EACH(node, &cluster->known)
 		refused += strstr(node->failed, CLUSTER_REMOVED) != NULL &&
 		    cluster_is_member(cluster, node);
-	}
 	for (i = 0; refused > 0 && i < cluster->known.count; i++) {
 		node = cluster->known.nodes[i];
 		linked += node->linked && cluster_is_member(cluster, node);
@@ -224,4 +220,33 @@ cluster_leader_poll(struct cluster *cluster)
 	    now_ms - cluster->led_ms >= NO_LEADER_MS) {
 		report_no_leader(cluster);
 	}
+}
+
+bool
+quorum_fault_get(const struct cluster *cluster, struct row_fault *fault)
+{
+	const struct fault_kind *kind = fault_kind_find(FAULT_QUORUM_LOST);
+	int reachable, voters;
+
+	if (!cluster->leaderless || cluster->removed)
+		return false;
+	cluster_count_voters(cluster, &reachable, &voters);
+	/* With a majority, an election is all that is needed. */
+	if (reachable > voters / 2)
+		return false;
+	*fault = (struct row_fault){ .id = QUORUM_FAULT_ID,
+		.class = kind->number, .target = "cluster",
+		.state = FAULT_STATE_OPEN, .severity = kind->severity,
+		.confidence_ppm = 1000000, .revision = 1,
+		.first_wall_ms = cluster->leaderless_wall_ms };
+	COPY(fault->node, cluster->name);
+	if (voters == 0)
+		snprintf(fault->text, sizeof(fault->text), "quorum lost: no "
+		    "voter is reachable from %s; see %s(7)", fault->node,
+		    kind->page);
+	else
+		snprintf(fault->text, sizeof(fault->text), "quorum lost: %d of "
+		    "%d voters are reachable from %s, %d needed; see %s(7)",
+		    reachable, voters, fault->node, voters / 2 + 1, kind->page);
+	return true;
 }

@@ -83,20 +83,15 @@ watch_all(struct cluster *cluster, const struct cluster_state *model)
 {
 	const struct row_node *row;
 	struct peers_node *node;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_NODE); i++) {
-		row = model_at(model, ROW_TABLE_NODE, i);
+	MODEL_EACH(row, model, NODE)
 		if (strcmp(row->name, cluster->name) != 0 && !row->agentless)
 			start_watching(cluster, row);
-	}
-	for (i = 0; i < cluster->known.count; i++) {
-		node = cluster->known.nodes[i];
+	PEERS_EACH(node, &cluster->known)
 		if (node->suspicion >= 0)
 			suspicion_member(&cluster->suspicions,
 			    node->suspicion, node->about.has_log &&
 			    cluster_is_member(cluster, node));
-	}
 	forget_removed(cluster, model);
 }
 
@@ -140,17 +135,14 @@ check_machines(struct cluster *cluster, int64_t now_ms)
 {
 	const struct peers_node *node;
 	struct link_status status;
-	size_t i;
 
-	for (i = 0; i < cluster->known.count; i++) {
-		node = cluster->known.nodes[i];
+	PEERS_EACH(node, &cluster->known)
 		if (node->suspicion >= 0 &&
 		    node->found != DROVER_NODE_STATE_UP &&
 		    links_status(cluster->links, node->name, &status) == 0 &&
 		    status.stands_still)
 			suspicion_machine_answers(&cluster->suspicions,
 			    node->suspicion, now_ms);
-	}
 }
 
 static void

@@ -74,7 +74,7 @@ cluster_members_doubt(struct cluster *cluster)
 const struct cluster_state *
 cluster_model(const struct cluster *cluster)
 {
-	return shared_model(cluster->shared, NULL, NULL);
+	return shared_current(cluster->shared);
 }
 
 const struct row_node *

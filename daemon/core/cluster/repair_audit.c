@@ -26,7 +26,7 @@ repair_audit_send(struct cluster *cluster)
 	char text[sizeof(MENDED) + sizeof(shared->mended)];
 
 	if (shared->mended[0] == '\0' || now_ms < cluster->mended_ms ||
-	    shared_model(shared, NULL, NULL) == NULL || shared_leads(shared))
+	    shared_current(shared) == NULL || shared_leads(shared))
 		return;
 	snprintf(text, sizeof(text), MENDED "%s", shared->mended);
 	if (links_send(cluster->links, cluster->leader, MESSAGE_SEAT, text,

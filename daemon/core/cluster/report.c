@@ -102,13 +102,11 @@ cluster_report_changes(struct cluster *cluster, const char *findings)
 	struct report_stream_record *step;
 	struct report_stream_link link;
 	struct peers_node *node;
-	size_t i;
 
 	if (cluster->links == NULL)
 		return;
 	step = report_stream_wrap(report_step(cluster->report));
-	for (i = 0; i < cluster->known.count; i++) {
-		node = cluster->known.nodes[i];
+	PEERS_EACH(node, &cluster->known) {
 		if (!node->linked || !node->about.has_log)
 			continue;
 		if (!node->told) {

@@ -311,12 +311,10 @@ dismiss_others(struct cluster *cluster, const struct seats *seats,
 	    config->cluster.voters + config->cluster.standbys;
 	const struct peers_node *node;
 	const struct row_node *row;
-	size_t i;
 
 	if (change->act != ROLE_ACT_KEEP)
 		return;
-	for (i = 0; i < cluster->known.count; i++) {
-		node = cluster->known.nodes[i];
+	PEERS_EACH(node, &cluster->known) {
 		row = model_node(model, node->name);
 		if (node->linked && node->about.has_log &&
 		    find_server(seats, node->name) == NULL && (full ||
@@ -411,7 +409,7 @@ void
 roles_assign(struct cluster *cluster)
 {
 	const struct shared *shared = cluster->shared;
-	const struct cluster_state *model = shared_model(shared, NULL, NULL);
+	const struct cluster_state *model = shared_current(shared);
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
 	int64_t passed_ms = now_ms - cluster->seated_ms;
 	struct seats seats;

@@ -106,10 +106,8 @@ static void
 drop_former_members(struct cluster *cluster)
 {
 	const struct peers_node *node;
-	size_t i;
 
-	for (i = 0; i < cluster->known.count; i++) {
-		node = cluster->known.nodes[i];
+	PEERS_EACH(node, &cluster->known) {
 		if (roster_address(cluster->roster, node->name) != NULL ||
 		    roster_address(cluster->kept, node->name) != NULL)
 			continue;
@@ -204,14 +202,12 @@ static size_t
 count_supporters(const struct cluster *cluster, const json_t *roster)
 {
 	const struct peers_node *node;
-	size_t i, count = 0;
+	size_t count = 0;
 
-	for (i = 0; i < cluster->known.count; i++) {
-		node = cluster->known.nodes[i];
+	PEERS_EACH(node, &cluster->known)
 		count += node->linked && node->roster != NULL &&
 		    roster_agrees(node->roster, roster) &&
 		    is_saved_member(cluster, node);
-	}
 	return count;
 }
 
@@ -274,10 +270,8 @@ review_roster(struct cluster *cluster)
 {
 	const struct peers_node *node, *news = NULL;
 	bool told = false, opposed = false;
-	size_t i;
 
-	for (i = 0; i < cluster->known.count; i++) {
-		node = cluster->known.nodes[i];
+	PEERS_EACH(node, &cluster->known) {
 		if (!node->linked || node->roster == NULL)
 			continue;
 		if (roster_agrees(node->roster, cluster->roster)) {
@@ -329,10 +323,8 @@ build_roster(struct cluster *cluster, const struct cluster_state *model,
 	const struct row_node *node;
 	const struct row_pin *pin;
 	char *text;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_NODE); i++) {
-		node = model_at(model, ROW_TABLE_NODE, i);
+	MODEL_EACH(node, model, NODE) {
 		if (node->member == MEMBER_PLAIN)
 			continue;
 		pin = model_pin(model, node->name);
@@ -393,7 +385,7 @@ void
 cluster_roster_poll(struct cluster *cluster)
 {
 	const struct shared *shared = cluster->shared;
-	const struct cluster_state *model = shared_model(shared, NULL, NULL);
+	const struct cluster_state *model = shared_current(shared);
 	struct consensus_status status;
 	char *text;
 

@@ -529,10 +529,8 @@ send_queued_parts(struct cluster *cluster)
 {
 	struct report_stream_link link;
 	struct peers_node *node;
-	size_t i;
 
-	for (i = 0; i < cluster->known.count; i++) {
-		node = cluster->known.nodes[i];
+	PEERS_EACH(node, &cluster->known) {
 		link = (struct report_stream_link){ cluster->links, node->name,
 			MESSAGE_VIEW };
 		if (node->linked && node->viewed)
@@ -549,13 +547,11 @@ cluster_view_send(struct cluster *cluster)
 	struct report_stream_link link;
 	struct peers_node *node;
 	bool taken = false;
-	size_t i;
 
 	send_queued_parts(cluster);
 	if (cluster->views++ % (1 + cluster->known.count / VIEW_NODES) != 0)
 		return;
-	for (i = 0; i < cluster->known.count; i++) {
-		node = cluster->known.nodes[i];
+	PEERS_EACH(node, &cluster->known) {
 		if (!node->linked || !node->views)
 			continue;
 		if (!taken && report_capture(&cluster->view,
@@ -628,12 +624,10 @@ choose_view_source(const struct cluster *cluster, const char *former)
 {
 	const struct peers_node *node = peers_find(&cluster->known,
 	    cluster->leader), *first = NULL;
-	size_t i;
 
 	if (node != NULL && node->linked && strcmp(node->name, former) != 0)
 		return node;
-	for (i = 0; i < cluster->known.count; i++) {
-		node = cluster->known.nodes[i];
+	PEERS_EACH(node, &cluster->known) {
 		if (!node->linked || !node->about.has_log ||
 		    !cluster_is_member(cluster, node))
 			continue;

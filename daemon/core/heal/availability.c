@@ -477,8 +477,7 @@ void
 availability_update(struct availability *availability,
     const struct healer *healer, int64_t now_ms)
 {
-	const struct cluster_state *state = shared_model(healer->shared, NULL,
-	    NULL);
+	const struct cluster_state *state = shared_current(healer->shared);
 
 	if (availability->started_ms == 0)
 		availability->started_ms = now_ms;

@@ -48,12 +48,6 @@ effector_link_start(struct effector_link *link, uv_loop_t *loop,
 }
 
 void
-effector_link_stop(struct effector_link *link)
-{
-	pipe_link_stop(&link->link);
-}
-
-void
 effector_link_send(struct effector_link *link,
     const struct effector_message *message)
 {

@@ -13,7 +13,6 @@
 #include "core/heal/policies.h"
 #include "core/heal/impact.h"
 #include "core/publish/wording.h"
-#include "core/state/shared.h"
 #include "lib/time_scale.h"
 #include "plan/cover.h"
 #include "plan/obstacle.h"
@@ -125,8 +124,7 @@ static void
 propose_plan_entry(struct healer *healer, enum entry_kind kind,
     const struct row_plan *plan)
 {
-	const struct cluster_state *model = shared_model(healer->shared, NULL,
-	    NULL);
+	const struct cluster_state *model = shared_current(healer->shared);
 	struct entry entry = { .kind = (uint16_t)kind };
 
 	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
@@ -415,11 +413,10 @@ advance_plan(struct healer *healer, const struct cluster_state *model,
 static bool
 advance_plans(struct healer *healer, const struct cluster_state *model)
 {
-	size_t i;
+	const struct row_plan *plan;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_PLAN); i++)
-		if (advance_plan(healer, model, model_at(model,
-		    ROW_TABLE_PLAN, i)))
+	MODEL_EACH(plan, model, PLAN)
+		if (advance_plan(healer, model, plan))
 			return true;
 	return false;
 }
@@ -632,8 +629,7 @@ reopen_escalated(struct healer *healer, const struct cluster_state *model)
 void
 healer_run(struct healer *healer, int64_t now_ms)
 {
-	const struct cluster_state *model = shared_model(healer->shared, NULL,
-	    NULL);
+	const struct cluster_state *model = shared_current(healer->shared);
 
 	healer->now_ms = now_ms;
 	healer_learn(healer, model);

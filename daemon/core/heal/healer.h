@@ -204,7 +204,7 @@ void	healer_get_verify_facts(const struct healer *healer,
 	    struct verify_facts *facts);
 
 /*
- * healer_inputs.c: capture the planner's input and result, and save them once
+ * Capture the planner's input and result, and save them once
  * the outcome is known.  The file is inputs/PLAN.json, or inputs/fFAULT.json
  * if plan is 0 because no plan resulted.
  */

@@ -233,8 +233,7 @@ enum reply
 healer_plan_request(struct healer *healer, struct entry *entry,
     struct healer_request *asked)
 {
-	const struct cluster_state *model = shared_model(healer->shared, NULL,
-	    NULL);
+	const struct cluster_state *model = shared_current(healer->shared);
 	const struct service *service = healer_get_service(healer, model);
 	const struct service_backend *backend = service_backend(service,
 	    entry->targets[0]);

@@ -8,7 +8,6 @@
 #include "core/heal/impact.h"
 #include "core/heal/policies.h"
 #include "core/faults/predictions.h"
-#include "core/serving/service.h"
 #include "detect/fault.h"
 #include "rules/absence.h"
 #include "rules/plan_work.h"
@@ -39,12 +38,6 @@ get_quorum(const struct healer *healer, const char *node)
 	return quorum;
 }
 
-static int64_t
-slots_needed(const struct service_slots *slots)
-{
-	return impact_slots_needed(slots->desired);
-}
-
 bool
 healer_stops_service(int64_t class)
 {
@@ -69,7 +62,7 @@ weigh_model(const struct service *service,
 {
 	struct service_slots slots = service_slots(service, backend, model);
 	int64_t left = slots.ready - (out ? slots.target : 0);
-	int64_t room_milli = 1000 * left / slots_needed(&slots);
+	int64_t room_milli = 1000 * left / impact_slots_needed(slots.desired);
 
 	if (weight->room_milli < 0 || room_milli < weight->room_milli)
 		weight->room_milli = room_milli;
@@ -131,7 +124,7 @@ healer_room_milli(const struct healer *healer, int64_t class,
 {
 	struct healer_weight weight;
 
-	healer_weigh(healer, shared_model(healer->shared, NULL, NULL), class,
+	healer_weigh(healer, shared_current(healer->shared), class,
 	    target, &weight);
 	return weight.room_milli;
 }
@@ -146,7 +139,7 @@ healer_disproves(const struct healer *healer, const struct row_fault *fault)
 	    fault->class != FAULT_BACKEND_STUCK) || fault->device[0] != '\0')
 		return false;
 	backend = service_backend(healer_get_service(healer,
-	    shared_model(healer->shared, NULL, NULL)), fault->target);
+	    shared_current(healer->shared)), fault->target);
 	if (backend == NULL)
 		return false;
 	row = backend->row;
@@ -190,11 +183,12 @@ fill_node_case(const struct service *service, const struct service_node *node,
 			slots = service_slots(service, backend, copy->name);
 			if (input->needed_slots != 0 && slots.ready *
 			    input->needed_slots >= input->ready_slots *
-			    slots_needed(&slots))
+			    impact_slots_needed(slots.desired))
 				continue;
 			input->target_slots = slots.target;
 			input->ready_slots = slots.ready;
-			input->needed_slots = slots_needed(&slots);
+			input->needed_slots =
+			    impact_slots_needed(slots.desired);
 		}
 }
 
@@ -249,7 +243,7 @@ fill_backend_case(const struct service *service,
 	slots = service_slots(service, backend, model_in_question(input));
 	input->target_slots = slots.target;
 	input->ready_slots = slots.ready;
-	input->needed_slots = slots_needed(&slots);
+	input->needed_slots = impact_slots_needed(slots.desired);
 }
 
 /* Search the model rows, because the service index omits stored models. */

@@ -17,19 +17,6 @@ is_better(const struct planner_offer *offer, const struct planner_offer *best)
 	    offer->ready : offer->free_slots > best->free_slots);
 }
 
-static struct planner_offer
-make_offer(const struct service_backend *backend,
-    const struct drover_model_row *copy)
-{
-	const struct drover_backend_row *row = backend->row;
-
-	return (struct planner_offer){ .node = row->node,
-		.target = backend->target, .model = copy->name,
-		.ready = copy->state == DROVER_MODEL_STATE_LOADED,
-		.free_slots = backend->slots - (row->slots_busy > 0 ?
-		    (int64_t)row->slots_busy : 0) };
-}
-
 /* Find the best replica on another node.  The result's node is NULL if none. */
 static struct planner_offer
 find_offer(const struct service *service, const struct table_image *models,
@@ -51,7 +38,12 @@ find_offer(const struct service *service, const struct table_image *models,
 		    (backend->row->repair == DROVER_REPAIR_AGENTLESS &&
 		    copy->state != DROVER_MODEL_STATE_LOADED))
 			continue;
-		offer = make_offer(backend, copy);
+		offer = (struct planner_offer){ .node = backend->row->node,
+			.target = backend->target, .model = copy->name,
+			.ready = copy->state == DROVER_MODEL_STATE_LOADED,
+			.free_slots = backend->slots };
+		if (backend->row->slots_busy > 0)
+			offer.free_slots -= (int64_t)backend->row->slots_busy;
 		if (is_better(&offer, &best))
 			best = offer;
 	}

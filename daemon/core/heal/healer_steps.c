@@ -32,8 +32,7 @@ static bool
 is_of_node(const struct healer *healer, const char *node,
     const struct effector_message *message)
 {
-	const struct cluster_state *model = shared_model(healer->shared, NULL,
-	    NULL);
+	const struct cluster_state *model = shared_current(healer->shared);
 	const struct row_step *step = model == NULL ? NULL :
 	    model_step(model, message->plan, message->step);
 
@@ -49,8 +48,7 @@ static bool
 should_drop_unknown(struct healer *healer,
     const struct effector_message *message)
 {
-	const struct cluster_state *model = shared_model(healer->shared, NULL,
-	    NULL);
+	const struct cluster_state *model = shared_current(healer->shared);
 	const struct row_step *step = model == NULL ? NULL :
 	    model_step(model, message->plan, message->step);
 
@@ -116,8 +114,8 @@ static void
 add_precondition(const struct healer *healer, const struct row_plan *plan,
     const struct row_step *step, struct effector_message *message)
 {
-	message->code = precondition_of(shared_model(healer->shared, NULL,
-	    NULL), plan, step);
+	message->code = precondition_of(shared_current(healer->shared), plan,
+	    step);
 	if (message->code == PRECONDITION_NONE ||
 	    !precondition_needs_proof(plan->class))
 		return;
@@ -212,8 +210,7 @@ static void
 propose_step_entry(struct healer *healer, enum entry_kind kind,
     const struct row_plan *plan, const struct row_step *step)
 {
-	const struct cluster_state *model = shared_model(healer->shared, NULL,
-	    NULL);
+	const struct cluster_state *model = shared_current(healer->shared);
 	struct entry entry = { .kind = (uint16_t)kind };
 	const char *why;
 

@@ -115,7 +115,7 @@ is_affected(const struct impact_scope *scope,
     const struct service_backend *backend,
     const struct drover_model_row *replica)
 {
-	if (replica == NULL || strcmp(replica->node, backend->row->node) != 0 ||
+	if (strcmp(replica->node, backend->row->node) != 0 ||
 	    strcmp(replica->backend, backend->row->name) != 0 ||
 	    (scope->model != NULL && strcmp(replica->name, scope->model) != 0))
 		return false;
@@ -161,10 +161,8 @@ add_backend(struct impact *impact, const struct impact_scope *scope,
 {
 	const struct drover_model_row *replica;
 	struct impact_model *model;
-	size_t slot;
 
-	for (slot = 0; slot < scope->replicas->slots; slot++) {
-		replica = (const void *)scope->replicas->rows[slot].row;
+	TABLE_IMAGE_EACH(replica, scope->replicas) {
 		if (!is_affected(scope, backend, replica))
 			continue;
 		model = add_model(impact, scope, replica->name);

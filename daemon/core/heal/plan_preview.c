@@ -3,8 +3,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include <jansson.h>
-
 #include <drover/rows.h>
 
 #include "core/heal/impact.h"

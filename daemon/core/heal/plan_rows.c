@@ -74,19 +74,6 @@ count_approvals(const struct cluster_state *model, const struct row_plan *plan)
 }
 
 static void
-fill_times(struct drover_plan_row *row, const struct shared *shared,
-    const struct row_plan *plan)
-{
-	row->proposed = MS_TO_NS(plan->proposed_wall_ms);
-	row->decide_by = wall_of_deadline(shared, plan, plan->decide_by_ms);
-	row->veto_until = wall_of_deadline(shared, plan, plan->veto_until_ms);
-	row->decided = wall_of(plan, plan->decided_ms);
-	row->started = wall_of(plan, plan->start_ms);
-	row->acted = wall_of(plan, plan->acted_ms);
-	row->ended = MS_TO_NS(plan->end_wall_ms);
-}
-
-static void
 fill_plan(struct drover_plan_row *row, const struct shared *shared,
     const struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan)
@@ -115,15 +102,21 @@ fill_plan(struct drover_plan_row *row, const struct shared *shared,
 	copy_class_name(row->class, sizeof(row->class), plan->class);
 	copy_strategy_name(row->strategy, sizeof(row->strategy),
 	    plan->strategy);
-	copy_line(row->target, sizeof(row->target), plan->target);
-	copy_line(row->device, sizeof(row->device), plan->device);
-	copy_line(row->node, sizeof(row->node), plan->node);
-	copy_line(row->policy, sizeof(row->policy), plan->policy);
-	copy_line(row->hash, sizeof(row->hash), plan->hash);
-	copy_line(row->decided_by, sizeof(row->decided_by), plan->decided_by);
-	copy_line(row->reason, sizeof(row->reason), plan->reason);
-	copy_line(row->end_reason, sizeof(row->end_reason), plan->end_reason);
-	fill_times(row, shared, plan);
+	COPY(row->target, plan->target);
+	COPY(row->device, plan->device);
+	COPY(row->node, plan->node);
+	COPY(row->policy, plan->policy);
+	COPY(row->hash, plan->hash);
+	COPY(row->decided_by, plan->decided_by);
+	COPY(row->reason, plan->reason);
+	COPY(row->end_reason, plan->end_reason);
+	row->proposed = MS_TO_NS(plan->proposed_wall_ms);
+	row->decide_by = wall_of_deadline(shared, plan, plan->decide_by_ms);
+	row->veto_until = wall_of_deadline(shared, plan, plan->veto_until_ms);
+	row->decided = wall_of(plan, plan->decided_ms);
+	row->started = wall_of(plan, plan->start_ms);
+	row->acted = wall_of(plan, plan->acted_ms);
+	row->ended = MS_TO_NS(plan->end_wall_ms);
 	plan_preview_fill_row(row, healer, model, plan);
 }
 
@@ -147,12 +140,11 @@ set_step_row(struct table_image *image, const struct row_plan *plan,
 	row.began = wall_of(plan, step->begin_ms);
 	row.ended = wall_of(plan, step->end_ms);
 	if (operation != NULL)
-		copy_line(row.operation, sizeof(row.operation),
-		    operation->name);
-	copy_line(row.node, sizeof(row.node), step->node);
-	copy_line(row.target, sizeof(row.target), step->target);
-	copy_line(row.argument, sizeof(row.argument), step->argument);
-	copy_line(row.result, sizeof(row.result), step->result);
+		COPY(row.operation, operation->name);
+	COPY(row.node, step->node);
+	COPY(row.target, step->target);
+	COPY(row.argument, step->argument);
+	COPY(row.result, step->result);
 	snprintf(key, sizeof(key), "%" PRId64 ".%" PRId64, step->plan, step->n);
 	return table_image_name(image, key, &row, NULL);
 }
@@ -221,19 +213,6 @@ set_class_arm_rows(struct table_image *image, const struct shared *shared,
 	return error;
 }
 
-static int
-set_arm_rows(struct table_image *image, const struct shared *shared,
-    const struct cluster_state *model)
-{
-	const struct fault_kind *kind;
-	size_t i;
-	int error = 0;
-
-	for (i = 0; error == 0 && (kind = fault_kind_at(i)) != NULL; i++)
-		error = set_class_arm_rows(image, shared, model, kind);
-	return error;
-}
-
 int
 plan_rows_publish(struct publisher *publisher, const struct shared *shared,
     const struct healer *healer, const struct cluster_state *model)
@@ -244,6 +223,7 @@ plan_rows_publish(struct publisher *publisher, const struct shared *shared,
 	    DROVER_TABLE_STEP);
 	struct table_image *arms = publisher_table(publisher, DROVER_TABLE_ARM);
 	size_t count = model_count(model, ROW_TABLE_PLAN), i;
+	const struct fault_kind *kind;
 	int error = 0;
 
 	table_image_begin(plans);
@@ -255,8 +235,8 @@ plan_rows_publish(struct publisher *publisher, const struct shared *shared,
 		    model_at(model, ROW_TABLE_PLAN, i));
 	table_image_end(plans, NULL, NULL);
 	table_image_end(steps, NULL, NULL);
-	if (error == 0)
-		error = set_arm_rows(arms, shared, model);
+	for (i = 0; error == 0 && (kind = fault_kind_at(i)) != NULL; i++)
+		error = set_class_arm_rows(arms, shared, model, kind);
 	table_image_end(arms, NULL, NULL);
 	return error;
 }

@@ -1,6 +1,5 @@
 #include "core/heal/policies.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>

@@ -63,7 +63,7 @@ step_route_start(struct step_route *route, uv_loop_t *loop,
 void
 step_route_stop(struct step_route *route)
 {
-	effector_link_stop(&route->link);
+	pipe_link_stop(&route->link.link);
 }
 
 /*

@@ -33,8 +33,6 @@ struct effector_link {
 void	effector_link_start(struct effector_link *link, uv_loop_t *loop,
 	    const char *runtime_directory, effector_link_heard *heard,
 	    void *context);
-/* Close the link.  The caller must run the loop until it is empty. */
-void	effector_link_stop(struct effector_link *link);
 void	effector_link_send(struct effector_link *link,
 	    const struct effector_message *message);
 

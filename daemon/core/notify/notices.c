@@ -211,11 +211,9 @@ notices_next(struct notices *notices, const struct notices_now *now,
 	const struct row_fault *fault, *chosen = NULL;
 	struct notices_told *told;
 	struct fault_notice due;
-	size_t i;
 
 	prune_records(notices, now->model);
-	for (i = 0; i < model_count(now->model, ROW_TABLE_FAULT); i++) {
-		fault = model_at(now->model, ROW_TABLE_FAULT, i);
+	MODEL_EACH(fault, now->model, FAULT) {
 		if (fault->open_ms == 0 ||
 		    fault_kind_find((unsigned int)fault->class) == NULL ||
 		    (told = get_record(notices, now, fault->id)) == NULL)

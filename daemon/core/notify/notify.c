@@ -15,7 +15,6 @@
 #include "core/notify/notices.h"
 #include "core/notify/send.h"
 #include "core/publish/events.h"
-#include "core/state/shared.h"
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/util.h"
@@ -319,8 +318,8 @@ deliver_notice(struct receiver *receiver,
 static void
 send_test(struct receiver *receiver, const struct config_notify_entry *entry)
 {
-	const struct cluster_state *model = shared_model(
-	    receiver->notify->options.shared, NULL, NULL);
+	const struct cluster_state *model = shared_current(
+	    receiver->notify->options.shared);
 	const struct row_cluster *cluster = model == NULL ? NULL :
 	    model_cluster(model);
 	struct fault_notice notice = { .kind = NOTICE_TEST,
@@ -433,8 +432,8 @@ void
 notify_poll(struct notifier *notify, const struct config *config,
     const struct notify_nobody *nobody)
 {
-	const struct cluster_state *model = shared_model(
-	    notify->options.shared, NULL, NULL);
+	const struct cluster_state *model = shared_current(
+	    notify->options.shared);
 	notify_tested *tested = notify->tested;
 	struct receiver *receiver;
 	bool testing = false;

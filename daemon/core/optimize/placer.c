@@ -6,7 +6,6 @@
 #include <drover/rows.h>
 
 #include "core/publish/row_text.h"
-#include "core/serving/serving.h"
 #include "core/serving/service.h"
 #include "process/log.h"
 #include "rules/fault.h"
@@ -205,8 +204,7 @@ void
 placer_update(struct placer *placer, const struct healer *healer,
     int64_t now_ms)
 {
-	const struct cluster_state *shared = shared_model(healer->shared, NULL,
-	    NULL);
+	const struct cluster_state *shared = shared_current(healer->shared);
 
 	if (placer == NULL || now_ms == placer->looked_ms)
 		return;
@@ -324,8 +322,7 @@ list_moves(const struct placer *placer, const struct cluster_state *shared,
 json_t *
 placer_list(const struct placer *placer, const struct healer *healer)
 {
-	const struct cluster_state *shared = shared_model(healer->shared, NULL,
-	    NULL);
+	const struct cluster_state *shared = shared_current(healer->shared);
 	const struct row_placement *row;
 	struct survey survey;
 	json_t *list = NULL;

@@ -342,7 +342,7 @@ tuner_update(struct tuner *tuner, struct faults *faults)
 	if (tuner == NULL || faults == NULL ||
 	    faults->looked_ms == tuner->looked_ms)
 		return;
-	tuner->shared = shared_model(tuner->healer->shared, NULL, NULL);
+	tuner->shared = shared_current(tuner->healer->shared);
 	tuner->cluster_ms = shared_time_ms(tuner->healer->shared);
 	update_tracks(tuner);
 	if (tuner->shared != NULL)

@@ -24,13 +24,6 @@
 #define IN_VAIN_MS	INT64_C(86400000)
 #define PAST_MAX	256
 
-static bool
-is_of_pool(const struct tuner *tuner, const struct tuner_track *track,
-    const char *target)
-{
-	return tuner_find_replica(tuner, target, track->model) != NULL;
-}
-
 /* Return false if another backend with this model has an older trial. */
 static bool
 has_turn(const struct tuner *tuner, const struct tuner_track *track)
@@ -40,7 +33,8 @@ has_turn(const struct tuner *tuner, const struct tuner_track *track)
 	MODEL_EACH(fault, tuner->shared, FAULT)
 		if (fault->class == FAULT_TUNE_TRIAL && fault->end_ms == 0 &&
 		    fault_is_live(fault->state) &&
-		    is_of_pool(tuner, track, fault->target))
+		    tuner_find_replica(tuner, fault->target,
+		    track->model) != NULL)
 			return strcmp(fault->target, track->target) == 0;
 	return true;
 }
@@ -84,7 +78,7 @@ read_past(const struct tuner *tuner, const struct tuner_track *track,
 		plan = model_at(tuner->shared, ROW_TABLE_PLAN, i);
 		if (plan->class != FAULT_TUNE_TRIAL ||
 		    plan_is_live(plan->state) ||
-		    !is_of_pool(tuner, track, plan->target) ||
+		    !tuner_find_replica(tuner, plan->target, track->model) ||
 		    !knob_read(&one.setting, plan->device))
 			continue;
 		one.own = strcmp(plan->target, track->target) == 0;

@@ -15,18 +15,6 @@
 /* Time for all routers to see a quarantine, in addition to two samples. */
 #define SETTLE_MS	2000
 
-/* Return the route in a slot, or NULL, and format its target. */
-static const struct drover_route_row *
-route_at(const struct tuner *tuner, size_t slot, char target[TARGET_BYTES])
-{
-	const struct drover_route_row *route =
-	    (const void *)tuner->tables.routes->rows[slot].row;
-
-	if (route != NULL)
-		target_of_backend(target, route->node, route->backend);
-	return route;
-}
-
 const struct drover_model_row *
 tuner_find_replica(const struct tuner *tuner, const char *target,
     const char *model)
@@ -53,13 +41,11 @@ tuner_choose_model(const struct tuner *tuner, const char *target,
 	const struct drover_route_row *route;
 	char of[TARGET_BYTES];
 	double most = 0;
-	size_t slot;
 
 	model[0] = '\0';
-	for (slot = 0; slot < tuner->tables.routes->slots; slot++) {
-		route = route_at(tuner, slot, of);
-		if (route == NULL || strcmp(of, target) != 0 ||
-		    !(route->requests > most) ||
+	TABLE_IMAGE_EACH(route, tuner->tables.routes) {
+		target_of_backend(of, route->node, route->backend);
+		if (strcmp(of, target) != 0 || !(route->requests > most) ||
 		    tuner_find_replica(tuner, target, route->model) == NULL)
 			continue;
 		most = route->requests;
@@ -212,12 +198,10 @@ tuner_measure_pool(const struct tuner *tuner, const struct tuner_track *track)
 		    FAULT_TUNE_TRIAL, STRATEGY_TUNE) };
 	const struct drover_route_row *route;
 	char target[TARGET_BYTES];
-	size_t slot;
 
-	for (slot = 0; slot < tuner->tables.routes->slots; slot++) {
-		route = route_at(tuner, slot, target);
-		if (route != NULL && model_name_same(route->model,
-		    track->model))
+	TABLE_IMAGE_EACH(route, tuner->tables.routes) {
+		target_of_backend(target, route->node, route->backend);
+		if (model_name_same(route->model, track->model))
 			add_route(tuner, track, route, target, &pool);
 	}
 	if (pool.frozen == NULL && pool.peer_count == 0)
@@ -234,11 +218,10 @@ in_flight_at(const struct tuner *tuner, const struct service_backend *backend)
 	struct tuner_counts counts = { .in_flight = 0 };
 	const struct drover_route_row *route;
 	char target[TARGET_BYTES];
-	size_t slot;
 
-	for (slot = 0; slot < tuner->tables.routes->slots; slot++) {
-		route = route_at(tuner, slot, target);
-		if (route != NULL && strcmp(target, backend->target) == 0)
+	TABLE_IMAGE_EACH(route, tuner->tables.routes) {
+		target_of_backend(target, route->node, route->backend);
+		if (strcmp(target, backend->target) == 0)
 			add_counts(&counts, route);
 	}
 	return fmax(counts.in_flight, backend->row->in_flight);
@@ -249,8 +232,7 @@ tuner_settle(const struct tuner *tuner, const struct row_step *step,
     char text[257])
 {
 	const struct healer *healer = tuner->healer;
-	const struct cluster_state *shared = shared_model(healer->shared, NULL,
-	    NULL);
+	const struct cluster_state *shared = shared_current(healer->shared);
 	const struct service_backend *backend = service_backend(
 	    healer_get_service(healer, shared), step->target);
 	const struct row_node *node = model_node(shared, step->node);

@@ -83,11 +83,10 @@ static bool
 put_all(struct cluster_state *state, const struct table_image *image,
     int (*put_one)(struct cluster_state *state, const void *shown))
 {
-	size_t slot;
+	const void *row;
 
-	for (slot = 0; slot < image->slots; slot++)
-		if (image->rows[slot].row != NULL &&
-		    put_one(state, image->rows[slot].row) != 0)
+	TABLE_IMAGE_EACH(row, image)
+		if (put_one(state, row) != 0)
 			return false;
 	return true;
 }

@@ -1,6 +1,5 @@
 #include "core/publish/feed.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

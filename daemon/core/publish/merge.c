@@ -1,12 +1,9 @@
 #include "core/publish/publish.h"
 #include "lib/util.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <drover/rows.h>
 
 static const enum drover_core_table own[] = {
 	DROVER_TABLE_NODE, DROVER_TABLE_DEVICE, DROVER_TABLE_BACKEND,

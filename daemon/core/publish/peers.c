@@ -1,5 +1,7 @@
 #include "core/publish/peers.h"
 
+#include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,6 +9,7 @@
 #include <jansson.h>
 
 #include "lib/vec.h"
+#include "rules/line.h"
 
 /* Return the index of the name, or the index at which to insert it. */
 static size_t
@@ -88,4 +91,88 @@ peers_free(struct peers *known)
 	free(known->nodes);
 	known->nodes = NULL;
 	known->room = 0;
+}
+
+char *
+hello_encode(const struct hello *about)
+{
+	char schema[24], epoch[24];
+	json_t *object;
+	char *text;
+
+	/* Use hex strings: not every JSON parser preserves 64-bit integers. */
+	snprintf(schema, sizeof(schema), "%016" PRIx64, about->schema);
+	snprintf(epoch, sizeof(epoch), "%016" PRIx64, about->epoch);
+	object = json_pack("{s:s, s:I, s:I, s:b, s:s, s:s, s:s, s:s, s:s, "
+	    "s:s}",
+	    "version", about->version, "level", (json_int_t)about->level,
+	    "server", (json_int_t)about->server, "has_log", about->has_log,
+	    "address", about->address, "zone", about->zone,
+	    "schema", schema, "epoch", epoch, "proof", about->proof,
+	    "recoveries", about->recoveries);
+	text = object == NULL ? NULL : json_dumps(object, JSON_COMPACT);
+	json_decref(object);
+	return text;
+}
+
+/* Copy a string member.  If it is missing, text is left unchanged. */
+static int
+parse_string(const json_t *object, const char *name, char *text, size_t room)
+{
+	const json_t *member = json_object_get(object, name);
+	const char *value = json_string_value(member);
+
+	if (member == NULL)
+		return 0;
+	if (value == NULL || strlen(value) >= room ||
+	    !line_is_valid(value, strlen(value)))
+		return -EPROTO;
+	memcpy(text, value, strlen(value) + 1);
+	return 0;
+}
+
+static int
+parse_about(struct hello *about, const json_t *object)
+{
+	json_int_t level = 0, server = 0;
+	char schema[24] = "", epoch[24] = "";
+	int has_log = 0;
+
+	if (json_unpack((json_t *)object, "{s?I, s?I, s?b}", "level", &level,
+	    "server", &server, "has_log", &has_log) != 0 || level < 0 ||
+	    server < 0 ||
+	    parse_string(object, "version", about->version,
+	    sizeof(about->version)) != 0 ||
+	    parse_string(object, "address", about->address,
+	    sizeof(about->address)) != 0 ||
+	    parse_string(object, "zone", about->zone,
+	    sizeof(about->zone)) != 0 ||
+	    parse_string(object, "proof", about->proof,
+	    sizeof(about->proof)) != 0 ||
+	    parse_string(object, "recoveries", about->recoveries,
+	    sizeof(about->recoveries)) != 0 ||
+	    parse_string(object, "schema", schema, sizeof(schema)) != 0 ||
+	    parse_string(object, "epoch", epoch, sizeof(epoch)) != 0)
+		return -EPROTO;
+	about->level = level;
+	about->server = (uint64_t)server;
+	about->has_log = has_log != 0;
+	about->schema = strtoull(schema, NULL, 16);
+	about->epoch = strtoull(epoch, NULL, 16);
+	about->tells_epoch = epoch[0] != '\0';
+	return 0;
+}
+
+int
+hello_parse(struct hello *about, const char *text)
+{
+	json_t *object = json_loads(text, JSON_REJECT_DUPLICATES, NULL);
+	int error;
+
+	memset(about, 0, sizeof(*about));
+	error = json_is_object(object) ? parse_about(about, object) : -EPROTO;
+	json_decref(object);
+	if (error != 0)
+		memset(about, 0, sizeof(*about));
+	return error;
 }

@@ -14,7 +14,7 @@
 #include "tls/authority.h"
 
 /*
- * hello.c: the description that a core sends of its node when a link is
+ * The description that a core sends of its node when a link is
  * established.  It does not change while the core runs.  It is encoded as JSON.
  * Unknown members are ignored and missing ones default to 0 or "", so that
  * versions with different members can work together.
@@ -94,6 +94,11 @@ struct peers {
 	size_t			  room;
 	const struct flight_image *like;	/* schema for the nodes' rows */
 };
+
+/* Run the following statement with "node" pointing to each node in turn. */
+#define PEERS_EACH(node, known)						\
+	for (size_t node##_at = 0; node##_at < (known)->count &&	\
+	    ((node) = (known)->nodes[node##_at], true); node##_at++)
 
 void	peers_free(struct peers *known);
 struct peers_node *peers_find(const struct peers *known, const char *name);

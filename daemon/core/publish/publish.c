@@ -1,9 +1,9 @@
+#include <assert.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include <drover/rows.h>
 #include <drover/segment.h>
 
 #include "core/publish/publish.h"
@@ -129,26 +129,6 @@ make_segment(struct publisher *publisher)
 }
 
 static int
-add_metric(struct table_image *image, enum drover_metric_scope scope,
-    enum drover_semantics semantics, unsigned int key, const char *name,
-    const char *unit, const char *title, const char *help)
-{
-	struct drover_metric_row row;
-	char id[64];
-
-	memset(&row, 0, sizeof(row));
-	str_copy(row.name, sizeof(row.name), name);
-	str_copy(row.unit, sizeof(row.unit), unit);
-	str_copy(row.title, sizeof(row.title), title);
-	str_copy(row.help, sizeof(row.help), help);
-	row.scope = (uint8_t)scope;
-	row.semantics = (uint8_t)semantics;
-	row.key = (uint8_t)key;
-	snprintf(id, sizeof(id), "%d/%s", (int)scope, name);
-	return table_image_name(image, id, &row, NULL);
-}
-
-static int
 add_metrics(struct table_image *image)
 {
 	static const struct {
@@ -174,15 +154,24 @@ add_metrics(struct table_image *image)
 #undef METRIC
 #undef METRIC_OF
 	};
+	struct drover_metric_row row;
+	char id[64];
 	size_t i;
-	int error;
+	int error = 0;
 
-	error = 0;
 	table_image_begin(image);
-	for (i = 0; error == 0 && i < ARRAY_SIZE(metrics); i++)
-		error = add_metric(image, metrics[i].scope,
-		    metrics[i].semantics, metrics[i].key, metrics[i].name,
-		    metrics[i].unit, metrics[i].title, metrics[i].help);
+	for (i = 0; error == 0 && i < ARRAY_SIZE(metrics); i++) {
+		memset(&row, 0, sizeof(row));
+		str_copy(row.name, sizeof(row.name), metrics[i].name);
+		str_copy(row.unit, sizeof(row.unit), metrics[i].unit);
+		str_copy(row.title, sizeof(row.title), metrics[i].title);
+		str_copy(row.help, sizeof(row.help), metrics[i].help);
+		row.scope = (uint8_t)metrics[i].scope;
+		row.semantics = (uint8_t)metrics[i].semantics;
+		row.key = (uint8_t)metrics[i].key;
+		snprintf(id, sizeof(id), "%d/%s", row.scope, metrics[i].name);
+		error = table_image_name(image, id, &row, NULL);
+	}
 	table_image_end(image, NULL, NULL);
 	return error;
 }
@@ -363,4 +352,39 @@ publisher_relay(struct publisher *publisher, const struct drover_event *event)
 	str_copy(relayed.node, sizeof(relayed.node), publisher->node);
 	segment_event(publisher->writer, &relayed);
 	return true;
+}
+
+static_assert(DROVER_TABLES <= 32, "the mask needs one bit per table");
+
+static void
+report_table(const struct event_sink *sink, uint32_t table, uint32_t count)
+{
+	char object[48];
+
+	snprintf(object, sizeof(object), "table/%.40s",
+	    segment_core_schema.tables[table].name);
+	if (count > 0)
+		event_emit(sink, EVENT_TABLE_FULL, object, "%" PRIu32
+		    " rows do not fit in core.seg and are omitted", count);
+	else
+		event_emit(sink, EVENT_TABLE_RELIEVED, object,
+		    "all rows fit in core.seg again");
+}
+
+void
+dropped_rows_check(struct dropped_rows *left_out,
+    const struct publisher *publisher,
+    const struct table_image *own, const struct event_sink *sink)
+{
+	uint32_t table, count, bit;
+
+	for (table = 0; table < DROVER_TABLES; table++) {
+		count = own[table].left_out + publisher_left_out(publisher,
+		    table);
+		bit = UINT32_C(1) << table;
+		if ((count > 0) == ((left_out->told & bit) != 0))
+			continue;
+		left_out->told ^= bit;
+		report_table(sink, table, count);
+	}
 }

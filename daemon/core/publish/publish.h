@@ -66,7 +66,7 @@ bool	publisher_relay(struct publisher *publisher,
 	    const struct drover_event *event);
 
 /*
- * dropped_rows.c: reports rows that are omitted from core.seg because a table
+ * Reports rows that are omitted from core.seg because a table
  * or the file system is full.  One event is emitted when the condition starts,
  * and one when it ends.
  */

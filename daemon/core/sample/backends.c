@@ -9,7 +9,6 @@
 #include "config/key_file.h"
 #include "core/sample/backends.h"
 #include "core/sample/conditions.h"
-#include "core/sample/router_reader.h"
 #include "detect/judge.h"
 #include "http/http_url.h"
 #include "lib/clock.h"

@@ -3,8 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include <drover/rows.h>
-
 static bool
 is_running_on(const struct drover_request_row *request, const char *node)
 {
@@ -39,14 +37,13 @@ interrupted_report_drain(int64_t *index, const struct drover_node_row *node,
     const struct router_reader *router, const struct event_sink *sink)
 {
 	const struct drover_request_row *request;
-	size_t i, count = 0;
+	size_t count = 0;
 
 	if (node->drain != DROVER_NODE_DRAIN_LATE ||
 	    node->drain_index == *index)
 		return;
 	*index = node->drain_index;
-	for (i = 0; (request = router_reader_row(router,
-	    ROUTER_TABLE_REQUEST, i)) != NULL; i++)
+	ROUTER_READER_EACH(request, router, REQUEST)
 		if (is_running_on(request, node->name))
 			report_request(request, EVENT_REQUEST_LEFT, ++count,
 			    sink);
@@ -58,10 +55,9 @@ interrupted_report_exit(const struct router_reader *router,
     const struct event_sink *sink)
 {
 	const struct drover_request_row *request;
-	size_t i, count = 0;
+	size_t count = 0;
 
-	for (i = 0; (request = router_reader_row(router,
-	    ROUTER_TABLE_REQUEST, i)) != NULL; i++)
+	ROUTER_READER_EACH(request, router, REQUEST)
 		if (strcmp(request->why, ROUTER_ENDED) == 0)
 			report_request(request, EVENT_REQUEST_CUT, ++count,
 			    sink);

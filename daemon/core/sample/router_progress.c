@@ -1,9 +1,7 @@
 #include "core/sample/router_reader.h"
 
-#include <stddef.h>
 #include <string.h>
 
-#include "shm/progress_table.h"
 #include "shm/sigbus.h"
 
 #define ATTEMPTS	4

@@ -1,8 +1,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include <drover/rows.h>
-
 #include "core/publish/publish.h"
 #include "core/sample/router_reader.h"
 #include "lib/str.h"

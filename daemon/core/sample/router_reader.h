@@ -68,6 +68,10 @@ size_t	router_reader_sample(struct router_reader *reader, uint32_t restarts);
 /* Return row i of a table, or NULL if there is no such row. */
 const void *router_reader_row(const struct router_reader *reader,
 	    enum router_table table, size_t i);
+/* Run the following statement with "row" pointing to each row in turn. */
+#define ROUTER_READER_EACH(row, reader, TABLE)				\
+	for (size_t row##_at = 0; ((row) = router_reader_row(reader,	\
+	    ROUTER_TABLE_##TABLE, row##_at)) != NULL; row##_at++)
 /* Get the router's next event; see gpu_reader_event(). */
 bool	router_reader_event(struct router_reader *reader,
 	    struct drover_event *event);

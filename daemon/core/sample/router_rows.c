@@ -4,8 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include <drover/rows.h>
-
 enum kind {
 	KIND_RUNS,
 	KIND_FAILED,
@@ -70,10 +68,8 @@ find_next_request(const struct router_reader *reader, enum kind kind,
     const struct drover_request_row *const *chosen, size_t count)
 {
 	const struct drover_request_row *request, *next = NULL;
-	size_t i;
 
-	for (i = 0; (request = router_reader_row(reader,
-	    ROUTER_TABLE_REQUEST, i)) != NULL; i++)
+	ROUTER_READER_EACH(request, reader, REQUEST)
 		if (request->passed_by[0] == '\0' &&
 		    kind_of(request) == kind && (next == NULL ||
 		    goes_first(kind, request, next)) &&

@@ -4,7 +4,7 @@
  * due for one interval; a modified file is due immediately.  The results are
  * saved in a file, so that a restart neither loses them nor repeats the work.
  *
- * These functions block.  scrubber.c runs them in a thread.
+ * The scrub_*() functions block, so scrubber_poll() runs them in a thread.
  */
 #ifndef DROVER_CORE_SCRUB_H
 #define DROVER_CORE_SCRUB_H
@@ -52,7 +52,7 @@ void	scrub_step(struct scrub *scrub, const struct scrub_order *order,
 	    struct scrub_report *report);
 
 /*
- * scrubber.c: runs the scrub of a model store, at most one step
+ * Runs the scrub of a model store, at most one step
  * per sample.  Each step has its own thread, so that a hung disk does not block
  * the core.
  */

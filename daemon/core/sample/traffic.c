@@ -77,10 +77,8 @@ count_running_tokens(const struct router_reader *router, const char *node,
 {
 	const struct drover_request_row *request;
 	double tokens = 0;
-	size_t i;
 
-	for (i = 0; (request = router_reader_row(router,
-	    ROUTER_TABLE_REQUEST, i)) != NULL; i++)
+	ROUTER_READER_EACH(request, router, REQUEST)
 		if (request->state == DROVER_REQUEST_STATE_RUNNING &&
 		    request->tokens > 0 &&
 		    strcmp(request->backend, backend) == 0 &&
@@ -94,13 +92,11 @@ sum_routes(struct backend_traffic *sums, const struct router_reader *router,
     const struct table_image *queues, const char *backend)
 {
 	const struct drover_route_row *route;
-	size_t i;
 
 	memset(sums, 0, sizeof(*sums));
 	sums->node = sums->nonsense_model = "";
 	sums->ttft_ms = sums->tpot_ms = NAN;
-	for (i = 0; (route = router_reader_row(router, ROUTER_TABLE_ROUTE,
-	    i)) != NULL; i++)
+	ROUTER_READER_EACH(route, router, ROUTE)
 		if (strcmp(route->backend, backend) == 0) {
 			add_route(sums, route, queues);
 			sums->node = route->node;

@@ -7,7 +7,6 @@
 #include <drover/rows.h>
 
 #include "config/backend_kind.h"
-#include "core/sample/router_reader.h"
 #include "lib/util.h"
 #include "schedule/model_name.h"
 
@@ -80,10 +79,8 @@ sum_requests(const struct router_reader *router,
 	struct requests requests = {
 		.output_ns = router_progress_ns(router, route) };
 	const struct drover_request_row *request;
-	size_t i;
 
-	for (i = 0; (request = router_reader_row(router,
-	    ROUTER_TABLE_REQUEST, i)) != NULL; i++)
+	ROUTER_READER_EACH(request, router, REQUEST)
 		if (is_on_route(request, route))
 			add_request(request, &requests);
 	return requests;

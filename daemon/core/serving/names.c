@@ -8,7 +8,6 @@
 #include <drover/rows.h>
 
 #include "config/backend_kind.h"
-#include "core/serving/service.h"
 #include "schedule/model_name.h"
 
 /* Find a node by its exact name, or else by a unique case-insensitive match. */

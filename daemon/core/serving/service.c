@@ -1,8 +1,8 @@
 #include "core/serving/service.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <errno.h>
-#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -83,12 +83,6 @@ service_backend(const struct service *service, const char *target)
 	    sizeof(*service->backends), compare_target);
 }
 
-static const struct drover_route_row *
-route_at(const struct service *service, size_t slot)
-{
-	return (const void *)service->routes->rows[slot].row;
-}
-
 /* Count the routes of a backend with that health; a NULL model matches all. */
 static size_t
 count_routes(const struct service *service,
@@ -96,15 +90,13 @@ count_routes(const struct service *service,
     enum drover_health health)
 {
 	const struct drover_route_row *route;
-	size_t slot, count = 0;
+	size_t count = 0;
 
-	for (slot = 0; slot < service->routes->slots; slot++) {
-		route = route_at(service, slot);
-		count += route != NULL && route->health == health &&
+	TABLE_IMAGE_EACH(route, service->routes)
+		count += route->health == health &&
 		    strcmp(route->backend, backend->row->name) == 0 &&
 		    strcmp(route->node, backend->row->node) == 0 &&
 		    (model == NULL || model_name_same(route->model, model));
-	}
 	return count;
 }
 
@@ -266,11 +258,9 @@ mark_hung_routes(struct service *service)
 {
 	const struct drover_route_row *route;
 	char target[TARGET_BYTES];
-	size_t slot;
 
-	for (slot = 0; slot < service->routes->slots; slot++) {
-		route = route_at(service, slot);
-		if (route == NULL || route->health != DROVER_HEALTH_HUNG)
+	TABLE_IMAGE_EACH(route, service->routes) {
+		if (route->health != DROVER_HEALTH_HUNG)
 			continue;
 		target_of_backend(target, route->node, route->backend);
 		mark_hung(service, target);
@@ -461,4 +451,26 @@ service_slots(const struct service *service,
 	if (!loaded || !is_desired(target))
 		slots.desired += target->slots;
 	return slots;
+}
+
+bool
+wanted_name(const char *model, char name[ENTRY_NAME_MAX + 1])
+{
+	size_t length = model_name_core(&model), i;
+
+	if (length > ENTRY_NAME_MAX)
+		return false;
+	for (i = 0; i < length; i++)
+		name[i] = (char)tolower((unsigned char)model[i]);
+	name[length] = '\0';
+	return true;
+}
+
+const struct row_placement *
+wanted_find(const struct cluster_state *shared, const char *model)
+{
+	char name[ENTRY_NAME_MAX + 1];
+
+	return model_count(shared, ROW_TABLE_PLACEMENT) > 0 &&
+	    wanted_name(model, name) ? model_placement(shared, name) : NULL;
 }

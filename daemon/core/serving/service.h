@@ -135,8 +135,6 @@ struct service_slots service_slots(const struct service *service,
 bool	service_is_awaited(const struct table_image *queues, const char *node,
 	    const char *backend);
 
-/* wanted.c: maps a model name to its placement in the shared state. */
-
 /*
  * Store the canonical form of a model name, such as "llama3" for
  * "Llama3:latest".  Returns false if it is too long.

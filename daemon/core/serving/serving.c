@@ -10,7 +10,6 @@
 
 #include "config/backend_kind.h"
 #include "config/group.h"
-#include "core/serving/service.h"
 #include "rules/line.h"
 
 /* The slots of the backends that report them. known is false if none does. */

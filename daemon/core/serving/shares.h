@@ -12,7 +12,7 @@
 #include "core/publish/table_image.h"
 
 /*
- * share.c: computes the share of a key's limits that one node's router may use.
+ * Computes the share of a key's limits that one node's router may use.
  * Each node decides for itself from the usage that all nodes report, so that no
  * request waits for coordination:
  *

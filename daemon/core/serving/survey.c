@@ -9,7 +9,6 @@
 #include <drover/rows.h>
 
 #include "config/backend_kind.h"
-#include "core/serving/service.h"
 #include "detect/fault.h"
 #include "lib/vec.h"
 #include "plan/planner.h"

@@ -7,7 +7,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "core/state/shared.h"
 #include "process/log.h"
 #include "rules/absence.h"
 #include "rules/kind.h"
@@ -254,24 +253,17 @@ has_pending_deadline(const struct cluster_state *model, int64_t cluster_ms)
 	const struct row_hold *hold;
 	const struct row_token *token;
 	const struct row_node *node;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_HOLD); i++) {
-		hold = model_at(model, ROW_TABLE_HOLD, i);
+	MODEL_EACH(hold, model, HOLD)
 		if (hold->until_ms > cluster_ms)
 			return true;
-	}
-	for (i = 0; i < model_count(model, ROW_TABLE_NODE); i++) {
-		node = model_at(model, ROW_TABLE_NODE, i);
+	MODEL_EACH(node, model, NODE)
 		if (node->drain == DRAIN_RUNNING &&
 		    node->drain_deadline_ms > cluster_ms)
 			return true;
-	}
-	for (i = 0; i < model_count(model, ROW_TABLE_TOKEN); i++) {
-		token = model_at(model, ROW_TABLE_TOKEN, i);
+	MODEL_EACH(token, model, TOKEN)
 		if (token->expires_ms > cluster_ms)
 			return true;
-	}
 	return false;
 }
 
@@ -391,8 +383,7 @@ leader_tasks_tick(struct leader_tasks *tasks,
     const struct leader_tasks_node *nodes, size_t count, int64_t now_ms,
     int64_t interval_ms)
 {
-	const struct cluster_state *model = shared_model(tasks->shared, NULL,
-	    NULL);
+	const struct cluster_state *model = shared_current(tasks->shared);
 	int64_t level = lowest_level(nodes, count);
 	size_t i;
 

@@ -177,19 +177,4 @@ int	reload_text_settle(const char *directory);
 /* Return the name of the text for use in messages. */
 const char *reload_text_name(const struct reload_text *text);
 
-/*
- * reload_make.c: build a configuration from its text and the cluster settings.
- */
-
-/*
- * Build the configuration.  Invalid cluster settings are ignored and listed in
- * errors. *config is NULL if the text itself is invalid or memory runs out.
- * Returns 0 or an error as config_load_text() does.
- */
-int	reload_make(const struct reload *reload,
-	    const struct reload_text *text, struct config **config,
-	    struct config_errors *errors);
-/* Return the shared state, or NULL if it is not available yet. */
-const struct cluster_state *reload_model(const struct reload *reload);
-
 #endif

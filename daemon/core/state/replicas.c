@@ -1,7 +1,6 @@
 #include "core/state/replicas.h"
 #include "lib/str.h"
 
-#include <stdio.h>
 #include <string.h>
 
 void

@@ -170,7 +170,6 @@ watch_holds(struct shared *shared, const struct consensus_status *status)
 	bool was_away = status->missed_index != shared->missed_index;
 	const struct row_hold *hold;
 	char object[48];
-	size_t i;
 
 	if (status->applied_index >= status->missed_index)
 		shared->missed_index = status->missed_index;
@@ -178,8 +177,7 @@ watch_holds(struct shared *shared, const struct consensus_status *status)
 		shared->watched_ms = now_ms;
 	else if (was_away && shared->watched_ms < now_ms - shared->news_ms)
 		shared->watched_ms = now_ms - shared->news_ms;
-	for (i = 0; i < model_count(shared->model, ROW_TABLE_HOLD); i++) {
-		hold = model_at(shared->model, ROW_TABLE_HOLD, i);
+	MODEL_EACH(hold, shared->model, HOLD) {
 		if (hold->until_ms <= shared->watched_ms ||
 		    hold->until_ms > now_ms)
 			continue;

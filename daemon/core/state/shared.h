@@ -33,7 +33,7 @@
  * The file cluster/others records that other nodes replicate the log.  In that
  * case, a damaged log is abandoned together with its store, because a server
  * that has lost entries must not keep its identity.  Both are renamed, and the
- * node asks to be added again under a new id; see shared_forget.c.  If only
+ * node asks to be added again under a new id; see shared_forget().  If only
  * the store is lost, it is rebuilt from the log and the leader, and is
  * published once it has caught up.
  *
@@ -189,6 +189,14 @@ void	shared_free(struct shared *shared);
 /* Return the model, or NULL with the reason in *why and *detail. */
 const struct cluster_state *shared_model(const struct shared *shared,
 	    enum reply *why, const char **detail);
+
+/* Like shared_model(), for callers that do not need the reason. */
+static inline const struct cluster_state *
+shared_current(const struct shared *shared)
+{
+	return shared_model(shared, NULL, NULL);
+}
+
 bool	shared_leads(const struct shared *shared);
 /* Return the cluster time, or 0 if the shared state is not open. */
 int64_t	shared_time_ms(const struct shared *shared);
@@ -237,7 +245,7 @@ int	shared_preview(struct shared *shared, struct entry *entry,
 	    struct changes *changes);
 
 /*
- * shared_forget.c: rename the store and the log, and remove the server id.
+ * shared_marks.c: rename the store and the log, and remove the server id.
  * They must not be open.
  */
 int	shared_forget(struct shared *shared, const char *why);

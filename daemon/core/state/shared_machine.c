@@ -2,7 +2,6 @@
  * The replicated state machine.  It applies each entry through the rules to
  * the store and the model, and creates and restores snapshots of the store.
  */
-#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>

@@ -61,14 +61,6 @@ report_unavailable(struct shared *shared, enum reply why, const char *detail)
 }
 
 static void
-schedule_retry(struct shared *shared, enum reply why, const char *detail)
-{
-	report_unavailable(shared, why, detail);
-	shared->phase = SHARED_WAITING;
-	uv_timer_start(&shared->retry, retry_open, RETRY_MS, 0);
-}
-
-static void
 fail_permanently(struct shared *shared, enum reply why, const char *detail)
 {
 	report_unavailable(shared, why, detail);
@@ -79,12 +71,14 @@ fail_permanently(struct shared *shared, enum reply why, const char *detail)
 static void
 handle_open_error(struct shared *shared, int error, const char *detail)
 {
-	if (error == -ENOTSUP)
+	if (error == -ENOTSUP) {
 		fail_permanently(shared, REPLY_UNKNOWN_KIND, detail);
-	else
-		schedule_retry(shared, error == -ENOSPC ? REPLY_NO_ROOM :
-		    error == -EUCLEAN ? REPLY_STATE_DAMAGED : REPLY_FAILED,
-		    detail);
+		return;
+	}
+	report_unavailable(shared, error == -ENOSPC ? REPLY_NO_ROOM :
+	    error == -EUCLEAN ? REPLY_STATE_DAMAGED : REPLY_FAILED, detail);
+	shared->phase = SHARED_WAITING;
+	uv_timer_start(&shared->retry, retry_open, RETRY_MS, 0);
 }
 
 static int
@@ -510,15 +504,6 @@ open_log(struct shared *shared)
 		handle_log_error(shared, error, &complaint);
 }
 
-/* A joining node receives everything from other members, so they must exist. */
-static void
-check_other_members(struct shared *shared)
-{
-	if (shared->joins && !mark_is_there(shared, "cluster/log"))
-		(void)mark_set(shared, MARK_OTHERS);
-	shared->others = mark_is_there(shared, MARK_OTHERS);
-}
-
 /*
  * Entries committed by other members must be applied here, and failure to do
  * so is fatal.  Do not open the log until there is enough free space.
@@ -555,7 +540,10 @@ shared_open(struct shared *shared)
 		return;
 	}
 	repair_note_load(shared);
-	check_other_members(shared);
+	/* A joining node gets its log from others, so they must exist. */
+	if (shared->joins && !mark_is_there(shared, "cluster/log"))
+		(void)mark_set(shared, MARK_OTHERS);
+	shared->others = mark_is_there(shared, MARK_OTHERS);
 	if (open_state(shared) == 0)
 		open_log(shared);
 }

@@ -2,7 +2,6 @@
 #include "lib/str.h"
 #include "lib/util.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
@@ -32,14 +31,11 @@ faults_severity(const struct cluster_state *model, const char *node)
 {
 	const struct row_fault *fault;
 	int64_t worst = DROVER_SEVERITY_INFO;
-	size_t i;
 
-	for (i = 0; i < model_count(model, ROW_TABLE_FAULT); i++) {
-		fault = model_at(model, ROW_TABLE_FAULT, i);
+	MODEL_EACH(fault, model, FAULT)
 		if (is_active(fault) && fault->severity > worst &&
 		    strcmp(fault->node, node) == 0)
 			worst = fault->severity;
-	}
 	return (unsigned int)worst;
 }
 
@@ -59,7 +55,7 @@ fill_severity(struct drover_node_row *row, const struct row_node *node,
 void
 row_of_drain(struct drover_node_row *row, const struct shared *shared)
 {
-	const struct cluster_state *model = shared_model(shared, NULL, NULL);
+	const struct cluster_state *model = shared_current(shared);
 	const struct row_node *node = model == NULL ? NULL :
 	    model_node(model, row->name);
 	const struct row_pin *pin = model == NULL ? NULL :
@@ -100,7 +96,7 @@ row_of_drain(struct drover_node_row *row, const struct shared *shared)
 void
 row_of_curb(struct drover_backend_row *row, const struct shared *shared)
 {
-	const struct cluster_state *model = shared_model(shared, NULL, NULL);
+	const struct cluster_state *model = shared_current(shared);
 	const struct row_curb *curb;
 	char target[TARGET_BYTES];
 
@@ -478,7 +474,7 @@ shared_rows_name(struct publisher *publisher, const struct shared *shared)
 	size_t i;
 	int error = 0;
 
-	if (shared_model(shared, NULL, NULL) == NULL)
+	if (shared_current(shared) == NULL)
 		return 0;
 	for (i = 0; error == 0 && i < MIRRORS; i++)
 		error = set_all_rows(publisher_table(publisher, mirrors[i].to),
@@ -496,8 +492,7 @@ shared_rows_change(struct publisher *publisher, const struct shared *shared,
 
 	while (mirror < mirrors + MIRRORS && mirror->from != change->table)
 		mirror++;
-	if (mirror == mirrors + MIRRORS ||
-	    shared_model(shared, NULL, NULL) == NULL)
+	if (mirror == mirrors + MIRRORS || shared_current(shared) == NULL)
 		return 0;
 	image = publisher_table(publisher, mirror->to);
 	format_key(change->table, change->row, key);
