@@ -1,13 +1,12 @@
-#include "http/request.h"
-#include "lib/util.h"
-
 #include <errno.h>
 #include <stdbool.h>
 #include <string.h>
 #include <strings.h>
 
 #include "http/head.h"
+#include "http/request.h"
 #include "lib/str.h"
+#include "lib/util.h"
 
 /*
  * Validate and count a discarded byte.  A client that signs its chunks adds

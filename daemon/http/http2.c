@@ -1,13 +1,12 @@
-#include "http/http2.h"
-#include "lib/util.h"
-
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include <nghttp2/nghttp2.h>
 
+#include "http/http2.h"
 #include "http/http2_session.h"
+#include "lib/util.h"
 
 static struct http2_session *
 session_of(const struct stream *stream)

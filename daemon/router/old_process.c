@@ -1,10 +1,9 @@
-#include "lib/str.h"
-
 #include <dirent.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/str.h"
 #include "process/grant.h"
 #include "process/log.h"
 #include "router/engine/router.h"

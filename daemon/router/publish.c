@@ -1,7 +1,3 @@
-#include "lib/str.h"
-#include "lib/util.h"
-#include "router/publish.h"
-
 #include <errno.h>
 #include <limits.h>
 #include <math.h>
@@ -12,9 +8,12 @@
 #include <unistd.h>
 
 #include "lib/clock.h"
+#include "lib/str.h"
+#include "lib/util.h"
 #include "process/grant.h"
 #include "process/log.h"
 #include "router/engine/worker.h"
+#include "router/publish.h"
 #include "router/transfer/state.h"
 #include "router/upstream/remote_clusters.h"
 #include "shm/progress_table.h"

@@ -1,15 +1,15 @@
-#include "lib/str.h"
-#include "router/auth/backend_keys.h"
+#include <sys/stat.h>
 
 #include <errno.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "http/http_url.h"
+#include "lib/str.h"
 #include "process/log.h"
+#include "router/auth/backend_keys.h"
 #include "router/catalog/catalog.h"
 #include "schedule/schedule.h"
 

@@ -1,14 +1,14 @@
-#include "router/auth/tls_contexts.h"
+#include <sys/stat.h>
 
 #include <limits.h>
 #include <stdio.h>
-#include <sys/stat.h>
 
 #include <openssl/ssl.h>
 
-#include "process/log.h"
-#include "tls/context.h"
 #include "config/config.h"
+#include "process/log.h"
+#include "router/auth/tls_contexts.h"
+#include "tls/context.h"
 
 #define MISSING	0
 /* An impossible fingerprint, which forces a reload. */

@@ -1,11 +1,10 @@
-#include "lib/util.h"
-#include "router/cache/filter.h"
-
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/util.h"
+#include "router/cache/filter.h"
 #include "router/cache/model_generation.h"
 #include "router/cache/store.h"
 #include "router/catalog/core_snapshot.h"

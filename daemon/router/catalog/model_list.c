@@ -1,7 +1,3 @@
-#include "lib/json_get.h"
-#include "lib/util.h"
-#include "router/catalog/model_list.h"
-
 #include <math.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -12,7 +8,10 @@
 #include "backend/backend_llama.h"
 #include "backend/backend_ollama.h"
 #include "backend/temporary_name.h"
+#include "lib/json_get.h"
+#include "lib/util.h"
 #include "router/catalog/catalog.h"
+#include "router/catalog/model_list.h"
 #include "router/protocol/json_output.h"
 #include "schedule/model_name.h"
 #include "schedule/schedule.h"

@@ -1,11 +1,10 @@
-#include "lib/str.h"
-#include "router/engine/dispatch.h"
-
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/clock.h"
+#include "lib/str.h"
+#include "router/engine/dispatch.h"
 #include "router/engine/worker.h"
 #include "tls/listener_address.h"
 

@@ -1,8 +1,8 @@
-#include "router/engine/client.h"
-
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
+
+#include "router/engine/client.h"
 
 #define IDLE_S		4
 #define INTERVAL_S	1

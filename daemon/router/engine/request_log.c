@@ -1,13 +1,11 @@
-#include "router/engine/request_log.h"
-
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/util.h"
-#include "lib/vec.h"
-
 #include "lib/hash.h"
 #include "lib/str.h"
+#include "lib/util.h"
+#include "lib/vec.h"
+#include "router/engine/request_log.h"
 
 #define ENTRIES_FIRST	64
 /*

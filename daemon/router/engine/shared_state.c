@@ -1,6 +1,3 @@
-#include "lib/str.h"
-#include "router/engine/shared_state.h"
-
 #include <errno.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -9,7 +6,9 @@
 #include <jansson.h>
 #include <uv.h>
 
+#include "lib/str.h"
 #include "router/catalog/catalog.h"
+#include "router/engine/shared_state.h"
 #include "schedule/model_name.h"
 #include "schedule/name.h"
 

@@ -1,6 +1,6 @@
-#include "router/protocol/token_count.h"
-
 #include <string.h>
+
+#include "router/protocol/token_count.h"
 
 /*
  * Check whether a line that starts with this character carries data. Comments

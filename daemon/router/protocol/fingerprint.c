@@ -1,9 +1,8 @@
-#include "lib/hash.h"
-#include "lib/util.h"
-
 #include <string.h>
 
+#include "lib/hash.h"
 #include "lib/json_scan.h"
+#include "lib/util.h"
 #include "router/protocol/json_index.h"
 #include "router/protocol/request_fields.h"
 

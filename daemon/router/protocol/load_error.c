@@ -1,12 +1,11 @@
-#include "lib/hash.h"
-#include "lib/util.h"
-
 #include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/hash.h"
 #include "lib/json_scan.h"
+#include "lib/util.h"
 #include "router/protocol/outcome.h"
 #include "rules/line.h"
 #include "schedule/name.h"

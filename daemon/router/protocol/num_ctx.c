@@ -1,7 +1,7 @@
-#include "router/protocol/request_fields.h"
-
 #include <stdio.h>
 #include <stdlib.h>
+
+#include "router/protocol/request_fields.h"
 
 /*
  * Returns 0 if num_ctx is absent, or -1 if it is invalid, which is left for

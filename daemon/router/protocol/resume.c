@@ -1,13 +1,12 @@
-#include "lib/util.h"
-#include "router/protocol/resume.h"
-
 #include <stdlib.h>
 #include <string.h>
 
 #include "config/backend_kind.h"
+#include "lib/util.h"
 #include "router/protocol/json_index.h"
 #include "router/protocol/json_member.h"
 #include "router/protocol/outcome.h"
+#include "router/protocol/resume.h"
 
 static const struct resume_api apis[] = {
 #define API(path, member, chat, servers)				\

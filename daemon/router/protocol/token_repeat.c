@@ -1,8 +1,7 @@
-#include "lib/util.h"
-
 #include <stdbool.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "router/protocol/json_member.h"
 #include "router/protocol/token_count.h"
 

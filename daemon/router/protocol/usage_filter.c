@@ -1,6 +1,6 @@
-#include "router/protocol/token_count.h"
-
 #include <string.h>
+
+#include "router/protocol/token_count.h"
 
 #define ASKED	"\"include_usage\":true"
 

@@ -1,12 +1,138 @@
 /* Thread-safe wrappers for the scheduler calls on a forward's ticket. */
-
+#include <stdatomic.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "process/log.h"
+#include "router/engine/dispatch.h"
 #include "router/engine/request.h"
+#include "router/engine/response.h"
 #include "router/engine/worker.h"
+#include "router/protocol/outcome.h"
 #include "router/proxy/forward.h"
 #include "schedule/name.h"
+
+/* Pass the errors of backends to the scheduler; see schedule/failure.h. */
+
+/* The upper limit of circuit_breaker.reset_timeout. */
+#define BACKOFF_MAX_MS	3600000
+/* How often a request is queued again after a 429 that may mean "busy". */
+#define LIMITED_MAX	2
+
+static struct load_options
+options_of(const struct forward *forward)
+{
+	const struct request *request = forward->request;
+	const struct json_part body = request_body(request);
+	struct json_index spare;
+
+	return load_options_parse(json_index_reuse(&request->fields.index, body,
+	    &spare));
+}
+
+/*
+ * Set ticket->load_key. That requires a scan of the body, so it is done only
+ * after a recent load error.
+ */
+static void
+dispatch_prepare_key(struct forward *forward)
+{
+	int64_t error_ms = atomic_load_explicit(
+	    &forward->worker->router->dispatch.load_error_ms,
+	    memory_order_relaxed);
+
+	forward->ticket->load_key = error_ms != 0 &&
+	    dispatch_now_ms() - error_ms < BACKOFF_MAX_MS ?
+	    options_of(forward).key : 0;
+}
+
+/*
+ * Check whether a 429 means that a quota is exhausted.  A local server that is
+ * merely busy also sends 429, but only until a slot is free.  The key limits of
+ * a remote cluster are treated as "busy" too.
+ */
+static bool
+is_quota(struct forward *forward)
+{
+	struct ticket *ticket = forward->ticket;
+
+	if (ticket->cloud || model_name_is_cloud(ticket->model))
+		return true;
+	return !forward->abroad && (ticket->declined == TICKET_DECLINED_QUOTA ||
+	    ticket->retry_after_ms > 1000 || ++ticket->limited > LIMITED_MAX);
+}
+
+/* Set ticket->declined.  Returns true if another replica should be tried. */
+static bool
+is_declined(struct forward *forward)
+{
+	struct ticket *ticket = forward->ticket;
+	bool declined;
+
+	ticket->declined = decline_parse(forward->status,
+	    forward->error != NULL ? forward->error : "", forward->error_bytes,
+	    &ticket->demanded);
+	if (forward->status == 429) {
+		declined = is_quota(forward);
+		/*
+		 * A peer's request is not retried here; the peer counts the
+		 * attempts.
+		 */
+		ticket->declined = declined || forward->request->caller.peer ?
+		    TICKET_DECLINED_QUOTA : TICKET_DECLINED_NONE;
+		return declined;
+	}
+	/* Ignore a refusal that any other replica would repeat. */
+	if (ticket->declined == TICKET_DECLINED_CONTEXT ?
+	    ticket->needs.sets_context && forward->kind == SCHEDULE_OLLAMA :
+	    (ticket->demanded & ticket->needs.capabilities) == 0)
+		ticket->declined = TICKET_DECLINED_NONE;
+	return ticket->declined != TICKET_DECLINED_NONE;
+}
+
+/*
+ * Parse any error from the backend into *error, and attach it to the ticket.
+ * Returns the outcome to report to the scheduler.
+ */
+static enum ticket_outcome
+dispatch_attach_error(struct forward *forward, enum ticket_outcome outcome,
+    struct ticket_error *error)
+{
+	struct load_options options;
+
+	forward->ticket->declined = TICKET_DECLINED_NONE;
+	if (forward->is_error && outcome != TICKET_LEFT && is_declined(forward))
+		return TICKET_UNABLE;
+	if ((outcome != TICKET_ERROR && outcome != TICKET_FAILED) ||
+	    (forward->status >= 400 && forward->status < 500))
+		return outcome;
+	options = options_of(forward);
+	load_error_parse(error, forward->status,
+	    forward->error != NULL ? forward->error : "", forward->error_bytes,
+	    options.demanding);
+	forward->ticket->error = error;
+	if (error->kind == TICKET_ERROR_OTHER)
+		return outcome;
+	forward->ticket->load_key = options.key;
+	atomic_store(&forward->worker->router->dispatch.load_error_ms,
+	    dispatch_now_ms());
+	/* Try another replica, but do not count it against the backend. */
+	return TICKET_UNABLE;
+}
+
+void
+dispatch_repeat_error(struct forward *forward)
+{
+	struct dispatch *dispatch = &forward->worker->router->dispatch;
+	struct ticket_error error = { .status = 500 };
+
+	str_copy(error.message, sizeof(error.message), forward->ticket->why);
+	uv_mutex_lock(&dispatch->mutex);
+	(void)schedule_load_error(dispatch->schedule, forward->ticket, &error,
+	    dispatch_now_ms());
+	uv_mutex_unlock(&dispatch->mutex);
+	response_error(forward->request, error.status, error.message);
+}
 
 int64_t
 dispatch_queue_position(struct forward *forward)

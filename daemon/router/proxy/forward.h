@@ -225,18 +225,9 @@ enum ticket_state dispatch_end(struct forward *forward,
 
 /*
  * Respond to a request that was refused as TICKET_FAILING with the error that
- * the backend last returned.  This function and the next two are in
- * forward_error.c.
+ * the backend last returned.
  */
 void	dispatch_repeat_error(struct forward *forward);
-/* Set ticket->load_key, if a model has recently failed to load. */
-void	dispatch_prepare_key(struct forward *forward);
-/*
- * Parse any error from the backend into *error, and attach it to the ticket.
- * Returns the outcome to report to the scheduler.
- */
-enum ticket_outcome dispatch_attach_error(struct forward *forward,
-	    enum ticket_outcome outcome, struct ticket_error *error);
 
 /* upload.c */
 

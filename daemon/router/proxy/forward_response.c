@@ -1,8 +1,4 @@
 /* Relays a backend's response to the client. */
-#include "router/protocol/json_index.h"
-#include "router/protocol/request_fields.h"
-#include "router/proxy/forward.h"
-
 #include <errno.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -15,11 +11,14 @@
 #include "router/engine/response.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
+#include "router/protocol/json_index.h"
 #include "router/protocol/json_member.h"
 #include "router/protocol/outcome.h"
+#include "router/protocol/request_fields.h"
 #include "router/protocol/resume.h"
 #include "router/protocol/token_count.h"
 #include "router/proxy/alias.h"
+#include "router/proxy/forward.h"
 #include "router/translate/translator.h"
 #include "router/upstream/upstream.h"
 

@@ -3,14 +3,13 @@
  * (translate/translator.h).  Large requests are translated in the thread pool,
  * because tens of megabytes of JSON would block the loop for seconds.
  */
-#include "lib/str.h"
-
 #include <stdlib.h>
 #include <string.h>
 
 #include <uv.h>
 
 #include "lib/json_scan.h"
+#include "lib/str.h"
 #include "process/memory.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"

@@ -2,10 +2,9 @@
  * Translates a POST /v1/messages request to POST /v1/chat/completions.  One
  * user message can become several, with the tool results first.
  */
-#include "lib/util.h"
-
 #include <string.h>
 
+#include "lib/util.h"
 #include "router/translate/chat_request.h"
 #include "router/translate/translator.h"
 

@@ -1,10 +1,9 @@
-#include "lib/json_get.h"
-#include "lib/str.h"
-#include "router/translate/chat_response.h"
-
 #include <string.h>
 
 #include "backend/backend_llama.h"
+#include "lib/json_get.h"
+#include "lib/str.h"
+#include "router/translate/chat_response.h"
 
 #define FAILED	"the model server failed"
 

@@ -1,8 +1,3 @@
-#include "lib/json_get.h"
-#include "lib/str.h"
-#include "lib/util.h"
-#include "router/translate/ollama.h"
-
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,9 +7,13 @@
 
 #include "backend/backend_llama.h"
 #include "lib/clock.h"
+#include "lib/json_get.h"
 #include "lib/json_scan.h"
 #include "lib/json_writer.h"
+#include "lib/str.h"
+#include "lib/util.h"
 #include "router/protocol/json_output.h"
+#include "router/translate/ollama.h"
 #include "schedule/schedule.h"
 #include "text/utc.h"
 

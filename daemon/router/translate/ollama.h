@@ -118,7 +118,6 @@ void	translate_record_stats(struct response_stats *stats,
 	    const json_t *event);
 void	translate_add_stats(json_t *object, const struct response_stats *stats);
 
-/* ollama_embed.c */
 struct vectors_wanted {
 	const char	*model;
 	bool		 one;		/* POST /api/embeddings */

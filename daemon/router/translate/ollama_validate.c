@@ -4,13 +4,13 @@
  *
  * Source: the responses of Ollama 0.24 to each of these mistakes.
  */
-#include "lib/util.h"
-#include "router/translate/ollama.h"
-
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+
+#include "lib/util.h"
+#include "router/translate/ollama.h"
 
 /*
  * JSON types, in the order of the messages in FIELD().  null is always

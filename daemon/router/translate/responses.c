@@ -6,13 +6,12 @@
  * Sources: platform.openai.com/docs/api-reference/responses, and docs/api in
  * Ollama 0.24.
  */
-#include "lib/json_get.h"
-#include "lib/util.h"
-
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
+#include "lib/json_get.h"
+#include "lib/util.h"
 #include "router/protocol/json_output.h"
 #include "router/translate/chat_request.h"
 #include "router/translate/chat_response.h"

@@ -6,10 +6,9 @@
  * A chat has only functions.  A tool in a namespace becomes NAMESPACE__NAME,
  * and a custom tool becomes a function with the one string argument "input".
  */
-#include "lib/util.h"
-
 #include <string.h>
 
+#include "lib/util.h"
 #include "router/translate/chat_request.h"
 #include "router/translate/translator.h"
 

@@ -1,9 +1,8 @@
-#include "lib/hash.h"
-#include "router/upstream/connect_state.h"
-
 #include <string.h>
 
+#include "lib/hash.h"
 #include "router/engine/worker.h"
+#include "router/upstream/connect_state.h"
 #include "schedule/name.h"
 
 static int64_t

@@ -1,9 +1,8 @@
-#include "lib/util.h"
-
 #include <string.h>
 
 #include "api/limits.h"
 #include "lib/buf.h"
+#include "lib/util.h"
 #include "router/engine/endpoint.h"
 #include "router/engine/worker.h"
 #include "router/upstream/upstream.h"

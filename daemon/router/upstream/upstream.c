@@ -1,17 +1,16 @@
-#include "lib/hash.h"
-#include "lib/str.h"
-#include "router/upstream/upstream.h"
-
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include <openssl/ssl.h>
 
+#include "lib/hash.h"
+#include "lib/str.h"
 #include "router/engine/client.h"
 #include "router/engine/worker.h"
 #include "router/upstream/connect_state.h"
 #include "router/upstream/remote_clusters.h"
+#include "router/upstream/upstream.h"
 
 /* A connection, either in use or idle. */
 struct connection {
