@@ -153,7 +153,7 @@ struct replica_identity {
 	uint32_t	server;		/* of its kind and version */
 };
 
-/* What a request requires of a replica; see replica.h. */
+/* What a request requires of a replica; see replica.c. */
 struct replica_needs {
 	/*
 	 * Inferred needs, which are relaxed if no available replica meets them.
