@@ -86,7 +86,7 @@ bool	report_key(const struct ctl_options *options, const json_t *answer);
 
 /*
  * Print the join command to standard output and the instructions to standard
- * error (report_cluster.c).
+ * error.
  */
 void	report_invitation(const json_t *answer);
 /* Print the address of a new cluster and the next step. */

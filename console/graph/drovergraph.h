@@ -75,7 +75,6 @@ int	graph_place_open(struct graph_place *place, const char *wanted,
 	    const char *node);
 /* Load the curves of a graph, from other nodes if necessary. */
 void	place_load(const struct graph_place *place, struct graph *graph);
-void	place_close(struct graph_place *place);
 /* Print a line "NODE OBJECT METRIC..." for each RRD file. */
 int	place_list(const struct graph_place *place, FILE *stream);
 

@@ -153,7 +153,7 @@ run_command(const struct graph_options *options)
 		status = page_report(options, &place, start_s, end_s);
 	else if (status == 0)
 		status = output_graph(options, &place, start_s, end_s);
-	place_close(&place);
+	model_release(&place.model);
 	return status;
 }
 

@@ -119,12 +119,6 @@ place_load(const struct graph_place *place, struct graph *graph)
 	fetch_close(&fetch);
 }
 
-void
-place_close(struct graph_place *place)
-{
-	model_release(&place->model);
-}
-
 static void
 list_file(const char *path, const char *node, const char *name, FILE *stream)
 {

@@ -99,22 +99,16 @@ static const char list_function[] =
     "}\n\n";
 
 static void
-print_option_patterns(const struct option *option)
-{
-	if (option->letter != 0)
-		printf("\t-%c|--%s)\n", option->letter, option->name);
-	else
-		printf("\t--%s)\n", option->name);
-}
-
-static void
 print_option_argument(const char *program, const struct option *option)
 {
 	const char *complete = option->complete;
 
 	if (option->argument[0] == '\0')
 		return;
-	print_option_patterns(option);
+	if (option->letter != 0)
+		printf("\t-%c|--%s)\n", option->letter, option->name);
+	else
+		printf("\t--%s)\n", option->name);
 	if (strcmp(complete, "file") == 0) {
 		puts("\t\tcompopt -o filenames 2>/dev/null\n"
 		    "\t\tCOMPREPLY=($(compgen -f -- \"$cur\"))");

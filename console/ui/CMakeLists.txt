@@ -1,17 +1,16 @@
 # drover, the full-screen console. The views do no I/O, so they can be tested
 # as plain text.
 add_library(drover-ui STATIC
-	draw/canvas.c draw/format.c draw/graph.c draw/grid.c draw/panel.c
+	draw/canvas.c draw/format.c draw/graph.c draw/grid.c
 	draw/plain.c draw/scale.c draw/sign.c draw/term.c draw/theme.c
 
-	data/fault_metric.c data/foreseen.c data/lookup.c
-	data/gaps.c
+	data/foreseen.c data/lookup.c
 	data/manual.c data/fetch.c data/recent.c
-	data/model.c data/page_file.c data/rates.c data/serving.c
+	data/model.c data/rates.c data/serving.c
 	data/source.c data/source_api.c data/trend.c
 
 	status/backend_acts.c status/cluster_health.c status/drain.c
-	status/faults.c status/guards.c status/hurdles.c status/members.c
+	status/faults.c status/hurdles.c status/members.c
 	status/node_health.c status/plans.c status/quorum.c
 	status/sections.c
 
@@ -35,7 +34,7 @@ add_library(drover-ui STATIC
 
 	input/act.c input/chooser.c input/command.c input/complete.c
 	input/loop.c input/loop_outlook.c input/loop_past.c input/loop_visit.c
-	input/loop_graph.c input/prompt.c input/settings.c input/verb_line.c input/words.c)
+	input/loop_graph.c input/prompt.c input/settings.c input/verb_line.c)
 target_include_directories(drover-ui PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(drover-ui PUBLIC drover-answer drover-client
 	drover-detect drover-flight drover-history drover-recorder-client

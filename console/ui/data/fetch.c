@@ -123,12 +123,6 @@ fetch_is_pending(const struct fetch *fetch)
 	return memcmp(fetch->pending, none, sizeof(none)) != 0;
 }
 
-int
-fetch_descriptor(const struct fetch *fetch)
-{
-	return fetch->asker == NULL ? -1 : asker_descriptor(fetch->asker);
-}
-
 static double
 value_at(const json_t *body, int column, size_t i)
 {
@@ -186,7 +180,7 @@ apply_response(struct fetch *fetch, struct graph *graph, int i,
 void
 fetch_apply(struct fetch *fetch, struct graph *graph, bool wait)
 {
-	struct pollfd ready = { fetch_descriptor(fetch), POLLIN, 0 };
+	struct pollfd ready = { asker_descriptor(fetch->asker), POLLIN, 0 };
 	struct asker_answer answer;
 	int i;
 

@@ -25,8 +25,6 @@ struct fetch {
 void	fetch_start(struct fetch *fetch, struct graph *graph,
 	    const struct model *model, const struct client_place *place);
 bool	fetch_is_pending(const struct fetch *fetch);
-/* Return a descriptor that is readable when a response arrives, or -1. */
-int	fetch_descriptor(const struct fetch *fetch);
 /* Apply the responses that have arrived, or all of them if "wait" is set. */
 void	fetch_apply(struct fetch *fetch, struct graph *graph, bool wait);
 void	fetch_close(struct fetch *fetch);

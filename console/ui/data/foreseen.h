@@ -58,7 +58,7 @@ struct scale foreseen_scale(const struct model *model,
 	    const struct graph *graph, int curve);
 
 /*
- * fault_metric.c: Map a fault or a prediction to the metric that illustrates
+ * Map a fault or a prediction to the metric that illustrates
  * it.
  */
 bool	fault_class_is_unusual(const char *class);

@@ -54,7 +54,7 @@ void	manual_release(struct manual *manual);
 /* Parse formatted output into lines and links. This is exported for tests. */
 int	manual_parse(struct manual *manual, const char *text, int length);
 
-/* page_file.c: Locate the source file of a manual page. */
+/* Locate the source file of a manual page. */
 
 /*
  * Find the file for "name(section)", or for "name" in any section. The name

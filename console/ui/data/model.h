@@ -105,7 +105,7 @@ uint64_t model_events(const struct model *model);
 
 uint64_t model_node_hash(const char *name);
 
-/* gaps.c: Discard the last values of nodes that are down. */
+/* Discard the last values of nodes that are down. */
 
 /*
  * Set the measurements of such nodes to NaN, and remove their unfinished

@@ -13,7 +13,7 @@ wrap_table(const struct model_table *table)
 }
 
 /* Report no traffic values if droverd has stopped publishing. */
-void
+static void
 recent_traffic(const struct model *model, const char *name,
     double values[TRAFFIC_METRICS])
 {

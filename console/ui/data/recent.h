@@ -20,9 +20,6 @@ struct recent {
 	bool	loaded;		/* the history has been requested */
 };
 
-/* Get the current metrics of a model, or of all models for TRAFFIC_TOTAL. */
-void	recent_traffic(const struct model *model, const char *name,
-	    double values[TRAFFIC_METRICS]);
 /* Add the model's snapshot to model->recent. */
 void	recent_note(struct model *model);
 

@@ -68,7 +68,6 @@ void	source_close(struct ui_source *source);
  * is -1 for other sources.
  */
 void	source_ask(struct ui_source *source);
-int	source_descriptor(const struct ui_source *source);
 
 /*
  * Update the model. Returns true if anything other than the time changed. A

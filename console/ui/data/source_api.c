@@ -53,12 +53,6 @@ source_ask(struct ui_source *source)
 	source->asked_ns = clock_ns(CLOCK_REALTIME);
 }
 
-int
-source_descriptor(const struct ui_source *source)
-{
-	return source->asker == NULL ? -1 : asker_descriptor(source->asker);
-}
-
 void
 source_explain_reply(const struct answer *answer, char *problem, size_t size)
 {

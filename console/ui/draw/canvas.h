@@ -49,7 +49,7 @@ void	canvas_draw(const struct canvas *canvas, struct grid *grid, int y,
 	    int x);
 
 /*
- * panel.c: Framed panels, and the meters and charts that are drawn inside them.
+ * Framed panels, and the meters and charts that are drawn inside them.
  */
 
 /* A rectangle of cells, including its frame. */

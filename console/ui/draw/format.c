@@ -33,12 +33,6 @@ format_scaled(char text[FORMAT_BYTES], double value, double base,
 }
 
 static void
-format_percent(char text[FORMAT_BYTES], double value)
-{
-	print(text, value >= 0.05 && value < 9.95 ? "%.1f%%" : "%.0f%%", value);
-}
-
-static void
 format_ms(char text[FORMAT_BYTES], double value)
 {
 	if (value > 0 && value < 0.95)
@@ -71,7 +65,8 @@ format_short(char text[FORMAT_BYTES], double value, enum unit unit)
 		return strcpy(text, "-");
 	switch (unit) {
 	case UNIT_percent:
-		format_percent(text, value);
+		print(text, value >= 0.05 && value < 9.95 ? "%.1f%%" : "%.0f%%",
+		    value);
 		break;
 	case UNIT_bytes:
 	case UNIT_bytes_per_s:

@@ -50,7 +50,7 @@ void	command_complete(struct ui *ui, const struct model *model,
 void	command_suggest(struct ui *ui, const struct model *model,
 	    const char *line);
 
-/* words.c: Split a ':' line into words. */
+/* Split a ':' line into words. */
 
 /*
  * Split a line in place at blanks, honouring single quotes, double quotes and

@@ -378,12 +378,12 @@ wait_for_work(struct loop *loop, int tty)
 	struct pollfd wait[] = {{loop->signals, POLLIN, 0},
 		{loop->timer, POLLIN, 0}, {tty, POLLIN, 0},
 		{asker_descriptor(loop->asker), POLLIN, 0},
-		{loop->ui->frozen ? -1 : source_descriptor(loop->source),
+		{loop->ui->frozen ? -1 : asker_descriptor(loop->source->asker),
 		    POLLIN, 0},
 		{asker_descriptor(loop->past.asker), POLLIN, 0},
 		{asker_descriptor(loop->outlook_asker), POLLIN, 0},
-		{fetch_descriptor(&loop->curves), POLLIN, 0},
-		{fetch_descriptor(&loop->totals), POLLIN, 0}};
+		{asker_descriptor(loop->curves.asker), POLLIN, 0},
+		{asker_descriptor(loop->totals.asker), POLLIN, 0}};
 
 	if (poll(wait, ARRAY_SIZE(wait), -1) < 0)
 		return;

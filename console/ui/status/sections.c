@@ -401,7 +401,7 @@ section_row_note(const struct section *section, const struct model *model,
 	}
 }
 
-double
+static double
 field_value(const struct section_field *field, const void *row, int64_t now_ns)
 {
 	const char *place = (const char *)row + field->offset;

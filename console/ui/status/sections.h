@@ -74,7 +74,4 @@ void	section_draw_row(const struct section *section,
 	    const struct model *model, uint32_t i, const char *note,
 	    struct grid *grid, int y);
 
-double	field_value(const struct section_field *field, const void *row,
-	    int64_t now_ns);
-
 #endif

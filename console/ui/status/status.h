@@ -194,7 +194,7 @@ void	plan_phrase(const struct drover_plan_row *plan, int64_t now_ns,
 bool	plan_has_impact(const struct drover_plan_row *plan);
 
 /*
- * guards.c: Explain in plain words why a guard (see tables/guards.def) blocks a
+ * Explain in plain words why a guard (see tables/guards.def) blocks a
  * plan.
  */
 #define GUARD_PHRASE_BYTES	128

@@ -307,22 +307,16 @@ draw_foot(const struct ui *ui, const struct model *model, struct grid *grid)
 	}
 }
 
-static void
-draw_filter(const struct ui *ui, struct grid *grid)
+void
+frame_draw(const struct ui *ui, const struct model *model, struct grid *grid)
 {
 	char text[UI_LINE_BYTES + 16];
 	int width = filter_text(ui, text, sizeof(text));
 
+	head_draw(ui, model, grid);
+	walk_tabs(ui, model, grid, -1, -1);
 	if (width > 0)
 		grid_text(grid, frame_tabs(ui), grid->width - width, width,
 		    ROLE_NOTICE, text);
-}
-
-void
-frame_draw(const struct ui *ui, const struct model *model, struct grid *grid)
-{
-	head_draw(ui, model, grid);
-	walk_tabs(ui, model, grid, -1, -1);
-	draw_filter(ui, grid);
 	draw_foot(ui, model, grid);
 }

@@ -285,8 +285,4 @@ void	view_section_about(const struct section *part,
 	    const struct model *model, const struct item *item,
 	    struct selection *selection);
 
-/* Select a model replica together with its backend. */
-void	view_copy_about(const struct model *model,
-	    const struct drover_model_row *copy, struct selection *selection);
-
 #endif

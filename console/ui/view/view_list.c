@@ -113,7 +113,8 @@ view_sheet_draw(const struct model *model, const struct ui *ui,
 	view_list_nothing(ui, grid, y, nothing);
 }
 
-void
+/* Select a model replica together with its backend. */
+static void
 view_copy_about(const struct model *model, const struct drover_model_row *copy,
     struct selection *selection)
 {

@@ -39,7 +39,7 @@ close_source(void)
 static void
 ask(void)
 {
-	struct pollfd wait = { .fd = source_descriptor(&source),
+	struct pollfd wait = { .fd = asker_descriptor(source.asker),
 		.events = POLLIN };
 
 	source_ask(&source);
