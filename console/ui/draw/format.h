@@ -52,5 +52,6 @@ const char *format_age(char text[FORMAT_BYTES], double seconds);
 #define FORMAT_CLOCK(...)	format_clock(FORMAT_BUFFER, __VA_ARGS__)
 #define FORMAT_MOMENT(...)	format_moment(FORMAT_BUFFER, __VA_ARGS__)
 #define FORMAT_AGE(...)	format_age(FORMAT_BUFFER, __VA_ARGS__)
+#define FORMAT_SPAN(ns)	FORMAT_AGE((double)(ns) / (double)NS_PER_S)
 
 #endif

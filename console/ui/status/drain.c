@@ -34,11 +34,10 @@ drain_line(const struct drover_node_row *node, int64_t now_ns,
 	length = snprintf(line, DRAIN_LINE_BYTES, "%s%s by %s since %s",
 	    drain_word(node), node->drain_forced ? ", forced," : "",
 	    node->drain_who, FORMAT_MOMENT(node->drain_since, now_ns));
-	if (node->drain_deadline != 0) {
+	if (node->drain_deadline != 0)
 		length +=
 		    snprintf(line + length, DRAIN_LINE_BYTES - (size_t)length,
 		    " (until %s)", FORMAT_MOMENT(node->drain_deadline, now_ns));
-	}
 	snprintf(line + length, DRAIN_LINE_BYTES - (size_t)length,
 	    ": %s - in flight %s", node->drain_reason,
 	    FORMAT_SHORT(node->in_flight, UNIT_count));

@@ -33,17 +33,16 @@ route_why(const struct drover_route_row *row, int64_t now_ns, char *text,
     size_t size)
 {
 	bool closed = row->breaker == DROVER_BREAKER_CLOSED;
-	char age[FORMAT_BYTES];
 
 	*text = '\0';
 	if (closed && !row->ejected) {
 		str_copy(text, size, row->message);
 		return;
 	}
-	format_age(age, (double)(now_ns - row->since) / (double)NS_PER_S);
-	snprintf(text, size, "%s since %s, %s%s%s", closed ? "ejected" :
-	    sign_of(SIGN_BREAKER, row->breaker).word, FORMAT_MOMENT(row->since,
-	    now_ns), age, row->message[0] != '\0' ? ": " : "", row->message);
+	snprintf(text, size, "%s since %s, %s%s%s",
+	    closed ? "ejected" : sign_of(SIGN_BREAKER, row->breaker).word,
+	    FORMAT_MOMENT(row->since, now_ns), FORMAT_SPAN(now_ns - row->since),
+	    row->message[0] != '\0' ? ": " : "", row->message);
 }
 
 /* Find either the ejected routes or those whose breaker is not closed. */
@@ -51,7 +50,6 @@ static void
 find_routes(const struct model *model, bool ejected, struct found *found)
 {
 	struct hurdle *hurdle;
-	char age[FORMAT_BYTES];
 	struct sign sign;
 
 	ROW_EACH(row, model, route) {
@@ -64,12 +62,10 @@ find_routes(const struct model *model, bool ejected, struct found *found)
 		    ejected ? GLYPH_AWAY : sign.glyph);
 		if (hurdle == NULL)
 			continue;
-		format_age(age, (double)(model->now_ns - row->since) /
-		    (double)NS_PER_S);
 		snprintf(hurdle->text, sizeof(hurdle->text), "%s on %s/%s: "
 		    "%s%s for %s: %s", row->model, row->node, row->backend,
-		    ejected ? "" : "breaker ", ejected ? "ejected" :
-		    sign.word, age, row->message);
+		    ejected ? "" : "breaker ", ejected ? "ejected" : sign.word,
+		    FORMAT_SPAN(model->now_ns - row->since), row->message);
 	}
 }
 

@@ -70,7 +70,6 @@ void
 node_health_line(const struct drover_node_row *node, int64_t now_ns,
     char line[STANDING_LINE_BYTES])
 {
-	char age[FORMAT_BYTES];
 	int length;
 
 	line[0] = '\0';
@@ -82,13 +81,11 @@ node_health_line(const struct drover_node_row *node, int64_t now_ns,
 		return;
 	length = snprintf(line, STANDING_LINE_BYTES, "%s",
 	    sign_of(SIGN_NODE_STATE, node->state).word);
-	if (node->state_since != 0) {
-		format_age(age, (double)(now_ns - node->state_since) /
-		    (double)NS_PER_S);
+	if (node->state_since != 0)
 		length += snprintf(line + length,
 		    STANDING_LINE_BYTES - (size_t)length, " since %s, %s",
-		    FORMAT_MOMENT(node->state_since, now_ns), age);
-	}
+		    FORMAT_MOMENT(node->state_since, now_ns),
+		    FORMAT_SPAN(now_ns - node->state_since));
 	if (node->state_reason[0] != '\0')
 		snprintf(line + length, STANDING_LINE_BYTES - (size_t)length,
 		    ": %s", node->state_reason);

@@ -206,16 +206,14 @@ plan_decision(const struct drover_plan_row *plan, int64_t now_ns, char *text,
     size_t size)
 {
 	const char *state = sign_of(SIGN_PLAN_STATE, plan->state).word;
-	char age[FORMAT_BYTES];
 
 	if (plan->decided == 0 || plan->decided_by[0] == '\0') {
 		str_copy(text, size, state);
 		return;
 	}
-	format_age(age, (double)(now_ns - plan->decided) / (double)NS_PER_S);
 	snprintf(text, size, plan->state == DROVER_PLAN_STATE_REJECTED ?
 	    "%s by %s %s ago" : "%s; approved by %s %s ago", state,
-	    plan->decided_by, age);
+	    plan->decided_by, FORMAT_SPAN(now_ns - plan->decided));
 }
 
 bool
@@ -236,18 +234,15 @@ static void
 format_proposed(const struct drover_plan_row *plan, int64_t now_ns,
     char *text, size_t size)
 {
-	char left[FORMAT_BYTES];
-
-	if (plan->veto_until != 0) {
-		format_age(left, (double)(plan->veto_until - now_ns) /
-		    (double)NS_PER_S);
-		snprintf(text, size, "starts in %s unless rejected", left);
-		return;
-	}
-	format_age(left, (double)(plan->decide_by - now_ns) / (double)NS_PER_S);
-	snprintf(text, size, "awaits approval, %lld of %lld given, %s left",
-	    (long long)plan->approvals,
-	    (long long)plan->approvals_needed, left);
+	if (plan->veto_until != 0)
+		snprintf(text, size, "starts in %s unless rejected",
+		    FORMAT_SPAN(plan->veto_until - now_ns));
+	else
+		snprintf(text, size,
+		    "awaits approval, %lld of %lld given, %s left",
+		    (long long)plan->approvals,
+		    (long long)plan->approvals_needed,
+		    FORMAT_SPAN(plan->decide_by - now_ns));
 }
 
 void

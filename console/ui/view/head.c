@@ -266,8 +266,8 @@ draw_age(const struct ui *ui, int64_t age_ns, struct grid *grid, int x, int end)
 
 	if (age_ns == 0)
 		return x;
-	snprintf(text, sizeof(text), "others %s%sold", ui->plain ? "" :
-	    FORMAT_AGE((double)age_ns / NS_PER_S), ui->plain ? "" : " ");
+	snprintf(text, sizeof(text), "others %s%sold",
+	    ui->plain ? "" : FORMAT_SPAN(age_ns), ui->plain ? "" : " ");
 	return x + 2 + grid_text(grid, 0, x, end - x, ROLE_WARNING, text);
 }
 

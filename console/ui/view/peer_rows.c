@@ -75,10 +75,9 @@ peer_draw(const struct model *model, const struct drover_peer_row *peer,
 	    total.in_flight, total.limit);
 	x += 2 + grid_print(grid, y, x, ROLE_TEXT, "sent %s",
 	    FORMAT_SHORT(total.requests, UNIT_count));
-	if (total.failures > 0) {
+	if (total.failures > 0)
 		x += 2 + grid_print(grid, y, x, ROLE_TEXT, "failed %s",
 		    FORMAT_SHORT(total.failures, UNIT_count));
-	}
 	if (worst->state != DROVER_BACKEND_STATE_UP)
 		grid_rest(grid, y, x, ROLE_TEXT, worst->message);
 }

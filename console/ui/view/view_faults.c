@@ -111,10 +111,9 @@ draw_history(const struct drover_fault_row *row, struct grid *grid, int y)
 
 	x = grid_print(grid, y, 0, ROLE_TEXT, "since %s",
 	    FORMAT_DATE(row->since));
-	if (row->ended != 0) {
+	if (row->ended != 0)
 		x += grid_print(grid, y, x, ROLE_TEXT, ", ended %s",
 		    FORMAT_DATE(row->ended));
-	}
 	if (row->flaps > 0)
 		x += grid_print(grid, y, x, ROLE_NOTICE,
 		    ", recurred %lld time%s", (long long)row->flaps,

@@ -261,10 +261,9 @@ draw_status(const struct ui *ui, struct grid *grid, int y)
 
 	format_status(ui, text);
 	if (text[0] == '\0' && flow->state == FLOW_PREVIEW &&
-	    flow_deadline_s(flow) > 0) {
+	    flow_deadline_s(flow) > 0)
 		snprintf(text, sizeof(text), "deadline %s",
 		    FORMAT_AGE((double)flow_deadline_s(flow)));
-	}
 	/* On a very short screen, the status line replaces the content. */
 	if (frame_body(ui) < 3 && text[0] == '\0' && flow->note[0] == '\0')
 		return;

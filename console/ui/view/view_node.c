@@ -156,15 +156,13 @@ draw_metric(const struct model *model, const struct ui *ui,
 	    FORMAT_LONG(value, metric->unit));
 	x += VALUE_WIDTH + 1;
 	if (metric->semantics == DROVER_SEMANTICS_COUNTER && trend != NULL &&
-	    isfinite(trend->rate[index])) {
+	    isfinite(trend->rate[index]))
 		grid_right(grid, y, x, RATE_WIDTH, ROLE_TEXT,
 		    FORMAT_LONG(trend->rate[index], UNIT_per_s));
-	}
 	x += RATE_WIDTH + 2;
-	if (!ui->plain && !isnan(value)) {
+	if (!ui->plain && !isnan(value))
 		trend_draw(trend, (enum node_metric)index, grid, y, x,
 		    grid->width - x < columns ? grid->width - x : columns);
-	}
 	if (!has_help(grid->width) && !ui->plain)
 		return;
 	x += ui->plain ? 0 : columns + 2;
@@ -204,10 +202,9 @@ draw_head(const struct drover_node_row *node, int64_t now_ns,
 		x += 2 + sign_draw(sign_severity(node_health_severity(node)),
 		    grid, y, x, grid->width - x);
 	/* The values are stale, so show when they were sampled. */
-	if (!node_health_is_up(node) && node->sampled != 0) {
+	if (!node_health_is_up(node) && node->sampled != 0)
 		x += 2 + grid_print(grid, y, x, ROLE_NOTICE, "as of %s",
 		    FORMAT_CLOCK(node->sampled));
-	}
 	grid_print(grid, y, x, ROLE_DIM, "%s%s%s  %s  droverd %s",
 	    node->zone, node->zone[0] != '\0' ? "  " : "", node->address,
 	    node->system, node->version);

@@ -58,8 +58,6 @@ static void
 line_text(const struct model *model, const struct drover_request_row *row,
     enum line line, char *text, size_t size)
 {
-	char value[FORMAT_BYTES];
-
 	*text = '\0';
 	switch (line) {
 	case LINE_STATE:
@@ -74,12 +72,12 @@ line_text(const struct model *model, const struct drover_request_row *row,
 		str_copy(text, size, row->key);
 		break;
 	case LINE_CAME:
-		format_date(value, row->started);
-		snprintf(text, size, "%s on %s", value, row->node);
+		snprintf(text, size, "%s on %s", FORMAT_DATE(row->started),
+		    row->node);
 		break;
 	case LINE_WAIT:
-		format_short(value, row->wait, UNIT_ms);
-		snprintf(text, size, "%s for a slot", value);
+		snprintf(text, size, "%s for a slot",
+		    FORMAT_SHORT(row->wait, UNIT_ms));
 		break;
 	case LINE_BACKEND:
 		if (row->backend[0] != '\0')
@@ -93,17 +91,16 @@ line_text(const struct model *model, const struct drover_request_row *row,
 		str_copy(text, size, row->why);
 		break;
 	case LINE_FIRST:
-		format_short(value, row->ttft, UNIT_ms);
-		snprintf(text, size, "after %s", value);
+		snprintf(text, size, "after %s",
+		    FORMAT_SHORT(row->ttft, UNIT_ms));
 		break;
 	case LINE_TOKENS:
 		tokens_text(row, text, size);
 		break;
 	case LINE_TOOK:
-		format_short(value, request_is_over(row) ? row->duration :
-		    request_age(row, model->now_ns), UNIT_ms);
-		snprintf(text, size, "%s%s", value, request_is_over(row) ?
-		    "" : " so far");
+		snprintf(text, size, "%s%s", FORMAT_SHORT(request_is_over(row) ?
+		    row->duration : request_age(row, model->now_ns), UNIT_ms),
+		    request_is_over(row) ? "" : " so far");
 		break;
 	case LINE_ID:
 		str_copy(text, size, row->id);
