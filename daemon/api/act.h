@@ -12,7 +12,7 @@
 
 #include "api/api.h"
 #include "api/exchange.h"
-#include "api/fields.h"
+#include "api/rights.h"
 #include "rules/apply.h"
 #include "rules/digest.h"
 #include "rules/row.h"

@@ -1,4 +1,4 @@
-#include "api/fields.h"
+#include "api/rights.h"
 #include "lib/util.h"
 
 #include <ctype.h>

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "core/core.h"
-#include "core/provider.h"
 #include "join/settle.h"
 #include "lib/clock.h"
 #include "process/grant.h"
@@ -357,7 +356,8 @@ shared_changed(void *context)
 	struct core *core = context;
 	uint64_t since_ms = uv_now(&core->loop) - core->looked_ms;
 
-	show_applied(core);
+	if (core->show.due < SHOW_ROWS)
+		core->show.due = SHOW_ROWS;
 	if (since_ms >= LOOK_MS || (core->show.due > SHOW_ROWS &&
 	    shared_leads(&core->shared)))
 		core_poll_soon(core);
@@ -427,17 +427,6 @@ start_cluster(struct core *core)
 static void
 prepare_shared(struct core *core)
 {
-	struct shared_options options = {
-		.loop = &core->loop,
-		.directory = core->options.state_directory,
-		.node = core->name,
-		.sink = &core->sink,
-		.applied_sink = &core->applied_sink,
-		.changed = shared_changed,
-		.row_changed = show_row_changed,
-		.forgotten = shared_forgotten,
-		.context = core,
-	};
 	int error;
 
 	uv_check_init(&core->loop, &core->applied);
@@ -453,7 +442,18 @@ prepare_shared(struct core *core)
 	    &(struct finding_sink){ faults_add_finding, core->faults });
 	log_reader_start(&core->logs, &core->loop,
 	    core->options.runtime_directory);
-	error = shared_start(&core->shared, &options);
+	core->shared = (struct shared){
+		.loop = &core->loop,
+		.directory = core->options.state_directory,
+		.node = core->name,
+		.sink = &core->sink,
+		.applied_sink = &core->applied_sink,
+		.changed = shared_changed,
+		.row_changed = show_row_changed,
+		.forgotten = shared_forgotten,
+		.context = core,
+	};
+	error = shared_start(&core->shared);
 	core->shared.shown = PUBLISHED(core, FAULT);
 	if (error != 0)
 		log_warnx("cannot initialize the shared state: %s",

@@ -31,14 +31,12 @@
 #include "core/sample/backends.h"
 #include "core/sample/conditions.h"
 #include "core/sample/gpu_reader.h"
-#include "core/sample/log_reader.h"
 #include "core/sample/processes.h"
 #include "core/sample/router_reader.h"
 #include "core/serving/copies.h"
 #include "core/serving/shares.h"
 #include "core/state/leader_tasks.h"
 #include "core/state/reload.h"
-#include "core/state/replicas.h"
 #include "core/state/shared.h"
 #include "process/child.h"
 #include "rules/kind.h"
@@ -228,9 +226,8 @@ void	core_tick(struct core *core);
 /* core.c: publish any applied entries that are not visible yet. */
 void	core_show_applied(struct core *core);
 
-/* show.c: note that an entry changed a row (see shared.h), or was applied. */
+/* show.c: note that an entry changed a row (see shared.h). */
 void	show_row_changed(void *core, const struct row_change *change);
-void	show_applied(struct core *core);
 /*
  * Publish pending changes.  Returns 0 when done, or the delay in ms before the
  * caller should retry.
@@ -289,5 +286,45 @@ int	endpoint_move(struct core *core, const struct config *config,
  * configuration.  If listening failed earlier, try again.
  */
 void	endpoint_renew(struct core *core);
+
+/*
+ * provider.c: the core's implementation of struct api_provider, the callbacks
+ * through which the management API uses the core.
+ */
+
+/* An API command that awaits its result. */
+struct provider_call {
+	struct core	*core;
+	api_done	*done;
+	void		*context;
+};
+
+/* Return the provider.  Its callbacks use core, which must outlive the API. */
+struct api_provider provider_of(struct core *core);
+
+/* Set the callbacks for the cluster and its certificate authority. */
+void	provide_cluster(struct core *core, struct api_provider *provider);
+/*
+ * Set the callbacks that reload, confirm and roll back the configuration, and
+ * that validate settings.  If the shared state is available, each change is
+ * recorded in the audit log under the caller's name.
+ */
+void	provide_config(struct api_provider *provider);
+/* Reload the configuration on SIGHUP, without a confirmation timeout. */
+void	reload_by_signal(struct core *core);
+/*
+ * provide_impact() returns the expected impact of a plan. provide_why()
+ * returns the planner's saved input for a plan ("41") or a fault ("f12"), and
+ * the result of planning again with that input.
+ */
+json_t	*provide_impact(void *context, int64_t id);
+enum reply provide_why(void *context, const char *name, json_t **body);
+/*
+ * List the policies in evaluation order, with the fault classes that each
+ * decides, and the strategies that are proven enough for the next stage.
+ */
+enum reply provide_policies(void *context, json_t **body);
+enum reply provide_simulation(void *context,
+	    const struct api_simulate *asked, json_t **body);
 
 #endif

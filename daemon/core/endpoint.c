@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include "core/core.h"
-#include "core/provider.h"
 #include "lib/str.h"
 #include "process/grant.h"
 #include "process/log.h"

@@ -5,16 +5,9 @@
 #include "core/core.h"
 #include "core/heal/impact.h"
 #include "core/notify/notify.h"
-#include "core/provider.h"
 #include "core/serving/serving.h"
 #include "process/log.h"
 #include "rules/raft_role.h"
-
-struct asked {
-	struct core	*core;
-	api_done	*done;
-	void		*context;
-};
 
 static const struct config *
 config(void *context, const char **path)
@@ -105,7 +98,7 @@ add_facts(struct core *core, struct entry *entry, struct serving_model **models)
 static void
 proposal_done(void *context, const struct rules_result *result)
 {
-	struct asked *asked = context;
+	struct provider_call *asked = context;
 	struct api_outcome outcome = { .result = *result };
 	struct consensus_status status;
 
@@ -143,7 +136,7 @@ propose_entry(void *context, struct entry *entry, api_done *done,
     void *done_context)
 {
 	struct core *core = context;
-	struct asked *asked;
+	struct provider_call *asked;
 	struct serving_model *models = NULL;
 	struct api_outcome outcome = { .leader = "" };
 	struct healer_request plan;
@@ -159,7 +152,7 @@ propose_entry(void *context, struct entry *entry, api_done *done,
 		    &(struct api_outcome){ .result.reply = REPLY_BUSY });
 		return;
 	}
-	*asked = (struct asked){ core, done, done_context };
+	*asked = (struct provider_call){ core, done, done_context };
 	core->asked++;
 	/* The entry is encoded before this returns. */
 	shared_propose(&core->shared, entry, proposal_done, asked);

@@ -1,4 +1,4 @@
-/* API callbacks for the cluster and its CA; see provider.h. */
+/* API callbacks for the cluster and its CA. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -8,18 +8,10 @@
 
 #include "core/cluster/cluster.h"
 #include "core/core.h"
-#include "core/provider.h"
 #include "core/publish/row_text.h"
 #include "core/publish/wording.h"
 #include "lib/str.h"
 #include "tls/authority.h"
-
-/* A pending request to transfer the leadership. */
-struct pending {
-	struct core	*core;
-	api_done	*done;
-	void		*context;
-};
 
 static enum reply
 status_to_reply(int status)
@@ -40,7 +32,7 @@ status_to_reply(int status)
 static void
 transfer_done(void *context, int status)
 {
-	struct pending *pending = context;
+	struct provider_call *pending = context;
 	struct api_outcome outcome = { .result.reply =
 	    status_to_reply(status) };
 	struct consensus_status now;
@@ -74,7 +66,7 @@ transfer_leadership(void *context, const char *node, api_done *done,
     void *done_context)
 {
 	struct api_outcome outcome = { .result.reply = REPLY_STARTING };
-	struct pending *pending = malloc(sizeof(*pending));
+	struct provider_call *pending = malloc(sizeof(*pending));
 	struct core *core = context;
 	int error = -ENOMEM;
 	uint64_t id;
@@ -83,7 +75,7 @@ transfer_leadership(void *context, const char *node, api_done *done,
 		outcome.result.reply = REPLY_UNCHANGED;
 		outcome.leader = core->name;
 	} else if (pending != NULL && core->shared.consensus != NULL) {
-		*pending = (struct pending){ core, done, done_context };
+		*pending = (struct provider_call){ core, done, done_context };
 		error = find_server(core, node, &id);
 		if (error == 0)
 			error = consensus_transfer(core->shared.consensus,

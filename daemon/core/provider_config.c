@@ -1,10 +1,9 @@
-/* API callbacks for the configuration; see provider.h. */
+/* API callbacks for the configuration. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "core/core.h"
-#include "core/provider.h"
 #include "lib/json_writer.h"
 
 /* Space reserved for " and N more". */

@@ -1,4 +1,4 @@
-/* API callbacks for plan details that are not in the rows; see provider.h. */
+/* API callbacks for plan details that are not in the rows. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,7 +7,6 @@
 #include "core/core.h"
 #include "core/heal/impact.h"
 #include "core/heal/policies.h"
-#include "core/provider.h"
 #include "detect/fault.h"
 #include "lib/json_get.h"
 #include "plan/draw.h"

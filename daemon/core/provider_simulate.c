@@ -1,11 +1,10 @@
-/* API callback that simulates healing; see provider.h. */
+/* API callback that simulates healing. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/core.h"
 #include "core/heal/impact.h"
-#include "core/provider.h"
 #include "plan/simulate.h"
 #include "text/guard_text.h"
 

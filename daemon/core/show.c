@@ -56,27 +56,16 @@ reach_of(enum row_table table)
 	}
 }
 
-static void
-raise_due_level(struct showing *show, enum show_reach how_far)
-{
-	if (how_far > show->due)
-		show->due = how_far;
-}
-
 void
 show_row_changed(void *context, const struct row_change *change)
 {
 	struct core *core = context;
-
-	raise_due_level(&core->show, change == NULL || shared_rows_change(
+	enum show_reach reach = change == NULL || shared_rows_change(
 	    &core->publisher, &core->shared, change) != 0 ? SHOW_ALL :
-	    reach_of(change->table));
-}
+	    reach_of(change->table);
 
-void
-show_applied(struct core *core)
-{
-	raise_due_level(&core->show, SHOW_ROWS);
+	if (core->show.due < reach)
+		core->show.due = reach;
 }
 
 /* Log each error once rather than every second.  The next tick retries. */

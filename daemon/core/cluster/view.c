@@ -11,7 +11,7 @@
 #include "core/cluster/cluster.h"
 #include "core/publish/publish.h"
 #include "core/publish/wording.h"
-#include "core/state/replicas.h"
+#include "core/state/shared.h"
 #include "core/sample/router_reader.h"
 #include "core/state/shared_rows.h"
 #include "lib/json_get.h"

@@ -446,15 +446,6 @@ is_put_off(const struct healer *healer, const struct row_fault *fault)
 }
 
 static bool
-wants_plan(const struct healer *healer, const struct cluster_state *model,
-    const struct row_fault *fault)
-{
-	return planner_wants(model, fault) &&
-	    awaited_cause(healer, model, fault) == NULL &&
-	    !is_overtaken(healer, model, fault->class, fault->target);
-}
-
-static bool
 has_live_plan(const struct cluster_state *model, const char *target)
 {
 	const struct row_plan *plan;
@@ -496,7 +487,9 @@ next_fault(struct healer *healer, const struct cluster_state *model)
 	int64_t priority, most = 0;
 
 	MODEL_EACH(fault, model, FAULT) {
-		if (!wants_plan(healer, model, fault) ||
+		if (!planner_wants(model, fault) ||
+		    awaited_cause(healer, model, fault) != NULL ||
+		    is_overtaken(healer, model, fault->class, fault->target) ||
 		    policies_ignore(healer->config, fault) ||
 		    policies_is_early(healer->config, model, fault,
 		    shared_time_ms(healer->shared)) ||

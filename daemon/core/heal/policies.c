@@ -153,27 +153,24 @@ policies_is_early(const struct config *config,
 	return false;
 }
 
-static struct policy
-policy_of(const struct config_policy_entry *entry)
-{
-	return (struct policy){ .name = entry->name,
-		.stage = (enum policy_stage)entry->stage,
-		.auto_below = (int64_t)entry->auto_below,
-		.veto_below = (int64_t)entry->veto_below,
-		.two_from = (int64_t)entry->two_from,
-		.veto_wait_ms = (int64_t)entry->veto_wait_ms,
-		.allow = entry->allow };
-}
-
 bool
 policies_get(const struct config *config, size_t i, struct policy *policy,
     const char **pattern)
 {
+	const struct config_policy_entry *entry;
+
 	if (i > config->policy_count)
 		return false;
 	if (i < config->policy_count) {
-		*policy = policy_of(&config->policies[i]);
-		*pattern = config->policies[i].class;
+		entry = &config->policies[i];
+		*policy = (struct policy){ .name = entry->name,
+			.stage = (enum policy_stage)entry->stage,
+			.auto_below = (int64_t)entry->auto_below,
+			.veto_below = (int64_t)entry->veto_below,
+			.two_from = (int64_t)entry->two_from,
+			.veto_wait_ms = (int64_t)entry->veto_wait_ms,
+			.allow = entry->allow };
+		*pattern = entry->class;
 		return true;
 	}
 	*policy = (struct policy){ .name = "default",

@@ -5,8 +5,10 @@
 #include <stdint.h>
 
 #include <jansson.h>
+#include <uv.h>
 
 #include "config/config.h"
+#include "core/faults/spawn.h"
 
 /* The quoted words are stored in the audit log and must not change. */
 enum notice_kind {
@@ -54,5 +56,19 @@ json_t	*notice_object(const struct fault_notice *notice);
  */
 json_t	*notice_request(const struct fault_notice *notice,
 	    const struct config_notify_entry *entry, const char *key);
+
+/*
+ * send.c: delivers one notification to one receiver, using the program that its
+ * drover.conf entry selects: drover-webhook or a command.
+ */
+
+/*
+ * Start the delivery; see spawn_run().  If the program cannot be started,
+ * returns NULL with the reason in problem.
+ */
+struct spawn *send_notice(uv_loop_t *loop,
+	    const struct config_notify_entry *entry,
+	    const struct fault_notice *notice, spawn_done *done, void *context,
+	    char problem[SPAWN_SAID_BYTES]);
 
 #endif

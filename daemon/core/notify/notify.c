@@ -13,7 +13,7 @@
 #include <drover/enums.h>
 
 #include "core/notify/notices.h"
-#include "core/notify/send.h"
+#include "core/notify/notice.h"
 #include "core/publish/events.h"
 #include "lib/clock.h"
 #include "lib/file.h"

@@ -1,4 +1,4 @@
-#include "core/notify/send.h"
+#include "core/notify/notice.h"
 #include "lib/util.h"
 
 #include <errno.h>

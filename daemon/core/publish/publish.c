@@ -223,9 +223,8 @@ write_tables(struct publisher *publisher, bool all)
 	int error;
 
 	for (table = 0; table < DROVER_TABLES; table++) {
-		error = (all ? table_image_write : table_image_write_touched)(
-		    &publisher->tables[table], publisher->writer,
-		    publisher->most);
+		error = table_image_write(&publisher->tables[table],
+		    publisher->writer, publisher->most, all);
 		if (error != 0) {
 			segment_abandon(publisher->writer);
 			return error;
@@ -356,27 +355,13 @@ publisher_relay(struct publisher *publisher, const struct drover_event *event)
 
 static_assert(DROVER_TABLES <= 32, "the mask needs one bit per table");
 
-static void
-report_table(const struct event_sink *sink, uint32_t table, uint32_t count)
-{
-	char object[48];
-
-	snprintf(object, sizeof(object), "table/%.40s",
-	    segment_core_schema.tables[table].name);
-	if (count > 0)
-		event_emit(sink, EVENT_TABLE_FULL, object, "%" PRIu32
-		    " rows do not fit in core.seg and are omitted", count);
-	else
-		event_emit(sink, EVENT_TABLE_RELIEVED, object,
-		    "all rows fit in core.seg again");
-}
-
 void
 dropped_rows_check(struct dropped_rows *left_out,
     const struct publisher *publisher,
     const struct table_image *own, const struct event_sink *sink)
 {
 	uint32_t table, count, bit;
+	char object[48];
 
 	for (table = 0; table < DROVER_TABLES; table++) {
 		count = own[table].left_out + publisher_left_out(publisher,
@@ -385,6 +370,14 @@ dropped_rows_check(struct dropped_rows *left_out,
 		if ((count > 0) == ((left_out->told & bit) != 0))
 			continue;
 		left_out->told ^= bit;
-		report_table(sink, table, count);
+		snprintf(object, sizeof(object), "table/%.40s",
+		    segment_core_schema.tables[table].name);
+		if (count > 0)
+			event_emit(sink, EVENT_TABLE_FULL, object, "%" PRIu32
+			    " rows do not fit in core.seg and are omitted",
+			    count);
+		else
+			event_emit(sink, EVENT_TABLE_RELIEVED, object,
+			    "all rows fit in core.seg again");
 	}
 }

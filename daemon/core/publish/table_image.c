@@ -264,31 +264,17 @@ write_slot(const struct table_image *image, struct segment_writer *writer,
 	return error;
 }
 
-static int
-write_slots(const struct table_image *image, struct segment_writer *writer,
-    size_t from, size_t to, uint32_t most)
-{
-	size_t slot;
-	int error = 0;
-
-	for (slot = from; error == 0 && slot < to && slot < most; slot++)
-		error = write_slot(image, writer, (uint32_t)slot);
-	return error;
-}
-
 int
 table_image_write(const struct table_image *image,
-    struct segment_writer *writer, uint32_t most)
+    struct segment_writer *writer, uint32_t most, bool all)
 {
-	return write_slots(image, writer, 0, image->slots, most);
-}
+	size_t slot = all ? 0 : image->touched_from;
+	size_t to = all ? image->slots : image->touched_to;
+	int error = 0;
 
-int
-table_image_write_touched(const struct table_image *image,
-    struct segment_writer *writer, uint32_t most)
-{
-	return write_slots(image, writer, image->touched_from,
-	    image->touched_to, most);
+	for (; error == 0 && slot < to && slot < most; slot++)
+		error = write_slot(image, writer, (uint32_t)slot);
+	return error;
 }
 
 void

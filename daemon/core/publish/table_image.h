@@ -90,13 +90,11 @@ void	table_image_end(struct table_image *image,
 /*
  * Write the slots below index "most" to the segment; the writer skips
  * unchanged rows.  Returns the result of segment_put(), or -ENOSPC if the rows
- * need the wide schema and the segment does not have it.
+ * need the wide schema and the segment does not have it.  Unless "all" is set,
+ * only the slots that changed since table_image_written() are written.
  */
 int	table_image_write(const struct table_image *image,
-	    struct segment_writer *writer, uint32_t most);
-/* Like table_image_write(), for slots changed since table_image_written(). */
-int	table_image_write_touched(const struct table_image *image,
-	    struct segment_writer *writer, uint32_t most);
+	    struct segment_writer *writer, uint32_t most, bool all);
 void	table_image_written(struct table_image *image);
 /* Return the number of slots up to and including the last one in use. */
 uint32_t table_image_used(const struct table_image *image);

@@ -3,13 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-static bool
-is_running_on(const struct drover_request_row *request, const char *node)
-{
-	return request->state == DROVER_REQUEST_STATE_RUNNING &&
-	    strcmp(request->backend_node, node) == 0;
-}
-
 /* Emit an event for a request.  Requests beyond the limit are only counted. */
 static void
 report_request(const struct drover_request_row *request, enum event_id id,
@@ -44,7 +37,8 @@ interrupted_report_drain(int64_t *index, const struct drover_node_row *node,
 		return;
 	*index = node->drain_index;
 	ROUTER_READER_EACH(request, router, REQUEST)
-		if (is_running_on(request, node->name))
+		if (request->state == DROVER_REQUEST_STATE_RUNNING &&
+		    strcmp(request->backend_node, node->name) == 0)
 			report_request(request, EVENT_REQUEST_LEFT, ++count,
 			    sink);
 	report_remainder(EVENT_REQUEST_LEFT, count, sink);

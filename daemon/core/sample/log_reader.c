@@ -1,4 +1,4 @@
-#include "core/sample/log_reader.h"
+#include "core/sample/backends.h"
 
 #include <stdio.h>
 #include <stdlib.h>

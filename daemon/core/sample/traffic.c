@@ -104,15 +104,6 @@ sum_routes(struct backend_traffic *sums, const struct router_reader *router,
 	sums->tokens += count_running_tokens(router, sums->node, backend);
 }
 
-static void
-reset_traffic(struct traffic *traffic, const struct traffic_sum *sum,
-    int64_t now_ms)
-{
-	*traffic = (struct traffic){ .tokens = { .high = NAN },
-		.requests = { .high = NAN }, .before = *sum, .begin = *sum,
-		.begin_ms = now_ms, .seen = true };
-}
-
 /*
  * Return the failure rate in percent.  An open circuit breaker passes no
  * requests, so it counts as failing.  If a canary has succeeded since it
@@ -184,7 +175,9 @@ traffic_step(struct traffic *traffic, const struct router_reader *router,
 	sum_routes(&sums, router, waiting, status->name);
 	/* A new router counts from zero. */
 	if (!traffic->seen || sums.sum.requests < traffic->begin.requests)
-		reset_traffic(traffic, &sums.sum, now_ms);
+		*traffic = (struct traffic){ .tokens = { .high = NAN },
+			.requests = { .high = NAN }, .before = sums.sum,
+			.begin = sums.sum, .begin_ms = now_ms, .seen = true };
 	/* Forget the failures from before the breaker closed. */
 	if (traffic->open && sums.open_ns == 0)
 		traffic->before = traffic->begin = sums.sum;

@@ -47,23 +47,6 @@ serving_is_taken(const char *const *targets, size_t count,
 	return is_target(targets, count, backend->node);
 }
 
-static bool
-is_in_service(const struct service *service, const char *name)
-{
-	const struct service_node *node = service_node(service, name);
-
-	return node != NULL && node->in_service;
-}
-
-/* Replicas on a node that is waiting to be drained do not count. */
-static bool
-stays_in_service(const struct service *service, const char *name)
-{
-	const struct service_node *node = service_node(service, name);
-
-	return node != NULL && node->in_service && !node->leaves;
-}
-
 /* Return the backend that can serve this replica, or NULL. */
 static const struct service_backend *
 find_server(const struct service *service, const struct drover_model_row *row)
@@ -88,7 +71,10 @@ const struct service_backend *
 serving_lasting_backend(const struct service *service,
     const struct drover_model_row *replica)
 {
-	return stays_in_service(service, replica->node) ?
+	const struct service_node *node = service_node(service, replica->node);
+
+	/* Replicas on a node that is waiting to be drained do not count. */
+	return node != NULL && node->in_service && !node->leaves ?
 	    find_server(service, replica) : NULL;
 }
 
@@ -246,6 +232,7 @@ capacity_without(const struct service *service, const char *const *targets,
     size_t target_count)
 {
 	struct capacity capacity = { .nodes = 0 };
+	const struct service_node *node;
 	const struct drover_backend_row *backend;
 	size_t i;
 
@@ -255,7 +242,8 @@ capacity_without(const struct service *service, const char *const *targets,
 			capacity.nodes++;
 	for (i = 0; i < service->backend_count; i++) {
 		backend = service->backends[i].row;
-		if (is_in_service(service, backend->node) &&
+		node = service_node(service, backend->node);
+		if (node != NULL && node->in_service &&
 		    !service->backends[i].drained &&
 		    !serving_is_taken(targets, target_count, backend))
 			add_backend(&capacity, backend);

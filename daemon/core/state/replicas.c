@@ -1,4 +1,4 @@
-#include "core/state/replicas.h"
+#include "core/state/shared.h"
 #include "lib/str.h"
 
 #include <string.h>

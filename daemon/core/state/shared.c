@@ -21,20 +21,10 @@ struct shared_proposal {
 };
 
 int
-shared_start(struct shared *shared, const struct shared_options *options)
+shared_start(struct shared *shared)
 {
-	memset(shared, 0, sizeof(*shared));
-	shared->loop = options->loop;
-	shared->directory = options->directory;
-	shared->node = options->node;
-	shared->sink = options->sink;
-	shared->applied_sink = options->applied_sink != NULL ?
-	    options->applied_sink : options->sink;
-	shared->snapshot_threshold = options->snapshot_threshold;
-	shared->changed = options->changed;
-	shared->row_changed = options->row_changed;
-	shared->forgotten = options->forgotten;
-	shared->context = options->context;
+	if (shared->applied_sink == NULL)
+		shared->applied_sink = shared->sink;
 	shared->why = REPLY_STARTING;
 	shared->news_ms = SHARED_NEWS_MS;
 	shared->audit = calloc(SHARED_AUDIT_ROWS, sizeof(*shared->audit));

@@ -44,6 +44,7 @@
 
 #include <limits.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include <uv.h>
@@ -69,16 +70,17 @@ enum shared_phase {
 };
 
 struct shared {
-	enum shared_phase	 phase;
+	/* The fields up to "context" are set before shared_start(). */
 	uv_loop_t		*loop;
-	uv_timer_t		 retry;
-	uv_timer_t		 commit;	/* active while a commit is
-						   pending */
 	const char		*directory;	/* the state directory */
 	const char		*node;		/* name of this node */
 	const struct event_sink	*sink;
+	/*
+	 * Receives the events of applied entries, which every member emits.
+	 * If NULL, sink is used.
+	 */
 	const struct event_sink	*applied_sink;
-	uint32_t		 snapshot_threshold;
+	uint32_t		 snapshot_threshold;	/* 0 for the default */
 	/* Called after the model has changed. */
 	void			(*changed)(void *context);
 	/*
@@ -93,6 +95,11 @@ struct shared {
 	 */
 	void			(*forgotten)(void *context, const char *why);
 	void			*context;
+
+	enum shared_phase	 phase;
+	uv_timer_t		 retry;
+	uv_timer_t		 commit;	/* active while a commit is
+						   pending */
 	/* Set before shared_open() in a multi-node cluster; otherwise NULL. */
 	struct raft_uv_transport *transport;
 	uint32_t		 election_timeout_ms;
@@ -150,30 +157,11 @@ struct shared {
 	int64_t			 rekeyed_at_ms;	/* rekeyed_ms in cluster time */
 };
 
-struct shared_options {
-	uv_loop_t		*loop;
-	const char		*directory;
-	const char		*node;
-	const struct event_sink	*sink;
-	/*
-	 * Receives the events of applied entries, which every member emits.
-	 * If NULL, sink is used.
-	 */
-	const struct event_sink	*applied_sink;
-	void			(*changed)(void *context);
-	void			(*row_changed)(void *context,
-				    const struct row_change *change);
-	void			(*forgotten)(void *context, const char *why);
-	void			*context;
-	uint32_t		 snapshot_threshold;	/* 0 for the default */
-};
-
 /*
- * Initialize without reading any files.  The caller keeps the strings, which
- * must remain valid.  Returns 0 or -ENOMEM.
+ * Initialize without reading any files.  The caller zeroes the fields that it
+ * does not set, and keeps the strings valid.  Returns 0 or -ENOMEM.
  */
-int	shared_start(struct shared *shared,
-	    const struct shared_options *options);
+int	shared_start(struct shared *shared);
 /* Get or create this node's Raft server ID.  Returns 0 or a negative errno. */
 int	shared_identify(struct shared *shared, uint64_t *id);
 /*
@@ -262,5 +250,49 @@ extern const struct consensus_machine shared_machine;
 int	shared_load(struct shared *shared);
 /* Notify the callbacks that the whole model may have changed. */
 void	shared_all_changed(struct shared *shared);
+
+/*
+ * replicas.c: detects Raft members whose state has diverged.  Each member
+ * reports its last applied index and a hash over all entries up to that index.
+ * Members are rarely at the same index at the same time, so this node keeps its
+ * own hashes for the most recent entries.
+ */
+#define REPLICAS_KEPT		256
+#define REPLICAS_MEMBERS_MAX	32
+
+struct replica_point {
+	int64_t	index;
+	char	chain[24];
+};
+
+struct replica_state {
+	char		node[65];
+	int64_t		index;		/* last reported index */
+	unsigned int	odd;		/* consecutive mismatches */
+};
+
+/*
+ * Consecutive mismatches that indicate divergence.  A single one may be due to
+ * corruption in transit.
+ */
+#define REPLICAS_ODD		2
+
+/* Recent state hashes.  Must be zeroed before first use. */
+struct replicas {
+	struct replica_point	kept[REPLICAS_KEPT];	/* ring buffer */
+	size_t			next;
+	struct replica_state		members[REPLICAS_MEMBERS_MAX];
+};
+
+/* Record this node's hash at an index. */
+void	replicas_note(struct replicas *replicas, int64_t index,
+	    const char *chain);
+/*
+ * Record another member's hash.  Returns true if its state has diverged, that
+ * is, if two consecutive comparisons failed.  A real divergence persists,
+ * because each hash includes the previous one.
+ */
+bool	replicas_differ(struct replicas *replicas, const char *node,
+	    int64_t index, const char *chain);
 
 #endif

@@ -11,7 +11,6 @@
 
 #include "api/passed.h"
 #include "core/core.h"
-#include "core/provider.h"
 #include "tests/unit/core/node.h"
 #include "tests/unit/rules/level.h"
 #include "tests/unit/suite.h"

@@ -123,16 +123,6 @@ is_known(struct node *node)
 void
 node_start(struct node *node)
 {
-	struct shared_options options = {
-		.loop = &node->loop,
-		.directory = node->directory,
-		.node = "n1",
-		.sink = &node->sink,
-		.changed = changed,
-		.context = node,
-		.snapshot_threshold = node->snapshot_threshold,
-	};
-
 	node->event_count = node->changed = 0;
 	node->sink = (struct event_sink){ emit, node };
 	if (uv_loop_init(&node->loop) != 0 ||
@@ -145,7 +135,16 @@ node_start(struct node *node)
 		.zone = "", .level = MODEL_FEATURE_LEVEL,
 		.member = MEMBER_VOTER, .says = true, .found = NODE_UP,
 		.reason = "it runs" };
-	if (shared_start(node->shared, &options) != 0)
+	*node->shared = (struct shared){
+		.loop = &node->loop,
+		.directory = node->directory,
+		.node = "n1",
+		.sink = &node->sink,
+		.changed = changed,
+		.context = node,
+		.snapshot_threshold = node->snapshot_threshold,
+	};
+	if (shared_start(node->shared) != 0)
 		abort();
 	shared_open(node->shared);
 	if (!node_await(node, is_known))

@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "core/core.h"
-#include "core/provider.h"
 #include "tests/unit/core/damage.h"
 #include "tests/unit/core/rows.h"
 #include "tests/unit/suite.h"

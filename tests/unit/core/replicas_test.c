@@ -1,7 +1,7 @@
 /* Test the detection of members whose state differs after the same entries. */
 #include <stdio.h>
 
-#include "core/state/replicas.h"
+#include "core/state/shared.h"
 #include "tests/unit/suite.h"
 
 static struct replicas replicas;

@@ -67,17 +67,17 @@ static void
 open_server(int number)
 {
 	struct server *server = &servers[number];
-	const struct shared_options options = {
+
+	server->forgotten[0] = '\0';
+	server->changed = server->holds = 0;
+	server->sink = (struct event_sink){ emit, server };
+	server->shared = (struct shared){
 		.loop = &loop, .directory = server->node.directory,
 		.node = server->name, .sink = &server->sink,
 		.changed = changed,
 		.forgotten = forgotten, .context = server,
 	};
-
-	server->forgotten[0] = '\0';
-	server->changed = server->holds = 0;
-	server->sink = (struct event_sink){ emit, server };
-	CU_ASSERT_EQUAL_FATAL(shared_start(&server->shared, &options), 0);
+	CU_ASSERT_EQUAL_FATAL(shared_start(&server->shared), 0);
 	server->shared.transport = &server->cable.transport;
 	server->shared.election_timeout_ms = 500;
 	server->shared.news_ms = news_ms;

@@ -68,7 +68,7 @@ count_gone(void *context, const void *row)
 static void
 publish(void)
 {
-	CU_ASSERT_EQUAL(table_image_write(&image, writer, UINT32_MAX), 0);
+	CU_ASSERT_EQUAL(table_image_write(&image, writer, UINT32_MAX, true), 0);
 	CU_ASSERT_EQUAL(segment_publish(writer), 0);
 }
 
