@@ -12,6 +12,8 @@
 #include "config/knob.h"
 #include "core/serving/serving.h"
 #include "detect/fault.h"
+#include "lib/util.h"
+#include "plan/precondition.h"
 #include "rules/line.h"
 #include "rules/plan_work.h"
 #include "schedule/model_name.h"
@@ -32,6 +34,8 @@ struct impact_scope {
 	const struct service_backend	*backend;
 	/* The only affected model, or NULL for all. */
 	const char			*model;
+	/* An operator approves the restart of a backend that works badly. */
+	bool				 approved_restart;
 };
 
 int64_t
@@ -74,6 +78,10 @@ find_scope(const struct healer *healer, const struct cluster_state *model,
 	} else {
 		scope.backend = service_backend(scope.service, plan->target);
 		scope.model = unloaded_model(model, plan);
+		scope.approved_restart = scope.backend != NULL &&
+		    plan->strategy == STRATEGY_BACKEND_RESTART &&
+		    plan->mode >= PLAN_MODE_MANUAL && !plan_is_asked(plan) &&
+		    !precondition_needs_proof(plan->class);
 	}
 	return scope;
 }
@@ -152,6 +160,13 @@ add_model(struct impact *impact, const struct impact_scope *scope,
 		models[i].needed = 1;
 		models[i].any_replica = true;
 	}
+	/*
+	 * Waiting for more slots than the other replicas have would block the
+	 * repair for as long as the model is loaded (R9).
+	 */
+	if (scope->approved_restart)
+		models[i].needed = MIN(models[i].needed,
+		    MAX(total.desired - scope->backend->slots, 0));
 	return &models[i];
 }
 

@@ -79,16 +79,19 @@ kill "$last"
 [ "$(grep -cx -e starting -e 'prompt first' "$work/follow.log")" -eq 2 ] ||
     fail "lines were lost or repeated"
 
-# The model falls back to the CPU and expires before the plan is approved.
-await 30 "the model to be on the GPU" on_gpu
-rm "$work/shared/gpu"
-generate '"prompt":"third"' >/dev/null
-touch "$work/shared/gpu"
-await 60 "the fault" fault model.offgpu true
-generate '"keep_alive":0' >/dev/null
-approve model.offgpu
-await 60 "the plan to succeed" plan '.state == "succeeded"' model.offgpu
-on_gpu >/dev/null || fail "the plan succeeded without the model on the GPU"
+# The model's only replica falls back to the CPU.  It is still loaded when the
+# first plan is approved, and has expired when the second one is.
+for keep_alive in -1 0; do
+	await 30 "the model to be on the GPU" on_gpu
+	rm "$work/shared/gpu"
+	generate '"prompt":"third"' >/dev/null
+	touch "$work/shared/gpu"
+	await 90 "a plan" plan '.state == "proposed"' model.offgpu
+	generate "\"keep_alive\":$keep_alive" >/dev/null
+	approve model.offgpu
+	await 60 "the plan to succeed" plan '.state == "succeeded"' model.offgpu
+	on_gpu >/dev/null || fail "the model is not on the GPU after the plan"
+done
 
 pod kill ollama >/dev/null
 await 30 "the exit status" backend_has \

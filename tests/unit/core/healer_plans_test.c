@@ -99,6 +99,36 @@ a_backend_that_serves_nothing_does_not_block_a_drain(void)
 	end();
 }
 
+/* Approve a restart of n2/a, and return whether guard G1 lets it start. */
+static bool
+restart_slow_backend(void)
+{
+	find(FAULT_BACKEND_SLOW, "n2/a", "");
+	run(5000);
+	CU_ASSERT_EQUAL(plan_at(0)->strategy, STRATEGY_BACKEND_RESTART);
+	decide(ENTRY_PLAN_APPROVE, plan_at(0));
+	run(5000);
+	if (plan_at(0)->start_ms == 0)
+		CU_ASSERT_EQUAL(plan_at(0)->blocked_by, GUARD_MIN_READY);
+	return plan_at(0)->start_ms != 0;
+}
+
+static void
+an_approved_restart_waits_only_for_replicas_that_exist(void)
+{
+	begin(MODEL_FEATURE_LEVEL);
+	add_replica("n2", "big", DROVER_MODEL_STATE_LOADED);
+	CU_ASSERT_TRUE(restart_slow_backend());
+	end();
+	begin(MODEL_FEATURE_LEVEL);
+	add_replica("n2", "big", DROVER_MODEL_STATE_LOADED);
+	add_replica("n3", "big", DROVER_MODEL_STATE_LOADED);
+	put(ROW_TABLE_CURB, &(struct row_curb){ .target = "n3/a",
+	    .quarantined = 1 });
+	CU_ASSERT_FALSE(restart_slow_backend());
+	end();
+}
+
 /* An entry has space for the facts of about twenty models. */
 static void
 a_last_replica_is_found_among_many_models(void)
@@ -466,6 +496,8 @@ static const struct suite_test tests[] = {
 	    six_hot_gpus_on_two_nodes_give_two_plans },
 	{ "a drain covers every gpu until it is rolled back",
 	    a_drain_covers_every_gpu_until_it_is_rolled_back },
+	{ "an approved restart waits only for replicas that exist",
+	    an_approved_restart_waits_only_for_replicas_that_exist },
 	{ "a rejection applies to every gpu",
 	    a_rejection_applies_to_every_gpu },
 	{ "a node that an operator drained gets no drain plan",
