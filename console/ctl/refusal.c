@@ -15,7 +15,7 @@ static const struct {
 	int		 number;
 	const char	*advice;
 } advices[] = {
-	{ NUMBER_NOT_TYPED, "--force requires the exact name of one node" },
+	{ NUMBER_NOT_TYPED, "--force must repeat the name of the one target" },
 	{ NUMBER_DRAINED_BY_ANOTHER, "use --replace to take over the drain" },
 	{ NUMBER_STALE_FACTS, "preview it again with -p" },
 	{ NUMBER_NOT_DRAINING,

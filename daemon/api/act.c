@@ -55,6 +55,11 @@ resolve_targets(struct act *act, size_t kind, char detail[FIELDS_DETAIL_BYTES])
 			continue;
 		reply = provider->name(provider->context, kinds[kind].named,
 		    entry->targets[i], act->names[i], detail);
+		/* The confirmation may repeat the name as it was given. */
+		if (reply == REPLY_OK && strcmp(entry_text(entry,
+		    ARGUMENT_TYPED), entry->targets[i]) == 0)
+			entry_replace_text(entry, ARGUMENT_TYPED,
+			    act->names[i]);
 		if (reply == REPLY_OK)
 			entry->targets[i] = act->names[i];
 		else if (kinds[kind].must && (!kinds[kind].asked ||
