@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "backend/backend_json.h"
 #include "backend/backend_llama.h"
@@ -154,8 +155,9 @@ model_list_parse(enum merge_list list, unsigned int kind, const char *body,
 json_t *
 model_list_sleeping(enum merge_list list, const struct catalog *catalog)
 {
-	json_t *entries = json_array(), *source = json_pack("{s:s, s:i, s:s}",
-	    "object", "model", "created", 0, "owned_by", "drover");
+	json_t *entries = json_array(), *source = json_pack("{s:s, s:I, s:s}",
+	    "object", "model", "created", (json_int_t)time(NULL),
+	    "owned_by", "drover");
 	const struct catalog_model *one = catalog->models;
 	struct backend_model model = { .name = "" };
 	size_t i;

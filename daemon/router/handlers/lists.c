@@ -291,7 +291,8 @@ merge_responses(struct shared_state *shared, enum merge_list list,
 	}
 	if (given != NULL && (good > 0 || count == 0)) {
 		(void)shared_state_catalog(shared, &catalog);
-		given[count++] = model_list_sleeping(list, &catalog);
+		given[count] = model_list_sleeping(list, &catalog);
+		model_list_date(list, given[count++], first_seen, shared);
 		catalog_free(&catalog);
 		entries = model_list_entries(list, given, count);
 	}

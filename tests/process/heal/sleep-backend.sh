@@ -70,7 +70,8 @@ launch
 await 30 "one to be stopped" is_stopped one
 await 30 "two to be stopped" is_stopped two
 model=$(curl -fsS --noproxy '*' "$router/v1/models" | jq -er '.data[0].id')
-curl -fsS --noproxy '*' "$router/api/tags" | jq -e '.models | length == 1'
+curl -fsS --noproxy '*' "$router/api/tags" | jq -e '.models | length == 1 and
+    (.[0].modified_at | startswith("1970") | not)'
 curl -fsS --noproxy '*' "$router/api/show" -d "{\"model\": \"$model\"}" |
     jq -e .capabilities
 "$bin/drover" -d "$work/run" --once -s nodes >"$work/screen"
