@@ -69,7 +69,12 @@ resource_log(struct api_exchange *exchange)
 	const struct api_request *request = &exchange->request;
 	char own[ENTRY_NAME_MAX + 1], after[CURSOR_BYTES] = "";
 	unsigned long long limit;
+	const struct api_provider *provider = &exchange->api->provider;
+	const struct cluster_state *model;
+	const struct row_node *node;
 	struct log_name name;
+	const char *detail;
+	enum reply why;
 	int error = route_query(request, "after", after, sizeof(after));
 
 	if ((error != 0 && error != -ENOENT) || route_query_number(request,
@@ -80,7 +85,13 @@ resource_log(struct api_exchange *exchange)
 	}
 	parse_name(exchange->match.name, &name);
 	trace_own_node(exchange, own);
-	if (strcmp(name.node, own) == 0)
+	model = provider->model == NULL ? NULL :
+	    provider->model(provider->context, &why, &detail);
+	node = model == NULL ? NULL : model_node(model, name.node);
+	if (node != NULL && node->agentless)
+		exchange_refuse(exchange, REPLY_NO_LOG, "the host does not run "
+		    "droverd; read the log on the host itself");
+	else if (strcmp(name.node, own) == 0)
 		read_here(exchange, &(struct api_log){
 		    .backend = name.backend, .after = after,
 		    .limit = (unsigned int)limit });

@@ -43,6 +43,7 @@ refused 'n1 runs droverd' host add n1 127.0.0.1:9
 refused 'pc has the same address' host add other "127.0.0.1:$port"
 refused 'no such host' host remove n1
 refused 'does not run droverd' restart pc/pc-server -r test -y
+refused 'does not run droverd' logs pc/pc-server
 ctl n1 drain pc -r test --force pc -y
 await 30 "the drain to complete" host_is n1 '.drain == "drained"'
 ! serves n1 || fail "a drained host served a request"
