@@ -82,9 +82,13 @@ start_check(struct core *core, const char *name)
 	if (check->spawn != NULL)
 		return;
 	check->started_ms = scanned_ms;
-	if (error != 0 || (check->spawn = spawn_capture(&core->loop,
-	    (char *[]){ path, NULL }, on_result, check, &error)) == NULL)
+	if (error != 0)
 		on_result(check, 3, why[0] != '\0' ? why : strerror(-error));
+	else if ((check->spawn = spawn_capture(&core->loop,
+	    (char *[]){ path, NULL }, on_result, check, &error)) == NULL)
+		on_result(check, 3, error != -ENOENT ? strerror(-error) :
+		    "cannot find the interpreter; check the #! line, and "
+		    "remove any DOS line endings");
 }
 
 void

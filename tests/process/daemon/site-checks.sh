@@ -35,6 +35,7 @@ for name in raid~ .raid.swp '#raid#' raid.bak raid.dpkg-old raid.rpmsave; do
 	check "$name" "touch $work/ran; exit 2"
 done
 echo 'Site checks' >"$checks/README"
+printf '#!/bin/sh\r\nexit 0\r\n' | install /dev/stdin "$checks/crlf"
 mkdir "$checks/lib"
 ln -s gone "$checks/dangling"
 if have_root; then
@@ -51,6 +52,7 @@ reports missing warning 'exit status 127.: no output'
 reports flood warning '^WARNING: xxx'
 reports unsafe warning 'untrusted user'
 reports forgotten warning 'not an executable'
+reports crlf warning 'DOS line endings'
 reports dangling warning 'No such file'
 [ ! -e "$checks/foreign" ] || reports foreign warning 'untrusted user'
 reports hangs warning 'timed out'
