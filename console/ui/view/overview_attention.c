@@ -379,6 +379,9 @@ describe_impact(const struct model *model, const struct item *item,
 		snprintf(text, TEXT_BYTES, "%s %s fail; loaded models keep "
 		    "serving", strstr(about->fault->device, "/state") != NULL ?
 		    "drover's writes on" : "downloads to", about->fault->node);
+	} else if (about->fault != NULL &&
+	    str_has_prefix(about->fault->class, "check.")) {
+		str_copy(text, TEXT_BYTES, "routing is not affected");
 	} else if (about->node != NULL && item->kind != OVERVIEW_PROCESS) {
 		describe_affected(model, about, text);
 	}

@@ -253,6 +253,9 @@ overview_models_draw(const struct model *model,
 			continue;
 		figures[count++] = (enum figure)i;
 		room -= FIGURE_WIDTH;
+		/* Legible node names matter more than the further figures. */
+		least = MAX(least, columns.count * MIN(longest + 1,
+		    NODE_USUAL - 1));
 	}
 	columns.x = left + name;
 	columns.end = columns.x + room;

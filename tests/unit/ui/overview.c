@@ -369,6 +369,20 @@ CASE(full_disk, 3)
 	SEE("errors 0%");
 }
 
+CASE(site_check, 3)
+{
+	add_fault("check.critical", "n3", "CRITICAL: md0 is degraded", NULL);
+	refresh();
+	SEE("routing is not affected");
+}
+
+CASE(short_node_names_are_whole, 4)
+{
+	TEXT(ROW(node, NODE, 3)->name, "mac");
+	refresh();
+	SEE(stage.ui.width == 80 ? "mac  n1   n2" : "mac     n1      n2");
+}
+
 CASE(lost_node, 3)
 {
 	ROW(node, NODE, N3)->state = DROVER_NODE_STATE_DOWN;
@@ -638,6 +652,8 @@ static const struct suite_test tests[] = {
 	{"a plan in progress", plan_in_progress},
 	{"a drained last replica", drained_last_replica},
 	{"a full disk", full_disk},
+	{"a site check", site_check},
+	{"short node names are whole", short_node_names_are_whole},
 	{"a lost node", lost_node},
 	{"lost quorum", lost_quorum},
 	{"client mistakes are not errors", client_mistakes_are_not_errors},
