@@ -17,20 +17,20 @@ file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/schemas.inc
 	CONTENT "@arrays@" @ONLY)
 
 # The flight log.
-add_library(drover-flight STATIC flight_check.c flight_codec.c flight_files.c
-	flight_image.c flight_log.c flight_map.c flight_number.c
-	flight_reader.c flight_record.c replay.c
-	series_header.c series_hours.c series_path.c series_traffic.c)
+add_library(drover-flight STATIC flight_codec.c flight_files.c
+	flight_image.c flight_log.c
+	flight_reader.c flight_record.c
+	series_header.c series_traffic.c)
 target_link_libraries(drover-flight PUBLIC drover-schedule drover-static
 	PkgConfig::ZLIB m)
 
 # Metric history for graphs.
-add_library(drover-history STATIC history.c history_flight.c history_rrd.c)
+add_library(drover-history STATIC history.c)
 target_link_libraries(drover-history PUBLIC drover-flight)
 
 # The time series, for programs that supply their own series_rrd().
-add_library(drover-series-files STATIC series.c series_bin.c series_file.c
-	series_metrics.c series_models.c series_since.c series_write.c)
+add_library(drover-series-files STATIC series.c series_file.c
+	series_metrics.c series_write.c)
 target_link_libraries(drover-series-files PUBLIC drover-flight)
 
 # The only library that links against librrd, and the time series that use it.
@@ -40,8 +40,8 @@ add_library(drover-series INTERFACE)
 target_link_libraries(drover-series INTERFACE drover-series-files
 	drover-series-rrd)
 
-add_library(drover-store STATIC state.c state_audit.c state_backup.c
-	state_check.c state_checkpoint.c state_sql.c usage_db.c)
+add_library(drover-store STATIC state.c state_backup.c
+	state_check.c state_sql.c usage_db.c)
 target_include_directories(drover-store PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(drover-store PUBLIC drover-flight drover-rules PkgConfig::SQLITE
 	PkgConfig::JANSSON Threads::Threads)

@@ -11,7 +11,6 @@
 #include "lib/file.h"
 #include "lib/vec.h"
 #include "store/flight_files.h"
-#include "store/flight_map.h"
 #include "store/flight_reader.h"
 
 #define FILE_BYTES	(UINT64_C(16) << 20)

@@ -7,7 +7,6 @@
 #include <zlib.h>
 
 #include "lib/util.h"
-#include "store/flight_codec.h"
 
 #define CHECKED_FROM	offsetof(struct flight_record, kind)
 

@@ -92,4 +92,23 @@ struct flight_record *flight_record_key(const struct flight_image *image,
 int	flight_record_apply(struct flight_image *image,
 	    const struct flight_record *record);
 
+/* flight_codec.c */
+
+/*
+ * Append the differences between two images of the same schema to bits,
+ * followed by the events, and pad to a byte boundary.  If before is NULL, all
+ * rows are encoded.  *changed is set if there was any change or event.
+ * Returns 0 or -ENOMEM.
+ */
+int	flight_encode(const struct flight_image *before,
+	    const struct flight_image *after,
+	    const struct drover_event *events, size_t event_count,
+	    struct bits_writer *bits, bool *changed);
+/*
+ * Apply encoded changes and events to an image.  Returns -EBADMSG if the input
+ * is malformed, in which case the image's content is undefined.
+ */
+int	flight_decode(struct flight_image *image, const void *bytes,
+	    size_t length);
+
 #endif

@@ -56,22 +56,4 @@ int	history_init(const struct history_query *query,
 bool	history_needs_flush(const struct history_query *query);
 void	history_free(struct history_curve *curve);
 
-/*
- * Read a curve from the flight log.  If "whole" is set, return -ENOENT unless
- * the log covers the first column.  At most the last hour of the range is read.
- */
-int	history_read_flight(const struct history_query *query,
-	    struct history_curve *curve, bool whole);
-int	history_read_rrd(const struct history_query *query,
-	    struct history_curve *curve);
-/* Accumulates the time-weighted mean of one column. */
-struct history_sum {
-	double	sum;
-	double	weight;
-};
-void	history_add(struct history_curve *curve, struct history_sum *sums,
-	    int64_t from_s, int64_t to_s, const struct history_column *what);
-void	history_finish(struct history_curve *curve,
-	    const struct history_sum *sums);
-
 #endif

@@ -1,5 +1,4 @@
-#include "store/recorder_client.h"
-
+/* Client interface to the recorder, for programs that read its files. */
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>

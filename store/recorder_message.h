@@ -42,4 +42,13 @@ struct recorder_answer {
 	char		text[96];	/* for TOLD and TELEMETRY */
 };
 
+/* recorder_client.c */
+
+/*
+ * Ask the recorder to write all buffered series rows, and wait at most
+ * wait_ms.  directory is the runtime directory.  Returns 0, -ECONNREFUSED or
+ * -ENOENT if no recorder is running, -ETIMEDOUT, or the recorder's error.
+ */
+int	recorder_flush(const char *directory, int wait_ms);
+
 #endif

@@ -15,10 +15,106 @@
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/str.h"
+#include "lib/util.h"
+#include "store/series_header.h"
 #include "store/series_parts.h"
-#include "store/series_path.h"
 
 #define BATCH		60u
+
+/*
+ * Aggregate the samples of one RRD step into a row: the mean for a gauge, or
+ * the rate for a counter.  This module does no I/O.
+ */
+
+/* Initialize a bin for "count" metrics.  Returns 0 or -ENOMEM. */
+static int
+series_bin_init(struct series_bin *bin, size_t count, unsigned int step_s)
+{
+	memset(bin, 0, sizeof(*bin));
+	bin->cells = calloc(count + 1, sizeof(*bin->cells));
+	bin->count = count;
+	bin->step_s = step_s;
+	return bin->cells == NULL ? -ENOMEM : 0;
+}
+
+static void
+series_bin_free(struct series_bin *bin)
+{
+	free(bin->cells);
+	memset(bin, 0, sizeof(*bin));
+}
+
+/* Return the step for a sample time.  A step includes its end time. */
+static int64_t
+number_of(const struct series_bin *bin, int64_t wall_ns)
+{
+	return (wall_ns + bin->step_s * NS_PER_S - 1) /
+	    (bin->step_s * NS_PER_S);
+}
+
+/* A counter that decreased was reset, so its rate is unknown. */
+static double
+rate_of(const struct series_cell *cell)
+{
+	if (cell->samples == 0 || cell->before_ns == 0 ||
+	    cell->last_ns <= cell->before_ns || cell->last < cell->before)
+		return NAN;
+	return (cell->last - cell->before) * (double)NS_PER_S /
+	    (double)(cell->last_ns - cell->before_ns);
+}
+
+static double
+close_cell(struct series_cell *cell, bool counter)
+{
+	double value = counter ? rate_of(cell) : cell->samples == 0 ? NAN :
+	    cell->sum / cell->samples;
+
+	/* Do not compute a rate across a step that had no samples. */
+	cell->before = cell->last;
+	cell->before_ns = cell->samples == 0 ? 0 : cell->last_ns;
+	cell->sum = 0;
+	cell->samples = 0;
+	return value;
+}
+
+/*
+ * Advance to the step that contains wall_ns.  Call this before adding the
+ * samples for that time.  If a step has ended, returns true, stores its row in
+ * values, and sets *ended to its end time in seconds.  If the clock was set
+ * back to an earlier step, the bin is reset.
+ */
+static bool
+series_bin_turn(struct series_bin *bin, int64_t wall_ns, double *values,
+    const bool *counters, int64_t *ended)
+{
+	int64_t number = number_of(bin, wall_ns);
+	bool over = bin->number != 0 && number > bin->number;
+	size_t i;
+
+	if (over) {
+		*ended = bin->number * bin->step_s;
+		for (i = 0; i < bin->count; i++)
+			values[i] = close_cell(&bin->cells[i], counters[i]);
+	}
+	if (number < bin->number || number > bin->number + 1)
+		memset(bin->cells, 0, bin->count * sizeof(*bin->cells));
+	bin->number = number;
+	return over;
+}
+
+/* Add a sample.  NaN is ignored. */
+static void
+series_bin_add(struct series_bin *bin, size_t i, double value, int64_t wall_ns)
+{
+	struct series_cell *cell = &bin->cells[i];
+
+	if (isnan(value))
+		return;
+	cell->sum += value;
+	cell->samples++;
+	cell->last = value;
+	cell->last_ns = wall_ns;
+}
 
 int64_t
 series_now_s(const struct series_set *set)
@@ -434,4 +530,62 @@ series_flush(struct series_set *set, const char *node)
 			error = one;
 	}
 	return error;
+}
+
+/* Find the time from which the RRD files on disk are missing data. */
+
+/* A file that is more out of date than this belongs to a removed device. */
+#define STALE_S		86400
+
+/* Return the oldest last-update time in a directory, ignoring stale files. */
+static int64_t
+oldest_end(const char *directory, int64_t now, int64_t oldest)
+{
+	struct series_header header;
+	struct dirent *entry;
+	char path[PATH_MAX];
+	DIR *opened = opendir(directory);
+
+	while (opened != NULL && (entry = readdir(opened)) != NULL) {
+		if (!str_has_suffix(entry->d_name, ".rrd") &&
+		    !str_has_suffix(entry->d_name, ".rrd.undo"))
+			continue;
+		if ((size_t)snprintf(path, sizeof(path), "%s/%s", directory,
+		    entry->d_name) >= sizeof(path))
+			continue;
+		/* A rollback changes the time of the last update. */
+		if (str_has_suffix(path, ".undo"))
+			path[strlen(path) - strlen(".undo")] = '\0';
+		(void)series_header_undo(path);
+		if (series_header_read(path, &header) != 0)
+			continue;
+		if (header.last > now - STALE_S &&
+		    (oldest == 0 || header.last < oldest))
+			oldest = header.last;
+		series_header_free(&header);
+	}
+	if (opened != NULL)
+		closedir(opened);
+	return oldest;
+}
+
+int64_t
+series_since(struct series_set *set)
+{
+	DIR *opened = opendir(set->directory);
+	int64_t oldest = 0, now = series_now_s(set);
+	struct dirent *entry;
+	char path[PATH_MAX];
+
+	while (opened != NULL && (entry = readdir(opened)) != NULL) {
+		if (entry->d_name[0] == '.')
+			continue;
+		snprintf(path, sizeof(path), "%s/%s", set->directory,
+		    entry->d_name);
+		oldest = oldest_end(path, now, oldest);
+	}
+	if (opened != NULL)
+		closedir(opened);
+	/* Start earlier, because computing a rate needs the previous step. */
+	return oldest == 0 ? 0 : (oldest - 120) * NS_PER_S;
 }

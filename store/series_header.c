@@ -1,7 +1,9 @@
 #include "store/series_header.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <math.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,7 +14,11 @@
 #include <zlib.h>
 
 #include "lib/file.h"
+#include "lib/hash.h"
+#include "lib/str.h"
 #include "lib/util.h"
+#include "schedule/model_name.h"
+#include "store/series_traffic.h"
 
 /* Sizes of the header's sections on platforms with 8-byte longs. */
 #define HEAD_BYTES	128u
@@ -269,4 +275,165 @@ series_header_undo(const char *path)
 	if (error == 0)
 		error = series_header_disarm(path);
 	return error == 0 ? 1 : error;
+}
+
+/*
+ * Read the hourly rows of an RRD file without librrd.  The core must not load
+ * librrd, and librrd's file lock would make the recorder's updates fail.  A
+ * read during an update may be off by one row.  This is thread-safe.
+ */
+
+/* The newest rows of one archive, oldest first. */
+struct hour_rows {
+	const char	*consolidation;
+	double		*values;
+	size_t		 count;
+};
+
+static int
+read_at(int file, void *bytes, size_t length, uint64_t offset)
+{
+	ssize_t got = pread(file, bytes, length, (off_t)offset);
+
+	return got < 0 ? -errno : (size_t)got == length ? 0 : -EUCLEAN;
+}
+
+/* The archive is a ring, so the rows are read in two parts. */
+static int
+read_rows(int file, const struct series_header *header, size_t hours,
+    struct hour_rows *rows)
+{
+	size_t row_bytes = header->source_count * sizeof(double), first, part;
+	struct series_archive archive;
+	int error;
+
+	free(rows->values);
+	rows->values = NULL;
+	rows->count = 0;
+	if (series_header_archive(header, rows->consolidation, SERIES_HOUR_S,
+	    &archive) != 0 || archive.rows == 0)
+		return 0;
+	rows->count = hours < archive.rows ? hours : archive.rows;
+	rows->values = calloc(rows->count + 1, row_bytes);
+	if (rows->values == NULL)
+		return -ENOMEM;
+	first = (archive.newest + 1 + archive.rows - rows->count) %
+	    archive.rows;
+	part = MIN(archive.rows - first, rows->count);
+	error = read_at(file, rows->values, part * row_bytes, archive.offset +
+	    first * row_bytes);
+	return error != 0 ? error : read_at(file, rows->values + part *
+	    header->source_count, (rows->count - part) * row_bytes,
+	    archive.offset);
+}
+
+/* Extract one metric.  The newest row ends "late" hours before the range. */
+static void
+extract_metric(const struct series_header *header, const struct hour_rows *rows,
+    int64_t late, size_t hours, const struct series_hours *wanted)
+{
+	char names[SERIES_SOURCES_MAX][SERIES_NAME_BYTES];
+	size_t source = 0, i;
+	int64_t at;
+
+	series_header_names(header, names);
+	while (source < header->source_count &&
+	    strcmp(names[source], wanted->metric) != 0)
+		source++;
+	for (i = 0; source < header->source_count && i < rows->count; i++) {
+		at = (int64_t)hours - late - (int64_t)(rows->count - i);
+		if (at >= 0 && at < (int64_t)hours)
+			wanted->values[at] = rows->values[i *
+			    header->source_count + source];
+	}
+}
+
+static void
+fill_unknown(const struct series_hours *wanted, size_t count, size_t hours)
+{
+	size_t i, hour;
+
+	for (i = 0; i < count; i++)
+		for (hour = 0; hour < hours; hour++)
+			wanted[i].values[hour] = NAN;
+}
+
+int
+series_hours_read(const char *path, int64_t end_s, size_t hours,
+    const struct series_hours *wanted, size_t count)
+{
+	struct hour_rows rows = { .consolidation = "" };
+	struct series_header header;
+	int file = -1, error = series_header_read(path, &header);
+	int64_t late = end_s / SERIES_HOUR_S - header.last / SERIES_HOUR_S;
+	size_t i;
+
+	fill_unknown(wanted, count, hours);
+	if (error != 0)
+		return error;
+	if (header.source_count > SERIES_SOURCES_MAX)
+		error = -EUCLEAN;
+	else if ((file = open(path, O_RDONLY | O_CLOEXEC)) == -1)
+		error = -errno;
+	for (i = 0; error == 0 && i < count; i++) {
+		if (strcmp(rows.consolidation, wanted[i].consolidation) != 0) {
+			rows.consolidation = wanted[i].consolidation;
+			error = read_rows(file, &header, hours +
+			    (late < 0 ? (size_t)-late : 0), &rows);
+		}
+		if (error == 0)
+			extract_metric(&header, &rows, late, hours, &wanted[i]);
+	}
+	if (error != 0)
+		fill_unknown(wanted, count, hours);
+	if (file != -1)
+		close(file);
+	free(rows.values);
+	series_header_free(&header);
+	return error;
+}
+
+#define NAME_BYTES	136
+
+/*
+ * All spellings of a model share a file.  The hash keeps names apart that
+ * differ only in characters that are replaced.
+ */
+static void
+name_model_file(const char *model, char name[NAME_BYTES])
+{
+	size_t length = model_name_core(&model), i;
+	uint64_t hash = HASH_START;
+	char safe[96] = "";
+	int byte;
+
+	for (i = 0; i < length && i < sizeof(safe) - 1; i++) {
+		byte = (unsigned char)model[i];
+		byte = byte < 0x80 ? tolower(byte) : byte;
+		hash = hash_add(hash, (uint64_t)byte);
+		safe[i] = (char)(byte < 0x80 && (isalnum(byte) || byte == '.') ?
+		    byte : '-');
+	}
+	snprintf(name, NAME_BYTES, "model-%s-%08x", strcmp(model,
+	    TRAFFIC_TOTAL) == 0 ? "all" : safe, (uint32_t)hash_mix(hash));
+}
+
+int
+series_path(const char *directory, const char *node, const char *object,
+    char *path, size_t size)
+{
+	char name[NAME_BYTES];
+	size_t i;
+
+	str_copy(name, sizeof(name), object);
+	if (series_traffic_model(object) != NULL) {
+		name_model_file(series_traffic_model(object), name);
+		node = TRAFFIC_NODE;
+	}
+	for (i = 0; name[i] != '\0'; i++)
+		if (strchr("/ \t:", name[i]) != NULL ||
+		    (unsigned char)name[i] < ' ')
+			name[i] = '-';
+	return (size_t)snprintf(path, size, "%s/%s/%s.rrd", directory, node,
+	    name) < size ? 0 : -ENAMETOOLONG;
 }

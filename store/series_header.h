@@ -6,6 +6,7 @@
 #define DROVER_STORE_SERIES_HEADER_H
 
 #include <stddef.h>
+#include <stdint.h>
 #include <time.h>
 
 #include "store/series_file.h"
@@ -48,5 +49,29 @@ int	series_header_disarm(const char *path);
  * file is only deleted, because its batch cannot have started.
  */
 int	series_header_undo(const char *path);
+
+/*
+ * Format the path DIRECTORY/NODE/OBJECT.rrd.  The object is "node" or the name
+ * of a device or backend.  Returns 0 or -ENAMETOOLONG.
+ */
+int	series_path(const char *directory, const char *node,
+	    const char *object, char *path, size_t size);
+
+#define SERIES_HOUR_S	3600
+
+struct series_hours {
+	const char	*metric;
+	const char	*consolidation;	/* "AVERAGE", "MIN" or "MAX" */
+	double		*values;	/* oldest first; NaN if unknown */
+};
+
+/*
+ * Fill each entry of wanted with the hourly values up to end_s, which must be
+ * on an hour boundary.  Missing values are NaN, as are all values after an
+ * error.  Returns 0, -ENOENT, -EUCLEAN if the file is not an RRD file, or
+ * another negative errno.
+ */
+int	series_hours_read(const char *path, int64_t end_s, size_t hours,
+	    const struct series_hours *wanted, size_t count);
 
 #endif

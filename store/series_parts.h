@@ -5,10 +5,10 @@
 #include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "lib/util.h"
 #include "store/series.h"
-#include "store/series_bin.h"
 #include "store/series_file.h"
 #include "store/series_traffic.h"
 
@@ -16,6 +16,24 @@
 #define SERIES_KEY_BYTES	136
 /* Limit on the number of model series and files, including the total. */
 #define SERIES_MODELS_MAX	64
+
+struct series_cell {
+	double		sum;
+	uint32_t	samples;
+	/* The latest counter value, and its time or 0. */
+	double		last;
+	int64_t		last_ns;
+	/* The same values at the end of the previous step. */
+	double		before;
+	int64_t		before_ns;
+};
+
+struct series_bin {
+	struct series_cell	*cells;
+	size_t			 count;
+	int64_t			 number;	/* current step, or 0 if none */
+	unsigned int		 step_s;
+};
 
 /* A series: the metrics of one object, and their RRD file. */
 struct series {
@@ -102,8 +120,6 @@ void	series_add_row(struct series_set *set, struct series *series,
 	    const struct series_metrics *metrics, const unsigned char *row,
 	    int64_t wall_ns);
 
-/* Replace the metrics of the queue table with those of a model. */
-void	series_models_list(struct series_metrics *metrics);
 void	series_models_add(struct series_set *set,
 	    const struct flight_image *image, int64_t wall_ns);
 /* If no more model files are allowed, delete the least recently written. */

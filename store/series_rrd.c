@@ -1,8 +1,6 @@
 #include "lib/str.h"
 #include "store/series_rrd.h"
 
-#include <stdio.h>
-
 #include <rrd.h>
 
 #define TUNE_WORDS_MAX	2

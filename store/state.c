@@ -1,6 +1,8 @@
 /* Open, migrate, load and update the state database. */
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,6 +24,99 @@ static const char pragmas[] =
 	"PRAGMA foreign_keys = ON;"
 	"PRAGMA cell_size_check = ON;"
 	"PRAGMA trusted_schema = OFF;";
+
+/*
+ * Background checkpoints.  Copying the write-ahead log (WAL) into the database
+ * takes two fdatasync() calls, so a thread does it while the writer continues.
+ *
+ * SQLite resets the WAL only when a transaction finds it fully checkpointed,
+ * which never happens if the writer is always ahead of the thread.  From
+ * CHECKPOINT_PAGES_MANY pages, the writer therefore checkpoints the remainder
+ * itself, and at CHECKPOINT_PAGES_MAX it waits for the thread.  That bounds
+ * the WAL to CHECKPOINT_PAGES_MAX pages plus one transaction, unless a reader
+ * blocks the reset.
+ */
+
+/* Errors are ignored, because a later checkpoint retries the same pages. */
+static void *
+run_checkpoint(void *context)
+{
+	struct checkpoints *checkpoints = context;
+
+	(void)sqlite3_exec(checkpoints->db, "PRAGMA wal_checkpoint(PASSIVE)",
+	    NULL, NULL, NULL);
+	(void)sqlite3_db_release_memory(checkpoints->db);
+	atomic_store(&checkpoints->over, true);
+	return NULL;
+}
+
+static bool
+open_connection(struct checkpoints *checkpoints, sqlite3 *writer)
+{
+	if (checkpoints->db == NULL && sqlite3_open_v2(
+	    sqlite3_db_filename(writer, "main"), &checkpoints->db,
+	    SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL) != SQLITE_OK) {
+		sqlite3_close(checkpoints->db);
+		checkpoints->db = NULL;
+	}
+	return checkpoints->db != NULL;
+}
+
+static bool
+start_thread(struct checkpoints *checkpoints, sqlite3 *writer)
+{
+	sigset_t all, before;
+
+	if (!sqlite3_threadsafe() || !open_connection(checkpoints, writer))
+		return false;
+	atomic_store(&checkpoints->over, false);
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &before);
+	checkpoints->running = pthread_create(&checkpoints->thread, NULL,
+	    run_checkpoint, checkpoints) == 0;
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	return checkpoints->running;
+}
+
+/*
+ * The WAL hook.  SQLite before 3.51.3 can corrupt a database if the WAL is
+ * reset while another connection starts a checkpoint.  The WAL cannot be reset
+ * while it has pages that are not checkpointed, so we start a thread only
+ * after a commit during which no checkpoint was running.
+ */
+static int
+on_commit(void *context, sqlite3 *writer, const char *name, int pages)
+{
+	struct checkpoints *checkpoints = context;
+
+	(void)name;
+	if (pages <= checkpoints->pages)
+		checkpoints->given = 0;
+	checkpoints->pages = pages;
+	if (checkpoints->running) {
+		if (!atomic_load(&checkpoints->over) &&
+		    pages < CHECKPOINT_PAGES_MAX)
+			return SQLITE_OK;
+		checkpoints_await(checkpoints);
+		if (pages >= CHECKPOINT_PAGES_MANY)
+			(void)sqlite3_wal_checkpoint(writer, "main");
+	} else if (pages >= CHECKPOINT_PAGES_MAX) {
+		(void)sqlite3_wal_checkpoint(writer, "main");
+	} else if (pages - checkpoints->given >= CHECKPOINT_PAGES) {
+		checkpoints->given = pages;
+		if (!start_thread(checkpoints, writer))
+			(void)sqlite3_wal_checkpoint(writer, "main");
+	}
+	return SQLITE_OK;
+}
+
+void
+checkpoints_await(struct checkpoints *checkpoints)
+{
+	if (checkpoints->running)
+		pthread_join(checkpoints->thread, NULL);
+	checkpoints->running = false;
+}
 
 int
 state_acquire_lock(const char *path, int *lock)
@@ -191,7 +286,8 @@ open_file(struct state *state, const char *path, struct state_report *report)
 	if (error == 0)
 		error = prepare_all(state);
 	if (error == 0)
-		checkpoints_start(&state->checkpoints, state->db);
+		(void)sqlite3_wal_hook(state->db, on_commit,
+		    &state->checkpoints);
 	return error;
 }
 
@@ -200,7 +296,10 @@ close_file(struct state *state)
 {
 	size_t table;
 
-	checkpoints_stop(&state->checkpoints);
+	/* Close the writer last, since it checkpoints the remaining pages. */
+	checkpoints_await(&state->checkpoints);
+	sqlite3_close(state->checkpoints.db);
+	state->checkpoints.db = NULL;
 	sqlite3_finalize(state->begin);
 	sqlite3_finalize(state->commit);
 	sqlite3_finalize(state->meta);

@@ -5,10 +5,32 @@
 #ifndef DROVER_STORE_STATE_SQL_H
 #define DROVER_STORE_STATE_SQL_H
 
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdbool.h>
+
 #include <sqlite3.h>
 
 #include "store/state.h"
-#include "store/state_checkpoint.h"
+
+/* Start a checkpoint thread once this many new pages are in the WAL. */
+#define CHECKPOINT_PAGES	400
+#define CHECKPOINT_PAGES_MANY	800
+#define CHECKPOINT_PAGES_MAX	1200
+
+struct checkpoints {
+	/* The checkpoint thread's connection, opened on first use. */
+	sqlite3		*db;
+	pthread_t	 thread;
+	bool		 running;	/* thread has not been joined yet */
+	atomic_bool	 over;
+	int		 pages;		/* WAL size at the last commit */
+	/* Number of WAL pages already handed to a checkpoint thread. */
+	int		 given;
+};
+
+/* Wait for a running checkpoint.  No other starts until the next commit. */
+void	checkpoints_await(struct checkpoints *checkpoints);
 
 struct state {
 	sqlite3		*db;
@@ -55,8 +77,6 @@ int	sql_read_meta(sqlite3 *db, struct model_meta *meta);
 
 /* Load all rows and the metadata into an empty model. */
 int	state_load_from(sqlite3 *db, struct cluster_state *model);
-/* Verify the audit hash chain against the hash in the meta row. */
-int	state_verify_audit_of(sqlite3 *db, int64_t *rows, int64_t *first_bad);
 
 /* Create or upgrade the schema.  Returns -ENOTSUP if the file is too new. */
 int	state_migrate(sqlite3 *db);

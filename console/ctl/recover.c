@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "act.h"
-#include "cluster/recovery.h"
+#include "cluster/log_directory.h"
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/str.h"

@@ -15,7 +15,7 @@
 #include "lib/clock.h"
 #include "lib/vec.h"
 #include "shm/place.h"
-#include "store/replay.h"
+#include "store/flight_reader.h"
 #include "utc.h"
 #include "when.h"
 #include "who_may.h"

@@ -14,7 +14,7 @@
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
-#include "store/series_hours.h"
+#include "store/series_header.h"
 
 #define JOBS_MAX	16
 #define USUAL_S		(7ULL * 86400)

@@ -13,7 +13,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "store/history.h"
-#include "store/recorder_client.h"
+#include "store/recorder_message.h"
 #include "store/series_traffic.h"
 
 #define JOBS_MAX	32

@@ -9,7 +9,7 @@
 #include "api/server.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "store/replay.h"
+#include "store/flight_reader.h"
 #include "text/utc.h"
 
 bool

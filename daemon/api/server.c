@@ -13,7 +13,7 @@
 #include "lib/str.h"
 #include "tls/certificate.h"
 #include "tls/context.h"
-#include "tls/listener.h"
+#include "tls/stream.h"
 
 #define BACKLOG			1024
 /* File descriptors reserved for the rest of the process. */

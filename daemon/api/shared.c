@@ -7,7 +7,6 @@
 #include "api/server.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
-#include "rules/prediction.h"
 
 const struct cluster_state *
 resource_model(struct api_exchange *exchange)

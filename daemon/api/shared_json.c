@@ -13,7 +13,6 @@
 #include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
-#include "rules/prediction.h"
 #include "rules/strategy.h"
 #include "text/fault_text.h"
 #include "text/severity.h"

@@ -5,7 +5,6 @@ add_library(drover-backend STATIC
 	backend_models.c
 	backend_ollama.c
 	backend_prometheus.c
-	backend_text.c
 	blob_check.c
 	garbage.c
 	manifests.c

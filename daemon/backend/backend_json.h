@@ -24,4 +24,13 @@ double	backend_json_amount(const json_t *object, const char *key);
 void	backend_json_text(const json_t *object, const char *key, char *to,
 	    size_t size);
 
+/*
+ * Copy "length" bytes of UTF-8 into the buffer "to", truncating at a character
+ * boundary.  The result is always NUL-terminated.  Control characters, format
+ * characters, line separators and invalid bytes are replaced with '?'.  Returns
+ * the number of bytes stored.
+ */
+size_t	backend_text_clean(char *to, size_t size, const char *from,
+	    size_t length);
+
 #endif

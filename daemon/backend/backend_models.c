@@ -6,7 +6,6 @@
 
 #include "backend/backend_json.h"
 #include "backend/backend_models.h"
-#include "backend/backend_text.h"
 #include "lib/str.h"
 #include "lib/vec.h"
 

@@ -38,7 +38,7 @@ struct backend_model {
 	double			context_limit;	/* as configured or trained */
 	/* Masks of enum model_capability; a bit set in neither is unknown. */
 	unsigned int		supports, lacks;
-	/* The details have been requested; see collect/model_details.h. */
+	/* The details have been requested; see collect/driver_ollama.c. */
 	bool			described;
 	/* When the model will be unloaded, in UNIX time; 0 if never. */
 	int64_t			expires_ns;

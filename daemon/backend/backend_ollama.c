@@ -8,8 +8,6 @@
 
 #include "backend/backend_json.h"
 #include "backend/backend_ollama.h"
-#include "backend/backend_text.h"
-#include "backend/temporary_name.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"

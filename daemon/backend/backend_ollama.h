@@ -6,6 +6,10 @@
 #ifndef DROVER_BACKEND_BACKEND_OLLAMA_H
 #define DROVER_BACKEND_BACKEND_OLLAMA_H
 
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
 #include "backend/backend_models.h"
 #include "backend/manifests.h"
 
@@ -35,5 +39,13 @@ int64_t	ollama_parse_time(const char *text);
  * KoboldCpp emulates these endpoints with placeholder names, sizes and digests.
  */
 bool	ollama_is_genuine_list(const char *body, size_t length);
+
+/* temporary_name.c */
+
+#define TEMPORARY_NAME_BYTES	96
+
+void	temporary_name(char name[TEMPORARY_NAME_BYTES], unsigned int port,
+	    const uint64_t word[2]);
+bool	temporary_name_is(const char *name);
 
 #endif

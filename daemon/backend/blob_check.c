@@ -1,4 +1,8 @@
-#include "backend/blob_check.h"
+/*
+ * Verifies an Ollama blob, incrementally if desired, against the digest in its
+ * name.  Reads bypass the page cache if possible, in order to check the data
+ * on disk and to leave the cache undisturbed.  All functions block.
+ */
 #include "lib/str.h"
 
 #include <errno.h>

@@ -1,5 +1,7 @@
-#include "backend/garbage.h"
-
+/*
+ * Unused files in an Ollama model store: blobs that no manifest refers to, and
+ * partial downloads.  Files that were modified within a day are never garbage.
+ */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -7,6 +7,7 @@
 #define DROVER_BACKEND_MANIFESTS_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #define BLOB_PREFIX	"sha256-"
@@ -45,5 +46,52 @@ int	manifests_open_blobs(int store);
 /* Switch to the file system identity of the directory's owner, and back. */
 void	manifests_become_owner(int blobs);
 void	manifests_give_rights_back(void);
+
+/* blob_check.c */
+enum blob_verdict {
+	BLOB_UNFINISHED,
+	BLOB_SOUND,
+	BLOB_DAMAGED,		/* corrupt, missing or unreadable media */
+	BLOB_UNKNOWN		/* permission denied or out of memory */
+};
+
+struct blob_check;
+
+/* Start checking a blob in the directory "blobs".  Returns NULL on ENOMEM. */
+struct blob_check *blob_check_begin(int blobs, const char *name);
+/* Read about *budget more bytes, and subtract the amount read from *budget. */
+enum blob_verdict blob_check_read(struct blob_check *check, int64_t *budget);
+void	blob_check_end(struct blob_check *check);
+/* Check a whole blob in one call. */
+enum blob_verdict blob_check_whole(int blobs, const char *name);
+
+/* garbage.c */
+
+#define GARBAGE_NAMED	4
+
+struct garbage_file {
+	/* File name, with the digest shortened by "*". */
+	char		name[48];
+	long long	bytes;
+};
+
+struct garbage {
+	long long		files;
+	long long		bytes;		/* disk space allocated */
+	struct garbage_file	largest[GARBAGE_NAMED];	/* largest first */
+};
+
+/*
+ * Find the unused files in a store, and delete them if "remove" is true.
+ * Returns 0 or a negative errno.  If a manifest cannot be read, nothing is
+ * deleted, because the manifest may refer to any blob.
+ */
+int	garbage_find(const char *store, bool remove, struct garbage *found);
+/*
+ * Write a one-line summary that starts with "verb", gives the totals and names
+ * as many of the largest files as fit.  "size" must be at least 96.
+ */
+void	garbage_format(const struct garbage *found, const char *verb,
+	    char *text, size_t size);
 
 #endif

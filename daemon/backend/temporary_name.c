@@ -1,4 +1,9 @@
-#include "backend/temporary_name.h"
+/*
+ * Temporary model names.  While Ollama pulls a model from this node's drover,
+ * the model is named 127.0.0.1:PORT/drover-WORD/copy:latest, where WORD is
+ * random.  Such models are hidden from users, and leftovers are removed.
+ */
+#include "backend/backend_ollama.h"
 
 #include <inttypes.h>
 #include <stdio.h>

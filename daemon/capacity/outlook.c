@@ -9,8 +9,7 @@
 
 #include "capacity/demand.h"
 #include "lib/util.h"
-#include "store/series_hours.h"
-#include "store/series_path.h"
+#include "store/series_header.h"
 
 const struct outlook_kind outlook_kinds[OUTLOOK_RESOURCES] = {
 #define CAPACITY(NAME, ...)	{ __VA_ARGS__ },

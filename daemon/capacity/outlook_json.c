@@ -4,7 +4,7 @@
 #include "capacity/outlook.h"
 #include "lib/json_writer.h"
 #include "lib/util.h"
-#include "store/series_hours.h"
+#include "store/series_header.h"
 
 #define CURVE_POINTS	168	/* maximum in each direction */
 

@@ -12,37 +12,21 @@ add_library(drover-cluster STATIC
 	contact.c
 	discovery.c
 	disk.c
-	disk_load.c
-	disk_snapshot.c
-	disk_ticker.c
-	finder.c
-	frame.c
 	link.c
-	link_beat.c
 	links.c
-	links_dial.c
-	links_guests.c
 	links_peers.c
 	log_directory.c
-	log_files.c
 	mdns.c
-	mdns_services.c
 	membership.c
 	messages.c
 	proposal.c
 	recovery.c
 	replica.c
-	null_transport.c outbox.c
+	outbox.c
 	srv.c
-	status.c
 	stun.c
-	stun_message.c
 	suspicion.c
-	suspicion_link.c
-	suspicion_reason.c
-	transfer.c
-	transport.c
-	transport_channel.c)
+	transport.c)
 target_link_libraries(drover-cluster PUBLIC drover-rules drover-collect
 	drover-frames drover-stream PkgConfig::RAFT PkgConfig::LIBUV
 	PkgConfig::ZLIB resolv m)

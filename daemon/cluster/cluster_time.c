@@ -1,4 +1,10 @@
-#include "cluster/cluster_time.h"
+/*
+ * Cluster time (see docs/apply.md) is the time of the last applied entry plus
+ * the time since then on a monotonic clock.  Every server tracks it, so a new
+ * leader continues where the old one stopped, regardless of its own wall clock
+ * and of the age of the last entry.
+ */
+#include "cluster/consensus_internal.h"
 
 int64_t
 cluster_time_ms(struct cluster_time *time, int64_t applied_ms, int64_t boot_ms)

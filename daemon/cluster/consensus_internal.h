@@ -9,9 +9,7 @@
 
 #include <raft.h>
 
-#include "cluster/cluster_time.h"
 #include "cluster/consensus.h"
-#include "cluster/contact.h"
 #include "cluster/disk.h"
 #include "cluster/log_directory.h"
 #include "cluster/replica.h"
@@ -28,6 +26,54 @@ struct proposal;
 TAILQ_HEAD(proposal_list, proposal);
 struct member_change;
 struct compaction;
+
+/* contact.c */
+struct contact {
+	struct {
+		uint64_t	id;		/* 0 if the slot is free */
+		int64_t		answered_ms;
+		/* When the server was found to have lost entries, or -1. */
+		int64_t		short_ms;
+		uint16_t	room_kib;	/* its reserved disk space */
+	} servers[CONSENSUS_SERVERS_MAX];
+	bool	heard;
+	int64_t	heard_ms;	/* last contact with leader or majority */
+};
+
+/* Record a message from another server, after the engine has processed it. */
+void	contact_note(struct contact *contact, struct raft *raft,
+	    const struct raft_message *message, int64_t now_ms);
+/* Return the time since heard_ms, or INT64_MAX if there was no contact. */
+int64_t	contact_age_ms(const struct contact *contact, int64_t now_ms);
+/* Return the time since a server last responded to us, or INT64_MAX. */
+int64_t	contact_reply_age_ms(const struct contact *contact, uint64_t id,
+	    int64_t now_ms);
+/* Check that a server has reserved room_kib.  True for an unknown server. */
+bool	contact_has_room(const struct contact *contact, uint64_t id,
+	    uint16_t room_kib);
+/* Check that a majority has reserved room_kib.  This server counts as one. */
+bool	contact_majority_has_room(const struct contact *contact,
+	    const struct raft *raft, uint16_t room_kib);
+/*
+ * Check whether a server has lost entries that it acknowledged to this leader.
+ * C-Raft 0.22.1 sends such a server no more entries until the leader changes.
+ */
+bool	contact_lost_entries(const struct contact *contact,
+	    const struct raft *raft, uint64_t id, int64_t now_ms);
+
+/* cluster_time.c */
+struct cluster_time {
+	int64_t	base_ms;	/* cluster time at the last adjustment */
+	int64_t	boot_ms;	/* this node's clock at the last adjustment */
+};
+
+/*
+ * Return the current cluster time.  It never decreases, and is never less than
+ * applied_ms, the time of the last applied entry.  Call this after applying
+ * each entry.
+ */
+int64_t	cluster_time_ms(struct cluster_time *time, int64_t applied_ms,
+	    int64_t boot_ms);
 
 struct consensus {
 	enum phase		 phase;
@@ -101,7 +147,7 @@ void	consensus_record_time(struct consensus *consensus);
 /* Convert the final status of an accepted request to 0 or a negative errno. */
 int	consensus_ended(struct consensus *consensus, int raft_status);
 
-/* transfer.c: give up leadership if the disk is full.  Called on every tick. */
+/* Give up leadership if the disk is full.  Called on every tick. */
 void	consensus_yield_if_full(struct consensus *consensus);
 
 /* compact.c: advance a compaction.  Called on every tick. */

@@ -1,4 +1,10 @@
-#include "cluster/contact.h"
+/*
+ * Track when this server was last in contact with a majority.  A leader uses
+ * the voters' responses, and a follower uses the leader's messages.  Responses
+ * also show each server's reserved disk space, and whether it has lost entries
+ * that it had acknowledged.
+ */
+#include "cluster/consensus_internal.h"
 
 #include <stddef.h>
 

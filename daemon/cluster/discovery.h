@@ -8,13 +8,31 @@
 #ifndef DROVER_CLUSTER_DISCOVERY_H
 #define DROVER_CLUSTER_DISCOVERY_H
 
+#include <netinet/in.h>
 #include <stdbool.h>
+#include <stddef.h>
 
 #include <uv.h>
 
-#include "cluster/finder.h"
+#include "cluster/address.h"
 
 struct discovery;
+
+#define FINDER_SEEDS_MAX	16
+#define FINDER_ADDRESSES_MAX	32
+#define FINDER_TEXT_BYTES	200
+
+struct finder_options {
+	/*
+	 * A space-separated list of HOST[:PORT], or srv:NAME for that name's
+	 * SRV records.  May be empty.
+	 */
+	const char	*seeds;
+	const char	*port;		/* default port for seeds */
+	const char	*stun;		/* HOST[:PORT], or "" to disable */
+	/* Name server for SRV queries, or NULL to use resolv.conf. */
+	const struct sockaddr_in *name_server;
+};
 
 /* All options are copied. */
 struct discovery_options {

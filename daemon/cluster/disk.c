@@ -1,11 +1,13 @@
-#include "cluster/disk_internal.h"
+#include "cluster/disk.h"
 
+#include <inttypes.h>
 #include <limits.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/log_directory.h"
 #include "lib/clock.h"
 #include "lib/util.h"
 
@@ -15,6 +17,387 @@ struct append {
 	struct log_disk		*disk;
 	int64_t			 started_us;
 };
+
+_Static_assert(offsetof(struct log_disk, io) == 0,
+    "io must be the first member of struct log_disk");
+
+static inline struct log_disk *
+disk_of(struct raft_io *io)
+{
+	return (struct log_disk *)io;
+}
+
+/* The engine's tick timer, which is fast under load and slow when idle. */
+
+/* Number of fast ticks after activity; one sends the new commit index. */
+#define QUICK_TICKS	5
+
+static void	disk_tick(struct raft_io *io);
+
+static void
+ticker_fired(uv_timer_t *ticker)
+{
+	disk_tick(ticker->data);
+}
+
+static void
+tick_every(struct log_disk *disk, uint64_t ms)
+{
+	if (disk->ticker != NULL && (uv_timer_get_repeat(disk->ticker) != ms ||
+	    uv_timer_get_due_in(disk->ticker) > ms))
+		uv_timer_start(disk->ticker, ticker_fired, ms, ms);
+}
+
+/* Run the owner's tick callback and then the engine's. */
+static void
+disk_tick(struct raft_io *io)
+{
+	struct log_disk *disk = disk_of(io);
+	struct raft *raft = disk->messages.raft;
+	unsigned int heartbeat_ms = raft->heartbeat_timeout;
+	uint32_t rest_ms = disk->tick(disk->context);
+
+	if (rest_ms <= disk->tick_ms)
+		disk_wake(disk);
+	else if (disk->quick > 0)
+		disk->quick--;
+	else
+		tick_every(disk, rest_ms);
+	if (disk->beats)
+		raft_set_heartbeat_timeout(raft, 0);
+	disk->beats = false;
+	disk->engine_tick(io);
+	raft_set_heartbeat_timeout(raft, heartbeat_ms);
+}
+
+void
+disk_beat(struct log_disk *disk)
+{
+	disk->beats = true;
+	disk_put_off(disk, 0);
+}
+
+void
+disk_wake(struct log_disk *disk)
+{
+	disk->quick = QUICK_TICKS;
+	tick_every(disk, disk->tick_ms);
+}
+
+void
+disk_put_off(struct log_disk *disk, uint32_t ms)
+{
+	if (disk->ticker != NULL)
+		uv_timer_start(disk->ticker, ticker_fired, ms, disk->tick_ms);
+}
+
+/* Call disk_tick() periodically.  Returns false on failure. */
+static bool
+disk_ticker_start(struct log_disk *disk, unsigned int ms)
+{
+	disk->ticker = calloc(1, sizeof(*disk->ticker));
+	if (disk->ticker == NULL)
+		return false;
+	uv_timer_init(disk->loop, disk->ticker);
+	disk->ticker->data = &disk->io;
+	disk->tick_ms = ms;
+	disk_wake(disk);
+	return true;
+}
+
+static void
+free_ticker(uv_handle_t *ticker)
+{
+	free(ticker);
+}
+
+/* Write snapshots to disk, and read them back for sending to other servers. */
+
+static void
+disk_free_snapshot(struct raft_snapshot *snapshot)
+{
+	unsigned int i;
+
+	raft_configuration_close(&snapshot->configuration);
+	for (i = 0; i < snapshot->n_bufs; i++)
+		raft_free(snapshot->bufs[i].base);
+	raft_free(snapshot->bufs);
+	raft_free(snapshot);
+}
+
+/* Copy into an initialized configuration.  Returns 0 or a RAFT_ error. */
+static int
+disk_copy_configuration(const struct raft_configuration *from,
+    struct raft_configuration *to)
+{
+	unsigned int i;
+	int error = 0;
+
+	for (i = 0; i < from->n && error == 0; i++)
+		error = raft_configuration_add(to, from->servers[i].id,
+		    from->servers[i].address, from->servers[i].role);
+	return error;
+}
+
+struct put {
+	struct raft_io_snapshot_put	 inner;
+	struct raft_io_snapshot_put	*outer;
+	struct raft_snapshot		 snapshot;
+	/* Corrected server configuration, or empty. */
+	struct raft_configuration	 all;
+	/* Set only while a leader's snapshot is being installed. */
+	const struct log_directory	*taking;
+};
+
+static void
+put_done(struct raft_io_snapshot_put *inner, int status)
+{
+	struct put *put = inner->data;
+	struct raft_io_snapshot_put *outer = put->outer;
+
+	if (put->taking != NULL)
+		log_directory_end_taking(put->taking);
+	raft_configuration_close(&put->all);
+	free(put);
+	outer->cb(outer, status);
+}
+
+/*
+ * The engine takes a snapshot before it has committed the configuration
+ * changes that the snapshot covers.  A server that started from it would have
+ * an outdated configuration, and might become a sole leader.
+ */
+static int
+correct_servers(const struct raft *raft, struct put *put)
+{
+	struct raft_snapshot *snapshot = &put->snapshot;
+	int error;
+
+	if (raft->configuration_uncommitted_index == 0 ||
+	    raft->configuration_uncommitted_index > snapshot->index)
+		return 0;
+	error = disk_copy_configuration(&raft->configuration, &put->all);
+	snapshot->configuration = put->all;
+	snapshot->configuration_index = raft->configuration_uncommitted_index;
+	return error;
+}
+
+static int
+disk_snapshot_put(struct raft_io *io, unsigned int trailing,
+    struct raft_io_snapshot_put *outer,
+    const struct raft_snapshot *snapshot, raft_io_snapshot_put_cb done)
+{
+	struct log_disk *disk = disk_of(io);
+	struct put *put = calloc(1, sizeof(*put));
+	int error = 0;
+
+	if (put == NULL)
+		return RAFT_NOMEM;
+	disk->snapshot_starved = false;
+	put->inner.data = put;
+	put->outer = outer;
+	put->snapshot = *snapshot;
+	outer->cb = done;
+	/*
+	 * Correct the configuration only in local snapshots. One received from
+	 * the leader has no trailing entries.
+	 */
+	if (trailing > 0)
+		error = correct_servers(disk->messages.raft, put);
+	/*
+	 * Continue if the marker cannot be written.  A crash then only loses a
+	 * log that the leader can resend, whereas returning an error would make
+	 * the engine free the snapshot twice.
+	 */
+	else if (log_directory_begin_taking(disk->directory) == 0)
+		put->taking = disk->directory;
+	if (error == 0)
+		error = disk->engine.snapshot_put(io, trailing, &put->inner,
+		    &put->snapshot, put_done);
+	if (error != 0) {
+		raft_configuration_close(&put->all);
+		free(put);
+	}
+	return error;
+}
+
+struct snapshot_fetch {
+	struct raft_io_snapshot_get	 inner;
+	struct raft_io_snapshot_get	*outer;
+	struct log_disk			*disk;
+};
+
+/*
+ * If the read failed, the engine would free an invalid pointer, and while
+ * closing it would still try to send.  In both cases we skip its callback and
+ * free its message ourselves.
+ */
+static void
+on_snapshot_read(struct raft_io_snapshot_get *inner,
+    struct raft_snapshot *snapshot, int status)
+{
+	struct snapshot_fetch *fetch = inner->data;
+	struct raft_io_snapshot_get *outer = fetch->outer;
+	struct log_disk *disk = fetch->disk;
+
+	free(fetch);
+	if (status == 0 && !disk->messages.raft->legacy.closing) {
+		disk->messages.snapshot_index = snapshot->index;
+		disk->messages.snapshot_term = snapshot->term;
+		outer->cb(outer, snapshot, status);
+		return;
+	}
+	if (status == 0)
+		disk_free_snapshot(snapshot);
+	else
+		raft_free(snapshot);
+	raft_free(outer->data);
+}
+
+static int
+disk_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *outer,
+    raft_io_snapshot_get_cb done)
+{
+	struct log_disk *disk = disk_of(io);
+	struct snapshot_fetch *fetch = malloc(sizeof(*fetch));
+	int error;
+
+	if (fetch == NULL)
+		return RAFT_NOMEM;
+	fetch->inner.data = fetch;
+	fetch->outer = outer;
+	fetch->disk = disk;
+	outer->cb = done;
+	error = disk->engine.snapshot_get(io, &fetch->inner, on_snapshot_read);
+	if (error != 0)
+		free(fetch);
+	return error;
+}
+
+void
+disk_release_loaded(struct raft_snapshot *snapshot, struct raft_entry *entries,
+    size_t count)
+{
+	/* Entries of one batch share an allocation. */
+	void *batch = NULL;
+	size_t i;
+
+	for (i = 0; i < count; i++) {
+		if (entries[i].batch == batch)
+			continue;
+		batch = entries[i].batch;
+		raft_free(batch);
+	}
+	raft_free(entries);
+	if (snapshot != NULL)
+		disk_free_snapshot(snapshot);
+}
+
+int
+disk_last_configuration(const struct raft_snapshot *snapshot,
+    const struct raft_entry *entries, size_t count,
+    struct raft_configuration *all)
+{
+	raft_configuration_init(all);
+	while (count-- > 0)
+		if (entries[count].type == RAFT_CHANGE)
+			return raft_configuration_decode(
+			    &entries[count].buf, all);
+	return snapshot == NULL ? 0 : disk_copy_configuration(
+	    &snapshot->configuration, all);
+}
+
+static bool
+is_only_voter(const struct raft_configuration *all, raft_id id)
+{
+	size_t i, voters = 0;
+	bool votes = false;
+
+	for (i = 0; i < all->n; i++) {
+		if (all->servers[i].role != RAFT_VOTER)
+			continue;
+		voters++;
+		votes = votes || all->servers[i].id == id;
+	}
+	return votes && voters == 1;
+}
+
+/*
+ * A sole voter becomes leader at startup, and C-Raft 0.22.1 then reuses its
+ * previous term.  If it lost entries that it had sent to standbys, it would
+ * write different ones with the same index and term, and the standbys would
+ * keep the old ones.  Start a new term to prevent that.
+ */
+static int
+begin_term(struct raft_io *io, const struct raft_snapshot *snapshot,
+    const struct raft_entry *entries, size_t count, raft_term *term,
+    raft_id *voted_for)
+{
+	struct raft_configuration all;
+	int error = disk_last_configuration(snapshot, entries, count, &all);
+
+	if (error == 0 && all.n > 1 &&
+	    is_only_voter(&all, disk_of(io)->messages.raft->id)) {
+		error = io->set_term(io, *term + 1);
+		*term += 1;
+		*voted_for = 0;
+	}
+	raft_configuration_close(&all);
+	return error;
+}
+
+/*
+ * Fail if the log ends before the applied index. Every applied entry was once
+ * on this disk, so such a log has lost entries.
+ */
+static int
+check_applied_index(struct log_disk *disk)
+{
+	uint64_t applied = disk->applied(disk->context);
+
+	if (applied <= disk->loaded_index)
+		return 0;
+	disk->behind = true;
+	snprintf(disk->io.errmsg, sizeof(disk->io.errmsg),
+	    "the log ends at entry %" PRIu64 ", but entry %" PRIu64
+	    " was applied: entries have been lost", disk->loaded_index,
+	    applied);
+	return RAFT_CORRUPT;
+}
+
+static int
+disk_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
+    struct raft_snapshot **snapshot, raft_index *start_index,
+    struct raft_entry *entries[], size_t *count)
+{
+	struct log_disk *disk = disk_of(io);
+	int error;
+
+	error = disk->engine.load(io, term, voted_for, snapshot, start_index,
+	    entries, count);
+	if (error != 0 && strstr(io->errmsg, "behind last snapshot") != NULL &&
+	    log_directory_finish_taking(disk->directory))
+		error = disk->engine.load(io, term, voted_for, snapshot,
+		    start_index, entries, count);
+	/* A truncated file is corruption, not a transient I/O error. */
+	if (error == RAFT_IOERR && strstr(io->errmsg, "short read") != NULL)
+		return RAFT_CORRUPT;
+	if (error != 0)
+		return error;
+	log_directory_end_taking(disk->directory);
+	disk->loaded_index = *start_index + *count - 1;
+	error = check_applied_index(disk);
+	if (error == 0)
+		error = begin_term(io, *snapshot, *entries, *count, term,
+		    voted_for);
+	if (error == 0)
+		return 0;
+	disk_release_loaded(*snapshot, *entries, *count);
+	*snapshot = NULL;
+	*entries = NULL;
+	*count = 0;
+	return error;
+}
 
 static int64_t
 now_us(void)
@@ -154,7 +537,9 @@ close_io(struct raft_io *io, raft_io_close_cb closed)
 {
 	struct log_disk *disk = disk_of(io);
 
-	disk_ticker_close(disk);
+	if (disk->ticker != NULL)
+		uv_close((uv_handle_t *)disk->ticker, free_ticker);
+	disk->ticker = NULL;
 	if (disk->outbox != NULL)
 		outbox_close(disk->outbox);
 	disk->outbox = NULL;

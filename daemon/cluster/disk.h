@@ -22,7 +22,6 @@
 #include <uv.h>
 
 #include "cluster/messages.h"
-#include "cluster/outbox.h"
 
 struct log_directory;
 
@@ -78,5 +77,30 @@ void	disk_wake(struct log_disk *disk);
 void	disk_beat(struct log_disk *disk);
 /* Reschedule the next tick to ms from now. */
 void	disk_put_off(struct log_disk *disk, uint32_t ms);
+
+void	disk_release_loaded(struct raft_snapshot *snapshot,
+	    struct raft_entry *entries, size_t count);
+/*
+ * Return the latest configuration in the entries, or else the snapshot's.  The
+ * caller must close *all, even after an error.
+ */
+int	disk_last_configuration(const struct raft_snapshot *snapshot,
+	    const struct raft_entry *entries, size_t count,
+	    struct raft_configuration *all);
+
+/* outbox.c */
+struct outbox;
+
+/* The signature of raft_io.send. */
+typedef int	outbox_way(struct raft_io *io, struct raft_io_send *request,
+		    const struct raft_message *message, raft_io_send_cb done);
+
+/* Returns NULL if out of memory. */
+struct outbox *outbox_new(uv_loop_t *loop, struct raft_io *io, outbox_way *way);
+/* Queue a message.  As with raft_io.send, done is not called after an error. */
+int	outbox_send(struct outbox *outbox, struct raft_io_send *request,
+	    const struct raft_message *message, raft_io_send_cb done);
+/* Send all queued messages.  The loop frees the outbox later. */
+void	outbox_close(struct outbox *outbox);
 
 #endif

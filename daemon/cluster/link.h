@@ -146,9 +146,6 @@ void	link_end(struct link *link, bool told, const char *format, ...)
  */
 void	link_close(struct link *link);
 
-/* link_beat.c: heartbeat handling.  Call link_beat() once per interval. */
-void	link_begin_beats(struct link *link);
-void	link_receive_beat(struct link *link, const struct link_frame *frame);
 /* Check whether the peer is silent although its kernel still sends ACKs. */
 bool	link_stands_still(const struct link *link);
 void	link_beat(struct link *link);

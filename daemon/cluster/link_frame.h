@@ -10,8 +10,13 @@
 #ifndef DROVER_CLUSTER_LINK_FRAME_H
 #define DROVER_CLUSTER_LINK_FRAME_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+#include <jansson.h>
+
+#include "tls/identity.h"
 
 #define LINK_HEAD_BYTES		8
 #define LINK_PAYLOAD_BYTES_MAX	((size_t)4 << 20)
@@ -103,5 +108,24 @@ void	link_numbers_write(const uint64_t *numbers, size_t count,
 /* Decode a payload of exactly count numbers, or return -EPROTO. */
 int	link_numbers_read(const struct link_frame *frame, uint64_t *numbers,
 	    size_t count);
+
+/* roster.c */
+
+/* Parse a roster.  Returns NULL if it is invalid or has no members. */
+json_t	*roster_read(const char *text);
+size_t	 roster_count(const json_t *roster);
+int64_t	 roster_index(const json_t *roster);
+/* Return the leader's name, or "" if there is none. */
+const char *roster_leader(const json_t *roster);
+/* Return a member's address, or NULL if it is not a member. */
+const char *roster_address(const json_t *roster, const char *name);
+/*
+ * Return true if the node is a member.  If by_key is set, the roster must also
+ * list its key.
+ */
+bool	 roster_has(const json_t *roster, const struct identity *identity,
+	    bool by_key);
+/* Check that both rosters have the same members, ignoring their addresses. */
+bool	 roster_agrees(const json_t *a, const json_t *b);
 
 #endif

@@ -87,14 +87,11 @@ void	links_add(struct links *links, struct link *link,
 void	links_hold(struct links *links, const char *node, bool held);
 void	links_await(struct links *links, const char *node);
 
-void	guest_comes(uv_stream_t *listener, int status);
 /* Remove a link from the list of joining nodes' links, if it is listed. */
 void	guest_leaves(struct links *links, struct link *link);
 void	guest_asks(struct link *link, const struct link_frame *frame);
 void	guest_refused(struct links *links, const struct link *link);
 
-/* Start the timers for dialing and for the heartbeats of all links. */
-void	dialer_start(struct links *links);
 /* Schedule a redial after a lost link or a failed attempt. */
 void	dialer_lost(struct link_peer *peer);
 void	dialer_failed(struct link_peer *peer, const char *why);

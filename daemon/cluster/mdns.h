@@ -10,13 +10,36 @@
 #ifndef DROVER_CLUSTER_MDNS_H
 #define DROVER_CLUSTER_MDNS_H
 
+#include <stddef.h>
 #include <stdint.h>
 
 #include <uv.h>
 
-#include "cluster/mdns_services.h"
+#include "cluster/address.h"
 
 struct mdns;
+
+#define MDNS_SERVICES_MAX	64
+#define MDNS_NAME_BYTES		64
+
+struct mdns_service {
+	char	key[160];	/* interface, protocol and name */
+	char	node[MDNS_NAME_BYTES];
+	char	address[ADDRESS_BYTES];
+};
+
+/* Zero this and set the cluster name before first use. */
+struct mdns_services {
+	char			cluster[MDNS_NAME_BYTES];
+	size_t			count;
+	struct mdns_service	list[MDNS_SERVICES_MAX];
+};
+
+/*
+ * Process one line, without its newline.  Invalid lines and nodes of other
+ * clusters are ignored.
+ */
+void	mdns_services_line(struct mdns_services *services, const char *line);
 
 /* Start browsing, and advertise this node on port unless that is 0. */
 int	mdns_start(struct mdns **mdns, uv_loop_t *loop, const char *cluster,

@@ -1,4 +1,9 @@
-#include "cluster/outbox.h"
+/*
+ * Merge the entries sent to one server in one loop iteration into a single
+ * message.  The engine creates a message per entry, which the receiver would
+ * read, write and acknowledge separately.  Message order is preserved.
+ */
+#include "cluster/disk.h"
 #include "lib/str.h"
 
 #include <stdbool.h>

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "cluster/consensus_internal.h"
-#include "cluster/frame.h"
+#include "cluster/replica.h"
 
 #define LOG_TIME_MS	60000
 

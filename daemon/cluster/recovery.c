@@ -1,16 +1,14 @@
 /* Inspect and recover a log whose majority is lost. */
-#include "cluster/recovery.h"
-#include "lib/str.h"
-#include "lib/util.h"
-
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "cluster/consensus_internal.h"
-#include "cluster/disk_internal.h"
-#include "cluster/log_files.h"
+#include "cluster/disk.h"
+#include "cluster/log_directory.h"
+#include "lib/str.h"
+#include "lib/util.h"
 
 /*
  * The lost servers may have reached later terms.  Skip far ahead, so that none

@@ -7,12 +7,35 @@
 #define DROVER_CLUSTER_REPLICA_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include <raft.h>
 
 #include "cluster/consensus.h"
-#include "cluster/frame.h"
+
+#define FRAME_BYTES	32
+
+struct frame_snapshot {
+	uint64_t	 index;		/* state machine's applied index */
+	int64_t		 time_ms;
+	const void	*bytes;
+	size_t		 length;
+};
+
+/* Encode the term and times of an entry.  Its payload is not read. */
+void	frame_entry_write(const struct consensus_entry *entry,
+	    unsigned char head[FRAME_BYTES]);
+/*
+ * Decode everything except the index.  entry->bytes points into frame.
+ * Returns 0 or -EBADMSG.
+ */
+int	frame_entry_read(const void *frame, size_t length,
+	    struct consensus_entry *entry);
+void	frame_snapshot_write(const struct frame_snapshot *snapshot,
+	    unsigned char head[FRAME_BYTES]);
+int	frame_snapshot_read(const void *frame, size_t length,
+	    struct frame_snapshot *snapshot);
 
 struct replica {
 	/* Set by the owner. */

@@ -1,3 +1,8 @@
+/*
+ * Look up the SRV records of a service (RFC 2782), for example:
+ *
+ *	_drover._tcp.example.org. SRV 10 0 8440 n1.example.org.
+ */
 #include <arpa/nameser.h>
 #include <netdb.h>
 #include <netinet/in.h>
@@ -8,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/srv.h"
+#include "cluster/address.h"
 
 /* Large enough for any realistic response, even over TCP. */
 #define ANSWER_BYTES	16384

@@ -1,13 +1,68 @@
 #include <assert.h>
 #include <errno.h>
 #include <math.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/suspicion_parts.h"
+#include "cluster/phi_accrual.h"
+#include "cluster/suspicion.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
+#include "rules/absence.h"
+#include "rules/plan_rate.h"
+
+/* A flapping node must be heard for this long before it is up again. */
+#define SUSPICION_STEADY_MS	60000
+
+enum witness_answer {
+	WITNESS_NONE,
+	WITNESS_HEARS,
+	WITNESS_SILENT
+};
+
+/* One quantity, summed with two different exponential decays. */
+struct faded_sum {
+	float	recent;
+	float	usual;
+};
+
+struct link_signs {
+	double			count[SUSPICION_SIGNS];
+	struct faded_sum	grown[SUSPICION_SIGNS];
+	struct faded_sum	seconds;	/* observation time */
+	int64_t			at_ms;
+	uint32_t		interfaces;	/* 0 until the first sample */
+};
+
+struct suspicion {
+	struct link_signs	link;
+	struct phi_accrual	arrivals;
+	struct flap	flap;
+	int64_t		heard_ms;
+	/* The node has been heard continuously since this time. */
+	int64_t		steady_ms;
+	int64_t		state_ms; /* time of the last change to or from "up" */
+	int64_t		ended_ms;	/* when the node's link ended */
+	int64_t		asked_ms;	/* start of the witness queries */
+	int64_t		machine_ms;	/* last response from its kernel */
+	int32_t		patience_ms;
+	int32_t		witness[SUSPICION_WITNESSES_MAX];
+	uint8_t		answer[SUSPICION_WITNESSES_MAX];
+	uint8_t		witnesses;
+	uint8_t		asked;		/* witnesses asked so far */
+	uint8_t		state;
+	uint8_t		cause;
+	bool		used;
+	bool		member;
+	bool		seen; /* the node has been heard at least once */
+	bool		ended;
+	bool		stopped;
+	bool		questioned; /* a round of witness queries has started */
+	char		name[SUSPICION_NAME_BYTES];
+};
 
 /* Time for a node to connect after it was added or we became the leader. */
 #define FIRST_PATIENCE_MS	10000
@@ -32,6 +87,220 @@
 #define VANISHED_SHARE		5
 
 _Static_assert(sizeof(struct suspicion) <= SUSPICION_BYTES_MAX, "grew");
+
+/* Time constants of the recent and the baseline sums of interface errors. */
+#define RECENT_S	120.0
+#define USUAL_S		3600.0
+/*
+ * Factor by which errors must exceed the baseline.  Healthy interfaces also
+ * drop packets and flap.
+ */
+#define TIMES_USUAL	4.0
+
+static const struct {
+	double		 least;
+	const char	*text;
+} signs[SUSPICION_SIGNS] = {
+	/* One flap counts as two carrier changes. */
+	[SUSPICION_FLAPS] = { 1, "went down and up" },
+	[SUSPICION_ERRORS] = { 10, "had errors" },
+	[SUSPICION_DROPS] = { 100, "dropped packets" },
+};
+
+static void
+add_decayed(struct faded_sum *sum, double amount, double passed_s)
+{
+	sum->recent = (float)(sum->recent * exp(-passed_s / RECENT_S) + amount);
+	sum->usual = (float)(sum->usual * exp(-passed_s / USUAL_S) + amount);
+}
+
+static void
+link_signs_add(struct link_signs *link,
+    const struct suspicion_counters *counters, int64_t now_ms)
+{
+	double passed_s = (double)(now_ms - link->at_ms) / 1000;
+	bool comparable = link->interfaces != 0 &&
+	    link->interfaces == counters->interfaces;
+	double grown;
+	int i;
+
+	if (link->interfaces == 0)
+		passed_s = 0;
+	add_decayed(&link->seconds, passed_s, passed_s);
+	for (i = 0; i < SUSPICION_SIGNS; i++) {
+		grown = counters->count[i] - link->count[i];
+		/* After a long gap, we cannot tell when the counter grew. */
+		if (!comparable || !(grown > 0) || passed_s > RECENT_S)
+			grown = 0;
+		add_decayed(&link->grown[i], grown, passed_s);
+		link->count[i] = counters->count[i];
+	}
+	link->interfaces = counters->interfaces;
+	link->at_ms = now_ms;
+}
+
+/* The baseline is the difference of the sums, which excludes recent events. */
+static bool
+exceeds_baseline(const struct faded_sum *grown, const struct faded_sum *seconds)
+{
+	double before_s = (double)seconds->usual - seconds->recent;
+	double before = (double)grown->usual - grown->recent;
+
+	return grown->recent * before_s >=
+	    TIMES_USUAL * before * seconds->recent;
+}
+
+/* Describe an interface anomaly, such as "had errors", or return NULL. */
+static const char *
+link_signs_trouble(const struct link_signs *link)
+{
+	int i;
+
+	for (i = 0; i < SUSPICION_SIGNS; i++)
+		if (link->grown[i].recent >= signs[i].least &&
+		    exceeds_baseline(&link->grown[i], &link->seconds))
+			return signs[i].text;
+	return NULL;
+}
+
+void
+suspicion_count_device(struct suspicion_counters *counters,
+    const struct drover_device_row *row)
+{
+	const double counts[SUSPICION_SIGNS] = {
+		[SUSPICION_FLAPS] = row->carrier_changes,
+		[SUSPICION_ERRORS] = fmax(row->in_errors, 0) +
+		    fmax(row->out_errors, 0),
+		[SUSPICION_DROPS] = fmax(row->in_drops, 0) +
+		    fmax(row->out_drops, 0)
+	};
+	uint32_t hash = 1;
+	size_t i;
+
+	/* Skip bridges, whose carrier drops when their last container stops. */
+	if (row->kind != DROVER_DEVICE_KIND_NIC ||
+	    strncmp(row->label, "bridge", sizeof(row->label)) == 0)
+		return;
+	for (i = 0; i < sizeof(row->name) && row->name[i] != '\0'; i++)
+		hash = hash * 31 + (unsigned char)row->name[i];
+	for (i = 0; i < SUSPICION_SIGNS; i++) {
+		counters->count[i] += fmax(counts[i], 0);
+		hash = hash * 2 + (counts[i] >= 0);
+	}
+	counters->interfaces += hash;
+}
+
+/* Append to the reason, truncating it if necessary. */
+static void __attribute__((format(printf, 2, 3)))
+append_reason(struct suspicion_decision *decision, const char *format, ...)
+{
+	size_t length = strlen(decision->reason);
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(decision->reason + length,
+	    sizeof(decision->reason) - length, format, arguments);
+	va_end(arguments);
+}
+
+/* Append the names of the witnesses that gave this response. */
+static void
+append_witnesses(const struct suspicions *suspicions,
+    const struct suspicion *node, enum witness_answer answer,
+    const char *before, struct suspicion_decision *decision)
+{
+	bool some = false;
+	int i;
+
+	for (i = 0; i < node->asked; i++) {
+		if (node->answer[i] != answer)
+			continue;
+		append_reason(decision, "%s%s", some ? ", " : before,
+		    suspicions->nodes[node->witness[i]].name);
+		some = true;
+	}
+}
+
+static void
+explain_silent(const struct suspicions *suspicions,
+    const struct suspicion *node, int64_t now_ms,
+    struct suspicion_decision *decision)
+{
+	append_reason(decision, "no contact for %.1f s",
+	    (double)(now_ms - node->heard_ms) / 1000);
+	if (decision->state != DROVER_NODE_STATE_DOWN)
+		return;
+	append_witnesses(suspicions, node, WITNESS_SILENT, ", confirmed by ",
+	    decision);
+	append_witnesses(suspicions, node, WITNESS_NONE, "; no response from ",
+	    decision);
+	if (node->witnesses == 0)
+		append_reason(decision, "; no other member can confirm");
+}
+
+/* The peer probably closed the link if it ended soon after its last data. */
+static bool
+has_hung_up(const struct suspicion *node)
+{
+	return node->ended &&
+	    node->ended_ms - node->heard_ms < PHI_ACCRUAL_PAUSE_MS / 2;
+}
+
+static void
+explain_cut_off(const struct suspicion *node,
+    struct suspicion_decision *decision)
+{
+	const char *trouble = link_signs_trouble(&node->link);
+
+	if (decision->cause == SUSPICION_PATH)
+		append_reason(decision, ABSENCE_CUT_OFF ": ");
+	else if (decision->cause == SUSPICION_SILENT && trouble != NULL &&
+	    decision->state == DROVER_NODE_STATE_DOWN && !has_hung_up(node))
+		append_reason(decision,
+		    ABSENCE_CUT_OFF ", probably: its network link %s; ",
+		    trouble);
+}
+
+/* Fill in decision->reason.  Call this before updating the node's state. */
+static void
+suspicion_explain(const struct suspicions *suspicions,
+    const struct suspicion *node, int64_t now_ms,
+    struct suspicion_decision *decision)
+{
+	decision->reason[0] = '\0';
+	if (suspicions->tells_cut_off)
+		explain_cut_off(node, decision);
+	switch (decision->cause) {
+	case SUSPICION_HEARD:
+		append_reason(decision, "reachable");
+		if (node->state != DROVER_NODE_STATE_UNKNOWN)
+			append_reason(decision, " again after %.1f s",
+			    (double)(now_ms - node->state_ms) / 1000);
+		break;
+	case SUSPICION_SILENT:
+		explain_silent(suspicions, node, now_ms, decision);
+		break;
+	case SUSPICION_STANDSTILL:
+		append_reason(decision, "droverd has been silent for %.1f s, "
+		    "but its machine responds",
+		    (double)(now_ms - node->heard_ms) / 1000);
+		break;
+	case SUSPICION_PATH:
+		append_reason(decision, "unreachable from %s only",
+		    suspicions->name);
+		append_witnesses(suspicions, node, WITNESS_HEARS,
+		    "; seen by ", decision);
+		break;
+	case SUSPICION_STOPPED:
+		append_reason(decision, "droverd was stopped");
+		break;
+	}
+	if (decision->state != DROVER_NODE_STATE_UP &&
+	    flap_is_suppressed(&node->flap, now_ms))
+		append_reason(decision,
+		    "; flapping, must stay reachable for %d s",
+		    SUSPICION_STEADY_MS / 1000);
+}
 
 static struct suspicion *
 get_node(const struct suspicions *suspicions, int node)
@@ -113,10 +382,7 @@ suspicion_heard(struct suspicions *suspicions, int number, int64_t now_ms)
 	int64_t interval_ms = now_ms - node->heard_ms;
 
 	if (!node->seen || node->ended) {
-		/*
-		 * A new link may use another network path; reset the
-		 * statistics.
-		 */
+		/* A new link may use another network path, so start over. */
 		node->arrivals = phi_accrual_new();
 		node->steady_ms = now_ms;
 	} else {
@@ -197,10 +463,8 @@ suspicion_answered(struct suspicions *suspicions, int number, int witness,
 	for (i = 0; i < node->asked; i++) {
 		if (node->witness[i] != witness)
 			continue;
-		node->answer[i] = WITNESS_SILENT;
-		if (heard_ago_ms < 0 || heard_ago_ms >= HEARS_MS)
-			continue;
-		node->answer[i] = WITNESS_HEARS;
+		node->answer[i] = heard_ago_ms < 0 || heard_ago_ms >= HEARS_MS ?
+		    WITNESS_SILENT : WITNESS_HEARS;
 	}
 }
 
@@ -388,18 +652,6 @@ evaluate_node(const struct suspicions *suspicions, struct suspicion *node,
 }
 
 static void
-count_vanished(struct suspicions *suspicions, const struct suspicion *node,
-    int64_t now_ms)
-{
-	if ((node->cause != SUSPICION_SILENT &&
-	    node->cause != SUSPICION_STANDSTILL) ||
-	    is_heard(suspicions, node, now_ms))
-		return;
-	suspicions->recent += now_ms - node->state_ms < VANISHED_MS;
-	suspicions->since += node->state_ms >= suspicions->many_ms;
-}
-
-static void
 finish_round(struct suspicions *suspicions, int64_t now_ms)
 {
 	/* Add one for the local node. */
@@ -433,7 +685,13 @@ suspicion_poll(struct suspicions *suspicions, int64_t now_ms,
 			continue;
 		if (evaluate_node(suspicions, node, now_ms, decision))
 			return true;
-		count_vanished(suspicions, node, now_ms);
+		if ((node->cause != SUSPICION_SILENT &&
+		    node->cause != SUSPICION_STANDSTILL) ||
+		    is_heard(suspicions, node, now_ms))
+			continue;
+		/* Count the nodes that have vanished. */
+		suspicions->recent += now_ms - node->state_ms < VANISHED_MS;
+		suspicions->since += node->state_ms >= suspicions->many_ms;
 	}
 	finish_round(suspicions, now_ms);
 	return false;

@@ -22,7 +22,7 @@
  * lateness of our own timer, which decays with a half-life of 5 s.
  *
  * A node that is heard again is up immediately, unless it is flapping (RFC
- * 2439, rules/rate_limit.h).  In that case it must be heard for a minute
+ * 2439, rules/plan_rate.h).  In that case it must be heard for a minute
  * first.
  *
  * Every member records what it hears and can act as a witness, but only the

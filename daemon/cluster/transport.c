@@ -1,9 +1,245 @@
 #include "cluster/transport.h"
 
+#include <errno.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
-#include "cluster/transport_internal.h"
+#include <raft.h>
+#include <raft/uv.h>
+
+#include "cluster/links_internal.h"
+
+#define CHANNEL_READ_BYTES	((size_t)64 << 10)
+
+/* Our end of a socket pair whose other end belongs to the engine. */
+struct channel {
+	uv_pipe_t		 pipe;
+	struct transport	*transport;
+	struct server		*server;	/* NULL while closing */
+	uint64_t		 number;
+	bool			 stopped;	/* paused by flow control */
+};
+
+/* Another node with which we have streams. */
+struct server {
+	SLIST_ENTRY(server)	 others;
+	char			 name[IDENTITY_NAME_BYTES];
+	struct channel		*out; /* stream written by our engine */
+	struct channel		*in; /* stream written by the peer's engine */
+};
+
+struct transport {
+	struct raft_uv_transport raft;		/* must be first */
+	struct links		*links;
+	struct transport_options options;
+	uint64_t		 id;		/* our server ID */
+	uint64_t		 numbers;	/* last stream ID used */
+	raft_uv_accept_cb	 accept;	/* NULL if not listening */
+	raft_uv_transport_close_cb closed;
+	SLIST_HEAD(, server)	 servers;
+	unsigned int		 channels;	/* not yet freed */
+	char			 read[CHANNEL_READ_BYTES];
+};
+
+/* Our ends of the socket pairs that carry the engine's streams. */
+
+/* Stop reading from the engine when this much is queued on the link. */
+#define LINK_BYTES	((size_t)128 << 10)
+/* Stop reading from the link when this much is queued for the engine. */
+#define ENGINE_BYTES	((size_t)1 << 20)
+
+/* Data that the engine could not accept immediately. */
+struct rest {
+	uv_write_t	write;
+	char		bytes[];
+};
+
+static void
+on_channel_closed(uv_handle_t *handle)
+{
+	struct channel *channel = handle->data;
+	struct transport *transport = channel->transport;
+
+	free(channel);
+	if (--transport->channels == 0 && transport->closed != NULL)
+		transport->closed(&transport->raft);
+}
+
+/* Close a channel.  Our engine sees the end of the stream. */
+static void
+channel_close(struct channel *channel)
+{
+	struct server *server = channel->server;
+
+	if (server->in == channel) {
+		server->in = NULL;
+		if (channel->stopped)
+			links_hold(channel->transport->links, server->name,
+			    false);
+	} else {
+		server->out = NULL;
+	}
+	channel->server = NULL;
+	uv_close((uv_handle_t *)&channel->pipe, on_channel_closed);
+}
+
+/* Close a channel, and also end the stream on the other node. */
+static void
+channel_break(struct channel *channel)
+{
+	struct links *links = channel->transport->links;
+	const char *node = channel->server->name;
+	unsigned char number[sizeof(uint64_t)];
+
+	if (channel->server->in == channel) {
+		link_numbers_write(&channel->number, 1, number);
+		(void)links_send(links, node, LINK_LOG_BREAK, number,
+		    sizeof(number));
+	} else {
+		(void)links_send(links, node, LINK_LOG_CLOSE, NULL, 0);
+	}
+	channel_close(channel);
+}
+
+static void
+on_allocate(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
+{
+	struct channel *channel = handle->data;
+
+	(void)suggested;
+	*buffer = uv_buf_init(channel->transport->read, CHANNEL_READ_BYTES);
+}
+
+/* Forward the engine's output, or handle the end of either kind of stream. */
+static void
+on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
+{
+	struct channel *channel = stream->data;
+	struct links *links = channel->transport->links;
+	const char *node = channel->server->name;
+
+	if (count == 0)
+		return;
+	if (count < 0 || channel->server->out != channel ||
+	    links_send(links, node, LINK_LOG_BYTES, buffer->base,
+	    (size_t)count) != 0) {
+		channel_break(channel);
+		return;
+	}
+	if (links_waiting(links, node) <= LINK_BYTES)
+		return;
+	channel->stopped = true;
+	uv_read_stop(stream);
+	links_await(links, node);
+}
+
+/*
+ * Open a channel.  Returns NULL if out of memory or file descriptors.  The
+ * engine frees its end of the socket pair, so that end must be allocated with
+ * raft_malloc().
+ */
+static struct channel *
+channel_open(struct transport *transport, struct server *server,
+    uv_stream_t **engine)
+{
+	struct channel *channel = calloc(1, sizeof(*channel));
+	uv_pipe_t *other = raft_malloc(sizeof(*other));
+	uv_loop_t *loop = transport->links->common.loop;
+	uv_os_sock_t ends[2];
+
+	if (channel == NULL || other == NULL || socketpair(AF_UNIX,
+	    SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) != 0) {
+		free(channel);
+		raft_free(other);
+		return NULL;
+	}
+	uv_pipe_init(loop, other, 0);
+	uv_pipe_init(loop, &channel->pipe, 0);
+	uv_pipe_open(other, ends[0]);
+	uv_pipe_open(&channel->pipe, ends[1]);
+	channel->pipe.data = channel;
+	channel->transport = transport;
+	channel->server = server;
+	transport->channels++;
+	uv_read_start((uv_stream_t *)&channel->pipe, on_allocate, on_read);
+	*engine = (uv_stream_t *)other;
+	return channel;
+}
+
+static void
+on_written(uv_write_t *write, int status)
+{
+	struct channel *channel = write->handle->data;
+
+	(void)status;
+	free(write);
+	if (channel->server == NULL || !channel->stopped ||
+	    channel->pipe.write_queue_size > ENGINE_BYTES / 2)
+		return;
+	channel->stopped = false;
+	links_hold(channel->transport->links, channel->server->name, false);
+}
+
+/* Write to the engine, queuing whatever it does not accept at once. */
+static int
+write_in(struct channel *channel, const char *bytes, size_t length)
+{
+	uv_stream_t *stream = (uv_stream_t *)&channel->pipe;
+	uv_buf_t buffer = uv_buf_init((char *)bytes, (unsigned int)length);
+	int done = uv_try_write(stream, &buffer, 1);
+	struct rest *rest;
+
+	if (done < 0 && done != UV_EAGAIN)
+		return done;
+	if (done > 0)
+		length -= (size_t)done;
+	if (length == 0)
+		return 0;
+	rest = malloc(sizeof(*rest) + length);
+	if (rest == NULL)
+		return -ENOMEM;
+	memcpy(rest->bytes, bytes + (done > 0 ? done : 0), length);
+	buffer = uv_buf_init(rest->bytes, (unsigned int)length);
+	done = uv_write(&rest->write, stream, &buffer, 1, on_written);
+	if (done != 0)
+		free(rest);
+	return done;
+}
+
+/* Pass received data to the engine. */
+static void
+channel_write(struct channel *channel, const struct link_frame *frame)
+{
+	if (write_in(channel, (const char *)frame->payload,
+	    frame->length) != 0) {
+		channel_break(channel);
+	} else if (!channel->stopped &&
+	    channel->pipe.write_queue_size > ENGINE_BYTES) {
+		channel->stopped = true;
+		links_hold(channel->transport->links, channel->server->name,
+		    true);
+	}
+}
+
+/* Resume reading from the engine if the link's queue has drained enough. */
+static void
+channel_sent(struct channel *channel)
+{
+	struct links *links = channel->transport->links;
+
+	if (!channel->stopped)
+		return;
+	if (links_waiting(links, channel->server->name) > LINK_BYTES / 2) {
+		links_await(links, channel->server->name);
+		return;
+	}
+	channel->stopped = false;
+	uv_read_start((uv_stream_t *)&channel->pipe, on_allocate, on_read);
+}
 
 static struct server *
 find_server(const struct transport *transport, const char *node)
@@ -223,4 +459,53 @@ transport_free(struct raft_uv_transport *raft)
 
 	transport->links->carrier = (struct links_carrier) { 0 };
 	free(transport);
+}
+
+static int
+init_nothing(struct raft_uv_transport *transport, raft_id id,
+    const char *address)
+{
+	(void)transport;
+	(void)id;
+	(void)address;
+	return 0;
+}
+
+static int
+listen_nowhere(struct raft_uv_transport *transport, raft_uv_accept_cb accept)
+{
+	(void)transport;
+	(void)accept;
+	return 0;
+}
+
+static int
+connect_nobody(struct raft_uv_transport *transport,
+    struct raft_uv_connect *request, raft_id id, const char *address,
+    raft_uv_connect_cb done)
+{
+	(void)transport;
+	(void)request;
+	(void)id;
+	(void)address;
+	(void)done;
+	return RAFT_NOCONNECTION;
+}
+
+static void
+close_now(struct raft_uv_transport *transport, raft_uv_transport_close_cb done)
+{
+	done(transport);
+}
+
+void
+null_transport_init(struct raft_uv_transport *transport)
+{
+	*transport = (struct raft_uv_transport) {
+		.version = 1,
+		.init = init_nothing,
+		.listen = listen_nowhere,
+		.connect = connect_nobody,
+		.close = close_now,
+	};
 }

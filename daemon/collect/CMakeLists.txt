@@ -4,31 +4,23 @@ target_sources(drover-collect PRIVATE
 	background.c
 	cgroup.c
 	clients.c
-	directory.c
 	disk.c
 	filesystem.c
-	forwarder.c
 	hardware.c
-	held.c
-	holder.c
 	host.c
 	locate.c
 	memory.c
-	netns.c
 	nic.c
 	pressure.c
 	process_table.c
 	processor.c
 	program.c
 	protocol.c
-	runner_model.c
 	runner_traffic.c
 	sample.c
 	sensor.c
 	socket_diag.c
 	source.c
-	system.c
-	throttle.c
 	work.c)
 target_link_libraries(drover-collect PUBLIC Threads::Threads m)
 
@@ -36,11 +28,9 @@ target_link_libraries(drover-collect PUBLIC Threads::Threads m)
 target_sources(drover-collect PRIVATE
 	backend.c
 	backend_driver.c
-	backend_message.c
 	backend_openai.c
 	backend_progress.c
 	backend_round.c
-	backend_values.c
 	canary.c
 	driver_koboldcpp.c
 	driver_lemonade.c
@@ -50,6 +40,5 @@ target_sources(drover-collect PRIVATE
 	driver_ollama.c
 	driver_openai.c
 	driver_sglang.c
-	driver_vllm.c
-	model_details.c)
+	driver_vllm.c)
 target_link_libraries(drover-collect PUBLIC drover-backend drover-http-client)

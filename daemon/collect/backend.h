@@ -31,7 +31,7 @@ struct backend_options {
 	enum drover_backend_kind kind;
 	/* The backend was discovered, so another program may own its port. */
 	bool			looked_for;
-	bool			describes;	/* see model_details.h */
+	bool			describes;	/* see driver_ollama.c */
 	uint64_t		interval_ms;	/* time between polls */
 	uint64_t		timeout_ms;	/* timeout for each response */
 	uint64_t		canary_interval_ms; /* 0 disables canaries */

@@ -1,13 +1,9 @@
 #include "collect/backend_driver.h"
 
-#include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "backend/backend_json.h"
 #include "backend/backend_ollama.h"
-#include "collect/backend_message.h"
-#include "collect/backend_openai.h"
 #include "collect/backend_watch.h"
 #include "config/backend_kind.h"
 #include "lib/util.h"

@@ -1,4 +1,9 @@
-#include "collect/backend_openai.h"
+/*
+ * Code shared by the drivers for OpenAI-compatible servers: model lists,
+ * derived metrics and the canary request.  The parsers do no I/O.  They return
+ * 0, -EBADMSG for malformed input, or -ENOMEM.
+ */
+#include "collect/backend_driver.h"
 
 #include <errno.h>
 #include <math.h>

@@ -12,9 +12,9 @@
 
 #include "backend/backend_llama.h"
 #include "backend/backend_models.h"
+#include "backend/manifests.h"
 #include "collect/backend.h"
 #include "collect/backend_progress.h"
-#include "collect/model_details.h"
 #include "http/http_client.h"
 
 /* The effect of a response on the round. */
@@ -54,6 +54,25 @@ enum backend_models_known {
 	MODELS_CHANGED, /* the models changed, and no round has started since */
 	MODELS_ASKED		/* a round is fetching the new list */
 };
+
+struct backend_watch;
+
+struct model_details {
+	struct http_client	*client;	/* NULL between queries */
+	char			 key[HTTP_KEY_BYTES];
+	/* The model that is being queried. */
+	char			 name[MODEL_NAME_BYTES], digest[24];
+	unsigned int		 left;		/* queries in this poll */
+	uint64_t		 next_ms;	/* earliest time to poll */
+	/* The model store, and the pid of the server that reported it. */
+	char			 store[MANIFEST_STORE_BYTES];
+	int			 server;
+};
+
+/* Query the next few models that are not described yet. */
+void	model_details_poll(struct backend_watch *watch);
+/* Cancel any query. */
+void	model_details_stop(struct model_details *details);
 
 struct backend_watch {
 	uv_loop_t		*loop;
@@ -157,5 +176,22 @@ void	backend_exclude_canary(struct backend_watch *watch);
 void	backend_canary_question(struct backend_watch *watch);
 /* Discard everything but the model names, because the server is not up. */
 void	backend_forget(struct backend_watch *watch);
+
+/* backend_round.c */
+
+/*
+ * Start a round that polls only the given endpoint or, if it is NULL, every
+ * endpoint that is due.
+ */
+void	backend_round_begin(struct backend_watch *watch,
+	    const struct backend_endpoint *endpoint);
+/* Return the endpoint to poll next on an idle server, or NULL if none. */
+const struct backend_endpoint *backend_round_at_rest(
+	    struct backend_watch *watch);
+/* Handle the result of the pending request. */
+void	backend_round_handle(struct backend_watch *watch,
+	    const struct http_result *result);
+/* The "late" callback of struct http_events; context is the watch. */
+void	backend_round_late(void *context);
 
 #endif

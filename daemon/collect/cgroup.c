@@ -1,4 +1,11 @@
-#include "collect/cgroup.h"
+/*
+ * Metrics of this process's control group.  With cgroup v2 they come from
+ * memory.current, memory.events and the pressure files.  With v1 or a hybrid
+ * setup they come from the v1 memory controller: usage_in_bytes, failcnt
+ * (limit hits) and oom_kill in oom_control.  The high and oom counts are
+ * unknown there.
+ */
+#include "collect/host_parts.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -112,18 +119,6 @@ open_file(struct collect_source *source, const char *root, const char *mount,
 	    (int)text_length(path), path.at, file);
 }
 
-static void
-open_pressure(struct cgroup *cgroup, const char *mount,
-    struct collect_text path)
-{
-	open_file(&cgroup->pressure.cpu.source, cgroup->root, mount, path,
-	    "cpu.pressure");
-	open_file(&cgroup->pressure.memory.source, cgroup->root, mount, path,
-	    "memory.pressure");
-	open_file(&cgroup->pressure.io.source, cgroup->root, mount, path,
-	    "io.pressure");
-}
-
 /*
  * In a container without a cgroup namespace, the path is the host's, but the
  * container's group is mounted as the root.
@@ -142,7 +137,12 @@ open_version_2(
     struct cgroup *cgroup, const char *mount, struct collect_text path)
 {
 	path = visible_path(cgroup, mount, path, "cgroup.procs");
-	open_pressure(cgroup, mount, path);
+	open_file(&cgroup->pressure.cpu.source, cgroup->root, mount, path,
+	    "cpu.pressure");
+	open_file(&cgroup->pressure.memory.source, cgroup->root, mount, path,
+	    "memory.pressure");
+	open_file(&cgroup->pressure.io.source, cgroup->root, mount, path,
+	    "io.pressure");
 	if (!exists(cgroup->root, mount, path, "memory.current"))
 		return;
 	open_file(&cgroup->usage, cgroup->root, mount, path, "memory.current");

@@ -1,11 +1,16 @@
-#include "collect/disk.h"
+/*
+ * Metrics of whole disks, from /sys/block/NAME/stat of every disk that is
+ * backed by hardware or a hypervisor.  Loop, zram, RAM, device-mapper and RAID
+ * devices are skipped, so that I/O is not counted twice.
+ */
+#include "collect/host_parts.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "collect/directory.h"
+#include "collect/source.h"
 #include "lib/str.h"
 
 #define SECTOR_BYTES	512

@@ -3,10 +3,8 @@
  * imitation of Ollama's API reports fictitious names and sizes, so drover uses
  * its OpenAI API.
  */
-#include <string.h>
-
 #include "backend/backend_json.h"
-#include "collect/backend_openai.h"
+#include "collect/backend_driver.h"
 #include "lib/str.h"
 #include "lib/util.h"
 

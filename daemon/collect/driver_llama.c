@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "backend/backend_llama.h"
-#include "collect/backend_openai.h"
+#include "collect/backend_driver.h"
 #include "lib/str.h"
 #include "lib/util.h"
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "backend/backend_json.h"
-#include "collect/backend_openai.h"
+#include "collect/backend_driver.h"
 #include "lib/util.h"
 
 static void

@@ -2,7 +2,7 @@
  * The driver for a generic OpenAI-compatible server.  It reports its models
  * and possibly its health.  Its load is inferred from its connections.
  */
-#include "collect/backend_openai.h"
+#include "collect/backend_driver.h"
 #include "lib/util.h"
 
 static const struct backend_endpoint openai_endpoints[] = {

@@ -5,7 +5,7 @@
 #include <math.h>
 
 #include "backend/backend_json.h"
-#include "collect/backend_openai.h"
+#include "collect/backend_driver.h"
 #include "lib/util.h"
 
 static enum verdict

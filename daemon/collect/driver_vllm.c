@@ -6,7 +6,7 @@
 
 #include "backend/backend_json.h"
 #include "backend/backend_ollama.h"
-#include "collect/backend_openai.h"
+#include "collect/backend_driver.h"
 #include "lib/util.h"
 
 /*

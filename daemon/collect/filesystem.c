@@ -1,4 +1,9 @@
-#include "collect/filesystem.h"
+/*
+ * Free space and inodes of the file system that holds a directory.  statvfs(2)
+ * can hang on a dead network file system, so it is called in the background.
+ * A stale result is reported as unknown.
+ */
+#include "collect/host_parts.h"
 
 #include <sys/statvfs.h>
 

@@ -36,4 +36,23 @@ int	locate_server(const struct process_table *table,
 bool	locate_is_contained(const struct process_table *table,
 	    const struct locate_query *query, int server);
 
+/* A field is zero or empty if the command line does not give it. */
+struct forwarder {
+	uint16_t	port;		/* port in the container */
+	char		address[16];	/* IPv4 address of the container */
+	int		pid;		/* a process in the container */
+	/* Path of the container's network namespace. */
+	char		netns[256];
+};
+
+/*
+ * Return true if the command line is that of a forwarder, and fill in where it
+ * sends connections to host_port.
+ */
+bool	forwarder_parse(struct forwarder *forwarder,
+	    const struct program_line *line, uint16_t host_port);
+/* Like forwarder_parse(), but read the command line of a running process. */
+bool	forwarder_read(struct forwarder *forwarder, int pid,
+	    uint16_t host_port);
+
 #endif

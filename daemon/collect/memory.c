@@ -1,4 +1,5 @@
-#include "collect/memory.h"
+/* Memory and reclaim metrics from /proc/meminfo and /proc/vmstat. */
+#include "collect/host_parts.h"
 #include "lib/util.h"
 
 static const struct {

@@ -1,4 +1,15 @@
-#include "collect/nic.h"
+/*
+ * Network interface metrics.  Counters come from a single read of
+ * /proc/net/dev, and the link state from /sys/class/net/NAME.
+ *
+ * An interface is physical if it is backed by a device.  Physical interfaces
+ * and those with a kernel type (bond, bridge, vlan, wireguard and so on) are
+ * listed, but veth, tap and dummy interfaces are not.  If there are no
+ * physical interfaces, as in a container, all but the loopback are listed.
+ * Traffic on a bond or bridge also crosses a physical interface, so the node's
+ * totals include only physical interfaces, if there are any.
+ */
+#include "collect/host_parts.h"
 
 #include <stdio.h>
 #include <stdlib.h>

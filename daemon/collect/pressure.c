@@ -1,4 +1,9 @@
-#include "collect/pressure.h"
+/*
+ * Pressure stall information.  The share of time that tasks were stalled since
+ * the last sample is computed from the growth of "total".  The kernel's own
+ * averages are not used, because they lag.
+ */
+#include "collect/host_parts.h"
 
 static void
 open_file(struct pressure_file *file, const char *root, const char *name,

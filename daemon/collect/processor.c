@@ -1,8 +1,9 @@
-#include "collect/processor.h"
+/* CPU time, tasks and load from /proc/stat and /proc/loadavg; core count. */
+#include "collect/host_parts.h"
 
 #include <string.h>
 
-#include "collect/directory.h"
+#include "collect/source.h"
 #include "lib/str.h"
 
 /*

@@ -1,4 +1,7 @@
-#include "collect/program.h"
+/*
+ * Recognizes model servers and their child processes by executable and command
+ * line.  The collector and the effector both rely on this one table.
+ */
 #include "lib/util.h"
 
 #include <fnmatch.h>

@@ -1,4 +1,9 @@
-#include "collect/protocol.h"
+/*
+ * TCP counters from /proc/net/snmp and /proc/net/netstat, where a line of
+ * names is followed by a line of values.  Columns are found by name, because
+ * they differ between kernels.
+ */
+#include "collect/host_parts.h"
 
 #include <stdlib.h>
 #include <string.h>

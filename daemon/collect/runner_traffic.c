@@ -1,11 +1,14 @@
-#include "collect/runner_traffic.h"
+/*
+ * Measures the traffic between "ollama serve" and one of its runners.  A runner
+ * streams every token to its server, even if the client receives nothing yet.
+ */
+#include "collect/work.h"
 
 #include <netinet/tcp.h>
 
 #include <stdio.h>
 #include <unistd.h>
 
-#include "collect/netns.h"
 #include "collect/process_table.h"
 #include "collect/socket_diag.h"
 #include "config/backend_kind.h"

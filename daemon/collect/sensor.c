@@ -1,11 +1,19 @@
-#include "collect/sensor.h"
+/*
+ * Temperatures from hwmon chips and thermal zones.  Sensors are identified by
+ * name, because their numbers change between boots.
+ *
+ * The name is sensor/CHIP/LABEL for hwmon, sensor/CHIP@DEVICE/LABEL if several
+ * chips share a name, and sensor/thermal/TYPE for a zone.  A zone that also
+ * appears as a hwmon chip is listed only as a zone.
+ */
+#include "collect/host_parts.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "collect/directory.h"
+#include "collect/source.h"
 #include "lib/str.h"
 #include "lib/vec.h"
 

@@ -93,4 +93,17 @@ bool	socket_end_is(const struct socket_end *end,
 int	socket_end_fit(const struct socket_end *listener,
 	    const struct socket_end *end);
 
+/* Return a number that identifies the namespace of a process, or 0. */
+uint64_t netns_of_process(int pid);
+/* Check whether an IPv4 address, given as text, is local in the namespace. */
+bool	netns_has_address(int pid, const char *address);
+/*
+ * Call visit for each TCP socket in the namespace that has this state and
+ * local port.  Only state, uid, inode, unread and the local port are filled
+ * in.  Returns false if the table cannot be read.
+ */
+bool	netns_visit_sockets(int pid, int state, uint16_t port,
+	    void (*visit)(void *context, const struct socket_seen *seen),
+	    void *context);
+
 #endif

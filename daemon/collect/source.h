@@ -5,6 +5,7 @@
 #ifndef DROVER_COLLECT_SOURCE_H
 #define DROVER_COLLECT_SOURCE_H
 
+#include <dirent.h>
 #include <stddef.h>
 
 #include "collect/text.h"
@@ -47,5 +48,15 @@ struct collect_text source_read(struct collect_source *source,
 /* Open, read and close a file. */
 struct collect_text source_read_once(struct source_buffer *buffer,
 	    const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+struct directory {
+	struct dirent	**entries;
+	size_t		  count;
+};
+
+/* Read a directory, skipping hidden entries.  A missing one reads as empty. */
+void	directory_read(struct directory *directory, const char *format, ...)
+	    __attribute__((format(printf, 2, 3)));
+void	directory_free(struct directory *directory);
 
 #endif

@@ -12,8 +12,6 @@
 #include <stdint.h>
 
 #include "collect/process_table.h"
-#include "collect/program.h"
-#include "collect/runner_traffic.h"
 #include "detect/hang.h"
 
 #define WORK_PROCESSES_MAX	32
@@ -32,6 +30,30 @@ struct work_member {
 	double		delay_s;
 	double		runnable_s;
 };
+
+/* runner_traffic.c */
+
+#define RUNNER_CONNECTIONS_MAX	32
+
+/* The previous sample of one runner.  Zero it before its first use. */
+struct runner_traffic {
+	struct runner_connection {
+		uint64_t	bytes_out;
+		uint32_t	segments_in, segments_out;
+		uint16_t	peer_port;
+		bool		unanswered;
+	}		connections[RUNNER_CONNECTIONS_MAX];
+	size_t		count;
+	double		written, read;	/* byte counts from /proc/PID/io */
+	double		output_bytes;
+};
+
+/*
+ * Sample the runner engine->pid, and fill in output_bytes, requests and their
+ * flags in engine.
+ */
+void	runner_traffic_sample(struct runner_traffic *traffic,
+	    const struct program_info *runner, struct hang_engine *engine);
 
 /* The state for one server.  Zero it before its first use. */
 struct work {

@@ -3,11 +3,11 @@
 add_library(drover-number STATIC idle.c number.c)
 
 # Traits of model servers, also usable without a configuration.
-add_library(drover-backend-kind STATIC backend_kind.c group.c knob.c)
+add_library(drover-backend-kind STATIC backend_kind.c knob.c)
 
-add_library(drover-config STATIC command.c complain.c defaults.c difference.c
-	document.c form.c hours.c key_file.c load.c
-	node_name.c override.c print.c rules.c
-	rules_notify.c schema.c text.c unknown.c
+add_library(drover-config STATIC complain.c difference.c
+	document.c hours.c key_file.c load.c
+	override.c print.c rules.c
+	rules_notify.c schema.c text.c
 	value.c)
 target_link_libraries(drover-config PUBLIC drover-backend-kind drover-number PkgConfig::YAML m)

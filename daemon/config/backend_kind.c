@@ -1,6 +1,7 @@
 #include "config/backend_kind.h"
 
 #include <stddef.h>
+#include <stdio.h>
 #include <string.h>
 
 #define KIND(context, NAME, value, word, driver, title, usual, ...)	\
@@ -65,4 +66,33 @@ const struct backend_traits *
 backend_traits_configured(const struct config_backend_entry *backend)
 {
 	return backend_traits(backend_kind_configured(backend));
+}
+
+/*
+ * Parses lists of names separated by commas or spaces, such as the nodes in
+ * backends[].spread.  See drover-spread(7).
+ */
+
+#define BETWEEN	", \t"
+
+bool
+group_next(const char **members, char name[GROUP_NAME_BYTES])
+{
+	const char *at = *members + strspn(*members, BETWEEN);
+	size_t length = strcspn(at, BETWEEN);
+
+	snprintf(name, GROUP_NAME_BYTES, "%.*s", (int)length, at);
+	*members = at + length;
+	return length > 0;
+}
+
+bool
+group_has(const char *members, const char *node)
+{
+	char name[GROUP_NAME_BYTES];
+
+	while (members[0] != '\0' && group_next(&members, name))
+		if (strcmp(name, node) == 0)
+			return true;
+	return false;
 }

@@ -93,4 +93,12 @@ backend_state_sleeps(enum drover_backend_state state)
 	    state == DROVER_BACKEND_STATE_WAKING;
 }
 
+/* The maximum number of RPC servers that llama.cpp accepts. */
+#define GROUP_MEMBERS_MAX	16
+#define GROUP_NAME_BYTES	64
+
+/* Copy the next name and advance *members.  Returns false at the end. */
+bool	group_next(const char **members, char name[GROUP_NAME_BYTES]);
+bool	group_has(const char *members, const char *node);
+
 #endif

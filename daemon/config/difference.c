@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "config/config.h"
-#include "config/defaults.h"
 #include "config/idle.h"
+#include "config/loader.h"
 #include "config/schema.h"
 #include "config/value.h"
 

@@ -1,3 +1,4 @@
+/* Parses YAML text into a configuration that already holds the defaults. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -6,10 +7,7 @@
 
 #include <yaml.h>
 
-#include "config/defaults.h"
-#include "config/document.h"
-#include "config/form.h"
-#include "config/text.h"
+#include "config/loader.h"
 #include "config/value.h"
 
 #define PATH_BYTES	128

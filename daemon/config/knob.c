@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "config/backend_kind.h"
-#include "config/group.h"
 
 #define BETWEEN_WORDS	" \t'\""
 #define FLASH_VARIABLE	"OLLAMA_FLASH_ATTENTION"

@@ -5,7 +5,7 @@
 
 #include "config/complain.h"
 #include "config/config.h"
-#include "config/rules.h"
+#include "config/loader.h"
 #include "config/value.h"
 #include "lib/str.h"
 

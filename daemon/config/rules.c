@@ -1,3 +1,4 @@
+/* Validates constraints that involve several values. */
 #include <assert.h>
 #include <errno.h>
 #include <fnmatch.h>
@@ -7,12 +8,8 @@
 #include <unistd.h>
 
 #include "config/backend_kind.h"
-#include "config/defaults.h"
-#include "config/form.h"
-#include "config/group.h"
 #include "config/knob.h"
-#include "config/rules.h"
-#include "config/text.h"
+#include "config/loader.h"
 #include "config/value.h"
 #include "lib/str.h"
 #include "lib/util.h"

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "config/hours.h"
-#include "config/rules.h"
+#include "config/loader.h"
 #include "lib/str.h"
 
 /* Return the position of a member of a notify entry. */

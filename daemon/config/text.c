@@ -1,9 +1,10 @@
+/* Validation, quoting and spelling suggestions for configuration text. */
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
-#include "config/text.h"
+#include "config/loader.h"
 #include "lib/str.h"
 #include "lib/util.h"
 

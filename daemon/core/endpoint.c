@@ -7,7 +7,7 @@
 #include "lib/str.h"
 #include "process/grant.h"
 #include "process/log.h"
-#include "tls/names.h"
+#include "tls/listener_address.h"
 
 /* Collect the names by which this node may be addressed; see certificate.h. */
 static void

@@ -6,7 +6,7 @@
 #include <pwd.h>
 
 #include "backend/manifests.h"
-#include "collect/filesystem.h"
+#include "collect/host_parts.h"
 #include "config/backend_kind.h"
 #include "core/core.h"
 #include "core/faults/spawn.h"

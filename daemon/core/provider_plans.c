@@ -10,7 +10,7 @@
 #include "detect/fault.h"
 #include "lib/json_get.h"
 #include "plan/draw.h"
-#include "plan/snapshot.h"
+#include "plan/planner.h"
 #include "rules/plan_work.h"
 
 /* Trials and success rate needed to suggest the next policy stage. */

@@ -4,11 +4,11 @@ add_library(drover-effector-message STATIC hook.c message.c
 	spread_status.c tuned.c)
 target_link_libraries(drover-effector-message PUBLIC drover-backend
 	drover-flight drover-rules drover-text PkgConfig::JANSSON)
-add_library(drover-effector-room STATIC act.c ask.c builtin.c builtin_backend.c
-	builtin_disk.c builtin_model.c builtin_repair.c builtin_spread.c
+add_library(drover-effector-room STATIC ask.c builtin.c builtin_backend.c
+	builtin_model.c builtin_repair.c builtin_spread.c
 	builtin_reload.c builtin_sleep.c builtin_tune.c container.c effect.c
-	family.c journal.c llama.c log_main.c log_server.c
-	log_source.c log_tail.c occupant.c place.c proof.c runner.c socket.c
+	family.c journal.c log_main.c
+	log_tail.c occupant.c place.c proof.c runner.c socket.c
 	supervised.c)
 target_link_libraries(drover-effector-room PUBLIC drover-effector-message
 	drover-child-loop drover-collect drover-config drover-process

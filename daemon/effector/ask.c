@@ -1,4 +1,5 @@
-#include "effector/ask.h"
+/* Blocking JSON requests to model servers, for built-in operations. */
+#include "effector/builtin.h"
 
 #include <stdio.h>
 

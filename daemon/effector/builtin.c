@@ -1,9 +1,19 @@
 #include "effector/builtin.h"
+#include "effector/hook.h"
 #include "lib/util.h"
+#include "process/child.h"
+#include "rules/plan.h"
 
+#include <errno.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 static const struct builtin builtins[] = {
 	{ "backend.restart", backend_restart, backend_restart_probe },
@@ -24,7 +34,8 @@ static const struct builtin builtins[] = {
 	{ "tune.undo", tune_undo, NULL },
 };
 
-const struct builtin *
+/* Look up a built-in operation.  Returns NULL if there is none. */
+static const struct builtin *
 builtin_find(const char *op)
 {
 	size_t i;
@@ -59,4 +70,171 @@ builtin_say(int code, const char *format, ...)
 	va_end(list);
 	putchar('\n');
 	return code;
+}
+
+/*
+ * Runs one operation, or its probe, in a separate process:
+ *	drover-effector --act|--probe STATE CONFIGURATION|- OP NODE
+ *	    PLAN.STEP.ATTEMPT TOKEN TARGET ARGUMENT STARTED_MS
+ *
+ * An operator's hook takes precedence over a built-in operation.  The last
+ * line of output is the result text, and the exit status is an enum step_code.
+ */
+
+enum {
+	ACT_HOW = 1,
+	ACT_STATE,
+	ACT_CONFIGURATION,
+	ACT_OP,
+	ACT_NODE,
+	ACT_ID,
+	ACT_TOKEN,
+	ACT_TARGET,
+	ACT_ARGUMENT,
+	ACT_STARTED
+};
+
+struct config *
+act_configuration(const char *path)
+{
+	struct config_errors errors = { 0 };
+	struct config *config = NULL;
+
+	(void)config_load(&config, strcmp(path, "-") == 0 ? NULL : path,
+	    &errors);
+	config_errors_free(&errors);
+	return config;
+}
+
+static int
+find_hook(char **argv, const struct config *config, bool probe, char *path,
+    size_t size, char why[257])
+{
+	char directory[4096];
+
+	if (config->healing.hooks[0] != '\0')
+		return hook_find(config->healing.hooks, argv[ACT_OP], probe,
+		    path, size, why);
+	if (hook_directory(directory, sizeof(directory)) != 0)
+		return -ENOENT;
+	return hook_find(directory, argv[ACT_OP], probe, path, size, why);
+}
+
+/*
+ * Strip the parts of the argument that only built-in operations use: the
+ * models to reload after a restart, and the unload mode.  They are not part of
+ * the hook interface.
+ */
+static char *
+argument_of(char **argv)
+{
+	if (strcmp(argv[ACT_OP], "backend.restart") == 0)
+		return (char *)"";
+	if (strcmp(argv[ACT_OP], "model.unload") == 0)
+		argv[ACT_ARGUMENT][strcspn(argv[ACT_ARGUMENT], " ")] = '\0';
+	return argv[ACT_ARGUMENT];
+}
+
+static void
+run_hook(char **argv, char *path)
+{
+	char *words[] = { path, argv[ACT_NODE], argv[ACT_ID],
+		argv[ACT_TOKEN], argv[ACT_TARGET], argument_of(argv), NULL };
+	const struct rlimit none = { 0, 0 };
+
+	(void)umask(077);
+	(void)setrlimit(RLIMIT_CORE, &none);
+	if (clearenv() != 0 ||
+	    setenv("PATH", "/usr/sbin:/usr/bin:/sbin:/bin", 1) != 0 ||
+	    setenv("LANG", "C.UTF-8", 1) != 0 ||
+	    setenv("DROVER_OP", argv[ACT_OP], 1) != 0 ||
+	    setenv("DROVER_NODE", argv[ACT_NODE], 1) != 0 ||
+	    setenv("DROVER_TARGET", argv[ACT_TARGET], 1) != 0 ||
+	    setenv("DROVER_ARGUMENT", words[5], 1) != 0 ||
+	    chdir("/") != 0)
+		exit(builtin_say(STEP_CODE_REFUSED, "%s", strerror(errno)));
+	execv(path, words);
+	exit(builtin_say(STEP_CODE_REFUSED, "%s: %s", path, strerror(errno)));
+}
+
+/* Run the restart hook, then verify that the server works. */
+static void
+restart_by_hook(char **argv, const struct config *config, char *path)
+{
+	const struct builtin_case asked = { .config = config,
+		.target = argv[ACT_TARGET], .argument = argv[ACT_ARGUMENT] };
+	pid_t pid = fork();
+	int status;
+
+	if (pid == 0)
+		run_hook(argv, path);
+	/* Let the hook handle SIGTERM in its own way until SIGKILL arrives. */
+	(void)signal(SIGTERM, SIG_IGN);
+	if (pid == -1)
+		exit(builtin_say(STEP_CODE_NOT_NOW, "%s", strerror(errno)));
+	if (waitpid(pid, &status, 0) != pid || !WIFEXITED(status))
+		exit(STEP_CODE_UNKNOWN);
+	if (WEXITSTATUS(status) != STEP_CODE_DONE)
+		exit(WEXITSTATUS(status));
+	(void)signal(SIGTERM, SIG_DFL);
+	exit(backend_restarted(&asked));
+}
+
+static int
+run_builtin(char **argv, const struct config *config, bool probe)
+{
+	const struct builtin *builtin = builtin_find(argv[ACT_OP]);
+	builtin_function *function = builtin == NULL ? NULL :
+	    probe ? builtin->probe : builtin->act;
+	char directory[PLACE_BYTES], logs[PLACE_BYTES];
+	struct builtin_case asked = { .config = config,
+		.directory = directory, .logs = logs,
+		.state_directory = argv[ACT_STATE],
+		.runtime_directory = getenv(ACT_RUNTIME_ENVIRONMENT),
+		.configuration = argv[ACT_CONFIGURATION],
+		.target = argv[ACT_TARGET], .argument = argv[ACT_ARGUMENT],
+		.started_ms = strtoll(argv[ACT_STARTED], NULL, 10) };
+	int error;
+
+	if (function == NULL)
+		return probe ? builtin_say(STEP_CODE_UNKNOWN,
+		    "cannot determine whether %s took effect", argv[ACT_OP]) :
+		    builtin_say(STEP_CODE_REFUSED,
+		    "%s is not built in, and there is no hook of that name",
+		    argv[ACT_OP]);
+	error = place_open(argv[ACT_STATE], "effector", directory);
+	if (error == 0)
+		error = place_open(argv[ACT_STATE], "backends", logs);
+	return error == 0 ? function(&asked) : builtin_say(
+	    probe ? STEP_CODE_UNKNOWN : STEP_CODE_NOT_NOW, "%s: %s",
+	    argv[ACT_STATE], strerror(-error));
+}
+
+void
+act_main(int argc, char **argv)
+{
+	struct config *config;
+	char path[4096], why[257] = "";
+	bool probe;
+	int error;
+
+	if (argc != ACT_ARGUMENTS)
+		exit(CHILD_EXIT_USAGE);
+	probe = strcmp(argv[ACT_HOW], "--probe") == 0;
+	config = act_configuration(argv[ACT_CONFIGURATION]);
+	if (config == NULL)
+		exit(builtin_say(STEP_CODE_NOT_NOW,
+		    "the configuration cannot be read"));
+	error = find_hook(argv, config, probe, path, sizeof(path), why);
+	if (error == -EPERM)
+		exit(builtin_say(probe ? STEP_CODE_UNKNOWN :
+		    STEP_CODE_REFUSED, "%s", why));
+	if (error == 0 && !probe &&
+	    strcmp(argv[ACT_OP], "backend.restart") == 0)
+		restart_by_hook(argv, config, path);
+	if (error == 0)
+		run_hook(argv, path);
+	error = run_builtin(argv, config, probe);
+	config_free(config);
+	exit(error);
 }

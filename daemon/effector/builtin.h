@@ -14,6 +14,7 @@
 #include "config/config.h"
 #include "config/knob.h"
 #include "effector/supervised.h"
+#include "process/identity.h"
 
 struct builtin_case {
 	const struct config	*config;
@@ -39,9 +40,6 @@ struct builtin {
 	builtin_function	*act;
 	builtin_function	*probe; /* NULL if the operation has no probe */
 };
-
-/* Look up a built-in operation.  Returns NULL if there is none. */
-const struct builtin *builtin_find(const char *op);
 
 /* Print one line of result text, and return "code". */
 int	builtin_say(int code, const char *format, ...)
@@ -111,5 +109,124 @@ builtin_function	disk_clean;
 builtin_function	tune_try;
 builtin_function	tune_keep;
 builtin_function	tune_undo;
+
+/* See act_main() in builtin.c. */
+#define ACT_ARGUMENTS	11
+#define ACT_RUNTIME_ENVIRONMENT	"DROVER_RUNTIME_DIRECTORY"
+
+/* Load the configuration, or the defaults for "-".  Returns NULL on error. */
+struct config *act_configuration(const char *path);
+/* Entry point for --act and --probe.  Does not return. */
+void	act_main(int argc, char **argv) __attribute__((noreturn));
+
+/* ask.c */
+
+/*
+ * Send a POST, or a GET if "body" is NULL. A wait_ms of 0 leaves only the
+ * step's timeout. Returns the HTTP status, or 0 if there was no response.
+ * *object is the parsed response for the caller to json_decref(), or NULL.
+ */
+long	ask(const struct config_backend_entry *backend, const char *path,
+	    const json_t *body, long wait_ms, json_t **object);
+/* Like ask(), but take ownership of a JSON body. Returns 0 if it is NULL. */
+long	ask_with(const struct config_backend_entry *backend,
+	    const char *path, json_t *body, long wait_ms, json_t **object);
+/* Ask Ollama to unload a model.  Returns the HTTP status. */
+long	ask_unload(const struct config_backend_entry *backend,
+	    const char *model, long wait_ms);
+/* Ask Ollama to delete a model name, ignoring errors. */
+void	ask_delete(const struct config_backend_entry *backend,
+	    const char *model, long wait_ms);
+/* Send a request to the local router, with a header such as "name: value". */
+long	ask_router(const char *base, const char *path, const char *header,
+	    const json_t *body, json_t **object);
+/* Return the error message in a response, or "". */
+const char *ask_error(const json_t *object);
+
+/* place.c */
+
+#define PLACE_BYTES	64
+
+/*
+ * Open or create the directory.  "path" keeps referring to it for the life of
+ * the process, even if it is renamed or replaced.  A directory that other
+ * users own or can write is renamed to NAME.former.N, and only its journal is
+ * carried over.  Returns 0 or a negative errno.
+ */
+int	place_open(const char *state, const char *name, char path[PLACE_BYTES]);
+
+/* proof.c */
+
+/* Time to wait for a server whose process is unknown to start responding. */
+#define PROOF_LISTEN_MS	30000
+/* Size of a space-separated list of models.  Ollama names have no spaces. */
+#define PROOF_MODELS	2048
+
+/*
+ * Verify a backend, print one line and return an enum step_code. "child" is the
+ * server's process, or NULL if unknown. "models" lists the models to load.
+ */
+int	proof_of_backend(const struct config_backend_entry *backend,
+	    const struct supervised_child *child, const char *models);
+/*
+ * Have Ollama load a model and generate a token or an embedding. Returns the
+ * HTTP status, or 0 if there was no response. The model stays loaded
+ * indefinitely if "keep" is set or the configuration lists it.
+ */
+long	proof_of_model(const struct config_backend_entry *backend,
+	    const char *model, bool keep, char error[129]);
+/* List the models that Ollama has loaded, or "" if Ollama does not respond. */
+void	proof_models(const struct config_backend_entry *backend,
+	    char models[PROOF_MODELS]);
+
+/* occupant.c */
+
+/* A pid is 0 if there is no such process, or if it is not visible. */
+struct occupant {
+	pid_t	holder;		/* the process that holds the port */
+	pid_t	server;		/* the process that is known to be the server */
+	/* The holder is a proxy that forwards the port to a container. */
+	bool	forwards;
+};
+
+/*
+ * Find the processes behind the URL of a backend.  The server is recognized by
+ * its executable and command line (see collect/locate.h).  The holder also
+ * counts as the server if drover started it, if it runs the backend's command,
+ * or if it belongs to the backend's unit.
+ */
+struct occupant occupant_find(const struct config_backend_entry *backend);
+/* Return the process that holds the port of a URL, or 0. */
+pid_t	occupant_find_holder(const char *url);
+
+/* runner.c */
+struct runner {
+	/* The chosen user differs from the current one. */
+	bool		changes;
+	/* The user is a fallback, neither configured nor observed. */
+	bool		guessed;
+	bool		serves;		/* droverd runs as a service */
+	char		name[64];
+	char		home[256];
+	struct process_identity	identity;
+};
+
+/*
+ * Choose the server's user.  The first choice is the configured user.  The
+ * second is the user of the last server that drover started, unless that is
+ * root or the service user.  The fallback is the user "ollama" or "nobody",
+ * with the GPU groups.  Returns a negative errno if we cannot switch to the
+ * user.  In either case, the caller frees "identity" with identity_free().
+ */
+int	runner_find(struct runner *runner, const struct builtin_case *asked,
+	    const struct config_backend_entry *backend);
+/*
+ * Record the user of a process for future starts.  Call this only for a
+ * process that drover started, since any user can listen on a free port.
+ */
+void	runner_seen(const struct builtin_case *asked,
+	    const struct config_backend_entry *backend, pid_t pid);
+/* Switch to the chosen user.  Call this in the child, just before exec. */
+int	runner_become(const struct runner *runner);
 
 #endif

@@ -11,16 +11,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "collect/holder.h"
+#include "collect/process_table.h"
 #include "config/backend_kind.h"
 #include "effector/builtin.h"
 #include "effector/container.h"
-#include "effector/family.h"
-#include "effector/occupant.h"
-#include "effector/proof.h"
-#include "effector/runner.h"
 #include "effector/spread_status.h"
-#include "effector/supervised.h"
 #include "http/http_url.h"
 #include "lib/clock.h"
 #include "lib/spawn.h"

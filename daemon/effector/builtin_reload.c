@@ -13,9 +13,7 @@
 #include <drover/rows.h>
 #include <drover/segment.h>
 
-#include "effector/act.h"
 #include "effector/builtin.h"
-#include "effector/supervised.h"
 #include "lib/file.h"
 #include "rules/plan.h"
 

@@ -9,9 +9,7 @@
 #include <unistd.h>
 
 #include "effector/builtin.h"
-#include "effector/runner.h"
 #include "effector/spread_status.h"
-#include "effector/supervised.h"
 #include "process/log.h"
 
 #define PROGRAM		"drover-spread"

@@ -6,10 +6,7 @@
  */
 #include <string.h>
 
-#include "effector/ask.h"
 #include "effector/builtin.h"
-#include "effector/place.h"
-#include "effector/supervised.h"
 #include "effector/tuned.h"
 #include "lib/json_get.h"
 #include "process/log.h"

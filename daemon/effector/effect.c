@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "effector/act.h"
+#include "effector/builtin.h"
 #include "process/read_room.h"
 #include "rules/line.h"
 #include "rules/plan.h"

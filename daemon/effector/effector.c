@@ -2,7 +2,7 @@
  * drover-effector runs plan steps on its node, each at most once, and only
  * after the core confirms that the step's start is committed to the log; see
  * docs/healing.md.  A result that cannot be determined is reported as unknown.
- * It starts itself again for each operation (act.h) and log (log_server.h).
+ * It starts itself again for each operation (builtin.h) and log (socket.h).
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -16,11 +16,9 @@
 
 #include <uv.h>
 
-#include "effector/act.h"
+#include "effector/builtin.h"
 #include "effector/effect.h"
 #include "effector/journal.h"
-#include "effector/log_server.h"
-#include "effector/place.h"
 #include "effector/socket.h"
 #include "lib/clock.h"
 #include "process/child_configuration.h"
@@ -481,20 +479,12 @@ start_backends(struct effector *effector)
 		log_warnx("cannot start the backends");
 }
 
-static void
-open_ledger(struct effector *effector)
-{
-	const char *path = getenv("DROVER_EFFECT_LEDGER");
-
-	effector->ledger = path == NULL ? -1 : open(path, O_WRONLY |
-	    O_CREAT | O_APPEND | O_DSYNC | O_CLOEXEC, 0600);
-}
-
 /* Run until SIGTERM or the parent's exit.  Returns an exit status. */
 static int
 effector_run(const struct child_options *options, bool attended)
 {
 	static struct effector effector;
+	const char *ledger = getenv("DROVER_EFFECT_LEDGER");
 
 	effector.options = options;
 	if (uv_loop_init(&effector.loop) != 0 || setenv(ACT_RUNTIME_ENVIRONMENT,
@@ -504,7 +494,8 @@ effector_run(const struct child_options *options, bool attended)
 		.options = options, .done = on_effect_done,
 		.context = &effector };
 	(void)signal(SIGPIPE, SIG_IGN);
-	open_ledger(&effector);
+	effector.ledger = ledger == NULL ? -1 : open(ledger, O_WRONLY |
+	    O_CREAT | O_APPEND | O_DSYNC | O_CLOEXEC, 0600);
 	if (open_journal(&effector) != 0)
 		return CHILD_EXIT_OUTPUT;
 	recover_jobs(&effector);

@@ -1,4 +1,9 @@
-#include "effector/family.h"
+/*
+ * Finds the processes that belong to a model server.  Ollama runs each model in
+ * a child, "ollama runner" or (since 0.30) llama-server.  These runners survive
+ * when the server is killed, and keep using memory and CPU time.
+ */
+#include "effector/supervised.h"
 #include "lib/str.h"
 
 #include <errno.h>
@@ -9,9 +14,8 @@
 #include <unistd.h>
 
 #include "backend/manifests.h"
-#include "collect/netns.h"
 #include "collect/process_table.h"
-#include "collect/program.h"
+#include "collect/socket_diag.h"
 #include "config/backend_kind.h"
 #include "process/child.h"
 #include "schedule/model_name.h"

@@ -1,4 +1,4 @@
-#include "effector/log_server.h"
+#include "effector/socket.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -6,11 +6,9 @@
 
 #include <jansson.h>
 
-#include "effector/act.h"
+#include "effector/builtin.h"
 #include "effector/log_request.h"
-#include "effector/log_source.h"
 #include "effector/log_tail.h"
-#include "effector/place.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "process/child.h"

@@ -1,16 +1,19 @@
-#include "effector/occupant.h"
+/*
+ * Determines which process the effector may signal as the server of a backend.
+ * Holding the backend's port or responding on it is not enough: a proxy does
+ * both, and any program can take the port after the server has exited.
+ */
+#include "effector/builtin.h"
 
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "collect/forwarder.h"
-#include "collect/holder.h"
 #include "collect/locate.h"
+#include "collect/process_table.h"
 #include "config/backend_kind.h"
 #include "effector/container.h"
-#include "effector/family.h"
 #include "http/http_url.h"
 #include "process/command_line.h"
 

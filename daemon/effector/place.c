@@ -1,4 +1,10 @@
-#include "effector/place.h"
+/*
+ * Opens the effector's directories, STATE/effector and STATE/backends.  STATE
+ * belongs to the service user, who must not be able to redirect root's file
+ * accesses.  Each directory is therefore opened once, checked, and then used
+ * only through its descriptor.
+ */
+#include "effector/builtin.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,15 +1,18 @@
-#include "effector/proof.h"
-#include "lib/str.h"
-
+/*
+ * Verifies that a model server works after a repair: it responds, loads the
+ * models that it had before, and generates one token with each.  The functions
+ * block until they have a result or the step times out.
+ */
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
 #include "config/backend_kind.h"
-#include "effector/ask.h"
+#include "effector/builtin.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "rules/plan.h"
 
 #define POLL_MS		100

@@ -1,4 +1,9 @@
-#include "effector/runner.h"
+/*
+ * Chooses the user for a model server that drover starts.  In service mode the
+ * effector is root, but the server is not unless configured so, because it
+ * processes untrusted requests and models.
+ */
+#include "effector/builtin.h"
 
 #include <errno.h>
 #include <glob.h>

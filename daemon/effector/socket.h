@@ -9,6 +9,8 @@
 
 #include <uv.h>
 
+#include "process/child.h"
+
 struct effector_socket {
 	uv_pipe_t	server;
 	uid_t		owner;		/* owner of the runtime directory */
@@ -28,5 +30,18 @@ int	socket_open(struct effector_socket *socket, uv_loop_t *loop,
  */
 uv_pipe_t *socket_accept(const struct effector_socket *socket);
 void	socket_close(uv_pipe_t *connection);
+
+struct log_server {
+	struct effector_socket		 socket;
+	const struct child_options	*options;
+	/* Number of running reader processes. */
+	unsigned int			 readers;
+};
+
+/* Start listening.  Returns as socket_open() does. */
+int	log_server_open(struct log_server *server, uv_loop_t *loop,
+	    const struct child_options *options);
+/* Entry point for --log.  Does not return. */
+void	log_main(int argc, char **argv) __attribute__((noreturn));
 
 #endif

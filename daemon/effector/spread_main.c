@@ -20,7 +20,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "effector/place.h"
+#include "effector/builtin.h"
 #include "effector/spread_status.h"
 #include "effector/spread_tunnel.h"
 #include "lib/clock.h"

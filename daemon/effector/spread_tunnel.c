@@ -14,7 +14,7 @@
 #include <drover/rows.h>
 
 #include "collect/socket_diag.h"
-#include "config/group.h"
+#include "config/backend_kind.h"
 #include "shm/table_rows.h"
 #include "tls/context.h"
 #include "tls/listener_address.h"

@@ -7,7 +7,7 @@
 #ifndef DROVER_EFFECTOR_SPREAD_TUNNEL_H
 #define DROVER_EFFECTOR_SPREAD_TUNNEL_H
 
-#include "effector/runner.h"
+#include "effector/builtin.h"
 
 /* A report from the tunnel process, sent as one datagram. */
 struct tunnel_report {
@@ -25,7 +25,7 @@ struct tunnel_options {
 	const char		*runtime, *state;	/* directories */
 	/* Node and backend name of the group's head. */
 	const char		*node, *backend;
-	const char		*members; /* member list; see config/group.h */
+	const char		*members; /* see config/backend_kind.h */
 	/*
 	 * The user to switch to after loading the node's key.  Only this user
 	 * may connect to the ports.

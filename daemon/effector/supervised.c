@@ -1,4 +1,4 @@
-#include "effector/supervised.h"
+#include "effector/builtin.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,7 +14,6 @@
 #include <unistd.h>
 
 #include "collect/process_table.h"
-#include "effector/runner.h"
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/spawn.h"

@@ -1,5 +1,5 @@
 # drover-exporter: sends requests and events to an OpenTelemetry collector.
-add_library(drover-exporter-room STATIC encode.c events.c post.c
+add_library(drover-exporter-room STATIC encode.c post.c
 	queue.c tail.c)
 target_link_libraries(drover-exporter-room PUBLIC drover-child-configuration
 	drover-child-loop drover-config drover-http-curl drover-json

@@ -1,4 +1,9 @@
-#include "exporter/encode.h"
+/*
+ * Encode requests as spans and events as log records, in the JSON form of OTLP
+ * (https://opentelemetry.io/docs/specs/otlp/).  Attribute names follow the
+ * OpenTelemetry semantic conventions.  Does no I/O.
+ */
+#include "exporter/exporter.h"
 #include "lib/json_get.h"
 #include "lib/util.h"
 

@@ -12,7 +12,10 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <signal.h>
+#include <stdbool.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,11 +26,9 @@
 #include <curl/curl.h>
 #include <uv.h>
 
-#include "exporter/encode.h"
-#include "exporter/events.h"
-#include "exporter/post.h"
-#include "exporter/queue.h"
-#include "exporter/tail.h"
+#include <drover/segment.h>
+
+#include "exporter/exporter.h"
 #include "lib/clock.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -35,6 +36,17 @@
 #include "process/child_loop.h"
 #include "process/log.h"
 #include "store/recorder_message.h"
+
+struct events {
+	char				 path[PATH_MAX];
+	char				 node[64];
+	struct drover_segment		*segment; /* NULL if not attached */
+	struct drover_event_cursor	 cursor;
+	int64_t				 last_ns; /* time of the last event */
+	/* Just attached, so skip events that were already returned. */
+	bool				 anew;
+	uint64_t			 lost; /* overwritten before reading */
+};
 
 /* Interval at which records are collected into batches. */
 #define TOGETHER_MS	1000
@@ -76,6 +88,57 @@ struct exporter {
 	bool				 attended;
 	bool				 ends;
 };
+
+/* Read this node's events from core.seg, following restarts of the core. */
+
+/* Start reading with the first event after last_ns. */
+static void
+events_open(struct events *events, const char *runtime_directory,
+    const char *node, int64_t last_ns)
+{
+	memset(events, 0, sizeof(*events));
+	snprintf(events->path, sizeof(events->path), "%.4000s/core.seg",
+	    runtime_directory);
+	str_copy(events->node, sizeof(events->node), node);
+	events->last_ns = last_ns;
+}
+
+/* Reattach if the core has restarted.  Call this once a second. */
+static void
+events_poll(struct events *events)
+{
+	if (events->segment != NULL && drover_segment_liveness(events->segment,
+	    0) != DROVER_WRITER_SUPERSEDED)
+		return;
+	drover_segment_detach(events->segment);
+	events->cursor = (struct drover_event_cursor){ 0 };
+	events->anew = true;
+	/* A failure leaves the pointer NULL. */
+	(void)drover_segment_attach(&events->segment, events->path);
+}
+
+/* Read the next event.  Returns false if none is available. */
+static bool
+events_next(struct events *events, struct drover_event *event)
+{
+	uint64_t lost = events->cursor.lost;
+
+	while (events->segment != NULL && drover_event_next(events->segment,
+	    &events->cursor, event) == 1) {
+		/* Events dropped before our first one are not counted. */
+		if (!events->anew)
+			events->lost += events->cursor.lost - lost;
+		lost = events->cursor.lost;
+		/* Other nodes export their own events. */
+		if (strcmp(event->node, events->node) != 0 ||
+		    (events->anew && event->time_ns <= events->last_ns))
+			continue;
+		events->anew = false;
+		events->last_ns = event->time_ns;
+		return true;
+	}
+	return false;
+}
 
 /* Log a report, and send it through the recorder to become an event. */
 static void
@@ -195,15 +258,6 @@ post_work(uv_work_t *work)
 static void	send_next(struct exporter *exporter);
 
 static void
-back_off(struct exporter *exporter, struct telemetry_flow *flow)
-{
-	flow->next_ms = uv_now(&exporter->loop) +
-	    MAX(flow->wait_ms, exporter->post.wait_s * UINT64_C(1000));
-	flow->wait_ms = MIN(2 * flow->wait_ms, RETRY_MAX_MS);
-	flow->failures++;
-}
-
-static void
 on_posted(uv_work_t *work, int status)
 {
 	struct exporter *exporter = work->data;
@@ -220,7 +274,10 @@ on_posted(uv_work_t *work, int status)
 		report_recovery(exporter, flow);
 	} else {
 		log_debug("%s: %s", post->url, post->why);
-		back_off(exporter, flow);
+		flow->next_ms = uv_now(&exporter->loop) +
+		    MAX(flow->wait_ms, post->wait_s * UINT64_C(1000));
+		flow->wait_ms = MIN(2 * flow->wait_ms, RETRY_MAX_MS);
+		flow->failures++;
 		if (post->outcome == POST_REFUSED ||
 		    flow->failures >= FAILURES_TOLD)
 			report_failure(exporter, flow);

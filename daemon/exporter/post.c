@@ -1,4 +1,9 @@
-#include "exporter/post.h"
+/*
+ * Send one request to the collector.  This blocks for up to POST_MS and must
+ * run in a worker thread.  The struct holds copies of all settings, so the
+ * configuration can be reloaded in the meantime.
+ */
+#include "exporter/exporter.h"
 #include "lib/json_get.h"
 #include "lib/protected.h"
 #include "lib/util.h"

@@ -1,4 +1,9 @@
-#include "exporter/queue.h"
+/*
+ * A bounded FIFO queue of encoded records, from which expired ones are
+ * dropped.  Each record remembers its position in the source, so that reading
+ * can resume there after a restart.  Does no I/O.
+ */
+#include "exporter/exporter.h"
 
 #include <stdlib.h>
 #include <string.h>

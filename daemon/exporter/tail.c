@@ -1,4 +1,8 @@
-#include "exporter/tail.h"
+/*
+ * Follow the access log line by line.  When it is rotated to access.log.1,
+ * finish the old file and then continue with the new one.
+ */
+#include "exporter/exporter.h"
 
 #include <errno.h>
 #include <fcntl.h>

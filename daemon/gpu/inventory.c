@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "collect/directory.h"
+#include "collect/source.h"
 #include "gpu/driver.h"
 #include "lib/file.h"
 #include "lib/str.h"

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "collect/directory.h"
+#include "collect/source.h"
 #include "lib/file.h"
 #include "lib/str.h"
 

@@ -1,5 +1,5 @@
 # drover-join: the program that droverd executes to join or leave a cluster.
-add_library(drover-join-parts STATIC answer.c ask.c settle.c stage.c)
+add_library(drover-join-parts STATIC ask.c settle.c stage.c)
 target_link_libraries(drover-join-parts PUBLIC drover-tls drover-flight
 	drover-frames PkgConfig::JANSSON)
 add_executable(drover-join main.c)

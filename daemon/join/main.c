@@ -9,8 +9,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "join/answer.h"
-#include "join/ask.h"
+#include "join/join.h"
 #include "join/settle.h"
 #include "lib/clock.h"
 #include "lib/str.h"

@@ -1,11 +1,17 @@
+/*
+ * Prepare the files for joining a cluster; see settle.h.  The node's existing
+ * state is not changed before stage_commit().
+ *
+ * Functions return 0, or a negative errno with a one-line message in detail.
+ */
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#include "cluster/roster.h"
-#include "join/stage.h"
+#include "cluster/link_frame.h"
+#include "join/join.h"
 #include "lib/file.h"
 
 #define CLUSTER		"cluster"

@@ -1,4 +1,9 @@
-#include "plan/cover.h"
+/*
+ * One plan for each action and target.  Several faults can call for the same
+ * action, such as three hot GPUs for one drain; the first plan covers them all.
+ * These functions read only the state and do no I/O.
+ */
+#include "plan/planner.h"
 
 #include <inttypes.h>
 #include <stdio.h>

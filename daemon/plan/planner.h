@@ -17,12 +17,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include <jansson.h>
+
 #include <drover/enums.h>
 
 #include "lib/time_scale.h"
 #include "rules/entry.h"
 #include "rules/model.h"
-#include "rules/plan_text.h"
+#include "rules/plan.h"
 #include "rules/risk.h"
 #include "rules/strategy.h"
 
@@ -157,5 +159,38 @@ bool	planner_wants(const struct cluster_state *model,
 /* Like planner_wants(), for a fault escalated because no plan was possible. */
 bool	planner_wants_again(const struct cluster_state *model,
 	    const struct row_fault *fault, int64_t now_ms);
+
+/* cover.c */
+
+/* Return whether a plan for another device of this target covers the fault. */
+bool	cover_is_shared(const struct row_plan *plan,
+	    const struct row_fault *fault);
+/* Return another fault's plan that also covers this fault, or NULL. */
+const struct row_plan *cover_find(const struct cluster_state *model,
+	    const struct row_fault *fault);
+/*
+ * Return the plan to show for a fault that has none of its own, or NULL.  This
+ * includes a plan for another class that applies one of the fault's remedies.
+ */
+const struct row_plan *cover_find_shown(const struct cluster_state *model,
+	    const struct row_fault *fault);
+/*
+ * Return a live plan that takes the same action as the given one and will
+ * start no later, or NULL.  A plan that is not proposed yet has the id 0.
+ */
+const struct row_plan *cover_find_duplicate(const struct cluster_state *model,
+	    const struct row_plan *plan);
+
+/* snapshot.c */
+struct snapshot;
+
+/* Returns a new reference, or NULL if out of memory. */
+json_t	*snapshot_write(const struct planner_case *asked);
+
+/* Returns 0, -ENOMEM, or -EINVAL if malformed or of another version. */
+int	snapshot_read(struct snapshot **snapshot, const json_t *value);
+void	snapshot_free(struct snapshot *snapshot);
+/* Return the planner's input, which is valid until the snapshot is freed. */
+const struct planner_case *snapshot_case(const struct snapshot *snapshot);
 
 #endif

@@ -9,9 +9,6 @@ const struct row_arm *planner_learned(const struct planner_case *asked,
 /* Return why the strategy cannot treat this fault, or NULL if it can. */
 const char *planner_lacks(const struct planner_case *asked,
 	    enum strategy_number strategy);
-/* Like planner_lacks(), but only for reasons that a setting could remove. */
-const char *planner_lacks_setting(const struct planner_case *asked,
-	    enum strategy_number strategy);
 /*
  * Return whether the strategy would restart a backend that is degraded but
  * still serving requests.  Such a plan needs an operator's approval.

@@ -46,28 +46,6 @@ explain_arm(struct json *json, const struct planner_arm *arm, bool first)
 		    arm->score);
 }
 
-static void
-explain_risk(struct json *json, const struct risk *risk)
-{
-	add(json, "\"risk\":{\"base\":%lld,\"scope\":%lld,\"state\":%lld,"
-	    "\"novelty\":%lld,\"trust\":%lld,\"points\":%lld}",
-	    (long long)risk->base, (long long)risk->scope,
-	    (long long)risk->state, (long long)risk->novelty,
-	    (long long)risk->trust, (long long)risk->points);
-}
-
-static void
-explain_service(struct json *json, const struct planner_case *asked,
-    const struct strategy *strategy)
-{
-	bool takes = strategy_effect(strategy->number)->takes !=
-	    STRATEGY_TAKES_NOTHING;
-
-	add(json, "\"slots\":{\"target\":%lld,\"ready\":%lld,"
-	    "\"needed\":%lld}", takes ? (long long)asked->target_slots : 0,
-	    (long long)asked->ready_slots, (long long)asked->needed_slots);
-}
-
 void
 planner_explain(const struct planner_case *asked, struct planner_plan *plan)
 {
@@ -78,6 +56,8 @@ planner_explain(const struct planner_case *asked, struct planner_plan *plan)
 	const struct fault_kind *kind = fault_kind_find(
 	    (unsigned int)fault->class);
 	struct json json = { plan->why, plan->why + sizeof(plan->why) };
+	bool takes = strategy_effect(arm->strategy->number)->takes !=
+	    STRATEGY_TAKES_NOTHING;
 	size_t i;
 
 	snprintf(plan->reason, sizeof(plan->reason),
@@ -96,10 +76,14 @@ planner_explain(const struct planner_case *asked, struct planner_plan *plan)
 	add(&json, "{\"arms\":[");
 	for (i = 0; i < plan->arm_count; i++)
 		explain_arm(&json, &plan->arms[i], i == 0);
-	add(&json, "],");
-	explain_risk(&json, &arm->risk);
-	add(&json, ",");
-	explain_service(&json, asked, arm->strategy);
+	add(&json, "],\"risk\":{\"base\":%lld,\"scope\":%lld,\"state\":%lld,"
+	    "\"novelty\":%lld,\"trust\":%lld,\"points\":%lld}",
+	    (long long)arm->risk.base, (long long)arm->risk.scope,
+	    (long long)arm->risk.state, (long long)arm->risk.novelty,
+	    (long long)arm->risk.trust, (long long)arm->risk.points);
+	add(&json, ",\"slots\":{\"target\":%lld,\"ready\":%lld,"
+	    "\"needed\":%lld}", takes ? (long long)asked->target_slots : 0,
+	    (long long)asked->ready_slots, (long long)asked->needed_slots);
 	add(&json, ",\"policy\":\"%.60s\",\"drawn\":%s,\"explores\":%s}",
 	    asked->policy.name, asked->wanted == STRATEGY_NONE ? "true" :
 	    "false", plan->explores ? "true" : "false");

@@ -6,10 +6,11 @@
 #include <string.h>
 
 #include "detect/fault.h"
-#include "plan/obstacle.h"
 #include "rules/apply.h"
 #include "rules/fault.h"
 #include "rules/kind.h"
+#include "rules/plan_work.h"
+#include "text/guard_text.h"
 
 #define ENTRIES_MAX	400
 #define STEP_MS		1000	/* simulated duration of a step */
@@ -30,6 +31,44 @@ struct simulation {
 	int				 error;
 	bool				 asked_guards;
 };
+
+/* Describe the guard that blocks a plan.  These functions do no I/O. */
+
+void
+obstacle_format(const struct guard_answer *answer, char text[OBSTACLE_BYTES])
+{
+	const struct guard_kind *guard = guard_find(answer->guard);
+	char reason[GUARD_TEXT_BYTES];
+
+	snprintf(text, OBSTACLE_BYTES, "%s %s: %s", guard->id, guard->name,
+	    guard_text(guard->id, answer->have, answer->need, reason));
+}
+
+enum guard_number
+obstacle_find(const struct cluster_state *model, const struct row_plan *plan,
+    const struct entry *entry, int64_t now_ms, char text[OBSTACLE_BYTES])
+{
+	struct row_step steps[PLAN_STEPS_MAX];
+	struct guard_case asked = { .model = model, .entry = entry,
+		.plan = plan, .steps = steps, .now_ms = now_ms,
+		.running = plan_is_acting(plan->state) };
+	struct guard_answer answer;
+
+	asked.count = model_steps(model, plan->id, steps, PLAN_STEPS_MAX);
+	answer = guard_ask(&asked);
+	if (answer.guard != GUARD_NONE)
+		obstacle_format(&answer, text);
+	return answer.guard;
+}
+
+void
+obstacle_add(const struct cluster_state *model, const struct row_plan *plan,
+    struct entry *entry, int64_t now_ms, char text[OBSTACLE_BYTES])
+{
+	if (plan_has_availability(model) &&
+	    obstacle_find(model, plan, entry, now_ms, text) != GUARD_NONE)
+		(void)entry_add_text(entry, ARGUMENT_TEXT, text);
+}
 
 static void
 report_audit(struct simulation *simulation)
@@ -187,25 +226,18 @@ approve_plan(struct simulation *simulation)
 	}
 }
 
-static int64_t
-code_of(const struct simulation *simulation, const struct row_step *step)
-{
-	const struct operation *operation = operation_find(step->operation);
-
-	return strcmp(operation->name, simulation->options->fail_op) == 0 ?
-	    simulation->options->fail_code : STEP_CODE_DONE;
-}
-
 static void
 end_step(struct simulation *simulation, const struct row_step *step,
     struct entry *entry)
 {
-	bool probed = step->state == STEP_STATE_UNKNOWN;
+	const struct simulate_options *options = simulation->options;
+	const char *operation = operation_find(step->operation)->name;
 
 	simulation->now_ms += STEP_MS;
-	(void)entry_add_number(entry, ARGUMENT_CODE, code_of(simulation, step));
+	(void)entry_add_number(entry, ARGUMENT_CODE, strcmp(operation,
+	    options->fail_op) == 0 ? options->fail_code : STEP_CODE_DONE);
 	(void)entry_add_text(entry, ARGUMENT_TEXT, "simulated");
-	if (probed)
+	if (step->state == STEP_STATE_UNKNOWN)
 		(void)entry_add_number(entry, ARGUMENT_PROBED, 1);
 }
 

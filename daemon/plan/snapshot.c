@@ -1,4 +1,14 @@
-#include "plan/snapshot.h"
+/*
+ * Save the planner's input as JSON, including the state rows that it reads, so
+ * that a decision can be reproduced later or elsewhere.  No I/O is done here.
+ *
+ *	{"version":1,"now_ms":..,"seed":..,"policy":{..},"models":[..],
+ *	 "offers":[..],"slots":{..},"rows":{"fault":[..],"plan":[..],"arm":[..],
+ *	 "setting":[..]}}
+ *
+ * Row fields that are 0 or "" are omitted.
+ */
+#include "plan/planner.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -17,6 +17,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "config/knob.h"
+
 /* Minimum numbers of windows before and after the change, and the maximum. */
 #define TRIAL_BEFORE_MIN	10
 #define TRIAL_AFTER_MIN		6
@@ -77,5 +79,34 @@ struct trial_result trial_judge(const struct trial_windows *before,
  */
 struct trial_result trial_judge_pool(const struct trial_windows *before,
 	    const struct trial_windows *after);
+
+/* tuning.c */
+
+/* A finished trial on this backend or on a peer. */
+struct tuning_past {
+	struct knob_setting	setting;
+	bool			own;
+	bool			kept;
+};
+
+struct tuning_case {
+	bool				 tuned[KNOBS];
+	struct knob_values		 values;	/* current values */
+	long				 processors;
+	long				 slots;		/* 0 if not reported */
+	bool				 queued; /* requests wait in a router */
+	double				 in_flight; /* mean, at the backend */
+	const struct tuning_past	*past;		/* newest first */
+	size_t				 past_count;
+};
+
+enum tuning_reason {
+	TUNING_NOTHING,		/* nothing is left to try */
+	TUNING_OF_PEER,
+	TUNING_STEP
+};
+
+enum tuning_reason tuning_next(const struct tuning_case *asked,
+	    struct knob_setting *next);
 
 #endif

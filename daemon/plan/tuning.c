@@ -1,4 +1,10 @@
-#include "plan/tuning.h"
+/*
+ * Choose the next knob and value for a backend to try.  No I/O is done here.
+ *
+ * Values that a peer has kept come first.  Then each knob is moved by one
+ * step, up before down.  Values that have failed on this backend are skipped.
+ */
+#include "plan/trial.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -15,7 +15,7 @@
 #include <rrd.h>
 
 #include "detect/baselines.h"
-#include "store/series_path.h"
+#include "store/series_header.h"
 #include "store/usual_file.h"
 
 /* The range of the one-minute archives in series_archives.def. */

@@ -6,26 +6,49 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <signal.h>
+#include <stdbool.h>
+#include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
 #include <uv.h>
 
+#include "config/config.h"
 #include "lib/util.h"
+#include "lib/vec.h"
 #include "process/child_configuration.h"
 #include "process/child_loop.h"
 #include "process/log.h"
 #include "process/memory.h"
-#include "recorder/connection.h"
 #include "recorder/exporter_process.h"
-#include "recorder/history.h"
-#include "store/flight_check.h"
+#include "recorder/rrd_process.h"
+#include "store/flight_files.h"
+#include "store/flight_image.h"
 #include "store/flight_log.h"
+#include "store/flight_reader.h"
+#include "store/flight_record.h"
 #include "store/recorder_message.h"
+#include "store/series.h"
 #include "text/utc.h"
+
+/*
+ * A connection from the core, or from a tool that requests a flush.  Its input
+ * is split into records, which are validated.
+ */
+struct recorder_connection {
+	uv_pipe_t			 pipe;
+	struct recorder			*recorder;
+	unsigned char			*bytes;
+	size_t				 used;
+	size_t				 room;
+	bool				 may_feed; /* may send log records */
+	bool				 closing;
+};
 
 /*
  * Delay before the first corruption check, and the interval between checks.
@@ -44,7 +67,8 @@ struct recorder {
 	const struct child_options	*options;
 	struct config			*config;
 	struct flight_log		*flight;
-	struct history			*history;	/* NULL if disabled */
+	struct series_set		*series;	/* NULL if disabled */
+	char				 series_directory[PATH_MAX];
 	struct exporter_process		 exporter;
 	int				 told;	/* last error reported */
 	/* TOLD and TELEMETRY reports, queued until the core connects. */
@@ -52,6 +76,48 @@ struct recorder {
 	/* records lost during that error */
 	uint64_t			 missed;
 };
+
+#define READ_BYTES	65536u
+
+struct answering {
+	uv_write_t		request;
+	struct recorder_answer	answer;
+};
+
+static void
+on_written(uv_write_t *request, int status)
+{
+	(void)status;
+	free(request->data);
+}
+
+static void
+recorder_conn_reply(struct recorder_connection *connection,
+    const struct recorder_answer *answer)
+{
+	struct answering *answering;
+	uv_buf_t buffer;
+
+	if (connection->closing)
+		return;
+	answering = malloc(sizeof(*answering));
+	if (answering == NULL)
+		return;
+	answering->answer = *answer;
+	answering->answer.magic = RECORDER_MAGIC;
+	answering->request.data = answering;
+	buffer = uv_buf_init((char *)&answering->answer,
+	    sizeof(answering->answer));
+	if (uv_write(&answering->request,
+	    (uv_stream_t *)&connection->pipe, &buffer, 1, on_written) != 0)
+		free(answering);
+}
+
+/*
+ * Maximum number of additional series files to write whenever one must be
+ * written, so that a typical node needs only one run of drover-rrd.
+ */
+#define ALONG	16
 
 static void
 limits_of(const struct recorder *recorder, struct flight_limits *limits)
@@ -84,10 +150,8 @@ queue_report(struct recorder *recorder, struct recorder_answer *news,
 }
 
 static void
-report_to_core(void *context, int error, const char *text)
+report_to_core(struct recorder *recorder, int error, const char *text)
 {
-	struct recorder *recorder = context;
-
 	queue_report(recorder, &recorder->news, RECORDER_TOLD, error, text);
 }
 
@@ -137,6 +201,7 @@ static void
 append_record(struct recorder *recorder, const struct flight_record *record)
 {
 	int error = flight_log_append(recorder->flight, record);
+	const struct flight_image *image;
 
 	if (error == -ESTALE) {
 		send_hello(recorder, recorder->core);
@@ -145,18 +210,22 @@ append_record(struct recorder *recorder, const struct flight_record *record)
 	if (error != 0)
 		recorder->missed++;
 	report_result(recorder, "flight log", error);
-	history_feed(recorder->history, flight_log_image(recorder->flight));
+	image = flight_log_image(recorder->flight);
+	if (recorder->series != NULL && image != NULL)
+		series_add_image(recorder->series, image);
+	rrd_process_rest();
 }
 
 static void
-on_record(void *context, struct recorder_connection *connection,
+on_record(struct recorder_connection *connection,
     const struct flight_record *record)
 {
-	struct recorder *recorder = context;
+	struct recorder *recorder = connection->recorder;
 	struct recorder_answer answer = { .kind = RECORDER_FLUSHED };
 
 	if (record->kind == RECORDER_FLUSH) {
-		answer.error = history_flush(recorder->history);
+		if (recorder->series != NULL)
+			answer.error = series_flush(recorder->series, NULL);
 		recorder_conn_reply(connection, &answer);
 		return;
 	}
@@ -172,9 +241,9 @@ on_record(void *context, struct recorder_connection *connection,
 
 /* Sync once for all records that arrived together. */
 static void
-on_drained(void *context, struct recorder_connection *connection)
+on_drained(struct recorder_connection *connection)
 {
-	struct recorder *recorder = context;
+	struct recorder *recorder = connection->recorder;
 	struct recorder_answer answer = { .kind = RECORDER_DONE };
 	int error;
 
@@ -191,26 +260,122 @@ on_drained(void *context, struct recorder_connection *connection)
 }
 
 static void
-on_closed(void *context, struct recorder_connection *connection)
+pipe_closed(uv_handle_t *handle)
 {
-	struct recorder *recorder = context;
+	struct recorder_connection *connection = handle->data;
 
-	if (recorder->core == connection)
-		recorder->core = NULL;
+	if (connection->recorder->core == connection)
+		connection->recorder->core = NULL;
+	free(connection->bytes);
+	free(connection);
 }
 
-static const struct connection_calls calls = {
-	.record = on_record,
-	.drained = on_drained,
-	.closed = on_closed,
-};
+static void
+recorder_conn_close(struct recorder_connection *connection)
+{
+	if (connection->closing)
+		return;
+	connection->closing = true;
+	uv_close((uv_handle_t *)&connection->pipe, pipe_closed);
+}
+
+static void
+allocate_buffer(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
+{
+	struct recorder_connection *connection = handle->data;
+
+	(void)suggested;
+	if (vec_reserve(&connection->bytes, &connection->room,
+	    connection->used + READ_BYTES) != 0)
+		*buffer = uv_buf_init(NULL, 0);
+	else
+		*buffer = uv_buf_init((char *)connection->bytes +
+		    connection->used, READ_BYTES);
+}
+
+/* Deliver complete records.  Sizes are multiples of 8, so they stay aligned. */
+static int
+deliver_records(struct recorder_connection *connection)
+{
+	const struct flight_record *record;
+	size_t done = 0;
+	int error;
+
+	for (;;) {
+		record = (const void *)(connection->bytes + done);
+		error = flight_record_check(record, connection->used - done);
+		if (error != 0)
+			break;
+		done += record->bytes;
+		if (connection->may_feed || record->kind == RECORDER_FLUSH)
+			on_record(connection, record);
+	}
+	memmove(connection->bytes, connection->bytes + done,
+	    connection->used - done);
+	connection->used -= done;
+	/* Free a large buffer, because only schema and KEY records need one. */
+	if (connection->used == 0 && connection->room > READ_BYTES) {
+		free(connection->bytes);
+		connection->bytes = NULL;
+		connection->room = 0;
+	}
+	if (done > 0)
+		on_drained(connection);
+	return error == -EAGAIN ? 0 : error;
+}
+
+static void
+on_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
+{
+	struct recorder_connection *connection = stream->data;
+
+	(void)buffer;
+	if (length > 0)
+		connection->used += (size_t)length;
+	if (length < 0 || (length > 0 && deliver_records(connection) != 0))
+		recorder_conn_close(connection);
+}
+
+/* Accept log records only from our own user or from root. */
+static bool
+may_feed(const uv_pipe_t *pipe)
+{
+	struct ucred peer;
+	socklen_t size = sizeof(peer);
+	uv_os_fd_t fd;
+
+	return uv_fileno((const uv_handle_t *)pipe, &fd) == 0 &&
+	    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 &&
+	    (peer.uid == 0 || peer.uid == geteuid());
+}
+
+/* Accept a pending connection.  Returns NULL on failure. */
+static struct recorder_connection *
+recorder_conn_accept(uv_stream_t *server)
+{
+	struct recorder_connection *connection = calloc(1, sizeof(*connection));
+
+	if (connection == NULL)
+		return NULL;
+	connection->recorder = server->data;
+	uv_pipe_init(server->loop, &connection->pipe, 0);
+	connection->pipe.data = connection;
+	if (uv_accept(server, (uv_stream_t *)&connection->pipe) != 0 ||
+	    uv_read_start((uv_stream_t *)&connection->pipe, allocate_buffer,
+	    on_read) != 0) {
+		recorder_conn_close(connection);
+		return NULL;
+	}
+	connection->may_feed = may_feed(&connection->pipe);
+	return connection;
+}
 
 static void
 on_connection(uv_stream_t *server, int status)
 {
 	struct recorder *recorder = server->data;
 	struct recorder_connection *connection = status != 0 ? NULL :
-	    recorder_conn_accept(server, &calls, recorder);
+	    recorder_conn_accept(server);
 
 	if (connection != NULL && connection->may_feed)
 		send_hello(recorder, connection);
@@ -288,6 +453,69 @@ open_flight(struct recorder *recorder)
 	return error;
 }
 
+/* Replay the flight log records that are missing from the time series. */
+static void
+catch_up(struct series_set *series, const char *flight)
+{
+	int64_t since_ns = series_since(series);
+	struct flight_reader *reader;
+	int error = flight_reader_open(&reader, flight);
+	unsigned long long steps = 0;
+
+	if (error != 0)
+		return;
+	if (since_ns == 0 || flight_reader_seek(reader, since_ns) != 0)
+		(void)flight_reader_seek(reader, 0);
+	while (flight_reader_next(reader) == 1) {
+		series_add_image(series, flight_reader_image(reader));
+		steps++;
+	}
+	if (flight_reader_damaged(reader) > 0)
+		log_warnx("%s: "
+		    "%llu corrupt regions are missing from the time series",
+		    flight, (unsigned long long) flight_reader_damaged(reader));
+	log_debug("series: replayed %llu steps from the flight log", steps);
+	flight_reader_close(reader);
+}
+
+static void
+report_series_error(void *context, int error, const char *file,
+    const char *what)
+{
+	struct recorder *recorder = context;
+	char text[96];
+
+	log_warnx("%s/%s: %s", recorder->series_directory, file, what);
+	snprintf(text, sizeof(text), "%.35s: %.58s", file, what);
+	report_to_core(recorder, error, text);
+}
+
+/* Open the time series.  After a failure, the recorder runs without them. */
+static void
+open_series(struct recorder *recorder)
+{
+	const char *state = recorder->options->state_directory;
+	char flight[PATH_MAX], node[64];
+	struct series_options options = { .complain = report_series_error,
+		.context = recorder, .along = ALONG, .node = node,
+		.directory = recorder->series_directory,
+		.devices = recorder->config->store.series ==
+		    CONFIG_SERIES_ALL };
+	int error;
+
+	config_node_name(recorder->config, node);
+	snprintf(recorder->series_directory, sizeof(recorder->series_directory),
+	    "%.3900s/rrd", state);
+	snprintf(flight, sizeof(flight), "%.3900s/flight", state);
+	error = series_open(&recorder->series, &options);
+	if (error == 0) {
+		catch_up(recorder->series, flight);
+		return;
+	}
+	recorder->series = NULL;
+	log_warnx("%s: %s", options.directory, strerror(-error));
+}
+
 /* Readers locate the stored files through links next to the segments. */
 static void
 link_beside_segments(const struct recorder *recorder, const char *name)
@@ -344,8 +572,8 @@ main(int argc, char **argv)
 	(void)signal(SIGPIPE, SIG_IGN);
 	if (open_flight(&recorder) != 0)
 		return CHILD_EXIT_OUTPUT;
-	recorder.history = history_open(recorder.config,
-	    options.state_directory, report_to_core, &recorder);
+	if (recorder.config->store.series != CONFIG_SERIES_OFF)
+		open_series(&recorder);
 	if (open_server(&recorder) != 0)
 		return CHILD_EXIT_OUTPUT;
 	link_beside_segments(&recorder, "flight");
@@ -360,7 +588,9 @@ main(int argc, char **argv)
 	exporter_process_configure(&recorder.exporter, recorder.config);
 	uv_run(&recorder.loop, UV_RUN_DEFAULT);
 	exporter_process_end(&recorder.exporter);
-	history_close(recorder.history);
+	if (recorder.series != NULL)
+		series_close(recorder.series);
+	rrd_process_end();
 	flight_log_close(recorder.flight);
 	config_free(recorder.config);
 	exporter_process_await(&recorder.exporter);

@@ -31,7 +31,7 @@
 #include "router/transfer/state.h"
 #include "router/upstream/remote_clusters.h"
 #include "router/upstream/upstream.h"
-#include "tls/memory.h"
+#include "tls/tls.h"
 
 /* The polling interval for core.seg, unless the router is idle. */
 #define POLL_MS		150

@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "config/backend_kind.h"
-#include "config/group.h"
 #include "http/http_url.h"
 #include "lib/clock.h"
 #include "lib/hash.h"

@@ -1,6 +1,4 @@
 /* Rules that add and remove false-alarm thresholds; see rules/bar.h. */
-#include <stdio.h>
-
 #include "rules/applying.h"
 #include "rules/bar.h"
 

@@ -1,7 +1,7 @@
 /* Update strategy statistics and the rate limit from the outcomes of plans. */
-#include "rules/learn.h"
 #include "rules/plan_rate.h"
 #include "rules/plan_work.h"
+#include "rules/strategy.h"
 
 struct lesson {
 	const struct row_plan	*plan;

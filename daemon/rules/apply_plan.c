@@ -5,8 +5,7 @@
 
 #include "detect/fault.h"
 #include "rules/guard.h"
-#include "rules/plan_audit.h"
-#include "rules/plan_text.h"
+#include "rules/plan.h"
 #include "rules/plan_work.h"
 #include "rules/strategy.h"
 

@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "rules/applying.h"
-#include "rules/prediction.h"
+#include "rules/fault.h"
 
 /* Maximum number of settled predictions removed to make space for a new one. */
 #define SETTLED_MAX	16

@@ -9,6 +9,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "detect/accuracy.h"
+#include "detect/fault.h"
+#include "rules/row.h"
+
 /* A fault closes after being clear this long.  A recurrence is a new fault. */
 #define FAULT_QUIET_MS		600000
 
@@ -45,5 +49,10 @@ bool	fault_is_live(int64_t state);
 enum fault_state fault_void(enum fault_state state);
 /* Return the state's name, such as "open", or "none" if it is invalid. */
 const char *fault_state_word(int64_t state);
+
+/* Read prediction accuracy from the shared state.  Thread-safe. */
+
+/* Convert a row.  The per-decile counts are not stored, and are left zero. */
+struct accuracy prediction_accuracy(const struct row_accuracy *row);
 
 #endif

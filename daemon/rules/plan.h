@@ -11,6 +11,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "rules/digest.h"
+#include "rules/row.h"
+
 #define PLAN_STEPS_MAX		32
 /*
  * A plan expires after waiting this long for approval, or after being blocked
@@ -185,5 +188,23 @@ const struct operation *operation_by_name(const char *name);
 const struct guard_kind *guard_find(int64_t number);
 /* Return row i of the guard table, or NULL past the last row. */
 const struct guard_kind *guard_at(size_t i);
+
+/* plan_text.c */
+
+#define PLAN_TEXT_MAX	8192
+#define PLAN_TRIES_MAX	9	/* per step */
+
+/*
+ * Parse a line into steps in the waiting state, with other fields zeroed.
+ * Returns 0, or -EPROTO if the line is invalid or not in canonical form.
+ */
+int	plan_text_read(const char *text, struct row_step
+	    steps[PLAN_STEPS_MAX], size_t *count);
+/* Format steps as a line.  Returns 0, or -ENOSPC if text is too small. */
+int	plan_text_write(const struct row_step *steps, size_t count,
+	    char *text, size_t size);
+/* Compute the SHA-256 of the strategy, fault, target, device and steps. */
+int	plan_hash(const struct row_plan *plan, const struct row_step *steps,
+	    size_t count, char hash[DIGEST_TEXT]);
 
 #endif

@@ -1,4 +1,8 @@
-#include "rules/plan_audit.h"
+/*
+ * Audit records and fixed messages for plans and their steps.  Both are part
+ * of the replicated state, so a change of wording needs a new feature level.
+ */
+#include "rules/plan_work.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,3 +1,15 @@
+/*
+ * Encode the steps of a plan as one canonical line.  The line is carried in log
+ * entries, and is part of the hash that approvals are bound to.
+ *
+ * Steps are separated by ";".  Each has these fields, separated by one space:
+ * n, phase, operation, node, target, argument, timeout, tries, after, undo_of.
+ * Numbers are decimal, operations are given by name, and "-" is an empty text.
+ * Space, "%", ";" and a lone "-" are percent-encoded with uppercase digits.
+ * "after" is a bit mask of prerequisite steps, which must have lower numbers,
+ * so cycles are impossible.  "undo_of" is 1 plus the number of the step to
+ * undo, or 0.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -5,7 +17,7 @@
 #include <string.h>
 
 #include "lib/util.h"
-#include "rules/plan_text.h"
+#include "rules/plan.h"
 
 #define FIELDS		10
 #define NUMBER_MAX	INT64_C(1000000000000)

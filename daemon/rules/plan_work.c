@@ -2,7 +2,6 @@
 
 #include "detect/fault.h"
 #include "lib/str.h"
-#include "rules/plan_audit.h"
 #include "rules/plan_work.h"
 #include "rules/strategy.h"
 

@@ -10,6 +10,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "rules/plan.h"
+#include "rules/row.h"
+
 enum strategy_number {
 	STRATEGY_NONE = 0,
 #define STRATEGY(NAME, number, name, risk, duration_ms, cost_slot_s, undo, \
@@ -79,5 +82,18 @@ bool	strategy_relieves(int64_t number);
 const struct strategy *strategy_of_class(unsigned int class, size_t i);
 /* Like strategy_of_class(), but with LATER_REMEDY rows, for the planner. */
 const struct strategy *strategy_for(unsigned int class, size_t i);
+
+/* Return the prior statistics of an untried strategy. */
+struct row_arm strategy_stats_new(int64_t class,
+	    const struct strategy *strategy);
+/* Decay towards the prior.  Call once for each treated fault of the class. */
+void	strategy_stats_decay(struct row_arm *arm);
+/* Record a trial of the strategy.  Call strategy_stats_decay() first. */
+void	strategy_stats_learn(struct row_arm *arm, enum plan_verdict verdict,
+	    int64_t duration_ms, int64_t cost_slot_s, int64_t now_ms);
+/* Count an earlier success as a trial that did not help. */
+void	strategy_stats_retract(struct row_arm *arm);
+/* Return the mean success rate in parts per million. */
+int64_t	strategy_stats_mean_ppm(const struct row_arm *arm);
 
 #endif

@@ -9,7 +9,7 @@
 #include <openssl/x509v3.h>
 
 #include "tls/authority.h"
-#include "tls/authority_files.h"
+#include "tls/pem.h"
 
 static X509_REQ *
 make_request(EVP_PKEY *key)

@@ -9,8 +9,8 @@
 #include <openssl/x509v3.h>
 
 #include "lib/protected.h"
-#include "tls/authority_files.h"
 #include "tls/context.h"
+#include "tls/pem.h"
 
 /* Length-prefixed ALPN protocol names. */
 #define HTTP	"\x08http/1.1"

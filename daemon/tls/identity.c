@@ -8,8 +8,8 @@
 #include <openssl/x509v3.h>
 
 #include "lib/str.h"
+#include "tls/certificate.h"
 #include "tls/identity.h"
-#include "tls/issue.h"
 
 #define SCHEME		"drover://"
 #define NAME_CHARACTERS	"0123456789._-"					\

@@ -1,4 +1,8 @@
-#include "tls/listener.h"
+/*
+ * A TCP listener whose address can be changed.  Addresses have the form
+ * "ADDRESS:PORT" or "[ADDRESS]:PORT".  The handle is NULL while not listening.
+ */
+#include "tls/stream.h"
 
 #include <errno.h>
 #include <stdbool.h>

@@ -1,4 +1,10 @@
-#include "tls/memory.h"
+/*
+ * An OpenSSL allocator for processes with thousands of sessions.  With
+ * SSL_MODE_RELEASE_BUFFERS, OpenSSL allocates and frees a record-sized buffer
+ * for every read and write.  Using malloc() for that would be slow and would
+ * fragment the heap, so each thread caches some of these buffers.
+ */
+#include "tls/tls.h"
 
 #include <malloc.h>
 #include <stdlib.h>

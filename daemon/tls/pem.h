@@ -8,11 +8,10 @@
 
 #include <openssl/x509.h>
 
+#include "tls/tls.h"
+
 /* Enough for an EC key, a certificate and the terminating NUL. */
 #define PEM_BYTES	4096
-
-/* Read a file.  Returns -EFBIG if it does not fit. */
-int	pem_read(const char *path, char text[PEM_BYTES]);
 
 /* Parse the first object of a type.  The caller frees it through OpenSSL. */
 int	pem_key(const char *text, EVP_PKEY **key);
@@ -31,5 +30,32 @@ int	pem_save(const char *path, const EVP_PKEY *key,
 
 /* An OpenSSL passphrase callback that fails instead of prompting. */
 int	pem_no_phrase(char *phrase, int size, int writing, void *context);
+
+#define CA_CRT		"ca.crt"
+#define CA_KEY		"ca.key"
+#define CA_NEXT		"ca.next"
+#define NODE_PEM	"node.pem"
+#define NODE_KEY_NEW	"node.key.new"
+
+/*
+ * Write "DIRECTORY/NAME: why" to detail and return error.  If why is NULL, use
+ * strerror().
+ */
+int	files_complain(const char *directory, const char *name, int error,
+	    const char *why, char detail[TLS_DETAIL_BYTES]);
+
+int	files_text(const char *directory, const char *name,
+	    char text[PEM_BYTES], char detail[TLS_DETAIL_BYTES]);
+/* On error, these set *certificate or *key to NULL. */
+int	files_certificate(const char *directory, const char *name,
+	    X509 **certificate, char detail[TLS_DETAIL_BYTES]);
+int	files_key(const char *directory, const char *name, EVP_PKEY **key,
+	    char detail[TLS_DETAIL_BYTES]);
+/* Read a key, or generate and save one if the file does not exist. */
+int	files_have_key(const char *directory, const char *name,
+	    EVP_PKEY **key, char detail[TLS_DETAIL_BYTES]);
+int	files_save(const char *directory, const char *name,
+	    const EVP_PKEY *key, const X509 *certificate,
+	    char detail[TLS_DETAIL_BYTES]);
 
 #endif

@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <uv.h>
 
+#include "tls/listener_address.h"
 #include "tls/tls.h"
 
 #define STREAM_READ_BYTES	((size_t)64 << 10)
@@ -126,5 +127,16 @@ int	stream_finish(struct stream *stream);
 void	stream_close(struct stream *stream);
 /* Make the close abortive, so the peer knows that the data is incomplete. */
 void	stream_break(struct stream *stream);
+
+/* listener.c */
+
+/*
+ * Move the listener to a new address, and store data in the new handle.  On
+ * error, resume listening on the old address if it is still available.
+ */
+int	listener_move(uv_tcp_t **listener, uv_loop_t *loop,
+	    const char *address, uv_connection_cb on_connection, void *data);
+/* Release the port at once.  The loop frees the handle later. */
+void	listener_end(uv_tcp_t **listener);
 
 #endif

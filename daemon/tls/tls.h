@@ -86,4 +86,9 @@ char	*tls_output_detach(struct tls *tls, size_t *length);
 /* Describe the earliest error in OpenSSL's error queue. */
 const char *tls_reason(void);
 
+/* memory.c */
+
+/* Install the allocator.  Call this before any other OpenSSL function. */
+void	tls_memory_keep(void);
+
 #endif

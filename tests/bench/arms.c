@@ -18,7 +18,7 @@
 #include "plan/draw.h"
 #include "plan/planner.h"
 #include "rules/fault.h"
-#include "rules/learn.h"
+#include "rules/strategy.h"
 
 #define ARMS		3
 #define FAULTS		300

@@ -18,7 +18,7 @@
 
 #include "cluster/links_internal.h"
 #include "tls/authority.h"
-#include "tls/listener.h"
+#include "tls/stream.h"
 #include "wire.h"
 
 #define NODES		2000

@@ -15,14 +15,12 @@
 #include <unistd.h>
 
 #include "cluster/links.h"
-#include "core/publish/peers.h"
 #include "core/cluster/cluster.h"
+#include "core/publish/peers.h"
 #include "core/publish/report.h"
 #include "core/sample/rows.h"
-#include "join/answer.h"
-#include "join/ask.h"
+#include "join/join.h"
 #include "join/settle.h"
-#include "join/stage.h"
 #include "tls/context.h"
 #include "tls/token.h"
 

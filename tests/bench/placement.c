@@ -17,7 +17,7 @@
 #include "plan/draw.h"
 #include "plan/placement.h"
 #include "rules/fault.h"
-#include "rules/rate_limit.h"
+#include "rules/plan_rate.h"
 
 #define NODES		6
 #define SLOTS		4

@@ -9,8 +9,7 @@
 
 #include "backend/backend_llama.h"
 #include "backend/backend_ollama.h"
-#include "collect/backend_message.h"
-#include "collect/backend_openai.h"
+#include "collect/backend_driver.h"
 #include "collect/backend_progress.h"
 #include "fuzz.h"
 #include "http/http_response.h"

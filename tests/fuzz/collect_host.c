@@ -7,14 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "collect/cgroup.h"
-#include "collect/disk.h"
-#include "collect/memory.h"
-#include "collect/nic.h"
-#include "collect/pressure.h"
-#include "collect/processor.h"
-#include "collect/protocol.h"
-#include "collect/sensor.h"
+#include "collect/host_parts.h"
 
 #include "fuzz.h"
 

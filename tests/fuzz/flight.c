@@ -23,9 +23,9 @@
 #include <drover/rows.h>
 
 #include "shm/schema.h"
-#include "store/flight_codec.h"
 #include "store/flight_log.h"
 #include "store/flight_reader.h"
+#include "store/flight_record.h"
 #include "store/series_header.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -6,7 +6,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "cluster/stun_message.h"
+#include "cluster/stun.h"
 #include "fuzz.h"
 
 int

@@ -7,7 +7,7 @@
 
 #include "lib/json_get.h"
 #include "request.h"
-#include "store/recorder_client.h"
+#include "store/recorder_message.h"
 
 #define TIMEOUT_MS	15000
 #define UNREACHABLE	"cannot be reached"

@@ -10,7 +10,6 @@
 #include "lib/util.h"
 #include "state/past.h"
 #include "store/flight_reader.h"
-#include "store/replay.h"
 #include "when.h"
 
 #define ASK_MS		10000

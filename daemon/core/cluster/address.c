@@ -11,7 +11,7 @@
 #include <jansson.h>
 
 #include "cluster/discovery.h"
-#include "cluster/roster.h"
+#include "cluster/link_frame.h"
 #include "core/cluster/cluster.h"
 #include "core/state/shared_marks.h"
 #include "lib/json_get.h"

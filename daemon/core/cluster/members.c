@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/roster.h"
+#include "cluster/link_frame.h"
 #include "core/cluster/cluster.h"
 #include "core/state/shared_marks.h"
 #include "process/log.h"

@@ -15,7 +15,7 @@
 #include <string.h>
 
 #include "cluster/discovery.h"
-#include "cluster/roster.h"
+#include "cluster/link_frame.h"
 #include "core/cluster/cluster.h"
 #include "core/state/shared_marks.h"
 #include "lib/json_get.h"

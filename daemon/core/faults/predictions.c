@@ -4,8 +4,8 @@
 
 #include "detect/accuracy.h"
 #include "rules/absence.h"
+#include "rules/fault.h"
 #include "rules/kind.h"
-#include "rules/prediction.h"
 
 static void
 begin_entry(struct entry *entry, enum entry_kind kind,

@@ -6,7 +6,7 @@
 
 #include <drover/rows.h>
 
-#include "config/group.h"
+#include "config/backend_kind.h"
 #include "core/publish/row_text.h"
 #include "core/publish/wording.h"
 #include "lib/time_scale.h"

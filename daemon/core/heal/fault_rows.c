@@ -11,7 +11,7 @@
 #include "core/publish/table_image.h"
 #include "core/publish/wording.h"
 #include "detect/fault.h"
-#include "plan/cover.h"
+#include "plan/planner.h"
 #include "rules/absence.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"

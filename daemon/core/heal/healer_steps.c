@@ -5,8 +5,8 @@
 
 #include "core/heal/healer_parts.h"
 #include "lib/str.h"
-#include "plan/obstacle.h"
 #include "plan/precondition.h"
+#include "plan/simulate.h"
 #include "rules/absence.h"
 #include "rules/kind.h"
 

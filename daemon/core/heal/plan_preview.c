@@ -7,7 +7,7 @@
 
 #include "core/heal/impact.h"
 #include "lib/json_get.h"
-#include "plan/obstacle.h"
+#include "plan/simulate.h"
 #include "rules/kind.h"
 #include "rules/strategy.h"
 

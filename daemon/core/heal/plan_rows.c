@@ -10,7 +10,6 @@
 #include "core/publish/row_text.h"
 #include "detect/fault.h"
 #include "plan/draw.h"
-#include "rules/learn.h"
 #include "rules/plan.h"
 #include "rules/strategy.h"
 

@@ -14,7 +14,7 @@
 
 #include "lib/file.h"
 #include "lib/vec.h"
-#include "plan/snapshot.h"
+#include "plan/planner.h"
 #include "process/log.h"
 
 /* Prune once per this many saves, to limit directory scans. */

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "collect/processor.h"
+#include "collect/host_parts.h"
 #include "core/faults/faults_parts.h"
 #include "core/optimize/tuner_parts.h"
 #include "process/log.h"

@@ -10,7 +10,7 @@
 #include "config/backend_kind.h"
 #include "core/optimize/tuner_parts.h"
 #include "effector/tuned.h"
-#include "plan/tuning.h"
+#include "plan/trial.h"
 #include "rules/fault.h"
 
 /* Windows with traffic that are required before a trial is proposed. */

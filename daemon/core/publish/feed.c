@@ -8,7 +8,7 @@
 #include "lib/clock.h"
 #include "process/log.h"
 #include "shm/build.h"
-#include "store/flight_codec.h"
+#include "store/flight_record.h"
 
 #define RETRY_MS	250
 /* Limit on the bytes buffered in the pipe for a slow recorder. */

@@ -5,7 +5,6 @@
 
 #include "lib/util.h"
 #include "store/flight_reader.h"
-#include "store/replay.h"
 
 /* Return true for gauges that are settings, and so never go stale. */
 static bool

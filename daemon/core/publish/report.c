@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "shm/schema.h"
-#include "store/flight_codec.h"
+#include "store/flight_record.h"
 
 /* First step number; larger than any number of parts. */
 #define STEP_FIRST	1000

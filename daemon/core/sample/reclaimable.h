@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "backend/garbage.h"
+#include "backend/manifests.h"
 
 /*
  * Normal interval between scans.  It is long because a scan reads every

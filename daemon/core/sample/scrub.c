@@ -15,7 +15,6 @@
 
 #include <jansson.h>
 
-#include "backend/blob_check.h"
 #include "backend/manifests.h"
 #include "lib/file.h"
 #include "lib/hash.h"

@@ -8,7 +8,7 @@
 
 #include <drover/rows.h>
 
-#include "config/group.h"
+#include "config/backend_kind.h"
 #include "detect/fault.h"
 #include "rules/drains.h"
 #include "schedule/model_name.h"

@@ -9,7 +9,6 @@
 #include <drover/rows.h>
 
 #include "config/backend_kind.h"
-#include "config/group.h"
 #include "rules/line.h"
 
 /* The slots of the backends that report them. known is false if none does. */

@@ -14,7 +14,6 @@
 #include "detect/finding.h"
 #include "rules/drains.h"
 #include "rules/fault.h"
-#include "rules/prediction.h"
 #include "rules/target.h"
 
 /* Return true if the fault is confirmed, unresolved and not silenced. */

@@ -8,7 +8,6 @@
 #include "backend/backend_json.h"
 #include "backend/backend_llama.h"
 #include "backend/backend_ollama.h"
-#include "backend/temporary_name.h"
 #include "lib/json_get.h"
 #include "lib/util.h"
 #include "router/catalog/catalog.h"

@@ -8,7 +8,7 @@
 #include <sys/random.h>
 
 #include "backend/backend_llama.h"
-#include "backend/temporary_name.h"
+#include "backend/backend_ollama.h"
 #include "http/httpd.h"
 #include "lib/json_get.h"
 #include "lib/util.h"

@@ -12,7 +12,6 @@
 #include <jansson.h>
 
 #include "backend/backend_ollama.h"
-#include "backend/temporary_name.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "router/catalog/catalog.h"

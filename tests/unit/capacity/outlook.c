@@ -7,7 +7,7 @@
 #include "capacity.h"
 #include "capacity/demand.h"
 #include "store/history.h"
-#include "store/series_hours.h"
+#include "store/series_header.h"
 #include "tests/unit/capacity/recorded.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"

@@ -14,7 +14,7 @@
 #include "tests/unit/suite.h"
 #include "tls/authority.h"
 #include "tls/context.h"
-#include "tls/listener.h"
+#include "tls/stream.h"
 
 /* Check that the link from b to a is refused, with the given reasons. */
 static void

@@ -3,7 +3,7 @@
  */
 #include <string.h>
 
-#include "cluster/outbox.h"
+#include "cluster/disk.h"
 #include "tests/unit/suite.h"
 
 #define MESSAGES	200

@@ -19,7 +19,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/frame.h"
 #include "cluster/replica.h"
 #include "tests/unit/cluster/ledger.h"
 #include "tests/unit/suite.h"

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "cluster/consensus_internal.h"
-#include "cluster/log_files.h"
+#include "cluster/log_directory.h"
 #include "tests/unit/loop_clock.h"
 #include "tests/unit/suite.h"
 

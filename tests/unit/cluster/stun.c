@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "cluster/stun.h"
-#include "cluster/stun_message.h"
 #include "tests/unit/suite.h"
 
 /* Sample IPv4 and IPv6 responses from RFC 5769, sections 2.2 and 2.3. */

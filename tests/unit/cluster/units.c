@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/cluster_time.h"
+#include "cluster/consensus_internal.h"
 #include "cluster/disk.h"
-#include "cluster/frame.h"
 #include "cluster/log_directory.h"
+#include "cluster/replica.h"
 #include "tests/unit/suite.h"
 
 static void

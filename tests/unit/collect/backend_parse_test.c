@@ -9,8 +9,7 @@
 #include "backend/backend_json.h"
 #include "backend/backend_llama.h"
 #include "backend/backend_ollama.h"
-#include "backend/backend_text.h"
-#include "collect/backend_message.h"
+#include "collect/backend_driver.h"
 #include "collect/backend_progress.h"
 
 static void

@@ -12,9 +12,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "collect/processor.h"
-#include "tree.h"
 #include "../suite.h"
+#include "collect/host_parts.h"
+#include "tree.h"
 
 #define PATIENCE	400	/* polls of 50 ms */
 

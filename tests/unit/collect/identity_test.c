@@ -17,7 +17,6 @@
 #include <unistd.h>
 
 #include "collect/backend.h"
-#include "collect/forwarder.h"
 #include "collect/locate.h"
 #include "collect/work.h"
 #include "tests/unit/scratch.h"

@@ -8,7 +8,7 @@
 
 #include "../loop_clock.h"
 #include "../suite.h"
-#include "collect/backend_openai.h"
+#include "collect/backend_driver.h"
 #include "loop_await.h"
 #include "mock_server.h"
 

@@ -8,17 +8,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "collect/cgroup.h"
-#include "collect/disk.h"
-#include "collect/memory.h"
-#include "collect/nic.h"
-#include "collect/pressure.h"
-#include "collect/processor.h"
-#include "collect/protocol.h"
-#include "collect/sensor.h"
-#include "mutation.h"
-#include "../suite.h"
 #include "../../fuzz/fuzz.h"
+#include "../suite.h"
+#include "collect/host_parts.h"
+#include "mutation.h"
 
 #define ROUNDS_PER_SEED	4000
 

@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "config/form.h"
+#include "config/loader.h"
 #include "config/schema.h"
 #include "config/value.h"
-#include "tests/unit/suite.h"
 #include "tests/unit/config/text_of.h"
+#include "tests/unit/suite.h"
 
 static uint64_t random_state;
 

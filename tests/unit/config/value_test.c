@@ -2,7 +2,7 @@
  * Check the parsing and formatting of numbers with units, and the helpers for
  * error messages.
  */
-#include "config/text.h"
+#include "config/loader.h"
 #include "config/value.h"
 #include "tests/unit/suite.h"
 

@@ -10,7 +10,7 @@
 
 #include <drover/rows.h>
 
-#include "config/defaults.h"
+#include "config/loader.h"
 #include "config/value.h"
 #include "core/serving/copies.h"
 #include "tests/unit/suite.h"

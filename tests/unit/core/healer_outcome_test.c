@@ -5,8 +5,8 @@
 #include <drover/rows.h>
 
 #include "core/heal/impact.h"
-#include "plan/cover.h"
-#include "plan/obstacle.h"
+#include "plan/planner.h"
+#include "plan/simulate.h"
 #include "rules/fault.h"
 #include "rules/plan_work.h"
 #include "tests/unit/core/door.h"

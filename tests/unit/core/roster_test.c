@@ -1,7 +1,7 @@
 /* Test parsing and comparing the member lists of different versions. */
 #include <string.h>
 
-#include "cluster/roster.h"
+#include "cluster/link_frame.h"
 #include "tests/unit/suite.h"
 
 #define KEY	"6b86b273ff34fce19d6b804eff5a3f57"	\

@@ -17,7 +17,6 @@
 #include "lib/clock.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
-#include "rules/prediction.h"
 #include "tests/unit/core/damage.h"
 #include "tests/unit/loop_clock.h"
 #include "tests/unit/suite.h"

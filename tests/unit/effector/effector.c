@@ -11,7 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "backend/garbage.h"
+#include "backend/manifests.h"
 #include "effector/builtin.h"
 #include "effector/hook.h"
 #include "effector/journal.h"

@@ -5,7 +5,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "effector/log_source.h"
 #include "effector/log_tail.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"

@@ -9,7 +9,7 @@
 #include <jansson.h>
 
 #include "../suite.h"
-#include "exporter/encode.h"
+#include "exporter/exporter.h"
 
 #define TRACE	"0af7651916cd43dd8448eb211c80319c"
 #define PARENT	"b7ad6b7169203331"

@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "../suite.h"
-#include "exporter/post.h"
+#include "exporter/exporter.h"
 
 static void
 one_signal_url_yields_urls_of_both(void)

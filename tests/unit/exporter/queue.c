@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "../suite.h"
-#include "exporter/queue.h"
+#include "exporter/exporter.h"
 
 #define NOW_NS	INT64_C(1795219921000000000)
 

@@ -8,7 +8,7 @@
 
 #include "../scratch.h"
 #include "../suite.h"
-#include "exporter/tail.h"
+#include "exporter/exporter.h"
 
 static char directory[SCRATCH_BYTES], path[SCRATCH_BYTES + 16],
     former[SCRATCH_BYTES + 16];

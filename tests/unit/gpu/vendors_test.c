@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "collect/sensor.h"
+#include "collect/host_parts.h"
 #include "gpu/sampler.h"
 #include "lib/util.h"
 #include "tests/unit/suite.h"

@@ -2,7 +2,7 @@
 #include <errno.h>
 
 #include "../suite.h"
-#include "join/answer.h"
+#include "join/join.h"
 
 #define REPLY(number)							\
     "{\"reply\":{\"number\":" #number ",\"name\":\"X\","		\

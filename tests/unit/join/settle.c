@@ -15,8 +15,8 @@
 #include "../scratch.h"
 #include "../suite.h"
 #include "../tls/nodes.h"
+#include "join/join.h"
 #include "join/settle.h"
-#include "join/stage.h"
 
 static const struct identity n4 = { "prod", "n4", 17, "" };
 

@@ -10,7 +10,6 @@
 
 #include "detect/fault.h"
 #include "plan/planner.h"
-#include "plan/snapshot.h"
 #include "rules/fault.h"
 #include "rules/guard.h"
 #include "tests/unit/rules/level.h"

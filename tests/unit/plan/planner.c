@@ -11,9 +11,8 @@
 #include "detect/fault.h"
 #include "plan/draw.h"
 #include "plan/planner.h"
-#include "plan/snapshot.h"
 #include "rules/fault.h"
-#include "rules/learn.h"
+#include "rules/strategy.h"
 #include "tests/unit/rules/level.h"
 #include "tests/unit/suite.h"
 

@@ -8,7 +8,6 @@
 #include "detect/fault.h"
 #include "plan/planner.h"
 #include "plan/planner_parts.h"
-#include "plan/snapshot.h"
 #include "rules/fault.h"
 #include "tests/unit/rules/level.h"
 #include "tests/unit/suite.h"

@@ -9,9 +9,8 @@
 #include "core/heal/verify.h"
 #include "detect/fault.h"
 #include "plan/planner.h"
-#include "plan/snapshot.h"
 #include "rules/fault.h"
-#include "rules/learn.h"
+#include "rules/strategy.h"
 #include "tests/unit/rules/level.h"
 #include "tests/unit/suite.h"
 

@@ -5,7 +5,6 @@
 
 #include "plan/draw.h"
 #include "plan/trial.h"
-#include "plan/tuning.h"
 #include "tests/unit/suite.h"
 
 #define RUNS	2000

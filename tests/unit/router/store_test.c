@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "../suite.h"
+#include "backend/backend_ollama.h"
 #include "backend/manifests.h"
-#include "backend/temporary_name.h"
 #include "router/transfer/bandwidth.h"
 #include "router/transfer/gguf.h"
 #include "router/transfer/store_path.h"

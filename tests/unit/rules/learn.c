@@ -4,9 +4,8 @@
 #include <stdlib.h>
 
 #include "detect/fault.h"
-#include "rules/learn.h"
-#include "rules/rate_limit.h"
 #include "rules/plan.h"
+#include "rules/plan_rate.h"
 #include "rules/risk.h"
 #include "rules/strategy.h"
 #include "tests/unit/rules/generate.h"

@@ -6,7 +6,7 @@
 #include "detect/fault.h"
 #include "rules/fault.h"
 #include "rules/guard.h"
-#include "rules/plan_text.h"
+#include "rules/plan.h"
 #include "rules/strategy.h"
 #include "tests/unit/rules/generate.h"
 #include "tests/unit/rules/level.h"

@@ -13,12 +13,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "store/flight_codec.h"
-#include "store/flight_check.h"
 #include "store/flight_files.h"
 #include "store/flight_log.h"
-#include "store/flight_map.h"
 #include "store/flight_reader.h"
+#include "store/flight_record.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/store/moments.h"
 #include "tests/unit/suite.h"

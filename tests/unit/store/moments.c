@@ -8,7 +8,7 @@
 #include <drover/rows.h>
 
 #include "shm/schema.h"
-#include "store/flight_codec.h"
+#include "store/flight_record.h"
 
 /* An assertion that also works outside CUnit, in children and benchmarks. */
 static void

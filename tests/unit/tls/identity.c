@@ -6,8 +6,8 @@
 #include <openssl/x509v3.h>
 
 #include "../suite.h"
+#include "tls/certificate.h"
 #include "tls/identity.h"
-#include "tls/issue.h"
 
 #define ADDRESS	"URI:drover://prod/n1"
 

@@ -10,7 +10,7 @@
 #include "../suite.h"
 #include "nodes.h"
 #include "pair.h"
-#include "tls/issue.h"
+#include "tls/certificate.h"
 
 static const struct identity n1 = { "prod", "n1", 5, "" };
 static const struct identity n2 = { "prod", "n2", 9, "" };

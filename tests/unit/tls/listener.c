@@ -3,7 +3,7 @@
 #include <netinet/in.h>
 
 #include "tests/unit/suite.h"
-#include "tls/listener.h"
+#include "tls/stream.h"
 
 static void
 an_address_is_read(void)

@@ -10,7 +10,7 @@
 #include "pair.h"
 #include "tls/certificate.h"
 #include "tls/context.h"
-#include "tls/memory.h"
+#include "tls/tls.h"
 
 static char directory[SCRATCH_BYTES];
 

@@ -1,0 +1,96 @@
+/* Internal interfaces between the files that load a configuration. */
+#ifndef DROVER_CONFIG_LOADER_H
+#define DROVER_CONFIG_LOADER_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "config/complain.h"
+#include "config/schema.h"
+
+/* The position of each value in the configuration file. */
+struct origin {
+	struct mark	 parameters[CONFIG_PARAMETERS];
+	struct mark	 sections[CONFIG_SECTIONS];
+	struct mark	 lists[CONFIG_LISTS];
+	/* Indexed by item * members + member. */
+	struct mark	*members[CONFIG_LISTS];
+};
+
+static inline struct mark *
+origin_member(const struct origin *origin, size_t list, size_t item,
+    size_t member)
+{
+	return &origin->members[list][item * config_lists[list].members +
+	    member];
+}
+
+/* Initialize config with the defaults.  Returns 0 or -ENOMEM. */
+int	defaults_of_config(struct config *config);
+/* Initialize a list item with the defaults.  Required members start empty. */
+int	defaults_of_item(const struct config_list *list, void *item);
+
+/* Return true if the field holds its default value. */
+bool	defaults_equal(const struct config_parameter *parameter,
+	    const void *field);
+
+/* document.c */
+
+/*
+ * Store the values in "config" and their positions in "origin". Invalid values
+ * are reported and skipped; only a syntax error stops parsing. Returns true if
+ * the end of the text was reached.
+ */
+bool	document_read(struct config *config, struct origin *origin,
+	    struct complaints *complaints, const char *text, size_t length);
+
+/* Return the word separator, or '\0' if the parameter is not a word list. */
+char	form_separator(const struct config_parameter *parameter);
+bool	form_is_listen(const struct config_parameter *parameter);
+
+/* text.c */
+
+/* Return true if the UTF-8 text contains a control character. */
+bool	text_has_control(const char *text, size_t length);
+
+/* Each check returns NULL if valid, or a reason such as "has no port". */
+const char *text_check_name(const char *text, size_t length);
+const char *text_check_endpoint(const char *text, size_t length);
+/* Check a numeric listen address and port. */
+const char *text_check_listen(const char *text, size_t length);
+
+/*
+ * Quote the first 40 characters of text, escaping control characters and
+ * replacing the rest with "...". Returns "quoted".
+ */
+const char *text_quote(const char *text, size_t length, char *quoted,
+	    size_t size);
+
+/*
+ * Return the optimal string alignment distance: the number of insertions,
+ * deletions, substitutions and adjacent swaps that turn left into right.
+ * Returns TEXT_UNLIKE if either is longer than 40 characters.
+ */
+#define TEXT_UNLIKE	1000
+unsigned int text_distance(const char *left, const char *right);
+
+/* rules.c */
+
+/* Check all constraints, skipping values that were already rejected. */
+void	rules_check(const struct config *config, const struct origin *origin,
+	    struct complaints *complaints);
+/* Return true if the rule is broken, with a one-line explanation in "why". */
+bool	rules_broken(const struct config *config,
+	    const struct config_rule *rule, char *why, size_t size);
+
+/* Return NULL if pattern matches a fault class, or else the closest class. */
+const char *rules_class_meant(const char *pattern);
+
+/* Return the position of a member of a list item.  The names must exist. */
+const struct mark *rules_mark(const struct origin *origin,
+	    const char *list_name, size_t item, const char *name);
+/* Check the notify list.  Defined in rules_notify.c. */
+void	rules_check_notify(const struct config *config,
+	    const struct origin *origin, struct complaints *complaints);
+
+#endif
