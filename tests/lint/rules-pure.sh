@@ -9,7 +9,7 @@ allowed='calloc|free|malloc|realloc|mem(chr|cmp|cpy|move|set)|v?snprintf'
 allowed="$allowed|str(r?chr|cmp|cpy|cspn|len|ncmp|nlen|sep|spn)|__.*"
 allowed="$allowed|SHA256_(Init|Update|Final)"
 # These functions belong to the detect module, which is also pure.
-allowed="$allowed|fault_kind_(find|is_predicted|is_placement)"
+allowed="$allowed|fault_kind_(find|is_predicted|is_placement|is_routine)"
 allowed="$allowed|outcome_(word|when_due|when_reached)"
 allowed="$allowed|accuracy_(settle|unforeseen)"
 # The time scale is constant while a process runs.
