@@ -75,6 +75,8 @@ view_draw(const struct ui *ui, const struct model *model, struct grid *grid)
 		view_waiting_draw(model, ui, grid);
 	else
 		views[ui->screen]->draw(model, ui, grid);
+	if (model->attached && ui->chooser != CHOOSER_NONE)
+		chooser_draw(ui, model, grid);
 	if (ui->flow.state != FLOW_NONE)
 		flow_draw(ui, grid);
 	frame_draw(ui, model, grid);

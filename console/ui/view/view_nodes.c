@@ -365,8 +365,6 @@ nodes_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 	    panels.detail);
 	draw_events(model, grid, y + panels.table + panels.detail,
 	    panels.events);
-	if (ui->chooser != CHOOSER_NONE)
-		chooser_draw(ui, model, grid);
 }
 
 static void

@@ -197,6 +197,10 @@ s_sorts_and_reverses_order(void)
 	stage_type(&stage, "sj\r");
 	CU_ASSERT_EQUAL(stage.ui.order[SCREEN_NODES].column, NODE_COLUMN_STATE);
 	CU_ASSERT(stage.ui.want & WANT_SAVE);
+	stage_type(&stage, "9s");
+	CU_ASSERT(stage_shows(&stage, "sort by: Enter selects"));
+	stage_type(&stage, "\r0s");
+	CU_ASSERT(stage_shows(&stage, "sort by: Enter selects"));
 	stage_close(&stage);
 }
 
