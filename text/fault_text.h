@@ -10,6 +10,8 @@
 #define FAULT_TEXT_SEPARATOR	"; not mended: "
 #define FAULT_TEXT_SHOWN	"; not repaired: "
 #define FAULT_TEXT_BYTES	720
+/* The text of a prediction that was made in shadow mode starts with this. */
+#define PREDICTION_UNPROVEN	"unproven: "
 
 /*
  * Copy a fault's text for display, replacing FAULT_TEXT_SEPARATOR with

@@ -171,13 +171,13 @@ resource_fault(struct api_exchange *exchange)
 	answer(exchange, json_object(), &text);
 }
 
-/* settled=yes includes settled predictions. */
+/* settled=yes includes settled and withdrawn predictions. */
 static bool
 is_pending(const struct api_exchange *exchange, const void *row)
 {
 	const struct row_prediction *prediction = row;
 
-	return prediction->outcome == OUTCOME_OPEN ||
+	return prediction_outcome(prediction) == OUTCOME_OPEN ||
 	    query_is_yes(exchange, "settled");
 }
 

@@ -123,6 +123,7 @@ config_load_text(struct config **config, const char *name, const char *text,
 	}
 	if (document_read(*config, origin, &complaints, text, length))
 		rules_check(*config, origin, &complaints);
+	rules_promote(*config, origin);
 	complaints_sort(&complaints);
 out:
 	for (i = 0; origin != NULL && i < CONFIG_LISTS; i++)

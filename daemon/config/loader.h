@@ -83,6 +83,13 @@ void	rules_check(const struct config *config, const struct origin *origin,
 bool	rules_broken(const struct config *config,
 	    const struct config_rule *rule, char *why, size_t size);
 
+/*
+ * If prediction is explicitly enabled, set the "promote" flags that are not
+ * given, because such a configuration expects predictions to raise faults.
+ * With a NULL origin, the cluster-wide settings are examined.
+ */
+void	rules_promote(struct config *config, const struct origin *origin);
+
 /* Return NULL if pattern matches a fault class, or else the closest class. */
 const char *rules_class_meant(const char *pattern);
 

@@ -287,6 +287,7 @@ config_override(struct config *config, struct config_setting *settings,
 	finish_overlay(&overlay);
 	if (overlay.error == -ENOMEM)
 		clear_authors(config);
+	rules_promote(config, NULL);
 	free(overlay.placed);
 	return overlay.error;
 }

@@ -553,6 +553,33 @@ check_policies(const struct config *config, const struct origin *origin,
 	}
 }
 
+static bool
+is_given(const struct config *config, const struct origin *origin, size_t i)
+{
+	return origin != NULL ? origin->parameters[i].line > 0 :
+	    config->set_by != NULL && config->set_by[i] != NULL;
+}
+
+void
+rules_promote(struct config *config, const struct origin *origin)
+{
+	const struct config_parameter *one;
+	bool enabled = false;
+	size_t i;
+
+	/* The switches precede the "promote" section in the table. */
+	for (i = 0; i < CONFIG_PARAMETERS; i++) {
+		one = &config_parameters[i];
+		if (str_has_suffix(one->section, ".predictive_detection") &&
+		    one->type == CONFIG_FLAG && is_given(config, origin, i) &&
+		    strcmp(one->name, "enable_statistical") != 0)
+			enabled |= *(bool *)config_field(config, one);
+		if (str_has_suffix(one->section, ".promote") &&
+		    !is_given(config, origin, i))
+			*(bool *)config_field(config, one) |= enabled;
+	}
+}
+
 void
 rules_check(const struct config *config, const struct origin *origin,
     struct complaints *complaints)

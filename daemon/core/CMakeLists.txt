@@ -24,7 +24,7 @@ add_library(drover-core-parts STATIC
 	faults/anomalies.c faults/faults.c
 	faults/faults_detect.c faults/faults_failing.c
 	faults/faults_foresight.c faults/faults_gpu.c faults/faults_hang.c
-	faults/faults_why.c faults/findings.c faults/predictions.c
+	faults/findings.c faults/predictions.c
 	faults/reconcile.c faults/reconcile_next.c faults/reconcile_propose.c
 	faults/spawn.c
 

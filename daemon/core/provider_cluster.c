@@ -11,6 +11,7 @@
 #include "core/publish/row_text.h"
 #include "core/publish/wording.h"
 #include "lib/str.h"
+#include "rules/fault.h"
 #include "tls/authority.h"
 
 static enum reply
@@ -242,6 +243,7 @@ update_text(void *context, enum row_table table, void *row)
 		    core->shared.shown, fault));
 		return;
 	}
+	prediction->outcome = prediction_outcome(prediction);
 	snprintf(text, sizeof(text), "%lld", (long long)prediction->id);
 	shown = table_image_row(PUBLISHED(core, PREDICTION), text);
 	if (shown != NULL && !str_has_prefix(prediction->text, shown->text))

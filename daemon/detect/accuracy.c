@@ -1,7 +1,6 @@
 #include <stdbool.h>
 
 #include "detect/accuracy.h"
-#include "lib/util.h"
 
 #define PPM		1000000
 /* Decay factor of the weighted sums per outcome, in thousandths. */
@@ -22,11 +21,7 @@ static void
 score(struct accuracy *accuracy, int32_t probability_ppm, bool came)
 {
 	int64_t error_ppm = came ? PPM - probability_ppm : probability_ppm;
-	int tenth = MIN(probability_ppm / (PPM / PREDICTION_TENTHS),
-	    PREDICTION_TENTHS - 1);
 
-	accuracy->tenth_made[tenth]++;
-	accuracy->tenth_came[tenth] += came;
 	accuracy->brier_milli_ppm += 1000 * (error_ppm * error_ppm / PPM);
 }
 

@@ -1,7 +1,7 @@
 /*
  * Prediction accuracy.  A prediction states that a limit will be reached
- * within a horizon, with a given probability.  It cannot be withdrawn, and is
- * settled exactly once:
+ * within a horizon, with a given probability.  It is settled exactly once, even
+ * if it was withdrawn, so that a false alarm always counts:
  *	hit      the limit was reached within the horizon
  *	miss     the limit was not reached
  *	averted  the limit was not reached after an intervention
@@ -27,7 +27,6 @@
 #define PREDICTION_GRACE_MS	60000
 /* An active finding below this probability does not open a new prediction. */
 #define PREDICTION_LEAST_PPM	500000
-#define PREDICTION_TENTHS	10
 #define ACCURACY_UNKNOWN	(-1)
 #define ACCURACY_CREDIT		8
 
@@ -54,9 +53,6 @@ struct accuracy {
 	int64_t	misses_milli;
 	int64_t	unforeseen_milli;
 	int64_t	brier_milli_ppm;
-	/* Calibration by probability decile: predictions made, and hits. */
-	int32_t	tenth_made[PREDICTION_TENTHS];
-	int32_t	tenth_came[PREDICTION_TENTHS];
 };
 
 /* Return the outcome of reaching the limit.  "acted" means an intervention. */

@@ -129,21 +129,6 @@ make_trends(struct detect *detect)
 	return 0;
 }
 
-static int
-make_backend(struct detect *detect)
-{
-	int i;
-
-	detect->backend = calloc(1, sizeof(*detect->backend));
-	if (detect->backend == NULL)
-		return -ENOMEM;
-	for (i = 0; i < JUDGE_FINDINGS; i++)
-		latch_init(&detect->backend->latch[i], judge_class(i),
-		    judge_metric(i), "");
-	judge_init(&detect->backend->judge);
-	return 0;
-}
-
 /* Fault classes of models that are detected by other modules. */
 static const enum fault_class conditions[] = {
 	FAULT_MODEL_MISSING, FAULT_MODEL_COPIES, FAULT_MODEL_OFFGPU
@@ -151,25 +136,26 @@ static const enum fault_class conditions[] = {
 #define CONDITIONS	ARRAY_SIZE(conditions)
 
 static int
-make_conditions(struct detect *detect)
-{
-	size_t i;
-
-	detect->conditions = calloc(CONDITIONS, sizeof(*detect->conditions));
-	if (detect->conditions == NULL)
-		return -ENOMEM;
-	for (i = 0; i < CONDITIONS; i++)
-		latch_init(&detect->conditions[i], conditions[i], "model", "");
-	return 0;
-}
-
-static int
 make_scope_detectors(struct detect *detect)
 {
-	if (detect->scope == DROVER_METRIC_SCOPE_BACKEND)
-		return make_backend(detect);
-	if (detect->scope == DROVER_METRIC_SCOPE_MODEL)
-		return make_conditions(detect);
+	int i;
+
+	if (detect->scope == DROVER_METRIC_SCOPE_BACKEND) {
+		detect->backend = calloc(1, sizeof(*detect->backend));
+		if (detect->backend == NULL)
+			return -ENOMEM;
+		for (i = 0; i < JUDGE_FINDINGS; i++)
+			latch_init(&detect->backend->latch[i], judge_class(i),
+			    judge_metric(i), "");
+		judge_init(&detect->backend->judge);
+	} else if (detect->scope == DROVER_METRIC_SCOPE_MODEL) {
+		detect->conditions = calloc(CONDITIONS, sizeof(struct latch));
+		if (detect->conditions == NULL)
+			return -ENOMEM;
+		for (i = 0; i < (int)CONDITIONS; i++)
+			latch_init(&detect->conditions[i], conditions[i],
+			    "model", "");
+	}
 	if (!applies(detect, DROVER_METRIC_SCOPE_DEVICE,
 	    DROVER_DEVICE_KIND_GPU))
 		return 0;
@@ -209,32 +195,24 @@ detect_new(struct detect **detect, const struct detect_subject *subject)
 	return 0;
 }
 
-static bool
-predicts(const struct detect *detect, enum predictor_number number)
-{
-	const struct predictor_rule *rule = predictor_rule(number);
-
-	return applies(detect, rule->scope, rule->kind);
-}
-
 int
 detect_foresee(struct detect *detect, struct foresight *foresight)
 {
-	size_t count = 0;
+	struct learned_predictor *grown;
 	int i;
 
-	for (i = 0; i < PREDICTORS; i++)
-		count += predicts(detect, i);
-	if (count > 0) {
-		detect->predictors = calloc(count, sizeof(*detect->predictors));
-		if (detect->predictors == NULL)
+	for (i = 0; i < PREDICTORS; i++) {
+		if (!applies(detect, predictor_rule(i)->scope,
+		    predictor_rule(i)->kind))
+			continue;
+		grown = reallocarray(detect->predictors,
+		    detect->predictor_count + 1, sizeof(*grown));
+		if (grown == NULL)
 			return -ENOMEM;
+		detect->predictors = grown;
+		predictor_init(&grown[detect->predictor_count++], i,
+		    detect->gap_ms);
 	}
-	for (i = 0; i < PREDICTORS && detect->predictor_count < count; i++)
-		if (predicts(detect, i))
-			predictor_init(
-			    &detect->predictors[detect->predictor_count++], i,
-			    detect->gap_ms);
 	detect->foresight = foresight;
 	return 0;
 }
@@ -287,19 +265,31 @@ latch_at(const struct detect *detect, size_t i)
 	    &detect->conditions[i] : NULL;
 }
 
+/* Return the learned predictor of a fault class, or NULL. */
+static struct learned_predictor *
+find_predictor(const struct detect *detect, enum fault_class number)
+{
+	size_t i;
+
+	for (i = 0; i < detect->predictor_count; i++)
+		if (predictor_rule(detect->predictors[i].features.predictor)->
+		    number == number)
+			return &detect->predictors[i];
+	return NULL;
+}
+
 static int32_t
 count_active(const struct detect *detect, enum fault_class number)
 {
+	const struct learned_predictor *predictor = find_predictor(detect,
+	    number);
 	const struct latch *latch;
 	int32_t count = 0;
 	size_t i;
 
 	for (i = 0; (latch = latch_at(detect, i)) != NULL; i++)
 		count += latch->kind->number == number && latch->dwell.active;
-	for (i = 0; i < detect->predictor_count; i++)
-		count += detect->predictors[i].dwell.active && predictor_rule(
-		    detect->predictors[i].features.predictor)->number == number;
-	return count;
+	return count + (predictor != NULL && predictor->dwell.active);
 }
 
 /* Wraps the caller's sink, adding the object's names to each finding. */
@@ -307,6 +297,9 @@ struct detect_relay {
 	const struct detect		*detect;
 	const struct finding_sink	*sink;
 };
+
+#define NAMED(detect, sink)	(&(struct finding_sink){ relay_finding,	\
+	&(struct detect_relay){ (detect), (sink) } })
 
 static void
 relay_finding(void *user, const struct finding *finding)
@@ -317,6 +310,7 @@ relay_finding(void *user, const struct finding *finding)
 	named.object = relay->detect->object;
 	named.device = relay->detect->device;
 	named.standing = count_active(relay->detect, finding->number);
+	named.shadow &= named.standing == 1;
 	relay->sink->found(relay->sink->user, &named);
 }
 
@@ -456,26 +450,6 @@ emit_reached(const struct detect *detect, const struct watched_trend *one,
 	emit(detect, &reached, FINDING_REACHED, text, sink);
 }
 
-/*
- * Return true if the learned predictor of the same fault class covers the
- * trend's horizon and considers the fault unlikely.
- */
-static bool
-is_doubted(const struct detect *detect, const struct trend_rule *rule)
-{
-	const struct learned_predictor *one;
-	size_t i;
-
-	for (i = 0; i < detect->predictor_count; i++) {
-		one = &detect->predictors[i];
-		if (predictor_rule(one->features.predictor)->number ==
-		    rule->number)
-			return predictor_doubts(one, detect->foresight,
-			    rule->horizon_ms);
-	}
-	return false;
-}
-
 static void
 trend_row(const struct detect *detect, struct watched_trend *one,
     const struct detect_row *row, const struct finding_sink *sink)
@@ -486,6 +460,7 @@ trend_row(const struct detect *detect, struct watched_trend *one,
 	    foresight_trend(settings, one->rule);
 	struct step step = { VERDICT_UNKNOWN, row->at_ms, -1,
 	    foresee_times(&rule, detect->gap_ms), NULL };
+	struct learned_predictor *model = find_predictor(detect, rule.number);
 	bool on = settings == NULL || settings->trends;
 
 	if (one->first && foresee_reached(&one->foresee, &rule, row->value,
@@ -495,14 +470,20 @@ trend_row(const struct detect *detect, struct watched_trend *one,
 		trend_init(&one->foresee.trend, rule.window_ms);
 	step.verdict = foresee_step(&one->foresee, &rule, row->value,
 	    row->at_ms);
-	if (one->latch.dwell.active &&
-	    foresee_refuted(&one->foresee, &rule, row->value))
+	/* The model's averages are slow to notice that the growth is over. */
+	if (step.verdict != VERDICT_UNKNOWN && one->foresee.ended &&
+	    model != NULL)
+		predictor_clear(model, detect->foresight, row->at_ms,
+		    NAMED(detect, sink));
+	if (one->latch.dwell.active && (one->foresee.ended ||
+	    foresee_refuted(&one->foresee, &rule, row->value)))
 		on = false;
 	if (!on)
 		clear(detect, &one->latch, row->at_ms, sink);
 	if (!on || step.verdict == VERDICT_UNKNOWN)
 		return;
-	if (step.verdict == VERDICT_BAD && is_doubted(detect, &rule))
+	if (step.verdict == VERDICT_BAD && model != NULL &&
+	    predictor_doubts(model, detect->foresight, rule.horizon_ms))
 		step.verdict = VERDICT_BETWEEN;
 	one->latch.value = one->foresee.value;
 	one->latch.probability = one->foresee.probability;
@@ -530,8 +511,6 @@ void
 detect_step(struct detect *detect, const struct detect_row *row,
     const struct finding_sink *sink)
 {
-	struct detect_relay relay = { detect, sink };
-	const struct finding_sink named = { relay_finding, &relay };
 	size_t i;
 
 	if (detect->seen && row->at_ms < detect->at_ms)
@@ -544,7 +523,7 @@ detect_step(struct detect *detect, const struct detect_row *row,
 		trend_row(detect, &detect->trends[i], row, sink);
 	for (i = 0; i < detect->predictor_count; i++)
 		predictor_step(&detect->predictors[i], detect->foresight,
-		    row->value, row->at_ms, &named);
+		    row->value, row->at_ms, NAMED(detect, sink));
 	if (detect->leak != NULL)
 		leak_row(detect, detect->leak, row, sink);
 }
@@ -638,8 +617,6 @@ detect_condition(struct detect *detect, enum fault_class number,
 void
 detect_standing(const struct detect *detect, const struct finding_sink *sink)
 {
-	struct detect_relay relay = { detect, sink };
-	const struct finding_sink named = { relay_finding, &relay };
 	const struct latch *latch;
 	size_t i;
 
@@ -648,15 +625,13 @@ detect_standing(const struct detect *detect, const struct finding_sink *sink)
 			emit(detect, latch, FINDING_STANDS, NULL, sink);
 	for (i = 0; i < detect->predictor_count; i++)
 		predictor_standing(&detect->predictors[i], detect->foresight,
-		    &named);
+		    NAMED(detect, sink));
 }
 
 void
 detect_clear(struct detect *detect, int64_t at_ms,
     const struct finding_sink *sink)
 {
-	struct detect_relay relay = { detect, sink };
-	const struct finding_sink named = { relay_finding, &relay };
 	struct latch *latch;
 	size_t i;
 
@@ -664,5 +639,5 @@ detect_clear(struct detect *detect, int64_t at_ms,
 		clear(detect, latch, at_ms, sink);
 	for (i = 0; i < detect->predictor_count; i++)
 		predictor_clear(&detect->predictors[i], detect->foresight,
-		    at_ms, &named);
+		    at_ms, NAMED(detect, sink));
 }

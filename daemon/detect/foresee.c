@@ -47,17 +47,6 @@ foresee_span(const struct foresee *foresee, double limit)
 	return span;
 }
 
-static void
-age_record(struct foresee *foresee, int64_t at_ms)
-{
-	double kept = exp(-(double)(at_ms - foresee->record_ms) /
-	    FORESEE_RECORD_MS);
-
-	foresee->record_ms = at_ms;
-	foresee->went_on *= kept;
-	foresee->turned *= kept;
-}
-
 /* Score the trend's open prediction, or discard it if it is long overdue. */
 static void
 settle_claim(struct foresee *foresee, const struct trend_rule *rule,
@@ -66,7 +55,12 @@ settle_claim(struct foresee *foresee, const struct trend_rule *rule,
 	double rise = limit - foresee->claim_value;
 	double risen = value - foresee->claim_value;
 	bool early = at_ms < foresee->claim_due_ms;
+	double kept = exp(-(double)(at_ms - foresee->record_ms) /
+	    FORESEE_RECORD_MS);
 
+	foresee->record_ms = at_ms;
+	foresee->went_on *= kept;
+	foresee->turned *= kept;
 	if (foresee->claim_due_ms == 0)
 		return;
 	if (early && risen < rise && risen > -FORESEE_FELL * rise)
@@ -78,24 +72,12 @@ settle_claim(struct foresee *foresee, const struct trend_rule *rule,
 	foresee->claim_due_ms = 0;
 }
 
-static void
-make_claim(struct foresee *foresee, double value, double limit, int64_t at_ms)
-{
-	double expected_s = trend_time_to(&foresee->trend.line,
-	    limit).expected_s;
-
-	if (foresee->claim_due_ms != 0 || !(expected_s > 0))
-		return;
-	foresee->claim_value = value;
-	foresee->claim_due_ms = at_ms + (int64_t)(expected_s * 1000);
-}
-
 enum verdict
 foresee_step(struct foresee *foresee, const struct trend_rule *rule,
     const double *values, int64_t at_ms)
 {
 	double value = values[rule->metric], p;
-	double limit = (double)rule->limit_milli / 1000;
+	double limit = (double)rule->limit_milli / 1000, left_ms;
 
 	if (isfinite(value))
 		foresee->value = value;
@@ -103,16 +85,28 @@ foresee_step(struct foresee *foresee, const struct trend_rule *rule,
 		return VERDICT_UNKNOWN;
 	p = trend_probability(&foresee->trend.line, limit,
 	    (double)rule->horizon_ms / 1000);
-	age_record(foresee, at_ms);
 	settle_claim(foresee, rule, value, limit, at_ms);
-	if (p >= FORESEE_CLAIM && value < limit)
-		make_claim(foresee, value, limit, at_ms);
+	left_ms = 1000 * trend_time_to(&foresee->trend.line, limit).expected_s;
+	if (p >= FORESEE_CLAIM && value < limit && left_ms > 0 &&
+	    foresee->claim_due_ms == 0) {
+		foresee->claim_value = value;
+		foresee->claim_due_ms = at_ms + (int64_t)left_ms;
+	}
 	p *= foresee_goes_on(foresee);
+	if (!(left_ms <= FORESEE_HORIZONS * (double)rule->horizon_ms))
+		foresee->flat_ms = at_ms;
+	foresee->ended = value < limit && trend_has_ended(&foresee->trend);
 	/* There is nothing to predict once the limit is reached. */
-	foresee->probability = value >= limit ? 0 : p;
+	foresee->probability = value >= limit || foresee->ended ? 0 : p;
 	if (isnan(foresee->probability))
 		return VERDICT_UNKNOWN;
-	if (foresee->probability * 1e6 >= rule->raise_ppm)
+	/*
+	 * Most growth is a job that ends, such as a build, so it must have
+	 * lasted as long as it still needs.  The line started to rise only
+	 * after a third of its window had.
+	 */
+	if (foresee->probability * 1e6 >= rule->raise_ppm && left_ms <=
+	    (double)(at_ms - foresee->flat_ms) + rule->window_ms / 3.0)
 		return VERDICT_BAD;
 	return foresee->probability * 1e6 <= rule->clear_ppm ? VERDICT_GOOD :
 	    VERDICT_BETWEEN;

@@ -12,7 +12,7 @@
 #include "detect/fault.h"
 #include "detect/trend.h"
 
-#define FORESEE_BYTES_MAX	(TREND_BYTES_MAX + 112)
+#define FORESEE_BYTES_MAX	(TREND_BYTES_MAX + 128)
 
 /*
  * Trends often reverse, for example after a cleanup, so each trend records how
@@ -35,6 +35,8 @@
  * A claim fails if the value drops by this share of its distance to the limit.
  */
 #define FORESEE_FELL		0.1
+/* Slower growth, such as that of logs, does not add to the age of a burst. */
+#define FORESEE_HORIZONS	3
 
 struct trend_rule {
 	enum fault_class		number;
@@ -55,6 +57,9 @@ struct foresee {
 	double		probability;
 	double		value;		/* latest value */
 	struct dwell	reached;
+	/* When the limit was last more than FORESEE_HORIZONS horizons away. */
+	int64_t		flat_ms;
+	bool		ended;		/* see trend_has_ended() */
 	/* When the open claim is due, or 0 if there is none. */
 	int64_t		claim_due_ms;
 	double		claim_value;

@@ -17,6 +17,8 @@
 #define FORESIGHT_WINDOWS	3
 /* The "threshold" setting at which trends.def probabilities are not scaled. */
 #define FORESIGHT_THRESHOLD	0.7
+/* How long memory use may keep growing after a model has started to load. */
+#define FORESIGHT_LOAD_MS	300000
 
 /* The settings may change between rows. */
 struct foresight_settings {
@@ -24,6 +26,7 @@ struct foresight_settings {
 	/* Enable the learned models of FAMILY_LEVELS and FAMILY_EVENTS. */
 	bool	levels;
 	bool	events;
+	bool	promoted[PREDICTORS];	/* the model is not in shadow mode */
 	double	threshold;	/* probability needed to predict */
 	/* Interval between updates of a prediction. */
 	int64_t	interval_ms;
@@ -48,6 +51,7 @@ struct foresight {
 	/* Set by the caller for the following rows; see struct features_row. */
 	const double			*node;
 	double				 round_trip_ms;
+	int64_t				 loading_until_ms;
 };
 
 /* The file format of the learned state, which is not portable. */

@@ -14,10 +14,16 @@
 /*
  * Memory and disk usage grow in steps, such as when a model is loaded, and a
  * step initially looks like a leak.  A limit must therefore be predicted for
- * 1/LIMIT_DWELLS of the horizon.  Other failures leave no time for such a
- * delay.
+ * 1/LIMIT_DWELLS of the horizon.  So must the loss of a GPU, because stray
+ * errors come in bursts.  Other failures leave no time for such a delay.
  */
 #define LIMIT_DWELLS	30
+
+/* The least value of each feature at which a prediction may start. */
+static const double needed[FEATURES] = {
+#define NEEDS(CLASS, name, least)	[FEATURE_##CLASS##_##name] = (least),
+#include "detect/predictors.def"
+};
 
 static const struct predictor_rule *
 rule_of(const struct learned_predictor *predictor)
@@ -111,6 +117,7 @@ report_finding(const struct learned_predictor *predictor,
 		.confidence_ppm = finding_ppm(predictor->probability),
 		.probability_ppm = finding_ppm(predictor->probability),
 		.horizon_ms = rule->horizon_ms,
+		.shadow = !foresight->settings.promoted[features->predictor],
 		.soonest_ms = finding_milli(span.soonest_s),
 		.latest_ms = finding_milli(span.latest_s) };
 
@@ -200,15 +207,25 @@ has_history(const struct learned_predictor *predictor,
 	    FORESIGHT_WINDOWS * foresight->settings.window_ms;
 }
 
+/* Return true if loading a model explains the growth of memory use. */
+static bool
+is_loading(const struct features *features, const struct foresight *foresight)
+{
+	return features->row_ms < foresight->loading_until_ms &&
+	    (features->predictor == PREDICTOR_NODE_MEM ||
+	    features->predictor == PREDICTOR_GPU_MEM);
+}
+
 bool
 predictor_doubts(const struct learned_predictor *predictor,
     const struct foresight *foresight, int64_t horizon_ms)
 {
-	return predictor_is_on(predictor, foresight) &&
-	    has_history(predictor, foresight) &&
-	    horizon_ms <= rule_of(predictor)->horizon_ms &&
-	    predictor->probability <
-	    fmin(DOUBTED_BELOW, foresight->settings.threshold);
+	if (horizon_ms > rule_of(predictor)->horizon_ms)
+		return false;
+	return is_loading(&predictor->features, foresight) ||
+	    (predictor_is_on(predictor, foresight) &&
+	    has_history(predictor, foresight) && predictor->probability <
+	    fmin(DOUBTED_BELOW, foresight->settings.threshold));
 }
 
 static enum verdict
@@ -217,6 +234,7 @@ predict(struct learned_predictor *predictor, const struct foresight *foresight,
 {
 	enum predictor_number number = predictor->features.predictor;
 	double threshold = foresight->settings.threshold;
+	size_t first, count = features_of(number, &first), i;
 	struct learner_claim claim;
 
 	predictor->at_ms = at_ms;
@@ -232,10 +250,14 @@ predict(struct learned_predictor *predictor, const struct foresight *foresight,
 	if (predictor->features.failing)
 		return VERDICT_BETWEEN;
 	keep_sample(predictor, at_ms);
-	if (predictor->probability >= threshold)
-		return VERDICT_BAD;
-	return predictor->probability <= PREDICTOR_CLEAR_SHARE * threshold ?
-	    VERDICT_GOOD : VERDICT_BETWEEN;
+	if (predictor->probability < threshold)
+		return predictor->probability <= PREDICTOR_CLEAR_SHARE *
+		    threshold ? VERDICT_GOOD : VERDICT_BETWEEN;
+	for (i = 0; i < count; i++)
+		if (claim.x[i] < needed[first + i])
+			return VERDICT_BETWEEN;
+	return is_loading(&predictor->features, foresight) ? VERDICT_BETWEEN :
+	    VERDICT_BAD;
 }
 
 static void
@@ -243,8 +265,8 @@ evaluate_tick(struct learned_predictor *predictor, struct foresight *foresight,
     int64_t at_ms, const struct finding_sink *sink)
 {
 	const struct predictor_rule *rule = rule_of(predictor);
-	const struct dwell_times times = {
-		rule->failure == FAILURE_LIMIT ?
+	const struct dwell_times times = { rule->failure == FAILURE_LIMIT ||
+		rule->failure == FAILURE_LOST ?
 		    rule->horizon_ms / LIMIT_DWELLS : 0,
 		fault_kind_find(rule->number)->clear_ms,
 		predictor->features.gap_ms + FEATURES_TICK_MS };

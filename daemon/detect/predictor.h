@@ -51,8 +51,9 @@ void	predictor_step(struct learned_predictor *predictor,
 	    struct foresight *foresight, const double *value, int64_t at_ms,
 	    const struct finding_sink *sink);
 /*
- * Return true if the predictor is enabled, has enough history, covers
- * horizon_ms, and gives a probability below both 50 % and the threshold.
+ * Return true if the predictor covers horizon_ms, and either a model load
+ * explains the symptoms, or it is enabled, has enough history, and gives a
+ * probability below both 50 % and the threshold.
  */
 bool	predictor_doubts(const struct learned_predictor *predictor,
 	    const struct foresight *foresight, int64_t horizon_ms);

@@ -46,9 +46,7 @@ threshold_init(struct threshold *threshold, const struct threshold_rule *rule)
 static enum verdict
 make_verdict(bool bad, bool good)
 {
-	if (bad)
-		return VERDICT_BAD;
-	return good ? VERDICT_GOOD : VERDICT_BETWEEN;
+	return bad ? VERDICT_BAD : good ? VERDICT_GOOD : VERDICT_BETWEEN;
 }
 
 enum verdict

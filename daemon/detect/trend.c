@@ -10,6 +10,8 @@
 #define Z90		1.6449
 /* Upper limit on the autocorrelation of the residuals. */
 #define FOLLOW_MAX	0.9
+/* A shortfall of this many residual spreads is not noise. */
+#define ENDED_SPREADS	3
 
 void
 trend_init(struct trend *trend, int32_t window_ms)
@@ -192,6 +194,22 @@ trend_step(struct trend *trend, double value, int64_t at_ms)
 		trend->part_count++;
 	}
 	return full;
+}
+
+bool
+trend_has_ended(const struct trend *trend)
+{
+	const struct trend_line *line = &trend->line;
+	double slope = fmin(line->slope, line->slope_late);
+	struct points points;
+	size_t i;
+
+	points_of(trend, &points);
+	for (i = points.count / 2; line->known && i + 1 < points.count; i++)
+		if (points.y[points.count - 1] - points.y[i] +
+		    ENDED_SPREADS * line->spread < -points.x[i] * slope / 2)
+			return true;
+	return false;
 }
 
 /*

@@ -55,6 +55,12 @@ struct trend {
 void	trend_init(struct trend *trend, int32_t window_ms);
 /* Add a value unless it is non-finite.  Returns true if the line was refit. */
 bool	trend_step(struct trend *trend, double value, int64_t at_ms);
+/*
+ * Return true if the latest points have risen at less than half of the fitted
+ * slope, by more than noise can explain.  The line itself is robust, and
+ * therefore ignores such a change until it covers a quarter of the window.
+ */
+bool	trend_has_ended(const struct trend *trend);
 
 /* Seconds after line->at_ms.  INFINITY means never. */
 struct trend_span {

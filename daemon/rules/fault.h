@@ -52,7 +52,14 @@ const char *fault_state_word(int64_t state);
 
 /* Read prediction accuracy from the shared state.  Thread-safe. */
 
-/* Convert a row.  The per-decile counts are not stored, and are left zero. */
 struct accuracy prediction_accuracy(const struct row_accuracy *row);
+
+/* Return the outcome to display.  OUTCOME_WITHDRAWN is never stored. */
+static inline enum outcome
+prediction_outcome(const struct row_prediction *row)
+{
+	return row->outcome == OUTCOME_OPEN && row->latest_ppm == 0 ?
+	    OUTCOME_WITHDRAWN : (enum outcome)row->outcome;
+}
 
 #endif

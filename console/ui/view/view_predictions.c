@@ -10,8 +10,10 @@
 
 #include "data/foreseen.h"
 #include "draw/sign.h"
+#include "lib/str.h"
 #include "state/ui.h"
 #include "status/status.h"
+#include "text/fault_text.h"
 #include "view/view.h"
 
 /* Extra rows in the detail panel, for a longer text and the timeline. */
@@ -33,6 +35,19 @@ accuracy_row(const struct model *model, const char *class)
 		if (strcmp(row->class, class) == 0)
 			return row;
 	return NULL;
+}
+
+/* Return the sign of the outcome, which also marks shadow mode. */
+static struct sign
+sign_prediction(const struct drover_prediction_row *row)
+{
+	struct sign sign = sign_of(SIGN_OUTCOME, row->outcome);
+
+	if (row->outcome == DROVER_OUTCOME_OPEN &&
+	    str_has_prefix(row->text, PREDICTION_UNPROVEN))
+		sign = (struct sign){ .glyph = GLYPH_IDLE, .role = ROLE_NOTICE,
+			.word = "unproven" };
+	return sign;
 }
 
 static int
@@ -85,7 +100,7 @@ draw_row(const struct model *model, const struct item *item,
     struct grid *grid, int y)
 {
 	const struct drover_prediction_row *row = prediction_row(model, item);
-	struct sign outcome = sign_of(SIGN_OUTCOME, row->outcome);
+	struct sign outcome = sign_prediction(row);
 	bool open = row->outcome == DROVER_OUTCOME_OPEN;
 	enum role role = open ? ROLE_TEXT : ROLE_DIM;
 	int x = 2;
@@ -93,8 +108,8 @@ draw_row(const struct model *model, const struct item *item,
 	x += 1 + grid_print(grid, y, x, ROLE_DIM, "~%lld", (long long)row->id);
 	x = x < 9 ? 9 : x;
 	grid_glyph(grid, y, x, outcome.role, outcome.glyph);
-	grid_text(grid, y, x + 2, 7, outcome.role, outcome.word);
-	x += 10;
+	grid_text(grid, y, x + 2, 9, outcome.role, outcome.word);
+	x += 12;
 	if (grid->width >= VIEW_WIDE) {
 		grid_print(grid, y, x, role, "%4.0f%%",
 		    open ? row->latest : row->probability);
@@ -112,12 +127,12 @@ draw_titles(const struct ui *ui, struct grid *grid, int y)
 	grid_text(grid, y, 2, 6, ROLE_HEAD, "NUMBER");
 	grid_text(grid, y, 9, 9, ROLE_HEAD, "OUTCOME");
 	if (ui->width < VIEW_WIDE) {
-		grid_text(grid, y, 19, 20, ROLE_HEAD, "TARGET, CLASS");
+		grid_text(grid, y, 21, 20, ROLE_HEAD, "TARGET, CLASS");
 		return;
 	}
-	grid_text(grid, y, 19, 6, ROLE_HEAD, "LIKELY");
-	grid_text(grid, y, 26, 8, ROLE_HEAD, "BY, AT");
-	grid_text(grid, y, 35, 40, ROLE_HEAD, "TARGET, CLASS, WHAT");
+	grid_text(grid, y, 21, 6, ROLE_HEAD, "LIKELY");
+	grid_text(grid, y, 28, 8, ROLE_HEAD, "BY, AT");
+	grid_text(grid, y, 37, 40, ROLE_HEAD, "TARGET, CLASS, WHAT");
 }
 
 static void

@@ -57,7 +57,7 @@ store_finding(struct faults *faults, const struct finding *finding,
 		.value_milli = finding->value_milli,
 		.threshold_milli = finding->threshold_milli,
 		.probability_ppm = finding->probability_ppm,
-		.horizon_ms = finding->horizon_ms };
+		.horizon_ms = finding->horizon_ms, .shadow = finding->shadow };
 	memcpy(standing->text, finding->text, sizeof(standing->text));
 }
 
@@ -635,6 +635,7 @@ faults_sample(struct faults *faults, const struct sample *sample,
 	faults->looked_ms = sample->boottime_ns / 1000000;
 	faults->wall_ms = sample->wall_ns / 1000000;
 	faults->foresight.node = sample->node;
+	faults_watch_loads(faults, seen);
 	start_run(faults);
 	forget_reached(faults, FINDINGS_REACHED_MAX);
 	for (i = 0; i < faults->looked_count; i++)
@@ -658,14 +659,6 @@ faults_sample(struct faults *faults, const struct sample *sample,
 		list_predictable(faults);
 	faults->foresight.node = NULL;
 	faults_save(faults, false);
-}
-
-void
-faults_set_config(struct faults *faults, const struct config *config)
-{
-	faults->wanted = config;
-	if (config != NULL)
-		faults_configure(faults, config);
 }
 
 void

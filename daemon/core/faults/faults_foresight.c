@@ -12,28 +12,54 @@
 #include "process/log.h"
 
 void
-faults_configure(struct faults *faults, const struct config *config)
+faults_set_config(struct faults *faults, const struct config *config)
 {
 	struct foresight_settings *settings = &faults->foresight.settings;
 	const struct foresight_settings before = *settings;
-	bool on = config->fault_tolerance.predictive_detection.enabled;
+	const struct config_predictive_detection *set;
+	bool levels;
 
-	settings->trends = on &&
-	    config->fault_tolerance.predictive_detection.enable_statistical;
-	settings->levels = on &&
-	    config->fault_tolerance.predictive_detection.enable_ml_detection;
-	settings->events = settings->levels && config->
-	    fault_tolerance.predictive_detection.enable_pattern_recognition;
-	settings->threshold =
-	    config->fault_tolerance.predictive_detection.threshold;
-	settings->interval_ms = (int64_t)
-	    config->fault_tolerance.predictive_detection.prediction_interval_ms;
-	settings->window_ms = (int64_t)
-	    config->fault_tolerance.predictive_detection.window_size_ms;
+	faults->wanted = config;
+	if (config == NULL)
+		return;
+	set = &config->fault_tolerance.predictive_detection;
+	levels = set->enabled && set->enable_ml_detection;
+	*settings = (struct foresight_settings){ .levels = levels,
+		.trends = set->enabled && set->enable_statistical,
+		.events = levels && set->enable_pattern_recognition,
+		.threshold = set->threshold,
+		.interval_ms = (int64_t)set->prediction_interval_ms,
+		.window_ms = (int64_t)set->window_size_ms,
+		/* This is the order of predictors.def. */
+		.promoted = { set->promote.disk_full, set->promote.node_mem,
+		    set->promote.gpu_mem, set->promote.gpu_thermal,
+		    set->promote.gpu_lost, set->promote.backend_slow,
+		    set->promote.net_flap, set->promote.node_down } };
 	/* Rebuild the object list if the enabled predictors changed. */
 	faults->others |= before.trends != settings->trends ||
 	    before.levels != settings->levels ||
 	    before.events != settings->events;
+}
+
+/* Ollama has no loading state, so any change of the loaded models counts. */
+void
+faults_watch_loads(struct faults *faults, const struct faults_input *seen)
+{
+	size_t loaded = 0, i, j;
+	bool loading = false;
+
+	for (i = 0; i < seen->backend_count; i++)
+		for (j = 0; j < seen->backends[i].model_count; j++) {
+			unsigned int state = seen->backends[i].models[j].state;
+
+			if (state == DROVER_MODEL_STATE_LOADED)
+				loaded += j + 1;
+			loading |= state == DROVER_MODEL_STATE_LOADING;
+		}
+	if (loading || (loaded > 0 && loaded != faults->loaded))
+		faults->foresight.loading_until_ms = faults->looked_ms +
+		    FORESIGHT_LOAD_MS;
+	faults->loaded = loaded;
 }
 
 /* Use the lowest round-trip time, which is unaffected by one stalled peer. */
@@ -50,20 +76,11 @@ faults_read_round_trips(struct faults *faults,
 	faults->foresight.round_trip_ms = least_ms;
 }
 
-static int
-load_state(struct faults *faults)
-{
-	/* Allow for the NUL, and one more byte to detect a longer file. */
-	char bytes[sizeof(struct foresight_image) + 2];
-	ssize_t length = file_read_text(faults->file, 0, bytes, sizeof(bytes));
-
-	return length < 0 ? (int)length :
-	    foresight_load(&faults->foresight, bytes, (size_t)length);
-}
-
 void
 faults_load_state(struct faults *faults, const char *directory)
 {
+	/* Allow for the NUL, and one more byte to detect a longer file. */
+	char bytes[sizeof(struct foresight_image) + 2];
 	int error;
 
 	if ((size_t)snprintf(faults->file, sizeof(faults->file),
@@ -71,7 +88,10 @@ faults_load_state(struct faults *faults, const char *directory)
 		faults->file[0] = '\0';
 		return;
 	}
-	error = load_state(faults);
+	error = (int)file_read_text(faults->file, 0, bytes, sizeof(bytes));
+	if (error >= 0)
+		error = foresight_load(&faults->foresight, bytes,
+		    (size_t)error);
 	if (error != 0 && error != -ENOENT)
 		log_warnx("cannot load %s: %s; the predictors start with the "
 		    "default weights", faults->file,

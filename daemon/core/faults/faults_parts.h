@@ -48,6 +48,7 @@ struct faults {
 	const struct copy_wanted *copies;
 	size_t		 copy_count;
 	struct foresight foresight;
+	size_t		 loaded;	/* checksum of the loaded models */
 	/* File with the predictors' state, or "". */
 	char		 file[PATH_MAX];
 	uint64_t	 saved; /* revision of the state saved in that file */
@@ -58,8 +59,9 @@ struct faults {
 	struct finding_sink tap;
 };
 
-/* Apply the predictive_detection settings. */
-void	faults_configure(struct faults *faults, const struct config *config);
+/* Notify the predictors if a backend is loading a model. */
+void	faults_watch_loads(struct faults *faults,
+	    const struct faults_input *seen);
 /*
  * Save the predictors' state if it has changed.  Unless "now" is true, saves
  * are rate-limited.

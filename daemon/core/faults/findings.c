@@ -85,8 +85,9 @@ standing_write(const struct finding_standing *standing, int64_t now_ms)
 	char text[sizeof(standing->text)];
 
 	put_line(text, sizeof(text), standing->text);
-	return json_pack("{s:i, s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:s}",
-	    "class", (int)standing->class,
+	return json_pack(
+	    "{s:i, s:b, s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:s}",
+	    "class", (int)standing->class, "shadow", standing->shadow,
 	    "object", standing->place.object,
 	    "device", standing->place.device,
 	    "age_ms", age_of(standing->since_ms, now_ms),
@@ -245,6 +246,8 @@ read_standing(struct findings_reading *reading, void *row)
 	    0, 1000000);
 	standing->horizon_ms = read_number(reading, "horizon_ms", 0,
 	    AGE_MAX_MS);
+	standing->shadow = json_is_true(json_object_get(reading->object,
+	    "shadow"));
 	read_line(reading, "text", standing->text, sizeof(standing->text));
 	return fault_kind_find((unsigned int)class) != NULL;
 }
@@ -270,54 +273,38 @@ read_ahead(struct findings_reading *reading, void *row)
 	return true;
 }
 
-/* Parse an array, keeping the rows that read() accepts, and count them. */
-static size_t
+/* Parse an array, and return and count the rows that read() accepts. */
+static void *
 read_list(struct findings_reading *reading, const json_t *list, size_t most,
     size_t row_bytes, bool (*read)(struct findings_reading *reading, void *row),
-    void **rows)
+    size_t *kept)
 {
-	size_t count = json_array_size(list), kept = 0, i;
-	unsigned char *row;
+	size_t count = json_array_size(list), i;
+	bool valid = json_is_array(list) && count <= most;
+	unsigned char *rows = valid ? calloc(count + 1, row_bytes) : NULL;
 
-	if (!json_is_array(list) || count > most) {
-		set_error(reading, -EPROTO);
-		return 0;
-	}
-	*rows = row = calloc(count + 1, row_bytes);
-	if (row == NULL) {
-		set_error(reading, -ENOMEM);
-		return 0;
-	}
-	for (i = 0; i < count; i++) {
+	if (rows == NULL)
+		set_error(reading, valid ? -ENOMEM : -EPROTO);
+	for (i = 0; rows != NULL && i < count; i++) {
 		reading->object = json_array_get(list, i);
-		if (!read(reading, row))
-			continue;
-		row += row_bytes;
-		kept++;
+		*kept += read(reading, rows + *kept * row_bytes);
 	}
-	return kept;
+	return rows;
 }
 
 static void
 read_lists(struct findings_reading *reading, const json_t *object,
     struct findings *findings)
 {
-	void *rows = NULL;
-
-	findings->standing_count = read_list(reading,
-	    json_object_get(object, "standing"), FINDINGS_STANDING_MAX,
-	    sizeof(*findings->standing), read_standing, &rows);
-	findings->standing = rows;
-	rows = NULL;
-	findings->reached_count = read_list(reading,
-	    json_object_get(object, "reached"), FINDINGS_REACHED_MAX,
-	    sizeof(*findings->reached), read_reached, &rows);
-	findings->reached = rows;
-	rows = NULL;
-	findings->ahead_count = read_list(reading,
-	    json_object_get(object, "ahead"), FINDINGS_AHEAD_MAX,
-	    sizeof(*findings->ahead), read_ahead, &rows);
-	findings->ahead = rows;
+	findings->standing = read_list(reading, json_object_get(object,
+	    "standing"), FINDINGS_STANDING_MAX, sizeof(*findings->standing),
+	    read_standing, &findings->standing_count);
+	findings->reached = read_list(reading, json_object_get(object,
+	    "reached"), FINDINGS_REACHED_MAX, sizeof(*findings->reached),
+	    read_reached, &findings->reached_count);
+	findings->ahead = read_list(reading, json_object_get(object, "ahead"),
+	    FINDINGS_AHEAD_MAX, sizeof(*findings->ahead), read_ahead,
+	    &findings->ahead_count);
 }
 
 int

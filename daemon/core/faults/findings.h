@@ -49,6 +49,7 @@ struct finding_standing {
 	/* Set for predictions; otherwise 0. */
 	int64_t			probability_ppm;
 	int64_t			horizon_ms;
+	bool			shadow;	/* see struct finding */
 	char			text[FINDINGS_TEXT_BYTES];
 	bool			stale;	/* see faults_sweep() */
 };

@@ -1,28 +1,45 @@
 #include "core/faults/predictions.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
+#include "core/publish/wording.h"
 #include "detect/accuracy.h"
 #include "rules/absence.h"
 #include "rules/fault.h"
 #include "rules/kind.h"
 
+/* A record that ends shadow mode has this many hits, and two for each miss. */
+#define PROVEN_HITS	3
+
+bool
+predictions_is_unproven(const struct cluster_state *model,
+    const struct finding_standing *standing)
+{
+	const struct row_accuracy *row = model_accuracy(model, standing->class);
+
+	return standing->shadow && (row == NULL || row->hits < PROVEN_HITS ||
+	    row->hits_milli < 2 * row->misses_milli);
+}
+
 static void
-begin_entry(struct entry *entry, enum entry_kind kind,
-    const struct finding_place *place, enum fault_class class)
+begin_entry(struct entry *entry, enum entry_kind kind, const char *object,
+    const char *device, enum fault_class class)
 {
 	*entry = (struct entry){ .kind = (uint16_t)kind };
-	(void)entry_add_target(entry, place->object);
+	(void)entry_add_target(entry, object);
 	(void)entry_add_number(entry, ARGUMENT_CLASS, class);
-	if (place->device[0] != '\0')
-		(void)entry_add_text(entry, ARGUMENT_DEVICE, place->device);
+	if (device[0] != '\0')
+		(void)entry_add_text(entry, ARGUMENT_DEVICE, device);
 }
 
 bool
 predictions_build_update(const struct cluster_state *model, const char *node,
-    const struct finding_standing *standing, struct entry *entry)
+    const struct finding_standing *standing, char text[FAULT_TEXT_BYTES],
+    struct entry *entry)
 {
 	const struct row_prediction *one;
+	char whole[sizeof(PREDICTION_UNPROVEN) + sizeof(standing->text)];
 
 	if (standing->horizon_ms <= 0)
 		return false;
@@ -30,17 +47,21 @@ predictions_build_update(const struct cluster_state *model, const char *node,
 	    standing->place.object, standing->place.device);
 	if (one == NULL && standing->probability_ppm < PREDICTION_LEAST_PPM)
 		return false;
-	if (one != NULL && llabs(one->latest_ppm -
+	if (one != NULL && (one->latest_ppm > 0) ==
+	    (standing->probability_ppm > 0) && llabs(one->latest_ppm -
 	    standing->probability_ppm) < PREDICTIONS_MOVED_PPM)
 		return false;
-	begin_entry(entry, ENTRY_PREDICTION_MADE, &standing->place,
-	    standing->class);
+	begin_entry(entry, ENTRY_PREDICTION_MADE, standing->place.object,
+	    standing->place.device, standing->class);
 	(void)entry_add_text(entry, ARGUMENT_NODE, node);
 	(void)entry_add_number(entry, ARGUMENT_PROBABILITY_PPM,
 	    standing->probability_ppm);
 	(void)entry_add_number(entry, ARGUMENT_HORIZON_MS,
 	    standing->horizon_ms);
-	(void)entry_add_text(entry, ARGUMENT_TEXT, standing->text);
+	snprintf(whole, sizeof(whole), "%s%s", predictions_is_unproven(model,
+	    standing) ? PREDICTION_UNPROVEN : "", standing->text);
+	wording_copy(text, sizeof(one->text), whole);
+	(void)entry_add_text(entry, ARGUMENT_TEXT, text);
 	return true;
 }
 
@@ -61,8 +82,8 @@ void
 predictions_build_reached(const struct finding_reached *reached, int64_t now_ms,
     struct entry *entry)
 {
-	begin_entry(entry, ENTRY_PREDICTION_REACHED, &reached->place,
-	    reached->class);
+	begin_entry(entry, ENTRY_PREDICTION_REACHED, reached->place.object,
+	    reached->place.device, reached->class);
 	(void)entry_add_number(entry, ARGUMENT_AGE_MS,
 	    now_ms > reached->at_ms ? now_ms - reached->at_ms : 0);
 }
@@ -78,9 +99,7 @@ predictions_build_outage(const struct cluster_state *model,
 	    (node->drain != DRAIN_NONE && model_prediction_of(model,
 	    FAULT_PREDICTED_NODE_DOWN, node->name, "") == NULL))
 		return false;
-	*entry = (struct entry){ .kind = ENTRY_PREDICTION_REACHED };
-	(void)entry_add_target(entry, node->name);
-	(void)entry_add_number(entry, ARGUMENT_CLASS,
+	begin_entry(entry, ENTRY_PREDICTION_REACHED, node->name, "",
 	    FAULT_PREDICTED_NODE_DOWN);
 	(void)entry_add_number(entry, ARGUMENT_AGE_MS, age_ms > 0 ? age_ms : 0);
 	return true;
@@ -101,11 +120,4 @@ predictions_check_accuracy(const struct config *config,
 	return accuracy_is_trusted(&accuracy, least_ppm) ? NULL :
 	    "predictions of this class were wrong too often; see droverctl "
 	    "accuracy";
-}
-
-bool
-predictions_is_due(const struct row_prediction *one, int64_t cluster_ms)
-{
-	return one->outcome == OUTCOME_OPEN && cluster_ms - one->made_ms >
-	    one->horizon_ms + PREDICTION_GRACE_MS;
 }

@@ -15,17 +15,21 @@
 #include "core/faults/findings.h"
 #include "rules/entry.h"
 #include "rules/model.h"
+#include "text/fault_text.h"
 
 /* A prediction is updated when its probability has changed by this much. */
 #define PREDICTIONS_MOVED_PPM	50000
 
+/* Return true if the finding is in shadow mode, and must raise no fault. */
+bool	predictions_is_unproven(const struct cluster_state *model,
+	    const struct finding_standing *standing);
 /*
  * Build the entry that creates or updates the prediction for an active
- * finding.  Returns false if none is due.
+ * finding, with "text" as its buffer.  Returns false if none is due.
  */
 bool	predictions_build_update(const struct cluster_state *model,
-	    const char *node,
-	    const struct finding_standing *standing, struct entry *entry);
+	    const char *node, const struct finding_standing *standing,
+	    char text[FAULT_TEXT_BYTES], struct entry *entry);
 /*
  * Return true if a limit-reached event should count towards prediction
  * accuracy.  If the detectors started recently ("fresh"), it counts only if it
@@ -52,8 +56,5 @@ bool	predictions_build_outage(const struct cluster_state *model,
  */
 const char *predictions_check_accuracy(const struct config *config,
 	    const struct cluster_state *model, int64_t class);
-/* Return true if the prediction's horizon and grace period have passed. */
-bool	predictions_is_due(const struct row_prediction *one,
-	    int64_t cluster_ms);
 
 #endif

@@ -92,32 +92,6 @@ add_node(struct reconciler *watch, const char *node)
 	return one;
 }
 
-/* Handle a report which says that nothing has changed. */
-static int
-accept_keepalive(struct reconcile_node *one, const struct findings *findings,
-    int64_t now_ms)
-{
-	if (one == NULL || one->findings.run != findings->run ||
-	    one->findings.revision != findings->revision)
-		return -ESTALE;
-	one->taken_ms = now_ms;
-	return 0;
-}
-
-static void
-accept_full_report(struct reconcile_node *one, const struct findings *findings,
-    int64_t now_ms)
-{
-	/* Reset the state if the node's detectors have restarted. */
-	if (one->findings.run != findings->run) {
-		one->met_ms = -1;
-		one->told = 0;
-	}
-	findings_free(&one->findings);
-	one->findings = *findings;
-	one->taken_ms = now_ms;
-}
-
 int
 reconcile_store_report(struct reconciler *watch, const char *node,
     const void *bytes, size_t length, int64_t now_ms)
@@ -132,15 +106,28 @@ reconcile_store_report(struct reconciler *watch, const char *node,
 	error = findings_read(&findings, node, bytes, length, now_ms, &whole);
 	if (error != 0)
 		return error;
-	if (!whole)
-		return accept_keepalive(one, &findings, now_ms);
+	/* A partial report says that nothing has changed. */
+	if (!whole) {
+		if (one == NULL || one->findings.run != findings.run ||
+		    one->findings.revision != findings.revision)
+			return -ESTALE;
+		one->taken_ms = now_ms;
+		return 0;
+	}
 	if (one == NULL)
 		one = add_node(watch, node);
 	if (one == NULL) {
 		findings_free(&findings);
 		return -ENOMEM;
 	}
-	accept_full_report(one, &findings, now_ms);
+	/* Reset the state if the node's detectors have restarted. */
+	if (one->findings.run != findings.run) {
+		one->met_ms = -1;
+		one->told = 0;
+	}
+	findings_free(&one->findings);
+	one->findings = findings;
+	one->taken_ms = now_ms;
 	return 0;
 }
 

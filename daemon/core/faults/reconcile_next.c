@@ -4,6 +4,7 @@
 
 #include "core/faults/predictions.h"
 #include "core/faults/reconcile_parts.h"
+#include "detect/accuracy.h"
 #include "lib/str.h"
 #include "lib/time_scale.h"
 #include "rules/absence.h"
@@ -51,12 +52,13 @@ is_disproved(const struct reconciler *watch, const struct reconcile_node *one,
 	    watch->calls.disproves(watch->calls.context, fault);
 }
 
-/* Return true if a false-alarm threshold suppresses the finding. */
+/* Return true if shadow mode or a false-alarm threshold hides the finding. */
 static bool
 is_barred(const struct cluster_state *model,
     const struct finding_standing *standing, int64_t now_ms)
 {
-	return bar_stops(model, &(struct bar_finding){
+	return predictions_is_unproven(model, standing) ||
+	    bar_stops(model, &(struct bar_finding){
 	    .class = standing->class, .target = standing->place.object,
 	    .device = standing->place.device,
 	    .value_milli = standing->value_milli,
@@ -304,7 +306,7 @@ next_for_node(struct comparison *pass, const struct reconcile_node *one)
 	for (i = 0; i < findings->standing_count; i++)
 		if (all_voters_know(pass, findings->standing[i].class) &&
 		    predictions_build_update(pass->model, one->node,
-		    &findings->standing[i], pass->entry)) {
+		    &findings->standing[i], pass->watch->text, pass->entry)) {
 			begin_entry(pass, one->node, one->node);
 			pass->watch->is_news = true;
 			return true;
@@ -580,7 +582,30 @@ is_known(const struct comparison *pass, const struct row_prediction *one,
 	return pass->now_ms - since_ms >= RECONCILE_GRACE_MS;
 }
 
-/* Settle expired predictions.  This must run after next_reached(). */
+/* Withdraw a prediction that is no longer reported, by setting it to 0 %. */
+static bool
+withdraw(struct comparison *pass, const struct row_prediction *one)
+{
+	const struct reconcile_node *node = reconcile_find_node(pass->watch,
+	    one->node);
+	struct finding_standing *ended = &pass->watch->found;
+
+	if (!reconcile_is_reporting(node, pass->now_ms) ||
+	    pass->now_ms - node->findings.begun_ms < RECONCILE_GRACE_MS ||
+	    findings_find(&node->findings, one->class, one->target,
+	    one->device) != NULL)
+		return false;
+	*ended = (struct finding_standing){ .horizon_ms = one->horizon_ms,
+		.class = (enum fault_class)one->class };
+	findings_set_place(&ended->place, one->target, one->device);
+	if (!predictions_build_update(pass->model, one->node, ended,
+	    pass->watch->text, pass->entry))
+		return false;
+	begin_entry(pass, one->node, one->node);
+	return true;
+}
+
+/* Settle or withdraw predictions.  This must run after next_reached(). */
 static bool
 next_due(struct comparison *pass)
 {
@@ -588,7 +613,12 @@ next_due(struct comparison *pass)
 	bool looked;
 
 	MODEL_EACH(one, pass->model, PREDICTION) {
-		if (!predictions_is_due(one, pass->cluster_ms) ||
+		if (one->outcome != OUTCOME_OPEN)
+			continue;
+		if (withdraw(pass, one))
+			return true;
+		if (pass->cluster_ms - one->made_ms <=
+		    one->horizon_ms + PREDICTION_GRACE_MS ||
 		    !is_known(pass, one, &looked))
 			continue;
 		*pass->entry = (struct entry){

@@ -274,16 +274,19 @@ set_prediction_row(struct table_image *image, const char *key,
 	COPY(row.target, prediction->target);
 	COPY(row.device, prediction->device);
 	COPY(row.node, prediction->node);
-	row.outcome = (uint8_t)prediction->outcome;
+	row.outcome = (uint8_t)prediction_outcome(prediction);
 	row.probability = (double)prediction->probability_ppm / 10000;
 	row.latest = (double)prediction->latest_ppm / 10000;
 	row.made = MS_TO_NS(prediction->made_wall_ms);
 	row.due = MS_TO_NS(prediction->made_wall_ms + prediction->horizon_ms);
-	row.settled = MS_TO_NS(prediction->settled_wall_ms);
+	if (row.outcome != OUTCOME_WITHDRAWN)
+		row.settled = MS_TO_NS(prediction->settled_wall_ms);
+	else if (row.settled == 0)
+		row.settled = shared_wall_ns(shared, shared_time_ms(shared));
 	if (shown == NULL)
 		fill_forecast(&row, prediction->text, row.made);
 	/* While the prediction is open, use the current text of its fault. */
-	if (fault != NULL) {
+	if (fault != NULL && fault->end_ms == 0) {
 		wording_get_symptom(text, shared->shown, fault);
 		if (text[0] != '\0' && !str_has_prefix(text, row.text))
 			fill_forecast(&row, text, shared_wall_ns(shared,

@@ -362,8 +362,10 @@ every_shared_parameter_can_be_set(void)
 		setting.value = config_parameters[i].value;
 		config = load("");
 		CU_ASSERT_EQUAL(override(config, &setting, 1, ""), 0);
-		CU_ASSERT_EQUAL(config_difference(defaults, config, NULL,
-		    NULL), 0);
+		/* Enabling prediction explicitly also promotes the models. */
+		if (strstr(path, ".predictive_detection.enable") == NULL)
+			CU_ASSERT_EQUAL(config_difference(defaults, config,
+			    NULL, NULL), 0);
 		config_free(config);
 		set++;
 	}

@@ -165,7 +165,9 @@ random_file(void)
 	FILE *stream = open_memstream(&text, &size);
 
 	for (i = 0; i < CONFIG_SECTIONS; i++) {
-		indent = strchr(config_sections[i].path, '.') != NULL ? 3 : 0;
+		indent = 0;
+		for (j = 0; config_sections[i].path[j] != '\0'; j++)
+			indent += config_sections[i].path[j] == '.' ? 3 : 0;
 		fprintf(stream, "%*s%s:\n", indent, "",
 		    last_word(config_sections[i].path));
 		for (j = 0; j < CONFIG_PARAMETERS; j++) {
@@ -351,7 +353,8 @@ there_are_39_parameters_of_fault_tolerance(void)
 
 	for (i = 0; i < CONFIG_PARAMETERS; i++)
 		count += strncmp(config_parameters[i].section,
-		    "fault_tolerance", 15) == 0;
+		    "fault_tolerance", 15) == 0 &&
+		    strstr(config_parameters[i].section, ".promote") == NULL;
 	CU_ASSERT_EQUAL(count, 39);
 }
 

@@ -384,12 +384,12 @@ filling_disk_predicted_correctly(void)
 {
 	begin();
 	disk.value[DEVICE_METRIC_used_share] = 60;
-	fill(30);
+	fill(40);
 	CU_ASSERT_EQUAL(only_prediction()->outcome, OUTCOME_OPEN);
 	CU_ASSERT_EQUAL(only_prediction()->class, FAULT_PREDICTED_DISK_FULL);
 	CU_ASSERT_STRING_EQUAL(only_prediction()->device,
 	    "filesystem/state");
-	fill(45);
+	fill(35);
 	CU_ASSERT_EQUAL(only_prediction()->outcome, OUTCOME_HIT);
 	CU_ASSERT_EQUAL(model_accuracy(model,
 	    FAULT_PREDICTED_DISK_FULL)->hits, 1);
@@ -401,7 +401,7 @@ disk_that_stops_filling_counts_as_miss(void)
 {
 	begin();
 	disk.value[DEVICE_METRIC_used_share] = 60;
-	fill(30);
+	fill(40);
 	CU_ASSERT_EQUAL(only_prediction()->outcome, OUTCOME_OPEN);
 	run(7200 + 120);
 	CU_ASSERT_EQUAL(only_prediction()->outcome, OUTCOME_MISS);
@@ -441,7 +441,7 @@ prediction_counts_down(void)
 
 	begin();
 	disk.value[DEVICE_METRIC_used_share] = 60;
-	fill(30);
+	fill(55);
 	CU_ASSERT_FATAL(finding_span_of(reconcile_get_text(watch, only()),
 	    &before));
 	fill(5);
@@ -456,11 +456,11 @@ prediction_survives_restart(void)
 {
 	begin();
 	disk.value[DEVICE_METRIC_used_share] = 60;
-	fill(30);
+	fill(40);
 	faults_free(faults);
 	faults = faults_new("n1");
 	CU_ASSERT_PTR_NOT_NULL_FATAL(faults);
-	fill(45);
+	fill(35);
 	CU_ASSERT_EQUAL(only_prediction()->outcome, OUTCOME_HIT);
 	end();
 }

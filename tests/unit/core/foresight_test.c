@@ -2,6 +2,7 @@
  * Test the predictors as the core runs them: the effect of each
  * predictive_detection setting, changes at run time, and restarts.
  */
+#include <ctype.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,6 +22,10 @@ static struct faults *faults;
 static struct config *config;
 static struct sample sample;
 static struct sample_device gpu;
+static struct backend_model replica = { .name = "large" };
+static struct backend_status backend = { .name = "ollama", .models = &replica,
+	.model_count = 1 };
+static size_t backend_count;
 static struct found found;
 static int now_s;
 /* Seconds since the node began to stall and its GPU began to heat up. */
@@ -76,7 +81,8 @@ hear(double round_trip_ms)
 static void
 run(int seconds, bool wrong)
 {
-	const struct faults_input seen = { .gpus = &gpu, .gpu_count = 1 };
+	const struct faults_input seen = { .gpus = &gpu, .gpu_count = 1,
+		.backends = &backend, .backend_count = backend_count };
 
 	for (; seconds > 0; seconds -= STEP_S) {
 		now_s += STEP_S;
@@ -178,6 +184,90 @@ each_kind_of_predictor_has_its_switch(void)
 	run(250, true);
 	CU_ASSERT_EQUAL(found_count(&found, FINDING_REACHED,
 	    FAULT_PREDICTED_GPU_MEM), 1);
+}
+
+static bool
+in_shadow(enum fault_class class)
+{
+	const struct finding_standing *standing = findings_find(
+	    &faults->findings, class, "n1", "gpu/0");
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(standing);
+	return standing->shadow;
+}
+
+static void
+models_start_in_shadow_mode(void)
+{
+	static const struct {
+		const char	*settings;
+		bool		 shadow;
+	} cases[] = {
+		{ "", true },
+		{ "promote: {gpu_thermal: yes}", false },
+		{ "promote: {gpu_lost: yes}", true },
+		{ "enabled: true", false },
+		{ "enable_statistical: true, threshold: 0.7", true },
+		{ "enable_ml_detection: true", false },
+		{ "enabled: true, promote: {gpu_thermal: no}", true },
+	};
+	struct config_setting setting = { .value = "true", .who = "", .path =
+		"fault_tolerance.predictive_detection.enable_ml_detection" };
+	struct config_errors errors = { 0 };
+	size_t i;
+
+	go_wrong("");
+	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		set(cases[i].settings);
+		run(30, true);
+		CU_ASSERT_EQUAL(in_shadow(FAULT_PREDICTED_GPU_THERMAL),
+		    cases[i].shadow);
+		/* A trend supports this prediction. */
+		CU_ASSERT_FALSE(in_shadow(FAULT_PREDICTED_GPU_MEM));
+	}
+	set("");
+	CU_ASSERT_EQUAL(config_override(config, &setting, 1, &errors), 0);
+	CU_ASSERT_TRUE(
+	    config->fault_tolerance.predictive_detection.promote.node_down);
+}
+
+static void
+each_flag_promotes_its_own_model(void)
+{
+	char text[64], *c;
+	int i, k;
+
+	for (i = 0; i < PREDICTORS; i++) {
+		snprintf(text, sizeof(text), "promote: {%s: true}",
+		    predictor_rule(i)->name);
+		for (c = text; *c != '\0'; c++)
+			*c = (char)tolower(*c);
+		begin(text);
+		for (k = 0; k < PREDICTORS; k++)
+			CU_ASSERT_EQUAL(faults->foresight.settings.promoted[k],
+			    k == i);
+	}
+}
+
+static void
+model_load_is_no_leak(void)
+{
+	size_t i;
+
+	for (i = 0; i < BACKEND_METRICS; i++)
+		backend.value[i] = NAN;
+	backend_count = 1;
+	replica.state = DROVER_MODEL_STATE_STORED;
+	begin("");
+	run(1200, false);
+	run(200, true);
+	replica.state = DROVER_MODEL_STATE_LOADED;
+	run(290, true);
+	expect(false, true, true);
+	/* Growth that outlasts the load is still predicted. */
+	run(90, true);
+	expect(true, true, true);
+	backend_count = 0;
 }
 
 static int64_t
@@ -351,12 +441,31 @@ node_learns_from_crash_but_not_clean_stop(void)
 	scratch_remove(directory);
 }
 
+/* Any change to the weights or the layout would discard what nodes learned. */
+static void
+released_image_is_unchanged(void)
+{
+	struct foresight_image image;
+	struct foresight foresight;
+
+	foresight_init(&foresight);
+	foresight_save(&foresight, &image);
+	CU_ASSERT_EQUAL(sizeof(image), 1184);
+	if (__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__)
+		CU_ASSERT_EQUAL(image.check, UINT64_C(0x20a63a04dfff1825));
+}
+
 static const struct suite_test tests[] = {
+	{ "the released image is unchanged", released_image_is_unchanged },
 	{ "the defaults match the tables", defaults_match_tables },
 	{ "the enabled setting controls all predictors",
 	    enabled_setting_controls_all_predictors },
 	{ "each kind of predictor has its switch",
 	    each_kind_of_predictor_has_its_switch },
+	{ "models start in shadow mode", models_start_in_shadow_mode },
+	{ "each flag promotes its own model",
+	    each_flag_promotes_its_own_model },
+	{ "a model load is no leak", model_load_is_no_leak },
 	{ "the threshold applies to trends and models",
 	    threshold_applies_to_trends_and_models },
 	{ "the window size sets the required history",

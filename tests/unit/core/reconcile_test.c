@@ -10,10 +10,12 @@
 #include "core/faults/findings.h"
 #include "core/faults/reconcile.h"
 #include "tests/unit/detect/predictor.h"
+#include "lib/str.h"
 #include "rules/fault.h"
 #include "tests/unit/rules/generate.h"
 #include "tests/unit/rules/level.h"
 #include "tests/unit/suite.h"
+#include "text/fault_text.h"
 
 #define MEMBERS		2
 #define NODES_MAX	2000
@@ -373,6 +375,63 @@ node_failure_resolves_prediction_once(void)
 	end();
 }
 
+/* Report a prediction, and return its row. */
+static const struct row_prediction *
+predict_full_disk(bool shadow)
+{
+	find(0, FAULT_PREDICTED_DISK_FULL, "disk");
+	nodes[0].standing[0].probability_ppm = 800000;
+	nodes[0].standing[0].horizon_ms = 600000;
+	nodes[0].standing[0].shadow = shadow;
+	memset(nodes[0].standing[0].text, 'x', FINDINGS_TEXT_BYTES - 1);
+	report_all(true);
+	(void)lead(0);
+	return model_prediction_of(model, FAULT_PREDICTED_DISK_FULL, "n0",
+	    "disk");
+}
+
+static void
+shadow_prediction_needs_a_record(void)
+{
+	const struct row_prediction *one;
+	int hits;
+
+	begin(1);
+	for (hits = 0; hits <= 3; hits++) {
+		one = predict_full_disk(true);
+		CU_ASSERT_PTR_NOT_NULL_FATAL(one);
+		CU_ASSERT_EQUAL(str_has_prefix(one->text, PREDICTION_UNPROVEN),
+		    hits < 3);
+		CU_ASSERT_EQUAL(model_count(model, ROW_TABLE_FAULT), hits == 3);
+		nodes[0].standing_count = 0;
+		reach(0, hits + 1);
+		report_all(true);
+		(void)lead(0);
+	}
+	end();
+}
+
+static void
+ended_prediction_is_withdrawn(void)
+{
+	const struct row_prediction *one;
+	int64_t id;
+
+	begin(1);
+	id = predict_full_disk(false)->id;
+	nodes[0].standing_count = 0;
+	report_all(true);
+	(void)lead(0);
+	CU_ASSERT_EQUAL(prediction_outcome(model_prediction(model, id)),
+	    OUTCOME_WITHDRAWN);
+	CU_ASSERT_EQUAL(lead(1), 0);
+	/* If the trend resumes, so does the same prediction. */
+	one = predict_full_disk(false);
+	CU_ASSERT_TRUE(one->id == id &&
+	    prediction_outcome(one) == OUTCOME_OPEN);
+	end();
+}
+
 static void
 other_faults_of_a_node_that_is_down_stay(void)
 {
@@ -527,6 +586,9 @@ static const struct suite_test tests[] = {
 	{ "nodes are served in turn", nodes_served_in_turn },
 	{ "a heartbeat needs a current full report",
 	    heartbeat_needs_current_full_report },
+	{ "a shadow prediction needs a record",
+	    shadow_prediction_needs_a_record },
+	{ "an ended prediction is withdrawn", ended_prediction_is_withdrawn },
 	{ "a node failure resolves its prediction once",
 	    node_failure_resolves_prediction_once },
 	{ "a rejected entry is retried after a delay",

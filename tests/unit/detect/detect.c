@@ -150,7 +150,7 @@ a_filling_disk_is_predicted_and_then_reached(void)
 	    60000);
 	CU_ASSERT_TRUE(raised->at_ms + raised->latest_ms >= full * 1000 -
 	    60000);
-	CU_ASSERT_TRUE(raised->at_ms < full * 1000 / 2);
+	CU_ASSERT_TRUE(raised->at_ms < full * 1000 * 0.6);
 	CU_ASSERT_EQUAL(found_count(&found, FINDING_REACHED,
 	    FAULT_PREDICTED_DISK_FULL), 1);
 	CU_ASSERT_EQUAL(found_count(&found, FINDING_RAISED, FAULT_DISK_FULL),

@@ -318,7 +318,6 @@ run_made(int seed, bool healthy, const struct finding_sink *to)
 
 	llmsim_make((uint64_t)seed, healthy, rows);
 	foresight_init(&foresight);
-	foresight.settings.trends = !healthy;
 	CU_ASSERT_EQUAL_FATAL(llmsim_node_begin(&node), 0);
 	for (i = 0; i < LLMSIM_PARTS; i++)
 		CU_ASSERT_EQUAL_FATAL(detect_foresee(node.detect[i],
@@ -340,7 +339,7 @@ healthy_nodes_rarely_cause_warnings(void)
 	for (seed = 1001; seed <= 1040; seed++)
 		run_made(seed, true, &count);
 	printf("%d predictions in ten days ", raised);
-	CU_ASSERT_TRUE(raised <= 15);
+	CU_ASSERT_TRUE(raised <= 4);
 }
 
 struct bands {
@@ -390,12 +389,12 @@ nine_in_ten_failures_fall_within_first_band(void)
 	CU_ASSERT_TRUE(bands.within <= 0.97 * bands.came);
 }
 
-/* Another model is loaded, which takes a few minutes. */
+/* Another model is loaded while the load rises, which takes a few minutes. */
 static void
 loads_slowly(double second)
 {
-	values[DETECT_DEVICE_used_share] = 30 + 25 * fmin(part(second, 200), 1);
-	values[DETECT_DEVICE_busy] = second < 0 ? 10 : 90;
+	values[DETECT_DEVICE_used_share] = 30 + 45 * fmin(part(second, 300), 1);
+	values[DETECT_DEVICE_busy] = second < 0 ? 0 : 100;
 }
 
 static void
@@ -447,12 +446,64 @@ static void
 loading_model_not_leak(void)
 {
 	begin(PREDICTOR_GPU_MEM, 1000);
+	foresight.settings.trends = true;
 	run(loads_in_a_minute, 600);
 	CU_ASSERT_EQUAL(found.count, 0);
 	/* Growth that continues is reported a minute before memory is full. */
 	begin(PREDICTOR_GPU_MEM, 1000);
+	foresight.settings.trends = true;
 	run(leaks_as_fast, 204 - 60);
 	CU_ASSERT_PTR_NOT_NULL(last(FINDING_RAISED, PREDICTOR_GPU_MEM));
+}
+
+static double burst_from, burst_by, burst_s;
+
+/* A job writes to the disk, on top of logs that grow by 1 % a day. */
+static void
+bursts(double second)
+{
+	values[DETECT_DEVICE_used_share] = burst_from + second / 86400 +
+	    burst_by * fmin(part(second - 3600, burst_s), 1);
+}
+
+static void
+run_burst(double from, double by, double seconds, int until_s)
+{
+	burst_from = from;
+	burst_by = by;
+	burst_s = seconds;
+	begin(PREDICTOR_DISK_FULL, 10000);
+	foresight.settings.trends = true;
+	run(bursts, 3600 + until_s);
+}
+
+static void
+short_burst_is_no_trend(void)
+{
+	static const double jobs[][3] = { { 27, 5, 240 }, { 27, 5, 600 },
+		{ 27, 20, 900 }, { 60, 10, 1800 }, { 80, 3, 420 } };
+	size_t i;
+
+	for (i = 0; i < sizeof(jobs) / sizeof(jobs[0]); i++) {
+		run_burst(jobs[i][0], jobs[i][1], jobs[i][2], 7200);
+		CU_ASSERT_EQUAL(found.count, 0);
+	}
+}
+
+static void
+prediction_ends_with_its_trend(void)
+{
+	const struct finding *clear;
+
+	run_burst(40, 45, 3600, 3600);
+	CU_ASSERT_PTR_NOT_NULL(last(FINDING_RAISED, PREDICTOR_DISK_FULL));
+	CU_ASSERT_PTR_NULL(last(FINDING_CLEAR, PREDICTOR_DISK_FULL));
+	run(bursts, 7200 + 360);
+	clear = last(FINDING_CLEAR, PREDICTOR_DISK_FULL);
+	CU_ASSERT_TRUE(clear != NULL && clear->standing == 0);
+	found.count = 0;
+	run(bursts, 14400);
+	CU_ASSERT_EQUAL(found.count, 0);
 }
 
 /* Requests arrive until the KV cache is full, and then they queue. */
@@ -722,6 +773,8 @@ static const struct suite_test tests[] = {
 	{ "memory that grows with the load is no leak",
 	    memory_that_grows_with_the_load_is_no_leak },
 	{ "loading a model is not a leak", loading_model_not_leak },
+	{ "a short burst is no trend", short_burst_is_no_trend },
+	{ "a prediction ends with its trend", prediction_ends_with_its_trend },
 	{ "overload is predicted before requests queue",
 	    overload_predicted_before_requests_queue },
 	{ "a model without history predicts nothing",

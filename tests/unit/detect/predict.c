@@ -60,7 +60,6 @@ an_event_within_the_horizon_is_a_hit(void)
 	CU_ASSERT_EQUAL(accuracy_precision_ppm(accuracy), 1000000);
 	CU_ASSERT_EQUAL(accuracy_recall_ppm(accuracy), 1000000);
 	CU_ASSERT_EQUAL(accuracy_brier_ppm(accuracy), 40000);
-	CU_ASSERT_EQUAL(accuracy->tenth_came[8], 1);
 }
 
 static void
@@ -244,8 +243,6 @@ accuracy_follows_recent_results(void)
 	CU_ASSERT_TRUE(accuracy_precision_ppm(accuracy) < 60000);
 	CU_ASSERT_TRUE(accuracy_brier_ppm(accuracy) >
 	    accuracy_reference_ppm(accuracy));
-	CU_ASSERT_EQUAL(accuracy->tenth_made[8], 300);
-	CU_ASSERT_EQUAL(accuracy->tenth_came[8], 150);
 }
 
 static const struct suite_test tests[] = {

@@ -112,6 +112,7 @@ every_class_has_a_detector(void)
 		    kind->number == FAULT_UNUSUAL ||
 		    kind->number == FAULT_BACKEND_UNUSUAL ||
 		    kind->number == FAULT_TUNE_TRIAL ||
+		    kind->number == FAULT_NODE_IDLE ||
 		    fault_kind_is_placement(kind->number) ||
 		    kind->number == FAULT_NODE_DOWN ||
 		    kind->number == FAULT_NODE_ISOLATED ||

@@ -265,6 +265,22 @@ the_reasons_of_a_prediction_fit_80_columns(void)
 }
 
 static void
+unproven_and_withdrawn_predictions_are_marked(void)
+{
+	struct drover_prediction_row *row;
+
+	open_stage();
+	row = row_at(DROVER_TABLE_PREDICTION, 0);
+	row->outcome = DROVER_OUTCOME_WITHDRAWN;
+	row = row_at(DROVER_TABLE_PREDICTION, 1);
+	snprintf(row->text, sizeof(row->text), "unproven: full in 6 min");
+	stage_type(&stage, "3");
+	CU_ASSERT_TRUE(stage_shows(&stage, "unproven    71%"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "withdrawn   94%"));
+	stage_close(&stage);
+}
+
+static void
 the_band_of_a_prediction_is_drawn(void)
 {
 	const int64_t minute_ns = INT64_C(60000000000);
@@ -332,6 +348,8 @@ static const struct suite_test tests[] = {
 	{"each prediction class has a curve", each_prediction_class_has_curve},
 	{"a graph leaves space for the prediction",
 	    graph_leaves_space_for_prediction},
+	{"unproven and withdrawn predictions are marked",
+	    unproven_and_withdrawn_predictions_are_marked},
 	{"the reasons of a prediction fit 80 columns",
 	    the_reasons_of_a_prediction_fit_80_columns},
 	{"the band of a prediction is drawn",
