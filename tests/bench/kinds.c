@@ -1,7 +1,9 @@
 /*
- * bench-kinds [-a] DIRECTORY FILE...: for each row of the simulated nodes (see
- * llmsim.h), print the fault that an operator would see first, in the format
- * of score.py.
+ * bench-kinds [-aemo] DIRECTORY FILE...: for each row of the simulated nodes
+ * (see llmsim.h), print the fault that an operator would see first, in the
+ * format of score.py.  With -e, faults of every class count, including
+ * predicted ones.  -m promotes all learned models.  -o simulates a single node
+ * with Ollama, which no leader watches.
  *
  * Each row takes the path of a real sample: the node's detectors, its report,
  * the leader's failure detector and fault watch, the rules, cause correlation,
@@ -19,7 +21,7 @@
 
 #include "cluster/phi_accrual.h"
 #include "cluster/suspicion.h"
-#include "core/faults/faults.h"
+#include "core/faults/faults_parts.h"
 #include "core/faults/reconcile.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
@@ -35,9 +37,9 @@
 #define BEAT_MS		1000
 
 /*
- * Only these classes count as alarms, because predictions have their own
- * benchmark.  The GPU memory prediction is included, since no fault class
- * means that a GPU is full.
+ * By default, only these classes count as alarms, because predictions have
+ * their own benchmark.  The GPU memory prediction is included, since no fault
+ * class means that a GPU is full.
  */
 static const struct {
 	enum fault_class	 class;
@@ -61,6 +63,8 @@ static const struct {
 	{ FAULT_NODE_ISOLATED, "link_down" },
 	{ FAULT_NODE_DOWN, "node_death" },
 };
+
+static bool every_class, promoted, like_ollama;
 
 /* From the console, whose header conflicts with those of the rules. */
 int	fault_compare(const struct drover_fault_row *a,
@@ -177,6 +181,8 @@ beat(struct kinds_run *run, const struct llmsim_row *row)
 	struct suspicion_decision decision;
 	int i;
 
+	if (like_ollama)
+		run->now_ms = row->at_ms;
 	while (run->now_ms < row->at_ms) {
 		run->now_ms += PHI_ACCRUAL_BEAT_MS;
 		for (i = 0; i < WITNESSES; i++)
@@ -213,6 +219,7 @@ start_node(struct kinds_run *run)
 	if (run->faults == NULL)
 		errx(1, "no memory");
 	faults_set_interval(run->faults, INTERVAL_MS);
+	memset(run->faults->foresight.settings.promoted, promoted, PREDICTORS);
 	run->backend = (struct backend_status){ .name = "backend",
 		.state = DROVER_BACKEND_STATE_UP, .steps = NAN };
 	run->prompt_s = NAN;
@@ -226,7 +233,7 @@ static struct hang_task
 task_of(struct kinds_run *run, const double *value)
 {
 	if (value[BACKEND_METRIC_tokens] > 0 &&
-	    value[BACKEND_METRIC_requests_deferred] < 1)
+	    !(value[BACKEND_METRIC_requests_deferred] >= 1))
 		run->prompt_s = value[BACKEND_METRIC_ttft] / 1000;
 	return (struct hang_task){ .model = HANG_ANY_MODEL,
 		.requests = value[BACKEND_METRIC_in_flight] >= 1,
@@ -267,6 +274,7 @@ sample_node(struct kinds_run *run, const struct llmsim_row *row)
 		    CANARY_OUTCOME_GOOD : CANARY_OUTCOME_FAILED;
 		backend->canary_ms = row->at_ms;
 	}
+	run->faults->foresight.round_trip_ms = llmsim_round_trip_ms(row);
 	faults_sample(run->faults, &sample, &seen);
 	backend->hang = NULL;
 }
@@ -322,7 +330,7 @@ kind_of(int64_t class)
 	for (i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
 		if ((int64_t)kinds[i].class == class)
 			return kinds[i].kind;
-	return NULL;
+	return every_class ? "other" : NULL;
 }
 
 /* Build the fields of the console's row that determine its sort order. */
@@ -376,6 +384,8 @@ run_file(const char *directory, const char *file, bool alone)
 	error = llmsim_open(&sim, path);
 	if (error != 0)
 		errx(1, "%s: %s", path, strerror(-error));
+	if (like_ollama)
+		llmsim_limit_to_ollama(sim);
 	row = llmsim_next(sim);
 	if (row == NULL)
 		errx(1, "%s: no rows", path);
@@ -399,10 +409,14 @@ main(int argc, char *argv[])
 	bool alone = false;
 	int option, i;
 
-	while ((option = getopt(argc, argv, "a")) == 'a')
-		alone = true;
+	while ((option = getopt(argc, argv, "aemo")) != -1 && option != '?') {
+		alone |= option == 'a';
+		every_class |= option == 'e';
+		promoted |= option == 'm';
+		like_ollama |= option == 'o';
+	}
 	if (option != -1 || argc - optind < 2)
-		errx(2, "usage: bench-kinds [-a] DIRECTORY FILE...");
+		errx(2, "usage: bench-kinds [-aemo] DIRECTORY FILE...");
 	puts("file,timestamp,score,alarm,kind,class");
 	for (i = optind + 1; i < argc; i++)
 		run_file(argv[optind], argv[i], alone);

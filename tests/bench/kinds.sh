@@ -1,18 +1,19 @@
 #!/bin/bash
-# kinds.sh [-a] [-c] [-p all|even|odd|COUNT] [DATA]
+# kinds.sh [-abcemo] [-p all|even|odd|COUNT] [DATA]
 #
 # Report how many faults of the simulated nodes are detected and classified
 # correctly, and the number of false alarms.  DATA, or $DROVER_DATA, contains
 # score.py and llmsim, packed or unpacked.  -p selects every second file or the
-# first COUNT files.  -a is passed to kinds.c.  -c fails if a result is outside
-# its limits.
+# first COUNT files.  -a, -e, -m and -o are passed to kinds.c.  -b runs
+# llmsim_baseline.py instead.  -c fails if a result is outside its limits.
 set -euo pipefail
 
 build=${DROVER_BUILD:-$(dirname "$0")/../../build/test}
-part=all check=no alone=()
-while getopts acp: option; do
+part=all check=no baseline=no program=("$build/bench/bench-kinds")
+while getopts abcemop: option; do
 	case $option in
-	a)	alone=(-a) ;;
+	[aemo])	program+=("-$option") ;;
+	b)	baseline=yes ;;
 	c)	check=yes ;;
 	p)	part=$OPTARG ;;
 	*)	exit 2 ;;
@@ -55,7 +56,13 @@ else
 	tar -xJf "$data/llmsim/FORECAST.tar.xz" -C "$work" "${files[@]}"
 fi
 
-"$build/bench/bench-kinds" "${alone[@]}" "$work" "${files[@]}" >"$work/out.csv"
+if [ "$baseline" = yes ]; then
+	baseline=$(realpath "$(dirname "$0")")/llmsim_baseline.py
+	[[ ${program[*]} = *' -e'* ]] && rules=both || rules=detect
+	(cd "$work" && "$python" "$baseline" "$rules" "${files[@]}")
+else
+	"${program[@]}" "$work" "${files[@]}"
+fi >"$work/out.csv"
 "$python" "$data/score.py" detect --root "$work" --out "$work/out.csv" \
     --json "$work/score.json" >/dev/null
 "$python" - "$work/score.json" "$check" <<'END'

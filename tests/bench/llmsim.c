@@ -78,6 +78,7 @@ struct llmsim {
 	size_t			 column[MAPPED];
 	size_t			 round_trip;
 	size_t			 missed;
+	bool			 ollama;
 	double			 sum[MAPPED];
 	struct llmsim_row	 row;
 };
@@ -138,6 +139,21 @@ llmsim_open(struct llmsim **sim, const char *path)
 	made->missed = column_of(field, count, "hb_miss");
 	*sim = made;
 	return 0;
+}
+
+void
+llmsim_limit_to_ollama(struct llmsim *sim)
+{
+	size_t i;
+
+	sim->ollama = true;
+	sim->round_trip = sim->missed = COLUMNS_MAX;
+	for (i = 0; i < MAPPED; i++)
+		if (mapped[i].part == LLMSIM_BACKEND &&
+		    (mapped[i].metric == DETECT_BACKEND_kv_used ||
+		    mapped[i].metric == DETECT_BACKEND_requests ||
+		    mapped[i].metric == DETECT_BACKEND_requests_deferred))
+			sim->column[i] = COLUMNS_MAX;
 }
 
 void
@@ -252,6 +268,9 @@ llmsim_next(struct llmsim *sim)
 		derive(row);
 	else
 		memset(sim->sum, 0, sizeof(sim->sum));
+	if (sim->ollama)
+		row->value[LLMSIM_BACKEND][DETECT_BACKEND_slots_busy] =
+		    row->value[LLMSIM_NODE][DETECT_NODE_slots_busy] = NAN;
 	return row;
 }
 

@@ -48,6 +48,11 @@ struct llmsim;
  * column is not "timestamp".
  */
 int	llmsim_open(struct llmsim **sim, const char *path);
+/*
+ * Omit what drover cannot measure on a single node with Ollama: the KV cache,
+ * the server's slots and queue, and heartbeats.
+ */
+void	llmsim_limit_to_ollama(struct llmsim *sim);
 /* Return the next row, valid until the next call, or NULL at the end. */
 const struct llmsim_row *llmsim_next(struct llmsim *sim);
 void	llmsim_close(struct llmsim *sim);

@@ -1,19 +1,21 @@
 #!/bin/bash
-# llmsim.sh [-c] [-n COUNT] [-w unseen|shipped|models|trends|wear] [DATA]
+# llmsim.sh [-co] [-n COUNT] [-w PREDICTOR] [DATA]
 #
 # Report how many failures of the simulated nodes are predicted, and the number
 # of false warnings.  DATA, or $DROVER_DATA, contains score.py and llmsim,
-# packed or unpacked.  -w selects the predictor, see llmsim_main.c; "wear" uses
-# the cmapss data set instead, see detect_wear.c.  -n uses only the first COUNT
-# files.  -c fails if a result is below its minimum.
+# packed or unpacked.  -w selects a mode of llmsim_main.c, "baseline" (see
+# llmsim_baseline.py), or "wear", which uses the cmapss data set instead (see
+# detect_wear.c).  -o uses only the inputs of a single Ollama, and -n only the
+# first COUNT files.  -c fails if a result is below its minimum.
 set -euo pipefail
 
 build=${DROVER_BUILD:-$(dirname "$0")/../../build/test}
-what=unseen check=no count=1000000
-while getopts cn:w: option; do
+what=unseen check=no count=1000000 inputs=()
+while getopts cn:ow: option; do
 	case $option in
 	c)	check=yes ;;
 	n)	count=$OPTARG ;;
+	o)	inputs=(-o) ;;
 	w)	what=$OPTARG ;;
 	*)	exit 2 ;;
 	esac
@@ -28,8 +30,8 @@ leave()
 }
 
 [[ $count =~ ^[1-9][0-9]{0,8}$ ]] || leave 2 "-n $count: a number of files"
-[[ $what =~ ^(unseen|shipped|models|trends|wear)$ ]] ||
-    leave 2 "-w $what: unseen, shipped, models, trends or wear"
+[[ $what =~ ^(unseen|shipped|shadow|models|trends|baseline|wear)$ ]] ||
+    leave 2 "-w $what: a mode of bench-llmsim, baseline or wear"
 set=llmsim
 [ "$what" != wear ] || set=cmapss
 if [ ! -f "$data/score.py" ] || [ ! -f "$data/$set/manifest.csv" ]; then
@@ -41,8 +43,11 @@ for python in python3 /usr/bin/python3 ''; do
 	! "$python" -c 'import numpy' 2>/dev/null || break
 done
 data=$(realpath "$data")
-program=("$(realpath "$build/bench/bench-llmsim")" "$what")
-if [ "$what" = wear ]; then
+program=("$(realpath "$build/bench/bench-llmsim")" "${inputs[@]}" "$what")
+if [ "$what" = baseline ]; then
+	program=("$python" "$(realpath "$(dirname "$0")")/llmsim_baseline.py"
+	    predict)
+elif [ "$what" = wear ]; then
 	IFS=, read -r kind horizon _ < <(sed 1d "$data/$set/kinds.csv")
 	program=("$(realpath "$build/bench/bench-wear")" "$kind" "$horizon")
 fi
@@ -72,6 +77,7 @@ print("%-11s" % "kind", *columns)
 for kind, row in figures.items():
     print("%-11s" % kind,
           *(str(row.get(name, "-")).rjust(len(name)) for name in columns))
+print("false warnings per node and day:", figures["ALL"]["fa_per_node_day"])
 floors = {"recall_with_precursor": 0.8, "precision": 0.7}
 for name, least in floors.items():
     if sys.argv[1] == "yes" and figures["ALL"][name] < least:

@@ -2,11 +2,16 @@
  * Run the predictors on simulated nodes, one per file (see llmsim.h):
  *
  *	bench-llmsim train FILE...	print daemon/detect/weights.def
- *	bench-llmsim shipped FILE...	predict as droverd does
+ *	bench-llmsim shipped FILE...	predict with all models promoted
+ *	bench-llmsim shadow FILE...	like shipped, but print only what raises
+ *					a fault with no model promoted
  *	bench-llmsim unseen FILE...	predict each fifth of the files with
  *					weights trained on the others
  *	bench-llmsim models FILE...	like unseen, without the trends
  *	bench-llmsim trends FILE...	predict without the models
+ *
+ * With -o before the mode, only the inputs of a single Ollama are used for
+ * prediction; see llmsim_limit_to_ollama().
  *
  * The output columns are file,timestamp,kind,prob,eta_s.  An active prediction
  * is printed with its probability, and with 0 when it ends.  Each node starts
@@ -48,7 +53,8 @@ struct foreseen {
 	int64_t	due_ms;
 };
 
-static unsigned int came, came_in_band;
+static unsigned int made, came, came_in_band;
+static bool like_ollama, in_shadow;
 
 static void
 settle(struct foreseen *one, int64_t at_ms)
@@ -69,12 +75,14 @@ take(void *user, const struct finding *finding)
 
 	while (i < PREDICTORS && predictor_rule(i)->number != finding->number)
 		i++;
-	if (i == PREDICTORS)
+	if (i == PREDICTORS || (in_shadow && finding->shadow &&
+	    finding->edge != FINDING_REACHED))
 		return;
 	one += i;
 	if (finding->edge == FINDING_REACHED)
 		settle(one, finding->since_ms);
 	if (finding->edge == FINDING_RAISED && finding->at_ms > one->due_ms) {
+		made++;
 		one->soonest_ms = finding->at_ms + finding->soonest_ms;
 		one->due_ms = finding->at_ms + finding->horizon_ms;
 		one->latest_ms = finding->latest_ms < 0 ? one->due_ms :
@@ -91,7 +99,7 @@ take(void *user, const struct finding *finding)
 
 /* Read all rows of a file.  They are valid until the next call. */
 static const struct llmsim_row *
-read_node(const char *path, size_t *count)
+read_node(const char *path, bool ollama, size_t *count)
 {
 	static struct llmsim_row *rows;
 	static size_t room;
@@ -102,6 +110,8 @@ read_node(const char *path, size_t *count)
 	if (error != 0)
 		errx(1, "%s: %s", path, error == -EINVAL ?
 		    "its first column must be timestamp" : strerror(-error));
+	if (ollama)
+		llmsim_limit_to_ollama(sim);
 	for (*count = 0; (row = llmsim_next(sim)) != NULL; ++*count) {
 		if (*count == room) {
 			room = 2 * room + 1024;
@@ -153,7 +163,7 @@ predict(const char *path, const struct learner_weights *weights, bool trends)
 	struct llmsim_node node = { 0 };
 	struct foresight foresight;
 	size_t count;
-	const struct llmsim_row *row = read_node(path, &count);
+	const struct llmsim_row *row = read_node(path, like_ollama, &count);
 	int part;
 
 	foresight_init(&foresight);
@@ -187,22 +197,24 @@ add_all(char **paths, int count)
 	int i;
 
 	for (i = 0; i < count; i++) {
-		rows = read_node(paths[i], &row_count);
+		rows = read_node(paths[i], false, &row_count);
 		train_add(rows, row_count, (uint64_t)i + 1, i % FOLDS);
 	}
 	train_add_made();
 }
 
-int
-main(int argc, char **argv)
+static int
+run_mode(int argc, char **argv)
 {
 	static struct learner_weights trained[FOLDS];
 	const char *mode = argc > 2 ? argv[1] : "";
 	bool models = strcmp(mode, "models") == 0;
 	bool unseen = models || strcmp(mode, "unseen") == 0;
-	bool shipped = strcmp(mode, "shipped") == 0;
+	bool shipped;
 	int i;
 
+	in_shadow = strcmp(mode, "shadow") == 0;
+	shipped = in_shadow || strcmp(mode, "shipped") == 0;
 	if (strcmp(mode, "train") == 0) {
 		add_all(argv + 2, argc - 2);
 		train_fit(trained, TRAIN_NO_FOLD);
@@ -210,8 +222,8 @@ main(int argc, char **argv)
 		return fflush(stdout) != 0;
 	}
 	if (!unseen && !shipped && strcmp(mode, "trends") != 0)
-		errx(2, "usage: bench-llmsim train|shipped|unseen|models|"
-		    "trends FILE...");
+		errx(2, "usage: bench-llmsim [-o] train|shipped|shadow|unseen|"
+		    "models|trends FILE...");
 	if (unseen)
 		add_all(argv + 2, argc - 2);
 	for (i = 0; unseen && i < FOLDS; i++)
@@ -220,7 +232,14 @@ main(int argc, char **argv)
 	for (i = 0; i < argc - 2; i++)
 		predict(argv[i + 2], unseen ? &trained[i % FOLDS] :
 		    shipped ? &learner_shipped : NULL, !models);
-	fprintf(stderr, "%u of %u failures came within the first band\n",
-	    came_in_band, came);
+	fprintf(stderr, "%u of %u failures came within the first band; "
+	    "%u predictions were made\n", came_in_band, came, made);
 	return fflush(stdout) != 0;
+}
+
+int
+main(int argc, char **argv)
+{
+	like_ollama = argc > 1 && strcmp(argv[1], "-o") == 0;
+	return run_mode(argc - like_ollama, argv + like_ollama);
 }
