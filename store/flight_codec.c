@@ -193,6 +193,8 @@ flight_get_double(struct bits_reader *bits, uint64_t before)
 	    power[decimals]);
 }
 
+/* Encode and decode the differences between images. */
+
 static uint64_t
 word_at(const unsigned char *row, const struct flight_column *column)
 {

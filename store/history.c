@@ -420,6 +420,8 @@ history_read_rrd(const struct history_query *query, struct history_curve *curve)
 	return error;
 }
 
+/* Choose the source of a curve. */
+
 void
 history_free(struct history_curve *curve)
 {

@@ -23,7 +23,7 @@
 
 /*
  * Aggregate the samples of one RRD step into a row: the mean for a gauge, or
- * the rate for a counter.  This module does no I/O.
+ * the rate for a counter.  This part does no I/O.
  */
 
 /* Initialize a bin for "count" metrics.  Returns 0 or -ENOMEM. */
@@ -115,6 +115,8 @@ series_bin_add(struct series_bin *bin, size_t i, double value, int64_t wall_ns)
 	cell->last = value;
 	cell->last_ns = wall_ns;
 }
+
+/* Manage the set of series. */
 
 int64_t
 series_now_s(const struct series_set *set)

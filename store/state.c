@@ -118,6 +118,8 @@ checkpoints_await(struct checkpoints *checkpoints)
 	checkpoints->running = false;
 }
 
+/* Open and migrate the database. */
+
 int
 state_acquire_lock(const char *path, int *lock)
 {

@@ -138,6 +138,8 @@ state_audit_verify(struct state *state, int64_t *rows, int64_t *first_bad)
 	return state_verify_audit_of(state->db, rows, first_bad);
 }
 
+/* Check the whole file. */
+
 /* Store a one-line reason, skipping SQLite's banner, and return -EUCLEAN. */
 static int
 report_corruption(char *why, size_t size, const char *what)

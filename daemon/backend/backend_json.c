@@ -99,6 +99,8 @@ backend_text_clean(char *to, size_t size, const char *from, size_t length)
 	return stored;
 }
 
+/* Parse JSON and read its members. */
+
 /*
  * Return an upper bound on the number of values in text, without allocating.
  * For input such as "[[],[],...", jansson needs forty times the input size.

@@ -278,6 +278,8 @@ fetch_results(struct discovery *discovery)
 	background_unlock(discovery->background);
 }
 
+/* The interface, which runs in the loop's thread. */
+
 int
 discovery_start(struct discovery **discovery, uv_loop_t *loop,
     const struct discovery_options *options)

@@ -399,6 +399,8 @@ disk_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
 	return error;
 }
 
+/* Wrap the engine's remaining I/O functions. */
+
 static int64_t
 now_us(void)
 {

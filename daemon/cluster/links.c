@@ -362,6 +362,8 @@ links_joined(struct links *links, uint64_t joiner, const char *json)
 	return error;
 }
 
+/* Start, configure and stop the links. */
+
 static void
 links_free(struct links *links)
 {

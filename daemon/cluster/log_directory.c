@@ -180,6 +180,8 @@ log_files_copy(const char *from, const char *to)
 	return error;
 }
 
+/* Manage the log's directory. */
+
 /* Format an error message, using strerror() if "why" is NULL. */
 static int
 set_error(struct consensus_text *complaint, const char *path,

@@ -180,6 +180,8 @@ mdns_services_line(struct mdns_services *services, const char *line)
 		*known = services->list[--services->count];
 }
 
+/* Run the Avahi helper processes. */
+
 static void
 try_again(uv_timer_t *timer)
 {

@@ -124,6 +124,8 @@ frame_snapshot_read(const void *frame, size_t length,
 	return 0;
 }
 
+/* The state machine's callbacks for the engine. */
+
 static int
 report_failure(struct replica *replica, const char *what, uint64_t index,
     int error)

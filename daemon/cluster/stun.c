@@ -186,6 +186,8 @@ stun_response_read(const void *answer, size_t length,
 	    -EPROTO;
 }
 
+/* Exchange the messages over UDP. */
+
 /* Wait for the response, ignoring other packets.  May return -ETIMEDOUT. */
 static int
 await_response(const struct question *question, int64_t wait_ms,

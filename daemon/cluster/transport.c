@@ -241,6 +241,8 @@ channel_sent(struct channel *channel)
 	uv_read_start((uv_stream_t *)&channel->pipe, on_allocate, on_read);
 }
 
+/* The transport's callbacks for the engine and for the links. */
+
 static struct server *
 find_server(const struct transport *transport, const char *node)
 {

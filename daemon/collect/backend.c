@@ -162,6 +162,8 @@ backend_conclude(struct backend_watch *watch)
 	backend_driver_of(watch)->conclude(watch);
 }
 
+/* Schedule the polling of a backend. */
+
 /* Return true if a slot is free or the number of slots is unknown. */
 static bool
 has_free_slot(const struct backend_watch *watch)

@@ -168,6 +168,8 @@ backend_failure_state(const struct http_result *result)
 	return DROVER_BACKEND_STATE_DOWN;
 }
 
+/* Run a polling round. */
+
 static void
 set_message(struct backend_watch *watch, const struct http_result *result)
 {

@@ -232,6 +232,8 @@ held_has(const struct held *held, const struct socket_end *client,
 	return false;
 }
 
+/* Count the clients of the servers. */
+
 int
 clients_open(struct clients **clients)
 {

@@ -197,6 +197,8 @@ throttle_read(struct throttle *throttle, struct source_buffer *buffer,
 	}
 }
 
+/* Read the hardware in the background, and add the results to samples. */
+
 static struct sensor_reading *
 report_add(struct hardware_report *report)
 {

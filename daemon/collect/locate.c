@@ -160,6 +160,8 @@ forwarder_read(struct forwarder *forwarder, int pid, uint16_t host_port)
 	    forwarder_parse(forwarder, &line, host_port);
 }
 
+/* Find the server behind a listening socket. */
+
 /* Combine two results, each of which is a pid, 0 or AMBIGUOUS. */
 static int
 merge_results(int one, int other)

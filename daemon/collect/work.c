@@ -133,6 +133,8 @@ runner_model_find(int pid, const char *blob, const struct backend_model *models,
 	return matches == 1 ? found : NULL;
 }
 
+/* Measure the work of a server and its runners. */
+
 void
 work_round_end(struct work_round *round)
 {

@@ -173,6 +173,8 @@ config_normal(const char *path, const char *value, char *text, size_t size)
 	return true;
 }
 
+/* Convert values between text and C types. */
+
 bool
 value_is_text(enum config_type type)
 {

@@ -242,6 +242,8 @@ log_source_own(struct log_source *source, char problem[512])
 	    find_unit(source, getpid());
 }
 
+/* Read the last lines of a log. */
+
 /* Skip an escape sequence: ESC [ up to and including its final byte. */
 static const char *
 after_colour(const char *at, const char *end)

@@ -140,6 +140,8 @@ events_next(struct events *events, struct drover_event *event)
 	return false;
 }
 
+/* Queue the records and send them. */
+
 /* Log a report, and send it through the recorder to become an event. */
 static void
 send_report(const struct exporter *exporter, const struct telemetry_flow *flow,

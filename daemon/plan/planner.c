@@ -97,6 +97,8 @@ planner_steps(const struct planner_case *asked, enum strategy_number strategy,
 	set_tries(asked, plan);
 }
 
+/* Choose a strategy. */
+
 /* Return whether the plan was made for this fault, or has covered it. */
 static bool
 belongs_to_fault(const struct planner_case *asked, const struct row_plan *plan)

@@ -70,6 +70,8 @@ obstacle_add(const struct cluster_state *model, const struct row_plan *plan,
 		(void)entry_add_text(entry, ARGUMENT_TEXT, text);
 }
 
+/* Run the simulation. */
+
 static void
 report_audit(struct simulation *simulation)
 {

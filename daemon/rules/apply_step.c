@@ -239,6 +239,8 @@ step_effect(struct plan_work *work, const struct row_step *step,
 	}
 }
 
+/* Apply the entries about steps. */
+
 /* Undo, restore and non-disruptive steps bypass all guards (invariant R5). */
 static bool
 bypasses_guards(const struct row_step *step)

@@ -84,6 +84,8 @@ flap_is_suppressed(const struct flap *flap, int64_t now_ms)
 	return flap->suppressed && flap_penalty(flap, now_ms) >= FLAP_REUSE;
 }
 
+/* Apply the limits to plans. */
+
 static const char *
 class_name(int64_t class)
 {
