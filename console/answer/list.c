@@ -145,6 +145,12 @@ static const struct plain_list {
 		{ "proposed", "proposed_wall_ms", "ms" },
 		{ "why", "reason", "" },
 	} },
+	{ VERB_ROLLOUTS, "rollouts", "no rollouts", {
+		{ "ROLLOUT", "series", "" }, { "plan", "plan", "" },
+		{ "time", "wall_ms", "ms" }, { "backend", "target", "" },
+		{ "to", "version", "" }, { "state", "state", "" },
+		{ "result", "result", "" },
+	} },
 	{ VERB_ARMS, "arms", "no strategy statistics yet", {
 		{ "CLASS", "class", "" }, { "strategy", "strategy", "" },
 		{ "tried", "tried", "" }, { "helped", "helped", "" },

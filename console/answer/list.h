@@ -25,6 +25,7 @@ void	list_accounts(FILE *stream, const json_t *answer);
 void	list_aliases(FILE *stream, const json_t *answer);
 void	list_keys(FILE *stream, const json_t *answer);
 void	list_faults(FILE *stream, const json_t *answer);
+void	list_benchmarks(FILE *stream, const json_t *answer);
 void	list_cluster(FILE *stream, const json_t *answer);
 /*
  * Print the tables of a preview. The caller adds the display texts "flight" and
@@ -72,6 +73,8 @@ const char *list_word(const json_t *object, const char *member,
 
 /* Print the response of /plans/:name. */
 void	list_plan(FILE *stream, const json_t *answer);
+/* Print the guard that blocks a plan, if any. */
+void	list_plan_guard(FILE *stream, const json_t *plan);
 /* Print the strategies that were considered for a plan. */
 void	list_plan_arms(FILE *stream, const json_t *list);
 /* Print the response of /simulate. */

@@ -4,8 +4,8 @@
 #include "lib/json_get.h"
 #include "list.h"
 
-static void
-print_guard(FILE *stream, const json_t *plan)
+void
+list_plan_guard(FILE *stream, const json_t *plan)
 {
 	char guard[LIST_WORD_BYTES], reason[GUARD_TEXT_BYTES];
 
@@ -77,7 +77,7 @@ print_head(FILE *stream, const json_t *answer, const json_t *plan,
 	    json_get_integer(plan, "cost_slot_s"), json_get_integer(plan,
 	    "gain_slot_s"));
 	list_impact(stream, answer);
-	print_guard(stream, plan);
+	list_plan_guard(stream, plan);
 	fprintf(stream, "hash %s\n\n", list_word(plan, "hash", a));
 }
 

@@ -389,7 +389,8 @@ confirm_by_name(struct verb_act *performing)
 	    "To %s it anyway, type its name (%.64s):",
 	    call->verb->id == VERB_CLUSTER_REMOVE ||
 	    call->verb->id == VERB_MODEL_REMOVE ?
-	    "remove" : call->verb->id == VERB_UNLOAD ? "do" :
+	    "remove" : call->verb->id == VERB_UNLOAD ||
+	    call->verb->id == VERB_ROLLOUT ? "do" :
 	    call->verb->name, call->arguments[0]);
 	if (!person_line(question, performing->typed,
 	    sizeof(performing->typed)) ||
@@ -566,8 +567,9 @@ should_wait(const struct verb_act *performing)
 {
 	enum verb_id verb = performing->options.call.verb->id;
 
-	return (has_option(performing, VERB_OPTION_WAIT) || (performing->asks &&
-	    (verb == VERB_MODEL_PULL || verb == VERB_MODEL_REMOVE))) &&
+	return (has_option(performing, VERB_OPTION_WAIT) ||
+	    verb == VERB_BENCH || (performing->asks && (verb == VERB_ROLLOUT ||
+	    verb == VERB_MODEL_PULL || verb == VERB_MODEL_REMOVE))) &&
 	    !is_preview(performing);
 }
 
@@ -624,7 +626,10 @@ perform_verb(struct session *session, const struct ctl_options *options)
 	} else if (status == 0) {
 		status = perform_once(&performing);
 		if (status == 0 && should_wait(&performing))
-			status = perform_wait(session, &performing.options);
+			status = options->call.verb->id == VERB_DRAIN ?
+			    perform_wait(session, &performing.options) :
+			    perform_wait_series(session, &performing.options,
+			    performing.index);
 	}
 	verb_request_release(&performing.request);
 	return status;

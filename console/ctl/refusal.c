@@ -111,7 +111,8 @@ choose_advice(const struct ctl_options *options, int number,
 	text_clean(clean, sizeof(clean), name != NULL ? name :
 	    first_argument(options));
 	if (number == NUMBER_LAST_COPY && (options->call.count == 1 ||
-	    verb->id == VERB_UNLOAD || verb->id == VERB_MODEL_REMOVE))
+	    verb->id == VERB_UNLOAD || verb->id == VERB_MODEL_REMOVE ||
+	    verb->id == VERB_ROLLOUT))
 		snprintf(advice, PART_BYTES, "use --force %s to override",
 		    clean);
 	else if (number == NUMBER_LAST_COPY)

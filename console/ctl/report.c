@@ -172,6 +172,12 @@ print_action(FILE *stream, const struct ctl_options *options, json_int_t index)
 			    VERB_MODEL_PULL ? "pulls" : "copies", first,
 			    second);
 		break;
+	case VERB_BENCH:
+	case VERB_ROLLOUT:
+		fprintf(stream, "the %s begins with plan %" JSON_INTEGER_FORMAT,
+		    options->call.verb->id == VERB_BENCH ? "benchmark" :
+		    "rollout", index);
+		break;
 	case VERB_MODEL_WANT:
 		fprintf(stream, "desired replicas of %s: %s", first, second);
 		break;

@@ -6,7 +6,7 @@
 #include "api/resources.h"
 #include "api/server.h"
 #include "rules/fault.h"
-#include "rules/plan.h"
+#include "rules/plan_work.h"
 
 const struct cluster_state *
 resource_model(struct api_exchange *exchange)
@@ -242,7 +242,9 @@ resource_plan(struct api_exchange *exchange)
 	    ROW_TABLE_APPROVAL, is_of_plan);
 	impact = provider->impact == NULL ? NULL :
 	    provider->impact(provider->context, id);
-	answer(exchange, json_pack("{s:o*}", "impact", impact), &text);
+	answer(exchange, json_pack("{s:o*, s:b}", "impact", impact, "continues",
+	    plan_awaits_successor(model_plan(model, id),
+	    exchange_time_ms(exchange))), &text);
 }
 
 void

@@ -5,6 +5,7 @@ add_library(drover-backend STATIC
 	backend_models.c
 	backend_ollama.c
 	backend_prometheus.c
+	bench.c
 	blob_check.c
 	garbage.c
 	manifests.c

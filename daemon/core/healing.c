@@ -9,6 +9,7 @@
 
 #include "core/core.h"
 #include "core/notify/notify.h"
+#include "plan/rollout.h"
 
 static int64_t
 now_ms(const struct core *core)
@@ -179,6 +180,8 @@ run_step(void *context, const struct row_step *step, char text[257])
 
 	if (step->operation == OPERATION_BACKEND_SETTLE && core->tuner != NULL)
 		return tuner_settle(core->tuner, step, text);
+	if (step->operation == OPERATION_ROLLOUT_CHECK)
+		return rollout_check(shared_current(&core->shared), step, text);
 	return cluster_carry_out(&core->cluster, step, text);
 }
 

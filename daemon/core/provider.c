@@ -260,8 +260,9 @@ preview_entry(void *context, struct entry *entry, struct rules_result *result)
 		    &serving, entry->targets, entry->target_count, models,
 		    (size_t)count));
 	if (body != NULL && healer_is_request(entry))
-		json_object_set_new(body, "plan",
-		    healer_list_steps(&core->healer));
+		json_object_update_new(body, json_pack("{s:o, s:o}", "plan",
+		    healer_list_steps(&core->healer), "warnings",
+		    series_list_warnings(&core->healer)));
 	if (body != NULL)
 		add_impact(core, entry, &plan, body);
 	free(models);

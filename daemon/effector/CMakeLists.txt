@@ -5,14 +5,14 @@ add_library(drover-effector-message STATIC hook.c message.c
 target_link_libraries(drover-effector-message PUBLIC drover-backend
 	drover-flight drover-rules drover-text PkgConfig::JANSSON)
 add_library(drover-effector-room STATIC ask.c builtin.c builtin_backend.c
-	builtin_model.c builtin_repair.c builtin_spread.c
+	builtin_bench.c builtin_model.c builtin_repair.c builtin_spread.c
 	builtin_reload.c builtin_sleep.c builtin_tune.c container.c effect.c
 	family.c journal.c log_main.c
 	log_tail.c occupant.c place.c proof.c runner.c socket.c
 	supervised.c)
 target_link_libraries(drover-effector-room PUBLIC drover-effector-message
 	drover-child-loop drover-collect drover-config drover-process
-	drover-http-curl drover-rules drover-schedule
+	drover-http-curl drover-plan drover-rules drover-schedule
 	drover-static drover-text PkgConfig::LIBUV ${CMAKE_DL_LIBS})
 add_executable(drover-effector effector.c sha.c)
 target_link_libraries(drover-effector PRIVATE drover-child-configuration

@@ -17,6 +17,7 @@
 
 static const struct builtin builtins[] = {
 	{ "backend.restart", backend_restart, backend_restart_probe },
+	{ "model.bench", model_bench, NULL },
 	{ "model.load", model_load, model_load_probe },
 	{ "model.keep", model_keep, model_load_probe },
 	{ "model.pull", model_pull, model_pull_probe },
@@ -107,17 +108,17 @@ act_configuration(const char *path)
 }
 
 static int
-find_hook(char **argv, const struct config *config, bool probe, char *path,
+find_hook(const char *op, const struct config *config, bool probe, char *path,
     size_t size, char why[257])
 {
 	char directory[4096];
 
 	if (config->healing.hooks[0] != '\0')
-		return hook_find(config->healing.hooks, argv[ACT_OP], probe,
+		return hook_find(config->healing.hooks, op, probe,
 		    path, size, why);
 	if (hook_directory(directory, sizeof(directory)) != 0)
 		return -ENOENT;
-	return hook_find(directory, argv[ACT_OP], probe, path, size, why);
+	return hook_find(directory, op, probe, path, size, why);
 }
 
 /*
@@ -225,7 +226,13 @@ act_main(int argc, char **argv)
 	if (config == NULL)
 		exit(builtin_say(STEP_CODE_NOT_NOW,
 		    "the configuration cannot be read"));
-	error = find_hook(argv, config, probe, path, sizeof(path), why);
+	/* Never begin an upgrade that could not be undone. */
+	if (!probe && strcmp(argv[ACT_OP], "backend.upgrade") == 0 && find_hook(
+	    "backend.downgrade", config, false, path, sizeof(path), why) != 0)
+		exit(builtin_say(STEP_CODE_REFUSED, "%s", why[0] != '\0' ? why :
+		    "install the hooks backend.upgrade and backend.downgrade "
+		    "first; see drover-rollout(7)"));
+	error = find_hook(argv[ACT_OP], config, probe, path, sizeof(path), why);
 	if (error == -EPERM)
 		exit(builtin_say(probe ? STEP_CODE_UNKNOWN :
 		    STEP_CODE_REFUSED, "%s", why));

@@ -96,6 +96,7 @@ builtin_function	backend_reload;
 builtin_function	backend_stop;
 builtin_function	backend_wake;
 builtin_function	node_suspend;
+builtin_function	model_bench;
 builtin_function	model_load;
 builtin_function	model_keep;
 builtin_function	model_load_probe;

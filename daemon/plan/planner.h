@@ -106,6 +106,9 @@ struct planner_case {
 	bool			 steady;	/* disable exploration */
 	/* The strategy that an operator requested, or STRATEGY_NONE. */
 	enum strategy_number	 wanted;
+	/* For a rollout: the versions, and the slowdown allowed in percent. */
+	const char		*old_version, *new_version;
+	int			 tolerance;
 };
 
 /* The evaluation of one candidate strategy. */

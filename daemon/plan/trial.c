@@ -93,23 +93,33 @@ log_speed(const struct trial_window *window, double capacity)
 }
 
 static struct trial_moments
-moments_of(const struct trial_windows *windows, trial_measure *measure,
-    double capacity)
+moments_of_values(const double *values, size_t count)
 {
-	struct trial_moments moments = { .count = (double)windows->count };
+	struct trial_moments moments = { .count = (double)count };
 	double last = 0, off;
 	size_t i;
 
-	for (i = 0; i < windows->count; i++)
-		moments.mean += measure(&windows->at[i], capacity) /
-		    moments.count;
-	for (i = 0; i < windows->count; i++) {
-		off = measure(&windows->at[i], capacity) - moments.mean;
+	for (i = 0; i < count; i++)
+		moments.mean += values[i] / moments.count;
+	for (i = 0; i < count; i++) {
+		off = values[i] - moments.mean;
 		moments.squares += off * off;
 		moments.products += off * last;
 		last = off;
 	}
 	return moments;
+}
+
+static struct trial_moments
+moments_of(const struct trial_windows *windows, trial_measure *measure,
+    double capacity)
+{
+	double values[TRIAL_WINDOWS_MAX] = { 0 };
+	size_t i;
+
+	for (i = 0; i < windows->count; i++)
+		values[i] = measure(&windows->at[i], capacity);
+	return moments_of_values(values, windows->count);
 }
 
 /* Convert BOUNDARY to Student's t distribution, using Fisher's expansion. */
@@ -139,6 +149,15 @@ margin_of(const struct trial_moments *one, const struct trial_moments *other)
 	    (one->squares + other->squares) + 2 / (one->count + other->count);
 	rho = fmin(fmax(rho, 0), CORRELATION_MAX);
 	return boundary_of(freedom) * sqrt((a + b) * (1 + rho) / (1 - rho));
+}
+
+double
+trial_estimate(const double *values, size_t count, double *margin)
+{
+	struct trial_moments moments = moments_of_values(values, count);
+
+	*margin = margin_of(&moments, &moments) / M_SQRT2;
+	return moments.mean;
 }
 
 static struct trial_side

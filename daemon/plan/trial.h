@@ -70,6 +70,11 @@ void	trial_add(struct trial_windows *windows,
 bool	trial_is_queued(const struct trial_windows *windows);
 /* Return the backend's mean requests in flight over one or more windows. */
 double	trial_in_flight(const struct trial_windows *windows);
+/*
+ * Return the mean of two or more consecutive values, and store half of its
+ * confidence interval.  The margins of two means add in quadrature.
+ */
+double	trial_estimate(const double *values, size_t count, double *margin);
 struct trial_result trial_judge(const struct trial_windows *before,
 	    const struct trial_windows *after);
 /*

@@ -80,6 +80,8 @@ static const struct {
 	[ENTRY_MODEL_COPY] = { apply_plan_ask, NULL },
 	[ENTRY_MODEL_PULL] = { apply_plan_ask, NULL },
 	[ENTRY_MODEL_REMOVE] = { apply_plan_ask, NULL },
+	[ENTRY_BENCH] = { apply_plan_ask, NULL },
+	[ENTRY_ROLLOUT] = { apply_plan_ask, NULL },
 	[ENTRY_PLACEMENT_PUT] = { apply_placement_put, "model/" },
 	[ENTRY_PLACEMENT_REMOVE] = { apply_placement_remove, "model/" },
 	[ENTRY_FAULT_WRONG] = { apply_fault_wrong, "fault/" },
@@ -228,6 +230,7 @@ is_added_by_leader(const struct entry *entry, unsigned int argument)
 	    entry->kind != ENTRY_MODEL_UNLOAD &&
 	    entry->kind != ENTRY_MODEL_PULL &&
 	    entry->kind != ENTRY_MODEL_REMOVE &&
+	    entry->kind != ENTRY_BENCH && entry->kind != ENTRY_ROLLOUT &&
 	    entry->kind != ENTRY_MODEL_COPY)
 		return false;
 	return argument == ARGUMENT_NODE || argument == ARGUMENT_STRATEGY ||

@@ -173,9 +173,12 @@ apply_plan_propose(struct applying *applying)
 	return REPLY_OK;
 }
 
-/* Find an approved or active plan on the target, to avoid duplicate work. */
+/*
+ * Find an approved or active plan on the same target, to avoid duplicate work.
+ * A rollout also conflicts with any other rollout.
+ */
 static const struct row_plan *
-other_plan_on(const struct cluster_state *model, const char *target)
+find_conflict(const struct cluster_state *model, const struct row_plan *asked)
 {
 	const struct row_plan *plan;
 
@@ -184,7 +187,9 @@ other_plan_on(const struct cluster_state *model, const char *target)
 		    plan->state != PLAN_STATE_PROPOSED &&
 		    plan->strategy != STRATEGY_WATCH &&
 		    plan->strategy != STRATEGY_FAILOVER &&
-		    strcmp(plan->target, target) == 0)
+		    (strcmp(plan->target, asked->target) == 0 ||
+		    (plan->strategy == STRATEGY_ROLLOUT &&
+		    asked->strategy == STRATEGY_ROLLOUT)))
 			return plan;
 	return NULL;
 }
@@ -212,8 +217,8 @@ check_last_replica(struct applying *applying)
 static int
 check_operator_plan(struct applying *applying, const struct plan_work *work)
 {
-	const struct row_plan *other = other_plan_on(applying->model,
-	    work->plan.target);
+	const struct row_plan *other = find_conflict(applying->model,
+	    &work->plan);
 	struct guard_answer held = guard_ask_one(&(struct guard_case){
 	    .model = applying->model, .entry = applying->entry,
 	    .plan = &work->plan, .steps = work->steps, .count = work->count,
@@ -230,6 +235,28 @@ check_operator_plan(struct applying *applying, const struct plan_work *work)
 		return refuse(applying, REPLY_GUARDED, "G10 hold", held.have,
 		    0);
 	return check_last_replica(applying);
+}
+
+/*
+ * Continue a series on behalf of the operator who started it.  The new plan
+ * waits for the guards when it starts, instead of being refused now.
+ */
+static int
+link_to_previous(struct plan_work *work)
+{
+	struct applying *applying = work->applying;
+	const struct row_plan *before = model_plan(applying->model,
+	    id_of(applying));
+	struct row_plan previous;
+
+	if (before == NULL || !plan_awaits_successor(before, applying->now_ms))
+		return refuse(applying, REPLY_NOT_ABLE, "the series has ended",
+		    0, 0);
+	previous = *before;
+	previous.successor = work->plan.id;
+	applying_put(applying, ROW_TABLE_PLAN, &previous);
+	put_text(work->plan.proposer, previous.proposer);
+	return REPLY_OK;
 }
 
 /* Create an operator's plan, which has no fault and needs no approval. */
@@ -250,15 +277,16 @@ apply_plan_ask(struct applying *applying)
 		put_text(work.plan.policy, PLAN_FORCED);
 	reply = parse_steps(&work);
 	if (reply == REPLY_OK)
-		reply = check_operator_plan(applying, &work);
+		reply = id_of(applying) != 0 ? link_to_previous(&work) :
+		    check_operator_plan(applying, &work);
 	if (reply != REPLY_OK)
 		return reply;
 	if (!reserve_plan(applying))
 		return refuse(applying, REPLY_LIMIT, "plan",
 		    RULES_PLANS_MAX, RULES_PLANS_MAX);
 	(void)plan_work_go(&work, PLAN_EVENT_PROPOSE);
-	put_approval(&work, entry->caller.name, work.plan.reason);
-	put_text(work.plan.decided_by, entry->caller.name);
+	put_approval(&work, work.plan.proposer, work.plan.reason);
+	put_text(work.plan.decided_by, work.plan.proposer);
 	(void)plan_work_go(&work, PLAN_EVENT_APPROVE);
 	plan_work_store(&work);
 	return REPLY_ACCEPTED;

@@ -526,8 +526,8 @@ apply_step_result(struct applying *applying)
 /*
  * Handle a dispatch that no effector claimed.  The step has had no effect, so
  * it can be dispatched again, unless the plan has run out of time or its node
- * is down.  Undo steps wait for the node to return, and a tuning trial is
- * rolled back however long that takes.
+ * is down.  Undo steps wait for the node to return, and a tuning trial or a
+ * rollout is rolled back however long that takes.
  */
 static void
 expire_dispatch(struct plan_work *work, struct row_step *step)
@@ -535,7 +535,8 @@ expire_dispatch(struct plan_work *work, struct row_step *step)
 	bool lost = step->undo_of == 0 &&
 	    plan_is_lost(work->applying->model, &work->plan);
 	bool late = lost || (work->applying->now_ms - work->plan.start_ms >=
-	    PLAN_DECIDE_MS && (work->plan.strategy != STRATEGY_TUNE ||
+	    PLAN_DECIDE_MS && ((work->plan.strategy != STRATEGY_TUNE &&
+	    work->plan.strategy != STRATEGY_ROLLOUT) ||
 	    work->plan.state == PLAN_STATE_RUNNING));
 
 	if (late)

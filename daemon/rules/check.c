@@ -9,9 +9,10 @@
 #define BIT(name)	BIT_OF(ARGUMENT_##name)
 #define MANY		ENTRY_TARGETS_MAX
 /* An operator's plan request.  The leader supplies the steps. */
-#define ASKED		{ 1, 1, BIT(REASON) | BIT(NODE) | BIT(STRATEGY) | \
+#define ASKED_WITH(more) { 1, 1, BIT(REASON) | BIT(NODE) | BIT(STRATEGY) | \
 	BIT(STEPS), BIT(RISK) | BIT(COST_SLOT_S) | BIT(WHY) | BIT(DEVICE) | \
-	BIT(TYPED) }
+	BIT(TYPED) | (more) }
+#define ASKED		ASKED_WITH(0)
 
 struct entry_use {
 	/* Minimum and maximum number of targets. */
@@ -107,6 +108,8 @@ static const struct entry_use uses[] = {
 	[ENTRY_MODEL_COPY] = ASKED,
 	[ENTRY_MODEL_PULL] = ASKED,
 	[ENTRY_MODEL_REMOVE] = ASKED,
+	[ENTRY_BENCH] = ASKED_WITH(BIT(ID) | BIT(TEXT)),
+	[ENTRY_ROLLOUT] = ASKED_WITH(BIT(ID) | BIT(TEXT) | BIT(VALUE)),
 	[ENTRY_PLACEMENT_PUT] = { 1, 1, BIT(LEAST) | BIT(MOST),
 	    BIT(TEXT) | BIT(WAIT_MS) | BIT(REASON) },
 	[ENTRY_PLACEMENT_REMOVE] = { 1, 1, 0, BIT(REASON) },
@@ -131,6 +134,7 @@ static const struct added_argument {
 	{ ENTRY_KEY_PUT, ARGUMENT_MONTH_TOKENS, MODEL_FEATURE_TEAMS },
 	{ ENTRY_KEY_PUT, ARGUMENT_HOSTED, MODEL_FEATURE_TEAMS },
 	{ ENTRY_HOST_ADD, ARGUMENT_INTERMITTENT, MODEL_FEATURE_TEAMS },
+	{ ENTRY_ROLLOUT, ARGUMENT_TOLERANCE, MODEL_FEATURE_TEAMS },
 };
 
 static const char *const argument_names[] = {

@@ -35,6 +35,9 @@
 /* Prefix of the reason that is recorded when a plan is withdrawn. */
 #define PLAN_WITHDRAWN	"withdrawn: "
 
+/* Start of the "why" of a plan if more backends of its series remain. */
+#define PLAN_SERIES_REST	"{\"series\":{\"rest\":"
+
 /* Exit codes of a step; see drover-hooks(5). */
 enum step_code {
 	STEP_CODE_DONE = 0,

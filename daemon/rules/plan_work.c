@@ -114,6 +114,19 @@ plan_is_lost(const struct cluster_state *model, const struct row_plan *plan)
 	return plan_is_asked(plan) && node != NULL && node->state == NODE_DOWN;
 }
 
+bool
+plan_awaits_successor(const struct row_plan *plan, int64_t now_ms)
+{
+	bool continues = plan->state == PLAN_STATE_SUCCEEDED ||
+	    (plan->strategy == STRATEGY_BENCH &&
+	    (plan->state == PLAN_STATE_FAILED ||
+	    plan->state == PLAN_STATE_EXPIRED));
+
+	return continues && plan_is_asked(plan) && plan->successor == 0 &&
+	    now_ms - plan->end_ms < PLAN_DECIDE_MS &&
+	    str_has_prefix(plan->why, PLAN_SERIES_REST);
+}
+
 static const char *
 refusal_of(const struct cluster_state *model, const struct row_plan *plan)
 {
@@ -302,12 +315,22 @@ is_undo(const struct row_step *step)
 	return step->undo_of > 0;
 }
 
-/* Return whether the step undoes a completed step. */
+/*
+ * Return whether the step undoes a completed step, or an upgrade that may have
+ * been applied in part.
+ */
 static bool
 is_due_undo(const struct plan_work *work, const struct row_step *step)
 {
-	return is_undo(step) &&
-	    work->steps[step->undo_of - 1].state == STEP_STATE_DONE;
+	const struct row_step *done;
+
+	if (!is_undo(step))
+		return false;
+	done = &work->steps[step->undo_of - 1];
+	return done->state == STEP_STATE_DONE ||
+	    (done->operation == OPERATION_BACKEND_UPGRADE &&
+	    done->state == STEP_STATE_FAILED &&
+	    done->code == STEP_CODE_UNKNOWN);
 }
 
 bool

@@ -78,6 +78,13 @@ bool	plan_is_lost(const struct cluster_state *model,
 	    const struct row_plan *plan);
 
 /*
+ * Return whether the next plan of a benchmark or rollout is due.  A benchmark
+ * continues after a failure, but neither continues once an operator stops it.
+ * The time limit keeps a restored backup from resuming an old series.
+ */
+bool	plan_awaits_successor(const struct row_plan *plan, int64_t now_ms);
+
+/*
  * Return the effector's reason for refusing a step of the latest failed or
  * rolled-back plan for the current occurrence of the fault, or "".
  */

@@ -19,7 +19,7 @@ set(label_long api-idle core-hung demo quickstart router-abandoned
 set(label_root avahi)
 set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
 	containers containers-real hosts-real hung-model-real models-pull
-	sleep-node sleep-real
+	rollout-real sleep-node sleep-real
 	reproducible-build router-campaign tuning-confined)
 
 # Time limits in seconds.  They exist only to stop a test that hangs.
@@ -29,6 +29,7 @@ set(timeout_hang-nightly 10000)
 set(timeout_healing-soak 9000)
 set(timeout_quickstart 1200)
 set(timeout_reproducible-build 1200)
+set(timeout_rollout-real 3600)
 set(timeout_router-campaign 900)
 set(timeout_tuning-confined 1000)
 

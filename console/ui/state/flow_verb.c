@@ -66,6 +66,10 @@ format_success(const struct verb_call *call, const char *title,
 	    call->verb->id == VERB_START || call->verb->id == VERB_LOAD ||
 	    call->verb->id == VERB_UNLOAD || verb_is_per_node(call->verb))
 		snprintf(done, FLOW_TITLE_BYTES, "%.160s", title);
+	else if (call->verb->id == VERB_BENCH || call->verb->id == VERB_ROLLOUT)
+		snprintf(done, FLOW_TITLE_BYTES, "%.140s started; see :%s",
+		    title, call->verb->id == VERB_BENCH ? "benchmarks" :
+		    "rollouts");
 	else if (call->verb->id == VERB_REJECT)
 		snprintf(done, FLOW_TITLE_BYTES, "%.160s rejected",
 		    title + name);

@@ -196,6 +196,10 @@ verify_repair(struct healer *healer, const struct cluster_state *model,
 	struct verify_facts facts;
 	struct verify *verify;
 
+	if (plan->strategy == STRATEGY_BENCH) {
+		strcpy(healer->text, "the replica was measured");
+		return PLAN_VERDICT_HELPED;
+	}
 	healer_get_verify_facts(healer, model, plan, &facts);
 	verify = get_verify_slot(healer, plan->id, facts.gap_ms);
 	if (verify == NULL)
@@ -385,6 +389,10 @@ static bool
 advance_plan(struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan)
 {
+	if (plan_awaits_successor(plan, shared_time_ms(healer->shared)))
+		return healer_claim_attempt(healer->tries, -plan->id,
+		    healer->now_ms, HEALER_START_MS) &&
+		    series_continue(healer, model, plan);
 	if (withdraw_if_unwanted(healer, model, plan))
 		return true;
 	if (is_due(plan, shared_time_ms(healer->shared))) {

@@ -251,6 +251,8 @@ enum reply healer_plan_request(struct healer *healer, struct entry *entry,
  * memory.
  */
 json_t	*healer_list_steps(const struct healer *healer);
+/* After healer_plan_request(), return a line for each later backend. */
+json_t	*series_list_warnings(const struct healer *healer);
 
 /*
  * planner_inputs.c: stores the planner's inputs as JSON files in inputs/ in the

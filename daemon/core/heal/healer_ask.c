@@ -1,4 +1,4 @@
-#include "core/heal/healer.h"
+#include "core/heal/healer_parts.h"
 #include "lib/str.h"
 #include "lib/util.h"
 
@@ -25,6 +25,8 @@ static const struct {
 	{ ENTRY_MODEL_COPY, STRATEGY_MODEL_PULL },
 	{ ENTRY_MODEL_PULL, STRATEGY_MODEL_PULL },
 	{ ENTRY_MODEL_REMOVE, STRATEGY_MODEL_REMOVE },
+	{ ENTRY_BENCH, STRATEGY_BENCH },
+	{ ENTRY_ROLLOUT, STRATEGY_ROLLOUT },
 };
 
 static enum strategy_number
@@ -212,9 +214,10 @@ make_steps(struct healer *healer, const struct cluster_state *model,
 	    sizeof(made->text)) == 0 ? REPLY_OK : REPLY_INTERNAL;
 }
 
-static void
-complete_entry(const struct healer *healer, const struct cluster_state *model,
-    const struct healer_request *asked, struct entry *entry)
+void
+healer_complete_request(const struct healer *healer,
+    const struct cluster_state *model, const struct healer_request *asked,
+    struct entry *entry)
 {
 	const struct strategy *strategy = strategy_find(
 	    (unsigned int)asked->plan.strategy);
@@ -235,12 +238,15 @@ healer_plan_request(struct healer *healer, struct entry *entry,
 {
 	const struct cluster_state *model = shared_current(healer->shared);
 	const struct service *service = healer_get_service(healer, model);
-	const struct service_backend *backend = service_backend(service,
-	    entry->targets[0]);
+	const struct service_backend *backend;
 	struct row_plan *plan = &asked->plan;
 	enum reply reply;
 
 	memset(asked, 0, sizeof(*asked));
+	plan->strategy = strategy_of(entry);
+	if (entry->kind == ENTRY_BENCH || entry->kind == ENTRY_ROLLOUT)
+		return series_begin(healer, model, entry, asked);
+	backend = service_backend(service, entry->targets[0]);
 	str_copy(asked->subject, sizeof(asked->subject), entry->targets[0]);
 	if (backend == NULL)
 		return REPLY_NO_BACKEND;
@@ -254,14 +260,13 @@ healer_plan_request(struct healer *healer, struct entry *entry,
 	reply = check_request(healer, service, backend->row, entry, asked);
 	if (reply != REPLY_OK)
 		return reply;
-	plan->strategy = strategy_of(entry);
 	str_copy(plan->target, sizeof(plan->target), entry->targets[0]);
 	if (entry->kind == ENTRY_MODEL_REMOVE)
 		reply = check_removal(healer, model, entry, asked);
 	if (reply == REPLY_OK)
 		reply = make_steps(healer, model, asked);
 	if (reply == REPLY_OK)
-		complete_entry(healer, model, asked, entry);
+		healer_complete_request(healer, model, asked, entry);
 	return reply;
 }
 

@@ -26,6 +26,18 @@ void	healer_propose(struct healer *healer, struct entry *entry);
 bool	healer_claim_attempt(struct healer_try tries[HEALER_STARTS_MAX],
 	    int64_t plan, int64_t now_ms, int64_t every_ms);
 
+/* Add the plan in healer->planned and its facts to an operator's entry. */
+void	healer_complete_request(const struct healer *healer,
+	    const struct cluster_state *model,
+	    const struct healer_request *asked, struct entry *entry);
+/* Like healer_plan_request(), for the first plan of a series (series.c). */
+enum reply series_begin(struct healer *healer,
+	    const struct cluster_state *model, struct entry *entry,
+	    struct healer_request *asked);
+/* Propose the plan that follows "plan".  Returns false if it cannot yet. */
+bool	series_continue(struct healer *healer,
+	    const struct cluster_state *model, const struct row_plan *plan);
+
 /* Send a message to the effector of the node named in it. */
 void	healer_send(const struct healer *healer,
 	    const struct effector_message *message);

@@ -424,6 +424,26 @@ is_backing_off(struct healer *healer, const struct row_plan *plan,
 	return healer_claim_attempt(healer->failed, try, healer->now_ms, 0);
 }
 
+/* End a measurement of a rollout's peer if that peer's node is down. */
+static bool
+skip_lost_peer(struct healer *healer, const struct cluster_state *model,
+    const struct row_plan *plan, const struct row_step *step)
+{
+	const struct row_node *node;
+
+	if (step->operation != OPERATION_MODEL_BENCH ||
+	    !step_is_open(step->state) || strcmp(step->node, plan->node) == 0)
+		return false;
+	node = model_node(model, step->node);
+	if (node != NULL && node->state != NODE_DOWN)
+		return false;
+	if (step->state == STEP_STATE_DISPATCHED)
+		propose_begin(healer, model, plan, step);
+	else
+		propose_result(healer, step, STEP_CODE_DONE, PLAN_LOST);
+	return true;
+}
+
 /* Advance one step.  Returns true if an entry was proposed. */
 static bool
 advance_step(struct healer *healer, const struct cluster_state *model,
@@ -457,6 +477,8 @@ advance_step(struct healer *healer, const struct cluster_state *model,
 		propose_step_entry(healer, ENTRY_STEP_DUE, plan, step);
 		return true;
 	}
+	if (skip_lost_peer(healer, model, plan, step))
+		return true;
 	if (step->state == STEP_STATE_DISPATCHED)
 		send_step(healer, plan, step, EFFECTOR_DISPATCH);
 	else if (step->state == STEP_STATE_UNKNOWN)

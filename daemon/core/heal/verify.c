@@ -27,6 +27,7 @@ step_can_cause(const struct row_step *step, const struct row_fault *fault)
 		return false;
 	switch (step->operation) {
 	case OPERATION_WATCH:
+	case OPERATION_MODEL_BENCH:
 	case OPERATION_LEADER_TRANSFER:
 		return false;
 	case OPERATION_DISK_CLEAN:

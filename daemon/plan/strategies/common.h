@@ -38,6 +38,9 @@ void	strategy_add_undoable(const struct planner_case *asked,
 /* Append a model.unload step for each model of the backend. */
 void	strategy_add_unloads(const struct planner_case *asked,
 	    struct planner_plan *plan);
+/* Append the models to reload to the argument of a restart (restart.c). */
+void	strategy_name_models(const struct planner_case *asked,
+	    struct row_step *step);
 /* Append a leadership transfer if the fault's node is the leader. */
 void	strategy_add_leader_transfer(const struct planner_case *asked,
 	    struct planner_plan *plan);

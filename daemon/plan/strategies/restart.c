@@ -81,8 +81,8 @@ add_model(struct row_step *step, const char *model, size_t spare)
  * model.offgpu clears only when its model is seen in GPU memory.  Load that
  * model even if it has expired, and load it last so that no other evicts it.
  */
-static void
-name_models(const struct planner_case *asked, struct row_step *step)
+void
+strategy_name_models(const struct planner_case *asked, struct row_step *step)
 {
 	const struct row_fault *fault = asked->fault;
 	/* A name that fills the field may have been truncated. */
@@ -135,7 +135,7 @@ add_restart(const struct planner_case *asked, struct planner_plan *plan,
 		strategy_add_unloads(asked, plan);
 	n = strategy_add_step(plan, STEP_PHASE_ACT, OPERATION_BACKEND_RESTART,
 	    fault->node, fault->target);
-	name_models(asked, &plan->steps[n]);
+	strategy_name_models(asked, &plan->steps[n]);
 	(void)strategy_add_step(plan, STEP_PHASE_VERIFY, OPERATION_RELEASE,
 	    fault->node, fault->target);
 	strategy_add_undo(plan, OPERATION_RELEASE, held);

@@ -6,3 +6,4 @@ drover_unit_test(plan-tuning SOURCES tuning.c LIBS drover-config drover-plan)
 drover_unit_test(plan-corpus SOURCES corpus.c LIBS drover-plan)
 target_compile_definitions(test-plan-corpus PRIVATE
 	CORPUS_DIRECTORY="${CMAKE_CURRENT_SOURCE_DIR}/corpus")
+drover_unit_test(plan-rollout SOURCES rollout.c LIBS drover-plan)

@@ -1,0 +1,138 @@
+/*
+ * Follow a benchmark or a rollout from plan to plan, and print its results.
+ * The wait survives a restart of droverd, as the plans do.
+ */
+#include <string.h>
+#include <time.h>
+
+#include "act.h"
+#include "answer.h"
+#include "lib/clock.h"
+#include "lib/json_get.h"
+#include "list.h"
+#include "perform.h"
+#include "rules/plan.h"
+
+#define POLL_MS		250
+
+struct series_progress {
+	json_int_t	plan;
+	/* The state last printed for each step; the last entry is the plan. */
+	char		seen[PLAN_STEPS_MAX + 1][LIST_WORD_BYTES];
+	int		status;
+};
+
+static void
+print_progress(struct series_progress *progress, const json_t *plan,
+    const json_t *steps)
+{
+	char state[LIST_WORD_BYTES];
+	const json_t *step;
+	bool running;
+	size_t i;
+
+	if (strcmp(list_word(plan, "blocked_by", state),
+	    progress->seen[PLAN_STEPS_MAX]) != 0)
+		list_plan_guard(stderr, plan);
+	strcpy(progress->seen[PLAN_STEPS_MAX], state);
+	json_array_foreach(steps, i, step) {
+		running = strcmp(list_word(step, "state", state),
+		    "running") == 0;
+		if (i >= PLAN_STEPS_MAX ||
+		    strcmp(state, progress->seen[i]) == 0 ||
+		    (!running && json_get_integer(step, "end_ms") == 0))
+			continue;
+		strcpy(progress->seen[i], state);
+		fprintf(stderr, "%s: %s%s: %s%s\n", LIST_WORD(step, "target"),
+		    json_get_integer(step, "undo_of") > 0 ? "undo: " : "",
+		    LIST_WORD(step, "operation"),
+		    strcmp(state, "failed") == 0 ? "failed: " : "",
+		    running ? "running" : LIST_WORD(step, "result"));
+	}
+}
+
+/* Poll the current plan once.  Returns true if the series has ended. */
+static bool
+poll_series(struct session *session, struct series_progress *progress)
+{
+	json_t *document, *plan;
+	char target[64];
+	bool ended;
+
+	snprintf(target, sizeof(target), "/api/v1/plans/%" JSON_INTEGER_FORMAT,
+	    progress->plan);
+	document = session_read(session, target);
+	plan = json_array_get(json_object_get(document, "plans"), 0);
+	print_progress(progress, plan, json_object_get(document, "steps"));
+	ended = json_get_integer(plan, "end_ms") != 0 &&
+	    !json_get_flag(document, "continues");
+	if (ended && (strcmp(json_get_text(plan, "state"), "succeeded") != 0 ||
+	    (json_get_integer(plan, "successor") == 0 &&
+	    strstr(json_get_text(plan, "why"), PLAN_SERIES_REST) != NULL))) {
+		progress->status = CTL_EXIT_REFUSED;
+		fprintf(stderr, "droverctl: plan %" JSON_INTEGER_FORMAT " on "
+		    "%s %s: %s\n", progress->plan, LIST_WORD(plan, "target"),
+		    LIST_WORD(plan, "state"), LIST_WORD(plan, "end_reason"));
+	}
+	if (ended && json_get_integer(plan, "kept") != 0)
+		fprintf(stderr, "droverctl: the undo failed, so the backend is "
+		    "out of service; see drover-rollout(7)\n");
+	if (json_get_integer(plan, "successor") != 0) {
+		progress->plan = json_get_integer(plan, "successor");
+		memset(progress->seen, 0, sizeof(progress->seen));
+		ended = false;
+	}
+	json_decref(document);
+	return ended;
+}
+
+/* Print the rows of a listing verb in which "member" has the given value. */
+static void
+print_rows(struct session *session, enum verb_id verb, const char *member,
+    json_int_t value)
+{
+	char target[64];
+	json_t *document, *rows;
+	size_t i;
+
+	snprintf(target, sizeof(target), "/api/v1/%s", verbs[verb].name);
+	document = session_read(session, target);
+	rows = json_object_get(document, verbs[verb].name);
+	for (i = json_array_size(rows); i-- > 0;)
+		if (json_get_integer(json_array_get(rows, i), member) != value)
+			(void)json_array_remove(rows, i);
+	if (json_array_size(rows) > 0) {
+		putchar('\n');
+		(void)answer_print(verb, stdout, document);
+	}
+	json_decref(document);
+}
+
+int
+perform_wait_series(struct session *session, const struct ctl_options *options,
+    json_int_t first)
+{
+	const struct timespec pause = { .tv_nsec = POLL_MS * 1000000L };
+	int64_t start_ms = clock_ms(CLOCK_MONOTONIC);
+	struct series_progress progress = { .plan = first };
+	bool bench = options->call.verb->id == VERB_BENCH;
+
+	session->quiet = true;
+	while (!poll_series(session, &progress)) {
+		if (options->timeout && clock_ms(CLOCK_MONOTONIC) - start_ms >=
+		    (int64_t)options->timeout_ms) {
+			fputs("droverctl: timed out waiting; the plans "
+			    "continue, see droverctl plans\n", stderr);
+			return CTL_EXIT_TIMEOUT;
+		}
+		nanosleep(&pause, NULL);
+	}
+	if (options->json)
+		return progress.status;
+	if (bench || progress.status != 0)
+		print_rows(session, VERB_BENCHMARKS, bench ? "series" : "plan",
+		    bench ? first : progress.plan);
+	if (!bench)
+		print_rows(session, VERB_ROLLOUTS, "series", first);
+	return progress.status != 0 ? progress.status : act_flush();
+}

@@ -1,0 +1,137 @@
+/* Lists the results of benchmarks and rollouts; see drover-rollout(7). */
+#include <string.h>
+
+#include "api/resources.h"
+#include "backend/bench.h"
+#include "lib/json_get.h"
+#include "rules/plan_work.h"
+#include "rules/strategy.h"
+#include "schedule/model_name.h"
+
+/* A series is identified by its first plan. */
+static json_int_t
+series_id(const struct row_plan *plan, const json_t *series)
+{
+	return json_get_integer(series, "id") != 0 ?
+	    json_get_integer(series, "id") : plan->id;
+}
+
+static void
+add_figures(json_t *row, const struct bench *bench)
+{
+	static const char *const members[BENCH_METRICS][2] = {
+		{ "first_token_ms", "first_token_noise" },
+		{ "prompt_tokens_per_s", "prompt_noise" },
+		{ "generation_tokens_per_s", "generation_noise" },
+	};
+	size_t i;
+
+	for (i = 0; i < BENCH_METRICS && bench->value[i] > 0; i++)
+		(void)json_object_update_new(row, json_pack("{s:f, s:f}",
+		    members[i][0], bench->value[i], members[i][1],
+		    bench->noise[i]));
+	(void)json_object_update_new(row, json_pack("{s:s, s:s, s:o?}",
+	    "output", bench_output_words[bench->output], "version",
+	    bench->version, "gpu_percent", bench->gpu_percent < 0 ? NULL :
+	    json_integer(bench->gpu_percent)));
+}
+
+/* Add a row for each measurement of a plan that has ended or was given up. */
+static void
+add_benchmarks(json_t *rows, const struct cluster_state *model,
+    const struct row_plan *plan, const json_t *series)
+{
+	const char *when = plan->strategy == STRATEGY_BENCH ? "" : "before";
+	const struct row_step *step;
+	struct bench bench;
+	json_t *row;
+	int64_t n;
+
+	for (n = 0; (step = model_step(model, plan->id, n)) != NULL; n++) {
+		if (step->operation == OPERATION_BACKEND_RESTART)
+			when = "after";
+		if (step->operation != OPERATION_MODEL_BENCH ||
+		    (step->end_ms == 0 && (when[0] != '\0' ||
+		    plan_is_live(plan->state))))
+			continue;
+		row = json_pack("{s:I, s:I, s:I, s:s, s:s, s:s}", "series",
+		    series_id(plan, series), "plan", (json_int_t)plan->id,
+		    "wall_ms", (json_int_t)plan->proposed_wall_ms, "model",
+		    plan->device, "target", step->target, "when", when);
+		if (bench_parse(&bench, step->result))
+			add_figures(row, &bench);
+		else
+			(void)json_object_set_new(row, "error", json_string(
+			    step->result[0] != '\0' ? step->result :
+			    plan->end_reason));
+		(void)json_array_append_new(rows, row);
+	}
+}
+
+/* Add a row for a plan, and after the last plan one for each later backend. */
+static void
+add_rollout(json_t *rows, const struct cluster_state *model,
+    const struct row_plan *plan, const json_t *series)
+{
+	const char *result = plan->end_reason;
+	const struct row_step *step;
+	json_t *row, *target;
+	size_t i;
+	int64_t n;
+
+	for (n = 0; (step = model_step(model, plan->id, n)) != NULL; n++)
+		if (step->state == STEP_STATE_RUNNING)
+			result = operation_find(step->operation)->help;
+		else if (step->operation == OPERATION_ROLLOUT_CHECK &&
+		    plan->state == PLAN_STATE_SUCCEEDED)
+			result = step->result;
+	row = json_pack("{s:I, s:I, s:I, s:s, s:s, s:s, s:s}", "series",
+	    series_id(plan, series), "plan", (json_int_t)plan->id, "wall_ms",
+	    (json_int_t)plan->proposed_wall_ms, "target", plan->target,
+	    "version", json_get_text(series, "version"), "state",
+	    plan_state_word(plan->state), "result", result);
+	(void)json_array_append_new(rows, row);
+	if (plan->successor != 0)
+		return;
+	json_array_foreach(json_object_get(series, "rest"), i, target)
+		(void)json_array_append_new(rows, json_pack("{s:I, s:O, s:s}",
+		    "series", series_id(plan, series), "target", target,
+		    "state", "not started"));
+}
+
+static void
+list_series(struct api_exchange *exchange, bool rollouts)
+{
+	const struct cluster_state *model = resource_model(exchange);
+	const char *name = exchange->match.name;
+	const struct row_plan *plan;
+	json_t *rows, *why;
+
+	if (model == NULL)
+		return;
+	rows = json_array();
+	MODEL_EACH(plan, model, PLAN) {
+		if ((plan->strategy != STRATEGY_ROLLOUT &&
+		    (rollouts || plan->strategy != STRATEGY_BENCH)) ||
+		    (name[0] != '\0' && !model_name_same(name, plan->device)))
+			continue;
+		why = json_loads(plan->why, 0, NULL);
+		(rollouts ? add_rollout : add_benchmarks)(rows, model, plan,
+		    json_object_get(why, "series"));
+		json_decref(why);
+	}
+	exchange_reply(exchange, REPLY_OK, json_pack("{s:o}",
+	    rollouts ? "rollouts" : "benchmarks", rows));
+}
+
+void
+resource_benchmarks(struct api_exchange *exchange)
+{
+	list_series(exchange, false);
+}
+
+void
+resource_rollouts(struct api_exchange *exchange)
+{
+	list_series(exchange, true);
+}

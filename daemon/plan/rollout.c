@@ -1,0 +1,120 @@
+#include "plan/rollout.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "rules/plan.h"
+
+/* Versions differ a little in how much of a large model they offload. */
+#define GPU_SLACK_PERCENT	5
+
+static const char *const names[] = { "first token", "prompt", "generation" };
+
+/* Return the logarithm of the change in speed, which is negative if slower. */
+static double
+change_of(const struct bench pair[2], size_t metric)
+{
+	double change = log(pair[1].value[metric] / pair[0].value[metric]);
+
+	return metric == BENCH_FIRST_TOKEN ? -change : change;
+}
+
+/*
+ * A slowdown that the peer shares is not caused by the restart, so it is
+ * subtracted.  A peer that became faster is not held against the backend.  The
+ * peer's noise counts only up to twice the backend's own, because the peer's
+ * traffic must not hide a regression on a quiet machine.
+ */
+static bool
+judge_metric(const struct rollout_results *results, size_t metric,
+    double tolerance, char text[257])
+{
+	const struct bench *own = results->own, *peer = results->peer;
+	double change = change_of(own, metric);
+	double shared = change_of(peer, metric);
+	double noise = hypot(own[0].noise[metric], own[1].noise[metric]);
+	char control[48] = "no peer";
+
+	if (isfinite(shared)) {
+		snprintf(control, sizeof(control), "peer %+.0f%%",
+		    100 * expm1(shared));
+		noise = hypot(noise, fmin(2 * noise,
+		    hypot(peer[0].noise[metric], peer[1].noise[metric])));
+	} else {
+		shared = 0;
+	}
+	if (own[0].value[metric] == 0 || (own[1].value[metric] > 0 &&
+	    change - fmin(shared, 0) + noise >= log1p(-tolerance / 100)))
+		return true;
+	snprintf(text, 257, "%s is %.0f%% slower: %.1f -> %.1f %s (%s, noise "
+	    "%.0f%%, tolerance %.0f%%)", names[metric],
+	    own[1].value[metric] > 0 ? -100 * expm1(change) : 100,
+	    own[0].value[metric], own[1].value[metric],
+	    metric == BENCH_FIRST_TOKEN ? "ms" : "tok/s", control,
+	    -100 * expm1(-noise), tolerance);
+	return false;
+}
+
+bool
+rollout_judge(const struct rollout_results *results, double tolerance,
+    char text[257])
+{
+	const struct bench *before = &results->own[0];
+	const struct bench *after = &results->own[1];
+	size_t i, length;
+
+	if (after->output < before->output) {
+		snprintf(text, 257, "the output was %s and is now %s",
+		    bench_output_words[before->output],
+		    bench_output_words[after->output]);
+		return false;
+	}
+	if (after->gpu_percent >= 0 && after->gpu_percent <
+	    before->gpu_percent - (before->gpu_percent == 100 ? 0 :
+	    GPU_SLACK_PERCENT)) {
+		snprintf(text, 257, "the share of the model in GPU memory fell "
+		    "from %d%% to %d%%", before->gpu_percent,
+		    after->gpu_percent);
+		return false;
+	}
+	for (i = BENCH_METRICS; i-- > 0;)
+		if (!judge_metric(results, i, tolerance, text))
+			return false;
+	length = (size_t)snprintf(text, 257, "passed; change in speed:");
+	for (i = 0; i < BENCH_METRICS; i++)
+		if (before->value[i] > 0)
+			length += (size_t)snprintf(text + length, 257 - length,
+			    "%s %s %+.0f%%", i > 0 ? "," : "", names[i],
+			    100 * expm1(change_of(results->own, i)));
+	return true;
+}
+
+int
+rollout_check(const struct cluster_state *model, const struct row_step *check,
+    char text[257])
+{
+	struct rollout_results results = { 0 };
+	const struct row_step *step;
+	bool restarted = false, own;
+	struct bench bench;
+	int64_t n;
+
+	for (n = 0; n < check->n; n++) {
+		step = model_step(model, check->plan, n);
+		own = strcmp(step->target, check->target) == 0;
+		restarted |= step->operation == OPERATION_BACKEND_RESTART;
+		if (step->operation != OPERATION_MODEL_BENCH)
+			continue;
+		if (bench_parse(&bench, step->result)) {
+			(own ? results.own : results.peer)[restarted] = bench;
+		} else if (own) {
+			snprintf(text, 257, "step %d has no measurement",
+			    (int)n);
+			return STEP_CODE_REFUSED;
+		}
+	}
+	return rollout_judge(&results, strtod(check->argument, NULL), text) ?
+	    STEP_CODE_DONE : STEP_CODE_REFUSED;
+}

@@ -1,0 +1,86 @@
+/* The strategies bench and rollout, for one backend; see drover-rollout(7). */
+#include <stdio.h>
+
+#include "backend/bench.h"
+#include "plan/strategies/common.h"
+
+static void
+build_bench(const struct planner_case *asked, struct planner_plan *plan)
+{
+	(void)strategy_add_action(plan, OPERATION_MODEL_BENCH, asked->fault,
+	    asked->fault->device);
+}
+
+/* Measure the backend and its peer at the same time. */
+static void
+add_measurement(const struct planner_case *asked, struct planner_plan *plan)
+{
+	const struct planner_offer *peer = &asked->offers[0];
+	struct row_step *step;
+
+	build_bench(asked, plan);
+	if (asked->offer_count == 0)
+		return;
+	step = &plan->steps[strategy_add_step(plan, STEP_PHASE_ACT,
+	    OPERATION_MODEL_BENCH, peer->node, peer->target)];
+	snprintf(step->argument, sizeof(step->argument), "%.240s" BENCH_PEER,
+	    peer->model);
+	step->after = step[-1].after;
+}
+
+/* Append an undo step that has its own argument. */
+static void
+add_undo(struct planner_plan *plan, enum operation_number operation, size_t of,
+    const char *argument)
+{
+	strategy_add_undo(plan, operation, of);
+	snprintf(plan->steps[plan->step_count - 1].argument,
+	    sizeof(plan->steps[0].argument), "%s", argument);
+}
+
+/*
+ * Quarantine the backend instead of draining its node, so that the node's other
+ * backends stay in service.
+ */
+static void
+build_rollout(const struct planner_case *asked, struct planner_plan *plan)
+{
+	const struct row_fault *fault = asked->fault;
+	size_t held, upgraded = 0, released;
+	struct row_step restart;
+	char tolerance[16];
+
+	held = strategy_add_step(plan, STEP_PHASE_ISOLATE, OPERATION_QUARANTINE,
+	    fault->node, fault->target);
+	(void)strategy_add_step(plan, STEP_PHASE_ISOLATE,
+	    OPERATION_BACKEND_SETTLE, fault->node, fault->target);
+	add_measurement(asked, plan);
+	if (asked->new_version[0] != '\0')
+		upgraded = strategy_add_action(plan, OPERATION_BACKEND_UPGRADE,
+		    fault, asked->new_version);
+	restart.argument[0] = '\0';
+	strategy_name_models(asked, &restart);
+	(void)strategy_add_action(plan, OPERATION_BACKEND_RESTART, fault,
+	    restart.argument);
+	add_measurement(asked, plan);
+	snprintf(tolerance, sizeof(tolerance), "%d%%", asked->tolerance);
+	(void)strategy_add_action(plan, OPERATION_ROLLOUT_CHECK, fault,
+	    tolerance);
+	released = strategy_add_step(plan, STEP_PHASE_VERIFY, OPERATION_RELEASE,
+	    fault->node, fault->target);
+	if (upgraded != 0) {
+		strategy_add_undo(plan, OPERATION_QUARANTINE, released);
+		strategy_add_undo(plan, OPERATION_BACKEND_SETTLE, released);
+		add_undo(plan, OPERATION_BACKEND_DOWNGRADE, upgraded,
+		    asked->old_version);
+		add_undo(plan, OPERATION_BACKEND_RESTART, upgraded,
+		    restart.argument);
+	}
+	strategy_add_undo(plan, OPERATION_RELEASE, held);
+}
+
+const struct strategy_ops strategy_ops_BENCH = { .build_steps = build_bench };
+
+const struct strategy_ops strategy_ops_ROLLOUT = {
+	.build_steps = build_rollout,
+};

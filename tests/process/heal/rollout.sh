@@ -1,0 +1,67 @@
+#!/bin/bash
+# Benchmarks and rollouts on two mock backends: refusals, a failed upgrade hook,
+# and a slower version, which is undone before it reaches the second backend.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+. "$tests/lib/load-library.sh"
+time_scale 10
+
+mkdir -m 0700 "$work/hooks"
+hook() {
+	printf '#!/bin/sh\necho "%s $4 $5" >>%s\n%s\n' "$1" "$work/calls" "$2" \
+	    >"$work/hooks/backend.$1"
+	chmod 0700 "$work/hooks/backend.$1"
+}
+# said STATUS PATTERN VERB...: run droverctl, and check its status and output.
+said() {
+	local status=0 wanted=$1 pattern=$2
+	shift 2
+	ctl n1 -t 200 "$@" >"$work/said" 2>&1 || status=$?
+	cat "$work/said"
+	[ "$status" -eq "$wanted" ] || fail "$*: status $status, not $wanted"
+	grep -q -- "$pattern" "$work/said" || fail "$*: no $pattern"
+}
+in_service() {
+	has n1 backends '[.backends[] | select(.state == "up" and
+	    (.quarantined | IN(false, "no")))] | length == 2'
+}
+
+a=$(free_port) b=$(free_port)
+mock aaaa "$a"
+mock bbbb "$b"
+hook restart :
+configure n1 'healing:' "  hooks: $work/hooks" 'backends:' \
+    "  - {name: a, url: \"http://127.0.0.1:$a\"}" \
+    "  - {name: b, url: \"http://127.0.0.1:$b\"}"
+run_node n1
+await 60 "both replicas" has n1 models \
+    '[.models[] | select(.state == "loaded")] | length == 2'
+await 30 "the feature level" has n1 cluster/status '.state.feature_level >= 17'
+
+said 3 'matches no backend that has other' bench other
+said 3 '"n9" matches no backend' rollout n9 -r test
+said 3 'invalid version' rollout all --to '1; reboot' -r test
+said 3 'does not have that model' rollout all --check-model other -r test
+said 0 'then runs on n1/b' rollout all --to 2 --preview
+
+# A failed replica does not end a benchmark.
+behave "$a" fail
+said 3 'n1/a .*cannot measure .*HTTP 500' bench mock
+behave "$a" good
+said 0 'n1/b .* 100 % ' benchmarks mock
+await 60 "both backends to serve" in_service
+
+hook upgrade 'echo "no such package"; exit 1'
+said 3 'install the hooks' rollout all --to 2 -r test -w
+[ ! -e "$work/calls" ] || fail "a hook ran: $(cat "$work/calls")"
+hook downgrade "curl -sf --noproxy '*' 127.0.0.1:$a/mock/good"
+await 60 "both backends to serve" in_service
+said 3 'n1/a .*rolled-back .*no such package' rollout all --to 2 -r test -w
+hook upgrade "curl -sf --noproxy '*' 127.0.0.1:$a/mock/slow"
+await 60 "both backends to serve" in_service
+said 3 'n1/a .*rolled-back .*% slower' rollout all --to 3 -r test -w
+grep -q 'n1/b .*not started' "$work/said" || fail "the rollout went on"
+[ "$(cut -d ' ' -f 1,2 "$work/calls" | xargs)" = "upgrade n1/a downgrade n1/a \
+restart n1/a upgrade n1/a restart n1/a downgrade n1/a restart n1/a" ] ||
+    fail "$(cat "$work/calls")"
+await 60 "both backends to serve" in_service
