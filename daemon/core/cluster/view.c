@@ -608,14 +608,20 @@ want_view(struct cluster *cluster, const char *node, const char *word)
 	    strlen(word));
 }
 
-/* A member that reconnected between two checks has lost the subscription. */
+/*
+ * A member that reconnected between two checks has lost the subscription.  A
+ * node without a view subscribes at once, because its router rejects requests
+ * from the other nodes until the view lists them.
+ */
 void
 cluster_view_meet(struct cluster *cluster, const char *name)
 {
-	if (strcmp(name, cluster->viewing) != 0)
-		return;
-	reported_begin(&cluster->whole);
-	want_view(cluster, name, "1");
+	if (cluster->viewing[0] == '\0') {
+		cluster_view_poll(cluster);
+	} else if (strcmp(name, cluster->viewing) == 0) {
+		reported_begin(&cluster->whole);
+		want_view(cluster, name, "1");
+	}
 }
 
 /* Choose the leader, or the next member after the one that sent nothing. */
