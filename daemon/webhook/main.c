@@ -80,6 +80,23 @@ bare_address(char *text)
 	return text;
 }
 
+static const char *
+suggest_fix(CURLcode code)
+{
+	switch (code) {
+	case CURLE_LOGIN_DENIED:
+		return "; check login and password_file";
+	case CURLE_PEER_FAILED_VERIFICATION:
+		return "; check the host name in smtp, or set ca";
+	case CURLE_SSL_CONNECT_ERROR:
+	case CURLE_USE_SSL_FAILED:
+	case CURLE_OPERATION_TIMEDOUT:
+		return "; check the scheme and port in smtp, and starttls";
+	default:
+		return "";
+	}
+}
+
 static void
 send_smtp(FILE *mail)
 {
@@ -120,8 +137,8 @@ send_smtp(FILE *mail)
 		SET(MAIL_RCPT_ALLLOWFAILS, 1L);
 #endif
 	if ((code = curl_easy_perform(handle)) != CURLE_OK)
-		errx(1, "cannot send mail: %s", why[0] != '\0' ? why :
-		    curl_easy_strerror(code));
+		errx(1, "cannot send mail: %s%s", why[0] != '\0' ? why :
+		    curl_easy_strerror(code), suggest_fix(code));
 	curl_easy_cleanup(handle);
 	curl_slist_free_all(recipients);
 }

@@ -64,7 +64,7 @@ send_notice(uv_loop_t *loop, const struct config_notify_entry *entry,
 
 	if (error != 0) {
 		snprintf(problem, SPAWN_SAID_BYTES, "cannot read %.180s: %s",
-		    file, strerror(-error));
+		    file, error == -ENODATA ? "it is empty" : strerror(-error));
 		return NULL;
 	}
 	object = own ? notice_request(notice, entry, key) :

@@ -103,9 +103,12 @@ await 60 "a heartbeat" grep -q '^/SECRET' "$work/seen"
 
 passes tls
 passes plain
-fails wrong 'Login denied'
-fails untrusted certificate
-fails stripped STARTTLS
+fails wrong 'Login denied; check login'
+: >"$work/key"
+fails wrong 'it is empty'
+echo SECRET >"$work/key"
+fails untrusted 'certificate.*set ca'
+fails stripped 'STARTTLS.*check the scheme'
 fails login 550
 passes am
 passes pd
