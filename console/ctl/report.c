@@ -313,6 +313,7 @@ report_invitation(const json_t *answer)
 	fflush(stdout);
 	fprintf(stderr, "Run this command on the new node.  It will not be "
 	    "shown again.\n"
+	    "If that node runs the service, stop it first and add --service.\n"
 	    "To revoke the invitation, run droverctl cluster revoke %s\n", id);
 }
 
