@@ -57,10 +57,11 @@ compose()
 	    2>>"$root/compose.log"
 }
 
+# podman-compose prints its own commands to standard output.
 create_key()
 {
-	key=$(podman exec example_drover_1 droverctl key put me)
-	[ -n "$key" ]
+	key=$(compose exec -T drover droverctl key put me </dev/null |
+	    grep ^drover-key-)
 }
 
 inside()
