@@ -371,6 +371,22 @@ check_daemon(struct doctor *doctor)
 	}
 }
 
+/* The leader sends the alerts, and "droverctl notify test" uses its list. */
+static void
+check_receiver(struct doctor *doctor, const char *name)
+{
+	json_t *row;
+	size_t i;
+
+	EACH_ROW("notify")
+		if (is(row, "name", name))
+			return;
+	if (json_object_get(doctor->answers, "notify") != NULL)
+		report(doctor, WARNING, "notify", "", "give every node the "
+		    "same notify list, and reload droverd",
+		    "the leader has not loaded the receiver %s", name);
+}
+
 static void
 check_node(struct doctor *doctor, const struct verb_call *call)
 {
@@ -407,6 +423,8 @@ check_node(struct doctor *doctor, const struct verb_call *call)
 	for (i = 0; i < config->certificate_count; i++)
 		check_certificate(doctor, config->certificates[i].certificate,
 		    config->certificates[i].key);
+	for (i = 0; i < config->notify_count; i++)
+		check_receiver(doctor, config->notify[i].name);
 	if (config->notify_count == 0 && config->healing.notify[0] == '\0')
 		report(doctor, WARNING, "notify", "", "add a receiver; see "
 		    "drover-notify(7)", "this node cannot send alerts");

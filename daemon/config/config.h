@@ -44,6 +44,7 @@ struct config_errors {
 	 */
 	bool			 strict;
 	bool			 asks_users;	/* also reject unknown users */
+	bool			 as_root;	/* the core will run as root */
 };
 
 /*
@@ -172,6 +173,7 @@ bool	config_normal(const char *path, const char *value, char *text,
  * defaults.  Errors and their count are written to "err", and the
  * canonical form to "out".  Returns the exit status, 0 or 1.
  */
-int	config_command(const char *path, bool print, FILE *out, FILE *err);
+int	config_command(const char *path, bool print, bool service, FILE *out,
+	    FILE *err);
 
 #endif

@@ -208,10 +208,10 @@ warn_idle(const struct config_change *change, void *context)
 }
 
 int
-config_command(const char *path, bool print, FILE *out, FILE *err)
+config_command(const char *path, bool print, bool service, FILE *out, FILE *err)
 {
-	struct config_errors errors = { .strict = true,
-		.asks_users = true };
+	struct config_errors errors = { .strict = true, .asks_users = true,
+		.as_root = !service && geteuid() == 0 };
 	struct config *config;
 	int status = 0;
 

@@ -40,13 +40,13 @@ check_method(const struct config_notify_entry *entry, size_t i,
 
 /* Return why sendmail cannot work, or NULL.  See drover-mail.socket. */
 static const char *
-check_sendmail(void)
+check_sendmail(bool as_root)
 {
 	struct stat status;
 
 	if (stat(CONFIG_SENDMAIL, &status) != 0)
 		return "it must be set, because " CONFIG_SENDMAIL " is missing";
-	return (status.st_mode & (S_ISUID | S_ISGID)) != 0 &&
+	return !as_root && (status.st_mode & (S_ISUID | S_ISGID)) != 0 &&
 	    access("/run/systemd/system", F_OK) != 0 ? "it must be set, "
 	    "because sendmail cannot gain privileges without systemd" : NULL;
 }
@@ -99,7 +99,8 @@ rules_check_notify(const struct config *config, const struct origin *origin,
 		check_method(entry, i, origin, complaints);
 		why = entry->smtp[0] != '\0' || entry->login[0] != '\0' ?
 		    check_smtp(entry) : entry->mail[0] != '\0' &&
-		    complaints->errors->asks_users ? check_sendmail() : NULL;
+		    complaints->errors->asks_users ?
+		    check_sendmail(complaints->errors->as_root) : NULL;
 		if (why != NULL)
 			complain(complaints, mark_of(origin, i, "smtp"),
 			    "notify[%zu].smtp: %s", i, why);

@@ -165,10 +165,26 @@ report_unreadable(const char *path, const void *owner)
 	return fd < 0;
 }
 
-int
-broker_check(const char *file, const char *user)
+/* Operators' consoles read peers[].ca too, so the router gets no copy of it. */
+static bool
+report_private_ca(const char *ca, const struct process_identity *router)
 {
-	struct process_identity owner = { 0 };
+	bool denied;
+
+	if (ca[0] == '\0' || identity_borrow(router) != 0)
+		return false;
+	denied = faccessat(AT_FDCWD, ca, R_OK, AT_EACCESS) != 0;
+	identity_return();
+	if (denied)
+		fprintf(stderr, "%s: the router cannot read peers[].ca; make "
+		    "the file and its directories readable by all users\n", ca);
+	return denied;
+}
+
+int
+broker_check(const char *file, const char *user, const char *router_user)
+{
+	struct process_identity owner = { 0 }, other = { 0 };
 	struct config_errors errors = { 0 };
 	struct config *config;
 	int count = 0;
@@ -176,6 +192,11 @@ broker_check(const char *file, const char *user)
 	if (config_load(&config, file, &errors) == 0 &&
 	    identity_find(&owner, user) == 0)
 		count = config_count_files(config, report_unreadable, &owner);
+	if (config != NULL && count == 0 && strcmp(router_user, user) != 0 &&
+	    identity_find(&other, router_user) == 0)
+		for (size_t i = 0; i < config->peer_count; i++)
+			count += report_private_ca(config->peers[i].ca, &other);
+	identity_free(&other);
 	identity_free(&owner);
 	config_errors_free(&errors);
 	config_free(config);

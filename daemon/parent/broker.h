@@ -21,6 +21,7 @@ void	broker_accept(int listener, const struct settings *settings,
  */
 int	broker_open(const char *path, const struct process_identity *owner);
 /* Print and count the files named in "file" that the service cannot read. */
-int	broker_check(const char *file, const char *user);
+int	broker_check(const char *file, const char *user,
+	    const char *router_user);
 
 #endif

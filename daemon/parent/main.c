@@ -59,11 +59,10 @@ static bool
 find_router(const struct droverd_options *options,
     const struct process_identity *identity, struct process_identity *router)
 {
-	const char *user = options->router_user != NULL ?
-	    options->router_user : "drover-router";
+	const char *user = options->router_user;
 	int error = identity_find(router, user);
 
-	if (error != 0 && options->router_user != NULL)
+	if (error != 0 && options->router_user_given)
 		fatal(DROVERD_EXIT_NO_USER, "cannot find router user %.64s: %s",
 		    user, error == -ENOENT ? "no such user" : strerror(-error));
 	if (error != 0)
@@ -234,11 +233,11 @@ main(int argc, char **argv)
 	if (settings_find(&settings, options.configuration) != 0)
 		fatal(DROVERD_EXIT_USAGE, "the path given with -f is too long");
 	if (options.check && options.service &&
-	    broker_check(settings.file, options.user) > 0)
+	    broker_check(settings.file, options.user, options.router_user) > 0)
 		return DROVERD_EXIT_FAILED;
 	if (options.check)
-		return config_command(settings.file, options.verbose, stdout,
-		    stderr);
+		return config_command(settings.file, options.verbose,
+		    options.service, stdout, stderr);
 	if (settings_load(&settings) != 0)
 		fatal(DROVERD_EXIT_CONFIGURATION, "configuration refused");
 	if (options.service) {

@@ -118,4 +118,7 @@ options_read(int argc, char **argv, struct droverd_options *options)
 	check_combinations(argc, argv, options);
 	if (options->user == NULL)
 		options->user = "drover";
+	options->router_user_given = options->router_user != NULL;
+	if (!options->router_user_given)
+		options->router_user = "drover-router";
 }

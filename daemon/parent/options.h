@@ -16,8 +16,8 @@ struct droverd_options {
 	const char	*state_directory;
 	const char	*libexec_directory;
 	const char	*user;
-	/* NULL to use the default router user, if that user exists. */
 	const char	*router_user;
+	bool		 router_user_given;	/* then it must exist */
 	const char	*token;			/* invitation for "join" */
 	const char	*token_file; /* file containing the invitation */
 	bool		 join;

@@ -83,18 +83,12 @@ bare_address(char *text)
 static const char *
 suggest_fix(CURLcode code)
 {
-	switch (code) {
-	case CURLE_LOGIN_DENIED:
+	if (code == CURLE_LOGIN_DENIED)
 		return "; check login and password_file";
-	case CURLE_PEER_FAILED_VERIFICATION:
+	if (code == CURLE_PEER_FAILED_VERIFICATION)
 		return "; check the host name in smtp, or set ca";
-	case CURLE_SSL_CONNECT_ERROR:
-	case CURLE_USE_SSL_FAILED:
-	case CURLE_OPERATION_TIMEDOUT:
-		return "; check the scheme and port in smtp, and starttls";
-	default:
-		return "";
-	}
+	return code == CURLE_SSL_CONNECT_ERROR || code == CURLE_USE_SSL_FAILED ?
+	    "; check the scheme and port in smtp, and starttls" : "";
 }
 
 static void

@@ -608,15 +608,12 @@ want_view(struct cluster *cluster, const char *node, const char *word)
 	    strlen(word));
 }
 
-/*
- * A member that reconnected between two checks has lost the subscription.  A
- * node without a view subscribes at once, because its router rejects requests
- * from the other nodes until the view lists them.
- */
+/* A member that reconnected between two checks has lost the subscription. */
 void
 cluster_view_meet(struct cluster *cluster, const char *name)
 {
 	if (cluster->viewing[0] == '\0') {
+		/* The router rejects other nodes until a view lists them. */
 		cluster_view_poll(cluster);
 	} else if (strcmp(name, cluster->viewing) == 0) {
 		reported_begin(&cluster->whole);

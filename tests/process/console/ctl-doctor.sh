@@ -99,6 +99,11 @@ doctor 0
 says '^warning: backends: drover cannot restart n1/one'
 [ "$(wc -l <"$work/doctor.log")" = 2 ] || fail 'there are other problems'
 
+# A receiver is added to the file, but droverd is not reloaded.
+sed -i 's|^notify:|&\n  - {name: new, command: /bin/true}|' "$conf"
+doctor 0
+says '^warning: notify: the leader has not loaded the receiver new'
+
 mkdir "$work/sys/module/nvidia"
 ctl notify test >/dev/null 2>&1 || :
 fails() {
@@ -123,3 +128,27 @@ jq -e '.problems | any(.check == "notify" and .severity == "error" and
 got=0
 "$bin/droverctl" -c "127.0.0.1:$closed" doctor 2>/dev/null || got=$?
 [ "$got" -eq 64 ] || fail "status $got with -c"
+
+# The remaining checks of droverd -n depend on the service's users.
+have_root && unshare -m true || exit 0
+chmod 0755 "$work"
+service=(--service --user nobody --router-user daemon)
+configure "peers: [{name: eu, url: 'https://eu', ca: $work/good.crt}]"
+chmod 0600 "$work/good.crt"
+output_has 'router cannot read peers' "$bin/droverd" -n -f "$conf" \
+    "${service[@]}" || fail 'an unreadable peers[].ca was accepted'
+chmod 0644 "$work/good.crt"
+"$bin/droverd" -n -f "$conf" "${service[@]}" || fail 'peers[].ca was refused'
+"$bin/droverd" -n -f /dev/null --service || fail 'the default users fail'
+
+# Run droverd -n with a set-user-ID sendmail, and without systemd.
+check_mail() {
+	unshare -m sh -ec 'mount -t tmpfs none /run
+	    mount -t tmpfs none /usr/sbin
+	    install -m 4755 /dev/null /usr/sbin/sendmail
+	    exec "$@"' sh "$bin/droverd" -n -f "$conf" "$@"
+}
+configure 'notify: [{name: m, mail: root}]'
+check_mail || fail 'sendmail was refused for root'
+output_has 'cannot gain privileges' check_mail "${service[@]}" ||
+    fail 'sendmail was accepted for the service'

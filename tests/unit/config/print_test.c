@@ -370,7 +370,7 @@ check_prints_errors_and_count(void)
 	CU_ASSERT_EQUAL(dprintf(fd, "log: {level: loud, colour: 1}\n"), 30);
 	close(fd);
 	stream = open_memstream(&text, &size);
-	CU_ASSERT_EQUAL(config_command(path, true, stdout, stream), 1);
+	CU_ASSERT_EQUAL(config_command(path, true, false, stdout, stream), 1);
 	fclose(stream);
 	snprintf(want, sizeof(want),
 	    "%s:1:14: log.level: \"loud\" is not a valid choice; allowed: one "
@@ -395,7 +395,7 @@ check_reports_ineffective_settings(void)
 	CU_ASSERT_EQUAL(write(fd, file, strlen(file)), strlen(file));
 	close(fd);
 	stream = open_memstream(&text, &size);
-	CU_ASSERT_EQUAL(config_command(path, false, stdout, stream), 0);
+	CU_ASSERT_EQUAL(config_command(path, false, false, stdout, stream), 0);
 	fclose(stream);
 	snprintf(want, sizeof(want), "fault_tolerance.retry_delay: 20s: "
 	    "this parameter has no effect\n%s: configuration OK\n", path);
