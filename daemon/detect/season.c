@@ -30,6 +30,7 @@ struct season_work {
 	/* The highest forecast value of each day that has been forecast. */
 	double			tops[SEASON_DAYS];
 	size_t			top_count;
+	double			top;	/* the highest of them */
 	/* One fit for each backtest origin. */
 	struct season_fit	fits[];
 };
@@ -158,15 +159,10 @@ widen(struct season_band *band, double expected, double below, double above)
 }
 
 static void
-keep_excess(struct season_work *work, const double *peaks, size_t count)
+keep_excess(struct season_work *work, double *peaks, size_t count)
 {
-	size_t i, at;
-
-	for (i = 0; i < count; i++) {
-		for (at = i; at > 0 && work->excess[at - 1] > peaks[i]; at--)
-			work->excess[at] = work->excess[at - 1];
-		work->excess[at] = peaks[i];
-	}
+	for (size_t i = 0; i < count; i++)
+		work->excess[i] = order_select(peaks, count, i);
 	work->excesses = count;
 }
 
@@ -194,20 +190,79 @@ static double
 median_excess(const struct season_work *work)
 {
 	double low = work->excess[0], high = work->excess[work->excesses - 1];
-	double top = -INFINITY, middle, likely;
+	double middle, likely;
 	size_t day;
 	int i;
 
-	for (day = 0; day < work->top_count; day++)
-		top = fmax(top, work->tops[day]);
 	for (i = 0; i < HALVINGS; i++) {
 		middle = (low + high) / 2;
 		for (likely = 1, day = 0; day < work->top_count; day++)
-			likely *= excess_cdf(work, top + middle -
+			likely *= excess_cdf(work, work->top + middle -
 			    work->tops[day]);
 		*(likely < 0.5 ? &low : &high) = middle;
 	}
 	return high;
+}
+
+/*
+ * Return the value that the peak of "days" days stays below with the given
+ * probability, if they are drawn from the days up to "origin".
+ */
+static double
+drawn_peak(const struct season_past *past, int origin, int days, double chance)
+{
+	double peaks[SEASON_DAYS], at, low;
+	size_t count = 0;
+
+	for (; origin < past->days; origin++)
+		if (!isnan(past->peak[origin]))
+			peaks[count++] = past->peak[origin];
+	at = pow(chance, 1.0 / days) * (double)(count - 1);
+	low = order_select(peaks, count, (size_t)at);
+	return low + (at - floor(at)) *
+	    (order_select(peaks, count, (size_t)ceil(at)) - low);
+}
+
+/* Return the peak of the same "days" days one week earlier, or NaN. */
+static double
+last_week_peak(const struct season_past *past, int origin, int days)
+{
+	double peak = NAN;
+
+	for (int day = MAX(7 - days, 0); day < 7; day++)
+		if (origin + day < past->days)
+			peak = fmax(peak, past->peak[origin + day]);
+	return peak;
+}
+
+/*
+ * Choose between the models' peak, top + excess, and two simple forecasts of
+ * it.  Returns their median, weighted by the inverse of their backtest errors.
+ */
+static double
+choose_peak(const struct season_work *work, int days, double top, double excess)
+{
+	const struct season_past *past = &work->past;
+	double said[] = { top + excess, drawn_peak(past, 0, days, 0.5),
+	    last_week_peak(past, 0, days) }, error[3] = { 0 }, peak, before;
+
+	for (int origin = days; origin < trials_end(work, days - 1); origin++) {
+		peak = work->highest[origin];
+		before = last_week_peak(past, origin, days);
+		if (isinf(peak) || isnan(before))
+			continue;
+		error[0] += fabs(peak - work->highest_said[origin] - excess);
+		error[1] += fabs(peak - drawn_peak(past, origin, days, 0.5));
+		error[2] += fabs(peak - before);
+	}
+	/* For a single day, the models are rarely worse. */
+	if (days == 1 || error[0] == 0 || isnan(said[2]))
+		return said[0];
+	for (int i = 0; i < 3; i++)
+		if (1 / error[i] >= 1 / error[(i + 1) % 3] +
+		    1 / error[(i + 2) % 3])
+			return said[i];
+	return order_median(said, 3);
 }
 
 /* Return the error band of the peak from this hour to the end of the day. */
@@ -215,15 +270,20 @@ static struct season_band
 peak_errors(struct season_work *work, int hour, const struct season_lead *lead)
 {
 	struct season_band errors = lead->peak;
+	int days = hour / SEASON_DAY + 1;
 	double top = -INFINITY;
 
 	do
 		top = fmax(top, expected_at(work, 0, hour, lead->weight));
 	while (++hour % SEASON_DAY != 0);
 	work->tops[work->top_count++] = top;
+	top = work->top = fmax(work->top, top);
 	if (work->excesses > 0)
 		errors.expected = fmin(errors.high, fmax(fmax(0, errors.low),
-		    median_excess(work)));
+		    choose_peak(work, days, top, median_excess(work)) - top));
+	/* Widening the errors of a burst would go far beyond any real peak. */
+	errors.high = fmin(errors.high, lead->value.high + fmax(errors.expected,
+	    drawn_peak(&work->past, 0, days, 1) - top));
 	return errors;
 }
 
@@ -363,6 +423,7 @@ season_forecast(const double *values, size_t count, size_t ahead,
 	if (work == NULL)
 		return -ENOMEM;
 	work->positive = positive;
+	work->top = -INFINITY;
 	season_past_fill(&work->past, values, count);
 	for (origin = 0; origin < origins && origin < work->past.days;
 	    origin++) {

@@ -6,7 +6,7 @@
  * outliers and gaps.  Each is backtested from one origin per day and weighted
  * by its accuracy.  The bands are quantiles of the weighted backtest errors at
  * each lead time.  The expected peak is derived from the errors of single
- * days.
+ * days, and gives way to a simple forecast that has done as well or better.
  */
 #ifndef DROVER_DETECT_SEASON_H
 #define DROVER_DETECT_SEASON_H

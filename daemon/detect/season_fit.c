@@ -58,7 +58,7 @@ median(double *values, size_t count)
 static void
 fill_levels(struct season_past *past)
 {
-	double usual[SEASON_DAY], some[SEASON_DAYS], middle;
+	double usual[SEASON_DAY], some[SEASON_DAYS], middle, value;
 	int day, hour, known;
 
 	for (hour = 0; hour < SEASON_DAY; hour++) {
@@ -70,10 +70,13 @@ fill_levels(struct season_past *past)
 		if (!isnan(usual[hour]))
 			middle += (usual[hour] - middle) / ++known;
 	for (day = 0; day < past->days; day++) {
-		for (known = 0, hour = 0; hour < SEASON_DAY; hour++)
-			if (!isnan(past->value[day][hour]))
-				some[known++] = past->value[day][hour] -
-				    usual[hour];
+		past->peak[day] = NAN;
+		for (known = 0, hour = 0; hour < SEASON_DAY; hour++) {
+			value = past->value[day][hour];
+			past->peak[day] = fmax(past->peak[day], value);
+			if (!isnan(value))
+				some[known++] = value - usual[hour];
+		}
 		past->level[day] = known < LEVEL_HOURS ? NAN :
 		    middle + median(some, (size_t)known);
 	}
@@ -335,6 +338,9 @@ season_fit(const struct season_past *past, int origin, struct season_fit *fit)
 		fit->slope[SEASON_SCALED] = slope;
 	for (i = 0; i < SEASON_TRENDS; i++)
 		fit_trend(past, origin, days, i, fit);
+	for (i = 0; i < SEASON_WEEK; i++)
+		fit->last_week[i] = 6 - i / SEASON_DAY >= days ? NAN :
+		    past->value[origin + 6 - i / SEASON_DAY][i % SEASON_DAY];
 	if (change == 0)
 		return;
 	change_slope(fit, SEASON_FLAT, slope + change);
@@ -356,4 +362,7 @@ season_fit_at(const struct season_fit *fit, int hour,
 				    (fit->anchor[trend][pattern][anchor] +
 				    fit->pattern[trend][pattern][hour %
 				    SEASON_WEEK]);
+	/* The preceding model fills the gaps in the last week. */
+	*said = isnan(fit->last_week[hour % SEASON_WEEK]) ? said[-1] :
+	    fit->last_week[hour % SEASON_WEEK];
 }

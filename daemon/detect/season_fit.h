@@ -10,12 +10,13 @@
 
 /*
  * Each model combines one trend, one seasonal pattern and one anchor, which is
- * the recent period that sets the forecast's level.
+ * the recent period that sets the forecast's level.  One further model repeats
+ * the last week.
  */
 enum { SEASON_FLAT, SEASON_LINEAR, SEASON_SCALED, SEASON_TRENDS };
 enum { SEASON_DAILY, SEASON_WEEKLY, SEASON_PATTERNS };
 enum { SEASON_LAST_WEEK, SEASON_LAST_DAY, SEASON_LAST_HOURS, SEASON_ANCHORS };
-#define SEASON_MODELS	(SEASON_TRENDS * SEASON_PATTERNS * SEASON_ANCHORS)
+#define SEASON_MODELS	(SEASON_TRENDS * SEASON_PATTERNS * SEASON_ANCHORS + 1)
 
 /* History in reverse: day 0 ends with the last known value.  NaN is unknown. */
 struct season_past {
@@ -23,6 +24,7 @@ struct season_past {
 	double	value[SEASON_DAYS][SEASON_DAY];
 	/* Level of each day, with the daily pattern removed. */
 	double	level[SEASON_DAYS];
+	double	peak[SEASON_DAYS];	/* highest value of each day */
 };
 
 struct season_fit {
@@ -31,6 +33,7 @@ struct season_fit {
 	/* Relative growth of the pattern per hour. */
 	double	growth[SEASON_TRENDS];
 	/* Indexed by hours after the origin. */
+	double	last_week[SEASON_WEEK];
 	double	pattern[SEASON_TRENDS][SEASON_PATTERNS][SEASON_WEEK];
 	double	anchor[SEASON_TRENDS][SEASON_PATTERNS][SEASON_ANCHORS];
 };

@@ -26,6 +26,8 @@ struct season_errors {
 	double	peak, peak_peer;
 	double	hours, hours_held;
 	double	peaks, peaks_held, peaks_above;
+	/* Sums over the positive peaks, relative to each peak. */
+	double	positive, off, off_peer, log_high;
 };
 
 struct season_score {
@@ -79,6 +81,12 @@ compare(const double *next, const struct season_forecast *forecast,
 	errors->peaks++;
 	errors->peaks_held += holds(peak, highest);
 	errors->peaks_above += highest > peak->high;
+	if (highest <= 0 || peak->high <= 0)
+		return;
+	errors->positive++;
+	errors->off += fabs(highest - peak->expected) / highest;
+	errors->off_peer += fabs(highest - highest_peer) / highest;
+	errors->log_high += log(peak->high / highest);
 }
 
 /* Clamp the ratio, so that one perfectly predicted series cannot dominate. */
@@ -118,6 +126,10 @@ score_series(const double *values, size_t count, struct season_score *score)
 	score->all.peaks += errors.peaks;
 	score->all.peaks_held += errors.peaks_held;
 	score->all.peaks_above += errors.peaks_above;
+	score->all.positive += errors.positive;
+	score->all.off += errors.off;
+	score->all.off_peer += errors.off_peer;
+	score->all.log_high += errors.log_high;
 }
 
 static void
@@ -196,6 +208,11 @@ print_score(const struct season_score *score)
 	    "%", NULL);
 	print("peak error", exp(score->log_peak / score->series), "ratio",
 	    "last week");
+	print("relative peak error", 100 * all->off / all->positive, "%", NULL);
+	print("relative peak error of last week",
+	    100 * all->off_peer / all->positive, "%", NULL);
+	print("top of the band over the peak",
+	    exp(all->log_high / all->positive), "ratio", NULL);
 	print("hours in the band", 100 * all->hours_held / all->hours, "%",
 	    NULL);
 	print("peaks in the band", 100 * all->peaks_held / all->peaks, "%",

@@ -181,6 +181,66 @@ one_burst_is_not_expected_every_week(void)
 }
 
 static void
+a_few_bursts_do_not_inflate_the_band(void)
+{
+	make_weeks(0, 10);
+	seen[NOW - 9 * SEASON_DAY + 6] += 3000;
+	seen[NOW - 16 * SEASON_DAY + 6] += 3000;
+	(void)error_of_week();
+	CU_ASSERT(forecast.peak[SEASON_WEEK - 1].high > 3000);
+	CU_ASSERT(forecast.peak[SEASON_WEEK - 1].high < 3500);
+}
+
+/* Each hour of the week drifts separately, so a median of weeks lags behind. */
+static void
+last_week_is_repeated_where_that_did_best(void)
+{
+	double error = 0, simple = 0;
+	int hour;
+
+	for (hour = 0; hour < HOURS; hour++)
+		truth[hour] = hour < SEASON_WEEK ? 1000 + 500 * erand48(seed) :
+		    truth[hour - SEASON_WEEK] + (hour % 2 != 0 ? 20 : -20);
+	memcpy(seen, truth, sizeof(seen));
+	(void)error_of_week();
+	for (hour = NOW; hour < HOURS; hour++) {
+		error += fabs(forecast.value[hour - NOW].expected -
+		    truth[hour]);
+		simple += fabs(truth[hour - SEASON_WEEK] - truth[hour]);
+	}
+	CU_ASSERT(error < 1.1 * simple);
+}
+
+/* A job runs once a week, but never at the same hour. */
+static void
+a_weekly_burst_at_any_hour_is_expected(void)
+{
+	int week;
+
+	make_weeks(0, 10);
+	for (week = 0; week < NOW / SEASON_WEEK; week++)
+		seen[week * SEASON_WEEK + 2 * SEASON_DAY + 3 * week] = 2000;
+	(void)error_of_week();
+	CU_ASSERT_DOUBLE_EQUAL(forecast.peak[SEASON_WEEK - 1].expected, 2000,
+	    100);
+}
+
+static void
+the_peak_follows_a_disk_that_fills_or_was_cleaned(void)
+{
+	const struct season_band *peak = &forecast.peak[SEASON_WEEK - 1];
+
+	make_disk(5, 0, 3);
+	(void)error_of_week();
+	CU_ASSERT_DOUBLE_EQUAL(peak->expected, truth[HOURS - 1], 6);
+	for (int days = 2; days <= 7; days++) {
+		make_disk(days, -30, 0);
+		(void)error_of_week();
+		CU_ASSERT_DOUBLE_EQUAL(peak->expected, 10, 3);
+	}
+}
+
+static void
 non_negative_series_stays_non_negative(void)
 {
 	int hour;
@@ -207,6 +267,14 @@ static const struct suite_test tests[] = {
 	    bands_contain_four_in_five_values},
 	{"one burst is not expected every week",
 	    one_burst_is_not_expected_every_week},
+	{"a few bursts do not inflate the band",
+	    a_few_bursts_do_not_inflate_the_band},
+	{"the last week is repeated where that did best",
+	    last_week_is_repeated_where_that_did_best},
+	{"a weekly burst at any hour is expected",
+	    a_weekly_burst_at_any_hour_is_expected},
+	{"the peak follows a disk that fills or was cleaned",
+	    the_peak_follows_a_disk_that_fills_or_was_cleaned},
 	{"a non-negative series stays non-negative",
 	    non_negative_series_stays_non_negative},
 };
