@@ -10,7 +10,7 @@ target_link_libraries(drover-detect PUBLIC drover-lib m)
 # Anomaly detection is separate, so that drover-detect(1) needs no tables.
 add_library(drover-usual STATIC usual.c usual_channels.c usual_clock.c
 	usual_factors.c usual_joint.c usual_means.c usual_rank.c usual_save.c)
-target_link_libraries(drover-usual PUBLIC m)
+target_link_libraries(drover-usual PUBLIC m PkgConfig::ZLIB)
 
 add_library(drover-baselines STATIC baselines.c)
 target_link_libraries(drover-baselines PUBLIC drover-usual)

@@ -7,6 +7,7 @@
  * Any change to the fields or their meaning requires a new VERSION.
  */
 #include <errno.h>
+#include <zlib.h>
 
 #include "detect/usual_parts.h"
 
@@ -53,22 +54,6 @@ static const struct saved_field metric_fields[] = {
 	BYTES(visits), REAL(ranks, 0, LEVEL_MAX),
 	{ 0 }
 };
-
-static uint32_t
-crc32_of(const uint8_t *bytes, size_t length)
-{
-	uint32_t table[256], crc = UINT32_MAX;
-
-	for (uint32_t i = 0; i < 256; i++) {
-		table[i] = i;
-		for (int bit = 0; bit < 8; bit++)
-			table[i] = table[i] >> 1 ^
-			    ((table[i] & 1) != 0 ? 0xedb88320 : 0);
-	}
-	for (size_t i = 0; i < length; i++)
-		crc = crc >> 8 ^ table[(crc ^ bytes[i]) & 0xff];
-	return ~crc;
-}
 
 static uint8_t *
 put(uint8_t *at, uint64_t word, size_t width)
@@ -169,7 +154,7 @@ usual_save(const struct usual *usual, void *buffer, size_t size)
 		*at++ = track->counter;
 		at = fields_put(at, metric_fields, &track->baseline);
 	}
-	put(at, crc32_of(buffer, length - CRC_BYTES), CRC_BYTES);
+	put(at, crc32_z(0, buffer, length - CRC_BYTES), CRC_BYTES);
 	return length;
 }
 
@@ -224,7 +209,7 @@ usual_load(struct usual *usual, const void *buffer, size_t length)
 	if (length < HEAD_BYTES + CRC_BYTES || get(bytes, 4) != MAGIC)
 		return -EBADMSG;
 	length -= CRC_BYTES;
-	if (get(bytes + length, CRC_BYTES) != crc32_of(bytes, length))
+	if (get(bytes + length, CRC_BYTES) != crc32_z(0, bytes, length))
 		return -EBADMSG;
 	if (get(bytes + 4, 4) != VERSION)
 		return -ENOTSUP;
