@@ -8,6 +8,7 @@
 #include "text.h"
 #include "usage.h"
 
+#define BAR_MIN		0.1
 #define BAR_MAX		100
 #define MESSAGE_BYTES	2048
 
@@ -62,12 +63,12 @@ add_pattern(struct column_patterns *list, const char *pattern)
 static int
 parse_threshold(struct detect_options *options, const char *text)
 {
-	if (cell_number(text, '.', &options->bar) && options->bar >= 1 &&
+	if (cell_number(text, '.', &options->bar) && options->bar >= BAR_MIN &&
 	    options->bar <= BAR_MAX)
 		return 0;
 	input_error("--bar", 0,
-	    "invalid threshold \"%s\": expected a number from 1 to %d", text,
-	    BAR_MAX);
+	    "invalid threshold \"%s\": expected a number from %g to %d", text,
+	    BAR_MIN, BAR_MAX);
 	return -EINVAL;
 }
 

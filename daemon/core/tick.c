@@ -83,7 +83,8 @@ take_sample(struct core *core)
 	machine_conditions_update(&core->conditions, sample, &core->sink);
 	if (core->faults != NULL)
 		anomalies_sample(&core->unusual, sample,
-		    core->backends.statuses, core->backends.shown);
+		    core->backends.statuses, core->backends.shown,
+		    core->config->detection.anomaly_sensitivity);
 	healing_sample(core);
 	step_route_release(&core->route);
 }

@@ -124,6 +124,7 @@ baselines_step(struct baselines *baselines, const char *backend,
 	(void)baseline_metrics(backend, &count);
 	memcpy(row, values, count * sizeof(*row));
 	mask_metrics(backend, row);
+	usual_set_bar(baselines->list[i].usual, baselines->threshold);
 	return usual_step(baselines->list[i].usual, time_ms, row, verdict);
 }
 

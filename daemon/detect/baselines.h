@@ -26,6 +26,8 @@ struct baseline {
 struct baselines {
 	struct baseline	list[BASELINES_MAX];
 	size_t		count;
+	/* Multiplier for all alarm thresholds; see usual_set_bar(). */
+	double		threshold;
 };
 
 void	baselines_free(struct baselines *baselines);

@@ -9,12 +9,11 @@ _Static_assert(sizeof(struct usual_track) + USUAL_NAME_MAX + 1 <=
 /*
  * A deviation's surprise is -log10 of its frequency in the history.  Only
  * surprise above a cutoff (the hinge) counts, which for one metric selects the
- * rarest 1.6 % of values.  With many metrics or a long history such values
- * occur by chance, so the hinge grows with the logarithm of either.
+ * rarest 1.6 % of values.  In a long history such values occur by chance, so
+ * the hinge grows with the logarithm of its length.
  */
 #define HINGE		1.8f
-#define HINGE_METRICS	0.3f
-#define HINGE_PERIODS	0.6f
+#define HINGE_PERIODS	0.5f
 #define PERIODS_SHORT	2000
 #define PERIODS_LONG	20000
 /* Weight, in periods, that the history keeps when the interval changes. */
@@ -105,9 +104,8 @@ usual_step(struct usual *usual, int64_t time_ms, const double *row,
 		metrics += usual->tracks[i].missed <= MISSED_MAX;
 	}
 	metrics = larger(metrics, 1);
-	hinge = HINGE + larger(HINGE_METRICS * log10f(metrics),
-	    HINGE_PERIODS * log10f(smaller((float)clock->periods + 1,
-	    PERIODS_LONG) / PERIODS_SHORT));
+	hinge = HINGE + larger(HINGE_PERIODS * log10f(smaller(
+	    (float)clock->periods + 1, PERIODS_LONG) / PERIODS_SHORT), 0);
 	usual_factors_step(usual);
 	for (size_t i = 0; i < usual->count; i++) {
 		struct usual_track *track = &usual->tracks[i];
@@ -127,7 +125,7 @@ usual_step(struct usual *usual, int64_t time_ms, const double *row,
 void
 usual_set_bar(struct usual *usual, double bar)
 {
-	usual->bar = bar > 1 ? bar : 1;
+	usual->bar = bar > 0 ? bar : 1;
 }
 
 struct usual_learned

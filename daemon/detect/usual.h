@@ -95,8 +95,9 @@ bool	usual_step(struct usual *usual, int64_t time_ms, const double *row,
 	    struct usual_verdict *verdict);
 
 /*
- * Set a multiplier for the threshold.  The default and minimum is 1, also used
- * for NaN.  It is not saved, and usual_load() does not change it.
+ * Set a multiplier for the threshold.  The default is 1, which also replaces a
+ * value that is not positive.  It is not saved, and usual_load() does not
+ * change it.
  */
 void	usual_set_bar(struct usual *usual, double bar);
 

@@ -137,8 +137,7 @@ usual_channels_step(struct usual_track *track,
 	off[CHANNEL_SEASON] = fabsf(x - season) - band;
 	off[CHANNEL_RATIO] = fabsf(logf(larger(ratio, TINY))) - DEAD_BAND;
 	off[CHANNEL_STEP] = fabsf(x - forecast(b)) - band;
-	off[CHANNEL_JOLT] = (fabsf(x - b->mean16) - band) /
-	    (b->moves12 + 0.3f * b->moves512 + band);
+	off[CHANNEL_UNUSED] = NAN;
 	off[CHANNEL_ALONE] = off[CHANNEL_STEP] > 0 || b->moves512 > band ?
 	    fabsf(track->step) : 0;
 	learn(b, x, period->slot);

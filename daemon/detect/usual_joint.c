@@ -3,55 +3,40 @@
  *
  * A channel's evidence is the logarithm of its sum over the metrics, so that
  * several kinds of deviation count for more than many correlated metrics.  The
- * score is the evidence divided by a level derived from the object's hourly
- * peaks in the last week.  The threshold is 1, or a rarely exceeded peak if
- * that is higher.
+ * score is the evidence divided by a level that grows with the number of
+ * metrics, with the object's hourly peaks in the last week, and with its
+ * recent alarms.  The threshold is 1, or a rarely exceeded peak if that is
+ * higher.
  */
 #include "detect/usual_parts.h"
 #include "lib/util.h"
 
-/* Share of the previous period's evidence that carries over. */
-#define LEAK		0.2f
-/* LEAK_SINGLE divided by the number of metrics is added to LEAK. */
-#define LEAK_SINGLE	0.25f
-/* The minimum divisor of the evidence grows with the number of metrics. */
-#define FLOOR		0.65f
-#define FLOOR_POWER	0.45f
-/* Each recent alarm raises the divisor by HABIT / number of metrics. */
-#define HABIT		0.12f
+/*
+ * With many metrics, all channels have a weight of 1.  A single metric is
+ * judged mainly by its daily profile, since quick changes are noise unless
+ * other metrics change too.  The profile's weight is then multiplied by this
+ * factor, and the other weights are divided by it.
+ */
+#define SINGLE_FACTOR	3.0f
+/* Share of a single metric's evidence that carries over to the next period. */
+#define LEAK		0.5f
+/* The minimum divisor of the evidence, for a single metric. */
+#define FLOOR		0.6f
+/* Each recent alarm raises that minimum by HABIT / number of metrics. */
+#define HABIT		0.2f
 #define HABIT_MS	(10 * DAY_MS)
-/* Weight in the score's divisor of the peak exceeded once per OFTEN_HOURS. */
-#define PEAK_SHARE	0.5f
+/* The divisor includes the peak that is exceeded once in this many hours. */
 #define OFTEN_HOURS	6
 /*
- * The threshold uses the peak that is exceeded once in this many hours.  This
- * gives about one alarm a day, including repeated alarms.
+ * The threshold uses the peak that is exceeded once in this many hours, which
+ * limits a noisy object to about three alarms in two days.
  */
-#define SELDOM_HOURS	30
-/* An alarm ends once the score has been low for CALM_MS and CALM_PERIODS. */
+#define SELDOM_HOURS	16
+/* An alarm ends once the score has been low for this long. */
 #define CALM_MS		HOUR_MS
-#define CALM_PERIODS	24
 /* Factor by which the evidence must grow to raise an active alarm again. */
 #define WORSE		2
 #define WORSE_AFTER_MS	(HOUR_MS / 4)
-
-/*
- * Channel weights.  A single metric is judged by its level, since quick
- * changes are noise unless other metrics change too.  With n metrics, the
- * weight is single / n + many * (1 - 1 / n).
- */
-static const struct {
-	float	single, many;
-} weights[CHANNELS] = {
-	[CHANNEL_SEASON] =	{ 2, 0.5f },
-	[CHANNEL_SHIFT] =	{ 1, 0 },
-	[CHANNEL_RISE] =	{ 0, 1 },
-	[CHANNEL_RATIO] =	{ 1, 1 },
-	[CHANNEL_UNREST] =	{ 0, 1 },
-	[CHANNEL_STEP] =	{ 0, 0.5f },
-	[CHANNEL_JOLT] =	{ 0, 1 },
-	[CHANNEL_ALONE] =	{ 0, 0.75f },
-};
 
 static void
 cause_add(struct usual_verdict *verdict, struct usual_cause cause)
@@ -77,8 +62,10 @@ evidence(const struct usual *usual, float metrics,
 		for (size_t c = 0; c < CHANNELS; c++)
 			sums[c] += usual->tracks[i].excess[c];
 	for (size_t c = 0; c < CHANNELS; c++) {
-		worth[c] = sums[c] > 0 ? log1pf(sums[c]) * (weights[c].many +
-		    (weights[c].single - weights[c].many) / metrics) : 0;
+		float single = c == CHANNEL_SEASON ? SINGLE_FACTOR :
+		    1 / SINGLE_FACTOR;
+
+		worth[c] = log1pf(sums[c]) * (1 + (single - 1) / metrics);
 		total += worth[c];
 		worth[c] /= larger(sums[c], TINY);
 	}
@@ -155,8 +142,7 @@ alarm_step(struct usual_judge *judge, bool high, int64_t length_ms)
 	if (!judge->stands)
 		return USUAL_QUIET;
 	judge->worst = larger(judge->evidence, judge->worst);
-	judge->stands = judge->calm_ms < CALM_MS ||
-	    judge->calm_ms < CALM_PERIODS * length_ms;
+	judge->stands = judge->calm_ms < CALM_MS;
 	return judge->stands ? USUAL_STANDS : USUAL_OVER;
 }
 
@@ -168,10 +154,9 @@ usual_joint_step(struct usual *usual, float metrics,
 	float now, level;
 
 	now = evidence(usual, metrics, verdict);
-	follow(&judge->evidence, period->unsure ? 0 : now,
-	    1 - LEAK - LEAK_SINGLE / metrics);
-	level = (FLOOR + HABIT * judge->alarms / metrics) *
-	    powf(metrics, FLOOR_POWER) + PEAK_SHARE * judge->often;
+	follow(&judge->evidence, period->unsure ? 0 : now, 1 - LEAK / metrics);
+	level = (FLOOR + HABIT * judge->alarms / metrics) * sqrtf(metrics) +
+	    judge->often;
 	verdict->score = judge->evidence / level;
 	verdict->threshold = usual->bar * larger(judge->seldom / level, 1);
 	verdict->alarm = alarm_step(judge, !verdict->learning &&

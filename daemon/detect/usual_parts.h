@@ -42,8 +42,8 @@ enum usual_channel {
 	CHANNEL_UNREST,
 	/* Deviation from the forecast. */
 	CHANNEL_STEP,
-	/* Deviation from the short-term mean, relative to recent changes. */
-	CHANNEL_JOLT,
+	/* Not measured, but it has a place in the saved format. */
+	CHANNEL_UNUSED,
 	/* Deviation from the forecast, less the metrics' common movement. */
 	CHANNEL_ALONE,
 	CHANNELS

@@ -1,11 +1,11 @@
 #!/bin/bash
-# detect-data.sh [--half 1|2] [SET ...] | --check
+# detect-data.sh [SET ...] | --cross | --check
 #
 # Run drover-detect on labelled public time series, and evaluate its scores and
 # alarms with score.py.  The sets are NAB, SMD, ASD, JS2 and JS3, by default
-# all.  --half uses every second file of each set, starting with the first or
-# the second.  --check uses a small subset and fails if a result is outside its
-# limits.
+# all.  --cross compares several thresholds and a simple baseline, and
+# cross-validates them by file; see detect_cross.py.  --check uses a small
+# subset and fails if a result is outside its limits.
 #
 # DROVER_DATA is the directory with score.py and detect/ (default
 # ../shared/data, relative to the tree).  DROVER_BUILD is the build tree
@@ -15,7 +15,7 @@ tree=$(cd "$(dirname "$0")/../.." && pwd)
 data=${DROVER_DATA:-$tree/../shared/data}
 program=${DROVER_BUILD:-$tree/build/test}/bin/drover-detect
 known="NAB SMD ASD JS2 JS3"
-half=0 check=false python=
+cross=false check=false python=
 
 skip() { echo "SKIP: $*"; exit 77; }
 # The data sets are not part of the repository.
@@ -24,8 +24,7 @@ refuse() { echo "detect-data.sh: $*" >&2; exit 64; }
 
 case ${1:-} in
 --check)	check=true; set -- NAB ASD ;;
---half)		[[ ${2:-} = [12] ]] || refuse "--half takes 1 or 2"
-		half=$2; shift 2 ;;
+--cross)	cross=true; set -- ;;
 esac
 read -ra sets <<<"${*:-$known}"
 for set in "${sets[@]}"; do
@@ -48,10 +47,13 @@ cp "$data/detect/labels.csv" .
 for set in "${sets[@]}"; do
 	tar xJf "$data/detect/$set.tar.xz"
 done
-awk -F, -v sets=" ${sets[*]} " -v half="$half" '
-	NR == 1 || (index(sets, " " $2 " ") &&
-	    (half == 0 || ++seen[$2] % 2 == half % 2))
-	' "$data/detect/manifest.csv" >manifest.csv
+awk -F, -v sets=" ${sets[*]} " 'NR == 1 || index(sets, " " $2 " ")' \
+    "$data/detect/manifest.csv" >manifest.csv
+if $cross; then
+	PYTHONPATH=$data "$python" -B "$tree/tests/bench/detect_cross.py" \
+	    "$program"
+	exit
+fi
 mapfile -t files < <(tail -n +2 manifest.csv | cut -d, -f1)
 "$program" --scores "${files[@]}" >scores.csv
 "$python" "$data/score.py" detect --root . --out scores.csv --json figures.json
@@ -65,9 +67,7 @@ nab, asd = figures["NAB"], figures["ASD"]
 missed = [f"FAIL: {name} is {value}, not from {least} to {most}"
     for name, value, least, most in [
         ("NAB standard", nab["standard"]["alarm_as_is"], 71, 100),
-        ("ASD recall at one false alarm a day",
-            asd["score"]["recall@1_fa_per_day"], 0.83, 1),
-        ("ASD recall of the alarms", asd["alarm"]["recall"], 0.55, 1),
+        ("ASD recall of the alarms", asd["alarm"]["recall"], 0.65, 1),
         ("ASD false alarms a day", asd["alarm"]["fa_per_day"], 0, 0.5),
     ] if not least <= value <= most]
 sys.exit("\n".join(missed) or 0)

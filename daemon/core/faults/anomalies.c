@@ -224,13 +224,17 @@ apply_verdict(struct anomalies *tracker, const char *backend,
 
 void
 anomalies_sample(struct anomalies *tracker, const struct sample *sample,
-    const struct backend_status *backends, size_t count)
+    const struct backend_status *backends, size_t count,
+    enum config_detection_anomaly_sensitivity sensitivity)
 {
+	static const double thresholds[] = { [CONFIG_SENSITIVITY_LOW] = 1.5,
+	    [CONFIG_SENSITIVITY_NORMAL] = 1, [CONFIG_SENSITIVITY_HIGH] = 0.7 };
 	int64_t now_ms = sample->boottime_ns / 1000000;
 	int64_t wall_ms = sample->wall_ns / 1000000;
 	struct usual_verdict verdict;
 	size_t i;
 
+	tracker->baselines.threshold = thresholds[sensitivity];
 	if (baselines_step(&tracker->baselines, "", wall_ms, sample->node,
 	    &verdict))
 		apply_verdict(tracker, "", &verdict, now_ms);

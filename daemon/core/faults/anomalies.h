@@ -17,6 +17,7 @@
 
 #include "collect/backend.h"
 #include "collect/sample.h"
+#include "config/config.h"
 #include "detect/baselines.h"
 #include "detect/finding.h"
 
@@ -54,7 +55,8 @@ void	anomalies_start(struct anomalies *tracker, uv_loop_t *loop,
 /* Save and free the baselines. */
 void	anomalies_stop(struct anomalies *tracker);
 void	anomalies_sample(struct anomalies *tracker, const struct sample *sample,
-	    const struct backend_status *backends, size_t count);
+	    const struct backend_status *backends, size_t count,
+	    enum config_detection_anomaly_sensitivity sensitivity);
 /*
  * Adopt saved baselines that have more training than the current ones.  "from"
  * names their source in log messages.

@@ -36,6 +36,8 @@ detect -s <plain.csv >scores
 finds -E '^-,1768356000,[0-9.]+,1$' <scores || fail "no alarm in the scores"
 output_has '^0 alarms in 3.0 days' detect --bar 50 plain.csv ||
     fail "--bar has no effect"
+[ "$(detect -s --bar 0.1 plain.csv | grep -c ',1$')" -gt \
+    "$(grep -c ',1$' scores)" ] || fail "a --bar below 1 has no effect"
 output_has ': 2 metrics' detect -x 'LO*' plain.csv ||
     fail "--exclude has no effect"
 output_has '^not enough data' detect <(head -n 100 plain.csv) ||
@@ -123,7 +125,7 @@ refused() {
 	    finds -F -e "$2" <said || fail "$2: $status, $(cat said)"
 }
 
-refused 64 'expected a number from 1 to 100' -b 0.5 plain.csv
+refused 64 'expected a number from 0.1 to 100' -b 0.05 plain.csv
 refused 64 'no such option' --nothing
 refused 66 'missing.csv: No such file' missing.csv plain.csv
 refused 65 'cannot find rows' </dev/null

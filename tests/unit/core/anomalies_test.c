@@ -23,6 +23,8 @@ static struct {
 	char		object[FINDING_NAME_MAX], text[160];
 } told;
 
+static enum config_detection_anomaly_sensitivity sensitivity;
+
 static void
 found(void *user, const struct finding *finding)
 {
@@ -73,7 +75,8 @@ run(int steps, double node, double server)
 		backend.value[BACKEND_METRIC_ttft] = about(200 * server);
 		backend.value[BACKEND_METRIC_tpot] = about(20 * server);
 		backend.value[BACKEND_METRIC_in_flight] = about(server);
-		anomalies_sample(&unusual, &sample, &backend, server > 0);
+		anomalies_sample(&unusual, &sample, &backend, server > 0,
+		    sensitivity);
 	}
 }
 
@@ -82,6 +85,7 @@ begin(void)
 {
 	scratch_make(directory, "unusual");
 	seed = 1;
+	sensitivity = CONFIG_SENSITIVITY_NORMAL;
 	start();
 	run(48 * HOUR, 1, 1);
 	memset(&told, 0, sizeof(told));
@@ -112,6 +116,31 @@ an_alarm_names_its_metrics_also_after_a_restart(void)
 	run(6 * HOUR, 1, 1);
 	CU_ASSERT_TRUE(told.cleared > 0 && unusual.alarm_count == 0);
 	end();
+}
+
+/* Return the smallest rise in load that raises an alarm. */
+static double
+smallest_rise(enum config_detection_anomaly_sensitivity chosen)
+{
+	double rise = 0;
+
+	begin();
+	sensitivity = chosen;
+	while (told.raised == 0 && rise < 1) {
+		rise += 0.005;
+		run(HOUR / 30, 1 + rise, 0);
+	}
+	end();
+	return rise;
+}
+
+static void
+higher_sensitivity_reports_smaller_changes(void)
+{
+	double normal = smallest_rise(CONFIG_SENSITIVITY_NORMAL);
+
+	CU_ASSERT(smallest_rise(CONFIG_SENSITIVITY_HIGH) < normal);
+	CU_ASSERT(smallest_rise(CONFIG_SENSITIVITY_LOW) > normal);
 }
 
 static void
@@ -171,6 +200,8 @@ maximum_number_of_backends_fits_in_frame(void)
 static const struct suite_test tests[] = {
 	{ "an alarm names its metrics, also after a restart",
 	    an_alarm_names_its_metrics_also_after_a_restart },
+	{ "a higher sensitivity reports smaller changes",
+	    higher_sensitivity_reports_smaller_changes },
 	{ "the alarm of a removed backend ends",
 	    alarm_of_removed_backend_ends },
 	{ "only complete and better baselines are loaded",
