@@ -171,17 +171,6 @@ leak_init(struct leak *leak)
 	leak->grown_bytes = NAN;
 }
 
-static double
-least(const struct trend *trend)
-{
-	double value = INFINITY;
-	size_t i;
-
-	for (i = 0; i < trend->count; i++)
-		value = fmin(value, trend->value[i]);
-	return value;
-}
-
 enum verdict
 leak_step(struct leak *leak, double unclaimed_bytes, int64_t at_ms)
 {
@@ -192,7 +181,9 @@ leak_step(struct leak *leak, double unclaimed_bytes, int64_t at_ms)
 		return VERDICT_UNKNOWN;
 	if (line->slope_low * window_s >= LEAK_BYTES &&
 	    isnan(leak->start_bytes))
-		leak->start_bytes = least(&leak->trend);
+		for (size_t i = 0; i < leak->trend.count; i++)
+			leak->start_bytes = fmin(leak->start_bytes,
+			    leak->trend.value[i]);
 	if (isnan(leak->start_bytes))
 		return VERDICT_GOOD;
 	leak->grown_bytes = unclaimed_bytes - leak->start_bytes;

@@ -16,25 +16,31 @@ faults_set_config(struct faults *faults, const struct config *config)
 {
 	struct foresight_settings *settings = &faults->foresight.settings;
 	const struct foresight_settings before = *settings;
-	const struct config_predictive_detection *set;
-	bool levels;
+	const struct config_promote *promote;
+	bool on;
 
 	faults->wanted = config;
 	if (config == NULL)
 		return;
-	set = &config->fault_tolerance.predictive_detection;
-	levels = set->enabled && set->enable_ml_detection;
-	*settings = (struct foresight_settings){ .levels = levels,
-		.trends = set->enabled && set->enable_statistical,
-		.events = levels && set->enable_pattern_recognition,
-		.threshold = set->threshold,
-		.interval_ms = (int64_t)set->prediction_interval_ms,
-		.window_ms = (int64_t)set->window_size_ms,
-		/* This is the order of predictors.def. */
-		.promoted = { set->promote.disk_full, set->promote.node_mem,
-		    set->promote.gpu_mem, set->promote.gpu_thermal,
-		    set->promote.gpu_lost, set->promote.backend_slow,
-		    set->promote.net_flap, set->promote.node_down } };
+	on = config->fault_tolerance.predictive_detection.enabled;
+	promote = &config->fault_tolerance.predictive_detection.promote;
+	/* This is the order of predictors.def. */
+	*settings = (struct foresight_settings){ .promoted = {
+		promote->disk_full, promote->node_mem, promote->gpu_mem,
+		promote->gpu_thermal, promote->gpu_lost, promote->backend_slow,
+		promote->net_flap, promote->node_down } };
+	settings->trends = on &&
+	    config->fault_tolerance.predictive_detection.enable_statistical;
+	settings->levels = on &&
+	    config->fault_tolerance.predictive_detection.enable_ml_detection;
+	settings->events = settings->levels && config->
+	    fault_tolerance.predictive_detection.enable_pattern_recognition;
+	settings->threshold =
+	    config->fault_tolerance.predictive_detection.threshold;
+	settings->interval_ms = (int64_t)
+	    config->fault_tolerance.predictive_detection.prediction_interval_ms;
+	settings->window_ms = (int64_t)
+	    config->fault_tolerance.predictive_detection.window_size_ms;
 	/* Rebuild the object list if the enabled predictors changed. */
 	faults->others |= before.trends != settings->trends ||
 	    before.levels != settings->levels ||
