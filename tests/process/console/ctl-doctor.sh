@@ -149,6 +149,6 @@ check_mail() {
 	    exec "$@"' sh "$bin/droverd" -n -f "$conf" "$@"
 }
 configure 'notify: [{name: m, mail: root}]'
-check_mail || fail 'sendmail was refused for root'
+check_mail -v >/dev/null || fail 'sendmail was refused for root'
 output_has 'cannot gain privileges' check_mail "${service[@]}" ||
     fail 'sendmail was accepted for the service'
