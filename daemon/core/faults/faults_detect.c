@@ -148,8 +148,10 @@ update_text(void *context, const struct finding *finding)
 	struct finding_standing *standing = findings_find(findings,
 	    finding->number, finding->object, finding->device);
 	size_t start = strcspn(finding->text, "0123456789");
+	/* A trend is not refitted with every sample. */
+	int64_t slack_ms = finding->probability_ppm > 0 ? FAULTS_TEXT_MS : 0;
 
-	if (standing == NULL || finding->at_ms != faults->looked_ms ||
+	if (standing == NULL || faults->looked_ms - finding->at_ms > slack_ms ||
 	    strcmp(standing->text, finding->text) == 0 ||
 	    strcspn(standing->text, "0123456789") != start ||
 	    strncmp(standing->text, finding->text, start) != 0)
