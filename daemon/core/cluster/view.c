@@ -612,10 +612,13 @@ want_view(struct cluster *cluster, const char *node, const char *word)
 void
 cluster_view_meet(struct cluster *cluster, const char *name)
 {
-	if (strcmp(name, cluster->viewing) != 0)
-		return;
-	reported_begin(&cluster->whole);
-	want_view(cluster, name, "1");
+	if (cluster->viewing[0] == '\0') {
+		/* The router rejects other nodes until a view lists them. */
+		cluster_view_poll(cluster);
+	} else if (strcmp(name, cluster->viewing) == 0) {
+		reported_begin(&cluster->whole);
+		want_view(cluster, name, "1");
+	}
 }
 
 /* Choose the leader, or the next member after the one that sent nothing. */
