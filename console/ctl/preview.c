@@ -10,15 +10,6 @@
 #include "reply_detail.h"
 #include "text.h"
 
-#define NAME_BYTES	128
-
-static const char *
-get_text(const json_t *object, const char *member, char text[NAME_BYTES])
-{
-	text_clean(text, NAME_BYTES, json_get_text(object, member));
-	return text;
-}
-
 static double
 get_number(const json_t *object, const char *member)
 {
@@ -111,7 +102,6 @@ print_capacity(FILE *stream, const json_t *preview)
 static void
 print_limits(FILE *stream, const json_t *limits)
 {
-	char name[NAME_BYTES], subject[NAME_BYTES];
 	const json_t *limit;
 	size_t i;
 
@@ -119,9 +109,9 @@ print_limits(FILE *stream, const json_t *limits)
 		fputs("limits: none violated\n", stream);
 	json_array_foreach(limits, i, limit)
 		fprintf(stream, "limit violated: %s%s%s: %s\n",
-		    get_text(limit, "limit", name), json_string_length(
+		    LIST_WORD(limit, "limit"), json_string_length(
 		    json_object_get(limit, "subject")) > 0 ? " of " : "",
-		    get_text(limit, "subject", subject),
+		    LIST_WORD(limit, "subject"),
 		    reply_limit_effect(json_get_text(limit, "limit")));
 }
 

@@ -224,14 +224,13 @@ check_room(struct applying *applying, enum row_table table, int64_t limit)
 static bool
 is_added_by_leader(const struct entry *entry, unsigned int argument)
 {
-	if (entry->kind != ENTRY_BACKEND_RESTART &&
-	    entry->kind != ENTRY_BACKEND_START &&
-	    entry->kind != ENTRY_MODEL_LOAD &&
-	    entry->kind != ENTRY_MODEL_UNLOAD &&
-	    entry->kind != ENTRY_MODEL_PULL &&
-	    entry->kind != ENTRY_MODEL_REMOVE &&
-	    entry->kind != ENTRY_BENCH && entry->kind != ENTRY_ROLLOUT &&
-	    entry->kind != ENTRY_MODEL_COPY)
+	unsigned int kind = entry->kind;
+
+	if (kind != ENTRY_BACKEND_RESTART && kind != ENTRY_BACKEND_START &&
+	    kind != ENTRY_MODEL_LOAD && kind != ENTRY_MODEL_UNLOAD &&
+	    kind != ENTRY_MODEL_PULL && kind != ENTRY_MODEL_REMOVE &&
+	    kind != ENTRY_MODEL_COPY && kind != ENTRY_BENCH &&
+	    kind != ENTRY_ROLLOUT)
 		return false;
 	return argument == ARGUMENT_NODE || argument == ARGUMENT_STRATEGY ||
 	    argument == ARGUMENT_STEPS || argument == ARGUMENT_RISK ||

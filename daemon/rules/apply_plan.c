@@ -42,7 +42,7 @@ remove_plan(struct applying *applying, const struct row_plan *plan)
 }
 
 /* If the table is full, remove the oldest ended plans that hold no locks. */
-static bool
+static int
 reserve_plan(struct applying *applying)
 {
 	const struct cluster_state *model = applying->model;
@@ -50,7 +50,7 @@ reserve_plan(struct applying *applying)
 	const struct row_plan *plan;
 
 	if (count < RULES_PLANS_MAX)
-		return true;
+		return REPLY_OK;
 	for (i = 0; i < count && removed < ENDED_MAX; i++) {
 		plan = model_at(model, ROW_TABLE_PLAN, i);
 		if (plan_is_live(plan->state) || plan->kept != 0)
@@ -58,7 +58,8 @@ reserve_plan(struct applying *applying)
 		remove_plan(applying, plan);
 		removed++;
 	}
-	return removed > 0;
+	return removed > 0 ? REPLY_OK : refuse(applying, REPLY_LIMIT, "plan",
+	    RULES_PLANS_MAX, RULES_PLANS_MAX);
 }
 
 static void
@@ -156,11 +157,10 @@ apply_plan_propose(struct applying *applying)
 		    ARGUMENT_REVISION, 0));
 	fill_plan(&work);
 	reply = parse_steps(&work);
+	if (reply == REPLY_OK)
+		reply = reserve_plan(applying);
 	if (reply != REPLY_OK)
 		return reply;
-	if (!reserve_plan(applying))
-		return refuse(applying, REPLY_LIMIT, "plan",
-		    RULES_PLANS_MAX, RULES_PLANS_MAX);
 	(void)plan_work_go(&work, PLAN_EVENT_PROPOSE);
 	if (work.fault.state != FAULT_STATE_PLANNED)
 		return refuse(applying, REPLY_FAULT_STATE,
@@ -279,11 +279,10 @@ apply_plan_ask(struct applying *applying)
 	if (reply == REPLY_OK)
 		reply = id_of(applying) != 0 ? link_to_previous(&work) :
 		    check_operator_plan(applying, &work);
+	if (reply == REPLY_OK)
+		reply = reserve_plan(applying);
 	if (reply != REPLY_OK)
 		return reply;
-	if (!reserve_plan(applying))
-		return refuse(applying, REPLY_LIMIT, "plan",
-		    RULES_PLANS_MAX, RULES_PLANS_MAX);
 	(void)plan_work_go(&work, PLAN_EVENT_PROPOSE);
 	put_approval(&work, work.plan.proposer, work.plan.reason);
 	put_text(work.plan.decided_by, work.plan.proposer);

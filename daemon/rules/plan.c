@@ -84,24 +84,22 @@ step_next(enum step_state state, enum step_event event)
 	return STEP_STATE_NONE;
 }
 
-static const struct state_word *
+/* An invalid state is "none", and is neither live nor open. */
+static struct state_word
 state_find(const struct state_word *states, size_t count, int64_t number)
 {
 	size_t i;
 
 	for (i = 0; i < count; i++)
 		if (states[i].number == number)
-			return &states[i];
-	return NULL;
+			return states[i];
+	return (struct state_word){ .word = "none" };
 }
 
 bool
 plan_is_live(int64_t state)
 {
-	const struct state_word *found = state_find(plan_states,
-	    ARRAY_SIZE(plan_states), state);
-
-	return found != NULL && found->flag;
+	return state_find(plan_states, ARRAY_SIZE(plan_states), state).flag;
 }
 
 bool
@@ -114,28 +112,19 @@ plan_is_acting(int64_t state)
 bool
 step_is_open(int64_t state)
 {
-	const struct state_word *found = state_find(step_states,
-	    ARRAY_SIZE(step_states), state);
-
-	return found != NULL && found->flag;
+	return state_find(step_states, ARRAY_SIZE(step_states), state).flag;
 }
 
 const char *
 plan_state_word(int64_t state)
 {
-	const struct state_word *found = state_find(plan_states,
-	    ARRAY_SIZE(plan_states), state);
-
-	return found == NULL ? "none" : found->word;
+	return state_find(plan_states, ARRAY_SIZE(plan_states), state).word;
 }
 
 const char *
 step_state_word(int64_t state)
 {
-	const struct state_word *found = state_find(step_states,
-	    ARRAY_SIZE(step_states), state);
-
-	return found == NULL ? "none" : found->word;
+	return state_find(step_states, ARRAY_SIZE(step_states), state).word;
 }
 
 const char *

@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
 #include "rules/plan.h"
 
@@ -55,14 +56,6 @@ encode_field(char *at, const char *end, const char *text)
 }
 
 static int
-parse_hex_digit(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
-static int
 decode_field(const char *field, char *text, size_t room)
 {
 	size_t length = 0;
@@ -76,11 +69,10 @@ decode_field(const char *field, char *text, size_t room)
 			text[length++] = *field;
 			continue;
 		}
-		if (parse_hex_digit(field[1]) < 0 ||
-		    parse_hex_digit(field[2]) < 0)
+		if (hex_digit(field[1]) < 0 || hex_digit(field[2]) < 0)
 			return -EPROTO;
-		text[length++] = (char)(parse_hex_digit(field[1]) << 4 |
-		    parse_hex_digit(field[2]));
+		text[length++] = (char)(hex_digit(field[1]) << 4 |
+		    hex_digit(field[2]));
 		field += 2;
 	}
 	text[length] = '\0';
@@ -103,32 +95,23 @@ static int
 read_fields(char *fields[FIELDS], struct row_step *step)
 {
 	const struct operation *operation = operation_by_name(fields[2]);
-	int error;
+	int64_t *const numbers[FIELDS] = { &step->n, &step->phase,
+		[6] = &step->timeout_ms, &step->tries, &step->after,
+		&step->undo_of };
+	size_t i;
 
 	if (operation == NULL)
 		return -EPROTO;
 	step->operation = operation->number;
 	step->state = STEP_STATE_WAITING;
-	error = read_number(fields[0], &step->n);
-	if (error == 0)
-		error = read_number(fields[1], &step->phase);
-	if (error == 0)
-		error = decode_field(fields[3], step->node, sizeof(step->node));
-	if (error == 0)
-		error = decode_field(fields[4], step->target,
-		    sizeof(step->target));
-	if (error == 0)
-		error = decode_field(fields[5], step->argument,
-		    sizeof(step->argument));
-	if (error == 0)
-		error = read_number(fields[6], &step->timeout_ms);
-	if (error == 0)
-		error = read_number(fields[7], &step->tries);
-	if (error == 0)
-		error = read_number(fields[8], &step->after);
-	if (error == 0)
-		error = read_number(fields[9], &step->undo_of);
-	return error;
+	for (i = 0; i < FIELDS; i++)
+		if (numbers[i] != NULL &&
+		    read_number(fields[i], numbers[i]) != 0)
+			return -EPROTO;
+	if (decode_field(fields[3], step->node, sizeof(step->node)) != 0 ||
+	    decode_field(fields[4], step->target, sizeof(step->target)) != 0)
+		return -EPROTO;
+	return decode_field(fields[5], step->argument, sizeof(step->argument));
 }
 
 static int
@@ -185,9 +168,7 @@ plan_text_read(const char *text, struct row_step steps[PLAN_STEPS_MAX],
 	if (error == 0)
 		error = plan_text_write(steps, *count, again, sizeof(again));
 	/* Accept only the canonical encoding. */
-	if (error == 0 && strcmp(text, again) != 0)
-		error = -EPROTO;
-	return error == 0 ? 0 : -EPROTO;
+	return error == 0 && strcmp(text, again) == 0 ? 0 : -EPROTO;
 }
 
 static char *

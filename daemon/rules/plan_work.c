@@ -243,13 +243,16 @@ propagate_to_fault(struct plan_work *work, enum plan_event event)
 	}
 }
 
+/* Cancel the steps that have not begun, optionally with the undo steps. */
 static void
-cancel_rest(struct plan_work *work)
+cancel_steps(struct plan_work *work, bool undos)
 {
 	size_t i;
 
 	for (i = 0; i < work->count; i++)
-		(void)plan_step_go(work, &work->steps[i], STEP_EVENT_CANCEL);
+		if (undos || work->steps[i].undo_of == 0)
+			(void)plan_step_go(work, &work->steps[i],
+			    STEP_EVENT_CANCEL);
 }
 
 /* End the plan.  After a success, keep the undo steps for a later rollback. */
@@ -260,7 +263,7 @@ finish_plan(struct plan_work *work, enum plan_event event)
 	work->plan.end_wall_ms = work->applying->entry->wall_ms;
 	work->plan.blocked_by = 0;
 	if (event != PLAN_EVENT_HELPED)
-		cancel_rest(work);
+		cancel_steps(work, true);
 	if (work->plan.kept == 0)
 		work->unlocks = true;
 }
@@ -441,20 +444,9 @@ enable_steps(struct plan_work *work, int64_t first, int64_t last)
 }
 
 static void
-cancel_forward_steps(struct plan_work *work)
-{
-	size_t i;
-
-	for (i = 0; i < work->count; i++)
-		if (!is_undo(&work->steps[i]))
-			(void)plan_step_go(work, &work->steps[i],
-			    STEP_EVENT_CANCEL);
-}
-
-static void
 abort_plan(struct plan_work *work)
 {
-	cancel_forward_steps(work);
+	cancel_steps(work, false);
 	if (work->plan.verdict == PLAN_VERDICT_NONE)
 		plan_learn(work, PLAN_VERDICT_NO_EFFECT);
 	if (is_open_among(work, false) || plan_work_can_undo(work))
@@ -508,7 +500,7 @@ settle_rollback(struct plan_work *work)
 {
 	struct row_step *next;
 
-	cancel_forward_steps(work);
+	cancel_steps(work, false);
 	/* Wait for steps in progress, which cannot be interrupted. */
 	if (is_open_among(work, false))
 		return;

@@ -9,6 +9,7 @@
 
 #include "core/publish/table_image.h"
 #include "detect/fault.h"
+#include "lib/util.h"
 #include "rules/fault.h"
 #include "rules/strategy.h"
 #include "rules/target.h"
@@ -143,22 +144,14 @@ get_time_limit(const struct row_plan *plan)
 	return VERIFY_LIMIT_MS + (strategy == NULL ? 0 : strategy->duration_ms);
 }
 
-/* Return the start of the time limit, which is deferred while a model loads. */
-static int64_t
-since_ms(struct verify *verify, const struct row_plan *plan,
-    const struct verify_facts *facts)
-{
-	if (facts->loads && facts->cluster_ms - plan->acted_ms < VERIFY_LOAD_MS)
-		verify->loads_ms = facts->cluster_ms;
-	return verify->loads_ms > plan->acted_ms ? verify->loads_ms :
-	    plan->acted_ms;
-}
-
+/* The start of the time limit is deferred while a model loads. */
 static bool
 is_overdue(struct verify *verify, const struct row_plan *plan,
     const struct verify_facts *facts)
 {
-	return facts->cluster_ms - since_ms(verify, plan, facts) >
+	if (facts->loads && facts->cluster_ms - plan->acted_ms < VERIFY_LOAD_MS)
+		verify->loads_ms = facts->cluster_ms;
+	return facts->cluster_ms - MAX(verify->loads_ms, plan->acted_ms) >
 	    get_time_limit(plan);
 }
 
