@@ -83,7 +83,6 @@ static const struct {
 	{ VERB_USAGE, list_usage },
 	{ VERB_ALIASES, list_aliases },
 	{ VERB_ALIAS_LIST, list_aliases },
-	{ VERB_BENCHMARKS, list_benchmarks },
 	{ VERB_CLUSTER, list_cluster },
 };
 

@@ -25,7 +25,6 @@ void	list_accounts(FILE *stream, const json_t *answer);
 void	list_aliases(FILE *stream, const json_t *answer);
 void	list_keys(FILE *stream, const json_t *answer);
 void	list_faults(FILE *stream, const json_t *answer);
-void	list_benchmarks(FILE *stream, const json_t *answer);
 void	list_cluster(FILE *stream, const json_t *answer);
 /*
  * Print the tables of a preview. The caller adds the display texts "flight" and

@@ -1,5 +1,5 @@
 # droverctl(8), the command-line client of the management API.
-add_library(drover-ctl STATIC act.c api.c audit.c backup.c begin.c bundle.c
+add_library(drover-ctl STATIC act.c api.c audit.c backup.c bundle.c
 	copy.c doctor.c events.c follow.c history.c image.c left.c logs.c offline.c options.c perform.c
 	person.c preview.c recover.c refusal.c reload.c report.c
 	restore.c series.c session.c setting.c wait.c)

@@ -23,6 +23,9 @@
 int	perform_verb(struct session *session,
 	    const struct ctl_options *options);
 
+/* Call poll() until it returns true, or limit_ms passes unless that is 0. */
+bool	perform_poll(int64_t limit_ms, long every_ms,
+	    bool (*poll)(void *context), void *context);
 /* Wait until the named nodes are drained or the timeout expires (wait.c). */
 int	perform_wait(struct session *session,
 	    const struct ctl_options *options);
@@ -50,7 +53,7 @@ json_t	*perform_all_backends(struct session *session);
 
 /*
  * The core restarts after "cluster init". Wait until it is back or the timeout
- * expires, so that the next command can reach it (begin.c).
+ * expires, so that the next command can reach it (wait.c).
  */
 void	perform_begin(struct session *session,
 	    const struct ctl_options *options);

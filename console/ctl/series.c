@@ -3,11 +3,9 @@
  * The wait survives a restart of droverd, as the plans do.
  */
 #include <string.h>
-#include <time.h>
 
 #include "act.h"
 #include "answer.h"
-#include "lib/clock.h"
 #include "lib/json_get.h"
 #include "list.h"
 #include "perform.h"
@@ -16,6 +14,7 @@
 #define POLL_MS		250
 
 struct series_progress {
+	struct session	*session;
 	json_int_t	plan;
 	/* The state last printed for each step; the last entry is the plan. */
 	char		seen[PLAN_STEPS_MAX + 1][LIST_WORD_BYTES];
@@ -53,15 +52,16 @@ print_progress(struct series_progress *progress, const json_t *plan,
 
 /* Poll the current plan once.  Returns true if the series has ended. */
 static bool
-poll_series(struct session *session, struct series_progress *progress)
+poll_series(void *context)
 {
+	struct series_progress *progress = context;
 	json_t *document, *plan;
 	char target[64];
 	bool ended;
 
 	snprintf(target, sizeof(target), "/api/v1/plans/%" JSON_INTEGER_FORMAT,
 	    progress->plan);
-	document = session_read(session, target);
+	document = session_read(progress->session, target);
 	plan = json_array_get(json_object_get(document, "plans"), 0);
 	print_progress(progress, plan, json_object_get(document, "steps"));
 	ended = json_get_integer(plan, "end_ms") != 0 &&
@@ -112,20 +112,15 @@ int
 perform_wait_series(struct session *session, const struct ctl_options *options,
     json_int_t first)
 {
-	const struct timespec pause = { .tv_nsec = POLL_MS * 1000000L };
-	int64_t start_ms = clock_ms(CLOCK_MONOTONIC);
-	struct series_progress progress = { .plan = first };
+	struct series_progress progress = { .session = session, .plan = first };
 	bool bench = options->call.verb->id == VERB_BENCH;
 
 	session->quiet = true;
-	while (!poll_series(session, &progress)) {
-		if (options->timeout && clock_ms(CLOCK_MONOTONIC) - start_ms >=
-		    (int64_t)options->timeout_ms) {
-			fputs("droverctl: timed out waiting; the plans "
-			    "continue, see droverctl plans\n", stderr);
-			return CTL_EXIT_TIMEOUT;
-		}
-		nanosleep(&pause, NULL);
+	if (!perform_poll(options->timeout ? options->timeout_ms : 0, POLL_MS,
+	    poll_series, &progress)) {
+		fputs("droverctl: timed out waiting; the plans continue, see "
+		    "droverctl plans\n", stderr);
+		return CTL_EXIT_TIMEOUT;
 	}
 	if (options->json)
 		return progress.status;

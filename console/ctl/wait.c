@@ -1,6 +1,6 @@
 /*
- * Wait for a drain to finish and report its progress. The wait survives a
- * restart of droverd, as the drain does.
+ * Wait for a drain to finish, or for a new cluster to become ready. The wait
+ * survives a restart of droverd.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -11,12 +11,14 @@
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "list.h"
 #include "perform.h"
 #include "request.h"
 #include "text.h"
 
 /* droverd updates its in-flight counts at about this interval. */
 #define LOOK_MS		1000
+#define READY_MS	50
 #define NAME_BYTES	128
 #define SEEN_BYTES	256
 
@@ -34,7 +36,25 @@ struct waiting {
 	struct watched		*watched;
 	int			 count;
 	bool			 gone;	/* the last poll got no response */
+	int			 status;
 };
+
+bool
+perform_poll(int64_t limit_ms, long every_ms, bool (*poll)(void *context),
+    void *context)
+{
+	const struct timespec pause = { every_ms / 1000,
+		every_ms % 1000 * 1000000 };
+	int64_t start_ms = clock_ms(CLOCK_MONOTONIC);
+
+	while (!poll(context)) {
+		if (limit_ms > 0 &&
+		    clock_ms(CLOCK_MONOTONIC) - start_ms >= limit_ms)
+			return false;
+		nanosleep(&pause, NULL);
+	}
+	return true;
+}
 
 static void
 finish_node(struct watched *watched, int status, const char *why)
@@ -49,18 +69,12 @@ finish_node(struct watched *watched, int status, const char *why)
 	fprintf(stderr, "droverctl: %s: %s\n", clean, why);
 }
 
-/* Fetch the response of a GET verb. Returns NULL on failure. */
-static json_t *
-fetch_document(const struct waiting *waiting, unsigned int verb)
-{
-	return session_read(waiting->session, verbs[verb].pattern);
-}
-
 /* Until droverd has loaded its state, it reports every node as in service. */
 static bool
 state_is_known(const struct waiting *waiting)
 {
-	json_t *document = fetch_document(waiting, VERB_CLUSTER);
+	json_t *document = session_read(waiting->session,
+	    verbs[VERB_CLUSTER].pattern);
 	bool known = json_is_object(json_object_get(document, "state"));
 
 	json_decref(document);
@@ -78,10 +92,10 @@ static void
 add_backends(const struct waiting *waiting, const char *node, char *text,
     size_t size)
 {
-	json_t *document = fetch_document(waiting, VERB_BACKENDS);
+	json_t *document = session_read(waiting->session,
+	    verbs[VERB_BACKENDS].pattern);
 	const char *before = ": ";
 	const json_t *backend;
-	char name[NAME_BYTES];
 	size_t i, length;
 	double flight;
 
@@ -91,10 +105,8 @@ add_backends(const struct waiting *waiting, const char *node, char *text,
 		length = strlen(text);
 		if (!column_equals(backend, "node", node) || !(flight > 0))
 			continue;
-		text_clean(name, sizeof(name), json_get_string(backend,
-		    "name"));
 		snprintf(text + length, size - length, "%s%s %g", before,
-		    name, flight);
+		    LIST_WORD(backend, "name"), flight);
 		before = ", ";
 	}
 	json_decref(document);
@@ -126,33 +138,24 @@ report_progress(const struct waiting *waiting, struct watched *watched,
 		fprintf(stderr, "%s\n", text);
 }
 
-static void
-print_column(const json_t *row, const char *column, const char *before)
-{
-	char clean[NAME_BYTES];
-
-	text_clean(clean, sizeof(clean), json_get_text(row, column));
-	fprintf(stderr, "%s%s", before, clean);
-}
-
 /*
  * List the requests still running on the node, whichever router received them.
  */
 static void
 list_running_requests(const struct waiting *waiting, const char *node)
 {
-	json_t *document = fetch_document(waiting, VERB_REQUESTS);
+	json_t *document = session_read(waiting->session,
+	    verbs[VERB_REQUESTS].pattern);
 	const json_t *request;
 	size_t i;
 
 	json_array_foreach(json_object_get(document, "requests"), i, request)
 		if (column_equals(request, "backend_node", node) &&
-		    column_equals(request, "state", "running")) {
-			print_column(request, "id", "  ");
-			print_column(request, "model", ": ");
-			print_column(request, "key", " for ");
-			fputc('\n', stderr);
-		}
+		    column_equals(request, "state", "running"))
+			fprintf(stderr, "  %s: %s for %s\n",
+			    LIST_WORD(request, "id"),
+			    LIST_WORD(request, "model"),
+			    LIST_WORD(request, "key"));
 	json_decref(document);
 }
 
@@ -248,77 +251,38 @@ report_connection(struct waiting *waiting, bool gone)
 	waiting->session->quiet = gone;
 }
 
-/* Poll once. An unreachable droverd is not an error. */
-static int
-poll_nodes(struct waiting *waiting)
+/* Return true once the wait is over. An unreachable droverd is no error. */
+static bool
+poll_nodes(void *context)
 {
+	struct waiting *waiting = context;
 	json_t *document = NULL;
-	const json_t *nodes;
 	int i, status = fetch_nodes(waiting, &document);
-	bool gone = act_is_gone(status);
+	bool gone = act_is_gone(status), ended = true;
+	struct watched *watched;
 
 	report_connection(waiting, gone);
-	nodes = json_object_get(document, "nodes");
-	for (i = 0; status == 0 && i < waiting->count; i++)
-		if (!waiting->watched[i].ended)
-			update_node(waiting, &waiting->watched[i],
-			    find_node(nodes, waiting->watched[i].name));
-	json_decref(document);
-	return gone ? 0 : status;
-}
-
-static bool
-all_ended(const struct waiting *waiting)
-{
-	int i;
-
-	for (i = 0; i < waiting->count; i++)
-		if (!waiting->watched[i].ended)
-			return false;
-	return true;
-}
-
-/* Return the exit status of the first node that failed, or 0. */
-static int
-first_failure(const struct waiting *waiting)
-{
-	int i;
-
-	for (i = 0; i < waiting->count; i++)
-		if (waiting->watched[i].status != 0)
-			return waiting->watched[i].status;
-	return 0;
-}
-
-static int
-wait_for_drains(struct waiting *waiting, int64_t end_ms)
-{
-	const struct timespec pause = { .tv_sec = LOOK_MS / 1000 };
-	int status;
-
-	for (;;) {
-		status = poll_nodes(waiting);
-		if (status != 0)
-			return status;
-		if (all_ended(waiting))
-			return first_failure(waiting);
-		if (clock_ms(CLOCK_MONOTONIC) >= end_ms)
-			break;
-		nanosleep(&pause, NULL);
+	waiting->status = gone ? 0 : status;
+	for (i = 0; status == 0 && i < waiting->count; i++) {
+		watched = &waiting->watched[i];
+		if (!watched->ended)
+			update_node(waiting, watched, find_node(json_object_get(
+			    document, "nodes"), watched->name));
+		ended = ended && watched->ended;
+		/* The first node that failed determines the exit status. */
+		if (waiting->status == 0)
+			waiting->status = watched->status;
 	}
-	fputs("droverctl: timed out waiting; the drain continues\n", stderr);
-	return CTL_EXIT_TIMEOUT;
+	json_decref(document);
+	return ended && !gone;
 }
 
 int
 perform_wait(struct session *session, const struct ctl_options *options)
 {
-	int64_t end_ms = options->timeout ?
-	    clock_ms(CLOCK_MONOTONIC) + (int64_t)options->timeout_ms :
-	    INT64_MAX;
 	struct waiting waiting = { .session = session, .options = options,
 		.count = options->call.count };
-	int i, status;
+	int i;
 
 	waiting.watched = calloc((size_t)waiting.count,
 	    sizeof(*waiting.watched));
@@ -328,8 +292,38 @@ perform_wait(struct session *session, const struct ctl_options *options)
 	}
 	for (i = 0; i < waiting.count; i++)
 		waiting.watched[i].name = options->call.arguments[i];
-	status = wait_for_drains(&waiting, end_ms);
+	if (!perform_poll(options->timeout ? options->timeout_ms : 0, LOOK_MS,
+	    poll_nodes, &waiting)) {
+		fputs("droverctl: timed out waiting; the drain continues\n",
+		    stderr);
+		waiting.status = CTL_EXIT_TIMEOUT;
+	}
 	session->quiet = false;
 	free(waiting.watched);
-	return status;
+	return waiting.status;
+}
+
+/* A member has a certificate once its core is reachable by other nodes. */
+static bool
+is_cluster_ready(void *session)
+{
+	json_t *document = session_read(session, verbs[VERB_CLUSTER].pattern);
+	const json_t *member;
+	bool ready = false;
+	size_t i;
+
+	json_array_foreach(json_object_get(document, "members"), i, member)
+		ready |= json_get_integer(member, "certificate") > 0;
+	ready &= json_is_object(json_object_get(document, "state"));
+	json_decref(document);
+	return ready;
+}
+
+void
+perform_begin(struct session *session, const struct ctl_options *options)
+{
+	session->quiet = true;
+	(void)perform_poll(options->timeout_ms, READY_MS, is_cluster_ready,
+	    session);
+	session->quiet = false;
 }

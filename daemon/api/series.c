@@ -20,20 +20,20 @@ static void
 add_figures(json_t *row, const struct bench *bench)
 {
 	static const char *const members[BENCH_METRICS][2] = {
-		{ "first_token_ms", "first_token_noise" },
-		{ "prompt_tokens_per_s", "prompt_noise" },
-		{ "generation_tokens_per_s", "generation_noise" },
+		{ "first_token_ms", "first_token_noise_ppm" },
+		{ "prompt_tokens_per_s", "prompt_noise_ppm" },
+		{ "generation_tokens_per_s", "generation_noise_ppm" },
 	};
 	size_t i;
 
 	for (i = 0; i < BENCH_METRICS && bench->value[i] > 0; i++)
-		(void)json_object_update_new(row, json_pack("{s:f, s:f}",
+		(void)json_object_update_new(row, json_pack("{s:f, s:I}",
 		    members[i][0], bench->value[i], members[i][1],
-		    bench->noise[i]));
+		    (json_int_t)(1e6 * bench->noise[i])));
 	(void)json_object_update_new(row, json_pack("{s:s, s:s, s:o?}",
 	    "output", bench_output_words[bench->output], "version",
-	    bench->version, "gpu_percent", bench->gpu_percent < 0 ? NULL :
-	    json_integer(bench->gpu_percent)));
+	    bench->version, "gpu_ppm", bench->gpu_percent < 0 ? NULL :
+	    json_integer(10000L * bench->gpu_percent)));
 }
 
 /* Add a row for each measurement of a plan that has ended or was given up. */
@@ -57,11 +57,11 @@ add_benchmarks(json_t *rows, const struct cluster_state *model,
 		row = json_pack("{s:I, s:I, s:I, s:s, s:s, s:s}", "series",
 		    series_id(plan, series), "plan", (json_int_t)plan->id,
 		    "wall_ms", (json_int_t)plan->proposed_wall_ms, "model",
-		    plan->device, "target", step->target, "when", when);
+		    plan->device, "target", step->target, "note", when);
 		if (bench_parse(&bench, step->result))
 			add_figures(row, &bench);
 		else
-			(void)json_object_set_new(row, "error", json_string(
+			(void)json_object_set_new(row, "note", json_string(
 			    step->result[0] != '\0' ? step->result :
 			    plan->end_reason));
 		(void)json_array_append_new(rows, row);

@@ -9,7 +9,7 @@
 
 #include "core/core.h"
 #include "core/notify/notify.h"
-#include "plan/rollout.h"
+#include "plan/trial.h"
 
 static int64_t
 now_ms(const struct core *core)

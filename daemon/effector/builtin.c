@@ -111,14 +111,13 @@ static int
 find_hook(const char *op, const struct config *config, bool probe, char *path,
     size_t size, char why[257])
 {
-	char directory[4096];
+	const char *hooks = config->healing.hooks;
+	char usual[4096];
 
-	if (config->healing.hooks[0] != '\0')
-		return hook_find(config->healing.hooks, op, probe,
-		    path, size, why);
-	if (hook_directory(directory, sizeof(directory)) != 0)
+	if (hooks[0] == '\0' && hook_directory(usual, sizeof(usual)) != 0)
 		return -ENOENT;
-	return hook_find(directory, op, probe, path, size, why);
+	return hook_find(hooks[0] != '\0' ? hooks : usual, op, probe, path,
+	    size, why);
 }
 
 /*

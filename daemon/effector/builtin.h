@@ -176,6 +176,9 @@ int	proof_of_backend(const struct config_backend_entry *backend,
  */
 long	proof_of_model(const struct config_backend_entry *backend,
 	    const char *model, bool keep, char error[129]);
+/* Return whether the server responds as Ollama does, and store its version. */
+bool	proof_is_ollama(const struct config_backend_entry *backend,
+	    long wait_ms, char version[33]);
 /* List the models that Ollama has loaded, or "" if Ollama does not respond. */
 void	proof_models(const struct config_backend_entry *backend,
 	    char models[PROOF_MODELS]);

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "backend/bench.h"
-#include "config/backend_kind.h"
 #include "effector/builtin.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
@@ -193,22 +192,6 @@ measure(struct bench_run *run)
 	return true;
 }
 
-/* Read the version if the server is Ollama, and return whether it is. */
-static bool
-read_version(struct bench_run *run)
-{
-	json_t *response = NULL;
-
-	if (run->backend->kind == CONFIG_BACKEND_AUTO ||
-	    backend_traits_configured(run->backend)->ollama_api)
-		(void)ask(run->backend, "/api/version", NULL, STATUS_MS,
-		    &response);
-	str_copy(run->result.version, sizeof(run->result.version),
-	    json_get_text(response, "version"));
-	json_decref(response);
-	return run->result.version[0] != '\0';
-}
-
 static void
 read_gpu_share(struct bench_run *run)
 {
@@ -243,7 +226,8 @@ model_bench(const struct builtin_case *asked)
 	snprintf(run.model, sizeof(run.model), "%.*s", (int)(strlen(
 	    asked->argument) - (peer ? strlen(BENCH_PEER) : 0)),
 	    asked->argument);
-	run.ollama = read_version(&run);
+	run.ollama = proof_is_ollama(run.backend, STATUS_MS,
+	    run.result.version);
 	if (!warm_up(&run) || !measure(&run))
 		return builtin_say(failure, "cannot measure %.64s: %s",
 		    run.model, run.error);

@@ -26,15 +26,19 @@ enum server {
 	SERVER_OTHER		/* OpenAI-compatible */
 };
 
-static enum server
-probe_ollama(const struct config_backend_entry *backend)
+bool
+proof_is_ollama(const struct config_backend_entry *backend, long wait_ms,
+    char version[33])
 {
-	json_t *object;
-	bool is = ask(backend, "/api/version", NULL, ANSWER_MS, &object) ==
-	    200 && json_object_get(object, "version") != NULL;
+	json_t *object = NULL;
+	bool is = (backend->kind == CONFIG_BACKEND_AUTO ||
+	    backend_traits_configured(backend)->ollama_api) &&
+	    ask(backend, "/api/version", NULL, wait_ms, &object) == 200 &&
+	    json_object_get(object, "version") != NULL;
 
+	str_copy(version, 33, json_get_text(object, "version"));
 	json_decref(object);
-	return is ? SERVER_OLLAMA : SERVER_NONE;
+	return is;
 }
 
 /*
@@ -56,28 +60,20 @@ probe_other(const struct config_backend_entry *backend)
 	    SERVER_LOADING : SERVER_NONE;
 }
 
-static bool
-may_be_ollama(const struct config_backend_entry *backend)
-{
-	return backend->kind == CONFIG_BACKEND_AUTO ||
-	    backend_traits_configured(backend)->ollama_api;
-}
-
 static enum server
 probe_server(const struct config_backend_entry *backend)
 {
 	enum server server = SERVER_NONE;
+	char version[33];
 
-	if (may_be_ollama(backend))
-		server = probe_ollama(backend);
-	if (server == SERVER_NONE &&
-	    !backend_traits_configured(backend)->ollama_api)
+	if (proof_is_ollama(backend, ANSWER_MS, version))
+		return SERVER_OLLAMA;
+	if (!backend_traits_configured(backend)->ollama_api)
 		server = probe_other(backend);
 	/* An Ollama that came up after the first probe passes the second. */
-	if (server == SERVER_OTHER && may_be_ollama(backend) &&
-	    probe_ollama(backend) == SERVER_OLLAMA)
-		return SERVER_OLLAMA;
-	return server;
+	return server == SERVER_OTHER &&
+	    proof_is_ollama(backend, ANSWER_MS, version) ?
+	    SERVER_OLLAMA : server;
 }
 
 /* Wait for the server.  Returns SERVER_NONE if it exited or never appeared. */

@@ -1,10 +1,10 @@
-#include "plan/rollout.h"
-
+/* Decides whether a backend may return to service during a rollout. */
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "plan/trial.h"
 #include "rules/plan.h"
 
 /* Versions differ a little in how much of a large model they offload. */

@@ -14,8 +14,8 @@
 #ifndef DROVER_PLAN_TRIAL_H
 #define DROVER_PLAN_TRIAL_H
 
-#include <stdbool.h>
-#include <stddef.h>
+#include "backend/bench.h"
+#include "rules/model.h"
 
 #include "config/knob.h"
 
@@ -113,5 +113,21 @@ enum tuning_reason {
 
 enum tuning_reason tuning_next(const struct tuning_case *asked,
 	    struct knob_setting *next);
+
+/* rollout.c: results from before and after a restart, or zeros if missing. */
+struct rollout_results {
+	struct bench	own[2];
+	struct bench	peer[2];
+};
+
+/*
+ * Return whether the backend passes, and describe the comparison in "text".
+ * "tolerance" is the percentage by which it may have become slower.
+ */
+bool	rollout_judge(const struct rollout_results *results, double tolerance,
+	    char text[257]);
+/* Run a rollout.check step on its plan's results.  Returns a step code. */
+int	rollout_check(const struct cluster_state *model,
+	    const struct row_step *check, char text[257]);
 
 #endif

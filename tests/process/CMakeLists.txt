@@ -19,7 +19,7 @@ set(label_long api-idle core-hung demo quickstart router-abandoned
 set(label_root avahi)
 set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
 	containers containers-real hosts-real hung-model-real models-pull
-	rollout-real sleep-node sleep-real
+	rollout-nightly rollout-real sleep-node sleep-real
 	reproducible-build router-campaign tuning-confined)
 
 # Time limits in seconds.  They exist only to stop a test that hangs.

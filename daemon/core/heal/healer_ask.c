@@ -46,19 +46,19 @@ healer_is_request(const struct entry *entry)
 	return strategy_of(entry) != STRATEGY_NONE;
 }
 
-/* Find a replica in any state.  If "row" is NULL, search all backends. */
-static const struct drover_model_row *
-find_replica(const struct table_image *models,
+const struct drover_model_row *
+healer_find_replica(const struct healer *healer,
     const struct drover_backend_row *row, const char *model)
 {
-	const struct drover_model_row *copy;
+	const struct drover_model_row *copy, *found = NULL;
 
-	TABLE_IMAGE_EACH(copy, models)
-		if (model_name_same(copy->name, model) &&
+	TABLE_IMAGE_EACH(copy, healer->rows.models)
+		if ((model == NULL || model_name_same(copy->name, model)) &&
 		    (row == NULL || (strcmp(copy->backend, row->name) == 0 &&
-		    strcmp(copy->node, row->node) == 0)))
-			return copy;
-	return NULL;
+		    strcmp(copy->node, row->node) == 0)) &&
+		    (found == NULL || copy->state == DROVER_MODEL_STATE_LOADED))
+			found = copy;
+	return found;
 }
 
 /*
@@ -132,7 +132,7 @@ check_request(const struct healer *healer, const struct service *service,
 		    REPLY_UNCHANGED : REPLY_OK;
 	if (entry->kind == ENTRY_BACKEND_RESTART)
 		return REPLY_OK;
-	copy = find_replica(healer->rows.models, backend, model);
+	copy = healer_find_replica(healer, backend, model);
 	if (strategy_of(entry) == STRATEGY_MODEL_PULL && copy != NULL)
 		return REPLY_UNCHANGED;
 	if (entry->kind != ENTRY_MODEL_LOAD &&
@@ -153,7 +153,7 @@ check_request(const struct healer *healer, const struct service *service,
 		copy = find_copy_source(healer->rows.models, service, model,
 		    backend->node);
 	if (copy == NULL && entry->kind == ENTRY_MODEL_COPY &&
-	    find_replica(healer->rows.models, NULL, model) != NULL) {
+	    healer_find_replica(healer, NULL, model) != NULL) {
 		snprintf(asked->subject, sizeof(asked->subject),
 		    "no other node can supply %s", model);
 		return REPLY_NOT_ABLE;

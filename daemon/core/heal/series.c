@@ -15,7 +15,6 @@
 #include "lib/str.h"
 #include "plan/planner_parts.h"
 #include "rules/plan_work.h"
-#include "schedule/model_name.h"
 
 #define TOLERANCE_PERCENT	10
 /* Time for a new leader to receive the rows of the next backend. */
@@ -33,23 +32,6 @@ is_version(const char *text)
 	return text[0] != '-' && text[0] != '.' &&
 	    strlen(text) <= ENTRY_NAME_MAX &&
 	    text[strspn(text, VERSION_LETTERS)] == '\0';
-}
-
-/* Find the backend's replica of a model, or of any model if "name" is "". */
-static const struct drover_model_row *
-find_replica(const struct healer *healer, const struct service_backend *backend,
-    const char *name)
-{
-	const struct drover_model_row *row, *found = NULL;
-
-	TABLE_IMAGE_EACH(row, healer->rows.models)
-		if (strcmp(row->node, backend->row->node) == 0 &&
-		    strcmp(row->backend, backend->row->name) == 0 &&
-		    strlen(row->name) <= ENTRY_NAME_MAX &&
-		    (name[0] == '\0' || model_name_same(row->name, name)) &&
-		    (found == NULL || row->state == DROVER_MODEL_STATE_LOADED))
-			found = row;
-	return found;
 }
 
 static bool
@@ -86,7 +68,8 @@ choose_peer(const struct healer *healer, const struct service *service,
 		    peer->row->repair == DROVER_REPAIR_UNLISTED ||
 		    strcmp(peer->row->node, input->fault->node) == 0)
 			continue;
-		replica = find_replica(healer, peer, input->fault->device);
+		replica = healer_find_replica(healer, peer->row,
+		    input->fault->device);
 		if (replica == NULL ||
 		    replica->state != DROVER_MODEL_STATE_LOADED)
 			continue;
@@ -105,7 +88,7 @@ plan_next_backend(struct healer *healer, const struct cluster_state *model,
     json_t *series, struct entry *entry, struct healer_request *asked)
 {
 	const struct service *service = healer_get_service(healer, model);
-	const char *name = json_get_text(series, "model");
+	const char *name = json_get_string(series, "model");
 	json_t *rest = json_object_get(series, "rest");
 	struct planner_plan *made = &healer->planned;
 	const struct drover_model_row *replica;
@@ -118,8 +101,10 @@ plan_next_backend(struct healer *healer, const struct cluster_state *model,
 	put_text(place.target, json_string_value(json_array_get(rest, 0)));
 	(void)json_array_remove(rest, 0);
 	backend = service_backend(service, place.target);
-	replica = backend == NULL ? NULL : find_replica(healer, backend, name);
-	put_text(place.device, replica == NULL ? name : replica->name);
+	replica = backend == NULL ? NULL :
+	    healer_find_replica(healer, backend->row, name);
+	put_text(place.device, replica != NULL ? replica->name :
+	    json_get_text(series, "model"));
 	put_text(place.node, backend == NULL ? place.target :
 	    backend->row->node);
 	place.node[strcspn(place.node, "/")] = '\0';
@@ -168,8 +153,9 @@ check_backend(const struct healer *healer,
 	    backend->node == NULL ||
 	    backend->node->row->state == DROVER_NODE_STATE_DOWN))
 		why = "it is not up, so it cannot be measured";
-	if (why == NULL && find_replica(healer, backend, name) == NULL)
-		why = name[0] != '\0' ? "it does not have that model" :
+	if (why == NULL &&
+	    healer_find_replica(healer, backend->row, name) == NULL)
+		why = name != NULL ? "it does not have that model" :
 		    "it has no model to measure";
 	return why == NULL ? REPLY_OK :
 	    REFUSE(asked, "%.48s: %.78s", backend->target, why);
@@ -180,7 +166,7 @@ static enum reply
 select_backends(const struct healer *healer, const struct service *service,
     const char *word, json_t *series, struct healer_request *asked)
 {
-	const char *name = json_get_text(series, "model");
+	const char *name = json_get_string(series, "model");
 	json_t *rest = json_object_get(series, "rest");
 	const struct service_backend *backend, *first;
 	bool found = false;
@@ -193,7 +179,7 @@ select_backends(const struct healer *healer, const struct service *service,
 		    strcasecmp(word, backend->row->node) != 0 &&
 		    strcasecmp(word, backend->row->name) != 0) ||
 		    (asked->plan.strategy == STRATEGY_BENCH &&
-		    find_replica(healer, backend, name) == NULL))
+		    healer_find_replica(healer, backend->row, name) == NULL))
 			continue;
 		found = true;
 		if (check_backend(healer, backend, name, asked) != REPLY_OK)
@@ -236,7 +222,8 @@ series_begin(struct healer *healer, const struct cluster_state *model,
 	if (entry->kind == ENTRY_BENCH && words[0] == '\0')
 		strcpy(words, "all");
 	/* PLAN_SERIES_REST requires "rest" to be the first member. */
-	series = json_pack("{s:[], s:s, s:s, s:i}", "rest", "model",
+	series = json_pack("{s:[], s:s*, s:s, s:i}", "rest", "model",
+	    entry_argument(entry, ARGUMENT_DEVICE) == NULL ? NULL :
 	    entry_text(entry, ARGUMENT_DEVICE), "version", version, "tolerance",
 	    (int)entry_number(entry, ARGUMENT_TOLERANCE, TOLERANCE_PERCENT));
 	for (word = strtok_r(words, " ,", &rest); word != NULL &&

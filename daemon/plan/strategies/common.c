@@ -68,7 +68,7 @@ strategy_add_step(struct planner_plan *plan, enum step_phase phase,
 	return plan->step_count++;
 }
 
-void
+struct row_step *
 strategy_add_undo(struct planner_plan *plan, enum operation_number operation,
     size_t of)
 {
@@ -79,6 +79,7 @@ strategy_add_undo(struct planner_plan *plan, enum operation_number operation,
 	memcpy(plan->steps[n].argument, done.argument, sizeof(done.argument));
 	plan->steps[n].undo_of = (int64_t)of + 1;
 	plan->steps[n].after = 0;
+	return &plan->steps[n];
 }
 
 size_t

@@ -25,7 +25,7 @@ size_t	strategy_add_step(struct planner_plan *plan, enum step_phase phase,
 	    enum operation_number operation, const char *node,
 	    const char *target);
 /* Append an undo step for step number "of", copying its target and argument. */
-void	strategy_add_undo(struct planner_plan *plan,
+struct row_step *strategy_add_undo(struct planner_plan *plan,
 	    enum operation_number operation, size_t of);
 /* Append a step that acts on the fault's target, and return its number. */
 size_t	strategy_add_action(struct planner_plan *plan,

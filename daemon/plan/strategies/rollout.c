@@ -28,16 +28,6 @@ add_measurement(const struct planner_case *asked, struct planner_plan *plan)
 	step->after = step[-1].after;
 }
 
-/* Append an undo step that has its own argument. */
-static void
-add_undo(struct planner_plan *plan, enum operation_number operation, size_t of,
-    const char *argument)
-{
-	strategy_add_undo(plan, operation, of);
-	snprintf(plan->steps[plan->step_count - 1].argument,
-	    sizeof(plan->steps[0].argument), "%s", argument);
-}
-
 /*
  * Quarantine the backend instead of draining its node, so that the node's other
  * backends stay in service.
@@ -47,7 +37,7 @@ build_rollout(const struct planner_case *asked, struct planner_plan *plan)
 {
 	const struct row_fault *fault = asked->fault;
 	size_t held, upgraded = 0, released;
-	struct row_step restart;
+	struct row_step *undo;
 	char tolerance[16];
 
 	held = strategy_add_step(plan, STEP_PHASE_ISOLATE, OPERATION_QUARANTINE,
@@ -58,10 +48,8 @@ build_rollout(const struct planner_case *asked, struct planner_plan *plan)
 	if (asked->new_version[0] != '\0')
 		upgraded = strategy_add_action(plan, OPERATION_BACKEND_UPGRADE,
 		    fault, asked->new_version);
-	restart.argument[0] = '\0';
-	strategy_name_models(asked, &restart);
-	(void)strategy_add_action(plan, OPERATION_BACKEND_RESTART, fault,
-	    restart.argument);
+	strategy_name_models(asked, &plan->steps[strategy_add_action(plan,
+	    OPERATION_BACKEND_RESTART, fault, "")]);
 	add_measurement(asked, plan);
 	snprintf(tolerance, sizeof(tolerance), "%d%%", asked->tolerance);
 	(void)strategy_add_action(plan, OPERATION_ROLLOUT_CHECK, fault,
@@ -71,10 +59,14 @@ build_rollout(const struct planner_case *asked, struct planner_plan *plan)
 	if (upgraded != 0) {
 		strategy_add_undo(plan, OPERATION_QUARANTINE, released);
 		strategy_add_undo(plan, OPERATION_BACKEND_SETTLE, released);
-		add_undo(plan, OPERATION_BACKEND_DOWNGRADE, upgraded,
+		undo = strategy_add_undo(plan, OPERATION_BACKEND_DOWNGRADE,
+		    upgraded);
+		snprintf(undo->argument, sizeof(undo->argument), "%s",
 		    asked->old_version);
-		add_undo(plan, OPERATION_BACKEND_RESTART, upgraded,
-		    restart.argument);
+		undo = strategy_add_undo(plan, OPERATION_BACKEND_RESTART,
+		    upgraded);
+		undo->argument[0] = '\0';
+		strategy_name_models(asked, undo);
 	}
 	strategy_add_undo(plan, OPERATION_RELEASE, held);
 }

@@ -48,7 +48,7 @@ said 0 'then runs on n1/b' rollout all --to 2 --preview
 behave "$a" fail
 said 3 'n1/a .*cannot measure .*HTTP 500' bench mock
 behave "$a" good
-said 0 'n1/b .* 100 % ' benchmarks mock
+said 0 'n1/b .* 100 % *plausible' benchmarks mock
 await 60 "both backends to serve" in_service
 
 hook upgrade 'echo "no such package"; exit 1'

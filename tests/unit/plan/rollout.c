@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "lib/hash.h"
-#include "plan/rollout.h"
 #include "plan/trial.h"
 #include "tests/unit/suite.h"
 
