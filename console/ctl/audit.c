@@ -65,15 +65,6 @@ fetch_page(struct session *session, const struct ctl_options *options,
 	return status;
 }
 
-/* Tell an interactive user that the default limit has cut the list short. */
-static void
-print_paging_hint(long long before)
-{
-	if (before > 0 && isatty(STDOUT_FILENO))
-		fprintf(stderr, "Use --before %lld to see older entries, or -l "
-		    "0 to see all.\n", before);
-}
-
 int
 act_audit(struct session *session, const struct ctl_options *options)
 {
@@ -94,7 +85,9 @@ act_audit(struct session *session, const struct ctl_options *options)
 			status = print_page(options, document, &before, &left);
 		json_decref(document);
 	}
-	if (status == 0 && limit == NULL && !options->json)
-		print_paging_hint(before);
+	if (status == 0 && limit == NULL && !options->json && before > 0 &&
+	    isatty(STDOUT_FILENO))
+		fprintf(stderr, "Use --before %lld to see older entries, or -l "
+		    "0 to see all.\n", before);
 	return status;
 }

@@ -1,7 +1,7 @@
 /* droverctl logs: print the end of a log and optionally follow it. */
 
 #include <string.h>
-#include <time.h>
+#include <unistd.h>
 
 #include "act.h"
 #include "answer.h"
@@ -134,19 +134,6 @@ handle_error(struct session *session, const struct ctl_options *options,
 	return 0;
 }
 
-/* The log API does not long-poll, so the client sleeps between requests. */
-static void
-prepare_next(struct verb_call *call, const struct log_place *place,
-    bool waiting)
-{
-	struct timespec second = { .tv_sec = 1 };
-
-	if (place->begun)
-		call->options[VERB_OPTION_LIMIT] = PAGE_LINES_TEXT;
-	if (waiting && !place->full)
-		nanosleep(&second, NULL);
-}
-
 static int
 fetch_page(struct session *session, const struct ctl_options *options,
     void *context, bool waiting, size_t *count)
@@ -161,7 +148,11 @@ fetch_page(struct session *session, const struct ctl_options *options,
 	int status;
 
 	*count = 0;
-	prepare_next(&call, place, waiting);
+	if (place->begun)
+		call.options[VERB_OPTION_LIMIT] = PAGE_LINES_TEXT;
+	/* The log API does not long-poll, so sleep between requests. */
+	if (waiting && !place->full)
+		sleep(1);
 	if (verb_request(&asked, &call, complaint) != 0 ||
 	    (place->cursor[0] != '\0' && verb_query(asked.target, "after",
 	    place->cursor) != 0)) {

@@ -36,7 +36,7 @@ struct graph_options {
 	bool			 svg;
 	int			 width;		/* 0 if not given */
 	int			 height;
-	int64_t			 step_s;
+	int			 step_s;
 	/* number of metric arguments */
 	int			 count;
 	char			**metrics;

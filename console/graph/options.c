@@ -51,35 +51,17 @@ set_output(struct graph_options *options, enum graph_output output)
 }
 
 static int
-parse_number(const char *name, const char *value, long most, long *number)
+parse_number(const char *name, const char *value, long most, int *number)
 {
 	char *end;
+	long wide = strtol(value, &end, 10);
 
-	*number = strtol(value, &end, 10);
-	if (end != value && *end == '\0' && *number >= 1 && *number <= most)
+	*number = (int)wide;
+	if (*end == '\0' && wide >= 1 && wide <= most)
 		return 0;
 	fprintf(stderr, "drovergraph: invalid --%s \"%s\": expected an integer "
 	    "from 1 to %ld\n", name, value, most);
 	return -EINVAL;
-}
-
-static int
-apply_number(struct graph_options *options, int code, const char *value)
-{
-	long number;
-	int error;
-
-	if (code == 'w') {
-		error = parse_number("width", value, 8192, &number);
-		options->width = (int)number;
-	} else if (code == 'H') {
-		error = parse_number("height", value, 8192, &number);
-		options->height = (int)number;
-	} else {
-		error = parse_number("step", value, 366 * 86400, &number);
-		options->step_s = number;
-	}
-	return error;
 }
 
 static int
@@ -102,7 +84,11 @@ apply_option(struct graph_options *options, int code, const char *value)
 	case LONG_ONLY | 'v': options->svg = true; return 0;
 	case 't': options->title = value; return 0;
 	case 'V': return set_output(options, OUTPUT_VERSION);
-	default: return apply_number(options, code, value);
+	case 'w': return parse_number("width", value, 8192, &options->width);
+	case 'H': return parse_number("height", value, 8192, &options->height);
+	default:
+		return parse_number("step", value, 366 * 86400L,
+		    &options->step_s);
 	}
 }
 

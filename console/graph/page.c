@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "draw/sign.h"
@@ -164,18 +163,6 @@ report_graph(const struct graph_options *options,
 	return status;
 }
 
-static void
-print_date(int64_t time_ns)
-{
-	time_t second = (time_t)(time_ns / NS_PER_S);
-	char text[32];
-	struct tm time;
-
-	if (gmtime_r(&second, &time) != NULL &&
-	    strftime(text, sizeof(text), "%m-%d %H:%M:%SZ", &time) > 0)
-		printf("%s", text);
-}
-
 /* Check whether a period overlaps the range. ended_ns is 0 if it is open. */
 static bool
 overlaps_range(int64_t began_ns, int64_t ended_ns, int64_t start_s,
@@ -195,9 +182,8 @@ report_faults(const struct graph_place *place, int64_t start_s, int64_t end_s)
 		if (strcmp(fault->node, place->node) != 0 ||
 		    !overlaps_range(fault->since, fault->ended, start_s, end_s))
 			continue;
-		printf("  f%-5lld ", (long long)fault->id);
-		print_date(fault->since);
-		printf("  %-9s %-10s %s %s%s%s: %s\n",
+		printf("  f%-5lld %s  %-9s %-10s %s %s%s%s: %s\n",
+		    (long long)fault->id, FORMAT_DATE(fault->since),
 		    sign_severity(fault->severity).word,
 		    sign_of(SIGN_FAULT_STATE, fault->state).word, fault->class,
 		    fault->target, fault->device[0] != '\0' ? " " : "",
@@ -219,9 +205,8 @@ report_plans(const struct graph_place *place, int64_t start_s, int64_t end_s)
 		    !overlaps_range(plan->proposed, plan->ended, start_s,
 		    end_s))
 			continue;
-		printf("  p%-5lld ", (long long)plan->id);
-		print_date(plan->proposed);
-		printf("  %-12s %s %s", sign_of(SIGN_PLAN_STATE,
+		printf("  p%-5lld %s  %-12s %s %s", (long long)plan->id,
+		    FORMAT_DATE(plan->proposed), sign_of(SIGN_PLAN_STATE,
 		    plan->state).word, plan->strategy, plan->target);
 		if (plan_is_manual(plan))
 			printf(" for %s", plan->decided_by);
@@ -241,11 +226,8 @@ report_head(const struct graph_place *place, int64_t start_s, int64_t end_s)
 	const struct drover_node_row *node = model_node(&place->model,
 	    place->node);
 
-	printf("%s from ", place->node);
-	print_date(start_s * NS_PER_S);
-	printf(" to ");
-	print_date(end_s * NS_PER_S);
-	puts("");
+	printf("%s from %s to %s\n", place->node,
+	    FORMAT_DATE(start_s * NS_PER_S), FORMAT_DATE(end_s * NS_PER_S));
 	if (node != NULL)
 		printf("%s, droverd %s, now %s\n", node->system, node->version,
 		    sign_of(SIGN_NODE_STATE, node->state).word);

@@ -1,5 +1,5 @@
-#include <dirent.h>
 #include <errno.h>
+#include <glob.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -11,21 +11,19 @@
 #include "shm/place.h"
 #include "store/series_header.h"
 
+/* List the paths that match a pattern under the directory of the series. */
 static int
-is_visible(const struct dirent *entry)
+list_series(const struct graph_place *place, const char *pattern, glob_t *found)
 {
-	return entry->d_name[0] != '.';
-}
+	char path[2 * PATH_MAX + 16], *at = path;
 
-/* Errors are ignored, because history can be read while droverd is stopped. */
-static void
-read_model(struct graph_place *place, const char *wanted)
-{
-	struct ui_source source;
-
-	source_open(&source, wanted);
-	(void)source_refresh(&source, &place->model);
-	source_close(&source);
+	for (const char *from = place->directory; *from != '\0'; from++) {
+		if (strchr("*?[\\", *from) != NULL)
+			*at++ = '\\';
+		*at++ = *from;
+	}
+	sprintf(at, "/rrd/%s", pattern);
+	return glob(path, 0, NULL, found);
 }
 
 /*
@@ -37,23 +35,15 @@ find_node(struct graph_place *place)
 {
 	const struct drover_node_row *node = model_next(&place->model,
 	    DROVER_TABLE_NODE, NULL);
-	char path[PATH_MAX + 8];
-	struct dirent **entries;
-	int count, i;
+	glob_t found = { 0 };
 
-	if (place->node[0] == '\0' && node != NULL)
+	/* The pattern excludes TRAFFIC_NODE. */
+	if (node != NULL)
 		str_copy(place->node, sizeof(place->node), node->name);
-	snprintf(path, sizeof(path), "%s/rrd", place->directory);
-	count = scandir(path, &entries, is_visible, alphasort);
-	for (i = 0; i < count; i++) {
-		if (place->node[0] == '\0' &&
-		    strcmp(entries[i]->d_name, TRAFFIC_NODE) != 0)
-			snprintf(place->node, sizeof(place->node), "%.63s",
-			    entries[i]->d_name);
-		free(entries[i]);
-	}
-	if (count >= 0)
-		free(entries);
+	else if (list_series(place, "[!@]*", &found) == 0)
+		str_copy(place->node, sizeof(place->node),
+		    strrchr(found.gl_pathv[0], '/') + 1);
+	globfree(&found);
 }
 
 static bool
@@ -72,6 +62,7 @@ graph_place_open(struct graph_place *place, const char *wanted,
     const char *node)
 {
 	char path[PATH_MAX], *slash;
+	struct ui_source source;
 	int error;
 
 	memset(place, 0, sizeof(*place));
@@ -90,10 +81,13 @@ graph_place_open(struct graph_place *place, const char *wanted,
 	}
 	*slash = '\0';
 	str_copy(place->directory, sizeof(place->directory), path);
-	read_model(place, wanted);
-	if (node != NULL)
-		snprintf(place->node, sizeof(place->node), "%.63s", node);
-	find_node(place);
+	/* History can be read while droverd is stopped, so ignore errors. */
+	source_open(&source, wanted);
+	(void)source_refresh(&source, &place->model);
+	source_close(&source);
+	str_copy(place->node, sizeof(place->node), node);
+	if (place->node[0] == '\0')
+		find_node(place);
 	if (place->node[0] != '\0' && (node == NULL || is_known(place)))
 		return 0;
 	if (node != NULL) {
@@ -119,20 +113,21 @@ place_load(const struct graph_place *place, struct graph *graph)
 	fetch_close(&fetch);
 }
 
+/* "name" is NODE/OBJECT.rrd, the end of the path. */
 static void
-list_file(const char *path, const char *node, const char *name, FILE *stream)
+list_file(const char *path, const char *name, FILE *stream)
 {
 	static char names[SERIES_SOURCES_MAX][SERIES_NAME_BYTES];
+	const char *object = strchr(name, '/') + 1;
 	struct series_header header;
-	size_t length = strlen(name), i;
 
-	if (length < 5 || !str_has_suffix(name, ".rrd") ||
-	    series_header_read(path, &header) != 0)
+	if (series_header_read(path, &header) != 0)
 		return;
 	if (header.source_count <= SERIES_SOURCES_MAX) {
 		series_header_names(&header, names);
-		fprintf(stream, "%s %.*s", node, (int)length - 4, name);
-		for (i = 0; i < header.source_count; i++)
+		fprintf(stream, "%.*s %.*s", (int)(object - name - 1), name,
+		    (int)strlen(object) - 4, object);
+		for (size_t i = 0; i < header.source_count; i++)
 			if (strncmp(names[i], "spare", 5) != 0)
 				fprintf(stream, " %s", names[i]);
 		fputc('\n', stream);
@@ -140,44 +135,23 @@ list_file(const char *path, const char *node, const char *name, FILE *stream)
 	series_header_free(&header);
 }
 
-static void
-list_node(const char *directory, const char *node, FILE *stream)
-{
-	char path[2 * PATH_MAX];
-	struct dirent **entries;
-	int count, i;
-
-	count = scandir(directory, &entries, is_visible, alphasort);
-	for (i = 0; i < count; i++) {
-		snprintf(path, sizeof(path), "%s/%s", directory,
-		    entries[i]->d_name);
-		list_file(path, node, entries[i]->d_name, stream);
-		free(entries[i]);
-	}
-	if (count >= 0)
-		free(entries);
-}
-
 int
 place_list(const struct graph_place *place, FILE *stream)
 {
-	char path[PATH_MAX + 8], node[PATH_MAX + 270];
-	struct dirent **entries;
-	int count, i;
+	char path[PATH_MAX + 8];
+	glob_t found = { 0 };
 
 	snprintf(path, sizeof(path), "%s/rrd", place->directory);
-	count = scandir(path, &entries, is_visible, alphasort);
-	if (count < 0) {
+	if (access(path, R_OK) != 0) {
 		fprintf(stderr,
 		    "drovergraph: cannot read directory \"%s\": %s\n", path,
 		    strerror(errno));
 		return GRAPH_EXIT_NONE;
 	}
-	for (i = 0; i < count; i++) {
-		snprintf(node, sizeof(node), "%s/%s", path, entries[i]->d_name);
-		list_node(node, entries[i]->d_name, stream);
-		free(entries[i]);
-	}
-	free(entries);
+	(void)list_series(place, "*/*.rrd", &found);
+	for (size_t i = 0; i < found.gl_pathc; i++)
+		list_file(found.gl_pathv[i],
+		    found.gl_pathv[i] + strlen(path) + 1, stream);
+	globfree(&found);
 	return 0;
 }

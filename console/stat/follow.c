@@ -24,26 +24,16 @@ follow_flush(void)
 	return -EIO;
 }
 
-static uint64_t
-monotonic_ms(void)
-{
-	return (uint64_t)clock_ms(CLOCK_MONOTONIC);
-}
-
 /* Wait until due_ms. Returns false if standard output is closed first. */
 static bool
-wait_until(uint64_t due_ms)
+wait_until(int64_t due_ms)
 {
 	struct pollfd output = { .fd = STDOUT_FILENO };
-	uint64_t now_ms;
+	int64_t now_ms;
 
-	while ((now_ms = monotonic_ms()) < due_ms) {
-		if (poll(&output, 1, (int)(due_ms - now_ms)) > 0 &&
-		    (output.revents & (POLLERR | POLLHUP)) != 0)
+	while ((now_ms = clock_ms(CLOCK_MONOTONIC)) < due_ms)
+		if (poll(&output, 1, (int)(due_ms - now_ms)) > 0)
 			return false;
-		if ((output.revents & POLLNVAL) != 0)
-			return false;
-	}
 	return true;
 }
 
@@ -85,30 +75,20 @@ print_lines(struct follow *follow, const struct stat_source *source)
 		follow->lines = 0;
 }
 
-/* Rebuild the selection, because a new segment may have a different schema. */
-static int
-rebuild_selection(struct follow *follow, struct stat_source *source,
-    const struct stat_options *options)
-{
-	int status = source_capture(source);
-
-	if (status != 0)
-		return status;
-	selection_free(&follow->selection);
-	follow->lines = 0;
-	return selection_make(&follow->selection, source->image, options);
-}
-
 static int
 print_once(struct follow *follow, struct stat_source *source,
-    const struct stat_options *options)
+    const struct stat_options *options, bool first)
 {
-	int status;
+	bool renewed = source_renew(source) || first;
+	int status = source_capture(source);
 
-	if (source_renew(source))
-		status = rebuild_selection(follow, source, options);
-	else
-		status = source_capture(source);
+	/* A new segment may have a different schema. */
+	if (status == 0 && renewed) {
+		selection_free(&follow->selection);
+		follow->lines = 0;
+		status = selection_make(&follow->selection, source->image,
+		    options);
+	}
 	if (status != 0)
 		return status;
 	if (options->output == OUTPUT_JSON)
@@ -122,20 +102,21 @@ int
 follow_values(struct stat_source *source, const struct stat_options *options)
 {
 	struct follow follow = { .liveness = DROVER_WRITER_ALIVE };
-	uint64_t due_ms = monotonic_ms(), printed = 0;
+	int64_t due_ms = clock_ms(CLOCK_MONOTONIC);
+	uint64_t printed = 0;
 	int status, error = 0;
 
-	status = rebuild_selection(&follow, source, options);
-	while (status == 0) {
-		status = print_once(&follow, source, options);
+	for (bool first = true;; first = false) {
+		status = print_once(&follow, source, options, first);
 		error = follow_flush();
 		if (status != 0 || error != 0 ||
 		    (options->count != 0 && ++printed >= options->count))
 			break;
 		/* After a stall, skip the missed intervals. */
 		due_ms += options->interval_ms;
-		if (due_ms < monotonic_ms())
-			due_ms = monotonic_ms() + options->interval_ms;
+		if (due_ms < clock_ms(CLOCK_MONOTONIC))
+			due_ms = clock_ms(CLOCK_MONOTONIC) +
+			    options->interval_ms;
 		if (!wait_until(due_ms))
 			break;
 	}
@@ -209,7 +190,8 @@ follow_events(struct stat_source *source, const struct stat_options *options)
 		if (!options->follow ||
 		    (options->count != 0 && ++printed >= options->count))
 			return source_status(source);
-		if (!wait_until(monotonic_ms() + options->interval_ms))
+		if (!wait_until(clock_ms(CLOCK_MONOTONIC) +
+		    options->interval_ms))
 			return source_status(source);
 		if (source_renew(source)) {
 			cursor = (struct drover_event_cursor){ 0 };

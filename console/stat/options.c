@@ -96,7 +96,7 @@ parse_interval(struct stat_options *options, const char *text)
 		    "0.1 to 3600 seconds\n", text);
 		return -EINVAL;
 	}
-	options->interval_ms = (uint64_t)llround(seconds * 1000);
+	options->interval_ms = llround(seconds * 1000);
 	options->follow = true;
 	return 0;
 }

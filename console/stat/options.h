@@ -42,7 +42,7 @@ struct stat_options {
 	const char		*at;
 	const char		*image;
 	const char		*save;		/* output file for -w or -p */
-	uint64_t		 interval_ms;
+	int64_t			 interval_ms;
 	/* number of updates; 0 is unlimited */
 	uint64_t		 count;
 };

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "lib/clock.h"
+#include "lib/file.h"
 #include "lib/vec.h"
 #include "shm/place.h"
 #include "store/flight_reader.h"
@@ -58,53 +59,40 @@ report_error(const char *path, int error)
 	return STAT_EXIT_NONE;
 }
 
-/*
- * Read until end of file. The size is unknown, since the input may be a pipe.
- */
+/* Read to the end. The size is unknown, because the input may be a pipe. */
 static int
-read_all(struct stat_source *source, int descriptor)
+read_all(struct stat_source *source, int file)
 {
-	ssize_t got;
-	int error;
-
-	source->length = 0;
-	for (;;) {
+	for (ssize_t got = READ_BYTES; got == READ_BYTES;
+	    source->length += (size_t)got) {
 		if (source->length > IMAGE_BYTES_MAX)
 			return -EFBIG;
-		error = vec_grow(&source->bytes, &source->room,
-		    source->length + READ_BYTES, 1);
-		if (error != 0)
-			return error;
-		got = read(descriptor, (char *)source->bytes +
-		    source->length, READ_BYTES);
-		if (got == 0)
-			return 0;
-		if (got > 0)
-			source->length += (size_t)got;
-		else if (errno != EINTR)
-			return -errno;
+		if (vec_grow(&source->bytes, &source->room,
+		    source->length + READ_BYTES, 1) != 0)
+			return -ENOMEM;
+		if ((got = file_read_all(file, (char *)source->bytes +
+		    source->length, READ_BYTES)) < 0)
+			return (int)got;
 	}
+	return 0;
 }
 
 static int
 read_image(struct stat_source *source, const char *path)
 {
-	int descriptor, error;
+	bool piped = strcmp(path, "-") == 0;
+	int file = piped ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC);
+	int error;
 
-	if (strcmp(path, "-") == 0) {
-		snprintf(source->path, sizeof(source->path), "standard input");
-		error = read_all(source, STDIN_FILENO);
-		return error == 0 ? 0 : report_error(source->path, error);
-	}
-	str_copy(source->path, sizeof(source->path), path);
-	descriptor = open(path, O_RDONLY | O_CLOEXEC);
-	if (descriptor == -1) {
+	if (file == -1) {
 		fprintf(stderr, "droverstat: cannot open \"%s\": %s\n", path,
 		    strerror(errno));
 		return STAT_EXIT_NONE;
 	}
-	error = read_all(source, descriptor);
-	close(descriptor);
+	str_copy(source->path, sizeof(source->path), piped ? "standard input" :
+	    path);
+	error = read_all(source, file);
+	close(file);
 	return error == 0 ? 0 : report_error(source->path, error);
 }
 
@@ -126,14 +114,6 @@ is_live(const char *path)
 	drover_segment_detach(segment);
 	return liveness == DROVER_WRITER_ALIVE ||
 	    liveness == DROVER_WRITER_HUNG;
-}
-
-static int
-open_live(struct stat_source *source, const char *path)
-{
-	int error = drover_segment_attach(&source->live, path);
-
-	return error == 0 ? 0 : report_error(path, error);
 }
 
 static int
@@ -179,38 +159,28 @@ open_replay(struct stat_source *source, const char *at)
 	return 0;
 }
 
-static int
-open_by_name(struct stat_source *source, const struct stat_options *options,
-    const char *name)
-{
-	int error = segment_place(options->directory, name,
-	    source->path, sizeof(source->path));
-
-	if (options->at != NULL)
-		return open_replay(source, options->at);
-	return error == 0 ? open_live(source, source->path) :
-	    report_error(source->path, error);
-}
-
 int
 stat_source_open(struct stat_source *source, const struct stat_options *options)
 {
-	const char *name = options->segment != NULL ? options->segment : "core";
+	const char *name = options->image != NULL ? options->image :
+	    options->segment != NULL ? options->segment : "core";
+	int error = 0;
 
 	*source = (struct stat_source){ .liveness = DROVER_WRITER_IMAGE };
-	if (options->image != NULL && !is_live(options->image))
-		return read_image(source, options->image);
-	if (options->image != NULL)
-		name = options->image;
-	if (options->image != NULL || strchr(name, '/') != NULL) {
-		if (strlen(name) >= sizeof(source->path))
-			return report_error(name, -ENAMETOOLONG);
+	if (options->image != NULL && !is_live(name))
+		return read_image(source, name);
+	if (options->image == NULL && strchr(name, '/') == NULL)
+		error = segment_place(options->directory, name, source->path,
+		    sizeof(source->path));
+	else if (strlen(name) >= sizeof(source->path))
+		return report_error(name, -ENAMETOOLONG);
+	else
 		strcpy(source->path, name);
-		if (options->at != NULL)
-			return open_replay(source, options->at);
-		return open_live(source, source->path);
-	}
-	return open_by_name(source, options, name);
+	if (options->at != NULL)
+		return open_replay(source, options->at);
+	if (error == 0)
+		error = drover_segment_attach(&source->live, source->path);
+	return error == 0 ? 0 : report_error(source->path, error);
 }
 
 static int

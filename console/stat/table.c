@@ -45,34 +45,19 @@ output_state(FILE *stream, const struct stat_source *source)
 	    "was replaced");
 }
 
-static void
-heading_text(char text[VALUE_BYTES], const struct selection_table *table,
-    uint32_t column)
+/* Format a cell, or the heading of its column if "row" is NULL. */
+static const char *
+cell_text(char text[VALUE_BYTES], const struct selection_table *table,
+    uint32_t column, const struct drover_segment *segment, const void *row)
 {
-	if (strcmp(table->columns[column].name, "name") == 0) {
+	if (row != NULL) {
+		value_short(text, segment, &table->columns[column], row);
+	} else if (strcmp(table->columns[column].name, "name") == 0) {
 		text_clean(text, VALUE_BYTES, table->table.name);
 		to_upper_case(text);
 	} else
 		text_clean(text, VALUE_BYTES, table->columns[column].name);
-}
-
-static void
-print_cell(FILE *stream, const struct selection_table *table, uint32_t column,
-    const char *text)
-{
-	struct aligned_cell cell = {
-		.width = table->widths[column],
-		.figure = !column_is_text(&table->columns[column]),
-		.last = column + 1 == table->count,
-	};
-
-	aligned_print(stream, &cell, column == 0, text);
-}
-
-static void
-widen_column(struct selection_table *table, uint32_t column, const char *text)
-{
-	table->widths[column] = aligned_width(table->widths[column], text);
+	return text;
 }
 
 static void
@@ -80,30 +65,12 @@ measure_columns(struct selection_table *table,
     const struct drover_segment *segment, const void **rows, uint32_t count)
 {
 	char text[VALUE_BYTES];
-	uint32_t i, column;
 
-	for (column = 0; column < table->count; column++) {
-		heading_text(text, table, column);
-		widen_column(table, column, text);
-		for (i = 0; i < count; i++) {
-			value_short(text, segment, &table->columns[column],
-			    rows[i]);
-			widen_column(table, column, text);
-		}
-	}
-}
-
-static void
-print_heading(FILE *stream, const struct selection_table *table)
-{
-	char text[VALUE_BYTES];
-	uint32_t column;
-
-	for (column = 0; column < table->count; column++) {
-		heading_text(text, table, column);
-		print_cell(stream, table, column, text);
-	}
-	fputc('\n', stream);
+	for (uint32_t column = 0; column < table->count; column++)
+		for (uint32_t i = 0; i <= count; i++)
+			table->widths[column] = aligned_width(
+			    table->widths[column], cell_text(text, table,
+			    column, segment, i < count ? rows[i] : NULL));
 }
 
 static void
@@ -114,25 +81,14 @@ print_row(FILE *stream, const struct selection_table *table,
 	uint32_t column;
 
 	for (column = 0; column < table->count; column++) {
-		value_short(text, segment, &table->columns[column], row);
-		print_cell(stream, table, column, text);
+		struct aligned_cell cell = { .width = table->widths[column],
+			.figure = !column_is_text(&table->columns[column]),
+			.last = column + 1 == table->count };
+
+		aligned_print(stream, &cell, column == 0,
+		    cell_text(text, table, column, segment, row));
 	}
 	fputc('\n', stream);
-}
-
-static bool
-is_column_empty(const struct selection_table *table, uint32_t column,
-    const struct drover_segment *segment, const void **rows, uint32_t count)
-{
-	char text[VALUE_BYTES];
-	uint32_t i;
-
-	for (i = 0; i < count; i++) {
-		value_short(text, segment, &table->columns[column], rows[i]);
-		if (strcmp(text, "-") != 0)
-			return false;
-	}
-	return true;
 }
 
 /* Drop columns that have no values, unless they were requested with -c. */
@@ -140,13 +96,18 @@ static void
 drop_empty_columns(struct selection_table *table,
     const struct drover_segment *segment, const void **rows, uint32_t count)
 {
+	char text[VALUE_BYTES];
 	uint32_t column, kept = 0;
 
 	if (table->chosen || count == 0)
 		return;
 	for (column = 0; column < table->count; column++)
-		if (!is_column_empty(table, column, segment, rows, count))
-			table->columns[kept++] = table->columns[column];
+		for (uint32_t i = 0; i < count; i++)
+			if (strcmp(cell_text(text, table, column, segment,
+			    rows[i]), "-") != 0) {
+				table->columns[kept++] = table->columns[column];
+				break;
+			}
 	table->count = kept;
 }
 
@@ -170,7 +131,7 @@ output_table(FILE *stream, const struct stat_source *source,
 				fputc('\n', stream);
 			drop_empty_columns(table, source->image, rows, count);
 			measure_columns(table, source->image, rows, count);
-			print_heading(stream, table);
+			print_row(stream, table, source->image, NULL);
 		}
 		for (row = 0; row < count; row++)
 			print_row(stream, table, source->image, rows[row]);
@@ -197,7 +158,7 @@ output_follow(FILE *stream, const struct stat_source *source,
 		measure_columns(table, source->image, rows, count);
 		if (with_heading || selection->count > 1) {
 			fputs("TIME      ", stream);
-			print_heading(stream, table);
+			print_row(stream, table, source->image, NULL);
 		}
 		for (row = 0; row < count; row++) {
 			fprintf(stream, "%.8s  ", strlen(now) > 11 ?

@@ -1,7 +1,6 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
@@ -13,6 +12,7 @@
 #include <unistd.h>
 
 #include "data/manual.h"
+#include "lib/buf.h"
 #include "lib/clock.h"
 #include "lib/spawn.h"
 #include "lib/str.h"
@@ -23,8 +23,6 @@
 #define FORMAT_MS_MAX	5000
 #define LEAST_WIDTH	30
 #define MOST_WIDTH	78
-
-extern char **environ;
 
 void
 manual_release(struct manual *manual)
@@ -45,31 +43,17 @@ static char *
 read_all(int fd, int *length)
 {
 	struct pollfd wait = {fd, POLLIN, 0};
-	int64_t end_ms = clock_ms(CLOCK_MONOTONIC) + FORMAT_MS_MAX, left_ms;
-	char *text = NULL, *more;
-	int room = 0;
-	ssize_t n = 0;
+	int64_t end_ms = clock_ms(CLOCK_MONOTONIC) + FORMAT_MS_MAX;
+	struct buf text = { .grows = true };
+	char part[16384];
+	ssize_t got;
 
-	*length = 0;
-	do {
-		*length += (int)n;
-		if (*length + 65536 > room) {
-			if (*length > PAGE_BYTES_MAX)
-				break;
-			room += 65536 + *length;
-			more = realloc(text, (size_t)room + 1);
-			if (more == NULL)
-				break;
-			text = more;
-		}
-		left_ms = end_ms - clock_ms(CLOCK_MONOTONIC);
-		if (poll(&wait, 1, (int)MAX(left_ms, 0)) <= 0)
-			break;
-		n = read(fd, text + *length, (size_t)(room - *length));
-	} while (n > 0);
-	if (text != NULL)
-		text[*length] = '\0';
-	return text;
+	while (text.length < PAGE_BYTES_MAX && poll(&wait, 1,
+	    (int)MAX(end_ms - clock_ms(CLOCK_MONOTONIC), 0)) > 0 &&
+	    (got = read(fd, part, sizeof(part))) > 0)
+		buf_add(&text, part, (size_t)got);
+	*length = (int)text.length;
+	return text.text;
 }
 
 /* Run a command and return its output, or NULL if there is none. */
@@ -94,10 +78,6 @@ capture_output(char *const *arguments, char *const *environment, int *length)
 	if (waitpid(pid, NULL, WNOHANG) == 0) {
 		kill(pid, SIGTERM);
 		(void)spawn_wait(pid);
-	}
-	if (*length == 0) {
-		free(text);
-		return NULL;
 	}
 	return text;
 }
@@ -150,23 +130,17 @@ add_line(struct manual *manual, const char *from, const char *end)
 		return -ENOMEM;
 	}
 	while (from < end) {
-		if (*from == '\b' && used > last) {
-			unsigned char style = line.text[last] == '_' &&
-			    used == last + 1 ? MANUAL_UNDERLINE :
-			    MANUAL_BOLD;
+		unsigned char style = 0;
 
-			style |= line.style[last];
+		if (*from == '\b' && used > last && from + 1 < end) {
+			style = line.style[last] | (line.text[last] == '_' &&
+			    used == last + 1 ? MANUAL_UNDERLINE : MANUAL_BOLD);
 			from++;
 			used = last;
-			do {
-				line.style[used] = style;
-				line.text[used++] = *from++;
-			} while (from < end && (*from & 0xc0) == 0x80);
-			continue;
 		}
 		last = used;
 		do {
-			line.style[used] = 0;
+			line.style[used] = style;
 			line.text[used++] = *from++;
 		} while (from < end && (*from & 0xc0) == 0x80);
 	}
@@ -285,103 +259,52 @@ manual_set_path(const char *path)
 	str_copy(own_path, sizeof(own_path), path);
 }
 
-static int
-split_page_name(const char *page, char *name, size_t size, char *section)
+/* Search a list of directories for a page in any of the given sections. */
+static bool
+search_path(const char *list, const char *name, const char *sections,
+    char *path, size_t size)
 {
-	const char *open = strchr(page, '(');
-	size_t length = open != NULL ? (size_t)(open - page) : strlen(page);
-
-	if (length == 0 || length >= size || *page == '-' ||
-	    memchr(page, '/', length) != NULL)
-		return -EINVAL;
-	memcpy(name, page, length);
-	name[length] = '\0';
-	*section = open != NULL ? open[1] : '\0';
-	if (*section != '\0' && strchr("123456789", *section) == NULL)
-		return -EINVAL;
-	return 0;
-}
-
-static int
-find_section(const char *directory, int length, const char *name,
-    char section, char *path, size_t size)
-{
-	static const char *const endings[] = {"", ".gz"};
-	int i;
-
-	for (i = 0; i < 2; i++) {
-		snprintf(path, size, "%.*s/man%c/%s.%c%s", length,
-		    directory, section, name, section, endings[i]);
-		if (access(path, R_OK) == 0)
-			return 0;
+	for (size_t length; list != NULL && *list != '\0';
+	    list += length + (list[length] == ':')) {
+		length = strcspn(list, ":");
+		/* Try each section without and with compression. */
+		for (int i = 0; length > 0 && sections[i / 2] != '\0'; i++) {
+			snprintf(path, size, "%.*s/man%c/%s.%c%s", (int)length,
+			    list, sections[i / 2], name, sections[i / 2],
+			    i % 2 == 0 ? "" : ".gz");
+			if (access(path, R_OK) == 0)
+				return true;
+		}
 	}
-	return -ENOENT;
-}
-
-static int
-search_directory(const char *directory, int length, const char *name,
-    char section, char *path, size_t size)
-{
-	const char *try;
-
-	if (section != '\0')
-		return find_section(directory, length, name, section, path,
-		    size);
-	for (try = "17853246"; *try != '\0'; try++)
-		if (find_section(directory, length, name, *try, path,
-		    size) == 0)
-			return 0;
-	return -ENOENT;
-}
-
-static int
-search_path(const char *list, const char *name, char section, char *path,
-    size_t size)
-{
-	while (list != NULL && *list != '\0') {
-		size_t length = strcspn(list, ":");
-
-		if (length > 0 &&
-		    search_directory(list, (int)length, name, section,
-		    path, size) == 0)
-			return 0;
-		list += length + (list[length] == ':');
-	}
-	return -ENOENT;
-}
-
-/* Search PREFIX/man (build tree) and PREFIX/share/man for PREFIX/bin/drover. */
-static int
-search_prefix(const char *name, char section, char *path, size_t size)
-{
-	char program[PATH_MAX / 2], list[PATH_MAX];
-	const char *directory;
-	ssize_t length;
-
-	length = readlink("/proc/self/exe", program, sizeof(program) - 1);
-	if (length <= 0)
-		return -ENOENT;
-	program[length] = '\0';
-	directory = dirname(program);
-	snprintf(list, sizeof(list), "%s/../man:%s/../share/man", directory,
-	    directory);
-	return search_path(list, name, section, path, size);
+	return false;
 }
 
 int
 page_file_find(const char *page, char *path, size_t size)
 {
-	char name[80], section;
-	int error = split_page_name(page, name, sizeof(name), &section);
+	char name[80], program[PATH_MAX / 2 - 16] = "", near[PATH_MAX] = "";
+	const char *const lists[] = { own_path, getenv("DROVER_MAN_PATH"), near,
+		getenv("MANPATH"),
+		"/usr/local/share/man:/usr/local/man:/usr/share/man" };
+	size_t length = strcspn(page, "(");
+	char section[2] = "";
 
-	if (error != 0)
-		return error;
-	if (search_path(own_path, name, section, path, size) == 0 ||
-	    search_path(getenv("DROVER_MAN_PATH"), name, section, path,
-	    size) == 0 ||
-	    search_prefix(name, section, path, size) == 0 ||
-	    search_path(getenv("MANPATH"), name, section, path, size) == 0)
-		return 0;
-	return search_path("/usr/local/share/man:/usr/local/man:"
-	    "/usr/share/man", name, section, path, size);
+	if (page[length] == '(')
+		section[0] = page[length + 1];
+	if (length == 0 || length >= sizeof(name) || *page == '-' ||
+	    memchr(page, '/', length) != NULL ||
+	    strchr("123456789", section[0]) == NULL)
+		return -EINVAL;
+	str_copy(name, length + 1, page);
+	/* The pages are in ../man in a build tree, and else in ../share/man. */
+	if (readlink("/proc/self/exe", program, sizeof(program) - 1) > 0) {
+		*strrchr(program, '/') = '\0';
+		snprintf(near, sizeof(near), "%s/../man:%s/../share/man",
+		    program, program);
+	}
+	for (size_t i = 0; i < ARRAY_SIZE(lists); i++)
+		if (search_path(lists[i], name, section[0] != '\0' ? section :
+		    "17853246", path, size))
+			return 0;
+	return -ENOENT;
 }

@@ -82,17 +82,14 @@ attach_image(struct ui_source *source, struct answer *answer)
 
 	if (error != 0)
 		return error;
-	if (source->segment != NULL)
-		drover_segment_detach(source->segment);
+	drover_segment_detach(source->segment);
 	free(source->bytes);
 	source->segment = segment;
 	source->bytes = answer->body;
 	answer->body = NULL;
 	source_bind(source);
 	drover_segment_info(segment, &info);
-	/*
-	 * Keep the event cursor, unless the image comes from a different core.
-	 */
+	/* Keep the event cursor, unless the image is from another core. */
 	if (info.instance != source->instance)
 		memset(&source->cursor, 0, sizeof(source->cursor));
 	source->instance = info.instance;

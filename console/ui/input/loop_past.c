@@ -32,17 +32,6 @@ enter_past(struct loop *loop, int64_t wall_ns)
 	loop->stale = true;
 }
 
-static void
-request_past(struct loop *loop, int64_t wall_ns, int64_t later_ns)
-{
-	int error = past_ask(&loop->past, loop->place, wall_ns, later_ns);
-
-	if (error != 0)
-		ui_say(loop->ui, true, "%s", strerror(-error));
-	else
-		ui_say(loop->ui, false, "loading ...");
-}
-
 void
 loop_apply_past(struct loop *loop)
 {
@@ -72,19 +61,18 @@ seek_to(struct loop *loop, int64_t wall_ns, int64_t later_ns)
 
 	if (wall_ns >= loop->model.now_ns) {
 		leave_past(loop);
-		return;
-	}
-	if (loop->source->asker != NULL && loop->place != NULL) {
-		request_past(loop, wall_ns, later_ns);
-		return;
-	}
-	if (past_go(&loop->past, loop->source, wall_ns + later_ns,
+	} else if (loop->source->asker != NULL && loop->place != NULL) {
+		int error = past_ask(&loop->past, loop->place, wall_ns,
+		    later_ns);
+
+		ui_say(ui, error != 0, "%s", error != 0 ? strerror(-error) :
+		    "loading ...");
+	} else if (past_go(&loop->past, loop->source, wall_ns + later_ns,
 	    complaint, sizeof(complaint)) != 0) {
 		ui_say(ui, true, "%s", complaint);
 		ui->playing = false;
-		return;
-	}
-	enter_past(loop, wall_ns);
+	} else
+		enter_past(loop, wall_ns);
 }
 
 static void
@@ -95,9 +83,7 @@ seek_change(struct loop *loop, bool before)
 	int64_t found = past_change(&loop->model, ui->past ?
 	    &loop->past.model : NULL, from_ns, before);
 
-	/*
-	 * A change is published within a second, so show the state after that.
-	 */
+	/* A change is published within a second, so show the state then. */
 	if (found != 0)
 		seek_to(loop, found, 1000000000);
 	else
@@ -105,25 +91,19 @@ seek_change(struct loop *loop, bool before)
 		    before ? "before" : "after");
 }
 
-static void
-seek_typed_time(struct loop *loop, const char *text)
-{
-	int64_t wall_ns;
-
-	if (past_parse(text, shown(loop)->now_ns, &wall_ns) != 0)
-		ui_say(loop->ui, true, "at: invalid time \"%.40s\": expected "
-		    WHEN_ALLOWED, text);
-	else
-		seek_to(loop, wall_ns, 0);
-}
-
 void
 loop_travel(struct loop *loop, unsigned int want)
 {
+	struct ui *ui = loop->ui;
+
 	if (want & WANT_PAST)
-		seek_to(loop, loop->ui->want_ns, 0);
-	if (want & WANT_TIME)
-		seek_typed_time(loop, loop->ui->want_path);
+		seek_to(loop, ui->want_ns, 0);
+	if ((want & WANT_TIME) &&
+	    past_parse(ui->want_path, shown(loop)->now_ns, &ui->want_ns) != 0)
+		ui_say(ui, true, "at: invalid time \"%.40s\": expected "
+		    WHEN_ALLOWED, ui->want_path);
+	else if (want & WANT_TIME)
+		seek_to(loop, ui->want_ns, 0);
 	if (want & WANT_BEFORE)
 		seek_change(loop, true);
 	if (want & WANT_AFTER)

@@ -148,12 +148,8 @@ make_directories(char *path)
 	for (slash = strchr(path + 1, '/'); slash != NULL;
 	    slash = strchr(slash + 1, '/')) {
 		*slash = '\0';
-		if (mkdir(path, 0700) != 0 && errno != EEXIST) {
-			int error = -errno;
-
-			*slash = '/';
-			return error;
-		}
+		if (mkdir(path, 0700) != 0 && errno != EEXIST)
+			return -errno;
 		*slash = '/';
 	}
 	return 0;
