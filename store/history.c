@@ -229,7 +229,8 @@ rate_of(struct counting *counting, double value, int64_t wall_ns)
 
 /*
  * Read a curve from the flight log.  If "whole" is set, return -ENOENT unless
- * the log covers the first column.  At most the last hour of the range is read.
+ * the log covers the first column.  Except in an incident, at most the last
+ * hour of the range is read.
  */
 static int
 history_read_flight(const struct history_query *query,
@@ -258,7 +259,7 @@ history_read_flight(const struct history_query *query,
 		return error;
 	}
 	from_s = (from_s < end_s && from_s > query->start_s ? from_s : end_s) -
-	    SCAN_S;
+	    (strstr(path, HISTORY_INCIDENT) != NULL ? end_s : SCAN_S);
 	error = flight_reader_seek(reader, NS_PER_S *
 	    (from_s > query->start_s ? from_s : query->start_s));
 	if (error == -ENOENT && !whole)

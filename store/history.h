@@ -14,6 +14,8 @@
 /* Longest range that is read from the flight log. */
 #define HISTORY_FLIGHT_S	1200
 #define HISTORY_FLUSH_MS	500
+/* Part of the name of an unpacked incident, which has only a flight log. */
+#define HISTORY_INCIDENT	"/drover-incident."
 
 struct history_query {
 	const char	*directory;	/* contains flight/ and rrd/ */

@@ -74,6 +74,9 @@ int	act_doctor(const struct ctl_options *options);
 struct config;
 int	act_bundle(const char *path, json_t *documents,
 	    const struct config *config);
+/* Write an incident file (export.c), or report on one (post_mortem.c). */
+int	act_export(const struct ctl_options *options);
+int	act_post_mortem(const struct ctl_options *options);
 /* Print a node report, or flush the local recorder (history.c). */
 int	act_report(const struct ctl_options *options);
 int	act_store_flush(const struct ctl_options *options);

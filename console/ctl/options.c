@@ -14,22 +14,16 @@
 #define TIMEOUT_SECONDS_MAX	3600
 #define TIMEOUT_MS_USUAL	10000
 
-#define FIRST_CODE		256	/* first code for long-only options */
+enum { CODE_CA = 256 + 'c', CODE_TOKEN_FILE = 256 + 't' };
 
-struct own {
-	char		 letter;
-	const char	*name;
-	const char	*argument;
-	const char	*help;
-};
-
-static const struct own own_options[] = {
+static const struct option own_options[] = {
 #define OPTION(letter, name, argument, complete, help)			\
-	{ letter, name, argument, help },
+	{ name, (argument)[0] != '\0', NULL,				\
+	    (letter) != 0 ? (letter) : 256 + (name)[0] },
 #include <drover/tables/options_droverctl.def>
 #undef OPTION
+	{ NULL, 0, NULL, 0 }
 };
-#define OWN	ARRAY_SIZE(own_options)
 
 static void
 print_verb(FILE *stream, const struct verb *verb)
@@ -59,10 +53,10 @@ ctl_options_usage(FILE *stream)
 	for (i = 0; i < VERBS; i++)
 		print_verb(stream, &verbs[i]);
 	fputs("\noptions:\n", stream);
-	for (i = 0; i < OWN; i++)
-		usage_option(stream, own_options[i].letter,
-		    own_options[i].name, own_options[i].argument,
-		    own_options[i].help);
+#define OPTION(letter, name, argument, complete, help)			\
+	usage_option(stream, letter, name, argument, help);
+#include <drover/tables/options_droverctl.def>
+#undef OPTION
 	fputs("\nverb options (droverctl help VERB shows which ones apply):\n",
 	    stream);
 	for (i = 0; i < VERB_OPTIONS; i++)
@@ -136,28 +130,14 @@ parse_timeout(struct ctl_options *options, const char *text,
 }
 
 static int
-apply_long_option(struct ctl_options *options, const char *name,
-    const char *value)
-{
-	if (strcmp(name, "ca") == 0)
-		options->place.ca = value;
-	else if (strcmp(name, "token-file") == 0)
-		options->place.token_file = value;
-	else
-		return -EINVAL;
-	return 0;
-}
-
-static int
 apply_option(void *context, int code, const char *value,
     char complaint[VERB_COMPLAINT_BYTES])
 {
 	struct ctl_options *options = context;
 
-	if (code >= FIRST_CODE)
-		return apply_long_option(options,
-		    own_options[code - FIRST_CODE].name, value);
 	switch (code) {
+	case CODE_CA: options->place.ca = value; return 0;
+	case CODE_TOKEN_FILE: options->place.token_file = value; return 0;
 	case 'c': options->place.connect = value; return 0;
 	case 'd': options->place.directory = value; return 0;
 	case 'h': options->help = true; return 0;
@@ -166,19 +146,6 @@ apply_option(void *context, int code, const char *value,
 	case 'V': options->version = true; return 0;
 	}
 	return -EINVAL;
-}
-
-static void
-build_option_table(struct option described[OWN + 1])
-{
-	size_t i;
-
-	memset(described, 0, (OWN + 1) * sizeof(*described));
-	for (i = 0; i < OWN; i++)
-		described[i] = (struct option){ own_options[i].name,
-		    own_options[i].argument[0] != '\0', NULL,
-		    own_options[i].letter != 0 ? own_options[i].letter :
-		    FIRST_CODE + (int)i };
 }
 
 /* Print a usage error with a pointer to the relevant help. */
@@ -198,12 +165,10 @@ int
 ctl_options_parse(struct ctl_options *options, int argc, char **argv)
 {
 	char complaint[VERB_COMPLAINT_BYTES] = "";
-	struct option described[OWN + 1];
-	struct verb_own own = { described, apply_option, options };
+	struct verb_own own = { own_options, apply_option, options };
 	int words;
 
 	*options = (struct ctl_options){ .timeout_ms = TIMEOUT_MS_USUAL };
-	build_option_table(described);
 	words = verb_read_options(&options->call, argc, argv, &own, complaint);
 	if (words < 0)
 		return report_usage_error(&options->call, complaint);
@@ -217,6 +182,7 @@ ctl_options_parse(struct ctl_options *options, int argc, char **argv)
 		    "-d (local) and -c (remote) cannot be combined");
 	if (options->place.connect != NULL &&
 	    (options->call.verb->id == VERB_DOCTOR ||
+	    options->call.verb->id == VERB_INCIDENT_EXPORT ||
 	    options->call.verb->id == VERB_STORE_FLUSH))
 		return report_usage_error(&options->call,
 		    "this verb runs locally, so -c cannot be used");

@@ -92,8 +92,9 @@ fetch_start(struct fetch *fetch, struct graph *graph, const struct model *model,
 			curve->error = -EINPROGRESS;
 			curve->partial = NULL;
 		}
-		if (fetch->directory[0] == '\0' || (node != NULL ? !node->here :
-		    model->attached && graph_is_model(curve))) {
+		if (strstr(fetch->directory, HISTORY_INCIDENT) == NULL &&
+		    (fetch->directory[0] == '\0' || (node != NULL ?
+		    !node->here : model->attached && graph_is_model(curve)))) {
 			if (fetch->asker == NULL && place != NULL)
 				(void)asker_open(&fetch->asker, place,
 				    TIMEOUT_MS);

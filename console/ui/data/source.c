@@ -1,5 +1,6 @@
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -33,30 +34,6 @@ source_open(struct ui_source *source, const char *directory)
 	source->directory = directory;
 }
 
-static int
-read_whole(const char *path, void **bytes, size_t *length)
-{
-	struct stat status;
-	ssize_t got = 0;
-	int error = 0, fd;
-
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return -errno;
-	if (fstat(fd, &status) != 0)
-		error = -errno;
-	else if (!S_ISREG(status.st_mode))
-		error = -EINVAL;
-	else if ((*bytes = aligned_alloc(4096,
-	    ((size_t)status.st_size + 4096) & ~(size_t)4095)) == NULL)
-		error = -ENOMEM;
-	else if ((got = file_read_all(fd, *bytes, (size_t)status.st_size)) < 0)
-		error = (int)got;
-	*length = (size_t)got;
-	close(fd);
-	return error;
-}
-
 void
 source_bind(struct ui_source *source)
 {
@@ -88,22 +65,15 @@ source_open_bytes(struct ui_source *source, void *bytes, size_t length,
 int
 source_open_image(struct ui_source *source, const char *path)
 {
+	int file = open(path, O_RDONLY | O_CLOEXEC);
 	void *bytes = NULL;
-	size_t length = 0;
-	int error = read_whole(path, &bytes, &length);
+	ssize_t length = file < 0 ? -errno : file_load(file, SSIZE_MAX, &bytes);
 
-	if (error == 0)
-		return source_open_bytes(source, bytes, length, path);
+	close(file);
+	if (length >= 0)
+		return source_open_bytes(source, bytes, (size_t)length, path);
 	free(bytes);
-	return error;
-}
-
-static void
-detach_segment(struct ui_source *source)
-{
-	if (source->segment != NULL)
-		drover_segment_detach(source->segment);
-	source->segment = NULL;
+	return (int)length;
 }
 
 void
@@ -111,7 +81,7 @@ source_close(struct ui_source *source)
 {
 	int i;
 
-	detach_segment(source);
+	drover_segment_detach(source->segment);
 	free(source->bytes);
 	asker_close(source->asker);
 	for (i = 0; i < DROVER_TABLES; i++)
@@ -183,7 +153,7 @@ is_replaced(const struct ui_source *source)
 static bool
 follow_writer(struct ui_source *source, struct model *model)
 {
-	struct ui_source former = *source;
+	struct drover_segment *former = source->segment;
 
 	if (source->image)
 		return false;
@@ -194,10 +164,10 @@ follow_writer(struct ui_source *source, struct model *model)
 	source->segment = NULL;
 	if (attach_segment(source, model) != 0) {
 		/* Keep showing the old segment. */
-		source->segment = former.segment;
+		source->segment = former;
 		return false;
 	}
-	detach_segment(&former);
+	drover_segment_detach(former);
 	return true;
 }
 
@@ -244,20 +214,6 @@ read_table(struct ui_source *source, struct drover_snapshot *snapshot,
 	return error;
 }
 
-/* Swap in the staged tables, once the whole snapshot has been validated. */
-static void
-commit_staging(struct ui_source *source, struct model *model)
-{
-	int i;
-
-	for (i = 0; i < DROVER_TABLES; i++) {
-		struct model_table former = model->table[i];
-
-		model->table[i] = source->staging[i];
-		source->staging[i] = former;
-	}
-}
-
 int
 source_read_snapshot(struct ui_source *source, struct model *model)
 {
@@ -271,11 +227,17 @@ source_read_snapshot(struct ui_source *source, struct model *model)
 		if (error == 0 && !drover_snapshot_valid(&snapshot))
 			error = -EAGAIN;
 	}
-	if (error == 0) {
-		commit_staging(source, model);
-		model->version = drover_snapshot_version(&snapshot);
+	if (error != 0)
+		return error;
+	/* Swap in the staged tables, now that the whole snapshot is valid. */
+	for (i = 0; i < DROVER_TABLES; i++) {
+		struct model_table former = model->table[i];
+
+		model->table[i] = source->staging[i];
+		source->staging[i] = former;
 	}
-	return error;
+	model->version = drover_snapshot_version(&snapshot);
+	return 0;
 }
 
 bool
@@ -283,7 +245,6 @@ source_read_events(struct ui_source *source, struct model *model)
 {
 	struct drover_event event;
 	uint64_t before = model->event_count;
-
 	int i;
 
 	/* Bound the loop, because the writer may keep adding events. */
@@ -293,42 +254,23 @@ source_read_events(struct ui_source *source, struct model *model)
 	return model->event_count != before;
 }
 
-/* Returns true if the writer's state has changed. */
-static bool
-read_liveness(struct ui_source *source, struct model *model)
-{
-	enum drover_liveness before = model->liveness;
-	struct drover_segment_info info;
-
-	drover_segment_info(source->segment, &info);
-	model->liveness = drover_segment_liveness(source->segment, 0);
-	model->heartbeat_ns = model->now_ns -
-	    (clock_ns(CLOCK_BOOTTIME) - (int64_t)info.heartbeat_ns);
-	return model->liveness != before;
-}
-
-static bool
-version_changed(const struct ui_source *source, const struct model *model)
-{
-	struct drover_segment_info info;
-
-	drover_segment_info(source->segment, &info);
-	return info.version != model->version;
-}
-
 bool
 source_refresh(struct ui_source *source, struct model *model)
 {
+	enum drover_liveness before = model->liveness;
 	bool changed, first = !model->attached;
+	struct drover_segment_info info;
 
-	model->now_ns = clock_ns(CLOCK_REALTIME);
+	model->now_ns = source->end_ns != 0 ? source->end_ns :
+	    clock_ns(CLOCK_REALTIME);
 	if (source->asker != NULL)
 		return source_api_refresh(source, model);
 	changed = follow_writer(source, model) || first;
 	if (source->segment == NULL)
 		return false;
 	str_copy(model->path, sizeof(model->path), source->path);
-	if (changed || version_changed(source, model)) {
+	drover_segment_info(source->segment, &info);
+	if (changed || info.version != model->version) {
 		int error = source_read_snapshot(source, model);
 
 		model->lapped = error == -EAGAIN;
@@ -340,6 +282,8 @@ source_refresh(struct ui_source *source, struct model *model)
 	}
 	model->attached = true;
 	changed |= source_read_events(source, model);
-	changed |= read_liveness(source, model);
-	return changed;
+	model->liveness = drover_segment_liveness(source->segment, 0);
+	model->heartbeat_ns = model->now_ns -
+	    (clock_ns(CLOCK_BOOTTIME) - (int64_t)info.heartbeat_ns);
+	return changed || model->liveness != before;
 }

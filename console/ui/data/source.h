@@ -28,6 +28,8 @@ struct ui_source {
 	ino_t				 inode;
 	dev_t				 device;
 	bool				 image;
+	/* the time of the image if it ends an incident file, or 0 */
+	int64_t				 end_ns;
 	/* buffer that holds the image */
 	void				*bytes;
 	/* These fields are used only with the API. */

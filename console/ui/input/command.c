@@ -276,8 +276,9 @@ run_command(struct ui *ui, enum command command, int count, char **words,
 	case COMMAND_DUMP:
 		return request_dump(ui, rest);
 	case COMMAND_AT:
+	case COMMAND_INCIDENT:
 		str_copy(ui->want_path, sizeof(ui->want_path), rest);
-		ui->want |= WANT_TIME;
+		ui->want |= command == COMMAND_AT ? WANT_TIME : WANT_EXPORT;
 		return 0;
 	case COMMAND_QUIT:
 		ui->want |= WANT_QUIT;
@@ -356,13 +357,13 @@ static bool
 takes_rest(int command)
 {
 	return command == COMMAND_FILTER || command == COMMAND_DUMP ||
-	    command == COMMAND_AT;
+	    command == COMMAND_AT || command == COMMAND_INCIDENT;
 }
 
 static int
 run_words(struct ui *ui, const char *line)
 {
-	char copy[UI_LINE_BYTES], *words[WORDS_MOST];
+	char copy[UI_LINE_BYTES], *words[WORDS_MOST] = { copy };
 	int command, count;
 
 	str_copy(copy, sizeof(copy), line);

@@ -37,32 +37,24 @@ open_signals(void)
 }
 
 static int
-open_timer(int interval_ms)
-{
-	struct itimerspec every;
-	int timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
-
-	every.it_interval.tv_sec = interval_ms / 1000;
-	every.it_interval.tv_nsec = interval_ms % 1000 * 1000000L;
-	every.it_value = every.it_interval;
-	if (timer >= 0)
-		timerfd_settime(timer, 0, &every, NULL);
-	return timer;
-}
-
-static int
 loop_open(struct loop *loop, struct ui *ui, struct ui_source *source,
     const struct loop_options *options)
 {
+	const struct timespec every = { options->interval_ms / 1000,
+		options->interval_ms % 1000 * NS_PER_MS };
+
 	memset(loop, 0, sizeof(*loop));
 	loop->ui = ui;
 	loop->source = source;
 	loop->place = options->place;
 	loop->signals = open_signals();
-	loop->timer = open_timer(options->interval_ms);
+	loop->timer = timerfd_create(CLOCK_MONOTONIC,
+	    TFD_CLOEXEC | TFD_NONBLOCK);
 	loop->stale = true;
 	if (loop->signals < 0 || loop->timer < 0)
 		return -errno;
+	timerfd_settime(loop->timer, 0, &(struct itimerspec){ every, every },
+	    NULL);
 	return model_init(&loop->model);
 }
 
@@ -180,7 +172,21 @@ handle_responses(struct loop *loop)
 	}
 }
 
-static void	handle_resize(struct loop *loop);
+static void
+handle_resize(struct loop *loop)
+{
+	struct ui *ui = loop->ui;
+	int width = ui->width;
+
+	term_size(loop->term, &ui->width, &ui->height);
+	term_resize(loop->term, ui->width, ui->height);
+	loop->stale = true;
+	/* Reformat the manual page for the new width. */
+	if (ui->width != width && ui->manual.name[0] != '\0' &&
+	    ui->screen == SCREEN_MANUAL)
+		manual_load(&ui->manual, ui->manual.name, ui->width,
+		    ui->glyphs == GLYPH_MODE_ASCII);
+}
 
 /* Perform the I/O that the key handlers requested through ui->want. */
 static void
@@ -209,28 +215,13 @@ handle_wants(struct loop *loop)
 		asker_drop(loop->asker, ui->flow.dropped);
 	if (want & WANT_ASK)
 		send_request(loop);
-	if (want & WANT_VISIT) {
+	if (want & WANT_VISIT)
 		loop_visit(loop, ui->want_path);
-		if (loop->term != NULL)
-			handle_resize(loop);
-	}
+	if (want & WANT_EXPORT)
+		loop_export(loop, ui->want_path);
+	if ((want & (WANT_VISIT | WANT_EXPORT)) && loop->term != NULL)
+		handle_resize(loop);
 	loop_travel(loop, want);
-}
-
-static void
-handle_resize(struct loop *loop)
-{
-	struct ui *ui = loop->ui;
-	int width = ui->width;
-
-	term_size(loop->term, &ui->width, &ui->height);
-	term_resize(loop->term, ui->width, ui->height);
-	loop->stale = true;
-	/* Reformat the manual page for the new width. */
-	if (ui->width != width && ui->manual.name[0] != '\0' &&
-	    ui->screen == SCREEN_MANUAL)
-		manual_load(&ui->manual, ui->manual.name, ui->width,
-		    ui->glyphs == GLYPH_MODE_ASCII);
 }
 
 /*
@@ -365,13 +356,6 @@ draw_frame(struct loop *loop)
 }
 
 static void
-handle_image(struct loop *loop)
-{
-	if (source_refresh(loop->source, &loop->model) && !loop->ui->past)
-		loop->stale = true;
-}
-
-static void
 wait_for_work(struct loop *loop, int tty)
 {
 	/* poll() ignores descriptors of -1. */
@@ -400,8 +384,9 @@ wait_for_work(struct loop *loop, int tty)
 		handle_keys(loop);
 	if (wait[3].revents != 0)
 		handle_responses(loop);
-	if (wait[4].revents != 0)
-		handle_image(loop);
+	if (wait[4].revents != 0 &&
+	    source_refresh(loop->source, &loop->model) && !loop->ui->past)
+		loop->stale = true;
 	if (wait[5].revents != 0)
 		loop_apply_past(loop);
 	if (wait[6].revents != 0)
@@ -475,14 +460,6 @@ loop_plain(struct ui *ui, struct ui_source *source,
 	return 0;
 }
 
-static void
-sleep_ms(long ms)
-{
-	struct timespec nap = {ms / 1000, ms % 1000 * 1000000};
-
-	nanosleep(&nap, NULL);
-}
-
 int
 loop_once(struct ui *ui, struct ui_source *source,
     const struct loop_options *options)
@@ -496,7 +473,7 @@ loop_once(struct ui *ui, struct ui_source *source,
 	source_refresh(source, &loop.model);
 	while ((source->asking || tries-- > 0) && (!loop.model.attached ||
 	    loop.model.table[DROVER_TABLE_NODE].slots == 0)) {
-		sleep_ms(50);
+		usleep(50000);
 		if (tries > 0)
 			source_ask(source);
 		source_refresh(source, &loop.model);

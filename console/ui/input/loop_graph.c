@@ -104,13 +104,14 @@ void
 loop_load_history(struct loop *loop, bool wait)
 {
 	struct ui *ui = loop->ui;
+	bool image = loop->source->image && loop->source->end_ns == 0;
 
-	if (ui->screen == SCREEN_GRAPH && loop->source->image)
+	if (ui->screen == SCREEN_GRAPH && image)
 		ui_say(ui, true, "an image has no history to graph");
 	else if (ui->screen == SCREEN_GRAPH)
 		load_graph(loop, wait);
 	else if (ui->screen == SCREEN_OVERVIEW && shown(loop)->attached &&
-	    !loop->source->image)
+	    !image)
 		load_recent(loop, wait);
 }
 

@@ -72,5 +72,7 @@ void	loop_await_outlook(struct loop *loop);
 
 /* Run a console for a peer cluster until it exits (loop_visit.c). */
 void	loop_visit(struct loop *loop, const char *cluster);
+/* Run "droverctl incident export" for a fault or a start time. */
+void	loop_export(struct loop *loop, char *what);
 
 #endif

@@ -1,12 +1,15 @@
 /*
  * Show a peer cluster by starting a second console, which connects to it with
  * the user's token for that cluster and has the terminal until it exits.
+ * droverctl is run in the same way to export an incident.
  */
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -34,12 +37,13 @@ wait_for_child(pid_t pid)
 	    (ended == -1 && errno == EINTR));
 }
 
+/* Show the last line of the output, or of the errors of a console. */
 static void
-run_console(struct loop *loop, char *const *arguments)
+run_program(struct loop *loop, const char *file, char *const *arguments)
 {
-	const struct spawn_options options = { .file = SELF, .argv = arguments,
+	const struct spawn_options options = { .file = file, .argv = arguments,
 		.unblock_signals = true, .default_sigpipe = true };
-	char said[UI_LINE_BYTES];
+	char said[4096], *line;
 	ssize_t length = 0;
 	int pipes[2];
 	pid_t pid;
@@ -49,7 +53,8 @@ run_console(struct loop *loop, char *const *arguments)
 		return;
 	}
 	term_suspend(loop->term);
-	pid = spawn_program(&options, SPAWN_INHERIT, SPAWN_INHERIT, pipes[1]);
+	pid = spawn_program(&options, SPAWN_INHERIT, strcmp(file, SELF) == 0 ?
+	    SPAWN_INHERIT : pipes[1], pipes[1]);
 	if (pid > 0) {
 		wait_for_child(pid);
 		length = read(pipes[0], said, sizeof(said) - 1);
@@ -58,11 +63,11 @@ run_console(struct loop *loop, char *const *arguments)
 	close(pipes[0]);
 	close(pipes[1]);
 	if (pid < 0)
-		ui_say(loop->ui, true, "%s: %s", SELF, strerror(-pid));
+		ui_say(loop->ui, true, "%s: %s", file, strerror(-pid));
 	else if (length > 0) {
-		said[length] = '\0';
-		said[strcspn(said, "\n")] = '\0';
-		ui_say(loop->ui, true, "%s", said);
+		said[length - (said[length - 1] == '\n')] = '\0';
+		line = strrchr(said, '\n') ? strrchr(said, '\n') + 1 : said;
+		ui_say(loop->ui, strncmp(line, "saved ", 6) != 0, "%s", line);
 	}
 }
 
@@ -76,7 +81,8 @@ loop_visit(struct loop *loop, const char *cluster)
 	char *arguments[10] = { "drover", "-c", connect, "--visit", name,
 		"--token-file", token };
 
-	if (peer == NULL || loop->term == NULL)
+	/* A file from someone else must not choose where a token is sent. */
+	if (peer == NULL || loop->term == NULL || loop->source->image)
 		return;
 	if (peer->api[0] == '\0') {
 		ui_say(loop->ui, true,
@@ -97,5 +103,23 @@ loop_visit(struct loop *loop, const char *cluster)
 		arguments[7] = "--ca";
 		arguments[8] = ca;
 	}
-	run_console(loop, arguments);
+	run_program(loop, SELF, arguments);
+}
+
+void
+loop_export(struct loop *loop, char *what)
+{
+	char self[PATH_MAX], file[PATH_MAX + 10], run[PATH_MAX];
+	char *arguments[] = { "droverctl", "-d", run, "incident", "export",
+		"--", what, NULL };
+
+	if (loop->term == NULL || loop->source->image ||
+	    loop->source->asker != NULL || realpath(SELF, self) == NULL) {
+		ui_say(loop->ui, true, "an incident can be exported only on a "
+		    "node of the cluster");
+		return;
+	}
+	snprintf(file, sizeof(file), "%s/droverctl", dirname(self));
+	(void)dirname(strcpy(run, loop->source->path));
+	run_program(loop, file, arguments);
 }

@@ -1,7 +1,6 @@
 /* drover(1), the interactive console. */
 
 #include <errno.h>
-#include <getopt.h>
 #include <langinfo.h>
 #include <limits.h>
 #include <locale.h>
@@ -13,32 +12,31 @@
 
 #include "data/source.h"
 #include "draw/theme.h"
+#include "incident.h"
 #include "input/input.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "usage.h"
 #include "view/view.h"
 
-/*
- * Long options have the getopt code FIRST_LONG plus their index in the table.
- */
-#define FIRST_LONG	256
+/* An option without a letter is identified by the start of its name. */
+#define LONG(first, second)	((first) << 8 | (second))
 
-static const struct {
-	int		 letter;
-	const char	*name;
-	const char	*argument;
-	const char	*help;
-} table[] = {
+static const struct option long_options[] = {
 #define OPTION(letter, name, argument, complete, help)			\
-	{letter, name, argument, help},
+	{ name, (argument)[0] != '\0', NULL,				\
+	    (letter) != 0 ? (letter) : LONG((name)[0], (name)[1]) },
 #include <drover/tables/options_drover.def>
 #undef OPTION
+	{ NULL, 0, NULL, 0 }
 };
-#define OPTIONS	(int)(ARRAY_SIZE(table))
 
 struct arguments {
 	const char	*directory;
 	const char	*image;
+	const char	*file;
+	struct incident	 incident;
 	struct client_place place;
 	const char	*screen;
 	bool		 once;
@@ -85,93 +83,41 @@ set_wait(struct arguments *arguments, const char *value)
 static int
 print_help(void)
 {
-	int i;
-
-	printf("usage: drover [options]\n");
-	for (i = 0; i < OPTIONS; i++)
-		printf("  %c%c%s--%s %-*s %s\n", table[i].letter ? '-' : ' ',
-		    table[i].letter ? table[i].letter : ' ',
-		    table[i].letter ? ", " : "  ", table[i].name,
-		    18 - (int)strlen(table[i].name), table[i].argument,
-		    table[i].help);
+	printf("usage: drover [options] [incident-file]\n");
+#define OPTION(letter, name, argument, complete, help)			\
+	usage_option(stdout, letter, name, argument, help);
+#include <drover/tables/options_drover.def>
+#undef OPTION
 	printf("See drover(1); in the console, ? shows the keys.\n");
 	return DONE;
 }
 
 static int
-apply_option(int value, struct arguments *arguments, struct ui *ui)
+apply_option(int code, struct arguments *arguments, struct ui *ui)
 {
-	const char *name = "";
-	int i;
-
-	for (i = 0; i < OPTIONS; i++)
-		if (value == FIRST_LONG + i || value == table[i].letter)
-			name = table[i].name;
-	if (strcmp(name, "theme") == 0 || strcmp(name, "glyphs") == 0)
-		return apply_setting(ui, name, optarg);
-	if (strcmp(name, "wait") == 0)
-		return set_wait(arguments, optarg);
-	if (strcmp(name, "help") == 0)
-		return print_help();
-	if (strcmp(name, "version") == 0) {
-		printf("drover %s\n", DROVER_VERSION);
-		return DONE;
-	}
-	if (strcmp(name, "banner") == 0) {
+	switch (code) {
+	case 'c': arguments->place.connect = optarg; return 0;
+	case 'd': arguments->directory = optarg; return 0;
+	case 'h': return print_help();
+	case 's': arguments->screen = optarg; return 0;
+	case LONG('b', 'a'):
 		ui_say(ui, false, "%s", optarg);
 		ui->message_ticks = INT_MAX;
 		return 0;
+	case LONG('c', 'a'): arguments->place.ca = optarg; return 0;
+	case LONG('g', 'l'): return apply_setting(ui, "glyphs", optarg);
+	case LONG('i', 'm'): arguments->image = optarg; return 0;
+	case LONG('m', 'a'): manual_set_path(optarg); return 0;
+	case LONG('n', 'o'): ui->mouse = false; return 0;
+	case LONG('o', 'n'): arguments->once = true; return 0;
+	case LONG('p', 'l'): arguments->plain = true; return 0;
+	case LONG('t', 'h'): return apply_setting(ui, "theme", optarg);
+	case LONG('t', 'o'): arguments->place.token_file = optarg; return 0;
+	case LONG('v', 'e'): puts("drover " DROVER_VERSION); return DONE;
+	case LONG('v', 'i'): ui->visited = optarg; return 0;
+	case LONG('w', 'a'): return set_wait(arguments, optarg);
 	}
-	if (strcmp(name, "connect") == 0)
-		arguments->place.connect = optarg;
-	else if (strcmp(name, "ca") == 0)
-		arguments->place.ca = optarg;
-	else if (strcmp(name, "token-file") == 0)
-		arguments->place.token_file = optarg;
-	else if (strcmp(name, "visit") == 0)
-		ui->visited = optarg;
-	else if (strcmp(name, "directory") == 0)
-		arguments->directory = optarg;
-	else if (strcmp(name, "image") == 0)
-		arguments->image = optarg;
-	else if (strcmp(name, "screen") == 0)
-		arguments->screen = optarg;
-	else if (strcmp(name, "once") == 0)
-		arguments->once = true;
-	else if (strcmp(name, "plain") == 0)
-		arguments->plain = true;
-	else if (strcmp(name, "no-mouse") == 0)
-		ui->mouse = false;
-	else if (strcmp(name, "man-path") == 0)
-		manual_set_path(optarg);
-	else
-		return -EINVAL;
-	return 0;
-}
-
-/* Build the option array and option string for getopt_long(). */
-static void
-describe_options(struct option *options, char *letters)
-{
-	int i;
-
-	for (i = 0; i < OPTIONS; i++) {
-		options[i] = (struct option){table[i].name,
-			table[i].argument[0] != '\0', NULL, FIRST_LONG + i};
-		if (table[i].letter == 0)
-			continue;
-		*letters++ = (char)table[i].letter;
-		if (table[i].argument[0] != '\0')
-			*letters++ = ':';
-	}
-	options[OPTIONS] = (struct option){NULL, 0, NULL, 0};
-	*letters = '\0';
-}
-
-static bool
-has_utf8(void)
-{
-	return strcmp(nl_langinfo(CODESET), "UTF-8") == 0;
+	return -EINVAL;
 }
 
 /* The fonts of the Linux console and of hardware terminals lack braille. */
@@ -192,7 +138,7 @@ read_environment(struct ui *ui)
 	const char *no_color = getenv("NO_COLOR");
 	const char *columns = getenv("COLUMNS"), *lines = getenv("LINES");
 
-	if (!has_utf8())
+	if (strcmp(nl_langinfo(CODESET), "UTF-8") != 0)
 		ui->glyphs = GLYPH_MODE_ASCII;
 	else if (ui->kept_glyphs < 0 && has_braille())
 		ui->glyphs = GLYPH_MODE_BRAILLE;
@@ -218,13 +164,36 @@ open_image(struct ui_source *source, const char *path)
 	return 1;
 }
 
+static int
+open_incident(struct ui *ui, struct ui_source *source,
+    struct incident *incident, const char *path)
+{
+	int error = incident_open(incident, path);
+
+	if (error != 0 ||
+	    (error = source_open_image(source, incident->segment)) != 0) {
+		fprintf(stderr, "drover: cannot read \"%s\": %s\n", path,
+		    incident_error(error));
+		return error == -ENOENT ? EX_USAGE : 1;
+	}
+	source->end_ns = incident->to_ns;
+	ui->want_ns = MAX(json_get_integer(incident->about, "focus"),
+	    incident->from_ns);
+	ui->want |= WANT_PAST;
+	return 0;
+}
+
 /* Returns 0, or prints an error and returns an exit status. */
 static int
-open_source(struct ui_source *source, struct arguments *arguments)
+open_source(struct ui *ui, struct ui_source *source,
+    struct arguments *arguments)
 {
 	char complaint[CLIENT_COMPLAINT_BYTES];
 	enum client_fault fault;
 
+	if (arguments->file != NULL)
+		return open_incident(ui, source, &arguments->incident,
+		    arguments->file);
 	if (arguments->image != NULL)
 		return open_image(source, arguments->image);
 	arguments->loop.place = &arguments->place;
@@ -248,8 +217,8 @@ check_arguments(const struct arguments *arguments, const struct ui *ui)
 	const char *wrong = NULL;
 
 	if ((arguments->image != NULL) + (arguments->directory != NULL) +
-	    (place->connect != NULL) > 1)
-		wrong = "only one of -d, -c and --image can be given";
+	    (place->connect != NULL) + (arguments->file != NULL) > 1)
+		wrong = "only one of -d, -c, --image and a file can be given";
 	else if (place->connect == NULL && place->ca != NULL)
 		wrong = "--ca requires -c";
 	else if (place->connect == NULL && ui->visited != NULL)
@@ -271,7 +240,7 @@ run_console(struct ui *ui, struct arguments *arguments)
 		fprintf(stderr, "drover: --screen: %s\n", ui->message);
 		return EX_USAGE;
 	}
-	status = open_source(&source, arguments);
+	status = open_source(ui, &source, arguments);
 	if (status != 0)
 		return status;
 	if (arguments->plain && !arguments->once)
@@ -290,14 +259,13 @@ static int
 parse_arguments(int argc, char **argv, struct arguments *arguments,
     struct ui *ui)
 {
-	struct option options[OPTIONS + 1];
-	char letters[2 * OPTIONS + 1];
 	int error = 0, value;
 
-	describe_options(options, letters);
-	while (error == 0 && (value = getopt_long(argc, argv, letters,
-	    options, NULL)) != -1)
+	while (error == 0 && (value = usage_getopt("drover", "", argc, argv,
+	    long_options)) != -1)
 		error = apply_option(value, arguments, ui);
+	if (optind < argc)
+		arguments->file = argv[optind++];
 	if (error == 0 && optind == argc)
 		error = check_arguments(arguments, ui);
 	if (error != 0 || optind == argc)
@@ -326,6 +294,7 @@ main(int argc, char **argv)
 		status = run_console(ui, &arguments);
 	else
 		status = error == DONE ? 0 : EX_USAGE;
+	incident_close(&arguments.incident);
 	ui_release(ui);
 	free(ui);
 	return status;

@@ -6,6 +6,7 @@
 #include "data/source.h"
 #include "data/trend.h"
 #include "draw/format.h"
+#include "incident.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "state/past.h"
@@ -27,7 +28,7 @@ open_reader(struct past *past, const struct ui_source *source)
 {
 	int error;
 
-	if (source->image || source->asker != NULL)
+	if ((source->image && source->end_ns == 0) || source->asker != NULL)
 		return -ENOTSUP;
 	if (past->reader != NULL)
 		return 0;
@@ -56,46 +57,25 @@ format_error(const struct past *past, int error, char *complaint, size_t size)
 	}
 }
 
-/* Add the image's node rows to the trends, unless their layout differs. */
-static void
-note_trends(const struct flight_image *image, struct trends *trends)
-{
-	int number = flight_table_find(image, "node");
-	const struct drover_node_row *row;
-	const struct flight_table *table;
-	uint32_t slot;
-
-	if (number < 0)
-		return;
-	table = &image->tables[number];
-	if (table->row_bytes != sizeof(*row))
-		return;
-	for (slot = 0; slot < table->used; slot++) {
-		row = (const void *)flight_row(table, slot);
-		if (row->header.generation != 0)
-			trend_note(trends, model_node_hash(row->name), row);
-	}
-}
-
 /* Replay the records that lead up to wall_ns, to rebuild the trends. */
 static int
 replay_trends(struct past *past, int64_t wall_ns, struct trends *trends)
 {
+	const struct flight_image *image = flight_reader_image(past->reader);
 	int error = flight_reader_seek(past->reader, wall_ns - TREND_NS);
 
 	/* If the log is shorter, start at its first record (rounded to ms). */
 	if (error == -ENOENT)
 		error = flight_reader_seek(past->reader,
 		    flight_reader_first(past->reader) + NS_PER_MS);
-	while (error == 0 || error == 1) {
-		note_trends(flight_reader_image(past->reader), trends);
-		if (flight_reader_image(past->reader)->moment.wall_ns >=
-		    wall_ns)
-			break;
-		error = flight_reader_next(past->reader);
-		if (error == 0)
-			break;
-	}
+	for (bool more = error == 0; more; more = image->moment.wall_ns <
+	    wall_ns && flight_reader_next(past->reader) == 1)
+		INCIDENT_EACH(row, image, node)
+			/* The rows of an older release are shorter. */
+			if (image->tables[DROVER_TABLE_NODE].row_bytes ==
+			    sizeof(*row))
+				trend_note(trends, model_node_hash(row->name),
+				    row);
 	return flight_reader_seek(past->reader, wall_ns);
 }
 
@@ -144,40 +124,28 @@ load_bytes(struct past *past, const struct ui_source *source, void *bytes,
 	return 0;
 }
 
-static int
-load_image(struct past *past, const struct ui_source *source,
-    struct trends *trends)
-{
-	const struct flight_image *image = flight_reader_image(past->reader);
-	size_t length;
-	void *bytes;
-	int error = flight_image_bytes(image, &bytes, &length);
-
-	if (error == 0)
-		error = load_bytes(past, source, bytes, length,
-		    image->moment.wall_ns);
-	if (error != 0)
-		return error;
-	trends_release(&past->model.trends);
-	past->model.trends = *trends;
-	memset(trends, 0, sizeof(*trends));
-	return 0;
-}
-
 int
 past_go(struct past *past, const struct ui_source *source, int64_t wall_ns,
     char *complaint, size_t size)
 {
+	const struct flight_image *image;
 	struct trends trends = { 0 };
+	size_t length;
+	void *bytes;
 	int error = open_reader(past, source);
 
-	if (error == 0)
-		error = replay_trends(past, wall_ns, &trends);
-	if (error == 0)
-		error = load_image(past, source, &trends);
+	if (error == 0 &&
+	    (error = replay_trends(past, wall_ns, &trends)) == 0) {
+		image = flight_reader_image(past->reader);
+		if ((error = flight_image_bytes(image, &bytes, &length)) == 0)
+			error = load_bytes(past, source, bytes, length,
+			    image->moment.wall_ns);
+	}
 	if (error != 0)
 		format_error(past, error, complaint, size);
-	trends_release(&trends);
+	trends_release(error != 0 ? &trends : &past->model.trends);
+	if (error == 0)
+		past->model.trends = trends;
 	return error;
 }
 
@@ -197,7 +165,7 @@ past_ask(struct past *past, const struct client_place *place,
 	/* Only the latest request matters. */
 	asker_drop(past->asker, past->asked);
 	snprintf(target, sizeof(target), "/api/v1/image?at=%lld",
-	    (long long)(wall_ns + later_ns));
+	    (long long)wall_ns + later_ns);
 	request.number = ++past->asked;
 	request.target = target;
 	past->asked_ns = wall_ns;

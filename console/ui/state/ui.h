@@ -102,6 +102,7 @@ enum want {
 	WANT_BEFORE = 512,	/* replay the previous change */
 	WANT_AFTER = 1024,	/* replay the next change */
 	WANT_TIME = 2048,	/* replay the time typed in want_path */
+	WANT_EXPORT = 8192,	/* export the incident want_path */
 	WANT_VISIT = 4096	/* open the peer cluster want_path */
 };
 

@@ -1,0 +1,244 @@
+/* droverctl incident export: save a period of the local flight log. */
+#include <ctype.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include <drover/rows.h>
+
+#include "act.h"
+#include "incident.h"
+#include "lib/clock.h"
+#include "lib/json_get.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "shm/place.h"
+#include "store/flight_reader.h"
+#include "text.h"
+#include "when.h"
+
+#define MARGIN_NS	(300 * NS_PER_S)
+#define LOGS_MAX	16
+#define LINES_MAX	200
+
+struct export {
+	struct flight_reader	*reader;
+	int64_t			 from_ns, to_ns, focus_ns, fault;
+	json_t			*logs;	/* the keys are the logs to read */
+};
+
+static const struct drover_fault_row *
+find_fault(const struct export *export)
+{
+	INCIDENT_EACH(row, flight_reader_image(export->reader), fault)
+		if (row->id == export->fault)
+			return row;
+	return NULL;
+}
+
+static bool
+select_period(struct export *export, const struct verb_call *call)
+{
+	int64_t at = clock_ns(CLOCK_REALTIME);
+	const char *word = call->arguments[0];
+	const struct drover_fault_row *fault = NULL;
+	char *end;
+
+	export->to_ns = at;
+	export->fault = strtoll(word + (toupper(*word) == 'F'), &end, 10);
+	if (*end != '\0' || export->fault <= 0 || call->count > 1) {
+		export->fault = 0;
+		if (when_parse(word, at, &export->from_ns) == 0 &&
+		    (call->count == 1 || when_parse(call->arguments[1], at,
+		    &export->to_ns) == 0) && export->from_ns < export->to_ns)
+			return true;
+		fputs("droverctl: invalid period: expected a fault such as "
+		    "F12, or a start and a later end: " WHEN_ALLOWED "\n",
+		    stderr);
+		return false;
+	}
+	/* A closed fault leaves the table after a while, so search backward. */
+	while (flight_reader_seek(export->reader, at) == 0 &&
+	    (fault = find_fault(export)) == NULL)
+		at -= MARGIN_NS;
+	if (fault == NULL) {
+		fprintf(stderr, "droverctl: F%lld is not in the flight log; "
+		    "see droverctl faults --closed\n",
+		    (long long)export->fault);
+		return false;
+	}
+	export->from_ns = fault->since - MARGIN_NS;
+	if (fault->ended != 0)
+		export->to_ns = fault->ended + MARGIN_NS;
+	return true;
+}
+
+/* Select the logs of nodes with an open fault, and the time to show first. */
+static void
+note_faults(struct export *export, const struct flight_image *image)
+{
+	char name[136];
+
+	if (export->focus_ns == 0 && (!export->fault || find_fault(export)))
+		export->focus_ns = image->moment.wall_ns;
+	INCIDENT_EACH(fault, image, fault) {
+		if (fault->ended != 0 || fault->node[0] == '\0' ||
+		    (export->fault != 0 && fault->id != export->fault) ||
+		    json_object_get(export->logs, fault->node) != NULL)
+			continue;
+		json_object_set_new(export->logs, fault->node, json_null());
+		INCIDENT_EACH(row, image, backend) {
+			snprintf(name, sizeof(name), "%s/%s", row->node,
+			    row->name);
+			if (strcmp(row->node, fault->node) == 0)
+				json_object_set_new(export->logs, name,
+				    json_null());
+		}
+	}
+}
+
+static int
+copy_period(struct export *export, struct incident *incident)
+{
+	const struct flight_image *image = flight_reader_image(export->reader);
+	int more = 1, error = flight_reader_seek(export->reader,
+	    MAX(export->from_ns, flight_reader_first(export->reader) +
+	    NS_PER_MS));
+
+	while (error == 0 && more > 0 &&
+	    image->moment.wall_ns <= export->to_ns) {
+		note_faults(export, image);
+		error = incident_add(incident, image);
+		more = flight_reader_next(export->reader);
+	}
+	return error != 0 ? error : more < 0 ? more :
+	    incident->to_ns < export->from_ns ? -ENODATA : 0;
+}
+
+/* Parse a line's time, if it has one, and skip it and the journal's host. */
+static const char *
+parse_time(const char *line, int64_t *time_ns)
+{
+	struct tm tm = { .tm_isdst = -1 }, zone = { 0 };
+	const char *rest = strptime(line + 5 * str_has_prefix(line, "time="),
+	    "%Y-%m-%dT%T", &tm);
+	int host = 0, end = 0;
+
+	if (rest == NULL)
+		return line;
+	rest += strspn(rest, ".0123456789");
+	*time_ns = NS_PER_S * (*rest == ' ' || !strptime(rest, "%z", &zone) ?
+	    mktime(&tm) : timegm(&tm) - zone.tm_gmtoff);
+	rest += strcspn(rest, " ");
+	(void)sscanf(rest, "%*s%n %*[^ [][%*[0-9]]:%n", &host, &end);
+	return rest + (end > 0 ? host : 0);
+}
+
+/* A server may log prompts in any form, so by default copy none of its text. */
+static void
+add_log(const struct export *export, struct session *session, const char *name,
+    bool raw, json_t *logs)
+{
+	char text[INCIDENT_TEXT_BYTES], clean[400];
+	json_t *document, *lines, *line;
+	const char *rest, *backend = strchrnul(name, '/');
+	int64_t time_ns = 0;
+	size_t i;
+
+	snprintf(text, sizeof(text), "/api/v1/logs/%.*s%s%s?limit=1000",
+	    (int)(backend - name), name, *backend ? "%2F" : "",
+	    backend + (*backend == '/'));
+	if ((document = session_read(session, text)) == NULL) {
+		fprintf(stderr, "droverctl: warning: cannot read the log of "
+		    "%s; see droverctl logs %s\n", name, name);
+		return;
+	}
+	lines = json_array();
+	json_array_foreach(json_object_get(document, "lines"), i, line) {
+		rest = parse_time(json_string_value(line), &time_ns);
+		if (!raw && *backend != '\0')
+			rest = scrub_symptom(rest);
+		if (rest == NULL || time_ns > export->to_ns ||
+		    (time_ns != 0 && time_ns < export->from_ns))
+			continue;
+		str_copy(text, sizeof(text), rest + strspn(rest, " "));
+		scrub_filter("log", raw ? "raw" : "line", NULL, text);
+		text_clean(clean, sizeof(clean), text);
+		json_array_append_new(lines, json_pack("{s:I, s:s}", "time",
+		    (json_int_t)time_ns, "text", clean));
+		if (json_array_size(lines) > LINES_MAX)
+			json_array_remove(lines, 0);
+	}
+	str_copy(text, sizeof(text), name);
+	scrub_filter("log", "name", NULL, text);
+	json_object_set_new(logs, text, lines);
+	json_decref(document);
+}
+
+static json_t *
+describe(const struct export *export, const struct ctl_options *options)
+{
+	bool raw = options->call.options[VERB_OPTION_RAW_LOGS] != NULL;
+	json_t *logs = json_object(), *unused;
+	struct session session;
+	const char *name;
+
+	if (session_open(&session, options) == 0) {
+		session.quiet = true;
+		json_object_foreach(export->logs, name, unused)
+			if (json_object_size(logs) < LOGS_MAX)
+				add_log(export, &session, name, raw, logs);
+	}
+	session_close(&session);
+	return json_pack("{s:s, s:I, s:I, s:o}", "version", DROVER_VERSION,
+	    "fault", (json_int_t)export->fault, "focus",
+	    (json_int_t)export->focus_ns, "logs", logs);
+}
+
+int
+act_export(const struct ctl_options *options)
+{
+	const char *path = options->call.options[VERB_OPTION_FILE];
+	struct incident names = { .filter = scrub_collect };
+	struct incident incident = { .filter = scrub_filter };
+	char segment[PATH_MAX], flight[PATH_MAX], name[64];
+	struct export export = { .reader = NULL };
+	int error;
+
+	(void)segment_place(options->place.directory, "core", segment,
+	    sizeof(segment));
+	(void)replay_directory(segment, flight, sizeof(flight));
+	if ((error = flight_reader_open(&export.reader, flight)) != 0) {
+		fprintf(stderr, "droverctl: cannot open the flight log \"%s\": "
+		    "%s\n", flight, strerror(-error));
+		return CTL_EXIT_UNAVAILABLE;
+	}
+	if (!select_period(&export, &options->call)) {
+		flight_reader_close(export.reader);
+		return export.fault != 0 ? CTL_EXIT_WRONG : CTL_EXIT_USAGE;
+	}
+	snprintf(name, sizeof(name), export.fault ? "F%lld.incident" :
+	    "%lld.incident", (long long)(export.fault ? export.fault :
+	    export.from_ns / NS_PER_S));
+	path = path != NULL ? path : name;
+	export.logs = json_object();
+	scrub_begin(options->call.options[VERB_OPTION_ANONYMIZE] != NULL);
+	error = copy_period(&export, &names);
+	/* Later records could contain names that were not collected. */
+	export.to_ns = names.to_ns;
+	incident_close(&names);
+	if (error == 0 && (error = copy_period(&export, &incident)) == 0) {
+		incident.about = describe(&export, options);
+		error = incident_save(&incident, path);
+	}
+	if (error == 0)
+		printf("saved %s\n", path);
+	else
+		fprintf(stderr, "droverctl: cannot export to \"%s\": %s\n",
+		    path, error == -ENODATA ? "the flight log does not cover "
+		    "this period" : incident_error(error));
+	incident_close(&incident);
+	flight_reader_close(export.reader);
+	json_decref(export.logs);
+	return error == 0 ? act_flush() : CTL_EXIT_FAILED;
+}

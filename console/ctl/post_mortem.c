@@ -1,0 +1,193 @@
+/* droverctl incident report: print a post-mortem draft in Markdown. */
+#include <ctype.h>
+#include <inttypes.h>
+
+#include <drover/rows.h>
+
+#include "act.h"
+#include "incident.h"
+#include "lib/json_get.h"
+#include "lib/spawn.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "parent/program.h"
+#include "store/flight_reader.h"
+#include "store/series_traffic.h"
+#include "text.h"
+#include "utc.h"
+
+#define CODE(text)	format_code((char[512]){ "" }, text)
+#define TIME(ns)	utc_text((char[UTC_BYTES]){ "" }, (ns) / NS_PER_S)
+
+/* Each section maps the identity of an item to its latest text. */
+struct draft {
+	json_t	*timeline, *impact, *cause, *actions;
+	char	 node[64];	/* the node to graph */
+	int64_t	 from_ns, last_ns, fault;
+	double	 requests, errors;
+	const char *path;
+};
+
+#define SET(section, key, ...)						\
+	json_object_set_new(section, key, json_sprintf(__VA_ARGS__))
+
+/* Markdown takes a code span literally, so it cannot hold a link or HTML. */
+static const char *
+format_code(char code[512], const char *text)
+{
+	text_clean(code + 1, 510, *text != '\0' ? text : "-");
+	for (char *at = code + 1; (at = strchr(at, '`')) != NULL;)
+		*at = '\'';
+	code[0] = code[strlen(code + 1) + 1] = '`';
+	return code;
+}
+
+static void
+note_state(struct draft *draft, const struct flight_image *image)
+{
+	char key[320];
+	double seconds = (double)(image->moment.wall_ns - draft->last_ns) / 1e9;
+	double rates[TRAFFIC_METRICS];
+
+	/* Do not extend a rate over a gap in the recording. */
+	series_traffic_read(image, TRAFFIC_TOTAL, rates);
+	draft->requests += fmax(rates[TRAFFIC_requests], 0) * fmin(seconds, 10);
+	draft->errors += fmax(rates[TRAFFIC_errors], 0) * fmin(seconds, 10);
+	draft->last_ns = image->moment.wall_ns;
+	INCIDENT_EACH(row, image, fault) {
+		if (row->ended != 0 && row->ended < draft->from_ns)
+			continue;
+		if (row->id == draft->fault || draft->node[0] == '\0')
+			str_copy(draft->node, sizeof(draft->node), row->node);
+		sprintf(key, "%" PRId64, row->id);
+		SET(draft->impact, key, "F%s, %s on %s: from %s until %s", key,
+		    CODE(row->class), CODE(row->target), TIME(row->since),
+		    row->ended != 0 ? TIME(row->ended) : "after the period");
+		if (row->cause != 0)
+			SET(draft->cause, key, "F%s was caused by F%" PRId64,
+			    key, row->cause);
+		else if (json_object_get(draft->cause, key) == NULL)
+			SET(draft->cause, key, "F%s on %s: %s", key,
+			    CODE(row->target), CODE(row->text));
+	}
+	INCIDENT_EACH(row, image, plan) {
+		sprintf(key, "P%" PRId64, row->id);
+		if (row->ended == 0 || row->ended >= draft->from_ns)
+			SET(draft->actions, key, "%s drover proposed %s, %s on "
+			    "%s; outcome: %s", TIME(row->proposed), key,
+			    CODE(row->strategy), CODE(row->target), row->ended ?
+			    CODE(row->end_reason) : "none yet");
+	}
+	INCIDENT_EACH(row, image, audit) {
+		sprintf(key, "%" PRId64 ".%" PRId64, row->id, row->n);
+		if (row->time >= draft->from_ns && row->origin[0] != '\0')
+			SET(draft->actions, key, "%s %s %s %s on %s: %s",
+			    TIME(row->time), CODE(row->actor),
+			    row->reply < 3000 ? "ran" : "was refused",
+			    CODE(row->verb), CODE(row->object),
+			    CODE(row->note));
+	}
+	for (size_t i = 0; i < MIN(image->event_count, FLIGHT_EVENTS); i++) {
+		const struct drover_event *event = &image->events[i];
+
+		sprintf(key, "%020" PRId64 "%s%s%s", event->time_ns,
+		    event->node, event->kind, event->object);
+		if (event->time_ns >= draft->from_ns &&
+		    json_object_get(draft->timeline, key) == NULL)
+			SET(draft->timeline, key, "%s %s %s %s",
+			    TIME(event->time_ns), CODE(event->node),
+			    CODE(event->kind), CODE(event->text));
+	}
+}
+
+static void
+print_section(const char *title, json_t *items)
+{
+	const char *key;
+	json_t *item;
+
+	printf("\n## %s\n\n%s", title,
+	    json_object_size(items) > 0 ? "" : "None.\n");
+	json_object_foreach(items, key, item)
+		printf("* %s\n", json_string_value(item));
+	json_decref(items);
+}
+
+static void
+print_graph(struct incident *incident, struct draft *draft, char *title,
+    char *first, char *second)
+{
+	char program[PATH_MAX], start[24], end[24], file[128];
+	char *arguments[] = { "drovergraph", "-d", incident->directory, "-s",
+		start, "-e", end, "-t", title, "-o", file, first, second,
+		draft->node[0] != '\0' ? "-n" : NULL, draft->node, NULL };
+
+	sprintf(start, "%" PRId64, incident->from_ns / NS_PER_S);
+	sprintf(end, "%" PRId64, incident->to_ns / NS_PER_S + 1);
+	sprintf(file, "%.100s-%s.png", basename(draft->path), title);
+	for (char *at = file; *at != '\0'; at++)
+		if (!isalnum((unsigned char)*at) && strchr(".-", *at) == NULL)
+			*at = '_';
+	program_path(NULL, "drovergraph", program);
+	if (spawn_wait(spawn_program(&(struct spawn_options){ .file = program,
+	    .argv = arguments }, SPAWN_NULL, SPAWN_NULL, SPAWN_INHERIT)) == 0)
+		printf("\n![%s](%s)\n", title, file);
+}
+
+static void
+print_draft(struct incident *incident, struct flight_reader *reader,
+    const char *path)
+{
+	const struct flight_image *image = flight_reader_image(reader);
+	struct draft draft = { json_object(), json_object(), json_object(),
+		json_object(), "", incident->from_ns, incident->from_ns,
+		json_get_integer(incident->about, "fault"), 0, 0, path };
+	const char *name;
+	json_t *lines, *line;
+	size_t i;
+
+	while (flight_reader_next(reader) == 1)
+		if (image->moment.wall_ns >= draft.last_ns + NS_PER_S)
+			note_state(&draft, image);
+	note_state(&draft, image);
+	printf("# Post-mortem draft\n\nThe period is %s to %s.\n",
+	    TIME(incident->from_ns), TIME(incident->to_ns));
+	SET(draft.impact, "", "About %.0f of %.0f requests failed.",
+	    draft.errors, draft.requests);
+	print_section("Impact", draft.impact);
+	print_graph(incident, &draft, "traffic", "model/*:requests",
+	    "model/*:errors");
+	print_graph(incident, &draft, "latency", "model/*:ttft_p95",
+	    "model/*:waiting");
+	print_section("Cause", draft.cause);
+	print_graph(incident, &draft, "node", "cpu_busy", "memory_used");
+	print_section("Timeline", draft.timeline);
+	print_section("Actions", draft.actions);
+	json_object_foreach(json_object_get(incident->about, "logs"), name,
+	    lines) {
+		printf("\n## Log of %s\n\n", CODE(name));
+		json_array_foreach(lines, i, line)
+			printf("* %s %s\n", json_get_integer(line, "time") > 0 ?
+			    TIME(json_get_integer(line, "time")) : "(no time)",
+			    CODE(json_get_text(line, "text")));
+	}
+}
+
+int
+act_post_mortem(const struct ctl_options *options)
+{
+	const char *path = options->call.arguments[0];
+	struct incident incident = { .filter = NULL };
+	struct flight_reader *reader = NULL;
+	int error = incident_open(&incident, path);
+
+	if (error == 0 &&
+	    (error = flight_reader_open(&reader, incident.flight)) == 0)
+		print_draft(&incident, reader, path);
+	else
+		fprintf(stderr, "droverctl: cannot read \"%s\": %s\n", path,
+		    incident_error(error));
+	flight_reader_close(reader);
+	incident_close(&incident);
+	return error == 0 ? act_flush() : CTL_EXIT_FAILED;
+}

@@ -1,0 +1,145 @@
+/* Check the filters of an incident export, and the limits of its file. */
+#include <errno.h>
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <drover/rows.h>
+
+#include "incident.h"
+#include "lib/util.h"
+#include "shm/schema.h"
+#include "tests/unit/suite.h"
+
+#define LONG_NODE	"gpuworkstationrack12slot3"
+
+static struct drover_request_row request;
+
+static void
+collect(const char *table, const char *column, const char *name)
+{
+	char text[INCIDENT_TEXT_BYTES];
+
+	snprintf(text, sizeof(text), "%s", name);
+	scrub_collect(table, column, NULL, text);
+}
+
+static void
+becomes(const char *table, const char *column, const char *from,
+    const char *expected)
+{
+	char text[INCIDENT_TEXT_BYTES];
+
+	snprintf(text, sizeof(text), "%s", from);
+	scrub_filter(table, column, &request, text);
+	if (strcmp(text, expected) != 0)
+		printf("\"%s\" became \"%s\"\n", from, text);
+	CU_ASSERT_STRING_EQUAL(text, expected);
+}
+
+static void
+secrets_are_removed(void)
+{
+	static const char *const cases[][2] = {
+		{ "http://bob:p/w@h:1/v1?k=s",
+		    "http://[removed]h:1/[removed]" },
+		{ "run --api-key abc now", "run --api-key [removed] now" },
+		{ "MY_TOKEN=abc hf_x sk-y", "MY_TOKEN=[removed] [removed] "
+		    "[removed]" },
+		{ "bad input \"my diary\": no", "bad input [removed]" },
+		{ "it's sent {\"prompt\":1}", "it's sent [removed]" },
+		{ "every request fails: diary", "every request fails: "
+		    "[removed]" },
+		{ "every request fails: diary is out of memory",
+		    "every request fails: out of memory" },
+		{ LONG_NODE "/llama is down", LONG_NODE "/llama is down" },
+	};
+
+	scrub_begin(false);
+	collect("node", "name", LONG_NODE);
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
+		becomes("fault", "text", cases[i][0], cases[i][1]);
+	becomes("key", "old_digest", "abc", "");
+	request.status = 200;
+	becomes("request", "why", "interrupted: diary",
+	    "interrupted: [removed]");
+	becomes("request", "why", "least loaded", "least loaded");
+	request.status = 500;
+	becomes("request", "why", "my diary", "[removed]");
+}
+
+static void
+names_are_replaced(void)
+{
+	static const char *const cases[][2] = {
+		{ "gpu/llama2 and gpu/llama",
+		    "node1/backend1 and node1/backend2" },
+		{ "gpu2 at 05:52:18", "gpu2 at 05:52:18" },
+		{ "backend.down of legal-7b:latest", "backend.down of "
+		    "model1:latest" },
+		{ "cut short: legal", "cut short: model1" },
+		{ "10.1.2.3 fe80::1 aa:bb:cc:dd:ee:ff 10.1.2.3",
+		    "address1 address2 address3 address1" },
+		{ "bob@corp.fr db.corp.example box:8080",
+		    "address4 address5 address6" },
+		{ "cannot open /home/bob/m", "cannot open address7" },
+	};
+
+	scrub_begin(true);
+	collect("node", "name", "gpu");
+	collect("backend", "name", "llama2");
+	collect("backend", "name", "llama");
+	collect("model", "name", "legal-7b:latest");
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
+		becomes("fault", "text", cases[i][0], cases[i][1]);
+	becomes("fault", "class", "gpu.lost", "gpu.lost");
+}
+
+/* An older release has fewer tables, and shorter rows with fewer columns. */
+static void
+other_schemas_are_converted(void)
+{
+	struct segment_table table = segment_core_schema.tables[0];
+	struct segment_schema schema = segment_core_schema;
+	struct incident incident = { .filter = NULL };
+	const struct drover_node_row *node;
+	struct flight_image image;
+	static uint64_t bytes[8192];
+
+	table.column_count = 1;
+	table.row_bytes = 72;
+	table.rows_max = 8192;
+	schema.tables = &table;
+	schema.table_count = 1;
+	segment_schema_store(&schema, bytes);
+	CU_ASSERT_FATAL(flight_image_init(&image, bytes,
+	    segment_schema_bytes(&schema)) == 0);
+	CU_ASSERT_FATAL(flight_table_reserve(&image.tables[0], 8192) == 0);
+	image.moment.wall_ns = NS_PER_S;
+	image.tables[0].used = 1;
+	memcpy(image.tables[0].rows, "\1\0\0\0\0\0\0\0n\033", 11);
+	CU_ASSERT_EQUAL(incident_add(&incident, &image), 0);
+	node = incident_next(flight_log_image(incident.log), "node", NULL);
+	CU_ASSERT_STRING_EQUAL(node->name, "n\xef\xbf\xbd");
+	CU_ASSERT(isnan(node->cpu_busy));
+
+	image.tables[0].used = 8192;
+	CU_ASSERT_EQUAL(incident_add(&incident, &image), -EFBIG);
+	image.tables[0].used = 1;
+	incident.bytes = 256 << 20;
+	CU_ASSERT_EQUAL(incident_add(&incident, &image), -EFBIG);
+	incident.bytes = 0;
+	incident.work = UINT64_C(128) << 30;
+	CU_ASSERT_EQUAL(incident_add(&incident, &image), -EFBIG);
+	incident_close(&incident);
+	flight_image_free(&image);
+}
+
+static const struct suite_test tests[] = {
+	{ "secrets and quoted text are removed", secrets_are_removed },
+	{ "names and addresses are replaced", names_are_replaced },
+	{ "other schemas are converted, within limits",
+	    other_schemas_are_converted },
+};
+
+SUITE_MAIN("incident", tests)
