@@ -25,19 +25,6 @@ struct trace_search {
 	char		*line;
 };
 
-/* Return a copy of the line that "place" points into. */
-static char *
-line_at(const char *log, size_t length, const char *place)
-{
-	const char *begin = place, *end = memchr(place, '\n',
-	    length - (size_t)(place - log));
-
-	while (begin > log && begin[-1] != '\n')
-		begin--;
-	/* A line without a newline is still being written. */
-	return end == NULL ? NULL : strndup(begin, (size_t)(end - begin));
-}
-
 /* Copy the last log line that contains "key", since clients may reuse IDs. */
 static char *
 find_last(const char *log, size_t length, const char *key)
@@ -49,7 +36,13 @@ find_last(const char *log, size_t length, const char *key)
 		found = next;
 		at = next + 1;
 	}
-	return found == NULL ? NULL : line_at(log, length, found);
+	/* A line without a newline is still being written. */
+	if (found == NULL || (next = memchr(found, '\n',
+	    length - (size_t)(found - log))) == NULL)
+		return NULL;
+	while (found > log && found[-1] != '\n')
+		found--;
+	return strndup(found, (size_t)(next - found));
 }
 
 char *

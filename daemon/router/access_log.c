@@ -14,6 +14,11 @@
 #include "process/log.h"
 #include "router/upstream/remote_clusters.h"
 
+#define WORD(dictionary, name, value, text)	[value] = text,
+static const char *const states[] = { DROVER_DICTIONARY_REQUEST_STATE(WORD) };
+static const char *const servers[] = { DROVER_DICTIONARY_BACKEND_KIND(WORD) };
+#undef WORD
+
 static void
 open_file(struct access_log *log)
 {
@@ -118,32 +123,6 @@ add_time(struct access_log *log, struct json_writer *text, int64_t time_ns)
 	json_writer_text(text, end);
 }
 
-static const char *
-state_word(unsigned int state)
-{
-	static const char *const words[] = {
-#define WORD(dictionary, name, value, text)	[value] = text,
-		DROVER_DICTIONARY_REQUEST_STATE(WORD)
-#undef WORD
-	};
-
-	return state < ARRAY_SIZE(words) ? words[state] : "?";
-}
-
-static const char *
-server_word(enum drover_backend_kind kind)
-{
-	static const char *const words[] = {
-#define WORD(dictionary, name, value, text)	[value] = text,
-		DROVER_DICTIONARY_BACKEND_KIND(WORD)
-#undef WORD
-	};
-
-	/* A node running a newer version may report other kinds. */
-	return kind == DROVER_BACKEND_KIND_UNKNOWN ||
-	    kind >= ARRAY_SIZE(words) ? "" : words[kind];
-}
-
 static void
 add_entry(struct access_log *log, struct json_writer *text,
     const struct journal_entry *entry)
@@ -167,11 +146,13 @@ add_entry(struct access_log *log, struct json_writer *text,
 	add_text(text, MEMBER("alias"), row->alias);
 	add_text(text, MEMBER("passed_over"), row->passed_over);
 	add_number(text, MEMBER("status"), (double)row->status);
-	add_text(text, MEMBER("state"), state_word(row->state));
+	add_text(text, MEMBER("state"), states[row->state]);
 	add_text(text, MEMBER("node"), row->backend_node);
 	add_text(text, MEMBER("backend"), row->backend);
+	/* A node running a newer version may report other kinds. */
 	add_text(text, MEMBER("server"), row->backend[0] == CLUSTERS_MARK ?
-	    "drover" : server_word(entry->server));
+	    "drover" : entry->server == DROVER_BACKEND_KIND_UNKNOWN ||
+	    entry->server >= ARRAY_SIZE(servers) ? "" : servers[entry->server]);
 	add_text(text, MEMBER("why"), row->why);
 	add_text(text, MEMBER("excluded"), row->excluded);
 	add_text(text, MEMBER("cache"), cache_words[entry->cache]);

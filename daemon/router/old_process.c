@@ -45,17 +45,14 @@ old_process_report(struct old_router *old_router)
 	struct drover_route_row row;
 	struct schedule_route route;
 	uint32_t count = 0, slot;
-	bool found = true;
 	size_t i;
 
 	if (old_router->writer == NULL)
 		return;
-	for (i = 0; found && count < ROUTES_MAX; i++) {
-		uv_mutex_lock(&dispatch->mutex);
-		found = schedule_route(dispatch->schedule, i, &route,
-		    dispatch_now_ms());
-		uv_mutex_unlock(&dispatch->mutex);
-		if (!found || route.in_flight == 0)
+	for (i = 0; count < ROUTES_MAX && DISPATCH_LOCKED(dispatch,
+	    schedule_route(dispatch->schedule, i, &route, dispatch_now_ms()));
+	    i++) {
+		if (route.in_flight == 0)
 			continue;
 		memset(&row, 0, sizeof(row));
 		snprintf(row.model, sizeof(row.model), "%.95s", route.model);

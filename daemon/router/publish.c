@@ -10,6 +10,7 @@
 #include "lib/clock.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "lib/vec.h"
 #include "process/grant.h"
 #include "process/log.h"
 #include "router/engine/worker.h"
@@ -35,14 +36,11 @@ static const uint32_t rows_max[DROVER_TABLES] = {
 	[DROVER_TABLE_PROCESS] = 1
 };
 
-enum event_index {
-#define EVENT(NAME, kind, severity, page, help)	EVENT_##NAME,
+static const struct {
+#define EVENT(NAME, kind, severity, page, help)	const char *NAME;
 #include <drover/tables/events.def>
 #undef EVENT
-	EVENTS
-};
-
-static const char *const event_kinds[EVENTS] = {
+} event_kinds = {
 #define EVENT(NAME, kind, severity, page, help)	kind,
 #include <drover/tables/events.def>
 #undef EVENT
@@ -140,8 +138,7 @@ publish_changed(struct seg_publisher *publisher, const char *backend)
 	if (publisher->writer == NULL)
 		return;
 	str_copy(event.node, sizeof(event.node), publisher->router->node);
-	str_copy(event.kind, sizeof(event.kind),
-	    event_kinds[EVENT_MODELS_CHANGED]);
+	str_copy(event.kind, sizeof(event.kind), event_kinds.MODELS_CHANGED);
 	snprintf(event.object, sizeof(event.object), "backend/%.39s", backend);
 	segment_event(publisher->writer, &event);
 }
@@ -272,8 +269,6 @@ put_latency(struct seg_publisher *publisher,
 	row.le_##milliseconds =						\
 	    (double)histogram->within[HISTOGRAM_LE_##milliseconds];
 #include <drover/tables/bounds.def>
-
-#include "lib/vec.h"
 #undef BOUND
 	put_row(publisher, DROVER_TABLE_LATENCY, &row);
 }
@@ -283,16 +278,10 @@ put_latencies(struct seg_publisher *publisher)
 {
 	struct dispatch *dispatch = &publisher->router->dispatch;
 	struct schedule_latency latency;
-	bool found = true;
-	size_t i;
 
-	for (i = 0; found; i++) {
-		uv_mutex_lock(&dispatch->mutex);
-		found = schedule_latency(dispatch->schedule, i, &latency);
-		uv_mutex_unlock(&dispatch->mutex);
-		if (found)
-			put_latency(publisher, &latency);
-	}
+	for (size_t i = 0; DISPATCH_LOCKED(dispatch,
+	    schedule_latency(dispatch->schedule, i, &latency)); i++)
+		put_latency(publisher, &latency);
 	finish_table(publisher, DROVER_TABLE_LATENCY);
 }
 
@@ -306,19 +295,13 @@ record_standings(struct seg_publisher *publisher, int64_t now_ms)
 {
 	struct dispatch *dispatch = &publisher->router->dispatch;
 	enum schedule_standing standing;
-	bool found;
-	size_t i;
+	size_t i = 0;
 
-	for (i = 0; ; i++) {
-		uv_mutex_lock(&dispatch->mutex);
-		found = schedule_route_standing(dispatch->schedule, i,
-		    &standing, now_ms);
-		uv_mutex_unlock(&dispatch->mutex);
-		if (!found || vec_reserve(&publisher->standings,
-		    &publisher->standings_room, i + 1) != 0)
-			return i;
-		publisher->standings[i] = (unsigned char)standing;
-	}
+	while (DISPATCH_LOCKED(dispatch, schedule_route_standing(
+	    dispatch->schedule, i, &standing, now_ms)) && vec_reserve(
+	    &publisher->standings, &publisher->standings_room, i + 1) == 0)
+		publisher->standings[i++] = (unsigned char)standing;
+	return i;
 }
 
 static void
@@ -327,22 +310,18 @@ put_routes(struct seg_publisher *publisher, size_t route_count,
 {
 	struct dispatch *dispatch = &publisher->router->dispatch;
 	struct schedule_route route;
-	bool found;
 	size_t i;
 
 	for (i = 0; i < route_count && publisher->written[DROVER_TABLE_ROUTE] <
 	    rows_max[DROVER_TABLE_ROUTE]; i++) {
-		if (publisher->standings[i] != wanted)
+		if (publisher->standings[i] != wanted ||
+		    !DISPATCH_LOCKED(dispatch, schedule_route(
+		    dispatch->schedule, i, &route, dispatch_now_ms())))
 			continue;
-		uv_mutex_lock(&dispatch->mutex);
-		found = schedule_route(dispatch->schedule, i, &route,
-		    dispatch_now_ms());
-		uv_mutex_unlock(&dispatch->mutex);
 		/* A remote cluster may have many unused models. */
-		if (found && (!route.abroad || wanted != SCHEDULE_UNUSED))
+		if (!route.abroad || wanted != SCHEDULE_UNUSED)
 			put_route(publisher, &route, now_ms);
-		if (found)
-			put_progress(publisher, &route, now_ms);
+		put_progress(publisher, &route, now_ms);
 	}
 }
 
@@ -353,7 +332,6 @@ put_schedule(struct seg_publisher *publisher)
 	struct schedule_queue queue;
 	int64_t now_ms = dispatch_now_ms();
 	size_t i, route_count = record_standings(publisher, now_ms);
-	bool found = true;
 	int standing;
 
 	for (standing = 0; standing < SCHEDULE_STANDINGS; standing++)
@@ -361,14 +339,9 @@ put_schedule(struct seg_publisher *publisher)
 		    (enum schedule_standing)standing, now_ms);
 	finish_table(publisher, DROVER_TABLE_ROUTE);
 	finish_table(publisher, TABLE_PROGRESS);
-	for (i = 0; found; i++) {
-		uv_mutex_lock(&dispatch->mutex);
-		found = schedule_queue(dispatch->schedule, i, &queue,
-		    dispatch_now_ms());
-		uv_mutex_unlock(&dispatch->mutex);
-		if (found)
-			put_queue(publisher, &queue);
-	}
+	for (i = 0; DISPATCH_LOCKED(dispatch, schedule_queue(dispatch->schedule,
+	    i, &queue, dispatch_now_ms())); i++)
+		put_queue(publisher, &queue);
 	/* The scheduler does not list a model that has lost all backends. */
 	for (i = 0; i < publisher->tally.count; i++) {
 		const struct tally_model *model = &publisher->tally.models[i];

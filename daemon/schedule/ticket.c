@@ -368,13 +368,6 @@ try_another(struct schedule *schedule, struct sched_model *model,
 	return serve_or_wait(schedule, model, ticket, now_ms);
 }
 
-static void
-learn_mean(struct sched_model *model, float took_ms)
-{
-	model->mean_ms = model->mean_ms == 0 ? took_ms :
-	    model->mean_ms + MEAN_WEIGHT * (took_ms - model->mean_ms);
-}
-
 /* Replace the routing reason with a description of the failure. */
 static void
 describe_failure(struct ticket *ticket, enum ticket_outcome outcome)
@@ -425,7 +418,8 @@ end_run(struct schedule *schedule, struct ticket *ticket,
 	if (outcome == TICKET_HUNG && again)
 		return ticket_refuse_hung(model, ticket, now_ms);
 	if (outcome == TICKET_DONE)
-		learn_mean(model, (float)(now_ms - ticket->given_ms));
+		model->mean_ms += (model->mean_ms == 0 ? 1 : MEAN_WEIGHT) *
+		    ((float)(now_ms - ticket->given_ms) - model->mean_ms);
 	if (again && (outcome == TICKET_LEFT ? ticket->load_only :
 	    outcome == TICKET_BUSY &&
 	    ticket->declined == TICKET_DECLINED_NONE)) {

@@ -92,17 +92,6 @@ state_sort_key(const struct drover_request_row *row, double age)
 }
 
 static void
-fill_backend(const struct drover_request_row *row, struct table_cell *cell)
-{
-	if (row->backend[0] == '\0') {
-		cell_value(cell, NAN, UNIT_none);
-		return;
-	}
-	snprintf(cell->made, sizeof(cell->made), "%s/%s", row->backend_node,
-	    row->backend);
-}
-
-static void
 fill_cell(const struct model *model, const void *of, int column,
     struct table_cell *cell)
 {
@@ -135,7 +124,11 @@ fill_cell(const struct model *model, const void *of, int column,
 			cell->role = ROLE_WARNING;
 		break;
 	case REQUEST_BACKEND:
-		fill_backend(row, cell);
+		if (row->backend[0] == '\0')
+			cell_value(cell, NAN, UNIT_none);
+		else
+			snprintf(cell->made, sizeof(cell->made), "%s/%s",
+			    row->backend_node, row->backend);
 		break;
 	case REQUEST_KEY:
 		cell->text = row->key;

@@ -186,12 +186,6 @@ model_items(const struct model *model, const struct ui *ui,
 }
 
 static void
-copy_text(const struct drover_model_row *row, char *text, size_t size)
-{
-	snprintf(text, size, "%s/%s", row->node, row->backend);
-}
-
-static void
 model_text(const struct model *model, const struct ui *ui,
     const struct item *item, char *text, size_t size)
 {
@@ -203,8 +197,10 @@ model_text(const struct model *model, const struct ui *ui,
 	if (item->index == ITEM_TITLE)
 		return;
 	if (sheet == NULL) {
-		copy_text(model_row(model, DROVER_TABLE_MODEL, item->index),
-		    text, size);
+		const struct drover_model_row *row = model_row(model,
+		    DROVER_TABLE_MODEL, item->index);
+
+		snprintf(text, size, "%s/%s", row->node, row->backend);
 		return;
 	}
 	sheet->fill(model, table_view_get(sheet, model, item), 0, &cell);
@@ -247,7 +243,7 @@ draw_copy(const struct model *model, const struct drover_model_row *row,
 	char name[TABLE_VIEW_CELL_BYTES];
 	int x = 2;
 
-	copy_text(row, name, sizeof(name));
+	snprintf(name, sizeof(name), "%.63s/%.63s", row->node, row->backend);
 	x += 2 + grid_text(grid, y, x, grid->width / 2, ROLE_NAME, name);
 	x += 2 + sign_draw(sign_of(SIGN_MODEL_STATE, row->state), grid, y, x,
 	    grid->width - x);

@@ -46,15 +46,6 @@ request_items(const struct model *model, const struct ui *ui,
 }
 
 static void
-tokens_text(const struct drover_request_row *row, char *text, size_t size)
-{
-	snprintf(text, size, "%s generated, %s in the prompt; %s per second",
-	    FORMAT_SHORT(row->tokens, UNIT_tokens),
-	    FORMAT_SHORT(row->prompt_tokens, UNIT_tokens),
-	    FORMAT_SHORT(request_speed(row), UNIT_per_s));
-}
-
-static void
 line_text(const struct model *model, const struct drover_request_row *row,
     enum line line, char *text, size_t size)
 {
@@ -95,7 +86,10 @@ line_text(const struct model *model, const struct drover_request_row *row,
 		    FORMAT_SHORT(row->ttft, UNIT_ms));
 		break;
 	case LINE_TOKENS:
-		tokens_text(row, text, size);
+		snprintf(text, size, "%s generated, %s in the prompt; %s per "
+		    "second", FORMAT_SHORT(row->tokens, UNIT_tokens),
+		    FORMAT_SHORT(row->prompt_tokens, UNIT_tokens),
+		    FORMAT_SHORT(request_speed(row), UNIT_per_s));
 		break;
 	case LINE_TOOK:
 		snprintf(text, size, "%s%s", FORMAT_SHORT(request_is_over(row) ?

@@ -382,7 +382,9 @@ count_backends(struct request *request, unsigned int *kinds,
 
 	*kinds = dispatch_usable_kinds(dispatch, request->model, needs) ==
 	    SCHEDULE_LLAMA_SERVER ? SCHEDULE_LLAMA_SERVER : SCHEDULE_OLLAMA;
-	return dispatch_count_usable(dispatch, request->model, *kinds, needs);
+	return (size_t)DISPATCH_LOCKED(dispatch, schedule_takers(
+	    dispatch->schedule, request->model, *kinds, needs,
+	    dispatch_now_ms()));
 }
 
 static struct batch *

@@ -8,26 +8,27 @@
 #include "router/engine/worker.h"
 #include "tls/listener_address.h"
 
+_Static_assert((int)SCHEDULE_LATENCY == (int)CONFIG_BALANCE_LATENCY,
+    "the policies must match those of the configuration");
+
 int64_t
 dispatch_now_ms(void)
 {
 	return clock_ms(CLOCK_MONOTONIC);
 }
 
+int64_t
+dispatch_release(struct dispatch *dispatch, int64_t result)
+{
+	uv_mutex_unlock(&dispatch->mutex);
+	return result;
+}
+
 static void
 make_rule(struct schedule_rule *rule, const struct config_route_entry *entry)
 {
-	static const enum schedule_policy policies[] = {
-		[CONFIG_BALANCE_AUTO] = SCHEDULE_AUTO,
-		[CONFIG_BALANCE_ROUND_ROBIN] = SCHEDULE_ROUND_ROBIN,
-		[CONFIG_BALANCE_WEIGHTED] = SCHEDULE_WEIGHTED,
-		[CONFIG_BALANCE_LEAST_LOADED] = SCHEDULE_LEAST_LOADED,
-		[CONFIG_BALANCE_TWO_CHOICES] = SCHEDULE_TWO_CHOICES,
-		[CONFIG_BALANCE_LATENCY] = SCHEDULE_LATENCY
-	};
-
 	str_copy(rule->model, sizeof(rule->model), entry->model);
-	rule->policy = policies[entry->policy];
+	rule->policy = (enum schedule_policy)entry->policy;
 	rule->zone = entry->zone;
 	rule->ttft_ms = (int64_t)entry->ttft_ms;
 	rule->tpot_ms = (int64_t)entry->tpot_ms;
@@ -150,19 +151,12 @@ dispatch_unlock(struct dispatch *dispatch, struct worker *worker,
 }
 
 static int
-compare(const struct upstream *upstream, const char *node, const char *backend)
-{
-	int order = strcmp(upstream->backend, backend);
-
-	return order != 0 ? order : strcmp(upstream->node, node);
-}
-
-static int
 compare_upstreams(const void *a, const void *b)
 {
-	const struct upstream *other = b;
+	const struct upstream *one = a, *other = b;
+	int order = strcmp(one->backend, other->backend);
 
-	return compare(a, other->node, other->backend);
+	return order != 0 ? order : strcmp(one->node, other->node);
 }
 
 int
@@ -219,10 +213,9 @@ has_node(struct dispatch *dispatch, const struct identity *identity,
     bool by_key)
 {
 	bool found = false;
-	size_t i;
 
 	uv_mutex_lock(&dispatch->mutex);
-	for (i = 0; i < dispatch->node_count && !found; i++)
+	for (size_t i = 0; i < dispatch->node_count && !found; i++)
 		found = matches_identity(&dispatch->nodes[i], identity) &&
 		    (!by_key || dispatch->nodes[i].key[0] != '\0');
 	uv_mutex_unlock(&dispatch->mutex);
@@ -301,35 +294,19 @@ dispatch_member(struct dispatch *dispatch, struct upstream *upstream)
 	return member.address_count > 0;
 }
 
-/* Find the next hop for a backend. The mutex must be held. */
-static const struct upstream *
-find_upstream(const struct dispatch *dispatch, const char *node,
-    const char *backend)
-{
-	size_t low = 0, high = dispatch->upstream_count, middle;
-	int order;
-
-	while (low < high) {
-		middle = low + (high - low) / 2;
-		order = compare(&dispatch->upstreams[middle], node, backend);
-		if (order == 0)
-			return &dispatch->upstreams[middle];
-		if (order < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return NULL;
-}
-
 bool
 dispatch_upstream(struct dispatch *dispatch, const char *node,
     const char *backend, struct upstream *upstream)
 {
-	const struct upstream *found;
+	const struct upstream *found = NULL;
+	struct upstream key;
 
+	str_copy(key.node, sizeof(key.node), node);
+	str_copy(key.backend, sizeof(key.backend), backend);
 	uv_mutex_lock(&dispatch->mutex);
-	found = find_upstream(dispatch, node, backend);
+	if (dispatch->upstream_count > 0)
+		found = bsearch(&key, dispatch->upstreams,
+		    dispatch->upstream_count, sizeof(key), compare_upstreams);
 	if (found != NULL)
 		*upstream = *found;
 	uv_mutex_unlock(&dispatch->mutex);
@@ -340,63 +317,31 @@ int
 dispatch_admit(struct dispatch *dispatch, const char *node,
     const char *backend, const char *model)
 {
-	int error;
-
-	uv_mutex_lock(&dispatch->mutex);
-	error = schedule_admit(dispatch->schedule, node, backend, model,
-	    dispatch_now_ms());
-	uv_mutex_unlock(&dispatch->mutex);
-	return error;
+	return (int)DISPATCH_LOCKED(dispatch, schedule_admit(dispatch->schedule,
+	    node, backend, model, dispatch_now_ms()));
 }
 
 unsigned int
 dispatch_kinds(struct dispatch *dispatch, const char *model)
 {
-	unsigned int kinds;
-
-	uv_mutex_lock(&dispatch->mutex);
-	kinds = schedule_kinds(dispatch->schedule, model);
-	uv_mutex_unlock(&dispatch->mutex);
-	return kinds;
+	return (unsigned int)DISPATCH_LOCKED(dispatch,
+	    schedule_kinds(dispatch->schedule, model));
 }
 
 unsigned int
 dispatch_usable_kinds(struct dispatch *dispatch, const char *model,
     const struct replica_needs *needs)
 {
-	unsigned int kinds;
-
-	uv_mutex_lock(&dispatch->mutex);
-	kinds = schedule_usable_kinds(dispatch->schedule, model, needs,
-	    dispatch_now_ms());
-	uv_mutex_unlock(&dispatch->mutex);
-	return kinds;
+	return (unsigned int)DISPATCH_LOCKED(dispatch, schedule_usable_kinds(
+	    dispatch->schedule, model, needs, dispatch_now_ms()));
 }
 
 bool
 dispatch_replica(struct dispatch *dispatch, const char *node,
     const char *backend, const char *model, struct schedule_replica *replica)
 {
-	bool found;
-
-	uv_mutex_lock(&dispatch->mutex);
-	found = schedule_replica(dispatch->schedule, node, backend, model,
-	    replica);
-	uv_mutex_unlock(&dispatch->mutex);
-	return found;
-}
-
-size_t
-dispatch_count_usable(struct dispatch *dispatch, const char *model,
-    unsigned int kinds, struct replica_needs *needs)
-{
-	size_t count;
-
-	uv_mutex_lock(&dispatch->mutex);
-	count = schedule_takers(dispatch->schedule, model, kinds, needs,
-	    dispatch_now_ms());
-	uv_mutex_unlock(&dispatch->mutex);
-	return count;
+	return DISPATCH_LOCKED(dispatch, schedule_replica(dispatch->schedule,
+	    node, backend, model, replica));
 }
 
 struct dispatch_waiter *

@@ -136,6 +136,12 @@ bool	dispatch_member(struct dispatch *dispatch, struct upstream *upstream);
  */
 void	dispatch_tick(struct dispatch *dispatch);
 
+/* Evaluate an integer expression under the mutex, and return its value. */
+#define DISPATCH_LOCKED(dispatch, expression)				\
+	(uv_mutex_lock(&(dispatch)->mutex),				\
+	    dispatch_release((dispatch), (int64_t)(expression)))
+int64_t	dispatch_release(struct dispatch *dispatch, int64_t result);
+
 /* These call the schedule_*() function of the same name under the mutex. */
 int	dispatch_admit(struct dispatch *dispatch, const char *node,
 	    const char *backend, const char *model);
@@ -145,8 +151,6 @@ unsigned int dispatch_usable_kinds(struct dispatch *dispatch,
 bool	dispatch_replica(struct dispatch *dispatch, const char *node,
 	    const char *backend, const char *model,
 	    struct schedule_replica *replica);
-size_t	dispatch_count_usable(struct dispatch *dispatch, const char *model,
-	    unsigned int kinds, struct replica_needs *needs);
 
 /* Return the worker's next request that has left the queue, or NULL. */
 struct dispatch_waiter *dispatch_woken(struct worker *worker);

@@ -436,12 +436,6 @@ request_leave(struct request *request)
 	finish_request(request, true);
 }
 
-static double
-elapsed_ms(const struct request *request, uint64_t then_ms)
-{
-	return (double)((int64_t)then_ms - request->arrived_ms);
-}
-
 void
 request_row(const struct request *request, struct drover_request_row *row)
 {
@@ -474,9 +468,9 @@ request_row(const struct request *request, struct drover_request_row *row)
 	row->wait = (double)(ticket->waited_ms + request->lookup_ms);
 	row->ahead = NAN;
 	row->ttft = request->response_ms == 0 ? NAN :
-	    elapsed_ms(request, request->response_ms);
-	row->duration = elapsed_ms(request,
-	    uv_now(&((struct worker *)worker)->loop));
+	    (double)((int64_t)request->response_ms - request->arrived_ms);
+	row->duration = (double)((int64_t)uv_now(&worker->loop) -
+	    request->arrived_ms);
 	/* An embedding is ready as soon as its input has been evaluated. */
 	row->early = !ticket->whole || request->kind == KIND_EMBED;
 	row->prompt_tokens = request->prompt_tokens > 0 ?

@@ -119,14 +119,10 @@ shared_state_add_model(struct shared_state *shared,
 
 	model_name_shorten(added.name, model);
 	uv_mutex_lock(&shared->mutex);
-	for (; added.backend < catalog->backend_count; added.backend++) {
-		backend = &catalog->backends[added.backend];
-		if (strcmp(backend->target.node, target->node) == 0 &&
-		    strcmp(backend->target.backend, target->backend) == 0)
-			break;
-	}
-	if (added.backend < catalog->backend_count &&
-	    !has_model(catalog, &added) &&
+	backend = catalog_find_target(catalog, target);
+	if (backend != NULL)
+		added.backend = (uint32_t)(backend - catalog->backends);
+	if (backend != NULL && !has_model(catalog, &added) &&
 	    catalog_add_model(catalog, &added) == 0 &&
 	    catalog_order(catalog) != 0)
 		catalog->model_count--;

@@ -134,19 +134,6 @@ dispatch_repeat_error(struct forward *forward)
 	response_error(forward->request, error.status, error.message);
 }
 
-int64_t
-dispatch_queue_position(struct forward *forward)
-{
-	struct dispatch *dispatch = &forward->worker->router->dispatch;
-	const struct ticket *ticket = forward->ticket;
-	int64_t ahead;
-
-	uv_mutex_lock(&dispatch->mutex);
-	ahead = ticket->state == TICKET_WAITS ? ticket->ahead : -1;
-	uv_mutex_unlock(&dispatch->mutex);
-	return ahead;
-}
-
 enum ticket_state
 dispatch_submit(struct forward *forward)
 {
@@ -215,67 +202,13 @@ dispatch_is_lost(struct forward *forward, bool began,
 }
 
 bool
-dispatch_is_stalled(struct forward *forward)
-{
-	struct dispatch *dispatch = &forward->worker->router->dispatch;
-	bool stalled;
-
-	uv_mutex_lock(&dispatch->mutex);
-	stalled = ticket_is_stalled(dispatch->schedule, forward->ticket,
-	    dispatch_now_ms());
-	uv_mutex_unlock(&dispatch->mutex);
-	return stalled;
-}
-
-bool
 dispatch_hangs(struct forward *forward)
 {
 	struct dispatch *dispatch = &forward->worker->router->dispatch;
 	const struct ticket *ticket = forward->ticket;
-	bool hangs;
 
-	uv_mutex_lock(&dispatch->mutex);
-	hangs = schedule_hangs(dispatch->schedule, ticket->node,
-	    ticket->backend, dispatch_now_ms());
-	uv_mutex_unlock(&dispatch->mutex);
-	return hangs;
-}
-
-int64_t
-dispatch_progress_ms(struct forward *forward)
-{
-	struct dispatch *dispatch = &forward->worker->router->dispatch;
-	int64_t progress_ms;
-
-	uv_mutex_lock(&dispatch->mutex);
-	progress_ms = ticket_progress_ms(forward->ticket);
-	uv_mutex_unlock(&dispatch->mutex);
-	return progress_ms;
-}
-
-int64_t
-dispatch_load_ms(struct forward *forward)
-{
-	struct dispatch *dispatch = &forward->worker->router->dispatch;
-	int64_t load_ms;
-
-	uv_mutex_lock(&dispatch->mutex);
-	load_ms = ticket_load_ms(forward->ticket);
-	uv_mutex_unlock(&dispatch->mutex);
-	return load_ms;
-}
-
-bool
-dispatch_hedge(struct forward *first, struct forward *second)
-{
-	struct dispatch *dispatch = &first->worker->router->dispatch;
-	bool runs;
-
-	uv_mutex_lock(&dispatch->mutex);
-	runs = ticket_hedge(dispatch->schedule, first->ticket,
-	    second->ticket, dispatch_now_ms());
-	uv_mutex_unlock(&dispatch->mutex);
-	return runs;
+	return DISPATCH_LOCKED(dispatch, schedule_hangs(dispatch->schedule,
+	    ticket->node, ticket->backend, dispatch_now_ms()));
 }
 
 /* Log why a backend was abandoned, which the client does not see. */

@@ -163,6 +163,7 @@ static void
 start_hedge(struct forward *forward)
 {
 	struct request *request = forward->request;
+	struct dispatch *dispatch = &forward->worker->router->dispatch;
 	struct hedge *hedge;
 
 	if (!request->hedges || request->begun)
@@ -174,7 +175,8 @@ start_hedge(struct forward *forward)
 	hedge->forward.request = request;
 	hedge->forward.worker = forward->worker;
 	hedge->forward.ticket = &hedge->ticket;
-	if (!dispatch_hedge(forward, &hedge->forward)) {
+	if (!DISPATCH_LOCKED(dispatch, ticket_hedge(dispatch->schedule,
+	    forward->ticket, &hedge->ticket, dispatch_now_ms()))) {
 		free(hedge);
 		return;
 	}
@@ -204,13 +206,14 @@ static bool
 is_progressing(struct forward *forward, uint64_t silence_ms)
 {
 	const struct ticket *ticket = forward->ticket;
+	struct dispatch *dispatch = &forward->worker->router->dispatch;
 	struct upstream upstream;
 
-	if (!forward->direct && dispatch_progress_ms(forward) +
-	    (int64_t)silence_ms > dispatch_now_ms())
+	if (!forward->direct && DISPATCH_LOCKED(dispatch, ticket_progress_ms(
+	    ticket)) + (int64_t)silence_ms > dispatch_now_ms())
 		return true;
-	return dispatch_upstream(&forward->worker->router->dispatch,
-	    ticket->node, ticket->backend, &upstream) &&
+	return dispatch_upstream(dispatch, ticket->node, ticket->backend,
+	    &upstream) &&
 	    upstream.progress_ms + (int64_t)silence_ms > dispatch_now_ms();
 }
 
@@ -261,7 +264,8 @@ send_queue_position(struct forward *forward)
 	    request->part != NULL ||
 	    request_header(request, "drover-queue")[0] == '\0')
 		return;
-	ahead = dispatch_queue_position(forward);
+	ahead = DISPATCH_LOCKED(&forward->worker->router->dispatch,
+	    request->ticket.state == TICKET_WAITS ? request->ticket.ahead : -1);
 	if (ahead < 0 || request->ahead == ahead)
 		return;
 	request->ahead = ahead;
@@ -305,9 +309,13 @@ is_on_lost_node(struct forward *forward, uint64_t silent_ms)
 static bool
 is_stalled(struct forward *forward, uint64_t stalled_ms)
 {
+	struct dispatch *dispatch = &forward->worker->router->dispatch;
+
 	return stalled_ms >= HANG_CHECK_MS && !forward->direct &&
 	    !forward->paused && (forward->request->begun ||
-	    forward->tail_bytes > 0) && dispatch_is_stalled(forward);
+	    forward->tail_bytes > 0) && DISPATCH_LOCKED(dispatch,
+	    ticket_is_stalled(dispatch->schedule, forward->ticket,
+	    dispatch_now_ms()));
 }
 
 static void

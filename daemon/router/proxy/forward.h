@@ -32,7 +32,6 @@ struct request;
 /* How long a peer's request waits for a slot before it is rejected. */
 #define FORWARD_PEER_WAIT_MS	250
 
-struct request;
 struct resume;
 struct upstream_events;
 struct upstream_request;
@@ -194,11 +193,6 @@ void	forward_probe_end(struct forward *forward);
 
 /* dispatch_ticket.c */
 
-/*
- * Return the number of requests ahead in the queue, or -1 if unknown or not
- * queued.
- */
-int64_t	dispatch_queue_position(struct forward *forward);
 /* Each of these calls the ticket_*() function of the same name. */
 enum ticket_state dispatch_submit(struct forward *forward);
 void	dispatch_began(struct forward *forward);
@@ -209,16 +203,8 @@ void	dispatch_began(struct forward *forward);
  */
 bool	dispatch_is_lost(struct forward *forward, bool began,
 	    enum ticket_outcome *outcome);
-/* As ticket_is_stalled(). */
-bool	dispatch_is_stalled(struct forward *forward);
 /* As schedule_hangs(), for the backend that the request was sent to. */
 bool	dispatch_hangs(struct forward *forward);
-/* As ticket_progress_ms(). */
-int64_t	dispatch_progress_ms(struct forward *forward);
-/* As ticket_load_ms(). */
-int64_t	dispatch_load_ms(struct forward *forward);
-/* As ticket_hedge(). */
-bool	dispatch_hedge(struct forward *first, struct forward *second);
 /* As ticket_end().  Also wakes the requests that can now proceed. */
 enum ticket_state dispatch_end(struct forward *forward,
 	    enum ticket_outcome outcome, bool again);

@@ -113,7 +113,8 @@ load_take_over(struct forward *forward)
 	if (forward->outgoing == NULL || forward->direct ||
 	    forward->rival != NULL || forward->status != 0)
 		return;
-	load_ms = dispatch_load_ms(forward);
+	load_ms = DISPATCH_LOCKED(&forward->worker->router->dispatch,
+	    ticket_load_ms(forward->ticket));
 	if (load_ms == 0 || (load = add_load(forward)) == NULL)
 		return;
 	if (!upstream_hand_over(forward->outgoing, &events, load)) {
