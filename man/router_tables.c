@@ -40,6 +40,19 @@ table_attributes(void)
 }
 
 void
+table_delays(void)
+{
+	puts(".Bl -tag -width cache-miss");
+#include <drover/tables/delays.def>
+#define CAUSE(context, NAME, value, word, evidence, phrase, link, help)	\
+	printf(".It Cm %s\n", word);					\
+	mdoc_sentence(help);
+	DROVER_DELAY_CAUSES(CAUSE, 0)
+#undef CAUSE
+	puts(".El");
+}
+
+void
 table_topics(void)
 {
 	puts(".Bl -tag -width metrics -compact");

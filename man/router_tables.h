@@ -6,6 +6,8 @@
 void	table_endpoints(void);
 /* Print the span attributes of a request as list items. */
 void	table_attributes(void);
+/* Print the causes of a slow request. */
+void	table_delays(void);
 /* Print the WebSocket subscription topics. */
 void	table_topics(void);
 

@@ -436,6 +436,7 @@ static const struct fragment fragments[] = {
 	{ "config-rules", table_config_rules },
 	{ "config-unused", table_config_unused },
 	{ "dictionaries", dictionaries },
+	{ "delays", table_delays },
 	{ "endpoints", table_endpoints },
 	{ "topics", table_topics },
 	{ "events", events },

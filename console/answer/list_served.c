@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "answer.h"
+#include "delay_text.h"
 #include "field.h"
 #include "lib/json_get.h"
 #include "list.h"
@@ -46,43 +47,48 @@ has_value(const json_t *row, const char *member)
 	    json_is_number(what) && json_number_value(what) != 0;
 }
 
-/*
- * Return the newest request that started before a time and reached a backend.
- */
-static const json_t *
-find_newest_before(const json_t *requests, json_int_t before)
+static int
+compare_start_times(const void *one, const void *other)
 {
-	const json_t *row, *newest = NULL;
-	json_int_t started, last = 0;
-	size_t i;
+	json_int_t a = json_get_integer(*(json_t *const *)one, "started");
+	json_int_t b = json_get_integer(*(json_t *const *)other, "started");
 
-	json_array_foreach(requests, i, row) {
-		started = json_get_integer(row, "started");
-		if (!has_value(row, "backend") || started >= before ||
-		    started <= last)
-			continue;
-		newest = row;
-		last = started;
-	}
-	return newest;
+	return (a > b) - (a < b);
+}
+
+/* Return a new array with the requests of a response, oldest first. */
+static json_t *
+sort_requests(const json_t *answer)
+{
+	json_t *rows = json_object_get(answer, "requests"), *sorted;
+	size_t i, count = json_array_size(rows);
+	json_t **order = calloc(count + 1, sizeof(*order));
+
+	if (order == NULL)
+		return json_incref(rows);
+	for (i = 0; i < count; i++)
+		order[i] = json_array_get(rows, i);
+	qsort(order, count, sizeof(*order), compare_start_times);
+	for (sorted = json_array(), i = 0; i < count; i++)
+		json_array_append(sorted, order[i]);
+	free(order);
+	return sorted;
 }
 
 static void
-print_recent(FILE *stream, const json_t *requests)
+print_recent(FILE *stream, const json_t *answer)
 {
-	const json_t *row = find_newest_before(requests, INT64_MAX);
-	int i;
+	json_t *sorted = sort_requests(answer), *row;
+	size_t i = json_array_size(sorted), shown = 0;
 
-	if (row == NULL)
-		return;
-	fputs("\nrecent requests:\n", stream);
-	for (i = 0; i < LAST && row != NULL; i++) {
-		fprintf(stream, "  %s  %s/%s, %s: %s\n", VALUE(row, "started"),
-		    VALUE(row, "backend_node"), VALUE(row, "backend"),
-		    VALUE(row, "state"), VALUE(row, "why"));
-		row = find_newest_before(requests, json_get_integer(row,
-		    "started"));
-	}
+	while (i > 0 && shown < LAST)
+		if (has_value(row = json_array_get(sorted, --i), "backend"))
+			fprintf(stream, "%s  %s  %s/%s, %s: %s\n",
+			    shown++ == 0 ? "\nrecent requests:\n" : "",
+			    VALUE(row, "started"), VALUE(row, "backend_node"),
+			    VALUE(row, "backend"), VALUE(row, "state"),
+			    VALUE(row, "why"));
+	json_decref(sorted);
 }
 
 void
@@ -107,16 +113,7 @@ list_route(FILE *stream, const json_t *answer)
 		fputc('\n', stream);
 		show_table(stream, "queue", queues);
 	}
-	print_recent(stream, json_object_get(answer, "requests"));
-}
-
-static int
-compare_start_times(const void *one, const void *other)
-{
-	json_int_t a = json_get_integer(*(json_t *const *)one, "started");
-	json_int_t b = json_get_integer(*(json_t *const *)other, "started");
-
-	return (a > b) - (a < b);
+	print_recent(stream, answer);
 }
 
 void
@@ -134,58 +131,18 @@ list_queues(FILE *stream, const json_t *answer)
 void
 list_requests(FILE *stream, const json_t *answer)
 {
-	const json_t *rows = json_object_get(answer, "requests");
-	size_t i, count = json_array_size(rows);
-	json_t **order = calloc(count + 1, sizeof(*order));
-	json_t *sorted = json_array();
+	json_t *sorted = sort_requests(answer);
 
-	for (i = 0; order != NULL && i < count; i++)
-		order[i] = json_array_get(rows, i);
-	if (order != NULL)
-		qsort(order, count, sizeof(*order), compare_start_times);
-	for (i = 0; order != NULL && i < count; i++)
-		json_array_append(sorted, order[i]);
-	show_table(stream, "request", order != NULL ? sorted : rows);
+	show_table(stream, "request", sorted);
 	json_decref(sorted);
-	free(order);
 }
 
 static void
-print_caller(FILE *stream, const json_t *row)
+print_member(FILE *stream, const char *label, const json_t *row,
+    const char *member)
 {
-	char key[FIGURE_BYTES];
-	char address[FIGURE_BYTES];
-
-	fprintf(stream, "  received  %s on %s, from %s", VALUE(row, "started"),
-	    VALUE(row, "node"), format_value(row, "key", key));
-	if (strcmp(format_value(row, "address", address), "-") != 0 &&
-	    strcmp(address, key) != 0)
-		fprintf(stream, " at %s", address);
-	fputc('\n', stream);
-}
-
-static void
-print_backend(FILE *stream, const json_t *row)
-{
-	if (has_value(row, "backend"))
-		fprintf(stream, "  backend   %s/%s, %s tried\n",
-		    VALUE(row, "backend_node"), VALUE(row, "backend"),
-		    VALUE(row, "attempts"));
-	if (has_value(row, "why"))
-		fprintf(stream, "  why       %s\n", VALUE(row, "why"));
-	if (has_value(row, "excluded"))
-		fprintf(stream, "  excluded  %s\n", VALUE(row, "excluded"));
-}
-
-static void
-print_answer(FILE *stream, const json_t *row)
-{
-	if (json_is_number(json_object_get(row, "ttft")))
-		fprintf(stream, "  TTFT      %s\n", SPAN(row, "ttft"));
-	if (has_value(row, "tokens") || has_value(row, "prompt_tokens"))
-		fprintf(stream, "  tokens    %s generated, %s in the prompt\n",
-		    VALUE(row, "tokens"), VALUE(row, "prompt_tokens"));
-	fprintf(stream, "  duration  %s\n", SPAN(row, "duration"));
+	if (has_value(row, member))
+		fprintf(stream, "  %-9s %s\n", label, VALUE(row, member));
 }
 
 void
@@ -193,26 +150,46 @@ list_request(FILE *stream, const json_t *answer)
 {
 	const json_t *row = json_array_get(json_object_get(answer,
 	    "requests"), 0);
-	char wait[FIGURE_BYTES];
+	char text[DELAY_TEXT_BYTES];
+	unsigned int cause = DELAY_CAUSES - 1;
 
-	fprintf(stream, "%s  %s", VALUE(row, "id"), VALUE(row, "state"));
+	while (cause > 0 &&
+	    strcmp(VALUE(row, "cause"), delay_words[cause]) != 0)
+		cause--;
+	delay_text(text, cause, json_number_value(json_object_get(row,
+	    "cause_time")), json_number_value(json_object_get(row, "duration")),
+	    VALUE(row, "model"), has_value(row, "cause_detail") ?
+	    VALUE(row, "cause_detail") : "");
+	fprintf(stream, "%s\n%s  %s", text, VALUE(row, "id"),
+	    VALUE(row, "state"));
 	if (has_value(row, "status"))
 		fprintf(stream, ", HTTP %s", VALUE(row, "status"));
 	fprintf(stream, "\n  request   %s for %s\n", VALUE(row, "endpoint"),
 	    VALUE(row, "model"));
-	if (has_value(row, "alias"))
-		fprintf(stream, "  alias     %s\n", VALUE(row, "alias"));
-	if (has_value(row, "passed_over"))
-		fprintf(stream, "  not used  %s\n", VALUE(row, "passed_over"));
-	print_caller(stream, row);
+	print_member(stream, "alias", row, "alias");
+	print_member(stream, "not used", row, "passed_over");
+	fprintf(stream, "  received  %s on %s, from %s", VALUE(row, "started"),
+	    VALUE(row, "node"), VALUE(row, "key"));
+	if (has_value(row, "address") &&
+	    strcmp(VALUE(row, "address"), VALUE(row, "key")) != 0)
+		fprintf(stream, " at %s", VALUE(row, "address"));
 	if (json_is_number(json_object_get(row, "ahead")))
-		fprintf(stream, "  waiting   for a slot, behind %s others\n",
-		    format_value(row, "ahead", wait));
+		fprintf(stream, "\n  waiting   for a slot, behind %s others\n",
+		    VALUE(row, "ahead"));
 	else
-		fprintf(stream, "  waited    %s for a slot\n",
-		    format_span(row, "wait", wait));
-	print_backend(stream, row);
-	print_answer(stream, row);
-	if (has_value(row, "trace"))
-		fprintf(stream, "  trace     %s\n", VALUE(row, "trace"));
+		fprintf(stream, "\n  waited    %s for a slot\n",
+		    SPAN(row, "wait"));
+	if (has_value(row, "backend"))
+		fprintf(stream, "  backend   %s/%s, %s tried\n",
+		    VALUE(row, "backend_node"), VALUE(row, "backend"),
+		    VALUE(row, "attempts"));
+	print_member(stream, "why", row, "why");
+	print_member(stream, "excluded", row, "excluded");
+	if (json_is_number(json_object_get(row, "ttft")))
+		fprintf(stream, "  TTFT      %s\n", SPAN(row, "ttft"));
+	if (has_value(row, "tokens") || has_value(row, "prompt_tokens"))
+		fprintf(stream, "  tokens    %s generated, %s in the prompt\n",
+		    VALUE(row, "tokens"), VALUE(row, "prompt_tokens"));
+	fprintf(stream, "  duration  %s\n", SPAN(row, "duration"));
+	print_member(stream, "trace", row, "trace");
 }

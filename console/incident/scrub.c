@@ -14,7 +14,8 @@
 #define FIXED	"class strategy operation page verb kind endpoint hash " \
 	"metric.name metric.unit metric.title metric.help process.name"
 #define SECRET	"key.digest old_digest"
-#define PRIVATE	"labels processes cleanup id_part policy before after"
+#define PRIVATE	"labels processes cleanup id_part policy before after " \
+	"cause_detail"
 
 /* The columns that hold names, and the prefix of their pseudonyms. */
 static const char *const kinds[][2] = {

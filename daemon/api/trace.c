@@ -94,7 +94,7 @@ row_of(json_t *entry, const char *node)
 	static const char *const names[][2] = {
 		{ "node", "backend_node" }, { "path", "endpoint" },
 		{ "wait_ms", "wait" }, { "ttft_ms", "ttft" },
-		{ "duration_ms", "duration" },
+		{ "duration_ms", "duration" }, { "cause_ms", "cause_time" },
 	};
 	size_t i;
 

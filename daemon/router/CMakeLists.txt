@@ -13,7 +13,7 @@ add_subdirectory(transfer)
 add_subdirectory(handlers)
 
 # The main thread, except for main(), is a library so that tests can use it.
-add_library(drover-router-main STATIC access_log.c old_process.c
+add_library(drover-router-main STATIC access_log.c explain.c old_process.c
 	publish.c routing_build.c routing_table.c seccomp.c tally.c
 	usage_spool.c)
 target_link_libraries(drover-router-main PUBLIC drover-router-handlers)

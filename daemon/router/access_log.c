@@ -165,6 +165,11 @@ add_entry(struct access_log *log, struct json_writer *text,
 	if (row->ttft >= 0)
 		add_number(text, MEMBER("ttft_ms"), row->ttft);
 	add_number(text, MEMBER("duration_ms"), row->duration);
+	if (row->cause != DROVER_DELAY_UNRECORDED)
+		add_text(text, MEMBER("cause"), delay_words[row->cause]);
+	if (row->cause > DROVER_DELAY_NONE)
+		add_number(text, MEMBER("cause_ms"), row->cause_time);
+	add_text(text, MEMBER("cause_detail"), row->cause_detail);
 	if (!forwarded) {
 		add_number(text, MEMBER("prompt_tokens"), row->prompt_tokens);
 		add_number(text, MEMBER("tokens"), row->tokens);

@@ -81,6 +81,9 @@ drain_journal(struct main_thread *thread)
 			log_warnx("%llu requests were dropped from "
 			    "the access log: too many finished at once",
 			    (unsigned long long)ended->lost);
+		for (size_t j = 0; j < ended->count; j++)
+			explain_request(&thread->table, &ended->entries[j],
+			    &thread->publisher.tally);
 		access_write(&thread->access, ended);
 		publish_ended(&thread->publisher, ended);
 	}

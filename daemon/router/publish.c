@@ -448,10 +448,9 @@ put_clusters(struct seg_publisher *publisher)
 		cluster = &view.clusters[i];
 		memset(&row, 0, sizeof(row));
 		memset(&counts, 0, sizeof(counts));
-		uv_mutex_lock(&dispatch->mutex);
-		(void)schedule_abroad(dispatch->schedule,
-		    publisher->router->node, cluster->name, &counts);
-		uv_mutex_unlock(&dispatch->mutex);
+		(void)DISPATCH_LOCKED(dispatch, schedule_abroad(
+		    dispatch->schedule, publisher->router->node, cluster->name,
+		    &counts));
 		memcpy(row.name, cluster->name + 1, sizeof(row.name) - 1);
 		str_copy(row.node, sizeof(row.node), publisher->router->node);
 		memcpy(row.url, cluster->url, sizeof(row.url));

@@ -26,6 +26,7 @@
 
 #define TALLY_STEPS	10	/* rates cover this many updates */
 #define TALLY_ENDED	4096
+#define TALLY_PERIODS	20	/* the delays of an hour are kept in parts */
 
 struct tally_counts {
 	double	requests, errors, tokens;
@@ -39,6 +40,10 @@ struct tally_model {
 	double			running;	/* tokens of running requests */
 	struct tally_counts	past[TALLY_STEPS + 1];
 	struct histogram	ttft;
+	struct tally_period {
+		int64_t	number;
+		float	ms[DELAY_CAUSES];
+	}			delays[TALLY_PERIODS];
 	bool			filled;	/* published since the last step */
 };
 
@@ -57,6 +62,9 @@ struct tally {
 
 void	tally_ended(struct tally *tally,
 	    const struct drover_request_row *request, int64_t now_ms);
+/* Add the time that a slow request lost to each cause. */
+void	tally_delays(struct tally *tally, const struct drover_request_row *row,
+	    const float ms[DELAY_CAUSES], int64_t now_ms);
 /* Count a running request's tokens.  Call this before every tally_step(). */
 void	tally_running(struct tally *tally,
 	    const struct drover_request_row *request, int64_t now_ms);

@@ -16,13 +16,17 @@
 #include "router/engine/router.h"
 #include "shm/table_rows.h"
 
+struct journal_entry;
 struct router;
 struct segment_writer;
+struct tally;
 
 struct table {
 	struct router		*router;
 	struct drover_segment	*segment;	/* NULL until attached */
 	struct core_image	 image;		/* valid during an update */
+	struct map		 histories;	/* see explain.c */
+	int64_t			 seen_ms;	/* of the image, in UNIX time */
 	uint64_t		 version;	/* last version applied */
 	/*
 	 * The numbers of usable models and known nodes, and the time until
@@ -42,6 +46,12 @@ struct table {
 void	table_init(struct table *table, struct router *router);
 /* Apply any changes.  The flag is passed to old_processes_poll(). */
 void	routing_table_poll(struct table *table, bool begins);
+
+/* Record what has happened on the nodes, from table->image. */
+void	explain_observe(struct table *table);
+/* Set the cause in a finished request's row, and add up its delays. */
+void	explain_request(struct table *table, struct journal_entry *entry,
+	    struct tally *tally);
 
 /*
  * Build the dispatcher's input, with one backend per backend row followed by

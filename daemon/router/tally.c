@@ -1,5 +1,6 @@
 
 #include <math.h>
+#include <stdio.h>
 
 #include "lib/hash.h"
 #include "lib/str.h"
@@ -14,6 +15,7 @@
 #define LONG_MS		1000
 /* Time scale of the TTFT histogram, which shortens its window to 15-30 s. */
 #define TTFT_PACE	4
+#define PERIOD_MS	(3600000 / TALLY_PERIODS)
 
 static struct tally_model *
 find_model(const struct tally *tally, const char *name)
@@ -104,6 +106,42 @@ tally_ended(struct tally *tally, const struct drover_request_row *request,
 		*ended_slot(tally, request) = request->started;
 }
 
+void
+tally_delays(struct tally *tally, const struct drover_request_row *row,
+    const float ms[DELAY_CAUSES], int64_t now_ms)
+{
+	struct tally_model *model = model_of(tally, row, now_ms);
+	struct tally_period *period;
+
+	if (model == NULL)
+		return;
+	period = &model->delays[now_ms / PERIOD_MS % TALLY_PERIODS];
+	if (period->number != now_ms / PERIOD_MS)
+		*period = (struct tally_period){ .number = now_ms / PERIOD_MS };
+	for (int cause = 0; cause < DELAY_CAUSES; cause++)
+		period->ms[cause] += ms[cause];
+}
+
+static void
+fill_delays(const struct tally_model *model, struct drover_queue_row *row,
+    int64_t now_ms)
+{
+	size_t length = 0;
+
+	for (int cause = DROVER_DELAY_UNKNOWN; cause < DELAY_CAUSES &&
+	    length < sizeof(row->delays); cause++) {
+		double ms = 0;
+
+		for (int i = 0; i < TALLY_PERIODS; i++)
+			if (now_ms / PERIOD_MS - model->delays[i].number <
+			    TALLY_PERIODS)
+				ms += model->delays[i].ms[cause];
+		length += (size_t)snprintf(row->delays + length,
+		    sizeof(row->delays) - length, "%s%.0f",
+		    length > 0 ? " " : "", ms / 1000);
+	}
+}
+
 /*
  * Count a running request's tokens. Its row may be a second old, so skip a
  * request that has since finished and been counted.
@@ -157,6 +195,7 @@ tally_fill(struct tally *tally, struct drover_queue_row *row)
 	if (model == NULL)
 		return;
 	model->filled = true;
+	fill_delays(model, row, now_ms);
 	now = &model->past[tally->step];
 	then = &model->past[first];
 	row->errors = now->errors;

@@ -139,6 +139,9 @@ affinity_begin(struct schedule *schedule, struct ticket *ticket,
 		chat->held_ms = 0;
 	else if (ticket->held_ms != 0)
 		chat->held_ms += (uint32_t)(now_ms - ticket->held_ms);
+	ticket->repeated = chat->tokens > ticket->prompt_tokens ? 0 :
+	    (float)chat->tokens / (float)(ticket->prompt_tokens + 1);
+	ticket->moved = chat->route != offer->route->id;
 	chat->route = offer->route->id;
 	chat->tokens = ticket->prompt_tokens;
 	chat->replies = ticket->replies;

@@ -161,6 +161,7 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 
 	describe_choice(schedule, ticket, offer);
 	affinity_begin(schedule, ticket, offer, now_ms);
+	ticket->beside = route->in_flight + route->others;
 	count_in_flight(route, 1);
 	route->requests++;
 	backend->requests++;

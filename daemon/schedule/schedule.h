@@ -335,6 +335,10 @@ struct ticket {
 	 * retrying.
 	 */
 	int64_t			 retry_after_ms;
+	/* Requests that the replica already had when it got this one. */
+	unsigned int		 beside;
+	float			 repeated;	/* see struct delay_facts */
+	bool			 moved;
 	/* Queue position at the last schedule_rank(), or -1. */
 	int64_t			 ahead;
 

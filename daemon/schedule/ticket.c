@@ -453,6 +453,7 @@ ticket_end(struct schedule *schedule, struct ticket *ticket,
 		model = routes_model(&schedule->routes, ticket->model);
 		assert(model != NULL);
 		queue_drop(&model->queue, ticket);
+		ticket->waited_ms += now_ms - ticket->queued_ms;
 	}
 	ticket->state = ticket->state != TICKET_RUNS ? TICKET_ENDED :
 	    end_run(schedule, ticket, outcome, again, tokens, now_ms);

@@ -5,8 +5,10 @@
 
 #include <math.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "delay_text.h"
 #include "lib/str.h"
 #include "state/ui.h"
 #include "text.h"
@@ -16,7 +18,8 @@
 enum kind { KIND_ROUTE, KIND_WHY, KIND_COPY, KIND_QUEUE, KIND_REQUEST,
 	KINDS };
 
-#define HEAD_ROWS	3
+#define DELAY_ROWS	2
+#define HEAD_ROWS	(3 + DELAY_ROWS)
 
 enum queue_column { QUEUE_NODE, QUEUE_WAITING, QUEUE_LONGEST,
 	QUEUE_IN_FLIGHT, QUEUE_WAIT_90, QUEUE_REQUESTS, QUEUE_REFUSED,
@@ -345,6 +348,36 @@ draw_head(const struct served *served, struct grid *grid, int y)
 	put_value(grid, y + 2, x, "failed ", served->failed, UNIT_count, "");
 }
 
+/* Sum the delays over all routers, and list the largest first. */
+static void
+draw_delays(const struct model *model, const struct served *served,
+    struct grid *grid, int y)
+{
+	double seconds[DELAY_CAUSES] = {0};
+	char text[DELAY_TEXT_BYTES] = "delays in the last hour:", *end;
+	int i, most;
+
+	ROW_EACH(row, model, queue) {
+		const char *at = names_model(model, served, row->model) ?
+		    row->delays : "";
+
+		for (i = DROVER_DELAY_UNKNOWN; i < DELAY_CAUSES; i++, at = end)
+			seconds[i] += strtod(at, &end);
+	}
+	for (;;) {
+		for (i = most = 0; i < DELAY_CAUSES; i++)
+			most = seconds[i] > seconds[most] ? i : most;
+		if (most == 0)
+			break;
+		snprintf(text + strlen(text), sizeof(text) - strlen(text),
+		    "%s %s %.0f s", str_has_suffix(text, ":") ? "" : ",",
+		    delay_words[most], seconds[most]);
+		seconds[most] = 0;
+	}
+	grid_wrapped(grid, y, DELAY_ROWS, ROLE_TEXT, str_has_suffix(text, ":") ?
+	    "no delays in the last hour" : text);
+}
+
 static void
 model_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
@@ -359,6 +392,7 @@ model_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 		return;
 	}
 	draw_head(served, grid, y);
+	draw_delays(model, served, grid, y + HEAD_ROWS - DELAY_ROWS);
 	y += HEAD_ROWS;
 	compute_layout(model, list, grid->width, &layout);
 	for (i = 0; i < list->page && list->top + i < list->count; i++) {

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "delay_text.h"
 #include "lib/str.h"
 #include "state/ui.h"
 #include "view/table_view.h"
@@ -11,6 +12,7 @@
 
 #define LABEL_WIDTH	12
 #define LINE_BYTES	320
+#define CAUSE_ROWS	2
 
 enum line { LINE_STATE, LINE_PARTS, LINE_MODEL, LINE_CALLER, LINE_CAME,
 	LINE_WAIT, LINE_BACKEND, LINE_WHY, LINE_FIRST, LINE_TOKENS,
@@ -167,6 +169,7 @@ request_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
 	const struct drover_request_row *row = request_find(model, ui->request);
 	const struct ui_list *list = &ui->list[SCREEN_REQUEST];
+	char cause[DELAY_TEXT_BYTES];
 	int i, y = frame_top(ui);
 
 	if (row == NULL) {
@@ -176,6 +179,10 @@ request_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 		return;
 	}
 	grid_rule(grid, y++, "request");
+	delay_text(cause, row->cause, row->cause_time, row->duration,
+	    row->model, row->cause_detail);
+	grid_wrapped(grid, y, CAUSE_ROWS, ROLE_TEXT, cause);
+	y += CAUSE_ROWS;
 	for (i = 0; i < list->page && list->top + i < list->count; i++) {
 		draw_line(model, row, (enum line)
 		    list->items[list->top + i].kind, grid, y + i);
@@ -195,7 +202,7 @@ request_about(const struct model *model, const struct ui *ui,
 const struct view view_REQUEST = {
 	.letter = 'Q',
 	.items = request_items,
-	.head_rows = 1,
+	.head_rows = 1 + CAUSE_ROWS,
 	.text = request_text,
 	.draw = request_draw,
 	.about = request_about,

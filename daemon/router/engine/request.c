@@ -306,6 +306,33 @@ count_request(const struct request *request)
 	request_log_count(&worker->journal, &record);
 }
 
+/* Add the scheduler's evidence to what the request has collected. */
+static void
+complete_facts(const struct request *request,
+    const struct drover_request_row *row, struct delay_facts *facts)
+{
+	const struct ticket *ticket = &request->ticket;
+	bool done = request->state == DROVER_REQUEST_STATE_DONE;
+
+	*facts = request->facts;
+	facts->total_ms = (float)row->duration;
+	facts->wait_ms = (float)row->wait;
+	if (ticket->state != TICKET_ENDED || ticket->given_ms == 0 ||
+	    (!done && ticket->given_ms == request->failed_ms))
+		return;
+	facts->backend_ms = facts->total_ms -
+	    (float)(ticket->given_ms - request->arrived_ms);
+	facts->first_ms = ticket->whole ? 0 : ticket->began ? (float)(1 +
+	    ticket->began_ms - ticket->given_ms) : facts->backend_ms;
+	facts->prompt_tokens = (uint32_t)row->prompt_tokens;
+	facts->tokens = request->tokens;
+	facts->repeated = ticket->repeated;
+	facts->moved = ticket->moved;
+	facts->ahead = ticket->beside;
+	facts->cold = ticket->cold;
+	facts->complete = done && ticket->resumed == 0;
+}
+
 static void
 log_request(const struct request *request)
 {
@@ -317,6 +344,7 @@ log_request(const struct request *request)
 		str_copy(entry->method, sizeof(entry->method), request->method);
 		str_copy(entry->trace, sizeof(entry->trace), request->trace);
 		str_copy(entry->parent, sizeof(entry->parent), request->parent);
+		complete_facts(request, &entry->row, &entry->facts);
 		entry->server = request->server;
 		entry->resumed = request->ticket.resumed;
 		entry->streams = request->ticket.streams &&
@@ -492,6 +520,9 @@ phase_enter(struct request *request, enum request_phase phase)
 	if (phase != request->phase)
 		log_debug("%s: phase %s -> %s", request->id,
 		    phase_names[request->phase], phase_names[phase]);
+	if (request->phase == PHASE_READ_BODY)
+		request->facts.upload_ms = (float)((int64_t)
+		    uv_now(&request->worker->loop) - request->arrived_ms);
 	request->phase = phase;
 }
 

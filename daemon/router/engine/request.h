@@ -24,6 +24,7 @@
 #include "router/protocol/cache_result.h"
 #include "router/protocol/request_fields.h"
 #include "router/protocol/traceparent.h"
+#include "schedule/delay.h"
 #include "schedule/schedule.h"
 
 struct request;
@@ -226,6 +227,9 @@ struct request {
 	int			 status;	/* 0 until it starts */
 	int			 state;		/* DROVER_REQUEST_STATE_* */
 	uint64_t		 response_ms;	/* when it started, or 0 */
+	struct delay_facts	 facts;		/* completed when it ends */
+	uint64_t		 paused_at_ms;	/* last wait for the client */
+	int64_t			 failed_ms;	/* start of a failed attempt */
 	char			*added;		/* from response_add_header() */
 	size_t			 added_bytes;
 

@@ -16,6 +16,7 @@
 
 #include "router/protocol/cache_result.h"
 #include "router/protocol/traceparent.h"
+#include "schedule/delay.h"
 #include "schedule/map.h"
 
 /* The limit for queued entries.  Further entries are counted and dropped. */
@@ -42,6 +43,7 @@ struct journal_entry {
 	/* Times the response was resumed. */
 	unsigned int			resumed;
 	uint64_t			received, sent;	/* bytes */
+	struct delay_facts		facts;
 };
 
 struct journal_ended {

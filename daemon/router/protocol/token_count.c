@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "lib/util.h"
 #include "schedule/silence.h"
 
 /* Largest number parsed; enough for decades in nanoseconds. */
@@ -23,6 +24,11 @@ enum number {
 	ANSWER_LLAMA,
 	PROMPT_PER_SECOND,
 	PROMPT_NS,
+	PROMPT_MS,
+	ANSWER_NS,
+	ANSWER_MS,
+	LOAD_NS,
+	PROMPT_OPENAI_CACHED,
 	NUMBERS
 };
 
@@ -44,6 +50,11 @@ static const struct token_name {
 	[ANSWER_LLAMA] = NAME("\"predicted_n\""),
 	[PROMPT_PER_SECOND] = NAME("\"prompt_per_second\""),
 	[PROMPT_NS] = NAME("\"prompt_eval_duration\""),
+	[PROMPT_MS] = NAME("\"prompt_ms\""),
+	[ANSWER_NS] = NAME("\"eval_duration\""),
+	[ANSWER_MS] = NAME("\"predicted_ms\""),
+	[LOAD_NS] = NAME("\"load_duration\""),
+	[PROMPT_OPENAI_CACHED] = NAME("\"cached_tokens\""),
 #undef NAME
 };
 
@@ -130,6 +141,17 @@ token_count_reported(const char *tail, size_t length)
 	numbers[PROMPT_AGENT] += numbers[PROMPT_AGENT_CACHED] +
 	    numbers[PROMPT_AGENT_STORED];
 	counts.prompt_speed = prompt_speed(numbers);
+	counts.report = (struct delay_report){
+		.load_ms = (float)numbers[LOAD_NS] / 1e6f,
+		.prompt_ms = (float)numbers[PROMPT_NS] / 1e6f +
+		    (float)numbers[PROMPT_MS],
+		.generation_ms = (float)numbers[ANSWER_NS] / 1e6f +
+		    (float)numbers[ANSWER_MS],
+		/* Of the servers that send a 0, only llama-server means it. */
+		.cached = (float)(MAX(numbers[PROMPT_CACHED],
+		    numbers[PROMPT_OPENAI_CACHED]) +
+		    numbers[PROMPT_AGENT_CACHED] + (numbers[PROMPT_READ] > 0)),
+	};
 	counts.prompt = first_of(numbers, PROMPT_OLLAMA, PROMPT_AGENT);
 	counts.generated = first_of(numbers, ANSWER_OLLAMA, ANSWER_AGENT);
 	if (counts.prompt > 0 || counts.generated > 0)

@@ -8,12 +8,14 @@
 
 #include "lib/json_writer.h"
 #include "router/protocol/json_index.h"
+#include "schedule/delay.h"
 
 /* A field is 0 if it was not reported. */
 struct tokens {
 	uint32_t	prompt;
 	uint32_t	generated;
 	float		prompt_speed;	/* tokens per second */
+	struct delay_report report;
 };
 
 /* Parse the tail of a response in any supported API. */

@@ -1,5 +1,6 @@
 /* Thread-safe wrappers for the scheduler calls on a forward's ticket. */
 #include <stdatomic.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "lib/str.h"
@@ -28,22 +29,6 @@ options_of(const struct forward *forward)
 
 	return load_options_parse(json_index_reuse(&request->fields.index, body,
 	    &spare));
-}
-
-/*
- * Set ticket->load_key. That requires a scan of the body, so it is done only
- * after a recent load error.
- */
-static void
-dispatch_prepare_key(struct forward *forward)
-{
-	int64_t error_ms = atomic_load_explicit(
-	    &forward->worker->router->dispatch.load_error_ms,
-	    memory_order_relaxed);
-
-	forward->ticket->load_key = error_ms != 0 &&
-	    dispatch_now_ms() - error_ms < BACKOFF_MAX_MS ?
-	    options_of(forward).key : 0;
 }
 
 /*
@@ -127,10 +112,8 @@ dispatch_repeat_error(struct forward *forward)
 	struct ticket_error error = { .status = 500 };
 
 	str_copy(error.message, sizeof(error.message), forward->ticket->why);
-	uv_mutex_lock(&dispatch->mutex);
-	(void)schedule_load_error(dispatch->schedule, forward->ticket, &error,
-	    dispatch_now_ms());
-	uv_mutex_unlock(&dispatch->mutex);
+	(void)DISPATCH_LOCKED(dispatch, schedule_load_error(dispatch->schedule,
+	    forward->ticket, &error, dispatch_now_ms()));
 	response_error(forward->request, error.status, error.message);
 }
 
@@ -139,11 +122,14 @@ dispatch_submit(struct forward *forward)
 {
 	struct dispatch *dispatch = &forward->worker->router->dispatch;
 	const char *caller = forward->request->caller.name;
+	int64_t now_ms, error_ms = atomic_load_explicit(
+	    &dispatch->load_error_ms, memory_order_relaxed);
 	enum ticket_state state;
-	int64_t now_ms;
 
 	forward->ticket->caller = name_hash(caller, strlen(caller));
-	dispatch_prepare_key(forward);
+	/* The key requires a scan of the body, so skip it if no load failed. */
+	forward->ticket->load_key = error_ms != 0 && dispatch_now_ms() -
+	    error_ms < BACKOFF_MAX_MS ? options_of(forward).key : 0;
 	uv_mutex_lock(&dispatch->mutex);
 	now_ms = dispatch_now_ms();
 	state = ticket_ask(dispatch->schedule, forward->ticket, now_ms);
@@ -211,7 +197,7 @@ dispatch_hangs(struct forward *forward)
 	    ticket->node, ticket->backend, dispatch_now_ms()));
 }
 
-/* Log why a backend was abandoned, which the client does not see. */
+/* Record why a backend was abandoned, and how much time that has cost. */
 static void
 log_outcome(const struct forward *forward, enum ticket_outcome outcome)
 {
@@ -225,10 +211,19 @@ log_outcome(const struct forward *forward, enum ticket_outcome outcome)
 		[TICKET_FAILED] = "failed",
 	};
 	const struct ticket *ticket = forward->ticket;
+	struct request *request = forward->request;
 
-	if (words[outcome] != NULL)
-		log_debug("%s: %s on %s %s", forward->request->id,
-		    ticket->backend, ticket->node, words[outcome]);
+	if (words[outcome] == NULL)
+		return;
+	log_debug("%s: %s on %s %s", request->id, ticket->backend, ticket->node,
+	    words[outcome]);
+	if (forward->rival != NULL)
+		return;
+	request->failed_ms = ticket->given_ms;
+	request->facts.retry_ms += (float)(dispatch_now_ms() - (ticket->began ?
+	    (int64_t)forward->progress_ms : ticket->given_ms));
+	snprintf(request->facts.failed_on, sizeof(request->facts.failed_on),
+	    "%.22s/%.23s", ticket->node, ticket->backend);
 }
 
 enum ticket_state

@@ -191,10 +191,19 @@ start_hedge(struct forward *forward)
 }
 
 static void
+count_pause(struct forward *forward)
+{
+	if (forward->paused)
+		forward->request->facts.paused_ms += (float)(uv_now(
+		    &forward->worker->loop) - forward->request->paused_at_ms);
+}
+
+static void
 on_drained(struct forward *forward)
 {
 	if (!forward->paused)
 		return;
+	count_pause(forward);
 	forward->paused = false;
 	forward->progress_ms = uv_now(&forward->worker->loop);
 	if (forward->outgoing != NULL)
@@ -412,6 +421,7 @@ on_describe(const struct forward *forward, struct drover_request_row *row)
 static void
 on_free(struct forward *forward, bool client_left)
 {
+	count_pause(forward);
 	if (client_left)
 		load_take_over(forward);
 	forward_free(forward);

@@ -241,6 +241,7 @@ relay_part(struct forward *forward, const char *bytes, size_t length)
 		result = begin_response(forward, bytes, length);
 	if (result == -EAGAIN && !forward->paused) {
 		forward->paused = forward->held = true;
+		request->paused_at_ms = uv_now(&forward->worker->loop);
 		upstream_pause(forward->outgoing, true);
 	}
 }
@@ -431,6 +432,7 @@ parse_usage(struct forward *forward)
 	if (reported.generated > 0 && (forward->repeats.ends < 2 ||
 	    reported.generated > request->tokens))
 		request->tokens = forward->earlier_tokens + reported.generated;
+	request->facts.report = reported.report;
 	forward->ticket->prompt_speed = reported.prompt_speed;
 	forward->ticket->prompt_counted = reported.prompt;
 	if (!forward->streams)

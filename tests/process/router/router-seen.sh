@@ -26,6 +26,8 @@ await 10 'the request to be listed' told '^mine-1 .*done' requests
 told 'mine-1  done, HTTP 200' trace mine-1 || fail 'the request has no trace'
 grep -q 'backend   .*/b00[12], 1 tried' "$work/told" ||
     fail 'the trace names no backend'
+head -n 1 "$work/told" | grep -qE '^(The request took|.* s went to)' ||
+    fail 'the trace does not begin with the cause'
 screen requests 'done .*200' || fail 'the request is not on the screen'
 await 10 'its backends on the screen' screen "model $model" '/b002 .*closed'
 ctl trace nothing >"$work/told" 2>&1 && fail 'an unknown request has a trace'

@@ -31,7 +31,11 @@ request_shown_from_start_to_finish(void)
 	    "\"started\":1795219921000000000,\"wait\":12,"
 	    "\"backend\":\"ollama\",\"backend_node\":\"n3\",\"attempts\":2,"
 	    "\"why\":\"the first was not reached\",\"ttft\":412,"
-	    "\"tokens\":311,\"prompt_tokens\":1840,\"duration\":3210}]}"),
+	    "\"tokens\":311,\"prompt_tokens\":1840,\"duration\":3210,"
+	    "\"cause\":\"load\",\"cause_time\":2800,"
+	    "\"cause_detail\":\"big 40 s earlier\"}]}"),
+	    "2.8 s of 3.2 s went to loading tiny, which had been evicted by "
+	    "big 40 s earlier.\n"
 	    "n2-7  done, HTTP 200\n"
 	    "  request   /api/chat for tiny\n"
 	    "  received  2026-11-21T00:12:01Z on n2, from shop at 10.0.0.7\n"

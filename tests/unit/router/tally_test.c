@@ -28,6 +28,23 @@ step(void)
 }
 
 static void
+delays_are_summed_for_an_hour(void)
+{
+	const struct drover_request_row request = { .model = "m" };
+	const float ms[DELAY_CAUSES] = { [DROVER_DELAY_QUEUE] = 1500,
+	    [DROVER_DELAY_CLIENT] = 4000 };
+
+	reset();
+	tally_delays(&tally, &request, ms, now_ms);
+	tally_delays(&tally, &request, ms, now_ms += 50 * 60000);
+	CU_ASSERT_EQUAL(strcmp(step().delays, "0 3 0 0 0 0 0 0 0 8"), 0);
+	now_ms += 11 * 60000;
+	CU_ASSERT_EQUAL(strcmp(step().delays, "0 2 0 0 0 0 0 0 0 4"), 0);
+	now_ms += 50 * 60000;
+	CU_ASSERT_EQUAL(strcmp(step().delays, "0 0 0 0 0 0 0 0 0 0"), 0);
+}
+
+static void
 errors_exclude_client_mistakes(void)
 {
 	static const struct drover_request_row requests[] = {
@@ -83,6 +100,7 @@ long_response_counts_steadily(void)
 static const struct suite_test tests[] = {
 	{ "errors exclude the mistakes of clients",
 	    errors_exclude_client_mistakes },
+	{ "delays are summed for an hour", delays_are_summed_for_an_hour },
 	{ "a long response counts steadily", long_response_counts_steadily },
 };
 

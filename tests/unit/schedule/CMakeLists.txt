@@ -3,6 +3,7 @@ target_link_libraries(schedule-bed PUBLIC drover-schedule)
 
 drover_unit_test(schedule-name SOURCES name.c LIBS drover-schedule)
 drover_unit_test(schedule-alias_list SOURCES alias_list.c LIBS drover-schedule)
+drover_unit_test(schedule-delay SOURCES delay.c LIBS drover-schedule)
 drover_unit_test(schedule-histogram SOURCES histogram.c LIBS drover-schedule)
 drover_unit_test(schedule-breaker SOURCES breaker.c LIBS drover-schedule)
 drover_unit_test(schedule-limit SOURCES limit.c LIBS drover-schedule)

@@ -218,6 +218,18 @@ request_can_be_filtered_and_opened(void)
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_REQUEST);
 	CU_ASSERT(stage_shows(&stage, "failed, HTTP 502"));
 	CU_ASSERT(stage_shows(&stage, "response truncated"));
+	CU_ASSERT(stage_shows(&stage, "The cause of any delay is unknown"));
+	ROW_EACH(row, &stage.model, request) {
+		struct drover_request_row *slow = (void *)row;
+
+		slow->cause = DROVER_DELAY_RETRY;
+		slow->cause_time = 11200;
+		slow->duration = 12000;
+		strcpy(slow->cause_detail, "n2/b");
+	}
+	stage_draw(&stage);
+	CU_ASSERT(stage_shows(&stage,
+	    "11.2 s of 12.0 s went to a failed attempt on n2/b."));
 	strcpy(stage.ui.request, "n02-1");
 	stage_draw(&stage);
 	CU_ASSERT(stage_shows(&stage, "droverctl trace n02-1"));

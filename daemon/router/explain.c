@@ -1,0 +1,233 @@
+/* Joins the timings of a request with what happened on its node meanwhile. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "lib/hash.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "router/publish.h"
+#include "router/routing_table.h"
+#include "schedule/name.h"
+
+#define THERMAL_REASONS	0x60	/* NVML's software and hardware slowdown */
+#define EVICTION_MS	15000	/* from an unload to the load that caused it */
+#define SAMPLE_MS	1000	/* the tables lag by about this much */
+#define DETAIL_BYTES	sizeof((struct drover_request_row){ 0 }.cause_detail)
+#define CONDITIONS	(DROVER_DELAY_GPU - DROVER_DELAY_CPU + 1)
+
+/* The recent past of a replica, a backend or a node, in UNIX time. */
+struct history {
+	int64_t		seen_ms[CONDITIONS];	/* from DROVER_DELAY_CPU on */
+	char		details[CONDITIONS][DETAIL_BYTES];
+	struct delay_baseline baseline;
+	int64_t		loaded_ms, evicted_ms, expires_ms;
+	/* A backend's last loaded model, or the one that evicted a replica. */
+	char		other[DETAIL_BYTES - sizeof(" 999 min earlier") + 1];
+	bool		resident, loaded, used_gpu;
+	double		throttles;	/* a node's CPU throttling events */
+};
+
+/* Use "" for the model of a backend, and for the backend of a node. */
+static struct history *
+find_history(struct table *table, const char *node, const char *backend,
+    const char *model, bool create)
+{
+	uint64_t key = hash_mix(hash_mix(name_hash(node, strlen(node))) ^
+	    name_hash(backend, strlen(backend))) ^ name_hash_model(model);
+	size_t cursor = 0;
+	struct history *found = map_next(&table->histories, key, &cursor);
+
+	if (found != NULL || !create || (found = calloc(1, sizeof(*found))) ==
+	    NULL || map_add(&table->histories, key, found) == 0)
+		return found;
+	free(found);
+	return NULL;
+}
+
+static void
+set_condition(struct table *table, const char *node, const char *backend,
+    const char *model, enum drover_delay cause, const char *detail)
+{
+	struct history *of = find_history(table, node, backend, model, true);
+	int i = (int)cause - DROVER_DELAY_CPU;
+
+	if (of == NULL)
+		return;
+	of->seen_ms[i] = table->seen_ms;
+	snprintf(of->details[i], DETAIL_BYTES, "%.26s on %.16s", detail, node);
+}
+
+static void
+observe_model(struct table *table, const struct drover_model_row *row,
+    bool resident)
+{
+	struct history *backend, *replica = find_history(table, row->node,
+	    row->backend, row->name, resident);
+	bool loaded = row->state == DROVER_MODEL_STATE_LOADED;
+	int64_t now_ms = table->seen_ms;
+	char text[DETAIL_BYTES];
+
+	if (replica == NULL || (backend = find_history(table, row->node,
+	    row->backend, "", true)) == NULL)
+		return;
+	if (resident && !replica->resident) {
+		backend->loaded_ms = now_ms;
+		str_copy(backend->other, sizeof(backend->other), row->name);
+	} else if (!resident && replica->resident) {
+		replica->other[0] = '\0';
+		replica->evicted_ms = replica->expires_ms == 0 ||
+		    replica->expires_ms > now_ms ? now_ms : 0;
+	}
+	if (!resident && replica->other[0] == '\0' &&
+	    backend->loaded_ms >= replica->evicted_ms &&
+	    backend->loaded_ms < replica->evicted_ms + EVICTION_MS)
+		memcpy(replica->other, backend->other, sizeof(replica->other));
+	if (loaded && !replica->loaded)
+		replica->loaded_ms = now_ms;
+	replica->resident = resident;
+	replica->loaded = loaded;
+	replica->expires_ms = row->expires / NS_PER_MS;
+	replica->used_gpu |= row->memory_gpu > 0;
+	if (!loaded || !replica->used_gpu ||
+	    !(row->memory_gpu < 0.9 * row->memory))
+		return;
+	snprintf(text, sizeof(text), "only %.0f %% was in the GPU",
+	    100 * row->memory_gpu / row->memory);
+	set_condition(table, row->node, row->backend, row->name,
+	    DROVER_DELAY_CPU, text);
+}
+
+/*
+ * The processes are listed as "NAME[PID] ..., ...".  A process counts as
+ * foreign only beside a recognized backend, since it might be that backend.
+ */
+static void
+observe_gpu(struct table *table, const struct drover_device_row *gpu)
+{
+	const struct core_image *image = &table->image;
+	bool hot = gpu->clock_reasons > 0 && gpu->clock_reasons < 0x1p63 &&
+	    ((uint64_t)gpu->clock_reasons & THERMAL_REASONS), known = false;
+	char name[64], foreign[DETAIL_BYTES] = "";
+
+	for (int pass = 0; pass < 2; pass++)
+		for (const char *at = gpu->processes; at != NULL &&
+		    sscanf(at + strspn(at, ", "), "%63[^[]", name) == 1 &&
+		    strchr(at, '[') != NULL; at = strstr(at + 1, ", ")) {
+			if (!core_image_backend(image, gpu->node, name)) {
+				str_copy(foreign, sizeof(foreign), name);
+				continue;
+			}
+			known = true;
+			if (hot)
+				set_condition(table, gpu->node, name, "",
+				    DROVER_DELAY_THERMAL, gpu->name);
+			if (foreign[0] != '\0')
+				set_condition(table, gpu->node, name, "",
+				    DROVER_DELAY_GPU, foreign);
+		}
+	if (hot && !known)
+		set_condition(table, gpu->node, "", "gpu",
+		    DROVER_DELAY_THERMAL, gpu->name);
+}
+
+void
+explain_observe(struct table *table)
+{
+	const struct core_image *image = &table->image;
+	const struct drover_device_row *device;
+	const struct drover_model_row *model;
+	const struct drover_node_row *node;
+	struct history *past;
+	size_t i;
+
+	/* Start again if most histories belong to things that were removed. */
+	if (table->histories.used > 4 * image->models.count + 4096) {
+		for (i = 0; i < table->histories.size; i++)
+			free(table->histories.at[i].item);
+		map_clear(&table->histories);
+	}
+	/* Resident models come first, since they explain the evictions. */
+	for (int resident = 1; resident >= 0; resident--)
+		for (i = 0; (model = table_rows_at(&image->models, i)); i++)
+			if (!model->alias && resident ==
+			    (model->state >= DROVER_MODEL_STATE_LOADED))
+				observe_model(table, model, resident);
+	for (i = 0; (device = table_rows_at(&image->devices, i)); i++)
+		if (device->kind == DROVER_DEVICE_KIND_GPU)
+			observe_gpu(table, device);
+	for (i = 0; (node = table_rows_at(&image->nodes, i)); i++) {
+		if (!(node->core_throttles > 0) || (past = find_history(
+		    table, node->name, "", "cpu", true)) == NULL)
+			continue;
+		if (node->core_throttles > past->throttles && past->throttles)
+			set_condition(table, node->name, "", "cpu",
+			    DROVER_DELAY_THERMAL, "the CPU");
+		past->throttles = node->core_throttles;
+	}
+}
+
+/* Add the conditions that were seen during the attempt, or still hold. */
+static void
+add_conditions(const struct history *history, int64_t since_ms,
+    struct delay_facts *facts, const char *details[DELAY_CAUSES])
+{
+	for (int i = 0; history != NULL && i < CONDITIONS; i++)
+		if (history->seen_ms[i] >= MAX(1, since_ms)) {
+			facts->conditions |= 1u << (DROVER_DELAY_CPU + i);
+			details[DROVER_DELAY_CPU + i] = history->details[i];
+		}
+}
+
+void
+explain_request(struct table *table, struct journal_entry *entry,
+    struct tally *tally)
+{
+	struct drover_request_row *row = &entry->row;
+	struct delay_facts *facts = &entry->facts;
+	struct history none = { 0 }, *replica = find_history(table,
+	    row->backend_node, row->backend, row->model, facts->complete);
+	int64_t given_ms = row->started / NS_PER_MS +
+	    (int64_t)(facts->total_ms - facts->backend_ms);
+	int64_t since_ms = MIN(given_ms, table->seen_ms), ago;
+	const char *details[DELAY_CAUSES] = {
+		[DROVER_DELAY_RETRY] = facts->failed_on,
+		[DROVER_DELAY_CLIENT] = facts->upload_ms > facts->paused_ms ?
+		    "send the request" : "read the response"
+	};
+	struct delay_verdict verdict;
+
+	/* The router that received a request explains it. */
+	if (!entry->inference || row->passed_by[0] != '\0')
+		return;
+	if (replica == NULL)
+		replica = &none;
+	add_conditions(replica, since_ms, facts, details);
+	add_conditions(find_history(table, row->backend_node, row->backend,
+	    "", false), since_ms, facts, details);
+	add_conditions(find_history(table, row->backend_node, "",
+	    replica->used_gpu ? "gpu" : "cpu", false), since_ms, facts,
+	    details);
+	facts->loading_ms = (float)MAX(0, replica->loaded_ms - given_ms -
+	    SAMPLE_MS);
+	verdict = delay_judge(facts, &replica->baseline);
+	replica->baseline = verdict.baseline;
+	row->cause = (uint8_t)verdict.cause;
+	row->cause_time = (int64_t)verdict.ms[verdict.cause];
+	str_copy(row->cause_detail, DETAIL_BYTES, details[verdict.cause]);
+	ago = MAX(0, given_ms - replica->evicted_ms) / 1000;
+	if (verdict.cause == DROVER_DELAY_LOAD && replica->other[0] != '\0' &&
+	    ago < 60000 && (replica->loaded_ms < replica->evicted_ms ||
+	    replica->loaded_ms >= given_ms))
+		snprintf(row->cause_detail, DETAIL_BYTES, "%s %d %s earlier",
+		    replica->other, (int)(ago < 120 ? ago : ago / 60),
+		    ago < 120 ? "s" : "min");
+	else if (verdict.cause == DROVER_DELAY_PROMPT)
+		snprintf(row->cause_detail, DETAIL_BYTES, "%u tokens",
+		    facts->prompt_tokens);
+	else if (verdict.cause == DROVER_DELAY_CACHE || (verdict.cause ==
+	    DROVER_DELAY_QUEUE && verdict.backend_wait_ms > facts->wait_ms))
+		snprintf(row->cause_detail, DETAIL_BYTES, "%.22s/%.23s",
+		    row->backend_node, row->backend);
+	if (verdict.cause != DROVER_DELAY_NONE)
+		tally_delays(tally, row, verdict.ms, dispatch_now_ms());
+}

@@ -1,0 +1,48 @@
+/* Divides the time of a finished request among the causes in delays.def. */
+#ifndef DROVER_SCHEDULE_DELAY_H
+#define DROVER_SCHEDULE_DELAY_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "text/delay_text.h"
+
+/* What the backend reported.  Here and below, 0 means unknown. */
+struct delay_report {
+	float	load_ms, prompt_ms, generation_ms, cached;	/* tokens */
+};
+
+struct delay_facts {
+	float		total_ms, wait_ms, retry_ms, upload_ms;
+	/* The last attempt, its first token, and its waits for the client. */
+	float		backend_ms, first_ms, paused_ms;
+	struct delay_report report;
+	float		loading_ms;	/* the node saw the model loading */
+	uint32_t	prompt_tokens, tokens;
+	float		repeated;	/* share of the prompt sent before */
+	bool		moved;		/* it was sent to another backend */
+	unsigned int	ahead;		/* requests already on the replica */
+	unsigned int	conditions;	/* mask of 1 << cause */
+	bool		cold;		/* the model was not loaded */
+	bool		complete;	/* the response is complete */
+	char		failed_on[48];	/* backend of the failed attempt */
+};
+
+/* The normal speed of a replica.  Zero it before use. */
+struct delay_baseline {
+	float		token_ms, prompt_token_ms;
+	unsigned int	conditions;	/* under which it was measured */
+};
+
+struct delay_verdict {
+	enum drover_delay	cause;
+	float			ms[DELAY_CAUSES];
+	float			backend_wait_ms; /* part of the queueing time */
+	struct delay_baseline	baseline;	/* for the next request */
+};
+
+/* Find the main cause and the time of each cause.  This is a pure function. */
+struct delay_verdict delay_judge(const struct delay_facts *facts,
+	    const struct delay_baseline *baseline);
+
+#endif

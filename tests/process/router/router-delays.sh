@@ -1,0 +1,42 @@
+#!/bin/bash
+# Each cause of a slow request is injected, and droverctl trace must name it.
+# The backends and the GPU are mocks.  $apis selects the client's APIs.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/router-library.sh"
+
+export FAKE_NVML="$work/nvml"
+echo 'count 1' >"$FAKE_NVML"
+cp "$DROVER_BUILD/tests/libfake-nvml-new.so" "$work/nvml.so"
+mkdir "$work/sys"
+backends=()
+echo '{}' | tee "$work/a.json" >"$work/b.json"
+for name in c b a; do
+	port=$(free_port)
+	arguments=("$work/b.json" twin:8b)
+	[ $name != a ] || arguments=("$work/a.json" big:70b other:32b)
+	start "$name" python3 "$tests/helpers/delay-server.py" "$port" \
+	    "${arguments[@]}"
+	backends+=("  - name: $name" "    url: http://127.0.0.1:$port"
+	    '    kind: ollama')
+done
+server=$last
+router_run 'backends:' "${backends[@]}" 'collect:' '  interval: 200ms' \
+    "  nvml_library: $work/nvml.so" "  sysfs_root: $work/sys"
+await 30 'the models' output_has big:70b "$bin/droverctl" -d "$work/run" models
+# shellcheck disable=SC2086
+python3 "$tests/helpers/delay-client.py" "$work" "$bin" "$router_port" \
+    "$server" ${apis:-native openai native-whole openai-whole} ||
+    fail 'too many causes were named wrongly'
+
+screen() {
+	COLUMNS=200 LINES=40 "$bin/drover" -d "$work/run" --once --wait 5 \
+	    --screen "$1" | tee "$work/screen.log"
+}
+for cause in queue load cache-miss prompt cpu thermal gpu-shared client \
+    unknown; do
+	await 10 "$cause on the Model screen" output_has \
+	    "$cause [1-9][0-9]* s" screen 'model big:70b'
+done
+cat "$work/screen.log"
+output_has 'last hour: retry [1-9]' screen 'model twin:8b' ||
+    fail 'the retry is not on the Model screen'

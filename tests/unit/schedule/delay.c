@@ -1,0 +1,86 @@
+/* Check which cause is named for a slow request. */
+#include "schedule/delay.h"
+#include "tests/unit/suite.h"
+
+#define WITH(NAME)	(1u << DROVER_DELAY_##NAME)
+/* A stream of 100 tokens, which normally take 2 s. */
+#define STREAM(first, generation)					\
+	.first_ms = (first), .backend_ms = (first) + (generation),	\
+	.tokens = 100, .complete = true
+#define EXPECT(NAME, baseline, ...)					\
+	CU_ASSERT_EQUAL(judge((struct delay_facts){ __VA_ARGS__ },	\
+	    (baseline)).cause, DROVER_DELAY_##NAME)
+
+static const struct delay_baseline known = { 20, 1, 0 }, none = { 0, 0, 0 };
+
+static struct delay_verdict
+judge(struct delay_facts facts, struct delay_baseline baseline)
+{
+	struct delay_verdict verdict;
+	float sum = 0;
+
+	facts.total_ms = facts.wait_ms + facts.retry_ms + facts.upload_ms +
+	    facts.backend_ms;
+	verdict = delay_judge(&facts, &baseline);
+	for (int i = 0; i < DELAY_CAUSES; i++) {
+		CU_ASSERT(verdict.ms[i] >= 0);
+		sum += verdict.ms[i];
+	}
+	CU_ASSERT(sum <= facts.total_ms + 1);
+	return verdict;
+}
+
+static void
+each_cause_is_named(void)
+{
+	EXPECT(QUEUE, known, STREAM(50, 2000), .wait_ms = 900);
+	EXPECT(QUEUE, known, STREAM(900, 2000), .ahead = 1);
+	EXPECT(LOAD, none, STREAM(900, 2000), .cold = true);
+	EXPECT(LOAD, known, STREAM(900, 2000), .report.load_ms = 850);
+	EXPECT(PROMPT, known, STREAM(900, 2000), .prompt_tokens = 900);
+	EXPECT(CACHE, known, STREAM(900, 2000), .prompt_tokens = 900,
+	    .repeated = 0.9f);
+	EXPECT(RETRY, known, STREAM(50, 2000), .retry_ms = 900);
+	EXPECT(CPU, known, STREAM(50, 6000), .conditions = WITH(CPU));
+	EXPECT(CPU, none, STREAM(50, 6000), .conditions = WITH(CPU));
+	EXPECT(THERMAL, known, STREAM(50, 6000), .conditions = WITH(THERMAL));
+	EXPECT(GPU, known, STREAM(50, 6000), .conditions = WITH(GPU));
+	EXPECT(CLIENT, known, STREAM(50, 6000), .paused_ms = 4000);
+}
+
+static void
+coincidences_are_not_blamed(void)
+{
+	const struct delay_baseline desktop = { 20, 1, WITH(GPU) };
+
+	EXPECT(NONE, known, STREAM(50, 2500), .conditions = WITH(THERMAL));
+	EXPECT(UNKNOWN, known, STREAM(3000, 2000), .conditions = WITH(THERMAL));
+	EXPECT(UNKNOWN, known, STREAM(50, 6000), .wait_ms = 900);
+	EXPECT(UNKNOWN, none, STREAM(50, 6000), .conditions = WITH(GPU));
+	EXPECT(UNKNOWN, desktop, STREAM(50, 6000), .conditions = WITH(GPU));
+	EXPECT(UNKNOWN, known, STREAM(50, 6000), .conditions = WITH(GPU),
+	    .ahead = 3);
+	EXPECT(PROMPT, known, STREAM(900, 2000), .prompt_tokens = 900,
+	    .repeated = 0.6f, .report.cached = 540);
+}
+
+static void
+lasting_condition_is_not_learned(void)
+{
+	struct delay_verdict verdict = { .baseline = known };
+
+	for (int i = 0; i < 200; i++)
+		verdict = judge((struct delay_facts){ STREAM(50, 6000),
+		    .conditions = WITH(THERMAL) }, verdict.baseline);
+	CU_ASSERT_EQUAL(verdict.cause, DROVER_DELAY_THERMAL);
+	CU_ASSERT_DOUBLE_EQUAL(verdict.ms[DROVER_DELAY_THERMAL], 4000, 50);
+}
+
+static const struct suite_test tests[] = {
+	{ "each cause is named", each_cause_is_named },
+	{ "coincidences are not blamed", coincidences_are_not_blamed },
+	{ "a lasting condition is not learned",
+	    lasting_condition_is_not_learned },
+};
+
+SUITE_MAIN("schedule-delay", tests)
