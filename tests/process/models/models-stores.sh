@@ -9,6 +9,7 @@ real_start ollama 0 "OLLAMA_MODELS=$work/other-models"
 other=$real_url
 real_start ollama 0 "OLLAMA_MODELS=$work/n1-models"
 real_post /api/copy '{"source": "tiny", "destination": "shared"}'
+# shellcheck disable=SC2034 # The cluster library reads it.
 url_of[n1]=$real_url
 collect_lines="  nvml_library: $DROVER_BUILD/tests/libfake-nvml-new.so
   kernel_log: /dev/null" \
