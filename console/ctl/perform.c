@@ -568,6 +568,7 @@ should_wait(const struct verb_act *performing)
 	enum verb_id verb = performing->options.call.verb->id;
 
 	return (has_option(performing, VERB_OPTION_WAIT) ||
+	    (verb == VERB_DRILL && !performing->options.json) ||
 	    verb == VERB_BENCH || (performing->asks && (verb == VERB_ROLLOUT ||
 	    verb == VERB_MODEL_PULL || verb == VERB_MODEL_REMOVE))) &&
 	    !is_preview(performing);

@@ -45,7 +45,7 @@ void	perform_copy_id(const char *whole, const char *node,
 /* Wait for the named nodes; plans[i] belongs to argument i (copy.c). */
 int	perform_wait_copies(struct session *session,
 	    const struct ctl_options *options, const json_int_t *plans);
-/* Follow the benchmark or rollout that begins with this plan (series.c). */
+/* Follow the series of plans that begins with this one (series.c). */
 int	perform_wait_series(struct session *session,
 	    const struct ctl_options *options, json_int_t first);
 /* Return a new array of the backends that "all" stands for (copy.c). */

@@ -112,7 +112,7 @@ choose_advice(const struct ctl_options *options, int number,
 	    first_argument(options));
 	if (number == NUMBER_LAST_COPY && (options->call.count == 1 ||
 	    verb->id == VERB_UNLOAD || verb->id == VERB_MODEL_REMOVE ||
-	    verb->id == VERB_ROLLOUT))
+	    verb->id == VERB_ROLLOUT || verb->id == VERB_DRILL))
 		snprintf(advice, PART_BYTES, "use --force %s to override",
 		    clean);
 	else if (number == NUMBER_LAST_COPY)

@@ -149,6 +149,7 @@ print_action(FILE *stream, const struct ctl_options *options, json_int_t index)
 		break;
 	case VERB_RESTART:
 	case VERB_START:
+	case VERB_DRILL:
 		print_service(stream, options, index, first, "");
 		break;
 	case VERB_LOAD:

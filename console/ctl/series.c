@@ -1,5 +1,5 @@
 /*
- * Follow a benchmark or a rollout from plan to plan, and print its results.
+ * Follow a benchmark, rollout or drill from plan to plan, and print results.
  * The wait survives a restart of droverd, as the plans do.
  */
 #include <string.h>
@@ -15,7 +15,7 @@
 
 struct series_progress {
 	struct session	*session;
-	json_int_t	plan;
+	json_int_t	plan, proposal;
 	/* The state last printed for each step; the last entry is the plan. */
 	char		seen[PLAN_STEPS_MAX + 1][LIST_WORD_BYTES];
 	int		status;
@@ -50,6 +50,27 @@ print_progress(struct series_progress *progress, const json_t *plan,
 	}
 }
 
+/* Point out a repair that a drill is waiting for, once. */
+static void
+print_proposal(struct series_progress *progress, const json_t *drill)
+{
+	json_t *document = session_read(progress->session, "/api/v1/plans");
+	json_t *plan;
+	size_t i;
+
+	json_array_foreach(json_object_get(document, "plans"), i, plan) {
+		if (json_get_integer(plan, "id") <= progress->proposal ||
+		    strcmp(json_get_text(plan, "state"), "proposed") != 0 ||
+		    strcmp(json_get_text(plan, "target"),
+		    json_get_text(drill, "target")) != 0)
+			continue;
+		progress->proposal = json_get_integer(plan, "id");
+		fprintf(stderr, "%s awaits approval: droverctl approve %lld\n",
+		    LIST_WORD(plan, "strategy"), (long long)progress->proposal);
+	}
+	json_decref(document);
+}
+
 /* Poll the current plan once.  Returns true if the series has ended. */
 static bool
 poll_series(void *context)
@@ -64,6 +85,8 @@ poll_series(void *context)
 	document = session_read(progress->session, target);
 	plan = json_array_get(json_object_get(document, "plans"), 0);
 	print_progress(progress, plan, json_object_get(document, "steps"));
+	if (strcmp(json_get_text(plan, "strategy"), "drill.observe") == 0)
+		print_proposal(progress, plan);
 	ended = json_get_integer(plan, "end_ms") != 0 &&
 	    !json_get_flag(document, "continues");
 	if (ended && (strcmp(json_get_text(plan, "state"), "succeeded") != 0 ||
@@ -122,7 +145,7 @@ perform_wait_series(struct session *session, const struct ctl_options *options,
 		    "droverctl plans\n", stderr);
 		return CTL_EXIT_TIMEOUT;
 	}
-	if (options->json)
+	if (options->json || options->call.verb->id == VERB_DRILL)
 		return progress.status;
 	if (bench || progress.status != 0)
 		print_rows(session, VERB_BENCHMARKS, bench ? "series" : "plan",

@@ -37,6 +37,7 @@ static const struct {
 	{ ENTRY_MODEL_COPY, API_NAMED_STORE, true, false },
 	{ ENTRY_MODEL_PULL, API_NAMED_STORE, true, false },
 	{ ENTRY_MODEL_REMOVE, API_NAMED_STORE, true, false },
+	{ ENTRY_DRILL, API_NAMED_ANY, true, false },
 	{ ENTRY_PLACEMENT_PUT, API_NAMED_MODEL, true, false },
 	{ ENTRY_PLACEMENT_REMOVE, API_NAMED_MODEL, false, false },
 };

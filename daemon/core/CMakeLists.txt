@@ -31,7 +31,7 @@ add_library(drover-core-parts STATIC
 	heal/mismatch.c heal/stored.c
 	heal/availability.c heal/client_view.c heal/effector_link.c
 	heal/evidence.c heal/fault_rows.c heal/healer.c heal/healer_ask.c
-	heal/healer_facts.c heal/healer_offers.c
+	heal/healer_drill.c heal/healer_facts.c heal/healer_offers.c
 	heal/healer_steps.c heal/hook_env.c heal/impact.c heal/pager.c
 	heal/plan_preview.c heal/plan_rows.c heal/planner_inputs.c
 	heal/policies.c heal/repair.c heal/series.c heal/step_route.c heal/verify.c

@@ -189,6 +189,8 @@ void	healing_free(struct core *core);
  */
 void	healing_sample(struct core *core);
 void	healing_poll(struct core *core);
+/* Return true during a drill on this node, when nothing should be learned. */
+bool	healing_is_drilled(const struct core *core);
 
 /* drain_next.c: on the leader, start draining the next waiting nodes. */
 void	drain_next_poll(struct core *core);

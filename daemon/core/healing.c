@@ -340,12 +340,18 @@ request_canaries(struct core *core)
 	}
 }
 
+bool
+healing_is_drilled(const struct core *core)
+{
+	return core->sample.boottime_ns / 1000000 < core->route.drill_until_ms;
+}
+
 void
 healing_sample(struct core *core)
 {
 	struct backends *backends = &core->backends;
 	struct faults_input seen = { core->gpus.gpus, core->gpus.count,
-		backends->statuses, backends->shown };
+		backends->statuses, backends->shown, healing_is_drilled(core) };
 	const struct cluster_state *model = shared_current(&core->shared);
 
 	if (core->faults == NULL)

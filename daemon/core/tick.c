@@ -81,7 +81,7 @@ take_sample(struct core *core)
 		core->processes_measured_ns = sample->boottime_ns;
 	}
 	machine_conditions_update(&core->conditions, sample, &core->sink);
-	if (core->faults != NULL)
+	if (core->faults != NULL && !healing_is_drilled(core))
 		anomalies_sample(&core->unusual, sample,
 		    core->backends.statuses, core->backends.shown,
 		    core->config->detection.anomaly_sensitivity);

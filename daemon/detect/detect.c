@@ -521,7 +521,8 @@ detect_step(struct detect *detect, const struct detect_row *row,
 		threshold_row(detect, &detect->thresholds[i], row, sink);
 	for (i = 0; i < detect->trend_count; i++)
 		trend_row(detect, &detect->trends[i], row, sink);
-	for (i = 0; i < detect->predictor_count; i++)
+	for (i = 0; i < detect->predictor_count &&
+	    (detect->backend == NULL || !detect->foresight->paused); i++)
 		predictor_step(&detect->predictors[i], detect->foresight,
 		    row->value, row->at_ms, NAMED(detect, sink));
 	if (detect->leak != NULL)

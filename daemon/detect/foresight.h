@@ -46,6 +46,8 @@ struct foresight {
 	struct foresight_settings	 settings;
 	const struct learner_weights	*weights;
 	struct foresight_learned	 learned;
+	/* A drill is running, so backend samples are not representative. */
+	bool				 paused;
 	/* Incremented on each change. */
 	uint64_t			 revision;
 	/* Set by the caller for the following rows; see struct features_row. */

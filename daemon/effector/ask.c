@@ -6,6 +6,7 @@
 #include "config/key_file.h"
 #include "http/http_curl.h"
 #include "http/http_url.h"
+#include "lib/str.h"
 #include "process/log.h"
 
 #define ANSWER_BYTES_MAX	((size_t)1 << 20)
@@ -93,14 +94,23 @@ ask_delete(const struct config_backend_entry *backend, const char *model,
 
 /* The router is on this host, so its certificate is not verified. */
 long
-ask_router(const char *base, const char *path, const char *header,
-    const json_t *body, json_t **object)
+ask_router(const struct config *config, const char *path, const char *header,
+    const json_t *body, json_t **object, FILE *head)
 {
+	const char *listen = config->router.listen;
+	const char *port = strrchr(listen, ':');
+	bool all = str_has_prefix(listen, "0.0.0.0:") || str_has_prefix(listen,
+	    "[::]:");
 	char url[512];
 	struct http_curl request = { .url = url, .no_memory = body == NULL,
-		.trust = HTTP_CURL_TRUST_ANY };
+		.trust = HTTP_CURL_TRUST_ANY, .head = head };
 
-	snprintf(url, sizeof(url), "%.200s%s", base, path);
+	*object = NULL;
+	if (port == NULL)
+		return 0;
+	snprintf(url, sizeof(url), "%s://%s%s%s",
+	    config->router.certificate[0] == '\0' ? "http" : "https",
+	    all ? "localhost" : "", all ? port : listen, path);
 	http_curl_header(&request, "%s", header);
 	return perform(&request, body, object);
 }

@@ -47,6 +47,8 @@ int	builtin_say(int code, const char *format, ...)
 /* Set a prefix for the next result line, such as "2 runners killed; ". */
 void	builtin_note(const char *format, ...)
 	    __attribute__((format(printf, 1, 2)));
+/* Lock out other operations that start servers, until the result is closed. */
+int	builtin_lock(const struct builtin_case *asked);
 /* Return the target's backend, or NULL after printing the reason. */
 const struct config_backend_entry *builtin_backend(
 	    const struct builtin_case *asked);
@@ -110,6 +112,13 @@ builtin_function	disk_clean;
 builtin_function	tune_try;
 builtin_function	tune_keep;
 builtin_function	tune_undo;
+builtin_function	drill_begin;
+/* The process that drill_begin() starts.  It is not a step. */
+builtin_function	drill_traffic;
+builtin_function	drill_inject;
+builtin_function	drill_end;
+/* Resume a process that a drill froze.  Returns true if drill.end is due. */
+bool	drill_resume(const char *directory);
 
 /* See act_main() in builtin.c. */
 #define ACT_ARGUMENTS	11
@@ -138,9 +147,13 @@ long	ask_unload(const struct config_backend_entry *backend,
 /* Ask Ollama to delete a model name, ignoring errors. */
 void	ask_delete(const struct config_backend_entry *backend,
 	    const char *model, long wait_ms);
-/* Send a request to the local router, with a header such as "name: value". */
-long	ask_router(const char *base, const char *path, const char *header,
-	    const json_t *body, json_t **object);
+/*
+ * Send a request to the local router, with a header such as "name: value".  The
+ * response's headers are written to "head", unless it is NULL.
+ */
+long	ask_router(const struct config *config, const char *path,
+	    const char *header, const json_t *body, json_t **object,
+	    FILE *head);
 /* Return the error message in a response, or "". */
 const char *ask_error(const json_t *object);
 

@@ -70,6 +70,15 @@ builtin_backend(const struct builtin_case *asked)
 	return NULL;
 }
 
+int
+builtin_lock(const struct builtin_case *asked)
+{
+	int lock = open(asked->directory, O_RDONLY | O_CLOEXEC);
+
+	(void)flock(lock, LOCK_EX);
+	return lock;
+}
+
 static int
 connect_once(const struct addrinfo *address)
 {
@@ -326,12 +335,10 @@ int
 backend_start_command(const struct builtin_case *asked,
     const struct config_backend_entry *backend)
 {
-	int lock = open(asked->directory, O_RDONLY | O_CLOEXEC);
+	int lock = builtin_lock(asked);
 	struct supervised_child child;
 	int code = STEP_CODE_DONE;
 
-	/* backend_start() may be starting the same server. */
-	(void)flock(lock, LOCK_EX);
 	if (supervised_read(asked->directory, backend->name, &child) != 0 ||
 	    !supervised_lives(&child))
 		code = start(asked, backend, true);
@@ -553,11 +560,9 @@ backend_start(const struct builtin_case *asked)
 	const struct config_backend_entry *backend;
 	struct supervised_child child;
 	char why[SPREAD_STATUS_BYTES];
-	int lock = open(asked->directory, O_RDONLY | O_CLOEXEC);
+	int lock = builtin_lock(asked);
 	size_t i;
 
-	/* Reloads in quick succession must not start a server twice. */
-	(void)flock(lock, LOCK_EX);
 	spread_start_member(asked);
 	for (i = 0; i < asked->config->backend_count; i++) {
 		backend = &asked->config->backends[i];

@@ -318,24 +318,14 @@ long
 builtin_pull(const struct builtin_case *asked,
     const struct config_backend_entry *backend, bool again, json_t **object)
 {
-	const char *listen = asked->config->router.listen;
-	const char *port = strrchr(listen, ':');
-	bool all = str_has_prefix(listen, "0.0.0.0:") || str_has_prefix(listen,
-	    "[::]:");
 	json_t *body = json_pack("{s:s, s:b, s:b}", "model", asked->argument,
 	    "stream", 0, "repair", again);
-	char base[160], header[192];
-	long status = 0;
+	char header[192];
+	long status;
 
-	*object = NULL;
-	if (port != NULL) {
-		snprintf(base, sizeof(base), "%s://%s%s",
-		    asked->config->router.certificate[0] == '\0' ? "http" :
-		    "https", all ? "localhost" : "", all ? port : listen);
-		snprintf(header, sizeof(header), "Drover-Backend: %s",
-		    asked->target);
-		status = ask_router(base, "/api/pull", header, body, object);
-	}
+	snprintf(header, sizeof(header), "Drover-Backend: %s", asked->target);
+	status = ask_router(asked->config, "/api/pull", header, body, object,
+	    NULL);
 	if (status != 0 && status != 401 && status != 403 && status != 404) {
 		json_decref(body);
 		return status;

@@ -39,6 +39,8 @@ struct effector {
 	struct journal			 journal;
 	struct effect_setup		 setup;
 	const struct child_options	*options;
+	/* The effector's directory, from place_open(). */
+	char				 place[PLACE_BYTES];
 	/* Test log (see note_effect()), or -1. */
 	int				 ledger;
 };
@@ -443,11 +445,10 @@ static int
 open_journal(struct effector *effector)
 {
 	const char *state = effector->options->state_directory;
-	char place[PLACE_BYTES];
-	int error = place_open(state, "effector", place);
+	int error = place_open(state, "effector", effector->place);
 
 	if (error == 0)
-		error = journal_open(&effector->journal, place);
+		error = journal_open(&effector->journal, effector->place);
 	if (error != 0)
 		log_warnx("%s/effector/journal: %s", state,
 		    error == -EUCLEAN ?
@@ -477,6 +478,18 @@ start_backends(struct effector *effector)
 
 	if (effect_begin(&effector->setup, &message, false, 0) != 0)
 		log_warnx("cannot start the backends");
+}
+
+/* Clean up after a drill that the previous effector did not finish. */
+static void
+end_drill(struct effector *effector)
+{
+	struct effector_message message = { .timeout_ms = 600000,
+		.op = "drill.end", .node = "-", .target = "-" };
+
+	if (drill_resume(effector->place) &&
+	    effect_begin(&effector->setup, &message, false, 0) != 0)
+		log_warnx("cannot clean up after the drill");
 }
 
 /* Run until SIGTERM or the parent's exit.  Returns an exit status. */
@@ -512,7 +525,10 @@ effector_run(const struct child_options *options, bool attended)
 	child_loop_start(&effector.child, &effector.loop, attended,
 	    reload_backends, &effector);
 	start_backends(&effector);
+	end_drill(&effector);
 	uv_run(&effector.loop, UV_RUN_DEFAULT);
+	/* systemd is about to kill the process that would otherwise do this. */
+	(void)drill_resume(effector.place);
 	/* Running operations continue; the journal shows them as started. */
 	journal_close(&effector.journal);
 	return CHILD_EXIT_ORDERLY;

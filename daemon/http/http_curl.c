@@ -100,6 +100,9 @@ http_curl_prepare(struct http_curl *request, CURL *handle)
 	SET(WRITEDATA, request);
 	SET(TIMEOUT_MS, request->timeout_ms);
 	SET(NOSIGNAL, 1L);
+	SET(HEADERDATA, request->head);
+	if (request->head != NULL)
+		SET(HEADERFUNCTION, fwrite);
 	if (request->body_bytes > 0)
 		SET(POSTFIELDSIZE_LARGE, (curl_off_t)request->body_bytes);
 	if (request->body != NULL)

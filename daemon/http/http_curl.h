@@ -31,6 +31,7 @@ struct http_curl {
 	/* Truncate a longer response instead of failing. */
 	bool			 truncate;
 	CURL			*handle;	/* NULL for a temporary one */
+	FILE			*head;		/* gets the headers, or NULL */
 
 	struct curl_slist	*headers;
 	bool			 no_memory;	/* a header was lost */

@@ -79,6 +79,7 @@ static const struct {
 	[ENTRY_MODEL_UNLOAD] = { apply_plan_ask, NULL },
 	[ENTRY_MODEL_COPY] = { apply_plan_ask, NULL },
 	[ENTRY_MODEL_PULL] = { apply_plan_ask, NULL },
+	[ENTRY_DRILL] = { apply_plan_ask, NULL },
 	[ENTRY_MODEL_REMOVE] = { apply_plan_ask, NULL },
 	[ENTRY_BENCH] = { apply_plan_ask, NULL },
 	[ENTRY_ROLLOUT] = { apply_plan_ask, NULL },
@@ -230,7 +231,7 @@ is_added_by_leader(const struct entry *entry, unsigned int argument)
 	    kind != ENTRY_MODEL_LOAD && kind != ENTRY_MODEL_UNLOAD &&
 	    kind != ENTRY_MODEL_PULL && kind != ENTRY_MODEL_REMOVE &&
 	    kind != ENTRY_MODEL_COPY && kind != ENTRY_BENCH &&
-	    kind != ENTRY_ROLLOUT)
+	    kind != ENTRY_ROLLOUT && kind != ENTRY_DRILL)
 		return false;
 	return argument == ARGUMENT_NODE || argument == ARGUMENT_STRATEGY ||
 	    argument == ARGUMENT_STEPS || argument == ARGUMENT_RISK ||

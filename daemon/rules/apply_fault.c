@@ -122,7 +122,8 @@ confirm_fault(struct applying *applying, struct row_fault *fault)
 	    model_plan_on(applying->model, fault->target) != NULL ||
 	    !advance_fault(fault, FAULT_EVENT_CONFIRM))
 		return;
-	if (fault->open_ms != 0) {
+	if (fault->open_ms != 0 && drill_at(applying->model, fault->target,
+	    applying->now_ms) == NULL) {
 		fault->flaps++;
 		plan_flap_add(applying, fault);
 	}

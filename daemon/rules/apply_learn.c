@@ -57,9 +57,10 @@ plan_learn(struct plan_work *work, enum plan_verdict verdict)
 	work->plan.verdict = verdict;
 	/*
 	 * A plan that an operator requested has no fault class, so there are no
-	 * statistics to update.
+	 * statistics to update.  The repair of a drill is not representative.
 	 */
-	if (plan_is_asked(&work->plan))
+	if (plan_is_asked(&work->plan) ||
+	    drill_of_plan(work->applying->model, &work->plan) != NULL)
 		return;
 	/* Skipped steps mean that the fault cleared by itself. */
 	if (verdict == PLAN_VERDICT_HELPED && plan_work_has_skipped(work)) {
@@ -107,7 +108,8 @@ plan_learn_rollback(struct plan_work *work)
 	 * A plan with skipped steps was not counted as a success, so there is
 	 * nothing to retract.
 	 */
-	if (before == NULL || plan_work_has_skipped(work))
+	if (before == NULL || plan_work_has_skipped(work) ||
+	    drill_of_plan(work->applying->model, plan) != NULL)
 		return;
 	arm = *before;
 	strategy_stats_retract(&arm);
@@ -118,6 +120,8 @@ plan_learn_rollback(struct plan_work *work)
 void
 plan_learn_watched(struct applying *applying, const struct row_plan *plan)
 {
+	if (drill_of_plan(applying->model, plan) != NULL)
+		return;
 	update_class_stats(applying, &(struct lesson){ .plan = plan,
 		.strategy = STRATEGY_WATCH,
 		.verdict = PLAN_VERDICT_HELPED });

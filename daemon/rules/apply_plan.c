@@ -175,7 +175,8 @@ apply_plan_propose(struct applying *applying)
 
 /*
  * Find an approved or active plan on the same target, to avoid duplicate work.
- * A rollout also conflicts with any other rollout.
+ * A rollout also conflicts with any other rollout, and a drill with any other
+ * drill.  An operator may repair a drill's fault while it is observed.
  */
 static const struct row_plan *
 find_conflict(const struct cluster_state *model, const struct row_plan *asked)
@@ -187,7 +188,9 @@ find_conflict(const struct cluster_state *model, const struct row_plan *asked)
 		    plan->state != PLAN_STATE_PROPOSED &&
 		    plan->strategy != STRATEGY_WATCH &&
 		    plan->strategy != STRATEGY_FAILOVER &&
-		    (strcmp(plan->target, asked->target) == 0 ||
+		    ((strcmp(plan->target, asked->target) == 0 &&
+		    plan->strategy != STRATEGY_DRILL_OBSERVE) ||
+		    (plan_is_drill(plan) && plan_is_drill(asked)) ||
 		    (plan->strategy == STRATEGY_ROLLOUT &&
 		    asked->strategy == STRATEGY_ROLLOUT)))
 			return plan;

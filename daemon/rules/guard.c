@@ -550,6 +550,10 @@ is_automatic_only(enum guard_number guard)
 struct guard_answer
 guard_ask_one(const struct guard_case *input, enum guard_number guard)
 {
+	/* A drill is never urgent, so it waits for a troubled cluster. */
+	if (plan_is_drill(input->plan) &&
+	    (guard == GUARD_LOAD || guard == GUARD_VANISHED))
+		return functions[guard](input);
 	return plan_is_asked(input->plan) && is_automatic_only(guard) ? passed :
 	    functions[guard](input);
 }

@@ -7,7 +7,7 @@
 #include "lib/vec.h"
 #include "rules/fault.h"
 #include "rules/model.h"
-#include "rules/plan.h"
+#include "rules/strategy.h"
 #include "rules/target.h"
 
 struct list {
@@ -541,6 +541,7 @@ model_plan_on(const struct cluster_state *model, const char *target)
 	for (i = model_count(model, ROW_TABLE_PLAN); i-- > 0;) {
 		plan = model_at(model, ROW_TABLE_PLAN, i);
 		if (plan_is_acting(plan->state) &&
+		    plan->strategy != STRATEGY_DRILL_OBSERVE &&
 		    strcmp(plan->target, target) == 0)
 			return plan;
 	}

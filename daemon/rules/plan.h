@@ -139,6 +139,9 @@ enum operation_number {
  */
 #define PLAN_UNHURRIED	" unhurried"
 
+/* Time after a drill's limit at which the node removes the fault itself. */
+#define PLAN_DRILL_GRACE_MS	60000
+
 /*
  * The component that executes an operation: the state machine, the node's
  * effector, or the leader's core process.

@@ -20,7 +20,8 @@ plan_has_availability(const struct cluster_state *model)
 bool
 plan_is_passive(const struct cluster_state *model, const struct row_plan *plan)
 {
-	return plan->strategy == STRATEGY_WATCH && plan_has_availability(model);
+	return plan->strategy == STRATEGY_DRILL_OBSERVE ||
+	    (plan->strategy == STRATEGY_WATCH && plan_has_availability(model));
 }
 
 bool
@@ -80,7 +81,8 @@ plan_is_attempt_for(const struct cluster_state *model,
 	const struct strategy_effect *effect = strategy_effect(plan->strategy);
 
 	if (plan->start_ms <= 0 || !plan_is_attempt(plan) ||
-	    strcmp(plan->target, target) != 0)
+	    strcmp(plan->target, target) != 0 ||
+	    drill_of_plan(model, plan) != NULL)
 		return false;
 	if (model_meta(model)->feature_level < MODEL_FEATURE_ATTEMPTS)
 		return true;
@@ -124,7 +126,8 @@ plan_awaits_successor(const struct row_plan *plan, int64_t now_ms)
 
 	return continues && plan_is_asked(plan) && plan->successor == 0 &&
 	    now_ms - plan->end_ms < PLAN_DECIDE_MS &&
-	    str_has_prefix(plan->why, PLAN_SERIES_REST);
+	    (str_has_prefix(plan->why, PLAN_SERIES_REST) ||
+	    (plan_is_drill(plan) && plan->strategy != STRATEGY_DRILL_OBSERVE));
 }
 
 static const char *

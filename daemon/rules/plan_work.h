@@ -78,8 +78,8 @@ bool	plan_is_lost(const struct cluster_state *model,
 	    const struct row_plan *plan);
 
 /*
- * Return whether the next plan of a benchmark or rollout is due.  A benchmark
- * continues after a failure, but neither continues once an operator stops it.
+ * Return whether the next plan of a series or drill is due.  A benchmark
+ * continues after a failure, but nothing continues once an operator stops it.
  * The time limit keeps a restored backup from resuming an old series.
  */
 bool	plan_awaits_successor(const struct row_plan *plan, int64_t now_ms);
@@ -133,6 +133,18 @@ void	plan_learn_rollback(struct plan_work *work);
 /* Credit the watch strategy for a fault that cleared without a repair. */
 void	plan_learn_watched(struct applying *applying,
 	    const struct row_plan *plan);
+
+/* drill.c */
+bool	plan_is_drill(const struct row_plan *plan);
+/* Return the plan that observed a drill of the target at that time, or NULL. */
+const struct row_plan *drill_at(const struct cluster_state *model,
+	    const char *target, int64_t at_ms);
+/* Return the drill that the plan responds to, or NULL. */
+const struct row_plan *drill_of_plan(const struct cluster_state *model,
+	    const struct row_plan *plan);
+/* Return whether a drill caused the fault.  One that outlasts it is real. */
+bool	drill_explains(const struct cluster_state *model,
+	    const struct row_fault *fault);
 
 /* plan_audit.c */
 enum plan_message {

@@ -80,6 +80,7 @@ struct faults_input {
 	size_t				 gpu_count;
 	const struct backend_status	*backends;
 	size_t				 backend_count;
+	bool				 drill;	/* a drill is running */
 };
 
 /* Run the detectors on a sample.  Times are from CLOCK_BOOTTIME. */

@@ -637,6 +637,7 @@ faults_sample(struct faults *faults, const struct sample *sample,
 	faults->looked_ms = sample->boottime_ns / 1000000;
 	faults->wall_ms = sample->wall_ns / 1000000;
 	faults->foresight.node = sample->node;
+	faults->foresight.paused = seen->drill;
 	faults_watch_loads(faults, seen);
 	start_run(faults);
 	forget_reached(faults, FINDINGS_REACHED_MAX);

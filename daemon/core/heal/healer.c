@@ -200,6 +200,10 @@ verify_repair(struct healer *healer, const struct cluster_state *model,
 		strcpy(healer->text, "the replica was measured");
 		return PLAN_VERDICT_HELPED;
 	}
+	if (plan_is_drill(plan) && plan->strategy != STRATEGY_DRILL_OBSERVE) {
+		strcpy(healer->text, "the fault was injected");
+		return PLAN_VERDICT_HELPED;
+	}
 	healer_get_verify_facts(healer, model, plan, &facts);
 	verify = get_verify_slot(healer, plan->id, facts.gap_ms);
 	if (verify == NULL)
@@ -392,8 +396,10 @@ advance_plan(struct healer *healer, const struct cluster_state *model,
 	if (plan_awaits_successor(plan, shared_time_ms(healer->shared)))
 		return healer_claim_attempt(healer->tries, -plan->id,
 		    healer->now_ms, HEALER_START_MS) &&
-		    series_continue(healer, model, plan);
-	if (withdraw_if_unwanted(healer, model, plan))
+		    (plan_is_drill(plan) ? drill_continue(healer, model, plan) :
+		    series_continue(healer, model, plan));
+	if (withdraw_if_unwanted(healer, model, plan) ||
+	    drill_undo_response(healer, model, plan))
 		return true;
 	if (is_due(plan, shared_time_ms(healer->shared))) {
 		propose_plan_entry(healer, ENTRY_PLAN_DUE, plan);

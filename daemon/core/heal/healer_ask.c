@@ -27,6 +27,7 @@ static const struct {
 	{ ENTRY_MODEL_REMOVE, STRATEGY_MODEL_REMOVE },
 	{ ENTRY_BENCH, STRATEGY_BENCH },
 	{ ENTRY_ROLLOUT, STRATEGY_ROLLOUT },
+	{ ENTRY_DRILL, STRATEGY_DRILL_OBSERVE },
 };
 
 static enum strategy_number
@@ -246,6 +247,8 @@ healer_plan_request(struct healer *healer, struct entry *entry,
 	plan->strategy = strategy_of(entry);
 	if (entry->kind == ENTRY_BENCH || entry->kind == ENTRY_ROLLOUT)
 		return series_begin(healer, model, entry, asked);
+	if (entry->kind == ENTRY_DRILL)
+		return drill_request(healer, model, entry, asked);
 	backend = service_backend(service, entry->targets[0]);
 	str_copy(asked->subject, sizeof(asked->subject), entry->targets[0]);
 	if (backend == NULL)

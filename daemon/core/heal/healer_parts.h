@@ -57,4 +57,26 @@ bool	healer_propose_message(struct healer *healer,
 bool	healer_advance_steps(struct healer *healer,
 	    const struct cluster_state *model, const struct row_plan *plan);
 
+/* healer_drill.c */
+
+/* Like healer_plan_request(), for the plan that injects a drill's fault. */
+enum reply drill_request(struct healer *healer,
+	    const struct cluster_state *model, struct entry *entry,
+	    struct healer_request *asked);
+/* Propose the plan that observes the fault.  Returns true if it did. */
+bool	drill_continue(struct healer *healer, const struct cluster_state *model,
+	    const struct row_plan *injection);
+/*
+ * Run drill.observe.  Returns -1 while it waits, or else an enum step_code with
+ * the result in healer->text.
+ */
+int	drill_observe(struct healer *healer, const struct cluster_state *model,
+	    const struct row_plan *drill, const struct row_step *step);
+/*
+ * Roll back the plan if it is a quarantine or failover that a finished drill
+ * left behind.  Returns true if an entry was proposed.
+ */
+bool	drill_undo_response(struct healer *healer,
+	    const struct cluster_state *model, const struct row_plan *plan);
+
 #endif

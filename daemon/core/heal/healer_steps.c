@@ -375,9 +375,12 @@ run_core_step(struct healer *healer, const struct cluster_state *model,
 	}
 	snprintf(healer->text, sizeof(healer->text),
 	    "the leader cannot carry out this step");
-	code = healer->calls.carry_out == NULL ? STEP_CODE_REFUSED :
-	    healer->calls.carry_out(healer->calls.context, step,
-	    healer->text);
+	if (step->operation == OPERATION_DRILL_OBSERVE)
+		code = drill_observe(healer, model, plan, step);
+	else
+		code = healer->calls.carry_out == NULL ? STEP_CODE_REFUSED :
+		    healer->calls.carry_out(healer->calls.context, step,
+		    healer->text);
 	if (code < 0)
 		return false;
 	if (step->operation == OPERATION_BACKEND_SETTLE &&

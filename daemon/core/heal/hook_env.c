@@ -30,6 +30,8 @@ hook_env_init(struct hook_env *variables,
 	hook_env_add(variables, "DROVER_TARGET", subject->target);
 	hook_env_add(variables, "DROVER_CLASS", subject->class);
 	hook_env_add(variables, "DROVER_TEXT", subject->text);
+	if (subject->drill)
+		hook_env_add(variables, "DROVER_DRILL", "1");
 	hook_env_add(variables, "PATH", "/usr/local/bin:/usr/bin:/bin");
 	hook_env_add(variables, "LANG", "C.UTF-8");
 }

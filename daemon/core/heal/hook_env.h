@@ -5,6 +5,7 @@
 #ifndef DROVER_CORE_HOOK_ENV_H
 #define DROVER_CORE_HOOK_ENV_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -20,6 +21,7 @@ struct hook_env_subject {
 	const char	*target;
 	const char	*class;
 	const char	*text;
+	bool		 drill;		/* a drill is the cause */
 };
 
 /* This structure points into itself and must not be copied. */

@@ -9,7 +9,7 @@
 #include "process/log.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
-#include "rules/plan.h"
+#include "rules/plan_work.h"
 #include "text/fault_text.h"
 
 static void
@@ -66,11 +66,13 @@ run_command(struct pager *pager, const char *command,
 /* Plan and fault IDs are log indexes, so they cannot collide in the history. */
 static void
 check_plan(struct pager *pager, const char *command,
-    const struct row_plan *plan)
+    const struct cluster_state *model, const struct row_plan *plan)
 {
 	struct hook_env_subject page = { "plan", plan->id,
 	    plan_state_word(plan->state), plan->node, plan->target,
-	    class_name(plan->class), plan->reason };
+	    class_name(plan->class), plan->reason,
+	    plan->state == PLAN_STATE_PROPOSED &&
+	    drill_of_plan(model, plan) != NULL };
 
 	if (plan->kept != 0)
 		page.text = plan->end_reason;
@@ -87,7 +89,9 @@ check_fault(struct pager *pager, const char *command,
 	char text[FAULT_TEXT_BYTES];
 	const struct hook_env_subject page = { "fault", fault->id,
 	    fault_state_word(fault->state), fault->node, fault->target,
-	    class_name(fault->class), fault_text_format(text, fault->text) };
+	    class_name(fault->class), fault_text_format(text, fault->text),
+	    fault->state == FAULT_STATE_ESCALATED &&
+	    drill_explains(model, fault) };
 
 	if (fault->state == FAULT_STATE_ESCALATED &&
 	    (fault->class != FAULT_MODEL_UNAVAILABLE ||
@@ -105,7 +109,8 @@ pager_notify(struct pager *pager, const char *command,
 	if (command[0] == '\0')
 		return;
 	for (i = 0; i < model_count(model, ROW_TABLE_PLAN); i++)
-		check_plan(pager, command, model_at(model, ROW_TABLE_PLAN, i));
+		check_plan(pager, command, model, model_at(model,
+		    ROW_TABLE_PLAN, i));
 	for (i = 0; i < model_count(model, ROW_TABLE_FAULT); i++)
 		check_fault(pager, command, model, model_at(model,
 		    ROW_TABLE_FAULT, i));

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "lib/clock.h"
 #include "lib/str.h"
 #include "rules/plan.h"
 
@@ -41,6 +42,11 @@ handle_local_message(void *context, const struct effector_message *message)
 	struct step_route *route = context;
 
 	refresh_target(route, message);
+	if (str_has_prefix(message->op, "drill."))
+		route->drill_until_ms = message->type != EFFECTOR_BEGIN &&
+		    (message->code != STEP_CODE_DONE ||
+		    strcmp(message->op, "drill.end") == 0) ? 0 :
+		    clock_ms(CLOCK_BOOTTIME) + PLAN_DECIDE_MS;
 	if (message->plan == 0)
 		route->calls.task_done(route->calls.context, message);
 	else if (route->calls.leads(route->calls.context))

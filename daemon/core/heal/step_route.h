@@ -69,6 +69,8 @@ struct step_route {
 	/* Steps whose precondition is checked after the next sample. */
 	struct effector_message	 held[STEP_ROUTE_HELD_MAX];
 	size_t			 held_count;
+	/* This node is being drilled until then, in CLOCK_BOOTTIME. */
+	int64_t			 drill_until_ms;
 };
 
 void	step_route_start(struct step_route *route, uv_loop_t *loop,

@@ -40,9 +40,10 @@ notice_title(const struct fault_notice *notice, char title[NOTICE_TITLE_BYTES])
 		snprintf(prefix, sizeof(prefix), "%s%s", notice->kind ==
 		    NOTICE_AGAIN ? "still " : "", notice->kind == NOTICE_OVER ?
 		    "resolved" : severity);
-	snprintf(title, NOTICE_TITLE_BYTES, "%s: %.40s of %.64s%s%.24s", prefix,
-	    notice->class, notice->target, notice->device[0] != '\0' ? " " :
-	    "", notice->device);
+	snprintf(title, NOTICE_TITLE_BYTES, "%s%s: %.40s of %.64s%s%.24s",
+	    notice->drill ? "[drill] " : "", prefix, notice->class,
+	    notice->target, notice->device[0] != '\0' ? " " : "",
+	    notice->device);
 	if (notice->kind == NOTICE_TEST)
 		strcpy(title, "test: notification from drover");
 	/* A character that was cut in two would be invalid in JSON. */
@@ -63,6 +64,8 @@ format_body(const struct fault_notice *notice, char body[BODY_BYTES])
 	str_copy(body, BODY_BYTES, notice->kind != NOTICE_TEST ? notice->text :
 	    "This is a test, sent by \"droverctl notify test\". No action is "
 	    "needed.");
+	if (notice->drill)
+		ADD("\nThis fault was injected by \"droverctl drill\".");
 	if (notice->end_ms != 0 && s >= 7200)
 		ADD("\nDuration: %lld h %lld min", s / 3600, s / 60 % 60);
 	else if (notice->end_ms != 0)
@@ -88,7 +91,8 @@ notice_object(const struct fault_notice *notice)
 
 	notice_title(notice, title);
 	return json_pack("{s:s, s:s, s:s, s:I, s:s, s:s, s:s, s:s, s:s, s:s, "
-	    "s:s, s:s, s:s*, s:o*, s:s*}", "what", notice_word(notice->kind),
+	    "s:s, s:s, s:s*, s:o*, s:s*, s:o*}", "what",
+	    notice_word(notice->kind),
 	    "title", title, "cluster", notice->cluster,
 	    "fault", (json_int_t)notice->fault, "class", notice->class,
 	    "severity", severity_word(notice->severity), "node", notice->node,
@@ -97,7 +101,8 @@ notice_object(const struct fault_notice *notice)
 	    "since", utc_text(since, notice->since_ms / 1000), "ended",
 	    notice->end_ms == 0 ? NULL : utc_text(end, notice->end_ms / 1000),
 	    "plan", notice->plan == 0 ? NULL : json_integer(notice->plan),
-	    "strategy", notice->plan == 0 ? NULL : notice->strategy);
+	    "strategy", notice->plan == 0 ? NULL : notice->strategy,
+	    "drill", notice->drill ? json_true() : NULL);
 }
 
 /*

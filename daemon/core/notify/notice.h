@@ -39,6 +39,7 @@ struct fault_notice {
 	unsigned int	 former;	/* severity that the receiver has */
 	bool		 legacy;	/* see struct notices_told */
 	bool		 refresh;	/* periodic repetition; not audited */
+	bool		 drill;		/* a drill caused the fault */
 };
 
 #define NOTICE_TITLE_BYTES	288

@@ -14,7 +14,7 @@
 #include "lib/vec.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
-#include "rules/plan.h"
+#include "rules/plan_work.h"
 #include "rules/strategy.h"
 #include "text/severity.h"
 
@@ -197,6 +197,7 @@ fill_notice(const struct notices_now *now, const struct row_fault *fault,
 	    fault_text_format(text, wording_of_fault(current, now->shown,
 	    fault));
 	notice->page = kind->page;
+	notice->drill = drill_explains(now->model, fault);
 	notice->since_ms = fault->first_wall_ms;
 	notice->end_ms = notice->kind == NOTICE_OVER ? fault->end_wall_ms : 0;
 	notice->plan = plan == NULL ? 0 : plan->id;

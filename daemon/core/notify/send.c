@@ -22,7 +22,7 @@ make_variables(const struct fault_notice *notice, struct hook_env *variables)
 		PROTECTED_ENVIRONMENT };
 	const struct hook_env_subject subject = { "fault", notice->fault,
 		notice_word(notice->kind), notice->node, notice->target,
-		notice->class, notice->text };
+		notice->class, notice->text, notice->drill };
 	char title[NOTICE_TITLE_BYTES];
 	size_t i;
 

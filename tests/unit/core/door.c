@@ -128,3 +128,10 @@ door_commit(void)
 		proposal.done(proposal.context, &result);
 	}
 }
+
+/* There is no database, so there is nothing to commit. */
+void
+shared_commit(struct shared *shared)
+{
+	(void)shared;
+}

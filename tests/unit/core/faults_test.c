@@ -116,7 +116,7 @@ look(const struct faults_input *seen)
 static void
 run(int seconds)
 {
-	struct faults_input seen = { NULL, 0, &backend, 1 };
+	struct faults_input seen = { NULL, 0, &backend, 1, false };
 
 	for (; seconds > 0; seconds--)
 		look(&seen);
@@ -318,7 +318,7 @@ run_beside_peers(int seconds, const char *first_model, double longer)
 {
 	struct backend_model loaded[4] = { 0 };
 	struct backend_status four[4];
-	struct faults_input seen = { NULL, 0, four, 4 };
+	struct faults_input seen = { NULL, 0, four, 4, false };
 	int i;
 
 	for (i = 0; i < 4; i++) {
@@ -588,7 +588,7 @@ unattributed_gpu_memory_growth_leak(void)
 {
 	struct sample_device gpu = { .name = "gpu/0",
 		.kind = DROVER_DEVICE_KIND_GPU };
-	struct faults_input seen = { &gpu, 1, &backend, 1 };
+	struct faults_input seen = { &gpu, 1, &backend, 1, false };
 	int i;
 
 	begin();
@@ -611,7 +611,7 @@ gpu_limit_replaces_fixed_temperature(void)
 {
 	struct sample_device gpu = { .name = "gpu/0",
 		.kind = DROVER_DEVICE_KIND_GPU };
-	struct faults_input seen = { &gpu, 1, &backend, 1 };
+	struct faults_input seen = { &gpu, 1, &backend, 1, false };
 	int i;
 
 	begin();

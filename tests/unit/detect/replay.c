@@ -293,7 +293,8 @@ tell_standing(struct node *node)
 static void
 step(struct node *node, int64_t timestamp)
 {
-	const struct faults_input seen = { &node->gpu, 1, &node->backend, 1 };
+	const struct faults_input seen = { &node->gpu, 1, &node->backend, 1,
+		false };
 
 	node->alarm = NULL;
 	node->timestamp = timestamp;

@@ -1,0 +1,373 @@
+/*
+ * The steps of a drill; see drover-drill(7).  Normally drill.end removes the
+ * fault.  The traffic process does so if the effector exits or no step arrives
+ * in time, and the next effector does so if that process was killed as well.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "collect/process_table.h"
+#include "config/key_file.h"
+#include "effector/builtin.h"
+#include "http/http_curl.h"
+#include "lib/clock.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "rules/plan.h"
+
+/* The name under which the traffic process is recorded; no backend has it. */
+#define TRAFFIC		"@drill"
+#define REQUESTS_MAX	4096
+/* Requests are sent in bursts, so that the router spreads them. */
+#define BURST		4
+#define IN_FLIGHT_MAX	64
+/* The fault counts as avoided once this many requests in a row are normal. */
+#define NORMAL_RUN	8
+#define INJECT_WAIT_MS	300000
+#define EXIT_WAIT_MS	30000
+
+/* A file that all processes of the drill map.  Times are CLOCK_BOOTTIME. */
+static struct drill_record {
+	char			fault[8], target[65], model[65];
+	char			cleanup[32];	/* what the cleanup did */
+	bool			embeds;		/* the model cannot chat */
+	int			limit_s;
+	/* The slowest response before the fault; the time between bursts. */
+	int64_t			baseline_ms, interval_ms;
+	struct supervised_child	effector, victim;
+	_Atomic int64_t		injected_ms;	/* 0 before the injection */
+	_Atomic bool		cleaned, stopping, interrupted;
+	_Atomic size_t		count, finished, served_by_target;
+	struct drill_request {
+		int64_t	sent_ms, served_ms;	/* served_ms is 0 if lost */
+	}			requests[REQUESTS_MAX];
+} *drill;
+static const struct config *config;
+
+/* Map the record.  Fails if it is missing, unless flags has O_CREAT. */
+static bool
+map_record(const char *directory, int flags)
+{
+	char path[PLACE_BYTES + 8];
+	int fd;
+
+	if (drill != NULL)
+		return true;
+	snprintf(path, sizeof(path), "%s/drill", directory);
+	if ((fd = open(path, O_RDWR | O_CLOEXEC | flags, 0600)) == -1)
+		return false;
+	/* Allocate the blocks now, so that a full disk cannot cause SIGBUS. */
+	if (posix_fallocate(fd, 0, sizeof(*drill)) != 0 || (drill = mmap(NULL,
+	    sizeof(*drill), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0)) ==
+	    MAP_FAILED)
+		drill = NULL;
+	close(fd);
+	return drill != NULL;
+}
+
+static bool
+is_fault(const char *fault)
+{
+	return strcmp(drill->fault, fault) == 0;
+}
+
+bool
+drill_resume(const char *directory)
+{
+	if (!map_record(directory, 0) || drill->injected_ms == 0 ||
+	    drill->cleaned)
+		return false;
+	if (!is_fault("kill") && supervised_lives(&drill->victim) &&
+	    kill(drill->victim.pid, SIGCONT) == 0)
+		strcpy(drill->cleanup, "the drill resumed it");
+	return true;
+}
+
+/* Remove what is left of the fault.  Outside a step, the target is "-". */
+static bool
+clean_up(const struct builtin_case *asked)
+{
+	const struct config_backend_entry *backend;
+	struct builtin_case restart = *asked;
+	int lock = builtin_lock(asked), code = STEP_CODE_DONE;
+
+	restart.target = drill->target;
+	restart.argument = drill->model;
+	if (!drill->cleaned && (strcmp(asked->target, "-") == 0 ||
+	    strcmp(asked->argument, "abort") == 0))
+		drill->interrupted = true;
+	if (drill_resume(asked->directory) && !is_fault("router") &&
+	    (backend = builtin_backend(&restart)) != NULL &&
+	    occupant_find(backend).server == 0) {
+		code = backend_restart(&restart);
+		strcpy(drill->cleanup, "the drill restarted it");
+	}
+	drill->cleaned = code == STEP_CODE_DONE;
+	close(lock);
+	return code == STEP_CODE_DONE;
+}
+
+/* Return the newest router among the children of our droverd, or 0. */
+static pid_t
+find_router(void)
+{
+	char file[48], children[4096], name[HOLDER_NAME_BYTES], *at = children;
+	struct process_stat effector = { .parent = 0 };
+	pid_t pid, router = 0;
+
+	(void)process_read(drill->effector.pid, &effector);
+	snprintf(file, sizeof(file), "task/%d/children", effector.parent);
+	(void)process_read_file(effector.parent, file, children,
+	    sizeof(children));
+	while ((pid = (pid_t)strtol(at, &at, 10)) > 0) {
+		holder_name(pid, name);
+		if (strcmp(name, "drover-router") == 0)
+			router = pid;
+	}
+	return router;
+}
+
+/* Identify the process to signal.  Returns false after printing the reason. */
+static bool
+find_victim(const struct builtin_case *asked)
+{
+	const struct config_backend_entry *backend = NULL;
+	pid_t pid;
+
+	if (!is_fault("router") && (backend = builtin_backend(asked)) == NULL)
+		return false;
+	if (backend != NULL && is_fault("kill") && !*backend->command &&
+	    !*backend->unit && !*backend->container)
+		return builtin_say(false, "cannot start %s again without a "
+		    "container, a command or a unit", asked->target);
+	pid = backend == NULL ? find_router() : occupant_find(backend).server;
+	return (pid > 1 && supervised_of_pid(&drill->victim, pid) == 0) ||
+	    builtin_say(false, "cannot identify the process of %s; no process "
+	    "was signalled", asked->target);
+}
+
+/* The prompts start differently, so that no cache or affinity applies. */
+static long
+send_request(struct drill_request *request)
+{
+	char key[KEY_FILE_BYTES], header[KEY_FILE_BYTES + 32], head[4096] = "";
+	FILE *stream = fmemopen(head, sizeof(head) - 1, "w");
+	json_t *prompt = json_sprintf("%lld: this is a drill. Say OK.",
+	    (long long)request->sent_ms), *object;
+	json_t *body = drill->embeds ? json_pack("{s:s, s:o}", "model",
+	    drill->model, "input", prompt) : json_pack("{s:s, s:i, "
+	    "s:[{s:s, s:o}]}", "model", drill->model, "max_tokens", 4,
+	    "messages", "role", "user", "content", prompt);
+	long status;
+
+	(void)key_file_read(config->healing.drill_key_file, key);
+	/* libcurl omits a header that has no value. */
+	snprintf(header, sizeof(header), "Authorization:%s%s",
+	    key[0] != '\0' ? " Bearer " : "", key);
+	status = ask_router(config, drill->embeds ? "/v1/embeddings" :
+	    "/v1/chat/completions", header, body, &object, stream);
+	if (stream != NULL)
+		fclose(stream);
+	snprintf(header, sizeof(header), "Drover-Backend: %s%c", drill->target,
+	    is_fault("router") ? '/' : '\r');
+	drill->served_by_target += strstr(head, header) != NULL;
+	if (status == 200 && object != NULL && ask_error(object)[0] == '\0')
+		request->served_ms = clock_ms(CLOCK_BOOTTIME);
+	json_decref(object);
+	json_decref(body);
+	return status;
+}
+
+static void *
+run_request(void *request)
+{
+	(void)send_request(request);
+	drill->finished++;
+	return NULL;
+}
+
+/* Keep a fixed pace; clients that wait would all end up on a frozen server. */
+int
+drill_traffic(const struct builtin_case *asked)
+{
+	int64_t end_ms = clock_ms(CLOCK_BOOTTIME) + INJECT_WAIT_MS;
+	pthread_t thread;
+	int polls = 0;
+
+	config = asked->config;
+	if (!map_record(asked->directory, 0) || http_curl_load() != NULL)
+		return STEP_CODE_REFUSED;
+	while (!drill->stopping && clock_ms(CLOCK_BOOTTIME) < end_ms &&
+	    !supervised_ends(&drill->effector, polls++ % BURST != 0 ? 0 :
+	    drill->interval_ms)) {
+		if (drill->injected_ms != 0)
+			end_ms = drill->injected_ms + drill->limit_s * 1000L +
+			    PLAN_DRILL_GRACE_MS;
+		if (drill->count == REQUESTS_MAX ||
+		    drill->count >= drill->finished + IN_FLIGHT_MAX)
+			continue;
+		drill->requests[drill->count].sent_ms =
+		    clock_ms(CLOCK_BOOTTIME);
+		if (pthread_create(&thread, NULL, run_request,
+		    &drill->requests[drill->count]) == 0 &&
+		    pthread_detach(thread) == 0)
+			drill->count++;
+	}
+	if (!drill->stopping)
+		(void)clean_up(asked);
+	for (polls = 0; drill->finished < drill->count && polls < 100; polls++)
+		(void)poll(NULL, 0, 100);
+	/* Other threads may still be using the configuration and libcurl. */
+	_exit(STEP_CODE_DONE);
+}
+
+/* Wait for the traffic process to exit.  Returns true if it still runs. */
+static bool
+traffic_outlasts(const struct builtin_case *asked, int64_t wait_ms)
+{
+	struct supervised_child traffic;
+
+	return supervised_read(asked->directory, TRAFFIC, &traffic) == 0 &&
+	    !supervised_ends(&traffic, MIN(wait_ms, EXIT_WAIT_MS));
+}
+
+/* Time a few requests, after one that selects the endpoint. */
+static long
+measure_baseline(void)
+{
+	struct drill_request request = { .sent_ms = 0 };
+	long status = send_request(&request);
+	int i;
+
+	drill->embeds = status == 400 || status == 404 || status >= 500;
+	for (i = 0, status = 200; i < 3 && status == 200; i++) {
+		request.sent_ms = clock_ms(CLOCK_BOOTTIME);
+		status = send_request(&request);
+		drill->baseline_ms = MAX(drill->baseline_ms,
+		    request.served_ms - request.sent_ms);
+	}
+	drill->interval_ms = MAX(1000, 2 * drill->baseline_ms);
+	drill->served_by_target = 0;
+	return status;
+}
+
+/* The argument is "SECONDS FAULT MODEL". */
+int
+drill_begin(const struct builtin_case *asked)
+{
+	const char *words[ACT_ARGUMENTS + 1] = { "/proc/self/exe", "--act",
+		asked->state_directory, asked->configuration, "drill.traffic",
+		"-", "-", "0", "-", "", "0" };
+	long status;
+
+	config = asked->config;
+	if (!map_record(asked->directory, O_CREAT))
+		return builtin_say(STEP_CODE_REFUSED, "cannot write the "
+		    "drill's record in %s", asked->state_directory);
+	/* An earlier drill may have been abandoned. */
+	(void)drill_resume(asked->directory);
+	drill->stopping = true;
+	(void)traffic_outlasts(asked, EXIT_WAIT_MS);
+	memset(drill, 0, sizeof(*drill));
+	str_copy(drill->target, sizeof(drill->target), asked->target);
+	(void)supervised_of_pid(&drill->effector, getppid());
+	if (sscanf(asked->argument, "%3d %7s %64[^\n]", &drill->limit_s,
+	    drill->fault, drill->model) != 3 || !find_victim(asked))
+		return STEP_CODE_REFUSED;
+	if ((status = measure_baseline()) != 200)
+		return builtin_say(STEP_CODE_REFUSED, "requests to the router "
+		    "fail even without a fault (HTTP %ld); check %s", status,
+		    status == 401 || status == 403 ? "healing.drill_key_file" :
+		    status == 0 ? "router.listen" : "droverctl requests");
+	/* Start the process like a backend, so that it outlives droverd. */
+	if (supervised_run(asked->directory, TRAFFIC, (char *const *)words,
+	    "/dev/null", &(struct runner){ .changes = false }) != 0 ||
+	    !traffic_outlasts(asked, 7 * drill->interval_ms / 2))
+		return builtin_say(STEP_CODE_REFUSED, "cannot start traffic");
+	return builtin_say(STEP_CODE_DONE, "sending %d requests for %s every "
+	    "%.1f s; the target served %zu of the first %zu", BURST,
+	    drill->model, (double)drill->interval_ms / 1000,
+	    (size_t)drill->served_by_target, (size_t)drill->finished);
+}
+
+int
+drill_inject(const struct builtin_case *asked)
+{
+	/* The lock keeps a cleanup from overtaking the signal. */
+	int lock = builtin_lock(asked);
+	char name[HOLDER_NAME_BYTES];
+
+	if (!map_record(asked->directory, 0) || drill->cleaned ||
+	    !traffic_outlasts(asked, 0))
+		return builtin_say(STEP_CODE_REFUSED,
+		    "the traffic has stopped; no process was signalled");
+	if (!find_victim(asked))
+		return STEP_CODE_REFUSED;
+	holder_name(drill->victim.pid, name);
+	drill->injected_ms = clock_ms(CLOCK_BOOTTIME);
+	if (kill(drill->victim.pid, is_fault("kill") ? SIGKILL : SIGSTOP) != 0)
+		return builtin_say(STEP_CODE_REFUSED, "cannot signal %s: %s",
+		    name, strerror(errno));
+	close(lock);
+	builtin_note("%s %s (pid %d)", is_fault("kill") ? "killed" : "froze",
+	    name, (int)drill->victim.pid);
+	if (!is_fault("router"))
+		return builtin_say(STEP_CODE_DONE, "%s", "");
+	if (!supervised_ends(&drill->victim, MIN(drill->limit_s, 45) * 1000L))
+		return builtin_say(STEP_CODE_REFUSED, "; not replaced in time");
+	return builtin_say(STEP_CODE_DONE, "; droverd replaced it after %.1f s",
+	    (double)(clock_ms(CLOCK_BOOTTIME) - drill->injected_ms) / 1000);
+}
+
+static int
+report_requests(void)
+{
+	const struct drill_request *request = drill->requests;
+	size_t lost = 0, delayed = 0, run = 0;
+	int64_t normal_ms = 0;
+	bool slow;
+
+	for (; request < drill->requests + drill->count; request++) {
+		slow = request->served_ms - request->sent_ms >
+		    BURST * drill->baseline_ms + 1000;
+		lost += request->served_ms == 0;
+		delayed += slow;
+		if (request->sent_ms < drill->injected_ms || run == NORMAL_RUN)
+			continue;
+		run = request->served_ms == 0 || slow ? 0 : run + 1;
+		if (run == 0 && request + 1 < drill->requests + drill->count)
+			normal_ms = request[1].sent_ms - drill->injected_ms;
+	}
+	builtin_note(run == NORMAL_RUN ? "avoided after %.1f s" : "not avoided",
+	    (double)normal_ms / 1000);
+	return builtin_say(STEP_CODE_DONE, "; %zu of %zu requests lost, %zu "
+	    "delayed; %s", lost, (size_t)drill->count, delayed,
+	    *drill->cleanup ? drill->cleanup : "no cleanup was needed");
+}
+
+/* An undo step has an argument, and succeeds even after an interruption. */
+int
+drill_end(const struct builtin_case *asked)
+{
+	if (!map_record(asked->directory, 0) || !clean_up(asked))
+		return STEP_CODE_NOT_NOW;
+	/* Leave time for a run of normal requests. */
+	(void)traffic_outlasts(asked, 3 * drill->interval_ms);
+	drill->stopping = true;
+	(void)traffic_outlasts(asked, EXIT_WAIT_MS);
+	if (drill->injected_ms == 0)
+		return builtin_say(STEP_CODE_DONE, "no fault was injected");
+	if (!drill->interrupted)
+		return report_requests();
+	return builtin_say(asked->argument[0] != '\0' ? STEP_CODE_DONE :
+	    STEP_CODE_REFUSED, "the drill was interrupted, and the fault was "
+	    "removed");
+}
