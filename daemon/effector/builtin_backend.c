@@ -79,23 +79,18 @@ builtin_lock(const struct builtin_case *asked)
 	return lock;
 }
 
-static int
-connect_once(const struct addrinfo *address)
+static bool
+accepts_connection(const struct addrinfo *address)
 {
-	struct pollfd slot = { .events = POLLOUT };
-	socklen_t size = sizeof(int);
-	int error = 0;
+	/* Linux also applies this timeout to connect(). */
+	const struct timeval timeout = { .tv_sec = 1 };
+	int fd = socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	bool accepts = setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout,
+	    sizeof(timeout)) == 0 &&
+	    connect(fd, address->ai_addr, address->ai_addrlen) == 0;
 
-	slot.fd = socket(address->ai_family,
-	    SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	if (slot.fd == -1)
-		return -errno;
-	if (connect(slot.fd, address->ai_addr, address->ai_addrlen) != 0)
-		error = errno;
-	if (error == EINPROGRESS && poll(&slot, 1, 1000) == 1)
-		(void)getsockopt(slot.fd, SOL_SOCKET, SO_ERROR, &error, &size);
-	close(slot.fd);
-	return -error;
+	close(fd);
+	return accepts;
 }
 
 static bool
@@ -125,7 +120,7 @@ wait_listening(const struct builtin_case *asked,
 	    supervised_read(asked->directory, backend->name, &child) == 0 &&
 	    supervised_lives(&child)) {
 		blocked += is_blocked(asked, backend, why);
-		listens = connect_once(address) == 0;
+		listens = accepts_connection(address);
 		if (!listens)
 			(void)poll(NULL, 0, POLL_MS);
 	}

@@ -21,6 +21,7 @@
 #include "effector/journal.h"
 #include "effector/socket.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 #include "process/child_configuration.h"
 #include "process/child_loop.h"
 #include "process/log.h"
@@ -376,8 +377,9 @@ on_core_data(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 }
 
 static void
-resend_pending(struct effector *effector)
+on_resend_timer(uv_timer_t *timer)
 {
+	struct effector *effector = timer->data;
 	const struct job *job;
 	size_t i;
 
@@ -403,13 +405,7 @@ on_core_connect(uv_stream_t *server, int status)
 	drop_core(effector);
 	effector->core = pipe;
 	uv_read_start((uv_stream_t *)pipe, read_room, on_core_data);
-	resend_pending(effector);
-}
-
-static void
-on_resend_timer(uv_timer_t *timer)
-{
-	resend_pending(timer->data);
+	on_resend_timer(&effector->repeat);
 }
 
 /*
@@ -457,39 +453,23 @@ open_journal(struct effector *effector)
 	return error;
 }
 
+/* Run an operation that belongs to no plan and has no target. */
+static void
+start_task(struct effector *effector, const char *op, int64_t timeout_ms)
+{
+	struct effector_message message = { .timeout_ms = timeout_ms,
+		.node = "-", .target = "-" };
+
+	str_copy(message.op, sizeof(message.op), op);
+	if (effect_begin(&effector->setup, &message, false, 0) != 0)
+		log_warnx("cannot start the task %s", op);
+}
+
 /* The timeout leaves room to wait for the requests of removed backends. */
 static void
 reload_backends(void *context)
 {
-	struct effector *effector = context;
-	struct effector_message message = { .timeout_ms = 3600000,
-		.op = "backend.reload", .node = "-", .target = "-" };
-
-	if (effect_begin(&effector->setup, &message, false, 0) != 0)
-		log_warnx("cannot start or stop the changed backends");
-}
-
-/* Start the backends that drover manages, once per boot or service start. */
-static void
-start_backends(struct effector *effector)
-{
-	struct effector_message message = { .timeout_ms = 60000,
-		.op = "backend.start", .node = "-", .target = "-" };
-
-	if (effect_begin(&effector->setup, &message, false, 0) != 0)
-		log_warnx("cannot start the backends");
-}
-
-/* Clean up after a drill that the previous effector did not finish. */
-static void
-end_drill(struct effector *effector)
-{
-	struct effector_message message = { .timeout_ms = 600000,
-		.op = "drill.end", .node = "-", .target = "-" };
-
-	if (drill_resume(effector->place) &&
-	    effect_begin(&effector->setup, &message, false, 0) != 0)
-		log_warnx("cannot clean up after the drill");
+	start_task(context, "backend.reload", 3600000);
 }
 
 /* Run until SIGTERM or the parent's exit.  Returns an exit status. */
@@ -524,8 +504,10 @@ effector_run(const struct child_options *options, bool attended)
 	effector.repeat.data = &effector;
 	child_loop_start(&effector.child, &effector.loop, attended,
 	    reload_backends, &effector);
-	start_backends(&effector);
-	end_drill(&effector);
+	start_task(&effector, "backend.start", 60000);
+	/* The previous effector may have exited during a drill. */
+	if (drill_resume(effector.place))
+		start_task(&effector, "drill.end", 600000);
 	uv_run(&effector.loop, UV_RUN_DEFAULT);
 	/* systemd is about to kill the process that would otherwise do this. */
 	(void)drill_resume(effector.place);

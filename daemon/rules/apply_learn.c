@@ -3,26 +3,19 @@
 #include "rules/plan_work.h"
 #include "rules/strategy.h"
 
-struct lesson {
-	const struct row_plan	*plan;
-	int64_t			 strategy; /* the strategy that was tried */
-	enum plan_verdict	 verdict;
-};
-
+/* Decay a strategy's statistics, and add the verdict if it was tried. */
 static void
-update_strategy_stats(struct applying *applying, const struct lesson *lesson,
-    const struct strategy *strategy)
+update_strategy_stats(struct applying *applying, const struct row_plan *plan,
+    const struct strategy *strategy, bool tried, enum plan_verdict verdict)
 {
-	const struct row_plan *plan = lesson->plan;
 	const struct row_arm *before = model_arm(applying->model,
 	    plan->class, strategy->number);
 	struct row_arm arm = before != NULL ? *before :
 	    strategy_stats_new(plan->class, strategy);
 
 	strategy_stats_decay(&arm);
-	if (strategy->number == (unsigned int)lesson->strategy)
-		strategy_stats_learn(&arm, lesson->verdict,
-		    plan->start_ms == 0 ? 0 :
+	if (tried)
+		strategy_stats_learn(&arm, verdict, plan->start_ms == 0 ? 0 :
 		    applying->now_ms - plan->start_ms, plan->cost_slot_s,
 		    applying->now_ms);
 	if (before == NULL || !row_equal(ROW_TABLE_ARM, before, &arm))
@@ -30,25 +23,26 @@ update_strategy_stats(struct applying *applying, const struct lesson *lesson,
 }
 
 static void
-update_class_stats(struct applying *applying, const struct lesson *lesson)
+update_class_stats(struct applying *applying, const struct row_plan *plan,
+    int64_t number, enum plan_verdict verdict)
 {
+	const struct strategy *strategy, *tried = strategy_find(
+	    (unsigned int)number);
 	int64_t level = model_meta(applying->model)->feature_level;
-	const struct strategy *strategy;
 	bool listed = false;
 	size_t i;
 
-	for (i = 0; (strategy = strategy_of_class(
-	    (unsigned int)lesson->plan->class, i)) != NULL; i++) {
+	for (i = 0; (strategy = strategy_of_class((unsigned int)plan->class,
+	    i)) != NULL; i++) {
 		if (strategy_effect(strategy->number)->level > level)
 			continue;
-		listed = listed || strategy->number ==
-		    (unsigned int)lesson->strategy;
-		update_strategy_stats(applying, lesson, strategy);
+		listed = listed || strategy == tried;
+		update_strategy_stats(applying, plan, strategy,
+		    strategy == tried, verdict);
 	}
 	/* Also learn from a strategy that is not listed for the class. */
-	strategy = strategy_find((unsigned int)lesson->strategy);
-	if (!listed && strategy != NULL)
-		update_strategy_stats(applying, lesson, strategy);
+	if (!listed && tried != NULL)
+		update_strategy_stats(applying, plan, tried, true, verdict);
 }
 
 void
@@ -67,9 +61,8 @@ plan_learn(struct plan_work *work, enum plan_verdict verdict)
 		plan_learn_watched(work->applying, &work->plan);
 		return;
 	}
-	update_class_stats(work->applying,
-	    &(struct lesson){ .plan = &work->plan,
-		.strategy = work->plan.strategy, .verdict = verdict });
+	update_class_stats(work->applying, &work->plan, work->plan.strategy,
+	    verdict);
 	if (work->plan.strategy != STRATEGY_WATCH)
 		plan_rate_ended(work->applying, &work->plan,
 		    verdict == PLAN_VERDICT_HELPED);
@@ -120,9 +113,7 @@ plan_learn_rollback(struct plan_work *work)
 void
 plan_learn_watched(struct applying *applying, const struct row_plan *plan)
 {
-	if (drill_of_plan(applying->model, plan) != NULL)
-		return;
-	update_class_stats(applying, &(struct lesson){ .plan = plan,
-		.strategy = STRATEGY_WATCH,
-		.verdict = PLAN_VERDICT_HELPED });
+	if (drill_of_plan(applying->model, plan) == NULL)
+		update_class_stats(applying, plan, STRATEGY_WATCH,
+		    PLAN_VERDICT_HELPED);
 }

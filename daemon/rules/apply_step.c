@@ -32,10 +32,8 @@ curb_of(const struct plan_work *work, const char *target)
 	    target);
 	struct row_curb curb = { .limit_ppm = LIMIT_ALL_PPM };
 
-	if (before != NULL)
-		return *before;
 	put_text(curb.target, target);
-	return curb;
+	return before != NULL ? *before : curb;
 }
 
 /* Store the restriction, or delete its row if nothing is restricted. */
@@ -56,46 +54,6 @@ finish(const struct plan_work *work, char result[257], const char *legacy,
     const char *current)
 {
 	str_copy(result, 257, applying_words(work->applying, legacy, current));
-	return STEP_CODE_DONE;
-}
-
-static int
-lower_limit(struct plan_work *work, const struct row_step *step,
-    char result[257])
-{
-	struct row_curb curb = curb_of(work, step->target);
-
-	curb.limit_ppm = curb.limit_ppm * LIMIT_LOWER_NUM / LIMIT_LOWER_DEN;
-	put_curb(work, &curb);
-	snprintf(result, 257, applying_words(work->applying,
-	    "limit is %" PRId64 " %% of the usual one",
-	    "the limit is now %" PRId64 " %% of normal"),
-	    curb.limit_ppm / 10000);
-	return STEP_CODE_DONE;
-}
-
-static int
-restore_limit(struct plan_work *work, const struct row_step *step,
-    char result[257])
-{
-	struct row_curb curb = curb_of(work, step->target);
-
-	curb.limit_ppm = LIMIT_ALL_PPM;
-	put_curb(work, &curb);
-	return finish(work, result, "limit is the usual one",
-	    "the normal limit was restored");
-}
-
-static int
-quarantine_target(struct plan_work *work, const struct row_step *step,
-    char result[257])
-{
-	struct row_curb curb = curb_of(work, step->target);
-
-	if (curb.quarantined == 0)
-		curb.quarantined = work->plan.id;
-	put_curb(work, &curb);
-	snprintf(result, 257, "no new requests");
 	return STEP_CODE_DONE;
 }
 
@@ -214,16 +172,32 @@ static int
 step_effect(struct plan_work *work, const struct row_step *step,
     char result[257])
 {
+	struct row_curb curb = curb_of(work, step->target);
+
 	switch (step->operation) {
 	case OPERATION_WATCH:
 		return finish(work, result, "it is watched",
 		    "monitoring the fault");
 	case OPERATION_LIMIT_LOWER:
-		return lower_limit(work, step, result);
+		curb.limit_ppm = curb.limit_ppm * LIMIT_LOWER_NUM /
+		    LIMIT_LOWER_DEN;
+		put_curb(work, &curb);
+		snprintf(result, 257, applying_words(work->applying,
+		    "limit is %" PRId64 " %% of the usual one",
+		    "the limit is now %" PRId64 " %% of normal"),
+		    curb.limit_ppm / 10000);
+		return STEP_CODE_DONE;
 	case OPERATION_LIMIT_RESTORE:
-		return restore_limit(work, step, result);
+		curb.limit_ppm = LIMIT_ALL_PPM;
+		put_curb(work, &curb);
+		return finish(work, result, "limit is the usual one",
+		    "the normal limit was restored");
 	case OPERATION_QUARANTINE:
-		return quarantine_target(work, step, result);
+		if (curb.quarantined == 0)
+			curb.quarantined = work->plan.id;
+		put_curb(work, &curb);
+		snprintf(result, 257, "no new requests");
+		return STEP_CODE_DONE;
 	case OPERATION_RELEASE:
 		return release_target(work, step, result);
 	case OPERATION_DRAIN:
@@ -365,28 +339,6 @@ should_skip(const struct applying *applying, const struct row_step *step)
 	    !bypasses_guards(step);
 }
 
-static void
-skip_step(struct plan_work *work, struct row_step *step)
-{
-	step->code = STEP_CODE_SKIPPED;
-	str_copy(step->result, sizeof(step->result),
-	    plan_message(work->applying, PLAN_MESSAGE_SKIPPED));
-	(void)plan_step_go(work, step, STEP_EVENT_CANCEL);
-}
-
-/* Dispatch a step, or execute it now if it changes only the shared state. */
-static void
-dispatch_step(struct plan_work *work, struct row_step *step,
-    const struct operation *operation)
-{
-	(void)plan_step_go(work, step, STEP_EVENT_DISPATCH);
-	step->attempt++;
-	step->token = work->applying->index;
-	step->deadline_ms = work->applying->now_ms + STEP_CLAIM_MS;
-	if (operation->by == BY_STATE)
-		execute_step(work, step);
-}
-
 int
 apply_step_dispatch(struct applying *applying)
 {
@@ -401,13 +353,21 @@ apply_step_dispatch(struct applying *applying)
 		return refuse_step(applying, step);
 	operation = operation_find(step->operation);
 	if (should_skip(applying, step)) {
-		skip_step(&work, step);
+		step->code = STEP_CODE_SKIPPED;
+		put_text(step->result, plan_message(applying,
+		    PLAN_MESSAGE_SKIPPED));
+		(void)plan_step_go(&work, step, STEP_EVENT_CANCEL);
 	} else {
 		if (operation->by == BY_STATE)
 			reply = check_guards(&work, step);
 		if (reply != REPLY_OK)
 			return reply;
-		dispatch_step(&work, step, operation);
+		(void)plan_step_go(&work, step, STEP_EVENT_DISPATCH);
+		step->attempt++;
+		step->token = applying->index;
+		step->deadline_ms = applying->now_ms + STEP_CLAIM_MS;
+		if (operation->by == BY_STATE)
+			execute_step(&work, step);
 	}
 	plan_work_settle(&work);
 	plan_work_store(&work);
@@ -456,37 +416,24 @@ end_unbegun(struct plan_work *work, struct row_step *step, int64_t code,
 }
 
 /*
- * Handle an inconclusive probe.  Retry the step if it is safe to repeat.
- * Otherwise fail it, which ends the plan and leaves the fault to an operator.
+ * Handle the result of a probe.  If it is inconclusive, retry the step only if
+ * that is safe.  A failure ends the plan and leaves the fault to an operator.
  */
-static void
-end_unknown(struct plan_work *work, struct row_step *step)
-{
-	const struct operation *operation = operation_find(step->operation);
-
-	if (operation != NULL && operation->idempotence <= 1 && step->tries > 0)
-		(void)plan_step_go(work, step, STEP_EVENT_RETRY);
-	else
-		(void)plan_step_go(work, step, STEP_EVENT_FAIL);
-	step->deadline_ms = 0;
-}
-
 static void
 end_probed(struct plan_work *work, struct row_step *step, int64_t code,
     const char *result)
 {
-	if (code != STEP_CODE_DONE && code != STEP_CODE_REFUSED) {
-		end_unknown(work, step);
-		return;
+	const struct operation *operation = operation_find(step->operation);
+	bool known = code == STEP_CODE_DONE || code == STEP_CODE_REFUSED;
+	bool retries = step->tries > 0 && (known ||
+	    (operation != NULL && operation->idempotence <= 1));
+
+	if (known) {
+		step->code = code;
+		str_copy(step->result, sizeof(step->result), result);
 	}
-	step->code = code;
-	str_copy(step->result, sizeof(step->result), result);
-	if (code == STEP_CODE_DONE)
-		(void)plan_step_go(work, step, STEP_EVENT_SUCCEED);
-	else if (step->tries > 0)
-		(void)plan_step_go(work, step, STEP_EVENT_RETRY);
-	else
-		(void)plan_step_go(work, step, STEP_EVENT_FAIL);
+	(void)plan_step_go(work, step, code == STEP_CODE_DONE ?
+	    STEP_EVENT_SUCCEED : retries ? STEP_EVENT_RETRY : STEP_EVENT_FAIL);
 	step->deadline_ms = 0;
 }
 
@@ -567,7 +514,7 @@ apply_step_due(struct applying *applying)
 		end_step(&work, step, STEP_CODE_UNKNOWN,
 		    plan_message(applying, PLAN_MESSAGE_TIMED_OUT));
 	else
-		end_unknown(&work, step);
+		end_probed(&work, step, STEP_CODE_UNKNOWN, "");
 	plan_work_settle(&work);
 	plan_work_store(&work);
 	return REPLY_OK;

@@ -184,47 +184,33 @@ zone_of(const struct cluster_state *model, const struct row_plan *plan)
 	return node == NULL ? "" : node->zone;
 }
 
-/* Return the ID of another active disruptive plan in the same zone, or 0. */
-static int64_t
-acting_in_zone(const struct guard_case *input)
-{
-	const struct cluster_state *model = input->model;
-	const char *zone = zone_of(model, input->plan);
-	const struct row_plan *plan;
-
-	if (!has_clusters(input) || zone[0] == '\0')
-		return 0;
-	MODEL_EACH(plan, model, PLAN)
-		if (plan->id != input->plan->id &&
-		    plan_is_acting(plan->state) &&
-		    plan_disrupts(model, plan) &&
-		    strcmp(zone_of(model, plan), zone) == 0)
-			return plan->id;
-	return 0;
-}
-
 static struct guard_answer
 check_budget(const struct guard_case *input)
 {
 	const struct cluster_state *model = input->model;
-	int64_t limit = (int64_t)model_count(model, ROW_TABLE_NODE) / 10;
-	const struct row_plan *plan;
+	int64_t limit = MAX((int64_t)model_count(model, ROW_TABLE_NODE) / 10,
+	    1);
+	const char *zone = zone_of(model, input->plan);
 	int64_t count = 0, holder;
+	const struct row_plan *plan;
+	bool zone_busy = false;
 
 	if (input->running)
 		return passed;
 	holder = plan_lock_held(model, input->plan);
 	if (holder != 0)
 		return denied(GUARD_BUDGET, holder, 0);
+	if (!disrupts(input))
+		return passed;
 	MODEL_EACH(plan, model, PLAN)
 		if (plan->id != input->plan->id &&
-		    plan_is_acting(plan->state) && plan_disrupts(model, plan))
+		    plan_is_acting(plan->state) && plan_disrupts(model, plan)) {
 			count++;
-	if (limit < 1)
-		limit = 1;
-	if (disrupts(input) && count >= limit)
+			zone_busy |= strcmp(zone_of(model, plan), zone) == 0;
+		}
+	if (count >= limit)
 		return denied(GUARD_BUDGET, count, limit);
-	return disrupts(input) && acting_in_zone(input) != 0 ?
+	return zone_busy && zone[0] != '\0' && has_clusters(input) ?
 	    denied(GUARD_BUDGET, 1, 1) : passed;
 }
 
@@ -479,22 +465,17 @@ check_vanished(const struct guard_case *input)
 	int64_t limit = nodes / 5 > 1 ? nodes / 5 : 1;
 	int64_t last_ms = 0, count = 0;
 	const struct row_node *node;
-	int64_t i;
 
 	if (!has_clusters(input) || !disrupts(input))
 		return passed;
-	for (i = 0; i < nodes; i++) {
-		node = model_at(model, ROW_TABLE_NODE, (size_t)i);
+	MODEL_EACH(node, model, NODE)
 		if (has_vanished(node) && node->state_ms > last_ms)
 			last_ms = node->state_ms;
-	}
 	if (last_ms == 0 || input->now_ms - last_ms >= GUARD_VANISHED_MS)
 		return passed;
-	for (i = 0; i < nodes; i++) {
-		node = model_at(model, ROW_TABLE_NODE, (size_t)i);
+	MODEL_EACH(node, model, NODE)
 		count += has_vanished(node) &&
 		    last_ms - node->state_ms < GUARD_VANISHED_MS;
-	}
 	return count > limit ? denied(GUARD_VANISHED, count, limit) : passed;
 }
 
@@ -526,35 +507,19 @@ static const enum guard_number order[] = {
 };
 
 /*
- * Return whether a guard applies only to automatic plans.  These guards limit
- * the harm of unattended, repeated actions, so they do not apply to a plan that
- * an operator has reviewed and requested.
+ * Some guards limit the harm of unattended, repeated actions, so they do not
+ * apply to a plan that an operator has reviewed and requested.  A drill is
+ * never urgent, so it does wait for a cluster that is in trouble.
  */
-static bool
-is_automatic_only(enum guard_number guard)
-{
-	switch (guard) {
-	case GUARD_PACE:
-	case GUARD_ATTEMPTS:
-	case GUARD_FLAP:
-	case GUARD_STORM:
-	case GUARD_FRESH:
-	case GUARD_LOAD:
-	case GUARD_VANISHED:
-		return true;
-	default:
-		return false;
-	}
-}
-
 struct guard_answer
 guard_ask_one(const struct guard_case *input, enum guard_number guard)
 {
-	/* A drill is never urgent, so it waits for a troubled cluster. */
-	if (plan_is_drill(input->plan) &&
-	    (guard == GUARD_LOAD || guard == GUARD_VANISHED))
-		return functions[guard](input);
-	return plan_is_asked(input->plan) && is_automatic_only(guard) ? passed :
+	bool automatic_only = guard == GUARD_PACE || guard == GUARD_ATTEMPTS ||
+	    guard == GUARD_FLAP || guard == GUARD_STORM ||
+	    guard == GUARD_FRESH || (!plan_is_drill(input->plan) &&
+	    (guard == GUARD_LOAD || guard == GUARD_VANISHED));
+
+	return plan_is_asked(input->plan) && automatic_only ? passed :
 	    functions[guard](input);
 }
 

@@ -27,31 +27,21 @@ find_queued(const struct healer *healer, const struct effector_message *message)
 	return i;
 }
 
-/* A node may only report on its own steps. */
-static bool
-is_of_node(const struct healer *healer, const char *node,
-    const struct effector_message *message)
-{
-	const struct cluster_state *model = shared_current(healer->shared);
-	const struct row_step *step = model == NULL ? NULL :
-	    model_step(model, message->plan, message->step);
-
-	return step == NULL || strcmp(step->node, node) == 0;
-}
-
 /*
- * Rate-limit messages about unknown steps, which can follow a restore.  Each
- * one takes an entry to reject, so many of them would delay all plans.  The
- * effector resends a dropped message.
+ * A node may only report on its own steps.  Messages about unknown attempts,
+ * which can follow a restore, are rate-limited: each takes an entry to reject,
+ * so many of them would delay all plans.
  */
 static bool
-should_drop_unknown(struct healer *healer,
+should_drop(struct healer *healer, const char *node,
     const struct effector_message *message)
 {
 	const struct cluster_state *model = shared_current(healer->shared);
 	const struct row_step *step = model == NULL ? NULL :
 	    model_step(model, message->plan, message->step);
 
+	if (step != NULL && strcmp(step->node, node) != 0)
+		return true;
 	if (step != NULL && step->attempt == message->attempt &&
 	    step->token == message->token)
 		return false;
@@ -74,8 +64,7 @@ healer_receive(struct healer *healer, const char *node,
 	if (!shared_leads(healer->shared) ||
 	    healer->heard_count == HEALER_HEARD_MAX ||
 	    find_queued(healer, message) < healer->heard_count ||
-	    !is_of_node(healer, node, message) ||
-	    should_drop_unknown(healer, message))
+	    should_drop(healer, node, message))
 		return;
 	said = &healer->heard[healer->heard_count++];
 	*said = *message;
@@ -216,6 +205,10 @@ propose_step_entry(struct healer *healer, enum entry_kind kind,
 
 	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
 	(void)entry_add_number(&entry, ARGUMENT_STEP, step->n);
+	if (kind == ENTRY_STEP_BEGIN) {
+		(void)entry_add_number(&entry, ARGUMENT_ATTEMPT, step->attempt);
+		(void)entry_add_number(&entry, ARGUMENT_TOKEN, step->token);
+	}
 	healer_add_facts(healer, model, plan, &entry);
 	why = kind != ENTRY_STEP_DISPATCH ? NULL :
 	    why_obsolete(healer, model, plan, step, &entry);
@@ -337,20 +330,6 @@ follow_drain(struct healer *healer, const struct cluster_state *model,
 	return true;
 }
 
-static void
-propose_begin(struct healer *healer, const struct cluster_state *model,
-    const struct row_plan *plan, const struct row_step *step)
-{
-	struct entry entry = { .kind = ENTRY_STEP_BEGIN };
-
-	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
-	(void)entry_add_number(&entry, ARGUMENT_STEP, step->n);
-	(void)entry_add_number(&entry, ARGUMENT_ATTEMPT, step->attempt);
-	(void)entry_add_number(&entry, ARGUMENT_TOKEN, step->token);
-	healer_add_facts(healer, model, plan, &entry);
-	healer_propose(healer, &entry);
-}
-
 /* Run a step that belongs to the leader's core.  A new leader continues it. */
 static bool
 run_core_step(struct healer *healer, const struct cluster_state *model,
@@ -364,7 +343,7 @@ run_core_step(struct healer *healer, const struct cluster_state *model,
 	    64 * plan->id + step->n, healer->now_ms, HEALER_SEND_MS))
 		return false;
 	if (step->state == STEP_STATE_DISPATCHED) {
-		propose_begin(healer, model, plan, step);
+		propose_step_entry(healer, ENTRY_STEP_BEGIN, plan, step);
 		return true;
 	}
 	if (step->operation == OPERATION_BACKEND_SETTLE && step->undo_of == 0 &&
@@ -441,7 +420,7 @@ skip_lost_peer(struct healer *healer, const struct cluster_state *model,
 	if (node != NULL && node->state != NODE_DOWN)
 		return false;
 	if (step->state == STEP_STATE_DISPATCHED)
-		propose_begin(healer, model, plan, step);
+		propose_step_entry(healer, ENTRY_STEP_BEGIN, plan, step);
 	else
 		propose_result(healer, step, STEP_CODE_DONE, PLAN_LOST);
 	return true;

@@ -104,14 +104,13 @@ void
 pager_notify(struct pager *pager, const char *command,
     const struct cluster_state *model)
 {
-	size_t i;
+	const struct row_fault *fault;
+	const struct row_plan *plan;
 
 	if (command[0] == '\0')
 		return;
-	for (i = 0; i < model_count(model, ROW_TABLE_PLAN); i++)
-		check_plan(pager, command, model, model_at(model,
-		    ROW_TABLE_PLAN, i));
-	for (i = 0; i < model_count(model, ROW_TABLE_FAULT); i++)
-		check_fault(pager, command, model, model_at(model,
-		    ROW_TABLE_FAULT, i));
+	MODEL_EACH(plan, model, PLAN)
+		check_plan(pager, command, model, plan);
+	MODEL_EACH(fault, model, FAULT)
+		check_fault(pager, command, model, fault);
 }
