@@ -401,17 +401,34 @@ readings_read(struct readings *readings, const char *path,
 	return status;
 }
 
+/* Return true if a row and the next one belong to one sample of two series. */
+static bool
+continues_sample(const struct readings *readings, size_t row)
+{
+	const struct readings_row *at = &readings->rows[row];
+
+	return row + 1 < readings->row_count && at[1].series > at->series &&
+	    at[1].time_ms - at->time_ms < CLOSE_MS;
+}
+
 bool
 readings_step(const struct readings *readings, size_t row, struct usual *usual,
     struct usual_verdict *verdict)
 {
-	const struct readings_row *at = &readings->rows[row];
+	const struct readings_row *at;
 	double values[USUAL_METRICS_MAX];
 
+	/* Passed one by one, the later rows would fall into the next period. */
+	if (continues_sample(readings, row))
+		return false;
 	for (size_t i = 0; i < readings->metric_count; i++)
 		values[i] = NAN;
-	memcpy(&values[at->series * readings->width],
-	    &readings->values[at->first], readings->width * sizeof(values[0]));
+	do {
+		at = &readings->rows[row];
+		memcpy(&values[at->series * readings->width],
+		    &readings->values[at->first],
+		    readings->width * sizeof(values[0]));
+	} while (row-- > 0 && continues_sample(readings, row));
 	return usual_step(usual, at->time_ms, values, verdict);
 }
 

@@ -105,6 +105,9 @@ two '# hostname;timestamp;CPU;%user' 'n1;%d;%d;%.2f%.0s' |
     sed '9a n1;1768177000;LINUX-RESTART (2 CPU)' | apart '%user{CPU=0}'
 two 'Time,instance,Value' '%d,n%d,%.2f%.0s' | sort -s -t, -k2,2 |
     apart 'Value{instance=n0}'
+two 'time,gpu,load' '%d,%d,%.2f%.0s' | awk -F, -v OFS=, '
+    $2 == 0 && $3 > 50 { $3 = 22 } $2 == 1 { $3 = 100 - $3 } 1' |
+    apart 'load{gpu=1}'
 two 'time,rack,load' '%d,r%d,%.2f%.0s' | apart 'load{rack=r0}'
 two 'timestamp, power' '%d.12%d, %.2f%.0s' | detect 2>&1 |
     finds '864 rows share their time' || fail "mixed series are not reported"
