@@ -326,7 +326,7 @@ view_numbers(const struct api_view *view, const char *table, const char *column,
 	if (result == 0 &&
 	    (*numbers = calloc(copy.slots + 1, sizeof(**numbers))) == NULL)
 		result = -ENOMEM;
-	for (i = 0; result >= 0 && i < copy.slots; i++) {
+	for (i = 0; *numbers != NULL && i < copy.slots; i++) {
 		row = copy.rows + (size_t)i * copy.table.row_bytes;
 		if (row_fits(&copy, &all, row) &&
 		    !isnan(drover_get_f64(&value, row)))

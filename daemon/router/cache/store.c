@@ -90,10 +90,13 @@ static bool
 reserve_bytes(struct cache *cache, size_t bytes)
 {
 	struct cache_counts *counts = &cache->counts;
+	struct cache_entry *entry = TAILQ_FIRST(&cache->lru), *next;
 
-	while (counts->bytes + bytes > counts->size &&
-	    !TAILQ_EMPTY(&cache->lru))
-		evict_entry(cache, TAILQ_FIRST(&cache->lru));
+	while (entry != NULL && counts->bytes + bytes > counts->size) {
+		next = TAILQ_NEXT(entry, of_lru);
+		evict_entry(cache, entry);
+		entry = next;
+	}
 	if (counts->bytes + bytes > counts->size)
 		return false;
 	counts->bytes += bytes;
@@ -113,12 +116,15 @@ cache_change(struct cache *cache, size_t size, int64_t time_ms)
 void
 cache_sweep(struct cache *cache, int64_t now_ms)
 {
-	int i;
+	struct cache_entry *entry, *next;
 
 	uv_mutex_lock(&cache->mutex);
-	for (i = 0; i < SWEPT_MAX && !TAILQ_EMPTY(&cache->lru) &&
-	    now_ms - TAILQ_FIRST(&cache->lru)->kept_ms >= cache->time_ms; i++)
-		evict_entry(cache, TAILQ_FIRST(&cache->lru));
+	entry = TAILQ_FIRST(&cache->lru);
+	for (int i = 0; i < SWEPT_MAX && entry != NULL &&
+	    now_ms - entry->kept_ms >= cache->time_ms; i++, entry = next) {
+		next = TAILQ_NEXT(entry, of_lru);
+		evict_entry(cache, entry);
+	}
 	uv_mutex_unlock(&cache->mutex);
 }
 

@@ -150,7 +150,7 @@ static void
 apply(size_t member, struct entry *entry, enum reply expected)
 {
 	static struct made made;
-	char request[32];
+	static char request[32];
 
 	entries++;
 	snprintf(request, sizeof(request), "w%u", ++requests);
