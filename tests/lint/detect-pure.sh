@@ -6,9 +6,9 @@ set -u
 . "$(dirname "$0")/pure-library.sh"
 look_at detect
 
-allowed='calloc|free|mem(chr|cmp|cpy|move|set)|snprintf'
+allowed='calloc|free|reallocarray|mem(chr|cmp|cpy|move|set)|snprintf'
 allowed="$allowed|fnmatch|str(chr|cmp|len|ncmp|nlen|spn)|__.*"
-allowed="$allowed|erfc?|exp|expm1|fabs|fmax|fmin|log|log1p|nearbyint|sqrt"
+allowed="$allowed|erfc?|exp|expm1|fabs|fmax|fmin|log|log1p|nearbyint|pow|sqrt"
 # The time scale is constant while a process runs.
 calls_only "$allowed|policy_time|vec_grow"
 keeps_nothing
