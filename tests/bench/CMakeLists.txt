@@ -104,3 +104,4 @@ add_test(NAME wear-floors
 	COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/llmsim.sh -c -w wear)
 set_tests_properties(wear-floors PROPERTIES TIMEOUT 120 SKIP_RETURN_CODE 77
 	ENVIRONMENT "DROVER_BUILD=${CMAKE_BINARY_DIR}")
+add_subdirectory(replay)

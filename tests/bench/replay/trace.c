@@ -1,0 +1,268 @@
+#include "tests/bench/replay/trace.h"
+
+#include <err.h>
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sysexits.h>
+#include <time.h>
+
+#include "lib/hash.h"
+#include "lib/util.h"
+#include "lib/vec.h"
+
+#define COLUMNS_MAX	32
+#define COMMON_SHARE	20
+
+enum column { TIME, PROMPT, OUTPUT, COLUMNS };
+
+struct reader {
+	struct trace	*trace;
+	size_t		 capacity;
+	int64_t		*ids;		/* of all blocks of all requests */
+	size_t		 id_count, id_capacity;
+	size_t		 columns[COLUMNS];
+};
+
+static void *
+checked(void *memory)
+{
+	if (memory == NULL)
+		errx(EX_OSERR, "out of memory");
+	return memory;
+}
+
+/* A block that has no ID in "ids" gets a negative one of its own. */
+static bool
+add_request(struct reader *reader, double at_ms, double prompt, double output,
+    const json_t *ids)
+{
+	struct trace_request *request;
+	int64_t *id;
+	uint32_t i;
+
+	if (!(prompt >= 0 && prompt <= TRACE_TOKENS_MAX && output >= 0 &&
+	    output <= TRACE_TOKENS_MAX))
+		return false;
+	request = checked(vec_append(&reader->trace->requests,
+	    &reader->trace->count, &reader->capacity));
+	request->at_ms = at_ms;
+	request->prompt_tokens = (uint32_t)MAX(prompt, 1);
+	request->output_tokens = (uint32_t)MAX(output, 1);
+	request->block_count = (request->prompt_tokens - 1) /
+	    TRACE_BLOCK_TOKENS + 1;
+	for (i = 0; i < request->block_count; i++) {
+		id = checked(vec_append(&reader->ids, &reader->id_count,
+		    &reader->id_capacity));
+		*id = json_is_integer(json_array_get(ids, i)) ?
+		    json_integer_value(json_array_get(ids, i)) :
+		    -(int64_t)reader->id_count;
+	}
+	return true;
+}
+
+static bool
+read_object(struct reader *reader, const char *line)
+{
+	json_t *object = json_loads(line, 0, NULL), *ids = NULL;
+	double at_ms, prompt, output;
+	bool valid = json_unpack(object, "{sF sF sF s?o}", "timestamp", &at_ms,
+	    "input_length", &prompt, "output_length", &output, "hash_ids",
+	    &ids) == 0 && add_request(reader, at_ms, prompt, output, ids);
+
+	json_decref(object);
+	return valid;
+}
+
+/* Split a line in place.  The fields beyond its end are empty. */
+static void
+split_row(char *line, const char *fields[COLUMNS_MAX])
+{
+	char *field;
+	size_t i;
+
+	for (i = 0; i < COLUMNS_MAX; i++) {
+		fields[i] = "";
+		if ((field = strsep(&line, ",")) == NULL)
+			continue;
+		field += strspn(field, "\" ");
+		field[strcspn(field, "\"\r\n")] = '\0';
+		fields[i] = field;
+	}
+}
+
+static bool
+read_header(struct reader *reader, char *line)
+{
+	static const char *const names[COLUMNS] = {
+		"TIMESTAMP", "ContextTokens", "GeneratedTokens"
+	};
+	const char *fields[COLUMNS_MAX];
+	size_t i, at;
+
+	split_row(line, fields);
+	for (i = 0; i < COLUMNS; i++) {
+		for (at = 0; strcasecmp(fields[at], names[i]) != 0; at++)
+			if (at == COLUMNS_MAX - 1)
+				return false;
+		reader->columns[i] = at;
+	}
+	return true;
+}
+
+static double
+read_count(const char *text)
+{
+	char *end;
+	double count = strtod(text, &end);
+
+	return end == text || *end != '\0' ? -1 : count;
+}
+
+/* The time zone is ignored, because only differences of times matter. */
+static bool
+read_row(struct reader *reader, char *line)
+{
+	const char *fields[COLUMNS_MAX], *rest;
+	struct tm tm = { 0 };
+
+	split_row(line, fields);
+	rest = strptime(fields[reader->columns[TIME]], "%F", &tm);
+	if (rest == NULL || *rest == '\0' ||
+	    (rest = strptime(rest + 1, "%T", &tm)) == NULL)
+		return false;
+	return add_request(reader, 1000 * ((double)timegm(&tm) +
+	    (*rest == '.' ? strtod(rest, NULL) : 0)),
+	    read_count(fields[reader->columns[PROMPT]]),
+	    read_count(fields[reader->columns[OUTPUT]]), NULL);
+}
+
+static int
+compare_ids(const void *left, const void *right)
+{
+	const int64_t *one = left, *other = right;
+
+	return (*one > *other) - (*one < *other);
+}
+
+/* Number each block by its position among the sorted, distinct IDs. */
+static void
+number_blocks(struct reader *reader)
+{
+	struct trace *trace = reader->trace;
+	struct trace_request *request;
+	int64_t *sorted = checked(calloc(reader->id_count, sizeof(*sorted)));
+	size_t *uses = checked(calloc(reader->id_count, sizeof(*uses)));
+	const int64_t *id = reader->ids;
+	size_t i, count = 0;
+
+	memcpy(sorted, reader->ids, reader->id_count * sizeof(*sorted));
+	qsort(sorted, reader->id_count, sizeof(*sorted), compare_ids);
+	for (i = 0; i < reader->id_count; i++) {
+		if (count == 0 || sorted[count - 1] != sorted[i])
+			sorted[count++] = sorted[i];
+		uses[count - 1]++;
+	}
+	trace->block_count = count;
+	for (request = trace->requests; request < trace->requests +
+	    trace->count; request++) {
+		request->blocks = checked(calloc(request->block_count,
+		    sizeof(*request->blocks)));
+		for (i = 0; i < request->block_count; i++)
+			request->blocks[i] = (uint32_t)((int64_t *)bsearch(id++,
+			    sorted, count, sizeof(*sorted), compare_ids) -
+			    sorted);
+		for (i = 0; i + 1 < request->block_count &&
+		    uses[request->blocks[i]] > 1 + trace->count / COMMON_SHARE;)
+			i++;
+		request->session = request->blocks[i];
+	}
+	free(sorted);
+	free(uses);
+}
+
+/* Keep simultaneous requests in order.  Traces are sorted, or nearly so. */
+static void
+sort_requests(struct trace *trace)
+{
+	struct trace_request moved, *requests = trace->requests;
+	size_t i, at;
+
+	for (i = 1; i < trace->count; i++) {
+		moved = requests[i];
+		for (at = i; at > 0 && requests[at - 1].at_ms > moved.at_ms;
+		    at--)
+			requests[at] = requests[at - 1];
+		requests[at] = moved;
+	}
+	for (i = trace->count; i-- > 0;)
+		requests[i].at_ms -= requests[0].at_ms;
+}
+
+void
+trace_read(struct trace *trace, const char *path, size_t most)
+{
+	struct reader reader = { .trace = trace };
+	FILE *file = fopen(path, "r");
+	char *line = NULL, *text;
+	size_t size = 0, number = 0;
+	bool csv = false;
+
+	if (file == NULL)
+		err(EX_NOINPUT, "cannot open %s", path);
+	*trace = (struct trace){ 0 };
+	while (trace->count < most && getline(&line, &size, file) > 0) {
+		number++;
+		/* Skip a byte order mark too. */
+		text = line + strspn(line, " \t\r\n\xef\xbb\xbf");
+		if (*text == '\0')
+			continue;
+		if (csv ? read_row(&reader, text) : *text == '{' ?
+		    read_object(&reader, text) :
+		    trace->count == 0 && (csv = read_header(&reader, text)))
+			continue;
+		errx(EX_DATAERR, "%s:%zu: expected CSV with TIMESTAMP, "
+		    "ContextTokens and GeneratedTokens, or JSON with "
+		    "timestamp, input_length and output_length; a request may "
+		    "have up to %d tokens", path, number, TRACE_TOKENS_MAX);
+	}
+	free(line);
+	fclose(file);
+	if (trace->count < 2)
+		errx(EX_DATAERR, "%s: a trace needs two requests or more",
+		    path);
+	number_blocks(&reader);
+	sort_requests(trace);
+	free(reader.ids);
+}
+
+void
+trace_free(struct trace *trace)
+{
+	size_t i;
+
+	for (i = 0; i < trace->count; i++)
+		free(trace->requests[i].blocks);
+	free(trace->requests);
+}
+
+void
+trace_text(const struct trace_request *request, char *text)
+{
+	uint64_t seed = 0, bits;
+	uint32_t token;
+
+	for (token = 0; token < request->prompt_tokens; token++) {
+		if (token % TRACE_BLOCK_TOKENS == 0)
+			seed = hash_mix(request->blocks[token /
+			    TRACE_BLOCK_TOKENS]);
+		bits = random_draw(&seed);
+		*text++ = (char)('a' + bits % 16);
+		*text++ = (char)('a' + (bits >> 4) % 16);
+		*text++ = (char)('a' + (bits >> 8) % 16);
+		*text++ = ' ';
+	}
+}
