@@ -76,34 +76,44 @@ spec_of(const struct scene *scene, double speed, double compression)
 }
 
 static void
-ignore_token(struct engine_job *job, double now_ms)
+count_response(struct engine_job *job, double now_ms)
 {
-	(void)job;
+	size_t *finished = job->context;
+
 	(void)now_ms;
+	*finished += job->made == job->tokens;
 }
 
-/* Count the prompt tokens that one cache of the total size would miss. */
+/*
+ * Return how long one standard server with the cache of all servers needs for
+ * the requests if its slots are always busy.
+ */
 static double
-count_misses(const struct replay *replay)
+measure_work_ms(const struct replay *replay, double compression)
 {
-	struct engine_spec spec = standard;
+	struct engine_spec spec = spec_of(&scenes[0], 1, compression);
+	struct engine_job *jobs = allocate(replay->count, sizeof(*jobs));
 	struct engine engine;
-	struct engine_job job = { .tokens = 1 };
-	double misses = 0;
-	size_t i;
+	double now_ms = 0;
+	size_t next = 0, finished = 0;
 
 	spec.cache_blocks *= SCENE_SERVERS;
-	engine_init(&engine, &spec, replay->trace, ignore_token);
+	engine_init(&engine, &spec, replay->trace, count_response);
 	engine_preload(&engine, 0);
-	for (i = 0; i < replay->count; i++) {
-		job.request = replay->arrivals[i].request;
-		engine_submit(&engine, &job, 0);
-		while (job.made == 0)
-			engine_run(&engine, engine_due_ms(&engine));
-		misses += job.request->prompt_tokens - job.cached_tokens;
+	while (finished < replay->count) {
+		for (; next < replay->count && next <= finished + spec.slots;
+		    next++) {
+			jobs[next].request = replay->arrivals[next].request;
+			jobs[next].tokens = replay->arrivals[next].tokens;
+			jobs[next].context = &finished;
+			engine_submit(&engine, &jobs[next], now_ms);
+		}
+		now_ms = engine_due_ms(&engine);
+		engine_run(&engine, now_ms);
 	}
 	engine_free(&engine);
-	return misses;
+	free(jobs);
+	return now_ms;
 }
 
 void
@@ -113,7 +123,7 @@ replay_init(struct replay *replay, const struct scene *scene,
 {
 	const struct trace_request *requests = trace->requests + first;
 	double span_ms = requests[count - 1].at_ms - requests[0].at_ms;
-	double prompts = 0, tokens = 0, speed = 0, work_ms;
+	double prompts = 0, speed = 0, work_ms;
 	struct arrival *arrival;
 	size_t i;
 
@@ -136,11 +146,8 @@ replay_init(struct replay *replay, const struct scene *scene,
 			.first_ms = INFINITY, .last_ms = INFINITY
 		};
 		prompts += requests[i].prompt_tokens;
-		tokens += arrival->tokens;
 	}
-	work_ms = count_misses(replay) * standard.prompt_token_ms /
-	    compression + tokens * (standard.step_ms / standard.slots +
-	    standard.stream_ms);
+	work_ms = measure_work_ms(replay, compression);
 	for (i = 0; i < count; i++)
 		replay->arrivals[i].at_ms = work_ms / (speed * load) *
 		    (span_ms > 0 ? (requests[i].at_ms - requests[0].at_ms) /
