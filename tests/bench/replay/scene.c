@@ -72,6 +72,13 @@ spec_of(const struct scene *scene, double speed, double compression)
 	spec.stream_ms /= speed;
 	spec.prompt_token_ms /= speed * compression;
 	spec.load_ms /= compression;
+	/*
+	 * Steps are not compressed.  With the same chunks, they would dominate
+	 * the time for a prompt, and with proportional ones, a step would
+	 * outlast many responses.
+	 */
+	spec.chunk_tokens = (unsigned int)(spec.chunk_tokens *
+	    sqrt(compression));
 	return spec;
 }
 
