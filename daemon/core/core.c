@@ -620,7 +620,6 @@ shut_down_core(struct core *core)
 	for (table = 0; table < DROVER_TABLES; table++)
 		table_image_free(&core->own[table]);
 	gpu_reader_close(&core->gpus);
-	free(core->holders.list);
 	router_reader_close(&core->router);
 	shares_free(&core->shares);
 	host_collector_close(core->collector);

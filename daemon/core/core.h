@@ -79,7 +79,6 @@ struct core {
 	struct config			 hosts_config;
 	uint64_t			 hosts_digest;
 	struct gpu_reader		 gpus;
-	struct gpu_holders		 holders;
 	struct router_reader		 router;
 	struct processes		 processes;
 	struct machine_conditions	 conditions;

@@ -152,13 +152,13 @@ add_host_rows(struct core *core, const struct row_node *host,
 	if (status->state == DROVER_BACKEND_STATE_DOWN ||
 	    status->state == DROVER_BACKEND_STATE_ERROR)
 		backend.state = DROVER_BACKEND_STATE_UNKNOWN;
-	error = table_image_name(nodes, row.name, &row, NULL);
+	error = table_image_name(nodes, row.name, &row);
 	/* The models of a host that is away must not count as unavailable. */
 	if (error != 0 || row.state == DROVER_NODE_STATE_AWAY ||
 	    (row.state != DROVER_NODE_STATE_UP && status->model_count == 0))
 		return error;
 	error = table_image_name(&core->own[DROVER_TABLE_BACKEND], backend.name,
-	    &backend, NULL);
+	    &backend);
 	return error != 0 ? error : own_add_models(core, status, host->name,
 	    false);
 }

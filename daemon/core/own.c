@@ -98,7 +98,7 @@ set_node_row(struct core *core)
 	row_of_drain(&row, &core->shared);
 	image = &core->own[DROVER_TABLE_NODE];
 	table_image_begin(image);
-	return table_image_name(image, row.name, &row, NULL);
+	return table_image_name(image, row.name, &row);
 }
 
 static void
@@ -129,7 +129,7 @@ set_device_row(struct core *core, struct table_image *image,
 		    device->label : device->name);
 	}
 	row_of_device(&row, device, core->name);
-	return table_image_name(image, device->name, &row, NULL);
+	return table_image_name(image, device->name, &row);
 }
 
 static int
@@ -204,13 +204,13 @@ own_add_models(struct core *core, const struct backend_status *status,
 			report_model_change(core, object, before, model->state);
 		row_of_model(&row, model, status, node);
 		keep_stored(&row, before);
-		error = table_image_name(image, key, &row, NULL);
+		error = table_image_name(image, key, &row);
 		for (aliases = model->aliases; error == 0 &&
 		    backend_model_next_alias(&aliases, alias);) {
 			row_of_alias(&row, alias);
 			snprintf(key, sizeof(key), "%s/%s", status->name,
 			    row.name);
-			error = table_image_name(image, key, &row, NULL);
+			error = table_image_name(image, key, &row);
 		}
 	}
 	return error;
@@ -264,7 +264,7 @@ set_backend_rows(struct core *core)
 			    "container to enable repairs; see "
 			    "drover-containers(7)");
 		describe_group(core, &row);
-		error = table_image_name(backends, row.name, &row, NULL);
+		error = table_image_name(backends, row.name, &row);
 		if (error == 0)
 			error = own_add_models(core, status, core->name,
 			    steady);
@@ -289,7 +289,7 @@ set_process_rows(struct core *core)
 	for (i = 0, error = 0; error == 0 && i < core->processes.count;
 	    i++) {
 		row_of_process(&row, &core->processes.process[i], core->name);
-		error = table_image_name(image, row.name, &row, NULL);
+		error = table_image_name(image, row.name, &row);
 	}
 	table_image_end(image, NULL, NULL);
 	return error;

@@ -125,8 +125,7 @@ advance_member(struct core *core)
 		row = *shown;
 		row_of_log(&row, &core->shared);
 		replicas_note(&core->replicas, row.chain_index, row.chain);
-		return table_image_name(image, image->rows[slot].key, &row,
-		    NULL);
+		return table_image_name(image, image->rows[slot].key, &row);
 	}
 	return 0;
 }

@@ -69,7 +69,7 @@ take_sample(struct core *core)
 	sample_processes(core, router.restarts);
 	summary_of_gpus(sample, core->gpus.gpus, core->gpus.count);
 	backends_update(&core->backends, &requests, &core->sink);
-	gpu_holders_update(&core->holders, &core->gpus, &core->backends);
+	gpu_holders_update(&core->gpus, &core->backends);
 	hosts_sample(core);
 	energy_sample(core);
 	sleep_update_nodes(core);

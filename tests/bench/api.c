@@ -56,7 +56,7 @@ write_nodes(struct publisher *publisher)
 		memset(&row, 0, sizeof(row));
 		snprintf(row.name, sizeof(row.name), "node-%d", i);
 		row.cpu_busy = i / 3.0;
-		require(table_image_name(image, row.name, &row, NULL) == 0,
+		require(table_image_name(image, row.name, &row) == 0,
 		    "row");
 	}
 	table_image_end(image, NULL, NULL);

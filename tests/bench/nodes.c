@@ -165,7 +165,7 @@ sample(const char *name, unsigned int second)
 	row_of_sample(&node, &sampled);
 	snprintf(node.name, sizeof(node.name), "%s", name);
 	table_image_begin(&tables[DROVER_TABLE_NODE]);
-	table_image_name(&tables[DROVER_TABLE_NODE], "node", &node, NULL);
+	table_image_name(&tables[DROVER_TABLE_NODE], "node", &node);
 	table_image_end(&tables[DROVER_TABLE_NODE], NULL, NULL);
 	table_image_begin(&tables[DROVER_TABLE_DEVICE]);
 	for (i = 0; i < DEVICES; i++) {
@@ -174,7 +174,7 @@ sample(const char *name, unsigned int second)
 		snprintf(device.node, sizeof(device.node), "%s", name);
 		device.busy = (second * (i + 3)) % 100;
 		table_image_name(&tables[DROVER_TABLE_DEVICE], device.name,
-		    &device, NULL);
+		    &device);
 	}
 	table_image_end(&tables[DROVER_TABLE_DEVICE], NULL, NULL);
 }

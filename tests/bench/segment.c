@@ -254,7 +254,7 @@ name_new(uint32_t count)
 	table_image_begin(&image);
 	for (i = 0; i < count; i++) {
 		snprintf(key, sizeof(key), "node/backend/model-%u", i);
-		if (table_image_name(&image, key, &row, NULL) != 0)
+		if (table_image_name(&image, key, &row) != 0)
 			abort();
 	}
 	table_image_end(&image, NULL, NULL);

@@ -81,8 +81,7 @@ name_node(unsigned int node, double cpu)
 
 	snprintf(row.name, sizeof(row.name), "node%u", node);
 	table_image_begin(&tables[DROVER_TABLE_NODE]);
-	require(table_image_name(&tables[DROVER_TABLE_NODE], row.name, &row,
-	    NULL) == 0);
+	require(table_image_name(&tables[DROVER_TABLE_NODE], row.name, &row) == 0);
 	table_image_end(&tables[DROVER_TABLE_NODE], NULL, NULL);
 }
 
@@ -103,12 +102,12 @@ name_rows(unsigned int node)
 	for (i = 0; i < size.backends; i++) {
 		snprintf(backend.name, sizeof(backend.name), "ollama%u", i);
 		require(table_image_name(&tables[DROVER_TABLE_BACKEND],
-		    backend.name, &backend, NULL) == 0);
+		    backend.name, &backend) == 0);
 		for (j = 0; j < size.models; j++) {
 			make_model(&row, node, i, j);
 			snprintf(key, sizeof(key), "%u/%u", i, j);
 			require(table_image_name(&tables[DROVER_TABLE_MODEL],
-			    key, &row, NULL) == 0);
+			    key, &row) == 0);
 		}
 	}
 	table_image_end(&tables[DROVER_TABLE_BACKEND], NULL, NULL);

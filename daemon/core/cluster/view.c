@@ -290,7 +290,7 @@ add_silent_node(struct cluster *cluster, const struct row_node *node)
 	snprintf(row.version, sizeof(row.version), "%.23s", node->version);
 	adjust_node(cluster, &row);
 	gaps_clear(DROVER_TABLE_NODE, &row, true);
-	return table_image_name(image, row.name, &row, NULL);
+	return table_image_name(image, row.name, &row);
 }
 
 static bool

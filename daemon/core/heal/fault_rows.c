@@ -112,7 +112,7 @@ set_fault_row(struct table_image *image, const struct healer *healer,
 		fill_relations(&row, model, fault);
 	fill_weight(&row, healer, model, fault);
 	snprintf(key, sizeof(key), "%" PRId64, fault->id);
-	return table_image_name(image, key, &row, NULL);
+	return table_image_name(image, key, &row);
 }
 
 /* Publish a local fault, replacing any row with the same ID. */

@@ -145,7 +145,7 @@ set_step_row(struct table_image *image, const struct row_plan *plan,
 	COPY(row.argument, step->argument);
 	COPY(row.result, step->result);
 	snprintf(key, sizeof(key), "%" PRId64 ".%" PRId64, step->plan, step->n);
-	return table_image_name(image, key, &row, NULL);
+	return table_image_name(image, key, &row);
 }
 
 static int
@@ -161,7 +161,7 @@ set_plan_row(struct table_image *plans, struct table_image *steps,
 
 	fill_plan(&row, shared, healer, model, plan);
 	snprintf(key, sizeof(key), "%" PRId64, plan->id);
-	error = table_image_name(plans, key, &row, NULL);
+	error = table_image_name(plans, key, &row);
 	for (n = 0; error == 0 &&
 	    (step = model_step(model, plan->id, n)) != NULL; n++)
 		error = set_step_row(steps, plan, step);
@@ -188,7 +188,7 @@ set_arm_row(struct table_image *image, const struct shared *shared,
 	row.duration = (double)arm->duration_ms / 1000;
 	row.last = to_wall_ns(shared, arm->last_ms);
 	snprintf(key, sizeof(key), "%s %s", row.class, row.strategy);
-	return table_image_name(image, key, &row, NULL);
+	return table_image_name(image, key, &row);
 }
 
 /* Publish the learned statistics, or the prior for a strategy not yet tried. */

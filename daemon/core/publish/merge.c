@@ -54,7 +54,7 @@ add_row(struct table_image *image, const char *node, uint32_t slot,
 
 	snprintf(key, sizeof(key), "%s#%" PRIu32 ".%" PRIu32, node, slot,
 	    generation);
-	return table_image_name(image, key, row, NULL);
+	return table_image_name(image, key, row);
 }
 
 /* Add the rows of one table. base is the number of its first slot. */

@@ -170,7 +170,7 @@ add_metrics(struct table_image *image)
 		row.semantics = (uint8_t)metrics[i].semantics;
 		row.key = (uint8_t)metrics[i].key;
 		snprintf(id, sizeof(id), "%d/%s", row.scope, metrics[i].name);
-		error = table_image_name(image, id, &row, NULL);
+		error = table_image_name(image, id, &row);
 	}
 	table_image_end(image, NULL, NULL);
 	return error;

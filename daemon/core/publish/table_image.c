@@ -182,14 +182,12 @@ mark_dirty(struct table_image *image, size_t slot)
 
 int
 table_image_name(struct table_image *image, const char *key,
-    const void *row, bool *fresh)
+    const void *row)
 {
 	struct table_image_row *kept;
 	int error;
 
 	kept = find_row(image, key);
-	if (fresh != NULL)
-		*fresh = kept == NULL;
 	if (kept == NULL) {
 		error = allocate_slot(image, key, &kept);
 		if (error == -ENOSPC)

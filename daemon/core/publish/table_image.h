@@ -69,13 +69,12 @@ void	table_image_free(struct table_image *image);
 
 void	table_image_begin(struct table_image *image);
 /*
- * Insert or update a row.  The row is copied, and its header must be zero.  If
- * fresh is not NULL, *fresh is set to whether the key is new.  A new row that
- * does not fit is counted in left_out and is not an error.  Returns 0 or
- * -ENOMEM.
+ * Insert or update a row.  The row is copied, and its header must be zero.  A
+ * new row that does not fit is counted in left_out and is not an error.
+ * Returns 0 or -ENOMEM.
  */
 int	table_image_name(struct table_image *image, const char *key,
-	    const void *row, bool *fresh);
+	    const void *row);
 /* Remove the row with this key, if there is one. */
 void	table_image_forget(struct table_image *image, const char *key);
 /* Return the row with this key, or NULL if there is none. */

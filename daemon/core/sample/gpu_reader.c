@@ -114,6 +114,13 @@ gpu_reader_event(struct gpu_reader *reader, struct drover_event *event)
 	    &reader->cursor, event) == 1;
 }
 
+/* A process that uses a GPU. */
+struct gpu_holder {
+	int	pid;
+	double	bytes;			/* 0 if unknown */
+	char	backend[64], model[96];	/* "" if unknown */
+};
+
 static void
 find_backend(struct gpu_holder *holder, struct backends *backends)
 {
@@ -158,28 +165,24 @@ describe_holder(const struct gpu_holder *holder, char *text, size_t size)
 }
 
 void
-gpu_holders_update(struct gpu_holders *holders, struct gpu_reader *reader,
-    struct backends *backends)
+gpu_holders_update(struct gpu_reader *reader, struct backends *backends)
 {
 	char pairs[sizeof(reader->gpus[0].processes)], *text;
 	struct gpu_holder holder;
 	int length;
 
-	holders->count = 0;
 	for (size_t gpu = 0; gpu < reader->count; gpu++) {
 		text = reader->gpus[gpu].processes;
 		str_copy(pairs, sizeof(pairs), text);
 		memset(text, 0, sizeof(pairs));
 		for (const char *pair = pairs;; pair += length) {
-			holder = (struct gpu_holder){ .gpu = gpu };
+			holder = (struct gpu_holder){ 0 };
 			if (sscanf(pair, "%d:%lf%n", &holder.pid, &holder.bytes,
-			    &length) != 2 || vec_reserve(&holders->list,
-			    &holders->capacity, holders->count + 1) != 0)
+			    &length) != 2)
 				break;
 			holder.bytes *= 0x1p20;
 			find_backend(&holder, backends);
 			describe_holder(&holder, text, sizeof(pairs));
-			holders->list[holders->count++] = holder;
 		}
 	}
 }

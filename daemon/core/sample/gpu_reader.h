@@ -20,19 +20,6 @@ struct gpu_reader {
 	char			 path[PATH_MAX];
 };
 
-/* A process that uses a GPU. */
-struct gpu_holder {
-	size_t	gpu;			/* index in gpu_reader.gpus */
-	int	pid;
-	double	bytes;			/* 0 if unknown */
-	char	backend[64], model[96];	/* "" if unknown */
-};
-
-struct gpu_holders {
-	struct gpu_holder	*list;
-	size_t			 count, capacity;
-};
-
 void	gpu_reader_close(struct gpu_reader *reader);
 
 /*
@@ -46,10 +33,10 @@ void	gpu_reader_sample(struct gpu_reader *reader);
  */
 bool	gpu_reader_event(struct gpu_reader *reader, struct drover_event *event);
 /*
- * Rebuild the list, and replace the "PID:MIB" pairs in each GPU's processes
- * with a description.  Call once after each gpu_reader_sample().
+ * Replace the "PID:MIB" pairs in each GPU's processes with a description.
+ * Call once after each gpu_reader_sample().
  */
-void	gpu_holders_update(struct gpu_holders *holders,
-	    struct gpu_reader *reader, struct backends *backends);
+void	gpu_holders_update(struct gpu_reader *reader,
+	    struct backends *backends);
 
 #endif

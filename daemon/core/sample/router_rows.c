@@ -127,7 +127,7 @@ set_row(struct table_image *image, const void *row)
 	char key[TABLE_IMAGE_KEY_BYTES];
 
 	format_key(&segment_core_schema.tables[image->table], row, key);
-	return table_image_name(image, key, row, NULL);
+	return table_image_name(image, key, row);
 }
 
 /*
@@ -180,7 +180,7 @@ set_request_rows(struct table_image *image, const struct router_reader *reader,
 	for (i = 0; error == 0 && i < count; i++) {
 		snprintf(key, sizeof(key), "%s/%" PRId64, chosen[i]->id,
 		    chosen[i]->started);
-		error = table_image_name(image, key, chosen[i], NULL);
+		error = table_image_name(image, key, chosen[i]);
 	}
 	table_image_end(image, NULL, NULL);
 	return error;

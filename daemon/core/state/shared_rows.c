@@ -182,7 +182,7 @@ shared_member_name(struct table_image *image, const struct shared *shared,
 		COPY(row.problem, shared->detail[0] != '\0' ?
 		    shared->detail : reply_find(shared->why)->text);
 	table_image_begin(image);
-	error = table_image_name(image, row.name, &row, NULL);
+	error = table_image_name(image, row.name, &row);
 	table_image_end(image, NULL, NULL);
 	return error;
 }
@@ -207,7 +207,7 @@ set_hold_row(struct table_image *image, const char *key,
 	row.kind = (uint8_t)hold->kind;
 	row.since = MS_TO_NS(hold->from_wall_ms);
 	row.until = shared_wall_ns(shared, hold->until_ms);
-	return table_image_name(image, key, &row, NULL);
+	return table_image_name(image, key, &row);
 }
 
 static int
@@ -224,7 +224,7 @@ set_note_row(struct table_image *image, const char *key,
 	COPY(row.who, note->who);
 	COPY(row.text, note->text);
 	row.time = MS_TO_NS(note->wall_ms);
-	return table_image_name(image, key, &row, NULL);
+	return table_image_name(image, key, &row);
 }
 
 /*
@@ -292,7 +292,7 @@ set_prediction_row(struct table_image *image, const char *key,
 			fill_forecast(&row, text, shared_wall_ns(shared,
 			    shared_time_ms(shared)));
 	}
-	return table_image_name(image, key, &row, NULL);
+	return table_image_name(image, key, &row);
 }
 
 static double
@@ -325,7 +325,7 @@ set_accuracy_row(struct table_image *image, const char *key,
 	row.reference = scale_ppm(accuracy_reference_ppm(&accuracy), 1);
 	row.lead = kept->hits == 0 ? NAN :
 	    (double)kept->lead_ms / 1000 / (double)kept->hits;
-	return table_image_name(image, key, &row, NULL);
+	return table_image_name(image, key, &row);
 }
 
 /*
@@ -358,7 +358,7 @@ set_key_row(struct table_image *image, const char *name,
 		COPY(row.old_digest, key->old_hash);
 		row.old_expires = shared_wall_ns(shared, key->old_expires_ms);
 	}
-	return table_image_name(image, name, &row, NULL);
+	return table_image_name(image, name, &row);
 }
 
 static int
@@ -374,7 +374,7 @@ set_alias_row(struct table_image *image, const char *name,
 	COPY(row.models, alias->models);
 	row.queue_limit = alias->queue_limit < 0 ? NAN :
 	    (double)alias->queue_limit;
-	return table_image_name(image, name, &row, NULL);
+	return table_image_name(image, name, &row);
 }
 
 static int
@@ -399,7 +399,7 @@ set_audit_row(struct table_image *image, const char *key,
 	COPY(row.before, act->old);
 	COPY(row.after, act->new);
 	COPY(row.note, act->note);
-	return table_image_name(image, key, &row, NULL);
+	return table_image_name(image, key, &row);
 }
 
 /* Segment tables that have one row for each row of a model table. */

@@ -241,7 +241,7 @@ write_segment(struct fixture *fixture, const char *node)
 	row.state = DROVER_NODE_STATE_UP;
 	image = publisher_table(&fixture->publisher, DROVER_TABLE_NODE);
 	table_image_begin(image);
-	CU_ASSERT_EQUAL_FATAL(table_image_name(image, node, &row, NULL), 0);
+	CU_ASSERT_EQUAL_FATAL(table_image_name(image, node, &row), 0);
 	table_image_end(image, NULL, NULL);
 	CU_ASSERT_EQUAL_FATAL(publisher_commit(&fixture->publisher), 0);
 	publisher_heartbeat(&fixture->publisher);

@@ -34,11 +34,11 @@ put_rows(struct fixture *fixture)
 	snprintf(request.model, sizeof(request.model), "tiny");
 	image = publisher_table(&fixture->publisher, DROVER_TABLE_ROUTE);
 	table_image_begin(image);
-	CU_ASSERT_EQUAL(table_image_name(image, "tiny", &route, NULL), 0);
+	CU_ASSERT_EQUAL(table_image_name(image, "tiny", &route), 0);
 	table_image_end(image, NULL, NULL);
 	image = publisher_table(&fixture->publisher, DROVER_TABLE_REQUEST);
 	table_image_begin(image);
-	CU_ASSERT_EQUAL(table_image_name(image, "one-7", &request, NULL), 0);
+	CU_ASSERT_EQUAL(table_image_name(image, "one-7", &request), 0);
 	table_image_end(image, NULL, NULL);
 	CU_ASSERT_EQUAL(publisher_commit(&fixture->publisher), 0);
 }

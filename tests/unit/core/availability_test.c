@@ -68,7 +68,7 @@ load_on_n1(const char *model, uint8_t health)
 
 	rows_name_model(&models, "n1", "b", model, DROVER_MODEL_STATE_LOADED);
 	snprintf(row.model, sizeof(row.model), "%s", model);
-	CU_ASSERT_EQUAL(table_image_name(&routes, model, &row, NULL), 0);
+	CU_ASSERT_EQUAL(table_image_name(&routes, model, &row), 0);
 }
 
 static void
@@ -245,7 +245,7 @@ set_weights(const char *node, const char *digest, const char *weights)
 	snprintf(row.node, sizeof(row.node), "%s", node);
 	snprintf(row.digest, sizeof(row.digest), "%s", digest);
 	snprintf(row.weights, sizeof(row.weights), "%s", weights);
-	CU_ASSERT_EQUAL(table_image_name(&models, node, &row, NULL), 0);
+	CU_ASSERT_EQUAL(table_image_name(&models, node, &row), 0);
 }
 
 static void
@@ -268,10 +268,10 @@ test_mismatch(void)
 	CU_ASSERT_STRING_EQUAL(availability.findings[0].node, "n1");
 	init_image(&transfers, DROVER_TABLE_TRANSFER);
 	availability.transfers = &transfers;
-	CU_ASSERT_EQUAL(table_image_name(&transfers, "1", &pull, NULL), 0);
+	CU_ASSERT_EQUAL(table_image_name(&transfers, "1", &pull), 0);
 	CU_ASSERT_STRING_EQUAL(finding(), "");
 	pull.state = DROVER_TRANSFER_STATE_DONE;
-	CU_ASSERT_EQUAL(table_image_name(&transfers, "1", &pull, NULL), 0);
+	CU_ASSERT_EQUAL(table_image_name(&transfers, "1", &pull), 0);
 	CU_ASSERT_STRING_NOT_EQUAL(finding(), "");
 	availability.transfers = NULL;
 	table_image_free(&transfers);

@@ -304,7 +304,7 @@ name_hold(struct table_image *holds, const char *scope,
 	snprintf(row.scope, sizeof(row.scope), "%.63s", scope);
 	row.kind = (uint8_t)kind;
 	table_image_begin(holds);
-	CU_ASSERT_EQUAL_FATAL(table_image_name(holds, "1", &row, NULL), 0);
+	CU_ASSERT_EQUAL_FATAL(table_image_name(holds, "1", &row), 0);
 	table_image_end(holds, NULL, NULL);
 }
 

@@ -63,9 +63,9 @@ add_node(const char *name, const char *zone, double store_free)
 	snprintf(node.zone, sizeof(node.zone), "%s", zone);
 	snprintf(backend.node, sizeof(backend.node), "%s", name);
 	CU_ASSERT_EQUAL(table_image_name(&images[DROVER_TABLE_NODE], name,
-	    &node, NULL), 0);
+	    &node), 0);
 	CU_ASSERT_EQUAL(table_image_name(&images[DROVER_TABLE_BACKEND], name,
-	    &backend, NULL), 0);
+	    &backend), 0);
 }
 
 static void
@@ -79,7 +79,7 @@ add_model(const char *node, const char *model)
 	snprintf(row.node, sizeof(row.node), "%s", node);
 	snprintf(key, sizeof(key), "%s/%s", node, model);
 	CU_ASSERT_EQUAL(table_image_name(&images[DROVER_TABLE_MODEL], key,
-	    &row, NULL), 0);
+	    &row), 0);
 }
 
 /* Get the replicas that this node should create, and return their count. */
@@ -174,9 +174,9 @@ serve(const char *model, double in_flight, double wait_p90)
 	snprintf(route.model, sizeof(route.model), "%s", model);
 	snprintf(queue.model, sizeof(queue.model), "%s", model);
 	CU_ASSERT_EQUAL(table_image_name(&images[DROVER_TABLE_ROUTE], model,
-	    &route, NULL), 0);
+	    &route), 0);
 	CU_ASSERT_EQUAL(table_image_name(&images[DROVER_TABLE_QUEUE], model,
-	    &queue, NULL), 0);
+	    &queue), 0);
 }
 
 static void

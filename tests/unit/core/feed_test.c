@@ -57,7 +57,7 @@ publish(void)
 	strcpy(row.name, "n1");
 	row.cpu_busy = busy += 0.25;
 	table_image_begin(image);
-	CU_ASSERT_EQUAL_FATAL(table_image_name(image, "n1", &row, NULL), 0);
+	CU_ASSERT_EQUAL_FATAL(table_image_name(image, "n1", &row), 0);
 	table_image_end(image, NULL, NULL);
 	CU_ASSERT_EQUAL_FATAL(publisher_commit(&publisher), 0);
 	feed_published(&feed);

@@ -39,7 +39,7 @@ name_backend(const char *node, const char *name, enum drover_backend_kind kind)
 	snprintf(row.name, sizeof(row.name), "%s", name);
 	snprintf(row.node, sizeof(row.node), "%s", node);
 	snprintf(key, sizeof(key), "%s/%s", node, name);
-	CU_ASSERT_EQUAL_FATAL(table_image_name(&backends, key, &row, NULL), 0);
+	CU_ASSERT_EQUAL_FATAL(table_image_name(&backends, key, &row), 0);
 }
 
 /*

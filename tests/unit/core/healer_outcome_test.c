@@ -105,7 +105,7 @@ send_requests(const char *model, int nth, bool refused, int64_t span_ms)
 		if (nth > 0 && i % nth == 0)
 			*(refused ? &row.refused : &row.failures) += 1;
 		table_image_begin(&queues);
-		CU_ASSERT_EQUAL(table_image_name(&queues, "q", &row, NULL), 0);
+		CU_ASSERT_EQUAL(table_image_name(&queues, "q", &row), 0);
 		table_image_end(&queues, NULL, NULL);
 		run(STEP_MS);
 	}
@@ -187,7 +187,7 @@ a_response_without_tokens_is_progress(void)
 		row.failing = percent;
 		healer_forget_rows(&healer);
 		table_image_begin(&backends);
-		(void)table_image_name(&backends, "n2/a", &row, NULL);
+		(void)table_image_name(&backends, "n2/a", &row);
 		table_image_end(&backends, NULL, NULL);
 		healer_get_verify_facts(&healer, door.model, &(struct row_plan){
 		    .target = "n2/a", .node = "n2",
@@ -254,9 +254,9 @@ a_drain_plan_may_halve_the_slots_of_a_model(void)
 	approve_drain(MODEL_FEATURE_LEVEL);
 	healer_forget_rows(&healer);
 	table_image_begin(&backends);
-	(void)table_image_name(&backends, "n2/a", &row, NULL);
+	(void)table_image_name(&backends, "n2/a", &row);
 	strcpy(row.node, "n3");
-	(void)table_image_name(&backends, "n3/a", &row, NULL);
+	(void)table_image_name(&backends, "n3/a", &row);
 	table_image_end(&backends, NULL, NULL);
 	run(20000);
 	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_SUCCEEDED);

@@ -421,7 +421,7 @@ restart_with(enum fault_class class, enum drover_backend_state state,
 	run(10000);
 	healer_forget_rows(&healer);
 	table_image_begin(&backends);
-	CU_ASSERT_EQUAL(table_image_name(&backends, "n2/a", &row, NULL), 0);
+	CU_ASSERT_EQUAL(table_image_name(&backends, "n2/a", &row), 0);
 	table_image_end(&backends, NULL, NULL);
 	findings[1].run++;
 	findings[1].begun_ms = door.now_ms;

@@ -118,7 +118,7 @@ route_request(const char *model)
 		.in_flight = 1 };
 
 	snprintf(row.model, sizeof(row.model), "%s", model);
-	CU_ASSERT_EQUAL(table_image_name(&routes, model, &row, NULL), 0);
+	CU_ASSERT_EQUAL(table_image_name(&routes, model, &row), 0);
 }
 
 static int

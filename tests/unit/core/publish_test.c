@@ -49,8 +49,7 @@ name_faults(unsigned int count)
 	memset(&row, 0, sizeof(row));
 	for (row.id = 1; row.id <= count; row.id++) {
 		snprintf(key, sizeof(key), "%" PRId64, row.id);
-		CU_ASSERT_EQUAL_FATAL(table_image_name(image, key, &row,
-		    NULL), 0);
+		CU_ASSERT_EQUAL_FATAL(table_image_name(image, key, &row), 0);
 	}
 	table_image_end(image, NULL, NULL);
 }

@@ -189,7 +189,7 @@ name_models(unsigned int count)
 		snprintf(row.digest, sizeof(row.digest), "%023x",
 		    i * 2654435761u);
 		snprintf(key, sizeof(key), "%u", i);
-		CU_ASSERT_EQUAL(table_image_name(image, key, &row, NULL), 0);
+		CU_ASSERT_EQUAL(table_image_name(image, key, &row), 0);
 	}
 	table_image_end(image, NULL, NULL);
 }

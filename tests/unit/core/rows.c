@@ -11,7 +11,7 @@
 static void
 name_row(struct table_image *image, const char *key, const void *row)
 {
-	if (table_image_name(image, key, row, NULL) != 0)
+	if (table_image_name(image, key, row) != 0)
 		abort();
 }
 

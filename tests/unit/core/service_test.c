@@ -224,7 +224,7 @@ add_route(const char *model, enum drover_health health)
 		.health = (uint8_t)health };
 
 	snprintf(row.model, sizeof(row.model), "%s", model);
-	CU_ASSERT_EQUAL(table_image_name(&routes, model, &row, NULL), 0);
+	CU_ASSERT_EQUAL(table_image_name(&routes, model, &row), 0);
 }
 
 static void

@@ -161,7 +161,7 @@ name_use(struct table_image *usage, const char *node, double requests,
 		.share = share };
 
 	snprintf(row.node, sizeof(row.node), "%s", node);
-	CU_ASSERT_EQUAL(table_image_name(usage, node, &row, NULL), 0);
+	CU_ASSERT_EQUAL(table_image_name(usage, node, &row), 0);
 }
 
 static double
@@ -198,9 +198,9 @@ tables_show_which_nodes_use_key(void)
 
 		snprintf(node.name, sizeof(node.name), "n%u", i);
 		CU_ASSERT_EQUAL(table_image_name(&images[DROVER_TABLE_NODE],
-		    node.name, &node, NULL), 0);
+		    node.name, &node), 0);
 	}
-	CU_ASSERT_EQUAL(table_image_name(keys, "app", &key, NULL), 0);
+	CU_ASSERT_EQUAL(table_image_name(keys, "app", &key), 0);
 	shares_step(&shares, &tables, 1000);
 	shares_fill_keys(&shares, keys);
 	CU_ASSERT_DOUBLE_EQUAL(shown_share(keys), 100.0 / 3, 1e-9);

@@ -563,7 +563,7 @@ an_open_prediction_follows_its_fault(void)
 	    ROW_TABLE_PREDICTION, 0);
 	one->outcome = OUTCOME_OPEN;
 	put_fault("n1", FAULT_STATE_OPEN);
-	(void)table_image_name(node.shared->shown, "7", &fault, NULL);
+	(void)table_image_name(node.shared->shown, "7", &fault);
 	name_rows();
 	shown = row(DROVER_TABLE_PREDICTION, 0);
 	CU_ASSERT_STRING_EQUAL(shown->text, fault.text);

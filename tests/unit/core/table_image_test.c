@@ -54,7 +54,7 @@ name(const char *key, double busy)
 	memset(&row, 0, sizeof(row));
 	snprintf(row.name, sizeof(row.name), "%s", key);
 	row.busy = busy;
-	CU_ASSERT_EQUAL(table_image_name(&image, key, &row, NULL), 0);
+	CU_ASSERT_EQUAL(table_image_name(&image, key, &row), 0);
 }
 
 static void
@@ -188,23 +188,23 @@ a_full_table_keeps_what_it_has_and_counts_the_rest(void)
 	memset(&row, 0, sizeof(row));
 	for (i = 0; i < 9; i++) {
 		snprintf(key, sizeof(key), "d%d", i);
-		CU_ASSERT_EQUAL(table_image_name(&image, key, &row, NULL), 0);
+		CU_ASSERT_EQUAL(table_image_name(&image, key, &row), 0);
 	}
 	CU_ASSERT_EQUAL(image.left_out, 0);
-	CU_ASSERT_EQUAL(table_image_name(&image, "one more", &row, NULL), 0);
-	CU_ASSERT_EQUAL(table_image_name(&image, "d7", &row, NULL), 0);
+	CU_ASSERT_EQUAL(table_image_name(&image, "one more", &row), 0);
+	CU_ASSERT_EQUAL(table_image_name(&image, "d7", &row), 0);
 	CU_ASSERT_EQUAL(image.left_out, 1);
 	CU_ASSERT_EQUAL(table_image_count(&image), 9);
 	CU_ASSERT_PTR_NULL(table_image_row(&image, "one more"));
 	/* Removing rows frees capacity for new ones. */
 	table_image_begin(&image);
-	CU_ASSERT_EQUAL(table_image_name(&image, "one more", &row, NULL), 0);
+	CU_ASSERT_EQUAL(table_image_name(&image, "one more", &row), 0);
 	CU_ASSERT_EQUAL(image.left_out, 1);
 	table_image_end(&image, NULL, NULL);
 	CU_ASSERT_EQUAL(image.left_out, 0);
 	for (i = 0; i < 9; i++) {
 		snprintf(key, sizeof(key), "d%d", i);
-		CU_ASSERT_EQUAL(table_image_name(&image, key, &row, NULL), 0);
+		CU_ASSERT_EQUAL(table_image_name(&image, key, &row), 0);
 	}
 	CU_ASSERT_PTR_NOT_NULL(table_image_row(&image, "d8"));
 	table_image_free(&image);
@@ -228,13 +228,13 @@ work_for(int count)
 	table_image_begin(&image);
 	for (i = 0; i < count; i++) {
 		snprintf(key, sizeof(key), "n/%d", i);
-		CU_ASSERT_EQUAL(table_image_name(&image, key, &row, NULL), 0);
+		CU_ASSERT_EQUAL(table_image_name(&image, key, &row), 0);
 	}
 	table_image_end(&image, NULL, NULL);
 	table_image_begin(&image);
 	for (i = count; i > 0; i--) {
 		snprintf(key, sizeof(key), "%s/%d", i % 2 ? "n" : "m", i);
-		(void)table_image_name(&image, key, &row, NULL);
+		(void)table_image_name(&image, key, &row);
 	}
 	table_image_end(&image, NULL, NULL);
 	CU_ASSERT_EQUAL(table_image_count(&image), (uint32_t)count);

@@ -120,7 +120,7 @@ make_routes(const char *backends)
 		route.backend[0] = backends[i];
 		snprintf(route.model, sizeof(route.model), "m%zu", i);
 		CU_ASSERT_EQUAL_FATAL(table_image_name(&routes, route.model,
-		    &route, NULL), 0);
+		    &route), 0);
 	}
 	table_image_end(&routes, NULL, NULL);
 	tuner_apply_routing(tuner, &routes);
