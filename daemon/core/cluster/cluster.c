@@ -114,7 +114,7 @@ handle_link_up(void *context, const char *name, uint64_t server,
 	node->linked = true;
 	node->told = false;
 	node->authority_s = 0;
-	node->strange_ms = 0;
+	node->unknown_since_ms = 0;
 	node->failed[0] = '\0';
 	log_info("linked with %s, droverd %s", name, node->about.version);
 	cluster_members_meet(cluster, node);
@@ -454,7 +454,7 @@ cluster_start(struct cluster *cluster)
 	if (getrandom(&cluster->request_count,
 	    sizeof(cluster->request_count), GRND_NONBLOCK) < 0)
 		cluster->request_count = uv_hrtime();
-	cluster->known.like = &cluster->report->now;
+	cluster->known.schema = &cluster->report->now;
 	reported_init(&cluster->whole, &cluster->report->now);
 	if (report_init(&cluster->view) != 0)
 		return;

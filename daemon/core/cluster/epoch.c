@@ -33,7 +33,7 @@
  * How long a follower waits before it orders an unknown server to abandon its
  * log.  The leader does not wait.
  */
-#define STRANGE_MS	10000
+#define DISMISS_WAIT_MS	10000
 /*
  * Appended to CLUSTER_REMOVED to give the epoch, because a node that refuses a
  * link sends no hello.
@@ -195,10 +195,10 @@ may_dismiss(const struct cluster *cluster, struct peers_node *node)
 {
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
 
-	if (node->strange_ms == 0 || cluster->leader[0] == '\0')
-		node->strange_ms = now_ms;
+	if (node->unknown_since_ms == 0 || cluster->leader[0] == '\0')
+		node->unknown_since_ms = now_ms;
 	return shared_leads(cluster->shared) ||
-	    now_ms - node->strange_ms >= STRANGE_MS;
+	    now_ms - node->unknown_since_ms >= DISMISS_WAIT_MS;
 }
 
 static void
@@ -219,11 +219,11 @@ send_verdict(struct cluster *cluster, struct peers_node *node)
 static void
 warn_foreign_epoch(struct peers_node *node)
 {
-	if (!node->defied)
+	if (!node->epoch_conflict_logged)
 		log_warnx("%s has the log of a removed node and asked this "
 		    "node to abandon its log; keeping the local log; remove %s "
 		    "and join it again", node->name, node->name);
-	node->defied = true;
+	node->epoch_conflict_logged = true;
 }
 
 bool

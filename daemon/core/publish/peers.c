@@ -50,7 +50,7 @@ peers_add(struct peers *known, const char *name)
 		return NULL;
 	snprintf(node->name, sizeof(node->name), "%.64s", name);
 	node->suspicion = -1;
-	reported_init(&node->rows, known->like);
+	reported_init(&node->rows, known->schema);
 	i = find_index(known, name);
 	memmove(&known->nodes[i + 1], &known->nodes[i],
 	    (known->count - i) * sizeof(struct peers_node *));

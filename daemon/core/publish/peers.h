@@ -77,12 +77,12 @@ struct peers_node {
 	bool		 viewed;
 	int64_t		 asked_ms;	/* time of last resync request */
 	/*
-	 * When the node was first seen with an earlier epoch, or 0; see
-	 * cluster/epoch.c.
+	 * Loop time at which the node was first found to have a log without
+	 * being in the Raft configuration, or 0; see cluster/epoch.c.
 	 */
-	int64_t		 strange_ms;
-	bool		 defied;	/* epoch conflict has been reported;
-					   see cluster/epoch.c */
+	int64_t		 unknown_since_ms;
+	/* A warning about the node's conflicting log epoch has been logged. */
+	bool		 epoch_conflict_logged;
 	/* The event seat.zone was emitted for the node; see cluster/roles.c. */
 	bool		 zone_told;
 	char		 failed[256];	/* last reported link error */
@@ -92,7 +92,7 @@ struct peers {
 	struct peers_node	**nodes;
 	size_t			  count;
 	size_t			  room;
-	const struct flight_image *like;	/* schema for the nodes' rows */
+	const struct flight_image *schema;	/* layout of the nodes' rows */
 };
 
 /* Run the following statement with "node" pointing to each node in turn. */
