@@ -1,5 +1,4 @@
 #include "figure.h"
-#include "lib/util.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -7,6 +6,7 @@
 #include <string.h>
 
 #include "lib/str.h"
+#include "lib/words.h"
 #include "utc.h"
 
 void
@@ -47,12 +47,8 @@ is_whole(const char *unit)
 {
 	static const char *const units[] = { "count", "tokens", "flag",
 	    "code", "bits" };
-	size_t i;
 
-	for (i = 0; i < ARRAY_SIZE(units); i++)
-		if (strcmp(unit, units[i]) == 0)
-			return true;
-	return false;
+	return WORDS_HAVE(units, unit);
 }
 
 void

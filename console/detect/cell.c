@@ -1,6 +1,7 @@
 #include "cell.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "lib/words.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -122,10 +123,7 @@ cell_unknown(const char *text)
 	    "n/a", "#n/a", "null", "none", "u", "undefined", "inf", "+inf",
 	    "-inf", "[n/a]", "[not supported]" };
 
-	for (size_t i = 0; i < ARRAY_SIZE(words); i++)
-		if (strcasecmp(text, words[i]) == 0)
-			return true;
-	return false;
+	return WORDS_HAVE_NOCASE(words, text);
 }
 
 bool

@@ -5,7 +5,7 @@
 
 #include "lib/hash.h"
 #include "lib/str.h"
-#include "lib/util.h"
+#include "lib/words.h"
 
 /* How a column's cell differs from the one in the previous row. */
 struct column_changes {
@@ -34,10 +34,7 @@ is_label_name(const char *name)
 	    "# hostname", "instance", "node", "job", "metric", "series",
 	    "__name__" };
 
-	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-		if (strcasecmp(name, names[i]) == 0)
-			return true;
-	return false;
+	return WORDS_HAVE_NOCASE(names, name);
 }
 
 static void

@@ -1,6 +1,7 @@
 #include "layout.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "lib/words.h"
 
 #include <errno.h>
 #include <fnmatch.h>
@@ -65,10 +66,7 @@ is_time_name(const char *name)
 	static const char *const names[] = { "time", "timestamp", "time stamp",
 	    "_time", "ts", "t", "epoch", "date", "datetime", "seconds" };
 
-	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-		if (strcasecmp(name, names[i]) == 0)
-			return true;
-	return false;
+	return WORDS_HAVE_NOCASE(names, name);
 }
 
 /* Score how likely a cell is to be the row's timestamp; 0 means it is not. */

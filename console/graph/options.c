@@ -8,6 +8,7 @@
 
 #include "draw/theme.h"
 #include "drovergraph.h"
+#include "lib/words.h"
 #include "usage.h"
 
 /* Two axes and four columns of data; see graph_columns(). */
@@ -95,12 +96,8 @@ apply_option(struct graph_options *options, int code, const char *value)
 int
 options_glyphs(const struct graph_options *options)
 {
-	int i;
-
-	for (i = 0; options->glyphs != NULL && i < GLYPH_MODE_COUNT; i++)
-		if (strcasecmp(options->glyphs, glyph_mode_names[i]) == 0)
-			return i;
-	return -1;
+	return options->glyphs == NULL ? -1 : words_find(glyph_mode_names,
+	    GLYPH_MODE_COUNT, options->glyphs, strcasecmp);
 }
 
 static int

@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #include "lib/file.h"
-#include "lib/util.h"
 #include "lib/vec.h"
+#include "lib/words.h"
 
 size_t
 process_read_file(int pid, const char *name, char *text, size_t size)
@@ -247,11 +247,7 @@ holder_is_proxy(int pid)
 		"nginx", "rootlessport", "socat", "ssh", "sshd",
 		"sshd-session", "systemd" };
 	char name[HOLDER_NAME_BYTES];
-	size_t i;
 
 	holder_name(pid, name);
-	for (i = 0; i < ARRAY_SIZE(names); i++)
-		if (strcmp(name, names[i]) == 0)
-			return true;
-	return false;
+	return WORDS_HAVE(names, name);
 }

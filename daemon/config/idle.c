@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "config/idle.h"
-#include "lib/util.h"
+#include "lib/words.h"
 
 bool
 idle_parameter(const char *path)
@@ -11,10 +11,6 @@ idle_parameter(const char *path)
 #define IDLE(section, name)	#section "." #name,
 #include <drover/tables/config.def>
 	};
-	size_t i;
 
-	for (i = 0; i < ARRAY_SIZE(paths); i++)
-		if (strcmp(paths[i], path) == 0)
-			return true;
-	return false;
+	return WORDS_HAVE(paths, path);
 }

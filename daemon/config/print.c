@@ -10,7 +10,7 @@
 #include "config/loader.h"
 #include "config/value.h"
 #include "lib/protected.h"
-#include "lib/util.h"
+#include "lib/words.h"
 
 #define VALUE_BYTES	1024
 #define INDENT		4
@@ -21,12 +21,8 @@ is_special(const char *text)
 {
 	static const char *const words[] = { "null", "true", "false", "yes",
 	    "no", "on", "off", "y", "n" };
-	size_t i;
 
-	for (i = 0; i < ARRAY_SIZE(words); i++)
-		if (strcasecmp(text, words[i]) == 0)
-			return true;
-	return false;
+	return WORDS_HAVE_NOCASE(words, text);
 }
 
 /* Return true if the text needs no quotes. */

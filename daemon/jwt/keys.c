@@ -14,6 +14,7 @@
 #include <openssl/param_build.h>
 
 #include "lib/json_get.h"
+#include "lib/words.h"
 #include "tls/base64url.h"
 
 #define NUMBER_BYTES_MAX	1024	/* enough for 8192-bit RSA */
@@ -29,12 +30,8 @@ static const char *const algorithms[] = {
 int
 algorithm_find(const char *name)
 {
-	size_t i;
-
-	for (i = 0; name != NULL && i < ALGORITHMS; i++)
-		if (strcmp(algorithms[i], name) == 0)
-			return (int)i;
-	return -EINVAL;
+	return name == NULL ? -1 :
+	    words_find(algorithms, ALGORITHMS, name, strcmp);
 }
 
 /* Decode a base64url member.  Returns -EINVAL if it is missing or invalid. */

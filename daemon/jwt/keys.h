@@ -24,7 +24,7 @@ struct jwt_keys {
 	size_t		count;
 };
 
-/* Look up an algorithm such as "HS256".  Returns -EINVAL if it is unknown. */
+/* Look up an algorithm such as "HS256".  Returns -1 if it is unknown. */
 int	algorithm_find(const char *name);
 
 /* Verify the signature of text with the given key. */

@@ -6,6 +6,7 @@
 #include "draw/theme.h"
 #include "input/input.h"
 #include "lib/str.h"
+#include "lib/words.h"
 #include "option.h"
 #include "state/ui.h"
 #include "view/nodes.h"
@@ -18,17 +19,6 @@ report_error(struct ui *ui, const char *what, const char *word)
 {
 	ui_say(ui, true, "%s: %s", what, word);
 	return -EINVAL;
-}
-
-static int
-find_word(const char *word, const char *const *words, int count)
-{
-	int i;
-
-	for (i = 0; i < count; i++)
-		if (strcasecmp(words[i], word) == 0)
-			return i;
-	return -1;
 }
 
 static int
@@ -94,7 +84,8 @@ set_trend(struct ui *ui, int count, char **words)
 static int
 set_theme(struct ui *ui, int count, char **words)
 {
-	int theme = count > 1 ? find_word(words[1], theme_names, THEMES) : -1;
+	int theme = count < 2 ? -1 :
+	    words_find(theme_names, THEMES, words[1], strcasecmp);
 
 	if (theme < 0)
 		return report_error(ui,
@@ -110,8 +101,8 @@ set_theme(struct ui *ui, int count, char **words)
 static int
 set_glyphs(struct ui *ui, int count, char **words)
 {
-	int mode = count > 1 ? find_word(words[1], glyph_mode_names,
-	    GLYPH_MODE_COUNT) : -1;
+	int mode = count < 2 ? -1 : words_find(glyph_mode_names,
+	    GLYPH_MODE_COUNT, words[1], strcasecmp);
 
 	if (mode < 0)
 		return report_error(ui,
@@ -127,7 +118,7 @@ static int
 set_mouse(struct ui *ui, int count, char **words)
 {
 	static const char *const states[] = {"off", "on"};
-	int state = count > 1 ? find_word(words[1], states, 2) : -1;
+	int state = count < 2 ? -1 : words_find(states, 2, words[1], strcasecmp);
 
 	if (state < 0)
 		return report_error(ui, "mouse: expected on or off, got",
@@ -142,7 +133,7 @@ static int
 set_times(struct ui *ui, int count, char **words)
 {
 	static const char *const zones[] = {"utc", "local"};
-	int zone = count > 1 ? find_word(words[1], zones, 2) : -1;
+	int zone = count < 2 ? -1 : words_find(zones, 2, words[1], strcasecmp);
 
 	if (zone < 0)
 		return report_error(ui, "times: expected utc or local, got",
@@ -221,7 +212,7 @@ show_capacity(struct ui *ui, int count, char **words)
 static int
 show_screen(struct ui *ui, const char *name)
 {
-	int screen = find_word(name, screen_names, SCREENS);
+	int screen = words_find(screen_names, SCREENS, name, strcasecmp);
 
 	if (screen < 0)
 		return -EINVAL;

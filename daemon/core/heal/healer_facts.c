@@ -9,6 +9,7 @@
 #include "core/heal/policies.h"
 #include "core/faults/predictions.h"
 #include "detect/fault.h"
+#include "lib/words.h"
 #include "rules/absence.h"
 #include "rules/plan_work.h"
 #include "schedule/model_name.h"
@@ -151,17 +152,6 @@ healer_disproves(const struct healer *healer, const struct row_fault *fault)
 	    (row->canary == DROVER_CANARY_GOOD || row->tokens > 0);
 }
 
-static bool
-has_model(const struct planner_case *input, const char *model)
-{
-	size_t i;
-
-	for (i = 0; i < input->model_count; i++)
-		if (strcmp(input->models[i], model) == 0)
-			return true;
-	return false;
-}
-
 /* Add all models of the node, and the slots of the worst affected one. */
 static void
 fill_node_case(const struct service *service, const struct service_node *node,
@@ -177,7 +167,8 @@ fill_node_case(const struct service *service, const struct service_node *node,
 		for (i = 0; (copy = service_copy(service, backend, i)) !=
 		    NULL && input->model_count < PLANNER_MODELS_MAX; i++) {
 			if (!serves(backend, copy) ||
-			    has_model(input, copy->name))
+			    words_find(input->models, input->model_count,
+			    copy->name, strcmp) >= 0)
 				continue;
 			input->models[input->model_count++] = copy->name;
 			slots = service_slots(service, backend, copy->name);

@@ -9,6 +9,7 @@
 #include <drover/rows.h>
 
 #include "config/backend_kind.h"
+#include "lib/words.h"
 #include "rules/line.h"
 
 /* The slots of the backends that report them. known is false if none does. */
@@ -23,17 +24,6 @@ struct capacity {
 	unsigned int	nodes;
 };
 
-static bool
-is_target(const char *const *targets, size_t count, const char *node)
-{
-	size_t i;
-
-	for (i = 0; i < count; i++)
-		if (strcmp(targets[i], node) == 0)
-			return true;
-	return false;
-}
-
 bool
 serving_is_taken(const char *const *targets, size_t count,
     const struct drover_backend_row *backend)
@@ -43,7 +33,7 @@ serving_is_taken(const char *const *targets, size_t count,
 	for (i = 0; i < count; i++)
 		if (group_has(backend->spread, targets[i]))
 			return true;
-	return is_target(targets, count, backend->node);
+	return words_find(targets, count, backend->node, strcmp) >= 0;
 }
 
 /* Return the backend that can serve this replica, or NULL. */
@@ -236,8 +226,8 @@ capacity_without(const struct service *service, const char *const *targets,
 	size_t i;
 
 	for (i = 0; i < service->node_count; i++)
-		if (service->nodes[i].in_service && !is_target(targets,
-		    target_count, service->nodes[i].row->name))
+		if (service->nodes[i].in_service && words_find(targets,
+		    target_count, service->nodes[i].row->name, strcmp) < 0)
 			capacity.nodes++;
 	for (i = 0; i < service->backend_count; i++) {
 		backend = service->backends[i].row;
