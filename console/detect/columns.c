@@ -21,8 +21,7 @@ columns_skip(const struct table_layout *layout, const struct csv_record *record)
 
 	return record->cells[0][0] == '#' ||
 	    str_has_prefix(marker, "LINUX-RESTART") ||
-	    (layout->header.count > 0 && strcmp(csv_cell(record, layout->time),
-	    csv_cell(&layout->header, layout->time)) == 0);
+	    layout_is_header(layout, record);
 }
 
 static bool

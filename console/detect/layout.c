@@ -264,6 +264,14 @@ foreign_format(const char *text)
 }
 
 bool
+layout_is_header(const struct table_layout *layout,
+    const struct csv_record *record)
+{
+	return layout->header.count > 0 && strcmp(csv_cell(record,
+	    layout->time), csv_cell(&layout->header, layout->time)) == 0;
+}
+
+bool
 layout_find(struct table_layout *layout, const char *name, const char *text,
     const struct detect_options *options, struct csv_record *record)
 {
@@ -272,9 +280,11 @@ layout_find(struct table_layout *layout, const char *name, const char *text,
 	layout->rows = (struct csv_place){ text, 0,
 	    detect_separator(text, record) };
 	if (!find_first_row(layout, options->time, record)) {
-		if (foreign_format(text) != NULL)
+		const char *format = foreign_format(text);
+
+		if (format != NULL)
 			input_error(name, 0, "expected CSV, but this is %s",
-			    foreign_format(text));
+			    format);
 		else if (options->time != NULL)
 			input_error(name, 0,
 			    "no column named \"%s\" contains timestamps",

@@ -28,6 +28,9 @@ struct table_layout {
 bool	layout_find(struct table_layout *layout, const char *name,
 	    const char *text, const struct detect_options *options,
 	    struct csv_record *record);
+/* Return true if the record has the header's title in its time column. */
+bool	layout_is_header(const struct table_layout *layout,
+	    const struct csv_record *record);
 /* Parse the time of a row. The return values are those of cell_date(). */
 int	layout_time(const struct table_layout *layout,
 	    const struct csv_record *record, int64_t *time_ms);

@@ -217,8 +217,7 @@ is_other_header(const struct table_layout *layout,
 {
 	bool same = record->count == layout->header.count;
 
-	if (layout->header.count == 0 || strcmp(csv_cell(record, layout->time),
-	    csv_cell(&layout->header, layout->time)) != 0)
+	if (!layout_is_header(layout, record))
 		return false;
 	for (size_t i = 1; same && i < record->count; i++)
 		same = strcmp(record->cells[i], layout->header.cells[i]) == 0;
