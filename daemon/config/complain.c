@@ -7,6 +7,7 @@
 #include "config/complain.h"
 #include "config/loader.h"
 #include "config/schema.h"
+#include "lib/str.h"
 #include "lib/vec.h"
 
 #define FILE_CHARACTERS_MAX	160
@@ -122,6 +123,8 @@ struct name_search {
 	const char	*key;
 	const char	*nearest;
 	unsigned int	 distance;
+	/* The key is the first word of a valid key, as gpu is of gpu_lost. */
+	bool		 is_prefix;
 	char		 names[HINT_BYTES];
 	size_t		 used;
 };
@@ -141,6 +144,9 @@ consider(struct name_search *search, const char *name)
 		search->distance = distance;
 		search->nearest = name;
 	}
+	if (str_has_prefix(name, search->key) &&
+	    name[strlen(search->key)] == '_')
+		search->is_prefix = true;
 	if (search->used < sizeof(search->names))
 		search->used += (size_t)snprintf(search->names + search->used,
 		    sizeof(search->names) - search->used, "%s%s",
@@ -211,7 +217,7 @@ complain_unknown(struct complaints *complaints, const struct mark *mark,
 	    likely))
 		snprintf(hint, sizeof(hint), "did you mean \"%s\"?",
 		    search.nearest);
-	else if (home != NULL)
+	else if (home != NULL && !search.is_prefix)
 		snprintf(hint, sizeof(hint), "it belongs under %s", home);
 	else
 		snprintf(hint, sizeof(hint), "allowed: %s", search.names);

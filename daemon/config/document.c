@@ -124,16 +124,17 @@ refuse_indirection(struct document *document)
 		tag = event->data.sequence_start.tag;
 	} else if (event->type == YAML_ALIAS_EVENT) {
 		complain(document->complaints, &mark,
-		    "an alias, *%.40s; allowed: the value itself",
+		    "YAML aliases are not supported; replace *%.40s with the "
+		    "value that it refers to",
 		    (const char *)event->data.alias.anchor);
 	}
 	if (anchor != NULL)
 		complain(document->complaints, &mark,
-		    "an anchor, &%.40s; allowed: the value alone",
+		    "YAML anchors are not supported; remove &%.40s",
 		    (const char *)anchor);
 	if (tag != NULL)
 		complain(document->complaints, &mark,
-		    "a tag, %.40s; allowed: the value alone",
+		    "YAML tags are not supported; remove the tag %.40s",
 		    (const char *)tag);
 }
 

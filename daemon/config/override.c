@@ -97,9 +97,16 @@ refuse_unknown(struct overlay *overlay, size_t index)
 		*end = '.';
 		word = end + 1;
 	}
-	/* A parameter has no subkeys, so report the entire remaining path. */
-	if (end != NULL && config_parameter_find(path) >= 0)
-		*end = '.';
+	/*
+	 * Report the entire remaining path if it continues past a parameter, or
+	 * if it has a dot in place of an underscore, as in gpu.lost.
+	 */
+	if (end != NULL) {
+		bool whole = config_parameter_find(path) >= 0;
+
+		*end = '_';
+		*end = whole || config_parameter_find(path) >= 0 ? '.' : '\0';
+	}
 	if (config_section_find(path) >= 0)
 		complain(&complaints, NULL, "%s is a section; allowed: one "
 		    "of its parameters", path);

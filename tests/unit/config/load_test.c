@@ -172,6 +172,12 @@ unknown_keys_get_suggestion(void)
 	expect("log: {gpu_timeout: 1s}\n",
 	    "test:1:7: unknown key \"gpu_timeout\" in log; it belongs under "
 	    "collect\n");
+	expect("fault_tolerance: {predictive_detection: {promote:\n"
+	    "  {gpu: {lost: true}}}}\n",
+	    "test:2:4: unknown key \"gpu\" in fault_tolerance."
+	    "predictive_detection.promote; allowed: disk_full, node_mem, "
+	    "gpu_mem, gpu_thermal, gpu_lost, backend_slow, net_flap, "
+	    "node_down\n");
 	expect("log: {colour: red}\n",
 	    "test:1:7: unknown key \"colour\" in log; allowed: level, "
 	    "target\n");
@@ -202,10 +208,11 @@ static void
 anchors_aliases_tags_and_further_documents_are_refused(void)
 {
 	expect("log: &a {level: !!str info}\ncollect: *a\n",
-	    "test:1:6: an anchor, &a; allowed: the value alone\n"
-	    "test:1:17: a tag, tag:yaml.org,2002:str; allowed: the value "
-	    "alone\n"
-	    "test:2:10: an alias, *a; allowed: the value itself\n");
+	    "test:1:6: YAML anchors are not supported; remove &a\n"
+	    "test:1:17: YAML tags are not supported; remove the tag "
+	    "tag:yaml.org,2002:str\n"
+	    "test:2:10: YAML aliases are not supported; replace *a with the "
+	    "value that it refers to\n");
 	expect("log: {level: debug}\n---\nlog: {level: info}\n",
 	    "test:2:1: a second document; allowed: one in a file\n");
 }

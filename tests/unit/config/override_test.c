@@ -102,6 +102,11 @@ unknown_settings_get_suggestion(void)
 	refused("collect.interval.x", "1s", CONFIG_UNKNOWN,
 	    "setting collect.interval.x = 1s (by alice): unknown key "
 	    "\"interval.x\" in collect; did you mean \"interval\"?\n");
+	refused("fault_tolerance.predictive_detection.promote.gpu.lost", "true",
+	    CONFIG_UNKNOWN, "setting fault_tolerance.predictive_detection."
+	    "promote.gpu.lost = true (by alice): unknown key \"gpu.lost\" in "
+	    "fault_tolerance.predictive_detection.promote; did you mean "
+	    "\"gpu_lost\"?\n");
 	refused("log.", "1s", CONFIG_UNKNOWN,
 	    "setting log. = 1s (by alice): unknown key \"\" in log; allowed: "
 	    "level, target\n");
