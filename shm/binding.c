@@ -9,6 +9,7 @@
 
 #include <drover/rows.h>
 
+#include "lib/utf8.h"
 #include "shm/reader.h"
 #include "shm/writer.h"
 
@@ -143,13 +144,9 @@ decode_column(const struct drover_bound *bound, const unsigned char *source,
 			memcpy(row + bound->offset, &missing, sizeof(missing));
 		return;
 	}
-	if (bound->type == DROVER_TYPE_CHAR && width >= bound->width) {
-		width = bound->width - 1;
-		/* Do not truncate inside a UTF-8 character. */
-		while (width > 0 &&
-		    (source[bound->source.offset + width] & 0xc0) == 0x80)
-			width--;
-	}
+	if (bound->type == DROVER_TYPE_CHAR && width >= bound->width)
+		width = utf8_boundary((const char *)source +
+		    bound->source.offset, bound->width - 1);
 	memcpy(row + bound->offset, source + bound->source.offset, width);
 }
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/utf8.h"
 #include "shm/access.h"
 #include "shm/reader.h"
 
@@ -78,12 +79,8 @@ static size_t
 copy_string(char *text, size_t size, const char *from, size_t length)
 {
 	length = strnlen(from, length);
-	if (length >= size) {
-		length = size - 1;
-		while (length > 0 &&
-		    ((unsigned char)from[length] & 0xc0) == 0x80)
-			length--;
-	}
+	if (length >= size)
+		length = utf8_boundary(from, size - 1);
 	memcpy(text, from, length);
 	text[length] = '\0';
 	return length;

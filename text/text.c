@@ -16,51 +16,16 @@ is_unsafe(uint32_t code)
 	    code == 0xfeff;
 }
 
-/* Return the length of a UTF-8 sequence from its first byte, or 0. */
-static int
-sequence_length(unsigned char byte)
-{
-	if (byte < 0x80)
-		return 1;
-	if (byte >= 0xc2 && byte < 0xe0)
-		return 2;
-	if (byte >= 0xe0 && byte < 0xf0)
-		return 3;
-	if (byte >= 0xf0 && byte < 0xf5)
-		return 4;
-	return 0;
-}
-
-static bool
-is_scalar(uint32_t code, int length)
-{
-	static const uint32_t least[] = {0, 0, 0x80, 0x800, 0x10000};
-
-	return code >= least[length] && code <= 0x10ffff &&
-	    (code < 0xd800 || code > 0xdfff);
-}
-
 /* Decode and advance past one character, or one invalid byte. */
 static uint32_t
 decode_utf8(const char **text)
 {
-	const unsigned char *bytes = (const unsigned char *)*text;
-	int i, length = sequence_length(*bytes);
 	uint32_t code;
+	/* The terminating NUL makes a truncated character invalid. */
+	size_t length = utf8_decode(*text, 4, &code);
 
-	*text += 1;
-	if (length <= 1)
-		return length == 0 ? TEXT_REPLACEMENT : *bytes;
-	code = *bytes & (0x7fU >> length);
-	for (i = 1; i < length; i++) {
-		if ((bytes[i] & 0xc0) != 0x80)
-			return TEXT_REPLACEMENT;
-		code = code << 6 | (bytes[i] & 0x3f);
-	}
-	if (!is_scalar(code, length))
-		return TEXT_REPLACEMENT;
-	*text += length - 1;
-	return code;
+	*text += length == 0 ? 1 : length;
+	return length == 0 ? TEXT_REPLACEMENT : code;
 }
 
 uint32_t

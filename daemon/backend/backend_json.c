@@ -5,6 +5,7 @@
 
 #include "backend/backend_json.h"
 #include "lib/json_get.h"
+#include "lib/utf8.h"
 #include "lib/util.h"
 
 /*
@@ -12,40 +13,6 @@
  * must not be able to move the cursor, change colours or reverse the text
  * direction on a terminal.
  */
-
-/*
- * Decode one UTF-8 character, rejecting overlong forms and surrogates (RFC
- * 3629).  Returns its length in bytes, or 0 if it is invalid.
- */
-static size_t
-decode(const unsigned char *from, size_t length, uint32_t *character)
-{
-	static const uint32_t least[] = { 0, 0, 0x80, 0x800, 0x10000 };
-	size_t bytes, i;
-
-	if (from[0] < 0x80)
-		bytes = 1;
-	else if (from[0] >= 0xc2 && from[0] < 0xe0)
-		bytes = 2;
-	else if (from[0] >= 0xe0 && from[0] < 0xf0)
-		bytes = 3;
-	else if (from[0] >= 0xf0 && from[0] < 0xf5)
-		bytes = 4;
-	else
-		return 0;
-	if (bytes > length)
-		return 0;
-	*character = bytes == 1 ? from[0] : from[0] & (0x7fU >> bytes);
-	for (i = 1; i < bytes; i++) {
-		if ((from[i] & 0xc0) != 0x80)
-			return 0;
-		*character = *character << 6 | (from[i] & 0x3fU);
-	}
-	if (*character < least[bytes] || *character > 0x10ffff ||
-	    (*character >= 0xd800 && *character < 0xe000))
-		return 0;
-	return bytes;
-}
 
 /* Return true for control characters, format characters and separators. */
 static bool
@@ -75,12 +42,11 @@ is_harmful(uint32_t c)
 size_t
 backend_text_clean(char *to, size_t size, const char *from, size_t length)
 {
-	const unsigned char *bytes = (const unsigned char *)from;
 	size_t at = 0, step, stored = 0;
 	uint32_t character;
 
 	while (at < length) {
-		step = decode(bytes + at, length - at, &character);
+		step = utf8_decode(from + at, length - at, &character);
 		if (step == 0 || is_harmful(character)) {
 			if (stored + 1 >= size)
 				break;

@@ -6,6 +6,8 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "lib/utf8.h"
+
 #define MS_TO_NS(ms)	((ms) * INT64_C(1000000))
 
 /* Copy a string, truncating it at a UTF-8 character boundary if necessary. */
@@ -14,12 +16,8 @@ copy_line(char *to, size_t room, const char *from)
 {
 	size_t length = strlen(from);
 
-	if (length >= room) {
-		length = room - 1;
-		while (length > 0 &&
-		    ((unsigned char)from[length] & 0xc0) == 0x80)
-			length--;
-	}
+	if (length >= room)
+		length = utf8_boundary(from, room - 1);
 	memcpy(to, from, length);
 	to[length] = '\0';
 }

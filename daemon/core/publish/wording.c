@@ -9,6 +9,7 @@
 #include <drover/rows.h>
 
 #include "core/publish/row_text.h"
+#include "lib/utf8.h"
 
 #define BETWEEN	FAULT_TEXT_SEPARATOR
 #define DIGITS	"0123456789"
@@ -23,8 +24,7 @@ mark_cut(char *text, size_t size)
 	while (end > text + size / 2 && *end != ' ')
 		end--;
 	/* Within one long word, cut at a UTF-8 character boundary. */
-	while (end > text && ((unsigned char)*end & 0xc0) == 0x80)
-		end--;
+	end = text + utf8_boundary(text, (size_t)(end - text));
 	memcpy(end, CUT, sizeof(CUT));
 }
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/str.h"
+#include "lib/utf8.h"
 #include "router/protocol/json_index.h"
 #include "router/protocol/json_member.h"
 
@@ -65,18 +66,12 @@ accept_number(struct cursor *cursor)
 static bool
 accept_utf8(struct cursor *cursor)
 {
-	const unsigned char *at = (const unsigned char *)cursor->at;
-	int i, length = at[0] < 0xe0 ? 2 : at[0] < 0xf0 ? 3 : 4;
+	uint32_t code;
+	size_t length = utf8_decode(cursor->at,
+	    (size_t)(cursor->end - cursor->at), &code);
 
-	if (at[0] < 0xc2 || at[0] > 0xf4 || cursor->end - cursor->at < length ||
-	    at[1] < (at[0] == 0xe0 ? 0xa0 : at[0] == 0xf0 ? 0x90 : 0x80) ||
-	    at[1] > (at[0] == 0xed ? 0x9f : at[0] == 0xf4 ? 0x8f : 0xbf))
-		return false;
-	for (i = 2; i < length; i++)
-		if ((at[i] & 0xc0) != 0x80)
-			return false;
 	cursor->at += length;
-	return true;
+	return length > 0;
 }
 
 static bool
