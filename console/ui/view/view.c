@@ -62,6 +62,42 @@ view_settle(struct ui *ui, const struct model *model)
 		ui->seen = model->event_count;
 }
 
+/* Draw the placeholder that is shown while no segment is attached. */
+static void
+draw_waiting(const struct model *model, const struct ui *ui, struct grid *grid)
+{
+	int y = frame_top(ui) + frame_body(ui) / 4;
+
+	grid_print(grid, y, 2, ROLE_STRONG, "Waiting for droverd");
+	grid_print(grid, y + 1, 2, ROLE_DIM, "%s", model->path);
+	grid_print(grid, y + 2, 2, model->lost ? ROLE_MAJOR : ROLE_TEXT, "%s",
+	    model->problem);
+	if (model->remote) {
+		grid_print(grid, y + 4, 2, ROLE_DIM,
+		    "This screen will update as soon as droverd responds.");
+		return;
+	}
+	grid_print(grid, y + 4, 2, ROLE_TEXT,
+	    "Start it with: droverd        as your own user, or");
+	grid_print(grid, y + 5, 2, ROLE_TEXT,
+	    "          systemctl start droverd");
+	grid_print(grid, y + 6, 2, ROLE_DIM,
+	    "This screen will update as soon as droverd starts.");
+}
+
+static void
+draw_body(const struct model *model, const struct ui *ui, struct grid *grid)
+{
+	const struct view *view = views[ui->screen];
+	const struct item *here = list_here(&ui->list[ui->screen]);
+	int rows = view_detail_rows(ui);
+
+	view->draw(model, ui, grid);
+	if (view->detail != NULL && rows > 0 && here != NULL)
+		view->detail(model, here, grid,
+		    frame_top(ui) + frame_body(ui) - rows);
+}
+
 void
 view_draw(const struct ui *ui, const struct model *model, struct grid *grid)
 {
@@ -72,9 +108,9 @@ view_draw(const struct ui *ui, const struct model *model, struct grid *grid)
 		return;
 	}
 	if (!model->attached && !views[ui->screen]->offline)
-		view_waiting_draw(model, ui, grid);
+		draw_waiting(model, ui, grid);
 	else
-		views[ui->screen]->draw(model, ui, grid);
+		draw_body(model, ui, grid);
 	if (model->attached && ui->chooser != CHOOSER_NONE)
 		chooser_draw(ui, model, grid);
 	if (ui->flow.state != FLOW_NONE)
@@ -208,34 +244,4 @@ view_enter_node(struct ui *ui, const struct model *model, const char *name)
 		ui_show_node(ui, name);
 	else
 		ui_say(ui, false, "unknown node %s", name);
-}
-
-/* The placeholder screen that is shown while no segment is attached. */
-
-static void
-draw_start_advice(struct grid *grid, int y)
-{
-	grid_print(grid, y, 2, ROLE_TEXT,
-	    "Start it with: droverd        as your own user, or");
-	grid_print(grid, y + 1, 2, ROLE_TEXT,
-	    "          systemctl start droverd");
-	grid_print(grid, y + 2, 2, ROLE_DIM,
-	    "This screen will update as soon as droverd starts.");
-}
-
-void
-view_waiting_draw(const struct model *model, const struct ui *ui,
-    struct grid *grid)
-{
-	int y = frame_top(ui) + frame_body(ui) / 4;
-
-	grid_print(grid, y, 2, ROLE_STRONG, "Waiting for droverd");
-	grid_print(grid, y + 1, 2, ROLE_DIM, "%s", model->path);
-	grid_print(grid, y + 2, 2, model->lost ? ROLE_MAJOR : ROLE_TEXT, "%s",
-	    model->problem);
-	if (model->remote)
-		grid_print(grid, y + 4, 2, ROLE_DIM,
-		    "This screen will update as soon as droverd responds.");
-	else
-		draw_start_advice(grid, y + 4);
 }

@@ -60,6 +60,8 @@ struct selection {
 
 typedef void	view_text(const struct model *, const struct ui *,
 		    const struct item *, char *, size_t);
+typedef void	view_row(const struct model *model, const struct item *item,
+		    struct grid *grid, int y);
 
 struct view {
 	char	letter;			/* identifies the screen in keys.def */
@@ -89,6 +91,8 @@ struct view {
 	view_text	*text;
 	/* Draw the body: frame_body() rows, starting at frame_top(). */
 	void	(*draw)(const struct model *, const struct ui *, struct grid *);
+	/* Draw the panel for the selected item, from row y.  May be NULL. */
+	view_row	*detail;
 	/*
 	 * Fill in the selection for an item, or for the screen if it is NULL.
 	 */
@@ -174,10 +178,6 @@ void	view_fault_enter(struct ui *ui, const struct model *model,
 /* Call this after a page has been loaded into ui->manual (view_manual.c). */
 void	manual_loaded(struct ui *ui, const char *former, int top);
 
-/* Draw the placeholder that is shown while no segment is attached. */
-void	view_waiting_draw(const struct model *model, const struct ui *ui,
-	    struct grid *grid);
-
 /* Draw the column chooser over a table (view_chooser.c). */
 void	chooser_draw(const struct ui *ui, const struct model *model,
 	    struct grid *grid);
@@ -240,9 +240,6 @@ int	frame_tab_at(const struct ui *ui, const struct model *model, int y,
 #define VIEW_DETAIL_ROWS	6
 #define VIEW_WIDE		60	/* minimum width for all columns */
 
-typedef void	view_row(const struct model *model, const struct item *item,
-	    struct grid *grid, int y);
-
 /*
  * Build the items from the rows of a table that match the filter, and sort
  * them. "id" is the offset of the ID in a row.
@@ -271,8 +268,6 @@ void	view_list_nothing(const struct ui *ui, struct grid *grid, int y,
 void	view_list_mark(const struct ui *ui, int line, struct grid *grid, int y);
 /* Return the height of the detail panel, or 0 if the screen is too short. */
 int	view_detail_rows(const struct ui *ui);
-/* Return the first row of the detail panel, or -1 if it is not shown. */
-int	view_list_detail(const struct ui *ui);
 /*
  * Add the title of a section and its rows that match the filter.  The kind of
  * each item is "section".  "node" is NULL on the Consensus screen.

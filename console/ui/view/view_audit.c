@@ -143,20 +143,6 @@ draw_row(const struct drover_audit_row *row, struct grid *grid, int y)
 }
 
 static void
-draw_titles(const struct ui *ui, struct grid *grid, int y)
-{
-	if (ui->width < VIEW_WIDE) {
-		grid_text(grid, y, 2, 8, ROLE_HEAD, "WHEN");
-		grid_text(grid, y, 13, 24, ROLE_HEAD, "WHAT, OBJECT");
-		return;
-	}
-	grid_text(grid, y, 2, 15, ROLE_HEAD, "WHEN");
-	grid_text(grid, y, 20, 9, ROLE_HEAD, "WHO");
-	grid_text(grid, y, 30, 13, ROLE_HEAD, "WHAT");
-	grid_text(grid, y, 44, 36, ROLE_HEAD, "OBJECT, BEFORE, AFTER");
-}
-
-static void
 draw_outcome(const struct drover_audit_row *row, struct grid *grid, int y)
 {
 	struct sign sign = sign_reply(row->reply);
@@ -170,10 +156,14 @@ draw_outcome(const struct drover_audit_row *row, struct grid *grid, int y)
 }
 
 static void
-draw_detail(const struct drover_audit_row *row, struct grid *grid, int y)
+draw_detail(const struct model *model, const struct item *item,
+    struct grid *grid, int y)
 {
+	const struct drover_audit_row *row = audit_row(model, item);
 	char title[128], detail[256];
 
+	if (item->kind != KIND_ROW)
+		return;
 	snprintf(title, sizeof(title), "%s %s", row->verb, row->object);
 	grid_rule(grid, y, title);
 	grid_print(grid, y + 1, 0, ROLE_TEXT, "%s by %s%s%s, entry %lld",
@@ -208,15 +198,20 @@ draw_item(const struct model *model, const struct item *item,
 static void
 audit_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
-	const struct item *here = list_here(&ui->list[ui->screen]);
-	int detail = view_list_detail(ui);
+	int y = frame_top(ui);
 
-	draw_titles(ui, grid, frame_top(ui));
-	view_list_draw(model, ui, grid, frame_top(ui) + 1, draw_item,
+	view_list_draw(model, ui, grid, y + 1, draw_item,
 	    ui->audit_all ? "no audit records yet" :
 	    "no actions by people yet; press i to include drover's own");
-	if (detail >= 0 && here->kind == KIND_ROW)
-		draw_detail(audit_row(model, here), grid, detail);
+	if (ui->width < VIEW_WIDE) {
+		grid_text(grid, y, 2, 8, ROLE_HEAD, "WHEN");
+		grid_text(grid, y, 13, 24, ROLE_HEAD, "WHAT, OBJECT");
+		return;
+	}
+	grid_text(grid, y, 2, 15, ROLE_HEAD, "WHEN");
+	grid_text(grid, y, 20, 9, ROLE_HEAD, "WHO");
+	grid_text(grid, y, 30, 13, ROLE_HEAD, "WHAT");
+	grid_text(grid, y, 44, 36, ROLE_HEAD, "OBJECT, BEFORE, AFTER");
 }
 
 static void
@@ -343,6 +338,7 @@ const struct view view_AUDIT = {
 	.head_rows = 1,
 	.text = audit_text,
 	.draw = audit_draw,
+	.detail = draw_detail,
 	.about = audit_about,
 	.enter = audit_enter,
 	.key = audit_key,

@@ -102,7 +102,6 @@ consensus_draw(const struct model *model, const struct ui *ui,
     struct grid *grid)
 {
 	const struct ui_list *list = &ui->list[SCREEN_CONSENSUS];
-	const struct item *here = list_here(list);
 	int i, y = frame_top(ui) + HEAD_ROWS;
 
 	member_quorum_draw(model, grid, frame_top(ui));
@@ -111,8 +110,6 @@ consensus_draw(const struct model *model, const struct ui *ui,
 		view_list_mark(ui, list->top + i, grid, y + i);
 	}
 	view_list_nothing(ui, grid, y, "no Raft members");
-	if (view_list_detail(ui) >= 0)
-		draw_detail(model, here, grid, view_list_detail(ui));
 }
 
 static void
@@ -148,6 +145,7 @@ const struct view view_CONSENSUS = {
 	.detail_body = 16,
 	.text = consensus_text,
 	.draw = consensus_draw,
+	.detail = draw_detail,
 	.about = consensus_about,
 	.enter = consensus_enter,
 };

@@ -132,8 +132,11 @@ events_text(const struct model *model, const struct ui *ui,
 }
 
 static void
-draw_detail(const struct drover_event *event, struct grid *grid, int y)
+draw_detail(const struct model *model, const struct item *item,
+    struct grid *grid, int y)
 {
+	const struct drover_event *event =
+	    &model_event(model, item->index)->event;
 	const char *page = event_page(event->kind);
 	int x;
 
@@ -173,7 +176,6 @@ static void
 events_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
 	const struct ui_list *list = &ui->list[SCREEN_EVENTS];
-	const struct item *here = list_here(list);
 	int i, y = frame_top(ui);
 
 	draw_titles(model, ui, grid, y++);
@@ -188,9 +190,6 @@ events_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 		view_list_mark(ui, line, grid, y + i);
 	}
 	view_list_nothing(ui, grid, y, "no events yet");
-	if (view_list_detail(ui) >= 0)
-		draw_detail(&model_event(model, here->index)->event, grid,
-		    view_list_detail(ui));
 }
 
 static void
@@ -228,6 +227,7 @@ const struct view view_EVENTS = {
 	.head_rows = 1,
 	.text = events_text,
 	.draw = events_draw,
+	.detail = draw_detail,
 	.about = events_about,
 	.enter = events_enter,
 };

@@ -91,20 +91,6 @@ draw_row(const struct model *model, const struct item *item,
 }
 
 static void
-draw_titles(const struct ui *ui, struct grid *grid, int y)
-{
-	grid_text(grid, y, 2, 6, ROLE_HEAD, "FAULT");
-	grid_text(grid, y, 11, 9, ROLE_HEAD, "STATE");
-	if (ui->width < VIEW_WIDE) {
-		grid_text(grid, y, 21, 20, ROLE_HEAD, "TARGET, CLASS");
-		return;
-	}
-	grid_text(grid, y, 21, 8, ROLE_HEAD, "SEVERITY");
-	grid_text(grid, y, 30, 8, ROLE_HEAD, "SINCE");
-	grid_text(grid, y, 39, 40, ROLE_HEAD, "TARGET, CLASS, WHAT");
-}
-
-static void
 draw_history(const struct drover_fault_row *row, struct grid *grid, int y)
 {
 	int x;
@@ -144,8 +130,10 @@ draw_weight(const struct drover_fault_row *row, struct grid *grid, int y, int x)
 }
 
 static void
-draw_detail(const struct drover_fault_row *row, struct grid *grid, int y)
+draw_detail(const struct model *model, const struct item *item,
+    struct grid *grid, int y)
 {
+	const struct drover_fault_row *row = fault_row(model, item);
 	bool page = row->page[0] != '\0';
 	char title[176];
 	int x, end = y + VIEW_DETAIL_ROWS - page;
@@ -176,14 +164,19 @@ draw_detail(const struct drover_fault_row *row, struct grid *grid, int y)
 static void
 faults_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
-	const struct item *here = list_here(&ui->list[ui->screen]);
-	int detail = view_list_detail(ui);
+	int y = frame_top(ui);
 
-	draw_titles(ui, grid, frame_top(ui));
-	view_list_draw(model, ui, grid, frame_top(ui) + 1, draw_row,
+	view_list_draw(model, ui, grid, y + 1, draw_row,
 	    quorum_none(model, "no faults"));
-	if (detail >= 0)
-		draw_detail(fault_row(model, here), grid, detail);
+	grid_text(grid, y, 2, 6, ROLE_HEAD, "FAULT");
+	grid_text(grid, y, 11, 9, ROLE_HEAD, "STATE");
+	if (ui->width < VIEW_WIDE) {
+		grid_text(grid, y, 21, 20, ROLE_HEAD, "TARGET, CLASS");
+		return;
+	}
+	grid_text(grid, y, 21, 8, ROLE_HEAD, "SEVERITY");
+	grid_text(grid, y, 30, 8, ROLE_HEAD, "SINCE");
+	grid_text(grid, y, 39, 40, ROLE_HEAD, "TARGET, CLASS, WHAT");
 }
 
 void
@@ -238,6 +231,7 @@ const struct view view_FAULTS = {
 	.head_rows = 1,
 	.text = faults_text,
 	.draw = faults_draw,
+	.detail = draw_detail,
 	.about = faults_about,
 	.enter = faults_enter,
 };

@@ -37,15 +37,6 @@ view_list_items(const struct model *model, const struct ui *ui,
 		    sizeof(*list->items), compare, (void *)model);
 }
 
-int
-view_list_detail(const struct ui *ui)
-{
-	if (view_detail_rows(ui) == 0 ||
-	    list_here(&ui->list[ui->screen]) == NULL)
-		return -1;
-	return frame_top(ui) + frame_body(ui) - view_detail_rows(ui);
-}
-
 void
 view_list_mark(const struct ui *ui, int line, struct grid *grid, int y)
 {

@@ -84,20 +84,10 @@ draw_row(const struct model *model, const struct item *item,
 }
 
 static void
-draw_titles(const struct ui *ui, struct grid *grid, int y)
-{
-	grid_text(grid, y, 2, 6, ROLE_HEAD, "NUMBER");
-	grid_text(grid, y, 9, 14, ROLE_HEAD, "STATE");
-	if (ui->width >= VIEW_WIDE)
-		grid_text(grid, y, 24, 6, ROLE_HEAD, "RISK");
-	grid_text(grid, y, ui->width >= VIEW_WIDE ? 30 : 24, 40, ROLE_HEAD,
-	    "TARGET, STRATEGY");
-}
-
-static void
-draw_detail(const struct model *model, const struct drover_plan_row *row,
+draw_detail(const struct model *model, const struct item *item,
     struct grid *grid, int y)
 {
+	const struct drover_plan_row *row = plan_row(model, item);
 	char title[160], phrase[192], fault[64] = "";
 
 	snprintf(title, sizeof(title), "P%lld  %s of %s",
@@ -123,14 +113,16 @@ draw_detail(const struct model *model, const struct drover_plan_row *row,
 static void
 plans_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
-	const struct item *here = list_here(&ui->list[ui->screen]);
-	int detail = view_list_detail(ui);
+	int y = frame_top(ui);
 
-	draw_titles(ui, grid, frame_top(ui));
-	view_list_draw(model, ui, grid, frame_top(ui) + 1, draw_row,
+	view_list_draw(model, ui, grid, y + 1, draw_row,
 	    quorum_none(model, "no plans"));
-	if (detail >= 0)
-		draw_detail(model, plan_row(model, here), grid, detail);
+	grid_text(grid, y, 2, 6, ROLE_HEAD, "NUMBER");
+	grid_text(grid, y, 9, 14, ROLE_HEAD, "STATE");
+	if (ui->width >= VIEW_WIDE)
+		grid_text(grid, y, 24, 6, ROLE_HEAD, "RISK");
+	grid_text(grid, y, ui->width >= VIEW_WIDE ? 30 : 24, 40, ROLE_HEAD,
+	    "TARGET, STRATEGY");
 }
 
 static void
@@ -157,6 +149,7 @@ const struct view view_PLANS = {
 	.head_rows = 1,
 	.text = plans_text,
 	.draw = plans_draw,
+	.detail = draw_detail,
 	.about = plans_about,
 	.enter = plans_enter,
 };

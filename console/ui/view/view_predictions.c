@@ -122,20 +122,6 @@ draw_row(const struct model *model, const struct item *item,
 }
 
 static void
-draw_titles(const struct ui *ui, struct grid *grid, int y)
-{
-	grid_text(grid, y, 2, 6, ROLE_HEAD, "NUMBER");
-	grid_text(grid, y, 9, 9, ROLE_HEAD, "OUTCOME");
-	if (ui->width < VIEW_WIDE) {
-		grid_text(grid, y, 21, 20, ROLE_HEAD, "TARGET, CLASS");
-		return;
-	}
-	grid_text(grid, y, 21, 6, ROLE_HEAD, "LIKELY");
-	grid_text(grid, y, 28, 8, ROLE_HEAD, "BY, AT");
-	grid_text(grid, y, 37, 40, ROLE_HEAD, "TARGET, CLASS, WHAT");
-}
-
-static void
 draw_history(const struct drover_prediction_row *row, struct grid *grid, int y)
 {
 	int x;
@@ -241,9 +227,10 @@ draw_band(const struct drover_prediction_row *row, int64_t now_ns,
 }
 
 static void
-draw_detail(const struct model *model,
-    const struct drover_prediction_row *row, struct grid *grid, int y)
+draw_detail(const struct model *model, const struct item *item,
+    struct grid *grid, int y)
 {
+	const struct drover_prediction_row *row = prediction_row(model, item);
 	char title[176];
 	int x;
 
@@ -264,14 +251,19 @@ static void
 predictions_draw(const struct model *model, const struct ui *ui,
     struct grid *grid)
 {
-	const struct item *here = list_here(&ui->list[ui->screen]);
-	int detail = view_list_detail(ui);
+	int y = frame_top(ui);
 
-	draw_titles(ui, grid, frame_top(ui));
-	view_list_draw(model, ui, grid, frame_top(ui) + 1, draw_row,
+	view_list_draw(model, ui, grid, y + 1, draw_row,
 	    quorum_none(model, "no predictions"));
-	if (detail >= 0)
-		draw_detail(model, prediction_row(model, here), grid, detail);
+	grid_text(grid, y, 2, 6, ROLE_HEAD, "NUMBER");
+	grid_text(grid, y, 9, 9, ROLE_HEAD, "OUTCOME");
+	if (ui->width < VIEW_WIDE) {
+		grid_text(grid, y, 21, 20, ROLE_HEAD, "TARGET, CLASS");
+		return;
+	}
+	grid_text(grid, y, 21, 6, ROLE_HEAD, "LIKELY");
+	grid_text(grid, y, 28, 8, ROLE_HEAD, "BY, AT");
+	grid_text(grid, y, 37, 40, ROLE_HEAD, "TARGET, CLASS, WHAT");
 }
 
 static void
@@ -306,6 +298,7 @@ const struct view view_PREDICTIONS = {
 	.head_rows = 1,
 	.text = predictions_text,
 	.draw = predictions_draw,
+	.detail = draw_detail,
 	.about = predictions_about,
 	.enter = predictions_enter,
 };

@@ -93,8 +93,11 @@ draw_hurdles(const struct model *model, int rows, struct grid *grid, int y)
 
 /* Draw the fields that a narrow table omits. */
 static void
-draw_detail(const struct drover_request_row *row, struct grid *grid, int y)
+draw_detail(const struct model *model, const struct item *item,
+    struct grid *grid, int y)
 {
+	const struct drover_request_row *row =
+	    model_row(model, DROVER_TABLE_REQUEST, item->index);
 	int x;
 
 	grid_rule(grid, y, row->id);
@@ -110,15 +113,11 @@ draw_detail(const struct drover_request_row *row, struct grid *grid, int y)
 static void
 requests_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
-	const struct item *here = list_here(&ui->list[SCREEN_REQUESTS]);
 	int rows = hurdle_rows(model, ui), y = frame_top(ui);
 
 	draw_hurdles(model, rows, grid, y);
 	view_sheet_draw(model, ui, &request_sheet, grid, y + rows,
 	    "no requests yet; see drover-router(7)");
-	if (view_list_detail(ui) >= 0)
-		draw_detail(model_row(model, DROVER_TABLE_REQUEST, here->index),
-		    grid, view_list_detail(ui));
 }
 
 static void
@@ -154,6 +153,7 @@ const struct view view_REQUESTS = {
 	.first = requests_first,
 	.text = requests_text,
 	.draw = requests_draw,
+	.detail = draw_detail,
 	.about = requests_about,
 	.enter = requests_enter,
 };
