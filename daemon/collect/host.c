@@ -24,10 +24,15 @@
 /* How long to wait at startup for each background reader. */
 #define FIRST_WAIT_NS	(INT64_C(50) * 1000000)
 
+static const char *const file_names[HOST_FILES] = {
+	[HOST_STAT] = "stat", [HOST_LOADAVG] = "loadavg",
+	[HOST_MEMINFO] = "meminfo", [HOST_VMSTAT] = "vmstat"
+};
+
 struct host_collector {
 	struct source_buffer	buffer;
-	struct processor	processor;
-	struct memory		memory;
+	struct collect_source	files[HOST_FILES];
+	struct processor_counts	processor;
 	struct pressure		pressure;
 	struct cgroup		cgroup;
 	struct disks		disks;
@@ -47,8 +52,8 @@ static void
 rescan(struct host_collector *collector, int64_t now_ns)
 {
 	collector->rescanned_ns = now_ns;
-	processor_retry(&collector->processor);
-	memory_retry(&collector->memory);
+	for (size_t i = 0; i < HOST_FILES; i++)
+		source_retry(&collector->files[i]);
 	pressure_retry(&collector->pressure);
 	source_retry(&collector->snmp.source);
 	source_retry(&collector->netstat.source);
@@ -66,8 +71,10 @@ open_all(struct host_collector *collector, const struct host_options *options)
 	hardware_open(&collector->hardware, root, options->sysfs);
 	filesystem_open_store(&collector->store, root, options->model_store);
 	filesystem_open_state(&collector->state, options->state_directory);
-	processor_open(&collector->processor, root);
-	memory_open(&collector->memory, root);
+	for (size_t i = 0; i < HOST_FILES; i++)
+		source_file_open(&collector->files[i], "%s/proc/%s", root,
+		    file_names[i]);
+	processor_reset(&collector->processor);
 	pressure_open(&collector->pressure, root);
 	protocol_open_snmp(&collector->snmp, root);
 	protocol_open_netstat(&collector->netstat, root);
@@ -108,8 +115,8 @@ host_collector_close(struct host_collector *collector)
 	hardware_close(&collector->hardware);
 	filesystem_close(&collector->store);
 	filesystem_close(&collector->state);
-	processor_close(&collector->processor);
-	memory_close(&collector->memory);
+	for (size_t i = 0; i < HOST_FILES; i++)
+		source_file_close(&collector->files[i]);
 	pressure_close(&collector->pressure);
 	protocol_close(&collector->snmp);
 	protocol_close(&collector->netstat);
@@ -129,7 +136,8 @@ host_collector_store(struct host_collector *collector)
 void
 host_collector_sample(struct host_collector *collector, struct sample *sample)
 {
-	struct collect_round round = {&collector->buffer, sample, NAN, false};
+	struct collect_round round = { .buffer = &collector->buffer,
+		.files = collector->files, .sample = sample, .seconds = NAN };
 	int64_t growth_ns;
 	size_t i;
 
@@ -147,7 +155,7 @@ host_collector_sample(struct host_collector *collector, struct sample *sample)
 	    (collector->changed ? RESCAN_CHANGED_NS : RESCAN_NS))
 		rescan(collector, sample->boottime_ns);
 	processor_sample(&collector->processor, &round);
-	memory_sample(&collector->memory, &round);
+	memory_sample(&round);
 	pressure_sample(&collector->pressure, &round);
 	cgroup_sample(&collector->cgroup, &round);
 	protocol_sample(&collector->snmp, &round);

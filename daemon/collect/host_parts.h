@@ -12,9 +12,14 @@
 #include "collect/sample.h"
 #include "collect/source.h"
 
+/* The files in /proc that need no state besides their descriptor. */
+enum host_file { HOST_STAT, HOST_LOADAVG, HOST_MEMINFO, HOST_VMSTAT,
+	HOST_FILES };
+
 /* The context that each part of the host collector receives for a sample. */
 struct collect_round {
 	struct source_buffer	*buffer;
+	struct collect_source	*files;		/* by enum host_file */
 	struct sample		*sample;
 	/* Time since the last sample, or NaN. */
 	double			 seconds;
@@ -53,15 +58,7 @@ round_add(double *sum, double value)
 }
 
 /* memory.c */
-struct memory {
-	struct collect_source	meminfo;
-	struct collect_source	vmstat;
-};
-
-void	memory_open(struct memory *memory, const char *root);
-void	memory_close(struct memory *memory);
-void	memory_retry(struct memory *memory);
-void	memory_sample(struct memory *memory, struct collect_round *round);
+void	memory_sample(struct collect_round *round);
 
 /* Parse into node metrics.  Missing metrics are left unchanged. */
 void	meminfo_parse(struct collect_text text, double *node);
@@ -285,16 +282,10 @@ struct processor_counts {
 	double	blocked;
 };
 
-struct processor {
-	struct collect_source		stat;
-	struct collect_source		loadavg;
-	struct processor_counts	before;
-};
-
-void	processor_open(struct processor *processor, const char *root);
-void	processor_close(struct processor *processor);
-void	processor_retry(struct processor *processor);
-void	processor_sample(struct processor *processor,
+/* Mark all counters as unknown. */
+void	processor_reset(struct processor_counts *counts);
+/* "before" holds the counters of the last sample, and is updated. */
+void	processor_sample(struct processor_counts *before,
 	    struct collect_round *round);
 
 /* Return true for a directory name such as "cpu7", but not "cpuidle". */

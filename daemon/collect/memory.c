@@ -16,27 +16,6 @@ static const struct {
 	{ "SUnreclaim:", NODE_METRIC_memory_slab_fixed },
 };
 
-void
-memory_open(struct memory *memory, const char *root)
-{
-	source_file_open(&memory->meminfo, "%s/proc/meminfo", root);
-	source_file_open(&memory->vmstat, "%s/proc/vmstat", root);
-}
-
-void
-memory_close(struct memory *memory)
-{
-	source_file_close(&memory->meminfo);
-	source_file_close(&memory->vmstat);
-}
-
-void
-memory_retry(struct memory *memory)
-{
-	source_retry(&memory->meminfo);
-	source_retry(&memory->vmstat);
-}
-
 static void
 meminfo_line(struct collect_text line, double *node)
 {
@@ -110,10 +89,12 @@ vmstat_parse(struct collect_text text, double *node)
 }
 
 void
-memory_sample(struct memory *memory, struct collect_round *round)
+memory_sample(struct collect_round *round)
 {
 	double *node = round->sample->node;
 
-	meminfo_parse(source_read(&memory->meminfo, round->buffer), node);
-	vmstat_parse(source_read(&memory->vmstat, round->buffer), node);
+	meminfo_parse(source_read(&round->files[HOST_MEMINFO], round->buffer),
+	    node);
+	vmstat_parse(source_read(&round->files[HOST_VMSTAT], round->buffer),
+	    node);
 }

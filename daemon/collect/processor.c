@@ -12,30 +12,11 @@
  */
 #define IDLE_STEP_TICKS	100
 
-static const struct processor_counts unknown = {
-	NAN, NAN, NAN, NAN, NAN, NAN, NAN, NAN, NAN, NAN, NAN, NAN, NAN
-};
-
 void
-processor_open(struct processor *processor, const char *root)
+processor_reset(struct processor_counts *counts)
 {
-	source_file_open(&processor->stat, "%s/proc/stat", root);
-	source_file_open(&processor->loadavg, "%s/proc/loadavg", root);
-	processor->before = unknown;
-}
-
-void
-processor_close(struct processor *processor)
-{
-	source_file_close(&processor->stat);
-	source_file_close(&processor->loadavg);
-}
-
-void
-processor_retry(struct processor *processor)
-{
-	source_retry(&processor->stat);
-	source_retry(&processor->loadavg);
+	*counts = (struct processor_counts){ NAN, NAN, NAN, NAN, NAN, NAN, NAN,
+		NAN, NAN, NAN, NAN, NAN, NAN };
 }
 
 static void
@@ -57,7 +38,7 @@ processor_parse(struct collect_text text, struct processor_counts *counts)
 	struct collect_text line, word;
 	double cpus = 0;
 
-	*counts = unknown;
+	processor_reset(counts);
 	while (text_line(&text, &line)) {
 		word = text_word(&line);
 		if (TEXT_IS(word, "cpu"))
@@ -123,22 +104,24 @@ fill_shares(const struct processor_counts *before,
 }
 
 void
-processor_sample(struct processor *processor, struct collect_round *round)
+processor_sample(struct processor_counts *before, struct collect_round *round)
 {
 	struct processor_counts now;
 	double *node = round->sample->node;
 	double load[3];
 
-	processor_parse(source_read(&processor->stat, round->buffer), &now);
-	fill_shares(&processor->before, &now, node);
-	processor->before = now;
+	processor_parse(source_read(&round->files[HOST_STAT], round->buffer),
+	    &now);
+	fill_shares(before, &now, node);
+	*before = now;
 	node[NODE_METRIC_cpus] = now.cpus;
 	node[NODE_METRIC_context_switches] = now.context_switches;
 	node[NODE_METRIC_forks] = now.forks;
 	node[NODE_METRIC_procs_running] = now.running;
 	node[NODE_METRIC_procs_blocked] = now.blocked;
 
-	loadavg_parse(source_read(&processor->loadavg, round->buffer), load);
+	loadavg_parse(source_read(&round->files[HOST_LOADAVG], round->buffer),
+	    load);
 	node[NODE_METRIC_load1] = load[0];
 	node[NODE_METRIC_load5] = load[1];
 	node[NODE_METRIC_load15] = load[2];
