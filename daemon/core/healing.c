@@ -152,10 +152,7 @@ start_faults(struct core *core)
 		.shown = PUBLISHED(core, FAULT),
 		.context = core };
 
-	core->placer = placer_new(&(struct placer_tables){
-	    .devices = PUBLISHED(core, DEVICE),
-	    .routes = PUBLISHED(core, ROUTE),
-	    .queues = PUBLISHED(core, QUEUE) });
+	core->placer = placer_new(PUBLISHED(core, DEVICE));
 	core->watch = reconcile_new(core->name, &calls);
 	core->faults = faults_new(core->name);
 	if (core->faults == NULL)
@@ -292,19 +289,11 @@ collect_findings(struct core *core)
 static void
 want_copies(struct core *core)
 {
-	const struct copies_tables tables = {
-		.nodes = PUBLISHED(core, NODE),
-		.backends = PUBLISHED(core, BACKEND),
-		.models = PUBLISHED(core, MODEL),
-		.routes = PUBLISHED(core, ROUTE),
-		.queues = PUBLISHED(core, QUEUE),
-		.config = core->config, .node = core->name };
-
 	if (now_ms(core) - core->copies_ms < copies_poll_ms(core->config))
 		return;
 	core->copies_ms = now_ms(core);
-	faults_set_replicas(core->faults, core->copies,
-	    copies_wanted(&tables, core->copies));
+	faults_set_replicas(core->faults, core->copies, copies_wanted(
+	    core->publisher.tables, core->config, core->name, core->copies));
 }
 
 static void

@@ -20,7 +20,7 @@ struct placer_model {
 };
 
 struct placer {
-	struct placer_tables	 tables;
+	const struct table_image *devices;
 	struct placer_model	*models;	/* in the order of the
 						   placements */
 	size_t			 model_count;
@@ -38,13 +38,13 @@ static const enum fault_class classes[] = {
 };
 
 struct placer *
-placer_new(const struct placer_tables *tables)
+placer_new(const struct table_image *devices)
 {
 	struct placer *placer = calloc(1, sizeof(*placer));
 
 	if (placer == NULL)
 		return NULL;
-	placer->tables = *tables;
+	placer->devices = devices;
 	placer->begun_ms = -1;
 	return placer;
 }
@@ -135,8 +135,8 @@ make_survey(const struct placer *placer, const struct healer *healer,
 	return survey_make(survey, &(struct survey_source){
 	    .service = healer_get_service(healer, shared), .shared = shared,
 	    .cluster_ms = shared_time_ms(healer->shared),
-	    .models = healer->rows.models, .devices = placer->tables.devices,
-	    .routes = placer->tables.routes, .queues = placer->tables.queues,
+	    .models = healer->rows.models, .devices = placer->devices,
+	    .routes = healer->rows.routes, .queues = healer->queues,
 	    .moves = moves,
 	    .move_count = former_moves(placer, shared, moves) });
 }

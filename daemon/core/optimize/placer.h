@@ -21,18 +21,11 @@
 
 struct placer;
 
-/* Tables needed in addition to the healer's rows.  The caller keeps them. */
-struct placer_tables {
-	const struct table_image	*devices;
-	const struct table_image	*routes;
-	const struct table_image	*queues;
-};
-
 /*
- * Create a placer.  Returns NULL if out of memory; all other functions accept
- * that.
+ * Create a placer, which reads the published devices besides the healer's rows.
+ * Returns NULL if out of memory; all other functions accept that.
  */
-struct placer *placer_new(const struct placer_tables *tables);
+struct placer *placer_new(const struct table_image *devices);
 void	placer_free(struct placer *placer);
 
 /* Update the moves, once per sample. now_ms is the time of the last sample. */

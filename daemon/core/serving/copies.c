@@ -47,6 +47,7 @@ struct sites {
 	struct site			*list;
 	size_t				 count;
 	const struct table_image	*routes;
+	const char			*node;	/* name of this node */
 };
 
 static const struct drover_node_row *
@@ -78,23 +79,22 @@ is_hung(const struct table_image *routes,
 
 /* List the backends of all nodes that are not down. */
 static void
-list_sites(const struct copies_tables *tables, struct sites *sites)
+list_sites(const struct table_image *tables, struct sites *sites)
 {
+	const struct table_image *backends = &tables[DROVER_TABLE_BACKEND];
 	const struct drover_backend_row *row;
 	const struct drover_node_row *node;
-	size_t slot;
 
-	sites->count = 0;
-	sites->routes = tables->routes;
-	sites->list = calloc(tables->backends->slots + 1, sizeof(*sites->list));
-	for (slot = 0; sites->list != NULL &&
-	    slot < tables->backends->slots; slot++) {
-		row = (const void *)tables->backends->rows[slot].row;
-		node = row == NULL ? NULL : find_node(tables->nodes, row->node);
+	sites->routes = &tables[DROVER_TABLE_ROUTE];
+	sites->list = calloc(backends->slots + 1, sizeof(*sites->list));
+	if (sites->list == NULL)
+		return;
+	TABLE_IMAGE_EACH(row, backends) {
+		node = find_node(&tables[DROVER_TABLE_NODE], row->node);
 		if (node != NULL && node->state != DROVER_NODE_STATE_DOWN)
 			sites->list[sites->count++] = (struct site){
 				.backend = row, .node = node,
-				.hung = is_hung(tables->routes, row, NULL) };
+				.hung = is_hung(sites->routes, row, NULL) };
 	}
 }
 
@@ -267,7 +267,7 @@ is_full(const struct table_image *routes, const char *model)
 }
 
 static size_t
-add_model(const struct copies_tables *tables, const struct sites *sites,
+add_model(const struct table_image *tables, const struct sites *sites,
     const struct aim *aim, const char *model,
     struct copy_wanted *copies, size_t room)
 {
@@ -277,10 +277,10 @@ add_model(const struct copies_tables *tables, const struct sites *sites,
 	double size;
 	bool busy;
 
-	have = mark_replicas(sites, tables->models, model, &size);
+	have = mark_replicas(sites, &tables[DROVER_TABLE_MODEL], model, &size);
 	busy = have >= wanted && have < aim->copies_max &&
-	    has_long_queue(tables->queues, model, aim->ttft_ms) &&
-	    is_full(tables->routes, model);
+	    has_long_queue(&tables[DROVER_TABLE_QUEUE], model, aim->ttft_ms) &&
+	    is_full(sites->routes, model);
 	if (busy)
 		wanted = have + 1;
 	for (i = have; i < wanted && count < room; i++) {
@@ -288,7 +288,7 @@ add_model(const struct copies_tables *tables, const struct sites *sites,
 		if (site == NULL)
 			break;
 		site->has = true;
-		if (strcmp(site->backend->node, tables->node) != 0)
+		if (strcmp(site->backend->node, sites->node) != 0)
 			continue;
 		copies[count] = (struct copy_wanted){ .have = have,
 			.wanted = wanted, .busy = busy };
@@ -337,27 +337,28 @@ manages_replicas(const struct config *config, const struct limits *limits)
 }
 
 size_t
-copies_wanted(const struct copies_tables *tables,
-    struct copy_wanted copies[COPIES_MAX])
+copies_wanted(const struct table_image *tables, const struct config *config,
+    const char *node, struct copy_wanted copies[COPIES_MAX])
 {
+	const struct table_image *models = &tables[DROVER_TABLE_MODEL];
 	const struct drover_model_row *row;
 	size_t slot, count = 0;
 	struct limits limits;
-	struct sites sites;
+	struct sites sites = { .node = node };
 	struct aim aim;
 
-	find_limits(tables->config, &limits);
-	if (!manages_replicas(tables->config, &limits))
+	find_limits(config, &limits);
+	if (!manages_replicas(config, &limits))
 		return 0;
 	list_sites(tables, &sites);
 	for (slot = 0; sites.list != NULL && count < COPIES_MAX &&
-	    slot < tables->models->slots; slot++) {
-		row = (const void *)tables->models->rows[slot].row;
+	    slot < models->slots; slot++) {
+		row = (const void *)models->rows[slot].row;
 		if (row == NULL)
 			continue;
-		aim = get_aim(tables->config, &limits, row->name);
+		aim = get_aim(config, &limits, row->name);
 		if ((aim.copies > 0 || aim.copies_max > 0) &&
-		    is_first(tables->models, slot, row->name))
+		    is_first(models, slot, row->name))
 			count += add_model(tables, &sites, &aim, row->name,
 			    copies + count, COPIES_MAX - count);
 	}

@@ -23,16 +23,6 @@
 /* Maximum number of replicas that one node requests at a time. */
 #define COPIES_MAX	16
 
-struct copies_tables {
-	const struct table_image	*nodes;
-	const struct table_image	*backends;
-	const struct table_image	*models;
-	const struct table_image	*routes;
-	const struct table_image	*queues;
-	const struct config		*config;
-	const char			*node;	/* name of this node */
-};
-
 /* A model that a backend of this node should receive. */
 struct copy_wanted {
 	char		backend[64];
@@ -46,8 +36,12 @@ struct copy_wanted {
 int64_t	copies_poll_ms(const struct config *config);
 /* Return the number of stored replicas that the configuration asks for. */
 unsigned int copies_target(const struct config *config, const char *model);
-/* Store the replicas that this node should create, and return their number. */
-size_t	copies_wanted(const struct copies_tables *tables,
+/*
+ * Store the replicas that the named node should create, and return their number.
+ * "tables" holds the published tables, indexed by enum drover_core_table.
+ */
+size_t	copies_wanted(const struct table_image *tables,
+	    const struct config *config, const char *node,
 	    struct copy_wanted copies[COPIES_MAX]);
 
 #endif

@@ -86,15 +86,7 @@ add_model(const char *node, const char *model)
 static size_t
 wanted_at(const char *node, struct copy_wanted copies[COPIES_MAX])
 {
-	const struct copies_tables tables = {
-		.nodes = &images[DROVER_TABLE_NODE],
-		.backends = &images[DROVER_TABLE_BACKEND],
-		.models = &images[DROVER_TABLE_MODEL],
-		.routes = &images[DROVER_TABLE_ROUTE],
-		.queues = &images[DROVER_TABLE_QUEUE],
-		.config = &config, .node = node };
-
-	return copies_wanted(&tables, copies);
+	return copies_wanted(images, &config, node, copies);
 }
 
 static void
