@@ -33,23 +33,6 @@ is_disproved(void *context, const struct row_fault *fault)
 	return healer_disproves(&core->healer, fault);
 }
 
-static bool
-is_leader(void *context)
-{
-	const struct core *core = context;
-
-	return shared_leads(&core->shared);
-}
-
-static void
-handle_effector_message(void *context, const char *node,
-    const struct effector_message *message)
-{
-	struct core *core = context;
-
-	healer_receive(&core->healer, node, message);
-}
-
 static void
 send_step(void *context, const char *node,
     const struct effector_message *message)
@@ -240,8 +223,7 @@ start_healer(struct core *core)
 void
 healing_start(struct core *core)
 {
-	const struct step_route_calls calls = { .leads = is_leader,
-		.heard = handle_effector_message, .canary = want_canary,
+	const struct step_route_calls calls = { .canary = want_canary,
 		.changed = on_models_changed, .observe = collect_evidence,
 		.pass = pass_step, .task_done = sleep_task_done,
 		.context = core };
@@ -253,7 +235,7 @@ healing_start(struct core *core)
 	    .state_directory = core->options.state_directory,
 	    .sink = &core->sink });
 	step_route_start(&core->route, &core->loop,
-	    core->options.runtime_directory, core->name, &calls);
+	    core->options.runtime_directory, &core->healer, &calls);
 }
 
 void

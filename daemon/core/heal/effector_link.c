@@ -4,21 +4,13 @@
 
 #define RETRY_MS	1000
 
-static void
-deliver_message(void *context, const struct effector_message *message)
-{
-	struct effector_link *link = context;
-
-	link->heard(link->context, message);
-}
-
 static bool
 handle_input(void *context, const char *bytes, size_t length)
 {
 	struct effector_link *link = context;
 
-	return effector_lines_add(&link->lines, bytes, length, deliver_message,
-	    link) == 0;
+	return effector_lines_add(&link->lines, bytes, length, link->heard,
+	    link->context) == 0;
 }
 
 /* Discard a partial line, so that it does not corrupt the next connection. */

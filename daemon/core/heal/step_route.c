@@ -49,19 +49,20 @@ handle_local_message(void *context, const struct effector_message *message)
 		    clock_ms(CLOCK_BOOTTIME) + PLAN_DECIDE_MS;
 	if (message->plan == 0)
 		route->calls.task_done(route->calls.context, message);
-	else if (route->calls.leads(route->calls.context))
-		route->calls.heard(route->calls.context, route->node, message);
+	else if (shared_leads(route->healer->shared))
+		healer_receive(route->healer, route->node, message);
 	else
 		forward_message(route, NULL, message);
 }
 
 void
 step_route_start(struct step_route *route, uv_loop_t *loop,
-    const char *runtime_directory, const char *node,
+    const char *runtime_directory, struct healer *healer,
     const struct step_route_calls *calls)
 {
 	route->calls = *calls;
-	route->node = node;
+	route->healer = healer;
+	route->node = healer->node;
 	effector_link_start(&route->link, loop, runtime_directory,
 	    handle_local_message, route);
 }
@@ -163,7 +164,7 @@ step_route_receive(struct step_route *route, const char *from, bool leads,
 	if (error != 0)
 		return error;
 	if (effector_message_is_reply(&message))
-		route->calls.heard(route->calls.context, from, &message);
+		healer_receive(route->healer, from, &message);
 	else if (leads)
 		deliver_locally(route, &message);
 	else

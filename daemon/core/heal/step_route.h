@@ -11,6 +11,7 @@
 #include <stddef.h>
 
 #include "core/faults/faults.h"
+#include "core/heal/healer.h"
 #include "core/publish/pipe_link.h"
 #include "effector/message.h"
 #include "plan/precondition.h"
@@ -39,11 +40,6 @@ void	effector_link_send(struct effector_link *link,
 #define STEP_ROUTE_HELD_MAX	8
 
 struct step_route_calls {
-	/* Return true if this node is the leader. */
-	bool	(*leads)(void *context);
-	/* Pass an effector's message to the healer on the leader. */
-	void	(*heard)(void *context, const char *node,
-		    const struct effector_message *message);
 	/* Request a canary for a local backend. */
 	void	(*canary)(void *context, const char *target);
 	/* Report that the models of a local backend have changed. */
@@ -65,6 +61,7 @@ struct step_route_calls {
 struct step_route {
 	struct effector_link	 link;
 	struct step_route_calls	 calls;
+	struct healer		*healer;	/* receives the replies */
 	const char		*node;		/* name of this node */
 	/* Steps whose precondition is checked after the next sample. */
 	struct effector_message	 held[STEP_ROUTE_HELD_MAX];
@@ -74,7 +71,7 @@ struct step_route {
 };
 
 void	step_route_start(struct step_route *route, uv_loop_t *loop,
-	    const char *runtime_directory, const char *node,
+	    const char *runtime_directory, struct healer *healer,
 	    const struct step_route_calls *calls);
 /* Close the route.  The caller must run the loop until it is empty. */
 void	step_route_stop(struct step_route *route);

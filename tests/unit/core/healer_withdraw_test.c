@@ -65,20 +65,6 @@ send_to_node(void *context, const char *node,
 		step_route_send(&route, node, message);
 }
 
-static bool
-leads(void *context)
-{
-	(void)context;
-	return true;
-}
-
-static void
-heard(void *context, const char *node, const struct effector_message *message)
-{
-	(void)context;
-	healer_receive(&healer, node, message);
-}
-
 bool
 __wrap_faults_prove_hang(const struct faults *faults, const char *backend,
     const char *model, char *reason, size_t size)
@@ -164,8 +150,8 @@ set_up(int64_t level)
 	healer.calls.carry_out = carry_out;
 	healer.calls.trial_is_ready = is_trial_ready;
 	healer.calls.judge_trial = judge_trial;
-	route = (struct step_route){ .node = "n2", .calls = { .leads = leads,
-		.heard = heard, .observe = observe } };
+	route = (struct step_route){ .node = "n2", .healer = &healer,
+		.calls.observe = observe };
 	detectors = faults_new("n2");
 	hung = false;
 	samples = true;
