@@ -81,7 +81,8 @@ name_node(unsigned int node, double cpu)
 
 	snprintf(row.name, sizeof(row.name), "node%u", node);
 	table_image_begin(&tables[DROVER_TABLE_NODE]);
-	require(table_image_name(&tables[DROVER_TABLE_NODE], row.name, &row) == 0);
+	require(table_image_name(&tables[DROVER_TABLE_NODE], row.name,
+	    &row) == 0);
 	table_image_end(&tables[DROVER_TABLE_NODE], NULL, NULL);
 }
 

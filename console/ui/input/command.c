@@ -118,7 +118,8 @@ static int
 set_mouse(struct ui *ui, int count, char **words)
 {
 	static const char *const states[] = {"off", "on"};
-	int state = count < 2 ? -1 : words_find(states, 2, words[1], strcasecmp);
+	int state = count < 2 ? -1 :
+	    words_find(states, 2, words[1], strcasecmp);
 
 	if (state < 0)
 		return report_error(ui, "mouse: expected on or off, got",

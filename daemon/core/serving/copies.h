@@ -37,7 +37,7 @@ int64_t	copies_poll_ms(const struct config *config);
 /* Return the number of stored replicas that the configuration asks for. */
 unsigned int copies_target(const struct config *config, const char *model);
 /*
- * Store the replicas that the named node should create, and return their number.
+ * Store the replicas that the named node should create, and count them.
  * "tables" holds the published tables, indexed by enum drover_core_table.
  */
 size_t	copies_wanted(const struct table_image *tables,
