@@ -1,7 +1,6 @@
 /* Open, migrate, load and update the state database. */
 #include <errno.h>
 #include <fcntl.h>
-#include <signal.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,96 +25,55 @@ static const char pragmas[] =
 	"PRAGMA trusted_schema = OFF;";
 
 /*
- * Background checkpoints.  Copying the write-ahead log (WAL) into the database
- * takes two fdatasync() calls, so a thread does it while the writer continues.
- *
- * SQLite resets the WAL only when a transaction finds it fully checkpointed,
- * which never happens if the writer is always ahead of the thread.  From
- * CHECKPOINT_PAGES_MANY pages, the writer therefore checkpoints the remainder
- * itself, and at CHECKPOINT_PAGES_MAX it waits for the thread.  That bounds
- * the WAL to CHECKPOINT_PAGES_MAX pages plus one transaction, unless a reader
- * blocks the reset.
+ * The first transaction in a new or reset write-ahead log (WAL) syncs its
+ * header.  This write changes no data, and spares the next entry that sync.
  */
+#define START_WAL	"PRAGMA application_id = 0"
 
-/* Errors are ignored, because a later checkpoint retries the same pages. */
-static void *
-run_checkpoint(void *context)
-{
-	struct checkpoints *checkpoints = context;
-
-	(void)sqlite3_exec(checkpoints->db, "PRAGMA wal_checkpoint(PASSIVE)",
-	    NULL, NULL, NULL);
-	(void)sqlite3_db_release_memory(checkpoints->db);
-	atomic_store(&checkpoints->over, true);
-	return NULL;
-}
-
-static bool
-open_connection(struct checkpoints *checkpoints, sqlite3 *writer)
-{
-	if (checkpoints->db == NULL && sqlite3_open_v2(
-	    sqlite3_db_filename(writer, "main"), &checkpoints->db,
-	    SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL) != SQLITE_OK) {
-		sqlite3_close(checkpoints->db);
-		checkpoints->db = NULL;
-	}
-	return checkpoints->db != NULL;
-}
-
-static bool
-start_thread(struct checkpoints *checkpoints, sqlite3 *writer)
-{
-	sigset_t all, before;
-
-	if (!sqlite3_threadsafe() || !open_connection(checkpoints, writer))
-		return false;
-	atomic_store(&checkpoints->over, false);
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	checkpoints->running = pthread_create(&checkpoints->thread, NULL,
-	    run_checkpoint, checkpoints) == 0;
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	return checkpoints->running;
-}
-
-/*
- * The WAL hook.  SQLite before 3.51.3 can corrupt a database if the WAL is
- * reset while another connection starts a checkpoint.  The WAL cannot be reset
- * while it has pages that are not checkpointed, so we start a thread only
- * after a commit during which no checkpoint was running.
- */
 static int
 on_commit(void *context, sqlite3 *writer, const char *name, int pages)
 {
-	struct checkpoints *checkpoints = context;
+	struct state *state = context;
 
+	(void)writer;
 	(void)name;
-	if (pages <= checkpoints->pages)
-		checkpoints->given = 0;
-	checkpoints->pages = pages;
-	if (checkpoints->running) {
-		if (!atomic_load(&checkpoints->over) &&
-		    pages < CHECKPOINT_PAGES_MAX)
-			return SQLITE_OK;
-		checkpoints_await(checkpoints);
-		if (pages >= CHECKPOINT_PAGES_MANY)
-			(void)sqlite3_wal_checkpoint(writer, "main");
-	} else if (pages >= CHECKPOINT_PAGES_MAX) {
-		(void)sqlite3_wal_checkpoint(writer, "main");
-	} else if (pages - checkpoints->given >= CHECKPOINT_PAGES) {
-		checkpoints->given = pages;
-		if (!start_thread(checkpoints, writer))
-			(void)sqlite3_wal_checkpoint(writer, "main");
-	}
+	state->growth += pages > state->pages ? pages - state->pages : pages;
+	state->pages = pages;
 	return SQLITE_OK;
 }
 
-void
-checkpoints_await(struct checkpoints *checkpoints)
+int
+state_wal_growth(const struct state *state)
 {
-	if (checkpoints->running)
-		pthread_join(checkpoints->thread, NULL);
-	checkpoints->running = false;
+	return state->growth;
+}
+
+/*
+ * An open read transaction keeps the writer from resetting the WAL.  A reset
+ * would make the writer sync, and in SQLite before 3.51.3 it can corrupt the
+ * database if another connection starts a checkpoint at the same time.
+ */
+void
+state_checkpoint_begin(struct state *state)
+{
+	state->growth = 0;
+	(void)sql_run(state->pin, "BEGIN; PRAGMA user_version");
+}
+
+void
+state_checkpoint_release(struct state *state)
+{
+	(void)sql_run(state->pin, "ROLLBACK");
+}
+
+/* Errors are ignored, because a later checkpoint retries the same pages. */
+void
+state_checkpoint(struct state *state, bool reset)
+{
+	(void)sql_run(state->checkpointer, !reset ? "PRAGMA wal_checkpoint" :
+	    "PRAGMA synchronous = NORMAL; PRAGMA journal_size_limit = 5242880;"
+	    "PRAGMA wal_checkpoint(FULL);" START_WAL);
+	(void)sqlite3_db_release_memory(state->checkpointer);
 }
 
 /* Open and migrate the database. */
@@ -268,14 +226,43 @@ prepare_all(struct state *state)
 }
 
 static int
+open_connection(const char *path, sqlite3 **db)
+{
+	return sql_error(NULL, sqlite3_open_v2(path, db, SQLITE_OPEN_READWRITE |
+	    SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE, NULL));
+}
+
+/* Open the connections for checkpoints and snapshots. */
+static int
+open_background(struct state *state, const char *path)
+{
+	int error = open_connection(path, &state->checkpointer);
+
+	state->second = calloc(1, sizeof(*state->second));
+	if (error == 0)
+		error = state->second == NULL ? -ENOMEM :
+		    open_connection(path, &state->second->db);
+	if (error != 0)
+		return error;
+	sqlite3_busy_timeout(state->second->db, BUSY_MS);
+	(void)sqlite3_wal_hook(state->db, on_commit, state);
+	(void)sql_run(state->db, START_WAL);
+	return open_connection(path, &state->pin);
+}
+
+struct state *
+state_second(struct state *state)
+{
+	return state->second;
+}
+
+static int
 open_file(struct state *state, const char *path, struct state_report *report)
 {
 	int error = make_file(path);
 
 	if (error == 0)
-		error = sql_error(NULL, sqlite3_open_v2(path, &state->db,
-		    SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX |
-		    SQLITE_OPEN_EXRESCODE, NULL));
+		error = open_connection(path, &state->db);
 	if (error != 0)
 		return error;
 	sqlite3_busy_timeout(state->db, BUSY_MS);
@@ -287,10 +274,7 @@ open_file(struct state *state, const char *path, struct state_report *report)
 		    sizeof(report->why));
 	if (error == 0)
 		error = prepare_all(state);
-	if (error == 0)
-		(void)sqlite3_wal_hook(state->db, on_commit,
-		    &state->checkpoints);
-	return error;
+	return error == 0 ? open_background(state, path) : error;
 }
 
 static void
@@ -299,9 +283,11 @@ close_file(struct state *state)
 	size_t table;
 
 	/* Close the writer last, since it checkpoints the remaining pages. */
-	checkpoints_await(&state->checkpoints);
-	sqlite3_close(state->checkpoints.db);
-	state->checkpoints.db = NULL;
+	sqlite3_close(state->checkpointer);
+	sqlite3_close(state->pin);
+	if (state->second != NULL)
+		sqlite3_close(state->second->db);
+	free(state->second);
 	sqlite3_finalize(state->begin);
 	sqlite3_finalize(state->commit);
 	sqlite3_finalize(state->meta);
@@ -310,7 +296,7 @@ close_file(struct state *state)
 		sqlite3_finalize(state->delete[table]);
 	}
 	sqlite3_close(state->db);
-	state->db = NULL;
+	*state = (struct state){ .lock = state->lock };
 }
 
 /* Close without a checkpoint, so that a corrupt file is not modified. */
@@ -523,9 +509,15 @@ state_store(struct state *state, const struct changes *changes)
 
 	if (error == 0)
 		error = store_in_transaction(state, changes);
-	if (error == 0)
-		return alone ? state_end(state) : 0;
-	roll_back(state);
+	if (error != 0)
+		roll_back(state);
+	if (error != 0 || !alone)
+		return error;
+	error = state_end(state);
+	if (state->growth >= CHECKPOINT_PAGES) {
+		state->growth = 0;
+		state_checkpoint(state, true);
+	}
 	return error;
 }
 
@@ -539,7 +531,6 @@ state_rebase(struct state *state)
 	int error = sql_run(state->db, "UPDATE meta SET log_base = "
 	    "applied_index, log_base_ms = cluster_ms WHERE one = 1");
 
-	checkpoints_await(&state->checkpoints);
 	return error == 0 ? sql_run(state->db,
 	    "PRAGMA wal_checkpoint(TRUNCATE)") : error;
 }

@@ -5,8 +5,7 @@
  * synchronous=NORMAL safe against power failure.
  *
  * One process writes the file, and others may open it read-only.  A struct
- * state may be used by one thread at a time.  Checkpoints run in their own
- * thread.
+ * state may be used by one thread at a time, except as noted below.
  *
  * Errors are -ENOSPC, -EIO, -ENOMEM, -EUCLEAN if the file is corrupt, and
  * -EBUSY if another process holds it.  If state_store() or state_end() fails,
@@ -16,6 +15,7 @@
 #define DROVER_STORE_STATE_H
 
 #include <limits.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -71,6 +71,19 @@ int	state_begin(struct state *state);
 int	state_end(struct state *state);
 
 /*
+ * A writer that uses state_begin() must start a checkpoint of the write-ahead
+ * log (WAL) once state_wal_growth(), the pages added since the last one began,
+ * reaches CHECKPOINT_PAGES.  Between state_checkpoint_begin() and _release(),
+ * another thread can call state_checkpoint() while the writer continues.  It
+ * then repeats the call with reset, during which the writer should not write.
+ */
+#define CHECKPOINT_PAGES	800
+int	state_wal_growth(const struct state *state);
+void	state_checkpoint_begin(struct state *state);
+void	state_checkpoint_release(struct state *state);
+void	state_checkpoint(struct state *state, bool reset);
+
+/*
  * Prepare for replacing the Raft log with an empty one: set log_base and
  * log_base_ms to the last applied index and time.  The change is on disk when
  * this returns.  The caller must then reload the model.
@@ -93,7 +106,13 @@ int	state_applied(struct state *state, int64_t *index, int64_t *term);
  * must free() *bytes.  state_restore_snapshot() verifies such a snapshot and
  * replaces the open state with it; the caller must then load a new model.  An
  * invalid snapshot yields -EUCLEAN and leaves the state unchanged.
+ *
+ * Another thread can do this, and read, through the connection that
+ * state_second() returns.  After state_freeze() on that connection, its next
+ * snapshot contains only the changes that had been committed by then.
  */
+struct state *state_second(struct state *state);
+int	state_freeze(struct state *state);
 int	state_snapshot(struct state *state, void **bytes, size_t *size);
 int	state_restore_snapshot(struct state *state, const void *bytes,
 	    size_t size, struct state_report *report);

@@ -164,11 +164,21 @@ state_restore(const char *path, const char *from,
 }
 
 int
+state_freeze(struct state *state)
+{
+	(void)sql_run(state->db, "ROLLBACK");
+	return sql_run(state->db, "BEGIN; PRAGMA user_version");
+}
+
+int
 state_snapshot(struct state *state, void **bytes, size_t *size)
 {
 	sqlite3_int64 length = 0;
 	unsigned char *image = sqlite3_serialize(state->db, "main", &length, 0);
 
+	if (!state->in_batch)
+		(void)sql_run(state->db, "ROLLBACK");
+	(void)sqlite3_db_release_memory(state->db);
 	*bytes = NULL;
 	if (image == NULL)
 		return -ENOMEM;
@@ -221,6 +231,7 @@ state_restore_snapshot(struct state *state, const void *bytes, size_t size,
 		error = state_check(db, report->why, sizeof(report->why));
 	if (error == 0)
 		error = copy_database(state->db, db);
+	(void)sqlite3_db_release_memory(state->db);
 	sqlite3_close(db);
 	return error;
 }

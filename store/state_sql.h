@@ -5,32 +5,11 @@
 #ifndef DROVER_STORE_STATE_SQL_H
 #define DROVER_STORE_STATE_SQL_H
 
-#include <pthread.h>
-#include <stdatomic.h>
 #include <stdbool.h>
 
 #include <sqlite3.h>
 
 #include "store/state.h"
-
-/* Start a checkpoint thread once this many new pages are in the WAL. */
-#define CHECKPOINT_PAGES	400
-#define CHECKPOINT_PAGES_MANY	800
-#define CHECKPOINT_PAGES_MAX	1200
-
-struct checkpoints {
-	/* The checkpoint thread's connection, opened on first use. */
-	sqlite3		*db;
-	pthread_t	 thread;
-	bool		 running;	/* thread has not been joined yet */
-	atomic_bool	 over;
-	int		 pages;		/* WAL size at the last commit */
-	/* Number of WAL pages already handed to a checkpoint thread. */
-	int		 given;
-};
-
-/* Wait for a running checkpoint.  No other starts until the next commit. */
-void	checkpoints_await(struct checkpoints *checkpoints);
 
 struct state {
 	sqlite3		*db;
@@ -39,7 +18,11 @@ struct state {
 	sqlite3_stmt	*meta;			/* updates the meta row */
 	sqlite3_stmt	*put[ROW_TABLES];
 	sqlite3_stmt	*delete[ROW_TABLES];
-	struct checkpoints checkpoints;
+	sqlite3		*checkpointer;
+	sqlite3		*pin;		/* prevents a reset of the WAL */
+	struct state	*second;	/* has only its db set */
+	int		 pages;		/* WAL size at the last commit */
+	int		 growth;	/* see state_wal_growth() */
 	int		 lock; /* lock file descriptor, or -1 */
 	bool		 in_batch;
 	/* Metadata of the batch's last entry, written at commit. */

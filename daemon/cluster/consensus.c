@@ -160,6 +160,12 @@ consensus_lost(struct consensus *consensus, const char *address)
 }
 
 void
+consensus_pause(struct consensus *consensus, bool paused)
+{
+	disk_pause(&consensus->disk, paused);
+}
+
+void
 consensus_send_commit(struct consensus *consensus)
 {
 	if (consensus->phase == PHASE_STARTED && consensus_leads(consensus))
@@ -397,6 +403,7 @@ consensus_make(const struct consensus_options *options,
 	consensus->replica.fail = on_fatal_error;
 	consensus->replica.notice = report_notice;
 	consensus->disk.context = consensus;
+	consensus->disk.replica = &consensus->replica;
 	consensus->disk.directory = &consensus->directory;
 	consensus->disk.fail = on_fatal_error;
 	consensus->disk.notice = report_notice;

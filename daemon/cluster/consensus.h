@@ -5,8 +5,8 @@
  * lost silently.  A standalone node is a cluster of one and runs the same
  * code.
  *
- * All functions and callbacks run in the loop's thread.  Functions return 0 or
- * a negative errno.
+ * Functions and callbacks run in the loop's thread, unless noted otherwise.
+ * Functions return 0 or a negative errno.
  *
  * Directory: DIRECTORY/lock is held while the log is open.  DIRECTORY/log
  * holds the log and its snapshots in the engine's format.  It is created under
@@ -135,6 +135,14 @@ struct consensus_machine {
 	/* Replace the state with a snapshot whose applied index is index. */
 	int	(*restore)(void *context, const void *bytes, size_t length,
 		    uint64_t index);
+	/*
+	 * These optional functions keep slow work off the loop.  freeze() fixes
+	 * the state to be serialized; snapshot() then runs in a worker thread,
+	 * and its errors are fatal.  stage() runs in a worker thread before a
+	 * leader's snapshot is restored, while no entries are applied.
+	 */
+	int	(*freeze)(void *context);
+	void	(*stage)(void *context, const void *bytes, size_t length);
 };
 
 /* Callbacks for asynchronous errors and notices. */
@@ -297,6 +305,11 @@ int	consensus_barrier(struct consensus *consensus,
 int	consensus_transfer(struct consensus *consensus, uint64_t id,
 	    consensus_finished *done, void *context);
 
+/*
+ * Stop or resume applying entries.  They are still replicated and written.  An
+ * election or a change of voters may apply some despite the pause.
+ */
+void	consensus_pause(struct consensus *consensus, bool paused);
 /* Send the commit index to the followers now, ahead of the next heartbeat. */
 void	consensus_send_commit(struct consensus *consensus);
 /*

@@ -15,7 +15,9 @@ struct append {
 	struct raft_io_append	 inner;
 	struct raft_io_append	*outer;
 	struct log_disk		*disk;
-	int64_t			 started_us;
+	int64_t			 started_ns;
+	struct append		*next;		/* in disk->held */
+	int			 status;
 };
 
 _Static_assert(offsetof(struct log_disk, io) == 0,
@@ -25,6 +27,20 @@ static inline struct log_disk *
 disk_of(struct raft_io *io)
 {
 	return (struct log_disk *)io;
+}
+
+static int
+fail_on_error(struct log_disk *disk, int error, const char *what)
+{
+	char text[RAFT_ERRMSG_BUF_SIZE + 64];
+
+	if (error == 0)
+		return 0;
+	snprintf(text, sizeof(text), "cannot write %s: %s", what,
+	    disk->io.errmsg[0] != '\0' ? disk->io.errmsg :
+	    raft_strerror(error));
+	disk->fail(disk->context, text);
+	return error;
 }
 
 /* The engine's tick timer, which is fast under load and slow when idle. */
@@ -91,20 +107,6 @@ disk_put_off(struct log_disk *disk, uint32_t ms)
 		uv_timer_start(disk->ticker, ticker_fired, ms, disk->tick_ms);
 }
 
-/* Call disk_tick() periodically.  Returns false on failure. */
-static bool
-disk_ticker_start(struct log_disk *disk, unsigned int ms)
-{
-	disk->ticker = calloc(1, sizeof(*disk->ticker));
-	if (disk->ticker == NULL)
-		return false;
-	uv_timer_init(disk->loop, disk->ticker);
-	disk->ticker->data = &disk->io;
-	disk->tick_ms = ms;
-	disk_wake(disk);
-	return true;
-}
-
 static void
 free_ticker(uv_handle_t *ticker)
 {
@@ -145,21 +147,98 @@ struct put {
 	struct raft_snapshot		 snapshot;
 	/* Corrected server configuration, or empty. */
 	struct raft_configuration	 all;
-	/* Set only while a leader's snapshot is being installed. */
-	const struct log_directory	*taking;
+	struct log_disk			*disk;
+	uv_work_t			 work;
+	/* The number of entries to keep; 0 for a snapshot from the leader. */
+	unsigned int			 trailing;
+	int				 error;
+	bool				 written;
 };
+
+static void
+end_put(struct put *put, int status)
+{
+	struct raft_io_snapshot_put *outer = put->outer;
+
+	raft_configuration_close(&put->all);
+	free(put);
+	outer->cb(outer, status);
+}
+
+/*
+ * The slow work before the engine writes a snapshot.  The marker is optional:
+ * without it, a crash loses only a log that the leader can resend.
+ */
+static void
+prepare_put(uv_work_t *work)
+{
+	struct put *put = work->data;
+
+	if (put->trailing == 0)
+		(void)log_directory_begin_taking(put->disk->directory);
+	else if (put->disk->replica->machine.freeze != NULL &&
+	    replica_serialize(put->disk->replica) != 0)
+		put->error = RAFT_IOERR;
+}
+
+/* The slow work after the engine has written the leader's snapshot. */
+static void
+stage_put(uv_work_t *work)
+{
+	struct put *put = work->data;
+
+	log_directory_end_taking(put->disk->directory);
+	replica_stage(put->disk->replica, &put->snapshot.bufs[0]);
+}
+
+static void	put_done(struct raft_io_snapshot_put *inner, int status);
+
+static void
+on_put_work(uv_work_t *work, int status)
+{
+	struct put *put = work->data;
+	struct log_disk *disk = put->disk;
+
+	disk->working = disk->messages.silent = false;
+	if (disk->messages.raft->legacy.closing) {
+		end_put(put, RAFT_CANCELED);
+		disk->engine.close(&disk->io, disk->closed);
+	} else if (put->written) {
+		end_put(put, status);
+	} else {
+		/* At this point, the engine cannot handle an error. */
+		(void)fail_on_error(disk, put->error != 0 ? put->error :
+		    disk->engine.snapshot_put(&disk->io, put->trailing,
+		    &put->inner, &put->snapshot, put_done), "a snapshot");
+	}
+}
+
+static void
+queue_put_work(struct put *put, uv_work_cb run)
+{
+	put->work.data = put;
+	put->disk->working = true;
+	put->disk->messages.silent = put->written;
+	if (put->disk->loop != NULL) {
+		(void)uv_queue_work(put->disk->loop, &put->work, run,
+		    on_put_work);
+		return;
+	}
+	run(&put->work);
+	on_put_work(&put->work, 0);
+}
 
 static void
 put_done(struct raft_io_snapshot_put *inner, int status)
 {
 	struct put *put = inner->data;
-	struct raft_io_snapshot_put *outer = put->outer;
 
-	if (put->taking != NULL)
-		log_directory_end_taking(put->taking);
-	raft_configuration_close(&put->all);
-	free(put);
-	outer->cb(outer, status);
+	put->written = status == 0;
+	if (put->written && put->trailing == 0 &&
+	    !put->disk->messages.raft->legacy.closing)
+		queue_put_work(put, stage_put);
+	else
+		end_put(put, status);
 }
 
 /*
@@ -189,36 +268,17 @@ disk_snapshot_put(struct raft_io *io, unsigned int trailing,
 {
 	struct log_disk *disk = disk_of(io);
 	struct put *put = calloc(1, sizeof(*put));
-	int error = 0;
 
 	if (put == NULL)
 		return RAFT_NOMEM;
 	disk->snapshot_starved = false;
-	put->inner.data = put;
-	put->outer = outer;
-	put->snapshot = *snapshot;
+	*put = (struct put){ .inner.data = put, .outer = outer, .disk = disk,
+		.snapshot = *snapshot, .trailing = trailing };
 	outer->cb = done;
-	/*
-	 * Correct the configuration only in local snapshots. One received from
-	 * the leader has no trailing entries.
-	 */
 	if (trailing > 0)
-		error = correct_servers(disk->messages.raft, put);
-	/*
-	 * Continue if the marker cannot be written.  A crash then only loses a
-	 * log that the leader can resend, whereas returning an error would make
-	 * the engine free the snapshot twice.
-	 */
-	else if (log_directory_begin_taking(disk->directory) == 0)
-		put->taking = disk->directory;
-	if (error == 0)
-		error = disk->engine.snapshot_put(io, trailing, &put->inner,
-		    &put->snapshot, put_done);
-	if (error != 0) {
-		raft_configuration_close(&put->all);
-		free(put);
-	}
-	return error;
+		put->error = correct_servers(disk->messages.raft, put);
+	queue_put_work(put, prepare_put);
+	return 0;
 }
 
 struct snapshot_fetch {
@@ -401,26 +461,6 @@ disk_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
 
 /* Wrap the engine's remaining I/O functions. */
 
-static int64_t
-now_us(void)
-{
-	return clock_ns(CLOCK_MONOTONIC) / 1000;
-}
-
-static int
-fail_on_error(struct log_disk *disk, int error, const char *what)
-{
-	char text[RAFT_ERRMSG_BUF_SIZE + 64];
-
-	if (error == 0)
-		return 0;
-	snprintf(text, sizeof(text), "cannot write %s: %s", what,
-	    disk->io.errmsg[0] != '\0' ? disk->io.errmsg :
-	    raft_strerror(error));
-	disk->fail(disk->context, text);
-	return error;
-}
-
 static int
 set_term(struct raft_io *io, raft_term term)
 {
@@ -451,19 +491,46 @@ record_latency(struct log_disk *disk, int64_t us)
 		    disk->append_last_us) / 16);
 }
 
+/*
+ * Report finished writes to the engine.  A leader could then commit them, so it
+ * holds them back during a pause.
+ */
+static void
+report_appends(struct log_disk *disk)
+{
+	struct append *append;
+
+	while ((append = disk->held) != NULL && (!disk->messages.paused ||
+	    disk->messages.raft->state != RAFT_LEADER)) {
+		disk->held = append->next;
+		append->outer->cb(append->outer, append->status);
+		free(append);
+	}
+	if (!disk->messages.raft->legacy.closing)
+		messages_stored(&disk->messages);
+}
+
+void
+disk_pause(struct log_disk *disk, bool paused)
+{
+	disk->messages.paused = paused;
+	if (!paused)
+		report_appends(disk);
+}
+
 static void
 append_done(struct raft_io_append *inner, int status)
 {
-	struct append *append = inner->data;
-	struct raft_io_append *outer = append->outer;
-	struct log_disk *disk = append->disk;
+	struct append *append = inner->data, **last = &append->disk->held;
 
 	if (status == 0)
-		record_latency(disk, now_us() - append->started_us);
-	free(append);
-	outer->cb(outer, status);
-	if (status == 0)
-		messages_stored(&disk->messages);
+		record_latency(append->disk,
+		    (clock_ns(CLOCK_MONOTONIC) - append->started_ns) / 1000);
+	append->status = status;
+	while (*last != NULL)
+		last = &(*last)->next;
+	*last = append;
+	report_appends(append->disk);
 }
 
 static int
@@ -478,10 +545,8 @@ append(struct raft_io *io, struct raft_io_append *outer,
 	measured = malloc(sizeof(*measured));
 	if (measured == NULL)
 		return fail_on_error(disk, RAFT_NOMEM, "entries");
-	measured->inner.data = measured;
-	measured->outer = outer;
-	measured->disk = disk;
-	measured->started_us = now_us();
+	*measured = (struct append){ .inner.data = measured, .outer = outer,
+		.disk = disk, .started_ns = clock_ns(CLOCK_MONOTONIC) };
 	outer->cb = done;
 	error = disk->engine.append(io, &measured->inner, entries, count,
 	    append_done);
@@ -526,11 +591,14 @@ start_io(struct raft_io *io, unsigned int ms, raft_io_tick_cb engine_tick,
 	if (disk->loop == NULL)
 		return disk->engine.start(io, ms, disk_tick, receive_message);
 	disk->outbox = outbox_new(disk->loop, io, disk->engine.send);
-	if (disk->outbox == NULL)
+	if (disk->outbox == NULL ||
+	    (disk->ticker = calloc(1, sizeof(*disk->ticker))) == NULL)
 		return RAFT_NOMEM;
 	disk->messages.send = send_bundled;
-	if (!disk_ticker_start(disk, ms))
-		return RAFT_NOMEM;
+	uv_timer_init(disk->loop, disk->ticker);
+	disk->ticker->data = io;
+	disk->tick_ms = ms;
+	disk_wake(disk);
 	return disk->engine.start(io, UINT_MAX, NULL, receive_message);
 }
 
@@ -546,7 +614,10 @@ close_io(struct raft_io *io, raft_io_close_cb closed)
 		outbox_close(disk->outbox);
 	disk->outbox = NULL;
 	disk->messages.send = disk->engine.send;
-	disk->engine.close(io, closed);
+	disk_pause(disk, false);
+	disk->closed = closed;
+	if (!disk->working)
+		disk->engine.close(io, closed);
 }
 
 static void

@@ -22,6 +22,7 @@
 #include <uv.h>
 
 #include "cluster/messages.h"
+#include "cluster/replica.h"
 
 struct log_directory;
 
@@ -31,6 +32,7 @@ struct log_disk {
 	/* Set by the owner. */
 	uv_loop_t	*loop;		/* NULL if io provides the ticks */
 	const struct log_directory *directory;
+	struct replica	*replica;
 	void		*context;
 	void		(*fail)(void *context, const char *text);
 	void		(*notice)(void *context, const char *text);
@@ -52,6 +54,10 @@ struct log_disk {
 	uint64_t		 tick_ms;
 	unsigned int		 quick; /* number of fast ticks remaining */
 	bool			 beats; /* send a heartbeat at the next tick */
+	struct append		*held;	/* writes finished during a pause */
+	/* A snapshot is in the thread pool, so closing has to wait. */
+	bool			 working;
+	raft_io_close_cb	 closed;
 	struct messages		 messages;
 	struct raft_tracer	 tracer;
 	/* The log ends before the applied index. */
@@ -77,6 +83,8 @@ void	disk_wake(struct log_disk *disk);
 void	disk_beat(struct log_disk *disk);
 /* Reschedule the next tick to ms from now. */
 void	disk_put_off(struct log_disk *disk, uint32_t ms);
+/* See consensus_pause(). */
+void	disk_pause(struct log_disk *disk, bool paused);
 
 void	disk_release_loaded(struct raft_snapshot *snapshot,
 	    struct raft_entry *entries, size_t count);

@@ -113,7 +113,8 @@ may_apply(struct messages *messages, const struct raft_append_entries *append)
 {
 	raft_time now = messages->raft->io->time(messages->raft->io);
 
-	if (append->n_entries > 0 && now - messages->applied_ms < APPLY_MS)
+	if (messages->paused ||
+	    (append->n_entries > 0 && now - messages->applied_ms < APPLY_MS))
 		return false;
 	messages->applied_ms = now;
 	return true;
@@ -182,19 +183,22 @@ hold_response(struct messages *messages, const struct raft_message *message)
 }
 
 static void
-receive_response(struct messages *messages, struct raft_message *message)
+receive_response(struct messages *messages, const struct raft_message *message)
 {
+	struct raft_message limited = *message;
 	struct raft_append_entries_result *result =
-	    &message->append_entries_result;
+	    &limited.append_entries_result;
 	const struct raft *raft = messages->raft;
+	raft_index limit = messages->paused ? raft->commit_index :
+	    raft->last_stored;
 
 	if (raft->state == RAFT_LEADER && result->rejected == 0 &&
 	    result->term == raft->current_term &&
-	    result->last_log_index > raft->last_stored) {
+	    result->last_log_index > limit) {
 		hold_response(messages, message);
-		result->last_log_index = raft->last_stored;
+		result->last_log_index = limit;
 	}
-	pass_message(messages, message);
+	pass_message(messages, &limited);
 }
 
 void
@@ -326,8 +330,8 @@ messages_send(struct messages *messages, struct raft_io_send *request,
 	if (copy.type == RAFT_APPEND_ENTRIES_RESULT && messages->refuses)
 		copy.append_entries_result.rejected =
 		    copy.append_entries_result.last_log_index = 0;
-	if (copy.type != RAFT_INSTALL_SNAPSHOT ||
-	    correct_snapshot(messages, &copy))
+	if (!messages->silent && (copy.type != RAFT_INSTALL_SNAPSHOT ||
+	    correct_snapshot(messages, &copy)))
 		error = messages->send(messages->raft->io, request, &copy,
 		    done);
 	/* The engine would abort the process if we returned an error. */

@@ -28,6 +28,9 @@
  * Outgoing snapshots: their address may have been freed, and their term may be
  * that of a newer snapshot.  We correct both.
  *
+ * Outgoing responses while a snapshot is restored: they report an empty log,
+ * which the leader would take for lost entries.  We send nothing meanwhile.
+ *
  * Outgoing rejections of a stale term: they report an uninitialized log index,
  * which the sender believes if it has become leader again.  We set it to 0.
  *
@@ -60,6 +63,8 @@ struct messages {
 				    struct raft_io_send *request,
 				    const struct raft_message *message,
 				    raft_io_send_cb done);
+	bool			 paused;	/* commit no further entries */
+	bool			 silent;	/* drop outgoing messages */
 	/* Internal state. */
 	struct held_answer	 held[CONSENSUS_SERVERS_MAX];
 	/* The message being processed is stale. */

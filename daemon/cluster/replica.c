@@ -10,8 +10,8 @@
 /*
  * The header that precedes the payload of each log entry and snapshot.  Fields
  * are little-endian, at the byte offsets below.  There is no checksum, because
- * the engine has a CRC-32 for each batch of entries and an LZ4 content
- * checksum for snapshots.
+ * the engine has a CRC-32 for each batch of entries, and the state machine
+ * verifies its snapshots.
  *
  *	entry		0 magic 4 version 8 term 16 time_ms 24 wall_ms
  *	snapshot	0 magic 4 version 8 index 16 time_ms 24 length
@@ -175,37 +175,44 @@ apply(struct raft_fsm *fsm, const struct raft_buffer *buffer, void **result)
 	return 0;
 }
 
+int
+replica_serialize(struct replica *replica)
+{
+	struct consensus_machine *machine = &replica->machine;
+	struct frame_snapshot *frame = &replica->taken;
+	int error = machine->snapshot(machine->context, &frame->bytes,
+	    &frame->length);
+
+	frame_snapshot_write(frame, replica->head);
+	/* Only one snapshot is taken at a time, so reuse our own buffers. */
+	replica->buffers[0].base = replica->head;
+	replica->buffers[0].len = sizeof(replica->head);
+	replica->buffers[1].base = (void *)(uintptr_t)frame->bytes;
+	replica->buffers[1].len = frame->length;
+	return error;
+}
+
 static int
 snapshot(struct raft_fsm *fsm, struct raft_buffer *buffers[],
     unsigned int *count)
 {
 	struct replica *replica = fsm->data;
 	struct consensus_machine *machine = &replica->machine;
-	struct frame_snapshot frame;
 	char text[128];
-	int error;
 
-	error = machine->snapshot(machine->context, &frame.bytes,
-	    &frame.length);
-	replica->snapshot_error = error;
-	if (error != 0) {
+	replica->taken = (struct frame_snapshot){ .time_ms = replica->time_ms,
+		.index = machine->applied(machine->context) };
+	replica->snapshot_error = machine->freeze != NULL ?
+	    machine->freeze(machine->context) : replica_serialize(replica);
+	if (replica->snapshot_error != 0) {
 		snprintf(text, sizeof(text), "cannot take a snapshot: %s",
-		    strerror(-error));
+		    strerror(-replica->snapshot_error));
 		replica->notice(replica->context, text);
 		return RAFT_IOERR;
 	}
-	frame.index = machine->applied(machine->context);
-	frame.time_ms = replica->time_ms;
-	frame_snapshot_write(&frame, replica->head);
-	/* Only one snapshot is taken at a time, so reuse our own buffers. */
-	replica->buffers[0].base = replica->head;
-	replica->buffers[0].len = sizeof(replica->head);
-	replica->buffers[1].base = (void *)(uintptr_t)frame.bytes;
-	replica->buffers[1].len = frame.length;
 	*buffers = replica->buffers;
-	*count = frame.length > 0 ? 2 : 1;
+	*count = machine->freeze != NULL || replica->taken.length > 0 ? 2 : 1;
 	replica->snapshot_index = replica->raft->last_applied;
-	replica->taken_applied = frame.index;
 	return 0;
 }
 
@@ -216,12 +223,24 @@ snapshot_finalize(struct raft_fsm *fsm, struct raft_buffer *buffers[],
 	struct replica *replica = fsm->data;
 
 	replica->machine.release(replica->machine.context,
-	    replica->buffers[1].base);
+	    replica->taken.bytes);
 	/* The engine retries until it succeeds, so the snapshot is on disk. */
-	replica->snapshot_applied = replica->taken_applied;
+	replica->snapshot_applied = replica->taken.index;
 	*buffers = NULL;
 	*count = 0;
 	return 0;
+}
+
+void
+replica_stage(struct replica *replica, const struct raft_buffer *buffer)
+{
+	struct consensus_machine *machine = &replica->machine;
+	struct frame_snapshot frame;
+
+	if (machine->stage != NULL &&
+	    frame_snapshot_read(buffer->base, buffer->len, &frame) == 0 &&
+	    frame.index > machine->applied(machine->context))
+		machine->stage(machine->context, frame.bytes, frame.length);
 }
 
 static int

@@ -54,8 +54,7 @@ struct replica {
 	uint64_t		 snapshot_index;
 	/* Applied index of the snapshot on disk. */
 	uint64_t		 snapshot_applied;
-	/* Applied index of the snapshot being written. */
-	uint64_t		 taken_applied;
+	struct frame_snapshot	 taken;		/* the snapshot being written */
 	int			 snapshot_error;	/* of the last one */
 	/* The failure was due to corruption. */
 	bool			 damaged;
@@ -65,5 +64,9 @@ struct replica {
 
 /* Prepare fsm for raft_init().  The owner's fields must already be set. */
 void	replica_init(struct replica *replica);
+/* Call the machine's snapshot() or stage().  A worker thread may do this. */
+int	replica_serialize(struct replica *replica);
+void	replica_stage(struct replica *replica,
+	    const struct raft_buffer *buffer);
 
 #endif

@@ -15,7 +15,7 @@ add_library(drover-core-parts STATIC
 
 	state/leader_tasks.c state/reload.c
 	state/reload_text.c state/replicas.c state/shared.c
-	state/shared_machine.c state/shared_marks.c
+	state/shared_commit.c state/shared_machine.c state/shared_marks.c
 	state/shared_open.c state/shared_own.c state/shared_rows.c
 
 	serving/copies.c serving/names.c serving/service.c serving/serving.c

@@ -178,7 +178,7 @@ make_consensus(struct server *server)
 		.snapshot_trailing = 10,
 		.segment_bytes = 1024 * 1024 };
 	struct consensus_machine machine = { server, applied, apply,
-		snapshot, release, restore };
+		snapshot, release, restore, NULL, NULL };
 	struct consensus_watch watch = { server, fatal, NULL };
 	struct consensus_text complaint;
 	struct consensus *consensus;

@@ -27,9 +27,14 @@ shared_start(struct shared *shared)
 		shared->applied_sink = shared->sink;
 	shared->why = REPLY_STARTING;
 	shared->news_ms = SHARED_NEWS_MS;
-	shared->audit = calloc(SHARED_AUDIT_ROWS, sizeof(*shared->audit));
+	shared->staged = calloc(1, sizeof(*shared->staged));
+	if (shared->staged == NULL)
+		return -ENOMEM;
+	shared->audit = calloc(2, SHARED_AUDIT_ROWS * sizeof(*shared->audit));
 	if (shared->audit == NULL)
 		return -ENOMEM;
+	shared->staged->audit = shared->audit + SHARED_AUDIT_ROWS;
+	pthread_mutex_init(&shared->background, NULL);
 	uv_timer_init(shared->loop, &shared->retry);
 	uv_timer_init(shared->loop, &shared->commit);
 	shared->retry.data = shared->commit.data = shared;
@@ -67,6 +72,9 @@ shared_free(struct shared *shared)
 {
 	state_close(shared->state);
 	model_free(shared->model);
+	if (shared->staged != NULL)
+		model_free(shared->staged->model);
+	free(shared->staged);
 	changes_free(&shared->changes);
 	free(shared->audit);
 	memset(shared, 0, sizeof(*shared));

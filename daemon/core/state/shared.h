@@ -43,6 +43,7 @@
 #define DROVER_CORE_SHARED_H
 
 #include <limits.h>
+#include <pthread.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -68,6 +69,8 @@ enum shared_phase {
 	SHARED_READY,
 	SHARED_CLOSING
 };
+
+enum checkpoint_pass { CHECKPOINT_NONE, CHECKPOINT_COPY, CHECKPOINT_RESET };
 
 struct shared {
 	/* The fields up to "context" are set before shared_start(). */
@@ -122,6 +125,12 @@ struct shared {
 	struct state		*state;
 	struct cluster_state		*model;
 	struct consensus	*consensus;
+	uv_work_t		 checkpoint;
+	enum checkpoint_pass	 pass;
+	/* Held by a thread that checkpoints or installs a snapshot. */
+	pthread_mutex_t		 background;
+	/* Holds the model and audit rows of a snapshot during installation. */
+	struct shared		*staged;
 	/* Changes made by the last applied entry. */
 	struct changes		 changes;
 	bool			 replaying;

@@ -404,24 +404,6 @@ report_entry(struct shared *shared, const struct entry *entry, uint64_t index)
 	check_repair_logged(shared, entry);
 }
 
-void
-shared_commit(struct shared *shared)
-{
-	char text[96];
-	int error;
-
-	if (!shared->uncommitted)
-		return;
-	shared->uncommitted = false;
-	uv_timer_stop(&shared->commit);
-	error = state_end(shared->state);
-	if (error == 0)
-		return;
-	snprintf(text, sizeof(text), "cannot apply entry %" PRIu64 ": %s",
-	    get_applied_index(shared), strerror(-error));
-	shared_fail(text);
-}
-
 static void
 commit_due(uv_timer_t *timer)
 {
@@ -477,14 +459,21 @@ apply_entry(void *context, const struct consensus_entry *given,
 }
 
 static int
+freeze_state(void *context)
+{
+	struct shared *shared = context;
+
+	shared_commit(shared);
+	return state_freeze(state_second(shared->state));
+}
+
+static int
 create_snapshot(void *context, const void **bytes, size_t *length)
 {
 	struct shared *shared = context;
 	void *image;
-	int error;
+	int error = state_snapshot(state_second(shared->state), &image, length);
 
-	shared_commit(shared);
-	error = state_snapshot(shared->state, &image, length);
 	*bytes = image;
 	return error;
 }
@@ -554,18 +543,60 @@ shared_load(struct shared *shared)
 	return 0;
 }
 
+/* Replace the contents of the store, and load the model and the audit rows. */
+static int
+install_snapshot(struct shared *shared, const void *bytes, size_t length)
+{
+	struct state_report report;
+	int error = state_restore_snapshot(shared->state, bytes, length,
+	    &report);
+
+	return error == 0 ? shared_load(shared) : error;
+}
+
+/*
+ * Install a snapshot from a worker thread, and leave the model in
+ * shared->staged.  After an error, restore_snapshot() repeats the work.
+ */
+static void
+stage_snapshot(void *context, const void *bytes, size_t length)
+{
+	struct shared *shared = context, *staged = shared->staged;
+
+	staged->state = state_second(shared->state);
+	pthread_mutex_lock(&shared->background);
+	if (install_snapshot(staged, bytes, length) == 0)
+		state_checkpoint(shared->state, true);
+	pthread_mutex_unlock(&shared->background);
+}
+
+static void
+adopt_staged(struct shared *shared, struct shared *staged)
+{
+	model_free(shared->model);
+	shared->model = staged->model;
+	staged->model = NULL;
+	shared->audit_count = staged->audit_count;
+	memcpy(shared->audit_order, staged->audit_order, SHARED_AUDIT_ROWS);
+	memcpy(shared->audit, staged->audit,
+	    staged->audit_count * sizeof(*staged->audit));
+	shared->rekeyed_ms = MAX(shared->rekeyed_ms, staged->rekeyed_ms);
+	shared->rekeyed_at_ms = MAX(shared->rekeyed_at_ms,
+	    staged->rekeyed_at_ms);
+}
+
 static int
 restore_snapshot(void *context, const void *bytes, size_t length,
     uint64_t index)
 {
 	struct shared *shared = context;
-	struct state_report report;
-	int error;
+	int error = 0;
 
 	shared_commit(shared);
-	error = state_restore_snapshot(shared->state, bytes, length, &report);
-	if (error == 0)
-		error = shared_load(shared);
+	if (shared->staged->model != NULL)
+		adopt_staged(shared, shared->staged);
+	else
+		error = install_snapshot(shared, bytes, length);
 	if (error == 0 && get_applied_index(shared) != index)
 		error = -EUCLEAN;
 	/* The leader sent this snapshot in place of many entries. */
@@ -577,7 +608,9 @@ restore_snapshot(void *context, const void *bytes, size_t length,
 const struct consensus_machine shared_machine = {
 	.applied = get_applied_index,
 	.apply = apply_entry,
+	.freeze = freeze_state,
 	.snapshot = create_snapshot,
 	.release = free_snapshot,
+	.stage = stage_snapshot,
 	.restore = restore_snapshot,
 };

@@ -3,13 +3,17 @@
  * the state has arrived, and recovery of damaged files from other nodes.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cluster/membership.h"
 #include "core/state/shared_marks.h"
+#include "store/state_sql.h"
 #include "tests/unit/cluster/cable.h"
 #include "tests/unit/core/damage.h"
 #include "tests/unit/loop_clock.h"
@@ -36,6 +40,7 @@ static uv_timer_t deadline;
 static bool late;
 static int64_t news_ms = SHARED_NEWS_MS;
 static int ended;
+static uint32_t snapshot_threshold;
 
 static void
 emit(void *context, enum event_id id, const char *object, const char *text)
@@ -76,6 +81,7 @@ open_server(int number)
 		.node = server->name, .sink = &server->sink,
 		.changed = changed,
 		.forgotten = forgotten, .context = server,
+		.snapshot_threshold = snapshot_threshold,
 	};
 	CU_ASSERT_EQUAL_FATAL(shared_start(&server->shared), 0);
 	server->shared.transport = &server->cable.transport;
@@ -92,7 +98,7 @@ close_server(int number)
 
 	shared_stop(shared);
 	cable_unplug(&servers[number].cable);
-	while (shared->consensus != NULL)
+	while (shared->consensus != NULL || shared->pass != CHECKPOINT_NONE)
 		uv_run(&loop, UV_RUN_ONCE);
 	uv_run(&loop, UV_RUN_NOWAIT);
 	shared_free(shared);
@@ -482,6 +488,169 @@ replay_without_leader_emits_no_events(void)
 	end();
 }
 
+/* Calls that wait for the disk, and whether the event loop has made them. */
+static atomic_bool counting, disk_blocks;
+static atomic_int loop_waits, blocked, deletions;
+
+static void
+wait_for_disk(void)
+{
+	if (gettid() == getpid()) {
+		loop_waits += counting;
+		return;
+	}
+	blocked += disk_blocks;
+	while (disk_blocks)
+		uv_sleep(1);
+}
+
+int
+fsync(int file)
+{
+	(void)file;
+	wait_for_disk();
+	return 0;
+}
+
+int
+fdatasync(int file)
+{
+	return fsync(file);
+}
+
+int
+unlink(const char *path)
+{
+	if (strstr(path, "/cluster/log/0") != NULL) {
+		wait_for_disk();
+		deletions++;
+	}
+	return unlinkat(AT_FDCWD, path, 0);
+}
+
+static bool
+disk_is_blocked(void)
+{
+	return blocked > 0;
+}
+
+static bool
+no_checkpoint_runs(void)
+{
+	return servers[0].shared.pass == CHECKPOINT_NONE;
+}
+
+/* While a sync hangs, entries are applied until the WAL is full, then wait. */
+static void
+check_blocked_checkpoint(int count)
+{
+	struct shared *shared = &servers[0].shared;
+	struct entry entry;
+	int64_t applied;
+
+	begin(count);
+	loop_waits = blocked = 0;
+	counting = true;
+	while (no_checkpoint_runs()) {
+		disk_blocks = state_wal_growth(shared->state) >
+		    CHECKPOINT_PAGES - 50;
+		note(1);
+	}
+	CU_ASSERT_TRUE(await(disk_is_blocked));
+	while (state_wal_growth(shared->state) < CHECKPOINT_PAGES / 2)
+		note(1);
+	applied = shared_applied(shared);
+	node_begin(&entry, ENTRY_NOTE_PUT, "waits");
+	entry_add_target(&entry, "n1");
+	entry_add_text(&entry, ARGUMENT_TEXT, "a note");
+	ended = 1;
+	shared_propose(shared, &entry, noted, NULL);
+	before_ms = shared_time_ms(shared);
+	CU_ASSERT_TRUE(await(a_while_has_passed));
+	CU_ASSERT_EQUAL(shared_applied(shared), applied);
+	disk_blocks = false;
+	CU_ASSERT_TRUE(await(is_ended));
+	CU_ASSERT_EQUAL(ended, 0);
+	CU_ASSERT_TRUE(await(is_equal));
+	counting = false;
+	CU_ASSERT_EQUAL(loop_waits, 0);
+	end();
+}
+
+static void
+blocked_checkpoint_does_not_stop_the_loop(void)
+{
+	check_blocked_checkpoint(1);
+	check_blocked_checkpoint(2);
+}
+
+/* Count the statements with which the loop copies or loads a database. */
+static int loop_statements;
+
+static int
+count_statement(unsigned int type, void *context, void *statement, void *sql)
+{
+	(void)type, (void)context, (void)statement;
+	loop_statements += strstr(sql, "page_count") != NULL ||
+	    strstr(sql, "SELECT") != NULL;
+	return 0;
+}
+
+static bool
+segments_were_deleted(void)
+{
+	return deletions > 0;
+}
+
+/* Make the third server miss entries that the leader then deletes. */
+static void
+fall_behind_snapshot(void)
+{
+	struct entry entry;
+	char request[32];
+	int i;
+
+	close_server(2);
+	counting = true;
+	for (i = 0; i < 4600; i++) {
+		snprintf(request, sizeof(request), "many.%d", i);
+		node_begin(&entry, ENTRY_ACCOUNT_PUT, request);
+		entry_add_target(&entry, "bob");
+		entry_add_number(&entry, ARGUMENT_ROLE, i % 2 == 0 ?
+		    ROLE_VIEWER : ROLE_OPERATOR);
+		shared_propose(&servers[0].shared, &entry, noted, NULL);
+		if (i % 50 == 49)
+			note(1);
+	}
+	CU_ASSERT_TRUE(await(segments_were_deleted));
+	counting = false;
+}
+
+static void
+snapshots_stay_off_the_loop(void)
+{
+	snapshot_threshold = 200;
+	begin(3);
+	loop_waits = blocked = deletions = loop_statements = 0;
+	sqlite3_trace_v2(servers[0].shared.state->db, SQLITE_TRACE_STMT,
+	    count_statement, NULL);
+	fall_behind_snapshot();
+	open_server(2);
+	sqlite3_trace_v2(servers[2].shared.state->db, SQLITE_TRACE_STMT,
+	    count_statement, NULL);
+	counting = true;
+	CU_ASSERT_TRUE(await(is_equal));
+	note(1);
+	CU_ASSERT_TRUE(await(is_equal));
+	counting = false;
+	CU_ASSERT_EQUAL(loop_waits, 0);
+	CU_ASSERT_EQUAL(loop_statements, 0);
+	CU_ASSERT_STRING_EQUAL(shared_audit(&servers[2].shared, 9)->hash,
+	    shared_audit(&servers[0].shared, 9)->hash);
+	snapshot_threshold = 0;
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "a joining node shows no partial state",
 	    joining_node_shows_no_partial_state },
@@ -496,6 +665,9 @@ static const struct suite_test tests[] = {
 	{ "old entries emit no events", old_entries_emit_no_events },
 	{ "replay without a leader emits no events",
 	    replay_without_leader_emits_no_events },
+	{ "a blocked checkpoint does not stop the loop",
+	    blocked_checkpoint_does_not_stop_the_loop },
+	{ "snapshots stay off the loop", snapshots_stay_off_the_loop },
 };
 
 SUITE_MAIN("core shared, of several", tests)

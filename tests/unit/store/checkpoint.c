@@ -1,5 +1,5 @@
 /*
- * Check background WAL checkpoints.  This program replaces fdatasync() in
+ * Check WAL checkpoints in another thread.  This program replaces fdatasync() in
  * order to block the checkpoint thread and to record what would survive a
  * power failure.
  */
@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "store/state_sql.h"
+#include "tests/unit/store/backup.h"
 #include "tests/unit/store/place.h"
 #include "tests/unit/suite.h"
 
@@ -22,7 +23,7 @@
 enum file { FILE_STATE, FILE_WAL, FILES, FILE_NONE };
 
 static struct run run;
-static pthread_t writer;
+static pthread_t writer, checkpointer;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
 static char written[FILES][PATH_MAX], synced[FILES][PATH_MAX];
@@ -110,15 +111,31 @@ applied(void)
 	return model_meta(run.model)->applied_index;
 }
 
+/* Apply an entry in a batch, which leaves checkpoints to the caller. */
+static void
+step(void)
+{
+	CU_ASSERT_EQUAL_FATAL(state_begin(run.state), 0);
+	CU_ASSERT_EQUAL_FATAL(run_step(&run), 0);
+	CU_ASSERT_EQUAL_FATAL(state_end(run.state), 0);
+}
+
+static void *
+checkpoint(void *reset)
+{
+	state_checkpoint(run.state, reset != NULL);
+	return NULL;
+}
+
 /* Apply entries until a checkpoint blocks while syncing the given file. */
 static void
 write_until_held(enum file file)
 {
 	make_slow(file);
-	while (!run.state->checkpoints.running) {
-		CU_ASSERT_FATAL(applied() < 10000);
-		CU_ASSERT_EQUAL_FATAL(run_step(&run), 0);
-	}
+	while (state_wal_growth(run.state) < CHECKPOINT_PAGES)
+		step();
+	state_checkpoint_begin(run.state);
+	pthread_create(&checkpointer, NULL, checkpoint, NULL);
 	pthread_mutex_lock(&lock);
 	while (!held)
 		pthread_cond_wait(&changed, &lock);
@@ -126,21 +143,60 @@ write_until_held(enum file file)
 }
 
 static void
+finish_copying(void)
+{
+	make_slow(FILE_NONE);
+	pthread_join(checkpointer, NULL);
+}
+
+static void
+reset_wal(void)
+{
+	state_checkpoint_release(run.state);
+	pthread_create(&checkpointer, NULL, checkpoint, &run);
+	pthread_join(checkpointer, NULL);
+}
+
+static void
 the_writer_does_not_wait_for_the_disk(void)
 {
 	int64_t last;
+	int round, i;
 
 	begin(false);
 	writer_syncs = 0;
-	write_until_held(FILE_WAL);
-	while (run.state->checkpoints.pages <
-	    CHECKPOINT_PAGES_MAX - ENTRY_PAGES)
-		CU_ASSERT_EQUAL_FATAL(run_step(&run), 0);
+	for (round = 0; round < 4; round++) {
+		write_until_held(FILE_WAL);
+		/* In round 0, the first pass copies the whole WAL. */
+		for (i = 0; i < 20 * round; i++)
+			step();
+		finish_copying();
+		step();
+		reset_wal();
+		step();
+		CU_ASSERT_TRUE(run.state->pages <= ENTRY_PAGES);
+	}
 	CU_ASSERT_EQUAL(writer_syncs, 0);
-	make_slow(FILE_NONE);
 	last = applied();
 	run_end(&run);
 	CU_ASSERT_EQUAL(check_file(written[FILE_STATE], SEED), last);
+}
+
+/* A snapshot contains the state at the time of state_freeze(). */
+static void
+a_frozen_snapshot_omits_later_entries(void)
+{
+	int i;
+
+	begin(false);
+	for (i = 0; i < 50; i++)
+		step();
+	CU_ASSERT_EQUAL(state_freeze(state_second(run.state)), 0);
+	while (applied() < 500)
+		CU_ASSERT_EQUAL_FATAL(run_step(&run), 0);
+	CU_ASSERT_EQUAL(back_up(state_second(run.state), place_of("copy")), 0);
+	run_end(&run);
+	CU_ASSERT_EQUAL(check_file(place_of("copy"), SEED), 50);
 }
 
 static void
@@ -153,7 +209,7 @@ the_wal_of_a_writer_that_never_pauses_is_bounded(void)
 		CU_ASSERT_EQUAL_FATAL(run_step(&run), 0);
 	CU_ASSERT_EQUAL_FATAL(stat(written[FILE_WAL], &status), 0);
 	CU_ASSERT_TRUE(status.st_size <= (off_t)FRAME_BYTES *
-	    (CHECKPOINT_PAGES_MAX + ENTRY_PAGES));
+	    (CHECKPOINT_PAGES + ENTRY_PAGES));
 	run_end(&run);
 	CU_ASSERT_EQUAL(check_file(written[FILE_STATE], SEED), 3000);
 }
@@ -191,10 +247,13 @@ a_power_cut_within_a_checkpoint_leaves_an_earlier_state(void)
 		if (round % 2 == 0)
 			safe = applied();
 		for (i = 0; i < 20; i++)
-			CU_ASSERT_EQUAL_FATAL(run_step(&run), 0);
+			step();
 		cut_power(safe);
-		make_slow(FILE_NONE);
-		checkpoints_await(&run.state->checkpoints);
+		finish_copying();
+		cut_power(safe);
+		reset_wal();
+		safe = applied();
+		step();
 		cut_power(safe);
 	}
 	run_end(&run);
@@ -203,6 +262,8 @@ a_power_cut_within_a_checkpoint_leaves_an_earlier_state(void)
 static const struct suite_test tests[] = {
 	{ "the writer does not wait for the disk",
 	    the_writer_does_not_wait_for_the_disk },
+	{ "a frozen snapshot omits later entries",
+	    a_frozen_snapshot_omits_later_entries },
 	{ "the WAL of a writer that never pauses is bounded",
 	    the_wal_of_a_writer_that_never_pauses_is_bounded },
 	{ "a power cut within a checkpoint leaves an earlier state",

@@ -361,15 +361,8 @@ a_torn_tail_gives_an_earlier_state(void)
 	int64_t index;
 	int round;
 
-	/*
-	 * A crash cannot tear the part of the log that a checkpoint has copied.
-	 * Let each checkpoint finish, so that the log starts again after it.
-	 */
 	begin(31);
-	for (round = 0; round < 120; round++) {
-		steps(1);
-		checkpoints_await(&run.state->checkpoints);
-	}
+	steps(120);
 	CU_ASSERT_EQUAL_FATAL(stat(place_of("state-wal"), &status), 0);
 	for (round = 0; round < 40; round++) {
 		place_of("torn");
