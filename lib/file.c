@@ -15,20 +15,25 @@
 #define ASIDE_MAX	1000
 
 int
+file_sync(const char *path)
+{
+	int file = open(path, O_RDONLY | O_CLOEXEC), error;
+
+	if (file == -1)
+		return -errno;
+	error = fsync(file) == 0 ? 0 : -errno;
+	close(file);
+	return error;
+}
+
+int
 file_sync_name(const char *path)
 {
 	char name[PATH_MAX];
-	int directory, error = 0;
 
 	if ((size_t)snprintf(name, sizeof(name), "%s", path) >= sizeof(name))
 		return -ENAMETOOLONG;
-	directory = open(dirname(name), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (directory == -1)
-		return -errno;
-	if (fsync(directory) != 0)
-		error = -errno;
-	close(directory);
-	return error;
+	return file_sync(dirname(name));
 }
 
 ssize_t

@@ -57,6 +57,8 @@ int	file_replace(const char *path, mode_t mode,
 /* Call file_replace() with no flags. */
 int	file_save(const char *path, mode_t mode,
 	    const struct file_piece *pieces, size_t count);
+/* Write a file or directory to disk. */
+int	file_sync(const char *path);
 /* Make the directory entry of path durable by syncing its directory. */
 int	file_sync_name(const char *path);
 /*

@@ -14,6 +14,7 @@
 
 #include <zlib.h>
 
+#include "lib/file.h"
 #include "lib/vec.h"
 
 static bool
@@ -131,19 +132,11 @@ read_bytes(struct flight_map *map, size_t from)
 	if (bytes == NULL)
 		return -ENOMEM;
 	map->bytes = bytes;
-	for (map->length = from; map->length < (size_t)status.st_size;
-	    map->length += (size_t)got) {
-		got = pread(map->file, bytes + map->length,
-		    (size_t)status.st_size - map->length,
-		    (off_t)map->length);
-		if (got == -1 && errno != EINTR)
-			return -errno;
-		if (got == 0)
-			break;
-		if (got == -1)
-			got = 0;
-	}
-	return 0;
+	got = lseek(map->file, (off_t)from, SEEK_SET) == -1 ? -errno :
+	    file_read_all(map->file, bytes + from,
+	    (size_t)status.st_size - from);
+	map->length = from + (got > 0 ? (size_t)got : 0);
+	return got < 0 ? (int)got : 0;
 }
 
 int

@@ -14,8 +14,10 @@
 
 #include "lib/clock.h"
 #include "lib/file.h"
+#include "lib/hash.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "lib/vec.h"
 #include "store/series_header.h"
 #include "store/series_parts.h"
 
@@ -25,24 +27,6 @@
  * Aggregate the samples of one RRD step into a row: the mean for a gauge, or
  * the rate for a counter.  This part does no I/O.
  */
-
-/* Initialize a bin for "count" metrics.  Returns 0 or -ENOMEM. */
-static int
-series_bin_init(struct series_bin *bin, size_t count, unsigned int step_s)
-{
-	memset(bin, 0, sizeof(*bin));
-	bin->cells = calloc(count + 1, sizeof(*bin->cells));
-	bin->count = count;
-	bin->step_s = step_s;
-	return bin->cells == NULL ? -ENOMEM : 0;
-}
-
-static void
-series_bin_free(struct series_bin *bin)
-{
-	free(bin->cells);
-	memset(bin, 0, sizeof(*bin));
-}
 
 /* Return the step for a sample time.  A step includes its end time. */
 static int64_t
@@ -196,7 +180,7 @@ free_series(struct series *series)
 	for (i = 0; i < series->waiting_count; i++)
 		free(series->waiting[i].values);
 	free(series->waiting);
-	series_bin_free(&series->bin);
+	free(series->bin.cells);
 	free(series->places);
 	free(series->seen);
 	free(series->file);
@@ -212,7 +196,7 @@ free_all_series(struct series_set *set)
 		free_series(set->series[i]);
 	free(set->series);
 	set->series = NULL;
-	set->count = set->next = 0;
+	set->count = set->capacity = set->next = 0;
 	memset(set->models, 0, sizeof(set->models));
 	free_metrics(set);
 }
@@ -255,17 +239,6 @@ adopt_schema(struct series_set *set, const struct flight_image *image)
 	if (error != 0)
 		free_metrics(set);
 	return error;
-}
-
-/* Hash the key (FNV-1a), so that the files are not all due at once. */
-static unsigned int
-stagger_offset(const char *key, unsigned int batch)
-{
-	uint32_t hash = 2166136261u;
-
-	for (; *key != '\0'; key++)
-		hash = (hash ^ (unsigned char)*key) * 16777619u;
-	return 1 + hash % batch;
 }
 
 void
@@ -322,28 +295,27 @@ static struct series *
 make_series(struct series_set *set, const char *key, enum series_kind kind,
     const struct series_metrics *metrics)
 {
-	struct series *series = calloc(1, sizeof(*series)), **grown;
+	struct series *series;
 	size_t i;
 
-	grown = reallocarray(set->series, set->count + 1, sizeof(*grown));
-	if (grown != NULL)
-		set->series = grown;
-	if (series == NULL || grown == NULL) {
-		free(series);
+	if (vec_reserve(&set->series, &set->capacity, set->count + 1) != 0 ||
+	    (series = calloc(1, sizeof(*series))) == NULL)
 		return NULL;
-	}
 	str_copy(series->key, sizeof(series->key), key);
 	series->kind = kind;
 	series->places = calloc(metrics->count + 1, sizeof(int));
 	series->seen = calloc(metrics->count + 1, sizeof(bool));
+	series->bin = (struct series_bin){ .step_s = series_step_s(kind),
+		.cells = calloc(metrics->count + 1, sizeof(struct series_cell)),
+		.count = metrics->count };
 	if (series->places == NULL || series->seen == NULL ||
-	    series_bin_init(&series->bin, metrics->count,
-	    series_step_s(kind)) != 0) {
+	    series->bin.cells == NULL) {
 		free_series(series);
 		return NULL;
 	}
-	series->due = set->options.batch / 2 +
-	    stagger_offset(key, set->options.batch);
+	/* Hash the key, so that the files are not all due at once. */
+	series->due = set->options.batch / 2 + 1 +
+	    hash_mix(hash_string(HASH_START, key)) % set->options.batch;
 	series_metrics_place(series, metrics);
 	/* The file of a node is created with all of its data sources. */
 	for (i = 0; i < metrics->count; i++)

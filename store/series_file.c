@@ -292,19 +292,6 @@ update_rrd(const struct series_file *file, const struct series_row *rows,
 	return error;
 }
 
-static int
-sync_file(const char *path)
-{
-	int file = open(path, O_RDWR | O_CLOEXEC), error = 0;
-
-	if (file == -1)
-		return -errno;
-	if (fdatasync(file) != 0)
-		error = -errno;
-	close(file);
-	return error;
-}
-
 int
 series_file_update(struct series_file *file, const struct series_row *rows,
     size_t count)
@@ -322,7 +309,7 @@ series_file_update(struct series_file *file, const struct series_row *rows,
 		return error;
 	error = update_rrd(file, rows, count);
 	if (error == 0)
-		error = sync_file(file->path);
+		error = file_sync(file->path);
 	if (error == 0)
 		file->last = rows[count - 1].time;
 	if (error == 0)

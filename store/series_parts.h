@@ -86,7 +86,7 @@ struct series_set {
 	struct series_metrics		 metrics[OF_TABLES];
 	struct series_model	 models[SERIES_MODELS_MAX];
 	struct series		**series;
-	size_t			 count;
+	size_t			 count, capacity;
 	size_t			 next;	/* where the next lookup starts */
 	double			*scratch;
 	uint64_t		 rows;

@@ -118,9 +118,7 @@ insert_meta(sqlite3 *db)
 	if (error == 0)
 		error = sql_prepare_meta(db, &statement);
 	if (error == 0)
-		error = sql_bind_meta(statement, &meta);
-	if (error == 0)
-		error = sql_finish(db, statement);
+		error = sql_write_meta(statement, &meta);
 	sqlite3_finalize(statement);
 	return error;
 }
@@ -404,10 +402,10 @@ store_change(struct state *state, const struct row_change *change)
 {
 	sqlite3_stmt *statement = change->put ? state->put[change->table] :
 	    state->delete[change->table];
-	int error = sql_bind_row(statement, change->table, change->row,
-	    change->put ? SIZE_MAX : row_kind(change->table)->keys);
 
-	return error == 0 ? sql_finish(state->db, statement) : error;
+	sql_bind_row(statement, change->table, change->row,
+	    change->put ? SIZE_MAX : row_kind(change->table)->keys);
+	return sql_finish(state->db, statement);
 }
 
 /* Return the version that a row needs, or 0 if every version supports it. */
@@ -489,10 +487,8 @@ int
 state_end(struct state *state)
 {
 	int error = state->has_last ?
-	    sql_bind_meta(state->meta, &state->last) : 0;
+	    sql_write_meta(state->meta, &state->last) : 0;
 
-	if (error == 0 && state->has_last)
-		error = sql_finish(state->db, state->meta);
 	if (error == 0)
 		error = sql_finish(state->db, state->commit);
 	if (error != 0)

@@ -60,19 +60,6 @@ state_log_base(const char *path, int64_t *base)
 	return error;
 }
 
-static int
-sync_file(const char *path)
-{
-	int file = open(path, O_RDONLY | O_CLOEXEC);
-	int error;
-
-	if (file < 0)
-		return -errno;
-	error = fsync(file) == 0 ? 0 : -errno;
-	close(file);
-	return error;
-}
-
 /* Copy a database into a single file without a WAL, and verify it. */
 static int
 write_copy(const char *path, sqlite3 *from, char *why, size_t size)
@@ -93,7 +80,7 @@ write_copy(const char *path, sqlite3 *from, char *why, size_t size)
 	if (error == -EUCLEAN && why[0] == '\0')
 		str_copy(why, size, sqlite3_errmsg(to));
 	sqlite3_close(to);
-	return error == 0 ? sync_file(path) : error;
+	return error == 0 ? file_sync(path) : error;
 }
 
 static int

@@ -13,45 +13,29 @@
 
 /* Read the audit log and verify its hash chain. */
 
-static int
-prepare_query(sqlite3 *db, const struct state_audit_query *query,
-    sqlite3_stmt **statement)
-{
-	int error = sql_prepare_select(db, ROW_TABLE_AUDIT,
-	    "WHERE (?1 = 0 OR id < ?1) AND id > ?2 AND "
-	    "(?3 IS NULL OR actor = ?3) AND (?4 IS NULL OR object = ?4) "
-	    "AND (?6 = 0 OR actor NOT GLOB 'drover/*') "
-	    "ORDER BY id DESC, n DESC LIMIT ?5", statement);
-	int result;
-
-	if (error != 0)
-		return error;
-	result = sqlite3_bind_int64(*statement, 1, query->before);
-	if (result == SQLITE_OK)
-		result = sqlite3_bind_int64(*statement, 2, query->after);
-	if (result == SQLITE_OK)
-		result = sqlite3_bind_int(*statement, 6, query->people);
-	if (result == SQLITE_OK && query->actor != NULL)
-		result = sqlite3_bind_text(*statement, 3, query->actor, -1,
-		    SQLITE_STATIC);
-	if (result == SQLITE_OK && query->object != NULL)
-		result = sqlite3_bind_text(*statement, 4, query->object, -1,
-		    SQLITE_STATIC);
-	if (result == SQLITE_OK)
-		result = sqlite3_bind_int64(*statement, 5,
-		    query->limit == 0 ? -1 : (int64_t)query->limit);
-	return sql_error(db, result);
-}
-
 int
 state_audit_read(struct state *state, const struct state_audit_query *query,
     int (*visit)(void *context, const struct row_audit *row), void *context)
 {
 	sqlite3_stmt *statement = NULL;
 	struct row_audit row;
-	int error = prepare_query(state->db, query, &statement);
 	int result = SQLITE_DONE;
+	int error = sql_prepare_select(state->db, ROW_TABLE_AUDIT,
+	    "WHERE (?1 = 0 OR id < ?1) AND id > ?2 AND "
+	    "(?3 IS NULL OR actor = ?3) AND (?4 IS NULL OR object = ?4) "
+	    "AND (?6 = 0 OR actor NOT GLOB 'drover/*') "
+	    "ORDER BY id DESC, n DESC LIMIT ?5", &statement);
 
+	if (error != 0)
+		return error;
+	/* Binding cannot fail, because nothing is copied. */
+	sqlite3_bind_int64(statement, 1, query->before);
+	sqlite3_bind_int64(statement, 2, query->after);
+	sqlite3_bind_text(statement, 3, query->actor, -1, SQLITE_STATIC);
+	sqlite3_bind_text(statement, 4, query->object, -1, SQLITE_STATIC);
+	sqlite3_bind_int64(statement, 5,
+	    query->limit == 0 ? -1 : (int64_t)query->limit);
+	sqlite3_bind_int(statement, 6, query->people);
 	while (error == 0 && (result = sqlite3_step(statement)) == SQLITE_ROW) {
 		error = sql_read_row(statement, ROW_TABLE_AUDIT, &row);
 		if (error == 0)

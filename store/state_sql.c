@@ -74,24 +74,18 @@ sql_number(sqlite3 *db, const char *sql, int64_t *number)
 	return error;
 }
 
-/* Write the fields from "first" to count - 1, each in the given form. */
+/* Write a form for each field from "first" to count - 1; "@" is its name. */
 static void
 write_fields(FILE *stream, const struct row_kind *kind, size_t first,
     size_t count, const char *between, const char *form)
 {
-	size_t i;
-
-	for (i = first; i < count; i++) {
+	for (size_t i = first; i < count; i++) {
 		fputs(i == first ? "" : between, stream);
-		if (strcmp(form, "?") == 0)
-			fputs("?", stream);
-		else if (strcmp(form, "=") == 0)
-			fprintf(stream, "%s = ?", kind->fields[i].name);
-		else if (strcmp(form, "excluded") == 0)
-			fprintf(stream, "%s = excluded.%s",
-			    kind->fields[i].name, kind->fields[i].name);
-		else
-			fputs(kind->fields[i].name, stream);
+		for (const char *at = form; *at != '\0'; at++)
+			if (*at == '@')
+				fputs(kind->fields[i].name, stream);
+			else
+				fputc(*at, stream);
 	}
 }
 
@@ -100,30 +94,31 @@ static void
 write_put(FILE *stream, const struct row_kind *kind)
 {
 	fprintf(stream, "INSERT OR ROLLBACK INTO %s (", kind->name);
-	write_fields(stream, kind, 0, kind->count, ", ", "");
+	write_fields(stream, kind, 0, kind->count, ", ", "@");
 	fputs(") VALUES (", stream);
 	write_fields(stream, kind, 0, kind->count, ", ", "?");
 	fputs(")", stream);
 	if (!kind->kept)
 		return;
 	fputs(" ON CONFLICT (", stream);
-	write_fields(stream, kind, 0, kind->keys, ", ", "");
+	write_fields(stream, kind, 0, kind->keys, ", ", "@");
 	fputs(") DO UPDATE SET ", stream);
-	write_fields(stream, kind, kind->keys, kind->count, ", ", "excluded");
+	write_fields(stream, kind, kind->keys, kind->count, ", ",
+	    "@ = excluded.@");
 }
 
 static void
 write_delete(FILE *stream, const struct row_kind *kind)
 {
 	fprintf(stream, "DELETE FROM %s WHERE ", kind->name);
-	write_fields(stream, kind, 0, kind->keys, " AND ", "=");
+	write_fields(stream, kind, 0, kind->keys, " AND ", "@ = ?");
 }
 
 static void
 write_select(FILE *stream, const struct row_kind *kind)
 {
 	fputs("SELECT ", stream);
-	write_fields(stream, kind, 0, kind->count, ", ", "");
+	write_fields(stream, kind, 0, kind->count, ", ", "@");
 	fprintf(stream, " FROM %s ", kind->name);
 }
 
@@ -175,29 +170,25 @@ sql_prepare_meta(sqlite3 *db, sqlite3_stmt **statement)
 	    "audit_hash = ?, sum = ? WHERE one = 1", statement);
 }
 
-/* Strings are not copied, so the row must be valid until the reset. */
-int
+void
 sql_bind_row(sqlite3_stmt *statement, enum row_table table, const void *row,
     size_t count)
 {
 	const struct row_kind *kind = row_kind(table);
-	int result = SQLITE_OK;
 	const char *field;
 	int64_t number;
 	size_t i;
 
-	for (i = 0; result == SQLITE_OK && i < kind->count && i < count;
-	    i++) {
+	for (i = 0; i < kind->count && i < count; i++) {
 		field = (const char *)row + kind->fields[i].offset;
 		if (kind->fields[i].room > 0) {
-			result = sqlite3_bind_text(statement, (int)i + 1,
-			    field, -1, SQLITE_STATIC);
+			sqlite3_bind_text(statement, (int)i + 1, field, -1,
+			    SQLITE_STATIC);
 			continue;
 		}
 		memcpy(&number, field, sizeof(number));
-		result = sqlite3_bind_int64(statement, (int)i + 1, number);
+		sqlite3_bind_int64(statement, (int)i + 1, number);
 	}
-	return result == SQLITE_OK ? 0 : -ENOMEM;
 }
 
 static int
@@ -235,26 +226,22 @@ sql_read_row(sqlite3_stmt *statement, enum row_table table, void *row)
 }
 
 int
-sql_bind_meta(sqlite3_stmt *statement, const struct model_meta *meta)
+sql_write_meta(sqlite3_stmt *statement, const struct model_meta *meta)
 {
 	const int64_t numbers[] = { meta->applied_index, meta->applied_term,
 		meta->cluster_ms, meta->wall_ms, meta->feature_level,
 		meta->serving_index, meta->log_base, meta->log_base_ms };
-	int count = ARRAY_SIZE(numbers);
-	int result = SQLITE_OK, i;
+	int count = ARRAY_SIZE(numbers), i;
 
-	for (i = 0; result == SQLITE_OK && i < count; i++)
-		result = sqlite3_bind_int64(statement, i + 1, numbers[i]);
-	if (result == SQLITE_OK)
-		result = sqlite3_bind_blob(statement, ++i, meta->chain,
-		    sizeof(meta->chain), SQLITE_STATIC);
-	if (result == SQLITE_OK)
-		result = sqlite3_bind_blob(statement, ++i, meta->audit_hash,
-		    sizeof(meta->audit_hash), SQLITE_STATIC);
-	if (result == SQLITE_OK)
-		result = sqlite3_bind_blob(statement, ++i, meta->sum,
-		    sizeof(meta->sum), SQLITE_STATIC);
-	return result == SQLITE_OK ? 0 : -ENOMEM;
+	for (i = 0; i < count; i++)
+		sqlite3_bind_int64(statement, i + 1, numbers[i]);
+	sqlite3_bind_blob(statement, i + 1, meta->chain, sizeof(meta->chain),
+	    SQLITE_STATIC);
+	sqlite3_bind_blob(statement, i + 2, meta->audit_hash,
+	    sizeof(meta->audit_hash), SQLITE_STATIC);
+	sqlite3_bind_blob(statement, i + 3, meta->sum, sizeof(meta->sum),
+	    SQLITE_STATIC);
+	return sql_finish(sqlite3_db_handle(statement), statement);
 }
 
 static int

@@ -50,12 +50,12 @@ int	sql_prepare_select(sqlite3 *db, enum row_table table,
 	    const char *rest, sqlite3_stmt **statement);
 int	sql_prepare_meta(sqlite3 *db, sqlite3_stmt **statement);
 
-/* Bind the first "count" columns (all for SIZE_MAX) from parameter 1 on. */
-int	sql_bind_row(sqlite3_stmt *statement, enum row_table table,
+/* Bind the first "count" columns, or all for SIZE_MAX, without copying them. */
+void	sql_bind_row(sqlite3_stmt *statement, enum row_table table,
 	    const void *row, size_t count);
 /* Read a row.  Returns -EUCLEAN if a text value is invalid or too long. */
 int	sql_read_row(sqlite3_stmt *statement, enum row_table table, void *row);
-int	sql_bind_meta(sqlite3_stmt *statement, const struct model_meta *meta);
+int	sql_write_meta(sqlite3_stmt *statement, const struct model_meta *meta);
 int	sql_read_meta(sqlite3 *db, struct model_meta *meta);
 
 /* Load all rows and the metadata into an empty model. */

@@ -639,7 +639,6 @@ consensus_status(struct consensus *consensus, struct consensus_status *status)
 	status->contact_ms = contact_ms(consensus);
 	status->time_ms = consensus->replica.time_ms;
 	status->outstanding = consensus->outstanding;
-	status->reserved_kib = disk->io.capacity;
 	status->starved = disk->starved;
 	status->appends = disk->appends;
 	status->append_last_us = disk->append_last_us;

@@ -202,7 +202,6 @@ struct consensus_status {
 	int64_t		contact_ms;
 	int64_t		time_ms;	/* cluster time of the last entry */
 	uint32_t	outstanding;	/* proposals in progress */
-	uint32_t	reserved_kib;	/* disk space reserved for entries */
 	/* The disk is full, so no more space can be reserved. */
 	bool		starved;
 	/* Count and latency of local log writes. */

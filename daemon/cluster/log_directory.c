@@ -238,20 +238,6 @@ log_directory_has_log(const struct log_directory *directory)
 }
 
 static int
-sync_directory(const char *path)
-{
-	int descriptor, error = 0;
-
-	descriptor = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (descriptor == -1)
-		return -errno;
-	if (fsync(descriptor) != 0)
-		error = -errno;
-	close(descriptor);
-	return error;
-}
-
-static int
 write_first(struct raft_io *io, void *context)
 {
 	return io->bootstrap(io, context);
@@ -287,7 +273,7 @@ log_directory_bootstrap(const struct log_directory *directory, uint64_t id,
 	error = make_log(new, id, address, complaint);
 	if (error != 0)
 		return error;
-	error = sync_directory(new);
+	error = file_sync(new);
 	if (error == 0)
 		error = rename(new, directory->path) == 0 ?
 		    file_sync_name(directory->path) : -errno;
@@ -439,7 +425,7 @@ log_directory_replace(const struct log_directory *directory,
 	int error = file_aside_name(path, ending, aside);
 
 	if (error == 0)
-		error = sync_directory(new);
+		error = file_sync(new);
 	if (error != 0)
 		return error;
 	/* Swap atomically if the file system supports it. */
@@ -464,7 +450,7 @@ consensus_set_aside(const char *directory, const char *ending,
 	if (log_directory_has_log(&log))
 		error = file_set_aside(log.path, ending, aside);
 	if (error == 0)
-		error = sync_directory(directory);
+		error = file_sync(directory);
 	if (error != 0) {
 		set_error(complaint, log.path, NULL, error);
 		aside[0] = '\0';

@@ -1,5 +1,4 @@
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -58,16 +57,10 @@ mark_read(const struct shared *shared, const char *name, char *text,
 {
 	char path[PATH_MAX];
 	ssize_t length;
-	int file;
 
 	mark_path(shared, name, path);
-	file = open(path, O_RDONLY | O_CLOEXEC);
-	if (file == -1)
-		return -errno;
-	length = read(file, text, size - 1);
-	close(file);
-	text[length < 0 ? 0 : length] = '\0';
-	return length < 0 ? -EIO : 0;
+	length = file_read_text(path, 0, text, size);
+	return length < 0 ? (int)length : 0;
 }
 
 static void

@@ -440,7 +440,6 @@ sole_voter_leads_and_reads_without_entry(void)
 	CU_ASSERT_EQUAL(status.applied_index, 4);
 	CU_ASSERT_EQUAL(status.appends > 0, true);
 	CU_ASSERT_TRUE(status.append_longest_us >= status.append_last_us);
-	CU_ASSERT_TRUE(status.reserved_kib > 0);
 	last = status.last_index;
 	CU_ASSERT_EQUAL(consensus_barrier(server.consensus, count_status,
 	    &done), 0);
