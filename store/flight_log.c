@@ -270,9 +270,8 @@ flight_log_close(struct flight_log *log)
 	free(log);
 }
 
-/* Delete the oldest files until the limits are met, but never the open file. */
-static void
-delete_old_files(struct flight_log *log)
+void
+flight_log_prune(struct flight_log *log)
 {
 	const struct flight_limits *limits = &log->limits;
 	struct flight_files files;
@@ -343,7 +342,7 @@ open_file(struct flight_log *log, int64_t first_ns)
 		(void)unlink(path);
 		return error;
 	}
-	delete_old_files(log);
+	flight_log_prune(log);
 	return 0;
 }
 

@@ -49,6 +49,8 @@ int	flight_log_open(struct flight_log **log, const char *directory,
 void	flight_log_close(struct flight_log *log);
 void	flight_log_limit(struct flight_log *log,
 	    const struct flight_limits *limits);
+/* Delete the oldest files until the limits are met, but never the newest. */
+void	flight_log_prune(struct flight_log *log);
 
 /*
  * Append a KEY or STEP record and apply it to the log's image.  Returns

@@ -114,6 +114,7 @@ void
 series_complain(const struct series_set *set, struct series *series, int error)
 {
 	const char *what = error == -EREMOTEIO ? series_file_complaint() :
+	    error == -EFBIG ? "not created, because store.size is too small" :
 	    strerror(-error);
 
 	if (series->complained == (error != 0))

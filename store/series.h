@@ -46,6 +46,8 @@ struct series_options {
 	/* Reports a problem with a file.  An error of 0 reports recovery. */
 	void		(*complain)(void *context, int error,
 			    const char *file, const char *what);
+	/* Returns whether a file of this size may be created.  May be NULL. */
+	bool		(*reserve)(void *context, uint64_t bytes);
 	void		*context;
 };
 

@@ -61,6 +61,16 @@ source_argument(char text[ARGUMENT_BYTES], const char *name,
 	    series_step_s(kind));
 }
 
+uint64_t
+series_file_bytes(enum series_kind kind, size_t count)
+{
+	uint64_t rows = 0;
+
+	for (size_t i = 0; i < ARRAY_SIZE(archives); i++)
+		rows += archives[i].kind == kind ? archives[i].rows : 0;
+	return rows * (count + SPARES) * sizeof(double);
+}
+
 static size_t
 archive_arguments(char (*text)[ARGUMENT_BYTES], enum series_kind kind)
 {

@@ -48,6 +48,8 @@ struct series_row {
 
 /* Return the RRD step, in seconds, for a kind of file. */
 unsigned int series_step_s(enum series_kind kind);
+/* Estimate the size of a new file with this many data sources. */
+uint64_t series_file_bytes(enum series_kind kind, size_t count);
 
 /*
  * Open a file and roll back any unfinished batch.  If the file does not exist,

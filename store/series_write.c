@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "store/series_header.h"
 #include "store/series_parts.h"
@@ -33,6 +34,15 @@ create_file(struct series_set *set, struct series *series,
 	for (i = 0; i < metrics->count; i++)
 		if (series->seen[i])
 			names[count++] = metrics->columns[i].name;
+	/* The local node's file has the first claim on the available space. */
+	for (i = 0; series->kind != SERIES_NODE && i < set->count; i++)
+		if (set->series[i]->kind == SERIES_NODE &&
+		    set->series[i]->file == NULL)
+			(void)series_write(set, set->series[i]);
+	if (set->options.reserve != NULL && access(path, F_OK) != 0 &&
+	    !set->options.reserve(set->options.context,
+	    series_file_bytes(series->kind, count)))
+		return -EFBIG;
 	series->file = calloc(1, sizeof(*series->file));
 	if (series->file == NULL)
 		return -ENOMEM;

@@ -156,7 +156,8 @@ usage_db_begin(struct usage_db *db, int64_t today)
 		open_file(db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE);
 		(void)run_sql(db, NULL, "PRAGMA journal_mode = WAL; "
 		    "PRAGMA synchronous = FULL; PRAGMA temp_store = MEMORY; "
-		    "BEGIN; %s", schema);
+		    "PRAGMA wal_autocheckpoint = 128; "
+		    "PRAGMA journal_size_limit = 1048576; BEGIN; %s", schema);
 #define COUNTER(name)	add_column(db, #name);
 #include "store/usage_counters.def"
 #undef COUNTER

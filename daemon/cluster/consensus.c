@@ -31,7 +31,7 @@
  * while the voter is taking one.
  */
 #define SNAPSHOT_TRAILING	4096
-#define SEGMENT_BYTES		(8 * 1024 * 1024)
+#define SEGMENT_BYTES		(2 * 1024 * 1024)
 #define DISK_RETRY_MS		500
 /* Retries are cheap, because the transport knows at once if a link is up. */
 #define CONNECT_RETRY_MS	100

@@ -94,7 +94,7 @@ struct consensus_options {
 	uint32_t	 snapshot_threshold;
 	/* Entries to keep before a snapshot, for lagging voters [4096]. */
 	uint32_t	 snapshot_trailing;
-	/* Segment size, at most 16 MiB; two are preallocated [8 MiB]. */
+	/* Segment size, at most 16 MiB; two are preallocated [2 MiB]. */
 	uint32_t	 segment_bytes;
 	/* Retry interval while the disk is full [500]. */
 	uint32_t	 disk_retry_ms;

@@ -598,6 +598,11 @@ rules_check(const struct config *config, const struct origin *origin,
 				check_unique(config, origin, complaints, i, j);
 		}
 	}
+	if (config->store.size_bytes > 0 &&
+	    config->store.size_bytes < 256 << 20)
+		complain(complaints, mark_of(origin, "store.size"),
+		    "store.size: %s is too small; allowed: at least 256MiB, or "
+		    "0B for no limit", side_of(config, "store.size").text);
 	check_library(config, origin, complaints);
 	check_suspend(config, origin, complaints);
 	check_listen(config, origin, complaints);

@@ -331,7 +331,8 @@ maintain_access_log(struct lend *lend)
 		return -errno;
 	error = fstat(fd, &status) == 0 ? 0 : -errno;
 	close(fd);
-	if (error == 0 && status.st_size >= CHILD_ACCESS_BYTES_MAX) {
+	if (error == 0 &&
+	    status.st_size >= CHILD_ACCESS_BYTES_MAX(lend->store_bytes)) {
 		snprintf(former, sizeof(former), "%s.1", lend->log);
 		return rename(lend->log, former) == 0 ?
 		    maintain_access_log(lend) :
@@ -496,6 +497,7 @@ lend_configuration(struct lend *lend, struct config *config)
 
 	stop_copier(lend);
 	lend->count = 0;
+	lend->store_bytes = config->store.size_bytes;
 	snprintf(source, sizeof(source), "%s/cluster/ca.crt", lend->state);
 	add_file(lend, "cluster/ca.crt", source);
 	snprintf(source, sizeof(source), "%s/cluster/node.pem", lend->state);

@@ -59,6 +59,7 @@ struct lend {
 	char			 log[CONFIG_PATH_BYTES + 32];
 	/* The inode of the access log that the router may write to. */
 	ino_t			 log_inode;
+	uint64_t		 store_bytes;	/* store.size */
 	struct lent		 files[LEND_FILES_MAX];
 	size_t			 count;
 	/* Pipe for the results of the copying process, or -1. */

@@ -37,8 +37,9 @@
 #define CHILD_SOCKETS_FD	4
 #define CHILD_LEAVE_SIGNAL	SIGUSR2
 #define CHILD_STOP_MS		1500
-/* The access log is rotated to access.log.1 at this size. */
-#define CHILD_ACCESS_BYTES_MAX	((off_t)64 << 20)
+/* The size at which the access log is rotated, given store.size. */
+#define CHILD_ACCESS_BYTES_MAX(size)					\
+	((off_t)((size) > 0 && (size) / 32 < 64 << 20 ? (size) / 32 : 64 << 20))
 /* The interval and the timeout for heartbeats, which are optional. */
 #define CHILD_SIGN_MS		5000
 #define CHILD_LIFE_MS		30000

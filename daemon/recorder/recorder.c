@@ -3,6 +3,7 @@
  * it stalls or dies because of a disk problem, the core keeps running.
  */
 #include <errno.h>
+#include <ftw.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <signal.h>
@@ -19,6 +20,7 @@
 #include <uv.h>
 
 #include "config/config.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
 #include "process/child_configuration.h"
@@ -70,6 +72,7 @@ struct recorder {
 	struct series_set		*series;	/* NULL if disabled */
 	char				 series_directory[PATH_MAX];
 	struct exporter_process		 exporter;
+	bool				 oversized; /* see check_size() */
 	int				 told;	/* last error reported */
 	/* TOLD and TELEMETRY reports, queued until the core connects. */
 	struct recorder_answer		 news, telemetry;
@@ -118,17 +121,6 @@ recorder_conn_reply(struct recorder_connection *connection,
  * written, so that a typical node needs only one run of drover-rrd.
  */
 #define ALONG	16
-
-static void
-limits_of(const struct recorder *recorder, struct flight_limits *limits)
-{
-	memset(limits, 0, sizeof(*limits));
-	limits->bytes = (uint64_t)recorder->config->store.flight_size_bytes;
-	limits->age_ns = (int64_t)recorder->config->store.flight_age_ms *
-	    1000000;
-	/* Keep files small, so that deleting one drops little of the log. */
-	limits->file_bytes = MIN(limits->bytes / 16, UINT64_C(16) << 20);
-}
 
 static void
 send_report(struct recorder *recorder, struct recorder_answer *news)
@@ -381,19 +373,99 @@ on_connection(uv_stream_t *server, int status)
 		send_hello(recorder, connection);
 }
 
+/* The flight log never gets less than this; see store.flight_size. */
+#define FLIGHT_BYTES_MIN	((int64_t)16 << 20)
+
+static int64_t other_bytes;
+
+static int
+count_file(const char *path, const struct stat *status, int type,
+    struct FTW *walk)
+{
+	if (type != FTW_NS && (walk->level != 2 ||
+	    !str_has_suffix(path, ".flight")))
+		other_bytes += status->st_blocks * 512;
+	return 0;
+}
+
+/*
+ * Return the part of store.size that the other files leave to the flight log.
+ * An eighth stays free, because they can grow until the next check.
+ */
+static int64_t
+flight_space(const struct recorder *recorder)
+{
+	int64_t size = (int64_t)recorder->config->store.size_bytes;
+	char path[PATH_MAX];
+
+	if (size == 0)
+		return INT64_MAX;
+	snprintf(path, sizeof(path), "%s/.",
+	    recorder->options->state_directory);
+	other_bytes = 0;
+	(void)nftw(path, count_file, 8, FTW_PHYS | FTW_MOUNT);
+	return size - size / 8 - other_bytes;
+}
+
+static void
+limit_flight(struct recorder *recorder, int64_t space)
+{
+	const struct config *config = recorder->config;
+	uint64_t bytes = MIN(config->store.flight_size_bytes,
+	    (uint64_t)MAX(space, FLIGHT_BYTES_MIN));
+
+	/* Keep files small, so that deleting one drops little of the log. */
+	flight_log_limit(recorder->flight, &(struct flight_limits){
+	    .bytes = bytes, .file_bytes = MIN(bytes / 16, UINT64_C(16) << 20),
+	    .age_ns = (int64_t)config->store.flight_age_ms * 1000000 });
+	if (config->store.size_bytes > 0)
+		flight_log_prune(recorder->flight);
+}
+
+/* A new series may shrink the flight log to a quarter of store.size. */
+static bool
+reserve_for_series(void *context, uint64_t bytes)
+{
+	struct recorder *recorder = context;
+	const struct config *config = recorder->config;
+	int64_t space = flight_space(recorder) - (int64_t)bytes;
+
+	if (space < (int64_t)MIN(config->store.size_bytes / 4,
+	    config->store.flight_size_bytes))
+		return false;
+	limit_flight(recorder, space);
+	return true;
+}
+
+/* Apply the limits, and report when store.size can no longer be met. */
+static void
+check_size(struct recorder *recorder)
+{
+	int64_t space = flight_space(recorder);
+	char text[96] = "the state directory fits in store.size again";
+
+	limit_flight(recorder, space);
+	if (recorder->oversized == (space < FLIGHT_BYTES_MIN))
+		return;
+	recorder->oversized = !recorder->oversized;
+	if (recorder->oversized)
+		snprintf(text, sizeof(text), "store.size is too small: %" PRId64
+		    " MiB of files cannot be deleted", other_bytes >> 20);
+	log_warnx("%s", text);
+	report_to_core(recorder, recorder->oversized ? -EFBIG : 0, text);
+}
+
 static void
 reload_configuration(void *context)
 {
 	struct recorder *recorder = context;
-	struct flight_limits limits;
 	struct config *config;
 
 	if (child_configuration(&config, recorder->options->configuration) != 0)
 		return;
 	config_free(recorder->config);
 	recorder->config = config;
-	limits_of(recorder, &limits);
-	flight_log_limit(recorder->flight, &limits);
+	check_size(recorder);
 	exporter_process_configure(&recorder->exporter, config);
 }
 
@@ -423,6 +495,7 @@ check_next(uv_timer_t *timer)
 
 	snprintf(path, sizeof(path), "%s/flight",
 	    recorder->options->state_directory);
+	check_size(recorder);
 	damaged = flight_check_next(&recorder->check, path, name);
 	/* Release the memory used by the check and by series batches. */
 	memory_give_back();
@@ -437,15 +510,14 @@ check_next(uv_timer_t *timer)
 static int
 open_flight(struct recorder *recorder)
 {
-	struct flight_limits limits;
+	const struct flight_limits none = { 0 };
 	struct flight_damage damage;
 	char path[PATH_MAX];
 	int error;
 
-	limits_of(recorder, &limits);
 	snprintf(path, sizeof(path), "%s/flight",
 	    recorder->options->state_directory);
-	error = flight_log_open(&recorder->flight, path, &limits, &damage);
+	error = flight_log_open(&recorder->flight, path, &none, &damage);
 	if (error == 0)
 		report_damage(recorder, &damage);
 	else
@@ -499,6 +571,7 @@ open_series(struct recorder *recorder)
 	struct series_options options = { .complain = report_series_error,
 		.context = recorder, .along = ALONG, .node = node,
 		.directory = recorder->series_directory,
+		.reserve = reserve_for_series,
 		.devices = recorder->config->store.series ==
 		    CONFIG_SERIES_ALL };
 	int error;
@@ -572,6 +645,7 @@ main(int argc, char **argv)
 	(void)signal(SIGPIPE, SIG_IGN);
 	if (open_flight(&recorder) != 0)
 		return CHILD_EXIT_OUTPUT;
+	limit_flight(&recorder, flight_space(&recorder));
 	if (recorder.config->store.series != CONFIG_SERIES_OFF)
 		open_series(&recorder);
 	if (open_server(&recorder) != 0)

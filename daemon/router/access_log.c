@@ -196,7 +196,7 @@ access_write(struct access_log *log, const struct journal_ended *ended)
 	report_error(log, written < 0 ? errno : 0);
 	if (written > 0)
 		log->bytes += written;
-	if (log->bytes >= CHILD_ACCESS_BYTES_MAX)
+	if (log->bytes >= CHILD_ACCESS_BYTES_MAX(log->store_bytes))
 		rotate_log(log);
 	json_writer_free(&text);
 }

@@ -24,6 +24,7 @@ struct access_log {
 	int	fd;		/* -1 if it could not be opened */
 	int	error;		/* last error logged */
 	off_t	bytes;
+	uint64_t store_bytes;	/* store.size */
 	time_t	second;		/* time of the last entry */
 	char	when[24];	/* the same time, formatted */
 	char	path[PATH_MAX];

@@ -75,6 +75,7 @@ drain_journal(struct main_thread *thread)
 	struct journal_ended *ended = &thread->ended;
 	size_t i;
 
+	thread->access.store_bytes = router->config->store.size_bytes;
 	for (i = 0; i < router->worker_count; i++) {
 		request_log_drain(&router->workers[i].journal, ended);
 		if (ended->lost > 0)
