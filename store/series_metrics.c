@@ -57,20 +57,6 @@ offset_of(const struct flight_table *table, const char *name,
 	return UINT32_MAX;
 }
 
-/* Replace the metrics of the queue table with those of a model. */
-static void
-series_models_list(struct series_metrics *metrics)
-{
-	size_t i;
-
-	for (i = 0; i < TRAFFIC_METRICS; i++) {
-		str_copy(metrics->columns[i].name,
-		    sizeof(metrics->columns[i].name), series_traffic_names[i]);
-		metrics->columns[i].offset = (uint32_t)(i * sizeof(double));
-	}
-	metrics->count = TRAFFIC_METRICS;
-}
-
 int
 series_metrics_list(struct series_metrics *metrics,
     const struct flight_image *image, const char *name)
@@ -89,9 +75,16 @@ series_metrics_list(struct series_metrics *metrics,
 	if (metrics->columns == NULL || metrics->counters == NULL ||
 	    metrics->keys == NULL)
 		return -ENOMEM;
+	/* The metrics of a model replace those of the queue table. */
 	if (strcmp(name, "queue") == 0) {
 		if (table->column_count >= TRAFFIC_METRICS)
-			series_models_list(metrics);
+			metrics->count = TRAFFIC_METRICS;
+		for (i = 0; i < metrics->count; i++) {
+			str_copy(metrics->columns[i].name,
+			    sizeof(metrics->columns[i].name),
+			    series_traffic_names[i]);
+			metrics->columns[i].offset = i * sizeof(double);
+		}
 		return 0;
 	}
 	for (i = 0; i < table->column_count; i++) {

@@ -99,18 +99,6 @@ make_part(const char *path, char part[PATH_MAX])
 }
 
 static int
-install_restored_file(const char *path, const char *part,
-    struct state_report *report)
-{
-	int error = access(path, F_OK) != 0 ? 0 :
-	    file_set_aside_database(path, "replaced", report->aside);
-
-	if (error == 0 && rename(part, path) != 0)
-		error = -errno;
-	return error == 0 ? file_sync_name(path) : error;
-}
-
-static int
 restore_locked(const char *path, sqlite3 *from,
     int (*before)(void *context), void *context, struct state_report *report)
 {
@@ -122,8 +110,11 @@ restore_locked(const char *path, sqlite3 *from,
 	error = write_copy(part, from, report->why, sizeof(report->why));
 	if (error == 0 && before != NULL)
 		error = before(context);
+	if (error == 0 && access(path, F_OK) == 0)
+		error = file_set_aside_database(path, "replaced",
+		    report->aside);
 	if (error == 0)
-		error = install_restored_file(path, part, report);
+		error = rename(part, path) == 0 ? file_sync_name(path) : -errno;
 	unlink(part);
 	return error;
 }

@@ -186,18 +186,6 @@ check_rows(sqlite3 *db, char *why, size_t size)
 	return error;
 }
 
-static int
-check_audit(sqlite3 *db, char *why, size_t size)
-{
-	int64_t rows, bad = 0;
-	int error = state_verify_audit_of(db, &rows, &bad);
-
-	if (error == -EUCLEAN)
-		snprintf(why, size, "audit hash chain is broken at entry %lld",
-		    (long long)bad);
-	return error;
-}
-
 int
 state_check_version(sqlite3 *db, char *why, size_t size)
 {
@@ -215,7 +203,7 @@ state_check_version(sqlite3 *db, char *why, size_t size)
 int
 state_check(sqlite3 *db, char *why, size_t size)
 {
-	int64_t version;
+	int64_t version, rows, bad;
 	int error = sql_number(db, "PRAGMA user_version", &version);
 
 	why[0] = '\0';
@@ -235,8 +223,10 @@ state_check(sqlite3 *db, char *why, size_t size)
 		    "metadata row does not match its copy", why, size);
 	if (error == 0)
 		error = check_rows(db, why, size);
-	if (error == 0)
-		error = check_audit(db, why, size);
+	if (error == 0 &&
+	    (error = state_verify_audit_of(db, &rows, &bad)) == -EUCLEAN)
+		snprintf(why, size, "audit hash chain is broken at entry %lld",
+		    (long long)bad);
 	if (error == -EUCLEAN && why[0] == '\0')
 		str_copy(why, size, sqlite3_errmsg(db));
 	return error;

@@ -551,21 +551,6 @@ consensus_set_snapshot_threshold(struct consensus *consensus, uint32_t entries)
 		consensus_set_snapshots(consensus);
 }
 
-static enum consensus_role
-role_of(struct consensus *consensus)
-{
-	switch (raft_state(&consensus->raft)) {
-	case RAFT_FOLLOWER:
-		return CONSENSUS_VOTER;
-	case RAFT_CANDIDATE:
-		return CONSENSUS_CANDIDATE;
-	case RAFT_LEADER:
-		return CONSENSUS_LEADER;
-	default:
-		return CONSENSUS_STOPPED;
-	}
-}
-
 enum consensus_seat
 consensus_seat_of(int raft_role)
 {
@@ -619,7 +604,10 @@ consensus_status(struct consensus *consensus, struct consensus_status *status)
 	if (consensus->phase != PHASE_STARTED)
 		return;
 	raft_leader(raft, &leader, &address);
-	status->role = role_of(consensus);
+	status->role = consensus_leads(consensus) ? CONSENSUS_LEADER :
+	    raft_state(raft) == RAFT_CANDIDATE ? CONSENSUS_CANDIDATE :
+	    raft_state(raft) == RAFT_FOLLOWER ? CONSENSUS_VOTER :
+	    CONSENSUS_STOPPED;
 	status->seat = consensus_seat_of(raft_role(raft));
 	status->voters = consensus_voters(consensus);
 	status->servers = raft->configuration.n;

@@ -126,31 +126,24 @@ majority_age_ms(const struct contact *contact, const struct raft *raft,
 	return count > 0 ? ages[count / 2] : INT64_MAX;
 }
 
-static void
-note_majority(struct contact *contact, const struct raft *raft, int64_t now_ms)
-{
-	int64_t age = majority_age_ms(contact, raft, now_ms);
-
-	if (age == INT64_MAX ||
-	    (contact->heard && now_ms - age <= contact->heard_ms))
-		return;
-	contact->heard = true;
-	contact->heard_ms = now_ms - age;
-}
-
 void
 contact_note(struct contact *contact, struct raft *raft,
     const struct raft_message *message, int64_t now_ms)
 {
 	const char *address = NULL;
 	raft_id leader = 0;
+	int64_t age;
 
 	if (raft_state(raft) == RAFT_LEADER) {
 		if (message->type != RAFT_APPEND_ENTRIES_RESULT ||
 		    message->append_entries_result.term != raft->current_term)
 			return;
 		note_response(contact, raft, message, now_ms);
-		note_majority(contact, raft, now_ms);
+		age = majority_age_ms(contact, raft, now_ms);
+		if (age < contact_age_ms(contact, now_ms)) {
+			contact->heard = true;
+			contact->heard_ms = now_ms - age;
+		}
 		return;
 	}
 	if (message->type != RAFT_APPEND_ENTRIES &&

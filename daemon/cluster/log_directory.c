@@ -91,12 +91,6 @@ log_files_open(const char *path, uint64_t id, const char *address,
 	return errno_of(error);
 }
 
-static bool
-is_dots(const char *name)
-{
-	return strcmp(name, ".") == 0 || strcmp(name, "..") == 0;
-}
-
 void
 log_files_remove(const char *path)
 {
@@ -106,10 +100,8 @@ log_files_remove(const char *path)
 	files = opendir(path);
 	if (files == NULL)
 		return;
-	/* Some of the engine's files have names that start with a dot. */
 	while ((entry = readdir(files)) != NULL)
-		if (!is_dots(entry->d_name))
-			unlinkat(dirfd(files), entry->d_name, 0);
+		unlinkat(dirfd(files), entry->d_name, 0);
 	closedir(files);
 	rmdir(path);
 }
@@ -172,7 +164,8 @@ log_files_copy(const char *from, const char *to)
 	if (copies == -1)
 		error = -errno;
 	while (error == 0 && (entry = readdir(files)) != NULL)
-		if (!is_dots(entry->d_name))
+		if (strcmp(entry->d_name, ".") != 0 &&
+		    strcmp(entry->d_name, "..") != 0)
 			error = copy_file(dirfd(files), copies, entry->d_name);
 	if (copies != -1)
 		close(copies);

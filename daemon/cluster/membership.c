@@ -147,19 +147,6 @@ request_change(struct raft *raft, struct member_change *change)
 	}
 }
 
-static int
-errno_of(int raft_error)
-{
-	switch (raft_error) {
-	case RAFT_NOTLEADER:
-		return -EREMOTE;
-	case RAFT_CANTCHANGE:
-		return -EBUSY;
-	default:
-		return -ENOMEM;
-	}
-}
-
 /* An entry of this term is now committed, so make the change. */
 static void
 on_term_confirmed(struct raft_barrier *barrier, int raft_status)
@@ -183,7 +170,8 @@ on_term_confirmed(struct raft_barrier *barrier, int raft_status)
 	/* C-Raft keeps a pointer to a request that it rejected. */
 	if (raft->legacy.change == &change->request)
 		raft->legacy.change = NULL;
-	finish_change(change, errno_of(error));
+	finish_change(change, error == RAFT_NOTLEADER ? -EREMOTE :
+	    error == RAFT_CANTCHANGE ? -EBUSY : -ENOMEM);
 }
 
 static bool
@@ -326,27 +314,6 @@ choose_successor(struct consensus *consensus)
 	return chosen;
 }
 
-static int
-start_transfer(struct lead_transfer *transfer, uint64_t id)
-{
-	struct consensus *consensus = transfer->consensus;
-	int error;
-
-	error = raft_transfer(&consensus->raft, &transfer->request, id,
-	    on_transferred);
-	switch (error) {
-	case 0:
-		consensus->transferring = true;
-		return 0;
-	case RAFT_NOTLEADER:
-		return -EREMOTE;
-	case RAFT_BADID:
-		return -ENOENT;
-	default:
-		return -EAGAIN;
-	}
-}
-
 int
 consensus_transfer(struct consensus *consensus, uint64_t id,
     consensus_finished *done, void *context)
@@ -374,10 +341,15 @@ consensus_transfer(struct consensus *consensus, uint64_t id,
 	transfer->consensus = consensus;
 	transfer->done = done;
 	transfer->context = context;
-	error = start_transfer(transfer, id);
-	if (error != 0)
-		free(transfer);
-	return error;
+	error = raft_transfer(&consensus->raft, &transfer->request, id,
+	    on_transferred);
+	if (error == 0) {
+		consensus->transferring = true;
+		return 0;
+	}
+	free(transfer);
+	return error == RAFT_NOTLEADER ? -EREMOTE :
+	    error == RAFT_BADID ? -ENOENT : -EAGAIN;
 }
 
 static void

@@ -38,14 +38,6 @@ pass_message(struct messages *messages, struct raft_message *message)
 	messages->refuses = false;
 }
 
-static void
-free_entries(struct raft_append_entries *append)
-{
-	if (append->n_entries > 0)
-		raft_free(append->entries[0].batch);
-	raft_free(append->entries);
-}
-
 /* Copy count entries, starting at first, into a new batch. */
 static int
 copy_entries(const struct raft_append_entries *from, unsigned int first,
@@ -163,7 +155,8 @@ receive_entries(struct messages *messages, struct raft_message *message)
 			break;
 		pass_entries(messages, &piece);
 	}
-	free_entries(&whole);
+	raft_free(whole.entries[0].batch);
+	raft_free(whole.entries);
 }
 
 static void
