@@ -25,7 +25,7 @@ has_series() {
 }
 
 configure 100MiB
-! "$bin/droverd" -t -f "$work/drover.conf" >"$work/refusal.log" 2>&1 ||
+! "$bin/droverd" -n -f "$work/drover.conf" >"$work/refusal.log" 2>&1 ||
     fail "100MiB is accepted"
 grep -q 'store.size: 100MiB is too small; allowed: at least 256MiB' \
     "$work/refusal.log" || fail "the refusal does not give the minimum"
