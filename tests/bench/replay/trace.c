@@ -2,6 +2,7 @@
 
 #include <err.h>
 #include <jansson.h>
+#include <math.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,6 +26,7 @@ struct reader {
 	int64_t		*ids;		/* of all blocks of all requests */
 	size_t		 id_count, id_capacity;
 	size_t		 columns[COLUMNS];
+	char		 separator[2];
 };
 
 static void *
@@ -33,6 +35,22 @@ checked(void *memory)
 	if (memory == NULL)
 		errx(EX_OSERR, "out of memory");
 	return memory;
+}
+
+/* Some programs write a whole number as "46.0". */
+static bool
+read_id(const json_t *value, int64_t *id)
+{
+	double number = json_real_value(value);
+
+	if (json_is_integer(value))
+		*id = json_integer_value(value);
+	else if (json_is_real(value) && fabs(number) <= 0x1p53 &&
+	    number == floor(number))
+		*id = (int64_t)number;
+	else
+		return false;
+	return true;
 }
 
 /* A block that has no ID in "ids" gets a negative one of its own. */
@@ -57,9 +75,10 @@ add_request(struct reader *reader, double at_ms, double prompt, double output,
 	for (i = 0; i < request->block_count; i++) {
 		id = checked(vec_append(&reader->ids, &reader->id_count,
 		    &reader->id_capacity));
-		*id = json_is_integer(json_array_get(ids, i)) ?
-		    json_integer_value(json_array_get(ids, i)) :
-		    -(int64_t)reader->id_count;
+		*id = -(int64_t)reader->id_count;
+		if (i < json_array_size(ids) &&
+		    !read_id(json_array_get(ids, i), id))
+			return false;
 	}
 	return true;
 }
@@ -71,7 +90,8 @@ read_object(struct reader *reader, const char *line)
 	double at_ms, prompt, output;
 	bool valid = json_unpack(object, "{sF sF sF s?o}", "timestamp", &at_ms,
 	    "input_length", &prompt, "output_length", &output, "hash_ids",
-	    &ids) == 0 && add_request(reader, at_ms, prompt, output, ids);
+	    &ids) == 0 && (ids == NULL || json_is_array(ids)) &&
+	    add_request(reader, at_ms, prompt, output, ids);
 
 	json_decref(object);
 	return valid;
@@ -79,17 +99,21 @@ read_object(struct reader *reader, const char *line)
 
 /* Split a line in place.  The fields beyond its end are empty. */
 static void
-split_row(char *line, const char *fields[COLUMNS_MAX])
+split_row(const struct reader *reader, char *line,
+    const char *fields[COLUMNS_MAX])
 {
 	char *field;
-	size_t i;
+	size_t i, length;
 
 	for (i = 0; i < COLUMNS_MAX; i++) {
 		fields[i] = "";
-		if ((field = strsep(&line, ",")) == NULL)
+		if ((field = strsep(&line, reader->separator)) == NULL)
 			continue;
 		field += strspn(field, "\" ");
-		field[strcspn(field, "\"\r\n")] = '\0';
+		length = strcspn(field, "\"\r\n");
+		while (length > 0 && field[length - 1] == ' ')
+			length--;
+		field[length] = '\0';
 		fields[i] = field;
 	}
 }
@@ -103,7 +127,8 @@ read_header(struct reader *reader, char *line)
 	const char *fields[COLUMNS_MAX];
 	size_t i, at;
 
-	split_row(line, fields);
+	reader->separator[0] = line[strcspn(line, ",;\t")];
+	split_row(reader, line, fields);
 	for (i = 0; i < COLUMNS; i++) {
 		for (at = 0; strcasecmp(fields[at], names[i]) != 0; at++)
 			if (at == COLUMNS_MAX - 1)
@@ -129,7 +154,7 @@ read_row(struct reader *reader, char *line)
 	const char *fields[COLUMNS_MAX], *rest;
 	struct tm tm = { 0 };
 
-	split_row(line, fields);
+	split_row(reader, line, fields);
 	rest = strptime(fields[reader->columns[TIME]], "%F", &tm);
 	if (rest == NULL || *rest == '\0' ||
 	    (rest = strptime(rest + 1, "%T", &tm)) == NULL)
@@ -216,24 +241,29 @@ trace_read(struct trace *trace, const char *path, size_t most)
 	*trace = (struct trace){ 0 };
 	while (trace->count < most && getline(&line, &size, file) > 0) {
 		number++;
-		/* Skip a byte order mark too. */
-		text = line + strspn(line, " \t\r\n\xef\xbb\xbf");
-		if (*text == '\0')
+		/* Skip a byte order mark, and rows without values. */
+		text = line + strspn(line, " \xef\xbb\xbf");
+		if (text[strspn(text, " \t\r\n,;")] == '\0')
 			continue;
-		if (csv ? read_row(&reader, text) : *text == '{' ?
+		if (csv ? read_row(&reader, text) : strchr(text, '{') != NULL ?
 		    read_object(&reader, text) :
 		    trace->count == 0 && (csv = read_header(&reader, text)))
 			continue;
-		errx(EX_DATAERR, "%s:%zu: expected CSV with TIMESTAMP, "
-		    "ContextTokens and GeneratedTokens, or JSON with "
-		    "timestamp, input_length and output_length; a request may "
-		    "have up to %d tokens", path, number, TRACE_TOKENS_MAX);
+		if (csv)
+			errx(EX_DATAERR, "%s:%zu: expected a TIMESTAMP such as "
+			    "2023-11-16 18:15:46.68, and token counts from 0 "
+			    "to %d", path, number, TRACE_TOKENS_MAX);
+		errx(EX_DATAERR, "%s:%zu: expected a CSV header with "
+		    "TIMESTAMP, ContextTokens and GeneratedTokens, or one JSON "
+		    "object with the numbers timestamp, input_length and "
+		    "output_length (0 to %d) and a list of integer hash_ids",
+		    path, number, TRACE_TOKENS_MAX);
 	}
 	free(line);
 	fclose(file);
 	if (trace->count < 2)
-		errx(EX_DATAERR, "%s: a trace needs two requests or more",
-		    path);
+		errx(EX_DATAERR, "%s: expected two requests or more, on lines "
+		    "that end with LF or CRLF", path);
 	number_blocks(&reader);
 	sort_requests(trace);
 	free(reader.ids);
