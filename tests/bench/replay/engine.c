@@ -145,8 +145,10 @@ begin_step(struct engine *engine, double now_ms)
 	TAILQ_FOREACH(job, &engine->running, entry) {
 		if (job->made == 0 && room == 0)
 			continue;
-		if (!job->begun)
+		if (!job->begun) {
+			job->begun_ms = now_ms;
 			begin_prompt(engine, job);
+		}
 		tokens = MIN(room, job->prompt_left);
 		room -= tokens;
 		job->prompt_left -= tokens;

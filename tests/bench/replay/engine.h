@@ -39,6 +39,7 @@ struct engine_job {
 	void		*context;
 	uint32_t	made;		/* tokens produced so far */
 	uint32_t	cached_tokens;	/* set once the prompt is begun */
+	double		begun_ms;	/* likewise */
 
 	TAILQ_ENTRY(engine_job) entry;
 	uint32_t	prompt_left;

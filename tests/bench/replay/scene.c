@@ -91,14 +91,9 @@ count_response(struct engine_job *job, double now_ms)
 	*finished += job->made == job->tokens;
 }
 
-/*
- * Return how long one standard server with the cache of all servers needs for
- * the requests if its slots are always busy.
- */
-static double
-measure_work_ms(const struct replay *replay, double compression)
+double
+replay_work_ms(const struct replay *replay, struct engine_spec spec)
 {
-	struct engine_spec spec = spec_of(&scenes[0], 1, compression);
 	struct engine_job *jobs = allocate(replay->count, sizeof(*jobs));
 	struct engine engine;
 	double now_ms = 0;
@@ -154,7 +149,7 @@ replay_init(struct replay *replay, const struct scene *scene,
 		};
 		prompts += requests[i].prompt_tokens;
 	}
-	work_ms = measure_work_ms(replay, compression);
+	work_ms = replay_work_ms(replay, spec_of(&scenes[0], 1, compression));
 	for (i = 0; i < count; i++)
 		replay->arrivals[i].at_ms = work_ms / (speed * load) *
 		    (span_ms > 0 ? (requests[i].at_ms - requests[0].at_ms) /

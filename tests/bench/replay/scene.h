@@ -79,6 +79,11 @@ void	replay_init(struct replay *replay, const struct scene *scene,
 	    const struct trace *trace, size_t first, size_t count, double load,
 	    double compression);
 void	replay_free(struct replay *replay);
+/*
+ * Return how long one such server, with the cache of all servers, needs for the
+ * requests if its slots are always busy.
+ */
+double	replay_work_ms(const struct replay *replay, struct engine_spec spec);
 /* Initialize a server, with its share of the most popular models loaded. */
 void	replay_engine(const struct replay *replay, unsigned int server,
 	    struct engine *engine, engine_token *on_token);
