@@ -55,12 +55,6 @@ emit_applied(void *context, enum event_id id, const char *object,
 }
 
 static void
-sampler_fired(uv_timer_t *timer)
-{
-	core_tick(timer->data);
-}
-
-static void
 heart_fired(uv_timer_t *timer)
 {
 	struct core *core = timer->data;
@@ -159,8 +153,7 @@ configuration_changed(void *context)
 	const struct config *config = core->config;
 
 	log_level_set((enum log_level)config->log.level);
-	uv_timer_set_repeat(&core->sampler, config->collect.interval_ms);
-	uv_timer_again(&core->sampler);
+	core_schedule_tick(core, config->collect.interval_ms);
 	backends_pace(&core->backends, config);
 	core->hosts.reloaded = core->hosts.count > 0;
 	if (core->faults != NULL)
@@ -534,10 +527,9 @@ start_core(struct core *core, struct reload_text *text)
 	start_signal(core, &core->hangup, reload_requested, SIGHUP);
 	uv_timer_init(&core->loop, &core->sampler);
 	uv_timer_init(&core->loop, &core->heart);
-	core->sampler.data = core->heart.data = core;
-	uv_timer_start(&core->sampler, sampler_fired,
-	    core->config->collect.interval_ms,
-	    core->config->collect.interval_ms);
+	uv_timer_init(&core->loop, &core->pull_poll);
+	core->sampler.data = core->heart.data = core->pull_poll.data = core;
+	core_schedule_tick(core, core->config->collect.interval_ms);
 	uv_timer_start(&core->heart, heart_fired, HEARTBEAT_MS, HEARTBEAT_MS);
 	feed_start(&core->feed, &core->loop,
 	    core->options.runtime_directory, handle_recorder_status, core);
@@ -578,6 +570,7 @@ shut_down_core(struct core *core)
 	uint32_t table;
 
 	close_handle(&core->sampler);
+	close_handle(&core->pull_poll);
 	close_handle(&core->heart);
 	close_handle(&core->control);
 	close_handle(&core->terminate);

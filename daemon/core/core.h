@@ -64,6 +64,7 @@ struct showing {
 struct core {
 	uv_loop_t			 loop;
 	uv_timer_t			 sampler;
+	uv_timer_t			 pull_poll;
 	uv_timer_t			 heart;
 	uv_poll_t			 control;
 	uv_signal_t			 terminate;
@@ -222,8 +223,9 @@ int	own_name(struct core *core);
 /* Add a backend's models.  If steady is set, emit events for their changes. */
 int	own_add_models(struct core *core, const struct backend_status *status,
 	    const char *node, bool steady);
-/* tick.c: take one sample and publish it. */
+/* tick.c: take a sample and publish it, now or after a delay. */
 void	core_tick(struct core *core);
+void	core_schedule_tick(struct core *core, uint64_t delay_ms);
 /* core.c: publish any applied entries that are not visible yet. */
 void	core_show_applied(struct core *core);
 

@@ -18,6 +18,22 @@
 #define STORES_INTERVAL_NS	INT64_C(10000000000)
 /* Limit per call, in case a faulty writer never stops adding events. */
 #define EVENTS_MAX		1000
+#define PULL_POLL_MS		50
+/* The time for a backend to list its models, and the least collect.interval. */
+#define EARLY_TICK_MS		100
+
+static void
+sampler_fired(uv_timer_t *timer)
+{
+	core_tick(timer->data);
+}
+
+void
+core_schedule_tick(struct core *core, uint64_t delay_ms)
+{
+	uv_timer_start(&core->sampler, sampler_fired, delay_ms,
+	    core->config->collect.interval_ms);
+}
 
 /* Relay the events of other processes, which have already logged them. */
 static void
@@ -33,10 +49,37 @@ relay_events(struct core *core)
 	    &event); i++) {
 		(void)publisher_relay(&core->publisher, &event);
 		if (strcmp(event.kind,
-		    event_kind(EVENT_MODELS_CHANGED)->kind) == 0)
-			backends_models(&core->backends, event.object +
-			    strcspn(event.object, "/") + 1);
+		    event_kind(EVENT_MODELS_CHANGED)->kind) != 0)
+			continue;
+		backends_models(&core->backends, event.object +
+		    strcspn(event.object, "/") + 1);
+		if (uv_is_active((uv_handle_t *)&core->pull_poll) &&
+		    uv_timer_get_due_in(&core->sampler) > EARLY_TICK_MS)
+			core_schedule_tick(core, EARLY_TICK_MS);
 	}
+}
+
+static void
+pull_poll_fired(uv_timer_t *timer)
+{
+	relay_events(timer->data);
+}
+
+/*
+ * A pull responds only when its model is published.  That would take up to two
+ * ticks, so poll for the router's event during a pull, and then tick early.
+ */
+static void
+watch_pulls(struct core *core)
+{
+	const struct drover_transfer_row *row;
+
+	uv_timer_stop(&core->pull_poll);
+	for (size_t i = 0; (row = router_reader_row(&core->router,
+	    ROUTER_TABLE_TRANSFER, i)) != NULL; i++)
+		if (core->router.lives && row->ended == 0)
+			uv_timer_start(&core->pull_poll, pull_poll_fired,
+			    PULL_POLL_MS, PULL_POLL_MS);
 }
 
 static void
@@ -153,6 +196,7 @@ core_tick(struct core *core)
 	int error;
 
 	take_sample(core);
+	watch_pulls(core);
 	core->sampled = true;
 	error = show_name_nodes(core);
 	measure_stores(core);

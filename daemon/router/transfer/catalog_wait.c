@@ -11,7 +11,7 @@
 #include "router/engine/worker.h"
 #include "schedule/model_name.h"
 
-#define POLL_MS		100
+#define POLL_MS		50
 
 struct catalog_wait {
 	uv_timer_t		 timer;		/* must be first */
@@ -68,6 +68,8 @@ on_timer(uv_timer_t *timer)
 {
 	struct catalog_wait *catalog_wait = (struct catalog_wait *)timer;
 
+	/* The main thread notifies the core and reads the new catalog. */
+	(void)uv_async_send(&catalog_wait->worker->router->idle.wakeup);
 	if (--catalog_wait->rounds > 0 && !is_change_visible(catalog_wait))
 		return;
 	catalog_wait_stop(catalog_wait);
@@ -98,6 +100,6 @@ catalog_wait_start(struct worker *worker, const char *model, bool present,
 			shared_state_changed(worker->router->shared,
 			    targets[i].backend);
 	uv_timer_init(&worker->loop, &catalog_wait->timer);
-	uv_timer_start(&catalog_wait->timer, on_timer, POLL_MS, POLL_MS);
+	uv_timer_start(&catalog_wait->timer, on_timer, 0, POLL_MS);
 	return catalog_wait;
 }
