@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <jansson.h>
 
@@ -55,6 +56,7 @@ struct store_reading {
 	uv_file		 file;		/* -1 if not open */
 	int64_t		 at, end;	/* byte range; end is -1 for all */
 	uint64_t	 free_ms;	/* when more may be sent */
+	const char	*type;		/* content type of the response */
 	bool		 busy;		/* a read is in progress */
 	bool		 gguf;		/* path is a llama-server's file */
 	char		 bytes[READ_BYTES];
@@ -63,15 +65,10 @@ struct store_reading {
 static void
 free_reading(struct store_reading *reading)
 {
-	uv_fs_t closing;
-
 	if (reading->spool != NULL)
 		spool_release(reading->spool, &reading->worker->loop);
-	else if (reading->file != -1) {
-		(void)uv_fs_close(&reading->worker->loop, &closing,
-		    reading->file, NULL);
-		uv_fs_req_cleanup(&closing);
-	}
+	else if (reading->file != -1)
+		close(reading->file);
 	uv_close((uv_handle_t *)&reading->pause, worker_free_data);
 }
 
@@ -240,7 +237,7 @@ begin_file(struct store_reading *reading, int64_t place, int64_t size)
 	}
 	reading->at += place;
 	reading->end += place;
-	if (response_begin(reading->request, 200, "application/octet-stream",
+	if (response_begin(reading->request, 200, reading->type,
 	    on_drained) == 0)
 		read_next(reading);
 }
@@ -256,7 +253,7 @@ send_manifest(struct store_reading *reading, const char *digest, int64_t size)
 		return;
 	}
 	request->gone = NULL;
-	response_send(request, 200, "application/octet-stream", manifest,
+	response_send(request, 200, reading->type, manifest,
 	    gguf_manifest(manifest, digest, size));
 	free_reading(reading);
 }
@@ -414,14 +411,23 @@ parse_number(const char *query, const char *name, int64_t *number)
 	return error == 0 && *number >= 0 && *end == '\0' && errno == 0;
 }
 
+/* Avoid /api/show for each range, because it parses the model's metadata. */
 static void
 query_location(struct store_reading *reading)
 {
+	const struct router *router = reading->worker->router;
 	const struct backend_ref target = own_backend(reading);
+	const struct backend_traits *traits = backend_traits(
+	    shared_state_server(router->shared, &target));
+	char store[MANIFEST_STORE_BYTES];
 
-	if (backend_traits(shared_state_server(reading->worker->router->shared,
-	    &target))->names_files)
+	if (traits->names_files)
 		query_backend(reading, "/props", NULL, on_gguf_location);
+	else if (traits->manages_models && reading->digest[0] != '\0' &&
+	    manifests_find_store(router->options.runtime_directory,
+	    target.backend, store) &&
+	    store_path(reading->path, store, "", reading->digest) == 0)
+		open_file(reading);
 	else
 		query_backend(reading, "/api/show", json_pack("{s:s}", "model",
 		    reading->model), on_shown);
@@ -432,16 +438,20 @@ query_location(struct store_reading *reading)
  * manifest, and keeps it while it requests blobs.
  */
 static bool
-acquire_slot(const struct store_reading *reading)
+acquire_slot(struct store_reading *reading)
 {
 	const struct client *client = reading->request->client;
+	unsigned int receivers;
 	char full[8] = "";
 
 	(void)http_query(reading->request->query, "full", full, sizeof(full));
-	return upload_slots_acquire(
+	receivers = upload_slots_acquire(
 	    &reading->worker->router->transfer->upload_slots,
 	    client->node->node, reading->model, reading->digest[0] != '\0' ||
 	    strcmp(full, "yes") == 0, dispatch_now_ms());
+	reading->type = receivers == 1 ? UPLOAD_SOLE_TYPE :
+	    "application/octet-stream";
+	return receivers > 0;
 }
 
 static struct spool *
@@ -533,7 +543,7 @@ handle_coming(struct request *request)
 	manifest = spool_manifest(spool, &length);
 	if (upload_slots_acquire(
 	    &request->worker->router->transfer->upload_slots, node, model,
-	    false, dispatch_now_ms()) && spool_follow(spool, node) &&
+	    false, dispatch_now_ms()) > 0 && spool_follow(spool, node) &&
 	    (copy = malloc(length + 1)) != NULL)
 		response_send(request, 200, "application/octet-stream",
 		    memcpy(copy, manifest, length), length);

@@ -87,7 +87,7 @@ holders_find(struct holders *holders, const struct catalog *catalog,
 	enum holding best = best_holding(catalog, target, model);
 	const struct catalog_backend *backend;
 	const struct catalog_model *copy;
-	size_t i, whole = 0, others = 0;
+	size_t i, whole = 0;
 	struct source_peer peer;
 
 	memset(holders, 0, sizeof(*holders));
@@ -114,9 +114,6 @@ holders_find(struct holders *holders, const struct catalog *catalog,
 		else
 			holders->silent = true;
 	}
-	for (i = 0; i < catalog->backend_count; i++)
-		others += is_other(&catalog->backends[i], target);
-	holders->lacked = others > (best == HOLDING_FILE ? 0 : whole);
 	holders->whole_count = MIN(whole, SOURCES_MAX);
 	holders->coming_count = MIN(holders->receivers, SOURCES_MAX);
 }
@@ -124,15 +121,11 @@ holders_find(struct holders *holders, const struct catalog *catalog,
 void
 peer_select_mark(struct source_peers *peers, const struct catalog *catalog)
 {
-	size_t i, k;
+	const struct catalog_backend *backend;
 
-	for (i = 0; i < peers->count; i++) {
-		peers->down[i] = true;
-		for (k = 0; k < catalog->backend_count; k++)
-			if (is_same(&catalog->backends[k].target,
-			    &peers->all[i].target))
-				peers->down[i] =
-				    !catalog->backends[k].responsive;
+	for (size_t i = 0; i < peers->count; i++) {
+		backend = catalog_find_target(catalog, &peers->all[i].target);
+		peers->down[i] = backend == NULL || !backend->responsive;
 	}
 }
 

@@ -27,11 +27,13 @@ struct source_peer {
 
 struct source_peers {
 	struct source_peer	all[SOURCES_MAX];
+	struct source_peer	complete;	/* supplies the small blobs */
 	bool			down[SOURCES_MAX];
 	size_t			count;
 	size_t			turn;
 	/* The sources are still receiving the model; see spool.h. */
 	bool			coming;
+	bool			contended; /* a source has other receivers */
 	bool			alone;	/* never fall back to other nodes */
 };
 
@@ -44,7 +46,6 @@ struct holders {
 	size_t		whole_count, coming_count;
 	size_t		receivers;	/* other nodes that are pulling it */
 	bool		receiving;	/* one of them is receiving data */
-	bool		lacked;		/* another node's Ollama lacks it */
 	bool		here;		/* the target has it */
 	bool		silent;		/* an unresponsive backend has it */
 };

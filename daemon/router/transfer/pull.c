@@ -24,7 +24,7 @@
 #define PEER_FAILURE	"cannot pull from the cluster: "
 /* Timeout for a copy or a delete, which only touch manifests. */
 #define STEP_MS		60000
-/* The largest blob that is uploaded instead of pulled. */
+/* The largest blob that is uploaded, which shows no progress. */
 #define UPLOAD_BYTES	65536
 /* The total time to wait for restarts of the target Ollama. */
 #define RESTART_S	120
@@ -438,14 +438,13 @@ upload_next(void *context, const struct subrequest_response *response)
 	    UPLOAD_BYTES)
 		fetch->blob = json_object_iter_next(fetch->blobs, fetch->blob);
 	fetch->subrequest = NULL;
-	if (fetch->blob != NULL && fetch->peers.count > 0 &&
-	    !fetch->peers.coming) {
+	if (fetch->blob != NULL && fetch->peers.count > 0) {
 		buf_text(&target, "/api/v1/store/blobs/");
 		buf_text(&target, json_object_iter_key(fetch->blob));
-		registry_add_model(&target, &fetch->peers.all[0]);
+		registry_add_model(&target, &fetch->peers.complete);
 		fetch->subrequest = subrequest_start(fetch->worker,
 		    &(struct subrequest_options){ .method = "GET", .path = path,
-		    .target = fetch->peers.all[0].target }, STEP_MS,
+		    .target = fetch->peers.complete.target }, STEP_MS,
 		    &(struct subrequest_events){ on_small_blob,
 		    .context = fetch });
 	}

@@ -217,18 +217,6 @@ registry_add_model(struct buf *lines, const struct source_peer *peer)
 	}
 }
 
-static void
-find_holders(struct registry *registry, uint64_t seed, struct holders *holders)
-{
-	struct catalog catalog = { 0 };
-
-	(void)shared_state_catalog(registry->worker->router->shared, &catalog);
-	holders_find(holders, &catalog, registry->options.target,
-	    registry->options.model, seed);
-	peer_select_mark(&registry->peers, &catalog);
-	catalog_free(&catalog);
-}
-
 /*
  * Request a range from the next source. If none is left, abort the connection,
  * because Ollama would treat an error response as model data.
@@ -238,6 +226,7 @@ fetch_range(struct puller *puller)
 {
 	struct registry *registry = puller->registry;
 	const struct source_peer *source;
+	struct catalog catalog = { 0 };
 	struct holders holders;
 	char path[HEAD_BUFFER_BYTES] = "", text[HEAD_BUFFER_BYTES];
 	struct buf target = { .text = path, .room = sizeof(path) - 1 };
@@ -247,7 +236,11 @@ fetch_range(struct puller *puller)
 		.method = "GET", .target = path, .headers = &head };
 
 	puller->source_ok = false;
-	find_holders(registry, puller->seed, &holders);
+	(void)shared_state_catalog(registry->worker->router->shared, &catalog);
+	holders_find(&holders, &catalog, registry->options.target,
+	    registry->options.model, puller->seed);
+	peer_select_mark(&registry->peers, &catalog);
+	catalog_free(&catalog);
 	source = peer_select_choose(&registry->peers, &holders,
 	    puller->size, puller->failed);
 	if (source == NULL) {
@@ -337,16 +330,13 @@ send_blob(struct puller *puller, const struct http_request *request,
 static void
 handle_request(struct puller *puller, const struct http_request *request)
 {
-	static const char blobs[] = "/blobs/", manifests[] = "/manifests/";
 	const struct registry *registry = puller->registry;
-	size_t length = strlen(registry->path);
-	const char *rest = request->target + length;
+	const char *rest = str_has_prefix(request->target, registry->path) ?
+	    request->target + strlen(registry->path) : "";
 
-	if (strncmp(request->target, registry->path, length) != 0)
-		send_whole(puller, &(struct httpd_reply){ .status = 404 });
-	else if (strncmp(rest, blobs, sizeof(blobs) - 1) == 0)
-		send_blob(puller, request, rest + sizeof(blobs) - 1);
-	else if (strncmp(rest, manifests, sizeof(manifests) - 1) == 0)
+	if (str_has_prefix(rest, "/blobs/"))
+		send_blob(puller, request, rest + strlen("/blobs/"));
+	else if (str_has_prefix(rest, "/manifests/"))
 		send_whole(puller, &(struct httpd_reply){ .status = 200,
 		    .type = MANIFEST_TYPE, .part = registry->options.manifest,
 		    .part_bytes = registry->options.manifest_bytes,
@@ -404,10 +394,8 @@ on_drained(struct httpd_connection *http)
 static void
 on_closed(struct httpd_connection *http)
 {
-	struct puller *puller = (struct puller *)http;
-
-	release_registry(puller->registry);
-	free(puller);
+	release_registry(((struct puller *)http)->registry);
+	free(http);
 }
 
 static const struct httpd_events puller_events = {
@@ -509,7 +497,6 @@ init_server(struct registry *registry)
 	registry->handles = 2;
 }
 
-/* Spool only if another Ollama might want the model. */
 static void
 begin_spool(struct registry *registry)
 {
@@ -526,12 +513,9 @@ begin_spool(struct registry *registry)
 		.drained = on_spool_drained,
 		.context = registry,
 	};
-	struct holders holders;
 
-	find_holders(registry, 0, &holders);
-	if (holders.lacked)
-		registry->spool = spool_begin(&router->transfer->spools,
-		    &registry->worker->loop, &options);
+	registry->spool = spool_begin(&router->transfer->spools,
+	    &registry->worker->loop, &options);
 }
 
 int
@@ -552,7 +536,9 @@ registry_start(struct registry **started, struct worker *worker,
 		registry_stop(registry);
 		return error;
 	}
-	begin_spool(registry);
+	/* Otherwise the next receiver can still get a slot at the source. */
+	if (peers->contended)
+		begin_spool(registry);
 	*started = registry;
 	return 0;
 }

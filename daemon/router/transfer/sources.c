@@ -15,12 +15,12 @@
 #define TARGET_BYTES	1024
 #define TIMEOUT_MS	60000
 #define AGAIN_MS	1000
-/* Rounds to wait for a slot if no other node is receiving the model. */
-#define ROUNDS_MAX	5
-/*
- * Rounds to wait if all receivers are waiting, as when a slot holder has died.
- */
-#define ROUNDS_WAITING	30
+/* The interval during IDLE_MS, when simultaneous receivers find each other. */
+#define SOON_MS		200
+/* The wait for a slot if no other node is receiving the model. */
+#define IDLE_MS		5000
+/* The wait if all receivers are waiting, as when a slot holder has died. */
+#define WAITING_MS	30000
 /* Attempts for an unreachable source, which may be restarting. */
 #define MISSES_MAX	30
 
@@ -40,33 +40,25 @@ struct source_search {
 	/* Sources queried, complete ones first. */
 	size_t			 asked;
 	size_t			 wanted;	/* slots to acquire */
-	unsigned int		 rounds;	/* rounds without progress */
+	uint64_t		 begun_ms, progress_ms;
 	unsigned int		 misses;
 	uint64_t		 jitter;	/* random number */
 	char			*manifest;
 	size_t			 manifest_bytes;
 	char			 why[REGISTRY_ERROR_BYTES];
+	bool			 exists;	/* a replica has been seen */
 	bool			 full;		/* a source had no slot */
 	bool			 missed;	/* a source was unreachable */
 	struct search_options	 options;
 };
-
-static void
-on_closed(uv_handle_t *handle)
-{
-	struct source_search *search = (struct source_search *)handle;
-
-	free(search->manifest);
-	free(search);
-}
 
 void
 sources_stop(struct source_search *search)
 {
 	if (search->subrequest != NULL)
 		subrequest_stop(search->subrequest);
-	search->subrequest = NULL;
-	uv_close((uv_handle_t *)&search->again, on_closed);
+	free(search->manifest);
+	uv_close((uv_handle_t *)&search->again, worker_free_handle);
 }
 
 static void
@@ -84,7 +76,7 @@ finish_search(struct source_search *search)
 }
 
 /* Start a round.  Concurrent receivers each take their share of the slots. */
-static bool
+static void
 begin_round(struct source_search *search)
 {
 	struct holders *holders = &search->holders;
@@ -97,11 +89,12 @@ begin_round(struct source_search *search)
 	    worker_random(search->worker));
 	catalog_free(&catalog);
 	holders->here = holders->here && !search->options.repair;
-	search->missed = holders->whole_count == 0;
+	search->exists |= holders->whole_count > 0 || holders->silent;
+	search->missed = search->exists && holders->whole_count == 0;
 	search->wanted = holders->whole_count / (holders->receivers + 1);
 	search->wanted += search->wanted == 0;
-	search->rounds = holders->receiving ? 0 : search->rounds + 1;
-	return !holders->here && (holders->whole_count > 0 || holders->silent);
+	if (holders->receiving)
+		search->progress_ms = uv_now(&search->worker->loop);
 }
 
 /* Stagger the waiting nodes, so that the first can serve the others. */
@@ -110,14 +103,12 @@ has_waited_enough(const struct source_search *search)
 {
 	size_t waiting = search->holders.receivers;
 
-	return search->rounds > (waiting == 0 ? ROUNDS_MAX :
-	    ROUNDS_WAITING + search->jitter % (3 * waiting));
+	return uv_now(&search->worker->loop) - search->progress_ms >
+	    (waiting == 0 ? IDLE_MS : WAITING_MS +
+	    search->jitter % (3 * waiting) * AGAIN_MS);
 }
 
-/*
- * Use a partial replica only if no complete one has a slot.  Returns NULL at
- * the end.
- */
+/* Return the next source or NULL.  Partial replicas are the last resort. */
 static const struct source_peer *
 next_source(struct source_search *search)
 {
@@ -141,7 +132,8 @@ on_again(uv_timer_t *timer)
 {
 	struct source_search *search = (struct source_search *)timer;
 
-	if (begin_round(search) || !search->holders.here)
+	begin_round(search);
+	if (!search->holders.here)
 		query_next(search);
 	else
 		finish_search(search);
@@ -160,6 +152,8 @@ accept_slot(struct source_search *search,
 	}
 	search->peers.all[search->peers.count++] = *search->peer;
 	search->peers.coming = search->asked > search->holders.whole_count;
+	search->peers.contended |= strcmp(response->type,
+	    UPLOAD_SOLE_TYPE) != 0;
 }
 
 static void
@@ -168,6 +162,9 @@ on_response(void *context, const struct subrequest_response *response)
 	struct source_search *search = context;
 
 	search->subrequest = NULL;
+	if (search->asked <= search->holders.whole_count &&
+	    (response->status == 200 || response->status == UPLOAD_SLOTS_FULL))
+		search->peers.complete = *search->peer;
 	if (response->error == 0 && response->status == 200)
 		accept_slot(search, response);
 	else if (response->status == UPLOAD_SLOTS_FULL)
@@ -194,7 +191,9 @@ query_next(struct source_search *search)
 	if (search->peer == NULL) {
 		if (search->peers.count == 0 && (search->full ||
 		    (search->missed && ++search->misses < MISSES_MAX)))
-			uv_timer_start(&search->again, on_again, AGAIN_MS, 0);
+			uv_timer_start(&search->again, on_again, search->full &&
+			    uv_now(&search->worker->loop) < search->begun_ms +
+			    IDLE_MS ? SOON_MS : AGAIN_MS, 0);
 		else
 			finish_search(search);
 		return;
@@ -226,15 +225,18 @@ sources_search(struct worker *worker, const struct backend_ref *target,
 	search->target = *target;
 	search->options = options;
 	search->jitter = worker_random(worker);
+	search->begun_ms = search->progress_ms = uv_now(&worker->loop);
 	search->found = found;
 	search->context = context;
 	str_copy(search->model, sizeof(search->model), model);
-	if (!begin_round(search)) {
+	begin_round(search);
+	if (search->holders.here) {
 		free(search);
 		return NULL;
 	}
 	uv_timer_init(&worker->loop, &search->again);
-	/* Start from a timer, so that found() is never called from here. */
-	uv_timer_start(&search->again, on_again, 0, 0);
+	/* A replica that a plan has just pulled may not be listed here yet. */
+	uv_timer_start(&search->again, on_again,
+	    search->exists ? 0 : 2 * SOON_MS, 0);
 	return search;
 }

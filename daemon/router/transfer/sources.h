@@ -31,9 +31,9 @@ struct search_options {
 };
 
 /*
- * Start a search, which calls found() once, from the loop.  Returns NULL if no
- * other node has the model, or if the target has it and needs no repair, since
- * a repeated pull asks for a newer version.
+ * Start a search, which calls found() once, from the loop.  Returns NULL if
+ * the target has the model and needs no repair, since a repeated pull asks for
+ * a newer version.
  */
 struct source_search *sources_search(struct worker *worker,
 	    const struct backend_ref *target, const char *model,

@@ -20,6 +20,8 @@
 #define UPLOAD_SLOT_MS	(INT64_C(10) * 60 * 1000)
 /* The HTTP status for "no free slot". */
 #define UPLOAD_SLOTS_FULL	429
+/* The content type of a file that is sent to the only holder of a slot. */
+#define UPLOAD_SOLE_TYPE	"application/octet-stream; receivers=1"
 
 struct upload_slot {
 	char		receiver[SCHEDULE_NAME_BYTES];
@@ -32,8 +34,11 @@ struct upload_slots {
 	struct upload_slot	upload_slots[UPLOAD_SLOTS_MAX];
 };
 
-/* Acquire or renew a slot for a receiver.  "force" ignores the limit. */
-bool	upload_slots_acquire(struct upload_slots *upload_slots,
+/*
+ * Acquire or renew a slot for a receiver.  "force" ignores the limit.  Returns
+ * the number of the model's receivers, or 0 if this one got no slot.
+ */
+unsigned int upload_slots_acquire(struct upload_slots *upload_slots,
 	    const char *receiver, const char *model, bool force,
 	    int64_t now_ms);
 

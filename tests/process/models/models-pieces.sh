@@ -43,8 +43,8 @@ pull() {
 	client=$!
 }
 
-# n2 and n3 occupy the upload slots of n1, so n4 gets the model from one of
-# them.
+# n2 and n3 occupy the upload slots of n1, so n4 gets the model from the one
+# that came second.
 begin_all() {
 	for node in n2 n3; do
 		download $node
@@ -62,6 +62,9 @@ begin_all() {
 	    fail "no source node $(grep -v completed "$work/n4.pull")"
 	! lists "$giver" || fail "$giver has the complete model"
 	other=n$((5 - ${giver#n}))
+	[ -z "$(find "/proc/$(pgrep -P "$(pid_of_node "$other")" \
+	    -x drover-router)/fd" -lname '*/downloads/#*' 2>/dev/null)" ] ||
+	    fail "$other buffers the model, although it was the first receiver"
 }
 set_bandwidth() {
 	sed -i "s/bandwidth: .*/bandwidth: $1/" "$work/n1/drover.conf"

@@ -99,17 +99,17 @@ model_sent_to_at_most_two_nodes_at_time(void)
 
 	upload_slots = (struct upload_slots){
 		.mutex = PTHREAD_MUTEX_INITIALIZER };
-	CU_ASSERT_TRUE(upload_slots_acquire(&upload_slots, "n2", "tiny", false,
-	    1));
-	CU_ASSERT_TRUE(upload_slots_acquire(&upload_slots, "n3", "tiny:latest",
-	    false, 1));
+	CU_ASSERT_EQUAL(upload_slots_acquire(&upload_slots, "n2", "tiny", false,
+	    1), 1);
+	CU_ASSERT_EQUAL(upload_slots_acquire(&upload_slots, "n3", "tiny:latest",
+	    false, 1), 2);
 	CU_ASSERT_FALSE(upload_slots_acquire(&upload_slots, "n4", "tiny", false,
 	    1));
 	/*
 	 * A node keeps its own upload slot, and each model has separate slots.
 	 */
-	CU_ASSERT_TRUE(upload_slots_acquire(&upload_slots, "n2", "tiny", false,
-	    2));
+	CU_ASSERT_EQUAL(upload_slots_acquire(&upload_slots, "n2", "tiny", false,
+	    2), 2);
 	CU_ASSERT_TRUE(upload_slots_acquire(&upload_slots, "n4", "large", false,
 	    2));
 	/* n4 takes the slot of n3, which has been inactive for too long. */
