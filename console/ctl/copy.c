@@ -15,10 +15,10 @@
 #include "schedule/model_name.h"
 #include "text.h"
 
-#define LOOK_MS		250
+#define LOOK_MS		100
 #define SEEN_BYTES	256
 /* Give up after this many polls that do not find the plan. */
-#define MISSING_MAX	40
+#define MISSING_MAX	100
 
 struct copy_receiver {
 	const char	*name;		/* "n2", or "n2/ollama" */

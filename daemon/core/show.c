@@ -64,6 +64,10 @@ show_row_changed(void *context, const struct row_change *change)
 	    &core->publisher, &core->shared, change) != 0 ? SHOW_ALL :
 	    reach_of(change->table);
 
+	/* The verdict on a pull needs the rows that its node has just sent. */
+	if (reach == SHOW_HEALING && change->table == ROW_TABLE_STEP &&
+	    ((struct row_step *)change->row)->operation == OPERATION_MODEL_PULL)
+		reach = SHOW_ALL;
 	if (core->show.due < reach)
 		core->show.due = reach;
 }

@@ -5,6 +5,7 @@
 #include <drover/rows.h>
 
 #include "core/heal/healer.h"
+#include "core/heal/healer_parts.h"
 #include "core/heal/impact.h"
 #include "core/heal/policies.h"
 #include "core/faults/predictions.h"
@@ -492,6 +493,8 @@ healer_get_verify_facts(const struct healer *healer,
 	const struct service_backend *backend = service_backend(
 	    healer_get_service(healer, model), plan->target);
 	int64_t now_ms = shared_time_ms(healer->shared);
+	bool pulls = plan->strategy == STRATEGY_MODEL_PULL &&
+	    plan_is_asked(plan);
 
 	*facts = (struct verify_facts){ .now_ms = healer->now_ms,
 		.cluster_ms = now_ms,
@@ -515,7 +518,9 @@ healer_get_verify_facts(const struct healer *healer,
 	facts->told = generates(backend, now_ms - plan->acted_ms);
 	/* Skip the canary for these plans, because it would load a model. */
 	if (unloads_one(plan) || plan->strategy == STRATEGY_MODEL_REMOVE ||
-	    (plan->strategy == STRATEGY_MODEL_PULL && plan_is_asked(plan)))
+	    pulls)
 		facts->told = true;
+	facts->delivered = pulls &&
+	    healer_find_replica(healer, backend->row, plan->device) != NULL;
 	facts->canaries = facts->told || is_proven(backend, model, plan);
 }

@@ -277,8 +277,8 @@ verify_judge_plan(struct verify *verify, const struct cluster_state *model,
 	if (facts->watch_ms > 0 &&
 	    facts->cluster_ms - plan->acted_ms < facts->watch_ms)
 		return PLAN_VERDICT_NONE;
-	if (verify->good_ms >= 0 &&
-	    facts->now_ms - verify->good_ms >= VERIFY_DWELL_MS) {
+	if (verify->good_ms >= 0 && (facts->delivered ||
+	    facts->now_ms - verify->good_ms >= VERIFY_DWELL_MS)) {
 		if (clients_are_served(verify)) {
 			str_copy(why, 257, describe_success(plan->strategy));
 			return PLAN_VERDICT_HELPED;

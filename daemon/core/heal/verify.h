@@ -81,6 +81,8 @@ struct verify_facts {
 	bool	canaries;
 	/* A canary or a request has produced output since the plan acted. */
 	bool	told;
+	/* An operator's pull has arrived.  It has no fault that could recur. */
+	bool	delivered;
 };
 
 /*

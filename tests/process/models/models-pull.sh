@@ -72,7 +72,6 @@ see ':model pull'
 keys C-u "model pull $model all" Enter
 see '2 more, beginning with'
 keys Enter 'from the console' Enter
-await 30 "three plans" has n2 plans '.plans | length == 3'
 see 'transfers'
 await 120 "three replicas" replicas 3
 keys ":model remove $model n1 n2 -r unused" Enter

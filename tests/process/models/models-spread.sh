@@ -42,7 +42,13 @@ ctl n1 model copy large n2 n3 n4 --wait --timeout 200 -r 'for all' --yes \
 for node in n2 n3 n4; do
 	curl -sS "${url_of[$node]}/api/tags" | grep -q large:latest ||
 	    fail "$node does not have the model: $(cat "$work/copy")"
+	# Ollama spends at least a second on each file that it downloads.
+	[ "$(grep -c 'downloading .* part' \
+	    "$work/server-${url_of[$node]##*:}.log")" = 1 ] ||
+	    fail "the Ollama of $node downloaded a small file"
 done
+has n1 models '[.models[] | select(.name == "large:latest")] | length == 4' ||
+    fail 'the command returned before the leader listed the replicas'
 
 # given NODE: print the blob bytes that the node has sent, as a multiple of the
 # model size.

@@ -404,6 +404,39 @@ a_plan_is_blamed_only_for_what_it_can_cause(void)
 	CU_ASSERT_FALSE(BLAMED(DRAIN, "n2", CAP_SATURATED, "n1/a", 11000));
 }
 
+/* Return the first verdict on a pull to n2 that has just acted. */
+static enum plan_verdict
+judge_pull(const char *holder, int64_t class)
+{
+	struct row_plan plan = { .id = 6, .strategy = STRATEGY_MODEL_PULL,
+		.class = class, .fault = class == 0 ? 0 : 4, .node = "n2",
+		.target = "n2/a", .device = "big" };
+	struct verify verify = { .plan = 0 };
+	struct verify_facts facts;
+	enum plan_verdict verdict;
+	char why[257];
+
+	begin(MODEL_FEATURE_LEVEL);
+	add_replica(holder, "big:latest", DROVER_MODEL_STATE_STORED);
+	run(1000);
+	plan.acted_ms = shared_time_ms(healer.shared);
+	healer_get_verify_facts(&healer, door.model, &plan, &facts);
+	facts.stands = false;
+	facts.canaries = true;
+	verdict = verify_judge_plan(&verify, door.model, &plan, &facts, why);
+	end();
+	return verdict;
+}
+
+static void
+an_operators_pull_succeeds_once_listed(void)
+{
+	CU_ASSERT_EQUAL(judge_pull("n2", 0), PLAN_VERDICT_HELPED);
+	CU_ASSERT_EQUAL(judge_pull("n3", 0), PLAN_VERDICT_NONE);
+	CU_ASSERT_EQUAL(judge_pull("n2", FAULT_MODEL_COPIES),
+	    PLAN_VERDICT_NONE);
+}
+
 static void
 a_fault_text_follows_the_finding(void)
 {
@@ -451,6 +484,8 @@ a_rollback_preview_warns_of_its_limits(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "an operator's pull succeeds once the replica is listed",
+	    an_operators_pull_succeeds_once_listed },
 	{ "a rollback preview warns of its limits",
 	    a_rollback_preview_warns_of_its_limits },
 	{ "a fault's text follows the finding",
