@@ -24,7 +24,7 @@ place_of() {
 # configure NODE [LINE...]: write a node's configuration file.  The LINEs are
 # appended to the last section, "cluster", and may start other sections.
 # $router_lines, $node_lines and $collect_lines are added to the sections with
-# those names.
+# those names, and $collect_interval sets collect.interval.
 configure() {
 	local node=$1 address listen='' peers=''
 	address=$(address_of "$1")
@@ -42,7 +42,7 @@ configure() {
 	log:
 	  level: debug
 	collect:
-	  interval: 200ms
+	  interval: ${collect_interval:-200ms}
 	${collect_lines:-}
 	backend:
 	  discover: false
