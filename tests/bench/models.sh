@@ -35,7 +35,7 @@ line() {
 	    (if $peer then $value / $peer * 100 | round / 100 else null end)}'
 }
 median() {
-	jq -s 'sort | .[length / 2 | floor]' "$work/$1.times"
+	jq -s 'sort | .[(length - 1) / 2 | floor]' "$work/$1.times"
 }
 # for_all COMMAND: run COMMAND for all receivers in parallel.
 for_all() {
