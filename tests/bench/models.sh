@@ -18,8 +18,8 @@ source=$(cd "$(dirname "$0")/../.." && pwd)
 count=${MODELS_NODES:-8} megabytes=${MODELS_MB:-540}
 rounds=${MODELS_ROUNDS:-3} bandwidth=${MODELS_BANDWIDTH:-0}
 # The default of collect.interval, which the tests shorten.
-# shellcheck disable=SC2034 # for cluster-library.sh
 collect_interval=1s
+# shellcheck disable=SC2034 # for cluster-library.sh
 [ "${1:-}" != --smoke ] || count=2 megabytes=20 rounds=1 collect_interval=
 set -- "$(dirname "$(command -v droverd)")"
 . "$source/tests/process/lib/library.sh"

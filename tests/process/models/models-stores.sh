@@ -97,8 +97,8 @@ grep -q 'waiting for Ollama to restart' "$work/pull.log" ||
 await 60 'the energy to be reported' has n2 usage '.usage | any(.model ==
     "shared" and .requests == 1 and .estimated_wh > 0 and
     (.estimated_cost / .estimated_wh * 100 | round) == 32)'
-ctl n2 usage | tee "$work/usage.log" | finds 'est. Wh  *est. cost' ||
-    fail 'the table has no energy'
-ctl n2 usage --csv | tee "$work/csv.log" |
-    finds '"shared",.*,[0-9]*[.][0-9]*,[0-9]*[.][0-9]*,' ||
-    fail 'the CSV has no energy'
+# The core of n2 may be restarting to become a Raft member.
+await 30 'the table to show the energy' \
+    output_has 'est. Wh  *est. cost' ctl n2 usage
+await 30 'the CSV to show the energy' output_has \
+    '"shared",.*,[0-9]*[.][0-9]*,[0-9]*[.][0-9]*,' ctl n2 usage --csv
