@@ -175,7 +175,7 @@ print_action(FILE *stream, const struct ctl_options *options, json_int_t index)
 		break;
 	case VERB_BENCH:
 	case VERB_ROLLOUT:
-		fprintf(stream, "the %s begins with plan %" JSON_INTEGER_FORMAT,
+		fprintf(stream, "%s %" JSON_INTEGER_FORMAT " started",
 		    options->call.verb->id == VERB_BENCH ? "benchmark" :
 		    "rollout", index);
 		break;

@@ -98,8 +98,8 @@ poll_series(void *context)
 		    LIST_WORD(plan, "state"), LIST_WORD(plan, "end_reason"));
 	}
 	if (ended && json_get_integer(plan, "kept") != 0)
-		fprintf(stderr, "droverctl: the undo failed, so the backend is "
-		    "out of service; see drover-rollout(7)\n");
+		fprintf(stderr, "droverctl: the backend stays out of service; "
+		    "see drover-rollout(7)\n");
 	if (json_get_integer(plan, "successor") != 0) {
 		progress->plan = json_get_integer(plan, "successor");
 		memset(progress->seen, 0, sizeof(progress->seen));

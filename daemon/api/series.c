@@ -75,7 +75,7 @@ add_rollout(json_t *rows, const struct cluster_state *model,
 {
 	const char *result = plan->end_reason;
 	const struct row_step *step;
-	json_t *row, *target;
+	json_t *target;
 	size_t i;
 	int64_t n;
 
@@ -83,14 +83,13 @@ add_rollout(json_t *rows, const struct cluster_state *model,
 		if (step->state == STEP_STATE_RUNNING)
 			result = operation_find(step->operation)->help;
 		else if (step->operation == OPERATION_ROLLOUT_CHECK &&
-		    plan->state == PLAN_STATE_SUCCEEDED)
+		    step->undo_of == 0 && plan->state == PLAN_STATE_SUCCEEDED)
 			result = step->result;
-	row = json_pack("{s:I, s:I, s:I, s:s, s:s, s:s, s:s}", "series",
-	    series_id(plan, series), "plan", (json_int_t)plan->id, "wall_ms",
-	    (json_int_t)plan->proposed_wall_ms, "target", plan->target,
-	    "version", json_get_text(series, "version"), "state",
-	    plan_state_word(plan->state), "result", result);
-	(void)json_array_append_new(rows, row);
+	(void)json_array_append_new(rows, json_pack("{s:I, s:I, s:I, s:s, s:s, "
+	    "s:s, s:s}", "series", series_id(plan, series), "plan",
+	    (json_int_t)plan->id, "wall_ms", (json_int_t)plan->proposed_wall_ms,
+	    "target", plan->target, "version", json_get_text(series, "version"),
+	    "state", plan_state_word(plan->state), "result", result));
 	if (plan->successor != 0)
 		return;
 	json_array_foreach(json_object_get(series, "rest"), i, target)

@@ -122,7 +122,8 @@ build_requested_plan(struct core *core, struct entry *entry,
     struct healer_request *plan, struct rules_result *result)
 {
 	enum reply reply = healer_is_request(entry) ?
-	    healer_plan_request(&core->healer, entry, plan) : REPLY_OK;
+	    healer_plan_request(&core->healer, entry, plan) :
+	    series_redirect(&core->healer, entry, plan);
 
 	if (reply == REPLY_OK)
 		return true;

@@ -62,6 +62,9 @@ long	builtin_pull(const struct builtin_case *asked,
 	    const struct config_backend_entry *backend, bool again,
 	    json_t **object);
 
+/* Return a copy of a table that the core publishes, to be freed, or NULL. */
+void	*builtin_copy_table(const struct builtin_case *asked, const char *name,
+	    size_t row_bytes, int64_t *count);
 /* Record the URL of a server that drover runs, for backend_reload(). */
 void	backend_record_url(const struct builtin_case *asked,
 	    const struct config_backend_entry *backend, bool replace);

@@ -1,7 +1,10 @@
 /* Measures the speed of one replica; see drover-rollout(7). */
 #include <math.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+
+#include <drover/rows.h>
 
 #include "backend/bench.h"
 #include "effector/builtin.h"
@@ -210,10 +213,31 @@ read_gpu_share(struct bench_run *run)
 	json_decref(response);
 }
 
+/* The URL of a discovered backend is known only from the core's table. */
+static const struct config_backend_entry *
+find_backend(const struct builtin_case *asked)
+{
+	static char url[128], target[130];
+	static const struct config_backend_entry backend = { .url = url,
+		.kind = CONFIG_BACKEND_AUTO, .key_file = "", .ca = "" };
+	int64_t i;
+	struct drover_backend_row *rows = builtin_copy_table(asked, "backend",
+	    sizeof(*rows), &i);
+
+	while (asked->config->backend_count == 0 && i-- > 0) {
+		snprintf(target, sizeof(target), "%.63s/%.63s", rows[i].node,
+		    rows[i].name);
+		if (strcmp(target, asked->target) == 0)
+			snprintf(url, sizeof(url), "%.127s", rows[i].url);
+	}
+	free(rows);
+	return str_has_prefix(url, "http") ? &backend : builtin_backend(asked);
+}
+
 int
 model_bench(const struct builtin_case *asked)
 {
-	struct bench_run run = { .backend = builtin_backend(asked),
+	struct bench_run run = { .backend = find_backend(asked),
 		.timeout_ms = LOAD_MS,
 		.result = { .output = BENCH_PLAUSIBLE, .gpu_percent = -1 } };
 	bool peer = str_has_suffix(asked->argument, BENCH_PEER);

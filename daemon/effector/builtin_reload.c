@@ -37,35 +37,47 @@ backend_record_url(const struct builtin_case *asked,
 		(void)file_save(path, 0600, &url, 1);
 }
 
+void *
+builtin_copy_table(const struct builtin_case *asked, const char *name,
+    size_t row_bytes, int64_t *count)
+{
+	struct drover_segment *segment;
+	struct drover_table shape;
+	char path[PATH_MAX];
+	void *rows = NULL;
+	int table;
+
+	*count = 0;
+	if (drover_segment_path(asked->runtime_directory, "core", path,
+	    sizeof(path)) != 0 || drover_segment_attach(&segment, path) != 0)
+		return NULL;
+	table = drover_table_find(segment, name);
+	if (table >= 0 && drover_table_describe(segment, table, &shape) == 0 &&
+	    shape.row_bytes == row_bytes)
+		rows = calloc(shape.rows_max, row_bytes);
+	if (rows != NULL)
+		*count = drover_table_copy(segment, table, rows, shape.rows_max,
+		    NULL);
+	drover_segment_detach(segment);
+	return rows;
+}
+
 /* Return true if the router of this node has a request on the backend. */
 static bool
 is_busy(const struct builtin_case *asked, const char *name)
 {
-	struct drover_request_row *rows = NULL;
-	struct drover_segment *segment;
-	struct drover_table shape;
-	char path[PATH_MAX], node[64];
-	int64_t count = 0;
-	int table;
+	int64_t count;
+	struct drover_request_row *rows = builtin_copy_table(asked, "request",
+	    sizeof(*rows), &count);
+	char node[64];
 
 	config_node_name(asked->config, node);
-	if (drover_segment_path(asked->runtime_directory, "core", path,
-	    sizeof(path)) != 0 || drover_segment_attach(&segment, path) != 0)
-		return false;
-	table = drover_table_find(segment, "request");
-	if (table >= 0 && drover_table_describe(segment, table, &shape) == 0 &&
-	    shape.row_bytes == sizeof(*rows))
-		rows = calloc(shape.rows_max, sizeof(*rows));
-	if (rows != NULL)
-		count = drover_table_copy(segment, table, rows, shape.rows_max,
-		    NULL);
 	while (count > 0 &&
 	    (rows[count - 1].state != DROVER_REQUEST_STATE_RUNNING ||
 	    strncmp(rows[count - 1].backend, name, sizeof(node)) != 0 ||
 	    strncmp(rows[count - 1].backend_node, node, sizeof(node)) != 0))
 		count--;
 	free(rows);
-	drover_segment_detach(segment);
 	return count != 0;
 }
 

@@ -33,7 +33,7 @@ judge_metric(const struct rollout_results *results, size_t metric,
 {
 	const struct bench *own = results->own, *peer = results->peer;
 	double change = change_of(own, metric);
-	double shared = change_of(peer, metric);
+	double shared = change_of(peer, metric), excused = 0;
 	double noise = hypot(own[0].noise[metric], own[1].noise[metric]);
 	char control[48] = "no peer";
 
@@ -42,11 +42,10 @@ judge_metric(const struct rollout_results *results, size_t metric,
 		    100 * expm1(shared));
 		noise = hypot(noise, fmin(2 * noise,
 		    hypot(peer[0].noise[metric], peer[1].noise[metric])));
-	} else {
-		shared = 0;
+		excused = fmin(shared, 0);
 	}
 	if (own[0].value[metric] == 0 || (own[1].value[metric] > 0 &&
-	    change - fmin(shared, 0) + noise >= log1p(-tolerance / 100)))
+	    change - excused + noise >= log1p(-tolerance / 100)))
 		return true;
 	snprintf(text, 257, "%s is %.0f%% slower: %.1f -> %.1f %s (%s, noise "
 	    "%.0f%%, tolerance %.0f%%)", names[metric],
@@ -61,8 +60,7 @@ bool
 rollout_judge(const struct rollout_results *results, double tolerance,
     char text[257])
 {
-	const struct bench *before = &results->own[0];
-	const struct bench *after = &results->own[1];
+	const struct bench *before = &results->own[0], *after = before + 1;
 	size_t i, length;
 
 	if (after->output < before->output) {
@@ -82,7 +80,10 @@ rollout_judge(const struct rollout_results *results, double tolerance,
 	for (i = BENCH_METRICS; i-- > 0;)
 		if (!judge_metric(results, i, tolerance, text))
 			return false;
-	length = (size_t)snprintf(text, 257, "passed; change in speed:");
+	length = (size_t)snprintf(text, 257, "passed%s%s; change in speed:",
+	    after->version[0] == '\0' ? "" : strcmp(before->version,
+	    after->version) == 0 ? ", version still " : ", version now ",
+	    after->version);
 	for (i = 0; i < BENCH_METRICS; i++)
 		if (before->value[i] > 0)
 			length += (size_t)snprintf(text + length, 257 - length,
@@ -105,7 +106,12 @@ rollout_check(const struct cluster_state *model, const struct row_step *check,
 		step = model_step(model, check->plan, n);
 		own = strcmp(step->target, check->target) == 0;
 		restarted |= step->operation == OPERATION_BACKEND_RESTART;
-		if (step->operation != OPERATION_MODEL_BENCH)
+		if (restarted && step->state == STEP_STATE_FAILED) {
+			strcpy(text, "the backend stays out of service");
+			return STEP_CODE_REFUSED;
+		}
+		if (step->operation != OPERATION_MODEL_BENCH ||
+		    check->undo_of > 0)
 			continue;
 		if (bench_parse(&bench, step->result)) {
 			(own ? results.own : results.peer)[restarted] = bench;
@@ -115,6 +121,8 @@ rollout_check(const struct cluster_state *model, const struct row_step *check,
 			return STEP_CODE_REFUSED;
 		}
 	}
-	return rollout_judge(&results, strtod(check->argument, NULL), text) ?
-	    STEP_CODE_DONE : STEP_CODE_REFUSED;
+	strcpy(text, "no check has failed");
+	return check->undo_of > 0 || rollout_judge(&results,
+	    strtod(check->argument, NULL), text) ? STEP_CODE_DONE :
+	    STEP_CODE_REFUSED;
 }

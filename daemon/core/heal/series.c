@@ -37,11 +37,11 @@ is_version(const char *text)
 static bool
 is_listed(const json_t *list, const char *target)
 {
+	const json_t *item;
 	size_t i;
 
-	for (i = 0; i < json_array_size(list); i++)
-		if (strcmp(json_string_value(json_array_get(list, i)),
-		    target) == 0)
+	json_array_foreach(list, i, item)
+		if (strcmp(json_string_value(item), target) == 0)
 			return true;
 	return false;
 }
@@ -65,7 +65,6 @@ choose_peer(const struct healer *healer, const struct service *service,
 	for (i = 0; i < service->backend_count; i++) {
 		peer = &service->backends[i];
 		if (!is_managed(peer) || service_ready_slots(peer) == 0 ||
-		    peer->row->repair == DROVER_REPAIR_UNLISTED ||
 		    strcmp(peer->row->node, input->fault->node) == 0)
 			continue;
 		replica = healer_find_replica(healer, peer->row,
@@ -88,7 +87,6 @@ plan_next_backend(struct healer *healer, const struct cluster_state *model,
     json_t *series, struct entry *entry, struct healer_request *asked)
 {
 	const struct service *service = healer_get_service(healer, model);
-	const char *name = json_get_string(series, "model");
 	json_t *rest = json_object_get(series, "rest");
 	struct planner_plan *made = &healer->planned;
 	const struct drover_model_row *replica;
@@ -101,8 +99,8 @@ plan_next_backend(struct healer *healer, const struct cluster_state *model,
 	put_text(place.target, json_string_value(json_array_get(rest, 0)));
 	(void)json_array_remove(rest, 0);
 	backend = service_backend(service, place.target);
-	replica = backend == NULL ? NULL :
-	    healer_find_replica(healer, backend->row, name);
+	replica = backend == NULL ? NULL : healer_find_replica(healer,
+	    backend->row, json_get_string(series, "model"));
 	put_text(place.device, replica != NULL ? replica->name :
 	    json_get_text(series, "model"));
 	put_text(place.node, backend == NULL ? place.target :
@@ -145,11 +143,9 @@ check_backend(const struct healer *healer,
     struct healer_request *asked)
 {
 	const char *why = planner_lacks(&(struct planner_case){
-	    .backend.repair = backend->row->repair },
-	    (enum strategy_number)asked->plan.strategy);
+	    .backend.repair = backend->row->repair }, STRATEGY_ROLLOUT);
 
-	if (why == NULL && asked->plan.strategy == STRATEGY_ROLLOUT &&
-	    (backend->row->state != DROVER_BACKEND_STATE_UP ||
+	if (why == NULL && (backend->row->state != DROVER_BACKEND_STATE_UP ||
 	    backend->node == NULL ||
 	    backend->node->row->state == DROVER_NODE_STATE_DOWN))
 		why = "it is not up, so it cannot be measured";
@@ -182,7 +178,8 @@ select_backends(const struct healer *healer, const struct service *service,
 		    healer_find_replica(healer, backend->row, name) == NULL))
 			continue;
 		found = true;
-		if (check_backend(healer, backend, name, asked) != REPLY_OK)
+		if (asked->plan.strategy == STRATEGY_ROLLOUT &&
+		    check_backend(healer, backend, name, asked) != REPLY_OK)
 			return REPLY_NOT_ABLE;
 		if (!is_listed(rest, backend->target) && json_array_append_new(
 		    rest, json_string(backend->target)) != 0)
@@ -199,7 +196,7 @@ select_backends(const struct healer *healer, const struct service *service,
 		return REPLY_OK;
 	if (asked->plan.strategy == STRATEGY_BENCH)
 		return REFUSE(asked, "\"%.30s\" matches no backend that has "
-		    "%.40s and is run by droverd", word, name);
+		    "%.40s; see droverctl models", word, name);
 	return REFUSE(asked, "\"%.30s\" matches no backend run by droverd; "
 	    "expected all, NODE, BACKEND or NODE/BACKEND", word);
 }
@@ -270,6 +267,35 @@ series_continue(struct healer *healer, const struct cluster_state *model,
 		(void)entry_add_text(&entry, ARGUMENT_TYPED, asked.plan.target);
 	healer_propose(healer, &entry);
 	return true;
+}
+
+enum reply
+series_redirect(const struct healer *healer, struct entry *entry,
+    struct healer_request *asked)
+{
+	const struct cluster_state *model = shared_current(healer->shared);
+	int64_t id = entry_number(entry, ARGUMENT_ID, 0);
+	const struct row_plan *plan = model != NULL &&
+	    (entry->kind == ENTRY_PLAN_REJECT ||
+	    entry->kind == ENTRY_PLAN_ROLLBACK) ? model_plan(model, id) : NULL;
+	size_t i;
+
+	while (plan != NULL && plan->successor != 0)
+		plan = model_plan(model, plan->successor);
+	if (plan == NULL || (plan->strategy != STRATEGY_ROLLOUT &&
+	    plan->strategy != STRATEGY_BENCH) || (!plan_is_live(plan->state) &&
+	    !plan_awaits_successor(plan, shared_time_ms(healer->shared))))
+		return REPLY_OK;
+	/* Undoing an earlier backend would leave the series running. */
+	if (entry->kind == ENTRY_PLAN_ROLLBACK && plan->id != id)
+		return REFUSE(asked, "its series is still running; stop that "
+		    "with droverctl reject %lld", (long long)id);
+	if (plan->state != PLAN_STATE_APPROVED)
+		entry->kind = ENTRY_PLAN_ROLLBACK;
+	for (i = 0; i < entry->argument_count; i++)
+		if (entry->arguments[i].number == ARGUMENT_ID)
+			entry->arguments[i].value = plan->id;
+	return REPLY_OK;
 }
 
 json_t *

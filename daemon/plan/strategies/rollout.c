@@ -67,6 +67,10 @@ build_rollout(const struct planner_case *asked, struct planner_plan *plan)
 		    upgraded);
 		undo->argument[0] = '\0';
 		strategy_name_models(asked, undo);
+	} else {
+		/* With no version to return to, a failure bars the release. */
+		undo = strategy_add_undo(plan, OPERATION_ROLLOUT_CHECK, held);
+		snprintf(undo->argument, sizeof(tolerance), "%s", tolerance);
 	}
 	strategy_add_undo(plan, OPERATION_RELEASE, held);
 }

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Benchmarks and rollouts on two mock backends: refusals, a failed upgrade hook,
-# and a slower version, which is undone before it reaches the second backend.
+# a slower version, which is undone before it reaches the second backend, a
+# cancellation, and a failed check with no version to return to.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 . "$tests/lib/load-library.sh"
@@ -65,3 +66,21 @@ grep -q 'n1/b .*not started' "$work/said" || fail "the rollout went on"
 restart n1/a upgrade n1/a restart n1/a downgrade n1/a restart n1/a" ] ||
     fail "$(cat "$work/calls")"
 await 60 "both backends to serve" in_service
+
+echo "the ID of a rollout stops it on a later backend"
+hook restart "[ \$4 = n1/a ] || until [ -e $work/go ]; do sleep 0.1; done"
+said 0 'rollout .* started' rollout all --tolerance 99 -r test
+id=$(ask n1 rollouts | jq '.rollouts[-1].series')
+await 100 "the second restart" grep -q 'restart n1/b' "$work/calls"
+said 3 "stop that with droverctl reject $id" rollback "$id" -r test
+said 0 '' reject "$id" -r 'changed my mind'
+touch "$work/go"
+await 60 "the rollback" has n1 rollouts '.rollouts[-2:] | map(.state) ==
+    ["succeeded", "rolled-back"] and (.[0].result | test("^passed"))'
+await 60 "both backends to serve" in_service
+
+echo "a backend that fails its check after a restart stays out of service"
+hook restart "curl -sf --noproxy '*' 127.0.0.1:$a/mock/slow"
+said 3 'stays out of service' rollout n1/a -r test -w
+has n1 backends '.backends[] | select(.name == "a") | .quarantined |
+    IN(true, "yes")' || fail "the backend returned to service"
