@@ -5,6 +5,7 @@
 
 #include "api/resources.h"
 #include "api/server.h"
+#include "lib/util.h"
 #include "rules/fault.h"
 #include "rules/plan_work.h"
 
@@ -77,17 +78,11 @@ query_is_yes(const struct api_exchange *exchange, const char *name)
 
 /* Hide expired holds, which remain until the next hold is placed. */
 static bool
-holds(const struct api_exchange *exchange, const void *row)
+is_in_force(const struct api_exchange *exchange, const void *row)
 {
 	const struct row_hold *hold = row;
 
 	return hold->until_ms > exchange_time_ms(exchange);
-}
-
-void
-resource_holds(struct api_exchange *exchange)
-{
-	answer_table(exchange, "holds", ROW_TABLE_HOLD, holds);
 }
 
 static bool
@@ -98,12 +93,6 @@ is_about(const struct api_exchange *exchange, const void *row)
 
 	return route_query(&exchange->request, "object", object,
 	    sizeof(object)) != 0 || strcmp(note->object, object) == 0;
-}
-
-void
-resource_notes(struct api_exchange *exchange)
-{
-	answer_table(exchange, "notes", ROW_TABLE_NOTE, is_about);
 }
 
 /* closed=yes includes closed faults. */
@@ -181,18 +170,6 @@ is_pending(const struct api_exchange *exchange, const void *row)
 	    query_is_yes(exchange, "settled");
 }
 
-void
-resource_predictions(struct api_exchange *exchange)
-{
-	answer_table(exchange, "predictions", ROW_TABLE_PREDICTION, is_pending);
-}
-
-void
-resource_accuracy(struct api_exchange *exchange)
-{
-	answer_table(exchange, "accuracy", ROW_TABLE_ACCURACY, NULL);
-}
-
 /* Select the plans in progress, or all plans if the query has ended=yes. */
 static bool
 is_going_on(const struct api_exchange *exchange, const void *row)
@@ -201,12 +178,6 @@ is_going_on(const struct api_exchange *exchange, const void *row)
 
 	return plan_is_live(plan->state) || plan->kept != 0 ||
 	    query_is_yes(exchange, "ended");
-}
-
-void
-resource_plans(struct api_exchange *exchange)
-{
-	answer_table(exchange, "plans", ROW_TABLE_PLAN, is_going_on);
 }
 
 /* Select the requested plan's rows, all of which start with the plan ID. */
@@ -245,12 +216,6 @@ resource_plan(struct api_exchange *exchange)
 	answer(exchange, json_pack("{s:o*, s:b}", "impact", impact, "continues",
 	    plan_awaits_successor(model_plan(model, id),
 	    exchange_time_ms(exchange))), &text);
-}
-
-void
-resource_arms(struct api_exchange *exchange)
-{
-	answer_table(exchange, "arms", ROW_TABLE_ARM, NULL);
 }
 
 /* Get an optional query parameter.  Returns false if it is invalid. */
@@ -354,18 +319,6 @@ resource_placements(struct api_exchange *exchange)
 }
 
 void
-resource_bars(struct api_exchange *exchange)
-{
-	answer_table(exchange, "bars", ROW_TABLE_BAR, NULL);
-}
-
-void
-resource_settings(struct api_exchange *exchange)
-{
-	answer_table(exchange, "settings", ROW_TABLE_SETTING, NULL);
-}
-
-void
 resource_accounts(struct api_exchange *exchange)
 {
 	const struct cluster_state *model = resource_model(exchange);
@@ -449,10 +402,35 @@ is_open(const struct api_exchange *exchange, const void *row)
 	    exchange_time_ms(exchange);
 }
 
+/* Serve one table.  The last part of the path also names the member. */
 void
-resource_invitations(struct api_exchange *exchange)
+resource_shared_table(struct api_exchange *exchange)
 {
-	answer_table(exchange, "invitations", ROW_TABLE_INVITATION, is_open);
+	static const struct {
+		const char	*member;
+		enum row_table	 table;
+		bool		(*fits)(const struct api_exchange *,
+				    const void *);
+	} tables[] = {
+		{ "accuracy", ROW_TABLE_ACCURACY, NULL },
+		{ "arms", ROW_TABLE_ARM, NULL },
+		{ "bars", ROW_TABLE_BAR, NULL },
+		{ "holds", ROW_TABLE_HOLD, is_in_force },
+		{ "invitations", ROW_TABLE_INVITATION, is_open },
+		{ "notes", ROW_TABLE_NOTE, is_about },
+		{ "plans", ROW_TABLE_PLAN, is_going_on },
+		{ "predictions", ROW_TABLE_PREDICTION, is_pending },
+		{ "settings", ROW_TABLE_SETTING, NULL },
+	};
+	const char *member = strrchr(exchange->match.route->pattern, '/') + 1;
+
+	for (size_t i = 0; i < ARRAY_SIZE(tables); i++)
+		if (strcmp(tables[i].member, member) == 0) {
+			answer_table(exchange, member, tables[i].table,
+			    tables[i].fits);
+			return;
+		}
+	exchange_refuse(exchange, REPLY_NO_RESOURCE, member);
 }
 
 void
