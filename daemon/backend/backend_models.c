@@ -125,7 +125,7 @@ by_name(const void *one, const void *other)
 	return strcmp(left->name, right->name);
 }
 
-void
+static void
 model_list_sort(struct model_list *list)
 {
 	size_t from, to = 0;

@@ -75,7 +75,6 @@ struct backend_model *backend_model_find(const struct backend_model *models,
 /* Append a model.  If the list is full, only count the model and return 0. */
 int	model_list_add(struct model_list *list,
 	    const struct backend_model *model);
-void	model_list_sort(struct model_list *list);
 /*
  * Fill the list from a JSON array, using take() to parse each entry.  Entries
  * without a name are skipped.  Returns -EBADMSG if entries is not an array.

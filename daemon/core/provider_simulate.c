@@ -110,16 +110,12 @@ split_at(char *text, char by)
 static const char *
 find_target_node(const struct core *core, const char *target)
 {
-	const struct cluster_state *model = core->shared.model;
 	const struct row_node *node;
-	size_t i;
 
-	for (i = 0; target != NULL && i < model_count(model, ROW_TABLE_NODE);
-	    i++) {
-		node = model_at(model, ROW_TABLE_NODE, i);
-		if (target_is_on(target, node->name))
-			return node->name;
-	}
+	if (target != NULL)
+		MODEL_EACH(node, core->shared.model, NODE)
+			if (target_is_on(target, node->name))
+				return node->name;
 	return core->name;
 }
 

@@ -87,7 +87,8 @@ flow_release(struct ui *ui)
 	memset(&ui->flow, 0, sizeof(ui->flow));
 }
 
-void
+/* Close the dialog without a message. */
+static void
 flow_end(struct ui *ui)
 {
 	drop_act(&ui->flow);

@@ -198,8 +198,6 @@ int64_t	flow_deadline_s(const struct flow *flow);
 bool	flow_is_barred(const struct flow *flow);
 /* Return true if the action would change nothing. */
 bool	flow_is_idle(const struct flow *flow);
-/* Close the dialog without a message. */
-void	flow_end(struct ui *ui);
 
 /* Append the log lines in a response to the dialog (flow_log.c). */
 void	flow_show_log(struct ui *ui, json_t *answer);

@@ -42,7 +42,7 @@ add_part(struct json_writer *to, char conversion, struct json_part part)
 		json_writer_add(to, part.at + 1, part.length - 2);
 }
 
-void
+static void
 json_template_list(struct json_writer *to, const char *template,
     va_list arguments)
 {

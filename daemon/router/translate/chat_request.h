@@ -128,7 +128,5 @@ void	chat_set_effort(struct chat_request *request, struct json_part effort);
  *	%,	a comma, unless an object or array has just been opened
  */
 void	json_template(struct json_writer *to, const char *template, ...);
-void	json_template_list(struct json_writer *to, const char *template,
-	    va_list arguments);
 
 #endif
