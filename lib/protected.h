@@ -1,7 +1,7 @@
 /*
  * Read files that only root can open from an unprivileged process of the
  * service.  droverd makes a private copy on request, if the file is its
- * configuration or is named in it; see daemon/parent/broker.h.
+ * configuration or is named in it; see daemon/parent/run.h.
  */
 #ifndef DROVER_LIB_PROTECTED_H
 #define DROVER_LIB_PROTECTED_H

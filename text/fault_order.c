@@ -1,4 +1,4 @@
-#include "text/fault_order.h"
+#include "text/fault_text.h"
 
 #include <math.h>
 #include <stddef.h>

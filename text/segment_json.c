@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "text/fault_text.h"
 #include "text/figure.h"
-#include "text/severity.h"
 #include "text/text.h"
 
 /* Enough for a 1024-byte path in which every byte becomes U+FFFD. */

@@ -1,5 +1,5 @@
 #include "lib/util.h"
-#include "text/severity.h"
+#include "text/fault_text.h"
 
 #include <drover/enums.h>
 

@@ -6,7 +6,7 @@
 #include "lib/json_get.h"
 #include "lib/util.h"
 #include "list.h"
-#include "text/fault_order.h"
+#include "text/fault_text.h"
 
 #define WORD(dictionary, NAME, value, text)	{ text, value },
 

@@ -1,19 +1,74 @@
+/* Declarations shared by the files of droverctl. */
+#ifndef DROVER_CTL_ACT_H
+#define DROVER_CTL_ACT_H
+
+#include <limits.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <sys/types.h>
+
+#include <jansson.h>
+
+#include "call.h"
+#include "client.h"
+
+/*
+ * options.c: Command-line options and exit statuses of droverctl. They are
+ * defined in tables/options_droverctl.def, verb_options.def, verbs.def and
+ * exits_droverctl.def.
+ */
+enum ctl_exit {
+#define EXIT(NAME, status, help)	CTL_EXIT_##NAME = (status),
+#include <drover/tables/exits_droverctl.def>
+#undef EXIT
+};
+
+struct ctl_options {
+	struct verb_call	 call;
+	struct client_place	 place;
+	bool			 json;
+	bool			 help;
+	bool			 version;
+	bool			 timeout;	/* -t was given */
+	uint32_t		 timeout_ms;
+};
+
+/*
+ * Parse the command line. Returns 0, or prints an error and returns -EINVAL.
+ * The strings in "options" point into argv.
+ */
+int	ctl_options_parse(struct ctl_options *options, int argc, char **argv);
+void	ctl_options_usage(FILE *stream);
+/* Print the help for one verb: its options, API request and required role. */
+void	options_usage_verb(FILE *stream, const struct verb *verb);
+
+/*
+ * session.c: A connection to droverd that maps client errors to exit statuses.
+ * Functions that return int return 0, or print an error and return an exit
+ * status.
+ */
+struct session {
+	struct api_client	client;
+	bool		quiet;		/* suppress error messages */
+};
+
+/* Open a session. Call session_close() even if this fails. */
+int	session_open(struct session *session,
+	    const struct ctl_options *options);
+void	session_close(struct session *session);
+
+/* Send a request. The caller releases the response even if this fails. */
+int	session_ask(struct session *session,
+	    const struct client_request *request, struct answer *answer);
+/* Fetch a URL and return the parsed body, or NULL. The caller releases it. */
+json_t	*session_read(struct session *session, const char *target);
+
 /*
  * Run the verb on the command line and print the result to standard output.
  * Unless noted otherwise, the functions in this file return an exit status and
  * print an error message if it is not 0.
  */
-#ifndef DROVER_CTL_ACT_H
-#define DROVER_CTL_ACT_H
-
-#include <stdbool.h>
-#include <stdio.h>
-
-#include <jansson.h>
-
-#include "options.h"
-#include "session.h"
-
 int	act(const struct ctl_options *options);
 
 /*
@@ -113,5 +168,40 @@ int	refusal_status(json_int_t number);
  */
 const char *refusal_line(const struct ctl_options *options, const json_t *reply,
 	    const json_t *leader, char line[REFUSAL_BYTES]);
+
+/*
+ * offline.c: Access the state directory of a stopped droverd. Functions that
+ * return int return 0, or print an error and return an exit status.
+ */
+struct offline {
+	char	directory[PATH_MAX - 64];
+	uid_t	owner;
+	gid_t	group;
+	int	lock;		/* descriptor, or -1 */
+};
+
+/*
+ * Find and lock the directory, so that droverd cannot start there. Call
+ * offline_close() even if this fails.
+ */
+int	offline_open(struct offline *offline,
+	    const struct ctl_options *options);
+void	offline_close(struct offline *offline);
+
+/* Switch the effective user and group IDs to those of the directory's owner. */
+int	offline_become_owner(const struct offline *offline);
+/* Give a file to the directory's owner, since droverd may run as that user. */
+int	offline_give(const struct offline *offline, const char *path);
+
+/* Read the first line of a file in the directory, or "" if there is none. */
+void	offline_read(const struct offline *offline, const char *name,
+	    char *line, size_t size);
+/* Durably write a one-line file in the directory. */
+int	offline_write(const struct offline *offline, const char *name,
+	    const char *line);
+
+int	offline_complain(const char *what, int error);
+/* Report that droverd is still running. pid is 0 if it is unknown. */
+int	offline_complain_runs(const struct offline *offline, pid_t pid);
 
 #endif

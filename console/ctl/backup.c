@@ -10,7 +10,6 @@
 #include "act.h"
 #include "lib/file.h"
 #include "lib/util.h"
-#include "offline.h"
 #include "store/state.h"
 #include "text.h"
 

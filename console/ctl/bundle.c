@@ -9,7 +9,6 @@
 
 #include "act.h"
 #include "config/config.h"
-#include "offline.h"
 
 #define BLOCK	512
 

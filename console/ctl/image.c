@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "act.h"
-#include "offline.h"
 
 static int
 receive(struct session *session, const struct ctl_options *options,

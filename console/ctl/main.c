@@ -4,7 +4,6 @@
 #include <stdio.h>
 
 #include "act.h"
-#include "options.h"
 
 int
 main(int argc, char **argv)

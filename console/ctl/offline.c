@@ -1,4 +1,4 @@
-#include "offline.h"
+#include "act.h"
 
 #include <sys/stat.h>
 

@@ -1,5 +1,4 @@
 #include "lib/util.h"
-#include "options.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -7,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "act.h"
 #include "request.h"
 #include "usage.h"
 

@@ -12,9 +12,8 @@
 
 #include <jansson.h>
 
-#include "options.h"
+#include "act.h"
 #include "request.h"
-#include "session.h"
 
 /* A request ID followed by a slash and 16 hexadecimal digits. */
 #define PERFORM_ID_BYTES	(VERB_ID_BYTES + 17)

@@ -16,7 +16,6 @@
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/str.h"
-#include "offline.h"
 #include "perform.h"
 #include "store/state.h"
 #include "text.h"

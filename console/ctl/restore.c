@@ -11,7 +11,6 @@
 
 #include "act.h"
 #include "lib/file.h"
-#include "offline.h"
 #include "perform.h"
 #include "store/state.h"
 

@@ -1,4 +1,4 @@
-#include "session.h"
+#include "act.h"
 
 static const int exit_statuses[] = {
 	[CLIENT_OK] = CTL_EXIT_DONE,

@@ -1,4 +1,4 @@
-#include "cell.h"
+#include "layout.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "lib/words.h"

@@ -1,4 +1,4 @@
-#include "columns.h"
+#include "layout.h"
 
 #include <errno.h>
 #include <string.h>

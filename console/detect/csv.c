@@ -1,4 +1,4 @@
-#include "csv.h"
+#include "layout.h"
 
 #include <errno.h>
 #include <iconv.h>

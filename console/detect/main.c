@@ -3,7 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "report.h"
+#include "readings.h"
 
 static int
 analyze_file(const char *path, const struct detect_options *options)

@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "layout.h"
 #include "text.h"
 #include "usage.h"
 

@@ -6,9 +6,8 @@
 #define DROVER_CONSOLE_DETECT_OPTIONS_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdio.h>
-
-#include "cell.h"
 
 #define PATTERNS_MAX	64
 
@@ -21,6 +20,12 @@ enum detect_exit {
 struct column_patterns {
 	size_t		 count;
 	const char	*patterns[PATTERNS_MAX];
+};
+
+enum date_order {
+	DATES_UNKNOWN,
+	DATES_DAY_FIRST,
+	DATES_MONTH_FIRST
 };
 
 struct detect_options {

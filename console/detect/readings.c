@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "columns.h"
+#include "layout.h"
 #include "lib/hash.h"
 #include "lib/str.h"
 #include "lib/vec.h"

@@ -34,4 +34,18 @@ bool	readings_step(const struct readings *readings, size_t row,
 	    struct usual *usual, struct usual_verdict *verdict);
 void	readings_free(struct readings *readings);
 
+/*
+ * report.c: Feed the rows of a file to the anomaly detector and print the
+ * results.
+ */
+#define REPORT_SCORES_HEADER	"file,timestamp,score,alarm"
+
+/* Print each alarm with its time range and the metrics that caused it. */
+void	report_alarms(const struct readings *readings, struct usual *usual);
+/*
+ * Print one CSV line per row. A row that does not complete a detector period
+ * repeats the previous score.
+ */
+void	report_scores(const struct readings *readings, struct usual *usual);
+
 #endif

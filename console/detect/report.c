@@ -1,4 +1,4 @@
-#include "report.h"
+#include "readings.h"
 
 #include <inttypes.h>
 #include <limits.h>

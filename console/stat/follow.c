@@ -6,8 +6,7 @@
 #include <unistd.h>
 
 #include "lib/clock.h"
-#include "output.h"
-#include "selection.h"
+#include "droverstat.h"
 
 /* heading interval if stdout is not a terminal */
 #define HEADING_LINES	20

@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "output.h"
+#include "droverstat.h"
 #include "segment_json.h"
 #include "text.h"
 #include "value.h"

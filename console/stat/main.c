@@ -9,10 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "options.h"
-#include "output.h"
-#include "selection.h"
-#include "source.h"
+#include "droverstat.h"
 
 static int
 print_selection(const struct stat_source *source,

@@ -1,4 +1,4 @@
-#include "options.h"
+#include "droverstat.h"
 
 #include <errno.h>
 #include <getopt.h>

@@ -6,8 +6,7 @@
 #include <unistd.h>
 
 #include "lib/file.h"
-#include "options.h"
-#include "output.h"
+#include "droverstat.h"
 
 /* Write a temporary file in the same directory, then rename it to path. */
 static int

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "openmetrics.h"
-#include "output.h"
+#include "droverstat.h"
 
 static void
 print_table(FILE *stream, enum openmetrics_format format,

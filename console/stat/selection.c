@@ -1,6 +1,5 @@
 #include "lib/str.h"
 #include "lib/util.h"
-#include "selection.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -8,6 +7,7 @@
 #include <string.h>
 
 #include "openmetrics.h"
+#include "droverstat.h"
 
 static const struct shown {
 	const char	*table;

@@ -1,5 +1,4 @@
 #include "lib/str.h"
-#include "source.h"
 
 #include <sys/stat.h>
 
@@ -15,6 +14,7 @@
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/vec.h"
+#include "droverstat.h"
 #include "shm/place.h"
 #include "store/flight_reader.h"
 #include "utc.h"

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "aligned.h"
+#include "fault_text.h"
 #include "lib/str.h"
-#include "output.h"
-#include "severity.h"
+#include "droverstat.h"
 #include "text.h"
 #include "value.h"
 

@@ -15,7 +15,6 @@
 #include "rules/plan.h"
 #include "rules/strategy.h"
 #include "text/fault_text.h"
-#include "text/severity.h"
 
 static const char *
 word_of_plan(const char *table, const char *field, int64_t value)

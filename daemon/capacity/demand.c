@@ -1,4 +1,4 @@
-#include "capacity/demand.h"
+#include "capacity/outlook.h"
 
 #include <math.h>
 

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "capacity/demand.h"
 #include "lib/util.h"
 #include "store/series_header.h"
 

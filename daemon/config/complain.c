@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/complain.h"
 #include "config/loader.h"
 #include "config/schema.h"
 #include "lib/str.h"

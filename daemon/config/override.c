@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/complain.h"
 #include "config/config.h"
 #include "config/loader.h"
 #include "config/value.h"

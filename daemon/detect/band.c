@@ -1,7 +1,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "detect/band.h"
+#include "detect/judge.h"
 #include "detect/order.h"
 
 /* Scales a MAD to the standard deviation of a normal distribution. */

@@ -1,7 +1,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "detect/rate.h"
+#include "detect/threshold.h"
 
 void
 rate_init(struct rate *rate, int32_t over_ms)

@@ -1,7 +1,7 @@
 /* AMD GPUs and APUs, which are sampled from the sysfs files of amdgpu. */
 #include <math.h>
 
-#include "gpu/driver.h"
+#include "gpu/sampler.h"
 #include "lib/clock.h"
 #include "lib/util.h"
 

@@ -1,4 +1,4 @@
-#include "gpu/errors.h"
+#include "gpu/sampler.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 /* Intel GPUs, which are sampled from the sysfs files of i915 or xe. */
 #include <math.h>
 
-#include "gpu/driver.h"
+#include "gpu/sampler.h"
 #include "lib/clock.h"
 #include "lib/util.h"
 

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "collect/source.h"
-#include "gpu/driver.h"
+#include "gpu/sampler.h"
 #include "lib/file.h"
 #include "lib/str.h"
 

@@ -10,7 +10,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#include "gpu/publish.h"
+#include "gpu/worker.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "process/child_configuration.h"

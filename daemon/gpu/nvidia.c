@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "gpu/driver.h"
+#include "gpu/sampler.h"
 #include "lib/str.h"
 
 /* Maximum Xid events per sample.  The rest are read with the next one. */

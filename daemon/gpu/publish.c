@@ -1,4 +1,4 @@
-#include "gpu/publish.h"
+#include "gpu/worker.h"
 
 #include <math.h>
 #include <string.h>

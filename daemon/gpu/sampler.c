@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "gpu/driver.h"
 #include "lib/str.h"
 #include "lib/util.h"
 

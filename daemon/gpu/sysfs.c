@@ -1,5 +1,3 @@
-#include "gpu/driver.h"
-
 #include <fcntl.h>
 #include <limits.h>
 #include <math.h>
@@ -9,6 +7,7 @@
 #include <unistd.h>
 
 #include "collect/source.h"
+#include "gpu/sampler.h"
 #include "lib/file.h"
 #include "lib/str.h"
 

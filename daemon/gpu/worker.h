@@ -8,6 +8,7 @@
 #define DROVER_GPU_WORKER_H
 
 #include "gpu/sampler.h"
+#include "shm/writer.h"
 
 struct worker_report {
 	/* An error ends the thread.  -ENODEV means that there is no GPU. */
@@ -42,5 +43,39 @@ bool	gpu_worker_stuck(struct gpu_worker *worker, int64_t timeout_ns,
  * one faulty GPU does not prevent monitoring of the others.
  */
 int	gpu_worker_mark_hung(struct gpu_worker *worker);
+
+/*
+ * publish.c: Publish gpu.seg, with a row for each GPU and one for this process.
+ */
+
+/* The errors of one GPU, from both NVML and the kernel log. */
+struct gpu_error_state {
+	char			id[48];
+	double			reported, logged; /* Xids from each source */
+	unsigned int		xid;		/* last shown, or 0 */
+	struct gpu_error	worst;		/* of the current sample */
+	struct gpu_error	held;		/* worst recent error */
+	int64_t			held_ms;
+};
+
+struct gpu_publisher {
+	struct segment_writer	*writer;
+	char			 node[64];
+	int64_t			 started_ns;	/* UNIX time */
+	struct worker_report	 shown;		/* last published */
+	struct kernel_log	 log;
+	struct gpu_error_state	 errors[SAMPLER_GPUS_MAX];
+};
+
+/* Create the segment at path.  Returns the result of segment_create(). */
+int	gpu_publisher_open(struct gpu_publisher *publisher, const char *path,
+	    const char *node);
+
+/* Add the errors to a sample, publish it, and raise events for changes. */
+int	gpu_publisher_show(struct gpu_publisher *publisher,
+	    struct worker_report *report);
+/* Publish a hang: all values become NaN, and the process state is HUNG. */
+int	gpu_publisher_hung(struct gpu_publisher *publisher,
+	    const char *message);
 
 #endif

@@ -1,4 +1,4 @@
-#include "parent/broker.h"
+#include "parent/run.h"
 
 #include <errno.h>
 #include <fcntl.h>

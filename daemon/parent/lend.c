@@ -15,7 +15,7 @@
 
 #include "lib/file.h"
 #include "lib/spawn.h"
-#include "parent/broker.h"
+#include "parent/run.h"
 #include "process/child.h"
 #include "process/grant.h"
 #include "process/log.h"

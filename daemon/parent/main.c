@@ -7,11 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "parent/broker.h"
-#include "parent/options.h"
 #include "parent/program.h"
 #include "parent/run.h"
-#include "parent/settings.h"
 #include "process/directory.h"
 #include "process/log.h"
 

@@ -1,4 +1,4 @@
-#include "parent/notify.h"
+#include "parent/run.h"
 
 #include <errno.h>
 #include <stddef.h>

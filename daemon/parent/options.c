@@ -1,4 +1,4 @@
-#include "parent/options.h"
+#include "parent/run.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,12 +1,12 @@
 #include "lib/str.h"
 #include "lib/util.h"
-#include "parent/ports.h"
 
 #include <errno.h>
 #include <string.h>
 #include <netinet/in.h>
 #include <unistd.h>
 
+#include "parent/process.h"
 #include "process/log.h"
 #include "tls/listener_address.h"
 

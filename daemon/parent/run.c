@@ -15,7 +15,6 @@
 #include "lib/clock.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "parent/broker.h"
 #include "parent/replace.h"
 #include "process/log.h"
 

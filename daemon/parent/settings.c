@@ -1,5 +1,4 @@
 #include "lib/str.h"
-#include "parent/settings.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -7,6 +6,7 @@
 #include <string.h>
 
 #include "config/idle.h"
+#include "parent/run.h"
 #include "process/log.h"
 
 int

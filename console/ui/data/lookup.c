@@ -1,4 +1,4 @@
-#include "data/lookup.h"
+#include "data/serving.h"
 
 #include <errno.h>
 #include <stdlib.h>

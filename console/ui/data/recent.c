@@ -1,5 +1,3 @@
-#include "data/recent.h"
-
 #include <math.h>
 
 #include "data/model.h"

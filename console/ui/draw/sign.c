@@ -1,7 +1,7 @@
 #include "draw/sign.h"
 #include "lib/util.h"
 
-#include "severity.h"
+#include "fault_text.h"
 #include "shm/writer.h"
 
 #define SIGN_VALUES	16	/* the most values in one set */

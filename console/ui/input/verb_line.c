@@ -10,7 +10,7 @@
 #include "lib/util.h"
 #include "state/command_table.h"
 #include "state/flow.h"
-#include "state/roll.h"
+#include "state/ui.h"
 #include "status/sections.h"
 #include "status/status.h"
 #include "view/view.h"

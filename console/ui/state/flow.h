@@ -82,7 +82,7 @@ struct flow_act {
 	int		 count;		/* number of targets */
 	enum flow_thing	 thing;		/* the kind of the target */
 	bool		 marked;	/* the targets are the marked nodes */
-	bool		 rolls;		/* part of a rolling drain (roll.h) */
+	bool		 rolls;		/* part of a rolling drain (ui.h) */
 	bool		 unasked;	/* skip the confirmation if possible */
 	bool		 confirmed;	/* an earlier node was confirmed */
 	bool		 follows;	/* poll for more lines (flow_log.c) */

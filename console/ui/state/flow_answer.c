@@ -6,7 +6,6 @@
 #include "draw/sign.h"
 #include "lib/json_get.h"
 #include "state/flow.h"
-#include "state/roll.h"
 #include "state/ui.h"
 #include "status/status.h"
 

@@ -5,7 +5,7 @@
 #include "detect/season.h"
 #include "lib/util.h"
 #include "list.h"
-#include "state/outlook_state.h"
+#include "state/ui.h"
 
 /* Refresh rarely, because the underlying series gain one row per hour. */
 #define AGAIN_TICKS	300

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "asker.h"
+#include "data/model.h"
 #include "data/source.h"
-#include "data/trend.h"
 #include "draw/format.h"
 #include "incident.h"
 #include "lib/str.h"

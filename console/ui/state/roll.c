@@ -5,7 +5,6 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "state/flow.h"
-#include "state/roll.h"
 #include "state/ui.h"
 
 const struct drover_node_row *

@@ -7,7 +7,10 @@
 #define DROVER_UI_UI_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
+
+#include <jansson.h>
 
 #include "data/manual.h"
 #include "data/model.h"
@@ -15,8 +18,71 @@
 #include "draw/grid.h"
 #include "draw/key_code.h"
 #include "state/flow.h"
-#include "state/outlook_state.h"
-#include "state/roll.h"
+
+/*
+ * roll.c: A rolling drain takes the marked nodes out of service one at a time.
+ * When a node is back in service, the next is drained with the same reason,
+ * without confirmation unless it would violate a limit. The marks serve as the
+ * queue, so the rolling drain ends when none are left or the console exits.
+ */
+struct drover_node_row;
+struct model;
+struct ui;
+
+struct roll {
+	char	node[64];	/* node being drained; "" if inactive */
+	bool	drained;	/* its drain has been observed */
+	char	reason[256];
+	int64_t	deadline_s;	/* 0 if there is none */
+};
+
+/*
+ * Return the next marked node, or NULL at the end. Pass NULL to get the first.
+ * Marks on events and backends are skipped.
+ */
+const struct drover_node_row *roll_next(const struct ui *ui,
+	    const struct model *model, const struct drover_node_row *node);
+/* Return the number of marked nodes. */
+int	roll_marked(const struct ui *ui, const struct model *model);
+/* Return the node to drain next, or NULL if none is marked. */
+const struct drover_node_row *roll_first(const struct ui *ui,
+	    const struct model *model);
+/* Start a rolling drain by previewing the drain of the first marked node. */
+void	roll_begin(struct ui *ui, const struct model *model);
+/* Record that the drain in the current dialog was accepted. */
+void	roll_accepted(struct ui *ui);
+/* Drain the next node when it is due. Call this once per second. */
+void	roll_advance(struct ui *ui, const struct model *model);
+
+/*
+ * outlook_state.c: The reports that the event loop fetches for the Capacity and
+ * Usage screens.
+ */
+#define OUTLOOK_USUAL_S		(INT64_C(7) * 86400)
+#define OUTLOOK_USAGE_S		(INT64_C(30) * 86400)
+#define OUTLOOK_TARGET_BYTES	80
+
+struct outlook_state {
+	int64_t	 in_s;		/* forecast horizon, or period of usage */
+	int	 grouping;	/* usage grouping from 1, or 0 */
+	int64_t	 asked_s;	/* horizon of the last request, or 0 */
+	int	 ticks;		/* ticks until the next refresh */
+	bool	 waiting;	/* a request is in progress */
+	json_t	*answer;	/* the forecast, lines of usage, or NULL */
+	char	 problem[256];	/* error message, or "" */
+};
+
+void	outlook_release(struct outlook_state *outlook);
+/* Switch to the next shorter (-1) or longer (1) standard horizon. */
+void	outlook_step(struct outlook_state *outlook, int longer);
+/* Switch to the next grouping of the usage report. */
+void	outlook_regroup(struct outlook_state *outlook);
+/* If a request is due, write its URL to "target" and return true. */
+bool	outlook_ask(struct outlook_state *outlook,
+	    char target[OUTLOOK_TARGET_BYTES]);
+/* Store a response. "problem" is the error message of a failure, or NULL. */
+void	outlook_answered(struct outlook_state *outlook, const char *problem,
+	    const char *body, size_t length);
 
 #define UI_LEAST_WIDTH	20
 #define UI_LEAST_HEIGHT	5

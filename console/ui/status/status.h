@@ -13,7 +13,7 @@
 #include "draw/format.h"
 #include "draw/grid.h"
 #include "draw/sign.h"
-#include "text/fault_order.h"
+#include "text/fault_text.h"
 
 /*
  * node_health.c: Summarize the health of a node, and rank nodes by their need

@@ -3,7 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "data/lookup.h"
+#include "data/serving.h"
 #include "lib/str.h"
 #include "state/ui.h"
 #include "text.h"

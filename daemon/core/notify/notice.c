@@ -13,7 +13,7 @@
 #include "lib/buf.h"
 #include "lib/util.h"
 #include "rules/line.h"
-#include "text/severity.h"
+#include "text/fault_text.h"
 #include "text/utc.h"
 
 #define BODY_BYTES	1024

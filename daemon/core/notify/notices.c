@@ -16,7 +16,7 @@
 #include "rules/fault.h"
 #include "rules/plan_work.h"
 #include "rules/strategy.h"
-#include "text/severity.h"
+#include "text/fault_text.h"
 
 /*
  * Time allowed for a fault to get a plan or be escalated, so that the first

@@ -20,7 +20,7 @@
 #include "lib/util.h"
 #include "process/log.h"
 #include "rules/kind.h"
-#include "text/severity.h"
+#include "text/fault_text.h"
 
 #define RECEIVERS	16	/* the limit in drover.conf */
 /* First retry delay; doubled after each failure. */

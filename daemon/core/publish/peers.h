@@ -10,7 +10,6 @@
 #include <stdint.h>
 
 #include "core/publish/report.h"
-#include "core/publish/report_stream.h"
 #include "tls/authority.h"
 
 /*

@@ -1,4 +1,4 @@
-#include "core/publish/report_stream.h"
+#include "core/publish/report.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "config/complain.h"
+#include "config/loader.h"
 #include "lib/clock.h"
 #include "process/log.h"
 

@@ -22,7 +22,7 @@
 
 /*
  * Enough for a single worker to hold all sockets of both ports
- * (parent/ports.h).
+ * (parent/process.h).
  */
 #define WORKER_LISTENERS_MAX	128
 #define WORKER_DATE_BYTES	32

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "capacity.h"
-#include "capacity/demand.h"
+#include "capacity/outlook.h"
 #include "store/history.h"
 #include "store/series_header.h"
 #include "tests/unit/capacity/recorded.h"

@@ -8,7 +8,7 @@
 
 #include <drover/rows.h>
 
-#include "core/publish/report_stream.h"
+#include "core/publish/report.h"
 #include "tests/unit/core/rows.h"
 #include "tests/unit/suite.h"
 

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <wordexp.h>
 
-#include "options.h"
+#include "act.h"
 #include "tests/unit/suite.h"
 
 #define LINE_BYTES	1024

@@ -1,7 +1,7 @@
 /* Test measuring the growth of counters over a time window. */
 #include <math.h>
 
-#include "detect/rate.h"
+#include "detect/threshold.h"
 #include "tests/unit/detect/virtual.h"
 #include "tests/unit/suite.h"
 

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "gpu/errors.h"
+#include "gpu/sampler.h"
 #include "lib/util.h"
 #include "tests/unit/suite.h"
 

@@ -16,7 +16,6 @@
 #include <drover/rows.h>
 #include <drover/segment.h>
 
-#include "gpu/publish.h"
 #include "gpu/sampler.h"
 #include "gpu/worker.h"
 #include "tests/unit/suite.h"

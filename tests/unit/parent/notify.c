@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "parent/notify.h"
+#include "parent/run.h"
 #include "tests/unit/suite.h"
 
 static int

@@ -5,8 +5,8 @@
 
 #include "../suite.h"
 
+#include "droverstat.h"
 #include "openmetrics.h"
-#include "options.h"
 #include "value.h"
 
 #define REPLACEMENT	"\xef\xbf\xbd"

@@ -10,7 +10,7 @@
 #include <drover/enums.h>
 
 #include "aligned.h"
-#include "severity.h"
+#include "fault_text.h"
 #include "tests/unit/suite.h"
 #include "utc.h"
 

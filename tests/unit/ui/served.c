@@ -3,7 +3,6 @@
 #include <math.h>
 #include <string.h>
 
-#include "data/lookup.h"
 #include "data/serving.h"
 #include "input/input.h"
 #include "stage.h"

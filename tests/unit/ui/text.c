@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "data/manual.h"
-#include "data/trend.h"
+#include "data/model.h"
 #include "draw/format.h"
 #include "draw/grid.h"
 #include "draw/sign.h"
