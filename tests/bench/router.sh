@@ -6,11 +6,41 @@
 # processes, which monitor the backends regardless of load, are reported
 # separately.  relay.c gives the lower bound.
 #
-# Usage: router.sh [--smoke | DIRECTORY].  The programs are taken from PATH.
-# DIRECTORY contains another build of drover to compare with.
+# Usage: router.sh [-k KINDS] [-m MEASUREMENTS] [-p PEERS] [-r ROUNDS]
+#     [--smoke | DIRECTORY]
+#
+# The programs are taken from PATH.  DIRECTORY contains another build of drover
+# to compare with.  Lists are separated by commas, and their defaults below
+# contain all choices.
 set -eu
-rounds=5 seconds=2 streams=500 rate=250
-proxies="nginx haproxy relay drover" other=
+kinds=plain,secure
+measurements=streams,latency,requests,handshakes,slow_reader
+peers=nginx,haproxy,relay
+rounds=5 seconds=2 streams=500 rate=250 other=
+
+# choose CHOICES LIST: print LIST, or fail if it has an item not in CHOICES.
+choose() {
+	local item
+	for item in ${2//,/ }; do
+		[[ ,$1, != *,"$item",* ]] || continue
+		echo "invalid choice \"$item\": expected one of $1" >&2
+		return 2
+	done
+	echo "$2"
+}
+
+while [ "${1:-}" != --smoke ] && getopts k:m:p:r: option; do
+	case $option in
+	k)	kinds=$(choose "$kinds" "$OPTARG") ;;
+	m)	measurements=$(choose "$measurements" "$OPTARG") ;;
+	p)	peers=$(choose "$peers" "$OPTARG") ;;
+	r)	rounds=$OPTARG ;;
+	*)	exit 2 ;;
+	esac
+	shift $((OPTIND - 1))
+	OPTIND=1
+done
+proxies="${peers//,/ } drover"
 if [ "${1:-}" = --smoke ]; then
 	rounds=1 seconds=0.2 streams=20 rate=100
 elif [ $# -gt 0 ]; then
@@ -292,10 +322,11 @@ streams() {
 
 # Measure the memory for slow readers of multi-megabyte responses.
 slow_reader() {
-	local proxy=$1 kind=$2 before
+	local proxy=$1 kind=$2 before secure_option=
 	local -n ports=$kind
+	[ "$kind" = plain ] || secure_option=-s
 	before=$(memory_kb "$proxy" "$kind")
-	"$tools/open-load" -c 4 -n 4 -k 200000 -b 100000 -t 1 \
+	"$tools/open-load" $secure_option -c 4 -n 4 -k 200000 -b 100000 -t 1 \
 	    "${ports[$proxy]}" >/dev/null &
 	sleep "$seconds"	# let the buffers fill
 	keep "$kind.memory_of_slow_reader" "$proxy" \
@@ -304,30 +335,48 @@ slow_reader() {
 	wait $! 2>/dev/null || true
 }
 
+# latency PROXY KIND DIRECT_P50: measure the latency of a single client.
+latency() {
+	load "$1" "$2" -w -c 1 -t "$seconds"
+	keep "$2.added_p50_c1" "$1" "$(figure ".p50 - $3")"
+	keep "$2.p99_c1" "$1" "$(figure .p99)"
+}
+
+# Measure the request rate and the CPU time per request with 64 clients.
+requests() {
+	local proxy=$1 kind=$2 rest
+	rest=$(cpu_us rest "$kind")
+	load "$proxy" "$kind" -w -c 64 -t "$seconds"
+	[ "$proxy" != drover ] || keep "$kind.cpu_of_the_rest" drover \
+	    "$(figure "($(cpu_us rest "$kind") - $rest) / .seconds")"
+	keep "$kind.cpu_per_request" "$proxy" "$(figure '$cpu / .answered')"
+	keep "$kind.requests" "$proxy" "$(figure .rate)"
+	keep "$kind.p50_c64" "$proxy" "$(figure .p50)"
+	keep "$kind.p99_c64" "$proxy" "$(figure .p99)"
+}
+
+handshakes() {
+	[ "$2" = secure ] || return 0
+	load "$1" "$2" -w -1 -c 16 -t "$seconds"
+	keep handshakes "$1" "$(figure .rate)"
+	keep cpu_per_handshake "$1" "$(figure '$cpu / .answered')"
+}
+
+is_selected() {
+	[[ ,$measurements, = *,$1,* ]]
+}
+
 round() {
-	local proxy kind=$1 direct rest
-	load direct plain -w -c 1 -t "$seconds"
-	direct=$(figure .p50)
+	local proxy kind=$1 direct=0 measurement
+	if is_selected latency; then
+		load direct plain -w -c 1 -t "$seconds"
+		direct=$(figure .p50)
+	fi
 	for proxy in $proxies; do
-		streams "$proxy" "$kind"
-		load "$proxy" "$kind" -w -c 1 -t "$seconds"
-		keep "$kind.added_p50_c1" "$proxy" \
-		    "$(figure ".p50 - $direct")"
-		keep "$kind.p99_c1" "$proxy" "$(figure .p99)"
-		rest=$(cpu_us rest "$kind")
-		load "$proxy" "$kind" -w -c 64 -t "$seconds"
-		[ "$proxy" != drover ] || keep "$kind.cpu_of_the_rest" drover \
-		    "$(figure "($(cpu_us rest "$kind") - $rest) / .seconds")"
-		keep "$kind.cpu_per_request" "$proxy" \
-		    "$(figure '$cpu / .answered')"
-		keep "$kind.requests" "$proxy" "$(figure .rate)"
-		keep "$kind.p50_c64" "$proxy" "$(figure .p50)"
-		keep "$kind.p99_c64" "$proxy" "$(figure .p99)"
-		[ "$kind" = plain ] && continue
-		load "$proxy" "$kind" -w -1 -c 16 -t "$seconds"
-		keep handshakes "$proxy" "$(figure .rate)"
-		keep cpu_per_handshake "$proxy" \
-		    "$(figure '$cpu / .answered')"
+		for measurement in streams latency requests handshakes; do
+			is_selected "$measurement" || continue
+			"$measurement" "$proxy" "$kind" "$direct"
+		done
 	done
 }
 
@@ -378,11 +427,16 @@ print() {
 
 declare -A had_streams
 for _ in $(seq "$rounds"); do
-	round plain
-	round secure
+	for kind in ${kinds//,/ }; do
+		round "$kind"
+	done
 done
 # Run this last, because the proxies keep the memory.
-for proxy in ${proxies/relay}; do
-	slow_reader "$proxy" plain
-done
+if is_selected slow_reader; then
+	for kind in ${kinds//,/ }; do
+		for proxy in ${proxies/relay}; do
+			slow_reader "$proxy" "$kind"
+		done
+	done
+fi
 print
