@@ -115,7 +115,10 @@ submit_response_head(struct http2_stream *stream)
 	return error == 0 ? 0 : -EPIPE;
 }
 
-/* Check whether all queued output can be sent in the next flush. */
+/*
+ * Check whether all queued output can be sent in the next flush.  A large
+ * window says nothing about the socket, so only a small amount ever fits.
+ */
 static bool
 fits(const struct http2_stream *stream)
 {
@@ -123,6 +126,7 @@ fits(const struct http2_stream *stream)
 	size_t left = unsent_bytes(stream);
 
 	return left == 0 || (!session->connection->slow &&
+	    left <= STREAM_STEP_BYTES &&
 	    (size_t)nghttp2_session_get_stream_remote_window_size(
 	    session->nghttp2, stream->id) >= left &&
 	    (size_t)nghttp2_session_get_remote_window_size(session->nghttp2) >=
@@ -146,6 +150,16 @@ on_pass(struct stream *output, size_t length)
 	session->waiting += !stream->waits;
 	stream->waits = true;
 	return 0;
+}
+
+static size_t
+on_capacity(const struct stream *output)
+{
+	const struct http2_stream *stream = output->carried;
+	size_t room = stream_capacity(&stream->session->connection->stream);
+
+	return MIN(room, (size_t)nghttp2_session_get_stream_remote_window_size(
+	    stream->session->nghttp2, stream->id));
 }
 
 static int
@@ -212,6 +226,7 @@ on_close(struct stream *output)
 static const struct stream_carrier carrier = {
 	.pass = on_pass,
 	.watch = on_watch,
+	.capacity = on_capacity,
 	.finish = on_finish,
 	.waits = on_waits,
 	.close = on_close,

@@ -3,7 +3,10 @@
 #include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
+
+#include <linux/sockios.h>
 
 #include "lib/util.h"
 #include "lib/vec.h"
@@ -444,6 +447,21 @@ stream_kept(const struct stream *stream)
 	const struct stream_output *output = stream->output;
 
 	return stream->behind_bytes + (output == NULL ? 0 : output->body_bytes);
+}
+
+size_t
+stream_capacity(const struct stream *stream)
+{
+	int fd, unsent;
+
+	if (stream->carrier != NULL)
+		return MAX(stream->carrier->capacity(stream),
+		    STREAM_STEP_BYTES);
+	if (uv_fileno(&stream->uv.handle, &fd) != 0 ||
+	    ioctl(fd, SIOCOUTQNSD, &unsent) != 0 ||
+	    (size_t)unsent > STREAM_READ_BYTES - STREAM_STEP_BYTES)
+		return STREAM_STEP_BYTES;
+	return STREAM_READ_BYTES - (size_t)unsent;
 }
 
 static size_t

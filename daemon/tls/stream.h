@@ -16,6 +16,8 @@
 /* Maximum ciphertext to produce ahead of what the peer has accepted. */
 #define STREAM_AHEAD_BYTES	((size_t)64 << 10)
 #define STREAM_HEAD_BYTES	512
+/* The least that stream_capacity() returns, so that the sender can advance. */
+#define STREAM_STEP_BYTES	((size_t)4 << 10)
 
 struct stream;
 
@@ -47,6 +49,7 @@ struct stream_carrier {
 	int	(*pass)(struct stream *stream, size_t length);
 	/* stream->room has changed. */
 	void	(*watch)(struct stream *stream);
+	size_t	(*capacity)(const struct stream *stream);
 	int	(*finish)(struct stream *stream);
 	/* Returns true if data or the end of the stream is still unsent. */
 	bool	(*waits)(const struct stream *stream);
@@ -118,6 +121,11 @@ int	stream_pass(struct stream *stream, const uv_buf_t *parts,
 	    unsigned int count);
 /* Return the number of bytes of queued output. */
 size_t	stream_kept(const struct stream *stream);
+/*
+ * Return how many bytes can be sent before the socket holds STREAM_READ_BYTES
+ * of unsent data.  This costs a system call.
+ */
+size_t	stream_capacity(const struct stream *stream);
 /* Write a short message that is expected to fit in the socket buffer. */
 int	stream_say(struct stream *stream, const char *bytes, size_t count);
 /* Enable TCP keepalive, so that a dead peer is detected within 20 s. */

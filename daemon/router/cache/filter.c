@@ -16,9 +16,6 @@
 #include "router/protocol/request_fields.h"
 #include "rules/digest.h"
 
-/* Maximum bytes per write, to keep a slow client's output queue short. */
-#define PIECE_BYTES	((size_t)64 << 10)
-
 static bool
 is_enabled(const struct config *config)
 {
@@ -153,13 +150,14 @@ set_result(struct request *request, enum cache_result result)
 	response_add_header(request, "Drover-Cache", cache_words[result]);
 }
 
-/* Advance to the next piece of the response, and return its length. */
+/* Advance by a piece that the client can accept, and return its length. */
 static size_t
 next_piece(struct request *request, const char **piece)
 {
 	const struct cache_entry *entry = request->cached;
-	size_t length = MIN(entry->length - request->cached_sent, PIECE_BYTES);
+	size_t length = stream_capacity(&request->client->http.stream);
 
+	length = MIN(length, entry->length - request->cached_sent);
 	*piece = entry->body + request->cached_sent;
 	request->cached_sent += length;
 	return length;

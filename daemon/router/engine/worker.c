@@ -1,6 +1,7 @@
 #include "router/engine/worker.h"
 
 #include <errno.h>
+#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/timerfd.h>
@@ -315,6 +316,7 @@ init_worker(struct worker *worker)
 int
 worker_listen(struct worker *worker, int socket, bool peers)
 {
+	const int unsent = STREAM_READ_BYTES;
 	struct listener *listener;
 	int error;
 
@@ -324,6 +326,9 @@ worker_listen(struct worker *worker, int socket, bool peers)
 	listener = &worker->listeners[worker->listener_count++];
 	listener->worker = worker;
 	listener->peers = peers;
+	/* Without this, the kernel queues megabytes for each slow client. */
+	(void)setsockopt(socket, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent,
+	    sizeof(unsent));
 	uv_tcp_init(&worker->loop, &listener->handle);
 	listener->handle.data = listener;
 	error = uv_tcp_open(&listener->handle, socket);

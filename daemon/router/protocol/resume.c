@@ -48,6 +48,14 @@ resume_free(struct resume *resume)
 	free(resume);
 }
 
+void
+resume_limit_text(struct resume *resume, size_t max)
+{
+	resume->full |= resume->text.length > max;
+	if (resume->full)
+		json_writer_free(&resume->text);
+}
+
 /*
  * Check whether a kind of server can continue the text. Ollama cannot for
  * /v1/completions: it wraps the prompt in the model's template, so the
@@ -278,7 +286,7 @@ handle_token(struct resume *resume, struct json_part line,
 	if (!resume->over)
 		keep_token(resume, token);
 	emit_line(resume, line);
-	if (resume->text.length > RESUME_TEXT_BYTES_MAX)
+	if (resume->full || resume->text.length > RESUME_TEXT_BYTES_MAX)
 		stop_recording(resume);
 }
 
@@ -373,7 +381,7 @@ pass_tokens(struct resume *resume, const char *bytes, size_t length)
 	struct json_part line, token;
 
 	if (resume->held.length > 0 || resume->ends || resume->again ||
-	    resume->failed || resume->tokens == 0 ||
+	    resume->failed || resume->tokens == 0 || resume->full ||
 	    resume->text.length > RESUME_TEXT_BYTES_MAX)
 		return 0;
 	for (; at < end; at = newline + 1) {

@@ -27,6 +27,8 @@
 /* Larger requests and longer texts are not kept for resuming. */
 #define RESUME_BODY_BYTES_MAX	((size_t)1 << 20)
 #define RESUME_TEXT_BYTES_MAX	((size_t)256 << 10)
+/* The limit on the text while the backend has to wait for the client. */
+#define RESUME_SLOW_BYTES_MAX	((size_t)16 << 10)
 #define RESUME_LINE_BYTES_MAX	((size_t)64 << 10)
 #define RESUME_ID_BYTES		64
 #define RESUME_WHY_BYTES	96
@@ -48,6 +50,7 @@ struct resume {
 	uint32_t		 tokens; /* number of tokens in the text */
 	uint32_t		 at; /* offset of the last token in its line */
 	bool			 over; /* resuming is no longer possible */
+	bool			 full;	/* the text was too long to keep */
 	bool			 failed; /* discard this backend's output */
 	bool			 ends;	/* the closing lines have begun */
 	bool			 again; /* another backend has taken over */
@@ -72,6 +75,8 @@ struct resume {
 /* Returns NULL if the path does not support resuming, or if out of memory. */
 struct resume *resume_make(const char *path);
 void	resume_free(struct resume *resume);
+/* Free the text if it is longer than max bytes, which rules out resuming. */
+void	resume_limit_text(struct resume *resume, size_t max);
 
 /*
  * Check whether a kind of server would continue the recorded text instead of

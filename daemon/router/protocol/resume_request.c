@@ -168,7 +168,8 @@ resume_request(struct resume *resume, struct json_part body, int64_t ms,
 	struct json_writer request = { 0 };
 	struct json_part options;
 
-	if (resume->over || resume->text.failed || !is_resumable(body) ||
+	if (resume->over || resume->full || resume->text.failed ||
+	    !is_resumable(body) ||
 	    !(resume->api->chat ? add_message(body, text, &edits) :
 	    add_prompt(resume, body, text, &edits)))
 		return NULL;

@@ -207,7 +207,7 @@ on_drained(struct forward *forward)
 	forward->paused = false;
 	forward->progress_ms = uv_now(&forward->worker->loop);
 	if (forward->outgoing != NULL)
-		upstream_pause(forward->outgoing, false);
+		upstream_watch(forward->outgoing, FORWARD_READ_BYTES);
 }
 
 /* Check whether the backend itself makes progress, as on a long prompt. */
@@ -376,6 +376,8 @@ on_poll(struct forward *forward)
 	} else if (!forward->paused) {
 		start_hedge(forward);
 		check_silence(forward, stalled_ms, connected);
+	} else if (forward->resume != NULL) {
+		resume_limit_text(forward->resume, RESUME_SLOW_BYTES_MAX);
 	}
 }
 

@@ -29,6 +29,8 @@ struct request;
  * that a forward fits in WORKER_BLOCK_BYTES.
  */
 #define FORWARD_TAIL_BYTES	816
+/* The size of a small read, whose filtered output still fits in 4 KiB. */
+#define FORWARD_READ_BYTES	((size_t)3 << 10)
 /* How long a peer's request waits for a slot before it is rejected. */
 #define FORWARD_PEER_WAIT_MS	250
 

@@ -298,6 +298,8 @@ forward_send(struct forward *forward)
 		    request->body_bytes,
 		.method = request->method,
 		.headers = &lines,
+		.room = ticket->whole && !ticket->streams &&
+		    request->translation == NULL ? 0 : FORWARD_READ_BYTES,
 		.more = forward->request->uploads ? upload_more : NULL,
 	};
 	struct upstream upstream;

@@ -228,6 +228,22 @@ save_error(struct forward *forward, const char *bytes, size_t length)
 	forward->error_bytes += length;
 }
 
+/*
+ * Return how much to read from the backend after relaying a part of this
+ * length.  All of a read has to be queued if the client blocks, so it must fit
+ * in the client's socket.  Filters keep a buffer as large as their input.
+ */
+static size_t
+read_limit(const struct forward *forward, size_t length)
+{
+	if (forward->paused)
+		return 0;
+	if (length < FORWARD_READ_BYTES / 2 || forward->resume != NULL ||
+	    forward->usage != NULL || forward->request->translation != NULL)
+		return FORWARD_READ_BYTES;
+	return stream_capacity(&forward->request->client->http.stream);
+}
+
 static void
 relay_part(struct forward *forward, const char *bytes, size_t length)
 {
@@ -242,8 +258,8 @@ relay_part(struct forward *forward, const char *bytes, size_t length)
 	if (result == -EAGAIN && !forward->paused) {
 		forward->paused = forward->held = true;
 		request->paused_at_ms = uv_now(&forward->worker->loop);
-		upstream_pause(forward->outgoing, true);
 	}
+	upstream_watch(forward->outgoing, read_limit(forward, length));
 }
 
 /* Translate or filter a part.  Some parts produce no output. */

@@ -113,8 +113,8 @@ set_pause(struct puller *puller)
 	const struct spool *spool = puller->registry->spool;
 
 	if (puller->outgoing != NULL)
-		upstream_pause(puller->outgoing, puller->http.slow ||
-		    (spool != NULL && spool_is_behind(spool)));
+		upstream_watch(puller->outgoing, puller->http.slow || (spool !=
+		    NULL && spool_is_behind(spool)) ? 0 : STREAM_READ_BYTES);
 }
 
 static void

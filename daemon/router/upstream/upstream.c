@@ -32,7 +32,7 @@ struct upstream_request {
 	struct connect_state		*pending;
 	uint64_t			 active_ms;	/* last activity */
 	const char			*body;
-	size_t				 body_bytes;
+	size_t				 body_bytes, room;
 	struct json_patch		 patch;
 	void				(*more)(void *context);
 	bool				 resent; /* may have been sent twice */
@@ -219,6 +219,8 @@ connection_send(struct connection *connection)
 	int sent = http_connection_send(&connection->http, parts,
 	    make_parts(outgoing, parts), outgoing->context);
 
+	if (outgoing->room > 0)
+		upstream_watch(outgoing, outgoing->room);
 	if (sent < 0)
 		connection_events.failed(&connection->http.stream,
 		    "cannot send the request");
@@ -512,6 +514,7 @@ upstream_start(struct worker *worker, const struct upstream_options *options,
 		.context = context,
 		.body = options->body,
 		.body_bytes = options->body_bytes,
+		.room = options->room,
 		.patch = options->patch,
 		.more = options->more,
 		.active_ms = uv_now(&worker->loop),
@@ -561,14 +564,13 @@ upstream_end_body(struct upstream_request *outgoing)
 }
 
 void
-upstream_pause(struct upstream_request *outgoing, bool paused)
+upstream_watch(struct upstream_request *outgoing, size_t room)
 {
 	struct connection *connection = outgoing->connection;
 
 	if (connection != NULL &&
 	    !uv_is_closing(&connection->http.stream.uv.handle))
-		(void)stream_watch(&connection->http.stream, paused ? 0 :
-		    STREAM_READ_BYTES);
+		(void)stream_watch(&connection->http.stream, room);
 	outgoing->active_ms = uv_now(&outgoing->worker->loop);
 }
 

@@ -64,6 +64,7 @@ struct upstream_options {
 	const char		*body;
 	size_t			 body_bytes;
 	struct json_patch	 patch;		/* applied to the body */
+	size_t			 room;	/* initial read limit, or 0 for none */
 	/*
 	 * Set if the body is streamed.  Each call allows upstream_part() to
 	 * send more.
@@ -95,8 +96,8 @@ void	upstream_stop(struct upstream_request *outgoing);
  */
 bool	upstream_hand_over(struct upstream_request *outgoing,
 	    const struct upstream_events *events, void *context);
-/* Pause or resume reading the response. */
-void	upstream_pause(struct upstream_request *outgoing, bool paused);
+/* Limit each read of the response to room bytes.  A value of 0 pauses. */
+void	upstream_watch(struct upstream_request *outgoing, size_t room);
 /*
  * Return the ms since the last activity, and store whether the connection is
  * established.

@@ -387,7 +387,35 @@ text_is_kept_with_any_spacing(void)
 	resume_free(resume);
 }
 
+static void
+dropping_the_text_loses_no_output(void)
+{
+	static const char stream[] = TEXT("a", "one") TEXT("a", "two")
+	    TEXT("a", "three") END("a", "1", "3");
+	const size_t cut = 2 * strlen(TEXT("a", "one")) + 20;
+	struct resume *resume = resume_make(CHAT);
+	char *start = strndup(stream, cut), *request;
+	struct client client = { 0 };
+
+	/* The third line is incomplete, and is held back. */
+	say(&client, resume, start, cut);
+	resume_limit_text(resume, strlen("onetwo"));
+	CU_ASSERT_EQUAL(resume->text.length, strlen("onetwo"));
+	resume_limit_text(resume, strlen("one"));
+	CU_ASSERT_EQUAL(resume->text.room, 0);
+	request = ask(resume, ASKED);
+	CU_ASSERT_PTR_NULL(request);
+	say(&client, resume, stream + cut, 7);
+	CU_ASSERT_STRING_EQUAL(client.text, stream);
+	CU_ASSERT_EQUAL(resume->text.room, 0);
+	free(request);
+	free(start);
+	resume_free(resume);
+}
+
 static const struct suite_test tests[] = {
+	{ "dropping the text loses no output",
+	    dropping_the_text_loses_no_output },
 	{ "two responses are joined into one", two_responses_joined_into_one },
 	{ "an event is ended by the next backend",
 	    an_event_is_ended_by_the_next_backend },

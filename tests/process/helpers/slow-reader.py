@@ -1,0 +1,202 @@
+"""The backend and the clients of router-slow-reader.sh.
+
+slow-reader.py backend PORT
+slow-reader.py read PORT ROUTER_PID plain|tls
+"""
+import functools
+import http.client
+import http.server
+import json
+import socket
+import ssl
+import struct
+import sys
+import time
+
+READERS = 12
+TOKENS = 20000
+TOKEN = "token, "
+# The kernel may exceed the router's limit of 64 KiB by one segment.
+KERNEL_BYTES_MAX = 160 << 10
+MODELS = {"models": [{"name": "mock:latest", "model": "mock:latest",
+                      "size": 1, "size_vram": 1, "digest": "d1" * 12}]}
+CHAT = {"messages": [{"role": "user", "content": "hi"}], "stream": True}
+WHOLE = {"prompt": "hi", "stream": False}
+# Each case has a path, a request, and the number of tokens in the response.
+CASES = {
+    "resumable": ("/api/generate", {"prompt": "hi"}, TOKENS),
+    "filtered": ("/v1/chat/completions", CHAT, TOKENS),
+    "translated": ("/v1/messages", {**CHAT, "max_tokens": TOKENS}, TOKENS),
+    "non-streaming": ("/api/generate", WHOLE, 10 * TOKENS),
+    "cached": ("/api/generate", {**WHOLE, "options": {"temperature": 0}},
+               10 * TOKENS),
+}
+
+
+def line(text, done):
+    return json.dumps({"model": "mock", "created_at": "2026-01-01T00:00:00Z",
+                       "response": text, "done": done}).encode() + b"\n"
+
+
+def event(delta, reason):
+    return b"data: %b\n\n" % json.dumps({"id": "1", "choices": [
+        {"index": 0, "delta": delta, "finish_reason": reason}]}).encode()
+
+
+def chunks(parts):
+    return b"".join(b"%x\r\n%b\r\n" % (len(p), p) for p in parts + [b""])
+
+
+@functools.cache
+def response(path, streams):
+    """Return the content type and the body.  Ollama's stream has one token in
+    each chunk, and the OpenAI stream has 500."""
+    if not streams:
+        return "application/json", chunks([line(TOKEN * 10 * TOKENS, True)])
+    if path == "/api/generate":
+        return "application/x-ndjson", chunks(
+            [line(TOKEN, False)] * TOKENS + [line("", True)])
+    return "text/event-stream", chunks(
+        [event({"content": TOKEN}, None) * 500] * (TOKENS // 500) +
+        [event({}, "stop") + b"data: [DONE]\n\n"])
+
+
+class Backend(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+
+    def reply(self, status, content_type, body):
+        self.send_response(status)
+        self.send_header("Content-Type", content_type)
+        self.send_header("Transfer-Encoding", "chunked")
+        self.end_headers()
+        try:
+            self.wfile.write(body)
+        except ConnectionError:
+            self.close_connection = True
+
+    def do_GET(self):
+        self.reply(200, "application/json", chunks(
+            [json.dumps({**MODELS, "version": "0.9.6"}).encode()]))
+
+    def do_POST(self):
+        body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        if self.path in ("/api/generate", "/v1/chat/completions"):
+            self.reply(200, *response(self.path, body.get("stream", True)))
+        else:
+            self.reply(404, "text/plain", chunks([b"404 page not found"]))
+
+    def log_message(self, *arguments):
+        pass
+
+
+class Reader(http.client.HTTPConnection):
+    heap_bytes_max = 32 << 10
+
+    def __init__(self, port, secure):
+        super().__init__("127.0.0.1", port)
+        self.sock = socket.socket()
+        self.sock.settimeout(60)
+        self.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 16 << 10)
+        self.sock.connect((self.host, port))
+        if secure:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+            context.check_hostname = False
+            context.verify_mode = ssl.CERT_NONE
+            self.sock = context.wrap_socket(self.sock)
+
+    def start(self, path, body):
+        """Send a request, and read only the head of the response."""
+        self.request("POST", path, json.dumps({"model": "mock", **body}))
+        self.response = self.getresponse()
+        assert self.response.status == 200, self.response.read()
+
+    def queued_bytes(self):
+        """Return the size of the kernel's send queue at the router."""
+        ports = [self.port, self.sock.getsockname()[1]]
+        with open("/proc/net/tcp") as table:
+            for row in map(str.split, list(table)[1:]):
+                if [int(end[-4:], 16) for end in row[1:3]] == ports:
+                    return int(row[4][:8], 16)
+        return 0
+
+    def await_full(self):
+        before, now = -1, 0
+        for _ in range(6000):
+            if now == before and now >= 32 << 10:
+                return
+            time.sleep(0.01)
+            before, now = now, self.queued_bytes()
+        sys.exit("the router's socket did not fill up")
+
+
+class Http2Reader(Reader):
+    """A client that, like curl, grants a large flow control window."""
+
+    # The connection queues frames in addition to the stream's own output.
+    heap_bytes_max = 48 << 10
+
+    def __init__(self, port, secure):
+        super().__init__(port, secure)
+        self.sock.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
+        self.send_frame(4, 0, 0, struct.pack(">HI", 4, 32 << 20))
+        self.send_frame(8, 0, 0, struct.pack(">I", 32 << 20))
+        self.sock.recv(1)
+
+    def send_frame(self, kind, flags, stream, payload):
+        self.sock.sendall(len(payload).to_bytes(3, "big") + struct.pack(
+            ">BBI", kind, flags, stream) + payload)
+
+    def start(self, path, body):
+        # In HPACK: POST, http, and literal values for :path and :authority.
+        self.send_frame(1, 4, 1, b"\x83\x86\x04%c%b\x01\x09localhost" %
+                        (len(path), path.encode()))
+        self.send_frame(0, 1, 1, json.dumps({"model": "mock",
+                                             **body}).encode())
+
+
+def heap_bytes(pid):
+    with open(f"/proc/{pid}/smaps_rollup") as rows:
+        return next(int(row.split()[1]) << 10 for row in rows
+                    if row.startswith("Anonymous:"))
+
+
+def stall(readers, pid, name, path, body):
+    """Stall the readers.  Return whether the router stays within its limits.
+    The first two readers warm up the buffers that all connections share."""
+    for i, reader in enumerate(readers):
+        if i == 2:
+            before = heap_bytes(pid)
+        reader.start(path, body)
+        reader.await_full()
+    heap = (heap_bytes(pid) - before) // (len(readers) - 2)
+    kernel = max(reader.queued_bytes() for reader in readers)
+    print(f"{name}: {heap} bytes in the router, {kernel} in its socket")
+    return heap <= readers[0].heap_bytes_max and kernel <= KERNEL_BYTES_MAX
+
+
+def read(port, pid, secure):
+    # All readers stay connected, so that none can reuse another's memory.
+    readers = {name: [Reader(port, secure) for _ in range(READERS)]
+               for name in CASES}
+    first = Reader(port, secure)
+    first.start(*CASES["cached"][:2])
+    first.response.read()
+    results = [stall(readers[name], pid, name, path, body)
+               for name, (path, body, _) in CASES.items()]
+    assert readers["cached"][-1].response.getheader("Drover-Cache") == "hit"
+    for name in ("resumable", "non-streaming"):
+        group = readers["HTTP/2 " + name] = [
+            Http2Reader(port, secure) for _ in range(READERS)]
+        results.append(stall(group, pid, "HTTP/2 " + name, *CASES[name][:2]))
+    # These readers have stalled for longer than router.silence_time.
+    time.sleep(1.5)
+    for name, (_, _, tokens) in CASES.items():
+        count = readers[name][0].response.read().count(TOKEN.encode())
+        assert count == tokens, f"{name}: {count} of {tokens} tokens"
+    sys.exit(0 if all(results) else "the router holds too much")
+
+
+if sys.argv[1] == "backend":
+    http.server.ThreadingHTTPServer(("127.0.0.1", int(sys.argv[2])),
+                                    Backend).serve_forever()
+read(int(sys.argv[2]), int(sys.argv[3]), sys.argv[4] == "tls")

@@ -1,0 +1,37 @@
+#!/bin/bash
+# The router holds only a few kilobytes for a client that has stopped reading,
+# whatever the kind of response, and does not blame the backend for the pause.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/router-library.sh"
+command -v openssl >/dev/null || skip "openssl is not installed"
+
+helper=$tests/helpers/slow-reader.py
+backend_port=$(free_port)
+start backend python3 "$helper" backend "$backend_port"
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes \
+    -days 2 -subj /CN=localhost -keyout "$work/key.pem" \
+    -out "$work/certificate.pem" 2>/dev/null
+
+has_model() {
+	curl -sSk "$1://127.0.0.1:$router_port/api/tags" | finds mock
+}
+
+# check plain|tls SCHEME [LINE...]: use a new router, whose heap has no free
+# memory that could hide the growth.
+check() {
+	router_run "${@:3}" '  workers: 1' '  silence_time: 1s' \
+	    backends: '  - name: mock' '    kind: ollama' '    slots: 128' \
+	    "    url: http://127.0.0.1:$backend_port" \
+	    routes: '  - cache: true' '    tpot: 10s' '    ttft: 1m'
+	await 30 "the router to list the model" has_model "$2"
+	python3 "$helper" read "$router_port" "$(pid_of router)" "$1" ||
+	    fail "slow readers over $2"
+	if grep '"state":"failed"\|"resumed"' "$work/state/access.log"; then
+		fail "a slow reader was mistaken for a hung backend"
+	fi
+	kill "$droverd"
+	wait "$droverd"
+}
+
+check plain http
+check tls https "  certificate: $work/certificate.pem" "  key: $work/key.pem"
