@@ -14,7 +14,7 @@
 #include "lib/vec.h"
 
 /* Initial size of the output buffer.  A buffer of this size is reused. */
-#define OUTPUT_BYTES	STREAM_HEAD_BYTES
+#define OUTPUT_BYTES	512
 /* Limit unsent data in the kernel, since it delays later frames. */
 #define UNSENT_BYTES	(64 << 10)
 
@@ -102,16 +102,15 @@ on_timer_closed(uv_handle_t *timer)
 static int
 send_output(struct link *link)
 {
-	size_t count = link->output_bytes;
-	unsigned char *output = link->output;
+	uv_buf_t output = uv_buf_init((char *)link->output,
+	    (unsigned int)link->output_bytes);
 
 	link->output_bytes = 0;
-	if (count <= STREAM_HEAD_BYTES)
-		return stream_send(&link->stream, (char *)output, count, NULL,
-		    0);
+	if (output.len <= OUTPUT_BYTES)
+		return stream_pass(&link->stream, &output, 1);
 	link->output = NULL;
 	link->output_room = 0;
-	return stream_send(&link->stream, "", 0, output, count);
+	return stream_send(&link->stream, output.base, output.len);
 }
 
 static void

@@ -171,6 +171,7 @@ httpd_respond(struct httpd_connection *connection, struct buf *head,
     const struct httpd_reply *reply)
 {
 	bool part = reply->part_bytes > 0 && !connection->framing.bare;
+	bool large = part && reply->taken && reply->part_bytes >= LARGE_BYTES;
 	uv_buf_t parts[3];
 	int result;
 
@@ -188,18 +189,17 @@ httpd_respond(struct httpd_connection *connection, struct buf *head,
 	add_framing(connection, head, reply);
 	if (connection->chunked && part)
 		buf_chunk_size(head, reply->part_bytes);
-	if (reply->taken && part && reply->part_bytes >= LARGE_BYTES &&
-	    head->length <= STREAM_HEAD_BYTES && !connection->slow &&
-	    !httpd_is_closing(connection))
-		return record_write(connection, stream_send(&connection->stream,
-		    head->text, head->length, (char *)reply->part,
-		    reply->part_bytes), head->length + reply->part_bytes);
 	parts[0] = uv_buf_init(head->text, (unsigned int)head->length);
 	parts[1] = uv_buf_init((char *)reply->part,
 	    (unsigned int)reply->part_bytes);
 	parts[2] = uv_buf_init((char *)"\r\n", 2);
-	result = send_parts(connection, parts, !part ? 1 :
+	result = send_parts(connection, parts, !part || large ? 1 :
 	    connection->chunked ? 3 : 2);
+	if (large && result == 0)
+		return record_write(connection, stream_send(&connection->stream,
+		    parts[1].base, reply->part_bytes), reply->part_bytes);
+	if (large && result == -EAGAIN)
+		result = send_parts(connection, parts + 1, 1);
 	if (reply->taken)
 		free((char *)reply->part);
 	return result;

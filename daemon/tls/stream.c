@@ -21,9 +21,7 @@ struct stream_output {
 	struct stream	*stream;
 	char		*body;
 	size_t		 body_bytes;
-	size_t		 head_bytes;
-	size_t		 done;		/* bytes of head and body encrypted */
-	char		 head[STREAM_HEAD_BYTES];
+	size_t		 done;		/* bytes encrypted so far */
 };
 
 /* Ciphertext that is waiting for the socket to become writable. */
@@ -197,7 +195,7 @@ next_output(struct stream *stream)
 	if (bytes > 0) {
 		stream->behind = NULL;
 		stream->behind_bytes = stream->behind_room = 0;
-		result = stream_send(stream, "", 0, body, bytes);
+		result = stream_send(stream, body, bytes);
 		if (result == 0)
 			return;
 		if (result < 0) {
@@ -216,7 +214,7 @@ is_sent(struct stream *stream)
 	const char *bytes;
 
 	if (output == NULL || stream->writing ||
-	    output->done < output->head_bytes + output->body_bytes ||
+	    output->done < output->body_bytes ||
 	    tls_output(stream->tls, &bytes) > 0)
 		return false;
 	output_free(output);
@@ -293,26 +291,15 @@ stream_secure(struct stream *stream, struct tls *tls)
 	return tls == NULL ? -ENOMEM : flush_cipher(stream);
 }
 
-/* Encrypt one record: the rest of the head, and as much body as fits. */
 static int
 encrypt_record(struct stream *stream)
 {
 	struct stream_output *output = stream->output;
-	char *plain = stream->scratch->record;
-	size_t head = 0, at, body;
+	const char *plain = output->body + output->done;
+	size_t count = MIN(output->body_bytes - output->done, TLS_RECORD_BYTES);
 
-	if (output->done < output->head_bytes) {
-		head = output->head_bytes - output->done;
-		memcpy(plain, output->head + output->done, head);
-	}
-	at = output->done + head - output->head_bytes;
-	body = MIN(output->body_bytes - at, TLS_RECORD_BYTES - head);
-	if (head > 0 && body > 0)
-		memcpy(plain + head, output->body + at, body);
-	else if (head == 0)
-		plain = output->body + at;
-	output->done += head + body;
-	return tls_write(stream->tls, plain, head + body);
+	output->done += count;
+	return tls_write(stream->tls, plain, count);
 }
 
 static int
@@ -320,10 +307,9 @@ pump_output(struct stream *stream)
 {
 	struct stream_output *output = stream->output;
 	const char *bytes;
-	size_t whole;
+	size_t whole = output == NULL ? 0 : output->body_bytes;
 	int error = 0;
 
-	whole = output == NULL ? 0 : output->head_bytes + output->body_bytes;
 	while (error == 0 && !stream->writing) {
 		while (error == 0 && output != NULL && output->done < whole &&
 		    tls_output(stream->tls, &bytes) < STREAM_AHEAD_BYTES)
@@ -336,39 +322,28 @@ pump_output(struct stream *stream)
 	return error;
 }
 
-static struct stream_output *
-output_new(struct stream *stream, const char *head, size_t head_bytes,
-    void *body, size_t body_bytes)
+/* Make the body the current output.  If out of memory, free the body. */
+static int
+start_output(struct stream *stream, void *body, size_t body_bytes)
 {
-	struct stream_output *output = malloc(sizeof(*output));
-
-	if (output == NULL) {
+	stream->output = malloc(sizeof(*stream->output));
+	if (stream->output == NULL) {
 		free(body);
-		return NULL;
+		return -ENOMEM;
 	}
-	output->stream = stream;
-	output->write.data = output;
-	memcpy(output->head, head, head_bytes);
-	output->head_bytes = head_bytes;
-	output->body = body;
-	output->body_bytes = body_bytes;
-	output->done = 0;
-	return output;
+	*stream->output = (struct stream_output){ .write.data = stream->output,
+		.stream = stream, .body = body, .body_bytes = body_bytes };
+	return 0;
 }
 
 static int
-send_secure(struct stream *stream, const char *head, size_t head_bytes,
-    void *body, size_t body_bytes)
+send_secure(struct stream *stream, void *body, size_t body_bytes)
 {
-	int error;
+	int error = start_output(stream, body, body_bytes);
 
-	stream->output = output_new(stream, head, head_bytes, body, body_bytes);
-	if (stream->output == NULL)
-		return -ENOMEM;
-	error = pump_output(stream);
-	if (error != 0)
-		return error;
-	return is_sent(stream) ? 1 : 0;
+	if (error == 0)
+		error = pump_output(stream);
+	return error != 0 ? error : is_sent(stream);
 }
 
 static void
@@ -387,58 +362,44 @@ on_written(uv_write_t *write, int status)
 		next_output(stream);
 }
 
-/* Queue the output that remains after done bytes were written. */
+/* Queue the part of the body that remains after done bytes were written. */
 static int
-write_rest(struct stream *stream, struct stream_output *output, size_t done)
+write_rest(struct stream *stream, char *body, size_t body_bytes, size_t done)
 {
-	size_t left = output->head_bytes - MIN(done, output->head_bytes);
-	size_t over = done - MIN(done, output->head_bytes);
-	uv_buf_t buffers[2];
-	int error;
+	uv_buf_t rest = uv_buf_init(body + done,
+	    (unsigned int)(body_bytes - done));
+	int error = start_output(stream, body, body_bytes);
 
-	buffers[0] = uv_buf_init(output->head + output->head_bytes - left,
-	    (unsigned int)left);
-	buffers[1] = uv_buf_init(output->body_bytes > over ?
-	    output->body + over : NULL,
-	    (unsigned int)(output->body_bytes - over));
-	error = uv_write(&output->write, &stream->uv.stream, buffers, 2,
-	    on_written);
-	if (error != 0)
-		output_free(output);
-	else
-		stream->output = output;
+	if (error == 0)
+		error = uv_write(&stream->output->write, &stream->uv.stream,
+		    &rest, 1, on_written);
+	if (error != 0) {
+		output_free(stream->output);
+		stream->output = NULL;
+	}
 	return error;
 }
 
 int
-stream_send(struct stream *stream, const char *head, size_t head_bytes,
-    void *body, size_t body_bytes)
+stream_send(struct stream *stream, void *body, size_t body_bytes)
 {
-	uv_buf_t buffers[2] = {
-		uv_buf_init((char *)head, (unsigned int)head_bytes),
-		uv_buf_init(body, (unsigned int)body_bytes),
-	};
-	struct stream_output *output;
+	uv_buf_t buffer = uv_buf_init(body, (unsigned int)body_bytes);
 	int done;
 
 	if (stream->carrier != NULL) {
-		done = stream_pass(stream, buffers, 2);
+		done = stream_pass(stream, &buffer, 1);
 		free(body);
 		return done;
 	}
-	assert(head_bytes <= STREAM_HEAD_BYTES && stream->output == NULL);
+	assert(stream->output == NULL);
 	if (stream->tls != NULL)
-		return send_secure(stream, head, head_bytes, body, body_bytes);
-	done = uv_try_write(&stream->uv.stream, buffers,
-	    body_bytes > 0 ? 2 : 1);
-	if ((done < 0 && done != UV_EAGAIN) ||
-	    (done > 0 && (size_t)done == head_bytes + body_bytes)) {
-		free(body);
-		return done < 0 ? done : 1;
-	}
-	output = output_new(stream, head, head_bytes, body, body_bytes);
-	return output == NULL ? -ENOMEM : write_rest(stream, output,
-	    done > 0 ? (size_t)done : 0);
+		return send_secure(stream, body, body_bytes);
+	done = uv_try_write(&stream->uv.stream, &buffer, 1);
+	if (done == UV_EAGAIN || (done >= 0 && (size_t)done < body_bytes))
+		return write_rest(stream, body, body_bytes,
+		    (size_t)MAX(done, 0));
+	free(body);
+	return done < 0 ? done : 1;
 }
 
 size_t
@@ -516,7 +477,7 @@ send_rest(struct stream *stream, const uv_buf_t *parts, unsigned int count,
 	if (body == NULL)
 		return -ENOMEM;
 	gather_parts(body, parts, count, done);
-	return stream_send(stream, "", 0, body, length - done);
+	return stream_send(stream, body, length - done);
 }
 
 /* Send one record, without queuing it if the peer is keeping up. */
@@ -532,8 +493,7 @@ pass_record(struct stream *stream, const uv_buf_t *parts,
 		error = flush_cipher(stream);
 	if (error != 0 || !stream->writing)
 		return error != 0 ? error : 1;
-	stream->output = output_new(stream, "", 0, NULL, 0);
-	return stream->output == NULL ? -ENOMEM : 0;
+	return start_output(stream, NULL, 0);
 }
 
 int

@@ -15,7 +15,6 @@
 #define STREAM_READ_BYTES	((size_t)64 << 10)
 /* Maximum ciphertext to produce ahead of what the peer has accepted. */
 #define STREAM_AHEAD_BYTES	((size_t)64 << 10)
-#define STREAM_HEAD_BYTES	512
 /* The least that stream_capacity() returns, so that the sender can advance. */
 #define STREAM_STEP_BYTES	((size_t)4 << 10)
 
@@ -104,13 +103,11 @@ int	stream_secure(struct stream *stream, struct tls *tls);
  */
 int	stream_watch(struct stream *stream, size_t room);
 /*
- * Send head, of at most STREAM_HEAD_BYTES, followed by body.  Takes ownership
- * of body, which may be NULL.  Returns 1 if everything was written, or a
- * negative error.  Returns 0 if some data was queued; do not call this again
- * until sent() has been called.
+ * Send a buffer from malloc(), and take ownership of it.  Returns 1 if all of
+ * it was written, or a negative error.  Returns 0 if some data was queued; do
+ * not call this again until sent() has been called.
  */
-int	stream_send(struct stream *stream, const char *head,
-	    size_t head_bytes, void *body, size_t body_bytes);
+int	stream_send(struct stream *stream, void *body, size_t body_bytes);
 /*
  * Send the parts after any queued output, in one TLS record if possible.  Data
  * that cannot be written at once is copied to an unbounded queue.  Returns as

@@ -39,21 +39,12 @@ free_load(struct load *load)
 	free(load);
 }
 
-/* A response means that the model is loaded. */
+/* A response means that the model is loaded, so its body is never read. */
 static void
 on_head(void *context, const struct http_response_head *head)
 {
 	(void)head;
 	free_load(context);
-}
-
-/* Never called, because on_head() stops the request. */
-static void
-on_part(void *context, const char *bytes, size_t length)
-{
-	(void)context;
-	(void)bytes;
-	(void)length;
 }
 
 static void
@@ -74,7 +65,7 @@ on_failed(void *context, bool unreached, const char *why)
 }
 
 static const struct upstream_events events = {
-	.answer = { .head = on_head, .part = on_part },
+	.answer = { .head = on_head },
 	.done = on_done,
 	.failed = on_failed,
 };
