@@ -7,6 +7,7 @@
 
 #define BACK_MS	1000
 #define APPLY_MS	10
+#define APPLY_ENTRIES	64
 
 static struct raft_server *
 find_server(const struct raft *raft, uint64_t id)
@@ -103,10 +104,12 @@ note_commit(struct messages *messages, uint64_t commit)
 static bool
 may_apply(struct messages *messages, const struct raft_append_entries *append)
 {
-	raft_time now = messages->raft->io->time(messages->raft->io);
+	const struct raft *raft = messages->raft;
+	raft_time now = raft->io->time(raft->io);
 
 	if (messages->paused ||
-	    (append->n_entries > 0 && now - messages->applied_ms < APPLY_MS))
+	    (append->n_entries > 0 && now - messages->applied_ms < APPLY_MS &&
+	    raft->last_stored < raft->commit_index + APPLY_ENTRIES))
 		return false;
 	messages->applied_ms = now;
 	return true;

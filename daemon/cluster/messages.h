@@ -12,7 +12,7 @@
  * looks like lost entries.  On both followers and leaders, we therefore limit
  * the index to what is on the local disk.  The engine also applies entries
  * before acknowledging new ones, so under load we advance the index only every
- * 10 ms.
+ * 10 ms or 64 entries.
  *
  * Incoming vote requests: a standby refuses them, even if an entry that it has
  * not received made it a voter whose vote is essential.  Votes must not depend
