@@ -1,7 +1,7 @@
 /*
- * Check WAL checkpoints in another thread.  This program replaces fdatasync() in
- * order to block the checkpoint thread and to record what would survive a
- * power failure.
+ * Check WAL checkpoints in another thread.  This program replaces fdatasync()
+ * in order to block that thread and to record what would survive a power
+ * failure.
  */
 #include <sys/stat.h>
 
