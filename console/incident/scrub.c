@@ -15,16 +15,16 @@
 	"metric.name metric.unit metric.title metric.help process.name"
 #define SECRET	"key.digest old_digest"
 #define PRIVATE	"labels processes cleanup id_part policy before after " \
-	"cause_detail"
+	"cause_detail key.models alias.models launchers"
 
 /* The columns that hold names, and the prefix of their pseudonyms. */
 static const char *const kinds[][2] = {
 	{ "node", "node node.name member.name passed_by backend_node" },
 	{ "backend", "backend.name" }, { "model", "model model.name" },
 	{ "alias", "alias alias.name" }, { "zone", "zone" },
-	{ "cluster", "cluster peer.name" },
+	{ "cluster", "cluster cluster.name peer.name" },
 	{ "key", "key.name request.key usage.key" },
-	{ "user", "who actor acknowledged_by decided_by drain_who" },
+	{ "user", "who actor acknowledged_by decided_by drain_who account" },
 	{ "comment", "note.text hold.reason drain_reason audit.note" },
 };
 
@@ -119,7 +119,16 @@ scrub_collect(const char *table, const char *column, const void *row,
     char *text)
 {
 	const struct drover_audit_row *audit = row;
+	char kind[16];
+	int at = 0;
 
+	/* An account, or anything removed, may appear only as KIND/NAME. */
+	if (strcmp(column, "object") == 0 &&
+	    sscanf(text, "%15[a-z]/%n", kind, &at) == 1 && at > 0) {
+		memmove(text, text + at, strlen(text + at) + 1);
+		table = kind;
+		column = strcmp(kind, "account") == 0 ? kind : "name";
+	}
 	/* drover's own audit notes are findings, not operators' comments. */
 	if (is_listed("audit.note", table, column) && audit->origin[0] == '\0')
 		*text = '\0';

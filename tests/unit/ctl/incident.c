@@ -92,6 +92,13 @@ names_are_replaced(void)
 	collect("model", "name", "legal-7b:latest");
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
 		becomes("fault", "text", cases[i][0], cases[i][1]);
+	collect("audit", "object", "account/ann");
+	collect("audit", "object", "key/revoked");
+	collect("event", "object", "fault/25");
+	becomes("event", "text", "ann, revoked, fault/25",
+	    "user1, key1, fault/25");
+	becomes("key", "models", "private*", "");
+	becomes("alias", "models", "private", "");
 	becomes("fault", "class", "gpu.lost", "gpu.lost");
 }
 
