@@ -1,3 +1,4 @@
+#include "lib/str.h"
 #include "lib/util.h"
 #include "when.h"
 
@@ -15,46 +16,38 @@
 #define DAY_S		86400
 #define SECONDS_MAX	INT64_C(9000000000)
 
-static int64_t
-unit_s(char unit)
-{
-	switch (unit) {
-	case 's':
-		return 1;
-	case 'm':
-		return 60;
-	case 'h':
-		return 3600;
-	case 'd':
-		return DAY_S;
-	case 'w':
-		return 7 * DAY_S;
-	default:
-		return 0;
-	}
-}
+static const struct {
+	const char	*names;
+	int64_t		 seconds;
+} spans[] = {
+	{ "s sec secs second seconds", 1 }, { "m min mins minute minutes", 60 },
+	{ "h hr hrs hour hours", 3600 }, { "d day days", DAY_S },
+	{ "w wk week weeks", 7 * DAY_S },
+};
 
-/* Parse the entire text as a duration such as "2h30m". */
+/* Parse the entire text as a duration such as "2h30m" or "10 minutes ago". */
 static bool
 parse_ago(const char *text, int64_t *seconds)
 {
 	int64_t number, total = 0;
+	size_t length, i;
 	char *end;
 
 	text += *text == '-';
-	if (*text == '\0')
-		return false;
-	while (*text != '\0') {
+	do {
 		if (!isdigit((unsigned char)*text))
 			return false;
 		number = strtoll(text, &end, 10);
-		if (unit_s(*end) == 0 || number > SECONDS_MAX)
+		end += *end == ' ';
+		length = strcspn(end, " 0123456789");
+		for (i = 0; !str_lists_word(spans[i].names, end, length);)
+			if (++i == ARRAY_SIZE(spans))
+				return false;
+		if (length == 0 || number > SECONDS_MAX ||
+		    (total += number * spans[i].seconds) > SECONDS_MAX)
 			return false;
-		total += number * unit_s(*end);
-		if (total > SECONDS_MAX)
-			return false;
-		text = end + 1;
-	}
+		text = end + length;
+	} while (*text != '\0' && strcmp(text, " ago") != 0);
 	*seconds = total;
 	return true;
 }

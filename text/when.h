@@ -2,7 +2,7 @@
  * Parse a point in time entered by a user. All times are in UTC.
  *
  *	now			the current time
- *	10m, 2h30m, -1d		that long ago; the units are s, m, h, d and w
+ *	2h30m, -1d, 5 min ago	that long ago, in units from seconds to weeks
  *	00:12, 00:12:07		the most recent such time of day
  *	11-21 00:12:07		the most recent such date
  *	2026-11-21T00:12:07Z	the seconds, T and Z are optional

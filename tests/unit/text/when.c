@@ -28,6 +28,9 @@ duration_means_that_long_ago(void)
 	is("now", NOW_S);
 	is("10m", NOW_S - 600);
 	is("-10m", NOW_S - 600);
+	is("30 min", NOW_S - 1800);
+	is("10m ago", NOW_S - 600);
+	is("2 hours ago", NOW_S - 7200);
 	is("2h30m", NOW_S - 9000);
 	is("1w1d1s", NOW_S - 8 * 86400 - 1);
 }
@@ -60,7 +63,7 @@ anything_else_is_refused(void)
 	static const char *const wrong[] = { "", "-", "10", "10x", "m",
 		"25:00", "00:60", "2026-02-30 00:00", "11-21", "@", "@12x",
 		"2026-11-21 00:12:07 ", "99999999999w", "now now",
-		"9999-12-31 00:00" };
+		"9999-12-31 00:00", "10 ago", "10ms", "2h 30m", "1 " };
 	int64_t wall_ns;
 	size_t i;
 
