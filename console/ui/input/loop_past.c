@@ -24,8 +24,9 @@ enter_past(struct loop *loop, int64_t wall_ns)
 
 	if (!ui->past) {
 		loop->no_acts = ui->no_acts;
-		ui->no_acts = "actions are not available during replay; press "
-		    ". to return to live view";
+		if (!loop->source->image)
+			ui->no_acts = "actions are not available during "
+			    "replay; press . to return to live view";
 	}
 	ui->past = true;
 	ui->past_ns = wall_ns;
@@ -98,8 +99,10 @@ loop_travel(struct loop *loop, unsigned int want)
 
 	if (want & WANT_PAST)
 		seek_to(loop, ui->want_ns, 0);
-	if ((want & WANT_TIME) &&
-	    past_parse(ui->want_path, shown(loop)->now_ns, &ui->want_ns) != 0)
+	/* "10m" counts back from the displayed time, but "07:50" may follow. */
+	if ((want & WANT_TIME) && past_parse(ui->want_path,
+	    strchr(ui->want_path, ':') != NULL ? loop->model.now_ns :
+	    shown(loop)->now_ns, &ui->want_ns) != 0)
 		ui_say(ui, true, "at: invalid time \"%.40s\": expected "
 		    WHEN_ALLOWED, ui->want_path);
 	else if (want & WANT_TIME)

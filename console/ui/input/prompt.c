@@ -4,9 +4,7 @@
 
 #include "input/input.h"
 #include "lib/str.h"
-#include "state/past.h"
 #include "text.h"
-#include "when.h"
 
 #define CTRL(letter)	((letter) & 0x1f)
 
@@ -107,19 +105,6 @@ cancel_prompt(struct ui *ui)
 		flow_escape(ui);
 }
 
-/* Relative times count back from the displayed time, even during replay. */
-static void
-request_time(struct ui *ui, const struct model *model, const char *text)
-{
-	if (*text == '\0')
-		return;
-	if (past_parse(text, model->now_ns, &ui->want_ns) != 0)
-		ui_say(ui, true,
-		    "invalid time \"%.40s\": expected " WHEN_ALLOWED, text);
-	else
-		ui->want |= WANT_PAST;
-}
-
 static void
 submit_prompt(struct ui *ui, const struct model *model)
 {
@@ -137,7 +122,8 @@ submit_prompt(struct ui *ui, const struct model *model)
 		memcpy(line, prompt->text, sizeof(line));
 		flow_typed(ui, line);
 	} else if (mode == PROMPT_TIME) {
-		request_time(ui, model, prompt->text);
+		str_copy(ui->want_path, sizeof(ui->want_path), prompt->text);
+		ui->want |= prompt->text[0] != '\0' ? WANT_TIME : 0;
 	} else if (mode == PROMPT_FILTER) {
 		memcpy(ui->filter[ui->screen], prompt->text,
 		    sizeof(prompt->text));

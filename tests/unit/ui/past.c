@@ -158,13 +158,8 @@ keys_navigate_in_time(void)
 	CU_ASSERT_EQUAL(stage.ui.want_ns, stage.ui.past_ns - SECOND_NS);
 	stage.ui.want = 0;
 	stage_type(&stage, "b1h\r");
-	CU_ASSERT_TRUE((stage.ui.want & WANT_PAST) != 0);
-	CU_ASSERT_EQUAL(stage.ui.want_ns, stage.model.now_ns -
-	    3600 * SECOND_NS);
-	stage.ui.want = 0;
-	stage_type(&stage, "bsoon\r");
-	CU_ASSERT_EQUAL(stage.ui.want, 0);
-	CU_ASSERT_TRUE(stage.ui.message_bad);
+	CU_ASSERT_EQUAL(stage.ui.want, WANT_TIME);
+	CU_ASSERT_STRING_EQUAL(stage.ui.want_path, "1h");
 	stage_type(&stage, "p");
 	CU_ASSERT_TRUE(stage.ui.playing);
 	CU_ASSERT_FALSE(stage.ui.frozen);
