@@ -18,6 +18,7 @@
 #include "when.h"
 
 #define MARGIN_NS	(300 * NS_PER_S)
+#define DAY_NS		(86400 * NS_PER_S)
 #define LOGS_MAX	16
 #define LINES_MAX	200
 
@@ -36,25 +37,46 @@ find_fault(const struct export *export)
 	return NULL;
 }
 
+/* Parse "START", "START END" or "START-END".  A time may contain spaces. */
+static bool
+parse_period(struct export *export, char *text, int64_t now_ns)
+{
+	bool valid = when_parse(text, now_ns, &export->from_ns) == 0;
+	char *end = text, separator;
+
+	while (!valid && (end = strpbrk(end, " -")) != NULL) {
+		separator = *end;
+		*end++ = '\0';
+		/* A time of day ends the period at its next occurrence. */
+		valid = when_parse(text, now_ns, &export->from_ns) == 0 &&
+		    when_parse(end, end[strspn(end, "0123456789:Z")] != '\0' ?
+		    now_ns : export->from_ns + DAY_NS - 1, &export->to_ns) == 0;
+		end[-1] = separator;
+	}
+	/* An end far in the future means that the times are reversed. */
+	return valid && export->from_ns < export->to_ns &&
+	    export->to_ns < now_ns + DAY_NS / 2;
+}
+
 static bool
 select_period(struct export *export, const struct verb_call *call)
 {
 	int64_t at = clock_ns(CLOCK_REALTIME);
 	const char *word = call->arguments[0];
 	const struct drover_fault_row *fault = NULL;
-	char *end;
+	char *end, text[128];
 
 	export->to_ns = at;
 	export->fault = strtoll(word + (toupper(*word) == 'F'), &end, 10);
 	if (*end != '\0' || export->fault <= 0 || call->count > 1) {
 		export->fault = 0;
-		if (when_parse(word, at, &export->from_ns) == 0 &&
-		    (call->count == 1 || when_parse(call->arguments[1], at,
-		    &export->to_ns) == 0) && export->from_ns < export->to_ns)
+		snprintf(text, sizeof(text), "%s%s%s", word, call->count > 1 ?
+		    " " : "", call->count > 1 ? call->arguments[1] : "");
+		if (parse_period(export, text, at))
 			return true;
 		fputs("droverctl: invalid period: expected a fault such as "
-		    "F12, or a start and a later end: " WHEN_ALLOWED "\n",
-		    stderr);
+		    "F12, or a start and a later end in UTC: " WHEN_ALLOWED
+		    "\n", stderr);
 		return false;
 	}
 	/* A closed fault leaves the table after a while, so search backward. */
@@ -217,9 +239,10 @@ act_export(const struct ctl_options *options)
 		flight_reader_close(export.reader);
 		return export.fault != 0 ? CTL_EXIT_WRONG : CTL_EXIT_USAGE;
 	}
-	snprintf(name, sizeof(name), export.fault ? "F%lld.incident" :
-	    "%lld.incident", (long long)(export.fault ? export.fault :
-	    export.from_ns / NS_PER_S));
+	sprintf(name, "F%lld.incident", (long long)export.fault);
+	if (export.fault == 0)
+		strftime(name, sizeof(name), "%Y%m%d-%H%M%S.incident",
+		    gmtime(&(time_t){ export.from_ns / NS_PER_S }));
 	path = path != NULL ? path : name;
 	export.logs = json_object();
 	scrub_begin(options->call.options[VERB_OPTION_ANONYMIZE] != NULL);

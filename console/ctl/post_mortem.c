@@ -1,6 +1,7 @@
 /* droverctl incident report: print a post-mortem draft in Markdown. */
 #include <ctype.h>
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include <drover/rows.h>
 
@@ -59,33 +60,37 @@ note_state(struct draft *draft, const struct flight_image *image)
 			continue;
 		if (row->id == draft->fault || draft->node[0] == '\0')
 			str_copy(draft->node, sizeof(draft->node), row->node);
-		sprintf(key, "%" PRId64, row->id);
-		SET(draft->impact, key, "F%s, %s on %s: from %s until %s", key,
-		    CODE(row->class), CODE(row->target), TIME(row->since),
-		    row->ended != 0 ? TIME(row->ended) : "after the period");
+		sprintf(key, "%020" PRId64, row->id);
+		SET(draft->impact, key, "F%" PRId64 ", %s on %s, from %s for "
+		    "%s%.0f s: %s", row->id, CODE(row->class),
+		    CODE(row->target), TIME(row->since), row->ended != 0 ? "" :
+		    "at least ", (double)((row->ended != 0 ? row->ended :
+		    draft->last_ns) - row->since) / 1e9, CODE(row->text));
 		if (row->cause != 0)
-			SET(draft->cause, key, "F%s was caused by F%" PRId64,
-			    key, row->cause);
+			SET(draft->cause, key, "F%" PRId64 " was caused by F%"
+			    PRId64, row->id, row->cause);
 		else if (json_object_get(draft->cause, key) == NULL)
-			SET(draft->cause, key, "F%s on %s: %s", key,
-			    CODE(row->target), CODE(row->text));
+			SET(draft->cause, key, "F%" PRId64 " on %s: %s",
+			    row->id, CODE(row->target), CODE(row->text));
 	}
 	INCIDENT_EACH(row, image, plan) {
-		sprintf(key, "P%" PRId64, row->id);
+		sprintf(key, "%020" PRId64, row->id);
 		if (row->ended == 0 || row->ended >= draft->from_ns)
-			SET(draft->actions, key, "%s drover proposed %s, %s on "
-			    "%s; outcome: %s", TIME(row->proposed), key,
+			SET(draft->actions, key, "%s %s P%" PRId64 ", %s on "
+			    "%s; outcome: %s", TIME(row->proposed),
+			    row->fault == row->id ? "an operator requested" :
+			    "drover proposed", row->id,
 			    CODE(row->strategy), CODE(row->target), row->ended ?
 			    CODE(row->end_reason) : "none yet");
 	}
 	INCIDENT_EACH(row, image, audit) {
-		sprintf(key, "%" PRId64 ".%" PRId64, row->id, row->n);
+		sprintf(key, "%020" PRId64 ".%" PRId64, row->id, row->n);
 		if (row->time >= draft->from_ns && row->origin[0] != '\0')
-			SET(draft->actions, key, "%s %s %s %s on %s: %s",
+			SET(draft->actions, key, "%s %s %s %s on %s%s%s",
 			    TIME(row->time), CODE(row->actor),
 			    row->reply < 3000 ? "ran" : "was refused",
-			    CODE(row->verb), CODE(row->object),
-			    CODE(row->note));
+			    CODE(row->verb), CODE(row->object), *row->note ?
+			    ": " : "", *row->note ? CODE(row->note) : "");
 	}
 	for (size_t i = 0; i < MIN(image->event_count, FLIGHT_EVENTS); i++) {
 		const struct drover_event *event = &image->events[i];
@@ -94,23 +99,28 @@ note_state(struct draft *draft, const struct flight_image *image)
 		    event->node, event->kind, event->object);
 		if (event->time_ns >= draft->from_ns &&
 		    json_object_get(draft->timeline, key) == NULL)
-			SET(draft->timeline, key, "%s %s %s %s",
+			SET(draft->timeline, key, "%s %s %s %s: %s",
 			    TIME(event->time_ns), CODE(event->node),
-			    CODE(event->kind), CODE(event->text));
+			    CODE(event->kind), CODE(event->object),
+			    CODE(event->text));
 	}
 }
 
+/* Items can be recorded late, so sort their keys: times or log indexes. */
 static void
 print_section(const char *title, json_t *items)
 {
+	char *text = json_dumps(items, JSON_SORT_KEYS);
+	json_t *sorted = json_loads(text, 0, NULL), *item;
 	const char *key;
-	json_t *item;
 
 	printf("\n## %s\n\n%s", title,
 	    json_object_size(items) > 0 ? "" : "None.\n");
-	json_object_foreach(items, key, item)
+	json_object_foreach(sorted, key, item)
 		printf("* %s\n", json_string_value(item));
 	json_decref(items);
+	json_decref(sorted);
+	free(text);
 }
 
 static void
@@ -150,9 +160,11 @@ print_draft(struct incident *incident, struct flight_reader *reader,
 		if (image->moment.wall_ns >= draft.last_ns + NS_PER_S)
 			note_state(&draft, image);
 	note_state(&draft, image);
-	printf("# Post-mortem draft\n\nThe period is %s to %s.\n",
+	printf("# Post-mortem draft\n\nThe period is %s to %s.\n"
+	    "The graphs use UTC.  Red and green lines mark the start and end\n"
+	    "of a fault, and violet lines the start of a plan.\n",
 	    TIME(incident->from_ns), TIME(incident->to_ns));
-	SET(draft.impact, "", "About %.0f of %.0f requests failed.",
+	SET(draft.impact, "", "In all, about %.0f of %.0f requests failed.",
 	    draft.errors, draft.requests);
 	print_section("Impact", draft.impact);
 	print_graph(incident, &draft, "traffic", "model/*:requests",

@@ -296,15 +296,16 @@ add_marks(struct rrd_arguments *arguments, const struct graph_place *place,
 {
 	const struct model *model = &place->model;
 	const char *node = graph->curves[0].node;
+	bool all_nodes = graph_is_model(&graph->curves[0]);
 
 	ROW_EACH(fault, model, fault) {
-		if (strcmp(fault->node, node) != 0)
+		if (!all_nodes && strcmp(fault->node, node) != 0)
 			continue;
 		add_rule(arguments, fault->since, start_s, end_s, "d00000");
 		add_rule(arguments, fault->ended, start_s, end_s, "00a000");
 	}
 	ROW_EACH(plan, model, plan)
-		if (strcmp(plan->node, node) == 0)
+		if (all_nodes || strcmp(plan->node, node) == 0)
 			add_rule(arguments, plan->started, start_s, end_s,
 			    "8040c0");
 	if (graph->now < graph->columns)
@@ -350,7 +351,7 @@ add_axes(struct rrd_arguments *arguments, const struct graph *graph)
 	    graph_unit(&graph->curves[0])) / left.power);
 	/* Stop librrd from rescaling values without changing the unit label. */
 	add_argument(arguments, "--units-exponent=0");
-	add_argument(arguments, "--left-axis-format=%%.4lg");
+	add_argument(arguments, "--left-axis-format=%%.6lg");
 	add_argument(arguments, "--vertical-label=%s", left.unit);
 	if (other == 0)
 		return;
@@ -358,7 +359,7 @@ add_axes(struct rrd_arguments *arguments, const struct graph *graph)
 	add_argument(arguments, "--right-axis=%.12g:%.12g",
 	    fit.factor / right.power,
 	    fit.shift / right.power);
-	add_argument(arguments, "--right-axis-format=%%.4lg");
+	add_argument(arguments, "--right-axis-format=%%.6lg");
 	add_argument(arguments, "--right-axis-label=%s", right.unit);
 }
 

@@ -57,6 +57,7 @@ chat ',"tool_choice":"PROMPTECHO"' >/dev/null
 grep -q PROMPTECHO "$work/response" || fail "the server does not quote it"
 await 30 "the error is published" output_has PROMPTECHO "$ctl" -j requests
 "$ctl" note wombat "Kookaburra has $key, see https://u:SECRETURL@wiki.lan/"
+"$ctl" account put platypus viewer
 crash quokka
 await 90 "the backend is restarted" plan '.state == "succeeded"'
 "$ctl" hold wombat --kind silence --for 1h -r 'ask Cassowary <b>`now`</b>'
@@ -74,6 +75,12 @@ see "saved $id.incident"
 mux kill-server
 "$ctl" incident export "$id" --anonymize --file anonymous
 "$ctl" incident export 10m now --raw-logs --file raw
+start=$(date -ud '-1 hour' +%H:%M) end=$(date -ud '+1 hour' +%H:%M)
+number=0
+for period in "$start $end" "$start-$end" '30 min ago' \
+    "$(date -ud '-1 hour' '+%F %H:%M')"; do
+	"$ctl" incident export "$period" --file "period$((++number))"
+done
 refuses() {
 	local pattern=$1
 	shift
@@ -84,6 +91,8 @@ refuses 'File exists' "$ctl" incident export "$id"
 refuses 'F99999 is not in' "$ctl" incident export F99999
 refuses 'invalid period' "$ctl" incident export 1m 2m
 refuses 'does not cover' "$ctl" incident export 3d 2d
+refuses 'does not cover' "$ctl" incident export \
+    "$(date -ud '-3 days' +%F) 01:30" 03:00
 finish
 
 # The flight log's text is not aligned to bytes, so try every bit offset.
@@ -98,7 +107,8 @@ found() {
 }
 secrets=(SECRETWORD SECRETBEARER SECRETURL "${key: -16}" "$digest")
 prompts=(PROMPTTEXT PROMPTECHO PROMPTLOG PROMPTLINE)
-names=(wombat quokka tasmania numbat echidna Kookaburra Cassowary 127.0.0.1 tiny)
+names=(wombat quokka tasmania numbat echidna Kookaburra Cassowary 127.0.0.1 tiny
+    platypus)
 expect_found() {
 	local want=$1 got
 	shift
@@ -120,6 +130,7 @@ output_has 'node1/backend1.*connection to address' env COLUMNS=200 \
 
 "$ctl" incident report "$id.incident" >draft.md
 for line in "$id, \`backend.crash\` on \`wombat/quokka\`" '`fault.opened`' \
+    '`backend.down` `backend/quokka`' \
     'proposed P.*`backend.restart`' '`out of memory`' \
     "\`ask Cassowary <b>'now'</b>\`" 'of [1-9][0-9]* requests' '## Log of `wombat`'; do
 	grep -q "$line" draft.md || fail "no $line in: $(cat draft.md)"
