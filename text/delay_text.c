@@ -21,15 +21,15 @@ static const struct {
 
 void
 delay_text(char text[DELAY_TEXT_BYTES], unsigned int cause, double ms,
-    double total_ms, const char *model, const char *detail)
+    double total_ms, bool active, const char *model, const char *detail)
 {
 	if (cause == DROVER_DELAY_NONE)
 		snprintf(text, DELAY_TEXT_BYTES, "The request took %.1f s, "
 		    "with no notable delay.", total_ms / 1000);
 	else if (cause > DROVER_DELAY_NONE && cause < DELAY_CAUSES)
-		snprintf(text, DELAY_TEXT_BYTES, "%.1f s of %.1f s went to "
-		    "%s%s%s%s.", ms / 1000, total_ms / 1000,
-		    causes[cause].phrase,
+		snprintf(text, DELAY_TEXT_BYTES, "%s%.1f s of %.1f s went to "
+		    "%s%s%s%s.", active ? "So far, " : "",
+		    ms / 1000, total_ms / 1000, causes[cause].phrase,
 		    str_has_suffix(causes[cause].phrase, " ") ? model : "",
 		    detail[0] != '\0' ? causes[cause].link : "", detail);
 	else

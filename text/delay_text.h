@@ -2,6 +2,8 @@
 #ifndef DROVER_TEXT_DELAY_TEXT_H
 #define DROVER_TEXT_DELAY_TEXT_H
 
+#include <stdbool.h>
+
 #include <drover/enums.h>
 
 #define DELAY_TEXT_BYTES	256
@@ -13,6 +15,7 @@ extern const char *const delay_words[DELAY_CAUSES];
 
 /* Write one sentence that says where a request's time went. */
 void	delay_text(char text[DELAY_TEXT_BYTES], unsigned int cause, double ms,
-	    double total_ms, const char *model, const char *detail);
+	    double total_ms, bool active, const char *model,
+	    const char *detail);
 
 #endif

@@ -148,8 +148,9 @@ print_member(FILE *stream, const char *label, const json_t *row,
 void
 list_request(FILE *stream, const json_t *answer)
 {
-	const json_t *row = json_array_get(json_object_get(answer,
-	    "requests"), 0);
+	/* A client may reuse an ID, so show the latest request. */
+	json_t *sorted = sort_requests(answer);
+	const json_t *row = json_array_get(sorted, json_array_size(sorted) - 1);
 	char text[DELAY_TEXT_BYTES];
 	unsigned int cause = DELAY_CAUSES - 1;
 
@@ -158,6 +159,8 @@ list_request(FILE *stream, const json_t *answer)
 		cause--;
 	delay_text(text, cause, json_number_value(json_object_get(row,
 	    "cause_time")), json_number_value(json_object_get(row, "duration")),
+	    strcmp(VALUE(row, "state"), "waiting") == 0 ||
+	    strcmp(VALUE(row, "state"), "running") == 0,
 	    VALUE(row, "model"), has_value(row, "cause_detail") ?
 	    VALUE(row, "cause_detail") : "");
 	fprintf(stream, "%s\n%s  %s", text, VALUE(row, "id"),
@@ -192,4 +195,5 @@ list_request(FILE *stream, const json_t *answer)
 		    VALUE(row, "tokens"), VALUE(row, "prompt_tokens"));
 	fprintf(stream, "  duration  %s\n", SPAN(row, "duration"));
 	print_member(stream, "trace", row, "trace");
+	json_decref(sorted);
 }

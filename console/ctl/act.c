@@ -1,6 +1,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "act.h"
 #include "answer.h"
@@ -212,6 +213,15 @@ handle_response(const struct ctl_options *options, const struct answer *answer)
 	return status != 0 ? status : written;
 }
 
+/* A request that has just ended may still be unlisted, or listed as active. */
+static bool
+trace_may_lag(const struct answer *answer)
+{
+	return answer->status == 404 ||
+	    memmem(answer->body, answer->length, ":\"running\"", 10) != NULL ||
+	    memmem(answer->body, answer->length, ":\"waiting\"", 10) != NULL;
+}
+
 static int
 run_query(struct session *session, const struct ctl_options *options,
     const struct verb_request *asked)
@@ -221,9 +231,14 @@ run_query(struct session *session, const struct ctl_options *options,
 	struct client_request request = { .method = asked->method,
 		.target = asked->target, .body = body };
 	struct answer answer;
-	int status;
+	int status, retries = options->call.verb->id == VERB_TRACE &&
+	    !options->json ? 12 : 0;
 
-	status = session_ask(session, &request, &answer);
+	while ((status = session_ask(session, &request, &answer)) == 0 &&
+	    retries-- > 0 && trace_may_lag(&answer)) {
+		answer_release(&answer);
+		usleep(250 * 1000);
+	}
 	if (status == 0)
 		status = handle_response(options, &answer);
 	answer_release(&answer);

@@ -20,7 +20,7 @@ struct history {
 	int64_t		seen_ms[CONDITIONS];	/* from DROVER_DELAY_CPU on */
 	char		details[CONDITIONS][DETAIL_BYTES];
 	struct delay_baseline baseline;
-	int64_t		loaded_ms, evicted_ms, expires_ms;
+	int64_t		loaded_ms, evicted_ms, expires_ms, served_ms;
 	/* A backend's last loaded model, or the one that evicted a replica. */
 	char		other[DETAIL_BYTES - sizeof(" 999 min earlier") + 1];
 	bool		resident, loaded, used_gpu;
@@ -215,7 +215,12 @@ explain_request(struct table *table, struct journal_entry *entry,
 	row->cause_time = (int64_t)verdict.ms[verdict.cause];
 	str_copy(row->cause_detail, DETAIL_BYTES, details[verdict.cause]);
 	ago = MAX(0, given_ms - replica->evicted_ms) / 1000;
+	/* An eviction explains no load after the next complete response. */
+	if (facts->complete && replica->served_ms < replica->evicted_ms)
+		replica->served_ms = given_ms + (int64_t)facts->backend_ms;
 	if (verdict.cause == DROVER_DELAY_LOAD && replica->other[0] != '\0' &&
+	    (replica->served_ms < replica->evicted_ms ||
+	    replica->served_ms >= given_ms) &&
 	    ago < 60000 && (replica->loaded_ms < replica->evicted_ms ||
 	    replica->loaded_ms >= given_ms))
 		snprintf(row->cause_detail, DETAIL_BYTES, "%s %d %s earlier",

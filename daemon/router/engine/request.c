@@ -317,7 +317,8 @@ complete_facts(const struct request *request,
 	*facts = request->facts;
 	facts->total_ms = (float)row->duration;
 	facts->wait_ms = (float)row->wait;
-	if (ticket->state != TICKET_ENDED || ticket->given_ms == 0 ||
+	if ((ticket->state != TICKET_ENDED && ticket->state != TICKET_RUNS) ||
+	    ticket->given_ms == 0 ||
 	    (!done && ticket->given_ms == request->failed_ms))
 		return;
 	facts->backend_ms = facts->total_ms -
@@ -331,6 +332,21 @@ complete_facts(const struct request *request,
 	facts->ahead = ticket->beside;
 	facts->cold = ticket->cold;
 	facts->complete = done && ticket->resumed == 0;
+}
+
+void
+request_explain(const struct request *request, struct drover_request_row *row)
+{
+	struct delay_facts facts;
+	struct delay_verdict verdict;
+
+	complete_facts(request, row, &facts);
+	verdict = delay_judge(&facts, &(struct delay_baseline){ 0, 0, 0 });
+	if (verdict.cause > DROVER_DELAY_UNKNOWN &&
+	    request->kind != KIND_OTHER && row->passed_by[0] == '\0') {
+		row->cause = (uint8_t)verdict.cause;
+		row->cause_time = (int64_t)verdict.ms[verdict.cause];
+	}
 }
 
 static void

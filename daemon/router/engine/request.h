@@ -298,5 +298,8 @@ void	request_reply_type(const struct httpd_reply *reply, char *type,
 /* Fill in a row of the request table, for a running or finished request. */
 void	request_row(const struct request *request,
 	    struct drover_request_row *row);
+/* Add the cause of an active request's delay, if its timings show one. */
+void	request_explain(const struct request *request,
+	    struct drover_request_row *row);
 
 #endif

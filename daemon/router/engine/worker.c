@@ -82,6 +82,7 @@ publish_request(struct worker *worker, const struct request *request,
 	if (waits)
 		uv_mutex_lock(mutex);
 	request_row(request, row);
+	request_explain(request, row);
 	if (waits)
 		uv_mutex_unlock(mutex);
 }

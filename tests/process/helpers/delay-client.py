@@ -11,6 +11,7 @@ import http.client
 import itertools
 import json
 import os
+import re
 import subprocess
 import sys
 import threading
@@ -64,9 +65,21 @@ def await_model(name, share=1):
     settle()
 
 
+def fetch(where, path):
+    link = http.client.HTTPConnection("127.0.0.1", int(where), timeout=60)
+    link.request("GET", path)
+    return link.getresponse().read().decode()
+
+
 def settle():
-    """The router polls the core's tables, and does not show when it has."""
-    time.sleep(0.4)
+    """Wait until the router has read the tables as they are now.
+
+    It reads them together, so it has done so once it lists a new alias.
+    """
+    marker = f"marker-{next(numbers)}-x"
+    ctl("alias", "set", marker, "twin:8b")
+    until("the router", lambda: marker in fetch(port, "/api/tags"))
+    ctl("alias", "remove", marker, "-y")
 
 
 def ask(*turns, model="big:70b", tokens=20, send=0, read=0):
@@ -93,7 +106,7 @@ def long_text(size=6000):
 def expect(case, name, phrase):
     def sentence():
         line = ctl("trace", name).partition("\n")[0]
-        return "it is recorded when" not in line and line
+        return "recorded when" not in line and "So far" not in line and line
     line = until(name, sentence)
     results.append(phrase in line)
     print("ok   " if results[-1] else "WRONG", api, case + ":", line,
@@ -120,9 +133,10 @@ def timed_causes():
            "other:32b")
     await_model("big:70b")
     behave()
+    os.unlink(f"{work}/a.json.busy")
     blocker = threading.Thread(target=ask, kwargs={"tokens": 150})
     blocker.start()
-    settle()
+    until("the blocker", lambda: os.path.exists(f"{work}/a.json.busy"))
     expect("queue", ask(), "waiting for a slot")
     blocker.join()
     replace("b.json.fail", "")
@@ -181,5 +195,13 @@ for api in sys.argv[5:]:
         behave(pad=40000, token=0)
         expect("reader", ask(tokens=400, read=1.5), "slow client to read")
         behave()
+api = "native"
+ask(model="other:32b")
+await_model("other:32b")
+behave(load=10)
+active = f"request-{next(numbers) + 1}"
+threading.Thread(target=ask, daemon=True).start()
+until("the cause of an active request", lambda: re.match(
+    "So far, .* went to loading big:70b", ctl("trace", active)))
 print(f"{sum(results)} of {len(results)} named correctly")
 sys.exit(sum(results) < 0.95 * len(results))

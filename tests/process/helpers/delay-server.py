@@ -14,6 +14,7 @@ read for every request:
     pad     bytes added to each token
 
 If FILE.fail exists, the server removes it and drops a request after a second.
+It creates FILE.busy whenever it starts to serve a chat.
 """
 import http.server
 import json
@@ -72,7 +73,7 @@ class Ollama(http.server.BaseHTTPRequestHandler):
             os.unlink(sys.argv[2] + ".fail")
             spend(1)
         else:
-            with slot:
+            with slot, open(sys.argv[2] + ".busy", "w"):
                 self.chat(body)
 
     def chat(self, body):

@@ -95,8 +95,8 @@ kill -STOP "$first_pid" "$second_pid"
 chat retried twin 1 hello &
 await 20 'the request' has_request retried
 sleep 1
-ctl trace retried | finds 'n1/first' || read -r first_pid second_pid \
-    <<<"$second_pid $first_pid"
+ctl -j trace retried | finds '"first"' ||
+    read -r first_pid second_pid <<<"$second_pid $first_pid"
 kill -CONT "$second_pid"
 kill -KILL "$first_pid"
 wait $!
