@@ -122,6 +122,8 @@ builtin_function	drill_inject;
 builtin_function	drill_end;
 /* Resume a process that a drill froze.  Returns true if drill.end is due. */
 bool	drill_resume(const char *directory);
+/* After drill_resume() has returned true, wait briefly for drill.end. */
+void	drill_await_cleanup(void);
 
 /* See act_main() in builtin.c. */
 #define ACT_ARGUMENTS	11

@@ -33,6 +33,8 @@
 #define NORMAL_RUN	8
 #define INJECT_WAIT_MS	300000
 #define EXIT_WAIT_MS	30000
+/* droverd kills an effector that takes CHILD_STOP_MS to exit. */
+#define STOP_WAIT_MS	1000
 
 /* A file that all processes of the drill map.  Times are CLOCK_BOOTTIME. */
 static struct drill_record {
@@ -44,6 +46,7 @@ static struct drill_record {
 	int64_t			baseline_ms, interval_ms;
 	struct supervised_child	effector, victim;
 	_Atomic int64_t		injected_ms;	/* 0 before the injection */
+	_Atomic int64_t		replaced_ms;	/* a new server listens */
 	_Atomic bool		cleaned, stopping, interrupted;
 	_Atomic size_t		count, finished, served_by_target;
 	struct drill_request {
@@ -89,6 +92,16 @@ drill_resume(const char *directory)
 	    kill(drill->victim.pid, SIGCONT) == 0)
 		strcpy(drill->cleanup, "the drill resumed it");
 	return true;
+}
+
+void
+drill_await_cleanup(void)
+{
+	int waited_ms;
+
+	for (waited_ms = 0; waited_ms < STOP_WAIT_MS && !drill->cleaned;
+	    waited_ms += 10)
+		(void)poll(NULL, 0, 10);
 }
 
 /* Remove what is left of the fault.  Outside a step, the target is "-". */
@@ -194,6 +207,22 @@ run_request(void *request)
 	return NULL;
 }
 
+/* A service manager can replace a killed server before any fault is opened. */
+static void
+check_replacement(struct builtin_case asked)
+{
+	const struct config_backend_entry *backend;
+	pid_t pid;
+
+	asked.target = drill->target;
+	if (is_fault("kill") && drill->injected_ms != 0 &&
+	    drill->replaced_ms == 0 &&
+	    (backend = builtin_backend(&asked)) != NULL &&
+	    (pid = occupant_find(backend).server) > 0 &&
+	    pid != drill->victim.pid)
+		drill->replaced_ms = clock_ms(CLOCK_BOOTTIME);
+}
+
 /* Keep a fixed pace; clients that wait would all end up on a frozen server. */
 int
 drill_traffic(const struct builtin_case *asked)
@@ -211,6 +240,8 @@ drill_traffic(const struct builtin_case *asked)
 		if (drill->injected_ms != 0)
 			end_ms = drill->injected_ms + drill->limit_s * 1000L +
 			    PLAN_DRILL_GRACE_MS;
+		if (polls % BURST == 1)
+			check_replacement(*asked);
 		if (drill->count == REQUESTS_MAX ||
 		    drill->count >= drill->finished + IN_FLIGHT_MAX)
 			continue;
@@ -333,6 +364,7 @@ report_requests(void)
 	const struct drill_request *request = drill->requests;
 	size_t lost = 0, delayed = 0, run = 0;
 	int64_t normal_ms = 0;
+	char restart[48] = "";
 	bool slow;
 
 	for (; request < drill->requests + drill->count; request++) {
@@ -348,8 +380,11 @@ report_requests(void)
 	}
 	builtin_note(run == NORMAL_RUN ? "avoided after %.1f s" : "not avoided",
 	    (double)normal_ms / 1000);
-	return builtin_say(STEP_CODE_DONE, "; %zu of %zu requests lost, %zu "
-	    "delayed; %s", lost, (size_t)drill->count, delayed,
+	if (drill->replaced_ms != 0)
+		snprintf(restart, sizeof(restart), "; restarted after %.1f s",
+		    (double)(drill->replaced_ms - drill->injected_ms) / 1000);
+	return builtin_say(STEP_CODE_DONE, "%s; %zu of %zu requests lost, %zu "
+	    "delayed; %s", restart, lost, (size_t)drill->count, delayed,
 	    *drill->cleanup ? drill->cleanup : "no cleanup was needed");
 }
 

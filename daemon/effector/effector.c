@@ -509,8 +509,14 @@ effector_run(const struct child_options *options, bool attended)
 	if (drill_resume(effector.place))
 		start_task(&effector, "drill.end", 600000);
 	uv_run(&effector.loop, UV_RUN_DEFAULT);
-	/* systemd is about to kill the process that would otherwise do this. */
-	(void)drill_resume(effector.place);
+	/*
+	 * systemd is about to kill the drill's processes.  A unit or container
+	 * only needs its restart to have been requested by then.
+	 */
+	if (drill_resume(effector.place)) {
+		start_task(&effector, "drill.end", 600000);
+		drill_await_cleanup();
+	}
 	/* Running operations continue; the journal shows them as started. */
 	journal_close(&effector.journal);
 	return CHILD_EXIT_ORDERLY;
