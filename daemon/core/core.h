@@ -189,7 +189,7 @@ void	healing_free(struct core *core);
  */
 void	healing_sample(struct core *core);
 void	healing_poll(struct core *core);
-/* Return true during a drill on this node, when nothing should be learned. */
+/* Return true during a drill on any node, when nothing should be learned. */
 bool	healing_is_drilled(const struct core *core);
 
 /* drain_next.c: on the leader, start draining the next waiting nodes. */

@@ -10,6 +10,7 @@
 #include "core/core.h"
 #include "core/notify/notify.h"
 #include "plan/trial.h"
+#include "rules/plan_work.h"
 
 static int64_t
 now_ms(const struct core *core)
@@ -314,7 +315,12 @@ request_canaries(struct core *core)
 bool
 healing_is_drilled(const struct core *core)
 {
-	return core->sample.boottime_ns / 1000000 < core->route.drill_until_ms;
+	const struct cluster_state *model = shared_current(&core->shared);
+
+	/* Other nodes receive the drill's requests and the target's load. */
+	return core->sample.boottime_ns / 1000000 <
+	    core->route.drill_until_ms || (model != NULL &&
+	    drill_is_running(model, shared_time_ms(&core->shared)));
 }
 
 void

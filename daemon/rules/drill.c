@@ -15,6 +15,19 @@ plan_is_drill(const struct row_plan *plan)
 	    plan->strategy <= STRATEGY_DRILL_OBSERVE;
 }
 
+/* The time limit matters if no leader is left to end the plan. */
+bool
+drill_is_running(const struct cluster_state *model, int64_t now_ms)
+{
+	const struct row_plan *plan;
+
+	MODEL_EACH(plan, model, PLAN)
+		if (plan_is_drill(plan) && plan_is_acting(plan->state) &&
+		    now_ms - plan->start_ms < PLAN_DECIDE_MS)
+			return true;
+	return false;
+}
+
 /* A router drill has a node as its target, but causes no fault there. */
 const struct row_plan *
 drill_at(const struct cluster_state *model, const char *target, int64_t at_ms)

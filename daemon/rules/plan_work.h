@@ -136,6 +136,8 @@ void	plan_learn_watched(struct applying *applying,
 
 /* drill.c */
 bool	plan_is_drill(const struct row_plan *plan);
+/* Return whether a drill is running anywhere in the cluster. */
+bool	drill_is_running(const struct cluster_state *model, int64_t now_ms);
 /* Return the plan that observed a drill of the target at that time, or NULL. */
 const struct row_plan *drill_at(const struct cluster_state *model,
 	    const char *target, int64_t at_ms);

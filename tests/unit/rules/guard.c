@@ -8,6 +8,7 @@
 #include "rules/fault.h"
 #include "rules/guard.h"
 #include "rules/kind.h"
+#include "rules/plan_work.h"
 #include "rules/strategy.h"
 #include "tests/unit/rules/level.h"
 #include "tests/unit/suite.h"
@@ -448,6 +449,55 @@ g15_requires_that_actions_can_be_recorded(void)
 	CU_ASSERT_TRUE(lets(GUARD_DISK));
 }
 
+static struct row_plan
+put_drill(const char *target)
+{
+	struct row_plan drill = another_plan(1, target);
+
+	drill.class = 0;
+	drill.strategy = STRATEGY_DRILL_OBSERVE;
+	drill.proposed_ms = drill.start_ms = NOW_MS - 9000;
+	put(ROW_TABLE_PLAN, &drill);
+	return drill;
+}
+
+static void
+g4_ignores_repairs_during_drill(void)
+{
+	struct row_plan repair;
+	int64_t id;
+
+	begin_restart();
+	plan.mode = PLAN_MODE_AUTO;
+	for (id = 2; id < 12; id++) {
+		repair = another_plan(id, "n1/a");
+		repair.class = FAULT_BACKEND_CRASH;
+		repair.state = PLAN_STATE_FAILED;
+		repair.proposed_ms = repair.end_ms = repair.start_ms;
+		put(ROW_TABLE_PLAN, &repair);
+	}
+	(void)put_drill("n1/b");
+	CU_ASSERT_FALSE(lets(GUARD_ATTEMPTS));
+	(void)put_drill("n1/a");
+	CU_ASSERT_TRUE(lets(GUARD_ATTEMPTS));
+}
+
+static void
+drill_runs_until_it_ends_or_is_abandoned(void)
+{
+	struct row_plan drill = another_plan(2, "n2/a");
+
+	begin_restart();
+	put(ROW_TABLE_PLAN, &drill);
+	CU_ASSERT_FALSE(drill_is_running(model, NOW_MS));
+	drill = put_drill("n2/a");
+	CU_ASSERT_TRUE(drill_is_running(model, NOW_MS));
+	CU_ASSERT_FALSE(drill_is_running(model, NOW_MS + PLAN_DECIDE_MS));
+	drill.state = PLAN_STATE_SUCCEEDED;
+	put(ROW_TABLE_PLAN, &drill);
+	CU_ASSERT_FALSE(drill_is_running(model, NOW_MS));
+}
+
 static const struct suite_test tests[] = {
 	{ "G4 ignores unrelated plans from level 15",
 	    g4_ignores_unrelated_plans_from_level_15 },
@@ -458,6 +508,10 @@ static const struct suite_test tests[] = {
 	{ "G3 waits after a failure", g3_waits_after_failure },
 	{ "G4 escalates after several plans",
 	    g4_escalates_after_several_plans },
+	{ "G4 ignores repairs during a drill",
+	    g4_ignores_repairs_during_drill },
+	{ "a drill runs until it ends or is abandoned",
+	    drill_runs_until_it_ends_or_is_abandoned },
 	{ "G5 and G6 protect the voters and the leader",
 	    g5_and_g6_protect_voters_and_leader },
 	{ "G6 allows a plan that transfers leadership first",
