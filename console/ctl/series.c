@@ -7,6 +7,7 @@
 #include "act.h"
 #include "answer.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "list.h"
 #include "perform.h"
 #include "rules/plan.h"
@@ -102,6 +103,9 @@ poll_series(void *context)
 		    "see drover-rollout(7)\n");
 	if (json_get_integer(plan, "successor") != 0) {
 		progress->plan = json_get_integer(plan, "successor");
+		if (str_has_prefix(json_get_text(plan, "strategy"), "drill."))
+			fprintf(stderr, "to stop the drill: droverctl rollback "
+			    "%lld -r REASON\n", (long long)progress->plan);
 		memset(progress->seen, 0, sizeof(progress->seen));
 		ended = false;
 	}

@@ -168,6 +168,9 @@ describe_response(struct healer *healer, const struct row_step *inject,
 {
 	char object[32], times[3][TIME_BYTES], how[80] = "";
 	int64_t notified_ms = 0;
+	/* The fault ended, but the plan cannot take the credit. */
+	bool cleared = repaired_ms != 0 && repair != NULL &&
+	    repair->state != PLAN_STATE_SUCCEEDED;
 
 	snprintf(object, sizeof(object), "fault/%" PRId64, fault->id);
 	shared_commit(healer->shared);
@@ -183,7 +186,8 @@ describe_response(struct healer *healer, const struct row_step *inject,
 	    "%s (F%" PRId64 "); %s; %s%s",
 	    format_time(times[0], "detected", fault->open_ms, inject),
 	    fault->id, format_time(times[1], "notified", notified_ms, inject),
-	    format_time(times[2], "repaired", repaired_ms, inject), how);
+	    format_time(times[2], cleared ? "cleared" : "repaired", repaired_ms,
+	    inject), how);
 }
 
 int
@@ -236,7 +240,7 @@ drill_observe(struct healer *healer, const struct cluster_state *model,
 	    elapsed_ms >= UNNOTICED_MS && backend != NULL &&
 	    backend->row->state == DROVER_BACKEND_STATE_UP);
 	str_copy(healer->text, sizeof(healer->text), unnoticed ?
-	    "it was restarted without a fault or a notification" :
+	    "restarted before a fault was opened; not notified" :
 	    "not detected; not notified; not repaired");
 	return unnoticed ? STEP_CODE_DONE : late ? STEP_CODE_REFUSED : -1;
 }

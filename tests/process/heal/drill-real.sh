@@ -69,6 +69,8 @@ drill_pid() {
 
 start_drill n2/ollama kill
 prints "backend.restart awaits approval"
+# The next leader finishes the drill.
+ctl n1 cluster transfer
 ctl n1 approve "$(sed -n 's/.*droverctl approve //p' "$work/drill.log" |
     tail -n 1)"
 ends_with 0 "repaired after .*backend.restart, succeeded" " 0 of .* lost"
@@ -77,7 +79,8 @@ start_drill n3/ollama kill
 ends_with 1 "check healing.drill_key_file"
 ctl n1 key put drill 2>/dev/null | grep -o '[^ ]\{30,\}' | head -n 1 >"$work/key"
 start_drill n3/ollama kill --for 12s
-ends_with 1 "not repaired .*not approved" "the drill restarted it"
+# The planner may watch the fault first, instead of proposing a restart.
+ends_with 1 "not repaired .*(not approved|watch)" "the drill restarted it"
 
 start_drill n1/ollama freeze
 ends_with 0 "detected after .*notified after .*repaired after" "avoided after"

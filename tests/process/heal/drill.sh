@@ -59,6 +59,9 @@ freeze_a() {
 	"$ctl" -j drill n1/a freeze -r test >/dev/null
 	await 60 "a to be frozen" state_of_a T
 }
+has_pace() {
+	"$ctl" -j cluster | jq -e '.state.paces > 0' >/dev/null
+}
 has_ended() {
 	"$ctl" -j plans | jq -e 'all(.plans[]; .strategy != "drill.observe")' \
 	    >/dev/null
@@ -74,14 +77,17 @@ refused "use --force n1" n1 router
 
 "$ctl" -j strategies | jq .arms >"$work/before"
 "$ctl" drill n1/a kill -r test 2>&1 | tee "$work/out"
+has_line "to stop the drill: droverctl rollback [1-9]"
 has_line "the target served [1-9]"
 has_line "inject: killed llama-server"
 has_line ": detected after .*; notified after .*; repaired after .*, succeeded"
+has_line "; restarted after [0-9]"
 has_line ": avoided after .*; 0 of [1-9][0-9]+ requests lost.*no cleanup was"
 grep -q '^1 \[drill\] .*backend.crash of n1/a .*"drill":true' \
     "$work/notified" || fail "$(cat "$work/notified")"
 "$ctl" -j strategies | jq .arms | cmp - "$work/before" ||
     fail "the drill changed the statistics"
+! has_pace || fail "the drill counted towards the guard on pace"
 
 # The server is resumed even if droverd never comes back.
 await 60 "both models to be loaded" are_loaded
@@ -103,5 +109,6 @@ grep -q '^ [a-z]*: backend.crash of n1/b' \
     "$work/notified" || fail "$(cat "$work/notified")"
 ! "$ctl" -j strategies | jq .arms | cmp -s - "$work/before" ||
     fail "a real repair did not change the statistics"
+has_pace || fail "a real repair did not count towards the guard on pace"
 finish
 check
