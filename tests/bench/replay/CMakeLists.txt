@@ -7,7 +7,9 @@ add_library(replay-client STATIC alarm.c client.c fitted.c)
 target_link_libraries(replay-client PUBLIC replay-scene llhttp PkgConfig::LIBUV)
 add_executable(bench-replay main.c mock.c mock_api.c)
 target_link_libraries(bench-replay PRIVATE replay-client)
-set_target_properties(bench-replay PROPERTIES
+add_executable(bench-replay-calibrate calibrate.c)
+target_link_libraries(bench-replay-calibrate PRIVATE replay-client)
+set_target_properties(bench-replay bench-replay-calibrate PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bench)
 drover_bench_smoke(replay ${CMAKE_CURRENT_SOURCE_DIR}/run.sh)
 add_test(NAME replay-trace COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/trace_test.sh

@@ -62,7 +62,7 @@ struct engine {
 		unsigned int	running;
 		double		used_ms;
 	}		models[ENGINE_MODELS_MAX];
-	uint32_t	loads;		/* including those of engine_preload() */
+	uint32_t	loads;		/* including preloaded models */
 	int		loading;	/* a model, or -1 */
 	double		load_ends_ms, step_ends_ms;	/* or INFINITY */
 	/* A circular list in order of use, whose head is blocks[head]. */
