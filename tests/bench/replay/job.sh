@@ -117,7 +117,10 @@ start_litellm() {
       api_key: none"
 		done
 	} >"$work/$proxy.yaml"
-	LITELLM_LOCAL_MODEL_COST_MAP=True LITELLM_LOG=ERROR start "$proxy" \
+	# LiteLLM imports modules from "." and "../..", so both must be private.
+	mkdir -p "$work/$proxy/empty"
+	start "$proxy" env -C "$work/$proxy/empty" LITELLM_LOG=ERROR \
+	    LITELLM_LOCAL_MODEL_COST_MAP=True \
 	    litellm --host 127.0.0.1 --port "$port" --telemetry False \
 	    --config "$work/$proxy.yaml"
 }

@@ -48,15 +48,16 @@ serve() {
 	OPENBLAS_NUM_THREADS=1 OMP_NUM_THREADS=1 start "server-$1" \
 	    "$real/bin/llama-server" --offline --host 127.0.0.1 --port "$1" \
 	    -m "$work/model.gguf" --alias model0 -c 65536 -np 4 -b 512 -t 1 \
-	    -fa off --ignore-eos
+	    -fa off --ignore-eos --log-verbosity 1
 	await 60 'llama-server to be ready' answers_at \
 	    "http://127.0.0.1:$1/health"
 }
 
-# replay PROXIES [OPTION]
+# replay PROXIES [OPTION].  The default load is low, because the real servers
+# have much less capacity on a trace than the fitted ones.
 replay() {
-	"$here/job.sh" "$1" "$trace" equal "${REPLAY_LOAD:-0.7}" 1 \
-	    -n "${REPLAY_REQUESTS:-1500}" -f "$server" "${@:2}"
+	"$here/job.sh" "$1" "$trace" equal "${REPLAY_LOAD:-0.35}" 1 \
+	    -n "${REPLAY_REQUESTS:-600}" -f "$server" "${@:2}"
 }
 
 server=${2:-} trace=${3:-} proxies=${*:4}
