@@ -86,20 +86,6 @@ series_bin_turn(struct series_bin *bin, int64_t wall_ns, double *values,
 	return over;
 }
 
-/* Add a sample.  NaN is ignored. */
-static void
-series_bin_add(struct series_bin *bin, size_t i, double value, int64_t wall_ns)
-{
-	struct series_cell *cell = &bin->cells[i];
-
-	if (isnan(value))
-		return;
-	cell->sum += value;
-	cell->samples++;
-	cell->last = value;
-	cell->last_ns = wall_ns;
-}
-
 /* Manage the set of series. */
 
 int64_t
@@ -375,6 +361,7 @@ series_add_row(struct series_set *set, struct series *series,
     const struct series_metrics *metrics, const unsigned char *row,
     int64_t wall_ns)
 {
+	struct series_cell *cells = series->bin.cells;
 	int64_t ended;
 	double value;
 	size_t i;
@@ -391,7 +378,10 @@ series_add_row(struct series_set *set, struct series *series,
 			continue;
 		if (series->kind == SERIES_DEVICE)
 			series->seen[i] = true;
-		series_bin_add(&series->bin, i, value, wall_ns);
+		cells[i].sum += value;
+		cells[i].samples++;
+		cells[i].last = value;
+		cells[i].last_ns = wall_ns;
 	}
 }
 

@@ -94,18 +94,6 @@ state_acquire_lock(const char *path, int *lock)
 	return 0;
 }
 
-/* Create the file ourselves, because SQLite would not use mode 0600. */
-static int
-make_file(const char *path)
-{
-	int file = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-
-	if (file < 0)
-		return -errno;
-	close(file);
-	return 0;
-}
-
 /* Insert the meta row of an empty model. */
 static int
 insert_meta(sqlite3 *db)
@@ -257,10 +245,13 @@ state_second(struct state *state)
 static int
 open_file(struct state *state, const char *path, struct state_report *report)
 {
-	int error = make_file(path);
+	/* Create the file ourselves, because SQLite would not use mode 0600. */
+	int error, file = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 
-	if (error == 0)
-		error = open_connection(path, &state->db);
+	if (file < 0)
+		return -errno;
+	close(file);
+	error = open_connection(path, &state->db);
 	if (error != 0)
 		return error;
 	sqlite3_busy_timeout(state->db, BUSY_MS);

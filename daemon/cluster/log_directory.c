@@ -106,22 +106,16 @@ log_files_remove(const char *path)
 	rmdir(path);
 }
 
-static bool
-is_zero(const unsigned char *bytes, size_t length)
-{
-	return length == 0 || (bytes[0] == 0 &&
-	    memcmp(bytes, bytes + 1, length - 1) == 0);
-}
-
 static int
 copy_bytes(int from, int to)
 {
+	static const unsigned char zeros[BLOCK_BYTES];
 	unsigned char block[BLOCK_BYTES];
 	off_t at = 0;
 	ssize_t length;
 
 	while ((length = read(from, block, sizeof(block))) > 0) {
-		if (!is_zero(block, (size_t)length) &&
+		if (memcmp(block, zeros, (size_t)length) != 0 &&
 		    pwrite(to, block, (size_t)length, at) != length)
 			return errno != 0 ? -errno : -ENOSPC;
 		at += length;

@@ -304,25 +304,17 @@ correct_snapshot(const struct messages *messages, struct raft_message *message)
 	return true;
 }
 
-static void
-correct_vote(const struct messages *messages, struct raft_message *message)
-{
-	struct raft_request_vote_result *result = &message->request_vote_result;
-
-	if (result->pre_vote && !result->vote_granted &&
-	    result->term < messages->raft->current_term)
-		result->term = messages->raft->current_term;
-}
-
 int
 messages_send(struct messages *messages, struct raft_io_send *request,
     const struct raft_message *message, raft_io_send_cb done)
 {
 	struct raft_message copy = *message;
+	struct raft_request_vote_result *vote = &copy.request_vote_result;
 	int error = RAFT_NOCONNECTION;
 
-	if (copy.type == RAFT_REQUEST_VOTE_RESULT)
-		correct_vote(messages, &copy);
+	if (copy.type == RAFT_REQUEST_VOTE_RESULT && vote->pre_vote &&
+	    !vote->vote_granted && vote->term < messages->raft->current_term)
+		vote->term = messages->raft->current_term;
 	if (copy.type == RAFT_APPEND_ENTRIES_RESULT && messages->refuses)
 		copy.append_entries_result.rejected =
 		    copy.append_entries_result.last_log_index = 0;
