@@ -4,10 +4,35 @@
 #include "lib/hash.h"
 #include "schedule/internal.h"
 
-#define SAMPLE_MIN	256	/* minimum prompt tokens in a timing sample */
 #define DECAY		0.9f	/* of earlier samples */
 #define LOOK_AHEAD	64	/* queued requests examined */
 #define CHAT(s, t)	(&(s)->chats[(t)->chat / 2 % SCHEDULE_CHATS])
+
+/* Find the route that has cached more of the prompt than any other. */
+static const struct sched_route *
+find_by_prefix(const struct schedule *schedule, const struct sched_model *model,
+    struct ticket *ticket, int64_t now_ms)
+{
+	const struct sched_route *route, *home = NULL;
+	struct replica_needs needs;
+	uint32_t i, tokens, most = 0;
+
+	if (ticket->seen_marks == 0)
+		return NULL;
+	needs = replica_relax(model, ticket, now_ms);
+	for (i = 0; i < model->loaded; i++) {
+		route = model->routes[i];
+		tokens = prompt_cached(schedule, ticket, route);
+		if (tokens < most ||
+		    replica_check(route, ticket, &needs) != REPLICA_SUITS)
+			continue;
+		home = tokens > most ? route : NULL;
+		most = tokens;
+	}
+	ticket->cached_tokens = most;
+	ticket->home = home == NULL ? 0 : home->id;
+	return home;
+}
 
 const struct sched_route *
 affinity_find_home(const struct schedule *schedule,
@@ -22,12 +47,14 @@ affinity_find_home(const struct schedule *schedule,
 	uint32_t i;
 
 	ticket->home = 0;
+	prompt_find(schedule, model, ticket);
 	ticket->cached_tokens = roams || ticket->prompt_tokens < chat->tokens ?
 	    ticket->prompt_tokens : chat->tokens;
 	/* Concurrent requests with the same chat hash are not one chat. */
-	if (ticket->chat == 0 || (known ? chat->runs > 0 : !roams) ||
-	    (!ticket->goes_on && ticket->prompt_tokens <= chat->tokens))
-		return NULL;
+	ticket->by_prefix = !ticket->goes_on || ticket->chat == 0 ||
+	    (known ? chat->runs > 0 : !roams);
+	if (ticket->by_prefix)
+		return find_by_prefix(schedule, model, ticket, now_ms);
 	needs = replica_relax(model, ticket, now_ms);
 	for (i = 0; i < model->count; i++) {
 		route = model->routes[i];
@@ -41,26 +68,6 @@ affinity_find_home(const struct schedule *schedule,
 	return home;
 }
 
-/* Return the time per prompt token, or 0 if it is unknown. */
-static float
-prompt_token_ms(const struct sched_route *route, bool cached)
-{
-	const struct prompt_cost *cost = &route->costs[cached];
-	float ms = cost->ms - cost->output_tokens *
-	    (route->tpot_ms > 0 ? route->tpot_ms : route->whole_tpot_ms);
-
-	return ms > 0 ? ms / cost->tokens : 0;
-}
-
-/* Return how many of the prompt's first tokens a route has not cached. */
-static uint32_t
-missing_tokens(const struct schedule *schedule, const struct ticket *ticket,
-    const struct sched_route *route, uint32_t tokens)
-{
-	return !route_has_prefix(schedule, ticket, route) ? tokens :
-	    tokens > ticket->shared_tokens ? tokens - ticket->shared_tokens : 0;
-}
-
 bool
 affinity_holds(const struct schedule *schedule, struct ticket *ticket,
     const struct sched_route *home, struct offer *offer, int64_t now_ms)
@@ -70,7 +77,7 @@ affinity_holds(const struct schedule *schedule, struct ticket *ticket,
 	const struct ticket *next = model->queue.turn_first[ticket->class];
 	int64_t since_ms = ticket->held_ms != 0 ? ticket->held_ms : now_ms;
 	/* Leave half of the allowed time for finding another slot. */
-	int64_t until_ms = (ticket->queued_ms + ticket->due_ms) / 2;
+	int64_t until_ms = (since_ms + ticket->due_ms) / 2;
 	float worth_ms, wait_ms = home->mean_ms;
 	bool passed = false;
 	int i = 0, load = other->in_flight + other->others;
@@ -86,13 +93,13 @@ affinity_holds(const struct schedule *schedule, struct ticket *ticket,
 	/* The saving is near 0 if the home has not been keeping its prompts. */
 	worth_ms = (prompt_token_ms(other->costs[false].tokens > 0 ? other :
 	    home, false) - prompt_token_ms(home, true)) *
-	    (float)missing_tokens(schedule, ticket, other,
-	    ticket->cached_tokens);
+	    fmaxf(0, (float)ticket->cached_tokens -
+	    (float)prompt_cached(schedule, ticket, other));
 	/* Processing a prompt also delays the responses that are running. */
 	if (ticket->class != SCHEDULE_URGENT)
 		worth_ms *= (float)(1 + load);
 	/* Moving costs time once; a busy home backend delays every turn. */
-	if (CHAT(schedule, ticket)->chat == ticket->chat)
+	if (!ticket->by_prefix && CHAT(schedule, ticket)->chat == ticket->chat)
 		worth_ms -= (float)CHAT(schedule, ticket)->held_ms;
 	for (; next != NULL && i++ < LOOK_AHEAD; next = queue_after(next))
 		if (next == ticket)
@@ -130,10 +137,6 @@ affinity_begin(struct schedule *schedule, struct ticket *ticket,
 		return;
 	if (chat->chat != ticket->chat)
 		*chat = (struct chat){ .chat = ticket->chat };
-	/* Take no sample unless the chat's history confirms what is cached. */
-	ticket->sample_tokens = stays != (chat->route == offer->route->id) ? 0 :
-	    stays ? ticket->prompt_tokens : missing_tokens(schedule, ticket,
-	    offer->route, ticket->prompt_tokens);
 	/* Waits add up only while another backend has had a slot to spare. */
 	if (!stays || offer->reason == BALANCE_ONLY)
 		chat->held_ms = 0;
@@ -154,7 +157,6 @@ affinity_end(struct schedule *schedule, const struct ticket *ticket,
 {
 	struct chat *chat = CHAT(schedule, ticket);
 	struct sched_route *route = ticket->route;
-	struct prompt_cost *cost = &route->costs[ticket->home == route->id];
 	float ms = (float)(now_ms - ticket->given_ms);
 	int64_t pause_ms = ticket->asked_ms - chat->ended_ms;
 
@@ -166,15 +168,7 @@ affinity_end(struct schedule *schedule, const struct ticket *ticket,
 		route->returns_ms = now_ms + (int64_t)(ms / 2);
 	route->mean_ms = route->mean_ms == 0 ? ms :
 	    DECAY * route->mean_ms + (1 - DECAY) * ms;
-	if (ticket->began && !ticket->whole) {
-		ms = (float)(ticket->began_ms - ticket->given_ms);
-		tokens = 0;
-	} else if (tokens > 0 && (route->whole_tpot_ms == 0 ||
-	    ms / tokens < route->whole_tpot_ms))
+	if ((!ticket->began || ticket->whole) && tokens > 0 &&
+	    (route->whole_tpot_ms == 0 || ms / tokens < route->whole_tpot_ms))
 		route->whole_tpot_ms = ms / tokens;
-	if (ticket->chat == 0 || ticket->sample_tokens < SAMPLE_MIN)
-		return;
-	cost->ms = DECAY * cost->ms + ms;
-	cost->tokens = DECAY * cost->tokens + (float)ticket->sample_tokens;
-	cost->output_tokens = DECAY * cost->output_tokens + tokens;
 }

@@ -1,10 +1,19 @@
 #include <assert.h>
+#include <math.h>
 
 #include "lib/hash.h"
 #include "schedule/balance.h"
 #include "lib/util.h"
 
-#define ALIKE	1.5	/* costs within this factor count as equal */
+#define ALIKE	1.1	/* costs within this factor count as equal */
+/* A cache hit also saves capacity, so its backend may cost this much more. */
+#define CACHED	2
+/*
+ * The weights of the delays that a prompt and a further stream cause to each
+ * running response.  Halving or doubling either hardly changes the results.
+ */
+#define PROMPT_SHARE	0.125
+#define STREAM_SHARE	0.03
 
 /*
  * Rank a candidate by whether it has the model loaded, whether it lags, and
@@ -123,25 +132,37 @@ fastest_of(const struct candidate *candidates, size_t count)
 	return fastest_ms == 0 ? 1 : fastest_ms;
 }
 
+/* Return the delay that a request would suffer and cause, in milliseconds. */
+static double
+predict_cost(const struct candidate *candidate, const struct balance *balance,
+    float unknown_ms)
+{
+	return (double)candidate->wait_ms + (double)candidate->prompt_ms *
+	    (1 + PROMPT_SHARE * candidate->load) + STREAM_SHARE *
+	    fmax(1, balance->tokens) *
+	    estimate_cost(candidate, true, unknown_ms);
+}
+
 /* Choose the highest hash among the candidates with nearly the lowest cost. */
 static size_t
 choose_soonest(const struct candidate *candidates, size_t count,
-    uint64_t affinity)
+    const struct balance *balance)
 {
 	float fastest_ms = fastest_of(candidates, count);
-	double least = estimate_cost(&candidates[0], true, fastest_ms), one;
+	double cost, least = INFINITY;
 	uint64_t hash, highest = 0;
 	size_t i, best = 0;
 
-	for (i = 1; i < count; i++) {
-		one = estimate_cost(&candidates[i], true, fastest_ms);
-		least = MIN(one, least);
-	}
+	for (i = 0; i < count; i++)
+		least = fmin(least, predict_cost(&candidates[i], balance,
+		    fastest_ms));
 	for (i = 0; i < count; i++) {
-		hash = hash_mix(candidates[i].id ^ affinity);
-		if (hash < highest ||
-		    estimate_cost(&candidates[i], true,
-		    fastest_ms) > ALIKE * least)
+		cost = predict_cost(&candidates[i], balance, fastest_ms);
+		if (candidates[i].id == balance->cached_at &&
+		    cost <= CACHED * least)
+			return i;
+		hash = hash_mix(candidates[i].id ^ balance->affinity);
+		if (hash < highest || cost > ALIKE * least)
 			continue;
 		highest = hash;
 		best = i;
@@ -221,7 +242,7 @@ choose_by_affinity(const struct candidate *candidates, size_t count,
 			return candidates[i].draws != SCHEDULE_DRAWS_NONE;
 		}
 	if (balance->policy == SCHEDULE_AUTO)
-		*chosen = choose_soonest(candidates, count, balance->affinity);
+		*chosen = choose_soonest(candidates, count, balance);
 	else if (!choose_by_hash(candidates, count, balance->affinity, chosen))
 		return false;
 	return candidates[*chosen].draws == SCHEDULE_DRAWS_PROMPTS;

@@ -7,8 +7,9 @@
  * that is loading it, then one with enough free memory.  Next it prefers the
  * router's zone, if so configured, and then the backend that served the chat's
  * previous turn.  A new prompt goes to the backend with the lowest expected
- * latency, computed from its load and time per token.  Near ties are broken by
- * rendezvous hashing (Thaler and Ravishankar 1998).  A request without
+ * delay, computed from the prompts ahead of it, the part that is not cached
+ * there, the load and the time per token.  Near ties are broken by rendezvous
+ * hashing (Thaler and Ravishankar 1998).  A request without
  * affinity goes to the better of two random backends (power of two choices,
  * Mitzenmacher 2001), so that routers with the same information do not all
  * choose the same one.
@@ -39,6 +40,8 @@ struct candidate {
 	uint32_t	limit;
 	uint32_t	load;
 	float		tpot_ms;	/* 0 if unknown */
+	/* Predicted time for the prompts ahead, and for this one. */
+	float		wait_ms, prompt_ms;
 	bool		loaded;
 	/* The model has been requested, but is not yet loaded. */
 	bool		loading;
@@ -56,6 +59,9 @@ struct balance {
 	uint64_t		affinity;	/* hash of the prompt, or 0 */
 	/* ID of the backend that served the chat's last turn, or 0. */
 	uint64_t		stays_at;
+	/* ID of the only one that has cached the longest prefix, or 0. */
+	uint64_t		cached_at;
+	float			tokens;		/* expected response length */
 	uint64_t		random;		/* a random number */
 	/* ID of the backend chosen last. */
 	uint64_t		turn;

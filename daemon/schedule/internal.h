@@ -27,7 +27,7 @@ struct turns {
 	}	callers[TURNS_CALLERS];
 };
 
-#define SCHEDULE_SEEN	1024	/* number of recent prompts remembered */
+#define SCHEDULE_SEEN	65536	/* number of prompt prefixes remembered */
 #define SCHEDULE_CHATS	8192
 
 struct schedule {
@@ -45,7 +45,9 @@ struct schedule {
 	int64_t			 compared_ms;
 	int64_t			 now_ms;	/* time of the last call */
 	struct turns		 turns;
-	uint64_t		 seen[SCHEDULE_SEEN];
+	struct seen {
+		uint32_t	 tag, tokens;
+	}			 seen[SCHEDULE_SEEN];
 	struct chat {
 		uint64_t	 chat;
 		uint64_t	 route;		/* route ID of the last turn */
@@ -147,9 +149,44 @@ void	affinity_begin(struct schedule *schedule, struct ticket *ticket,
 	    const struct offer *offer, int64_t now_ms);
 void	affinity_end(struct schedule *schedule, const struct ticket *ticket,
 	    enum ticket_outcome outcome, float tokens, int64_t now_ms);
+
+/* prompt.c */
+
+/* Set ticket->seen_marks, which prompt_cached() needs. */
+void	prompt_find(const struct schedule *schedule,
+	    const struct sched_model *model, struct ticket *ticket);
+/* Return how many of the prompt's tokens the route has probably cached. */
+uint32_t prompt_cached(const struct schedule *schedule,
+	    const struct ticket *ticket, const struct sched_route *route);
+/* Return the time per uncached or cached token, or 0 if it is unknown. */
+float	prompt_token_ms(const struct sched_route *route, bool cached);
+/* Predict the time for a prompt, of which "cached" tokens are cached. */
+float	prompt_ms(const struct ticket *ticket, const struct sched_route *route,
+	    uint32_t cached);
+void	prompt_given(struct schedule *schedule, struct ticket *ticket,
+	    int64_t now_ms);
+/*
+ * Record the first token of a stream, or the end of any other attempt, which
+ * produced that many tokens.
+ */
+void	prompt_ended(struct schedule *schedule, const struct ticket *ticket,
+	    bool processed, unsigned int tokens, int64_t now_ms);
 /* Return whether the route has recently served a prompt with this prefix. */
 bool	route_has_prefix(const struct schedule *schedule,
 	    const struct ticket *ticket, const struct sched_route *route);
+
+/* swap.c */
+
+/* Count a request.  Call this before model->asked_ms is updated. */
+void	swap_asked(struct sched_model *model, int64_t now_ms);
+void	swap_given(struct sched_route *route, int64_t now_ms);
+/*
+ * Of the candidates on which loading would evict a model, keep at most one.
+ * "first" means that the model has no replica, and "waited" is the share of the
+ * queue time that its requests have waited.  Returns the new count.
+ */
+size_t	swap_choose(struct candidate *candidates, size_t count, bool first,
+	    float waited, int64_t now_ms);
 
 /* Add hedging credit for a new request. */
 void	hedge_earn(struct sched_model *model);

@@ -31,33 +31,6 @@ schedule_measure(struct histogram **histogram, double ms, int64_t now_ms)
 		histogram_add(*histogram, ms, now_ms);
 }
 
-/* Hash the combination of prompt, backend and model. */
-static uint64_t
-prompt_mark(const struct ticket *ticket, const struct sched_route *route)
-{
-	return hash_mix(hash_mix(ticket->affinity ^ route->id) +
-	    (uint64_t)(uintptr_t)route->model);
-}
-
-bool
-route_has_prefix(const struct schedule *schedule, const struct ticket *ticket,
-    const struct sched_route *route)
-{
-	uint64_t mark = prompt_mark(ticket, route);
-
-	return ticket->affinity != 0 &&
-	    schedule->seen[mark % SCHEDULE_SEEN] == mark;
-}
-
-static void
-remember_prompt(struct schedule *schedule, const struct ticket *ticket)
-{
-	uint64_t mark = prompt_mark(ticket, ticket->route);
-
-	if (ticket->affinity != 0)
-		schedule->seen[mark % SCHEDULE_SEEN] = mark;
-}
-
 /*
  * If the backend is not responding, it is unknown whether the model is loaded.
  */
@@ -162,6 +135,7 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	describe_choice(schedule, ticket, offer);
 	affinity_begin(schedule, ticket, offer, now_ms);
 	ticket->beside = route->in_flight + route->others;
+	limit_count_time(&route->limits, now_ms);
 	count_in_flight(route, 1);
 	route->requests++;
 	backend->requests++;
@@ -190,6 +164,7 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	    route_is_hung(route))
 		route->tried_ms = now_ms;
 	ticket->route = route;
+	prompt_given(schedule, ticket, now_ms);
 	replica_explain(ticket, now_ms);
 	stpcpy(ticket->id, route_model_id(route));
 	ticket->cloud = route->cloud;
@@ -198,6 +173,7 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	ticket->plain_context = route->plain_context;
 	/* Another cluster manages its own model loading. */
 	ticket->cold = !route->loaded && !route->abroad;
+	swap_given(route, now_ms);
 	ticket->began = false;
 	ticket->begun = route->silence.begun;
 	ticket->given_ms = now_ms;
@@ -365,7 +341,8 @@ ticket_began(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	ticket->began = true;
 	ticket->resumed += ticket->resumes;
 	ticket->began_ms = now_ms;
-	remember_prompt(schedule, ticket);
+	if (!ticket->whole)
+		prompt_ended(schedule, ticket, true, 0, now_ms);
 	route->plain = ticket->plain;
 	/* A trial request succeeds as soon as its first byte arrives. */
 	if (ticket->trial)
@@ -379,7 +356,8 @@ ticket_began(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 		schedule_measure(&route->ttft, ttft_ms, now_ms);
 	if (!ticket->cold && !ticket->whole)
 		limit_first(&route->limits, &times, ttft_ms,
-		    ticket->prompt_tokens, ran_alone(route, ticket),
+		    (unsigned int)ticket->owed_tokens,
+		    ticket->beside < MAX(1, route->limits.most_running),
 		    ticket->given_ms, now_ms);
 	if (!ticket->mark.runs) {
 		limit_runs(&route->limits, &ticket->mark, now_ms);
@@ -642,7 +620,6 @@ ticket_release(struct schedule *schedule, struct ticket *ticket,
 	if (outcome == TICKET_DONE) {
 		learn_prompt(route, ticket, now_ms);
 		learn_answer(schedule, ticket, now_ms);
-		remember_prompt(schedule, ticket);
 		route->good++;
 		record_retries(model, ticket, true, now_ms);
 	} else if (outcome == TICKET_UNREACHED || outcome == TICKET_FAILED)
@@ -660,6 +637,9 @@ ticket_release(struct schedule *schedule, struct ticket *ticket,
 	    BREAKER_BAD : events[outcome], now_ms);
 	learn_limit(route, ticket, outcome, tokens, now_ms);
 	route_refresh(route);
+	if (!ticket->began || ticket->whole)
+		prompt_ended(schedule, ticket, outcome == TICKET_DONE, tokens,
+		    now_ms);
 	affinity_end(schedule, ticket, outcome, (float)tokens, now_ms);
 	if (route->in_flight > 1)
 		route->shared_ms = now_ms;

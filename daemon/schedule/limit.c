@@ -1,3 +1,4 @@
+#include <math.h>
 #include <string.h>
 
 #include "schedule/limit.h"
@@ -33,6 +34,7 @@
  */
 #define BESIDE_MS	5000
 #define BESIDE		0.5f
+#define ALWAYS		0.95f	/* this share of a window counts as all of it */
 #define TRIAL_COSTS	32	/* minimum windows between overload trials */
 #define MORE_STREAMS	0.1f	/* significant change in stream count */
 #define BEST_WEIGHT	0.3f	/* weight of the newest throughput */
@@ -92,7 +94,7 @@ limit_restarted(struct limit *limit)
 {
 	set_limit(limit, (float)limit_now(limit) / 2);
 	limit->fell = false;
-	limit->found = 0;
+	limit->found = limit->most_running = limit->server->most_running = 0;
 	limit->back = limit->slowdown = limit->mean_n = 0;
 	limit->windows = limit->mean_ms = 0;
 	limit->spread_n = limit->spread_ms = 0;
@@ -147,13 +149,15 @@ record_slots(struct limit *limit, unsigned int slots, int64_t now_ms)
 	limit->found = (uint16_t)(slots < 1 ? 1 : slots);
 }
 
-static void
-count_time(struct limit *limit, int64_t now_ms)
+void
+limit_count_time(struct limit *limit, int64_t now_ms)
 {
 	struct limit_server *server = limit->server;
 
 	server->shared_ms += (double)server->running *
 	    (double)(now_ms - server->shared_at_ms);
+	if (server->in_flight > server->running)
+		server->prompting_ms += now_ms - server->shared_at_ms;
 	server->shared_at_ms = now_ms;
 	limit->server_peak = MAX(server->in_flight, limit->server_peak);
 	if (limit->server_running_peak < server->running)
@@ -168,7 +172,7 @@ void
 limit_skip(struct limit *limit, struct limit_mark *mark, uint32_t tokens,
     int64_t now_ms)
 {
-	count_time(limit, now_ms);
+	limit_count_time(limit, now_ms);
 	mark->at_ms = now_ms;
 	mark->shared_ms = limit->server->shared_ms;
 	mark->tokens = tokens;
@@ -182,6 +186,9 @@ limit_runs(struct limit *limit, struct limit_mark *mark, int64_t now_ms)
 	limit->running++;
 	limit->server->running++;
 	limit->running_peak = MAX(limit->running, limit->running_peak);
+	limit->most_running = MAX(limit->running, limit->most_running);
+	limit->server->most_running = MAX(limit->server->running,
+	    limit->server->most_running);
 }
 
 void
@@ -189,7 +196,7 @@ limit_stops(struct limit *limit, struct limit_mark *mark, int64_t now_ms)
 {
 	if (!mark->runs)
 		return;
-	count_time(limit, now_ms);
+	limit_count_time(limit, now_ms);
 	mark->runs = false;
 	limit->running--;
 	limit->server->running--;
@@ -420,7 +427,9 @@ judge_window(struct limit *limit, const struct limit_wanted *wanted,
 {
 	float time_ms = limit->time_ms < 1 ? 1 : limit->time_ms;
 	float n = limit->beside_ms / time_ms, tpot_ms = time_ms / limit->tokens;
-	float right;
+	float prompting = (float)(limit->server->prompting_ms -
+	    limit->from_prompting_ms) / (float)(now_ms - limit->from_ms + 1);
+	float right, enough = (float)limit->server->most_running + 1;
 
 	n = MAX(1, n);
 	/* Let the excess requests finish before judging the limit. */
@@ -428,7 +437,8 @@ judge_window(struct limit *limit, const struct limit_wanted *wanted,
 		follow_others(limit, wanted, tpot_ms, now_ms);
 		return;
 	}
-	if (is_worse(limit, n, tpot_ms)) {
+	/* Prompts stall the streams at any limit, so discount their time. */
+	if (is_worse(limit, n, tpot_ms * fmaxf(1 - prompting, 0.01f))) {
 		if (++limit->worse >= WORSE_WINDOWS || is_late(limit, now_ms) ||
 		    n / tpot_ms < FAR_WORSE * limit->best_speed)
 			fall_back(limit, now_ms);
@@ -444,6 +454,9 @@ judge_window(struct limit *limit, const struct limit_wanted *wanted,
 	right = ideal_limit(limit, wanted, n, tpot_ms);
 	if (has_waited(limit))
 		record_slots(limit, limit->running_peak, now_ms);
+	else if (prompting > ALWAYS && limit->value >= enough)
+		/* Further requests would only wait inside the server. */
+		set_limit(limit, MIN(enough, MAX(right, FALL * limit->value)));
 	else if (limit->value > right)
 		set_limit(limit, right > FALL * limit->value ? right :
 		    FALL * limit->value);
@@ -458,6 +471,7 @@ static void
 begin_window(struct limit *limit, int64_t now_ms)
 {
 	limit->from_ms = limit->since_ms = now_ms;
+	limit->from_prompting_ms = limit->server->prompting_ms;
 	limit->time_ms = limit->beside_ms = limit->tokens = 0;
 	limit->firsts = limit->late = limit->waited = 0;
 	limit->peak = limit->running_peak = limit->running;
@@ -510,13 +524,13 @@ lower_limit(struct limit *limit, int64_t now_ms)
 
 void
 limit_first(struct limit *limit, const struct limit_wanted *wanted,
-    double ttft_ms, unsigned int prompt_tokens, bool alone, int64_t given_ms,
-    int64_t now_ms)
+    double ttft_ms, unsigned int prompt_tokens, bool had_slot,
+    int64_t given_ms, int64_t now_ms)
 {
 	double prompt_ms, rest_ms;
 	bool late;
 
-	if (alone && prompt_tokens >= PROMPT_MIN)
+	if (had_slot && prompt_tokens >= PROMPT_MIN)
 		limit->prompt_ms += (limit->prompt_ms == 0 ? 1 :
 		    ALONE_WEIGHT) * ((float)ttft_ms / (float)prompt_tokens -
 		    limit->prompt_ms);
@@ -526,9 +540,10 @@ limit_first(struct limit *limit, const struct limit_wanted *wanted,
 	    (limit->first_ms == 0 || (float)rest_ms < limit->first_ms ? 1 :
 	    FIRST_WEIGHT);
 	limit->firsts++;
-	limit->waited += limit->stopped_ms > given_ms && ttft_ms >
-	    WAITED_MS + WAITED * (prompt_ms + (double)limit->first_ms);
-	late = ttft_ms > wanted->ttft_ms + prompt_ms;
+	limit->waited += !had_slot && limit->stopped_ms > given_ms &&
+	    ttft_ms > WAITED_MS +
+	    WAITED * (prompt_ms + (double)limit->first_ms);
+	late = ttft_ms > wanted->ttft_ms + 2 * prompt_ms;
 	limit->late += late;
 	if (given_ms < limit->fell_ms)
 		return;

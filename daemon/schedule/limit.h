@@ -19,7 +19,8 @@
  * If more streams reduce the total throughput, the limit returns to the last
  * good value, and then grows in steps of one to just below the bad value.
  * That value is tried again after at least a minute, with a delay that doubles
- * each time.  Late first tokens also lower the limit.
+ * each time.  Late first tokens also lower the limit.  Time in which a prompt
+ * was being processed never counts as such a loss of throughput.
  *
  * Slots belong to a model, but speed belongs to the server.  Its models
  * therefore share the limit, and each can use as much as it has slots.
@@ -74,9 +75,12 @@ struct limit_server {
 	uint16_t	singles;
 	/* Requests that are generating tokens or are non-streaming. */
 	uint16_t	running;
+	uint16_t	most_running;	/* ever; maintained by limit.c */
 	/* Total run time of all requests, and when it was last updated. */
 	double		shared_ms;
 	int64_t		shared_at_ms;
+	/* Total time during which some request awaited its first token. */
+	int64_t		prompting_ms;
 };
 
 struct limit {
@@ -101,6 +105,7 @@ struct limit {
 	int64_t		closed_ms;
 	/* Measurements of the current window. */
 	int64_t		from_ms;
+	int64_t		from_prompting_ms;	/* of the server */
 	/* Start of the window's earliest sample. */
 	int64_t		since_ms;
 	/* Highest numbers of this model's in-flight and running requests. */
@@ -111,6 +116,7 @@ struct limit {
 	float		time_ms, beside_ms, tokens;
 	uint16_t	firsts, late, waited;
 	/* Learned values. */
+	uint16_t	most_running;	/* a lower bound of the slots */
 	float		slowdown;
 	/*
 	 * Statistics of recent windows: their effective count, the means of n
@@ -135,7 +141,7 @@ struct limit {
 	/* First-token statistics since first_from_ms. */
 	int64_t		first_from_ms, fell_ms;
 	uint16_t	first_count, first_late;
-	/* Time per prompt token on an otherwise idle server. */
+	/* Time per prompt token of requests that had a slot. */
 	float		prompt_ms;
 	/* Best time to first token, excluding prompt processing. */
 	float		first_ms;
@@ -156,16 +162,19 @@ unsigned int limit_now(const struct limit *limit);
 /* Return the limit for all models of the server together.  It is at least 1. */
 unsigned int limit_of_server(const struct limit *limit);
 
+/* Call this before the server's in_flight rises. */
+void	limit_count_time(struct limit *limit, int64_t now_ms);
 /*
  * Record a new request.  in_flight counts this model's requests, including it.
  */
 void	limit_given(struct limit *limit, unsigned int in_flight);
 /*
- * Record the first token of a request that was sent at given_ms.  alone means
- * that no other request was in flight in the meantime.
+ * Record the first token of a request that was sent at given_ms.  The prompt
+ * tokens include those that were ahead of it.  had_slot means that the server
+ * has run more requests at once than it had then.
  */
 void	limit_first(struct limit *limit, const struct limit_wanted *wanted,
-	    double ttft_ms, unsigned int prompt_tokens, bool alone,
+	    double ttft_ms, unsigned int prompt_tokens, bool had_slot,
 	    int64_t given_ms, int64_t now_ms);
 /*
  * Start counting a request as running.  A stream runs from its first token,

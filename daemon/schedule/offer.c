@@ -13,6 +13,7 @@
 #define CHOICES_MAX	32
 /* Time to wait for a loaded backend before loading the model on another. */
 #define COLD_WAIT_MS	1000
+#define SWAP_CHECK_MS	50	/* interval at which a swap is reconsidered */
 /* Time for which a TPOT measurement stays valid. */
 #define TPOT_HOLDS_MS	30000
 /* Wait for an open breaker only if it becomes half-open within this time. */
@@ -30,9 +31,9 @@ struct scan {
 	struct offer		*offer;
 	/* The sleeping backend that is quickest to wake, or NULL. */
 	const struct backend	*sleeper;
+	const struct schedule	*schedule;
 	const struct ticket	*ticket;
 	struct replica_needs	 needs;		/* relaxed */
-	const struct breaker_rules *breaker;
 	int64_t			 now_ms;
 	/* Accept routes that were ejected as outliers, as a last resort. */
 	bool			 outliers;
@@ -81,8 +82,8 @@ breaker_holds(struct scan *scan, const struct sched_route *route)
 {
 	int64_t until_ms = route->breaker.until_ms;
 
-	if (!route->guarded || breaker_allows(&route->breaker, scan->breaker,
-	    route->in_flight, scan->now_ms))
+	if (!route->guarded || breaker_allows(&route->breaker,
+	    &scan->schedule->breaker, route->in_flight, scan->now_ms))
 		return false;
 	if (breaker_state(&route->breaker, scan->now_ms) == DROVER_BREAKER_OPEN)
 		wake_by(scan->offer, until_ms);
@@ -130,6 +131,20 @@ is_quarantined(const struct sched_route *route, int64_t now_ms)
 	    (route->in_flight > 0 || now_ms - since_ms < TRIAL_MS);
 }
 
+/*
+ * The table shows an eviction late.  Until then, a request for the evicted
+ * model would load it again, and evict the next one.
+ */
+static bool
+may_be_evicted(const struct sched_route *route)
+{
+	return route->backend->loading && route->backend->evicts &&
+	    route->loaded && route->model->count > 1 &&
+	    route->model->rule->policy == SCHEDULE_AUTO &&
+	    route->in_flight + route->others ==
+	    route->silence.owed - route->silence.whole;
+}
+
 static void
 consider_route(struct scan *scan, struct sched_route *route)
 {
@@ -173,11 +188,17 @@ consider_route(struct scan *scan, struct sched_route *route)
 	limit = route_limit(route);
 	if (route->busy_ms > scan->now_ms)
 		wake_by(offer, route->busy_ms);
+	else if (may_be_evicted(route) && !ticket_is_pinned(scan->ticket))
+		wake_by(offer, scan->now_ms + SWAP_CHECK_MS);
 	else if (load < limit && !is_full_abroad(route))
 		scan->choices[scan->count++] = (struct candidate){
 			.id = route->id, .route = route,
 			.limit = limit, .load = load,
 			.tpot_ms = tpot_ms(route, scan->now_ms),
+			.wait_ms = (float)MAX(0, route->prompts_end_ms -
+			    scan->now_ms),
+			.prompt_ms = prompt_ms(scan->ticket, route,
+			    prompt_cached(scan->schedule, scan->ticket, route)),
 			.loaded = route->loaded,
 			.lags = route->in_flight > 0 &&
 			    silence_lags(&route->silence, scan->now_ms),
@@ -222,10 +243,21 @@ scan_cold(struct scan *scan, const struct sched_model *model, uint64_t random)
 {
 	int64_t left_ms = COLD_WAIT_MS - waited_ms(scan, model);
 	bool loaded = scan->offer->hopeful;
-	size_t i, kept = 0;
+	const struct ticket *ticket = scan->ticket;
+	size_t i, count, kept = 0;
 
 	scan_list(scan, model->routes + model->loaded,
 	    model->count - model->loaded, random);
+	count = scan->count;
+	/* With one backend, there is no better place to wait for. */
+	if (count > 0 && model->count > 1)
+		scan->count = swap_choose(scan->choices, count,
+		    !loaded && !scan->loading, (float)(COLD_WAIT_MS - left_ms) /
+		    (float)MAX(1, ticket->due_ms - ticket->queued_ms),
+		    scan->now_ms);
+	/* A model on another backend may become idle at any time. */
+	if (scan->count < count)
+		wake_by(scan->offer, scan->now_ms + SWAP_CHECK_MS);
 	if (!loaded && !scan->loading)
 		return;
 	for (i = 0; i < scan->count; i++)
@@ -368,7 +400,8 @@ schedule_offer(struct schedule *schedule, const struct sched_model *model,
 		.policy = model->rule->policy, .zone = model->rule->zone,
 		.affinity = ticket->affinity, .turn = model->turn,
 		.spreads = ticket->spreads,
-		.stays_at = ticket->home,
+		.stays_at = ticket->by_prefix ? 0 : ticket->home,
+		.cached_at = ticket->home, .tokens = model->mean_tokens,
 		.random = random_draw(&schedule->seed)
 	};
 	scan.count = 0;
@@ -376,7 +409,7 @@ schedule_offer(struct schedule *schedule, const struct sched_model *model,
 	scan.sleeper = NULL;
 	scan.ticket = ticket;
 	scan.needs = replica_relax(model, ticket, now_ms);
-	scan.breaker = &schedule->breaker;
+	scan.schedule = schedule;
 	scan.now_ms = now_ms;
 	scan.loading = scan.soon = scan.abroad = false;
 	scan.outliers = scan.hung = ticket_is_pinned(ticket);

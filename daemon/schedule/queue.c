@@ -4,6 +4,9 @@
 #include "schedule/queue.h"
 #include "lib/util.h"
 
+/* The queue counts as growing for this many periods after a record length. */
+#define GROWS_PERIODS	4
+
 /* Guaranteed share of the slots for each class, in percent. */
 static const unsigned int shares[SCHEDULE_CLASSES] = {
 	[SCHEDULE_BATCH] = 10,
@@ -59,9 +62,8 @@ find_turn(const struct queue *queue, const struct ticket *ticket)
 }
 
 static void
-put_turn(struct queue *queue, struct ticket *ticket)
+put_turn(struct queue *queue, struct ticket *ticket, struct ticket *before)
 {
-	struct ticket *before = find_turn(queue, ticket);
 	struct ticket **link = before != NULL ? &before->turn_next :
 	    &queue->turn_first[ticket->class];
 
@@ -108,7 +110,8 @@ queue_put(struct queue *queue, struct ticket *ticket)
 		after->previous = ticket;
 	else
 		queue->last[ticket->class] = ticket;
-	put_turn(queue, ticket);
+	put_turn(queue, ticket, find_turn(queue, ticket));
+	ticket->scanned = queue->scans;
 	queue->count++;
 	queue->restricted += ticket_is_restricted(ticket);
 	queue->due_ms = MIN(ticket->due_ms, queue->due_ms);
@@ -132,7 +135,9 @@ queue_drop(struct queue *queue, struct ticket *ticket)
 	if (--queue->count > 0)
 		return;
 	queue->due_ms = INT64_MAX;
-	queue->overload = queue->beside = false;
+	queue->overload = queue->beside = queue->reordered = false;
+	queue->record = 0;
+	queue->sample_ms = queue->grows_ms = 0;
 }
 
 /* Remove and return an expired ticket, and recompute queue->due_ms. */
@@ -220,33 +225,67 @@ queue_order(const struct queue *queue, const uint32_t *in_flight,
 			order[found++] = (enum schedule_class)class;
 }
 
-/* Swap the ticket's turn with that of its caller's newest request. */
-static struct ticket *
-promote_newest(struct queue *queue, struct ticket *ticket)
+static void
+swap_turns(struct queue *queue, struct ticket *earlier, struct ticket *later)
 {
-	struct ticket *newest = queue->last[ticket->class];
-	uint64_t turn = ticket->turn;
+	struct ticket *before = later->turn_previous;
+	uint64_t turn = later->turn;
 
-	while (newest->caller != ticket->caller)
-		newest = newest->previous;
-	if (newest == ticket)
-		return ticket;
-	drop_turn(queue, ticket);
-	drop_turn(queue, newest);
-	ticket->turn = newest->turn;
-	newest->turn = turn;
-	put_turn(queue, ticket);
-	put_turn(queue, newest);
-	return queue->turn_first[ticket->class];
+	later->turn = earlier->turn;
+	earlier->turn = turn;
+	drop_turn(queue, later);
+	put_turn(queue, later, earlier->turn_previous);
+	if (before == earlier)
+		return;
+	drop_turn(queue, earlier);
+	put_turn(queue, earlier, before);
 }
 
 struct ticket *
-queue_head(struct queue *queue, enum schedule_class class)
+queue_pick(struct queue *queue, struct ticket *ticket, int64_t now_ms)
 {
-	struct ticket *first = queue->turn_first[class];
+	struct ticket *pick;
+	bool newest;
 
-	return first == NULL || !newest_first(queue) ? first :
-	    promote_newest(queue, first);
+	if (ticket == NULL)
+		return NULL;
+	pick = queue->first[ticket->class];
+	newest = newest_first(queue) || (now_ms < queue->grows_ms &&
+	    3 * (now_ms - pick->queued_ms) <
+	    2 * (pick->due_ms - pick->queued_ms));
+	if (!newest && !queue->reordered)
+		return ticket;
+	if (newest)
+		pick = queue->last[ticket->class];
+	while (pick != ticket && (pick->caller != ticket->caller ||
+	    pick->scanned == queue->scans))
+		pick = newest ? pick->previous : pick->next;
+	if (pick != ticket)
+		swap_turns(queue, ticket, pick);
+	queue->reordered = true;
+	pick->scanned = queue->scans;
+	return pick;
+}
+
+struct ticket *
+queue_head(struct queue *queue, enum schedule_class class, int64_t now_ms)
+{
+	queue->scans++;
+	return queue_pick(queue, queue->turn_first[class], now_ms);
+}
+
+void
+queue_watch(struct queue *queue, int64_t period_ms, int64_t now_ms)
+{
+	if (now_ms < queue->sample_ms)
+		return;
+	/* The first two samples may only show a burst arriving. */
+	if (queue->sample_ms != 0 && queue->count > queue->record) {
+		if (queue->record > 0)
+			queue->grows_ms = now_ms + GROWS_PERIODS * period_ms;
+		queue->record = queue->count;
+	}
+	queue->sample_ms = now_ms + period_ms;
 }
 
 struct ticket *

@@ -8,6 +8,10 @@
  * first and the lowest class is refused, until the queue is empty.  This is
  * adaptive LIFO (Maurer 2015), after CoDel (Nichols and Jacobson 2012).
  *
+ * The newest requests also go first while the queue keeps growing, until the
+ * oldest has used two thirds of its time.  A fixed number of clients does not
+ * keep the queue growing, so they are normally served in order.
+ *
  * Each class is guaranteed a small share of the slots.  A class below its
  * share goes before higher classes.  Nothing is reserved for an idle class.
  *
@@ -34,6 +38,13 @@ struct queue {
 	bool		 overload;	/* this queue is overloaded */
 	/* A model that shares slots with this one is overloaded. */
 	bool		 beside;
+	/* The highest length that queue_watch() has sampled. */
+	uint32_t	 record;
+	/* The time of its next sample, and until when the queue is growing. */
+	int64_t		 sample_ms, grows_ms;
+	bool		 reordered;	/* LIFO order has been used */
+	/* A ticket's "scanned" equals this once the current scan has had it. */
+	uint32_t	 scans;
 };
 
 void	queue_init(struct queue *queue);
@@ -54,9 +65,18 @@ bool	queue_admits(struct queue *queue, enum schedule_class class,
 /* Order the classes for service, given their in-flight counts and the limit. */
 void	queue_order(const struct queue *queue, const uint32_t *in_flight,
 	    unsigned int limit, enum schedule_class order[SCHEDULE_CLASSES]);
-/* Iterate over the tickets of a class in service order. */
-struct ticket *queue_head(struct queue *queue, enum schedule_class class);
+/*
+ * Iterate over the tickets of a class in service order.  queue_pick() replaces
+ * a ticket with its caller's newest or oldest one that the scan has not had.
+ * A scan may stop calling it, but must not resume.
+ */
+struct ticket *queue_head(struct queue *queue, enum schedule_class class,
+	    int64_t now_ms);
 struct ticket *queue_after(const struct ticket *ticket);
+struct ticket *queue_pick(struct queue *queue, struct ticket *ticket,
+	    int64_t now_ms);
+/* Sample the length after an arrival.  period_ms is a request's duration. */
+void	queue_watch(struct queue *queue, int64_t period_ms, int64_t now_ms);
 /* Return how long the oldest ticket has waited, or 0 if the queue is empty. */
 int64_t	queue_longest_ms(const struct queue *queue, int64_t now_ms);
 

@@ -34,6 +34,17 @@ struct backend {
 	int64_t		overload_ms;
 	unsigned int	kind, slots;
 	uint32_t	used;		/* number of routes */
+	/* The loaded models according to the table, and their total size. */
+	struct sched_route *first_loaded;
+	double		loaded_bytes;
+	/*
+	 * memory_free does not show the limits of a GPU or of the server's
+	 * settings.  Once a load has evicted a model, the highest total so far
+	 * is taken as the limit.
+	 */
+	double		most_bytes;
+	bool		evicts;
+	bool		loading;	/* one of its routes is pending */
 	bool		listed;		/* in the latest table */
 	bool		here, near, in_service, leaves;
 	bool		abroad;
@@ -104,6 +115,10 @@ struct sched_model {
 	size_t		at;		/* index in routes.models */
 	int64_t		asked_ms;	/* time of the last request */
 	float		mean_ms;	/* mean request duration */
+	float		demand;		/* decaying count of requests */
+	float		mean_tokens;	/* mean response length */
+	/* The latest of any route, assumed for routes without their own. */
+	float		prompt_token_ms;
 	uint64_t	requests, refused, failures, retries, tokens;
 };
 
@@ -172,6 +187,17 @@ struct sched_route {
 	 * prompts.
 	 */
 	struct prompt_cost { float ms, tokens, output_tokens; } costs[2];
+	/* Predicted time for the prompts of the streams that have not begun. */
+	int64_t		prompts_ms;
+	/* When the last prompt was finished, and when all will be. */
+	int64_t		prompted_ms, prompts_end_ms;
+	struct sched_route *next_loaded;	/* on the same backend */
+	double		bytes;		/* size of the model, or 0 */
+	int64_t		used_ms;	/* start of the last request */
+	/* It was sent a request to load, which the table does not show yet. */
+	bool		pending;
+	bool		leaving;	/* see struct schedule_model */
+	uint32_t	unloads;	/* times that its cache was lost */
 	float		mean_ms;	/* mean request duration */
 	float		whole_tpot_ms;	/* lowest of non-streaming responses */
 	/* When a chat's next turn is expected. */
@@ -268,6 +294,9 @@ route_model_id(const struct sched_route *route)
 {
 	return route->model_id != NULL ? route->model_id : route->model->name;
 }
+
+/* Update what is known about loads and evictions after a new table. */
+void	swap_review(struct routes *routes, int64_t now_ms);
 
 /* Update the cached fields after a change of the limit or the breaker. */
 void	route_refresh(struct sched_route *route);

@@ -104,6 +104,8 @@ update_backend(struct backend *backend, const struct schedule_backend *given,
 	backend->here = given->here || strcmp(given->node, options->node) == 0;
 	backend->abroad = given->abroad;
 	backend->former = backend->most = 0;
+	backend->evicts &= !backend->returns;
+	backend->loaded_bytes = 0;
 	backend->near = options->zone[0] != '\0' &&
 	    strcmp(given->zone, options->zone) == 0;
 	backend->kind = given->kind;
@@ -202,6 +204,26 @@ update_properties(struct sched_route *route, const struct schedule_model *given)
 }
 
 static void
+update_residency(struct sched_route *route, const struct schedule_model *given)
+{
+	struct backend *backend = route->backend;
+
+	route->unloads += route->loaded && (!given->loaded || backend->returns);
+	backend->evicts |= route->loaded && !given->loaded && backend->loading;
+	route->loaded = given->loaded;
+	route->leaving = given->leaving;
+	/* The size in memory is known only while the model is loaded. */
+	route->bytes = fmax(route->bytes, given->size);
+	route->fits = !given->leaving && backend->memory_free >= given->size;
+	route->crowded = !given->loaded && backend->memory_free < given->size;
+	if (!given->loaded)
+		return;
+	route->next_loaded = backend->first_loaded;
+	backend->first_loaded = route;
+	backend->loaded_bytes += route->bytes;
+}
+
+static void
 update_route(struct sched_route *route, const struct schedule_model *given,
     int64_t now_ms)
 {
@@ -218,14 +240,12 @@ update_route(struct sched_route *route, const struct schedule_model *given,
 	route->here = backend->here;
 	route->abroad = backend->abroad;
 	route->near = backend->near;
-	route->loaded = given->loaded;
+	update_residency(route, given);
 	update_properties(route, given);
 	route->context = given->loaded ? given->context : 0;
 	if (route->plain && route->context > 0)
 		route->plain_context = route->context;
 	route->draws = (uint8_t)given->draws;
-	route->fits = !given->leaving && backend->memory_free >= given->size;
-	route->crowded = !given->loaded && backend->memory_free < given->size;
 	route->silence.load_ms = given->size > 0 ?
 	    (float)(given->size / LOAD_BYTES_PER_MS) : 0;
 	if (backend->here) {
@@ -298,6 +318,7 @@ unlist_all(struct routes *routes)
 	for (i = 0; i < routes->backends.count; i++) {
 		backend = routes->backends.at[i];
 		backend->listed = false;
+		backend->first_loaded = NULL;
 	}
 	for (i = 0; i < routes->models.count; i++) {
 		model = routes->models.at[i];
@@ -566,6 +587,7 @@ routes_apply(struct routes *routes, const struct schedule_options *options,
 		}
 	keep_admitted(routes, now_ms);
 	routes_sweep(routes);
+	swap_review(routes, now_ms);
 	arrange_routes(routes, order);
 	sort_for_report(routes, options, now_ms);
 	free(routes->order);

@@ -257,6 +257,18 @@ struct ticket_error {
 	char	message[SCHEDULE_ERROR_BYTES];
 };
 
+/*
+ * Hashes of the first 1, 1.5, 2, 3, 4, 6 and so on KiB of a prompt, which show
+ * how much of it equals an earlier one.
+ */
+#define PROMPT_MARKS		21
+#define PROMPT_MARK_BYTES(i)	((i) % 2 == 0 ? 1024u << (i) / 2 : \
+				    1536u << (i) / 2)
+struct prompt_marks {
+	uint32_t	count;
+	uint32_t	hashes[PROMPT_MARKS];
+};
+
 struct ticket {
 	/*
 	 * The caller sets these fields before ticket_ask().  They must remain
@@ -273,6 +285,7 @@ struct ticket {
 	bool			 spreads;	/* part of a split request */
 	enum schedule_class	 class;
 	uint64_t		 affinity;	/* prompt prefix hash, or 0 */
+	const struct prompt_marks *marks;	/* or NULL */
 	/* Hash that is the same for all turns of a chat, or 0. */
 	uint64_t		 chat;
 	bool			 goes_on;	/* not the chat's first turn */
@@ -354,7 +367,13 @@ struct ticket {
 	uint64_t		 refused_by;	/* backend that sent an error */
 	/* ID of the backend that has cached the prompt, or 0. */
 	uint64_t		 home;
-	uint32_t		 cached_tokens, sample_tokens;
+	uint32_t		 cached_tokens;	/* on that backend */
+	uint32_t		 seen_marks;	/* that some route has seen */
+	/* Predicted cached tokens and prompt time on the chosen route. */
+	uint32_t		 hit_tokens;
+	int32_t			 prompt_ms;
+	bool			 by_prefix;	/* no chat determines "home" */
+	uint32_t		 scanned;	/* see struct queue */
 	/* When the request first declined a slot to wait for "home", or 0. */
 	int64_t			 held_ms;
 	struct limit_mark	 mark;

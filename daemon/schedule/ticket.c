@@ -207,6 +207,8 @@ serve_or_wait(struct schedule *schedule, struct sched_model *model,
 		    ticket->due_ms + schedule->options.wake_ms);
 	(void)affinity_find_home(schedule, model, ticket, now_ms);
 	enqueue_ticket(schedule, model, ticket);
+	if (model->mean_ms > 0)
+		queue_watch(&model->queue, (int64_t)model->mean_ms, now_ms);
 	/*
 	 * Some requests will time out, so switch to LIFO order, which lets the
 	 * newer ones succeed.
@@ -239,6 +241,7 @@ ticket_ask(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	assert(ticket->class < SCHEDULE_CLASSES);
 	ticket->next = ticket->previous = NULL;
 	ticket->route = NULL;
+	ticket->seen_marks = 0;
 	ticket->tries = ticket->attempts = ticket->limited = 0;
 	ticket->declined = TICKET_DECLINED_NONE;
 	ticket->refused_by = 0;
@@ -254,6 +257,7 @@ ticket_ask(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	if (model == NULL)
 		return ticket_refuse(NULL, ticket, TICKET_NO_MODEL,
 		    "no backend has the model", 0);
+	swap_asked(model, now_ms);
 	routes_asked(&schedule->routes, model, now_ms);
 	ticket->turn = turns_next(&schedule->turns, hash_mix(ticket->caller +
 	    (uint64_t)(uintptr_t)model), estimate_tokens(ticket),
@@ -412,14 +416,19 @@ end_run(struct schedule *schedule, struct ticket *ticket,
 	enum ticket_state state = TICKET_ENDED;
 	bool failed = outcome == TICKET_UNREACHED ||
 	    outcome == TICKET_MOVED || outcome == TICKET_FAILED;
+	float weight;
 
 	replica_learn(ticket);
 	ticket_release(schedule, ticket, outcome, tokens, now_ms);
 	if (outcome == TICKET_HUNG && again)
 		return ticket_refuse_hung(model, ticket, now_ms);
-	if (outcome == TICKET_DONE)
-		model->mean_ms += (model->mean_ms == 0 ? 1 : MEAN_WEIGHT) *
+	if (outcome == TICKET_DONE) {
+		weight = model->mean_ms == 0 ? 1 : MEAN_WEIGHT;
+		model->mean_ms += weight *
 		    ((float)(now_ms - ticket->given_ms) - model->mean_ms);
+		model->mean_tokens += weight *
+		    ((float)tokens - model->mean_tokens);
+	}
 	if (again && (outcome == TICKET_LEFT ? ticket->load_only :
 	    outcome == TICKET_BUSY &&
 	    ticket->declined == TICKET_DECLINED_NONE)) {

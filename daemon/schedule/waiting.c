@@ -2,6 +2,9 @@
 #include "lib/util.h"
 #include "schedule/internal.h"
 
+/* Requests that a scan puts in LIFO order, which bounds its cost. */
+#define PICKS_MAX	16
+
 /* State of one scan of a model's queue. */
 struct search {
 	unsigned int	full;		/* backend kinds with no free slot */
@@ -16,10 +19,12 @@ scan_class(struct schedule *schedule, struct sched_model *model,
 	struct queue *queue = &model->queue;
 	struct ticket *ticket;
 	int64_t later_ms;
+	int picks = PICKS_MAX;
 	bool restricted;
 
-	for (ticket = queue_head(queue, class); ticket != NULL;
-	    ticket = queue_after(ticket)) {
+	for (ticket = queue_head(queue, class, now_ms); ticket != NULL;
+	    ticket = picks-- > 0 ? queue_pick(queue, queue_after(ticket),
+	    now_ms) : queue_after(ticket)) {
 		if (found->full == SCHEDULE_ANY && queue->restricted == 0)
 			break;
 		/*
@@ -158,8 +163,9 @@ schedule_rank(struct schedule *schedule)
 		    order);
 		ahead = 0;
 		for (i = 0; i < SCHEDULE_CLASSES; i++)
-			for (ticket = queue_head(&model->queue, order[i]);
-			    ticket != NULL; ticket = queue_after(ticket))
+			for (ticket = queue_head(&model->queue, order[i],
+			    schedule->now_ms); ticket != NULL;
+			    ticket = queue_after(ticket))
 				ticket->ahead = ahead++;
 	}
 }

@@ -80,6 +80,7 @@ set_affinity(struct request *request,
 		ticket->goes_on = true;
 	} else if (request->kind != KIND_EMBED) {
 		ticket->affinity = fields->prefix;
+		ticket->marks = &fields->marks;
 		/* A long plain prompt that grows is a conversation too. */
 		ticket->chat = fields->chat == 0 && fields->prompt_tokens >=
 		    FIELDS_PREFIX_BYTES / 4 ? fields->prefix : fields->chat;

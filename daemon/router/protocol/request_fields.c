@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/hash.h"
+#include "lib/util.h"
 #include "router/protocol/json_index.h"
 #include "router/protocol/json_member.h"
 #include "router/protocol/request_fields.h"
@@ -23,6 +24,7 @@ enum member {
 	USER,
 	STREAM,
 	TOOLS,
+	INSTRUCTIONS,
 	MEMBERS
 };
 
@@ -37,6 +39,7 @@ static const char *const member_names[MEMBERS] = {
 	[USER] = "user",
 	[STREAM] = "stream",
 	[TOOLS] = "tools",
+	[INSTRUCTIONS] = "instructions",
 };
 
 /* A hash of the leading text of a prompt. */
@@ -54,6 +57,35 @@ prefix_add(struct prefix *prefix, struct json_part part)
 		return;
 	prefix->hash = hash_mix(prefix->hash ^ name_hash(part.at, length));
 	prefix->left -= length;
+}
+
+/*
+ * Hash the parts of a prompt, in the order in which templates use them.  The
+ * hash is taken eight bytes at a time, because prompts can be long.
+ */
+static void
+mark_prompt(struct prompt_marks *marks, const struct json_part *values)
+{
+	static const enum member order[] = {
+		SYSTEM, INSTRUCTIONS, TOOLS, MESSAGES, INPUT, PROMPT
+	};
+	struct json_part part;
+	uint64_t hash = HASH_START, word;
+	size_t i, at, bytes = 0;
+
+	for (i = 0; i < ARRAY_SIZE(order); i++) {
+		part = values[order[i]];
+		for (at = 0; part.at != NULL && at + sizeof(word) <=
+		    part.length && marks->count < PROMPT_MARKS;
+		    at += sizeof(word)) {
+			memcpy(&word, part.at + at, sizeof(word));
+			hash = hash_add(hash ^ hash >> 32, word);
+			bytes += sizeof(word);
+			if (bytes == PROMPT_MARK_BYTES(marks->count))
+				marks->hashes[marks->count++] =
+				    (uint32_t)hash_mix(hash);
+		}
+	}
 }
 
 static bool
@@ -258,7 +290,7 @@ fields_read(struct request_fields *fields, const char *body, size_t length,
 	scan_messages(fields, &prefix, values[MESSAGES]);
 	/* The Responses API has other names for "system" and "messages". */
 	if (values[INPUT].at != NULL)
-		prefix_add(&prefix, json_index_get(index, "instructions"));
+		prefix_add(&prefix, values[INSTRUCTIONS]);
 	if (is_conversation(values[INPUT]))
 		scan_messages(fields, &prefix, values[INPUT]);
 	/* Codex starts all conversations in a directory with the same text. */
@@ -268,6 +300,7 @@ fields_read(struct request_fields *fields, const char *body, size_t length,
 		    name_hash(key.at, key.length)) | 1;
 	prefix_add(&prefix, values[PROMPT]);
 	fields->prefix = prefix.hash;
+	mark_prompt(&fields->marks, values);
 	fields->session = session_hash(values);
 	fields->prompt_tokens = text_bytes / 4 < UINT32_MAX ?
 	    (uint32_t)(text_bytes / 4) : UINT32_MAX;

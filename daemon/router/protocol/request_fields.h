@@ -23,6 +23,7 @@ struct request_fields {
 	 * which stay the same during a chat.  0 if there is no prompt.
 	 */
 	uint64_t	prefix;
+	struct prompt_marks marks;
 	/*
 	 * A hash that identifies the chat across its turns, or 0 if the request
 	 * is not a chat.  goes_on is set after the first turn.

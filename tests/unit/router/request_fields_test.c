@@ -357,6 +357,27 @@ escaped_base64_is_not_text(void)
 	CU_ASSERT(tokens_of_repeated("\\u5929\\u6c14") > 10000);
 }
 
+static void
+marks_show_shared_prefix(void)
+{
+	static char text[20000], body[sizeof(text) + 100];
+	struct prompt_marks marks[2];
+	int i;
+
+	for (i = 0; i < 2; i++) {
+		memset(text, 'a', sizeof(text) - 1);
+		text[5000] = (char)('a' + i);
+		snprintf(body, sizeof(body), "{\"seed\":%d,\"prompt\":\"%s\"}",
+		    100 * i, text);
+		marks[i] = read_fields(body).marks;
+		CU_ASSERT_EQUAL(marks[i].count, 9);
+	}
+	for (i = 0; i < 9; i++)
+		CU_ASSERT_EQUAL(marks[0].hashes[i] == marks[1].hashes[i],
+		    PROMPT_MARK_BYTES(i) < 5000);
+	CU_ASSERT_EQUAL(read_fields("{\"prompt\":\"a\"}").marks.count, 0);
+}
+
 static const struct suite_test tests[] = {
 	{ "a Responses conversation is identified",
 	    responses_conversation_identified },
@@ -376,6 +397,7 @@ static const struct suite_test tests[] = {
 	{ "prompts are identified by their first kilobyte",
 	    prompts_identified_by_first_kilobyte },
 	{ "the turns of a chat are identified", turns_of_chat_identified },
+	{ "marks show a shared prefix", marks_show_shared_prefix },
 	{ "sessions are identified", sessions_identified },
 	{ "estimates the length of a prompt",
 	    estimates_the_length_of_a_prompt },

@@ -155,20 +155,6 @@ useless_wait_is_not_started(void)
 }
 
 static void
-growing_plain_prompt_waits(void)
-{
-	struct scene scene;
-	struct bed *bed = make(&scene, 0);
-
-	scene.turn = turn_of(0, 0, 4100);
-	CU_ASSERT_EQUAL(bed_ask(bed, &scene.turn), TICKET_WAITS);
-	(void)bed_end(bed, &scene.turn, TICKET_LEFT, false);
-	scene.turn = turn_of(0, 0, 3000);
-	(void)bed_ask(bed, &scene.turn);
-	finish(&scene, "b", "slots free");
-}
-
-static void
 routers_agree_on_home(void)
 {
 	struct bed beds[2];
@@ -292,7 +278,6 @@ static const struct suite_test tests[] = {
 	{ "the wait ends at the cost of moving", wait_ends_at_cost_of_moving },
 	{ "a turn leaves an unusable home", turn_leaves_unusable_home },
 	{ "a useless wait is not started", useless_wait_is_not_started },
-	{ "a growing plain prompt waits", growing_plain_prompt_waits },
 	{ "routers agree on the home", routers_agree_on_home },
 	{ "agents stay on their backends and spread", agents_stay_and_spread },
 };

@@ -286,11 +286,26 @@ late_first_tokens_lower_limit(void)
 	/* Unloaded, the server reads 200 prompt tokens per second. */
 	first_token(5000, 1000, true);
 	for (i = 0; i < 6; i++)
-		first_token(10500, 2000, false);
+		first_token(20500, 2000, false);
 	CU_ASSERT_EQUAL(limit_now(&server.limit), 4);
 	for (i = 0; i < 6; i++)
-		first_token(11500, 2000, false);
+		first_token(21500, 2000, false);
 	CU_ASSERT_EQUAL(limit_now(&server.limit), 3);
+}
+
+static void
+long_prompt_is_not_mistaken_for_overload(void)
+{
+	unsigned int before;
+
+	begin(20, 0.1);
+	pass(3);
+	before = limit_now(&server.limit);
+	/* A request without a first token stalls the others. */
+	server.shared.in_flight = STREAMS_MAX;
+	server.alone_ms = 50;
+	pass(2);
+	CU_ASSERT(limit_now(&server.limit) >= before);
 }
 
 static void
@@ -424,6 +439,8 @@ static const struct suite_test tests[] = {
 	{ "the limit grows by one for non-streaming responses",
 	    limit_grows_by_one_for_non_streaming_responses },
 	{ "late first tokens lower the limit", late_first_tokens_lower_limit },
+	{ "a long prompt is not mistaken for overload",
+	    long_prompt_is_not_mistaken_for_overload },
 	{ "a rejected limit is tried again later",
 	    rejected_limit_tried_again_later },
 	{ "the limit recovers after a brief total refusal",

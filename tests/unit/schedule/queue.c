@@ -27,7 +27,7 @@ requeued_requests_keep_arrival_order(void)
 	put(1, SCHEDULE_NORMAL, 100);
 	put(2, SCHEDULE_NORMAL, 100);
 	put(0, SCHEDULE_NORMAL, 100);
-	head = queue_head(&queue, SCHEDULE_NORMAL);
+	head = queue_head(&queue, SCHEDULE_NORMAL, 0);
 	CU_ASSERT_PTR_EQUAL(head, &tickets[0]);
 	CU_ASSERT_PTR_EQUAL(queue_after(head), &tickets[1]);
 	queue_drop(&queue, &tickets[1]);
@@ -47,7 +47,7 @@ after_timeout_newest_go_first_until_empty(void)
 	CU_ASSERT_PTR_NULL(queue_late(&queue, 99));
 	CU_ASSERT_PTR_EQUAL(queue_late(&queue, 100), &tickets[0]);
 	CU_ASSERT_PTR_NULL(queue_late(&queue, 100));
-	CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL),
+	CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL, 0),
 	    &tickets[2]);
 	CU_ASSERT_PTR_EQUAL(queue_after(&tickets[2]), &tickets[1]);
 	CU_ASSERT_FALSE(queue_admits(&queue, SCHEDULE_BATCH, 8, 100));
@@ -56,7 +56,7 @@ after_timeout_newest_go_first_until_empty(void)
 	queue_drop(&queue, &tickets[2]);
 	put(3, SCHEDULE_NORMAL, 900);
 	put(4, SCHEDULE_NORMAL, 900);
-	CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL),
+	CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL, 0),
 	    &tickets[3]);
 }
 
@@ -74,18 +74,18 @@ requests_ordered_by_turn_then_arrival(void)
 			.asked_ms = i, .due_ms = 100, .turn = turns[i] };
 		queue_put(&queue, &tickets[i]);
 	}
-	ticket = queue_head(&queue, SCHEDULE_NORMAL);
+	ticket = queue_head(&queue, SCHEDULE_NORMAL, 0);
 	for (i = 0; i < 8; i++) {
 		CU_ASSERT_PTR_EQUAL_FATAL(ticket, &tickets[order[i]]);
 		ticket = queue_after(ticket);
 	}
 	CU_ASSERT_PTR_NULL(ticket);
 	for (i = 0; i < 8; i++) {
-		CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL),
+		CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL, 0),
 		    &tickets[order[i]]);
 		queue_drop(&queue, &tickets[order[i]]);
 	}
-	CU_ASSERT_PTR_NULL(queue_head(&queue, SCHEDULE_NORMAL));
+	CU_ASSERT_PTR_NULL(queue_head(&queue, SCHEDULE_NORMAL, 0));
 }
 
 static void
@@ -122,11 +122,60 @@ each_class_has_share_before_priority_applies(void)
 	CU_ASSERT_EQUAL(order[2], SCHEDULE_BATCH);
 }
 
+static void
+newest_go_first_only_while_queue_grows(void)
+{
+	struct ticket *head;
+	int i;
+
+	queue_init(&queue);
+	/* A queue of constant length stays in order. */
+	for (i = 0; i < 3; i++)
+		put(i, SCHEDULE_NORMAL, 3000);
+	for (i = 0; i < 5; i++)
+		queue_watch(&queue, 100, 100 + 100 * i);
+	CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL, 500),
+	    &tickets[0]);
+	put(3, SCHEDULE_NORMAL, 3000);
+	queue_watch(&queue, 100, 600);
+	head = queue_head(&queue, SCHEDULE_NORMAL, 600);
+	CU_ASSERT_PTR_EQUAL(head, &tickets[3]);
+	CU_ASSERT_PTR_EQUAL(queue_pick(&queue, queue_after(head), 600),
+	    &tickets[2]);
+	CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL, 1000),
+	    &tickets[0]);
+	/* The oldest request is not left to time out. */
+	put(4, SCHEDULE_NORMAL, 3000);
+	queue_watch(&queue, 100, 1900);
+	CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL, 1900),
+	    &tickets[4]);
+	CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL, 2000),
+	    &tickets[0]);
+}
+
+/* Turns are capped, so those of long prompts are often equal. */
+static void
+newest_go_first_with_equal_turns(void)
+{
+	int i;
+
+	queue_init(&queue);
+	for (i = 0; i < 3; i++)
+		put(i, SCHEDULE_NORMAL, 3000)->turn = 0;
+	queue.overload = true;
+	CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL, 0),
+	    &tickets[2]);
+}
+
 static const struct suite_test tests[] = {
 	{ "requeued requests keep their arrival order",
 	    requeued_requests_keep_arrival_order },
 	{ "after a timeout the newest go first until empty",
 	    after_timeout_newest_go_first_until_empty },
+	{ "the newest go first only while the queue grows",
+	    newest_go_first_only_while_queue_grows },
+	{ "the newest go first with equal turns",
+	    newest_go_first_with_equal_turns },
 	{ "requests are ordered by turn, then arrival",
 	    requests_ordered_by_turn_then_arrival },
 	{ "a full queue drops the oldest of the lowest class",

@@ -1,0 +1,125 @@
+/* Tests of routing by cached prefixes and by the prompts ahead. */
+#include <string.h>
+
+#include "../suite.h"
+#include "bed.h"
+
+#define SHARED_MARKS	3	/* all prompts begin with the same 2 KiB */
+
+struct prompt {
+	struct prompt_marks	marks;
+	struct ticket		ticket;
+};
+
+/* Submit a prompt of a document, optionally to a certain backend. */
+static char
+ask(struct bed *bed, struct prompt *prompt, uint32_t document, uint32_t tokens,
+    const char *backend)
+{
+	struct prompt_marks *marks = &prompt->marks;
+
+	for (marks->count = 0; PROMPT_MARK_BYTES(marks->count) <= 4 * tokens;
+	    marks->count++)
+		marks->hashes[marks->count] = marks->count +
+		    (marks->count < SHARED_MARKS ? 0 : 100 * document);
+	prompt->ticket = bed_ticket();
+	prompt->ticket.affinity = prompt->ticket.chat = 77;
+	prompt->ticket.marks = marks;
+	prompt->ticket.prompt_tokens = tokens;
+	prompt->ticket.pin_backend = backend;
+	(void)bed_ask(bed, &prompt->ticket);
+	return prompt->ticket.backend[0];
+}
+
+static void
+finish(struct bed *bed, struct prompt *prompt, int64_t prompt_ms)
+{
+	ticket_began(bed->schedule, &prompt->ticket, bed->now_ms += prompt_ms);
+	(void)bed_end(bed, &prompt->ticket, TICKET_DONE, false);
+}
+
+/* Backend "a" has read document 1, "b" document 2, and so on. */
+static void
+make(struct bed *bed)
+{
+	struct prompt prompt;
+	uint32_t i;
+
+	bed_make(bed, 4);
+	for (i = 0; i < 4; i++) {
+		(void)ask(bed, &prompt, i + 1, 10000, bed->backends[i].name);
+		finish(bed, &prompt, 1000);
+	}
+}
+
+static void
+prompt_follows_long_prefix(void)
+{
+	struct prompt prompt;
+	struct bed bed;
+	uint32_t i;
+
+	make(&bed);
+	for (i = 0; i < 8; i++) {
+		CU_ASSERT_EQUAL(ask(&bed, &prompt, i % 4 + 1, 9000 + 500 * i,
+		    NULL), (char)('a' + i % 4));
+		finish(&bed, &prompt, 50);
+	}
+	bed_free(&bed);
+}
+
+static void
+prompt_avoids_long_prompts_ahead(void)
+{
+	struct prompt ahead[5], prompt;
+	struct bed bed;
+	uint32_t i, idle;
+
+	for (idle = 0; idle < 4; idle++) {
+		make(&bed);
+		for (i = 0; i < 4; i++)
+			(void)ask(&bed, &ahead[i], 10 + i, i == idle ? 600 :
+			    50000, bed.backends[i].name);
+		CU_ASSERT_EQUAL(ask(&bed, &prompt, 20, 2000, NULL),
+		    (char)('a' + idle));
+		finish(&bed, &prompt, 0);
+		for (i = 0; i < 4; i++)
+			finish(&bed, &ahead[i], 0);
+		bed_free(&bed);
+	}
+}
+
+static void
+prompt_waits_only_while_cached(void)
+{
+	struct prompt busy[2], prompt;
+	struct bed bed;
+	int unloaded;
+
+	for (unloaded = 0; unloaded < 2; unloaded++) {
+		make(&bed);
+		bed.models[0].loaded = !unloaded;
+		bed_take(&bed);
+		bed.models[0].loaded = true;
+		bed_take(&bed);
+		(void)ask(&bed, &busy[0], 10, 100, "a");
+		(void)ask(&bed, &busy[1], 11, 100, "a");
+		(void)ask(&bed, &prompt, 1, 10100, NULL);
+		CU_ASSERT_EQUAL(prompt.ticket.state, unloaded ? TICKET_RUNS :
+		    TICKET_WAITS);
+		(void)bed_end(&bed, &prompt.ticket, TICKET_LEFT, false);
+		finish(&bed, &busy[0], 0);
+		finish(&bed, &busy[1], 0);
+		bed_free(&bed);
+	}
+}
+
+static const struct suite_test tests[] = {
+	{ "a prompt follows its long prefix", prompt_follows_long_prefix },
+	{ "a prompt avoids long prompts ahead",
+	    prompt_avoids_long_prompts_ahead },
+	{ "a prompt waits only while it is cached",
+	    prompt_waits_only_while_cached },
+};
+
+SUITE_MAIN("schedule prompt", tests)

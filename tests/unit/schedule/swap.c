@@ -1,0 +1,137 @@
+/* Tests of loading a model on backends that have room for only one. */
+#include "../suite.h"
+#include "bed.h"
+
+static const char *const names[] = { "one", "two", "rare" };
+static struct bed bed;
+
+/* Backend "a" has the first model loaded, and "b" the second. */
+static void
+make(double memory_free)
+{
+	uint32_t i;
+
+	bed_make(&bed, 2);
+	bed.model_count = 6;
+	for (i = 0; i < 6; i++) {
+		bed.models[i] = (struct schedule_model){
+			.backend = i / 3, .size = 1e9, .loaded = i % 4 == 0
+		};
+		snprintf(bed.models[i].name, sizeof(bed.models[i].name), "%s",
+		    names[i % 3]);
+		bed.backends[i / 3].memory_free = memory_free;
+	}
+	bed_take(&bed);
+}
+
+static char
+ask(struct ticket *ticket, int model)
+{
+	*ticket = bed_ticket();
+	ticket->model = names[model];
+	(void)bed_ask(&bed, ticket);
+	return ticket->backend[0];
+}
+
+static void
+end(struct ticket *ticket)
+{
+	(void)bed_end(&bed, ticket, TICKET_DONE, false);
+}
+
+static void
+least_popular_model_is_evicted(void)
+{
+	struct ticket ticket;
+	int i, popular;
+
+	for (popular = 0; popular < 2; popular++) {
+		make(0);
+		for (i = 0; i < 20; i++) {
+			(void)ask(&ticket, i < 15 ? popular : !popular);
+			end(&ticket);
+		}
+		CU_ASSERT_EQUAL(ask(&ticket, 2), 'b' - popular);
+		end(&ticket);
+		bed_free(&bed);
+	}
+}
+
+static void
+swap_waits_for_idle_model_but_not_forever(void)
+{
+	struct ticket one, two, rare;
+	int idle;
+
+	for (idle = 0; idle < 2; idle++) {
+		make(0);
+		(void)ask(&one, 0);
+		(void)ask(&two, 1);
+		(void)ask(&rare, 2);
+		CU_ASSERT_PTR_NULL(schedule_next(bed.schedule,
+		    bed.now_ms += 1000));
+		if (idle)
+			end(&two);
+		CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule,
+		    bed.now_ms += idle ? 100 : 20000), &rare);
+		CU_ASSERT_EQUAL(rare.state, TICKET_RUNS);
+		CU_ASSERT(!idle || rare.backend[0] == 'b');
+		end(&one);
+		end(&two);
+		end(&rare);
+		bed_free(&bed);
+	}
+}
+
+static void
+evicted_model_gets_no_request_before_next_table(void)
+{
+	struct ticket one, two, rare;
+
+	make(0);
+	(void)ask(&one, 0);
+	CU_ASSERT_EQUAL(ask(&rare, 2), 'b');
+	(void)ask(&two, 1);
+	CU_ASSERT_EQUAL(two.state, TICKET_WAITS);
+	end(&one);
+	end(&two);
+	end(&rare);
+	bed_free(&bed);
+}
+
+/* Main memory is plentiful, but the GPU holds only one model. */
+static void
+eviction_shows_that_nothing_more_fits(void)
+{
+	struct ticket busy[3], rare;
+	int i;
+
+	make(1e11);
+	rare = bed_ticket();
+	rare.model = "rare";
+	rare.pin_backend = "b";
+	(void)bed_ask(&bed, &rare);
+	bed.models[4].loaded = false;
+	bed.models[5].loaded = true;
+	bed_take(&bed);
+	for (i = 0; i < 3; i++)
+		(void)ask(&busy[i], 0);
+	CU_ASSERT_PTR_NULL(schedule_next(bed.schedule, bed.now_ms += 5000));
+	for (i = 2; i >= 0; i--)
+		end(&busy[i]);
+	end(&rare);
+	bed_free(&bed);
+}
+
+static const struct suite_test tests[] = {
+	{ "the least popular model is evicted",
+	    least_popular_model_is_evicted },
+	{ "a swap waits for an idle model, but not forever",
+	    swap_waits_for_idle_model_but_not_forever },
+	{ "an evicted model gets no request before the next table",
+	    evicted_model_gets_no_request_before_next_table },
+	{ "an eviction shows that nothing more fits",
+	    eviction_shows_that_nothing_more_fits },
+};
+
+SUITE_MAIN("schedule swap", tests)
