@@ -15,3 +15,7 @@ drover_bench_smoke(replay ${CMAKE_CURRENT_SOURCE_DIR}/run.sh)
 add_test(NAME replay-trace COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/trace_test.sh
 	$<TARGET_FILE:bench-replay>)
 set_tests_properties(replay-trace PROPERTIES TIMEOUT 60 LABELS process)
+
+# The replay in virtual time, through the scheduler alone.
+drover_bench(replay-virtual SOURCES virtual.c virtual_main.c
+	LIBS replay-scene drover-router-protocol)
