@@ -1,8 +1,6 @@
 #include "lib/util.h"
 #include "text/fault_text.h"
 
-#include <drover/enums.h>
-
 #define WORD(dictionary, NAME, value, text)	[value] = text,
 
 const char *

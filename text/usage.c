@@ -42,28 +42,22 @@ usage_option(FILE *stream, char letter, const char *name,
 	usage_item(stream, head, help);
 }
 
-static void
-usage_letters(const char *prefix, const struct option *options, char *letters)
-{
-	letters = stpcpy(stpcpy(letters, prefix), ":");
-	for (; options->name != NULL; options++) {
-		if (options->val > CHAR_MAX)
-			continue;
-		*letters++ = (char)options->val;
-		if (options->has_arg != no_argument)
-			*letters++ = ':';
-	}
-	*letters = '\0';
-}
-
 int
 usage_getopt(const char *program, const char *prefix, int argc, char **argv,
     const struct option *options)
 {
-	char letters[128];
+	char letters[128], *end = stpcpy(stpcpy(letters, prefix), ":");
+	const struct option *option;
 	int code;
 
-	usage_letters(prefix, options, letters);
+	for (option = options; option->name != NULL; option++) {
+		if (option->val > CHAR_MAX)
+			continue;
+		*end++ = (char)option->val;
+		if (option->has_arg != no_argument)
+			*end++ = ':';
+	}
+	*end = '\0';
 	opterr = 0;
 	code = getopt_long(argc, argv, letters, options, NULL);
 	if (code != '?' && code != ':')

@@ -8,16 +8,6 @@
 /* List at most this many backends per line; the JSON output has all of them. */
 #define NAMED_MAX	4
 
-static json_t *
-format_wanted(const json_t *row)
-{
-	json_int_t least = json_get_integer(row, "least");
-	json_int_t most = json_get_integer(row, "most");
-
-	return json_sprintf(least == most ? "%lld" : "%lld-%lld",
-	    (long long)least, (long long)most);
-}
-
 /* Format the ready replicas as "2: n1/ollama n2/ollama". */
 static json_t *
 format_ready(const json_t *row)
@@ -77,7 +67,11 @@ list_placements(FILE *stream, const json_t *answer)
 	size_t i, j;
 
 	json_array_foreach(rows, i, row) {
-		(void)json_object_set_new(row, "wanted", format_wanted(row));
+		long long least = json_get_integer(row, "least");
+		long long most = json_get_integer(row, "most");
+
+		(void)json_object_set_new(row, "wanted", json_sprintf(
+		    least == most ? "%lld" : "%lld-%lld", least, most));
 		(void)json_object_set_new(row, "ready", format_ready(row));
 		(void)json_object_set_new(row, "idle", json_integer(
 		    json_get_integer(row, "idle_ms") / 1000));

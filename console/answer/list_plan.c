@@ -167,18 +167,6 @@ list_plan(FILE *stream, const json_t *answer)
 	json_decref(why);
 }
 
-static void
-print_act(FILE *stream, const json_t *act)
-{
-	char old[LIST_WORD_BYTES];
-
-	list_word(act, "old", old);
-	fprintf(stream, "%7.1f s  %-15s %-10s %s%s%s\n",
-	    (double)json_get_integer(act, "after_ms") / 1000,
-	    LIST_WORD(act, "verb"), LIST_WORD(act, "object"), old,
-	    old[0] != '\0' ? " -> " : "", LIST_WORD(act, "new"));
-}
-
 void
 list_simulation(FILE *stream, const json_t *answer)
 {
@@ -194,6 +182,7 @@ list_simulation(FILE *stream, const json_t *answer)
 	};
 	const json_t *act, *plan;
 	size_t i;
+	char old[LIST_WORD_BYTES];
 
 	LIST(stream, plans, json_object_get(answer, "plans"),
 	    "no plan would be made");
@@ -209,8 +198,13 @@ list_simulation(FILE *stream, const json_t *answer)
 		LIST(stream, guards, json_object_get(answer, "guards"), "");
 		fputc('\n', stream);
 	}
-	json_array_foreach(json_object_get(answer, "acts"), i, act)
-		print_act(stream, act);
+	json_array_foreach(json_object_get(answer, "acts"), i, act) {
+		list_word(act, "old", old);
+		fprintf(stream, "%7.1f s  %-15s %-10s %s%s%s\n",
+		    (double)json_get_integer(act, "after_ms") / 1000,
+		    LIST_WORD(act, "verb"), LIST_WORD(act, "object"), old,
+		    old[0] != '\0' ? " -> " : "", LIST_WORD(act, "new"));
+	}
 	fprintf(stream, "%soutcome: %s; nothing was changed\n",
 	    i > 0 ? "\n" : "", LIST_WORD(answer, "end"));
 }

@@ -34,16 +34,6 @@ map_http_status(long status)
 	    CTL_EXIT_PROTOCOL;
 }
 
-static void
-report_refusal(const struct ctl_options *options, const json_t *document)
-{
-	char line[REFUSAL_BYTES];
-
-	fprintf(stderr, "droverctl: %s\n", refusal_line(options,
-	    json_object_get(document, "reply"),
-	    json_object_get(document, "leader"), line));
-}
-
 int
 act_status(const struct ctl_options *options, const struct answer *answer,
     json_t **document)
@@ -51,6 +41,7 @@ act_status(const struct ctl_options *options, const struct answer *answer,
 	const json_t *reply;
 	json_t *number;
 	int status;
+	char line[REFUSAL_BYTES];
 
 	*document = NULL;
 	if (strcmp(answer->type, "application/json") == 0)
@@ -60,7 +51,8 @@ act_status(const struct ctl_options *options, const struct answer *answer,
 	if (json_is_integer(number)) {
 		status = refusal_status(json_integer_value(number));
 		if (status != CTL_EXIT_DONE)
-			report_refusal(options, *document);
+			fprintf(stderr, "droverctl: %s\n", refusal_line(options,
+			    reply, json_object_get(*document, "leader"), line));
 		return status;
 	}
 	status = map_http_status(answer->status);
@@ -117,15 +109,6 @@ act_is_gone(int status)
 	return status == CTL_EXIT_UNAVAILABLE ||
 	    status == CTL_EXIT_PROTOCOL || status == CTL_EXIT_UNABLE ||
 	    status == CTL_EXIT_TIMEOUT;
-}
-
-static int
-print_body(const struct answer *answer)
-{
-	fwrite(answer->body, 1, answer->length, stdout);
-	if (answer->length > 0 && answer->body[answer->length - 1] != '\n')
-		fputc('\n', stdout);
-	return act_flush();
 }
 
 /* Print the configuration in a form that can be saved and loaded again. */
@@ -199,9 +182,13 @@ handle_response(const struct ctl_options *options, const struct answer *answer)
 	json_t *document;
 	int status = act_status(options, answer, &document), written = 0;
 
-	if (options->json)
-		written = print_body(answer);
-	else if (status == 0 && document != NULL) {
+	if (options->json) {
+		fwrite(answer->body, 1, answer->length, stdout);
+		if (answer->length > 0 &&
+		    answer->body[answer->length - 1] != '\n')
+			fputc('\n', stdout);
+		written = act_flush();
+	} else if (status == 0 && document != NULL) {
 		act_warn_stale(document);
 		written = print_answer(options, document);
 	}

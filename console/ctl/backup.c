@@ -66,27 +66,12 @@ install_file(const char *temporary, const char *path, bool overwrite)
 	return error == 0 ? 0 : offline_complain(path, -error);
 }
 
-static void
-report_saved(const struct ctl_options *options, const char *path, int64_t index,
-    int64_t rows)
-{
-	char clean[PATH_MAX];
-
-	text_clean(clean, sizeof(clean), path);
-	if (options->json)
-		act_print_json(json_pack("{s:s, s:I, s:I}", "file", clean,
-		    "index", (json_int_t)index, "acts", (json_int_t)rows));
-	else
-		printf("%s: verified backup at entry %" PRId64 ", %" PRId64
-		    " audit records\n", clean, index, rows);
-}
-
 int
 act_backup(struct session *session, const struct ctl_options *options)
 {
 	bool overwrite = options->call.options[VERB_OPTION_OVERWRITE] != NULL;
 	const char *path = options->call.arguments[0];
-	char temporary[PATH_MAX];
+	char temporary[PATH_MAX], clean[PATH_MAX];
 	int64_t index = 0, rows = 0;
 	int status;
 
@@ -104,7 +89,14 @@ act_backup(struct session *session, const struct ctl_options *options)
 	if (status == 0)
 		status = install_file(temporary, path, overwrite);
 	unlink(temporary);
-	if (status == 0)
-		report_saved(options, path, index, rows);
-	return status != 0 ? status : act_flush();
+	if (status != 0)
+		return status;
+	text_clean(clean, sizeof(clean), path);
+	if (options->json)
+		act_print_json(json_pack("{s:s, s:I, s:I}", "file", clean,
+		    "index", (json_int_t)index, "acts", (json_int_t)rows));
+	else
+		printf("%s: verified backup at entry %" PRId64 ", %" PRId64
+		    " audit records\n", clean, index, rows);
+	return act_flush();
 }

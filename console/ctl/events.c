@@ -17,16 +17,6 @@ struct place {
 	char		instance[32];	/* ID of the segment being read */
 };
 
-static void
-print_lost(const struct ctl_options *options, json_int_t lost)
-{
-	if (lost > 0 && options->json)
-		act_print_json(json_pack("{s:I}", "lost", lost));
-	else if (lost > 0)
-		printf("%" JSON_INTEGER_FORMAT " events were overwritten "
-		    "before they could be read\n", lost);
-}
-
 /* Detect a new segment, in which the sequence numbers start again. */
 static bool
 segment_changed(struct place *place, const json_t *answer)
@@ -47,6 +37,7 @@ print_page(const struct ctl_options *options, const json_t *answer,
 {
 	const json_t *events = json_object_get(answer, "events");
 	const json_t *next = json_object_get(answer, "next");
+	json_int_t lost = json_get_integer(answer, "lost");
 	size_t i;
 
 	*count = 0;
@@ -61,7 +52,11 @@ print_page(const struct ctl_options *options, const json_t *answer,
 	}
 	*count = json_array_size(events);
 	place->since = json_integer_value(next);
-	print_lost(options, json_get_integer(answer, "lost"));
+	if (lost > 0 && options->json)
+		act_print_json(json_pack("{s:I}", "lost", lost));
+	else if (lost > 0)
+		printf("%" JSON_INTEGER_FORMAT " events were overwritten "
+		    "before they could be read\n", lost);
 	for (i = 0; i < *count; i++) {
 		if (options->json)
 			act_print_json(json_incref(json_array_get(events, i)));

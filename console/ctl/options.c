@@ -1,4 +1,3 @@
-#include "lib/util.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -74,12 +73,11 @@ format_role(const char *role, char word[16])
 	return word;
 }
 
-/* Print the synopsis of a verb, including its required options. */
-static void
-print_synopsis(FILE *stream, const struct verb *verb)
+void
+options_usage_verb(FILE *stream, const struct verb *verb)
 {
 	enum verb_option option;
-	char text[32];
+	char role[16], text[32];
 
 	fprintf(stream, "usage: droverctl [options] %s%s%s", verb->name,
 	    verb->arguments[0] != '\0' ? " " : "", verb->arguments);
@@ -88,15 +86,6 @@ print_synopsis(FILE *stream, const struct verb *verb)
 			fprintf(stream, " %s %s", verb_option_text(option,
 			    text), verb_options[option].argument);
 	fputc('\n', stream);
-}
-
-void
-options_usage_verb(FILE *stream, const struct verb *verb)
-{
-	enum verb_option option;
-	char role[16];
-
-	print_synopsis(stream, verb);
 	print_verb(stream, verb);
 	for (option = 0; option < VERB_OPTIONS; option++)
 		if (verb_takes(verb, option))

@@ -137,18 +137,6 @@ is_lost(const struct verb_act *performing, int status,
 	    (was_sent && refusal_status(number) == CTL_EXIT_UNABLE);
 }
 
-static int
-report_unknown(const struct verb_act *performing, int status)
-{
-	const char *id = performing->whole != NULL ? performing->whole :
-	    json_get_string(performing->request.body, "request");
-
-	fprintf(stderr, "droverctl: the outcome is unknown; to retry safely, "
-	    "repeat the command with --request %s\n",
-	    id == NULL ? "" : id);
-	return status;
-}
-
 /*
  * Send the request, retrying with the same ID while its outcome is unknown, for
  * example because droverd restarted. Only the last error is printed.
@@ -184,10 +172,13 @@ send_with_retry(struct verb_act *performing, struct answer *answer,
 		    performing->session->client.complaint[0] != '\0' ?
 		    performing->session->client.complaint :
 		    "the response is not valid JSON");
-	if (lost)
-		return report_unknown(performing, status != 0 ? status :
-		    CTL_EXIT_UNABLE);
-	return status;
+	if (!lost)
+		return status;
+	fprintf(stderr, "droverctl: the outcome is unknown; to retry safely, "
+	    "repeat the command with --request %s\n",
+	    performing->whole != NULL ? performing->whole :
+	    json_get_text(performing->request.body, "request"));
+	return status != 0 ? status : CTL_EXIT_UNABLE;
 }
 
 static int

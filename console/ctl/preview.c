@@ -130,17 +130,6 @@ print_plan(FILE *stream, const json_t *plan)
 }
 
 static void
-print_effects(FILE *stream, const json_t *effects)
-{
-	char line[EFFECT_BYTES];
-	const json_t *effect;
-	size_t i;
-
-	json_array_foreach(effects, i, effect)
-		fprintf(stream, "%s\n", effect_line(effect, line));
-}
-
-static void
 print_warnings(FILE *stream, const json_t *warnings)
 {
 	char line[EFFECT_BYTES];
@@ -160,11 +149,15 @@ report_moves(FILE *stream, const json_t *answer)
 {
 	const json_t *preview = json_object_get(answer, "preview");
 	const json_t *plan = json_object_get(answer, "plan");
+	const json_t *effect;
+	char line[EFFECT_BYTES];
+	size_t i;
 
 	if (json_is_object(plan))
 		print_plan(stream, plan);
 	list_impact(stream, answer);
-	print_effects(stream, json_object_get(answer, "effects"));
+	json_array_foreach(json_object_get(answer, "effects"), i, effect)
+		fprintf(stream, "%s\n", effect_line(effect, line));
 	print_warnings(stream, json_object_get(answer, "warnings"));
 	if (json_is_object(preview)) {
 		print_targets(stream, preview);

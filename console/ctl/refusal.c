@@ -5,7 +5,6 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
-#include "request.h"
 #include "text.h"
 
 #define PART_BYTES	256

@@ -4,7 +4,6 @@
 #include "lib/json_get.h"
 #include "lib/util.h"
 #include "list.h"
-#include "option.h"
 #include "perform.h"
 #include "text.h"
 
@@ -33,30 +32,6 @@ join_arguments(const struct ctl_options *options, char text[NAMES_BYTES])
 		    NAMES_BYTES - length, "%s%s", i > 0 ? ", " : "",
 		    get_argument(options, i, word));
 	return text;
-}
-
-static void
-print_reason(FILE *stream, const json_t *body)
-{
-	const char *reason = json_get_string(body, "reason");
-	char text[NAMES_BYTES];
-
-	if (reason == NULL)
-		return;
-	text_clean(text, sizeof(text), reason);
-	fprintf(stream, ": '%s'", text);
-}
-
-static void
-print_hold(FILE *stream, const struct ctl_options *options, json_int_t index)
-{
-	const char *span = options->call.options[VERB_OPTION_FOR];
-	char name[WORD_BYTES];
-
-	fprintf(stream, "hold %" JSON_INTEGER_FORMAT " on %s", index,
-	    get_argument(options, 0, name));
-	if (span != NULL)
-		fprintf(stream, " for %s", span);
 }
 
 /*
@@ -128,6 +103,7 @@ print_simple_action(FILE *stream, const struct verb *verb, const char *name)
 static void
 print_action(FILE *stream, const struct ctl_options *options, json_int_t index)
 {
+	const char *span = options->call.options[VERB_OPTION_FOR];
 	bool several = options->call.count > 1;
 	char all[NAMES_BYTES], first[WORD_BYTES], second[WORD_BYTES];
 
@@ -145,7 +121,10 @@ print_action(FILE *stream, const struct ctl_options *options, json_int_t index)
 		    "node %s is back in service", all);
 		break;
 	case VERB_HOLD:
-		print_hold(stream, options, index);
+		fprintf(stream, "hold %" JSON_INTEGER_FORMAT " on %s", index,
+		    first);
+		if (span != NULL)
+			fprintf(stream, " for %s", span);
 		break;
 	case VERB_RESTART:
 	case VERB_START:
@@ -220,7 +199,8 @@ report_done(FILE *stream, const struct ctl_options *options, const json_t *body,
 {
 	const json_t *reply = json_object_get(answer, "reply");
 	json_int_t index = json_get_integer(answer, "index");
-	char model[LIST_WORD_BYTES];
+	const char *reason = json_get_string(body, "reason");
+	char model[LIST_WORD_BYTES], clean[NAMES_BYTES];
 
 	print_action(stream, options, index);
 	if (options->call.verb->id == VERB_DRAIN &&
@@ -228,7 +208,10 @@ report_done(FILE *stream, const struct ctl_options *options, const json_t *body,
 		fprintf(stream, " once %s is ready on another node", model);
 	if (list_word(answer, "missing", model)[0] != '\0')
 		fprintf(stream, ", but no backend has %s yet", model);
-	print_reason(stream, body);
+	if (reason != NULL) {
+		text_clean(clean, sizeof(clean), reason);
+		fprintf(stream, ": '%s'", clean);
+	}
 	if (json_get_integer(reply, "number") == 1001)
 		fputs(", unchanged", stream);
 	/* The backend's state is only as recent as its last probe. */

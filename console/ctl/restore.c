@@ -110,17 +110,6 @@ write_audit_note(const struct restoring *restoring)
 	return offline_write(&restoring->offline, "state.restored", text);
 }
 
-static void
-print_result(const struct restoring *restoring,
-    const struct state_report *report)
-{
-	printf("restored %s from %s\n", restoring->path, restoring->from);
-	if (report->aside[0] != '\0')
-		printf("the previous state is kept as %s\n", report->aside);
-	if (restoring->aside[0] != '\0')
-		printf("the previous log is kept as %s\n", restoring->aside);
-}
-
 int
 act_restore(const struct ctl_options *options)
 {
@@ -136,12 +125,19 @@ act_restore(const struct ctl_options *options)
 		status = install_state(&restoring, &report);
 	if (status == 0)
 		status = write_audit_note(&restoring);
-	if (status == 0 && options->json)
+	if (status == 0 && options->json) {
 		act_print_json(json_pack("{s:s, s:s, s:s, s:s}", "restored",
 		    restoring.path, "from", restoring.from, "kept_state",
 		    report.aside, "kept_log", restoring.aside));
-	else if (status == 0)
-		print_result(&restoring, &report);
+	} else if (status == 0) {
+		printf("restored %s from %s\n", restoring.path, restoring.from);
+		if (report.aside[0] != '\0')
+			printf("the previous state is kept as %s\n",
+			    report.aside);
+		if (restoring.aside[0] != '\0')
+			printf("the previous log is kept as %s\n",
+			    restoring.aside);
+	}
 	offline_close(&restoring.offline);
 	return status != 0 ? status : act_flush();
 }

@@ -1,7 +1,6 @@
 #include "layout.h"
 
 #include <errno.h>
-#include <string.h>
 
 #include "lib/hash.h"
 #include "lib/str.h"

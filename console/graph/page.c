@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include "draw/sign.h"
-#include "draw/theme.h"
 #include "drovergraph.h"
 #include "lib/clock.h"
 #include "lib/util.h"
@@ -220,11 +219,14 @@ report_plans(const struct graph_place *place, int64_t start_s, int64_t end_s)
 		printf("  %s\n", quorum_none(&place->model, "none"));
 }
 
-static void
-report_head(const struct graph_place *place, int64_t start_s, int64_t end_s)
+int
+page_report(const struct graph_options *options,
+    const struct graph_place *place, int64_t start_s, int64_t end_s)
 {
 	const struct drover_node_row *node = model_node(&place->model,
 	    place->node);
+	size_t i;
+	int status = 0;
 
 	printf("%s from %s to %s\n", place->node,
 	    FORMAT_DATE(start_s * NS_PER_S), FORMAT_DATE(end_s * NS_PER_S));
@@ -233,16 +235,6 @@ report_head(const struct graph_place *place, int64_t start_s, int64_t end_s)
 		    sign_of(SIGN_NODE_STATE, node->state).word);
 	else
 		puts("droverd is not running on this node");
-}
-
-int
-page_report(const struct graph_options *options,
-    const struct graph_place *place, int64_t start_s, int64_t end_s)
-{
-	size_t i;
-	int status = 0;
-
-	report_head(place, start_s, end_s);
 	report_faults(place, start_s, end_s);
 	report_plans(place, start_s, end_s);
 	for (i = 0; status == 0 && i < ARRAY_SIZE(report_metrics); i++)

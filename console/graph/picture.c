@@ -5,7 +5,6 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include <rrd.h>
 
@@ -106,14 +105,6 @@ struct axis {
 	char	unit[GRAPH_UNIT_BYTES + 4];
 };
 
-static bool
-in_bytes(const struct graph *graph, int curve)
-{
-	enum unit unit = graph_unit(&graph->curves[curve]);
-
-	return unit == UNIT_bytes || unit == UNIT_bytes_per_s;
-}
-
 static struct axis
 compute_axis(const struct graph *graph, int curve)
 {
@@ -121,7 +112,7 @@ compute_axis(const struct graph *graph, int curve)
 	enum unit unit = graph_unit(&graph->curves[curve]);
 	struct scale scale = scales[curve];
 	double most = fmax(fabs(scale.low), fabs(scale.high));
-	bool bytes = in_bytes(graph, curve);
+	bool bytes = unit == UNIT_bytes || unit == UNIT_bytes_per_s;
 	char text[GRAPH_UNIT_BYTES];
 	struct axis axis = { .power = 1 };
 	size_t i = 0;

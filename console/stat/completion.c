@@ -65,26 +65,6 @@ static const struct program {
 	{ "droverstat", options_droverstat, false, false },
 };
 
-static void
-print_tables(void)
-{
-	for (uint32_t i = 0; i < segment_core_schema.table_count; i++)
-		printf("%s%s", i > 0 ? " " : "",
-		    segment_core_schema.tables[i].name);
-}
-
-static void
-print_columns(void)
-{
-	const struct segment_table *table;
-
-	for (uint32_t i = 0; i < segment_core_schema.table_count; i++) {
-		table = &segment_core_schema.tables[i];
-		for (uint32_t j = 0; j < table->column_count; j++)
-			printf("%s.%s ", table->name, table->columns[j].name);
-	}
-}
-
 /* Complete the last item of a comma-separated list and keep the others. */
 static const char list_function[] =
     "_%s_list()\n"
@@ -102,6 +82,7 @@ static void
 print_option_argument(const char *program, const struct option *option)
 {
 	const char *complete = option->complete;
+	const struct segment_table *table;
 
 	if (option->argument[0] == '\0')
 		return;
@@ -117,29 +98,26 @@ print_option_argument(const char *program, const struct option *option)
 		    "\t\tCOMPREPLY=($(compgen -d -- \"$cur\"))");
 	} else if (strcmp(complete, "tables") == 0) {
 		printf("\t\t_%s_list \"", program);
-		print_tables();
+		for (uint32_t i = 0; i < segment_core_schema.table_count; i++)
+			printf("%s%s", i > 0 ? " " : "",
+			    segment_core_schema.tables[i].name);
 		puts("\"");
 	} else if (strcmp(complete, "nodes") == 0) {
 		printf("\t\t_%s_names nodes\n", program);
 	} else if (strcmp(complete, "columns") == 0) {
 		printf("\t\t_%s_list \"", program);
-		print_columns();
+		for (uint32_t i = 0; i < segment_core_schema.table_count; i++) {
+			table = &segment_core_schema.tables[i];
+			for (uint32_t j = 0; j < table->column_count; j++)
+				printf("%s.%s ", table->name,
+				    table->columns[j].name);
+		}
 		puts("\"");
 	} else if (complete[0] == '=') {
 		printf("\t\tCOMPREPLY=($(compgen -W \"%s\" -- \"$cur\"))\n",
 		    complete + 1);
 	}
 	puts("\t\treturn ;;");
-}
-
-static void
-print_option_words(const struct option *option)
-{
-	for (; option->name != NULL; option++) {
-		if (option->letter != 0)
-			printf("-%c ", option->letter);
-		printf("--%s ", option->name);
-	}
 }
 
 static void
@@ -156,7 +134,11 @@ print_script(const struct program *program)
 	    "\tlocal cur=${COMP_WORDS[COMP_CWORD]}\n"
 	    "\tlocal prev=${COMP_WORDS[COMP_CWORD - 1]}\n"
 	    "\tlocal words= options=\"", program->name);
-	print_option_words(program->options);
+	for (option = program->options; option->name != NULL; option++) {
+		if (option->letter != 0)
+			printf("-%c ", option->letter);
+		printf("--%s ", option->name);
+	}
 	puts("\"\n\n\tCOMPREPLY=()");
 	if (program->verbs)
 		verbs_find(program->options);

@@ -83,17 +83,6 @@ has_new_first_word(const struct completed_verb *verb)
 	return true;
 }
 
-static void
-print_first_words(void)
-{
-	size_t i;
-
-	for (i = 0; i < VERBS; i++)
-		if (has_new_first_word(&verbs[i]))
-			printf("%s%.*s", i > 0 ? " " : "",
-			    (int)first_length(&verbs[i]), verbs[i].name);
-}
-
 /* Print a case branch with the second words of verbs such as "config get". */
 static void
 print_second_words(const struct completed_verb *first)
@@ -300,7 +289,10 @@ verbs_offer(const char *program)
 	size_t i;
 
 	fputs("\tlocal verbs=\"", stdout);
-	print_first_words();
+	for (i = 0; i < VERBS; i++)
+		if (has_new_first_word(&verbs[i]))
+			printf("%s%.*s", i > 0 ? " " : "",
+			    (int)first_length(&verbs[i]), verbs[i].name);
 	fputs("\"\n\tlocal own=\"", stdout);
 	for (i = 0; i < ARRAY_SIZE(own_options); i++)
 		print_option(own_options[i].letter, own_options[i].name);

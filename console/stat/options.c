@@ -116,21 +116,6 @@ parse_count(struct stat_options *options, const char *text)
 	return 0;
 }
 
-static int
-parse_operands(struct stat_options *options, int argc, char **argv)
-{
-	if (argc > 2) {
-		fprintf(stderr, "droverstat: unexpected argument \"%s\" after "
-		    "interval and count\n", argv[2]);
-		return -EINVAL;
-	}
-	if (argc > 0 && parse_interval(options, argv[0]) != 0)
-		return -EINVAL;
-	if (argc > 1 && parse_count(options, argv[1]) != 0)
-		return -EINVAL;
-	return 0;
-}
-
 /* Reject conflicting options instead of silently ignoring one of them. */
 static int
 check_options(const struct stat_options *options)
@@ -176,7 +161,16 @@ stat_options_parse(struct stat_options *options, int argc, char **argv)
 	    long_options)) != -1)
 		if (code == '?' || apply_option(options, code, optarg) != 0)
 			return -EINVAL;
-	if (parse_operands(options, argc - optind, argv + optind) != 0)
+	argc -= optind;
+	argv += optind;
+	if (argc > 2) {
+		fprintf(stderr, "droverstat: unexpected argument \"%s\" after "
+		    "interval and count\n", argv[2]);
+		return -EINVAL;
+	}
+	if (argc > 0 && parse_interval(options, argv[0]) != 0)
+		return -EINVAL;
+	if (argc > 1 && parse_count(options, argv[1]) != 0)
 		return -EINVAL;
 	return check_options(options);
 }

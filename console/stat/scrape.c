@@ -4,19 +4,6 @@
 #include "openmetrics.h"
 #include "droverstat.h"
 
-static void
-print_table(FILE *stream, enum openmetrics_format format,
-    const struct drover_snapshot *snapshot,
-    const struct selection_table *selected)
-{
-	struct openmetrics_table table = { .table = &selected->table,
-		.columns = selected->columns, .count = selected->count };
-
-	table.rows = selection_rows(selected, snapshot, &table.row_count);
-	openmetrics_rows(stream, format, snapshot->segment, &table);
-	free(table.rows);
-}
-
 void
 output_metrics(FILE *stream, enum openmetrics_format format,
     const struct stat_source *source, const struct stat_selection *selection)
@@ -29,7 +16,16 @@ output_metrics(FILE *stream, enum openmetrics_format format,
 	openmetrics_writer(stream, format, source->liveness,
 	    source->info.version, source->silent_seconds);
 	for (i = 0; openmetrics_is_current(source->liveness) &&
-	    i < selection->count; i++)
-		print_table(stream, format, &snapshot, &selection->tables[i]);
+	    i < selection->count; i++) {
+		const struct selection_table *selected = &selection->tables[i];
+		struct openmetrics_table table = { .table = &selected->table,
+			.columns = selected->columns,
+			.count = selected->count };
+
+		table.rows = selection_rows(selected, &snapshot,
+		    &table.row_count);
+		openmetrics_rows(stream, format, snapshot.segment, &table);
+		free(table.rows);
+	}
 	openmetrics_end(stream, format);
 }

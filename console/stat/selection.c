@@ -352,13 +352,6 @@ struct row_order {
 	const struct drover_segment	*segment;
 };
 
-static bool
-is_number(const struct drover_column *column)
-{
-	return column->type == DROVER_TYPE_F64 ||
-	    column->type == DROVER_TYPE_I64;
-}
-
 /* Sort in descending order unless reversed. NaN always sorts last. */
 static int
 compare_numbers(double a, double b, bool reversed)
@@ -377,7 +370,7 @@ compare_values(const struct row_order *order, const void *a, const void *b)
 	char a_text[256], b_text[256];
 	int result;
 
-	if (is_number(column))
+	if (column->type == DROVER_TYPE_F64 || column->type == DROVER_TYPE_I64)
 		result = compare_numbers(drover_get_f64(column, a),
 		    drover_get_f64(column, b), order->table->reversed);
 	else {

@@ -215,18 +215,6 @@ set_tls_error(struct api_client *client, CURLcode code)
 }
 
 static enum client_fault
-set_timeout_error(struct api_client *client)
-{
-	char text[160];
-
-	snprintf(text, sizeof(text),
-	    "no complete response within %g s; use -t to wait longer%s",
-	    client->timeout_ms / 1000.0, client->base[0] != '\0' ? "" :
-	    ", or droverstat -t process to check whether droverd is alive");
-	return set_error(client, CLIENT_LATE, text);
-}
-
-static enum client_fault
 set_local_error(struct api_client *client)
 {
 	switch (client->error) {
@@ -254,7 +242,12 @@ set_transfer_error(struct api_client *client, CURLcode code)
 	case CURLE_COULDNT_CONNECT:
 		return set_connect_error(client);
 	case CURLE_OPERATION_TIMEDOUT:
-		return set_timeout_error(client);
+		snprintf(text, sizeof(text),
+		    "no complete response within %g s; use -t to wait longer%s",
+		    client->timeout_ms / 1000.0,
+		    client->base[0] != '\0' ? "" : ", or droverstat -t process "
+		    "to check whether droverd is alive");
+		return set_error(client, CLIENT_LATE, text);
 	case CURLE_PEER_FAILED_VERIFICATION:
 	case CURLE_SSL_CACERT_BADFILE:
 	case CURLE_SSL_CONNECT_ERROR:

@@ -147,18 +147,6 @@ pause_for_core(const char *path, int *waited_ms)
 	return true;
 }
 
-static int
-await_socket(char path[CLIENT_PATH_BYTES], const char *directory)
-{
-	int error, waited_ms = 0;
-
-	do {
-		error = socket_path(path, directory);
-	} while ((error == -ENOENT || (error == 0 && nobody_listens(path))) &&
-	    pause_for_core(path, &waited_ms));
-	return error;
-}
-
 bool
 place_came_back(const struct api_client *client)
 {
@@ -174,8 +162,13 @@ enum client_fault
 place_socket(struct api_client *client, const char *directory)
 {
 	struct sockaddr_un address;
-	int error = await_socket(client->name, directory);
+	int error, waited_ms = 0;
 
+	do {
+		error = socket_path(client->name, directory);
+	} while ((error == -ENOENT ||
+	    (error == 0 && nobody_listens(client->name))) &&
+	    pause_for_core(client->name, &waited_ms));
 	if (error == -ENOENT || error == -ENOTDIR)
 		return set_no_socket_error(client, directory);
 	if (error == -EACCES)

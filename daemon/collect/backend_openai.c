@@ -185,23 +185,6 @@ conclude_models(struct backend_watch *watch)
 }
 
 static void
-conclude_requests(struct backend_watch *watch)
-{
-	const struct server_metrics *metrics = &watch->metrics;
-	double *value = watch->status.value;
-
-	value[BACKEND_METRIC_slots_busy] = metrics->requests_processing;
-	value[BACKEND_METRIC_requests_deferred] = metrics->requests_deferred;
-	/* The metrics of an idle server may be stale. */
-	if (watch->rests && !isnan(metrics->requests_processing)) {
-		value[BACKEND_METRIC_slots_busy] = 0;
-		value[BACKEND_METRIC_requests_deferred] = 0;
-	}
-	value[BACKEND_METRIC_kv_used] = 100 * metrics->kv_cache_usage_ratio;
-	value[BACKEND_METRIC_preemptions] = metrics->preemptions_total;
-}
-
-static void
 conclude_rates(struct backend_watch *watch)
 {
 	struct server_metrics metrics = watch->metrics;
@@ -227,6 +210,7 @@ conclude_rates(struct backend_watch *watch)
 void
 openai_conclude(struct backend_watch *watch)
 {
+	const struct server_metrics *metrics = &watch->metrics;
 	double *value = watch->status.value;
 
 	conclude_models(watch);
@@ -234,7 +218,15 @@ openai_conclude(struct backend_watch *watch)
 	    watch->slots_given : watch->props.slots_total;
 	if (!watch->metrics_known)
 		return;
-	conclude_requests(watch);
+	value[BACKEND_METRIC_slots_busy] = metrics->requests_processing;
+	value[BACKEND_METRIC_requests_deferred] = metrics->requests_deferred;
+	/* The metrics of an idle server may be stale. */
+	if (watch->rests && !isnan(metrics->requests_processing)) {
+		value[BACKEND_METRIC_slots_busy] = 0;
+		value[BACKEND_METRIC_requests_deferred] = 0;
+	}
+	value[BACKEND_METRIC_kv_used] = 100 * metrics->kv_cache_usage_ratio;
+	value[BACKEND_METRIC_preemptions] = metrics->preemptions_total;
 	conclude_rates(watch);
 	backend_exclude_canary(watch);
 }

@@ -406,16 +406,6 @@ is_foreign_response(const struct http_result *result)
 	    (result->status == 200 || is_absent(result));
 }
 
-static void
-note_absent(struct backend_watch *watch, int status)
-{
-	/* On a multi-model server, 400 means the model was just unloaded. */
-	if (watch->props.several && status == 400)
-		return;
-	watch->absent |= 1U <<
-	    (watch->endpoint - backend_driver_of(watch)->endpoints);
-}
-
 /* End a round with a warning, because an optional endpoint has failed. */
 static void
 round_end_with_warning(struct backend_watch *watch,
@@ -449,7 +439,9 @@ classify_response(struct backend_watch *watch, const struct http_result *result)
 	if (endpoint->essential && backend_wants_key(result))
 		return VERDICT_FAILED;
 	if (!endpoint->probe && is_absent(result)) {
-		note_absent(watch, result->status);
+		/* A multi-model server sends 400 for a model just unloaded. */
+		if (!watch->props.several || result->status != 400)
+			watch->absent |= 1U << (endpoint - driver->endpoints);
 		return VERDICT_NEXT;
 	}
 	return VERDICT_FAILED;

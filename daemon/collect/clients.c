@@ -88,16 +88,6 @@ take_client(void *context, const struct socket_seen *seen)
 }
 
 static int
-add_inode(struct held *held, uint64_t inode)
-{
-	if (vec_reserve(&held->inodes, &held->inode_room,
-	    held->inode_count + 1) != 0)
-		return -ENOMEM;
-	held->inodes[held->inode_count++] = inode;
-	return 0;
-}
-
-static int
 read_inodes(struct held *held, int pid)
 {
 	char path[32], target[64];
@@ -118,8 +108,12 @@ read_inodes(struct held *held, int pid)
 		if (length <= 0)
 			continue;
 		target[length] = '\0';
-		if (sscanf(target, "socket:[%" SCNu64 "]", &inode) == 1)
-			error = add_inode(held, inode);
+		if (sscanf(target, "socket:[%" SCNu64 "]", &inode) != 1)
+			continue;
+		error = vec_reserve(&held->inodes, &held->inode_room,
+		    held->inode_count + 1);
+		if (error == 0)
+			held->inodes[held->inode_count++] = inode;
 	}
 	closedir(directory);
 	return error;

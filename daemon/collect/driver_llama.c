@@ -126,29 +126,23 @@ slots_wanted(const struct backend_watch *watch)
 	return !(watch->metrics.requests_processing == 0);
 }
 
-static void
-add_slots(struct llama_slots *all, const struct llama_slots *more)
-{
-	size_t i;
-
-	for (i = 0; i < more->count && all->count < LLAMA_SLOTS_MAX; i++)
-		all->slot[all->count++] = more->slot[i];
-	all->seen += more->seen;
-	all->busy += more->busy;
-}
-
 static enum verdict
 take_slots(struct backend_watch *watch, const struct http_result *result)
 {
-	struct llama_slots slots;
+	struct llama_slots slots, *all = &watch->slots;
+	size_t i;
 
 	watch->answers++;
 	if (llama_parse_slots(result->body, result->body_bytes, &slots) != 0)
 		return VERDICT_FAILED;
-	if (watch->slots_known)
-		add_slots(&watch->slots, &slots);
-	else
-		watch->slots = slots;
+	if (watch->slots_known) {
+		for (i = 0; i < slots.count &&
+		    all->count < LLAMA_SLOTS_MAX; i++)
+			all->slot[all->count++] = slots.slot[i];
+		all->seen += slots.seen;
+		all->busy += slots.busy;
+	} else
+		*all = slots;
 	watch->slots_known = true;
 	return VERDICT_NEXT;
 }

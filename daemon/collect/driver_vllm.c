@@ -5,7 +5,6 @@
 #include <math.h>
 
 #include "backend/backend_json.h"
-#include "backend/backend_ollama.h"
 #include "collect/backend_driver.h"
 #include "lib/util.h"
 

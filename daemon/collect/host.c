@@ -226,15 +226,6 @@ os_release_value(const char *text, const char *key, char *value, size_t size)
 	return length > 0;
 }
 
-static void
-replace_unprintable(char *text)
-{
-	for (; *text != '\0'; text++) {
-		if ((unsigned char)*text < ' ' || *text == 127)
-			*text = '?';
-	}
-}
-
 static bool
 read_os_release(const char *root, const char *file, char *text, size_t size)
 {
@@ -260,7 +251,9 @@ distribution(const char *root, char *name, size_t size)
 		snprintf(name, size, "%s %s, ", title, version);
 	else
 		snprintf(name, size, "%s, ", title);
-	replace_unprintable(name);
+	for (; *name != '\0'; name++)
+		if ((unsigned char)*name < ' ' || *name == 127)
+			*name = '?';
 }
 
 void

@@ -91,15 +91,6 @@ process_has_open(int pid, const char *const prefixes[])
 	return found;
 }
 
-static bool
-add_entry(struct process_table *table, const struct process_stat *process)
-{
-	if (vec_reserve(&table->list, &table->capacity, table->count + 1) != 0)
-		return false;
-	table->list[table->count++] = *process;
-	return true;
-}
-
 static int
 compare_pids(const void *one, const void *other)
 {
@@ -121,11 +112,15 @@ process_table_fill(struct process_table *table)
 	directory = opendir("/proc");
 	if (directory == NULL)
 		return;
-	while ((entry = readdir(directory)) != NULL)
-		if (isdigit((unsigned char)entry->d_name[0]) &&
-		    process_read(atoi(entry->d_name), &process) &&
-		    !add_entry(table, &process))
+	while ((entry = readdir(directory)) != NULL) {
+		if (!isdigit((unsigned char)entry->d_name[0]) ||
+		    !process_read(atoi(entry->d_name), &process))
+			continue;
+		if (vec_reserve(&table->list, &table->capacity,
+		    table->count + 1) != 0)
 			break;
+		table->list[table->count++] = process;
+	}
 	closedir(directory);
 	if (table->count > 0)
 		qsort(table->list, table->count, sizeof(*table->list),

@@ -244,25 +244,6 @@ scan_chip(struct sensors *sensors, const char *sysfs, const struct chip *chip,
 }
 
 static void
-scan_chips(struct sensors *sensors, const char *sysfs,
-    struct source_buffer *buffer)
-{
-	struct directory directory;
-	struct chip *chips;
-	size_t count, i;
-
-	directory_read(&directory, "%s/class/hwmon", sysfs);
-	chips = calloc(directory.count + 1, sizeof(*chips));
-	if (chips != NULL) {
-		count = read_chips(sysfs, &directory, buffer, chips);
-		for (i = 0; i < count; i++)
-			scan_chip(sensors, sysfs, &chips[i], buffer);
-	}
-	free(chips);
-	directory_free(&directory);
-}
-
-static void
 scan_zones(struct sensors *sensors, const char *sysfs,
     struct source_buffer *buffer)
 {
@@ -302,8 +283,20 @@ void
 sensors_scan(struct sensors *sensors, const char *sysfs,
     struct source_buffer *buffer)
 {
+	struct directory directory;
+	struct chip *chips;
+	size_t count, i;
+
 	sensors_close(sensors);
-	scan_chips(sensors, sysfs, buffer);
+	directory_read(&directory, "%s/class/hwmon", sysfs);
+	chips = calloc(directory.count + 1, sizeof(*chips));
+	if (chips != NULL) {
+		count = read_chips(sysfs, &directory, buffer, chips);
+		for (i = 0; i < count; i++)
+			scan_chip(sensors, sysfs, &chips[i], buffer);
+	}
+	free(chips);
+	directory_free(&directory);
 	scan_zones(sensors, sysfs, buffer);
 	if (sensors->count > 0)
 		qsort(sensors->sensors, sensors->count,

@@ -1,5 +1,3 @@
-#include <stddef.h>
-#include <string.h>
 
 #include "config/idle.h"
 #include "lib/words.h"

@@ -197,20 +197,6 @@ value_number(const struct config_parameter *parameter, const void *field)
 	return number;
 }
 
-static void
-number_store(const struct config_parameter *parameter, uint64_t number,
-    void *field)
-{
-	double share;
-
-	if (parameter->type == CONFIG_SHARE) {
-		share = (double)number / 1e6;
-		memcpy(field, &share, sizeof(share));
-	} else {
-		memcpy(field, &number, sizeof(number));
-	}
-}
-
 /* Parse a limit from config.def.  Returns false if there is none. */
 static bool
 parse_limit(enum config_type type, const char *text, uint64_t *number)
@@ -235,7 +221,13 @@ read_number(const struct config_parameter *parameter,
 	if (parse_limit(parameter->type, parameter->maximum, &limit) &&
 	    number > limit)
 		return "is too large";
-	number_store(parameter, number, field);
+	if (parameter->type == CONFIG_SHARE) {
+		double share = (double)number / 1e6;
+
+		memcpy(field, &share, sizeof(share));
+	} else {
+		memcpy(field, &number, sizeof(number));
+	}
 	return NULL;
 }
 

@@ -44,7 +44,6 @@ struct fault_kind {
 /* Look up a class.  These return NULL if it does not exist. */
 const struct fault_kind *fault_kind_find(unsigned int number);
 const struct fault_kind *fault_kind_by_name(const char *name);
-/* Return true for a class that predicts a fault. */
 bool	fault_kind_is_predicted(unsigned int number);
 /* Return true for a class that concerns model placement. */
 bool	fault_kind_is_placement(int64_t number);

@@ -158,14 +158,6 @@ widen(struct season_band *band, double expected, double below, double above)
 	band->expected = expected;
 }
 
-static void
-keep_excess(struct season_work *work, double *peaks, size_t count)
-{
-	for (size_t i = 0; i < count; i++)
-		work->excess[i] = order_select(peaks, count, i);
-	work->excesses = count;
-}
-
 /* Return the probability that a daily peak is at most forecast + "excess". */
 static double
 excess_cdf(const struct season_work *work, double excess)
@@ -318,8 +310,11 @@ backtest_day(struct season_work *work, int day, struct season_lead *lead)
 	}
 	if (trials == 0)
 		return false;
-	if (day == 0)
-		keep_excess(work, peaks, trials);
+	if (day == 0) {
+		for (size_t i = 0; i < trials; i++)
+			work->excess[i] = order_select(peaks, trials, i);
+		work->excesses = trials;
+	}
 	found = quantiles(errors, count);
 	by = widening(WIDEN_VALUE, trials, day);
 	widen(&lead->value, 0, -by * found.low, by * found.high);

@@ -83,7 +83,6 @@ void	threshold_init(struct threshold *threshold,
 enum verdict threshold_step(struct threshold *threshold,
 	    const struct threshold_rule *rule, const double *values,
 	    int64_t at_ms);
-/* Return the dwell times for the rule's verdicts. */
 struct dwell_times threshold_times(const struct threshold_rule *rule,
 	    int64_t gap_ms);
 

@@ -159,15 +159,6 @@ send_report(const struct exporter *exporter, const struct telemetry_flow *flow,
 }
 
 static void
-report_failure(struct exporter *exporter, struct telemetry_flow *flow)
-{
-	if (flow->troubled)
-		return;
-	flow->troubled = true;
-	send_report(exporter, flow, -EIO, exporter->post.why);
-}
-
-static void
 report_recovery(struct exporter *exporter, struct telemetry_flow *flow)
 {
 	char text[80];
@@ -280,9 +271,11 @@ on_posted(uv_work_t *work, int status)
 		    MAX(flow->wait_ms, post->wait_s * UINT64_C(1000));
 		flow->wait_ms = MIN(2 * flow->wait_ms, RETRY_MAX_MS);
 		flow->failures++;
-		if (post->outcome == POST_REFUSED ||
-		    flow->failures >= FAILURES_TOLD)
-			report_failure(exporter, flow);
+		if (!flow->troubled && (post->outcome == POST_REFUSED ||
+		    flow->failures >= FAILURES_TOLD)) {
+			flow->troubled = true;
+			send_report(exporter, flow, -EIO, post->why);
+		}
 	}
 	save_position(exporter);
 	send_next(exporter);

@@ -83,17 +83,6 @@ capture_output(char *const *arguments, char *const *environment, int *length)
 }
 
 static char *
-run_mandoc(char *path, int width, bool ascii, int *length)
-{
-	char columns[32];
-	char *arguments[] = {"mandoc", ascii ? "-Tascii" : "-Tutf8", "-O",
-		columns, path, NULL};
-
-	snprintf(columns, sizeof(columns), "width=%d", width);
-	return capture_output(arguments, environ, length);
-}
-
-static char *
 run_man(char *path, int width, bool ascii, int *length)
 {
 	char columns[32];
@@ -226,14 +215,17 @@ int
 manual_load(struct manual *manual, const char *name, int width, bool ascii)
 {
 	struct manual fresh = {0};
-	char path[PATH_MAX], *text = NULL;
+	char path[PATH_MAX], columns[32], *text;
+	char *mandoc[] = {"mandoc", ascii ? "-Tascii" : "-Tutf8", "-O",
+		columns, path, NULL};
 	int error, length = 0;
 
 	width = MAX(MIN(width - 2, MOST_WIDTH), LEAST_WIDTH);
 	error = page_file_find(name, path, sizeof(path));
 	if (error != 0)
 		return error;
-	text = run_mandoc(path, width, ascii, &length);
+	snprintf(columns, sizeof(columns), "width=%d", width);
+	text = capture_output(mandoc, environ, &length);
 	if (text == NULL)
 		text = run_man(path, width, ascii, &length);
 	if (text == NULL)

@@ -180,7 +180,6 @@ const void *model_next(const struct model *model,
 #define ROW_EACH(row, model, table)					\
 	for (const struct drover_##table##_row *row = NULL;		\
 	    (row = model_next(model, (int)MODEL_TABLE_##table, row)) != NULL;)
-/* Return the slot number of a row. */
 uint32_t model_slot(const struct model *model, enum drover_core_table table,
 	    const void *row);
 const struct drover_node_row *model_node(const struct model *model,

@@ -7,8 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include <drover/rows.h>
-
 #include "detect/metric.h"
 #include "draw/canvas.h"
 #include "store/series_traffic.h"
@@ -369,26 +367,20 @@ graph_release(struct graph *graph)
 	memset(graph, 0, sizeof(*graph));
 }
 
-static void
-format_span(int64_t seconds, char *text, size_t size)
-{
-	if (seconds % DAY_S == 0)
-		snprintf(text, size, "@%lldd", (long long)(seconds / DAY_S));
-	else if (seconds % 60 == 0)
-		snprintf(text, size, "@%lldm", (long long)(seconds / 60));
-	else
-		snprintf(text, size, "@%llds", (long long)seconds);
-}
-
 void
 graph_spec(const struct graph_curve *curve, char text[GRAPH_SPEC_BYTES])
 {
 	bool whole = strcmp(curve->object, "node") == 0;
 	bool model = graph_is_model(curve);
+	long long seconds = curve->before_s;
 	char before[24] = "";
 
-	if (curve->before_s != 0)
-		format_span(curve->before_s, before, sizeof(before));
+	if (seconds % 60 != 0)
+		snprintf(before, sizeof(before), "@%llds", seconds);
+	else if (seconds % DAY_S != 0)
+		snprintf(before, sizeof(before), "@%lldm", seconds / 60);
+	else if (seconds != 0)
+		snprintf(before, sizeof(before), "@%lldd", seconds / DAY_S);
 	snprintf(text, GRAPH_SPEC_BYTES, "%s%s%s%s%s%s",
 	    model ? "" : curve->node, model ? "" : ":",
 	    whole ? "" : curve->object, whole ? "" : ":", curve->metric,

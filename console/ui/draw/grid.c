@@ -63,30 +63,22 @@ cell_at(const struct grid *grid, int y, int x)
 	return &grid->cells[y * grid->width + x];
 }
 
-/* When one half of a wide character is overwritten, blank the other. */
-static void
-break_wide(struct grid *grid, int y, int x)
+void
+grid_put(struct grid *grid, int y, int x, enum role role, uint32_t code)
 {
 	struct cell *cell = cell_at(grid, y, x);
 	struct cell *next = cell_at(grid, y, x + 1);
 	struct cell *before = cell_at(grid, y, x - 1);
 
-	if (cell->code == 0 && before != NULL)
-		before->code = ' ';
-	else if (next != NULL && next->code == 0)
-		next->code = ' ';
-}
-
-void
-grid_put(struct grid *grid, int y, int x, enum role role, uint32_t code)
-{
-	struct cell *cell = cell_at(grid, y, x);
-
 	if (cell == NULL)
 		return;
 	if (code >= 0x7f && grid->mode == GLYPH_MODE_ASCII)
 		code = '?';
-	break_wide(grid, y, x);
+	/* When one half of a wide character is overwritten, blank the other. */
+	if (cell->code == 0 && before != NULL)
+		before->code = ' ';
+	else if (next != NULL && next->code == 0)
+		next->code = ' ';
 	cell->code = code;
 	cell->role = (uint8_t)role;
 }

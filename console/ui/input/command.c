@@ -161,16 +161,6 @@ show_man(struct ui *ui, int count, char **words)
 }
 
 static int
-request_dump(struct ui *ui, const char *path)
-{
-	if (*path == '\0')
-		return report_error(ui, "dump", "a file name is required");
-	str_copy(ui->want_path, sizeof(ui->want_path), path);
-	ui->want |= WANT_DUMP;
-	return 0;
-}
-
-static int
 draw_graph(struct ui *ui, int count, char **words)
 {
 	struct graph graph = ui->graph;
@@ -266,7 +256,12 @@ run_command(struct ui *ui, enum command command, int count, char **words,
 	case COMMAND_TIMES:
 		return set_times(ui, count, words);
 	case COMMAND_DUMP:
-		return request_dump(ui, rest);
+		if (*rest == '\0')
+			return report_error(ui, "dump",
+			    "a file name is required");
+		str_copy(ui->want_path, sizeof(ui->want_path), rest);
+		ui->want |= WANT_DUMP;
+		return 0;
 	case COMMAND_AT:
 	case COMMAND_INCIDENT:
 		str_copy(ui->want_path, sizeof(ui->want_path), rest);

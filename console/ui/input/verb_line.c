@@ -69,18 +69,6 @@ verb_line_begins(const char *word, bool *whole)
 	return begins;
 }
 
-static void
-go_to_section(struct ui *ui, enum screen screen, const char *title)
-{
-	struct ui_list *list = &ui->list[screen];
-
-	list->frozen = 0;
-	list->cursor_key = title == NULL ? 0 :
-	    section_key(screen == SCREEN_CONSENSUS, title);
-	if (title == NULL)
-		list->cursor = list->top = 0;
-}
-
 /* Select the object that the verb names, or turn its options into a filter. */
 static void
 apply_selection(struct ui *ui, const struct verb_call *call, enum screen screen)
@@ -114,6 +102,7 @@ needs_query(const struct verb_call *call)
 static bool
 show_screen(struct ui *ui, const struct verb_call *call)
 {
+	struct ui_list *list;
 	size_t i;
 
 	for (i = 0; i < READS && reads[i].verb != call->verb->id; i++)
@@ -122,7 +111,12 @@ show_screen(struct ui *ui, const struct verb_call *call)
 		return false;
 	ui_show(ui, reads[i].screen);
 	apply_selection(ui, call, reads[i].screen);
-	go_to_section(ui, reads[i].screen, reads[i].section);
+	list = &ui->list[reads[i].screen];
+	list->frozen = 0;
+	list->cursor_key = reads[i].section == NULL ? 0 :
+	    section_key(reads[i].screen == SCREEN_CONSENSUS, reads[i].section);
+	if (reads[i].section == NULL)
+		list->cursor = list->top = 0;
 	return true;
 }
 

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "answer.h"
-#include "draw/format.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/vec.h"
@@ -287,25 +286,14 @@ add_plan(struct ui *ui, const json_t *plan, const json_t *impact)
 	add_steps(ui, json_object_get(plan, "steps"), "rollback", true);
 }
 
-static void
-add_effects(struct ui *ui, const json_t *effects)
-{
-	char line[EFFECT_BYTES];
-	const json_t *effect;
-	size_t i;
-
-	json_array_foreach(effects, i, effect)
-		flow_add(ui, ROLE_TEXT, label_at("changes", i), "%s",
-		    effect_line(effect, line));
-}
-
 void
 flow_add_preview(struct ui *ui, const json_t *answer)
 {
 	const json_t *preview = json_object_get(answer, "preview");
 	const json_t *version = json_object_get(answer, "version");
 	const json_t *would = json_object_get(answer, "would");
-	const json_t *warning;
+	const json_t *warning, *effect;
+	char line[EFFECT_BYTES];
 	size_t i;
 
 	flow_clear(ui);
@@ -322,7 +310,9 @@ flow_add_preview(struct ui *ui, const json_t *answer)
 		if (json_is_string(warning))
 			flow_add(ui, ROLE_WARNING, label_at("warning", i), "%s",
 			    json_string_value(warning));
-	add_effects(ui, json_object_get(answer, "effects"));
+	json_array_foreach(json_object_get(answer, "effects"), i, effect)
+		flow_add(ui, ROLE_TEXT, label_at("changes", i), "%s",
+		    effect_line(effect, line));
 	/*
 	 * Skip the details if the request is invalid, as for an unknown node.
 	 */

@@ -42,7 +42,6 @@ struct roll {
  */
 const struct drover_node_row *roll_next(const struct ui *ui,
 	    const struct model *model, const struct drover_node_row *node);
-/* Return the number of marked nodes. */
 int	roll_marked(const struct ui *ui, const struct model *model);
 /* Return the node to drain next, or NULL if none is marked. */
 const struct drover_node_row *roll_first(const struct ui *ui,

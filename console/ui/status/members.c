@@ -8,7 +8,6 @@
 /* Certificates are renewed earlier, so less time left means a failure. */
 #define CERTIFICATE_LOW_S	(7 * 86400.0)
 
-/* Return true if the member's row is current. */
 static bool
 is_current(const struct model *model, const struct drover_member_row *member)
 {

@@ -41,7 +41,6 @@ struct section {
 
 extern const struct section sections[SECTIONS];
 
-/* The sections of the Consensus screen. */
 enum consensus_section { CONSENSUS_MEMBERS, CONSENSUS_DRAINS,
 	CONSENSUS_HOLDS, CONSENSUS_NOTES, CONSENSUS_SECTIONS };
 

@@ -198,18 +198,6 @@ value_role(const struct metric *metric, double value)
 }
 
 static void
-draw_metric(const struct drover_node_row *node, const struct placed *place,
-    struct grid *grid, int y)
-{
-	const struct metric *metric =
-	    &node_metrics[place->column - NODE_COLUMN_METRIC];
-	double value = metric_value(metric, node);
-
-	grid_right(grid, y, place->x, place->width, value_role(metric, value),
-	    FORMAT_SHORT(value, metric->unit));
-}
-
-static void
 draw_flag(const struct drover_node_row *node, const struct placed *place,
     struct grid *grid, int y)
 {
@@ -231,7 +219,13 @@ node_column_draw(const struct ui *ui, const struct model *model,
 	const char *text;
 
 	if (placed->column >= NODE_COLUMN_METRIC) {
-		draw_metric(node, placed, grid, y);
+		const struct metric *metric =
+		    &node_metrics[placed->column - NODE_COLUMN_METRIC];
+		double value = metric_value(metric, node);
+
+		grid_right(grid, y, placed->x, placed->width,
+		    value_role(metric, value),
+		    FORMAT_SHORT(value, metric->unit));
 	} else if (placed->column == NODE_COLUMN_STATE) {
 		sign_draw(node_health_sign(node), grid, y, placed->x,
 		    placed->width);

@@ -97,7 +97,6 @@ const struct drover_peer_row *peer_worst(const struct model *model,
 
 void	peer_draw(const struct model *model,
 	    const struct drover_peer_row *peer, struct grid *grid, int y);
-/* Draw the detail panel for a peer. */
 void	peer_detail_draw(const struct model *model,
 	    const struct drover_peer_row *peer, struct grid *grid, int y,
 	    int rows);

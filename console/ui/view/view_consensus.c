@@ -85,19 +85,6 @@ draw_detail(const struct model *model, const struct item *item,
 }
 
 static void
-draw_item(const struct model *model, const struct ui *ui,
-    const struct item *item, struct grid *grid, int y)
-{
-	const struct section *part = &consensus_sections[item->kind];
-
-	if (item->index == ITEM_TITLE)
-		section_draw_title(part,
-		    ui_has(ui->turned, ui->turned_count, item->key), grid, y);
-	else
-		section_draw_row(part, model, item->index, NULL, grid, y);
-}
-
-static void
 consensus_draw(const struct model *model, const struct ui *ui,
     struct grid *grid)
 {
@@ -106,7 +93,15 @@ consensus_draw(const struct model *model, const struct ui *ui,
 
 	member_quorum_draw(model, grid, frame_top(ui));
 	for (i = 0; i < list->page && list->top + i < list->count; i++) {
-		draw_item(model, ui, &list->items[list->top + i], grid, y + i);
+		const struct item *item = &list->items[list->top + i];
+		const struct section *part = &consensus_sections[item->kind];
+
+		if (item->index == ITEM_TITLE)
+			section_draw_title(part, ui_has(ui->turned,
+			    ui->turned_count, item->key), grid, y + i);
+		else
+			section_draw_row(part, model, item->index, NULL, grid,
+			    y + i);
 		view_list_mark(ui, list->top + i, grid, y + i);
 	}
 	view_list_nothing(ui, grid, y, "no Raft members");

@@ -12,14 +12,6 @@
 #include "status/status.h"
 #include "view/view.h"
 
-static const char *
-class_help(const char *name)
-{
-	const struct fault_kind *kind = fault_kind_by_name(name);
-
-	return kind != NULL ? kind->help : "";
-}
-
 static const struct drover_fault_row *
 fault_row(const struct model *model, const struct item *item)
 {
@@ -134,6 +126,7 @@ draw_detail(const struct model *model, const struct item *item,
     struct grid *grid, int y)
 {
 	const struct drover_fault_row *row = fault_row(model, item);
+	const struct fault_kind *kind = fault_kind_by_name(row->class);
 	bool page = row->page[0] != '\0';
 	char title[176];
 	int x, end = y + VIEW_DETAIL_ROWS - page;
@@ -154,7 +147,8 @@ draw_detail(const struct model *model, const struct item *item,
 	if (y < end)
 		draw_history(row, grid, y++);
 	if (y < end)
-		grid_rest(grid, y++, 0, ROLE_DIM, class_help(row->class));
+		grid_rest(grid, y++, 0, ROLE_DIM,
+		    kind != NULL ? kind->help : "");
 	if (!page)
 		return;
 	x = grid_rest(grid, y, 0, ROLE_TEXT, "runbook: ");

@@ -12,7 +12,6 @@
 #include "data/foreseen.h"
 #include "draw/canvas.h"
 #include "draw/graph.h"
-#include "draw/sign.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "view/mark_row.h"
@@ -435,18 +434,6 @@ draw_legend(const struct graph *graph, struct grid *grid, int y, int curve)
 }
 
 static void
-draw_moment(const struct graph *graph, struct grid *grid, int y)
-{
-	char text[FORMAT_BYTES];
-
-	if (!graph->cursor)
-		return;
-	format_date(text, (graph->start_s + graph->at * graph->column_s) *
-	    NS_PER_S);
-	grid_right(grid, y, grid->width - 16, 16, ROLE_KEY, text);
-}
-
-static void
 graph_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
 	const struct graph *graph = &ui->graph;
@@ -488,7 +475,10 @@ graph_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 	draw_times(graph, grid, &layout);
 	for (i = 0; i < layout.legend_rows; i++)
 		draw_legend(graph, grid, layout.legend + i, i);
-	draw_moment(graph, grid, layout.top);
+	if (graph->cursor)
+		grid_right(grid, layout.top, grid->width - 16, 16, ROLE_KEY,
+		    FORMAT_DATE((graph->start_s + graph->at * graph->column_s) *
+		    NS_PER_S));
 }
 
 /* Insert the new curve first, because j and k change the first curve. */

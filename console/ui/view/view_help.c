@@ -141,13 +141,6 @@ help_items(const struct model *model, const struct ui *ui, struct ui_list *list)
 		list_add(list, KIND_SIGN, i, 0);
 }
 
-static bool
-has_help_text(const struct item *item)
-{
-	return item->kind == KIND_KEY || item->kind == KIND_COMMAND ||
-	    item->kind == KIND_VERB;
-}
-
 static void
 help_text(const struct model *model, const struct ui *ui,
     const struct item *item, char *text, size_t size)
@@ -159,7 +152,8 @@ help_text(const struct model *model, const struct ui *ui,
 	*text = '\0';
 	if (item->kind == KIND_SIGN)
 		str_copy(text, size, signs[item->index]);
-	if (!has_help_text(item))
+	if (item->kind != KIND_KEY && item->kind != KIND_COMMAND &&
+	    item->kind != KIND_VERB)
 		return;
 	format_term(item, left, sizeof(left));
 	snprintf(text, size, "%s %s", item->key == 0 ? left : "",

@@ -84,7 +84,6 @@ static const struct table_view *const sheets[KINDS] = {
 	[KIND_REQUEST] = &request_sheet,
 };
 
-/* Return true if "name" refers to this model. */
 static bool
 names_model(const struct model *model, const struct served *served,
     const char *name)
@@ -137,29 +136,6 @@ add_copies(const struct model *model, const struct served *served,
 	lookup_release(&known);
 }
 
-static void
-add_queues(const struct model *model, const struct served *served,
-    struct ui_list *list)
-{
-	ROW_EACH(row, model, queue)
-		if (names_model(model, served, row->model))
-			list_add(list, KIND_QUEUE, model_slot(model,
-			    DROVER_TABLE_QUEUE, row),
-			    text_hash(KIND_QUEUE, row->node));
-}
-
-static void
-add_requests(const struct model *model, const struct served *served,
-    struct ui_list *list)
-{
-	ROW_EACH(row, model, request)
-		if (!request_is_over(row) && names_model(model, served,
-		    row->model))
-			list_add(list, KIND_REQUEST, model_slot(model,
-			    DROVER_TABLE_REQUEST, row),
-			    text_hash(KIND_REQUEST, row->id));
-}
-
 /* Start a new part, removing the previous title if it has no rows. */
 static void
 begin_part(struct ui_list *list, uint32_t kind)
@@ -181,9 +157,18 @@ model_items(const struct model *model, const struct ui *ui,
 	add_routes(model, served, list);
 	add_copies(model, served, list);
 	begin_part(list, KIND_QUEUE);
-	add_queues(model, served, list);
+	ROW_EACH(row, model, queue)
+		if (names_model(model, served, row->model))
+			list_add(list, KIND_QUEUE, model_slot(model,
+			    DROVER_TABLE_QUEUE, row),
+			    text_hash(KIND_QUEUE, row->node));
 	begin_part(list, KIND_REQUEST);
-	add_requests(model, served, list);
+	ROW_EACH(row, model, request)
+		if (!request_is_over(row) && names_model(model, served,
+		    row->model))
+			list_add(list, KIND_REQUEST, model_slot(model,
+			    DROVER_TABLE_REQUEST, row),
+			    text_hash(KIND_REQUEST, row->id));
 	if (list->items[list->count - 1].index == ITEM_TITLE)
 		list->count--;
 }

@@ -120,19 +120,6 @@ collect_nodes(const struct model *model, const struct ui *ui,
 }
 
 static void
-add_models(const struct model *model, struct ui_list *list,
-    const struct drover_backend_row *backend, uint64_t key)
-{
-	ROW_EACH(row, model, model)
-		if (row->state == DROVER_MODEL_STATE_LOADED &&
-		    strcmp(row->backend, backend->name) == 0 &&
-		    strcmp(row->node, backend->node) == 0)
-			list_add(list, KIND_MODEL, model_slot(model,
-			    DROVER_TABLE_MODEL, row),
-			    text_hash(key, row->name));
-}
-
-static void
 add_backends(const struct model *model, struct ui_list *list, const char *node,
     uint64_t node_key)
 {
@@ -144,7 +131,13 @@ add_backends(const struct model *model, struct ui_list *list, const char *node,
 		key = text_hash(node_key, row->name);
 		list_add(list, KIND_BACKEND, model_slot(model,
 		    DROVER_TABLE_BACKEND, row), key);
-		add_models(model, list, row, key);
+		ROW_EACH(replica, model, model)
+			if (replica->state == DROVER_MODEL_STATE_LOADED &&
+			    strcmp(replica->backend, row->name) == 0 &&
+			    strcmp(replica->node, node) == 0)
+				list_add(list, KIND_MODEL, model_slot(model,
+				    DROVER_TABLE_MODEL, replica),
+				    text_hash(key, replica->name));
 	}
 }
 
@@ -335,20 +328,10 @@ draw_events(const struct model *model, struct grid *grid, int y, int rows)
 }
 
 static void
-draw_detail(const struct model *model, const struct item *item,
-    struct grid *grid, int y, int rows)
-{
-	if (item != NULL && item->kind == KIND_PEER)
-		peer_detail_draw(model, model_row(model, DROVER_TABLE_PEER,
-		    item->index), grid, y, rows);
-	else
-		node_detail_draw(model, item_node(model, item), grid, y, rows);
-}
-
-static void
 nodes_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
 	const struct ui_list *list = &ui->list[SCREEN_NODES];
+	const struct item *here = list_here(list);
 	struct nodes_panels panels = size_panels(model, ui);
 	struct placed placed[UI_COLUMNS];
 	int count = node_columns_place(ui, model, placed);
@@ -361,8 +344,12 @@ nodes_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 		view_list_mark(ui, list->top + i, grid, y + 1 + i);
 	}
 	view_list_nothing(ui, grid, y + 1, "no nodes yet");
-	draw_detail(model, list_here(list), grid, y + panels.table,
-	    panels.detail);
+	if (here != NULL && here->kind == KIND_PEER)
+		peer_detail_draw(model, model_row(model, DROVER_TABLE_PEER,
+		    here->index), grid, y + panels.table, panels.detail);
+	else
+		node_detail_draw(model, item_node(model, here), grid,
+		    y + panels.table, panels.detail);
 	draw_events(model, grid, y + panels.table + panels.detail,
 	    panels.events);
 }

@@ -10,7 +10,6 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "state/ui.h"
-#include "status/status.h"
 #include "text.h"
 #include "view/overview.h"
 #include "view/table_view.h"

@@ -40,16 +40,6 @@ add_line(struct ui_list *list, enum line line, uint32_t index)
 	list_add(list, line, index, (uint64_t)line << 32 | index);
 }
 
-static void
-add_arms(const struct model *model, const struct drover_plan_row *plan,
-    struct ui_list *list)
-{
-	ROW_EACH(arm, model, arm)
-		if (strcmp(arm->class, plan->class) == 0)
-			add_line(list, LINE_ARM, model_slot(model,
-			    DROVER_TABLE_ARM, arm));
-}
-
 /* Match "plan/6" and its steps, such as "plan/6.1". */
 static bool
 is_about(const struct drover_audit_row *act, int64_t plan)
@@ -139,7 +129,10 @@ plan_items(const struct model *model, const struct ui *ui, struct ui_list *list)
 		add_line(list, LINE_STEP, model_slot(model, DROVER_TABLE_STEP,
 		    steps[i]));
 	add_line(list, LINE_ARMS, 0);
-	add_arms(model, plan, list);
+	ROW_EACH(arm, model, arm)
+		if (strcmp(arm->class, plan->class) == 0)
+			add_line(list, LINE_ARM, model_slot(model,
+			    DROVER_TABLE_ARM, arm));
 	add_line(list, LINE_AUDIT, 0);
 	add_acts(model, plan, list);
 }

@@ -72,25 +72,6 @@ requests_text(const struct model *model, const struct ui *ui,
 		row_text(row, text, size);
 }
 
-static void
-draw_hurdles(const struct model *model, int rows, struct grid *grid, int y)
-{
-	struct hurdle hurdles[HURDLES_MOST];
-	int i, count = hurdles_find(model, rows, hurdles);
-
-	/* Use the last row to count those that do not fit. */
-	if (count > rows && rows > 0) {
-		rows--;
-		grid_print(grid, y + rows, 2, ROLE_WARNING,
-		    "and %d more",
-		    count - rows);
-	}
-	for (i = 0; i < rows; i++) {
-		grid_glyph(grid, y + i, 0, hurdles[i].role, hurdles[i].glyph);
-		grid_rest(grid, y + i, 2, hurdles[i].role, hurdles[i].text);
-	}
-}
-
 /* Draw the fields that a narrow table omits. */
 static void
 draw_detail(const struct model *model, const struct item *item,
@@ -113,9 +94,20 @@ draw_detail(const struct model *model, const struct item *item,
 static void
 requests_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
+	struct hurdle hurdles[HURDLES_MOST];
 	int rows = hurdle_rows(model, ui), y = frame_top(ui);
+	int count = hurdles_find(model, rows, hurdles), shown = rows;
 
-	draw_hurdles(model, rows, grid, y);
+	/* Use the last row to count the hurdles that do not fit. */
+	if (count > rows && rows > 0) {
+		shown--;
+		grid_print(grid, y + shown, 2, ROLE_WARNING, "and %d more",
+		    count - shown);
+	}
+	for (int i = 0; i < shown; i++) {
+		grid_glyph(grid, y + i, 0, hurdles[i].role, hurdles[i].glyph);
+		grid_rest(grid, y + i, 2, hurdles[i].role, hurdles[i].text);
+	}
 	view_sheet_draw(model, ui, &request_sheet, grid, y + rows,
 	    "no requests yet; see drover-router(7)");
 }
