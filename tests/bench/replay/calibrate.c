@@ -163,7 +163,7 @@ simulate_group(struct engine *engine, const struct group *group,
     struct errors *errors)
 {
 	const struct arrival *real = &measured[group->first];
-	struct arrival model[GROUP_MAX];
+	struct arrival model[GROUP_MAX] = { 0 };
 	struct engine_job jobs[GROUP_MAX];
 	size_t i;
 

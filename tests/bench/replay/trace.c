@@ -261,7 +261,7 @@ trace_read(struct trace *trace, const char *path, size_t most)
 	}
 	free(line);
 	fclose(file);
-	if (trace->count < 2)
+	if (trace->count < 2 || reader.id_count == 0)
 		errx(EX_DATAERR, "%s: expected two requests or more, on lines "
 		    "that end with LF or CRLF", path);
 	number_blocks(&reader);
