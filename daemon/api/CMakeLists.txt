@@ -6,8 +6,8 @@ target_link_libraries(drover-view PUBLIC drover-json drover-segment-json
 # The management API, linked into the core process.
 add_library(drover-api STATIC act.c act_cluster.c
 	act_secret.c admit.c aliases.c
-	audit.c caller.c capacity.c cluster.c connection.c events.c exchange.c fields.c join.c
-	history.c hosts.c log.c notice.c notify.c pass.c passed.c peer.c perform.c reload.c request.c
+	audit.c capacity.c cluster.c connection.c events.c exchange.c fields.c join.c
+	history.c hosts.c log.c notice.c notify.c pass.c passed.c peer.c reload.c request.c
 	resources.c rights.c route.c series.c serve.c served.c server.c session.c
 	shared.c shared_json.c trace.c usage.c version.c)
 target_link_libraries(drover-api PUBLIC drover-backend drover-capacity drover-config drover-httpd drover-json

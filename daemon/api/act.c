@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "api/act.h"
-#include "api/pass.h"
 #include "api/resources.h"
 #include "api/rights.h"
 #include "api/server.h"

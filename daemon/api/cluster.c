@@ -9,7 +9,6 @@
 #include <openssl/crypto.h>
 #include <openssl/x509.h>
 
-#include "api/pass.h"
 #include "api/resources.h"
 #include "api/rights.h"
 #include "api/server.h"

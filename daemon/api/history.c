@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/pass.h"
 #include "api/resources.h"
 #include "api/server.h"
 #include "lib/str.h"

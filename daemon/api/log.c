@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/pass.h"
 #include "api/resources.h"
 #include "api/server.h"
 #include "lib/json_get.h"

@@ -1,4 +1,3 @@
-#include "api/pass.h"
 #include "lib/str.h"
 
 #include <stdlib.h>

@@ -85,9 +85,9 @@ enum reply rights_of_act(const struct api_exchange *exchange,
 	    struct entry *entry, char detail[FIELDS_DETAIL_BYTES]);
 
 /*
- * caller.c: authenticates callers by token ("drover-ID-SECRET"), and maps local
- * users to accounts.  Does no I/O; results depend only on the state and the
- * time.
+ * Authenticate callers by token ("drover-ID-SECRET"), and map local users to
+ * accounts.  These functions do no I/O; results depend only on the state and
+ * the time.
  */
 
 /*

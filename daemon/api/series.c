@@ -1,5 +1,4 @@
 /* Lists the results of benchmarks and rollouts; see drover-rollout(7). */
-#include <string.h>
 
 #include "api/resources.h"
 #include "backend/bench.h"

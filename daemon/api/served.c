@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/pass.h"
 #include "api/resources.h"
 #include "api/server.h"
 #include "lib/util.h"

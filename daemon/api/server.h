@@ -2,10 +2,11 @@
 #ifndef DROVER_API_SERVER_H
 #define DROVER_API_SERVER_H
 
-#include <stdbool.h>
-#include <stddef.h>
 #include <sys/types.h>
 #include <sys/un.h>
+
+#include <stdbool.h>
+#include <stddef.h>
 
 #include <uv.h>
 
@@ -175,7 +176,7 @@ void	serve_caller(struct api_exchange *exchange, enum reply reply,
 bool	session_resolve(struct api_exchange *exchange);
 void	sessions_free(struct api *api);
 
-/* perform.c: serves requests from other nodes; see api_perform() in api.h. */
+/* serve.c: serves requests from other nodes; see api_perform() in api.h. */
 
 /*
  * Serve a request without a connection, for exchange->peer and exchange->node.
@@ -188,5 +189,37 @@ void	perform(struct api *api, struct api_exchange *exchange,
 void	perform_respond(struct api_exchange *exchange,
 	    const struct reply_row *row, const char *type, void *body,
 	    size_t length);
+
+/*
+ * pass.c: forwards requests that need the leader or the shared state to a node
+ * that can serve them, along with the caller's locally verified identity.  To
+ * prevent loops, a request from another member is never forwarded again.
+ *
+ * Requests are retried during a leader change.  An action keeps its request ID,
+ * so it is performed only once.
+ */
+
+/* Return true if another node must serve this scope. */
+bool	pass_is_elsewhere(const struct api_exchange *exchange,
+	    enum api_scope scope);
+/* Return true if another node must serve this request. */
+bool	pass_is_due(const struct api_exchange *exchange);
+/* Forward the request, and respond with the result or a refusal. */
+void	pass_on(struct api_exchange *exchange);
+/*
+ * Forward the request once to the named node.  If there is no response, refuse
+ * with the static string "why".  Returns false if the request came from
+ * another node or forwarding is unavailable.
+ */
+bool	pass_to(struct api_exchange *exchange, const char *node,
+	    enum reply refusal, const char *why);
+
+/*
+ * Return true if a member must identify the caller, because this node has no
+ * shared state and therefore no accounts.
+ */
+bool	pass_must_identify(const struct api_exchange *exchange);
+/* Ask a member to identify the caller, then continue with serve_caller(). */
+void	pass_credentials(struct api_exchange *exchange);
 
 #endif

@@ -5,7 +5,6 @@
 #include <stdio.h>
 
 #include "api/rights.h"
-#include "api/pass.h"
 #include "api/resources.h"
 #include "api/server.h"
 

@@ -15,7 +15,7 @@
 #include "detect/season.h"
 
 /*
- * demand.c: Hourly demand on a cluster, summed over nodes that may have joined,
+ * Hourly demand on a cluster, summed over nodes that may have joined,
  * left or been unreachable.  Does no I/O.
  *
  * A node that is missing for an hour contributes nothing, because other nodes

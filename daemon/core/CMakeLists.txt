@@ -8,7 +8,7 @@ add_library(drover-core-parts STATIC
 
 	sample/backends.c sample/conditions.c sample/gpu_reader.c
 	sample/container_watch.c
-	sample/interrupted.c sample/log_reader.c sample/processes.c
+	sample/log_reader.c sample/processes.c
 	sample/reclaimable.c sample/router_progress.c sample/router_reader.c
 	sample/router_rows.c sample/rows.c sample/scrub.c
 	sample/traffic.c sample/waiting.c
@@ -23,9 +23,9 @@ add_library(drover-core-parts STATIC
 
 	faults/anomalies.c faults/faults.c
 	faults/faults_detect.c faults/faults_failing.c
-	faults/faults_foresight.c faults/faults_gpu.c faults/faults_hang.c
+	faults/faults_foresight.c faults/faults_gpu.c
 	faults/findings.c faults/predictions.c
-	faults/reconcile.c faults/reconcile_next.c faults/reconcile_propose.c
+	faults/reconcile.c faults/reconcile_next.c
 	faults/spawn.c
 
 	heal/mismatch.c heal/stored.c
@@ -37,9 +37,9 @@ add_library(drover-core-parts STATIC
 	heal/policies.c heal/repair.c heal/series.c heal/step_route.c heal/verify.c
 
 	optimize/placer.c optimize/tuner.c optimize/tuner_offer.c
-	optimize/tuner_pool.c optimize/tuner_shown.c
+	optimize/tuner_pool.c
 
-	notify/notice.c notify/notices.c notify/notify.c notify/send.c
+	notify/notice.c notify/notices.c notify/notify.c
 
 	cluster/address.c cluster/authority.c cluster/baseline_sync.c
 	cluster/certificate.c cluster/cluster.c cluster/epoch.c

@@ -1,7 +1,7 @@
 /*
  * Declarations shared within the reconciler.  reconcile.c stores the nodes'
- * reports, reconcile_next.c compares them with the shared state, and
- * reconcile_propose.c proposes the resulting entries.
+ * reports and proposes entries, and reconcile_next.c builds those entries by
+ * comparing the reports with the shared state.
  */
 #ifndef DROVER_CORE_RECONCILE_PARTS_H
 #define DROVER_CORE_RECONCILE_PARTS_H

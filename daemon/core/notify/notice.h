@@ -2,13 +2,16 @@
 #ifndef DROVER_CORE_NOTICE_H
 #define DROVER_CORE_NOTICE_H
 
+#include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include <jansson.h>
-#include <uv.h>
 
 #include "config/config.h"
-#include "core/faults/spawn.h"
+#include "lib/time_scale.h"
+#include "rules/model.h"
+#include "text/fault_text.h"
 
 /* The quoted words are stored in the audit log and must not change. */
 enum notice_kind {
@@ -59,17 +62,78 @@ json_t	*notice_request(const struct fault_notice *notice,
 	    const struct config_notify_entry *entry, const char *key);
 
 /*
- * send.c: delivers one notification to one receiver, using the program that its
- * drover.conf entry selects: drover-webhook or a command.
+ * notices.c: decides which notification a receiver is due next.  If one fault
+ * causes others, only the root cause is reported.  A flapping fault is reported
+ * once, and its end is reported after it has been absent for ten minutes.  A
+ * notification that could not be delivered stays due, and is rebuilt from the
+ * current state for each attempt.  Uses only the model and does no I/O.
  */
 
+/* Interval at which alerts are sent to Alertmanager again. */
+#define NOTICES_REFRESH_MS	policy_time(30000)
+
+/* What the receiver has been sent about one fault. */
+struct notices_told {
+	int64_t	fault;
+	int64_t	told_ms;	/* time of the last delivery; 0 if none */
+	int64_t	plan;		/* last plan reported, or 0 */
+	int64_t	refreshed_ms;	/* likewise, but counting refreshes */
+	unsigned int severity;	/* last severity reported */
+	bool	tried;		/* the end is due even without a delivery */
+	bool	pending;	/* "tried" is recorded in the audit log */
+	bool	over;		/* the end of the fault was reported */
+	/*
+	 * The alert is identified as before feature level 17: by the old
+	 * PagerDuty key, or in Alertmanager by an unknown severity.
+	 */
+	bool	legacy;
+};
+
+/* The notifications sent to one receiver.  Must be zeroed before first use. */
+struct notices {
+	struct notices_told	*told;
+	size_t			 count;
+	size_t			 capacity;
+	size_t			 found;	/* index of the last lookup */
+	int64_t			 failed; /* fault of the last failure */
+	char			 text[FAULT_TEXT_BYTES];
+};
+
+struct notices_now {
+	const struct config_notify_entry *entry;
+	const struct cluster_state	*model;
+	struct table_image		*shown;	/* published faults, or NULL */
+	int64_t				 now_ms;	/* cluster time */
+	int				 minute;	/* minute of the day,
+							   in local time */
+	/* Load the delivery record of a fault from the audit log. */
+	void				(*recall)(void *context,
+					    struct notices_told *told);
+	/* Record in the audit log that a fault is due.  May be NULL. */
+	void				(*record_pending)(void *context,
+					    int64_t fault);
+	void				*context;
+};
+
 /*
- * Start the delivery; see spawn_run().  If the program cannot be started,
- * returns NULL with the reason in problem.
+ * Get the next notification that is due.  Its strings point into the model or
+ * into notices, and are valid until the next call.
+ * Returns false if none is due.
  */
-struct spawn *send_notice(uv_loop_t *loop,
-	    const struct config_notify_entry *entry,
-	    const struct fault_notice *notice, spawn_done *done, void *context,
-	    char problem[SPAWN_SAID_BYTES]);
+bool	notices_next(struct notices *notices, const struct notices_now *now,
+	    struct fault_notice *notice);
+/* Return true if Alertmanager expects the last notification again. */
+bool	notices_need_refresh(const struct config_notify_entry *entry,
+	    const struct notices_told *told, int64_t now_ms);
+/* Record the result of a delivery attempt. */
+void	notices_went(struct notices *notices, const struct fault_notice *notice,
+	    bool arrived, int64_t now_ms);
+/*
+ * Update *told from an audit text such as "night: open P9 as major" or "night
+ * pending".  Pass the newest first.
+ */
+void	notices_replay(struct notices_told *told, const char *name,
+	    const char *text, int64_t at_ms);
+void	notices_free(struct notices *notices);
 
 #endif

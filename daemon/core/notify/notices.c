@@ -1,4 +1,4 @@
-#include "core/notify/notices.h"
+#include "core/notify/notice.h"
 
 #include <fnmatch.h>
 #include <stdlib.h>

@@ -82,7 +82,7 @@ struct tuner_pool tuner_measure_pool(const struct tuner *tuner,
 	    const struct tuner_track *track);
 
 /*
- * tuner_shown.c: build a substitute for the shared state on a node without the
+ * tuner.c: build a substitute for the shared state on a node without the
  * log, using wall time.  Free it with model_free().  Returns NULL if out of
  * memory.
  */

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 
 /* Low enough that one more part stays well below the link's buffer limit. */
 #define WAITING_BYTES	(LINKS_WAITING_BYTES_MAX / 4)

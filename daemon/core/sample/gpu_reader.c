@@ -7,7 +7,6 @@
 #include "figure.h"
 #include "lib/clock.h"
 #include "lib/str.h"
-#include "lib/vec.h"
 #include "rules/line.h"
 
 #define ATTEMPTS	4

@@ -1,7 +1,6 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "lib/util.h"
 #include "router/batch/batch.h"

@@ -5,7 +5,6 @@
 
 #include "lib/util.h"
 #include "router/cache/filter.h"
-#include "router/cache/model_generation.h"
 #include "router/cache/store.h"
 #include "router/catalog/core_snapshot.h"
 #include "router/engine/client.h"

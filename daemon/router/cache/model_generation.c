@@ -1,5 +1,5 @@
 #include "lib/hash.h"
-#include "router/cache/model_generation.h"
+#include "router/cache/store.h"
 
 #include <stdlib.h>
 #include <string.h>

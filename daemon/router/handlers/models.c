@@ -13,7 +13,7 @@
 #include "lib/buf.h"
 #include "lib/json_scan.h"
 #include "lib/str.h"
-#include "router/cache/model_generation.h"
+#include "router/cache/store.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/shared_state.h"

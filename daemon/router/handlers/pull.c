@@ -6,7 +6,7 @@
  * client that streams the progress cancels the pull by disconnecting.  A
  * client that only waits for the result, or that used POST
  * /api/v1/models/NAME/download, may disconnect.  The latter kind of pull also
- * survives a router restart; see transfer/background_pull.h.
+ * survives a router restart; see transfer/background_pull.c.
  */
 #include <errno.h>
 #include <math.h>
@@ -19,7 +19,7 @@
 #include "lib/clock.h"
 #include "lib/json_scan.h"
 #include "lib/str.h"
-#include "router/cache/model_generation.h"
+#include "router/cache/store.h"
 #include "router/engine/response.h"
 #include "router/engine/router.h"
 #include "router/engine/shared_state.h"
@@ -27,12 +27,9 @@
 #include "router/handlers/common.h"
 #include "router/protocol/json_output.h"
 #include "router/proxy/forward_phases.h"
-#include "router/transfer/background_pull.h"
 #include "router/transfer/catalog_wait.h"
-#include "router/transfer/progress.h"
 #include "router/transfer/pull.h"
 #include "router/transfer/state.h"
-#include "router/transfer/transfers.h"
 #include "router/upstream/subrequest.h"
 #include "rules/reply.h"
 

@@ -28,13 +28,9 @@
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
-#include "router/transfer/bandwidth.h"
-#include "router/transfer/digests.h"
-#include "router/transfer/gguf.h"
 #include "router/transfer/spool.h"
 #include "router/transfer/state.h"
 #include "router/transfer/store_path.h"
-#include "router/transfer/upload_slots.h"
 #include "router/upstream/subrequest.h"
 
 #define TIMEOUT_MS	30000

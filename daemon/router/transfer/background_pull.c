@@ -1,4 +1,4 @@
-#include "router/transfer/background_pull.h"
+#include "router/transfer/pull.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -16,7 +16,7 @@
 #include "process/log.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
-#include "router/transfer/peer_select.h"
+#include "router/transfer/sources.h"
 #include "router/transfer/state.h"
 
 /* Scan intervals with and without recorded pulls. */

@@ -1,4 +1,4 @@
-#include "router/transfer/bandwidth.h"
+#include "router/transfer/state.h"
 
 #define SECOND_US	INT64_C(1000000)
 /* The measuring interval, which is long enough to smooth out bursts. */

@@ -1,4 +1,4 @@
-#include "router/transfer/digests.h"
+#include "router/transfer/state.h"
 
 #include <errno.h>
 #include <fcntl.h>

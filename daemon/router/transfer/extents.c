@@ -1,4 +1,4 @@
-#include "router/transfer/extents.h"
+#include "router/transfer/spool.h"
 
 #include <string.h>
 

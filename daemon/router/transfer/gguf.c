@@ -1,4 +1,4 @@
-#include "router/transfer/gguf.h"
+#include "router/transfer/store_path.h"
 
 #include <fnmatch.h>
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 #include "lib/hash.h"
-#include "router/transfer/peer_select.h"
+#include "router/transfer/sources.h"
 
 #include <string.h>
 

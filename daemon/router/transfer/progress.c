@@ -1,5 +1,5 @@
 #include "lib/str.h"
-#include "router/transfer/progress.h"
+#include "router/transfer/pull.h"
 
 #include <math.h>
 #include <string.h>

@@ -14,10 +14,9 @@
 #include "lib/json_get.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
-#include "router/transfer/gguf.h"
-#include "router/transfer/progress.h"
 #include "router/transfer/registry.h"
 #include "router/transfer/sources.h"
+#include "router/transfer/store_path.h"
 #include "router/upstream/subrequest.h"
 #include "rules/line.h"
 

@@ -16,7 +16,7 @@
 #include "router/engine/dispatch.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
-#include "router/transfer/background_pull.h"
+#include "router/transfer/pull.h"
 #include "router/transfer/spool.h"
 #include "router/transfer/state.h"
 #include "router/transfer/store_path.h"

@@ -13,7 +13,7 @@
 
 #include <jansson.h>
 
-#include "router/transfer/peer_select.h"
+#include "router/transfer/sources.h"
 
 #define REGISTRY_ERROR_BYTES	128
 

@@ -9,7 +9,7 @@
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/transfer/registry.h"
-#include "router/transfer/upload_slots.h"
+#include "router/transfer/state.h"
 #include "router/upstream/subrequest.h"
 
 #define TARGET_BYTES	1024

@@ -1,6 +1,6 @@
 /*
  * Finds the peers that will send a model to a local Ollama.  Each node serves
- * only a few receivers at a time (upload_slots.h), and those serve others
+ * only a few receivers at a time (upload_slots.c), and those serve others
  * while they are still receiving (spool.h).  The search repeats until a slot
  * is free.
  */
@@ -9,8 +9,71 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
-#include "router/transfer/peer_select.h"
+#include "router/catalog/catalog.h"
+
+/*
+ * peer_select.c: selects the peer to ask for a range of a blob.  The nodes that
+ * have granted an upload slot are used in turn.  If they fail, any
+ * other node with a complete replica is used.  Does no I/O.
+ */
+
+#define SOURCES_MAX		16
+/*
+ * Smaller blobs are templates and licences.  Ollama often has them from
+ * another model, so they never reach its router's spool.
+ */
+#define SMALL_BLOB_BYTES	((uint64_t)1 << 20)
+
+/* A backend that has the model, and the model's name on that backend. */
+struct source_peer {
+	struct backend_ref	target;
+	char			model[SCHEDULE_MODEL_BYTES];
+};
+
+struct source_peers {
+	struct source_peer	all[SOURCES_MAX];
+	struct source_peer	complete;	/* supplies the small blobs */
+	bool			down[SOURCES_MAX];
+	size_t			count;
+	size_t			turn;
+	/* The sources are still receiving the model; see spool.h. */
+	bool			coming;
+	bool			contended; /* a source has other receivers */
+	bool			alone;	/* never fall back to other nodes */
+};
+
+/* The replicas of a model, from the point of view of the destination Ollama. */
+struct holders {
+	/* Complete replicas; a random sample. */
+	struct source_peer	whole[SOURCES_MAX];
+	/* Partial replicas; likewise. */
+	struct source_peer	coming[SOURCES_MAX];
+	size_t		whole_count, coming_count;
+	size_t		receivers;	/* other nodes that are pulling it */
+	bool		receiving;	/* one of them is receiving data */
+	bool		here;		/* the target has it */
+	bool		silent;		/* an unresponsive backend has it */
+};
+
+/*
+ * Find the replicas.  llama-server replicas count only if no Ollama has the
+ * model.  The same seed gives the same order.
+ */
+void	holders_find(struct holders *holders, const struct catalog *catalog,
+	    const struct backend_ref *target, const char *model, uint64_t seed);
+
+/* Mark the sources that are currently unresponsive. */
+void	peer_select_mark(struct source_peers *peers,
+	    const struct catalog *catalog);
+/*
+ * Select the source for a range of a blob, given the blob's size and the number
+ * of failures since data last arrived.  Returns NULL when all sources have
+ * failed.
+ */
+const struct source_peer *peer_select_choose(struct source_peers *peers,
+	    const struct holders *holders, uint64_t size, size_t failed);
 
 struct source_search;
 struct worker;

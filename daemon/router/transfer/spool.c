@@ -5,12 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
-#include <unistd.h>
 
 #include "lib/util.h"
-#include "router/transfer/extents.h"
+#include "router/transfer/state.h"
 #include "router/transfer/store_path.h"
-#include "router/transfer/upload_slots.h"
 #include "schedule/model_name.h"
 
 #define CHUNK_BYTES	((size_t)256 << 10)

@@ -8,6 +8,8 @@
 
 #include <limits.h>
 #include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
 
 /* "sha256:", 64 digits and a NUL. */
 #define STORE_DIGEST_BYTES	72
@@ -19,5 +21,25 @@ bool	store_is_digest(const char *digest);
  */
 int	store_path(char path[PATH_MAX], const char *store, const char *model,
 	    const char *digest);
+
+/*
+ * gguf.c: locates the model file of a llama-server from its responses, and
+ * builds a manifest with which Ollama can pull that file.  Does no I/O.
+ */
+
+#define GGUF_MANIFEST_BYTES	384
+
+/* The result for a server with several models, whose paths /v1/models has. */
+#define GGUF_SEVERAL		"llama-server has several models"
+
+/* Parse /props or /v1/models.  Returns NULL, or why there is no usable file. */
+const char *gguf_path(char path[PATH_MAX], const char *response, size_t length,
+	    const char *model);
+/* Build a manifest with one layer and no configuration.  Returns its length. */
+size_t	gguf_manifest(char manifest[GGUF_MANIFEST_BYTES], const char *digest,
+	    int64_t size);
+/* Check for a manifest from gguf_manifest(), and extract the file's digest. */
+bool	gguf_of_manifest(char digest[STORE_DIGEST_BYTES], const char *manifest,
+	    size_t length);
 
 #endif

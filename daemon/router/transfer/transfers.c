@@ -1,4 +1,4 @@
-#include "router/transfer/transfers.h"
+#include "router/transfer/state.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -1,5 +1,5 @@
 #include "lib/str.h"
-#include "router/transfer/upload_slots.h"
+#include "router/transfer/state.h"
 
 #include <string.h>
 

@@ -14,8 +14,7 @@
 #include <string.h>
 
 #include "router/protocol/json_output.h"
-#include "router/translate/chat_request.h"
-#include "router/translate/chat_response.h"
+#include "router/translate/chat.h"
 #include "router/translate/translator.h"
 
 /* Smallest context size that a model is assumed to have. */

@@ -3,7 +3,7 @@
 
 #include "lib/util.h"
 #include "router/protocol/json_index.h"
-#include "router/translate/chat_request.h"
+#include "router/translate/chat.h"
 
 /*
  * A translation may be this much larger than the request.  Only a long list of

@@ -3,7 +3,7 @@
 #include "backend/backend_llama.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
-#include "router/translate/chat_response.h"
+#include "router/translate/chat.h"
 
 #define FAILED	"the model server failed"
 

@@ -17,7 +17,7 @@
 #include "lib/json_scan.h"
 #include "lib/json_writer.h"
 #include "router/protocol/json_index.h"
-#include "router/translate/chat_request.h"
+#include "router/translate/chat.h"
 
 /*
  * The limit for a response that is buffered before translation: embeddings and

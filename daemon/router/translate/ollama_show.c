@@ -12,7 +12,6 @@
 #include "lib/json_get.h"
 #include "router/protocol/json_output.h"
 #include "router/translate/ollama.h"
-#include "schedule/schedule.h"
 
 /*
  * Keys in model_info start with the architecture, which llama-server does not

@@ -1,8 +1,7 @@
-
 #include <string.h>
 
 #include "lib/util.h"
-#include "router/translate/chat_response.h"
+#include "router/translate/chat.h"
 
 #define OPEN	"<think>"
 #define CLOSE	"</think>"

@@ -13,8 +13,7 @@
 #include "lib/json_get.h"
 #include "lib/util.h"
 #include "router/protocol/json_output.h"
-#include "router/translate/chat_request.h"
-#include "router/translate/chat_response.h"
+#include "router/translate/chat.h"
 #include "router/translate/translator.h"
 
 /* The limit for the request members that are repeated in a response. */

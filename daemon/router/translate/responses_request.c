@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "lib/util.h"
-#include "router/translate/chat_request.h"
+#include "router/translate/chat.h"
 #include "router/translate/translator.h"
 
 static void

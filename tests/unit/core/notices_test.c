@@ -8,7 +8,7 @@
 #include <drover/enums.h>
 
 #include "config/hours.h"
-#include "core/notify/notices.h"
+#include "core/notify/notice.h"
 #include "detect/fault.h"
 #include "rules/fault.h"
 #include "rules/plan.h"

@@ -8,7 +8,6 @@
 #include "../suite.h"
 #include "indexed.h"
 #include "router/cache/filter.h"
-#include "router/cache/model_generation.h"
 #include "router/cache/store.h"
 
 #define SIZE	((size_t)80 << 10)

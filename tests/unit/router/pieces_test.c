@@ -6,8 +6,7 @@
 #include "../scratch.h"
 #include "../suite.h"
 #include "lib/hash.h"
-#include "router/transfer/extents.h"
-#include "router/transfer/peer_select.h"
+#include "router/transfer/sources.h"
 #include "router/transfer/spool.h"
 
 #define BYTES	300

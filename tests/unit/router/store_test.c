@@ -10,10 +10,8 @@
 #include "../suite.h"
 #include "backend/backend_ollama.h"
 #include "backend/manifests.h"
-#include "router/transfer/bandwidth.h"
-#include "router/transfer/gguf.h"
+#include "router/transfer/state.h"
 #include "router/transfer/store_path.h"
-#include "router/transfer/upload_slots.h"
 
 #define HEX16	"0123456789abcdef"
 #define HEX64	HEX16 HEX16 HEX16 HEX16

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "../suite.h"
-#include "router/transfer/progress.h"
-#include "router/transfer/transfers.h"
+#include "router/transfer/pull.h"
+#include "router/transfer/state.h"
 
 #define S	INT64_C(1000000000)
 
