@@ -41,14 +41,22 @@ static const struct {
 	{ ENTRY_PLACEMENT_REMOVE, API_NAMED_MODEL, false, false },
 };
 
+/*
+ * Resolve the targets to canonical names.  Returns REPLY_OK, or a refusal with
+ * the unknown name or the candidates in detail.
+ */
 static enum reply
-resolve_targets(struct act *act, size_t kind, char detail[FIELDS_DETAIL_BYTES])
+resolve_targets(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 {
 	const struct api_provider *provider = &act->exchange->api->provider;
 	struct entry *entry = &act->entry;
 	enum reply reply;
-	size_t i;
+	size_t i, kind = 0;
 
+	while (kind < ARRAY_SIZE(kinds) && kinds[kind].entry != entry->kind)
+		kind++;
+	if (kind == ARRAY_SIZE(kinds) || provider->name == NULL)
+		return REPLY_OK;
 	for (i = 0; i < entry->target_count; i++) {
 		if (kinds[kind].named != API_NAMED_MODEL &&
 		    strcmp(entry->targets[i], "cluster") == 0)
@@ -69,23 +77,6 @@ resolve_targets(struct act *act, size_t kind, char detail[FIELDS_DETAIL_BYTES])
 	return REPLY_OK;
 }
 
-/*
- * Resolve the targets to canonical names.  Returns REPLY_OK, or a refusal with
- * the unknown name or the candidates in detail.
- */
-static enum reply
-act_settle_names(struct act *act, char detail[FIELDS_DETAIL_BYTES])
-{
-	size_t i;
-
-	if (act->exchange->api->provider.name == NULL)
-		return REPLY_OK;
-	for (i = 0; i < ARRAY_SIZE(kinds); i++)
-		if (kinds[i].entry == act->entry.kind)
-			return resolve_targets(act, i, detail);
-	return REPLY_OK;
-}
-
 static void
 act_free(struct act *act)
 {
@@ -94,7 +85,6 @@ act_free(struct act *act)
 	free(act);
 }
 
-/* Send a refusal and free the action. */
 static void
 refuse(struct act *act, enum reply reply, const char *detail)
 {
@@ -196,19 +186,6 @@ done(void *context, const struct api_outcome *outcome)
 		send_result(act);
 }
 
-/*
- * Use the caller's request ID, or generate one.  A generated ID does not make
- * retries idempotent, but it distinguishes requests in the audit log.
- */
-static int
-name_request(struct act *act)
-{
-	act->entry.request = act->fields.request != NULL ?
-	    act->fields.request : act->exchange->id;
-	return act->fields.request != NULL ? 0 :
-	    exchange_make_id(act->exchange);
-}
-
 static enum reply
 parse_id(struct act *act)
 {
@@ -293,13 +270,19 @@ make_entry(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 		reply = api_fields_read(&act->fields, &act->entry, act->object,
 		    act->now_ms, detail);
 	if (reply == REPLY_OK)
-		reply = act_settle_names(act, detail);
+		reply = resolve_targets(act, detail);
 	if (reply != REPLY_OK)
 		return reply;
 	peer_name(&act->exchange->peer);
 	act->entry.caller = peer_caller(&act->exchange->peer);
-	if (name_request(act) != 0)
+	/*
+	 * A generated request ID does not make retries idempotent, but it
+	 * distinguishes requests in the audit log.
+	 */
+	if (act->fields.request == NULL && exchange_make_id(act->exchange) != 0)
 		return REPLY_INTERNAL;
+	act->entry.request = act->fields.request != NULL ?
+	    act->fields.request : act->exchange->id;
 	act->entry.measured_index = act->fields.version;
 	reply = rights_of_act(act->exchange, &act->entry, detail);
 	return reply == REPLY_OK ? prepare(act, detail) : reply;

@@ -11,14 +11,6 @@
 #include "rules/kind.h"
 #include "tls/authority.h"
 
-static enum reply
-reply_of(int error)
-{
-	if (error == -EEXIST)
-		return REPLY_EXISTS;
-	return error == -ENOSPC ? REPLY_NO_ROOM : REPLY_INTERNAL;
-}
-
 bool
 act_begins_again(const struct act *act)
 {
@@ -55,9 +47,12 @@ act_make_authority(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 	    !act_begins_again(act)))
 		return REPLY_OK;
 	error = authority_make(provider->authority, name, why);
-	if (error != 0)
-		snprintf(detail, FIELDS_DETAIL_BYTES, "%.180s", why);
-	return error == 0 ? REPLY_OK : reply_of(error);
+	if (error == 0)
+		return REPLY_OK;
+	snprintf(detail, FIELDS_DETAIL_BYTES, "%.180s", why);
+	if (error == -EEXIST)
+		return REPLY_EXISTS;
+	return error == -ENOSPC ? REPLY_NO_ROOM : REPLY_INTERNAL;
 }
 
 void
@@ -263,13 +258,6 @@ propose_end(const struct act *act, const char *id, api_done *done,
 	provider->propose(provider->context, &entry, done, context);
 }
 
-static void
-pass_over(void *context, const struct api_outcome *outcome)
-{
-	(void)context;
-	(void)outcome;
-}
-
 bool
 act_revoke_invitations(const struct act *act, api_done *done, void *context)
 {
@@ -284,7 +272,7 @@ act_revoke_invitations(const struct act *act, api_done *done, void *context)
 	/* Entries commit in order, so only the last needs a callback. */
 	for (i = 0; i < count; i++)
 		propose_end(act, ids[i], i + 1 == count ? done :
-		    pass_over, context);
+		    api_ignore_outcome, context);
 	free(ids);
 	return count > 0;
 }

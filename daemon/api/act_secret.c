@@ -9,7 +9,6 @@
 #include "api/act.h"
 #include "api/server.h"
 #include "lib/clock.h"
-#include "lib/str.h"
 
 #define SECRET_BYTES	32
 
@@ -98,16 +97,8 @@ act_make_invitation(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 enum reply
 act_make_key(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 {
-	const struct api_provider *provider = &act->exchange->api->provider;
-	enum reply why = REPLY_STARTING;
-	const char *what = "";
-	const struct cluster_state *model = provider->model == NULL ? NULL :
-	    provider->model(provider->context, &why, &what);
+	const struct cluster_state *model = exchange_model(act->exchange);
 
-	if (model == NULL) {
-		str_copy(detail, FIELDS_DETAIL_BYTES, what);
-		return why;
-	}
 	if (model_key(model, act->exchange->match.name) != NULL ||
 	    entry_number(&act->entry, ARGUMENT_SUBJECT, 0) != 0)
 		return REPLY_OK;

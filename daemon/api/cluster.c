@@ -211,22 +211,17 @@ struct certifying {
 	char		 key[IDENTITY_FINGERPRINT_BYTES];
 };
 
+/* Sign the request if "reply" is a success, or else refuse with that reply. */
 static void
-certify(struct certifying *certifying)
+certify(struct certifying *certifying, enum reply reply)
 {
-	const struct row_node *node = asking_node(certifying->exchange);
+	struct api_exchange *exchange = certifying->exchange;
+	const struct row_node *node;
 
-	if (node != NULL)
-		cluster_certify(certifying->exchange, node,
-		    certifying->request);
-	json_decref(certifying->body);
-	free(certifying);
-}
-
-static void
-refuse_certificate(struct certifying *certifying, enum reply reply)
-{
-	exchange_refuse(certifying->exchange, reply, "");
+	if (!reply_is_done(reply))
+		exchange_refuse(exchange, reply, "");
+	else if ((node = asking_node(exchange)) != NULL)
+		cluster_certify(exchange, node, certifying->request);
 	json_decref(certifying->body);
 	free(certifying);
 }
@@ -234,13 +229,7 @@ refuse_certificate(struct certifying *certifying, enum reply reply)
 static void
 pinned(void *context, const struct api_outcome *outcome)
 {
-	struct certifying *certifying = context;
-
-	if (reply_is_done(outcome->result.reply))
-		certify(certifying);
-	else
-		refuse_certificate(certifying,
-		    (enum reply)outcome->result.reply);
+	certify(context, (enum reply)outcome->result.reply);
 }
 
 /* Pin the new key, which other nodes must know before the node presents it. */
@@ -323,7 +312,7 @@ resource_cluster_certificate(struct api_exchange *exchange)
 	known = model_pin(resource_model(exchange), exchange->node);
 	if (certifying->key[0] == '\0' || (known != NULL &&
 	    strcmp(known->key, certifying->key) == 0))
-		certify(certifying);
+		certify(certifying, REPLY_OK);
 	else if (known != NULL && pass_is_elsewhere(exchange, API_SCOPE_LEADER))
 		ask_leader(certifying);
 	else if (known != NULL)
@@ -331,9 +320,9 @@ resource_cluster_certificate(struct api_exchange *exchange)
 	else if (!pass_is_elsewhere(exchange, API_SCOPE_LEADER) && model_meta(
 	    resource_model(exchange))->feature_level >= MODEL_FEATURE_PINS)
 		/* The node's current key is still being pinned. */
-		refuse_certificate(certifying, REPLY_BUSY);
+		certify(certifying, REPLY_BUSY);
 	else
-		certify(certifying);
+		certify(certifying, REPLY_OK);
 }
 
 /* Send the CA key to a Raft member, so that it survives the loss of a node. */

@@ -16,58 +16,29 @@ struct waiter {
 	uint64_t	since;
 	uint64_t	limit;
 	uint64_t	until_ms;	/* deadline, in loop time */
-	/* The segment instance that "since" refers to. */
+	/* The segment instance; event numbers restart when it changes. */
 	uint64_t	instance;
 	struct api_exchange	*next;
 };
 
-/* Return the segment's instance ID.  Event numbers restart when it changes. */
-static uint64_t
-instance_of(const struct api_view *view)
-{
-	struct drover_segment_info info;
-
-	drover_segment_info(view->segment, &info);
-	return info.instance;
-}
-
-static json_t *
-collect(const struct api_view *view, struct drover_event_cursor *cursor,
-    uint64_t limit)
-{
-	json_t *events = json_array();
-	struct drover_event event;
-
-	while (events != NULL && json_array_size(events) < limit &&
-	    drover_event_next(view->segment, cursor, &event) == 1)
-		json_array_append_new(events, segment_json_event(&event));
-	return events;
-}
-
-/*
- * Respond if there are events or "must" is set.  Reading starts at the
- * caller's sequence number, so no event is missed.
- */
-static bool
-try_answer(struct api_exchange *exchange, const struct waiter *waiter,
-    bool must)
+/* Reading starts at the caller's sequence number, so no event is missed. */
+static void
+send_events(struct api_exchange *exchange, const struct waiter *waiter)
 {
 	const struct api_view *view = &exchange->api->view;
 	struct drover_event_cursor cursor = { .next = waiter->since };
-	json_t *events, *body;
+	json_t *events = json_array(), *body;
+	struct drover_event event;
 
-	events = collect(view, &cursor, waiter->limit);
-	if (json_array_size(events) == 0 && !must) {
-		json_decref(events);
-		return false;
-	}
+	while (events != NULL && json_array_size(events) < waiter->limit &&
+	    drover_event_next(view->segment, &cursor, &event) == 1)
+		json_array_append_new(events, segment_json_event(&event));
 	body = json_pack("{s:o, s:I, s:I}", "events", events,
 	    "next", (json_int_t)cursor.next, "lost", (json_int_t)cursor.lost);
 	if (body != NULL)
 		(void)view_frame(view, body);
 	exchange_reply(exchange, body == NULL ? REPLY_INTERNAL : REPLY_OK,
 	    body);
-	return true;
 }
 
 static void
@@ -92,7 +63,7 @@ hurry(struct api_exchange *exchange)
 	if (view_refresh(&exchange->api->view) != 0)
 		exchange_refuse(exchange, REPLY_STARTING, "");
 	else
-		(void)try_answer(exchange, waiter, true);
+		send_events(exchange, waiter);
 	free(waiter);
 }
 
@@ -103,7 +74,7 @@ is_due(const struct api *api, const struct waiter *waiter)
 	struct drover_event_cursor end;
 
 	if (uv_now(api->loop) >= waiter->until_ms ||
-	    instance_of(&api->view) != waiter->instance)
+	    view_instance(api->view.segment) != waiter->instance)
 		return true;
 	drover_event_end(api->view.segment, &end);
 	return end.next > waiter->since;
@@ -168,11 +139,11 @@ resource_events(struct api_exchange *exchange)
 	}
 	waiter = (struct waiter){ .since = since, .limit = limit,
 	    .until_ms = uv_now(api->loop) + seconds * 1000,
-	    .instance = instance_of(&api->view) };
+	    .instance = view_instance(api->view.segment) };
 	drover_event_end(api->view.segment, &end);
 	if (seconds == 0 || since != end.next ||
 	    exchange->connection->http.ended)
-		(void)try_answer(exchange, &waiter, true);
+		send_events(exchange, &waiter);
 	else
 		wait_for_event(exchange, &waiter);
 }

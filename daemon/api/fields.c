@@ -322,17 +322,6 @@ check_known(struct fields_reading *reading, const json_t *object)
 	return REPLY_OK;
 }
 
-/* Add defaults for omitted fields. */
-static void
-add_defaults(struct entry *entry, int64_t now_ms)
-{
-	if (entry->kind == ENTRY_HOLD_PUT)
-		(void)entry_add_number(entry, ARGUMENT_HOLD_KIND, HOLD_PAUSE);
-	if (entry->kind == ENTRY_INVITATION_PUT)
-		(void)entry_add_number(entry, ARGUMENT_EXPIRES_MS,
-		    now_ms + INVITATION_MS);
-}
-
 enum reply
 api_fields_read(struct fields *fields, struct entry *entry,
     const json_t *object, int64_t now_ms, char detail[FIELDS_DETAIL_BYTES])
@@ -357,7 +346,11 @@ api_fields_read(struct fields *fields, struct entry *entry,
 			    REPLY_NO_REASON : REPLY_MISSING_FIELD,
 			    table[i].name, "");
 	}
-	/* entry_add_number() keeps a value that is already set. */
-	add_defaults(entry, now_ms);
+	/* Add defaults; entry_add_number() keeps a value that is set. */
+	if (entry->kind == ENTRY_HOLD_PUT)
+		(void)entry_add_number(entry, ARGUMENT_HOLD_KIND, HOLD_PAUSE);
+	if (entry->kind == ENTRY_INVITATION_PUT)
+		(void)entry_add_number(entry, ARGUMENT_EXPIRES_MS,
+		    now_ms + INVITATION_MS);
 	return reply;
 }

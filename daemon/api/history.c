@@ -91,17 +91,13 @@ parse_query(const struct api_request *request, struct history_job *job,
     char local[4])
 {
 	unsigned long long start, step, columns;
-	int errors[] = {
-		route_query(request, "node", job->node, sizeof(job->node)),
-		route_query(request, "object", job->object,
-		    sizeof(job->object)),
-		route_query(request, "local", local, 4) };
-	size_t i;
 
-	for (i = 0; i < ARRAY_SIZE(errors); i++)
-		if (errors[i] != 0 && errors[i] != -ENOENT)
-			return false;
-	if (route_query(request, "metric", job->metric,
+	if (!route_query_optional(request, "node", job->node,
+	    sizeof(job->node)) ||
+	    !route_query_optional(request, "object", job->object,
+	    sizeof(job->object)) ||
+	    !route_query_optional(request, "local", local, 4) ||
+	    route_query(request, "metric", job->metric,
 	    sizeof(job->metric)) != 0 ||
 	    route_query_number(request, "start", 1, TIME_MAX, 0, &start) != 0 ||
 	    route_query_number(request, "step", 1, TIME_MAX, 60, &step) != 0 ||

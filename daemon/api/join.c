@@ -153,16 +153,6 @@ check_name(const struct join_call *joining, const char **detail)
 
 static void	joined(void *context, const struct api_outcome *outcome);
 
-/* Return true if the node is up, or is suspect but not yet declared down. */
-static bool
-is_up(const struct cluster_state *model, const char *name)
-{
-	const struct row_node *node = model_node(model, name);
-
-	return node != NULL &&
-	    (node->state == NODE_UP || node->state == NODE_SUSPECT);
-}
-
 /*
  * Predict the state machine's verdict on the invitation and name.  A retry of a
  * request that already succeeded is accepted, even though it used up the
@@ -176,6 +166,7 @@ predict_reply(const struct join_call *joining)
 	    model_invitation(model, joining->invitation);
 	const struct row_request *before = model == NULL ? NULL :
 	    model_request(model, joining->actor, joining->exchange->id);
+	const struct row_node *node;
 
 	if (model == NULL ||
 	    (before != NULL && reply_is_done((int)before->reply)))
@@ -185,7 +176,9 @@ predict_reply(const struct join_call *joining)
 	if (invitation->uses == 0 || invitation->expires_ms <=
 	    exchange_time_ms(joining->exchange))
 		return REPLY_SPENT_INVITATION;
-	return is_up(model, joining->name) ? REPLY_EXISTS : REPLY_OK;
+	node = model_node(model, joining->name);
+	return node != NULL && (node->state == NODE_UP ||
+	    node->state == NODE_SUSPECT) ? REPLY_EXISTS : REPLY_OK;
 }
 
 /*

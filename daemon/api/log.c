@@ -68,25 +68,19 @@ resource_log(struct api_exchange *exchange)
 	const struct api_request *request = &exchange->request;
 	char own[ENTRY_NAME_MAX + 1], after[CURSOR_BYTES] = "";
 	unsigned long long limit;
-	const struct api_provider *provider = &exchange->api->provider;
-	const struct cluster_state *model;
 	const struct row_node *node;
 	struct log_name name;
-	const char *detail;
-	enum reply why;
-	int error = route_query(request, "after", after, sizeof(after));
 
-	if ((error != 0 && error != -ENOENT) || route_query_number(request,
-	    "limit", 0, API_LOG_MAX, API_LOG_USUAL, &limit) != 0) {
+	if (!route_query_optional(request, "after", after, sizeof(after)) ||
+	    route_query_number(request, "limit", 0, API_LOG_MAX, API_LOG_USUAL,
+	    &limit) != 0) {
 		exchange_refuse(exchange, REPLY_BAD_FIELD,
 		    exchange->match.route->query);
 		return;
 	}
 	parse_name(exchange->match.name, &name);
 	trace_own_node(exchange, own);
-	model = provider->model == NULL ? NULL :
-	    provider->model(provider->context, &why, &detail);
-	node = model == NULL ? NULL : model_node(model, name.node);
+	node = exchange_find_node(exchange, name.node);
 	if (node != NULL && node->agentless)
 		exchange_refuse(exchange, REPLY_NO_LOG, "the host does not run "
 		    "droverd; read the log on the host itself");

@@ -61,8 +61,8 @@ notice_given(struct api_exchange *exchange, enum api_notice notice)
 		    &exchange->peer, who);
 }
 
-static void
-on_recorded(void *context, const struct api_outcome *outcome)
+void
+api_ignore_outcome(void *context, const struct api_outcome *outcome)
 {
 	(void)context;
 	(void)outcome;
@@ -86,7 +86,7 @@ audit_refusal(struct api_exchange *exchange, const struct kind *kind)
 	if (match->route->target == ROUTE_TARGET_PATH &&
 	    entry_name_is_valid(match->name))
 		(void)entry_add_target(&entry, match->name);
-	provider->propose(provider->context, &entry, on_recorded, NULL);
+	provider->propose(provider->context, &entry, api_ignore_outcome, NULL);
 }
 
 void

@@ -398,29 +398,37 @@ on_caller(void *context, enum reply reply, const void *bytes, size_t length)
 	api_handle_closed(api);
 }
 
+bool
+pass_query_caller(struct api_exchange *exchange, json_t *body,
+    void (*done)(void *, enum reply, const void *, size_t))
+{
+	struct api *api = exchange->api;
+	size_t length = 0;
+	void *bytes = NULL;
+	bool encoded = body != NULL && passed_request_make(REQUEST_POST,
+	    CALLER_PATH, body, &bytes, &length) == 0;
+
+	json_decref(body);
+	if (!encoded)
+		return false;
+	api->handles++;
+	api->provider.pass(api->provider.context, API_SCOPE_MEMBER, bytes,
+	    length, done, exchange);
+	explicit_bzero(bytes, length);
+	free(bytes);
+	return true;
+}
+
 void
 pass_credentials(struct api_exchange *exchange)
 {
-	struct api *api = exchange->api;
 	const char *token = exchange->request.token;
-	size_t length = 0;
-	void *bytes = NULL;
 	json_t *body;
 
 	peer_name(&exchange->peer);
 	body = json_pack("{s:s}", token[0] != '\0' ? "token" : "name",
 	    token[0] != '\0' ? token : exchange->peer.name);
 	/* Encoding fails if the token is not valid UTF-8. */
-	if (body == NULL || passed_request_make(REQUEST_POST, CALLER_PATH,
-	    body, &bytes, &length) != 0) {
-		json_decref(body);
+	if (!pass_query_caller(exchange, body, on_caller))
 		serve_caller(exchange, REPLY_BAD_CREDENTIALS, "");
-		return;
-	}
-	json_decref(body);
-	api->handles++;
-	api->provider.pass(api->provider.context, API_SCOPE_MEMBER, bytes,
-	    length, on_caller, exchange);
-	explicit_bzero(bytes, length);
-	free(bytes);
 }

@@ -175,7 +175,6 @@ request_set_target(struct api_request *request, const char *target,
 	return 0;
 }
 
-/* Validate the framing and length of the body. */
 static int
 parse_framing(struct api_request *request, const struct http_request *http,
     struct request_refusal *refusal)

@@ -100,12 +100,9 @@ resource_status(struct api_exchange *exchange)
 bool
 resource_asked_node(struct api_exchange *exchange, char node[ROUTE_NAME_BYTES])
 {
-	int error = route_query(&exchange->request, "node", node,
-	    ROUTE_NAME_BYTES);
-
-	if (error == -ENOENT)
-		node[0] = '\0';
-	else if (error != 0) {
+	node[0] = '\0';
+	if (!route_query_optional(&exchange->request, "node", node,
+	    ROUTE_NAME_BYTES)) {
 		exchange_refuse(exchange, REPLY_BAD_FIELD, "node");
 		return false;
 	}
@@ -163,18 +160,6 @@ resource_node(struct api_exchange *exchange)
 	resource_rows(exchange, json_object(), &rows, found);
 }
 
-/* Warn that the printed configuration is still unconfirmed. */
-static void
-print_waiting(int64_t confirm_by_ns, FILE *stream)
-{
-	char text[UTC_BYTES];
-
-	if (confirm_by_ns != 0)
-		fprintf(stream, "# in force until %s, and then reverted "
-		    "unless it is confirmed\n",
-		    utc_text(text, confirm_by_ns / 1000000000));
-}
-
 void
 resource_config(struct api_exchange *exchange)
 {
@@ -183,15 +168,17 @@ resource_config(struct api_exchange *exchange)
 	const struct config *config;
 	int64_t confirm_by_ns = provider->confirm_by_ns == NULL ? 0 :
 	    provider->confirm_by_ns(provider->context);
-	char *text = NULL;
+	char *text = NULL, until[UTC_BYTES];
 	size_t length = 0;
 	FILE *stream;
 	int error;
 
 	config = provider->config(provider->context, &path);
 	stream = open_memstream(&text, &length);
-	if (stream != NULL)
-		print_waiting(confirm_by_ns, stream);
+	if (stream != NULL && confirm_by_ns != 0)
+		fprintf(stream, "# in force until %s, and then reverted "
+		    "unless it is confirmed\n",
+		    utc_text(until, confirm_by_ns / 1000000000));
 	error = stream == NULL ? -1 : config_print_redacted(config, stream);
 	if (stream != NULL && fclose(stream) != 0)
 		error = -1;

@@ -19,10 +19,6 @@
 #include "lib/json_writer.h"
 #include "rules/model.h"
 
-struct api_exchange;
-struct cluster_state;
-struct json_writer;
-
 #define RESOURCE(METHOD, pattern, handler, ROLE, SCOPE, query, help)	\
 	void	resource_##handler(struct api_exchange *exchange);
 #include <drover/tables/resources.def>

@@ -223,9 +223,8 @@ are_targets_on(const struct entry *entry, const char *node)
 	return entry->target_count > 0;
 }
 
-/* Return true if the action affects only this node. */
 static bool
-is_on(const struct cluster_state *model, const struct entry *entry,
+affects_only(const struct cluster_state *model, const struct entry *entry,
     const char *node)
 {
 	int64_t id = entry_number(entry, ARGUMENT_ID, 0);
@@ -272,7 +271,7 @@ rights_of_act(const struct api_exchange *exchange, struct entry *entry,
 		return REPLY_OK;
 	model = exchange_model(exchange);
 	if (model == NULL || !may_at_home(exchange) ||
-	    !is_on(model, entry, peer->home))
+	    !affects_only(model, entry, peer->home))
 		return refuse(exchange, detail);
 	entry->caller.role = (uint8_t)peer->home_role;
 	return REPLY_OK;

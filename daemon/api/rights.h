@@ -51,8 +51,6 @@ enum reply api_fields_read(struct fields *fields, struct entry *entry,
 	    const json_t *object, int64_t now_ms,
 	    char detail[FIELDS_DETAIL_BYTES]);
 
-struct cluster_state;
-
 /* Return true if the forwarding node's claims about its users are trusted. */
 bool	rights_believe(const struct api_exchange *exchange);
 /* Format "USER@NODE", truncated if necessary. */

@@ -59,13 +59,6 @@ pattern_match(const char *pattern, const char *path, char *name)
 	}
 }
 
-static bool
-method_fits(const struct route *route, enum request_method method)
-{
-	return route->method == method ||
-	    (route->method == REQUEST_GET && method == REQUEST_HEAD);
-}
-
 static void
 allow_add(struct route_match *match, const struct route *route)
 {
@@ -133,7 +126,9 @@ route_find(const struct api_request *request, struct route_match *match,
 			*detail = "the name in the path";
 			return REPLY_BAD_FIELD;
 		}
-		if (method_fits(&routes[i], request->method))
+		if (routes[i].method == request->method ||
+		    (routes[i].method == REQUEST_GET &&
+		    request->method == REQUEST_HEAD))
 			match->route = &routes[i];
 		allow_add(match, &routes[i]);
 	}
@@ -153,6 +148,15 @@ route_query(const struct api_request *request, const char *name, char *value,
     size_t size)
 {
 	return http_query(request->query, name, value, size);
+}
+
+bool
+route_query_optional(const struct api_request *request, const char *name,
+    char *value, size_t size)
+{
+	int error = route_query(request, name, value, size);
+
+	return error == 0 || error == -ENOENT;
 }
 
 int

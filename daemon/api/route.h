@@ -54,6 +54,9 @@ enum reply route_find(const struct api_request *request,
 /* Get a query parameter.  Returns -ENOENT if it is absent. */
 int	route_query(const struct api_request *request, const char *name,
 	    char *value, size_t size);
+/* Likewise, but keep "value" if it is absent.  Returns false if invalid. */
+bool	route_query_optional(const struct api_request *request,
+	    const char *name, char *value, size_t size);
 /*
  * Get a numeric query parameter between minimum and maximum, or the default
  * "usual" if it is absent.  Returns 0 or -EINVAL.

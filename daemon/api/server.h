@@ -123,6 +123,7 @@ void	notice_given(struct api_exchange *exchange, enum api_notice notice);
  * also proposes the entry, so that the refusal is audited.
  */
 void	notice_refused(struct api_exchange *exchange);
+void	api_ignore_outcome(void *context, const struct api_outcome *outcome);
 
 /* Connection handling (connection.c). */
 extern const struct httpd_events connection_events;
@@ -221,5 +222,8 @@ bool	pass_to(struct api_exchange *exchange, const char *node,
 bool	pass_must_identify(const struct api_exchange *exchange);
 /* Ask a member to identify the caller, then continue with serve_caller(). */
 void	pass_credentials(struct api_exchange *exchange);
+/* Ask a member about a caller.  Consumes body.  Returns false if not sent. */
+bool	pass_query_caller(struct api_exchange *exchange, json_t *body,
+	    void (*done)(void *, enum reply, const void *, size_t));
 
 #endif

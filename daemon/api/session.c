@@ -156,8 +156,7 @@ create_session(struct api_exchange *exchange, char secret[API_TOKEN_BYTES_MAX])
 static bool
 is_named(struct api_exchange *exchange)
 {
-	json_t *body = json_loadb(exchange->request.body == NULL ? "{}" :
-	    exchange->request.body, exchange->request.body == NULL ? 2 :
+	json_t *body = json_loadb(exchange->request.body,
 	    exchange->request.body_bytes, 0, NULL);
 	const char *account = json_get_string(body, "account");
 	bool named = account == NULL ||

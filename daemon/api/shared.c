@@ -218,18 +218,6 @@ resource_plan(struct api_exchange *exchange)
 	    exchange_time_ms(exchange))), &text);
 }
 
-/* Get an optional query parameter.  Returns false if it is invalid. */
-static bool
-parse_query(const struct api_exchange *exchange, const char *name, char *text,
-    size_t size)
-{
-	int error = route_query(&exchange->request, name, text, size);
-
-	if (error != 0)
-		text[0] = '\0';
-	return error == 0 || error == -ENOENT;
-}
-
 /* Respond with body on success, or else refuse with "what" as the detail. */
 static void
 answer_provided(struct api_exchange *exchange, enum reply reply, json_t *body,
@@ -245,20 +233,24 @@ void
 resource_simulate(struct api_exchange *exchange)
 {
 	const struct api_provider *provider = &exchange->api->provider;
+	const struct api_request *request = &exchange->request;
 	struct api_simulate asked = { .plan = 0 };
 	unsigned long long plan;
 	json_t *body = NULL;
-	char approve[8];
+	char approve[8] = "";
 	enum reply reply;
 
 	if (resource_model(exchange) == NULL)
 		return;
-	if (route_query_number(&exchange->request, "plan", 1, INT64_MAX, 0,
-	    &plan) != 0 || !parse_query(exchange, "approve", approve,
-	    sizeof(approve)) || !parse_query(exchange, "inject", asked.inject,
-	    sizeof(asked.inject)) || !parse_query(exchange, "outcome",
-	    asked.outcome, sizeof(asked.outcome)) || !parse_query(exchange,
-	    "fail", asked.fail, sizeof(asked.fail))) {
+	if (route_query_number(request, "plan", 1, INT64_MAX, 0, &plan) != 0 ||
+	    !route_query_optional(request, "approve", approve,
+	    sizeof(approve)) ||
+	    !route_query_optional(request, "inject", asked.inject,
+	    sizeof(asked.inject)) ||
+	    !route_query_optional(request, "outcome", asked.outcome,
+	    sizeof(asked.outcome)) ||
+	    !route_query_optional(request, "fail", asked.fail,
+	    sizeof(asked.fail))) {
 		exchange_refuse(exchange, REPLY_BAD_FIELD,
 		    exchange->match.route->query);
 		return;

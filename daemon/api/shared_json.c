@@ -180,16 +180,6 @@ add_end(const struct api_exchange *exchange, struct json_writer *text,
 }
 
 static void
-add_cause(struct json_writer *text, const struct cluster_state *model,
-    const struct row_fault *fault)
-{
-	const struct row_fault *cause = correlate_cause(model, fault);
-
-	json_writer_text(text, ",\"cause\":");
-	json_writer_integer(text, cause == NULL ? 0 : cause->id);
-}
-
-static void
 add_priority(struct json_writer *text, const struct view_number *priorities,
     int count, const struct row_fault *fault)
 {
@@ -235,6 +225,7 @@ shared_add_table(struct api_exchange *exchange, struct json_writer *text,
     bool (*fits)(const struct api_exchange *exchange, const void *row))
 {
 	struct view_number *priorities = NULL;
+	const struct row_fault *cause;
 	struct row_fault local;
 	const void *row;
 	size_t i, count = 0;
@@ -264,7 +255,10 @@ shared_add_table(struct api_exchange *exchange, struct json_writer *text,
 			shared_add_wall(text, "until", wall_of(exchange,
 			    ((const struct row_hold *)row)->until_ms));
 		if (table == ROW_TABLE_FAULT) {
-			add_cause(text, model, row);
+			cause = correlate_cause(model, row);
+			json_writer_text(text, ",\"cause\":");
+			json_writer_integer(text,
+			    cause == NULL ? 0 : cause->id);
 			add_priority(text, priorities, weighed, row);
 		}
 		if (table == ROW_TABLE_KEY)

@@ -127,13 +127,11 @@ parse_query(const struct api_request *request, struct usage_query *query,
 	char values[][VALUE_BYTES] = { "30d", "today", "key,model" };
 	int64_t now_ns = clock_ns(CLOCK_REALTIME);
 	size_t i;
-	int error;
 
-	for (i = 0; i < ARRAY_SIZE(names); i++) {
-		error = route_query(request, names[i], values[i], VALUE_BYTES);
-		if (error != 0 && error != -ENOENT)
+	for (i = 0; i < ARRAY_SIZE(names); i++)
+		if (!route_query_optional(request, names[i], values[i],
+		    VALUE_BYTES))
 			strcpy(values[i], "?");
-	}
 	if (when_parse_day(values[0], now_ns, false, &query->first) != 0)
 		return "since: expected " WHEN_DAY_ALLOWED;
 	if (when_parse_day(values[1], now_ns, true, &query->last) != 0)
@@ -203,8 +201,8 @@ index_row(json_t *index, json_t *row)
 {
 	char id[256];
 
-	snprintf(id, sizeof(id), "%s %s", json_string_value(json_object_get(row,
-	    "key")), json_string_value(json_object_get(row, "node")));
+	snprintf(id, sizeof(id), "%s %s", json_get_string(row, "key"),
+	    json_get_string(row, "node"));
 	if (json_object_get(index, id) == NULL)
 		json_object_set(index, id, row);
 	return json_object_get(index, id);
@@ -220,8 +218,7 @@ send_keys(struct usage_query *query)
 	size_t i;
 
 	json_array_foreach(json_object_get(query->body, "keys"), i, row)
-		json_object_set(names, json_string_value(json_object_get(row,
-		    "name")), row);
+		json_object_set(names, json_get_string(row, "name"), row);
 	json_array_foreach(live, i, row)
 		(void)index_row(index, row);
 	json_array_foreach(stored, i, sums) {

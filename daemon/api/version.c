@@ -9,7 +9,6 @@
 #include "api/server.h"
 
 #define API_VERSION	1
-#define CALLER_PATH	"/api/v1/cluster/caller"
 
 /*
  * Respond with both roles: "role" applies cluster-wide, and the peer's role
@@ -65,27 +64,6 @@ on_role(void *context, enum reply reply, const void *bytes, size_t length)
 	api_handle_closed(api);
 }
 
-static void
-ask_member(struct api_exchange *exchange)
-{
-	struct api *api = exchange->api;
-	json_t *body = json_pack("{s:s, s:s}", "name", exchange->peer.name,
-	    "role", role_name((int)exchange->peer.role));
-	size_t length = 0;
-	void *bytes = NULL;
-
-	if (body == NULL || passed_request_make(REQUEST_POST, CALLER_PATH,
-	    body, &bytes, &length) != 0) {
-		answer(exchange, ROLE_VIEWER);
-	} else {
-		api->handles++;
-		api->provider.pass(api->provider.context, API_SCOPE_MEMBER,
-		    bytes, length, on_role, exchange);
-	}
-	json_decref(body);
-	free(bytes);
-}
-
 void
 resource_version(struct api_exchange *exchange)
 {
@@ -95,9 +73,10 @@ resource_version(struct api_exchange *exchange)
 	peer_name(peer);
 	if (model != NULL)
 		caller_of_group(model, peer);
-	if (peer->via == VIA_LOCAL && peer->role > ROLE_NONE &&
-	    pass_is_elsewhere(exchange, API_SCOPE_MEMBER))
-		ask_member(exchange);
-	else
+	if (peer->via != VIA_LOCAL || peer->role <= ROLE_NONE ||
+	    !pass_is_elsewhere(exchange, API_SCOPE_MEMBER))
 		answer(exchange, peer->role);
+	else if (!pass_query_caller(exchange, json_pack("{s:s, s:s}", "name",
+	    peer->name, "role", role_name((int)peer->role)), on_role))
+		answer(exchange, ROLE_VIEWER);
 }

@@ -30,8 +30,8 @@ view_close(struct api_view *view)
 	view->segment = NULL;
 }
 
-static uint64_t
-instance_of(const struct drover_segment *segment)
+uint64_t
+view_instance(const struct drover_segment *segment)
 {
 	struct drover_segment_info info;
 
@@ -47,7 +47,7 @@ renew(struct api_view *view)
 
 	if (drover_segment_attach(&other, view->path) != 0)
 		return;
-	if (instance_of(other) == instance_of(view->segment)) {
+	if (view_instance(other) == view_instance(view->segment)) {
 		drover_segment_detach(other);
 		return;
 	}

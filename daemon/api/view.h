@@ -29,6 +29,7 @@ struct view_number {
 int	api_view_init(struct api_view *view, const char *directory,
 	    const char *name);
 void	view_close(struct api_view *view);
+uint64_t view_instance(const struct drover_segment *segment);
 
 /*
  * Attach the newest segment.  Must be called before each use.  Returns 0 or an

@@ -54,7 +54,6 @@ notice_title(const struct fault_notice *notice, char title[NOTICE_TITLE_BYTES])
 #define ADD(...)							\
 	snprintf(body + strlen(body), BODY_BYTES - strlen(body), __VA_ARGS__)
 
-/* Format a few lines on what is wrong and what to do. */
 static void
 format_body(const struct fault_notice *notice, char body[BODY_BYTES])
 {

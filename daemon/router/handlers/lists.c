@@ -46,8 +46,6 @@ struct gather {
 	char			*text;
 };
 
-/* Adds the aliases, and the members of the Anthropic API, to model lists. */
-
 /* Return a minimal entry for a hosted model, if the caller can use it. */
 static json_t *
 describe_hosted(struct request *request, enum merge_list list, const char *name)

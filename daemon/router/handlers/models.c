@@ -397,7 +397,7 @@ on_changed(void *context, const struct fanout_response *answers, size_t count)
 		    change->model);
 		change->catalog_wait = catalog_wait_start(request->worker,
 		    change->model, change->kind == CHANGE_COPY,
-		    CATALOG_WAIT_MS, targets, count, on_seen, change);
+		    targets, count, on_seen, change);
 	}
 	free(targets);
 	if (change->catalog_wait != NULL)

@@ -217,8 +217,7 @@ on_done(void *context, const struct subrequest_response *response)
 		generations_renew(pull->worker->router->generations,
 		    pull->row.model);
 		pull->catalog_wait = catalog_wait_start(pull->worker,
-		    pull->row.model, true, CATALOG_WAIT_MS, &pull->target, 1,
-		    on_seen, pull);
+		    pull->row.model, true, &pull->target, 1, on_seen, pull);
 		if (pull->catalog_wait == NULL)
 			on_seen(pull);
 	}

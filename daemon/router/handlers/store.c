@@ -165,7 +165,6 @@ on_read(uv_fs_t *fs)
 	struct store_reading *reading = (struct store_reading *)fs;
 	struct request *request = reading->request;
 	ssize_t count = fs->result;
-	int result;
 
 	uv_fs_req_cleanup(fs);
 	reading->busy = false;
@@ -181,8 +180,7 @@ on_read(uv_fs_t *fs)
 	reading->at += count;
 	reading->free_ms = uv_now(&reading->worker->loop) +
 	    pause_ms(reading, (size_t)count);
-	result = response_write(request, reading->bytes, (size_t)count);
-	if (result == 0)
+	if (response_write(request, reading->bytes, (size_t)count) == 0)
 		schedule_read(reading);
 }
 

@@ -12,6 +12,7 @@
 #include "schedule/model_name.h"
 
 #define POLL_MS		50
+#define TIMEOUT_MS	20000
 
 struct catalog_wait {
 	uv_timer_t		 timer;		/* must be first */
@@ -78,7 +79,7 @@ on_timer(uv_timer_t *timer)
 
 struct catalog_wait *
 catalog_wait_start(struct worker *worker, const char *model, bool present,
-    uint64_t timeout_ms, const struct backend_ref *targets, size_t count,
+    const struct backend_ref *targets, size_t count,
     void (*done)(void *context), void *context)
 {
 	struct catalog_wait *catalog_wait = calloc(1, sizeof(*catalog_wait) +
@@ -89,7 +90,7 @@ catalog_wait_start(struct worker *worker, const char *model, bool present,
 		return NULL;
 	catalog_wait->worker = worker;
 	catalog_wait->present = present;
-	catalog_wait->rounds = timeout_ms / POLL_MS;
+	catalog_wait->rounds = TIMEOUT_MS / POLL_MS;
 	catalog_wait->done = done;
 	catalog_wait->context = context;
 	catalog_wait->count = count;

@@ -12,9 +12,6 @@
 
 #include "router/catalog/catalog.h"
 
-/* How long to wait for the core to list a pulled, created or deleted model. */
-#define CATALOG_WAIT_MS		20000
-
 struct catalog_wait;
 struct worker;
 
@@ -24,7 +21,7 @@ struct worker;
  * memory.
  */
 struct catalog_wait *catalog_wait_start(struct worker *worker,
-	    const char *model, bool present, uint64_t timeout_ms,
+	    const char *model, bool present,
 	    const struct backend_ref *targets, size_t count,
 	    void (*done)(void *context), void *context);
 /* Cancel the wait, without calling done(). */
