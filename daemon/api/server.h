@@ -177,7 +177,7 @@ void	serve_caller(struct api_exchange *exchange, enum reply reply,
 bool	session_resolve(struct api_exchange *exchange);
 void	sessions_free(struct api *api);
 
-/* serve.c: serves requests from other nodes; see api_perform() in api.h. */
+/* Serve requests from other nodes; see api_perform() in api.h. */
 
 /*
  * Serve a request without a connection, for exchange->peer and exchange->node.

@@ -148,12 +148,6 @@ has_requests(const struct trial_side *side)
 	return side->requests >= WINDOW_REQUESTS_MIN && side->tokens > 0;
 }
 
-static bool
-is_enough(const struct trial_side *side)
-{
-	return has_requests(side) && side->busy_s > 0;
-}
-
 static void
 open_window(struct tuner_track *track, const struct tuner_pool *pool,
     int64_t now_ms)
@@ -202,8 +196,9 @@ measure_window(const struct tuner *tuner, struct tuner_track *track,
 		    has_requests(&window->peers) ?
 		    "requests are too short to be measured" :
 		    "too few requests";
-	if (now_ms - track->begin_ms >= window_ms && is_enough(&window->own) &&
-	    is_enough(&window->peers)) {
+	if (now_ms - track->begin_ms >= window_ms &&
+	    has_requests(&window->own) && window->own.busy_s > 0 &&
+	    has_requests(&window->peers) && window->peers.busy_s > 0) {
 		window->seconds = (double)(now_ms - track->begin_ms) / 1000;
 		window->queued = 2 * track->queued_s > window->seconds;
 		open_window(track, pool, now_ms);

@@ -112,12 +112,14 @@ read_tuned(const struct tuner *tuner, const struct config_backend_entry *entry,
 	tuned_read(tuned, directory, entry);
 }
 
-/* Read the router's knobs.  Trial values apply only during their plan. */
+/* Publish the router's knobs.  Trial values apply only during their plan. */
 static void
-read_routing(const struct tuner *tuner,
-    const struct config_backend_entry *entry, struct knob_values *values)
+apply_routing(const struct tuner *tuner,
+    const struct config_backend_entry *entry, struct table_image *routes)
 {
+	struct knob_values values = { 0 };
 	const struct tuner_track *track;
+	struct drover_route_row *row;
 	char target[TARGET_BYTES];
 	struct tuned tuned;
 
@@ -127,19 +129,9 @@ read_routing(const struct tuner *tuner,
 	/* Use the file's trial value only once it matches the current trial. */
 	if (track != NULL && track->tried.value[0] != '\0' &&
 	    strcmp(tuned.runs.of[track->tried.knob], track->tried.value) == 0)
-		*values = tuned.runs;
+		values = tuned.runs;
 	else
-		tuned_values(&tuned, entry, values);
-}
-
-static void
-apply_routing(const struct tuner *tuner,
-    const struct config_backend_entry *entry, struct table_image *routes)
-{
-	struct knob_values values = { 0 };
-	struct drover_route_row *row;
-
-	read_routing(tuner, entry, &values);
+		tuned_values(&tuned, entry, &values);
 	TABLE_IMAGE_EACH(row, routes) {
 		if (strcmp(row->backend, entry->name) != 0)
 			continue;

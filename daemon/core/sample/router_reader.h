@@ -143,10 +143,9 @@ void	router_rows_address(const char *node, const char *peers,
 	    char *address, size_t size);
 
 /*
- * interrupted.c: emits events for requests that an operator should know about.
- * These are the requests still running on this node when a drain reaches its
- * deadline, which show who would be affected by proceeding, and those cut off
- * by a router exit.
+ * Emit events for requests that an operator should know about.  These are the
+ * requests still running on this node when a drain reaches its deadline, which
+ * show who would be affected by proceeding, and those cut off by a router exit.
  */
 struct drover_node_row;
 

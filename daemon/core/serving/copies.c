@@ -192,24 +192,18 @@ choose_site(const struct sites *sites, const char *model, double size)
 	return best;
 }
 
-/* Return the default number of replicas, or 0 if they are not managed. */
-static uint64_t
-default_copies(const struct config *config)
-{
-	if (config_is_changed(config,
-	    "fault_tolerance.redundancy.default_factor"))
-		return config->fault_tolerance.redundancy.default_factor;
-	return config_is_changed(config,
-	    "fault_tolerance.replication_factor") ?
-	    config->fault_tolerance.replication_factor : 0;
-}
-
+/* By default, "usual" is 0 and replicas are not managed. */
 static void
 find_limits(const struct config *config, struct limits *limits)
 {
-	*limits = (struct limits){ .usual = default_copies(config),
-		.most = UINT64_MAX,
+	*limits = (struct limits){ .most = UINT64_MAX,
 		.grows = config->fault_tolerance.self_healing.enable_scaling };
+	if (config_is_changed(config, "fault_tolerance.replication_factor"))
+		limits->usual = config->fault_tolerance.replication_factor;
+	if (config_is_changed(config,
+	    "fault_tolerance.redundancy.default_factor"))
+		limits->usual =
+		    config->fault_tolerance.redundancy.default_factor;
 	if (config_is_changed(config, "fault_tolerance.redundancy.max_factor"))
 		limits->most = config->fault_tolerance.redundancy.max_factor;
 }

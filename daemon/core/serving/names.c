@@ -29,14 +29,6 @@ find_node(const struct service *service, const char *given)
 	return count == 1 ? like : NULL;
 }
 
-/* Match either "n1/ollama" or the backend name alone. */
-static bool
-matches_backend(const struct service_backend *backend, const char *given)
-{
-	return strcasecmp(backend->target, given) == 0 ||
-	    strcasecmp(backend->row->name, given) == 0;
-}
-
 /* The candidates for a name.  "detail" lists them for an error message. */
 struct match {
 	const char	*name;
@@ -69,7 +61,8 @@ find_backend(const struct service *service, const char *given,
 			match->count = 1;
 			return;
 		}
-		if (matches_backend(backend, given))
+		if (strcasecmp(backend->target, given) == 0 ||
+		    strcasecmp(backend->row->name, given) == 0)
 			add_candidate(match, backend->target);
 	}
 }

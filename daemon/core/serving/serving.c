@@ -310,11 +310,11 @@ models_array(const struct serving_model *models, size_t count)
 	return array;
 }
 
-static json_t *
-limit_object(const char *limit, const char *subject, int have, int need)
+static void
+add_limit(json_t *array, const char *limit, const char *subject)
 {
-	return json_pack("{s:s, s:s, s:i, s:i}", "limit", limit,
-	    "subject", subject, "have", have, "need", need);
+	json_array_append_new(array, json_pack("{s:s, s:s, s:i, s:i}",
+	    "limit", limit, "subject", subject, "have", 0, "need", 1));
 }
 
 static json_t *
@@ -326,11 +326,9 @@ limits_array(const struct serving_model *models, size_t count,
 
 	for (i = 0; i < count; i++)
 		if (serving_is_last(&models[i]))
-			json_array_append_new(array, limit_object(
-			    "last copy", models[i].name, 0, 1));
+			add_limit(array, "last copy", models[i].name);
 	if (after->nodes == 0)
-		json_array_append_new(array, limit_object(
-		    "last node in service", "", 0, 1));
+		add_limit(array, "last node in service", "");
 	return array;
 }
 
@@ -340,13 +338,12 @@ serving_preview(const struct serving *serving, const char *const *targets,
 {
 	struct service service = { .made = false };
 	struct capacity before, after;
-	json_t *array = json_array(), *preview;
+	json_t *array, *preview;
 	size_t i;
 
-	if (service_make(&service, serving) != 0) {
-		json_decref(array);
+	if (service_make(&service, serving) != 0)
 		return NULL;
-	}
+	array = json_array();
 	before = capacity_without(&service, NULL, 0);
 	after = capacity_without(&service, targets, target_count);
 	for (i = 0; i < target_count; i++)

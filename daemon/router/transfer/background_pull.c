@@ -191,8 +191,7 @@ downloads_sweep(struct worker *worker, download_resume *resume)
 		return;
 	state->downloads_ms = now_ms + IDLE_MS;
 	state->downloads = false;
-	(void)downloads_directory(worker, false, path);
-	directory = opendir(path);
+	directory = opendir(downloads_directory(worker, false, path));
 	if (directory == NULL)
 		return;
 	while ((entry = readdir(directory)) != NULL)

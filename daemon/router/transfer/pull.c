@@ -14,6 +14,7 @@
 #include "lib/json_get.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
+#include "router/protocol/json_output.h"
 #include "router/transfer/registry.h"
 #include "router/transfer/sources.h"
 #include "router/transfer/store_path.h"
@@ -101,14 +102,11 @@ report_line(struct model_fetch *fetch, const char *kind, const char *before,
     const char *what)
 {
 	char text[256];
-	json_t *line;
 	char *whole;
 
 	snprintf(text, sizeof(text), "%s%s", before, what);
 	line_make(text);
-	line = json_pack("{s:s}", kind, text);
-	whole = line == NULL ? NULL : json_dumps(line, JSON_COMPACT);
-	json_decref(line);
+	whole = json_output_text(json_pack("{s:s}", kind, text));
 	if (whole != NULL) {
 		on_head(fetch, 200, "application/x-ndjson");
 		on_part(fetch, whole, strlen(whole));
@@ -465,9 +463,9 @@ parse_blob_sizes(const char *text, size_t length)
 	if (json_is_array(layers) && json_is_object(config))
 		json_array_append(layers, config);
 	json_array_foreach(layers, i, layer) {
-		digest = json_string_value(json_object_get(layer, "digest"));
+		digest = json_get_string(layer, "digest");
 		if (digest != NULL && store_is_digest(digest) &&
-		    json_integer_value(json_object_get(layer, "size")) > 0)
+		    json_get_integer(layer, "size") > 0)
 			json_object_set(sizes, digest,
 			    json_object_get(layer, "size"));
 	}

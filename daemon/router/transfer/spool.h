@@ -90,7 +90,7 @@ int64_t	spool_blob(const struct spool *spool, const char *digest,
 	    int64_t *size);
 
 /*
- * extents.c: tracks which byte ranges of a file have been written, in any
+ * Tracks which byte ranges of a file have been written, in any
  * order.  Does no I/O.
  */
 

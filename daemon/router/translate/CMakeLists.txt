@@ -1,7 +1,7 @@
 # Translation between the APIs of clients and servers.  No I/O.
 add_library(drover-router-translate STATIC anthropic.c anthropic_request.c
 	chat_request.c chat_response.c ollama.c ollama_parts.c ollama_request.c
-	ollama_show.c ollama_validate.c reasoning.c responses.c
+	ollama_show.c ollama_validate.c responses.c
 	responses_request.c translator.c)
 target_link_libraries(drover-router-translate PUBLIC
 	drover-router-protocol drover-collect)

@@ -103,8 +103,7 @@ end_block(struct message_state *messages)
 		return;
 	if (messages->streams)
 		sse_add(&messages->parser.output, json_pack("{s:s, s:I}",
-		    "type",
-		    "content_block_stop", "index", messages->count));
+		    "type", "content_block_stop", "index", messages->count));
 	else
 		json_array_append_new(messages->parser.items,
 		    block_of(messages));

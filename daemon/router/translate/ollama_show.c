@@ -79,22 +79,22 @@ template_mentions(const char *template, const char *word)
 
 /*
  * Older servers report only the template, which mentions tools if it supports
- * them.
+ * them.  Clients send no tools unless they are listed, so list them for a
+ * server that does not say.  It rejects them itself if necessary.
  */
 static bool
-supports_tools(const json_t *props, const char *template)
+supports_tools(const json_t *props, const char *template,
+    const struct show_facts *facts)
 {
 	const json_t *able = json_object_get(props, "chat_template_caps");
 
-	return able == NULL ? template_mentions(template, "tools") :
-	    json_get_flag(able, "supports_tools") ||
-	    json_get_flag(able, "supports_tool_calls");
+	if (able != NULL)
+		return json_get_flag(able, "supports_tools") ||
+		    json_get_flag(able, "supports_tool_calls");
+	return template != NULL ? template_mentions(template, "tools") :
+	    (facts->lacks & MODEL_TOOLS) == 0;
 }
 
-/*
- * Clients send no tools unless they are listed, so list them for a server that
- * does not say.  It rejects them itself if necessary.
- */
 static json_t *
 capabilities_of(const json_t *props, const char *template,
     const struct show_facts *facts)
@@ -103,9 +103,7 @@ capabilities_of(const json_t *props, const char *template,
 
 	if (facts->embeds || (facts->supports & MODEL_EMBEDDING) != 0)
 		json_array_append_new(capabilities, json_string("embedding"));
-	if (template != NULL || json_object_get(props, "chat_template_caps") !=
-	    NULL ? supports_tools(props, template) :
-	    (facts->lacks & MODEL_TOOLS) == 0)
+	if (supports_tools(props, template, facts))
 		json_array_append_new(capabilities, json_string("tools"));
 	if ((facts->supports & MODEL_VISION) != 0 ||
 	    json_get_flag(json_object_get(props, "modalities"), "vision"))
