@@ -6,6 +6,7 @@
 #include "act.h"
 #include "answer.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "list.h"
 #include "perform.h"
 #include "request.h"
@@ -236,22 +237,26 @@ run_query(struct session *session, const struct ctl_options *options,
 static int
 act_help(const struct ctl_options *options)
 {
-	char complaint[VERB_COMPLAINT_BYTES];
+	char complaint[VERB_COMPLAINT_BYTES], group[64];
 	const struct verb *verb;
-	int used;
+	int count = options->call.count, used, shown = 0;
 
-	if (options->call.count == 0) {
+	if (count == 0) {
 		ctl_options_usage(stdout);
 		return act_flush();
 	}
-	verb = verb_find(options->call.count, options->call.arguments,
-	    &used, complaint);
-	if (verb == NULL) {
+	verb = verb_find(count, options->call.arguments, &used, complaint);
+	/* A word such as "incident" selects every verb that starts with it. */
+	snprintf(group, sizeof(group), "%s ", options->call.arguments[0]);
+	for (size_t i = 0; i < VERBS; i++)
+		if (verb != NULL ? verb == &verbs[i] :
+		    count == 1 && str_has_prefix(verbs[i].name, group)) {
+			options_usage_verb(stdout, &verbs[i]);
+			shown++;
+		}
+	if (shown == 0)
 		fprintf(stderr, "droverctl: %s\n", complaint);
-		return CTL_EXIT_USAGE;
-	}
-	options_usage_verb(stdout, verb);
-	return act_flush();
+	return shown == 0 ? CTL_EXIT_USAGE : act_flush();
 }
 
 static int

@@ -227,6 +227,11 @@ act_export(const struct ctl_options *options)
 	struct export export = { .reader = NULL };
 	int error;
 
+	if (path != NULL && strcmp(path, "-") == 0) {
+		fputs("droverctl: cannot export to standard output: "
+		    "give --file a file name\n", stderr);
+		return CTL_EXIT_USAGE;
+	}
 	(void)segment_place(options->place.directory, "core", segment,
 	    sizeof(segment));
 	(void)replay_directory(segment, flight, sizeof(flight));

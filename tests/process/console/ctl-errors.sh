@@ -26,6 +26,12 @@ ends 0 "$ctl" --help
 has '^usage: droverctl'
 ends 0 "$ctl" help image
 has 'GET /api/v1/image'
+ends 0 "$ctl" help incident
+has '^usage: .* incident export'
+has '^usage: .* incident report'
+ends 64 "$ctl" incident export F1 --file -
+complains 'cannot export to standard output'
+ends 64 "$ctl" help incident dance
 ends 64 "$ctl" help dance
 complains 'no such verb'
 
