@@ -289,16 +289,17 @@ add_marks(struct rrd_arguments *arguments, const struct graph_place *place,
 	const char *node = graph->curves[0].node;
 	bool all_nodes = graph_is_model(&graph->curves[0]);
 
+	ROW_EACH(plan, model, plan)
+		if (all_nodes || strcmp(plan->node, node) == 0)
+			add_rule(arguments, plan->started, start_s, end_s,
+			    "8040c0");
+	/* Faults come last, or a plan of the same second would hide them. */
 	ROW_EACH(fault, model, fault) {
 		if (!all_nodes && strcmp(fault->node, node) != 0)
 			continue;
 		add_rule(arguments, fault->since, start_s, end_s, "d00000");
 		add_rule(arguments, fault->ended, start_s, end_s, "00a000");
 	}
-	ROW_EACH(plan, model, plan)
-		if (all_nodes || strcmp(plan->node, node) == 0)
-			add_rule(arguments, plan->started, start_s, end_s,
-			    "8040c0");
 	if (graph->now < graph->columns)
 		add_argument(arguments, "VRULE:%" PRId64 "#808080::dashes=2,3",
 		    graph->start_s + graph->now * graph->column_s);
