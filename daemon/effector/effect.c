@@ -71,12 +71,11 @@ describe(struct effect *effect, char text[257])
 	else if (effect->text[0] != '\0')
 		memcpy(text, effect->text, sizeof(effect->text));
 	else if (effect->status == STEP_CODE_DONE)
-		/*
-		 * A task that is not part of a plan may have nothing to report.
-		 */
+		/* A task outside a plan may have nothing to report. */
 		str_copy(text, 257, effect->message.plan == 0 ? "" : "done");
 	else
-		snprintf(text, 257, "exited with status %" PRId64,
+		snprintf(text, 257, "%s%s exited with status %" PRId64,
+		    effect->message.op, effect->probe ? ".probe" : "",
 		    effect->status);
 }
 

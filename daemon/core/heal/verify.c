@@ -182,13 +182,13 @@ no_effect(const struct row_plan *plan, const struct verify_facts *facts,
 }
 
 static const char *
-describe_success(int64_t strategy)
+describe_success(const struct row_plan *plan)
 {
-	if (strategy_relieves(strategy))
+	if (strategy_relieves(plan->strategy))
 		return "another node now serves the models";
-	return strategy_isolates(strategy) ?
+	return strategy_isolates(plan->strategy) ?
 	    "the target is out of service until an operator repairs it" :
-	    "the fault has cleared and the target is healthy";
+	    plan->class ? "the fault has cleared" : "the target is healthy";
 }
 
 /* Add the requests since the previous check. */
@@ -280,7 +280,7 @@ verify_judge_plan(struct verify *verify, const struct cluster_state *model,
 	if (verify->good_ms >= 0 && (facts->delivered ||
 	    facts->now_ms - verify->good_ms >= VERIFY_DWELL_MS)) {
 		if (clients_are_served(verify)) {
-			str_copy(why, 257, describe_success(plan->strategy));
+			str_copy(why, 257, describe_success(plan));
 			return PLAN_VERDICT_HELPED;
 		}
 		if (strategy_isolates(plan->strategy) &&

@@ -409,7 +409,7 @@ static enum plan_verdict
 judge_pull(const char *holder, int64_t class)
 {
 	struct row_plan plan = { .id = 6, .strategy = STRATEGY_MODEL_PULL,
-		.class = class, .fault = class == 0 ? 0 : 4, .node = "n2",
+		.class = class, .fault = class == 0 ? 6 : 4, .node = "n2",
 		.target = "n2/a", .device = "big" };
 	struct verify verify = { .plan = 0 };
 	struct verify_facts facts;
@@ -424,6 +424,9 @@ judge_pull(const char *holder, int64_t class)
 	facts.stands = false;
 	facts.canaries = true;
 	verdict = verify_judge_plan(&verify, door.model, &plan, &facts, why);
+	/* The result of an operator's plan does not mention a fault. */
+	if (verdict == PLAN_VERDICT_HELPED)
+		CU_ASSERT_STRING_EQUAL(why, "the target is healthy");
 	end();
 	return verdict;
 }

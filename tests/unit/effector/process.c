@@ -251,6 +251,7 @@ hook_result_reported(void)
 	/* An exit status outside the contract gives an unknown result. */
 	carry_out("exit 1");
 	CU_ASSERT_EQUAL(heard.code, STEP_CODE_UNKNOWN);
+	CU_ASSERT_STRING_EQUAL(heard.text, "gpu.reset exited with status 1");
 	carry_out("kill -9 $$");
 	CU_ASSERT_EQUAL(heard.code, STEP_CODE_UNKNOWN);
 	end();
