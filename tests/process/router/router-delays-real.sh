@@ -22,12 +22,20 @@ print(json.dumps({"model": model, "stream": True, "max_tokens": int(tokens),
                  for i, text in enumerate(turns)]}))' "${@:2}" |
 	    curl -sS -H "X-Request-Id: $1" "$router$path" -d @- >/dev/null
 }
-wrong=0
+wrong=0 confused=0
 expect() {
 	await 20 "the end of $1" output_has 's went to\|^The request took' \
 	    ctl trace "$1"
 	ctl trace "$1" | sed -n "1s|^|$1: |p" | tee "$work/sentence"
-	grep -q "$2" "$work/sentence" || wrong=$((wrong + 1))
+	grep -q "$2" "$work/sentence" && return
+	# On a loaded machine, a cache miss can be reported as a long prompt;
+	# see CAVEATS in drover-slow-request(7).  Accept that once per run.
+	if [ "$2" = 'cache miss' ] && [ $confused -eq 0 ] &&
+	    grep -q 'long prompt' "$work/sentence"; then
+		confused=1
+	else
+		wrong=$((wrong + 1))
+	fi
 }
 is_loaded() {
 	ctl -j models | jq -e "any(.models[]; .name == \"$1:latest\" and
