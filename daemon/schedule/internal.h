@@ -180,6 +180,9 @@ bool	route_has_prefix(const struct schedule *schedule,
 /* Count a request.  Call this before model->asked_ms is updated. */
 void	swap_asked(struct sched_model *model, int64_t now_ms);
 void	swap_given(struct sched_route *route, int64_t now_ms);
+/* Record a response, which shows that the model is loaded, or a failure. */
+void	swap_ended(struct routes *routes, struct sched_route *route,
+	    bool loaded, int64_t now_ms);
 /*
  * Of the candidates on which loading would evict a model, keep at most one.
  * "first" means that the model has no replica, and "waited" is the share of the

@@ -339,6 +339,7 @@ ticket_began(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	ttft_ms = (double)(now_ms - ticket->given_ms);
 	learn_silence(route, ticket, TICKET_DONE, now_ms);
 	ticket->began = true;
+	swap_ended(&schedule->routes, route, true, now_ms);
 	ticket->resumed += ticket->resumes;
 	ticket->began_ms = now_ms;
 	if (!ticket->whole)
@@ -644,6 +645,9 @@ ticket_release(struct schedule *schedule, struct ticket *ticket,
 	if (route->in_flight > 1)
 		route->shared_ms = now_ms;
 	assert(route->in_flight > 0 && model->in_flight[ticket->class] > 0);
+	if (route->in_flight == 1 || outcome == TICKET_DONE)
+		swap_ended(&schedule->routes, route, outcome == TICKET_DONE,
+		    now_ms);
 	count_in_flight(route, -1);
 	model->in_flight[ticket->class]--;
 	wake_waiting(schedule, route);

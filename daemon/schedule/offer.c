@@ -132,13 +132,13 @@ is_quarantined(const struct sched_route *route, int64_t now_ms)
 }
 
 /*
- * The table shows an eviction late.  Until then, a request for the evicted
- * model would load it again, and evict the next one.
+ * A request for a model that is being evicted would load it again, and evict
+ * the next one.
  */
 static bool
 may_be_evicted(const struct sched_route *route)
 {
-	return route->backend->loading && route->backend->evicts &&
+	return route->backend->loading > 0 && route->backend->evicts &&
 	    route->loaded && route->model->count > 1 &&
 	    route->model->rule->policy == SCHEDULE_AUTO &&
 	    route->in_flight + route->others ==

@@ -34,9 +34,10 @@ struct backend {
 	int64_t		overload_ms;
 	unsigned int	kind, slots;
 	uint32_t	used;		/* number of routes */
-	/* The loaded models according to the table, and their total size. */
+	/* The loaded models, and their total size. */
 	struct sched_route *first_loaded;
 	double		loaded_bytes;
+	double		listed_bytes;	/* the total according to the table */
 	/*
 	 * memory_free does not show the limits of a GPU or of the server's
 	 * settings.  Once a load has evicted a model, the highest total so far
@@ -44,7 +45,8 @@ struct backend {
 	 */
 	double		most_bytes;
 	bool		evicts;
-	bool		loading;	/* one of its routes is pending */
+	uint16_t	loading;	/* routes that are pending */
+	int64_t		loaded_ms;	/* when a load last began or ended */
 	bool		listed;		/* in the latest table */
 	bool		here, near, in_service, leaves;
 	bool		abroad;
@@ -194,8 +196,9 @@ struct sched_route {
 	struct sched_route *next_loaded;	/* on the same backend */
 	double		bytes;		/* size of the model, or 0 */
 	int64_t		used_ms;	/* start of the last request */
-	/* It was sent a request to load, which the table does not show yet. */
-	bool		pending;
+	/* Requests wait for the model to load, and it may evict another. */
+	bool		pending, swaps;
+	int64_t		assumed_ms;	/* "loaded" overrides the table */
 	bool		leaving;	/* see struct schedule_model */
 	uint32_t	unloads;	/* times that its cache was lost */
 	float		mean_ms;	/* mean request duration */
@@ -295,8 +298,12 @@ route_model_id(const struct sched_route *route)
 	return route->model_id != NULL ? route->model_id : route->model->name;
 }
 
-/* Update what is known about loads and evictions after a new table. */
-void	swap_review(struct routes *routes, int64_t now_ms);
+/* The table may show a load or an eviction this late. */
+#define SWAP_REPORT_MS	4000
+/* Update the backends' loaded models, and which other models fit. */
+void	swap_review(struct routes *routes);
+/* Update the order of the routes after a change of their "loaded" fields. */
+void	routes_rearrange(struct routes *routes);
 
 /* Update the cached fields after a change of the limit or the breaker. */
 void	route_refresh(struct sched_route *route);

@@ -104,8 +104,8 @@ update_backend(struct backend *backend, const struct schedule_backend *given,
 	backend->here = given->here || strcmp(given->node, options->node) == 0;
 	backend->abroad = given->abroad;
 	backend->former = backend->most = 0;
+	backend->listed_bytes = 0;
 	backend->evicts &= !backend->returns;
-	backend->loaded_bytes = 0;
 	backend->near = options->zone[0] != '\0' &&
 	    strcmp(given->zone, options->zone) == 0;
 	backend->kind = given->kind;
@@ -204,23 +204,23 @@ update_properties(struct sched_route *route, const struct schedule_model *given)
 }
 
 static void
-update_residency(struct sched_route *route, const struct schedule_model *given)
+update_residency(struct sched_route *route, const struct schedule_model *given,
+    int64_t now_ms)
 {
 	struct backend *backend = route->backend;
+	bool loaded = now_ms < route->assumed_ms && !backend->returns ?
+	    route->loaded : given->loaded;
 
-	route->unloads += route->loaded && (!given->loaded || backend->returns);
-	backend->evicts |= route->loaded && !given->loaded && backend->loading;
-	route->loaded = given->loaded;
+	route->unloads += route->loaded && (!loaded || backend->returns);
+	backend->evicts |= route->loaded && !loaded && (backend->loading > 0 ||
+	    now_ms - backend->loaded_ms < SWAP_REPORT_MS);
+	route->loaded = loaded;
 	route->leaving = given->leaving;
 	/* The size in memory is known only while the model is loaded. */
 	route->bytes = fmax(route->bytes, given->size);
+	backend->listed_bytes += given->loaded ? route->bytes : 0;
 	route->fits = !given->leaving && backend->memory_free >= given->size;
-	route->crowded = !given->loaded && backend->memory_free < given->size;
-	if (!given->loaded)
-		return;
-	route->next_loaded = backend->first_loaded;
-	backend->first_loaded = route;
-	backend->loaded_bytes += route->bytes;
+	route->crowded = backend->memory_free < given->size;
 }
 
 static void
@@ -240,7 +240,7 @@ update_route(struct sched_route *route, const struct schedule_model *given,
 	route->here = backend->here;
 	route->abroad = backend->abroad;
 	route->near = backend->near;
-	update_residency(route, given);
+	update_residency(route, given, now_ms);
 	update_properties(route, given);
 	route->context = given->loaded ? given->context : 0;
 	if (route->plain && route->context > 0)
@@ -318,7 +318,6 @@ unlist_all(struct routes *routes)
 	for (i = 0; i < routes->backends.count; i++) {
 		backend = routes->backends.at[i];
 		backend->listed = false;
-		backend->first_loaded = NULL;
 	}
 	for (i = 0; i < routes->models.count; i++) {
 		model = routes->models.at[i];
@@ -347,6 +346,7 @@ arrange_routes(struct routes *routes, struct sched_route **order)
 	size_t i, next = 0;
 	uint32_t at;
 
+	swap_review(routes);
 	for (i = 0; i < routes->routes.count; i++) {
 		route = routes->routes.at[i];
 		if (!route->listed)
@@ -390,6 +390,13 @@ arrange_routes(struct routes *routes, struct sched_route **order)
 		}
 		model->routes[at] = route;
 	}
+}
+
+void
+routes_rearrange(struct routes *routes)
+{
+	reset_order(routes);
+	arrange_routes(routes, routes->order);
 }
 
 static void
@@ -587,7 +594,6 @@ routes_apply(struct routes *routes, const struct schedule_options *options,
 		}
 	keep_admitted(routes, now_ms);
 	routes_sweep(routes);
-	swap_review(routes, now_ms);
 	arrange_routes(routes, order);
 	sort_for_report(routes, options, now_ms);
 	free(routes->order);

@@ -12,7 +12,6 @@
 #include "schedule/internal.h"
 
 #define DEMAND_MS	30000.0f	/* time constant of the demand */
-#define REPORT_MS	1500	/* the table may show a load this late */
 /* A further replica needs this many times the demand of the one it evicts. */
 #define MARGIN		2
 /* The demand for a model without a replica grows by this factor as it waits. */
@@ -34,46 +33,11 @@ swap_asked(struct sched_model *model, int64_t now_ms)
 	model->demand = demand_for(model, 1, now_ms) + 1;
 }
 
-void
-swap_given(struct sched_route *route, int64_t now_ms)
-{
-	route->used_ms = now_ms;
-	if (route->loaded || route->cloud || route->bytes == 0)
-		return;
-	route->pending = route->backend->loading = true;
-	route->backend->evicts |= route->crowded;
-}
-
-void
-swap_review(struct routes *routes, int64_t now_ms)
-{
-	struct sched_route *route;
-	struct backend *backend;
-	size_t i;
-
-	for (i = 0; i < routes->backends.count; i++) {
-		backend = routes->backends.at[i];
-		backend->loading = false;
-		backend->most_bytes = fmax(backend->most_bytes,
-		    backend->loaded_bytes);
-	}
-	for (i = 0; i < routes->routes.count; i++) {
-		route = routes->routes.at[i];
-		backend = route->backend;
-		route->pending &= !route->loaded && (route->silence.owed > 0 ||
-		    now_ms - route->used_ms < REPORT_MS);
-		backend->loading |= route->pending;
-		route->crowded |= !route->loaded && backend->evicts &&
-		    backend->loaded_bytes + route->bytes > backend->most_bytes;
-		route->fits &= !route->crowded;
-	}
-}
-
 /* Return the route that a load would evict, or NULL if all are in use. */
-static const struct sched_route *
+static struct sched_route *
 find_victim(const struct backend *backend)
 {
-	const struct sched_route *route, *victim = NULL;
+	struct sched_route *route, *victim = NULL;
 
 	for (route = backend->first_loaded; route != NULL;
 	    route = route->next_loaded)
@@ -81,6 +45,87 @@ find_victim(const struct backend *backend)
 		    (victim == NULL || route->used_ms < victim->used_ms))
 			victim = route;
 	return victim;
+}
+
+void
+swap_review(struct routes *routes)
+{
+	struct sched_route *route;
+	struct backend *backend;
+	size_t i;
+
+	for (i = 0; i < routes->backends.count; i++) {
+		backend = routes->backends.at[i];
+		backend->most_bytes = fmax(backend->most_bytes,
+		    backend->listed_bytes);
+		backend->first_loaded = NULL;
+		backend->loaded_bytes = 0;
+	}
+	for (i = 0; i < routes->routes.count; i++) {
+		route = routes->routes.at[i];
+		backend = route->backend;
+		if (!route->listed || !route->loaded)
+			continue;
+		route->next_loaded = backend->first_loaded;
+		backend->first_loaded = route;
+		backend->loaded_bytes += route->bytes;
+	}
+	for (i = 0; i < routes->routes.count; i++) {
+		route = routes->routes.at[i];
+		backend = route->backend;
+		route->crowded |= backend->evicts &&
+		    backend->loaded_bytes + route->bytes > backend->most_bytes;
+		route->crowded &= !route->loaded;
+		route->fits &= !route->crowded;
+	}
+}
+
+static void
+assume_loaded(struct sched_route *route, bool loaded, int64_t now_ms)
+{
+	route->unloads += !loaded;
+	route->loaded = loaded;
+	route->crowded = !loaded;
+	route->assumed_ms = now_ms + SWAP_REPORT_MS;
+}
+
+void
+swap_given(struct sched_route *route, int64_t now_ms)
+{
+	route->used_ms = now_ms;
+	if (route->loaded || route->pending || route->cloud ||
+	    route->bytes == 0 || route->model->count == 1)
+		return;
+	route->pending = true;
+	route->backend->loading++;
+	route->backend->loaded_ms = now_ms;
+	route->backend->evicts |= route->crowded;
+	route->swaps = route->backend->evicts;
+}
+
+void
+swap_ended(struct routes *routes, struct sched_route *route, bool loaded,
+    int64_t now_ms)
+{
+	struct sched_route *victim;
+
+	if (!route->pending)
+		return;
+	route->pending = false;
+	route->backend->loading--;
+	route->backend->loaded_ms = now_ms;
+	if (!loaded || route->loaded || !route->swaps)
+		return;
+	victim = find_victim(route->backend);
+	/* Without a victim, the total would count as fitting. */
+	if (route->backend->loaded_bytes + route->bytes >
+	    route->backend->most_bytes) {
+		if (victim == NULL)
+			return;
+		assume_loaded(victim, false, now_ms);
+	}
+	assume_loaded(route, true, now_ms);
+	routes_rearrange(routes);
 }
 
 size_t
@@ -98,19 +143,19 @@ swap_choose(struct candidate *candidates, size_t count, bool first,
 
 	/* A swap that is under way will leave an idle model soon. */
 	for (i = 0; i < count; i++)
-		forced &= !candidates[i].route->backend->loading;
+		forced &= candidates[i].route->backend->loading == 0;
 	for (i = 0; i < count; i++) {
 		route = candidates[i].route;
 		backend = route->backend;
 		if (candidates[i].loading || (!route->crowded &&
-		    !(backend->loading && backend->evicts))) {
+		    !(backend->loading > 0 && backend->evicts))) {
 			candidates[kept++] = candidates[i];
 			continue;
 		}
 		victim = find_victim(backend);
 		loss = victim == NULL ? 1e6f * backend->server.in_flight :
 		    demand_for(victim->model, victim->model->loaded, now_ms);
-		if (backend->loading || loss >= least ||
+		if (backend->loading > 0 || loss >= least ||
 		    (route->leaving && !first) || (!forced && loss > gain &&
 		    !(first && backend->server.in_flight == 0)))
 			continue;

@@ -37,6 +37,8 @@ struct cluster {
 	bool			 failed;	/* the first server is dead */
 	double			 now_ms;
 	char			 models[ENGINE_MODELS_MAX][8];
+	/* The core publishes what it polled one tick earlier. */
+	bool			 polled[SCENE_SERVERS][ENGINE_MODELS_MAX];
 };
 
 static void *
@@ -252,8 +254,12 @@ publish_table(struct cluster *cluster)
 		for (model = 0; model < scene->models; model++) {
 			models[count] = (struct schedule_model){
 				.backend = i, .size = 1e9,
-				.loaded = engine->models[model].load != 0
+				.loaded = cluster->now_ms > 0 ?
+				    cluster->polled[i][model] :
+				    engine->models[model].load != 0
 			};
+			cluster->polled[i][model] =
+			    engine->models[model].load != 0;
 			stpcpy(models[count++].name, cluster->models[model]);
 		}
 	}

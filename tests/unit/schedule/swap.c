@@ -1,4 +1,6 @@
 /* Tests of loading a model on backends that have room for only one. */
+#include <string.h>
+
 #include "../suite.h"
 #include "bed.h"
 
@@ -99,6 +101,27 @@ evicted_model_gets_no_request_before_next_table(void)
 	bed_free(&bed);
 }
 
+static void
+response_proves_swap_before_table_does(void)
+{
+	struct ticket one, two, rare;
+
+	make(0);
+	(void)ask(&one, 0);
+	(void)ask(&rare, 2);
+	ticket_began(bed.schedule, &rare, bed.now_ms);
+	bed_take(&bed);
+	CU_ASSERT_EQUAL(ask(&two, 2), 'b');
+	CU_ASSERT_PTR_EQUAL(strstr(two.why, "loaded, "), two.why);
+	end(&two);
+	(void)ask(&two, 1);
+	CU_ASSERT_EQUAL(two.state, TICKET_WAITS);
+	end(&two);
+	end(&one);
+	end(&rare);
+	bed_free(&bed);
+}
+
 /* Main memory is plentiful, but the GPU holds only one model. */
 static void
 eviction_shows_that_nothing_more_fits(void)
@@ -130,6 +153,8 @@ static const struct suite_test tests[] = {
 	    swap_waits_for_idle_model_but_not_forever },
 	{ "an evicted model gets no request before the next table",
 	    evicted_model_gets_no_request_before_next_table },
+	{ "a response proves a swap before the table does",
+	    response_proves_swap_before_table_does },
 	{ "an eviction shows that nothing more fits",
 	    eviction_shows_that_nothing_more_fits },
 };
