@@ -61,6 +61,7 @@ limit_init(struct limit *limit, struct limit_server *server, unsigned int slots)
 	limit->value = LIMIT_START;
 	limit->wait_ms = LIMIT_AGAIN_MS;
 	limit->found_wait_ms = LIMIT_BUSY_MS;
+	limit->brief_wait_ms = LIMIT_BRIEF_MS;
 	limit_slots(limit, slots);
 }
 
@@ -101,6 +102,7 @@ limit_restarted(struct limit *limit)
 	limit->best_speed = limit->best_n = limit->good = 0;
 	limit->wait_ms = LIMIT_AGAIN_MS;
 	limit->found_wait_ms = LIMIT_BUSY_MS;
+	limit->brief_wait_ms = LIMIT_BRIEF_MS;
 }
 
 unsigned int
@@ -138,12 +140,12 @@ extend_delay(int64_t *wait_ms, int64_t now_ms)
 
 /* Record an observed slot count.  A higher count is retried only rarely. */
 static void
-record_slots(struct limit *limit, unsigned int slots, int64_t now_ms)
+record_slots(struct limit *limit, unsigned int slots, int64_t *wait_ms,
+    int64_t now_ms)
 {
 	/* Extend the delay only once for concurrent observations. */
 	if (limit->found == 0 || now_ms >= limit->found_again_ms)
-		limit->found_again_ms = extend_delay(&limit->found_wait_ms,
-		    now_ms);
+		limit->found_again_ms = extend_delay(wait_ms, now_ms);
 	else if (slots > limit->found)
 		return;
 	limit->found = (uint16_t)(slots < 1 ? 1 : slots);
@@ -265,7 +267,7 @@ is_worse(const struct limit *limit, float n, float tpot_ms)
 
 /* Lower the limit to its last good value, but by no more than half. */
 static void
-fall_back(struct limit *limit, int64_t now_ms)
+fall_back(struct limit *limit, int64_t *wait_ms, int64_t now_ms)
 {
 	float most = peak_concurrency(limit);
 
@@ -281,7 +283,7 @@ fall_back(struct limit *limit, int64_t now_ms)
 	 */
 	if (limit->wait_ms < TRIAL_COSTS * (now_ms - limit->since_ms))
 		limit->wait_ms = TRIAL_COSTS * (now_ms - limit->since_ms);
-	limit->again_ms = extend_delay(&limit->wait_ms, now_ms);
+	limit->again_ms = extend_delay(wait_ms, now_ms);
 	limit->worse = 0;
 	set_limit(limit, limit->back);
 }
@@ -441,7 +443,8 @@ judge_window(struct limit *limit, const struct limit_wanted *wanted,
 	if (is_worse(limit, n, tpot_ms * fmaxf(1 - prompting, 0.01f))) {
 		if (++limit->worse >= WORSE_WINDOWS || is_late(limit, now_ms) ||
 		    n / tpot_ms < FAR_WORSE * limit->best_speed)
-			fall_back(limit, now_ms);
+			fall_back(limit, (double)tpot_ms > wanted->tpot_ms ?
+			    &limit->wait_ms : &limit->brief_wait_ms, now_ms);
 		return;
 	}
 	limit->worse = 0;
@@ -453,7 +456,8 @@ judge_window(struct limit *limit, const struct limit_wanted *wanted,
 	learn_slowdown(limit, n, tpot_ms);
 	right = ideal_limit(limit, wanted, n, tpot_ms);
 	if (has_waited(limit))
-		record_slots(limit, limit->running_peak, now_ms);
+		record_slots(limit, limit->running_peak, &limit->brief_wait_ms,
+		    now_ms);
 	else if (prompting > ALWAYS && limit->value >= enough)
 		/* Further requests would only wait inside the server. */
 		set_limit(limit, MIN(enough, MAX(right, FALL * limit->value)));
@@ -587,7 +591,7 @@ limit_refused(struct limit *limit, unsigned int in_flight, int64_t given_ms,
 	else if (in_flight > 0) {
 		limit->refused = true;
 		limit->refused_ms = now_ms;
-		record_slots(limit, in_flight, now_ms);
+		record_slots(limit, in_flight, &limit->found_wait_ms, now_ms);
 	}
 }
 

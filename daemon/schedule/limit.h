@@ -18,8 +18,8 @@
  *
  * If more streams reduce the total throughput, the limit returns to the last
  * good value, and then grows in steps of one to just below the bad value.
- * That value is tried again after at least a minute, with a delay that doubles
- * each time.  Late first tokens also lower the limit.  Time in which a prompt
+ * That value is tried again after a delay that doubles each
+ * time.  Late first tokens also lower the limit.  Time in which a prompt
  * was being processed never counts as such a loss of throughput.
  *
  * Slots belong to a model, but speed belongs to the server.  Its models
@@ -49,6 +49,11 @@
 #define LIMIT_AGAIN_MAX_MS	480000
 /* Delay before more slots are tried.  It doubles each time. */
 #define LIMIT_BUSY_MS		120000
+/*
+ * Replaces both delays if another trial costs little: requests only queued in
+ * the server, or its tokens slowed down but still met the target.
+ */
+#define LIMIT_BRIEF_MS		4000
 /* How long to ignore refusals from a server that refuses everything. */
 #define LIMIT_CLOSED_MS		5000
 
@@ -99,7 +104,7 @@ struct limit {
 	bool		refused;
 	int64_t		found_again_ms;
 	/* Delay before more slots are tried.  It doubles each time. */
-	int64_t		found_wait_ms;
+	int64_t		found_wait_ms, brief_wait_ms;
 	int64_t		refused_ms;
 	/* Ignore refusals until this time. */
 	int64_t		closed_ms;

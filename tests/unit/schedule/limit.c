@@ -294,6 +294,19 @@ late_first_tokens_lower_limit(void)
 }
 
 static void
+early_stall_does_not_pin_limit(void)
+{
+	begin(10, 1);
+	limit_known(&server.limit, 2);
+	pass(1);
+	server.alone_ms = 40;
+	pass(1);
+	server.alone_ms = 10;
+	pass(20);
+	CU_ASSERT(limit_now(&server.limit) > 16);
+}
+
+static void
 long_prompt_is_not_mistaken_for_overload(void)
 {
 	unsigned int before;
@@ -439,6 +452,8 @@ static const struct suite_test tests[] = {
 	{ "the limit grows by one for non-streaming responses",
 	    limit_grows_by_one_for_non_streaming_responses },
 	{ "late first tokens lower the limit", late_first_tokens_lower_limit },
+	{ "an early stall does not pin the limit",
+	    early_stall_does_not_pin_limit },
 	{ "a long prompt is not mistaken for overload",
 	    long_prompt_is_not_mistaken_for_overload },
 	{ "a rejected limit is tried again later",
