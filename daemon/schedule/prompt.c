@@ -106,12 +106,11 @@ prompt_given(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	uint32_t i, count = ticket->marks == NULL ? 0 : ticket->marks->count;
 
 	ticket->hit_tokens = prompt_cached(schedule, ticket, route);
-	ticket->prompt_ms = (int32_t)prompt_ms(ticket, route,
+	ticket->prompt_ms = (int64_t)prompt_ms(ticket, route,
 	    ticket->hit_tokens);
 	route->prompts_end_ms = MAX(now_ms, route->prompts_end_ms) +
 	    ticket->prompt_ms;
-	if (!ticket->whole)
-		route->prompts_ms += ticket->prompt_ms;
+	route->prompts_ms += ticket->prompt_ms;
 	for (i = 0; i < count; i++) {
 		store(schedule, key_of(ticket->marks->hashes[i], model, NULL),
 		    1);
@@ -151,9 +150,12 @@ prompt_ended(struct schedule *schedule, const struct ticket *ticket,
 	if (!ticket->whole) {
 		since_ms = MAX(since_ms, route->prompted_ms);
 		route->prompted_ms = now_ms;
-		route->prompts_ms -= ticket->prompt_ms;
-		route->prompts_end_ms = now_ms + route->prompts_ms;
 	}
+	route->prompts_ms -= ticket->prompt_ms;
+	/* The prompt of a non-streaming response may be finished already. */
+	if (route->silence.whole == 0 ||
+	    route->prompts_end_ms > now_ms + route->prompts_ms)
+		route->prompts_end_ms = now_ms + route->prompts_ms;
 	if (!processed)
 		return;
 	store(schedule, key_of(ticket->affinity, route->model, route), 1);

@@ -189,7 +189,7 @@ struct sched_route {
 	 * prompts.
 	 */
 	struct prompt_cost { float ms, tokens, output_tokens; } costs[2];
-	/* Predicted time for the prompts of the streams that have not begun. */
+	/* Predicted time for the prompts whose response has not begun. */
 	int64_t		prompts_ms;
 	/* When the last prompt was finished, and when all will be. */
 	int64_t		prompted_ms, prompts_end_ms;

@@ -371,7 +371,7 @@ struct ticket {
 	uint32_t		 seen_marks;	/* that some route has seen */
 	/* Predicted cached tokens and prompt time on the chosen route. */
 	uint32_t		 hit_tokens;
-	int32_t			 prompt_ms;
+	int64_t			 prompt_ms;
 	bool			 by_prefix;	/* no chat determines "home" */
 	uint32_t		 scanned;	/* see struct queue */
 	/* When the request first declined a slot to wait for "home", or 0. */

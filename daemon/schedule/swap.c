@@ -47,6 +47,14 @@ find_victim(const struct backend *backend)
 	return victim;
 }
 
+/* Return whether loading would exceed the most that the backend has held. */
+static bool
+exceeds_most(const struct sched_route *route)
+{
+	return route->backend->loaded_bytes + route->bytes >
+	    route->backend->most_bytes;
+}
+
 void
 swap_review(struct routes *routes)
 {
@@ -73,8 +81,7 @@ swap_review(struct routes *routes)
 	for (i = 0; i < routes->routes.count; i++) {
 		route = routes->routes.at[i];
 		backend = route->backend;
-		route->crowded |= backend->evicts &&
-		    backend->loaded_bytes + route->bytes > backend->most_bytes;
+		route->crowded |= backend->evicts && exceeds_most(route);
 		route->crowded &= !route->loaded;
 		route->fits &= !route->crowded;
 	}
@@ -118,8 +125,7 @@ swap_ended(struct routes *routes, struct sched_route *route, bool loaded,
 		return;
 	victim = find_victim(route->backend);
 	/* Without a victim, the total would count as fitting. */
-	if (route->backend->loaded_bytes + route->bytes >
-	    route->backend->most_bytes) {
+	if (exceeds_most(route)) {
 		if (victim == NULL)
 			return;
 		assume_loaded(victim, false, now_ms);
@@ -147,7 +153,8 @@ swap_choose(struct candidate *candidates, size_t count, bool first,
 	for (i = 0; i < count; i++) {
 		route = candidates[i].route;
 		backend = route->backend;
-		if (candidates[i].loading || (!route->crowded &&
+		if (candidates[i].loading ||
+		    (!(route->crowded && exceeds_most(route)) &&
 		    !(backend->loading > 0 && backend->evicts))) {
 			candidates[kept++] = candidates[i];
 			continue;

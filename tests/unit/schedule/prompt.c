@@ -90,6 +90,24 @@ prompt_avoids_long_prompts_ahead(void)
 }
 
 static void
+cancelled_prompt_leaves_no_backlog(void)
+{
+	struct prompt prompt;
+	struct ticket whole = bed_ticket();
+	struct bed bed;
+
+	make(&bed);
+	whole.whole = true;
+	whole.prompt_tokens = 500000;
+	whole.pin_backend = "a";
+	(void)bed_ask(&bed, &whole);
+	(void)bed_end(&bed, &whole, TICKET_LEFT, false);
+	CU_ASSERT_EQUAL(ask(&bed, &prompt, 1, 10100, NULL), 'a');
+	finish(&bed, &prompt, 0);
+	bed_free(&bed);
+}
+
+static void
 prompt_waits_only_while_cached(void)
 {
 	struct prompt busy[2], prompt;
@@ -118,6 +136,8 @@ static const struct suite_test tests[] = {
 	{ "a prompt follows its long prefix", prompt_follows_long_prefix },
 	{ "a prompt avoids long prompts ahead",
 	    prompt_avoids_long_prompts_ahead },
+	{ "a cancelled prompt leaves no backlog",
+	    cancelled_prompt_leaves_no_backlog },
 	{ "a prompt waits only while it is cached",
 	    prompt_waits_only_while_cached },
 };
