@@ -11,9 +11,13 @@
 #include "draw/format.h"
 #include "draw/sign.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "state/ui.h"
 #include "status/status.h"
 #include "view/view.h"
+
+#define RESULT_BYTES	sizeof(((struct drover_step_row *)NULL)->result)
+#define RESULT_INDENT	8
 
 enum line {
 	LINE_REASON,
@@ -26,6 +30,7 @@ enum line {
 	LINE_IMPACT,
 	LINE_GUARD,		/* index is an offset into plan->guards */
 	LINE_FAULT,
+	LINE_RESULT,		/* index is slot * RESULT_BYTES + offset */
 	LINE_STEPS,		/* from here on, pairs of title and row */
 	LINE_STEP,
 	LINE_ARMS,
@@ -95,6 +100,26 @@ reason_cut(const struct drover_plan_row *plan, int columns)
 	return (size_t)columns;
 }
 
+/* Repeat the result of a step below it, wrapped, if the step's row cuts it. */
+static void
+add_step(const struct model *model, const struct drover_step_row *step,
+    int width, struct ui_list *list)
+{
+	uint32_t slot = model_slot(model, DROVER_TABLE_STEP, step);
+	const char *at = step->result;
+	char text[400];
+
+	add_line(list, LINE_STEP, slot);
+	step_text(step, text, sizeof(text));
+	if ((int)strlen(text) + (step->undo_of > 0 ? 28 : 20) <= width)
+		return;
+	while (*(at += strspn(at, " ")) != '\0') {
+		add_line(list, LINE_RESULT, (uint32_t)(slot * RESULT_BYTES +
+		    (size_t)(at - step->result)));
+		at += MAX(1, grid_fit(at, width - RESULT_INDENT, false));
+	}
+}
+
 static void
 plan_items(const struct model *model, const struct ui *ui, struct ui_list *list)
 {
@@ -126,8 +151,7 @@ plan_items(const struct model *model, const struct ui *ui, struct ui_list *list)
 	add_line(list, LINE_FAULT, 0);
 	add_line(list, LINE_STEPS, 0);
 	for (i = 0; i < count; i++)
-		add_line(list, LINE_STEP, model_slot(model, DROVER_TABLE_STEP,
-		    steps[i]));
+		add_step(model, steps[i], ui->width, list);
 	add_line(list, LINE_ARMS, 0);
 	ROW_EACH(arm, model, arm)
 		if (strcmp(arm->class, plan->class) == 0)
@@ -237,6 +261,17 @@ draw_step(const struct drover_step_row *step, struct grid *grid, int y)
 		    (long long)step->undo_of - 1);
 	step_text(step, text, sizeof(text));
 	grid_rest(grid, y, x, ROLE_TEXT, text);
+}
+
+static void
+draw_result(const struct model *model, uint32_t index, struct grid *grid, int y)
+{
+	const struct drover_step_row *step = model_row(model, DROVER_TABLE_STEP,
+	    index / RESULT_BYTES);
+	const char *at = step->result + index % RESULT_BYTES;
+
+	grid_print(grid, y, RESULT_INDENT, ROLE_TEXT, "%.*s",
+	    grid_fit(at, grid->width - RESULT_INDENT, false), at);
 }
 
 static void
@@ -366,6 +401,9 @@ draw_line(const struct model *model, const struct drover_plan_row *plan,
 	case LINE_STEP:
 		draw_step(model_row(model, DROVER_TABLE_STEP, item->index),
 		    grid, y);
+		break;
+	case LINE_RESULT:
+		draw_result(model, item->index, grid, y);
 		break;
 	case LINE_ARMS:
 		grid_rule(grid, y, "strategy statistics");

@@ -62,6 +62,24 @@ only_possible_actions_offered(void)
 }
 
 static void
+long_step_result_wrapped(void)
+{
+	const struct drover_step_row *steps[PLAN_STEPS_MOST];
+
+	open_stage(80, 40);
+	CU_ASSERT_FATAL(plan_steps(&stage.model, plan_find(&stage.model, 500),
+	    steps) > 0);
+	strcpy((char *)steps[0]->result, "detected after 5.0 s (F99); notified "
+	    "after 15.2 s; repaired after 62.1 s (P100 backend.restart, "
+	    "succeeded)");
+	ui_show_plan(&stage.ui, 500);
+	stage_draw(&stage);
+	CU_ASSERT_TRUE(stage_shows(&stage, "notified after 15.2 s"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "backend.restart, succeeded)"));
+	stage_close(&stage);
+}
+
+static void
 no_action_offered_without_plan(void)
 {
 	open_stage(120, 24);
@@ -292,6 +310,7 @@ static const struct suite_test tests[] = {
 	    typed_plan_shown_before_approval},
 	{"a plan ID is accepted as displayed", plan_id_accepted_as_displayed},
 	{"only possible actions are offered", only_possible_actions_offered},
+	{"a long step result is wrapped", long_step_result_wrapped},
 	{"no action is offered without a plan", no_action_offered_without_plan},
 	{"the plan is visible during approval", plan_visible_during_approval},
 	{"the result of an approved plan is reported",
