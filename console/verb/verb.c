@@ -144,18 +144,19 @@ set_lookup_error(char complaint[VERB_COMPLAINT_BYTES], int count,
     char *const *words, const char *names)
 {
 	char clean[2][64] = { "", "" };
-	int i;
+	int i, listed = 0;
 
 	for (i = 0; i < count && i < 2; i++)
 		text_clean(clean[i], sizeof(clean[i]), words[i]);
-	if (names == NULL)
-		snprintf(complaint, VERB_COMPLAINT_BYTES,
-		    "%s%s%s: no such verb", clean[0],
-		    count > 1 ? " " : "", clean[1]);
-	else
-		snprintf(complaint, VERB_COMPLAINT_BYTES,
-		    "%s%s%s: ambiguous verb; could be %.300s", clean[0],
-		    count > 1 ? " " : "", clean[1], names);
+	snprintf(complaint, VERB_COMPLAINT_BYTES, "%s%s%s: %s%.300s", clean[0],
+	    count > 1 ? " " : "", clean[1], names == NULL ? "no such verb" :
+	    "ambiguous verb; could be ", names == NULL ? "" : names);
+	/* After a word such as "incident", list the verbs that it starts. */
+	for (i = 0; names == NULL && count > 0 && i < VERBS; i++)
+		if (match_word(words[0], verbs[i].name) != FIT_NONE)
+			snprintf(strchr(complaint, '\0'), VERB_COMPLAINT_BYTES -
+			    strlen(complaint), "%s%s", listed++ > 0 ? ", " :
+			    "; try ", verbs[i].name);
 	return NULL;
 }
 

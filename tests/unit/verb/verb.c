@@ -305,8 +305,10 @@ ambiguous_abbreviation_rejected(void)
 		    "rollback" },
 		{ "nodesx", "nodesx: no such verb" },
 		{ "Nodes", "Nodes: no such verb" },
-		{ "config sett a", "config sett: no such verb" },
-		{ "account n1", "account n1: no such verb" },
+		{ "incident", "incident: no such verb; try incident export, "
+		    "incident report" },
+		{ "incident F1", "incident F1: no such verb; try incident "
+		    "export, incident report" },
 		{ "dance n1", "dance: no such verb" },
 	};
 	size_t i;
@@ -316,6 +318,10 @@ ambiguous_abbreviation_rejected(void)
 		CU_ASSERT_EQUAL(found(some[i].line, &used), VERBS);
 		CU_ASSERT_STRING_EQUAL(complaint, some[i].complaint);
 	}
+	CU_ASSERT_EQUAL(found("config sett a", &used), VERBS);
+	CU_ASSERT_PTR_NOT_NULL(strstr(complaint, "config sett: no such verb"));
+	CU_ASSERT_EQUAL(found("account n1", &used), VERBS);
+	CU_ASSERT_PTR_NOT_NULL(strstr(complaint, "account n1: no such verb"));
 	CU_ASSERT_EQUAL(found("\033[2J", &used), VERBS);
 	CU_ASSERT_PTR_NULL(strchr(complaint, '\033'));
 }
