@@ -33,6 +33,7 @@ struct verb_act {
 	char			 hash[80];
 	bool			 asks;		/* prompting is possible */
 	json_int_t		 index;		/* of the last log entry */
+	json_t			*deferred;	/* JSON response of a drill */
 };
 
 static int
@@ -265,7 +266,9 @@ handle_response(const struct verb_act *performing, const struct answer *answer,
 
 	if (status != CTL_EXIT_DONE)
 		status = report_refusal(performing, document);
-	if (performing->options.json)
+	if (status == CTL_EXIT_DONE && performing->deferred != NULL)
+		json_object_update(performing->deferred, (json_t *)document);
+	else if (performing->options.json)
 		fwrite(answer->body, 1, answer->length, stdout);
 	else if (status == CTL_EXIT_DONE)
 		print_result(performing, document);
@@ -616,12 +619,17 @@ perform_verb(struct session *session, const struct ctl_options *options)
 	if (status == 0 && verb_is_per_node(options->call.verb)) {
 		status = perform_copies(&performing);
 	} else if (status == 0) {
+		/* Scripts expect one object, so the report must be in it. */
+		if (options->json && options->call.verb->id == VERB_DRILL &&
+		    should_wait(&performing))
+			performing.deferred = json_object();
 		status = perform_once(&performing);
 		if (status == 0 && should_wait(&performing))
 			status = options->call.verb->id == VERB_DRAIN ?
 			    perform_wait(session, &performing.options) :
 			    perform_wait_series(session, &performing.options,
-			    performing.index);
+			    performing.index, performing.deferred);
+		json_decref(performing.deferred);
 	}
 	verb_request_release(&performing.request);
 	return status;

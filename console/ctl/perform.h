@@ -44,9 +44,13 @@ void	perform_copy_id(const char *whole, const char *node,
 /* Wait for the named nodes; plans[i] belongs to argument i (copy.c). */
 int	perform_wait_copies(struct session *session,
 	    const struct ctl_options *options, const json_int_t *plans);
-/* Follow the series of plans that begins with this one (series.c). */
+/*
+ * Follow the series of plans that begins with this one.  Unless "response" is
+ * NULL, add the figures of a drill to it and print it at the end (series.c).
+ */
 int	perform_wait_series(struct session *session,
-	    const struct ctl_options *options, json_int_t first);
+	    const struct ctl_options *options, json_int_t first,
+	    json_t *response);
 /* Return a new array of the backends that "all" stands for (copy.c). */
 json_t	*perform_all_backends(struct session *session);
 

@@ -20,6 +20,9 @@
 #define CODE(text)	format_code((char[512]){ "" }, text)
 #define TIME(ns)	utc_text((char[UTC_BYTES]){ "" }, (ns) / NS_PER_S)
 
+/* A drill's fault is injected shortly before the plan that observes it. */
+#define DRILL_LEAD_NS	(10 * NS_PER_S)
+
 /* Each section maps the identity of an item to its latest text. */
 struct draft {
 	json_t	*timeline, *impact, *cause, *actions;
@@ -41,6 +44,20 @@ format_code(char code[512], const char *text)
 		*at = '\'';
 	code[0] = code[strlen(code + 1) + 1] = '`';
 	return code;
+}
+
+static const char *
+describe_drill(const struct flight_image *image,
+    const struct drover_fault_row *fault)
+{
+	INCIDENT_EACH(plan, image, plan)
+		if (strcmp(plan->strategy, "drill.observe") == 0 &&
+		    strcmp(plan->target, fault->target) == 0 &&
+		    strcmp(plan->target, plan->node) != 0 &&
+		    fault->since >= plan->proposed - DRILL_LEAD_NS &&
+		    (plan->ended == 0 || fault->since <= plan->ended))
+			return ", injected by a drill";
+	return "";
 }
 
 static void
@@ -70,8 +87,9 @@ note_state(struct draft *draft, const struct flight_image *image)
 			SET(draft->cause, key, "F%" PRId64 " was caused by F%"
 			    PRId64, row->id, row->cause);
 		else if (json_object_get(draft->cause, key) == NULL)
-			SET(draft->cause, key, "F%" PRId64 " on %s: %s",
-			    row->id, CODE(row->target), CODE(row->text));
+			SET(draft->cause, key, "F%" PRId64 " on %s%s: %s",
+			    row->id, CODE(row->target),
+			    describe_drill(image, row), CODE(row->text));
 	}
 	INCIDENT_EACH(row, image, plan) {
 		sprintf(key, "%020" PRId64, row->id);

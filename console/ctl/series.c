@@ -2,12 +2,14 @@
  * Follow a benchmark, rollout or drill from plan to plan, and print results.
  * The wait survives a restart of droverd, as the plans do.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "act.h"
 #include "answer.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "list.h"
 #include "perform.h"
 #include "rules/plan.h"
@@ -20,7 +22,35 @@ struct series_progress {
 	/* The state last printed for each step; the last entry is the plan. */
 	char		seen[PLAN_STEPS_MAX + 1][LIST_WORD_BYTES];
 	int		status;
+	json_t		*figures;	/* of a drill with -j, or NULL */
 };
+
+/* Extract the numbers from a drill's step result, which is stored as text. */
+static void
+add_figures(json_t *figures, const char *result)
+{
+	static const char *const times[][2] = {
+		{ "avoided_s", "avoided after " },
+		{ "detected_s", "detected after " },
+		{ "notified_s", "notified after " },
+		{ "repaired_s", "repaired after " },
+		{ "cleared_s", "cleared after " },
+		{ "restarted_s", "restarted after " },
+		{ "restarted_s", "replaced it after " }
+	};
+	const char *at;
+	int lost, sent, slow;
+
+	for (size_t i = 0; i < ARRAY_SIZE(times); i++)
+		if ((at = strstr(result, times[i][1])) != NULL)
+			json_object_set_new(figures, times[i][0],
+			    json_real(strtod(at + strlen(times[i][1]), NULL)));
+	for (at = result; (at = strchr(at, ';')) != NULL; at++)
+		if (sscanf(at, "; %9d of %9d requests lost, %9d", &lost, &sent,
+		    &slow) == 3)
+			json_object_update_new(figures, json_pack("{sisisi}",
+			    "requests", sent, "lost", lost, "delayed", slow));
+}
 
 static void
 print_progress(struct series_progress *progress, const json_t *plan,
@@ -43,6 +73,7 @@ print_progress(struct series_progress *progress, const json_t *plan,
 		    (!running && json_get_integer(step, "end_ms") == 0))
 			continue;
 		strcpy(progress->seen[i], state);
+		add_figures(progress->figures, json_get_text(step, "result"));
 		fprintf(stderr, "%s: %s%s: %s%s\n", LIST_WORD(step, "target"),
 		    json_get_integer(step, "undo_of") > 0 ? "undo: " : "",
 		    LIST_WORD(step, "operation"),
@@ -137,9 +168,10 @@ print_rows(struct session *session, enum verb_id verb, const char *member,
 
 int
 perform_wait_series(struct session *session, const struct ctl_options *options,
-    json_int_t first)
+    json_int_t first, json_t *response)
 {
-	struct series_progress progress = { .session = session, .plan = first };
+	struct series_progress progress = { .session = session, .plan = first,
+		.figures = response != NULL ? json_object() : NULL };
 	bool bench = options->call.verb->id == VERB_BENCH;
 
 	session->quiet = true;
@@ -147,10 +179,14 @@ perform_wait_series(struct session *session, const struct ctl_options *options,
 	    poll_series, &progress)) {
 		fputs("droverctl: timed out waiting; the plans continue, see "
 		    "droverctl plans\n", stderr);
-		return CTL_EXIT_TIMEOUT;
+		progress.status = CTL_EXIT_TIMEOUT;
 	}
-	if (options->json || options->call.verb->id == VERB_DRILL)
-		return progress.status;
+	if (json_object_set_new(response, "report", progress.figures) == 0 &&
+	    json_dumpf(response, stdout, JSON_REAL_PRECISION(15)) == 0)
+		putchar('\n');
+	if (options->json || options->call.verb->id == VERB_DRILL ||
+	    progress.status == CTL_EXIT_TIMEOUT)
+		return progress.status != 0 ? progress.status : act_flush();
 	if (bench || progress.status != 0)
 		print_rows(session, VERB_BENCHMARKS, bench ? "series" : "plan",
 		    bench ? first : progress.plan);

@@ -76,7 +76,12 @@ refused "between 1s and 10m" n1/a kill --for 1h
 refused "use --force n1" n1 router
 
 "$ctl" -j strategies | jq .arms >"$work/before"
-"$ctl" drill n1/a kill -r test 2>&1 | tee "$work/out"
+"$ctl" -j drill n1/a kill -w -r test 2>&1 >"$work/json" | tee "$work/out"
+jq -se 'length == 1 and .[0].index > 0 and .[0].reply.number > 0 and
+    (.[0].report | .detected_s > 0 and .notified_s >= .detected_s and
+    .repaired_s > .detected_s and .restarted_s > 0 and .avoided_s >= 0 and
+    .requests > 9 and .lost == 0 and .delayed >= 0)' "$work/json" ||
+    fail "$(cat "$work/json")"
 has_line "to stop the drill: droverctl rollback [1-9]"
 has_line "the target served [1-9]"
 has_line "inject: killed llama-server"
@@ -110,5 +115,11 @@ grep -q '^ [a-z]*: backend.crash of n1/b' \
 ! "$ctl" -j strategies | jq .arms | cmp -s - "$work/before" ||
     fail "a real repair did not change the statistics"
 has_pace || fail "a real repair did not count towards the guard on pace"
+
+# The post-mortem draft tells the drill from the real crash.
+"$ctl" incident export 10m now --file "$work/incident"
+(cd "$work" && "$ctl" incident report incident) | tr -d '`' >"$work/out"
+has_line '^\* F[0-9]+ on n1/a, injected by a drill: '
+has_line '^\* F[0-9]+ on n1/b: '
 finish
 check
