@@ -22,12 +22,16 @@ for node in n1 n2 n3; do
 	real_command ollama "${ports[$node]}"
 	# shellcheck disable=SC2034 # for cluster-library.sh
 	[ $node != n3 ] || router_lines='  keys: always'
+	# The planner samples success rates, with a seed made of the leader's
+	# name and the fault's ID, so it sometimes watches a crash first.  The
+	# policy for crashes removes that choice.
 	lines=('backends:' '  - name: ollama'
 	    "    url: http://127.0.0.1:${ports[$node]}"
 	    "    command: $work/ollama-${ports[$node]}" 'notify:'
 	    '  - name: log' '    command: /bin/true' '    severity: minor'
 	    '    delay: 0s' 'policies:' '  - name: hangs'
-	    '    class: backend.stuck' '    stage: auto')
+	    '    class: backend.stuck' '    stage: auto' '  - name: crashes'
+	    '    class: backend.crash' '    allow: backend.restart')
 	[ $node != n3 ] || lines+=('healing:' "  drill_key_file: $work/key")
 	if [ $node = n1 ]; then
 		found_cluster "${lines[@]}"
@@ -79,8 +83,8 @@ start_drill n3/ollama kill
 ends_with 1 "check healing.drill_key_file"
 ctl n1 key put drill 2>/dev/null | grep -o '[^ ]\{30,\}' | head -n 1 >"$work/key"
 start_drill n3/ollama kill --for 12s
-# The planner may watch the fault first, instead of proposing a restart.
-ends_with 1 "not repaired .*(not approved|watch)" "the drill restarted it"
+ends_with 1 "not repaired .*backend.restart, not approved" \
+    "the drill restarted it"
 
 start_drill n1/ollama freeze
 ends_with 0 "detected after .*notified after .*repaired after" "avoided after"
