@@ -355,7 +355,9 @@ ticket_began(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	times = latency_targets(route);
 	if (!ticket->cold)
 		schedule_measure(&route->ttft, ttft_ms, now_ms);
-	if (!ticket->cold && !ticket->whole)
+	/* A wait behind the load of another model says nothing about slots. */
+	if (!ticket->cold && !ticket->whole &&
+	    route->backend->loaded_ms < ticket->given_ms)
 		limit_first(&route->limits, &times, ttft_ms,
 		    (unsigned int)ticket->owed_tokens,
 		    ticket->beside < MAX(1, route->limits.most_running),
@@ -645,7 +647,9 @@ ticket_release(struct schedule *schedule, struct ticket *ticket,
 	if (route->in_flight > 1)
 		route->shared_ms = now_ms;
 	assert(route->in_flight > 0 && model->in_flight[ticket->class] > 0);
-	if (route->in_flight == 1 || outcome == TICKET_DONE)
+	/* The router goes on with a load that a request has only started. */
+	if (outcome == TICKET_DONE ||
+	    (route->in_flight == 1 && !ticket->load_only))
 		swap_ended(&schedule->routes, route, outcome == TICKET_DONE,
 		    now_ms);
 	count_in_flight(route, -1);

@@ -215,6 +215,9 @@ update_residency(struct sched_route *route, const struct schedule_model *given,
 	backend->evicts |= route->loaded && !loaded && (backend->loading > 0 ||
 	    now_ms - backend->loaded_ms < SWAP_REPORT_MS);
 	route->loaded = loaded;
+	if (given->loaded)
+		route->loads_ms = 0;
+	route->pending &= route->in_flight > 0 || route->loads_ms > now_ms;
 	route->leaving = given->leaving;
 	/* The size in memory is known only while the model is loaded. */
 	route->bytes = fmax(route->bytes, given->size);

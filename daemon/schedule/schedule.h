@@ -420,6 +420,11 @@ int	schedule_table(struct schedule *schedule,
 int	schedule_admit(struct schedule *schedule, const char *node,
 	    const char *backend, const char *model, int64_t now_ms);
 
+/* Report the end of a load that was started for a ticket with load_only. */
+void	schedule_load_ended(struct schedule *schedule, const char *node,
+	    const char *backend, const char *model, bool loaded,
+	    int64_t now_ms);
+
 /*
  * Return the kinds of the in-service backends that have the model.  If there
  * are none, use those of other clusters, and then all backends that have it.

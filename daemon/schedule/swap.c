@@ -67,11 +67,13 @@ swap_review(struct routes *routes)
 		backend->most_bytes = fmax(backend->most_bytes,
 		    backend->listed_bytes);
 		backend->first_loaded = NULL;
+		backend->loading = 0;
 		backend->loaded_bytes = 0;
 	}
 	for (i = 0; i < routes->routes.count; i++) {
 		route = routes->routes.at[i];
 		backend = route->backend;
+		backend->loading += route->pending;
 		if (!route->listed || !route->loaded)
 			continue;
 		route->next_loaded = backend->first_loaded;
@@ -103,6 +105,9 @@ swap_given(struct sched_route *route, int64_t now_ms)
 	if (route->loaded || route->pending || route->cloud ||
 	    route->bytes == 0 || route->model->count == 1)
 		return;
+	/* The limit is for the whole server, so start from what it bears. */
+	if (route->backend->most > limit_of_server(&route->limits))
+		limit_known(&route->limits, route->backend->most);
 	route->pending = true;
 	route->backend->loading++;
 	route->backend->loaded_ms = now_ms;
@@ -132,6 +137,23 @@ swap_ended(struct routes *routes, struct sched_route *route, bool loaded,
 	}
 	assume_loaded(route, true, now_ms);
 	routes_rearrange(routes);
+}
+
+void
+schedule_load_ended(struct schedule *schedule, const char *node,
+    const char *backend_name, const char *model, bool loaded, int64_t now_ms)
+{
+	struct routes *routes = &schedule->routes;
+	const struct backend *backend = routes_backend(routes, node,
+	    backend_name);
+	struct sched_route *route = backend == NULL ? NULL :
+	    routes_find(routes, backend, routes_model(routes, model));
+
+	if (route == NULL)
+		return;
+	swap_ended(routes, route, loaded, schedule_now(schedule, now_ms));
+	if (route->loaded)
+		route->loads_ms = 0;
 }
 
 size_t

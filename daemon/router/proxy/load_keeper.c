@@ -121,8 +121,15 @@ load_take_over(struct forward *forward)
 static void
 on_loaded(void *context, const struct subrequest_response *response)
 {
-	(void)response;
-	free_load(context);
+	struct load *load = context;
+	struct dispatch *dispatch = &load->worker->router->dispatch;
+
+	uv_mutex_lock(&dispatch->mutex);
+	schedule_load_ended(dispatch->schedule, load->target.node,
+	    load->target.backend, load->model, response->status == 200,
+	    dispatch_now_ms());
+	uv_mutex_unlock(&dispatch->mutex);
+	free_load(load);
 }
 
 void

@@ -122,6 +122,31 @@ response_proves_swap_before_table_does(void)
 	bed_free(&bed);
 }
 
+/* Its client left while "rare" was loading, and it was evicted later. */
+static void
+finished_load_no_longer_attracts_requests(void)
+{
+	struct ticket one, two, rare;
+
+	make(0);
+	(void)ask(&one, 0);
+	(void)ask(&rare, 2);
+	(void)bed_end(&bed, &rare, TICKET_LEFT, false);
+	bed.models[5].loaded = true;
+	bed.models[4].loaded = false;
+	bed_take(&bed);
+	bed.models[5].loaded = false;
+	bed.models[4].loaded = true;
+	bed_take(&bed);
+	(void)ask(&two, 1);
+	(void)ask(&rare, 2);
+	CU_ASSERT_EQUAL(rare.state, TICKET_WAITS);
+	end(&rare);
+	end(&one);
+	end(&two);
+	bed_free(&bed);
+}
+
 /* Main memory is plentiful, but the GPU holds only one model. */
 static void
 eviction_shows_that_nothing_more_fits(void)
@@ -155,6 +180,8 @@ static const struct suite_test tests[] = {
 	    evicted_model_gets_no_request_before_next_table },
 	{ "a response proves a swap before the table does",
 	    response_proves_swap_before_table_does },
+	{ "a finished load no longer attracts requests",
+	    finished_load_no_longer_attracts_requests },
 	{ "an eviction shows that nothing more fits",
 	    eviction_shows_that_nothing_more_fits },
 };
