@@ -273,11 +273,12 @@ enum reply
 series_redirect(const struct healer *healer, struct entry *entry,
     struct healer_request *asked)
 {
-	const struct cluster_state *model = shared_current(healer->shared);
+	const struct cluster_state *model = entry->kind == ENTRY_PLAN_REJECT ||
+	    entry->kind == ENTRY_PLAN_ROLLBACK ?
+	    shared_current(healer->shared) : NULL;
 	int64_t id = entry_number(entry, ARGUMENT_ID, 0);
-	const struct row_plan *plan = model != NULL &&
-	    (entry->kind == ENTRY_PLAN_REJECT ||
-	    entry->kind == ENTRY_PLAN_ROLLBACK) ? model_plan(model, id) : NULL;
+	const struct row_plan *plan = model != NULL ? model_plan(model, id) :
+	    NULL;
 	size_t i;
 
 	while (plan != NULL && plan->successor != 0)
