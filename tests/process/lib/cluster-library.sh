@@ -123,6 +123,9 @@ kill_node() {
 	local pid family
 	pid=$(pid_of_node "$1")
 	family="$pid $(cat "/proc/$pid/task/$pid/children" 2>/dev/null)"
+	# A running child would notice its parent's death and say goodbye.
+	# shellcheck disable=SC2086
+	kill -STOP $family 2>/dev/null || true
 	# shellcheck disable=SC2086
 	kill -KILL $family 2>/dev/null || true
 	for pid in $family; do
