@@ -132,10 +132,12 @@ read_bytes(struct flight_map *map, size_t from)
 	if (bytes == NULL)
 		return -ENOMEM;
 	map->bytes = bytes;
-	got = lseek(map->file, (off_t)from, SEEK_SET) == -1 ? -errno :
-	    file_read_all(map->file, bytes + from,
+	map->length = from;
+	if (lseek(map->file, (off_t)from, SEEK_SET) == -1)
+		return -errno;
+	got = file_read_all(map->file, bytes + from,
 	    (size_t)status.st_size - from);
-	map->length = from + (got > 0 ? (size_t)got : 0);
+	map->length += got > 0 ? (size_t)got : 0;
 	return got < 0 ? (int)got : 0;
 }
 

@@ -64,9 +64,9 @@ uint32_t
 prompt_cached(const struct schedule *schedule, const struct ticket *ticket,
     const struct sched_route *route)
 {
-	uint32_t i, tokens = 0;
+	uint32_t i = ticket->marks == NULL ? 0 : ticket->seen_marks, tokens = 0;
 
-	for (i = ticket->seen_marks; i > 0 && tokens == 0; i--)
+	for (; i > 0 && tokens == 0; i--)
 		tokens = look_up(schedule, key_of(ticket->marks->hashes[i - 1],
 		    route->model, route));
 	if (route_has_prefix(schedule, ticket, route))

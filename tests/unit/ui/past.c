@@ -48,7 +48,7 @@ compare_nodes(const struct model *model, const struct moments *moments)
 {
 	const struct flight_table *table =
 	    &moments->now.tables[DROVER_TABLE_NODE];
-	const struct drover_node_row *shown;
+	const void *shown;
 	uint32_t slot;
 
 	CU_ASSERT_EQUAL(model->table[DROVER_TABLE_NODE].slots, table->used);
@@ -58,7 +58,7 @@ compare_nodes(const struct model *model, const struct moments *moments)
 		    table, slot)) != 0);
 		if (shown != NULL)
 			CU_ASSERT_EQUAL(memcmp(shown, flight_row(table,
-			    slot), sizeof(*shown)), 0);
+			    slot), sizeof(struct drover_node_row)), 0);
 	}
 }
 
