@@ -7,7 +7,7 @@ look_at schedule
 
 allowed='calloc|free|malloc|realloc|mem(chr|cmp|cpy|move|set)|snprintf'
 allowed="$allowed|st[pr]n?cpy|str(n?casecmp|r?chr|cmp|c?spn|dup|len|ncmp)|__.*"
-allowed="$allowed|exp|fabs|fmaxf?|fmin"
+allowed="$allowed|expf?|fabs|fmaxf?|fminf?"
 # The time scale is constant while a process runs.
 calls_only "$allowed|policy_time|vec_grow"
 keeps_nothing

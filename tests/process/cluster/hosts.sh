@@ -72,6 +72,8 @@ await 60 "n3 to route through n1" serves n3
 await 60 "n2 to become a member" has n2 cluster/status '.state.nodes == 4'
 await 30 "n1 to be the watcher" host_is n2 '.router == "n1"'
 has n2 backends '.backends | length == 1' || fail "the host is listed twice"
+# A node without a seat can only turn to a member that it has heard of.
+await 60 "n3 to link with n2" grep -q "linked with n2" "$work/n3.log"
 kill_node n1
 await 60 "n2 to take over" host_is n3 '.router == "n2" and .state == "up"'
 await 30 "n2 to serve without a quorum" serves n2
