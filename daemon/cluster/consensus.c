@@ -295,6 +295,13 @@ set_options(struct consensus *consensus,
 	consensus->snapshot_trailing = value_or(options->snapshot_trailing,
 	    SNAPSHOT_TRAILING);
 	consensus_set_snapshots(consensus);
+	/*
+	 * A leader that has taken a newer snapshot ignores the rejections that
+	 * show that it must resend one, and by default waits for 30 s.  A short
+	 * timeout suits slow links too, because the leader resends only to a
+	 * server that has answered a heartbeat sent after the snapshot.
+	 */
+	raft_set_install_snapshot_timeout(raft, 3 * raft->election_timeout);
 	raft_set_pre_vote(raft, true);
 	raft_set_max_inflight_entries(raft, INFLIGHT_ENTRIES);
 }

@@ -9,8 +9,8 @@
 
 #include "tests/unit/scratch.h"
 
-/* C-Raft waits 30 s before it resends a lost snapshot. */
-#define DEADLINE_MS	60000
+/* This must be below the engine's default snapshot timeout of 30 s. */
+#define DEADLINE_MS	25000
 #define WAITING		INT32_MAX
 
 struct member group[GROUP_SERVERS];

@@ -54,7 +54,7 @@ void	group_stop(int number);
 void	group_cut_off(int one);
 void	group_mend(void);
 
-/* Run the loop until done() is true, for at most 60 s.  Returns done(). */
+/* Run the loop until done() is true, for at most 25 s.  Returns done(). */
 bool	group_await(bool (*done)(void));
 /* Return the leader that is in contact with a majority, or -1 if none is. */
 int	group_leader(void);

@@ -335,6 +335,45 @@ interrupted_snapshot_transfer_completes(void)
 	group_remove();
 }
 
+static bool
+first_has_sent_snapshot(void)
+{
+	return group[0].consensus->disk.messages.snapshot_index != 0;
+}
+
+/*
+ * Once the leader has a newer snapshot, the engine ignores the rejections that
+ * show the loss, and only a timeout makes it send another.
+ */
+static void
+lost_snapshot_is_replaced_by_newer_one(void)
+{
+	struct consensus *first, *second;
+
+	group_make();
+	group[0].options.snapshot_threshold = 20;
+	group[0].options.snapshot_trailing = 5;
+	group_run(1);
+	group_fill(60);
+	CU_ASSERT_EQUAL_FATAL(group_start(1), 0);
+	first = group[0].consensus;
+	second = group[1].consensus;
+	/* The engine also starts over if a tick passes without a response. */
+	raft_set_heartbeat_timeout(&first->raft, 1);
+	/* A server drops snapshots while it takes one of its own. */
+	second->raft.legacy.snapshot_taking = true;
+	CU_ASSERT_EQUAL(group_add(1), 0);
+	CU_ASSERT_EQUAL(group_assign(1, CONSENSUS_SEAT_STANDBY), 0);
+	CU_ASSERT_TRUE(group_await(first_has_sent_snapshot));
+	while (first->raft.trail.snapshot.index <=
+	    first->disk.messages.snapshot_index)
+		group_fill(1);
+	second->raft.legacy.snapshot_taking = false;
+	CU_ASSERT_EQUAL(group[1].ledger.restores, 0);
+	CU_ASSERT_TRUE(group_await(group_is_equal));
+	group_remove();
+}
+
 static void
 log_not_compacted_without_snapshot(void)
 {
@@ -468,6 +507,8 @@ static const struct suite_test tests[] = {
 	    log_stays_compacted_across_restart },
 	{ "an interrupted snapshot transfer completes",
 	    interrupted_snapshot_transfer_completes },
+	{ "a lost snapshot is replaced by a newer one",
+	    lost_snapshot_is_replaced_by_newer_one },
 	{ "a log is not compacted without a snapshot",
 	    log_not_compacted_without_snapshot },
 	{ "a leader detects loss of its majority",
