@@ -16,6 +16,8 @@ import time
 READERS = 12
 TOKENS = 20000
 TOKEN = "token, "
+# This leaves room for fragmentation, which adds up to 30 KB with TLS.
+HEAP_BYTES_MAX = 64 << 10
 # The kernel may exceed the router's limit of 64 KiB by one segment.
 KERNEL_BYTES_MAX = 160 << 10
 MODELS = {"models": [{"name": "mock:latest", "model": "mock:latest",
@@ -90,8 +92,6 @@ class Backend(http.server.BaseHTTPRequestHandler):
 
 
 class Reader(http.client.HTTPConnection):
-    heap_bytes_max = 32 << 10
-
     def __init__(self, port, secure):
         super().__init__("127.0.0.1", port)
         self.sock = socket.socket()
@@ -132,9 +132,6 @@ class Reader(http.client.HTTPConnection):
 class Http2Reader(Reader):
     """A client that, like curl, grants a large flow control window."""
 
-    # The connection queues frames in addition to the stream's own output.
-    heap_bytes_max = 48 << 10
-
     def __init__(self, port, secure):
         super().__init__(port, secure)
         self.sock.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
@@ -171,18 +168,28 @@ def stall(readers, pid, name, path, body):
     heap = (heap_bytes(pid) - before) // (len(readers) - 2)
     kernel = max(reader.queued_bytes() for reader in readers)
     print(f"{name}: {heap} bytes in the router, {kernel} in its socket")
-    return heap <= readers[0].heap_bytes_max and kernel <= KERNEL_BYTES_MAX
+    return heap <= HEAP_BYTES_MAX and kernel <= KERNEL_BYTES_MAX
+
+
+def fill_cache(reader, path, body):
+    """The router caches nothing until it knows that the backend is up."""
+    for _ in range(100):
+        reader.start(path, body)
+        reader.response.read()
+        if reader.response.getheader("Drover-Cache") == "hit":
+            return
+    sys.exit("the response was not cached")
 
 
 def read(port, pid, secure):
     # All readers stay connected, so that none can reuse another's memory.
     readers = {name: [Reader(port, secure) for _ in range(READERS)]
                for name in CASES}
-    first = Reader(port, secure)
-    first.start(*CASES["cached"][:2])
-    first.response.read()
-    results = [stall(readers[name], pid, name, path, body)
-               for name, (path, body, _) in CASES.items()]
+    results = []
+    for name, (path, body, _) in CASES.items():
+        if name == "cached":
+            fill_cache(Reader(port, secure), path, body)
+        results.append(stall(readers[name], pid, name, path, body))
     assert readers["cached"][-1].response.getheader("Drover-Cache") == "hit"
     for name in ("resumable", "non-streaming"):
         group = readers["HTTP/2 " + name] = [
