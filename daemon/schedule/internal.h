@@ -85,6 +85,8 @@ struct offer {
 	bool		 well;
 	/* A replica was excluded as unsuitable. */
 	bool		 selective;
+	/* The scan found as many candidates as possible, and excluded none. */
+	bool		 all_usable;
 };
 
 /* Find a route for the request.  Changes nothing except the random seed. */
@@ -227,7 +229,8 @@ struct replica_needs replica_relax(const struct sched_model *model,
 bool	replica_any_suits(const struct sched_model *model,
 	    const struct ticket *ticket, int64_t now_ms);
 /* Set "excluded" and "load_only" in a ticket that has just got its route. */
-void	replica_explain(struct ticket *ticket, int64_t now_ms);
+void	replica_explain(struct ticket *ticket, const struct offer *offer,
+	    int64_t now_ms);
 /* Record why the route declined the request, for later routing decisions. */
 void	replica_learn(struct ticket *ticket);
 /*

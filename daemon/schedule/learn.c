@@ -165,7 +165,7 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 		route->tried_ms = now_ms;
 	ticket->route = route;
 	prompt_given(schedule, ticket, now_ms);
-	replica_explain(ticket, now_ms);
+	replica_explain(ticket, offer, now_ms);
 	stpcpy(ticket->id, route_model_id(route));
 	ticket->cloud = route->cloud;
 	ticket->here = route->here;

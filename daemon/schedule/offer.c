@@ -27,7 +27,7 @@
 
 struct scan {
 	struct candidate	 choices[CHOICES_MAX];
-	size_t			 count;
+	size_t			 count, considered;
 	struct offer		*offer;
 	/* The sleeping backend that is quickest to wake, or NULL. */
 	const struct backend	*sleeper;
@@ -154,6 +154,7 @@ consider_route(struct scan *scan, struct sched_route *route)
 	struct offer *offer = scan->offer;
 	enum replica_verdict verdict;
 
+	scan->considered++;
 	if (route->abroad != scan->abroad)
 		return;
 	verdict = replica_check(route, scan->ticket, &scan->needs);
@@ -195,10 +196,6 @@ consider_route(struct scan *scan, struct sched_route *route)
 			.id = route->id, .route = route,
 			.limit = limit, .load = load,
 			.tpot_ms = tpot_ms(route, scan->now_ms),
-			.wait_ms = (float)MAX(0, route->prompts_end_ms -
-			    scan->now_ms),
-			.prompt_ms = prompt_ms(scan->ticket, route,
-			    prompt_cached(scan->schedule, scan->ticket, route)),
 			.loaded = route->loaded,
 			.lags = route->in_flight > 0 &&
 			    silence_lags(&route->silence, scan->now_ms),
@@ -385,6 +382,19 @@ add_abroad(struct offer *offer, const struct offer *abroad)
 	wake_by(offer, abroad->later_ms);
 }
 
+static void
+predict_prompts(struct scan *scan)
+{
+	struct candidate *one;
+
+	for (one = scan->choices; one < scan->choices + scan->count; one++) {
+		one->wait_ms = (float)MAX(0, one->route->prompts_end_ms -
+		    scan->now_ms);
+		one->prompt_ms = prompt_ms(scan->ticket, one->route,
+		    prompt_cached(scan->schedule, scan->ticket, one->route));
+	}
+}
+
 struct offer
 schedule_offer(struct schedule *schedule, const struct sched_model *model,
     const struct ticket *ticket, int64_t now_ms)
@@ -404,7 +414,7 @@ schedule_offer(struct schedule *schedule, const struct sched_model *model,
 		.cached_at = ticket->home, .tokens = model->mean_tokens,
 		.random = random_draw(&schedule->seed)
 	};
-	scan.count = 0;
+	scan.count = scan.considered = 0;
 	scan.offer = &offer;
 	scan.sleeper = NULL;
 	scan.ticket = ticket;
@@ -439,6 +449,10 @@ schedule_offer(struct schedule *schedule, const struct sched_model *model,
 	add_abroad(&offer, &abroad);
 	if (scan.count == 0)
 		return offer;
+	offer.all_usable = scan.considered == scan.count &&
+	    scan.count == MIN(model->count, CHOICES_MAX);
+	if (balance.policy == SCHEDULE_AUTO && balance.affinity != 0)
+		predict_prompts(&scan);
 	chosen = balance_choose(scan.choices, scan.count, &balance,
 	    &offer.reason);
 	offer.route = scan.choices[chosen].route;

@@ -69,8 +69,9 @@ prompt_cached(const struct schedule *schedule, const struct ticket *ticket,
 	for (; i > 0 && tokens == 0; i--)
 		tokens = look_up(schedule, key_of(ticket->marks->hashes[i - 1],
 		    route->model, route));
-	if (route_has_prefix(schedule, ticket, route))
-		tokens = MAX(tokens, ticket->shared_tokens);
+	if (ticket->shared_tokens > tokens &&
+	    route_has_prefix(schedule, ticket, route))
+		tokens = ticket->shared_tokens;
 	if (route->id == ticket->home)
 		tokens = MAX(tokens, ticket->cached_tokens);
 	return MIN(tokens, ticket->prompt_tokens);

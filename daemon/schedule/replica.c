@@ -228,7 +228,8 @@ describe_exclusion(const struct sched_route *route, const struct ticket *ticket,
 }
 
 void
-replica_explain(struct ticket *ticket, int64_t now_ms)
+replica_explain(struct ticket *ticket, const struct offer *offer,
+    int64_t now_ms)
 {
 	const struct sched_route *chosen = ticket->route, *route;
 	const struct sched_model *model = chosen->model;
@@ -241,6 +242,8 @@ replica_explain(struct ticket *ticket, int64_t now_ms)
 	ticket->load_only = is_unverified(chosen, &needs) && !needs.verified &&
 	    ticket->resumed == 0 && any_verified(model, ticket, now_ms);
 	ticket->excluded[0] = '\0';
+	if (offer->all_usable)
+		return;
 	for (i = 0; i < model->count && i < EXPLAINED_MAX && used < size; i++) {
 		route = model->routes[i];
 		reason = route == chosen ? NULL :

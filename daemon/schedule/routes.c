@@ -64,6 +64,16 @@ routes_find(const struct routes *routes, const struct backend *backend,
 	return route;
 }
 
+struct sched_route *
+routes_named(const struct routes *routes, const char *node,
+    const char *backend_name, const char *model)
+{
+	struct backend *backend = routes_backend(routes, node, backend_name);
+
+	return backend == NULL ? NULL :
+	    routes_find(routes, backend, routes_model(routes, model));
+}
+
 /* Add a zeroed item to the list and the map.  Returns NULL if out of memory. */
 static void *
 add_item(struct sched_list *list, struct map *map, uint64_t hash, size_t size)

@@ -197,7 +197,7 @@ struct sched_route {
 	double		bytes;		/* size of the model, or 0 */
 	int64_t		used_ms;	/* start of the last request */
 	/* Requests wait for the model to load, and it may evict another. */
-	bool		pending, swaps;
+	bool		pending, may_evict;
 	int64_t		assumed_ms;	/* "loaded" overrides the table */
 	bool		leaving;	/* see struct schedule_model */
 	uint32_t	unloads;	/* times that its cache was lost */
@@ -328,6 +328,8 @@ struct backend *routes_backend(const struct routes *routes,
 	    const char *node, const char *name);
 struct sched_route *routes_find(const struct routes *routes,
 	    const struct backend *backend, const struct sched_model *model);
+struct sched_route *routes_named(const struct routes *routes, const char *node,
+	    const char *backend, const char *model);
 
 /* Functions of routes.c that only routes_take.c may call. */
 

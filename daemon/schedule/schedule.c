@@ -234,11 +234,8 @@ schedule_replica(const struct schedule *schedule, const char *node,
     const char *backend_name, const char *name,
     struct schedule_replica *replica)
 {
-	const struct routes *routes = &schedule->routes;
-	const struct backend *backend = routes_backend(routes, node,
-	    backend_name);
-	const struct sched_route *route = backend == NULL ? NULL :
-	    routes_find(routes, backend, routes_model(routes, name));
+	const struct sched_route *route = routes_named(&schedule->routes, node,
+	    backend_name, name);
 
 	if (route == NULL)
 		return false;

@@ -18,6 +18,8 @@
 #define URGENCY		8
 /* The share of the queue time after which a busy model may be evicted. */
 #define FORCE_AFTER	0.67f
+/* The cost of each request on a backend without an idle model. */
+#define BUSY_LOSS	1e6f
 
 /* Return the recent requests for each of that many replicas. */
 static float
@@ -49,7 +51,7 @@ find_victim(const struct backend *backend)
 
 /* Return whether loading would exceed the most that the backend has held. */
 static bool
-exceeds_most(const struct sched_route *route)
+would_overflow(const struct sched_route *route)
 {
 	return route->backend->loaded_bytes + route->bytes >
 	    route->backend->most_bytes;
@@ -83,7 +85,7 @@ swap_review(struct routes *routes)
 	for (i = 0; i < routes->routes.count; i++) {
 		route = routes->routes.at[i];
 		backend = route->backend;
-		route->crowded |= backend->evicts && exceeds_most(route);
+		route->crowded |= backend->evicts && would_overflow(route);
 		route->crowded &= !route->loaded;
 		route->fits &= !route->crowded;
 	}
@@ -105,14 +107,14 @@ swap_given(struct sched_route *route, int64_t now_ms)
 	if (route->loaded || route->pending || route->cloud ||
 	    route->bytes == 0 || route->model->count == 1)
 		return;
-	/* The limit is for the whole server, so start from what it bears. */
+	/* Start with the limit that the server's other models have learned. */
 	if (route->backend->most > limit_of_server(&route->limits))
 		limit_known(&route->limits, route->backend->most);
 	route->pending = true;
 	route->backend->loading++;
 	route->backend->loaded_ms = now_ms;
 	route->backend->evicts |= route->crowded;
-	route->swaps = route->backend->evicts;
+	route->may_evict = route->backend->evicts;
 }
 
 void
@@ -126,11 +128,11 @@ swap_ended(struct routes *routes, struct sched_route *route, bool loaded,
 	route->pending = false;
 	route->backend->loading--;
 	route->backend->loaded_ms = now_ms;
-	if (!loaded || route->loaded || !route->swaps)
+	if (!loaded || route->loaded || !route->may_evict)
 		return;
 	victim = find_victim(route->backend);
 	/* Without a victim, the total would count as fitting. */
-	if (exceeds_most(route)) {
+	if (would_overflow(route)) {
 		if (victim == NULL)
 			return;
 		assume_loaded(victim, false, now_ms);
@@ -144,16 +146,24 @@ schedule_load_ended(struct schedule *schedule, const char *node,
     const char *backend_name, const char *model, bool loaded, int64_t now_ms)
 {
 	struct routes *routes = &schedule->routes;
-	const struct backend *backend = routes_backend(routes, node,
-	    backend_name);
-	struct sched_route *route = backend == NULL ? NULL :
-	    routes_find(routes, backend, routes_model(routes, model));
+	struct sched_route *route = routes_named(routes, node, backend_name,
+	    model);
 
 	if (route == NULL)
 		return;
 	swap_ended(routes, route, loaded, schedule_now(schedule, now_ms));
 	if (route->loaded)
 		route->loads_ms = 0;
+}
+
+static bool
+needs_swap(const struct candidate *candidate)
+{
+	const struct sched_route *route = candidate->route;
+
+	return !candidate->loading &&
+	    ((route->crowded && would_overflow(route)) ||
+	    (route->backend->loading > 0 && route->backend->evicts));
 }
 
 size_t
@@ -166,27 +176,28 @@ swap_choose(struct candidate *candidates, size_t count, bool first,
 	float loss, least = INFINITY, gain = demand_for(route->model,
 	    route->model->loaded + 1, now_ms) *
 	    (first ? 1 + URGENCY * waited : 1.0f / MARGIN);
-	bool forced = first && waited >= FORCE_AFTER;
+	bool forced = first && waited >= FORCE_AFTER, worthwhile;
 	size_t i, kept = 0;
 
 	/* A swap that is under way will leave an idle model soon. */
 	for (i = 0; i < count; i++)
 		forced &= candidates[i].route->backend->loading == 0;
 	for (i = 0; i < count; i++) {
-		route = candidates[i].route;
-		backend = route->backend;
-		if (candidates[i].loading ||
-		    (!(route->crowded && exceeds_most(route)) &&
-		    !(backend->loading > 0 && backend->evicts))) {
+		if (!needs_swap(&candidates[i])) {
 			candidates[kept++] = candidates[i];
 			continue;
 		}
+		route = candidates[i].route;
+		backend = route->backend;
+		if (backend->loading > 0 || (route->leaving && !first))
+			continue;
 		victim = find_victim(backend);
-		loss = victim == NULL ? 1e6f * backend->server.in_flight :
+		loss = victim == NULL ? BUSY_LOSS * backend->server.in_flight :
 		    demand_for(victim->model, victim->model->loaded, now_ms);
-		if (backend->loading > 0 || loss >= least ||
-		    (route->leaving && !first) || (!forced && loss > gain &&
-		    !(first && backend->server.in_flight == 0)))
+		/* An idle backend always accepts a model's first replica. */
+		worthwhile = forced || gain >= loss ||
+		    (first && backend->server.in_flight == 0);
+		if (!worthwhile || loss >= least)
 			continue;
 		least = loss;
 		best = candidates[i];
