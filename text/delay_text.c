@@ -1,6 +1,7 @@
 #include "text/delay_text.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "lib/str.h"
 
@@ -21,9 +22,15 @@ static const struct {
 
 void
 delay_text(char text[DELAY_TEXT_BYTES], unsigned int cause, double ms,
-    double total_ms, bool active, const char *model, const char *detail)
+    double total_ms, bool active, const char *model, const char *detail,
+    const char *why)
 {
-	if (cause == DROVER_DELAY_NONE)
+	if (!active && (strstr(why, "no backend that has the model is") ||
+	    strstr(why, "that have the model have failed")))
+		snprintf(text, DELAY_TEXT_BYTES, "The request failed after "
+		    "%.1f s, because no backend with %s was up and in service.",
+		    total_ms / 1000, model);
+	else if (cause == DROVER_DELAY_NONE)
 		snprintf(text, DELAY_TEXT_BYTES, "The request took %.1f s, "
 		    "with no notable delay.", total_ms / 1000);
 	else if (cause > DROVER_DELAY_NONE && cause < DELAY_CAUSES)

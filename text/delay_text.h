@@ -13,9 +13,12 @@
 
 extern const char *const delay_words[DELAY_CAUSES];
 
-/* Write one sentence that says where a request's time went. */
+/*
+ * Write one sentence that says where a request's time went, or that no backend
+ * could serve it.  The arguments come from the request's row.
+ */
 void	delay_text(char text[DELAY_TEXT_BYTES], unsigned int cause, double ms,
 	    double total_ms, bool active, const char *model,
-	    const char *detail);
+	    const char *detail, const char *why);
 
 #endif

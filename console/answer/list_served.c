@@ -162,7 +162,7 @@ list_request(FILE *stream, const json_t *answer)
 	    strcmp(VALUE(row, "state"), "waiting") == 0 ||
 	    strcmp(VALUE(row, "state"), "running") == 0,
 	    VALUE(row, "model"), has_value(row, "cause_detail") ?
-	    VALUE(row, "cause_detail") : "");
+	    VALUE(row, "cause_detail") : "", LIST_WORD(row, "why"));
 	fprintf(stream, "%s\n%s  %s", text, VALUE(row, "id"),
 	    VALUE(row, "state"));
 	if (has_value(row, "status"))
@@ -180,9 +180,10 @@ list_request(FILE *stream, const json_t *answer)
 		fprintf(stream, "\n  waiting   for a slot, behind %s others\n",
 		    VALUE(row, "ahead"));
 	else
-		fprintf(stream, "\n  waited    %s for a slot\n",
+		fprintf(stream, "\n  waited    %s in the queue\n",
 		    SPAN(row, "wait"));
-	if (has_value(row, "backend"))
+	/* A backend that refused to start the request is not an attempt. */
+	if (has_value(row, "backend") && strcmp(VALUE(row, "attempts"), "0"))
 		fprintf(stream, "  backend   %s/%s, %s tried\n",
 		    VALUE(row, "backend_node"), VALUE(row, "backend"),
 		    VALUE(row, "attempts"));

@@ -1,6 +1,7 @@
 /* The life cycle of a request, from ticket_ask() to its end. */
 #include <assert.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "lib/hash.h"
 #include "lib/util.h"
@@ -89,6 +90,14 @@ is_silent(const struct sched_route *route, const struct ticket *ticket,
 	return route->backend->silent || route_is_silent(route, now_ms);
 }
 
+static bool
+is_down(const struct sched_route *route, const struct ticket *ticket,
+    int64_t now_ms)
+{
+	(void)ticket, (void)now_ms;
+	return route->open || route->half_open || route->breaker.open;
+}
+
 enum ticket_state
 ticket_refuse_late(struct sched_model *model, struct ticket *ticket,
     int64_t now_ms)
@@ -106,6 +115,8 @@ ticket_refuse_late(struct sched_model *model, struct ticket *ticket,
 		snprintf(why, sizeof(why), "no backend that has the model "
 		    "is responding; waited %.1f s",
 		    (double)ticket->waited_ms / 1000);
+	else if (ticket_meets_only(model, ticket, is_down, now_ms))
+		strcpy(why, "no backend that has the model is in service");
 	else
 		snprintf(why, sizeof(why), "no slot was free within %.1f s",
 		    (double)ticket->waited_ms / 1000);

@@ -69,7 +69,7 @@ line_text(const struct model *model, const struct drover_request_row *row,
 		    row->node);
 		break;
 	case LINE_WAIT:
-		snprintf(text, size, "%s for a slot",
+		snprintf(text, size, "%s in the queue",
 		    FORMAT_SHORT(row->wait, UNIT_ms));
 		break;
 	case LINE_BACKEND:
@@ -181,7 +181,7 @@ request_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 	grid_rule(grid, y++, "request");
 	delay_text(cause, row->cause, row->cause_time, row->duration,
 	    row->state < DROVER_REQUEST_STATE_DONE, row->model,
-	    row->cause_detail);
+	    row->cause_detail, row->why);
 	grid_wrapped(grid, y, CAUSE_ROWS, ROLE_TEXT, cause);
 	y += CAUSE_ROWS;
 	for (i = 0; i < list->page && list->top + i < list->count; i++) {

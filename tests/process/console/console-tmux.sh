@@ -73,7 +73,7 @@ keys 0
 see '^✗ llama3:70b on n03/ollama: breaker open for'
 see 'running .*llama3:70b'
 keys Enter
-see 'waited .*for a slot'
+see 'waited .*in the queue'
 keys Escape
 
 keys '?'

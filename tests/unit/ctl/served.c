@@ -39,7 +39,7 @@ request_shown_from_start_to_finish(void)
 	    "n2-7  done, HTTP 200\n"
 	    "  request   /api/chat for tiny\n"
 	    "  received  2026-11-21T00:12:01Z on n2, from shop at 10.0.0.7\n"
-	    "  waited    12 ms for a slot\n"
+	    "  waited    12 ms in the queue\n"
 	    "  backend   n3/ollama, 2 tried\n"
 	    "  why       the first was not reached\n"
 	    "  TTFT      412 ms\n"
@@ -58,6 +58,21 @@ queued_request_has_no_response_yet(void)
 	CU_ASSERT_PTR_NULL(strstr(text, "HTTP"));
 	CU_ASSERT_PTR_NULL(strstr(text, "backend"));
 	CU_ASSERT_PTR_NULL(strstr(text, "TTFT"));
+}
+
+static void
+crashed_backend_is_not_a_lack_of_slots(void)
+{
+	const char *text = printed(list_request, "{\"requests\":[{"
+	    "\"state\":\"refused\",\"status\":503,\"model\":\"tiny\","
+	    "\"backend\":\"ollama\",\"attempts\":0,\"wait\":1300,"
+	    "\"duration\":2500,\"cause\":\"queue\",\"why\":\"ollama on n2: "
+	    "no backend that has the model is in service\"}]}");
+
+	CU_ASSERT_PTR_EQUAL(strstr(text, "The request failed after 2.5 s, "
+	    "because no backend with tiny was up"), text);
+	CU_ASSERT_PTR_NULL(strstr(text, "slot"));
+	CU_ASSERT_PTR_NULL(strstr(text, "tried"));
 }
 
 static void
@@ -94,6 +109,8 @@ unexpected_responses_handled_safely(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a crashed backend is not reported as a lack of slots",
+	    crashed_backend_is_not_a_lack_of_slots },
 	{ "a request is shown from start to finish",
 	    request_shown_from_start_to_finish },
 	{ "a queued request has no response yet",

@@ -312,6 +312,25 @@ refused(struct ticket *waits)
 }
 
 static void
+timed_out_request_reports_crashed_backend(void)
+{
+	struct ticket ticket;
+
+	begin();
+	bed.backends[1].in_service = false;
+	bed_take(&bed);
+	for (int i = 0; i < 3; i++) {
+		ticket = at("a", 100);
+		bed_end(&bed, &ticket, TICKET_UNREACHED, false);
+	}
+	ticket = bed_ticket();
+	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_WAITS);
+	CU_ASSERT_STRING_EQUAL(refused(&ticket),
+	    "no backend that has the model is in service");
+	bed_free(&bed);
+}
+
+static void
 timed_out_request_reports_silent_backend(void)
 {
 	struct ticket held[2], waits = bed_ticket();
@@ -561,6 +580,8 @@ a_hung_backend_is_not_a_usable_replica(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a request that times out reports a crashed backend",
+	    timed_out_request_reports_crashed_backend },
 	{ "three abandoned requests in a row eject a backend",
 	    three_abandoned_requests_in_a_row_eject_a_backend },
 	{ "impatient clients eject nothing",
