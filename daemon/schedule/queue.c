@@ -6,6 +6,12 @@
 
 /* The queue counts as growing for this many periods after a record length. */
 #define GROWS_PERIODS	4
+/*
+ * A prompt delays all requests behind it, so its time counts this many times
+ * as much as the time that it has waited.  Values from 4 to 64 work alike.
+ */
+#define PROMPT_WEIGHT	8
+#define COMPARED_MAX	64	/* tickets compared in one pick */
 
 /* Guaranteed share of the slots for each class, in percent. */
 static const unsigned int shares[SCHEDULE_CLASSES] = {
@@ -135,7 +141,7 @@ queue_drop(struct queue *queue, struct ticket *ticket)
 	if (--queue->count > 0)
 		return;
 	queue->due_ms = INT64_MAX;
-	queue->overload = queue->beside = queue->reordered = false;
+	queue->overload = queue->beside = false;
 	queue->record = 0;
 	queue->sample_ms = queue->grows_ms = 0;
 }
@@ -244,25 +250,34 @@ swap_turns(struct queue *queue, struct ticket *earlier, struct ticket *later)
 struct ticket *
 queue_pick(struct queue *queue, struct ticket *ticket, int64_t now_ms)
 {
-	struct ticket *pick;
-	bool newest;
+	struct ticket *next, *pick = ticket;
+	int64_t rank, least = INT64_MAX, weight;
+	int left = COMPARED_MAX;
+	bool newest, has_time;
 
 	if (ticket == NULL)
 		return NULL;
-	pick = queue->first[ticket->class];
-	newest = newest_first(queue) || (now_ms < queue->grows_ms &&
-	    3 * (now_ms - pick->queued_ms) <
-	    2 * (pick->due_ms - pick->queued_ms));
-	if (!newest && !queue->reordered)
-		return ticket;
-	if (newest)
-		pick = queue->last[ticket->class];
-	while (pick != ticket && (pick->caller != ticket->caller ||
-	    pick->scanned == queue->scans))
-		pick = newest ? pick->previous : pick->next;
+	next = queue->first[ticket->class];
+	has_time = 3 * (now_ms - next->queued_ms) <
+	    2 * (next->due_ms - next->queued_ms);
+	newest = newest_first(queue) || (has_time && now_ms < queue->grows_ms);
+	weight = newest || has_time ? PROMPT_WEIGHT : 0;
+	for (next = newest ? queue->last[ticket->class] : next;
+	    next != NULL && left > 0;
+	    next = newest ? next->previous : next->next) {
+		rank = newest ? -next->asked_ms : next->asked_ms;
+		if (rank >= least)
+			break;
+		left -= least != INT64_MAX;
+		rank += weight * next->prompt_ms;
+		if (rank < least && next->caller == ticket->caller &&
+		    next->scanned != queue->scans) {
+			pick = next;
+			least = rank;
+		}
+	}
 	if (pick != ticket)
 		swap_turns(queue, ticket, pick);
-	queue->reordered = true;
 	pick->scanned = queue->scans;
 	return pick;
 }

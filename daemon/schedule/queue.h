@@ -12,6 +12,10 @@
  * oldest has used two thirds of its time.  A fixed number of clients does not
  * keep the queue growing, so they are normally served in order.
  *
+ * In either order, a request yields to its caller's requests with shorter
+ * prompts, for a time in proportion to the difference.  Outside overload, that
+ * also ends when the oldest request has used two thirds of its time.
+ *
  * Each class is guaranteed a small share of the slots.  A class below its
  * share goes before higher classes.  Nothing is reserved for an idle class.
  *
@@ -42,7 +46,6 @@ struct queue {
 	uint32_t	 record;
 	/* The time of its next sample, and until when the queue is growing. */
 	int64_t		 sample_ms, grows_ms;
-	bool		 reordered;	/* LIFO order has been used */
 	/* A ticket's "scanned" equals this once the current scan has had it. */
 	uint32_t	 scans;
 };
@@ -50,7 +53,7 @@ struct queue {
 void	queue_init(struct queue *queue);
 /* Return whether the request is limited to some of the model's backends. */
 bool	ticket_is_restricted(const struct ticket *ticket);
-/* Insert a ticket.  Its asked_ms, turn and due_ms must already be set. */
+/* Insert a ticket.  Its asked_ms, turn, due_ms and prompt_ms must be set. */
 void	queue_put(struct queue *queue, struct ticket *ticket);
 void	queue_drop(struct queue *queue, struct ticket *ticket);
 /* Remove and return an expired ticket, or return NULL. */
@@ -67,7 +70,7 @@ void	queue_order(const struct queue *queue, const uint32_t *in_flight,
 	    unsigned int limit, enum schedule_class order[SCHEDULE_CLASSES]);
 /*
  * Iterate over the tickets of a class in service order.  queue_pick() replaces
- * a ticket with its caller's newest or oldest one that the scan has not had.
+ * a ticket with the first of its caller's tickets that the scan has not had.
  * A scan may stop calling it, but must not resume.
  */
 struct ticket *queue_head(struct queue *queue, enum schedule_class class,

@@ -369,8 +369,8 @@ struct ticket {
 	uint64_t		 home;
 	uint32_t		 cached_tokens;	/* on that backend */
 	uint32_t		 seen_marks;	/* that some route has seen */
-	/* Predicted cached tokens and prompt time on the chosen route. */
-	uint32_t		 hit_tokens;
+	uint32_t		 hit_tokens;	/* predicted, on "route" */
+	/* Predicted prompt time; while queued, on the best route. */
 	int64_t			 prompt_ms;
 	bool			 by_prefix;	/* no chat determines "home" */
 	uint32_t		 scanned;	/* see struct queue */

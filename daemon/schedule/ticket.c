@@ -194,6 +194,7 @@ serve_or_wait(struct schedule *schedule, struct sched_model *model,
     struct ticket *ticket, int64_t now_ms)
 {
 	int64_t later_ms = model->wake_ms;
+	const struct sched_route *home;
 	enum ticket_state state = TICKET_WAITS;
 
 	if (model->queue.count == 0 || (now_ms < model->wake_ms &&
@@ -216,7 +217,10 @@ serve_or_wait(struct schedule *schedule, struct sched_model *model,
 	if (model->sleeper != NULL)
 		ticket->due_ms = MIN(ticket->deadline_ms,
 		    ticket->due_ms + schedule->options.wake_ms);
-	(void)affinity_find_home(schedule, model, ticket, now_ms);
+	home = affinity_find_home(schedule, model, ticket, now_ms);
+	ticket->prompt_ms = (int64_t)(model->prompt_token_ms *
+	    (float)(ticket->prompt_tokens - (home == NULL ? 0 :
+	    prompt_cached(schedule, ticket, home))));
 	enqueue_ticket(schedule, model, ticket);
 	if (model->mean_ms > 0)
 		queue_watch(&model->queue, (int64_t)model->mean_ms, now_ms);

@@ -132,7 +132,35 @@ prompt_waits_only_while_cached(void)
 	}
 }
 
+/* Only the part of a prompt that no backend has cached delays a request. */
+static void
+queued_prompts_run_in_order_of_cost(void)
+{
+	struct prompt busy[8], uncached, brief, cached;
+	struct prompt *order[] = { &cached, &brief, &uncached };
+	struct bed bed;
+	uint32_t i;
+
+	make(&bed);
+	for (i = 0; i < 8; i++)
+		(void)ask(&bed, &busy[i], 10, 100, bed.backends[i / 2].name);
+	(void)ask(&bed, &uncached, 20, 10000, NULL);
+	(void)ask(&bed, &brief, 21, 3000, NULL);
+	(void)ask(&bed, &cached, 1, 10100, NULL);
+	finish(&bed, &busy[0], 0);
+	for (i = 0; i < 3; i++) {
+		CU_ASSERT_PTR_EQUAL_FATAL(schedule_next(bed.schedule,
+		    bed.now_ms), &order[i]->ticket);
+		finish(&bed, order[i], 0);
+	}
+	for (i = 1; i < 8; i++)
+		finish(&bed, &busy[i], 0);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
+	{ "queued prompts run in order of their cost",
+	    queued_prompts_run_in_order_of_cost },
 	{ "a prompt follows its long prefix", prompt_follows_long_prefix },
 	{ "a prompt avoids long prompts ahead",
 	    prompt_avoids_long_prompts_ahead },

@@ -71,7 +71,8 @@ requests_ordered_by_turn_then_arrival(void)
 	queue_init(&queue);
 	for (i = 0; i < 8; i++) {
 		tickets[i] = (struct ticket){ .class = SCHEDULE_NORMAL,
-			.asked_ms = i, .due_ms = 100, .turn = turns[i] };
+			.asked_ms = i, .due_ms = 100, .turn = turns[i],
+			.caller = (uint64_t)i };
 		queue_put(&queue, &tickets[i]);
 	}
 	ticket = queue_head(&queue, SCHEDULE_NORMAL, 0);
@@ -167,7 +168,50 @@ newest_go_first_with_equal_turns(void)
 	    &tickets[2]);
 }
 
+static void
+long_prompt_yields_for_limited_time(void)
+{
+	queue_init(&queue);
+	put(0, SCHEDULE_NORMAL, 3000)->prompt_ms = 1;
+	put(15, SCHEDULE_NORMAL, 3000);
+	CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL, 20),
+	    &tickets[0]);
+	tickets[0].prompt_ms = 1000;
+	CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL, 1999),
+	    &tickets[15]);
+	CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL, 2000),
+	    &tickets[0]);
+}
+
+static void
+short_prompt_passes_only_its_own_caller(void)
+{
+	queue_init(&queue);
+	put(0, SCHEDULE_NORMAL, 3000)->prompt_ms = 1000;
+	put(1, SCHEDULE_NORMAL, 3000)->caller = 1;
+	CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL, 20),
+	    &tickets[0]);
+}
+
+static void
+short_prompt_precedes_newest_in_overload(void)
+{
+	queue_init(&queue);
+	put(0, SCHEDULE_NORMAL, 3000);
+	put(1, SCHEDULE_NORMAL, 3000);
+	put(2, SCHEDULE_NORMAL, 3000)->prompt_ms = 1000;
+	queue.overload = true;
+	CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL, 20),
+	    &tickets[1]);
+}
+
 static const struct suite_test tests[] = {
+	{ "a long prompt yields for a limited time",
+	    long_prompt_yields_for_limited_time },
+	{ "a short prompt passes only its own caller's",
+	    short_prompt_passes_only_its_own_caller },
+	{ "a short prompt precedes the newest in overload",
+	    short_prompt_precedes_newest_in_overload },
 	{ "requeued requests keep their arrival order",
 	    requeued_requests_keep_arrival_order },
 	{ "after a timeout the newest go first until empty",
