@@ -21,7 +21,7 @@ key_of(uint64_t prefix, const struct sched_model *model,
     const struct sched_route *route)
 {
 	return hash_mix(hash_mix(prefix ^ (route == NULL ? 0 :
-	    route->id + route->unloads)) + (uint64_t)(uintptr_t)model);
+	    route->id + route->unloads)) + model->id);
 }
 
 /* Return the tokens that were stored with the key, or 0. */

@@ -20,7 +20,7 @@ hash_backend(const char *node, const char *name)
 static uint64_t
 hash_route(const struct backend *backend, const struct sched_model *model)
 {
-	return hash_mix(backend->id + (uint64_t)(uintptr_t)model);
+	return hash_mix(backend->id + model->id);
 }
 
 struct sched_model *
@@ -123,6 +123,7 @@ routes_add_model(struct routes *routes, const char *name)
 	if (model == NULL)
 		return NULL;
 	model_name_shorten(model->name, name);
+	model->id = name_hash_model(name);
 	queue_init(&model->queue);
 	model->at = routes->models.count - 1;
 	return model;

@@ -74,6 +74,7 @@ struct backend {
 struct sched_model {
 	/* The name as spelled in the cluster table. */
 	char		name[MODEL_NAME_BYTES];
+	uint64_t	id;		/* hash of the name */
 	const struct schedule_rule *rule;
 	struct queue	queue;
 	struct retry	retry;

@@ -275,7 +275,7 @@ ticket_ask(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	swap_asked(model, now_ms);
 	routes_asked(&schedule->routes, model, now_ms);
 	ticket->turn = turns_next(&schedule->turns, hash_mix(ticket->caller +
-	    (uint64_t)(uintptr_t)model), estimate_tokens(ticket),
+	    model->id), estimate_tokens(ticket),
 	    model->caller_turn);
 	retry_earn(&model->retry, estimate_tokens(ticket), now_ms);
 	hedge_earn(model);
