@@ -7,7 +7,7 @@
 # namespace.
 #
 # PROXIES is a list of drover, nginx-least, nginx-hash, haproxy-MAXCONN and
-# litellm.
+# litellm.  haproxy-MAXCONN-MS also has a queue timeout of MS milliseconds.
 set -eu
 . "$(dirname "$0")/common.sh"
 use_test_library
@@ -74,7 +74,7 @@ END
 	start "$proxy" nginx -e stderr -p "$work" -c "$work/$proxy.conf"
 }
 
-# start_haproxy MAXCONN
+# start_haproxy MAXCONN [QUEUE_MS]
 start_haproxy() {
 	local path=/health
 	[ "$kind" != ollama ] || path=/api/version
@@ -89,7 +89,7 @@ defaults
 	retries 3
 	retry-on all-retryable-errors
 	timeout connect 5s
-	timeout queue ${queue_s}s
+	timeout queue ${2:-${queue_s}000}
 	timeout client 600s
 	timeout server 600s
 listen servers
@@ -130,6 +130,8 @@ start_proxy() {
 	drover)		start_drover ;;
 	nginx-least)	start_nginx least_conn ;;
 	nginx-hash)	start_nginx 'hash $http_replay_key consistent' ;;
+	haproxy-[1-9]*-[1-9]*)
+		start_haproxy "$(cut -d - -f 2 <<<"$proxy")" "${proxy##*-}" ;;
 	haproxy-[1-9]*)	start_haproxy "${proxy#*-}" ;;
 	litellm)	start_litellm ;;
 	*)		fail "invalid proxy \"$proxy\": expected drover," \

@@ -1,10 +1,8 @@
 #include "tests/bench/replay/scene.h"
 
-#include <err.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sysexits.h>
 
 #include "lib/hash.h"
 
@@ -34,16 +32,6 @@ scene_find(const char *name)
 		if (strcmp(scene->name, name) == 0)
 			return scene;
 	return NULL;
-}
-
-static void *
-allocate(size_t count, size_t size)
-{
-	void *memory = calloc(count, size);
-
-	if (memory == NULL)
-		errx(EX_OSERR, "out of memory");
-	return memory;
 }
 
 static unsigned int
@@ -94,7 +82,7 @@ count_response(struct engine_job *job, double now_ms)
 double
 replay_work_ms(const struct replay *replay, struct engine_spec spec)
 {
-	struct engine_job *jobs = allocate(replay->count, sizeof(*jobs));
+	struct engine_job *jobs = checked(calloc(replay->count, sizeof(*jobs)));
 	struct engine engine;
 	double now_ms = 0;
 	size_t next = 0, finished = 0;
@@ -131,7 +119,7 @@ replay_init(struct replay *replay, const struct scene *scene,
 
 	*replay = (struct replay){
 		.scene = scene, .trace = trace, .count = count,
-		.arrivals = allocate(count, sizeof(*replay->arrivals))
+		.arrivals = checked(calloc(count, sizeof(*replay->arrivals)))
 	};
 	for (i = 0; i < SCENE_SERVERS; i++) {
 		replay->specs[i] = spec_of(scene, scene->speeds[i],
@@ -189,7 +177,8 @@ compare_times(const void *left, const void *right)
 struct score
 replay_score(const struct replay *replay)
 {
-	double *waits = allocate(replay->count, sizeof(*waits)), prompts = 0;
+	double *waits = checked(calloc(replay->count, sizeof(*waits)));
+	double prompts = 0;
 	const struct arrival *arrival;
 	struct score score = { 0 };
 	size_t i;

@@ -29,7 +29,7 @@ struct reader {
 	char		 separator[2];
 };
 
-static void *
+void *
 checked(void *memory)
 {
 	if (memory == NULL)

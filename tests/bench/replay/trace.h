@@ -37,6 +37,8 @@ struct trace {
 	size_t			 block_count;
 };
 
+/* Return the result of an allocation, or exit if it is NULL. */
+void	*checked(void *memory);
 /* Read at most "most" requests.  On an error, print one line and exit. */
 void	trace_read(struct trace *trace, const char *path, size_t most);
 void	trace_free(struct trace *trace);

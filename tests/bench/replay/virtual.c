@@ -41,14 +41,6 @@ struct cluster {
 	bool			 polled[SCENE_SERVERS][ENGINE_MODELS_MAX];
 };
 
-static void *
-checked(void *memory)
-{
-	if (memory == NULL)
-		errx(EX_OSERR, "out of memory");
-	return memory;
-}
-
 struct request_fields *
 virtual_parse(const struct trace *trace)
 {
