@@ -5,9 +5,28 @@ set(SHM_SOURCES attach.c binding.c build.c cache.c core_schema.c describe.c even
 list(TRANSFORM SHM_SOURCES PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 set(SHM_SOURCES ${SHM_SOURCES} PARENT_SCOPE)
 
+# The preprocessor cannot include a file for each entry of tables.def, so
+# generate the column arrays of core_schema.c here.
+set(tables_def ${CMAKE_SOURCE_DIR}/include/drover/tables/tables.def)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${tables_def})
+file(STRINGS ${tables_def} tables REGEX "^TABLE\\(")
+string(REGEX MATCHALL "TABLE\\([a-z_]+" tables "${tables}")
+list(TRANSFORM tables REPLACE "TABLE\\(" "")
+set(arrays "")
+foreach(table ${tables})
+	string(APPEND arrays
+		"static const struct segment_column ${table}_columns[] = {\n"
+		"#define ROW drover_${table}_row\n"
+		"#include <drover/tables/${table}.def>\n"
+		"#undef ROW\n"
+		"};\n")
+endforeach()
+file(CONFIGURE OUTPUT core_columns.inc CONTENT "@arrays@" @ONLY)
+
 # Only liburcu's barriers and shared-access macros are used.  They are defined
 # in headers, so the library is not linked.
 function(drover_segment_library target)
+	target_include_directories(${target} PRIVATE ${CMAKE_BINARY_DIR}/shm)
 	target_include_directories(${target} SYSTEM PRIVATE
 		${URCU_INCLUDE_DIRS})
 	if(DROVER_SANITIZE MATCHES "thread")

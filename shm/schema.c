@@ -175,7 +175,6 @@ static void
 store_table(const struct segment_table *table, uint32_t first_column,
     struct segment_schema_table *stored)
 {
-	memset(stored, 0, sizeof(*stored));
 	strcpy(stored->name, table->name);
 	strcpy(stored->help, table->help);
 	stored->row_bytes = table->row_bytes;
@@ -191,7 +190,6 @@ store_column(const struct segment_schema *schema,
     const struct segment_column *column, uint32_t table,
     struct segment_schema_column *stored)
 {
-	memset(stored, 0, sizeof(*stored));
 	strcpy(stored->name, column->name);
 	/* Table definitions use "none" for a column without a unit. */
 	if (strcmp(column->unit, "none") != 0)
@@ -216,14 +214,11 @@ store_dictionaries(const struct segment_schema *schema,
 
 	for (i = 0; i < schema->dictionary_count; i++) {
 		dictionary = &schema->dictionaries[i];
-		memset(&stored[i], 0, sizeof(stored[i]));
 		strcpy(stored[i].name, dictionary->name);
 		stored[i].first_word = next;
 		stored[i].words = dictionary->word_count;
-		for (j = 0; j < dictionary->word_count; j++, next++) {
-			memset(&words[next], 0, sizeof(words[next]));
+		for (j = 0; j < dictionary->word_count; j++, next++)
 			strcpy(words[next].text, dictionary->words[j]);
-		}
 	}
 }
 
@@ -236,6 +231,7 @@ segment_schema_store(const struct segment_schema *schema, void *bytes)
 	struct segment_schema_dictionary *dictionaries;
 	uint32_t i, j, next = 0;
 
+	memset(bytes, 0, segment_schema_bytes(schema));
 	count_entries(schema, head);
 	columns = (void *)(tables + head->tables);
 	dictionaries = (void *)(columns + head->columns);

@@ -72,8 +72,7 @@ if(SEGMENT_HAS_TSAN AND NOT DROVER_SANITIZE AND NOT DROVER_FUZZ)
 		set(name segment-tsan-${variant})
 		add_executable(${name} threads.c toy.c checked.c
 			${SHM_SOURCES})
-		target_include_directories(${name} SYSTEM PRIVATE
-			${URCU_INCLUDE_DIRS})
+		drover_segment_library(${name})
 		target_compile_options(${name} PRIVATE -fsanitize=thread)
 		target_link_options(${name} PRIVATE -fsanitize=thread)
 		target_link_libraries(${name} PRIVATE PkgConfig::CUNIT
