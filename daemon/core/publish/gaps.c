@@ -68,8 +68,7 @@ copy_table(struct flight_table *to, const struct flight_image *image)
 		return;
 	for (slot = 0; slot < from->used; slot++)
 		memcpy(flight_row(to, slot), flight_row(from, slot),
-		    to->row_bytes < from->row_bytes ? to->row_bytes :
-		    from->row_bytes);
+		    MIN(to->row_bytes, from->row_bytes));
 	to->used = from->used;
 }
 

@@ -43,62 +43,40 @@ merge_end(struct publisher *publisher)
 }
 
 /*
- * A row's identity is its node, slot and generation.  The generation changes
- * when the slot is reused.
+ * Add the rows of a table, including those in its overflow tables.  A row's key
+ * is its node, slot and generation, which changes when the slot is reused.
  */
 static int
-add_row(struct table_image *image, const char *node, uint32_t slot,
-    uint32_t generation, const void *row)
-{
-	char key[TABLE_IMAGE_KEY_BYTES];
-
-	snprintf(key, sizeof(key), "%s#%" PRIu32 ".%" PRIu32, node, slot,
-	    generation);
-	return table_image_name(image, key, row);
-}
-
-/* Add the rows of one table. base is the number of its first slot. */
-static int
 add_table(struct publisher *publisher, enum drover_core_table id,
-    const char *node, const struct flight_table *table, uint32_t base,
-    merge_look *look, void *context)
+    const char *node, const struct flight_image *rows, merge_look *filter,
+    void *context)
 {
 	struct table_image *image = publisher_table(publisher, id);
 	_Alignas(8) unsigned char row[DROVER_ROW_BYTES_MAX];
-	struct drover_node_row *about = (void *)row;
-	uint32_t slot, generation;
-	int error = 0;
-
-	for (slot = 0; error == 0 && slot < table->used; slot++) {
-		generation = flight_generation(flight_row(table, slot));
-		if (generation == 0)
-			continue;
-		memcpy(row, flight_row(table, slot), table->row_bytes);
-		memset(row, 0, sizeof(struct drover_row_header));
-		/* Each sender has marked its own node as the local one. */
-		if (id == DROVER_TABLE_NODE)
-			about->here = strcmp(about->name, publisher->node) == 0;
-		if (look == NULL || look(context, id, row))
-			error = add_row(image, node, base + slot, generation,
-			    row);
-	}
-	return error;
-}
-
-/* Add all rows of a table, including those in its overflow tables. */
-static int
-add_tables(struct publisher *publisher, enum drover_core_table id,
-    const char *node, const struct flight_image *rows, merge_look *look,
-    void *context)
-{
+	struct drover_node_row *node_row = (void *)row;
 	const struct flight_table *table;
-	uint32_t part, base = 0;
+	uint32_t part, slot, generation, base = 0;
+	char key[TABLE_IMAGE_KEY_BYTES];
 	int error = 0;
 
 	for (part = 0; error == 0 && part < segment_tables_of(id); part++) {
 		table = &rows->tables[segment_table_part(id, part)];
-		error = add_table(publisher, id, node, table, base, look,
-		    context);
+		for (slot = 0; error == 0 && slot < table->used; slot++) {
+			generation = flight_generation(flight_row(table, slot));
+			if (generation == 0)
+				continue;
+			memcpy(row, flight_row(table, slot), table->row_bytes);
+			memset(row, 0, sizeof(struct drover_row_header));
+			/* Each sender has marked its own node as local. */
+			if (id == DROVER_TABLE_NODE)
+				node_row->here = strcmp(node_row->name,
+				    publisher->node) == 0;
+			if (filter != NULL && !filter(context, id, row))
+				continue;
+			snprintf(key, sizeof(key), "%s#%" PRIu32 ".%" PRIu32,
+			    node, base + slot, generation);
+			error = table_image_name(image, key, row);
+		}
 		base += table->rows_max;
 	}
 	return error;
@@ -112,8 +90,7 @@ merge_add(struct publisher *publisher, const char *node,
 	int error = 0;
 
 	for (i = 0; error == 0 && i < ARRAY_SIZE(own); i++)
-		error = add_tables(publisher, own[i], node, rows, look,
-		    context);
+		error = add_table(publisher, own[i], node, rows, look, context);
 	return error;
 }
 
@@ -129,7 +106,7 @@ merge_shared(struct publisher *publisher, const struct flight_image *rows)
 			continue;
 		image = publisher_table(publisher, table);
 		table_image_begin(image);
-		error = add_tables(publisher, table, "", rows, NULL, NULL);
+		error = add_table(publisher, table, "", rows, NULL, NULL);
 		table_image_end(image, NULL, NULL);
 	}
 	return error;

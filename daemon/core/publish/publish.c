@@ -39,8 +39,7 @@ rows_wanted(const struct publisher *publisher, uint32_t table)
 	uint32_t count = table_image_count(&publisher->tables[table]);
 	uint32_t rows = rows_first[table] != 0 ? rows_first[table] : ROWS_FIRST;
 
-	if (count > publisher->most)
-		count = publisher->most;
+	count = MIN(count, publisher->most);
 	while (rows < count + count / 2)
 		rows *= 2;
 	return rows;
@@ -63,8 +62,8 @@ pool_bytes(const struct publisher *publisher,
 		rows_max = schema->tables[table].rows_max;
 		for (part = 0; part < segment_tables_of(table); part++) {
 			rows[segment_table_part(table, part)] =
-			    wanted < rows_max ? wanted : rows_max;
-			wanted -= wanted < rows_max ? wanted : rows_max;
+			    MIN(wanted, rows_max);
+			wanted -= MIN(wanted, rows_max);
 		}
 	}
 	bytes = segment_pool_bytes(schema, rows);
@@ -261,8 +260,7 @@ lower_slot_limit(struct publisher *publisher)
 
 	for (table = 0; table < DROVER_TABLES; table++) {
 		used = table_image_used(&publisher->tables[table]);
-		if (used > longest)
-			longest = used;
+		longest = MAX(longest, used);
 	}
 	publisher->most = publisher->most > longest ? longest :
 	    publisher->most / 2;

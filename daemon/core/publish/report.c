@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "shm/schema.h"
 #include "store/flight_record.h"
 
@@ -67,6 +68,16 @@ copy_row(struct flight_table *table, uint32_t slot,
 	memcpy(row, &header, sizeof(header));
 }
 
+/* Set the number of slots in use, and clear any slots that this frees. */
+static void
+set_used_slots(struct flight_table *table, uint32_t used)
+{
+	if (table->used > used)
+		memset(flight_row(table, used), 0,
+		    (size_t)(table->used - used) * table->row_bytes);
+	table->used = used;
+}
+
 /* Copy as many rows as one segment table holds, starting at slot first. */
 static int
 copy_table(struct flight_table *table, const struct table_image *from,
@@ -76,8 +87,7 @@ copy_table(struct flight_table *table, const struct table_image *from,
 	int error;
 
 	if (from->slots > first)
-		used = from->slots - first < from->rows_max ?
-		    (uint32_t)(from->slots - first) : from->rows_max;
+		used = (uint32_t)MIN(from->slots - first, from->rows_max);
 	while (used > 0 && from->rows[first + used - 1].row == NULL)
 		used--;
 	error = flight_table_reserve(table, used);
@@ -85,10 +95,7 @@ copy_table(struct flight_table *table, const struct table_image *from,
 		return error;
 	for (slot = 0; slot < used; slot++)
 		copy_row(table, slot, &from->rows[first + slot]);
-	if (table->used > used)
-		memset(flight_row(table, used), 0,
-		    (size_t)(table->used - used) * table->row_bytes);
-	table->used = used;
+	set_used_slots(table, used);
 	return 0;
 }
 
@@ -109,18 +116,6 @@ report_capture(struct report *report, const struct table_image *tables,
 	return error;
 }
 
-static void
-mark_table_sent(struct flight_table *said, const struct flight_table *now)
-{
-	if (said->used > now->used)
-		memset(flight_row(said, now->used), 0,
-		    (size_t)(said->used - now->used) * said->row_bytes);
-	if (now->used > 0)
-		memcpy(said->rows, now->rows,
-		    (size_t)now->used * now->row_bytes);
-	said->used = now->used;
-}
-
 /*
  * Mark the current rows as sent.  This is all or nothing, because the sender's
  * copy must match the receiver's.
@@ -128,37 +123,52 @@ mark_table_sent(struct flight_table *said, const struct flight_table *now)
 static int
 mark_sent(struct report *report)
 {
+	const struct flight_table *now = report->now.tables;
+	struct flight_table *sent = report->said.tables;
 	uint32_t i;
 	int error = 0;
 
 	for (i = 0; error == 0 && i < report->now.table_count; i++)
-		error = flight_table_reserve(&report->said.tables[i],
-		    report->now.tables[i].used);
+		error = flight_table_reserve(&sent[i], now[i].used);
 	if (error != 0)
 		return error;
-	for (i = 0; i < report->now.table_count; i++)
-		mark_table_sent(&report->said.tables[i],
-		    &report->now.tables[i]);
+	for (i = 0; i < report->now.table_count; i++) {
+		set_used_slots(&sent[i], now[i].used);
+		if (now[i].used > 0)
+			memcpy(sent[i].rows, now[i].rows,
+			    (size_t)now[i].used * now[i].row_bytes);
+	}
 	report->said.moment = report->now.moment;
 	return 0;
+}
+
+/*
+ * Encode the difference between two images as a STEP.  Returns NULL if out of
+ * memory, or if the images are equal and allow_empty is false.
+ */
+static struct flight_record *
+make_step(struct report *report, const struct flight_image *before,
+    const struct flight_image *now, uint64_t step, bool allow_empty)
+{
+	bool changed = false;
+
+	report->bits.used = 0;
+	if (flight_encode(before, now, NULL, 0, &report->bits, &changed) != 0) {
+		report->bits.failed = false;
+		return NULL;
+	}
+	if (!changed && !allow_empty)
+		return NULL;
+	return flight_record_make(FLIGHT_STEP, &now->moment, step,
+	    report->bits.bytes, report->bits.used);
 }
 
 struct flight_record *
 report_step(struct report *report)
 {
-	struct flight_record *record;
-	bool changed = false;
+	struct flight_record *record = make_step(report, &report->said,
+	    &report->now, report->step + 1, false);
 
-	report->bits.used = 0;
-	if (flight_encode(&report->said, &report->now, NULL, 0,
-	    &report->bits, &changed) != 0) {
-		report->bits.failed = false;
-		return NULL;
-	}
-	if (!changed)
-		return NULL;
-	record = flight_record_make(FLIGHT_STEP, &report->now.moment,
-	    report->step + 1, report->bits.bytes, report->bits.used);
 	if (record == NULL || mark_sent(report) != 0) {
 		free(record);
 		return NULL;
@@ -226,25 +236,9 @@ image_prefix(const struct report *report, uint64_t bytes)
 		of_table = table_bytes(table);
 		if (of_table > bytes)
 			table->used = (uint32_t)(bytes / table->row_bytes);
-		bytes -= of_table < bytes ? of_table : bytes;
+		bytes -= MIN(of_table, bytes);
 	}
 	return image;
-}
-
-/* Encode the difference between two images as a STEP. */
-static struct flight_record *
-make_step(struct report *report, const struct flight_image *before,
-    const struct flight_image *now, uint64_t step)
-{
-	bool changed;
-
-	report->bits.used = 0;
-	if (flight_encode(before, now, NULL, 0, &report->bits, &changed) != 0) {
-		report->bits.failed = false;
-		return NULL;
-	}
-	return flight_record_make(FLIGHT_STEP, &now->moment, step,
-	    report->bits.bytes, report->bits.used);
 }
 
 struct flight_record *
@@ -258,7 +252,7 @@ report_part(struct report *report, uint32_t part)
 
 	record = part == 0 ? flight_record_key(&now, report->step - left,
 	    &report->bits) : make_step(report, &before, &now,
-	    report->step - left);
+	    report->step - left, true);
 	if (record != NULL && left > 0)
 		flight_record_set_left(record, left);
 	return record;
@@ -302,16 +296,6 @@ reported_free(struct reported *reported)
 	flight_image_free(&reported->rows);
 }
 
-/* Adopt the sender's schema, which applies to all its later records. */
-static int
-apply_schema(struct reported *reported, const struct flight_record *record)
-{
-	reported_begin(reported);
-	reported->foreign = schema_compat_new(flight_payload(record),
-	    record->payload_bytes, &reported->rows);
-	return reported->foreign == NULL ? -EBADMSG : 0;
-}
-
 int
 reported_apply(struct reported *reported, const void *bytes, size_t length)
 {
@@ -322,8 +306,13 @@ reported_apply(struct reported *reported, const void *bytes, size_t length)
 	    flight_record_check(record, length) != 0 ||
 	    record->bytes != length)
 		return -EBADMSG;
-	if (record->kind == FLIGHT_SCHEMA)
-		return apply_schema(reported, record);
+	/* The sender's schema applies to all its later records. */
+	if (record->kind == FLIGHT_SCHEMA) {
+		reported_begin(reported);
+		reported->foreign = schema_compat_new(flight_payload(record),
+		    record->payload_bytes, &reported->rows);
+		return reported->foreign == NULL ? -EBADMSG : 0;
+	}
 	if (record->kind == FLIGHT_STEP && (reported->step == 0 ||
 	    record->step != reported->step + 1))
 		return -EBADMSG;

@@ -60,58 +60,49 @@ summary_of_gpus(struct sample *sample, const struct sample_device *gpus,
 	sample->node[NODE_METRIC_gpu_temperature_max] = hottest;
 }
 
-/* Unlike the other sums, this one is NaN if any backend's value is NaN. */
-static double
-sum_in_flight(const struct backend_status *statuses, size_t count)
-{
-	double sum = 0;
-	size_t i;
-
-	for (i = 0; i < count; i++)
-		sum += statuses[i].value[BACKEND_METRIC_in_flight];
-	return sum;
-}
-
-static void
-add_backend(double *node, const double *value)
-{
-	add_to_sum(&node[NODE_METRIC_slots_busy],
-	    value[BACKEND_METRIC_slots_busy]);
-	add_to_sum(&node[NODE_METRIC_slots_total],
-	    value[BACKEND_METRIC_slots_total]);
-	add_to_sum(&node[NODE_METRIC_requests_deferred],
-	    value[BACKEND_METRIC_requests_deferred]);
-	add_to_sum(&node[NODE_METRIC_requests], value[BACKEND_METRIC_requests]);
-	add_to_sum(&node[NODE_METRIC_tokens], value[BACKEND_METRIC_tokens]);
-	node[NODE_METRIC_ttft] = fmax(node[NODE_METRIC_ttft],
-	    value[BACKEND_METRIC_ttft]);
-	node[NODE_METRIC_kv_used] = fmax(node[NODE_METRIC_kv_used],
-	    value[BACKEND_METRIC_kv_used]);
-}
+/* The node metrics that combine the values of the backends that are up. */
+static const struct {
+	enum node_metric	node;
+	enum backend_metric	backend;
+	bool			is_maximum;	/* otherwise a sum */
+} combined[] = {
+	{ NODE_METRIC_slots_busy, BACKEND_METRIC_slots_busy, false },
+	{ NODE_METRIC_slots_total, BACKEND_METRIC_slots_total, false },
+	{ NODE_METRIC_requests_deferred, BACKEND_METRIC_requests_deferred,
+	    false },
+	{ NODE_METRIC_requests, BACKEND_METRIC_requests, false },
+	{ NODE_METRIC_tokens, BACKEND_METRIC_tokens, false },
+	{ NODE_METRIC_ttft, BACKEND_METRIC_ttft, true },
+	{ NODE_METRIC_kv_used, BACKEND_METRIC_kv_used, true },
+};
 
 void
 summary_of_backends(struct sample *sample,
     const struct backend_status *statuses, size_t count)
 {
-	static const enum node_metric summed[] = {
-		NODE_METRIC_slots_busy, NODE_METRIC_slots_total,
-		NODE_METRIC_requests_deferred, NODE_METRIC_requests,
-		NODE_METRIC_tokens, NODE_METRIC_ttft, NODE_METRIC_kv_used,
-	};
-	double *node = sample->node;
-	size_t i, up;
+	double *node = sample->node, *total, value, in_flight = 0;
+	size_t i, k, up = 0;
 
-	for (i = 0; i < ARRAY_SIZE(summed); i++)
-		node[summed[i]] = NAN;
-	for (i = up = 0; i < count; i++) {
+	for (k = 0; k < ARRAY_SIZE(combined); k++)
+		node[combined[k].node] = NAN;
+	for (i = 0; i < count; i++) {
+		/* Unlike the other sums, this one is NaN if any value is. */
+		in_flight += statuses[i].value[BACKEND_METRIC_in_flight];
 		if (statuses[i].state != DROVER_BACKEND_STATE_UP)
 			continue;
 		up++;
-		add_backend(node, statuses[i].value);
+		for (k = 0; k < ARRAY_SIZE(combined); k++) {
+			total = &node[combined[k].node];
+			value = statuses[i].value[combined[k].backend];
+			if (combined[k].is_maximum)
+				*total = fmax(*total, value);
+			else
+				add_to_sum(total, value);
+		}
 	}
 	node[NODE_METRIC_backends] = (double)count;
 	node[NODE_METRIC_backends_up] = (double)up;
-	node[NODE_METRIC_in_flight] = sum_in_flight(statuses, count);
+	node[NODE_METRIC_in_flight] = in_flight;
 }
 
 static const char *

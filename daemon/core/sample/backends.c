@@ -13,6 +13,7 @@
 #include "http/http_url.h"
 #include "lib/clock.h"
 #include "lib/hash.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "process/log.h"
 
@@ -38,12 +39,11 @@ get_probe_options(const struct config *config)
 }
 
 static int
-start_backend(struct backends *backends, uv_loop_t *loop,
-    const struct config *config, const char *name, const char *url,
+start_backend(struct backends *backends, const char *name, const char *url,
     const struct config_backend_entry *listed)
 {
 	struct backend_entry *entry = &backends->entries[backends->count];
-	struct backend_options options = get_probe_options(config);
+	struct backend_options options = get_probe_options(backends->config);
 	int error;
 
 	options.name = name;
@@ -53,7 +53,7 @@ start_backend(struct backends *backends, uv_loop_t *loop,
 	    DROVER_BACKEND_KIND_UNKNOWN;
 	options.looked_for = listed == NULL;
 	options.describes = true;
-	error = backend_watch_start(&entry->watch, loop, &options);
+	error = backend_watch_start(&entry->watch, backends->loop, &options);
 	if (error != 0)
 		return error;
 	/* Until its use is known, send nothing that could wake the server. */
@@ -61,18 +61,17 @@ start_backend(struct backends *backends, uv_loop_t *loop,
 	entry->shown = listed != NULL;
 	entry->state = DROVER_BACKEND_STATE_UNKNOWN;
 	entry->starting_ms = listed != NULL && listed->command[0] != '\0' ?
-	    uv_now(loop) + STARTING_MS : 0;
+	    uv_now(backends->loop) + STARTING_MS : 0;
 	backends->count++;
 	return 0;
 }
 
 /* Probe an address.  Returns -EINVAL if the local router listens there. */
 static int
-start_candidate(struct backends *backends, uv_loop_t *loop,
-    const struct config *config, const char *name, const char *url)
+start_candidate(struct backends *backends, const char *name, const char *url)
 {
-	return config_is_own_router(config, url) ? -EINVAL :
-	    start_backend(backends, loop, config, name, url, NULL);
+	return config_is_own_router(backends->config, url) ? -EINVAL :
+	    start_backend(backends, name, url, NULL);
 }
 
 /*
@@ -82,10 +81,8 @@ start_candidate(struct backends *backends, uv_loop_t *loop,
 static bool
 is_same_address(const char *ollama, const char *usual)
 {
-	static const char localhost[] = "http://localhost:";
-
 	return strcmp(ollama, usual) == 0 ||
-	    (strncmp(ollama, localhost, sizeof(localhost) - 1) == 0 &&
+	    (str_has_prefix(ollama, "http://localhost:") &&
 	    strcmp(strrchr(ollama, ':'), strrchr(usual, ':')) == 0);
 }
 
@@ -107,21 +104,19 @@ default_url(enum drover_backend_kind kind, char url[USUAL_URL_BYTES])
 }
 
 static int
-discover_backends(struct backends *backends, uv_loop_t *loop,
-    const struct config *config)
+discover_backends(struct backends *backends)
 {
 	char url[128], usual[USUAL_URL_BYTES];
 	enum drover_backend_kind i;
 	int error;
 
 	http_url_of_ollama_host(getenv("OLLAMA_HOST"), url, sizeof(url));
-	error = start_candidate(backends, loop, config, "ollama", url);
+	error = start_candidate(backends, "ollama", url);
 	if (error == -EINVAL)
-		error = start_candidate(backends, loop, config, "ollama",
-		    USUAL_OLLAMA);
+		error = start_candidate(backends, "ollama", USUAL_OLLAMA);
 	for (i = 0; i < BACKEND_KINDS && (error == 0 || error == -EINVAL); i++)
 		if (default_url(i, usual) && !is_same_address(url, usual))
-			error = start_candidate(backends, loop, config,
+			error = start_candidate(backends,
 			    backend_traits(i)->name, usual);
 	return error == -EINVAL ? 0 : error;
 }
@@ -226,11 +221,11 @@ fill_entries(struct backends *backends, struct backends *previous)
 		continue;
 	if (config->backend_count + backends->count == 0 &&
 	    config->backend.discover)
-		return discover_backends(backends, backends->loop, config);
+		return discover_backends(backends);
 	for (i = 0; i < config->backend_count; i++, listed++, entry++) {
 		if (!keep_entry(backends, previous, hash_settings(listed))) {
-			error = start_backend(backends, backends->loop, config,
-			    listed->name, listed->url, listed);
+			error = start_backend(backends, listed->name,
+			    listed->url, listed);
 			if (error != 0)
 				return error;
 			entry->settings = hash_settings(listed);
@@ -245,11 +240,24 @@ fill_entries(struct backends *backends, struct backends *previous)
 	return 0;
 }
 
+static void
+free_entries(struct backends *backends)
+{
+	size_t i;
+
+	for (i = 0; i < backends->count; i++)
+		if (backends->entries[i].watch != NULL)
+			backend_watch_stop(backends->entries[i].watch);
+	free(backends->entries);
+	free(backends->statuses);
+	free(backends->counts);
+}
+
 /* Match the entries to the configuration.  Unchanged ones keep their state. */
 static int
 follow_config(struct backends *backends)
 {
-	size_t i, room = MAX(backends->config->backend_count,
+	size_t room = MAX(backends->config->backend_count,
 	    (size_t)BACKEND_KINDS);
 	struct backends previous = *backends;
 	int error = -ENOMEM;
@@ -261,12 +269,7 @@ follow_config(struct backends *backends)
 	if (backends->entries != NULL && backends->statuses != NULL &&
 	    backends->counts != NULL)
 		error = fill_entries(backends, &previous);
-	for (i = 0; i < previous.count; i++)
-		if (previous.entries[i].watch != NULL)
-			backend_watch_stop(previous.entries[i].watch);
-	free(previous.entries);
-	free(previous.statuses);
-	free(previous.counts);
+	free_entries(&previous);
 	backends->reloaded = error != 0;
 	return error;
 }
@@ -285,13 +288,7 @@ backends_start(struct backends *backends, uv_loop_t *loop,
 void
 backends_stop(struct backends *backends)
 {
-	size_t i;
-
-	for (i = 0; i < backends->count; i++)
-		backend_watch_stop(backends->entries[i].watch);
-	free(backends->entries);
-	free(backends->statuses);
-	free(backends->counts);
+	free_entries(backends);
 	clients_close(backends->clients);
 	memset(backends, 0, sizeof(*backends));
 }
@@ -372,8 +369,7 @@ backends_models(struct backends *backends, const char *name)
 	size_t i;
 
 	for (i = 0; i < backends->shown; i++)
-		if (strncmp(backends->statuses[i].name, name, strlen(name)) ==
-		    0)
+		if (str_has_prefix(backends->statuses[i].name, name))
 			backend_watch_refresh(shown_entry(backends, i)->watch);
 }
 
@@ -634,20 +630,20 @@ backends_update(struct backends *backends,
 		count_clients(backends, requests);
 	for (i = 0; sink != NULL && i < backends->shown; i++) {
 		entry = shown_entry(backends, i);
-		backends->statuses[i].contained = entry->work.contained;
+		status = &backends->statuses[i];
+		status->contained = entry->work.contained;
 		if (entry->has_container)
 			container_watch_update(&entry->container,
-			    requests->effector, &backends->statuses[i]);
+			    requests->effector, status);
 		if (requests->sleep != NULL)
-			requests->sleep(requests->context, entry,
-			    &backends->statuses[i]);
+			requests->sleep(requests->context, entry, status);
 		/* A server that droverd has just started is not yet down. */
 		if (entry->state == DROVER_BACKEND_STATE_UNKNOWN &&
-		    backends->statuses[i].state == DROVER_BACKEND_STATE_DOWN &&
+		    status->state == DROVER_BACKEND_STATE_DOWN &&
 		    uv_now(backends->loop) < entry->starting_ms)
 			continue;
-		backend_changes(entry->state, &backends->statuses[i], sink);
-		check_model_count(entry, &backends->statuses[i], sink);
-		entry->state = backends->statuses[i].state;
+		backend_changes(entry->state, status, sink);
+		check_model_count(entry, status, sink);
+		entry->state = status->state;
 	}
 }

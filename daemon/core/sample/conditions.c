@@ -80,21 +80,16 @@ static void
 memory_update(struct machine_conditions *conditions,
     const struct sample *sample, const struct event_sink *sink)
 {
-	double waiting;
+	double stalled = mean_pressure(conditions, sample);
+	int change;
 
-	waiting = mean_pressure(conditions, sample);
-	switch (condition_update(&conditions->memory_pressure,
-	    waiting >= PRESSURE_PERCENT, waiting < PRESSURE_OVER_PERCENT,
-	    sample->boottime_ns)) {
-	case 1:
-		event_emit(sink, EVENT_MEMORY_PRESSURE, "node/memory",
-		    "tasks are stalled on memory %.0f %% of the time", waiting);
-		break;
-	case -1:
-		event_emit(sink, EVENT_MEMORY_RELIEVED, "node/memory",
-		    "tasks are stalled on memory %.0f %% of the time", waiting);
-		break;
-	}
+	change = condition_update(&conditions->memory_pressure,
+	    stalled >= PRESSURE_PERCENT, stalled < PRESSURE_OVER_PERCENT,
+	    sample->boottime_ns);
+	if (change != 0)
+		event_emit(sink, change > 0 ? EVENT_MEMORY_PRESSURE :
+		    EVENT_MEMORY_RELIEVED, "node/memory",
+		    "tasks are stalled on memory %.0f %% of the time", stalled);
 }
 
 struct space {
@@ -135,34 +130,27 @@ disk_update(struct condition *condition, const char *what,
 	    space->percent, inodes);
 }
 
+/* Emit events for OOM kills and clock jumps since the previous sample. */
 static void
-oom_update(struct machine_conditions *conditions,
+report_changes(struct machine_conditions *conditions,
     const struct sample *sample, const struct event_sink *sink)
 {
-	double kills;
+	double kills = sample->node[NODE_METRIC_oom_kills];
+	int64_t offset_ns = sample->wall_ns - sample->boottime_ns;
+	int64_t jump_ns = offset_ns - conditions->wall_offset_ns;
 
-	kills = sample->node[NODE_METRIC_oom_kills];
 	if (conditions->sampled && kills > conditions->oom_kills)
 		event_emit(sink, EVENT_OOM_KILL, "node/memory",
 		    "out of memory: the kernel killed %.0f task(s)",
 		    kills - conditions->oom_kills);
-	conditions->oom_kills = kills;
-}
-
-static void
-clock_update(struct machine_conditions *conditions,
-    const struct sample *sample, const struct event_sink *sink)
-{
-	int64_t jump_ns, offset_ns;
-
-	offset_ns = sample->wall_ns - sample->boottime_ns;
-	jump_ns = offset_ns - conditions->wall_offset_ns;
 	if (conditions->sampled &&
 	    (jump_ns > CLOCK_JUMP_NS || jump_ns < -CLOCK_JUMP_NS))
 		event_emit(sink, EVENT_CLOCK_JUMP, "node/clock",
 		    "the wall clock moved by %+.1f s",
 		    (double)jump_ns / NS_PER_S);
+	conditions->oom_kills = kills;
 	conditions->wall_offset_ns = offset_ns;
+	conditions->sampled = true;
 }
 
 void
@@ -180,9 +168,7 @@ machine_conditions_update(struct machine_conditions *conditions,
 	memory_update(conditions, sample, sink);
 	disk_update(&conditions->store_full, "models", &store, sample, sink);
 	disk_update(&conditions->state_full, "state", &state, sample, sink);
-	oom_update(conditions, sample, sink);
-	clock_update(conditions, sample, sink);
-	conditions->sampled = true;
+	report_changes(conditions, sample, sink);
 }
 
 enum drover_severity

@@ -18,7 +18,7 @@ struct log_reading {
 	uv_connect_t		 connecting;
 	uv_write_t		 writing;
 	char			*request;
-	char			*came;
+	char			*response;
 	size_t			 length;
 	log_reader_done		*done;
 	void			*context;
@@ -33,7 +33,7 @@ handle_close(uv_handle_t *handle)
 	if (--reading->handles > 0)
 		return;
 	free(reading->request);
-	free(reading->came);
+	free(reading->response);
 	free(reading);
 }
 
@@ -66,12 +66,12 @@ handle_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 	char *more;
 
 	if (length < 0) {
-		finish_reading(reading, length == UV_EOF ? reading->came :
+		finish_reading(reading, length == UV_EOF ? reading->response :
 		    NULL);
 		return;
 	}
 	more = reading->length + (size_t)length > LOG_ANSWER_BYTES_MAX ?
-	    NULL : realloc(reading->came, reading->length +
+	    NULL : realloc(reading->response, reading->length +
 	    (size_t)length + 1);
 	if (more == NULL) {
 		finish_reading(reading, NULL);
@@ -80,7 +80,7 @@ handle_read(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 	memcpy(more + reading->length, buffer->base, (size_t)length);
 	reading->length += (size_t)length;
 	more[reading->length] = '\0';
-	reading->came = more;
+	reading->response = more;
 }
 
 static void
@@ -114,28 +114,17 @@ log_reader_start(struct log_reader *reader, uv_loop_t *loop,
 	    runtime_directory, LOG_SOCKET);
 }
 
-/* Encode the request with a final newline.  Returns NULL if out of memory. */
-static char *
-encode_request(const json_t *request)
-{
-	char *text = json_dumps(request, JSON_COMPACT | JSON_ENSURE_ASCII);
-	char *line = text == NULL ? NULL : malloc(strlen(text) + 2);
-
-	if (line != NULL)
-		sprintf(line, "%s\n", text);
-	free(text);
-	return line;
-}
-
 void
 log_reader_ask(struct log_reader *reader, const json_t *request,
     log_reader_done *done, void *context)
 {
 	struct log_reading *reading = calloc(1, sizeof(*reading));
+	char *text = json_dumps(request, JSON_COMPACT | JSON_ENSURE_ASCII);
+	bool encoded = reading != NULL && text != NULL &&
+	    asprintf(&reading->request, "%s\n", text) != -1;
 
-	if (reading != NULL)
-		reading->request = encode_request(request);
-	if (reading == NULL || reading->request == NULL) {
+	free(text);
+	if (!encoded) {
 		free(reading);
 		done(context, NULL);
 		return;

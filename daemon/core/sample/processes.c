@@ -1,7 +1,7 @@
 #include <errno.h>
+#include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -9,35 +9,21 @@
 #include "lib/file.h"
 #include "process/memory.h"
 
-/* Fields of /proc/PID/stat, counted from the one after the process name. */
-enum { FIELD_UTIME = 12, FIELD_STIME = 13, FIELD_RSS = 22 };
-
+/* Read utime, stime and rss, which are fields 14, 15 and 24 in proc(5). */
 int
 process_stat_parse(const char *text, int64_t *ticks, int64_t *pages)
 {
-	const char *field;
-	char *end;
-	int index;
-
 	/* The name is in parentheses and may contain any character. */
-	field = strrchr(text, ')');
-	if (field == NULL || field[1] != ' ' || field[2] == '\0')
+	const char *fields = strrchr(text, ')');
+	int64_t user, system;
+
+	if (fields == NULL || sscanf(fields,
+	    ") %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %" SCNd64 " %" SCNd64
+	    " %*s %*s %*s %*s %*s %*s %*s %*s %" SCNd64,
+	    &user, &system, pages) != 3)
 		return -EINVAL;
-	field += 2;
-	*ticks = 0;
-	for (index = 1; index < FIELD_RSS; index++) {
-		field = strchr(field, ' ');
-		if (field == NULL)
-			return -EINVAL;
-		field++;
-		if (index + 1 == FIELD_UTIME || index + 1 == FIELD_STIME) {
-			*ticks += strtoll(field, &end, 10);
-			if (end == field)
-				return -EINVAL;
-		}
-	}
-	*pages = strtoll(field, &end, 10);
-	return end == field ? -EINVAL : 0;
+	*ticks = user + system;
+	return 0;
 }
 
 int

@@ -153,34 +153,26 @@ handle_router_exit(struct router_reader *reader, uint32_t restarts)
 	return 0;
 }
 
-static size_t
-sample_router(struct router_reader *reader, uint32_t restarts)
+size_t
+router_reader_sample(struct router_reader *reader, uint32_t restarts)
 {
 	size_t count = 0;
 
+	sigbus_endure(true);
 	if (reader->segment != NULL && !is_alive(reader)) {
 		count = handle_router_exit(reader, restarts);
 		detach_segment(reader);
 	}
-	if (count > 0 || (reader->segment == NULL && !attach_segment(reader)))
-		return count;
-	reader->restarts = restarts;
-	reader->lives = read_all(reader);
-	/* Keep the route gauges, because drains rely on them. */
-	if (drover_segment_liveness(reader->segment, 0) == DROVER_WRITER_HUNG) {
-		clear_gauges(reader, ROUTER_TABLE_QUEUE);
-		clear_gauges(reader, ROUTER_TABLE_WORKER);
+	if (count == 0 && (reader->segment != NULL || attach_segment(reader))) {
+		reader->restarts = restarts;
+		reader->lives = read_all(reader);
+		/* Keep the route gauges, because drains rely on them. */
+		if (drover_segment_liveness(reader->segment, 0) ==
+		    DROVER_WRITER_HUNG) {
+			clear_gauges(reader, ROUTER_TABLE_QUEUE);
+			clear_gauges(reader, ROUTER_TABLE_WORKER);
+		}
 	}
-	return count;
-}
-
-size_t
-router_reader_sample(struct router_reader *reader, uint32_t restarts)
-{
-	size_t count;
-
-	sigbus_endure(true);
-	count = sample_router(reader, restarts);
 	sigbus_endure(false);
 	return count;
 }
@@ -212,23 +204,34 @@ router_reader_in_flight(const struct router_reader *reader, const char *backend)
 	return count;
 }
 
-/* Emit an event for a request.  Requests beyond the limit are only counted. */
+/*
+ * Emit an event for each request that is running on the node or, if node is
+ * NULL, that the router's exit cut off.  Requests beyond the limit are only
+ * counted.
+ */
 static void
-report_request(const struct drover_request_row *request, enum event_id id,
-    size_t number, const struct event_sink *sink)
+report_requests(const struct router_reader *router, const char *node,
+    enum event_id id, const struct event_sink *sink)
 {
+	const struct drover_request_row *request;
 	char object[48];
+	size_t count = 0;
+	bool affected;
 
-	if (number >= INTERRUPTED_MAX)
-		return;
-	snprintf(object, sizeof(object), "request/%.39s", request->id);
-	event_emit(sink, id, object, "%.40s for %.30s", request->model,
-	    request->key[0] == '\0' ? "an anonymous client" : request->key);
-}
-
-static void
-report_remainder(enum event_id id, size_t count, const struct event_sink *sink)
-{
+	ROUTER_READER_EACH(request, router, REQUEST) {
+		if (node == NULL)
+			affected = strcmp(request->why, ROUTER_ENDED) == 0;
+		else
+			affected = request->state ==
+			    DROVER_REQUEST_STATE_RUNNING &&
+			    strcmp(request->backend_node, node) == 0;
+		if (!affected || ++count >= INTERRUPTED_MAX)
+			continue;
+		snprintf(object, sizeof(object), "request/%.39s", request->id);
+		event_emit(sink, id, object, "%.40s for %.30s", request->model,
+		    request->key[0] == '\0' ? "an anonymous client" :
+		    request->key);
+	}
 	if (count >= INTERRUPTED_MAX)
 		event_emit(sink, id, "process/router", "%zu more request(s)",
 		    count - INTERRUPTED_MAX + 1);
@@ -238,31 +241,16 @@ void
 interrupted_report_drain(int64_t *index, const struct drover_node_row *node,
     const struct router_reader *router, const struct event_sink *sink)
 {
-	const struct drover_request_row *request;
-	size_t count = 0;
-
 	if (node->drain != DROVER_NODE_DRAIN_LATE ||
 	    node->drain_index == *index)
 		return;
 	*index = node->drain_index;
-	ROUTER_READER_EACH(request, router, REQUEST)
-		if (request->state == DROVER_REQUEST_STATE_RUNNING &&
-		    strcmp(request->backend_node, node->name) == 0)
-			report_request(request, EVENT_REQUEST_LEFT, ++count,
-			    sink);
-	report_remainder(EVENT_REQUEST_LEFT, count, sink);
+	report_requests(router, node->name, EVENT_REQUEST_LEFT, sink);
 }
 
 void
 interrupted_report_exit(const struct router_reader *router,
     const struct event_sink *sink)
 {
-	const struct drover_request_row *request;
-	size_t count = 0;
-
-	ROUTER_READER_EACH(request, router, REQUEST)
-		if (strcmp(request->why, ROUTER_ENDED) == 0)
-			report_request(request, EVENT_REQUEST_CUT, ++count,
-			    sink);
-	report_remainder(EVENT_REQUEST_CUT, count, sink);
+	report_requests(router, NULL, EVENT_REQUEST_CUT, sink);
 }

@@ -121,15 +121,6 @@ format_key(const struct segment_table *schema, const void *row,
 	}
 }
 
-static int
-set_row(struct table_image *image, const void *row)
-{
-	char key[TABLE_IMAGE_KEY_BYTES];
-
-	format_key(&segment_core_schema.tables[image->table], row, key);
-	return table_image_name(image, key, row);
-}
-
 /*
  * Return this node's row limit for a table.  It is at least an equal share,
  * and grows while the table has free space.  An eighth is reserved for new
@@ -154,14 +145,17 @@ static int
 set_table_rows(struct table_image *image, const struct router_reader *reader,
     enum router_table table, size_t most)
 {
+	char key[TABLE_IMAGE_KEY_BYTES];
 	size_t i;
 	const void *row;
 	int error = 0;
 
 	table_image_begin(image);
 	for (i = 0; error == 0 && i < most && (row = router_reader_row(
-	    reader, table, i)) != NULL; i++)
-		error = set_row(image, row);
+	    reader, table, i)) != NULL; i++) {
+		format_key(&segment_core_schema.tables[image->table], row, key);
+		error = table_image_name(image, key, row);
+	}
 	table_image_end(image, NULL, NULL);
 	return error;
 }

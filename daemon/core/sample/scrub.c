@@ -18,6 +18,7 @@
 #include "backend/manifests.h"
 #include "lib/file.h"
 #include "lib/hash.h"
+#include "lib/util.h"
 
 /* The state of one blob, which is saved as a JSON array under its name. */
 struct scrub_record {
@@ -249,7 +250,7 @@ check_blobs(struct scrub *scrub, int blobs, const struct scrub_order *order)
 	enum blob_verdict verdict;
 	bool news = false;
 
-	scrub->credit = (scrub->credit < 0 ? scrub->credit : 0) + order->bytes;
+	scrub->credit = MIN(scrub->credit, 0) + order->bytes;
 	while (scrub->credit > 0 &&
 	    (scrub->check != NULL || begin_check(scrub, blobs, order))) {
 		verdict = blob_check_read(scrub->check, &scrub->credit);
@@ -278,7 +279,7 @@ next_scan_ms(const struct scrub *scrub, const struct scrub_order *order)
 	    SCRUB_LOOK_MS;
 
 	return scrub->looked_ms > order->now_ms ? 0 : scrub->looked_ms +
-	    (order->interval_ms < every_ms ? order->interval_ms : every_ms);
+	    MIN(order->interval_ms, every_ms);
 }
 
 void
@@ -305,9 +306,7 @@ scrub_step(struct scrub *scrub, const struct scrub_order *order,
 	if (scrub->unsaved)
 		save_records(scrub);
 	*report = scrub->found;
-	report->due_ms = next_scan_ms(scrub, order);
-	if (due_ms < report->due_ms)
-		report->due_ms = due_ms;
+	report->due_ms = MIN(due_ms, next_scan_ms(scrub, order));
 }
 
 #define NICE	19

@@ -31,14 +31,12 @@ count_queued(const struct table_image *queues, const char *model)
 {
 	const struct drover_queue_row *queue;
 	double count = 0;
-	size_t slot;
 
-	for (slot = 0; queues != NULL && slot < queues->slots; slot++) {
-		queue = (const void *)queues->rows[slot].row;
-		if (queue != NULL && queue->waiting > 0 &&
-		    strcmp(queue->model, model) == 0)
+	if (queues == NULL)
+		return 0;
+	TABLE_IMAGE_EACH(queue, queues)
+		if (queue->waiting > 0 && strcmp(queue->model, model) == 0)
 			count += queue->waiting;
-	}
 	return count;
 }
 
