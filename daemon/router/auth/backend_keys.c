@@ -105,44 +105,32 @@ add_key(struct backend_key *keys, size_t *count, const char *backend,
 	return 0;
 }
 
-/* Load the keys of backends and remote clusters.  Returns 0 or -ENOMEM. */
-static int
-load_keys(const struct config *config, struct backend_key **loaded,
-    size_t *count)
+int
+backend_keys_change(struct backend_keys *keys, const struct config *config)
 {
+	struct backend_key *loaded, *old;
 	char name[SCHEDULE_NAME_BYTES];
+	size_t i, old_count, count = 0;
 	int error = 0;
-	size_t i;
 
-	*count = 0;
-	*loaded = calloc(config->backend_count + config->peer_count + 1,
-	    sizeof(**loaded));
-	if (*loaded == NULL)
+	loaded = calloc(config->backend_count + config->peer_count + 1,
+	    sizeof(*loaded));
+	if (loaded == NULL)
 		return -ENOMEM;
 	for (i = 0; error == 0 && i < config->backend_count; i++)
-		error = add_key(*loaded, count, config->backends[i].name,
+		error = add_key(loaded, &count, config->backends[i].name,
 		    config->backends[i].key_file,
 		    config->backends[i].url_secret);
 	for (i = 0; error == 0 && i < config->peer_count; i++) {
 		snprintf(name, sizeof(name), "%c%s", CLUSTERS_MARK,
 		    config->peers[i].name);
-		error = add_key(*loaded, count, name, config->peers[i].key_file,
+		error = add_key(loaded, &count, name, config->peers[i].key_file,
 		    NULL);
 	}
-	if (error != 0)
-		free_keys(*loaded, *count);
-	return error;
-}
-
-int
-backend_keys_change(struct backend_keys *keys, const struct config *config)
-{
-	struct backend_key *loaded, *old;
-	size_t count, old_count;
-	int error = load_keys(config, &loaded, &count);
-
-	if (error != 0)
+	if (error != 0) {
+		free_keys(loaded, count);
 		return error;
+	}
 	uv_mutex_lock(&keys->mutex);
 	old = keys->keys;
 	old_count = atomic_load(&keys->count);

@@ -123,18 +123,6 @@ origin_text(const struct sockaddr *address, char *text, size_t size)
 		(void)inet_ntop(AF_INET6, &found, text, (socklen_t)size);
 }
 
-/* Copy the host without its port.  The result is empty if it is too long. */
-static void
-cut_port(const char *host, char name[256])
-{
-	size_t length = host[0] == '[' ? strcspn(host, "]") :
-	    strcspn(host, ":");
-
-	name[0] = '\0';
-	if (length < 256)
-		str_copy(name, length + 1, host);
-}
-
 static bool
 ends_with(const char *text, const char *end)
 {
@@ -161,34 +149,26 @@ is_host_name(const char *name)
 	    ends_with(name + length, ".internal"))));
 }
 
-/* Check whether a line of the hosts file lists the name. */
+/* Check whether a hosts file lists the name, after any line's address. */
 static bool
-line_has(char *line, const char *name)
-{
-	char *word, *rest;
-
-	line[strcspn(line, "#\n")] = '\0';
-	if (strtok_r(line, " \t", &rest) == NULL)
-		return false;
-	while ((word = strtok_r(NULL, " \t", &rest)) != NULL)
-		if (strcasecmp(word, name) == 0)
-			return true;
-	return false;
-}
-
-static bool
-file_has(const char *path, const char *name)
+hosts_file_lists(const char *path, const char *name)
 {
 	FILE *file = fopen(path, "re");
-	char *line = NULL;
-	size_t room = 0;
+	char *line = NULL, *word, *rest;
+	size_t size = 0;
 	bool found = false;
 
-	while (file != NULL && !found && getline(&line, &room, file) != -1)
-		found = line_has(line, name);
+	if (file == NULL)
+		return false;
+	while (!found && getline(&line, &size, file) != -1) {
+		line[strcspn(line, "#\n")] = '\0';
+		if (strtok_r(line, " \t", &rest) == NULL)
+			continue;
+		while (!found && (word = strtok_r(NULL, " \t", &rest)) != NULL)
+			found = strcasecmp(word, name) == 0;
+	}
 	free(line);
-	if (file != NULL)
-		fclose(file);
+	fclose(file);
 	return found;
 }
 
@@ -196,14 +176,17 @@ bool
 origin_host_is_own(const char *host, const char *hosts)
 {
 	struct in_addr four;
-	char name[256];
+	char name[256] = "";
+	size_t length = strcspn(host, host[0] == '[' ? "]" : ":");
 
-	cut_port(host, name);
+	/* Remove the port.  A name that is too long is left empty. */
+	if (length < sizeof(name))
+		str_copy(name, length + 1, host);
 	return host[0] == '\0' || name[0] == '[' ||
 	    strcasecmp(name, "localhost") == 0 ||
 	    inet_pton(AF_INET, name, &four) == 1 ||
 	    ends_with(name, ".localhost") || is_host_name(name) ||
-	    file_has(hosts, name);
+	    hosts_file_lists(hosts, name);
 }
 
 /* Check whether the origin's host is the one that the request is for. */

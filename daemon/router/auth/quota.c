@@ -86,56 +86,55 @@ new_grant(const struct drover_key_row *row, int64_t now_ms)
 }
 
 /*
- * Apply changed limits.  A bucket keeps its relative level, and a new limit
+ * Apply a changed limit.  The bucket keeps its relative level, and a new limit
  * starts with a full bucket.
  */
+static void
+resize_bucket(struct bucket *bucket, double old_limit, double limit,
+    int64_t now_ms)
+{
+	refill_bucket(bucket, old_limit, now_ms);
+	bucket->level = old_limit <= 0 ? limit :
+	    bucket->level * limit / old_limit;
+}
+
 static void
 update_limits(struct grant *grant, const struct drover_key_row *row,
     int64_t now_ms)
 {
-	struct {
-		struct bucket	*bucket;
-		double		 old_limit, limit;
-	} both[] = {
-		{ &grant->requests,
-		    local_share(&grant->row, grant->row.requests_limit),
-		    local_share(row, row->requests_limit) },
-		{ &grant->tokens,
-		    local_share(&grant->row, grant->row.tokens_limit),
-		    local_share(row, row->tokens_limit) },
-	};
-	size_t i;
+	const struct drover_key_row *old = &grant->row;
 
-	for (i = 0; i < 2; i++) {
-		refill_bucket(both[i].bucket, both[i].old_limit, now_ms);
-		both[i].bucket->level = both[i].old_limit <= 0 ? both[i].limit :
-		    both[i].bucket->level * both[i].limit / both[i].old_limit;
-	}
+	resize_bucket(&grant->requests, local_share(old, old->requests_limit),
+	    local_share(row, row->requests_limit), now_ms);
+	resize_bucket(&grant->tokens, local_share(old, old->tokens_limit),
+	    local_share(row, row->tokens_limit), now_ms);
 	grant->row = *row;
 }
 
-struct key_table {
-	struct grant		**list, **used;
-	struct grant_secret	 *secrets;
-};
-
 static void
-discard_table(struct grants *grants, struct key_table *table, size_t count)
+free_arrays(struct grants *grants)
+{
+	free(grants->list);
+	free(grants->secrets);
+	free(grants->used);
+}
+
+/* Free an incomplete table, except for the grants that are still in use. */
+static void
+discard_table(const struct grants *grants, struct grants *table)
 {
 	size_t i;
 
-	for (i = 0; table->list != NULL && i < count; i++)
-		if (table->list[i] != NULL && quota_of_name(grants,
-		    table->list[i]->row.name) != table->list[i])
+	for (i = 0; i < table->count; i++)
+		if (quota_of_name(grants, table->list[i]->row.name) !=
+		    table->list[i])
 			free(table->list[i]);
-	free(table->list);
-	free(table->secrets);
-	free(table->used);
+	free_arrays(table);
 }
 
 /* Build the new list, reusing existing grants. */
 static int
-build_table(const struct grants *grants, struct key_table *table,
+build_table(const struct grants *grants, struct grants *table,
     const struct drover_key_row *rows, size_t count, int64_t now_ms)
 {
 	size_t i;
@@ -152,26 +151,9 @@ build_table(const struct grants *grants, struct key_table *table,
 			table->list[i] = new_grant(&rows[i], now_ms);
 		if (table->list[i] == NULL)
 			return -ENOMEM;
+		table->count++;
 	}
 	return 0;
-}
-
-static void
-revoke_missing(struct grants *grants, const struct key_table *table,
-    size_t count)
-{
-	struct grant *grant;
-	size_t i;
-
-	for (i = 0; i < grants->count; i++) {
-		grant = grants->list[i];
-		if (bsearch(&grant, table->list, count, sizeof(grant),
-		    compare_names) != NULL)
-			continue;
-		grant->revoked = true;
-		if (grant->usage.in_flight == 0)
-			free(grant);
-	}
 }
 
 static void
@@ -183,51 +165,52 @@ add_secret(struct grants *grants, struct grant *grant, const char *digest)
 	grants->secret_count += read_digest(digest, secret->digest);
 }
 
+/* Replace the grants with a sorted table, and revoke the keys that it lacks. */
 static void
-install_table(struct grants *grants, struct key_table *table, size_t count)
+install_table(struct grants *grants, struct grants *table)
 {
-	size_t i, used = 0;
+	struct grant *grant;
+	size_t i;
 
 	/* Drop removed keys from the "used" list before they are freed. */
 	for (i = 0; i < grants->used_count; i++)
-		if (bsearch(&grants->used[i], table->list, count,
-		    sizeof(struct grant *), compare_names) != NULL)
-			table->used[used++] = grants->used[i];
-	revoke_missing(grants, table, count);
-	free(grants->list);
-	free(grants->secrets);
-	free(grants->used);
-	grants->list = table->list;
-	grants->secrets = table->secrets;
-	grants->used = table->used;
-	grants->count = count;
-	grants->used_count = used;
-	grants->secret_count = 0;
-	for (i = 0; i < count; i++) {
-		add_secret(grants, table->list[i], table->list[i]->row.digest);
-		add_secret(grants, table->list[i],
-		    table->list[i]->row.old_digest);
+		if (quota_of_name(table, grants->used[i]->row.name) != NULL)
+			table->used[table->used_count++] = grants->used[i];
+	for (i = 0; i < grants->count; i++) {
+		grant = grants->list[i];
+		if (quota_of_name(table, grant->row.name) != NULL)
+			continue;
+		grant->revoked = true;
+		if (grant->usage.in_flight == 0)
+			free(grant);
 	}
-	qsort(grants->secrets, grants->secret_count, sizeof(*grants->secrets),
+	for (i = 0; i < table->count; i++) {
+		grant = table->list[i];
+		add_secret(table, grant, grant->row.digest);
+		add_secret(table, grant, grant->row.old_digest);
+	}
+	qsort(table->secrets, table->secret_count, sizeof(*table->secrets),
 	    compare_digests);
+	free_arrays(grants);
+	*grants = *table;
 }
 
 int
 quota_load_keys(struct grants *grants, const struct drover_key_row *rows,
     size_t count, int64_t now_ms)
 {
-	struct key_table table = { NULL, NULL, NULL };
+	struct grants table = { 0 };
 	int error = build_table(grants, &table, rows, count, now_ms);
 	size_t i;
 
 	if (error != 0) {
-		discard_table(grants, &table, count);
+		discard_table(grants, &table);
 		return error;
 	}
 	for (i = 0; i < count; i++)
 		update_limits(table.list[i], &rows[i], now_ms);
 	qsort(table.list, count, sizeof(struct grant *), compare_names);
-	install_table(grants, &table, count);
+	install_table(grants, &table);
 	return 0;
 }
 
@@ -238,9 +221,7 @@ quota_free(struct grants *grants)
 
 	for (i = 0; i < grants->count; i++)
 		free(grants->list[i]);
-	free(grants->list);
-	free(grants->secrets);
-	free(grants->used);
+	free_arrays(grants);
 	memset(grants, 0, sizeof(*grants));
 }
 

@@ -36,46 +36,40 @@ alias_table_load(struct alias_table *table, const struct core_image *image)
 	return 0;
 }
 
-/* Append a row, unless the rows from index "first" on have the model. */
-static int
-add_row(struct table_rows *models, size_t first,
-    const struct drover_backend_row *backend, const char *name)
-{
-	struct drover_model_row *row;
-
-	for (; (row = table_rows_at(models, first)) != NULL; first++)
-		if (model_name_same(row->name, name))
-			return 0;
-	row = table_rows_append(models);
-	if (row == NULL)
-		return -ENOMEM;
-	*row = (struct drover_model_row){ .state = DROVER_MODEL_STATE_LOADED,
-		.cloud = DROVER_FLAG_YES, .size = NAN, .memory = NAN };
-	str_copy(row->name, sizeof(row->name), name);
-	str_copy(row->node, sizeof(row->node), backend->node);
-	str_copy(row->backend, sizeof(row->backend), backend->name);
-	return 0;
-}
-
+/* Append a row for each distinct model of the backend that an alias names. */
 static int
 add_backend(const struct alias_table *table, struct table_rows *models,
     const struct drover_backend_row *backend)
 {
-	size_t i, length = strlen(backend->name), first = models->count;
+	size_t i, k, length = strlen(backend->name), first = models->count;
 	const struct alias_list *list;
+	struct drover_model_row *row;
 	const char *name, *hosted;
-	int error = 0;
 
-	for (i = 0; error == 0 && i < atomic_load(&table->count); i++) {
+	for (i = 0; i < atomic_load(&table->count); i++) {
 		list = &table->aliases[i].models;
 		name = alias_list_name(list, list->count - 1);
 		hosted = alias_hosted_part(name);
-		if (hosted != NULL &&
-		    strncasecmp(hosted, backend->name, length) == 0 &&
-		    hosted[length] == '/')
-			error = add_row(models, first, backend, name);
+		if (hosted == NULL ||
+		    strncasecmp(hosted, backend->name, length) != 0 ||
+		    hosted[length] != '/')
+			continue;
+		for (k = first; (row = table_rows_at(models, k)) != NULL; k++)
+			if (model_name_same(row->name, name))
+				break;
+		if (row != NULL)
+			continue;
+		row = table_rows_append(models);
+		if (row == NULL)
+			return -ENOMEM;
+		*row = (struct drover_model_row){
+			.state = DROVER_MODEL_STATE_LOADED,
+			.cloud = DROVER_FLAG_YES, .size = NAN, .memory = NAN };
+		str_copy(row->name, sizeof(row->name), name);
+		str_copy(row->node, sizeof(row->node), backend->node);
+		str_copy(row->backend, sizeof(row->backend), backend->name);
 	}
-	return error;
+	return 0;
 }
 
 int

@@ -113,16 +113,20 @@ sort_indexes(const struct catalog *catalog, bool by_name, uint32_t keys,
 }
 
 /* Radix sort by name, then by backend, in linear time. */
-static int
-sort_models(struct catalog *catalog, uint32_t names)
+int
+catalog_order(struct catalog *catalog)
 {
 	size_t count = catalog->model_count, i;
-	uint32_t backends = (uint32_t)catalog->backend_count;
-	uint32_t *places = calloc(2 * count + 1, sizeof(*places));
-	uint32_t *next = calloc((names > backends ? names : backends) + 1,
-	    sizeof(*next));
-	struct catalog_model *models = malloc((count + 1) * sizeof(*models));
+	uint32_t names, backends = (uint32_t)catalog->backend_count;
+	uint32_t *places, *next;
+	struct catalog_model *models;
+	int error = number_names(catalog, &names);
 
+	if (error != 0)
+		return error;
+	places = calloc(2 * count + 1, sizeof(*places));
+	next = calloc(MAX(names, backends) + 1, sizeof(*next));
+	models = malloc((count + 1) * sizeof(*models));
 	if (places == NULL || next == NULL || models == NULL) {
 		free(models);
 		free(places);
@@ -141,15 +145,6 @@ sort_models(struct catalog *catalog, uint32_t names)
 	free(places);
 	free(next);
 	return 0;
-}
-
-int
-catalog_order(struct catalog *catalog)
-{
-	uint32_t names;
-	int error = number_names(catalog, &names);
-
-	return error != 0 ? error : sort_models(catalog, names);
 }
 
 static bool
@@ -247,14 +242,18 @@ count_added(struct cover *cover)
 	}
 }
 
-/* Mark a model as covered.  Models with the same name are adjacent. */
+/* Mark a model as covered, if it is a candidate and is not covered yet. */
 static void
 cover_model(struct cover *cover, size_t i)
 {
 	const struct catalog_model *models = cover->catalog->models;
 	uint32_t number = models[i].number;
 
+	if (cover->covered[number] ||
+	    !is_candidate(cover->catalog, &models[i], cover->kinds))
+		return;
 	cover->covered[number] = true;
+	/* Models with the same name are adjacent. */
 	while (i > 0 && models[i - 1].number == number)
 		i--;
 	for (; i < cover->catalog->model_count &&
@@ -286,24 +285,6 @@ pop_best(struct cover *cover)
 	return cover->catalog->backend_count;
 }
 
-/* Select the backend that adds the most models. Returns false if none does. */
-static bool
-cover_more(struct cover *cover, bool *chosen)
-{
-	const struct catalog *catalog = cover->catalog;
-	size_t i, best = pop_best(cover);
-
-	if (best == catalog->backend_count)
-		return false;
-	chosen[best] = true;
-	for (i = cover->first[best]; i < cover->first[best + 1]; i++)
-		if (!cover->covered[catalog->models[
-		    cover->models[i]].number] && is_candidate(catalog,
-		    &catalog->models[cover->models[i]], cover->kinds))
-			cover_model(cover, cover->models[i]);
-	return true;
-}
-
 const char *
 catalog_only(const struct catalog *catalog, unsigned int kinds)
 {
@@ -326,17 +307,22 @@ size_t
 catalog_cover(const struct catalog *catalog, unsigned int kinds, bool *chosen)
 {
 	struct cover cover = { .catalog = catalog };
+	bool allocated = cover_begin(&cover);
 	unsigned int kind = SCHEDULE_OLLAMA;
-	size_t count = 0;
+	size_t i, best, count = 0;
 
 	memset(chosen, 0, catalog->backend_count * sizeof(*chosen));
-	if (cover_begin(&cover))
-		for (; kind <= SCHEDULE_ANY; kind <<= 1) {
-			cover.kinds = kinds & kind;
-			count_added(&cover);
-			while (cover_more(&cover, chosen))
-				count++;
+	for (; allocated && kind <= SCHEDULE_ANY; kind <<= 1) {
+		cover.kinds = kinds & kind;
+		count_added(&cover);
+		while ((best = pop_best(&cover)) < catalog->backend_count) {
+			chosen[best] = true;
+			count++;
+			for (i = cover.first[best]; i < cover.first[best + 1];
+			    i++)
+				cover_model(&cover, cover.models[i]);
 		}
+	}
 	cover_end(&cover);
 	return count;
 }

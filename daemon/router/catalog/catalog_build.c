@@ -113,24 +113,12 @@ apply_device_row(struct catalog *catalog, const struct drover_device_row *row)
 			backend->free_bytes = row->free;
 }
 
-/*
- * Try the previous model's backend first.  Returns the backend count if not
- * found.
- */
-static size_t
-find_backend(const struct catalog *catalog, const char *node,
+static bool
+is_backend_at(const struct catalog *catalog, size_t i, const char *node,
     const char *backend)
 {
-	size_t i = catalog->model_count == 0 ? catalog->backend_count :
-	    catalog->models[catalog->model_count - 1].backend;
-
-	if (i < catalog->backend_count && compare_targets(
-	    &catalog->backends[i].target, node, backend) == 0)
-		return i;
-	i = find_first(catalog, node, backend);
-	return i < catalog->backend_count && compare_targets(
-	    &catalog->backends[i].target, node, backend) == 0 ? i :
-	    catalog->backend_count;
+	return i < catalog->backend_count &&
+	    compare_targets(&catalog->backends[i].target, node, backend) == 0;
 }
 
 /* Add a model to the catalog, unless its backend is unknown. */
@@ -138,10 +126,15 @@ static int
 add_model(struct catalog *catalog, struct catalog_model *model,
     const char *name, const char *node, const char *backend)
 {
-	size_t i = find_backend(catalog, node, backend);
+	/* Try the previous model's backend first. */
+	size_t i = catalog->model_count == 0 ? catalog->backend_count :
+	    catalog->models[catalog->model_count - 1].backend;
 
-	if (i == catalog->backend_count)
-		return 0;
+	if (!is_backend_at(catalog, i, node, backend)) {
+		i = find_first(catalog, node, backend);
+		if (!is_backend_at(catalog, i, node, backend))
+			return 0;
+	}
 	str_copy(model->name, sizeof(model->name), name);
 	model->backend = (uint32_t)i;
 	return catalog_add_model(catalog, model);

@@ -23,7 +23,7 @@
 	"00000000000000000000000000000000"
 
 /* The last year that fits in a 64-bit count of nanoseconds. */
-#define STAYS		"2262-01-01T00:00:00Z"
+#define NEVER_EXPIRES	"2262-01-01T00:00:00Z"
 #define TIME_MAX_S	1e11
 
 static const struct {
@@ -49,24 +49,17 @@ entry_name(enum merge_list list, const json_t *entry)
 	return json_get_text(entry, lists[list].name);
 }
 
-/* Ollama always includes the tag in a name. */
-static void
-format_name(char *to, size_t size, const char *name)
-{
-	const char *last = strrchr(name, '/');
-
-	snprintf(to, size, "%s%s", name,
-	    strchr(last == NULL ? name : last, ':') == NULL ? ":latest" : "");
-}
-
 static json_t *
 ollama_entry(const char *listed, const struct backend_model *model,
     const json_t *source)
 {
 	char name[SCHEDULE_MODEL_BYTES + 8], when[UTC_BYTES];
 	double created = backend_json_amount(source, "created");
+	const char *last = strrchr(listed, '/');
 
-	format_name(name, sizeof(name), listed);
+	/* Ollama always includes the tag in a name. */
+	snprintf(name, sizeof(name), "%s%s", listed,
+	    strchr(last == NULL ? listed : last, ':') == NULL ? ":latest" : "");
 	utc_text(when, created < TIME_MAX_S ? (int64_t)created : 0);
 	return json_pack("{s:s, s:s, s:s, s:I, s:s, s:{s:s, s:s, s:s, s:[],"
 	    " s:s, s:s}}", "name", name, "model", name, "modified_at", when,
@@ -77,35 +70,26 @@ ollama_entry(const char *listed, const struct backend_model *model,
 	    model->quantization);
 }
 
-/*
- * Clients display an expiry centuries away as "forever".  llama-server does
- * not report its GPU memory use.
- */
-static json_t *
-loaded_entry(const char *listed, const struct backend_model *model,
-    const json_t *source)
-{
-	json_t *entry = ollama_entry(listed, model, source);
-
-	json_object_del(entry, "modified_at");
-	json_object_set_new(entry, "expires_at", json_string(STAYS));
-	json_object_set_new(entry, "size_vram", json_integer(0));
-	if (model->context_tokens > 0)
-		json_object_set_new(entry, "context_length",
-		    json_integer((json_int_t)model->context_tokens));
-	return entry;
-}
-
 static void
 add_entry(json_t *entries, enum merge_list list, const char *name,
     const struct backend_model *model, json_t *source)
 {
-	json_t *entry = list == MERGE_TAGS ? ollama_entry(name, model, source) :
-	    list == MERGE_PS ? loaded_entry(name, model, source) :
-	    json_copy(source);
+	json_t *entry = list == MERGE_MODELS ? json_copy(source) :
+	    ollama_entry(name, model, source);
 
 	if (list == MERGE_MODELS)
 		json_object_set_new(entry, "id", json_string(name));
+	if (list == MERGE_PS) {
+		json_object_del(entry, "modified_at");
+		/* Clients display an expiry centuries away as "forever". */
+		json_object_set_new(entry, "expires_at",
+		    json_string(NEVER_EXPIRES));
+		/* llama-server does not report its GPU memory use. */
+		json_object_set_new(entry, "size_vram", json_integer(0));
+		if (model->context_tokens > 0)
+			json_object_set_new(entry, "context_length",
+			    json_integer((json_int_t)model->context_tokens));
+	}
 	json_array_append_new(entries, entry);
 }
 
@@ -213,28 +197,6 @@ entry_order(enum merge_list list, const json_t *entry)
 	return json_number_value(value);
 }
 
-static json_t *
-sort_entries(enum merge_list list, const json_t *entries)
-{
-	size_t i, count = json_array_size(entries);
-	struct placed_model *placed = calloc(count + 1, sizeof(*placed));
-	json_t *result = json_array(), *entry;
-
-	if (placed == NULL || result == NULL) {
-		json_decref(result);
-		free(placed);
-		return NULL;
-	}
-	json_array_foreach(entries, i, entry)
-		placed[i] = (struct placed_model){ entry,
-			entry_order(list, entry), i };
-	qsort(placed, count, sizeof(placed[0]), compare_placed);
-	for (i = 0; i < count; i++)
-		json_array_append(result, placed[i].entry);
-	free(placed);
-	return result;
-}
-
 /* Return a key that is equal for all spellings of a model name. */
 static const char *
 name_key(char key[SCHEDULE_MODEL_BYTES], const char *name)
@@ -289,16 +251,28 @@ is_new(json_t *seen, const char *name)
 json_t *
 model_list_entries(enum merge_list list, json_t *const *given, size_t count)
 {
-	json_t *all = json_array(), *seen = json_object(), *entry, *result;
-	size_t i, k;
+	json_t *seen = json_object(), *result, *entry;
+	struct placed_model *placed;
+	size_t i, k, total = 0, kept = 0;
 
 	for (i = 0; i < count; i++)
-		json_array_foreach(given[i], k, entry)
-			if (is_new(seen, entry_name(list, entry)))
-				json_array_append(all, entry);
-	result = sort_entries(list, all);
+		total += json_array_size(given[i]);
+	placed = calloc(total + 1, sizeof(*placed));
+	result = placed == NULL ? NULL : json_array();
+	for (i = 0; result != NULL && i < count; i++)
+		json_array_foreach(given[i], k, entry) {
+			if (!is_new(seen, entry_name(list, entry)))
+				continue;
+			placed[kept] = (struct placed_model){ entry,
+				entry_order(list, entry), kept };
+			kept++;
+		}
+	if (kept > 0)
+		qsort(placed, kept, sizeof(placed[0]), compare_placed);
+	for (i = 0; i < kept; i++)
+		json_array_append(result, placed[i].entry);
+	free(placed);
 	json_decref(seen);
-	json_decref(all);
 	return result;
 }
 
