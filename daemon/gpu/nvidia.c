@@ -123,26 +123,20 @@ check_result(struct sampler_gpu *gpu, int result)
 }
 
 static void
-sample_load(struct sampler *sampler, size_t index, double *value)
+sample_usage(struct sampler *sampler, size_t index, double *value)
 {
 	struct nvml_utilization rates;
 	struct nvml_memory memory;
-
-	if (ASK(sampler, index, utilization, &rates))
-		value[DEVICE_METRIC_busy] = rates.gpu;
-	if (!ASK(sampler, index, memory, &memory))
-		return;
-	value[DEVICE_METRIC_size] = (double)memory.total;
-	value[DEVICE_METRIC_used] = (double)memory.used;
-	value[DEVICE_METRIC_free] = (double)memory.free;
-}
-
-static void
-sample_power(struct sampler *sampler, size_t index, double *value)
-{
 	unsigned long long reasons;
 	unsigned int number;
 
+	if (ASK(sampler, index, utilization, &rates))
+		value[DEVICE_METRIC_busy] = rates.gpu;
+	if (ASK(sampler, index, memory, &memory)) {
+		value[DEVICE_METRIC_size] = (double)memory.total;
+		value[DEVICE_METRIC_used] = (double)memory.used;
+		value[DEVICE_METRIC_free] = (double)memory.free;
+	}
 	if (ASK(sampler, index, temperature, NVML_TEMPERATURE_GPU, &number))
 		value[DEVICE_METRIC_temperature] = number;
 	if (ASK(sampler, index, power, &number))
@@ -225,8 +219,7 @@ nvidia_sample(struct sampler *sampler, struct sampler_gpu *gpu, bool asleep,
 		value[DEVICE_METRIC_size] = gpu->kept[KEPT_SIZE];
 		value[DEVICE_METRIC_used] = gpu->kept[KEPT_USED];
 	} else {
-		sample_load(sampler, index, value);
-		sample_power(sampler, index, value);
+		sample_usage(sampler, index, value);
 		sample_errors(sampler, index, value);
 		for (int i = 0; sampler->lists_holders && i < 2; i++)
 			list_holders(sampler, index, i == 1);

@@ -44,20 +44,6 @@ resolve_symbol(void *library, const char *symbol, const char *former,
 	memcpy(function, &address, sizeof(address));
 }
 
-static const char *
-resolve_all(struct nvml *nvml)
-{
-	const char *missing = NULL;
-
-#define NVML_FUNCTION(member, need, symbol, former, arguments)		\
-	resolve_symbol(nvml->library, symbol, former, &nvml->member);	\
-	if (need == REQUIRED && nvml->member == NULL)			\
-		missing = symbol;
-#include "gpu/nvml.def"
-#undef NVML_FUNCTION
-	return missing;
-}
-
 static uint64_t
 get_inode(const struct nvml *nvml)
 {
@@ -80,7 +66,7 @@ int
 nvml_open(struct nvml *nvml, struct nvml_call *call, const char *library,
     char *why, unsigned int size)
 {
-	const char *missing;
+	const char *missing = NULL;
 
 	memset(nvml, 0, sizeof(*nvml));
 	nvml->call = call;
@@ -93,7 +79,12 @@ nvml_open(struct nvml *nvml, struct nvml_call *call, const char *library,
 		return -ENOENT;
 	}
 	nvml->inode = get_inode(nvml);
-	missing = resolve_all(nvml);
+#define NVML_FUNCTION(member, need, symbol, former, arguments)		\
+	resolve_symbol(nvml->library, symbol, former, &nvml->member);	\
+	if (need == REQUIRED && nvml->member == NULL)			\
+		missing = symbol;
+#include "gpu/nvml.def"
+#undef NVML_FUNCTION
 	if (missing == NULL)
 		return 0;
 	snprintf(why, size, "%s lacks %s", library, missing);

@@ -308,34 +308,25 @@ format_detail(char detail[TLS_DETAIL_BYTES], const char *text, const char *more)
 }
 
 static int
-read_reply(json_t *json, char detail[TLS_DETAIL_BYTES])
+parse_response(struct join_answer *answer, char detail[TLS_DETAIL_BYTES])
 {
+	json_t *members = json_object_get(answer->json, "members");
 	const char *text = "", *more = "";
 	int number;
 
-	if (json_unpack(json, "{s:{s:i, s:s, s?s}}", "reply", "number",
+	if (json_unpack(answer->json, "{s:{s:i, s:s, s?s}}", "reply", "number",
 	    &number, "text", &text, "detail", &more) != 0)
 		return -EBADMSG;
-	if (number == REPLY_DONE)
-		return 0;
-	format_detail(detail, text, more);
-	/*
-	 * If the detail is a node name, the name is in use and the caller may
-	 * retry.  Other conflicts need operator action.
-	 */
-	if (number == REPLY_EXISTS && identity_name_is_valid(more))
-		return -EEXIST;
-	return number < REPLY_SERVER ? -EACCES : -EAGAIN;
-}
-
-static int
-read_all(struct join_answer *answer, char detail[TLS_DETAIL_BYTES])
-{
-	json_t *members = json_object_get(answer->json, "members");
-	int error = read_reply(answer->json, detail);
-
-	if (error != 0)
-		return error;
+	if (number != REPLY_DONE) {
+		format_detail(detail, text, more);
+		/*
+		 * If the detail is a node name, the name is in use and the
+		 * caller may retry.  Other conflicts need operator action.
+		 */
+		if (number == REPLY_EXISTS && identity_name_is_valid(more))
+			return -EEXIST;
+		return number < REPLY_SERVER ? -EACCES : -EAGAIN;
+	}
 	if (json_unpack(answer->json, "{s:s, s:s}",
 	    "certificate", &answer->stage.certificate,
 	    "authority", &answer->stage.authority) != 0 ||
@@ -357,7 +348,8 @@ answer_read(const char *text, struct join_answer *answer,
 	memset(answer, 0, sizeof(*answer));
 	snprintf(detail, TLS_DETAIL_BYTES, "invalid response");
 	answer->json = json_loads(text, JSON_REJECT_DUPLICATES, NULL);
-	error = answer->json == NULL ? -EBADMSG : read_all(answer, detail);
+	error = answer->json == NULL ? -EBADMSG :
+	    parse_response(answer, detail);
 	if (error != 0)
 		answer_free(answer);
 	return error;

@@ -172,10 +172,21 @@ await_members(struct join *join, SSL_CTX *context, const char *question,
 }
 
 static int
-report_member_errors(const struct join *join, int error, const char *refusal)
+request_admission(struct join *join, SSL_CTX *context)
 {
+	struct join_question question = { join->name, join->token.secret,
+		join->request, join->address };
+	char *text = question_write(&question);
+	const char *refusal = "";
+	int error;
 	size_t i;
 
+	if (text == NULL)
+		return report_error("out of memory");
+	error = await_members(join, context, text, &refusal);
+	free(text);
+	if (error == 0)
+		return 0;
 	if (error == -EACCES || error == -EEXIST) {
 		fprintf(stderr, "droverd: the cluster refused the join: %s\n",
 		    refusal);
@@ -186,22 +197,6 @@ report_member_errors(const struct join *join, int error, const char *refusal)
 		fprintf(stderr, "  %s: %s\n", join->token.addresses[i],
 		    join->why[i]);
 	return JOIN_EXIT_FAILED;
-}
-
-static int
-request_admission(struct join *join, SSL_CTX *context)
-{
-	struct join_question question = { join->name, join->token.secret,
-		join->request, join->address };
-	char *text = question_write(&question);
-	const char *refusal = "";
-	int error;
-
-	if (text == NULL)
-		return report_error("out of memory");
-	error = await_members(join, context, text, &refusal);
-	free(text);
-	return error == 0 ? 0 : report_member_errors(join, error, refusal);
 }
 
 /*
