@@ -47,7 +47,7 @@ processes_update(struct processes *processes,
 	} else {
 		*before = process->status;
 	}
-	if (before->pid != status->pid || i + 1 == processes->count) {
+	if (before->pid != status->pid || status->pid == 0) {
 		process->ticks = -1;
 		process->cpu_percent = NAN;
 		process->memory_bytes = NAN;

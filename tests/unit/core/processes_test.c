@@ -51,6 +51,9 @@ resource_use_of_real_process_measured(void)
 	CU_ASSERT_TRUE(processes.process[0].memory_bytes > 100000);
 	processes_measure(&processes, 2000000000);
 	CU_ASSERT_TRUE(processes.process[0].cpu_percent >= 0);
+	/* A new status of the same process keeps the figures. */
+	CU_ASSERT_EQUAL(processes_update(&processes, &status, &before), 0);
+	CU_ASSERT_TRUE(processes.process[0].cpu_percent >= 0);
 }
 
 static void
