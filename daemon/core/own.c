@@ -50,7 +50,7 @@ describe_cleanup(const struct core *core, struct drover_node_row *row)
 
 	row->garbage = NAN;
 	row->store_shared = report.shared;
-	if (repair_has_hook(core->config, "disk.clean"))
+	if (repair_has_hook(core->config, "disk.clean", false))
 		snprintf(row->cleanup, sizeof(row->cleanup), "runs the hook "
 		    "disk.clean: drover cannot tell which files it removes");
 	else if (report.known) {
@@ -83,6 +83,10 @@ set_node_row(struct core *core)
 	describe_cleanup(core, &row);
 	repair_list_launchers(core->config, row.launchers,
 	    sizeof(row.launchers));
+	row.upgrade_hooks =
+	    repair_has_hook(core->config, "backend.upgrade", true) &&
+	    repair_has_hook(core->config, "backend.downgrade", true) ?
+	    DROVER_SUPPORT_YES : DROVER_SUPPORT_NO;
 	if (cluster_is_joined(&core->cluster))
 		router_rows_address(core->cluster.about.address,
 		    core->config->router.peers, row.router,

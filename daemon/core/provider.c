@@ -263,7 +263,7 @@ preview_entry(void *context, struct entry *entry, struct rules_result *result)
 	if (body != NULL && healer_is_request(entry))
 		json_object_update_new(body, json_pack("{s:o, s:o}", "plan",
 		    healer_list_steps(&core->healer), "warnings",
-		    series_list_warnings(&core->healer)));
+		    series_list_warnings(&core->healer, entry)));
 	if (body != NULL)
 		add_impact(core, entry, &plan, body);
 	free(models);

@@ -252,7 +252,8 @@ enum reply healer_plan_request(struct healer *healer, struct entry *entry,
  */
 json_t	*healer_list_steps(const struct healer *healer);
 /* After healer_plan_request(), return a line for each later backend. */
-json_t	*series_list_warnings(const struct healer *healer);
+json_t	*series_list_warnings(const struct healer *healer,
+	    const struct entry *entry);
 /* Make a rejection of any plan of a running series stop its current plan. */
 enum reply series_redirect(const struct healer *healer, struct entry *entry,
 	    struct healer_request *asked);

@@ -56,7 +56,12 @@ bool	policies_is_early(const struct config *config,
  */
 enum drover_repair repair_get_method(const struct config *config,
 	    const char *backend);
-bool	repair_has_hook(const struct config *config, const char *operation);
+/*
+ * Return true if the hook exists.  With "usable", its mode must also allow the
+ * effector to run it; a hook in a directory that only root can read passes.
+ */
+bool	repair_has_hook(const struct config *config, const char *operation,
+	    bool usable);
 /*
  * List the unit or command of each backend, as in "a=a.service;b=ollama serve".
  * Secrets are masked.  A command that is too long or has quotes ends in "...",

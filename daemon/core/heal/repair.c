@@ -1,31 +1,36 @@
 #include "core/heal/policies.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
+#include <sys/stat.h>
 
 #include "effector/hook.h"
 #include "lib/util.h"
 
 static bool
-has_hook(const char *directory, const char *operation)
+has_hook(const char *directory, const char *operation, bool usable)
 {
 	char path[4200];
+	struct stat status;
 
 	snprintf(path, sizeof(path), "%.4000s/%.100s", directory, operation);
-	return access(path, F_OK) == 0;
+	if (stat(path, &status) != 0)
+		return usable && errno == EACCES;
+	return !usable || ((status.st_mode & 0111) != 0 &&
+	    (status.st_mode & (S_IWGRP | S_IWOTH)) == 0);
 }
 
 bool
-repair_has_hook(const struct config *config, const char *operation)
+repair_has_hook(const struct config *config, const char *operation, bool usable)
 {
 	char own[4096];
 
 	if (config->healing.hooks[0] != '\0')
-		return has_hook(config->healing.hooks, operation);
-	return has_hook(HOOK_DIRECTORY, operation) ||
+		return has_hook(config->healing.hooks, operation, usable);
+	return has_hook(HOOK_DIRECTORY, operation, usable) ||
 	    (hook_directory(own, sizeof(own)) == 0 &&
-	    has_hook(own, operation));
+	    has_hook(own, operation, usable));
 }
 
 enum drover_repair
@@ -34,7 +39,7 @@ repair_get_method(const struct config *config, const char *backend)
 	const struct config_backend_entry *entry = config->backends;
 	size_t i;
 
-	if (repair_has_hook(config, "backend.restart"))
+	if (repair_has_hook(config, "backend.restart", false))
 		return DROVER_REPAIR_HOOK;
 	for (i = 0; i < config->backend_count; i++, entry++)
 		if (strcmp(entry->name, backend) == 0)
@@ -43,9 +48,9 @@ repair_get_method(const struct config *config, const char *backend)
 			    DROVER_REPAIR_UNIT : entry->container[0] != '\0' ?
 			    DROVER_REPAIR_CONTAINER : DROVER_REPAIR_NONE;
 	/* A hook can manage the models of an unconfigured backend. */
-	return repair_has_hook(config, "model.load") ||
-	    repair_has_hook(config, "model.unload") ||
-	    repair_has_hook(config, "model.pull") ? DROVER_REPAIR_NONE :
+	return repair_has_hook(config, "model.load", false) ||
+	    repair_has_hook(config, "model.unload", false) ||
+	    repair_has_hook(config, "model.pull", false) ? DROVER_REPAIR_NONE :
 	    DROVER_REPAIR_UNLISTED;
 }
 

@@ -14,6 +14,7 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "plan/planner_parts.h"
+#include "rules/guard.h"
 #include "rules/plan_work.h"
 
 #define TOLERANCE_PERCENT	10
@@ -139,9 +140,10 @@ plan_next_backend(struct healer *healer, const struct cluster_state *model,
 /* Refuse a backend now, rather than stop when its turn comes. */
 static enum reply
 check_backend(const struct healer *healer,
-    const struct service_backend *backend, const char *name,
+    const struct service_backend *backend, const json_t *series,
     struct healer_request *asked)
 {
+	const char *name = json_get_string(series, "model");
 	const char *why = planner_lacks(&(struct planner_case){
 	    .backend.repair = backend->row->repair }, STRATEGY_ROLLOUT);
 
@@ -153,8 +155,45 @@ check_backend(const struct healer *healer,
 	    healer_find_replica(healer, backend->row, name) == NULL)
 		why = name != NULL ? "it does not have that model" :
 		    "it has no model to measure";
+	if (why == NULL && json_get_text(series, "version")[0] != '\0' &&
+	    backend->node->row->upgrade_hooks == DROVER_SUPPORT_NO)
+		why = "install the hooks backend.upgrade and backend.downgrade "
+		    "there, with mode 755";
 	return why == NULL ? REPLY_OK :
 	    REFUSE(asked, "%.48s: %.78s", backend->target, why);
+}
+
+/* Return a model whose last ready replica is on the backend, or NULL. */
+static const char *
+find_last_replica(const struct healer *healer, const json_t *target)
+{
+	struct row_plan plan = { .strategy = STRATEGY_ROLLOUT };
+	struct entry entry = { .kind = ENTRY_ROLLOUT };
+
+	put_text(plan.target, json_string_value(target));
+	healer_add_facts(healer, shared_current(healer->shared), &plan, &entry);
+	return guard_last_copy(&entry);
+}
+
+/*
+ * If a later backend has a model's last replica, add the facts that make the
+ * first plan require confirmation, instead of stopping the rollout halfway.
+ */
+static void
+add_last_replica(const struct healer *healer, const json_t *rest,
+    struct entry *entry, struct healer_request *asked)
+{
+	const char *name = NULL;
+	size_t i = 0;
+
+	while (name == NULL && ++i < json_array_size(rest))
+		name = find_last_replica(healer, json_array_get(rest, i));
+	if (name == NULL)
+		return;
+	snprintf(asked->subject, sizeof(asked->subject), "%s on %s", name,
+	    json_string_value(json_array_get(rest, i)));
+	(void)entry_add_fact(entry, FACT_READY_AFTER, asked->subject, 0);
+	(void)entry_add_fact(entry, FACT_TARGET_SLOTS, asked->subject, 1);
 }
 
 /* Append the backends that a word selects: all, NODE, BACKEND or both. */
@@ -179,7 +218,7 @@ select_backends(const struct healer *healer, const struct service *service,
 			continue;
 		found = true;
 		if (asked->plan.strategy == STRATEGY_ROLLOUT &&
-		    check_backend(healer, backend, name, asked) != REPLY_OK)
+		    check_backend(healer, backend, series, asked) != REPLY_OK)
 			return REPLY_NOT_ABLE;
 		if (!is_listed(rest, backend->target) && json_array_append_new(
 		    rest, json_string(backend->target)) != 0)
@@ -227,6 +266,9 @@ series_begin(struct healer *healer, const struct cluster_state *model,
 	    reply == REPLY_OK; word = strtok_r(NULL, " ,", &rest))
 		reply = select_backends(healer, healer_get_service(healer,
 		    model), word, series, asked);
+	if (reply == REPLY_OK && entry->kind == ENTRY_ROLLOUT)
+		add_last_replica(healer, json_object_get(series, "rest"), entry,
+		    asked);
 	if (reply == REPLY_OK)
 		reply = json_array_size(json_object_get(series, "rest")) == 0 ?
 		    REFUSE(asked, "no backend was named") :
@@ -300,16 +342,22 @@ series_redirect(const struct healer *healer, struct entry *entry,
 }
 
 json_t *
-series_list_warnings(const struct healer *healer)
+series_list_warnings(const struct healer *healer, const struct entry *entry)
 {
 	json_t *why = json_loads(healer->planned.why, 0, NULL), *target;
 	json_t *warnings = json_array();
+	const char *last;
 	size_t i;
 
 	json_array_foreach(json_object_get(json_object_get(why, "series"),
-	    "rest"), i, target)
+	    "rest"), i, target) {
+		last = entry->kind == ENTRY_ROLLOUT ?
+		    find_last_replica(healer, target) : NULL;
 		(void)json_array_append_new(warnings, json_sprintf("a similar "
-		    "plan then runs on %s", json_string_value(target)));
+		    "plan then runs on %s%s%s", json_string_value(target),
+		    last != NULL ? ", which has the last replica of " : "",
+		    last != NULL ? last : ""));
+	}
 	json_decref(why);
 	return warnings;
 }

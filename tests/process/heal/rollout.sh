@@ -27,7 +27,7 @@ in_service() {
 	    (.quarantined | IN(false, "no")))] | length == 2'
 }
 
-a=$(free_port) b=$(free_port)
+a=$(free_port) b=$(free_port) c=$(free_port) d=$(free_port)
 mock aaaa "$a"
 mock bbbb "$b"
 hook restart :
@@ -43,7 +43,8 @@ said 3 'matches no backend that has other' bench other
 said 3 '"n9" matches no backend' rollout n9 -r test
 said 3 'invalid version' rollout all --to '1; reboot' -r test
 said 3 'does not have that model' rollout all --check-model other -r test
-said 0 'then runs on n1/b' rollout all --to 2 --preview
+said 3 'n1/a: install the hooks' rollout all --to 2 -r test
+said 0 'then runs on n1/b' rollout all --preview
 
 # A failed replica does not end a benchmark.
 behave "$a" fail
@@ -53,9 +54,15 @@ said 0 'n1/b .* 100 % *plausible' benchmarks mock
 await 60 "both backends to serve" in_service
 
 hook upgrade 'echo "no such package"; exit 1'
-said 3 'install the hooks' rollout all --to 2 -r test -w
-[ ! -e "$work/calls" ] || fail "a hook ran: $(cat "$work/calls")"
+said 3 'install the hooks' rollout all --to 2 -r test
 hook downgrade "curl -sf --noproxy '*' 127.0.0.1:$a/mock/good"
+await 30 "the hooks" has n1 nodes '.nodes[0].upgrade_hooks == "yes"'
+chmod 0600 "$work/hooks/backend.downgrade"
+await 30 "the mode" has n1 nodes '.nodes[0].upgrade_hooks == "no"'
+said 3 'install the hooks' rollout all --to 2 -r test
+has n1 rollouts '.rollouts == []' || fail "a refused rollout started"
+chmod 0700 "$work/hooks/backend.downgrade"
+await 30 "the hooks" has n1 nodes '.nodes[0].upgrade_hooks == "yes"'
 await 60 "both backends to serve" in_service
 said 3 'n1/a .*rolled-back .*no such package' rollout all --to 2 -r test -w
 hook upgrade "curl -sf --noproxy '*' 127.0.0.1:$a/mock/slow"
@@ -84,3 +91,17 @@ hook restart "curl -sf --noproxy '*' 127.0.0.1:$a/mock/slow"
 said 3 'stays out of service' rollout n1/a -r test -w
 has n1 backends '.backends[] | select(.name == "a") | .quarantined |
     IN(true, "yes")' || fail "the backend returned to service"
+
+echo "a last replica on a later backend is refused before the first changes"
+mock cccc "$c" -m single
+mock dddd "$d"
+configure n1 'healing:' "  hooks: $work/hooks" 'backends:' \
+    "  - {name: b, url: \"http://127.0.0.1:$b\"}" \
+    "  - {name: c, url: \"http://127.0.0.1:$c\"}" \
+    "  - {name: d, url: \"http://127.0.0.1:$d\"}"
+ctl n1 config reload
+await 60 "the new replicas" has n1 models '[.models[] |
+    select(.state == "loaded" and .backend != "a")] | length == 3'
+said 3 'single on n1/c.*--force b' rollout b c -r test
+said 0 'n1/c, which has the last replica of single' \
+    rollout b c --force b --preview
