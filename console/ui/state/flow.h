@@ -92,7 +92,7 @@ struct flow_act {
 
 struct flow_line {
 	char		label[12];
-	char		text[256];
+	char		text[512];
 	enum role	role;
 };
 

@@ -14,6 +14,8 @@
 #define NARROW		60	/* below this width, labels are inline */
 #define ROW_BYTES	1024
 #define WIDTH_MOST	104
+#define CELL_LEAST	32	/* narrowest column in which text is wrapped */
+#define HANG		4	/* indentation of a cell below its row */
 
 /* Return the dialog's width.  Logs and other output use the whole screen. */
 static int
@@ -144,17 +146,29 @@ format_line(const struct ui *ui, const struct flow_line *line,
 	    label ? ": " : "", line->text);
 }
 
+/*
+ * Prepare to wrap a table row, given its first screen row.  The last cell wraps
+ * within its column, or moves below the row if that column is too narrow.
+ * Returns the indentation of the following screen rows.
+ */
 static int
-count_rows(const struct ui *ui, const struct flow_line *line)
+hang_cell(const struct ui *ui, const char *text, char *row, const char **rest)
 {
-	int width = text_width(ui), rows = 0;
-	char text[ROW_BYTES], row[ROW_BYTES];
-	const char *rest = text;
+	const char *cell = NULL, *at;
+	int column = 0;
 
-	format_line(ui, line, text);
-	while (next_row(&rest, width, ui->glyphs == GLYPH_MODE_ASCII, row))
-		rows++;
-	return rows > 0 ? rows : 1;
+	if (!ui->flow.act.reads || ui->flow.act.show != NULL || **rest == '\0')
+		return 0;
+	for (at = text; (at = strstr(at, "  ")) != NULL && at < *rest;)
+		cell = at += strspn(at, " ");
+	for (at = text; cell != NULL && at < cell;)
+		column += text_columns_of(text_next(&at),
+		    ui->glyphs == GLYPH_MODE_ASCII);
+	if (cell == NULL || column <= text_width(ui) - CELL_LEAST)
+		return column;
+	row[cell - text] = '\0';
+	*rest = cell;
+	return HANG;
 }
 
 /* Count the top rule, the status line and, if it fits, the bottom rule. */
@@ -180,6 +194,36 @@ box_top(const struct ui *ui)
 	    (frame_body(ui) - box_rows(ui)) / 3);
 }
 
+/*
+ * Draw the visible rows of a line that starts at y, and return the next row.
+ * Without a grid, the rows are only counted.
+ */
+static int
+draw_line(const struct ui *ui, const struct flow_line *line,
+    struct grid *grid, int y)
+{
+	int first = box_top(ui) + 1, left = box_left(ui), top = y, hang = 0;
+	int end = grid != NULL ? first + ui->flow.page : first, x = 0;
+	char text[ROW_BYTES], row[ROW_BYTES];
+	const char *rest = text;
+
+	format_line(ui, line, text);
+	snprintf(row, sizeof(row), "%s", line->label);
+	if (ui->flow.act.thing == FLOW_PLAN)
+		row[0] = (char)toupper((unsigned char)row[0]);
+	if (y >= first && y < end && ui->width >= NARROW)
+		grid_text(grid, y, left + 2, LABEL_WIDTH - 1, ROLE_HEAD, row);
+	for (; next_row(&rest, text_width(ui) - x,
+	    ui->glyphs == GLYPH_MODE_ASCII, row); y++, x = hang) {
+		if (y == top)
+			hang = hang_cell(ui, text, row, &rest);
+		if (y >= first && y < end)
+			grid_text(grid, y, left + get_indent(ui) + x,
+			    text_width(ui) - x, line->role, row);
+	}
+	return MAX(y, top + 1);
+}
+
 void
 flow_settle(struct ui *ui, const struct model *model)
 {
@@ -191,11 +235,12 @@ flow_settle(struct ui *ui, const struct model *model)
 	for (i = 0; i < flow->line_count; i++)
 		flow->labelled = flow->labelled ||
 		    flow->lines[i].label[0] != '\0';
-	flow->rows = flow->now.text[0] != '\0' ? count_rows(ui, &flow->now) : 0;
+	flow->rows = flow->now.text[0] != '\0' ?
+	    draw_line(ui, &flow->now, NULL, 0) : 0;
 	for (i = 0; i < flow->line_count; i++)
-		flow->rows += count_rows(ui, &flow->lines[i]);
+		flow->rows += draw_line(ui, &flow->lines[i], NULL, 0);
 	for (i = 0; i < flow->about_count; i++)
-		flow->rows += count_rows(ui, &flow->about[i]);
+		flow->rows += draw_line(ui, &flow->about[i], NULL, 0);
 	flow->page = box_rows(ui) - rows_around(ui);
 	if (flow->page < 1)
 		flow->page = 1;
@@ -203,34 +248,6 @@ flow_settle(struct ui *ui, const struct model *model)
 		flow->top = flow->rows - flow->page;
 	if (flow->top < 0)
 		flow->top = 0;
-}
-
-/* Draw the visible rows of a line that starts at y. Returns the next row. */
-static int
-draw_line(const struct ui *ui, const struct flow_line *line,
-    struct grid *grid, int y)
-{
-	int first = box_top(ui) + 1, end = first + ui->flow.page;
-	int left = box_left(ui);
-	char text[ROW_BYTES], row[ROW_BYTES];
-	const char *rest = text;
-	bool any = false;
-
-	format_line(ui, line, text);
-	snprintf(row, sizeof(row), "%s", line->label);
-	if (ui->flow.act.thing == FLOW_PLAN)
-		row[0] = (char)toupper((unsigned char)row[0]);
-	if (y >= first && y < end && ui->width >= NARROW)
-		grid_text(grid, y, left + 2, LABEL_WIDTH - 1, ROLE_HEAD, row);
-	while (next_row(&rest, text_width(ui),
-	    ui->glyphs == GLYPH_MODE_ASCII, row)) {
-		if (y >= first && y < end)
-			grid_text(grid, y, left + get_indent(ui),
-			    text_width(ui), line->role, row);
-		y++;
-		any = true;
-	}
-	return any ? y : y + 1;
 }
 
 /* Dim the screen behind the dialog, and blank the margins beside it. */

@@ -476,6 +476,35 @@ verb_can_be_entered_as_command(void)
 }
 
 static void
+show_rollout(int width)
+{
+	open_stage(width, 24);
+	stage_type(&stage, ":rollouts\r");
+	CU_ASSERT_TRUE_FATAL(take());
+	answer("{\"reply\":{\"number\":1000},\"rollouts\":[{\"series\":7,"
+	    "\"plan\":7,\"wall_ms\":1795219921000,\"target\":\"n1/ollama\","
+	    "\"version\":\"0.24.0\",\"state\":\"succeeded\",\"result\":"
+	    "\"passed, version now 0.24.0; change in speed: first token +1%, "
+	    "prompt -2%, generation +3%\"}]}");
+}
+
+static void
+last_cell_wraps_in_its_column_or_below_the_row(void)
+{
+	char line[80];
+
+	show_rollout(80);
+	CU_ASSERT_TRUE(stage_shows(&stage, "    passed, version now 0.24.0;"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "    -2%, generation +3%"));
+	close_stage();
+	show_rollout(120);
+	CU_ASSERT_TRUE(stage_shows(&stage, "succeeded  passed, version now"));
+	snprintf(line, sizeof(line), "%60sfirst token +1%%", "");
+	CU_ASSERT_TRUE(stage_shows(&stage, line));
+	close_stage();
+}
+
+static void
 read_only_verb_shows_response(void)
 {
 	char classes[512] = "", answered[640];
@@ -711,6 +740,8 @@ tab_completes_verbs_options_and_names(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a table's last cell wraps in its column, or below the row",
+	    last_cell_wraps_in_its_column_or_below_the_row },
 	{"a drain goes from preview to result",
 	    drain_goes_from_preview_to_result},
 	{"a reason must be given", a_reason_must_be_given},
