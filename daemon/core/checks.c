@@ -10,9 +10,14 @@
 #include "core/core.h"
 #include "core/faults/spawn.h"
 #include "effector/hook.h"
+#include "lib/clock.h"
 #include "lib/file.h"
+#include "lib/time_scale.h"
 
 #define CHECKS_MAX	64
+/* A restarted router counts as failing until it has run for this long. */
+#define ROUTER_STABLE_MS	policy_time(10000)
+#define ROUTER_DOWN_MS		policy_time(20000)
 /* Hidden files, and the copies that editors and package managers leave. */
 #define IGNORED		"@([.#]*|*~|*.@(bak|orig|old|save|sw?|disabled|" \
 			"dpkg-*|ucf-*|rpm@(new|save|orig)))"
@@ -27,6 +32,7 @@ static struct check {
 } checks[CHECKS_MAX];
 static const char	*problem;		/* with the directory */
 static uint64_t		 scanned_ms;
+static uint64_t		 router_ok_ms;	/* when it was last healthy */
 
 static void
 on_result(void *context, int status, const char *output)
@@ -91,6 +97,25 @@ start_check(struct core *core, const char *name)
 		    "remove any DOS line endings");
 }
 
+/* The built-in check reports a router that restarting does not repair. */
+static void
+check_router(struct core *core, const struct child_status *router)
+{
+	char text[256];
+
+	if (router_ok_ms == 0 || router->message[0] == '\0' ||
+	    (router->state == DROVER_PROCESS_STATE_UP &&
+	    clock_ns(CLOCK_REALTIME) - router->started_ns >=
+	    ROUTER_STABLE_MS * NS_PER_MS))
+		router_ok_ms = uv_now(&core->loop);
+	if ((int64_t)(uv_now(&core->loop) - router_ok_ms) < ROUTER_DOWN_MS)
+		return;
+	snprintf(text, sizeof(text), "the router is down or keeps "
+	    "exiting: %s", router->message);
+	faults_confirm(core->faults, FAULT_CHECK_CRITICAL, NULL,
+	    "process/router", text);
+}
+
 void
 checks_poll(struct core *core)
 {
@@ -135,6 +160,9 @@ checks_poll(struct core *core)
 		faults_confirm(core->faults, FAULT_CHECK_WARNING, NULL,
 		    "checks", text);
 	}
+	for (size_t i = 0; i < core->processes.count; i++)
+		if (!strcmp(core->processes.process[i].status.name, "router"))
+			check_router(core, &core->processes.process[i].status);
 	faults_sweep(core->faults, FAULT_CHECK_WARNING);
 	faults_sweep(core->faults, FAULT_CHECK_CRITICAL);
 }

@@ -90,7 +90,8 @@ start_drill n1/ollama freeze
 ends_with 0 "detected after .*notified after .*repaired after" "avoided after"
 
 start_drill n2 router
-ends_with 0 "droverd replaced it after" "avoided after"
+ends_with 0 "droverd replaced it after" "avoided after" \
+    "no time to detect or notify: droverd replaces"
 
 # If the traffic process dies with droverd, the next droverd cleans up.
 start_drill n2/ollama freeze
