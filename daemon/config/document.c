@@ -79,10 +79,11 @@ complain_syntax(struct document *document)
 	} else if (parser->error == YAML_READER_ERROR) {
 		mark = mark_of_offset(document, parser->problem_offset);
 		complain(document->complaints, &mark,
-		    "%s; allowed: printable text in UTF-8", parser->problem);
+		    "the file must be printable text in UTF-8: %s",
+		    parser->problem);
 	} else if (at < document->length && document->text[at] == '\t') {
 		complain(document->complaints, &mark,
-		    "a tab; allowed: indentation with spaces");
+		    "a tab is not allowed here; indent with spaces");
 	} else if (parser->context != NULL) {
 		complain(document->complaints, &mark,
 		    "invalid YAML: %s, %s that began in line %zu",
@@ -164,7 +165,7 @@ next_event(struct document *document)
 		return true;
 	mark = mark_of(&event->start_mark);
 	complain(document->complaints, &mark,
-	    "nested %u levels deep; allowed: %d", document->depth,
+	    "values must not be nested more than %d levels deep",
 	    CONFIG_DEPTH_MAX);
 	stop_parsing(document);
 	return false;
@@ -222,7 +223,7 @@ is_repeated(struct document *document, const char *path,
 		return false;
 	}
 	complain(document->complaints, key,
-	    "%s is given twice, first in line %u; allowed: once", path,
+	    "%s is already given in line %u; remove one of the two", path,
 	    first->line);
 	skip_node(document);
 	return true;
@@ -301,8 +302,9 @@ read_parameter(struct document *document, const char *path,
 		document->complaints->error = error;
 	} else if (error != 0) {
 		value_allowed(parameter, allowed, sizeof(allowed));
-		complain(document->complaints, mark, "%s%s; allowed: %s", path,
-		    message, allowed);
+		complain(document->complaints, mark, "%s%s; %s %s", path,
+		    message, *message == ':' ? "allowed:" : "it must be",
+		    allowed);
 	}
 }
 
@@ -336,7 +338,7 @@ read_key(struct document *document, const char *prefix, char *path,
 		    "");
 	} else if (event->type != YAML_ALIAS_EVENT) {
 		complain(document->complaints, mark,
-		    "%s where a key is expected; allowed: a word",
+		    "a key must be a word, but this one is %s",
 		    event->type == YAML_MAPPING_START_EVENT ? "a mapping" :
 		    "a list");
 	}
@@ -442,16 +444,17 @@ read_item(struct document *document, size_t list)
 	if (document->event.type != YAML_MAPPING_START_EVENT) {
 		if (document->event.type != YAML_ALIAS_EVENT)
 			complain(document->complaints, &mark,
-			    "an item of %s %s; allowed: a mapping, %s: ...",
-			    schema->name, describe_node(&document->event),
-			    config_members[schema->first].name);
+			    "each item of %s must have lines such as \"%s: "
+			    "...\", but this one %s", schema->name,
+			    config_members[schema->first].name,
+			    describe_node(&document->event));
 		skip_node(document);
 		return;
 	}
 	if (number >= schema->maximum) {
 		if (number == schema->maximum)
 			complain(document->complaints, &mark,
-			    "%s has too many items; allowed: %zu",
+			    "%s must not have more than %zu items",
 			    schema->name, schema->maximum);
 		skip_node(document);
 		return;
@@ -477,8 +480,8 @@ read_list(struct document *document, size_t list)
 		return;
 	if (document->event.type != YAML_SEQUENCE_START_EVENT) {
 		complain(document->complaints, &mark,
-		    "%s %s; allowed: a list, each item on a line that begins "
-		    "with \"- \"", config_lists[list].name,
+		    "%s must be a list whose items begin with \"- \", but it "
+		    "%s", config_lists[list].name,
 		    describe_node(&document->event));
 		skip_node(document);
 		return;
@@ -545,7 +548,7 @@ read_section(struct document *document, const char *section)
 		return;
 	if (document->event.type != YAML_MAPPING_START_EVENT) {
 		complain(document->complaints, &mark,
-		    "%s %s; allowed: a mapping, \"name: value\" on each line",
+		    "%s must consist of \"name: value\" lines, but it %s",
 		    section[0] != '\0' ? section : "the file",
 		    describe_node(&document->event));
 		skip_node(document);
@@ -580,7 +583,7 @@ read_stream(struct document *document)
 		return;
 	mark = mark_of(&document->event.start_mark);
 	complain(document->complaints, &mark,
-	    "a second document; allowed: one in a file");
+	    "the file must contain only one YAML document");
 	document->stopped = true;
 }
 

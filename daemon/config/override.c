@@ -107,8 +107,8 @@ refuse_unknown(struct overlay *overlay, size_t index)
 		*end = whole || config_parameter_find(path) >= 0 ? '.' : '\0';
 	}
 	if (config_section_find(path) >= 0)
-		complain(&complaints, NULL, "%s is a section; allowed: one "
-		    "of its parameters", path);
+		complain(&complaints, NULL, "%s is a section; name one of its "
+		    "parameters instead", path);
 	else
 		complain_unknown(&complaints, NULL, section, word);
 	mark_skipped(overlay, index, CONFIG_UNKNOWN, complaints.error);

@@ -553,6 +553,11 @@ value_allowed(const struct config_parameter *parameter, char *text, size_t size)
 	} else if (form_is_listen(parameter)) {
 		snprintf(text, size, "ADDRESS:PORT or [ADDRESS]:PORT, such as "
 		    "0.0.0.0:8443");
+	} else if (parameter->type == CONFIG_BYTES &&
+	    strcmp(parameter->name, "size") == 0) {
+		/* rules.c enforces the gap in the range of store.size. */
+		snprintf(text, size, "%s from 256MiB to %s, or 0B for no limit",
+		    kind, maximum);
 	} else if (value_is_text(parameter->type)) {
 		snprintf(text, size, "%s%s%s%s", kind,
 		    maximum[0] != '\0' ? ", at most " : "", maximum,

@@ -118,13 +118,15 @@ invalid_values_report_position_and_range(void)
 	    "allowed: a whole number from 1 to 10\n"
 	    "test:1:52: fault_tolerance.max_retries: \"0\" is too small; "
 	    "allowed: a whole number from 1 to 20\n");
+	expect("store: {size: 2}\n", "test:1:15: store.size: \"2\" has no "
+	    "unit; allowed: a size from 256MiB to 1TiB, or 0B for no limit\n");
 	expect("backend: {discover: maybe}\n",
 	    "test:1:21: backend.discover: \"maybe\" is neither true nor "
 	    "false; allowed: true or false\n");
 	expect("node:\n    name:\n    address: ~\n",
-	    "test:2:10: node.name has no value; allowed: a name of letters, "
+	    "test:2:10: node.name has no value; it must be a name of letters, "
 	    "digits, \".\", \"_\", \"-\", at most 63 bytes\n"
-	    "test:3:14: node.address has no value; allowed: text, at most 63 "
+	    "test:3:14: node.address has no value; it must be text, at most 63 "
 	    "bytes\n");
 	expect("node: {state_directory: var/lib}\n",
 	    "test:1:25: node.state_directory: \"var/lib\" is not an absolute "
@@ -137,26 +139,26 @@ invalid_values_report_position_and_range(void)
 static void
 invalid_structure_rejected(void)
 {
-	expect("- a\n", "test:1:1: the file is a list; allowed: a mapping, "
-	    "\"name: value\" on each line\n");
+	expect("- a\n", "test:1:1: the file must consist of \"name: value\" "
+	    "lines, but it is a list\n");
 	expect("collect: 3\nlog: {level: [info], target: {a: b}}\n",
-	    "test:1:10: collect is a single value; allowed: a mapping, "
-	    "\"name: value\" on each line\n"
-	    "test:2:14: log.level is a list; allowed: one of warning, info, "
+	    "test:1:10: collect must consist of \"name: value\" lines, but it "
+	    "is a single value\n"
+	    "test:2:14: log.level is a list; it must be one of warning, info, "
 	    "debug\n"
-	    "test:2:30: log.target is a mapping; allowed: one of auto, "
+	    "test:2:30: log.target is a mapping; it must be one of auto, "
 	    "stderr, journal\n");
 	expect("backends: {name: a}\n",
-	    "test:1:11: backends is a mapping; allowed: a list, each item on "
-	    "a line that begins with \"- \"\n");
+	    "test:1:11: backends must be a list whose items begin with \"- \", "
+	    "but it is a mapping\n");
 	expect("backends: [a, []]\n",
-	    "test:1:12: an item of backends is a single value; allowed: a "
-	    "mapping, name: ...\n"
-	    "test:1:15: an item of backends is a list; allowed: a mapping, "
-	    "name: ...\n");
+	    "test:1:12: each item of backends must have lines such as \"name: "
+	    "...\", but this one is a single value\n"
+	    "test:1:15: each item of backends must have lines such as \"name: "
+	    "...\", but this one is a list\n");
 	expect("? [a]\n: b\n? {c: d}\n: e\nlog: {level: debug}\n",
-	    "test:1:3: a list where a key is expected; allowed: a word\n"
-	    "test:3:3: a mapping where a key is expected; allowed: a word\n");
+	    "test:1:3: a key must be a word, but this one is a list\n"
+	    "test:3:3: a key must be a word, but this one is a mapping\n");
 }
 
 static void
@@ -193,15 +195,16 @@ static void
 duplicate_keys_rejected(void)
 {
 	expect("log:\n    level: info\n    level: debug\nlog: {}\n",
-	    "test:3:5: log.level is given twice, first in line 2; allowed: "
-	    "once\n"
-	    "test:4:1: log is given twice, first in line 1; allowed: once\n");
+	    "test:3:5: log.level is already given in line 2; remove one of the "
+	    "two\n"
+	    "test:4:1: log is already given in line 1; remove one of the "
+	    "two\n");
 	expect("backends: []\nbackends: [a]\n",
-	    "test:2:1: backends is given twice, first in line 1; allowed: "
-	    "once\n");
+	    "test:2:1: backends is already given in line 1; remove one of the "
+	    "two\n");
 	expect("backends: [{name: a, name: b, url: http://h:1}]\n",
-	    "test:1:22: backends[0].name is given twice, first in line 1; "
-	    "allowed: once\n");
+	    "test:1:22: backends[0].name is already given in line 1; remove "
+	    "one of the two\n");
 }
 
 static void
@@ -214,7 +217,7 @@ anchors_aliases_tags_and_further_documents_are_refused(void)
 	    "test:2:10: YAML aliases are not supported; replace *a with the "
 	    "value that it refers to\n");
 	expect("log: {level: debug}\n---\nlog: {level: info}\n",
-	    "test:2:1: a second document; allowed: one in a file\n");
+	    "test:2:1: the file must contain only one YAML document\n");
 }
 
 static void
@@ -222,17 +225,17 @@ syntax_error_does_not_hide_earlier_errors(void)
 {
 	expect("log:\n    level: \"loud\"\ncollect:\n\tgpu: auto\n",
 	    "test:2:12: log.level: \"loud\" is not a valid choice; allowed: "
-	    "one of warning, info, debug\ntest:4:1: a tab; allowed: "
-	    "indentation with spaces\n");
+	    "one of warning, info, debug\ntest:4:1: a tab is not allowed here; "
+	    "indent with spaces\n");
 	expect("log: {level: info\n",
 	    "test:2:1: invalid YAML: did not find expected ',' or '}', while "
 	    "parsing a flow mapping that began in line 1\n");
 	expect("# caf\xc3\xa9\nnode: {name: \xff}\n",
-	    "test:2:14: invalid leading UTF-8 octet; allowed: printable text "
-	    "in UTF-8\n");
+	    "test:2:14: the file must be printable text in UTF-8: invalid "
+	    "leading UTF-8 octet\n");
 	expect("node: {name: a\x01}\n",
-	    "test:1:15: control characters are not allowed; allowed: "
-	    "printable text in UTF-8\n");
+	    "test:1:15: the file must be printable text in UTF-8: control "
+	    "characters are not allowed\n");
 }
 
 static void
@@ -244,9 +247,9 @@ depth_is_limited(void)
 	for (i = 0; i < 1000; i++)
 		text[i] = i == 0 ? '[' : i % 2 != 0 ? '[' : ' ';
 	text[i] = '\0';
-	expect(text, "test:1:1: the file is a list; allowed: a mapping, "
-	    "\"name: value\" on each line\n"
-	    "test:1:32: nested 17 levels deep; allowed: 16\n");
+	expect(text, "test:1:1: the file must consist of \"name: value\" "
+	    "lines, but it is a list\n"
+	    "test:1:32: values must not be nested more than 16 levels deep\n");
 }
 
 static void
@@ -464,7 +467,8 @@ text_values_normalized(void)
 	CU_ASSERT_STRING_EQUAL(config->policies[0].allow, "watch drain");
 	config_free(config);
 	expect("cluster: {seeds: [a, [b]]}\n", "test:1:18: cluster.seeds is an "
-	    "empty list or contains something other than words; allowed: text, "
+	    "empty list or contains something other than words; it must be "
+	    "text, "
 	    "at most 1000 bytes\n");
 }
 
@@ -480,10 +484,10 @@ unusual_space_characters_reported(void)
 	    "collect, scrub, checks, usage, store, telemetry, backend, rpc, "
 	    "healing, detection, recovery, circuit_breaker, fault_tolerance, "
 	    "certificates, routes, peers, backends, policies, notify\n"
-	    "test:2:1: a tab; allowed: indentation with spaces\n");
-	expect("node:\xc2\xa0n1\n", "test:1:1: the file contains a no-break "
-	    "space instead of a space; allowed: a mapping, \"name: value\" on "
-	    "each line\n");
+	    "test:2:1: a tab is not allowed here; indent with spaces\n");
+	expect("node:\xc2\xa0n1\n", "test:1:1: the file must consist of "
+	    "\"name: value\" lines, but it contains a no-break space instead "
+	    "of a space\n");
 }
 
 static void
@@ -536,7 +540,7 @@ policies_must_use_known_names(void)
 	/* An empty list would become "", which means all strategies. */
 	expect("policies: [{name: a, allow: []}]\n", "test:1:29: "
 	    "policies[0].allow is an empty list or contains something other "
-	    "than words; allowed: text, at most 500 bytes\n");
+	    "than words; it must be text, at most 500 bytes\n");
 	expect_warning("policies: [{name: a, allow: \", \"}]\n", "test:1:29: "
 	    "policies[0].allow: unknown strategy \",\"; did you mean "
 	    "\"tune\"?\n");

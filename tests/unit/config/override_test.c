@@ -98,7 +98,7 @@ unknown_settings_get_suggestion(void)
 	    "\"self_healing\"?\n");
 	refused("collect", "1s", CONFIG_UNKNOWN,
 	    "setting collect = 1s (by alice): collect is a section; "
-	    "allowed: one of its parameters\n");
+	    "name one of its parameters instead\n");
 	refused("collect.interval.x", "1s", CONFIG_UNKNOWN,
 	    "setting collect.interval.x = 1s (by alice): unknown key "
 	    "\"interval.x\" in collect; did you mean \"interval\"?\n");
