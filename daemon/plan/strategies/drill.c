@@ -3,7 +3,8 @@
 
 /*
  * The undo step belongs to drill.begin, so that it also runs if the outcome of
- * drill.inject is unknown.  The leader then replaces drill.begin's argument.
+ * drill.inject is unknown.  It copies the argument "abort" from drill.begin,
+ * whose own argument the caller later sets to the time limit, fault and model.
  */
 static void
 build_injection(const struct planner_case *asked, struct planner_plan *plan)

@@ -123,7 +123,8 @@ kill_node() {
 	local pid family
 	pid=$(pid_of_node "$1")
 	family="$pid $(cat "/proc/$pid/task/$pid/children" 2>/dev/null)"
-	# A running child would notice its parent's death and say goodbye.
+	# Stop them all first.  Otherwise a child could notice that its parent
+	# has died, and shut down cleanly before it is killed.
 	# shellcheck disable=SC2086
 	kill -STOP $family 2>/dev/null || true
 	# shellcheck disable=SC2086
