@@ -19,12 +19,16 @@
 
 #define MARGIN_NS	(300 * NS_PER_S)
 #define DAY_NS		(86400 * NS_PER_S)
+/* A larger file is slow to open, so it gets only one state per THIN_NS. */
+#define WHOLE_BYTES	(64 << 20)
+#define THIN_NS		(10 * NS_PER_S)
 #define LOGS_MAX	16
 #define LINES_MAX	200
 
 struct export {
 	struct flight_reader	*reader;
 	int64_t			 from_ns, to_ns, focus_ns, fault;
+	bool			 thin;
 	json_t			*logs;	/* the keys are the logs to read */
 };
 
@@ -130,11 +134,30 @@ copy_period(struct export *export, struct incident *incident)
 	while (error == 0 && more > 0 &&
 	    image->moment.wall_ns <= export->to_ns) {
 		note_faults(export, image);
-		error = incident_add(incident, image);
+		if (!export->thin && incident->bytes > WHOLE_BYTES)
+			return -EFBIG;
+		if (!export->thin || image->moment.wall_ns / THIN_NS !=
+		    incident->to_ns / THIN_NS)
+			error = incident_add(incident, image);
 		more = flight_reader_next(export->reader);
 	}
 	return error != 0 ? error : more < 0 ? more :
 	    incident->to_ns < export->from_ns ? -ENODATA : 0;
+}
+
+/* Read the period twice: to collect its names, and to copy it filtered. */
+static int
+copy_filtered(struct export *export, struct incident *incident)
+{
+	struct incident names = { .filter = scrub_collect };
+	int error = copy_period(export, &names);
+
+	/* Later records could contain names that were not collected. */
+	if (error == 0)
+		export->to_ns = names.to_ns;
+	incident_close(&names);
+	*incident = (struct incident){ .filter = scrub_filter };
+	return error != 0 ? error : copy_period(export, incident);
 }
 
 /* Parse a line's time, if it has one, and skip it and the journal's host. */
@@ -221,8 +244,7 @@ int
 act_export(const struct ctl_options *options)
 {
 	const char *path = options->call.options[VERB_OPTION_FILE];
-	struct incident names = { .filter = scrub_collect };
-	struct incident incident = { .filter = scrub_filter };
+	struct incident incident;
 	char segment[PATH_MAX], flight[PATH_MAX], name[64];
 	struct export export = { .reader = NULL };
 	int error;
@@ -251,11 +273,14 @@ act_export(const struct ctl_options *options)
 	path = path != NULL ? path : name;
 	export.logs = json_object();
 	scrub_begin(options->call.options[VERB_OPTION_ANONYMIZE] != NULL);
-	error = copy_period(&export, &names);
-	/* Later records could contain names that were not collected. */
-	export.to_ns = names.to_ns;
-	incident_close(&names);
-	if (error == 0 && (error = copy_period(&export, &incident)) == 0) {
+	if ((error = copy_filtered(&export, &incident)) == -EFBIG) {
+		fputs("droverctl: warning: the period is too large to save "
+		    "whole; saving one state every 10 s\n", stderr);
+		incident_close(&incident);
+		export.thin = true;
+		error = copy_filtered(&export, &incident);
+	}
+	if (error == 0) {
 		incident.about = describe(&export, options);
 		error = incident_save(&incident, path);
 	}

@@ -69,8 +69,8 @@ note_state(struct draft *draft, const struct flight_image *image)
 
 	/* Do not extend a rate over a gap in the recording. */
 	series_traffic_read(image, TRAFFIC_TOTAL, rates);
-	draft->requests += fmax(rates[TRAFFIC_requests], 0) * fmin(seconds, 10);
-	draft->errors += fmax(rates[TRAFFIC_errors], 0) * fmin(seconds, 10);
+	draft->requests += fmax(rates[TRAFFIC_requests], 0) * fmin(seconds, 15);
+	draft->errors += fmax(rates[TRAFFIC_errors], 0) * fmin(seconds, 15);
 	draft->last_ns = image->moment.wall_ns;
 	INCIDENT_EACH(row, image, fault) {
 		if (row->ended != 0 && row->ended < draft->from_ns)

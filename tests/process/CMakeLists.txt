@@ -18,7 +18,7 @@ set(label_long api-idle core-hung demo quickstart router-abandoned
 	router-host-lost router-progress)
 set(label_root avahi)
 set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
-	drill-real
+	drill-real incident-long
 	containers containers-real hosts-real hung-model-real models-pull
 	rollout-nightly rollout-real sleep-node sleep-real
 	router-delays router-delays-real

@@ -14,6 +14,9 @@ add_helper(console-writer drover-static m)
 target_sources(console-writer PRIVATE
 	${CMAKE_SOURCE_DIR}/tests/unit/ui/fixture.c
 	${CMAKE_SOURCE_DIR}/tests/unit/ui/fixture_served.c)
+add_helper(flight-fill drover-flight m)
+target_sources(flight-fill PRIVATE
+	${CMAKE_SOURCE_DIR}/tests/unit/store/moments.c)
 add_helper(flight-steps drover-flight)
 add_helper(join-server drover-tls PkgConfig::JANSSON)
 add_helper(pty-run util)
