@@ -353,47 +353,28 @@ list_moved(FILE *stream, const json_t *rows)
 	LIST(stream, columns, rows, "no models are affected");
 }
 
-static const char *
-get_text(const json_t *row, const char *member, char text[TEXT_BYTES])
-{
-	text_clean(text, TEXT_BYTES, json_get_text(row, member));
-	return text;
-}
-
-/* Print "old -> new" if the record has either value. */
-static void
-print_change(FILE *stream, const json_t *row)
-{
-	char old[TEXT_BYTES], new[TEXT_BYTES];
-
-	get_text(row, "old", old);
-	get_text(row, "new", new);
-	if (new[0] != '\0' || old[0] != '\0')
-		fprintf(stream, "  %s%s%s", old, old[0] != '\0' ? " -> " :
-		    "-> ", new[0] != '\0' ? new : "none");
-}
-
 void
 list_act(FILE *stream, const json_t *row)
 {
 	static const struct list_column when = { "", "wall_ms", "ms" };
 	json_int_t reply = json_get_integer(row, "reply");
-	char time[TEXT_BYTES], actor[TEXT_BYTES], verb[TEXT_BYTES];
-	char object[TEXT_BYTES], note[TEXT_BYTES], origin[TEXT_BYTES];
-	char new[TEXT_BYTES];
+	const char *old = LIST_WORD(row, "old"), *new = LIST_WORD(row, "new");
+	const char *origin = LIST_WORD(row, "origin");
+	const char *note = LIST_WORD(row, "note");
+	char time[TEXT_BYTES];
 
 	format_cell(time, &when, row);
-	get_text(row, "note", note);
-	get_text(row, "origin", origin);
 	fprintf(stream, "%" JSON_INTEGER_FORMAT " %s  %s%s%s%s %s %s",
-	    json_get_integer(row, "id"), time, get_text(row, "actor", actor),
+	    json_get_integer(row, "id"), time, LIST_WORD(row, "actor"),
 	    origin[0] != '\0' ? " (" : "", origin, origin[0] != '\0' ? ")" : "",
-	    get_text(row, "verb", verb), get_text(row, "object", object));
-	print_change(stream, row);
+	    LIST_WORD(row, "verb"), LIST_WORD(row, "object"));
+	if (new[0] != '\0' || old[0] != '\0')
+		fprintf(stream, "  %s%s%s", old, old[0] != '\0' ? " -> " :
+		    "-> ", new[0] != '\0' ? new : "none");
 	if (reply >= 2000)
 		fprintf(stream, "  refused: %" JSON_INTEGER_FORMAT " %s%s%s",
 		    reply, reply_text(reply), *note != '\0' ? ": " : "", note);
-	else if (!str_has_suffix(get_text(row, "new", new), note))
+	else if (!str_has_suffix(new, note))
 		fprintf(stream, "  '%s'", note);
 	fputc('\n', stream);
 }

@@ -211,8 +211,8 @@ void	flow_followed(struct ui *ui, const struct flow_answer *answer,
 void	flow_clear(struct ui *ui);
 /* Discard the oldest lines as needed to make room for this many more. */
 void	flow_make_room(struct ui *ui, int lines);
-/* Return how many bytes fit in one line, breaking at a space if possible. */
-size_t	flow_line_bytes(const char *text);
+/* Add the lines of a text, splitting those that are too long to store. */
+void	flow_add_text(struct ui *ui, const char *text);
 void	flow_add(struct ui *ui, enum role role, const char *label,
 	    const char *format, ...) __attribute__((format(printf, 4, 5)));
 /* Repeat the action for the next node in act.rest, or else close the dialog. */

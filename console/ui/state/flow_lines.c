@@ -431,42 +431,30 @@ flow_add_object(struct ui *ui, const json_t *object)
 			add_member(ui, name, value, 0);
 }
 
-size_t
-flow_line_bytes(const char *text)
+void
+flow_add_text(struct ui *ui, const char *text)
 {
-	const size_t room = sizeof(((struct flow_line *)0)->text) - 1;
-	size_t length = strlen(text);
+	const size_t room = sizeof(ui->flow.lines->text) - 1;
+	const char *end, *blank;
 
-	if (length <= room)
-		return length;
-	for (length = room; length > room / 2 && text[length] != ' ';
-	    length--)
-		;
-	if (text[length] != ' ')
-		length = room;
-	/* Do not split a UTF-8 sequence. */
-	while (((unsigned char)text[length] & 0xc0) == 0x80)
-		length--;
-	return length;
-}
-
-/* Add text, continuing on further lines if it is too long for one. */
-static void
-add_text(struct ui *ui, const char *text)
-{
-	size_t end;
-
-	while (end = flow_line_bytes(text), text[end] != '\0') {
-		flow_add(ui, ROLE_TEXT, "", "%.*s", (int)end, text);
-		text += end + (text[end] == ' ');
-	}
-	flow_add(ui, ROLE_TEXT, "", "%s", text);
+	do {
+		end = strchrnul(text, '\n');
+		if ((size_t)(end - text) > room) {
+			blank = memrchr(text + room / 2, ' ', room / 2);
+			end = blank != NULL ? blank : text + room;
+			/* Do not split a UTF-8 sequence. */
+			while (end > text + 1 && (*end & 0xc0) == 0x80)
+				end--;
+		}
+		flow_add(ui, ROLE_TEXT, "", "%.*s", (int)(end - text), text);
+		text = end + (*end == '\n' || *end == ' ');
+	} while (*text != '\0');
 }
 
 bool
 flow_add_printed(struct ui *ui, const json_t *answer)
 {
-	char *text = NULL, *rest, *line;
+	char *text = NULL;
 	size_t length;
 	FILE *stream = open_memstream(&text, &length);
 	bool printed = stream != NULL && answer_print(ui->flow.act.verb,
@@ -474,9 +462,8 @@ flow_add_printed(struct ui *ui, const json_t *answer)
 
 	if (stream != NULL && fclose(stream) != 0)
 		printed = false;
-	for (rest = text; printed && (line = strsep(&rest, "\n")) != NULL;)
-		if (rest != NULL || *line != '\0')
-			add_text(ui, line);
+	if (printed && length > 0)
+		flow_add_text(ui, text);
 	free(text);
 	return printed;
 }

@@ -7,20 +7,6 @@
 #include "state/flow.h"
 #include "state/ui.h"
 
-/* Add a log line, splitting it if it is too long for the dialog. */
-static void
-add_line(struct ui *ui, const char *text)
-{
-	size_t length;
-
-	do {
-		length = flow_line_bytes(text);
-		flow_make_room(ui, 1);
-		flow_add(ui, ROLE_TEXT, "", "%.*s", (int)length, text);
-		text += length;
-	} while (*text != '\0');
-}
-
 void
 flow_show_log(struct ui *ui, json_t *answer)
 {
@@ -31,8 +17,12 @@ flow_show_log(struct ui *ui, json_t *answer)
 		flow_add(ui, ROLE_DIM, "", "# %s",
 		    json_get_text(answer, "source"));
 	json_array_foreach(json_object_get(answer, "lines"), i, line)
-		if (json_is_string(line))
-			add_line(ui, json_string_value(line));
+		if (json_is_string(line)) {
+			/* A split line fills at least half of each part. */
+			flow_make_room(ui, 1 + (int)(json_string_length(line) /
+			    (sizeof(ui->flow.lines->text) / 2 - 1)));
+			flow_add_text(ui, json_string_value(line));
+		}
 	str_copy(ui->flow.cursor, sizeof(ui->flow.cursor),
 	    json_get_text(answer, "cursor"));
 }

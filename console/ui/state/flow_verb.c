@@ -105,16 +105,10 @@ static void
 show_config(struct ui *ui, json_t *answer)
 {
 	const char *path = json_string_value(json_object_get(answer, "path"));
-	const char *text = json_string_value(json_object_get(answer, "text"));
-	size_t length;
 
 	flow_add(ui, ROLE_DIM, "", "# %s", path != NULL ? path :
 	    "defaults; no configuration file");
-	for (; text != NULL && *text != '\0'; text += length) {
-		length = strcspn(text, "\n");
-		flow_add(ui, ROLE_TEXT, "", "%.*s", (int)length, text);
-		length += text[length] == '\n';
-	}
+	flow_add_text(ui, json_get_text(answer, "text"));
 }
 
 /* Show one audit record: time, actor, action, object, change and reason. */

@@ -135,17 +135,6 @@ text_width(const struct ui *ui)
 	return box_width(ui) - get_indent(ui) - 2;
 }
 
-/* Get the text of a line, prefixed with its label on a narrow screen. */
-static void
-format_line(const struct ui *ui, const struct flow_line *line,
-    char text[ROW_BYTES])
-{
-	bool label = ui->width < NARROW && line->label[0] != '\0';
-
-	snprintf(text, ROW_BYTES, "%s%s%s", label ? line->label : "",
-	    label ? ": " : "", line->text);
-}
-
 /*
  * Prepare to wrap a table row, given its first screen row.  The last cell wraps
  * within its column, or moves below the row if that column is too narrow.
@@ -206,8 +195,10 @@ draw_line(const struct ui *ui, const struct flow_line *line,
 	int end = grid != NULL ? first + ui->flow.page : first, x = 0;
 	char text[ROW_BYTES], row[ROW_BYTES];
 	const char *rest = text;
+	bool label = ui->width < NARROW && line->label[0] != '\0';
 
-	format_line(ui, line, text);
+	snprintf(text, ROW_BYTES, "%s%s%s", label ? line->label : "",
+	    label ? ": " : "", line->text);
 	snprintf(row, sizeof(row), "%s", line->label);
 	if (ui->flow.act.thing == FLOW_PLAN)
 		row[0] = (char)toupper((unsigned char)row[0]);
