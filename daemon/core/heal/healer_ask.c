@@ -89,13 +89,6 @@ find_copy_source(const struct table_image *models,
 	return NULL;
 }
 
-static enum reply
-refuse_request(struct healer_request *asked, const char *why)
-{
-	str_copy(asked->subject, sizeof(asked->subject), why);
-	return REPLY_NOT_ABLE;
-}
-
 /* Refuse a removal that drover would undo by copying the model again. */
 static enum reply
 check_removal(const struct healer *healer, const struct cluster_state *model,
@@ -112,10 +105,9 @@ check_removal(const struct healer *healer, const struct cluster_state *model,
 		entry_replace_text(entry, ARGUMENT_TYPED, entry->targets[0]);
 	if (loss.remaining == 0 || loss.remaining >= loss.wanted)
 		return REPLY_OK;
-	snprintf(asked->subject, sizeof(asked->subject), "%u replicas are "
-	    "wanted and %u would remain; first lower the number with \"model "
-	    "want\" or routes[].copies", loss.wanted, loss.remaining);
-	return REPLY_NOT_ABLE;
+	return REFUSE(asked, "%u replicas are wanted and %u would remain; "
+	    "first lower the number with \"model want\" or routes[].copies",
+	    loss.wanted, loss.remaining);
 }
 
 /* Check that the request would change something, and that the model exists. */
@@ -140,12 +132,11 @@ check_request(const struct healer *healer, const struct service *service,
 	    entry->kind != ENTRY_MODEL_UNLOAD &&
 	    backend->kind != DROVER_BACKEND_KIND_UNKNOWN &&
 	    !backend_traits(backend->kind)->manages_models)
-		return refuse_request(asked,
-		    "only Ollama can pull and remove models");
+		return REFUSE(asked, "only Ollama can pull and remove models");
 	if (entry->kind == ENTRY_MODEL_PULL) {
 		str_copy(asked->plan.device, sizeof(asked->plan.device), model);
 		return model[0] != '\0' && strchr(model, ' ') == NULL &&
-		    strlen(model) <= ENTRY_NAME_MAX ? REPLY_OK : refuse_request(
+		    strlen(model) <= ENTRY_NAME_MAX ? REPLY_OK : REFUSE(
 		    asked, "a model name has 1 to 64 bytes and no spaces");
 	}
 	if (entry->kind == ENTRY_MODEL_REMOVE && copy == NULL)
@@ -154,11 +145,8 @@ check_request(const struct healer *healer, const struct service *service,
 		copy = find_copy_source(healer->rows.models, service, model,
 		    backend->node);
 	if (copy == NULL && entry->kind == ENTRY_MODEL_COPY &&
-	    healer_find_replica(healer, NULL, model) != NULL) {
-		snprintf(asked->subject, sizeof(asked->subject),
-		    "no other node can supply %s", model);
-		return REPLY_NOT_ABLE;
-	}
+	    healer_find_replica(healer, NULL, model) != NULL)
+		return REFUSE(asked, "no other node can supply %.100s", model);
 	if (copy == NULL) {
 		str_copy(asked->subject, sizeof(asked->subject), model);
 		return REPLY_NO_MODEL;
@@ -197,7 +185,7 @@ make_steps(struct healer *healer, const struct cluster_state *model,
 	}
 	lacks = planner_lacks(&planned, strategy);
 	if (lacks != NULL)
-		return refuse_request(asked, lacks);
+		return REFUSE(asked, "%s", lacks);
 	planner_steps(&planned, strategy, made);
 	/* The target does not serve the model until it is loaded. */
 	if (strategy == STRATEGY_MODEL_LOAD)
@@ -255,11 +243,11 @@ healer_plan_request(struct healer *healer, struct entry *entry,
 		return REPLY_NO_BACKEND;
 	str_copy(plan->node, sizeof(plan->node), backend->row->node);
 	if (backend->row->repair == DROVER_REPAIR_AGENTLESS)
-		return refuse_request(asked, "the host does not run droverd; "
+		return REFUSE(asked, "the host does not run droverd; "
 		    "manage its server and models on the host itself");
 	/* Refuse if the node is down, because its rows are then stale. */
 	if (plan_is_lost(model, plan))
-		return refuse_request(asked, PLAN_LOST);
+		return REFUSE(asked, PLAN_LOST);
 	reply = check_request(healer, service, backend->row, entry, asked);
 	if (reply != REPLY_OK)
 		return reply;

@@ -7,6 +7,10 @@
 
 #include "core/heal/healer.h"
 
+/* Store why an operator's request is refused, and yield the reply. */
+#define REFUSE(asked, ...)	(snprintf((asked)->subject, \
+	sizeof((asked)->subject), __VA_ARGS__), REPLY_NOT_ABLE)
+
 /* Retry interval for an action that a guard has blocked. */
 #define HEALER_START_MS	1000
 /* Resend interval for an unanswered message. */

@@ -23,9 +23,6 @@
 #define VERSION_LETTERS		"abcdefghijklmnopqrstuvwxyz" \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._+:~-"
 
-#define REFUSE(asked, ...)	(snprintf((asked)->subject, \
-	sizeof((asked)->subject), __VA_ARGS__), REPLY_NOT_ABLE)
-
 /* A version is passed to a hook that may run as root, so it must be plain. */
 static bool
 is_version(const char *text)
