@@ -183,7 +183,8 @@ list_request(FILE *stream, const json_t *answer)
 		fprintf(stream, "\n  waited    %s in the queue\n",
 		    SPAN(row, "wait"));
 	/* A backend that refused to start the request is not an attempt. */
-	if (has_value(row, "backend") && strcmp(VALUE(row, "attempts"), "0"))
+	if (has_value(row, "backend") &&
+	    strcmp(VALUE(row, "attempts"), "0") != 0)
 		fprintf(stream, "  backend   %s/%s, %s tried\n",
 		    VALUE(row, "backend_node"), VALUE(row, "backend"),
 		    VALUE(row, "attempts"));
