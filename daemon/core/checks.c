@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
+#include <stdlib.h>
 
 #include "core/core.h"
 #include "core/faults/spawn.h"
@@ -105,7 +106,7 @@ check_router(struct core *core, const struct child_status *router)
 
 	if (router_ok_ms == 0 || router->message[0] == '\0' ||
 	    (router->state == DROVER_PROCESS_STATE_UP &&
-	    clock_ns(CLOCK_REALTIME) - router->started_ns >=
+	    llabs(clock_ns(CLOCK_REALTIME) - router->started_ns) >=
 	    ROUTER_STABLE_MS * NS_PER_MS))
 		router_ok_ms = uv_now(&core->loop);
 	if ((int64_t)(uv_now(&core->loop) - router_ok_ms) < ROUTER_DOWN_MS)
