@@ -133,14 +133,25 @@ download_begin(struct worker *worker, const struct download_order *order)
  * to update a model that has already arrived.
  */
 static void
-resume_download(struct worker *worker, struct download *download, time_t age_s,
+resume_download(struct worker *worker, const char *name,
     download_resume *resume)
 {
-	json_t *text = json_loadfd(download->file, 0, NULL);
+	struct download *download = lock_record(worker, name, false);
 	struct download_order order;
 	struct holders holders;
+	struct stat status;
 	int from_peers;
+	time_t age_s;
+	json_t *text;
 
+	/* The pull may have finished between open() and flock(). */
+	if (download == NULL || fstat(download->file, &status) != 0 ||
+	    status.st_nlink == 0) {
+		download_end(download, false);
+		return;
+	}
+	age_s = time(NULL) - status.st_mtime;
+	text = json_loadfd(download->file, 0, NULL);
 	if (json_unpack(text, "{s:s, s:s, s:s, s:s, s:b}", "id", &order.id,
 	    "backend", &order.backend, "model", &order.model, "body",
 	    &order.body, "near", &from_peers) != 0)
@@ -156,22 +167,6 @@ resume_download(struct worker *worker, struct download *download, time_t age_s,
 		resume(worker, download, &order);
 	}
 	json_decref(text);
-}
-
-static void
-check_record(struct worker *worker, const char *name, download_resume *resume)
-{
-	struct download *download = lock_record(worker, name, false);
-	struct stat status;
-
-	if (download == NULL)
-		return;
-	/* The pull may have finished between open() and flock(). */
-	if (fstat(download->file, &status) == 0 && status.st_nlink > 0)
-		resume_download(worker, download, time(NULL) - status.st_mtime,
-		    resume);
-	else
-		download_end(download, false);
 }
 
 void
@@ -198,7 +193,7 @@ downloads_sweep(struct worker *worker, download_resume *resume)
 		if (entry->d_name[0] != '.') {
 			state->downloads_ms = now_ms + BUSY_MS;
 			state->downloads = true;
-			check_record(worker, entry->d_name, resume);
+			resume_download(worker, entry->d_name, resume);
 		}
 	closedir(directory);
 }

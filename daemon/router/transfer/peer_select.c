@@ -8,13 +8,6 @@
 #include "lib/util.h"
 #include "schedule/model_name.h"
 
-static bool
-is_same(const struct backend_ref *one, const struct backend_ref *other)
-{
-	return strcmp(one->node, other->node) == 0 &&
-	    strcmp(one->backend, other->backend) == 0;
-}
-
 /*
  * Keep a uniform random sample in random order (inside-out Fisher-Yates
  * shuffle).
@@ -30,15 +23,6 @@ add_to_sample(struct source_peer peers[SOURCES_MAX], size_t *seen,
 	if (place < SOURCES_MAX)
 		peers[place] = *peer;
 	(*seen)++;
-}
-
-static bool
-is_other(const struct catalog_backend *backend,
-    const struct backend_ref *target)
-{
-	return (backend->kind & SCHEDULE_OLLAMA) != 0 && backend->responsive &&
-	    !backend->agentless &&
-	    strcmp(backend->target.node, target->node) != 0;
 }
 
 /* The form in which a backend has the model, in order of preference. */
@@ -63,45 +47,39 @@ holding_of(const struct catalog_backend *backend,
 	    HOLDING_NONE;
 }
 
-static enum holding
-best_holding(const struct catalog *catalog, const struct backend_ref *target,
-    const char *model)
-{
-	const struct catalog_model *copy = catalog->models;
-	enum holding best = HOLDING_NONE, own;
-	size_t i;
-
-	for (i = 0; i < catalog->model_count; i++, copy++) {
-		own = holding_of(&catalog->backends[copy->backend], copy,
-		    target);
-		if (own < best && model_name_same(copy->name, model))
-			best = own;
-	}
-	return best;
-}
-
 void
 holders_find(struct holders *holders, const struct catalog *catalog,
     const struct backend_ref *target, const char *model, uint64_t seed)
 {
-	enum holding best = best_holding(catalog, target, model);
+	enum holding best = HOLDING_NONE;
 	const struct catalog_backend *backend;
 	const struct catalog_model *copy;
 	size_t i, whole = 0;
 	struct source_peer peer;
+	bool local;
 
 	memset(holders, 0, sizeof(*holders));
 	for (i = 0; i < catalog->model_count; i++) {
 		copy = &catalog->models[i];
 		backend = &catalog->backends[copy->backend];
+		if (model_name_same(copy->name, model))
+			best = MIN(best, holding_of(backend, copy, target));
+	}
+	for (i = 0; i < catalog->model_count; i++) {
+		copy = &catalog->models[i];
+		backend = &catalog->backends[copy->backend];
 		if (!model_name_same(copy->name, model))
 			continue;
+		local = strcmp(backend->target.node, target->node) == 0;
 		holders->here |= copy->transfer[0] == '\0' &&
-		    !copy->memory_only && is_same(&backend->target, target);
+		    !copy->memory_only && local &&
+		    strcmp(backend->target.backend, target->backend) == 0;
 		peer.target = backend->target;
 		str_copy(peer.model, sizeof(peer.model),
 		    model_name_is_shortened(copy->name) ? model : copy->name);
-		if (copy->transfer[0] != '\0' && is_other(backend, target)) {
+		if (copy->transfer[0] != '\0' && !local &&
+		    (backend->kind & SCHEDULE_OLLAMA) != 0 &&
+		    backend->responsive && !backend->agentless) {
 			holders->receiving |= copy->receiving;
 			add_to_sample(holders->coming, &holders->receivers,
 			    &peer, &seed);

@@ -38,15 +38,6 @@ on_removed(void *context, const struct subrequest_response *response)
 	(void)response;
 }
 
-static bool
-is_old(const json_t *model)
-{
-	const char *since = json_get_string(model, "modified_at");
-
-	return since != NULL && clock_ns(CLOCK_REALTIME) -
-	    ollama_parse_time(since) > OLD_NS;
-}
-
 static void
 on_listed(void *context, const struct subrequest_response *response)
 {
@@ -54,12 +45,15 @@ on_listed(void *context, const struct subrequest_response *response)
 	json_t *list = response->error != 0 || response->status != 200 ? NULL :
 	    json_loadb(response->body, response->body_bytes, 0, NULL);
 	const json_t *model;
-	const char *name;
+	const char *name, *since;
 	size_t i;
 
 	json_array_foreach(json_object_get(list, "models"), i, model) {
 		name = json_get_string(model, "name");
-		if (name != NULL && temporary_name_is(name) && is_old(model))
+		since = json_get_string(model, "modified_at");
+		if (name != NULL && temporary_name_is(name) && since != NULL &&
+		    clock_ns(CLOCK_REALTIME) - ollama_parse_time(since) >
+		    OLD_NS)
 			(void)subrequest_json(cleanup->worker,
 			    (struct subrequest_options){ cleanup->target,
 			    .method = "DELETE", .path = "/api/delete" },
@@ -70,22 +64,6 @@ on_listed(void *context, const struct subrequest_response *response)
 	free(cleanup);
 }
 
-static void
-list_models(struct worker *worker, const struct backend_ref *target)
-{
-	struct cleanup *cleanup = malloc(sizeof(*cleanup));
-	const struct subrequest_events events = { .done = on_listed,
-		.context = cleanup };
-	const struct subrequest_options query = { .target = *target,
-		.method = "GET", .path = "/api/tags" };
-
-	if (cleanup == NULL)
-		return;
-	*cleanup = (struct cleanup){ worker, *target };
-	if (subrequest_start(worker, &query, TIMEOUT_MS, &events) == NULL)
-		free(cleanup);
-}
-
 /* The first worker checks shortly after startup, and then periodically. */
 static void
 remove_leftovers(struct worker *worker)
@@ -94,6 +72,7 @@ remove_leftovers(struct worker *worker)
 	uint64_t now_ms = uv_now(&worker->loop);
 	const struct catalog_backend *backend;
 	struct catalog catalog = { 0 };
+	struct cleanup *cleanup;
 	size_t i;
 
 	if (worker->number != 0 || worker->left)
@@ -106,9 +85,16 @@ remove_leftovers(struct worker *worker)
 	(void)shared_state_catalog(worker->router->shared, &catalog);
 	for (i = 0; i < catalog.backend_count; i++) {
 		backend = &catalog.backends[i];
-		if (backend->kind == SCHEDULE_OLLAMA && backend->responsive &&
-		    strcmp(backend->target.node, worker->router->node) == 0)
-			list_models(worker, &backend->target);
+		if (backend->kind != SCHEDULE_OLLAMA || !backend->responsive ||
+		    strcmp(backend->target.node, worker->router->node) != 0 ||
+		    (cleanup = malloc(sizeof(*cleanup))) == NULL)
+			continue;
+		*cleanup = (struct cleanup){ worker, backend->target };
+		if (subrequest_start(worker, &(struct subrequest_options){
+		    backend->target, .method = "GET", .path = "/api/tags" },
+		    TIMEOUT_MS, &(struct subrequest_events){ on_listed,
+		    .context = cleanup }) == NULL)
+			free(cleanup);
 	}
 	catalog_free(&catalog);
 }

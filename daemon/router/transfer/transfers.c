@@ -27,15 +27,11 @@ remove_transfer(struct transfers *transfers, size_t i)
 static void
 drop_old(struct transfers *transfers, int64_t now_ns)
 {
-	const struct drover_transfer_row *row;
-	size_t i = 0;
+	for (size_t i = transfers->count; i-- > 0;) {
+		int64_t ended = transfers->transfers[i].row.ended;
 
-	while (i < transfers->count) {
-		row = &transfers->transfers[i].row;
-		if (row->ended != 0 && now_ns - row->ended >= TRANSFERS_KEPT_NS)
+		if (ended != 0 && now_ns - ended >= TRANSFERS_KEPT_NS)
 			remove_transfer(transfers, i);
-		else
-			i++;
 	}
 }
 
