@@ -1,6 +1,6 @@
 /*
  * Unused files in an Ollama model store: blobs that no manifest refers to, and
- * partial downloads.  Files that were modified within a day are never garbage.
+ * partial transfers.  Files that were modified within a day are never garbage.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -40,7 +40,7 @@ refer(void *context, const struct manifest_blob *blob)
 	    json_true()) == 0 ? 0 : -ENOMEM;
 }
 
-/* Match an unreferenced 64-digit digest, or one followed by "-partial". */
+/* Match an unreferenced blob, a partial download or a partial upload. */
 static bool
 is_garbage(const struct clean *clean, const char *name,
     const struct stat *status)
@@ -52,8 +52,12 @@ is_garbage(const struct clean *clean, const char *name,
 		return false;
 	digits = strspn(name + prefix, "0123456789abcdef");
 	/* Keep a recent blob, because its manifest may not be written yet. */
-	if (digits != BLOB_DIGITS || clean->now - status->st_mtime < PARTIAL_S)
+	if (clean->now - status->st_mtime < PARTIAL_S)
 		return false;
+	/* An upload is written to a file with a random 32-bit number. */
+	if (digits != BLOB_DIGITS)
+		return digits > 0 && digits <= 10 &&
+		    name[prefix + strspn(name + prefix, "0123456789")] == '\0';
 	name += prefix + digits;
 	if (str_has_prefix(name, "-partial"))
 		return true;
@@ -90,7 +94,8 @@ add_file(struct garbage *found, const char *name, long long bytes)
 	char *at;
 
 	snprintf(file.name, sizeof(file.name), "%.*s*%.20s",
-	    (int)(prefix + SHORT_DIGITS), name, name + prefix + BLOB_DIGITS);
+	    (int)(prefix + SHORT_DIGITS), name,
+	    name + strnlen(name, prefix + BLOB_DIGITS));
 	/* Sanitize the name, because it appears in JSON and on terminals. */
 	for (at = file.name; *at != '\0'; at++)
 		if (*at <= ' ' || *at > '~')

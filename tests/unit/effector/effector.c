@@ -326,9 +326,11 @@ only_unreferenced_files_removed(void)
 
 	begin();
 	make_store();
+	write_old("blobs/sha256-4039455774");
+	write_old("blobs/sha256-1.mine");
 	/* A dry run reports the garbage without removing it. */
 	CU_ASSERT_EQUAL(garbage_find(place, false, &found), 0);
-	CU_ASSERT_EQUAL(found.files, 2);
+	CU_ASSERT_EQUAL(found.files, 3);
 	CU_ASSERT_TRUE(is_there("blobs/" B));
 	CU_ASSERT_EQUAL(clean(), STEP_CODE_DONE);
 	CU_ASSERT_EQUAL(garbage_find(place, false, &found), 0);
@@ -336,7 +338,9 @@ only_unreferenced_files_removed(void)
 	CU_ASSERT_TRUE(is_there("blobs/" A));
 	CU_ASSERT_FALSE(is_there("blobs/" B));
 	CU_ASSERT_FALSE(is_there("blobs/" A "-partial-3"));
+	CU_ASSERT_FALSE(is_there("blobs/sha256-4039455774"));
 	/* Unknown files and recent files are kept. */
+	CU_ASSERT_TRUE(is_there("blobs/sha256-1.mine"));
 	CU_ASSERT_TRUE(is_there("blobs/mine"));
 	CU_ASSERT_TRUE(is_there("blobs/" C));
 	end();
