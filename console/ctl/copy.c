@@ -3,22 +3,25 @@
  * the progress. The wait survives a restart of droverd, as the plans do.
  */
 #include <inttypes.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "config/backend_kind.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
+#include "lib/util.h"
 #include "perform.h"
 #include "request.h"
 #include "schedule/model_name.h"
 #include "text.h"
 
-#define LOOK_MS		100
+/* The polling interval grows by 1 % of the time spent, between these limits. */
+#define POLL_MS_MIN	10
+#define POLL_MS_MAX	100
 #define SEEN_BYTES	256
 /* Give up after this many polls that do not find the plan. */
-#define MISSING_MAX	100
+#define MISSING_MAX	250
 
 struct copy_receiver {
 	const char	*name;		/* "n2", or "n2/ollama" */
@@ -147,10 +150,7 @@ int
 perform_wait_copies(struct session *session, const struct ctl_options *options,
     const json_int_t *plans)
 {
-	const struct timespec pause = { .tv_nsec = LOOK_MS * 1000000L };
-	int64_t end_ms = options->timeout ?
-	    clock_ms(CLOCK_MONOTONIC) + (int64_t)options->timeout_ms :
-	    INT64_MAX;
+	int64_t begun_ms = clock_ms(CLOCK_MONOTONIC), spent_ms;
 	size_t count = (size_t)options->call.count - 1, i;
 	struct copy_receiver *receivers = calloc(count, sizeof(*receivers));
 	int status = 0;
@@ -165,10 +165,13 @@ perform_wait_copies(struct session *session, const struct ctl_options *options,
 	while (status == 0 &&
 	    !poll_receivers(session, options->call.arguments[0],
 	    receivers, count)) {
-		if (clock_ms(CLOCK_MONOTONIC) >= end_ms)
+		spent_ms = clock_ms(CLOCK_MONOTONIC) - begun_ms;
+		if (options->timeout &&
+		    spent_ms >= (int64_t)options->timeout_ms)
 			status = CTL_EXIT_TIMEOUT;
 		else
-			nanosleep(&pause, NULL);
+			(void)poll(NULL, 0, (int)MIN(POLL_MS_MAX,
+			    POLL_MS_MIN + spent_ms / 100));
 	}
 	session->quiet = false;
 	if (status != 0)

@@ -434,8 +434,10 @@ backend_watch_pace(struct backend_watch *watch,
 }
 
 void
-backend_watch_refresh(struct backend_watch *watch)
+backend_watch_refresh(struct backend_watch *watch, uv_async_t *listed)
 {
+	if (listed != NULL)
+		watch->listed = listed;
 	watch->slow_next_ms = 0;
 	watch->models_known = MODELS_CHANGED;
 	if (!uv_is_closing((const uv_handle_t *)&watch->timer))
@@ -470,7 +472,7 @@ backend_watch_doubt(struct backend_watch *watch, const char *model)
 	str_copy(watch->canary_model, sizeof(watch->canary_model), model);
 	/* The model of the next canary is chosen when the models are polled. */
 	if (model[0] != '\0')
-		backend_watch_refresh(watch);
+		backend_watch_refresh(watch, NULL);
 }
 
 void

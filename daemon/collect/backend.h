@@ -141,9 +141,9 @@ enum backend_use {
 void	backend_watch_use(struct backend_watch *watch, enum backend_use use);
 /*
  * Poll all endpoints at once because the models have changed.  No canary is
- * sent until the new list is known.
+ * sent until the new list is known.  "listed" is then woken, unless it is NULL.
  */
-void	backend_watch_refresh(struct backend_watch *watch);
+void	backend_watch_refresh(struct backend_watch *watch, uv_async_t *listed);
 /* Get the status.  backend_status_conclude() adds the connection counts. */
 void	backend_watch_status(struct backend_watch *watch,
 	    struct backend_status *status);

@@ -191,6 +191,10 @@ round_end(struct backend_watch *watch)
 {
 	if (watch->models_known == MODELS_ASKED)
 		watch->models_known = MODELS_KNOWN;
+	if (watch->models_known == MODELS_KNOWN && watch->listed != NULL) {
+		(void)uv_async_send(watch->listed);
+		watch->listed = NULL;
+	}
 	watch->status.first_round = false;
 	watch->endpoint = NULL;
 }

@@ -138,6 +138,7 @@ struct backend_watch {
 	uint64_t		 canary_needed_ms;
 	bool			 canary_wanted;
 	enum backend_models_known models_known;
+	uv_async_t		*listed;	/* woken when they are known */
 	/* A canary predates this round, so the server's load includes it. */
 	bool			 canary_counted;
 

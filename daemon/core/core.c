@@ -527,8 +527,8 @@ start_core(struct core *core, struct reload_text *text)
 	start_signal(core, &core->hangup, reload_requested, SIGHUP);
 	uv_timer_init(&core->loop, &core->sampler);
 	uv_timer_init(&core->loop, &core->heart);
-	uv_timer_init(&core->loop, &core->pull_poll);
-	core->sampler.data = core->heart.data = core->pull_poll.data = core;
+	core->sampler.data = core->heart.data = core;
+	core_watch_router(core);
 	core_schedule_tick(core, core->config->collect.interval_ms);
 	uv_timer_start(&core->heart, heart_fired, HEARTBEAT_MS, HEARTBEAT_MS);
 	feed_start(&core->feed, &core->loop,
@@ -570,7 +570,8 @@ shut_down_core(struct core *core)
 	uint32_t table;
 
 	close_handle(&core->sampler);
-	close_handle(&core->pull_poll);
+	close_handle(&core->router_watch);
+	close_handle(&core->models_listed);
 	close_handle(&core->heart);
 	close_handle(&core->control);
 	close_handle(&core->terminate);

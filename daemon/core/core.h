@@ -64,7 +64,8 @@ struct showing {
 struct core {
 	uv_loop_t			 loop;
 	uv_timer_t			 sampler;
-	uv_timer_t			 pull_poll;
+	uv_fs_event_t			 router_watch;
+	uv_async_t			 models_listed;
 	uv_timer_t			 heart;
 	uv_poll_t			 control;
 	uv_signal_t			 terminate;
@@ -226,6 +227,8 @@ int	own_add_models(struct core *core, const struct backend_status *status,
 /* tick.c: take a sample and publish it, now or after a delay. */
 void	core_tick(struct core *core);
 void	core_schedule_tick(struct core *core, uint64_t delay_ms);
+/* tick.c: tick early whenever the router has changed a backend's models. */
+void	core_watch_router(struct core *core);
 /* core.c: publish any applied entries that are not visible yet. */
 void	core_show_applied(struct core *core);
 

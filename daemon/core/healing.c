@@ -50,7 +50,7 @@ on_models_changed(void *context, const char *target)
 	const char *name = strchr(target, '/');
 
 	if (name != NULL)
-		backends_models(&core->backends, name + 1);
+		backends_models(&core->backends, name + 1, NULL);
 }
 
 /* Request a canary and a model list from a backend that was just repaired. */
@@ -68,7 +68,7 @@ want_canary(void *context, const char *wanted)
 			continue;
 		backends_want_canary(&core->backends, i);
 		backends_models(&core->backends,
-		    core->backends.statuses[i].name);
+		    core->backends.statuses[i].name, NULL);
 	}
 }
 

@@ -191,7 +191,7 @@ sleep_task_done(void *context, const struct effector_message *result)
 		    core->backends.statuses[i].name) != 0)
 			continue;
 		entry->sleep.done = true;
-		backend_watch_refresh(entry->watch);
+		backend_watch_refresh(entry->watch, NULL);
 		if (result->code == STEP_CODE_DONE)
 			return;
 		snprintf(object, sizeof(object), "backend/%.63s",

@@ -1,3 +1,4 @@
+#include <libgen.h>
 #include <limits.h>
 #include <math.h>
 #include <stdio.h>
@@ -9,6 +10,7 @@
 #include "core/core.h"
 #include "core/publish/summary.h"
 #include "lib/clock.h"
+#include "lib/str.h"
 
 /*
  * Interval for measuring drover's own processes.  CPU time is counted in 10 ms
@@ -18,9 +20,8 @@
 #define STORES_INTERVAL_NS	INT64_C(10000000000)
 /* Limit per call, in case a faulty writer never stops adding events. */
 #define EVENTS_MAX		1000
-#define PULL_POLL_MS		50
-/* The time for a backend to list its models, and the least collect.interval. */
-#define EARLY_TICK_MS		100
+/* The least time between two samples, as for collect.interval. */
+#define TICK_MS_MIN		100
 
 static void
 sampler_fired(uv_timer_t *timer)
@@ -49,37 +50,46 @@ relay_events(struct core *core)
 	    &event); i++) {
 		(void)publisher_relay(&core->publisher, &event);
 		if (strcmp(event.kind,
-		    event_kind(EVENT_MODELS_CHANGED)->kind) != 0)
-			continue;
-		backends_models(&core->backends, event.object +
-		    strcspn(event.object, "/") + 1);
-		if (uv_is_active((uv_handle_t *)&core->pull_poll) &&
-		    uv_timer_get_due_in(&core->sampler) > EARLY_TICK_MS)
-			core_schedule_tick(core, EARLY_TICK_MS);
+		    event_kind(EVENT_MODELS_CHANGED)->kind) == 0)
+			backends_models(&core->backends, event.object +
+			    strcspn(event.object, "/") + 1,
+			    &core->models_listed);
 	}
 }
 
 static void
-pull_poll_fired(uv_timer_t *timer)
+on_router_event(uv_fs_event_t *watch, const char *name, int events, int status)
 {
-	relay_events(timer->data);
+	(void)name;
+	(void)events;
+	(void)status;
+	relay_events(watch->data);
 }
 
-/*
- * A pull responds only when its model is published.  That would take up to two
- * ticks, so poll for the router's event during a pull, and then tick early.
- */
+/* A pull responds only when its model is published, so tick early. */
 static void
-watch_pulls(struct core *core)
+on_models_listed(uv_async_t *async)
 {
-	const struct drover_transfer_row *row;
+	struct core *core = async->data;
+	int64_t since_ms = clock_ms(CLOCK_BOOTTIME) -
+	    core->sample.boottime_ns / 1000000;
 
-	uv_timer_stop(&core->pull_poll);
-	for (size_t i = 0; (row = router_reader_row(&core->router,
-	    ROUTER_TABLE_TRANSFER, i)) != NULL; i++)
-		if (core->router.lives && row->ended == 0)
-			uv_timer_start(&core->pull_poll, pull_poll_fired,
-			    PULL_POLL_MS, PULL_POLL_MS);
+	core_schedule_tick(core, since_ms < TICK_MS_MIN ?
+	    (uint64_t)(TICK_MS_MIN - since_ms) : 0);
+}
+
+/* Without inotify, the router's events are read at the next tick. */
+void
+core_watch_router(struct core *core)
+{
+	char path[PATH_MAX];
+
+	str_copy(path, sizeof(path), core->router.path);
+	uv_async_init(&core->loop, &core->models_listed, on_models_listed);
+	uv_fs_event_init(&core->loop, &core->router_watch);
+	core->models_listed.data = core->router_watch.data = core;
+	(void)uv_fs_event_start(&core->router_watch, on_router_event,
+	    dirname(path), 0);
 }
 
 static void
@@ -196,7 +206,6 @@ core_tick(struct core *core)
 	int error;
 
 	take_sample(core);
-	watch_pulls(core);
 	core->sampled = true;
 	error = show_name_nodes(core);
 	measure_stores(core);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/time.h>
 #include <unistd.h>
 
 #include "lib/clock.h"
@@ -134,6 +135,7 @@ publish_changed(struct seg_publisher *publisher, const char *backend)
 		.severity = DROVER_SEVERITY_INFO,
 		.text = "models were added or removed",
 	};
+	char path[PATH_MAX];
 
 	if (publisher->writer == NULL)
 		return;
@@ -141,6 +143,10 @@ publish_changed(struct seg_publisher *publisher, const char *backend)
 	str_copy(event.kind, sizeof(event.kind), event_kinds.MODELS_CHANGED);
 	snprintf(event.object, sizeof(event.object), "backend/%.39s", backend);
 	segment_event(publisher->writer, &event);
+	/* Wake the core.  inotify does not report writes to a mapping. */
+	(void)grant_segment(publisher->router->options.runtime_directory, path,
+	    sizeof(path));
+	(void)utimes(path, NULL);
 }
 
 static void

@@ -158,7 +158,7 @@ set_hosted(struct backend_entry *entry)
 
 	entry->hosted = true;
 	backend_watch_pace(entry->watch, &options);
-	backend_watch_refresh(entry->watch);
+	backend_watch_refresh(entry->watch, NULL);
 }
 
 /*
@@ -364,13 +364,14 @@ request_canary_if_suspect(struct backends *backends, size_t which,
 }
 
 void
-backends_models(struct backends *backends, const char *name)
+backends_models(struct backends *backends, const char *name, uv_async_t *listed)
 {
 	size_t i;
 
 	for (i = 0; i < backends->shown; i++)
 		if (str_has_prefix(backends->statuses[i].name, name))
-			backend_watch_refresh(shown_entry(backends, i)->watch);
+			backend_watch_refresh(shown_entry(backends, i)->watch,
+			    listed);
 }
 
 void
@@ -445,7 +446,7 @@ check_engine_changes(struct backend_entry *entry, uint64_t inode)
 	for (i = 0; i < entry->report.engine_count; i++)
 		engines += entry->report.engines[i].pid;
 	if (entry->work.inode != inode || entry->engines != engines)
-		backend_watch_refresh(entry->watch);
+		backend_watch_refresh(entry->watch, NULL);
 	/*
 	 * Cancel the canary, because Ollama does not replace a dead runner
 	 * while a request is waiting for it.

@@ -254,7 +254,8 @@ void	backends_stop(struct backends *backends);
 /* Apply a reloaded configuration, which must remain valid. */
 void	backends_pace(struct backends *backends, const struct config *config);
 /* Refresh the model list of a backend.  The name may be truncated. */
-void	backends_models(struct backends *backends, const char *name);
+void	backends_models(struct backends *backends, const char *name,
+	    uv_async_t *listed);
 /* Request a canary for the published backend with this index. */
 void	backends_want_canary(struct backends *backends, size_t which);
 /* Request the canary that the hang detector needs for a hang_model_id(). */

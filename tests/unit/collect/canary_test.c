@@ -323,13 +323,13 @@ just_unloaded_model_gets_no_canary(void)
 	mock_json(bench.mock, "/api/ps", 200, "{\"models\":[]}");
 	asked = mock_asked(bench.mock, "/api/ps");
 	backend_watch_want_canary(bench.watch);
-	backend_watch_refresh(bench.watch);
+	backend_watch_refresh(bench.watch, NULL);
 	AWAIT(&bench.loop, mock_asked(bench.mock, "/api/ps") > asked + 3);
 	CU_ASSERT_EQUAL(mock_asked(bench.mock, "/api/generate"), 0);
 	/* Once the model is loaded, it does get a canary. */
 	script_ollama(&bench, "");
 	backend_watch_want_canary(bench.watch);
-	backend_watch_refresh(bench.watch);
+	backend_watch_refresh(bench.watch, NULL);
 	AWAIT(&bench.loop, mock_asked(bench.mock, "/api/generate") == 1);
 	bench_close(&bench);
 }
