@@ -23,7 +23,7 @@
 #include "router/protocol/request_fields.h"
 #include "router/proxy/alias.h"
 #include "router/proxy/forward_phases.h"
-#include "router/transfer/catalog_wait.h"
+#include "router/transfer/pull.h"
 #include "router/upstream/subrequest.h"
 
 /* Timeout for a copy or a delete. Deleting many GiB can be slow. */

@@ -27,7 +27,6 @@
 #include "router/handlers/common.h"
 #include "router/protocol/json_output.h"
 #include "router/proxy/forward_phases.h"
-#include "router/transfer/catalog_wait.h"
 #include "router/transfer/pull.h"
 #include "router/transfer/state.h"
 #include "router/upstream/subrequest.h"
@@ -102,30 +101,25 @@ send_progress(struct pull *pull, const char *line, size_t length)
 	(void)response_write(pull->request, line, length);
 }
 
-static void
-send_error(struct pull *pull, const char *why)
-{
-	char *line = json_output_text(json_pack("{s:s}", "error", why));
-
-	if (line != NULL) {
-		send_progress(pull, line, strlen(line));
-		send_progress(pull, "\n", 1);
-	}
-	free(line);
-}
-
 /* Fail a pull.  "reported" means that the client already has the error line. */
 static void
 fail_pull(struct pull *pull, int status, const char *why, bool reported)
 {
 	struct request *request = pull->request;
+	char *line = NULL;
 
 	end_row(pull, status == 0 ? DROVER_TRANSFER_STATE_CANCELLED :
 	    DROVER_TRANSFER_STATE_FAILED, why);
 	if (request != NULL) {
 		request->gone = NULL;
 		if (pull->begun && !reported)
-			send_error(pull, why);
+			line = json_output_text(json_pack("{s:s}", "error",
+			    why));
+		if (line != NULL) {
+			send_progress(pull, line, strlen(line));
+			send_progress(pull, "\n", 1);
+		}
+		free(line);
 		if (pull->begun)
 			response_end(request);
 		else
@@ -505,11 +499,9 @@ handle_download(struct request *request)
 
 /* Find a transfer that this router runs.  Returns false if there is none. */
 static bool
-find_row(const struct request *request, const char *id,
+find_row(struct transfers *transfers, const char *id,
     struct drover_transfer_row *row)
 {
-	struct transfers *transfers =
-	    &request->worker->router->transfer->transfers;
 	int64_t now_ns = clock_ns(CLOCK_REALTIME);
 	size_t i;
 
@@ -544,32 +536,26 @@ find_transfer(const struct request *request, const char *id,
 	    strcmp(target->node, request->worker->router->node) != 0;
 }
 
-static void
-cancel_transfer(struct request *request, const char *id)
-{
-	int error =
-	    transfers_cancel(&request->worker->router->transfer->transfers, id);
-
-	if (error == -ENOENT)
-		reply(request, REPLY_NO_TRANSFER, NULL);
-	else
-		reply(request, error == 0 ? REPLY_OK : REPLY_UNCHANGED, NULL);
-}
-
 /* POST /api/v1/transfers/ID/cancel, which any node accepts. */
 void
 handle_cancel(struct request *request)
 {
+	struct transfers *transfers =
+	    &request->worker->router->transfer->transfers;
 	char id[REQUEST_ID_BYTES], model[SCHEDULE_MODEL_BYTES];
 	struct drover_transfer_row row;
 	struct backend_ref target;
 	size_t length;
 	const char *name = endpoint_part(request, 0, &length);
+	int error;
 
 	snprintf(id, sizeof(id), "%.*s", (int)length, name);
-	if (find_row(request, id, &row)) {
-		if (handle_allowed(request, row.model))
-			cancel_transfer(request, id);
+	if (find_row(transfers, id, &row)) {
+		if (!handle_allowed(request, row.model))
+			return;
+		error = transfers_cancel(transfers, id);
+		reply(request, error == 0 ? REPLY_OK : error == -ENOENT ?
+		    REPLY_NO_TRANSFER : REPLY_UNCHANGED, NULL);
 	} else if (id[0] != '\0' &&
 	    find_transfer(request, id, &target, model)) {
 		if (handle_allowed(request, model) &&

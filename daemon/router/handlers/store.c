@@ -36,7 +36,9 @@
 #define TIMEOUT_MS	30000
 /* Polling interval for a spool, which another thread may be writing. */
 #define SPOOL_MS	20
-#define READ_BYTES	((size_t)256 << 10)
+#define READ_BYTES	((int64_t)1 << 20)
+/* Smaller reads, for concurrent ranges and for smooth rate limiting. */
+#define STEP_BYTES	((int64_t)256 << 10)
 
 struct store_reading {
 	uv_fs_t		 fs;		/* must be first */
@@ -51,6 +53,7 @@ struct store_reading {
 	struct spool	*spool;		/* owns the file, or NULL */
 	uv_file		 file;		/* -1 if not open */
 	int64_t		 at, end;	/* byte range; end is -1 for all */
+	int64_t		 step;		/* bytes per read */
 	uint64_t	 free_ms;	/* when more may be sent */
 	const char	*type;		/* content type of the response */
 	bool		 busy;		/* a read is in progress */
@@ -203,7 +206,7 @@ read_next(struct store_reading *reading)
 	}
 	left = MIN(left, ready);
 	buffer = uv_buf_init(reading->bytes,
-	    (unsigned int)MIN(left, (int64_t)READ_BYTES));
+	    (unsigned int)MIN(left, reading->step));
 	reading->busy = true;
 	(void)uv_fs_read(&reading->worker->loop, &reading->fs, reading->file,
 	    &buffer, 1, reading->at, on_read);
@@ -222,6 +225,8 @@ on_drained(struct request *request)
 static void
 begin_file(struct store_reading *reading, int64_t place, int64_t size)
 {
+	const struct config *config = reading->worker->config;
+
 	if (reading->end == -1)
 		reading->end = size;
 	if (reading->at > reading->end || reading->end > size) {
@@ -229,6 +234,9 @@ begin_file(struct store_reading *reading, int64_t place, int64_t size)
 		    "the range is beyond the end of the file");
 		return;
 	}
+	reading->step = reading->end - reading->at == size &&
+	    config->transfers.bandwidth_bytes == 0 &&
+	    config->router.bandwidth_bytes == 0 ? READ_BYTES : STEP_BYTES;
 	reading->at += place;
 	reading->end += place;
 	if (response_begin(reading->request, 200, reading->type,

@@ -1,5 +1,5 @@
 #include "lib/str.h"
-#include "router/transfer/catalog_wait.h"
+#include "router/transfer/pull.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +11,8 @@
 #include "router/engine/worker.h"
 #include "schedule/model_name.h"
 
-#define POLL_MS		50
+/* The first polling interval, which then grows with the time spent. */
+#define POLL_MS		5
 #define TIMEOUT_MS	20000
 
 struct catalog_wait {
@@ -21,7 +22,7 @@ struct catalog_wait {
 	void			*context;
 	char			 model[SCHEDULE_MODEL_BYTES];
 	bool			 present;
-	uint64_t		 rounds;	/* polls remaining */
+	uint64_t		 begun_ms;
 	size_t			 count;
 	struct backend_ref	 targets[];
 };
@@ -68,10 +69,12 @@ static void
 on_timer(uv_timer_t *timer)
 {
 	struct catalog_wait *catalog_wait = (struct catalog_wait *)timer;
+	uint64_t spent_ms = uv_now(timer->loop) - catalog_wait->begun_ms;
 
 	/* The main thread notifies the core and reads the new catalog. */
 	(void)uv_async_send(&catalog_wait->worker->router->idle.wakeup);
-	if (--catalog_wait->rounds > 0 && !is_change_visible(catalog_wait))
+	uv_timer_start(timer, on_timer, POLL_MS + spent_ms / 10, 0);
+	if (spent_ms < TIMEOUT_MS && !is_change_visible(catalog_wait))
 		return;
 	catalog_wait_stop(catalog_wait);
 	catalog_wait->done(catalog_wait->context);
@@ -90,7 +93,7 @@ catalog_wait_start(struct worker *worker, const char *model, bool present,
 		return NULL;
 	catalog_wait->worker = worker;
 	catalog_wait->present = present;
-	catalog_wait->rounds = TIMEOUT_MS / POLL_MS;
+	catalog_wait->begun_ms = uv_now(&worker->loop);
 	catalog_wait->done = done;
 	catalog_wait->context = context;
 	catalog_wait->count = count;
@@ -101,6 +104,6 @@ catalog_wait_start(struct worker *worker, const char *model, bool present,
 			shared_state_changed(worker->router->shared,
 			    targets[i].backend);
 	uv_timer_init(&worker->loop, &catalog_wait->timer);
-	uv_timer_start(&catalog_wait->timer, on_timer, 0, POLL_MS);
+	uv_timer_start(&catalog_wait->timer, on_timer, 0, 0);
 	return catalog_wait;
 }

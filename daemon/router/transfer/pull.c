@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <jansson.h>
 
@@ -15,17 +16,21 @@
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/protocol/json_output.h"
-#include "router/transfer/registry.h"
 #include "router/transfer/sources.h"
 #include "router/transfer/store_path.h"
 #include "router/upstream/subrequest.h"
 #include "rules/line.h"
 
 #define PEER_FAILURE	"cannot pull from the cluster: "
-/* Timeout for a copy or a delete, which only touch manifests. */
+/* Timeout for a copy, a delete, or an upload that makes no progress. */
 #define STEP_MS		60000
-/* The largest blob that is uploaded, which shows no progress. */
-#define UPLOAD_BYTES	65536
+/* Blobs up to this size are uploaded without checking Ollama's store. */
+#define SMALL_BYTES	65536
+#define PROGRESS_MS	100
+/* The limits of an upload; see on_upload_timer(). */
+#define TRIAL_MS	3000
+#define LEFT_MS		120000
+#define LEFT_SEVERAL_MS	15000
 /* The total time to wait for restarts of the target Ollama. */
 #define RESTART_S	120
 
@@ -49,6 +54,10 @@ struct model_fetch {
 	char			 source_error[REGISTRY_ERROR_BYTES];
 	json_t			*blobs;		/* sizes by digest */
 	void			*blob;		/* the next one to upload */
+	const char		*digest;	/* the one being uploaded */
+	uint64_t		 upload_ms;	/* when its upload started */
+	char			 store[MANIFEST_STORE_BYTES];	/* or "" */
+	bool			 corrupt;	/* see on_uploaded() */
 	unsigned int		 waited_s;
 	bool			 repair;	/* restoring missing files */
 	bool			 creates;	/* source is a bare GGUF file */
@@ -96,23 +105,30 @@ on_done(void *context, const struct subrequest_response *response)
 	events.done(events.context, response);
 }
 
-/* Send a progress line, whose only member is "status" or "error". */
+/* Send a progress line, and consume the object. */
 static void
-report_line(struct model_fetch *fetch, const char *kind, const char *before,
-    const char *what)
+report_json(struct model_fetch *fetch, json_t *line)
 {
-	char text[256];
-	char *whole;
+	char *whole = json_output_text(line);
 
-	snprintf(text, sizeof(text), "%s%s", before, what);
-	line_make(text);
-	whole = json_output_text(json_pack("{s:s}", kind, text));
 	if (whole != NULL) {
 		on_head(fetch, 200, "application/x-ndjson");
 		on_part(fetch, whole, strlen(whole));
 		on_part(fetch, "\n", 1);
 	}
 	free(whole);
+}
+
+/* Send a progress line, whose only member is "status" or "error". */
+static void
+report_line(struct model_fetch *fetch, const char *kind, const char *before,
+    const char *what)
+{
+	char text[256];
+
+	snprintf(text, sizeof(text), "%s%s", before, what);
+	line_make(text);
+	report_json(fetch, json_pack("{s:s}", kind, text));
 }
 
 static void	try_next_source(struct model_fetch *fetch);
@@ -238,7 +254,9 @@ on_removed(void *context, const struct subrequest_response *response)
 
 	(void)response;
 	fetch->subrequest = NULL;
-	if (fetch->refusal[0] == '\0')
+	if (fetch->corrupt)
+		fail_peer_pull(fetch, "digest mismatch");
+	else if (fetch->refusal[0] == '\0')
 		finish_pull(fetch, "status", "success", "");
 	else
 		finish_pull(fetch, "error", "Ollama cannot create a model from "
@@ -249,8 +267,6 @@ static void
 on_named(void *context, const struct subrequest_response *response)
 {
 	struct model_fetch *fetch = context;
-	const struct subrequest_events events = { .done = on_removed,
-		.context = fetch };
 
 	if (await_restart(fetch, response->error))
 		return;
@@ -263,7 +279,7 @@ on_named(void *context, const struct subrequest_response *response)
 		fail_peer_pull(fetch, "cannot name the model");
 	else if (!query_target(fetch, "DELETE", "/api/delete", json_pack(
 	    "{s:s}", "model", registry_name(fetch->registry)), STEP_MS,
-	    &events))
+	    &(struct subrequest_events){ on_removed, .context = fetch }))
 		on_removed(fetch, NULL);
 }
 
@@ -310,7 +326,10 @@ on_peer_pull_done(void *context, const struct subrequest_response *response)
 	if (await_restart(fetch, response->error))
 		return;
 	(void)progress_finish(&fetch->progress);
-	if (response->error == 0 && fetch->progress.success)
+	/* A corrupt blob is only deleted, along with its temporary name. */
+	if (fetch->corrupt)
+		on_named(fetch, response);
+	else if (response->error == 0 && fetch->progress.success)
 		name_model(fetch);
 	else
 		fail_peer_pull(fetch, fetch->progress.failed ?
@@ -353,12 +372,110 @@ pull_from_origin(struct model_fetch *fetch)
 	return fetch->subrequest != NULL;
 }
 
+/* A partial download is left to Ollama, which resumes it. */
+static bool
+should_upload(const struct model_fetch *fetch, const char *digest)
+{
+	char path[PATH_MAX + 16];
+
+	return json_get_integer(fetch->blobs, digest) <= SMALL_BYTES ||
+	    (fetch->store[0] != '\0' &&
+	    store_path(path, fetch->store, "", digest) == 0 &&
+	    access(path, F_OK) != 0 &&
+	    access(strcat(path, "-partial"), F_OK) != 0 && errno == ENOENT);
+}
+
+static void	upload_next(struct model_fetch *fetch);
+
+/*
+ * After a failure, the pull fetches the blob or reports the error.  Ollama
+ * keeps a corrupt upload under its actual digest, and deletes blobs only with a
+ * model, so such a blob is pulled as a model of its own and then deleted.
+ */
+static void
+on_uploaded(void *context, const struct subrequest_response *response)
+{
+	struct model_fetch *fetch = context;
+	const char *actual = strstr(response->body, "got \\\"sha256:");
+
+	subrequest_stop(fetch->subrequest);
+	uv_timer_stop(&fetch->timer);
+	registry_end_upload(fetch->registry);
+	/* If Ollama now refuses the pull, wait for it to restart. */
+	fetch->waited_s += response->error == -EPIPE;
+	fetch->corrupt = actual != NULL;
+	if (fetch->corrupt)
+		registry_list_only(fetch->registry, strchr(actual, '"') + 1);
+	upload_next(fetch);
+}
+
+static void
+on_upload_writable(void *context)
+{
+	struct model_fetch *fetch = context;
+
+	registry_upload(fetch->registry, fetch->subrequest, fetch->digest);
+}
+
+/*
+ * Report progress as Ollama does.  Give up a slow upload, because a download
+ * can be resumed after an interruption, and can use several sources at once.
+ */
+static void
+on_upload_timer(uv_timer_t *timer)
+{
+	struct model_fetch *fetch = (struct model_fetch *)timer;
+	json_int_t size = json_get_integer(fetch->blobs, fetch->digest);
+	json_int_t done = registry_uploaded(fetch->registry);
+	double spent_ms = (double)(uv_now(timer->loop) - fetch->upload_ms);
+	double limit_ms = fetch->peers.count > 1 ? LEFT_SEVERAL_MS : LEFT_MS;
+
+	if (done < 0 || (spent_ms > TRIAL_MS &&
+	    spent_ms * (double)(size - done) > limit_ms * (double)done))
+		on_uploaded(fetch, &(struct subrequest_response){ .body = "" });
+	else
+		report_json(fetch, json_pack("{s:s+#, s:s, s:I, s:I}", "status",
+		    "pulling ", strchr(fetch->digest, ':') + 1, 12, "digest",
+		    fetch->digest, "total", size, "completed", done));
+}
+
+/*
+ * Upload the next blob, or start the pull after the last one.  Ollama verifies
+ * an upload as it arrives, whereas it reads a download a second time.
+ */
+static void
+upload_next(struct model_fetch *fetch)
+{
+	char path[128];
+
+	while (fetch->blob != NULL && !fetch->corrupt) {
+		fetch->digest = json_object_iter_key(fetch->blob);
+		fetch->blob = json_object_iter_next(fetch->blobs, fetch->blob);
+		snprintf(path, sizeof(path), "/api/blobs/%s", fetch->digest);
+		if (!should_upload(fetch, fetch->digest) ||
+		    (fetch->subrequest = subrequest_start(fetch->worker,
+		    &(struct subrequest_options){ .target = fetch->query.target,
+		    .method = "POST", .path = path,
+		    .length = json_get_integer(fetch->blobs, fetch->digest) },
+		    STEP_MS, &(struct subrequest_events){ .done = on_uploaded,
+		    .more = on_upload_writable, .context = fetch })) == NULL)
+			continue;
+		fetch->upload_ms = uv_now(&fetch->worker->loop);
+		uv_timer_start(&fetch->timer, on_upload_timer, PROGRESS_MS,
+		    PROGRESS_MS);
+		return;
+	}
+	if (!query_target(fetch, "POST", "/api/pull", json_pack("{s:s, s:b}",
+	    "model", registry_name(fetch->registry), "insecure", 1),
+	    fetch->timeout_ms, &(struct subrequest_events){ .context = fetch,
+	    .done = on_peer_pull_done, .part = on_peer_pull_part }))
+		finish_pull(fetch, "error", "out of memory", "");
+}
+
 /* Pull from all sources together at first, then from each one alone. */
 static bool
 pull_from_peers(struct model_fetch *fetch)
 {
-	const struct subrequest_events events = { .done = on_peer_pull_done,
-		.part = on_peer_pull_part, .context = fetch };
 	struct source_peers peers = fetch->peers;
 	const struct registry_options options = { &fetch->query.target,
 		fetch->model, fetch->manifest, fetch->manifest_bytes,
@@ -379,9 +496,9 @@ pull_from_peers(struct model_fetch *fetch)
 		return false;
 	report_line(fetch, "status", "pulling from node ",
 	    peers.all[0].target.node);
-	return query_target(fetch, "POST", "/api/pull", json_pack("{s:s, s:b}",
-	    "model", registry_name(fetch->registry), "insecure", 1),
-	    fetch->timeout_ms, &events);
+	fetch->corrupt = false;
+	upload_next(fetch);
+	return true;
 }
 
 static void
@@ -396,57 +513,6 @@ try_next_source(struct model_fetch *fetch)
 		return;
 	if (!pull_from_peers(fetch) && !pull_from_origin(fetch))
 		finish_pull(fetch, "error", "out of memory", "");
-}
-
-static void	upload_next(void *context,
-		    const struct subrequest_response *response);
-
-static void
-on_small_blob(void *context, const struct subrequest_response *response)
-{
-	struct model_fetch *fetch = context;
-	char path[128];
-
-	snprintf(path, sizeof(path), "/api/blobs/%s",
-	    json_object_iter_key(fetch->blob));
-	fetch->blob = json_object_iter_next(fetch->blobs, fetch->blob);
-	fetch->subrequest = response->status != 200 ? NULL : subrequest_start(
-	    fetch->worker, &(struct subrequest_options){ .method = "POST",
-	    .target = fetch->query.target, .path = path, .body = response->body,
-	    .length = response->body_bytes }, STEP_MS,
-	    &(struct subrequest_events){ upload_next, .context = fetch });
-	if (fetch->subrequest == NULL)
-		try_next_source(fetch);
-}
-
-/*
- * Ollama spends at least a second on each blob that it pulls, so upload the
- * small ones first.  If that fails, the pull fetches them or reports the error.
- */
-static void
-upload_next(void *context, const struct subrequest_response *response)
-{
-	struct model_fetch *fetch = context;
-	char path[1024] = "";
-	struct buf target = { .text = path, .room = sizeof(path) - 1 };
-
-	(void)response;
-	while (json_integer_value(json_object_iter_value(fetch->blob)) >
-	    UPLOAD_BYTES)
-		fetch->blob = json_object_iter_next(fetch->blobs, fetch->blob);
-	fetch->subrequest = NULL;
-	if (fetch->blob != NULL && fetch->peers.count > 0) {
-		buf_text(&target, "/api/v1/store/blobs/");
-		buf_text(&target, json_object_iter_key(fetch->blob));
-		registry_add_model(&target, &fetch->peers.complete);
-		fetch->subrequest = subrequest_start(fetch->worker,
-		    &(struct subrequest_options){ .method = "GET", .path = path,
-		    .target = fetch->peers.complete.target }, STEP_MS,
-		    &(struct subrequest_events){ on_small_blob,
-		    .context = fetch });
-	}
-	if (fetch->subrequest == NULL)
-		try_next_source(fetch);
 }
 
 /* Return a new object that maps the digests in a manifest to their sizes. */
@@ -485,7 +551,7 @@ count_missing_bytes(json_t *blobs, const char *store)
 
 	json_object_foreach(blobs, digest, size) {
 		bytes += json_number_value(size);
-		if (store == NULL || store_path(path, store, "", digest) != 0)
+		if (store_path(path, store, "", digest) != 0)
 			continue;
 		if (stat(path, &status) == 0)
 			bytes -= json_number_value(size);
@@ -499,14 +565,14 @@ count_missing_bytes(json_t *blobs, const char *store)
 
 /*
  * End the pull if the model does not fit.  The store is examined only if the
- * core has just found it small, because a dead file system would block.
+ * core has just measured it, because a dead file system would block.
  */
 static bool
 refuse_if_full(struct model_fetch *fetch)
 {
 	const struct backend_ref *target = &fetch->query.target;
 	const struct router *router = fetch->worker->router;
-	char store[MANIFEST_STORE_BYTES], text[160];
+	char text[160];
 	const struct catalog_backend *backend;
 	struct catalog catalog = { 0 };
 	double needed, available;
@@ -515,13 +581,15 @@ refuse_if_full(struct model_fetch *fetch)
 	backend = catalog_find_target(&catalog, target);
 	available = backend != NULL ? backend->free_bytes : NAN;
 	catalog_free(&catalog);
-	if (!(available < count_missing_bytes(fetch->blobs, NULL)) ||
+	fetch->store[0] = '\0';
+	if (isnan(available) ||
 	    !manifests_find_store(router->options.runtime_directory,
-	    target->backend, store) ||
-	    (needed = count_missing_bytes(fetch->blobs, store)) <= available)
+	    target->backend, fetch->store) ||
+	    (needed = count_missing_bytes(fetch->blobs, fetch->store)) <=
+	    available)
 		return false;
 	snprintf(text, sizeof(text), "%.1f MB needed, %.1f MB free in %.80s",
-	    needed / 1e6, available / 1e6, store);
+	    needed / 1e6, available / 1e6, fetch->store);
 	finish_pull(fetch, "error", "no space left for the model: ", text);
 	return true;
 }
@@ -544,17 +612,7 @@ on_found(void *context, const struct sources *found)
 	}
 	fetch->blob = json_object_iter(fetch->blobs);
 	if (!refuse_if_full(fetch))
-		upload_next(fetch, NULL);
-}
-
-static bool
-is_repair(const struct subrequest_options *query)
-{
-	json_t *body = json_loadb(query->body, query->length, 0, NULL);
-	bool repair = json_get_flag(body, "repair");
-
-	json_decref(body);
-	return repair;
+		try_next_source(fetch);
 }
 
 struct model_fetch *
@@ -564,6 +622,7 @@ pull_start(struct worker *worker, const struct subrequest_options *query,
 {
 	struct model_fetch *fetch = calloc(1, sizeof(*fetch));
 	char *body = malloc(query->length + 1);
+	json_t *request;
 
 	if (fetch == NULL || body == NULL) {
 		free(fetch);
@@ -578,7 +637,9 @@ pull_start(struct worker *worker, const struct subrequest_options *query,
 	fetch->query = *query;
 	fetch->query.body = body;
 	fetch->query.path = "/api/pull";
-	fetch->repair = is_repair(query);
+	request = json_loadb(body, query->length, 0, NULL);
+	fetch->repair = json_get_flag(request, "repair");
+	json_decref(request);
 	str_copy(fetch->model, sizeof(fetch->model), model);
 	report_line(fetch, "status", "looking for the model on other nodes",
 	    "");

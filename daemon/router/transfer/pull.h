@@ -1,8 +1,9 @@
 /*
  * Pulls a model to a local Ollama.  Other nodes that have the model are tried
- * first: Ollama pulls it under a temporary name from a loopback registry that
- * fetches it from them (registry.h).  If no node has it, or the transfer
- * fails, Ollama runs the original pull from the internet.
+ * first: its files are uploaded to Ollama, which then pulls the manifest and
+ * any missing files under a temporary name from a loopback registry
+ * (sources.h).  If no node has the model, or the transfer fails, Ollama runs
+ * the original pull from the internet.
  */
 #ifndef DROVER_ROUTER_TRANSFER_PULL_H
 #define DROVER_ROUTER_TRANSFER_PULL_H
@@ -77,7 +78,6 @@ bool	progress_bytes(const struct progress *progress, double *size,
  */
 
 struct download;
-struct worker;
 
 /* A pull request for a local Ollama. */
 struct download_order {
@@ -113,5 +113,23 @@ typedef void download_resume(struct worker *worker, struct download *download,
 void	downloads_sweep(struct worker *worker, download_resume *resume);
 /* Check whether this worker's last scan found any recorded pulls. */
 bool	downloads_are_pending(const struct worker *worker);
+
+/*
+ * catalog_wait.c: waits until the local core has seen a model appear on, or
+ * disappear from, a set of backends.  A client that gets its response after
+ * this wait can use the model at once, because the scheduler knows it.
+ */
+
+/*
+ * Call done() once, from the loop, when the model is present on all targets (or
+ * absent, as requested) or when the timeout expires.  Returns NULL if out of
+ * memory.
+ */
+struct catalog_wait *catalog_wait_start(struct worker *worker,
+	    const char *model, bool present,
+	    const struct backend_ref *targets, size_t count,
+	    void (*done)(void *context), void *context);
+/* Cancel the wait, without calling done(). */
+void	catalog_wait_stop(struct catalog_wait *catalog_wait);
 
 #endif

@@ -1,5 +1,5 @@
 #include "lib/str.h"
-#include "router/transfer/registry.h"
+#include "router/transfer/sources.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -13,14 +13,13 @@
 #include "lib/json_get.h"
 #include "lib/util.h"
 #include "router/catalog/catalog.h"
-#include "router/engine/dispatch.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/transfer/pull.h"
 #include "router/transfer/spool.h"
 #include "router/transfer/state.h"
 #include "router/transfer/store_path.h"
-#include "router/upstream/upstream.h"
+#include "router/upstream/subrequest.h"
 
 #define BACKLOG		64
 #define HEAD_BYTES_MAX	((size_t)8 << 10)
@@ -29,8 +28,28 @@
 /* Idle timeout. Ollama reconnects if we close an idle connection. */
 #define IDLE_MS		90000
 #define HEAD_MS		10000
+/* An upload is written in batches, so that Ollama wakes up less often. */
+#define BATCH_BYTES	((size_t)64 << 10)
 /* Send timeout; long, as Ollama reads nothing while it verifies a blob. */
 #define SEND_TIMEOUT_MS	600000
+
+/* A connection from Ollama, or an upload to it. */
+struct puller {
+	struct httpd_connection	 http;		/* must be first */
+	struct registry		*registry;
+	struct subrequest	*upload;	/* replaces the socket */
+	struct subrequest	*outgoing;	/* NULL if not fetching */
+	char			 digest[STORE_DIGEST_BYTES];
+	uint64_t		 at, end;	/* range left to send */
+	uint64_t		 size;		/* size of the whole blob */
+	size_t			 batched;	/* bytes in registry->batch */
+	uint64_t		 seed;		/* shuffles the sources */
+	struct spool_chunk	*chunk;
+	int64_t			 spool_at; /* the blob's offset in the spool */
+	size_t			 failed;	/* consecutive failures */
+	struct source_peer	 source;
+	bool			 source_ok;	/* the source returned 200 */
+};
 
 struct registry {
 	uv_tcp_t		 listener;	/* must be first */
@@ -41,23 +60,10 @@ struct registry {
 	struct registry_options	 options;
 	struct source_peers	 peers;
 	struct spool		*spool;		/* NULL if not spooling */
+	struct puller		 uploader;
+	char			 batch[BATCH_BYTES + STREAM_READ_BYTES];
+	char			 short_manifest[GGUF_MANIFEST_BYTES];
 	unsigned int		 handles;	/* still open */
-};
-
-/* A connection from Ollama. */
-struct puller {
-	struct httpd_connection	 http;		/* must be first */
-	struct registry		*registry;
-	struct upstream_request	*outgoing;	/* NULL if not fetching */
-	char			 digest[STORE_DIGEST_BYTES];
-	uint64_t		 at, end;	/* range left to send */
-	uint64_t		 size;		/* size of the whole blob */
-	uint64_t		 seed;		/* shuffles the sources */
-	struct spool_chunk	*chunk;
-	int64_t			 spool_at; /* the blob's offset in the spool */
-	size_t			 failed;	/* consecutive failures */
-	struct source_peer	 source;
-	bool			 source_ok;	/* the source returned 200 */
 };
 
 static void
@@ -73,10 +79,11 @@ abort_puller(struct httpd_connection *http)
 	struct puller *puller = (struct puller *)http;
 
 	if (puller->outgoing != NULL)
-		upstream_stop(puller->outgoing);
+		subrequest_stop(puller->outgoing);
 	puller->outgoing = NULL;
 	spool_flush(&puller->chunk);
-	httpd_cut(http);
+	if (puller != &puller->registry->uploader)
+		httpd_cut(http);
 }
 
 static void
@@ -99,11 +106,10 @@ send_whole(struct puller *puller, const struct httpd_reply *whole)
 static void	fetch_range(struct puller *puller);
 
 static void
-on_head(void *context, const struct http_response_head *head)
+on_head(void *context, int status, const char *type)
 {
-	struct puller *puller = context;
-
-	puller->source_ok = head->status == 200;
+	(void)type;
+	((struct puller *)context)->source_ok = status == 200;
 }
 
 /* Read from the source only while Ollama and the disk keep up. */
@@ -113,16 +119,17 @@ set_pause(struct puller *puller)
 	const struct spool *spool = puller->registry->spool;
 
 	if (puller->outgoing != NULL)
-		upstream_watch(puller->outgoing, puller->http.slow || (spool !=
-		    NULL && spool_is_behind(spool)) ? 0 : STREAM_READ_BYTES);
+		subrequest_pause(puller->outgoing, puller->http.slow ||
+		    (spool != NULL && spool_is_behind(spool)));
 }
 
 static void
 on_spool_drained(void *context)
 {
-	const struct registry *registry = context;
+	struct registry *registry = context;
 	struct httpd_connection *http = registry->http.connections;
 
+	set_pause(&registry->uploader);
 	for (; http != NULL; http = http->next)
 		set_pause((struct puller *)http);
 }
@@ -136,6 +143,7 @@ end_spool(struct registry *registry)
 		return;
 	for (; http != NULL; http = http->next)
 		spool_flush(&((struct puller *)http)->chunk);
+	spool_flush(&registry->uploader.chunk);
 	spool_end(registry->spool);
 	registry->spool = NULL;
 	on_spool_drained(registry);
@@ -158,52 +166,48 @@ on_part(void *context, const char *bytes, size_t length)
 	struct puller *puller = context;
 	struct spool *spool = puller->registry->spool;
 
-	if (!puller->source_ok)
+	if (!puller->source_ok) {
 		registry_describe_error(puller->registry->options.error,
 		    &puller->source, bytes, length);
-	if (!puller->source_ok || puller->outgoing == NULL)
 		return;
+	}
 	length = MIN(length, puller->end - puller->at);
 	if (spool != NULL && !spool_write(spool, &puller->chunk,
 	    puller->spool_at + (int64_t)puller->at, bytes, length))
 		end_spool(puller->registry);
 	puller->at += length;
 	puller->failed = 0;
-	(void)httpd_part(&puller->http, bytes, length);
+	if (puller->upload == NULL)
+		(void)httpd_part(&puller->http, bytes, length);
+	else {
+		memcpy(puller->registry->batch + puller->batched, bytes,
+		    length);
+		puller->batched += length;
+		if (puller->batched < BATCH_BYTES && puller->at < puller->end)
+			return;
+		puller->http.slow = !subrequest_part(puller->upload,
+		    puller->registry->batch, puller->batched);
+		puller->batched = 0;
+	}
 	set_pause(puller);
 }
 
 static void
-on_done(void *context)
+on_done(void *context, const struct subrequest_response *response)
 {
 	struct puller *puller = context;
 
+	if (response->error != 0)
+		registry_describe_error(puller->registry->options.error,
+		    &puller->source, "", 0);
 	puller->outgoing = NULL;
 	spool_flush(&puller->chunk);
 	puller->failed++;
 	if (puller->at < puller->end)
 		fetch_range(puller);
-	else
+	else if (puller->upload == NULL)
 		httpd_next(&puller->http);
 }
-
-static void
-on_failed(void *context, bool unreached, const char *why)
-{
-	struct puller *puller = context;
-
-	(void)unreached;
-	(void)why;
-	registry_describe_error(puller->registry->options.error,
-	    &puller->source, "", 0);
-	on_done(context);
-}
-
-static const struct upstream_events source_events = {
-	.answer = { .head = on_head, .part = on_part },
-	.done = on_done,
-	.failed = on_failed,
-};
 
 void
 registry_add_model(struct buf *lines, const struct source_peer *peer)
@@ -228,12 +232,8 @@ fetch_range(struct puller *puller)
 	const struct source_peer *source;
 	struct catalog catalog = { 0 };
 	struct holders holders;
-	char path[HEAD_BUFFER_BYTES] = "", text[HEAD_BUFFER_BYTES];
+	char path[HEAD_BUFFER_BYTES] = "";
 	struct buf target = { .text = path, .room = sizeof(path) - 1 };
-	struct buf head = { .text = text, .room = sizeof(text) };
-	struct upstream upstream;
-	struct upstream_options options = { .upstream = &upstream,
-		.method = "GET", .target = path, .headers = &head };
 
 	puller->source_ok = false;
 	(void)shared_state_catalog(registry->worker->router->shared, &catalog);
@@ -255,14 +255,66 @@ fetch_range(struct puller *puller)
 	buf_number(&target, puller->at);
 	buf_text(&target, "&to=");
 	buf_number(&target, puller->end);
-	buf_header(&head, "Drover-Node", source->target.node);
-	buf_header(&head, "Drover-Backend", source->target.backend);
-	if (dispatch_upstream(&registry->worker->router->dispatch,
-	    source->target.node, source->target.backend, &upstream))
-		puller->outgoing = upstream_start(registry->worker, &options,
-		    &source_events, puller);
+	puller->outgoing = subrequest_start(registry->worker,
+	    &(struct subrequest_options){ .target = source->target,
+	    .method = "GET", .path = path }, UINT64_MAX,
+	    &(struct subrequest_events){ .done = on_done, .head = on_head,
+	    .part = on_part, .context = puller });
 	if (puller->outgoing == NULL)
-		on_done(puller);
+		abort_puller(&puller->http);
+}
+
+static void
+fetch_blob(struct puller *puller, const char *digest, int64_t size)
+{
+	const struct registry *registry = puller->registry;
+
+	str_copy(puller->digest, sizeof(puller->digest), digest);
+	puller->size = (uint64_t)size;
+	puller->seed = worker_random(registry->worker);
+	puller->failed = 0;
+	if (registry->spool != NULL)
+		puller->spool_at = spool_blob(registry->spool, digest, &size);
+	fetch_range(puller);
+}
+
+void
+registry_upload(struct registry *registry, struct subrequest *upload,
+    const char *digest)
+{
+	struct puller *puller = &registry->uploader;
+
+	puller->http.slow = false;
+	set_pause(puller);
+	if (puller->upload != NULL)
+		return;
+	puller->upload = upload;
+	puller->end = json_get_integer(registry->options.sizes, digest);
+	fetch_blob(puller, digest, (int64_t)puller->end);
+}
+
+int64_t
+registry_uploaded(const struct registry *registry)
+{
+	const struct puller *puller = &registry->uploader;
+
+	return puller->outgoing == NULL && puller->at < puller->end ? -1 :
+	    (int64_t)puller->at;
+}
+
+void
+registry_end_upload(struct registry *registry)
+{
+	abort_puller(&registry->uploader.http);
+	registry->uploader = (struct puller){ .registry = registry };
+}
+
+void
+registry_list_only(struct registry *registry, const char *digest)
+{
+	registry->options.manifest = registry->short_manifest;
+	registry->options.manifest_bytes = gguf_manifest(
+	    registry->short_manifest, digest, 1);
 }
 
 /* Parse a range such as "bytes=0-99", which must lie within the blob. */
@@ -318,13 +370,7 @@ send_blob(struct puller *puller, const struct http_request *request,
 	found.length = (int64_t)(puller->end - puller->at);
 	found.lines_bytes = lines.length;
 	begin_response(puller, &found);
-	str_copy(puller->digest, sizeof(puller->digest), digest);
-	puller->size = (uint64_t)size;
-	puller->seed = worker_random(registry->worker);
-	puller->failed = 0;
-	if (registry->spool != NULL)
-		puller->spool_at = spool_blob(registry->spool, digest, &size);
-	fetch_range(puller);
+	fetch_blob(puller, digest, size);
 }
 
 static void
@@ -440,6 +486,7 @@ registry_stop(struct registry *registry)
 		next = http->next;
 		abort_puller(http);
 	}
+	registry_end_upload(registry);
 	end_spool(registry);
 	uv_close((uv_handle_t *)&registry->listener, on_handle_closed);
 	uv_close((uv_handle_t *)&registry->http.timer, on_handle_closed);
@@ -470,11 +517,18 @@ listen_on_loopback(struct registry *registry)
 	return error;
 }
 
-static void
-init_server(struct registry *registry)
+int
+registry_start(struct registry **started, struct worker *worker,
+    const struct registry_options *options, const struct source_peers *peers)
 {
-	struct worker *worker = registry->worker;
+	struct registry *registry = malloc(sizeof(*registry));
+	char directory[PATH_MAX];
+	int error;
 
+	if (registry == NULL)
+		return -ENOMEM;
+	*registry = (struct registry){ .worker = worker, .options = *options,
+		.peers = *peers, .uploader.registry = registry, .handles = 2 };
 	registry->http = (struct httpd){
 		.loop = &worker->loop,
 		.scratch = &worker->scratch,
@@ -494,43 +548,6 @@ init_server(struct registry *registry)
 	uv_timer_init(&worker->loop, &registry->http.timer);
 	uv_tcp_init(&worker->loop, &registry->listener);
 	registry->http.timer.data = registry->listener.data = registry;
-	registry->handles = 2;
-}
-
-static void
-begin_spool(struct registry *registry)
-{
-	struct router *router = registry->worker->router;
-	char directory[PATH_MAX];
-	const struct spool_options options = {
-		.directory = downloads_directory(registry->worker, true,
-		    directory),
-		.backend = registry->options.target->backend,
-		.model = registry->options.model,
-		.manifest = registry->options.manifest,
-		.manifest_bytes = registry->options.manifest_bytes,
-		.sizes = registry->options.sizes,
-		.drained = on_spool_drained,
-		.context = registry,
-	};
-
-	registry->spool = spool_begin(&router->transfer->spools,
-	    &registry->worker->loop, &options);
-}
-
-int
-registry_start(struct registry **started, struct worker *worker,
-    const struct registry_options *options, const struct source_peers *peers)
-{
-	struct registry *registry = calloc(1, sizeof(*registry));
-	int error;
-
-	if (registry == NULL)
-		return -ENOMEM;
-	registry->worker = worker;
-	registry->options = *options;
-	registry->peers = *peers;
-	init_server(registry);
 	error = listen_on_loopback(registry);
 	if (error != 0) {
 		registry_stop(registry);
@@ -538,7 +555,14 @@ registry_start(struct registry **started, struct worker *worker,
 	}
 	/* Otherwise the next receiver can still get a slot at the source. */
 	if (peers->contended)
-		begin_spool(registry);
+		registry->spool = spool_begin(&worker->router->transfer->spools,
+		    &worker->loop, &(struct spool_options){
+		    .directory = downloads_directory(worker, true, directory),
+		    .backend = options->target->backend,
+		    .model = options->model, .sizes = options->sizes,
+		    .manifest = options->manifest,
+		    .manifest_bytes = options->manifest_bytes,
+		    .drained = on_spool_drained, .context = registry });
 	*started = registry;
 	return 0;
 }

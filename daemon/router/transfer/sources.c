@@ -8,7 +8,6 @@
 #include "lib/buf.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
-#include "router/transfer/registry.h"
 #include "router/transfer/state.h"
 #include "router/upstream/subrequest.h"
 
@@ -97,17 +96,6 @@ begin_round(struct source_search *search)
 		search->progress_ms = uv_now(&search->worker->loop);
 }
 
-/* Stagger the waiting nodes, so that the first can serve the others. */
-static bool
-has_waited_enough(const struct source_search *search)
-{
-	size_t waiting = search->holders.receivers;
-
-	return uv_now(&search->worker->loop) - search->progress_ms >
-	    (waiting == 0 ? IDLE_MS : WAITING_MS +
-	    search->jitter % (3 * waiting) * AGAIN_MS);
-}
-
 /* Return the next source or NULL.  Partial replicas are the last resort. */
 static const struct source_peer *
 next_source(struct source_search *search)
@@ -162,9 +150,6 @@ on_response(void *context, const struct subrequest_response *response)
 	struct source_search *search = context;
 
 	search->subrequest = NULL;
-	if (search->asked <= search->holders.whole_count &&
-	    (response->status == 200 || response->status == UPLOAD_SLOTS_FULL))
-		search->peers.complete = *search->peer;
 	if (response->error == 0 && response->status == 200)
 		accept_slot(search, response);
 	else if (response->status == UPLOAD_SLOTS_FULL)
@@ -186,14 +171,16 @@ query_next(struct source_search *search)
 	char path[TARGET_BYTES];
 	struct buf lines = { .text = path, .room = sizeof(path) - 1 };
 	struct subrequest_options query = { .method = "GET", .path = path };
+	uint64_t now_ms = uv_now(&search->worker->loop);
+	size_t waiting = search->holders.receivers;
 
 	search->peer = next_source(search);
 	if (search->peer == NULL) {
 		if (search->peers.count == 0 && (search->full ||
 		    (search->missed && ++search->misses < MISSES_MAX)))
 			uv_timer_start(&search->again, on_again, search->full &&
-			    uv_now(&search->worker->loop) < search->begun_ms +
-			    IDLE_MS ? SOON_MS : AGAIN_MS, 0);
+			    now_ms < search->begun_ms + IDLE_MS ?
+			    SOON_MS : AGAIN_MS, 0);
 		else
 			finish_search(search);
 		return;
@@ -202,7 +189,9 @@ query_next(struct source_search *search)
 	buf_text(&lines, search->asked > search->holders.whole_count ?
 	    "/api/v1/store/coming" : "/api/v1/store/manifest");
 	registry_add_model(&lines, search->peer);
-	if (has_waited_enough(search))
+	/* Stagger the waiting nodes, so that the first can serve the others. */
+	if (now_ms - search->progress_ms > (waiting == 0 ? IDLE_MS :
+	    WAITING_MS + search->jitter % (3 * waiting) * AGAIN_MS))
 		buf_text(&lines, "&full=yes");
 	path[lines.length] = '\0';
 	query.target = search->peer->target;

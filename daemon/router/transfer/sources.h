@@ -11,6 +11,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include <jansson.h>
+
 #include "router/catalog/catalog.h"
 
 /*
@@ -34,7 +36,6 @@ struct source_peer {
 
 struct source_peers {
 	struct source_peer	all[SOURCES_MAX];
-	struct source_peer	complete;	/* supplies the small blobs */
 	bool			down[SOURCES_MAX];
 	size_t			count;
 	size_t			turn;
@@ -102,5 +103,56 @@ struct source_search *sources_search(struct worker *worker,
 	    const struct backend_ref *target, const char *model,
 	    struct search_options options, sources_found *found, void *context);
 void	sources_stop(struct source_search *search);
+
+/*
+ * registry.c: a loopback registry from which the local Ollama pulls one model
+ * that other nodes have.  It also supplies the blobs that are uploaded before
+ * the pull.  Each range of a blob is fetched over the cluster's TLS from a peer
+ * that has the model, or from another peer if that fails, and is offered to
+ * further nodes (spool.h).  Nobody else can use the registry, because the
+ * model's name contains a random token.
+ */
+
+#define REGISTRY_ERROR_BYTES	128
+
+struct buf;
+struct registry;
+struct subrequest;
+
+struct registry_options {
+	const struct backend_ref	*target; /* the Ollama that pulls */
+	const char		*model;
+	const char		*manifest;
+	size_t			 manifest_bytes;
+	json_t			*sizes;		/* blob sizes by digest */
+	/* Receives each source's error; see registry_describe_error(). */
+	char			*error;
+};
+
+/*
+ * Start a registry, with at least one peer.  The memory to which the options
+ * point must stay valid until registry_stop(), which accepts NULL.
+ */
+int	registry_start(struct registry **registry, struct worker *worker,
+	    const struct registry_options *options,
+	    const struct source_peers *peers);
+void	registry_stop(struct registry *registry);
+/* Return the model name that Ollama must pull. */
+const char *registry_name(const struct registry *registry);
+
+/* Start or continue sending a blob as the body of an upload. */
+void	registry_upload(struct registry *registry, struct subrequest *upload,
+	    const char *digest);
+/* Return the number of bytes uploaded, or -1 if all sources have failed. */
+int64_t	registry_uploaded(const struct registry *registry);
+void	registry_end_upload(struct registry *registry);
+/* Replace the manifest with one that lists only the given blob. */
+void	registry_list_only(struct registry *registry, const char *digest);
+
+/* Append the query string for a peer's /api/v1/store endpoints. */
+void	registry_add_model(struct buf *lines, const struct source_peer *peer);
+/* Describe the error response of a source. */
+void	registry_describe_error(char why[REGISTRY_ERROR_BYTES],
+	    const struct source_peer *source, const char *body, size_t length);
 
 #endif

@@ -35,6 +35,7 @@ struct spool {
 	void			(*drained)(void *context);
 	void			*context;
 	uint64_t		 begun_ms;
+	int64_t			 size, received;	/* bytes */
 	unsigned int		 writes;	/* in progress */
 	bool			 behind, failed;
 	/* Protected by the mutex. */
@@ -66,18 +67,17 @@ place_blobs(struct spool *spool, json_t *sizes)
 {
 	struct spool_blob *blob;
 	const char *digest;
-	int64_t at = 0;
 	json_t *size;
 
 	json_object_foreach(sizes, digest, size) {
 		blob = &spool->blobs[spool->blob_count++];
 		str_copy(blob->digest, sizeof(blob->digest), digest);
-		blob->at = at;
+		blob->at = spool->size;
 		blob->size = json_integer_value(size);
-		if (__builtin_add_overflow(at, blob->size, &at))
+		if (__builtin_add_overflow(blob->at, blob->size, &spool->size))
 			return -1;
 	}
-	return at;
+	return spool->size;
 }
 
 /*
@@ -225,6 +225,7 @@ spool_flush(struct spool_chunk **flushed)
 	*flushed = NULL;
 	spool = chunk->spool;
 	buffer = uv_buf_init(chunk->bytes, (unsigned int)chunk->length);
+	spool->received += (int64_t)chunk->length;
 	if (++spool->writes >= WRITES_MAX)
 		spool->behind = true;
 	(void)uv_fs_write(spool->loop, &chunk->fs, spool->file, &buffer, 1,
@@ -243,7 +244,9 @@ make_chunk(struct spool *spool, int64_t at)
 		return NULL;
 	uv_mutex_lock(&spool->spools->mutex);
 	wanted = spool->followers[0][0] != '\0' ||
-	    uv_now(spool->loop) - spool->begun_ms < SPOOL_ALONE_MS;
+	    uv_now(spool->loop) - spool->begun_ms <
+	    (spool->received > spool->size / 4 ? SPOOL_EARLY_MS :
+	    SPOOL_ALONE_MS);
 	spool->writers += wanted;
 	uv_mutex_unlock(&spool->spools->mutex);
 	if (!wanted) {

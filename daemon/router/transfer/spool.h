@@ -19,7 +19,11 @@
 #include <jansson.h>
 #include <uv.h>
 
-/* A spool that has no follower after this long is abandoned. */
+/*
+ * A spool without a follower is abandoned after SPOOL_ALONE_MS, or after
+ * SPOOL_EARLY_MS if a quarter of the model has arrived.
+ */
+#define SPOOL_EARLY_MS	3000
 #define SPOOL_ALONE_MS	30000
 
 struct spool;

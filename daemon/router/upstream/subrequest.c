@@ -132,6 +132,31 @@ on_failed(void *context, bool unreached, const char *why)
 	finish_subrequest(subrequest, unreached ? -ECONNREFUSED : -EPIPE);
 }
 
+static void
+on_more(void *context)
+{
+	const struct subrequest *subrequest = context;
+
+	subrequest->events.more(subrequest->events.context);
+}
+
+bool
+subrequest_part(struct subrequest *subrequest, const char *bytes, size_t length)
+{
+	uv_buf_t part = uv_buf_init((char *)bytes, (unsigned int)length);
+
+	uv_timer_again(&subrequest->timer);
+	return upstream_part(subrequest->outgoing, &part, 1) == 0;
+}
+
+void
+subrequest_pause(struct subrequest *subrequest, bool paused)
+{
+	if (subrequest->outgoing != NULL)
+		upstream_watch(subrequest->outgoing,
+		    paused ? 0 : STREAM_READ_BYTES);
+}
+
 static const struct upstream_events upstream_events = {
 	.answer = { .head = on_head, .part = on_part },
 	.done = on_done,
@@ -155,6 +180,7 @@ send_subrequest(struct subrequest *subrequest,
 	struct worker *worker = subrequest->worker;
 	struct buf lines = { .text = worker->head,
 		.room = sizeof(worker->head) };
+	bool streams = subrequest->events.more != NULL;
 	struct upstream upstream;
 	struct upstream_options options = {
 		.upstream = &upstream,
@@ -162,13 +188,18 @@ send_subrequest(struct subrequest *subrequest,
 		.target = query->path,
 		.headers = &lines,
 		.body = subrequest->request,
-		.body_bytes = query->length,
+		.body_bytes = streams ? 0 : query->length,
+		.more = streams ? on_more : NULL,
 	};
 
 	if (!dispatch_upstream(&worker->router->dispatch, target->node,
 	    target->backend, &upstream))
 		return -ENOENT;
-	if (query->length > 0 || strcmp(query->method, "GET") != 0)
+	if (streams) {
+		buf_text(&lines, "Content-Length: ");
+		buf_number(&lines, query->length);
+		buf_text(&lines, "\r\n");
+	} else if (query->length > 0 || strcmp(query->method, "GET") != 0)
 		buf_header(&lines, "Content-Type", "application/json");
 	if (upstream.abroad)
 		buf_header(&lines, CLUSTERS_HOPS, "1");
@@ -189,22 +220,21 @@ subrequest_start(struct worker *worker,
     const struct subrequest_events *events)
 {
 	struct subrequest *subrequest = calloc(1, sizeof(*subrequest));
+	size_t length = events->more != NULL ? 0 : query->length;
 
-	if (subrequest == NULL)
-		return NULL;
-	subrequest->request = malloc(query->length + 1);
-	if (subrequest->request == NULL) {
+	if (subrequest == NULL ||
+	    (subrequest->request = malloc(length + 1)) == NULL) {
 		free(subrequest);
 		return NULL;
 	}
-	if (query->length > 0)
-		memcpy(subrequest->request, query->body, query->length);
+	if (length > 0)
+		memcpy(subrequest->request, query->body, length);
 	subrequest->worker = worker;
 	subrequest->events = *events;
 	uv_timer_init(&worker->loop, &subrequest->timer);
 	subrequest->error = send_subrequest(subrequest, query);
 	uv_timer_start(&subrequest->timer, on_timeout, subrequest->error != 0 ?
-	    0 : timeout_ms, 0);
+	    0 : timeout_ms, timeout_ms);
 	return subrequest;
 }
 

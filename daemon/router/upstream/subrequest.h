@@ -32,6 +32,8 @@ struct subrequest_events {
 	void	(*head)(void *context, int status, const char *type);
 	void	(*part)(void *context, const char *bytes, size_t length);
 	void	*context;
+	/* If set, the request body is streamed; see subrequest_part(). */
+	void	(*more)(void *context);
 };
 struct subrequest_options {
 	struct backend_ref	 target;
@@ -51,6 +53,14 @@ struct subrequest *subrequest_start(struct worker *worker,
 struct subrequest *subrequest_json(struct worker *worker,
 	    struct subrequest_options query, struct json_t *body,
 	    uint64_t timeout_ms, const struct subrequest_events *events);
+/*
+ * After the first call of more(), send part of the body and restart the
+ * timeout.  Returns false if the next part should wait for another call.
+ */
+bool	subrequest_part(struct subrequest *subrequest, const char *bytes,
+	    size_t length);
+/* Pause or resume reading the response. */
+void	subrequest_pause(struct subrequest *subrequest, bool paused);
 void	subrequest_stop(struct subrequest *subrequest);
 
 /*

@@ -16,7 +16,7 @@ found_cluster 'transfers:' '  bandwidth: 0B' \
 # The proxy setting blocks internet access.
 real_start ollama 0 "OLLAMA_MODELS=$work/second-models" \
     HTTPS_PROXY=http://127.0.0.1:9
-at_second=$real_url
+at_second=$real_url log=$work/server-$real_port.log
 real_post /api/copy '{"source": "tiny", "destination": "own"}'
 join_node n2 'backends:' '  - name: ollama' "    url: $at_second"
 await_keys 2
@@ -47,6 +47,16 @@ no_name_is_left() {
 	curl -sS "$at_second/api/tags" >"$work/tags" &&
 	    ! grep -q 127.0.0.1 "$work/tags"
 }
+# has_only_blobs COUNT: succeed if the store of n2 has no temporary or partial
+# file, and that many large files.
+has_only_blobs() {
+	! find "$work/second-models/blobs" -type f |
+	    grep -Ev '/sha256-[0-9a-f]{64}$' &&
+	    [ "$(find "$work/second-models/blobs" -size +99M | wc -l)" = "$1" ]
+}
+has_partial_file() {
+	compgen -G "$work/second-models/blobs/*-partial"
+}
 await 30 'n2 to list the models' knows_both
 pull n2 large
 grep -q '"status":"pulling from node n1"' "$work/pull" && is_whole ||
@@ -54,6 +64,7 @@ grep -q '"status":"pulling from node n1"' "$work/pull" && is_whole ||
 [ "$(digest "$at_first" large)" = "$(digest "$at_second" large)" ] ||
     fail 'the copied model differs'
 no_name_is_left || fail "a damaged model is still listed: $(cat "$work/tags")"
+! grep 'msg="downloading' "$log" || fail 'a file was not uploaded'
 
 # The sending node is killed and returns.
 remove() {
@@ -85,13 +96,13 @@ wait "$client" && is_whole ||
 [ "$(digest "$at_first" large)" = "$(digest "$at_second" large)" ] ||
     fail 'the copied model differs'
 
-# The receiving node is killed, and a new pull resumes the transfer.
+# A slow upload is replaced by a download.  The receiving node is killed, and a
+# new pull resumes that download.
 give_at $slow
 remove large
 pull n2 large 2>"$work/cut" &
 client=$!
-await 30 'the transfer to make progress' \
-    grep -q '"completed":[1-9]' "$work/pull"
+await 30 'the download to start' has_partial_file
 kill_node n2
 wait "$client" && fail 'the pull survived the kill of its router'
 give_at 0B
@@ -100,6 +111,7 @@ await 30 'n2 to list the models' knows_both
 pull n2 large
 is_whole || fail "the transfer did not resume: $(tail -n 5 "$work/pull")"
 await 30 'no temporary name to be there' no_name_is_left
+has_only_blobs 1 || fail 'the interrupted transfers left files behind'
 
 # A copy that an operator requested resumes by itself when the node returns.
 remove large
@@ -143,3 +155,4 @@ pull n2 large
 curl -sS "$at_second/api/tags" >"$work/tags"
 ! grep -q large "$work/tags" ||
     fail "the damaged model is listed: $(cat "$work/tags")"
+no_name_is_left && has_only_blobs 0 || fail 'the corrupt file was kept'

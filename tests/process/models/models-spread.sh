@@ -44,7 +44,7 @@ for node in n2 n3 n4; do
 	    fail "$node does not have the model: $(cat "$work/copy")"
 	# Ollama spends at least a second on each file that it downloads.
 	[ "$(grep -c 'downloading .* part' \
-	    "$work/server-${url_of[$node]##*:}.log")" = 1 ] ||
+	    "$work/server-${url_of[$node]##*:}.log")" -le 1 ] ||
 	    fail "the Ollama of $node downloaded a small file"
 done
 has n1 models '[.models[] | select(.name == "large:latest")] | length == 4' ||
@@ -80,6 +80,9 @@ await 30 'n4 to see no running transfer' has n4 transfers \
 curl -sSf -X DELETE "http://$(router_of n4)/api/delete" \
     -H 'Drover-Backend: n4/ollama' -d '{"model": "large"}' ||
     fail 'the model was not removed'
+# A partial file makes Ollama download the weights, as a slow upload would.
+weights=$(find "$work/n1-models/blobs" -size +100M)
+touch "$work/n4-models/blobs/${weights##*/}-partial"
 n2=$(given n2) n3=$(given n3)
 curl -sSN --max-time 100 "http://$(router_of n4)/api/pull" \
     -d '{"model": "large"}' >"$work/pull"

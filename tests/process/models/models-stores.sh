@@ -91,7 +91,7 @@ wait "$client"
 ends_with '{"status":"success"}'
 grep -q 'waiting for Ollama to restart' "$work/pull.log" ||
     fail 'the pull did not wait'
-[ "$(grep -c 'msg="downloading' "$work/server.log")" = 1 ] ||
+[ "$(grep -c 'msg="downloading' "$work/server.log")" -le 1 ] ||
     fail 'the small files were pulled instead of uploaded'
 
 await 60 'the energy to be reported' has n2 usage '.usage | any(.model ==
