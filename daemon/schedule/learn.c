@@ -381,6 +381,7 @@ learn_tpot(struct sched_route *route, const struct ticket *ticket,
 	route->tpot_ms = route->tpot_ms == 0 ? (float)tpot_ms :
 	    route->tpot_ms + TPOT_WEIGHT * ((float)tpot_ms - route->tpot_ms);
 	route->tpot_at_ms = now_ms;
+	route->outlier.later += ticket->began_ms > route->outlier.suspected_ms;
 	if (route->here)
 		schedule_measure(&route->tpot, tpot_ms, now_ms);
 }

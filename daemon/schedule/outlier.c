@@ -72,7 +72,18 @@ eject_outlier(struct outlier *outlier, int64_t now_ms)
 		outlier->times++;
 	eject_ms = outlier->times * (int64_t)OUTLIER_EJECT_MS;
 	outlier->since_ms = now_ms;
+	outlier->suspected_ms = 0;
 	outlier->until_ms = now_ms + eject_ms;
+}
+
+static bool
+stays_slow(struct outlier *outlier, bool slow, int64_t now_ms)
+{
+	if (!slow || outlier->suspected_ms == 0) {
+		outlier->suspected_ms = slow ? now_ms : 0;
+		outlier->later = 0;
+	}
+	return outlier->later >= OUTLIER_CONFIRMATIONS;
 }
 
 bool
@@ -95,9 +106,9 @@ outlier_judge(struct outlier_peer *peers, size_t count, double wanted_tpot_ms,
 	    wanted_tpot_ms);
 	failing = highest_normal(failures, count, 0, FAILURES_MAD_MIN);
 	for (i = 0; i < count; i++) {
-		if (!outlier_is_ejected(peers[i].outlier, now_ms) &&
-		    2 * (ejected + 1) < count &&
-		    (tpot[i] > slow || failures[i] > failing)) {
+		if ((stays_slow(peers[i].outlier, tpot[i] > slow, now_ms) ||
+		    failures[i] > failing) && 2 * (ejected + 1) < count &&
+		    !outlier_is_ejected(peers[i].outlier, now_ms)) {
 			eject_outlier(peers[i].outlier, now_ms);
 			ejected++;
 		}

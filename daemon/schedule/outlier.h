@@ -6,7 +6,8 @@
  * than four standard deviations above the median.  The deviation is estimated
  * from the median absolute deviation (MAD), which is robust against outliers
  * (Hampel 1974).  At least three backends with 20 responses each are needed.
- * A time per token that meets the target is never an outlier.
+ * A time per token that meets the target is never an outlier.  One long prompt
+ * stalls all of a server's streams, so later responses must be slow too.
  *
  * Fewer than half of the backends are ever ejected.  If that leaves fewer than
  * half usable, ejections are ignored (panic mode).
@@ -23,12 +24,16 @@
 #define OUTLIER_PEERS_MIN	3
 #define OUTLIER_PEERS_MAX	64	/* maximum backends compared */
 #define OUTLIER_SAMPLES_MIN	20
+#define OUTLIER_CONFIRMATIONS	10	/* later responses */
 #define OUTLIER_EJECT_MS	policy_time(15000)
 #define OUTLIER_EJECT_MAX_MS	policy_time(300000)
 
 struct outlier {
 	int64_t		until_ms;	/* end of the ejection, or 0 */
 	int64_t		since_ms;
+	int64_t		suspected_ms;	/* when it was found slow, or 0 */
+	/* Measured responses that began later.  The caller counts them. */
+	uint32_t	later;
 	uint16_t	times;		/* number of consecutive ejections */
 };
 

@@ -31,18 +31,49 @@ count_aside(size_t count, int64_t now_ms)
 	return aside;
 }
 
+/* Judge twice, with the same results for the responses in between. */
+static bool
+judge_twice(size_t count, int64_t now_ms)
+{
+	size_t i;
+
+	outlier_judge(peers, count, 60, now_ms);
+	for (i = 0; i < count; i++)
+		outliers[i].later += OUTLIER_CONFIRMATIONS;
+	return outlier_judge(peers, count, 60, now_ms);
+}
+
+static void
+brief_stall_ejects_nothing(void)
+{
+	begin(4);
+	peers[2].tpot_ms = 200;
+	outlier_judge(peers, 4, 60, 1000);
+	outliers[2].later += OUTLIER_CONFIRMATIONS - 1;
+	outlier_judge(peers, 4, 60, 6000);
+	peers[2].tpot_ms = 35;
+	outliers[2].later += OUTLIER_CONFIRMATIONS;
+	outlier_judge(peers, 4, 60, 11000);
+	peers[2].tpot_ms = 200;
+	outliers[2].later += OUTLIER_CONFIRMATIONS;
+	outlier_judge(peers, 4, 60, 16000);
+	CU_ASSERT_EQUAL(outliers[2].times, 0);
+}
+
 static void
 slow_backend_ejected_and_later_returns(void)
 {
 	begin(4);
 	peers[2].tpot_ms = 200;
-	CU_ASSERT_FALSE(outlier_judge(peers, 4, 60, 1000));
+	CU_ASSERT_FALSE(judge_twice(4, 1000));
 	CU_ASSERT_TRUE(outlier_is_ejected(&outliers[2], 1000));
 	CU_ASSERT_EQUAL(count_aside(4, 1000), 1);
 	CU_ASSERT_FALSE(outlier_is_ejected(&outliers[2],
 	    1000 + OUTLIER_EJECT_MS));
-	/* The second ejection lasts longer. */
-	outlier_judge(peers, 4, 60, 20000);
+	/* A second ejection needs new responses, and lasts longer. */
+	outlier_judge(peers, 4, 60, 17000);
+	CU_ASSERT_FALSE(outlier_is_ejected(&outliers[2], 17000));
+	judge_twice(4, 20000);
 	CU_ASSERT_TRUE(outlier_is_ejected(&outliers[2],
 	    20000 + OUTLIER_EJECT_MS));
 	outlier_proved(&outliers[2], 19000);
@@ -67,15 +98,15 @@ fast_or_barely_sampled_backends_not_outliers(void)
 {
 	begin(4);
 	peers[2].tpot_ms = 59;
-	outlier_judge(peers, 4, 60, 1000);
+	judge_twice(4, 1000);
 	CU_ASSERT_EQUAL(count_aside(4, 1000), 0);
 	peers[2].tpot_ms = 500;
 	peers[2].samples = OUTLIER_SAMPLES_MIN - 1;
-	outlier_judge(peers, 4, 60, 1000);
+	judge_twice(4, 1000);
 	CU_ASSERT_EQUAL(count_aside(4, 1000), 0);
 	begin(2);
 	peers[1].tpot_ms = 500;
-	outlier_judge(peers, 2, 60, 1000);
+	judge_twice(2, 1000);
 	CU_ASSERT_EQUAL(count_aside(2, 1000), 0);
 }
 
@@ -85,7 +116,7 @@ all_backends_used_when_few_remain(void)
 	begin(4);
 	peers[0].tpot_ms = 500;
 	peers[1].ready = peers[2].ready = false;
-	CU_ASSERT_TRUE(outlier_judge(peers, 4, 60, 1000));
+	CU_ASSERT_TRUE(judge_twice(4, 1000));
 }
 
 static void
@@ -112,7 +143,7 @@ most_backends_always_stay_in_service(void)
 				peers[i].samples = (unsigned int)
 				    (random_draw(&state) % 100);
 			}
-			outlier_judge(peers, count, 60, now_ms);
+			judge_twice(count, now_ms);
 			CU_ASSERT_TRUE_FATAL(count_aside(count, now_ms) <=
 			    (count - 1) / 2);
 		}
@@ -120,6 +151,7 @@ most_backends_always_stay_in_service(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a brief stall ejects nothing", brief_stall_ejects_nothing },
 	{ "a slow backend is ejected and later returns",
 	    slow_backend_ejected_and_later_returns },
 	{ "a backend that fails more than others is ejected",
