@@ -66,12 +66,13 @@ routes_find(const struct routes *routes, const struct backend *backend,
 
 struct sched_route *
 routes_named(const struct routes *routes, const char *node,
-    const char *backend_name, const char *model)
+    const char *backend_name, const char *model_name)
 {
 	struct backend *backend = routes_backend(routes, node, backend_name);
+	struct sched_model *model = routes_model(routes, model_name);
 
-	return backend == NULL ? NULL :
-	    routes_find(routes, backend, routes_model(routes, model));
+	return backend == NULL || model == NULL ? NULL :
+	    routes_find(routes, backend, model);
 }
 
 /* Add a zeroed item to the list and the map.  Returns NULL if out of memory. */

@@ -295,7 +295,26 @@ model_that_backend_reports_usable_at_once(void)
 	bed_free(&bed);
 }
 
+static void
+unknown_names_have_no_replica(void)
+{
+	struct schedule_replica replica;
+	struct bed bed;
+	const char *node;
+
+	bed_make(&bed, 1);
+	node = bed.backends[0].node;
+	CU_ASSERT_TRUE(schedule_replica(bed.schedule, node, "a", "tiny",
+	    &replica));
+	CU_ASSERT_FALSE(schedule_replica(bed.schedule, node, "a", "unknown",
+	    &replica));
+	CU_ASSERT_FALSE(schedule_replica(bed.schedule, node, "z", "tiny",
+	    &replica));
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
+	{ "unknown names have no replica", unknown_names_have_no_replica },
 	{ "a model that a backend reports is usable at once",
 	    model_that_backend_reports_usable_at_once },
 	{ "a removed backend only finishes its requests",
