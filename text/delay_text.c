@@ -30,6 +30,11 @@ delay_text(char text[DELAY_TEXT_BYTES], unsigned int cause, double ms,
 		snprintf(text, DELAY_TEXT_BYTES, "The request failed after "
 		    "%.1f s, because no backend with %s was up and in service.",
 		    total_ms / 1000, model);
+	else if (!active && strstr(why, "slots free") == NULL &&
+	    (str_has_suffix(why, " failed") ||
+	    str_has_suffix(why, " could not be reached")))
+		snprintf(text, DELAY_TEXT_BYTES, "The request failed after "
+		    "%.1f s, because %s.", total_ms / 1000, why);
 	else if (cause == DROVER_DELAY_NONE)
 		snprintf(text, DELAY_TEXT_BYTES, "The request took %.1f s, "
 		    "with no notable delay.", total_ms / 1000);

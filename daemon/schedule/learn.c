@@ -68,7 +68,7 @@ describe_choice(struct schedule *schedule, struct ticket *ticket,
     const struct offer *offer)
 {
 	static const char *const reasons[] = {
-		[BALANCE_ONLY] = ", the only available backend",
+		[BALANCE_ONLY] = ", no other backend could take it",
 		[BALANCE_RANK] = "",
 		[BALANCE_AFFINITY] = ", chosen by affinity",
 		[BALANCE_LOAD] = ", chosen by load",
@@ -87,7 +87,8 @@ describe_choice(struct schedule *schedule, struct ticket *ticket,
 	if (route->abroad)
 		;
 	else if (ticket->held_ms != 0)
-		reason = ticket->home == route->id ?
+		reason = ticket->home == route->id || prompt_cached(schedule,
+		    ticket, route) > ticket->prompt_tokens / 2 ?
 		    ", waited for its prompt cache" :
 		    ", gave up waiting for its prompt cache";
 	else if (route_has_prefix(schedule, ticket, route) &&
@@ -97,6 +98,10 @@ describe_choice(struct schedule *schedule, struct ticket *ticket,
 		reason = ", requested by name";
 	else if (route->model->count == 1)
 		reason = ", the only replica";
+	else if (offer->reason == BALANCE_AFFINITY &&
+	    ticket->home != route->id &&
+	    route->model->rule->policy == SCHEDULE_AUTO)
+		reason = ", chosen by predicted delay";
 	at = stpcpy(ticket->why, describe_residency(route, load));
 	at = put_number(at, limit > load ? limit - load : 0);
 	at = put_number(stpcpy(at, " of "), limit);

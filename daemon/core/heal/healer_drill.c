@@ -239,12 +239,14 @@ drill_observe(struct healer *healer, const struct cluster_state *model,
 	    (strategy == STRATEGY_DRILL_KILL && first == NULL &&
 	    elapsed_ms >= UNNOTICED_MS && backend != NULL &&
 	    backend->row->state == DROVER_BACKEND_STATE_UP);
-	str_copy(healer->text, sizeof(healer->text),
-	    strategy == STRATEGY_DRILL_ROUTER ? "no time to detect or notify: "
-	    "droverd replaces a frozen router itself, and opens a fault only "
-	    "if the replacement fails too" : unnoticed ?
-	    "restarted before a fault was opened; not notified" :
-	    "not detected; not notified; not repaired");
+	if (strategy == STRATEGY_DRILL_ROUTER)
+		snprintf(healer->text, sizeof(healer->text), "replaced by "
+		    "droverd after %.0f s, without a fault; not notified",
+		    (double)(inject->end_ms - inject->begin_ms) / 1000);
+	else
+		str_copy(healer->text, sizeof(healer->text), unnoticed ?
+		    "restarted before a fault was opened; not notified" :
+		    "not detected; not notified; not repaired");
 	return unnoticed ? STEP_CODE_DONE : late ? STEP_CODE_REFUSED : -1;
 }
 

@@ -154,8 +154,8 @@ check_backend(const struct healer *healer,
 		    "it has no model to measure";
 	if (why == NULL && json_get_text(series, "version")[0] != '\0' &&
 	    backend->node->row->upgrade_hooks == DROVER_SUPPORT_NO)
-		why = "install the hooks backend.upgrade and backend.downgrade "
-		    "there, with mode 755";
+		why = "its hook backend.upgrade or backend.downgrade is "
+		    "missing or lacks mode 755";
 	return why == NULL ? REPLY_OK :
 	    REFUSE(asked, "%.48s: %.78s", backend->target, why);
 }

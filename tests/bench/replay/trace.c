@@ -253,11 +253,12 @@ trace_read(struct trace *trace, const char *path, size_t most)
 			errx(EX_DATAERR, "%s:%zu: expected a TIMESTAMP such as "
 			    "2023-11-16 18:15:46.68, and token counts from 0 "
 			    "to %d", path, number, TRACE_TOKENS_MAX);
-		errx(EX_DATAERR, "%s:%zu: expected a CSV header with "
-		    "TIMESTAMP, ContextTokens and GeneratedTokens, or one JSON "
-		    "object with the numbers timestamp, input_length and "
+		errx(EX_DATAERR, "%s:%zu: expected %sone complete JSON object "
+		    "with the numbers timestamp, input_length and "
 		    "output_length (0 to %d) and a list of integer hash_ids",
-		    path, number, TRACE_TOKENS_MAX);
+		    path, number, trace->count > 0 ? "" : "a CSV header with "
+		    "TIMESTAMP, ContextTokens and GeneratedTokens, or ",
+		    TRACE_TOKENS_MAX);
 	}
 	free(line);
 	fclose(file);

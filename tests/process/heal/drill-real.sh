@@ -91,7 +91,7 @@ ends_with 0 "detected after .*notified after .*repaired after" "avoided after"
 
 start_drill n2 router
 ends_with 0 "droverd replaced it after" "avoided after" \
-    "no time to detect or notify: droverd replaces"
+    "replaced by droverd after [1-9].* without a fault"
 
 # If the traffic process dies with droverd, the next droverd cleans up.
 start_drill n2/ollama freeze

@@ -43,7 +43,7 @@ said 3 'matches no backend that has other' bench other
 said 3 '"n9" matches no backend' rollout n9 -r test
 said 3 'invalid version' rollout all --to '1; reboot' -r test
 said 3 'does not have that model' rollout all --check-model other -r test
-said 3 'n1/a: install the hooks' rollout all --to 2 -r test
+said 3 'n1/a: its hook backend.upgrade' rollout all --to 2 -r test
 said 0 'then runs on n1/b' rollout all --preview
 
 # A failed replica does not end a benchmark.
@@ -54,12 +54,12 @@ said 0 'n1/b .* 100 % *plausible' benchmarks mock
 await 60 "both backends to serve" in_service
 
 hook upgrade 'echo "no such package"; exit 1'
-said 3 'install the hooks' rollout all --to 2 -r test
+said 3 'its hook backend.upgrade' rollout all --to 2 -r test
 hook downgrade "curl -sf --noproxy '*' 127.0.0.1:$a/mock/good"
 await 30 "the hooks" has n1 nodes '.nodes[0].upgrade_hooks == "yes"'
 chmod 0600 "$work/hooks/backend.downgrade"
 await 30 "the mode" has n1 nodes '.nodes[0].upgrade_hooks == "no"'
-said 3 'install the hooks' rollout all --to 2 -r test
+said 3 'its hook backend.upgrade' rollout all --to 2 -r test
 has n1 rollouts '.rollouts == []' || fail "a refused rollout started"
 chmod 0700 "$work/hooks/backend.downgrade"
 await 30 "the hooks" has n1 nodes '.nodes[0].upgrade_hooks == "yes"'

@@ -73,6 +73,15 @@ crashed_backend_is_not_a_lack_of_slots(void)
 	    "because no backend with tiny was up"), text);
 	CU_ASSERT_PTR_NULL(strstr(text, "slot"));
 	CU_ASSERT_PTR_NULL(strstr(text, "tried"));
+	text = printed(list_request, "{\"requests\":[{\"state\":\"failed\","
+	    "\"duration\":1100,\"cause\":\"queue\","
+	    "\"why\":\"llama on n1 failed\"}]}");
+	CU_ASSERT_PTR_EQUAL(strstr(text, "The request failed after 1.1 s, "
+	    "because llama on n1 failed.\n"), text);
+	text = printed(list_request, "{\"requests\":[{\"state\":\"done\","
+	    "\"duration\":1100,\"cause\":\"retry\",\"why\":\"loaded, 1 of 2 "
+	    "slots free, after another backend failed\"}]}");
+	CU_ASSERT_PTR_NULL(strstr(text, "The request failed"));
 }
 
 static void
