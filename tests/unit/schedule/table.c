@@ -299,7 +299,6 @@ static void
 unknown_names_have_no_replica(void)
 {
 	struct schedule_replica replica;
-	struct bed bed;
 	const char *node;
 
 	bed_make(&bed, 1);
