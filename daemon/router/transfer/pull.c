@@ -58,6 +58,7 @@ struct model_fetch {
 	uint64_t		 upload_ms;	/* when its upload started */
 	char			 store[MANIFEST_STORE_BYTES];	/* or "" */
 	bool			 corrupt;	/* see on_uploaded() */
+	bool			 upload_broke;
 	unsigned int		 waited_s;
 	bool			 repair;	/* restoring missing files */
 	bool			 creates;	/* source is a bare GGUF file */
@@ -176,7 +177,8 @@ static bool
 await_restart(struct model_fetch *fetch, int error)
 {
 	fetch->subrequest = NULL;
-	if ((error != -EPIPE && (error == 0 || fetch->waited_s == 0)) ||
+	if ((error != -EPIPE && (error == 0 || fetch->waited_s == 0) &&
+	    (error != -ECONNREFUSED || !fetch->upload_broke)) ||
 	    ++fetch->waited_s > RESTART_S ||
 	    atomic_load(&fetch->worker->router->leaving))
 		return false;
@@ -314,7 +316,7 @@ on_peer_pull_part(void *context, const char *bytes, size_t length)
 	struct progress *progress = &fetch->progress;
 
 	while (progress_line(progress, &bytes, &length))
-		if (!progress->failed && !progress->success)
+		if (!progress->failed && !progress->success && !fetch->corrupt)
 			on_part(fetch, progress->line, progress->line_bytes);
 }
 
@@ -402,7 +404,7 @@ on_uploaded(void *context, const struct subrequest_response *response)
 	uv_timer_stop(&fetch->timer);
 	registry_end_upload(fetch->registry);
 	/* If Ollama now refuses the pull, wait for it to restart. */
-	fetch->waited_s += response->error == -EPIPE;
+	fetch->upload_broke |= response->error == -EPIPE;
 	fetch->corrupt = actual != NULL;
 	if (fetch->corrupt)
 		registry_list_only(fetch->registry, strchr(actual, '"') + 1);
