@@ -136,7 +136,9 @@ copy_period(struct export *export, struct incident *incident)
 		note_faults(export, image);
 		if (!export->thin && incident->bytes > WHOLE_BYTES)
 			return -EFBIG;
-		if (!export->thin || image->moment.wall_ns / THIN_NS !=
+		if (!export->thin ||
+		    image->moment.wall_ns > export->to_ns - THIN_NS ||
+		    image->moment.wall_ns / THIN_NS !=
 		    incident->to_ns / THIN_NS)
 			error = incident_add(incident, image);
 		more = flight_reader_next(export->reader);
