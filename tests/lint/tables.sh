@@ -18,7 +18,7 @@ while read -r table; do
 done < <(tests/lint/files '*.def')
 
 mapfile -t idle < <(sed -n 's/^IDLE(\([a-z_.]*\), \([a-z_]*\))$/\1 \2/p' \
-    include/drover/tables/config.def)
+    include/drover/tables/config*.def)
 mapfile -t readers < <(printf '%s\n' "${sources[@]}" |
     grep '^daemon/.*\.[ch]$' | grep -v '^daemon/config/')
 is_idle()
@@ -42,7 +42,7 @@ while read -r kind section name; do
 	fi
 done < <(sed -n \
     's/^\(LIST_\)*PARAMETER(\([a-z_.]*\), \([a-z_]*\),.*/\1PARAMETER \2 \3/p' \
-    include/drover/tables/config.def)
+    include/drover/tables/config*.def)
 [ $parameters -gt 0 ] || breach "config.def: found no parameters"
 echo "$parameters parameters, $failures violations"
 [ $failures -eq 0 ]
