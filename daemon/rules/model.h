@@ -19,7 +19,7 @@
 #include "rules/row.h"
 
 /* The highest feature level that this version supports. */
-#define MODEL_FEATURE_LEVEL	17
+#define MODEL_FEATURE_LEVEL	18
 /*
  * The initial level of every log, whichever version creates it, so that a
  * replay from the first entry gives the same state.  The leader raises it.
@@ -50,6 +50,8 @@
 #define MODEL_FEATURE_AVAILABILITY 16
 /* This level adds aliases, key rotation, token budgets and longer texts. */
 #define MODEL_FEATURE_TEAMS	17
+/* This level adds the faults and repairs for the mishaps of a machine. */
+#define MODEL_FEATURE_MISHAPS	18
 
 /* State that belongs to no table. */
 struct model_meta {
