@@ -519,7 +519,7 @@ callers_allow(struct callers *callers, const struct caller *caller,
 	memcpy(models, grant->row.models, sizeof(models));
 	uv_mutex_unlock(&callers->mutex);
 	allowed = models[strspn(models, " ")] == '\0';
-	while (!allowed && (pattern = strsep(&at, " ")) != NULL)
+	while (!allowed && (pattern = strsep(&at, " ,;")) != NULL)
 		allowed = pattern[0] != '\0' && name_matches(pattern, model);
 	return allowed;
 }

@@ -47,6 +47,18 @@ asterisk_matches_anything(void)
 		{ "", "tiny", false },
 		{ "**", "x", true },
 		{ "a*a", "a", false },
+		{ "*:latest", "tiny", true },
+		{ "*:latest", "host:5000/ann/tiny:latest", true },
+		{ "*:LATEST", "tiny:7b", false },
+		{ "t*:latest", "tiny:7b", false },
+		{ "tiny:*", "tiny", true },
+		{ "tiny:l*", "tiny:latest", true },
+		{ "tiny:*", "tiny2", false },
+		{ "*test", "tiny:latest", false },
+		{ "library/*", "tiny:7b", true },
+		{ "library/*", "ann/tiny", false },
+		{ "registry.ollama.ai/*", "ann/tiny", true },
+		{ "registry.ollama.ai/*", "hf.co/ann/tiny", false },
 	};
 	size_t i;
 
