@@ -14,5 +14,10 @@
  * long.
  */
 int	key_file_read(const char *path, char key[KEY_FILE_BYTES]);
+/*
+ * Read the start of a file without its byte order mark, converting UTF-16.
+ * Returns 0, or a negative errno with "text" empty.
+ */
+int	key_file_read_text(const char *path, char text[KEY_FILE_BYTES]);
 
 #endif

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "config/backend_kind.h"
+#include "config/key_file.h"
 #include "config/knob.h"
 #include "config/loader.h"
 #include "config/value.h"
@@ -220,6 +221,43 @@ check_file(struct complaints *complaints, const struct mark *mark,
 	    file[0] != '\0' && access(file, R_OK) != 0)
 		complain(complaints, mark, "%s: \"%.200s\" cannot be read: "
 		    "%s", path, file, strerror(errno));
+}
+
+static void
+check_key(struct complaints *complaints, const struct mark *mark,
+    const char *file)
+{
+	char key[KEY_FILE_BYTES];
+	int error = mark->refused ? 0 : key_file_read(file, key);
+
+	explicit_bzero(key, sizeof(key));
+	if (error == -ENODATA || error == -EBADMSG || error == -EMSGSIZE ||
+	    error == -EISDIR)
+		complain(complaints, mark, "invalid key file \"%.200s\": "
+		    "expected a key of 1 to %d printable ASCII characters",
+		    file, KEY_FILE_BYTES - 2);
+}
+
+/* For droverd -n, report the key files that hold no usable key. */
+static void
+check_keys(const struct config *config, const struct origin *origin,
+    struct complaints *complaints)
+{
+	size_t i;
+
+	if (!complaints->errors->asks_users)
+		return;
+	for (i = 0; i < config->backend_count; i++)
+		check_key(complaints, rules_mark(origin, "backends", i,
+		    "key_file"), config->backends[i].key_file);
+	for (i = 0; i < config->peer_count; i++)
+		check_key(complaints, rules_mark(origin, "peers", i,
+		    "key_file"), config->peers[i].key_file);
+	for (i = 0; i < config->notify_count; i++)
+		check_key(complaints, rules_mark(origin, "notify", i,
+		    "key_file"), config->notify[i].key_file);
+	check_key(complaints, mark_of(origin, "healing.drill_key_file"),
+	    config->healing.drill_key_file);
 }
 
 static void
@@ -607,6 +645,7 @@ rules_check(const struct config *config, const struct origin *origin,
 	check_suspend(config, origin, complaints);
 	check_listen(config, origin, complaints);
 	check_certificate(config, origin, complaints);
+	check_keys(config, origin, complaints);
 	check_file(complaints, mark_of(origin, "telemetry.headers"),
 	    "telemetry.headers", config->telemetry.headers);
 	check_file(complaints, mark_of(origin, "telemetry.certificate"),

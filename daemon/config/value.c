@@ -87,6 +87,47 @@ join_words(char *text)
 	*to = '\0';
 }
 
+/*
+ * Check whether the space before "rest" separates two mail addresses, rather
+ * than the parts of "Ann Lee <ann@example.org> (on call)".
+ */
+static bool
+separates_addresses(const char *rest, bool after_address)
+{
+	rest += strspn(rest, " ");
+	if (*rest == '\0' || strchr(",;<>(", *rest) != NULL)
+		return false;
+	return after_address || rest[strcspn(rest, ",;<")] != '<';
+}
+
+/* Replace the semicolons and spaces between mail addresses with commas. */
+static void
+join_addresses(char *text)
+{
+	bool begun = false, after_address = false;
+	char closing = '\0';
+
+	for (char *at = text; *at != '\0'; at++) {
+		if (closing != '\0') {
+			if (*at == closing)
+				closing = '\0';
+		} else if (*at == ',' || *at == ';' || (*at == ' ' && begun &&
+		    separates_addresses(at, after_address))) {
+			*at = ',';
+			begun = after_address = false;
+		} else if (*at != ' ') {
+			begun = true;
+			after_address |= *at == '@' || *at == '<';
+			if (*at == '"')
+				closing = '"';
+			else if (*at == '<')
+				closing = '>';
+			else if (*at == '(')
+				closing = ')';
+		}
+	}
+}
+
 static char *
 listen_text(const char *text, int length)
 {
@@ -119,6 +160,8 @@ form_text(const struct config_parameter *parameter, const char *text,
 	copy = strndup(text, length);
 	if (copy != NULL && form_separator(parameter) == ' ')
 		join_words(copy);
+	if (copy != NULL && strcmp(parameter->name, "mail") == 0)
+		join_addresses(copy);
 	return copy;
 }
 

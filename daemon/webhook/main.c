@@ -80,6 +80,19 @@ bare_address(char *text)
 	return text;
 }
 
+/* Keep the comma in a quoted name from being read as a separator. */
+static void
+blank_quoted_commas(char *list)
+{
+	bool quoted = false;
+
+	for (; *list != '\0'; list++) {
+		quoted ^= *list == '"';
+		if (quoted && *list == ',')
+			*list = ' ';
+	}
+}
+
 static const char *
 suggest_fix(CURLcode code)
 {
@@ -102,6 +115,7 @@ send_smtp(FILE *mail)
 
 	snprintf(from, sizeof(from), "%s", member("from"));
 	snprintf(to, sizeof(to), "%s", member("to"));
+	blank_quoted_commas(to);
 	for (rest = to; (address = strsep(&rest, ",")) != NULL;)
 		if (*(address = bare_address(address)) != '\0')
 			recipients = curl_slist_append(recipients, address);

@@ -327,12 +327,10 @@ make_variables(const struct fault_notice *notice, struct hook_env *variables)
 static int
 read_password(const char *path, char password[KEY_FILE_BYTES])
 {
-	char copy[PATH_MAX];
-	ssize_t length = file_read_text(protected_path(path, copy), O_NONBLOCK,
-	    password, KEY_FILE_BYTES);
+	int error = key_file_read_text(path, password);
 
-	if (length < 0)
-		return (int)length;
+	if (error != 0)
+		return error;
 	password[strcspn(password, "\r\n")] = '\0';
 	return password[0] == '\0' ? -ENODATA : 0;
 }

@@ -6,3 +6,4 @@ drover_unit_test(config-override SOURCES override_test.c text_of.c
 drover_unit_test(config-print SOURCES print_test.c text_of.c LIBS drover-config)
 target_compile_definitions(test-config-print PRIVATE
 	EXAMPLE_FILE="${CMAKE_SOURCE_DIR}/man/drover.conf.example")
+drover_unit_test(config-mail SOURCES mail_test.c LIBS drover-config)

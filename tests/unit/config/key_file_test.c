@@ -59,7 +59,31 @@ invalid_key_reported_and_not_sent(void)
 	CU_ASSERT_STRING_EQUAL(key, "");
 }
 
+static void
+encodings_and_labels_are_understood(void)
+{
+#define FORM(text)	{ text, sizeof(text) - 1 }
+	static const struct {
+		const char	*text;
+		size_t		 length;
+	} forms[] = {
+		FORM("\xef\xbb\xbfsk\r\n"), FORM("\xff\xfes\0k\0\r\0\n\0"),
+		FORM("\xfe\xff\0s\0k"), FORM("Bearer sk\n"), FORM("\"sk\" \n"),
+		FORM("export OPENAI_API_KEY='sk'\n"),
+	};
+	char key[KEY_FILE_BYTES];
+
+	for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
+		CU_ASSERT_EQUAL(read_text(forms[i].text, forms[i].length, key),
+		    0);
+		CU_ASSERT_STRING_EQUAL(key, "sk");
+	}
+	CU_ASSERT_EQUAL(read_text("s\0k\0", 4, key), -EBADMSG);
+}
+
 static const struct suite_test tests[] = {
+	{ "encodings and labels are understood",
+	    encodings_and_labels_are_understood },
 	{ "the first word is the key", the_first_word_is_the_key },
 	{ "an invalid key is reported and not sent",
 	    invalid_key_reported_and_not_sent },
