@@ -223,6 +223,25 @@ are_targets_on(const struct entry *entry, const char *node)
 	return entry->target_count > 0;
 }
 
+/* Check that a list of backends, as for a rollout, stays within a node. */
+static bool
+are_backends_on(const char *list, const char *node)
+{
+	size_t length = strlen(node);
+	bool any = false;
+
+	while (*(list += strspn(list, " ,")) != '\0') {
+		if (strncmp(list, node, length) != 0)
+			return false;
+		if (list[length] != '/' && (strcspn(list, " ,") != length ||
+		    strcmp(node, "all") == 0))
+			return false;
+		list += strcspn(list, " ,");
+		any = true;
+	}
+	return any;
+}
+
 static bool
 affects_only(const struct cluster_state *model, const struct entry *entry,
     const char *node)
@@ -238,7 +257,17 @@ affects_only(const struct cluster_state *model, const struct entry *entry,
 	case ENTRY_NODE_REMOVE:
 	case ENTRY_HOLD_PUT:
 	case ENTRY_NOTE_PUT:
+	case ENTRY_BACKEND_RESTART:
+	case ENTRY_BACKEND_START:
+	case ENTRY_MODEL_LOAD:
+	case ENTRY_MODEL_UNLOAD:
+	case ENTRY_MODEL_PULL:
+	case ENTRY_MODEL_REMOVE:
+	case ENTRY_DRILL:
 		return are_targets_on(entry, node);
+	case ENTRY_BENCH:
+	case ENTRY_ROLLOUT:
+		return are_backends_on(entry_text(entry, ARGUMENT_TEXT), node);
 	case ENTRY_HOLD_RELEASE:
 		hold = model_hold(model, id);
 		return hold != NULL && target_is_on(hold->scope, node);

@@ -201,7 +201,8 @@ select_backends(const struct healer *healer, const struct service *service,
 	const char *name = json_get_string(series, "model");
 	json_t *rest = json_object_get(series, "rest");
 	const struct service_backend *backend, *first;
-	bool found = false;
+	/* A node's name must not select backends on other nodes. */
+	bool is_node = service_node(service, word) != NULL, found = false;
 	size_t i;
 
 	for (i = 0; i < service->backend_count; i++) {
@@ -209,7 +210,7 @@ select_backends(const struct healer *healer, const struct service *service,
 		if (!is_managed(backend) || (strcmp(word, "all") != 0 &&
 		    strcasecmp(word, backend->target) != 0 &&
 		    strcasecmp(word, backend->row->node) != 0 &&
-		    strcasecmp(word, backend->row->name) != 0) ||
+		    (is_node || strcasecmp(word, backend->row->name) != 0)) ||
 		    (asked->plan.strategy == STRATEGY_BENCH &&
 		    healer_find_replica(healer, backend->row, name) == NULL))
 			continue;
