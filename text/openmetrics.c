@@ -329,7 +329,7 @@ is_state(const struct drover_column *column)
 
 /*
  * Return whether to export the column as an info label.  Each new "message" or
- * "processes" would create a series, and "digest" is the hash of an API key.
+ * "processes" would create a series, and the digests are hashes of API keys.
  */
 static bool
 is_info(const struct drover_column *column)
@@ -338,7 +338,8 @@ is_info(const struct drover_column *column)
 	    column->semantics == DROVER_SEMANTICS_STATE &&
 	    strcmp(column->name, "message") != 0 &&
 	    strcmp(column->name, "processes") != 0 &&
-	    strcmp(column->name, "digest") != 0;
+	    strcmp(column->name, "digest") != 0 &&
+	    strcmp(column->name, "old_digest") != 0;
 }
 
 static bool

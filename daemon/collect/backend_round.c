@@ -15,6 +15,7 @@
 #include "collect/backend_driver.h"
 #include "collect/canary.h"
 #include "config/backend_kind.h"
+#include "lib/secret.h"
 #include "lib/str.h"
 #include "lib/util.h"
 
@@ -184,6 +185,8 @@ set_message(struct backend_watch *watch, const struct http_result *result)
 
 	backend_message(watch->status.message, sizeof(watch->status.message),
 	    &asked, result);
+	secret_mask(watch->status.message, strlen(watch->status.message),
+	    watch->details.key);
 }
 
 static void

@@ -141,6 +141,7 @@ make_upstream(struct table *table, struct upstream *upstream,
 		upstream->here = strcmp(node->router, router->node) == 0;
 		node = core_image_node(image, node->router);
 	}
+	upstream->hosted = backend->hosted;
 	upstream->kind = catalog_kind(backend->kind);
 	upstream->server = (enum drover_backend_kind)backend->kind;
 	if (upstream->here &&

@@ -336,6 +336,9 @@ admit_grant(struct callers *callers, const struct caller_claim *claim,
 	caller->key = grant;
 	caller->manages = grant->row.manage != 0;
 	caller->hosted = grant->row.hosted != 0;
+	caller->restricted = grant->row.models[0] != '\0';
+	caller->tenant |= grant_has_limits(grant) ||
+	    grant->row.day_limit > 0 || grant->row.month_limit > 0;
 	caller->class = grant->row.class < SCHEDULE_CLASSES ?
 	    (enum schedule_class)grant->row.class : SCHEDULE_NORMAL;
 	return 0;
@@ -382,6 +385,7 @@ admit_subject(struct callers *callers, const struct caller_claim *claim,
 	struct grant *grant;
 
 	snprintf(claim->caller->name, CALLER_NAME_BYTES, "%.63s", subject);
+	claim->caller->tenant = true;
 	*refusal = (struct grant_refusal){ 0, "", 0 };
 	uv_mutex_lock(&callers->mutex);
 	grant = quota_of_name(&callers->grants, subject);
@@ -473,6 +477,7 @@ callers_admit(struct callers *callers, const struct caller_claim *claim,
 	caller->class = SCHEDULE_NORMAL;
 	caller->key = NULL;
 	caller->manages = caller->local = caller->hosted = false;
+	caller->restricted = caller->tenant = false;
 	origin_text(caller->address, caller->name, sizeof(caller->name));
 	settings = acquire_settings(callers, caller->address, &here);
 	if (credential.length > sizeof(CALLER_KEY_PREFIX) - 1 &&

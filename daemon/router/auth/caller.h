@@ -30,6 +30,9 @@ struct caller {
 	bool			 manages;	/* may manage models */
 	bool			 local;	/* manages only this node */
 	bool			 hosted;	/* may use hosted backends */
+	bool			 restricted;	/* may use only some models */
+	/* Has a limit or a budget, or is the subject of a token. */
+	bool			 tenant;
 	/* A peer has already charged the request, so only verify the key. */
 	bool			 counted;
 	const struct sockaddr	*address;

@@ -271,6 +271,13 @@ quota_of_name(const struct grants *grants, const char *name)
 	return found == NULL ? NULL : *found;
 }
 
+bool
+grant_has_limits(const struct grant *grant)
+{
+	return grant->row.requests_limit > 0 || grant->row.tokens_limit > 0 ||
+	    grant->row.concurrency > 0;
+}
+
 /* Refill both buckets, then check them and the concurrency limit. */
 static bool
 check_limits(struct grant *grant, int64_t now_ms, struct grant_refusal *refusal)

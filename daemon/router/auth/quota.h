@@ -74,6 +74,8 @@ struct grant *quota_of_secret(const struct grants *grants,
 	    const unsigned char digest[DIGEST_BYTES]);
 struct grant *quota_of_name(const struct grants *grants, const char *name);
 
+/* Check whether the key has a rate or concurrency limit. */
+bool	grant_has_limits(const struct grant *grant);
 /*
  * Admit and charge a request, or fill in *refusal.  now_ns is UNIX time.  An
  * admitted request holds the grant until grant_release().

@@ -38,6 +38,7 @@ struct upstream {
 	int64_t			resolved_ms;
 	bool			here;
 	bool			abroad;		/* in a remote cluster */
+	bool			hosted;		/* run by a third party */
 	unsigned int		kind;	/* the API, such as SCHEDULE_OLLAMA */
 	enum drover_backend_kind server;	/* the server program */
 	int64_t			progress_ms; /* when it last produced tokens */

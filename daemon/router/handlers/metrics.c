@@ -43,6 +43,7 @@ struct scrape {
 	char			core[PATH_MAX];	/* segment paths */
 	char			router[PATH_MAX];
 	char			node[ROUTER_NODE_BYTES];
+	bool			hides_keys;
 	struct cache_counts cache;
 };
 
@@ -248,6 +249,9 @@ print_table(FILE *stream, const struct drover_snapshot *snapshot,
 	    is_continuation(snapshot->segment, index) ||
 	    (scrape->only != NULL && strcmp(described.name, scrape->only) != 0))
 		return 0;
+	if (scrape->hides_keys && (strcmp(described.name, "key") == 0 ||
+	    strcmp(described.name, "usage") == 0))
+		return 0;
 	for (i = 0; i < described.columns && table.count < COLUMNS_MAX; i++)
 		if (drover_column_describe(snapshot->segment, index, i,
 		    &columns[table.count]) == 0)
@@ -394,9 +398,18 @@ void
 handle_metrics(struct request *request)
 {
 	const struct router *router = request->worker->router;
-	struct scrape *scrape = calloc(1, sizeof(*scrape));
+	const struct caller *caller = &request->caller;
+	struct scrape *scrape;
 
+	/* Model names occur in most tables, and also in free text. */
+	if (caller->restricted) {
+		response_error(request, 403, "metrics require a key that may "
+		    "use all models; see drover-prometheus(7)");
+		return;
+	}
+	scrape = calloc(1, sizeof(*scrape));
 	if (scrape != NULL) {
+		scrape->hides_keys = caller->tenant && !caller->manages;
 		scrape->job.run = run_scrape;
 		scrape->format = wanted_format(request);
 		cache_counts(router->cache, &scrape->cache);

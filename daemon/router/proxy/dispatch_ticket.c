@@ -96,8 +96,11 @@ dispatch_attach_error(struct forward *forward, enum ticket_outcome outcome,
 	    forward->error != NULL ? forward->error : "", forward->error_bytes,
 	    options.demanding);
 	forward->ticket->error = error;
-	if (error->kind == TICKET_ERROR_OTHER)
+	/* A model that has failed to load has not seen the prompt. */
+	if (error->kind == TICKET_ERROR_OTHER) {
+		forward_redact(forward, error->message, sizeof(error->message));
 		return outcome;
+	}
 	forward->ticket->load_key = options.key;
 	atomic_store(&forward->worker->router->dispatch.load_error_ms,
 	    dispatch_now_ms());

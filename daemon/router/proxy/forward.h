@@ -125,6 +125,11 @@ bool	forward_send(struct forward *forward);
  * never sent.
  */
 bool	forward_sends_key(const struct forward *forward);
+/* Hide that key in the backend's error, which is about to be passed on. */
+void	forward_mask_key(struct forward *forward);
+/* Remove the client's data from a backend's message; see redact_message(). */
+void	forward_redact(const struct forward *forward, char *message,
+	    size_t size);
 /* forward_response.c: the response callbacks, whose context is the forward. */
 extern const struct upstream_events forward_events;
 /* Reset the response state before trying another backend. */

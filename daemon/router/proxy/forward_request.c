@@ -6,12 +6,15 @@
 #include "http/head.h"
 #include "lib/buf.h"
 #include "lib/json_writer.h"
+#include "lib/secret.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "lib/words.h"
 #include "process/log.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
 #include "router/protocol/priority.h"
+#include "router/protocol/redact.h"
 #include "router/protocol/request_fields.h"
 #include "router/protocol/resume.h"
 #include "router/protocol/token_count.h"
@@ -19,6 +22,8 @@
 #include "router/upstream/remote_clusters.h"
 #include "router/upstream/upstream.h"
 #include "schedule/alias_list.h"
+
+#define HOSTED_PATH_BYTES	1024
 
 /*
  * Store the model name to send.  Ollama accepts every spelling of a name and
@@ -124,10 +129,11 @@ static bool
 is_for_backend(const char *name)
 {
 	static const char *const dropped[] = {
-		"accept-encoding", "authorization", "connection",
+		"accept-encoding", "api-key", "authorization", "connection",
 		"content-length", "cookie", "expect", "host", "keep-alive",
 		"origin", "referer", "te", "traceparent", "trailer",
-		"transfer-encoding", "upgrade", "x-api-key", "x-request-id"
+		"transfer-encoding", "upgrade", "x-api-key", "x-goog-api-key",
+		"x-request-id"
 	};
 	size_t i;
 
@@ -150,6 +156,27 @@ is_end_to_end(const struct request *request, const char *name)
 		    header->value, strlen(header->value), name, strlen(name)))
 			return false;
 	return true;
+}
+
+/*
+ * Check whether to pass on a client's header.  A third party gets only those
+ * that describe the format, since any other may identify a user or select the
+ * account that is billed.
+ */
+static bool
+is_passed_on(const struct request *request, const struct header *header,
+    bool third_party)
+{
+	static const char *const formats[] = {
+		"accept", "anthropic-beta", "anthropic-version", "content-type",
+		"openai-beta"
+	};
+
+	if (third_party && !WORDS_HAVE(formats, header->name))
+		return false;
+	return is_for_backend(header->name) &&
+	    strstr(header->value, CALLER_KEY_PREFIX) == NULL &&
+	    (!request->names || is_end_to_end(request, header->name));
 }
 
 /* Add the headers for the peer router; see forward_peer(). */
@@ -181,13 +208,16 @@ add_headers(const struct forward *forward, struct buf *lines,
 	size_t i;
 
 	for (i = 0; i < request->header_count; i++)
-		if (is_for_backend(request->headers[i].name) &&
-		    (!request->names ||
-		    is_end_to_end(request, request->headers[i].name)))
+		if (is_passed_on(request, &request->headers[i],
+		    upstream->hosted || forward->ticket->cloud))
 			buf_header(lines, request->headers[i].name,
 			    request->headers[i].value);
-	buf_header(lines, "X-Request-Id", request->id);
-	buf_header(lines, "traceparent", request->trace);
+	if (upstream->hosted && upstream->here) {
+		buf_header(lines, "User-Agent", "drover/" DROVER_VERSION);
+	} else {
+		buf_header(lines, "X-Request-Id", request->id);
+		buf_header(lines, "traceparent", request->trace);
+	}
 	if (!upstream->here)
 		add_peer_headers(request, lines, upstream);
 	if (upstream->abroad)
@@ -267,20 +297,51 @@ set_context(struct forward *forward, const struct upstream *upstream,
 	options->patch.text = forward->patch_text;
 }
 
-bool
-forward_sends_key(const struct forward *forward)
+/* Store the key that this router sends to the backend, or "". */
+static void
+get_backend_key(const struct forward *forward, char key[KEY_FILE_BYTES])
 {
 	struct router *router = forward->worker->router;
 	const struct ticket *ticket = forward->ticket;
 	struct upstream upstream;
+
+	key[0] = '\0';
+	/* A peer adds the key for its own backends. */
+	if (dispatch_upstream(&router->dispatch, ticket->node, ticket->backend,
+	    &upstream) && upstream.here)
+		backend_keys_get(&router->backend_keys, ticket->backend, key);
+}
+
+bool
+forward_sends_key(const struct forward *forward)
+{
 	char key[KEY_FILE_BYTES];
 
-	/* A peer adds the key for its own backends. */
-	if (!dispatch_upstream(&router->dispatch, ticket->node,
-	    ticket->backend, &upstream) || !upstream.here)
-		return false;
-	backend_keys_get(&router->backend_keys, ticket->backend, key);
+	get_backend_key(forward, key);
 	return key[0] != '\0';
+}
+
+void
+forward_mask_key(struct forward *forward)
+{
+	char key[KEY_FILE_BYTES];
+
+	get_backend_key(forward, key);
+	secret_mask(forward->error, forward->error_bytes, key);
+}
+
+void
+forward_redact(const struct forward *forward, char *message, size_t size)
+{
+	const struct request *request = forward->request;
+	struct redact_request sent = { .headers = request->headers,
+		.header_count = request->header_count, .query = request->query,
+		.model = request->model };
+
+	/* A later error can also repeat the response, which is not kept. */
+	if (!request->begun)
+		sent.body = request_body(request);
+	redact_message(message, size, &sent);
 }
 
 bool
@@ -303,6 +364,7 @@ forward_send(struct forward *forward)
 		.more = forward->request->uploads ? upload_more : NULL,
 	};
 	struct upstream upstream;
+	char path[HOSTED_PATH_BYTES];
 
 	forward_reset(forward);
 	log_debug("%s: sending to %s on %s, attempt %u", request->id,
@@ -321,6 +383,12 @@ forward_send(struct forward *forward)
 	set_context(forward, &upstream, &options);
 	add_headers(forward, &lines, &upstream);
 	options.target = forward->probing ? RESUME_PROBE_PATH : request->target;
+	/* Like a header, a query can hold a key or identify a user. */
+	if (upstream.hosted) {
+		str_copy(path, sizeof(path), options.target);
+		path[strcspn(path, "?")] = '\0';
+		options.target = path;
+	}
 	options.upstream = &upstream;
 	forward->request->server = upstream.server;
 	forward->abroad = upstream.abroad;

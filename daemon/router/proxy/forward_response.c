@@ -105,7 +105,8 @@ on_head(void *context, const struct http_response_head *head)
 	    forward_sends_key(forward);
 	forward->is_error = forward->busy || forward->key_rejected ||
 	    outcome_is_held(head->status) ||
-	    (head->status > 400 && alias_has_fallback(forward->request));
+	    (head->status > 400 && (alias_has_fallback(forward->request) ||
+	    forward_sends_key(forward)));
 	forward->json = json != NULL;
 	/* "application/x-ndjson" */
 	forward->framed = json == NULL ?
@@ -467,6 +468,7 @@ record_error(struct forward *forward)
 		return;
 	outcome_message(forward->error, forward->error_bytes, message,
 	    sizeof(message));
+	forward_redact(forward, message, sizeof(message));
 	if (message[0] != '\0')
 		snprintf(ticket->why, sizeof(ticket->why),
 		    "%.24s on %.24s: %s", ticket->backend, ticket->node,
@@ -557,6 +559,7 @@ report_outcome(struct forward *forward)
 		return;
 	outcome_last_message(forward->tail, forward->tail_bytes, message,
 	    sizeof(message));
+	forward_redact(forward, message, sizeof(message));
 	snprintf(request->ticket.why, SCHEDULE_WHY_BYTES,
 	    "interrupted: %s", message[0] != '\0' ? message :
 	    "the response is incomplete");
@@ -612,6 +615,7 @@ on_done(void *context)
 
 	forward->outgoing = NULL;
 	if (forward->is_error && !forward->direct) {
+		forward_mask_key(forward);
 		if (refuse_invalid_json(forward))
 			return;
 		if (request->kind == KIND_PASS && (forward->status == 404 ||

@@ -122,6 +122,7 @@ forward_resume_incomplete(struct forward *forward)
 		return false;
 	outcome_last_message(forward->tail, forward->tail_bytes, message,
 	    sizeof(message));
+	forward_redact(forward, message, sizeof(message));
 	return forward_resume(forward, TICKET_FAILED, message[0] != '\0' ?
 	    message : "the response is incomplete");
 }

@@ -13,6 +13,7 @@ target_link_libraries(test-router-response_parser PRIVATE drover-http-client)
 router_tests(translate reasoning ollama anthropic ollama_request
 	responses ollama_show)
 router_tests(catalog catalog model_list)
+router_tests(protocol redact)
 router_tests(auth quota)
 router_tests(engine shared_state phase idle)
 router_tests(proxy forward)

@@ -1,0 +1,64 @@
+/* Test the removal of clients' data and of keys from error messages. */
+#include <string.h>
+
+#include "http/request.h"
+#include "lib/secret.h"
+#include "lib/str.h"
+#include "router/protocol/redact.h"
+#include "tests/unit/suite.h"
+
+#define BODY	"{\"model\":\"llama3\",\"temperature\":9,\"prompt\":" \
+	"\"Ann is out of memory\\npills, Zo\\u00eb 4711\"}"
+
+static void
+expect(const char *body, const char *message, const char *wanted)
+{
+	const struct header header = { .name = "x-user", .value = "bob@corp" };
+	const struct redact_request request = { { body, strlen(body) },
+		&header, 1, "tenant=acme", "llama3" };
+	char text[48];
+
+	str_copy(text, sizeof(text), message);
+	redact_message(text, sizeof(text), &request);
+	CU_ASSERT_STRING_EQUAL(text, wanted != NULL ? wanted : message);
+}
+
+static void
+private_words_are_removed(void)
+{
+	expect(BODY, "bad input: Ann is out of memory pil", "bad input: [...]");
+	expect(BODY, "token 4711 is unknown", "token [...] is unknown");
+	expect(BODY, "cannot encode Zo\xc3\xab", "cannot encode [...]");
+	expect(BODY, "bob@corp of acme is banned", "[...] is banned");
+	expect(BODY, "tool call: raw='Dear Sir'", "tool call: raw='[...]'");
+	expect("", "failed after Dear Sir", "failed after [...]");
+	expect(BODY, "the server has failed to process the input: Ann",
+	    "the server has failed to process the input: ");
+}
+
+static void
+diagnoses_are_kept(void)
+{
+	expect(BODY, "CUDA error: out of memory", NULL);
+	expect(BODY, "\"llama3\" does not support 'temperature'", NULL);
+	expect(BODY, "the model's window holds 4096 tokens", NULL);
+	expect("", "model runner has unexpectedly stopped", NULL);
+}
+
+static void
+keys_are_masked(void)
+{
+	char text[] = "sk-0123456789abc, or sk-0123456789";
+
+	secret_mask(text, strlen(text), "or");
+	secret_mask(text, strlen(text), "sk-0123456789abc");
+	CU_ASSERT_STRING_EQUAL(text, "****************, or *************");
+}
+
+static const struct suite_test tests[] = {
+	{ "private words are removed", private_words_are_removed },
+	{ "diagnoses are kept", diagnoses_are_kept },
+	{ "keys are masked", keys_are_masked },
+};
+
+SUITE_MAIN("router-redact", tests)
