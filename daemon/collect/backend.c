@@ -14,6 +14,7 @@
 #include "collect/backend_watch.h"
 #include "collect/canary.h"
 #include "config/backend_kind.h"
+#include "http/http_proxy.h"
 #include "lib/str.h"
 
 /*
@@ -353,6 +354,9 @@ backend_watch_start(struct backend_watch **watch, uv_loop_t *loop,
 	if (made == NULL)
 		return -ENOMEM;
 	str_copy(url.ca, sizeof(url.ca), options->ca);
+	if (options->hosted)
+		url.proxy = http_proxy_for(&url);
+	made->status.hosted = options->hosted;
 	made->url = url;
 	events.context = made;
 	error = http_client_open(&made->client, loop, &url, &events);

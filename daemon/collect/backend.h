@@ -31,6 +31,7 @@ struct backend_options {
 	enum drover_backend_kind kind;
 	/* The backend was discovered, so another program may own its port. */
 	bool			looked_for;
+	bool			hosted;		/* see drover-aliases(7) */
 	bool			describes;	/* see driver_ollama.c */
 	uint64_t		interval_ms;	/* time between polls */
 	uint64_t		timeout_ms;	/* timeout for each response */

@@ -15,6 +15,7 @@
 #include "collect/backend_driver.h"
 #include "collect/canary.h"
 #include "config/backend_kind.h"
+#include "http/http_proxy.h"
 #include "lib/secret.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -174,7 +175,8 @@ backend_failure_state(const struct http_result *result)
 static void
 set_message(struct backend_watch *watch, const struct http_result *result)
 {
-	const struct backend_question asked = {
+	char route[320];
+	struct backend_question asked = {
 		.path = watch->endpoint->path,
 		.authority = watch->url.authority,
 		.timeout_ms = watch->timeout_ms,
@@ -183,6 +185,11 @@ set_message(struct backend_watch *watch, const struct http_result *result)
 		.key_error = watch->key_error
 	};
 
+	if (watch->url.proxy != NULL) {
+		snprintf(route, sizeof(route), "%s via proxy %s",
+		    watch->url.host, watch->url.proxy->url.authority);
+		asked.authority = route;
+	}
 	backend_message(watch->status.message, sizeof(watch->status.message),
 	    &asked, result);
 	secret_mask(watch->status.message, strlen(watch->status.message),
@@ -454,12 +461,41 @@ classify_response(struct backend_watch *watch, const struct http_result *result)
 	return VERDICT_FAILED;
 }
 
+/*
+ * Aliases name the models of a hosted API, so its list is not needed.  Some
+ * providers have none, or deny it to a key that is valid for inference.  Any
+ * response therefore shows that the API is up, unless a key is missing.
+ */
+static bool
+is_hosted_up(const struct backend_watch *watch,
+    const struct http_result *result)
+{
+	return watch->status.hosted &&
+	    (result->error == 0 || result->error == -EMSGSIZE) &&
+	    (watch->has_key || !backend_wants_key(result));
+}
+
+static void
+round_hosted(struct backend_watch *watch, const struct http_result *result)
+{
+	round_good(watch);
+	if (result->error == 0 && result->status != 200)
+		snprintf(watch->status.message, sizeof(watch->status.message),
+		    "does not list its models (%d); if requests fail, check %s",
+		    result->status,
+		    backend_wants_key(result) ? "key_file" : "url");
+}
+
 void
 backend_round_handle(struct backend_watch *watch,
     const struct http_result *result)
 {
 	if (watch->endpoint->probe && result->error == 0)
 		watch->probe_ms = (double)result->elapsed_ns / 1e6;
+	if (is_hosted_up(watch, result)) {
+		round_hosted(watch, result);
+		return;
+	}
 	switch (classify_response(watch, result)) {
 	case VERDICT_NEXT:
 		send_next_request(watch);

@@ -12,7 +12,7 @@ target_link_libraries(drover-http2 PUBLIC drover-httpd PkgConfig::NGHTTP2)
 
 # The HTTP/1.1 client on libuv.
 add_library(drover-http-client STATIC http_client.c http_connection.c
-	http_response.c http_url.c)
+	http_proxy.c http_response.c http_url.c)
 target_link_libraries(drover-http-client PUBLIC drover-head drover-lib
 	drover-stream llhttp Threads::Threads)
 

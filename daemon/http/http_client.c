@@ -5,6 +5,7 @@
 
 #include "http/http_client.h"
 #include "http/http_connection.h"
+#include "http/http_proxy.h"
 #include "lib/str.h"
 #include "lib/util.h"
 
@@ -304,7 +305,9 @@ connect_to(struct http_client *client, const struct sockaddr *address)
 	connection->http.session = client->url.secure ? start_tls : NULL;
 	connection->client = client;
 	client->connection = connection;
-	error = http_connection_start(&connection->http, address);
+	error = http_connection_use_proxy(&connection->http, &client->url);
+	if (error == 0)
+		error = http_connection_start(&connection->http, address);
 	if (error != 0)
 		connection_drop(client);
 	return error;
@@ -380,6 +383,7 @@ on_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *list)
 static int
 resolve(struct http_client *client)
 {
+	const struct http_url *hop = http_proxy_first_hop(&client->url);
 	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
 	int error;
 
@@ -395,7 +399,7 @@ resolve(struct http_client *client)
 	client->lookup->client = client;
 	client->lookup->request.data = client->lookup;
 	error = uv_getaddrinfo(client->loop, &client->lookup->request,
-	    on_resolved, client->url.host, client->url.port, &hints);
+	    on_resolved, hop->host, hop->port, &hints);
 	if (error != 0) {
 		free(client->lookup);
 		client->lookup = NULL;
@@ -407,13 +411,14 @@ resolve(struct http_client *client)
 static bool
 use_numeric_address(struct http_client *client)
 {
+	const struct http_url *hop = http_proxy_first_hop(&client->url);
 	struct sockaddr_storage address;
-	int port = atoi(client->url.port);
+	int port = atoi(hop->port);
 
 	memset(&address, 0, sizeof(address));
-	if (uv_ip4_addr(client->url.host, port,
+	if (uv_ip4_addr(hop->host, port,
 	    (struct sockaddr_in *)&address) != 0 &&
-	    uv_ip6_addr(client->url.host, port,
+	    uv_ip6_addr(hop->host, port,
 	    (struct sockaddr_in6 *)&address) != 0)
 		return false;
 	client->addresses[0] = address;

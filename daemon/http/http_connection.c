@@ -1,11 +1,14 @@
 #include <pthread.h>
+#include <stdio.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 
 #include <openssl/ssl.h>
 
 #include "http/http_connection.h"
+#include "http/http_proxy.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "tls/context.h"
 
 /* The context for a CA file, shared because the system's CAs take megabytes. */
@@ -14,6 +17,14 @@ struct trust_store {
 	SSL_CTX			*context;	/* NULL if loading failed */
 	struct timespec		 changed; /* the file's ctime when loaded */
 	char			 ca[];
+};
+
+/* A CONNECT request, during which the owner receives no stream events. */
+struct http_tunnel {
+	const struct stream_events	*events;	/* the owner's */
+	size_t				 received;
+	/* The request, and later the head of the response. */
+	char				 text[4096];
 };
 
 void
@@ -92,16 +103,25 @@ http_connection_session(const struct http_url *url, char why[TLS_DETAIL_BYTES])
 	return tls;
 }
 
+/* Return the stream's events to the owner. */
 static void
-on_connected(uv_connect_t *request, int error)
+free_tunnel(struct http_connection *connection)
 {
-	struct http_connection *connection = request->data;
+	if (connection->tunnel == NULL)
+		return;
+	connection->stream.events = connection->tunnel->events;
+	free(connection->tunnel);
+	connection->tunnel = NULL;
+}
+
+/* Start TLS if it is wanted, or report the outcome to the owner. */
+static void
+finish_connecting(struct http_connection *connection, int error)
+{
 	struct stream *stream = &connection->stream;
 	struct tls *tls;
 
-	free(request);
-	if (uv_is_closing(&stream->uv.handle))
-		return;
+	free_tunnel(connection);
 	if (error == 0 && connection->session != NULL) {
 		tls = connection->session(connection);
 		error = tls == NULL ? UV_ENOTCONN : stream_secure(stream, tls);
@@ -113,6 +133,114 @@ on_connected(uv_connect_t *request, int error)
 		stream->events->failed(stream, uv_strerror(error));
 	else if (!stream->secure)
 		stream->events->ready(stream);
+}
+
+/* Convert the head of the proxy's response to 0 or a libuv error. */
+static int
+tunnel_error(const char *head)
+{
+	long status;
+
+	if (!str_has_prefix(head, "HTTP/1."))
+		return UV_ECONNABORTED;
+	status = strtol(head + strcspn(head, " "), NULL, 10);
+	if (status / 100 == 2)
+		return 0;
+	return status / 100 == 4 ? UV_EACCES : UV_EHOSTUNREACH;
+}
+
+/* A TLS server waits for the client, so no data of its own follows the head. */
+static void
+on_tunnel_data(struct stream *stream, const char *bytes, size_t count)
+{
+	struct http_connection *connection = (struct http_connection *)stream;
+	struct http_tunnel *tunnel = connection->tunnel;
+	size_t kept = MIN(count, sizeof(tunnel->text) - 1 - tunnel->received);
+
+	memcpy(tunnel->text + tunnel->received, bytes, kept);
+	tunnel->received += kept;
+	tunnel->text[tunnel->received] = '\0';
+	if (strstr(tunnel->text, "\r\n\r\n") != NULL)
+		finish_connecting(connection, tunnel_error(tunnel->text));
+	else if (kept < count)
+		finish_connecting(connection, UV_ECONNABORTED);
+}
+
+static void
+on_tunnel_ended(struct stream *stream)
+{
+	finish_connecting((struct http_connection *)stream, UV_ECONNRESET);
+}
+
+static void
+on_tunnel_failed(struct stream *stream, const char *why)
+{
+	(void)why;
+	on_tunnel_ended(stream);
+}
+
+static void
+on_tunnel_sent(struct stream *stream)
+{
+	(void)stream;
+}
+
+static void
+on_tunnel_closed(struct stream *stream)
+{
+	free_tunnel((struct http_connection *)stream);
+	stream->events->closed(stream);
+}
+
+int
+http_connection_use_proxy(struct http_connection *connection,
+    const struct http_url *url)
+{
+	static const struct stream_events events = { .came = on_tunnel_data,
+		.ended = on_tunnel_ended, .sent = on_tunnel_sent,
+		.failed = on_tunnel_failed, .closed = on_tunnel_closed };
+	struct http_tunnel *tunnel;
+
+	if (url->proxy == NULL)
+		return 0;
+	tunnel = calloc(1, sizeof(*tunnel));
+	if (tunnel == NULL)
+		return UV_ENOMEM;
+	snprintf(tunnel->text, sizeof(tunnel->text),
+	    "CONNECT %s HTTP/1.1\r\nHost: %s%s%s\r\n\r\n", url->authority,
+	    url->authority, url->proxy->credentials[0] != '\0' ?
+	    "\r\nProxy-Authorization: " : "", url->proxy->credentials);
+	tunnel->events = connection->stream.events;
+	connection->stream.events = &events;
+	connection->tunnel = tunnel;
+	return 0;
+}
+
+static int
+request_tunnel(struct http_connection *connection)
+{
+	char *text = connection->tunnel->text;
+	uv_buf_t part = uv_buf_init(text, (unsigned int)strlen(text));
+	int sent = stream_pass(&connection->stream, &part, 1);
+
+	return sent < 0 ? sent :
+	    stream_watch(&connection->stream, STREAM_READ_BYTES);
+}
+
+static void
+on_connected(uv_connect_t *request, int error)
+{
+	struct http_connection *connection = request->data;
+
+	free(request);
+	if (uv_is_closing(&connection->stream.uv.handle))
+		return;
+	if (error == 0 && connection->tunnel != NULL) {
+		error = request_tunnel(connection);
+		if (error == 0)
+			return;
+	}
+	finish_connecting(connection, error);
 }
 
 int

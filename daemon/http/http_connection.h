@@ -25,6 +25,7 @@ struct http_connection {
 	 * on failure.  The pointer is NULL for a plain connection.
 	 */
 	struct tls		*(*session)(struct http_connection *connection);
+	struct http_tunnel	*tunnel;	/* NULL unless being opened */
 	int			 error;		/* why it could not connect */
 	bool			 connected;	/* a request has been sent */
 	bool			 used;		/* a response has completed */
@@ -51,6 +52,13 @@ void	http_connection_head(struct buf *lines,
  */
 struct tls *http_connection_session(const struct http_url *url,
 	    char why[TLS_DETAIL_BYTES]);
+/*
+ * If the URL has a proxy, make the connection open a tunnel to the URL's host
+ * before TLS starts.  Call this before http_connection_start(), which must then
+ * be given the proxy's address.  Returns 0 or UV_ENOMEM.
+ */
+int	http_connection_use_proxy(struct http_connection *connection,
+	    const struct http_url *url);
 /*
  * Connect the initialized stream to a TCP or UNIX socket address.  Returns 0
  * or a libuv error.  No event is reported from within this call.

@@ -9,6 +9,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+struct http_proxy;
+
 struct http_url {
 	char	host[128];	/* without brackets, ready for a resolver */
 	char	port[6];
@@ -18,6 +20,8 @@ struct http_url {
 	bool	secure;		/* https */
 	/* Set by the caller: a CA file, or "" for the system's CAs. */
 	char	ca[256];
+	/* Set by the caller: the result of http_proxy_for(), or NULL. */
+	const struct http_proxy *proxy;
 };
 
 /*

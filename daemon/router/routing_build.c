@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "config/backend_kind.h"
+#include "http/http_proxy.h"
 #include "http/http_url.h"
 #include "lib/clock.h"
 #include "lib/hash.h"
@@ -24,6 +25,8 @@
 
 /* The default for a backend that does not report its slots. */
 #define SLOTS_DEFAULT	4
+/* A hosted API does not slow down with load, so there is no limit to learn. */
+#define SLOTS_HOSTED	1024
 #define CANARY_MS	120000	/* how long a failed canary counts */
 /* The confidence, in percent, of a hang in which the server was seen idle. */
 #define CONFIDENCE_IDLE	95
@@ -57,7 +60,7 @@ add_address(struct upstream *upstream, const struct addrinfo *found, int family)
 static bool
 resolve_url(struct upstream *upstream, int flags)
 {
-	const struct http_url *url = &upstream->url;
+	const struct http_url *url = http_proxy_first_hop(&upstream->url);
 	struct addrinfo hints = { .ai_socktype = SOCK_STREAM,
 		.ai_flags = flags };
 	struct addrinfo *found;
@@ -152,6 +155,8 @@ make_upstream(struct table *table, struct upstream *upstream,
 				str_copy(upstream->url.ca,
 				    sizeof(upstream->url.ca),
 				    config->backends[i].ca);
+		if (backend->hosted)
+			upstream->url.proxy = http_proxy_for(&upstream->url);
 		resolve_upstream(&router->dispatch, upstream,
 		    is_reached(backend), &table->names_ms);
 	} else if (!upstream->here && node != NULL && listener_address(
@@ -214,6 +219,8 @@ slots_of(const struct drover_backend_row *row)
 {
 	double slots = row->slots_total > 0 ? row->slots_total : 0;
 
+	if (slots == 0 && row->hosted)
+		return SLOTS_HOSTED;
 	if (!(row->allowed < 100))
 		return (unsigned int)slots;
 	slots = (slots > 0 ? slots : SLOTS_DEFAULT) * row->allowed / 100;

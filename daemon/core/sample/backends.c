@@ -10,6 +10,7 @@
 #include "core/sample/backends.h"
 #include "core/sample/conditions.h"
 #include "detect/judge.h"
+#include "http/http_proxy.h"
 #include "http/http_url.h"
 #include "lib/clock.h"
 #include "lib/hash.h"
@@ -52,6 +53,7 @@ start_backend(struct backends *backends, const char *name, const char *url,
 	options.kind = listed != NULL ? backend_kind_configured(listed) :
 	    DROVER_BACKEND_KIND_UNKNOWN;
 	options.looked_for = listed == NULL;
+	options.hosted = listed != NULL && listed->hosted;
 	options.describes = true;
 	error = backend_watch_start(&entry->watch, backends->loop, &options);
 	if (error != 0)
@@ -156,6 +158,10 @@ set_hosted(struct backend_entry *entry)
 	const struct backend_options options = {
 		.interval_ms = BACKEND_REST_MS, .timeout_ms = BACKEND_REST_MS };
 
+	if (http_proxy_is_invalid())
+		log_warnx("invalid https_proxy: expected "
+		    "http://[USER:PASSWORD@]HOST:PORT; connecting to hosted "
+		    "APIs directly");
 	entry->hosted = true;
 	backend_watch_pace(entry->watch, &options);
 	backend_watch_refresh(entry->watch, NULL);

@@ -53,6 +53,7 @@ connect_state_make(struct worker *worker,
 	pending->address_count = upstream->address_count;
 	pending->address = 0;
 	pending->here = upstream->here;
+	pending->proxied = upstream->url.proxy != NULL;
 	pending->cluster = 0;
 	if (upstream->url.secure) {
 		/*

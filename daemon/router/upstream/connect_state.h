@@ -30,6 +30,7 @@ struct connect_state {
 	unsigned int	address_count;
 	unsigned int	address;	/* index of the current address */
 	bool		here;
+	bool		proxied;	/* the addresses are a proxy's */
 	/*
 	 * For an https URL, a nonzero hash of the server's name.  "node" then
 	 * holds the name of the backend.

@@ -477,6 +477,18 @@ find_kept(struct upstream_request *outgoing)
 	return NULL;
 }
 
+static int
+use_proxy(struct connection *connection)
+{
+	struct router *router = connection->worker->router;
+	struct upstream upstream;
+
+	if (!dispatch_upstream(&router->dispatch, router->node,
+	    connection->outgoing->pending->node, &upstream))
+		return UV_ENOENT;
+	return http_connection_use_proxy(&connection->http, &upstream.url);
+}
+
 static void
 connection_begin(struct upstream_request *outgoing,
     struct connection *connection)
@@ -492,8 +504,10 @@ connection_begin(struct upstream_request *outgoing,
 	/* The loop's time may be stale by as much as the connect timeout. */
 	uv_update_time(&connection->worker->loop);
 	outgoing->active_ms = uv_now(&connection->worker->loop);
-	error = http_connection_start(&connection->http,
-	    &connection->address.any);
+	error = outgoing->pending->proxied ? use_proxy(connection) : 0;
+	if (error == 0)
+		error = http_connection_start(&connection->http,
+		    &connection->address.any);
 	if (error != 0)
 		on_failed(&connection->http.stream, uv_strerror(error));
 }
