@@ -8,6 +8,7 @@ add_library(drover-backend STATIC
 	bench.c
 	blob_check.c
 	garbage.c
+	manifest_file.c
 	manifests.c
 	temporary_name.c)
 target_link_libraries(drover-backend PUBLIC drover-backend-kind drover-rules

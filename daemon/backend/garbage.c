@@ -5,6 +5,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,8 +15,10 @@
 
 #include <jansson.h>
 
+#include "backend/manifest_file.h"
 #include "backend/manifests.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "text/figure.h"
 
 #define PARTIAL_S	86400
@@ -30,6 +33,62 @@ struct clean {
 	time_t		 now;
 	bool		 remove;
 };
+
+/* Directories that may be beside the manifests, and do not refer to blobs. */
+static const char *const harmless_directories[] = { ".*", "blobs",
+	"lost+found", "ollama-safetensors*" };
+/* Files in which a later version of Ollama might list its models. */
+static const char *const index_files[] = { "manifest*", "index*", "*.db",
+	"*.sqlite*", "*.json" };
+
+/* File names appear in JSON and on terminals. */
+static void
+sanitize_name(char *name)
+{
+	for (; *name != '\0'; name++)
+		if (*name <= ' ' || *name > '~')
+			*name = '?';
+}
+
+static bool
+matches_any(const char *name, const char *const *patterns, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (fnmatch(patterns[i], name, 0) == 0)
+			return true;
+	return false;
+}
+
+static bool
+is_known_entry(int store, const char *name)
+{
+	struct stat status;
+
+	for (int tree = 0; tree < MANIFEST_TREES; tree++)
+		if (strcmp(name, manifest_tree_name(tree)) == 0)
+			return true;
+	if (fstatat(store, name, &status, AT_SYMLINK_NOFOLLOW) == 0 &&
+	    S_ISREG(status.st_mode))
+		return !matches_any(name, index_files, ARRAY_SIZE(index_files));
+	return matches_any(name, harmless_directories,
+	    ARRAY_SIZE(harmless_directories));
+}
+
+/* Return -EPROTO if anything but the manifests could refer to a blob. */
+static int
+check_layout(DIR *store, struct garbage *found)
+{
+	const struct dirent *entry;
+
+	while ((errno = 0, entry = readdir(store)) != NULL) {
+		if (is_known_entry(dirfd(store), entry->d_name))
+			continue;
+		str_copy(found->unknown, sizeof(found->unknown), entry->d_name);
+		sanitize_name(found->unknown);
+		return -EPROTO;
+	}
+	return -errno;
+}
 
 static int
 refer(void *context, const struct manifest_blob *blob)
@@ -49,6 +108,9 @@ is_garbage(const struct clean *clean, const char *name,
 
 	if (!S_ISREG(status->st_mode) ||
 	    strncmp(name, BLOB_PREFIX, prefix) != 0)
+		return false;
+	/* A second link is a use of the file, and keeps its space in use. */
+	if (status->st_nlink > 1)
 		return false;
 	digits = strspn(name + prefix, "0123456789abcdef");
 	/* Keep a recent blob, because its manifest may not be written yet. */
@@ -91,15 +153,11 @@ add_file(struct garbage *found, const char *name, long long bytes)
 {
 	size_t prefix = strlen(BLOB_PREFIX), i;
 	struct garbage_file file = { .bytes = bytes }, smaller;
-	char *at;
 
 	snprintf(file.name, sizeof(file.name), "%.*s*%.20s",
 	    (int)(prefix + SHORT_DIGITS), name,
 	    name + strnlen(name, prefix + BLOB_DIGITS));
-	/* Sanitize the name, because it appears in JSON and on terminals. */
-	for (at = file.name; *at != '\0'; at++)
-		if (*at <= ' ' || *at > '~')
-			*at = '?';
+	sanitize_name(file.name);
 	for (i = 0; i < GARBAGE_NAMED; i++)
 		if (found->largest[i].name[0] == '\0' ||
 		    found->largest[i].bytes < file.bytes) {
@@ -140,18 +198,21 @@ scan_blobs(struct clean *clean, int store)
 int
 garbage_find(const char *store, bool remove, struct garbage *found)
 {
-	struct clean clean = { .referred = json_object(), .found = found,
-		.now = time(NULL), .remove = remove };
-	int fd = open(store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int error = fd == -1 ? -errno : clean.referred == NULL ? -ENOMEM : 0;
+	struct clean clean = { .found = found, .now = time(NULL),
+		.remove = remove };
+	DIR *directory = opendir(store);
+	int error;
 
 	*found = (struct garbage){ .files = 0 };
+	if (directory == NULL)
+		return -errno;
+	clean.referred = json_object();
+	error = check_layout(directory, found);
 	if (error == 0)
-		error = manifests_walk(fd, refer, &clean);
+		error = manifests_walk(dirfd(directory), refer, &clean);
 	if (error == 0)
-		error = scan_blobs(&clean, fd);
-	if (fd != -1)
-		close(fd);
+		error = scan_blobs(&clean, dirfd(directory));
+	closedir(directory);
 	json_decref(clean.referred);
 	return error;
 }

@@ -12,16 +12,18 @@
 
 #include <jansson.h>
 
+#include "backend/manifest_file.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 
 #define DEPTH_MAX	8
-#define ALGORITHM	"sha256:"
 #define OPEN_DIRECTORY	(O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW)
 
 struct manifest_walk {
 	manifest_visit	*visit;
 	void		*context;
+	int		 store;
+	enum manifest_tree tree;
 	char		 model[(DEPTH_MAX + 2) * (NAME_MAX + 1)];
 	/* Error from the last entry that was skipped. */
 	int		 unread;
@@ -35,49 +37,96 @@ skip_entry(struct manifest_walk *walk, int error)
 }
 
 static int
-visit_layer(struct manifest_walk *walk, const json_t *layer)
+visit_layer(struct manifest_walk *walk, const json_t *layer, bool optional)
 {
 	const char *digest = json_get_string(layer, "digest");
 	const json_t *size = json_object_get(layer, "size");
 	struct manifest_blob blob = { .model = walk->model,
-		.size = json_is_integer(size) ? json_integer_value(size) : -1 };
+		.size = json_is_integer(size) ? json_integer_value(size) : -1,
+		.optional = optional };
 
-	if (digest == NULL || !str_has_prefix(digest, ALGORITHM))
+	/* Ollama writes an empty digest for a missing configuration. */
+	if (digest != NULL && digest[0] == '\0')
+		return 0;
+	if (digest == NULL || !manifest_blob_name(blob.name, digest))
 		return skip_entry(walk, -EBADMSG);
-	digest += strlen(ALGORITHM);
-	if (strspn(digest, "0123456789abcdef") != BLOB_DIGITS ||
-	    digest[BLOB_DIGITS] != '\0')
-		return skip_entry(walk, -EBADMSG);
-	snprintf(blob.name, sizeof(blob.name), BLOB_PREFIX "%.64s", digest);
 	return walk->visit(walk->context, &blob);
+}
+
+/* Visit a manifest's own blob and, if it could be read, its layers. */
+static int
+visit_manifest(struct manifest_walk *walk, const struct manifest_file *file,
+    int read_error, bool optional)
+{
+	struct manifest_blob own = { .model = walk->model, .size = -1,
+		.optional = optional || !file->in_blob };
+	const json_t *layer;
+	int error = 0;
+	size_t i;
+
+	memcpy(own.name, file->blob, sizeof(own.name));
+	if (own.name[0] != '\0')
+		error = walk->visit(walk->context, &own);
+	if (error != 0)
+		return error;
+	if (read_error != 0)
+		return skip_entry(walk, read_error);
+	if (manifest_variants(file->json) != NULL)
+		return 0;
+	error = visit_layer(walk, json_object_get(file->json, "config"),
+	    optional);
+	json_array_foreach(json_object_get(file->json, "layers"), i, layer)
+		if (error == 0)
+			error = visit_layer(walk, layer, optional);
+	return error;
+}
+
+static int
+visit_variants(struct manifest_walk *walk, const json_t *variants,
+    bool optional)
+{
+	const json_t *chosen = manifest_choose_variant(walk->store, variants);
+	struct manifest_file file;
+	int error = 0, read_error;
+	json_t *entry;
+	size_t i;
+
+	/* A pull may omit the variants for other runners, but not all. */
+	if (chosen == NULL)
+		return skip_entry(walk, -ENOENT);
+	json_array_foreach(variants, i, entry) {
+		read_error = manifest_read_variant(&file, walk->store, entry);
+		if (error == 0 && read_error != -ENOENT)
+			error = visit_manifest(walk, &file, read_error,
+			    optional || entry != chosen);
+		manifest_free(&file);
+	}
+	return error;
+}
+
+/* Return whether Ollama keeps the current name only for a downgrade. */
+static bool
+is_superseded(const struct manifest_walk *walk)
+{
+	char path[PATH_MAX];
+
+	return walk->tree == MANIFEST_TREE_V1 &&
+	    manifest_name_path(path, MANIFEST_TREE_V2, walk->model) == 0 &&
+	    faccessat(walk->store, path, F_OK, 0) == 0;
 }
 
 static int
 read_manifest(struct manifest_walk *walk, int directory, const char *name)
 {
-	int fd = openat(directory, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-	FILE *file = fd == -1 ? NULL : fdopen(fd, "r");
-	json_t *manifest, *layers, *layer;
-	size_t i;
-	int error;
+	struct manifest_file file;
+	bool optional = is_superseded(walk);
+	int read_error = manifest_read(&file, walk->store, directory, name);
+	int error = visit_manifest(walk, &file, read_error, optional);
+	const json_t *variants = manifest_variants(file.json);
 
-	if (file == NULL) {
-		error = -errno;
-		if (fd != -1)
-			close(fd);
-		return skip_entry(walk, error);
-	}
-	manifest = json_loadf(file, 0, NULL);
-	(void)fclose(file);
-	layers = json_object_get(manifest, "layers");
-	/* A remote model has no layers. */
-	error = json_is_array(layers) || json_is_null(layers) ? visit_layer(
-	    walk, json_object_get(manifest, "config")) :
-	    skip_entry(walk, -EBADMSG);
-	json_array_foreach(layers, i, layer)
-		if (error == 0)
-			error = visit_layer(walk, layer);
-	json_decref(manifest);
+	if (error == 0 && read_error == 0 && variants != NULL)
+		error = visit_variants(walk, variants, optional);
+	manifest_free(&file);
 	return error;
 }
 
@@ -94,13 +143,17 @@ read_entry(struct manifest_walk *walk, int directory, const char *name,
 
 	if (fstatat(directory, name, &status, AT_SYMLINK_NOFOLLOW) != 0)
 		return skip_entry(walk, -errno);
-	snprintf(walk->model + length, sizeof(walk->model) - length, "%s%s",
-	    length == 0 ? "" : S_ISDIR(status.st_mode) ? "/" : ":", name);
+	if (depth == 0)
+		manifest_decode_host(walk->model, name);
+	else
+		snprintf(walk->model + length, sizeof(walk->model) - length,
+		    "%c%s", S_ISDIR(status.st_mode) ? '/' : ':', name);
 	if (S_ISDIR(status.st_mode))
 		error = read_directory(walk, directory, name, depth + 1);
+	else if (S_ISREG(status.st_mode) || S_ISLNK(status.st_mode))
+		error = read_manifest(walk, directory, name);
 	else
-		error = S_ISREG(status.st_mode) ? read_manifest(walk, directory,
-		    name) : skip_entry(walk, -EBADMSG);
+		error = skip_entry(walk, -EBADMSG);
 	walk->model[length] = '\0';
 	return error;
 }
@@ -135,9 +188,23 @@ read_directory(struct manifest_walk *walk, int parent, const char *name,
 int
 manifests_walk(int store, manifest_visit *visit, void *context)
 {
-	struct manifest_walk walk = { .visit = visit, .context = context };
-	int error = read_directory(&walk, store, "manifests", 0);
+	struct manifest_walk walk = { .visit = visit, .context = context,
+		.store = store };
+	struct stat status;
+	bool has_tree = false;
+	int error = 0;
 
+	for (; walk.tree < MANIFEST_TREES && error == 0; walk.tree++) {
+		const char *name = manifest_tree_name(walk.tree);
+
+		if (fstatat(store, name, &status, AT_SYMLINK_NOFOLLOW) != 0 &&
+		    errno == ENOENT)
+			continue;
+		has_tree = true;
+		error = read_directory(&walk, store, name, 0);
+	}
+	if (!has_tree)
+		return -ENOENT;
 	return error != 0 ? error : walk.unread;
 }
 

@@ -1,7 +1,7 @@
 /*
- * Reads an Ollama model store, in which manifests/HOST/NAMESPACE/MODEL/TAG
- * lists a model's files, blobs/sha256-DIGEST.  Symbolic links are not
- * followed.  The functions block, and return a negative errno on failure.
+ * Reads an Ollama model store, in which manifests list the files of each model,
+ * blobs/sha256-DIGEST.  manifest_file.h describes the layouts.  The functions
+ * block, and return a negative errno on failure.
  */
 #ifndef DROVER_BACKEND_MANIFESTS_H
 #define DROVER_BACKEND_MANIFESTS_H
@@ -22,6 +22,11 @@ struct manifest_blob {
 	const char	*model;		/* "HOST/NAMESPACE/MODEL:TAG" */
 	char		 name[BLOB_NAME_BYTES];
 	int64_t		 size;		/* -1 if not given */
+	/*
+	 * The model runs without the file, which belongs to another runner or
+	 * version of Ollama and may be absent.
+	 */
+	bool		 optional;
 };
 
 /* Called for each file.  A nonzero result stops the walk. */
@@ -79,12 +84,15 @@ struct garbage {
 	long long		files;
 	long long		bytes;		/* disk space allocated */
 	struct garbage_file	largest[GARBAGE_NAMED];	/* largest first */
+	/* The entry of the store that caused -EPROTO. */
+	char			unknown[48];
 };
 
 /*
  * Find the unused files in a store, and delete them if "remove" is true.
- * Returns 0 or a negative errno.  If a manifest cannot be read, nothing is
- * deleted, because the manifest may refer to any blob.
+ * Returns 0 or a negative errno.  Nothing is deleted if a manifest cannot be
+ * read, or if the layout is unknown (-EPROTO), because any blob could then be
+ * in use.
  */
 int	garbage_find(const char *store, bool remove, struct garbage *found);
 /*

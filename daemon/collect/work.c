@@ -15,10 +15,12 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "backend/manifest_file.h"
 #include "collect/backend.h"
 #include "collect/locate.h"
 #include "collect/process_table.h"
 #include "collect/socket_diag.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 
 struct backend_model;
@@ -76,19 +78,50 @@ read_cached(int root, const char *path, char text[MANIFEST_BYTES])
 	return length > 0;
 }
 
-/* A name is [[HOST/]NAMESPACE/]MODEL:TAG, and the tag is the file name. */
+/* Read a file of the store that contains "blob", whose path has BLOB_MARK. */
 static bool
-make_manifest_path(char path[PATH_MAX], const char *store, size_t store_length,
-    const char *name)
+read_store_file(int root, const char *blob, const char *directory,
+    const char *name, char text[MANIFEST_BYTES])
 {
-	const char *slash = strchr(name, '/'), *tag = strrchr(name, ':');
-	const char *defaults = slash == NULL ? "registry.ollama.ai/library/" :
-	    slash == strrchr(name, '/') ? "registry.ollama.ai/" : "";
+	int store_length = (int)(strstr(blob, BLOB_MARK) - blob);
+	char path[PATH_MAX];
 
-	return tag != NULL && strstr(name, "..") == NULL &&
-	    snprintf(path, PATH_MAX, "%.*s/manifests/%s%.*s/%s",
-	    (int)store_length, store, defaults, (int)(tag - name), name,
-	    tag + 1) < PATH_MAX;
+	return snprintf(path, sizeof(path), "%.*s/%s%s", store_length, blob,
+	    directory, name) < PATH_MAX && read_cached(root, path, text);
+}
+
+/* Check whether a manifest, or one of its variants, lists the blob. */
+static bool
+manifest_lists_blob(int root, const char *manifest, const char *blob)
+{
+	const char *digits = strstr(blob, BLOB_MARK) + strlen(BLOB_MARK);
+	char name[BLOB_NAME_BYTES], text[MANIFEST_BYTES];
+	bool found = false;
+	json_t *list, *entry;
+	size_t i;
+
+	if (strstr(manifest, digits) != NULL)
+		return true;
+	list = json_loads(manifest, 0, NULL);
+	json_array_foreach(manifest_variants(list), i, entry)
+		if (manifest_blob_name(name, json_get_text(entry, "digest")) &&
+		    read_store_file(root, blob, "blobs/", name, text) &&
+		    strstr(text, digits) != NULL)
+			found = true;
+	json_decref(list);
+	return found;
+}
+
+static bool
+model_has_blob(int root, const char *model, const char *blob)
+{
+	char name[PATH_MAX], text[MANIFEST_BYTES];
+
+	for (int tree = 0; tree < MANIFEST_TREES; tree++)
+		if (manifest_name_path(name, tree, model) == 0 &&
+		    read_store_file(root, blob, "", name, text))
+			return manifest_lists_blob(root, text, blob);
+	return false;
 }
 
 /*
@@ -116,16 +149,13 @@ runner_model_find(int pid, const char *blob, const struct backend_model *models,
     size_t count)
 {
 	const char *mark = strstr(blob, BLOB_MARK), *found = NULL;
-	char path[PATH_MAX], text[MANIFEST_BYTES];
 	size_t i, matches = 0;
 	int root;
 
 	if (mark == NULL || (root = open_root(pid)) < 0)
 		return NULL;
 	for (i = 0; i < count && matches < 2; i++)
-		if (make_manifest_path(path, blob, (size_t)(mark - blob),
-		    models[i].name) && read_cached(root, path, text) &&
-		    strstr(text, mark + strlen(BLOB_MARK)) != NULL) {
+		if (model_has_blob(root, models[i].name, blob)) {
 			found = models[i].name;
 			matches++;
 		}

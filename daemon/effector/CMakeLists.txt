@@ -5,7 +5,8 @@ add_library(drover-effector-message STATIC hook.c message.c
 target_link_libraries(drover-effector-message PUBLIC drover-backend
 	drover-flight drover-rules drover-text PkgConfig::JANSSON)
 add_library(drover-effector-room STATIC ask.c builtin.c builtin_backend.c
-	builtin_bench.c builtin_drill.c builtin_model.c builtin_repair.c
+	builtin_bench.c builtin_clean.c
+	builtin_drill.c builtin_model.c builtin_repair.c
 	builtin_spread.c builtin_reload.c builtin_sleep.c builtin_tune.c container.c effect.c
 	family.c journal.c log_main.c
 	log_tail.c occupant.c place.c proof.c runner.c socket.c

@@ -12,8 +12,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <drover/rows.h>
-
 #include "backend/manifests.h"
 #include "effector/builtin.h"
 #include "rules/plan.h"
@@ -42,7 +40,7 @@ check_blob(void *context, const struct manifest_blob *blob)
 {
 	struct repair *repair = context;
 
-	if (!model_name_same(blob->model, repair->model))
+	if (blob->optional || !model_name_same(blob->model, repair->model))
 		return 0;
 	repair->seen++;
 	if (repair->count < DAMAGED_MAX &&
@@ -203,24 +201,4 @@ model_repair(const struct builtin_case *asked)
 	if (repair.store >= 0)
 		close(repair.store);
 	return code;
-}
-
-/*
- * The built-in step disk.clean, which removes unused files from the model
- * store; see backend/garbage.c.
- */
-
-int
-disk_clean(const struct builtin_case *asked)
-{
-	char text[sizeof(((struct drover_step_row *)NULL)->result)];
-	struct garbage found;
-	int error = garbage_find(asked->argument, true, &found);
-
-	if (error != 0)
-		return builtin_say(STEP_CODE_REFUSED, "nothing removed: cannot "
-		    "read %s or one of its manifests: %s", asked->argument,
-		    strerror(-error));
-	garbage_format(&found, "removed", text, sizeof(text));
-	return builtin_say(STEP_CODE_DONE, "%s", text);
 }

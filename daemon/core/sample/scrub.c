@@ -133,7 +133,7 @@ scan_blob(void *context, const struct manifest_blob *blob)
 	struct scrub_record record;
 	struct stat status;
 
-	if (strstr(blob->model, "/" MANIFEST_KEPT) != NULL)
+	if (blob->optional || strstr(blob->model, "/" MANIFEST_KEPT) != NULL)
 		return 0;
 	if (fstatat(scan->blobs, blob->name, &status,
 	    AT_SYMLINK_NOFOLLOW) != 0) {

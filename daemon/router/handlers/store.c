@@ -16,6 +16,7 @@
 
 #include <jansson.h>
 
+#include "backend/manifest_file.h"
 #include "backend/manifests.h"
 #include "config/backend_kind.h"
 #include "lib/clock.h"
@@ -58,6 +59,10 @@ struct store_reading {
 	const char	*type;		/* content type of the response */
 	bool		 busy;		/* a read is in progress */
 	bool		 gguf;		/* path is a llama-server's file */
+	/* Reads the manifest from the store, whose directory is in "path". */
+	uv_work_t	 lookup;
+	struct manifest_file manifest;
+	int		 lookup_error;
 	char		 bytes[READ_BYTES];
 };
 
@@ -68,6 +73,7 @@ free_reading(struct store_reading *reading)
 		spool_release(reading->spool, &reading->worker->loop);
 	else if (reading->file != -1)
 		close(reading->file);
+	manifest_free(&reading->manifest);
 	uv_close((uv_handle_t *)&reading->pause, worker_free_data);
 }
 
@@ -321,6 +327,53 @@ open_file(struct store_reading *reading)
 	    O_RDONLY | O_CLOEXEC | O_NONBLOCK, 0, on_open);
 }
 
+/* This runs in the thread pool. */
+static void
+read_manifest(uv_work_t *work)
+{
+	struct store_reading *reading = work->data;
+
+	reading->lookup_error = manifest_read_model(&reading->manifest,
+	    reading->path, reading->model);
+}
+
+static void
+on_manifest_read(uv_work_t *work, int status)
+{
+	struct store_reading *reading = work->data;
+	struct request *request = reading->request;
+	int error = status != 0 ? status : reading->lookup_error;
+
+	reading->busy = false;
+	if (request != NULL && error != 0) {
+		refuse_file(reading, error == -EINVAL ? -ENOENT : error);
+		return;
+	}
+	if (request != NULL) {
+		request->gone = NULL;
+		response_send(request, 200, reading->type,
+		    reading->manifest.bytes, reading->manifest.length);
+		reading->manifest.bytes = NULL;
+	}
+	free_reading(reading);
+}
+
+/* Serve the requested blob or manifest from one of Ollama's stores. */
+static void
+open_in_store(struct store_reading *reading, const char *store)
+{
+	if (reading->digest[0] == '\0') {
+		str_copy(reading->path, sizeof(reading->path), store);
+		reading->busy = true;
+		reading->lookup.data = reading;
+		(void)uv_queue_work(&reading->worker->loop, &reading->lookup,
+		    read_manifest, on_manifest_read);
+	} else if (store_path(reading->path, store, reading->digest) == 0)
+		open_file(reading);
+	else
+		refuse_file(reading, -ENOENT);
+}
+
 static struct backend_ref
 own_backend(const struct store_reading *reading)
 {
@@ -381,23 +434,21 @@ on_shown(void *context, const struct subrequest_response *response)
 	json_t *shown = response->error != 0 || response->status != 200 ? NULL :
 	    json_loadb(response->body, response->body_bytes, 0, NULL);
 	char store[MANIFEST_STORE_BYTES];
-	int error = -ENOENT;
+	bool found = manifests_parse_store(json_get_string(shown, "modelfile"),
+	    store);
 
-	if (manifests_parse_store(json_get_string(shown, "modelfile"), store)) {
-		/* A container's store has another path on the host. */
-		(void)manifests_find_store(
-		    reading->worker->router->options.runtime_directory,
-		    own_backend(reading).backend, store);
-		error = store_path(reading->path, store, reading->model,
-		    reading->digest);
-	}
 	json_decref(shown);
 	reading->subrequest = NULL;
-	if (error != 0)
+	if (!found) {
 		refuse_reading(reading, response->error != 0 ? 503 : 404,
 		    "Ollama cannot open the model; its files may be damaged");
-	else
-		open_file(reading);
+		return;
+	}
+	/* A container's store has another path on the host. */
+	(void)manifests_find_store(
+	    reading->worker->router->options.runtime_directory,
+	    own_backend(reading).backend, store);
+	open_in_store(reading, store);
 }
 
 static bool
@@ -427,9 +478,8 @@ query_location(struct store_reading *reading)
 		query_backend(reading, "/props", NULL, on_gguf_location);
 	else if (traits->manages_models && reading->digest[0] != '\0' &&
 	    manifests_find_store(router->options.runtime_directory,
-	    target.backend, store) &&
-	    store_path(reading->path, store, "", reading->digest) == 0)
-		open_file(reading);
+	    target.backend, store))
+		open_in_store(reading, store);
 	else
 		query_backend(reading, "/api/show", json_pack("{s:s}", "model",
 		    reading->model), on_shown);

@@ -328,7 +328,7 @@ on_peer_pull_done(void *context, const struct subrequest_response *response)
 	if (await_restart(fetch, response->error))
 		return;
 	(void)progress_finish(&fetch->progress);
-	/* A corrupt blob is only deleted, along with its temporary name. */
+	/* This pull only gave a corrupt blob a name by which to delete it. */
 	if (fetch->corrupt)
 		on_named(fetch, response);
 	else if (response->error == 0 && fetch->progress.success)
@@ -382,7 +382,7 @@ should_upload(const struct model_fetch *fetch, const char *digest)
 
 	return json_get_integer(fetch->blobs, digest) <= SMALL_BYTES ||
 	    (fetch->store[0] != '\0' &&
-	    store_path(path, fetch->store, "", digest) == 0 &&
+	    store_path(path, fetch->store, digest) == 0 &&
 	    access(path, F_OK) != 0 &&
 	    access(strcat(path, "-partial"), F_OK) != 0 && errno == ENOENT);
 }
@@ -420,7 +420,7 @@ on_upload_writable(void *context)
 }
 
 /*
- * Report progress as Ollama does.  Give up a slow upload, because a download
+ * Report progress as Ollama does.  Replace a slow upload with a download, which
  * can be resumed after an interruption, and can use several sources at once.
  */
 static void
@@ -553,7 +553,7 @@ count_missing_bytes(json_t *blobs, const char *store)
 
 	json_object_foreach(blobs, digest, size) {
 		bytes += json_number_value(size);
-		if (store_path(path, store, "", digest) != 0)
+		if (store_path(path, store, digest) != 0)
 			continue;
 		if (stat(path, &status) == 0)
 			bytes -= json_number_value(size);

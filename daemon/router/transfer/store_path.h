@@ -1,8 +1,4 @@
-/*
- * Builds paths in Ollama's model store, which has manifests in
- * manifests/HOST/NAMESPACE/MODEL/TAG and blobs in blobs/sha256-DIGEST.  Does
- * no I/O.
- */
+/* Builds the paths of blobs in Ollama's model store.  Does no I/O. */
 #ifndef DROVER_ROUTER_TRANSFER_STORE_PATH_H
 #define DROVER_ROUTER_TRANSFER_STORE_PATH_H
 
@@ -15,12 +11,8 @@
 #define STORE_DIGEST_BYTES	72
 
 bool	store_is_digest(const char *digest);
-/*
- * Build the path of a blob, or of the manifest if the digest is empty.  Returns
- * -EINVAL for an invalid name or digest.
- */
-int	store_path(char path[PATH_MAX], const char *store, const char *model,
-	    const char *digest);
+/* Build the path of a blob.  Returns -EINVAL for an invalid digest. */
+int	store_path(char path[PATH_MAX], const char *store, const char *digest);
 
 /*
  * gguf.c: locates the model file of a llama-server from its responses, and

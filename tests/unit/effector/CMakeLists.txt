@@ -1,4 +1,6 @@
 drover_unit_test(effector SOURCES effector.c LIBS drover-effector-room)
+drover_unit_test(effector-store-layouts SOURCES store_layouts.c
+	LIBS drover-backend)
 drover_unit_test(effector-logs SOURCES logs.c LIBS drover-effector-room)
 drover_unit_test(effector-container SOURCES container.c
 	LIBS drover-effector-room)

@@ -9,7 +9,7 @@
 
 #include "../suite.h"
 #include "backend/backend_ollama.h"
-#include "backend/manifests.h"
+#include "backend/manifest_file.h"
 #include "router/transfer/state.h"
 #include "router/transfer/store_path.h"
 
@@ -36,14 +36,12 @@ finds_the_files_of_a_model(void)
 
 	CU_ASSERT(manifests_parse_store(modelfile, store));
 	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-		snprintf(wanted, sizeof(wanted), "/srv/models/manifests/%s",
-		    names[i][1]);
-		CU_ASSERT_EQUAL(store_path(path, store, names[i][0], ""),
-		    0);
+		snprintf(wanted, sizeof(wanted), "manifests/%s", names[i][1]);
+		CU_ASSERT_EQUAL(manifest_name_path(path, MANIFEST_TREE_V1,
+		    names[i][0]), 0);
 		CU_ASSERT_STRING_EQUAL(path, wanted);
 	}
-	CU_ASSERT_EQUAL(store_path(path, store, "tiny", "sha256:" HEX64),
-	    0);
+	CU_ASSERT_EQUAL(store_path(path, store, "sha256:" HEX64), 0);
 	CU_ASSERT_STRING_EQUAL(path, "/srv/models/blobs/sha256-" HEX64);
 }
 
@@ -59,11 +57,10 @@ files_outside_store_not_found(void)
 	size_t i;
 
 	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		CU_ASSERT_EQUAL(store_path(path, store, names[i], ""),
-		    -EINVAL);
+		CU_ASSERT_EQUAL(manifest_name_path(path, MANIFEST_TREE_V2,
+		    names[i]), -EINVAL);
 	for (i = 0; i < sizeof(digests) / sizeof(digests[0]); i++)
-		CU_ASSERT_EQUAL(store_path(path, store, "tiny",
-		    digests[i]), -EINVAL);
+		CU_ASSERT_EQUAL(store_path(path, store, digests[i]), -EINVAL);
 	CU_ASSERT_FALSE(manifests_parse_store("FROM tiny\n", store));
 	CU_ASSERT_FALSE(manifests_parse_store("\nFROM /a\nb/blobs/sha256-0\n",
 	    store));
