@@ -48,11 +48,15 @@ match_member(struct json_part key, struct json_part value,
 {
 	char name[WORD_BYTES];
 	bool duplicate;
-	size_t i;
+	size_t i = 0;
 
-	if (json_part_text(key, name, sizeof(name)) < 0)
+	/* Most keys can be rejected by their first letter, without decoding. */
+	if (key.at[1] != '\\')
+		while (i < count && (key.at[1] | ' ') != names[i][0])
+			i++;
+	if (i == count || json_part_text(key, name, sizeof(name)) < 0)
 		return false;
-	for (i = 0; i < count; i++)
+	for (; i < count; i++)
 		if ((name[0] | ' ') == names[i][0] &&
 		    strcasecmp(name, names[i]) == 0) {
 			duplicate = values[i].at != NULL;
