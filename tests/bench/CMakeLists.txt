@@ -86,6 +86,7 @@ target_link_libraries(relay PRIVATE PkgConfig::SSL)
 set_target_properties(relay PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 drover_bench_script(router)
+drover_bench_script(instructions)
 add_executable(bench-kinds kinds.c)
 target_link_libraries(bench-kinds PRIVATE bench-llmsim-rows rules-generate
 	drover-core-parts drover-text)
