@@ -26,7 +26,7 @@ model_name_core(const char **name)
 			*name += length;
 	}
 	length = strlen(*name);
-	if (length >= sizeof(tag) &&
+	if (length >= sizeof(tag) && (*name)[length - strlen(tag)] == ':' &&
 	    strcasecmp(*name + length - (sizeof(tag) - 1), tag) == 0)
 		length -= sizeof(tag) - 1;
 	return length;
@@ -126,7 +126,7 @@ model_name_is_cloud(const char *name)
 bool
 model_name_same(const char *one, const char *other)
 {
-	return model_name_compare(one, other) == 0;
+	return strcmp(one, other) == 0 || model_name_compare(one, other) == 0;
 }
 
 int

@@ -75,8 +75,12 @@ name_matches(const char *pattern, const char *model)
 {
 	char buffer[MODEL_NAME_BYTES];
 	char name[MODEL_NAME_BYTES + sizeof(DEFAULT_TAG)];
-	size_t name_length = model_name_key(&model, buffer), length;
+	size_t name_length, length;
 
+	/* The default route has this pattern, so most requests end here. */
+	if (strcmp(pattern, "*") == 0)
+		return true;
+	name_length = model_name_key(&model, buffer);
 	str_copy(name, name_length + 1, model);
 	if (strchr(pattern, '*') != NULL && !has_defaults_of(pattern, name))
 		return false;

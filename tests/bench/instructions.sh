@@ -8,8 +8,8 @@
 # The programs are taken from PATH.  The profiles are copied to DIRECTORY, where
 # callgrind_annotate can read them.
 set -eu
-ratio_limit=9
-requests=4000 backends=4 backend_port=10010
+ratio_limit=2.3
+requests=2000 backends=4 backend_port=10010
 PATH=$PATH:/usr/sbin
 for program in jq nginx valgrind; do
 	command -v "$program" >/dev/null ||
@@ -37,7 +37,7 @@ await_proxy() {
 
 # count NAME PORT PID: print the instructions per request after a warm-up.
 count() {
-	send "$2" 16 500 &&
+	send "$2" 16 300 &&
 	    vgdb --pid="$3" zero >>"$work/vgdb.log" 2>&1 &&
 	    send "$2" 16 $requests &&
 	    vgdb --pid="$3" dump >>"$work/vgdb.log" 2>&1 &&
@@ -81,6 +81,7 @@ await_proxy 10001
 nginx=$(count nginx 10001 $!)
 
 # droverd starts the programs beside it, so give a copy of it another router.
+# The periodic work of its main thread depends on time, and is not counted.
 programs=$(dirname "$(realpath "$(command -v droverd)")")
 mkdir "$work/bin"
 cp "$programs/droverd" "$work/bin"
@@ -90,6 +91,7 @@ cat >"$work/bin/drover-router" <<END
 #!/bin/sh
 echo \$\$ >"$work/router.pid"
 exec ${callgrind[*]} --callgrind-out-file="$work/drover" \\
+    --toggle-collect=run_worker '--toggle-collect=drain_journal*' \\
     "$programs/drover-router" "\$@"
 END
 chmod +x "$work/bin/drover-router"
