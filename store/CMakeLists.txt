@@ -19,7 +19,7 @@ file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/schemas.inc
 # The flight log.
 add_library(drover-flight STATIC flight_codec.c flight_files.c
 	flight_image.c flight_log.c
-	flight_reader.c flight_record.c
+	flight_reader.c flight_record.c flight_tail.c
 	series_header.c series_traffic.c)
 target_link_libraries(drover-flight PUBLIC drover-schedule drover-static
 	PkgConfig::ZLIB m)
@@ -30,7 +30,7 @@ target_link_libraries(drover-history PUBLIC drover-flight)
 
 # The time series, for programs that supply their own series_rrd().
 add_library(drover-series-files STATIC series.c series_file.c
-	series_metrics.c series_write.c)
+	series_clock.c series_metrics.c series_write.c)
 target_link_libraries(drover-series-files PUBLIC drover-flight)
 
 # The only library that links against librrd, and the time series that use it.

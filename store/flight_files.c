@@ -16,6 +16,7 @@
 
 #include "lib/file.h"
 #include "lib/vec.h"
+#include "store/flight_tail.h"
 
 static bool
 parse_name(const char *name, struct flight_file *file)
@@ -118,7 +119,7 @@ check_head(struct flight_map *map)
 }
 
 static int
-read_bytes(struct flight_map *map, size_t from)
+read_file(struct flight_map *map, size_t from, size_t spare)
 {
 	struct stat status;
 	unsigned char *bytes;
@@ -126,12 +127,16 @@ read_bytes(struct flight_map *map, size_t from)
 
 	if (fstat(map->file, &status) != 0)
 		return -errno;
-	if ((size_t)status.st_size < from)
+	if (from > 0 && (size_t)status.st_size < map->first)
 		return -EBADMSG;
-	bytes = realloc(map->bytes, (size_t)status.st_size + 8);
+	if ((size_t)status.st_size < from)
+		from = (size_t)status.st_size;
+	bytes = realloc(map->bytes, (size_t)status.st_size + spare + 8);
 	if (bytes == NULL)
 		return -ENOMEM;
 	map->bytes = bytes;
+	if (map->head != NULL)
+		map->head = (const void *)bytes;
 	map->length = from;
 	if (lseek(map->file, (off_t)from, SEEK_SET) == -1)
 		return -errno;
@@ -139,6 +144,28 @@ read_bytes(struct flight_map *map, size_t from)
 	    (size_t)status.st_size - from);
 	map->length += got > 0 ? (size_t)got : 0;
 	return got < 0 ? (int)got : 0;
+}
+
+/* Read the file from an offset, and then the records in its tail. */
+static int
+read_bytes(struct flight_map *map, size_t from)
+{
+	int error, file = flight_tail_open(map->path);
+	struct flight_tail *tail = NULL;
+	size_t length = 0;
+
+	if (file != -1) {
+		tail = flight_tail_load(file, map->file, &length);
+		close(file);
+	}
+	error = read_file(map, from, length);
+	if (error == 0 && tail != NULL && tail->offset <= map->length &&
+	    tail->offset + length > map->length) {
+		memcpy(map->bytes + tail->offset, tail + 1, length);
+		map->length = tail->offset + length;
+	}
+	free(tail);
+	return error == 0 && map->length < from ? -EBADMSG : error;
 }
 
 int
@@ -194,7 +221,8 @@ flight_map_open(struct flight_map *map, const char *path,
 	map->file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	if (map->file == -1)
 		return -errno;
-	error = read_bytes(map, 0);
+	map->path = strdup(path);
+	error = map->path == NULL ? -ENOMEM : read_bytes(map, 0);
 	if (error == 0)
 		error = other != NULL ? borrow_schema(map, path, other) :
 		    check_head(map);
@@ -209,6 +237,7 @@ flight_map_close(struct flight_map *map)
 	if (map->head == NULL && map->bytes == NULL && map->file <= 0)
 		return;
 	free(map->bytes);
+	free(map->path);
 	close(map->file);
 	memset(map, 0, sizeof(*map));
 }

@@ -13,6 +13,9 @@
 
 #define FLIGHT_NAME_BYTES	48
 
+/* The longest time that one file covers, by default. */
+#define FLIGHT_FILE_NS	(INT64_C(3600) * 1000000000)
+
 struct flight_file {
 	uint64_t	sequence;
 	int64_t		first_ms;
@@ -32,6 +35,7 @@ void	flight_file_name(const struct flight_file *file, char *name);
 
 struct flight_map {
 	int				 file;
+	char				*path;
 	unsigned char			*bytes;
 	size_t				 length;
 	const struct flight_head	*head;

@@ -6,15 +6,17 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "lib/str.h"
 #include "lib/vec.h"
 #include "store/flight_files.h"
 #include "store/flight_reader.h"
+#include "store/flight_tail.h"
 
 #define FILE_BYTES	(UINT64_C(16) << 20)
-#define FILE_NS		(INT64_C(3600) * 1000000000)
 #define KEY_NS		(INT64_C(600) * 1000000000)
 /*
  * Write a new KEY record once the records since the last KEY exceed this
@@ -31,7 +33,11 @@ struct flight_log {
 	bool				 gap; /* the file is missing a record */
 	uint64_t			 step;
 	int				 file;	/* -1 if no file is open */
+	/* self.bytes includes the records in the tail. */
 	struct flight_file		 self;
+	char				 tail_path[PATH_MAX];	/* or "" */
+	int				 tail;	/* -1 if there is none */
+	size_t				 tail_bytes;
 	uint64_t			 key_offset;
 	int64_t				 key_ns;
 	uint64_t			 key_bytes;
@@ -48,7 +54,7 @@ flight_log_limit(struct flight_log *log, const struct flight_limits *limits)
 	if (log->limits.file_bytes == 0)
 		log->limits.file_bytes = FILE_BYTES;
 	if (log->limits.file_ns == 0)
-		log->limits.file_ns = FILE_NS;
+		log->limits.file_ns = FLIGHT_FILE_NS;
 	if (log->limits.key_ns == 0)
 		log->limits.key_ns = KEY_NS;
 	if (log->limits.mode == 0)
@@ -112,6 +118,22 @@ truncate_corrupt_tail(const struct flight_log *log,
 	return 0;
 }
 
+/* Store the records that a killed writer has left in its tail. */
+static void
+recover_tail(const char *path)
+{
+	int file, tail = flight_tail_open(path);
+
+	if (tail == -1)
+		return;
+	file = open(path, O_RDWR | O_CLOEXEC);
+	if (file != -1) {
+		(void)flight_tail_store(tail, file);
+		close(file);
+	}
+	close(tail);
+}
+
 /* Recover after a crash.  Only the newest file can have a partial write. */
 static int
 recover_log(struct flight_log *log, struct flight_damage *damage)
@@ -126,6 +148,7 @@ recover_log(struct flight_log *log, struct flight_damage *damage)
 		return error;
 	log->self = files.files[files.count - 1];
 	path_of(log, &log->self, path);
+	recover_tail(path);
 	error = truncate_corrupt_tail(log, &files, path, damage);
 	if (damage->lost_bytes > 0)
 		flight_file_name(&log->self, damage->file);
@@ -175,7 +198,7 @@ flight_log_open(struct flight_log **log, const char *directory,
 
 	if (made == NULL)
 		return -ENOMEM;
-	made->file = -1;
+	made->file = made->tail = -1;
 	flight_log_limit(made, limits);
 	if ((size_t)snprintf(made->directory, sizeof(made->directory), "%s",
 	    directory) >= sizeof(made->directory)) {
@@ -196,21 +219,102 @@ flight_log_open(struct flight_log **log, const char *directory,
 	return 0;
 }
 
+void
+flight_log_use_tail(struct flight_log *log, const char *path)
+{
+	char link[PATH_MAX];
+
+	snprintf(link, sizeof(link), "%s/" FLIGHT_TAIL_LINK, log->directory);
+	(void)unlink(link);
+	if (symlink(path, link) != 0)
+		return;
+	(void)unlink(path);
+	str_copy(log->tail_path, sizeof(log->tail_path), path);
+}
+
+static void
+remove_tail(struct flight_log *log)
+{
+	if (log->tail == -1)
+		return;
+	(void)unlink(log->tail_path);
+	close(log->tail);
+	log->tail = -1;
+	log->tail_bytes = 0;
+}
+
+/* Move the tail's records to the file.  After a failure, the tail remains. */
+static int
+store_tail(struct flight_log *log)
+{
+	int error = log->tail == -1 ? 0 :
+	    flight_tail_store(log->tail, log->file);
+
+	if (error == 0)
+		remove_tail(log);
+	else
+		log->gap = true;
+	return error;
+}
+
+/* Do not delay a write that may fail, since that would delay the report too. */
+static bool
+is_writable(const struct flight_log *log)
+{
+	struct statvfs disk;
+
+	return fstatvfs(log->file, &disk) == 0 &&
+	    (disk.f_flag & ST_RDONLY) == 0 &&
+	    (uint64_t)disk.f_bavail * disk.f_frsize > FLIGHT_TAIL_BYTES_MAX;
+}
+
+/*
+ * Returns false if the bytes must be written to the file instead, where they
+ * overwrite any part of them that has reached the tail.
+ */
+static bool
+append_to_tail(struct flight_log *log, const void *bytes, size_t length)
+{
+	int file;
+
+	if (log->tail_path[0] == '\0' || log->gap || log->index_count == 0 ||
+	    log->tail_bytes + length > FLIGHT_TAIL_BYTES_MAX ||
+	    !is_writable(log))
+		return false;
+	if (log->tail == -1) {
+		file = flight_tail_create(log->tail_path, log->file,
+		    log->self.bytes);
+		if (file < 0)
+			return false;
+		log->tail = file;
+	}
+	if (file_write_all(log->tail, bytes, length) != 0)
+		return false;
+	log->tail_bytes += length;
+	log->self.bytes += length;
+	return true;
+}
+
 static int
 write_at(struct flight_log *log, const void *bytes, size_t length)
 {
 	const char *from = bytes;
 	size_t done = 0;
 	ssize_t wrote;
+	int error;
 
+	if (append_to_tail(log, bytes, length))
+		return 0;
+	error = store_tail(log);
+	if (error != 0)
+		return error;
 	while (done < length) {
 		wrote = pwrite(log->file, from + done, length - done,
 		    (off_t)(log->self.bytes + done));
 		if (wrote == -1 && errno == EINTR)
 			continue;
 		if (wrote <= 0) {
-			int error = wrote == 0 ? -ENOSPC : -errno;
-
+			error = wrote == 0 ? -ENOSPC : -errno;
 			/* Remove the partial record, or overwrite it later. */
 			if (ftruncate(log->file, (off_t)log->self.bytes) != 0)
 				log->gap = true;
@@ -252,7 +356,8 @@ close_file(struct flight_log *log)
 	if (log->file == -1)
 		return;
 	write_index(log);
-	(void)fdatasync(log->file);
+	(void)flight_log_sync(log);
+	remove_tail(log);
 	close(log->file);
 	log->file = -1;
 	log->index_count = 0;
@@ -287,6 +392,10 @@ flight_log_prune(struct flight_log *log)
 			bytes += files.files[i].bytes;
 	for (i = 0; i + 1 < files.count; i++) {
 		end_ns = files.files[i + 1].first_ms * 1000000;
+		/* The next file may have been started with a slow clock. */
+		if (files.files[i + 1].first_ms < files.files[i].first_ms)
+			end_ns = files.files[i].first_ms * 1000000 +
+			    limits->file_ns;
 		if ((limits->bytes == 0 || bytes +
 		    limits->file_bytes <= limits->bytes) &&
 		    (limits->age_ns == 0 ||
@@ -329,7 +438,7 @@ open_file(struct flight_log *log, int64_t first_ns)
 	log->self.first_ms = first_ns / 1000000;
 	log->self.bytes = 0;
 	path_of(log, &log->self, path);
-	log->file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+	log->file = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC,
 	    log->limits.mode);
 	if (log->file == -1)
 		return -errno;
@@ -446,6 +555,10 @@ flight_log_schema(struct flight_log *log, const void *schema,
 int
 flight_log_sync(struct flight_log *log)
 {
+	int error = store_tail(log);
+
+	if (error != 0)
+		return error;
 	return log->file == -1 || fdatasync(log->file) == 0 ? 0 : -errno;
 }
 

@@ -49,6 +49,11 @@ int	flight_log_open(struct flight_log **log, const char *directory,
 void	flight_log_close(struct flight_log *log);
 void	flight_log_limit(struct flight_log *log,
 	    const struct flight_limits *limits);
+/*
+ * Collect records in a file at this absolute path until flight_log_sync(); see
+ * flight_tail.h.  If that is impossible, they are appended to the log at once.
+ */
+void	flight_log_use_tail(struct flight_log *log, const char *path);
 /* Delete the oldest files until the limits are met, but never the newest. */
 void	flight_log_prune(struct flight_log *log);
 

@@ -11,6 +11,9 @@
 /* Number of files on each side of a corrupt one to search for its schema. */
 #define NEIGHBOURS	2u
 
+/* A moment that is this far from the previous record is in a gap. */
+#define GAP_NS		INT64_C(10000000000)
+
 struct flight_reader {
 	char			 directory[PATH_MAX - FLIGHT_NAME_BYTES - 1];
 	struct flight_files	 files;
@@ -285,6 +288,33 @@ seek_in_file(struct flight_reader *reader, const struct flight_file *file,
 	}
 }
 
+/*
+ * A file that was started with a slow clock seems to cover the times of the
+ * files before it.  If the seek in file "found" has ended in a gap, prefer an
+ * earlier file that has a closer record.
+ */
+static int
+seek_past_slow_clock(struct flight_reader *reader, size_t found,
+    int64_t wall_ns)
+{
+	const struct flight_file *files = reader->files.files;
+	int64_t first_ns, found_ns = reader->image.moment.wall_ns;
+	bool moved = false;
+
+	if (found_ns > wall_ns - GAP_NS)
+		return 0;
+	for (size_t i = found; i-- > 0;) {
+		first_ns = files[i].first_ms * 1000000;
+		if (first_ns > wall_ns || first_ns < wall_ns - FLIGHT_FILE_NS)
+			continue;
+		moved = true;
+		if (seek_in_file(reader, &files[i], wall_ns) == 0 &&
+		    reader->image.moment.wall_ns > found_ns)
+			return 0;
+	}
+	return moved ? seek_in_file(reader, &files[found], wall_ns) : 0;
+}
+
 int
 flight_reader_seek(struct flight_reader *reader, int64_t wall_ns)
 {
@@ -302,7 +332,7 @@ flight_reader_seek(struct flight_reader *reader, int64_t wall_ns)
 		error = seek_in_file(reader, &reader->files.files[i - 1],
 		    wall_ns);
 		if (error == 0)
-			return 0;
+			return seek_past_slow_clock(reader, i - 1, wall_ns);
 		if (error != -ENOENT && error != -EBADMSG)
 			return error;
 		reader->sequence = 0;

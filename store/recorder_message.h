@@ -7,10 +7,10 @@
  *
  *	HELLO		the last stored step and its instance; sent on
  *			connection, and if a STEP is out of sequence
- *	DONE		all steps up to this one were synced or failed
+ *	DONE		all steps up to this one were written or failed
  *	TOLD		a storage error, or recovery if error is 0
  *	TELEMETRY	the same, for the exporter
- *	FLUSHED		the series were written, unless error is set
+ *	FLUSHED		all history is on disk, unless error is set
  *
  * The core buffers a limited number of records until they are DONE, and
  * resends them if the recorder restarts.

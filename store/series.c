@@ -256,9 +256,6 @@ open_existing(struct series_set *set, struct series *series,
 		return;
 	error = series_file_open(series->file, path, series->kind, NULL, 0,
 	    0, &undone);
-	if (error == 0 && series->file->last > series_now_s(set) +
-	    SERIES_FUTURE_S)
-		error = -EOVERFLOW;
 	if (error == 0) {
 		series_metrics_place(series, metrics);
 		if (undone && set->options.complain != NULL)
@@ -269,11 +266,9 @@ open_existing(struct series_set *set, struct series *series,
 	}
 	free(series->file);
 	series->file = NULL;
-	if (error == -EUCLEAN || error == -EOVERFLOW)
-		series_set_aside(set, series, path, error == -EUCLEAN ?
-		    "not a valid RRD file; renamed with suffix .damaged" :
-		    "last update is in the future; "
-		    "renamed with suffix .damaged");
+	if (error == -EUCLEAN)
+		series_set_aside(set, series, path,
+		    "not a valid RRD file; renamed with suffix .damaged");
 	else
 		series_complain(set, series, error);
 }
@@ -308,6 +303,7 @@ make_series(struct series_set *set, const char *key, enum series_kind kind,
 	for (i = 0; i < metrics->count; i++)
 		series->seen[i] = kind == SERIES_NODE ||
 		    (kind == SERIES_OTHER && metrics->keys[i]);
+	series_clock_restore(set, series);
 	open_existing(set, series, metrics);
 	set->series[set->count++] = series;
 	return series;
@@ -368,6 +364,7 @@ series_add_row(struct series_set *set, struct series *series,
 
 	if (series_bin_turn(&series->bin, wall_ns, set->scratch,
 	    metrics->counters, &ended)) {
+		series_clock_check(set, series, ended);
 		buffer_row(series, ended, set->scratch, metrics->count);
 		if (series->waiting_count >= series->due)
 			(void)series_write(set, series);

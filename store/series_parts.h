@@ -54,6 +54,9 @@ struct series {
 	unsigned int		 due;
 	int64_t			 sampled_ns;
 	bool			 complained;
+	/* The last row checked, and for how long the file has refused rows. */
+	int64_t			 checked_s;
+	int64_t			 blocked_s;
 };
 
 /* The metrics of a table. */
@@ -124,6 +127,15 @@ void	series_models_add(struct series_set *set,
 	    const struct flight_image *image, int64_t wall_ns);
 /* If no more model files are allowed, delete the least recently written. */
 void	series_models_prune(const char *directory);
+
+/*
+ * Call before buffering the row that ends at row_s.  Parks a file that stays
+ * far ahead of the clock, so that a new one is started.
+ */
+void	series_clock_check(struct series_set *set, struct series *series,
+	    int64_t row_s);
+/* Reinstate a parked file if the clock has jumped past its last update. */
+void	series_clock_restore(struct series_set *set, struct series *series);
 
 /* Write all buffered rows of a series. */
 int	series_write(struct series_set *set, struct series *series);

@@ -58,10 +58,13 @@ struct recorder_connection {
  */
 #define CHECK_FIRST_MS	5000
 #define CHECK_MS	60000
+/* A power cut loses at most this much history; see drover-store(7). */
+#define SYNC_MS		120000
 
 struct recorder {
 	uv_loop_t			 loop;
 	uv_timer_t			 checks;
+	uv_timer_t			 syncs;
 	struct flight_check		 check;
 	uv_pipe_t			 server;
 	struct child_loop		 child;
@@ -208,6 +211,22 @@ append_record(struct recorder *recorder, const struct flight_record *record)
 	rrd_process_rest();
 }
 
+static int
+sync_flight(struct recorder *recorder)
+{
+	int error = flight_log_sync(recorder->flight);
+
+	if (error != 0)
+		report_result(recorder, "flight log", error);
+	return error;
+}
+
+static void
+on_sync_due(uv_timer_t *timer)
+{
+	(void)sync_flight(timer->data);
+}
+
 static void
 on_record(struct recorder_connection *connection,
     const struct flight_record *record)
@@ -218,6 +237,8 @@ on_record(struct recorder_connection *connection,
 	if (record->kind == RECORDER_FLUSH) {
 		if (recorder->series != NULL)
 			answer.error = series_flush(recorder->series, NULL);
+		if (answer.error == 0)
+			answer.error = sync_flight(recorder);
 		recorder_conn_reply(connection, &answer);
 		return;
 	}
@@ -231,19 +252,15 @@ on_record(struct recorder_connection *connection,
 		append_record(recorder, record);
 }
 
-/* Sync once for all records that arrived together. */
+/* Acknowledge all records that arrived together at once. */
 static void
 on_drained(struct recorder_connection *connection)
 {
 	struct recorder *recorder = connection->recorder;
 	struct recorder_answer answer = { .kind = RECORDER_DONE };
-	int error;
 
 	if (connection != recorder->core)
 		return;
-	error = flight_log_sync(recorder->flight);
-	if (error != 0)
-		report_result(recorder, "flight log", error);
 	answer.step = flight_log_step(recorder->flight);
 	recorder_conn_reply(connection, &answer);
 	/* Only now do we know that this connection is the core. */
@@ -518,11 +535,18 @@ open_flight(struct recorder *recorder)
 	snprintf(path, sizeof(path), "%s/flight",
 	    recorder->options->state_directory);
 	error = flight_log_open(&recorder->flight, path, &none, &damage);
-	if (error == 0)
-		report_damage(recorder, &damage);
-	else
+	if (error != 0) {
 		log_warnx("%s: %s", path, strerror(-error));
-	return error;
+		return error;
+	}
+	report_damage(recorder, &damage);
+	snprintf(path, sizeof(path), "%s/flight.tail",
+	    recorder->options->runtime_directory);
+	flight_log_use_tail(recorder->flight, path);
+	uv_timer_init(&recorder->loop, &recorder->syncs);
+	recorder->syncs.data = recorder;
+	uv_timer_start(&recorder->syncs, on_sync_due, SYNC_MS, SYNC_MS);
+	return 0;
 }
 
 /* Replay the flight log records that are missing from the time series. */

@@ -636,6 +636,85 @@ setting_clock_back_starts_new_file(void)
 }
 
 static void
+slow_clock_hides_and_deletes_nothing(void)
+{
+	const int64_t year_ns = 365 * 86400 * SECOND_NS;
+	struct flight_reader *reader;
+	struct flight_log *log;
+	struct moments moments;
+
+	begin();
+	limits.age_ns = 7 * 86400 * SECOND_NS;
+	log = open_log(NULL);
+	moments_begin(&moments, 1, 5, SECOND_NS);
+	while (moments.step < 30) {
+		if (moments.step == 10)
+			moments.now.moment.wall_ns -= year_ns;
+		if (moments.step == 20)
+			moments.now.moment.wall_ns += year_ns;
+		append(log, &moments);
+	}
+	CU_ASSERT_EQUAL_FATAL(flight_reader_open(&reader, directory), 0);
+	compare_at(reader, 5);
+	flight_reader_close(reader);
+	flight_log_close(log);
+	moments_end(&moments);
+	scratch_remove(directory);
+}
+
+static uint64_t
+first_file_bytes(void)
+{
+	struct flight_files files;
+	uint64_t bytes;
+
+	CU_ASSERT_EQUAL_FATAL(flight_files_list(&files, directory), 0);
+	bytes = files.files[0].bytes;
+	flight_files_free(&files);
+	return bytes;
+}
+
+static void
+tail_is_read_and_recovered(void)
+{
+	struct flight_reader *reader;
+	char tail[SCRATCH_BYTES + 8];
+	struct flight_log *log;
+	struct moments moments;
+	uint64_t stored;
+
+	begin();
+	snprintf(tail, sizeof(tail), "%s/tail", directory);
+	log = open_log(NULL);
+	flight_log_use_tail(log, tail);
+	moments_begin(&moments, 1, 5, SECOND_NS);
+	append(log, &moments);
+	stored = first_file_bytes();
+	CU_ASSERT_EQUAL_FATAL(flight_reader_open(&reader, directory), 0);
+	compare_at(reader, 1);
+	while (moments.step < 25) {
+		append(log, &moments);
+		CU_ASSERT_EQUAL(first_file_bytes(), stored);
+		if (moments.step % 10 == 0) {
+			CU_ASSERT_EQUAL(flight_log_sync(log), 0);
+			CU_ASSERT_TRUE(first_file_bytes() > stored);
+			stored = first_file_bytes();
+		}
+		CU_ASSERT_EQUAL(flight_reader_next(reader), 1);
+		CU_ASSERT_EQUAL(flight_reader_step(reader), moments.step);
+	}
+	/* A second writer finds the log as if the first had been killed. */
+	flight_log_close(open_log(NULL));
+	CU_ASSERT_EQUAL(unlink(tail), 0);
+	compare_at(reader, 25);
+	CU_ASSERT_EQUAL(flight_reader_damaged(reader), 0);
+	flight_reader_close(reader);
+	flight_log_close(log);
+	moments_end(&moments);
+	scratch_remove(directory);
+}
+
+static void
 out_of_sequence_step_rejected(void)
 {
 	struct flight_record *record;
@@ -663,6 +742,9 @@ out_of_sequence_step_rejected(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a slow clock hides and deletes nothing",
+	    slow_clock_hides_and_deletes_nothing },
+	{ "the tail is read and recovered", tail_is_read_and_recovered },
 	{ "every value comes back bit for bit",
 	    every_value_comes_back_bit_for_bit },
 	{ "equal images give equal bytes and a valid segment",

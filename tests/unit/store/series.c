@@ -394,6 +394,60 @@ clock_that_ran_ahead_corrupts_nothing(void)
 	scratch_remove(directory);
 }
 
+/* Run the recorder until a step.  Its clock is slow before step "until". */
+static void
+record_with_slow_clock(struct moments *moments, uint64_t steps, int64_t slow_s,
+    uint64_t until)
+{
+	char path[SCRATCH_BYTES + 8];
+	struct series_options options = { .node = "n00", .directory = path,
+		.devices = true, .now_ns = set_clock };
+	struct series_set *set;
+
+	snprintf(path, sizeof(path), "%s/rrd", directory);
+	CU_ASSERT_EQUAL_FATAL(series_open(&set, &options), 0);
+	while (moments->step < steps) {
+		free(moments_next(moments));
+		if (moments->step >= until)
+			expect(moments);
+		clock_now_ns = moments->now.moment.wall_ns -
+		    (moments->step < until ? slow_s * SECOND_NS : 0);
+		((struct drover_node_row *)(void *)flight_row(
+		    &moments->now.tables[DROVER_TABLE_NODE], 0))->sampled =
+		    clock_now_ns;
+		series_add_image(set, &moments->now);
+		if (moments->step + 1 == until || moments->step == steps)
+			CU_ASSERT_EQUAL(series_flush(set, NULL), 0);
+	}
+	series_close(set);
+}
+
+static void
+check_slow_start(int64_t slow_s, bool parks)
+{
+	char interim[SCRATCH_BYTES + 32];
+	struct moments moments;
+
+	begin();
+	begin_moments(&moments);
+	record_with_slow_clock(&moments, 600, 0, 0);
+	record_with_slow_clock(&moments, 1800, slow_s, 1320);
+	/* The last minute of the first run lacks a step in three metrics. */
+	CU_ASSERT_TRUE(compare(0, 6, 180) <= 3);
+	snprintf(interim, sizeof(interim), "%s/rrd/n00/node.rrd.behind",
+	    directory);
+	CU_ASSERT_EQUAL(access(interim, F_OK) == 0, parks);
+	moments_end(&moments);
+	scratch_remove(directory);
+}
+
+static void
+start_with_slow_clock_loses_nothing(void)
+{
+	check_slow_start(3600, false);
+	check_slow_start(365 * 86400, true);
+}
+
 /*
  * The child kills itself with a timer, so that it dies at an arbitrary
  * instruction.  The timer fires delay_us after "after" steps, or never if
@@ -631,6 +685,8 @@ static const struct suite_test tests[] = {
 	    a_new_metric_keeps_the_history_of_the_others },
 	{ "a clock that ran ahead corrupts nothing",
 	    clock_that_ran_ahead_corrupts_nothing },
+	{ "a start with a slow clock loses nothing",
+	    start_with_slow_clock_loses_nothing },
 	{ "kills and torn pages corrupt no row",
 	    kills_and_torn_pages_corrupt_no_row },
 };
