@@ -13,7 +13,9 @@
 #include "api/act.h"
 #include "api/resources.h"
 #include "api/server.h"
+#include "lib/clock.h"
 #include "lib/str.h"
+#include "rules/expiry.h"
 #include "rules/kind.h"
 #include "rules/raft_role.h"
 #include "tls/authority.h"
@@ -173,8 +175,8 @@ predict_reply(const struct join_call *joining)
 		return REPLY_OK;
 	if (invitation == NULL || strcmp(invitation->hash, joining->hash) != 0)
 		return REPLY_BAD_INVITATION;
-	if (invitation->uses == 0 || invitation->expires_ms <=
-	    exchange_time_ms(joining->exchange))
+	if (!expiry_invitation_is_open(invitation,
+	    exchange_time_ms(joining->exchange), clock_ms(CLOCK_REALTIME)))
 		return REPLY_SPENT_INVITATION;
 	node = model_node(model, joining->name);
 	return node != NULL && (node->state == NODE_UP ||

@@ -5,8 +5,10 @@
 
 #include "api/rights.h"
 #include "api/server.h"
+#include "lib/clock.h"
 #include "lib/str.h"
 #include "rules/digest.h"
+#include "rules/expiry.h"
 #include "rules/kind.h"
 #include "rules/plan.h"
 #include "rules/target.h"
@@ -330,7 +332,7 @@ caller_of_token(const struct cluster_state *model, int64_t now_ms,
 	account = row == NULL ? NULL : model_account(model, row->account);
 	if (account == NULL)
 		return REPLY_BAD_CREDENTIALS;
-	if (row->expires_ms <= now_ms)
+	if (!expiry_token_is_valid(row, now_ms, clock_ms(CLOCK_REALTIME)))
 		return REPLY_EXPIRED;
 	str_copy(peer->name, sizeof(peer->name), account->name);
 	peer->role = (enum role)account->role;

@@ -5,7 +5,9 @@
 
 #include "api/resources.h"
 #include "api/server.h"
+#include "lib/clock.h"
 #include "lib/util.h"
+#include "rules/expiry.h"
 #include "rules/fault.h"
 #include "rules/plan_work.h"
 
@@ -388,10 +390,8 @@ resource_aliases(struct api_exchange *exchange)
 static bool
 is_open(const struct api_exchange *exchange, const void *row)
 {
-	const struct row_invitation *invitation = row;
-
-	return invitation->uses > 0 && invitation->expires_ms >
-	    exchange_time_ms(exchange);
+	return expiry_invitation_is_open(row, exchange_time_ms(exchange),
+	    clock_ms(CLOCK_REALTIME));
 }
 
 /* Serve one table.  The last part of the path also names the member. */

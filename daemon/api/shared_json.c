@@ -11,6 +11,7 @@
 #include "lib/clock.h"
 #include "lib/str.h"
 #include "rules/correlate.h"
+#include "rules/expiry.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
 #include "rules/strategy.h"
@@ -166,17 +167,21 @@ static void
 add_end(const struct api_exchange *exchange, struct json_writer *text,
     const struct row_key *key)
 {
+	const struct cluster_state *model = exchange_model(exchange);
+	int64_t now_ms = exchange_time_ms(exchange);
+	int64_t wall_ms = clock_ms(CLOCK_REALTIME);
+	int64_t old_ms = expiry_key_wall_ms(model, key, key->old_expires_ms,
+	    now_ms, wall_ms);
+
 	if (key->expires_ms == 0)
 		json_writer_text(text, ",\"expires\":null");
 	else
-		shared_add_wall(text, "expires", wall_of(exchange,
-		    key->expires_ms));
-	if (key->old_hash[0] == '\0' || wall_of(exchange,
-	    key->old_expires_ms) <= clock_ms(CLOCK_REALTIME))
+		shared_add_wall(text, "expires", expiry_key_wall_ms(model, key,
+		    key->expires_ms, now_ms, wall_ms));
+	if (key->old_hash[0] == '\0' || old_ms <= wall_ms)
 		json_writer_text(text, ",\"old_expires\":null");
 	else
-		shared_add_wall(text, "old_expires", wall_of(exchange,
-		    key->old_expires_ms));
+		shared_add_wall(text, "old_expires", old_ms);
 }
 
 static void

@@ -329,8 +329,8 @@ void	consensus_status(struct consensus *consensus,
  * Return cluster time: the time of the last applied entry plus the
  * CLOCK_BOOTTIME that this server has run since then.  It never decreases,
  * even across leader changes, and is used to timestamp proposals.  An idle
- * leader logs it once a minute, so a restarted server is at most that far
- * behind.
+ * leader logs it once a minute, or every ten minutes if it is the only server,
+ * so a restarted server is at most that far behind.
  */
 int64_t	consensus_time_ms(struct consensus *consensus);
 /* Compute the disk usage of the log and snapshots by reading the directory. */

@@ -7,6 +7,8 @@
 #include "cluster/replica.h"
 
 #define LOG_TIME_MS	60000
+/* A single server has no peer whose time could drift apart from its own. */
+#define ALONE_TIME_MS	600000
 
 struct proposal {
 	struct raft_apply	 request;
@@ -196,10 +198,12 @@ void
 consensus_record_time(struct consensus *consensus)
 {
 	int64_t boot_ms = consensus_boot_ms(consensus);
+	int64_t every_ms = consensus->raft.configuration.n == 1 ?
+	    ALONE_TIME_MS : LOG_TIME_MS;
 	struct raft_buffer buffer;
 
 	if (consensus_time_ms(consensus) - consensus->replica.time_ms <
-	    LOG_TIME_MS || consensus->telling_time ||
+	    every_ms || consensus->telling_time ||
 	    boot_ms - consensus->told_boot_ms < LOG_TIME_MS ||
 	    consensus_refusal(consensus) != 0 ||
 	    check_disk_space(consensus) != 0)

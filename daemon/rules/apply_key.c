@@ -4,6 +4,10 @@
 #include <drover/enums.h>
 
 #include "rules/applying.h"
+#include "rules/expiry.h"
+
+/* Downtime that a few restarts explain, and that is not worth a change. */
+#define RESTARTS_MS	600000
 
 static const char *
 class_word(int64_t class)
@@ -98,6 +102,51 @@ check_key(struct applying *applying, const struct row_key *before,
 	    check_room(applying, ROW_TABLE_KEY, RULES_KEYS_MAX);
 }
 
+/* A deadline of 0 means that there is none. */
+static int64_t
+advance_deadline(int64_t deadline_ms, int64_t by_ms)
+{
+	if (deadline_ms == 0)
+		return 0;
+	return deadline_ms > by_ms ? deadline_ms - by_ms : 1;
+}
+
+/*
+ * Charge past downtime to the key's existing deadlines, so that it does not
+ * count against a new one; see expiry.h.
+ */
+static void
+settle_downtime(const struct applying *applying, struct row_key *key)
+{
+	int64_t lag_ms = expiry_key_downtime_ms(key, applying->now_ms,
+	    applying->entry->wall_ms);
+
+	if (model_meta(applying->model)->feature_level < MODEL_FEATURE_MISHAPS)
+		return;
+	key->made_ms -= lag_ms;
+	key->expires_ms = advance_deadline(key->expires_ms, lag_ms);
+	key->old_expires_ms = advance_deadline(key->old_expires_ms, lag_ms);
+}
+
+void
+apply_key_forgive_downtime(struct applying *applying)
+{
+	const struct row_key *before;
+	struct row_key key;
+	int64_t lag_ms;
+
+	MODEL_EACH(before, applying->model, KEY) {
+		key = *before;
+		lag_ms = expiry_key_downtime_ms(&key, applying->now_ms,
+		    applying->entry->wall_ms);
+		key.made_ms -= lag_ms;
+		if (lag_ms > RESTARTS_MS &&
+		    (key.expires_ms > applying->now_ms ||
+		    key.old_expires_ms > applying->now_ms))
+			applying_put(applying, ROW_TABLE_KEY, &key);
+	}
+}
+
 int
 apply_key_put(struct applying *applying)
 {
@@ -112,6 +161,8 @@ apply_key_put(struct applying *applying)
 	if (before != NULL)
 		key = *before;
 	put_text(key.name, entry->targets[0]);
+	if (entry_argument(entry, ARGUMENT_EXPIRES_MS) != NULL)
+		settle_downtime(applying, &key);
 	fill_key(&key, entry);
 	reply = check_key(applying, before, &key);
 	if (reply != REPLY_OK)
@@ -167,6 +218,7 @@ apply_key_rotate(struct applying *applying)
 		return refuse(applying, REPLY_BAD_FIELD,
 		    "overlap: at most 30 days", 0, 0);
 	key = *before;
+	settle_downtime(applying, &key);
 	put_text(key.hash, entry_text(entry, ARGUMENT_HASH));
 	put_text(key.old_hash, overlap_ms > 0 ? before->hash : "");
 	key.old_expires_ms = overlap_ms > 0 ? applying->now_ms + overlap_ms : 0;

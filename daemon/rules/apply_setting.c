@@ -88,6 +88,9 @@ apply_feature_level(struct applying *applying)
 		    voters->value, level);
 	snprintf(old, sizeof(old), "%lld", (long long)meta->feature_level);
 	snprintf(new, sizeof(new), "%lld", (long long)level);
+	if (meta->feature_level < MODEL_FEATURE_MISHAPS &&
+	    level >= MODEL_FEATURE_MISHAPS)
+		apply_key_forgive_downtime(applying);
 	meta->feature_level = level;
 	applying_audit(applying, "cluster", old, new);
 	return REPLY_OK;

@@ -166,6 +166,8 @@ int	apply_drain_next(struct applying *applying);
 int	apply_key_put(struct applying *applying);
 int	apply_key_revoke(struct applying *applying);
 int	apply_key_rotate(struct applying *applying);
+/* Keep the expiry dates of existing keys when downtime starts to count. */
+void	apply_key_forgive_downtime(struct applying *applying);
 int	apply_alias_put(struct applying *applying);
 int	apply_alias_remove(struct applying *applying);
 int	apply_host_add(struct applying *applying);

@@ -9,6 +9,7 @@
 
 #include "process/log.h"
 #include "rules/absence.h"
+#include "rules/expiry.h"
 #include "rules/kind.h"
 
 #define SEEN_ZERO_NEEDED	2
@@ -251,7 +252,6 @@ static bool
 has_pending_deadline(const struct cluster_state *model, int64_t cluster_ms)
 {
 	const struct row_hold *hold;
-	const struct row_token *token;
 	const struct row_node *node;
 
 	MODEL_EACH(hold, model, HOLD)
@@ -261,15 +261,14 @@ has_pending_deadline(const struct cluster_state *model, int64_t cluster_ms)
 		if (node->drain == DRAIN_RUNNING &&
 		    node->drain_deadline_ms > cluster_ms)
 			return true;
-	MODEL_EACH(token, model, TOKEN)
-		if (token->expires_ms > cluster_ms)
-			return true;
 	return false;
 }
 
 bool
 leader_tasks_time_is_due(const struct cluster_state *model, int64_t cluster_ms)
 {
+	if (expiry_is_unrecorded(model, cluster_ms))
+		return true;
 	return cluster_ms - model_meta(model)->cluster_ms >=
 	    LEADER_TASKS_TIME_MS && has_pending_deadline(model, cluster_ms);
 }

@@ -12,7 +12,9 @@
 #include "core/publish/row_text.h"
 #include "core/publish/wording.h"
 #include "detect/finding.h"
+#include "lib/clock.h"
 #include "rules/drains.h"
+#include "rules/expiry.h"
 #include "rules/fault.h"
 #include "rules/target.h"
 
@@ -328,6 +330,14 @@ set_accuracy_row(struct table_image *image, const char *key,
 	return table_image_name(image, key, &row);
 }
 
+static int64_t
+key_deadline_ns(const struct shared *shared, const struct row_key *key,
+    int64_t deadline_ms)
+{
+	return 1000000 * expiry_key_wall_ms(shared->model, key, deadline_ms,
+	    shared_time_ms(shared), clock_ms(CLOCK_REALTIME));
+}
+
 /*
  * Publish expired keys too, because a router applies no limits to a token
  * subject that has no key.  The share is filled in later; see shares.h.
@@ -350,13 +360,14 @@ set_key_row(struct table_image *image, const char *name,
 	row.concurrency = (double)key->concurrency;
 	row.share = 100;
 	if (key->expires_ms != 0)
-		row.expires = shared_wall_ns(shared, key->expires_ms);
+		row.expires = key_deadline_ns(shared, key, key->expires_ms);
 	row.hosted = (uint8_t)key->hosted;
 	row.day_limit = (double)key->tokens_per_day;
 	row.month_limit = (double)key->tokens_per_month;
 	if (key->old_expires_ms > shared_time_ms(shared)) {
 		COPY(row.old_digest, key->old_hash);
-		row.old_expires = shared_wall_ns(shared, key->old_expires_ms);
+		row.old_expires = key_deadline_ns(shared, key,
+		    key->old_expires_ms);
 	}
 	return table_image_name(image, name, &row);
 }

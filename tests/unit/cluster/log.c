@@ -520,14 +520,14 @@ cluster_time_recorded_in_idle_log(void)
 	boot_ms = 50000;
 	CU_ASSERT_EQUAL_FATAL(server_start(&server), 0);
 	server_fill(&server, 3, 64);
-	boot_ms += 61000;
+	boot_ms += 601000;
 	CU_ASSERT_TRUE(server_await(&server, time_was_told));
 	/* Time entries are not passed to the state machine. */
 	CU_ASSERT_EQUAL(server.ledger.state.count, 3);
 	server_close(&server);
 	boot_ms = 10;
 	CU_ASSERT_EQUAL_FATAL(server_start(&server), 0);
-	CU_ASSERT_EQUAL(consensus_time_ms(server.consensus), 61000);
+	CU_ASSERT_EQUAL(consensus_time_ms(server.consensus), 601000);
 	server_fill(&server, 1, 64);
 	CU_ASSERT_EQUAL(server.ledger.state.chain, server_chain(4, 64));
 	server_close(&server);

@@ -371,8 +371,9 @@ drains_and_tokens_also_need_time_entries(void)
 	strcpy(token->id, "t");
 	token->expires_ms = 2 * LEADER_TASKS_TIME_MS;
 	CU_ASSERT_EQUAL(model_put(model, ROW_TABLE_TOKEN, token), 0);
-	CU_ASSERT_TRUE(leader_tasks_time_is_due(model, LEADER_TASKS_TIME_MS));
-	CU_ASSERT_FALSE(leader_tasks_time_is_due(model,
+	/* Only the expiry is recorded; the wall clock covers downtime. */
+	CU_ASSERT_FALSE(leader_tasks_time_is_due(model, LEADER_TASKS_TIME_MS));
+	CU_ASSERT_TRUE(leader_tasks_time_is_due(model,
 	    2 * LEADER_TASKS_TIME_MS));
 	model_free(model);
 }
