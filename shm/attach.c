@@ -245,6 +245,7 @@ drover_segment_attach(struct drover_segment **segment, const char *path)
 	}
 	(*segment)->descriptor = file;
 	(*segment)->size = size;
+	(*segment)->path = strdup(path);
 	return 0;
 }
 
@@ -257,6 +258,7 @@ drover_segment_detach(struct drover_segment *segment)
 		munmap((void *)(uintptr_t)segment->bytes, segment->size);
 		close(segment->descriptor);
 	}
+	free(segment->path);
 	free(segment);
 }
 

@@ -30,8 +30,19 @@ declared_state(const struct drover_segment *segment)
 	}
 }
 
-enum drover_liveness
-drover_segment_liveness(const struct drover_segment *segment, uint64_t stale_ns)
+/* A new writer cannot mark a file as superseded if that was removed first. */
+static bool
+was_recreated(const struct drover_segment *segment)
+{
+	struct stat held, named;
+
+	return segment->path != NULL && stat(segment->path, &named) == 0 &&
+	    fstat(segment->descriptor, &held) == 0 &&
+	    (held.st_dev != named.st_dev || held.st_ino != named.st_ino);
+}
+
+static enum drover_liveness
+get_writer_state(const struct drover_segment *segment, uint64_t stale_ns)
 {
 	enum drover_liveness said;
 	uint64_t heartbeat_ns, now_ns;
@@ -52,6 +63,17 @@ drover_segment_liveness(const struct drover_segment *segment, uint64_t stale_ns)
 	    (stale_ns == 0 ? STALE_NS_DEFAULT : stale_ns))
 		return DROVER_WRITER_HUNG;
 	return DROVER_WRITER_ALIVE;
+}
+
+enum drover_liveness
+drover_segment_liveness(const struct drover_segment *segment, uint64_t stale_ns)
+{
+	enum drover_liveness state = get_writer_state(segment, stale_ns);
+
+	if ((state == DROVER_WRITER_CLOSED || state == DROVER_WRITER_DEAD) &&
+	    was_recreated(segment))
+		return DROVER_WRITER_SUPERSEDED;
+	return state;
 }
 
 const char *

@@ -42,6 +42,7 @@ struct drover_segment {
 	uint32_t			 table_count;
 	uint32_t			 dictionary_count;
 	int				 descriptor;	/* -1 for an image */
+	char				*path;		/* may be NULL */
 	size_t				 size;
 	uint64_t			 instance;
 	struct reader_dictionary	*dictionaries;

@@ -25,6 +25,7 @@
 #include "process/directory.h"
 #include "process/identity.h"
 #include "text.h"
+#include "tls/certified_name.h"
 #include "tls/context.h"
 #include "tls/listener_address.h"
 
@@ -278,7 +279,8 @@ check_cluster(struct doctor *doctor, const struct config *config)
 	double offset;
 	size_t i;
 
-	config_node_name(config, doctor->node);
+	if (!certified_name_read(doctor->state, doctor->node))
+		config_node_name(config, doctor->node);
 	snprintf(path, sizeof(path), "%s/cluster/node.pem", doctor->state);
 	check_certificate(doctor, path, NULL);
 	snprintf(path, sizeof(path), "%s/cluster/ca.crt", doctor->state);

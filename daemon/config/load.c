@@ -8,6 +8,7 @@
 
 #include "config/config.h"
 #include "config/loader.h"
+#include "config/node_name.h"
 #include "config/value.h"
 #include "lib/file.h"
 #include "lib/protected.h"
@@ -95,7 +96,11 @@ defaults_equal(const struct config_parameter *parameter, const void *field)
 void
 config_node_name(const struct config *config, char name[64])
 {
-	if (config->node.name[0] != '\0')
+	const char *chosen = getenv(NODE_NAME_ENVIRONMENT);
+
+	if (chosen != NULL)
+		str_copy(name, 64, chosen);
+	else if (config->node.name[0] != '\0')
 		str_copy(name, 64, config->node.name);
 	else if (gethostname(name, 64) == 0)
 		name[strcspn(name, ".")] = '\0';

@@ -8,11 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "join/join.h"
 #include "join/settle.h"
 #include "lib/clock.h"
 #include "lib/str.h"
+#include "tls/certified_name.h"
 #include "tls/context.h"
 #include "tls/token.h"
 
@@ -190,6 +192,8 @@ request_admission(struct join *join, SSL_CTX *context)
 	if (error == -EACCES || error == -EEXIST) {
 		fprintf(stderr, "droverd: the cluster refused the join: %s\n",
 		    refusal);
+		if (error == -EEXIST)
+			report_error("to join as a new node, add --name NAME");
 		return JOIN_EXIT_FAILED;
 	}
 	report_error("cannot join through any member of the cluster:");
@@ -233,7 +237,9 @@ make_request(struct join *join, SSL_CTX *context)
 static int
 commit_join(struct join *join)
 {
-	char detail[TLS_DETAIL_BYTES];
+	char detail[TLS_DETAIL_BYTES], former[64], key[PATH_MAX];
+	bool renamed = certified_name_read(join->directory, former) &&
+	    strcmp(former, join->name) != 0;
 	struct identity node;
 	int status;
 
@@ -241,6 +247,10 @@ commit_join(struct join *join)
 	    join->token.fingerprint, &join->answer.stage, &node,
 	    detail) != 0)
 		return report_error(detail);
+	/* A new node must not keep the CA key of the member that it was. */
+	snprintf(key, sizeof(key), "%s/cluster/ca.key", join->directory);
+	if (renamed)
+		(void)unlink(key);
 	status = complete_join(join);
 	if (status == 0)
 		printf("%s has joined the cluster %s; start droverd\n",
@@ -283,6 +293,12 @@ main(int argc, char **argv)
 	join.address = argv[3];
 	if (token == NULL)
 		return leave_cluster(&join);
+	if (!identity_name_is_valid(join.name) || strlen(join.name) > 63) {
+		fprintf(stderr, "droverd: invalid node name \"%s\": expected 1 "
+		    "to 63 letters, digits, dots, hyphens or underscores, not "
+		    "starting with a dot or hyphen\n", join.name);
+		return JOIN_EXIT_USAGE;
+	}
 	status = read_token(&join, token);
 	if (status == 0)
 		status = complete_join(&join);

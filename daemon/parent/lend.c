@@ -137,8 +137,6 @@ int
 lend_begin(struct lend *lend, const char *runtime, const char *state,
     const struct process_identity *owner, const struct process_identity *router)
 {
-	int error;
-
 	memset(lend, 0, sizeof(*lend));
 	lend->copier = -1;
 	lend->owner = owner;
@@ -148,13 +146,21 @@ lend_begin(struct lend *lend, const char *runtime, const char *state,
 	snprintf(lend->configuration, sizeof(lend->configuration),
 	    "%.*s/" NAME_CONFIGURATION, CONFIG_PATH_BYTES, lend->directory);
 	snprintf(lend->log, sizeof(lend->log), "%s/access.log", state);
-	error = identity_borrow(owner);
+	return lend_restore(lend, runtime);
+}
+
+int
+lend_restore(struct lend *lend, const char *runtime)
+{
+	int error = identity_borrow(lend->owner);
+
 	if (error != 0)
 		return error;
 	error = make_directories(lend, runtime);
 	identity_return();
 	if (error == 0)
-		error = give_directory(runtime, router->uid, owner->gid);
+		error = give_directory(runtime, lend->router->uid,
+		    lend->owner->gid);
 	if (error != 0)
 		return error;
 	lend_poll(lend);

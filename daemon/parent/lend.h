@@ -76,6 +76,8 @@ struct lend {
 int	lend_begin(struct lend *lend, const char *runtime, const char *state,
 	    const struct process_identity *owner,
 	    const struct process_identity *router);
+/* Create the directories again.  Call lend_configuration() afterwards. */
+int	lend_restore(struct lend *lend, const char *runtime);
 /* Run the router as the service's user, reclaiming its directory if needed. */
 void	lend_nothing(const char *runtime, const struct process_identity *owner);
 /*

@@ -7,10 +7,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "config/node_name.h"
 #include "parent/program.h"
 #include "parent/run.h"
+#include "parent/runtime.h"
 #include "process/directory.h"
 #include "process/log.h"
+#include "tls/certified_name.h"
 
 /*
  * Create and lock a directory, or exit on failure.  "error" is the result of
@@ -20,12 +23,9 @@ static int
 acquire_directory(const char *path, const struct process_identity *identity,
     int error, struct directory_complaint *complaint)
 {
-	struct directory_owner owner = { geteuid(), getegid(), 0700 };
+	struct directory_owner owner = runtime_get_owner(identity);
 	int lock = -1;
 
-	if (identity != NULL)
-		owner = (struct directory_owner){ identity->uid, identity->gid,
-			0750 };
 	if (error == 0)
 		error = directory_make(path, &owner, complaint);
 	if (error == 0)
@@ -100,6 +100,23 @@ isolate_router(struct process_setup *setup, struct settings *settings,
 	setup->router_configuration = lend.configuration;
 }
 
+/* Other nodes know a cluster node only by the name in its certificate. */
+static void
+choose_node_name(const struct config *config, const char *state)
+{
+	char configured[64], name[64];
+
+	config_node_name(config, configured);
+	if (!certified_name_read(state, name))
+		strcpy(name, configured);
+	if (strcmp(name, configured) != 0)
+		log_warnx("using the node name %s from the cluster certificate "
+		    "instead of %s; see drover-join(7) to rename a node", name,
+		    configured);
+	if (setenv(NODE_NAME_ENVIRONMENT, name, 1) != 0)
+		fatal(DROVERD_EXIT_FAILED, "%s", strerror(errno));
+}
+
 static int
 run_daemon(const struct droverd_options *options, struct settings *settings,
     const struct process_identity *identity, char **argv)
@@ -110,24 +127,27 @@ run_daemon(const struct droverd_options *options, struct settings *settings,
 		.runtime_directory = runtime, .state_directory = state,
 		.configuration = settings->file,
 		.identities = { [SERVICE] = identity, [ROUTER] = identity } };
+	struct runtime_watch watch = { .setup = &setup, .settings = settings,
+		.broker = -1 };
 	struct notify notify;
 	struct run_plan plan = { .setup = &setup, .notify = &notify,
-		.argv = argv, .broker = -1, .settings = settings };
+		.argv = argv, .runtime = &watch, .settings = settings };
 	struct directory_complaint complaint;
 	int error = directory_runtime(options->runtime_directory != NULL ?
 	    options->runtime_directory : config->node.runtime_directory,
 	    options->service, runtime, &complaint);
 
-	(void)acquire_directory(runtime, identity, error, &complaint);
+	watch.lock = acquire_directory(runtime, identity, error, &complaint);
 	(void)acquire_state_directory(state, runtime, options, config,
 	    identity);
+	choose_node_name(config, state);
 	if (notify_open(&notify) != 0)
 		log_warnx("cannot use NOTIFY_SOCKET; "
 		    "the service manager will not be notified");
 	settings->told = &setup.configuration;
 	if (identity != NULL) {
 		isolate_router(&setup, settings, options, identity);
-		plan.broker = broker_listen(runtime, identity);
+		watch.broker = broker_listen(runtime, identity);
 	}
 	if (config->collect.gpu == CONFIG_GPU_OFF)
 		plan.unwanted[PROCESS_gpu] = "switched off (collect.gpu)";
@@ -170,7 +190,8 @@ exec_join(const struct droverd_options *options,
     const struct settings *settings, const struct process_identity *identity)
 {
 	char program[PROGRAM_PATH_BYTES], state[DIRECTORY_PATH_BYTES], name[64];
-	char *arguments[] = { program, state, name,
+	char *arguments[] = { program, state,
+		options->name != NULL ? options->name : name,
 		settings->config->node.address, NULL };
 	struct stat service;
 	int lock, error = 0;
@@ -223,6 +244,8 @@ main(int argc, char **argv)
 	int error, status;
 
 	open_standard_descriptors();
+	/* After an upgrade, the previous version has set the variable. */
+	(void)unsetenv(NODE_NAME_ENVIRONMENT);
 	options_read(argc, argv, &options);
 	log_init("droverd", options.verbose ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO);
 	settings.service = options.service;

@@ -21,7 +21,7 @@ print_help(void)
 	    "               [--service [--user user]]\n"
 	    "       droverd join [-f file] [-s directory] "
 	    "[--service [--user user]]\n"
-	    "               token | --token-file file\n"
+	    "               [--name name] token | --token-file file\n"
 	    "       droverd leave [-f file] [-s directory] "
 	    "[--service [--user user]]\n\n", stdout);
 #define OPTION(letter, name, argument, complete, help)			\
@@ -49,6 +49,8 @@ store_long_option(struct droverd_options *options, const char *name)
 		options->user = optarg;
 	else if (strcmp(name, "router-user") == 0)
 		options->router_user = optarg;
+	else if (strcmp(name, "name") == 0)
+		options->name = optarg;
 	else if (strcmp(name, "token-file") == 0)
 		options->token_file = optarg;
 }
@@ -79,6 +81,8 @@ check_combinations(int argc, char **argv, const struct droverd_options *options)
 		usage_error("join and leave cannot be used with -n");
 	if (options->token_file != NULL && !options->join)
 		usage_error("--token-file can only be used with join");
+	if (options->name != NULL && !options->join)
+		usage_error("--name can only be used with join");
 	if (optind != argc) {
 		snprintf(why, sizeof(why), "unexpected argument \"%.100s\"",
 		    argv[optind]);

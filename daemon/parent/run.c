@@ -16,6 +16,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "parent/replace.h"
+#include "parent/runtime.h"
 #include "process/log.h"
 
 /* Shutdown timeout.  A process that survives SIGKILL is stuck in the kernel. */
@@ -441,6 +442,9 @@ tick_all(struct parent *parent)
 		    supervise_tick(&parent->processes[i].supervised, now_ns),
 		    now_ns);
 	if (!parent->stopping && now_ns >= parent->ports_ns &&
+	    runtime_restore(parent->plan->runtime, parent->processes))
+		replace_begin(&parent->replace, now_ns);
+	if (!parent->stopping && now_ns >= parent->ports_ns &&
 	    update_ports(parent, now_ns))
 		replace_begin(&parent->replace, now_ns);
 	if (now_ns >= parent->watchdog_ns) {
@@ -486,7 +490,8 @@ wait_for_events(struct parent *parent, bool core_listens)
 	slots[NEXT_SLOT].fd = parent->replace.under_way ?
 	    parent->replace.next.control : -1;
 	slots[NEXT_SLOT].events = POLLIN;
-	slots[BROKER_SLOT] = (struct pollfd){ plan->broker, POLLIN, 0 };
+	slots[BROKER_SLOT] = (struct pollfd){ plan->runtime->broker, POLLIN,
+		0 };
 	if (parent->ports_ns < wake_ns && !parent->stopping)
 		wake_ns = parent->ports_ns;
 	wait_ns = wake_ns > now_ns ? wake_ns - now_ns : 0;
@@ -495,7 +500,7 @@ wait_for_events(struct parent *parent, bool core_listens)
 	(void)ppoll(slots, SLOTS,
 	    wake_ns == SUPERVISE_NEVER ? NULL : &timeout, NULL);
 	if (slots[BROKER_SLOT].revents != 0)
-		broker_accept(plan->broker, plan->settings,
+		broker_accept(plan->runtime->broker, plan->settings,
 		    plan->setup->runtime_directory,
 		    plan->setup->identities[SERVICE]);
 }

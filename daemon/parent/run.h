@@ -28,6 +28,7 @@ struct droverd_options {
 	bool		 router_user_given;	/* then it must exist */
 	const char	*token;			/* invitation for "join" */
 	const char	*token_file; /* file containing the invitation */
+	char		*name;			/* node name for "join" */
 	bool		 join;
 	bool		 leave;			/* leave the cluster */
 	bool		 check;
@@ -112,7 +113,7 @@ struct run_plan {
 	const struct process_setup	*setup;
 	struct notify			*notify;
 	char				**argv;		/* for an upgrade */
-	int				 broker;	/* socket, or -1 */
+	struct runtime_watch		*runtime;
 	/* The reason why each process is disabled, or NULL if it is enabled. */
 	const char			*unwanted[PROCESSES];
 	struct settings			*settings;

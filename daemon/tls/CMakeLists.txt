@@ -1,9 +1,12 @@
 # TLS sessions on memory buffers, and the certificates that identify nodes.
 add_library(drover-tls STATIC authority.c authority_node.c
-	base64url.c certificate.c context.c identity.c
+	certificate.c context.c identity.c
 	memory.c pem.c tls.c token.c)
 target_link_libraries(drover-tls PUBLIC drover-flight PkgConfig::SSL
-	PkgConfig::CRYPTO)
+	PkgConfig::CRYPTO drover-certified-name)
+
+# The parts that work without OpenSSL.
+add_library(drover-certified-name STATIC base64url.c certified_name.c)
 
 add_library(drover-address STATIC listener_address.c)
 
