@@ -491,6 +491,7 @@ link_receive_beat(struct link *link, const struct link_frame *frame)
 	}
 	link->echo_us = times[0];
 	link->echo_at_us = now;
+	link->echoed_us = times[1];
 	took = now - times[1] - times[2];
 	/* The peer's timestamps are untrusted. */
 	if (times[1] != 0 && took <= UINT32_MAX)

@@ -106,6 +106,8 @@ struct link {
 	unsigned int		 silent_most;
 	uint64_t		 echo_us;	/* peer's last timestamp */
 	uint64_t		 echo_at_us;
+	/* Our last timestamp that the peer has echoed. */
+	uint64_t		 echoed_us;
 	uint32_t		 round_trip_us;
 	/* When the link was created or selected. */
 	uint64_t		 since_ms;

@@ -42,6 +42,8 @@ enum link_frame_type {
 	/* Asks the dialer for a new link, because our certificate changed. */
 	LINK_AGAIN,
 	LINK_END,		/* last frame, with a one-line reason */
+	/* Precedes LINK_END, with a reason code of the sender's core. */
+	LINK_REFUSE,
 	/* Opens a Raft stream.  The payload is the server ID and stream ID. */
 	LINK_LOG_OPEN = 8,
 	LINK_LOG_BYTES,		/* data for the latest stream */

@@ -189,6 +189,19 @@ links_want(struct links *links, const char *node,
 }
 
 void
+links_probe(struct links *links, const char *address)
+{
+	struct sockaddr_storage parsed;
+	struct link *link;
+
+	if (listener_address(address, &parsed) != 0 ||
+	    (link = link_dial(&links->common, &parsed)) == NULL)
+		return;
+	link->id = random_below(UINT64_MAX) + 1;
+	links_add(links, link, NULL);
+}
+
+void
 links_unwant(struct links *links, const char *node)
 {
 	struct link_peer *peer = peer_find(links, node);
@@ -298,7 +311,7 @@ guest_refused(struct links *links, const struct link *link)
 {
 	char address[ADDRESS_BYTES];
 
-	if (links->events.refused == NULL)
+	if (links->events.refused == NULL || link->dialed)
 		return;
 	address_write((const struct sockaddr *)&link->address, address);
 	links->events.refused(links->events.context, address, link->why);

@@ -49,6 +49,27 @@ struct identity;
 struct links;
 struct uv_loop_s;
 
+/* An authenticated connection that is about to become a node's link. */
+struct link_claim {
+	const char	*node;
+	const char	*hello;
+	char		 host[ADDRESS_BYTES];	/* without the port */
+	/* The node has another link, of which the claimant does not know. */
+	bool		 contested;
+	char		 holder[ADDRESS_BYTES];	/* that link's host */
+	/* The holder was alive at this time, in microseconds of uv_hrtime(). */
+	uint64_t	 holder_alive_us;
+	/* Set by screen() for a refusal.  A code of 0 is not sent. */
+	uint64_t	 code;
+	char		 detail[LINKS_DETAIL_BYTES];
+};
+
+enum link_screening {
+	LINK_SCREEN_ACCEPT,
+	LINK_SCREEN_REFUSE,
+	LINK_SCREEN_WAIT	/* leave the decision to the peer */
+};
+
 struct links_events {
 	void	*context;
 	/*
@@ -76,6 +97,10 @@ struct links_events {
 	 * is optional.
 	 */
 	bool	(*knows)(void *context, const struct identity *identity);
+	/* Decide on a connection after its greeting.  May be NULL. */
+	enum link_screening (*screen)(void *context, struct link_claim *claim);
+	/* The node's screen() has refused us with a code.  May be NULL. */
+	void	(*screened)(void *context, const char *node, uint64_t code);
 	/* A node asks to join.  Respond with links_joined(). */
 	void	(*joining)(void *context, uint64_t joiner, const char *address,
 		    const char *json);
@@ -129,6 +154,8 @@ void	links_stop(struct links *links);
  */
 int	links_want(struct links *links, const char *node,
 	    const char *const *addresses, size_t count);
+/* Dial an address once, and link with whichever node responds there. */
+void	links_probe(struct links *links, const char *address);
 /* Stop dialing the node.  An existing link is kept. */
 void	links_unwant(struct links *links, const char *node);
 /* Call from down() to redial at once, rather than after a random delay. */

@@ -288,10 +288,53 @@ on_ready(struct link *link)
 		send_hello(link);
 }
 
+/* Return true if the owner of the links accepts a greeted connection. */
+static bool
+screen_link(struct link *link)
+{
+	const struct link_peer *peer = link->owner;
+	const struct links_events *events = &peer->links->events;
+	const struct link *held = peer->link;
+	struct link_claim claim = { .node = peer->name,
+		.hello = link->greeting };
+	unsigned char code[sizeof(claim.code)];
+	enum link_screening result;
+
+	if (events->screen == NULL)
+		return true;
+	address_write_bare((const struct sockaddr *)&link->address, claim.host);
+	if (is_live(held) && link->hello.holds != held->id &&
+	    link->peer.identity.number == held->peer.identity.number) {
+		claim.contested = true;
+		claim.holder_alive_us = held->echoed_us;
+		address_write_bare((const struct sockaddr *)&held->address,
+		    claim.holder);
+	}
+	result = events->screen(events->context, &claim);
+	if (result != LINK_SCREEN_REFUSE)
+		return result == LINK_SCREEN_ACCEPT;
+	link_numbers_write(&claim.code, 1, code);
+	if (claim.code != 0)
+		(void)link_write(link, LINK_REFUSE, code, sizeof(code), NULL,
+		    0);
+	link_end(link, true, "%s", claim.detail);
+	return false;
+}
+
+static void
+handle_refusal(const struct link_peer *peer, const struct link_frame *frame)
+{
+	const struct links_events *events = &peer->links->events;
+	uint64_t code;
+
+	if (events->screened != NULL && link_numbers_read(frame, &code, 1) == 0)
+		events->screened(events->context, peer->name, code);
+}
+
 static void
 on_greeted(struct link *link)
 {
-	if (selects_link(link->owner))
+	if (screen_link(link) && selects_link(link->owner))
 		select_link(link);
 }
 
@@ -347,6 +390,8 @@ on_frame(struct link *link, const struct link_frame *frame)
 {
 	if (link->state == LINK_JOINER)
 		guest_asks(link, frame);
+	else if (frame->type == LINK_REFUSE)
+		handle_refusal(link->owner, frame);
 	else if (link->state == LINK_GREETED)
 		accept_selection(link, frame);
 	else

@@ -43,7 +43,7 @@ add_library(drover-core-parts STATIC
 
 	cluster/address.c cluster/authority.c cluster/baseline_sync.c
 	cluster/certificate.c cluster/cluster.c cluster/epoch.c
-	cluster/forward.c
+	cluster/clones.c cluster/forward.c cluster/search.c
 	cluster/leader.c cluster/liveness.c cluster/members.c
 	cluster/repair_audit.c cluster/report.c
 	cluster/roles.c cluster/rosters.c cluster/steps.c cluster/tasks.c

@@ -134,6 +134,9 @@ struct core {
 	unsigned int			 asked;
 	/* The API's TLS address, or "". */
 	char				 listening[128];
+	/* The last failure to listen on api.listen, and its loop time. */
+	char				 listen_error[TLS_DETAIL_BYTES];
+	uint64_t			 listen_failed_ms;
 	struct event_sink		 sink;
 	/* Receives the events of applied entries. */
 	struct event_sink		 applied_sink;
@@ -292,6 +295,11 @@ int	endpoint_move(struct core *core, const struct config *config,
  * configuration.  If listening failed earlier, try again.
  */
 void	endpoint_renew(struct core *core);
+/*
+ * Retry api.listen if it is not open, and raise listen.failed for each of the
+ * core's sockets that is unavailable.  Call after faults_sample().
+ */
+void	endpoint_poll(struct core *core);
 
 /*
  * provider.c: the core's implementation of struct api_provider, the callbacks

@@ -1,3 +1,4 @@
+#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,6 +9,8 @@
 #include "process/grant.h"
 #include "process/log.h"
 #include "tls/listener_address.h"
+
+#define RETRY_MS	2000
 
 /* Collect the names by which this node may be addressed; see certificate.h. */
 static void
@@ -50,6 +53,7 @@ listen_remote(struct core *core, const struct config *config,
 	if (error != 0)
 		return error;
 	str_copy(core->listening, sizeof(core->listening), remote.listen);
+	core->listen_error[0] = '\0';
 	log_info("API listening on %s", core->listening);
 	return 0;
 }
@@ -57,6 +61,10 @@ listen_remote(struct core *core, const struct config *config,
 static void
 report_unavailable(struct core *core, const char *detail)
 {
+	core->listen_failed_ms = uv_now(&core->loop);
+	if (strcmp(core->listen_error, detail) == 0)
+		return;
+	str_copy(core->listen_error, sizeof(core->listen_error), detail);
 	log_warnx("cannot serve the API over TLS: %s", detail);
 	event_emit(&core->sink, EVENT_API_UNAVAILABLE, "node/api", "%s",
 	    detail);
@@ -145,4 +153,43 @@ endpoint_renew(struct core *core)
 	} else if (core->listening[0] != '\0') {
 		renew_certificate(core);
 	}
+}
+
+static bool
+awaits_listener(const struct core *core)
+{
+	return core->listen_error[0] != '\0' && core->listening[0] == '\0' &&
+	    core->config->api.listen[0] != '\0';
+}
+
+static void
+raise_finding(struct core *core, const char *socket, const char *why)
+{
+	char text[256];
+
+	snprintf(text, sizeof(text), "cannot accept connections: %.200s", why);
+	faults_confirm(core->faults, FAULT_LISTEN_FAILED, NULL, socket, text);
+}
+
+void
+endpoint_poll(struct core *core)
+{
+	char path[PATH_MAX], why[200];
+
+	if (awaits_listener(core) &&
+	    uv_now(&core->loop) - core->listen_failed_ms >= RETRY_MS)
+		endpoint_renew(core);
+	if (awaits_listener(core))
+		raise_finding(core, "api.listen", core->listen_error);
+	if (core->cluster.listen_error[0] != '\0')
+		raise_finding(core, "cluster.listen",
+		    core->cluster.listen_error);
+	snprintf(path, sizeof(path), "%s/" API_SOCKET_NAME,
+	    core->options.runtime_directory);
+	if (core->api != NULL && access(path, F_OK) != 0) {
+		snprintf(why, sizeof(why), "%.110s: %.60s", path,
+		    strerror(errno));
+		raise_finding(core, API_SOCKET_NAME, why);
+	}
+	faults_sweep(core->faults, FAULT_LISTEN_FAILED);
 }

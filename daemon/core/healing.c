@@ -341,6 +341,8 @@ healing_sample(struct core *core)
 	faults_read_round_trips(core->faults, PUBLISHED(core, MEMBER));
 	model_stores_sample(core);
 	faults_sample(core->faults, &core->sample, &seen);
+	clones_update_finding(&core->cluster);
+	endpoint_poll(core);
 	checks_poll(core);
 	faults_explain_crashes(core->faults, &core->own[DROVER_TABLE_BACKEND]);
 	check_failing(core);

@@ -182,18 +182,34 @@ announce_address(struct cluster *cluster)
 	cluster_broadcast(cluster, external_address_send);
 }
 
+void
+cluster_open_port(struct cluster *cluster)
+{
+	char address[CLUSTER_ADDRESS_BYTES], detail[LINKS_DETAIL_BYTES] = "";
+
+	cluster_listen(cluster, address, sizeof(address));
+	if (address[0] != '\0' &&
+	    links_listen(cluster->links, address, detail) == 0)
+		strcpy(cluster->listening, address);
+	if (strcmp(detail, cluster->listen_error) == 0)
+		return;
+	strcpy(cluster->listen_error, detail);
+	if (detail[0] == '\0')
+		log_info("cluster.listen: listening on %s", address);
+	else
+		event_emit(cluster->sink, EVENT_CLUSTER_UNREACHABLE,
+		    "node/cluster", "cannot listen on %.100s", detail);
+}
+
 /* Switch to IPv6 after IPv4 is lost.  An IPv6 socket accepts both families. */
 static void
 listen_again(struct cluster *cluster)
 {
-	char address[CLUSTER_ADDRESS_BYTES], detail[LINKS_DETAIL_BYTES];
+	char address[CLUSTER_ADDRESS_BYTES];
 
 	cluster_listen(cluster, address, sizeof(address));
-	if (address[0] != '[' || strcmp(address, cluster->listening) == 0)
-		return;
-	str_copy(cluster->listening, sizeof(cluster->listening), address);
-	if (links_listen(cluster->links, address, detail) != 0)
-		log_warnx("cannot listen for cluster links: %s", detail);
+	if (address[0] == '[' && strcmp(address, cluster->listening) != 0)
+		cluster_open_port(cluster);
 }
 
 /* Return true once POLLS consecutive checks have seen the new address. */
@@ -216,6 +232,8 @@ external_address_check(struct cluster *cluster)
 	if (now_ms - cluster->moved_ms < POLL_MS)
 		return;
 	cluster->moved_ms = now_ms;
+	if (cluster->listen_error[0] != '\0')
+		cluster_open_port(cluster);
 	if (cluster->discovery == NULL ||
 	    cluster->config->node.address[0] != '\0' ||
 	    !find_external_address(cluster, address))

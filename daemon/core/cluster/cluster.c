@@ -106,6 +106,11 @@ handle_link_up(void *context, const char *name, uint64_t server,
 	struct peers_node *node = peers_add(&cluster->known, name);
 
 	(void)server;
+	/* Older versions accept a clone. */
+	if (cluster->about.clone) {
+		links_drop(cluster->links, name, "this host is a clone");
+		return;
+	}
 	if (node == NULL || hello_parse(&node->about, hello) != 0) {
 		links_drop(cluster->links, name, "invalid node description");
 		return;
@@ -225,6 +230,9 @@ handle_text(struct cluster *cluster, struct peers_node *node,
 		    !cluster_epoch_hear(cluster, node, text))
 			roles_handle_command(cluster, node, text);
 		break;
+	case MESSAGE_CLONE:
+		clones_receive_report(cluster, text);
+		break;
 	case MESSAGE_VIEW_WANT:
 		cluster_hear_view_want(cluster, node, text);
 		break;
@@ -314,6 +322,7 @@ run_periodic_checks(uv_timer_t *timer)
 	external_address_check(cluster);
 	cluster_roster_poll(cluster);
 	cluster_leader_poll(cluster);
+	search_poll(cluster);
 	baseline_sync_send(cluster);
 	cluster_epoch_poll(cluster);
 	roles_assign(cluster);
@@ -330,8 +339,12 @@ describe_self(struct cluster *cluster)
 
 	str_copy(about->version, sizeof(about->version), DROVER_VERSION);
 	about->level = MODEL_FEATURE_LEVEL;
-	about->has_log = mark_is_there(cluster->shared, "cluster/log") ||
-	    mark_is_there(cluster->shared, MARK_SEAT);
+	/* The request counter starts at a random value. */
+	about->instance = (uint32_t)cluster->request_count | 1;
+	about->clone = mark_is_there(cluster->shared, MARK_CLONE);
+	about->has_log = !about->clone &&
+	    (mark_is_there(cluster->shared, "cluster/log") ||
+	    mark_is_there(cluster->shared, MARK_SEAT));
 	about->schema = cluster->report->now.schema_hash;
 	cluster_epoch_load(cluster);
 	snprintf(about->zone, sizeof(about->zone), "%.64s",
@@ -352,6 +365,7 @@ start_links(struct cluster *cluster, const char *directory,
 		    .knows = is_pinned_peer, .up = handle_link_up,
 		    .down = handle_link_down, .heard = handle_heartbeat,
 		    .came = handle_frame, .joining = cluster_hear_joining,
+		    .screen = clones_screen, .screened = clones_handle_refusal,
 		    .refused = handle_link_refused,
 		    .failed = handle_link_failed } };
 	char *hello;
@@ -364,10 +378,8 @@ start_links(struct cluster *cluster, const char *directory,
 	error = hello == NULL ? -ENOMEM :
 	    links_start(&cluster->links, &options, detail);
 	free(hello);
-	cluster_listen(cluster, cluster->listening, sizeof(cluster->listening));
-	if (error == 0 && cluster->listening[0] != '\0')
-		error = links_listen(cluster->links, cluster->listening,
-		    detail);
+	if (error == 0)
+		cluster_open_port(cluster);
 	return error;
 }
 

@@ -9,6 +9,8 @@
  *   liveness.c          failure detection: up, suspect or down
  *   rosters.c           the list of members and their addresses
  *   address.c           this node's address, and changes to it
+ *   search.c            search for members that have changed their addresses
+ *   clones.c            hosts that use the certificate of a running node
  *   leader.c            changes and loss of the leader
  *   members.c           which nodes have the authority of a Raft member
  *   roles.c             assignment of voters and standbys by the leader
@@ -86,11 +88,23 @@ enum cluster_message {
 	MESSAGE_USUAL_WANT,	/* empty; requests our stored baselines */
 	MESSAGE_USUAL,		/* the response to MESSAGE_USUAL_WANT */
 	MESSAGE_USAGE_WANT,	/* JSON with "after" and "wait" */
-	MESSAGE_USAGE		/* the response; see usage_db_changes() */
+	MESSAGE_USAGE,		/* the response; see usage_db_changes() */
+	MESSAGE_CLONE		/* JSON with the hosts "holder" and "clone" */
 };
 
 /* A forwarded request that is awaiting its response. */
 struct cluster_request;
+
+#define CLUSTER_RIVALS_MAX	16
+
+/* A process that claims the identity of a linked node; see clones.c. */
+struct cluster_rival {
+	char		node[65];
+	char		host[ADDRESS_BYTES];
+	uint64_t	instance;
+	uint64_t	claimed_us;	/* the claim that awaits a proof */
+	unsigned int	proofs;
+};
 
 struct cluster {
 	/* Set before cluster_start().  These objects outlive the cluster. */
@@ -141,6 +155,18 @@ struct cluster {
 	unsigned int			 moved;
 	char				 moving[CLUSTER_ADDRESS_BYTES];
 	char				 listening[CLUSTER_ADDRESS_BYTES];
+	/* Why the cluster port is not open, or "". */
+	char				 listen_error[LINKS_DETAIL_BYTES];
+
+	/* State of search.c. */
+	uint64_t			 searched_ms;
+	size_t				 search_next;	/* index of a node */
+
+	/* State of clones.c. */
+	struct cluster_rival		 rivals[CLUSTER_RIVALS_MAX];
+	/* The text of node.cloned, and the time at which the finding ends. */
+	char				 cloned[256];
+	uint64_t			 cloned_until_ms;
 
 	/* State of certificate.c. */
 	bool				 certifying;	/* request pending */
@@ -333,6 +359,20 @@ void	external_address_check(struct cluster *cluster);
 void	external_address_send(const struct cluster *cluster, const char *node);
 void	external_address_receive(struct peers_node *node, const char *text);
 
+/* Open the cluster port.  external_address_check() retries after a failure. */
+void	cluster_open_port(struct cluster *cluster);
+
+/* search.c: probe other addresses while a member is missing. */
+void	search_poll(struct cluster *cluster);
+
+/* clones.c: the screen() and screened() callbacks of struct links_events. */
+enum link_screening clones_screen(void *cluster, struct link_claim *claim);
+void	clones_handle_refusal(void *cluster, const char *name, uint64_t code);
+/* Handle MESSAGE_CLONE, which reports a clone of this node. */
+void	clones_receive_report(struct cluster *cluster, const char *text);
+/* Raise or clear the finding node.cloned.  Call after faults_sample(). */
+void	clones_update_finding(struct cluster *cluster);
+
 /* Functions in members.c. */
 /* Return the shared state or a node's row in it, or NULL if there is none. */
 const struct cluster_state *cluster_model(const struct cluster *cluster);
@@ -369,8 +409,8 @@ void	cluster_leader_poll(struct cluster *cluster);
 void	cluster_leaderless(const struct cluster *cluster, int64_t *since_ms,
 	    char text[257]);
 /*
- * Return true if most responding members say that this node was removed, and
- * store a message with the remedy in line.
+ * Return true if most responding members say that this node was removed, or if
+ * it is a clone, and store a message with the remedy in line.
  */
 bool	cluster_is_removed(struct cluster *cluster,
 	    char line[CLUSTER_REMOVAL_BYTES]);

@@ -171,6 +171,12 @@ cluster_is_removed(struct cluster *cluster, char line[CLUSTER_REMOVAL_BYTES])
 	const struct peers_node *node;
 	size_t i, linked = 0, refused = 0;
 
+	if (cluster->about.clone) {
+		snprintf(line, CLUSTER_REMOVAL_BYTES, "this host is a clone of "
+		    "%.40s; run \"droverd join --name NAME TOKEN\"",
+		    cluster->name);
+		return true;
+	}
 	PEERS_EACH(node, &cluster->known)
 		refused += strstr(node->failed, CLUSTER_REMOVED) != NULL &&
 		    cluster_is_member(cluster, node);

@@ -156,6 +156,7 @@ cluster_may_say(const struct cluster *cluster, const struct peers_node *node,
 	case MESSAGE_SEAT:
 	case MESSAGE_VIEW:
 	case MESSAGE_USUAL:
+	case MESSAGE_CLONE:
 		return cluster_is_member(cluster, node);
 	default:
 		return true;

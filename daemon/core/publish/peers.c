@@ -8,6 +8,7 @@
 
 #include <jansson.h>
 
+#include "lib/json_get.h"
 #include "lib/vec.h"
 #include "rules/line.h"
 
@@ -104,12 +105,13 @@ hello_encode(const struct hello *about)
 	snprintf(schema, sizeof(schema), "%016" PRIx64, about->schema);
 	snprintf(epoch, sizeof(epoch), "%016" PRIx64, about->epoch);
 	object = json_pack("{s:s, s:I, s:I, s:b, s:s, s:s, s:s, s:s, s:s, "
-	    "s:s}",
+	    "s:s, s:I, s:b}",
 	    "version", about->version, "level", (json_int_t)about->level,
 	    "server", (json_int_t)about->server, "has_log", about->has_log,
 	    "address", about->address, "zone", about->zone,
 	    "schema", schema, "epoch", epoch, "proof", about->proof,
-	    "recoveries", about->recoveries);
+	    "recoveries", about->recoveries,
+	    "instance", (json_int_t)about->instance, "clone", about->clone);
 	text = object == NULL ? NULL : json_dumps(object, JSON_COMPACT);
 	json_decref(object);
 	return text;
@@ -155,6 +157,8 @@ parse_about(struct hello *about, const json_t *object)
 	    parse_string(object, "epoch", epoch, sizeof(epoch)) != 0)
 		return -EPROTO;
 	about->level = level;
+	about->instance = (uint64_t)json_get_integer(object, "instance");
+	about->clone = json_is_true(json_object_get(object, "clone"));
 	about->server = (uint64_t)server;
 	about->has_log = has_log != 0;
 	about->schema = strtoull(schema, NULL, 16);

@@ -27,6 +27,9 @@ struct hello {
 	bool		has_log;	/* Raft log is open or opening */
 	char		address[129];	/* HOST:PORT; "" if not listening */
 	char		zone[65];
+	/* Random for each run of the core; 0 from older versions. */
+	uint64_t	instance;
+	bool		clone;		/* see cluster/clones.c */
 	uint64_t	schema;		/* hash of the node's row schema */
 	uint64_t	epoch;		/* log epoch; see cluster/epoch.c */
 	bool		tells_epoch; /* when parsing: the epoch was present */

@@ -30,6 +30,8 @@
 #define MARK_DISMISSED		"cluster/dismissed"
 /* This node gave up its log in favor of one that was recovered elsewhere. */
 #define MARK_YIELDED		"cluster/yielded"
+/* Another host is the node that our certificate names. */
+#define MARK_CLONE		"cluster/clone"
 /* The key of the cluster's CA.  Only Raft members have it. */
 #define MARK_AUTHORITY		"cluster/ca.key"
 

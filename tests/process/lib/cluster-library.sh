@@ -247,6 +247,17 @@ is_good_for() {
 	[ "$(date -d "$end" +%s)" -gt $(($(date +%s) + $2)) ]
 }
 
+# fault_text NODE CLASS: print the texts of the open faults of a class, or fail
+# if there are none.
+fault_text() {
+	ask "$1" faults | jq -er ".faults[] | select(.class == \"$2\" and
+	    (.state == \"open\" or .state == \"escalated\")) | .text"
+}
+fault_is_over() {
+	has "$1" faults "[.faults[] | select(.class == \"$2\" and
+	    .state != \"cleared\" and .state != \"resolved\")] == []"
+}
+
 # members NODE ROLE COUNT
 members() {
 	has "$1" cluster/status \

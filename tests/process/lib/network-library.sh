@@ -178,6 +178,13 @@ assign_address() {
 	on_host "$1" ip address add "$address" dev eth0 "${options[@]}"
 }
 
+# forget_address NODE
+# Make a configured node detect its address, and listen on any.
+forget_address() {
+	sed -i '/^  address:/d; s/"10[0-9.]*:743/"0.0.0.0:743/' \
+	    "$work/$1/drover.conf"
+}
+
 # ip_of HOST
 # Print the current address of a host, without the prefix length.
 ip_of() {

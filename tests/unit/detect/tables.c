@@ -114,6 +114,8 @@ every_class_has_a_detector(void)
 		    kind->number == FAULT_TUNE_TRIAL ||
 		    kind->number == FAULT_NODE_IDLE ||
 		    fault_kind_is_placement(kind->number) ||
+		    kind->number == FAULT_NODE_CLONED ||
+		    kind->number == FAULT_LISTEN_FAILED ||
 		    kind->number == FAULT_NODE_DOWN ||
 		    kind->number == FAULT_NODE_ISOLATED ||
 		    kind->number == FAULT_STATE_DIVERGED;
