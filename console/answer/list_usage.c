@@ -6,6 +6,7 @@
 #include "list.h"
 
 #define DIMENSIONS	5
+#define COLUMNS_MAX	(DIMENSIONS + ARRAY_SIZE(figures) + 1)
 
 static const struct list_column figures[] = {
 	{ "requests", "requests", "" }, { "errors", "errors", "" },
@@ -36,6 +37,10 @@ get_columns(const json_t *answer, struct list_column *columns)
 	for (count += ARRAY_SIZE(figures), i = 0; i < 2; i++)
 		count -= !json_is_real(json_object_get(json_object_get(answer,
 		    "total"), columns[count - 1].member));
+	if (json_get_integer(json_object_get(answer, "total"),
+	    "estimated_tokens") > 0)
+		columns[count++] = (struct list_column){ "est. tokens",
+			"estimated_tokens", "" };
 	return count;
 }
 
@@ -53,7 +58,7 @@ list_usage_missing(FILE *stream, const json_t *answer)
 void
 list_usage(FILE *stream, const json_t *answer)
 {
-	struct list_column columns[DIMENSIONS + ARRAY_SIZE(figures)];
+	struct list_column columns[COLUMNS_MAX];
 	json_t *rows = json_copy(json_object_get(answer, "usage"));
 	json_t *total = json_copy(json_object_get(answer, "total"));
 	size_t count = get_columns(answer, columns);
@@ -96,7 +101,7 @@ print_text(FILE *stream, const char *text)
 void
 list_usage_csv(FILE *stream, const json_t *answer)
 {
-	struct list_column columns[DIMENSIONS + ARRAY_SIZE(figures)];
+	struct list_column columns[COLUMNS_MAX];
 	size_t count = get_columns(answer, columns), i, j;
 	json_t *row, *value;
 

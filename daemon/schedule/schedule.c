@@ -242,6 +242,8 @@ schedule_replica(const struct schedule *schedule, const char *node,
 	str_copy(replica->id, sizeof(replica->id), route_model_id(route));
 	replica->supports = route->supports;
 	replica->lacks = route->lacks;
+	replica->token_ms = route->tpot_ms > 0 ? route->tpot_ms :
+	    route->whole_tpot_ms;
 	return true;
 }
 

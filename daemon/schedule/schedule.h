@@ -456,6 +456,7 @@ size_t	schedule_takers(const struct schedule *schedule, const char *model,
 struct schedule_replica {
 	char		id[MODEL_ID_BYTES];
 	unsigned int	supports, lacks;
+	float		token_ms;	/* per output token; 0 if unknown */
 };
 bool	schedule_replica(const struct schedule *schedule, const char *node,
 	    const char *backend, const char *model,

@@ -43,6 +43,7 @@ struct batch {
 	size_t			 begun, running, running_max, count;
 	/* Counted against ROUTER_HELD_BYTES. */
 	size_t			 held_bytes;
+	struct token_charge	 charge;	/* of all parts */
 	uint64_t		 begun_ns;
 	bool			 cacheable;	/* all parts are cacheable */
 	/*
@@ -71,13 +72,14 @@ next_part(const struct batch *batch, size_t *index)
 static void
 free_batch(struct batch *batch)
 {
-	struct router *router = batch->request->worker->router;
-	struct request *request;
+	struct request *parent = batch->request, *request;
+	struct router *router = parent->worker->router;
 	size_t i = 0;
 
 	batch->request = NULL;
 	while ((request = next_part(batch, &i)) != NULL)
 		request_leave(request);
+	parent->charge = batch->charge;
 	for (i = 0; i < batch->begun; i++) {
 		json_writer_free(&batch->parts[i].response);
 		json_writer_free(&batch->parts[i].vectors);
@@ -192,6 +194,8 @@ on_part_end(struct request *request)
 	struct batch *batch = part->batch;
 	struct request *parent;
 
+	batch->charge.prompt += request->charge.prompt;
+	batch->charge.estimated += request->charge.estimated;
 	if (batch->request != NULL && batch->failed == NULL) {
 		parent = batch->request;
 		parent->prompt_tokens += request->prompt_tokens;

@@ -286,8 +286,9 @@ count_request(const struct request *request)
 		    request->state == DROVER_REQUEST_STATE_FAILED,
 		.limited = request->status == 429,
 		.cached = request->cache == CACHE_HIT,
-		.prompt_tokens = request->prompt_tokens,
-		.output_tokens = request->tokens,
+		.prompt_tokens = request->charge.prompt,
+		.output_tokens = request->charge.output,
+		.estimated_tokens = request->charge.estimated,
 	};
 	char shortened[MODEL_NAME_BYTES];
 	const char *model = request->status == 404 ||
@@ -454,7 +455,7 @@ finish_request(struct request *request, bool client_left)
 	log_request(request);
 	if (request->caller.key != NULL)
 		callers_release(worker->router->callers, &request->caller,
-		    request->prompt_tokens + request->tokens,
+		    request->charge.prompt + request->charge.output,
 		    dispatch_now_ms());
 	atomic_fetch_add_explicit(&worker->counters.requests, 1,
 	    memory_order_relaxed);

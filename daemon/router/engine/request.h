@@ -23,6 +23,7 @@
 #include "router/engine/dispatch.h"
 #include "router/protocol/cache_result.h"
 #include "router/protocol/request_fields.h"
+#include "router/protocol/token_charge.h"
 #include "router/protocol/traceparent.h"
 #include "schedule/delay.h"
 #include "schedule/schedule.h"
@@ -161,6 +162,7 @@ struct request {
 	uint32_t		 tokens;	/* generated so far */
 	bool			 begun;		/* the response has started */
 	bool			 hedges;	/* may be hedged */
+	struct token_meter	 meter;
 
 	/* The request head. */
 	struct worker		*worker;
@@ -210,6 +212,9 @@ struct request {
 	bool			 translates;
 	enum drover_backend_kind server;	/* kind of the backend */
 	uint32_t		 prompt_tokens;	/* as reported by the backend */
+	struct token_demand	 demand;
+	struct token_charge	 charge;	/* for usage and limits */
+	bool			 charged;	/* the charge is final */
 	struct batch_part	*part;		/* NULL unless this is a part */
 	const struct batch_ops	*batch_ops;
 

@@ -22,6 +22,10 @@ enum number {
 	PROMPT_CACHED,
 	PROMPT_READ,
 	ANSWER_LLAMA,
+	PROMPT_NATIVE,		/* llama-server's /completion */
+	ANSWER_NATIVE,
+	TOTAL,
+	/* The meter ignores the rest. */
 	PROMPT_PER_SECOND,
 	PROMPT_NS,
 	PROMPT_MS,
@@ -30,6 +34,17 @@ enum number {
 	LOAD_NS,
 	PROMPT_OPENAI_CACHED,
 	NUMBERS
+};
+
+_Static_assert(TOTAL + 1 == TOKEN_METER_COUNTS, "a meter holds every count");
+
+enum meter_state {
+	METER_BETWEEN,
+	METER_STRING,
+	METER_AFTER_STRING,
+	METER_VALUE,		/* after the colon */
+	METER_NUMBER,
+	METER_TEXT		/* in a string of generated text */
 };
 
 static const struct token_name {
@@ -48,6 +63,9 @@ static const struct token_name {
 	[PROMPT_CACHED] = NAME("\"cache_n\""),
 	[PROMPT_READ] = NAME("\"prompt_n\""),
 	[ANSWER_LLAMA] = NAME("\"predicted_n\""),
+	[PROMPT_NATIVE] = NAME("\"tokens_evaluated\""),
+	[ANSWER_NATIVE] = NAME("\"tokens_predicted\""),
+	[TOTAL] = NAME("\"total_tokens\""),
 	[PROMPT_PER_SECOND] = NAME("\"prompt_per_second\""),
 	[PROMPT_NS] = NAME("\"prompt_eval_duration\""),
 	[PROMPT_MS] = NAME("\"prompt_ms\""),
@@ -55,6 +73,14 @@ static const struct token_name {
 	[ANSWER_MS] = NAME("\"predicted_ms\""),
 	[LOAD_NS] = NAME("\"load_duration\""),
 	[PROMPT_OPENAI_CACHED] = NAME("\"cached_tokens\""),
+};
+
+/* The members that hold generated text. */
+static const struct token_name texts[] = {
+	NAME("\"content\""), NAME("\"response\""), NAME("\"text\""),
+	NAME("\"thinking\""), NAME("\"reasoning\""),
+	NAME("\"reasoning_content\""), NAME("\"delta\""),
+	NAME("\"arguments\""), NAME("\"partial_json\""),
 #undef NAME
 };
 
@@ -110,13 +136,31 @@ count_of(uint64_t number)
 	return number < UINT32_MAX ? (uint32_t)number : UINT32_MAX;
 }
 
-/* Return the first nonzero number in a range. */
-static uint32_t
-first_of(const uint64_t numbers[NUMBERS], enum number first, enum number last)
+/*
+ * Of the names that the APIs have for a count, use the one with the largest
+ * value.  A member of a tool call then cannot lower the count.
+ */
+static struct tokens
+combine_counts(const uint64_t numbers[NUMBERS])
 {
-	while (first < last && numbers[first] == 0)
-		first++;
-	return count_of(numbers[first]);
+	uint64_t prompt = MAX(numbers[PROMPT_OLLAMA], numbers[PROMPT_OPENAI]);
+	uint64_t output = MAX(numbers[ANSWER_OLLAMA], numbers[ANSWER_OPENAI]);
+
+	prompt = MAX(prompt, numbers[PROMPT_AGENT] +
+	    numbers[PROMPT_AGENT_CACHED] + numbers[PROMPT_AGENT_STORED]);
+	output = MAX(output, numbers[ANSWER_AGENT]);
+	if (prompt == 0 && output == 0) {
+		prompt = MAX(numbers[PROMPT_NATIVE],
+		    numbers[PROMPT_READ] + numbers[PROMPT_CACHED]);
+		output = MAX(numbers[ANSWER_NATIVE], numbers[ANSWER_LLAMA]);
+	}
+	/* Some providers count reasoning only in the total. */
+	if (numbers[TOTAL] > prompt + output && prompt > 0)
+		output = numbers[TOTAL] - prompt;
+	else if (numbers[TOTAL] > prompt + output)
+		prompt = numbers[TOTAL] - output;
+	return (struct tokens){ .prompt = count_of(prompt),
+		.generated = count_of(output) };
 }
 
 static float
@@ -138,8 +182,7 @@ token_count_reported(const char *tail, size_t length)
 	struct tokens counts;
 
 	read_numbers(tail, length, numbers);
-	numbers[PROMPT_AGENT] += numbers[PROMPT_AGENT_CACHED] +
-	    numbers[PROMPT_AGENT_STORED];
+	counts = combine_counts(numbers);
 	counts.prompt_speed = prompt_speed(numbers);
 	counts.report = (struct delay_report){
 		.load_ms = (float)numbers[LOAD_NS] / 1e6f,
@@ -152,12 +195,136 @@ token_count_reported(const char *tail, size_t length)
 		    numbers[PROMPT_OPENAI_CACHED]) +
 		    numbers[PROMPT_AGENT_CACHED] + (numbers[PROMPT_READ] > 0)),
 	};
-	counts.prompt = first_of(numbers, PROMPT_OLLAMA, PROMPT_AGENT);
-	counts.generated = first_of(numbers, ANSWER_OLLAMA, ANSWER_AGENT);
-	if (counts.prompt > 0 || counts.generated > 0)
-		return counts;
-	counts.prompt = count_of((uint64_t)count_of(numbers[PROMPT_READ]) +
-	    count_of(numbers[PROMPT_CACHED]));
-	counts.generated = count_of(numbers[ANSWER_LLAMA]);
 	return counts;
+}
+
+/*
+ * Return the weight of a byte of text in quarters of a token.  Many tokenizers
+ * have a token for each digit and punctuation mark.
+ */
+static unsigned int
+byte_weight(unsigned char byte)
+{
+	if (byte >= 0x80)
+		return 2;
+	return byte == ' ' || ((byte | ' ') >= 'a' && (byte | ' ') <= 'z') ?
+	    1 : 4;
+}
+
+/* Read on to the end of a string or of the data, and return that position. */
+static const char *
+scan_string(struct token_meter *meter, const char *at, const char *end)
+{
+	const char *start = at;
+	bool escaped = meter->escaped;
+	size_t length;
+
+	/* A newline ends it too, as a comment may have an unpaired quote. */
+	for (; at < end && *at != '\n' && (escaped || *at != '"'); at++)
+		escaped = !escaped && *at == '\\';
+	meter->escaped = escaped && at == end;
+	length = MIN((size_t)(at - start),
+	    sizeof(meter->name) - meter->name_length);
+	memcpy(meter->name + meter->name_length, start, length);
+	meter->name_length += (uint8_t)length;
+	for (; meter->state == METER_TEXT && start < at; start++)
+		meter->quarters += byte_weight((unsigned char)*start);
+	if (at == end)
+		return end;
+	meter->state = METER_AFTER_STRING;
+	return at + 1;
+}
+
+/* Return the index of the member's name in a list, or count. */
+static size_t
+find_name(const struct token_meter *meter, const struct token_name *list,
+    size_t count)
+{
+	size_t i, length = meter->name_length;
+
+	for (i = 0; i < count; i++)
+		if (list[i].length == length + 2 &&
+		    memcmp(list[i].text + 1, meter->name, length) == 0)
+			break;
+	return i;
+}
+
+static const char *
+start_value(struct token_meter *meter, const char *at)
+{
+	meter->state = METER_BETWEEN;
+	if (*at == '"') {
+		meter->state = find_name(meter, texts, ARRAY_SIZE(texts)) <
+		    ARRAY_SIZE(texts) ? METER_TEXT : METER_STRING;
+		meter->name_length = 0;
+		return at + 1;
+	}
+	/* A count of 0 is a placeholder, and does not replace another. */
+	if (*at < '1' || *at > '9')
+		return at;
+	meter->which = (uint8_t)find_name(meter, names, TOKEN_METER_COUNTS);
+	meter->number = 0;
+	if (meter->which < TOKEN_METER_COUNTS)
+		meter->state = METER_NUMBER;
+	return at;
+}
+
+static const char *
+scan_number(struct token_meter *meter, const char *at, const char *end)
+{
+	for (; at < end && *at >= '0' && *at <= '9'; at++)
+		meter->number = count_of(meter->number * UINT64_C(10) +
+		    (uint64_t)(*at - '0'));
+	if (at == end)
+		return end;
+	meter->counts[meter->which] = meter->number;
+	if (meter->which == PROMPT_READ || meter->which == PROMPT_CACHED)
+		meter->prompt_sum += meter->number;
+	if (meter->which == ANSWER_LLAMA) {
+		meter->generated_sum += meter->number;
+		meter->timings++;
+	}
+	meter->state = METER_BETWEEN;
+	return at;
+}
+
+void
+token_meter_scan(struct token_meter *meter, const char *bytes, size_t length)
+{
+	const char *at = bytes, *end = bytes + length;
+
+	while (at < end) {
+		if (meter->state == METER_BETWEEN) {
+			at = memchr(at, '"', (size_t)(end - at));
+			if (at == NULL)
+				return;
+			at++;
+			meter->state = METER_STRING;
+			meter->name_length = 0;
+		} else if (meter->state == METER_STRING ||
+		    meter->state == METER_TEXT) {
+			at = scan_string(meter, at, end);
+		} else if (meter->state == METER_NUMBER) {
+			at = scan_number(meter, at, end);
+		} else if ((unsigned char)*at <= ' ') {
+			at++;
+		} else if (meter->state == METER_VALUE) {
+			at = start_value(meter, at);
+		} else if (*at == ':') {
+			at++;
+			meter->state = METER_VALUE;
+		} else {
+			meter->state = METER_BETWEEN;
+		}
+	}
+}
+
+struct tokens
+token_meter_reported(const struct token_meter *meter)
+{
+	uint64_t numbers[NUMBERS] = { 0 };
+
+	for (size_t i = 0; i < TOKEN_METER_COUNTS; i++)
+		numbers[i] = meter->counts[i];
+	return combine_counts(numbers);
 }

@@ -22,6 +22,31 @@ struct tokens {
 struct tokens token_count_reported(const char *tail, size_t length);
 
 /*
+ * A meter reads a whole response in pieces of any size.  It finds the reported
+ * counts wherever they are, and measures the generated text for an estimate.
+ */
+#define TOKEN_METER_COUNTS	14
+
+/* The state of one response; zero it before use. */
+struct token_meter {
+	uint8_t		state;
+	uint8_t		which;		/* the count that is being read */
+	uint8_t		name_length;
+	bool		escaped;
+	char		name[28];	/* the last string, if it fits */
+	uint64_t	quarters;	/* the text, in quarters of a token */
+	uint32_t	number;
+	uint32_t	counts[TOKEN_METER_COUNTS];
+	/* llama-server can send timings for each prompt and choice. */
+	uint32_t	timings, prompt_sum, generated_sum;
+};
+
+void	token_meter_scan(struct token_meter *meter, const char *bytes,
+	    size_t length);
+/* Return the counts reported so far.  Speeds and times are not set. */
+struct tokens token_meter_reported(const struct token_meter *meter);
+
+/*
  * Count the tokens of a response, and how many of the last ones were equal: a
  * model whose weights have become NaN repeats one token.  This runs for every
  * token, so it does not parse JSON, and first tries the previous position.

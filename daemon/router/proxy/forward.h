@@ -25,7 +25,7 @@ struct buf;
 struct request;
 
 /*
- * The end of a response is kept for its token counts.  The size is chosen so
+ * The end of a response is kept for its last event.  The size is chosen so
  * that a forward fits in WORKER_BLOCK_BYTES.
  */
 #define FORWARD_TAIL_BYTES	816
@@ -197,6 +197,12 @@ bool	forward_probe_begin(struct forward *forward,
  */
 bool	forward_probe_part(struct forward *forward);
 void	forward_probe_end(struct forward *forward);
+
+/*
+ * forward_charge.c: set request->charge when the response is complete, or when
+ * the request ends before that.  Later calls do nothing.
+ */
+void	forward_charge(struct forward *forward, bool complete);
 
 /* dispatch_ticket.c */
 

@@ -236,7 +236,7 @@ reports_usage_on_request(const struct upstream *upstream)
 {
 	const struct backend_traits *traits = backend_traits(upstream->server);
 
-	return (upstream->kind & SCHEDULE_OLLAMA) != 0 ||
+	return upstream->hosted || (upstream->kind & SCHEDULE_OLLAMA) != 0 ||
 	    (traits->owner != NULL && !traits->llama_api &&
 	    !traits->swaps_models);
 }
@@ -372,6 +372,8 @@ forward_send(struct forward *forward)
 	if (!dispatch_upstream(&worker->router->dispatch, ticket->node,
 	    ticket->backend, &upstream))
 		return false;
+	if (request->demand.prompts == 0)
+		request->demand = token_charge_demand(&request->fields);
 	if (forward->resume != NULL) {
 		forward->earlier_tokens = forward->resume->earlier;
 		request->tokens = forward->earlier_tokens;

@@ -12,7 +12,6 @@
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/protocol/json_index.h"
-#include "router/protocol/json_member.h"
 #include "router/protocol/outcome.h"
 #include "router/protocol/request_fields.h"
 #include "router/protocol/resume.h"
@@ -303,39 +302,16 @@ check_start(struct forward *forward, const char *bytes, size_t length)
 	return false;
 }
 
-/*
- * Some responses report their usage only near their start, such as streams in
- * Anthropic's API and llama-server's embeddings and rankings.  Read it before
- * the tail overwrites it.
- */
+/* Start to count the tokens of a backend's response. */
 static void
-count_prompt(struct forward *forward, const char *bytes, size_t length)
+start_meter(struct forward *forward)
 {
 	struct request *request = forward->request;
-	const size_t kept = forward->tail_bytes;
-	char head[2 * FORWARD_TAIL_BYTES];
-	struct tokens counts;
 
-	if (forward->direct || forward->status != 200)
-		return;
-	/*
-	 * Use the estimate if the client leaves before the backend reports a
-	 * count.
-	 */
-	if (kept == 0)
+	memset(&request->meter, 0, sizeof(request->meter));
+	/* Show the estimate until the backend reports a count. */
+	if (!forward->direct && forward->status == 200)
 		request->prompt_tokens = forward->ticket->prompt_tokens;
-	if (kept + length < FORWARD_TAIL_BYTES ||
-	    (forward->streams && request->dialect != DIALECT_ANTHROPIC))
-		return;
-	length = MIN(length, sizeof(head) - kept);
-	memcpy(head, forward->tail, kept);
-	memcpy(head + kept, bytes, length);
-	counts = token_count_reported(head, kept + length);
-	if (counts.prompt >
-	    (request->fields.several ? request->prompt_tokens : 0))
-		request->prompt_tokens = counts.prompt;
-	if (!forward->streams)
-		request->tokens = counts.generated;
 }
 
 /* Record the progress of a stream, and count its tokens. */
@@ -371,9 +347,9 @@ on_part(void *context, const char *bytes, size_t length)
 	if (forward->tail_bytes == 0) {
 		forward_resume_begin(forward);
 		stored_response_record(forward, bytes, length);
+		start_meter(forward);
 	}
-	if (forward->tail_bytes < FORWARD_TAIL_BYTES)
-		count_prompt(forward, bytes, length);
+	token_meter_scan(&request->meter, bytes, length);
 	if (forward->streams)
 		scan_stream(forward, bytes, length);
 	save_tail(forward, bytes, length);
@@ -424,23 +400,17 @@ flush_resume(struct forward *forward)
 }
 
 /*
- * Read the token counts from the end of the response.  With several prompts or
+ * Record the counts and timings of a complete response.  With several prompts or
  * choices, llama-server reports the usage of only one.
  */
 static void
 parse_usage(struct forward *forward)
 {
 	struct request *request = forward->request;
-	const char *end = forward->tail + forward->tail_bytes, *at = NULL;
-	struct tokens reported;
+	const struct tokens reported = token_meter_reported(&request->meter);
+	const struct tokens timings = token_count_reported(forward->tail,
+	    forward->tail_bytes);
 
-	/* A full tail may hold only part of the usage in message_start. */
-	if (forward->tail_bytes == FORWARD_TAIL_BYTES &&
-	    request->dialect == DIALECT_ANTHROPIC)
-		at = member_find(forward->tail, end, "\"message_delta\"", "");
-	if (at == NULL)
-		at = forward->tail;
-	reported = token_count_reported(at, (size_t)(end - at));
 	if (reported.prompt > forward->earlier_tokens &&
 	    (!request->fields.several ||
 	    reported.prompt > request->prompt_tokens))
@@ -449,8 +419,8 @@ parse_usage(struct forward *forward)
 	if (reported.generated > 0 && (forward->repeats.ends < 2 ||
 	    reported.generated > request->tokens))
 		request->tokens = forward->earlier_tokens + reported.generated;
-	request->facts.report = reported.report;
-	forward->ticket->prompt_speed = reported.prompt_speed;
+	request->facts.report = timings.report;
+	forward->ticket->prompt_speed = timings.prompt_speed;
 	forward->ticket->prompt_counted = reported.prompt;
 	if (!forward->streams)
 		forward->ticket->alike = token_repeat_in_tail(forward->tail,
@@ -637,6 +607,7 @@ on_done(void *context)
 	if (forward->resume != NULL && forward_resume_incomplete(forward))
 		return;
 	parse_usage(forward);
+	forward_charge(forward, true);
 	if (forward->resume != NULL)
 		flush_resume(forward);
 	if (request->translation != NULL || forward->usage != NULL)
