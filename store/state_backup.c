@@ -9,6 +9,7 @@
 #include "lib/file.h"
 #include "lib/str.h"
 #include "store/state_sql.h"
+#include "store/usage_db.h"
 
 /* Offsets of the SQLite header bytes that select WAL mode. */
 #define WRITE_VERSION_BYTE	18
@@ -72,6 +73,8 @@ write_copy(const char *path, sqlite3 *from, char *why, size_t size)
 		error = copy_database(to, from);
 	if (error == 0)
 		error = sql_run(to, "PRAGMA journal_mode = DELETE");
+	if (error == 0)
+		error = sql_run(to, "DROP TABLE IF EXISTS " USAGE_BACKUP_TABLE);
 	/* The backup may come from an older release. */
 	if (error == 0)
 		error = state_migrate(to);

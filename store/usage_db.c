@@ -9,6 +9,7 @@
 
 #include "lib/clock.h"
 #include "lib/file.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 
 /*
@@ -145,6 +146,14 @@ add_column(struct usage_db *db, const char *name)
 		    "NOT NULL DEFAULT 0", name);
 }
 
+static void
+add_columns(struct usage_db *db)
+{
+#define COUNTER(name)	add_column(db, #name);
+#include "store/usage_counters.def"
+#undef COUNTER
+}
+
 void
 usage_db_begin(struct usage_db *db, int64_t today)
 {
@@ -158,9 +167,7 @@ usage_db_begin(struct usage_db *db, int64_t today)
 		    "PRAGMA synchronous = FULL; PRAGMA temp_store = MEMORY; "
 		    "PRAGMA wal_autocheckpoint = 128; "
 		    "PRAGMA journal_size_limit = 1048576; BEGIN; %s", schema);
-#define COUNTER(name)	add_column(db, #name);
-#include "store/usage_counters.def"
-#undef COUNTER
+		add_columns(db);
 		/*
 		 * If the file was lost or restored, peers have larger counters
 		 * and sequence numbers than it does.  Start above them.
@@ -356,4 +363,97 @@ usage_db_report(struct usage_db *db, int64_t first, int64_t last,
 		    "than %d rows; choose a shorter period or fewer groups",
 		    USAGE_REPORT_ROWS);
 	return text;
+}
+
+/* Attach a copy of an SQLite image as the schema "backup". */
+static void
+attach_image(struct usage_db *db, const void *image, size_t size)
+{
+	unsigned char *copy;
+
+	(void)run_sql(db, NULL, "ATTACH ':memory:' AS backup");
+	if (db->status != SQLITE_OK)
+		return;
+	copy = sqlite3_malloc64(size);
+	if (copy == NULL) {
+		db->status = SQLITE_NOMEM;
+		return;
+	}
+	memcpy(copy, image, size);
+	db->status = sqlite3_deserialize(db->handle, "backup", copy,
+	    (sqlite3_int64)size, (sqlite3_int64)size,
+	    SQLITE_DESERIALIZE_FREEONCLOSE | SQLITE_DESERIALIZE_RESIZEABLE);
+}
+
+bool
+usage_db_export(struct usage_db *db, void **image, size_t *size)
+{
+	const unsigned char *result = NULL;
+	sqlite3_int64 length = 0;
+	void *grown = NULL;
+
+	open_file(db, SQLITE_OPEN_READWRITE);
+	attach_image(db, *image, *size);
+	/* A restore by an older release leaves the table in the state. */
+	(void)run_sql(db, NULL, "DROP TABLE IF EXISTS backup."
+	    USAGE_BACKUP_TABLE "; CREATE TABLE backup." USAGE_BACKUP_TABLE
+	    " AS SELECT * FROM main.usage");
+	if (db->status == SQLITE_OK)
+		result = sqlite3_serialize(db->handle, "backup", &length,
+		    SQLITE_SERIALIZE_NOCOPY);
+	if (result != NULL)
+		grown = realloc(*image, (size_t)length);
+	if (grown != NULL) {
+		*image = memcpy(grown, result, (size_t)length);
+		*size = (size_t)length;
+	} else {
+		str_copy(db->error, sizeof(db->error), sqlite3_errstr(
+		    db->status != SQLITE_OK ? db->status : SQLITE_NOMEM));
+	}
+	usage_db_close(db);
+	return grown != NULL;
+}
+
+/*
+ * Open a backup's counters as a usage database, in a temporary table that has
+ * all columns of this version.  Returns false if there are none.
+ */
+static bool
+open_backup(struct usage_db *db, const char *path)
+{
+	db->status = sqlite3_open_v2(path, &db->handle, SQLITE_OPEN_READONLY,
+	    NULL);
+	if (run_sql(db, NULL, "SELECT count(*) FROM sqlite_master WHERE "
+	    "name = %Q", USAGE_BACKUP_TABLE) == 0)
+		return false;
+	(void)run_sql(db, NULL, "PRAGMA temp_store = MEMORY; CREATE TEMP TABLE "
+	    "usage AS SELECT * FROM " USAGE_BACKUP_TABLE "; "
+	    "CREATE INDEX temp.changes ON usage (sequence)");
+	add_columns(db);
+	db->sequence = INT64_MAX;
+	return true;
+}
+
+bool
+usage_db_import(struct usage_db *db, const char *backup)
+{
+	struct usage_db source = { 0 };
+	bool more = open_backup(&source, backup), merged = true;
+	int64_t after = 0;
+	json_t *changes;
+
+	while (more && merged) {
+		changes = usage_db_changes(&source, after);
+		more = json_get_integer(changes, "more") != 0;
+		usage_db_begin(db, db->pruned_day);
+		after = usage_db_merge(db, "(backup)", true, changes);
+		merged = usage_db_commit(db);
+		json_decref(changes);
+	}
+	if (source.status != SQLITE_OK)
+		str_copy(db->error, sizeof(db->error),
+		    sqlite3_errstr(source.status));
+	usage_db_close(&source);
+	usage_db_close(db);
+	return merged && source.status == SQLITE_OK;
 }

@@ -18,6 +18,8 @@
 
 #define USAGE_DAYS		400
 #define USAGE_REPORT_ROWS	100000
+/* The table that a backup has in addition to those of the shared state. */
+#define USAGE_BACKUP_TABLE	"usage_backup"
 
 /* Set directory and node, and zero the rest, before the first transaction. */
 struct usage_db {
@@ -64,5 +66,13 @@ json_t	*usage_db_totals(struct usage_db *db, int64_t day);
  */
 char	*usage_db_report(struct usage_db *db, int64_t first, int64_t last,
 	    const char *by);
+
+/*
+ * Add the counters to the malloc()ed SQLite image of a backup, which is
+ * replaced.  db must not be open.  On error, returns false and sets db->error.
+ */
+bool	usage_db_export(struct usage_db *db, void **image, size_t *size);
+/* Merge the counters of a backup file, if it has any.  Returns likewise. */
+bool	usage_db_import(struct usage_db *db, const char *backup);
 
 #endif

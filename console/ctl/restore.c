@@ -13,6 +13,7 @@
 #include "lib/file.h"
 #include "perform.h"
 #include "store/state.h"
+#include "store/usage_db.h"
 
 struct restoring {
 	struct offline	 offline;
@@ -110,6 +111,25 @@ write_audit_note(const struct restoring *restoring)
 	return offline_write(&restoring->offline, "state.restored", text);
 }
 
+/* Counters only grow, so tokens that were used since the backup still count. */
+static int
+restore_usage(const struct restoring *restoring)
+{
+	struct usage_db db = { .directory = restoring->offline.directory };
+	bool merged = usage_db_import(&db, restoring->from);
+	char path[PATH_MAX];
+	int status;
+
+	snprintf(path, sizeof(path), "%s/usage.db",
+	    restoring->offline.directory);
+	status = offline_give(&restoring->offline, path);
+	if (merged)
+		return status;
+	fprintf(stderr, "droverctl: restored the state, but cannot restore "
+	    "%s: %s; run the command again\n", path, db.error);
+	return CTL_EXIT_OUTPUT;
+}
+
 int
 act_restore(const struct ctl_options *options)
 {
@@ -125,6 +145,8 @@ act_restore(const struct ctl_options *options)
 		status = install_state(&restoring, &report);
 	if (status == 0)
 		status = write_audit_note(&restoring);
+	if (status == 0)
+		status = restore_usage(&restoring);
 	if (status == 0 && options->json) {
 		act_print_json(json_pack("{s:s, s:s, s:s, s:s}", "restored",
 		    restoring.path, "from", restoring.from, "kept_state",

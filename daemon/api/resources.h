@@ -49,6 +49,9 @@ json_t	*resource_alias_rows(struct api_exchange *exchange,
  * days, and respond.  Takes ownership of the body (usage.c).
  */
 void	resource_keys_reply(struct api_exchange *exchange, json_t *body);
+/* Add the usage counters to a backup, take ownership of it, and respond. */
+void	resource_backup_reply(struct api_exchange *exchange, void *image,
+	    size_t size);
 
 /*
  * trace.c: looks up older requests in this node's access log; see

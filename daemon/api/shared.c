@@ -555,7 +555,6 @@ resource_backup(struct api_exchange *exchange)
 		exchange_refuse(exchange, REPLY_INTERNAL, strerror(-error));
 	else {
 		notice_given(exchange, API_NOTICE_BACKUP);
-		exchange_reply_bytes(exchange, "application/octet-stream",
-		    bytes, length);
+		resource_backup_reply(exchange, bytes, length);
 	}
 }

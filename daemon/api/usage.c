@@ -10,6 +10,7 @@
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/util.h"
+#include "process/log.h"
 #include "store/usage_db.h"
 #include "text/utc.h"
 #include "text/when.h"
@@ -24,6 +25,8 @@ struct usage_query {
 	char			 by[32];
 	json_t			*body;
 	char			*rows, *total;	/* JSON arrays */
+	void			*image;		/* a backup, or NULL */
+	size_t			 image_bytes;
 	void			(*respond)(struct usage_query *query);
 };
 
@@ -38,6 +41,17 @@ read_rows(uv_work_t *work)
 		query->total = usage_db_report(&query->db, query->first,
 		    query->last, "");
 	usage_db_close(&query->db);
+}
+
+/* The state is worth saving even if the counters cannot be read. */
+static void
+export_rows(uv_work_t *work)
+{
+	struct usage_query *query = work->data;
+
+	if (!usage_db_export(&query->db, &query->image, &query->image_bytes))
+		log_warnx("cannot add usage.db to the backup: %s",
+		    query->db.error);
 }
 
 static void
@@ -62,6 +76,7 @@ start_query(struct api_exchange *exchange, const struct usage_query *asked)
 
 	if (query == NULL) {
 		json_decref(asked->body);
+		free(asked->image);
 		exchange_refuse(exchange, REPLY_INTERNAL, "out of memory");
 		return;
 	}
@@ -71,8 +86,8 @@ start_query(struct api_exchange *exchange, const struct usage_query *asked)
 	query->db.directory = exchange->api->state_directory;
 	/* Keep the API alive until the callback runs. */
 	exchange->api->handles++;
-	(void)uv_queue_work(exchange->api->loop, &query->work, read_rows,
-	    on_rows);
+	(void)uv_queue_work(exchange->api->loop, &query->work,
+	    query->image != NULL ? export_rows : read_rows, on_rows);
 }
 
 static void
@@ -253,4 +268,18 @@ resource_keys_reply(struct api_exchange *exchange, json_t *body)
 	start_query(exchange, &(struct usage_query){ .by = "key,node",
 	    .first = utc_day(clock_ns(CLOCK_REALTIME)) - 30,
 	    .last = INT32_MAX, .body = body, .respond = send_keys });
+}
+
+static void
+send_backup(struct usage_query *query)
+{
+	exchange_reply_bytes(query->exchange, "application/octet-stream",
+	    query->image, query->image_bytes);
+}
+
+void
+resource_backup_reply(struct api_exchange *exchange, void *image, size_t size)
+{
+	start_query(exchange, &(struct usage_query){ .image = image,
+	    .image_bytes = size, .respond = send_backup });
 }
