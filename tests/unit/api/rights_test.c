@@ -96,6 +96,33 @@ users_can_act_only_on_own_node(void)
 	fixture_close(&fixture);
 }
 
+static bool
+may_roll_out(struct fixture *fixture, const char *backends)
+{
+	char body[96];
+
+	snprintf(body, sizeof(body), "{\"reason\":\"test\",\"backend\":\"%s\"}",
+	    backends);
+	return ask(fixture, REQUEST_POST, "/api/v1/rollouts", &root, "",
+	    body) != REPLY_ROLE;
+}
+
+static void
+users_can_act_on_own_backends(void)
+{
+	struct fixture fixture;
+
+	open_to_n3(&fixture);
+	CU_ASSERT_TRUE(may_roll_out(&fixture, "n3"));
+	CU_ASSERT_TRUE(may_roll_out(&fixture, "n3/a, n3/b"));
+	CU_ASSERT_FALSE(may_roll_out(&fixture, "n3/a,n1/a"));
+	CU_ASSERT_FALSE(may_roll_out(&fixture, "n33/a"));
+	CU_ASSERT_FALSE(may_roll_out(&fixture, "all"));
+	CU_ASSERT_EQUAL(ask(&fixture, REQUEST_POST, "/api/v1/benchmarks", &root,
+	    "", "{\"model\":\"m\"}"), REPLY_ROLE);
+	fixture_close(&fixture);
+}
+
 static void
 per_node_account_grants_more_rights(void)
 {
@@ -270,6 +297,8 @@ only_member_may_forward_for_non_member(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "users can act on their own backends",
+	    users_can_act_on_own_backends },
 	{ "users can read unrestricted resources",
 	    users_can_read_unrestricted_resources },
 	{ "users can act only on their own node",

@@ -1,0 +1,41 @@
+/* Test how https_proxy and no_proxy are read. */
+#include <errno.h>
+
+#include "http/http_proxy.h"
+#include "tests/unit/suite.h"
+
+static void
+proxies_are_parsed(void)
+{
+	struct http_proxy proxy;
+
+	CU_ASSERT_EQUAL(http_proxy_parse(&proxy, "http://a:b%40@p:3128/"), 0);
+	CU_ASSERT_STRING_EQUAL(proxy.url.authority, "p:3128");
+	CU_ASSERT_STRING_EQUAL(proxy.credentials, "Basic YTpiQA==");
+	CU_ASSERT_EQUAL(http_proxy_parse(&proxy, "[::1]:8080"), 0);
+	CU_ASSERT_STRING_EQUAL(proxy.credentials, "");
+	CU_ASSERT_EQUAL(http_proxy_parse(&proxy, "socks5://a@p:1"), -EINVAL);
+}
+
+static void
+exclusions_are_matched(void)
+{
+	const char *list = "corp.test, .lan,*.home:443 10.8.0.0/13,fd00::1";
+
+	CU_ASSERT_TRUE(http_proxy_excludes(list, "API.Corp.test"));
+	CU_ASSERT_TRUE(http_proxy_excludes(list, "lan"));
+	CU_ASSERT_TRUE(http_proxy_excludes(list, "a.home"));
+	CU_ASSERT_TRUE(http_proxy_excludes(list, "10.15.2.3"));
+	CU_ASSERT_TRUE(http_proxy_excludes(list, "fd00:0::1"));
+	CU_ASSERT_TRUE(http_proxy_excludes("*", "api.test"));
+	CU_ASSERT_FALSE(http_proxy_excludes(list, "megacorp.test"));
+	CU_ASSERT_FALSE(http_proxy_excludes(list, "10.16.0.1"));
+	CU_ASSERT_FALSE(http_proxy_excludes("", "api.test"));
+}
+
+static const struct suite_test tests[] = {
+	{ "proxies are parsed", proxies_are_parsed },
+	{ "exclusions are matched", exclusions_are_matched },
+};
+
+SUITE_MAIN("http-proxy", tests)
