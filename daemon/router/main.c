@@ -45,6 +45,7 @@ static const struct router_module *const modules[] = {
 	&pull_module,
 	&upstream_module,
 	&cache_module,
+	&lease_module,
 	&websocket_module,
 	NULL
 };

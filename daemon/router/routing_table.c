@@ -167,6 +167,9 @@ apply_image(struct table *table, struct core_image *image)
 	cache_set_models(router, image);
 	table->seen_ms = clock_ms(CLOCK_REALTIME);
 	explain_observe(table);
+	if (error == 0)
+		callers_set_nodes(router->callers,
+		    table_rows_at(&image->nodes, 0), image->nodes.count);
 	if (error == 0 && has_valid_keys(image, router->node))
 		error = callers_load(router->callers,
 		    table_rows_at(&image->keys, 0), image->keys.count,

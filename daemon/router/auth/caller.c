@@ -330,8 +330,8 @@ admit_grant(struct callers *callers, const struct caller_claim *claim,
 
 	if (caller->counted ?
 	    !grant_hold(grant, claim->arrived_ns, refusal) :
-	    !grant_admit(&callers->grants, grant, now_ms, claim->arrived_ns,
-	    refusal))
+	    !grant_admit(&callers->grants, grant, &caller->use, now_ms,
+	    claim->arrived_ns, refusal) && !caller->use.waits)
 		return refusal->status;
 	caller->key = grant;
 	caller->manages = grant->row.manage != 0;
@@ -456,6 +456,23 @@ admit_anonymous(const struct auth_settings *settings,
 		here ? KEY_NEEDED KEY_PAGE : why, 0 };
 }
 
+/* Check the limits again for a caller that waits for its key's owner. */
+static int
+admit_waiting(struct callers *callers, const struct caller_claim *claim,
+    int64_t now_ms, char why[128], unsigned int *retry_after_s)
+{
+	struct grant_refusal refusal = { 0, "", 0 };
+	struct grant *grant = claim->caller->key;
+
+	claim->caller->key = NULL;
+	uv_mutex_lock(&callers->mutex);
+	refusal.status = admit_grant(callers, claim, grant, now_ms, &refusal);
+	uv_mutex_unlock(&callers->mutex);
+	*retry_after_s = refusal.retry_after_s;
+	str_copy(why, 128, refusal.why);
+	return refusal.status;
+}
+
 /*
  * Clients written for hosted APIs insist on sending a key.  Where no key is
  * required, any value is accepted, but a drover key is still checked and
@@ -474,6 +491,9 @@ callers_admit(struct callers *callers, const struct caller_claim *claim,
 	*retry_after_s = 0;
 	if (caller->peer && !caller->counted)
 		return 0;
+	if (caller->use.waits)
+		return admit_waiting(callers, claim, now_ms, why,
+		    retry_after_s);
 	caller->class = SCHEDULE_NORMAL;
 	caller->key = NULL;
 	caller->manages = caller->local = caller->hosted = false;
@@ -543,17 +563,24 @@ callers_check_budgets(struct callers *callers, const struct caller *caller,
 	return seconds;
 }
 
-void
+bool
 callers_release(struct callers *callers, struct caller *caller,
     unsigned int tokens, int64_t now_ms)
 {
-	if (caller->key == NULL)
-		return;
+	struct grant *grant = caller->key;
+	bool urgent;
+
+	if (grant == NULL)
+		return false;
 	uv_mutex_lock(&callers->mutex);
-	grant_charge(caller->key, tokens, clock_ns(CLOCK_REALTIME));
-	grant_release(caller->key, tokens, now_ms);
+	/* A revoked grant may be freed by its release. */
+	urgent = caller->use.leased && !grant->revoked;
+	grant_charge(grant, tokens, clock_ns(CLOCK_REALTIME));
+	grant_release(grant, &caller->use, tokens, now_ms);
+	urgent = urgent && grant->lease.urgent;
 	uv_mutex_unlock(&callers->mutex);
 	caller->key = NULL;
+	return urgent;
 }
 
 bool
@@ -568,4 +595,28 @@ callers_usage(struct callers *callers, size_t index,
 		*row = callers->grants.used[index]->usage;
 	uv_mutex_unlock(&callers->mutex);
 	return found;
+}
+
+void
+callers_set_nodes(struct callers *callers, const struct drover_node_row *nodes,
+    size_t count)
+{
+	struct key_owners owners;
+
+	key_owner_list(&owners, nodes, count);
+	callers_lock(callers)->owners = owners;
+	callers_unlock(callers);
+}
+
+struct grants *
+callers_lock(struct callers *callers)
+{
+	uv_mutex_lock(&callers->mutex);
+	return &callers->grants;
+}
+
+void
+callers_unlock(struct callers *callers)
+{
+	uv_mutex_unlock(&callers->mutex);
 }

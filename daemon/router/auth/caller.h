@@ -11,10 +11,8 @@
 #include <netinet/in.h>
 
 #include "config/config.h"
+#include "router/auth/quota.h"
 #include "schedule/schedule.h"
-
-struct drover_key_row;
-struct drover_usage_row;
 
 #define CALLER_NAME_BYTES	64
 #define CALLER_KEY_PREFIX	"drover-key-"
@@ -37,6 +35,7 @@ struct caller {
 	bool			 counted;
 	const struct sockaddr	*address;
 	void			*key; /* private; NULL without a key */
+	struct grant_use	 use;
 };
 
 /* The parts of a request that authentication needs. */
@@ -79,6 +78,9 @@ int	callers_load(struct callers *callers,
  * *retry_after_s.  claim->caller must have its address set, and for a peer all
  * of its fields.  An admitted request counts against the limits until
  * callers_release(), which receives the total of prompt and response tokens.
+ *
+ * If the result is 0 and caller->use.waits is set, the key's owner has yet to
+ * decide.  Call this again with the same caller, or release the caller.
  */
 int	callers_admit(struct callers *callers, const struct caller_claim *claim,
 	    int64_t now_ms, char why[128], unsigned int *retry_after_s);
@@ -91,7 +93,8 @@ bool	callers_allow(struct callers *callers, const struct caller *caller,
 /* As grant_check_budgets(), for an admitted caller. */
 unsigned int callers_check_budgets(struct callers *callers,
 	    const struct caller *caller, int64_t now_ns, char why[128]);
-void	callers_release(struct callers *callers, struct caller *caller,
+/* Returns true if the key's owner must be informed at once. */
+bool	callers_release(struct callers *callers, struct caller *caller,
 	    unsigned int tokens, int64_t now_ms);
 
 /*
@@ -100,5 +103,12 @@ void	callers_release(struct callers *callers, struct caller *caller,
  */
 bool	callers_usage(struct callers *callers, size_t index,
 	    struct drover_usage_row *row);
+
+/* Replace the possible owners of keys, from the node table. */
+void	callers_set_nodes(struct callers *callers,
+	    const struct drover_node_row *nodes, size_t count);
+/* Get exclusive access to the grants, to renew and serve their leases. */
+struct grants *callers_lock(struct callers *callers);
+void	callers_unlock(struct callers *callers);
 
 #endif

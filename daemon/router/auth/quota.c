@@ -14,6 +14,12 @@
 
 #define MINUTE_MS	60000.0
 
+static const char *const limit_messages[LEASE_LIMITS] = {
+	[LEASE_REQUESTS] = "your key has reached its request rate limit",
+	[LEASE_TOKENS] = "your key has reached its token rate limit",
+	[LEASE_SLOTS] = "your key has reached its limit of concurrent requests",
+};
+
 /* Return this node's share of a limit. */
 static double
 local_share(const struct drover_key_row *row, double limit)
@@ -103,12 +109,30 @@ update_limits(struct grant *grant, const struct drover_key_row *row,
     int64_t now_ms)
 {
 	const struct drover_key_row *old = &grant->row;
+	const double limits[LEASE_LIMITS] = { fmax(row->requests_limit, 0),
+		fmax(row->tokens_limit, 0), fmax(row->concurrency, 0) };
 
+	lease_set_limits(&grant->lease, limits, now_ms);
 	resize_bucket(&grant->requests, local_share(old, old->requests_limit),
 	    local_share(row, row->requests_limit), now_ms);
 	resize_bucket(&grant->tokens, local_share(old, old->tokens_limit),
 	    local_share(row, row->tokens_limit), now_ms);
 	grant->row = *row;
+}
+
+static void
+free_grant(struct grant *grant)
+{
+	lease_free(&grant->lease);
+	free(grant);
+}
+
+static void
+free_if_revoked(struct grant *grant)
+{
+	if (grant->revoked && grant->usage.in_flight == 0 &&
+	    grant->lease.waiting == 0)
+		free_grant(grant);
 }
 
 static void
@@ -181,8 +205,7 @@ install_table(struct grants *grants, struct grants *table)
 		if (quota_of_name(table, grant->row.name) != NULL)
 			continue;
 		grant->revoked = true;
-		if (grant->usage.in_flight == 0)
-			free(grant);
+		free_if_revoked(grant);
 	}
 	for (i = 0; i < table->count; i++) {
 		grant = table->list[i];
@@ -192,6 +215,7 @@ install_table(struct grants *grants, struct grants *table)
 	qsort(table->secrets, table->secret_count, sizeof(*table->secrets),
 	    compare_digests);
 	free_arrays(grants);
+	table->owners = grants->owners;
 	*grants = *table;
 }
 
@@ -220,7 +244,7 @@ quota_free(struct grants *grants)
 	size_t i;
 
 	for (i = 0; i < grants->count; i++)
-		free(grants->list[i]);
+		free_grant(grants->list[i]);
 	free_arrays(grants);
 	memset(grants, 0, sizeof(*grants));
 }
@@ -293,16 +317,15 @@ check_limits(struct grant *grant, int64_t now_ms, struct grant_refusal *refusal)
 	if (row->concurrency > 0 && grant->usage.in_flight >=
 	    ceil(local_share(row, row->concurrency)))
 		*refusal = (struct grant_refusal){ 429,
-			"your key has reached its limit of concurrent requests",
-			    1 };
+			limit_messages[LEASE_SLOTS], 1 };
 	else if (row->requests_limit > 0 &&
 	    (requests <= 0 || grant->requests.level < one))
 		*refusal = (struct grant_refusal){ 429,
-			"your key has reached its request rate limit",
+			limit_messages[LEASE_REQUESTS],
 			wait_s(&grant->requests, requests, one) };
 	else if (row->tokens_limit > 0 && grant->tokens.level <= 0)
 		*refusal = (struct grant_refusal){ 429,
-			"your key has reached its token rate limit",
+			limit_messages[LEASE_TOKENS],
 			wait_s(&grant->tokens, tokens, 1) };
 	else
 		return true;
@@ -328,39 +351,104 @@ grant_hold(struct grant *grant, int64_t now_ns, struct grant_refusal *refusal)
 	return true;
 }
 
-bool
-grant_admit(struct grants *grants, struct grant *grant, int64_t now_ms,
-    int64_t now_ns, struct grant_refusal *refusal)
+static void
+stop_waiting(struct grant *grant, struct grant_use *use)
 {
+	grant->lease.waiting -= use->waits;
+	use->waits = false;
+}
+
+/* Check the limits of the whole cluster, or else this node's share. */
+static bool
+check_lease(struct grant *grant, struct grant_use *use, int64_t now_ms,
+    struct grant_refusal *refusal)
+{
+	struct lease *lease = &grant->lease;
+	enum lease_verdict verdict;
+	int limit = lease->exhausted;
+
+	if (!use->waits)
+		use->since_ms = now_ms;
+	verdict = lease_check(lease, &use->waits, use->since_ms, now_ms);
+	if (verdict == LEASE_UNKNOWN)
+		return check_limits(grant, now_ms, refusal);
+	if (verdict != LEASE_REFUSE)
+		return verdict == LEASE_ADMIT;
+	*refusal = (struct grant_refusal){ 429, limit_messages[limit], 1 };
+	if (limit < LEASE_RATES)
+		refusal->retry_after_s = wait_s(&(struct bucket){
+		    lease->levels[limit], now_ms }, lease->limits[limit], 1);
+	return false;
+}
+
+bool
+grant_admit(struct grants *grants, struct grant *grant, struct grant_use *use,
+    int64_t now_ms, int64_t now_ns, struct grant_refusal *refusal)
+{
+	bool leases = grants->owners.count > 0 && grant_has_limits(grant);
 	bool admitted;
 
-	if (has_expired(grant, now_ns, refusal))
+	if (grant->revoked)
+		*refusal = (struct grant_refusal){ 401, "the key is not valid",
+			0 };
+	if (grant->revoked || has_expired(grant, now_ns, refusal)) {
+		stop_waiting(grant, use);
+		free_if_revoked(grant);
 		return false;
-	admitted = check_limits(grant, now_ms, refusal);
-	grant->usage.requests++;
-	grant->usage.last = now_ns;
+	}
 	if (!grant->used)
 		grants->used[grants->used_count++] = grant;
 	grant->used = true;
+	if (!leases)
+		stop_waiting(grant, use);
+	admitted = leases ? check_lease(grant, use, now_ms, refusal) :
+	    check_limits(grant, now_ms, refusal);
+	if (use->waits)
+		return false;
+	grant->usage.requests++;
+	grant->usage.last = now_ns;
 	if (!admitted) {
 		grant->usage.refused++;
 		return false;
 	}
+	use->leased = leases;
+	if (leases)
+		lease_start(&grant->lease);
 	grant->requests.level--;
 	grant->usage.in_flight++;
 	return true;
 }
 
 void
-grant_release(struct grant *grant, unsigned int tokens, int64_t now_ms)
+grant_release(struct grant *grant, struct grant_use *use, unsigned int tokens,
+    int64_t now_ms)
 {
 	refill_bucket(&grant->tokens,
 	    local_share(&grant->row, grant->row.tokens_limit), now_ms);
 	grant->tokens.level -= tokens;
 	grant->usage.tokens += tokens;
-	grant->usage.in_flight--;
-	if (grant->revoked && grant->usage.in_flight == 0)
-		free(grant);
+	if (use->leased)
+		lease_finish(&grant->lease, tokens);
+	if (use->waits)
+		stop_waiting(grant, use);
+	else
+		grant->usage.in_flight--;
+	free_if_revoked(grant);
+}
+
+void
+grant_renew(struct grant *grant, const struct lease_reply *reply,
+    int64_t now_ms)
+{
+	const double *levels = grant->lease.levels;
+
+	lease_apply(&grant->lease, reply, now_ms);
+	if (reply == NULL)
+		return;
+	grant->requests = (struct bucket){
+		local_share(&grant->row, levels[LEASE_REQUESTS]), now_ms };
+	grant->tokens = (struct bucket){
+		local_share(&grant->row, levels[LEASE_TOKENS]), now_ms };
 }
 
 static int64_t

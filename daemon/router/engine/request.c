@@ -452,13 +452,16 @@ finish_request(struct request *request, bool client_left)
 		request->batch_ops->free(request->batch);
 	if (request->filter != NULL)
 		request->filter->end(request);
-	log_request(request);
-	if (request->caller.key != NULL)
-		callers_release(worker->router->callers, &request->caller,
-		    request->charge.prompt + request->charge.output,
-		    dispatch_now_ms());
-	atomic_fetch_add_explicit(&worker->counters.requests, 1,
-	    memory_order_relaxed);
+	if (!request->internal) {
+		log_request(request);
+		atomic_fetch_add_explicit(&worker->counters.requests, 1,
+		    memory_order_relaxed);
+	}
+	/* The first worker reports to the owners of keys. */
+	if (request->caller.key != NULL && callers_release(
+	    worker->router->callers, &request->caller,
+	    request->charge.prompt + request->charge.output, dispatch_now_ms()))
+		worker_wake(&worker->router->workers[0]);
 	free_request(request);
 	client->request = NULL;
 	httpd_next(&client->http);

@@ -11,6 +11,8 @@
 #ifndef DROVER_ROUTER_ENGINE_REQUEST_H
 #define DROVER_ROUTER_ENGINE_REQUEST_H
 
+#include <sys/queue.h>
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -186,6 +188,9 @@ struct request {
 	enum dialect		 dialect;
 	enum request_kind	 kind;
 	struct caller		 caller;
+	TAILQ_ENTRY(request)	 lease_link;	/* while caller.use.waits */
+	bool			 lease_requested;
+	bool			 internal;	/* is not logged or counted */
 
 	/* The body. */
 	const char		*body;		/* NUL-terminated */

@@ -121,6 +121,7 @@ struct router {
 	struct generations	*generations;
 	struct transfer_state	*transfer;
 	struct router_feed	*feed;
+	struct lease_exchange	*leases;
 
 	uv_async_t		 drain_logs;	/* wakes the main thread */
 	struct router_idle	 idle;

@@ -13,7 +13,7 @@
 #include "router/upstream/core_client.h"
 #include "rules/reply.h"
 
-static bool
+static enum request_phase
 admit(struct request *request)
 {
 	const struct caller_claim claim = { &request->caller,
@@ -23,6 +23,10 @@ admit(struct request *request)
 	int status = callers_admit(request->worker->router->callers, &claim,
 	    dispatch_now_ms(), why, &retry_after_s);
 
+	if (request->caller.use.waits) {
+		leases_wait(request);
+		return PHASE_AGAIN;
+	}
 	/*
 	 * Budgets apply only to inference, so that a client can still list the
 	 * models.
@@ -34,12 +38,11 @@ admit(struct request *request)
 		status = retry_after_s > 0 ? 429 : 0;
 	}
 	if (status == 0)
-		return true;
+		return PHASE_NEXT;
 	if (status == 401)
 		response_add_header(request, "WWW-Authenticate", "Bearer");
 	response_retry_after(request, retry_after_s * INT64_C(1000));
-	response_error(request, status, why);
-	return false;
+	return response_refuse(request, status, why);
 }
 
 /* Handle the core's response to GET /api/v1/version. */
@@ -125,6 +128,7 @@ admission_check(struct request *request)
 	bool models = endpoint->access == ACCESS_MODELS ||
 	    endpoint->access == ACCESS_NODE;
 	char token[API_TOKEN_BYTES_MAX];
+	enum request_phase next;
 
 	if (request->caller.peer) {
 		if (is_checked_by_peer(request))
@@ -144,10 +148,9 @@ admission_check(struct request *request)
 			return PHASE_AGAIN;
 		}
 	}
-	if (!admit(request))
-		return PHASE_DONE;
-	if (!models || request->caller.manages)
-		return PHASE_NEXT;
+	next = admit(request);
+	if (next != PHASE_NEXT || !models || request->caller.manages)
+		return next;
 	return response_refuse(request, 403,
 	    "your key does not allow managing models; see drover-keys(7)");
 }

@@ -93,9 +93,13 @@ bool	cors_pass(struct request *request, const char *origins);
 /*
  * The handler of PHASE_ACCESS.  It needs only the head, so the body of a
  * rejected request is never read.  It waits if the core must verify an account
- * token.
+ * token, or if the key's owner must be asked.
  */
 enum request_phase admission_check(struct request *request);
+/* Run PHASE_ACCESS again when the lease of the key may have changed. */
+void	leases_wait(struct request *request);
+/* Renews this router's leases on the limits of keys. */
+extern const struct router_module lease_module;
 
 /* The phases that prepare an inference request; see engine/phases.def. */
 enum request_phase inference_parse(struct request *request);

@@ -192,7 +192,9 @@ send_subrequest(struct subrequest *subrequest,
 		.more = streams ? on_more : NULL,
 	};
 
-	if (!dispatch_upstream(&worker->router->dispatch, target->node,
+	if (query->peer != NULL)
+		upstream = *query->peer;
+	else if (!dispatch_upstream(&worker->router->dispatch, target->node,
 	    target->backend, &upstream))
 		return -ENOENT;
 	if (streams) {

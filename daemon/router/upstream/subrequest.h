@@ -9,6 +9,7 @@
 
 struct json_t;
 struct request;
+struct upstream;
 struct worker;
 
 /*
@@ -44,6 +45,8 @@ struct subrequest_options {
 	size_t			 length;
 	/* The client request on whose behalf models are managed, or NULL. */
 	const struct request	*request;
+	/* If not NULL, this router is the destination, instead of "target". */
+	const struct upstream	*peer;
 };
 struct subrequest;
 struct subrequest *subrequest_start(struct worker *worker,

@@ -13,6 +13,7 @@
 static struct grants grants;
 static struct drover_key_row rows[3];
 static struct grant_refusal refusal;
+static struct grant_use use;
 static int64_t now_ms;
 
 static void
@@ -47,7 +48,7 @@ shop(void)
 static bool
 admit(void)
 {
-	return grant_admit(&grants, shop(), now_ms, now_ms * 1000000,
+	return grant_admit(&grants, shop(), &use, now_ms, now_ms * 1000000,
 	    &refusal);
 }
 
@@ -58,7 +59,7 @@ admitted(void)
 	int count = 0;
 
 	for (; count < 1000 && admit(); count++)
-		grant_release(shop(), 0, now_ms);
+		grant_release(shop(), &use, 0, now_ms);
 	return count;
 }
 
@@ -117,14 +118,14 @@ token_debt_delays_next_request(void)
 {
 	begin(0, 6000, 0);
 	CU_ASSERT_TRUE(admit());
-	grant_release(shop(), 12000, now_ms);
+	grant_release(shop(), &use, 12000, now_ms);
 	CU_ASSERT_FALSE(admit());
 	CU_ASSERT_EQUAL(refusal.retry_after_s, 61);
 	now_ms += 60000;
 	CU_ASSERT_FALSE(admit());
 	now_ms += 100;
 	CU_ASSERT_TRUE(admit());
-	grant_release(shop(), 0, now_ms);
+	grant_release(shop(), &use, 0, now_ms);
 	CU_ASSERT_EQUAL(shop()->usage.tokens, 12000);
 }
 
@@ -136,17 +137,17 @@ concurrent_requests_limited(void)
 	CU_ASSERT_TRUE(admit());
 	CU_ASSERT_TRUE(admit());
 	CU_ASSERT_FALSE(admit());
-	grant_release(shop(), 0, now_ms);
+	grant_release(shop(), &use, 0, now_ms);
 	CU_ASSERT_TRUE(admit());
 	/* A node's share of the concurrency limit is at least one. */
 	rows[0].share = 10;
 	take(2);
 	CU_ASSERT_FALSE(admit());
-	grant_release(shop(), 0, now_ms);
-	grant_release(shop(), 0, now_ms);
-	grant_release(shop(), 0, now_ms);
+	grant_release(shop(), &use, 0, now_ms);
+	grant_release(shop(), &use, 0, now_ms);
+	grant_release(shop(), &use, 0, now_ms);
 	CU_ASSERT_TRUE(admit());
-	grant_release(shop(), 0, now_ms);
+	grant_release(shop(), &use, 0, now_ms);
 }
 
 static void
@@ -179,7 +180,7 @@ running_requests_finish_after_revocation(void)
 	CU_ASSERT_EQUAL(quota_load_keys(&grants, &rows[1], 1, now_ms), 0);
 	CU_ASSERT_PTR_NULL(shop());
 	CU_ASSERT_EQUAL(grants.used_count, 0);
-	grant_release(held, 7, now_ms);
+	grant_release(held, &use, 7, now_ms);
 	CU_ASSERT_EQUAL(quota_load_keys(&grants, NULL, 0, now_ms), 0);
 	CU_ASSERT_EQUAL(grants.count, 0);
 }
