@@ -286,8 +286,9 @@ count_request(const struct request *request)
 		    request->state == DROVER_REQUEST_STATE_FAILED,
 		.limited = request->status == 429,
 		.cached = request->cache == CACHE_HIT,
-		.prompt_tokens = request->prompt_tokens,
-		.output_tokens = request->tokens,
+		.prompt_tokens = request->charge.prompt,
+		.output_tokens = request->charge.output,
+		.estimated_tokens = request->charge.estimated,
 	};
 	char shortened[MODEL_NAME_BYTES];
 	const char *model = request->status == 404 ||
@@ -451,13 +452,16 @@ finish_request(struct request *request, bool client_left)
 		request->batch_ops->free(request->batch);
 	if (request->filter != NULL)
 		request->filter->end(request);
-	log_request(request);
-	if (request->caller.key != NULL)
-		callers_release(worker->router->callers, &request->caller,
-		    request->prompt_tokens + request->tokens,
-		    dispatch_now_ms());
-	atomic_fetch_add_explicit(&worker->counters.requests, 1,
-	    memory_order_relaxed);
+	if (!request->internal) {
+		log_request(request);
+		atomic_fetch_add_explicit(&worker->counters.requests, 1,
+		    memory_order_relaxed);
+	}
+	/* The first worker reports to the owners of keys. */
+	if (request->caller.key != NULL && callers_release(
+	    worker->router->callers, &request->caller,
+	    request->charge.prompt + request->charge.output, dispatch_now_ms()))
+		worker_wake(&worker->router->workers[0]);
 	free_request(request);
 	client->request = NULL;
 	httpd_next(&client->http);
