@@ -41,7 +41,8 @@ target_link_libraries(drover-series INTERFACE drover-series-files
 	drover-series-rrd)
 
 add_library(drover-store STATIC state.c state_backup.c
-	state_check.c state_sql.c usage_db.c)
+	state_check.c
+	state_prune.c state_sql.c usage_db.c)
 target_include_directories(drover-store PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(drover-store PUBLIC drover-flight drover-rules PkgConfig::SQLITE
 	PkgConfig::JANSSON Threads::Threads)

@@ -441,6 +441,7 @@ raise_version(sqlite3 *db, int64_t needed)
 static int
 store_in_transaction(struct state *state, const struct changes *changes)
 {
+	bool pruned = false;
 	int error = 0;
 	size_t i;
 
@@ -450,6 +451,10 @@ store_in_transaction(struct state *state, const struct changes *changes)
 			error = raise_version(state->db,
 			    version_of_row(&changes->list[i]));
 	}
+	if (error == 0)
+		error = state_prune(state->db, &changes->meta, &pruned);
+	if (pruned)
+		error = raise_version(state->db, STATE_VERSION_PRUNED);
 	state->last = changes->meta;
 	state->has_last = true;
 	return error;

@@ -33,7 +33,17 @@
 #define STATE_VERSION_BARS	9
 /* An alias, a host without droverd, or a key with the columns of level 17. */
 #define STATE_VERSION_ALIASES	10
-#define STATE_VERSION_NEWEST	STATE_VERSION_ALIASES
+/* Old records have been deleted from the audit log. */
+#define STATE_VERSION_PRUNED	11
+#define STATE_VERSION_NEWEST	STATE_VERSION_PRUNED
+
+/*
+ * The audit records of this many recent log entries are always kept.  Of the
+ * others, drover's own expire after 7 days, and the rest after 400 days.
+ */
+#define STATE_AUDIT_ENTRIES	50000
+#define STATE_AUDIT_OWN_MS	(7 * INT64_C(86400000))
+#define STATE_AUDIT_ALL_MS	(400 * INT64_C(86400000))
 
 struct state;
 

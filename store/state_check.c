@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <openssl/crypto.h>
+
 #include "lib/str.h"
 #include "store/state_sql.h"
 
@@ -51,7 +53,31 @@ state_audit_read(struct state *state, const struct state_audit_query *query,
 struct chain {
 	unsigned char		hash[DIGEST_BYTES];
 	struct row_bytes	bytes;
+	sqlite3_stmt		*gap;	/* NULL if the log has no gaps */
+	int64_t			last_id;
 };
+
+/* If records before this ID were pruned, continue from their last hash. */
+static int
+skip_gap(struct chain *chain, int64_t id)
+{
+	const unsigned char *text;
+	size_t length = 0;
+	int result, error;
+
+	sqlite3_bind_int64(chain->gap, 1, chain->last_id);
+	sqlite3_bind_int64(chain->gap, 2, id);
+	chain->last_id = id;
+	result = sqlite3_step(chain->gap);
+	error = sql_error(sqlite3_db_handle(chain->gap), result);
+	if (result == SQLITE_ROW &&
+	    ((text = sqlite3_column_text(chain->gap, 0)) == NULL ||
+	    OPENSSL_hexstr2buf_ex(chain->hash, sizeof(chain->hash), &length,
+	    (const char *)text, '\0') != 1))
+		error = -EUCLEAN;
+	sqlite3_reset(chain->gap);
+	return error;
+}
 
 static int
 verify_row(struct chain *chain, const struct row_audit *row)
@@ -81,6 +107,8 @@ verify_rows(sqlite3_stmt *statement, struct chain *chain, int64_t *rows,
 	while (error == 0 && (result = sqlite3_step(statement)) == SQLITE_ROW) {
 		*first_bad = sqlite3_column_int64(statement, 0);
 		error = sql_read_row(statement, ROW_TABLE_AUDIT, &row);
+		if (error == 0 && chain->gap != NULL)
+			error = skip_gap(chain, row.id);
 		if (error == 0)
 			error = verify_row(chain, &row);
 		*rows += error == 0;
@@ -96,10 +124,16 @@ state_verify_audit_of(sqlite3 *db, int64_t *rows, int64_t *first_bad)
 	struct chain chain = { .hash = { 0 } };
 	sqlite3_stmt *statement = NULL;
 	struct model_meta meta;
+	int64_t has_gaps = 0;
 	int error = sql_read_meta(db, &meta);
 
 	*rows = 0;
 	*first_bad = 0;
+	if (error == 0)
+		error = state_has_gaps(db, &has_gaps);
+	if (error == 0 && has_gaps)
+		error = sql_prepare(db, "SELECT hash FROM audit_gap "
+		    "WHERE id > ?1 AND id < ?2", &chain.gap);
 	if (error == 0)
 		error = sql_prepare_select(db, ROW_TABLE_AUDIT,
 		    "ORDER BY id, n", &statement);
@@ -112,6 +146,7 @@ state_verify_audit_of(sqlite3 *db, int64_t *rows, int64_t *first_bad)
 			error = -EUCLEAN;
 	}
 	sqlite3_finalize(statement);
+	sqlite3_finalize(chain.gap);
 	row_bytes_free(&chain.bytes);
 	return error;
 }

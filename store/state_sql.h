@@ -76,4 +76,12 @@ int	state_check(sqlite3 *db, char *why, size_t size);
 /* Take the writer's lock.  It is held until the descriptor *lock is closed. */
 int	state_acquire_lock(const char *path, int *lock);
 
+/*
+ * Delete some expired audit records in the transaction of the entry that meta
+ * describes.  Every member deletes the same records at the same entry.
+ */
+int	state_prune(sqlite3 *db, const struct model_meta *meta, bool *pruned);
+/* Set *has_gaps to 1 if audit records have ever been deleted, or else to 0. */
+int	state_has_gaps(sqlite3 *db, int64_t *has_gaps);
+
 #endif
