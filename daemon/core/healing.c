@@ -34,6 +34,15 @@ is_disproved(void *context, const struct row_fault *fault)
 	return healer_disproves(&core->healer, fault);
 }
 
+static bool
+is_cleared(void *context, const struct row_fault *fault)
+{
+	const struct core *core = context;
+
+	return core->watch != NULL && reconcile_is_cleared(core->watch,
+	    shared_current(&core->shared), fault, now_ms(core));
+}
+
 static void
 send_step(void *context, const char *node,
     const struct effector_message *message)
@@ -234,7 +243,7 @@ healing_start(struct core *core)
 	core->notify = notify_make(&(struct notify_options){
 	    .loop = &core->loop, .shared = &core->shared, .node = core->name,
 	    .state_directory = core->options.state_directory,
-	    .sink = &core->sink });
+	    .sink = &core->sink, .is_cleared = is_cleared, .context = core });
 	step_route_start(&core->route, &core->loop,
 	    core->options.runtime_directory, &core->healer, &calls);
 }

@@ -5,6 +5,7 @@
  * Otherwise it prints the reason to standard error, omitting any secrets.
  */
 #include <err.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,11 +23,13 @@
 #include "lib/str.h"
 
 #define TIMEOUT_MS	20000L	/* shorter than the core's timeout */
+#define PROBE_MS	6000L
 #define RESPONSE_BYTES	4096
 #define MAIL_SOCKET	"/run/drover-mail.sock"
 #define member(name)	json_get_text(input, name)
 
 static json_t *input;
+static long timeout_ms = TIMEOUT_MS;
 
 /* Error pages often quote the request, so mask its secret parts in place. */
 static void
@@ -43,7 +46,7 @@ send_http(const json_t *body)
 	char *dumped = json_dumps(body, JSON_COMPACT);
 	struct http_curl request = { .url = member("url"), .ca = member("ca"),
 		.body = dumped != NULL ? dumped : json_string_value(body),
-		.timeout_ms = TIMEOUT_MS, .proxy = true,
+		.timeout_ms = timeout_ms, .proxy = true,
 		.limit = RESPONSE_BYTES, .truncate = true };
 	const char *why, *part = strstr(request.url, "://");
 	char response[RESPONSE_BYTES + 1];
@@ -110,7 +113,7 @@ send_smtp(FILE *mail)
 #define SET(name, value) curl_easy_setopt(handle, CURLOPT_##name, value)
 	SET(URL, member("url"));
 	SET(PROXY, "");
-	SET(TIMEOUT_MS, TIMEOUT_MS);
+	SET(TIMEOUT_MS, timeout_ms);
 	SET(ERRORBUFFER, why);
 	SET(MAIL_FROM, bare_address(from));
 	SET(MAIL_RCPT, recipients);
@@ -163,6 +166,38 @@ run_sendmail(FILE *mail)
 		errx(1, "sendmail failed: %s", response);
 }
 
+/*
+ * Check that the receiver is reachable, and then pause.  If the network has
+ * only just returned, the core uses the pause to cancel an outdated message.
+ */
+static void
+probe_and_pause(int pause_ms)
+{
+	CURL *handle = curl_easy_init();
+	char copy[PATH_MAX];
+	CURLcode code;
+
+	if (handle == NULL)
+		errx(1, "out of memory");
+	SET(URL, member("url"));
+	SET(CONNECT_ONLY, 1L);
+	SET(TIMEOUT_MS, PROBE_MS);
+	if (member("to")[0] != '\0')
+		SET(PROXY, "");
+	if (member("ca")[0] != '\0')
+		SET(CAINFO, protected_path(member("ca"), copy));
+	code = curl_easy_perform(handle);
+	curl_easy_cleanup(handle);
+	/* The delivery itself reports other errors in more detail. */
+	if (code == CURLE_COULDNT_CONNECT || code == CURLE_OPERATION_TIMEDOUT ||
+	    code == CURLE_COULDNT_RESOLVE_HOST ||
+	    code == CURLE_COULDNT_RESOLVE_PROXY)
+		errx(1, "cannot reach the receiver: %s",
+		    curl_easy_strerror(code));
+	(void)poll(NULL, 0, pause_ms);
+	timeout_ms /= 2;
+}
+
 int
 main(void)
 {
@@ -171,6 +206,8 @@ main(void)
 	input = json_loadf(stdin, 0, NULL);
 	if (json_object_get(input, "url") == NULL)
 		errx(64, "no valid request on standard input");
+	if (json_get_integer(input, "pause_ms") > 0 && member("url")[0] != '\0')
+		probe_and_pause((int)json_get_integer(input, "pause_ms"));
 	if (member("to")[0] == '\0') {
 		send_http(json_object_get(input, "body"));
 		return 0;

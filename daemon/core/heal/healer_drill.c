@@ -142,7 +142,8 @@ static int
 note_delivery(void *at_ms, const struct row_audit *row)
 {
 	if (strcmp(row->verb, kind_find(ENTRY_NOTICE_SENT)->name) == 0 &&
-	    strstr(row->new, ": open") != NULL)
+	    (strstr(row->new, ": open") != NULL ||
+	    strstr(row->new, ": over") != NULL))
 		*(int64_t *)at_ms = row->at_ms;
 	return 0;
 }

@@ -43,6 +43,8 @@ struct fault_notice {
 	bool		 legacy;	/* see struct notices_told */
 	bool		 refresh;	/* periodic repetition; not audited */
 	bool		 drill;		/* a drill caused the fault */
+	/* Wait this long between reaching the receiver and sending to it. */
+	int64_t		 pause_ms;
 };
 
 #define NOTICE_TITLE_BYTES	288
@@ -112,6 +114,9 @@ struct notices_now {
 	/* Record in the audit log that a fault is due.  May be NULL. */
 	void				(*record_pending)(void *context,
 					    int64_t fault);
+	/* Return true if the fault's finding has gone.  May be NULL. */
+	bool				(*is_cleared)(void *context,
+					    const struct row_fault *fault);
 	void				*context;
 };
 

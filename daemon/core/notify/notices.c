@@ -1,6 +1,8 @@
 #include "core/notify/notice.h"
 
 #include <fnmatch.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -23,6 +25,8 @@
  * notification can include the outcome.
  */
 #define DECIDED_MS	policy_time(10000)
+/* Time for which the first notification waits for a running repair. */
+#define REPAIR_MS	policy_time(30000)
 /* Time for which resolved alerts are sent to Alertmanager again. */
 #define RESOLVED_MS	policy_time(300000)
 
@@ -75,6 +79,49 @@ waiting_plan(const struct cluster_state *model, const struct row_fault *fault)
 
 	return plan != NULL && plan->state == PLAN_STATE_PROPOSED &&
 	    plan->mode >= PLAN_MODE_MANUAL ? plan : NULL;
+}
+
+/* Return the plan that is acting on the fault or being verified, or NULL. */
+static const struct row_plan *
+running_repair(const struct cluster_state *model, const struct row_fault *fault)
+{
+	const struct row_plan *plan = model_plan_of(model, fault->id);
+
+	return plan != NULL && plan->strategy != STRATEGY_WATCH &&
+	    (fault->state == FAULT_STATE_HEALING ||
+	    fault->state == FAULT_STATE_VERIFYING) ? plan : NULL;
+}
+
+/* Return the plan that resolved the fault's last occurrence, or NULL. */
+static const struct row_plan *
+finished_repair(const struct cluster_state *model,
+    const struct row_fault *fault)
+{
+	const struct row_plan *plan, *found = NULL;
+
+	MODEL_EACH(plan, model, PLAN)
+		if (plan->fault == fault->id &&
+		    plan->state == PLAN_STATE_SUCCEEDED &&
+		    plan->strategy != STRATEGY_WATCH &&
+		    !strategy_isolates(plan->strategy) &&
+		    plan->start_ms >= fault->since_ms)
+			found = plan;
+	return found;
+}
+
+/*
+ * Return true if the fault is about to end, so that a notification would be
+ * outdated when it is read.  A receiver without a delay does not want to wait.
+ */
+static bool
+is_ending(const struct notices_now *now, const struct row_fault *fault)
+{
+	const struct row_plan *repair = running_repair(now->model, fault);
+
+	if (now->is_cleared != NULL && now->is_cleared(now->context, fault))
+		return true;
+	return repair != NULL && now->entry->delay_ms > 0 &&
+	    now->now_ms - repair->start_ms < REPAIR_MS;
 }
 
 /* Return true if the receiver does not want to hear of the fault at present. */
@@ -177,6 +224,33 @@ find_due(const struct notices_now *now, const struct row_fault *fault,
 	return due;
 }
 
+static const char *
+describe_fault(const struct notices_now *now, const struct row_fault *fault,
+    bool over, char text[FAULT_TEXT_BYTES])
+{
+	const struct row_plan *repair = over ?
+	    finished_repair(now->model, fault) :
+	    running_repair(now->model, fault);
+	char current[FAULT_TEXT_BYTES];
+	size_t length;
+
+	/* The text of a hang has advice about processes that may be gone. */
+	if (fault->text[0] == '\0' ||
+	    (fault->class == FAULT_BACKEND_STUCK && (over || repair != NULL)))
+		str_copy(text, FAULT_TEXT_BYTES,
+		    fault_kind_find((unsigned int)fault->class)->help);
+	else
+		(void)fault_text_format(text, wording_of_fault(current,
+		    now->shown, fault));
+	length = strlen(text);
+	if (repair != NULL)
+		snprintf(text + length, FAULT_TEXT_BYTES - length,
+		    "; %s by P%" PRId64 " (%s)",
+		    over ? "repaired" : "being repaired", repair->id,
+		    strategy_find((unsigned int)repair->strategy)->name);
+	return text;
+}
+
 static void
 fill_notice(const struct notices_now *now, const struct row_fault *fault,
     struct fault_notice *notice, char text[FAULT_TEXT_BYTES])
@@ -185,7 +259,6 @@ fill_notice(const struct notices_now *now, const struct row_fault *fault,
 	const struct fault_kind *kind = fault_kind_find(
 	    (unsigned int)fault->class);
 	const struct row_cluster *cluster = model_cluster(now->model);
-	char current[FAULT_TEXT_BYTES];
 
 	notice->cluster = cluster == NULL ? "" : cluster->name;
 	notice->fault = fault->id;
@@ -193,9 +266,8 @@ fill_notice(const struct notices_now *now, const struct row_fault *fault,
 	notice->node = fault->node;
 	notice->target = fault->target;
 	notice->device = fault->device;
-	notice->text = fault->text[0] == '\0' ? kind->help :
-	    fault_text_format(text, wording_of_fault(current, now->shown,
-	    fault));
+	notice->text = describe_fault(now, fault, notice->kind == NOTICE_OVER,
+	    text);
 	notice->page = kind->page;
 	notice->drill = drill_explains(now->model, fault);
 	notice->since_ms = fault->first_wall_ms;
@@ -226,6 +298,13 @@ notices_next(struct notices *notices, const struct notices_now *now,
 		    (told->told_ms == 0 || told->over) && !told->pending) {
 			told->tried = told->pending = true;
 			now->record_pending(now->context, fault->id);
+		}
+		/* If the fault does end, only its end is reported. */
+		if (due.kind == NOTICE_OPEN &&
+		    (told->told_ms == 0 || told->over) &&
+		    is_ending(now, fault)) {
+			told->tried = true;
+			continue;
 		}
 		/* A rejected notification must not block the others. */
 		if (chosen == NULL || (chosen->id <= notices->failed &&

@@ -36,6 +36,8 @@
 #define HELPER_PREFIX	"drover-webhook: "
 #define wall_ms()	clock_ms(CLOCK_REALTIME)
 #define TEST_MS		8000	/* shorter than the API request timeout */
+/* Time that a node needs to find the leader once its network is back. */
+#define REJOIN_MS	12000
 
 static const char test_class[] = "test", leaderless_class[] = "leader.none";
 
@@ -57,6 +59,7 @@ struct receiver {
 	int64_t		 nobody_ms;	/* start of the reported loss of the
 					   leader, or 0 */
 	struct notices_told	 nobody;	/* reports of that loss */
+	bool		 nobody_unsent;	/* no such report has been delivered */
 };
 
 struct notifier {
@@ -177,6 +180,16 @@ load_history(void *context, struct notices_told *told)
 	    load_history_row, receiver);
 }
 
+static bool
+is_cleared(void *context, const struct row_fault *fault)
+{
+	const struct receiver *receiver = context;
+	const struct notify_options *options = &receiver->notify->options;
+
+	return options->is_cleared != NULL &&
+	    options->is_cleared(options->context, fault);
+}
+
 static void
 on_recorded(void *context, const struct rules_result *result)
 {
@@ -252,6 +265,7 @@ handle_success(struct receiver *receiver)
 	if (sent->class == test_class && sent->kind == NOTICE_OVER)
 		receiver->test_ms = 0;
 	if (sent->class == leaderless_class) {
+		receiver->nobody_unsent = false;
 		receiver->nobody.refreshed_ms = sent->sent_ms;
 		receiver->nobody.over = sent->kind == NOTICE_OVER;
 		if (!sent->refresh)
@@ -363,6 +377,9 @@ send_notice(uv_loop_t *loop, const struct config_notify_entry *entry,
 	object = own ? notice_request(notice, entry, key) :
 	    notice_object(notice);
 	explicit_bzero(key, sizeof(key));
+	if (own && notice->pause_ms > 0)
+		json_object_set_new(object, "pause_ms",
+		    json_integer(notice->pause_ms));
 	input = json_dumps(object, JSON_COMPACT);
 	json_decref(object);
 	program_path(NULL, "drover-webhook", path);
@@ -425,6 +442,32 @@ send_test(struct receiver *receiver, const struct config_notify_entry *entry)
 	deliver_notice(receiver, entry, &notice);
 }
 
+/*
+ * Drop an undelivered report of a missing leader once a leader is known.  A
+ * node that could reach neither the leader nor the receiver was itself cut off,
+ * which the leader has reported.  PagerDuty still gets the end, because an
+ * attempt that seemed to fail may have opened an incident.
+ */
+static void
+withdraw_leader_loss(struct receiver *receiver)
+{
+	char path[PATH_MAX];
+
+	if (!receiver->nobody_unsent || !receiver->notify->nobody.led)
+		return;
+	if (receiver->sent.class == leaderless_class) {
+		spawn_kill(receiver->spawn);
+		receiver->spawn = NULL;
+		receiver->problem[0] = '\0';
+		receiver->wait_ms = receiver->next_ms = 0;
+	}
+	receiver->nobody_unsent = false;
+	if (receiver->form == CONFIG_NOTIFY_PAGERDUTY)
+		return;
+	receiver->nobody_ms = 0;
+	(void)unlink(leaderless_path(receiver, path));
+}
+
 /* Report the loss or return of the leader.  Returns true if one was due. */
 static bool
 notify_leader_loss(struct receiver *receiver,
@@ -433,21 +476,24 @@ notify_leader_loss(struct receiver *receiver,
 	const struct notifier *notify = receiver->notify;
 	const struct notify_nobody *nobody = &notify->nobody;
 	const struct notices_told *told = &receiver->nobody;
+	char path[PATH_MAX], line[32], text[sizeof(nobody->text) + 96];
 	struct fault_notice notice = { .kind = NOTICE_OPEN, .cluster = "",
 		.class = leaderless_class, .severity = DROVER_SEVERITY_CRITICAL,
 		.former = DROVER_SEVERITY_CRITICAL,
 		.node = notify->options.node, .target = "the cluster",
 		.device = "", .strategy = "", .page = "drover-quorum-lost",
-		.text = nobody->since_ms != 0 ? nobody->text :
-		"the cluster has no leader" };
-	char path[PATH_MAX], line[32];
+		.text = text };
 
+	snprintf(text, sizeof(text), "%s%s%.64s cannot reach a leader",
+	    nobody->since_ms != 0 ? nobody->text : "",
+	    nobody->since_ms != 0 ? "; " : "", notice.node);
 	/* This also reports quorum.lost, which cannot be written to the log. */
 	if ((receiver->nobody_ms == 0 || told->over) && nobody->since_ms != 0 &&
 	    (fnmatch(entry->class, leaderless_class, 0) == 0 ||
 	    fnmatch(entry->class, "quorum.lost", 0) == 0) &&
 	    wall_ms() - nobody->since_ms >= (int64_t)entry->delay_ms) {
 		receiver->nobody_ms = nobody->since_ms;
+		receiver->nobody_unsent = true;
 		receiver->nobody = (struct notices_told){ .told_ms = 0 };
 		snprintf(line, sizeof(line), "%" PRId64, nobody->since_ms);
 		(void)file_replace(leaderless_path(receiver, path), 0600,
@@ -456,7 +502,8 @@ notify_leader_loss(struct receiver *receiver,
 	notice.since_ms = receiver->nobody_ms;
 	if (nobody->led || told->over) {
 		notice.kind = NOTICE_OVER;
-		notice.text = "the cluster has a leader again";
+		snprintf(text, sizeof(text), "%.64s can reach a leader again",
+		    notice.node);
 		notice.end_ms = told->over ? told->told_ms : wall_ms();
 	}
 	notice.refresh = nobody->led ? told->over :
@@ -464,6 +511,9 @@ notify_leader_loss(struct receiver *receiver,
 	if (notice.since_ms == 0 || (notice.refresh &&
 	    !notices_need_refresh(entry, told, wall_ms())))
 		return false;
+	/* The receiver may become reachable just before the leader does. */
+	if (receiver->nobody_unsent)
+		notice.pause_ms = REJOIN_MS;
 	deliver_notice(receiver, entry, &notice);
 	return true;
 }
@@ -484,13 +534,14 @@ poll_receiver(struct receiver *receiver,
 	struct tm local = { 0 };
 	struct notices_now now = { .entry = entry, .model = model,
 		.now_ms = shared_time_ms(notify->options.shared),
-		.recall = load_history,
+		.recall = load_history, .is_cleared = is_cleared,
 		.record_pending = ahead ? record_pending : NULL,
 		.shown = notify->options.shared->shown, .context = receiver };
 	bool heartbeat = entry->form == CONFIG_NOTIFY_HEARTBEAT;
 	struct fault_notice notice;
 	bool due;
 
+	withdraw_leader_loss(receiver);
 	(void)localtime_r(&second, &local);
 	now.minute = 60 * local.tm_hour + local.tm_min;
 	due = model != NULL && !heartbeat &&

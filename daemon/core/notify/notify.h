@@ -25,6 +25,10 @@ struct notify_options {
 	const char	*node;
 	const char	*state_directory;
 	struct event_sink *sink;
+	/* Return true if the fault's finding has gone.  May be NULL. */
+	bool		(*is_cleared)(void *context,
+			    const struct row_fault *fault);
+	void		*context;
 };
 
 /* Create a notifier.  Returns NULL if out of memory. */
