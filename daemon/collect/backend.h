@@ -81,6 +81,8 @@ struct backend_status {
 	const char		*store;
 	/* Input for the hang detector, or NULL if it is not monitored. */
 	const struct hang_row	*hang;
+	/* The speed of routed responses, or NULL; see detect/speed.h. */
+	const struct speed_row	*speed;
 	double			value[BACKEND_METRICS];
 	/* The models, sorted by name.  Valid until the next status is read. */
 	const struct backend_model *models;

@@ -1,7 +1,7 @@
 # Fault detectors.  They use no I/O, clock or random numbers.
 add_library(drover-detect STATIC accuracy.c band.c detect.c dwell.c fault.c finding.c
 	foresee.c hang.c hang_engine.c judge.c metric.c order.c rate.c
-	threshold.c trend.c)
+	speed.c threshold.c trend.c)
 target_sources(drover-detect PRIVATE season.c season_fit.c)
 target_sources(drover-detect PRIVATE features.c foresight.c latch.c learner.c
 	predictor.c)

@@ -10,6 +10,7 @@
 #include "detect/predictor.h"
 #include "detect/threshold.h"
 #include "lib/str.h"
+#include "lib/time_scale.h"
 #include "lib/util.h"
 
 struct watched_threshold {
@@ -226,6 +227,8 @@ detect_free(struct detect *detect)
 	free(detect->trends);
 	free(detect->predictors);
 	free(detect->leak);
+	if (detect->backend != NULL)
+		judge_free(&detect->backend->judge);
 	free(detect->backend);
 	free(detect->conditions);
 	free(detect);
@@ -337,6 +340,44 @@ clear(const struct detect *detect, struct latch *latch, int64_t at_ms,
 	latch->dwell.leaving = false;
 	latch->at_ms = at_ms;
 	emit(detect, latch, FINDING_CLEAR, NULL, sink);
+}
+
+/*
+ * Return true if the condition can be measured only while there are requests
+ * or a loaded model.  The other findings outlast missing measurements, because
+ * a device that cannot be read has not recovered.
+ */
+static bool
+needs_activity(const struct latch *latch)
+{
+	switch (latch->kind->number) {
+	case FAULT_BACKEND_CRASH:	/* by the rate of failed requests */
+	case FAULT_BACKEND_SLOW:
+	case FAULT_CAP_SATURATED:
+	case FAULT_CAP_KVPRESSURE:
+	case FAULT_GPU_LINK:
+	case FAULT_GPU_VRAMLEAK:
+	case FAULT_MODEL_OFFGPU:
+		return true;
+	default:
+		return false;
+	}
+}
+
+/* Clear the findings and forecasts that nothing has confirmed for a while. */
+static void
+expire_findings(const struct detect *detect, int64_t at_ms,
+    const struct finding_sink *sink)
+{
+	int64_t limit_ms = MAX(policy_time(JUDGE_EVIDENCE_MS), detect->gap_ms);
+	struct latch *latch;
+	size_t i;
+
+	/* A trend over a long window is refitted only rarely. */
+	for (i = 0; (latch = latch_at(detect, i)) != NULL; i++)
+		if ((needs_activity(latch) || latch->horizon_ms > 0) &&
+		    at_ms - latch->dwell.last_ms > limit_ms + latch->horizon_ms)
+			clear(detect, latch, at_ms, sink);
 }
 
 struct step {
@@ -527,6 +568,9 @@ detect_step(struct detect *detect, const struct detect_row *row,
 		    row->value, row->at_ms, NAMED(detect, sink));
 	if (detect->leak != NULL)
 		leak_row(detect, detect->leak, row, sink);
+	/* For a backend, detect_judge() has more evidence to add first. */
+	if (detect->backend == NULL)
+		expire_findings(detect, row->at_ms, sink);
 }
 
 void
@@ -553,14 +597,15 @@ detect_judge(struct detect *detect, const struct judge_row *row,
 		latch->confidence_ppm = one->confidence_ppm;
 		latch->remedy = one->remedy;
 		step = (struct step){ one->verdict, row->at_ms, one->since_ms,
-		    { latch->kind->confirm_ms, latch->kind->clear_ms,
-		    detect->gap_ms }, NULL };
+		    { one->confirmed ? 0 : latch->kind->confirm_ms,
+		    latch->kind->clear_ms, detect->gap_ms }, NULL };
 		one->revised &= latch->dwell.active;
 		latch_step(detect, latch, &step, sink);
 		if (one->revised && latch->dwell.active)
 			emit(detect, latch, FINDING_STANDS, NULL, sink);
 	}
 	end_backlog(detect, row->at_ms, sink);
+	expire_findings(detect, row->at_ms, sink);
 }
 
 bool
@@ -612,6 +657,7 @@ detect_condition(struct detect *detect, enum fault_class number,
 	step.times.clear_ms = latch->kind->clear_ms;
 	latch->confidence_ppm = 990000;
 	latch_step(detect, latch, &step, sink);
+	expire_findings(detect, at_ms, sink);
 	return 0;
 }
 

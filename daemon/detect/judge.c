@@ -50,6 +50,12 @@ judge_init(struct judge *judge)
 	judge->slots_busy = NAN;
 }
 
+void
+judge_free(struct judge *judge)
+{
+	speed_free(&judge->speed);
+}
+
 double
 judge_tpot_ms(const double *value)
 {
@@ -328,7 +334,7 @@ resting_share(const struct judge *judge, const struct judge_row *row)
 }
 
 static void
-judge_slow(struct judge *judge, const struct judge_row *row,
+judge_counters(struct judge *judge, const struct judge_row *row,
     struct judgement *slow)
 {
 	double tpot_ms = judge_tpot_ms(row->value), own, peer, usual, theirs;
@@ -337,8 +343,6 @@ judge_slow(struct judge *judge, const struct judge_row *row,
 	struct band *band;
 	bool by_own, by_peers;
 
-	if (isfinite(row->gpu_mhz))
-		judge->top_mhz = fmax(judge->top_mhz, row->gpu_mhz);
 	if (isnan(tpot_ms))
 		return;
 	awake_ms = tpot_ms * resting_share(judge, row);
@@ -369,15 +373,70 @@ judge_slow(struct judge *judge, const struct judge_row *row,
 		learn(judge, band, tpot_ms, by_own, row->at_ms);
 }
 
+static void
+judge_responses(const struct speed_verdict *own, const struct judge_row *row,
+    struct judgement *slow)
+{
+	double tpot_ms = row->value[DETECT_BACKEND_tpot], theirs;
+	double peer = band_peer_score(tpot_ms, row->peer_tpot_ms,
+	    row->peer_count, FLOOR_SHARE, &theirs);
+	bool by_peers = is_slow(peer, tpot_ms, theirs);
+
+	slow->unit = "ms";
+	slow->verdict = own->slow || by_peers ? VERDICT_BAD : VERDICT_GOOD;
+	if (own->slow) {
+		slow->value = own->tpot_ms;
+		slow->threshold = own->limit_ms;
+		slow->since_ms = own->since_ms;
+		slow->confirmed = true;
+		slow->confidence_ppm = by_peers ? SURE_PPM : DOUBTFUL_PPM;
+	} else if (by_peers) {
+		slow->value = tpot_ms;
+		slow->threshold = JUDGE_SLOW_SHARE * theirs;
+		slow->confidence_ppm = LIKELY_PPM;
+	}
+}
+
+static void
+judge_slow(struct judge *judge, const struct judge_row *row,
+    struct judgement *slow)
+{
+	struct speed_verdict own = { .measured = false };
+
+	if (isfinite(row->gpu_mhz))
+		judge->top_mhz = fmax(judge->top_mhz, row->gpu_mhz);
+	if (row->state == DROVER_BACKEND_STATE_DOWN)
+		speed_restart(&judge->speed);
+	if (row->speed != NULL)
+		own = speed_step(&judge->speed, row->speed,
+		    resting_share(judge, row), row->at_ms);
+	if (own.measured)
+		judge_responses(&own, row, slow);
+	else
+		judge_counters(judge, row, slow);
+	/* The last measurement has just expired, and nothing replaces it. */
+	judge->expired = slow->verdict == VERDICT_UNKNOWN &&
+	    (judge->expired || judge->measured);
+	judge->measured = own.measured;
+	if (judge->expired)
+		slow->verdict = VERDICT_GOOD;
+}
+
 /*
  * Check for invalid output.  The most recent evidence decides, whether it
- * comes from client requests or from a canary.
+ * comes from client requests or from a canary.  The evidence also ends when the
+ * engine is unloaded, after which no canary could refute it.
  */
 static void
-judge_badoutput(const struct judge_row *row, struct judgement *bad)
+judge_badoutput(struct judge *judge, const struct judge_row *row,
+    struct judgement *bad)
 {
 	int64_t good_ms = row->sense_ms, wrong_ms = row->nonsense_ms;
 
+	if (is_empty(judge, row))
+		judge->empty_ms = row->at_ms;
+	if (judge->empty_ms > good_ms)
+		good_ms = judge->empty_ms;
 	if (row->canary == CANARY_WRONG && row->canary_ms > wrong_ms)
 		wrong_ms = row->canary_ms;
 	if (row->canary == CANARY_GOOD && row->canary_ms > good_ms)
@@ -411,6 +470,6 @@ judge_step(struct judge *judge, const struct judge_row *row, int64_t gap_ms,
 	    &result[JUDGE_CRASH]);
 	judge_stuck(judge, row, gap_ms, &result[JUDGE_STUCK]);
 	judge_slow(judge, row, &result[JUDGE_SLOW]);
-	judge_badoutput(row, &result[JUDGE_BADOUTPUT]);
+	judge_badoutput(judge, row, &result[JUDGE_BADOUTPUT]);
 	judge_state(row, row->wants_key, &result[JUDGE_KEY]);
 }

@@ -5,7 +5,9 @@
  * A backend is slow if its time per token is well above its own baseline for a
  * similar number of busy slots, or above that of peers with the same model.  A
  * lightly loaded GPU lowers its clock, so while no request is queued, a
- * slowdown that the clock explains does not count against the baseline.
+ * slowdown that the clock explains does not count against the baseline.  The
+ * server's counters give only an estimate of the time per token, which is used
+ * only while the router has no measurements; see speed.h.
  */
 #ifndef DROVER_DETECT_JUDGE_H
 #define DROVER_DETECT_JUDGE_H
@@ -17,6 +19,7 @@
 #include "detect/dwell.h"
 #include "detect/fault.h"
 #include "detect/hang.h"
+#include "detect/speed.h"
 
 /*
  * band.c: A robust baseline for a metric: the running median and median
@@ -74,6 +77,11 @@ double	band_peer_score(double value, const double *peers, size_t count,
 #define JUDGE_BANDS		4
 /* A slowdown that lasts this long becomes the new baseline. */
 #define JUDGE_RELEARN_MS	INT64_C(86400000)
+/*
+ * A finding that only requests can confirm ends after this long without them.
+ * This exceeds the longest time for which a router ejects a backend.
+ */
+#define JUDGE_EVIDENCE_MS	360000
 #define JUDGE_BYTES_MAX		4352
 
 enum judge_canary {
@@ -114,6 +122,8 @@ struct judge_row {
 	double				 gpu_mhz;
 	/* All of its GPUs are lightly loaded, and none is throttled. */
 	bool				 gpu_rests;
+	/* The speed of responses, as measured by the router, or NULL. */
+	const struct speed_row		*speed;
 };
 
 enum judge_finding {
@@ -138,11 +148,13 @@ struct judgement {
 	int32_t		confidence_ppm;
 	const char	*remedy;	/* a note for the operator, or NULL */
 	bool		 revised;	/* the symptom or advice has changed */
+	bool		 confirmed;	/* it has already lasted long enough */
 };
 
 struct judge {
 	/* Baselines of the time per token, in ms. */
 	struct band		band[JUDGE_BANDS];
+	struct speed		speed;
 	struct hang		hang;
 	struct hang_verdict	verdict;	/* for the last sample */
 	char			symptom[96];
@@ -156,8 +168,13 @@ struct judge {
 	int64_t			learned_ms;
 	/* When the backend became slower than its baseline. */
 	int64_t			slow_ms;
+	/* When the backend last had no model loaded, or 0. */
+	int64_t			empty_ms;
 	bool			seen;
 	bool			slow;
+	/* The router's measurements of speed are recent, or have expired. */
+	bool			measured;
+	bool			expired;
 	/* The backend had requests when it last reported their number. */
 	bool			has_work;
 	/* The backend has been seen to make progress. */
@@ -165,6 +182,7 @@ struct judge {
 };
 
 void	judge_init(struct judge *judge);
+void	judge_free(struct judge *judge);
 /*
  * Process a sample.  If two samples are more than gap_ms apart, the time
  * between them is not counted.

@@ -304,8 +304,10 @@ collect_peer_tpot(const struct backend_status *backends, size_t count,
 	size_t i, found = 0;
 
 	for (i = 0; i < count && found < PEERS_MAX; i++) {
-		peer_ms = i == which ? NAN : judge_tpot_ms(backends[i].value);
-		if (!isnan(peer_ms) &&
+		peer_ms = backends[i].value[BACKEND_METRIC_tpot];
+		if (!(peer_ms > 0))
+			peer_ms = judge_tpot_ms(backends[i].value);
+		if (i != which && !isnan(peer_ms) &&
 		    share_a_model(&backends[which], &backends[i]))
 			tpot_ms[found++] = peer_ms;
 	}
@@ -376,7 +378,7 @@ step_backend(struct faults *faults, const struct faults_input *seen,
 		.canary = canaries[status->canary],
 		.canary_ms = status->canary_ms,
 		.nonsense_ms = status->nonsense_ms,
-		.sense_ms = status->sense_ms,
+		.sense_ms = status->sense_ms, .speed = status->speed,
 		.wants_key = status->wants_key };
 	struct hang_row hang;
 	double peers_ms[PEERS_MAX];

@@ -55,8 +55,9 @@ faults_check_gpus(struct faults *faults, const struct backend_status *status)
 			 * Keep the model's peak GPU share, to compare with
 			 * after its next load.
 			 */
-			(void)faults_keep_model(faults, status->name,
-			    status->models[i].name);
+			faults_set_condition(faults, faults_keep_model(faults,
+			    status->name, status->models[i].name),
+			    FAULT_MODEL_OFFGPU, VERDICT_UNKNOWN, "");
 }
 
 /*

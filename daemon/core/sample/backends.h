@@ -23,6 +23,7 @@
 #include "core/publish/table_image.h"
 #include "core/sample/router_reader.h"
 #include "detect/hang.h"
+#include "detect/speed.h"
 
 /*
  * log_reader.c: request log lines from the local effector; see log_request.h.
@@ -147,6 +148,11 @@ struct traffic {
 	int64_t			nonsense_ms;
 	/* When the garbled output was found to have ended. */
 	int64_t			sense_ms;
+	struct speed_row	speed;
+	/* The end of the last response that was measured, in UNIX time. */
+	int64_t			measured_ns;
+	/* The tokens of all responses at the last step. */
+	double			routed_tokens;
 	bool			seen;
 	/* A circuit breaker is open or half open. */
 	bool			open;

@@ -1,5 +1,8 @@
 #include "core/sample/backends.h"
+#include "lib/clock.h"
+#include "lib/hash.h"
 #include "lib/str.h"
+#include "lib/util.h"
 
 #include <math.h>
 #include <string.h>
@@ -8,6 +11,13 @@
 
 /* The failure rate assumed while a breaker is half open. */
 #define IN_DOUBT_PERCENT	50.0
+/* Shorter responses say little about the speed of generation. */
+#define SPEED_TOKENS_MIN	4
+#define SPEED_RUNNING_MIN_MS	1000
+/* Above this ratio, the prompt dominates the time of a whole response. */
+#define SPEED_PROMPT_RATIO	4
+/* A response was also slowed by requests that have just finished. */
+#define LOAD_DECAY		0.9
 
 /* Totals over all models of one backend. */
 struct backend_traffic {
@@ -151,6 +161,86 @@ track_garbled_output(struct traffic *traffic,
 	    sums->nonsense_model);
 }
 
+/* Measure a response.  Returns false if it does not show the server's speed. */
+static bool
+measure_response(const struct drover_request_row *request,
+    struct speed_sample *sample)
+{
+	double streamed_ms = request->duration - request->ttft;
+
+	if (!(request->tokens >= SPEED_TOKENS_MIN) || request->attempts > 1 ||
+	    request->cause == DROVER_DELAY_CLIENT)
+		return false;
+	sample->model = hash_string(HASH_START, request->model);
+	sample->tpot_ms = streamed_ms / (request->tokens - 1);
+	if (request->state == DROVER_REQUEST_STATE_RUNNING) {
+		sample->kind = SPEED_RUNNING;
+		return request->early && streamed_ms >= SPEED_RUNNING_MIN_MS;
+	}
+	if (request->state != DROVER_REQUEST_STATE_DONE)
+		return false;
+	if (request->early) {
+		sample->kind = SPEED_FINISHED;
+		return streamed_ms > 0;
+	}
+	sample->kind = SPEED_NON_STREAMING;
+	sample->tpot_ms = (request->duration - request->wait) / request->tokens;
+	return sample->tpot_ms > 0 && request->cause != DROVER_DELAY_LOAD &&
+	    request->prompt_tokens <= SPEED_PROMPT_RATIO * request->tokens;
+}
+
+/* Keep the fastest response of each kind, since a slow server delays all. */
+static void
+add_speed_sample(struct speed_row *row, const struct speed_sample *sample)
+{
+	struct speed_sample *same;
+
+	for (same = row->samples; same < row->samples + row->count; same++)
+		if (same->model == sample->model &&
+		    same->kind == sample->kind) {
+			same->tpot_ms = fmin(same->tpot_ms, sample->tpot_ms);
+			return;
+		}
+	if (row->count < SPEED_SAMPLES)
+		row->samples[row->count++] = *sample;
+}
+
+/* Measure the responses that have advanced or ended since the last step. */
+static void
+measure_speed(struct traffic *traffic, const struct router_reader *router,
+    const struct backend_traffic *sums, const struct backend_status *status)
+{
+	/* Rows from before the clock was set back must not hide new ones. */
+	int64_t future_ns = clock_ns(CLOCK_REALTIME) + 1000 * NS_PER_MS;
+	int64_t after_ns = MIN(traffic->measured_ns, future_ns), end_ns;
+	bool advanced = sums->tokens > traffic->routed_tokens;
+	const struct drover_request_row *request;
+	struct speed_row *row = &traffic->speed;
+	struct speed_sample sample;
+
+	traffic->routed_tokens = sums->tokens;
+	traffic->measured_ns = after_ns;
+	row->count = 0;
+	row->load = fmax(LOAD_DECAY * row->load,
+	    fmax(sums->sum.requests - sums->ended,
+	    status->value[BACKEND_METRIC_slots_busy]));
+	ROUTER_READER_EACH(request, router, REQUEST) {
+		if (strcmp(request->backend, status->name) != 0 ||
+		    strcmp(request->backend_node, sums->node) != 0 ||
+		    !measure_response(request, &sample))
+			continue;
+		end_ns = request->started +
+		    (int64_t)request->duration * NS_PER_MS;
+		if (sample.kind == SPEED_RUNNING ? !advanced :
+		    end_ns <= after_ns || end_ns > future_ns)
+			continue;
+		if (sample.kind != SPEED_RUNNING)
+			traffic->measured_ns = MAX(traffic->measured_ns,
+			    end_ns);
+		add_speed_sample(row, &sample);
+	}
+}
+
 static void
 set_if_unknown(double *value, double known)
 {
@@ -166,6 +256,7 @@ traffic_step(struct traffic *traffic, const struct router_reader *router,
 	double *value = status->value;
 	struct backend_traffic sums;
 
+	status->speed = &traffic->speed;
 	if (!router->lives) {
 		memset(traffic, 0, sizeof(*traffic));
 		return;
@@ -186,6 +277,7 @@ traffic_step(struct traffic *traffic, const struct router_reader *router,
 	}
 	traffic->open = sums.open_ns != 0;
 	track_garbled_output(traffic, &sums, now_ms);
+	measure_speed(traffic, router, &sums, status);
 	status->nonsense_ms = traffic->nonsense_ms;
 	status->sense_ms = traffic->sense_ms;
 	set_if_unknown(&value[BACKEND_METRIC_tokens], progress_rate(
