@@ -64,6 +64,19 @@ gpu_error_of_xid(unsigned int xid)
 	return error;
 }
 
+struct gpu_error
+gpu_error_of_recovery(enum recovery recovery)
+{
+	struct gpu_error error = { .recovery = recovery };
+
+	for (size_t i = 0; i < ARRAY_SIZE(classes); i++)
+		if (classes[i].recovery == recovery)
+			snprintf(error.text, sizeof(error.text),
+			    "the driver cannot use the GPU; %s",
+			    classes[i].advice);
+	return error;
+}
+
 void
 gpu_error_merge(struct gpu_error *worst, struct gpu_error error)
 {
@@ -143,11 +156,17 @@ kernel_log_next(struct kernel_log *log, struct gpu_error *error)
 
 	for (int i = 0; log->stream != NULL && i < LINES_MAX; i++) {
 		clearerr(log->stream);
-		if (fgets(line, sizeof(line), log->stream) == NULL)
+		if (fgets(line, sizeof(line), log->stream) == NULL) {
+			/* EPIPE only reports that records were overwritten. */
+			log->caught_up |= feof(log->stream) || errno == EAGAIN;
 			break;
-		/* The log goes back to the boot, so skip what has expired. */
+		}
+		/*
+		 * The log goes back to the boot, so skip what has expired.  Its
+		 * clock can lag by hours, so trust it only for that backlog.
+		 */
 		if ((!log->live || (sscanf(line, "%*d,%*d,%lld", &time_us) ==
-		    1 && time_us / 1000 >= oldest_ms)) &&
+		    1 && (log->caught_up || time_us / 1000 >= oldest_ms))) &&
 		    parse_line(log, line, error))
 			return true;
 	}

@@ -23,9 +23,13 @@ find_gpu(struct sampler *sampler, struct sampler_gpu *gpu)
 	snprintf(gpu->label, sizeof(gpu->label), "NVIDIA GPU");
 	if (gpu->left || sampler->mismatch)
 		return;
-	if (NVML_CALL(&sampler->nvml, index, handle, (unsigned int)index,
-	    &gpu->device) != NVML_SUCCESS) {
-		gpu->lost = true;
+	gpu->open_result = NVML_CALL(&sampler->nvml, index, handle,
+	    (unsigned int)index, &gpu->device);
+	if (gpu->open_result != NVML_SUCCESS) {
+		gpu->denied = gpu->open_result == NVML_NO_PERMISSION ||
+		    gpu->open_result == NVML_OPERATING_SYSTEM;
+		gpu->lost = !gpu->denied &&
+		    gpu->open_result != NVML_RESET_REQUIRED;
 		return;
 	}
 	(void)NVML_CALL(&sampler->nvml, index, name, gpu->device, gpu->label,
@@ -110,6 +114,7 @@ nvidia_open(struct sampler *sampler, const struct gpu_driver *driver, char *why)
 /* Call an NVML function for a usable GPU.  Yields true on success. */
 #define ASK(sampler, index, function, ...)				\
 	(!(sampler)->gpus[index].lost &&				\
+	(sampler)->gpus[index].open_result == NVML_SUCCESS &&		\
 	check_result(&(sampler)->gpus[index], NVML_CALL(&(sampler)->nvml, \
 	(int)(index), function, (sampler)->gpus[index].device,		\
 	__VA_ARGS__)))
@@ -119,7 +124,31 @@ check_result(struct sampler_gpu *gpu, int result)
 {
 	if (result == NVML_GPU_IS_LOST)
 		gpu->lost = true;
+	if (result == NVML_RESET_REQUIRED)
+		gpu->needs_reset = true;
+	gpu->responded |= result == NVML_SUCCESS;
+	gpu->failed |= result == NVML_UNKNOWN;
 	return result == NVML_SUCCESS;
+}
+
+/* Call this after the other queries, whose results it also considers. */
+static enum recovery
+find_recovery(struct sampler *sampler, size_t index)
+{
+	const struct sampler_gpu *gpu = &sampler->gpus[index];
+	struct nvml_field action = { .id = NVML_FIELD_RECOVERY_ACTION };
+	bool unusable = gpu->failed && !gpu->responded;
+
+	if (!ASK(sampler, index, fields, 1, &action) ||
+	    action.result != NVML_SUCCESS)
+		action.value.number = 0;
+	if (action.value.number == NVML_ACTION_REBOOT)
+		return RECOVERY_REBOOT;
+	if (action.value.number == NVML_ACTION_RESET ||
+	    action.value.number == NVML_ACTION_DRAIN_AND_RESET ||
+	    gpu->needs_reset || gpu->open_result == NVML_RESET_REQUIRED)
+		return RECOVERY_RESET;
+	return unusable ? RECOVERY_INSPECT : RECOVERY_NONE;
 }
 
 static void
@@ -219,8 +248,10 @@ nvidia_sample(struct sampler *sampler, struct sampler_gpu *gpu, bool asleep,
 		value[DEVICE_METRIC_size] = gpu->kept[KEPT_SIZE];
 		value[DEVICE_METRIC_used] = gpu->kept[KEPT_USED];
 	} else {
+		gpu->responded = gpu->failed = gpu->needs_reset = false;
 		sample_usage(sampler, index, value);
 		sample_errors(sampler, index, value);
+		value[DEVICE_METRIC_recovery] = find_recovery(sampler, index);
 		for (int i = 0; sampler->lists_holders && i < 2; i++)
 			list_holders(sampler, index, i == 1);
 		gpu->kept[KEPT_SIZE] = value[DEVICE_METRIC_size];

@@ -24,7 +24,10 @@ enum nvml_result {
 	NVML_LIBRARY_NOT_FOUND = 12,
 	NVML_FUNCTION_NOT_FOUND = 13,
 	NVML_GPU_IS_LOST = 15,
-	NVML_VERSION_MISMATCH = 18
+	NVML_RESET_REQUIRED = 16,
+	NVML_OPERATING_SYSTEM = 17,	/* blocked, as by a cgroup */
+	NVML_VERSION_MISMATCH = 18,
+	NVML_UNKNOWN = 999
 };
 
 #define NVML_TEMPERATURE_GPU		0	/* nvmlTemperatureSensors_t */
@@ -33,6 +36,10 @@ enum nvml_result {
 #define NVML_ECC_UNCORRECTED		1
 #define NVML_ECC_AGGREGATE		1	/* nvmlEccCounterType_t */
 #define NVML_EVENT_XID			UINT64_C(8)
+#define NVML_FIELD_RECOVERY_ACTION	230
+#define NVML_ACTION_RESET		1
+#define NVML_ACTION_REBOOT		2
+#define NVML_ACTION_DRAIN_AND_RESET	4
 
 struct nvml_device;
 struct nvml_event_set;
@@ -58,6 +65,16 @@ struct nvml_process {		/* nvmlProcessInfo_t */
 	unsigned int		pid;
 	unsigned long long	bytes;	/* all ones if unknown */
 	unsigned int		gpu_instance, compute_instance;
+};
+
+struct nvml_field {		/* nvmlFieldValue_t */
+	unsigned int	id, scope;
+	long long	time_us, latency_us;
+	int		type, result;
+	union {
+		unsigned int		number;
+		unsigned long long	widest;
+	}		value;
 };
 
 struct nvml_event {		/* nvmlEventData_t */

@@ -140,6 +140,7 @@ show_errors(struct gpu_publisher *publisher, struct gpu_error_state *state,
 {
 	int64_t now_ms = clock_ms(CLOCK_MONOTONIC);
 	double *value = device->value;
+	struct gpu_error shown;
 
 	/* A GPU that needs a reboot has recovered only once it responds. */
 	if (now_ms - state->held_ms >= GPU_ERROR_HOLD_MS &&
@@ -162,8 +163,13 @@ show_errors(struct gpu_publisher *publisher, struct gpu_error_state *state,
 		    state->logged);
 		value[DEVICE_METRIC_xid_last] = state->xid;
 	}
-	value[DEVICE_METRIC_recovery] = state->held.recovery;
-	str_copy(device->message, sizeof(device->message), state->held.text);
+	/* The driver's current state is not held, so it ends with a reset. */
+	shown = state->held;
+	if (value[DEVICE_METRIC_recovery] > shown.recovery)
+		shown = gpu_error_of_recovery(
+		    (enum recovery)value[DEVICE_METRIC_recovery]);
+	value[DEVICE_METRIC_recovery] = shown.recovery;
+	str_copy(device->message, sizeof(device->message), shown.text);
 }
 
 static void

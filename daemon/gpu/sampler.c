@@ -117,9 +117,10 @@ sample_gpu(struct sampler *sampler, size_t index, struct sample_device *device)
 		(void)nvml_call_end(sampler->call, 0);
 	}
 	describe_gpu(gpu, device);
-	if (gpu->lost || gpu->left || gpu->missing || mismatch)
+	if (gpu->lost || gpu->left || gpu->missing || gpu->denied || mismatch)
 		snprintf(device->label, sizeof(device->label), "%.40s (%s)",
 		    gpu->label, gpu->missing ? "missing" : gpu->lost ? "lost" :
+		    gpu->denied ? "permission denied" :
 		    mismatch ? "driver mismatch" : "hung, not sampled");
 	else
 		derive_memory(sampler, gpu, value);

@@ -34,11 +34,14 @@ struct gpu_error {
 struct kernel_log {
 	FILE	*stream;	/* NULL if no log is read */
 	bool	 live;		/* the timestamps are from this boot */
+	bool	 caught_up;	/* further records are new */
 	char	 address[16];	/* from NVIDIA's last message that had one */
 	char	 buffer[8192];	/* /dev/kmsg must be read in whole records */
 };
 
 struct gpu_error gpu_error_of_xid(unsigned int xid);
+/* Describe a recovery that the driver currently calls for. */
+struct gpu_error gpu_error_of_recovery(enum recovery recovery);
 /* Keep the more serious error, or the first.  An empty text means none. */
 void	gpu_error_merge(struct gpu_error *worst, struct gpu_error error);
 /* Open /dev/kmsg, or a file in its format or in that of dmesg(1). */
@@ -81,6 +84,11 @@ struct sampler_gpu {
 	int64_t			 kept_ns;
 	bool			 lost, missing;
 	bool			 left;		/* skipped because it hung */
+	/* The NVML result that keeps the GPU from being opened, or 0. */
+	int			 open_result;
+	bool			 denied;	/* drover may not open it */
+	/* The results of the queries in the current sample. */
+	bool			 responded, failed, needs_reset;
 };
 
 struct sampler {

@@ -71,7 +71,8 @@ must_reopen(const struct gpu_worker *worker)
 	bool lost = false, missing = sampler->mismatch;
 
 	for (size_t i = 0; i < sampler->count; i++) {
-		lost |= sampler->gpus[i].lost;
+		lost |= sampler->gpus[i].lost || sampler->gpus[i].needs_reset ||
+		    sampler->gpus[i].open_result != NVML_SUCCESS;
 		missing |= sampler->gpus[i].missing;
 		if (sampler->gpus[i].missing &&
 		    !inventory_has(sampler, sampler->gpus[i].id))

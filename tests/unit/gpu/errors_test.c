@@ -42,6 +42,10 @@ static const struct {
 	    "MES failed", RECOVERY_INSPECT },
 	{ AMD "GPU Recovery Failed: -110", "0000:03:00", "reboot",
 	    RECOVERY_REBOOT },
+	{ AMD "device lost from bus!", "0000:03:00", "reboot",
+	    RECOVERY_REBOOT },
+	{ AMD "GPU reset end with ret = -19", "0000:03:00", "reboot",
+	    RECOVERY_REBOOT },
 	{ "[drm:amdgpu_job_timedout [amdgpu]] *ERROR* ring gfx timeout, "
 	    "signaled seq=1, emitted seq=3", "", "timeout", RECOVERY_RESTART },
 	{ "3,1,2,-;Out of memory: Killed process 812 (ollama) total-vm:1kB", "",
@@ -129,11 +133,28 @@ fragments_longer_than_names(void)
 		CU_ASSERT(strcspn(part, "|") > 15);
 }
 
+static void
+timestamps_matter_only_in_the_backlog(void)
+{
+	static const char record[] = "4,1,-3600000000,-;" XID "119, pid=1\n";
+	struct gpu_error error;
+
+	begin();
+	kernel.live = true;
+	fputs(record, writer);
+	CU_ASSERT_FALSE(kernel_log_next(&kernel, &error));
+	fputs(record, writer);
+	CU_ASSERT_TRUE(kernel_log_next(&kernel, &error));
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "messages are classified and attributed", messages },
 	{ "damaged messages yield printable text", damaged_messages },
 	{ "a process name cannot imitate an error",
 	    fragments_longer_than_names },
+	{ "timestamps matter only in the backlog",
+	    timestamps_matter_only_in_the_backlog },
 };
 
 SUITE_MAIN("gpu-errors", tests)

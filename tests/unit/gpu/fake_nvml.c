@@ -11,6 +11,7 @@
  *	xid GPU NUMBER		nvmlEventSetWait_v2 reports this Xid once
  *	skip N			card N is absent, and later ones move up
  *	set remap|reasons N	a pending row remap, or the clock reasons
+ *	set action N		the recovery action that the driver calls for
  *	process GPU PID MIB	a compute process; -1 MiB is unknown
  *
  * Metric values are constants or derived from the GPU index.  With
@@ -368,6 +369,19 @@ nvmlDeviceRegisterEvents(struct device *device, unsigned long long types,
 	(void)set;
 	return types == 8 ? result_of(__func__, device->index) :
 	    NOT_SUPPORTED;
+}
+
+int nvmlDeviceGetFieldValues(struct device *, int, unsigned int *);
+
+/* A field has its ID at byte 0, its result at 28 and its value at 32. */
+int
+nvmlDeviceGetFieldValues(struct device *device, int count, unsigned int *field)
+{
+	for (; count-- > 0; field += 10) {
+		field[7] = field[0] == 230 ? SUCCESS : NOT_SUPPORTED;
+		field[8] = setting("set action ", 0);
+	}
+	return result_of(__func__, device->index);
 }
 
 int

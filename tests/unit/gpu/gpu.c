@@ -358,6 +358,7 @@ report_make(struct worker_report *report, size_t count)
 			report->devices[gpu].value[metric] =
 			    (double)(metric + 100 * gpu);
 		report->devices[gpu].value[DEVICE_METRIC_xid_errors] = 0;
+		report->devices[gpu].value[DEVICE_METRIC_recovery] = 0;
 	}
 }
 
@@ -435,11 +436,16 @@ segment_shows_every_gpu_and_events(void)
 	CU_ASSERT_EQUAL(row.recovery, RECOVERY_REBOOT);
 	CU_ASSERT_STRING_EQUAL(row.message, "Xid 79; reboot the node");
 	report.devices[1].value[DEVICE_METRIC_xid_errors] = 0;
+	report.devices[1].value[DEVICE_METRIC_recovery] = 0;
 	publisher.errors[1].held_ms -= GPU_ERROR_HOLD_MS;
 	CU_ASSERT_EQUAL(gpu_publisher_show(&publisher, &report), 0);
 	row_read(path, 1, &row);
 	CU_ASSERT_EQUAL(row.recovery, RECOVERY_NONE);
 	CU_ASSERT_EQUAL(events_of(path, "gpu.lost"), 1);
+	report.devices[1].value[DEVICE_METRIC_recovery] = RECOVERY_RESET;
+	CU_ASSERT_EQUAL(gpu_publisher_show(&publisher, &report), 0);
+	row_read(path, 1, &row);
+	CU_ASSERT_PTR_NOT_NULL(strstr(row.message, "reset the GPU"));
 	report.count = 1;
 	CU_ASSERT_EQUAL(gpu_publisher_show(&publisher, &report), 0);
 	row_read(path, 1, &row);
@@ -452,6 +458,46 @@ segment_shows_every_gpu_and_events(void)
 	segment_close(publisher.writer);
 	unlink(path);
 	rmdir(directory);
+}
+
+static void
+driver_errors_call_for_the_right_recovery(void)
+{
+#define HANDLE	"result nvmlDeviceGetHandleByIndex_v2/1 "
+	static const struct {
+		const char	*script;
+		enum recovery	 recovery;
+		bool		 denied;
+	} cases[] = {
+		{ HANDLE "4\n", RECOVERY_NONE, true },
+		{ HANDLE "17\n", RECOVERY_NONE, true },
+		{ HANDLE "16\n", RECOVERY_RESET, false },
+		{ "result nvmlDeviceGetPowerUsage 16\n", RECOVERY_RESET,
+		    false },
+		{ "result nvmlDeviceGetPowerUsage 999\n", RECOVERY_NONE,
+		    false },
+		{ "set action 1\n", RECOVERY_RESET, false },
+		{ "set action 2\n", RECOVERY_REBOOT, false },
+		{ "set action 3\n", RECOVERY_NONE, false },
+	};
+	struct sampler sampler;
+	char why[SAMPLER_WHY_BYTES];
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		script(cases[i].script);
+		CU_ASSERT_EQUAL_FATAL(open_nvml(&sampler, FAKE_NVML_NEW, 0,
+		    why), 0);
+		sampler_read(&sampler, devices);
+		CU_ASSERT_EQUAL(value(1, DEVICE_METRIC_lost), 0);
+		CU_ASSERT_EQUAL(value(1, DEVICE_METRIC_recovery),
+		    cases[i].recovery);
+		CU_ASSERT_EQUAL(strstr(devices[1].label, "permission") != NULL,
+		    cases[i].denied);
+		script("");
+		sampler_read(&sampler, devices);
+		CU_ASSERT_EQUAL(value(0, DEVICE_METRIC_recovery), 0);
+		sampler_close(&sampler);
+	}
 }
 
 static const struct suite_test tests[] = {
@@ -475,6 +521,8 @@ static const struct suite_test tests[] = {
 	    worker_reports_missing_library },
 	{ "the segment shows every GPU and its events",
 	    segment_shows_every_gpu_and_events },
+	{ "driver errors call for the right recovery",
+	    driver_errors_call_for_the_right_recovery },
 };
 
 SUITE_MAIN("gpu", tests)
