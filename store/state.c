@@ -20,6 +20,7 @@
 static const char pragmas[] =
 	"PRAGMA journal_mode = WAL;"
 	"PRAGMA synchronous = NORMAL;"
+	"PRAGMA cache_size = -512;"
 	"PRAGMA foreign_keys = ON;"
 	"PRAGMA cell_size_check = ON;"
 	"PRAGMA trusted_schema = OFF;";

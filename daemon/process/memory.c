@@ -1,6 +1,7 @@
 #include "process/memory.h"
 
 #include <malloc.h>
+#include <sys/prctl.h>
 
 #define TABLE_BYTES	(16 << 10)
 /* Setting any threshold disables glibc's automatic tuning, so set both. */
@@ -10,6 +11,8 @@
 void
 memory_begin(void)
 {
+	/* khugepaged would gradually fill the sparse tables and the stacks. */
+	(void)prctl(PR_SET_THP_DISABLE, 1UL, 0UL, 0UL, 0UL);
 #ifdef __GLIBC__
 	(void)mallopt(M_MMAP_THRESHOLD, TABLE_BYTES);
 	(void)mallopt(M_TOP_PAD, 0);

@@ -1,6 +1,6 @@
 /*
  * malloc tuning for processes that allocate their tables at maximum size
- * during startup.  These functions do nothing unless the C library is glibc.
+ * during startup.  Most of it has no effect unless the C library is glibc.
  */
 #ifndef DROVER_PROCESS_MEMORY_H
 #define DROVER_PROCESS_MEMORY_H

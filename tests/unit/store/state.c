@@ -645,6 +645,71 @@ a_full_disk_loses_nothing(void)
 		CU_ASSERT_EQUAL(WEXITSTATUS(status), 0);
 }
 
+static int64_t
+count_rows(const char *from)
+{
+	char sql[200];
+	int64_t count = -1;
+
+	snprintf(sql, sizeof(sql), "SELECT count(*) FROM %s", from);
+	CU_ASSERT_EQUAL(sql_number(run.state->db, sql, &count), 0);
+	return count;
+}
+
+/* Store many empty entries at a later time, then reopen and verify the file. */
+static void
+age_log(int64_t level, int64_t entries, int64_t age_ms)
+{
+	struct changes empty = { .meta = *model_meta(run.model) };
+
+	empty.meta.feature_level = level;
+	empty.meta.cluster_ms += age_ms + 1;
+	CU_ASSERT_EQUAL(state_begin(run.state), 0);
+	while (entries-- > 0) {
+		empty.meta.applied_index++;
+		CU_ASSERT_EQUAL_FATAL(state_store(run.state, &empty), 0);
+	}
+	CU_ASSERT_EQUAL(state_end(run.state), 0);
+	state_close(run.state);
+	CU_ASSERT_EQUAL_FATAL(state_open(&run.state, place_of("state"),
+	    &report), 0);
+}
+
+static void
+old_audit_records_expire(void)
+{
+	static const char operators[] = "audit WHERE actor = 'alice'";
+	const int64_t many = STATE_AUDIT_ENTRIES + 1000;
+	int64_t all, kept, rows, bad;
+
+	begin(3);
+	steps(600);
+	all = count_rows("audit");
+	kept = count_rows(operators);
+	age_log(MODEL_FEATURE_TEAMS, many, STATE_AUDIT_ALL_MS);
+	age_log(MODEL_FEATURE_MISHAPS, 1000, STATE_AUDIT_ALL_MS);
+	age_log(MODEL_FEATURE_MISHAPS, many,
+	    -model_meta(run.model)->cluster_ms);
+	CU_ASSERT_EQUAL(count_rows("audit"), all);
+	CU_ASSERT_EQUAL(count_rows("pragma_user_version "
+	    "WHERE user_version <= 10"), 1);
+
+	age_log(MODEL_FEATURE_MISHAPS, many, STATE_AUDIT_OWN_MS);
+	CU_ASSERT(count_rows("audit") < all);
+	CU_ASSERT(kept > 0 && count_rows(operators) == kept);
+	CU_ASSERT_EQUAL(count_rows("pragma_user_version "
+	    "WHERE user_version = 11"), 1);
+	CU_ASSERT_NOT_EQUAL(sql_run(run.state->db, "DELETE FROM audit"), 0);
+
+	age_log(MODEL_FEATURE_MISHAPS, many, STATE_AUDIT_ALL_MS);
+	CU_ASSERT_EQUAL(count_rows("(SELECT DISTINCT id FROM audit)"), 1);
+	CU_ASSERT_EQUAL(count_rows("audit_gap"), 1);
+	CU_ASSERT_EQUAL(sql_run(run.state->db,
+	    "UPDATE audit_gap SET hash = hex(zeroblob(32))"), 0);
+	CU_ASSERT_EQUAL(state_audit_verify(run.state, &rows, &bad), -EUCLEAN);
+	run_end(&run);
+}
+
 static const struct suite_test tests[] = {
 	{ "the columns match the row fields", columns_match_row_fields },
 	{ "the loaded state equals the model", loaded_state_equals_model },
@@ -678,6 +743,8 @@ static const struct suite_test tests[] = {
 	{ "the audit is read newest first and by actor",
 	    audit_read_newest_first_and_by_actor },
 	{ "a full disk loses nothing", a_full_disk_loses_nothing },
+	{ "old audit records expire",
+	    old_audit_records_expire },
 };
 
 SUITE_MAIN("store-state", tests)
