@@ -22,6 +22,8 @@
  */
 #define FAILURE_ERRORS		5
 #define FAILURE_BACKOFF_MS	2000
+/* A failure that no request has confirmed for this long is not reported. */
+#define FAILURE_REPORT_MS	900000
 #define FAILURE_KEYS		4
 /* A model that stays in memory for this long has been loaded successfully. */
 #define FAILURE_LOADED_MS	10000

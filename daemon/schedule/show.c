@@ -45,7 +45,8 @@ describe_state(const struct sched_route *route, struct schedule_route *row,
 
 	row->message[0] = '\0';
 	row->error[0] = '\0';
-	if (failure_is_confirmed(route))
+	if (failure_is_confirmed(route) &&
+	    now_ms - route->failure->last_ms < FAILURE_REPORT_MS)
 		snprintf(row->error, sizeof(row->error), "%.159s",
 		    route->failure->error.message);
 	if (row->error[0] != '\0' && row->breaker == DROVER_BREAKER_CLOSED)

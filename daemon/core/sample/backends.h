@@ -148,6 +148,8 @@ struct traffic {
 	int64_t			nonsense_ms;
 	/* When the garbled output was found to have ended. */
 	int64_t			sense_ms;
+	/* When the backend last had a new request or closed breakers. */
+	int64_t			tried_ms;
 	struct speed_row	speed;
 	/* The end of the last response that was measured, in UNIX time. */
 	int64_t			measured_ns;

@@ -1,4 +1,5 @@
 #include "core/sample/backends.h"
+#include "detect/judge.h"
 #include "lib/clock.h"
 #include "lib/hash.h"
 #include "lib/str.h"
@@ -116,15 +117,21 @@ sum_routes(struct backend_traffic *sums, const struct router_reader *router,
  * Return the failure rate in percent.  An open circuit breaker passes no
  * requests, so it counts as failing.  If a canary has succeeded since it
  * opened, the fault lies with a model rather than the backend, and the rate is
- * 0.
+ * 0.  It is also 0 if neither requests nor canaries test the breaker any more.
  */
 static double
 failing_percent(struct traffic *traffic, const struct backend_traffic *sums,
-    const struct backend_status *status)
+    const struct backend_status *status, int64_t now_ms)
 {
 	double requests = sums->sum.requests - traffic->before.requests;
 	double failures = sums->sum.failures - traffic->before.failures;
 
+	if (sums->open_ns == 0 || requests > 0)
+		traffic->tried_ms = now_ms;
+	if (now_ms - traffic->tried_ms >= JUDGE_EVIDENCE_MS &&
+	    (status->canary != CANARY_OUTCOME_FAILED ||
+	    status->value[BACKEND_METRIC_models_loaded] < 1))
+		return 0;
 	if (sums->open_ns != 0 && status->canary == CANARY_OUTCOME_GOOD &&
 	    status->canary_wall_ns > sums->open_ns)
 		return 0;
@@ -266,7 +273,8 @@ traffic_step(struct traffic *traffic, const struct router_reader *router,
 	if (!traffic->seen || sums.sum.requests < traffic->begin.requests)
 		*traffic = (struct traffic){ .tokens = { .high = NAN },
 			.requests = { .high = NAN }, .before = sums.sum,
-			.begin = sums.sum, .begin_ms = now_ms, .seen = true };
+			.begin = sums.sum, .begin_ms = now_ms,
+			.tried_ms = now_ms, .seen = true };
 	/* Forget the failures from before the breaker closed. */
 	if (traffic->open && sums.open_ns == 0)
 		traffic->before = traffic->begin = sums.sum;
@@ -289,5 +297,6 @@ traffic_step(struct traffic *traffic, const struct router_reader *router,
 	set_if_unknown(&value[BACKEND_METRIC_ttft], sums.ttft_ms);
 	value[BACKEND_METRIC_tpot] = sums.tpot_ms;
 	value[BACKEND_METRIC_queued] = sums.waiting;
-	value[BACKEND_METRIC_failing] = failing_percent(traffic, &sums, status);
+	value[BACKEND_METRIC_failing] = failing_percent(traffic, &sums, status,
+	    now_ms);
 }

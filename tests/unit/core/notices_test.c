@@ -517,6 +517,52 @@ longest_fault_text_is_sent_whole(void)
 	end();
 }
 
+/* Put a frozen backend's fault and its restart into these states. */
+static void
+put_repair(enum fault_state fault_state, enum plan_state plan_state)
+{
+	struct row_plan *plan = malloc(sizeof(*plan));
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(plan);
+	*plan = (struct row_plan){ .id = 9, .fault = 7, .state = plan_state,
+		.strategy = STRATEGY_BACKEND_RESTART, .start_ms = 101000 };
+	CU_ASSERT_EQUAL_FATAL(model_put(model, ROW_TABLE_PLAN, plan), 0);
+	fault.class = FAULT_BACKEND_STUCK;
+	strcpy(fault.text, "resume it with kill -CONT 12");
+	put(fault_state);
+}
+
+static void
+a_quick_repair_gives_one_message(void)
+{
+	begin();
+	put_repair(FAULT_STATE_VERIFYING, PLAN_STATE_VERIFYING);
+	CU_ASSERT_TRUE(tells(12, NOTICE_KINDS));
+	fault.end_ms = now.now_ms;
+	put_repair(FAULT_STATE_RESOLVED, PLAN_STATE_SUCCEEDED);
+	CU_ASSERT_FATAL(tells(10, NOTICE_OVER));
+	CU_ASSERT_PTR_NULL(strstr(notice.text, "kill"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(notice.text, "; repaired by P9"));
+	CU_ASSERT_TRUE(tells(3600, NOTICE_KINDS));
+	end();
+}
+
+static void
+a_slow_or_failed_repair_is_reported(void)
+{
+	begin();
+	put_repair(FAULT_STATE_HEALING, PLAN_STATE_RUNNING);
+	CU_ASSERT_FATAL(tells(31, NOTICE_OPEN));
+	CU_ASSERT_PTR_NULL(strstr(notice.text, "kill"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(notice.text, "being repaired by P9"));
+	end();
+	begin();
+	put_repair(FAULT_STATE_ESCALATED, PLAN_STATE_FAILED);
+	CU_ASSERT_FATAL(tells(10, NOTICE_OPEN));
+	CU_ASSERT_PTR_NOT_NULL(strstr(notice.text, "kill -CONT 12"));
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "the longest fault text is sent whole",
 	    longest_fault_text_is_sent_whole },
@@ -552,6 +598,10 @@ static const struct suite_test tests[] = {
 	{ "Alertmanager is kept current", alertmanager_is_kept_current },
 	{ "a range of hours may span midnight",
 	    range_of_hours_may_span_midnight },
+	{ "a quick repair gives one message",
+	    a_quick_repair_gives_one_message },
+	{ "a slow or failed repair is reported",
+	    a_slow_or_failed_repair_is_reported },
 };
 
 SUITE_MAIN("core-notices", tests)

@@ -207,6 +207,50 @@ metrics_unknown_without_router(void)
 	CU_ASSERT_FALSE(traffic.open);
 }
 
+static void
+a_breaker_that_nothing_tests_stops_counting(void)
+{
+	begin();
+	routes[0].breaker = DROVER_BREAKER_HALF_OPEN;
+	routes[0].since = SECOND_NS;
+	CU_ASSERT_EQUAL(look(1000, BACKEND_METRIC_failing), 50);
+	CU_ASSERT_EQUAL(look(400000, BACKEND_METRIC_failing), 0);
+	status.canary = CANARY_OUTCOME_FAILED;
+	CU_ASSERT_EQUAL(look(1000, BACKEND_METRIC_failing), 100);
+}
+
+/* Take a sample, and return the measured time per token, or 0. */
+static double
+measure(void)
+{
+	(void)look(1000, BACKEND_METRIC_tpot);
+	return status.speed->count == 1 ? status.speed->samples[0].tpot_ms : 0;
+}
+
+static void
+speed_excludes_waiting_and_stalls(void)
+{
+	begin();
+	request.early = 1;
+	request.wait = 4000;
+	request.ttft = 5000;
+	request.duration = 7000;
+	request.tokens = 41;
+	CU_ASSERT_EQUAL(measure(), 50);
+	request.duration = 9000;
+	CU_ASSERT_EQUAL(measure(), 0);
+	request.state = DROVER_REQUEST_STATE_DONE;
+	CU_ASSERT_EQUAL(measure(), 100);
+	CU_ASSERT_EQUAL(measure(), 0);
+	request.started += SECOND_NS;
+	request.early = 0;
+	request.tokens = 50;
+	CU_ASSERT_EQUAL(measure(), 100);
+	request.started += SECOND_NS;
+	request.prompt_tokens = 4000;
+	CU_ASSERT_EQUAL(measure(), 0);
+}
+
 static const struct suite_test tests[] = {
 	{ "a long response counts as continuous progress",
 	    long_response_counts_as_continuous_progress },
@@ -220,6 +264,10 @@ static const struct suite_test tests[] = {
 	    garbage_output_reported_with_time },
 	{ "metrics are unknown without a router",
 	    metrics_unknown_without_router },
+	{ "a breaker that nothing tests stops counting",
+	    a_breaker_that_nothing_tests_stops_counting },
+	{ "speed excludes waiting and stalls",
+	    speed_excludes_waiting_and_stalls },
 };
 
 SUITE_MAIN("traffic", tests)

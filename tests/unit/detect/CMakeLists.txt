@@ -11,6 +11,7 @@ drover_unit_test(detect-foresee SOURCES foresee.c LIBS detect-virtual)
 drover_unit_test(detect-season SOURCES season.c LIBS drover-detect)
 drover_unit_test(detect-hang SOURCES hang.c LIBS detect-virtual)
 drover_unit_test(detect-judge SOURCES judge.c LIBS detect-virtual)
+drover_unit_test(detect-speed SOURCES speed.c LIBS detect-virtual)
 drover_unit_test(detect-detect SOURCES detect.c LIBS detect-virtual)
 drover_unit_test(detect-predict SOURCES predict.c predictor.c
 	LIBS detect-virtual)

@@ -261,6 +261,18 @@ test_repair_without_requests(void)
 	bed_free(&bed);
 }
 
+static void
+a_failure_is_not_reported_forever_without_requests(void)
+{
+	begin(1);
+	fail_loads();
+	bed.now_ms += FAILURE_REPORT_MS;
+	CU_ASSERT_FALSE(is_failing());
+	CU_ASSERT_TRUE(request(1, 0, &unloadable));
+	CU_ASSERT_TRUE(is_failing());
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
 	{ "load errors cause a back-off until a trial succeeds",
 	    test_back_off },
@@ -275,6 +287,8 @@ static const struct suite_test tests[] = {
 	{ "concurrent requests count as one attempt", test_shared_attempt },
 	{ "a replaced or loaded model is no longer failing",
 	    test_repair_without_requests },
+	{ "a failure is not reported forever without requests",
+	    a_failure_is_not_reported_forever_without_requests },
 };
 
 SUITE_MAIN("schedule failure", tests)
