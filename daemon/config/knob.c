@@ -203,7 +203,9 @@ knob_given(const struct config_backend_entry *backend,
 		value = values->of[knob];
 		if (!read_given(backend, knob, value))
 			str_copy(value, KNOB_VALUE_BYTES, knobs[knob].usual);
-		if (knob == KNOB_CONTEXT || rank_of(knob, value) == 0)
+		/* llama-server may divide its context among the slots. */
+		if (rank_of(knob, value) == 0 || (knob == KNOB_CONTEXT &&
+		    !backend_traits_configured(backend)->tuned_by_variables))
 			value[0] = '\0';
 	}
 }

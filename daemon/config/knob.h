@@ -89,7 +89,7 @@ bool	knob_step(enum knob_number knob, const char *from, bool up,
 
 /*
  * Get each knob's value from the backend's command line, or else its default.
- * The context knob is left out.
+ * The context knob is left out, unless a variable sets it.
  */
 void	knob_given(const struct config_backend_entry *backend,
 	    struct knob_values *values);

@@ -34,10 +34,11 @@ add_library(drover-core-parts STATIC
 	heal/healer_drill.c heal/healer_facts.c heal/healer_offers.c
 	heal/healer_steps.c heal/hook_env.c heal/impact.c heal/pager.c
 	heal/plan_preview.c heal/plan_rows.c heal/planner_inputs.c
-	heal/policies.c heal/repair.c heal/series.c heal/step_route.c heal/verify.c
+	heal/policies.c heal/repair.c heal/series.c
+	heal/settle.c heal/step_route.c heal/verify.c
 
 	optimize/placer.c optimize/tuner.c optimize/tuner_offer.c
-	optimize/tuner_pool.c
+	optimize/tuner_models.c optimize/tuner_pool.c
 
 	notify/notice.c notify/notices.c notify/notify.c
 

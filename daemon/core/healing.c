@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/core.h"
+#include "core/heal/settle.h"
 #include "core/notify/notify.h"
 #include "plan/trial.h"
 #include "rules/plan_work.h"
@@ -168,8 +169,8 @@ run_step(void *context, const struct row_step *step, char text[257])
 {
 	struct core *core = context;
 
-	if (step->operation == OPERATION_BACKEND_SETTLE && core->tuner != NULL)
-		return tuner_settle(core->tuner, step, text);
+	if (step->operation == OPERATION_BACKEND_SETTLE)
+		return settle_check(&core->healer, step, text);
 	if (step->operation == OPERATION_ROLLOUT_CHECK)
 		return rollout_check(shared_current(&core->shared), step, text);
 	return cluster_carry_out(&core->cluster, step, text);

@@ -18,6 +18,9 @@
  */
 #define PRECONDITION_FAILED	40
 
+/* How long an operator's restart waits for running requests. */
+#define PRECONDITION_WAIT_MS	120000
+
 /*
  * PRECONDITION_HUNG and PRECONDITION_IDLE both require that the step aborts no
  * request that could still finish.  The enum values are sent between nodes and

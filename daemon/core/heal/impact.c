@@ -14,6 +14,7 @@
 #include "detect/fault.h"
 #include "lib/util.h"
 #include "plan/precondition.h"
+#include "plan/precondition.h"
 #include "rules/line.h"
 #include "rules/plan_work.h"
 #include "schedule/model_name.h"
@@ -379,7 +380,7 @@ impact_format(const struct impact *impact, char *text, size_t size)
 	}
 }
 
-/* Add the requests that an operator's restart would abort. */
+/* Add the requests that an operator's restart would wait for. */
 static json_t *
 add_requests(json_t *preview, const struct service *service,
     const struct row_plan *plan)
@@ -395,9 +396,11 @@ add_requests(json_t *preview, const struct service *service,
 	(void)json_object_set_new(preview, "requests", isnan(count) ?
 	    json_null() : json_integer((json_int_t)count));
 	(void)json_object_set_new(preview, "requests_text", isnan(count) ?
-	    json_string("the restart would cut an unknown number of requests") :
-	    json_sprintf("the restart would cut %.0f request%s in flight",
-	    count, count == 1 ? "" : "s"));
+	    json_sprintf("the restart waits up to %d s for routed requests, "
+	    "and cuts any others", PRECONDITION_WAIT_MS / 1000) :
+	    json_sprintf("the restart waits up to %d s for %.0f request%s in "
+	    "flight", PRECONDITION_WAIT_MS / 1000, count,
+	    count == 1 ? "" : "s"));
 	return preview;
 }
 

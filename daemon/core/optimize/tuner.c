@@ -212,14 +212,19 @@ measure_baseline(const struct tuner *tuner, struct tuner_track *track,
 {
 	struct trial_window window;
 	struct tuner_pool pool;
+	const char *why;
 
 	if (track->before.count == 0 && track->begin_ms < 0)
 		tuner_choose_model(tuner, track->target, track->model);
 	pool = tuner_measure_pool(tuner, track);
-	if (measure_window(tuner, track, &pool, now_ms, &window) != NULL) {
+	why = measure_window(tuner, track, &pool, now_ms, &window);
+	if (why != NULL) {
+		track->discarded = track->model[0] != '\0' ? why :
+		    "no loaded model has had requests through the router";
 		track->before.count = 0;
 		track->begin_ms = -1;
 	} else if (window.seconds > 0) {
+		track->discarded = NULL;
 		trial_add(&track->before, &window);
 	}
 }
@@ -290,10 +295,12 @@ update_track(const struct tuner *tuner, struct tuner_track *track,
 	    track->target);
 	int64_t id = plan != NULL && plan->class == FAULT_TUNE_TRIAL ?
 	    plan->id : 0;
+	double step_s = tuner->looked_ms == 0 ? 0 :
+	    (double)(now_ms - tuner->looked_ms) / 1000;
 
 	if (id != track->plan) {
 		if (track->plan != 0)
-			track->before.count = 0;
+			track->before.count = track->model_count = 0;
 		track->plan = id;
 		if (id == 0 || !knob_read(&track->tried, plan->device))
 			track->tried = (struct knob_setting){ 0 };
@@ -302,11 +309,15 @@ update_track(const struct tuner *tuner, struct tuner_track *track,
 		track->served = track->warm = false;
 		track->verdict = PLAN_VERDICT_NONE;
 	}
-	if (id == 0)
+	if (id == 0) {
+		tuner_sample_models(tuner, track, step_s);
 		measure_baseline(tuner, track, now_ms);
-	else if (plan->state == PLAN_STATE_VERIFYING &&
-	    track->verdict == PLAN_VERDICT_NONE)
+	} else if (plan->state == PLAN_STATE_VERIFYING &&
+	    track->verdict == PLAN_VERDICT_NONE) {
+		tuner_sample_models(tuner, track, step_s);
 		measure_trial(tuner, track, plan, now_ms);
+		tuner_judge_models(track);
+	}
 }
 
 /* Emit events for the trials that have ended since the last check. */
@@ -350,7 +361,7 @@ tuner_update(struct tuner *tuner, struct faults *faults)
 		tuner->shared = shown = tuner_build_state(tuner);
 		tuner->cluster_ms = faults->wall_ms;
 	}
-	if (tuner->shared == NULL)
+	if (tuner->shared == NULL && tuner->tracks != NULL)
 		return;
 	for (track = tuner->tracks; track != NULL; track = track->next)
 		update_track(tuner, track, faults->looked_ms);

@@ -26,10 +26,7 @@ struct tuner_tables {
 	const struct table_image	*faults, *plans, *holds;
 };
 
-/*
- * Create a tuner.  Returns NULL if out of memory; all other functions except
- * tuner_settle() accept that.
- */
+/* Returns NULL if out of memory, which all other functions accept. */
 struct tuner *tuner_new(const struct healer *healer,
 	    const struct tuner_tables *tables, const struct event_sink *sink);
 void	tuner_free(struct tuner *tuner);
@@ -44,8 +41,5 @@ bool	tuner_is_ready(const struct tuner *tuner, const char *target);
 /* Return the verdict on a trial, or PLAN_VERDICT_NONE if it is pending. */
 enum plan_verdict tuner_judge_trial(const struct tuner *tuner,
 	    const struct row_plan *plan, char why[257]);
-/* Run the step backend.settle; see carry_out in struct healer_calls. */
-int	tuner_settle(const struct tuner *tuner, const struct row_step *step,
-	    char text[257]);
 
 #endif

@@ -11,6 +11,7 @@
 #include "core/optimize/tuner_parts.h"
 #include "effector/tuned.h"
 #include "plan/trial.h"
+#include "process/log.h"
 #include "rules/fault.h"
 
 /* Windows with traffic that are required before a trial is proposed. */
@@ -141,6 +142,26 @@ apply_routing(const struct tuner *tuner,
 	}
 }
 
+/* Show why no trial starts, unless the router has something to report. */
+static void
+show_obstacle(const struct tuner *tuner, const char *backend,
+    struct table_image *routes)
+{
+	const struct tuner_track *track;
+	struct drover_route_row *row;
+	char target[TARGET_BYTES];
+
+	target_of_backend(target, tuner->healer->node, backend);
+	track = tuner_find_track(tuner, target);
+	if (track == NULL || track->obstacle == NULL)
+		return;
+	TABLE_IMAGE_EACH(row, routes)
+		if (strcmp(row->backend, backend) == 0 &&
+		    row->message[0] == '\0')
+			snprintf(row->message, sizeof(row->message),
+			    "no tuning trial: %s", track->obstacle);
+}
+
 void
 tuner_apply_routing(const struct tuner *tuner, struct table_image *routes)
 {
@@ -153,13 +174,14 @@ tuner_apply_routing(const struct tuner *tuner, struct table_image *routes)
 		if (knob_is_tuned(KNOB_LIMIT, entry) ||
 		    knob_is_tuned(KNOB_AFFINITY, entry))
 			apply_routing(tuner, entry, routes);
+		show_obstacle(tuner, entry->name, routes);
 	}
 }
 
 static void
 read_knobs(const struct tuner *tuner,
     const struct config_backend_entry *entry,
-    const struct drover_backend_row *row, const struct drover_model_row *copy,
+    const struct drover_backend_row *row, const struct tuner_track *track,
     struct tuning_case *asked)
 {
 	bool ollama = backend_traits_configured(entry)->tuned_by_variables;
@@ -182,7 +204,9 @@ read_knobs(const struct tuner *tuner,
 	set_default_value(asked->values.of[KNOB_THREADS], (double)tuner->cores);
 	set_default_value(asked->values.of[KNOB_THREADS],
 	    (double)asked->processors);
-	set_default_value(asked->values.of[KNOB_CONTEXT], copy->context);
+	/* A model can set a context that is smaller than the server's. */
+	set_default_value(asked->values.of[KNOB_CONTEXT],
+	    tuner_largest_context(tuner, track));
 }
 
 /* Return true if guard G1 would allow taking the target out of service. */
@@ -196,14 +220,13 @@ can_be_spared(const struct tuner *tuner, const char *target)
 	return weight.room_milli >= 1000;
 }
 
-/* Build the finding for the next trial.  Returns false if there is none. */
-static bool
+/* Build the finding for the next trial.  Returns NULL, or why there is none. */
+static const char *
 find_trial(const struct tuner *tuner, const struct config_backend_entry *entry,
-    const char *target, struct finding_standing *standing)
+    const struct tuner_track *track, struct finding_standing *standing)
 {
-	const struct tuner_track *track = tuner_find_track(tuner, target);
+	const char *target = track->target;
 	const struct service_backend *backend;
-	const struct drover_model_row *copy;
 	struct tuning_past past[PAST_MAX];
 	struct tuning_case asked = { .past = past };
 	char device[KNOB_SETTING_BYTES];
@@ -211,23 +234,29 @@ find_trial(const struct tuner *tuner, const struct config_backend_entry *entry,
 	struct knob_setting next;
 	int count;
 
-	if (track == NULL || track->plan != 0 ||
-	    track->before.count < WINDOWS_MIN)
-		return false;
+	if (track->before.count < WINDOWS_MIN)
+		return track->discarded != NULL ? track->discarded :
+		    "the baseline is being measured";
 	backend = service_backend(healer_get_service(tuner->healer,
 	    tuner->shared), target);
-	copy = tuner_find_replica(tuner, target, track->model);
-	if (copy == NULL || !has_turn(tuner, track) ||
-	    !can_be_spared(tuner, target) ||
-	    (count = read_past(tuner, track, past)) < 0)
-		return false;
+	if (tuner_find_replica(tuner, target, track->model) == NULL)
+		return "the measured model is not loaded";
+	if (!has_turn(tuner, track))
+		return "a peer's trial comes first";
+	if (!can_be_spared(tuner, target))
+		return "too few slots would stay ready without this backend";
+	if ((count = read_past(tuner, track, past)) < 0)
+		return "the pool's last trial is too recent";
 	asked.past_count = (size_t)count;
 	asked.queued = trial_is_queued(&track->before);
 	asked.in_flight = trial_in_flight(&track->before);
-	read_knobs(tuner, entry, backend->row, copy, &asked);
+	read_knobs(tuner, entry, backend->row, track, &asked);
 	reason = tuning_next(&asked, &next);
 	if (reason == TUNING_NOTHING)
-		return false;
+		return asked.tuned[KNOB_CONTEXT] &&
+		    asked.values.of[KNOB_CONTEXT][0] == '\0' ?
+		    "the context is unknown until each model has been loaded" :
+		    "no untried value suits the current load";
 	*standing = (struct finding_standing){ .class = FAULT_TUNE_TRIAL,
 		.since_ms = tuner->looked_ms, .confidence_ppm = 1000000,
 		.value_milli = FINDING_NO_VALUE,
@@ -238,7 +267,7 @@ find_trial(const struct tuner *tuner, const struct config_backend_entry *entry,
 	    "uses %s=%s; %s%s may serve %.64s better", knobs[next.knob].name,
 	    asked.values.of[next.knob], next.value, reason == TUNING_OF_PEER ?
 	    ", which a peer has kept," : "", track->model);
-	return true;
+	return NULL;
 }
 
 /* Replace or remove the target's tune.trial finding. */
@@ -268,19 +297,55 @@ set_trial_finding(struct findings *findings, const char *target,
 	findings->revision++;
 }
 
+/* Withdraw the offers for backends that are no longer tuned. */
+static void
+withdraw_untuned(const struct tuner *tuner, struct findings *findings)
+{
+	const struct config *config = tuner->healer->config;
+	struct finding_standing *old;
+	char target[TARGET_BYTES];
+	bool keep;
+	size_t i, j;
+
+	for (i = findings->standing_count; i-- > 0;) {
+		old = &findings->standing[i];
+		keep = old->class != FAULT_TUNE_TRIAL;
+		for (j = 0; !keep && j < config->backend_count; j++) {
+			target_of_backend(target, tuner->healer->node,
+			    config->backends[j].name);
+			keep = config->backends[j].tune[0] != '\0' &&
+			    strcmp(old->place.object, target) == 0;
+		}
+		if (keep)
+			continue;
+		*old = findings->standing[--findings->standing_count];
+		findings->revision++;
+	}
+}
+
 void
 tuner_offer_trials(const struct tuner *tuner, struct findings *findings)
 {
 	const struct config *config = tuner->healer->config;
 	const struct config_backend_entry *entry = config->backends;
 	struct finding_standing standing;
+	struct tuner_track *track;
+	const char *why;
 	char target[TARGET_BYTES];
 
+	withdraw_untuned(tuner, findings);
 	for (; entry < config->backends + config->backend_count; entry++) {
 		if (entry->tune[0] == '\0')
 			continue;
 		target_of_backend(target, tuner->healer->node, entry->name);
-		set_trial_finding(findings, target, find_trial(tuner, entry,
-		    target, &standing) ? &standing : NULL);
+		if ((track = tuner_find_track(tuner, target)) == NULL)
+			continue;
+		why = track->plan != 0 ? NULL :
+		    find_trial(tuner, entry, track, &standing);
+		if (why != NULL && why != track->obstacle)
+			log_info("no tuning trial on %s: %s", target, why);
+		track->obstacle = why;
+		set_trial_finding(findings, target,
+		    track->plan == 0 && why == NULL ? &standing : NULL);
 	}
 }

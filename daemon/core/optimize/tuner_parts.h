@@ -11,6 +11,7 @@
 #include "plan/trial.h"
 
 #define TUNER_MODEL_BYTES	96
+#define TUNER_MODELS_MAX	64
 
 /* The routers' counters, and the requests currently in flight. */
 struct tuner_counts {
@@ -27,6 +28,21 @@ struct tuner_pool {
 						   not its node */
 	const char		*frozen;	/* why tuning is paused, or
 						   NULL */
+};
+
+/* One model of a backend, either before or during a trial. */
+struct tuner_model_period {
+	struct trial_side	sums;
+	double			seconds;
+	/* The model has been seen loaded, most recently with these values. */
+	bool			loaded;
+	double			context, gpu_share;
+};
+
+struct tuner_model {
+	char				name[TUNER_MODEL_BYTES];
+	struct tuner_counts		last;
+	struct tuner_model_period	before, after;
 };
 
 /* A backend that is being measured. */
@@ -50,6 +66,12 @@ struct tuner_track {
 	bool			 served, warm;
 	enum plan_verdict	 verdict;
 	char			 why[200];
+	struct tuner_model	 models[TUNER_MODELS_MAX];
+	size_t			 model_count;
+	/* Why the last baseline was discarded, until it has a window again. */
+	const char		*discarded;
+	/* Why this node offers no trial, or NULL. */
+	const char		*obstacle;
 };
 
 struct tuner {
@@ -87,6 +109,15 @@ struct tuner_pool tuner_measure_pool(const struct tuner *tuner,
  * memory.
  */
 struct cluster_state *tuner_build_state(const struct tuner *tuner);
+
+/* tuner_models.c: add a sample of each model to the baseline or the trial. */
+void	tuner_sample_models(const struct tuner *tuner,
+	    struct tuner_track *track, double step_s);
+/* Change the track's verdict to "worse" if the trial harms any model. */
+void	tuner_judge_models(struct tuner_track *track);
+/* Return the largest context of the backend's models; NaN if any is unknown. */
+double	tuner_largest_context(const struct tuner *tuner,
+	    const struct tuner_track *track);
 
 /* tuner_offer.c: update the tune.trial findings of this node. */
 void	tuner_offer_trials(const struct tuner *tuner,

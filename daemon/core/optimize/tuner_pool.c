@@ -12,9 +12,6 @@
 #include "rules/fault.h"
 #include "schedule/model_name.h"
 
-/* Time for all routers to see a quarantine, in addition to two samples. */
-#define SETTLE_MS	2000
-
 const struct drover_model_row *
 tuner_find_replica(const struct tuner *tuner, const char *target,
     const char *model)
@@ -209,48 +206,4 @@ tuner_measure_pool(const struct tuner *tuner, const struct tuner_track *track)
 	if (pool.frozen == NULL && blocks_other_plan(tuner->shared))
 		pool.frozen = "another plan is waiting for the trial to end";
 	return pool;
-}
-
-/* Return the requests in flight, as counted by the routers or by the server. */
-static double
-in_flight_at(const struct tuner *tuner, const struct service_backend *backend)
-{
-	struct tuner_counts counts = { .in_flight = 0 };
-	const struct drover_route_row *route;
-	char target[TARGET_BYTES];
-
-	TABLE_IMAGE_EACH(route, tuner->tables.routes) {
-		target_of_backend(target, route->node, route->backend);
-		if (strcmp(target, backend->target) == 0)
-			add_counts(&counts, route);
-	}
-	return fmax(counts.in_flight, backend->row->in_flight);
-}
-
-int
-tuner_settle(const struct tuner *tuner, const struct row_step *step,
-    char text[257])
-{
-	const struct healer *healer = tuner->healer;
-	const struct cluster_state *shared = shared_current(healer->shared);
-	const struct service_backend *backend = service_backend(
-	    healer_get_service(healer, shared), step->target);
-	const struct row_node *node = model_node(shared, step->node);
-	int64_t waited_ms = shared_time_ms(healer->shared) - step->begin_ms;
-	bool gone = node == NULL || node->state == NODE_DOWN ||
-	    (backend != NULL && (step->undo_of > 0 ?
-	    is_broken(shared, backend) :
-	    backend->row->state == DROVER_BACKEND_STATE_DOWN));
-
-	str_copy(text, 257, gone ? "the backend is not working" :
-	    "no requests in flight");
-	if (gone || (backend != NULL && waited_ms >= SETTLE_MS +
-	    2 * (int64_t)healer->config->collect.interval_ms &&
-	    in_flight_at(tuner, backend) == 0))
-		return STEP_CODE_DONE;
-	if (waited_ms < step->timeout_ms)
-		return -1;
-	snprintf(text, 257, "requests are still in flight");
-	/* A harmful value must be undone even if requests are still running. */
-	return step->undo_of > 0 ? STEP_CODE_DONE : STEP_CODE_REFUSED;
 }

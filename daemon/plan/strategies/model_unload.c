@@ -1,6 +1,7 @@
 /* The model.unload strategy: free the memory of a model. */
 #include <stdio.h>
 
+#include "config/backend_kind.h"
 #include "detect/fault.h"
 #include "plan/strategies/common.h"
 
@@ -35,8 +36,14 @@ add_reload(const struct planner_case *asked, struct planner_plan *plan)
 static void
 add_retirement(const struct planner_case *asked, struct planner_plan *plan)
 {
-	struct row_step *unload = &plan->steps[plan->step_count];
+	struct row_step *unload;
 
+	/* Ollama lets a model finish its responses; llama-server does not. */
+	if (backend_traits(asked->backend.kind)->starts_models &&
+	    model_meta(asked->model)->feature_level >= MODEL_FEATURE_LEARNING)
+		(void)strategy_add_action(plan, OPERATION_BACKEND_SETTLE,
+		    asked->fault, asked->fault->device);
+	unload = &plan->steps[plan->step_count];
 	strategy_add_undoable(asked, plan, OPERATION_MODEL_UNLOAD,
 	    OPERATION_MODEL_LOAD, asked->fault->device);
 	snprintf(unload->argument, sizeof(unload->argument),

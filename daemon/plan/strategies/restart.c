@@ -104,12 +104,13 @@ strategy_name_models(const struct planner_case *asked, struct row_step *step)
 
 /*
  * Return whether the restart must wait for running requests to finish.  It does
- * not wait if the backend is dead or hung, or if an operator requested it.
+ * not wait if the backend is dead or hung.
  */
 static bool
 must_settle(const struct planner_case *asked)
 {
-	return asked->fault->class != 0 &&
+	return (asked->fault->class != 0 ||
+	    asked->backend.state != DROVER_BACKEND_STATE_DOWN) &&
 	    !precondition_needs_proof(asked->fault->class) &&
 	    strchr(asked->fault->target, '/') != NULL &&
 	    model_meta(asked->model)->feature_level >= MODEL_FEATURE_LEARNING;
@@ -128,9 +129,12 @@ add_restart(const struct planner_case *asked, struct planner_plan *plan,
 	size_t held = strategy_add_step(plan, STEP_PHASE_ISOLATE,
 	    OPERATION_QUARANTINE, fault->node, fault->target), n;
 
-	if (must_settle(asked))
-		(void)strategy_add_step(plan, STEP_PHASE_ISOLATE,
+	if (must_settle(asked)) {
+		n = strategy_add_step(plan, STEP_PHASE_ISOLATE,
 		    OPERATION_BACKEND_SETTLE, fault->node, fault->target);
+		if (fault->class == 0)
+			plan->steps[n].timeout_ms = PRECONDITION_WAIT_MS;
+	}
 	if (unload)
 		strategy_add_unloads(asked, plan);
 	n = strategy_add_step(plan, STEP_PHASE_ACT, OPERATION_BACKEND_RESTART,

@@ -37,7 +37,7 @@ END
 launch
 await 60 "the backend to be up" backend_is up
 await 30 "the preview to count requests" output_has \
-    '^the restart would cut 0 requests in flight$' \
+    '^the restart waits up to 120 s for 0 requests in flight$' \
     "$ctl" restart n1/one -r "a test" --force n1/one --preview
 
 kill -STOP "$server"

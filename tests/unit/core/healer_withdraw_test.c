@@ -9,14 +9,18 @@
 
 #include <drover/rows.h>
 
+#include "core/faults/reconcile_parts.h"
 #include "core/heal/impact.h"
+#include "core/heal/settle.h"
 #include "core/heal/step_route.h"
 #include "core/optimize/tuner.h"
+#include "rules/absence.h"
 #include "rules/fault.h"
 #include "rules/plan_work.h"
 #include "tests/unit/core/door.h"
 #include "tests/unit/core/plan_fixture.h"
 #include "tests/unit/core/rows.h"
+#include "tests/unit/rules/generate.h"
 #include "tests/unit/suite.h"
 
 #define DOUBT	"a is running and is not hung"
@@ -111,7 +115,7 @@ static int
 carry_out(void *context, const struct row_step *step, char text[257])
 {
 	(void)context;
-	return tuner_settle(tuner, step, text);
+	return settle_check(&healer, step, text);
 }
 
 static bool
@@ -146,6 +150,7 @@ set_up(int64_t level)
 	begin_image(&routes, DROVER_TABLE_ROUTE);
 	tuner = tuner_new(&healer, &(struct tuner_tables){
 	    .routes = &routes }, NULL);
+	healer.rows.routes = &routes;
 	healer.calls.send = send_to_node;
 	healer.calls.carry_out = carry_out;
 	healer.calls.trial_is_ready = is_trial_ready;
@@ -427,6 +432,109 @@ the_preview_of_a_requested_restart_counts_requests(void)
 	tear_down();
 }
 
+static void
+expect_success(void *context, const struct rules_result *result)
+{
+	(void)context;
+	CU_ASSERT_TRUE(reply_is_done(result->reply));
+}
+
+/* As an operator, restart a busy backend on a node other than the leader. */
+static void
+request_restart(double in_flight)
+{
+	struct healer_request asked;
+	struct entry entry;
+
+	set_up(MODEL_FEATURE_LEVEL);
+	publish_in_flight(in_flight);
+	begin_entry(&entry, ENTRY_BACKEND_RESTART, "restart");
+	(void)entry_add_target(&entry, "n2/a");
+	(void)entry_add_text(&entry, ARGUMENT_REASON, "a test");
+	CU_ASSERT_EQUAL_FATAL(healer_plan_request(&healer, &entry, &asked),
+	    REPLY_OK);
+	shared_propose(&door.members[0], &entry, expect_success, NULL);
+	door_commit();
+	advance(60000);
+	CU_ASSERT_EQUAL(effects, 0);
+	CU_ASSERT_PTR_NOT_NULL(model_curb(door.model, "n2/a"));
+}
+
+static void
+a_requested_restart_waits_for_responses(void)
+{
+	request_restart(2);
+	publish_in_flight(0);
+	advance(8000);
+	CU_ASSERT_EQUAL(effects, 1);
+	tear_down();
+}
+
+static void
+a_requested_restart_proceeds_at_its_limit(void)
+{
+	request_restart(2);
+	advance(70000);
+	CU_ASSERT_EQUAL(effects, 1);
+	tear_down();
+}
+
+static void
+a_requested_restart_does_not_wait_for_a_hang(void)
+{
+	request_restart(2);
+	find(FAULT_BACKEND_STUCK, "n2/a", "");
+	advance(8000);
+	CU_ASSERT_EQUAL(effects, 1);
+	tear_down();
+}
+
+static void
+an_unload_waits_only_for_its_own_model(void)
+{
+	struct row_step step = { .node = "n2", .target = "n2/a",
+		.argument = "big", .timeout_ms = INT64_MAX };
+	char text[257];
+
+	set_up(MODEL_FEATURE_LEVEL);
+	publish_in_flight(1);
+	route_request("small");
+	advance(8000);
+	CU_ASSERT_EQUAL(settle_check(&healer, &step, text), STEP_CODE_DONE);
+	route_request("big");
+	CU_ASSERT_EQUAL(settle_check(&healer, &step, text), -1);
+	tear_down();
+}
+
+/* The classes that the leader detects itself have their own tests. */
+static void
+every_reported_fault_ends_with_its_finding(void)
+{
+	const struct fault_kind *kind;
+	const struct row_fault *fault;
+	const char *target;
+
+	for (size_t i = 0; (kind = fault_kind_at(i)) != NULL; i++) {
+		if (absence_is_class(kind->number) ||
+		    kind->number == FAULT_STATE_DIVERGED ||
+		    reconcile_is_replica_class(kind->number))
+			continue;
+		target = kind->scope == DROVER_METRIC_SCOPE_BACKEND ||
+		    kind->scope == DROVER_METRIC_SCOPE_MODEL ? "n2/a" : "n2";
+		set_up(MODEL_FEATURE_LEVEL);
+		find(kind->number, target, "");
+		advance(kind->confirm_ms + 30000);
+		findings[1].standing_count = 0;
+		findings[1].revision++;
+		advance(180000);
+		fault = model_fault_of(door.model, kind->number, target, "");
+		CU_ASSERT_TRUE(fault != NULL && fault->end_ms != 0);
+		CU_ASSERT_PTR_NULL(model_plan_on(door.model, target));
+		CU_ASSERT_PTR_NULL(model_curb(door.model, target));
+		tear_down();
+	}
+}
+
 static const struct suite_test tests[] = {
 	{ "a recovery after the last sample withdraws the plan",
 	    a_recovery_after_the_last_sample_withdraws_the_plan },
@@ -454,6 +562,16 @@ static const struct suite_test tests[] = {
 	    only_steps_that_kill_work_have_a_precondition },
 	{ "the preview of a requested restart counts requests",
 	    the_preview_of_a_requested_restart_counts_requests },
+	{ "a requested restart waits for responses",
+	    a_requested_restart_waits_for_responses },
+	{ "a requested restart proceeds at its limit",
+	    a_requested_restart_proceeds_at_its_limit },
+	{ "a requested restart does not wait for a hang",
+	    a_requested_restart_does_not_wait_for_a_hang },
+	{ "an unload waits only for its own model",
+	    an_unload_waits_only_for_its_own_model },
+	{ "every reported fault ends with its finding",
+	    every_reported_fault_ends_with_its_finding },
 };
 
 SUITE_MAIN("core-healer_withdraw", tests)

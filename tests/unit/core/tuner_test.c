@@ -10,7 +10,7 @@
 
 #include "core/faults/faults_parts.h"
 #include "core/heal/healer.h"
-#include "core/optimize/tuner.h"
+#include "core/optimize/tuner_parts.h"
 #include "effector/tuned.h"
 #include "rules/fault.h"
 #include "tests/unit/core/door.h"
@@ -184,11 +184,98 @@ a_file_is_read_once_for_all_routes_of_its_backend(void)
 	end();
 }
 
+static void
+a_route_says_why_no_trial_starts(void)
+{
+	const struct drover_route_row *route;
+
+	begin();
+	set_trial(1, "limit=1", PLAN_STATE_FAILED);
+	make_routes("ac");
+	route = table_image_row(&routes, "m0");
+	CU_ASSERT_PTR_NOT_NULL(strstr(route->message, "no loaded model"));
+	route = table_image_row(&routes, "m1");
+	CU_ASSERT_STRING_EQUAL(route->message, "");
+	end();
+}
+
+static void
+an_offer_ends_when_tuning_is_turned_off(void)
+{
+	struct finding_standing offer = { .class = FAULT_TUNE_TRIAL,
+		.place.object = "n1/c" };
+
+	begin();
+	faults.findings.standing = &offer;
+	faults.findings.standing_count = 1;
+	set_trial(1, "limit=1", PLAN_STATE_FAILED);
+	CU_ASSERT_EQUAL(faults.findings.standing_count, 0);
+	faults.findings = (struct findings){ .standing = NULL };
+	end();
+}
+
+static void
+harm_to_another_model_undoes_a_gain(void)
+{
+	static const struct {
+		struct tuner_model_period	 after;
+		const char			*why;
+	} cases[] = {
+		{ { { 1000, 50, 20, 0 }, 60, true, 8192, 1 }, "" },
+		{ { { 1500, 100, 30, 0 }, 60, true, 8192, 1 }, "" },
+		{ { { 0, 0, 0, 0 }, 60, false, 0, 0 }, "" },
+		{ { { 1000, 50, 20, 0 }, 60, true, 4096, 1 },
+		    "docs has a smaller context" },
+		{ { { 1000, 50, 20, 0 }, 60, true, 8192, 0.7 },
+		    "docs no longer fits in GPU memory" },
+		{ { { 0, 1, 3, 3 }, 60, false, 0, 0 },
+		    "docs fails more often" },
+		{ { { 1000, 100, 20, 0 }, 60, true, 8192, 1 },
+		    "docs is slower" },
+	};
+	static struct tuner_track track = { .model = "chat", .model_count = 1,
+		.models = { { .name = "docs" } } };
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		track.models[0].before = cases[0].after;
+		track.models[0].after = cases[i].after;
+		track.verdict = PLAN_VERDICT_HELPED;
+		tuner_judge_models(&track);
+		CU_ASSERT_STRING_EQUAL(track.why, cases[i].why);
+		CU_ASSERT_EQUAL(track.verdict == PLAN_VERDICT_HELPED,
+		    cases[i].why[0] == '\0');
+	}
+}
+
+static void
+the_context_of_ollama_is_read_from_its_command(void)
+{
+	static const char text[] = "backends:\n  - {name: a, kind: ollama, "
+	    "url: \"http://a:1\", "
+	    "command: env OLLAMA_CONTEXT_LENGTH=8192 ollama serve}\n";
+	struct config_errors errors = { 0 };
+	struct knob_values values;
+
+	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", text,
+	    sizeof(text) - 1, &errors), 0);
+	knob_given(config->backends, &values);
+	CU_ASSERT_STRING_EQUAL(values.of[KNOB_CONTEXT], "8192");
+	config_free(config);
+}
+
 static const struct suite_test tests[] = {
 	{ "a file is read once for all routes of its backend",
 	    a_file_is_read_once_for_all_routes_of_its_backend },
 	{ "an old trial value is not reused by the next",
 	    old_trial_value_not_reused_by_next },
+	{ "a route says why no trial starts",
+	    a_route_says_why_no_trial_starts },
+	{ "an offer ends when tuning is turned off",
+	    an_offer_ends_when_tuning_is_turned_off },
+	{ "harm to another model undoes a gain",
+	    harm_to_another_model_undoes_a_gain },
+	{ "the context of ollama is read from its command",
+	    the_context_of_ollama_is_read_from_its_command },
 };
 
 SUITE_MAIN("core-tuner", tests)

@@ -1,0 +1,97 @@
+#include "core/heal/settle.h"
+
+#include <inttypes.h>
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <drover/rows.h>
+
+#include "detect/fault.h"
+#include "lib/str.h"
+#include "rules/plan_work.h"
+#include "schedule/model_name.h"
+
+/* Time for all routers to see a quarantine, in addition to two samples. */
+#define SPREAD_MS	2000
+
+/* Include suspected faults, because they stay suspected while a plan acts. */
+static bool
+has_fault(const struct cluster_state *model, enum fault_class class,
+    const char *target)
+{
+	const struct row_fault *fault = model_fault_of(model, class, target,
+	    "");
+
+	return fault != NULL && fault->end_ms == 0;
+}
+
+/*
+ * Count the requests that are worth waiting for.  Only the server knows of
+ * those that bypass the router, and only the router knows their models.
+ */
+static double
+count_requests(const struct healer *healer,
+    const struct drover_backend_row *backend, const char *model, bool hung)
+{
+	const struct drover_route_row *route;
+	double count = 0;
+	bool hung_model = false;
+
+	TABLE_IMAGE_EACH(route, healer->rows.routes) {
+		if (strcmp(route->node, backend->node) != 0 ||
+		    strcmp(route->backend, backend->name) != 0)
+			continue;
+		if (hung && route->health == DROVER_HEALTH_HUNG)
+			hung_model = true;
+		else if (model[0] == '\0' ||
+		    model_name_same(route->model, model))
+			count += fmax(route->in_flight, 0);
+	}
+	if (hung)
+		return hung_model ? count : 0;
+	return model[0] != '\0' ? count : fmax(count, backend->in_flight);
+}
+
+/*
+ * Return true if the plan continues when the time is up.  A restart that an
+ * operator requested and the undoing of a harmful change must both happen.
+ */
+static bool
+must_proceed(const struct row_plan *plan, const struct row_step *step)
+{
+	return step->undo_of > 0 || (plan != NULL && plan_is_asked(plan) &&
+	    plan->strategy == STRATEGY_BACKEND_RESTART);
+}
+
+int
+settle_check(const struct healer *healer, const struct row_step *step,
+    char text[257])
+{
+	const struct cluster_state *model = shared_current(healer->shared);
+	const struct service_backend *backend = service_backend(
+	    healer_get_service(healer, model), step->target);
+	const struct row_node *node = model_node(model, step->node);
+	int64_t waited_ms = shared_time_ms(healer->shared) - step->begin_ms;
+	bool proceeds = must_proceed(model_plan(model, step->plan), step);
+
+	if (node == NULL || node->state == NODE_DOWN || (backend != NULL &&
+	    backend->row->state == DROVER_BACKEND_STATE_DOWN) ||
+	    (step->undo_of > 0 &&
+	    has_fault(model, FAULT_BACKEND_BADOUTPUT, step->target))) {
+		str_copy(text, 257, "the backend is not working");
+		return STEP_CODE_DONE;
+	}
+	if (backend != NULL && waited_ms >= SPREAD_MS +
+	    2 * (int64_t)healer->config->collect.interval_ms &&
+	    count_requests(healer, backend->row, step->argument, proceeds &&
+	    has_fault(model, FAULT_BACKEND_STUCK, step->target)) == 0) {
+		str_copy(text, 257, "no requests in flight");
+		return STEP_CODE_DONE;
+	}
+	if (waited_ms < step->timeout_ms)
+		return -1;
+	snprintf(text, 257, "requests are still in flight after %" PRId64 " s",
+	    step->timeout_ms / 1000);
+	return proceeds ? STEP_CODE_DONE : STEP_CODE_REFUSED;
+}
