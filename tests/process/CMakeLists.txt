@@ -18,7 +18,7 @@ set(label_long api-idle core-hung demo quickstart router-abandoned
 	router-host-lost router-progress)
 set(label_root avahi)
 set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
-	drill-real incident-long
+	drill-real incident-long mishap-soak
 	containers containers-real hosts-real hung-model-real models-pull
 	rollout-nightly rollout-real sleep-node sleep-real
 	router-delays router-delays-real
@@ -29,6 +29,7 @@ set(timeout_default 500)
 set(timeout_cluster-fifteen 900)
 set(timeout_hang-nightly 10000)
 set(timeout_healing-soak 9000)
+set(timeout_mishap-soak 10000)
 set(timeout_quickstart 1200)
 set(timeout_reproducible-build 1200)
 set(timeout_rollout-real 3600)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A webhook receiver.  Usage: notify-receiver.py PORT_FILE SEEN
+"""A webhook receiver.  Usage: notify-receiver.py PORT_FILE SEEN [ADDRESS]
 
 The path and body of each request are appended to SEEN as one line.  While
 SEEN.closed exists, requests are rejected with a page that quotes the path.
@@ -29,7 +29,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
     do_GET = do_POST
 
 
-server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+address = sys.argv[3] if len(sys.argv) > 3 else "127.0.0.1"
+server = http.server.ThreadingHTTPServer((address, 0), Handler)
 with open(sys.argv[1] + ".new", "w", encoding="ascii") as port:
     port.write(str(server.server_port))
 os.rename(sys.argv[1] + ".new", sys.argv[1])
