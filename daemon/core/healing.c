@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/core.h"
+#include "core/heal/settle.h"
 #include "core/notify/notify.h"
 #include "plan/trial.h"
 #include "rules/plan_work.h"
@@ -32,6 +33,15 @@ is_disproved(void *context, const struct row_fault *fault)
 	const struct core *core = context;
 
 	return healer_disproves(&core->healer, fault);
+}
+
+static bool
+is_cleared(void *context, const struct row_fault *fault)
+{
+	const struct core *core = context;
+
+	return core->watch != NULL && reconcile_is_cleared(core->watch,
+	    shared_current(&core->shared), fault, now_ms(core));
 }
 
 static void
@@ -159,8 +169,8 @@ run_step(void *context, const struct row_step *step, char text[257])
 {
 	struct core *core = context;
 
-	if (step->operation == OPERATION_BACKEND_SETTLE && core->tuner != NULL)
-		return tuner_settle(core->tuner, step, text);
+	if (step->operation == OPERATION_BACKEND_SETTLE)
+		return settle_check(&core->healer, step, text);
 	if (step->operation == OPERATION_ROLLOUT_CHECK)
 		return rollout_check(shared_current(&core->shared), step, text);
 	return cluster_carry_out(&core->cluster, step, text);
@@ -234,7 +244,7 @@ healing_start(struct core *core)
 	core->notify = notify_make(&(struct notify_options){
 	    .loop = &core->loop, .shared = &core->shared, .node = core->name,
 	    .state_directory = core->options.state_directory,
-	    .sink = &core->sink });
+	    .sink = &core->sink, .is_cleared = is_cleared, .context = core });
 	step_route_start(&core->route, &core->loop,
 	    core->options.runtime_directory, &core->healer, &calls);
 }
