@@ -6,6 +6,8 @@
 
 #define DECAY		0.9f	/* of earlier samples */
 #define LOOK_AHEAD	64	/* queued requests examined */
+/* Chats are placed by hash if more than this share of the turns roam. */
+#define ROAMING_SHARE	0.08f
 #define CHAT(s, t)	(&(s)->chats[(t)->chat / 2 % SCHEDULE_CHATS])
 
 /* Find the route that has cached more of the prompt than any other. */
@@ -34,6 +36,26 @@ find_by_prefix(const struct schedule *schedule, const struct sched_model *model,
 	return home;
 }
 
+/* Return whether this router has missed the chat's previous turn. */
+static bool
+is_roaming(const struct chat *chat, const struct ticket *ticket)
+{
+	return ticket->replies >
+	    (chat->chat == ticket->chat ? chat->replies + 1 : 0);
+}
+
+void
+affinity_choose_hash(const struct sched_model *model,
+    const struct ticket *ticket, struct balance *balance)
+{
+	if (ticket->chat == 0)
+		return;
+	balance->roams = model->roaming > ROAMING_SHARE;
+	/* A long system prompt is worth keeping on few backends. */
+	if (balance->roams || ticket->shared_tokens < PROMPT_MARK_BYTES(0) / 4)
+		balance->affinity = ticket->chat;
+}
+
 const struct sched_route *
 affinity_find_home(const struct schedule *schedule,
     const struct sched_model *model, struct ticket *ticket, int64_t now_ms)
@@ -41,7 +63,7 @@ affinity_find_home(const struct schedule *schedule,
 	const struct chat *chat = CHAT(schedule, ticket);
 	bool known = chat->chat == ticket->chat;
 	/* If another router served the last turn, find the home by hashing. */
-	bool roams = ticket->replies > (known ? chat->replies + 1 : 0);
+	bool roams = is_roaming(chat, ticket);
 	const struct sched_route *route, *home = NULL;
 	struct replica_needs needs;
 	uint32_t i;
@@ -74,12 +96,11 @@ affinity_holds(const struct schedule *schedule, struct ticket *ticket,
 {
 	const struct sched_route *other = offer->route;
 	const struct sched_model *model = other->model;
-	const struct ticket *next = model->queue.turn_first[ticket->class];
+	const struct ticket *next = queue_first(&model->queue, ticket->class);
 	int64_t since_ms = ticket->held_ms != 0 ? ticket->held_ms : now_ms;
 	/* Leave half of the allowed time for finding another slot. */
 	int64_t until_ms = (since_ms + ticket->due_ms) / 2;
 	float worth_ms, wait_ms = home->mean_ms;
-	bool passed = false;
 	int i = 0, load = other->in_flight + other->others;
 
 	if (home->in_flight + home->others < route_limit(home) ||
@@ -101,21 +122,12 @@ affinity_holds(const struct schedule *schedule, struct ticket *ticket,
 	/* Moving costs time once; a busy home backend delays every turn. */
 	if (!ticket->by_prefix && CHAT(schedule, ticket)->chat == ticket->chat)
 		worth_ms -= (float)CHAT(schedule, ticket)->held_ms;
-	for (; next != NULL && i++ < LOOK_AHEAD; next = queue_after(next))
-		if (next == ticket)
-			passed = true;
-		else if (!passed && next->home == home->id)
+	for (; next != NULL && next != ticket && i++ < LOOK_AHEAD;
+	    next = queue_after(next))
+		if (next->home == home->id)
 			wait_ms += home->mean_ms;
-		/* Swapping places with a later turn leaves no slot idle. */
-		else if (passed && (next->home == other->id ||
-		    (next->chat != 0 && !next->goes_on)))
-			worth_ms = fmaxf(worth_ms, home->mean_ms);
 	wait_ms /= (float)route_limit(home);
-	/* Leave one of the last slots to a chat that is about to return. */
-	if (wait_ms > worth_ms && load + 2 >= (int)route_limit(other))
-		worth_ms = (float)fmin((double)home->mean_ms,
-		    (double)(other->returns_ms - since_ms));
-	else if (wait_ms > worth_ms || wait_ms > (float)(until_ms - now_ms))
+	if (wait_ms > worth_ms || wait_ms > (float)(until_ms - now_ms))
 		return false;
 	if (worth_ms < (float)(until_ms - since_ms))
 		until_ms = since_ms + (int64_t)worth_ms;
@@ -131,10 +143,16 @@ affinity_begin(struct schedule *schedule, struct ticket *ticket,
     const struct offer *offer, int64_t now_ms)
 {
 	struct chat *chat = CHAT(schedule, ticket);
+	struct sched_model *model = offer->route->model;
 	bool stays = ticket->home == offer->route->id;
 
 	if (ticket->chat == 0)
 		return;
+	/* On a single node, an unknown chat may just have a new history. */
+	model->roaming *= DECAY;
+	if (is_roaming(chat, ticket) &&
+	    (chat->chat == ticket->chat || !offer->route->here))
+		model->roaming += 1 - DECAY;
 	if (chat->chat != ticket->chat)
 		*chat = (struct chat){ .chat = ticket->chat };
 	/* Waits add up only while another backend has had a slot to spare. */
@@ -153,22 +171,16 @@ affinity_begin(struct schedule *schedule, struct ticket *ticket,
 
 void
 affinity_end(struct schedule *schedule, const struct ticket *ticket,
-    enum ticket_outcome outcome, float tokens, int64_t now_ms)
+    enum ticket_outcome outcome, int64_t now_ms)
 {
 	struct chat *chat = CHAT(schedule, ticket);
 	struct sched_route *route = ticket->route;
 	float ms = (float)(now_ms - ticket->given_ms);
-	int64_t pause_ms = ticket->asked_ms - chat->ended_ms;
 
-	if (chat->chat == ticket->chat && chat->runs > 0 && --chat->runs == 0)
-		chat->ended_ms = now_ms;
+	if (chat->chat == ticket->chat && chat->runs > 0)
+		chat->runs--;
 	if (outcome != TICKET_DONE || ticket->cold)
 		return;
-	if (ticket->goes_on && (float)pause_ms < ms / 2)
-		route->returns_ms = now_ms + (int64_t)(ms / 2);
 	route->mean_ms = route->mean_ms == 0 ? ms :
 	    DECAY * route->mean_ms + (1 - DECAY) * ms;
-	if ((!ticket->began || ticket->whole) && tokens > 0 &&
-	    (route->whole_tpot_ms == 0 || ms / tokens < route->whole_tpot_ms))
-		route->whole_tpot_ms = ms / tokens;
 }

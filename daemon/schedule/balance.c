@@ -7,12 +7,14 @@
 
 #define ALIKE	1.1	/* costs within this factor count as equal */
 /* A cache hit also saves capacity, so its backend may cost this much more. */
-#define CACHED	2
+#define CACHED	1.6
+/* Replaces ALIKE if the next turn will go to the highest hash anyway. */
+#define ROAMING	4
 /*
  * The weights of the delays that a prompt and a further stream cause to each
  * running response.  Halving or doubling either hardly changes the results.
  */
-#define PROMPT_SHARE	0.125
+#define PROMPT_SHARE	0.4
 #define STREAM_SHARE	0.03
 
 /*
@@ -137,10 +139,14 @@ static double
 predict_cost(const struct candidate *candidate, const struct balance *balance,
     float unknown_ms)
 {
+	/* Batching is nearly free on a GPU, but not on a CPU. */
+	double token_ms = fmax(STREAM_SHARE *
+	    estimate_cost(candidate, true, unknown_ms), OUTPUT_TOKEN_COST *
+	    (double)candidate->token_ms * (candidate->load + 1));
+
 	return (double)candidate->wait_ms + (double)candidate->prompt_ms *
-	    (1 + PROMPT_SHARE * candidate->load) + STREAM_SHARE *
-	    fmax(1, balance->tokens) *
-	    estimate_cost(candidate, true, unknown_ms);
+	    (1 + PROMPT_SHARE * candidate->load) +
+	    fmax(1, balance->tokens) * token_ms;
 }
 
 /* Choose the highest hash among the candidates with nearly the lowest cost. */
@@ -162,7 +168,8 @@ choose_soonest(const struct candidate *candidates, size_t count,
 		    cost <= CACHED * least)
 			return i;
 		hash = hash_mix(candidates[i].id ^ balance->affinity);
-		if (hash < highest || cost > ALIKE * least)
+		if (hash < highest ||
+		    cost > (balance->roams ? ROAMING : ALIKE) * least)
 			continue;
 		highest = hash;
 		best = i;
@@ -238,7 +245,10 @@ choose_by_affinity(const struct candidate *candidates, size_t count,
 
 	for (i = 0; i < count && balance->stays_at != 0; i++)
 		if (candidates[i].id == balance->stays_at) {
-			*chosen = i;
+			/* Moving needs a known cost, and a lasting effect. */
+			*chosen = candidates[i].token_ms == 0 ||
+			    balance->roams ? i :
+			    choose_soonest(candidates, count, balance);
 			return candidates[i].draws != SCHEDULE_DRAWS_NONE;
 		}
 	if (balance->policy == SCHEDULE_AUTO)

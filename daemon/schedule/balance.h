@@ -5,11 +5,11 @@
  *
  * The auto policy first prefers a backend that has the model loaded, then one
  * that is loading it, then one with enough free memory.  Next it prefers the
- * router's zone, if so configured, and then the backend that served the chat's
- * previous turn.  A new prompt goes to the backend with the lowest expected
- * delay, computed from the prompts ahead of it, the part that is not cached
- * there, the load and the time per token.  Near ties are broken by rendezvous
- * hashing (Thaler and Ravishankar 1998).  A request without
+ * router's zone, if so configured.  A prompt then goes to the backend with the
+ * lowest expected delay, computed from the prompts ahead of it, the part that
+ * is not cached there, the load and the time per token.  The backend that has
+ * cached the chat or prompt may cost somewhat more.  Near ties are broken by
+ * rendezvous hashing (Thaler and Ravishankar 1998).  A request without
  * affinity goes to the better of two random backends (power of two choices,
  * Mitzenmacher 2001), so that routers with the same information do not all
  * choose the same one.
@@ -30,6 +30,12 @@
 
 #include "schedule/schedule.h"
 
+/*
+ * An output token adds about as much time to a batch as this many prompt
+ * tokens.  Halving or doubling the value hardly changes the results.
+ */
+#define OUTPUT_TOKEN_COST	6
+
 struct sched_route;
 
 struct candidate {
@@ -42,6 +48,8 @@ struct candidate {
 	float		tpot_ms;	/* 0 if unknown */
 	/* Predicted time for the prompts ahead, and for this one. */
 	float		wait_ms, prompt_ms;
+	/* Time per uncached prompt token, or 0 if unknown. */
+	float		token_ms;
 	bool		loaded;
 	/* The model has been requested, but is not yet loaded. */
 	bool		loading;
@@ -61,6 +69,8 @@ struct balance {
 	uint64_t		stays_at;
 	/* ID of the only one that has cached the longest prefix, or 0. */
 	uint64_t		cached_at;
+	/* Other routers will look for the chat where its hash points. */
+	bool			roams;
 	float			tokens;		/* expected response length */
 	uint64_t		random;		/* a random number */
 	/* ID of the backend chosen last. */

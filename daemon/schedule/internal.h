@@ -53,7 +53,6 @@ struct schedule {
 		uint64_t	 route;		/* route ID of the last turn */
 		uint32_t	 runs;		/* turns in progress */
 		uint32_t	 tokens, replies; /* of the last turn */
-		int64_t		 ended_ms;
 		uint32_t	 held_ms;	/* waited for that route */
 	}			 chats[SCHEDULE_CHATS];
 };
@@ -147,10 +146,13 @@ const struct sched_route *affinity_find_home(const struct schedule *schedule,
 bool	affinity_holds(const struct schedule *schedule, struct ticket *ticket,
 	    const struct sched_route *home, struct offer *offer,
 	    int64_t now_ms);
+/* Break ties so that other routers can find the chat, where that matters. */
+void	affinity_choose_hash(const struct sched_model *model,
+	    const struct ticket *ticket, struct balance *balance);
 void	affinity_begin(struct schedule *schedule, struct ticket *ticket,
 	    const struct offer *offer, int64_t now_ms);
 void	affinity_end(struct schedule *schedule, const struct ticket *ticket,
-	    enum ticket_outcome outcome, float tokens, int64_t now_ms);
+	    enum ticket_outcome outcome, int64_t now_ms);
 
 /* prompt.c */
 
@@ -162,9 +164,11 @@ uint32_t prompt_cached(const struct schedule *schedule,
 	    const struct ticket *ticket, const struct sched_route *route);
 /* Return the time per uncached or cached token, or 0 if it is unknown. */
 float	prompt_token_ms(const struct sched_route *route, bool cached);
+/* Return the time per uncached token to assume, or 0 if no route has one. */
+float	prompt_assumed_ms(const struct sched_route *route, int64_t now_ms);
 /* Predict the time for a prompt, of which "cached" tokens are cached. */
 float	prompt_ms(const struct ticket *ticket, const struct sched_route *route,
-	    uint32_t cached);
+	    uint32_t cached, int64_t now_ms);
 void	prompt_given(struct schedule *schedule, struct ticket *ticket,
 	    int64_t now_ms);
 /*
@@ -176,6 +180,19 @@ void	prompt_ended(struct schedule *schedule, const struct ticket *ticket,
 /* Return whether the route has recently served a prompt with this prefix. */
 bool	route_has_prefix(const struct schedule *schedule,
 	    const struct ticket *ticket, const struct sched_route *route);
+
+/* pace.c */
+
+/*
+ * Return true, and set offer->later_ms, if the request should wait until the
+ * offered route has processed its earlier prompts.
+ */
+bool	pace_holds(const struct ticket *ticket, struct offer *offer,
+	    int64_t now_ms);
+/* Call this before prompt_given(). */
+void	pace_given(struct ticket *ticket, int64_t now_ms);
+/* Record the first token of a stream. */
+void	pace_began(const struct ticket *ticket, int64_t now_ms);
 
 /* swap.c */
 

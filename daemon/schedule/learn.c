@@ -109,6 +109,16 @@ describe_choice(struct schedule *schedule, struct ticket *ticket,
 	stpcpy(at, ticket->tries > 0 ? ", after another backend failed" : "");
 }
 
+/* Divide the time since the last call among the requests in flight. */
+static void
+share_time(struct sched_route *route, int64_t now_ms)
+{
+	if (route->in_flight > 0)
+		route->share_ms += (double)(now_ms - route->share_at_ms) /
+		    (route->in_flight + route->others);
+	route->share_at_ms = now_ms;
+}
+
 /* Adjust the in-flight counts by change, which is 1 or -1. */
 static void
 count_in_flight(struct sched_route *route, int change)
@@ -141,6 +151,8 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	affinity_begin(schedule, ticket, offer, now_ms);
 	ticket->beside = route->in_flight + route->others;
 	limit_count_time(&route->limits, now_ms);
+	share_time(route, now_ms);
+	ticket->share_ms = route->share_ms;
 	count_in_flight(route, 1);
 	route->requests++;
 	backend->requests++;
@@ -169,6 +181,7 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	    route_is_hung(route))
 		route->tried_ms = now_ms;
 	ticket->route = route;
+	pace_given(ticket, now_ms);
 	prompt_given(schedule, ticket, now_ms);
 	replica_explain(ticket, offer, now_ms);
 	stpcpy(ticket->id, route_model_id(route));
@@ -347,8 +360,10 @@ ticket_began(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	swap_ended(&schedule->routes, route, true, now_ms);
 	ticket->resumed += ticket->resumes;
 	ticket->began_ms = now_ms;
-	if (!ticket->whole)
+	if (!ticket->whole) {
 		prompt_ended(schedule, ticket, true, 0, now_ms);
+		pace_began(ticket, now_ms);
+	}
 	route->plain = ticket->plain;
 	/* A trial request succeeds as soon as its first byte arrives. */
 	if (ticket->trial)
@@ -619,6 +634,7 @@ ticket_release(struct schedule *schedule, struct ticket *ticket,
 	struct sched_route *route = ticket->route;
 	struct sched_model *model = route->model;
 
+	share_time(route, now_ms);
 	if (!ticket->began)
 		learn_silence(route, ticket, outcome, now_ms);
 	failure_record(schedule, ticket, outcome, tokens, now_ms);
@@ -649,7 +665,7 @@ ticket_release(struct schedule *schedule, struct ticket *ticket,
 	if (!ticket->began || ticket->whole)
 		prompt_ended(schedule, ticket, outcome == TICKET_DONE, tokens,
 		    now_ms);
-	affinity_end(schedule, ticket, outcome, (float)tokens, now_ms);
+	affinity_end(schedule, ticket, outcome, now_ms);
 	if (route->in_flight > 1)
 		route->shared_ms = now_ms;
 	assert(route->in_flight > 0 && model->in_flight[ticket->class] > 0);

@@ -35,7 +35,6 @@
 #define BESIDE_MS	5000
 #define BESIDE		0.5f
 #define ALWAYS		0.95f	/* this share of a window counts as all of it */
-#define TRIAL_COSTS	32	/* minimum windows between overload trials */
 #define MORE_STREAMS	0.1f	/* significant change in stream count */
 #define BEST_WEIGHT	0.3f	/* weight of the newest throughput */
 #define SLOWDOWN_MAX	1.0f
@@ -277,12 +276,6 @@ fall_back(struct limit *limit, int64_t *wait_ms, int64_t now_ms)
 		limit->good = limit->value / 2;
 	limit->back = limit->good < 1 ? 1 : limit->good;
 	limit->too_many = most > limit->back + 1 ? most : limit->back + 1;
-	/*
-	 * With delayed feedback, trying a higher limit is expensive, so do it
-	 * less often.
-	 */
-	if (limit->wait_ms < TRIAL_COSTS * (now_ms - limit->since_ms))
-		limit->wait_ms = TRIAL_COSTS * (now_ms - limit->since_ms);
 	limit->again_ms = extend_delay(wait_ms, now_ms);
 	limit->worse = 0;
 	set_limit(limit, limit->back);

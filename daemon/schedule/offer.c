@@ -390,8 +390,10 @@ predict_prompts(struct scan *scan)
 	for (one = scan->choices; one < scan->choices + scan->count; one++) {
 		one->wait_ms = (float)MAX(0, one->route->prompts_end_ms -
 		    scan->now_ms);
+		one->token_ms = prompt_assumed_ms(one->route, scan->now_ms);
 		one->prompt_ms = prompt_ms(scan->ticket, one->route,
-		    prompt_cached(scan->schedule, scan->ticket, one->route));
+		    prompt_cached(scan->schedule, scan->ticket, one->route),
+		    scan->now_ms);
 	}
 }
 
@@ -451,8 +453,10 @@ schedule_offer(struct schedule *schedule, const struct sched_model *model,
 		return offer;
 	offer.all_usable = scan.considered == scan.count &&
 	    scan.count == MIN(model->count, CHOICES_MAX);
-	if (balance.policy == SCHEDULE_AUTO && balance.affinity != 0)
+	if (balance.policy == SCHEDULE_AUTO && balance.affinity != 0) {
 		predict_prompts(&scan);
+		affinity_choose_hash(model, ticket, &balance);
+	}
 	chosen = balance_choose(scan.choices, scan.count, &balance,
 	    &offer.reason);
 	offer.route = scan.choices[chosen].route;

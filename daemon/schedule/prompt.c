@@ -6,14 +6,18 @@
  * tokens cost, so a server that does not keep its prompts attracts no requests.
  * A server processes prompts one after another, so a prompt's time runs from
  * the previous first token, and a new prompt waits for those before it.
+ * A non-streaming response is charged its share of the server's time instead.
  */
 #include <math.h>
 
 #include "lib/hash.h"
 #include "schedule/internal.h"
 
-#define SAMPLE_MIN	256	/* minimum prompt tokens in a timing sample */
-#define DECAY		0.9f	/* of earlier samples */
+#define SAMPLE_MIN	16	/* minimum prompt tokens in a timing sample */
+#define STALL_FACTOR	10
+#define STALE_MS	30000	/* age at which a measurement is in doubt */
+#define STALE_DECAY	0.25f
+#define DECAY		0.95f	/* of earlier samples */
 
 /* Return the key of a prefix on a route, or on any route if that is NULL. */
 static uint64_t
@@ -81,20 +85,29 @@ float
 prompt_token_ms(const struct sched_route *route, bool cached)
 {
 	const struct prompt_cost *cost = &route->costs[cached];
-	float ms = cost->ms - cost->output_tokens *
-	    (route->tpot_ms > 0 ? route->tpot_ms : route->whole_tpot_ms);
 
-	return ms > 0 ? ms / cost->tokens : 0;
+	return cost->ms > 0 ? cost->ms / cost->tokens : 0;
+}
+
+float
+prompt_assumed_ms(const struct sched_route *route, int64_t now_ms)
+{
+	float own_ms = prompt_token_ms(route, false);
+	float other_ms = route->model->prompt_token_ms;
+
+	if (own_ms == 0)
+		return other_ms;
+	/* A route that was slow once must get requests to show otherwise. */
+	return now_ms - route->sampled_ms > STALE_MS ? MIN(own_ms, other_ms) :
+	    own_ms;
 }
 
 float
 prompt_ms(const struct ticket *ticket, const struct sched_route *route,
-    uint32_t cached)
+    uint32_t cached, int64_t now_ms)
 {
-	float token_ms = prompt_token_ms(route, false);
+	float token_ms = prompt_assumed_ms(route, now_ms);
 
-	if (token_ms == 0)
-		token_ms = route->model->prompt_token_ms;
 	return token_ms * (float)(ticket->prompt_tokens - cached) +
 	    fminf(token_ms, prompt_token_ms(route, true)) * (float)cached;
 }
@@ -108,7 +121,7 @@ prompt_given(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 
 	ticket->hit_tokens = prompt_cached(schedule, ticket, route);
 	ticket->prompt_ms = (int64_t)prompt_ms(ticket, route,
-	    ticket->hit_tokens);
+	    ticket->hit_tokens, now_ms);
 	route->prompts_end_ms = MAX(now_ms, route->prompts_end_ms) +
 	    ticket->prompt_ms;
 	route->prompts_ms += ticket->prompt_ms;
@@ -123,22 +136,63 @@ prompt_given(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 }
 
 static void
-learn_cost(struct sched_route *route, const struct ticket *ticket, float ms,
-    float output_tokens)
+add_sample(struct sched_route *route, bool cached, float ms, float tokens)
+{
+	struct prompt_cost *cost = &route->costs[cached];
+
+	cost->ms = DECAY * cost->ms + ms;
+	cost->tokens = DECAY * cost->tokens + tokens;
+	if (!cached)
+		route->model->prompt_token_ms = prompt_token_ms(route, false);
+}
+
+/* Learn from the time that a stream's first token took. */
+static void
+learn_from_stream(struct sched_route *route, const struct ticket *ticket,
+    float ms)
 {
 	uint32_t missed = ticket->prompt_tokens - ticket->hit_tokens;
 	bool cached = ticket->hit_tokens > missed;
-	struct prompt_cost *cost = &route->costs[cached];
 
-	if (ticket->cold || ticket->prompt_tokens < SAMPLE_MIN)
-		return;
 	if (cached)
 		ms -= (float)missed * prompt_token_ms(route, false);
-	cost->ms = DECAY * cost->ms + ms;
-	cost->tokens = DECAY * cost->tokens +
-	    (float)MAX(missed, ticket->hit_tokens);
-	cost->output_tokens = DECAY * cost->output_tokens + output_tokens;
-	route->model->prompt_token_ms = prompt_token_ms(route, false);
+	add_sample(route, cached, ms, (float)MAX(missed, ticket->hit_tokens));
+}
+
+/* Return true for a single sample that even a cache miss cannot explain. */
+static bool
+is_stall(struct sched_route *route, float ms, float tokens)
+{
+	float expected_ms = prompt_token_ms(route, false) * tokens;
+	bool repeated = route->stalled;
+
+	route->stalled = expected_ms > 0 && ms > STALL_FACTOR * expected_ms;
+	return route->stalled && !repeated;
+}
+
+static void
+learn_cost(struct sched_route *route, const struct ticket *ticket, float ms,
+    unsigned int output_tokens, int64_t now_ms)
+{
+	float tokens = (float)ticket->prompt_tokens +
+	    OUTPUT_TOKEN_COST * (float)MAX(1, output_tokens);
+
+	if (ticket->cold || ticket->prompt_tokens < SAMPLE_MIN ||
+	    (ticket->whole && now_ms < route->model->streamed_ms) ||
+	    is_stall(route, ms, tokens))
+		return;
+	if (now_ms - route->sampled_ms > STALE_MS) {
+		route->costs[false].ms *= STALE_DECAY;
+		route->costs[false].tokens *= STALE_DECAY;
+	}
+	route->sampled_ms = now_ms;
+	if (ticket->whole) {
+		add_sample(route, false, ms,
+		    tokens - (float)ticket->hit_tokens);
+		return;
+	}
+	learn_from_stream(route, ticket, ms);
+	route->model->streamed_ms = now_ms + STALE_MS;
 }
 
 void
@@ -146,10 +200,12 @@ prompt_ended(struct schedule *schedule, const struct ticket *ticket,
     bool processed, unsigned int tokens, int64_t now_ms)
 {
 	struct sched_route *route = ticket->route;
-	int64_t since_ms = ticket->given_ms;
+	/* A duration would mostly show how many requests ran at once. */
+	float ms = (float)(route->share_ms - ticket->share_ms);
 
 	if (!ticket->whole) {
-		since_ms = MAX(since_ms, route->prompted_ms);
+		ms = (float)(now_ms - MAX(ticket->given_ms,
+		    route->prompted_ms));
 		route->prompted_ms = now_ms;
 	}
 	route->prompts_ms -= ticket->prompt_ms;
@@ -157,8 +213,10 @@ prompt_ended(struct schedule *schedule, const struct ticket *ticket,
 	if (route->silence.whole == 0 ||
 	    route->prompts_end_ms > now_ms + route->prompts_ms)
 		route->prompts_end_ms = now_ms + route->prompts_ms;
+	if (route->paced > 0)
+		route->model->wake_ms = INT64_MIN;
 	if (!processed)
 		return;
 	store(schedule, key_of(ticket->affinity, route->model, route), 1);
-	learn_cost(route, ticket, (float)(now_ms - since_ms), (float)tokens);
+	learn_cost(route, ticket, ms, tokens, now_ms);
 }

@@ -6,12 +6,18 @@
 
 /* The queue counts as growing for this many periods after a record length. */
 #define GROWS_PERIODS	4
+/* Requests are refused after this many records, since one may be a burst. */
+#define SHED_RISES	2
 /*
  * A prompt delays all requests behind it, so its time counts this many times
  * as much as the time that it has waited.  Values from 4 to 64 work alike.
  */
 #define PROMPT_WEIGHT	8
 #define COMPARED_MAX	64	/* tickets compared in one pick */
+
+/* Return the ticket that contains a node, or NULL. */
+#define TICKET_OF(node, member) \
+	((node) == NULL ? NULL : container_of(node, struct ticket, member))
 
 /* Guaranteed share of the slots for each class, in percent. */
 static const unsigned int shares[SCHEDULE_CLASSES] = {
@@ -24,7 +30,6 @@ void
 queue_init(struct queue *queue)
 {
 	memset(queue, 0, sizeof(*queue));
-	queue->due_ms = INT64_MAX;
 }
 
 static bool
@@ -40,141 +45,147 @@ ticket_is_restricted(const struct ticket *ticket)
 	    ticket->tries > 0 || ticket->stays;
 }
 
-static bool
-goes_before(const struct ticket *one, const struct ticket *other)
-{
-	return one->turn < other->turn ||
-	    (one->turn == other->turn && one->asked_ms <= other->asked_ms);
-}
-
-/*
- * Return the ticket after which to insert, or NULL for the front.  Search from
- * both ends, since heavy callers land near the back and light ones near the
- * front.
- */
 static struct ticket *
-find_turn(const struct queue *queue, const struct ticket *ticket)
+oldest_of(const struct queue *queue, int class)
 {
-	struct ticket *last = queue->turn_last[ticket->class];
-	struct ticket *first = queue->turn_first[ticket->class];
-
-	while (last != NULL && !goes_before(last, ticket)) {
-		if (!goes_before(first, ticket))
-			return first->turn_previous;
-		first = first->turn_next;
-		last = last->turn_previous;
-	}
-	return last;
+	return TICKET_OF(queue->classes[class].by_arrival.first, by_arrival);
 }
 
-static void
-put_turn(struct queue *queue, struct ticket *ticket, struct ticket *before)
+struct ticket *
+queue_first(const struct queue *queue, enum schedule_class class)
 {
-	struct ticket **link = before != NULL ? &before->turn_next :
-	    &queue->turn_first[ticket->class];
-
-	ticket->turn_previous = before;
-	ticket->turn_next = *link;
-	*link = ticket;
-	if (ticket->turn_next != NULL)
-		ticket->turn_next->turn_previous = ticket;
-	else
-		queue->turn_last[ticket->class] = ticket;
+	return TICKET_OF(queue->classes[class].by_turn.first, by_turn);
 }
 
-static void
-drop_turn(struct queue *queue, struct ticket *ticket)
+/* Return the oldest or newest ticket with the caller and class of this one. */
+static struct ticket *
+first_of_caller(const struct queue *queue, const struct ticket *ticket,
+    bool newest)
 {
-	if (ticket->turn_previous != NULL)
-		ticket->turn_previous->turn_next = ticket->turn_next;
-	else
-		queue->turn_first[ticket->class] = ticket->turn_next;
-	if (ticket->turn_next != NULL)
-		ticket->turn_next->turn_previous = ticket->turn_previous;
-	else
-		queue->turn_last[ticket->class] = ticket->turn_previous;
-	ticket->turn_next = ticket->turn_previous = NULL;
+	const struct order *order = &queue->classes[ticket->class].by_caller;
+	struct order_node *node = order_find(order, ticket->by_caller.group,
+	    newest ? INT64_MAX : INT64_MIN);
+
+	if (!newest)
+		node = node != NULL ? node->next : order->first;
+	return TICKET_OF(node, by_caller);
 }
 
-/* Search from the back, because a retried ticket can be older than the last. */
+static struct ticket *
+next_of_caller(const struct ticket *ticket, bool newest)
+{
+	struct order_node *node = newest ? ticket->by_caller.previous :
+	    ticket->by_caller.next;
+
+	if (node == NULL || node->group != ticket->by_caller.group)
+		return NULL;
+	return container_of(node, struct ticket, by_caller);
+}
+
+static bool
+is_shedding(const struct queue *queue, int64_t now_ms)
+{
+	return now_ms < queue->grows_ms && queue->rises >= SHED_RISES;
+}
+
 void
 queue_put(struct queue *queue, struct ticket *ticket)
 {
-	struct ticket *before = queue->last[ticket->class], *after = NULL;
+	struct queue_class *class = &queue->classes[ticket->class];
 
-	while (before != NULL && before->asked_ms > ticket->asked_ms) {
-		after = before;
-		before = before->previous;
+	/* An empty queue ends the growth, unless refusals have emptied it. */
+	if (queue->count == 0 && !is_shedding(queue, ticket->queued_ms)) {
+		queue->record = queue->peak = queue->rises = 0;
+		queue->sample_ms = queue->grows_ms = 0;
 	}
-	ticket->previous = before;
-	ticket->next = after;
-	if (before != NULL)
-		before->next = ticket;
-	else
-		queue->first[ticket->class] = ticket;
-	if (after != NULL)
-		after->previous = ticket;
-	else
-		queue->last[ticket->class] = ticket;
-	put_turn(queue, ticket, find_turn(queue, ticket));
+	order_insert(&class->by_arrival, &ticket->by_arrival, 0,
+	    ticket->asked_ms);
+	order_insert(&class->by_turn, &ticket->by_turn, ticket->turn,
+	    ticket->asked_ms);
+	order_insert(&class->by_caller, &ticket->by_caller, ticket->caller,
+	    ticket->asked_ms);
+	order_insert(&queue->by_due, &ticket->by_due, 0, ticket->due_ms);
 	ticket->scanned = queue->scans;
 	queue->count++;
 	queue->restricted += ticket_is_restricted(ticket);
-	queue->due_ms = MIN(ticket->due_ms, queue->due_ms);
+	queue->by_kinds[ticket->kinds & SCHEDULE_ANY]++;
 }
 
 void
 queue_drop(struct queue *queue, struct ticket *ticket)
 {
+	struct queue_class *class = &queue->classes[ticket->class];
+
 	assert(queue->count > 0);
-	if (ticket->previous != NULL)
-		ticket->previous->next = ticket->next;
-	else
-		queue->first[ticket->class] = ticket->next;
-	if (ticket->next != NULL)
-		ticket->next->previous = ticket->previous;
-	else
-		queue->last[ticket->class] = ticket->previous;
-	ticket->next = ticket->previous = NULL;
-	drop_turn(queue, ticket);
+	if (class->cursor == ticket)
+		class->cursor = queue_after(ticket);
+	order_remove(&class->by_arrival, &ticket->by_arrival);
+	order_remove(&class->by_turn, &ticket->by_turn);
+	order_remove(&class->by_caller, &ticket->by_caller);
+	order_remove(&queue->by_due, &ticket->by_due);
 	queue->restricted -= ticket_is_restricted(ticket);
-	if (--queue->count > 0)
-		return;
-	queue->due_ms = INT64_MAX;
-	queue->overload = queue->beside = false;
-	queue->record = 0;
-	queue->sample_ms = queue->grows_ms = 0;
+	queue->by_kinds[ticket->kinds & SCHEDULE_ANY]--;
+	if (--queue->count == 0)
+		queue->overload = queue->beside = false;
 }
 
-/* Remove and return an expired ticket, and recompute queue->due_ms. */
+bool
+queue_is_blocked(const struct queue *queue, unsigned int full)
+{
+	unsigned int kinds;
+
+	for (kinds = 1; kinds <= SCHEDULE_ANY; kinds++)
+		if (queue->by_kinds[kinds] > 0 && (kinds & ~full) != 0)
+			return false;
+	return queue->restricted == 0;
+}
+
+int64_t
+queue_due_ms(const struct queue *queue)
+{
+	return queue->by_due.first == NULL ? INT64_MAX :
+	    queue->by_due.first->time_ms;
+}
+
 struct ticket *
 queue_late(struct queue *queue, int64_t now_ms)
 {
-	struct ticket *ticket;
-	int64_t due_ms = INT64_MAX;
-	int class;
+	struct ticket *ticket = TICKET_OF(queue->by_due.first, by_due);
 
-	if (now_ms < queue->due_ms)
+	if (ticket == NULL || now_ms < ticket->due_ms)
 		return NULL;
-	for (class = 0; class < SCHEDULE_CLASSES; class++)
-		for (ticket = queue->first[class]; ticket != NULL;
-		    ticket = ticket->next) {
-			if (ticket->due_ms <= now_ms) {
-				queue_drop(queue, ticket);
-				/*
-				 * The timeout of a request pinned to one
-				 * backend does not imply overload.
-				 */
-				if (ticket->pin_backend == NULL &&
-				    ticket->refusal != TICKET_FULL &&
-				    queue->count > 0)
-					queue->overload = true;
-				return ticket;
-			}
-			due_ms = MIN(ticket->due_ms, due_ms);
-		}
-	queue->due_ms = due_ms;
-	return NULL;
+	queue_drop(queue, ticket);
+	/* The timeout of a pinned request does not imply overload. */
+	if (ticket->pin_backend == NULL && ticket->refusal == TICKET_LATE &&
+	    queue->count > 0)
+		queue->overload = true;
+	return ticket;
+}
+
+static void
+expire_ticket(struct queue *queue, struct ticket *ticket,
+    enum ticket_refusal refusal, int64_t now_ms)
+{
+	ticket->refusal = refusal;
+	ticket->due_ms = now_ms;
+	order_remove(&queue->by_due, &ticket->by_due);
+	order_insert(&queue->by_due, &ticket->by_due, 0, now_ms);
+}
+
+void
+queue_shed(struct queue *queue, const struct ticket *started, int64_t lead_ms,
+    int64_t now_ms)
+{
+	struct ticket *ticket;
+	int left = COMPARED_MAX;
+
+	if (!is_shedding(queue, now_ms) || started->class == SCHEDULE_BATCH)
+		return;
+	for (ticket = first_of_caller(queue, started, false);
+	    ticket != NULL && ticket->asked_ms + lead_ms < started->asked_ms &&
+	    left-- > 0; ticket = next_of_caller(ticket, false))
+		if (ticket->attempts == 0 && !ticket->spreads)
+			expire_ticket(queue, ticket, TICKET_OVERLOAD, now_ms);
 }
 
 /*
@@ -188,12 +199,11 @@ displace_oldest(struct queue *queue, enum schedule_class class, int64_t now_ms)
 	int lower;
 
 	for (lower = 0; lower <= (int)class; lower++)
-		for (ticket = queue->first[lower]; ticket != NULL;
-		    ticket = ticket->next) {
+		for (ticket = oldest_of(queue, lower); ticket != NULL;
+		    ticket = TICKET_OF(ticket->by_arrival.next, by_arrival)) {
 			if (ticket->refusal == TICKET_FULL)
 				continue;
-			ticket->refusal = TICKET_FULL;
-			ticket->due_ms = queue->due_ms = now_ms;
+			expire_ticket(queue, ticket, TICKET_FULL, now_ms);
 			return true;
 		}
 	return false;
@@ -204,8 +214,8 @@ queue_admits(struct queue *queue, enum schedule_class class, uint64_t most,
     int64_t now_ms)
 {
 	if (class == SCHEDULE_BATCH && newest_first(queue) &&
-	    (queue->first[SCHEDULE_NORMAL] != NULL ||
-	    queue->first[SCHEDULE_URGENT] != NULL))
+	    (oldest_of(queue, SCHEDULE_NORMAL) != NULL ||
+	    oldest_of(queue, SCHEDULE_URGENT) != NULL))
 		return false;
 	if (queue->count < most)
 		return true;
@@ -221,7 +231,7 @@ queue_order(const struct queue *queue, const uint32_t *in_flight,
 	int class, found = 0;
 
 	for (class = SCHEDULE_CLASSES - 1; class >= 0; class--) {
-		short_of[class] = queue->first[class] != NULL &&
+		short_of[class] = oldest_of(queue, class) != NULL &&
 		    in_flight[class] < (limit * shares[class] + 99) / 100;
 		if (short_of[class])
 			order[found++] = (enum schedule_class)class;
@@ -234,17 +244,15 @@ queue_order(const struct queue *queue, const uint32_t *in_flight,
 static void
 swap_turns(struct queue *queue, struct ticket *earlier, struct ticket *later)
 {
-	struct ticket *before = later->turn_previous;
+	struct order *order = &queue->classes[earlier->class].by_turn;
+	struct order_node spare;
 	uint64_t turn = later->turn;
 
 	later->turn = earlier->turn;
 	earlier->turn = turn;
-	drop_turn(queue, later);
-	put_turn(queue, later, earlier->turn_previous);
-	if (before == earlier)
-		return;
-	drop_turn(queue, earlier);
-	put_turn(queue, earlier, before);
+	order_replace(order, &earlier->by_turn, &spare);
+	order_replace(order, &later->by_turn, &earlier->by_turn);
+	order_replace(order, &spare, &later->by_turn);
 }
 
 struct ticket *
@@ -257,21 +265,18 @@ queue_pick(struct queue *queue, struct ticket *ticket, int64_t now_ms)
 
 	if (ticket == NULL)
 		return NULL;
-	next = queue->first[ticket->class];
+	next = oldest_of(queue, ticket->class);
 	has_time = 3 * (now_ms - next->queued_ms) <
 	    2 * (next->due_ms - next->queued_ms);
 	newest = newest_first(queue) || (has_time && now_ms < queue->grows_ms);
 	weight = newest || has_time ? PROMPT_WEIGHT : 0;
-	for (next = newest ? queue->last[ticket->class] : next;
-	    next != NULL && left > 0;
-	    next = newest ? next->previous : next->next) {
+	for (next = first_of_caller(queue, ticket, newest);
+	    next != NULL && left-- > 0; next = next_of_caller(next, newest)) {
 		rank = newest ? -next->asked_ms : next->asked_ms;
 		if (rank >= least)
 			break;
-		left -= least != INT64_MAX;
 		rank += weight * next->prompt_ms;
-		if (rank < least && next->caller == ticket->caller &&
-		    next->scanned != queue->scans) {
+		if (rank < least && next->scanned != queue->scans) {
 			pick = next;
 			least = rank;
 		}
@@ -286,27 +291,34 @@ struct ticket *
 queue_head(struct queue *queue, enum schedule_class class, int64_t now_ms)
 {
 	queue->scans++;
-	return queue_pick(queue, queue->turn_first[class], now_ms);
+	return queue_pick(queue, queue_first(queue, class), now_ms);
 }
 
 void
-queue_watch(struct queue *queue, int64_t period_ms, int64_t now_ms)
+queue_watch(struct queue *queue, uint32_t in_flight, int64_t period_ms,
+    int64_t now_ms)
 {
+	queue->peak = MAX(queue->peak, queue->count + in_flight);
 	if (now_ms < queue->sample_ms)
 		return;
 	/* The first two samples may only show a burst arriving. */
-	if (queue->sample_ms != 0 && queue->count > queue->record) {
-		if (queue->record > 0)
+	if (queue->sample_ms != 0 && queue->peak > queue->record) {
+		if (queue->record > 0) {
 			queue->grows_ms = now_ms + GROWS_PERIODS * period_ms;
-		queue->record = queue->count;
-	}
+			queue->rises++;
+		}
+		queue->record = queue->peak;
+	} else if (is_shedding(queue, now_ms))
+		/* Refusals shorten the queue, but do not end the overload. */
+		queue->record = queue->peak;
+	queue->peak = 0;
 	queue->sample_ms = now_ms + period_ms;
 }
 
 struct ticket *
 queue_after(const struct ticket *ticket)
 {
-	return ticket->turn_next;
+	return TICKET_OF(ticket->by_turn.next, by_turn);
 }
 
 int64_t
@@ -318,7 +330,7 @@ queue_longest_ms(const struct queue *queue, int64_t now_ms)
 
 	/* Exclude any time that the request spent on a backend that failed. */
 	for (class = 0; class < SCHEDULE_CLASSES; class++) {
-		first = queue->first[class];
+		first = oldest_of(queue, class);
 		waits_ms = first == NULL ? 0 :
 		    first->waited_ms + now_ms - first->queued_ms;
 		longest_ms = MAX(waits_ms, longest_ms);

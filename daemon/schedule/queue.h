@@ -9,8 +9,9 @@
  * adaptive LIFO (Maurer 2015), after CoDel (Nichols and Jacobson 2012).
  *
  * The newest requests also go first while the queue keeps growing, until the
- * oldest has used two thirds of its time.  A fixed number of clients does not
- * keep the queue growing, so they are normally served in order.
+ * oldest has used two thirds of its time.  The requests that they pass are soon
+ * refused.  A fixed number of clients does not keep the queue growing, so they
+ * are normally served in order.
  *
  * In either order, a request yields to its caller's requests with shorter
  * prompts, for a time in proportion to the difference.  Outside overload, that
@@ -28,23 +29,28 @@
 #include "schedule/schedule.h"
 
 struct queue {
-	struct ticket	*first[SCHEDULE_CLASSES];	/* oldest */
-	struct ticket	*last[SCHEDULE_CLASSES];
-	/* The same tickets, in fair queuing order; see struct turns. */
-	struct ticket	*turn_first[SCHEDULE_CLASSES];
-	struct ticket	*turn_last[SCHEDULE_CLASSES];
+	struct queue_class {
+		struct order	 by_arrival;
+		struct order	 by_turn;	/* see struct turns */
+		struct order	 by_caller;	/* and then by arrival */
+		/* Where a scan continues that was cut short, or NULL. */
+		struct ticket	*cursor;
+		uint32_t	 unscanned;	/* since the last change */
+	}		 classes[SCHEDULE_CLASSES];
+	struct order	 by_due;
 	uint32_t	 count;
 	/* Number of tickets that are limited to certain backends. */
 	uint32_t	 restricted;
-	/* No ticket expires before this time. */
-	int64_t		 due_ms;
+	/* Number of tickets with each mask of backend kinds. */
+	uint32_t	 by_kinds[SCHEDULE_ANY + 1];
 	/* Either flag enables LIFO order. */
 	bool		 overload;	/* this queue is overloaded */
 	/* A model that shares slots with this one is overloaded. */
 	bool		 beside;
-	/* The highest length that queue_watch() has sampled. */
-	uint32_t	 record;
-	/* The time of its next sample, and until when the queue is growing. */
+	/* The most queued and running requests: so far, and in this period. */
+	uint32_t	 record, peak;
+	uint32_t	 rises;		/* periods that broke the record */
+	/* The time of the next sample, and until when the queue is growing. */
 	int64_t		 sample_ms, grows_ms;
 	/* A ticket's "scanned" equals this once the current scan has had it. */
 	uint32_t	 scans;
@@ -56,6 +62,20 @@ bool	ticket_is_restricted(const struct ticket *ticket);
 /* Insert a ticket.  Its asked_ms, turn, due_ms and prompt_ms must be set. */
 void	queue_put(struct queue *queue, struct ticket *ticket);
 void	queue_drop(struct queue *queue, struct ticket *ticket);
+/* Return the ticket of a class that is first in turn, or NULL. */
+struct ticket *queue_first(const struct queue *queue,
+	    enum schedule_class class);
+/* Return whether no ticket can start while these backend kinds are full. */
+bool	queue_is_blocked(const struct queue *queue, unsigned int full);
+/* Return when the next ticket expires, or INT64_MAX. */
+int64_t	queue_due_ms(const struct queue *queue);
+/*
+ * Call this when a queued ticket has started.  If the queue is growing, expire
+ * the caller's tickets that arrived more than lead_ms earlier, since they would
+ * starve.  queue_late() returns them with the refusal TICKET_OVERLOAD.
+ */
+void	queue_shed(struct queue *queue, const struct ticket *started,
+	    int64_t lead_ms, int64_t now_ms);
 /* Remove and return an expired ticket, or return NULL. */
 struct ticket *queue_late(struct queue *queue, int64_t now_ms);
 /*
@@ -79,7 +99,8 @@ struct ticket *queue_after(const struct ticket *ticket);
 struct ticket *queue_pick(struct queue *queue, struct ticket *ticket,
 	    int64_t now_ms);
 /* Sample the length after an arrival.  period_ms is a request's duration. */
-void	queue_watch(struct queue *queue, int64_t period_ms, int64_t now_ms);
+void	queue_watch(struct queue *queue, uint32_t in_flight, int64_t period_ms,
+	    int64_t now_ms);
 /* Return how long the oldest ticket has waited, or 0 if the queue is empty. */
 int64_t	queue_longest_ms(const struct queue *queue, int64_t now_ms);
 

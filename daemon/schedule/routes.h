@@ -107,6 +107,11 @@ struct sched_model {
 	/* The model is in the list of models with queued requests. */
 	bool		is_waiting;
 	int64_t		wake_ms;	/* next check of the queue */
+	/* When an incomplete scan continues, and when a new one is needed. */
+	int64_t		resume_ms, rescan_ms;
+	int64_t		swept_ms;	/* last vain search for hung requests */
+	/* Share of recent chat turns that followed one on another router. */
+	float		roaming;
 	/* The sleeping backend that queued requests need, or NULL. */
 	const struct backend *sleeper;
 	/* Kinds of backends that have no free slot until wake_ms. */
@@ -122,6 +127,8 @@ struct sched_model {
 	float		mean_tokens;	/* mean response length */
 	/* The latest of any route, assumed for routes without their own. */
 	float		prompt_token_ms;
+	/* Until this time, only streams are sampled, which is more exact. */
+	int64_t		streamed_ms;
 	uint64_t	requests, refused, failures, retries, tokens;
 };
 
@@ -189,11 +196,19 @@ struct sched_route {
 	 * Decaying sums of request time and tokens, for uncached and cached
 	 * prompts.
 	 */
-	struct prompt_cost { float ms, tokens, output_tokens; } costs[2];
+	struct prompt_cost { float ms, tokens; } costs[2];
+	int64_t		sampled_ms;	/* when they last got a sample */
+	bool		stalled;	/* the last sample was far too slow */
+	/* A clock that runs at 1/in_flight of real time; its last update. */
+	double		share_ms;
+	int64_t		share_at_ms;
 	/* Predicted time for the prompts whose response has not begun. */
 	int64_t		prompts_ms;
 	/* When the last prompt was finished, and when all will be. */
 	int64_t		prompted_ms, prompts_end_ms;
+	/* Mean time to the first token if no other prompt is ahead. */
+	float		first_ms;
+	uint16_t	paced;		/* further requests; see pace.c */
 	struct sched_route *next_loaded;	/* on the same backend */
 	double		bytes;		/* size of the model, or 0 */
 	int64_t		used_ms;	/* start of the last request */
@@ -203,9 +218,6 @@ struct sched_route {
 	bool		leaving;	/* see struct schedule_model */
 	uint32_t	unloads;	/* times that its cache was lost */
 	float		mean_ms;	/* mean request duration */
-	float		whole_tpot_ms;	/* lowest of non-streaming responses */
-	/* When a chat's next turn is expected. */
-	int64_t		returns_ms;
 	struct silence	silence;
 	int64_t		answered_ms;	/* time of the last response byte */
 	/* When the model was judged hung, or 0 if it is not hung. */

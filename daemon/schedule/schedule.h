@@ -29,6 +29,7 @@
 #include "schedule/histogram.h"
 #include "schedule/limit.h"
 #include "schedule/model_name.h"
+#include "schedule/order.h"
 
 #define SCHEDULE_NAME_BYTES	64	/* node or backend name, with NUL */
 #define SCHEDULE_MODEL_BYTES	MODEL_ID_BYTES
@@ -214,6 +215,7 @@ enum ticket_refusal {
 	/* The model cannot be loaded; see schedule_load_error(). */
 	TICKET_FAILING,
 	TICKET_FULL,		/* the queue is full */
+	TICKET_OVERLOAD,	/* see queue_shed() */
 	TICKET_LATE		/* timed out in the queue */
 };
 
@@ -356,8 +358,7 @@ struct ticket {
 	int64_t			 ahead;
 
 	/* Private to the scheduler. */
-	struct ticket		*next, *previous;
-	struct ticket		*turn_next, *turn_previous;
+	struct order_node	 by_arrival, by_turn, by_caller, by_due;
 	uint64_t		 turn;		/* see struct turns */
 	int64_t			 asked_ms, queued_ms, due_ms;
 	int64_t			 given_ms, began_ms;
@@ -372,6 +373,8 @@ struct ticket {
 	uint32_t		 hit_tokens;	/* predicted, on "route" */
 	/* Predicted prompt time; while queued, on the best route. */
 	int64_t			 prompt_ms;
+	double			 share_ms;	/* of the route, at given_ms */
+	bool			 overlaps;	/* sent behind other prompts */
 	bool			 by_prefix;	/* no chat determines "home" */
 	uint32_t		 scanned;	/* see struct queue */
 	/* When the request first declined a slot to wait for "home", or 0. */

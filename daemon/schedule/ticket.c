@@ -108,6 +108,10 @@ ticket_refuse_late(struct sched_model *model, struct ticket *ticket,
 	if (ticket->refusal == TICKET_FULL)
 		snprintf(why, sizeof(why), "the queue is full; "
 		    "newer requests and higher classes have priority");
+	else if (ticket->refusal == TICKET_OVERLOAD)
+		snprintf(why, sizeof(why), "no slot was free within %.1f s, "
+		    "and requests arrive faster than they are served",
+		    (double)ticket->waited_ms / 1000);
 	else if (model->sleeper != NULL)
 		snprintf(why, sizeof(why), "the backend that has the model did "
 		    "not wake within %.1f s", (double)ticket->waited_ms / 1000);
@@ -131,17 +135,17 @@ ticket_serve(struct schedule *schedule, struct sched_model *model,
 	const struct sched_route *home = affinity_find_home(schedule, model,
 	    ticket, now_ms);
 	struct offer offer = schedule_offer(schedule, model, ticket, now_ms);
-	/*
-	 * Wait for the home backend only if the queue will admit the request.
-	 */
-	bool held = home != NULL && offer.route != NULL &&
+	/* Decline a slot only if the queue will admit the request. */
+	bool may_wait = offer.route != NULL &&
 	    (ticket->state == TICKET_WAITS || (!model->queue.overload &&
 	    !model->queue.beside &&
-	    model->queue.count < most_waiting(schedule, model))) &&
-	    affinity_holds(schedule, ticket, home, &offer, now_ms);
+	    model->queue.count < most_waiting(schedule, model)));
+	bool held = may_wait && ((home != NULL &&
+	    affinity_holds(schedule, ticket, home, &offer, now_ms)) ||
+	    pace_holds(ticket, &offer, now_ms));
 
 	*later_ms = offer.later_ms;
-	ticket->selective = offer.selective || held;
+	ticket->selective = offer.selective || (held && home != NULL);
 	if (offer.sleeper != NULL)
 		model->sleeper = offer.sleeper;
 	if (offer.route != NULL && !held) {
@@ -222,8 +226,12 @@ serve_or_wait(struct schedule *schedule, struct sched_model *model,
 	    (float)(ticket->prompt_tokens - (home == NULL ? 0 :
 	    prompt_cached(schedule, ticket, home))));
 	enqueue_ticket(schedule, model, ticket);
-	if (model->mean_ms > 0)
-		queue_watch(&model->queue, (int64_t)model->mean_ms, now_ms);
+	/* A queue also grows without overload while the model is loading. */
+	if (model->mean_ms > 0 && model->loaded > 0)
+		queue_watch(&model->queue, model->in_flight[SCHEDULE_BATCH] +
+		    model->in_flight[SCHEDULE_NORMAL] +
+		    model->in_flight[SCHEDULE_URGENT], (int64_t)model->mean_ms,
+		    now_ms);
 	/*
 	 * Some requests will time out, so switch to LIFO order, which lets the
 	 * newer ones succeed.
@@ -254,7 +262,6 @@ ticket_ask(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 
 	now_ms = schedule_now(schedule, now_ms);
 	assert(ticket->class < SCHEDULE_CLASSES);
-	ticket->next = ticket->previous = NULL;
 	ticket->route = NULL;
 	ticket->seen_marks = 0;
 	ticket->tries = ticket->attempts = ticket->limited = 0;

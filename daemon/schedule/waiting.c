@@ -4,64 +4,122 @@
 
 /* Requests that a scan puts in LIFO order, which bounds its cost. */
 #define PICKS_MAX	16
+/* Requests that a scan examines at the front, and again at the cursor. */
+#define SCAN_MAX	32
+/* Interval at which a long queue is searched for hung requests. */
+#define SWEEP_MS	250
+/* The queue time is divided by this in sustained overload. */
+#define SHED_DIVISOR	20
 
 /* State of one scan of a model's queue. */
 struct search {
 	unsigned int	full;		/* backend kinds with no free slot */
 	int64_t		wake_ms;	/* time of the next scan */
+	bool		incomplete;
 };
 
-/* Dequeue the first ticket of a class that starts or is refused, if any. */
+/* Returns true if the ticket has started or has been refused. */
+static bool
+try_ticket(struct schedule *schedule, struct sched_model *model,
+    struct ticket *ticket, struct search *found, int64_t now_ms)
+{
+	bool restricted = ticket_is_restricted(ticket);
+	int64_t later_ms;
+
+	if (!restricted && (ticket->kinds & ~found->full) == 0)
+		return false;
+	if (ticket_serve(schedule, model, ticket, now_ms, &later_ms) !=
+	    TICKET_WAITS)
+		return true;
+	if (!restricted && !ticket->selective)
+		found->full |= ticket->kinds;
+	found->wake_ms = MIN(later_ms, found->wake_ms);
+	return false;
+}
+
+/*
+ * Return the first ticket of a class that starts or is refused, if any.  If
+ * many at the front wait for particular backends, the rest are examined in
+ * portions, so that the cost of a call does not depend on their number.
+ */
 static struct ticket *
 scan_class(struct schedule *schedule, struct sched_model *model,
     enum schedule_class class, struct search *found, int64_t now_ms)
 {
 	struct queue *queue = &model->queue;
-	struct ticket *ticket;
-	int64_t later_ms;
-	int picks = PICKS_MAX;
-	bool restricted;
+	struct queue_class *rest = &queue->classes[class];
+	struct ticket *ticket = queue_head(queue, class, now_ms);
+	int i;
 
-	for (ticket = queue_head(queue, class, now_ms); ticket != NULL;
-	    ticket = picks-- > 0 ? queue_pick(queue, queue_after(ticket),
-	    now_ms) : queue_after(ticket)) {
-		if (found->full == SCHEDULE_ANY && queue->restricted == 0)
-			break;
-		/*
-		 * Skip the ticket if all its backend kinds are known to be
-		 * full.
-		 */
-		restricted = ticket_is_restricted(ticket);
-		if (!restricted && (ticket->kinds & ~found->full) == 0)
-			continue;
-		if (ticket_serve(schedule, model, ticket, now_ms, &later_ms) !=
-		    TICKET_WAITS)
-			break;
-		if (!restricted && !ticket->selective)
-			found->full |= ticket->kinds;
-		found->wake_ms = MIN(later_ms, found->wake_ms);
+	for (i = 0; i < SCAN_MAX && ticket != NULL; i++) {
+		if (try_ticket(schedule, model, ticket, found, now_ms))
+			return ticket;
+		if (queue_is_blocked(queue, found->full))
+			return NULL;
+		ticket = queue_after(ticket);
+		if (i < PICKS_MAX)
+			ticket = queue_pick(queue, ticket, now_ms);
 	}
-	if (ticket == NULL || ticket->state == TICKET_WAITS)
+	if (ticket == NULL)
 		return NULL;
-	queue_drop(queue, ticket);
-	return ticket;
+	for (i = 0; i < SCAN_MAX && rest->unscanned > 0; i++) {
+		if (rest->cursor == NULL)
+			rest->cursor = ticket;
+		if (try_ticket(schedule, model, rest->cursor, found, now_ms))
+			return rest->cursor;
+		rest->cursor = queue_after(rest->cursor);
+		rest->unscanned--;
+	}
+	found->incomplete |= rest->unscanned > 0;
+	return NULL;
 }
 
+/* Refuse the requests that a much newer one has passed; see queue_shed(). */
+static void
+shed_passed(const struct schedule *schedule, const struct ticket *started,
+    int64_t now_ms)
+{
+	const struct sched_route *route = started->route;
+	int64_t queue_ms = schedule->options.queue_ms;
+
+	/* Models that take turns need a backlog to make each load pay off. */
+	if (route->backend->evicts &&
+	    now_ms - route->backend->loaded_ms < queue_ms)
+		return;
+	queue_shed(&route->model->queue, started,
+	    MAX((int64_t)route->model->mean_ms, queue_ms / SHED_DIVISOR),
+	    now_ms);
+}
+
+/* Dequeue a ticket that starts or is refused, if any. */
 static struct ticket *
 scan_queue(struct schedule *schedule, struct sched_model *model, int64_t now_ms)
 {
 	enum schedule_class order[SCHEDULE_CLASSES];
-	struct search found = { .wake_ms = INT64_MAX };
+	struct search found = { .wake_ms = model->rescan_ms };
+	struct queue *queue = &model->queue;
 	struct ticket *ticket;
 	int i;
 
-	queue_order(&model->queue, model->in_flight, model->limit, order);
+	/* Any change since the last scan has moved wake_ms. */
+	if (model->wake_ms != model->resume_ms || now_ms >= model->rescan_ms) {
+		found.wake_ms = INT64_MAX;
+		for (i = 0; i < SCHEDULE_CLASSES; i++)
+			queue->classes[i].unscanned = queue->count;
+	}
+	queue_order(queue, model->in_flight, model->limit, order);
 	for (i = 0; i < SCHEDULE_CLASSES; i++) {
 		ticket = scan_class(schedule, model, order[i], &found, now_ms);
-		if (ticket != NULL)
-			return ticket;
+		if (ticket == NULL)
+			continue;
+		if (ticket->state == TICKET_RUNS)
+			shed_passed(schedule, ticket, now_ms);
+		queue_drop(queue, ticket);
+		return ticket;
 	}
-	model->wake_ms = found.wake_ms;
+	model->rescan_ms = found.wake_ms;
+	model->resume_ms = now_ms + 1;
+	model->wake_ms = found.incomplete ? model->resume_ms : found.wake_ms;
 	model->full = found.full;
 	return NULL;
 }
@@ -99,15 +157,19 @@ static struct ticket *
 find_hung(struct sched_model *model, int64_t now_ms)
 {
 	struct ticket *ticket;
-	int class;
+	enum schedule_class class;
 
-	for (class = 0; model->hangs && class < SCHEDULE_CLASSES; class++)
-		for (ticket = model->queue.first[class]; ticket != NULL;
-		    ticket = ticket->next)
+	if (!model->hangs || (model->queue.count > SCAN_MAX &&
+	    now_ms - model->swept_ms < SWEEP_MS))
+		return NULL;
+	for (class = SCHEDULE_BATCH; class < SCHEDULE_CLASSES; class++)
+		for (ticket = queue_first(&model->queue, class); ticket != NULL;
+		    ticket = queue_after(ticket))
 			if (ticket_is_in_vain(model, ticket, now_ms)) {
 				queue_drop(&model->queue, ticket);
 				return ticket;
 			}
+	model->swept_ms = now_ms;
 	return NULL;
 }
 
@@ -180,7 +242,7 @@ schedule_wake_ms(const struct schedule *schedule)
 	    model = model->next_waiting) {
 		if (model->queue.count == 0)
 			continue;
-		wake_ms = MIN(model->queue.due_ms, wake_ms);
+		wake_ms = MIN(queue_due_ms(&model->queue), wake_ms);
 		wake_ms = MIN(model->wake_ms, wake_ms);
 	}
 	return wake_ms;

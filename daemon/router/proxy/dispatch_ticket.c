@@ -154,11 +154,14 @@ void
 dispatch_began(struct forward *forward)
 {
 	struct dispatch *dispatch = &forward->worker->router->dispatch;
+	int64_t now_ms = dispatch_now_ms();
 
 	uv_mutex_lock(&dispatch->mutex);
 	forward->ticket->made = forward->activity.events;
-	ticket_began(dispatch->schedule, forward->ticket, dispatch_now_ms());
-	uv_mutex_unlock(&dispatch->mutex);
+	ticket_began(dispatch->schedule, forward->ticket, now_ms);
+	/* A queued request may have been waiting for this prompt. */
+	dispatch_wake_waiters(dispatch, now_ms);
+	dispatch_unlock(dispatch, forward->worker, now_ms);
 }
 
 bool

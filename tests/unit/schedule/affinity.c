@@ -168,7 +168,7 @@ routers_agree_on_home(void)
 		for (turn = 0; turn < 8; turn++) {
 			ticket = turn_of(chat, turn, 1000 + turn);
 			(void)bed_ask(&beds[turn / 2 % 2], &ticket);
-			if (turn > 2)
+			if (turn > 0)
 				CU_ASSERT_EQUAL(ticket.backend[0], home);
 			home = ticket.backend[0];
 			homes |= 1u << (home - 'a');
@@ -178,6 +178,36 @@ routers_agree_on_home(void)
 	CU_ASSERT_EQUAL(homes, 15);
 	bed_free(&beds[0]);
 	bed_free(&beds[1]);
+}
+
+/* Three responses are running at home, and the other backend is idle. */
+static void
+only_short_chat_leaves_crowded_home(void)
+{
+	struct ticket busy[3], turn;
+	struct bed bed;
+	uint32_t i, tokens;
+
+	for (tokens = 100; tokens <= 10000; tokens *= 100) {
+		bed_make(&bed, 2);
+		bed.backends[0].slots = bed.backends[1].slots = 4;
+		bed_take(&bed);
+		turn = turn_of(0, 0, tokens);
+		turn.whole = true;
+		serve_on(&bed, turn, "a", 2000);
+		for (i = 0; i < 3; i++) {
+			busy[i] = bed_ticket();
+			busy[i].prompt_tokens = 1;
+			run_on(&bed, &busy[i], "a");
+		}
+		turn = turn_of(0, 1, tokens + 30);
+		(void)bed_ask(&bed, &turn);
+		CU_ASSERT_EQUAL(turn.backend[0], tokens == 100 ? 'b' : 'a');
+		(void)bed_end(&bed, &turn, TICKET_LEFT, false);
+		for (i = 0; i < 3; i++)
+			(void)bed_end(&bed, &busy[i], TICKET_LEFT, false);
+		bed_free(&bed);
+	}
 }
 
 struct agent {
@@ -278,6 +308,8 @@ static const struct suite_test tests[] = {
 	{ "the wait ends at the cost of moving", wait_ends_at_cost_of_moving },
 	{ "a turn leaves an unusable home", turn_leaves_unusable_home },
 	{ "a useless wait is not started", useless_wait_is_not_started },
+	{ "only a short chat leaves a crowded home",
+	    only_short_chat_leaves_crowded_home },
 	{ "routers agree on the home", routers_agree_on_home },
 	{ "agents stay on their backends and spread", agents_stay_and_spread },
 };

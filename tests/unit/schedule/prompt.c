@@ -158,7 +158,68 @@ queued_prompts_run_in_order_of_cost(void)
 	bed_free(&bed);
 }
 
+/* The backend shows whether a prompt has to wait for the one before it. */
+static void
+only_sequential_backend_is_paced(void)
+{
+	struct prompt first, second, brief;
+	struct bed bed;
+	int64_t delay_ms;
+
+	for (delay_ms = 0; delay_ms <= 1000; delay_ms += 1000) {
+		bed_make(&bed, 1);
+		bed.backends[0].slots = 8;
+		bed_take(&bed);
+		(void)ask(&bed, &first, 1, 10000, NULL);
+		finish(&bed, &first, 1000);
+		(void)ask(&bed, &first, 2, 10000, NULL);
+		(void)ask(&bed, &second, 3, 10000, NULL);
+		finish(&bed, &first, 1000);
+		finish(&bed, &second, delay_ms);
+		(void)ask(&bed, &first, 4, 10000, NULL);
+		(void)ask(&bed, &second, 5, 10000, NULL);
+		(void)ask(&bed, &brief, 6, 3000, NULL);
+		CU_ASSERT_EQUAL(second.ticket.state, delay_ms == 0 ?
+		    TICKET_RUNS : TICKET_WAITS);
+		/* An early first token ends the wait. */
+		ticket_began(bed.schedule, &first.ticket, bed.now_ms += 500);
+		CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms),
+		    delay_ms == 0 ? NULL : &brief.ticket);
+		finish(&bed, &first, 0);
+		finish(&bed, &brief, 0);
+		finish(&bed, &second, 0);
+		bed_free(&bed);
+	}
+}
+
+/* Backend "a" is slow once.  Later, all backends are equally fast. */
+static void
+slow_backend_is_tried_again(void)
+{
+	struct prompt prompt;
+	struct bed bed;
+	uint32_t i, early = 0, late = 0;
+
+	bed_make(&bed, 2);
+	for (i = 0; i < 60; i++) {
+		prompt.ticket = bed_ticket();
+		prompt.ticket.prompt_tokens = 1000;
+		prompt.ticket.affinity = i + 1;
+		prompt.ticket.pin_backend = i < 2 ? bed.backends[i].name : NULL;
+		(void)bed_ask(&bed, &prompt.ticket);
+		early += i < 20 && prompt.ticket.backend[0] == 'a';
+		late += i >= 20 && prompt.ticket.backend[0] == 'a';
+		finish(&bed, &prompt, i == 0 ? 5000 : 1000);
+	}
+	CU_ASSERT_EQUAL(early, 1);
+	CU_ASSERT(late > 0);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
+	{ "only a sequential backend is paced",
+	    only_sequential_backend_is_paced },
+	{ "a slow backend is tried again", slow_backend_is_tried_again },
 	{ "queued prompts run in order of their cost",
 	    queued_prompts_run_in_order_of_cost },
 	{ "a prompt follows its long prefix", prompt_follows_long_prefix },

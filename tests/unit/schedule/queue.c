@@ -134,11 +134,11 @@ newest_go_first_only_while_queue_grows(void)
 	for (i = 0; i < 3; i++)
 		put(i, SCHEDULE_NORMAL, 3000);
 	for (i = 0; i < 5; i++)
-		queue_watch(&queue, 100, 100 + 100 * i);
+		queue_watch(&queue, 0, 100, 100 + 100 * i);
 	CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL, 500),
 	    &tickets[0]);
 	put(3, SCHEDULE_NORMAL, 3000);
-	queue_watch(&queue, 100, 600);
+	queue_watch(&queue, 0, 100, 600);
 	head = queue_head(&queue, SCHEDULE_NORMAL, 600);
 	CU_ASSERT_PTR_EQUAL(head, &tickets[3]);
 	CU_ASSERT_PTR_EQUAL(queue_pick(&queue, queue_after(head), 600),
@@ -147,7 +147,7 @@ newest_go_first_only_while_queue_grows(void)
 	    &tickets[0]);
 	/* The oldest request is not left to time out. */
 	put(4, SCHEDULE_NORMAL, 3000);
-	queue_watch(&queue, 100, 1900);
+	queue_watch(&queue, 0, 100, 1900);
 	CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL, 1900),
 	    &tickets[4]);
 	CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL, 2000),
@@ -188,7 +188,9 @@ short_prompt_passes_only_its_own_caller(void)
 {
 	queue_init(&queue);
 	put(0, SCHEDULE_NORMAL, 3000)->prompt_ms = 1000;
-	put(1, SCHEDULE_NORMAL, 3000)->caller = 1;
+	queue_drop(&queue, put(1, SCHEDULE_NORMAL, 3000));
+	tickets[1].caller = 1;
+	queue_put(&queue, &tickets[1]);
 	CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL, 20),
 	    &tickets[0]);
 }

@@ -1,0 +1,36 @@
+/*
+ * A sorted list whose nodes the caller embeds in its own structures.  A treap
+ * (Seidel and Aragon 1996) finds the place for a new node in logarithmic time.
+ * Appending, removing and stepping take constant expected time.
+ */
+#ifndef DROVER_SCHEDULE_ORDER_H
+#define DROVER_SCHEDULE_ORDER_H
+
+#include <stdint.h>
+
+struct order_node {
+	struct order_node	*next, *previous;
+	struct order_node	*parent, *child[2];
+	uint64_t		 group;		/* compared before the time */
+	int64_t			 time_ms;
+	uint64_t		 priority;
+};
+
+/* A zeroed structure is an empty list. */
+struct order {
+	struct order_node	*first, *last, *root;
+	uint64_t		 seed;
+};
+
+/* Insert a node after all those whose key is lower or equal. */
+void	order_insert(struct order *order, struct order_node *node,
+	    uint64_t group, int64_t time_ms);
+void	order_remove(struct order *order, struct order_node *node);
+/* Put a node that is in no list in the place of another, with the same key. */
+void	order_replace(struct order *order, struct order_node *old,
+	    struct order_node *node);
+/* Return the last node whose key is lower or equal, or NULL. */
+struct order_node *order_find(const struct order *order, uint64_t group,
+	    int64_t time_ms);
+
+#endif
