@@ -145,6 +145,17 @@ may_be_evicted(const struct sched_route *route)
 	    route->silence.owed - route->silence.whole;
 }
 
+/* Non-streaming responses explain a silence for their usual duration. */
+static bool
+is_lagging(const struct sched_route *route, int64_t now_ms)
+{
+	const struct silence *silence = &route->silence;
+
+	return route->in_flight > 0 && silence_lags(silence, now_ms) &&
+	    (silence->whole < route->in_flight ||
+	    (float)(now_ms - silence->heard_ms) > route->mean_ms);
+}
+
 static void
 consider_route(struct scan *scan, struct sched_route *route)
 {
@@ -197,8 +208,7 @@ consider_route(struct scan *scan, struct sched_route *route)
 			.limit = limit, .load = load,
 			.tpot_ms = tpot_ms(route, scan->now_ms),
 			.loaded = route->loaded,
-			.lags = route->in_flight > 0 &&
-			    silence_lags(&route->silence, scan->now_ms),
+			.lags = is_lagging(route, scan->now_ms),
 			.loading = loading, .draws = route->draws,
 			.fits = route->fits, .near = route->near
 		};

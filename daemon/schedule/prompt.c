@@ -154,6 +154,9 @@ learn_from_stream(struct sched_route *route, const struct ticket *ticket,
 	uint32_t missed = ticket->prompt_tokens - ticket->hit_tokens;
 	bool cached = ticket->hit_tokens > missed;
 
+	/* Prompts in one batch end together, which would hide the saving. */
+	if (cached && (ticket->overlaps || route->silence.owed > 0))
+		return;
 	if (cached)
 		ms -= (float)missed * prompt_token_ms(route, false);
 	add_sample(route, cached, ms, (float)MAX(missed, ticket->hit_tokens));
