@@ -163,6 +163,64 @@ costs(size_t rounds)
 	schedule_free(schedule);
 }
 
+/*
+ * Return the time to end one request and queue another while count wait.  A
+ * mixed queue has many callers and deadlines, and half of its requests wait
+ * for one backend, on which no request ends.
+ */
+static double
+measure_queue(size_t count, bool mixed, size_t rounds)
+{
+	struct schedule *schedule = make();
+	struct ticket *ticket, *running = &tickets[1], *next;
+	double start = 0;
+	size_t i;
+
+	backends[0].slots = backends[1].slots = 128;
+	models[0].loaded = true;
+	models[1] = models[0];
+	models[1].backend = 1;
+	if (schedule_table(schedule, backends, 2, models, 2, 0) != 0)
+		abort();
+	count += 256;
+	for (i = 0; i < count + rounds; i++) {
+		if (i == count)
+			start = now_ns();
+		ticket = i < count ? &tickets[i] : running;
+		if (i >= count) {
+			ticket_end(schedule, ticket, TICKET_DONE, false, 9, 1);
+			while ((next = schedule_next(schedule, 1)) != NULL)
+				running = next;
+		}
+		*ticket = (struct ticket){
+			.model = names[0], .kinds = SCHEDULE_OLLAMA,
+			.class = SCHEDULE_NORMAL, .deadline_ms = INT64_MAX
+		};
+		if (mixed) {
+			ticket->caller = random_draw(&seed) % 1000;
+			ticket->deadline_ms = 1000 + (int64_t)ticket->caller;
+			if (i < count && (i < 256 || i % 2 == 0))
+				ticket->pin_backend = backends[i % 2].name;
+		}
+		ticket_ask(schedule, ticket, 1);
+	}
+	start = (now_ns() - start) / (double)rounds;
+	for (i = 0; i < count; i++)
+		ticket_end(schedule, &tickets[i], TICKET_LEFT, false, 0, 1);
+	schedule_free(schedule);
+	return start;
+}
+
+static void
+queue_costs(bool mixed, size_t rounds)
+{
+	double ns = measure_queue(10000, mixed, rounds);
+
+	print(mixed ? "request in a mixed queue of 10000" :
+	    "request in a queue of 10000", ns, "ns", "a queue of 100",
+	    ns / measure_queue(100, mixed, rounds));
+}
+
 #define GPU	.alone_ms = 23.4, .each_ms = 2.4
 
 /* The limit per token is the target of 60 ms plus a quarter. */
@@ -289,6 +347,8 @@ main(int argc, char **argv)
 	size_t i;
 
 	costs(smoke ? 1000 : 200000);
+	queue_costs(false, smoke ? 100 : 4000);
+	queue_costs(true, smoke ? 100 : 4000);
 	for (i = 0; i < (smoke ? 1 : sizeof(scenes) / sizeof(scenes[0])); i++)
 		goodput(&scenes[i], smoke ? 1 : SEEDS);
 	return 0;

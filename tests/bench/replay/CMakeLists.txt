@@ -3,13 +3,9 @@ add_library(replay-scene STATIC engine.c scene.c trace.c)
 target_link_libraries(replay-scene PUBLIC drover-lib PkgConfig::JANSSON m)
 
 # The replay in real time, through real proxies.  run.sh starts it.
-add_library(replay-client STATIC alarm.c client.c fitted.c)
-target_link_libraries(replay-client PUBLIC replay-scene llhttp PkgConfig::LIBUV)
-add_executable(bench-replay main.c mock.c mock_api.c)
-target_link_libraries(bench-replay PRIVATE replay-client)
-add_executable(bench-replay-calibrate calibrate.c)
-target_link_libraries(bench-replay-calibrate PRIVATE replay-client)
-set_target_properties(bench-replay bench-replay-calibrate PROPERTIES
+add_executable(bench-replay alarm.c client.c main.c mock.c mock_api.c)
+target_link_libraries(bench-replay PRIVATE replay-scene llhttp PkgConfig::LIBUV)
+set_target_properties(bench-replay PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bench)
 drover_bench_smoke(replay ${CMAKE_CURRENT_SOURCE_DIR}/run.sh)
 add_test(NAME replay-trace COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/trace_test.sh
@@ -19,3 +15,4 @@ set_tests_properties(replay-trace PROPERTIES TIMEOUT 60 LABELS process)
 # The replay in virtual time, through the scheduler alone.
 drover_bench(replay-virtual SOURCES virtual.c virtual_main.c
 	LIBS replay-scene drover-router-protocol)
+drover_bench(replay-chats SOURCES chats.c LIBS replay-scene drover-schedule)

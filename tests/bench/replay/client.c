@@ -12,7 +12,6 @@
 #include "lib/util.h"
 #include "tests/bench/replay/alarm.h"
 
-#define BLOCK_BYTES	((size_t)TRACE_BLOCK_TOKENS * TRACE_TOKEN_BYTES)
 #define READ_BYTES	65536
 /* A response that has begun is abandoned if it is this much too slow. */
 #define STALL_FACTOR	10
@@ -21,7 +20,6 @@ struct client {
 	struct alarm		 alarm;
 	struct replay		*replay;
 	struct sockaddr_in	 address;
-	unsigned int		 scale;
 	double			 start_ms;
 	size_t			 sent, ended;
 };
@@ -115,7 +113,7 @@ read_event(struct call *call, const char *line)
 	    strlen("\"length\"")) == 0)
 		call->complete = true;
 	if (*(value = find_value(line, "\"cache_n\":")) != '\0')
-		call->arrival->cached_tokens = call->client->scale *
+		call->arrival->cached_tokens =
 		    (uint32_t)strtoul(value, NULL, 10);
 }
 
@@ -190,18 +188,14 @@ on_connect(uv_connect_t *connect, int status)
 		end_call(call);
 }
 
-/* Keep the start of each block, so that equal blocks stay equal. */
 static void
-add_prompt(struct buf *body, const struct trace_request *request,
-    unsigned int scale)
+add_prompt(struct buf *body, const struct trace_request *request)
 {
 	static char text[(size_t)TRACE_TOKENS_MAX * TRACE_TOKEN_BYTES];
-	size_t at, length = (size_t)request->prompt_tokens * TRACE_TOKEN_BYTES;
+	size_t length = (size_t)request->prompt_tokens * TRACE_TOKEN_BYTES;
 
 	trace_text(request, text);
-	for (at = 0; at < length; at += BLOCK_BYTES)
-		buf_add(body, text + at,
-		    (MIN(length - at, BLOCK_BYTES) + scale - 1) / scale);
+	buf_add(body, text, length);
 }
 
 static void
@@ -216,7 +210,7 @@ write_request(struct call *call)
 	    "\":%td,\"messages\":[{\"role\":\"user\",\"content\":\"",
 	    arrival->model, arrival->tokens, arrival - replay->arrivals);
 	buf_text(&call->body, start);
-	add_prompt(&call->body, arrival->request, call->client->scale);
+	add_prompt(&call->body, arrival->request);
 	buf_text(&call->body, "\"}]}");
 	if (call->body.failed)
 		errx(EX_OSERR, "out of memory");
@@ -273,10 +267,10 @@ send_due(struct alarm *alarm)
 }
 
 void
-client_run(struct replay *replay, int port, unsigned int scale)
+client_run(struct replay *replay, int port)
 {
 	struct client client = {
-		.replay = replay, .scale = scale, .start_ms = alarm_now_ms()
+		.replay = replay, .start_ms = alarm_now_ms()
 	};
 
 	uv_ip4_addr("127.0.0.1", port, &client.address);

@@ -16,9 +16,8 @@
 
 /*
  * Run the default loop until every request has ended, and record the results
- * in the arrivals.  Each block of a prompt is shortened by the factor "scale",
- * which divides TRACE_BLOCK_TOKENS.
+ * in the arrivals.
  */
-void	client_run(struct replay *replay, int port, unsigned int scale);
+void	client_run(struct replay *replay, int port);
 
 #endif

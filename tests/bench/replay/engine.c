@@ -57,7 +57,7 @@ begin_prompt(struct engine *engine, struct engine_job *job)
 	struct engine_block *blocks = engine->blocks;
 	uint32_t i = 0, number, load = engine->models[job->model].load;
 
-	while (i < request->block_count &&
+	while (!job->empty_slot && i < request->block_count &&
 	    blocks[request->blocks[i]].load == load)
 		i++;
 	job->cached_tokens = MIN(i * TRACE_BLOCK_TOKENS,
@@ -127,6 +127,9 @@ admit_jobs(struct engine *engine, double now_ms)
 		TAILQ_INSERT_TAIL(&engine->running, job, entry);
 		job->admitted = true;
 		model->running++;
+		job->empty_slot = engine->spec.slot_caches &&
+		    model->running > model->used_slots;
+		model->used_slots = MAX(model->running, model->used_slots);
 		model->used_ms = now_ms;
 	}
 }

@@ -29,6 +29,8 @@ struct engine_spec {
 	unsigned int	slots;		/* for each model */
 	unsigned int	places;		/* models that fit in memory */
 	unsigned int	cache_blocks;
+	/* As in llama-server, each slot must read a shared prefix once. */
+	bool		slot_caches;
 };
 
 /* A request on a server.  The caller sets the first four members. */
@@ -43,7 +45,7 @@ struct engine_job {
 
 	TAILQ_ENTRY(engine_job) entry;
 	uint32_t	prompt_left;
-	bool		admitted, begun;
+	bool		admitted, begun, empty_slot;
 	bool		yields;		/* the current step produces a token */
 };
 
@@ -59,7 +61,7 @@ struct engine {
 	TAILQ_HEAD(, engine_job) waiting, running;
 	struct engine_model {
 		uint32_t	load;	/* serial number, or 0 if not loaded */
-		unsigned int	running;
+		unsigned int	running, used_slots;
 		double		used_ms;
 	}		models[ENGINE_MODELS_MAX];
 	uint32_t	loads;		/* including preloaded models */

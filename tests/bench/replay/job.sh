@@ -6,8 +6,8 @@
 # bench-replay.  The ports are fixed, so the caller provides a network
 # namespace.
 #
-# PROXIES is a list of drover, nginx-least, nginx-hash, haproxy-MAXCONN and
-# litellm.  haproxy-MAXCONN-MS also has a queue timeout of MS milliseconds.
+# PROXIES is a list of drover, nginx-least, nginx-hash and haproxy-MAXCONN.
+# haproxy-MAXCONN-MS also has a queue timeout of MS milliseconds.
 set -eu
 . "$(dirname "$0")/common.sh"
 use_test_library
@@ -104,27 +104,6 @@ END
 	start "$proxy" haproxy -db -f "$work/$proxy.conf"
 }
 
-start_litellm() {
-	local model
-	{
-		echo 'router_settings: {routing_strategy: least-busy}'
-		echo 'model_list:'
-		for model in $(seq -f 'model%g' 0 $((models - 1))); do
-			each_server "  - model_name: $model\\
-    litellm_params:\\
-      model: openai/$model\\
-      api_base: http://127.0.0.1:&/v1\\
-      api_key: none"
-		done
-	} >"$work/$proxy.yaml"
-	# LiteLLM imports modules from "." and "../..", so both must be private.
-	mkdir -p "$work/$proxy/empty"
-	start "$proxy" env -C "$work/$proxy/empty" LITELLM_LOG=ERROR \
-	    LITELLM_LOCAL_MODEL_COST_MAP=True \
-	    litellm --host 127.0.0.1 --port "$port" --telemetry False \
-	    --config "$work/$proxy.yaml"
-}
-
 start_proxy() {
 	case $proxy in
 	drover)		start_drover ;;
@@ -133,9 +112,8 @@ start_proxy() {
 	haproxy-[1-9]*-[1-9]*)
 		start_haproxy "$(cut -d - -f 2 <<<"$proxy")" "${proxy##*-}" ;;
 	haproxy-[1-9]*)	start_haproxy "${proxy#*-}" ;;
-	litellm)	start_litellm ;;
 	*)		fail "invalid proxy \"$proxy\": expected drover," \
-			    "nginx-least, nginx-hash, haproxy-MAXCONN or litellm" ;;
+			    "nginx-least, nginx-hash or haproxy-MAXCONN" ;;
 	esac
 }
 
@@ -170,7 +148,7 @@ for proxy in $proxies; do
 	    -l "$load" -w "$window" "$@" -- "$trace" "$port"
 	ports[$proxy]=$port replays[$proxy]=$last
 	await 120 'the mock servers' replay_has_started
-	read -r word kind servers models <"$work/replay-$proxy.log"
+	read -r word kind servers _ <"$work/replay-$proxy.log"
 	[ "$word" = ready ] || fail 'cannot start the mock servers'
 	start_proxy
 	pids[$proxy]=$last

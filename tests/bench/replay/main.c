@@ -7,8 +7,7 @@
  * It starts the replay when it receives SIGUSR1.
  *
  * -L lists the scenes, and -p prints the window's requests without sending
- * them.  -f selects the servers of fitted.h, and -x means that they are real,
- * so that no mocks are started.
+ * them.
  */
 #include <err.h>
 #include <math.h>
@@ -20,7 +19,6 @@
 
 #include "lib/util.h"
 #include "tests/bench/replay/client.h"
-#include "tests/bench/replay/fitted.h"
 #include "tests/bench/replay/mock.h"
 
 struct options {
@@ -28,8 +26,7 @@ struct options {
 	double		 load, compression;
 	size_t		 count;
 	size_t		 window, windows;
-	const char	*fitted;
-	bool		 external, prints;
+	bool		 prints;
 	int		 port;
 };
 
@@ -40,7 +37,7 @@ usage(void)
 {
 	errx(EX_USAGE, "usage: bench-replay [-Lp] [-s SCENE] [-l LOAD] "
 	    "[-c COMPRESSION] [-n REQUESTS] [-w WINDOW] [-W WINDOWS] "
-	    "[-f FITTED [-x]] TRACE PORT");
+	    "TRACE PORT");
 }
 
 static double
@@ -83,7 +80,7 @@ read_options(struct options *options, int argc, char **argv)
 {
 	int option;
 
-	while ((option = getopt(argc, argv, "Lps:l:c:n:w:W:f:x")) != -1)
+	while ((option = getopt(argc, argv, "Lps:l:c:n:w:W:")) != -1)
 		switch (option) {
 		case 'L':
 			list_scenes(stdout);
@@ -113,17 +110,10 @@ read_options(struct options *options, int argc, char **argv)
 			options->windows = (size_t)read_number("window count",
 			    optarg, 1, 1000);
 			break;
-		case 'f':
-			options->fitted = optarg;
-			break;
-		case 'x':
-			options->external = true;
-			break;
 		default:
 			usage();
 		}
-	if (optind + 2 != argc || options->window > options->windows ||
-	    (options->external && options->fitted == NULL))
+	if (optind + 2 != argc || options->window > options->windows)
 		usage();
 	options->port = (int)read_number("port", argv[optind + 1], 1,
 	    UINT16_MAX - SCENE_SERVERS);
@@ -200,7 +190,7 @@ main(int argc, char **argv)
 		.scene = scenes, .load = 0.7, .compression = 10, .count = 2000,
 		.window = 1, .windows = 1
 	};
-	unsigned int i, servers = SCENE_SERVERS, scale = 1;
+	unsigned int i;
 
 	read_options(&options, argc, argv);
 	prepare(&replay, &trace, argv[optind], &options);
@@ -208,25 +198,19 @@ main(int argc, char **argv)
 		print_requests(&replay);
 		return 0;
 	}
-	if (options.fitted != NULL) {
-		fitted_apply(&replay, options.fitted, options.load);
-		servers = FITTED_SERVERS;
-		scale = FITTED_SCALE;
-	}
 	signal(SIGPIPE, SIG_IGN);
-	for (i = 0; i < servers && !options.external; i++)
-		mock_start(&mocks[i], &replay, i, options.port + 1 + (int)i,
-		    scale);
+	for (i = 0; i < SCENE_SERVERS; i++)
+		mock_start(&mocks[i], &replay, i, options.port + 1 + (int)i);
 	uv_signal_init(uv_default_loop(), &start);
 	uv_signal_start(&start, on_start, SIGUSR1);
-	printf("ready %s %u %u\n", replay.scene->ollama ? "ollama" :
-	    "llama-server", servers, replay.scene->models);
+	printf("ready %s %d %u\n", replay.scene->ollama ? "ollama" :
+	    "llama-server", SCENE_SERVERS, replay.scene->models);
 	fflush(stdout);
 	uv_run(uv_default_loop(), UV_RUN_DEFAULT);
 
 	alarm_init(&failure, on_failure);
 	alarm_set(&failure, alarm_now_ms() + replay.fails_ms);
-	client_run(&replay, options.port, scale);
+	client_run(&replay, options.port);
 	print_score(&replay);
 	return 0;
 }

@@ -220,12 +220,12 @@ on_connection(uv_stream_t *listener, int status)
 
 void
 mock_start(struct mock *mock, struct replay *replay, unsigned int server,
-    int port, unsigned int scale)
+    int port)
 {
 	struct sockaddr_in address;
 	int error;
 
-	*mock = (struct mock){ .replay = replay, .scale = scale };
+	*mock = (struct mock){ .replay = replay };
 	replay_engine(replay, server, &mock->engine, on_token);
 	alarm_init(&mock->alarm, run_engine);
 	uv_tcp_init(uv_default_loop(), &mock->listener);

@@ -18,7 +18,6 @@
 
 struct mock {
 	struct replay	*replay;
-	unsigned int	 scale;		/* see client_run() */
 	struct engine	 engine;
 	struct alarm	 alarm;
 	uv_tcp_t	 listener;
@@ -45,7 +44,7 @@ struct mock_connection {
 
 /* Start one of the scene's servers on the loopback address, or exit. */
 void	mock_start(struct mock *mock, struct replay *replay,
-	    unsigned int server, int port, unsigned int scale);
+	    unsigned int server, int port);
 /* Reset all connections and stop listening. */
 void	mock_kill(struct mock *mock);
 

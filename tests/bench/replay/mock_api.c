@@ -336,8 +336,8 @@ put_ending(const struct mock_connection *connection, struct buf *events,
 {
 	const struct engine_job *job = &connection->job;
 	const struct mock *mock = connection->mock;
-	uint32_t cached = job->cached_tokens / mock->scale;
-	uint32_t prompt = (job->request->prompt_tokens - 1) / mock->scale + 1;
+	uint32_t cached = job->cached_tokens;
+	uint32_t prompt = job->request->prompt_tokens;
 
 	begin_event(connection, events);
 	print(events, "[{\"index\":0,\"delta\":{%s},\"finish_reason\":"

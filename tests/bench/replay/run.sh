@@ -1,13 +1,12 @@
 #!/bin/bash
-# Replay request traces through drover, nginx and HAProxy to mock servers, and
-# through LiteLLM too if it is installed.  The proxies are taken from PATH.
+# Replay request traces through drover, nginx and HAProxy to mock servers.
+# The proxies are taken from PATH.
 # docs/benchmarks.md describes the method.
 set -eu
 . "$(dirname "$0")/common.sh"
 replay=$DROVER_BUILD/bench/bench-replay
 scenes='' loads='0.7 1.1' repeats=3 requests=2000 compression=10
 proxies='drover nginx-least nginx-hash haproxy-12 haproxy-16 haproxy-24'
-! command -v litellm >/dev/null || proxies+=' litellm'
 jobs=$((7 * $(nproc) / 2)) results='' format=()
 
 usage() {

@@ -79,7 +79,11 @@ count_response(struct engine_job *job, double now_ms)
 	*finished += job->made == job->tokens;
 }
 
-double
+/*
+ * Return how long one such server, with the cache of all servers, needs for the
+ * requests if its slots are always busy.
+ */
+static double
 replay_work_ms(const struct replay *replay, struct engine_spec spec)
 {
 	struct engine_job *jobs = checked(calloc(replay->count, sizeof(*jobs)));
@@ -199,6 +203,7 @@ replay_score(const struct replay *replay)
 	qsort(waits, replay->count, sizeof(*waits), compare_times);
 	score.p50_ms = waits[replay->count / 2];
 	score.p99_ms = waits[replay->count * 99 / 100];
+	score.served_p99_ms = waits[(size_t)score.served * 99 / 100];
 	score.goodput /= (double)replay->count;
 	score.served /= (double)replay->count;
 	score.hit_rate /= fmax(prompts, 1);

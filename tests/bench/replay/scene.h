@@ -66,6 +66,7 @@ struct score {
 	double	served;		/* share that got a complete response */
 	/* Time to first token.  A failed request counts as the patience. */
 	double	p50_ms, p99_ms;
+	double	served_p99_ms;	/* of the complete responses only */
 	double	hit_rate;	/* share of the served prompt tokens */
 };
 
@@ -79,11 +80,6 @@ void	replay_init(struct replay *replay, const struct scene *scene,
 	    const struct trace *trace, size_t first, size_t count, double load,
 	    double compression);
 void	replay_free(struct replay *replay);
-/*
- * Return how long one such server, with the cache of all servers, needs for the
- * requests if its slots are always busy.
- */
-double	replay_work_ms(const struct replay *replay, struct engine_spec spec);
 /* Initialize a server, with its share of the most popular models loaded. */
 void	replay_engine(const struct replay *replay, unsigned int server,
 	    struct engine *engine, engine_token *on_token);

@@ -66,14 +66,16 @@ static struct score
 run_peers(struct replay *replay)
 {
 	static const unsigned int limits[] = { 0, 0, 8, 12, 16, 24, 32 };
-	struct score one, best = { .p99_ms = INFINITY };
+	struct score one, best = { .served_p99_ms = INFINITY };
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(limits); i++) {
 		one = virtual_run(replay, NULL, i == 0 ? VIRTUAL_LEAST_CONN :
 		    i == 1 ? VIRTUAL_HASH : VIRTUAL_MAXCONN, limits[i]);
 		best.goodput = fmax(best.goodput, one.goodput);
-		best.p99_ms = fmin(best.p99_ms, one.p99_ms);
+		best.served = fmax(best.served, one.served);
+		best.served_p99_ms = fmin(best.served_p99_ms,
+		    one.served_p99_ms);
 		best.hit_rate = fmax(best.hit_rate, one.hit_rate);
 	}
 	return best;
@@ -83,7 +85,8 @@ static void
 add_score(struct score *mean, struct score one, size_t count)
 {
 	mean->goodput += one.goodput / (double)count;
-	mean->p99_ms += one.p99_ms / (double)count;
+	mean->served += one.served / (double)count;
+	mean->served_p99_ms += one.served_p99_ms / (double)count;
 	mean->hit_rate += one.hit_rate / (double)count;
 }
 
@@ -117,8 +120,9 @@ compare(const struct trace *trace, const struct request_fields *fields,
 	}
 	print_figure(scene, load, "goodput", "share", ours.goodput,
 	    best.goodput);
-	print_figure(scene, load, "p99 first token", "ms", ours.p99_ms,
-	    best.p99_ms);
+	print_figure(scene, load, "served", "share", ours.served, best.served);
+	print_figure(scene, load, "p99 first token if served", "ms",
+	    ours.served_p99_ms, best.served_p99_ms);
 	print_figure(scene, load, "cache hits", "share", ours.hit_rate,
 	    best.hit_rate);
 	return ours.goodput / best.goodput;
