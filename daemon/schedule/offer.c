@@ -145,6 +145,17 @@ may_be_evicted(const struct sched_route *route)
 	    route->silence.owed - route->silence.whole;
 }
 
+/* Non-streaming responses explain a silence for their usual duration. */
+static bool
+is_lagging(const struct sched_route *route, int64_t now_ms)
+{
+	const struct silence *silence = &route->silence;
+
+	return route->in_flight > 0 && silence_lags(silence, now_ms) &&
+	    (silence->whole < route->in_flight ||
+	    (float)(now_ms - silence->heard_ms) > route->mean_ms);
+}
+
 static void
 consider_route(struct scan *scan, struct sched_route *route)
 {
@@ -197,8 +208,7 @@ consider_route(struct scan *scan, struct sched_route *route)
 			.limit = limit, .load = load,
 			.tpot_ms = tpot_ms(route, scan->now_ms),
 			.loaded = route->loaded,
-			.lags = route->in_flight > 0 &&
-			    silence_lags(&route->silence, scan->now_ms),
+			.lags = is_lagging(route, scan->now_ms),
 			.loading = loading, .draws = route->draws,
 			.fits = route->fits, .near = route->near
 		};
@@ -390,8 +400,10 @@ predict_prompts(struct scan *scan)
 	for (one = scan->choices; one < scan->choices + scan->count; one++) {
 		one->wait_ms = (float)MAX(0, one->route->prompts_end_ms -
 		    scan->now_ms);
+		one->token_ms = prompt_assumed_ms(one->route, scan->now_ms);
 		one->prompt_ms = prompt_ms(scan->ticket, one->route,
-		    prompt_cached(scan->schedule, scan->ticket, one->route));
+		    prompt_cached(scan->schedule, scan->ticket, one->route),
+		    scan->now_ms);
 	}
 }
 
@@ -451,8 +463,10 @@ schedule_offer(struct schedule *schedule, const struct sched_model *model,
 		return offer;
 	offer.all_usable = scan.considered == scan.count &&
 	    scan.count == MIN(model->count, CHOICES_MAX);
-	if (balance.policy == SCHEDULE_AUTO && balance.affinity != 0)
+	if (balance.policy == SCHEDULE_AUTO && balance.affinity != 0) {
 		predict_prompts(&scan);
+		affinity_choose_hash(model, ticket, &balance);
+	}
 	chosen = balance_choose(scan.choices, scan.count, &balance,
 	    &offer.reason);
 	offer.route = scan.choices[chosen].route;
