@@ -30,5 +30,6 @@ main(int argc, char **argv)
 		return CHILD_EXIT_CONFIGURATION;
 	}
 	log_level_set((enum log_level)config->log.level);
+	log_start_thread();
 	return core_run(&options, config, &text);
 }

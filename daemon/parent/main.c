@@ -249,6 +249,7 @@ main(int argc, char **argv)
 	if (options.join || options.leave)
 		exec_join(&options, &settings,
 		    options.service ? &identity : NULL);
+	log_start_thread();
 	status = run_daemon(&options, &settings,
 	    options.service ? &identity : NULL, argv);
 	config_free(settings.config);

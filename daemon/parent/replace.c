@@ -176,6 +176,7 @@ replace_execute(const struct replace *replace, const char *path, char **argv)
 	if (router->pid != 0)
 		fprintf(stream, "router %d %d\n", router->pid,
 		    keep_open(router->control));
+	log_flush();
 	if (fclose(stream) == 0 && setenv(ENVIRONMENT, text, 1) == 0)
 		execv(path, argv);
 	fatal(1, "cannot run %s: %s", path, strerror(errno));

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "lib/clock.h"
+#include "lib/file.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "parent/replace.h"
@@ -49,6 +50,8 @@ struct parent {
 	char			 new_program[PROGRAM_PATH_BYTES];
 	/* The shutdown timeout has passed; see LAST_WAIT_NS. */
 	bool			 overdue;
+	/* The router, if its main thread was dead at the last check. */
+	pid_t			 dead_router;
 	int			 signals;
 	int64_t			 give_up_ns;
 	int64_t			 watchdog_ns;	/* next watchdog ping */
@@ -430,12 +433,34 @@ handle_changes(struct parent *parent)
 		notify_status(parent);
 }
 
+/*
+ * A process cannot be reaped while one of its threads waits for a stalled disk.
+ * Clients need a router before the disk recovers, so treat it as having exited.
+ */
+static void
+abandon_dead_router(struct parent *parent, int64_t now_ns)
+{
+	struct process *router = &parent->processes[PROCESS_router];
+	char path[32], text[64];
+
+	snprintf(path, sizeof(path), "/proc/%ld/stat", (long)router->pid);
+	if (file_read_text(path, 0, text, sizeof(text)) <= 0 ||
+	    strstr(text, ") Z ") == NULL)
+		parent->dead_router = 0;
+	else if (parent->dead_router != router->pid)
+		parent->dead_router = router->pid;
+	else
+		process_reaped(router, now_ns, W_EXITCODE(CHILD_EXIT_HUNG, 0));
+}
+
 static void
 tick_all(struct parent *parent)
 {
 	int64_t now_ns = clock_ns(CLOCK_MONOTONIC);
 	int i;
 
+	if (!parent->stopping && now_ns >= parent->ports_ns)
+		abandon_dead_router(parent, now_ns);
 	for (i = 0; i < PROCESSES; i++)
 		process_act(&parent->processes[i],
 		    supervise_tick(&parent->processes[i].supervised, now_ns),

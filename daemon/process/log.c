@@ -10,7 +10,14 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "process/io_thread.h"
+#include "process/line_queue.h"
+
 #define LINE_BYTES	1024
+#define QUEUE_BYTES	(1 << 20)
+/* How long the main thread waits for one line, and for all lines at exit. */
+#define LINE_WAIT_MS	20
+#define FLUSH_MS	500
 
 /* syslog(3) priorities, as used in sd-daemon(3) prefixes. */
 enum priority {
@@ -24,6 +31,13 @@ static const char *log_process = "drover";
 /* A reload changes these while other threads are logging. */
 static _Atomic enum log_level log_level = LOG_LEVEL_INFO;
 static _Atomic bool log_journal;
+
+static bool threaded;
+static pthread_t main_thread;
+static struct io_thread writer;
+static struct line_queue queue;
+/* Prevents a fork while the writer holds the lock of localtime_r(). */
+static pthread_mutex_t fork_mutex = PTHREAD_MUTEX_INITIALIZER;
 
 /* JOURNAL_STREAM names the device and inode of the journal's socket. */
 static bool
@@ -109,6 +123,83 @@ line_add(char *line, size_t used, size_t size, const char *text)
 	return used;
 }
 
+static void
+write_line(const char *line, size_t length)
+{
+	/* There is nowhere to report a failure to write the log. */
+	while (write(STDERR_FILENO, line, length) == -1 && errno == EINTR)
+		continue;
+}
+
+static void
+report_dropped(size_t count)
+{
+	char line[LINE_BYTES];
+	size_t used;
+
+	pthread_mutex_lock(&fork_mutex);
+	used = line_begin(line, sizeof(line), PRIORITY_WARNING);
+	pthread_mutex_unlock(&fork_mutex);
+	snprintf(line + used, sizeof(line) - used, "%zu log lines were "
+	    "dropped because the log was blocked\n", count);
+	write_line(line, strlen(line));
+}
+
+static void
+write_queued(void *context)
+{
+	struct line_batch batch = line_queue_drain(context);
+	const char *line, *end;
+	size_t at, length;
+
+	for (at = 0; at < batch.length; at += length) {
+		line = batch.text + at;
+		end = memchr(line, '\n', batch.length - at);
+		length = (size_t)(end - line) + 1;
+		write_line(line, length);
+	}
+	free(batch.text);
+	if (batch.dropped > 0)
+		report_dropped(batch.dropped);
+}
+
+static void
+before_fork(void)
+{
+	pthread_mutex_lock(&fork_mutex);
+}
+
+static void
+after_fork(void)
+{
+	pthread_mutex_unlock(&fork_mutex);
+}
+
+static void
+after_fork_in_child(void)
+{
+	after_fork();
+	threaded = false;
+}
+
+void
+log_start_thread(void)
+{
+	line_queue_init(&queue, QUEUE_BYTES);
+	io_thread_init(&writer, write_queued, &queue);
+	main_thread = pthread_self();
+	pthread_atfork(before_fork, after_fork, after_fork_in_child);
+	(void)atexit(log_flush);
+	threaded = io_thread_wake(&writer);
+}
+
+void
+log_flush(void)
+{
+	if (threaded)
+		(void)io_thread_finish(&writer, FLUSH_MS);
+}
+
 static void __attribute__((format(printf, 3, 0)))
 log_line(enum priority priority, int error, const char *format, va_list list)
 {
@@ -123,9 +214,15 @@ log_line(enum priority priority, int error, const char *format, va_list list)
 		used = line_add(line, used, sizeof(line) - 1, strerror(error));
 	}
 	line[used++] = '\n';
-	/* There is nowhere to report a failure to write the log. */
-	if (write(STDERR_FILENO, line, used) == -1)
-		errno = 0;
+	if (!threaded) {
+		write_line(line, used);
+		return;
+	}
+	line_queue_add(&queue, line, used, 1);
+	(void)io_thread_wake(&writer);
+	if (priority != PRIORITY_DEBUG &&
+	    pthread_equal(pthread_self(), main_thread))
+		(void)io_thread_wait(&writer, LINE_WAIT_MS);
 }
 
 void

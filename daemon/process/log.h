@@ -24,6 +24,16 @@ enum log_target {
 void	log_init(const char *process, enum log_level level);
 void	log_level_set(enum log_level level);
 void	log_target_set(enum log_target target);
+/*
+ * Write the log from another thread, so that a stalled disk or reader cannot
+ * block the process.  If too many lines are waiting, further ones are dropped
+ * and counted.  While the log keeps up, the calling thread still waits a moment
+ * for its own lines, so that a crash does not lose them.  Call this once,
+ * before starting other threads.
+ */
+void	log_start_thread(void);
+/* Wait briefly for the queued lines.  Call this before _exit() or exec. */
+void	log_flush(void);
 
 void	log_warn(const char *format, ...)	/* appends strerror(errno) */
 	    __attribute__((format(printf, 1, 2)));

@@ -4,30 +4,41 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/file.h"
 #include "lib/json_writer.h"
 #include "process/child.h"
 #include "process/log.h"
 #include "router/upstream/remote_clusters.h"
+
+#define QUEUE_BYTES	(8 << 20)
+#define FLUSH_MS	1000
 
 #define WORD(dictionary, name, value, text)	[value] = text,
 static const char *const states[] = { DROVER_DICTIONARY_REQUEST_STATE(WORD) };
 static const char *const servers[] = { DROVER_DICTIONARY_BACKEND_KIND(WORD) };
 #undef WORD
 
-static void
+/* Open the log, or reopen it if it has been rotated.  Returns 0 or an errno. */
+static int
 open_file(struct access_log *log)
 {
-	struct stat status;
+	struct stat ours, named;
 
+	if (log->fd != -1) {
+		if (fstat(log->fd, &ours) == 0 &&
+		    stat(log->path, &named) == 0 && named.st_ino == ours.st_ino)
+			return 0;
+		close(log->fd);
+	}
 	log->fd = open(log->path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC,
 	    0640);
-	log->bytes = log->fd != -1 && fstat(log->fd, &status) == 0 ?
-	    status.st_size : 0;
+	return log->fd == -1 ? errno : 0;
 }
 
 static void
@@ -39,44 +50,53 @@ report_error(struct access_log *log, int error)
 	log->error = error;
 }
 
+static void
+rotate_if_full(struct access_log *log)
+{
+	uint64_t store_bytes = log->store_bytes;
+	char former[PATH_MAX + 4];
+
+	if (lseek(log->fd, 0, SEEK_END) < CHILD_ACCESS_BYTES_MAX(store_bytes))
+		return;
+	snprintf(former, sizeof(former), "%s.1", log->path);
+	(void)rename(log->path, former);
+	(void)open_file(log);
+}
+
+static void
+write_queued(void *context)
+{
+	struct access_log *log = context;
+	int error = open_file(log);
+	struct line_batch batch = line_queue_drain(&log->queue);
+
+	if (error == 0 && batch.length > 0) {
+		error = -file_write_all(log->fd, batch.text, batch.length);
+		rotate_if_full(log);
+	}
+	if (error != 0 || batch.length > 0)
+		report_error(log, error);
+	if (batch.dropped > 0)
+		log_warnx("%zu requests were dropped from the access log: "
+		    "the disk is too slow", batch.dropped);
+	free(batch.text);
+}
+
 void
 access_open(struct access_log *log, const char *directory)
 {
 	memset(log, 0, sizeof(*log));
-	snprintf(log->path, sizeof(log->path), "%.4000s/access.log", directory);
-	open_file(log);
-	report_error(log, log->fd == -1 ? errno : 0);
-}
-
-void
-access_close(struct access_log *log)
-{
-	if (log->fd != -1)
-		close(log->fd);
 	log->fd = -1;
+	snprintf(log->path, sizeof(log->path), "%.4000s/access.log", directory);
+	line_queue_init(&log->queue, QUEUE_BYTES);
+	io_thread_init(&log->writer, write_queued, log);
+	(void)io_thread_wake(&log->writer);
 }
 
 void
-access_log_poll(struct access_log *log)
+access_flush(struct access_log *log)
 {
-	struct stat open, there;
-
-	if (log->fd == -1 || fstat(log->fd, &open) != 0 ||
-	    (stat(log->path, &there) == 0 && there.st_ino == open.st_ino))
-		return;
-	access_close(log);
-	open_file(log);
-}
-
-static void
-rotate_log(struct access_log *log)
-{
-	char former[PATH_MAX + 4];
-
-	snprintf(former, sizeof(former), "%s.1", log->path);
-	(void)rename(log->path, former);
-	access_close(log);
-	open_file(log);
+	(void)io_thread_finish(&log->writer, FLUSH_MS);
 }
 
 /*
@@ -183,20 +203,13 @@ void
 access_write(struct access_log *log, const struct journal_ended *ended)
 {
 	struct json_writer text = { 0 };
-	ssize_t written;
 	size_t i;
 
 	if (ended->count == 0)
 		return;
-	if (log->fd == -1)
-		open_file(log);
 	for (i = 0; i < ended->count; i++)
 		add_entry(log, &text, &ended->entries[i]);
-	written = log->fd == -1 ? -1 : write(log->fd, text.bytes, text.length);
-	report_error(log, written < 0 ? errno : 0);
-	if (written > 0)
-		log->bytes += written;
-	if (log->bytes >= CHILD_ACCESS_BYTES_MAX(log->store_bytes))
-		rotate_log(log);
+	line_queue_add(&log->queue, text.bytes, text.length, ended->count);
+	(void)io_thread_wake(&log->writer);
 	json_writer_free(&text);
 }

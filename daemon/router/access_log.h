@@ -1,8 +1,8 @@
 /*
  * The access log, STATE/access.log, has one line of JSON for each finished
- * request; see drover-router(7).  The main thread writes it in batches.  When
- * it grows too large it is renamed to access.log.1, replacing the previous
- * file.
+ * request; see drover-router(7).  The main thread formats the lines, and
+ * another thread writes them.  When the file grows too large it is renamed to
+ * access.log.1, replacing the previous file.
  */
 #ifndef DROVER_ROUTER_ACCESS_LOG_H
 #define DROVER_ROUTER_ACCESS_LOG_H
@@ -16,24 +16,29 @@
 #include <uv.h>
 
 #include "lib/json_writer.h"
+#include "process/io_thread.h"
+#include "process/line_queue.h"
 #include "router/engine/request_log.h"
 
 struct router;
 
 struct access_log {
-	int	fd;		/* -1 if it could not be opened */
-	int	error;		/* last error logged */
-	off_t	bytes;
-	uint64_t store_bytes;	/* store.size */
-	time_t	second;		/* time of the last entry */
-	char	when[24];	/* the same time, formatted */
-	char	path[PATH_MAX];
+	struct line_queue	queue;
+	struct io_thread	writer;
+	_Atomic uint64_t	store_bytes;	/* store.size */
+	char			path[PATH_MAX];
+	/* The main thread's fields. */
+	time_t			second;		/* time of the last entry */
+	char			when[24];	/* the same time, formatted */
+	/* The writer's fields. */
+	int			fd;		/* -1 if it is not open */
+	int			error;		/* last error logged */
 };
 
 void	access_open(struct access_log *log, const char *directory);
-/* Reopen the log if another process has rotated it. */
-void	access_log_poll(struct access_log *log);
-void	access_close(struct access_log *log);
+/* Wait briefly for the queued lines, before the process exits. */
+void	access_flush(struct access_log *log);
+/* Queue the entries.  They are dropped and counted if the queue is full. */
 void	access_write(struct access_log *log, const struct journal_ended *ended);
 
 /*

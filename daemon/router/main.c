@@ -19,6 +19,7 @@
 #include "router/auth/tls_contexts.h"
 #include "router/cache/filter.h"
 #include "router/cache/store.h"
+#include "router/config_files.h"
 #include "router/engine/router.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
@@ -56,6 +57,7 @@ struct main_thread {
 	/* Used after a replacement. */
 	struct old_router	 old_router;
 	struct access_log	 access;
+	struct config_files	 files;
 	struct usage_spool	 usage;
 	struct journal_ended	 ended;	/* the last batch of log entries */
 	struct child_loop	 child;
@@ -167,18 +169,12 @@ static void
 on_publish(uv_timer_t *timer)
 {
 	struct main_thread *thread = timer->data;
-	char why[256];
 
 	if (!uv_is_active((uv_handle_t *)&thread->poll_timer))
 		poll_state(thread);
-	access_log_poll(&thread->access);
 	usage_spool_flush(&thread->usage, &thread->router, &thread->loop);
 	cache_sweep(thread->router.cache, dispatch_now_ms());
-	tls_contexts_poll(&thread->router.contexts,
-	    atomic_load(&thread->router.config));
-	backend_keys_poll(&thread->router.backend_keys);
-	if (callers_poll(thread->router.callers, why) != 0)
-		log_warnx("%s", why);
+	config_files_poll(&thread->files);
 	/* This must precede publish_now(), which wakes the workers. */
 	(void)feed_poll(thread->router.feed);
 	publish_now(&thread->publisher);
@@ -243,52 +239,12 @@ on_terminate(void *context)
 	thread->ends = true;
 }
 
-/* Check whether any worker still uses this configuration. */
-static bool
-is_in_use(const struct router *router, const struct config *config)
-{
-	size_t i;
-
-	for (i = 0; i < router->worker_count; i++)
-		if (atomic_load(&router->workers[i].config) == config)
-			return true;
-	return false;
-}
-
 static void
 on_hangup(void *context)
 {
 	struct main_thread *thread = context;
-	struct router *router = &thread->router;
-	const struct config *old = atomic_load(&router->config);
-	struct config *config;
-	char why[256];
-	size_t i;
 
-	if (child_configuration(&config, router->options.configuration) != 0)
-		return;
-	if (dispatch_configure(&router->dispatch, router->node, config) != 0)
-		log_warnx("cannot apply the new configuration: out of memory");
-	if (backend_keys_change(&router->backend_keys, config) != 0)
-		log_warnx("cannot load the backend keys: out of memory");
-	if (clusters_change(router->clusters, config) != 0)
-		log_warnx("cannot update the remote clusters: out of memory");
-	if (callers_change(router->callers, config, why) != 0)
-		log_warnx("%s", why);
-	atomic_store(&router->config, config);
-	cache_configure(router);
-	contexts_change(&router->contexts, config);
-	for (i = 0; i < router->worker_count; i++)
-		worker_wake(&router->workers[i]);
-	/*
-	 * A worker may still be using the previous configuration, so it is
-	 * freed at the next reload, which may follow at once.
-	 */
-	while (router->old_config != NULL && is_in_use(router,
-	    router->old_config))
-		uv_sleep(1);
-	config_free(router->old_config);
-	router->old_config = (struct config *)old;
+	config_files_reload(&thread->files);
 }
 
 static void
@@ -397,6 +353,7 @@ init_router(struct main_thread *thread)
 	uv_async_init(&thread->loop, &router->drain_logs, on_drain_logs);
 	router->drain_logs.data = thread;
 	idle_init(&router->idle, &thread->loop, on_idle_end, thread);
+	config_files_init(&thread->files, router, &thread->loop);
 	access_open(&thread->access, router->options.state_directory);
 	return 0;
 }
@@ -421,6 +378,7 @@ main(int argc, char **argv)
 		fatal(1, "cannot attach to the parent: %s", strerror(errno));
 	/* The router also works without the seccomp filter. */
 	(void)confine();
+	log_start_thread();
 	if (child_configuration(&config, router->options.configuration) != 0)
 		return CHILD_EXIT_CONFIGURATION;
 	signal(SIGPIPE, SIG_IGN);
@@ -447,6 +405,7 @@ main(int argc, char **argv)
 	usage_spool_finish(&thread.usage, router);
 	publish_close(&thread.publisher);
 	old_process_end(&thread.old_router);
-	access_close(&thread.access);
+	access_flush(&thread.access);
+	log_flush();
 	_exit(CHILD_EXIT_ORDERLY);
 }

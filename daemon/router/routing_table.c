@@ -13,11 +13,16 @@
 #include "router/upstream/remote_clusters.h"
 
 #define SETTLE_MS	15000
+/* The time that the core needs to discover a server and publish its models. */
+#define DISCOVERY_MS	2500
+/* Lists wait no longer than this for a backend or node that is silent. */
+#define LIST_MS		5000
 
 void
 table_init(struct table *table, struct router *router)
 {
 	table->router = router;
+	atomic_store(&router->starting, true);
 	table->began_ms = clock_ms(CLOCK_MONOTONIC);
 	snprintf(table->path, sizeof(table->path), "%s/core.seg",
 	    router->options.runtime_directory);
@@ -147,6 +152,29 @@ has_valid_keys(const struct core_image *image, const char *node)
 	return false;
 }
 
+/* Check whether the core has heard from all nodes and their backends. */
+static bool
+is_complete(const struct core_image *image)
+{
+	const struct drover_backend_row *backend;
+	const struct drover_node_row *node;
+	size_t i;
+
+	for (i = 0; (node = table_rows_at(&image->nodes, i)) != NULL; i++)
+		if (node->state == DROVER_NODE_STATE_UNKNOWN ||
+		    (node->state == DROVER_NODE_STATE_UP && !node->agentless &&
+		    node->sampled == 0))
+			return false;
+	for (i = 0; (backend = table_rows_at(&image->backends, i)) != NULL;
+	    i++) {
+		node = core_image_node(image, backend->node);
+		if (backend->state == DROVER_BACKEND_STATE_UNKNOWN &&
+		    node != NULL && node->state == DROVER_NODE_STATE_UP)
+			return false;
+	}
+	return true;
+}
+
 static int
 apply_image(struct table *table, struct core_image *image)
 {
@@ -167,6 +195,10 @@ apply_image(struct table *table, struct core_image *image)
 	cache_set_models(router, image);
 	table->seen_ms = clock_ms(CLOCK_REALTIME);
 	explain_observe(table);
+	if (!has_valid_keys(image, router->node) || !is_complete(image))
+		table->complete_ms = 0;
+	else if (table->complete_ms == 0)
+		table->complete_ms = clock_ms(CLOCK_MONOTONIC);
 	if (error == 0 && has_valid_keys(image, router->node))
 		error = callers_load(router->callers,
 		    table_rows_at(&image->keys, 0), image->keys.count,
@@ -175,17 +207,26 @@ apply_image(struct table *table, struct core_image *image)
 }
 
 /*
- * Set router->informed once an unknown model can be reported as missing.  If
- * the router and the core start together, the tables of models and aliases are
- * empty at first, so they are trusted only after the core has had time to poll.
+ * Decide how far the tables can be trusted.  If the router and the core start
+ * together, the backends and nodes appear one by one, so the presence of some
+ * models does not show that another one is missing.
  */
 static void
-update_informed(const struct table *table)
+update_readiness(const struct table *table)
 {
-	if ((table->usable > 0 && table->router->aliases.aliases != NULL) ||
-	    (table->applied &&
-	    clock_ms(CLOCK_MONOTONIC) >= table->began_ms + SETTLE_MS))
-		atomic_store(&table->router->informed, true);
+	struct router *router = table->router;
+	int64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+	int64_t age_ms = now_ms - table->began_ms;
+	bool complete = table->complete_ms != 0;
+	bool settled = complete && now_ms - table->complete_ms >= DISCOVERY_MS;
+
+	if ((complete && table->usable > 0) || settled || age_ms >= LIST_MS)
+		atomic_store(&router->listed, true);
+	if ((settled && table->usable > 0) ||
+	    (table->applied && age_ms >= SETTLE_MS))
+		atomic_store(&router->informed, true);
+	if (age_ms >= SETTLE_MS)
+		atomic_store(&router->starting, false);
 }
 
 /*
@@ -216,8 +257,10 @@ routing_table_poll(struct table *table, bool begins)
 		table->version = 0;
 	if (clusters_changed(table->router->clusters))
 		table->version = 0;
-	if (!ensure_attached(table))
+	if (!ensure_attached(table)) {
+		update_readiness(table);
 		return;
+	}
 	result = core_image_read(image, table->segment,
 	    table->applied ? table->version : UINT64_MAX);
 	if (result == 1)
@@ -229,5 +272,5 @@ routing_table_poll(struct table *table, bool begins)
 		log_warnx("cannot update the routing table: %s",
 		    strerror(-result));
 	core_image_clear(image);
-	update_informed(table);
+	update_readiness(table);
 }

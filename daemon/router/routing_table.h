@@ -38,6 +38,8 @@ struct table {
 	int64_t			 names_ms;	/* no DNS lookups before this */
 	struct table_rows	 old_routers;	/* their routes */
 	bool			 applied;	/* a table has been applied */
+	/* Since when the core has known all backends and nodes, or 0. */
+	int64_t			 complete_ms;
 	bool			 dead;		/* the core's exit was logged */
 	char			 path[PATH_MAX];
 };

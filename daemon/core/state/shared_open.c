@@ -221,6 +221,7 @@ shared_fail(const char *text)
 	log_warnx("replicated log failed, exiting: %s", text);
 	snprintf(line, sizeof(line), "log failed: %.80s", text);
 	(void)child_report(DROVER_PROCESS_STATE_STOPPED, line);
+	log_flush();
 	_exit(CHILD_EXIT_LOG);
 }
 

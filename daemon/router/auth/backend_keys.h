@@ -1,6 +1,6 @@
 /*
  * The API keys that local backends require, read from the files named in the
- * configuration.  The main thread loads them, and any worker may look them up.
+ * configuration.  One thread loads them, and any worker may look them up.
  */
 #ifndef DROVER_ROUTER_AUTH_BACKEND_KEYS_H
 #define DROVER_ROUTER_AUTH_BACKEND_KEYS_H

@@ -51,9 +51,10 @@ struct callers {
 	struct auth_settings	*settings;
 	struct origin_addresses	 here;
 	int			 watch;		/* reports address changes */
-	/* Main thread only: the current key rows and the key set file. */
+	/* Main thread only: the current key rows. */
 	struct drover_key_row	*rows;
 	size_t			 row_count;
+	/* The key set file, for the one thread that reloads it. */
 	char			 path[1024];
 	struct stat		 file;
 };
@@ -490,6 +491,20 @@ callers_admit(struct callers *callers, const struct caller_claim *claim,
 	if (refusal.status != 0)
 		str_copy(why, 128, refusal.why);
 	return refusal.status;
+}
+
+bool
+callers_await_keys(struct callers *callers, const struct caller_claim *claim)
+{
+	const struct credential credential = find_credential(claim);
+	bool waits;
+
+	uv_mutex_lock(&callers->mutex);
+	waits = !callers->keys_loaded &&
+	    (str_has_prefix(credential.text, CALLER_KEY_PREFIX) ||
+	    (callers->settings->tokens != NULL && is_token(&credential)));
+	uv_mutex_unlock(&callers->mutex);
+	return waits;
 }
 
 bool

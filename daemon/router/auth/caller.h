@@ -79,6 +79,9 @@ int	callers_load(struct callers *callers,
  */
 int	callers_admit(struct callers *callers, const struct caller_claim *claim,
 	    int64_t now_ms, char why[128], unsigned int *retry_after_s);
+/* Return true if the claim cannot be judged until the keys have been loaded. */
+bool	callers_await_keys(struct callers *callers,
+	    const struct caller_claim *claim);
 /* Check whether an address belongs to this machine. */
 bool	callers_is_local(struct callers *callers,
 	    const struct sockaddr *address);

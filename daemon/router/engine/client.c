@@ -379,11 +379,12 @@ poll_request(struct request *request)
 		while ((part = request->batch_ops->next(request->batch, &i)) !=
 		    NULL)
 			poll_request(part);
-	} else if (request->phase == PHASE_RESOLVE) {
+	} else if (request->phase == PHASE_STARTUP ||
+	    request->phase == PHASE_RESOLVE) {
 		/* The request is waiting for the first routing table. */
 		request->lookup_ms = (int64_t)uv_now(&request->worker->loop) -
 		    request->arrived_ms;
-		phase_run(request, PHASE_RESOLVE);
+		phase_run(request, request->phase);
 	} else if (request->forward != NULL) {
 		request->forward_ops->poll(request->forward);
 	}

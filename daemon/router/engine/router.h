@@ -129,7 +129,11 @@ struct router {
 	size_t			 clients_max;	/* per worker */
 	atomic_size_t		 held_bytes;	/* up to ROUTER_HELD_BYTES */
 	atomic_bool		 leaving;	/* replaced or stopping */
-	atomic_bool		 informed; /* a routing table has been loaded */
+	atomic_bool		 starting;	/* the core may still be busy */
+	atomic_bool		 listed;	/* models can be listed */
+	atomic_bool		 informed;	/* unknown models are missing */
+	/* Connections that were closed because of clients_max. */
+	atomic_uint		 turned_away;
 };
 
 #endif

@@ -96,6 +96,8 @@ bool	cors_pass(struct request *request, const char *origins);
  * token.
  */
 enum request_phase admission_check(struct request *request);
+/* startup.c: delay a request that a starting router cannot judge yet. */
+enum request_phase startup_wait(struct request *request);
 
 /* The phases that prepare an inference request; see engine/phases.def. */
 enum request_phase inference_parse(struct request *request);

@@ -1,3 +1,4 @@
+#include "router/transfer/disk_gate.h"
 #include "router/transfer/pull.h"
 
 #include <dirent.h>
@@ -30,6 +31,7 @@
 #define NEW_S		60
 
 struct download {
+	const struct worker *worker;
 	int	file;
 	char	path[PATH_MAX];
 };
@@ -40,21 +42,20 @@ downloads_directory(const struct worker *worker, bool create,
 {
 	snprintf(path, PATH_MAX, "%.3700s/" GRANT_DOWNLOADS,
 	    worker->router->options.state_directory);
-	if (create)
-		(void)mkdir(path, 0700);
-	return path;
+	return !create || disk_gate_is_open(path) ? path : NULL;
 }
 
 /* Returns NULL if the file does not exist or another router has locked it. */
 static struct download *
 lock_record(const struct worker *worker, const char *name, bool create)
 {
-	struct download *download = malloc(sizeof(*download));
+	struct download *download;
 	char directory[PATH_MAX];
 
-	if (download == NULL)
+	if (downloads_directory(worker, true, directory) == NULL ||
+	    (download = malloc(sizeof(*download))) == NULL)
 		return NULL;
-	(void)downloads_directory(worker, create, directory);
+	download->worker = worker;
 	snprintf(download->path, sizeof(download->path), "%.3800s/%.255s",
 	    directory, name);
 	download->file = open(download->path, O_RDWR | O_CLOEXEC | O_NOFOLLOW |
@@ -70,9 +71,13 @@ lock_record(const struct worker *worker, const char *name, bool create)
 void
 download_end(struct download *download, bool finished)
 {
+	char directory[PATH_MAX];
+
 	if (download == NULL)
 		return;
-	if (finished)
+	/* If the record must stay, the download is merely repeated. */
+	if (finished &&
+	    downloads_directory(download->worker, true, directory) != NULL)
 		(void)unlink(download->path);
 	if (download->file != -1)
 		close(download->file);

@@ -88,8 +88,8 @@ struct download_order {
 };
 
 /*
- * Store and return the path of the directory for these files and for spools,
- * optionally creating it.
+ * Store and return the path of the directory for these files and for spools.
+ * If "create" is set, create it, and return NULL while its disk is stalled.
  */
 const char *downloads_directory(const struct worker *worker, bool create,
 	    char path[PATH_MAX]);

@@ -554,10 +554,11 @@ registry_start(struct registry **started, struct worker *worker,
 		return error;
 	}
 	/* Otherwise the next receiver can still get a slot at the source. */
-	if (peers->contended)
+	if (peers->contended &&
+	    downloads_directory(worker, true, directory) != NULL)
 		registry->spool = spool_begin(&worker->router->transfer->spools,
 		    &worker->loop, &(struct spool_options){
-		    .directory = downloads_directory(worker, true, directory),
+		    .directory = directory,
 		    .backend = options->target->backend,
 		    .model = options->model, .sizes = options->sizes,
 		    .manifest = options->manifest,

@@ -1,0 +1,42 @@
+/*
+ * Delays the requests that arrive before a new router has read the keys and
+ * models from the core, because it would refuse them for the wrong reason.
+ */
+#include "router/engine/endpoint.h"
+#include "router/engine/request.h"
+#include "router/engine/worker.h"
+#include "router/handlers/common.h"
+
+/* After this time, the request continues with what the router knows. */
+#define WAIT_MS	10000
+
+static bool
+must_wait(struct request *request)
+{
+	struct router *router = request->worker->router;
+	const struct caller_claim claim = { .caller = &request->caller,
+		.headers = request->headers,
+		.header_count = request->header_count };
+	bool peer = request->caller.peer;
+
+	if (request->endpoint->access == ACCESS_OPEN ||
+	    request->endpoint->access == ACCESS_TOKEN)
+		return false;
+	if (!peer && callers_await_keys(router->callers, &claim))
+		return true;
+	/* A client's inference request waits only for its own model, later. */
+	return (peer || request->kind == KIND_OTHER) &&
+	    !atomic_load(&router->listed);
+}
+
+enum request_phase
+startup_wait(struct request *request)
+{
+	struct worker *worker = request->worker;
+
+	if (atomic_load(&worker->router->starting) &&
+	    (int64_t)uv_now(&worker->loop) - request->arrived_ms < WAIT_MS &&
+	    must_wait(request))
+		return PHASE_AGAIN;
+	return PHASE_NEXT;
+}
