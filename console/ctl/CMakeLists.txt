@@ -7,7 +7,7 @@ target_include_directories(drover-ctl PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(drover-ctl PUBLIC drover-answer drover-client drover-text
 	drover-verb PkgConfig::JANSSON PRIVATE drover-cluster drover-incident
 	drover-backend-kind drover-recorder-client drover-schedule drover-store
-	drover-config drover-parent drover-tls PkgConfig::ZLIB)
+	drover-config drover-diagnose drover-parent drover-tls PkgConfig::ZLIB)
 
 add_executable(droverctl main.c)
 target_link_libraries(droverctl PRIVATE drover-ctl)

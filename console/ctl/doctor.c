@@ -4,7 +4,6 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <glob.h>
 #include <stdarg.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -12,10 +11,11 @@
 #include <sys/timex.h>
 #include <unistd.h>
 
-#include <openssl/ssl.h>
-
 #include "act.h"
 #include "config/config.h"
+#include "detect/fault.h"
+#include "diagnose/diagnose.h"
+#include "diagnose/path_probe.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/spawn.h"
@@ -25,10 +25,11 @@
 #include "process/directory.h"
 #include "process/identity.h"
 #include "text.h"
-#include "tls/context.h"
 #include "tls/listener_address.h"
 
-#define EXPIRY_WARNING_S	(14 * 86400)
+/* With fewer descriptors, a router serves only a few hundred clients. */
+#define FILES_MIN		4096
+#define SAMPLE_WAIT_S		3
 /* Another node's sample is a few seconds old, so allow more lag than lead. */
 #define CLOCK_AHEAD_S		5
 #define CLOCK_BEHIND_S		30
@@ -38,12 +39,26 @@
 	json_array_foreach(json_object_get(json_object_get(doctor->answers, \
 	    table), table), i, row)
 
-enum severity { WARNING, ERROR };
+/* An error has the fault class that droverd raises for it. */
+struct problem_kind {
+	const char		*check;
+	bool			 error;
+	enum fault_class	 class;
+};
+
+#define DOCTOR_ALARM(NAME, check, CLASS)				\
+	static const struct problem_kind error_##NAME =			\
+	    { check, true, FAULT_##CLASS };
+#include "detect/alarms.def"
+
+#define ERROR(NAME)	error_##NAME
+#define WARNING(check)	((struct problem_kind){ check, false, FAULT_NONE })
 
 struct doctor {
 	json_t		*problems;
 	json_t		*answers;	/* API responses by resource name */
 	struct config	*config;
+	const struct ctl_options *options;
 	int		 errors;
 	uid_t		 uid;		/* of droverd's parent process */
 	bool		 running, service;
@@ -55,10 +70,11 @@ struct doctor {
  * Record a problem.  Text from a file or from another program belongs in
  * "detail", which is left out of bundles, and never in the summary.
  */
-static void __attribute__((format(printf, 6, 7)))
-report(struct doctor *doctor, enum severity severity, const char *check,
-    const char *detail, const char *fix, const char *format, ...)
+static void __attribute__((format(printf, 5, 6)))
+report(struct doctor *doctor, struct problem_kind kind, const char *detail,
+    const char *fix, const char *format, ...)
 {
+	const struct fault_kind *fault = fault_kind_find(kind.class);
 	char raw[1024], summary[1024], clean[1024];
 	va_list arguments;
 
@@ -67,10 +83,11 @@ report(struct doctor *doctor, enum severity severity, const char *check,
 	va_end(arguments);
 	text_clean(summary, sizeof(summary), raw);
 	text_clean(clean, sizeof(clean), detail);
-	doctor->errors += severity == ERROR;
-	json_array_append_new(doctor->problems, json_pack("{ss ss ss ss ss}",
-	    "severity", severity == ERROR ? "error" : "warning", "check", check,
-	    "summary", summary, "detail", clean, "fix", fix));
+	doctor->errors += kind.error;
+	json_array_append_new(doctor->problems, json_pack("{ss ss ss ss ss ss}",
+	    "severity", kind.error ? "error" : "warning", "check", kind.check,
+	    "summary", summary, "detail", clean, "fix", fix, "class",
+	    fault != NULL ? fault->name : ""));
 }
 
 static bool
@@ -93,7 +110,7 @@ check_configuration(struct doctor *doctor, const char *file)
 	    &(struct spawn_options){ .argv = (char **)argv }, SPAWN_NULL,
 	    SPAWN_NULL, fileno(output)));
 	if (status != 0 && status != 1)
-		report(doctor, ERROR, "configuration", "", "reinstall drover",
+		report(doctor, ERROR(CONFIGURATION), "", "reinstall drover",
 		    "cannot run %s -n", program);
 	if (output == NULL)
 		return;
@@ -101,48 +118,65 @@ check_configuration(struct doctor *doctor, const char *file)
 		line[strcspn(line, "\n")] = '\0';
 		if (strstr(line, ": ") != NULL &&
 		    !str_has_suffix(line, ": configuration OK"))
-			report(doctor, status == 0 ? WARNING : ERROR,
-			    "configuration", line, "correct it and reload "
+			report(doctor, status == 0 ? WARNING("configuration") :
+			    ERROR(CONFIGURATION), line, "correct it and reload "
 			    "droverd; see drover.conf(5)", "droverd -n says");
 	}
 	fclose(output);
 }
 
-/* Find files that were left behind by a command or a copy made as root. */
 static void
 check_state(struct doctor *doctor, const struct directory_owner *owner)
 {
 	struct directory_complaint complaint;
-	char pattern[PATH_MAX];
-	struct stat status;
-	glob_t found;
-	size_t i;
+	char text[DIAGNOSE_TEXT_BYTES];
 
-	if (access(doctor->state, F_OK) == 0 &&
-	    directory_check(doctor->state, owner, false, &complaint) != 0)
-		report(doctor, ERROR, "permissions", "", "give the directory "
+	if (access(doctor->state, F_OK) != 0)
+		return;
+	if (directory_check(doctor->state, owner, false, &complaint) != 0)
+		report(doctor, ERROR(PERMISSIONS), "", "give the directory "
 		    "to droverd's user, with mode 0750", "%s", complaint.text);
-	snprintf(pattern, sizeof(pattern), "%s/{state.db*,usage.db*,api.key,"
-	    "{cluster,flight,rrd}{,/*},cluster/log/*}", doctor->state);
-	(void)glob(pattern, GLOB_BRACE, NULL, &found);
-	for (i = 0; i < found.gl_pathc; i++) {
-		if (stat(found.gl_pathv[i], &status) != 0 ||
-		    status.st_uid == owner->uid)
-			continue;
-		report(doctor, ERROR, "permissions", "", "give it to the owner "
+	else if (diagnose_unwritable(doctor->state, text))
+		report(doctor, ERROR(UNWRITABLE), "", "check the disk with "
+		    "dmesg; see drover-node-setup(7)", "%s", text);
+	if (diagnose_foreign_file(doctor->state, owner->uid, text))
+		report(doctor, ERROR(PERMISSIONS), "", "give it to the owner "
 		    "of the state directory with chown -R, and run doctor "
-		    "again", "%s belongs to another user", found.gl_pathv[i]);
-		break;
-	}
-	globfree(&found);
+		    "again", "%s", text);
 }
 
 static void
-check_access(struct doctor *doctor, const char *check, const char *path,
+check_limits(struct doctor *doctor)
+{
+	const char *given = doctor->options->place.directory;
+	char runtime[DIRECTORY_PATH_BYTES], text[DIAGNOSE_TEXT_BYTES];
+	struct directory_complaint complaint;
+	struct rlimit limit;
+	json_t *row;
+	size_t i;
+
+	if (directory_runtime(given != NULL ? given :
+	    doctor->config->node.runtime_directory, doctor->service, runtime,
+	    &complaint) == 0 && diagnose_runtime_full(runtime, text))
+		report(doctor, ERROR(RUNTIME), "", "remove other files from "
+		    "it, or enlarge it; see drover-node-setup(7)", "%s", text);
+	EACH_ROW("processes")
+		if (is(row, "name", "router") && is(row, "state", "up") &&
+		    is(row, "node", doctor->node) &&
+		    prlimit((pid_t)json_get_integer(row, "pid"), RLIMIT_NOFILE,
+		    NULL, &limit) == 0 && limit.rlim_cur < FILES_MIN)
+			report(doctor, WARNING("limits"), "", "raise "
+			    "LimitNOFILE or \"ulimit -Hn\" to 65536, and "
+			    "restart droverd", "the router's limit on open "
+			    "files is only %lu", (unsigned long)limit.rlim_cur);
+}
+
+static void
+check_access(struct doctor *doctor, struct problem_kind kind, const char *path,
     int mode, const char *fix)
 {
 	if (faccessat(AT_FDCWD, path, mode, AT_EACCESS) != 0 && errno != ENOENT)
-		report(doctor, ERROR, check, strerror(errno), fix,
+		report(doctor, kind, strerror(errno), fix,
 		    "droverd's user cannot access %s", path);
 }
 
@@ -155,17 +189,17 @@ check_permissions(struct doctor *doctor)
 
 	if (doctor->service && (identity_find(&user, "drover") != 0 ||
 	    identity_borrow(&user) != 0)) {
-		report(doctor, ERROR, "permissions", "", "run systemd-sysusers",
+		report(doctor, ERROR(PERMISSIONS), "", "run systemd-sysusers",
 		    "cannot act as the user drover");
 		identity_free(&user);
 		return;
 	}
 	owner.uid = geteuid();
 	if (doctor->config->collect.gpu != CONFIG_GPU_OFF)
-		check_access(doctor, "gpu", "/dev/nvidiactl", R_OK | W_OK,
+		check_access(doctor, ERROR(GPU), "/dev/nvidiactl", R_OK | W_OK,
 		    "add the user to the device's group and restart droverd");
-	check_access(doctor, "stores", store, R_OK | X_OK, "grant access to "
-	    "it and its parents, for example with setfacl -m u:drover:rX");
+	check_access(doctor, ERROR(STORE), store, R_OK | X_OK, "grant access "
+	    "to it and its parents, for example with setfacl -m u:drover:rX");
 	if (doctor->service)
 		identity_return();
 	identity_free(&user);
@@ -178,30 +212,14 @@ check_certificate(struct doctor *doctor, const char *path, const char *key)
 	const char *fix = key != NULL ? "install a valid certificate and its "
 	    "key, and reload droverd" : "check this node's clock, and then see "
 	    "drover-certificates(7)";
-	char detail[TLS_DETAIL_BYTES] = "";
-	const char *what = NULL;
-	time_t soon = time(NULL) + EXPIRY_WARNING_S;
-	FILE *file = fopen(path, "re");
-	X509 *x509;
+	struct certificate_diagnosis found = diagnose_certificate(path, key);
 
-	if (file == NULL)
-		return;
-	x509 = PEM_read_X509(file, NULL, NULL, NULL);
-	fclose(file);
-	if (key != NULL)
-		SSL_CTX_free(tls_context(path, key, detail));
-	if (x509 == NULL || detail[0] != '\0')
-		what = "cannot be used";
-	else if (X509_cmp_current_time(X509_get0_notBefore(x509)) > 0)
-		what = "is not valid yet";
-	else if (X509_cmp_current_time(X509_get0_notAfter(x509)) < 0)
-		what = "has expired";
-	if (what != NULL ||
-	    X509_cmp_time(X509_get0_notAfter(x509), &soon) < 0)
-		report(doctor, what != NULL ? ERROR : WARNING, "certificates",
-		    detail, fix, "%s %s", path, what != NULL ? what :
-		    "expires within 14 days");
-	X509_free(x509);
+	if (found.problem != NULL)
+		report(doctor, ERROR(CERTIFICATE), found.detail, fix, "%s %s",
+		    path, found.problem);
+	else if (found.expires_soon)
+		report(doctor, WARNING("certificates"), "", fix,
+		    "%s expires within 14 days", path);
 }
 
 /*
@@ -220,10 +238,52 @@ check_listen(struct doctor *doctor, const char *setting, const char *text)
 	(void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one));
 	(void)setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &one, sizeof(one));
 	if (bind(fd, (struct sockaddr *)&address, sizeof(address)) != 0)
-		report(doctor, ERROR, "ports", strerror(errno), "stop the "
+		report(doctor, ERROR(LISTEN), strerror(errno), "stop the "
 		    "program that \"ss -ltnp\" shows on the port, or change "
 		    "the setting", "cannot listen on %s (%s)", text, setting);
 	close(fd);
+}
+
+/* Probe twice, since a single lost packet can look like a black hole. */
+static void
+probe_paths(struct doctor *doctor, const json_t *addresses,
+    struct path_probe *probes, size_t count)
+{
+	size_t i, suspects = 0;
+
+	path_probe_run(probes, count);
+	for (i = 0; i < count; i++)
+		if (probes[i].result == PATH_BLACK_HOLE)
+			probes[suspects++] = probes[i];
+	path_probe_run(probes, suspects);
+	for (i = 0; i < suspects; i++)
+		if (probes[i].result == PATH_BLACK_HOLE)
+			report(doctor, ERROR(MTU), "", "lower the MTU on both "
+			    "nodes, or allow ICMP on the path; see "
+			    "drover-requests-failing(7)", "MTU black hole: "
+			    "packets of %d bytes to %s at %s are lost, but "
+			    "small ones arrive", probes[i].mtu,
+			    json_get_text(addresses, probes[i].address),
+			    probes[i].address);
+}
+
+static void
+check_paths(struct doctor *doctor, json_t *addresses)
+{
+	struct path_probe probes[PATH_PROBES_MAX] = { 0 };
+	const char *address;
+	size_t count = 0;
+	json_t *node;
+
+	json_object_foreach(addresses, address, node) {
+		str_copy(probes[count++].address, sizeof(probes->address),
+		    address);
+		if (count == PATH_PROBES_MAX) {
+			probe_paths(doctor, addresses, probes, count);
+			count = 0;
+		}
+	}
+	probe_paths(doctor, addresses, probes, count);
 }
 
 static void
@@ -235,7 +295,7 @@ check_connections(struct doctor *doctor, json_t *addresses)
 	struct rlimit limit;
 	CURLMsg *done;
 	CURL *handle;
-	json_t *node;
+	json_t *node, *reached = json_object();
 	int left;
 
 	/* Connect to all nodes at once, so that the timeouts do not add up. */
@@ -258,15 +318,86 @@ check_connections(struct doctor *doctor, json_t *addresses)
 		handle = done->easy_handle;
 		curl_easy_getinfo(handle, CURLINFO_PRIVATE, &address);
 		if (done->data.result != CURLE_OK)
-			report(doctor, ERROR, "ports", curl_easy_strerror(
+			report(doctor, ERROR(CONNECT), curl_easy_strerror(
 			    done->data.result), "start droverd on that node, "
 			    "and open the TCP port in the firewalls between "
 			    "the nodes", "cannot connect to %s at %s",
 			    json_get_text(addresses, address), address);
+		else
+			json_object_set(reached, address,
+			    json_object_get(addresses, address));
 		curl_multi_remove_handle(multi, handle);
 		curl_easy_cleanup(handle);
 	}
 	curl_multi_cleanup(multi);
+	check_paths(doctor, reached);
+	json_decref(reached);
+}
+
+/* Read the nodes again, after they have had time to send another sample. */
+static json_t *
+read_nodes_later(const struct doctor *doctor)
+{
+	struct session session = { .quiet = true };
+	json_t *answer = NULL;
+
+	sleep(SAMPLE_WAIT_S +
+	    (unsigned int)(doctor->config->collect.interval_ms / 1000));
+	if (client_open(&session.client, &doctor->options->place,
+	    doctor->options->timeout_ms) == CLIENT_OK)
+		answer = session_read(&session, "/api/v1/nodes");
+	session_close(&session);
+	return answer != NULL ? answer : json_object();
+}
+
+static bool
+has_newer_sample(const json_t *later, const json_t *node)
+{
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(later, "nodes"), i, row)
+		if (is(row, "name", json_get_text(node, "name")))
+			return json_get_number(row, "sampled") >
+			    json_get_number(node, "sampled");
+	return false;
+}
+
+static bool
+is_live_peer(const json_t *node)
+{
+	return !is(node, "here", "yes") && is(node, "state", "up") &&
+	    !is(node, "agentless", "yes");
+}
+
+/* An old sample shows a slow clock only if new samples keep arriving. */
+static void
+check_clocks(struct doctor *doctor)
+{
+	double offset, now_ns = (double)clock_ns(CLOCK_REALTIME);
+	json_t *row, *later = NULL;
+	size_t i;
+
+	EACH_ROW("nodes") {
+		offset = (json_get_number(row, "sampled") - now_ns) / NS_PER_S;
+		if (!is_live_peer(row) ||
+		    !(json_get_number(row, "sampled") > 0) ||
+		    (offset <= CLOCK_AHEAD_S && offset >= -CLOCK_BEHIND_S))
+			continue;
+		if (offset < 0 && later == NULL)
+			later = read_nodes_later(doctor);
+		if (offset > 0 || has_newer_sample(later, row))
+			report(doctor, WARNING("clocks"), "", "run chronyd or "
+			    "systemd-timesyncd on both nodes", "the clock of "
+			    "%s differs from this node's by about %+.0f s",
+			    json_get_text(row, "name"), offset);
+		else
+			report(doctor, WARNING("ports"), "", "run doctor on "
+			    "that node, to check the MTU of the path from it",
+			    "%s is up, but its samples do not arrive",
+			    json_get_text(row, "name"));
+	}
+	json_decref(later);
 }
 
 /* Without a daemon, the saved roster still lists the members' addresses. */
@@ -275,7 +406,6 @@ check_cluster(struct doctor *doctor, const struct config *config)
 {
 	json_t *addresses = json_object(), *roster, *row;
 	char path[PATH_MAX];
-	double offset;
 	size_t i;
 
 	config_node_name(config, doctor->node);
@@ -295,38 +425,27 @@ check_cluster(struct doctor *doctor, const struct config *config)
 		check_listen(doctor, "router.peers", config->router.peers);
 	if (json_object_size(addresses) > 0 &&
 	    adjtimex(&(struct timex){ 0 }) == TIME_ERROR)
-		report(doctor, WARNING, "clocks", "", "run chronyd or "
+		report(doctor, WARNING("clocks"), "", "run chronyd or "
 		    "systemd-timesyncd", "this node's clock is unsynchronized");
-	EACH_ROW("nodes") {
-		if (is(row, "here", "yes") || !is(row, "state", "up") ||
-		    is(row, "agentless", "yes"))
-			continue;
-		json_object_set(addresses, json_get_text(row, "router"),
-		    json_object_get(row, "name"));
-		offset = (json_get_number(row, "sampled") -
-		    (double)clock_ns(CLOCK_REALTIME)) / NS_PER_S;
-		if (json_get_number(row, "sampled") > 0 &&
-		    (offset > CLOCK_AHEAD_S || offset < -CLOCK_BEHIND_S))
-			report(doctor, WARNING, "clocks", "", "run chronyd or "
-			    "systemd-timesyncd on both nodes", "the clock of "
-			    "%s differs from this node's by about %+.0f s",
-			    json_get_text(row, "name"), offset);
-	}
+	check_clocks(doctor);
+	EACH_ROW("nodes")
+		if (is_live_peer(row))
+			json_object_set(addresses, json_get_text(row, "router"),
+			    json_object_get(row, "name"));
 	json_object_del(addresses, "");
 	check_connections(doctor, addresses);
 	json_decref(addresses);
 	json_decref(roster);
 }
 
-/* The driver creates this directory even if its library is missing. */
-static bool
-has_nvidia_gpu(const struct doctor *doctor)
+static struct problem_kind
+classify_fault(const json_t *fault)
 {
-	const char *root = doctor->config->collect.sysfs_root;
-	char path[PATH_MAX];
+	const struct fault_kind *kind = fault_kind_by_name(json_get_text(fault,
+	    "class"));
 
-	snprintf(path, sizeof(path), "%s/module/nvidia", *root ? root : "/sys");
-	return access(path, F_OK) == 0;
+	return (struct problem_kind){ "faults", !is(fault, "severity", "minor"),
+		kind != NULL ? kind->number : FAULT_NONE };
 }
 
 static void
@@ -339,23 +458,25 @@ check_daemon(struct doctor *doctor)
 	EACH_ROW("processes")
 		if (is(row, "state", "backoff") || is(row, "state", "hung") ||
 		    (is(row, "state", "absent") && is(row, "name", "gpu") &&
-		    is(row, "node", doctor->node) && has_nvidia_gpu(doctor)))
-			report(doctor, ERROR, is(row, "name", "gpu") ? "gpu" :
-			    "daemon", json_get_text(row, "message"),
+		    is(row, "node", doctor->node) &&
+		    diagnose_has_nvidia(doctor->config->collect.sysfs_root)))
+			report(doctor, is(row, "name", "gpu") ? ERROR(GPU) :
+			    is(row, "name", "router") ? ERROR(ROUTER) :
+			    ERROR(PROCESS), json_get_text(row, "message"),
 			    "see the node's log and droverd(8)", "%s on %s is "
 			    "not running", json_get_text(row, "name"),
 			    json_get_text(row, "node"));
 	EACH_ROW("backends")
 		if (!is(row, "hosted", "yes") && (is(row, "repair", "none") ||
 		    is(row, "repair", "unlisted")))
-			report(doctor, WARNING, "backends", "", "list it in "
+			report(doctor, WARNING("backends"), "", "list it in "
 			    "backends with its unit, container or command; see "
 			    "drover.conf(5)", "drover cannot restart %s/%s",
 			    json_get_text(row, "node"),
 			    json_get_text(row, "name"));
 	EACH_ROW("notify")
 		if (!is(row, "problem", ""))
-			report(doctor, ERROR, "notify", json_get_text(row,
+			report(doctor, ERROR(NOTIFY), json_get_text(row,
 			    "problem"), "correct the receiver, and run "
 			    "\"droverctl notify test\"", "cannot notify %s",
 			    json_get_text(row, "name"));
@@ -365,8 +486,8 @@ check_daemon(struct doctor *doctor)
 			continue;
 		snprintf(fix, sizeof(fix), "see droverctl fault %lld",
 		    json_get_integer(row, "id"));
-		report(doctor, is(row, "severity", "minor") ? WARNING : ERROR,
-		    "faults", json_get_text(row, "text"), fix, "%s on %s",
+		report(doctor, classify_fault(row),
+		    json_get_text(row, "text"), fix, "%s on %s",
 		    json_get_text(row, "class"), json_get_text(row, "target"));
 	}
 }
@@ -382,7 +503,7 @@ check_receiver(struct doctor *doctor, const char *name)
 		if (is(row, "name", name))
 			return;
 	if (json_object_get(doctor->answers, "notify") != NULL)
-		report(doctor, WARNING, "notify", "", "give every node the "
+		report(doctor, WARNING("notify"), "", "give every node the "
 		    "same notify list, and reload droverd",
 		    "the leader has not loaded the receiver %s", name);
 }
@@ -414,6 +535,7 @@ check_node(struct doctor *doctor, const struct verb_call *call)
 		check_permissions(doctor);
 		check_cluster(doctor, config);
 	}
+	check_limits(doctor);
 	check_listen(doctor, "router.listen", config->router.listen);
 	if (!doctor->running)
 		check_listen(doctor, "api.listen", config->api.listen);
@@ -426,7 +548,7 @@ check_node(struct doctor *doctor, const struct verb_call *call)
 	for (i = 0; i < config->notify_count; i++)
 		check_receiver(doctor, config->notify[i].name);
 	if (config->notify_count == 0 && config->healing.notify[0] == '\0')
-		report(doctor, WARNING, "notify", "", "add a receiver; see "
+		report(doctor, WARNING("notify"), "", "add a receiver; see "
 		    "drover-notify(7)", "this node cannot send alerts");
 }
 
@@ -460,7 +582,7 @@ query_daemon(struct doctor *doctor, const struct ctl_options *options)
 	doctor->uid = doctor->service ? 0 : stat(session.client.name,
 	    &status) == 0 ? status.st_uid : geteuid();
 	if (fault != CLIENT_OK)
-		report(doctor, ERROR, "daemon", session.client.complaint,
+		report(doctor, ERROR(DAEMON), session.client.complaint,
 		    "start it, or see \"journalctl -u droverd\"; to use the "
 		    "service, be root or a member of the group drover",
 		    "cannot query droverd");
@@ -472,14 +594,14 @@ act_doctor(const struct ctl_options *options)
 {
 	const char *bundle = options->call.options[VERB_OPTION_BUNDLE];
 	struct doctor doctor = { .problems = json_array(),
-		.answers = json_object() };
+		.answers = json_object(), .options = options };
 	json_t *row, *result = json_pack("{so}", "problems", doctor.problems);
 	int status = 0;
 	size_t i;
 
 	query_daemon(&doctor, options);
 	if (doctor.uid != geteuid())
-		report(&doctor, WARNING, "permissions", "", "run doctor as the "
+		report(&doctor, WARNING("permissions"), "", "run doctor as the "
 		    "user who starts droverd, which is root for the service",
 		    "this node's files and ports were not checked");
 	else

@@ -11,7 +11,7 @@ add_library(drover-core-parts STATIC
 	sample/log_reader.c sample/processes.c
 	sample/reclaimable.c sample/router_progress.c sample/router_reader.c
 	sample/router_rows.c sample/rows.c sample/scrub.c
-	sample/traffic.c sample/waiting.c
+	sample/router_trouble.c sample/traffic.c sample/waiting.c
 
 	state/leader_tasks.c state/reload.c
 	state/reload_text.c state/replicas.c state/shared.c
@@ -26,7 +26,8 @@ add_library(drover-core-parts STATIC
 	faults/faults_foresight.c faults/faults_gpu.c
 	faults/findings.c faults/predictions.c
 	faults/reconcile.c faults/reconcile_next.c
-	faults/spawn.c
+	faults/inspect_models.c faults/inspect_setup.c faults/inspection.c
+	faults/router_faults.c faults/spawn.c
 
 	heal/mismatch.c heal/stored.c
 	heal/availability.c heal/client_view.c heal/effector_link.c
@@ -49,7 +50,7 @@ add_library(drover-core-parts STATIC
 	cluster/roles.c cluster/rosters.c cluster/steps.c cluster/tasks.c
 	cluster/usage_sync.c cluster/view.c
 
-	checks.c energy.c model_stores.c
+	checks.c energy.c model_stores.c self_check.c
 	audit.c core.c drain_next.c endpoint.c healing.c hosts.c own.c provider.c
 	provider_cluster.c provider_config.c provider_plans.c
 	provider_simulate.c show.c sleep.c tick.c)
@@ -57,7 +58,7 @@ target_link_libraries(drover-core-parts PUBLIC
 	drover-static drover-plan drover-effector-message drover-api
 	drover-cluster drover-collect drover-config drover-join-parts
 	drover-parent drover-process drover-schedule drover-store drover-text
-	drover-baselines drover-usual-file PkgConfig::LIBUV)
+	drover-baselines drover-diagnose drover-usual-file PkgConfig::LIBUV)
 
 add_executable(drover-core main.c)
 target_link_libraries(drover-core PRIVATE drover-core-parts)

@@ -8,7 +8,9 @@
 #include <string.h>
 
 #include "core/core.h"
+#include "core/faults/inspection.h"
 #include "core/notify/notify.h"
+#include "core/self_check.h"
 #include "plan/trial.h"
 #include "rules/plan_work.h"
 
@@ -252,6 +254,7 @@ healing_stop(struct core *core)
 void
 healing_free(struct core *core)
 {
+	inspect_setup_finish();
 	faults_free(core->faults);
 	reconcile_free(core->watch);
 	placer_free(core->placer);
@@ -344,6 +347,7 @@ healing_sample(struct core *core)
 	checks_poll(core);
 	faults_explain_crashes(core->faults, &core->own[DROVER_TABLE_BACKEND]);
 	check_failing(core);
+	self_check_sample(core);
 	collect_findings(core);
 	request_canaries(core);
 }
@@ -367,5 +371,6 @@ healing_poll(struct core *core)
 	cluster_leaderless(&core->cluster, &nobody.since_ms, nobody.text);
 	nobody.led = shared_leads(&core->shared) || core->cluster.removed ||
 	    (!core->cluster.leaderless && core->cluster.leader[0] != '\0');
+	self_check_leaderless(core, &nobody);
 	notify_poll(core->notify, core->config, &nobody);
 }

@@ -8,6 +8,7 @@
 
 #include "core/cluster/cluster.h"
 #include "core/core.h"
+#include "core/self_check.h"
 #include "core/publish/row_text.h"
 #include "core/publish/wording.h"
 #include "lib/str.h"
@@ -226,7 +227,7 @@ local_fault(void *context, struct row_fault *fault)
 {
 	const struct core *core = context;
 
-	return quorum_fault_get(&core->cluster, fault);
+	return self_check_local_fault(core, fault);
 }
 
 static void

@@ -9,6 +9,7 @@
 
 #include "core/cluster/cluster.h"
 #include "core/core.h"
+#include "core/self_check.h"
 #include "core/state/shared_rows.h"
 #include "lib/clock.h"
 #include "process/log.h"
@@ -92,7 +93,7 @@ set_healing_rows(struct core *core)
 	const struct cluster_state *model = shared_current(&core->shared);
 	struct row_fault quorum;
 	int error = fault_rows_publish(&core->publisher, &core->healer, model,
-	    quorum_fault_get(&core->cluster, &quorum) ? &quorum : NULL);
+	    self_check_local_fault(core, &quorum) ? &quorum : NULL);
 
 	if (model == NULL)
 		return error;

@@ -11,6 +11,7 @@
 
 #include <openssl/ssl.h>
 
+#include "lib/clock.h"
 #include "process/child_configuration.h"
 #include "process/child_loop.h"
 #include "process/log.h"
@@ -25,11 +26,13 @@
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
 #include "router/handlers/websocket_feed.h"
+#include "router/outages.h"
 #include "router/proxy/forward.h"
 #include "router/publish.h"
 #include "router/routing_table.h"
 #include "router/seccomp.h"
 #include "router/transfer/state.h"
+#include "router/trouble.h"
 #include "router/upstream/remote_clusters.h"
 #include "router/upstream/upstream.h"
 #include "tls/tls.h"
@@ -58,6 +61,8 @@ struct main_thread {
 	struct old_router	 old_router;
 	struct access_log	 access;
 	struct config_files	 files;
+	struct outages		 outages;
+	struct trouble_watch	 trouble;
 	struct usage_spool	 usage;
 	struct journal_ended	 ended;	/* the last batch of log entries */
 	struct child_loop	 child;
@@ -69,6 +74,35 @@ struct main_thread {
 	bool			 attended;
 	bool			 ends;		/* droverd is stopping */
 };
+
+static void
+record_results(struct main_thread *thread, const struct journal_ended *ended)
+{
+	int64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+	const struct journal_entry *entry;
+	size_t i;
+
+	for (i = 0; i < ended->count; i++) {
+		entry = &ended->entries[i];
+		outages_record(&thread->outages, entry, now_ms);
+		if (entry->row.state != DROVER_REQUEST_STATE_DONE)
+			peer_watch_suspect(&thread->table.peers,
+			    entry->row.backend_node);
+	}
+}
+
+static void
+collect_trouble(struct main_thread *thread)
+{
+	struct trouble_list *list = &thread->publisher.trouble;
+	struct router *router = &thread->router;
+	int64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+
+	list->count = 0;
+	trouble_check_router(&thread->trouble, router, list, now_ms);
+	peer_watch_report(&thread->table.peers, router->node, list);
+	outages_report(&thread->outages, router->node, list, now_ms);
+}
 
 static void
 drain_journal(struct main_thread *thread)
@@ -87,6 +121,7 @@ drain_journal(struct main_thread *thread)
 		for (size_t j = 0; j < ended->count; j++)
 			explain_request(&thread->table, &ended->entries[j],
 			    &thread->publisher.tally);
+		record_results(thread, ended);
 		access_write(&thread->access, ended);
 		publish_ended(&thread->publisher, ended);
 	}
@@ -175,6 +210,7 @@ on_publish(uv_timer_t *timer)
 	usage_spool_flush(&thread->usage, &thread->router, &thread->loop);
 	cache_sweep(thread->router.cache, dispatch_now_ms());
 	config_files_poll(&thread->files);
+	collect_trouble(thread);
 	/* This must precede publish_now(), which wakes the workers. */
 	(void)feed_poll(thread->router.feed);
 	publish_now(&thread->publisher);

@@ -23,6 +23,7 @@
 #define REQUESTS_MAX	2000
 #define UNLISTED_MS	60000
 #define TABLE_PROGRESS	DROVER_TABLES
+#define TABLE_TROUBLE	(DROVER_TABLES + 1)
 
 /* Table capacities.  Rows beyond them are not published. */
 static const uint32_t rows_max[DROVER_TABLES] = {
@@ -47,19 +48,32 @@ static const struct {
 #undef EVENT
 };
 
-static const struct segment_column progress_columns[] = {
 #define COLUMN(name, type, semantics, unit, help)			\
 	{ #name, unit, help, NULL, DROVER_TYPE_##type,			\
 	    DROVER_SEMANTICS_##semantics,				\
-	    offsetof(struct progress_row, name),			\
-	    sizeof(((struct progress_row *)NULL)->name) }
+	    offsetof(struct ROW, name), sizeof(((struct ROW *)NULL)->name) }
+
+static const struct segment_column progress_columns[] = {
+#define ROW	progress_row
 	COLUMN(model, CHAR, ID, "none", "name of the model"),
 	COLUMN(backend, CHAR, ID, "none", "backend that serves it"),
 	COLUMN(last, I64, STATE, "ns", "last response byte (UNIX time)"),
 	COLUMN(abandoned, I64, STATE, "none", "1 if clients gave up on it"),
 	COLUMN(error, CHAR, STATE, "none", "why every request fails")
-#undef COLUMN
+#undef ROW
 };
+
+static const struct segment_column trouble_columns[] = {
+#define ROW	trouble_row
+	COLUMN(class, I64, ID, "none", "number of the fault class"),
+	COLUMN(last, I64, STATE, "ms", "last failure (monotonic time)"),
+	COLUMN(device, CHAR, ID, "none", "model, peer or process"),
+	COLUMN(node, CHAR, STATE, "none", "node that last served the model"),
+	COLUMN(backend, CHAR, STATE, "none", "backend that last served it"),
+	COLUMN(text, CHAR, STATE, "none", "description of the finding")
+#undef ROW
+};
+#undef COLUMN
 
 /*
  * Create a segment with the given row capacities. Those of core.seg are sized
@@ -69,8 +83,8 @@ int
 publish_create(struct segment_writer **writer, const char *path, mode_t mode,
     const uint32_t rows[DROVER_TABLES])
 {
-	struct segment_table tables[DROVER_TABLES + 1];
-	uint32_t counts[DROVER_TABLES + 1];
+	struct segment_table tables[DROVER_TABLES + 2];
+	uint32_t counts[DROVER_TABLES + 2];
 	struct segment_schema schema = segment_core_schema;
 	struct segment_options options = { .mode = mode };
 	uint32_t i;
@@ -89,7 +103,16 @@ publish_create(struct segment_writer **writer, const char *path, mode_t mode,
 		.row_bytes = sizeof(struct progress_row),
 		.rows_max = PROGRESS_ROWS_MAX
 	};
-	schema.table_count = DROVER_TABLES + 1;
+	counts[TABLE_TROUBLE] = TROUBLE_ROWS_MAX;
+	tables[TABLE_TROUBLE] = (struct segment_table){
+		.name = TROUBLE_TABLE_NAME,
+		.help = "the router's findings",
+		.columns = trouble_columns,
+		.column_count = ARRAY_SIZE(trouble_columns),
+		.row_bytes = sizeof(struct trouble_row),
+		.rows_max = TROUBLE_ROWS_MAX
+	};
+	schema.table_count = DROVER_TABLES + 2;
 	schema.tables = tables;
 	options.pool_bytes = segment_pool_bytes(&schema, counts);
 	return segment_create(writer, path, &schema, &options);
@@ -493,6 +516,16 @@ put_process(struct seg_publisher *publisher)
 	finish_table(publisher, DROVER_TABLE_PROCESS);
 }
 
+static void
+put_trouble(struct seg_publisher *publisher)
+{
+	for (size_t i = 0; i < publisher->trouble.count; i++)
+		(void)segment_put(publisher->writer, TABLE_TROUBLE,
+		    publisher->written[TABLE_TROUBLE]++,
+		    &publisher->trouble.rows[i]);
+	finish_table(publisher, TABLE_TROUBLE);
+}
+
 void
 publish_ended(struct seg_publisher *publisher,
     const struct journal_ended *ended)
@@ -527,6 +560,7 @@ publish_now(struct seg_publisher *publisher)
 	put_latencies(publisher);
 	put_clusters(publisher);
 	put_usage(publisher);
+	put_trouble(publisher);
 	error = segment_publish(publisher->writer);
 	if (error != 0)
 		segment_abandon(publisher->writer);

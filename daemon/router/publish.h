@@ -16,6 +16,7 @@
 #include "router/engine/request_log.h"
 #include "router/engine/router.h"
 #include "schedule/histogram.h"
+#include "shm/trouble_table.h"
 #include "shm/writer.h"
 
 /*
@@ -81,10 +82,10 @@ struct seg_publisher {
 	struct segment_writer		*writer;
 	int64_t				 started_ns;
 	int64_t				 offset_ns;	/* wall time at 0 ms */
-	/* Rows published per table.  The last entry is the "progress" table. */
-	uint32_t			 row_counts[DROVER_TABLES + 1];
+	/* Rows published per table.  "progress" and "trouble" come last. */
+	uint32_t			 row_counts[DROVER_TABLES + 2];
 	/* Rows written so far in the current update. */
-	uint32_t			 written[DROVER_TABLES + 1];
+	uint32_t			 written[DROVER_TABLES + 2];
 	struct drover_request_row	 ended[PUBLISH_ENDED];
 	size_t				 ended_next;
 	/* Enum schedule_standing, per route. */
@@ -92,6 +93,7 @@ struct seg_publisher {
 	size_t				 standings_room;
 	int				 error;		/* last error logged */
 	struct tally			 tally;
+	struct trouble_list		 trouble;	/* for publish_now() */
 };
 
 /*

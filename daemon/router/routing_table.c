@@ -23,6 +23,7 @@ table_init(struct table *table, struct router *router)
 {
 	table->router = router;
 	atomic_store(&router->starting, true);
+	peer_watch_init(&table->peers);
 	table->began_ms = clock_ms(CLOCK_MONOTONIC);
 	snprintf(table->path, sizeof(table->path), "%s/core.seg",
 	    router->options.runtime_directory);
@@ -183,6 +184,7 @@ apply_image(struct table *table, struct core_image *image)
 	int error = has_valid_keys(image, router->node) ?
 	    alias_table_load(&router->aliases, image) : 0;
 
+	peer_watch_update(&table->peers, image, clock_ms(CLOCK_MONOTONIC));
 	if (error == 0)
 		error = alias_table_add_hosted(&router->aliases, image);
 	if (error == 0)
@@ -256,6 +258,8 @@ routing_table_poll(struct table *table, bool begins)
 	if (old_routers_changed(table, begins))
 		table->version = 0;
 	if (clusters_changed(table->router->clusters))
+		table->version = 0;
+	if (peer_watch_poll(&table->peers, clock_ms(CLOCK_MONOTONIC)))
 		table->version = 0;
 	if (!ensure_attached(table)) {
 		update_readiness(table);

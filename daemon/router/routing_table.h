@@ -14,6 +14,7 @@
 
 #include "router/catalog/core_snapshot.h"
 #include "router/engine/router.h"
+#include "router/peer_watch.h"
 #include "shm/table_rows.h"
 
 struct journal_entry;
@@ -37,6 +38,7 @@ struct table {
 	int64_t			 began_ms;	/* when the router started */
 	int64_t			 names_ms;	/* no DNS lookups before this */
 	struct table_rows	 old_routers;	/* their routes */
+	struct peer_watch	 peers;
 	bool			 applied;	/* a table has been applied */
 	/* Since when the core has known all backends and nodes, or 0. */
 	int64_t			 complete_ms;

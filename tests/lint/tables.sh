@@ -1,6 +1,7 @@
 #!/bin/bash
 # Check that every table is included by some code, and that every configuration
-# parameter is either read outside the config module or marked as IDLE.
+# parameter is either read outside the config module or marked as IDLE.  Also
+# check that every critical event and state is listed in alarms.def.
 set -u
 failures=0
 parameters=0
@@ -16,6 +17,19 @@ while read -r table; do
 	grep -q "#include [<\"]\(.*/\)*${table##*/}[>\"]" "${sources[@]}" ||
 	    breach "$table: no code includes it"
 done < <(tests/lint/files '*.def')
+
+alarms=daemon/detect/alarms.def
+events=$(tr -d ' \n' <include/drover/tables/events.def |
+    grep -oP 'EVENT\(\K\w+(?=,"[^"]*",CRITICAL)') ||
+    breach "events.def: found no critical events"
+for event in $events; do
+	grep -q "^EVENT_ALARM($event," $alarms ||
+	    breach "$alarms: the critical event $event has no fault class"
+done
+while read -r line; do
+	breach "$line: use ALARM_SEVERITY() and a row of $alarms"
+done < <(grep -rnE --exclude-dir=notify \
+    '(return| =|[?:,]|^)\s+DROVER_SEVERITY_CRITICAL' console/ui daemon/core)
 
 mapfile -t idle < <(sed -n 's/^IDLE(\([a-z_.]*\), \([a-z_]*\))$/\1 \2/p' \
     include/drover/tables/config*.def)

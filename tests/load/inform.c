@@ -32,8 +32,14 @@ put_version(const struct mock *mock, char *body, size_t size)
 static void
 put_tags(const struct mock *mock, char *body, size_t size)
 {
-	snprintf(body, size, "{\"models\":[" MODEL "}]}", mock->model,
-	    mock->model);
+	if (mock->manner == MANNER_empty)
+		snprintf(body, size, "{\"models\":[]}");
+	else if (mock->manner == MANNER_pair)
+		snprintf(body, size, "{\"models\":[" MODEL "}," MODEL "}]}",
+		    mock->model, mock->model, "second", "second");
+	else
+		snprintf(body, size, "{\"models\":[" MODEL "}]}", mock->model,
+		    mock->model);
 }
 
 static void
@@ -42,6 +48,10 @@ put_ps(const struct mock *mock, char *body, size_t size)
 	time_t expires = time(NULL) + 300;
 	char text[32];
 
+	if (mock->manner == MANNER_empty) {
+		put_tags(mock, body, size);
+		return;
+	}
 	strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", gmtime(&expires));
 	snprintf(body, size, "{\"models\":[" MODEL ",\"size_vram\":1048576,"
 	    "\"context_length\":%d,\"expires_at\":\"%s\"}]}", mock->model,

@@ -37,6 +37,8 @@
 	MANNER(novel, "sends the tokens of /api/generate in an unknown field") \
 	MANNER(ping, "sends keep-alive comments instead of tokens") \
 	MANNER(load, "loads its model first, for three seconds") \
+	MANNER(empty, "lists no models") \
+	MANNER(pair, "lists a second model") \
 	MANNER(leak, "each request takes a slot and never gives it back")
 
 enum manner {

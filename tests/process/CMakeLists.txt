@@ -15,6 +15,7 @@ set(label_tsan router-batch router-cache router-chaos router-http2
 	router-keys router-reload router-tls router-translated router-websocket)
 
 set(label_long api-idle core-hung demo quickstart router-abandoned
+	chaos-backend chaos-network chaos-node
 	router-host-lost router-progress)
 set(label_root avahi)
 set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real

@@ -1,4 +1,5 @@
 #include "data/serving.h"
+#include "detect/alarm.h"
 #include "lib/str.h"
 
 #include <math.h>
@@ -528,7 +529,7 @@ served_severity(const struct served *served)
 	double share = served_error_percent(served);
 
 	if (unavailable && (served->errors > 0 || served->waiting > 0))
-		return DROVER_SEVERITY_CRITICAL;
+		return ALARM_SEVERITY(NO_REPLICA);
 	if (share >= ERRORS_MAJOR)
 		return DROVER_SEVERITY_MAJOR;
 	return share >= ERRORS_WARNING || (unavailable && served->used) ||

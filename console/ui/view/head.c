@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "draw/sign.h"
+#include "detect/alarm.h"
 #include "lib/util.h"
 #include "state/past.h"
 #include "status/status.h"
@@ -434,7 +435,7 @@ head_draw(const struct ui *ui, const struct model *model, struct grid *grid)
 
 	/* Raise the severity if there is no leader or the data is stale. */
 	if (quorum_is_lost(&quorum))
-		least = DROVER_SEVERITY_CRITICAL;
+		least = ALARM_SEVERITY(NO_QUORUM);
 	else if (quorum.removed || (!ui->past && cluster_is_stale(model)) ||
 	    (quorum.voters > 1 && !quorum_decides(&quorum)))
 		least = DROVER_SEVERITY_MAJOR;

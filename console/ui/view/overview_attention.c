@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "lib/str.h"
+#include "detect/alarm.h"
 #include "lib/util.h"
 #include "state/ui.h"
 #include "status/status.h"
@@ -42,8 +43,9 @@ get_severity(const struct model *model, const struct item *item)
 
 	switch (item->kind) {
 	case OVERVIEW_STALE:
+		return ALARM_SEVERITY(NO_CORE);
 	case OVERVIEW_QUORUM:
-		return DROVER_SEVERITY_CRITICAL;
+		return ALARM_SEVERITY(NO_QUORUM);
 	case OVERVIEW_OUTAGE:
 		return served_severity(row);
 	case OVERVIEW_FAULT:

@@ -95,6 +95,9 @@ void	faults_check_failing(struct faults *faults,
 /* Raise or keep a finding for a device of a backend, or of the node if NULL. */
 void	faults_confirm(struct faults *faults, enum fault_class class,
 	    const char *backend, const char *device, const char *text);
+/* Return true if the node's finding was confirmed since the last sweep. */
+bool	faults_is_confirmed(const struct faults *faults,
+	    enum fault_class class);
 /* Clear a class's findings that were not confirmed since the last sweep. */
 void	faults_sweep(struct faults *faults, enum fault_class class);
 /* Accept a finding from another detector; usable as a struct finding_sink. */

@@ -58,6 +58,15 @@ faults_confirm(struct faults *faults, enum fault_class class,
 		faults_add_finding(faults, &finding);
 }
 
+bool
+faults_is_confirmed(const struct faults *faults, enum fault_class class)
+{
+	const struct finding_standing *standing = findings_find(
+	    &faults->findings, class, faults->node, "");
+
+	return standing != NULL && !standing->stale;
+}
+
 void
 faults_sweep(struct faults *faults, enum fault_class class)
 {

@@ -16,6 +16,7 @@
 #include "core/publish/table_image.h"
 #include "shm/progress_table.h"
 #include "shm/table_rows.h"
+#include "shm/trouble_table.h"
 
 /* TABLE(name, NAME) for each router table that the core republishes. */
 #define ROUTER_TABLE_LIST(TABLE)					\
@@ -104,6 +105,13 @@ bool	router_progress_is_abandoned(const struct router_reader *reader,
  */
 int	router_progress_failing(const struct router_reader *reader,
 	    struct progress_row *rows, int max);
+
+/*
+ * router_trouble.c: read the router's findings.  The list is left unchanged if
+ * the router cannot be read at the moment.
+ */
+void	router_trouble_read(const struct router_reader *reader,
+	    struct trouble_list *list);
 
 /*
  * router_rows.c: adds the router's rows to this node's rows, which are sent to

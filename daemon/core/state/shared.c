@@ -8,6 +8,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "detect/alarm.h"
 #include "lib/clock.h"
 #include "rules/kind.h"
 
@@ -257,7 +258,7 @@ enum drover_severity
 shared_severity(const struct shared *shared)
 {
 	if (shared->phase == SHARED_WAITING || shared->phase == SHARED_FAILED)
-		return DROVER_SEVERITY_CRITICAL;
+		return ALARM_SEVERITY(NO_LOG);
 	return shared->starved ? DROVER_SEVERITY_MAJOR : DROVER_SEVERITY_INFO;
 }
 

@@ -313,6 +313,16 @@ start_connection(struct client *client)
 	return httpd_start(&client->http, tls);
 }
 
+/* Limit clients, so that descriptors remain for backend connections. */
+static bool
+exceeds_limit(struct worker *worker)
+{
+	if (worker->http.counters.connections <= worker->router->clients_max)
+		return false;
+	atomic_fetch_add(&worker->router->turned_away, 1);
+	return true;
+}
+
 void
 client_accept(struct listener *listener)
 {
@@ -324,10 +334,9 @@ client_accept(struct listener *listener)
 		return;
 	client->worker = worker;
 	client->peer = listener->peers;
-	/* Limit clients, so that descriptors remain for backend connections. */
 	if (httpd_accept(&worker->http, &client->http,
 	    (uv_stream_t *)&listener->handle) != 0 ||
-	    worker->http.counters.connections > worker->router->clients_max ||
+	    exceeds_limit(worker) ||
 	    uv_tcp_getpeername(&client->http.stream.uv.tcp,
 	    &client->address.any, &length) != 0 ||
 	    start_connection(client) != 0)

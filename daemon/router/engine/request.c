@@ -361,6 +361,7 @@ log_request(const struct request *request)
 		str_copy(entry->trace, sizeof(entry->trace), request->trace);
 		str_copy(entry->parent, sizeof(entry->parent), request->parent);
 		complete_facts(request, &entry->row, &entry->facts);
+		request_result_fill(request, entry);
 		entry->server = request->server;
 		entry->resumed = request->ticket.resumed;
 		entry->streams = request->ticket.streams &&

@@ -205,6 +205,7 @@ struct request {
 	/* Queue position last reported, or -1. */
 	int64_t			 ahead;
 	int64_t			 lookup_ms; /* time spent locating the model */
+	bool			 own_error;	/* ticket.why is the error */
 	bool			 searched;	/* a model lookup has run */
 	/* No server supports the client's API. */
 	bool			 translates;

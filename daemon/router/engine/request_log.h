@@ -29,6 +29,17 @@
 /* The maximum number of running requests that are published. */
 #define JOURNAL_RUNNING_MAX	1000
 
+/* What a finished request shows about the service; see router/outages.h. */
+enum request_result {
+	RESULT_NEUTRAL,		/* nothing, for example the caller's error */
+	RESULT_SERVED,
+	RESULT_DELETED,		/* the model was deleted on purpose */
+	RESULT_ROUTER_ERROR,	/* row.why is the error */
+	RESULT_BACKEND_ERROR,
+	RESULT_NO_MODEL,
+	RESULT_ABANDONED	/* the client left before any response */
+};
+
 struct journal_entry {
 	struct drover_request_row	row;
 	char				method[16];
@@ -44,7 +55,17 @@ struct journal_entry {
 	unsigned int			resumed;
 	uint64_t			received, sent;	/* bytes */
 	struct delay_facts		facts;
+	enum request_result		result;
+	/* The request's shape and estimated size; see schedule/blame.h. */
+	uint64_t			shape;
+	uint32_t			shape_tokens;
 };
+
+struct request;
+
+/* request_result.c: set an entry's result, shape and shape_tokens. */
+void	request_result_fill(const struct request *request,
+	    struct journal_entry *entry);
 
 struct journal_ended {
 	struct journal_entry	*entries;

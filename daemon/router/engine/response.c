@@ -136,6 +136,7 @@ response_error(struct request *request, int status, const char *why)
 	    why));
 
 	str_copy(request->ticket.why, sizeof(request->ticket.why), why);
+	request->own_error = true;
 	/*
 	 * The OpenAI and Anthropic SDKs retry any 5xx status, but a 501 would
 	 * fail again.

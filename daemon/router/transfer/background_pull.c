@@ -1,4 +1,3 @@
-#include "router/transfer/disk_gate.h"
 #include "router/transfer/pull.h"
 
 #include <dirent.h>
@@ -17,6 +16,7 @@
 #include "process/log.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
+#include "router/transfer/disk_gate.h"
 #include "router/transfer/sources.h"
 #include "router/transfer/state.h"
 

@@ -117,6 +117,9 @@ every_class_has_a_detector(void)
 		    kind->number == FAULT_NODE_DOWN ||
 		    kind->number == FAULT_NODE_ISOLATED ||
 		    kind->number == FAULT_STATE_DIVERGED;
+		/* core/self_check.c raises these. */
+		found |= kind->number >= FAULT_REQUESTS_FAILING &&
+		    kind->number <= FAULT_NOTIFY_FAILING;
 		/* Only nodes of earlier releases report this one. */
 		found |= kind->number == FAULT_BACKEND_PREFILL;
 		for (k = 0; (threshold = threshold_rule_at(k)) != NULL; k++)

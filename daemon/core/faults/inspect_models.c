@@ -1,0 +1,183 @@
+/*
+ * Finds the backends that respond but have lost all their models.  The file
+ * STATE/models-BACKEND.json records what each one had, so that a disk that is
+ * not mounted after a reboot is noticed too.
+ */
+#include <limits.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <jansson.h>
+
+#include "core/faults/inspection.h"
+#include "core/publish/row_text.h"
+#include "lib/file.h"
+#include "lib/json_get.h"
+#include "lib/vec.h"
+
+/* After this time, an empty backend is accepted as intended. */
+#define ACCEPT_S	86400
+
+struct inspected_backend {
+	char	name[64];
+	char	store[512];	/* "" if unknown */
+	int64_t	models;		/* -1 if unknown */
+};
+
+static void	run_checks(void *context);
+
+static struct inspection stock = { .run = run_checks, .interval_ms = 5000 };
+static const char *directory;
+static struct inspected_backend *inspected;
+static size_t inspected_count, inspected_capacity;
+
+static bool
+stat_blobs(const char *store, struct stat *status)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%.512s/blobs", store);
+	return store[0] != '\0' && stat(path, status) == 0;
+}
+
+static void
+save_record(const char *path, const json_t *record)
+{
+	char *text = json_dumps(record, JSON_COMPACT);
+
+	if (text != NULL)
+		(void)file_replace(path, 0640, &(struct file_piece){ text,
+		    strlen(text) }, 1, FILE_UNSYNCED);
+	free(text);
+}
+
+static void
+record_models(const struct inspected_backend *backend, const char *path,
+    const json_t *before)
+{
+	const char *store = backend->store[0] != '\0' ? backend->store :
+	    json_get_text(before, "store");
+	struct stat blobs = { 0 };
+	json_t *record;
+
+	/* The list may be older than an unmount, so keep the store's record. */
+	if (json_get_integer(before, "models") == backend->models &&
+	    json_get_integer(before, "lost") == 0 &&
+	    strcmp(json_get_text(before, "store"), store) == 0)
+		return;
+	(void)stat_blobs(store, &blobs);
+	record = json_pack("{sI ss sI sI}", "models",
+	    (json_int_t)backend->models, "store", store, "device",
+	    (json_int_t)blobs.st_dev, "inode", (json_int_t)blobs.st_ino);
+	save_record(path, record);
+	json_decref(record);
+}
+
+/*
+ * Check whether someone deleted the models at the server.  That removes files
+ * from the store, but leaves the store in place.  If the store cannot be
+ * examined, assume so only for a single model.
+ */
+static bool
+were_deleted(const char *path, const json_t *record)
+{
+	struct stat blobs, recorded;
+
+	if (json_get_integer(record, "inode") == 0)
+		return json_get_integer(record, "models") == 1;
+	return stat_blobs(json_get_text(record, "store"), &blobs) &&
+	    (json_int_t)blobs.st_dev == json_get_integer(record, "device") &&
+	    (json_int_t)blobs.st_ino == json_get_integer(record, "inode") &&
+	    stat(path, &recorded) == 0 &&
+	    blobs.st_mtime >= recorded.st_mtime - BACKEND_REST_MS / 1000;
+}
+
+static void
+report_loss(const struct inspected_backend *backend, const char *path,
+    json_t *record)
+{
+	const char *store = json_get_text(record, "store");
+	json_int_t lost = json_get_integer(record, "lost");
+	char text[256];
+
+	if (lost != 0 ? time(NULL) - lost >= ACCEPT_S :
+	    were_deleted(path, record)) {
+		(void)unlink(path);
+		return;
+	}
+	if (lost == 0) {
+		json_object_set_new(record, "lost", json_integer(time(NULL)));
+		save_record(path, record);
+	}
+	snprintf(text, sizeof(text), "the server lists no models, but had "
+	    "%lld; check that %.80s is mounted and readable",
+	    json_get_integer(record, "models"),
+	    store[0] != '\0' ? store : "its model directory");
+	inspection_add(&stock, FAULT_BACKEND_EMPTY, backend->name, "", text);
+}
+
+static void
+run_checks(void *context)
+{
+	const struct inspected_backend *backend;
+	char path[PATH_MAX];
+	json_t *record;
+	size_t i;
+
+	(void)context;
+	for (i = 0; i < inspected_count; i++) {
+		backend = &inspected[i];
+		snprintf(path, sizeof(path), "%s/models-%s.json", directory,
+		    backend->name);
+		record = json_load_file(path, 0, NULL);
+		if (backend->models > 0)
+			record_models(backend, path, record);
+		else if (record != NULL && (backend->models == 0 ||
+		    json_get_integer(record, "lost") != 0))
+			report_loss(backend, path, record);
+		json_decref(record);
+	}
+}
+
+static void
+add_backend(const struct backend_status *status)
+{
+	double models = status->value[BACKEND_METRIC_models_stored];
+	struct inspected_backend *backend = vec_append(&inspected,
+	    &inspected_count, &inspected_capacity);
+
+	if (backend == NULL)
+		return;
+	COPY(backend->name, status->name);
+	COPY(backend->store, status->store != NULL ? status->store : "");
+	backend->models = status->state != DROVER_BACKEND_STATE_UP ||
+	    status->first_round || isnan(models) ? -1 : (int64_t)models;
+}
+
+void
+inspect_models(struct faults *faults, const char *state_directory,
+    const struct backend_status *backends, size_t count)
+{
+	static double last_total;
+	double total = 0;
+	size_t i;
+
+	/* Record new models at once, since they may be lost at any time. */
+	for (i = 0; i < count; i++)
+		total += fmax(backends[i].value[BACKEND_METRIC_models_stored],
+		    0);
+	if (!inspection_poll(&stock, faults) &&
+	    (stock.pending || total == last_total))
+		return;
+	last_total = total;
+	directory = state_directory;
+	inspected_count = 0;
+	for (i = 0; i < count; i++)
+		if (!backends[i].hosted)
+			add_backend(&backends[i]);
+	inspection_start(&stock);
+}

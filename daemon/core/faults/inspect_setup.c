@@ -1,0 +1,167 @@
+/* Raises faults for the errors that "droverctl doctor" finds in local files. */
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "core/faults/inspection.h"
+#include "core/publish/row_text.h"
+#include "diagnose/diagnose.h"
+#include "lib/protected.h"
+#include "lib/vec.h"
+#include "process/directory.h"
+
+#define FINISH_MS	500
+
+static void	run_checks(void *context);
+
+static struct inspection setup = { .run = run_checks, .interval_ms = 15000 };
+static struct child_options paths;
+static struct inspected_certificate {
+	char	setting[32];
+	char	path[CONFIG_PATH_BYTES], key[CONFIG_PATH_BYTES];
+} *certificates;
+static size_t certificate_count, certificate_capacity;
+
+static bool
+share_file_system(const char *one, const char *other)
+{
+	struct stat first, second;
+
+	return stat(one, &first) == 0 && stat(other, &second) == 0 &&
+	    first.st_dev == second.st_dev;
+}
+
+static void
+check_directories(void)
+{
+	const struct directory_owner owner = { .uid = geteuid() };
+	const char *state = paths.state_directory;
+	struct directory_complaint complaint;
+	char text[DIAGNOSE_TEXT_BYTES];
+
+	/* disk.full covers the file system of the state directory. */
+	if (diagnose_runtime_full(paths.runtime_directory, text) &&
+	    !share_file_system(paths.runtime_directory, state))
+		inspection_add(&setup, FAULT_RUNTIME_FULL, "", "", text);
+	if (diagnose_unwritable(state, text))
+		inspection_add(&setup, FAULT_STATE_UNWRITABLE, "", "", text);
+	else if (directory_check(state, &owner, false, &complaint) != 0)
+		inspection_add(&setup, FAULT_SETUP_INVALID, "", "permissions",
+		    complaint.text);
+	else if (diagnose_foreign_file(state, owner.uid, text))
+		inspection_add(&setup, FAULT_SETUP_INVALID, "", "permissions",
+		    text);
+}
+
+/* The errors are not quoted, because they can contain a secret. */
+static void
+check_configuration(const char *path)
+{
+	static struct timespec valid;
+	struct config_errors errors = { 0 };
+	struct config *config = NULL;
+	struct stat status = { 0 };
+	char text[256];
+
+	if (stat(path, &status) == 0 && (!S_ISREG(status.st_mode) ||
+	    (status.st_ctim.tv_sec == valid.tv_sec &&
+	    status.st_ctim.tv_nsec == valid.tv_nsec)))
+		return;
+	if (config_load(&config, path, &errors) == 0) {
+		valid = status.st_ctim;
+	} else {
+		snprintf(text, sizeof(text), "cannot load %.80s, so droverd "
+		    "would not start again; run \"droverd -n\"", path);
+		inspection_add(&setup, FAULT_SETUP_INVALID, "", "configuration",
+		    text);
+	}
+	config_errors_free(&errors);
+	config_free(config);
+}
+
+/* A key that the core cannot read is not requested from droverd. */
+static void
+check_certificate(const char *setting, const char *path, const char *key)
+{
+	char copy[PATH_MAX], text[256];
+	const char *problem = diagnose_certificate(protected_path(path, copy),
+	    access(key, R_OK) == 0 ? key : NULL).problem;
+
+	if (problem == NULL)
+		return;
+	snprintf(text, sizeof(text), "the certificate %.90s %s; run "
+	    "\"droverctl doctor\"", path, problem);
+	inspection_add(&setup, FAULT_SETUP_INVALID, "", setting, text);
+}
+
+static void
+check_cluster_certificate(const char *name)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/%s", paths.state_directory, name);
+	check_certificate(name, path, "");
+}
+
+static void
+run_checks(void *context)
+{
+	size_t i;
+
+	(void)context;
+	check_directories();
+	if (paths.configuration != NULL)
+		check_configuration(paths.configuration);
+	check_cluster_certificate("cluster/node.pem");
+	check_cluster_certificate("cluster/ca.crt");
+	for (i = 0; i < certificate_count; i++)
+		check_certificate(certificates[i].setting, certificates[i].path,
+		    certificates[i].key);
+}
+
+static void
+add_certificate(const char *setting, const char *path, const char *key)
+{
+	struct inspected_certificate *one;
+
+	if (path[0] == '\0')
+		return;
+	one = vec_append(&certificates, &certificate_count,
+	    &certificate_capacity);
+	if (one == NULL)
+		return;
+	COPY(one->setting, setting);
+	COPY(one->path, path);
+	COPY(one->key, key);
+}
+
+void
+inspect_setup(struct faults *faults, const struct config *config,
+    const struct child_options *options)
+{
+	char setting[40];
+	size_t i;
+
+	if (!inspection_poll(&setup, faults))
+		return;
+	paths = *options;
+	certificate_count = 0;
+	add_certificate("api.certificate", config->api.certificate,
+	    config->api.key);
+	add_certificate("router.certificate", config->router.certificate,
+	    config->router.key);
+	for (i = 0; i < config->certificate_count; i++) {
+		snprintf(setting, sizeof(setting), "certificates/%zu", i);
+		add_certificate(setting, config->certificates[i].certificate,
+		    config->certificates[i].key);
+	}
+	inspection_start(&setup);
+}
+
+void
+inspect_setup_finish(void)
+{
+	if (setup.pending)
+		(void)io_thread_finish(&setup.thread, FINISH_MS);
+}

@@ -1,0 +1,210 @@
+#include "core/faults/router_faults.h"
+
+#include <string.h>
+
+#include "core/faults/faults_parts.h"
+#include "lib/str.h"
+#include "lib/time_scale.h"
+#include "lib/util.h"
+#include "schedule/model_name.h"
+#include "schedule/name.h"
+
+/* Failures must outlast their explanation by this time. */
+#define AFTERMATH_MS	policy_time(15000)
+/* At most this many routers report the same peer. */
+#define WITNESSES_MAX	3
+
+/* What a fault must concern in order to explain the failures of a replica. */
+enum explanation {
+	EXPLAINS_NOTHING,
+	EXPLAINS_TARGET,	/* the replica's backend or node */
+	EXPLAINS_MODEL,		/* the replica itself */
+	EXPLAINS_PATH		/* the path to the replica's node */
+};
+
+static const enum explanation explanations[] = {
+	[FAULT_BACKEND_CRASH] = EXPLAINS_TARGET,
+	[FAULT_BACKEND_STUCK] = EXPLAINS_TARGET,
+	[FAULT_BACKEND_BADOUTPUT] = EXPLAINS_TARGET,
+	[FAULT_BACKEND_KEY] = EXPLAINS_TARGET,
+	[FAULT_BACKEND_EMPTY] = EXPLAINS_TARGET,
+	[FAULT_NODE_DOWN] = EXPLAINS_TARGET,
+	[FAULT_NODE_ISOLATED] = EXPLAINS_TARGET,
+	[FAULT_MODEL_UNAVAILABLE] = EXPLAINS_TARGET,
+	[FAULT_FILES_LIMIT] = EXPLAINS_TARGET,
+	[FAULT_MODEL_FAILING] = EXPLAINS_MODEL,
+	[FAULT_MODEL_DAMAGED] = EXPLAINS_MODEL,
+	[FAULT_MODEL_MISSING] = EXPLAINS_MODEL,
+	[FAULT_PEER_UNREACHABLE] = EXPLAINS_PATH,
+	[FAULT_NET_MTU] = EXPLAINS_PATH,
+};
+
+/* A lesser fault notifies nobody by default.  A silenced one is known. */
+static enum fault_class
+get_open_class(const struct drover_fault_row *fault)
+{
+	const struct fault_kind *kind;
+
+	if (fault->ended != 0 || fault->state == DROVER_FAULT_STATE_SUSPECTED ||
+	    fault->severity < DROVER_SEVERITY_MAJOR)
+		return FAULT_NONE;
+	kind = fault_kind_by_name(fault->class);
+	return kind == NULL ? FAULT_NONE : kind->number;
+}
+
+static bool
+fault_explains(const struct drover_fault_row *fault, const char *node,
+    const char *target, const char *model)
+{
+	size_t class = get_open_class(fault);
+
+	switch (class < ARRAY_SIZE(explanations) ? explanations[class] :
+	    EXPLAINS_NOTHING) {
+	case EXPLAINS_TARGET:
+		return strcmp(fault->target, target) == 0 ||
+		    strcmp(fault->target, node) == 0;
+	case EXPLAINS_MODEL:
+		return strcmp(fault->target, target) == 0 &&
+		    model_name_same(fault->device, model);
+	case EXPLAINS_PATH:
+		return str_has_prefix(fault->device, TROUBLE_PEER) &&
+		    strcmp(fault->device + strlen(TROUBLE_PEER), node) == 0;
+	default:
+		return false;
+	}
+}
+
+static bool
+replica_has_fault(const struct router_faults_view *view, const char *node,
+    const char *backend, const char *model)
+{
+	const struct drover_fault_row *fault;
+	char target[TARGET_BYTES];
+
+	target_of_backend(target, node, backend);
+	TABLE_IMAGE_EACH(fault, view->faults)
+		if (fault_explains(fault, node, target, model))
+			return true;
+	return false;
+}
+
+static bool
+is_in_service(const struct router_faults_view *view,
+    const struct drover_model_row *replica)
+{
+	const struct drover_backend_row *backend;
+	const struct drover_node_row *node;
+
+	TABLE_IMAGE_EACH(node, view->nodes)
+		if (strcmp(node->name, replica->node) == 0 &&
+		    node->drain != DROVER_NODE_DRAIN_NONE &&
+		    node->drain != DROVER_NODE_DRAIN_WAITING)
+			return false;
+	TABLE_IMAGE_EACH(backend, view->backends)
+		if (strcmp(backend->node, replica->node) == 0 &&
+		    strcmp(backend->name, replica->backend) == 0)
+			return !backend->quarantined &&
+			    backend->state != DROVER_BACKEND_STATE_DOWN &&
+			    backend->state != DROVER_BACKEND_STATE_UNKNOWN;
+	return false;
+}
+
+/* A fault of one replica does not explain why the others fail too. */
+static bool
+is_explained(const struct router_faults_view *view,
+    const struct trouble_row *row)
+{
+	const struct drover_model_row *replica;
+	bool found = replica_has_fault(view, row->node, row->backend,
+	    row->device);
+
+	TABLE_IMAGE_EACH(replica, view->models) {
+		if (!model_name_same(replica->name, row->device))
+			continue;
+		if (replica_has_fault(view, replica->node, replica->backend,
+		    replica->name))
+			found = true;
+		else if (is_in_service(view, replica))
+			return false;
+	}
+	return found;
+}
+
+static struct explained_model
+recall_model(const struct router_faults *state, const char *name)
+{
+	uint64_t key = name_hash_model(name);
+	size_t i;
+
+	for (i = 0; i < state->count; i++)
+		if (state->models[i].key == key)
+			return state->models[i];
+	return (struct explained_model){ key, state->started_ms };
+}
+
+static size_t
+count_witnesses(const struct router_faults_view *view,
+    const struct trouble_row *row, const char *node)
+{
+	const struct drover_fault_row *fault;
+	size_t count = 0;
+
+	TABLE_IMAGE_EACH(fault, view->faults)
+		count += get_open_class(fault) == row->class &&
+		    strcmp(fault->device, row->device) == 0 &&
+		    strcmp(fault->node, node) != 0;
+	return count;
+}
+
+static bool
+is_active(const struct faults *faults, const struct trouble_row *row)
+{
+	struct finding_place place;
+
+	findings_set_place(&place, faults->node, row->device);
+	return findings_find(&faults->findings, row->class, place.object,
+	    place.device) != NULL;
+}
+
+void
+router_faults_confirm(struct router_faults *state, struct faults *faults,
+    const struct trouble_list *list, const struct router_faults_view *view,
+    int64_t now_ms)
+{
+	const struct trouble_row *row;
+	struct explained_model *model;
+	struct router_faults before;
+	bool is_new;
+
+	if (state->started_ms == 0)
+		state->started_ms = now_ms;
+	before = *state;
+	state->count = 0;
+	for (row = list->rows; row < list->rows + list->count; row++) {
+		switch (row->class) {
+		case FAULT_REQUESTS_FAILING:
+			model = &state->models[state->count++];
+			*model = recall_model(&before, row->device);
+			if (is_explained(view, row))
+				model->at_ms = now_ms;
+			is_new = row->last >= model->at_ms + AFTERMATH_MS;
+			break;
+		case FAULT_PEER_UNREACHABLE:
+		case FAULT_NET_MTU:
+			is_new = count_witnesses(view, row, faults->node) <
+			    WITNESSES_MAX;
+			break;
+		case FAULT_FILES_LIMIT:
+		case FAULT_PROCESS_DOWN:
+			is_new = true;
+			break;
+		default:
+			/* The router must not be able to start a repair. */
+			continue;
+		}
+		/* A later explanation must not look like a recovery. */
+		if (is_new || is_active(faults, row))
+			faults_confirm(faults, (enum fault_class)row->class,
+			    NULL, row->device, row->text);
+	}
+}

@@ -1,0 +1,35 @@
+/*
+ * Turns the findings of this node's router into faults, unless the cluster's
+ * open faults already explain them.  Does no I/O.
+ */
+#ifndef DROVER_CORE_ROUTER_FAULTS_H
+#define DROVER_CORE_ROUTER_FAULTS_H
+
+#include "core/faults/faults.h"
+#include "shm/trouble_table.h"
+
+/* The published rows of all nodes. */
+struct router_faults_view {
+	const struct table_image *nodes, *backends, *models, *faults;
+};
+
+/* Must be zeroed before first use. */
+struct router_faults {
+	int64_t	started_ms;
+	size_t	count;
+	/* When each failing model last had an explanation. */
+	struct explained_model {
+		uint64_t	key;
+		int64_t		at_ms;
+	}	models[TROUBLE_ROWS_MAX];
+};
+
+/*
+ * Call faults_confirm() for each finding that should be a fault.  The caller
+ * sweeps the classes.  now_ms is from CLOCK_MONOTONIC.
+ */
+void	router_faults_confirm(struct router_faults *state,
+	    struct faults *faults, const struct trouble_list *list,
+	    const struct router_faults_view *view, int64_t now_ms);
+
+#endif

@@ -1,0 +1,64 @@
+/* Reads the table "trouble" of router.seg; see shm/trouble_table.h. */
+#include <string.h>
+
+#include "core/sample/router_reader.h"
+#include "shm/sigbus.h"
+
+#define TERMINATE(text)	((text)[sizeof(text) - 1] = '\0')
+
+/* Return the table's index, or -1 if it is missing or has another layout. */
+static int
+find_table(const struct drover_segment *segment)
+{
+	int table = drover_table_find(segment, TROUBLE_TABLE_NAME);
+	struct drover_column last;
+
+	if (table < 0 ||
+	    drover_column_find(segment, (uint32_t)table, "text", &last) != 0 ||
+	    last.offset != offsetof(struct trouble_row, text) ||
+	    last.offset + last.width != sizeof(struct trouble_row))
+		return -1;
+	return table;
+}
+
+static void
+copy_rows(const struct drover_snapshot *snapshot, uint32_t table,
+    struct trouble_list *list)
+{
+	uint32_t slot, slots = drover_rows(snapshot, table);
+	struct trouble_row rows[TROUBLE_ROWS_MAX], *row;
+	const void *source;
+	size_t count = 0;
+
+	for (slot = 0; slot < slots && slot < TROUBLE_ROWS_MAX; slot++) {
+		source = drover_row(snapshot, table, slot);
+		if (source == NULL)
+			continue;
+		row = memcpy(&rows[count++], source, sizeof(*row));
+		TERMINATE(row->device);
+		TERMINATE(row->node);
+		TERMINATE(row->backend);
+		TERMINATE(row->text);
+	}
+	if (!drover_snapshot_valid(snapshot))
+		return;
+	memcpy(list->rows, rows, count * sizeof(rows[0]));
+	list->count = count;
+}
+
+void
+router_trouble_read(const struct router_reader *reader,
+    struct trouble_list *list)
+{
+	struct drover_snapshot snapshot;
+	int table;
+
+	sigbus_endure(true);
+	table = reader->segment != NULL && reader->lives ?
+	    find_table(reader->segment) : -1;
+	if (table < 0)
+		list->count = 0;
+	else if (drover_snapshot_begin(reader->segment, &snapshot) == 0)
+		copy_rows(&snapshot, (uint32_t)table, list);
+	sigbus_endure(false);
+}

@@ -1,0 +1,240 @@
+#include "core/self_check.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "core/core.h"
+#include "core/faults/inspection.h"
+#include "core/faults/router_faults.h"
+#include "core/notify/notify.h"
+#include "core/publish/row_text.h"
+#include "core/state/shared_marks.h"
+#include "diagnose/diagnose.h"
+#include "lib/clock.h"
+#include "lib/json_get.h"
+#include "lib/util.h"
+#include "rules/fault.h"
+
+/* A restarted process counts as failing until it has run for this long. */
+#define STABLE_MS	policy_time(10000)
+#define DOWN_MS		policy_time(20000)
+#define FILES_QUIET_MS	policy_time(60000)
+#define UNWRITABLE_MS	policy_time(5000)
+#define UNDELIVERED_MS	policy_time(300000)
+
+static const enum fault_class classes[] = {
+	FAULT_REQUESTS_FAILING, FAULT_PEER_UNREACHABLE, FAULT_NET_MTU,
+	FAULT_BACKEND_EMPTY, FAULT_STATE_UNWRITABLE, FAULT_RUNTIME_FULL,
+	FAULT_FILES_LIMIT, FAULT_PROCESS_DOWN, FAULT_SETUP_INVALID,
+	FAULT_NOTIFY_FAILING
+};
+
+/* Why the log cannot be written, and since when in UNIX time, or 0. */
+static char	log_problem[FINDINGS_TEXT_BYTES];
+static int64_t	log_failed_ms;
+
+/* Return true once a condition has been present for the given time. */
+static bool
+has_lasted(int64_t *since_ms, bool present, int64_t duration_ms)
+{
+	int64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+
+	if (!present)
+		*since_ms = 0;
+	else if (*since_ms == 0)
+		*since_ms = now_ms;
+	return present && now_ms - *since_ms >= duration_ms;
+}
+
+static void
+check_router(struct core *core)
+{
+	static struct router_faults state;
+	static struct trouble_list list;
+	const struct router_faults_view view = { PUBLISHED(core, NODE),
+		PUBLISHED(core, BACKEND), PUBLISHED(core, MODEL),
+		PUBLISHED(core, FAULT) };
+
+	router_trouble_read(&core->router, &list);
+	router_faults_confirm(&state, core->faults, &list, &view,
+	    clock_ms(CLOCK_MONOTONIC));
+}
+
+/*
+ * Read a backend's models after it has returned 404, so that backend.empty is
+ * raised before the less specific requests.failing.
+ */
+static void
+refresh_models(struct core *core)
+{
+	static int64_t handled_ns;
+	const struct drover_request_row *row, *last = NULL;
+
+	ROUTER_READER_EACH(row, &core->router, REQUEST)
+		if (row->status == 404 &&
+		    strcmp(row->backend_node, core->name) == 0 &&
+		    (last == NULL || row->started > last->started))
+			last = row;
+	if (last == NULL || last->started == handled_ns)
+		return;
+	handled_ns = last->started;
+	backends_models(&core->backends, last->backend, NULL);
+}
+
+static void
+check_log(struct core *core)
+{
+	static int64_t since_ms;
+	const struct shared *shared = &core->shared;
+	bool closed = shared->phase != SHARED_READY &&
+	    shared->detail[0] != '\0';
+
+	if (!has_lasted(&since_ms, closed || shared->starved, UNWRITABLE_MS)) {
+		log_failed_ms = 0;
+		return;
+	}
+	if (log_failed_ms == 0)
+		log_failed_ms = clock_ms(CLOCK_REALTIME);
+	snprintf(log_problem, sizeof(log_problem), "cannot write the shared "
+	    "state: %.128s", closed ? shared->detail : "the disk is full");
+	/* The check of the directory gives the better reason, if it has one. */
+	if (!faults_is_confirmed(core->faults, FAULT_STATE_UNWRITABLE))
+		faults_confirm(core->faults, FAULT_STATE_UNWRITABLE, NULL, "",
+		    log_problem);
+}
+
+static void
+check_files(struct core *core)
+{
+	static int64_t until_ms;
+	char text[DIAGNOSE_TEXT_BYTES];
+
+	if (diagnose_files_exhausted())
+		until_ms = clock_ms(CLOCK_MONOTONIC) + FILES_QUIET_MS;
+	if (clock_ms(CLOCK_MONOTONIC) >= until_ms)
+		return;
+	diagnose_files_text("core", text);
+	faults_confirm(core->faults, FAULT_FILES_LIMIT, NULL, "process/core",
+	    text);
+}
+
+static bool
+is_failing(const struct core *core, const struct child_status *process)
+{
+	switch (process->state) {
+	case DROVER_PROCESS_STATE_BACKOFF:
+	case DROVER_PROCESS_STATE_HUNG:
+	case DROVER_PROCESS_STATE_STARTING:
+		return true;
+	case DROVER_PROCESS_STATE_UP:
+		return process->restarts > 0 && llabs(clock_ns(CLOCK_REALTIME) -
+		    process->started_ns) < STABLE_MS * NS_PER_MS;
+	case DROVER_PROCESS_STATE_ABSENT:
+		return strcmp(process->name, "gpu") == 0 &&
+		    diagnose_has_nvidia(core->config->collect.sysfs_root);
+	default:
+		return false;
+	}
+}
+
+static void
+check_processes(struct core *core)
+{
+	static int64_t since_ms[PROCESSES_MAX];
+	const struct child_status *process;
+	char device[TARGET_BYTES], text[256];
+	size_t i;
+
+	for (i = 0; i < core->processes.count; i++) {
+		process = &core->processes.process[i].status;
+		/* checks.c reports the router, under its released class. */
+		if (strcmp(process->name, "router") == 0 ||
+		    !has_lasted(&since_ms[i], is_failing(core, process),
+		    DOWN_MS))
+			continue;
+		snprintf(device, sizeof(device), "process/%s", process->name);
+		snprintf(text, sizeof(text), "drover-%s is down or keeps "
+		    "exiting: %s", process->name, process->message[0] != '\0' ?
+		    process->message : "it does not respond");
+		faults_confirm(core->faults, FAULT_PROCESS_DOWN, NULL, device,
+		    text);
+	}
+}
+
+/* Only the leader retries, so another node's errors may be outdated. */
+static void
+check_receivers(struct core *core)
+{
+	static int64_t since_ms;
+	json_t *list = NULL, *receiver;
+	char text[256] = "";
+	size_t i;
+
+	if (core->notify != NULL && shared_leads(&core->shared))
+		list = notify_list(core->notify, core->config);
+	json_array_foreach(list, i, receiver)
+		if (json_get_text(receiver, "problem")[0] != '\0')
+			snprintf(text, sizeof(text), "cannot notify %.32s; run "
+			    "\"droverctl notify test\"",
+			    json_get_text(receiver, "name"));
+	json_decref(list);
+	if (has_lasted(&since_ms, text[0] != '\0', UNDELIVERED_MS))
+		faults_confirm(core->faults, FAULT_NOTIFY_FAILING, NULL, "",
+		    text);
+}
+
+void
+self_check_sample(struct core *core)
+{
+	size_t i;
+
+	inspect_setup(core->faults, core->config, &core->options);
+	inspect_models(core->faults, core->options.state_directory,
+	    core->backends.statuses, core->backends.shown);
+	refresh_models(core);
+	check_router(core);
+	check_log(core);
+	check_files(core);
+	check_processes(core);
+	check_receivers(core);
+	for (i = 0; i < ARRAY_SIZE(classes); i++)
+		faults_sweep(core->faults, classes[i]);
+}
+
+static bool
+is_only_voter_failing(const struct core *core)
+{
+	const struct shared *shared = &core->shared;
+
+	/* The voters are not known while the log is closed. */
+	return log_failed_ms != 0 && !mark_is_there(shared, MARK_OTHERS) &&
+	    (!shared->joins || mark_is_there(shared, "cluster/log"));
+}
+
+bool
+self_check_local_fault(const struct core *core, struct row_fault *fault)
+{
+	const struct fault_kind *kind = fault_kind_find(FAULT_STATE_UNWRITABLE);
+
+	if (!is_only_voter_failing(core))
+		return quorum_fault_get(&core->cluster, fault);
+	*fault = (struct row_fault){ .id = QUORUM_FAULT_ID,
+		.class = kind->number, .state = FAULT_STATE_OPEN,
+		.severity = kind->severity, .confidence_ppm = 1000000,
+		.revision = 1, .first_wall_ms = log_failed_ms };
+	COPY(fault->node, core->name);
+	COPY(fault->target, core->name);
+	COPY(fault->text, log_problem);
+	return true;
+}
+
+void
+self_check_leaderless(const struct core *core, struct notify_nobody *nobody)
+{
+	if (!is_only_voter_failing(core))
+		return;
+	nobody->led = false;
+	nobody->since_ms = log_failed_ms;
+	snprintf(nobody->text, sizeof(nobody->text), "%s %s", core->name,
+	    log_problem);
+}

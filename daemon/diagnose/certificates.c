@@ -1,0 +1,36 @@
+#include <stdio.h>
+#include <time.h>
+
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+
+#include "diagnose/diagnose.h"
+
+#define EXPIRY_WARNING_S	((time_t)14 * 86400)
+
+struct certificate_diagnosis
+diagnose_certificate(const char *path, const char *key)
+{
+	struct certificate_diagnosis result = { .problem = NULL };
+	time_t soon = time(NULL) + EXPIRY_WARNING_S;
+	FILE *file = fopen(path, "re");
+	X509 *x509;
+
+	if (file == NULL)
+		return result;
+	x509 = PEM_read_X509(file, NULL, NULL, NULL);
+	fclose(file);
+	if (key != NULL)
+		SSL_CTX_free(tls_context(path, key, result.detail));
+	if (x509 == NULL || result.detail[0] != '\0')
+		result.problem = "cannot be used";
+	else if (X509_cmp_current_time(X509_get0_notBefore(x509)) > 0)
+		result.problem = "is not valid yet";
+	else if (X509_cmp_current_time(X509_get0_notAfter(x509)) < 0)
+		result.problem = "has expired";
+	else if (X509_cmp_time(X509_get0_notAfter(x509), &soon) < 0)
+		result.expires_soon = true;
+	X509_free(x509);
+	ERR_clear_error();
+	return result;
+}

@@ -1,0 +1,119 @@
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <limits.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "diagnose/diagnose.h"
+
+/* The space to require if there is no segment whose size could be used. */
+#define SEGMENT_BYTES	(4 << 20)
+#define SPARE_INODES	4
+
+bool
+diagnose_runtime_full(const char *directory, char text[DIAGNOSE_TEXT_BYTES])
+{
+	uint64_t needed = SEGMENT_BYTES;
+	char path[PATH_MAX];
+	struct statvfs disk;
+	struct stat status;
+
+	/* A file system without a size limit reports no blocks. */
+	if (statvfs(directory, &disk) != 0 || disk.f_blocks == 0)
+		return false;
+	snprintf(path, sizeof(path), "%.1024s/core.seg", directory);
+	if (stat(path, &status) == 0)
+		needed = (uint64_t)status.st_size;
+	if ((uint64_t)disk.f_bavail * disk.f_frsize < needed)
+		snprintf(text, DIAGNOSE_TEXT_BYTES, "the file system of the "
+		    "runtime directory %.1024s is full; droverd needs %llu MiB "
+		    "of free space to start a process", directory,
+		    (unsigned long long)(needed + (1 << 20) - 1) >> 20);
+	else if (disk.f_files > 0 && disk.f_favail < SPARE_INODES)
+		snprintf(text, DIAGNOSE_TEXT_BYTES, "the file system of the "
+		    "runtime directory %.1024s is full; it has no free inodes",
+		    directory);
+	else
+		return false;
+	return true;
+}
+
+bool
+diagnose_unwritable(const char *state, char text[DIAGNOSE_TEXT_BYTES])
+{
+	if (faccessat(AT_FDCWD, state, W_OK, AT_EACCESS) == 0)
+		return false;
+	snprintf(text, DIAGNOSE_TEXT_BYTES, "cannot write to the state "
+	    "directory %.1024s: %s", state, strerror(errno));
+	return true;
+}
+
+bool
+diagnose_foreign_file(const char *state, uid_t owner,
+    char text[DIAGNOSE_TEXT_BYTES])
+{
+	char pattern[PATH_MAX];
+	struct stat status;
+	bool foreign = false;
+	glob_t found;
+	size_t i;
+
+	snprintf(pattern, sizeof(pattern), "%.1024s/{state.db*,usage.db*,"
+	    "api.key,{cluster,flight,rrd}{,/*},cluster/log/*}", state);
+	(void)glob(pattern, GLOB_BRACE, NULL, &found);
+	for (i = 0; !foreign && i < found.gl_pathc; i++) {
+		foreign = stat(found.gl_pathv[i], &status) == 0 &&
+		    status.st_uid != owner;
+		if (foreign)
+			snprintf(text, DIAGNOSE_TEXT_BYTES, "%.1200s belongs "
+			    "to another user", found.gl_pathv[i]);
+	}
+	globfree(&found);
+	return foreign;
+}
+
+/* The driver creates this directory even if its library is missing. */
+bool
+diagnose_has_nvidia(const char *sysfs)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/module/nvidia",
+	    sysfs[0] != '\0' ? sysfs : "/sys");
+	return access(path, F_OK) == 0;
+}
+
+static unsigned long
+get_files_limit(void)
+{
+	struct rlimit limit = { 0 };
+
+	(void)getrlimit(RLIMIT_NOFILE, &limit);
+	return (unsigned long)limit.rlim_cur;
+}
+
+/* A new descriptor gets the lowest free number, so all below it are in use. */
+bool
+diagnose_files_exhausted(void)
+{
+	int fd = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0);
+
+	if (fd == -1)
+		return errno != EBADF;
+	close(fd);
+	return (unsigned long)fd >= get_files_limit() / 10 * 9;
+}
+
+void
+diagnose_files_text(const char *process, char text[DIAGNOSE_TEXT_BYTES])
+{
+	snprintf(text, DIAGNOSE_TEXT_BYTES, "the %.24s has too many open files "
+	    "for its limit of %lu; raise LimitNOFILE or \"ulimit -Hn\" and "
+	    "restart droverd", process, get_files_limit());
+}

@@ -1,0 +1,30 @@
+/* Builds the router's findings for the core; see shm/trouble_table.h. */
+#ifndef DROVER_ROUTER_TROUBLE_H
+#define DROVER_ROUTER_TROUBLE_H
+
+#include "detect/fault.h"
+#include "shm/trouble_table.h"
+
+struct router;
+
+/* Append a finding and return its row, or NULL if the list is full. */
+struct trouble_row *trouble_add(struct trouble_list *list,
+	    enum fault_class class, const char *device, const char *format, ...)
+	    __attribute__((format(printf, 4, 5)));
+
+/* The state of the router's checks of itself.  Zero it before use. */
+struct trouble_watch {
+	int64_t		files_until_ms;	/* end of the files.limit finding */
+	size_t		worker;		/* the worker that is being watched */
+	unsigned int	ignored;	/* its unanswered requests for rows */
+};
+
+/*
+ * Report the failures that leave no trace in any request: connections that are
+ * turned away, and a worker that is blocked.  The main thread calls this just
+ * before each publish_now().
+ */
+void	trouble_check_router(struct trouble_watch *watch, struct router *router,
+	    struct trouble_list *list, int64_t now_ms);
+
+#endif

@@ -1,0 +1,122 @@
+/* Which open faults explain the requests that fail at a router. */
+#include "core/faults/faults_parts.h"
+#include "core/faults/router_faults.h"
+#include "core/publish/row_text.h"
+#include "shm/schema.h"
+#include "tests/unit/suite.h"
+
+static struct table_image tables[DROVER_TABLES];
+static struct router_faults state;
+static struct trouble_list list;
+static struct faults *faults;
+static int64_t now_ms;
+
+static void
+add_replica(const char *node)
+{
+	struct drover_backend_row backend = { .name = "ollama",
+		.state = DROVER_BACKEND_STATE_UP };
+	struct drover_model_row model = { .name = "tiny:latest",
+		.backend = "ollama" };
+
+	COPY(backend.node, node);
+	COPY(model.node, node);
+	table_image_name(&tables[DROVER_TABLE_BACKEND], node, &backend);
+	table_image_name(&tables[DROVER_TABLE_MODEL], node, &model);
+}
+
+static void
+open_fault(const char *class, const char *target, const char *device)
+{
+	struct drover_fault_row row = { .state = DROVER_FAULT_STATE_OPEN,
+		.severity = DROVER_SEVERITY_MAJOR };
+
+	COPY(row.class, class);
+	COPY(row.target, target);
+	COPY(row.device, device);
+	table_image_name(&tables[DROVER_TABLE_FAULT], class, &row);
+}
+
+static void
+start_outage(void)
+{
+	for (uint32_t i = 0; i < DROVER_TABLES; i++) {
+		table_image_free(&tables[i]);
+		table_image_init(&tables[i], i, &segment_core_schema.tables[i]);
+	}
+	faults_free(faults);
+	faults = faults_new("n1");
+	state = (struct router_faults){ 0 };
+	list.count = 1;
+	list.rows[0] = (struct trouble_row){ .class = FAULT_REQUESTS_FAILING,
+		.device = "tiny", .node = "n2", .backend = "ollama" };
+	add_replica("n2");
+}
+
+/* Return true if there is a finding after half a minute. */
+static bool
+raises_fault(bool still_failing)
+{
+	const struct router_faults_view view = { &tables[DROVER_TABLE_NODE],
+		&tables[DROVER_TABLE_BACKEND], &tables[DROVER_TABLE_MODEL],
+		&tables[DROVER_TABLE_FAULT] };
+
+	for (int i = 0; i < 30; i++) {
+		now_ms += 1000;
+		if (still_failing)
+			list.rows[0].last = now_ms;
+		router_faults_confirm(&state, faults, &list, &view, now_ms);
+		faults_sweep(faults, FAULT_REQUESTS_FAILING);
+	}
+	return faults->findings.standing_count > 0;
+}
+
+static void
+unrelated_faults_explain_nothing(void)
+{
+	start_outage();
+	open_fault("backend.crash", "n3/ollama", "");
+	open_fault("model.failing", "n2/ollama", "other");
+	open_fault("disk.full", "n2", "filesystem/state");
+	CU_ASSERT(raises_fault(true));
+	open_fault("node.down", "n2", "");
+	CU_ASSERT(raises_fault(true));
+}
+
+static void
+each_replica_needs_a_fault(void)
+{
+	start_outage();
+	open_fault("peer.unreachable", "n1", "peer/n2");
+	CU_ASSERT(!raises_fault(true));
+	add_replica("n3");
+	CU_ASSERT(raises_fault(true));
+}
+
+static void
+a_repair_leaves_no_new_fault(void)
+{
+	start_outage();
+	open_fault("backend.crash", "n2/ollama", "");
+	CU_ASSERT(!raises_fault(true));
+	table_image_forget(&tables[DROVER_TABLE_FAULT], "backend.crash");
+	CU_ASSERT(!raises_fault(false));
+	CU_ASSERT(raises_fault(true));
+}
+
+static void
+other_classes_are_ignored(void)
+{
+	start_outage();
+	list.rows[0].class = FAULT_GPU_LOST;
+	CU_ASSERT(!raises_fault(true));
+}
+
+static const struct suite_test tests[] = {
+	{ "unrelated faults", unrelated_faults_explain_nothing },
+	{ "each replica needs a fault", each_replica_needs_a_fault },
+	{ "a repair leaves no new fault", a_repair_leaves_no_new_fault },
+	{ "other classes are ignored", other_classes_are_ignored },
+};
+
+SUITE_MAIN("router_faults", tests)

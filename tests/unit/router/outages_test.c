@@ -1,0 +1,137 @@
+/* Which series of requests count as an outage, in virtual time. */
+#include <stdlib.h>
+
+#include "router/outages.h"
+#include "tests/unit/suite.h"
+
+#define USUAL_SHAPE	7
+
+static struct outages outages;
+static struct trouble_list list;
+static struct journal_entry entry;
+static int64_t now_ms;
+
+/* Finish one request per second. */
+static void
+finish(int count, enum request_result result, int status)
+{
+	entry.result = result;
+	entry.row.status = status;
+	while (count-- > 0)
+		outages_record(&outages, &entry, now_ms += 1000);
+}
+
+static void
+start_serving(void)
+{
+	free(outages.models);
+	outages = (struct outages){ 0 };
+	entry = (struct journal_entry){ .shape = USUAL_SHAPE,
+		.row = { .model = "tiny", .backend = "ollama", .ttft = 100,
+		.backend_node = "n2", .why = "the queue is full" } };
+	finish(1000, RESULT_SERVED, 200);
+}
+
+static size_t
+count_findings(void)
+{
+	list.count = 0;
+	outages_report(&outages, "n1", &list, now_ms);
+	return list.count;
+}
+
+static void
+names_the_commonest_error(void)
+{
+	start_serving();
+	finish(3, RESULT_BACKEND_ERROR, 500);
+	finish(15, RESULT_ROUTER_ERROR, 503);
+	CU_ASSERT_EQUAL(count_findings(), 0);
+	finish(3, RESULT_BACKEND_ERROR, 502);
+	CU_ASSERT_EQUAL_FATAL(count_findings(), 1);
+	CU_ASSERT_STRING_EQUAL(list.rows[0].text, "requests for tiny fail at "
+	    "router n1: 503 the queue is full; check \"droverctl logs "
+	    "n2/ollama\"");
+}
+
+static void
+ends_with_or_without_traffic(void)
+{
+	start_serving();
+	finish(30, RESULT_NO_MODEL, 404);
+	finish(5, RESULT_SERVED, 200);
+	CU_ASSERT_EQUAL(count_findings(), 1);
+	finish(5, RESULT_SERVED, 200);
+	CU_ASSERT_EQUAL(count_findings(), 0);
+	finish(30, RESULT_NO_MODEL, 404);
+	now_ms += 119000;
+	CU_ASSERT_EQUAL(count_findings(), 1);
+	now_ms += 1000;
+	CU_ASSERT_EQUAL(count_findings(), 0);
+}
+
+static void
+ignores_the_errors_of_callers(void)
+{
+	start_serving();
+	finish(60, RESULT_NEUTRAL, 400);
+	entry.row.duration = 500;
+	finish(60, RESULT_ABANDONED, 0);
+	entry.shape = USUAL_SHAPE + 1;
+	finish(60, RESULT_BACKEND_ERROR, 500);
+	CU_ASSERT_EQUAL(count_findings(), 0);
+	finish(1, RESULT_DELETED, 200);
+	finish(60, RESULT_NO_MODEL, 404);
+	CU_ASSERT_EQUAL(count_findings(), 0);
+	CU_ASSERT_EQUAL(outages.count, 0);
+}
+
+static void
+counts_clients_that_time_out(void)
+{
+	start_serving();
+	entry.row.duration = 8000;
+	finish(30, RESULT_ABANDONED, 0);
+	CU_ASSERT_EQUAL(count_findings(), 1);
+}
+
+static void
+counts_long_waits_twice(void)
+{
+	start_serving();
+	entry.row.wait = 30000;
+	finish(1, RESULT_ROUTER_ERROR, 503);
+	now_ms += 30000;
+	CU_ASSERT_EQUAL(count_findings(), 0);
+	finish(1, RESULT_ROUTER_ERROR, 503);
+	CU_ASSERT_EQUAL(count_findings(), 1);
+}
+
+static void
+needs_a_large_share_of_failures(void)
+{
+	int i;
+
+	start_serving();
+	for (i = 0; i < 100; i++) {
+		finish(1, RESULT_BACKEND_ERROR, 500);
+		finish(8, RESULT_SERVED, 200);
+	}
+	CU_ASSERT_EQUAL(count_findings(), 0);
+	for (i = 0; i < 25; i++) {
+		finish(1, RESULT_BACKEND_ERROR, 500);
+		finish(1, RESULT_SERVED, 200);
+	}
+	CU_ASSERT_EQUAL(count_findings(), 1);
+}
+
+static const struct suite_test tests[] = {
+	{ "names the commonest error", names_the_commonest_error },
+	{ "ends with or without traffic", ends_with_or_without_traffic },
+	{ "ignores the errors of callers", ignores_the_errors_of_callers },
+	{ "counts clients that time out", counts_clients_that_time_out },
+	{ "counts long waits twice", counts_long_waits_twice },
+	{ "needs a large share of failures", needs_a_large_share_of_failures },
+};
+
+SUITE_MAIN("outages", tests)
