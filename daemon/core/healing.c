@@ -8,8 +8,10 @@
 #include <string.h>
 
 #include "core/core.h"
+#include "core/faults/inspection.h"
 #include "core/heal/settle.h"
 #include "core/notify/notify.h"
+#include "core/self_check.h"
 #include "plan/trial.h"
 #include "rules/plan_work.h"
 
@@ -262,6 +264,7 @@ healing_stop(struct core *core)
 void
 healing_free(struct core *core)
 {
+	inspect_setup_finish();
 	faults_free(core->faults);
 	reconcile_free(core->watch);
 	placer_free(core->placer);
@@ -356,6 +359,7 @@ healing_sample(struct core *core)
 	checks_poll(core);
 	faults_explain_crashes(core->faults, &core->own[DROVER_TABLE_BACKEND]);
 	check_failing(core);
+	self_check_sample(core);
 	collect_findings(core);
 	request_canaries(core);
 }
@@ -379,5 +383,6 @@ healing_poll(struct core *core)
 	cluster_leaderless(&core->cluster, &nobody.since_ms, nobody.text);
 	nobody.led = shared_leads(&core->shared) || core->cluster.removed ||
 	    (!core->cluster.leaderless && core->cluster.leader[0] != '\0');
+	self_check_leaderless(core, &nobody);
 	notify_poll(core->notify, core->config, &nobody);
 }

@@ -11,6 +11,7 @@
 
 #include <openssl/ssl.h>
 
+#include "lib/clock.h"
 #include "process/child_configuration.h"
 #include "process/child_loop.h"
 #include "process/log.h"
@@ -19,16 +20,19 @@
 #include "router/auth/tls_contexts.h"
 #include "router/cache/filter.h"
 #include "router/cache/store.h"
+#include "router/config_files.h"
 #include "router/engine/router.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
 #include "router/handlers/websocket_feed.h"
+#include "router/outages.h"
 #include "router/proxy/forward.h"
 #include "router/publish.h"
 #include "router/routing_table.h"
 #include "router/seccomp.h"
 #include "router/transfer/state.h"
+#include "router/trouble.h"
 #include "router/upstream/remote_clusters.h"
 #include "router/upstream/upstream.h"
 #include "tls/tls.h"
@@ -57,6 +61,9 @@ struct main_thread {
 	/* Used after a replacement. */
 	struct old_router	 old_router;
 	struct access_log	 access;
+	struct config_files	 files;
+	struct outages		 outages;
+	struct trouble_watch	 trouble;
 	struct usage_spool	 usage;
 	struct journal_ended	 ended;	/* the last batch of log entries */
 	struct child_loop	 child;
@@ -68,6 +75,35 @@ struct main_thread {
 	bool			 attended;
 	bool			 ends;		/* droverd is stopping */
 };
+
+static void
+record_results(struct main_thread *thread, const struct journal_ended *ended)
+{
+	int64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+	const struct journal_entry *entry;
+	size_t i;
+
+	for (i = 0; i < ended->count; i++) {
+		entry = &ended->entries[i];
+		outages_record(&thread->outages, entry, now_ms);
+		if (entry->row.state != DROVER_REQUEST_STATE_DONE)
+			peer_watch_suspect(&thread->table.peers,
+			    entry->row.backend_node);
+	}
+}
+
+static void
+collect_trouble(struct main_thread *thread)
+{
+	struct trouble_list *list = &thread->publisher.trouble;
+	struct router *router = &thread->router;
+	int64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+
+	list->count = 0;
+	trouble_check_router(&thread->trouble, router, list, now_ms);
+	peer_watch_report(&thread->table.peers, router->node, list);
+	outages_report(&thread->outages, router->node, list, now_ms);
+}
 
 static void
 drain_journal(struct main_thread *thread)
@@ -86,6 +122,7 @@ drain_journal(struct main_thread *thread)
 		for (size_t j = 0; j < ended->count; j++)
 			explain_request(&thread->table, &ended->entries[j],
 			    &thread->publisher.tally);
+		record_results(thread, ended);
 		access_write(&thread->access, ended);
 		publish_ended(&thread->publisher, ended);
 	}
@@ -168,18 +205,13 @@ static void
 on_publish(uv_timer_t *timer)
 {
 	struct main_thread *thread = timer->data;
-	char why[256];
 
 	if (!uv_is_active((uv_handle_t *)&thread->poll_timer))
 		poll_state(thread);
-	access_log_poll(&thread->access);
 	usage_spool_flush(&thread->usage, &thread->router, &thread->loop);
 	cache_sweep(thread->router.cache, dispatch_now_ms());
-	tls_contexts_poll(&thread->router.contexts,
-	    atomic_load(&thread->router.config));
-	backend_keys_poll(&thread->router.backend_keys);
-	if (callers_poll(thread->router.callers, why) != 0)
-		log_warnx("%s", why);
+	config_files_poll(&thread->files);
+	collect_trouble(thread);
 	/* This must precede publish_now(), which wakes the workers. */
 	(void)feed_poll(thread->router.feed);
 	publish_now(&thread->publisher);
@@ -244,52 +276,12 @@ on_terminate(void *context)
 	thread->ends = true;
 }
 
-/* Check whether any worker still uses this configuration. */
-static bool
-is_in_use(const struct router *router, const struct config *config)
-{
-	size_t i;
-
-	for (i = 0; i < router->worker_count; i++)
-		if (atomic_load(&router->workers[i].config) == config)
-			return true;
-	return false;
-}
-
 static void
 on_hangup(void *context)
 {
 	struct main_thread *thread = context;
-	struct router *router = &thread->router;
-	const struct config *old = atomic_load(&router->config);
-	struct config *config;
-	char why[256];
-	size_t i;
 
-	if (child_configuration(&config, router->options.configuration) != 0)
-		return;
-	if (dispatch_configure(&router->dispatch, router->node, config) != 0)
-		log_warnx("cannot apply the new configuration: out of memory");
-	if (backend_keys_change(&router->backend_keys, config) != 0)
-		log_warnx("cannot load the backend keys: out of memory");
-	if (clusters_change(router->clusters, config) != 0)
-		log_warnx("cannot update the remote clusters: out of memory");
-	if (callers_change(router->callers, config, why) != 0)
-		log_warnx("%s", why);
-	atomic_store(&router->config, config);
-	cache_configure(router);
-	contexts_change(&router->contexts, config);
-	for (i = 0; i < router->worker_count; i++)
-		worker_wake(&router->workers[i]);
-	/*
-	 * A worker may still be using the previous configuration, so it is
-	 * freed at the next reload, which may follow at once.
-	 */
-	while (router->old_config != NULL && is_in_use(router,
-	    router->old_config))
-		uv_sleep(1);
-	config_free(router->old_config);
-	router->old_config = (struct config *)old;
+	config_files_reload(&thread->files);
 }
 
 static void
@@ -398,6 +390,7 @@ init_router(struct main_thread *thread)
 	uv_async_init(&thread->loop, &router->drain_logs, on_drain_logs);
 	router->drain_logs.data = thread;
 	idle_init(&router->idle, &thread->loop, on_idle_end, thread);
+	config_files_init(&thread->files, router, &thread->loop);
 	access_open(&thread->access, router->options.state_directory);
 	return 0;
 }
@@ -422,6 +415,7 @@ main(int argc, char **argv)
 		fatal(1, "cannot attach to the parent: %s", strerror(errno));
 	/* The router also works without the seccomp filter. */
 	(void)confine();
+	log_start_thread();
 	if (child_configuration(&config, router->options.configuration) != 0)
 		return CHILD_EXIT_CONFIGURATION;
 	signal(SIGPIPE, SIG_IGN);
@@ -448,6 +442,7 @@ main(int argc, char **argv)
 	usage_spool_finish(&thread.usage, router);
 	publish_close(&thread.publisher);
 	old_process_end(&thread.old_router);
-	access_close(&thread.access);
+	access_flush(&thread.access);
+	log_flush();
 	_exit(CHILD_EXIT_ORDERLY);
 }

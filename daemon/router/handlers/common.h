@@ -100,6 +100,8 @@ enum request_phase admission_check(struct request *request);
 void	leases_wait(struct request *request);
 /* Renews this router's leases on the limits of keys. */
 extern const struct router_module lease_module;
+/* startup.c: delay a request that a starting router cannot judge yet. */
+enum request_phase startup_wait(struct request *request);
 
 /* The phases that prepare an inference request; see engine/phases.def. */
 enum request_phase inference_parse(struct request *request);
