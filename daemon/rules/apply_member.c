@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "rules/applying.h"
+#include "rules/expiry.h"
 #include "rules/raft_role.h"
 
 const char *
@@ -51,6 +52,11 @@ check_invitation(struct applying *applying)
 		    applying->now_ms, invitation->expires_ms);
 	if (invitation->uses == 0)
 		return refuse(applying, REPLY_SPENT_INVITATION, id, 0, 1);
+	if (model_meta(applying->model)->feature_level >=
+	    MODEL_FEATURE_MISHAPS && !expiry_invitation_is_open(invitation,
+	    applying->now_ms, entry->wall_ms))
+		return refuse(applying, REPLY_SPENT_INVITATION, id,
+		    entry->wall_ms, invitation->expires_wall_ms);
 	return REPLY_OK;
 }
 
