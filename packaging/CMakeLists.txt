@@ -10,7 +10,8 @@ install(FILES drover.sysusers DESTINATION ${DROVER_SYSTEMD_DIR}/sysusers.d
 	RENAME drover.conf)
 install(FILES drover.tmpfiles DESTINATION ${DROVER_SYSTEMD_DIR}/tmpfiles.d
 	RENAME drover.conf)
-install(PROGRAMS upgrade-service DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/drover)
+install(PROGRAMS remove-drop-ins upgrade-service
+	DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/drover)
 # Examples for monitoring drover with Prometheus and Grafana.
 install(FILES ${PROJECT_SOURCE_DIR}/examples/prometheus-rules.yaml
 	${PROJECT_SOURCE_DIR}/examples/grafana-dashboard.json

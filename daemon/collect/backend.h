@@ -79,6 +79,13 @@ struct backend_status {
 	/* The pid of the server or 0, and its model store or "". */
 	int			server;
 	const char		*store;
+	/* The unit or container that was found to run the server, if any. */
+	const char		*owner;		/* may be NULL */
+	enum drover_repair	owner_kind;
+	/* This is also known for a configured unit. */
+	enum drover_owner_state	owner_state;
+	/* The owner has not been queried since the backend's last change. */
+	bool			owner_is_stale;
 	/* Input for the hang detector, or NULL if it is not monitored. */
 	const struct hang_row	*hang;
 	double			value[BACKEND_METRICS];

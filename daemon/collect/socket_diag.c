@@ -499,7 +499,8 @@ netns_visit_sockets(int pid, int state, uint16_t port,
 			/* Listening sockets come first. */
 			if (state == LISTEN && seen.state != LISTEN)
 				break;
-			if (seen.state == state && seen.local.port == port)
+			if (seen.state == state &&
+			    (port == 0 || seen.local.port == port))
 				visit(context, &seen);
 		}
 		fclose(stream);

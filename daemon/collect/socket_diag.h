@@ -99,8 +99,8 @@ uint64_t netns_of_process(int pid);
 bool	netns_has_address(int pid, const char *address);
 /*
  * Call visit for each TCP socket in the namespace that has this state and
- * local port.  Only state, uid, inode, unread and the local port are filled
- * in.  Returns false if the table cannot be read.
+ * local port, or any port if that is 0.  Only state, uid, inode, unread and the
+ * local port are filled in.  Returns false if the table cannot be read.
  */
 bool	netns_visit_sockets(int pid, int state, uint16_t port,
 	    void (*visit)(void *context, const struct socket_seen *seen),

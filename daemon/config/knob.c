@@ -10,7 +10,6 @@
 #include "config/backend_kind.h"
 
 #define BETWEEN_WORDS	" \t'\""
-#define FLASH_VARIABLE	"OLLAMA_FLASH_ATTENTION"
 /* Larger than any slot or token count that a server accepts. */
 #define NUMBER_MAX	100000000
 
@@ -50,7 +49,11 @@ knob_is_of(enum knob_number knob, const struct config_backend_entry *backend)
 {
 	if (knob_is_of_router(knob))
 		return true;
-	if (backend->command[0] == '\0' || backend->spread[0] != '\0')
+	if (backend->spread[0] != '\0')
+		return false;
+	/* A drop-in can set a unit's environment, but not add options. */
+	if (backend->command[0] == '\0' && (backend->container[0] != '\0' ||
+	    !backend_traits_configured(backend)->tuned_by_variables))
 		return false;
 	return backend_traits_configured(backend)->llama_options ||
 	    (backend_traits_configured(backend)->tuned_by_variables &&
@@ -273,8 +276,8 @@ add_flash_attention(const struct knob_values *values,
 {
 	if (knob_compare(KNOB_KV, values->of[KNOB_KV],
 	    knobs[KNOB_KV].usual) != 0 &&
-	    find_value(command, FLASH_VARIABLE) == NULL)
-		set_variable(command, FLASH_VARIABLE, "1");
+	    find_value(command, KNOB_FLASH_VARIABLE) == NULL)
+		set_variable(command, KNOB_FLASH_VARIABLE, "1");
 }
 
 void

@@ -15,6 +15,8 @@
 #define KNOB_SETTING_BYTES	24
 /* Size of the configured command plus all options that knobs add. */
 #define KNOB_COMMAND_BYTES	1280
+/* Ollama ignores the type of the KV cache unless this variable is set. */
+#define KNOB_FLASH_VARIABLE	"OLLAMA_FLASH_ATTENTION"
 
 enum knob_number {
 #define KNOB(NAME, ...)	KNOB_##NAME,
@@ -56,7 +58,7 @@ bool	knob_is_of_router(enum knob_number knob);
 bool	knob_sets_router(const char *text);
 /*
  * Return true if the knob applies to the backend.  A server knob applies only
- * if drover starts the server.
+ * if drover starts the server, or can set it in the environment of a unit.
  */
 bool	knob_is_of(enum knob_number knob,
 	    const struct config_backend_entry *backend);

@@ -450,7 +450,7 @@ check_tune(const struct config *config, const struct origin *origin,
 			    i, name, allowed,
 			    knob_is_of(KNOB_SLOTS, backend) ? "" : "; others "
 			    "require a command, kind llama-server or ollama, "
-			    "and no spread");
+			    "and no spread, or kind ollama under systemd");
 		else if (knob == KNOB_SLOTS && backend->slots != 0)
 			complain(complaints, mark, "backends[%zu].tune: slots "
 			    "cannot be both tuned and set; allowed: "

@@ -538,6 +538,7 @@ start_core(struct core *core, struct reload_text *text)
 		report_startup_error("backends", strerror(-error));
 		return error;
 	}
+	backends_recall(&core->backends, core->options.state_directory);
 	event_emit(&core->sink, EVENT_CORE_START, "process/core",
 	    "droverd %s, %s", DROVER_VERSION, core->system);
 	start_reload(core, text);

@@ -83,6 +83,8 @@ set_node_row(struct core *core)
 	describe_cleanup(core, &row);
 	repair_list_launchers(core->config, row.launchers,
 	    sizeof(row.launchers));
+	repair_list_owners(core->backends.statuses, core->backends.shown,
+	    row.launchers, sizeof(row.launchers));
 	row.upgrade_hooks =
 	    repair_has_hook(core->config, "backend.upgrade", true) &&
 	    repair_has_hook(core->config, "backend.downgrade", true) ?
@@ -261,6 +263,11 @@ set_backend_rows(struct core *core)
 		    before != NULL && before->state == DROVER_BACKEND_STATE_UP;
 		row_of_backend(&row, status, core->name);
 		row.repair = repair_get_method(core->config, status->name);
+		if (status->owner_kind != DROVER_REPAIR_UNKNOWN &&
+		    (row.repair == DROVER_REPAIR_NONE ||
+		    row.repair == DROVER_REPAIR_UNLISTED))
+			row.repair = status->owner_kind;
+		row.owner_state = status->owner_state;
 		if (status->contained && row.message[0] == '\0' &&
 		    (row.repair == DROVER_REPAIR_NONE ||
 		    row.repair == DROVER_REPAIR_UNLISTED))

@@ -1,15 +1,16 @@
 # drover-effector: runs plan steps.  The core also links the message format
 # and the code that determines which operations are available.
 add_library(drover-effector-message STATIC hook.c message.c
-	spread_status.c tuned.c)
+	owner_record.c spread_status.c tuned.c)
 target_link_libraries(drover-effector-message PUBLIC drover-backend
 	drover-flight drover-rules drover-text PkgConfig::JANSSON)
 add_library(drover-effector-room STATIC ask.c builtin.c builtin_backend.c
 	builtin_bench.c builtin_drill.c builtin_model.c builtin_repair.c
 	builtin_spread.c builtin_reload.c builtin_sleep.c builtin_tune.c container.c effect.c
 	family.c journal.c log_main.c
-	log_tail.c occupant.c place.c proof.c runner.c socket.c
-	supervised.c)
+	log_rotate.c log_tail.c occupant.c owner.c owner_group.c owner_inspect.c
+	place.c proof.c runner.c socket.c supervised.c transient.c unit.c
+	unit_drop_in.c)
 target_link_libraries(drover-effector-room PUBLIC drover-effector-message
 	drover-child-loop drover-collect drover-config drover-process
 	drover-http-curl drover-plan drover-rules drover-schedule

@@ -29,6 +29,7 @@ static const struct builtin builtins[] = {
 	{ "backend.reload", backend_reload, NULL },
 	{ "backend.stop", backend_stop, NULL },
 	{ "backend.wake", backend_wake, NULL },
+	{ "log.rotate", log_rotate, NULL },
 	{ "node.suspend", node_suspend, NULL },
 	{ "drill.begin", drill_begin, NULL },
 	{ "drill.traffic", drill_traffic, NULL },
@@ -166,6 +167,7 @@ static void
 restart_by_hook(char **argv, const struct config *config, char *path)
 {
 	const struct builtin_case asked = { .config = config,
+		.state_directory = argv[ACT_STATE],
 		.target = argv[ACT_TARGET], .argument = argv[ACT_ARGUMENT] };
 	pid_t pid = fork();
 	int status;

@@ -13,6 +13,7 @@
 
 #include "config/config.h"
 #include "config/knob.h"
+#include "effector/owner.h"
 #include "effector/supervised.h"
 #include "process/identity.h"
 
@@ -31,6 +32,8 @@ struct builtin_case {
 	int64_t			 started_ms;
 	/* Setting to try in a tuning trial, or NULL. */
 	const struct knob_setting *trial;
+	/* The restart exists to change the tuned values. */
+	bool			 tuning;
 };
 
 typedef int	builtin_function(const struct builtin_case *asked);
@@ -76,7 +79,7 @@ int	backend_stop_command(const struct builtin_case *asked,
 /* Stop a process and its family.  Returns the number of leftovers killed. */
 size_t	backend_stop_child(const struct supervised_child *child, int *error);
 
-/* Like supervised_start(), for a backend that is spread over several nodes. */
+/* Like transient_run(), for a backend that is spread over several nodes. */
 int	spread_start_group(const struct builtin_case *asked,
 	    const struct config_backend_entry *backend, const char *log);
 /* Start or stop this node's RPC server to match the configuration. */
@@ -89,6 +92,13 @@ void	spread_start_member(const struct builtin_case *asked);
 void	tune_command(const struct builtin_case *asked,
 	    const struct config_backend_entry *backend,
 	    char command[KNOB_COMMAND_BYTES]);
+/*
+ * Like tune_command(), but put the settings in drop-in files of the backend's
+ * unit.  Returns false after printing the reason.
+ */
+bool	tune_unit(const struct builtin_case *asked,
+	    const struct config_backend_entry *backend,
+	    const struct owner *owner);
 
 builtin_function	backend_restart;
 /* Verify a backend after a hook has restarted it. */
@@ -162,6 +172,12 @@ long	ask_router(const struct config *config, const char *path,
 /* Return the error message in a response, or "". */
 const char *ask_error(const json_t *object);
 
+/* log_rotate.c */
+
+/* Count the full logs of backends.  Returns -1 if there are no logs at all. */
+int	log_rotate_count(const char *state);
+builtin_function	log_rotate;
+
 /* place.c */
 
 #define PLACE_BYTES	64
@@ -209,6 +225,8 @@ struct occupant {
 	pid_t	server;		/* the process that is known to be the server */
 	/* The holder is a proxy that forwards the port to a container. */
 	bool	forwards;
+	uint16_t port;		/* 0 if nothing listens */
+	uid_t	user;		/* the user who opened the port */
 };
 
 /*
@@ -250,5 +268,13 @@ void	runner_seen(const struct builtin_case *asked,
 	    const struct config_backend_entry *backend, pid_t pid);
 /* Switch to the chosen user.  Call this in the child, just before exec. */
 int	runner_become(const struct runner *runner);
+
+/* transient.c */
+
+/* Like supervised_run(), but outside droverd.service if we are part of it. */
+int	transient_run(const struct builtin_case *asked, const char *name,
+	    char *const words[], const char *log, const struct runner *runner);
+/* Entry point for --serve.  Does not return. */
+void	transient_main(const char *name) __attribute__((noreturn));
 
 #endif

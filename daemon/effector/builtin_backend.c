@@ -16,10 +16,11 @@
 #include "effector/builtin.h"
 #include "effector/container.h"
 #include "effector/spread_status.h"
+#include "effector/unit.h"
 #include "http/http_url.h"
 #include "lib/clock.h"
-#include "lib/spawn.h"
 #include "lib/str.h"
+#include "process/command_line.h"
 #include "process/log.h"
 #include "rules/plan.h"
 #include "rules/target.h"
@@ -31,11 +32,6 @@
 #define GRACE_MS	5000
 #define GRACE_STOPPED_MS 1000
 #define FORWARDER_EXIT_MS 2000
-/*
- * Time allowed for a unit to stop.  This is shorter than the 90 s that systemd
- * waits by default before killing it.
- */
-#define UNIT_GRACE_MS	10000
 /* Polling interval.  No deadline is needed, because the step has a timeout. */
 #define POLL_MS		100
 /*
@@ -58,14 +54,26 @@ is_named(const struct builtin_case *asked, const char *backend)
 	return strcmp(target, asked->target) == 0;
 }
 
+static bool
+is_record_of_target(const struct owner_record *record, const void *asked)
+{
+	return is_named(asked, record->backend);
+}
+
 const struct config_backend_entry *
 builtin_backend(const struct builtin_case *asked)
 {
+	char directory[PLACE_BYTES];
+	struct owner_record record;
 	size_t i;
 
 	for (i = 0; i < asked->config->backend_count; i++)
 		if (is_named(asked, asked->config->backends[i].name))
 			return &asked->config->backends[i];
+	if (asked->config->backend_count == 0 &&
+	    owner_open_directory(asked->state_directory, directory) == 0 &&
+	    owner_record_find(&record, directory, is_record_of_target, asked))
+		return owner_make_backend(record.backend, record.url);
 	(void)builtin_say(0, "%s is not a configured backend", asked->target);
 	return NULL;
 }
@@ -140,6 +148,20 @@ warn_guessed_user(const struct config_backend_entry *backend,
 }
 
 static int
+run_command(const struct builtin_case *asked, const char *name,
+    const char *command, const char *log, const struct runner *runner)
+{
+	char *words[COMMAND_WORDS_MAX + 1];
+	int error = command_split(command, words);
+
+	if (error < 0)
+		return error;
+	error = transient_run(asked, name, words, log, runner);
+	free(words[0]);
+	return error;
+}
+
+static int
 start_as(const struct builtin_case *asked,
     const struct config_backend_entry *backend, const struct runner *runner,
     bool waits)
@@ -155,8 +177,7 @@ start_as(const struct builtin_case *asked,
 	snprintf(log, sizeof(log), "%s/%s.log", asked->logs, backend->name);
 	error = backend->spread[0] != '\0' ?
 	    spread_start_group(asked, backend, log) :
-	    supervised_start(asked->directory, backend->name, command, log,
-	    runner);
+	    run_command(asked, backend->name, command, log, runner);
 	if (error != 0)
 		return builtin_say(STEP_CODE_REFUSED, "cannot run the "
 		    "command of %s%s: %s", backend->name, as, strerror(-error));
@@ -341,90 +362,58 @@ backend_start_command(const struct builtin_case *asked,
 	return code;
 }
 
-/* Start systemctl for a unit.  The option and its value may be NULL. */
-static pid_t
-start_systemctl(const char *verb, const char *option, const char *value,
-    const char *unit, int output)
+/* Verify the server that a unit or container has started as "pid". */
+static int
+verify_process(const struct config_backend_entry *backend, pid_t pid,
+    const char *models)
 {
-	const char *words[9] = { "systemctl",
-		geteuid() == 0 ? "--system" : "--user", verb, option, value };
-	size_t count = option == NULL ? 3 : 5;
+	struct supervised_child child;
 
-	if (strcmp(verb, "show") == 0)
-		words[count++] = "--value";
-	words[count++] = "--";
-	words[count] = unit;
-	return spawn_program(&(struct spawn_options){
-	    .argv = (char *const *)words }, SPAWN_INHERIT, output,
-	    SPAWN_INHERIT);
-}
-
-/* Read a property of a unit, or "" if systemctl cannot be run. */
-static void
-read_property(const char *unit, const char *property, char text[64])
-{
-	int ends[2];
-	ssize_t got;
-	pid_t pid;
-
-	text[0] = '\0';
-	if (pipe2(ends, O_CLOEXEC) != 0)
-		return;
-	pid = start_systemctl("show", "-p", property, unit, ends[1]);
-	close(ends[1]);
-	got = read(ends[0], text, 63);
-	(void)spawn_wait(pid);
-	close(ends[0]);
-	text[got > 0 ? got : 0] = '\0';
+	return proof_of_backend(backend, pid > 1 &&
+	    supervised_of_pid(&child, pid) == 0 ? &child : NULL, models);
 }
 
 static int
-restart_unit(const struct config_backend_entry *backend, const char *models)
+restart_unit(const struct builtin_case *asked,
+    const struct config_backend_entry *backend, const struct owner *owner,
+    const char *models)
 {
-	pid_t pid = start_systemctl("restart", NULL, NULL, backend->unit,
-	    SPAWN_INHERIT);
-	struct supervised_child child;
-	char state[64] = "";
-	int status;
+	char name[OWNER_TEXT_BYTES];
+	struct unit_status status;
+	int code;
 
-	if (pid > 0 && supervised_of_pid(&child, pid) == 0 &&
-	    !supervised_ends(&child, UNIT_GRACE_MS))
-		read_property(backend->unit, "ActiveState", state);
-	/* A unit that is still deactivating is probably hung. */
-	if (str_has_prefix(state, "deactivating"))
-		(void)spawn_wait(start_systemctl("kill", "-s", "KILL",
-		    backend->unit, SPAWN_INHERIT));
-	status = spawn_wait(pid);
-	if (status == 127)
-		return builtin_say(STEP_CODE_REFUSED,
-		    "cannot restart %s: systemctl not found",
-		    backend->unit);
-	if (status != 0)
-		return builtin_say(STEP_CODE_UNKNOWN,
-		    "systemctl restart %s exited with status %d", backend->unit,
-		    status);
+	/* A repair must not depend on writing the tuned values. */
+	if (!tune_unit(asked, backend, owner) && asked->tuning)
+		return STEP_CODE_REFUSED;
+	code = unit_restart(owner);
+	if (code != STEP_CODE_DONE)
+		return code;
+	owner_describe(owner, name);
+	(void)unit_read(&status, owner);
+	if (status.pid == 0 && status.exit_status != 0)
+		return builtin_say(STEP_CODE_REFUSED, "%s exited immediately "
+		    "after the restart; see droverctl logs", name);
+	builtin_note("restarted %s; ", name);
 	kill_orphans(backend, 0);
-	return proof_of_backend(backend, NULL, models);
+	return verify_process(backend, status.pid, models);
 }
 
 static int
 restart_container(const struct config_backend_entry *backend,
-    const char *models)
+    const struct owner *owner, const char *models)
 {
-	int code = container_control(backend, "restart");
-	struct supervised_child child;
+	int code = container_control(owner, "restart");
 	struct container container;
 
 	if (code != STEP_CODE_DONE)
 		return code;
-	if (!container_inspect(&container, backend))
+	if (!container_find(&container, owner))
 		return builtin_say(STEP_CODE_UNKNOWN, "%s", container.problem);
 	if (container.state[0] != '\0')
 		return builtin_say(STEP_CODE_REFUSED, "%s after the restart",
 		    container.state);
-	return proof_of_backend(backend, container.pid > 1 &&
-	    supervised_of_pid(&child, container.pid) == 0 ? &child : NULL,
-	    models);
+	builtin_note("restarted container %s; ", owner->name);
+	return verify_process(backend, container.pid, models);
 }
 
 /* List the models to reload: those in the step, or else those loaded now. */
@@ -445,19 +434,21 @@ backend_restart(const struct builtin_case *asked)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
 	char models[PROOF_MODELS];
+	struct owner_search search;
 
 	if (backend == NULL)
 		return STEP_CODE_REFUSED;
 	find_models(asked, backend, models);
 	if (backend->command[0] != '\0')
 		return restart_command(asked, backend, models);
-	if (backend->unit[0] != '\0')
-		return restart_unit(backend, models);
-	if (backend->container[0] != '\0')
-		return restart_container(backend, models);
-	return builtin_say(STEP_CODE_REFUSED, "cannot restart %s: configure a "
-	    "container, a command or a unit, or add a backend.restart hook",
-	    backend->name);
+	if (!owner_find(&search, asked->state_directory, backend))
+		return builtin_say(STEP_CODE_REFUSED, "cannot restart %s: %s",
+		    backend->name, search.problem[0] != '\0' ? search.problem :
+		    "configure a container, a command or a unit, or add a "
+		    "backend.restart hook");
+	if (search.owner.kind == DROVER_REPAIR_UNIT)
+		return restart_unit(asked, backend, &search.owner, models);
+	return restart_container(backend, &search.owner, models);
 }
 
 int
@@ -465,43 +456,44 @@ backend_restarted(const struct builtin_case *asked)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
 
-	/* A discovered backend has no configured address to verify. */
+	/* The URL of a discovered backend without an owner is not known. */
 	return backend == NULL ? STEP_CODE_DONE :
 	    proof_of_backend(backend, NULL, asked->argument);
 }
 
 /* Check whether the unit has been restarted since the step began. */
 static int
-probe_unit(const struct builtin_case *asked, const char *unit)
+probe_unit(const struct builtin_case *asked, const struct owner *owner)
 {
-	char text[64];
-	int64_t active_ms;
+	/* Unlike CLOCK_BOOTTIME, systemd's clock stops during a suspend. */
+	int64_t began_ms = clock_ms(CLOCK_MONOTONIC) -
+	    (clock_ms(CLOCK_BOOTTIME) - asked->started_ms);
+	const char *unit = owner->name;
+	struct unit_status status;
 
-	read_property(unit, "ActiveEnterTimestampMonotonic", text);
-	active_ms = strtoll(text, NULL, 10) / 1000;
-	if (active_ms == 0)
+	(void)unit_read(&status, owner);
+	if (status.active_ms == 0)
 		return builtin_say(STEP_CODE_UNKNOWN,
 		    "systemd reports no start time for %s", unit);
-	if (active_ms >= asked->started_ms)
+	if (status.active_ms >= began_ms)
 		return builtin_say(STEP_CODE_DONE, "%s was restarted", unit);
 	return builtin_say(STEP_CODE_REFUSED, "%s was not restarted", unit);
 }
 
 static int
-probe_container(const struct builtin_case *asked,
-    const struct config_backend_entry *backend)
+probe_container(const struct builtin_case *asked, const struct owner *owner)
 {
 	int64_t began_ms = clock_ms(CLOCK_REALTIME) -
 	    (clock_ms(CLOCK_BOOTTIME) - asked->started_ms);
 	struct container container;
 	bool done;
 
-	if (!container_inspect(&container, backend))
+	if (!container_find(&container, owner))
 		return builtin_say(STEP_CODE_UNKNOWN, "%s", container.problem);
 	done = container.state[0] == '\0' &&
 	    container.started_ns / 1000000 >= began_ms;
 	return builtin_say(done ? STEP_CODE_DONE : STEP_CODE_REFUSED,
-	    "container %s was %srestarted", backend->container,
+	    "container %s was %srestarted", owner->name,
 	    done ? "" : "not ");
 }
 
@@ -510,15 +502,16 @@ backend_restart_probe(const struct builtin_case *asked)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
 	struct supervised_child child;
+	struct owner_search search;
 
 	if (backend == NULL)
 		return STEP_CODE_UNKNOWN;
-	if (backend->command[0] == '\0' && backend->unit[0] != '\0')
-		return probe_unit(asked, backend->unit);
+	if (owner_find(&search, asked->state_directory, backend))
+		return search.owner.kind == DROVER_REPAIR_UNIT ?
+		    probe_unit(asked, &search.owner) :
+		    probe_container(asked, &search.owner);
 	if (backend->command[0] == '\0')
-		return backend->container[0] != '\0' ?
-		    probe_container(asked, backend) :
-		    builtin_say(STEP_CODE_UNKNOWN,
+		return builtin_say(STEP_CODE_UNKNOWN,
 		    "the backend has no command, unit or container");
 	if (supervised_read(asked->directory, backend->name, &child) != 0 ||
 	    !supervised_is_of_boot(&child) ||

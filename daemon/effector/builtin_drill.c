@@ -104,6 +104,19 @@ drill_await_cleanup(void)
 		(void)poll(NULL, 0, 10);
 }
 
+static pid_t
+find_server(const struct builtin_case *asked,
+    const struct config_backend_entry *backend)
+{
+	pid_t pid = occupant_find(backend).server;
+	struct owner_search search;
+
+	/* A program that drover does not know is identified by its unit. */
+	if (pid == 0 && owner_find(&search, asked->state_directory, backend))
+		return search.server;
+	return pid;
+}
+
 /* Remove what is left of the fault.  Outside a step, the target is "-". */
 static bool
 clean_up(const struct builtin_case *asked)
@@ -119,7 +132,7 @@ clean_up(const struct builtin_case *asked)
 		drill->interrupted = true;
 	if (drill_resume(asked->directory) && !is_fault("router") &&
 	    (backend = builtin_backend(&restart)) != NULL &&
-	    occupant_find(backend).server == 0) {
+	    find_server(asked, backend) == 0) {
 		code = backend_restart(&restart);
 		strcpy(drill->cleanup, "the drill restarted it");
 	}
@@ -153,15 +166,16 @@ static bool
 find_victim(const struct builtin_case *asked)
 {
 	const struct config_backend_entry *backend = NULL;
+	struct owner_search search;
 	pid_t pid;
 
 	if (!is_fault("router") && (backend = builtin_backend(asked)) == NULL)
 		return false;
 	if (backend != NULL && is_fault("kill") && !*backend->command &&
-	    !*backend->unit && !*backend->container)
+	    !owner_find(&search, asked->state_directory, backend))
 		return builtin_say(false, "cannot start %s again without a "
 		    "container, a command or a unit", asked->target);
-	pid = backend == NULL ? find_router() : occupant_find(backend).server;
+	pid = backend == NULL ? find_router() : find_server(asked, backend);
 	return (pid > 1 && supervised_of_pid(&drill->victim, pid) == 0) ||
 	    builtin_say(false, "cannot identify the process of %s; no process "
 	    "was signalled", asked->target);
@@ -218,7 +232,7 @@ check_replacement(struct builtin_case asked)
 	if (is_fault("kill") && drill->injected_ms != 0 &&
 	    drill->replaced_ms == 0 &&
 	    (backend = builtin_backend(&asked)) != NULL &&
-	    (pid = occupant_find(backend).server) > 0 &&
+	    (pid = find_server(&asked, backend)) > 0 &&
 	    pid != drill->victim.pid)
 		drill->replaced_ms = clock_ms(CLOCK_BOOTTIME);
 }

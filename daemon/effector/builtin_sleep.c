@@ -3,6 +3,7 @@
 
 #include "effector/builtin.h"
 #include "effector/container.h"
+#include "effector/unit.h"
 #include "lib/spawn.h"
 #include "rules/plan.h"
 
@@ -23,16 +24,18 @@ control_backend(const struct builtin_case *asked, bool starts)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
 	const char *verb = starts ? "start" : "stop";
+	struct owner owner;
 
 	if (backend == NULL)
 		return STEP_CODE_REFUSED;
 	if (backend->command[0] != '\0')
 		return starts ? backend_start_command(asked, backend) :
 		    backend_stop_command(asked, backend);
-	if (backend->unit[0] == '\0')
-		return container_control(backend, verb);
-	return run_systemctl(geteuid() == 0 ? "--system" : "--user", verb,
-	    backend->unit);
+	owner = owner_configured(backend);
+	if (owner.kind != DROVER_REPAIR_UNIT)
+		return container_control(&owner, verb);
+	return unit_control(&owner, verb) == 0 ? STEP_CODE_DONE :
+	    STEP_CODE_REFUSED;
 }
 
 int

@@ -38,7 +38,7 @@ start(const struct builtin_case *asked, const char *name, const char *backend,
 	if (slash == NULL || asked->runtime_directory == NULL)
 		return -ENOENT;
 	memcpy(slash + 1, PROGRAM, sizeof(PROGRAM));
-	return supervised_run(asked->directory, name, words, log, &as_we_are);
+	return transient_run(asked, name, words, log, &as_we_are);
 }
 
 int

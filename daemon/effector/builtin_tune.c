@@ -8,7 +8,9 @@
 
 #include "effector/builtin.h"
 #include "effector/tuned.h"
+#include "effector/unit.h"
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "process/log.h"
 #include "rules/plan.h"
 
@@ -22,10 +24,10 @@ struct tune_step {
 	char					 directory[PLACE_BYTES];
 };
 
-void
-tune_command(const struct builtin_case *asked,
-    const struct config_backend_entry *backend,
-    char command[KNOB_COMMAND_BYTES])
+/* Record the values with which the backend is about to be started. */
+static struct tuned
+record_start(const struct builtin_case *asked,
+    const struct config_backend_entry *backend)
 {
 	struct tuned tuned = { .count = 0 };
 	char directory[PLACE_BYTES];
@@ -43,7 +45,56 @@ tune_command(const struct builtin_case *asked,
 	if (error != 0)
 		log_warnx("%s/" TUNED_DIRECTORY ": %s", asked->state_directory,
 		    strerror(-error));
+	return tuned;
+}
+
+void
+tune_command(const struct builtin_case *asked,
+    const struct config_backend_entry *backend,
+    char command[KNOB_COMMAND_BYTES])
+{
+	struct tuned tuned = record_start(asked, backend);
+
 	knob_command(backend, &tuned.runs, command);
+}
+
+bool
+tune_unit(const struct builtin_case *asked,
+    const struct config_backend_entry *backend, const struct owner *owner)
+{
+	struct tuned tuned = record_start(asked, backend);
+	struct knob_values kept = { 0 }, trial = { 0 };
+	struct owner_record record = { .variables = "" };
+	char directory[PLACE_BYTES];
+
+	tuned_values(&tuned, backend, &kept);
+	if (asked->trial != NULL)
+		knob_set(&trial, asked->trial);
+	if (owner_open_directory(asked->state_directory, directory) == 0)
+		(void)owner_record_read(&record, directory, backend->name);
+	return unit_set_values(owner, &kept, &trial, record.variables);
+}
+
+/* Return true if a unit applies the step's setting, and find that unit. */
+static bool
+find_unit(const struct builtin_case *asked, const struct tune_step *step,
+    struct owner_search *search)
+{
+	return !knob_is_of_router(step->setting.knob) &&
+	    owner_find(search, asked->state_directory, step->backend) &&
+	    search->owner.kind == DROVER_REPAIR_UNIT;
+}
+
+/* Return true if the running server has the step's setting. */
+static bool
+has_setting(const struct tune_step *step, pid_t server)
+{
+	char variables[OWNER_VARIABLES_BYTES], wanted[64];
+
+	owner_read_variables(server, variables);
+	snprintf(wanted, sizeof(wanted), "%.40s=%s",
+	    knobs[step->setting.knob].variable, step->setting.value);
+	return str_lists_word(variables, wanted, strlen(wanted));
 }
 
 /* Prepare a step.  Returns STEP_CODE_DONE, or prints the reason for failure. */
@@ -88,6 +139,7 @@ restart(const struct builtin_case *asked, const struct knob_setting *trial)
 
 	again.argument = "";
 	again.trial = trial;
+	again.tuning = true;
 	return backend_restart(&again);
 }
 
@@ -131,6 +183,7 @@ int
 tune_try(const struct builtin_case *asked)
 {
 	struct tune_step step;
+	struct owner_search search;
 	json_int_t before, after;
 	int code = prepare_step(asked, &step);
 
@@ -141,8 +194,20 @@ tune_try(const struct builtin_case *asked)
 		    "setting does not list %s", knobs[step.setting.knob].name);
 	if (knob_is_of_router(step.setting.knob))
 		return reroute(asked, &step, &step.setting);
+	if (step.backend->command[0] == '\0' &&
+	    !find_unit(asked, &step, &search))
+		return builtin_say(STEP_CODE_REFUSED, "cannot set %s: the "
+		    "backend has neither a command nor a unit",
+		    asked->argument);
 	before = context_of(step.backend);
 	code = restart(asked, &step.setting);
+	if (code == STEP_CODE_DONE && find_unit(asked, &step, &search) &&
+	    !has_setting(&step, search.server)) {
+		(void)tune_unit(asked, step.backend, &search.owner);
+		return builtin_say(STEP_CODE_REFUSED, "cannot set %s: %s "
+		    "overrides it, for example with EnvironmentFile",
+		    knobs[step.setting.knob].variable, search.owner.name);
+	}
 	after = code == STEP_CODE_DONE ? context_of(step.backend) : 0;
 	if (code == STEP_CODE_DONE && (after == 0 || after >= before))
 		return code;
@@ -153,14 +218,13 @@ tune_try(const struct builtin_case *asked)
 		    "to %lld tokens from %lld",
 		    asked->argument, (long long)after, (long long)before);
 	return builtin_say(STEP_CODE_REFUSED, "the backend does not work with "
-	    "%s; see %s/backends/%s.log",
-	    asked->argument, asked->state_directory,
-	    step.backend->name);
+	    "%s; see droverctl logs %s", asked->argument, asked->target);
 }
 
 int
 tune_keep(const struct builtin_case *asked)
 {
+	struct owner_search search;
 	struct tune_step step;
 	int code = prepare_step(asked, &step);
 
@@ -168,6 +232,9 @@ tune_keep(const struct builtin_case *asked)
 		return code;
 	tuned_keep(&step.tuned, &step.setting);
 	code = save(asked, &step);
+	if (code == STEP_CODE_DONE && find_unit(asked, &step, &search) &&
+	    !tune_unit(asked, step.backend, &search.owner))
+		return STEP_CODE_NOT_NOW;
 	return code != STEP_CODE_DONE ? code : builtin_say(code,
 	    "%s is now the permanent setting", asked->argument);
 }
@@ -187,9 +254,27 @@ runs_as_kept(const struct builtin_case *asked, const struct tune_step *step)
 	    &child) == 0 && supervised_lives(&child);
 }
 
+/* Remove the setting from a unit, and restart the unit only if necessary. */
+static int
+undo_in_unit(const struct builtin_case *asked, const struct tune_step *step,
+    const struct owner_search *search)
+{
+	struct unit_status status;
+
+	(void)unit_read(&status, &search->owner);
+	if (search->server != 0 ? has_setting(step, search->server) :
+	    status.state != DROVER_OWNER_STATE_STOPPED)
+		return restart(asked, NULL);
+	if (!tune_unit(asked, step->backend, &search->owner))
+		return STEP_CODE_NOT_NOW;
+	return builtin_say(STEP_CODE_DONE, "removed %s from %s",
+	    asked->argument, search->owner.name);
+}
+
 int
 tune_undo(const struct builtin_case *asked)
 {
+	struct owner_search search;
 	struct tune_step step;
 	int code = prepare_step(asked, &step);
 
@@ -201,6 +286,8 @@ tune_undo(const struct builtin_case *asked)
 	code = save(asked, &step);
 	if (code != STEP_CODE_DONE)
 		return code;
+	if (find_unit(asked, &step, &search))
+		return undo_in_unit(asked, &step, &search);
 	if (runs_as_kept(asked, &step))
 		return builtin_say(code, "the backend is running without %s",
 		    asked->argument);

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <grp.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -10,7 +11,9 @@
 #include "backend/backend_ollama.h"
 #include "effector/builtin.h"
 #include "effector/log_request.h"
+#include "effector/unit.h"
 #include "http/http_curl.h"
+#include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "rules/plan.h"
@@ -19,6 +22,9 @@
 #define RESPONSE_BYTES_MAX	((size_t)16 << 20)
 #define FRAME_HEADER_BYTES	8
 #define SHORT_ID_LENGTH		12
+#define PODMAN_OUTPUT_BYTES	262144
+#define NAME_CHARACTERS		"abcdefghijklmnopqrstuvwxyz" \
+	"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 
 #define SET_PROBLEM(container, ...)					\
 	snprintf((container)->problem, sizeof((container)->problem), \
@@ -33,19 +39,38 @@ check_socket(struct container *container)
 	char fix[96] = "run droverd as its owner or as a service";
 	int error;
 
-	if (euidaccess(container->socket, W_OK) == 0)
+	if (euidaccess(container->owner.socket, W_OK) == 0)
 		return true;
 	error = errno;
 	if (error != EACCES)
 		strcpy(fix, "start the engine or set container_socket");
-	else if (stat(container->socket, &status) == 0 && status.st_gid != 0 &&
-	    (status.st_mode & S_IWGRP) != 0 &&
+	else if (stat(container->owner.socket, &status) == 0 &&
+	    status.st_gid != 0 && (status.st_mode & S_IWGRP) != 0 &&
 	    (group = getgrgid(status.st_gid)) != NULL)
 		snprintf(fix, sizeof(fix), "add droverd's user to the group "
 		    "%.32s", group->gr_name);
-	SET_PROBLEM(container, "cannot open %s: %.32s; %s", container->socket,
-	    strerror(error), fix);
+	SET_PROBLEM(container, "cannot open %s: %.32s; %s",
+	    container->owner.socket, strerror(error), fix);
 	return false;
+}
+
+/* A user's socket could be a link to root's, so connect as that user. */
+static const char *
+perform_as_user(const struct owner *owner, struct http_curl *request)
+{
+	const char *failure = "cannot switch to its user";
+	struct process_identity identity;
+
+	if (!owner->of_user || owner->user == geteuid())
+		return http_curl_perform(request);
+	if (owner_get_identity(owner, &identity) != 0)
+		return failure;
+	if (identity_borrow(&identity) == 0) {
+		failure = http_curl_perform(request);
+		identity_return();
+	}
+	identity_free(&identity);
+	return failure;
 }
 
 /*
@@ -66,22 +91,23 @@ call_engine(struct container *container, const char *name, const char *path,
 	snprintf(url, sizeof(url), "http://localhost/containers/%s/%s", name,
 	    path);
 	request->url = url;
-	request->socket = container->socket;
+	request->socket = container->owner.socket;
 	request->limit = RESPONSE_BYTES_MAX;
 	request->truncate = true;
-	failure = http_curl_perform(request);
+	failure = perform_as_user(&container->owner, request);
 	request->url = NULL;
 	if (failure != NULL) {
 		SET_PROBLEM(container, "no response from %s: %.100s",
-		    container->socket, failure);
+		    container->owner.socket, failure);
 		return false;
 	}
 	/* 304 means that the container is already in the requested state. */
 	if (request->status / 100 == 2 || request->status == 304)
 		return true;
 	object = json_loads(http_buffer_text(&request->response), 0, NULL);
-	SET_PROBLEM(container, "%.60s: %.170s (HTTP %ld)", container->socket,
-	    json_get_text(object, "message"), request->status);
+	SET_PROBLEM(container, "%.60s: %.170s (HTTP %ld)",
+	    container->owner.socket, json_get_text(object, "message"),
+	    request->status);
 	json_decref(object);
 	return false;
 }
@@ -131,13 +157,41 @@ find_store(struct container *container, const json_t *object)
 	}
 }
 
+/* "docker stop" sends SIGTERM, and SIGKILL if the server ignores that. */
+static enum drover_owner_state
+classify(const struct container *container, const json_t *state)
+{
+	const char *status = json_get_text(state, "Status");
+	json_int_t code = json_get_integer(state, "ExitCode");
+
+	if (container->paused)
+		return DROVER_OWNER_STATE_RUNNING;
+	if (strcmp(status, "running") == 0)
+		return clock_ms(CLOCK_REALTIME) - container->started_ns /
+		    1000000 < UNIT_STARTUP_MS ? DROVER_OWNER_STATE_STARTING :
+		    DROVER_OWNER_STATE_RUNNING;
+	if (strcmp(status, "restarting") == 0)
+		return DROVER_OWNER_STATE_STARTING;
+	if (strcmp(status, "stopping") == 0 || strcmp(status, "removing") == 0)
+		return DROVER_OWNER_STATE_STOPPING;
+	if (json_get_flag(state, "StoppedByUser") || code == 0 ||
+	    code == 128 + SIGTERM ||
+	    (code == 128 + SIGKILL && !json_get_flag(state, "OOMKilled")))
+		return DROVER_OWNER_STATE_STOPPED;
+	return DROVER_OWNER_STATE_FAILED;
+}
+
 void
 container_parse(struct container *container, const char *name,
     const json_t *object)
 {
 	const json_t *state = json_object_get(object, "State");
 	const char *status = json_get_text(state, "Status");
+	const char *own = basename(json_get_text(object, "Name"));
 
+	if (strlen(own) < sizeof(container->name) &&
+	    own[strspn(own, NAME_CHARACTERS)] == '\0')
+		str_copy(container->name, sizeof(container->name), own);
 	str_copy(container->id, sizeof(container->id),
 	    json_get_text(object, "Id"));
 	container->pid = (int)json_get_integer(state, "Pid");
@@ -146,6 +200,8 @@ container_parse(struct container *container, const char *name,
 	container->paused = json_get_flag(state, "Paused");
 	container->auto_remove = json_get_flag(json_object_get(object,
 	    "HostConfig"), "AutoRemove");
+	container->restarts = (int)json_get_integer(object, "RestartCount");
+	container->owner_state = classify(container, state);
 	find_store(container, object);
 	if (strcmp(status, "running") == 0)
 		container->state[0] = '\0';
@@ -178,28 +234,82 @@ choose_socket(char *path, size_t size)
 	}
 }
 
+struct owner
+container_configured(const struct config_backend_entry *backend)
+{
+	struct owner owner = { .kind = DROVER_REPAIR_CONTAINER };
+
+	str_copy(owner.name, sizeof(owner.name), backend->container);
+	str_copy(owner.socket, sizeof(owner.socket), backend->container_socket);
+	if (owner.socket[0] == '\0')
+		choose_socket(owner.socket, sizeof(owner.socket));
+	return owner;
+}
+
 bool
 container_inspect(struct container *container,
     const struct config_backend_entry *backend)
 {
+	struct owner owner = container_configured(backend);
+
+	return container_find(container, &owner);
+}
+
+/* Podman has no daemon, and its API socket is often not enabled. */
+static bool
+needs_command(const struct owner *owner)
+{
+	return owner->podman && access(owner->socket, F_OK) != 0;
+}
+
+/*
+ * Run "podman container VERB NAME" in a transient unit, because it does not
+ * work in droverd's sandbox.  The processes that it leaves must survive.
+ */
+static bool
+run_podman(struct container *container, const char *verb, json_t **result)
+{
+	static char output[PODMAN_OUTPUT_BYTES];
+	const struct owner *owner = &container->owner;
+	int status = unit_run_tool(owner, (const char *[]){ "systemd-run",
+	    "--quiet", "--collect", "--pipe", "--property=KillMode=process",
+	    "env", "-u", "INVOCATION_ID", "podman", "container", verb, "--",
+	    owner->name, NULL }, output, sizeof(output));
+	json_t *list = json_loads(output, 0, NULL);
+
+	container->missing = json_is_array(list) && json_array_size(list) == 0;
+	if (result != NULL)
+		*result = json_incref(json_array_get(list, 0));
+	json_decref(list);
+	if (status != 0)
+		SET_PROBLEM(container, "podman %.16s %s exited with status %d",
+		    verb, owner->name, status);
+	return status == 0;
+}
+
+bool
+container_find(struct container *container, const struct owner *owner)
+{
 	struct http_curl request = { .timeout_ms = QUERY_MS };
-	const char *name = backend->container;
+	const char *name = owner->name;
 	json_t *object;
 	bool found;
 
-	*container = (struct container){ .pid = 0 };
-	str_copy(container->socket, sizeof(container->socket),
-	    backend->container_socket);
-	if (container->socket[0] == '\0')
-		choose_socket(container->socket, sizeof(container->socket));
-	found = call_engine(container, name, "json", &request);
-	object = json_loads(http_buffer_text(&request.response), 0, NULL);
+	*container = (struct container){ .owner = *owner };
+	if (needs_command(owner))
+		found = run_podman(container, "inspect", &object);
+	else {
+		found = call_engine(container, name, "json", &request);
+		object = json_loads(http_buffer_text(&request.response), 0,
+		    NULL);
+	}
 	container_parse(container, name, object);
 	/* The engines take a name such as "db" for the prefix of an ID. */
 	if (request.status == 404 || (found && strlen(name) < SHORT_ID_LENGTH &&
 	    strcmp(basename(json_get_text(object, "Name")), name) != 0)) {
 		SET_PROBLEM(container, "there is no container %.100s at %s",
-		    name, container->socket);
+		    name, container->owner.socket);
+		container->missing = true;
 		found = false;
 	}
 	json_decref(object);
@@ -215,6 +325,9 @@ post_action(struct container *container, const char *action)
 	char path[32];
 	bool done;
 
+	if (needs_command(&container->owner))
+		return run_podman(container, action, NULL) ? STEP_CODE_DONE :
+		    STEP_CODE_REFUSED;
 	snprintf(path, sizeof(path), "%s?t=10", action);
 	done = call_engine(container, container->id, path, &request);
 	http_curl_free(&request);
@@ -223,24 +336,23 @@ post_action(struct container *container, const char *action)
 }
 
 int
-container_control(const struct config_backend_entry *backend,
-    const char *action)
+container_control(const struct owner *owner, const char *action)
 {
 	struct container container;
 	int code = STEP_CODE_REFUSED;
 
-	if (container_inspect(&container, backend)) {
+	if (container_find(&container, owner)) {
 		if (container.auto_remove && strcmp(action, "stop") == 0)
 			return builtin_say(code, "cannot stop container %s: it "
 			    "was created with --rm, and would be deleted",
-			    backend->container);
+			    owner->name);
 		/* Podman refuses to stop or restart a paused container. */
 		if (container.paused)
 			(void)post_action(&container, "unpause");
 		code = post_action(&container, action);
 	}
 	return code == STEP_CODE_DONE ? code : builtin_say(code,
-	    "cannot %s container %s: %s", action, backend->container,
+	    "cannot %s container %s: %s", action, owner->name,
 	    container.problem);
 }
 

@@ -12,10 +12,12 @@
 #include <jansson.h>
 
 #include "config/config.h"
+#include "effector/owner.h"
 #include "lib/buf.h"
 
 struct container {
-	char	socket[108];
+	struct owner owner;
+	char	name[128];	/* "" if the engine reports no valid name */
 	char	id[65];
 	/* A sentence that describes the state, or "" if it is running. */
 	char	state[192];
@@ -23,11 +25,18 @@ struct container {
 	char	problem[256];	/* why the last call failed */
 	int	pid;		/* of its first process, or 0 */
 	int64_t	started_ns;	/* UNIX time of its last start */
+	enum drover_owner_state owner_state;
+	int	restarts;	/* by the engine */
+	bool	missing;	/* the engine has no such container */
 	bool	paused;
 	bool	auto_remove;	/* it was created with --rm */
 };
 
-/* Find the backend's container and read its state.  Returns true if found. */
+/* Return the container that the configuration names. */
+struct owner container_configured(const struct config_backend_entry *backend);
+/* Find a container and read its state.  Returns true if it was found. */
+bool	container_find(struct container *container, const struct owner *owner);
+/* Call container_find() for the configured container. */
 bool	container_inspect(struct container *container,
 	    const struct config_backend_entry *backend);
 /* Fill in a container from the engine's description of it. */
@@ -37,8 +46,7 @@ void	container_parse(struct container *container, const char *name,
  * Perform the action "start", "stop" or "restart".  Returns STEP_CODE_DONE, or
  * another enum step_code after printing the reason.
  */
-int	container_control(const struct config_backend_entry *backend,
-	    const char *action);
+int	container_control(const struct owner *owner, const char *action);
 /*
  * Read the output from a UNIX time onwards, or the last lines if since_s is
  * negative.  Each line starts with a timestamp and a space.  The caller frees

@@ -28,6 +28,8 @@
 #include "process/read_room.h"
 #include "rules/plan.h"
 
+#define ROTATE_MS	10000
+
 struct effector {
 	uv_loop_t			 loop;
 	struct effector_socket		 server;
@@ -35,6 +37,8 @@ struct effector {
 	/* Connection to the core, or NULL. */
 	uv_pipe_t			*core;
 	uv_timer_t			 repeat;
+	/* Active only while there are logs of backends. */
+	uv_timer_t			 rotation;
 	struct child_loop		 child;
 	struct effector_lines		 lines;
 	struct journal			 journal;
@@ -74,6 +78,7 @@ on_written(uv_write_t *request, int status)
 }
 
 static void	on_resend_timer(uv_timer_t *timer);
+static void	on_rotation_timer(uv_timer_t *timer);
 
 /* Send a message to the core.  Lost messages are repeated every second. */
 static void
@@ -155,6 +160,10 @@ on_effect_done(void *context, const struct effector_message *message,
 	struct effector *effector = context;
 	struct job *job = journal_job(&effector->journal, message);
 
+	/* The operation may have started a server. */
+	if (!uv_is_active((uv_handle_t *)&effector->rotation))
+		uv_timer_start(&effector->rotation, on_rotation_timer,
+		    ROTATE_MS, ROTATE_MS);
 	if (probe) {
 		send_message(effector, message, EFFECTOR_PROBED);
 		return;
@@ -465,6 +474,18 @@ start_task(struct effector *effector, const char *op, int64_t timeout_ms)
 		log_warnx("cannot start the task %s", op);
 }
 
+static void
+on_rotation_timer(uv_timer_t *timer)
+{
+	struct effector *effector = timer->data;
+	int full = log_rotate_count(effector->options->state_directory);
+
+	if (full < 0)
+		uv_timer_stop(timer);
+	else if (full > 0)
+		start_task(effector, "log.rotate", ROTATE_MS);
+}
+
 /* The timeout leaves room to wait for the requests of removed backends. */
 static void
 reload_backends(void *context)
@@ -502,6 +523,8 @@ effector_run(const struct child_options *options, bool attended)
 		(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
 	uv_timer_init(&effector.loop, &effector.repeat);
 	effector.repeat.data = &effector;
+	uv_timer_init(&effector.loop, &effector.rotation);
+	effector.rotation.data = &effector;
 	child_loop_start(&effector.child, &effector.loop, attended,
 	    reload_backends, &effector);
 	start_task(&effector, "backend.start", 60000);
@@ -534,6 +557,8 @@ main(int argc, char **argv)
 		act_main(argc, argv);
 	if (argc > 1 && strcmp(argv[1], "--log") == 0)
 		log_main(argc, argv);
+	if (argc == 3 && strcmp(argv[1], "--serve") == 0)
+		transient_main(argv[2]);
 	config = child_begin("effector", "parent", argc, argv, &options,
 	    &attended);
 	/* Each operation loads the current configuration itself. */

@@ -10,7 +10,6 @@
 #include "effector/log_request.h"
 #include "effector/log_tail.h"
 #include "lib/json_get.h"
-#include "lib/str.h"
 #include "process/child.h"
 #include "text.h"
 
@@ -47,23 +46,6 @@ find(struct log_source *source, const struct config *config,
 	    log_source_find(source, config, &backend, problem);
 }
 
-/* Returns NULL if the container cannot be inspected. */
-static json_t *
-inspect(const struct config *config, const char *name, char problem[512])
-{
-	const struct config_backend_entry *entry = config == NULL ? NULL :
-	    log_source_backend(config, name);
-	struct container container;
-
-	if (entry == NULL || entry->container[0] == '\0')
-		return NULL;
-	if (container_inspect(&container, entry))
-		return json_pack("{s:s, s:i, s:s}", "state", container.state,
-		    "pid", container.pid, "store", container.store);
-	str_copy(problem, 512, container.problem);
-	return NULL;
-}
-
 static size_t
 limit_of(const json_t *request)
 {
@@ -92,8 +74,10 @@ log_main(int argc, char **argv)
 		exit(CHILD_EXIT_USAGE);
 	config = act_configuration(argv[LOG_CONFIGURATION]);
 	if (json_get_flag(request, "inspect")) {
-		answer = inspect(config, json_get_text(request, "backend"),
-		    problem);
+		if (config != NULL)
+			answer = owner_inspect(config, argv[LOG_STATE],
+			    json_get_text(request, "backend"),
+			    json_get_text(request, "url"));
 	} else if (find(&source, config, request, argv[LOG_STATE], problem) &&
 	    log_tail_read(&tail, &source, limit_of(request),
 	    json_get_text(request, "after"), problem)) {

@@ -9,9 +9,14 @@
  * the end of the connection.  It has "source", "lines" and "cursor", or only
  * "problem" with an error message.
  *
- * The request {"backend": name, "inspect": true} queries the backend's
- * container instead.  The response has "state", "pid" and "store" (see
- * container.h), or only "problem".
+ * The request {"backend": name, "url": address, "inspect": true} queries the
+ * backend's unit or container instead; see owner.h.  The response has one of:
+ *	"state"		a sentence, or "" while it runs; with "owner_state",
+ *			"pid", "restarts", "retired" and, for a container,
+ *			"store"
+ *	"unowned"	why its unit or container was not accepted, or ""
+ *	"problem"	why the query failed
+ * An owner that is not configured is described by "owner" and "kind".
  *
  * Lines are valid UTF-8 without colour sequences.  Other control characters
  * must be handled by whoever prints them.

@@ -183,12 +183,33 @@ find_holder_log(struct log_source *source, const char *url)
 	    pid);
 }
 
+static bool
+find_owner_log(struct log_source *source, const struct owner *owner,
+    char problem[512])
+{
+	if (owner->kind == DROVER_REPAIR_UNIT) {
+		source->user = owner->user;
+		source->of_user = owner->of_user;
+		str_copy(source->name, sizeof(source->name), owner->name);
+		return true;
+	}
+	snprintf(source->name, sizeof(source->name), "container %s",
+	    owner->name);
+	if (container_find(&source->container, owner))
+		return true;
+	str_copy(problem, 512, source->container.problem);
+	return false;
+}
+
 bool
 log_source_find(struct log_source *source, const struct config *config,
     const struct log_backend *backend, char problem[512])
 {
 	const struct config_backend_entry *entry = log_source_backend(config,
 	    backend->name);
+	char directory[PLACE_BYTES];
+	struct owner_record record;
+	struct owner_search search;
 	int error;
 
 	*source = (struct log_source){ .file = -1 };
@@ -207,24 +228,24 @@ log_source_find(struct log_source *source, const struct config *config,
 	if (entry != NULL && entry->command[0] != '\0' &&
 	    open_own_log(source, backend))
 		return true;
-	if (entry != NULL && entry->unit[0] != '\0') {
-		source->user = geteuid();
-		source->of_user = source->user != 0;
-		str_copy(source->name, sizeof(source->name), entry->unit);
-		return true;
+	if (entry != NULL && (entry->unit[0] != '\0' ||
+	    entry->container[0] != '\0')) {
+		search.owner = owner_configured(entry);
+		return find_owner_log(source, &search.owner, problem);
 	}
-	if (entry != NULL && entry->container[0] != '\0') {
-		snprintf(source->name, sizeof(source->name), "container %s",
-		    entry->container);
-		if (container_inspect(&source->container, entry))
-			return true;
-		str_copy(problem, 512, source->container.problem);
-		return false;
-	}
+	if (entry == NULL)
+		entry = owner_make_backend(backend->name, backend->url);
+	/* A unit's running server may write to a file instead. */
+	if (strchr(backend->name, '/') == NULL &&
+	    owner_open_directory(backend->state_directory, directory) == 0 &&
+	    owner_record_read(&record, directory, backend->name) &&
+	    owner_record_has_url(&record, entry->url) &&
+	    owner_find(&search, backend->state_directory, entry) &&
+	    (search.server == 0 || search.owner.kind != DROVER_REPAIR_UNIT))
+		return find_owner_log(source, &search.owner, problem);
 	snprintf(problem, 512, "cannot find the log of %.64s: set its "
 	    "container, unit or log in the configuration", backend->name);
-	return find_holder_log(source, entry != NULL ? entry->url :
-	    backend->url);
+	return find_holder_log(source, entry->url);
 }
 
 bool

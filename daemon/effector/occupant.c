@@ -94,6 +94,7 @@ occupant_find(const struct config_backend_entry *backend)
 	struct socket_seen listener = { 0 };
 	struct forwarder forwarder;
 	struct container container;
+	char name[HOLDER_NAME_BYTES];
 	pid_t located, first = backend->container[0] != '\0' &&
 	    container_inspect(&container, backend) ? container.pid : 0;
 
@@ -102,6 +103,12 @@ occupant_find(const struct config_backend_entry *backend)
 	occupant.holder = holder_of_socket(listener.inode);
 	occupant.forwards = forwarder_read(&forwarder, occupant.holder,
 	    listener.local.port);
+	occupant.port = listener.local.port;
+	occupant.user = listener.uid;
+	/* Podman's monitor reserves the ports that the firewall forwards. */
+	holder_name(occupant.holder, name);
+	if (first == 0 && strcmp(name, "conmon") == 0)
+		first = occupant.holder;
 	process_table_fill(&table);
 	located = locate_server(&table, &(struct locate_query){
 	    .inode = listener.inode, .uid = listener.uid,

@@ -179,7 +179,7 @@ static const struct stream_events near_events = {
 	.closed = on_closed,
 };
 
-struct owner {
+struct port_user {
 	struct socket_end	client;
 	bool			is_ours;
 };
@@ -187,7 +187,7 @@ struct owner {
 static void
 see_owner(void *context, const struct socket_seen *seen)
 {
-	struct owner *owner = context;
+	struct port_user *owner = context;
 
 	if (socket_end_is(&seen->local, &owner->client))
 		owner->is_ours = seen->uid == geteuid();
@@ -198,7 +198,7 @@ static bool
 is_our_user(struct path *member, const struct end *near)
 {
 	struct sockaddr_storage address;
-	struct owner owner = { .is_ours = false };
+	struct port_user owner = { .is_ours = false };
 	int length = sizeof(address);
 
 	if (uv_tcp_getpeername(&near->stream.uv.tcp,

@@ -18,12 +18,10 @@
 #include "lib/file.h"
 #include "lib/spawn.h"
 #include "process/child.h"
-#include "process/command_line.h"
 #include "process/log.h"
 
 #define BOOT_ID		"/proc/sys/kernel/random/boot_id"
 #define KILL_WAIT_MS	5000
-#define LOG_BYTES_MAX	(16 * 1024 * 1024)
 
 static int
 read_boot(char boot[40])
@@ -157,8 +155,8 @@ supervised_stop(const struct supervised_child *child, int64_t grace_ms)
 	return supervised_ends(child, KILL_WAIT_MS) ? 0 : -ETIMEDOUT;
 }
 
-static int
-write_record(const char *directory, const char *name, pid_t pid)
+int
+supervised_record(const char *directory, const char *name, pid_t pid)
 {
 	char path[4096], boot[40], line[160];
 	int error = read_boot(boot);
@@ -178,16 +176,16 @@ write_record(const char *directory, const char *name, pid_t pid)
 }
 
 static int
-open_log(const char *log)
+open_log(const char *log, const struct runner *runner)
 {
-	struct stat status;
-	char old[4096];
-
-	if (stat(log, &status) == 0 && status.st_size > LOG_BYTES_MAX &&
-	    (size_t)snprintf(old, sizeof(old), "%s.1", log) < sizeof(old))
-		(void)rename(log, old);
-	return open(log, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW |
+	int fd = open(log, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW |
 	    O_CLOEXEC, 0600);
+
+	/* The server must own the log in order to open /dev/stderr. */
+	if (fd != -1 && runner->changes && fchown(fd, runner->identity.uid,
+	    runner->identity.gid) != 0)
+		log_warn("cannot change the owner of %s", log);
+	return fd;
 }
 
 struct server_identity {
@@ -212,30 +210,29 @@ supervised_run(const char *directory, const char *name, char *const words[],
 	const struct spawn_options options = { .argv = words,
 		.new_session = true, .unblock_signals = true,
 		.prepare = become_server, .context = &server };
-	int fd = open_log(log);
+	int fd = open_log(log, runner);
 	pid_t pid;
 
 	if (fd == -1)
 		return -errno;
-	/* The server must own the log in order to open /dev/stderr. */
-	if (runner->changes && fchown(fd, runner->identity.uid,
-	    runner->identity.gid) != 0)
-		log_warn("cannot change the owner of %s", log);
 	pid = spawn_program(&options, SPAWN_NULL, fd, fd);
 	close(fd);
-	return pid < 0 ? pid : write_record(directory, name, pid);
+	return pid < 0 ? pid : supervised_record(directory, name, pid);
 }
 
 int
-supervised_start(const char *directory, const char *name,
-    const char *command, const char *log, const struct runner *runner)
+supervised_exec(const char *name, char *const words[], const char *log,
+    const struct runner *runner)
 {
-	char *words[COMMAND_WORDS_MAX + 1];
-	int error = command_split(command, words);
+	const struct server_identity server = { name, runner };
+	int error, fd = open_log(log, runner);
 
-	if (error < 0)
+	if (fd == -1 || dup2(fd, STDOUT_FILENO) == -1 ||
+	    dup2(fd, STDERR_FILENO) == -1)
+		return -errno;
+	error = become_server(&server);
+	if (error != 0)
 		return error;
-	error = supervised_run(directory, name, words, log, runner);
-	free(words[0]);
-	return error;
+	execvp(words[0], words);
+	return -errno;
 }

@@ -12,6 +12,9 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+/* Size above which the log of a server is rotated. */
+#define SUPERVISED_LOG_BYTES	(16L * 1024 * 1024)
+
 struct supervised_child {
 	pid_t		pid;
 	int64_t		started_ms;	/* CLOCK_BOOTTIME */
@@ -49,12 +52,13 @@ int	supervised_stop(const struct supervised_child *child, int64_t grace_ms);
  * errors from exec.
  */
 struct runner;
-int	supervised_start(const char *directory, const char *name,
-	    const char *command, const char *log,
-	    const struct runner *runner);
-/* Like supervised_start(), with an argument vector. */
 int	supervised_run(const char *directory, const char *name,
 	    char *const words[], const char *log, const struct runner *runner);
+/* Replace this process with the server.  Returns only on failure. */
+int	supervised_exec(const char *name, char *const words[], const char *log,
+	    const struct runner *runner);
+/* Record a server that has just started.  A pid of 0 means that it exited. */
+int	supervised_record(const char *directory, const char *name, pid_t pid);
 
 /* family.c */
 

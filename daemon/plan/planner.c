@@ -325,6 +325,14 @@ planner_interrupts(const struct planner_case *asked,
 	    strategy_effect(strategy)->needs == STRATEGY_NEEDS_RESTART;
 }
 
+bool
+planner_overrides_stop(const struct planner_case *asked,
+    enum strategy_number strategy)
+{
+	return asked->backend.owner_state == DROVER_OWNER_STATE_STOPPED &&
+	    strategy_effect(strategy)->needs == STRATEGY_NEEDS_RESTART;
+}
+
 /* Allow a random choice only of low-risk, automatic, non-disruptive plans. */
 static bool
 may_explore(const struct planner_case *asked, const struct planner_arm *arm)
@@ -459,7 +467,8 @@ write_plan(const struct planner_case *asked, struct planner_plan *plan)
 	plan->risk = arm->risk.points;
 	plan->mode = mode_of(&asked->policy, plan->risk,
 	    asked->fault->confidence_ppm);
-	if (planner_interrupts(asked, arm->strategy->number) &&
+	if ((planner_interrupts(asked, arm->strategy->number) ||
+	    planner_overrides_stop(asked, arm->strategy->number)) &&
 	    plan->mode < PLAN_MODE_MANUAL)
 		plan->mode = PLAN_MODE_MANUAL;
 	plan->cost_slot_s = arm->arm.cost_slot_s;

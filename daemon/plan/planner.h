@@ -64,6 +64,9 @@ struct planner_backend {
 	int64_t				 bytes;	/* size of the loaded models */
 	/* The fault's model is not on the backend's disk. */
 	bool				 lacks_model;
+	/* The unit or container through which it is restarted. */
+	char				 owner[64];
+	enum drover_owner_state		 owner_state;
 };
 
 /* The planner's input: a fault and what is known about its target. */

@@ -21,5 +21,8 @@ void	planner_steps(const struct planner_case *asked,
 /* Fill in the plan's one-sentence reason and its JSON explanation. */
 void	planner_explain(const struct planner_case *asked,
 	    struct planner_plan *plan);
+/* Return whether a strategy starts a server that was stopped on purpose. */
+bool	planner_overrides_stop(const struct planner_case *asked,
+	    enum strategy_number strategy);
 
 #endif

@@ -58,16 +58,24 @@ planner_explain(const struct planner_case *asked, struct planner_plan *plan)
 	struct json json = { plan->why, plan->why + sizeof(plan->why) };
 	bool takes = strategy_effect(arm->strategy->number)->takes !=
 	    STRATEGY_TAKES_NOTHING;
+	char owner[96] = "";
 	size_t i;
 
+	if (asked->backend.owner[0] != '\0' && strategy_effect(
+	    arm->strategy->number)->needs == STRATEGY_NEEDS_RESTART)
+		snprintf(owner, sizeof(owner), " through the %s %s",
+		    asked->backend.repair == DROVER_REPAIR_UNIT ? "unit" :
+		    "container", asked->backend.owner);
 	snprintf(plan->reason, sizeof(plan->reason),
-	    "%s of %s%s%s: %s; estimated success rate %.0f%%, cost %lld "
+	    "%s of %s%s%s: %s%s; estimated success rate %.0f%%, cost %lld "
 	    "slot-seconds%s%s", kind == NULL ? "?" : kind->name, fault->target,
 	    fault->device[0] != '\0' ? " " : "", fault->device,
-	    arm->strategy->help, 100 * (double)arm->arm.a_milli /
+	    arm->strategy->help, owner, 100 * (double)arm->arm.a_milli /
 	    (double)(arm->arm.a_milli + arm->arm.b_milli),
 	    (long long)arm->arm.cost_slot_s, plan->explores ?
 	    "; chosen at random to measure its success rate" : "",
+	    planner_overrides_stop(asked, arm->strategy->number) ?
+	    "; it was stopped on purpose, so the plan needs approval" :
 	    planner_interrupts(asked, arm->strategy->number) ?
 	    "; the backend still serves requests, so the plan needs approval "
 	    "and waits for them to finish" : "");

@@ -41,9 +41,40 @@ precondition_of(const struct cluster_state *model, const struct row_plan *plan,
 	if (plan_is_asked(plan) || step->undo_of != 0 || !kills_work(step))
 		return PRECONDITION_NONE;
 	/* An earlier step may have killed the hung process already. */
-	return precondition_needs_proof(plan->class) &&
-	    !plan_has_disrupted(model, plan) ? PRECONDITION_HUNG :
-	    PRECONDITION_IDLE;
+	if (!precondition_needs_proof(plan->class) ||
+	    plan_has_disrupted(model, plan))
+		return PRECONDITION_IDLE;
+	return plan->class == FAULT_BACKEND_CRASH &&
+	    plan->mode >= PLAN_MODE_MANUAL ? PRECONDITION_DOWN :
+	    PRECONDITION_HUNG;
+}
+
+const char *
+precondition_check_owner(enum drover_owner_state state)
+{
+	switch (state) {
+	case DROVER_OWNER_STATE_STARTING:
+		return "the server is already being started";
+	case DROVER_OWNER_STATE_STOPPING:
+		return "the server is being stopped";
+	case DROVER_OWNER_STATE_LOOPING:
+		return "repeated restarts have not helped";
+	default:
+		return NULL;
+	}
+}
+
+/* The owner's state may have changed since the leader made the plan. */
+static const char *
+find_owner_conflict(enum precondition precondition,
+    const struct precondition_evidence *evidence)
+{
+	if (precondition != PRECONDITION_DOWN && evidence->owner_is_stale)
+		return "it is not yet known why the server has stopped";
+	if (precondition != PRECONDITION_DOWN &&
+	    evidence->owner_state == DROVER_OWNER_STATE_STOPPED)
+		return "the server was stopped on purpose; use droverctl start";
+	return precondition_check_owner(evidence->owner_state);
 }
 
 bool
@@ -52,9 +83,14 @@ precondition_holds(enum precondition precondition, const char *operation,
 {
 	bool unloads = strcmp(operation,
 	    operation_find(OPERATION_MODEL_UNLOAD)->name) == 0;
+	const char *conflict = find_owner_conflict(precondition, evidence);
 
 	if (precondition == PRECONDITION_NONE || (evidence->proven && unloads))
 		return true;
+	if (conflict != NULL) {
+		str_copy(reason, size, conflict);
+		return false;
+	}
 	if (precondition != PRECONDITION_IDLE && !evidence->proven) {
 		str_copy(reason, size, evidence->doubt);
 		return false;

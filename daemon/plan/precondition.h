@@ -10,6 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include <drover/enums.h>
+
 #include "rules/model.h"
 
 /*
@@ -26,7 +28,12 @@
 enum precondition {
 	PRECONDITION_NONE = 0,
 	PRECONDITION_HUNG = 1,	/* proven to be dead or hung */
-	PRECONDITION_IDLE = 2	/* no proof is needed */
+	PRECONDITION_IDLE = 2,	/* no proof is needed */
+	/*
+	 * Like HUNG, but the server may have been stopped on purpose, because
+	 * an operator approved the plan.  Older nodes treat it as HUNG.
+	 */
+	PRECONDITION_DOWN = 3
 };
 
 /* What the backend's node observes just before the step. */
@@ -34,12 +41,16 @@ struct precondition_evidence {
 	bool	proven;		/* the backend or the model is dead or hung */
 	char	doubt[192];	/* why "proven" is false */
 	double	in_flight;	/* requests that could finish; NaN if unknown */
+	enum drover_owner_state owner_state;
+	bool	owner_is_stale;	/* see struct backend_status */
 };
 
 /* Return whether a fault of this class claims that the backend is stalled. */
 bool	precondition_needs_proof(int64_t class);
 enum precondition precondition_of(const struct cluster_state *model,
 	    const struct row_plan *plan, const struct row_step *step);
+/* Return why a restart would interfere with the server's owner, or NULL. */
+const char *precondition_check_owner(enum drover_owner_state state);
 /* Return whether the operation may run; otherwise write the reason. */
 bool	precondition_holds(enum precondition precondition,
 	    const char *operation, const struct precondition_evidence *evidence,

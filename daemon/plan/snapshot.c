@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "lib/json_get.h"
+#include "lib/str.h"
 #include "plan/planner_parts.h"
 
 #define SNAPSHOT_VERSION	1
@@ -170,7 +171,7 @@ snapshot_write(const struct planner_case *asked)
 		json_array_append_new(models, json_string(asked->models[i]));
 	return json_pack("{s:i, s:I, s:I, s:I, s:s, s:s, s:o, s:o, s:o, s:b, "
 	    "s:b, s:b, s:I, s:i, s:{s:I, s:I, s:I}, s:{s:i, s:i, s:i, s:I, "
-	    "s:i}, s:b, s:o, s:o}",
+	    "s:i, s:s, s:i}, s:b, s:o, s:o}",
 	    "version", SNAPSHOT_VERSION,
 	    "level", (json_int_t)model_meta(asked->model)->feature_level,
 	    "now_ms", (json_int_t)asked->now_ms,
@@ -190,6 +191,8 @@ snapshot_write(const struct planner_case *asked)
 	    "repair", (int)asked->backend.repair,
 	    "bytes", (json_int_t)asked->backend.bytes,
 	    "lacks_model", (int)asked->backend.lacks_model,
+	    "owner", asked->backend.owner,
+	    "owner_state", (int)asked->backend.owner_state,
 	    "steady", asked->steady, "bars", bars_write(asked),
 	    "rows", rows_write(asked));
 }
@@ -287,14 +290,20 @@ offers_read(struct planner_case *asked, const json_t *offers)
 static struct planner_backend
 backend_read(const json_t *value)
 {
-	return (struct planner_backend){
+	struct planner_backend backend = {
 		.kind = (enum drover_backend_kind)json_get_integer(value,
 		    "kind"),
 		.state = (enum drover_backend_state)json_get_integer(value,
 		    "state"),
 		.repair = (enum drover_repair)json_get_integer(value, "repair"),
 		.bytes = json_get_integer(value, "bytes"),
-		.lacks_model = json_get_integer(value, "lacks_model") != 0 };
+		.lacks_model = json_get_integer(value, "lacks_model") != 0,
+		.owner_state = (enum drover_owner_state)json_get_integer(value,
+		    "owner_state") };
+
+	str_copy(backend.owner, sizeof(backend.owner),
+	    json_get_text(value, "owner"));
+	return backend;
 }
 
 static void

@@ -232,6 +232,13 @@ fill_backend_case(const struct service *service,
 	input->backend.kind = backend->row->kind;
 	input->backend.state = backend->row->state;
 	input->backend.repair = backend->row->repair;
+	input->backend.owner_state = backend->row->owner_state;
+	if (backend->node != NULL &&
+	    (backend->row->repair == DROVER_REPAIR_UNIT ||
+	    backend->row->repair == DROVER_REPAIR_CONTAINER))
+		repair_find_launcher(backend->node->row->launchers,
+		    backend->row->name, input->backend.owner,
+		    sizeof(input->backend.owner));
 	slots = service_slots(service, backend, model_in_question(input));
 	input->target_slots = slots.target;
 	input->ready_slots = slots.ready;

@@ -179,7 +179,8 @@ why_obsolete(struct healer *healer, const struct cluster_state *model,
 	if (plan->state != PLAN_STATE_RUNNING)
 		return NULL;
 	if (entry_fact(entry, FACT_FAULT_GONE, NULL) != NULL &&
-	    precondition_of(model, plan, step) == PRECONDITION_HUNG)
+	    (precondition_of(model, plan, step) == PRECONDITION_HUNG ||
+	    precondition_of(model, plan, step) == PRECONDITION_DOWN))
 		return "the backend has recovered";
 	if (step->operation == OPERATION_NODE_SUSPEND &&
 	    (entry_fact(entry, FACT_FAULT_GONE, NULL) != NULL ||

@@ -69,5 +69,12 @@ bool	repair_has_hook(const struct config *config, const char *operation,
  */
 void	repair_list_launchers(const struct config *config, char *text,
 	    size_t size);
+/* Append the discovered owners to that list, those of faulty backends first. */
+struct backend_status;
+void	repair_list_owners(const struct backend_status *backends, size_t count,
+	    char *text, size_t size);
+/* Copy the name that the list has for a backend, or "". */
+void	repair_find_launcher(const char *list, const char *backend, char *name,
+	    size_t size);
 
 #endif

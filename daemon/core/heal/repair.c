@@ -5,7 +5,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "collect/backend.h"
 #include "effector/hook.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 static bool
@@ -118,5 +120,44 @@ repair_list_launchers(const struct config *config, char *text, size_t size)
 		if (word != NULL && words > 0)
 			used += (size_t)snprintf(text + used, size - used,
 			    " ...");
+	}
+}
+
+static void
+add_owner(const struct backend_status *status, char *text, size_t size)
+{
+	size_t used = strlen(text);
+
+	if (status->owner_kind != DROVER_REPAIR_UNKNOWN &&
+	    (size_t)snprintf(text + used, size - used, "%s%s=%s",
+	    used > 0 ? ";" : "", status->name, status->owner) >= size - used)
+		memset(text + used, 0, size - used);
+}
+
+void
+repair_list_owners(const struct backend_status *backends, size_t count,
+    char *text, size_t size)
+{
+	size_t i;
+
+	for (i = 0; i < count; i++)
+		if (backends[i].state != DROVER_BACKEND_STATE_UP)
+			add_owner(&backends[i], text, size);
+	for (i = 0; i < count; i++)
+		if (backends[i].state == DROVER_BACKEND_STATE_UP)
+			add_owner(&backends[i], text, size);
+}
+
+void
+repair_find_launcher(const char *list, const char *backend, char *name,
+    size_t size)
+{
+	size_t key = strlen(backend), length;
+
+	name[0] = '\0';
+	for (; *list != '\0'; list += length + (list[length] == ';')) {
+		length = strcspn(list, ";");
+		if (str_has_prefix(list, backend) && list[key] == '=')
+			str_copy(name, MIN(size, length - key), list + key + 1);
 	}
 }

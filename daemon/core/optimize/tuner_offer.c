@@ -9,6 +9,7 @@
 
 #include "config/backend_kind.h"
 #include "core/optimize/tuner_parts.h"
+#include "effector/owner.h"
 #include "effector/tuned.h"
 #include "plan/trial.h"
 #include "rules/fault.h"
@@ -112,6 +113,23 @@ read_tuned(const struct tuner *tuner, const struct config_backend_entry *entry,
 	tuned_read(tuned, directory, entry);
 }
 
+/* Read the values that the backend's command or the unit of its server sets. */
+static void
+read_given(const struct tuner *tuner, const struct config_backend_entry *entry,
+    struct knob_values *values)
+{
+	struct config_backend_entry given = *entry;
+	struct owner_record record;
+	char directory[PATH_MAX];
+
+	snprintf(directory, sizeof(directory), "%s/" OWNER_DIRECTORY,
+	    tuner->healer->state_directory);
+	if (entry->command[0] == '\0' &&
+	    owner_record_read(&record, directory, entry->name))
+		given.command = record.variables;
+	knob_given(&given, values);
+}
+
 /* Publish the router's knobs.  Trial values apply only during their plan. */
 static void
 apply_routing(const struct tuner *tuner,
@@ -169,11 +187,12 @@ read_knobs(const struct tuner *tuner,
 	for (knob = 0; knob < KNOBS; knob++)
 		asked->tuned[knob] = knob_is_tuned(knob, entry) &&
 		    (knob_is_of_router(knob) ||
-		    row->repair == DROVER_REPAIR_COMMAND);
+		    row->repair == DROVER_REPAIR_COMMAND ||
+		    row->repair == DROVER_REPAIR_UNIT);
 	asked->slots = row->slots_total >= 1 ? (long)row->slots_total : 0;
 	asked->processors = sysconf(_SC_NPROCESSORS_ONLN);
 	read_tuned(tuner, entry, &tuned);
-	knob_given(entry, &asked->values);
+	read_given(tuner, entry, &asked->values);
 	tuned_values(&tuned, entry, &asked->values);
 	set_default_value(asked->values.of[KNOB_SLOTS], row->slots_total);
 	set_default_value(asked->values.of[KNOB_SLOTS], ollama ? 1 : 0);

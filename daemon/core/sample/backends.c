@@ -10,6 +10,7 @@
 #include "core/sample/backends.h"
 #include "core/sample/conditions.h"
 #include "detect/judge.h"
+#include "effector/owner.h"
 #include "http/http_url.h"
 #include "lib/clock.h"
 #include "lib/hash.h"
@@ -234,7 +235,8 @@ fill_entries(struct backends *backends, struct backends *previous)
 		}
 		read_key(backends, config, i);
 		entry->has_container = listed->container[0] != '\0';
-		entry->container = (struct container_watch){ 0 };
+		entry->has_command = listed->command[0] != '\0';
+		entry->owner.observed = 0;
 		backend_watch_slots(entry->watch, (unsigned int)listed->slots);
 	}
 	return 0;
@@ -283,6 +285,27 @@ backends_start(struct backends *backends, uv_loop_t *loop,
 	*backends = (struct backends){ .loop = loop, .config = config };
 	error = clients_open(&backends->clients);
 	return error != 0 ? error : follow_config(backends);
+}
+
+void
+backends_recall(struct backends *backends, const char *state_directory)
+{
+	struct backend_entry *entry = backends->entries;
+	struct backend_status status;
+	struct owner_record record;
+	char directory[PATH_MAX];
+
+	snprintf(directory, sizeof(directory), "%s/" OWNER_DIRECTORY,
+	    state_directory);
+	for (; entry < backends->entries + backends->count; entry++) {
+		if (entry->shown)
+			continue;
+		backend_watch_status(entry->watch, &status);
+		entry->remembered = owner_record_find(&record, directory,
+		    owner_record_has_url, status.url);
+		if (entry->remembered)
+			backend_watch_name(entry->watch, record.backend);
+	}
 }
 
 void
@@ -416,7 +439,7 @@ sample_processes(struct backend_entry *entry, struct work_round *round,
 		.round = round,
 		.inode = count->listener_inode, .uid = count->listener_uid,
 		.port = count->listener_port, .kind = status->kind,
-		.container = entry->container.pid,
+		.container = entry->owner.is_container ? entry->owner.pid : 0,
 		.models = status->models, .model_count = status->model_count,
 		.has_runners = backend_traits(status->kind)->has_engines,
 		.in_doubt = ejected || entry->waiting.silent_s > 0 ||
@@ -517,8 +540,8 @@ sample_work(struct backends *backends, size_t which,
 	status->server = entry->work.server;
 	status->store = backend_watch_store(entry->watch, status->server);
 	/* A server in a container knows only the container's paths. */
-	if (entry->has_container) {
-		status->store = entry->container.store;
+	if (entry->has_container || entry->owner.is_container) {
+		status->store = entry->owner.store;
 		status->server = 0;
 	}
 	status->listens = count->listener_inode != 0;
@@ -590,6 +613,24 @@ is_found(const struct backend_status *status)
 	    status->wants_key) && status->kind != DROVER_BACKEND_KIND_UNKNOWN;
 }
 
+/*
+ * Return true if a remembered server should be running but does not respond.
+ * A server that is starting during boot, or has been disabled, is not a fault.
+ */
+static bool
+is_missed(struct backend_entry *entry, struct log_reader *effector,
+    struct backend_status *status)
+{
+	if (!entry->remembered || status->state == DROVER_BACKEND_STATE_UNKNOWN)
+		return false;
+	owner_watch_update(&entry->owner, effector, 0, status);
+	if (entry->owner.retired)
+		entry->remembered = false;
+	return entry->remembered && entry->owner.current &&
+	    status->owner_state != DROVER_OWNER_STATE_UNKNOWN &&
+	    status->owner_state != DROVER_OWNER_STATE_STARTING;
+}
+
 void
 backends_update(struct backends *backends,
     const struct backends_requests *requests, const struct event_sink *sink)
@@ -600,7 +641,7 @@ backends_update(struct backends *backends,
 
 	/* A pending query refers to its entry, which a reload moves. */
 	for (i = 0; backends->reloaded && i < backends->count; i++)
-		if (backends->entries[i].container.pending)
+		if (backends->entries[i].owner.pending)
 			log_reader_stop(requests->effector);
 	/* The statuses point into the entries, so replace both together. */
 	if (backends->reloaded && follow_config(backends) != 0)
@@ -619,10 +660,11 @@ backends_update(struct backends *backends,
 		    status->first_round)
 			backends->known = false;
 		if (!entry->shown) {
-			if (!is_found(status))
+			if (is_found(status))
+				name_discovered(entry, status);
+			else if (!is_missed(entry, requests->effector, status))
 				continue;
 			entry->shown = true;
-			name_discovered(entry, status);
 			backend_watch_status(entry->watch, status);
 		}
 		backends->shown++;
@@ -633,9 +675,10 @@ backends_update(struct backends *backends,
 		entry = shown_entry(backends, i);
 		status = &backends->statuses[i];
 		status->contained = entry->work.contained;
-		if (entry->has_container)
-			container_watch_update(&entry->container,
-			    requests->effector, status);
+		if (requests->effector != NULL && (entry->has_container ||
+		    (!entry->has_command && !entry->hosted)))
+			owner_watch_update(&entry->owner, requests->effector,
+			    backends->counts[i].listener_inode, status);
 		if (requests->sleep != NULL)
 			requests->sleep(requests->context, entry, status);
 		/* A server that droverd has just started is not yet down. */

@@ -163,28 +163,42 @@ void	traffic_step(struct traffic *traffic,
 	    struct backend_status *status);
 
 /*
- * container_watch.c: tracks the container of a backend.  The core has no access
- * to the container engine, so it queries the effector; see
- * effector/log_request.h.
+ * owner_watch.c: tracks the systemd unit or container that runs a backend.  The
+ * core has no access to other users' processes or to the container engine, so
+ * it queries the effector; see effector/log_request.h.
  */
 
 /* Zero it first, and do not move or free it while a query is pending. */
-struct container_watch {
+struct owner_watch {
+	/* The name and kind are set only for an owner that was discovered. */
+	char		name[160];
+	enum drover_repair kind;
+	enum drover_owner_state state;
+	bool		is_container;
 	int		pid;		/* of its first process, or 0 */
+	int		restarts;	/* by systemd or the container engine */
+	/* The previous two values when the backend was last up. */
+	int		up_pid, up_restarts;
 	char		store[512];	/* host path of its models, or "" */
-	char		message[256];	/* "" while the container runs */
-	/* The last error that was logged, as a hash. */
+	char		message[256];	/* "" while it runs */
+	/* The last message that was logged, as a hash. */
 	uint64_t	logged;
 	/* Hash of the observations that trigger a query when they change. */
 	uint64_t	observed;
 	uint64_t	due_ms, delay_ms;
 	bool		known;		/* the last query succeeded */
+	bool		current;	/* it was sent after the last change */
+	bool		retry;		/* the owner may be identified later */
+	bool		retired;	/* it is stopped and not enabled */
 	bool		pending;
 };
 
-/* Query the container if that is due, and put its state in the status. */
-void	container_watch_update(struct container_watch *watch,
-	    struct log_reader *reader, struct backend_status *status);
+/*
+ * Query the owner if that is due, and put its state in the status.  "listener"
+ * is the inode of the backend's listening socket, or 0.
+ */
+void	owner_watch_update(struct owner_watch *watch, struct log_reader *reader,
+	    uint64_t listener, struct backend_status *status);
 
 /* The stages of stopping an idle backend and starting it; see core/sleep.c. */
 enum sleep_phase {
@@ -216,8 +230,11 @@ struct backend_entry {
 							   error */
 	/* An excess of models has been reported. */
 	bool				 crowded;
-	bool				 has_container;
-	struct container_watch		 container;
+	bool				 has_container;	/* as configured */
+	bool				 has_command;
+	/* An earlier droverd found a server and its owner at this address. */
+	bool				 remembered;
+	struct owner_watch		 owner;
 	struct work			 work;
 	struct work_report		 report;
 	/* Consecutive samples with a stopped process. */
@@ -250,6 +267,11 @@ struct backends {
 
 int	backends_start(struct backends *backends, uv_loop_t *loop,
 	    const struct config *config);
+/*
+ * Look up the servers that an earlier droverd discovered, so that they are
+ * published even if they are down.
+ */
+void	backends_recall(struct backends *backends, const char *state_directory);
 void	backends_stop(struct backends *backends);
 /* Apply a reloaded configuration, which must remain valid. */
 void	backends_pace(struct backends *backends, const struct config *config);

@@ -47,6 +47,12 @@ prefers_unload(const struct planner_case *asked)
 static const char *
 check_restart(const struct planner_case *asked)
 {
+	const char *conflict = precondition_check_owner(
+	    asked->backend.owner_state);
+
+	/* An operator's request has no fault class. */
+	if (conflict != NULL && asked->fault->class != 0)
+		return conflict;
 	if (prefers_unload(asked))
 		return "unloading the hung model is tried first";
 	return asked->backend.state == DROVER_BACKEND_STATE_LOADING ?

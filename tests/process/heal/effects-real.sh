@@ -138,7 +138,7 @@ case "\$*" in
 *" restart "*)
 	until [ -e "$work/killed" ]; do sleep 0.1; done
 	setsid "$work/ollama-$one_port" >"$work/unit.log" 2>&1 & ;;
-*" show "*)	echo deactivating ;;
+*" show "*)	echo ActiveState=deactivating ;;
 *" kill "*)	touch "$work/killed" ;;
 esac
 END

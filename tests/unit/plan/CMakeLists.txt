@@ -1,4 +1,5 @@
 drover_unit_test(planner SOURCES planner.c LIBS drover-core-parts)
+drover_unit_test(plan-owner SOURCES owner.c LIBS drover-config drover-plan)
 drover_unit_test(plan-settings SOURCES settings.c LIBS drover-core-parts)
 drover_unit_test(plan-refusal SOURCES refusal.c LIBS drover-plan)
 drover_unit_test(plan-placement SOURCES placement.c LIBS drover-plan)

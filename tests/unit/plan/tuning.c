@@ -352,8 +352,11 @@ untunable_parameters_rejected(void)
 	    "slots: 2, tune: slots"), "one of the two"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(complaint("command: o, tune: slots"),
 	    "others require a command"));
-	CU_ASSERT_PTR_NOT_NULL(strstr(complaint("kind: ollama, tune: slots"),
-	    "others require a command"));
+	CU_ASSERT_STRING_EQUAL(complaint("kind: ollama, tune: slots"), "");
+	CU_ASSERT_PTR_NOT_NULL(strstr(complaint("kind: ollama, container: o, "
+	    "tune: slots"), "others require a command"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(complaint("kind: llama-server, "
+	    "tune: slots"), "others require a command"));
 }
 
 static const struct suite_test tests[] = {

@@ -1,0 +1,129 @@
+/*
+ * The owner of a model server: the systemd unit or the container through which
+ * it is restarted; see drover-owners(7).  All functions block.
+ */
+#ifndef DROVER_EFFECTOR_OWNER_H
+#define DROVER_EFFECTOR_OWNER_H
+
+#include <stdbool.h>
+#include <sys/types.h>
+
+#include <jansson.h>
+
+#include <drover/enums.h>
+
+#include "config/config.h"
+#include "process/identity.h"
+
+#define OWNER_DIRECTORY		"owners"
+#define OWNER_TEXT_BYTES	160
+#define OWNER_PROBLEM_BYTES	256
+#define OWNER_VARIABLES_BYTES	256
+
+struct owner {
+	/* UNIT, CONTAINER, or UNKNOWN if there is no owner. */
+	enum drover_repair	kind;
+	char			name[128];
+	/* It belongs to the systemd instance or container engine of "user". */
+	bool			of_user;
+	uid_t			user;
+	char			socket[108];	/* of the container engine */
+	bool			podman;
+};
+
+/* owner_record.c, which the core also uses. */
+
+/* The contents of STATE/owners/BACKEND.json. */
+struct owner_record {
+	char		backend[64];
+	char		url[128];
+	bool		discovered;	/* the backend is not configured */
+	struct owner	owner;		/* empty if it is configured */
+	/* The server's tunable environment, as "NAME=VALUE NAME=VALUE". */
+	char		variables[OWNER_VARIABLES_BYTES];
+};
+
+typedef bool	owner_record_test(const struct owner_record *record,
+		    const void *context);
+
+/* Read a record.  Returns false and clears it if it is missing or invalid. */
+bool	owner_record_read(struct owner_record *record, const char *directory,
+	    const char *backend);
+/* Find a record of a discovered backend that passes the test. */
+bool	owner_record_find(struct owner_record *record, const char *directory,
+	    owner_record_test *test, const void *context);
+/* A test for owner_record_find(), whose context is a URL. */
+owner_record_test	owner_record_has_url;
+/* Write a record if it has changed.  Returns 0 or a negative errno. */
+int	owner_record_write(const struct owner_record *record,
+	    const char *directory);
+void	owner_record_remove(const char *directory, const char *backend);
+
+/* owner_group.c */
+
+#define OWNER_PATH_BYTES	1024
+
+/* What the control group of a process says about its owner. */
+struct owner_group {
+	/* A container is named by its ID. */
+	struct owner	owner;
+	/* The group that contains all processes of the unit or container. */
+	char		path[OWNER_PATH_BYTES];
+	/* The unit runs a Podman container, and "path" is the container's. */
+	bool		payload;
+};
+
+/* Parse the path of a control group.  Returns false if it has no owner. */
+bool	owner_group_parse(struct owner_group *group, const char *path);
+/* Like owner_group_parse(), for the control group of a process. */
+bool	owner_group_read(struct owner_group *group, pid_t pid);
+bool	owner_group_contains(const struct owner_group *group, pid_t pid);
+/*
+ * Check that a group exists only to run the server.  "first" is the main
+ * process of the unit or container.  Returns 0 if so, and otherwise a process
+ * that serves another purpose.
+ */
+pid_t	owner_group_find_other(const struct owner_group *group, pid_t first,
+	    pid_t server);
+
+/* owner.c */
+
+struct owner_search {
+	struct owner	owner;
+	pid_t		server;		/* if it listens, or 0 */
+	/* Why the server's unit or container was not accepted, or "". */
+	char		problem[OWNER_PROBLEM_BYTES];
+};
+
+/* Return the owner that the configuration names.  Its kind is 0 if none. */
+struct owner owner_configured(const struct config_backend_entry *backend);
+/*
+ * Find the owner of a backend.  Unless one is configured, this is the owner of
+ * the server that listens at its URL or, if nothing listens, the remembered
+ * owner.  "state" is the state directory.  Returns false if there is none.
+ */
+bool	owner_find(struct owner_search *search, const char *state,
+	    const struct config_backend_entry *backend);
+/* Open the records as place_open() does, but only once in each process. */
+int	owner_open_directory(const char *state, char *path);
+/* Write the owner's name, and its user if it has one. */
+void	owner_describe(const struct owner *owner, char text[OWNER_TEXT_BYTES]);
+/* Look up the owner's user, as identity_find() does. */
+int	owner_get_identity(const struct owner *owner,
+	    struct process_identity *identity);
+/* Build a static entry for a discovered backend, valid until the next call. */
+const struct config_backend_entry *owner_make_backend(const char *name,
+	    const char *url);
+/* Read the tunable environment of a process; see struct owner_record. */
+void	owner_read_variables(pid_t pid, char text[OWNER_VARIABLES_BYTES]);
+
+/* owner_inspect.c */
+
+/*
+ * Find and remember the owner of a backend, and build the response that
+ * log_request.h describes.  Returns NULL if the request is invalid.
+ */
+json_t	*owner_inspect(const struct config *config, const char *state,
+	    const char *name, const char *url);
+
+#endif

@@ -1,0 +1,152 @@
+/* Reports the owner of a backend and its state to the core. */
+#include "effector/owner.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "config/backend_kind.h"
+#include "effector/builtin.h"
+#include "effector/container.h"
+#include "effector/log_tail.h"
+#include "effector/unit.h"
+#include "http/http_url.h"
+#include "lib/str.h"
+#include "process/log.h"
+#include "text.h"
+
+/* The core must not be able to direct the effector to an arbitrary service. */
+static bool
+is_discoverable(const char *url)
+{
+	enum drover_backend_kind kind;
+	char usual[128];
+
+	for (kind = 0; kind < BACKEND_KINDS; kind++) {
+		snprintf(usual, sizeof(usual), "http://127.0.0.1:%u",
+		    backend_traits(kind)->port);
+		if (backend_traits(kind)->port != 0 && strcmp(url, usual) == 0)
+			return true;
+	}
+	http_url_of_ollama_host(getenv("OLLAMA_HOST"), usual, sizeof(usual));
+	return strcmp(url, usual) == 0;
+}
+
+static void
+remember(const char *state, const struct config_backend_entry *backend,
+    bool discovered, const struct owner_search *search)
+{
+	struct owner_record record = { .discovered = discovered }, old;
+	char directory[PLACE_BYTES];
+	int error = owner_open_directory(state, directory);
+
+	str_copy(record.backend, sizeof(record.backend), backend->name);
+	str_copy(record.url, sizeof(record.url), backend->url);
+	if (owner_configured(backend).kind == DROVER_REPAIR_UNKNOWN)
+		record.owner = search->owner;
+	owner_read_variables(search->server, record.variables);
+	/* Another kind of server may have had this port before. */
+	if (error == 0 && owner_record_find(&old, directory,
+	    owner_record_has_url, backend->url) &&
+	    strcmp(old.backend, backend->name) != 0)
+		owner_record_remove(directory, old.backend);
+	if (error == 0)
+		error = owner_record_write(&record, directory);
+	if (error != 0)
+		log_warnx("cannot record the owner of %s in %s: %s",
+		    backend->name, state, strerror(-error));
+}
+
+static void
+forget(const char *state, const char *backend)
+{
+	char directory[PLACE_BYTES];
+
+	if (owner_open_directory(state, directory) == 0)
+		owner_record_remove(directory, backend);
+}
+
+static json_t *
+report_text(const char *member, const char *text)
+{
+	char valid[3 * OWNER_PROBLEM_BYTES];
+
+	text_valid(valid, sizeof(valid), text);
+	return json_pack("{s:s}", member, valid);
+}
+
+static json_t *
+report_unit(const struct owner *owner, bool *missing)
+{
+	char text[OWNER_PROBLEM_BYTES];
+	struct unit_status status;
+
+	if (!unit_read(&status, owner)) {
+		*missing = status.missing;
+		snprintf(text, sizeof(text), "%s %s", status.missing ?
+		    "there is no unit" : "cannot query systemd for",
+		    owner->name);
+		return report_text("problem", text);
+	}
+	unit_describe(&status, owner, text);
+	return json_pack("{s:s, s:i, s:i, s:i, s:b}", "state", text,
+	    "owner_state", (int)status.state, "pid", (int)status.pid,
+	    "restarts", status.restarts, "retired", !status.enabled &&
+	    status.state == DROVER_OWNER_STATE_STOPPED);
+}
+
+static json_t *
+report_container(const struct owner *owner, bool configured, bool *missing)
+{
+	struct container container;
+
+	if (!container_find(&container, owner)) {
+		*missing = container.missing;
+		return report_text("problem", container.problem);
+	}
+	/* A configured container is started again however it was stopped. */
+	if (configured)
+		container.owner_state = DROVER_OWNER_STATE_UNKNOWN;
+	return json_pack("{s:s, s:i, s:i, s:i, s:b, s:s}", "state",
+	    container.state, "owner_state", (int)container.owner_state,
+	    "pid", container.pid, "restarts", container.restarts, "retired",
+	    container.owner_state == DROVER_OWNER_STATE_STOPPED,
+	    "store", container.store);
+}
+
+json_t *
+owner_inspect(const struct config *config, const char *state, const char *name,
+    const char *url)
+{
+	const struct config_backend_entry *backend = log_source_backend(config,
+	    name);
+	bool discovered = config->backend_count == 0, missing = false;
+	struct owner_search search;
+	char text[OWNER_TEXT_BYTES];
+	json_t *response;
+	bool configured;
+
+	if (discovered && strchr(name, '/') == NULL && is_discoverable(url))
+		backend = owner_make_backend(name, url);
+	if (backend == NULL)
+		return NULL;
+	if (!owner_find(&search, state, backend))
+		return report_text("unowned", search.problem);
+	if (search.server != 0)
+		remember(state, backend, discovered, &search);
+	configured = owner_configured(backend).kind != DROVER_REPAIR_UNKNOWN;
+	response = search.owner.kind == DROVER_REPAIR_UNIT ?
+	    report_unit(&search.owner, &missing) :
+	    report_container(&search.owner, configured, &missing);
+	if (configured)
+		return response;
+	if (missing) {
+		forget(state, name);
+		json_decref(response);
+		return report_text("unowned", "");
+	}
+	owner_describe(&search.owner, text);
+	(void)json_object_set_new(response, "owner", json_string(text));
+	(void)json_object_set_new(response, "kind",
+	    json_integer(search.owner.kind));
+	return response;
+}

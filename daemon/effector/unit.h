@@ -1,0 +1,62 @@
+/*
+ * Queries and controls systemd units through systemctl.  For a user's unit, the
+ * tools run as that user, who controls the other end of their connection.  All
+ * functions block.
+ */
+#ifndef DROVER_EFFECTOR_UNIT_H
+#define DROVER_EFFECTOR_UNIT_H
+
+#include <stdint.h>
+
+#include "config/knob.h"
+#include "effector/owner.h"
+
+/* Time that a new server may need before it listens, as vLLM does. */
+#define UNIT_STARTUP_MS	600000
+
+struct unit_status {
+	enum drover_owner_state	state;
+	pid_t	pid;		/* of the main process, or 0 */
+	int	restarts;	/* automatic restarts since the last start */
+	int	exit_status;	/* or the number of the signal */
+	bool	killed;
+	bool	enabled;
+	bool	missing;	/* systemd has no such unit */
+	int64_t	active_ms;	/* last start in CLOCK_MONOTONIC, or 0 */
+};
+
+/*
+ * Run a tool such as systemctl, with --system or --user before its arguments.
+ * Returns the same values as spawn_wait().  The start of its standard output is
+ * stored in "output".  If that is NULL, its errors go to our standard output.
+ */
+int	unit_run_tool(const struct owner *owner, const char *const words[],
+	    char *output, size_t size);
+/* Run "systemctl VERB UNIT" as unit_run_tool() does. */
+int	unit_control(const struct owner *owner, const char *verb);
+/* Restart a unit.  Returns an enum step_code, after printing any failure. */
+int	unit_restart(const struct owner *owner);
+/*
+ * Read the state of a unit.  Returns false if it is unknown.  A unit counts as
+ * starting for UNIT_STARTUP_MS; the core knows whether it has served since.
+ */
+bool	unit_read(struct unit_status *status, const struct owner *owner);
+/* Interpret the output of "systemctl show" at a time in CLOCK_MONOTONIC. */
+void	unit_parse(struct unit_status *status, const char *text,
+	    int64_t now_ms);
+/* Write a sentence about the state, or "" if the unit is running. */
+void	unit_describe(const struct unit_status *status,
+	    const struct owner *owner, char text[OWNER_PROBLEM_BYTES]);
+
+/* unit_drop_in.c */
+
+/*
+ * Make the unit's drop-in files set these values at its next start.  The trial
+ * values do not survive a reboot.  "variables" is the server's environment; see
+ * struct owner_record.  Returns false after printing the reason.
+ */
+bool	unit_set_values(const struct owner *owner,
+	    const struct knob_values *kept, const struct knob_values *trial,
+	    const char *variables);
+
+#endif

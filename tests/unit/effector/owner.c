@@ -1,0 +1,110 @@
+/* Test how control groups and the properties of units are interpreted. */
+#include "effector/unit.h"
+#include "lib/util.h"
+#include "tests/unit/suite.h"
+
+#define HALF	"0123456789abcdef0123456789abcdef"
+#define ID	HALF HALF
+#define USER	"/user.slice/user-1000.slice/user@1000.service"
+#define TIMES(start, left, exited)					\
+	"ExecMainStartTimestampMonotonic=" #start "\n"			\
+	"ActiveExitTimestampMonotonic=" #left "\n"			\
+	"ExecMainExitTimestampMonotonic=" #exited "\n"
+
+static void
+groups_name_their_owner(void)
+{
+	static const struct {
+		const char	*path, *owner, *socket;
+	} cases[] = {
+		{ "/system.slice/ollama.service", "ollama.service", "" },
+		{ "/system.slice/system-a.slice/a@b\\x2dc.service",
+		    "a@b\\x2dc.service", "" },
+		{ "/system.slice/a.service/ssh.service", "a.service", "" },
+		{ "/system.slice/a.service/docker/" ID, "a.service", "" },
+		{ "/system.slice/a.service/libpod-payload-" ID, "a.service",
+		    "" },
+		{ USER "/system.slice/ssh.service", "ssh.service of user 1000",
+		    "" },
+		{ USER "/user@0.service/a.service",
+		    "user@0.service of user 1000", "" },
+		{ "/system.slice/docker-" ID ".scope", ID, "/run/docker.sock" },
+		{ "/docker/" ID, ID, "/run/docker.sock" },
+		{ "/machine.slice/libpod-" ID ".scope/container", ID,
+		    "/run/podman/podman.sock" },
+		{ USER "/user.slice/docker-" ID ".scope", ID " of user 1000",
+		    "/run/user/1000/docker.sock" },
+	};
+	char name[OWNER_TEXT_BYTES];
+	struct owner_group group;
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(cases); i++) {
+		CU_ASSERT_TRUE(owner_group_parse(&group, cases[i].path));
+		owner_describe(&group.owner, name);
+		CU_ASSERT_STRING_EQUAL(name, cases[i].owner);
+		CU_ASSERT_STRING_EQUAL(group.owner.socket, cases[i].socket);
+	}
+}
+
+static void
+other_groups_have_no_owner(void)
+{
+	static const char *const paths[] = { "", "/", "/init.scope",
+		"/user.slice/user-1000.slice/session-3.scope",
+		(USER), (USER "/init.scope"),
+		(USER "/app.slice/tmux-spawn-1.scope"), (USER "/*.service"),
+		"/machine.slice/machine-a.scope/system.slice/ollama.service",
+		("/machine.slice/libpod-conmon-" ID ".scope"),
+		("/kubepods.slice/kubepods-pod1.slice/docker-" ID ".scope"),
+		"/../../system.slice/ollama.service", ("/docker/" HALF) };
+	struct owner_group group;
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(paths); i++)
+		CU_ASSERT_FALSE(owner_group_parse(&group, paths[i]));
+}
+
+static void
+unit_states_are_distinguished(void)
+{
+	static const struct {
+		enum drover_owner_state	 state;
+		const char		*text;
+	} cases[] = {
+#define CASE(state, text)	{ DROVER_OWNER_STATE_##state, text }
+		CASE(UNKNOWN, ""),
+		CASE(UNKNOWN, "LoadState=not-found\nActiveState=inactive\n"),
+		CASE(RUNNING, "ActiveState=active\nMainPID=7\n"),
+		CASE(STARTING, "ActiveState=active\nMainPID=7\n"
+		    "ActiveEnterTimestampMonotonic=5000000\n"),
+		CASE(STARTING, "ActiveState=activating\n"),
+		CASE(STARTING, "ActiveState=inactive\nJob=12\n"),
+		CASE(STOPPING, "ActiveState=deactivating\nJob=12\n"),
+		CASE(STOPPED, "Job=\nActiveState=inactive\n"),
+		CASE(STOPPED, "ActiveState=failed\nNRestarts=2\n"
+		    TIMES(1, 2, 3)),
+		CASE(FAILED, "ActiveState=failed\n" TIMES(1, 3, 2)),
+		CASE(FAILED, "ActiveState=failed\n" TIMES(2, 1, 3)),
+		CASE(FAILED, "ActiveState=failed\nResult=oom-kill\n"
+		    TIMES(1, 2, 3)),
+		CASE(START_LIMIT, "ActiveState=failed\nNRestarts=5\n"),
+		CASE(START_LIMIT, "ActiveState=failed\nResult=start-limit-hit"),
+#undef CASE
+	};
+	struct unit_status status;
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(cases); i++) {
+		unit_parse(&status, cases[i].text, UNIT_STARTUP_MS);
+		CU_ASSERT_EQUAL(status.state, cases[i].state);
+	}
+}
+
+static const struct suite_test tests[] = {
+	{ "groups name their owner", groups_name_their_owner },
+	{ "other groups have no owner", other_groups_have_no_owner },
+	{ "unit states are distinguished", unit_states_are_distinguished },
+};
+
+SUITE_MAIN("effector-owner", tests)

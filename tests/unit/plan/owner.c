@@ -1,0 +1,73 @@
+/* Test that restarts defer to the unit or container of a server. */
+#include <errno.h>
+#include <string.h>
+
+#include "detect/fault.h"
+#include "plan/planner.h"
+#include "plan/precondition.h"
+#include "tests/unit/rules/level.h"
+#include "tests/unit/suite.h"
+
+static struct planner_plan made;
+
+static int
+plan_restart(enum drover_owner_state state)
+{
+	struct cluster_state *model = model_of_level(MODEL_FEATURE_LEVEL);
+	const struct row_fault fault = { .id = 4, .class = FAULT_BACKEND_CRASH,
+		.confidence_ppm = 990000, .target = "n1/a", .node = "n1" };
+	const struct planner_case asked = { .model = model, .fault = &fault,
+		.seed = "s", .store = "", .needed_slots = 1,
+		.backend = { .repair = DROVER_REPAIR_UNIT,
+		    .owner = "llm.service", .owner_state = state },
+		.policy = { .name = "p", .stage = POLICY_AUTO, .auto_below = 20,
+		    .veto_below = 40, .two_from = 60,
+		    .allow = "backend.restart" } };
+	int error = planner_make(&asked, &made);
+
+	model_free(model);
+	return error;
+}
+
+static void
+plan_depends_on_owner(void)
+{
+	CU_ASSERT_EQUAL(plan_restart(DROVER_OWNER_STATE_START_LIMIT), 0);
+	CU_ASSERT_EQUAL(made.mode, PLAN_MODE_AUTO);
+	CU_ASSERT_PTR_NOT_NULL(strstr(made.reason, "the unit llm.service"));
+	CU_ASSERT_EQUAL(plan_restart(DROVER_OWNER_STATE_STOPPED), 0);
+	CU_ASSERT_EQUAL(made.mode, PLAN_MODE_MANUAL);
+	CU_ASSERT_EQUAL(plan_restart(DROVER_OWNER_STATE_STARTING), -ENOENT);
+	CU_ASSERT_EQUAL(plan_restart(DROVER_OWNER_STATE_LOOPING), -ENOENT);
+}
+
+static bool
+may_run(enum precondition precondition, enum drover_owner_state state,
+    bool stale)
+{
+	const struct precondition_evidence evidence = { .proven = true,
+		.owner_state = state, .owner_is_stale = stale };
+	char reason[192];
+
+	return precondition_holds(precondition, "backend.restart", &evidence,
+	    reason, sizeof(reason));
+}
+
+/* The leader may be too old to know about owners. */
+static void
+node_checks_owner_again(void)
+{
+	CU_ASSERT(may_run(PRECONDITION_HUNG, DROVER_OWNER_STATE_FAILED, 0));
+	CU_ASSERT(!may_run(PRECONDITION_HUNG, DROVER_OWNER_STATE_RUNNING, 1));
+	CU_ASSERT(!may_run(PRECONDITION_HUNG, DROVER_OWNER_STATE_STOPPED, 0));
+	CU_ASSERT(may_run(PRECONDITION_DOWN, DROVER_OWNER_STATE_STOPPED, 0));
+	CU_ASSERT(!may_run(PRECONDITION_DOWN, DROVER_OWNER_STATE_STARTING, 0));
+	CU_ASSERT(may_run(PRECONDITION_NONE, DROVER_OWNER_STATE_LOOPING, 0));
+}
+
+static const struct suite_test tests[] = {
+	{ "the plan depends on the owner", plan_depends_on_owner },
+	{ "the node checks the owner again", node_checks_owner_again },
+};
+
+SUITE_MAIN("plan-owner", tests)
