@@ -9,6 +9,7 @@ work=$(mktemp -d)
 started=
 # This variable marks every process that descends from the test.
 export DROVER_TEST_DIRECTORY=$work
+. "$tests/lib/mock-library.sh"
 
 # kill_marked NAME=VALUE: kill every process with that in its environment.  This
 # finds those that are not our children: an Ollama's runner outlives its server,

@@ -1,0 +1,1 @@
+"""Mock model servers; see docs/test-servers.md."""

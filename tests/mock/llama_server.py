@@ -1,0 +1,53 @@
+"""llama-server with one model, which it serves under any name."""
+from . import openai
+from .transport import Refusal
+
+ERROR_TYPES = {400: "invalid_request_error", 401: "authentication_error",
+               404: "not_found_error", 501: "not_supported_error"}
+FLAGS = {"/v1/embeddings": "--embeddings", "/v1/rerank": "--reranking"}
+
+
+class Server(openai.Server):
+    owner = "llamacpp"
+    types = {"messages": list}
+    defaults = openai.Server.defaults | {"slots": 4}
+    routes = openai.Server.routes | {"/v1/rerank": "rerank",
+                                     "/tokenize": "tokenize"}
+    optional = (*openai.Server.optional, *FLAGS)
+
+    def describe(self, model):
+        return super().describe(model) | {"meta": {"size": 1 << 20}}
+
+    def documents(self):
+        return super().documents() | {
+            "/health": {"status": "ok"},
+            "/props": {"total_slots": self.settings.slots},
+            "/slots": [{"id": slot, "is_processing": False}
+                       for slot in range(self.settings.slots)]}
+
+    def find_model(self, name):
+        return self.models[0]
+
+    def validate(self, request):
+        if request.body is None:
+            raise Refusal(500, "[json.exception.parse_error.101] parse error")
+        super().validate(request)
+        # The real server ignores an option of the wrong type.
+        request.body = {name: value for name, value in request.body.items()
+                        if isinstance(value, openai.TYPES.get(name, object))}
+        kind = (request.body.get("response_format") or {}).get("type", "text")
+        if kind not in ("text", "json_object", "json_schema"):
+            raise Refusal(400, f"invalid response_format type: {kind}")
+
+    def streams_usage(self, request):
+        return "chat" not in request.route or super().streams_usage(request)
+
+    def format_error(self, request, refusal):
+        kind = ERROR_TYPES.get(refusal.status, "server_error")
+        return {"error": {"code": refusal.status, "message": refusal.message,
+                          "type": kind}}
+
+    def reply_not_found(self, request):
+        if request.route in FLAGS:
+            raise Refusal(501, f"Start the server with {FLAGS[request.route]}")
+        raise Refusal(404, "File Not Found")
