@@ -9,8 +9,7 @@ time_scale 10
 routers=yes
 port=$(free_port)
 start_server() {
-	start server python3 "$tests/helpers/desktop-server.py" lm-studio \
-	    "$port" qwen
+	mock_server server lm-studio "$port" qwen
 	server=$last
 }
 # host_is NODE CONDITION

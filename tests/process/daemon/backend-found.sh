@@ -13,10 +13,6 @@ command -v jq >/dev/null || skip "jq is not installed"
 unset XDG_RUNTIME_DIR DROVER_RUNTIME_DIRECTORY XDG_CONFIG_HOME \
     XDG_STATE_HOME NOTIFY_SOCKET JOURNAL_STREAM OLLAMA_HOST
 
-stand_in() {
-	start "$1" python3 "$tests/helpers/openai-server.py" "${@:2}"
-	await 20 "$1 to listen" grep -q '^[0-9]' "$work/$1.log"
-}
 names() {
 	"$bin/droverstat" -1 -d "$work/run" -j -t backend |
 	    jq -r '[.tables.backend[] | .name + " " + .state] | sort | join(", ")'
@@ -25,12 +21,11 @@ has_names() {
 	[ "$(names)" = "$1" ]
 }
 
-stand_in one vllm 8000 mistral
-stand_in two vllm 8080 llama sesame
+mock_server one vllm 8000 mistral
+mock_server two vllm 8080 llama key=sesame
 two=$last
 for server in 'lm-studio 1234' 'lemonade 13305' 'koboldcpp 5001'; do
-	start "${server% *}" python3 "$tests/helpers/desktop-server.py" \
-	    "${server% *}" "${server#* }" model
+	mock_server "${server% *}" "${server% *}" "${server#* }" model
 done
 printf '%s\n' 'node:' '  name: n1' 'cluster:' '  listen: ""' 'router:' \
     '  listen: ""' '  peers: ""' >"$work/drover.conf"
@@ -61,7 +56,7 @@ after=$(($(date -d "${at//\// }" +%s) - began))
 kill "$two" "$droverd"
 await 20 "the server on port 8080 to exit" gone "$two"
 await 20 "droverd to exit" gone "$droverd"
-stand_in swap llama-swap 8080 llama
+mock_server swap llama-swap 8080 llama
 start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
     -s "$work/state"
 await 30 "llama-swap under its released name" has_names \

@@ -1,19 +1,13 @@
 #!/bin/bash
 # vLLM, SGLang and llama-server run on one node.  Each is identified, monitored
-# through its own API, and gets the requests for its models.  openai-server.py
-# mocks the first two.
+# through its own API, and gets the requests for its models.  The first two
+# are mocks.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
 command -v jq >/dev/null || skip "jq is not installed"
 real_install
 
-# stand_in NAME KIND MODEL [KEY] [OPTION...]: start a mock and set $port.
-stand_in() {
-	start "$1" python3 "$tests/helpers/openai-server.py" "$2" 0 "${@:3}"
-	await 20 "$1 to listen" grep -q '^[0-9]' "$work/$1.log"
-	port=$(head -n 1 "$work/$1.log")
-}
 shows() {
 	"$bin/droverstat" -1 -d "$work/run" -j -t backend | jq -e \
 	    ".tables.backend[] | select(.name == \"$1\") | $2" | grep -q true
@@ -29,12 +23,12 @@ answers() {
 }
 
 echo sesame >"$work/key"
-stand_in one vllm /srv/llama sesame
-one=$port
-stand_in two sglang qwen --metrics --cpu 0
-two=$port
-stand_in three vllm mistral
-three=$port
+mock_server one vllm 0 /srv/llama key=sesame
+one=$mock_port
+mock_server two sglang 0 qwen metrics=true cpu=0
+two=$mock_port
+mock_server three vllm 0 mistral
+three=$mock_port
 real_start llama-server 0
 router_run 'backends:' '  - name: fast' "    url: http://127.0.0.1:$one" \
     "    key_file: $work/key" \
@@ -43,7 +37,7 @@ router_run 'backends:' '  - name: fast' "    url: http://127.0.0.1:$one" \
     '  - name: small' "    url: $real_url"
 
 await 30 "vLLM to be up" shows fast '.state == "up" and .kind == "vllm" and
-    .version == "0.26.0" and .models_loaded == 1'
+    .version == "0.32.0" and .models_loaded == 1'
 await 30 "SGLang to be up" \
     shows second '.state == "up" and .kind == "sglang" and
     .version == "0.5.23" and .slots_total == 8'

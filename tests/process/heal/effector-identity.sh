@@ -10,10 +10,11 @@ fi
 ip link set lo up
 
 mkdir -p "$work/state" "$work/bin" "$work/lib/ollama"
-for name in bin/ollama bin/portfwd bin/docker-proxy bin/llama-server \
-    lib/ollama/llama-server; do
-	ln -s "$tests/helpers/ollama-runners.py" "$work/$name"
-done
+ln -s "$mock_program" "$work/bin/ollama"
+ln -s "$tests/helpers/port-forwarder.py" "$work/bin/portfwd"
+ln -s "$tests/helpers/port-forwarder.py" "$work/bin/docker-proxy"
+echo 'import signal; signal.pause()' |
+    tee "$work/bin/llama-server" >"$work/lib/ollama/llama-server"
 
 # configure PORT SERVER-PORT
 configure() {
@@ -48,7 +49,8 @@ expect_running() {
 		! has_exited "$pid" || fail "process $pid was stopped"
 	done
 }
-ollama="python3 $work/bin/ollama serve"
+ollama="python3 $work/bin/ollama serve a,b version=0.30.0 loaded=2"
+ollama+=" runners=$work"
 
 # A forwarder with an unknown name answers like the server behind it.
 # shellcheck disable=SC2086 # a list of words
@@ -88,12 +90,12 @@ has_exited "$server" || fail "the server was not restarted"
 expect_running "$forwarder"
 
 # An Ollama that comes up between two probes is still recognized as Ollama.
-ollama="DROP_FIRST_REQUEST=yes $ollama" configure 11001 11001
+ollama="$ollama drop_first=1" configure 11001 11001
 effect 0 "generates text with 1 model" backend.restart a:latest
 
 # LM Studio responds to any path with status 200, and loads models on demand.
 printf '%s\n' 'backends:' '  - name: one' '    url: http://127.0.0.1:11009' \
-    "    command: python3 $tests/helpers/desktop-server.py lm-studio 11009 a" \
+    "    command: python3 $mock_program lm-studio 11009 a" \
     >"$work/drover.conf"
 effect 0 "loads its models on demand" backend.restart
 read -r server _ <"$work/state/effector/children/one"

@@ -7,18 +7,10 @@
 command -v jq >/dev/null || skip "jq is not installed"
 
 backends=()
-# mock KIND MODEL [OPTION...]: start a backend that is named after its kind.
+# mock KIND MODEL [SETTING...]: start a backend that is named after its kind.
 mock() {
-	case $1 in
-	vllm|sglang|llama-swap)
-		start "$1" python3 "$tests/helpers/openai-server.py" "$1" 0 \
-		    "${@:2}" --cpu 0 ;;
-	*)	start "$1" python3 "$tests/helpers/desktop-server.py" "$1" 0 \
-		    "${@:2}" ;;
-	esac
-	await 20 "$1 to listen" grep -q '^[0-9]' "$work/$1.log"
-	backends+=("  - name: $1"
-	    "    url: http://127.0.0.1:$(head -n 1 "$work/$1.log")")
+	mock_server "$1" "$1" 0 "${@:2}"
+	backends+=("  - name: $1" "    url: $mock_url")
 }
 
 # expect FILTER PATH [BODY]: the response of the router must match.
@@ -45,9 +37,9 @@ model_is() {
 	row_has model "$1" ".state == \"$2\""
 }
 
-mock vllm /models/Llama-3
-mock sglang Qwen/Qwen3
-mock llama-swap a,b --load 3
+mock vllm /models/Llama-3 cpu=0
+mock sglang Qwen/Qwen3 cpu=0
+mock llama-swap a,b cpu=0 load=3
 mock lm-studio studio/idle,studio/used
 mock lemonade Lemon-idle,Lemon-used
 mock koboldcpp koboldcpp/used,idle.kcpps

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Verify the table in drover-endpoints(7), which lists the paths that each kind
-# of server supports directly, through translation or not at all.  vLLM needs a
-# GPU, so openai-server.py mocks it.
+# of server supports directly, through translation or not at all.  vLLM takes
+# minutes to start, so it is a mock.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/real.sh"
 . "$tests/lib/router-library.sh"
@@ -14,12 +14,11 @@ real_start llama-server 0 --alias llama
 llama=$real_url
 real_start llama-server 0 -m "$real/vectors.gguf" --alias llama-vectors \
     --reranking
-start vllm python3 "$tests/helpers/openai-server.py" vllm 0 mistral
-await 20 "the stand-in to listen" grep -q '^[0-9]' "$work/vllm.log"
+mock_server vllm vllm 0 mistral enable=/v1/embeddings,/v1/rerank
 router_run 'backends:' '  - name: ollama' "    url: $ollama" \
     '  - name: llama' "    url: $llama" \
     '  - name: vectors' "    url: $real_url" \
-    '  - name: vllm' "    url: http://127.0.0.1:$(head -n 1 "$work/vllm.log")"
+    '  - name: vllm' "    url: $mock_url"
 for model in tiny vectors llama llama-vectors mistral; do
 	await 30 "the model $model" output_has "\"$model:latest\"" \
 	    curl -sS "$router/api/tags"
