@@ -19,10 +19,8 @@ start_manager() {
 	await 60 "Alertmanager to start" curl -sf "$manager/-/ready"
 }
 start_models() {
-	start models python3 "$tests/helpers/models-server.py" "$work/ports" \
-	    "1@$((port_base + 12))"
+	mock_server models ollama $((port_base + 12)) m1-1
 	models=$last
-	await 60 "the model server to start" test -e "$work/ports"
 }
 # firing COUNT: Alertmanager has that many alerts for the backend.
 firing() {
@@ -116,7 +114,6 @@ resolved test || fail "the test incident is open: $(cat "$work/seen")"
 
 await 60 "the backend to be up" has n1 backends 'any(.backends[]; .state == "up")'
 kill -KILL "$models"
-rm "$work/ports"
 await 60 "the alert" firing 1
 await 20 "mail to the valid addresses" grep -qx \
     'drover@example.org to a@example.org b@example.org' "$work/mail"

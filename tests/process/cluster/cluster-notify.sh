@@ -7,11 +7,9 @@
 
 start receiver python3 "$tests/helpers/notify-receiver.py" "$work/port" "$work/seen"
 # Use a reserved port, because it stays unused for minutes during the test.
-start models python3 "$tests/helpers/models-server.py" "$work/ports" \
-    "1@$((port_base + 12))"
+mock_server models ollama $((port_base + 12)) m1-1
 models=$last
 await 60 "the receiver to start" test -e "$work/port"
-await 60 "the model server to start" test -e "$work/ports"
 touch "$work/seen"
 hook=http://127.0.0.1:$(cat "$work/port")
 notify=("notify:" "  - name: night" "    webhook: $hook/night" "    delay: 1s"
@@ -23,7 +21,7 @@ notify=("notify:" "  - name: night" "    webhook: $hook/night" "    delay: 1s"
 # A leader change caused by a stall would duplicate a notification in flight.
 patient='  election_timeout: 5s'
 found_cluster "$patient" "backends:" "  - name: only" \
-    "    url: http://127.0.0.1:$(cat "$work/ports")" "${notify[@]}"
+    "    url: $mock_url" "${notify[@]}"
 nodes='n1 n2 n3'
 for node in n2 n3; do
 	join_node "$node" "$patient" "${notify[@]}"
@@ -88,8 +86,7 @@ other_leads() {
 	see_leader n1 && [ "$leading" != "$before" ]
 }
 await 20 "another node is the leader" other_leads
-start models python3 "$tests/helpers/models-server.py" "$work/again" \
-    "1@$(cat "$work/ports")"
+mock_server models ollama "$mock_port" m1-1
 await 150 "the failed delivery is reported" has "$leading" notify \
     'any(.notify[]; .name == "night" and (.problem | test("503")))'
 rm "$work/seen.closed"

@@ -11,8 +11,7 @@ cleanup_test() {
 }
 
 # This backend has no command, so drover cannot restart it.
-start models python3 "$tests/helpers/models-server.py" "$work/ports" 1
-await 30 "the second server to start" test -e "$work/ports"
+mock_server models ollama 0 m1-1
 stand_in_start ollama 0
 kill -KILL "$real_pid"
 cat >"$work/ollama" <<END
@@ -24,7 +23,7 @@ chmod +x "$work/ollama"
 configure n1 'policies:' '  - name: none' '    class: "*"' \
     '    stage: observe' 'backends:' '  - name: one' "    url: $real_url" \
     "    command: $work/ollama" '  - name: other' \
-    "    url: http://127.0.0.1:$(cat "$work/ports")"
+    "    url: $mock_url"
 export DROVER_EFFECT_LEDGER=$work/ledger
 run_node n1
 is() {

@@ -5,9 +5,11 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
-start models python3 "$tests/helpers/models-server.py" "$work/ports" 1 1 1
-await 30 "model servers" test -e "$work/ports"
-mapfile -t ports <"$work/ports"
+ports=()
+for i in 1 2 3; do
+	mock_server "models$i" ollama 0 "m$i-1"
+	ports+=("$mock_port")
+done
 
 # Mock journalctl.  The cursor of an entry is its line number.
 mkdir "$work/path"
@@ -68,10 +70,9 @@ and no end" ] || fail "$node: $(logs $node n1/named -l 3)"
 	logs $node n1 | grep -q ' core\[' ||
 	    fail "$node: droverd's log is missing"
 done
-echo "from the other server" >>"$work/models.log"
-[ "$(logs n2 n1/other)" = 'from the other server' ] ||
+logs n2 n1/other | finds -x "${ports[2]}" ||
     fail "wrong log for the other backend: $(logs n2 n1/other)"
-logs n2 n1/other -j | jq -e --arg log "$work/models.log" \
+logs n2 n1/other -j | jq -e --arg log "$work/models3.log" \
     '.source == $log and .node == "n1" and .backend == "other"' >/dev/null ||
     fail "wrong log source: $(logs n2 n1/other -j)"
 

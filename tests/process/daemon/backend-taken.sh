@@ -11,7 +11,7 @@ mkdir -p "$work/state"
 # The backend's command starts a mock Ollama.
 cat >"$work/server" <<END
 #!/bin/sh
-exec python3 "$tests/helpers/models-server.py" "$work/ports" 1@$port
+exec python3 "$mock_program" ollama $port m1-1
 END
 chmod +x "$work/server"
 printf '%s\n' 'backends:' '  - name: one' "    url: http://127.0.0.1:$port" \
@@ -78,7 +78,7 @@ by_hand() {
 	by_hand=$(server)
 }
 # Responding like a model server proves nothing, because a proxy does that too.
-by_hand python3 "$tests/helpers/models-server.py" "$work/ports" "2@$port"
+by_hand python3 "$mock_program" ollama "$port" m1-1,m1-2
 effect 0 '' backend.start
 effect 20 "(pid $by_hand) has its port" backend.restart
 ! gone "$by_hand" || fail "an unidentified process was stopped"

@@ -8,7 +8,7 @@ command -v ss >/dev/null || skip "ss is not installed"
 port=$(free_port)
 cat >"$work/server" <<END
 #!/bin/sh
-exec python3 "$tests/helpers/models-server.py" "$work/ports" 1@$port
+exec python3 "$mock_program" ollama $port m1-1
 END
 chmod +x "$work/server"
 mkdir -m 0700 "$work/run" "$work/state"

@@ -5,11 +5,10 @@
 . "$tests/lib/cluster-library.sh"
 time_scale 4
 
-start models python3 "$tests/helpers/models-server.py" "$work/ports" 300
+mock_server models ollama 0 'm1-{1..300}'
 models=$last
-await 10 "the server to listen" test -s "$work/ports"
 routers=yes configure n1 'backends:' '  - name: one' \
-    "    url: http://127.0.0.1:$(cat "$work/ports")" \
+    "    url: $mock_url" \
     'circuit_breaker:' '  reset_timeout: 2s'
 run_node n1
 
@@ -33,12 +32,12 @@ expect_error() {
 }
 
 attempts() {
-	wc -l <"$work/ports.unloadable"
+	grep -c '^fault unloadable' "$work/models.log"
 }
 
 await 30 "the model to work" output_has ' 200$' post /api/generate m1-2
 
-: >"$work/ports.unloadable"
+mock_set models '{"faults": {"m1-1:latest": "unloadable"}}'
 error='unable to load model: /blobs/sha256-0'
 began=$SECONDS
 for _ in 1 2 3 4 5; do
@@ -56,7 +55,7 @@ has n1 faults 'all(.faults[]; .class == "model.failing" or
     .severity == "info" or (.target != "n1/one"))' ||
     fail "the backend is blamed: $(ctl n1 faults)"
 
-rm "$work/ports.unloadable"
+mock_set models '{"faults": {}}'
 await 30 "a trial to succeed" output_has ' 200$' post /api/generate m1-1
 await 30 "model.failing to clear" active model.failing 'length == 0'
 

@@ -7,13 +7,11 @@
 . "$tests/lib/cluster-library.sh"
 
 counts=(8000 8000 8000 9000)
-start servers python3 "$tests/helpers/models-server.py" "$work/ports" "${counts[@]}"
-await 30 "the servers" test -f "$work/ports"
-mapfile -t ports <"$work/ports"
 backends=('backends:')
-for i in 0 1 2 3; do
-	backends+=("  - name: b$((i + 1))"
-	    "    url: http://127.0.0.1:${ports[i]}")
+for i in 1 2 3 4; do
+	mock_server "b$i" ollama 0 "m$i-{1..${counts[i - 1]}}" tokens=1 \
+	    "text=from b$i"
+	backends+=("  - name: b$i" "    url: $mock_url")
 done
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes
@@ -26,7 +24,7 @@ join_node n2
 answers() {
 	curl -sS --max-time 30 "http://$(router_of "$1")/api/generate" \
 	    -d "{\"model\": \"$2\", \"prompt\": \"x\"}" |
-	    grep -qF "\"response\": \"$3\""
+	    grep -qF "from b$3"
 }
 
 for node in n1 n2; do
@@ -67,7 +65,7 @@ await 60 "all models in the list" tags
 # Not all routes fit in the table, but those with problems are shown.
 is_open() {
 	curl -sS --max-time 30 "http://$(router_of n1)/api/generate" \
-	    -d '{"model": "m3-7999", "prompt": "trouble"}'
+	    -d '{"model": "m3-7999", "prompt": "drop:m3-7999"}'
 	"$bin/droverstat" -t route -j | jq -e '.tables.route[] |
 	    select(.model == "m3-7999:latest" and .breaker == "open")'
 }
