@@ -26,8 +26,10 @@ reconfigure() {
 	configure "$@"
 	"$ctl" config reload >"$work/reload.log"
 }
+# generate MEMBERS [LABEL]: the label appears in the server's log.
 generate() {
-	curl -fsS --noproxy '*' -m 30 http://127.0.0.1:11434/api/generate \
+	curl -fsS --noproxy '*' -m 30 \
+	    "http://127.0.0.1:11434/api/generate?${2:-}" \
 	    -d "{\"model\":\"tiny:latest\",$1}"
 }
 # approve CLASS: approve the proposed restart for a fault.
@@ -48,12 +50,13 @@ for name in 'my server' ../images/x '' -x; do
 done
 
 mkdir "$work/shared"
-touch "$work/shared/gpu"
-cp "$tests/helpers/ollama-gpu.py" "$work/shared/ollama"
+cp -r "${mock_program%/*}" "$work/shared"
+ln -s mock/serve "$work/shared/ollama"
 podman_start
-podman_run ollama 11434 -v "$work/shared:/state" localhost/empty \
-    /usr/bin/python3 /state/ollama serve
-await 30 "the server to listen" generate '"prompt":"first"'
+podman_run ollama 11434 -v "$work/shared:/state" -e OLLAMA_HOST=0.0.0.0:11434 \
+    localhost/empty /bin/sh -c '[ ! -e /state/broken ] &&
+    exec /usr/bin/python3 /state/ollama serve tiny size=1073741824'
+await 30 "the server to listen" generate '"prompt":"a"' first
 configure
 launch
 await 30 "the advice" backend_has '.repair == "unlisted" and
@@ -72,20 +75,19 @@ await 30 "the container to be found" backend_has \
     '.repair == "container" and .message == ""'
 
 start follow "$ctl" logs -f n1/ollama
-await 30 "the old lines" grep -qx 'prompt first' "$work/follow.log"
-generate '"prompt":"second"' >/dev/null
-await 30 "the new line" grep -qx 'prompt second' "$work/follow.log"
+await 30 "the old lines" grep -q '?first' "$work/follow.log"
+generate '"prompt":"a"' second >/dev/null
+await 30 "the new line" grep -q '?second' "$work/follow.log"
 kill "$last"
-[ "$(grep -cx -e starting -e 'prompt first' "$work/follow.log")" -eq 2 ] ||
+[ "$(grep -c -e '^11434$' -e '?first' "$work/follow.log")" -eq 2 ] ||
     fail "lines were lost or repeated"
 
 # The model's only replica falls back to the CPU.  It is still loaded when the
 # first plan is approved, and has expired when the second one is.
 for keep_alive in -1 0; do
 	await 30 "the model to be on the GPU" on_gpu
-	rm "$work/shared/gpu"
+	curl -fsS --noproxy '*' http://127.0.0.1:11434/mock -d '{"gpu": 0}'
 	generate '"prompt":"third"' >/dev/null
-	touch "$work/shared/gpu"
 	await 90 "a plan" plan '.state == "proposed"' model.offgpu
 	generate "\"keep_alive\":$keep_alive" >/dev/null
 	approve model.offgpu

@@ -8,6 +8,7 @@ done
 ip link set lo up
 # Podman uses these directories whatever its options say.
 mount -t tmpfs -o mode=755 none /run
+mkdir -p /var/lib/containers
 mount -t tmpfs -o mode=755 none /var/lib/containers
 mount -t tmpfs none /dev/shm
 engine=$work/engine
