@@ -6,15 +6,14 @@
 . "$tests/lib/router-library.sh"
 command -v jq >/dev/null || skip "jq is not installed"
 
-start backend python3 "$tests/helpers/head-server.py" "$work/backend.port" "$work/asked"
+mock_server backend ollama 0 small loaded=1 tokens=1
 start collector python3 "$tests/helpers/otlp-server.py" "$work/collector.port" \
     "$work/seen" "x-token: secret-of-ours"
-await 30 "a backend and a collector" \
-    test -s "$work/backend.port" -a -s "$work/collector.port"
+await 30 "a collector" test -s "$work/collector.port"
 echo 'X-Token: secret-of-ours' >"$work/headers"
 touch "$work/seen"
 backends=("backends:" "  - name: one"
-    "    url: http://127.0.0.1:$(<"$work/backend.port")" "    kind: ollama")
+    "    url: $mock_url" "    kind: ollama")
 
 # ask ID [CURL OPTION...]
 ask() {
@@ -24,6 +23,10 @@ ask() {
 	    -H "X-Request-Id: $id" -w '%{http_code}' "$@" \
 	    "$router/api/generate" \
 	    -d '{"model": "small", "prompt": "whisper of mine"}'
+}
+# Print the last trace context that the backend received.
+forwarded() {
+	mock_control backend | jq -r '[.[].headers.traceparent | values][-1]'
 }
 answers() {
 	[ "$(ask first)" = 200 ]
@@ -58,8 +61,8 @@ router_run "${backends[@]}"
 await 30 "a response" answers
 [ "$(ask plain -H "traceparent: 00-$trace-$parent-01")" = 200 ] ||
     fail "$(<"$work/answer")"
-grep -qi "^traceparent: 00-$trace-$parent-01" "$work/asked" ||
-    fail "the trace ID was not passed on: $(<"$work/asked")"
+[ "$(forwarded)" = "00-$trace-$parent-01" ] ||
+    fail "the trace ID was not passed on: $(forwarded)"
 [ -z "$(exporters)" ] || fail "an exporter runs without being configured"
 
 # A reload enables telemetry.
@@ -70,13 +73,11 @@ kill -HUP "$droverd"
 # The exporter starts at the current end of the log.
 await 30 "the exporter" test -s "$work/state/telemetry.place"
 own_span() {
-	: >"$work/asked"
 	ask traced -H "traceparent: 00-$trace-$parent-01" >/dev/null
-	! grep -qi "^traceparent: 00-$trace-$parent-01" "$work/asked"
+	[ "$(forwarded)" != "00-$trace-$parent-01" ]
 }
 await 10 "a span of the router" own_span
-span=$(sed -n "s/^traceparent: 00-$trace-\(.*\)-01.*/\1/Ip" "$work/asked" |
-    tail -n 1)
+span=$(forwarded | sed -n "s/^00-$trace-\(.*\)-01/\1/p")
 # Requests sent before the router reloaded have the same request id.
 traced_span() {
 	span_of traced | jq -ec --arg span "$span" \

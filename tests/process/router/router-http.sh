@@ -40,12 +40,12 @@ send() {
 	exec 3<&- 3>&-
 }
 
-start server python3 "$tests/helpers/head-server.py" "$work/port" "$work/seen"
-await 30 "a server" test -s "$work/port"
+mock_server server ollama 0 small,large loaded=2 \
+    'headers={"X-Hop": 1, "Connection": "keep-alive, x-hop", "X-End": 1}'
 # run MODE: start a router with that value of router.keys.
 run() {
 	router_run "  keys: $1" 'backends:' '  - name: tiny' \
-	    "    url: http://127.0.0.1:$(cat "$work/port")" '    kind: ollama'
+	    "    url: $mock_url" '    kind: ollama'
 }
 generates='{"model": "small", "prompt": "a"}'
 run auto
@@ -61,10 +61,9 @@ must_give 200 /api/generate -d "$generates" -H 'X-Own: 1' -H 'X-Far: 1' \
     -H 'Connection: x-own, keep-alive'
 head_lacks '^X-Hop:'
 head_has '^X-End: 1'
-tail -n 20 "$work/seen" >"$work/last"
-grep -qi '^X-Far: 1' "$work/last" || fail "no X-Far: $(<"$work/last")"
-! grep -qi '^X-Own:' "$work/last" ||
-    fail "X-Own was forwarded: $(<"$work/last")"
+mock_control server | jq -e 'map(.headers) |
+    any(."x-far" == "1") and all(."x-own" == null)' >/dev/null ||
+    fail "the wrong headers were forwarded: $(mock_control server)"
 
 # Errors give the reason in both a header and the body.
 must_give 405 /api/chat
