@@ -9,11 +9,12 @@
 routers=yes
 via=n1 key=none
 
-# mock NAME MODEL [KEY]: start a server and set $url.
+# mock NAME MODEL [SETTING...]: start a server and set $url.  Each request uses
+# 100 tokens.
 mock() {
-	start "$1" python3 "$tests/helpers/prompted-server.py" "${@:2}"
-	await 20 "$1 to listen" grep -q '^[0-9]' "$work/$1.log"
-	url=http://127.0.0.1:$(head -n 1 "$work/$1.log")
+	mock_server "$1" openai 0 "${@:2}" prompt_tokens=98 tokens=2 \
+	    enable=/v1/audio/transcriptions disable=/v1/messages
+	url=$mock_url
 }
 
 # send PATH [CURL OPTION...]: set $got to the status and the model that served.
@@ -79,7 +80,7 @@ mock first org/First
 first_url=$url
 mock second second
 second_url=$url second_pid=$last
-mock api big secret
+mock api big key=secret
 found_cluster 'circuit_breaker:' '  failure_threshold: 100' 'backends:' \
     '  - name: ollama' "    url: $real_url" \
     '  - name: first' "    url: $first_url" '    slots: 1' \
@@ -120,13 +121,13 @@ check 200 '.has_more == false and
 check 200 'all(.models[]; .name != "big:latest")' /api/ps
 check '200*' '.id == "default"' /v1/models/default
 check '200 tiny' '.details.format == "gguf"' /api/show -d '{"name": "default"}'
-check '200 org/First' .model /v1/audio/transcriptions -F model=chain -F file=x
+check '200 org/First' .text /v1/audio/transcriptions -F model=chain -F file=x
 check 400 '.error | test("alias")' /api/delete -X DELETE \
     -d '{"model": "default"}'
 check 400 '.error | test("alias")' /api/pull -d '{"model": "default"}'
 
 # Fallbacks, also from a translated request to a native one.
-for word in fail cut long pay; do
+for word in fail drop long pay; do
 	expect '200 second' chain "$word:org/First"
 	await 30 "the first model to be used again" gives '200 org/First' chain
 done
@@ -139,13 +140,14 @@ await 20 "a short prompt to fit" gives '200 tiny' roomy
 expect '200 second' roomy "$(printf 'word %.0s' {1..12000})" /api/chat
 traced 'tiny: context too small'
 says 'alias roomy removed' alias remove roomy
-expect '200 org/First' chain hold:org/First &
+mock_set first '{"faults": {"org/First": "hold"}}'
+expect '200 org/First' chain held &
 held=$!
-await 20 "a request to hold the slot" grep -q hold: "$work/first.log"
+await 20 "a request to hold the slot" output_has held mock_control first
 expect '200 second' chain
 traced 'org/First: queue limit reached'
 expect '200 second' same
-curl -sS --noproxy '*' -o /dev/null "$first_url/mock/release"
+mock_set first '{"faults": {}}'
 wait $held || fail "the held request failed"
 
 # Joined names share the load, and embeddings use no other model.
@@ -171,7 +173,7 @@ check 200 '[.data[].id] | sort == ["chain", "default", "embed", "far", "same",
     "second"]' /v1/models
 new_key put plain
 expect '500 second' chain 'fail:org/First fail:second'
-! grep -q '^/' "$work/api.log" || fail "unwanted: $(cat "$work/api.log")"
+! grep -q '^POST' "$work/api.log" || fail "unwanted: $(cat "$work/api.log")"
 new_key put rich --hosted
 for model in hosted:api/big library/HOSTED:api/big; do
 	expect 403 $model
