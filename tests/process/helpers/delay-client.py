@@ -4,9 +4,10 @@
 usage: delay-client.py WORK BIN PORT SERVER_PID API...
 
 An API is "native" or "openai", with "-whole" for non-streaming responses.  The
-router at PORT has the mock NVML and three delay-server.py backends.  Backend a
+router at PORT has the mock NVML and three mock Ollama backends.  Backend a
 has two models, and b and c share a third, which is used for retries.
 """
+import concurrent.futures
 import http.client
 import itertools
 import json
@@ -41,8 +42,36 @@ def replace(name, text):
     os.rename(f"{work}/new", f"{work}/{name}")
 
 
-def behave(**settings):
-    replace("a.json", json.dumps(settings))
+def control(backend, method, **settings):
+    with open(f"{work}/{backend}.log") as log:
+        return fetch(log.readline(), "/mock", method, json.dumps(settings))
+
+
+def behave(load=0, token=0.01, stall=0, gpu=1, pad=0):
+    control("a", "POST", load=load, token_time=token, stall=stall, gpu=gpu,
+            text=" w{}" + "x" * pad)
+
+
+def start_request(backends, **options):
+    """Return a request's future, and the backend that has received it."""
+    marker = f"started-{next(numbers)}-x"
+    future = concurrent.futures.ThreadPoolExecutor().submit(
+        ask, marker, **options)
+    return future, until("the request", lambda: next(
+        (name for name in backends if marker in control(name, "GET")), None))
+
+
+def ask_with_retry():
+    """Send a request whose first attempt is dropped after a second."""
+    for name in "bc":
+        control(name, "POST", faults={"twin:8b": "hold"})
+    future, first = start_request("bc", model="twin:8b")
+    control("c" if first == "b" else "b", "POST", faults={})
+    time.sleep(1)
+    control(first, "POST", faults={"twin:8b": "drop"})
+    name = future.result()
+    control(first, "POST", faults={})
+    return name
 
 
 def set_gpu(reasons=0, foreign=False):
@@ -65,9 +94,9 @@ def await_model(name, share=1):
     settle()
 
 
-def fetch(where, path):
+def fetch(where, path, method="GET", body=None):
     link = http.client.HTTPConnection("127.0.0.1", int(where), timeout=60)
-    link.request("GET", path)
+    link.request(method, path, body)
     return link.getresponse().read().decode()
 
 
@@ -86,6 +115,7 @@ def ask(*turns, model="big:70b", tokens=20, send=0, read=0):
     name = f"request-{next(numbers)}"
     body = json.dumps({
         "model": model, "stream": "whole" not in api, "max_tokens": tokens,
+        "options": {"num_predict": tokens},
         "messages": [{"role": ("user", "assistant")[i % 2], "content": text}
                      for i, text in enumerate(turns or [name])]}).encode()
     link = http.client.HTTPConnection("127.0.0.1", int(port), timeout=60)
@@ -133,14 +163,10 @@ def timed_causes():
            "other:32b")
     await_model("big:70b")
     behave()
-    os.unlink(f"{work}/a.json.busy")
-    blocker = threading.Thread(target=ask, kwargs={"tokens": 150})
-    blocker.start()
-    until("the blocker", lambda: os.path.exists(f"{work}/a.json.busy"))
+    blocker, _ = start_request("a", tokens=150)
     expect("queue", ask(), "waiting for a slot")
-    blocker.join()
-    replace("b.json.fail", "")
-    expect("retry", ask(model="twin:8b"), "a failed attempt on n1/")
+    blocker.result()
+    expect("retry", ask_with_retry(), "a failed attempt on n1/")
 
 
 def node_causes():

@@ -9,15 +9,12 @@ echo 'count 1' >"$FAKE_NVML"
 cp "$DROVER_BUILD/tests/libfake-nvml-new.so" "$work/nvml.so"
 mkdir "$work/sys"
 backends=()
-echo '{}' | tee "$work/a.json" >"$work/b.json"
 for name in c b a; do
-	port=$(free_port)
-	arguments=("$work/b.json" twin:8b)
-	[ $name != a ] || arguments=("$work/a.json" big:70b other:32b)
-	start "$name" python3 "$tests/helpers/delay-server.py" "$port" \
-	    "${arguments[@]}"
-	backends+=("  - name: $name" "    url: http://127.0.0.1:$port"
-	    '    kind: ollama')
+	models=twin:8b
+	[ $name != a ] || models=big:70b,other:32b
+	mock_server $name ollama 0 $models size=$((1 << 30)) loaded=1 \
+	    max_loaded=1 slots=1 byte_time=0.0002 token_time=0.01
+	backends+=("  - name: $name" "    url: $mock_url" '    kind: ollama')
 done
 server=$last
 router_run 'backends:' "${backends[@]}" 'collect:' '  interval: 200ms' \
