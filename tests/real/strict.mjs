@@ -1,5 +1,5 @@
 // Read translated responses with the official SDKs, whose stream readers throw
-// on a missing or misplaced event.  The backend is endpoint-server.py.
+// on a missing or misplaced event.  The backend is a mock.
 //
 //	node strict.mjs URL MODEL
 import assert from "node:assert/strict";
@@ -24,8 +24,8 @@ for (const respond of [
 	const [reasoning, message, call] = grouped.output;
 	const custom = await ask({ tools: [{ type: "custom", name: "c" }] });
 
-	assert.equal(reasoning.summary[0].text, "Hm.");
-	assert.equal(message.content[0].text, "Well.");
+	assert.equal(reasoning.summary[0].text, " w0");
+	assert.equal(message.content[0].text, " w1");
 	assert.deepEqual([call.namespace, call.name], ["ns", "f"]);
 	assert.equal(custom.output[2].type, "custom_tool_call");
 	assert.equal(custom.output[2].input, "x");
@@ -41,7 +41,7 @@ for (const respond of [
 	    tools: [{ name: "f", input_schema: { type: "object" } }] });
 
 	assert.deepEqual({ ...content[0] },
-	    { type: "thinking", thinking: "Hm.", signature: "" });
+	    { type: "thinking", thinking: " w0", signature: "" });
 	assert.deepEqual(content[2].input, { input: "x" });
 	assert.equal(usage.input_tokens, 321);
 }

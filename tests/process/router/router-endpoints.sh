@@ -7,12 +7,14 @@
 command -v jq >/dev/null || skip "jq is not installed"
 
 backends=()
-# mock NAME MODEL [full]
+extras=/v1/audio/speech,/v1/audio/translations,/score,/v1/load_lora_adapter
+# mock NAME MODEL [full]: only a full server has the less common endpoints.
 mock() {
-	start "$1" python3 "$tests/helpers/endpoint-server.py" "${@:2}"
-	await 20 "$1 to listen" grep -q '^[0-9]' "$work/$1.log"
-	backends+=("  - name: $1"
-	    "    url: http://127.0.0.1:$(head -n 1 "$work/$1.log")")
+	local paths=(enable=/v1/embeddings 'disable=/v1/messages,/v1/responses')
+	[ $# -eq 2 ] || paths=("enable=$extras")
+	mock_server "$1" vllm 0 "$2" "${paths[@]}" cpu=0 tools=true \
+	    context=100000000 prompt_tokens=321 tokens=7
+	backends+=("  - name: $1" "    url: $mock_url")
 }
 
 # gives STATUS PATH [CURL OPTION...]
@@ -37,12 +39,12 @@ is_counted() {
 
 all_are_loaded() {
 	[ "$("$bin/droverstat" -1 -d "$work/run" -j -t model |
-	    jq '.tables.model | length')" = 6 ]
+	    jq '.tables.model | length')" = 7 ]
 }
 
 mock bare1 m
 mock bare2 m
-mock full m full
+mock full m,own full
 mock one s full
 mock two s full
 mock plain p
@@ -88,15 +90,24 @@ done
 [ "$(grep -l /v1/responses "$work"/{one,two}.log | wc -l)" = 1 ] ||
     fail 'a conversation left the backend that stores it'
 
-# With some of these lengths, the router's tail cuts the first event in two.
+# llama-server reports the prompt only in the first event.  With some of these
+# lengths, the router's tail cuts that event in two.
 for length in 1 {540..680..20} 5000; do
+	mock_set full "$(jq -nr --argjson length "$length" '[
+	    {type: "message_start", message: {usage: {input_tokens: 21,
+		cache_read_input_tokens: 300, output_tokens: 0}}},
+	    {type: "content_block_delta", delta: {text: ("a" * $length)}},
+	    {type: "message_delta", usage: {output_tokens: 7}},
+	    {type: "message_stop"}] | map("data: \(tojson)\n\n") |
+	    {replies: [{match: "^POST /v1/messages", body: add,
+		media: "text/event-stream"}]}')"
 	must_give 200 /v1/messages -H "X-Request-Id: m$length" \
-	    -d '{"model": "s", "stream": true, "max_tokens": '"$length"'}'
+	    -d '{"model": "own", "stream": true, "max_tokens": 9}'
 done
 must_give 200 /score -H 'X-Request-Id: score' -d '{"model": "m"}'
 must_give 200 /v1/chat/completions -H 'X-Request-Id: chat' \
     -d '{"model": "p:latest", "stream": true, "messages": [{"role": "user"}]}'
-! grep 'chat with p:latest' "$work/plain.log" ||
+! grep 'completions p:latest' "$work/plain.log" ||
     fail "a stream does not use the backend's name for the model"
 ! grep -q usage "$work/response" || fail 'the client did not ask for usage'
 for id in m1 m{540..680..20} m5000 score chat; do
@@ -114,6 +125,9 @@ must_say '16777216 bytes (16 MiB), set by router.request_size'
 must_give 200 /api/embed -d '{"model": "p", "input": "a"}'
 must_say '"load_duration":0'
 
+# Only the request is measured, so keep the response small.
+mock_set plain '{"replies": [{"match": "^POST /v1/embeddings",
+    "body": {"data": [{"embedding": [1]}]}}]}'
 # A sanitizer keeps freed memory.
 if [ -z "${DROVER_SANITIZE:-}" ]; then
 	python3 "$tests/helpers/large-requests.py" "$router" p \

@@ -5,10 +5,9 @@
 . "$tests/lib/router-library.sh"
 
 stand_in_install
-start mock python3 "$tests/helpers/endpoint-server.py" tiny
-await 20 'the mock to listen' grep -q '^[0-9]' "$work/mock.log"
-router_run 'backends:' '  - name: mock' \
-    "    url: http://127.0.0.1:$(head -n 1 "$work/mock.log")"
+mock_server mock vllm 0 tiny cpu=0 tools=true thinking=1 tokens=2 \
+    prompt_tokens=321 disable=/v1/messages,/v1/responses
+router_run 'backends:' '  - name: mock' "    url: $mock_url"
 await 30 'the router to serve the model' model_answers
 (cd "$stand_in" &&
     ./node "$DROVER_SOURCE/tests/real/strict.mjs" "$router" tiny) ||
