@@ -10,11 +10,10 @@ backends=()
 add() {
 	backends+=("  - name: $1" "    url: $2")
 }
-# mock OWNER MODEL...
+# mock KIND MODELS [SETTING...]
 mock() {
-	start "$1" python3 "$tests/helpers/naming-server.py" "$@"
-	await 20 "$1 to listen" grep -q '^[0-9]' "$work/$1.log"
-	add "$1" "http://127.0.0.1:$(head -n 1 "$work/$1.log")"
+	mock_server "$1" "$1" 0 "${@:2}" cpu=0
+	add "$1" "$mock_url"
 }
 # chat STATUS PATH MODEL [TEXT [MEMBERS]]: sets id to the ID of the request.
 id=0
@@ -32,9 +31,13 @@ traced() {
 	await 20 "the trace to show $1" output_has "$1" \
 	    "$bin/droverctl" -d "$work/run" trace "r$id"
 }
+# names MOCK: print the model of each request, except for canaries.
+names() {
+	mock_control "$1" | jq -r '.[] | select(.path != "/v1/completions").model'
+}
 received() {
-	[ "$(tail -n 1 "$work/$1.log")" = "$2" ] ||
-	    fail "$1 received $(tail -n 1 "$work/$1.log"), not $2"
+	[ "$(names "$1" | tail -n 1)" = "$2" ] ||
+	    fail "$1 received $(names "$1" | tail -n 1), not $2"
 }
 replicas() {
 	"$bin/droverstat" -1 -d "$work/run" -j -t model |
@@ -58,8 +61,9 @@ real_start llama-server 0 --alias coder,both -c 512
 add small "$real_url"
 real_start llama-server 0 --alias both,tiny,cold
 add large "$real_url"
-mock vllm Qwen/Qwen3 "$path" quota busy
-mock sglang base sql=base
+mock vllm "Qwen/Qwen3,$path,quota,busy" tools=true \
+    'faults={"quota": "limited", "busy": "busy"}'
+mock sglang base,sql enable=/v1/audio/transcriptions
 mock llama-swap listed
 router_run 'backends:' "${backends[@]}" \
     'routes:' '  - model: cold' '    policy: round-robin'
@@ -119,9 +123,8 @@ for api in /api/chat /v1/chat/completions; do
 	grep -qi '^retry-after: 30' "$work/head" || fail "$(<"$work/head")"
 	chat 429 $api busy
 done
-[ "$(grep -c quota "$work/vllm.log") $(grep -c busy "$work/vllm.log")" = \
-    '2 6' ] ||
-    fail "wrong number of retries after 429: $(sort "$work/vllm.log" | uniq -c)"
+[ "$(names vllm | grep -c quota) $(names vllm | grep -c busy)" = '2 6' ] ||
+    fail "wrong number of retries after 429: $(names vllm | sort | uniq -c)"
 curl -fsS --noproxy '*' "$router/tokenize" \
     -d '{"model": "qwen/qwen3:latest"}' >/dev/null
 received vllm Qwen/Qwen3
