@@ -4,19 +4,19 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/router-library.sh"
 
-start server python3 "$tests/helpers/failing-server.py" "$work/port"
-await 30 "a server" test -s "$work/port"
+mock_server server llama-server 0 small tokens=1 text=a
 router_run 'backends:' '  - name: small' \
-    "    url: http://127.0.0.1:$(cat "$work/port")" '    kind: llama-server'
+    "    url: $mock_url" '    kind: llama-server'
 
-# ask PROMPT STREAM: print the status, the content type and the body.
+# ask FAULT STREAM: print the status, the content type and the body.
 ask() {
 	curl -sS --noproxy '*' --max-time 20 -o "$work/answer" \
 	    -w '%{http_code} %{content_type}\n' "$router/api/generate" \
-	    -d "{\"model\": \"small\", \"prompt\": \"$1\", \"stream\": $2}"
+	    -d "{\"model\": \"small\", \"prompt\": \"$1:small\",
+	    \"stream\": $2}"
 	cat "$work/answer"
 }
-# must_say PROMPT STREAM TEXT: require exactly TEXT, ignoring the model name and
+# must_say FAULT STREAM TEXT: require exactly TEXT, ignoring the model name and
 # timestamps.
 must_say() {
 	local got
@@ -25,7 +25,7 @@ must_say() {
 }
 await 30 "a response" output_has '"done":true' ask good true
 
-error='{"error":"no room"}'
+error='{"error":"out of memory"}'
 word='{"response":"a","done":false}'
 half='{"error":"the server sent an incomplete response"}'
 must_say first true "500 application/json
