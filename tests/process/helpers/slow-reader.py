@@ -1,11 +1,9 @@
-"""The backend and the clients of router-slow-reader.sh.
+"""The responses and the clients of router-slow-reader.sh.
 
-slow-reader.py backend PORT
+slow-reader.py replies
 slow-reader.py read PORT ROUTER_PID plain|tls
 """
-import functools
 import http.client
-import http.server
 import json
 import socket
 import ssl
@@ -20,8 +18,6 @@ TOKEN = "token, "
 HEAP_BYTES_MAX = 64 << 10
 # The kernel may exceed the router's limit of 64 KiB by one segment.
 KERNEL_BYTES_MAX = 160 << 10
-MODELS = {"models": [{"name": "mock:latest", "model": "mock:latest",
-                      "size": 1, "size_vram": 1, "digest": "d1" * 12}]}
 CHAT = {"messages": [{"role": "user", "content": "hi"}], "stream": True}
 WHOLE = {"prompt": "hi", "stream": False}
 # Each case has a path, a request, and the number of tokens in the response.
@@ -37,58 +33,26 @@ CASES = {
 
 def line(text, done):
     return json.dumps({"model": "mock", "created_at": "2026-01-01T00:00:00Z",
-                       "response": text, "done": done}).encode() + b"\n"
+                       "response": text, "done": done}) + "\n"
 
 
 def event(delta, reason):
-    return b"data: %b\n\n" % json.dumps({"id": "1", "choices": [
-        {"index": 0, "delta": delta, "finish_reason": reason}]}).encode()
+    return "data: %s\n\n" % json.dumps({"id": "1", "choices": [
+        {"index": 0, "delta": delta, "finish_reason": reason}]})
 
 
-def chunks(parts):
-    return b"".join(b"%x\r\n%b\r\n" % (len(p), p) for p in parts + [b""])
-
-
-@functools.cache
-def response(path, streams):
-    """Return the content type and the body.  Ollama's stream has one token in
-    each chunk, and the OpenAI stream has 500."""
-    if not streams:
-        return "application/json", chunks([line(TOKEN * 10 * TOKENS, True)])
-    if path == "/api/generate":
-        return "application/x-ndjson", chunks(
-            [line(TOKEN, False)] * TOKENS + [line("", True)])
-    return "text/event-stream", chunks(
-        [event({"content": TOKEN}, None) * 500] * (TOKENS // 500) +
-        [event({}, "stop") + b"data: [DONE]\n\n"])
-
-
-class Backend(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-
-    def reply(self, status, content_type, body):
-        self.send_response(status)
-        self.send_header("Content-Type", content_type)
-        self.send_header("Transfer-Encoding", "chunked")
-        self.end_headers()
-        try:
-            self.wfile.write(body)
-        except ConnectionError:
-            self.close_connection = True
-
-    def do_GET(self):
-        self.reply(200, "application/json", chunks(
-            [json.dumps({**MODELS, "version": "0.9.6"}).encode()]))
-
-    def do_POST(self):
-        body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        if self.path in ("/api/generate", "/v1/chat/completions"):
-            self.reply(200, *response(self.path, body.get("stream", True)))
-        else:
-            self.reply(404, "text/plain", chunks([b"404 page not found"]))
-
-    def log_message(self, *arguments):
-        pass
+def replies():
+    """Return the mock's responses.  Ollama's stream has one token in each
+    chunk, and the OpenAI stream has 500."""
+    return [
+        {"match": '/api/generate .*"stream": ?false',
+         "media": "application/json",
+         "chunks": [(line(TOKEN * 10 * TOKENS, True), 1)]},
+        {"match": "/api/generate", "media": "application/x-ndjson",
+         "chunks": [(line(TOKEN, False), TOKENS), (line("", True), 1)]},
+        {"match": "/v1/chat/completions",
+         "chunks": [(event({"content": TOKEN}, None) * 500, TOKENS // 500),
+                    (event({}, "stop") + "data: [DONE]\n\n", 1)]}]
 
 
 class Reader(http.client.HTTPConnection):
@@ -203,7 +167,7 @@ def read(port, pid, secure):
     sys.exit(0 if all(results) else "the router holds too much")
 
 
-if sys.argv[1] == "backend":
-    http.server.ThreadingHTTPServer(("127.0.0.1", int(sys.argv[2])),
-                                    Backend).serve_forever()
-read(int(sys.argv[2]), int(sys.argv[3]), sys.argv[4] == "tls")
+if sys.argv[1] == "replies":
+    print(json.dumps({"replies": replies()}))
+else:
+    read(int(sys.argv[2]), int(sys.argv[3]), sys.argv[4] == "tls")

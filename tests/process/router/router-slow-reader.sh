@@ -6,8 +6,8 @@
 command -v openssl >/dev/null || skip "openssl is not installed"
 
 helper=$tests/helpers/slow-reader.py
-backend_port=$(free_port)
-start backend python3 "$helper" backend "$backend_port"
+mock_server backend ollama 0 mock version=0.9.6 loaded=1 disable=/v1/messages
+python3 "$helper" replies | mock_set backend @-
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes \
     -days 2 -subj /CN=localhost -keyout "$work/key.pem" \
     -out "$work/certificate.pem" 2>/dev/null
@@ -21,7 +21,7 @@ has_model() {
 check() {
 	router_run "${@:3}" '  workers: 1' '  silence_time: 1s' \
 	    backends: '  - name: mock' '    kind: ollama' '    slots: 128' \
-	    "    url: http://127.0.0.1:$backend_port" \
+	    "    url: $mock_url" \
 	    routes: '  - cache: true' '    tpot: 10s' '    ttft: 1m'
 	await 30 "the router to list the model" has_model "$2"
 	python3 "$helper" read "$router_port" "$(pid_of router)" "$1" ||
