@@ -37,7 +37,7 @@ open_demo()
 	made_runtime=$cluster
 	first=$cluster/n1/run
 	export DROVER_DEMO_DIRECTORY=$cluster PYTHONDONTWRITEBYTECODE=1
-	export PATH=$PWD/tools/demo:$PATH
+	export PATH=$PWD/tools/demo:$PATH PYTHONPATH=$PWD/tests
 	unset DROVER_TEST_TIME_SCALE DROVER_TOKEN_FILE
 	say "starting the demo; its model servers and GPUs are simulated"
 	start_director || return

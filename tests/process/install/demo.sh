@@ -10,8 +10,9 @@ command -v tmux >/dev/null || skip "tmux is not installed"
 
 # Give quickstart the programs under test, so that it does not build any.
 tree="$work/a tree"
-mkdir -p "$tree/build" "$work/tmp"
+mkdir -p "$tree/build" "$tree/tests" "$work/tmp"
 cp -r "$DROVER_SOURCE/quickstart" "$DROVER_SOURCE/tools" "$tree"
+cp -r "$DROVER_SOURCE/tests/mock" "$tree/tests"
 ln -s "$bin/.." "$tree/build/release"
 echo '#!/bin/sh' >"$tree/tools/build"
 export XDG_STATE_HOME=$work XDG_CONFIG_HOME=$work
@@ -44,7 +45,7 @@ request() {
 
 responds() {
 	request "$1" | sed "s/gemma3/$2/; s/curl/& -m 5 --noproxy '*'/" | sh |
-	    finds '"response": "simulated '
+	    finds '"response":"simulated '
 }
 
 # The first "a" may only select the plan, or warn that the selection has moved.
