@@ -11,7 +11,7 @@ add_library(drover-core-parts STATIC
 	sample/log_reader.c sample/processes.c
 	sample/reclaimable.c sample/router_progress.c sample/router_reader.c
 	sample/router_rows.c sample/rows.c sample/scrub.c
-	sample/traffic.c sample/waiting.c
+	sample/startup.c sample/traffic.c sample/waiting.c
 
 	state/leader_tasks.c state/reload.c
 	state/reload_text.c state/replicas.c state/shared.c

@@ -43,6 +43,8 @@
  * multi-node server.
  */
 #define MEMBER_POLLS	150
+/* Time for which backend.start waits; some servers need minutes to listen. */
+#define START_WAIT_MS	30000
 
 /* Match the target by name, or by the shortened form used for long names. */
 static bool
@@ -104,7 +106,7 @@ is_blocked(const struct builtin_case *asked,
 /* Wait until the port accepts connections.  Health is verified later. */
 static bool
 wait_listening(const struct builtin_case *asked,
-    const struct config_backend_entry *backend)
+    const struct config_backend_entry *backend, int64_t until_ms)
 {
 	struct addrinfo *address, hints = { .ai_socktype = SOCK_STREAM };
 	struct http_url url;
@@ -117,6 +119,7 @@ wait_listening(const struct builtin_case *asked,
 	    getaddrinfo(url.host, url.port, &hints, &address) != 0)
 		return false;
 	while (!listens && blocked < MEMBER_POLLS &&
+	    clock_ms(CLOCK_BOOTTIME) < until_ms &&
 	    supervised_read(asked->directory, backend->name, &child) == 0 &&
 	    supervised_lives(&child)) {
 		blocked += is_blocked(asked, backend, why);
@@ -163,7 +166,7 @@ start_as(const struct builtin_case *asked,
 	backend_record_url(asked, backend, true);
 	if (!waits)
 		return STEP_CODE_DONE;
-	if (wait_listening(asked, backend))
+	if (wait_listening(asked, backend, INT64_MAX))
 		return builtin_say(STEP_CODE_DONE, "started%s and listening at "
 		    "%s", as, backend->url);
 	if (is_blocked(asked, backend, why))
@@ -549,6 +552,26 @@ record_user(const struct builtin_case *asked,
 	identity_free(&runner.identity);
 }
 
+/* Wait for a single-node server that has been started since began_ms. */
+static void
+await_start(const struct builtin_case *asked,
+    const struct config_backend_entry *backend, int64_t began_ms)
+{
+	struct supervised_child child;
+
+	if (backend->spread[0] != '\0' ||
+	    supervised_read(asked->directory, backend->name, &child) != 0 ||
+	    !supervised_is_of_boot(&child) || child.started_ms < began_ms)
+		return;
+	if (wait_listening(asked, backend, began_ms + START_WAIT_MS))
+		(void)builtin_say(0, "started and listening at %s",
+		    backend->url);
+	else if (!supervised_lives(&child))
+		(void)builtin_say(0, "the server exited immediately; see "
+		    "%s/backends/%s.log", asked->state_directory,
+		    backend->name);
+}
+
 int
 backend_start(const struct builtin_case *asked)
 {
@@ -556,6 +579,7 @@ backend_start(const struct builtin_case *asked)
 	struct supervised_child child;
 	char why[SPREAD_STATUS_BYTES];
 	int lock = builtin_lock(asked);
+	int64_t began_ms = clock_ms(CLOCK_BOOTTIME);
 	size_t i;
 
 	spread_start_member(asked);
@@ -573,11 +597,13 @@ backend_start(const struct builtin_case *asked)
 		    is_blocked(asked, backend, why)) &&
 		    !supervised_lives(&child))) &&
 		    occupant_find_holder(backend->url) == 0)
-			/* Do not wait for the nodes of a multi-node server. */
-			(void)start(asked, backend, backend->spread[0] == '\0');
+			(void)start(asked, backend, false);
 		else
 			record_user(asked, backend);
 	}
+	/* Wait only now, so that a slow server does not delay the others. */
+	for (i = 0; i < asked->config->backend_count; i++)
+		await_start(asked, &asked->config->backends[i], began_ms);
 	close(lock);
 	return STEP_CODE_DONE;
 }

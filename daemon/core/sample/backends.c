@@ -638,6 +638,8 @@ backends_update(struct backends *backends,
 			    requests->effector, status);
 		if (requests->sleep != NULL)
 			requests->sleep(requests->context, entry, status);
+		startup_update(&entry->startup, &backends->counts[i],
+		    clock_ms(CLOCK_BOOTTIME), status);
 		/* A server that droverd has just started is not yet down. */
 		if (entry->state == DROVER_BACKEND_STATE_UNKNOWN &&
 		    status->state == DROVER_BACKEND_STATE_DOWN &&

@@ -204,6 +204,22 @@ struct backend_sleep {
 	bool		 was_loading;
 };
 
+/* startup.c.  Zero it first.  The times are those of CLOCK_BOOTTIME. */
+struct backend_startup {
+	struct process_stat process;	/* pid is 0 if none was found */
+	int64_t		 listened_ms;	/* when the port was last open */
+	int64_t		 search_ms;	/* when the next search is due */
+	int64_t		 delay_ms;	/* between searches */
+};
+
+/*
+ * Change the state from down to loading if a local server process is starting
+ * and has not yet opened the backend's port.  Call it in every sample.
+ */
+void	startup_update(struct backend_startup *startup,
+	    const struct client_count *count, int64_t now_ms,
+	    struct backend_status *status);
+
 struct backend_entry {
 	struct backend_watch		*watch;
 	uint64_t			 settings;	/* 0 if discovered */
@@ -226,6 +242,7 @@ struct backend_entry {
 	int64_t				 engines;
 	struct traffic			 traffic;
 	struct backend_sleep		 sleep;
+	struct backend_startup		 startup;
 	struct backend_waiting		 waiting;
 	struct hang_row			 hang;
 	/* hang_model_id() of the model to probe. */
