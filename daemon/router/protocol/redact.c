@@ -6,6 +6,7 @@
 #include "http/request.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "router/protocol/json_index.h"
 
 #define OMISSION	"[...]"
 /* Searching a larger body for each word would hold up other requests. */
@@ -13,22 +14,23 @@
 
 /* Without these exemptions, a long prompt would erase every message. */
 static const char usual_words[] =
-    "a aborted access after allocate allowed an and api are argument assert "
-    "at available backend bad be been body busy by cache call canceled "
-    "cancelled cannot check closed connection content context could crashed "
-    "cuda deadline decode details device did disconnected does due during "
-    "embedding embeddings empty encountered end eof error exceed exceeded "
-    "exceeds exit expected failed failure for format found from gateway "
-    "generation gpu had has illegal image in incomplete input internal "
-    "invalid is it json key killed kv large length limit limitations llama "
-    "load loading logs long longer many maximum may memory message messages "
-    "missing model must no not of ollama on or out output overloaded "
-    "parameter parse parsing peer process processing prompt provider quota "
-    "rate read refused request requests required reset resource response "
-    "runner running s server service signal size slot status stopped stream "
-    "support supported template terminated than the this timed timeout to "
-    "token tokens too tool tools type unable unavailable unexpected "
-    "unexpectedly unknown unsupported upstream value was while with ";
+    "a aborted access after allocate allowed an and api are argument array "
+    "assert at available backend bad be been body boolean busy by cache call "
+    "canceled cancelled cannot check closed connection content context could "
+    "crashed cuda deadline decode details device did disconnected does due "
+    "during embedding embeddings empty encountered end eof error exceed "
+    "exceeded exceeds exit expected failed failure float for format found "
+    "from gateway generation gpu had has illegal image in incomplete input "
+    "integer internal invalid is it json key killed kv large length limit "
+    "limitations llama load loading logs long longer many maximum may memory "
+    "message messages missing model must no not number object of ollama on "
+    "option or out output overloaded parameter parse parsing peer process "
+    "processing prompt provider quota rate read refused request requests "
+    "required reset resource response runner running s server service signal "
+    "size slot status stopped stream string support supported template "
+    "terminated than the this timed timeout to token tokens too tool tools "
+    "type unable unavailable unexpected unexpectedly unknown unsupported "
+    "upstream value was while with ";
 
 static size_t
 word_length(const char *text)
@@ -58,20 +60,28 @@ contains(const char *text, const char *word, size_t length)
 	return text != NULL && memmem(text, strlen(text), word, length) != NULL;
 }
 
-/* Check whether the word names a parameter, such as "temperature". */
 static bool
-is_parameter(struct json_part body, const char *word, size_t length)
+has_member(struct json_part object, const char *word, size_t length)
 {
 	struct json_part name, value;
 	struct json_scan scan;
 
-	if (json_scan_begin(&scan, body, '{') != 0)
+	if (object.length == 0 || json_scan_begin(&scan, object, '{') != 0)
 		return false;
 	while (json_scan_next(&scan, &name, &value) > 0)
 		if (name.length == length + 2 &&
 		    memcmp(name.at + 1, word, length) == 0)
 			return true;
 	return false;
+}
+
+/* Check whether the word names a parameter, such as "temperature". */
+static bool
+is_parameter(struct json_part body, const char *word, size_t length)
+{
+	return body.length <= BODY_BYTES_MAX &&
+	    (has_member(body, word, length) ||
+	    has_member(json_part_get(body, "options"), word, length));
 }
 
 static bool
@@ -112,6 +122,18 @@ starts_quotation(const char *message, const char *at)
 	return strchr("\"`{[<\\", *at) != NULL;
 }
 
+/* Return the length of a quoted parameter or model name at "at", or 0. */
+static size_t
+quoted_name_length(const struct redact_request *request, const char *at)
+{
+	const char *end = *at == '"' || *at == '\'' ? strchr(at + 1, *at) :
+	    NULL;
+	size_t length = end != NULL ? (size_t)(end - at) - 1 : 0;
+
+	return length > 0 && (contains(request->model, at + 1, length) ||
+	    is_parameter(request->body, at + 1, length)) ? length + 2 : 0;
+}
+
 void
 redact_message(char *message, size_t size, const struct redact_request *request)
 {
@@ -123,7 +145,8 @@ redact_message(char *message, size_t size, const struct redact_request *request)
 	for (char *at = message; *at != '\0'; at += MAX(length, 1)) {
 		length = word_length(at);
 		if (length == 0) {
-			quoted = quoted || starts_quotation(message, at);
+			length = quoted_name_length(request, at);
+			quoted |= length == 0 && starts_quotation(message, at);
 		} else if (is_private(request, at, length, quoted)) {
 			if (first == NULL)
 				first = at;

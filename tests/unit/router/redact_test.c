@@ -42,6 +42,8 @@ diagnoses_are_kept(void)
 	expect(BODY, "CUDA error: out of memory", NULL);
 	expect(BODY, "\"llama3\" does not support 'temperature'", NULL);
 	expect(BODY, "the model's window holds 4096 tokens", NULL);
+	expect("{\"options\":{\"seed\":[]}}",
+	    "option \"seed\" should be positive", NULL);
 	expect("", "model runner has unexpectedly stopped", NULL);
 }
 
