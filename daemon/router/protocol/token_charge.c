@@ -1,5 +1,6 @@
 #include "router/protocol/token_charge.h"
 
+#include <errno.h>
 #include <stdlib.h>
 
 #include "lib/util.h"
@@ -9,6 +10,34 @@
 #define CHOICES_MAX		128
 /* With more estimated tokens per event, an event is not a single token. */
 #define EVENT_TOKENS_MAX	4
+/* A chat template adds role markers, and often a default system prompt. */
+#define TEMPLATE_TOKENS		32
+
+enum member {
+	PROMPT,
+	INPUT,
+	CHOICES,
+	COMPLETIONS,
+	/* The rest limit the output. */
+	MAX_TOKENS,
+	MAX_COMPLETION_TOKENS,
+	MAX_OUTPUT_TOKENS,
+	PREDICT,
+	OPTIONS,
+	MEMBERS
+};
+
+static const char *const member_names[MEMBERS] = {
+	[PROMPT] = "prompt",
+	[INPUT] = "input",
+	[CHOICES] = "n",
+	[COMPLETIONS] = "n_cmpl",
+	[MAX_TOKENS] = "max_tokens",
+	[MAX_COMPLETION_TOKENS] = "max_completion_tokens",
+	[MAX_OUTPUT_TOKENS] = "max_output_tokens",
+	[PREDICT] = "n_predict",
+	[OPTIONS] = "options",
+};
 
 static uint32_t
 bounded(uint64_t count)
@@ -30,12 +59,12 @@ read_count(struct json_part value)
 
 /* Servers differ in which member they obey, so use the largest. */
 static uint32_t
-largest_count(const struct json_index *body, const char *const *names)
+largest_count(const struct json_part *first, const struct json_part *last)
 {
 	uint32_t largest = 0, count;
 
-	for (; *names != NULL; names++) {
-		count = read_count(json_index_get(body, *names));
+	for (; first <= last; first++) {
+		count = first->at != NULL ? read_count(*first) : 0;
 		largest = MAX(largest, count);
 	}
 	return largest;
@@ -62,28 +91,29 @@ count_ids(struct json_part list, bool nested)
 struct token_demand
 token_charge_demand(const struct request_fields *fields)
 {
-	static const char *const limits[] = { "max_tokens", "n_predict",
-		"max_completion_tokens", "max_output_tokens", NULL };
-	static const char *const choices[] = { "n", "n_cmpl", NULL };
-	const struct json_index *body = &fields->index;
-	struct json_part prompt = json_index_get(body, "prompt"), element;
-	struct token_demand demand = { .limit = largest_count(body, limits),
-		.choices = largest_count(body, choices) };
-	uint32_t ollama = read_count(json_part_get(
-	    json_index_get(body, "options"), "num_predict"));
+	struct json_part values[MEMBERS], element;
+	struct token_demand demand = { 0 };
+	int error = json_index_members(&fields->index, member_names, values,
+	    MEMBERS);
 
-	demand.limit = MAX(demand.limit, ollama);
+	if (values[OPTIONS].at != NULL)
+		values[OPTIONS] = json_part_get(values[OPTIONS], "num_predict");
+	demand.limit = largest_count(&values[MAX_TOKENS], &values[OPTIONS]);
+	demand.choices = largest_count(&values[CHOICES], &values[COMPLETIONS]);
+	/* The server may obey the other one of two duplicate members. */
+	if (error == -EEXIST)
+		demand = (struct token_demand){ .choices = 2 };
 	if (demand.choices == 0 || demand.choices == COUNT_MAX)
 		demand.choices = 1;
 	demand.choices = MIN(demand.choices, CHOICES_MAX);
 	if (fields->several)
-		JSON_EACH(element, prompt)
+		JSON_EACH(element, values[PROMPT])
 			demand.prompts++;
 	demand.prompts = MAX(demand.prompts, 1);
 	/* Code and most languages need a third more tokens than English. */
 	demand.prompt = bounded(fields->prompt_tokens * UINT64_C(4) / 3 +
-	    count_ids(prompt, false) +
-	    count_ids(json_index_get(body, "input"), false));
+	    count_ids(values[PROMPT], false) + count_ids(values[INPUT], false) +
+	    (fields->chat != 0 ? TEMPLATE_TOKENS : 0));
 	return demand;
 }
 

@@ -25,7 +25,6 @@ enum number {
 	PROMPT_NATIVE,		/* llama-server's /completion */
 	ANSWER_NATIVE,
 	TOTAL,
-	/* The meter ignores the rest. */
 	PROMPT_PER_SECOND,
 	PROMPT_NS,
 	PROMPT_MS,
@@ -36,7 +35,7 @@ enum number {
 	NUMBERS
 };
 
-_Static_assert(TOTAL + 1 == TOKEN_METER_COUNTS, "a meter holds every count");
+_Static_assert(NUMBERS == TOKEN_METER_COUNTS, "a meter holds every count");
 
 enum meter_state {
 	METER_BETWEEN,
@@ -84,52 +83,6 @@ static const struct token_name texts[] = {
 #undef NAME
 };
 
-/*
- * Identify the member name before a colon, or return NUMBERS.  Generated text
- * cannot match, because its quotes are escaped.
- */
-static enum number
-number_at(const char *text, const char *colon)
-{
-	size_t before = (size_t)(colon - text);
-	enum number i;
-
-	if (before < 3 || colon[-1] != '"')
-		return NUMBERS;
-	for (i = 0; i < NUMBERS; i++)
-		if (before >= names[i].length &&
-		    colon[-3] == names[i].text[names[i].length - 3] &&
-		    memcmp(colon - names[i].length, names[i].text,
-		    names[i].length) == 0)
-			break;
-	return i;
-}
-
-/* Find the last value of each name in a single pass. */
-static void
-read_numbers(const char *text, size_t length, uint64_t numbers[NUMBERS])
-{
-	const char *at = text, *end = text + length, *colon;
-	enum number which;
-	uint64_t number;
-
-	memset(numbers, 0, NUMBERS * sizeof(numbers[0]));
-	while ((colon = memchr(at, ':', (size_t)(end - at))) != NULL) {
-		at = colon + 1;
-		while (at < end && *at == ' ')
-			at++;
-		if (at == end || *at < '0' || *at > '9')
-			continue;
-		which = number_at(text, colon);
-		if (which == NUMBERS)
-			continue;
-		for (number = 0; at < end && *at >= '0' && *at <= '9' &&
-		    number < NUMBER_MAX; at++)
-			number = number * 10 + (uint64_t)(*at - '0');
-		numbers[which] = number;
-	}
-}
-
 static uint32_t
 count_of(uint64_t number)
 {
@@ -176,13 +129,11 @@ prompt_speed(const uint64_t numbers[NUMBERS])
 }
 
 struct tokens
-token_count_reported(const char *tail, size_t length)
+token_meter_reported(const struct token_meter *meter)
 {
-	uint64_t numbers[NUMBERS];
-	struct tokens counts;
+	const uint64_t *numbers = meter->counts;
+	struct tokens counts = combine_counts(numbers);
 
-	read_numbers(tail, length, numbers);
-	counts = combine_counts(numbers);
 	counts.prompt_speed = prompt_speed(numbers);
 	counts.report = (struct delay_report){
 		.load_ms = (float)numbers[LOAD_NS] / 1e6f,
@@ -215,14 +166,23 @@ byte_weight(unsigned char byte)
 static const char *
 scan_string(struct token_meter *meter, const char *at, const char *end)
 {
+	/* A newline ends it too, as a comment may have an unpaired quote. */
+	static const bool stops[256] = {
+		['"'] = true, ['\\'] = true, ['\n'] = true
+	};
 	const char *start = at;
-	bool escaped = meter->escaped;
 	size_t length;
 
-	/* A newline ends it too, as a comment may have an unpaired quote. */
-	for (; at < end && *at != '\n' && (escaped || *at != '"'); at++)
-		escaped = !escaped && *at == '\\';
-	meter->escaped = escaped && at == end;
+	at += meter->escaped;
+	meter->escaped = false;
+	for (;;) {
+		while (at < end && !stops[(unsigned char)*at])
+			at++;
+		if (at == end || *at != '\\')
+			break;
+		meter->escaped = at + 1 == end;
+		at += meter->escaped ? 1 : 2;
+	}
 	length = MIN((size_t)(at - start),
 	    sizeof(meter->name) - meter->name_length);
 	memcpy(meter->name + meter->name_length, start, length);
@@ -244,6 +204,7 @@ find_name(const struct token_meter *meter, const struct token_name *list,
 
 	for (i = 0; i < count; i++)
 		if (list[i].length == length + 2 &&
+		    list[i].text[1] == meter->name[0] &&
 		    memcmp(list[i].text + 1, meter->name, length) == 0)
 			break;
 	return i;
@@ -273,15 +234,15 @@ static const char *
 scan_number(struct token_meter *meter, const char *at, const char *end)
 {
 	for (; at < end && *at >= '0' && *at <= '9'; at++)
-		meter->number = count_of(meter->number * UINT64_C(10) +
-		    (uint64_t)(*at - '0'));
+		meter->number = MIN(meter->number * 10 + (uint64_t)(*at - '0'),
+		    NUMBER_MAX);
 	if (at == end)
 		return end;
 	meter->counts[meter->which] = meter->number;
 	if (meter->which == PROMPT_READ || meter->which == PROMPT_CACHED)
-		meter->prompt_sum += meter->number;
+		meter->prompt_sum += count_of(meter->number);
 	if (meter->which == ANSWER_LLAMA) {
-		meter->generated_sum += meter->number;
+		meter->generated_sum += count_of(meter->number);
 		meter->timings++;
 	}
 	meter->state = METER_BETWEEN;
@@ -317,14 +278,4 @@ token_meter_scan(struct token_meter *meter, const char *bytes, size_t length)
 			meter->state = METER_BETWEEN;
 		}
 	}
-}
-
-struct tokens
-token_meter_reported(const struct token_meter *meter)
-{
-	uint64_t numbers[NUMBERS] = { 0 };
-
-	for (size_t i = 0; i < TOKEN_METER_COUNTS; i++)
-		numbers[i] = meter->counts[i];
-	return combine_counts(numbers);
 }

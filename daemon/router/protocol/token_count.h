@@ -18,14 +18,11 @@ struct tokens {
 	struct delay_report report;
 };
 
-/* Parse the tail of a response in any supported API. */
-struct tokens token_count_reported(const char *tail, size_t length);
-
 /*
  * A meter reads a whole response in pieces of any size.  It finds the reported
  * counts wherever they are, and measures the generated text for an estimate.
  */
-#define TOKEN_METER_COUNTS	14
+#define TOKEN_METER_COUNTS	21
 
 /* The state of one response; zero it before use. */
 struct token_meter {
@@ -35,15 +32,15 @@ struct token_meter {
 	bool		escaped;
 	char		name[28];	/* the last string, if it fits */
 	uint64_t	quarters;	/* the text, in quarters of a token */
-	uint32_t	number;
-	uint32_t	counts[TOKEN_METER_COUNTS];
+	uint64_t	number;
+	uint64_t	counts[TOKEN_METER_COUNTS];
 	/* llama-server can send timings for each prompt and choice. */
 	uint32_t	timings, prompt_sum, generated_sum;
 };
 
 void	token_meter_scan(struct token_meter *meter, const char *bytes,
 	    size_t length);
-/* Return the counts reported so far.  Speeds and times are not set. */
+/* Return the counts and timings that have been reported so far. */
 struct tokens token_meter_reported(const struct token_meter *meter);
 
 /*

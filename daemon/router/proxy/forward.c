@@ -424,7 +424,8 @@ static void
 on_free(struct forward *forward, bool client_left)
 {
 	count_pause(forward);
-	forward_charge(forward, false);
+	if (!forward->request->charged)
+		forward_charge(forward, false);
 	if (client_left)
 		load_take_over(forward);
 	forward_free(forward);

@@ -200,7 +200,7 @@ void	forward_probe_end(struct forward *forward);
 
 /*
  * forward_charge.c: set request->charge when the response is complete, or when
- * the request ends before that.  Later calls do nothing.
+ * the request ends before that.  Sets request->charged if it costs anything.
  */
 void	forward_charge(struct forward *forward, bool complete);
 

@@ -62,7 +62,7 @@ forward_charge(struct forward *forward, bool complete)
 		.hosted = alias_hosted_part(request->model) != NULL,
 	};
 
-	if (forward->direct || request->caller.peer || request->charged ||
+	if (forward->direct || request->caller.peer ||
 	    (!responded && !running && earlier == 0))
 		return;
 	request->charged = true;

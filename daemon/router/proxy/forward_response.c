@@ -408,8 +408,6 @@ parse_usage(struct forward *forward)
 {
 	struct request *request = forward->request;
 	const struct tokens reported = token_meter_reported(&request->meter);
-	const struct tokens timings = token_count_reported(forward->tail,
-	    forward->tail_bytes);
 
 	if (reported.prompt > forward->earlier_tokens &&
 	    (!request->fields.several ||
@@ -419,8 +417,8 @@ parse_usage(struct forward *forward)
 	if (reported.generated > 0 && (forward->repeats.ends < 2 ||
 	    reported.generated > request->tokens))
 		request->tokens = forward->earlier_tokens + reported.generated;
-	request->facts.report = timings.report;
-	forward->ticket->prompt_speed = timings.prompt_speed;
+	request->facts.report = reported.report;
+	forward->ticket->prompt_speed = reported.prompt_speed;
 	forward->ticket->prompt_counted = reported.prompt;
 	if (!forward->streams)
 		forward->ticket->alike = token_repeat_in_tail(forward->tail,

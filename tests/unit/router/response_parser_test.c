@@ -127,6 +127,15 @@ completion_distinguished_from_truncation(void)
 	    99, false, &heard), 1);
 }
 
+static struct tokens
+read_counts(const char *response, size_t length)
+{
+	struct token_meter meter = { 0 };
+
+	token_meter_scan(&meter, response, length);
+	return token_meter_reported(&meter);
+}
+
 static void
 token_counts_parsed(void)
 {
@@ -144,23 +153,23 @@ token_counts_parsed(void)
 	    "\"output_tokens\":11}},\"type\":\"response.completed\"}\n\n",
 	    messages[] = "{\"usage\":{\"cache_read_input_tokens\":16,"
 	    "\"input_tokens\":1,\"output_tokens\":4}}";
-	struct tokens said = token_count_reported(ollama, strlen(ollama));
+	struct tokens said = read_counts(ollama, strlen(ollama));
 
 	CU_ASSERT_EQUAL(said.prompt, 26);
 	CU_ASSERT_EQUAL(said.generated, 298);
-	said = token_count_reported(openai, strlen(openai));
+	said = read_counts(openai, strlen(openai));
 	CU_ASSERT_EQUAL(said.prompt, 7);
 	CU_ASSERT_EQUAL(said.generated, 11);
-	said = token_count_reported(llama, strlen(llama));
+	said = read_counts(llama, strlen(llama));
 	CU_ASSERT_EQUAL(said.prompt, 907);
 	CU_ASSERT_EQUAL(said.generated, 4);
-	said = token_count_reported(responses, strlen(responses));
+	said = read_counts(responses, strlen(responses));
 	CU_ASSERT_EQUAL(said.prompt, 7);
 	CU_ASSERT_EQUAL(said.generated, 11);
-	said = token_count_reported(messages, strlen(messages));
+	said = read_counts(messages, strlen(messages));
 	CU_ASSERT_EQUAL(said.prompt, 17);
 	CU_ASSERT_EQUAL(said.generated, 4);
-	said = token_count_reported("{}", 2);
+	said = read_counts("{}", 2);
 	CU_ASSERT_EQUAL(said.prompt + said.generated, 0);
 }
 
@@ -175,13 +184,13 @@ prompt_speed_parsed(void)
 	    cached[] = "{\"timings\":{\"cache_n\":900,\"prompt_n\":1,"
 	    "\"prompt_ms\":25.1,\"prompt_per_second\":39.8}}";
 
-	CU_ASSERT_DOUBLE_EQUAL(token_count_reported(ollama,
+	CU_ASSERT_DOUBLE_EQUAL(read_counts(ollama,
 	    strlen(ollama)).prompt_speed, 250, 0.1);
-	CU_ASSERT_EQUAL(token_count_reported(llama, strlen(llama)).prompt_speed,
+	CU_ASSERT_EQUAL(read_counts(llama, strlen(llama)).prompt_speed,
 	    255);
-	CU_ASSERT_EQUAL(token_count_reported(cached,
+	CU_ASSERT_EQUAL(read_counts(cached,
 	    strlen(cached)).prompt_speed, 0);
-	CU_ASSERT_EQUAL(token_count_reported("{}", 2).prompt_speed, 0);
+	CU_ASSERT_EQUAL(read_counts("{}", 2).prompt_speed, 0);
 }
 
 /* Content-Length describes a body that is not sent. */
