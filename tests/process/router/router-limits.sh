@@ -90,7 +90,9 @@ for node in $nodes; do
 	await 20 "$node to accept the key" gives 200 "$node"
 done
 
-# If only one router gets requests, it gets nearly the whole limit.
+# If only one router gets requests, it gets the whole limit.
+request n1 600 --parallel --no-progress-meter >"$work/burst"
+[ "$(grep -c 200 "$work/burst")" -ge 597 ] || fail "the burst was refused"
 keep_asking n1
 await 20 'n1 to have most of the limit' \
     parts 'any(.node == "n1" and .share > 80)'
