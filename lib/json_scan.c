@@ -48,6 +48,35 @@ is_image(const char *text, size_t length)
 	return lines <= IMAGE_LOOK_LINES;
 }
 
+/* Return the size in UTF-8 of the UTF-16 unit with these four digits. */
+static size_t
+unit_bytes(const char *digits)
+{
+	if (digits[0] == '0' && digits[1] < '8')
+		return digits[1] == '0' && digits[2] < '8' ? 1 : 2;
+	/* A surrogate is half of a character of four bytes. */
+	return (digits[0] | ' ') == 'd' && digits[1] >= '8' ? 2 : 3;
+}
+
+size_t
+json_text_bytes(struct json_part text)
+{
+	const ptrdiff_t escape = sizeof("\\uXXXX") - 1;
+	const char *at = text.at, *end = text.at + text.length;
+	size_t bytes = text.length;
+
+	while (end - at >= escape) {
+		if (*at != '\\')
+			at = memchr(at, '\\', (size_t)(end - at));
+		if (at == NULL || end - at < escape)
+			break;
+		if (at[1] == 'u')
+			bytes -= (size_t)escape - unit_bytes(at + 2);
+		at += at[1] == 'u' ? escape : 2;
+	}
+	return bytes;
+}
+
 /*
  * Advance from an opening quote to just past the closing one.  Backslashes are
  * counted backwards from each quote, but never past the previous quote, so
@@ -70,7 +99,8 @@ skip_string(struct json_scan *scan)
 	}
 	scan->at = quote + 1;
 	scan->text_bytes += is_image(first, (size_t)(quote - first)) ?
-	    IMAGE_TEXT_BYTES : (uint64_t)(quote - first);
+	    IMAGE_TEXT_BYTES : json_text_bytes((struct json_part){ first,
+	    (size_t)(quote - first) });
 	return 0;
 }
 

@@ -30,7 +30,7 @@ struct json_scan {
 	const char	*end;
 	char		 close;		/* "}" or "]" */
 	bool		 begun;
-	/* Total size of the strings scanned, with a fixed size per image. */
+	/* Size of the strings scanned in UTF-8, with a fixed size per image. */
 	uint64_t	 text_bytes;
 };
 
@@ -51,6 +51,8 @@ bool	json_scan_alone(const struct json_scan *scan);
  * -EBADMSG if it is not a valid string or contains NUL.
  */
 ssize_t	json_part_text(struct json_part part, char *to, size_t size);
+/* Return the length of JSON text, counting each \u escape as UTF-8. */
+size_t	json_text_bytes(struct json_part text);
 /* Check whether a value is null or absent. */
 bool	json_part_none(struct json_part part);
 /* Check for an empty object (if "open" is '{') or array (if it is '['). */

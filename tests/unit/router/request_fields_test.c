@@ -378,7 +378,23 @@ marks_show_shared_prefix(void)
 	CU_ASSERT_EQUAL(read_fields("{\"prompt\":\"a\"}").marks.count, 0);
 }
 
+static void
+escapes_count_as_utf8(void)
+{
+	static const char escaped[] = "\\u003c\\u0437\\u4E2D\\ud83d\\uDE00";
+
+	CU_ASSERT_EQUAL(json_text_bytes((struct json_part){ escaped,
+	    sizeof(escaped) - 1 }), 1 + 2 + 3 + 4);
+	CU_ASSERT_EQUAL(json_text_bytes((struct json_part){ "\\\\u0437", 7 }),
+	    7);
+	CU_ASSERT_EQUAL(read_fields(
+	    "{\"prompt\":\"\\u0437\\u0437\"}").prompt_tokens,
+	    read_fields("{\"prompt\":\"\xd0\xb7\xd0\xb7\"}").prompt_tokens);
+}
+
 static const struct suite_test tests[] = {
+	{ "escapes do not make a prompt longer",
+	    escapes_count_as_utf8 },
 	{ "a Responses conversation is identified",
 	    responses_conversation_identified },
 	{ "requirements are recognized", requirements_recognized },
