@@ -78,6 +78,9 @@ cache_request_is_deterministic(const char *path, const struct json_index *body)
 	}
 	if (json_index_members(body, names, values, 2) != 0)
 		return false;
+	/* Most servers ignore an option whose name is in another case. */
+	values[0] = json_index_exact(body, names[0]);
+	values[1] = json_index_exact(body, names[1]);
 	if (read_number(values[0], &number) && number == 0)
 		return true;
 	/* These APIs have no seed. */

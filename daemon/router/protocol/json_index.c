@@ -95,6 +95,26 @@ json_index_get(const struct json_index *index, const char *name)
 }
 
 struct json_part
+json_index_exact(const struct json_index *index, const char *name)
+{
+	struct json_part key, value, found = { 0 };
+	struct json_scan scan;
+	size_t i;
+
+	if (!index->valid)
+		return found;
+	for (i = 0; i < index->count; i++)
+		if (json_part_is(index->keys[i], name))
+			found = index->values[i];
+	if (index->count == JSON_INDEX_MEMBERS)
+		for (scan = index->rest;
+		    json_scan_next(&scan, &key, &value) > 0;)
+			if (json_part_is(key, name))
+				found = value;
+	return found;
+}
+
+struct json_part
 json_part_get(struct json_part object, const char *name)
 {
 	struct json_index index;

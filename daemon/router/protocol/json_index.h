@@ -37,6 +37,12 @@ int	json_index_members(const struct json_index *index,
 /* Return the last member with this name in any case, or an absent value. */
 struct json_part json_index_get(const struct json_index *index,
 	    const char *name);
+/*
+ * Like json_index_get(), but the case must match, as in Ollama's "options" and
+ * in all requests to other servers.
+ */
+struct json_part json_index_exact(const struct json_index *index,
+	    const char *name);
 /* Like json_index_get(), for a single lookup in an object. */
 struct json_part json_part_get(struct json_part object, const char *name);
 

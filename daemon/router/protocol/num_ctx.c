@@ -37,6 +37,7 @@ num_ctx_set(struct context *context, const struct json_index *body,
 {
 	static const char *const names[] = { "options", "num_ctx" };
 	struct json_part options, number = { 0 }, old;
+	struct json_index index;
 	unsigned int tokens;
 	long wanted;
 
@@ -44,6 +45,8 @@ num_ctx_set(struct context *context, const struct json_index *body,
 	    (!json_part_none(options) &&
 	    json_members(options, names + 1, &number, 1, NULL) != 0))
 		return false;
+	/* Ollama ignores an option whose name is in another case. */
+	number = json_index_exact(json_index_build(&index, options), names[1]);
 	wanted = parse_num_ctx(number);
 	context->unspecified = wanted == 0;
 	tokens = choose_size(context, wanted);

@@ -33,6 +33,8 @@ smaller_context_raised_to_loaded_one(void)
 	    "{\"num_ctx\": 8192,\"seed\":1}}");
 	CU_ASSERT_STRING_EQUAL(asked("{\"options\":{\"num_ctx\":8192}}",
 	    8192, 0), "{\"options\":{\"num_ctx\":8192}}");
+	CU_ASSERT_STRING_EQUAL(asked("{\"options\":{\"Num_Ctx\":1}}", 0, 512),
+	    "{\"options\":{\"num_ctx\":512,\"Num_Ctx\":1}}");
 	/* A larger context is passed through, and the model is reloaded. */
 	CU_ASSERT_STRING_EQUAL(asked("{\"options\":{\"num_ctx\":9000}}",
 	    8192, 0), "{\"options\":{\"num_ctx\":9000}}");
