@@ -7,6 +7,8 @@
 
 /* The longest token, in bytes, that is recognized in non-streaming text. */
 #define PERIOD_MAX	8
+/* The characters of rules, brackets, numbers and binary data. */
+#define FILLERS		" -=_*#~+.:/^%()[]{}0123456789AFXfx"
 
 /* The members that hold a token.  A name also matches as a suffix, so
    "content" covers "reasoning_content". */
@@ -110,6 +112,51 @@ count_other_line(struct repeats *repeats, const char *line, const char *end)
 		repeats->ends++;
 }
 
+/*
+ * Check whether a healthy model may repeat this text, which has JSON's escapes.
+ * White space pads JSON, and the items of lists and tables have separators.
+ * Rules, numbers and binary data are plausible only after some other output,
+ * whereas a model that computes NaN repeats itself from the first token.
+ */
+static bool
+is_plausible_run(const char *text, size_t length, bool from_start)
+{
+	bool blank = true, filler = true;
+	size_t i;
+
+	for (i = 0; i < length; i++) {
+		if (strchr(",;|", text[i]) != NULL)
+			return true;
+		if (text[i] == '\\' && i + 1 < length &&
+		    strchr("nrt", text[i + 1]) != NULL)
+			return true;
+		blank = blank && text[i] == ' ';
+		/* Dashes, lines and blocks are between U+2000 and U+2FFF. */
+		if ((unsigned char)text[i] == 0xe2)
+			i += 2;
+		else if (length - i > 2 && memcmp(text + i, "\\u2", 3) == 0)
+			i += 5;
+		else if (strchr(FILLERS, text[i]) == NULL)
+			filler = false;
+	}
+	return blank || (filler && !from_start);
+}
+
+/* Check whether the token in this line extends a run that may be garbage. */
+static bool
+extends_run(const struct repeats *repeats, const char *line, const char *end,
+    uint32_t hash)
+{
+	const char *text, *after;
+
+	if (repeats->count == 0 || hash != repeats->hash)
+		return false;
+	text = member_string(line + repeats->at, end);
+	after = text == NULL ? NULL : hash_value(text, end, &hash);
+	return after != NULL && !is_plausible_run(text, (size_t)(after - text),
+	    repeats->count == repeats->tokens);
+}
+
 void
 token_repeat_in_lines(struct repeats *repeats, const char *bytes, size_t length)
 {
@@ -126,9 +173,9 @@ token_repeat_in_lines(struct repeats *repeats, const char *bytes, size_t length)
 			count_other_line(repeats, bytes, line_end);
 			continue;
 		}
-		repeats->tokens++;
-		repeats->count = repeats->count > 0 && hash == repeats->hash ?
+		repeats->count = extends_run(repeats, bytes, line_end, hash) ?
 		    repeats->count + 1 : 1;
+		repeats->tokens++;
 		repeats->hash = hash;
 	}
 }
@@ -173,18 +220,25 @@ token_repeat_in_tail(const char *tail, size_t length)
 {
 	const char *text = find_text(tail, length, &length);
 	uint32_t most = 0, count;
-	size_t period;
+	size_t period, best = 1;
 
-	/* Ollama appends the token IDs after the text. */
+	/* Ollama appends token IDs, which do not show what is repeated. */
 	if (length > 2 && memcmp(text + length - 2, "],", 2) == 0)
-		length -= 2;
+		return 0;
 	/* The numbers of an embedding are not tokens. */
 	if (length < (size_t)2 * PERIOD_MAX ||
 	    (text == tail && memchr(text, '.', length) != NULL))
 		return 0;
 	for (period = 1; period <= PERIOD_MAX; period++) {
 		count = count_repeats(text, length, period);
-		most = MAX(count, most);
+		if (count > most) {
+			most = count;
+			best = period;
+		}
 	}
+	/* A text that starts before the tail may have started with anything. */
+	if (is_plausible_run(text + length - best, best,
+	    text != tail && most * best == length))
+		return 1;
 	return most;
 }

@@ -156,13 +156,47 @@ non_streaming_response_judged_by_end(void)
 	    24);
 	/* Arrays of numbers: Ollama's context tokens, and an embedding. */
 	CU_ASSERT_EQUAL(tail(",7,31,31,31,31,31,31,31,31,31,31,31,31,31,31,31,"
-	    "31,31,31,31,31],\"total_duration\":5}"), 20);
+	    "31,31,31,31,31],\"total_duration\":5}"), 0);
 	CU_ASSERT_EQUAL(tail("0.1,0.25,0.125,0.5,0.1,0.75],\"usage\":{}}"),
 	    0);
 	CU_ASSERT_EQUAL(token_repeat_in_tail("", 0), 0);
 }
 
+/* Check the run that is reported for a text, with and without streaming. */
+static void
+check_run(const char *start, const char *token, uint32_t run)
+{
+	static const char line[] = "{\"response\":\"%\"}\n";
+	char text[512];
+	int i, at = snprintf(text, sizeof(text), "{\"response\":\"%s", start);
+
+	for (i = 0; i < 30; i++)
+		at += snprintf(text + at, sizeof(text) - (size_t)at, "%s%s",
+		    token, i == 29 ? "\"}" : "");
+	CU_ASSERT_EQUAL(tail(text), run);
+	memset(&alike, 0, sizeof(alike));
+	say(line, start, 1);
+	CU_ASSERT_EQUAL(say(line, token, 30), run);
+}
+
+static void
+layout_is_not_garbage(void)
+{
+	static const char *const tokens[] = { " ", "\\n", "\\t", "\\r\\n", "--",
+		"=", "#", "0", ")", "AAAA", " |", "null, ", "- a\\n",
+		"\xe2\x94\x80", "\\u2500" };
+	size_t i;
+
+	for (i = 0; i < sizeof(tokens) / sizeof(tokens[0]); i++)
+		check_run("Here", tokens[i], 1);
+	check_run("", "\\n", 1);
+	check_run("", "#", 30);
+	check_run("Here", "G", 30);
+}
+
 static const struct suite_test tests[] = {
+	{ "padding, code, tables and lists are not garbage",
+	    layout_is_not_garbage },
 	{ "each server's format is parsed", each_server_format_parsed },
 	{ "a line may be longer than the last",
 	    a_line_may_be_longer_than_the_last },
