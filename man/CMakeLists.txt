@@ -2,7 +2,8 @@
 # are written to manN/ in the build tree, so that MANPATH can point there.
 add_executable(man-tables acts.c config_tables.c fault_tables.c mdoc.c
 	plan_tables.c programs.c router_tables.c tables.c)
-target_link_libraries(man-tables PRIVATE drover-number drover-verb)
+target_link_libraries(man-tables PRIVATE drover-backend-kind drover-number
+	drover-verb)
 set_target_properties(man-tables PROPERTIES
 	RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 

@@ -19,6 +19,7 @@
 
 #include <drover/tables/enums.def>
 
+#include "config/backend_kind.h"
 #include "api/limits.h"
 #include "man/acts.h"
 #include "man/config_tables.h"
@@ -386,13 +387,25 @@ roles(void)
 }
 
 static void
+print_kind(const struct backend_traits *traits, const char *title)
+{
+	printf(".It Cm %s Ta ", traits->name);
+	if (traits->port == 0)
+		fputs("none", stdout);
+	else
+		printf("%u", traits->port);
+	if (traits->newer_port != 0)
+		printf(", %u", traits->newer_port);
+	printf(" Ta %s\n", title);
+}
+
+static void
 backend_kinds(void)
 {
-	puts(".Bl -column llama-server 30000 -offset indent");
+	puts(".Bl -column llama-server \"8080, 9931\" -offset indent");
 	puts(".It Sy Kind Ta Sy Port Ta Sy Server");
 #define KIND(context, NAME, value, word, driver, title, port, ...)	\
-	printf(".It Cm %s Ta %s Ta %s\n", word, (port) == 0 ? "none" : #port, \
-	    title);
+	print_kind(backend_traits(value), title);
 	DROVER_BACKEND_KINDS(KIND, )
 #undef KIND
 	puts(".El");

@@ -6,6 +6,7 @@
 
 #include "backend/backend_json.h"
 #include "backend/backend_llama.h"
+#include "config/backend_kind.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -37,6 +38,17 @@ llama_parse_error(const char *body, size_t length, char *message, size_t size)
 	if (message[0] == '\0')
 		backend_json_text(root, "message", message, size);
 	json_decref(root);
+}
+
+const char *
+llama_model_format(const json_t *entry)
+{
+	const struct backend_traits *traits = backend_traits(
+	    backend_kind_of_owner(json_get_text(entry, "owned_by")));
+
+	return traits->gguf ||
+	    strcasestr(json_get_text(entry, "id"), "gguf") != NULL ?
+	    "gguf" : "";
 }
 
 /* Versions before mid-2024 send {"status":"loading model"}. */

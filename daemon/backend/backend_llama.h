@@ -41,6 +41,8 @@ struct llama_props {
 	bool	sleeping; /* the model is unloaded until the next request */
 };
 
+/* Return "gguf" for such an element of /v1/models, or "" if it is unknown. */
+const char *llama_model_format(const json_t *entry);
 /* Return 0 if the body is {"status":"ok"} or similar. */
 int	llama_parse_health(const char *body, size_t length);
 /* Return true if the body of a 503 response says that a model is loading. */

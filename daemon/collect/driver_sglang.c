@@ -42,6 +42,9 @@ take_info(struct backend_watch *watch, const struct http_result *result)
 	backend_json_text(info, "version", watch->status.version,
 	    sizeof(watch->status.version));
 	watch->props.slots_total = count_slots(info);
+	/* Without a parser, the server returns tool calls as plain text. */
+	watch->props.lacks = json_is_null(json_object_get(info,
+	    "tool_call_parser")) ? MODEL_TOOLS : 0;
 	json_decref(info);
 	return known ? VERDICT_NEXT : VERDICT_FAILED;
 }
@@ -106,11 +109,21 @@ sglang_parse_metrics(const char *body, size_t length,
 	return error;
 }
 
+static void
+conclude(struct backend_watch *watch)
+{
+	size_t i;
+
+	for (i = 0; i < watch->loaded.count; i++)
+		watch->loaded.models[i].lacks = watch->props.lacks;
+	openai_conclude(watch);
+}
+
 const struct backend_driver sglang_driver = {
 	.endpoints = sglang_endpoints,
 	.endpoint_count = ARRAY_SIZE(sglang_endpoints),
 	.has_slots = true,
-	.conclude = openai_conclude,
+	.conclude = conclude,
 	.canary_path = "/v1/completions",
 	.canary = openai_question,
 };

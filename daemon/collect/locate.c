@@ -11,6 +11,7 @@
 
 #include "collect/process_table.h"
 #include "collect/socket_diag.h"
+#include "config/backend_kind.h"
 #include "lib/str.h"
 
 #define AMBIGUOUS	(-1)
@@ -235,6 +236,7 @@ static bool
 may_listen(const struct process_stat *process,
     const struct program_info *program, const struct listen_socket *listener)
 {
+	uint16_t newer_port = backend_traits(program->kind)->newer_port;
 	struct listen_socket usual;
 
 	if (process->uid != listener->uid)
@@ -243,13 +245,16 @@ may_listen(const struct process_stat *process,
 		return program->port == listener->port;
 	if (is_in_other_cgroup(process->pid, listener->cgroup))
 		return false;
-	if (program->default_port == listener->port)
+	if (program->default_port == listener->port ||
+	    newer_port == listener->port)
 		return true;
 	/*
 	 * If the server's user has a listener on the default port, that
 	 * listener probably belongs to this server.
 	 */
 	usual = find_listener(process->pid, program->default_port);
+	if (newer_port != 0 && (usual.inode == 0 || usual.uid != process->uid))
+		usual = find_listener(process->pid, newer_port);
 	return usual.inode == 0 || usual.uid != process->uid;
 }
 

@@ -48,6 +48,18 @@ backend_kind_published(enum drover_backend_kind kind)
 	    kind;
 }
 
+enum drover_backend_kind
+backend_kind_exact(enum drover_backend_kind published, const char *version)
+{
+	enum drover_backend_kind kind;
+	char name[32];
+
+	snprintf(name, sizeof(name), "%.*s", (int)strcspn(version, " "),
+	    version);
+	kind = backend_kind_of_name(name);
+	return backend_kind_published(kind) == published ? kind : published;
+}
+
 /* The two enums have the same values, with "auto" corresponding to UNKNOWN. */
 enum drover_backend_kind
 backend_kind(enum config_backends_kind setting)

@@ -62,7 +62,13 @@ struct backend_traits {
 	bool				llama_options;
 	/* The server is tuned through environment variables (knobs.def). */
 	bool				tuned_by_variables;
+	/* All of the server's models are GGUF files. */
+	bool				gguf;
+	/* The server reports a lack of tools only by refusing a request. */
+	bool				refuses_tools;
 	uint16_t			port;		/* default, or 0 */
+	/* The default port of newer versions, or 0 if it has not changed. */
+	uint16_t			newer_port;
 };
 
 /* Return the traits of a kind, never NULL.  UNKNOWN has no traits set. */
@@ -76,6 +82,9 @@ enum drover_backend_kind backend_kind_of_name(const char *name);
  * release must understand.  The version column then names the exact kind.
  */
 enum drover_backend_kind backend_kind_published(enum drover_backend_kind kind);
+/* Return the exact kind, given the kind and version columns of a backend. */
+enum drover_backend_kind backend_kind_exact(enum drover_backend_kind published,
+	    const char *version);
 /* Convert a backends[].kind setting.  Returns UNKNOWN for "auto". */
 enum drover_backend_kind backend_kind(enum config_backends_kind setting);
 /* Return a backend's configured kind.  A hosted API always counts as OPENAI. */

@@ -19,6 +19,7 @@
 #include "router/catalog/catalog.h"
 #include "router/engine/dispatch.h"
 #include "router/routing_table.h"
+#include "router/translate/profile.h"
 #include "router/upstream/remote_clusters.h"
 #include "tls/listener_address.h"
 
@@ -117,6 +118,18 @@ is_reached(const struct drover_backend_row *backend)
 	    backend->state == DROVER_BACKEND_STATE_LOADING;
 }
 
+static const struct server_profile *
+find_profile(const struct drover_backend_row *backend)
+{
+	struct http_url url;
+
+	if (!backend->hosted)
+		return profile_of_kind(backend_kind_exact(backend->kind,
+		    backend->version));
+	return profile_of_host(http_url_parse(&url, backend->url) == 0 ?
+	    url.host : "");
+}
+
 /*
  * Fill in a backend's next hop. A backend on another node is reached through
  * that node's router, and one without droverd through its watcher's router.
@@ -143,6 +156,7 @@ make_upstream(struct table *table, struct upstream *upstream,
 	}
 	upstream->kind = catalog_kind(backend->kind);
 	upstream->server = (enum drover_backend_kind)backend->kind;
+	upstream->profile = find_profile(backend);
 	if (upstream->here &&
 	    http_url_parse(&upstream->url, backend->url) == 0) {
 		for (i = 0; i < config->backend_count; i++)

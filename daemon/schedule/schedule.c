@@ -242,6 +242,7 @@ schedule_replica(const struct schedule *schedule, const char *node,
 	str_copy(replica->id, sizeof(replica->id), route_model_id(route));
 	replica->supports = route->supports;
 	replica->lacks = route->lacks;
+	replica->context = route->context_limit;
 	return true;
 }
 

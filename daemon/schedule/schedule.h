@@ -456,6 +456,7 @@ size_t	schedule_takers(const struct schedule *schedule, const char *model,
 struct schedule_replica {
 	char		id[MODEL_ID_BYTES];
 	unsigned int	supports, lacks;
+	uint32_t	context;	/* tokens, or 0 if unknown */
 };
 bool	schedule_replica(const struct schedule *schedule, const char *node,
 	    const char *backend, const char *model,

@@ -12,6 +12,7 @@
 
 #include "fuzz.h"
 #include "router/protocol/json_index.h"
+#include "router/translate/profile.h"
 #include "router/translate/translator.h"
 
 static void
@@ -104,6 +105,25 @@ answer(struct translator *translator, int status, const char *bytes,
 	return total;
 }
 
+/* The request must stay valid JSON, however the server refuses it. */
+static void
+check_adapted(const char *request, struct json_part error)
+{
+	struct adaptation adaptation = { .translated = true, .context = 64,
+		.profile = profile_of_host("api.mistral.ai") };
+	struct json_writer body = { 0 };
+	struct json_part sent;
+
+	do {
+		body.length = 0;
+		require(adapt_request(&adaptation,
+		    (struct json_part){ request, strlen(request) }, &body));
+		sent = (struct json_part){ body.bytes, body.length };
+		require(json_syntax_error(sent) == NULL);
+	} while (amend_request(&adaptation, sent, 400, error));
+	json_writer_free(&body);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -137,8 +157,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	}
 	require(json_syntax_error((struct json_part){ made,
 	    strlen(made) }) == NULL);
-	free(made);
 	length = size - (size_t)(rest + 1 - text);
+	check_adapted(made, (struct json_part){ rest + 1, length });
+	free(made);
 	size = answer(translator, 200, rest + 1, length, length + 1);
 	require(answer(translator, 200, rest + 1, length, 7) == size);
 	size = answer(translator, 500, rest + 1, length, length + 1);

@@ -21,7 +21,7 @@ set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
 	drill-real incident-long
 	containers containers-real hosts-real hung-model-real models-pull
 	rollout-nightly rollout-real sleep-node sleep-real
-	router-delays router-delays-real
+	router-delays router-delays-real router-provider-schemas
 	reproducible-build router-campaign tuning-confined)
 
 # Time limits in seconds.  They exist only to stop a test that hangs.

@@ -19,6 +19,7 @@
 
 #define USUAL_OLLAMA		"http://127.0.0.1:11434"
 #define USUAL_URL_BYTES		sizeof(USUAL_OLLAMA)
+#define DEFAULT_PORTS		((size_t)2 * BACKEND_KINDS)
 
 /*
  * Number of samples before a stopped process is reported.  A short stop may be
@@ -86,38 +87,48 @@ is_same_address(const char *ollama, const char *usual)
 	    strcmp(strrchr(ollama, ':'), strrchr(usual, ':')) == 0);
 }
 
+/* Return a default port, or 0.  Its kind is index % BACKEND_KINDS. */
+static uint16_t
+default_port(size_t index)
+{
+	const struct backend_traits *traits =
+	    backend_traits(index % BACKEND_KINDS);
+
+	return index < BACKEND_KINDS ? traits->port : traits->newer_port;
+}
+
 /*
- * Get the default URL of a kind.  Returns false if it has none, shares it with
- * an earlier kind, or is Ollama, whose address comes from OLLAMA_HOST.
+ * Get the URL of a default port.  Returns false if there is none, if an earlier
+ * kind shares it, or for Ollama, whose address comes from OLLAMA_HOST.
  */
 static bool
-default_url(enum drover_backend_kind kind, char url[USUAL_URL_BYTES])
+default_url(size_t index, char url[USUAL_URL_BYTES])
 {
-	const struct backend_traits *traits = backend_traits(kind);
-	enum drover_backend_kind earlier;
+	uint16_t port = default_port(index);
+	size_t earlier;
 
-	for (earlier = 0; earlier < kind; earlier++)
-		if (backend_traits(earlier)->port == traits->port)
+	for (earlier = 0; earlier < index; earlier++)
+		if (default_port(earlier) == port)
 			return false;
-	snprintf(url, USUAL_URL_BYTES, "http://127.0.0.1:%u", traits->port);
-	return traits->port != 0 && !traits->ollama_api;
+	snprintf(url, USUAL_URL_BYTES, "http://127.0.0.1:%u", port);
+	return port != 0 && !backend_traits(index % BACKEND_KINDS)->ollama_api;
 }
 
 static int
 discover_backends(struct backends *backends)
 {
 	char url[128], usual[USUAL_URL_BYTES];
-	enum drover_backend_kind i;
+	size_t i;
 	int error;
 
 	http_url_of_ollama_host(getenv("OLLAMA_HOST"), url, sizeof(url));
 	error = start_candidate(backends, "ollama", url);
 	if (error == -EINVAL)
 		error = start_candidate(backends, "ollama", USUAL_OLLAMA);
-	for (i = 0; i < BACKEND_KINDS && (error == 0 || error == -EINVAL); i++)
+	for (i = 0; i < DEFAULT_PORTS && (error == 0 || error == -EINVAL); i++)
 		if (default_url(i, usual) && !is_same_address(url, usual))
 			error = start_candidate(backends,
-			    backend_traits(i)->name, usual);
+			    backend_traits(i % BACKEND_KINDS)->name, usual);
 	return error == -EINVAL ? 0 : error;
 }
 
@@ -131,18 +142,17 @@ name_discovered(struct backend_entry *entry,
 {
 	const struct backend_traits *traits = backend_traits(status->kind);
 	char name[sizeof(status->name)], usual[USUAL_URL_BYTES];
-	enum drover_backend_kind kind;
 	uint16_t port;
+	size_t i;
 
-	for (kind = 0; kind < BACKEND_KINDS; kind++) {
-		if (!default_url(kind, usual) ||
-		    strcmp(usual, status->url) != 0)
+	for (i = 0; i < DEFAULT_PORTS; i++) {
+		if (!default_url(i, usual) || strcmp(usual, status->url) != 0)
 			continue;
 		/* Keep the names from 0.4, to which history and holds refer. */
-		if (!backend_traits(kind)->generic)
+		if (i < BACKEND_KINDS && !backend_traits(i)->generic)
 			traits = backend_traits(
 			    backend_kind_published(status->kind));
-		port = backend_traits(kind)->port;
+		port = default_port(i);
 		snprintf(name, sizeof(name), "%s-%u", traits->name, port);
 		backend_watch_name(entry->watch,
 		    port == traits->port ? traits->name : name);
@@ -257,8 +267,7 @@ free_entries(struct backends *backends)
 static int
 follow_config(struct backends *backends)
 {
-	size_t room = MAX(backends->config->backend_count,
-	    (size_t)BACKEND_KINDS);
+	size_t room = MAX(backends->config->backend_count, DEFAULT_PORTS);
 	struct backends previous = *backends;
 	int error = -ENOMEM;
 

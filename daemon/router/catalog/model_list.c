@@ -65,9 +65,9 @@ ollama_entry(const char *listed, const struct backend_model *model,
 	    " s:s, s:s}}", "name", name, "model", name, "modified_at", when,
 	    "size", (json_int_t)(model->size_bytes < 1e18 ?
 	    model->size_bytes : 0), "digest", DIGEST_UNKNOWN, "details",
-	    "parent_model", "", "format", "gguf", "family", "", "families",
-	    "parameter_size", model->parameters, "quantization_level",
-	    model->quantization);
+	    "parent_model", "", "format", llama_model_format(source), "family",
+	    "", "families", "parameter_size", model->parameters,
+	    "quantization_level", model->quantization);
 }
 
 static void

@@ -23,6 +23,7 @@
 #define HOP_AUTHORITY_BYTES	144
 
 struct config;
+struct server_profile;
 struct worker;
 
 /* The next hop for a backend: the backend itself, or the router on its node. */
@@ -40,6 +41,7 @@ struct upstream {
 	bool			abroad;		/* in a remote cluster */
 	unsigned int		kind;	/* the API, such as SCHEDULE_OLLAMA */
 	enum drover_backend_kind server;	/* the server program */
+	const struct server_profile *profile;	/* NULL if it needs none */
 	int64_t			progress_ms; /* when it last produced tokens */
 };
 

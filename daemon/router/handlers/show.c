@@ -10,12 +10,14 @@
 #include <jansson.h>
 
 #include "backend/backend_llama.h"
+#include "config/backend_kind.h"
 #include "router/catalog/model_list.h"
 #include "router/engine/response.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
 #include "router/protocol/json_index.h"
+#include "router/protocol/outcome.h"
 #include "router/proxy/forward_phases.h"
 #include "router/translate/ollama.h"
 #include "router/upstream/subrequest.h"
@@ -29,6 +31,8 @@ struct shown_model {
 	struct backend_ref	 target;
 	struct schedule_replica	 replica;
 	char			*models, *props;	/* raw responses */
+	bool			 probes_tools;
+	struct json_writer	 probe;		/* request body */
 };
 
 static void
@@ -36,6 +40,7 @@ free_show(struct shown_model *show)
 {
 	free(show->models);
 	free(show->props);
+	json_writer_free(&show->probe);
 	free(show);
 }
 
@@ -82,6 +87,41 @@ on_embeds(void *context, const struct fanout_response *responses, size_t count)
 	    responses[0].status == 400);
 }
 
+static void
+on_tools(void *context, const struct fanout_response *responses, size_t count)
+{
+	struct shown_model *show = context;
+	const char *body = responses[0].body;
+	uint32_t missing;
+
+	(void)count;
+	if (responses[0].error == 0 && body != NULL &&
+	    decline_parse(responses[0].status, body, strlen(body), &missing) ==
+	    TICKET_DECLINED_CAPABILITY)
+		show->replica.lacks |= missing;
+	finish_show(show, false);
+}
+
+/*
+ * Offer the server a tool.  It checks the invalid top_p only after the tools,
+ * so it refuses the request in either case and the model does not run.
+ */
+static struct fanout *
+probe_tools(struct shown_model *show)
+{
+	struct subrequest_options query = { .target = show->target,
+		.method = "POST", .path = "/v1/chat/completions" };
+
+	json_template(&show->probe, "{'model':%s,'max_tokens':1,'top_p':2,"
+	    "'messages':[{'role':'user','content':'Hi'}],'tool_choice':'auto',"
+	    "'tools':[{'type':'function','function':{'name':'test'}}]}",
+	    show->replica.id);
+	query.body = show->probe.bytes;
+	query.length = show->probe.length;
+	return show->probe.failed ? NULL : fanout_start(show->request->worker,
+	    &query, 1, TIMEOUT_MS, on_tools, show);
+}
+
 static char *
 copy_body(const struct fanout_response *response)
 {
@@ -116,16 +156,19 @@ on_properties(void *context, const struct fanout_response *responses,
 		free_show(show);
 		return;
 	}
-	show->fanout = is_awake(show->props) ?
-	    fanout_start(show->request->worker, &query, 1, TIMEOUT_MS,
-	    on_embeds, show) : NULL;
+	if (is_awake(show->props))
+		show->fanout = fanout_start(show->request->worker, &query, 1,
+		    TIMEOUT_MS, on_embeds, show);
+	else
+		show->fanout = show->probes_tools ? probe_tools(show) : NULL;
 	if (show->fanout == NULL)
 		finish_show(show, false);
 }
 
 static void
-query_server(struct request *request, const struct backend_ref *target)
+query_server(struct request *request, const struct catalog_backend *backend)
 {
+	const struct backend_ref *target = &backend->target;
 	const struct subrequest_options queries[] = {
 		{ .target = *target, .method = "GET", .path = "/v1/models" },
 		{ .target = *target, .method = "GET", .path = "/props" },
@@ -135,6 +178,8 @@ query_server(struct request *request, const struct backend_ref *target)
 	if (show != NULL) {
 		show->request = request;
 		show->target = *target;
+		show->probes_tools =
+		    backend_traits(backend->server)->refuses_tools;
 		(void)dispatch_replica(&request->worker->router->dispatch,
 		    target->node, target->backend, request->model,
 		    &show->replica);
@@ -170,8 +215,8 @@ show(struct request *request, const struct catalog *catalog,
 	if (wrong != NULL)
 		response_error(request, 400, wrong);
 	else
-		query_server(request, &handle_first(catalog, chosen,
-		    SCHEDULE_LLAMA_SERVER)->target);
+		query_server(request, handle_first(catalog, chosen,
+		    SCHEDULE_LLAMA_SERVER));
 }
 
 /* If only sleeping backends have the model, set the facts and return true. */

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <drover/enums.h>
+
 #include "lib/hash.h"
 #include "lib/json_scan.h"
 #include "lib/util.h"
@@ -13,35 +15,12 @@
 /* A context up to this size is assumed not to cause a load failure. */
 #define MODEST_CONTEXT		8192
 
-/*
- * The first pattern that matches decides.  Each is anchored at the start of
- * the message, because other errors can quote text that the client chose.
- */
+#define ERROR(pattern, any_options)	{ pattern, any_options },
 static const struct {
 	const char	*pattern;
 	bool		 any_options;	/* no request option can cause it */
 } messages[] = {
-	/* Ollama */
-	{ "unable to load model*", true },
-	{ "invalid file magic*", true },
-	{ "tensor \"*\" offset+size * exceeds file size*", true },
-	{ "open /*/blobs/sha256-*", true },
-	{ "error starting runner*", true },
-	{ "llama runner process has terminated*unknown model arch*", true },
-	{ "llama-server process has terminated*unknown model arch*", true },
-	{ "llama runner process has terminated*", false },
-	{ "llama-server process has terminated*", false },
-	{ "error loading model*", false },
-	{ "model failed to load*", false },
-	{ "model requires more system memory*", false },
-	{ "memory layout cannot be allocated*", false },
-	{ "timed out waiting for llama*to start*", false },
-	/* llama-server with several models */
-	{ "model name=* failed to load", true },
-	/* llama-swap */
-	{ "unspecific error: *", true },
-	{ "llama-swap: unspecific error: *", true },
-	{ "unable to start process: *", true },
+	DROVER_BACKEND_LOAD_ERRORS(ERROR)
 };
 
 struct load_options

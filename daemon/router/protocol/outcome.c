@@ -3,6 +3,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include <drover/enums.h>
+
 #include "lib/json_scan.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -18,6 +20,8 @@
 #define OVERFLOW	200, 400, TICKET_DECLINED_CONTEXT, 0
 #define LACKS(what)	200, 501, TICKET_DECLINED_CAPABILITY, MODEL_##what
 
+#define LIMIT_REFUSED	"cannot be greater than max_model_len"
+
 static const struct decline {
 	const char		*pattern;
 	int			 least_status, most_status;
@@ -32,9 +36,11 @@ static const struct decline {
 	{ "*maximum context length*", OVERFLOW },
 	{ "*maximum model length*", OVERFLOW },
 	{ "*maximum allowed length*", OVERFLOW },
+	{ "*" LIMIT_REFUSED "*", OVERFLOW },
 	{ "*does not support tools*", LACKS(TOOLS) },
 	{ "tools param requires*", LACKS(TOOLS) },
 	{ "*requires --enable-auto-tool-choice*", LACKS(TOOLS) },
+	{ "*requires --tool-call-parser*", LACKS(TOOLS) },
 	{ "image input is not supported*", LACKS(VISION) },
 	{ "*missing data required for image input*", LACKS(VISION) },
 	{ "*is not a multimodal model*", LACKS(VISION) },
@@ -99,6 +105,59 @@ outcome_of_error(int status, const char *body, size_t length)
 	return status == 501 ? TICKET_UNABLE : TICKET_ERROR;
 }
 
+enum finish_reason
+outcome_finish_reason(const char *word)
+{
+#define FINISH(text, MEANING)	{ text, FINISH_##MEANING },
+	static const struct {
+		const char		*word;
+		enum finish_reason	 meaning;
+	} reasons[] = { DROVER_BACKEND_FINISHES(FINISH) };
+#undef FINISH
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(reasons); i++)
+		if (strcmp(word, reasons[i].word) == 0)
+			return reasons[i].meaning;
+	return FINISH_NORMAL;
+}
+
+bool
+outcome_was_aborted(const char *bytes, size_t length)
+{
+	const char *end = bytes + length, *at = bytes;
+	char word[32];
+	size_t i;
+
+	while ((at = member_string(member_find(at, end, "\"finish_reason\"",
+	    ":\""), end)) != NULL) {
+		for (i = 0; i + 1 < sizeof(word) && at < end && *at != '"'; i++)
+			word[i] = *at++;
+		word[i] = '\0';
+		if (outcome_finish_reason(word) == FINISH_FAILED)
+			return true;
+	}
+	return false;
+}
+
+/* Recognize a failure in an event that otherwise looks like any other. */
+static bool
+is_failed_event(const char *line, const char *end)
+{
+	const char *data = member_match(line, end, "data:"), *newline;
+	struct json_part error;
+	size_t length;
+
+	if (data == NULL)
+		return false;
+	newline = memchr(data, '\n', (size_t)(end - data));
+	length = (size_t)((newline != NULL ? newline : end) - data);
+	return outcome_was_aborted(data, length) ||
+	    member_match(data, end, "{\"type\":\"response.failed\"") != NULL ||
+	    (member_find(data, data + length, "\"error\"", "") != NULL &&
+	    find_error(data, length, &error));
+}
+
 /* Recognize the error formats of all servers, in a line or a complete body. */
 static bool
 is_error_line(const char *line, size_t length)
@@ -108,7 +167,8 @@ is_error_line(const char *line, size_t length)
 	return member_match(line, end, "{\"error\":") != NULL ||
 	    member_match(line, end, "data:{\"error\":") != NULL ||
 	    member_match(line, end, "data:{\"type\":\"error\"") != NULL ||
-	    member_match(line, end, "error:{") != NULL;
+	    member_match(line, end, "error:{") != NULL ||
+	    is_failed_event(line, end);
 }
 
 enum ticket_outcome
@@ -231,15 +291,22 @@ is_last(struct json_part line)
 	return false;
 }
 
-/* Return the last line before any "[DONE]"; *ends says if there is one. */
+/*
+ * Return the last line before any "[DONE]", or an error that only the usage
+ * follows.  *ends says if there is a "[DONE]".
+ */
 static struct json_part
 last_event(const char *tail, size_t length, bool *ends)
 {
-	struct json_part line = last_line(tail, length);
+	struct json_part line = last_line(tail, length), before;
 
 	*ends = member_match(line.at, line.at + line.length,
 	    "data:[DONE]") != NULL;
-	return *ends ? last_line(tail, (size_t)(line.at - tail)) : line;
+	if (!*ends)
+		return line;
+	line = last_line(tail, (size_t)(line.at - tail));
+	before = last_line(tail, (size_t)(line.at - tail));
+	return is_error_line(before.at, before.length) ? before : line;
 }
 
 enum ticket_outcome
@@ -250,6 +317,9 @@ outcome_of_stream(const char *tail, size_t length)
 
 	if (is_error_line(line.at, line.length))
 		return blames_request(line) ? TICKET_NEUTRAL : TICKET_FAILED;
+	/* The start of a long event is not in the tail. */
+	if (ends && outcome_was_aborted(tail, length))
+		return TICKET_FAILED;
 	if (ends || is_last(line))
 		return TICKET_DONE;
 	return repeats_itself(tail, length) ? TICKET_NEUTRAL : TICKET_FAILED;
@@ -321,6 +391,13 @@ decline_parse(int status, const char *body, size_t length, uint32_t *demanded)
 		return one->reason;
 	}
 	return TICKET_DECLINED_NONE;
+}
+
+bool
+decline_is_for_limit(const char *body, size_t length)
+{
+	return length > 0 && memmem(body, length, LIMIT_REFUSED,
+	    sizeof(LIMIT_REFUSED) - 1) != NULL;
 }
 
 int64_t

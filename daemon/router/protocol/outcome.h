@@ -39,6 +39,20 @@ enum ticket_outcome outcome_of_start(bool json, const char *bytes,
  * stopped it, which it does without a final line.
  */
 enum ticket_outcome outcome_of_stream(const char *tail, size_t length);
+
+enum finish_reason {
+	FINISH_NORMAL,
+	FINISH_LENGTH,	/* at the token limit or the end of the context */
+	FINISH_FAILED
+};
+
+/* The message for a failure that has only a finish reason. */
+#define OUTCOME_ABORTED	"the server aborted the response"
+
+/* Classify the finish_reason of a choice in the OpenAI API. */
+enum finish_reason outcome_finish_reason(const char *word);
+/* Check part of a response for a finish reason that means a failure. */
+bool	outcome_was_aborted(const char *bytes, size_t length);
 /* Extract the error message as one line, or "" if there is none. */
 void	outcome_message(const char *body, size_t length, char *message,
 	    size_t size);
@@ -59,6 +73,8 @@ bool	outcome_is_unknown_path(const char *bytes, size_t length);
  */
 enum ticket_declined decline_parse(int status, const char *body, size_t length,
 	    uint32_t *demanded);
+/* Check whether the token limit, not the prompt, exceeds the context. */
+bool	decline_is_for_limit(const char *body, size_t length);
 /* Return the delay in a Retry-After header line in ms, or 0. */
 int64_t	decline_retry_after_ms(const char *lines, size_t length);
 

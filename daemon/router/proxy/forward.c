@@ -398,6 +398,7 @@ forward_free(struct forward *forward)
 	if (!forward->direct && !forward->ended)
 		(void)dispatch_end(forward, TICKET_LEFT, false);
 	forward_reset(forward);
+	forward_adapt_end(forward);
 	free(forward->body);
 	resume_free(forward->resume);
 	if (forward->is_hedge)

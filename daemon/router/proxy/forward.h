@@ -28,12 +28,13 @@ struct request;
  * The end of a response is kept for its token counts.  The size is chosen so
  * that a forward fits in WORKER_BLOCK_BYTES.
  */
-#define FORWARD_TAIL_BYTES	816
+#define FORWARD_TAIL_BYTES	808
 /* The size of a small read, whose filtered output still fits in 4 KiB. */
 #define FORWARD_READ_BYTES	((size_t)3 << 10)
 /* How long a peer's request waits for a slot before it is rejected. */
 #define FORWARD_PEER_WAIT_MS	250
 
+struct forward_adapter;
 struct resume;
 struct upstream_events;
 struct upstream_request;
@@ -82,10 +83,12 @@ struct forward {
 	bool		 probing;	/* the resume probe is in flight */
 	bool		 probe_ok;
 	bool		 key_rejected;	/* the backend rejects drover's key */
+	bool		 lacks_api;	/* some backend needs a translation */
 	uint8_t		 stall;		/* enum forward_stall */
 	int		 status;
 	uint32_t	 earlier_tokens;
 	unsigned int	 kind;		/* the API, such as SCHEDULE_OLLAMA */
+	struct forward_adapter *adapter;	/* NULL if not adapted */
 	char		*attempt_body;	/* request body for this attempt only */
 	char		*body;		/* replaces the client's body */
 	size_t		 body_bytes;
@@ -192,6 +195,25 @@ bool	forward_probe_begin(struct forward *forward,
  */
 bool	forward_probe_part(struct forward *forward);
 void	forward_probe_end(struct forward *forward);
+
+/* forward_adapt.c */
+
+/*
+ * Check whether the client's Content-Type must be replaced.  Ollama and
+ * llama-server read JSON with any type, so clients often send a wrong one.
+ */
+bool	forward_needs_json_type(const struct forward *forward);
+/* Rewrite the body for the backend, after all other changes to it. */
+void	forward_adapt(struct forward *forward, const struct upstream *upstream,
+	    struct upstream_options *options);
+/*
+ * After an error response, send the request to the same backend again without
+ * what it has refused.  This does not count as an attempt.  Returns false if no
+ * change would help.  Otherwise the forward may have been freed.
+ */
+bool	forward_amend(struct forward *forward);
+/* Forget what the current backend has refused. */
+void	forward_adapt_end(struct forward *forward);
 
 /* dispatch_ticket.c */
 

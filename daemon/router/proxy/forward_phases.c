@@ -53,7 +53,7 @@ longest_prompt_tokens(const struct request *request)
 	if (request->kind == KIND_EMBED || fields->several)
 		JSON_EACH(one, json_index_get(&fields->index,
 		    fields->several ? "prompt" : "input"))
-			longest = MAX(longest, one.length);
+			longest = MAX(longest, json_text_bytes(one));
 	if (longest > 0)
 		return longest / 4;
 	return fields->empty ? 0 : fields->prompt_tokens;
@@ -64,6 +64,7 @@ forward_set_needs(const struct request *request, struct replica_needs *needs)
 {
 	const struct request_fields *fields = &request->fields;
 	const struct config_route_entry *entry = request_route(request);
+	struct json_index options;
 	/*
 	 * Add a third, since code and most languages need more tokens than
 	 * English.
@@ -80,8 +81,8 @@ forward_set_needs(const struct request *request, struct replica_needs *needs)
 		.ollama_api = ollama_api,
 		.sets_context = ollama_api &&
 		    ((entry != NULL && entry->context > 0) || !json_part_none(
-		    json_part_get(json_index_get(&fields->index, "options"),
-		    "num_ctx"))),
+		    json_index_exact(json_index_build(&options,
+		    json_index_get(&fields->index, "options")), "num_ctx"))),
 	};
 }
 
@@ -174,21 +175,41 @@ refuse_request(struct forward *forward)
 	    ticket->why[0] != '\0' ? ticket->why : "no backend is responding");
 }
 
-/*
- * Check whether a replica has declined the request, and only servers with
- * another API can serve it.
- */
+/* Check whether the backends have failed, rather than the request. */
+static bool
+backends_failed(const struct forward *forward)
+{
+	const struct ticket *ticket = forward->ticket;
+
+	if (forward->decision == TICKET_REFUSED)
+		return ticket->refusal == TICKET_NO_BACKEND ||
+		    ticket->refusal == TICKET_FAILING;
+	return !forward->is_error || forward->status >= 500;
+}
+
+/* Check whether a server with another API may still serve the request. */
 static bool
 needs_translation(const struct forward *forward)
 {
-	struct request *request = forward->request;
+	struct dispatch *dispatch = &forward->worker->router->dispatch;
+	const struct request *request = forward->request;
+	const struct ticket *ticket = forward->ticket;
 
-	return forward->ticket->declined > TICKET_DECLINED_QUOTA &&
-	    request->dialect == DIALECT_OLLAMA && !request->caller.peer &&
-	    request->translation == NULL && request->part == NULL &&
-	    forward->worker->config->fault_tolerance.retry_attempts != 1 &&
-	    dispatch_usable_kinds(&forward->worker->router->dispatch,
-	    request->model, &forward->ticket->needs) == SCHEDULE_LLAMA_SERVER;
+	if (forward->lacks_api)
+		return forward->decision == TICKET_WAITS ||
+		    forward->status != 400 ||
+		    ticket->declined != TICKET_DECLINED_NONE;
+	if (request->dialect != DIALECT_OLLAMA || request->caller.peer ||
+	    request->translation != NULL || request->part != NULL ||
+	    forward->worker->config->fault_tolerance.retry_attempts == 1)
+		return false;
+	if (ticket->declined > TICKET_DECLINED_QUOTA)
+		return dispatch_usable_kinds(dispatch, request->model,
+		    &ticket->needs) == SCHEDULE_LLAMA_SERVER;
+	/* A remote cluster has every API, and has already failed. */
+	return backends_failed(forward) && !request->fields.empty &&
+	    !forward->abroad && (dispatch_kinds(dispatch, request->model) &
+	    SCHEDULE_LLAMA_SERVER) != 0;
 }
 
 /* Fall back or report an error, when no backend is left to try. */
@@ -202,11 +223,10 @@ handle_no_backend(struct forward *forward)
 	if (request->begun) {
 		forward_interrupt(forward, forward->resume->why);
 	} else if (request->ticket.pin_backend == NULL &&
-	    ((unsupported && request->kind == KIND_AGENT &&
-	    !request->translates) || needs_translation(forward))) {
-		/*
-		 * Only newer servers implement the Responses and Messages APIs.
-		 */
+	    needs_translation(forward)) {
+		/* A translation may fit, because its token limit is lowered. */
+		if (forward->lacks_api)
+			request->ticket.needs.proven_context = 0;
 		request->translates = true;
 		drop_forward(request);
 		return PHASE_TRANSLATE;
@@ -274,7 +294,9 @@ forward_schedule_phase(struct request *request)
 		forward->decision = submit_ticket(forward);
 	if (forward->decision == TICKET_RUNS)
 		return PHASE_NEXT;
-	if (forward->decision != TICKET_WAITS)
+	/* Translate instead of waiting for a server that has the API. */
+	if (forward->decision != TICKET_WAITS ||
+	    (forward->lacks_api && !request->begun))
 		return handle_no_backend(forward);
 	request->state = DROVER_REQUEST_STATE_WAITING;
 	log_debug("%s: waiting for a slot", request->id);
@@ -287,6 +309,7 @@ forward_send_phase(struct request *request)
 	struct forward *forward = request->forward;
 
 	forward->probe_ok = false;
+	forward_adapt_end(forward);
 	if (!forward->direct && forward->ticket->load_only) {
 		load_start(forward);
 		forward->decision = dispatch_end(forward, TICKET_LEFT, true);

@@ -178,10 +178,14 @@ add_headers(const struct forward *forward, struct buf *lines,
     struct upstream *upstream)
 {
 	const struct request *request = forward->request;
+	const bool json = forward_needs_json_type(forward);
 	size_t i;
 
+	if (json)
+		buf_header(lines, "Content-Type", "application/json");
 	for (i = 0; i < request->header_count; i++)
-		if (is_for_backend(request->headers[i].name) &&
+		if (is_for_backend(request->headers[i].name) && (!json ||
+		    strcmp(request->headers[i].name, "content-type") != 0) &&
 		    (!request->names ||
 		    is_end_to_end(request, request->headers[i].name)))
 			buf_header(lines, request->headers[i].name,
@@ -319,6 +323,7 @@ forward_send(struct forward *forward)
 	forward_set_model(forward, &upstream, &options);
 	request_usage(forward, &upstream, &options);
 	set_context(forward, &upstream, &options);
+	forward_adapt(forward, &upstream, &options);
 	add_headers(forward, &lines, &upstream);
 	options.target = forward->probing ? RESUME_PROBE_PATH : request->target;
 	options.upstream = &upstream;

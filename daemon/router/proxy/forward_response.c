@@ -105,6 +105,7 @@ on_head(void *context, const struct http_response_head *head)
 	    forward_sends_key(forward);
 	forward->is_error = forward->busy || forward->key_rejected ||
 	    outcome_is_held(head->status) ||
+	    (head->status == 422 && forward->adapter != NULL) ||
 	    (head->status > 400 && alias_has_fallback(forward->request));
 	forward->json = json != NULL;
 	/* "application/x-ndjson" */
@@ -204,7 +205,8 @@ begin_response(struct forward *forward, const char *part, size_t length)
 	result = request_reply(forward->request, &reply);
 	free(forward->lines);
 	free(forward->body);
-	forward->lines = forward->body = NULL;
+	free(forward->attempt_body);
+	forward->lines = forward->body = forward->attempt_body = NULL;
 	/* From here on, the body is needed only for resuming. */
 	record_fingerprint(forward);
 	if (forward->resume == NULL)
@@ -279,7 +281,7 @@ filter_part(struct forward *forward, const char *bytes, size_t length)
 
 /*
  * Check the first bytes before anything is sent to the client.  Returns false
- * if the backend was abandoned.
+ * if they are to be dropped, or if the backend was abandoned.
  */
 static bool
 check_start(struct forward *forward, const char *bytes, size_t length)
@@ -294,6 +296,10 @@ check_start(struct forward *forward, const char *bytes, size_t length)
 	if (forward->tail_bytes > 0 || forward->is_error || forward->direct ||
 	    forward->status != 200)
 		return true;
+	/* Some providers send white space until they know the result. */
+	if (forward->json && !forward->streams && forward->length < 0 &&
+	    member_skip_space(bytes, bytes + length) == bytes + length)
+		return false;
 	outcome = outcome_of_start(forward->json, bytes, length);
 	forward->is_error = outcome == TICKET_ERROR;
 	if (outcome != TICKET_FAILED)
@@ -370,6 +376,11 @@ on_part(void *context, const char *bytes, size_t length)
 	if (forward->tail_bytes == 0) {
 		forward_resume_begin(forward);
 		stored_response_record(forward, bytes, length);
+		/* Ollama's token IDs can push the text out of the tail. */
+		forward->ticket->alike = !forward->streams &&
+		    request->dialect == DIALECT_OLLAMA &&
+		    request->kind == KIND_GENERATE ?
+		    token_repeat_in_tail(bytes, length) : 0;
 	}
 	if (forward->tail_bytes < FORWARD_TAIL_BYTES)
 		count_prompt(forward, bytes, length);
@@ -451,7 +462,7 @@ parse_usage(struct forward *forward)
 	request->facts.report = reported.report;
 	forward->ticket->prompt_speed = reported.prompt_speed;
 	forward->ticket->prompt_counted = reported.prompt;
-	if (!forward->streams)
+	if (!forward->streams && forward->ticket->alike == 0)
 		forward->ticket->alike = token_repeat_in_tail(forward->tail,
 		    forward->tail_bytes);
 }
@@ -481,6 +492,11 @@ forward_reply_error(struct forward *forward)
 	size_t reported;
 
 	record_error(forward);
+	if (forward->status == 200) {
+		request->state = DROVER_REQUEST_STATE_FAILED;
+		if (!forward->streams)
+			forward->status = 502;
+	}
 	if (request->translation != NULL) {
 		part = translator_part(request->translation, forward->error,
 		    forward->error_bytes, &reported);
@@ -550,13 +566,18 @@ report_outcome(struct forward *forward)
 		outcome = TICKET_NEUTRAL;
 	else if (forward->framed && request->kind != KIND_PASS)
 		outcome = outcome_of_stream(forward->tail, forward->tail_bytes);
+	else if (request->kind != KIND_PASS &&
+	    outcome_was_aborted(forward->tail, forward->tail_bytes))
+		outcome = TICKET_FAILED;
 	(void)dispatch_end(forward, outcome, false);
 	request->cacheable = outcome == TICKET_DONE && !forward->abroad &&
 	    forward->ticket->resumed == 0;
-	if (outcome != TICKET_FAILED)
+	if (outcome == TICKET_DONE || forward->status >= 400)
 		return;
 	outcome_last_message(forward->tail, forward->tail_bytes, message,
 	    sizeof(message));
+	if (outcome != TICKET_FAILED && message[0] == '\0')
+		return;
 	snprintf(request->ticket.why, SCHEDULE_WHY_BYTES,
 	    "interrupted: %s", message[0] != '\0' ? message :
 	    "the response is incomplete");
@@ -604,6 +625,26 @@ prepare_other_kind(struct forward *forward)
 		ticket->kinds &= ~forward->kind;
 }
 
+/*
+ * Only newer servers implement the Responses and Messages APIs.  Remember one
+ * that does not, because it can serve a translation if the others fail.  So can
+ * one that refuses the large token limit that the clients of these APIs send.
+ */
+static void
+note_missing_api(struct forward *forward)
+{
+	const struct request *request = forward->request;
+
+	if (request->kind != KIND_AGENT || request->translates ||
+	    forward->ticket->pin_backend != NULL ||
+	    (forward->status != 404 && forward->status != 501 &&
+	    !decline_is_for_limit(forward->error, forward->error_bytes)))
+		return;
+	forward->lacks_api = forward->ticket->free_retry = true;
+	if (forward->rival != NULL)
+		forward->rival->lacks_api = true;
+}
+
 static void
 on_done(void *context)
 {
@@ -612,11 +653,12 @@ on_done(void *context)
 
 	forward->outgoing = NULL;
 	if (forward->is_error && !forward->direct) {
-		if (refuse_invalid_json(forward))
+		if (refuse_invalid_json(forward) || forward_amend(forward))
 			return;
 		if (request->kind == KIND_PASS && (forward->status == 404 ||
 		    forward->status == 501))
 			prepare_other_kind(forward);
+		note_missing_api(forward);
 		record_fingerprint(forward);
 		forward_retry(forward, classify_error(forward));
 		return;

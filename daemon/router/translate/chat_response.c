@@ -4,6 +4,7 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "router/protocol/outcome.h"
 #include "router/translate/chat.h"
 
 #define FAILED	"the model server failed"
@@ -138,6 +139,20 @@ thinking_of(const json_t *delta)
 }
 
 static void
+parse_reason(struct chat_response *response, const char *word)
+{
+	enum finish_reason reason = outcome_finish_reason(word);
+
+	if (reason == FINISH_FAILED) {
+		chat_response_fail(response, 502, OUTCOME_ABORTED);
+		return;
+	}
+	str_copy(response->reason, sizeof(response->reason),
+	    reason == FINISH_LENGTH ? "length" : word);
+	response->ended = true;
+}
+
+static void
 parse_event(struct chat_response *response, const json_t *event)
 {
 	const json_t *choice = json_array_get(json_object_get(event,
@@ -156,10 +171,8 @@ parse_event(struct chat_response *response, const json_t *event)
 	    reason != NULL || json_array_size(calls) > 0);
 	json_array_foreach(calls, i, call)
 		parse_tool_call(response, call);
-	if (reason != NULL) {
-		str_copy(response->reason, sizeof(response->reason), reason);
-		response->ended = true;
-	}
+	if (reason != NULL)
+		parse_reason(response, reason);
 	parse_usage(response, json_object_get(event, "usage"));
 }
 

@@ -13,6 +13,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "router/protocol/json_output.h"
+#include "router/protocol/outcome.h"
 #include "router/translate/ollama.h"
 #include "schedule/schedule.h"
 #include "text/utc.h"
@@ -39,7 +40,7 @@ struct translation {
 	struct json_writer	 text, thinking;
 	json_t			*calls;		/* tool calls */
 	json_t			*logprobs;	/* logprobs not yet sent */
-	char			 reason[16];	/* finish reason */
+	enum finish_reason	 reason;
 	struct response_stats stats;
 };
 
@@ -182,7 +183,7 @@ translation_begin(void *state, int status)
 	struct translation *translation = state;
 
 	reset_response(translation);
-	translation->reason[0] = '\0';
+	translation->reason = FINISH_NORMAL;
 	translation->stats = (struct response_stats){ 0 };
 	translation->has_output = translation->ends = false;
 	translation->status = status == 200 ? 0 : status;
@@ -285,8 +286,8 @@ handle_choice(struct translation *translation, const json_t *choice)
 	size_t i;
 
 	if (translation->wants_logprobs)
-		translate_logprobs(translation->logprobs, json_object_get(
-		    json_object_get(choice, "logprobs"), "content"),
+		translate_logprobs(translation->logprobs,
+		    json_object_get(choice, "logprobs"),
 		    translation->top_count);
 	handle_text(translation, delta != NULL ?
 	    json_object_get(delta, "content") :
@@ -299,7 +300,9 @@ handle_choice(struct translation *translation, const json_t *choice)
 	if (reason == NULL)
 		return;
 	translation->ends = true;
-	str_copy(translation->reason, sizeof(translation->reason), reason);
+	translation->reason = outcome_finish_reason(reason);
+	if (translation->reason == FINISH_FAILED)
+		emit_error(translation, 502, OUTCOME_ABORTED);
 }
 
 /* Handle an error from the server, which is an object or a plain string. */
@@ -411,7 +414,7 @@ finish_text(struct translation *translation)
 	add_output(translation, object, text->length == 0 ? NULL :
 	    json_stringn(text->bytes, text->length), thinking->length == 0 ?
 	    NULL : json_stringn(thinking->bytes, thinking->length), calls,
-	    strcmp(translation->reason, "length") == 0 ? "length" : "stop");
+	    translation->reason == FINISH_LENGTH ? "length" : "stop");
 	translate_add_stats(object, &translation->stats);
 	translation->has_output = true;
 	emit_object(translation, object);

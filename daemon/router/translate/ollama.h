@@ -105,7 +105,7 @@ json_t	*translate_calls(const json_t *calls);
 /*
  * Append each token's log probability, with a limited number of alternatives.
  */
-void	translate_logprobs(json_t *logprobs, const json_t *tokens,
+void	translate_logprobs(json_t *logprobs, const json_t *reported,
 	    size_t top_count);
 
 struct response_stats {

@@ -92,13 +92,45 @@ logprob_of(const json_t *token)
 	    json_object_get(token, "bytes"));
 }
 
-void
-translate_logprobs(json_t *logprobs, const json_t *tokens, size_t top_count)
+/* Convert the parallel lists of /v1/completions to the form of a chat. */
+static json_t *
+join_logprobs(const json_t *reported)
 {
+	json_t *tokens = json_array(), *token, *top, *others, *value;
+	const char *text;
+	size_t i, at;
+
+	json_array_foreach(json_object_get(reported, "tokens"), i, token) {
+		top = json_array_get(json_object_get(reported, "top_logprobs"),
+		    i);
+		others = json_array();
+		/* The sampled token is listed first, even if it is unlikely. */
+		json_object_foreach(top, text, value) {
+			at = json_array_size(others);
+			while (at > 0 && json_number_value(value) >
+			    json_number_value(json_object_get(json_array_get(
+			    others, at - 1), "logprob")))
+				at--;
+			json_array_insert_new(others, at, json_pack(
+			    "{s:s, s:O}", "token", text, "logprob", value));
+		}
+		json_array_append_new(tokens, json_pack("{s:O, s:O*, s:o}",
+		    "token", token, "logprob", json_array_get(json_object_get(
+		    reported, "token_logprobs"), i), "top_logprobs", others));
+	}
+	return tokens;
+}
+
+void
+translate_logprobs(json_t *logprobs, const json_t *reported, size_t top_count)
+{
+	json_t *tokens = json_incref(json_object_get(reported, "content"));
 	const json_t *token, *other;
 	json_t *entry, *list;
 	size_t i, k;
 
+	if (tokens == NULL)
+		tokens = join_logprobs(reported);
 	json_array_foreach(tokens, i, token) {
 		entry = logprob_of(token);
 		list = json_array();
@@ -111,6 +143,7 @@ translate_logprobs(json_t *logprobs, const json_t *tokens, size_t top_count)
 		json_decref(list);
 		json_array_append_new(logprobs, entry);
 	}
+	json_decref(tokens);
 }
 
 void
@@ -119,7 +152,7 @@ translate_record_stats(struct response_stats *stats, const json_t *event)
 	const json_t *usage = json_object_get(event, "usage");
 	const json_t *timings = json_object_get(event, "timings");
 
-	if (usage != NULL) {
+	if (json_is_object(usage)) {
 		stats->prompt_tokens = json_get_integer(usage, "prompt_tokens");
 		stats->answer_tokens =
 		    json_get_integer(usage, "completion_tokens");

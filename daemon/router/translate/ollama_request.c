@@ -116,7 +116,7 @@ translate_options(struct chat_request *request, bool copy)
 
 	(void)json_index_build(&from, chat_get(request, "options"));
 	for (i = 0; i < ARRAY_SIZE(options); i++) {
-		value = json_index_get(&from, options[i].from);
+		value = json_index_exact(&from, options[i].from);
 		if (json_part_none(value))
 			continue;
 		if (!has_type(value, options[i].type))
@@ -394,11 +394,11 @@ find_unsupported(enum translated kind, const struct json_index *from)
 		    "context";
 	if (kind == TRANSLATED_TEXT &&
 	    json_part_has_elements(json_index_get(from, "images")))
-		return "this model is served by a llama-server, which does not "
-		    "support images in raw mode";
+		return "the servers for this model do not support images in "
+		    "raw mode";
 	if (kind != TRANSLATED_CHAT && (has_text(from, "suffix") ||
 	    has_text(from, "template")))
-		return "this model is served by a llama-server, which supports "
+		return "the servers for this model support "
 		    "neither suffix nor template";
 	return NULL;
 }

@@ -131,8 +131,9 @@ details_of(const json_t *entry)
 
 	llama_parse_model(&model, entry);
 	return json_pack("{s:s, s:s, s:s, s:[], s:s, s:s}", "parent_model",
-	    "", "format", "gguf", "family", "", "families", "parameter_size",
-	    model.parameters, "quantization_level", "unknown");
+	    "", "format", llama_model_format(entry), "family", "", "families",
+	    "parameter_size", model.parameters, "quantization_level",
+	    "unknown");
 }
 
 char *

@@ -248,7 +248,9 @@ convert_format(struct chat_request *request)
 	if (json_part_none(format.json) || json_part_is(type, "text"))
 		return;
 	if (json_part_is(type, "json_object")) {
-		chat_put(request, ",'response_format':{'type':'json_object'}");
+		/* Without a schema, llama-server generates free text. */
+		chat_put(request, ",'response_format':{'type':'json_object',"
+		    "'schema':{'type':'object'}}");
 		return;
 	}
 	if (!json_part_is(type, "json_schema") ||

@@ -62,7 +62,10 @@ kill "$two" "$droverd"
 await 20 "the server on port 8080 to exit" gone "$two"
 await 20 "droverd to exit" gone "$droverd"
 stand_in swap llama-swap 8080 llama
+# Newer versions of llama.cpp have another default port.
+stand_in newer vllm 9931 llama
 start droverd "$bin/droverd" -f "$work/drover.conf" -r "$work/run" \
     -s "$work/state"
 await 30 "llama-swap under its released name" has_names \
-    'koboldcpp up, lemonade up, lm-studio up, openai-8080 up, vllm up'
+    "koboldcpp up, lemonade up, lm-studio up, openai-8080 up, vllm up, \
+vllm-9931 up"

@@ -11,7 +11,7 @@ router_tests(protocol activity decline token_repeat response_parser num_ctx
 	request_fields multipart load_error outcome resume traceparent usage_filter)
 target_link_libraries(test-router-response_parser PRIVATE drover-http-client)
 router_tests(translate reasoning ollama anthropic ollama_request
-	responses ollama_show)
+	responses ollama_show profile)
 router_tests(catalog catalog model_list)
 router_tests(auth quota)
 router_tests(engine shared_state phase idle)

@@ -40,6 +40,10 @@ test_kinds(void)
 		    TICKET_ERROR_LOAD, TICKET_ERROR_LOAD },
 		{ "{\"error\":\"tensor \\\"a\\\" offset+size (9) exceeds file "
 		    "size (8)\"}", TICKET_ERROR_LOAD, TICKET_ERROR_LOAD },
+		{ "{\"error\":\"llama-server reported out-of-memory\"}",
+		    TICKET_ERROR_LOAD, TICKET_ERROR_OPTIONS },
+		{ "{\"error\":\"llama-server binary not found\"}",
+		    TICKET_ERROR_LOAD, TICKET_ERROR_LOAD },
 		{ "unable to start process: exit status 1\n",
 		    TICKET_ERROR_LOAD, TICKET_ERROR_LOAD },
 		{ "{\"error\":\"unknown role: unable to load model\"}",

@@ -321,7 +321,29 @@ incomplete_response_error(void)
 	translation_free(translation);
 }
 
+static void
+raw_logprobs_converted(void)
+{
+	char *said;
+	json_t *whole;
+
+	begin("/api/generate", "{\"stream\":false,\"raw\":true,\"prompt\":"
+	    "\"a\",\"logprobs\":true,\"top_logprobs\":1}", "/v1/completions");
+	said = answer(200, "data: {\"choices\":[{\"text\":\"b\",\"logprobs\":"
+	    "{\"tokens\":[\"b\"],\"token_logprobs\":[-2],\"top_logprobs\":"
+	    "[{\"b\":-2,\"c\":-1}]},\"finish_reason\":\"stop\"}]}\n\n", 7);
+	whole = json_loads(said, 0, NULL);
+	CU_ASSERT(is(json_object_get(whole, "logprobs"), "[{\"token\":\"b\","
+	    "\"logprob\":-2,\"top_logprobs\":[{\"token\":\"c\","
+	    "\"logprob\":-1}]}]"));
+	json_decref(whole);
+	free(said);
+	translation_free(translation);
+}
+
 static const struct suite_test tests[] = {
+	{ "the log probabilities of a raw prompt are converted",
+	    raw_logprobs_converted },
 	{ "tool calls are emitted complete", tool_calls_emitted_complete },
 	{ "calls with equal indexes are kept apart",
 	    calls_with_equal_indexes_kept_apart },

@@ -219,7 +219,22 @@ spacing_does_not_change_the_outcome(void)
 	    TICKET_NEUTRAL);
 }
 
+static void
+failure_inside_event(void)
+{
+	CU_ASSERT_EQUAL(of_stream("data: {\"id\":\"1\",\"error\":{\"code\":502}"
+	    "}\n\ndata: {\"usage\":{}}\n\ndata: [DONE]\n\n"), TICKET_FAILED);
+	CU_ASSERT_EQUAL(of_stream("long\"},\"choices\":[{\"finish_reason\":"
+	    "\"error\"}]}\n\ndata: [DONE]\n\n"), TICKET_FAILED);
+	CU_ASSERT_EQUAL(of_stream("data: {\"type\":\"response.failed\","
+	    "\"response\":{\"output_tokens\":1}}\n\n"), TICKET_FAILED);
+	CU_ASSERT_EQUAL(of_stream(CHUNK("error") "data: {\"id\":\"1\","
+	    "\"error\":null}\n\ndata: [DONE]\n\n"), TICKET_DONE);
+}
+
 static const struct suite_test tests[] = {
+	{ "a failure is found inside an ordinary event",
+	    failure_inside_event },
 	{ "structured errors are classified by their content",
 	    structured_errors_classified_by_content },
 	{ "a truncated error is still recognized",

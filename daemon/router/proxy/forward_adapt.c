@@ -1,0 +1,130 @@
+/*
+ * Adapts each attempt of a request to its backend (translate/profile.h).
+ *
+ * The router that has translated a request also adapts it, so the backend's
+ * node may run any release.  The router that connects to a hosted API adapts
+ * every request, since it is the last to add options.
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "process/log.h"
+#include "router/engine/request.h"
+#include "router/engine/worker.h"
+#include "router/protocol/json_member.h"
+#include "router/proxy/forward.h"
+#include "router/translate/profile.h"
+#include "router/upstream/upstream.h"
+
+struct forward_adapter {
+	struct adaptation	adaptation;
+	size_t			sent_bytes;	/* length of attempt_body */
+};
+
+bool
+forward_needs_json_type(const struct forward *forward)
+{
+	static const char json[] = "application/json";
+	const struct request *request = forward->request;
+	const char *type = request_header(request, "content-type");
+
+	if (request->translation != NULL)
+		return true;
+	return strncasecmp(type, json, sizeof(json) - 1) != 0 &&
+	    request->body_bytes > 0 && !request->uploads &&
+	    !multipart_is_form(type) && member_match(request->body,
+	    request->body + request->body_bytes, "{") != NULL;
+}
+
+static bool
+needs_adapter(const struct request *request, const struct upstream *upstream)
+{
+	if (upstream->profile == NULL)
+		return false;
+	return request->translation != NULL ||
+	    (upstream->here && upstream->profile->host != NULL &&
+	    strstr(request->path, "/completions") != NULL);
+}
+
+static struct forward_adapter *
+create_adapter(const struct forward *forward, const struct upstream *upstream)
+{
+	struct forward_adapter *adapter = calloc(1, sizeof(*adapter));
+	struct schedule_replica replica;
+
+	if (adapter == NULL)
+		return NULL;
+	adapter->adaptation.profile = upstream->profile;
+	adapter->adaptation.translated = forward->request->translation != NULL;
+	if (dispatch_replica(&forward->worker->router->dispatch, upstream->node,
+	    upstream->backend, forward->request->model, &replica))
+		adapter->adaptation.context = replica.context;
+	return adapter;
+}
+
+/* Return the body with its patch applied, using "copy" if there is one. */
+static struct json_part
+apply_patch(const struct upstream_options *options, struct json_writer *copy)
+{
+	const struct json_part body = { options->body, options->body_bytes };
+	const char *text = options->patch.text;
+	struct edits edits = { .count = 0 };
+
+	if (text == NULL)
+		return body;
+	json_edit_add(&edits, options->patch.old,
+	    (struct json_part){ text, strlen(text) });
+	json_edit_write(&edits, body, copy);
+	return (struct json_part){ copy->bytes, copy->length };
+}
+
+void
+forward_adapt(struct forward *forward, const struct upstream *upstream,
+    struct upstream_options *options)
+{
+	struct json_writer patched = { 0 }, body = { 0 };
+
+	if (forward->adapter == NULL &&
+	    needs_adapter(forward->request, upstream))
+		forward->adapter = create_adapter(forward, upstream);
+	if (forward->adapter == NULL)
+		return;
+	if (adapt_request(&forward->adapter->adaptation,
+	    apply_patch(options, &patched), &body) && !body.failed) {
+		free(forward->attempt_body);
+		options->body = forward->attempt_body = body.bytes;
+		options->body_bytes = body.length;
+		options->patch = (struct json_patch){ .text = NULL };
+		forward->adapter->sent_bytes = body.length;
+	} else {
+		json_writer_free(&body);
+		forward_adapt_end(forward);
+	}
+	json_writer_free(&patched);
+}
+
+bool
+forward_amend(struct forward *forward)
+{
+	struct forward_adapter *adapter = forward->adapter;
+
+	if (adapter == NULL || !amend_request(&adapter->adaptation,
+	    (struct json_part){ forward->attempt_body, adapter->sent_bytes },
+	    forward->status,
+	    (struct json_part){ forward->error, forward->error_bytes }))
+		return false;
+	log_debug("%s: %s on %s refused an option; amending the request",
+	    forward->request->id, forward->ticket->backend,
+	    forward->ticket->node);
+	if (!forward_send(forward))
+		forward_retry(forward, TICKET_UNREACHED);
+	return true;
+}
+
+void
+forward_adapt_end(struct forward *forward)
+{
+	free(forward->adapter);
+	forward->adapter = NULL;
+}
