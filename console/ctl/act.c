@@ -267,6 +267,8 @@ dispatch_verb(struct session *session, const struct ctl_options *options)
 	int status;
 
 	switch (options->call.verb->id) {
+	case VERB_ALIAS_CHECK:
+		return act_alias_check(session, options);
 	case VERB_API:
 		return act_api(session, options);
 	case VERB_EVENTS:

@@ -109,6 +109,9 @@ typedef int	follow_page(struct session *session,
 int	follow(struct session *session, const struct ctl_options *options,
 	    follow_page *page, void *place);
 
+/* Test the hosted model of an alias (alias_check.c). */
+int	act_alias_check(struct session *session,
+	    const struct ctl_options *options);
 /* Send a raw API request (api.c). */
 int	act_api(struct session *session, const struct ctl_options *options);
 /* Print the stored events, and with -f wait for new ones (events.c). */

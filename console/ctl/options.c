@@ -171,6 +171,7 @@ ctl_options_parse(struct ctl_options *options, int argc, char **argv)
 		    "-d (local) and -c (remote) cannot be combined");
 	if (options->place.connect != NULL &&
 	    (options->call.verb->id == VERB_DOCTOR ||
+	    options->call.verb->id == VERB_ALIAS_CHECK ||
 	    options->call.verb->id == VERB_INCIDENT_EXPORT ||
 	    options->call.verb->id == VERB_STORE_FLUSH))
 		return report_usage_error(&options->call,

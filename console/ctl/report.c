@@ -222,6 +222,10 @@ report_done(FILE *stream, const struct ctl_options *options, const json_t *body,
 		fprintf(stream, " (entry %" JSON_INTEGER_FORMAT "%s)", index,
 		    json_get_flag(answer, "repeated") ?
 		    ", already applied by an earlier request" : "");
+	if (options->call.verb->id == VERB_ALIAS_SET &&
+	    strcasestr(json_get_text(body, "models"), "hosted:") != NULL)
+		fprintf(stream, "; test the hosted model with droverctl alias "
+		    "check %s", get_argument(options, 0, clean));
 	fputc('\n', stream);
 }
 
