@@ -244,6 +244,7 @@ schedule_replica(const struct schedule *schedule, const char *node,
 	replica->lacks = route->lacks;
 	replica->token_ms = route->tpot_ms > 0 ? route->tpot_ms :
 	    route->whole_tpot_ms;
+	replica->context = route->context_limit;
 	return true;
 }
 

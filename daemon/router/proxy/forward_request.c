@@ -205,11 +205,15 @@ add_headers(const struct forward *forward, struct buf *lines,
     struct upstream *upstream)
 {
 	const struct request *request = forward->request;
+	const bool json = forward_needs_json_type(forward);
 	size_t i;
 
+	if (json)
+		buf_header(lines, "Content-Type", "application/json");
 	for (i = 0; i < request->header_count; i++)
 		if (is_passed_on(request, &request->headers[i],
-		    upstream->hosted || forward->ticket->cloud))
+		    upstream->hosted || forward->ticket->cloud) && (!json ||
+		    strcmp(request->headers[i].name, "content-type") != 0))
 			buf_header(lines, request->headers[i].name,
 			    request->headers[i].value);
 	if (upstream->hosted && upstream->here) {
@@ -383,6 +387,7 @@ forward_send(struct forward *forward)
 	forward_set_model(forward, &upstream, &options);
 	request_usage(forward, &upstream, &options);
 	set_context(forward, &upstream, &options);
+	forward_adapt(forward, &upstream, &options);
 	add_headers(forward, &lines, &upstream);
 	options.target = forward->probing ? RESUME_PROBE_PATH : request->target;
 	/* Like a header, a query can hold a key or identify a user. */
