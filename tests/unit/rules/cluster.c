@@ -79,7 +79,8 @@ invite(const char *id, int64_t uses, int64_t span_ms)
 	entry_add_number(&entry, ARGUMENT_SEAT, SEAT_PLAIN);
 	entry_add_number(&entry, ARGUMENT_USES, uses);
 	entry_add_number(&entry, ARGUMENT_EXPIRES_MS, now_ms + span_ms);
-	entry_add_number(&entry, ARGUMENT_EXPIRES_WALL_MS, 1);
+	entry_add_number(&entry, ARGUMENT_EXPIRES_WALL_MS,
+	    entry.wall_ms + span_ms);
 	return apply(&entry);
 }
 
@@ -397,7 +398,8 @@ invite_openly(void)
 	entry_add_text(&entry, ARGUMENT_HASH, HASH_A);
 	entry_add_number(&entry, ARGUMENT_USES, 9);
 	entry_add_number(&entry, ARGUMENT_EXPIRES_MS, now_ms + 3600000);
-	entry_add_number(&entry, ARGUMENT_EXPIRES_WALL_MS, 1);
+	entry_add_number(&entry, ARGUMENT_EXPIRES_WALL_MS,
+	    entry.wall_ms + 3600000);
 	CU_ASSERT_EQUAL_FATAL(apply(&entry), REPLY_OK);
 }
 

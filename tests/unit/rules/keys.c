@@ -3,6 +3,7 @@
 
 #include <drover/enums.h>
 
+#include "rules/expiry.h"
 #include "tests/unit/rules/applied.h"
 #include "tests/unit/suite.h"
 
@@ -224,6 +225,34 @@ level_16_matches_the_previous_release(void)
 	CU_ASSERT_EQUAL(apply(&entry), REPLY_UNKNOWN_FIELD);
 }
 
+static void
+upgrade_keeps_expiry_dates(void)
+{
+	const int64_t day_ms = 86400000;
+	const struct row_key *key;
+	struct model_meta meta;
+	int64_t wall_ms;
+
+	begin();
+	meta = *model_meta(model);
+	meta.feature_level = MODEL_FEATURE_MISHAPS - 1;
+	model_set_meta(model, &meta);
+	new_key("shop");
+	entry_add_text(&entry, ARGUMENT_HASH, HASH);
+	entry_add_number(&entry, ARGUMENT_EXPIRES_MS, now_ms + day_ms);
+	wall_ms = entry.wall_ms + 7 * day_ms;
+	CU_ASSERT_EQUAL_FATAL(apply(&entry), REPLY_OK);
+	new_system_entry(&entry, ENTRY_FEATURE_LEVEL);
+	entry.wall_ms = wall_ms;
+	entry_add_number(&entry, ARGUMENT_LEVEL, MODEL_FEATURE_LEVEL);
+	entry_add_fact(&entry, FACT_VOTERS_LEVEL, "", MODEL_FEATURE_LEVEL);
+	CU_ASSERT_EQUAL_FATAL(apply(&entry), REPLY_OK);
+	/* Downtime after the upgrade no longer moves the date. */
+	key = model_key(model, "shop");
+	CU_ASSERT_EQUAL(expiry_key_wall_ms(model, key, key->expires_ms, now_ms,
+	    wall_ms + 7 * day_ms), wall_ms + day_ms);
+}
+
 static const struct suite_test tests[] = {
 	{ "a key has only the limits it is given", key_has_only_given_limits },
 	{ "an update keeps the secret and other fields",
@@ -236,6 +265,7 @@ static const struct suite_test tests[] = {
 	    keys_require_support_from_all_voters },
 	{ "a rotation keeps the limits and one old secret",
 	    rotation_keeps_limits_and_one_old_secret },
+	{ "an upgrade keeps expiry dates", upgrade_keeps_expiry_dates },
 	{ "level 16 matches the previous release",
 	    level_16_matches_the_previous_release },
 };
