@@ -19,6 +19,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster/log_directory.h"
 #include "core/state/shared_marks.h"
 #include "lib/str.h"
 #include "process/child.h"
@@ -445,6 +446,33 @@ become_ready(struct shared *shared)
 	shared_all_changed(shared);
 }
 
+/*
+ * If a node was renamed before it created a cluster, its Raft configuration
+ * still has the old name, under which no other member could reach it.
+ */
+static void
+rename_sole_server(const struct shared *shared,
+    const struct consensus_options *options)
+{
+	struct consensus_report report;
+	struct consensus_text complaint;
+	const struct row_node *row;
+	bool renamed = false;
+
+	MODEL_EACH(row, shared->model, NODE)
+		renamed |= row->member == MEMBER_VOTER &&
+		    strcmp(row->name, shared->node) != 0;
+	if (!renamed || shared->others || shared->transport == NULL ||
+	    consensus_inspect(options->directory, &report, &complaint) != 0 ||
+	    report.count != 1 || report.servers[0].id != options->id ||
+	    strcmp(report.servers[0].address, shared->node) == 0)
+		return;
+	if (consensus_recover(options->directory, options->id, shared->node,
+	    &report, &complaint) != 0)
+		log_warnx("cannot rename this node in the replicated log: %s",
+		    complaint.text);
+}
+
 /* Open and start the log.  This replays its entries if the store was lost. */
 static int
 start_log(struct shared *shared, const struct consensus_options *options,
@@ -454,6 +482,7 @@ start_log(struct shared *shared, const struct consensus_options *options,
 	struct consensus_machine machine = shared_machine;
 	int error;
 
+	rename_sole_server(shared, options);
 	machine.context = shared;
 	shared->log_short = false;
 	shared->replaying = true;

@@ -7,11 +7,29 @@ time_scale 4
 collect_interval=1s
 
 add_hosts n1 n2 n3
-three_voters
+echo "n1 is renamed before it creates the cluster"
+configure n1
+sed -i 's/^  name: n1/  name: debian/' "$work/n1/drover.conf"
+run_node n1
+await 60 "the node is registered" ctl n1 note debian installed
+stop_node n1
+configure n1
+run_node n1
+await 60 "the new name is registered" ctl n1 note n1 renamed
+ctl n1 cluster init test
+await 60 "n1 has its certificate" has n1 cluster/status \
+    '.members[0].certificate > 0'
+await 60 "the old name is removed" ctl n1 cluster remove debian --force debian
+join_node n2
+join_node n3
+for node in n1 n2 n3; do
+	await 60 "$node sees three voters" members $node voter 3
+done
 
 echo "n2 is renamed"
 stop_node n2
-await 60 "n2 is down" fault_text n1 node.down
+await 60 "n2 is down" has n1 nodes \
+    '.nodes[] | select(.name == "n2") | .state == "down"'
 sed -i 's/^  name: n2/  name: gpu2/' "$work/n2/drover.conf"
 run_node n2
 await 60 "n2 is back" is_up n1 n2
