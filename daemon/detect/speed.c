@@ -42,10 +42,20 @@ get_model(struct speed *speed, uint64_t name)
 	}
 	if (i == SPEED_MODELS)
 		i = oldest;
-	else if ((models[i] = malloc(sizeof(*models[i]))) == NULL)
+	else if ((models[i] = calloc(1, sizeof(*models[i]))) == NULL)
 		return NULL;
 	*models[i] = (struct speed_model){ .name = name };
 	return models[i];
+}
+
+static int
+get_level(double load)
+{
+	int level = 0;
+
+	while (level < LEVELS - 1 && load + 0.5 >= (2 << level))
+		level++;
+	return level;
 }
 
 /* Return the time per token that counts as slow, or NaN if it is unknown. */
@@ -72,8 +82,8 @@ find_limit(const struct band bands[LEVELS], int level)
 	if (!isnan(limit))
 		return limit;
 	for (i = 0; i < LEVELS; i++)
-		limit = fmin(limit, ldexp(get_limit(&bands[i]),
-		    i < level ? level - i + 1 : 0));
+		limit = fmin(limit, get_limit(&bands[i]) *
+		    (i < level ? 2 << (level - i) : 1));
 	return limit;
 }
 
@@ -118,7 +128,7 @@ struct speed_verdict
 speed_step(struct speed *speed, const struct speed_row *row,
     double clock_share, int64_t at_ms)
 {
-	int level = (int)fmin(log2(fmax(round(row->load), 1)), LEVELS - 1);
+	int level = get_level(row->load);
 	struct speed_verdict verdict = { .measured = false };
 	int64_t stale_ms = at_ms - policy_time(JUDGE_EVIDENCE_MS);
 	struct speed_model *model;
