@@ -185,7 +185,9 @@ is_time_for_canary(const struct backend_watch *watch)
 	    !backend_driver(watch->status.kind)->has_slots))
 		return false;
 	return watch->status.state == DROVER_BACKEND_STATE_UP &&
-	    has_free_slot(watch) && uv_now(watch->loop) >= watch->canary_due_ms;
+	    has_free_slot(watch) &&
+	    uv_now(watch->loop) >= watch->canary_due_ms + canary_extra_ms(
+	    watch->canary_interval_ms, canary_took_ms(watch->canary));
 }
 
 /*

@@ -274,6 +274,27 @@ canary_is_in_doubt(const struct canary *canary)
 	return canary->wrong == 1;
 }
 
+uint64_t
+canary_extra_ms(uint64_t interval_ms, uint64_t took_ms)
+{
+	uint64_t rest_ms = took_ms * CANARY_REST_FACTOR;
+
+	if (rest_ms > CANARY_REST_MAX_MS)
+		rest_ms = CANARY_REST_MAX_MS;
+	if (interval_ms < CANARY_REST_MIN_MS || rest_ms < interval_ms)
+		return 0;
+	return rest_ms - interval_ms;
+}
+
+uint64_t
+canary_took_ms(const struct canary *canary)
+{
+	if (canary->outcome != CANARY_OUTCOME_GOOD ||
+	    canary->outcome_ms < canary->begun_ms)
+		return 0;
+	return (uint64_t)(canary->outcome_ms - canary->begun_ms);
+}
+
 enum canary_outcome
 canary_outcome(const struct canary *canary, int64_t *at_ms)
 {

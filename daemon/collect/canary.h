@@ -26,6 +26,10 @@
 #define CANARY_TOKENS	16
 /* Minimum time between two canaries. */
 #define CANARY_PAUSE_MS	5000
+/* Parameters of canary_extra_ms(). */
+#define CANARY_REST_FACTOR	250
+#define CANARY_REST_MIN_MS	60000
+#define CANARY_REST_MAX_MS	600000
 
 enum canary_outcome {
 	CANARY_OUTCOME_NONE,	/* none yet, or inconclusive */
@@ -83,6 +87,14 @@ bool	canary_is_in_doubt(const struct canary *canary);
 enum canary_outcome canary_outcome(const struct canary *canary, int64_t *at_ms);
 /* Return the time of the outcome as UNIX time, or 0 if there is none. */
 int64_t	canary_wall_ns(const struct canary *canary);
+/*
+ * Return how much longer than interval_ms to wait after a canary that took
+ * took_ms, so that routine canaries use at most 0.4% of a slow server's time.
+ * An interval below a minute is never extended.  This is a pure function.
+ */
+uint64_t canary_extra_ms(uint64_t interval_ms, uint64_t took_ms);
+/* Return the duration of the last canary if it succeeded, or else 0. */
+uint64_t canary_took_ms(const struct canary *canary);
 /* Return the socket, to exclude it from connection counts, or -1. */
 int	canary_socket(const struct canary *canary);
 

@@ -334,7 +334,19 @@ just_unloaded_model_gets_no_canary(void)
 	bench_close(&bench);
 }
 
+static void
+test_slow_canary_extends_interval(void)
+{
+	CU_ASSERT_EQUAL(canary_extra_ms(60000, 200), 0);
+	CU_ASSERT_EQUAL(canary_extra_ms(60000, 1000), 190000);
+	CU_ASSERT_EQUAL(canary_extra_ms(60000, 9000), 540000);
+	CU_ASSERT_EQUAL(canary_extra_ms(3600000, 9000), 0);
+	CU_ASSERT_EQUAL(canary_extra_ms(10000, 9000), 0);
+}
+
 static const struct suite_test tests[] = {
+	{ "a slow canary extends the interval",
+	    test_slow_canary_extends_interval },
 	{ "a just unloaded model gets no canary",
 	    just_unloaded_model_gets_no_canary },
 	{ "a response is classified by its content",
