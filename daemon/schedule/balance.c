@@ -8,6 +8,7 @@
 #define ALIKE	1.1	/* costs within this factor count as equal */
 /* A cache hit also saves capacity, so its backend may cost this much more. */
 #define CACHED	1.6
+#define MOVE_GAIN_MS	100	/* a chat does not move to save less */
 /* Replaces ALIKE if the next turn will go to the highest hash anyway. */
 #define ROAMING	4
 /*
@@ -139,11 +140,13 @@ static double
 predict_cost(const struct candidate *candidate, const struct balance *balance,
     float unknown_ms)
 {
+	double step_ms = estimate_cost(candidate, true, unknown_ms);
 	/* Batching is nearly free on a GPU, but not on a CPU. */
-	double token_ms = fmax(STREAM_SHARE *
-	    estimate_cost(candidate, true, unknown_ms), OUTPUT_TOKEN_COST *
+	double token_ms = fmax(STREAM_SHARE * step_ms, OUTPUT_TOKEN_COST *
 	    (double)candidate->token_ms * (candidate->load + 1));
 
+	if (candidate->tpot_ms > 0)
+		token_ms = fmin(token_ms, step_ms);
 	return (double)candidate->wait_ms + (double)candidate->prompt_ms *
 	    (1 + PROMPT_SHARE * candidate->load) +
 	    fmax(1, balance->tokens) * token_ms;
@@ -165,7 +168,8 @@ choose_soonest(const struct candidate *candidates, size_t count,
 	for (i = 0; i < count; i++) {
 		cost = predict_cost(&candidates[i], balance, fastest_ms);
 		if (candidates[i].id == balance->cached_at &&
-		    cost <= CACHED * least)
+		    cost <= CACHED * least +
+		    (balance->stays_at != 0 ? MOVE_GAIN_MS : 0))
 			return i;
 		hash = hash_mix(candidates[i].id ^ balance->affinity);
 		if (hash < highest ||

@@ -145,13 +145,14 @@ may_be_evicted(const struct sched_route *route)
 	    route->silence.owed - route->silence.whole;
 }
 
-/* Non-streaming responses explain a silence for their usual duration. */
+/* Prompts and non-streaming responses explain a silence for their duration. */
 static bool
 is_lagging(const struct sched_route *route, int64_t now_ms)
 {
 	const struct silence *silence = &route->silence;
 
-	return route->in_flight > 0 && silence_lags(silence, now_ms) &&
+	return route->in_flight > 0 &&
+	    silence_lags(silence, now_ms - route->explained_ms) &&
 	    (silence->whole < route->in_flight ||
 	    (float)(now_ms - silence->heard_ms) > route->mean_ms);
 }

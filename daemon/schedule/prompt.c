@@ -13,7 +13,10 @@
 #include "lib/hash.h"
 #include "schedule/internal.h"
 
-#define SAMPLE_MIN	16	/* minimum prompt tokens in a timing sample */
+/* Minimum prompt tokens in a sample, normally and on a slow route. */
+#define SAMPLE_MIN	256
+#define SLOW_SAMPLE_MIN	16
+#define SLOW_MS		200
 #define STALL_FACTOR	10
 #define STALE_MS	30000	/* age at which a measurement is in doubt */
 #define STALE_DECAY	0.25f
@@ -125,6 +128,8 @@ prompt_given(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	route->prompts_end_ms = MAX(now_ms, route->prompts_end_ms) +
 	    ticket->prompt_ms;
 	route->prompts_ms += ticket->prompt_ms;
+	if (route->silence.owed == 1)
+		route->explained_ms = route->prompts_ms;
 	for (i = 0; i < count; i++) {
 		store(schedule, key_of(ticket->marks->hashes[i], model, NULL),
 		    1);
@@ -162,6 +167,19 @@ learn_from_stream(struct sched_route *route, const struct ticket *ticket,
 	add_sample(route, cached, ms, (float)MAX(missed, ticket->hit_tokens));
 }
 
+/* On a fast route, the time for a short prompt is mostly fixed overhead. */
+static bool
+is_too_short(const struct sched_route *route, const struct ticket *ticket,
+    float ms)
+{
+	float normal_ms = ticket->whole ? route->mean_ms : route->first_ms;
+
+	if (normal_ms == 0)
+		normal_ms = ms;
+	return ticket->prompt_tokens <
+	    (normal_ms < SLOW_MS ? SAMPLE_MIN : SLOW_SAMPLE_MIN);
+}
+
 /* Return true for a single sample that even a cache miss cannot explain. */
 static bool
 is_stall(struct sched_route *route, float ms, float tokens)
@@ -180,7 +198,7 @@ learn_cost(struct sched_route *route, const struct ticket *ticket, float ms,
 	float tokens = (float)ticket->prompt_tokens +
 	    OUTPUT_TOKEN_COST * (float)MAX(1, output_tokens);
 
-	if (ticket->cold || ticket->prompt_tokens < SAMPLE_MIN ||
+	if (ticket->cold || is_too_short(route, ticket, ms) ||
 	    (ticket->whole && now_ms < route->model->streamed_ms) ||
 	    is_stall(route, ms, tokens))
 		return;
@@ -212,6 +230,8 @@ prompt_ended(struct schedule *schedule, const struct ticket *ticket,
 		route->prompted_ms = now_ms;
 	}
 	route->prompts_ms -= ticket->prompt_ms;
+	if (processed || route->prompts_ms < route->explained_ms)
+		route->explained_ms = route->prompts_ms;
 	/* The prompt of a non-streaming response may be finished already. */
 	if (route->silence.whole == 0 ||
 	    route->prompts_end_ms > now_ms + route->prompts_ms)

@@ -204,6 +204,8 @@ struct sched_route {
 	int64_t		share_at_ms;
 	/* Predicted time for the prompts whose response has not begun. */
 	int64_t		prompts_ms;
+	/* The same, without those that were added during the silence. */
+	int64_t		explained_ms;
 	/* When the last prompt was finished, and when all will be. */
 	int64_t		prompted_ms, prompts_end_ms;
 	/* Mean time to the first token if no other prompt is ahead. */

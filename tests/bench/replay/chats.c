@@ -41,6 +41,7 @@ static const struct workload {
 	{ "agents on unequal servers", 5, 10, 16, 5, 5, 6, 0, 0, 0.33, 1 },
 	{ "chats", 20, 4, 16, 16, 5, 3, 2.6, 1, 1, 1 },
 	{ "documents", 20, 5, 1, 80, 3, 6, 3.5, 2, 1, 1 },
+	{ "long replies", 60, 1, 1, 1, 0, 16, 0.8, 0, 1, 1 },
 	{ "unequal servers", 50, 1, 1, 9, 0, 4, 1, 0, 0.33, 1 },
 	{ "three routers", 20, 4, 16, 16, 5, 3, 2.8, 1, 1, 3 },
 };
@@ -53,7 +54,7 @@ static const struct hardware {
 	bool		 slot_caches;
 } hardware[] = {
 	/* Fitted to the llama-servers of tests/bench/routers. */
-	{ "CPU", 20, 26, 8.5, 4, 8, 2, true },
+	{ "CPU", 26, 24, 10.2, 4, 8, 2, true },
 	/* The standard server of scene.h. */
 	{ "GPU", 20, 0.5, 0.1, 16, 256, 16, false },
 };

@@ -210,6 +210,31 @@ only_short_chat_leaves_crowded_home(void)
 	}
 }
 
+/* The home is silent for 9 s, as is normal for its requests. */
+static void
+chat_stays_during_normal_silence(void)
+{
+	struct ticket other, turn;
+	struct bed bed;
+	int whole;
+
+	for (whole = 0; whole < 2; whole++) {
+		bed_make(&bed, 2);
+		turn = turn_of(0, 0, 4000);
+		other = turn_of(1, 0, whole ? 100 : 4000);
+		turn.whole = other.whole = whole;
+		serve_on(&bed, turn, "a", 12000);
+		run_on(&bed, &other, "a");
+		bed.now_ms += 9000;
+		turn = turn_of(0, 1, 4100);
+		(void)bed_ask(&bed, &turn);
+		CU_ASSERT_STRING_EQUAL(turn.backend, "a");
+		(void)bed_end(&bed, &turn, TICKET_LEFT, false);
+		(void)bed_end(&bed, &other, TICKET_LEFT, false);
+		bed_free(&bed);
+	}
+}
+
 struct agent {
 	struct ticket	ticket;
 	uint32_t	turn, cached[2];
@@ -310,6 +335,8 @@ static const struct suite_test tests[] = {
 	{ "a useless wait is not started", useless_wait_is_not_started },
 	{ "only a short chat leaves a crowded home",
 	    only_short_chat_leaves_crowded_home },
+	{ "a chat stays during a normal silence",
+	    chat_stays_during_normal_silence },
 	{ "routers agree on the home", routers_agree_on_home },
 	{ "agents stay on their backends and spread", agents_stay_and_spread },
 };
