@@ -14,6 +14,42 @@ real_install() {
 	real=$("$DROVER_SOURCE/tests/real/install" servers) || skip "$real"
 }
 
+# Install the trained models in $trained, or skip the test.
+trained_install() {
+	trained=$("$DROVER_SOURCE/tests/real/install" trained) ||
+	    skip "$trained"
+}
+
+# trained_start ollama|llama-server PORT: like real_start, with the model smol.
+trained_start() {
+	if [ "$1" = ollama ]; then
+		real_start ollama "$2"
+		real_has smol || real_models smol
+	else
+		real_start "$@" -m "$trained/smol.gguf" --alias smol -c 2048
+	fi
+}
+
+# trained_check CHECK ARGUMENT...: see tests/real/output.py.
+trained_check() {
+	python3 -u "$DROVER_SOURCE/tests/real/output.py" "$@" ||
+	    fail "the check \"$*\" failed"
+}
+
+# vllm_command MODEL PORT [OPTION...]: write the script $work/vllm-PORT, which
+# serves a trained model with the real vLLM.
+vllm_command() {
+	local vllm
+	vllm=$("$DROVER_SOURCE/tests/real/install" vllm) || skip "$vllm"
+	cat >"$work/vllm-$2" <<-END
+	#!/bin/sh
+	exec "$vllm/bin/vllm" serve "$trained/$1" --served-model-name $1 \
+	    --host 127.0.0.1 --port $2 --dtype float32 --enforce-eager \
+	    --disable-uvicorn-access-log ${*:3}
+	END
+	chmod +x "$work/vllm-$2"
+}
+
 answers_at() {
 	curl -fs --noproxy '*' --max-time 2 "$1" >"$work/answers.log" 2>&1
 }
@@ -96,11 +132,17 @@ with_tools='TEMPLATE """{{ .Tools }}{{ range .Messages }}{{ .Role }}: {{ .Conten
 
 # real_models MODEL...: create models in the Ollama at $real_url.  They are
 # tiny, vectors, large and tools, which is tiny with a template for tool calls.
+# smol and embed need trained_install.
 real_models() {
 	local model
 	for model in "$@"; do
 		case $model in
 		tools)	printf 'FROM tiny\n%s\n' "$with_tools" ;;
+		smol)	sed "s|^FROM \\.|FROM $trained|" \
+			    "$trained/smol.Modelfile"
+			printf 'PARAMETER %s 1\n' num_thread repeat_penalty ;;
+		embed)	printf 'FROM %s\nPARAMETER num_thread 1\n' \
+			    "$trained/embed.gguf" ;;
 		large)	printf 'FROM %s\nPARAMETER num_thread 1\n' \
 			    "$real/$model.gguf" ;;
 		*)	printf 'FROM %s\nPARAMETER %s\nPARAMETER %s\n' \
