@@ -22,6 +22,7 @@ set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
 	containers containers-real hosts-real hung-model-real models-pull
 	rollout-nightly rollout-real sleep-node sleep-real
 	router-delays router-delays-real
+	demo-trained trained-real trained-resume-real vllm-real vllm-speech-real
 	reproducible-build router-campaign tuning-confined)
 
 # Time limits in seconds.  They exist only to stop a test that hangs.
@@ -34,6 +35,11 @@ set(timeout_reproducible-build 1200)
 set(timeout_rollout-real 3600)
 set(timeout_router-campaign 900)
 set(timeout_tuning-confined 1000)
+foreach(name demo-trained trained-real trained-resume-real vllm-real
+    vllm-speech-real)
+	set(timeout_${name} 5400)
+	list(APPEND label_cpu ${name})
+endforeach()
 
 # add_process_test(NAME SCRIPT [ARGUMENT...] [LABELS ...]).  A test that runs
 # too long gets a signal shortly before ctest kills it, so that it can print its
