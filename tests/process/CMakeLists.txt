@@ -16,11 +16,12 @@ set(label_tsan router-batch router-cache router-chaos router-http2
 
 set(label_long api-idle core-hung demo quickstart router-abandoned
 	router-host-lost router-progress)
-set(label_root avahi)
+set(label_root avahi systemd-owners systemd-repair systemd-upgrade)
 set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
 	drill-real incident-long
 	containers containers-real hosts-real hung-model-real models-pull
 	rollout-nightly rollout-real sleep-node sleep-real
+	systemd-campaign systemd-operations systemd-podman systemd-tuning
 	router-delays router-delays-real
 	reproducible-build router-campaign tuning-confined)
 
@@ -33,6 +34,7 @@ set(timeout_quickstart 1200)
 set(timeout_reproducible-build 1200)
 set(timeout_rollout-real 3600)
 set(timeout_router-campaign 900)
+set(timeout_systemd-campaign 1800)
 set(timeout_tuning-confined 1000)
 
 # add_process_test(NAME SCRIPT [ARGUMENT...] [LABELS ...]).  A test that runs

@@ -1,0 +1,122 @@
+#!/bin/bash
+# Which units drover accepts as the owner of a server, under real systemd, and
+# what it does at systemd's start limit.  The servers are mocks.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/machine-library.sh"
+time_scale 4
+
+server='/srv/share/mock-backend 11434'
+as_ann='setpriv --reuid ann --regid ann --clear-groups'
+
+listens() {
+	on n1 curl -sf 127.0.0.1:11434/mock
+}
+
+# inspect FILTER [URL]: query the effector as the core does.
+inspect() {
+	printf '{"backend": "ollama", "url": "%s", "inspect": true}\n' \
+	    "${2:-http://127.0.0.1:11434}" |
+	    on n1 /opt/drover/libexec/drover/drover-effector --log \
+	    /var/lib/drover - >"$work/inspect.log"
+	jq -e "$1" "$work/inspect.log" >/dev/null
+}
+
+# check WHAT FILTER ARGUMENT...: inspect a server that systemd-run has started.
+check() {
+	on n1 systemd-run -q --collect --unit trial "${@:3}"
+	await 60 "$1 to listen" listens
+	inspect "$2" || fail "wrong owner of $1"
+	on n1 systemctl stop trial
+}
+
+ann() {
+	# shellcheck disable=SC2086
+	on n1 $as_ann env XDG_RUNTIME_DIR=/run/user/1000 "$@"
+}
+
+add_machine n1
+on n1 useradd -m -u 1000 ann
+on n1 /srv/share/drover/install --no-start >"$work/install.log" 2>&1
+
+accepted='.owner == "trial.service"'
+check "a wrapper with a logger" "$accepted" sh -c "$server | cat"
+inspect '.unowned == ""' || fail "a unit that no longer exists is remembered"
+check "a unit with two services" '.unowned | test("also runs sleep")' \
+    sh -c "sleep 1000 & $server; wait"
+check "a service that was started first" '.unowned | test("also runs sleep")' \
+    sh -c "sleep 1000 & exec $server"
+check "a user's job in a unit of root" '.unowned | test("also runs sh")' \
+    sh -c "$as_ann $server; true"
+check "a terminal multiplexer" '.unowned | test("also runs tmux")' \
+    -p Type=forking tmux new -d "exec $server"
+inspect .problem http://127.0.0.1:5432 || fail "any port can be inspected"
+
+server=$known_mock
+
+# The server exits with an error when it is stopped, so the unit then fails.
+put n1 /etc/systemd/system/model.service '[Unit]' StartLimitIntervalSec=1h \
+    '[Service]' Restart=always 'ExecStartPre=test ! -e /broken' \
+    "ExecStart=sh -c 'trap \"exit 1\" TERM; $server'"
+on n1 systemctl start model droverd
+await 60 "the owner" backend_is n1 ollama '.repair == "unit"'
+on n1 touch /broken
+on n1 systemctl kill -s KILL model || true
+await 60 "the start limit" backend_is n1 ollama \
+    '.owner_state == "start-limit" and (.message | test("start limit"))'
+on n1 rm /broken
+await_proposal n1 model.service
+approve n1
+on n1 systemctl stop model
+[ "$(property n1 model ActiveState)" = failed ] || fail "the unit did not fail"
+await 60 "the stop" backend_is n1 ollama '.owner_state == "stopped"'
+
+# A user's unit of the same name must not be mistaken for the system's.
+on n1 loginctl enable-linger ann
+on n1 systemctl start user@1000
+put n1 /home/ann/.config/systemd/user/model.service '[Service]' \
+    "ExecStart=$server"
+ann systemctl --user start model
+await 60 "the user's server" backend_is n1 ollama '.state == "up"'
+await 60 "the fault to end" is_calm n1
+ann systemctl --user kill -s STOP model
+await_proposal n1 "model.service of user 1000"
+approve n1
+[ "$(property n1 model MainPID)" = 0 ] || fail "the system's unit was started"
+ann systemctl --user stop model
+
+# A server in a session's scope has no owner, not even the remembered one.
+on n1 systemd-run -q sh -c \
+    "exec systemd-run --scope --unit session-9 --uid ann $server"
+await 60 "the server in the scope" backend_is n1 ollama \
+    '.state == "up" and .repair == "unlisted"'
+output_has 'cannot restart ollama' on n1 \
+    /opt/drover/libexec/drover/drover-effector --act /var/lib/drover - \
+    backend.restart n1 1.1.1 1 n1/ollama '' 0 || fail "a unit was restarted"
+on n1 systemctl stop session-9.scope
+
+# A server that drover starts is outside its sandbox, and its log is rotated.
+on n1 install -m 4755 /usr/bin/id /usr/local/bin/root-id
+put n1 /home/ann/serve 'echo "$(root-id -u) $TOKEN $1" >~/result' \
+    'yes line | head -c 17M' "exec $server"
+put n1 /etc/systemd/system/droverd.service.d/token.conf '[Service]' \
+    Environment=TOKEN=sesame
+put n1 /etc/drover/drover.conf 'backends:' '  - name: own' '    user: ann' \
+    '    url: http://127.0.0.1:11434' '    command: sh /home/ann/serve $A%n'
+on n1 systemctl daemon-reload
+on n1 systemctl restart droverd
+await 60 "the command" backend_is n1 own '.state == "up"'
+[ "$(on n1 cat /home/ann/result)" = '0 sesame $A%n' ] ||
+    fail "the server is confined, or lacks its environment"
+! output_has sesame on n1 systemctl show drover-backend-own ||
+    fail "every user can read the environment"
+log=$work/n1/root/var/lib/drover/backends/own.log
+await 60 "the rotation" eval '[ "$(stat -c %s "$log")" -lt 1000000 ]'
+grep -qx line "$log.1" || fail "the old log was not kept"
+first=$(property n1 drover-backend-own MainPID)
+on n1 droverctl restart n1/own -r test -y --force n1/own >"$work/restart.log"
+await 60 "the restart" has n1 'plans?ended=yes' \
+    '.plans | any(.target == "n1/own" and .state == "succeeded")'
+[ "$(property n1 drover-backend-own MainPID)" -gt "$first" ] ||
+    fail "the new server is not in the unit"
+on n1 systemctl stop droverd
+! listens || fail "the server outlived the service"
