@@ -17,13 +17,14 @@ set(label_tsan router-batch router-cache router-chaos router-http2
 set(label_long api-idle core-hung demo quickstart router-abandoned
 	chaos-backend chaos-network chaos-node
 	router-host-lost router-progress)
-set(label_root avahi)
+set(label_root avahi systemd-owners systemd-repair systemd-upgrade)
 set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
 	drill-real incident-long mishap-soak
 	containers containers-real hosts-real hung-model-real models-pull
 	rollout-nightly rollout-real sleep-node sleep-real
 	router-delays router-delays-real router-provider-schemas
 	demo-trained trained-real trained-resume-real vllm-real vllm-speech-real
+	systemd-campaign systemd-operations systemd-podman systemd-tuning
 	reproducible-build router-campaign tuning-confined)
 
 # Time limits in seconds.  They exist only to stop a test that hangs.
@@ -36,6 +37,7 @@ set(timeout_quickstart 1200)
 set(timeout_reproducible-build 1200)
 set(timeout_rollout-real 3600)
 set(timeout_router-campaign 900)
+set(timeout_systemd-campaign 1800)
 set(timeout_tuning-confined 1000)
 foreach(name demo-trained trained-real trained-resume-real vllm-real
     vllm-speech-real)
