@@ -395,8 +395,15 @@ learn_tpot(struct sched_route *route, const struct ticket *ticket,
 {
 	double tpot_ms;
 
-	if (!ticket->began || ticket->whole || tokens < TPOT_TOKENS_MIN)
+	if (tokens < TPOT_TOKENS_MIN)
 		return;
+	if (!ticket->began || ticket->whole) {
+		/* This includes the prompt, so the lowest value is the best. */
+		tpot_ms = (double)(now_ms - ticket->given_ms) / tokens;
+		if (route->whole_tpot_ms == 0 || tpot_ms < route->whole_tpot_ms)
+			route->whole_tpot_ms = (float)tpot_ms;
+		return;
+	}
 	tpot_ms = (double)(now_ms - ticket->began_ms) / (tokens - 1);
 	route->tpot_ms = route->tpot_ms == 0 ? (float)tpot_ms :
 	    route->tpot_ms + TPOT_WEIGHT * ((float)tpot_ms - route->tpot_ms);

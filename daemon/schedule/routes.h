@@ -123,6 +123,7 @@ struct sched_model {
 	size_t		at;		/* index in routes.models */
 	int64_t		asked_ms;	/* time of the last request */
 	float		mean_ms;	/* mean request duration */
+	float		whole_tpot_ms;	/* lowest of non-streaming responses */
 	float		demand;		/* decaying count of requests */
 	float		mean_tokens;	/* mean response length */
 	/* The latest of any route, assumed for routes without their own. */

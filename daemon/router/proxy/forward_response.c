@@ -12,6 +12,7 @@
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/protocol/json_index.h"
+#include "router/protocol/json_member.h"
 #include "router/protocol/outcome.h"
 #include "router/protocol/request_fields.h"
 #include "router/protocol/resume.h"
