@@ -14,8 +14,11 @@
 #include "router/engine/worker.h"
 #include "router/protocol/resume.h"
 #include "router/upstream/upstream.h"
+#include "schedule/alias_list.h"
 
 #define HANG_CHECK_MS	2000	/* minimum silence before checking for a hang */
+/* A hosted API is far away, perhaps behind a proxy, and has no fallback. */
+#define HOSTED_CONNECT_MS	15000
 
 _Static_assert(sizeof(struct forward) <= WORKER_BLOCK_BYTES,
     "a forward must fit in a worker's block");
@@ -334,6 +337,9 @@ check_silence(struct forward *forward, uint64_t stalled_ms, bool connected)
 	    forward->worker->config->router.silence_time_ms :
 	    UPSTREAM_CONNECT_MS;
 
+	if (!connected && forward->ticket->here &&
+	    alias_hosted_part(forward->request->model) != NULL)
+		limit_ms = HOSTED_CONNECT_MS;
 	if (stalled_ms < limit_ms ||
 	    (connected && is_progressing(forward, limit_ms)))
 		return;
