@@ -1,0 +1,113 @@
+#!/bin/bash
+# Send markers in prompts, keys and headers to servers whose errors repeat them.
+# Then search every file, table, route, notification and export for the markers.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/hosted-library.sh"
+time_scale 8
+
+found=$work/found
+mkdir "$found"
+echo sk-MARKbackendkey >"$work/api.key"
+replies=$(jq -nc '
+    {error: {message: "overloaded by MARKprompt MARKheader sk-MARKbackendkey"}}
+    as $error | "data: \($error | tojson)\n\n" as $event |
+    {choices: [{index: 0, delta: {content: "MARKoutput"}}]} as $token |
+    [(400, 422, 429, 500) | {match: "case-\(.)", status: ., body: $error}] + [
+    {match: "case-text", status: 502, body: "cannot parse MARKprompt"},
+    {match: "case-first", chunks: [[$event, 1]]},
+    {match: "case-late",
+        chunks: [["data: \($token | tojson)\n\n", 3], [$event, 1]]}]')
+start_provider own small text=MARKoutput "replies=$replies"
+own=$provider
+start_provider api big text=MARKoutput "replies=$replies"
+start receiver python3 "$tests/helpers/notify-receiver.py" "$work/port" \
+    "$found/posted"
+await 60 "the receiver to listen" test -s "$work/port"
+receiver=http://127.0.0.1:$(<"$work/port")
+router_run 'log: {level: debug}' "telemetry: {endpoint: \"$receiver\"}" \
+    "notify: [{name: hook, webhook: \"$receiver/hook\"," \
+    '    severity: info, delay: 0s}]' 'backends:' \
+    "  - {name: own, url: \"$own\", key_file: $work/api.key}" \
+    "  - {name: api, url: \"$provider/v1\", key_file: $work/api.key," \
+    "    hosted: true}"
+use_key shop --hosted
+shop=$secret
+ctl alias set paid hosted:api/big >/dev/null
+
+# send PATH MODEL CASE
+send() {
+	local streams=false
+	[[ $3 != first && $3 != late ]] || streams=true
+	post "$1?user=MARKquery" "$(chat_body "$2" "MARKprompt case-$3" \
+	    "\"stream\": $streams")" -H 'X-User-Email: MARKheader' \
+	    -H "X-Token: $secret" -H 'Api-Key: MARKclientkey'
+}
+for model in small paid; do
+	for path in /v1/chat/completions /api/chat; do
+		for case in 400 422 429 500 text first late; do
+			await 60 "$model to respond" send $path $model none
+			send $path $model $case >"$work/response" 2>&1 || true
+			grep -q MARKprompt "$work/response" ||
+			    [ $case = text ] ||
+			    fail "$path $case: no error: $(<"$work/response")"
+			[ $case = late ] || ! grep MARKbackend "$work/response" ||
+			    fail "$path $case: the client got the backend's key"
+		done
+	done
+done
+! post /api/chat '{"model": "small", MARKprompt}' || fail "invalid JSON passed"
+! secret=drover-key-MARKwrongkey chat small hello || fail "a wrong key passed"
+
+echo "the servers get only what they need"
+curl -sf "$provider/mock" | jq -e 'length > 0 and all((.path | test("MARK") |
+    not) and (.headers | keys) - ["accept", "authorization", "content-length",
+    "content-type", "host", "user-agent"] == [])' ||
+    fail "the hosted API got private headers"
+curl -sf "$own/mock" >"$work/received"
+grep -q MARKheader "$work/received" || fail "a local server lost a header"
+! grep -o -e MARKclientkey -e "$shop" "$work/received" ||
+    fail "a local server got the client's key"
+
+echo "a key does not see other keys or hidden models"
+metrics() {
+	curl -sS -H "X-Api-Key: $secret" "$router/metrics"
+}
+ctl key rotate shop --overlap 1h >/dev/null 2>&1
+use_key guest --models other,small
+await 60 "a model of a list with commas" chat small hello
+output_has 'metrics require' metrics || fail "a restricted key got metrics"
+use_key tenant --daily-tokens 5
+output_has '^drover_node' metrics || fail "a limited key got no metrics"
+! output_has shop metrics || fail "a limited key sees other keys"
+use_key prometheus
+metrics >"$found/metrics"
+grep -q shop "$found/metrics" || fail "the metrics of keys are missing"
+! grep "$(printf %s "$shop" | sha256sum | cut -c1-64)" "$found/metrics" ||
+    fail "the metrics show the hash of a secret"
+
+echo "the errors become a fault and a notification"
+is_notified() {
+	# The errors of a single caller are not blamed on the model.
+	send /v1/chat/completions small 500 || true
+	secret=$shop send /v1/chat/completions small 500 || true
+	grep '^/hook.*overloaded by' "$found/posted"
+}
+await 180 "a notification with the error" is_notified
+await 60 "the exported spans" grep -q '^/v1/traces' "$found/posted"
+
+echo "no marker is stored or shown"
+while read -r path; do
+	curl -sS --max-time 30 --unix-socket "$work/run/core.sock" \
+	    -o "$found/route${path//\//-}" "http://drover$path"
+done < <(sed -n 's/^RESOURCE(GET, "\([^":]*\)".*/\1/p' \
+    "$DROVER_SOURCE/include/drover/tables/resources.def"
+    jq -r 'select(.status >= 400) | "/api/v1/requests/\(.id)"' \
+    "$work/state/access.log" | sed -n 1,30p)
+ctl incident export 10m --file "$work/incident.gz" >/dev/null
+ctl doctor --state-directory "$work/state" --bundle "$work/bundle.gz" \
+    >"$found/doctor" 2>&1 || true
+gzip -dc "$work/incident.gz" "$work/bundle.gz" >"$found/archives"
+grep -qF 'overloaded by [...]' "$work/state/access.log" ||
+    fail "the log lacks the rest of the error"
+! grep -raoE -D skip "MARK[a-z]{5,}|$shop" "$found" "$work/run" "$work/state" \
+    "$work/droverd.log" || fail "a marker has leaked"
