@@ -22,6 +22,7 @@ set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
 	containers containers-real hosts-real hung-model-real models-pull
 	rollout-nightly rollout-real sleep-node sleep-real
 	router-delays router-delays-real
+	router-litellm router-usage-mixed
 	reproducible-build router-campaign tuning-confined)
 
 # Time limits in seconds.  They exist only to stop a test that hangs.
@@ -33,6 +34,7 @@ set(timeout_quickstart 1200)
 set(timeout_reproducible-build 1200)
 set(timeout_rollout-real 3600)
 set(timeout_router-campaign 900)
+set(timeout_router-litellm 1200)
 set(timeout_tuning-confined 1000)
 
 # add_process_test(NAME SCRIPT [ARGUMENT...] [LABELS ...]).  A test that runs

@@ -400,8 +400,8 @@ flush_resume(struct forward *forward)
 }
 
 /*
- * Record the counts and timings of a complete response.  With several prompts or
- * choices, llama-server reports the usage of only one.
+ * Record the counts and timings of a complete response.  With several prompts
+ * or choices, llama-server reports the usage of only one.
  */
 static void
 parse_usage(struct forward *forward)
