@@ -25,6 +25,7 @@ set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
 	router-delays router-delays-real router-provider-schemas
 	demo-trained trained-real trained-resume-real vllm-real vllm-speech-real
 	systemd-campaign systemd-operations systemd-podman systemd-tuning
+	router-litellm router-usage-mixed
 	reproducible-build router-campaign tuning-confined)
 
 # Time limits in seconds.  They exist only to stop a test that hangs.
@@ -38,6 +39,7 @@ set(timeout_reproducible-build 1200)
 set(timeout_rollout-real 3600)
 set(timeout_router-campaign 900)
 set(timeout_systemd-campaign 1800)
+set(timeout_router-litellm 1200)
 set(timeout_tuning-confined 1000)
 foreach(name demo-trained trained-real trained-resume-real vllm-real
     vllm-speech-real)
