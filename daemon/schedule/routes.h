@@ -123,7 +123,6 @@ struct sched_model {
 	size_t		at;		/* index in routes.models */
 	int64_t		asked_ms;	/* time of the last request */
 	float		mean_ms;	/* mean request duration */
-	float		whole_tpot_ms;	/* lowest of non-streaming responses */
 	float		demand;		/* decaying count of requests */
 	float		mean_tokens;	/* mean response length */
 	/* The latest of any route, assumed for routes without their own. */
@@ -221,6 +220,7 @@ struct sched_route {
 	bool		leaving;	/* see struct schedule_model */
 	uint32_t	unloads;	/* times that its cache was lost */
 	float		mean_ms;	/* mean request duration */
+	float		whole_tpot_ms;	/* lowest of non-streaming responses */
 	struct silence	silence;
 	int64_t		answered_ms;	/* time of the last response byte */
 	/* When the model was judged hung, or 0 if it is not hung. */
