@@ -221,6 +221,7 @@ start_on n9 receiver python3 "$tests/helpers/notify-receiver.py" \
     "$work/port" "$work/notices" "$(ip_of n9)"
 await 120 "the receiver" test -s "$work/port"
 mock="$DROVER_BUILD/tests/mock-backend -s 8"
+# shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes collect_interval=1s
 three_voters "backends:
   - name: a
