@@ -307,6 +307,14 @@ route_limit(const struct sched_route *route)
 	return left < route->limit ? left : route->limit;
 }
 
+static inline uint32_t
+model_in_flight(const struct sched_model *model)
+{
+	return model->in_flight[SCHEDULE_BATCH] +
+	    model->in_flight[SCHEDULE_NORMAL] +
+	    model->in_flight[SCHEDULE_URGENT];
+}
+
 static inline const char *
 route_model_id(const struct sched_route *route)
 {

@@ -80,15 +80,18 @@ shed_passed(const struct schedule *schedule, const struct ticket *started,
     int64_t now_ms)
 {
 	const struct sched_route *route = started->route;
+	struct sched_model *model = route->model;
 	int64_t queue_ms = schedule->options.queue_ms;
 
+	/* Refuse nothing if all have a slot.  "started" is in both counts. */
+	if (model->queue.count + model_in_flight(model) - 1 <= model->limit)
+		return;
 	/* Models that take turns need a backlog to make each load pay off. */
 	if (route->backend->evicts &&
 	    now_ms - route->backend->loaded_ms < queue_ms)
 		return;
-	queue_shed(&route->model->queue, started,
-	    MAX((int64_t)route->model->mean_ms, queue_ms / SHED_DIVISOR),
-	    now_ms);
+	queue_shed(&model->queue, started,
+	    MAX((int64_t)model->mean_ms, queue_ms / SHED_DIVISOR), now_ms);
 }
 
 /* Dequeue a ticket that starts or is refused, if any. */
