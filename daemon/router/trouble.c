@@ -46,12 +46,29 @@ has_blocked_worker(struct trouble_watch *watch, const struct router *router)
 	return false;
 }
 
+/* droverd replaces this router once it has been able to open the port. */
+static void
+check_port(struct trouble_list *list, const char *setting, const char *address,
+    unsigned int sockets)
+{
+	if (address[0] != '\0' && sockets == 0)
+		(void)trouble_add(list, FAULT_LISTEN_FAILED, setting,
+		    "the router cannot listen on %s; run \"droverctl doctor\" "
+		    "for the reason", address);
+}
+
 void
 trouble_check_router(struct trouble_watch *watch, struct router *router,
     struct trouble_list *list, int64_t now_ms)
 {
+	const struct config *config = atomic_load(&router->config);
 	char text[DIAGNOSE_TEXT_BYTES];
 
+	check_port(list, "router.listen", config->router.listen,
+	    router->options.client_sockets);
+	if (router->contexts.peers != NULL)
+		check_port(list, "router.peers", config->router.peers,
+		    router->options.peer_sockets);
 	if (atomic_exchange(&router->turned_away, 0) > 0 ||
 	    diagnose_files_exhausted())
 		watch->files_until_ms = now_ms + FILES_QUIET_MS;

@@ -20,9 +20,9 @@ struct trouble_watch {
 };
 
 /*
- * Report the failures that leave no trace in any request: connections that are
- * turned away, and a worker that is blocked.  The main thread calls this just
- * before each publish_now().
+ * Report the failures that leave no trace in any request: a port that is not
+ * open, connections that are turned away, and a worker that is blocked.  The
+ * main thread calls this just before each publish_now().
  */
 void	trouble_check_router(struct trouble_watch *watch, struct router *router,
 	    struct trouble_list *list, int64_t now_ms);

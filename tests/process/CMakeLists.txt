@@ -15,14 +15,14 @@ set(label_tsan router-batch router-cache router-chaos router-http2
 	router-keys router-reload router-tls router-translated router-websocket)
 
 set(label_long api-idle core-hung demo quickstart router-abandoned
-	chaos-backend chaos-network chaos-node
+	chaos-backend chaos-node
 	router-host-lost router-progress)
 set(label_root avahi)
 set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
 	drill-real incident-long mishap-soak
 	containers containers-real hosts-real hung-model-real models-pull
 	rollout-nightly rollout-real sleep-node sleep-real
-	router-delays router-delays-real
+	chaos-network router-delays router-delays-real
 	reproducible-build router-campaign tuning-confined)
 
 # Time limits in seconds.  They exist only to stop a test that hangs.

@@ -195,6 +195,7 @@ router_faults_confirm(struct router_faults *state, struct faults *faults,
 			    WITNESSES_MAX;
 			break;
 		case FAULT_FILES_LIMIT:
+		case FAULT_LISTEN_FAILED:
 		case FAULT_PROCESS_DOWN:
 			is_new = true;
 			break;

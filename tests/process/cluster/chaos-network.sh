@@ -53,3 +53,24 @@ await_report n1 state.unwritable 'cannot write'
 infer n3 model3 || fail "n3 does not serve"
 on_host n3 umount -l "$work/n3/state"
 await_end n1 state.unwritable
+
+echo "the runtime directory of n2 is removed"
+await_end n1 "$outage_classes"
+mv "$work/n2/run" "$work/n2/removed"
+rm -r "$work/n2/removed"
+check_invariant n1 model2
+await 120 "a new runtime directory" has n2 version .reply
+
+echo "n2 and n3 swap their addresses"
+change_address n2 10.77.0.3/24
+change_address n3 10.77.0.2/24
+for node in n2 n3; do
+	stop_node $node
+	configure $node "$(mishap_lines 8000)"
+	run_node $node
+done
+for node in $nodes; do
+	on_host "$node" ip neighbour flush all
+done
+check_invariant n1 model2
+check_invariant n1 model3

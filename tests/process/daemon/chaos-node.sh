@@ -22,9 +22,18 @@ openssl req -x509 -newkey ed25519 -nodes -subj /CN=n1 -days 30 \
 collect_interval=500ms configure n1 "$(mishap_lines 8000)" \
     "  - {name: pager, command: $work/pager, delay: 0s}" \
     "api: {certificate: $work/api.crt, key: $work/api.key}"
+
+echo "another program has the router's port"
+mock_on n1 b002 11435
+intruder=$last
+on_host n1 curl -sf -o /dev/null 127.0.0.1:11435/mock/fail
 start_on n1 n1 prlimit --nofile=200 "$work/bin/droverd" -r "$work/small/run" \
     -s "$work/n1/state" -f "$work/n1/drover.conf"
 echo "$last" >"$work/n1/pid"
+check_invariant n1 mock
+await_report n1 listen.failed 'router cannot listen on 127.0.0.1:11435'
+kill "$intruder"
+await_end n1 listen.failed
 await 60 "a response" infer n1 mock
 
 echo "more clients connect than the limit on open files allows"

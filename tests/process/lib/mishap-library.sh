@@ -61,7 +61,7 @@ await_end() {
 # The classes that can explain failing requests.  A busy machine opens others.
 outage_classes='requests.failing|peer.unreachable|net.mtu|files.limit'
 outage_classes+='|backend.(crash|stuck|badoutput|empty)|node.(down|isolated)'
-outage_classes+='|model.(failing|unavailable)'
+outage_classes+='|model.(failing|unavailable)|listen.failed'
 
 # check_invariant NODE MODEL: sustained client failures imply an open fault and
 # a notification.  Send requests until ten in a row succeed, or until a failure
