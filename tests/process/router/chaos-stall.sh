@@ -15,10 +15,10 @@ mkdir -p "$state"
 truncate -s 512M "$work/image"
 mkfs.ext4 -q -J size=4 "$work/image"
 mount -o loop "$work/image" "$state" || skip "cannot mount a loop device"
-# Processes cannot be killed while they wait for a frozen file system.
+# thaw STATUS: processes cannot be killed while they wait for a frozen disk.
 thaw() {
 	fsfreeze -u "$state" 2>/dev/null || true
-	return "${1:-0}"
+	return "$1"
 }
 trap 'thaw $? && :; cleanup' EXIT
 cleanup_test() {
@@ -90,7 +90,7 @@ for id in first second; do
 	infer n1 mock -H "X-Request-Id: $id" || fail "the disk blocked a request"
 	await 20 "the router to publish the request" is_published $id
 done
-thaw
+thaw 0
 await 60 "the access log" grep -q '"id":"second"' "$state/access.log"
 
 echo "the router crashes while the disk is frozen"
