@@ -15,7 +15,7 @@ set(label_tsan router-batch router-cache router-chaos router-http2
 	router-keys router-reload router-tls router-translated router-websocket)
 
 set(label_long api-idle core-hung demo quickstart router-abandoned
-	chaos-backend chaos-network chaos-node
+	chaos-backend chaos-node
 	router-host-lost router-progress)
 set(label_root avahi systemd-owners systemd-repair systemd-upgrade)
 set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
@@ -26,6 +26,7 @@ set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
 	demo-trained trained-real trained-resume-real vllm-real vllm-speech-real
 	systemd-campaign systemd-operations systemd-podman systemd-tuning
 	router-litellm router-usage-mixed
+	chaos-network
 	reproducible-build router-campaign tuning-confined)
 
 # Time limits in seconds.  They exist only to stop a test that hangs.
