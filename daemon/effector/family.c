@@ -101,32 +101,32 @@ family_is_started(pid_t pid, const char *name)
 	return has_word(pid, "environ", mark);
 }
 
-struct process_session {
-	pid_t		 id;
-	const char	*backend;
-};
-
 static bool
-is_of_session(const void *context, const struct process_table *table,
+is_of_session(const void *session, const struct process_table *table,
     const struct process_stat *process)
 {
-	const struct process_session *session = context;
-
 	(void)table;
-	return getsid(process->pid) == session->id &&
-	    family_is_started(process->pid, session->backend);
+	return getsid(process->pid) == *(const pid_t *)session;
 }
 
 void
 family_of_session(struct family *family,
     const struct supervised_child *server, const char *name)
 {
-	const struct process_session session = { server->pid, name };
+	size_t i;
 
 	family->count = 0;
-	/* A session ID is not reused while the session has members. */
 	if (supervised_is_of_boot(server))
-		find_processes(family, is_of_session, &session);
+		find_processes(family, is_of_session, &server->pid);
+	/*
+	 * A session ID is not reused while the session has members, so one
+	 * marked member identifies them all.  vLLM's engine and workers lose
+	 * the mark, because their process title overwrites the environment.
+	 */
+	for (i = 0; i < family->count; i++)
+		if (family_is_started(family->members[i].pid, name))
+			return;
+	family->count = 0;
 }
 
 struct program_file {

@@ -30,6 +30,12 @@ pid_of() {
 	esac
 }
 
+# The engine and the worker overwrite their environment, so kill_marked does not
+# find them.
+cleanup_test() {
+	pkill -KILL -s "$(pid_of api)"
+}
+
 # Print the backend that completes a streaming request.
 serve() {
 	curl -fsS --noproxy '*' -m 300 -o "$work/response.log" \
@@ -73,7 +79,7 @@ add_spare() {
 
 # disrupt SIGNAL PROCESS
 disrupt() {
-	local began old pid
+	local began old
 	grep -q spare "$work/drover.conf" || add_spare
 	# Forget earlier repairs, whose number in an hour is limited.
 	finish
@@ -81,7 +87,7 @@ disrupt() {
 	launch
 	await 120 "the spare to serve" is_served_by spare
 	await 120 "vLLM to serve" is_served_by vllm
-	old=$(pgrep -s "$(pid_of api)") began=$SECONDS
+	old=$(pid_of api) began=$SECONDS
 
 	kill "-$1" "$(pid_of "$2")"
 	for _ in 1 2 3 4; do
@@ -96,10 +102,7 @@ disrupt() {
 	    fail "$*: $("$ctl" plan "$id")"
 	await 120 "$*: vLLM to serve again" is_served_by vllm
 	echo "$*: repaired after $((SECONDS - began)) s"
-	for pid in $old; do
-		! grep -qs . "/proc/$pid/cmdline" ||
-		    fail "$*: process $pid is left over"
-	done
+	! pgrep -a -r D,R,S,T -s "$old" || fail "$*: processes are left over"
 }
 
 launch

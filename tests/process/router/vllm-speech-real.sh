@@ -9,7 +9,8 @@ trained_install
 
 port=$(free_port)
 vllm_command whisper "$port" --max-num-seqs 1
-start vllm "$work/vllm-$port"
+# Keep process titles from overwriting the mark that the cleanup looks for.
+start vllm env SPT_NOENV=1 "$work/vllm-$port"
 server=$last
 await 1500 "vLLM to start" eval \
     'gone $server || answers_at "http://127.0.0.1:$port/health"'
