@@ -63,6 +63,10 @@ class Server(engine.Server):
         return path.startswith("/v1")
 
     def validate(self, request):
+        if request.text and request.headers.get_content_type() not in (
+                "application/json", "multipart/form-data"):
+            raise Refusal(400, "Unsupported Media Type: Only "
+                          "'application/json' is allowed")
         super().validate(request)
         body = request.body
         for name, is_valid in RANGES.items():
