@@ -37,10 +37,10 @@ places(const char *ollama_host)
 static void
 no_address_probed_twice(void)
 {
-	CU_ASSERT_EQUAL(places("127.0.0.1:11434"), 7);
-	CU_ASSERT_EQUAL(places("0.0.0.0:8000"), 6);
-	CU_ASSERT_EQUAL(places("localhost:30000"), 6);
-	CU_ASSERT_EQUAL(places("192.0.2.1:8000"), 7);
+	CU_ASSERT_EQUAL(places("127.0.0.1:11434"), 8);
+	CU_ASSERT_EQUAL(places("0.0.0.0:8000"), 7);
+	CU_ASSERT_EQUAL(places("localhost:30000"), 7);
+	CU_ASSERT_EQUAL(places("192.0.2.1:8000"), 8);
 }
 
 static void
