@@ -13,6 +13,8 @@
 #define IMAGE_LOOK_LINES	5
 /* An image is counted as this many bytes of text, or about 1000 tokens. */
 #define IMAGE_TEXT_BYTES	4096
+/* Strings up to this size are mostly names, not worth a second pass. */
+#define SHORT_STRING_BYTES	11
 /* Size of the buffer for decoding a member name that contains escapes. */
 #define NAME_BYTES_MAX		32
 
@@ -86,6 +88,7 @@ static int
 skip_string(struct json_scan *scan)
 {
 	const char *first = scan->at + 1, *at = first, *quote, *slash;
+	size_t length;
 
 	for (;;) {
 		quote = memchr(at, '"', (size_t)(scan->end - at));
@@ -98,9 +101,11 @@ skip_string(struct json_scan *scan)
 		at = quote + 1;
 	}
 	scan->at = quote + 1;
-	scan->text_bytes += is_image(first, (size_t)(quote - first)) ?
-	    IMAGE_TEXT_BYTES : json_text_bytes((struct json_part){ first,
-	    (size_t)(quote - first) });
+	length = (size_t)(quote - first);
+	if (length > SHORT_STRING_BYTES)
+		length = is_image(first, length) ? IMAGE_TEXT_BYTES :
+		    json_text_bytes((struct json_part){ first, length });
+	scan->text_bytes += length;
 	return 0;
 }
 

@@ -331,6 +331,13 @@ put_messages(struct rewrite *rewrite, struct json_part messages)
 {
 	struct json_part message;
 
+	/* Most servers need no changes, and a long list is slow to rewrite. */
+	if (rewrite->profile->host == NULL &&
+	    !rewrite->amendments->plain_messages &&
+	    !rewrite->amendments->short_call_ids) {
+		put_member(rewrite, "messages", messages);
+		return;
+	}
 	json_template(rewrite->to, "%,'messages':[");
 	/* Providers refuse json_object unless a message mentions JSON. */
 	if (rewrite->profile->host != NULL && wants_any_json(rewrite) &&
