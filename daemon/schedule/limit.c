@@ -36,6 +36,7 @@
 #define BESIDE		0.5f
 #define ALWAYS		0.95f	/* this share of a window counts as all of it */
 #define MORE_STREAMS	0.1f	/* significant change in stream count */
+#define CROWDED		1.5f	/* fewer streams on average are no overload */
 #define BEST_WEIGHT	0.3f	/* weight of the newest throughput */
 #define SLOWDOWN_MAX	1.0f
 #define SLOWDOWN_KEPT	0.99f	/* decay factor per window */
@@ -256,6 +257,9 @@ peak_concurrency(const struct limit *limit)
 static bool
 is_worse(const struct limit *limit, float n, float tpot_ms)
 {
+	/* A limit of 1 would queue every request behind one slow stream. */
+	if (n < CROWDED)
+		return false;
 	if (n > limit->best_n * (1 + MORE_STREAMS / 2) &&
 	    n / tpot_ms < WORSE * limit->best_speed)
 		return true;
