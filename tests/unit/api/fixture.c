@@ -81,13 +81,15 @@ answers(void *context, enum api_scope scope)
 struct passed {
 	api_passed	*done;
 	void		*context;
+	bool		 finished;
 };
 
 static void
 performed(void *context, const void *bytes, size_t length)
 {
-	const struct passed *passed = context;
+	struct passed *passed = context;
 
+	passed->finished = true;
 	passed->done(passed->context, REPLY_OK, bytes, length);
 }
 
@@ -107,12 +109,12 @@ answer_as_older(const struct fixture *fixture, api_passed *done,
 	free(bytes);
 }
 
-/* Forward to the other fixture in this process, which responds immediately. */
+/* Forward to the other fixture in this process, and wait for its response. */
 static void
 pass(void *context, enum api_scope scope, const void *bytes, size_t length,
     api_passed *done, void *done_context)
 {
-	struct passed passed = { done, done_context };
+	struct passed passed = { done, done_context, false };
 	struct fixture *fixture = context;
 
 	(void)scope;
@@ -121,10 +123,13 @@ pass(void *context, enum api_scope scope, const void *bytes, size_t length,
 		done(done_context, fixture->unreachable, NULL, 0);
 	else if (fixture->older != NULL)
 		answer_as_older(fixture, done, done_context);
-	else
-		CU_ASSERT_EQUAL(api_perform(fixture->leader->api,
+	else {
+		CU_ASSERT_EQUAL_FATAL(api_perform(fixture->leader->api,
 		    fixture->named == NULL ? "n3" : fixture->named,
 		    bytes, length, performed, &passed), 0);
+		while (!passed.finished)
+			(void)uv_run(&fixture->leader->loop, UV_RUN_ONCE);
+	}
 }
 
 static bool
