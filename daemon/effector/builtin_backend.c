@@ -551,17 +551,22 @@ await_start(const struct builtin_case *asked,
     const struct config_backend_entry *backend, int64_t began_ms)
 {
 	struct supervised_child child;
+	struct runner runner;
+	char as[80] = "";
 
 	if (backend->spread[0] != '\0' ||
 	    supervised_read(asked->directory, backend->name, &child) != 0 ||
 	    !supervised_is_of_boot(&child) || child.started_ms < began_ms)
 		return;
+	if (runner_find(&runner, asked, backend) == 0 && runner.changes)
+		snprintf(as, sizeof(as), " as user %.64s", runner.name);
+	identity_free(&runner.identity);
 	if (wait_listening(asked, backend, began_ms + START_WAIT_MS))
-		(void)builtin_say(0, "started and listening at %s",
+		(void)builtin_say(0, "started%s and listening at %s", as,
 		    backend->url);
 	else if (!supervised_lives(&child))
-		(void)builtin_say(0, "the server exited immediately; see "
-		    "%s/backends/%s.log", asked->state_directory,
+		(void)builtin_say(0, "the server exited immediately%s; see "
+		    "%s/backends/%s.log", as, asked->state_directory,
 		    backend->name);
 }
 
