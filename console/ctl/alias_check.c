@@ -13,6 +13,7 @@
 #include "http/http_curl.h"
 #include "http/http_url.h"
 #include "lib/json_get.h"
+#include "lib/secret.h"
 #include "lib/str.h"
 #include "router/protocol/outcome.h"
 #include "router/translate/profile.h"
@@ -245,6 +246,7 @@ act_alias_check(struct session *session, const struct ctl_options *options)
 		status = find_backend(&check, config);
 	if (status == 0) {
 		run_check(&check);
+		secret_mask(check.error, strlen(check.error), check.key);
 		status = print_result(&check, options->json);
 	}
 	explicit_bzero(check.key, sizeof(check.key));
