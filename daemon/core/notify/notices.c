@@ -235,10 +235,14 @@ describe_fault(const struct notices_now *now, const struct row_fault *fault,
 	size_t length;
 
 	/* The text of a hang has advice about processes that may be gone. */
-	if (fault->text[0] == '\0' ||
-	    (fault->class == FAULT_BACKEND_STUCK && (over || repair != NULL)))
+	if (fault->class == FAULT_BACKEND_STUCK && (over || repair != NULL))
+		str_copy(text, FAULT_TEXT_BYTES,
+		    over ? "the backend was hung" : "the backend is hung");
+	else if (fault->text[0] == '\0')
 		str_copy(text, FAULT_TEXT_BYTES,
 		    fault_kind_find((unsigned int)fault->class)->help);
+	else if (over)
+		wording_get_symptom(text, now->shown, fault);
 	else
 		(void)fault_text_format(text, wording_of_fault(current,
 		    now->shown, fault));

@@ -543,6 +543,7 @@ a_quick_repair_gives_one_message(void)
 	CU_ASSERT_FATAL(tells(10, NOTICE_OVER));
 	CU_ASSERT_PTR_NULL(strstr(notice.text, "kill"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(notice.text, "; repaired by P9"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(notice.text, "was hung"));
 	CU_ASSERT_TRUE(tells(3600, NOTICE_KINDS));
 	end();
 }
