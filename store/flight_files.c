@@ -159,7 +159,8 @@ read_bytes(struct flight_map *map, size_t from)
 		close(file);
 	}
 	error = read_file(map, from, length);
-	if (error == 0 && tail != NULL && tail->offset <= map->length &&
+	if (error == 0 && map->bytes != NULL && tail != NULL &&
+	    tail->offset <= map->length &&
 	    tail->offset + length > map->length) {
 		memcpy(map->bytes + tail->offset, tail + 1, length);
 		map->length = tail->offset + length;
@@ -234,7 +235,8 @@ flight_map_open(struct flight_map *map, const char *path,
 void
 flight_map_close(struct flight_map *map)
 {
-	if (map->head == NULL && map->bytes == NULL && map->file <= 0)
+	if (map->head == NULL && map->bytes == NULL && map->path == NULL &&
+	    map->file <= 0)
 		return;
 	free(map->bytes);
 	free(map->path);

@@ -74,7 +74,7 @@ bool
 name_matches(const char *pattern, const char *model)
 {
 	char buffer[MODEL_NAME_BYTES];
-	char name[MODEL_NAME_BYTES + sizeof(DEFAULT_TAG)];
+	char name[MODEL_NAME_BYTES + sizeof(DEFAULT_TAG)] = "";
 	size_t name_length, length;
 
 	/* The default route has this pattern, so most requests end here. */

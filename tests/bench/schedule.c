@@ -99,6 +99,8 @@ measure_requests(struct schedule *schedule, size_t count, size_t rounds)
 	double start;
 	size_t i;
 
+	if (count == 0)
+		return 0;
 	for (i = 0; i < count; i++)
 		ask(schedule, &tickets[i], 1000);
 	start = now_ns();

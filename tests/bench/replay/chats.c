@@ -241,8 +241,8 @@ run_events(struct simulation *sim, struct conversation *chats, size_t count)
 	struct ticket *ticket;
 	size_t i;
 
-	for (sim->now_ms = START_MS; sim->ended < count * sim->load->turns;
-	    sim->now_ms = next_ms) {
+	sim->now_ms = START_MS;
+	while (sim->ended < count * sim->load->turns) {
 		for (i = 0; i < SERVERS; i++)
 			engine_run(&sim->engines[i], sim->now_ms);
 		if (sim->now_ms >= table_ms) {
@@ -265,6 +265,7 @@ run_events(struct simulation *sim, struct conversation *chats, size_t count)
 		for (i = 0; i < SERVERS; i++)
 			next_ms = fmin(next_ms,
 			    engine_due_ms(&sim->engines[i]));
+		sim->now_ms = next_ms;
 	}
 }
 

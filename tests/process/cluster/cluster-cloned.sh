@@ -5,6 +5,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/network-library.sh"
 time_scale 15
+# shellcheck disable=SC2034 # The cluster library reads this.
 collect_interval=1s
 
 # clone NODE HOST: start a copy of a running node on another host.

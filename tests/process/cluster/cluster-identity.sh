@@ -4,6 +4,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/network-library.sh"
 time_scale 4
+# shellcheck disable=SC2034 # The cluster library reads this.
 collect_interval=1s
 
 add_hosts n1 n2 n3

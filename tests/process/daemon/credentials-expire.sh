@@ -3,8 +3,8 @@
 # restart nor a slow clock revives them.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
-routers=yes
-collect_interval=500ms
+# shellcheck disable=SC2034 # The cluster library reads this.
+routers=yes collect_interval=500ms
 find_faketime
 
 offset=

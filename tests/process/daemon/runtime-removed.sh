@@ -3,8 +3,8 @@
 # requests meanwhile.  As root, this tests service mode.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
-routers=yes
-collect_interval=500ms
+# shellcheck disable=SC2034 # The cluster library reads this.
+routers=yes collect_interval=500ms
 run=$work/n1/run
 
 backend=$(free_port)

@@ -3,6 +3,7 @@
 # another, after a server of another kind has failed, and at a hosted API.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
+# shellcheck disable=SC2034 # The cluster library reads this.
 routers=yes
 
 backends=()
