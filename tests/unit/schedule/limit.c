@@ -424,7 +424,32 @@ reported_slot_count_trusted(void)
 	CU_ASSERT_EQUAL(limit_now(&server.limit), 8);
 }
 
+static void
+one_slow_stream_is_no_overload(void)
+{
+	struct limit_mark brief = { .runs = false };
+	uint32_t tokens = 1000;
+
+	begin(1, 0);
+	run_one();
+	server.now_ms += 1000;
+	limit_tokens(&server.limit, &wanted, &server.marks[0], tokens,
+	    server.now_ms);
+	/* The stream slows down, and a second one runs a fifth of the time. */
+	for (int second = 0; second < 60; second++) {
+		limit_given(&server.limit, 2);
+		limit_runs(&server.limit, &brief, server.now_ms);
+		limit_stops(&server.limit, &brief, server.now_ms + 200);
+		server.now_ms += 1000;
+		tokens += 10;
+		limit_tokens(&server.limit, &wanted, &server.marks[0], tokens,
+		    server.now_ms);
+		CU_ASSERT(limit_now(&server.limit) >= 2);
+	}
+}
+
 static const struct suite_test tests[] = {
+	{ "one slow stream is no overload", one_slow_stream_is_no_overload },
 	{ "the limit starts at four or the slot count",
 	    limit_starts_at_four_or_slot_count },
 	{ "the limit grows although no response ends",
