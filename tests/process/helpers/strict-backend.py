@@ -62,6 +62,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 400, "max_tokens cannot be greater than max_model_len")
         if not self.path.endswith("/completions"):
             return self.refuse(404, "no such path")
+        if json.loads(text)["model"] == "forbidden":
+            return self.refuse(401, "bad key " + self.headers["Authorization"])
         refusal = find_refusal(json.loads(text))
         if refusal:
             return self.refuse(*refusal)

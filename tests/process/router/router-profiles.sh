@@ -40,7 +40,9 @@ mock ollama mixed agent{1..6}
 mock vllm engine mixed agent{1..6}
 mock lm-studio studio
 mock hosted big
-found_cluster 'backends:' "${backends[@]}" '    hosted: true'
+(umask 077 && echo sk-of-the-provider >"$work/provider.key")
+found_cluster 'backends:' "${backends[@]}" '    hosted: true' \
+    "    key_file: $work/provider.key"
 seat=--plain join_node n2
 await 30 "an alias" ctl n1 alias set far absent hosted:hosted/big
 key=$(ctl n1 key put shop --hosted)
@@ -73,6 +75,10 @@ ctl n1 alias check far || fail "the check of a working model failed"
 ctl n1 alias set typo absent hosted:hosted/bgi
 ! ctl n1 alias check typo 2>"$work/check.log" || fail "a wrong model passed"
 grep -q 'no such model' "$work/check.log" || fail "the error is not shown"
+ctl n1 alias set locked absent hosted:hosted/forbidden
+! ctl n1 alias check locked 2>"$work/check.log" || fail "a wrong key passed"
+grep -q 'bad key' "$work/check.log" || fail "the refusal is not shown"
+! grep -q of-the-provider "$work/check.log" || fail "the key is shown"
 
 # The Ollama fails, either before or after vLLM has responded with 404.
 expect 200 /api/chat mixed '"options": {"top_k": 0}'
