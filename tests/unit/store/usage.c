@@ -241,7 +241,27 @@ counters_can_be_added_and_damage_is_set_aside(void)
 	stop(&a);
 }
 
+static void
+file_without_estimates_opens_whole(void)
+{
+	struct node a;
+
+	start(&a, "a");
+	add(&a, DAY, "k", "m", 0);
+	CU_ASSERT_FATAL(usage_db_commit(&a.db));
+	CU_ASSERT_EQUAL(sqlite3_exec(a.db.handle,
+	    "ALTER TABLE usage DROP COLUMN estimated_tokens", NULL, NULL, NULL),
+	    SQLITE_OK);
+	usage_db_close(&a.db);
+	usage_db_begin(&a.db, DAY);
+	add(&a, DAY, "k", "m", 0);
+	expect(&a, "node", 1, 2);
+	stop(&a);
+}
+
 static const struct suite_test tests[] = {
+	{ "a file of version 0.5 opens whole",
+	    file_without_estimates_opens_whole },
 	{ "requests are counted once and grouped", requests_are_grouped },
 	{ "clients cannot add rows without limit",
 	    clients_cannot_add_rows_without_limit },
