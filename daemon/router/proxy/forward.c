@@ -100,6 +100,9 @@ forward_retry(struct forward *forward, enum ticket_outcome outcome)
 	struct forward *rival = forward->rival;
 
 	forward->outgoing = NULL;
+	/* An incomplete error response has not been masked yet. */
+	if (forward->error != NULL)
+		forward_mask_key(forward);
 	if (rival == NULL) {
 		forward->decision = dispatch_end(forward, outcome, true);
 		phase_run(forward->request, PHASE_SCHEDULE);
