@@ -12,7 +12,7 @@ is_at_most(const struct order_node *node, uint64_t group, int64_t time_ms)
 }
 
 struct order_node *
-order_find(const struct order *order, uint64_t group, int64_t time_ms)
+order_find(const struct ordering *order, uint64_t group, int64_t time_ms)
 {
 	struct order_node *node = order->root, *found = NULL;
 
@@ -30,7 +30,7 @@ order_find(const struct order *order, uint64_t group, int64_t time_ms)
 
 /* Return the pointer through which the tree reaches a node. */
 static struct order_node **
-link_to(struct order *order, const struct order_node *node)
+link_to(struct ordering *order, const struct order_node *node)
 {
 	return node->parent == NULL ? &order->root :
 	    &node->parent->child[node->parent->child[1] == node];
@@ -45,7 +45,7 @@ set_child(struct order_node *parent, int side, struct order_node *child)
 }
 
 static void
-rotate_up(struct order *order, struct order_node *node)
+rotate_up(struct ordering *order, struct order_node *node)
 {
 	struct order_node *parent = node->parent;
 	int side = parent->child[1] == node;
@@ -58,7 +58,7 @@ rotate_up(struct order *order, struct order_node *node)
 
 /* Make two nodes neighbours.  NULL stands for an end of the list. */
 static void
-join_nodes(struct order *order, struct order_node *before,
+join_nodes(struct ordering *order, struct order_node *before,
     struct order_node *after)
 {
 	if (before != NULL)
@@ -72,7 +72,7 @@ join_nodes(struct order *order, struct order_node *before,
 }
 
 void
-order_insert(struct order *order, struct order_node *node, uint64_t group,
+order_insert(struct ordering *order, struct order_node *node, uint64_t group,
     int64_t time_ms)
 {
 	struct order_node *before = order_find(order, group, time_ms);
@@ -96,7 +96,7 @@ order_insert(struct order *order, struct order_node *node, uint64_t group,
 }
 
 void
-order_remove(struct order *order, struct order_node *node)
+order_remove(struct ordering *order, struct order_node *node)
 {
 	struct order_node *child;
 
@@ -111,7 +111,7 @@ order_remove(struct order *order, struct order_node *node)
 }
 
 void
-order_replace(struct order *order, struct order_node *old,
+order_replace(struct ordering *order, struct order_node *old,
     struct order_node *node)
 {
 	*node = *old;

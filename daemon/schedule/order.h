@@ -17,20 +17,20 @@ struct order_node {
 };
 
 /* A zeroed structure is an empty list. */
-struct order {
+struct ordering {
 	struct order_node	*first, *last, *root;
 	uint64_t		 seed;
 };
 
 /* Insert a node after all those whose key is lower or equal. */
-void	order_insert(struct order *order, struct order_node *node,
+void	order_insert(struct ordering *order, struct order_node *node,
 	    uint64_t group, int64_t time_ms);
-void	order_remove(struct order *order, struct order_node *node);
+void	order_remove(struct ordering *order, struct order_node *node);
 /* Put a node that is in no list in the place of another, with the same key. */
-void	order_replace(struct order *order, struct order_node *old,
+void	order_replace(struct ordering *order, struct order_node *old,
 	    struct order_node *node);
 /* Return the last node whose key is lower or equal, or NULL. */
-struct order_node *order_find(const struct order *order, uint64_t group,
+struct order_node *order_find(const struct ordering *order, uint64_t group,
 	    int64_t time_ms);
 
 #endif

@@ -62,7 +62,7 @@ static struct ticket *
 first_of_caller(const struct queue *queue, const struct ticket *ticket,
     bool newest)
 {
-	const struct order *order = &queue->classes[ticket->class].by_caller;
+	const struct ordering *order = &queue->classes[ticket->class].by_caller;
 	struct order_node *node = order_find(order, ticket->by_caller.group,
 	    newest ? INT64_MAX : INT64_MIN);
 
@@ -244,7 +244,7 @@ queue_order(const struct queue *queue, const uint32_t *in_flight,
 static void
 swap_turns(struct queue *queue, struct ticket *earlier, struct ticket *later)
 {
-	struct order *order = &queue->classes[earlier->class].by_turn;
+	struct ordering *order = &queue->classes[earlier->class].by_turn;
 	struct order_node spare;
 	uint64_t turn = later->turn;
 

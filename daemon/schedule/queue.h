@@ -30,14 +30,14 @@
 
 struct queue {
 	struct queue_class {
-		struct order	 by_arrival;
-		struct order	 by_turn;	/* see struct turns */
-		struct order	 by_caller;	/* and then by arrival */
+		struct ordering	 by_arrival;
+		struct ordering	 by_turn;	/* see struct turns */
+		struct ordering	 by_caller;	/* and then by arrival */
 		/* Where a scan continues that was cut short, or NULL. */
 		struct ticket	*cursor;
 		uint32_t	 unscanned;	/* since the last change */
 	}		 classes[SCHEDULE_CLASSES];
-	struct order	 by_due;
+	struct ordering	 by_due;
 	uint32_t	 count;
 	/* Number of tickets that are limited to certain backends. */
 	uint32_t	 restricted;

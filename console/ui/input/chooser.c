@@ -40,7 +40,7 @@ static void
 choose_sort(struct ui *ui, int column)
 {
 	const struct table_view *sheet = views[ui->screen]->sheet;
-	struct sorting *order = &ui->order[ui->screen];
+	struct order *order = &ui->order[ui->screen];
 
 	if (sheet == NULL && column == NODE_COLUMN_TREND)
 		return;

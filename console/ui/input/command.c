@@ -26,7 +26,7 @@ set_sort(struct ui *ui, int count, char **words)
 {
 	const struct table_view *sheet = views[ui->screen]->sheet;
 	enum screen screen = sheet == NULL ? SCREEN_NODES : ui->screen;
-	struct sorting *order = &ui->order[screen];
+	struct order *order = &ui->order[screen];
 	int column = count < 2 ? -1 : sheet == NULL ?
 	    node_column_find(words[1]) : table_view_find(sheet, words[1]);
 

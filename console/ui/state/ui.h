@@ -133,7 +133,7 @@ struct ui_list {
 };
 
 /* The sort order of a list. */
-struct sorting {
+struct order {
 	int	column;
 	bool	descending;
 };
@@ -206,7 +206,7 @@ struct ui {
 	int		 turned_count;
 
 	/* for screens that can be sorted */
-	struct sorting	 order[SCREENS];
+	struct order	 order[SCREENS];
 	/* empty for the default columns */
 	int		 columns[UI_COLUMNS];
 	int		 column_count;

@@ -68,7 +68,7 @@ compare_nodes(const void *one, const void *other, void *context)
 	    DROVER_TABLE_NODE, first->index);
 	const struct drover_node_row *b = model_row(sorting->model,
 	    DROVER_TABLE_NODE, second->index);
-	const struct sorting *by = &sorting->ui->order[SCREEN_NODES];
+	const struct order *by = &sorting->ui->order[SCREEN_NODES];
 	int order = 0, column = by->column;
 
 	if (sorting->list->frozen > 0)
@@ -220,7 +220,7 @@ static void
 draw_titles(const struct ui *ui, const struct placed *placed, int count,
     struct grid *grid, int y)
 {
-	const struct sorting *by = &ui->order[SCREEN_NODES];
+	const struct order *by = &ui->order[SCREEN_NODES];
 	char title[64];
 	int i;
 

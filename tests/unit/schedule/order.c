@@ -5,7 +5,7 @@
 #define NODES	500
 
 static void
-check_order(const struct order *order, size_t count)
+check_order(const struct ordering *order, size_t count)
 {
 	const struct order_node *node, *above, *previous = NULL;
 	unsigned int depth;
@@ -32,7 +32,7 @@ stays_sorted_and_shallow(void)
 {
 	static struct order_node nodes[NODES];
 	static unsigned char listed[NODES];
-	struct order order = { 0 };
+	struct ordering order = { 0 };
 	uint64_t seed = 1;
 	size_t count = 0, one, other;
 	int64_t step;
