@@ -23,6 +23,16 @@ hash_route(const struct backend *backend, const struct sched_model *model)
 	return hash_mix(backend->id + model->id);
 }
 
+/* Recognize the commonest spelling of a name without normalizing it. */
+static bool
+omits_default_tag(const char *name, const char *full_name)
+{
+	size_t length = strlen(name);
+
+	return strncmp(full_name, name, length) == 0 &&
+	    strcmp(full_name + length, ":latest") == 0;
+}
+
 struct sched_model *
 routes_model(const struct routes *routes, const char *name)
 {
@@ -31,7 +41,8 @@ routes_model(const struct routes *routes, const char *name)
 	size_t cursor = 0;
 
 	while ((model = map_next(&routes->by_model, hash, &cursor)) != NULL)
-		if (model_name_same(model->name, name))
+		if (omits_default_tag(name, model->name) ||
+		    model_name_same(model->name, name))
 			break;
 	return model;
 }

@@ -357,6 +357,7 @@ on_part(void *context, const char *bytes, size_t length)
 		start_meter(forward);
 		/* Ollama's token IDs can push the text out of the tail. */
 		forward->ticket->alike = !forward->streams &&
+		    length > FORWARD_TAIL_BYTES &&
 		    request->dialect == DIALECT_OLLAMA &&
 		    request->kind == KIND_GENERATE ?
 		    token_repeat_in_tail(bytes, length) : 0;
