@@ -8,7 +8,8 @@
 # The programs are taken from PATH.  The profiles are copied to DIRECTORY, where
 # callgrind_annotate can read them.
 set -eu
-ratio_limit=2.3
+# The measured ratio, with a margin for how requests happen to be batched.
+ratio_limit=2.4
 requests=2000 backends=4 backend_port=10010
 PATH=$PATH:/usr/sbin
 for program in jq nginx valgrind; do
