@@ -64,6 +64,7 @@ log_main(int argc, char **argv)
 	char name[3 * sizeof(source.name)];
 	struct config *config;
 	json_t *request, *answer = NULL;
+	bool written;
 
 	if (argc != LOG_ARGUMENTS)
 		exit(CHILD_EXIT_USAGE);
@@ -90,7 +91,9 @@ log_main(int argc, char **argv)
 		text_valid(name, sizeof(name), problem);
 		answer = json_pack("{s:s}", "problem", name);
 	}
-	exit(json_dumpf(answer, stdout, JSON_COMPACT | JSON_ENSURE_ASCII) ==
-	    0 && fflush(stdout) == 0 ? CHILD_EXIT_ORDERLY :
-	    CHILD_EXIT_OUTPUT);
+	written = json_dumpf(answer, stdout,
+	    JSON_COMPACT | JSON_ENSURE_ASCII) == 0 && fflush(stdout) == 0;
+	json_decref(answer);
+	json_decref(request);
+	exit(written ? CHILD_EXIT_ORDERLY : CHILD_EXIT_OUTPUT);
 }
