@@ -65,7 +65,6 @@ series_clock_restore(struct series_set *set, struct series *series)
 
 	if (series_path_of(set, series, path) != 0)
 		return;
-	snprintf(interim, sizeof(interim), "%s.behind", path);
 	for (int i = 1; i <= PARKED_MAX; i++) {
 		snprintf(parked, sizeof(parked), "%s." PARKED ".%d", path, i);
 		last = read_last_update(parked);
@@ -73,8 +72,8 @@ series_clock_restore(struct series_set *set, struct series *series)
 		    last < read_last_update(path) + JUMP_S)
 			continue;
 		/* An undo file must not be applied to the other file. */
-		if (series_header_undo(path) < 0 ||
-		    (rename(path, interim) != 0 && errno != ENOENT))
+		if (series_header_undo(path) < 0 || (access(path, F_OK) == 0 &&
+		    file_set_aside(path, "behind", interim) != 0))
 			return;
 		close_file(series);
 		if (rename(parked, path) == 0)

@@ -434,7 +434,7 @@ check_slow_start(int64_t slow_s, bool parks)
 	record_with_slow_clock(&moments, 1800, slow_s, 1320);
 	/* The last minute of the first run lacks a step in three metrics. */
 	CU_ASSERT_TRUE(compare(0, 6, 180) <= 3);
-	snprintf(interim, sizeof(interim), "%s/rrd/n00/node.rrd.behind",
+	snprintf(interim, sizeof(interim), "%s/rrd/n00/node.rrd.behind.1",
 	    directory);
 	CU_ASSERT_EQUAL(access(interim, F_OK) == 0, parks);
 	moments_end(&moments);
