@@ -6,7 +6,9 @@
 
 manners='fail busy limit garbage early broken hang slow load leak crash'
 # The timeout is long enough for a healthy backend that stalls.
-launch_router 13 'silence_time: 4s'
+# This test is about failover, so the queue time is one that lets a request wait
+# 30 s before it can be refused early.
+launch_router 13 'silence_time: 4s' 'queue_time: 10m'
 # Run for a minute, and continue until every backend has failed.
 loads() {
 	local round=0 seconds=62
