@@ -227,6 +227,21 @@ identify(struct owner_search *search, const struct occupant *occupant,
 	return true;
 }
 
+/* The main process of a unit may be a wrapper, such as a shell. */
+static bool
+tree_has_other_port(pid_t pid, uint16_t except)
+{
+	struct process_table table = { 0 };
+	bool found = has_other_port(pid, except);
+
+	process_table_fill(&table);
+	for (size_t i = 0; !found && i < table.count; i++)
+		found = process_table_descends(&table, &table.list[i], pid) &&
+		    has_other_port(table.list[i].pid, except);
+	process_table_clear(&table);
+	return found;
+}
+
 /* Accept a remembered owner, unless its server has moved to another port. */
 static bool
 recall(struct owner_search *search, const struct owner *owner, uint16_t port)
@@ -234,7 +249,7 @@ recall(struct owner_search *search, const struct owner *owner, uint16_t port)
 	struct unit_status status;
 
 	if (owner->kind == DROVER_REPAIR_UNIT && unit_read(&status, owner) &&
-	    status.pid > 1 && has_other_port(status.pid, port)) {
+	    status.pid > 1 && tree_has_other_port(status.pid, port)) {
 		SET_PROBLEM(search, "%s listens on another port", owner->name);
 		return false;
 	}

@@ -70,6 +70,20 @@ on n1 systemctl stop model
 [ "$(property n1 model ActiveState)" = failed ] || fail "the unit did not fail"
 await 60 "the stop" backend_is n1 ollama '.owner_state == "stopped"'
 
+# A server that has moved to another port is left alone, even behind a wrapper.
+put n1 /etc/systemd/system/model.service '[Service]' \
+    "ExecStart=sh -c '${server/11434/11500}; true'"
+on n1 systemctl daemon-reload
+on n1 systemctl reset-failed model
+on n1 systemctl start model
+await 60 "the moved server" on n1 bash -c ': </dev/tcp/127.0.0.1/11500'
+moved=$(property n1 model MainPID)
+output_has 'another port' on n1 timeout 60 \
+    /opt/drover/libexec/drover/drover-effector --act /var/lib/drover - \
+    backend.restart n1 1.1.1 1 n1/ollama '' 0 || fail "the move was not seen"
+[ "$(property n1 model MainPID)" = "$moved" ] || fail "the unit was restarted"
+on n1 systemctl stop model
+
 # A user's unit of the same name must not be mistaken for the system's.
 on n1 loginctl enable-linger ann
 on n1 systemctl start user@1000
