@@ -104,7 +104,7 @@ check_head(struct flight_map *map)
 {
 	const struct flight_head *head = (const void *)map->bytes;
 
-	if (map->length < sizeof(*head) ||
+	if (head == NULL || map->length < sizeof(*head) ||
 	    memcmp(head->magic, FLIGHT_MAGIC, sizeof(head->magic)) != 0)
 		return -EBADMSG;
 	if (head->byte_order != FLIGHT_BYTE_ORDER ||
