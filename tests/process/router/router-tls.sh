@@ -81,7 +81,8 @@ has_certificate() {
 }
 
 start_load long -i 1000 -c 8 -k 40 -g 10 -s "$router_port"
-start_load short -1 -i 500000 -r 30 -k 5 -g 10 -s "$router_port"
+# A fixed rate of handshakes could overload a router with a sanitizer.
+start_load short -1 -i 500000 -c 2 -k 5 -g 10 -s "$router_port"
 for name in second third; do
 	await_load b001
 	certify $name
