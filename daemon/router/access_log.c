@@ -18,6 +18,7 @@
 
 #define QUEUE_BYTES	(8 << 20)
 #define FLUSH_MS	1000
+#define POLL_MS		3000
 
 #define WORD(dictionary, name, value, text)	[value] = text,
 static const char *const states[] = { DROVER_DICTIONARY_REQUEST_STATE(WORD) };
@@ -90,6 +91,15 @@ access_open(struct access_log *log, const char *directory)
 	snprintf(log->path, sizeof(log->path), "%.4000s/access.log", directory);
 	line_queue_init(&log->queue, QUEUE_BYTES);
 	io_thread_init(&log->writer, write_queued, log);
+	(void)io_thread_wake(&log->writer);
+}
+
+void
+access_poll(struct access_log *log, int64_t now_ms)
+{
+	if (now_ms - log->polled_ms < POLL_MS)
+		return;
+	log->polled_ms = now_ms;
 	(void)io_thread_wake(&log->writer);
 }
 

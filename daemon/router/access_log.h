@@ -30,12 +30,15 @@ struct access_log {
 	/* The main thread's fields. */
 	time_t			second;		/* time of the last entry */
 	char			when[24];	/* the same time, formatted */
+	int64_t			polled_ms;
 	/* The writer's fields. */
 	int			fd;		/* -1 if it is not open */
 	int			error;		/* last error logged */
 };
 
 void	access_open(struct access_log *log, const char *directory);
+/* Release a file that was deleted or renamed, even if nothing is logged. */
+void	access_poll(struct access_log *log, int64_t now_ms);
 /* Wait briefly for the queued lines, before the process exits. */
 void	access_flush(struct access_log *log);
 /* Queue the entries.  They are dropped and counted if the queue is full. */

@@ -208,6 +208,7 @@ on_publish(uv_timer_t *timer)
 
 	if (!uv_is_active((uv_handle_t *)&thread->poll_timer))
 		poll_state(thread);
+	access_poll(&thread->access, dispatch_now_ms());
 	usage_spool_flush(&thread->usage, &thread->router, &thread->loop);
 	cache_sweep(thread->router.cache, dispatch_now_ms());
 	config_files_poll(&thread->files);
