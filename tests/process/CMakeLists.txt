@@ -29,6 +29,14 @@ set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
 	chaos-network
 	reproducible-build router-campaign tuning-confined)
 
+# Tests whose router keeps its default port.  If another test held that port,
+# they would see the fault listen.failed.
+set(own_network api-accounts api-curl api-keys backend-droverd console-drain
+	console-drain-real console-droverd console-heal-real core-confirm
+	core-door core-door-damage core-gpu core-hung ctl-acts ctl-droverd
+	ctl-recover drain-real faults-real history history-full plans-real
+	plans-switch plans-two-real repair-real slow-real)
+
 # Time limits in seconds.  They exist only to stop a test that hangs.
 set(timeout_default 500)
 set(timeout_cluster-fifteen 900)
@@ -65,7 +73,11 @@ function(add_process_test name script)
 		set(timeout ${timeout_${stem}})
 	endif()
 	math(EXPR limit "${timeout} - 10")
-	add_test(NAME process-${name} COMMAND timeout ${limit}
+	set(wrapper "")
+	if(stem IN_LIST own_network)
+		set(wrapper ${CMAKE_CURRENT_SOURCE_DIR}/helpers/own-network)
+	endif()
+	add_test(NAME process-${name} COMMAND timeout ${limit} ${wrapper}
 		bash ${CMAKE_CURRENT_SOURCE_DIR}/${script}
 		${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${TEST_UNPARSED_ARGUMENTS})
 	set(environment DROVER_SOURCE=${CMAKE_SOURCE_DIR}
