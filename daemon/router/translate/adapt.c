@@ -369,6 +369,23 @@ adapt_member(struct rewrite *rewrite, struct json_part key,
 		put_option(rewrite, name, value);
 }
 
+/* Use the index, because this runs on the event loop and a scan is slow. */
+static void
+adapt_members(struct rewrite *rewrite)
+{
+	const struct json_index *index = &rewrite->from;
+	struct json_part key, value;
+	struct json_scan rest;
+
+	for (size_t i = 0; i < index->count; i++)
+		adapt_member(rewrite, index->keys[i], index->values[i]);
+	if (index->count < JSON_INDEX_MEMBERS)
+		return;
+	rest = index->rest;
+	while (json_scan_next(&rest, &key, &value) > 0)
+		adapt_member(rewrite, key, value);
+}
+
 bool
 adapt_request(const struct adaptation *adaptation, struct json_part body,
     struct json_writer *to)
@@ -377,7 +394,6 @@ adapt_request(const struct adaptation *adaptation, struct json_part body,
 	struct rewrite rewrite = { .adaptation = adaptation, .to = to,
 		.amendments = &adaptation->amendments,
 		.profile = adaptation->profile };
-	struct json_part key, value;
 
 	/* Rewriting invalid JSON could turn it into another, valid request. */
 	if (!json_index_build(&rewrite.from, body)->valid ||
@@ -395,8 +411,7 @@ adapt_request(const struct adaptation *adaptation, struct json_part body,
 		put_renamed(&rewrite, "reasoning_effort", json_part_get(
 		    get_member(&rewrite, "chat_template_kwargs"),
 		    "reasoning_effort"));
-	EACH_MEMBER(key, value, body)
-		adapt_member(&rewrite, key, value);
+	adapt_members(&rewrite);
 	json_template(to, "}");
 	return true;
 }
