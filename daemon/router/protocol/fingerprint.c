@@ -8,6 +8,9 @@
 
 /* Later messages are ignored, to bound the time spent on the event loop. */
 #define MESSAGES_MAX	10000
+/* For the same reason, a larger body is identified by its size and its ends. */
+#define SCAN_BYTES_MAX	((size_t)8 << 20)
+#define END_BYTES	4096
 
 enum part {
 	PART_AS_IT_IS,
@@ -170,6 +173,13 @@ fingerprint_of(const char *path, const char *body, size_t length)
 {
 	uint64_t hash = hash_bytes(0, (struct json_part){ path, strlen(path) });
 
+	if (length > SCAN_BYTES_MAX) {
+		const struct json_part head = { body, END_BYTES };
+		const struct json_part tail = { body + length - END_BYTES,
+			END_BYTES };
+
+		return hash_bytes(hash_bytes(hash ^ length, head), tail) | 1;
+	}
 	return hash_mix(hash ^ hash_members((struct json_part){ body,
 	    length }, false)) | 1;
 }
