@@ -156,6 +156,16 @@ watch_disk(struct shared *shared, bool starved)
 		    "disk space is available for log entries again");
 }
 
+void
+shared_report_expired_hold(struct shared *shared, const struct row_hold *hold)
+{
+	char object[48];
+
+	snprintf(object, sizeof(object), "hold/%" PRId64, hold->id);
+	event_emit(shared->applied_sink, EVENT_HOLD_END, object,
+	    "expired: %.30s by %.30s", hold->scope, hold->who);
+}
+
 /*
  * Emit events for expired holds.  No entry is applied when a hold expires; its
  * row remains until the next hold is added.  After an absence, cluster time
@@ -168,7 +178,6 @@ watch_holds(struct shared *shared, const struct consensus_status *status)
 	int64_t now_ms = shared_time_ms(shared);
 	bool was_away = status->missed_index != shared->missed_index;
 	const struct row_hold *hold;
-	char object[48];
 
 	if (status->applied_index >= status->missed_index)
 		shared->missed_index = status->missed_index;
@@ -176,15 +185,10 @@ watch_holds(struct shared *shared, const struct consensus_status *status)
 		shared->watched_ms = now_ms;
 	else if (was_away && shared->watched_ms < now_ms - shared->news_ms)
 		shared->watched_ms = now_ms - shared->news_ms;
-	MODEL_EACH(hold, shared->model, HOLD) {
-		if (hold->until_ms <= shared->watched_ms ||
-		    hold->until_ms > now_ms)
-			continue;
-		snprintf(object, sizeof(object), "hold/%" PRId64, hold->id);
-		event_emit(shared->applied_sink, EVENT_HOLD_END, object,
-		    "expired: %.30s by %.30s", hold->scope,
-		    hold->who);
-	}
+	MODEL_EACH(hold, shared->model, HOLD)
+		if (hold->until_ms > shared->watched_ms &&
+		    hold->until_ms <= now_ms)
+			shared_report_expired_hold(shared, hold);
 	shared->watched_ms = now_ms;
 }
 

@@ -254,6 +254,9 @@ void	shared_log_is_complete(struct shared *shared);
 _Noreturn void shared_fail(const char *text);
 /* Mark the store as caught up, including any entries that it had lost. */
 void	shared_is_whole(struct shared *shared);
+/* Emit the event for a hold that has reached the end of its time. */
+void	shared_report_expired_hold(struct shared *shared,
+	    const struct row_hold *hold);
 /* shared_machine.c: the state machine that the log drives. */
 extern const struct consensus_machine shared_machine;
 int	shared_load(struct shared *shared);

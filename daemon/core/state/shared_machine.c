@@ -378,6 +378,30 @@ should_report(const struct shared *shared, const struct entry *entry,
 	    age_ms < shared->news_ms && age_ms > -shared->news_ms);
 }
 
+/*
+ * Report the expiries that the periodic check cannot see: that of a hold which
+ * reaches this node only after its time has run out, and that of a hold whose
+ * row is removed by a new hold before the next check.
+ */
+static void
+report_unwatched_holds(struct shared *shared)
+{
+	const struct row_change *change;
+	const struct row_hold *hold;
+	bool check_has_passed;
+	size_t i;
+
+	for (i = 0; i < shared->changes.count; i++) {
+		change = &shared->changes.list[i];
+		if (change->table != ROW_TABLE_HOLD)
+			continue;
+		hold = change->row;
+		check_has_passed = hold->until_ms <= shared->watched_ms;
+		if (change->put ? check_has_passed : !check_has_passed)
+			shared_report_expired_hold(shared, hold);
+	}
+}
+
 static void
 report_entry(struct shared *shared, const struct entry *entry, uint64_t index)
 {
@@ -401,6 +425,8 @@ report_entry(struct shared *shared, const struct entry *entry, uint64_t index)
 		if (changes->list[i].table == ROW_TABLE_PLAN)
 			report_plan(shared, entry, changes->list[i].row);
 	}
+	if (news && entry->kind == ENTRY_HOLD_PUT)
+		report_unwatched_holds(shared);
 	check_repair_logged(shared, entry);
 }
 

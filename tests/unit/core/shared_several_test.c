@@ -461,6 +461,44 @@ old_entries_emit_no_events(void)
 }
 
 static bool
+second_has_passed_the_end(void)
+{
+	const struct row_hold *first = model_at(model_of(0), ROW_TABLE_HOLD, 0);
+
+	return servers[1].shared.watched_ms > first->until_ms;
+}
+
+static void
+late_hold_reports_its_end(void)
+{
+	begin(3);
+	cable_cut(&servers[0].cable, &servers[1].cable);
+	hold("n1", 100);
+	CU_ASSERT_TRUE(await(second_has_passed_the_end));
+	CU_ASSERT_EQUAL(servers[1].holds, 0);
+	cables_mend();
+	CU_ASSERT_TRUE(await(a_hold_has_ended));
+	end();
+}
+
+static void
+replaced_hold_reports_its_end(void)
+{
+	const struct row_hold *first;
+
+	begin(1);
+	hold("n1", 1000);
+	first = model_at(model_of(0), ROW_TABLE_HOLD, 0);
+	/* Let the hold expire without running the periodic check. */
+	while (shared_time_ms(&servers[0].shared) <= first->until_ms)
+		uv_run(&loop, UV_RUN_ONCE);
+	hold("n2", 60000);
+	CU_ASSERT_EQUAL(model_count(model_of(0), ROW_TABLE_HOLD), 1);
+	CU_ASSERT_EQUAL(servers[0].holds, 3);
+	end();
+}
+
+static bool
 second_leads(void)
 {
 	return shared_leads(&servers[1].shared) && model_of(1) != NULL;
@@ -663,6 +701,8 @@ static const struct suite_test tests[] = {
 	{ "cluster time continues under a new leader",
 	    cluster_time_continues_under_new_leader },
 	{ "old entries emit no events", old_entries_emit_no_events },
+	{ "a late hold reports its end", late_hold_reports_its_end },
+	{ "a replaced hold reports its end", replaced_hold_reports_its_end },
 	{ "replay without a leader emits no events",
 	    replay_without_leader_emits_no_events },
 	{ "a blocked checkpoint does not stop the loop",
