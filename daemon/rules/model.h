@@ -19,7 +19,7 @@
 #include "rules/row.h"
 
 /* The highest feature level that this version supports. */
-#define MODEL_FEATURE_LEVEL	18
+#define MODEL_FEATURE_LEVEL	19
 /*
  * The initial level of every log, whichever version creates it, so that a
  * replay from the first entry gives the same state.  The leader raises it.
@@ -52,6 +52,8 @@
 #define MODEL_FEATURE_TEAMS	17
 /* This level adds the faults and repairs for the mishaps of a machine. */
 #define MODEL_FEATURE_MISHAPS	18
+/* This level stores typed values that earlier levels embed in text. */
+#define MODEL_FEATURE_TYPED	19
 
 /* State that belongs to no table. */
 struct model_meta {
