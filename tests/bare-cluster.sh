@@ -1,5 +1,5 @@
 #!/bin/bash
-# Follow the README's installation section on two Debian 11 containers that run
+# Follow "Install on two machines" in two Debian 11 containers that run
 # systemd.  Then upgrade and remove the service.
 . "$(dirname "$0")/bare-platform-library.sh"
 use_debian_11 --include=systemd,systemd-sysv,dbus,curl
@@ -72,16 +72,16 @@ shut_down()
 	find "${cgroups[@]}" -depth -type d -exec rmdir {} \; || :
 }
 
-# step NUMBER NODE: run the commands of a step of the README, and print them.
+# step NUMBER NODE: run the commands of a step of the guide, and print them.
 step()
 {
 	local commands
 
-	commands=$(sed -n '/^## Installation/,/^## Features/p' README.md |
+	commands=$(sed -n '/^## Install on two/,/^##/p' docs/getting-started.md |
 	    awk -v n="$1" '/^\*\*[0-9]/ { step++ }
 	    step == n && sub(/^    /, "")' |
 	    sed "s|https://ntfy.example.org|$receiver|; s|TOKEN|${token-}|")
-	[ -n "$commands" ] || fail "the README has no step $1"
+	[ -n "$commands" ] || fail "docs/getting-started.md has no step $1"
 	say "step $1 on $2"
 	on "$2" "$commands" >"$root/step.log" 2>&1 ||
 	    fail "step $1 on $2: $(cat "$root/step.log")"
