@@ -165,12 +165,14 @@ resolve_target(void *context, enum api_named named, const char *given,
     char name[ENTRY_NAME_MAX + 1], char *detail)
 {
 	struct core *core = context;
-	struct serving serving = serving_of(core);
+	const struct cluster_state *state = shared_current(&core->shared);
+	const struct service *service = healer_get_service(&core->healer,
+	    state);
 
 	if (named == API_NAMED_MODEL)
-		return names_settle_model(&serving, given, name, detail);
-	return names_settle(healer_get_service(&core->healer,
-	    shared_current(&core->shared)), given, named, name, detail);
+		return names_settle_model(service, core->shared.model, given,
+		    name, detail);
+	return names_settle(service, given, named, name, detail);
 }
 
 /* Return true if the preview should list the old and new values. */

@@ -63,23 +63,12 @@ find_peer(const struct peer_watch *watch, const char *name, size_t expected)
 static bool
 is_served(const struct core_image *image, const char *name)
 {
-	const struct drover_backend_row *backend;
-	const struct drover_model_row *model;
-	const struct drover_node_row *node;
-	size_t i;
-
-	for (i = 0; (model = table_rows_at(&image->models, i)) != NULL; i++) {
-		if (!model_name_same(model->name, name))
-			continue;
-		node = core_image_node(image, model->node);
-		backend = core_image_backend(image, model->node,
-		    model->backend);
-		if (node != NULL && node->state == DROVER_NODE_STATE_UP &&
-		    node->drain == DROVER_NODE_DRAIN_NONE && backend != NULL &&
-		    backend->state == DROVER_BACKEND_STATE_UP &&
-		    !backend->quarantined)
+	REPLICA_EACH_OF_MODEL(replica, &image->replicas, name)
+		if (replica_get_status(replica) >= REPLICA_STATUS_LOADABLE &&
+		    replica->node != NULL &&
+		    replica->node->state == DROVER_NODE_STATE_UP &&
+		    replica->node->drain == DROVER_NODE_DRAIN_NONE)
 			return true;
-	}
 	return false;
 }
 
@@ -87,18 +76,16 @@ is_served(const struct core_image *image, const char *name)
 static void
 keep_last_replicas(struct core_image *image, struct drover_node_row *node)
 {
-	const struct drover_model_row *model;
+	const struct replica_entry *replica = image->replicas.entries;
 	struct drover_backend_row *backend;
 	size_t i;
 
-	for (i = 0; (model = table_rows_at(&image->models, i)) != NULL; i++) {
-		if (strcmp(model->node, node->name) != 0)
+	for (i = 0; i < image->replicas.entry_count; i++, replica++) {
+		if (replica->node != node || replica->backend == NULL)
 			continue;
-		backend = (struct drover_backend_row *)core_image_backend(image,
-		    model->node, model->backend);
-		if (backend == NULL ||
-		    backend->state != DROVER_BACKEND_STATE_UNKNOWN ||
-		    is_served(image, model->name))
+		backend = (struct drover_backend_row *)replica->backend->row;
+		if (backend->state != DROVER_BACKEND_STATE_UNKNOWN ||
+		    is_served(image, replica->row->name))
 			continue;
 		backend->state = DROVER_BACKEND_STATE_UP;
 		node->state = DROVER_NODE_STATE_SUSPECT;

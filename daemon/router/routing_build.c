@@ -453,13 +453,16 @@ make_models(const struct table *table, struct schedule_model *built,
 {
 	const struct drover_backend_row *backends =
 	    table_rows_at(&image->backends, 0), *backend;
+	const struct replica_entry *replica;
 	const struct drover_model_row *row;
 	size_t i, count = 0;
 
-	for (i = 0; (row = table_rows_at(&image->models, i)) != NULL; i++) {
-		backend = core_image_backend(image, row->node, row->backend);
-		if (backend == NULL)
+	for (i = 0; i < image->replicas.entry_count; i++) {
+		replica = &image->replicas.entries[i];
+		if (replica->backend == NULL)
 			continue;
+		row = replica->row;
+		backend = replica->backend->row;
 		make_model(table, &built[count], image, row,
 		    upstreams[backend - backends].here);
 		add_properties(&built[count], row, backend);

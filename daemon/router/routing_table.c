@@ -115,14 +115,9 @@ static int
 update_catalog(struct table *table, const struct core_image *image)
 {
 	const struct catalog_rows rows = {
-		.nodes = table_rows_at(&image->nodes, 0),
-		.node_count = image->nodes.count,
+		.replicas = &image->replicas,
 		.devices = table_rows_at(&image->devices, 0),
 		.device_count = image->devices.count,
-		.backends = table_rows_at(&image->backends, 0),
-		.backend_count = image->backends.count,
-		.models = table_rows_at(&image->models, 0),
-		.model_count = image->models.count,
 		.transfers = table_rows_at(&image->transfers, 0),
 		.transfer_count = image->transfers.count,
 	};

@@ -237,16 +237,20 @@ take_table(void)
 {
 	static int64_t time_ms;
 	size_t count = (size_t)size.nodes * size.backends;
-	const struct catalog_rows rows = { .nodes = nodes,
-		.node_count = size.nodes, .backends = backends,
-		.backend_count = count, .models = models,
-		.model_count = count * size.models };
+	const struct replica_source source = {
+		.nodes = { nodes, size.nodes, sizeof(*nodes) },
+		.backends = { backends, count, sizeof(*backends) },
+		.models = { models, count * size.models, sizeof(*models) } };
+	struct replica_index index = { 0 };
+	const struct catalog_rows rows = { .replicas = &index };
 
 	time_ms += 1000;
 	require(schedule_table(schedule, placed, count, offered,
 	    count * size.models, time_ms) == 0);
 	catalog_free(&catalog);
+	require(replica_index_build(&index, &source) == 0);
 	require(catalog_build(&catalog, &rows) == 0);
+	replica_index_free(&index);
 }
 
 /* Choose the backends to query for a list of all models. */

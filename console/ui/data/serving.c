@@ -9,6 +9,7 @@
 
 #include "data/model.h"
 #include "lib/vec.h"
+#include "replica/index.h"
 #include "schedule/name.h"
 #include "text.h"
 
@@ -64,38 +65,30 @@ note_nodes(struct ui_serving *serving, const struct model *model)
 	const struct drover_node_row *node;
 	uint32_t slot;
 
-	if (lookup_begin(&serving->away, nodes->slots) != 0 ||
-	    lookup_begin(&serving->drained, nodes->slots) != 0)
+	if (lookup_begin(&serving->away, nodes->slots) != 0)
 		return;
 	for (slot = 0; slot < nodes->slots; slot++) {
 		node = model_row(model, DROVER_TABLE_NODE, slot);
 		if (node != NULL && node->state == DROVER_NODE_STATE_DOWN)
 			lookup_put(&serving->away, name_key(node->name), slot);
-		if (node != NULL && (node->state == DROVER_NODE_STATE_DRAIN ||
-		    node->state == DROVER_NODE_STATE_QUARANTINE ||
-		    (node->drain != DROVER_NODE_DRAIN_NONE &&
-		    node->drain != DROVER_NODE_DRAIN_WAITING)))
-			lookup_put(&serving->drained, name_key(node->name),
-			    slot);
 	}
 }
 
-static uint64_t
-backend_key(const char *node, const char *backend)
+static const void *
+get_used_row(const void *element)
 {
-	return text_hash(name_key(node), backend);
+	const struct drover_row_header *header = element;
+
+	return header->generation == 0 ? NULL : header;
 }
 
-static void
-note_backends(struct ui_serving *serving, const struct model *model)
+static struct replica_table
+describe_table(const struct model *model, enum drover_core_table id)
 {
-	if (lookup_begin(&serving->backends,
-	    model->table[DROVER_TABLE_BACKEND].slots) != 0)
-		return;
-	ROW_EACH(row, model, backend)
-		lookup_put(&serving->backends,
-		    backend_key(row->node, row->name),
-		    model_slot(model, DROVER_TABLE_BACKEND, row));
+	const struct model_table *table = &model->table[id];
+
+	return (struct replica_table){ table->rows, table->slots,
+		table->row_bytes };
 }
 
 static uint64_t
@@ -104,20 +97,12 @@ replica_key(const char *model, const char *node, const char *backend)
 	return text_hash(text_hash(name_hash_model(model), backend), node);
 }
 
-static const struct drover_backend_row *
-find_backend(const struct model *model, const struct drover_model_row *replica)
-{
-	return model_row(model, DROVER_TABLE_BACKEND, lookup_find(
-	    &model->serving.backends, backend_key(replica->node,
-	    replica->backend)));
-}
-
 static bool
-is_silent(const struct drover_backend_row *backend)
+is_silent(const struct replica_backend *backend)
 {
-	return backend != NULL && (backend->state ==
-	    DROVER_BACKEND_STATE_SILENT ||
-	    backend->state == DROVER_BACKEND_STATE_DOWN);
+	return backend != NULL &&
+	    (backend->row->state == DROVER_BACKEND_STATE_SILENT ||
+	    backend->row->state == DROVER_BACKEND_STATE_DOWN);
 }
 
 /* Return why a replica is unusable, or NULL, and store its state. */
@@ -126,29 +111,31 @@ classify_replica(const struct model *model, const struct drover_model_row *row,
     enum replica_state *state, bool *whole_node)
 {
 	const struct ui_serving *serving = &model->serving;
-	const struct drover_backend_row *backend = find_backend(model, row);
+	uint32_t slot = model_slot(model, DROVER_TABLE_MODEL, row);
+	enum replica_status status = slot < serving->status_count ?
+	    serving->statuses[slot] : REPLICA_STATUS_UNKNOWN;
 	const struct drover_route_row *route = model_row(model,
 	    DROVER_TABLE_ROUTE, lookup_find(&serving->blocked,
 	    replica_key(row->name, row->node, row->backend)));
 
 	*whole_node = true;
 	*state = REPLICA_DRAINED;
-	if (lookup_find(&serving->drained, name_key(row->node)) != LOOKUP_NONE)
+	if (status == REPLICA_STATUS_NODE_DRAINED)
 		return "is drained";
 	*state = REPLICA_FAILING;
-	if (serving_is_away(serving, row->node))
+	if (status == REPLICA_STATUS_NODE_DOWN)
 		return "is down";
 	*whole_node = false;
-	if (is_silent(backend))
-		return backend->state == DROVER_BACKEND_STATE_DOWN ? "is down" :
-		    "is not responding";
+	if (status == REPLICA_STATUS_BACKEND_DOWN)
+		return "is down";
+	if (status == REPLICA_STATUS_BACKEND_SILENT)
+		return "is not responding";
 	if (route != NULL && route->health == DROVER_HEALTH_HUNG)
 		return "is hung";
-	if (route != NULL || (backend != NULL &&
-	    backend->state == DROVER_BACKEND_STATE_ERROR))
+	if (route != NULL || status == REPLICA_STATUS_BACKEND_ERROR)
 		return "keeps failing";
 	*state = REPLICA_DRAINED;
-	if (backend != NULL && backend->quarantined)
+	if (status == REPLICA_STATUS_QUARANTINED)
 		return "is quarantined";
 	*state = row->state == DROVER_MODEL_STATE_LOADED ? REPLICA_LOADED :
 	    row->state == DROVER_MODEL_STATE_LOADING ? REPLICA_LOADING :
@@ -188,32 +175,56 @@ serving_is_pulling(const struct ui_serving *serving,
 }
 
 static void
+note_replica(struct ui_serving *serving, const struct model *model,
+    const struct replica_entry *replica)
+{
+	const struct drover_model_row *row = replica->row;
+	uint32_t slot = model_slot(model, DROVER_TABLE_MODEL, row);
+	struct served *served = get_model(serving, row->name);
+	enum replica_state state;
+
+	serving->statuses[slot] = (uint8_t)replica_get_status(replica);
+	if (served == NULL)
+		return;
+	state = serving_replica(model, row);
+	served->replicas[state]++;
+	served->expected++;
+	served->used |= row->state != DROVER_MODEL_STATE_STORED;
+	/* Prefer a failing replica to one that was drained. */
+	if (state < REPLICA_PULLING)
+		served->ready++;
+	else if (state == REPLICA_FAILING || served->broken == LOOKUP_NONE)
+		served->broken = slot;
+	if (serving_is_away(serving, row->node))
+		return;
+	served->copies++;
+	served->copy = slot;
+	served->mute += is_silent(replica->backend);
+}
+
+/* Only the statuses are kept, because they need much less memory. */
+static void
 note_replicas(struct ui_serving *serving, const struct model *model)
 {
-	enum replica_state state;
+	const struct replica_source source = {
+		.nodes = describe_table(model, DROVER_TABLE_NODE),
+		.backends = describe_table(model, DROVER_TABLE_BACKEND),
+		.models = describe_table(model, DROVER_TABLE_MODEL),
+		.get_row = get_used_row };
+	struct replica_index index = { .entries = NULL };
 	struct served *served;
+	size_t i;
 
-	ROW_EACH(row, model, model) {
-		served = get_model(serving, row->name);
-		if (served == NULL)
-			continue;
-		state = serving_replica(model, row);
-		served->replicas[state]++;
-		served->expected++;
-		served->used |= row->state != DROVER_MODEL_STATE_STORED;
-		/* Prefer a failing replica to one that was drained. */
-		if (state < REPLICA_PULLING)
-			served->ready++;
-		else if (state == REPLICA_FAILING ||
-		    served->broken == LOOKUP_NONE)
-			served->broken = model_slot(model, DROVER_TABLE_MODEL,
-			    row);
-		if (serving_is_away(serving, row->node))
-			continue;
-		served->copies++;
-		served->copy = model_slot(model, DROVER_TABLE_MODEL, row);
-		served->mute += is_silent(find_backend(model, row));
-	}
+	free(serving->statuses);
+	serving->status_count = 0;
+	serving->statuses = calloc(source.models.count + 1, sizeof(uint8_t));
+	if (serving->statuses == NULL ||
+	    replica_index_build(&index, &source) != 0)
+		return;
+	serving->status_count = source.models.count;
+	for (i = 0; i < index.entry_count; i++)
+		note_replica(serving, model, &index.entries[i]);
+	replica_index_free(&index);
 	ROW_EACH(transfer, model, transfer)
 		if (serving_is_pulling(serving, transfer) &&
 		    (served = get_model(serving, transfer->model)) != NULL)
@@ -436,7 +447,6 @@ serving_note(struct ui_serving *serving, const struct model *model)
 	    model->table[DROVER_TABLE_QUEUE].slots) != 0)
 		return;
 	note_nodes(serving, model);
-	note_backends(serving, model);
 	note_routes(serving, model);
 	note_replicas(serving, model);
 	note_queues(serving, model);
@@ -451,11 +461,10 @@ serving_release(struct ui_serving *serving)
 {
 	free(serving->models);
 	free(serving->keys);
+	free(serving->statuses);
 	lookup_release(&serving->by_name);
 	lookup_release(&serving->by_key);
 	lookup_release(&serving->away);
-	lookup_release(&serving->drained);
-	lookup_release(&serving->backends);
 	lookup_release(&serving->blocked);
 	rates_release(&serving->routes);
 	rates_release(&serving->queues);

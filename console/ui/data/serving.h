@@ -144,8 +144,9 @@ struct ui_serving {
 	struct lookup	 by_name;	/* index into models */
 	struct lookup	 by_key;	/* index into keys */
 	struct lookup	 away;		/* nodes that are down */
-	struct lookup	 drained;	/* nodes that are out of service */
-	struct lookup	 backends;	/* slots in the backend table */
+	/* The enum replica_status of each slot in the model table. */
+	uint8_t		*statuses;
+	size_t		 status_count;
 	struct lookup	 blocked;	/* slots of routes that are failing */
 	struct rates	 routes;	/* requests, failures, tokens */
 	struct rates	 queues;	/* see note_queues() */

@@ -60,7 +60,6 @@ struct backend_outage {
 struct lost_model {
 	const char	*name;
 	bool		 stored; /* the model was not loaded on that replica */
-	bool		 served;	/* another replica is usable */
 	struct outage	 outage;
 	/* Outage of a second target, if there is one. */
 	struct outage	 second;
@@ -69,7 +68,6 @@ struct lost_model {
 
 struct replica_search {
 	const struct service		*service;
-	const struct table_image	*replicas;
 	const struct cluster_state	*state;
 	struct backend_outage		*backends;
 	struct lost_model		*lost;
@@ -192,15 +190,14 @@ check_backends(struct replica_search *search)
  */
 static bool
 check_replica(const struct replica_search *search,
-    const struct drover_model_row *replica, struct outage *outage)
+    const struct replica_entry *entry, struct outage *outage)
 {
-	const struct service_backend *backend;
+	const struct service_backend *backend = service_backend_of(
+	    search->service, entry);
+	const struct drover_model_row *replica = entry->row;
 	const struct backend_outage *one;
 	struct finding_place place;
-	char target[TARGET_BYTES];
 
-	target_of_backend(target, replica->node, replica->backend);
-	backend = service_backend(search->service, target);
 	if (backend == NULL)
 		return false;
 	one = &search->backends[backend - search->service->backends];
@@ -210,9 +207,9 @@ check_replica(const struct replica_search *search,
 		worsen(outage, backend, REASON_HUNG);
 	if (!one->some_failing)
 		return true;
-	findings_set_place(&place, target, replica->name);
+	findings_set_place(&place, backend->target, replica->name);
 	worsen(outage, backend, reason_of_fault(model_fault_of(search->state,
-	    FAULT_MODEL_FAILING, target, place.device)));
+	    FAULT_MODEL_FAILING, backend->target, place.device)));
 	return true;
 }
 
@@ -228,10 +225,8 @@ static int
 compare_replicas(const void *left, const void *right)
 {
 	const struct lost_model *a = left, *b = right;
-	int order = compare_names(left, right);
+	int order = (int)b->outage.reason - (int)a->outage.reason;
 
-	if (order == 0)
-		order = (int)b->outage.reason - (int)a->outage.reason;
 	return order != 0 ? order : strcmp(a->outage.target, b->outage.target);
 }
 
@@ -262,51 +257,34 @@ add_outage(struct lost_model *lost, const struct outage *outage)
 		lost->more = true;
 }
 
-/* List each model that has an unusable replica once, sorted by name. */
+/*
+ * Append the model to search->lost, unless one of its replicas is usable.  The
+ * unused end of that array holds the replicas while they are sorted.
+ */
 static void
-list_affected(struct replica_search *search)
+check_model(struct replica_search *search, const struct replica_list *model)
 {
-	const struct drover_model_row *replica;
-	struct lost_model *lost = search->lost;
+	struct lost_model *lost = &search->lost[search->count];
 	struct outage outage;
 	size_t i, count = 0;
 
-	TABLE_IMAGE_EACH(replica, search->replicas)
-		if (check_replica(search, replica, &outage) &&
-		    outage.reason > REASON_FAILING)
-			lost[count++] = (struct lost_model){
-				.name = replica->name, .outage = outage,
-				.stored = replica->state ==
-				    DROVER_MODEL_STATE_STORED };
-	qsort(lost, count, sizeof(*lost), compare_replicas);
-	for (i = 0; i < count; i++)
-		if (search->count == 0 ||
-		    compare_names(&lost[search->count - 1], &lost[i]) != 0)
-			lost[search->count++] = lost[i];
-		else
-			add_outage(&lost[search->count - 1], &lost[i].outage);
-}
-
-static void
-remove_served(struct replica_search *search)
-{
-	const struct drover_model_row *replica;
-	struct lost_model key, *lost;
-	struct outage outage;
-	size_t i, kept = 0;
-
-	TABLE_IMAGE_EACH(replica, search->replicas) {
-		key.name = replica->name;
-		lost = bsearch(&key, search->lost, search->count, sizeof(key),
-		    compare_names);
-		if (lost != NULL && !lost->served)
-			lost->served = check_replica(search, replica,
-			    &outage) && outage.reason == REASON_NONE;
+	REPLICA_EACH_FROM(replica, model->first) {
+		if (!check_replica(search, replica, &outage) ||
+		    outage.reason == REASON_FAILING)
+			continue;
+		if (outage.reason == REASON_NONE)
+			return;
+		lost[count++] = (struct lost_model){
+			.name = replica->row->name, .outage = outage,
+			.stored = replica->row->state ==
+			    DROVER_MODEL_STATE_STORED };
 	}
-	for (i = 0; i < search->count; i++)
-		if (!search->lost[i].served)
-			search->lost[kept++] = search->lost[i];
-	search->count = kept;
+	if (count == 0)
+		return;
+	qsort(lost, count, sizeof(*lost), compare_replicas);
+	for (i = 1; i < count; i++)
+		add_outage(lost, &lost[i].outage);
+	search->count++;
 }
 
 void
@@ -444,11 +422,12 @@ find_idle_nodes(struct availability *availability,
 
 void
 availability_find(struct availability *availability,
-    const struct service *service, const struct table_image *replicas,
-    const struct cluster_state *state, int64_t now_ms)
+    const struct service *service, const struct cluster_state *state,
+    int64_t now_ms)
 {
-	struct replica_search search = { .service = service,
-		.replicas = replicas, .state = state };
+	struct replica_search search = { .service = service, .state = state };
+	const struct replica_index *index = &service->replicas;
+	size_t i;
 
 	availability->count = 0;
 	availability->valid = false;
@@ -457,16 +436,17 @@ availability_find(struct availability *availability,
 	if (search.backends == NULL || !service->made)
 		goto out;
 	if (check_backends(&search)) {
-		search.lost = calloc(replicas->slots + 1, sizeof(*search.lost));
+		search.lost = calloc(index->entry_count + 1,
+		    sizeof(*search.lost));
 		if (search.lost == NULL)
 			goto out;
-		list_affected(&search);
-		remove_served(&search);
+		for (i = 0; i < index->model_count; i++)
+			check_model(&search, &index->models[i]);
 		report_lost(availability, &search, now_ms);
 	}
 	keep_unverifiable(availability, &search, now_ms);
 	availability->valid = availability_find_mismatches(availability,
-	    service, replicas, now_ms) == 0;
+	    service, now_ms) == 0;
 	find_idle_nodes(availability, &search, now_ms);
 out:
 	free(search.backends);
@@ -496,7 +476,7 @@ availability_update(struct availability *availability,
 	availability->updated_ms = now_ms;
 	availability->applied_index = model_meta(state)->applied_index;
 	availability_find(availability, healer_get_service(healer, state),
-	    healer->rows.models, state, now_ms);
+	    state, now_ms);
 }
 
 const struct reconcile_finding *

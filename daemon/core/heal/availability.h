@@ -34,8 +34,8 @@ struct availability {
 
 /* Compute the findings.  If out of memory, they are marked as invalid. */
 void	availability_find(struct availability *availability,
-	    const struct service *service, const struct table_image *replicas,
-	    const struct cluster_state *state, int64_t now_ms);
+	    const struct service *service, const struct cluster_state *state,
+	    int64_t now_ms);
 /* Add a finding, unless the list is full.  "device" is a model name or "". */
 void	availability_add(struct availability *availability,
 	    enum fault_class class, const char *node, const char *target,
@@ -45,8 +45,7 @@ void	availability_add(struct availability *availability,
  * Returns 0 or -ENOMEM.  Defined in mismatch.c.
  */
 int	availability_find_mismatches(struct availability *availability,
-	    const struct service *service, const struct table_image *replicas,
-	    int64_t now_ms);
+	    const struct service *service, int64_t now_ms);
 /* On the leader, recompute the findings if they may have changed. */
 void	availability_update(struct availability *availability,
 	    const struct healer *healer, int64_t now_ms);

@@ -51,15 +51,12 @@ const struct drover_model_row *
 healer_find_replica(const struct healer *healer,
     const struct drover_backend_row *row, const char *model)
 {
-	const struct drover_model_row *copy, *found = NULL;
+	const struct replica_backend *backend = replica_index_backend(
+	    &healer->service->replicas, row->node, row->name);
+	const struct replica_entry *replica = backend == NULL ? NULL :
+	    replica_find(backend, model);
 
-	TABLE_IMAGE_EACH(copy, healer->rows.models)
-		if ((model == NULL || model_name_same(copy->name, model)) &&
-		    (row == NULL || (strcmp(copy->backend, row->name) == 0 &&
-		    strcmp(copy->node, row->node) == 0)) &&
-		    (found == NULL || copy->state == DROVER_MODEL_STATE_LOADED))
-			found = copy;
-	return found;
+	return replica == NULL ? NULL : replica->row;
 }
 
 /*
@@ -67,24 +64,19 @@ healer_find_replica(const struct healer *healer,
  * file can only come from another node, through its router.
  */
 static const struct drover_model_row *
-find_copy_source(const struct table_image *models,
-    const struct service *service, const char *model, const char *node)
+find_copy_source(const struct service *service, const char *model,
+    const char *node)
 {
-	const struct service_backend *backend;
-	const struct drover_model_row *copy;
-	char target[TARGET_BYTES];
+	const struct replica_backend *backend;
 
-	TABLE_IMAGE_EACH(copy, models) {
-		if (!model_name_same(copy->name, model))
-			continue;
-		target_of_backend(target, copy->node, copy->backend);
-		backend = service_backend(service, target);
+	REPLICA_EACH_OF_MODEL(replica, &service->replicas, model) {
+		backend = replica->backend;
 		if (backend == NULL ||
 		    backend->row->kind == DROVER_BACKEND_KIND_UNKNOWN ||
 		    backend_traits(backend->row->kind)->manages_models ||
 		    (backend_traits(backend->row->kind)->names_files &&
-		    strcmp(copy->node, node) != 0))
-			return copy;
+		    strcmp(replica->row->node, node) != 0))
+			return replica->row;
 	}
 	return NULL;
 }
@@ -142,10 +134,9 @@ check_request(const struct healer *healer, const struct service *service,
 	if (entry->kind == ENTRY_MODEL_REMOVE && copy == NULL)
 		return REPLY_UNCHANGED;
 	if (entry->kind == ENTRY_MODEL_COPY)
-		copy = find_copy_source(healer->rows.models, service, model,
-		    backend->node);
+		copy = find_copy_source(service, model, backend->node);
 	if (copy == NULL && entry->kind == ENTRY_MODEL_COPY &&
-	    healer_find_replica(healer, NULL, model) != NULL)
+	    replica_index_model(&service->replicas, model) != NULL)
 		return REFUSE(asked, "no other node can supply %.100s", model);
 	if (copy == NULL) {
 		str_copy(asked->subject, sizeof(asked->subject), model);

@@ -245,25 +245,18 @@ fill_backend_case(const struct service *service,
 	input->needed_slots = impact_slots_needed(slots.desired);
 }
 
-/* Search the model rows, because the service index omits stored models. */
 static void
-fill_placement_case(const struct table_image *models,
-    const struct drover_backend_row *backend, struct planner_case *input)
+fill_placement_case(const struct service *service,
+    const struct service_backend *backend, struct planner_case *input)
 {
-	const struct drover_model_row *row;
-	int64_t bytes = 0;
+	const char *model = input->fault->device;
 
-	input->backend.lacks_model = true;
-	TABLE_IMAGE_EACH(row, models) {
-		if (!model_name_same(row->name, input->fault->device))
-			continue;
-		if (bytes_of(row) > bytes)
-			bytes = bytes_of(row);
-		if (strcmp(row->node, backend->node) == 0 &&
-		    strcmp(row->backend, backend->name) == 0)
-			input->backend.lacks_model = false;
-	}
-	input->backend.bytes = bytes;
+	input->backend.lacks_model =
+	    replica_find(backend->indexed, model) == NULL;
+	input->backend.bytes = 0;
+	REPLICA_EACH_OF_MODEL(replica, &service->replicas, model)
+		if (bytes_of(replica->row) > input->backend.bytes)
+			input->backend.bytes = bytes_of(replica->row);
 }
 
 static void
@@ -338,7 +331,7 @@ healer_build_case(const struct healer *healer,
 	else if (node != NULL && absence_is_class(fault->class))
 		fill_node_case(service, node, input);
 	if (backend != NULL && fault->class == FAULT_PLACEMENT_SHORT)
-		fill_placement_case(healer->rows.models, backend->row, input);
+		fill_placement_case(service, backend, input);
 }
 
 static void

@@ -19,20 +19,18 @@ is_better(const struct planner_offer *offer, const struct planner_offer *best)
 
 /* Find the best replica on another node.  The result's node is NULL if none. */
 static struct planner_offer
-find_offer(const struct service *service, const struct table_image *models,
-    const char *node, const char *model)
+find_offer(const struct service *service, const char *node, const char *model)
 {
 	struct planner_offer best = { .node = NULL }, offer;
 	const struct service_backend *backend;
 	const struct drover_model_row *copy;
-	char target[TARGET_BYTES];
 
-	TABLE_IMAGE_EACH(copy, models) {
+	REPLICA_EACH_OF_MODEL(replica, &service->replicas, model) {
+		copy = replica->row;
 		if (strcmp(copy->name, model) != 0 ||
 		    strcmp(copy->node, node) == 0)
 			continue;
-		target_of_backend(target, copy->node, copy->backend);
-		backend = service_backend(service, target);
+		backend = service_backend_of(service, replica);
 		if (backend == NULL || !backend->works ||
 		    backend->node == NULL || !backend->node->in_service ||
 		    (backend->row->repair == DROVER_REPAIR_AGENTLESS &&
@@ -60,8 +58,8 @@ healer_add_offers(const struct healer *healer, struct planner_case *input)
 
 	for (i = 0; i < input->model_count &&
 	    input->offer_count < PLANNER_OFFERS_MAX; i++) {
-		offer = find_offer(service, healer->rows.models,
-		    input->fault->node, input->models[i]);
+		offer = find_offer(service, input->fault->node,
+		    input->models[i]);
 		if (offer.node != NULL)
 			input->offers[input->offer_count++] = offer;
 	}

@@ -30,7 +30,10 @@ void	healer_propose(struct healer *healer, struct entry *entry);
 bool	healer_claim_attempt(struct healer_try tries[HEALER_STARTS_MAX],
 	    int64_t plan, int64_t now_ms, int64_t every_ms);
 
-/* Find a replica, preferably a loaded one.  NULL matches any row or model. */
+/*
+ * Find a replica on a backend from healer_get_service(), preferably a loaded
+ * one.  NULL matches any model.
+ */
 const struct drover_model_row *healer_find_replica(const struct healer *healer,
 	    const struct drover_backend_row *row, const char *model);
 /* Add the plan in healer->planned and its facts to an operator's entry. */

@@ -30,7 +30,6 @@
 /* What a plan takes out of service: a node, a backend, or neither. */
 struct impact_scope {
 	const struct service		*service;
-	const struct table_image	*replicas;
 	const char			*node;
 	const struct service_backend	*backend;
 	/* The only affected model, or NULL for all. */
@@ -67,9 +66,8 @@ find_scope(const struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan)
 {
 	const struct strategy_effect *effect = strategy_effect(plan->strategy);
-	struct impact_scope scope = { .service = healer_get_service(healer,
-	    model),
-		.replicas = healer->rows.models };
+	struct impact_scope scope = {
+		.service = healer_get_service(healer, model) };
 
 	if (effect == NULL || effect->takes == STRATEGY_TAKES_NOTHING ||
 	    (plan->strategy == STRATEGY_TUNE && knob_sets_router(plan->device)))
@@ -121,12 +119,9 @@ has_something_to_lose(const struct impact_scope *scope,
  */
 static bool
 is_affected(const struct impact_scope *scope,
-    const struct service_backend *backend,
     const struct drover_model_row *replica)
 {
-	if (strcmp(replica->node, backend->row->node) != 0 ||
-	    strcmp(replica->backend, backend->row->name) != 0 ||
-	    (scope->model != NULL && strcmp(replica->name, scope->model) != 0))
+	if (scope->model != NULL && strcmp(replica->name, scope->model) != 0)
 		return false;
 	return replica->state == DROVER_MODEL_STATE_LOADED ||
 	    replica->state == DROVER_MODEL_STATE_LOADING ||
@@ -175,16 +170,15 @@ static int
 add_backend(struct impact *impact, const struct impact_scope *scope,
     const struct service_backend *backend)
 {
-	const struct drover_model_row *replica;
 	struct impact_model *model;
 
-	TABLE_IMAGE_EACH(replica, scope->replicas) {
-		if (!is_affected(scope, backend, replica))
+	REPLICA_EACH_ON_BACKEND(replica, backend->indexed) {
+		if (!is_affected(scope, replica->row))
 			continue;
-		model = add_model(impact, scope, replica->name);
+		model = add_model(impact, scope, replica->row->name);
 		if (model == NULL)
 			return -ENOMEM;
-		if (replica->state == DROVER_MODEL_STATE_LOADED)
+		if (replica->row->state == DROVER_MODEL_STATE_LOADED)
 			model->lost += service_ready_slots(backend);
 	}
 	return 0;
@@ -198,26 +192,19 @@ compare_names(const void *left, const void *right)
 	return model_name_compare(a->name, b->name);
 }
 
-/* Mark the models that keep a usable replica outside the scope. */
-static void
-find_other_replicas(struct impact *impact, const struct impact_scope *scope)
+/* Return true if the model keeps a usable replica outside the scope. */
+static bool
+has_other_replica(const struct impact_scope *scope, const char *model)
 {
 	const struct service_backend *backend;
-	const struct drover_model_row *replica;
-	struct impact_model key, *model;
 
-	qsort(impact->models, impact->count, sizeof(key), compare_names);
-	TABLE_IMAGE_EACH(replica, scope->replicas) {
-		key.name = replica->name;
-		model = bsearch(&key, impact->models, impact->count,
-		    sizeof(key), compare_names);
-		if (model == NULL || !model->unavailable)
-			continue;
+	REPLICA_EACH_OF_MODEL(replica, &scope->service->replicas, model) {
 		backend = serving_lasting_backend(scope->service, replica);
 		if (backend != NULL && backend->works &&
 		    !is_in_scope(scope, backend))
-			model->unavailable = false;
+			return true;
 	}
+	return false;
 }
 
 static int64_t
@@ -293,7 +280,9 @@ impact_measure(struct impact *impact, const struct healer *healer,
 	}
 	if (impact->models == NULL)
 		return 0;
-	find_other_replicas(impact, &scope);
+	for (i = 0; i < impact->count; i++)
+		if (has_other_replica(&scope, impact->models[i].name))
+			impact->models[i].unavailable = false;
 	for (i = 0; i < impact->count; i++)
 		if (impact->models[i].unavailable || impact->models[i].lost > 0)
 			impact->models[kept++] = impact->models[i];

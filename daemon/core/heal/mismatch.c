@@ -8,10 +8,8 @@
 
 #include "core/heal/availability.h"
 #include "schedule/model_name.h"
-#include "schedule/name.h"
 
 struct named_replica {
-	uint64_t			 name;	/* name_hash_model() */
 	const struct service_backend	*backend;
 	const struct drover_model_row	*row;
 };
@@ -22,8 +20,6 @@ compare_replicas(const void *left, const void *right)
 {
 	const struct named_replica *a = left, *b = right;
 
-	if (a->name != b->name)
-		return a->name < b->name ? -1 : 1;
 	return (a->backend > b->backend) - (a->backend < b->backend);
 }
 
@@ -78,37 +74,40 @@ check_model(struct availability *availability,
 	    odd->backend->target, odd->row->name, text, now_ms);
 }
 
+/* List the replicas of one model whose weights are known, and count them. */
+static size_t
+list_comparable(const struct service *service, const struct replica_list *model,
+    struct named_replica *replicas)
+{
+	const struct service_backend *backend;
+	size_t count = 0;
+
+	REPLICA_EACH_FROM(replica, model->first) {
+		backend = service_backend_of(service, replica);
+		if (backend != NULL && replica->row->weights[0] != '\0' &&
+		    backend->row->state == DROVER_BACKEND_STATE_UP)
+			replicas[count++] = (struct named_replica){ backend,
+				replica->row };
+	}
+	qsort(replicas, count, sizeof(*replicas), compare_replicas);
+	return count;
+}
+
 int
 availability_find_mismatches(struct availability *availability,
-    const struct service *service, const struct table_image *models,
-    int64_t now_ms)
+    const struct service *service, int64_t now_ms)
 {
-	struct named_replica *replicas = calloc(models->slots + 1,
+	const struct replica_index *index = &service->replicas;
+	struct named_replica *replicas = calloc(index->entry_count + 1,
 	    sizeof(*replicas));
-	const struct service_backend *backend;
-	const struct drover_model_row *row;
-	char target[TARGET_BYTES];
-	size_t i, first = 0, count = 0;
+	size_t i, count;
 
 	if (replicas == NULL)
 		return -ENOMEM;
-	TABLE_IMAGE_EACH(row, models) {
-		if (row->weights[0] == '\0')
-			continue;
-		target_of_backend(target, row->node, row->backend);
-		backend = service_backend(service, target);
-		if (backend != NULL &&
-		    backend->row->state == DROVER_BACKEND_STATE_UP)
-			replicas[count++] = (struct named_replica){
-			    name_hash_model(row->name), backend, row };
+	for (i = 0; i < index->model_count; i++) {
+		count = list_comparable(service, &index->models[i], replicas);
+		check_model(availability, replicas, count, now_ms);
 	}
-	qsort(replicas, count, sizeof(*replicas), compare_replicas);
-	for (i = 1; i <= count; i++)
-		if (i == count || replicas[i].name != replicas[first].name) {
-			check_model(availability, &replicas[first], i - first,
-			    now_ms);
-			first = i;
-		}
 	free(replicas);
 	return 0;
 }

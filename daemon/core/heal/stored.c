@@ -45,21 +45,20 @@ stored_measure(const struct healer *healer, const struct cluster_state *model,
 	struct stored_loss loss = {
 		.wanted = copies_target(healer->config, plan->device) };
 	const struct service_backend *backend;
-	const struct drover_model_row *replica;
+	const struct drover_model_row *row;
 	const struct drover_queue_row *queue;
 	char target[TARGET_BYTES];
 	size_t i;
 
 	if (wanted != NULL)
 		loss.wanted = MAX(loss.wanted, (unsigned int)wanted->least);
-	TABLE_IMAGE_EACH(replica, healer->rows.models) {
-		if (!model_name_same(replica->name, plan->device))
-			continue;
-		loss.used |= replica->state != DROVER_MODEL_STATE_STORED;
-		target_of_backend(target, replica->node, replica->backend);
+	REPLICA_EACH_OF_MODEL(replica, &service->replicas, plan->device) {
+		row = replica->row;
+		loss.used |= row->state != DROVER_MODEL_STATE_STORED;
+		target_of_backend(target, row->node, row->backend);
 		backend = serving_lasting_backend(service, replica);
 		if (strcmp(target, plan->target) == 0)
-			loss.bytes = replica->size;
+			loss.bytes = row->size;
 		else if (backend != NULL && backend->works &&
 		    !has_twin(model, plan, target))
 			loss.remaining++;

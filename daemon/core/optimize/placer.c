@@ -135,7 +135,7 @@ make_survey(const struct placer *placer, const struct healer *healer,
 	return survey_make(survey, &(struct survey_source){
 	    .service = healer_get_service(healer, shared), .shared = shared,
 	    .cluster_ms = shared_time_ms(healer->shared),
-	    .models = healer->rows.models, .devices = placer->devices,
+	    .devices = placer->devices,
 	    .routes = healer->rows.routes, .queues = healer->queues,
 	    .moves = moves,
 	    .move_count = former_moves(placer, shared, moves) });

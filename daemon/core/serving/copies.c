@@ -9,6 +9,7 @@
 #include <drover/rows.h>
 
 #include "config/backend_kind.h"
+#include "core/serving/service.h"
 #include "lib/util.h"
 #include "schedule/name.h"
 
@@ -20,7 +21,7 @@
 /* A backend, as a candidate for one model. */
 struct site {
 	const struct drover_backend_row	*backend;
-	const struct drover_node_row	*node;
+	const struct drover_node_row	*node;	/* NULL if it is down */
 	/* The backend has the model or is assigned it. */
 	bool				 has;
 	/* A model on the backend is hung. */
@@ -44,22 +45,13 @@ struct aim {
 };
 
 struct sites {
+	struct replica_index		 index;
+	/* One site for each backend of the index, in the same order. */
 	struct site			*list;
 	size_t				 count;
 	const struct table_image	*routes;
 	const char			*node;	/* name of this node */
 };
-
-static const struct drover_node_row *
-find_node(const struct table_image *nodes, const char *name)
-{
-	const struct drover_node_row *row;
-
-	TABLE_IMAGE_EACH(row, nodes)
-		if (strcmp(row->name, name) == 0)
-			return row;
-	return NULL;
-}
 
 /* Check whether any model of the backend is hung, or the given one. */
 static bool
@@ -77,24 +69,28 @@ is_hung(const struct table_image *routes,
 	return false;
 }
 
-/* List the backends of all nodes that are not down. */
+/* List all backends.  The list stays NULL if memory runs out. */
 static void
 list_sites(const struct table_image *tables, struct sites *sites)
 {
-	const struct table_image *backends = &tables[DROVER_TABLE_BACKEND];
-	const struct drover_backend_row *row;
-	const struct drover_node_row *node;
+	const struct replica_backend *backend;
+	struct site *site;
 
+	if (service_index_rows(&sites->index, &tables[DROVER_TABLE_NODE],
+	    &tables[DROVER_TABLE_BACKEND], &tables[DROVER_TABLE_MODEL]) != 0)
+		return;
 	sites->routes = &tables[DROVER_TABLE_ROUTE];
-	sites->list = calloc(backends->slots + 1, sizeof(*sites->list));
+	sites->list = calloc(sites->index.backend_count + 1, sizeof(*site));
 	if (sites->list == NULL)
 		return;
-	TABLE_IMAGE_EACH(row, backends) {
-		node = find_node(&tables[DROVER_TABLE_NODE], row->node);
-		if (node != NULL && node->state != DROVER_NODE_STATE_DOWN)
-			sites->list[sites->count++] = (struct site){
-				.backend = row, .node = node,
-				.hung = is_hung(sites->routes, row, NULL) };
+	while (sites->count < sites->index.backend_count) {
+		backend = &sites->index.backends[sites->count];
+		site = &sites->list[sites->count++];
+		site->backend = backend->row;
+		site->hung = is_hung(sites->routes, backend->row, NULL);
+		if (backend->node != NULL &&
+		    backend->node->state != DROVER_NODE_STATE_DOWN)
+			site->node = backend->node;
 	}
 }
 
@@ -103,29 +99,27 @@ list_sites(const struct table_image *tables, struct sites *sites)
  * of replicas that are not hung.
  */
 static unsigned int
-mark_replicas(const struct sites *sites, const struct table_image *models,
-    const char *name, double *size)
+mark_replicas(const struct sites *sites, const char *name, double *size)
 {
-	const struct drover_model_row *row;
+	struct site *site;
 	unsigned int count = 0;
 	size_t i;
 
 	*size = 0;
 	for (i = 0; i < sites->count; i++)
 		sites->list[i].has = false;
-	TABLE_IMAGE_EACH(row, models) {
-		if (strcmp(row->name, name) != 0)
+	REPLICA_EACH_OF_MODEL(replica, &sites->index, name) {
+		if (strcmp(replica->row->name, name) != 0)
 			continue;
-		*size = fmax(*size, row->size);
-		for (i = 0; i < sites->count; i++) {
-			if (strcmp(sites->list[i].backend->name,
-			    row->backend) != 0 || strcmp(
-			    sites->list[i].backend->node, row->node) != 0)
-				continue;
-			sites->list[i].has = true;
-			count += !sites->list[i].hung || !is_hung(sites->routes,
-			    sites->list[i].backend, name);
-		}
+		*size = fmax(*size, replica->row->size);
+		if (replica->backend == NULL)
+			continue;
+		site = &sites->list[replica->backend - sites->index.backends];
+		if (site->node == NULL)
+			continue;
+		site->has = true;
+		if (!site->hung || !is_hung(sites->routes, site->backend, name))
+			count++;
 	}
 	return count;
 }
@@ -134,7 +128,7 @@ mark_replicas(const struct sites *sites, const struct table_image *models,
 static bool
 can_take(const struct site *site, double size)
 {
-	return !site->has && !site->hung &&
+	return site->node != NULL && !site->has && !site->hung &&
 	    site->backend->repair != DROVER_REPAIR_AGENTLESS &&
 	    backend_traits(site->backend->kind)->manages_models &&
 	    site->backend->state == DROVER_BACKEND_STATE_UP &&
@@ -271,7 +265,7 @@ add_model(const struct table_image *tables, const struct sites *sites,
 	double size;
 	bool busy;
 
-	have = mark_replicas(sites, &tables[DROVER_TABLE_MODEL], model, &size);
+	have = mark_replicas(sites, model, &size);
 	busy = have >= wanted && have < aim->copies_max &&
 	    has_long_queue(&tables[DROVER_TABLE_QUEUE], model, aim->ttft_ms) &&
 	    is_full(sites->routes, model);
@@ -293,17 +287,14 @@ add_model(const struct table_image *tables, const struct sites *sites,
 	return count;
 }
 
+/* Return true if no earlier replica has exactly the same name. */
 static bool
-is_first(const struct table_image *models, size_t slot, const char *model)
+is_first(const struct replica_index *index, const struct drover_model_row *row)
 {
-	const struct drover_model_row *row;
-
-	while (slot-- > 0) {
-		row = (const void *)models->rows[slot].row;
-		if (row != NULL && strcmp(row->name, model) == 0)
-			return false;
-	}
-	return true;
+	REPLICA_EACH_OF_MODEL(replica, index, row->name)
+		if (strcmp(replica->row->name, row->name) == 0)
+			return replica->row == row;
+	return false;
 }
 
 int64_t
@@ -334,9 +325,8 @@ size_t
 copies_wanted(const struct table_image *tables, const struct config *config,
     const char *node, struct copy_wanted copies[COPIES_MAX])
 {
-	const struct table_image *models = &tables[DROVER_TABLE_MODEL];
 	const struct drover_model_row *row;
-	size_t slot, count = 0;
+	size_t i, count = 0;
 	struct limits limits;
 	struct sites sites = { .node = node };
 	struct aim aim;
@@ -345,18 +335,18 @@ copies_wanted(const struct table_image *tables, const struct config *config,
 	if (!manages_replicas(config, &limits))
 		return 0;
 	list_sites(tables, &sites);
-	for (slot = 0; sites.list != NULL && count < COPIES_MAX &&
-	    slot < models->slots; slot++) {
-		row = (const void *)models->rows[slot].row;
-		if (row == NULL)
+	for (i = 0; sites.list != NULL && count < COPIES_MAX &&
+	    i < sites.index.entry_count; i++) {
+		row = sites.index.entries[i].row;
+		if (!is_first(&sites.index, row))
 			continue;
 		aim = get_aim(config, &limits, row->name);
-		if ((aim.copies > 0 || aim.copies_max > 0) &&
-		    is_first(models, slot, row->name))
+		if (aim.copies > 0 || aim.copies_max > 0)
 			count += add_model(tables, &sites, &aim, row->name,
 			    copies + count, COPIES_MAX - count);
 	}
 	free(sites.list);
+	replica_index_free(&sites.index);
 	return count;
 }
 

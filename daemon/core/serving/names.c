@@ -120,23 +120,21 @@ names_settle(const struct service *service, const char *given,
 
 /* Return true if a backend has the model and its name fits in a log entry. */
 static bool
-is_stored(const struct table_image *models, const char *model)
+is_stored(const struct service *service, const char *model)
 {
-	const struct drover_model_row *row;
-
-	TABLE_IMAGE_EACH(row, models)
-		if (model_name_same(row->name, model) &&
-		    strlen(row->name) <= ENTRY_NAME_MAX)
+	REPLICA_EACH_OF_MODEL(replica, &service->replicas, model)
+		if (strlen(replica->row->name) <= ENTRY_NAME_MAX)
 			return true;
 	return false;
 }
 
 enum reply
-names_settle_model(const struct serving *serving, const char *given,
+names_settle_model(const struct service *service,
+    const struct cluster_state *shared, const char *given,
     char name[ENTRY_NAME_MAX + 1], char detail[NAMES_DETAIL_BYTES])
 {
 	str_copy(detail, NAMES_DETAIL_BYTES, given);
 	return wanted_name(given, name) && entry_name_is_valid(name) &&
-	    (model_placement(serving->shared, name) != NULL ||
-	    is_stored(serving->models, given)) ? REPLY_OK : REPLY_NO_MODEL;
+	    (model_placement(shared, name) != NULL ||
+	    is_stored(service, given)) ? REPLY_OK : REPLY_NO_MODEL;
 }

@@ -13,14 +13,23 @@
 #include "rules/drains.h"
 #include "schedule/model_name.h"
 
-void
-service_free(struct service *service)
+/* Free everything except the replica index, which depends only on the rows. */
+static void
+free_derived(struct service *service)
 {
 	free(service->nodes);
 	free(service->backends);
-	free(service->copies);
+	free(service->by_position);
+	free(service->resident);
 	free(service->totals);
-	memset(service, 0, sizeof(*service));
+	*service = (struct service){ .replicas = service->replicas };
+}
+
+void
+service_free(struct service *service)
+{
+	free_derived(service);
+	replica_index_free(&service->replicas);
 }
 
 static int
@@ -37,14 +46,6 @@ compare_backends(const void *left, const void *right)
 	const struct service_backend *a = left, *b = right;
 
 	return strcmp(a->target, b->target);
-}
-
-static int
-compare_copies(const void *left, const void *right)
-{
-	const struct service_copy *a = left, *b = right;
-
-	return (a->backend > b->backend) - (a->backend < b->backend);
 }
 
 static int
@@ -83,6 +84,14 @@ service_backend(const struct service *service, const char *target)
 	    sizeof(*service->backends), compare_target);
 }
 
+const struct service_backend *
+service_backend_of(const struct service *service,
+    const struct replica_entry *replica)
+{
+	return replica->backend == NULL ? NULL :
+	    service->by_position[replica->backend - service->replicas.backends];
+}
+
 /* Count the routes of a backend with that health; a NULL model matches all. */
 static size_t
 count_routes(const struct service *service,
@@ -117,9 +126,9 @@ service_copy(const struct service *service,
 
 	if (!backend->partly_hung)
 		return i < backend->count ?
-		    service->copies[backend->first + i].row : NULL;
+		    service->resident[backend->first + i] : NULL;
 	for (at = 0; at < backend->count; at++) {
-		row = service->copies[backend->first + at].row;
+		row = service->resident[backend->first + at];
 		if (!service_replica_works(service, backend, row->name) &&
 		    i-- == 0)
 			return row;
@@ -192,16 +201,19 @@ service_is_awaited(const struct table_image *queues, const char *node,
 }
 
 static void
-add_backends(struct service *service, const struct serving *serving)
+add_backends(struct service *service)
 {
+	const struct replica_backend *indexed = service->replicas.backends;
 	const struct drover_backend_row *row;
 	struct service_backend *one;
 	struct service_node *node;
 	size_t slot;
 
-	TABLE_IMAGE_EACH(row, serving->backends) {
+	for (slot = 0; slot < service->replicas.backend_count; slot++) {
+		row = indexed[slot].row;
 		one = &service->backends[service->backend_count++];
 		one->row = row;
+		one->indexed = &indexed[slot];
 		one->node = service_node(service, row->node);
 		one->slots = row->slots_total >= 1 ?
 		    (int64_t)row->slots_total : 1;
@@ -214,6 +226,7 @@ add_backends(struct service *service, const struct serving *serving)
 	for (slot = service->backend_count; slot-- > 0;) {
 		one = &service->backends[slot];
 		assert(one->row != NULL);
+		service->by_position[one->indexed - indexed] = one;
 		node = service_node(service, one->row->node);
 		if (node == NULL)
 			continue;
@@ -287,29 +300,20 @@ apply_shared_state(struct service *service, const struct cluster_state *model)
 }
 
 static void
-add_copies(struct service *service, const struct serving *serving)
+add_resident(struct service *service)
 {
-	const struct drover_model_row *row;
-	const struct service_backend *backend;
-	char target[TARGET_BYTES];
-	size_t i;
+	struct service_backend *backend;
+	size_t i, count = 0;
 
-	TABLE_IMAGE_EACH(row, serving->models) {
-		if (row->state == DROVER_MODEL_STATE_STORED ||
-		    row->state == DROVER_MODEL_STATE_LOADING)
-			continue;
-		target_of_backend(target, row->node, row->backend);
-		backend = service_backend(service, target);
-		if (backend != NULL)
-			service->copies[service->copy_count++] =
-			    (struct service_copy){ row,
-				(size_t)(backend - service->backends) };
-	}
-	qsort(service->copies, service->copy_count,
-	    sizeof(*service->copies), compare_copies);
-	for (i = service->copy_count; i-- > 0;) {
-		service->backends[service->copies[i].backend].first = i;
-		service->backends[service->copies[i].backend].count++;
+	for (i = 0; i < service->backend_count; i++) {
+		backend = &service->backends[i];
+		assert(backend->indexed != NULL);
+		backend->first = count;
+		REPLICA_EACH_ON_BACKEND(replica, backend->indexed)
+			if (replica->row->state != DROVER_MODEL_STATE_STORED &&
+			    replica->row->state != DROVER_MODEL_STATE_LOADING)
+				service->resident[count++] = replica->row;
+		backend->count = count - backend->first;
 	}
 }
 
@@ -334,67 +338,105 @@ is_desired(const struct service_backend *backend)
 	    (backend->node == NULL || !backend->node->drained);
 }
 
-/* Create one total per replica, then merge the totals of the same model. */
+/* Sum the slots of one model.  The name is NULL if no replica is loaded. */
+static struct service_total
+sum_slots(const struct service *service, const struct replica_list *model)
+{
+	struct service_total total = { .model = NULL };
+	const struct service_backend *backend;
+
+	REPLICA_EACH_FROM(replica, model->first) {
+		backend = service_backend_of(service, replica);
+		if (backend == NULL ||
+		    replica->row->state != DROVER_MODEL_STATE_LOADED)
+			continue;
+		total.model = replica->row->name;
+		if (is_desired(backend))
+			total.desired += backend->slots;
+		if (service_replica_works(service, backend, total.model))
+			total.ready += slots_in_service(backend);
+	}
+	return total;
+}
+
 static void
 add_totals(struct service *service)
 {
-	struct service_total *totals = service->totals;
-	const struct service_backend *backend;
-	const struct service_copy *copy;
-	size_t i, count = 0;
+	struct service_total total;
+	size_t i;
 
-	for (i = 0; i < service->copy_count; i++) {
-		copy = &service->copies[i];
-		assert(copy->row != NULL);
-		backend = &service->backends[copy->backend];
-		if (copy->row->state == DROVER_MODEL_STATE_LOADED)
-			totals[count++] = (struct service_total){
-				copy->row->name,
-				is_desired(backend) ? backend->slots : 0,
-				service_replica_works(service, backend,
-				    copy->row->name) ?
-				    slots_in_service(backend) : 0 };
+	for (i = 0; i < service->replicas.model_count; i++) {
+		total = sum_slots(service, &service->replicas.models[i]);
+		if (total.model != NULL)
+			service->totals[service->total_count++] = total;
 	}
-	qsort(totals, count, sizeof(*totals), compare_totals);
-	for (i = 0; i < count; i++) {
-		if (i == 0 || !model_name_same(totals[i].model,
-		    totals[service->total_count - 1].model)) {
-			totals[service->total_count++] = totals[i];
-			continue;
-		}
-		totals[service->total_count - 1].desired += totals[i].desired;
-		totals[service->total_count - 1].ready += totals[i].ready;
+	qsort(service->totals, service->total_count, sizeof(total),
+	    compare_totals);
+}
+
+static const void *
+get_image_row(const void *element)
+{
+	return ((const struct table_image_row *)element)->row;
+}
+
+int
+service_index_rows(struct replica_index *index, const struct table_image *nodes,
+    const struct table_image *backends, const struct table_image *models)
+{
+	const size_t bytes = sizeof(struct table_image_row);
+
+	return replica_index_build(index, &(struct replica_source){
+	    .nodes = { nodes->rows, nodes->slots, bytes },
+	    .backends = { backends->rows, backends->slots, bytes },
+	    .models = { models->rows, models->slots, bytes },
+	    .get_row = get_image_row });
+}
+
+static int
+build_derived(struct service *service, const struct serving *serving)
+{
+	const struct replica_index *index = &service->replicas;
+
+	free_derived(service);
+	service->nodes = calloc(serving->nodes->slots + 1,
+	    sizeof(*service->nodes));
+	service->backends = calloc(index->backend_count + 1,
+	    sizeof(*service->backends));
+	service->by_position = calloc(index->backend_count + 1,
+	    sizeof(*service->by_position));
+	service->resident = calloc(index->entry_count + 1,
+	    sizeof(*service->resident));
+	service->totals = calloc(index->model_count + 1,
+	    sizeof(*service->totals));
+	if (service->nodes == NULL || service->backends == NULL ||
+	    service->by_position == NULL || service->resident == NULL ||
+	    service->totals == NULL) {
+		service_free(service);
+		return -ENOMEM;
 	}
+	add_nodes(service, serving);
+	add_backends(service);
+	service->routes = serving->routes;
+	if (service->routes != NULL)
+		mark_hung_routes(service);
+	apply_shared_state(service, serving->shared);
+	add_resident(service);
+	add_totals(service);
+	service->meta = *model_meta(serving->shared);
+	service->made = true;
+	return 0;
 }
 
 int
 service_make(struct service *service, const struct serving *serving)
 {
+	int error;
+
 	service_free(service);
-	service->nodes = calloc(serving->nodes->slots + 1,
-	    sizeof(*service->nodes));
-	service->backends = calloc(serving->backends->slots + 1,
-	    sizeof(*service->backends));
-	service->copies = calloc(serving->models->slots + 1,
-	    sizeof(*service->copies));
-	service->totals = calloc(serving->models->slots + 1,
-	    sizeof(*service->totals));
-	if (service->nodes == NULL || service->backends == NULL ||
-	    service->copies == NULL || service->totals == NULL) {
-		service_free(service);
-		return -ENOMEM;
-	}
-	add_nodes(service, serving);
-	add_backends(service, serving);
-	service->routes = serving->routes;
-	if (service->routes != NULL)
-		mark_hung_routes(service);
-	apply_shared_state(service, serving->shared);
-	add_copies(service, serving);
-	add_totals(service);
-	service->meta = *model_meta(serving->shared);
-	service->made = true;
-	return 0;
+	error = service_index_rows(&service->replicas, serving->nodes,
+	    serving->backends, serving->models);
+	return error != 0 ? error : build_derived(service, serving);
 }
 
 void
@@ -402,11 +444,14 @@ service_update(struct service *service, const struct serving *serving)
 {
 	const struct model_meta *meta = model_meta(serving->shared);
 
-	/* Compare the checksum too, as simulations reuse log indexes. */
-	if (!service->made ||
-	    service->meta.applied_index != meta->applied_index ||
-	    memcmp(service->meta.sum, meta->sum, sizeof(meta->sum)) != 0)
+	if (!service->made) {
 		(void)service_make(service, serving);
+		return;
+	}
+	/* Compare the checksum too, as simulations reuse log indexes. */
+	if (service->meta.applied_index != meta->applied_index ||
+	    memcmp(service->meta.sum, meta->sum, sizeof(meta->sum)) != 0)
+		(void)build_derived(service, serving);
 }
 
 static bool
@@ -417,7 +462,7 @@ has_loaded(const struct service *service,
 	size_t i;
 
 	for (i = 0; i < backend->count; i++) {
-		row = service->copies[backend->first + i].row;
+		row = service->resident[backend->first + i];
 		if (row->state == DROVER_MODEL_STATE_LOADED &&
 		    model_name_same(row->name, model))
 			return true;

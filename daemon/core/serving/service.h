@@ -1,7 +1,7 @@
 /*
- * An index of which backends serve which models across all nodes.  It is built
- * once from the published rows and the shared state, and then answers many
- * queries.  It points into the rows, so free it before they are updated.
+ * The replica index, combined with the drains, quarantines and faults in the
+ * shared state.  It is built once and then answers many queries about capacity.
+ * It points into the published rows, so free it before they are updated.
  */
 #ifndef DROVER_CORE_SERVICE_H
 #define DROVER_CORE_SERVICE_H
@@ -13,6 +13,7 @@
 #include <drover/enums.h>
 
 #include "core/publish/table_image.h"
+#include "replica/index.h"
 #include "rules/entry.h"
 #include "rules/model.h"
 #include "rules/target.h"
@@ -40,6 +41,7 @@ struct service_node {
 
 struct service_backend {
 	const struct drover_backend_row	*row;
+	const struct replica_backend	*indexed;
 	/* Next backend on the same node. */
 	struct service_backend		*next;
 	const struct service_node	*node;	/* NULL if not published */
@@ -52,15 +54,9 @@ struct service_backend {
 	bool				 partly_hung;
 	/* A node that holds a part of the backend's model is drained. */
 	bool				 drained;
-	/* Index of the backend's first replica. */
+	/* The backend's range in the service's array "resident". */
 	size_t				 first;
 	size_t				 count;
-};
-
-/* A replica on a backend, unless it is only stored or still loading. */
-struct service_copy {
-	const struct drover_model_row	*row;
-	size_t				 backend;
 };
 
 /* The slots of all backends that have a model loaded. */
@@ -80,8 +76,11 @@ struct service {
 	size_t			 node_count;
 	struct service_backend	*backends;	/* sorted by target */
 	size_t			 backend_count;
-	struct service_copy	*copies;	/* sorted by backend */
-	size_t			 copy_count;
+	struct replica_index	 replicas;
+	/* The backends again, in the order of replicas.backends. */
+	struct service_backend	**by_position;
+	/* The replicas that are neither only stored nor still loading. */
+	const struct drover_model_row **resident;
 	struct service_total	*totals;	/* sorted by model */
 	size_t			 total_count;
 };
@@ -91,9 +90,13 @@ struct service {
  * the index left empty.
  */
 int	service_make(struct service *service, const struct serving *serving);
-/* Like service_make(), but only if the shared state has changed. */
+/* Update the index if the shared state has changed since it was built. */
 void	service_update(struct service *service, const struct serving *serving);
 void	service_free(struct service *service);
+/* Build only a replica index, for callers that need no shared state. */
+int	service_index_rows(struct replica_index *index,
+	    const struct table_image *nodes, const struct table_image *backends,
+	    const struct table_image *models);
 
 /* Count the requests on multi-node backends that include this node. */
 double	service_group_requests(const struct table_image *backends,
@@ -104,6 +107,8 @@ struct service_node *service_node(const struct service *service,
 	    const char *name);
 struct service_backend *service_backend(const struct service *service,
 	    const char *target);
+const struct service_backend *service_backend_of(const struct service *service,
+	    const struct replica_entry *replica);
 /*
  * Return replica i of those affected by a repair of the backend, or NULL past
  * the last.  These are the models in its memory, or only the hung ones if the

@@ -38,17 +38,16 @@ serving_is_taken(const char *const *targets, size_t count,
 
 /* Return the backend that can serve this replica, or NULL. */
 static const struct service_backend *
-find_server(const struct service *service, const struct drover_model_row *row)
+find_server(const struct service *service, const struct replica_entry *replica)
 {
-	const struct service_backend *backend;
-	char target[TARGET_BYTES];
+	const struct service_backend *backend = service_backend_of(service,
+	    replica);
+	const struct drover_model_row *row = replica->row;
 
 	if (row->state != DROVER_MODEL_STATE_LOADED &&
 	    row->state != DROVER_MODEL_STATE_LOADING &&
 	    row->state != DROVER_MODEL_STATE_STORED)
 		return NULL;
-	target_of_backend(target, row->node, row->backend);
-	backend = service_backend(service, target);
 	return backend != NULL && !backend->drained &&
 	    (backend->row->state == DROVER_BACKEND_STATE_UP ||
 	    backend_state_sleeps(backend->row->state) ||
@@ -58,13 +57,15 @@ find_server(const struct service *service, const struct drover_model_row *row)
 
 const struct service_backend *
 serving_lasting_backend(const struct service *service,
-    const struct drover_model_row *replica)
+    const struct replica_entry *replica)
 {
-	const struct service_node *node = service_node(service, replica->node);
+	const struct service_backend *backend = find_server(service, replica);
+	const struct service_node *node = backend == NULL ? NULL :
+	    backend->node;
 
 	/* Replicas on a node that is waiting to be drained do not count. */
 	return node != NULL && node->in_service && !node->leaves ?
-	    find_server(service, replica) : NULL;
+	    backend : NULL;
 }
 
 static int
@@ -89,62 +90,42 @@ copy_name(char name[97], const char *from)
 			name[i] = '?';
 }
 
-static size_t
-add_target_models(const struct serving *serving, const struct service *service,
-    const char *const *targets, size_t target_count,
-    struct serving_model *models)
+static bool
+keeps_serving(const struct service *service,
+    const struct replica_entry *replica)
 {
-	const struct service_backend *server;
-	const struct drover_model_row *row;
-	struct serving_model *model;
-	char name[97];
-	size_t i, count = 0;
+	const struct service_backend *server = serving_lasting_backend(service,
+	    replica);
 
-	TABLE_IMAGE_EACH(row, serving->models) {
-		server = find_server(service, row);
-		if (server == NULL ||
-		    !serving_is_taken(targets, target_count, server->row))
-			continue;
-		copy_name(name, row->name);
-		for (i = 0; i < count; i++)
-			if (strcmp(models[i].name, name) == 0)
-				break;
-		model = &models[i];
-		if (i == count) {
-			memset(model, 0, sizeof(*model));
-			memcpy(model->name, name, sizeof(name));
-			count++;
-		}
-		model->here++;
-		model->loaded += row->state == DROVER_MODEL_STATE_LOADED;
-	}
-	return count;
+	return server != NULL &&
+	    (server->row->state == DROVER_BACKEND_STATE_LOADING ||
+	    service_replica_works(service, server, replica->row->name));
 }
 
-static void
-count_elsewhere(const struct serving *serving, const struct service *service,
-    const char *const *targets, size_t target_count,
-    struct serving_model *models, size_t count)
+/* Count the replicas of one model, on the targets and elsewhere. */
+static struct serving_model
+count_replicas(const struct service *service, const struct replica_list *list,
+    const char *const *targets, size_t target_count)
 {
+	struct serving_model model = { .here = 0 };
 	const struct service_backend *server;
-	const struct drover_model_row *row;
-	struct serving_model key, *model;
+	bool loaded;
 
-	TABLE_IMAGE_EACH(row, serving->models) {
-		copy_name(key.name, row->name);
-		model = bsearch(&key, models, count, sizeof(*models),
-		    compare_models);
-		server = model == NULL ? NULL :
-		    serving_lasting_backend(service, row);
-		if (server == NULL ||
-		    serving_is_taken(targets, target_count, server->row))
+	REPLICA_EACH_FROM(replica, list->first) {
+		server = find_server(service, replica);
+		if (server == NULL)
 			continue;
-		if (server->row->state != DROVER_BACKEND_STATE_LOADING &&
-		    !service_replica_works(service, server, row->name))
-			continue;
-		model->elsewhere++;
-		model->ready += row->state == DROVER_MODEL_STATE_LOADED;
+		loaded = replica->row->state == DROVER_MODEL_STATE_LOADED;
+		if (serving_is_taken(targets, target_count, server->row)) {
+			if (model.here++ == 0)
+				copy_name(model.name, replica->row->name);
+			model.loaded += loaded;
+		} else if (keeps_serving(service, replica)) {
+			model.elsewhere++;
+			model.ready += loaded;
+		}
 	}
+	return model;
 }
 
 static bool
@@ -168,18 +149,21 @@ serving_models(const struct serving *serving, const char *const *targets,
     size_t target_count, struct serving_model **models)
 {
 	struct service service = { .made = false };
-	size_t count, i;
+	struct serving_model model;
+	size_t count = 0, i;
 
 	*models = calloc(serving->models->slots + 1, sizeof(**models));
 	if (*models == NULL || service_make(&service, serving) != 0)
 		return -ENOMEM;
-	count = add_target_models(serving, &service, targets, target_count,
-	    *models);
+	for (i = 0; i < service.replicas.model_count; i++) {
+		model = count_replicas(&service, &service.replicas.models[i],
+		    targets, target_count);
+		if (model.here == 0)
+			continue;
+		model.moves = must_move(serving, &model);
+		(*models)[count++] = model;
+	}
 	qsort(*models, count, sizeof(**models), compare_models);
-	count_elsewhere(serving, &service, targets, target_count, *models,
-	    count);
-	for (i = 0; i < count; i++)
-		(*models)[i].moves = must_move(serving, &(*models)[i]);
 	service_free(&service);
 	return (int)count;
 }

@@ -41,7 +41,7 @@ bool	serving_is_taken(const char *const *targets, size_t count,
  */
 const struct service_backend *serving_lasting_backend(
 	    const struct service *service,
-	    const struct drover_model_row *replica);
+	    const struct replica_entry *replica);
 
 /*
  * List the models that the targets serve, sorted by name.  The caller frees
@@ -85,7 +85,8 @@ enum reply names_settle(const struct service *service, const char *given,
  * Resolve the name of a model that a backend has or that has a placement.
  * Returns REPLY_NO_MODEL for any other name.
  */
-enum reply names_settle_model(const struct serving *serving, const char *given,
+enum reply names_settle_model(const struct service *service,
+	    const struct cluster_state *shared, const char *given,
 	    char name[ENTRY_NAME_MAX + 1], char detail[NAMES_DETAIL_BYTES]);
 
 /*
@@ -105,7 +106,6 @@ struct survey_source {
 	const struct service		*service;
 	const struct cluster_state	*shared;
 	int64_t				 cluster_ms;
-	const struct table_image	*models;
 	const struct table_image	*devices;
 	const struct table_image	*routes;
 	const struct table_image	*queues;

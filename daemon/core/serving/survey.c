@@ -254,27 +254,33 @@ note_source(const struct survey_work *work, struct placement_model *model,
 }
 
 static void
+note_replica(struct survey_work *work, struct placement_model *model,
+    const struct drover_model_row *row)
+{
+	struct placement_copy *copy = add_note_of(work, model, row->node,
+	    row->backend);
+
+	if (copy == NULL)
+		return;
+	copy->stored = true;
+	copy->loaded = row->state == DROVER_MODEL_STATE_LOADED;
+	copy->memory = copy->loaded ? or_zero(row->memory) : 0;
+	model->memory = fmax(model->memory, copy->memory);
+	model->size = fmax(model->size, row->size);
+	if (strlen(row->name) <= ENTRY_NAME_MAX)
+		note_source(work, model, row->name, copy->site);
+}
+
+static void
 note_models(struct survey_work *work)
 {
-	const struct table_image *image = work->source->models;
-	const struct drover_model_row *row;
-	struct placement_model *model;
-	struct placement_copy *copy;
+	const struct replica_index *index = &work->source->service->replicas;
+	struct placement_model *model = work->survey->models;
+	size_t i;
 
-	TABLE_IMAGE_EACH(row, image) {
-		model = find_model(work, row->name);
-		copy = model == NULL ? NULL : add_note_of(work, model,
-		    row->node, row->backend);
-		if (copy == NULL)
-			continue;
-		copy->stored = true;
-		copy->loaded = row->state == DROVER_MODEL_STATE_LOADED;
-		copy->memory = copy->loaded ? or_zero(row->memory) : 0;
-		model->memory = fmax(model->memory, copy->memory);
-		model->size = fmax(model->size, row->size);
-		if (strlen(row->name) <= ENTRY_NAME_MAX)
-			note_source(work, model, row->name, copy->site);
-	}
+	for (i = 0; i < work->survey->asked.model_count; i++, model++)
+		REPLICA_EACH_OF_MODEL(replica, index, model->name)
+			note_replica(work, model, replica->row);
 }
 
 /* Ollama reports no slots, so use the router's concurrency limit. */

@@ -43,19 +43,20 @@ cache_configure(struct router *router)
  * loading may come back with a different model file.
  */
 static bool
-is_served(const struct core_image *image, const struct drover_model_row *row)
+is_served(const struct replica_backend *backend)
 {
-	const struct drover_backend_row *backend = core_image_backend(image,
-	    row->node, row->backend);
-
-	return backend != NULL && (backend->state == DROVER_BACKEND_STATE_UP ||
-	    backend->state == DROVER_BACKEND_STATE_SILENT);
+	return backend != NULL &&
+	    (backend->row->state == DROVER_BACKEND_STATE_UP ||
+	    backend->row->state == DROVER_BACKEND_STATE_SILENT);
 }
 
 void
 cache_set_models(struct router *router, const struct core_image *image)
 {
-	const struct drover_model_row *row;
+	const struct replica_entry *entry = image->replicas.entries;
+	/* The index also lists the hosted models that aliases name. */
+	size_t published = MIN(image->models.count,
+	    image->replicas.entry_count);
 	struct generation *replicas;
 	size_t i, count = 0;
 
@@ -63,12 +64,10 @@ cache_set_models(struct router *router, const struct core_image *image)
 		return;
 	/* If allocation fails, no model is known and every lookup misses. */
 	replicas = calloc(image->models.count + 1, sizeof(*replicas));
-	for (i = 0; replicas != NULL &&
-	    (row = table_rows_at(&image->models, i)) != NULL; i++)
-		if (is_served(image, row))
-			replicas[count++] = generation_of(row,
-			    core_image_backend(image, row->node,
-			    row->backend)->version);
+	for (i = 0; replicas != NULL && i < published; i++, entry++)
+		if (is_served(entry->backend))
+			replicas[count++] = generation_of(entry->row,
+			    entry->backend->row->version);
 	generations_set(router->generations, replicas, count);
 }
 

@@ -77,13 +77,17 @@ alias_table_add_hosted(const struct alias_table *table,
     struct core_image *image)
 {
 	const struct drover_backend_row *backend;
+	size_t i, published = image->models.count;
 	int error = 0;
-	size_t i;
 
 	for (i = 0; error == 0 &&
 	    (backend = table_rows_at(&image->backends, i)) != NULL; i++)
 		if (backend->hosted)
 			error = add_backend(table, &image->models, backend);
+	/* Appending may have moved the rows, even if it failed later. */
+	if (image->models.count != published &&
+	    core_image_index_replicas(image) != 0)
+		return -ENOMEM;
 	return error;
 }
 

@@ -13,6 +13,7 @@
 
 #include <drover/enums.h>
 
+#include "replica/index.h"
 #include "schedule/schedule.h"
 
 /* A backend name that starts with this stands for a remote cluster. */
@@ -67,13 +68,10 @@ struct catalog {
 
 /* The table rows from which a catalog is built. */
 struct catalog_rows {
-	const struct drover_node_row		*nodes;
+	const struct replica_index		*replicas;
 	const struct drover_device_row		*devices;
-	const struct drover_backend_row		*backends;
-	const struct drover_model_row		*models;
 	const struct drover_transfer_row	*transfers;
-	size_t	node_count, device_count, backend_count, model_count,
-		transfer_count;
+	size_t					 device_count, transfer_count;
 };
 
 /* Return the API of a server: SCHEDULE_OLLAMA or SCHEDULE_LLAMA_SERVER. */

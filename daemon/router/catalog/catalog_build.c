@@ -16,10 +16,21 @@ catalog_kind(enum drover_backend_kind kind)
 	    SCHEDULE_LLAMA_SERVER;
 }
 
-static int
-add_backend_row(struct catalog *catalog,
-    const struct drover_backend_row *source)
+static void
+apply_node_row(struct catalog_backend *backend,
+    const struct drover_node_row *row)
 {
+	if (row->state == DROVER_NODE_STATE_DOWN)
+		backend->responsive = backend->silent = false;
+	backend->leaves = row->drain != DROVER_NODE_DRAIN_NONE ||
+	    row->state == DROVER_NODE_STATE_DRAIN ||
+	    row->state == DROVER_NODE_STATE_QUARANTINE;
+}
+
+static int
+add_backend(struct catalog *catalog, const struct replica_backend *indexed)
+{
+	const struct drover_backend_row *source = indexed->row;
 	struct catalog_backend backend = {
 		.kind = source->kind == DROVER_BACKEND_KIND_UNKNOWN ? 0 :
 		    catalog_kind(source->kind),
@@ -42,6 +53,8 @@ add_backend_row(struct catalog *catalog,
 	str_copy(backend.target.backend, sizeof(backend.target.backend),
 	    source->name);
 	str_copy(backend.version, sizeof(backend.version), source->version);
+	if (indexed->node != NULL)
+		apply_node_row(&backend, indexed->node);
 	return catalog_add_backend(catalog, &backend);
 }
 
@@ -79,21 +92,6 @@ next_of_node(const struct catalog *catalog, const char *node, size_t *i)
 	    strcmp(catalog->backends[*i].target.node, node) != 0)
 		return NULL;
 	return &catalog->backends[(*i)++];
-}
-
-static void
-apply_node_row(struct catalog *catalog, const struct drover_node_row *row)
-{
-	size_t i = find_first(catalog, row->name, "");
-	struct catalog_backend *backend;
-
-	while ((backend = next_of_node(catalog, row->name, &i)) != NULL) {
-		if (row->state == DROVER_NODE_STATE_DOWN)
-			backend->responsive = backend->silent = false;
-		backend->leaves = row->drain != DROVER_NODE_DRAIN_NONE ||
-		    row->state == DROVER_NODE_STATE_DRAIN ||
-		    row->state == DROVER_NODE_STATE_QUARANTINE;
-	}
 }
 
 static void
@@ -173,21 +171,20 @@ compare_backends(const void *one, const void *other)
 int
 catalog_build(struct catalog *catalog, const struct catalog_rows *rows)
 {
+	const struct replica_index *index = rows->replicas;
 	size_t i;
 	int error = 0;
 
-	for (i = 0; error == 0 && i < rows->backend_count; i++)
-		if (!rows->backends[i].hosted)
-			error = add_backend_row(catalog, &rows->backends[i]);
+	for (i = 0; error == 0 && i < index->backend_count; i++)
+		if (!index->backends[i].row->hosted)
+			error = add_backend(catalog, &index->backends[i]);
 	if (catalog->backend_count > 0)
 		qsort(catalog->backends, catalog->backend_count,
 		    sizeof(catalog->backends[0]), compare_backends);
-	for (i = 0; i < rows->node_count; i++)
-		apply_node_row(catalog, &rows->nodes[i]);
 	for (i = 0; i < rows->device_count; i++)
 		apply_device_row(catalog, &rows->devices[i]);
-	for (i = 0; error == 0 && i < rows->model_count; i++)
-		error = add_model_row(catalog, &rows->models[i]);
+	for (i = 0; error == 0 && i < index->entry_count; i++)
+		error = add_model_row(catalog, index->entries[i].row);
 	for (i = 0; error == 0 && i < rows->transfer_count; i++)
 		error = add_transfer_row(catalog, &rows->transfers[i]);
 	if (error == 0)

@@ -51,12 +51,26 @@ core_image_clear(struct core_image *image)
 
 	for (i = 0; i < WANTED; i++)
 		table_rows_free(rows_of(image, i));
-	map_free(&image->by_node);
-	map_free(&image->by_backend);
+	replica_index_free(&image->replicas);
 	map_free(&image->by_route);
 }
 
-/* Hash a key of up to three columns; pass "" for unused ones. */
+static struct replica_table
+describe_table(const struct table_rows *rows)
+{
+	return (struct replica_table){ rows->rows, rows->count,
+		rows->binding.row_bytes };
+}
+
+int
+core_image_index_replicas(struct core_image *image)
+{
+	return replica_index_build(&image->replicas, &(struct replica_source){
+	    .nodes = describe_table(&image->nodes),
+	    .backends = describe_table(&image->backends),
+	    .models = describe_table(&image->models) });
+}
+
 static uint64_t
 key_of(const char *node, const char *backend, const char *model)
 {
@@ -72,20 +86,10 @@ key_of(const char *node, const char *backend, const char *model)
 static int
 make_index(struct core_image *image)
 {
-	struct drover_backend_row *backend;
 	struct drover_route_row *route;
-	struct drover_node_row *node;
-	int error = 0;
+	int error = core_image_index_replicas(image);
 	size_t i;
 
-	for (i = 0; error == 0 &&
-	    (node = table_rows_at(&image->nodes, i)) != NULL; i++)
-		error = map_add(&image->by_node, key_of(node->name, "", ""),
-		    node);
-	for (i = 0; error == 0 &&
-	    (backend = table_rows_at(&image->backends, i)) != NULL; i++)
-		error = map_add(&image->by_backend, key_of(backend->node,
-		    backend->name, ""), backend);
 	for (i = 0; error == 0 &&
 	    (route = table_rows_at(&image->routes, i)) != NULL; i++)
 		error = map_add(&image->by_route, key_of(route->node,
@@ -124,29 +128,17 @@ core_image_read(struct core_image *image,
 const struct drover_node_row *
 core_image_node(const struct core_image *image, const char *name)
 {
-	const struct drover_node_row *node;
-	size_t cursor = 0;
-
-	while ((node = map_next(&image->by_node, key_of(name, "", ""),
-	    &cursor)) != NULL)
-		if (strcmp(node->name, name) == 0)
-			break;
-	return node;
+	return replica_index_node(&image->replicas, name);
 }
 
 const struct drover_backend_row *
 core_image_backend(const struct core_image *image, const char *node,
     const char *name)
 {
-	const struct drover_backend_row *backend;
-	size_t cursor = 0;
+	const struct replica_backend *backend = replica_index_backend(
+	    &image->replicas, node, name);
 
-	while ((backend = map_next(&image->by_backend, key_of(node, name,
-	    ""), &cursor)) != NULL)
-		if (strcmp(backend->name, name) == 0 &&
-		    strcmp(backend->node, node) == 0)
-			break;
-	return backend;
+	return backend == NULL ? NULL : backend->row;
 }
 
 const struct drover_route_row *

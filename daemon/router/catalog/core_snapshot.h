@@ -10,6 +10,7 @@
 
 #include <drover/rows.h>
 
+#include "replica/index.h"
 #include "schedule/map.h"
 #include "shm/table_rows.h"
 
@@ -17,7 +18,8 @@
 struct core_image {
 	struct table_rows	nodes, backends, models, routes, keys,
 				devices, transfers, faults, members, aliases;
-	struct map		by_node, by_backend, by_route;
+	struct replica_index	replicas;
+	struct map		by_route;
 	uint64_t		version;
 };
 
@@ -31,6 +33,8 @@ int	core_image_bind(struct core_image *image,
  */
 int	core_image_read(struct core_image *image,
 	    const struct drover_segment *segment, uint64_t version);
+/* Rebuild image->replicas after rows were added.  Returns 0 or -ENOMEM. */
+int	core_image_index_replicas(struct core_image *image);
 void	core_image_clear(struct core_image *image);
 
 /* Each lookup returns NULL if there is no such row. */

@@ -106,7 +106,7 @@ finding(void)
 	struct service service = { .made = false };
 
 	CU_ASSERT_EQUAL_FATAL(service_make(&service, &serving), 0);
-	availability_find(&availability, &service, &models, state, 1000);
+	availability_find(&availability, &service, state, 1000);
 	service_free(&service);
 	CU_ASSERT_TRUE(availability.valid && availability.count <= 1);
 	return availability.count == 0 ? "" :

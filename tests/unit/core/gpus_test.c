@@ -30,7 +30,7 @@ placeable(void *first, void *second, double memory_gpu)
 	struct table_image_row rows[] = { { .row = first }, { .row = second } };
 	struct table_image devices = { .rows = rows, .slots = 2 }, none = { 0 };
 	struct cluster_state *shared = model_new();
-	struct survey_source source = { &service, shared, 0, &none, &devices,
+	struct survey_source source = { &service, shared, 0, &devices,
 		&none, &none, NULL, 0 };
 	struct survey survey;
 	double bytes;

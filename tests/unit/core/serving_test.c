@@ -94,6 +94,18 @@ only_replicas_on_remaining_nodes_count(void)
 }
 
 static void
+other_spellings_count_as_replicas(void)
+{
+	begin();
+	add_node("n1", "llama:latest", DROVER_MODEL_STATE_LOADED);
+	add_node("n2", "llama", DROVER_MODEL_STATE_LOADED);
+	CU_ASSERT_EQUAL_FATAL(look("n1"), 1);
+	CU_ASSERT_STRING_EQUAL(found[0].name, "llama:latest");
+	CU_ASSERT_FALSE(serving_is_last(&found[0]));
+	end();
+}
+
+static void
 replica_counts_only_if_backend_serves_it(void)
 {
 	begin();
@@ -303,6 +315,8 @@ preview_marks_upper_bounds(void)
 static const struct suite_test tests[] = {
 	{ "only replicas on remaining nodes count",
 	    only_replicas_on_remaining_nodes_count },
+	{ "other spellings count as replicas",
+	    other_spellings_count_as_replicas },
 	{ "a replica counts only if its backend serves it",
 	    replica_counts_only_if_backend_serves_it },
 	{ "a drained or down node holds no replica",

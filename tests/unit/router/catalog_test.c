@@ -137,12 +137,15 @@ models_of_silent_backends_remembered(void)
 		.backend = "a" };
 	struct drover_node_row node = { .name = "n1",
 		.state = DROVER_NODE_STATE_DOWN };
-	struct catalog_rows rows = { .backends = backends,
-		.backend_count = 2, .models = &model, .model_count = 1,
-		.nodes = &node };
+	struct replica_source source = { .nodes = { &node, 0, sizeof(node) },
+		.backends = { backends, 2, sizeof(backends[0]) },
+		.models = { &model, 1, sizeof(model) } };
+	struct replica_index index = { 0 };
+	const struct catalog_rows rows = { .replicas = &index };
 	struct catalog catalog;
 	size_t i;
 
+	CU_ASSERT_EQUAL_FATAL(replica_index_build(&index, &source), 0);
 	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		memset(&catalog, 0, sizeof(catalog));
 		backends[0].state = cases[i].state;
@@ -160,11 +163,13 @@ models_of_silent_backends_remembered(void)
 		catalog_free(&catalog);
 	}
 	backends[0].state = DROVER_BACKEND_STATE_SILENT;
-	rows.node_count = 1;
+	source.nodes.count = 1;
+	CU_ASSERT_EQUAL_FATAL(replica_index_build(&index, &source), 0);
 	memset(&catalog, 0, sizeof(catalog));
 	CU_ASSERT_EQUAL(catalog_build(&catalog, &rows), 0);
 	CU_ASSERT_FALSE(catalog_is_silent(&catalog, "z", SCHEDULE_ANY, NULL));
 	catalog_free(&catalog);
+	replica_index_free(&index);
 }
 
 static void
