@@ -40,7 +40,7 @@ free_port(void)
 int
 tls_listen(struct fixture *fixture)
 {
-	char listen[32], detail[TLS_DETAIL_BYTES] = "";
+	char listen[32] = "", detail[TLS_DETAIL_BYTES] = "";
 	struct api_remote remote = remote_of(fixture, listen);
 	int port = free_port();
 
