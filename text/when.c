@@ -1,200 +1,365 @@
-#include "lib/str.h"
-#include "lib/util.h"
 #include "when.h"
 
 #include <ctype.h>
 #include <errno.h>
-#include <stdbool.h>
-#include <stdio.h>
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <time.h>
 
+#include "lib/str.h"
+#include "lib/util.h"
 #include "utc.h"
 
+#define DIGITS		"0123456789"
 #define DAY_S		86400
+#define DAY_MS		INT64_C(86400000)
+/* A larger number of seconds would overflow in nanoseconds. */
 #define SECONDS_MAX	INT64_C(9000000000)
+#define DURATION_MS_MAX	9e15
+/* A shorter number could be an ID, or a date such as 20261121. */
+#define UNIX_DIGITS	10
+#define TEXT_BYTES	128
 
 static const struct {
 	const char	*names;
-	int64_t		 seconds;
-} spans[] = {
-	{ "s sec secs second seconds", 1 }, { "m min mins minute minutes", 60 },
-	{ "h hr hrs hour hours", 3600 }, { "d day days", DAY_S },
-	{ "w wk week weeks", 7 * DAY_S },
+	int64_t		 ms;
+} units[] = {
+	{ "ms msec msecs millisecond milliseconds", 1 },
+	{ "s sec secs second seconds", 1000 },
+	{ "m min mins minute minutes", 60000 },
+	{ "h hr hrs hour hours", 3600000 },
+	{ "d day days", DAY_MS },
+	{ "w wk week weeks", 7 * DAY_MS },
 };
 
-/* Parse the entire text as a duration such as "2h30m" or "10 minutes ago". */
-static bool
-parse_ago(const char *text, int64_t *seconds)
+/* Return the length of a unit, or 0 if it is unknown. */
+static int64_t
+find_unit(const char *name, size_t length)
 {
-	int64_t number, total = 0;
-	size_t length, i;
-	char *end;
+	for (size_t i = 0; i < ARRAY_SIZE(units); i++)
+		if (str_lists_word(units[i].names, name, length))
+			return units[i].ms;
+	return 0;
+}
 
-	text += *text == '-';
+const char *
+when_parse_duration(const char *text, int64_t *ms)
+{
+	double total = 0;
+
+	*ms = 0;
 	do {
-		if (!isdigit((unsigned char)*text))
-			return false;
-		number = strtoll(text, &end, 10);
-		end += *end == ' ';
-		length = strcspn(end, " 0123456789");
-		for (i = 0; !str_lists_word(spans[i].names, end, length);)
-			if (++i == ARRAY_SIZE(spans))
-				return false;
-		if (length == 0 || number > SECONDS_MAX ||
-		    (total += number * spans[i].seconds) > SECONDS_MAX)
-			return false;
-		text = end + length;
-	} while (*text != '\0' && strcmp(text, " ago") != 0);
-	*seconds = total;
+		char *end;
+		double number = strtod(text, &end);
+		size_t length = strspn(text, DIGITS ".");
+		int64_t unit_ms;
+
+		if (length == 0 || end != text + length)
+			return "is not a number";
+		text = end + strspn(end, " ");
+		length = strcspn(text, DIGITS " ");
+		if (length == 0)
+			return "has no unit";
+		unit_ms = find_unit(text, length);
+		if (unit_ms == 0)
+			return "has an unknown unit";
+		total += number * (double)unit_ms;
+		text += length + strspn(text + length, " ");
+	} while (*text != '\0');
+	if (total > DURATION_MS_MAX)
+		return "is too large";
+	*ms = llround(total);
+	return NULL;
+}
+
+int
+when_parse_seconds(const char *text, int64_t min_ms, int64_t max_ms,
+    int64_t *ms)
+{
+	char *end;
+	double number = strtod(text, &end) * 1000;
+
+	if (end != text && *end == '\0' && fabs(number) < DURATION_MS_MAX)
+		*ms = llround(number);
+	else if (when_parse_duration(text, ms) != NULL)
+		return -EINVAL;
+	return *ms >= min_ms && *ms <= max_ms ? 0 : -EINVAL;
+}
+
+/*
+ * Copy a relative time in lower case, without "-", "now-" or " ago".  A final
+ * "M" is left alone, and so is refused: it could mean minutes or months.
+ */
+static bool
+copy_distance(char distance[TEXT_BYTES], const char *text)
+{
+	if (strlen(text) >= TEXT_BYTES)
+		return false;
+	if (str_has_prefix(text, "now-"))
+		text += strlen("now");
+	str_copy(distance, TEXT_BYTES, text + (*text == '-'));
+	for (char *at = distance; *at != '\0'; at++)
+		if (*at != 'M' || isalpha((unsigned char)at[1]))
+			*at = (char)tolower((unsigned char)*at);
+	if (str_has_suffix(distance, " ago"))
+		distance[strlen(distance) - strlen(" ago")] = '\0';
+	return true;
+}
+
+int
+when_parse_ago(const char *text, int64_t *ms)
+{
+	char distance[TEXT_BYTES];
+
+	*ms = 0;
+	if (strcasecmp(text, "now") == 0)
+		return 0;
+	return copy_distance(distance, text) &&
+	    when_parse_duration(distance, ms) == NULL &&
+	    *ms <= SECONDS_MAX * 1000 ? 0 : -EINVAL;
+}
+
+/* Move a time back by calendar months or years, as in "3 months ago". */
+static bool
+parse_months_ago(const char *text, struct tm *time)
+{
+	char distance[TEXT_BYTES], *unit;
+	struct tm last = { 0 };
+	long count;
+
+	if (!copy_distance(distance, text) ||
+	    !isdigit((unsigned char)distance[0]))
+		return false;
+	count = strtol(distance, &unit, 10);
+	unit += strspn(unit, " ");
+	if (count > 100000)
+		return false;
+	if (str_lists_word("y yr year years", unit, strlen(unit)))
+		count *= 12;
+	else if (!str_lists_word("mo month months", unit, strlen(unit)))
+		return false;
+	time->tm_mon -= (int)count;
+	/* One month before 31 March is the last day of February. */
+	last.tm_year = time->tm_year;
+	last.tm_mon = time->tm_mon + 1;
+	(void)timegm(&last);
+	time->tm_mday = MIN(time->tm_mday, last.tm_mday);
 	return true;
 }
 
 static bool
-parse_number(const char *text, int64_t *seconds)
+parse_unix_time(const char *text, int64_t *seconds)
 {
-	char *end;
+	const char *digits = text + (*text == '@');
+	size_t length = strspn(digits, DIGITS);
 
-	if (*text != '@' || !isdigit((unsigned char)text[1]))
-		return false;
-	*seconds = strtoll(text + 1, &end, 10);
-	return *end == '\0' && *seconds < SECONDS_MAX;
+	*seconds = strtoll(digits, NULL, 10);
+	return digits[length] == '\0' &&
+	    (*text == '@' ? length > 0 : length == UNIX_DIGITS);
 }
 
-/* Parse the entire text with one format, rejecting dates that do not exist. */
-static bool
+/*
+ * Parse the start of the text with a format of strptime(3), and return the
+ * rest.  Returns NULL, leaving *time alone, if there is no such date.
+ */
+static const char *
 parse_form(const char *text, const char *form, struct tm *time)
 {
-	struct tm wanted;
-	const char *end = strptime(text, form, time);
-	time_t second;
+	struct tm parsed = *time, normalized;
+	const char *rest = strptime(text, form, &parsed);
 
-	if (end == NULL)
-		return false;
-	end += *end == 'Z';
-	if (*end != '\0')
-		return false;
-	wanted = *time;
-	second = timegm(time);
-	return second != (time_t)-1 && time->tm_mday == wanted.tm_mday &&
-	    time->tm_mon == wanted.tm_mon;
+	normalized = parsed;
+	if (rest == NULL || timegm(&normalized) == (time_t)-1 ||
+	    normalized.tm_mday != parsed.tm_mday)
+		return NULL;
+	*time = parsed;
+	return rest;
+}
+
+/* Parse HH:MM[:SS[.fraction]][Z] like parse_form(), dropping the fraction. */
+static const char *
+parse_clock(const char *text, struct tm *time)
+{
+	const char *rest = parse_form(text, "%H:%M:%S", time);
+
+	if (rest != NULL && *rest == '.' && isdigit((unsigned char)rest[1]))
+		rest += 1 + strspn(rest + 1, DIGITS);
+	if (rest == NULL)
+		rest = parse_form(text, "%H:%M", time);
+	if (rest != NULL && str_has_prefix(rest, " UTC"))
+		return rest + strlen(" UTC");
+	return rest != NULL && *rest == 'Z' ? rest + 1 : rest;
+}
+
+/* Parse a full date, "today" or "yesterday" like parse_form(). */
+static const char *
+parse_date(const char *text, struct tm *time)
+{
+	const char *rest;
+
+	if (strncasecmp(text, "today", strlen("today")) == 0)
+		return text + strlen("today");
+	if (strncasecmp(text, "yesterday", strlen("yesterday")) == 0) {
+		time->tm_mday--;
+		(void)timegm(time);
+		return text + strlen("yesterday");
+	}
+	if (strspn(text, DIGITS) != 4)
+		return NULL;
+	rest = parse_form(text, "%Y-%m-%d", time);
+	return rest != NULL ? rest : parse_form(text, "%Y/%m/%d", time);
 }
 
 static bool
-parse_forms(const char *text, const char *const *forms,
-    const struct tm *today, struct tm *time)
+is_consumed(const char *rest)
 {
-	size_t i;
+	return rest != NULL && *rest == '\0';
+}
 
-	for (i = 0; forms[i] != NULL; i++) {
-		*time = *today;
-		time->tm_sec = 0;
-		if (parse_form(text, forms[i], time))
-			return true;
+static bool
+parse_month(const char *text, struct tm *time)
+{
+	*time = (struct tm){ .tm_mday = 1 };
+	return strspn(text, DIGITS) == 4 &&
+	    is_consumed(parse_form(text, "%Y-%m", time));
+}
+
+/* Parse the time of day that follows a date, with an optional UTC offset. */
+static bool
+parse_after_date(const char *rest, struct tm *time)
+{
+	struct tm zone = { 0 };
+
+	if (*rest != ' ' && *rest != 'T')
+		return false;
+	rest = parse_clock(rest + 1, time);
+	if (rest != NULL && *rest != '\0')
+		rest = strptime(rest, "%z", &zone);
+	time->tm_sec -= (int)zone.tm_gmtoff;
+	return is_consumed(rest);
+}
+
+/* A time without a date, or without a year, is its most recent occurrence. */
+static bool
+parse_calendar(const char *text, time_t now, struct tm *time)
+{
+	const char *rest;
+
+	gmtime_r(&now, time);
+	if (parse_months_ago(text, time))
+		return true;
+	/* Without a time of day, this is 24 hours ago, as in date(1). */
+	if (strcasecmp(text, "yesterday") != 0)
+		time->tm_hour = time->tm_min = time->tm_sec = 0;
+	if ((rest = parse_date(text, time)) != NULL)
+		return *rest == '\0' || parse_after_date(rest, time);
+	if ((rest = parse_clock(text, time)) != NULL) {
+		if (*rest == ' ')
+			return is_consumed(parse_date(rest + 1, time));
+		if (timegm(time) > now)
+			time->tm_mday--;
+		return *rest == '\0';
 	}
-	return false;
+	if ((rest = parse_form(text, "%m-%d", time)) == NULL)
+		return parse_month(text, time);
+	if (!parse_after_date(rest, time))
+		return false;
+	if (timegm(time) > now)
+		time->tm_year--;
+	return true;
 }
 
 int
 when_parse(const char *text, int64_t now_ns, int64_t *time_ns)
 {
-	static const char *const clocks[] = { "%H:%M:%S", "%H:%M", NULL };
-	static const char *const days[] = { "%m-%d %H:%M:%S", "%m-%d %H:%M",
-		"%m-%dT%H:%M:%S", "%m-%dT%H:%M", NULL };
-	static const char *const dates[] = { "%Y-%m-%d %H:%M:%S",
-		"%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%dT%H:%M",
-		NULL };
-	time_t now = (time_t)(now_ns / NS_PER_S);
-	struct tm today, time;
-	int64_t seconds;
+	int64_t seconds, ago_ms;
+	struct tm time;
 
-	gmtime_r(&now, &today);
-	if (strcmp(text, "now") == 0) {
-		*time_ns = now_ns;
+	if (when_parse_ago(text, &ago_ms) == 0) {
+		*time_ns = now_ns - ago_ms * NS_PER_MS;
 		return 0;
 	}
-	if (parse_ago(text, &seconds)) {
-		*time_ns = now_ns - seconds * NS_PER_S;
-		return 0;
-	}
-	if (parse_number(text, &seconds)) {
-		*time_ns = seconds * NS_PER_S;
-		return 0;
-	}
-	if (parse_forms(text, clocks, &today, &time)) {
-		if (timegm(&time) > now)
-			time.tm_mday--;
-	} else if (parse_forms(text, days, &today, &time)) {
-		if (timegm(&time) > now)
-			time.tm_year--;
-	} else if (!parse_forms(text, dates, &today, &time)) {
+	if (parse_calendar(text, (time_t)(now_ns / NS_PER_S), &time))
+		seconds = (int64_t)timegm(&time);
+	else if (!parse_unix_time(text, &seconds))
 		return -EINVAL;
-	}
-	seconds = (int64_t)timegm(&time);
 	if (seconds > SECONDS_MAX || seconds < -SECONDS_MAX)
 		return -EINVAL;
 	*time_ns = seconds * NS_PER_S;
 	return 0;
 }
 
-/* Move a time back by a span such as "3 months ago", "2wk" or "1y". */
-static bool
-parse_words_ago(const char *text, struct tm *time)
+bool
+when_is_time_of_day(const char *text)
 {
-	static const struct {
-		const char	*names;
-		int		 hours, months;
-	} units[] = {
-		{ " h hr hrs hour hours ", 1, 0 }, { " d day days ", 24, 0 },
-		{ " w wk week weeks ", 7 * 24, 0 },
-		{ " mo month months ", 0, 1 }, { " y yr year years ", 0, 12 },
-	};
-	struct tm last = { 0 };
-	char *end, word[16];
-	long count = strtol(text, &end, 10);
-	size_t length, i;
+	struct tm time = { .tm_year = 70, .tm_mday = 1 };
 
-	end += strspn(end, " ");
-	length = strcspn(end, " ");
-	if (!isdigit((unsigned char)*text) || count > 100000 || length > 8 ||
-	    (end[length] != '\0' && strcasecmp(end + length, " ago") != 0))
-		return false;
-	snprintf(word, sizeof(word), " %.*s ", (int)length, end);
-	for (i = 0; strcasestr(units[i].names, word) == NULL;)
-		if (++i == ARRAY_SIZE(units))
-			return false;
-	time->tm_mon -= (int)count * units[i].months;
-	/* One month before 31 March is the last day of February. */
-	last.tm_year = time->tm_year;
-	last.tm_mon = time->tm_mon + 1;
-	(void)timegm(&last);
-	time->tm_mday = MIN(time->tm_mday, last.tm_mday);
-	time->tm_hour -= (int)count * units[i].hours;
-	return true;
+	return is_consumed(parse_clock(text, &time));
+}
+
+int
+when_parse_end(const char *text, int64_t now_ns, int64_t start_ns,
+    int64_t *end_ns)
+{
+	return when_parse(text, when_is_time_of_day(text) ?
+	    start_ns + UTC_DAY_NS - 1 : now_ns, end_ns);
+}
+
+/* Return true if two valid times form one, as a date and a time of day do. */
+static bool
+is_one_time(const char *first, const char *second)
+{
+	struct tm time = { .tm_year = 70, .tm_mday = 1 };
+
+	return strcmp(first, "now") == 0 ||
+	    (is_consumed(parse_date(first, &time)) &&
+	    when_is_time_of_day(second)) ||
+	    (when_is_time_of_day(first) &&
+	    is_consumed(parse_date(second, &time)));
+}
+
+int
+when_parse_period(const char *text, int64_t now_ns, int64_t *start_ns,
+    int64_t *end_ns)
+{
+	const char *end = text;
+	char start[TEXT_BYTES];
+
+	if (strlen(text) >= sizeof(start))
+		return -EINVAL;
+	/* Prefer two times, because "2h 30m" is also a single duration. */
+	while ((end = strpbrk(end, " -")) != NULL) {
+		end++;
+		str_copy(start, (size_t)(end - text), text);
+		if (when_parse(start, now_ns, start_ns) == 0 &&
+		    when_parse_end(end, now_ns, *start_ns, end_ns) == 0 &&
+		    !is_one_time(start, end))
+			break;
+	}
+	if (end == NULL) {
+		*end_ns = now_ns;
+		if (when_parse(text, now_ns, start_ns) != 0)
+			return -EINVAL;
+	}
+	/* An end far in the future means that the times are reversed. */
+	return *start_ns < *end_ns && *end_ns < now_ns + UTC_DAY_NS / 2 ? 0 :
+	    -EINVAL;
 }
 
 int
 when_parse_day(const char *text, int64_t now_ns, bool last, int64_t *day)
 {
-	static const char *const dates[] = { "%Y-%m-%d", "%Y/%m/%d", NULL };
-	time_t now = (time_t)(now_ns / NS_PER_S);
-	struct tm time, date = { 0 }, first = { .tm_mday = 1 };
-	bool has_year = strspn(text, "0123456789") == 4;
+	struct tm time;
 	int64_t time_ns;
 
-	gmtime_r(&now, &time);
-	if (strcasecmp(text, "yesterday") == 0) {
-		time.tm_mday--;
-	} else if (has_year && parse_forms(text, dates, &first, &date)) {
-		time = date;
-	} else if (has_year && parse_form(text, "%Y-%m", &first)) {
-		time = first;
+	/* A day such as 9999-12-31 is beyond the range of nanoseconds. */
+	if (parse_month(text, &time)) {
 		time.tm_mon += last;
 		time.tm_mday -= last;
-	} else if (strcasecmp(text, "today") != 0 &&
-	    !parse_words_ago(text, &time)) {
+	} else if (strchr(text, ':') != NULL ||
+	    !parse_calendar(text, (time_t)(now_ns / NS_PER_S), &time)) {
 		if (when_parse(text, now_ns, &time_ns) != 0)
 			return -EINVAL;
 		*day = utc_day(time_ns);

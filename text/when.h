@@ -1,12 +1,6 @@
 /*
- * Parse a point in time entered by a user. All times are in UTC.
- *
- *	now			the current time
- *	2h30m, -1d, 5 min ago	that long ago, in units from seconds to weeks
- *	00:12, 00:12:07		the most recent such time of day
- *	11-21 00:12:07		the most recent such date
- *	2026-11-21T00:12:07Z	the seconds, T and Z are optional
- *	@1790000000		Unix time in seconds
+ * Parse the times and durations that users type, for all programs.  The syntax
+ * is described in droverctl(8).  A time is in UTC unless it has an offset.
  */
 #ifndef DROVER_TEXT_WHEN_H
 #define DROVER_TEXT_WHEN_H
@@ -14,20 +8,49 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A summary of the accepted formats, for error messages. */
+/* Summaries of the accepted formats, for error messages. */
+#define WHEN_DURATION_ALLOWED	"a duration such as 90s, 10m, 2h or 7d"
 #define WHEN_ALLOWED	"now, 10m (ago), 00:12, 11-21 00:12:07, " \
 	"2026-11-21 00:12 or @SECONDS"
-
-/* Parse text into Unix nanoseconds.  Returns 0 or -EINVAL. */
-int	when_parse(const char *text, int64_t now_ns, int64_t *time_ns);
-
 #define WHEN_DAY_ALLOWED	"30d, 2 weeks, 3 months, today, yesterday, " \
 	"2026-11 or 2026-11-21"
 
 /*
- * Parse a time that when_parse() accepts, or one of the forms in
- * WHEN_DAY_ALLOWED, into days since 1970.  A month without a day means its
- * first day, or its last day if "last" is true.  Returns 0 or -EINVAL.
+ * Parse a duration such as "1h30m", "1.5h" or "2 weeks" into milliseconds.
+ * Returns NULL, or a phrase that describes the error, such as "has no unit".
+ */
+const char *when_parse_duration(const char *text, int64_t *ms);
+/*
+ * Parse a duration, or a plain number of seconds, into milliseconds.  Returns
+ * 0, or -EINVAL if it is invalid or outside the inclusive range.
+ */
+int	when_parse_seconds(const char *text, int64_t min_ms, int64_t max_ms,
+	    int64_t *ms);
+/*
+ * Parse the distance to a past time, such as "5m", "-5m", "now-5m" or "5 min
+ * ago", into milliseconds.  Returns 0 or -EINVAL.
+ */
+int	when_parse_ago(const char *text, int64_t *ms);
+
+/* Parse a time into Unix nanoseconds.  Returns 0 or -EINVAL. */
+int	when_parse(const char *text, int64_t now_ns, int64_t *time_ns);
+/* Return true if the text is a time of day without a date. */
+bool	when_is_time_of_day(const char *text);
+/*
+ * Parse the end of a period like when_parse(), except that a time of day means
+ * its first occurrence from start_ns on.
+ */
+int	when_parse_end(const char *text, int64_t now_ns, int64_t start_ns,
+	    int64_t *end_ns);
+/*
+ * Parse "START END", "START-END", or "START" for a period that ends now.
+ * Returns 0, or -EINVAL if a time is invalid or the two are in the wrong order.
+ */
+int	when_parse_period(const char *text, int64_t now_ns, int64_t *start_ns,
+	    int64_t *end_ns);
+/*
+ * Parse a time into days since 1970.  A month without a day means its first
+ * day, or its last day if "last" is true.  Returns 0 or -EINVAL.
  */
 int	when_parse_day(const char *text, int64_t now_ns, bool last,
 	    int64_t *day);

@@ -5,15 +5,19 @@
 
 #include "act.h"
 #include "answer.h"
+#include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "request.h"
+#include "utc.h"
+#include "when.h"
 
 #define PAGE_EVENTS	1000	/* maximum events per response */
 #define WAIT_SECONDS	30	/* long-poll timeout */
 
 struct place {
 	json_int_t	since;
+	int64_t		from_ns;	/* earlier events are skipped */
 	char		instance[32];	/* ID of the segment being read */
 };
 
@@ -58,10 +62,14 @@ print_page(const struct ctl_options *options, const json_t *answer,
 		printf("%" JSON_INTEGER_FORMAT " events were overwritten "
 		    "before they could be read\n", lost);
 	for (i = 0; i < *count; i++) {
+		json_t *event = json_array_get(events, i);
+
+		if (utc_read(json_get_string(event, "time")) < place->from_ns)
+			continue;
 		if (options->json)
-			act_print_json(json_incref(json_array_get(events, i)));
+			act_print_json(json_incref(event));
 		else
-			show_event(stdout, json_array_get(events, i));
+			show_event(stdout, event);
 	}
 	return act_flush();
 }
@@ -98,11 +106,15 @@ int
 act_events(struct session *session, const struct ctl_options *options)
 {
 	const char *since = options->call.options[VERB_OPTION_SINCE];
-	struct place place = { .since = since == NULL ? 0 :
-	    strtoll(since, NULL, 10) };
+	struct place place = { 0 };
 	size_t count = 0;
 	int status;
 
+	if (since != NULL && since[strspn(since, "0123456789")] == '\0')
+		place.since = strtoll(since, NULL, 10);
+	else if (since != NULL)
+		(void)when_parse(since, clock_ns(CLOCK_REALTIME),
+		    &place.from_ns);
 	/* Print the stored events first, without waiting for new ones. */
 	do {
 		status = fetch_page(session, options, &place, false, &count);

@@ -18,7 +18,6 @@
 #include "when.h"
 
 #define MARGIN_NS	(300 * NS_PER_S)
-#define DAY_NS		(86400 * NS_PER_S)
 /* A larger file is slow to open, so it gets only one state per THIN_NS. */
 #define WHOLE_BYTES	(64 << 20)
 #define THIN_NS		(10 * NS_PER_S)
@@ -41,27 +40,6 @@ find_fault(const struct export *export)
 	return NULL;
 }
 
-/* Parse "START", "START END" or "START-END".  A time may contain spaces. */
-static bool
-parse_period(struct export *export, char *text, int64_t now_ns)
-{
-	bool valid = when_parse(text, now_ns, &export->from_ns) == 0;
-	char *end = text, separator;
-
-	while (!valid && (end = strpbrk(end, " -")) != NULL) {
-		separator = *end;
-		*end++ = '\0';
-		/* A time of day ends the period at its next occurrence. */
-		valid = when_parse(text, now_ns, &export->from_ns) == 0 &&
-		    when_parse(end, end[strspn(end, "0123456789:Z")] != '\0' ?
-		    now_ns : export->from_ns + DAY_NS - 1, &export->to_ns) == 0;
-		end[-1] = separator;
-	}
-	/* An end far in the future means that the times are reversed. */
-	return valid && export->from_ns < export->to_ns &&
-	    export->to_ns < now_ns + DAY_NS / 2;
-}
-
 static bool
 select_period(struct export *export, const struct verb_call *call)
 {
@@ -72,11 +50,13 @@ select_period(struct export *export, const struct verb_call *call)
 
 	export->to_ns = at;
 	export->fault = strtoll(word + (toupper(*word) == 'F'), &end, 10);
-	if (*end != '\0' || export->fault <= 0 || call->count > 1) {
+	if (*end != '\0' || export->fault <= 0 || call->count > 1 ||
+	    when_parse(word, at, &export->from_ns) == 0) {
 		export->fault = 0;
 		snprintf(text, sizeof(text), "%s%s%s", word, call->count > 1 ?
 		    " " : "", call->count > 1 ? call->arguments[1] : "");
-		if (parse_period(export, text, at))
+		if (when_parse_period(text, at, &export->from_ns,
+		    &export->to_ns) == 0)
 			return true;
 		fputs("droverctl: invalid period: expected a fault such as "
 		    "F12, or a start and a later end in UTC: " WHEN_ALLOWED

@@ -1,16 +1,16 @@
 
 #include <ctype.h>
 #include <errno.h>
-#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "act.h"
 #include "request.h"
 #include "usage.h"
+#include "when.h"
 
-#define TIMEOUT_SECONDS_MIN	0.1
-#define TIMEOUT_SECONDS_MAX	3600
+#define TIMEOUT_MS_MIN		100
+#define TIMEOUT_MS_MAX		3600000
 #define TIMEOUT_MS_USUAL	10000
 
 enum { CODE_CA = 256 + 'c', CODE_TOKEN_FILE = 256 + 't' };
@@ -102,19 +102,16 @@ static int
 parse_timeout(struct ctl_options *options, const char *text,
     char complaint[VERB_COMPLAINT_BYTES])
 {
-	char *end;
-	double seconds = strtod(text, &end);
+	int64_t ms;
 
-	if (end == text || *end != '\0' ||
-	    !(seconds >= TIMEOUT_SECONDS_MIN &&
-	    seconds <= TIMEOUT_SECONDS_MAX)) {
+	if (when_parse_seconds(text, TIMEOUT_MS_MIN, TIMEOUT_MS_MAX,
+	    &ms) != 0) {
 		snprintf(complaint, VERB_COMPLAINT_BYTES,
-		    "invalid timeout \"%.64s\": expected 0.1 to 3600 seconds",
-		    text);
+		    "invalid timeout \"%.64s\": expected 0.1s to 1h", text);
 		return -EINVAL;
 	}
 	options->timeout = true;
-	options->timeout_ms = (uint32_t)lround(seconds * 1000);
+	options->timeout_ms = (uint32_t)ms;
 	return 0;
 }
 

@@ -49,14 +49,6 @@ void	graph_options_usage(FILE *stream);
 /* Return the enum glyph_mode that --glyphs names, or -1. */
 int	options_glyphs(const struct graph_options *options);
 
-/*
- * Convert --start and --end to Unix times. They use the "AT-STYLE TIME
- * SPECIFICATION" of rrdtool(1) and are interpreted in UTC. Returns 0, or prints
- * an error and returns -EINVAL.
- */
-int	options_span(const struct graph_options *options, int64_t *start_s,
-	    int64_t *end_s);
-
 /* place.c: Locate the recorded history and list its contents. */
 struct graph_place {
 	/* holds the segments and the history */

@@ -13,6 +13,7 @@
 #include "drovergraph.h"
 #include "lib/clock.h"
 #include "lib/util.h"
+#include "period.h"
 
 #define VALUES		600	/* values per curve, unless --step is given */
 #define PICTURE_COLUMNS	400	/* values per curve in an image */
@@ -144,7 +145,8 @@ run_command(const struct graph_options *options)
 	struct graph_place place;
 	int status;
 
-	if (options_span(options, &start_s, &end_s) != 0)
+	if (period_parse(options->start, options->end,
+	    clock_ns(CLOCK_REALTIME) / NS_PER_S, &start_s, &end_s) != 0)
 		return GRAPH_EXIT_USAGE;
 	status = graph_place_open(&place, options->directory, options->node);
 	if (status == 0 && options->output == OUTPUT_LIST)

@@ -2,17 +2,16 @@
 #include <getopt.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
-
-#include <rrd.h>
 
 #include "draw/theme.h"
 #include "drovergraph.h"
 #include "lib/words.h"
 #include "usage.h"
+#include "when.h"
 
 /* Two axes and four columns of data; see graph_columns(). */
 #define TEXT_WIDTH_MIN	21
+#define STEP_MS_MAX	(366 * INT64_C(86400000))
 #define LONG_ONLY	0x100
 #define OPTION_CODE(letter, name)					\
 	((letter) != 0 ? (letter) : (LONG_ONLY | (name)[1]))
@@ -66,6 +65,21 @@ parse_number(const char *name, const char *value, long most, int *number)
 }
 
 static int
+parse_step(struct graph_options *options, const char *value)
+{
+	int64_t ms;
+
+	if (when_parse_seconds(value, 1000, STEP_MS_MAX, &ms) != 0 ||
+	    ms % 1000 != 0) {
+		fprintf(stderr, "drovergraph: invalid --step \"%s\": expected "
+		    "whole seconds from 1s to 366d\n", value);
+		return -EINVAL;
+	}
+	options->step_s = (int)(ms / 1000);
+	return 0;
+}
+
+static int
 apply_option(struct graph_options *options, int code, const char *value)
 {
 	switch (code) {
@@ -87,9 +101,7 @@ apply_option(struct graph_options *options, int code, const char *value)
 	case 'V': return set_output(options, OUTPUT_VERSION);
 	case 'w': return parse_number("width", value, 8192, &options->width);
 	case 'H': return parse_number("height", value, 8192, &options->height);
-	default:
-		return parse_number("step", value, 366 * 86400L,
-		    &options->step_s);
+	default: return parse_step(options, value);
 	}
 }
 
@@ -146,43 +158,4 @@ graph_options_parse(struct graph_options *options, int argc, char **argv)
 	options->count = argc - optind;
 	options->metrics = argv + optind;
 	return check_options(options);
-}
-
-static int
-parse_time(const char *name, const char *text, rrd_time_value_t *value)
-{
-	const char *why = rrd_parsetime(text, value);
-
-	if (why == NULL)
-		return 0;
-	fprintf(stderr, "drovergraph: invalid --%s \"%s\": %s\n",
-	    name, text, why);
-	return -EINVAL;
-}
-
-int
-options_span(const struct graph_options *options, int64_t *start_s,
-    int64_t *end_s)
-{
-	rrd_time_value_t from, to;
-	time_t start, end;
-
-	setenv("TZ", "UTC0", 1);
-	tzset();
-	if (parse_time("start", options->start == NULL ? "end-1h" :
-	    options->start, &from) != 0 || parse_time("end",
-	    options->end == NULL ? "now" : options->end, &to) != 0)
-		return -EINVAL;
-	if (rrd_proc_start_end(&from, &to, &start, &end) != 0) {
-		fprintf(stderr, "drovergraph: %s\n", rrd_get_error());
-		return -EINVAL;
-	}
-	if (start >= end) {
-		fputs("drovergraph: the start time must be before the end "
-		    "time\n", stderr);
-		return -EINVAL;
-	}
-	*start_s = start;
-	*end_s = end;
-	return 0;
 }

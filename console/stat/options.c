@@ -2,14 +2,14 @@
 
 #include <errno.h>
 #include <getopt.h>
-#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "usage.h"
+#include "when.h"
 
-#define INTERVAL_SECONDS_MIN	0.1
-#define INTERVAL_SECONDS_MAX	3600
+#define INTERVAL_MS_MIN		100
+#define INTERVAL_MS_MAX		3600000
 
 /* This bit is set in the getopt_long() code of options without a short form. */
 #define LONG_ONLY		0x100
@@ -86,17 +86,15 @@ apply_option(struct stat_options *options, int code, const char *value)
 static int
 parse_interval(struct stat_options *options, const char *text)
 {
-	char *end;
-	double seconds = strtod(text, &end);
+	int64_t ms;
 
-	if (end == text || *end != '\0' ||
-	    !(seconds >= INTERVAL_SECONDS_MIN &&
-	    seconds <= INTERVAL_SECONDS_MAX)) {
+	if (when_parse_seconds(text, INTERVAL_MS_MIN, INTERVAL_MS_MAX,
+	    &ms) != 0) {
 		fprintf(stderr, "droverstat: invalid interval \"%s\": expected "
 		    "0.1 to 3600 seconds\n", text);
 		return -EINVAL;
 	}
-	options->interval_ms = llround(seconds * 1000);
+	options->interval_ms = ms;
 	options->follow = true;
 	return 0;
 }

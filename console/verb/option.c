@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "config/value.h"
 #include "lib/clock.h"
 #include "lib/str.h"
 #include "text.h"
@@ -44,32 +43,45 @@ verb_option_text(enum verb_option option, char text[32])
 const char *
 verb_span(const char *text, int64_t *span_ms)
 {
-	uint64_t number = 0;
-	const char *why = value_number_read(CONFIG_DURATION_MS, text,
-	    strlen(text), &number);
+	const char *why = when_parse_duration(text, span_ms);
 
-	if (why == NULL && number == 0)
+	if (why == NULL && *span_ms == 0)
 		why = "must be greater than zero";
-	if (why == NULL && number > INT64_MAX)
-		why = "is too large";
-	*span_ms = (int64_t)number;
 	return why;
+}
+
+static bool
+is_count(const char *value)
+{
+	size_t digits = strspn(value, "0123456789");
+
+	return digits > 0 && digits <= COUNT_DIGITS_MAX &&
+	    value[digits] == '\0';
+}
+
+static bool
+is_time(const char *value)
+{
+	int64_t time_ns;
+
+	return when_parse(value, clock_ns(CLOCK_REALTIME), &time_ns) == 0;
 }
 
 int
 verb_option_check(const struct verb *verb, enum verb_option option,
     const char *value, char complaint[VERB_COMPLAINT_BYTES])
 {
-	size_t digits = strspn(value, "0123456789");
 	char clean[64], text[32];
 	const char *why = NULL;
 	int64_t span_ms;
 
-	switch (option == VERB_OPTION_SINCE && verb->id == VERB_EVENTS ?
-	    VERB_TYPE_COUNT : verb_options[option].type) {
+	if (option == VERB_OPTION_SINCE && verb->id == VERB_EVENTS &&
+	    !is_count(value) && !is_time(value))
+		why = "is not a whole number or a time; expected a sequence "
+		    "number, " WHEN_ALLOWED;
+	switch (verb_options[option].type) {
 	case VERB_TYPE_COUNT:
-		if (digits == 0 || digits > COUNT_DIGITS_MAX ||
-		    value[digits] != '\0')
+		if (!is_count(value))
 			why = "is not a whole number";
 		break;
 	case VERB_TYPE_SPAN:
@@ -78,7 +90,7 @@ verb_option_check(const struct verb *verb, enum verb_option option,
 			why = verb_span(value, &span_ms);
 		break;
 	case VERB_TYPE_MOMENT:
-		if (when_parse(value, clock_ns(CLOCK_REALTIME), &span_ms) != 0)
+		if (!is_time(value))
 			why = "is not a valid time; expected " WHEN_ALLOWED;
 		break;
 	default:
@@ -90,6 +102,6 @@ verb_option_check(const struct verb *verb, enum verb_option option,
 	snprintf(complaint, VERB_COMPLAINT_BYTES, "%s \"%s\" %s%s",
 	    verb_option_text(option, text), clean, why,
 	    verb_options[option].type == VERB_TYPE_SPAN ?
-	    "; expected a duration such as 90s, 10m, 2h or 7d" : "");
+	    "; expected " WHEN_DURATION_ALLOWED : "");
 	return -EINVAL;
 }

@@ -236,13 +236,11 @@ graph_ceiling(const struct graph_curve *curve)
 static int
 parse_before(const char *text, int64_t *before_s)
 {
-	const int64_t now_ns = INT64_C(4000000000) * 1000000000;
-	int64_t then_ns;
+	int64_t ms;
 
-	if (when_parse(text, now_ns, &then_ns) != 0 || then_ns > now_ns ||
-	    *text == '@' || strchr(text, ':') != NULL)
+	if (when_parse_ago(text, &ms) != 0)
 		return -EINVAL;
-	*before_s = (now_ns - then_ns) / 1000000000;
+	*before_s = ms / 1000;
 	return 0;
 }
 
@@ -276,6 +274,24 @@ split_spec(char *text, const char **node, const char **object,
 		*last = ':';
 		*metric = "";
 	}
+}
+
+/* Rewrite NODE/BACKEND, as droverctl names it, to NODE:backend/BACKEND. */
+static void
+expand_backend_name(char text[GRAPH_SPEC_BYTES])
+{
+	size_t length = strcspn(text, ":/");
+	char rest[GRAPH_SPEC_BYTES];
+
+	if (text[length] != '/')
+		return;
+	for (size_t i = 0; i < ARRAY_SIZE(usual_curves); i++)
+		if (str_has_prefix(text, usual_curves[i].prefix))
+			return;
+	str_copy(rest, sizeof(rest), text + length);
+	str_copy(text + length, GRAPH_SPEC_BYTES - length, ":backend");
+	length = strlen(text);
+	str_copy(text + length, GRAPH_SPEC_BYTES - length, rest);
 }
 
 static int
@@ -320,6 +336,7 @@ graph_add(struct graph *graph, const char *spec, const char *node,
 		    "after @, such as 90s, 10m, 2h, 1d or 1w", spec);
 		return -EINVAL;
 	}
+	expand_backend_name(text);
 	split_spec(text, &node, &object, &metric);
 	str_copy(curve.object, sizeof(curve.object), object);
 	str_copy(curve.node, sizeof(curve.node), graph_is_model(&curve) ?

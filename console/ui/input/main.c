@@ -19,6 +19,7 @@
 #include "lib/util.h"
 #include "usage.h"
 #include "view/view.h"
+#include "when.h"
 
 /* An option without a letter is identified by the start of its name. */
 #define LONG(first, second)	((first) << 8 | (second))
@@ -65,15 +66,14 @@ apply_setting(struct ui *ui, const char *command, const char *value)
 static int
 set_wait(struct arguments *arguments, const char *value)
 {
-	char *end;
-	long seconds = strtol(value, &end, 10);
+	int64_t ms;
 
-	if (*value == '\0' || *end != '\0' || seconds < 0 || seconds > 3600) {
+	if (when_parse_seconds(value, 0, 3600000, &ms) != 0) {
 		fprintf(stderr, "drover: invalid --wait \"%s\": expected 0 to "
 		    "3600 seconds\n", value);
 		return -EINVAL;
 	}
-	arguments->loop.wait_s = (int)seconds;
+	arguments->loop.wait_s = (int)((ms + 999) / 1000);
 	return 0;
 }
 

@@ -7,3 +7,6 @@ drover_unit_test(ctl-incident SOURCES incident.c LIBS drover-incident)
 drover_unit_test(ctl-pages SOURCES pages.c LIBS drover-ctl)
 target_compile_definitions(test-ctl-pages PRIVATE
 	PAGES_DIRECTORY="${CMAKE_SOURCE_DIR}/man")
+drover_unit_test(graph-period
+	SOURCES period.c ${CMAKE_SOURCE_DIR}/console/graph/period.c
+	LIBS drover-text PkgConfig::RRD)

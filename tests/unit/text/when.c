@@ -32,6 +32,12 @@ duration_means_that_long_ago(void)
 	is("10m ago", NOW_S - 600);
 	is("2 hours ago", NOW_S - 7200);
 	is("2h30m", NOW_S - 9000);
+	is("2h 30m", NOW_S - 9000);
+	is("2.5h", NOW_S - 9000);
+	is("2000ms", NOW_S - 2);
+	is("now-3m", NOW_S - 180);
+	is("yesterday", NOW_S - 86400);
+	is("1 month ago", NOW_S - 2678400);
 	is("1w1d1s", NOW_S - 8 * 86400 - 1);
 }
 
@@ -55,6 +61,55 @@ date_parsed(void)
 	/* A date that is still ahead this year refers to last year. */
 	is("12-21 00:12:07", NOW_S + 30 * 86400 - 365 * 86400);
 	is("@1790000000", 1790000000);
+	is("1790000000", 1790000000);
+	is("2026-11-21", NOW_S - 727);
+	is("today", NOW_S - 727);
+	is("yesterday 00:12", NOW_S - 86407);
+	is("00:12 yesterday", NOW_S - 86407);
+	is("2026-11-21T00:12:07.102Z", NOW_S);
+	is("2026-11-21 00:12:07 UTC", NOW_S);
+	is("2026-11-21T02:12:07+02:00", NOW_S);
+	is("2026-11-20 19:12:07 -0500", NOW_S);
+}
+
+static void
+periods_are_parsed(void)
+{
+	static const struct {
+		const char	*text;
+		int64_t		 start, end;	/* seconds ago */
+	} cases[] = {
+		{ "10 minutes ago", 600, 0 }, { "now-3m", 180, 0 },
+		{ "2h 30m", 7200, 1800 }, { "2h30m", 9000, 0 },
+		{ "23:59-00:01", 787, 667 }, { "2026-11-21 00:12", 7, 0 },
+		{ "2026-11-21 00:01-00:02", 667, 607 },
+		{ "2026-11-20 2026-11-21", 87127, 727 },
+		{ "yesterday 23:59 00:01", 787, 667 },
+	};
+	int64_t start_ns = 0, end_ns = 0;
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		CU_ASSERT_EQUAL(when_parse_period(cases[i].text,
+		    NOW_S * NS_PER_S, &start_ns, &end_ns), 0);
+		CU_ASSERT_EQUAL(NOW_S - start_ns / NS_PER_S, cases[i].start);
+		CU_ASSERT_EQUAL(NOW_S - end_ns / NS_PER_S, cases[i].end);
+	}
+	CU_ASSERT_EQUAL(when_parse_period("30m 2h", NOW_S * NS_PER_S,
+	    &start_ns, &end_ns), -EINVAL);
+}
+
+static void
+plain_numbers_are_seconds(void)
+{
+	int64_t ms = 0;
+
+	CU_ASSERT_EQUAL(when_parse_seconds("0.1", 100, 60000, &ms), 0);
+	CU_ASSERT_EQUAL(ms, 100);
+	CU_ASSERT_EQUAL(when_parse_seconds("1m", 100, 60000, &ms), 0);
+	CU_ASSERT_EQUAL(ms, 60000);
+	CU_ASSERT_EQUAL(when_parse_seconds("2m", 100, 60000, &ms), -EINVAL);
+	CU_ASSERT_EQUAL(when_parse_seconds("nan", 0, 60000, &ms), -EINVAL);
+	CU_ASSERT_EQUAL(when_parse_seconds("", 0, 60000, &ms), -EINVAL);
 }
 
 static void
@@ -63,7 +118,8 @@ anything_else_is_refused(void)
 	static const char *const wrong[] = { "", "-", "10", "10x", "m",
 		"25:00", "00:60", "2026-02-30 00:00", "11-21", "@", "@12x",
 		"2026-11-21 00:12:07 ", "99999999999w", "now now",
-		"9999-12-31 00:00", "10 ago", "10ms", "2h 30m", "1 " };
+		"9999-12-31 00:00", "10 ago", "1 ", "5M", "1e3s", "0x1s",
+		"20261121", "11/12/26", "todayx", "10:00+02:00", "1..5h" };
 	int64_t wall_ns;
 	size_t i;
 
@@ -124,6 +180,8 @@ static const struct suite_test tests[] = {
 	{ "a duration means that long ago", duration_means_that_long_ago },
 	{ "a time of day means its latest occurrence",
 	    time_of_day_means_latest_occurrence },
+	{ "periods are parsed", periods_are_parsed },
+	{ "plain numbers are seconds", plain_numbers_are_seconds },
 	{ "a date is parsed", date_parsed },
 	{ "anything else is refused", anything_else_is_refused },
 };

@@ -34,6 +34,8 @@ spec_names_node_object_metric_and_offset(void)
 		    "n1:disk/sda:busy", 0 },
 		{ "n2:gpu/0:power@1d", "n2", "gpu/0", "power",
 		    "n2:gpu/0:power@1d", 86400 },
+		{ "n2/llama:ttft@1.5h", "n2", "backend/llama", "ttft",
+		    "n2:backend/llama:ttft@90m", 5400 },
 		{ "backend/llama:ttft@90m", "n1", "backend/llama", "ttft",
 		    "n1:backend/llama:ttft@90m", 5400 },
 		{ "n2:model/hf.co/a@b:Q4:errors@1d", "@cluster",
@@ -46,17 +48,18 @@ spec_names_node_object_metric_and_offset(void)
 
 	for (i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
 		CU_ASSERT_EQUAL_FATAL(add(&graph, known[i].spec), 0);
-		CU_ASSERT_STRING_EQUAL(graph.curves[i].node, known[i].node);
-		CU_ASSERT_STRING_EQUAL(graph.curves[i].object,
+		CU_ASSERT_STRING_EQUAL(graph.curves[0].node, known[i].node);
+		CU_ASSERT_STRING_EQUAL(graph.curves[0].object,
 		    known[i].object);
-		CU_ASSERT_STRING_EQUAL(graph.curves[i].metric,
+		CU_ASSERT_STRING_EQUAL(graph.curves[0].metric,
 		    known[i].metric);
-		CU_ASSERT_EQUAL(graph.curves[i].before_s,
+		CU_ASSERT_EQUAL(graph.curves[0].before_s,
 		    known[i].before_s);
-		graph_spec(&graph.curves[i], spec);
+		graph_spec(&graph.curves[0], spec);
 		CU_ASSERT_STRING_EQUAL(spec, known[i].again);
+		graph_release(&graph);
+		graph.count = 0;
 	}
-	graph_release(&graph);
 }
 
 static void

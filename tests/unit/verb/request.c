@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "tests/unit/suite.h"
+#include "when.h"
 
 #define WORDS_MAX	40
 
@@ -205,7 +206,7 @@ errors_reported_in_one_line(void)
 		    "expected a duration such as 90s, 10m, 2h or 7d" },
 		{ "hold n1 --for 0s", "--for \"0s\" must be greater than zero; "
 		    "expected a duration such as 90s, 10m, 2h or 7d" },
-		{ "hold n1 --for 5w", "--for \"5w\" has an unknown unit; "
+		{ "hold n1 --for 5x", "--for \"5x\" has an unknown unit; "
 		    "expected a duration such as 90s, 10m, 2h or 7d" },
 		{ "approve F20", "approve does not accept the fault F20: "
 		    "expected a plan ID" },
@@ -216,7 +217,8 @@ errors_reported_in_one_line(void)
 		{ "simulate --plan F20", "--plan does not accept the fault "
 		    "F20: expected a plan ID" },
 		{ "audit -l x", "-l \"x\" is not a whole number" },
-		{ "events -s -1", "-s \"-1\" is not a whole number" },
+		{ "events -s -1", "-s \"-1\" is not a whole number or a time; "
+		    "expected a sequence number, " WHEN_ALLOWED },
 	};
 	struct line line;
 	size_t i;
