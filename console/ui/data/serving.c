@@ -163,7 +163,7 @@ serving_explain(const struct model *model,
 	const char *why = classify_replica(model, replica, &state, &node);
 
 	snprintf(text, size, "%s%s%s %s", replica->node, node ? "" : "/",
-	    node ? "" : replica->backend, why != NULL ? why : "is ready");
+	    node ? "" : replica->backend, why != NULL ? why : "is up");
 }
 
 bool

@@ -347,7 +347,7 @@ describe_affected(const struct model *model, const struct selection *about,
 		}
 	for (i = 0; i < MIN(count, MODELS_NAMED); i++)
 		length += snprintf(text + length, TEXT_BYTES - (size_t)length,
-		    "%s %s (%d/%d ready)", i == 0 ? "affects" : ",",
+		    "%s %s (%d/%d up)", i == 0 ? "affects" : ",",
 		    named[i]->name, named[i]->ready, named[i]->expected);
 	if (count > MODELS_NAMED)
 		snprintf(text + length, TEXT_BYTES - (size_t)length,

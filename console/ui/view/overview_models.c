@@ -31,9 +31,9 @@ static const struct sign signs[REPLICA_STATES] = {
 };
 
 /* The figures to the right of the grid, most important first. */
-enum figure { FIGURE_READY, FIGURE_WANTED, FIGURE_TOKENS, FIGURE_ERRORS,
+enum figure { FIGURE_UP, FIGURE_WANTED, FIGURE_TOKENS, FIGURE_ERRORS,
 	FIGURE_REQUESTS, FIGURE_WAITING, FIGURE_TTFT, FIGURES };
-static const char *const figure_titles[FIGURES] = {"READY", "WANT", "TOK/S",
+static const char *const figure_titles[FIGURES] = {"UP", "WANT", "TOK/S",
 	"FAIL", "REQ/S", "QUEUE", "P95"};
 
 struct model_grid {
@@ -193,7 +193,7 @@ draw_figure(const struct served *served, enum figure figure, struct grid *grid,
 	struct table_cell cell = {.role = ROLE_TEXT};
 
 	cell_value(&cell, values[figure], units[figure]);
-	if (figure == FIGURE_READY)
+	if (figure == FIGURE_UP)
 		cell_ready(&cell, served);
 	else if (figure == FIGURE_ERRORS && served->errors > 0)
 		cell.role = ROLE_MAJOR;

@@ -319,7 +319,7 @@ draw_head(const struct served *served, struct grid *grid, int y)
 	x = 2 + sign_draw((struct sign){state.text, state.glyph, state.role},
 	    grid, y + 1, 0, grid->width);
 	x = put_share(grid, y + 1, x, served->ready, served->expected,
-	    " replicas ready");
+	    " replicas up");
 	x = put_share(grid, y + 1, x, served->in_flight, served->limit,
 	    " slots busy");
 	put_value(grid, y + 1, x, "", served->waiting, UNIT_count, " queued");

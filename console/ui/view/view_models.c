@@ -31,7 +31,7 @@ static const struct column columns[MODEL_COLUMNS] = {
 	[MODEL_STATE] = {"state", "STATE",
 	    "state; problems sort first", 9,
 	    0, 1, true},
-	[MODEL_COPIES] = {"copies", "READY",
+	[MODEL_COPIES] = {"copies", "UP",
 	    "replicas that accept requests / all replicas", 5, 0, 2, false},
 	[MODEL_SLOTS] = {"slots", "SLOTS",
 	    "requests in flight / limit",

@@ -257,7 +257,7 @@ CASE(hung_server, 3)
 	SEE("mistral:7b is unavailable: n3/ollama is hung");
 	SEE("queued requests: 14");
 	SEE("no output for 31 s");
-	SEE("affects mistral:7b (0/1 ready)");
+	SEE("affects mistral:7b (0/1 up)");
 	SEE("a approve P12");
 }
 
@@ -394,7 +394,7 @@ CASE(lost_node, 3)
 	SEE("backends 2/3 up");
 	SEE("mistral:7b is unavailable: n3 is down");
 	SEE("no contact for 65 s");
-	SEE("affects mistral:7b (0/1 ready)");
+	SEE("affects mistral:7b (0/1 up)");
 	SEE("m runbook");
 	SEE("✗ no data");
 	CU_ASSERT_FALSE(stage_shows(&stage, "n3: down"));
