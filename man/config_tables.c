@@ -25,18 +25,18 @@ static void
 print_allowed(const char *type, const char *minimum, const char *maximum)
 {
 	static const struct { const char *type, *words; int text; } types[] = {
-		{ "DURATION_MS", "A duration", 0 },
-		{ "BYTES", "A size", 0 },
-		{ "COUNT", "A whole number", 0 },
-		{ "SHARE", "A fraction", 0 },
-		{ "FLAG", "True or false", 0 },
+		{ "DURATION_MS", "Duration", 0 },
+		{ "BYTES", "Size", 0 },
+		{ "COUNT", "Integer", 0 },
+		{ "SHARE", "Fraction", 0 },
+		{ "FLAG", "Boolean", 0 },
 		{ "TEXT", "Text", 1 },
-		{ "SECRET", "Secret text", 1 },
-		{ "COMMAND", "A secret command line", 1 },
-		{ "NAME", "A name", 1 },
-		{ "PATH", "An absolute path", 1 },
-		{ "URL", "An address", 1 },
-		{ "ENDPOINT", "An address", 1 },
+		{ "SECRET", "Secret", 1 },
+		{ "COMMAND", "Secret", 1 },
+		{ "NAME", "Name", 1 },
+		{ "PATH", "Path", 1 },
+		{ "URL", "URL", 1 },
+		{ "ENDPOINT", "URL", 1 },
 	};
 	size_t i = 0;
 
@@ -48,9 +48,9 @@ print_allowed(const char *type, const char *minimum, const char *maximum)
 		i++;
 	fputs(types[i].words, stdout);
 	if (types[i].text)
-		printf(" of at most %s bytes", maximum);
+		printf(", %s bytes", maximum);
 	else if (minimum[0] != '\0')
-		printf(" from %s to %s", minimum, maximum);
+		printf(", %s to %s", minimum, maximum);
 	puts(".");
 }
 
@@ -78,9 +78,7 @@ print_parameter(enum config_list list, const char *path, const char *name,
 	mdoc_item("Cm", list == LIST_MAIN ? name : path);
 	if (value == NULL)
 		fputs(" Pq required", stdout);
-	else if (value[0] == '\0')
-		fputs(" Pq default: empty", stdout);
-	else
+	else if (value[0] != '\0')
 		printf(" Pq default: %s", value);
 	puts(strcmp(change, "RESTART") == 0 ? " ; restart" :
 	    strcmp(change, "HERE") == 0 ? " ; per node" : "");
