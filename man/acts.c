@@ -66,12 +66,22 @@ static const struct entry_line entries[] = {
 #undef ENTRY
 };
 
+static long
+argument_limit(const char *name)
+{
+	const struct argument *argument = arguments;
+
+	while (strcmp(argument->argument, name) != 0)
+		argument++;
+	return argument->bytes_max;
+}
+
 static void
 print_type(const struct act_field *field)
 {
 	static const struct { const char *type, *words; } names[] = {
-		{ "TEXT", "text" }, { "FLAG", "true or false" },
-		{ "COUNT", "whole number" },
+		{ "TEXT", "text" }, { "FLAG", "boolean" },
+		{ "COUNT", "integer" },
 		{ "SPAN", "positive number of seconds" },
 		{ "TIME", "positive number of seconds" },
 		{ "RANGE", "integer, or a string with a range" },
@@ -79,17 +89,13 @@ print_type(const struct act_field *field)
 		{ "CLASS", "word" },
 		{ "TARGET", "name" }, { "TARGETS", "list of names" },
 	};
-	const struct argument *argument = arguments;
 	size_t i = 0;
 
 	while (strcmp(names[i].type, field->type) != 0)
 		i++;
 	fputs(names[i].words, stdout);
-	if (strcmp(field->type, "TEXT") != 0)
-		return;
-	while (strcmp(argument->argument, field->argument) != 0)
-		argument++;
-	printf(" of at most %ld bytes", argument->bytes_max);
+	if (strcmp(field->type, "TEXT") == 0)
+		printf(", %ld bytes", argument_limit(field->argument));
 }
 
 static void
@@ -105,6 +111,11 @@ print_fields(const char *entry)
 			puts(".Bl -tag -width Ds -compact");
 		open = true;
 		mdoc_item("Cm", fields[i].name);
+		/* The page describes this member once, for all actions. */
+		if (strcmp(fields[i].argument, "REASON") == 0) {
+			puts(fields[i].needed ? " Pq required" : "");
+			continue;
+		}
 		fputs(" Pq ", stdout);
 		print_type(&fields[i]);
 		puts(fields[i].needed ? ", required" : "");
@@ -152,7 +163,7 @@ print_refusals(const char *entry)
 	for (i = 0; i < REFUSALS; i++) {
 		if (strcmp(refusals[i].entry, entry) != 0)
 			continue;
-		puts(next++ == 0 ? "Possible refusals:" : " ,");
+		puts(next++ == 0 ? "Refusals:" : " ,");
 		printf(".Li %d %s", number_of(refusals[i].name),
 		    refusals[i].name);
 	}
@@ -170,7 +181,7 @@ print_act(const char *method, const char *pattern, const char *name,
 		entry++;
 	printf(".It Cm %s Pa %s\n", method, pattern);
 	mdoc_sentence(help);
-	printf(".br\nRole: %s.\nAudit log name:\n.Li %s .\n",
+	printf(".br\nRole: %s.\nAudited as\n.Li %s .\n",
 	    role_words(entry->role), entry->name);
 	print_fields(name);
 	puts(".br");
@@ -264,6 +275,7 @@ acts_print_bounds(void)
 	print_limit("API keys", RULES_KEYS_MAX, "");
 	print_limit("Nodes per action", ENTRY_TARGETS_MAX, "");
 	print_limit("Name length in bytes", ENTRY_NAME_MAX, "");
+	print_limit("Reason length in bytes", argument_limit("REASON"), "");
 	print_limit("Duration of a hold or drain deadline",
 	    RULES_SPAN_MS / 86400000, " days");
 	print_limit("Stored results of idempotent requests",

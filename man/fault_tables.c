@@ -38,9 +38,9 @@ print_duration(const char *what, long long ms)
 	if (ms == 0)
 		return;
 	if (ms % 60000 == 0)
-		printf("%s for %lld min.\n", what, ms / 60000);
+		printf(", %s %lld min", what, ms / 60000);
 	else
-		printf("%s for %lld s.\n", what, ms / 1000);
+		printf(", %s %lld s", what, ms / 1000);
 }
 
 static void
@@ -48,16 +48,15 @@ print_fault_class(const char *name, const char *severity, long long confirm_ms,
     long long clear_ms, const char *page, const char *help)
 {
 	mdoc_item("Li", name);
+	fputs(" Pq ", stdout);
+	for (; *severity != '\0'; severity++)
+		putchar(tolower((unsigned char)*severity));
+	print_duration("opens in", confirm_ms);
+	print_duration("clears in", clear_ms);
 	putchar('\n');
 	mdoc_sentence(help);
-	for (putchar(toupper((unsigned char)*severity++));
-	    *severity != '\0'; severity++)
-		putchar(tolower((unsigned char)*severity));
-	puts(".");
-	print_duration("Confirmed after the condition persists", confirm_ms);
-	print_duration("Cleared after the condition is absent", clear_ms);
 	if (page[0] != '\0')
-		printf("See\n.Xr %s 7 .\n", page);
+		printf(".br\n.Xr %s 7\n", page);
 }
 
 void

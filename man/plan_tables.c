@@ -83,7 +83,7 @@ table_strategies(void)
 #define STRATEGY(NAME, number, name, risk, duration_ms, cost, undo, a, b, \
     help)								\
 	mdoc_item("Cm", name);						\
-	printf(", risk %d, initial success estimate %d percent%s\n", risk, \
+	printf(", risk %d, initial success rate %d%%%s\n", risk, \
 	    (a) / 40, undo ? ", can be undone" : "");			\
 	mdoc_paragraph(help);
 #include <drover/tables/strategies.def>
