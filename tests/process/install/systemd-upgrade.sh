@@ -1,14 +1,14 @@
 #!/bin/bash
-# Three machines with real systemd are upgraded from the last release, one at a
+# Three machines with real systemd are upgraded from release 0.5.1, one at a
 # time, without losing a request.  Their servers, which are mocks, can then be
 # repaired without configuration, even while the leader has the old version.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/machine-library.sh"
 time_scale 4
 
-release=$("$tests/helpers/build-release" \
-    "$(tail -n 1 "$DROVER_SOURCE/tests/releases")") ||
-    skip "cannot build the last release"
+# This is the last release that cannot find the owner of a server.
+release=$("$tests/helpers/build-release" 9b523067) ||
+    skip "cannot build release 0.5.1"
 cp -al "$work/share/drover" "$work/share/old"
 for program in "$work"/share/old/{bin,sbin,libexec/drover}/drover*; do
 	rm "$program"
