@@ -20,20 +20,18 @@ inputs()
 }
 
 # Give the builds in the root a compiler cache that outlives it.  The cache
-# starts with the objects that this machine has used lately, but must be
+# receives the objects that this machine has used lately, but must be
 # writable, because newer system headers in the root make many of them useless.
 # It cannot hide a missing header or compiler: ccache hashes the ones it finds.
 share_compiler_cache()
 {
 	local own=$cache/bare-ccache host
 
-	if [ ! -d "$own" ]; then
-		mkdir -p "$own"
-		host=$(ccache --get-config cache_dir)
-		[ ! -d "$host" ] || (cd "$host" && find . -type f -mmin -120 \
-		    -name '*[MR]' -exec cp --parents -t "$own" {} +) || :
-		echo 'max_size = 1G' >"$own/ccache.conf"
-	fi
+	mkdir -p "$own"
+	host=$(ccache --get-config cache_dir)
+	[ ! -d "$host" ] || (cd "$host" && find . -type f -mmin -120 \
+	    -name '*[MR]' -exec cp -u --parents -t "$own" {} +) || :
+	echo 'max_size = 2G' >"$own/ccache.conf"
 	chown -R "$(in_root id -u "$user")" "$own"
 	in_root su -l "$user" -c 'mkdir .ccache'
 	mount --bind "$own" "$root/home/$user/.ccache"
