@@ -2,6 +2,7 @@
 # are written to manN/ in the build tree, so that MANPATH can point there.
 add_executable(man-tables acts.c config_tables.c fault_tables.c mdoc.c
 	plan_tables.c programs.c router_tables.c tables.c)
+target_include_directories(man-tables PRIVATE ${CMAKE_BINARY_DIR}/shm)
 target_link_libraries(man-tables PRIVATE drover-backend-kind drover-number
 	drover-verb)
 set_target_properties(man-tables PROPERTIES

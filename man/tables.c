@@ -151,59 +151,10 @@ print_column(const char *name, const char *type, const char *argument_,
 static void
 columns(void)
 {
-	puts(".Ss Columns of the table node\n.Bl -tag -width Ds");
-#include <drover/tables/node.def>
-	puts(".El\n.Ss Columns of the table metric\n.Bl -tag -width Ds");
-#include <drover/tables/metric.def>
-	puts(".El\n.Ss Columns of the table device\n.Bl -tag -width Ds");
-#include <drover/tables/device.def>
-	puts(".El\n.Ss Columns of the table backend\n.Bl -tag -width Ds");
-#include <drover/tables/backend.def>
-	puts(".El\n.Ss Columns of the table model\n.Bl -tag -width Ds");
-#include <drover/tables/model.def>
-	puts(".El\n.Ss Columns of the table process\n.Bl -tag -width Ds");
-#include <drover/tables/process.def>
-	puts(".El\n.Ss Columns of the table member\n.Bl -tag -width Ds");
-#include <drover/tables/member.def>
-	puts(".El\n.Ss Columns of the table hold\n.Bl -tag -width Ds");
-#include <drover/tables/hold.def>
-	puts(".El\n.Ss Columns of the table note\n.Bl -tag -width Ds");
-#include <drover/tables/note.def>
-	puts(".El\n.Ss Columns of the table audit\n.Bl -tag -width Ds");
-#include <drover/tables/audit.def>
-	puts(".El\n.Ss Columns of the table fault\n.Bl -tag -width Ds");
-#include <drover/tables/fault.def>
-	puts(".El\n.Ss Columns of the table prediction\n.Bl -tag -width Ds");
-#include <drover/tables/prediction.def>
-	puts(".El\n.Ss Columns of the table accuracy\n.Bl -tag -width Ds");
-#include <drover/tables/accuracy.def>
-	puts(".El\n.Ss Columns of the table plan\n.Bl -tag -width Ds");
-#include <drover/tables/plan.def>
-	puts(".El\n.Ss Columns of the table step\n.Bl -tag -width Ds");
-#include <drover/tables/step.def>
-	puts(".El\n.Ss Columns of the table arm\n.Bl -tag -width Ds");
-#include <drover/tables/arm.def>
-	puts(".El\n.Ss Columns of the table route\n.Bl -tag -width Ds");
-#include <drover/tables/route.def>
-	puts(".El\n.Ss Columns of the table queue\n.Bl -tag -width Ds");
-#include <drover/tables/queue.def>
-	puts(".El\n.Ss Columns of the table request\n.Bl -tag -width Ds");
-#include <drover/tables/request.def>
-	puts(".El\n.Ss Columns of the table key\n.Bl -tag -width Ds");
-#include <drover/tables/key.def>
-	puts(".El\n.Ss Columns of the table usage\n.Bl -tag -width Ds");
-#include <drover/tables/usage.def>
-	puts(".El\n.Ss Columns of the table transfer\n.Bl -tag -width Ds");
-#include <drover/tables/transfer.def>
-	puts(".El\n.Ss Columns of the table worker\n.Bl -tag -width Ds");
-#include <drover/tables/worker.def>
-	puts(".El\n.Ss Columns of the table latency\n.Bl -tag -width Ds");
-#include <drover/tables/latency.def>
-	puts(".El\n.Ss Columns of the table peer\n.Bl -tag -width Ds");
-#include <drover/tables/peer.def>
-	puts(".El\n.Ss Columns of the table alias\n.Bl -tag -width Ds");
-#include <drover/tables/alias.def>
-	puts(".El");
+#define COLUMNS_BEGIN(table)						\
+	puts(".Ss Columns of the table " #table "\n.Bl -tag -width Ds");
+#define COLUMNS_END	puts(".El");
+#include "all_columns.inc"
 }
 
 static void

@@ -6,7 +6,8 @@ list(TRANSFORM SHM_SOURCES PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 set(SHM_SOURCES ${SHM_SOURCES} PARENT_SCOPE)
 
 # The preprocessor cannot include a file for each entry of tables.def, so
-# generate the column arrays of core_schema.c here.
+# generate all_columns.inc.  It includes the columns of each table between
+# COLUMNS_BEGIN(name) and COLUMNS_END, with ROW defined as the row's struct tag.
 set(tables_def ${CMAKE_SOURCE_DIR}/include/drover/tables/tables.def)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${tables_def})
 file(STRINGS ${tables_def} tables REGEX "^TABLE\\(")
@@ -15,13 +16,13 @@ list(TRANSFORM tables REPLACE "TABLE\\(" "")
 set(arrays "")
 foreach(table ${tables})
 	string(APPEND arrays
-		"static const struct segment_column ${table}_columns[] = {\n"
 		"#define ROW drover_${table}_row\n"
+		"COLUMNS_BEGIN(${table})\n"
 		"#include <drover/tables/${table}.def>\n"
-		"#undef ROW\n"
-		"};\n")
+		"COLUMNS_END\n"
+		"#undef ROW\n")
 endforeach()
-file(CONFIGURE OUTPUT core_columns.inc CONTENT "@arrays@" @ONLY)
+file(CONFIGURE OUTPUT all_columns.inc CONTENT "@arrays@" @ONLY)
 
 # Only liburcu's barriers and shared-access macros are used.  They are defined
 # in headers, so the library is not linked.

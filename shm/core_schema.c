@@ -34,8 +34,10 @@ static const struct segment_dictionary core_dictionaries[] = {
 	    offsetof(struct ROW, name),					\
 	    sizeof(((struct ROW *)NULL)->name) },
 
-/* CMakeLists.txt generates an array NAME_columns for each table. */
-#include "core_columns.inc"
+#define COLUMNS_BEGIN(table)						\
+	static const struct segment_column table##_columns[] = {
+#define COLUMNS_END	};
+#include "all_columns.inc"
 
 enum rows_max {
 #define TABLE(name, NAME, rows_max, help)	NAME##_ROWS = (rows_max),

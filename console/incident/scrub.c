@@ -3,57 +3,62 @@
 #include <regex.h>
 #include <stdio.h>
 
-#include <drover/rows.h>
-
 #include "incident.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "privacy.h"
 
-/* The following lists name columns as COLUMN or TABLE.COLUMN. */
-#define FIXED	"class strategy operation page verb kind endpoint hash " \
-	"metric.name metric.unit metric.title metric.help process.name"
-#define SECRET	"key.digest old_digest"
-#define PRIVATE	"labels processes cleanup id_part policy before after " \
-	"cause_detail key.models alias.models launchers"
+#define REMOVED		"[removed]"
+/* Messages shorten a long name to no fewer than this many bytes. */
+#define SHORTENED_MIN	24
+/* The shortest start of a name that is recognized at the end of a text. */
+#define TRUNCATED_MIN	3
 
-/* The columns that hold names, and the prefix of their pseudonyms. */
-static const char *const kinds[][2] = {
-	{ "node", "node node.name member.name passed_by backend_node" },
-	{ "backend", "backend.name" }, { "model", "model model.name" },
-	{ "alias", "alias alias.name" }, { "zone", "zone" },
-	{ "cluster", "cluster cluster.name peer.name" },
-	{ "key", "key.name request.key usage.key" },
-	{ "user", "who actor acknowledged_by decided_by drain_who account" },
-	{ "comment", "note.text hold.reason drain_reason audit.note" },
-};
+#define SECRET_FLAG	"(bearer|basic|password( is)?|-key|-token) +"
+#define SECRET_LABEL	"(key|token|secret|passw[a-z]*)[\"']? ?[=:] *[\"']?"
+#define PREFIXED_TOKEN	"\\<(sk-|hf_|drover-key-)[a-z0-9_-]+"
+#define RANDOM_TOKEN	"[a-z0-9_+-]*[a-z0-9]{20}[a-z0-9_+-]*|[a-z0-9_+-]{32,}"
+#define IPV4		"[0-9]+(\\.[0-9]+){3}"
+#define IPV6_OR_MAC	"[0-9a-f]*(:[0-9a-f]*){3,}|[0-9a-f:]*::[0-9a-f:]*"
+#define MAC_INTERFACE	"enx[0-9a-f]{12}"
+#define EMAIL		"[a-z0-9._+-]+@[a-z0-9.-]+"
+#define DOMAIN_NAME	"[a-z0-9.-]+\\.([a-z0-9-]+\\.[a-z]{2,}|" \
+			"com|net|org|io|lan|local|internal)\\>"
+#define HOST_AND_PORT	"\\<[a-z][a-z0-9.-]*:[0-9]{4,5}\\>"
+
+enum scrub_target { QUOTATION, CREDENTIAL, ADDRESS };
 
 /* Each rule keeps the first group of a match, and replaces the rest. */
-static struct {
-	enum { QUOTE, CREDENTIAL, ADDRESS } kind;
-	const char	*pattern;
-	regex_t		 regex;
+static const struct {
+	enum scrub_target	 target;
+	const char		*pattern;
 } rules[] = {
-#define RULE(kind, text)	{ kind, .pattern = (text) }
-	RULE(QUOTE, "(every request fails: ).+"),
-	RULE(QUOTE, "(^| |=|\\()[\"'`{].*"),
-	RULE(CREDENTIAL, "(://)[^ ]*@"),
-	RULE(CREDENTIAL, "(://[^/? ]*[/?])[^ ]+"),
-	RULE(CREDENTIAL, "((bearer|basic|password( is)?|-key|-token) +|"
-	    "(key|token|secret|passw[a-z]*)[\"']? ?[=:] *[\"']?)[^ ]+"),
-	RULE(CREDENTIAL, "()(\\<(sk-|hf_|drover-key-)[a-z0-9_-]+|"
-	    "[a-z0-9_+-]*[a-z0-9]{20}[a-z0-9_+-]*|[a-z0-9_+-]{32,})"),
-	RULE(ADDRESS, "(://)[^/ ]+"),
-	RULE(ADDRESS, "(^|[ =(\"])/[^ ]+"),
-	RULE(ADDRESS, "()([0-9]+(\\.[0-9]+){3}|[0-9a-f]*(:[0-9a-f]*){3,}|"
-	    "[0-9a-f:]*::[0-9a-f:]*|enx[0-9a-f]{12}|[a-z0-9._+-]+@[a-z0-9.-]+|"
-	    "[a-z0-9.-]+\\.([a-z0-9-]+\\.[a-z]{2,}|com|net|org|io|lan|local|"
-	    "internal)\\>|\\<[a-z][a-z0-9.-]*:[0-9]{4,5}\\>)"),
+	{ QUOTATION, "(every request fails: ).+" },
+	{ QUOTATION, "(^| |=|\\()[\"'`{].*" },
+	{ CREDENTIAL, "(://)[^ ]*@" },		/* user information of a URL */
+	{ CREDENTIAL, "(://[^/? ]*[/?])[^ ]+" }, /* path and query of a URL */
+	{ CREDENTIAL, "(" SECRET_FLAG "|" SECRET_LABEL ")[^ ]+" },
+	{ CREDENTIAL, "()(" PREFIXED_TOKEN "|" RANDOM_TOKEN ")" },
+	{ ADDRESS, "(://)[^/ ]+" },		/* host of a URL */
+	{ ADDRESS, "(^|[ =(\"])/[^ ]+" },	/* absolute file name */
+	{ ADDRESS, "()(" IPV4 "|" IPV6_OR_MAC "|" MAC_INTERFACE "|" EMAIL "|"
+	    DOMAIN_NAME "|" HOST_AND_PORT ")" },
 };
 
+static const char *const endpoints[] = {
+#define ENDPOINT(METHOD, path, ...)	path,
+#define INFERENCE(path, ...)		path,
+#include "daemon/router/engine/endpoints.def"
+#undef INFERENCE
+#undef ENDPOINT
+};
+
+static regex_t compiled_rules[ARRAY_SIZE(rules)];
 static bool anonymous;
-/* These map names and other values to pseudonyms, and prefixes to counts. */
-static json_t *names, *values, *counts;
+static json_t *names;	/* pseudonyms of the names to search for in texts */
+static json_t *values;	/* pseudonyms of IDs, addresses and paths */
+static json_t *counts;	/* number of pseudonyms with each prefix */
 
 const char *
 scrub_symptom(const char *text)
@@ -68,7 +73,7 @@ scrub_symptom(const char *text)
 		"the queue is full", "no slot was free", "did not wake",
 		"no backend has the model", "have failed recently",
 		"no backend that has the model is in service",
-		"no backend that has the model is responding" };
+		"no backend that has the model is responding", "interrupted" };
 
 	for (size_t i = 0; i < ARRAY_SIZE(phrases); i++)
 		if (strcasestr(text, phrases[i]) != NULL)
@@ -80,7 +85,7 @@ void
 scrub_begin(bool anonymize)
 {
 	for (size_t i = 0; names == NULL && i < ARRAY_SIZE(rules); i++)
-		if (regcomp(&rules[i].regex, rules[i].pattern,
+		if (regcomp(&compiled_rules[i], rules[i].pattern,
 		    REG_EXTENDED | REG_ICASE) != 0)
 			abort();
 	anonymous = anonymize;
@@ -90,15 +95,6 @@ scrub_begin(bool anonymize)
 	names = json_object();
 	values = json_object();
 	counts = json_object();
-}
-
-static bool
-is_listed(const char *list, const char *table, const char *column)
-{
-	char both[80];
-
-	return str_lists_word(list, column, strlen(column)) || str_lists_word(
-	    list, both, (size_t)sprintf(both, "%s.%s", table, column));
 }
 
 static const char *
@@ -114,140 +110,235 @@ get_pseudonym(json_t *map, const char *prefix, const char *text)
 	return json_get_text(map, text);
 }
 
+static bool
+is_opaque(enum privacy_kind kind)
+{
+	return kind == PRIVACY_KIND_id || kind == PRIVACY_KIND_address;
+}
+
+static void
+collect_name(enum privacy_kind kind, char *name)
+{
+	/* Names are exempt from the token rules, but comments must not be. */
+	if (kind == PRIVACY_KIND_comment && !anonymous)
+		return;
+	if (str_has_suffix(name, ":latest"))
+		*strrchr(name, ':') = '\0';
+	if (name[0] != '\0')
+		(void)get_pseudonym(names, privacy_kind_name(kind), name);
+}
+
+/* An account, or anything that was removed, may appear only as KIND/NAME. */
+static void
+collect_object(char *object)
+{
+	char *name = object;
+	struct privacy privacy = privacy_of_object(strsep(&name, "/"));
+
+	if (name != NULL && privacy.class == PRIVACY_PSEUDONYM)
+		collect_name(privacy.kind, name);
+}
+
+/* A list can name models that no backend has. */
+static void
+collect_models(char *list)
+{
+	char *name;
+
+	while ((name = strsep(&list, " =")) != NULL)
+		if (strchr(name, '*') == NULL)
+			collect_name(PRIVACY_KIND_model, name);
+}
+
 void
 scrub_collect(const char *table, const char *column, const void *row,
     char *text)
 {
-	const struct drover_audit_row *audit = row;
-	char kind[16];
-	int at = 0;
+	struct privacy privacy = privacy_of_column(table, column, row);
 
-	/* An account, or anything removed, may appear only as KIND/NAME. */
-	if (strcmp(column, "object") == 0 &&
-	    sscanf(text, "%15[a-z]/%n", kind, &at) == 1 && at > 0) {
-		memmove(text, text + at, strlen(text + at) + 1);
-		table = kind;
-		column = strcmp(kind, "account") == 0 ? kind : "name";
-	}
-	/* drover's own audit notes are findings, not operators' comments. */
-	if (is_listed("audit.note", table, column) && audit->origin[0] == '\0')
-		*text = '\0';
-	if (str_has_suffix(text, ":latest"))
-		*strrchr(text, ':') = '\0';
-	/* A comment is not a name, so it is collected only to be replaced. */
-	for (size_t i = 0; i < ARRAY_SIZE(kinds) - !anonymous; i++)
-		if (*text != '\0' && is_listed(kinds[i][1], table, column))
-			(void)get_pseudonym(names, kinds[i][0], text);
+	if (privacy.kind == PRIVACY_KIND_object)
+		collect_object(text);
+	else if (privacy.kind == PRIVACY_KIND_models)
+		collect_models(text);
+	else if (privacy.class == PRIVACY_PSEUDONYM && !is_opaque(privacy.kind))
+		collect_name(privacy.kind, text);
 	/* Keep unfiltered text out of the temporary files. */
-	*text = '\0';
+	text[0] = '\0';
 }
 
-/* Replace "length" bytes at text + at, and return the end of the new text. */
+/* Replace "length" bytes at an offset, and return the end of the new text. */
 static size_t
-replace(char *text, size_t at, size_t length, const char *new)
+replace_span(char *text, size_t offset, size_t length, const char *replacement)
 {
 	char rest[INCIDENT_TEXT_BYTES];
 
-	str_copy(rest, sizeof(rest), text + at + length);
-	snprintf(text + at, INCIDENT_TEXT_BYTES - at, "%s%s", new, rest);
-	return at + strnlen(text + at, strlen(new));
+	str_copy(rest, sizeof(rest), text + offset + length);
+	snprintf(text + offset, INCIDENT_TEXT_BYTES - offset, "%s%s",
+	    replacement, rest);
+	return offset + strnlen(text + offset, strlen(replacement));
 }
 
-/* Match the longest name at each word, even if the text cuts the name short. */
+static size_t
+common_prefix_length(const char *one, const char *other)
+{
+	size_t length = 0;
+
+	while (one[length] != '\0' && one[length] == other[length])
+		length++;
+	return length;
+}
+
+/*
+ * Find the longest name at an offset, even if the text cuts the name short.
+ * Returns its pseudonym and stores the matched length, or returns NULL.
+ */
+static const char *
+match_name(const char *text, size_t offset, size_t *longest)
+{
+	const char *name, *pseudonym = NULL;
+	json_t *value;
+
+	*longest = 0;
+	json_object_foreach(names, name, value) {
+		size_t length = common_prefix_length(name, text + offset);
+		unsigned char next = (unsigned char)text[offset + length];
+		bool complete = name[length] == '\0' && !isalnum(next);
+		bool truncated = length >= TRUNCATED_MIN && offset > 0 &&
+		    next == '\0';
+
+		if (!complete && !truncated && length < SHORTENED_MIN)
+			continue;
+		if (length > *longest || (length == *longest && complete)) {
+			*longest = length;
+			pseudonym = json_string_value(value);
+		}
+	}
+	return pseudonym;
+}
+
 static void
 replace_names(char *text)
 {
-	const char *name, *new = "";
-	size_t length, best;
-	bool whole, cut;
-	json_t *value;
+	size_t offset = 0, length = 0;
 
-	for (size_t at = 0; text[at] != '\0'; at++) {
-		if (at > 0 && isalnum((unsigned char)text[at - 1]))
-			continue;
-		best = 0;
-		json_object_foreach(names, name, value) {
-			for (length = 0; name[length] != '\0' &&
-			    name[length] == text[at + length];)
-				length++;
-			whole = name[length] == '\0' &&
-			    !isalnum((unsigned char)text[at + length]);
-			cut = length >= 24 ||
-			    (length >= 3 && at > 0 && !text[at + length]);
-			if (whole ? length >= best : cut && length > best) {
-				best = length;
-				new = json_string_value(value);
-			}
-		}
-		if (best > 0)
-			at = replace(text, at, best, new) - 1;
+	while (text[offset] != '\0') {
+		const char *pseudonym = NULL;
+
+		if (offset == 0 || !isalnum((unsigned char)text[offset - 1]))
+			pseudonym = match_name(text, offset, &length);
+		if (pseudonym != NULL)
+			offset = replace_span(text, offset, length, pseudonym);
+		else
+			offset++;
 	}
 }
 
-/* A long name can look like a token, but rows are joined by their names. */
 static bool
-is_in_name(const char *text)
+is_part_of_name(const char *text)
 {
 	const char *name;
 	json_t *value;
 
 	json_object_foreach(names, name, value)
-		if (!anonymous && strstr(name, text) != NULL)
+		if (strstr(name, text) != NULL)
 			return true;
 	return false;
+}
+
+static const char *
+reduce_to_symptom(const char *text)
+{
+	const char *symptom = scrub_symptom(text);
+
+	return symptom != NULL ? symptom : REMOVED;
+}
+
+static const char *
+choose_replacement(enum scrub_target target, const char *found)
+{
+	if (target == ADDRESS)
+		return get_pseudonym(values, "address", found);
+	/* A long name can look like a token, but rows are joined by name. */
+	if (target == CREDENTIAL && !anonymous && is_part_of_name(found))
+		return found;
+	return reduce_to_symptom(found);
 }
 
 static void
 apply_rule(size_t rule, char *text)
 {
 	char found[INCIDENT_TEXT_BYTES];
-	const char *new;
 	regmatch_t match[2];
+	size_t offset = 0, length;
 
-	for (size_t at = 0; regexec(&rules[rule].regex, text + at, 2, match,
-	    at > 0 ? REG_NOTBOL : 0) == 0;) {
-		at += (size_t)match[1].rm_eo;
-		str_copy(found, (size_t)(match[0].rm_eo - match[1].rm_eo) + 1,
-		    text + at);
-		new = rules[rule].kind == ADDRESS ? get_pseudonym(values,
-		    "address", found) : rules[rule].kind == CREDENTIAL &&
-		    is_in_name(found) ? found : scrub_symptom(found);
-		at = replace(text, at, strlen(found),
-		    new != NULL ? new : "[removed]");
+	while (regexec(&compiled_rules[rule], text + offset, ARRAY_SIZE(match),
+	    match, offset > 0 ? REG_NOTBOL : 0) == 0) {
+		offset += (size_t)match[1].rm_eo;
+		length = (size_t)(match[0].rm_eo - match[1].rm_eo);
+		str_copy(found, length + 1, text + offset);
+		offset = replace_span(text, offset, length,
+		    choose_replacement(rules[rule].target, found));
 	}
+}
+
+static void
+apply_rules(enum scrub_target target, char *text)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(rules); i++)
+		if (rules[i].target == target)
+			apply_rule(i, text);
+}
+
+/* Keep the start of a path that the router defines, and replace the rest. */
+static void
+anonymize_endpoint(char *path)
+{
+	size_t known = 0;
+
+	for (size_t i = 0; i < ARRAY_SIZE(endpoints); i++) {
+		size_t literal = strcspn(endpoints[i], ":*");
+
+		if (strncmp(path, endpoints[i], literal) == 0)
+			known = MAX(known, literal);
+	}
+	if (path[known] != '\0')
+		(void)replace_span(path, known, strlen(path + known),
+		    get_pseudonym(values, "path", path + known));
+}
+
+static void
+filter_text(enum privacy_kind kind, char *text)
+{
+	if (anonymous)
+		replace_names(text);
+	if (kind != PRIVACY_KIND_verbatim)
+		apply_rules(QUOTATION, text);
+	apply_rules(CREDENTIAL, text);
+	if (anonymous)
+		apply_rules(ADDRESS, text);
 }
 
 void
 scrub_filter(const char *table, const char *column, const void *row,
     char *text)
 {
-	const struct drover_request_row *request = row;
-	const char *symptom;
-	char *error = NULL;
+	struct privacy privacy = privacy_of_column(table, column, row);
 
-	if (is_listed(SECRET, table, column) ||
-	    (anonymous && is_listed(PRIVATE, table, column)))
-		*text = '\0';
-	if (*text == '\0' || is_listed(FIXED, table, column))
+	if (text[0] == '\0' || privacy.class == PRIVACY_PUBLIC)
 		return;
-	if (is_listed("request.id transfer.id model.digest chain", table,
-	    column)) {
-		if (anonymous)
-			strcpy(text, get_pseudonym(values, "id", text));
+	/* The token rules would remove most IDs. */
+	if (privacy.kind == PRIVACY_KIND_id && !anonymous)
 		return;
-	}
-	/* A server's error from any attempt may quote a prompt. */
-	if (is_listed("request.why", table, column))
-		error = request->status >= 400 ? text : strstr(text, ": ");
-	if (error != NULL) {
-		symptom = scrub_symptom(error);
-		sprintf(error, "%s%s", error == text ? "" : ": ",
-		    symptom != NULL ? symptom : "[removed]");
-	}
-	if (anonymous)
-		replace_names(text);
-	for (size_t i = 0; i < ARRAY_SIZE(rules); i++)
-		if (rules[i].kind == ADDRESS ? anonymous :
-		    rules[i].kind != QUOTE || strcmp(column, "raw") != 0)
-			apply_rule(i, text);
+	if (privacy.class == PRIVACY_SECRET ||
+	    (privacy.class == PRIVACY_PRIVATE && anonymous))
+		text[0] = '\0';
+	else if (privacy.kind == PRIVACY_KIND_error)
+		strcpy(text, reduce_to_symptom(text));
+	else if (anonymous && privacy.kind == PRIVACY_KIND_endpoint)
+		anonymize_endpoint(text);
+	else if (anonymous && is_opaque(privacy.kind))
+		strcpy(text, get_pseudonym(values,
+		    privacy_kind_name(privacy.kind), text));
+	else
+		filter_text(privacy.kind, text);
 }

@@ -163,6 +163,7 @@ struct drover_alias_row {
 #ifdef __cplusplus
 #undef class
 #endif
+#undef PRIVACY
 #undef COLUMN
 #undef DROVER_FIELD_I64
 #undef DROVER_FIELD_F64

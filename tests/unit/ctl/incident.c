@@ -8,6 +8,7 @@
 
 #include "incident.h"
 #include "lib/util.h"
+#include "privacy.h"
 #include "shm/schema.h"
 #include "tests/unit/suite.h"
 
@@ -31,6 +32,7 @@ becomes(const char *table, const char *column, const char *from,
 	char text[INCIDENT_TEXT_BYTES];
 
 	snprintf(text, sizeof(text), "%s", from);
+	snprintf(request.why, sizeof(request.why), "%s", from);
 	scrub_filter(table, column, &request, text);
 	if (strcmp(text, expected) != 0)
 		printf("\"%s\" became \"%s\"\n", from, text);
@@ -61,8 +63,7 @@ secrets_are_removed(void)
 		becomes("fault", "text", cases[i][0], cases[i][1]);
 	becomes("key", "old_digest", "abc", "");
 	request.status = 200;
-	becomes("request", "why", "interrupted: diary",
-	    "interrupted: [removed]");
+	becomes("request", "why", "interrupted: diary", "interrupted");
 	becomes("request", "why", "least loaded", "least loaded");
 	request.status = 500;
 	becomes("request", "why", "my diary", "[removed]");
@@ -100,6 +101,54 @@ names_are_replaced(void)
 	becomes("key", "models", "private*", "");
 	becomes("alias", "models", "private", "");
 	becomes("fault", "class", "gpu.lost", "gpu.lost");
+}
+
+static void
+requests_are_anonymous(void)
+{
+	scrub_begin(true);
+	collect("alias", "models", "absent=missing:latest");
+	collect("model_2", "name", "overflow");
+	collect("request", "backend", "retired");
+	becomes("event", "text", "absent, missing, overflow and retired",
+	    "model1, model2, model3 and backend1");
+	becomes("request", "passed_over", "unlisted: not loaded", "");
+	becomes("request", "endpoint", "/api/chat", "/api/chat");
+	becomes("request", "endpoint", "/v1/models/legal", "/v1/models/path1");
+	becomes("request", "endpoint", "/api/v1/nodes/gpu", "/api/v1/path2");
+	becomes("request", "endpoint", "/payroll.html", "/path3");
+	becomes("peer", "api", "head-office:443", "address1");
+	becomes("node", "model_store", "/srv/Acme Corp", "address2");
+	becomes("request", "unknown", "text", "");
+
+	scrub_begin(false);
+	becomes("request", "endpoint", "/v1/models/legal", "/v1/models/legal");
+	becomes("request", "endpoint", "/sk-abc/chat", "/[removed]/chat");
+}
+
+/* A name must not survive in any column that can hold text from users. */
+static void
+no_column_keeps_a_name(void)
+{
+	char text[INCIDENT_TEXT_BYTES];
+
+	scrub_begin(true);
+	collect("node", "name", "wombat");
+	for (uint32_t i = 0; i < segment_wide_schema.table_count; i++) {
+		const struct segment_table *table =
+		    &segment_wide_schema.tables[i];
+
+		for (uint32_t j = 0; j < table->column_count; j++) {
+			const char *column = table->columns[j].name;
+
+			if (privacy_of_column(table->name, column,
+			    NULL).class == PRIVACY_PUBLIC)
+				continue;
+			strcpy(text, "x/wombat");
+			scrub_filter(table->name, column, NULL, text);
+			CU_ASSERT_PTR_NULL(strstr(text, "wombat"));
+		}
+	}
 }
 
 /* An older release has fewer tables, and shorter rows with fewer columns. */
@@ -145,6 +194,8 @@ other_schemas_are_converted(void)
 static const struct suite_test tests[] = {
 	{ "secrets and quoted text are removed", secrets_are_removed },
 	{ "names and addresses are replaced", names_are_replaced },
+	{ "requests are anonymous", requests_are_anonymous },
+	{ "no column keeps a name", no_column_keeps_a_name },
 	{ "other schemas are converted, within limits",
 	    other_schemas_are_converted },
 };
