@@ -13,6 +13,7 @@
 
 #include "shm/access.h"
 #include "shm/reader.h"
+#include "shm/schema.h"
 
 /* Check that an area is 8-byte aligned and lies inside the segment. */
 static bool
@@ -99,22 +100,6 @@ copy_dictionaries(struct drover_segment *segment,
 	return 0;
 }
 
-static int
-check_counts(const struct segment_schema_head *head, uint64_t bytes)
-{
-	if (head->tables == 0 || head->tables > SEGMENT_TABLES_MAX ||
-	    head->columns > SEGMENT_COLUMNS_MAX ||
-	    head->dictionaries > SEGMENT_DICTIONARIES_MAX ||
-	    head->words > SEGMENT_WORDS_MAX)
-		return -EBADMSG;
-	return sizeof(*head) +
-	    head->tables * sizeof(struct segment_schema_table) +
-	    head->columns * sizeof(struct segment_schema_column) +
-	    head->dictionaries * sizeof(struct segment_schema_dictionary) +
-	    head->words * sizeof(struct segment_schema_word) > bytes ?
-	    -EBADMSG : 0;
-}
-
 static void
 set_pointers(struct drover_segment *segment,
     const struct segment_header *header, const unsigned char *bytes)
@@ -134,26 +119,23 @@ set_pointers(struct drover_segment *segment,
 
 static int
 read_schema(struct drover_segment *segment,
-    const struct segment_schema_head *head, const void *stored)
+    const struct segment_schema_map *map)
 {
-	const struct segment_schema_dictionary *dictionaries;
 	uint32_t i;
 	int error = 0;
 
-	segment->schema_tables = (const void *)
-	    ((const struct segment_schema_head *)stored + 1);
-	segment->schema_columns =
-	    (const void *)(segment->schema_tables + head->tables);
-	dictionaries = (const void *)(segment->schema_columns + head->columns);
-	segment->table_count = head->tables;
-	segment->dictionary_count = head->dictionaries;
-	for (i = 0; error == 0 && i < head->tables; i++)
-		error = copy_table(&segment->schema_tables[i], head->columns,
+	segment->schema_columns = map->columns;
+	segment->table_count = map->table_count;
+	segment->dictionary_count = map->head.dictionaries;
+	for (i = 0; error == 0 && i < map->table_count; i++) {
+		segment->schema_tables[i] = map->tables[i];
+		error = copy_table(map->tables[i], map->head.columns,
 		    &segment->tables[i]);
+	}
 	if (error != 0)
 		return error;
-	return copy_dictionaries(segment, dictionaries,
-	    (const void *)(dictionaries + head->dictionaries), head->words);
+	return copy_dictionaries(segment, map->dictionaries, map->words,
+	    map->head.words);
 }
 
 /* Validate size bytes as a segment and allocate a handle for them. */
@@ -161,7 +143,7 @@ static int
 open_bytes(struct drover_segment **segment, const unsigned char *bytes,
     size_t size)
 {
-	struct segment_schema_head head;
+	struct segment_schema_map map;
 	struct segment_header header;
 	struct drover_segment *made;
 	int error;
@@ -174,21 +156,19 @@ open_bytes(struct drover_segment **segment, const unsigned char *bytes,
 	error = check_header(&header, size);
 	if (error != 0)
 		return error;
-	if (header.schema_bytes < sizeof(head))
-		return -EBADMSG;
-	memcpy(&head, bytes + header.schema_offset, sizeof(head));
-	error = check_counts(&head, header.schema_bytes);
+	error = segment_schema_locate(&map, bytes + header.schema_offset,
+	    header.schema_bytes);
 	if (error != 0)
 		return error;
 	made = malloc(sizeof(*made) +
-	    head.words * sizeof(struct segment_schema_word) +
-	    head.dictionaries * sizeof(struct reader_dictionary));
+	    map.head.words * sizeof(struct segment_schema_word) +
+	    map.head.dictionaries * sizeof(struct reader_dictionary));
 	if (made == NULL)
 		return -ENOMEM;
 	memset(made, 0, sizeof(*made));
 	made->descriptor = -1;
 	set_pointers(made, &header, bytes);
-	error = read_schema(made, &head, bytes + header.schema_offset);
+	error = read_schema(made, &map);
 	if (error != 0) {
 		free(made);
 		return error;

@@ -10,8 +10,7 @@
 
 struct building {
 	const struct segment_parts		*parts;
-	const struct segment_schema_table	*tables;
-	uint32_t				 table_count;
+	struct segment_schema_map		 schema;
 	uint32_t			 small;	/* next unit for small blocks */
 	uint32_t				 leaf;
 	uint32_t				 ring_slots;
@@ -37,8 +36,10 @@ used_slots(const struct building *building, uint32_t table)
 static uint32_t
 count_leaves(const struct building *building, uint32_t table)
 {
-	return used_slots(building, table) == 0 ? 0 : segment_leaves(
-	    used_slots(building, table), building->tables[table].row_bytes);
+	uint32_t used = used_slots(building, table);
+
+	return used == 0 ? 0 :
+	    segment_leaves(used, building->schema.tables[table]->row_bytes);
 }
 
 static uint32_t
@@ -51,21 +52,14 @@ static int
 measure_image(struct building *building)
 {
 	const struct segment_parts *parts = building->parts;
-	struct segment_schema_head head;
 	uint32_t count, i;
-	uint64_t small = 1, leaf = 0;
+	uint64_t small, leaf = 0;
 
-	if (parts->schema_bytes < sizeof(head) || parts->version == 0)
+	if (parts->version == 0 || segment_schema_locate(&building->schema,
+	    parts->schema, parts->schema_bytes) != 0)
 		return -EINVAL;
-	memcpy(&head, parts->schema, sizeof(head));
-	if (head.tables == 0 || head.tables > SEGMENT_TABLES_MAX ||
-	    parts->schema_bytes < sizeof(head) +
-	    head.tables * sizeof(struct segment_schema_table))
-		return -EINVAL;
-	building->tables = (const void *)((const char *)parts->schema +
-	    sizeof(head));
-	building->table_count = head.tables;
-	for (i = 0; i < head.tables; i++) {
+	small = segment_root_count(building->schema.table_count);
+	for (i = 0; i < building->schema.table_count; i++) {
 		count = count_leaves(building, i);
 		leaf += count;
 		if (count > 0)
@@ -164,7 +158,7 @@ fill_leaf(const struct building *building, uint32_t table, uint32_t leaf,
     uint64_t reference)
 {
 	const struct segment_rows *rows = &building->parts->tables[table];
-	const uint32_t row_bytes = building->tables[table].row_bytes;
+	const uint32_t row_bytes = building->schema.tables[table]->row_bytes;
 	const uint32_t per_leaf = segment_rows_per_leaf(row_bytes);
 	uint32_t first = leaf * per_leaf;
 	uint32_t count = MIN(rows->used - first, per_leaf);
@@ -199,19 +193,23 @@ fill_table(struct building *building, uint32_t table)
 	return reference;
 }
 
-static void
-fill_tables(struct building *building)
+/* Fill the root block that starts at table "first", and those after it. */
+static uint64_t
+fill_root(struct building *building, uint32_t first)
 {
-	struct segment_root *root;
+	uint64_t reference = allocate_block(building, &building->small, 1);
+	struct segment_root *root = block_address(building, reference);
+	uint32_t remaining = building->schema.table_count - first;
 	uint32_t i;
 
-	root = block_address(building,
-	    allocate_block(building, &building->small, 1));
 	root->version = building->parts->version;
-	for (i = 0; i < building->table_count; i++) {
-		root->tables[i].top = fill_table(building, i);
-		root->tables[i].used = used_slots(building, i);
+	for (i = 0; i < remaining && i < SEGMENT_ROOT_TABLES; i++) {
+		root->tables[i].top = fill_table(building, first + i);
+		root->tables[i].used = used_slots(building, first + i);
 	}
+	if (i < remaining)
+		root->next = fill_root(building, first + i);
+	return reference;
 }
 
 int64_t
@@ -232,6 +230,6 @@ segment_build(const struct segment_parts *parts, void *bytes, size_t size)
 	    parts->schema_bytes);
 	fill_header(&building);
 	fill_ring(&building);
-	fill_tables(&building);
+	(void)fill_root(&building, 0);
 	return (int64_t)building.total_bytes;
 }

@@ -136,13 +136,12 @@ static void
 refresh_table(struct refresh *refresh, const struct drover_snapshot *snapshot)
 {
 	struct drover_cache *cache = refresh->cache;
-	const struct segment_root *root = snapshot->block;
 	const struct segment_directory *top;
 	uint64_t reference;
 	uint32_t i;
 
 	refresh->used = reader_used(snapshot, cache->table);
-	reference = segment_load(&root->tables[cache->table].top);
+	reference = reader_top(snapshot, cache->table);
 	if (!update_reference(&cache->references[AT_TOP], reference))
 		return;
 	top = reader_small(refresh->segment, reference);

@@ -57,25 +57,33 @@ enum rows_max {
 #include <drover/tables/tables.def>
 #undef TABLE
 
-#define TABLE(name, NAME, rows_max, help)				\
-	{ #name, help, name##_columns, ARRAY_SIZE(name##_columns),	\
-	    sizeof(struct drover_##name##_row), rows_max },
+#define DESCRIBE(title, help, name, rows_max)				\
+	{ title, help, name##_columns, ARRAY_SIZE(name##_columns),	\
+	    sizeof(struct drover_##name##_row), rows_max }
+
 static const struct segment_table core_tables[] = {
+#define TABLE(name, NAME, rows_max, help)				\
+	DESCRIBE(#name, help, name, rows_max),
 #include <drover/tables/tables.def>
+#undef TABLE
 };
 
 #define MORE_MODELS(number)						\
-	{ "model_" #number, "what table model has no room for",		\
-	    model_columns, ARRAY_SIZE(model_columns),			\
-	    sizeof(struct drover_model_row), MODEL_ROWS }
+	[DROVER_TABLE_ALIAS + (number) - 1] = DESCRIBE("model_" #number, \
+	    "continuation of the model table", model, MODEL_ROWS)
 static const struct segment_table wide_tables[] = {
+#define TABLE(name, NAME, rows_max, help)				\
+	[SEGMENT_WIDE_INDEX((int)DROVER_TABLE_##NAME)] =		\
+	    DESCRIBE(#name, help, name, rows_max),
 #include <drover/tables/tables.def>
-	MORE_MODELS(2), MORE_MODELS(3), MORE_MODELS(4), MORE_MODELS(5),
-	MORE_MODELS(6)
-};
 #undef TABLE
+	MORE_MODELS(2), MORE_MODELS(3), MORE_MODELS(4), MORE_MODELS(5),
+	MORE_MODELS(6), MORE_MODELS(7), MORE_MODELS(8)
+};
 static_assert(ARRAY_SIZE(wide_tables) == SEGMENT_WIDE_TABLES,
     "SEGMENT_WIDE_TABLES must match wide_tables");
+static_assert(SEGMENT_WIDE_TABLES <= SEGMENT_TABLES_MAX,
+    "too many tables; raise SEGMENT_ROOTS_MAX");
 
 const struct segment_schema segment_core_schema = {
 	.tables = core_tables,

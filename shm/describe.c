@@ -16,7 +16,7 @@ drover_table_describe(const struct drover_segment *segment, uint32_t table,
 
 	if (table >= segment->table_count)
 		return -ENOENT;
-	stored = &segment->schema_tables[table];
+	stored = segment->schema_tables[table];
 	copy_text(description->name, stored->name, sizeof(stored->name));
 	copy_text(description->help, stored->help, sizeof(stored->help));
 	description->row_bytes = segment->tables[table].row_bytes;
@@ -32,7 +32,7 @@ drover_table_find(const struct drover_segment *segment, const char *name)
 	uint32_t i;
 
 	for (i = 0; i < segment->table_count; i++)
-		if (strncmp(segment->schema_tables[i].name, name,
+		if (strncmp(segment->schema_tables[i]->name, name,
 		    SEGMENT_NAME_BYTES) == 0)
 			return (int)i;
 	return -ENOENT;

@@ -79,23 +79,29 @@ pack_directory(struct packing *packing, uint64_t reference, int depth)
 	return segment_reference(segment_reference_version(reference), unit);
 }
 
-static void
-pack_tables(struct packing *packing, const struct drover_snapshot *snapshot)
+/* Pack the root block that starts at table "first", and those after it. */
+static uint64_t
+pack_root(struct packing *packing, const struct drover_snapshot *snapshot,
+    uint32_t first)
 {
-	const struct segment_root *from = snapshot->block;
+	uint32_t remaining = packing->segment->table_count - first;
 	struct segment_root packed;
 	uint32_t i, unit;
 
 	unit = next_unit(&packing->small, packing->small_end, 1);
 	memset(&packed, 0, sizeof(packed));
 	packed.version = drover_snapshot_version(snapshot);
-	for (i = 0; i < packing->segment->table_count; i++) {
+	for (i = 0; i < remaining && i < SEGMENT_ROOT_TABLES; i++) {
 		packed.tables[i].top = pack_directory(packing,
-		    segment_load(&from->tables[i].top), 2);
-		packed.tables[i].used = reader_used(snapshot, i);
+		    reader_top(snapshot, first + i), 2);
+		packed.tables[i].used = reader_used(snapshot, first + i);
 	}
-	if (unit != UINT32_MAX && packing->pool != NULL)
-		memcpy(unit_address(packing, unit), &packed, sizeof(packed));
+	if (i < remaining)
+		packed.next = pack_root(packing, snapshot, first + i);
+	if (unit == UINT32_MAX || packing->pool == NULL)
+		return 0;
+	memcpy(unit_address(packing, unit), &packed, sizeof(packed));
+	return segment_reference(packed.version, unit);
 }
 
 /* Count the units to pack.  The result holds only if the snapshot is valid. */
@@ -106,7 +112,7 @@ measure_image(struct packing *packing, const struct drover_snapshot *snapshot)
 	packing->segment = snapshot->segment;
 	packing->small_end = UINT32_MAX / 2;
 	packing->leaf_end = UINT32_MAX / 2;
-	pack_tables(packing, snapshot);
+	(void)pack_root(packing, snapshot, 0);
 	packing->small_end = (uint32_t)segment_whole(packing->small,
 	    SEGMENT_LEAF_UNITS);
 	packing->leaf_end = packing->small_end + packing->leaf;
@@ -175,7 +181,7 @@ copy_all(const struct drover_snapshot *snapshot, struct packing *packing,
 	packing->leaf = packing->small_end;
 	memset(packing->pool, 0,
 	    (size_t)header->pool_units * SEGMENT_UNIT_BYTES);
-	pack_tables(packing, snapshot);
+	(void)pack_root(packing, snapshot, 0);
 	return drover_snapshot_valid(snapshot);
 }
 

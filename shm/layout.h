@@ -10,6 +10,8 @@
  *
  *	root block -> top of each table -> directory of 64 -> leaf of rows
  *
+ * Further root blocks are chained to the first if it cannot hold all tables.
+ *
  * A reference is (version << 24 | unit), where version is the transaction that
  * wrote the block, so equal references imply equal content.  The header's root
  * field is also a reference.
@@ -32,7 +34,10 @@
 #define SEGMENT_LEAF_BYTES	(SEGMENT_LEAF_UNITS * SEGMENT_UNIT_BYTES)
 #define SEGMENT_FANOUT		64u	/* references per directory */
 #define SEGMENT_LEAVES_MAX	(SEGMENT_FANOUT * SEGMENT_FANOUT)
-#define SEGMENT_TABLES_MAX	31u
+#define SEGMENT_ROOT_TABLES	31u	/* tables per root block */
+/* This can be raised, because readers ignore the tables beyond their limit. */
+#define SEGMENT_ROOTS_MAX	2u
+#define SEGMENT_TABLES_MAX	(SEGMENT_ROOTS_MAX * SEGMENT_ROOT_TABLES)
 #define SEGMENT_UNIT_BITS	24
 #define SEGMENT_UNITS_MAX	(1u << SEGMENT_UNIT_BITS)
 #define SEGMENT_UNIT_MASK	(SEGMENT_UNITS_MAX - 1)
@@ -99,7 +104,12 @@ static_assert(offsetof(struct segment_header, state) % 128 == 0 &&
 static_assert(sizeof(struct segment_header) <= SEGMENT_PAGE_BYTES,
     "the header must fit in one page");
 
-/* The schema's header.  Four arrays follow, in the order of their counts. */
+/*
+ * The schema's header.  Four arrays follow, in the order of their counts.  The
+ * first has only the tables of the first root block, because ABI 1.0 readers
+ * reject more.  Any other tables fill the rest of the schema area, which those
+ * readers ignore.  The remaining three arrays serve all tables.
+ */
 struct segment_schema_head {
 	uint32_t	tables;
 	uint32_t	columns;
@@ -152,8 +162,9 @@ struct segment_table_root {
 
 struct segment_root {
 	uint64_t			version;
-	uint64_t			reserved;
-	struct segment_table_root	tables[SEGMENT_TABLES_MAX];
+	/* Reference to the next root block, or 0 if later tables are empty. */
+	uint64_t			next;
+	struct segment_table_root	tables[SEGMENT_ROOT_TABLES];
 };
 
 static_assert(sizeof(struct segment_root) == SEGMENT_UNIT_BYTES,
@@ -186,6 +197,12 @@ static inline uint64_t
 segment_whole(uint64_t count, uint64_t unit)
 {
 	return (count + unit - 1) / unit * unit;
+}
+
+static inline uint32_t
+segment_root_count(uint32_t tables)
+{
+	return (tables + SEGMENT_ROOT_TABLES - 1) / SEGMENT_ROOT_TABLES;
 }
 
 static inline uint64_t

@@ -19,7 +19,7 @@
 uint32_t
 pool_small_units(uint32_t pool_units, uint32_t tables)
 {
-	uint32_t least = 2 * (1 + 2 * tables);
+	uint32_t least = 2 * (segment_root_count(tables) + 2 * tables);
 
 	return (uint32_t)segment_whole(MAX(pool_units / 8, least),
 	    SEGMENT_LEAF_UNITS);

@@ -37,7 +37,7 @@ struct drover_segment {
 	uint32_t			 ring_slots;
 	const void			*schema;
 	size_t				 schema_bytes;
-	const struct segment_schema_table *schema_tables;
+	const struct segment_schema_table *schema_tables[SEGMENT_TABLES_MAX];
 	const struct segment_schema_column *schema_columns;
 	uint32_t			 table_count;
 	uint32_t			 dictionary_count;
@@ -82,6 +82,8 @@ reader_leaf(const struct drover_segment *segment, uint64_t reference)
 	return segment->pool + (size_t)unit * SEGMENT_UNIT_BYTES;
 }
 
+/* Return the reference to a table's top block, or 0 if it has none. */
+uint64_t reader_top(const struct drover_snapshot *snapshot, uint32_t table);
 /* Return the number of slots in use in a table, capped at its rows_max. */
 uint32_t reader_used(const struct drover_snapshot *snapshot, uint32_t table);
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/hash.h"
+#include "lib/util.h"
 #include "shm/schema.h"
 
 /* An overlong name or help text is a bug in the table, so never truncate. */
@@ -88,7 +89,7 @@ count_entries(const struct segment_schema *schema,
 	uint32_t i;
 
 	memset(head, 0, sizeof(*head));
-	head->tables = schema->table_count;
+	head->tables = MIN(schema->table_count, SEGMENT_ROOT_TABLES);
 	head->dictionaries = schema->dictionary_count;
 	for (i = 0; i < schema->table_count; i++)
 		head->columns += schema->tables[i].column_count;
@@ -127,17 +128,57 @@ segment_schema_check(const struct segment_schema *schema)
 	return 0;
 }
 
+/* Return the size of the header and of the four arrays that it counts. */
+static size_t
+base_bytes(const struct segment_schema_head *head)
+{
+	return sizeof(*head) +
+	    head->tables * sizeof(struct segment_schema_table) +
+	    head->columns * sizeof(struct segment_schema_column) +
+	    head->dictionaries * sizeof(struct segment_schema_dictionary) +
+	    head->words * sizeof(struct segment_schema_word);
+}
+
 size_t
 segment_schema_bytes(const struct segment_schema *schema)
 {
 	struct segment_schema_head head;
 
 	count_entries(schema, &head);
-	return sizeof(head) +
-	    head.tables * sizeof(struct segment_schema_table) +
-	    head.columns * sizeof(struct segment_schema_column) +
-	    head.dictionaries * sizeof(struct segment_schema_dictionary) +
-	    head.words * sizeof(struct segment_schema_word);
+	return base_bytes(&head) + (schema->table_count - head.tables) *
+	    sizeof(struct segment_schema_table);
+}
+
+int
+segment_schema_locate(struct segment_schema_map *map, const void *bytes,
+    size_t length)
+{
+	struct segment_schema_head *head = &map->head;
+	const struct segment_schema_table *table;
+	size_t more = 0;
+
+	if (length < sizeof(*head))
+		return -EBADMSG;
+	memcpy(head, bytes, sizeof(*head));
+	if (head->tables == 0 || head->tables > SEGMENT_ROOT_TABLES ||
+	    head->columns > SEGMENT_COLUMNS_MAX ||
+	    head->dictionaries > SEGMENT_DICTIONARIES_MAX ||
+	    head->words > SEGMENT_WORDS_MAX || base_bytes(head) > length)
+		return -EBADMSG;
+	table = (const void *)((const char *)bytes + sizeof(*head));
+	map->columns = (const void *)(table + head->tables);
+	map->dictionaries = (const void *)(map->columns + head->columns);
+	map->words = (const void *)(map->dictionaries + head->dictionaries);
+	if (head->tables == SEGMENT_ROOT_TABLES)
+		more = (length - base_bytes(head)) / sizeof(*table);
+	map->table_count = (uint32_t)MIN(head->tables + more,
+	    SEGMENT_TABLES_MAX);
+	for (uint32_t i = 0; i < map->table_count; i++) {
+		if (i == SEGMENT_ROOT_TABLES)
+			table = (const void *)(map->words + head->words);
+		map->tables[i] = table++;
+	}
+	return 0;
 }
 
 /* FNV-1a over 8-byte words.  It only needs to distinguish schemas. */
@@ -226,17 +267,19 @@ uint64_t
 segment_schema_store(const struct segment_schema *schema, void *bytes)
 {
 	struct segment_schema_head *head = bytes;
-	struct segment_schema_table *tables = (void *)(head + 1);
+	struct segment_schema_table *table = (void *)(head + 1);
 	struct segment_schema_column *columns;
 	struct segment_schema_dictionary *dictionaries;
 	uint32_t i, j, next = 0;
 
 	memset(bytes, 0, segment_schema_bytes(schema));
 	count_entries(schema, head);
-	columns = (void *)(tables + head->tables);
+	columns = (void *)(table + head->tables);
 	dictionaries = (void *)(columns + head->columns);
 	for (i = 0; i < schema->table_count; i++) {
-		store_table(&schema->tables[i], next, &tables[i]);
+		if (i == SEGMENT_ROOT_TABLES)
+			table = (void *)((char *)bytes + base_bytes(head));
+		store_table(&schema->tables[i], next, table++);
 		for (j = 0; j < schema->tables[i].column_count; j++)
 			store_column(schema, &schema->tables[i].columns[j],
 			    i, &columns[next++]);

@@ -18,6 +18,23 @@ size_t	segment_schema_bytes(const struct segment_schema *schema);
 uint64_t segment_schema_store(const struct segment_schema *schema, void *bytes);
 uint64_t segment_schema_hash(const void *bytes, size_t length);
 
+/* The locations of the parts of a stored schema. */
+struct segment_schema_map {
+	struct segment_schema_head		 head;
+	uint32_t				 table_count;
+	const struct segment_schema_table	*tables[SEGMENT_TABLES_MAX];
+	const struct segment_schema_column	*columns;
+	const struct segment_schema_dictionary	*dictionaries;
+	const struct segment_schema_word	*words;
+};
+
+/*
+ * Locate the parts of an untrusted schema, without validating their contents.
+ * Returns 0, or -EBADMSG if they do not fit in "length" bytes.
+ */
+int	segment_schema_locate(struct segment_schema_map *map, const void *bytes,
+	    size_t length);
+
 static inline uint32_t
 segment_rows_per_leaf(uint32_t row_bytes)
 {

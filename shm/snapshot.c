@@ -56,9 +56,22 @@ drover_snapshot_version(const struct drover_snapshot *snapshot)
 static const struct segment_table_root *
 table_root(const struct drover_snapshot *snapshot, uint32_t table)
 {
+	static const struct segment_table_root empty;
 	const struct segment_root *root = snapshot->block;
 
+	for (; table >= SEGMENT_ROOT_TABLES; table -= SEGMENT_ROOT_TABLES) {
+		root = reader_small(snapshot->segment,
+		    segment_load(&root->next));
+		if (root == NULL)
+			return &empty;
+	}
 	return &root->tables[table];
+}
+
+uint64_t
+reader_top(const struct drover_snapshot *snapshot, uint32_t table)
+{
+	return segment_load(&table_root(snapshot, table)->top);
 }
 
 uint32_t

@@ -216,25 +216,43 @@ store_directories(struct segment_writer *writer, struct writer_table *state)
 	return 0;
 }
 
+static int
+store_root(struct segment_writer *writer, uint32_t index)
+{
+	struct segment_root root = { .version = writer->version + 1 };
+	uint32_t first = index * SEGMENT_ROOT_TABLES;
+	uint32_t count = MIN(writer->table_count - first, SEGMENT_ROOT_TABLES);
+
+	if (index + 1 < SEGMENT_ROOTS_MAX)
+		root.next = writer->roots[index + 1];
+	for (uint32_t i = 0; i < count; i++) {
+		root.tables[i].top = writer->tables[first + i].top;
+		root.tables[i].used = writer->tables[first + i].used;
+	}
+	if (replace_small(writer, &writer->roots[index]) == NULL)
+		return -ENOSPC;
+	segment_copy_in(block_of(writer, writer->roots[index]), &root,
+	    sizeof(root));
+	return 0;
+}
+
 /* Step 2 of the write protocol: write the blocks above the changed leaves. */
 static int
 store_tree(struct segment_writer *writer)
 {
-	struct segment_root root;
-	uint32_t i;
+	uint32_t i, changed_roots = 1;
 
-	memset(&root, 0, sizeof(root));
-	root.version = writer->version + 1;
 	for (i = 0; i < writer->table_count; i++) {
-		if (writer->tables[i].dirty != 0 &&
-		    store_directories(writer, &writer->tables[i]) != 0)
+		if (writer->tables[i].dirty == 0)
+			continue;
+		if (store_directories(writer, &writer->tables[i]) != 0)
 			return -ENOSPC;
-		root.tables[i].top = writer->tables[i].top;
-		root.tables[i].used = writer->tables[i].used;
+		changed_roots = segment_root_count(i + 1);
 	}
-	if (replace_small(writer, &writer->root) == NULL)
-		return -ENOSPC;
-	segment_copy_in(block_of(writer, writer->root), &root, sizeof(root));
+	/* Each root block refers to the next, so start with the last. */
+	for (i = changed_roots; i > 0; i--)
+		if (store_root(writer, i - 1) != 0)
+			return -ENOSPC;
 	return 0;
 }
 
@@ -278,7 +296,7 @@ commit_transaction(struct segment_writer *writer)
 {
 	uint32_t i;
 
-	segment_store_release(&writer->header->root, writer->root);
+	segment_store_release(&writer->header->root, writer->roots[0]);
 	MUTANT_HORIZON_LATE(writer);
 	retire_blocks(writer, &writer->pool.leaves, writer->leaf_changes,
 	    writer->leaf_change_count);

@@ -29,7 +29,8 @@ size_t
 segment_pool_bytes(const struct segment_schema *schema, const uint32_t *rows)
 {
 	const struct segment_table *table;
-	size_t leaves = 0, small = 1;
+	size_t roots = segment_root_count(schema->table_count);
+	size_t leaves = 0, small = roots;
 	uint32_t i, count;
 	size_t units;
 
@@ -43,7 +44,7 @@ segment_pool_bytes(const struct segment_schema *schema, const uint32_t *rows)
 	units = 3 * (small + leaves * SEGMENT_LEAF_UNITS);
 	units += 2 * SEGMENT_LEAF_UNITS;
 	/* Add the share that pool_small_units() reserves for small blocks. */
-	units += units / 7 + 2 * (1 + 2 * (size_t)schema->table_count);
+	units += units / 7 + 2 * (roots + 2 * (size_t)schema->table_count);
 	return round_to_pages(units * SEGMENT_UNIT_BYTES);
 }
 
@@ -144,7 +145,7 @@ allocate_state(struct segment_writer *writer,
 		    writer->tables[i].rows_per_leaf;
 	}
 	writer->leaf_changes = calloc(leaves, sizeof(*writer->leaf_changes));
-	writer->small_changes = calloc(1 + schema->table_count *
+	writer->small_changes = calloc(SEGMENT_ROOTS_MAX + schema->table_count *
 	    (1 + SEGMENT_FANOUT), sizeof(*writer->small_changes));
 	writer->slots_before = calloc(slots, sizeof(*writer->slots_before));
 	if (writer->leaf_changes == NULL || writer->small_changes == NULL ||
@@ -245,6 +246,12 @@ segment_create(struct segment_writer **writer, const char *path,
 	}
 	*writer = made;
 	return 0;
+}
+
+uint32_t
+segment_table_count(const struct segment_writer *writer)
+{
+	return writer->table_count;
 }
 
 void

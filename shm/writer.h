@@ -71,13 +71,17 @@ struct segment_options {
 extern const struct segment_schema segment_core_schema;
 
 /*
- * The core schema followed by continuation tables for models.  They are needed
- * because ABI 1.0 readers reject a table with more than SEGMENT_LEAVES_MAX
- * leaves.  Such readers see only the first table; newer ones find the others
- * with drover_table_more().
+ * The core schema with continuation tables for models, which are needed because
+ * a table has at most SEGMENT_LEAVES_MAX leaves; see drover_table_more().
+ *
+ * The continuation tables follow the alias table, and precede the tables that
+ * were added later.  ABI 1.0 readers therefore still find all that they knew
+ * in the first root block.
  */
-#define SEGMENT_MODEL_TABLES	6
+#define SEGMENT_MODEL_TABLES	8
 #define SEGMENT_WIDE_TABLES	(DROVER_TABLES + SEGMENT_MODEL_TABLES - 1)
+#define SEGMENT_WIDE_INDEX(table)					\
+	((table) + ((table) > DROVER_TABLE_ALIAS) * (SEGMENT_MODEL_TABLES - 1))
 extern const struct segment_schema segment_wide_schema;
 
 /* Return how many tables of the wide schema a core table can span. */
@@ -91,7 +95,8 @@ segment_tables_of(uint32_t table)
 static inline uint32_t
 segment_table_part(uint32_t table, uint32_t part)
 {
-	return part == 0 ? table : DROVER_TABLES - 1 + part;
+	return part == 0 ? SEGMENT_WIDE_INDEX(table) :
+	    DROVER_TABLE_ALIAS + part;
 }
 
 /* Return a pool size that holds rows[i] rows of each table i, with headroom. */
@@ -107,6 +112,7 @@ size_t	segment_pool_bytes(const struct segment_schema *schema,
 int	segment_create(struct segment_writer **writer, const char *path,
 	    const struct segment_schema *schema,
 	    const struct segment_options *options);
+uint32_t segment_table_count(const struct segment_writer *writer);
 /* Mark the segment as closed and free the writer.  The file stays readable. */
 void	segment_close(struct segment_writer *writer);
 

@@ -42,7 +42,7 @@ struct segment_writer {
 	struct segment_header	*header;
 	struct pool		 pool;
 	uint64_t		 version;	/* last published version */
-	uint64_t		 root;
+	uint64_t		 roots[SEGMENT_ROOTS_MAX];
 	uint64_t		 now_ns; /* start time of the transaction */
 	struct writer_table	*tables;
 	uint32_t		 table_count;

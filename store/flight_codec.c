@@ -372,6 +372,9 @@ row_differs(const struct flight_table *before,
 	return one != other && memcmp(one, other, after->row_bytes) != 0;
 }
 
+/* Tables are numbered from 1 within their root block, and 0 ends the list. */
+#define TABLE_BITS	5
+
 /* Encode changed slots as gaps from the previous one, terminated by 0. */
 static bool
 put_table(struct bits_writer *bits, uint32_t number,
@@ -385,7 +388,7 @@ put_table(struct bits_writer *bits, uint32_t number,
 		any = row_differs(before, after, slot);
 	if (!any)
 		return false;
-	bits_put(bits, number + 1, 5);
+	bits_put(bits, number + 1, TABLE_BITS);
 	flight_put_number(bits, after->used);
 	for (slot = 0; slot < after->used; slot++) {
 		if (!row_differs(before, after, slot))
@@ -454,24 +457,65 @@ get_event(struct bits_reader *bits, struct drover_event *event)
 	get_bytes(bits, (unsigned char *)event->text, sizeof(event->text) - 1);
 }
 
+/* Encode the changed tables of one root block.  Returns false if none are. */
+static bool
+put_tables(struct bits_writer *bits, const struct flight_image *before,
+    const struct flight_image *after, uint32_t root)
+{
+	uint32_t first = root * SEGMENT_ROOT_TABLES;
+	uint32_t end = MIN(first + SEGMENT_ROOT_TABLES, after->table_count);
+	bool changed = false;
+
+	for (uint32_t i = first; i < end; i++)
+		if (put_table(bits, i - first,
+		    before == NULL ? NULL : &before->tables[i],
+		    &after->tables[i]))
+			changed = true;
+	bits_put(bits, 0, TABLE_BITS);
+	return changed;
+}
+
+static int
+get_tables(struct bits_reader *bits, struct flight_image *image, uint32_t root)
+{
+	uint64_t number;
+	int error = 0;
+
+	while (error == 0 && (number = bits_get(bits, TABLE_BITS)) != 0) {
+		number += root * SEGMENT_ROOT_TABLES;
+		if (number > image->table_count)
+			return -EBADMSG;
+		error = get_table(bits, &image->tables[number - 1]);
+	}
+	return error;
+}
+
+/* A version that knows fewer tables omits their list when it encodes a KEY. */
+static bool
+has_more_tables(const struct bits_reader *bits)
+{
+	struct bits_reader ahead = *bits;
+
+	(void)bits_get(&ahead, TABLE_BITS);
+	return !ahead.failed;
+}
+
 int
 flight_encode(const struct flight_image *before,
     const struct flight_image *after, const struct drover_event *events,
     size_t event_count, struct bits_writer *bits, bool *changed)
 {
-	uint32_t number;
+	uint32_t root, roots = segment_root_count(after->table_count);
 	size_t i;
 
-	*changed = event_count > 0;
-	for (number = 0; number < after->table_count; number++)
-		if (put_table(bits, number,
-		    before == NULL ? NULL : &before->tables[number],
-		    &after->tables[number]))
-			*changed = true;
-	bits_put(bits, 0, 5);
+	*changed = put_tables(bits, before, after, 0) || event_count > 0;
 	flight_put_number(bits, event_count);
 	for (i = 0; i < event_count; i++)
 		put_event(bits, &events[i]);
+	/* Versions before 0.7.0 stop reading here. */
+	for (root = 1; root < roots; root++)
+		if (put_tables(bits, before, after, root))
+			*changed = true;
 	bits_end(bits);
 	return bits->failed ? -ENOMEM : 0;
 }
@@ -480,15 +524,11 @@ int
 flight_decode(struct flight_image *image, const void *bytes, size_t length)
 {
 	struct bits_reader bits = { .bytes = bytes, .length = length };
+	uint32_t root, roots = segment_root_count(image->table_count);
 	struct drover_event event;
-	uint64_t number, count;
-	int error = 0;
+	uint64_t count;
+	int error = get_tables(&bits, image, 0);
 
-	while (error == 0 && (number = bits_get(&bits, 5)) != 0) {
-		if (number > image->table_count)
-			return -EBADMSG;
-		error = get_table(&bits, &image->tables[number - 1]);
-	}
 	if (error != 0)
 		return error;
 	count = flight_get_number(&bits);
@@ -496,6 +536,11 @@ flight_decode(struct flight_image *image, const void *bytes, size_t length)
 		get_event(&bits, &event);
 		if (!bits.failed)
 			flight_image_event(image, &event);
+	}
+	for (root = 1; root < roots && has_more_tables(&bits); root++) {
+		error = get_tables(&bits, image, root);
+		if (error != 0)
+			return error;
 	}
 	return bits.failed ? -EBADMSG : 0;
 }

@@ -135,7 +135,7 @@ flight_image_free(struct flight_image *image)
 {
 	uint32_t i;
 
-	for (i = 0; i < FLIGHT_TABLES_MAX; i++) {
+	for (i = 0; i < SEGMENT_TABLES_MAX; i++) {
 		if (!image->borrows)
 			free(image->tables[i].columns);
 		free(image->tables[i].rows);
@@ -291,7 +291,7 @@ int
 flight_image_bytes(const struct flight_image *image, void **bytes,
     size_t *length)
 {
-	struct segment_rows rows[FLIGHT_TABLES_MAX];
+	struct segment_rows rows[SEGMENT_TABLES_MAX];
 	struct drover_event events[FLIGHT_EVENTS];
 	struct segment_parts parts = {
 		.schema = image->schema, .schema_bytes = image->schema_bytes,

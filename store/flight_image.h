@@ -16,7 +16,8 @@
 
 #include <drover/segment.h>
 
-#define FLIGHT_TABLES_MAX	31
+#include "shm/layout.h"
+
 /* Number of recent events that an image keeps. */
 #define FLIGHT_EVENTS		256
 
@@ -54,7 +55,7 @@ struct flight_image {
 	void			*schema;
 	size_t			 schema_bytes;
 	uint64_t		 schema_hash;
-	struct flight_table	 tables[FLIGHT_TABLES_MAX];
+	struct flight_table	 tables[SEGMENT_TABLES_MAX];
 	uint32_t		 table_count;
 	struct flight_moment	 moment;
 	struct drover_event	*events; /* ring of FLIGHT_EVENTS entries */

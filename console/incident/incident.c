@@ -196,7 +196,7 @@ convert_events(struct incident *incident, const struct flight_image *source,
 static void
 forget_source(struct incident *incident)
 {
-	for (int i = 0; i < FLIGHT_TABLES_MAX; i++)
+	for (uint32_t i = 0; i < SEGMENT_TABLES_MAX; i++)
 		free(incident->seen[i].rows);
 	memset(incident->seen, 0, sizeof(incident->seen));
 	flight_image_clear(&incident->image);

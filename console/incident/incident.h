@@ -32,7 +32,7 @@ struct incident {
 	int64_t			 from_ns, to_ns;
 	struct flight_log	*log;
 	struct flight_image	 image;		/* the converted state */
-	struct flight_table	 seen[FLIGHT_TABLES_MAX];	/* its source */
+	struct flight_table	 seen[SEGMENT_TABLES_MAX];	/* its source */
 	struct bits_writer	 bits;
 	uint64_t		 source_schema, last_event, bytes, work;
 };

@@ -160,6 +160,11 @@ struct drover_alias_row {
 #include <drover/tables/alias.def>
 };
 
+struct drover_gpu_process_row {
+	struct drover_row_header	header;
+#include <drover/tables/gpu_process.def>
+};
+
 #ifdef __cplusplus
 #undef class
 #endif

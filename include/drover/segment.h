@@ -43,7 +43,7 @@ extern "C" {
 #endif
 
 #define DROVER_SEGMENT_ABI_MAJOR	1
-#define DROVER_SEGMENT_ABI_MINOR	0
+#define DROVER_SEGMENT_ABI_MINOR	1
 #define DROVER_ROW_BYTES_MAX		2048
 
 enum drover_column_type {

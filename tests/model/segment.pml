@@ -8,9 +8,9 @@
  * address.  A mutant that omits a fence therefore mixes the accesses on both
  * sides of it, whether or not the current CPU would.
  *
- * A version is a root block that points to the leaves A (words 0 and 1) and B
- * (word 0).  Every transaction replaces all three blocks and writes its
- * version into every word.
+ * A version is a root block that points to leaf A (words 0 and 1) and to a
+ * second root block, which points to leaf B (word 0).  Every transaction
+ * replaces all four blocks and writes its version into every word.
  *
  * The values of MUTANT are:
  *
@@ -22,13 +22,14 @@
  *	5  reader: ignores the horizon
  *	6  writer: tags replaced blocks with the previous version
  *	7  writer: queues replaced blocks before storing the root
+ *	8  writer: updates the second root block in place
  */
 #ifndef MUTANT
 #define MUTANT	0
 #endif
 
 #define LEAVES		5
-#define ROOTS		3
+#define ROOTS		4
 #define VERSIONS	4	/* the last version to publish */
 #define IN_USE		255
 
@@ -38,6 +39,7 @@ byte root_unit;			/* one word: always stored together */
 byte horizon;
 byte block_version[ROOTS];
 byte block_a[ROOTS];
+byte block_next[ROOTS];
 byte block_b[ROOTS];
 byte word0[LEAVES];
 byte word1[LEAVES];
@@ -100,10 +102,10 @@ inline raise(needed)
  */
 proctype writer()
 {
-	byte a, b, r, need_a, need_b, need_r;
-	byte old_a, old_b, old_r;
-	bool ha, hb, hr;		/* horizon raised for the block */
-	bool a0, a1, b0, rv, ra, rb;	/* stored */
+	byte a, b, r, n, need_a, need_b, need_r, need_n;
+	byte old_a, old_b, old_r, old_n;
+	bool ha, hb, hr, hn;		/* horizon raised for the block */
+	bool a0, a1, b0, rv, ra, rn, rb;	/* stored */
 	bool published;
 
 	do
@@ -111,10 +113,11 @@ proctype writer()
 		atomic {
 			old_r = root_unit;
 			old_a = block_a[old_r];
-			old_b = block_b[old_r];
-			ha = false; hb = false; hr = false;
+			old_n = block_next[old_r];
+			old_b = block_b[old_n];
+			ha = false; hb = false; hr = false; hn = false;
 			a0 = false; a1 = false; b0 = false;
-			rv = false; ra = false; rb = false;
+			rv = false; ra = false; rn = false; rb = false;
 			published = false
 		}
 		take_leaf(a, need_a);
@@ -123,10 +126,16 @@ proctype writer()
 #endif
 		take_leaf(b, need_b);
 		take_root(r, need_r);
+#if MUTANT == 8
+		n = old_n;
+#else
+		take_root(n, need_n);
+#endif
 		do
 		:: !ha -> atomic { raise(need_a); ha = true }
 		:: !hb -> atomic { raise(need_b); hb = true }
 		:: !hr -> atomic { raise(need_r); hr = true }
+		:: !hn -> atomic { raise(need_n); hn = true }
 		:: AFTER(ha) && !a0 ->
 			atomic { word0[a] = version + 1; a0 = true }
 		:: AFTER(ha) && !a1 ->
@@ -136,19 +145,20 @@ proctype writer()
 		:: AFTER(hr) && !rv ->
 			atomic { block_version[r] = version + 1; rv = true }
 		:: AFTER(hr) && !ra -> atomic { block_a[r] = a; ra = true }
-		:: AFTER(hr) && !rb -> atomic { block_b[r] = b; rb = true }
+		:: AFTER(hr) && !rn -> atomic { block_next[r] = n; rn = true }
+		:: AFTER(hn) && !rb -> atomic { block_b[n] = b; rb = true }
 #if MUTANT == 4
-		:: ha && hb && hr && !published ->
+		:: ha && hb && hr && hn && !published ->
 #else
 		:: ha && hb && hr && a0 && a1 && b0 && rv && ra && rb &&
-		    !published ->
+		    hn && rn && !published ->
 #endif
 			atomic {
 				root_version = version + 1;
 				root_unit = r;
 				published = true
 			}
-		:: published && a0 && a1 && b0 && rv && ra && rb -> break
+		:: published && a0 && a1 && b0 && rv && ra && rn && rb -> break
 		od;
 		atomic {
 #if MUTANT != 7
@@ -156,6 +166,7 @@ proctype writer()
 #endif
 			last_leaf[old_b] = TAG;
 			last_root[old_r] = TAG;
+			last_root[old_n] = TAG;
 			version++
 		}
 	:: version < VERSIONS -> break	/* killed between transactions */
@@ -174,25 +185,26 @@ proctype survivor()
 		assert(block_version[root_unit] == root_version);
 		assert(word0[block_a[root_unit]] == root_version);
 		assert(word1[block_a[root_unit]] == root_version);
-		assert(word0[block_b[root_unit]] == root_version)
+		assert(word0[block_b[block_next[root_unit]]] == root_version)
 	}
 }
 
 proctype reader()
 {
-	byte v, r, a, b, x0, x1, y0, h, bv;
-	bool ka, kb, l0, l1, m0, lh, lv;	/* loaded */
+	byte v, r, n, a, b, x0, x1, y0, h, bv;
+	bool ka, kn, kb, l0, l1, m0, lh, lv;	/* loaded */
 
 	do
 	:: true ->
 		atomic { v = root_version; r = root_unit };
 		atomic {
 			ka = false; kb = false; lh = false; lv = false;
-			l0 = false; l1 = false; m0 = false
+			l0 = false; l1 = false; m0 = false; kn = false
 		}
 		do
 		:: !ka -> atomic { a = block_a[r]; ka = true }
-		:: !kb -> atomic { b = block_b[r]; kb = true }
+		:: !kn -> atomic { n = block_next[r]; kn = true }
+		:: kn && !kb -> atomic { b = block_b[n]; kb = true }
 		:: ka && !l0 -> atomic { x0 = word0[a]; l0 = true }
 		:: ka && !l1 -> atomic { x1 = word1[a]; l1 = true }
 		:: kb && !m0 -> atomic { y0 = word0[b]; m0 = true }
@@ -210,28 +222,33 @@ proctype reader()
 		atomic {
 #if MUTANT == 1
 			/* Only require that the words come from one version. */
-			assert(h > bv || (x0 == x1 && x1 == y0))
+			assert(h > bv || (x0 == x1 && x1 == y0));
 #elif MUTANT == 5
-			assert(x0 == v && x1 == v && y0 == v)
+			assert(x0 == v && x1 == v && y0 == v);
 #else
-			assert(h > v || (x0 == v && x1 == v && y0 == v))
+			assert(h > v || (x0 == v && x1 == v && y0 == v));
 #endif
+			/* Forget the values, which would multiply states. */
+			v = 0; r = 0; n = 0; a = 0; b = 0;
+			x0 = 0; x1 = 0; y0 = 0; h = 0; bv = 0
 		}
 	od
 }
 
-/* Start with version 1 in root 0 and leaves 0 and 1. */
+/* Start with version 1 in roots 0 and 1, and leaves 0 and 1. */
 init
 {
 	atomic {
 		block_version[0] = 1;
-		block_b[0] = 1;
+		block_next[0] = 1;
+		block_b[1] = 1;
 		word0[0] = 1;
 		word1[0] = 1;
 		word0[1] = 1;
 		last_leaf[0] = IN_USE;
 		last_leaf[1] = IN_USE;
 		last_root[0] = IN_USE;
+		last_root[1] = IN_USE;
 		run writer();
 		run survivor();
 		run reader()

@@ -59,7 +59,11 @@ pool_bytes(const struct publisher *publisher,
 
 	for (table = 0; table < DROVER_TABLES; table++) {
 		wanted = rows_wanted(publisher, table);
-		rows_max = schema->tables[table].rows_max;
+		if (schema != &segment_wide_schema) {
+			rows[table] = wanted;
+			continue;
+		}
+		rows_max = segment_core_schema.tables[table].rows_max;
 		for (part = 0; part < segment_tables_of(table); part++) {
 			rows[segment_table_part(table, part)] =
 			    MIN(wanted, rows_max);
@@ -351,20 +355,21 @@ publisher_relay(struct publisher *publisher, const struct drover_event *event)
 	return true;
 }
 
-static_assert(DROVER_TABLES <= 32, "the mask needs one bit per table");
+static_assert(DROVER_TABLES <= 64, "the mask needs one bit per table");
 
 void
 dropped_rows_check(struct dropped_rows *left_out,
     const struct publisher *publisher,
     const struct table_image *own, const struct event_sink *sink)
 {
-	uint32_t table, count, bit;
+	uint32_t table, count;
+	uint64_t bit;
 	char object[48];
 
 	for (table = 0; table < DROVER_TABLES; table++) {
 		count = own[table].left_out + publisher_left_out(publisher,
 		    table);
-		bit = UINT32_C(1) << table;
+		bit = UINT64_C(1) << table;
 		if ((count > 0) == ((left_out->told & bit) != 0))
 			continue;
 		left_out->told ^= bit;

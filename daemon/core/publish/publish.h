@@ -73,7 +73,7 @@ bool	publisher_relay(struct publisher *publisher,
 
 /* Must be zeroed before first use. */
 struct dropped_rows {
-	uint32_t	told;		/* bit mask of tables reported as
+	uint64_t	told;		/* bit mask of tables reported as
 					   full */
 };
 

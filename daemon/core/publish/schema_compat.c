@@ -14,8 +14,8 @@ struct source {
 struct schema_compat {
 	struct flight_image	image;
 	/* Index of the matching table, or -ENOENT. */
-	int			tables[FLIGHT_TABLES_MAX];
-	struct source		*sources[FLIGHT_TABLES_MAX];
+	int			tables[SEGMENT_TABLES_MAX];
+	struct source		*sources[SEGMENT_TABLES_MAX];
 };
 
 static const struct flight_column *
@@ -84,7 +84,7 @@ schema_compat_free(struct schema_compat *compat)
 
 	if (compat == NULL)
 		return;
-	for (i = 0; i < FLIGHT_TABLES_MAX; i++)
+	for (i = 0; i < SEGMENT_TABLES_MAX; i++)
 		free(compat->sources[i]);
 	flight_image_free(&compat->image);
 	free(compat);

@@ -250,16 +250,16 @@ write_slot(const struct table_image *image, struct segment_writer *writer,
 {
 	const unsigned char *row = image->rows[slot].row;
 	uint32_t part = slot / image->rows_max;
-	uint32_t table = segment_table_part(image->table, part);
-	int error;
+	uint32_t table = image->table;
 
-	slot %= image->rows_max;
-	error = row != NULL ? segment_put(writer, table, slot, row) :
-	    segment_remove(writer, table, slot);
-	/* The segment does not have this overflow table. */
-	if (error == -EINVAL && part > 0)
+	/* Only the wide schema has continuation tables. */
+	if (segment_table_count(writer) == SEGMENT_WIDE_TABLES)
+		table = segment_table_part(table, part);
+	else if (part > 0)
 		return row != NULL ? -ENOSPC : 0;
-	return error;
+	slot %= image->rows_max;
+	return row != NULL ? segment_put(writer, table, slot, row) :
+	    segment_remove(writer, table, slot);
 }
 
 int

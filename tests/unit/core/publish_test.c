@@ -16,7 +16,7 @@
 
 #define NODES	2000
 #define FAULTS	300
-#define MODELS_MOST	122880	/* limit in drover-models(7) */
+#define MODELS_MOST	163840	/* limit in drover-models(7) */
 
 static char path[64];
 static struct publisher publisher;

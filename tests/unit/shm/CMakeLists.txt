@@ -9,7 +9,7 @@ drover_unit_test(segment-lifecycle SOURCES lifecycle.c LIBS shm-toy)
 drover_unit_test(segment-threads SOURCES threads.c LIBS shm-toy Threads::Threads)
 drover_segment_library(test-segment-threads)
 drover_unit_test(segment-views SOURCES views.c LIBS shm-toy m)
-drover_unit_test(segment-released SOURCES released.c LIBS shm-toy)
+drover_unit_test(segment-released SOURCES released.c LIBS shm-toy drover-flight)
 drover_unit_test(segment-hostile SOURCES hostile.c walk.c LIBS shm-toy)
 
 # The example from drover_segment(3), linked with the shared library.
