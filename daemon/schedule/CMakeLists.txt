@@ -3,7 +3,7 @@
 add_library(drover-schedule STATIC affinity.c alias_list.c balance.c blame.c
 	breaker.c delay.c
 	hedge.c failure.c replica.c hang.c histogram.c learn.c limit.c
-	map.c model_name.c name.c offer.c order.c outlier.c pace.c
+	map.c model_name.c name.c route_search.c order.c outlier.c pace.c
 	routes.c routes_take.c
 	prompt.c queue.c retry.c schedule.c sense.c show.c silence.c swap.c ticket.c waiting.c)
 target_link_libraries(drover-schedule PUBLIC drover-lib m)

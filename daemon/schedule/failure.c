@@ -40,8 +40,8 @@ count_error(struct failure *failure, const struct ticket *ticket)
 {
 	const struct sched_route *route = ticket->route;
 
-	if (route->blame != NULL &&
-	    !blame_is_able(route->blame, ticket->shape, ticket->prompt_tokens))
+	if (route->blame != NULL && !blame_is_able(route->blame,
+	    ticket->report.shape, ticket->prompt_tokens))
 		return;
 	if (failure->errors++ == 0)
 		failure->caller = ticket->caller;
@@ -52,11 +52,11 @@ static void
 record_error(const struct schedule *schedule, const struct ticket *ticket,
     enum ticket_outcome outcome, int64_t now_ms)
 {
-	const struct ticket_error *error = ticket->error;
+	const struct ticket_error *error = ticket->report.error;
 	struct sched_route *route = ticket->route;
 	struct failure *failure = route->failure;
 	/* Requests that waited for the same load count as one attempt. */
-	bool attempt = ticket->given_ms >= failure->last_ms;
+	bool attempt = ticket->attempt.given_ms >= failure->last_ms;
 
 	if (error->kind != TICKET_ERROR_OTHER || failure->key_count == 0)
 		failure->error = *error;
@@ -74,7 +74,7 @@ record_error(const struct schedule *schedule, const struct ticket *ticket,
 		count_error(failure, ticket);
 	failure->confirmed = failure->loads >= FAILURE_LOADS ||
 	    (failure->errors >= FAILURE_ERRORS && failure->several);
-	failure->cold |= ticket->cold;
+	failure->cold |= ticket->attempt.cold;
 	failure->loaded_ms = 0;
 	failure->last_ms = now_ms;
 	if (failure->confirmed && attempt && error->kind != TICKET_ERROR_OTHER)
@@ -91,17 +91,18 @@ failure_record(const struct schedule *schedule, struct ticket *ticket,
 		clear_failure(route);
 		return;
 	}
-	if (ticket->error == NULL)
+	if (ticket->report.error == NULL)
 		return;
 	/* The server did no work, so a retry adds no load to the cluster. */
-	if (ticket->error->kind == TICKET_ERROR_LOAD && !schedule->options.once)
-		ticket->free_retry = true;
+	if (ticket->report.error->kind == TICKET_ERROR_LOAD &&
+	    !schedule->options.once)
+		ticket->retry.is_free = true;
 	if (route->failure == NULL) {
 		route->failure = malloc(sizeof(*route->failure));
 		if (route->failure == NULL)
 			return;
 		*route->failure = (struct failure){ .first_ms = now_ms,
-			.digest = route->identity.digest };
+			.digest = route->replica.identity.digest };
 	}
 	record_error(schedule, ticket, outcome, now_ms);
 }
@@ -118,8 +119,8 @@ failure_review(struct sched_route *route, int64_t now_ms)
 		failure->loaded_ms = 0;
 	else if (failure->loaded_ms == 0)
 		failure->loaded_ms = now_ms;
-	if ((route->identity.digest != 0 && failure->digest != 0 &&
-	    route->identity.digest != failure->digest) ||
+	if ((route->replica.identity.digest != 0 && failure->digest != 0 &&
+	    route->replica.identity.digest != failure->digest) ||
 	    (failure->cold && failure->key_count > 0 &&
 	    failure->loaded_ms != 0 &&
 	    now_ms - failure->loaded_ms >= FAILURE_LOADED_MS))
@@ -163,14 +164,14 @@ schedule_load_error(struct schedule *schedule, const struct ticket *ticket,
 {
 	const struct sched_model *model = routes_model(&schedule->routes,
 	    ticket->model);
-	struct offer offer;
+	struct route_search search;
 
 	if (model == NULL)
 		return false;
-	offer = schedule_offer(schedule, model, ticket,
+	search = route_search_run(schedule, model, ticket,
 	    schedule_now(schedule, now_ms));
-	if (offer.failing == NULL)
+	if (search.failing == NULL)
 		return false;
-	*error = offer.failing->failure->error;
+	*error = search.failing->failure->error;
 	return true;
 }

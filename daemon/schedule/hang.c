@@ -33,20 +33,21 @@ is_kept_waiting(const struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)
 {
 	const struct silence *silence = &route->silence;
-	int64_t since_ms = ticket->given_ms > silence->heard_ms ?
-	    ticket->given_ms : silence->heard_ms;
+	int64_t since_ms = ticket->attempt.given_ms > silence->heard_ms ?
+	    ticket->attempt.given_ms : silence->heard_ms;
 
 	if (ticket->route != route)
 		return route_is_silent(route, now_ms) &&
 		    silence_is_sure(silence, now_ms);
-	if (ticket->whole || ticket->behind)
+	if (ticket->non_streaming || ticket->attempt.behind)
 		return false;
 	/*
 	 * Add the load time, since Ollama reloads a model whose options change.
 	 */
-	since_ms += ticket->cold ? route_load_ms(route) :
+	since_ms += ticket->attempt.cold ? route_load_ms(route) :
 	    (int64_t)silence->load_ms;
-	return silence_exceeds(silence, ticket->owed_tokens, now_ms - since_ms);
+	return silence_exceeds(silence, ticket->attempt.owed_tokens,
+	    now_ms - since_ms);
 }
 
 static bool
@@ -70,9 +71,9 @@ model_hangs(const struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)
 {
 	return route_is_hung(route) && (ticket->route != route ||
-	    !ticket->cold || ticket->given_ms < route->hung_ms ||
-	    route->backend->silent ||
-	    now_ms - ticket->given_ms > route_load_ms(route));
+	    !ticket->attempt.cold || ticket->attempt.given_ms <
+	    route->hung_ms || route->backend->silent ||
+	    now_ms - ticket->attempt.given_ms > route_load_ms(route));
 }
 
 static bool
@@ -114,7 +115,7 @@ ticket_hangs(struct schedule *schedule, const struct ticket *ticket,
 {
 	const struct sched_route *route = ticket->route;
 
-	if (ticket->state != TICKET_RUNS || ticket->began)
+	if (ticket->state != TICKET_RUNS || ticket->attempt.began)
 		return false;
 	now_ms = schedule_now(schedule, now_ms);
 	if (model_hangs(route, ticket, now_ms))

@@ -25,7 +25,7 @@ is_late(const struct sched_model *model, const struct ticket *ticket,
 	const struct histogram *firsts = model->firsts;
 
 	return firsts != NULL && firsts->all >= KNOWN_MIN &&
-	    (double)(now_ms - ticket->given_ms) >
+	    (double)(now_ms - ticket->attempt.given_ms) >
 	    histogram_quantile(firsts, LATE, now_ms);
 }
 
@@ -45,12 +45,12 @@ ticket_hedge(struct schedule *schedule, const struct ticket *first,
     struct ticket *second, int64_t now_ms)
 {
 	const struct sched_route *route = first->route;
-	struct offer offer;
+	struct route_search search;
 	struct sched_model *model;
 
 	if (!schedule->options.hedges || first->state != TICKET_RUNS ||
-	    first->began || first->tries > 0 || ticket_is_pinned(first) ||
-	    first->free_retry ||
+	    first->attempt.began || first->retry.tries > 0 ||
+	    ticket_is_pinned(first) || first->retry.is_free ||
 	    first->prompt_tokens >= PROMPT_MAX)
 		return false;
 	now_ms = schedule_now(schedule, now_ms);
@@ -59,19 +59,20 @@ ticket_hedge(struct schedule *schedule, const struct ticket *first,
 	    !has_spare_capacity(model))
 		return false;
 	*second = *first;
-	second->tried[second->tries++] = route->id;
-	second->needs.like = route->identity;
+	second->retry.tried[second->retry.tries++] = route->id;
+	second->needs.like = route->replica.identity;
 	second->needs.like.server = 0;
-	second->trial = false;
-	second->queued_ms = now_ms;
-	offer = schedule_offer(schedule, model, second, now_ms);
-	if (offer.route == NULL || !offer.route->loaded || !offer.well ||
+	second->attempt.trial = false;
+	second->wait.queued_ms = now_ms;
+	search = route_search_run(schedule, model, second, now_ms);
+	if (search.route == NULL || !search.route->loaded ||
+	    !search.has_healthy ||
 	    !retry_spend(&model->retry, first->prompt_tokens, false, now_ms))
 		return false;
 	model->hedges -= 1;
-	ticket_give(schedule, second, &offer, now_ms);
-	snprintf(second->why, sizeof(second->why),
-	    "hedged because %.38s on %.38s was slow to respond", first->backend,
-	    first->node);
+	ticket_give(schedule, second, &search, now_ms);
+	snprintf(second->result.why, sizeof(second->result.why),
+	    "hedged because %.38s on %.38s was slow to respond",
+	    first->result.backend, first->result.node);
 	return true;
 }

@@ -69,7 +69,7 @@ schedule_now(struct schedule *schedule, int64_t now_ms)
 }
 
 /* The result of looking for a route for a request. */
-struct offer {
+struct route_search {
 	struct sched_route	*route;	/* chosen route, or NULL */
 	const struct sched_route *failing; /* a route in back-off, or NULL */
 	const struct backend	*sleeper; /* the backend to wake, or NULL */
@@ -79,9 +79,9 @@ struct offer {
 	/* A backend that has the model is in service. */
 	bool		 in_service;
 	/* A backend with the model may accept the request soon. */
-	bool		 hopeful;
+	bool		 may_accept_soon;
 	/* A backend that may accept the request is healthy. */
-	bool		 well;
+	bool		 has_healthy;
 	/* A replica was excluded as unsuitable. */
 	bool		 selective;
 	/* The scan found as many candidates as possible, and excluded none. */
@@ -89,7 +89,7 @@ struct offer {
 };
 
 /* Find a route for the request.  Changes nothing except the random seed. */
-struct offer schedule_offer(struct schedule *schedule,
+struct route_search route_search_run(struct schedule *schedule,
 	    const struct sched_model *model, const struct ticket *ticket,
 	    int64_t now_ms);
 bool	ticket_is_pinned(const struct ticket *ticket);
@@ -120,9 +120,9 @@ enum ticket_state ticket_refuse_hung(struct sched_model *model,
 enum ticket_state ticket_refuse_late(struct sched_model *model,
 	    struct ticket *ticket, int64_t now_ms);
 
-/* Assign the request to the offered route, and record the reason. */
+/* Assign the request to the chosen route, and record the reason. */
 void	ticket_give(struct schedule *schedule, struct ticket *ticket,
-	    const struct offer *offer, int64_t now_ms);
+	    const struct route_search *search, int64_t now_ms);
 /* Remove the request from its route, and update all statistics. */
 void	ticket_release(struct schedule *schedule, struct ticket *ticket,
 	    enum ticket_outcome outcome, unsigned int tokens,
@@ -135,28 +135,28 @@ void	ticket_release(struct schedule *schedule, struct ticket *ticket,
 void	ticket_blame(struct schedule *schedule, struct ticket *ticket,
 	    struct sched_route *route, int64_t now_ms);
 
-/* Set ticket->home, and return its route or NULL; see affinity.c. */
+/* Find the affinity backend, and return its route or NULL; see affinity.c. */
 const struct sched_route *affinity_find_home(const struct schedule *schedule,
 	    const struct sched_model *model, struct ticket *ticket,
 	    int64_t now_ms);
 /*
- * Return true, and set offer->later_ms, if the request should wait for its home
- * backend instead of taking the offered slot.
+ * Return true, and set search->later_ms, if the request should wait for its
+ * home backend instead of taking the chosen slot.
  */
 bool	affinity_holds(const struct schedule *schedule, struct ticket *ticket,
-	    const struct sched_route *home, struct offer *offer,
+	    const struct sched_route *home, struct route_search *search,
 	    int64_t now_ms);
 /* Break ties so that other routers can find the chat, where that matters. */
 void	affinity_choose_hash(const struct sched_model *model,
 	    const struct ticket *ticket, struct balance *balance);
 void	affinity_begin(struct schedule *schedule, struct ticket *ticket,
-	    const struct offer *offer, int64_t now_ms);
+	    const struct route_search *search, int64_t now_ms);
 void	affinity_end(struct schedule *schedule, const struct ticket *ticket,
 	    enum ticket_outcome outcome, int64_t now_ms);
 
 /* prompt.c */
 
-/* Set ticket->seen_marks, which prompt_cached() needs. */
+/* Set ticket->cache.seen_marks, which prompt_cached() needs. */
 void	prompt_find(const struct schedule *schedule,
 	    const struct sched_model *model, struct ticket *ticket);
 /* Return how many of the prompt's tokens the route has probably cached. */
@@ -184,10 +184,10 @@ bool	route_has_prefix(const struct schedule *schedule,
 /* pace.c */
 
 /*
- * Return true, and set offer->later_ms, if the request should wait until the
- * offered route has processed its earlier prompts.
+ * Return true, and set search->later_ms, if the request should wait until the
+ * chosen route has processed its earlier prompts.
  */
-bool	pace_holds(const struct ticket *ticket, struct offer *offer,
+bool	pace_holds(const struct ticket *ticket, struct route_search *search,
 	    int64_t now_ms);
 /* Call this before prompt_given(). */
 void	pace_given(struct ticket *ticket, int64_t now_ms);
@@ -246,8 +246,8 @@ struct replica_needs replica_relax(const struct sched_model *model,
 bool	replica_any_suits(const struct sched_model *model,
 	    const struct ticket *ticket, int64_t now_ms);
 /* Set "excluded" and "load_only" in a ticket that has just got its route. */
-void	replica_explain(struct ticket *ticket, const struct offer *offer,
-	    int64_t now_ms);
+void	replica_explain(struct ticket *ticket,
+    const struct route_search *search, int64_t now_ms);
 /* Record why the route declined the request, for later routing decisions. */
 void	replica_learn(struct ticket *ticket);
 /*

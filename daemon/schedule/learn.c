@@ -65,7 +65,7 @@ put_number(char *at, unsigned int number)
  */
 static void
 describe_choice(struct schedule *schedule, struct ticket *ticket,
-    const struct offer *offer)
+    const struct route_search *search)
 {
 	static const char *const reasons[] = {
 		[BALANCE_ONLY] = ", no other backend could take it",
@@ -77,36 +77,38 @@ describe_choice(struct schedule *schedule, struct ticket *ticket,
 		[BALANCE_LATENCY] = ", chosen by latency",
 		[BALANCE_TRIAL] = ", trial request after a failure"
 	};
-	const struct sched_route *route = offer->route;
+	const struct sched_route *route = search->route;
 	const char *reason = route->abroad ? ", no local backend available" :
-	    reasons[offer->reason];
+	    reasons[search->reason];
 	unsigned int load = route->in_flight + route->others;
 	unsigned int limit = route_limit(route);
 	char *at;
 
 	if (route->abroad)
 		;
-	else if (ticket->held_ms != 0)
-		reason = ticket->home == route->id || prompt_cached(schedule,
-		    ticket, route) > ticket->prompt_tokens / 2 ?
+	else if (ticket->wait.held_ms != 0)
+		reason = ticket->cache.affinity_backend == route->id ||
+		    prompt_cached(schedule, ticket,
+		    route) > ticket->prompt_tokens / 2 ?
 		    ", waited for its prompt cache" :
 		    ", gave up waiting for its prompt cache";
 	else if (route_has_prefix(schedule, ticket, route) &&
-	    offer->reason != BALANCE_TRIAL)
+	    search->reason != BALANCE_TRIAL)
 		reason = ", same prompt as before";
 	else if (ticket_is_pinned(ticket))
 		reason = ", requested by name";
 	else if (route->model->count == 1)
 		reason = ", the only replica";
-	else if (offer->reason == BALANCE_AFFINITY &&
-	    ticket->home != route->id &&
+	else if (search->reason == BALANCE_AFFINITY &&
+	    ticket->cache.affinity_backend != route->id &&
 	    route->model->rule->policy == SCHEDULE_AUTO)
 		reason = ", chosen by predicted delay";
-	at = stpcpy(ticket->why, describe_residency(route, load));
+	at = stpcpy(ticket->result.why, describe_residency(route, load));
 	at = put_number(at, limit > load ? limit - load : 0);
 	at = put_number(stpcpy(at, " of "), limit);
 	at = stpcpy(stpcpy(at, " slots free"), reason);
-	stpcpy(at, ticket->tries > 0 ? ", after another backend failed" : "");
+	stpcpy(at,
+	    ticket->retry.tries > 0 ? ", after another backend failed" : "");
 }
 
 /* Divide the time since the last call among the requests in flight. */
@@ -114,9 +116,10 @@ static void
 share_time(struct sched_route *route, int64_t now_ms)
 {
 	if (route->in_flight > 0)
-		route->share_ms += (double)(now_ms - route->share_at_ms) /
+		route->prompts.share_ms +=
+		    (double)(now_ms - route->prompts.share_at_ms) /
 		    (route->in_flight + route->others);
-	route->share_at_ms = now_ms;
+	route->prompts.share_at_ms = now_ms;
 }
 
 /* Adjust the in-flight counts by change, which is 1 or -1. */
@@ -136,76 +139,79 @@ count_in_flight(struct sched_route *route, int change)
 static bool
 is_non_streaming(const struct ticket *ticket)
 {
-	return ticket->whole && !ticket->streams;
+	return ticket->non_streaming && !ticket->streams;
 }
 
 void
 ticket_give(struct schedule *schedule, struct ticket *ticket,
-    const struct offer *offer, int64_t now_ms)
+    const struct route_search *search, int64_t now_ms)
 {
-	struct sched_route *route = offer->route;
+	struct sched_route *route = search->route;
 	struct sched_model *model = route->model;
 	struct backend *backend = route->backend;
 
-	describe_choice(schedule, ticket, offer);
-	affinity_begin(schedule, ticket, offer, now_ms);
-	ticket->beside = route->in_flight + route->others;
+	describe_choice(schedule, ticket, search);
+	affinity_begin(schedule, ticket, search, now_ms);
+	ticket->result.concurrent_requests = route->in_flight + route->others;
 	limit_count_time(&route->limits, now_ms);
 	share_time(route, now_ms);
-	ticket->share_ms = route->share_ms;
+	ticket->attempt.share_ms = route->prompts.share_ms;
 	count_in_flight(route, 1);
-	route->requests++;
+	route->stats.requests++;
 	backend->requests++;
 	if (route->in_flight > 1)
-		route->shared_ms = now_ms;
+		route->stats.shared_ms = now_ms;
 	if (route->here)
 		limit_given(&route->limits, route->in_flight);
-	ticket->mark.runs = false;
-	ticket->made = 0;
+	ticket->attempt.mark.runs = false;
+	ticket->report.stream_events = 0;
 	if (route->here && is_non_streaming(ticket))
-		limit_runs(&route->limits, &ticket->mark, now_ms);
+		limit_runs(&route->limits, &ticket->attempt.mark, now_ms);
 	/*
 	 * Other routers' requests might be non-streaming, so assume they are.
 	 */
-	ticket->behind = route->silence.whole > 0 || route->others > 0;
+	ticket->attempt.behind = route->silence.whole > 0 || route->others > 0;
 	silence_given(&route->silence, &(struct silence_request){
-	    ticket->prompt_tokens, ticket->whole }, now_ms);
-	ticket->owed_tokens = route->silence.tokens;
+	    ticket->prompt_tokens, ticket->non_streaming }, now_ms);
+	ticket->attempt.owed_tokens = route->silence.tokens;
 	route_listen(route);
 	model->in_flight[ticket->class]++;
 	model->turn = route->id;
-	model->caller_turn = MAX(ticket->turn, model->caller_turn);
-	ticket->trial = route->guarded && breaker_admit(&route->breaker);
-	ticket->free_retry = ticket->trial || route->half_open;
-	if (ticket->free_retry || failure_is_confirmed(route) ||
+	model->caller_turn = MAX(ticket->wait.turn, model->caller_turn);
+	ticket->attempt.trial = route->guarded &&
+	    breaker_admit(&route->breaker);
+	ticket->retry.is_free = ticket->attempt.trial || route->half_open;
+	if (ticket->retry.is_free || failure_is_confirmed(route) ||
 	    route_is_hung(route))
 		route->tried_ms = now_ms;
 	ticket->route = route;
 	pace_given(ticket, now_ms);
 	prompt_given(schedule, ticket, now_ms);
-	replica_explain(ticket, offer, now_ms);
-	stpcpy(ticket->id, route_model_id(route));
-	ticket->cloud = route->cloud;
-	ticket->here = route->here;
-	ticket->loaded_context = route->context;
-	ticket->plain_context = route->plain_context;
+	replica_explain(ticket, search, now_ms);
+	stpcpy(ticket->result.id, route_model_id(route));
+	ticket->result.cloud = route->replica.cloud;
+	ticket->result.here = route->here;
+	ticket->result.loaded_context = route->replica.context;
+	ticket->result.plain_context = route->replica.plain_context;
 	/* Another cluster manages its own model loading. */
-	ticket->cold = !route->loaded && !route->abroad;
+	ticket->attempt.cold = !route->loaded && !route->abroad;
 	swap_given(route, now_ms);
-	ticket->began = false;
-	ticket->begun = route->silence.begun;
-	ticket->given_ms = now_ms;
-	ticket->waited_ms += now_ms - ticket->queued_ms;
-	ticket->attempts++;
-	memcpy(ticket->node, backend->node, sizeof(ticket->node));
-	memcpy(ticket->backend, backend->name, sizeof(ticket->backend));
+	ticket->attempt.began = false;
+	ticket->attempt.begun = route->silence.begun;
+	ticket->attempt.given_ms = now_ms;
+	ticket->result.waited_ms += now_ms - ticket->wait.queued_ms;
+	ticket->result.attempts++;
+	memcpy(ticket->result.node, backend->node, sizeof(ticket->result.node));
+	memcpy(ticket->result.backend, backend->name,
+	    sizeof(ticket->result.backend));
 	ticket->state = TICKET_RUNS;
 }
 
 static bool
 ran_alone(const struct sched_route *route, const struct ticket *ticket)
 {
-	return route->in_flight == 1 && route->shared_ms < ticket->given_ms;
+	return route->in_flight == 1 &&
+	    route->stats.shared_ms < ticket->attempt.given_ms;
 }
 
 static struct limit_wanted
@@ -224,8 +230,9 @@ record_breaker(struct schedule *schedule, struct ticket *ticket,
 	struct sched_route *route = ticket->route;
 
 	breaker_record(&route->breaker, &schedule->breaker, event,
-	    ticket->trial, route->limit, now_ms, random_draw(&schedule->seed));
-	ticket->trial = false;
+	    ticket->attempt.trial, route->limit, now_ms,
+	    random_draw(&schedule->seed));
+	ticket->attempt.trial = false;
 	route_refresh(route);
 }
 
@@ -269,13 +276,13 @@ static bool
 is_overdue(const struct sched_route *route, const struct ticket *ticket,
     const struct silence_request *request, int64_t now_ms)
 {
-	int64_t limit_ms, waited_ms = now_ms - (ticket->given_ms >
-	    route->answered_ms ? ticket->given_ms : route->answered_ms);
+	int64_t limit_ms, waited_ms = now_ms - (ticket->attempt.given_ms >
+	    route->answered_ms ? ticket->attempt.given_ms : route->answered_ms);
 
-	if (ticket->cold || waited_ms <= SILENCE_MIN_MS)
+	if (ticket->attempt.cold || waited_ms <= SILENCE_MIN_MS)
 		return false;
 	limit_ms = overdue_ms(route, request,
-	    ticket->given_ms >= route->silence.abandoned_ms ? 1 :
+	    ticket->attempt.given_ms >= route->silence.abandoned_ms ? 1 :
 	    OVERDUE_FACTOR);
 	return limit_ms > 0 && waited_ms > limit_ms;
 }
@@ -289,15 +296,16 @@ learn_silence(struct sched_route *route, const struct ticket *ticket,
     enum ticket_outcome outcome, int64_t now_ms)
 {
 	const struct silence_request request = {
-		ticket->prompt_tokens, ticket->whole
+		ticket->prompt_tokens, ticket->non_streaming
 	};
 
 	if (outcome == TICKET_LEFT &&
 	    is_overdue(route, ticket, &request, now_ms))
-		silence_abandoned(&route->silence, ticket->given_ms, now_ms);
-	if (outcome == TICKET_DONE && !ticket->cold)
+		silence_abandoned(&route->silence, ticket->attempt.given_ms,
+		    now_ms);
+	if (outcome == TICKET_DONE && !ticket->attempt.cold)
 		silence_answered(&route->silence, &request,
-		    now_ms - ticket->given_ms, now_ms);
+		    now_ms - ticket->attempt.given_ms, now_ms);
 	else
 		silence_left(&route->silence, &request, now_ms);
 	if (outcome == TICKET_DONE)
@@ -318,15 +326,16 @@ count_tokens(struct ticket *ticket, unsigned int tokens, int64_t now_ms)
 	struct sched_route *route = ticket->route;
 	struct limit_wanted times;
 
-	if (!ticket->mark.runs || (!is_non_streaming(ticket) &&
-	    now_ms - ticket->mark.at_ms < TOKENS_MS))
+	if (!ticket->attempt.mark.runs || (!is_non_streaming(ticket) &&
+	    now_ms - ticket->attempt.mark.at_ms < TOKENS_MS))
 		return;
 	times = latency_targets(route);
-	if (ticket->held)
-		limit_skip(&route->limits, &ticket->mark, tokens, now_ms);
-	else
-		limit_tokens(&route->limits, &times, &ticket->mark, tokens,
+	if (ticket->report.client_paused)
+		limit_skip(&route->limits, &ticket->attempt.mark, tokens,
 		    now_ms);
+	else
+		limit_tokens(&route->limits, &times, &ticket->attempt.mark,
+		    tokens, now_ms);
 	route_refresh(route);
 }
 
@@ -340,8 +349,9 @@ ticket_goes_on(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	now_ms = schedule_now(schedule, now_ms);
 	record_progress(route, now_ms);
 	route_listen(route);
-	sense_goes_on(&route->sense, ticket->caller, ticket->alike, now_ms);
-	count_tokens(ticket, ticket->made, now_ms);
+	sense_goes_on(&route->sense, ticket->caller,
+	    ticket->report.repeated_tokens, now_ms);
+	count_tokens(ticket, ticket->report.stream_events, now_ms);
 }
 
 void
@@ -351,40 +361,41 @@ ticket_began(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	struct limit_wanted times;
 	double ttft_ms;
 
-	if (ticket->state != TICKET_RUNS || ticket->began)
+	if (ticket->state != TICKET_RUNS || ticket->attempt.began)
 		return;
 	now_ms = schedule_now(schedule, now_ms);
-	ttft_ms = (double)(now_ms - ticket->given_ms);
+	ttft_ms = (double)(now_ms - ticket->attempt.given_ms);
 	learn_silence(route, ticket, TICKET_DONE, now_ms);
-	ticket->began = true;
+	ticket->attempt.began = true;
 	swap_ended(&schedule->routes, route, true, now_ms);
-	ticket->resumed += ticket->resumes;
-	ticket->began_ms = now_ms;
-	if (!ticket->whole) {
+	ticket->result.resumed += ticket->report.resumes;
+	ticket->attempt.began_ms = now_ms;
+	if (!ticket->non_streaming) {
 		prompt_ended(schedule, ticket, true, 0, now_ms);
 		pace_began(ticket, now_ms);
 	}
-	route->plain = ticket->plain;
+	route->replica.plain = ticket->report.default_context;
 	/* A trial request succeeds as soon as its first byte arrives. */
-	if (ticket->trial)
+	if (ticket->attempt.trial)
 		record_breaker(schedule, ticket, BREAKER_GOOD, now_ms);
-	if (schedule->options.hedges && !ticket->cold)
+	if (schedule->options.hedges && !ticket->attempt.cold)
 		schedule_measure(&route->model->firsts, ttft_ms, now_ms);
 	if (!route->here)
 		return;
 	times = latency_targets(route);
-	if (!ticket->cold)
-		schedule_measure(&route->ttft, ttft_ms, now_ms);
+	if (!ticket->attempt.cold)
+		schedule_measure(&route->stats.ttft, ttft_ms, now_ms);
 	/* A wait behind the load of another model says nothing about slots. */
-	if (!ticket->cold && !ticket->whole &&
-	    route->backend->loaded_ms < ticket->given_ms)
+	if (!ticket->attempt.cold && !ticket->non_streaming &&
+	    route->backend->loaded_ms < ticket->attempt.given_ms)
 		limit_first(&route->limits, &times, ttft_ms,
-		    (unsigned int)ticket->owed_tokens,
-		    ticket->beside < MAX(1, route->limits.most_running),
-		    ticket->given_ms, now_ms);
-	if (!ticket->mark.runs) {
-		limit_runs(&route->limits, &ticket->mark, now_ms);
-		ticket->mark.tokens = ticket->made;
+		    (unsigned int)ticket->attempt.owed_tokens,
+		    ticket->result.concurrent_requests < MAX(1,
+		    route->limits.most_running), ticket->attempt.given_ms,
+		    now_ms);
+	if (!ticket->attempt.mark.runs) {
+		limit_runs(&route->limits, &ticket->attempt.mark, now_ms);
+		ticket->attempt.mark.tokens = ticket->report.stream_events;
 	}
 	route_refresh(route);
 }
@@ -397,20 +408,22 @@ learn_tpot(struct sched_route *route, const struct ticket *ticket,
 
 	if (tokens < TPOT_TOKENS_MIN)
 		return;
-	if (!ticket->began || ticket->whole) {
+	if (!ticket->attempt.began || ticket->non_streaming) {
 		/* This includes the prompt, so the lowest value is the best. */
-		tpot_ms = (double)(now_ms - ticket->given_ms) / tokens;
-		if (route->whole_tpot_ms == 0 || tpot_ms < route->whole_tpot_ms)
-			route->whole_tpot_ms = (float)tpot_ms;
+		tpot_ms = (double)(now_ms - ticket->attempt.given_ms) / tokens;
+		if (route->stats.whole_tpot_ms == 0 ||
+		    tpot_ms < route->stats.whole_tpot_ms)
+			route->stats.whole_tpot_ms = (float)tpot_ms;
 		return;
 	}
-	tpot_ms = (double)(now_ms - ticket->began_ms) / (tokens - 1);
+	tpot_ms = (double)(now_ms - ticket->attempt.began_ms) / (tokens - 1);
 	route->tpot_ms = route->tpot_ms == 0 ? (float)tpot_ms :
 	    route->tpot_ms + TPOT_WEIGHT * ((float)tpot_ms - route->tpot_ms);
-	route->tpot_at_ms = now_ms;
-	route->outlier.later += ticket->began_ms > route->outlier.suspected_ms;
+	route->stats.tpot_at_ms = now_ms;
+	route->outlier.later +=
+	    ticket->attempt.began_ms > route->outlier.suspected_ms;
 	if (route->here)
-		schedule_measure(&route->tpot, tpot_ms, now_ms);
+		schedule_measure(&route->stats.tpot, tpot_ms, now_ms);
 }
 
 /*
@@ -434,9 +447,9 @@ learn_limit(struct sched_route *route, struct ticket *ticket,
 	bool whole = is_non_streaming(ticket);
 
 	/* The events of a stream count even if no token was recognized. */
-	if (!whole && tokens < ticket->made)
-		tokens = ticket->made;
-	if (whole && ticket->cold)
+	if (!whole && tokens < ticket->report.stream_events)
+		tokens = ticket->report.stream_events;
+	if (whole && ticket->attempt.cold)
 		/* Ignore this sample; it includes loading the model. */;
 	else if (outcome == TICKET_DONE ||
 	    (outcome == TICKET_LEFT && tokens > 0))
@@ -444,8 +457,8 @@ learn_limit(struct sched_route *route, struct ticket *ticket,
 		    now_ms);
 	else if (outcome == TICKET_BUSY && route->here && route->loaded)
 		limit_refused(&route->limits, route->in_flight +
-		    route->others - 1u, ticket->given_ms, now_ms);
-	limit_stops(&route->limits, &ticket->mark, now_ms);
+		    route->others - 1u, ticket->attempt.given_ms, now_ms);
+	limit_stops(&route->limits, &ticket->attempt.mark, now_ms);
 }
 
 /*
@@ -456,14 +469,15 @@ static void
 learn_prompt(struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)
 {
-	float speed = ticket->prompt_speed;
-	int64_t took_ms = ticket->began_ms - ticket->given_ms;
+	float speed = ticket->report.prompt_speed;
+	int64_t took_ms = ticket->attempt.began_ms - ticket->attempt.given_ms;
 
-	if (ticket->cold || ticket->prompt_counted < PROMPT_SPEED_TOKENS_MIN)
+	if (ticket->attempt.cold ||
+	    ticket->report.prompt_counted < PROMPT_SPEED_TOKENS_MIN)
 		return;
-	if (speed == 0 && ticket->began && took_ms > 0 &&
+	if (speed == 0 && ticket->attempt.began && took_ms > 0 &&
 	    ran_alone(route, ticket))
-		speed = 1000.0f * (float)ticket->prompt_counted /
+		speed = 1000.0f * (float)ticket->report.prompt_counted /
 		    (float)took_ms;
 	prompt_speed_add(&route->prompt, speed, now_ms);
 }
@@ -473,8 +487,8 @@ static void
 count_failure(struct schedule *schedule, struct sched_route *route,
     int64_t now_ms)
 {
-	route->failures++;
-	route->bad++;
+	route->stats.failures++;
+	route->stats.bad++;
 	retry_record(&route->model->retry, false, now_ms);
 	breaker_record(&route->breaker, &schedule->breaker, BREAKER_BAD, false,
 	    route->limit, now_ms, random_draw(&schedule->seed));
@@ -496,12 +510,12 @@ learn_failure(struct sched_route *route, const struct ticket *ticket,
 {
 	int64_t patience_ms = SILENT_FACTOR * route->model->rule->ttft_ms;
 
-	route->failures++;
+	route->stats.failures++;
 	route->backend->failures++;
-	route->bad++;
+	route->stats.bad++;
 	record_retries(route->model, ticket, false, now_ms);
-	if (!ticket->began && !ticket->cold &&
-	    now_ms - ticket->given_ms > patience_ms)
+	if (!ticket->attempt.began && !ticket->attempt.cold &&
+	    now_ms - ticket->attempt.given_ms > patience_ms)
 		limit_timed_out(&route->limits, now_ms);
 }
 
@@ -524,11 +538,11 @@ blame_previous_route(struct schedule *schedule, struct ticket *ticket,
 	uint32_t i;
 
 	for (i = 0; i < model->count && route == NULL; i++)
-		if (model->routes[i]->id == ticket->refused_by)
+		if (model->routes[i]->id == ticket->retry.refused_by)
 			route = model->routes[i];
-	ticket->refused_by = 0;
+	ticket->retry.refused_by = 0;
 	if (route == NULL || blame_of(route) == NULL ||
-	    !blame_is_able(route->blame, ticket->shape,
+	    !blame_is_able(route->blame, ticket->report.shape,
 	    ticket->prompt_tokens))
 		return;
 	route->blame->proven = true;
@@ -540,13 +554,13 @@ learn_answer(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 {
 	struct sched_route *route = ticket->route;
 
-	route->plain = ticket->plain;
-	if (ticket->refused_by != 0)
+	route->replica.plain = ticket->report.default_context;
+	if (ticket->retry.refused_by != 0)
 		blame_previous_route(schedule, ticket, now_ms);
-	if (route->model->faulty == ticket->shape)
+	if (route->model->faulty == ticket->report.shape)
 		route->model->faulty = 0;
 	if (blame_of(route) != NULL)
-		blame_answered(route->blame, ticket->shape,
+		blame_answered(route->blame, ticket->report.shape,
 		    ticket->prompt_tokens);
 }
 
@@ -559,13 +573,14 @@ ticket_blame(struct schedule *schedule, struct ticket *ticket,
 	 * the shape has succeeded before, all backends may be unhealthy
 	 * instead.
 	 */
-	if (ticket->refused_by != 0 && (route->blame == NULL || !blame_knows(
-	    route->blame, ticket->shape, ticket->prompt_tokens)))
-		route->model->faulty = ticket->shape;
+	if (ticket->retry.refused_by != 0 &&
+	    (route->blame == NULL || !blame_knows(route->blame,
+	    ticket->report.shape, ticket->prompt_tokens)))
+		route->model->faulty = ticket->report.shape;
 	else if (route->blame != NULL && blame_error(route->blame,
-	    ticket->shape, ticket->prompt_tokens, ticket->caller))
+	    ticket->report.shape, ticket->prompt_tokens, ticket->caller))
 		count_failure(schedule, route, now_ms);
-	ticket->refused_by = 0;
+	ticket->retry.refused_by = 0;
 }
 
 /*
@@ -580,7 +595,7 @@ throttle_route(struct sched_route *route, const struct ticket *ticket,
 
 	if (route->model->queue.count == 0 || route->blame == NULL)
 		return;
-	until_ms = now_ms + blame_pause_ms(route->blame, ticket->shape,
+	until_ms = now_ms + blame_pause_ms(route->blame, ticket->report.shape,
 	    ticket->prompt_tokens);
 	route->busy_ms = MAX(until_ms, route->busy_ms);
 }
@@ -593,9 +608,9 @@ fails_trial(const struct ticket *ticket, enum ticket_outcome outcome)
 {
 	const struct sched_route *route = ticket->route;
 
-	return outcome == TICKET_ERROR && ticket->trial &&
+	return outcome == TICKET_ERROR && ticket->attempt.trial &&
 	    route->blame != NULL && blame_is_able(route->blame,
-	    ticket->shape, ticket->prompt_tokens);
+	    ticket->report.shape, ticket->prompt_tokens);
 }
 
 /*
@@ -642,17 +657,18 @@ ticket_release(struct schedule *schedule, struct ticket *ticket,
 	struct sched_model *model = route->model;
 
 	share_time(route, now_ms);
-	if (!ticket->began)
+	if (!ticket->attempt.began)
 		learn_silence(route, ticket, outcome, now_ms);
 	failure_record(schedule, ticket, outcome, tokens, now_ms);
-	route->tokens += tokens;
+	route->stats.tokens += tokens;
 	model->tokens += tokens;
-	if (outcome == TICKET_LEFT && ticket->cold && !ticket->began)
-		route->loads_ms = now_ms + route_load_ms(route);
+	if (outcome == TICKET_LEFT && ticket->attempt.cold &&
+	    !ticket->attempt.began)
+		route->memory.loads_ms = now_ms + route_load_ms(route);
 	if (outcome == TICKET_DONE) {
 		learn_prompt(route, ticket, now_ms);
 		learn_answer(schedule, ticket, now_ms);
-		route->good++;
+		route->stats.good++;
 		record_retries(model, ticket, true, now_ms);
 	} else if (outcome == TICKET_UNREACHED || outcome == TICKET_FAILED)
 		learn_failure(route, ticket, now_ms);
@@ -663,22 +679,22 @@ ticket_release(struct schedule *schedule, struct ticket *ticket,
 		    (random_draw(&schedule->seed) % BUSY_MORE_MS);
 	if (outcome == TICKET_DONE || outcome == TICKET_LEFT)
 		learn_tpot(route, ticket, tokens, now_ms);
-	sense_ended(&route->sense, ticket->caller, ticket->alike, tokens,
-	    now_ms);
+	sense_ended(&route->sense, ticket->caller,
+	    ticket->report.repeated_tokens, tokens, now_ms);
 	record_breaker(schedule, ticket, fails_trial(ticket, outcome) ?
 	    BREAKER_BAD : events[outcome], now_ms);
 	learn_limit(route, ticket, outcome, tokens, now_ms);
 	route_refresh(route);
-	if (!ticket->began || ticket->whole)
+	if (!ticket->attempt.began || ticket->non_streaming)
 		prompt_ended(schedule, ticket, outcome == TICKET_DONE, tokens,
 		    now_ms);
 	affinity_end(schedule, ticket, outcome, now_ms);
 	if (route->in_flight > 1)
-		route->shared_ms = now_ms;
+		route->stats.shared_ms = now_ms;
 	assert(route->in_flight > 0 && model->in_flight[ticket->class] > 0);
 	/* The router goes on with a load that a request has only started. */
 	if (outcome == TICKET_DONE ||
-	    (route->in_flight == 1 && !ticket->load_only))
+	    (route->in_flight == 1 && !ticket->result.load_only))
 		swap_ended(&schedule->routes, route, outcome == TICKET_DONE,
 		    now_ms);
 	count_in_flight(route, -1);

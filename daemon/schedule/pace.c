@@ -17,19 +17,21 @@
 #define WEIGHT		0.2f	/* of the newest sample */
 
 bool
-pace_holds(const struct ticket *ticket, struct offer *offer, int64_t now_ms)
+pace_holds(const struct ticket *ticket, struct route_search *search,
+    int64_t now_ms)
 {
-	const struct sched_route *route = offer->route;
+	const struct sched_route *route = search->route;
 	/* A request must not time out while a slot is free. */
-	int64_t until_ms = MIN(route->prompts_end_ms - LEAD_MS,
-	    (ticket->queued_ms + ticket->due_ms) / 2);
+	int64_t until_ms = MIN(route->prompts.end_ms - LEAD_MS,
+	    (ticket->wait.queued_ms + ticket->wait.due_ms) / 2);
 
 	/* A non-streaming response does not show when its prompt is done. */
-	if (route->paced == 0 || until_ms <= now_ms || ticket->whole ||
-	    route->silence.whole > 0 || ticket_is_pinned(ticket) ||
+	if (route->pace.requests_left == 0 || until_ms <= now_ms ||
+	    ticket->non_streaming || route->silence.whole > 0 ||
+	    ticket_is_pinned(ticket) ||
 	    route->model->rule->policy != SCHEDULE_AUTO)
 		return false;
-	offer->later_ms = MIN(until_ms, offer->later_ms);
+	search->later_ms = MIN(until_ms, search->later_ms);
 	return true;
 }
 
@@ -38,22 +40,23 @@ pace_given(struct ticket *ticket, int64_t now_ms)
 {
 	struct sched_route *route = ticket->route;
 
-	ticket->overlaps = route->prompts_end_ms - LEAD_MS > now_ms;
-	if (route->paced > 0)
-		route->paced--;
+	ticket->attempt.overlaps = route->prompts.end_ms - LEAD_MS > now_ms;
+	if (route->pace.requests_left > 0)
+		route->pace.requests_left--;
 }
 
 void
 pace_began(const struct ticket *ticket, int64_t now_ms)
 {
 	struct sched_route *route = ticket->route;
-	float ms = (float)(now_ms - ticket->given_ms);
+	float ms = (float)(now_ms - ticket->attempt.given_ms);
 
-	if (ticket->cold || route->cloud || route->abroad)
+	if (ticket->attempt.cold || route->replica.cloud || route->abroad)
 		return;
-	if (!ticket->overlaps)
-		route->first_ms += (route->first_ms == 0 ? 1 : WEIGHT) *
-		    (ms - route->first_ms);
-	else if (route->first_ms > 0 && ms > DELAYED * route->first_ms)
-		route->paced = PACED_REQUESTS;
+	if (!ticket->attempt.overlaps)
+		route->pace.first_ms += (route->pace.first_ms == 0 ? 1 :
+		    WEIGHT) * (ms - route->pace.first_ms);
+	else if (route->pace.first_ms > 0 &&
+	    ms > DELAYED * route->pace.first_ms)
+		route->pace.requests_left = PACED_REQUESTS;
 }

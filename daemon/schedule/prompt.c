@@ -28,7 +28,7 @@ key_of(uint64_t prefix, const struct sched_model *model,
     const struct sched_route *route)
 {
 	return hash_mix(hash_mix(prefix ^ (route == NULL ? 0 :
-	    route->id + route->unloads)) + model->id);
+	    route->id + route->memory.unloads)) + model->id);
 }
 
 /* Return the tokens that were stored with the key, or 0. */
@@ -64,14 +64,15 @@ prompt_find(const struct schedule *schedule, const struct sched_model *model,
 	while (count > 0 && look_up(schedule,
 	    key_of(ticket->marks->hashes[count - 1], model, NULL)) == 0)
 		count--;
-	ticket->seen_marks = count;
+	ticket->cache.seen_marks = count;
 }
 
 uint32_t
 prompt_cached(const struct schedule *schedule, const struct ticket *ticket,
     const struct sched_route *route)
 {
-	uint32_t i = ticket->marks == NULL ? 0 : ticket->seen_marks, tokens = 0;
+	uint32_t i = ticket->marks == NULL ? 0 : ticket->cache.seen_marks,
+	    tokens = 0;
 
 	for (; i > 0 && tokens == 0; i--)
 		tokens = look_up(schedule, key_of(ticket->marks->hashes[i - 1],
@@ -79,15 +80,15 @@ prompt_cached(const struct schedule *schedule, const struct ticket *ticket,
 	if (ticket->shared_tokens > tokens &&
 	    route_has_prefix(schedule, ticket, route))
 		tokens = ticket->shared_tokens;
-	if (route->id == ticket->home)
-		tokens = MAX(tokens, ticket->cached_tokens);
+	if (route->id == ticket->cache.affinity_backend)
+		tokens = MAX(tokens, ticket->cache.tokens);
 	return MIN(tokens, ticket->prompt_tokens);
 }
 
 float
 prompt_token_ms(const struct sched_route *route, bool cached)
 {
-	const struct prompt_cost *cost = &route->costs[cached];
+	const struct prompt_cost *cost = &route->prompts.costs[cached];
 
 	return cost->ms > 0 ? cost->ms / cost->tokens : 0;
 }
@@ -101,8 +102,8 @@ prompt_assumed_ms(const struct sched_route *route, int64_t now_ms)
 	if (own_ms == 0)
 		return other_ms;
 	/* A route that was slow once must get requests to show otherwise. */
-	return now_ms - route->sampled_ms > STALE_MS ? MIN(own_ms, other_ms) :
-	    own_ms;
+	return now_ms - route->prompts.sampled_ms > STALE_MS ?
+	    MIN(own_ms, other_ms) : own_ms;
 }
 
 float
@@ -122,14 +123,14 @@ prompt_given(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	const struct sched_model *model = route->model;
 	uint32_t i, count = ticket->marks == NULL ? 0 : ticket->marks->count;
 
-	ticket->hit_tokens = prompt_cached(schedule, ticket, route);
+	ticket->attempt.hit_tokens = prompt_cached(schedule, ticket, route);
 	ticket->prompt_ms = (int64_t)prompt_ms(ticket, route,
-	    ticket->hit_tokens, now_ms);
-	route->prompts_end_ms = MAX(now_ms, route->prompts_end_ms) +
+	    ticket->attempt.hit_tokens, now_ms);
+	route->prompts.end_ms = MAX(now_ms, route->prompts.end_ms) +
 	    ticket->prompt_ms;
-	route->prompts_ms += ticket->prompt_ms;
+	route->prompts.pending_ms += ticket->prompt_ms;
 	if (route->silence.owed == 1)
-		route->explained_ms = route->prompts_ms;
+		route->prompts.explained_ms = route->prompts.pending_ms;
 	for (i = 0; i < count; i++) {
 		store(schedule, key_of(ticket->marks->hashes[i], model, NULL),
 		    1);
@@ -143,7 +144,7 @@ prompt_given(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 static void
 add_sample(struct sched_route *route, bool cached, float ms, float tokens)
 {
-	struct prompt_cost *cost = &route->costs[cached];
+	struct prompt_cost *cost = &route->prompts.costs[cached];
 
 	cost->ms = DECAY * cost->ms + ms;
 	cost->tokens = DECAY * cost->tokens + tokens;
@@ -156,15 +157,16 @@ static void
 learn_from_stream(struct sched_route *route, const struct ticket *ticket,
     float ms)
 {
-	uint32_t missed = ticket->prompt_tokens - ticket->hit_tokens;
-	bool cached = ticket->hit_tokens > missed;
+	uint32_t missed = ticket->prompt_tokens - ticket->attempt.hit_tokens;
+	bool cached = ticket->attempt.hit_tokens > missed;
 
 	/* Prompts in one batch end together, which would hide the saving. */
-	if (cached && (ticket->overlaps || route->silence.owed > 0))
+	if (cached && (ticket->attempt.overlaps || route->silence.owed > 0))
 		return;
 	if (cached)
 		ms -= (float)missed * prompt_token_ms(route, false);
-	add_sample(route, cached, ms, (float)MAX(missed, ticket->hit_tokens));
+	add_sample(route, cached, ms,
+	    (float)MAX(missed, ticket->attempt.hit_tokens));
 }
 
 /* On a fast route, the time for a short prompt is mostly fixed overhead. */
@@ -172,7 +174,8 @@ static bool
 is_too_short(const struct sched_route *route, const struct ticket *ticket,
     float ms)
 {
-	float normal_ms = ticket->whole ? route->mean_ms : route->first_ms;
+	float normal_ms = ticket->non_streaming ? route->stats.mean_ms :
+	    route->pace.first_ms;
 
 	if (normal_ms == 0)
 		normal_ms = ms;
@@ -185,10 +188,11 @@ static bool
 is_stall(struct sched_route *route, float ms, float tokens)
 {
 	float expected_ms = prompt_token_ms(route, false) * tokens;
-	bool repeated = route->stalled;
+	bool repeated = route->prompts.stalled;
 
-	route->stalled = expected_ms > 0 && ms > STALL_FACTOR * expected_ms;
-	return route->stalled && !repeated;
+	route->prompts.stalled = expected_ms > 0 &&
+	    ms > STALL_FACTOR * expected_ms;
+	return route->prompts.stalled && !repeated;
 }
 
 static void
@@ -198,18 +202,18 @@ learn_cost(struct sched_route *route, const struct ticket *ticket, float ms,
 	float tokens = (float)ticket->prompt_tokens +
 	    OUTPUT_TOKEN_COST * (float)MAX(1, output_tokens);
 
-	if (ticket->cold || is_too_short(route, ticket, ms) ||
-	    (ticket->whole && now_ms < route->model->streamed_ms) ||
+	if (ticket->attempt.cold || is_too_short(route, ticket, ms) ||
+	    (ticket->non_streaming && now_ms < route->model->streamed_ms) ||
 	    is_stall(route, ms, tokens))
 		return;
-	if (now_ms - route->sampled_ms > STALE_MS) {
-		route->costs[false].ms *= STALE_DECAY;
-		route->costs[false].tokens *= STALE_DECAY;
+	if (now_ms - route->prompts.sampled_ms > STALE_MS) {
+		route->prompts.costs[false].ms *= STALE_DECAY;
+		route->prompts.costs[false].tokens *= STALE_DECAY;
 	}
-	route->sampled_ms = now_ms;
-	if (ticket->whole) {
+	route->prompts.sampled_ms = now_ms;
+	if (ticket->non_streaming) {
 		add_sample(route, false, ms,
-		    tokens - (float)ticket->hit_tokens);
+		    tokens - (float)ticket->attempt.hit_tokens);
 		return;
 	}
 	learn_from_stream(route, ticket, ms);
@@ -222,21 +226,22 @@ prompt_ended(struct schedule *schedule, const struct ticket *ticket,
 {
 	struct sched_route *route = ticket->route;
 	/* A duration would mostly show how many requests ran at once. */
-	float ms = (float)(route->share_ms - ticket->share_ms);
+	float ms = (float)(route->prompts.share_ms - ticket->attempt.share_ms);
 
-	if (!ticket->whole) {
-		ms = (float)(now_ms - MAX(ticket->given_ms,
-		    route->prompted_ms));
-		route->prompted_ms = now_ms;
+	if (!ticket->non_streaming) {
+		ms = (float)(now_ms - MAX(ticket->attempt.given_ms,
+		    route->prompts.finished_ms));
+		route->prompts.finished_ms = now_ms;
 	}
-	route->prompts_ms -= ticket->prompt_ms;
-	if (processed || route->prompts_ms < route->explained_ms)
-		route->explained_ms = route->prompts_ms;
+	route->prompts.pending_ms -= ticket->prompt_ms;
+	if (processed ||
+	    route->prompts.pending_ms < route->prompts.explained_ms)
+		route->prompts.explained_ms = route->prompts.pending_ms;
 	/* The prompt of a non-streaming response may be finished already. */
 	if (route->silence.whole == 0 ||
-	    route->prompts_end_ms > now_ms + route->prompts_ms)
-		route->prompts_end_ms = now_ms + route->prompts_ms;
-	if (route->paced > 0)
+	    route->prompts.end_ms > now_ms + route->prompts.pending_ms)
+		route->prompts.end_ms = now_ms + route->prompts.pending_ms;
+	if (route->pace.requests_left > 0)
 		route->model->wake_ms = INT64_MIN;
 	if (!processed)
 		return;

@@ -42,19 +42,20 @@ bool
 ticket_is_restricted(const struct ticket *ticket)
 {
 	return ticket->pin_node != NULL || ticket->pin_backend != NULL ||
-	    ticket->tries > 0 || ticket->stays;
+	    ticket->retry.tries > 0 || ticket->local_only;
 }
 
 static struct ticket *
 oldest_of(const struct queue *queue, int class)
 {
-	return TICKET_OF(queue->classes[class].by_arrival.first, by_arrival);
+	return TICKET_OF(queue->classes[class].by_arrival.first,
+	    wait.by_arrival);
 }
 
 struct ticket *
 queue_first(const struct queue *queue, enum schedule_class class)
 {
-	return TICKET_OF(queue->classes[class].by_turn.first, by_turn);
+	return TICKET_OF(queue->classes[class].by_turn.first, wait.by_turn);
 }
 
 /* Return the oldest or newest ticket with the caller and class of this one. */
@@ -63,23 +64,23 @@ first_of_caller(const struct queue *queue, const struct ticket *ticket,
     bool newest)
 {
 	const struct ordering *order = &queue->classes[ticket->class].by_caller;
-	struct order_node *node = order_find(order, ticket->by_caller.group,
-	    newest ? INT64_MAX : INT64_MIN);
+	struct order_node *node = order_find(order,
+	    ticket->wait.by_caller.group, newest ? INT64_MAX : INT64_MIN);
 
 	if (!newest)
 		node = node != NULL ? node->next : order->first;
-	return TICKET_OF(node, by_caller);
+	return TICKET_OF(node, wait.by_caller);
 }
 
 static struct ticket *
 next_of_caller(const struct ticket *ticket, bool newest)
 {
-	struct order_node *node = newest ? ticket->by_caller.previous :
-	    ticket->by_caller.next;
+	struct order_node *node = newest ? ticket->wait.by_caller.previous :
+	    ticket->wait.by_caller.next;
 
-	if (node == NULL || node->group != ticket->by_caller.group)
+	if (node == NULL || node->group != ticket->wait.by_caller.group)
 		return NULL;
-	return container_of(node, struct ticket, by_caller);
+	return container_of(node, struct ticket, wait.by_caller);
 }
 
 static bool
@@ -94,18 +95,19 @@ queue_put(struct queue *queue, struct ticket *ticket)
 	struct queue_class *class = &queue->classes[ticket->class];
 
 	/* An empty queue ends the growth, unless refusals have emptied it. */
-	if (queue->count == 0 && !is_shedding(queue, ticket->queued_ms)) {
+	if (queue->count == 0 && !is_shedding(queue, ticket->wait.queued_ms)) {
 		queue->record = queue->peak = queue->rises = 0;
 		queue->sample_ms = queue->grows_ms = 0;
 	}
-	order_insert(&class->by_arrival, &ticket->by_arrival, 0,
+	order_insert(&class->by_arrival, &ticket->wait.by_arrival, 0,
 	    ticket->asked_ms);
-	order_insert(&class->by_turn, &ticket->by_turn, ticket->turn,
+	order_insert(&class->by_turn, &ticket->wait.by_turn, ticket->wait.turn,
 	    ticket->asked_ms);
-	order_insert(&class->by_caller, &ticket->by_caller, ticket->caller,
+	order_insert(&class->by_caller, &ticket->wait.by_caller, ticket->caller,
 	    ticket->asked_ms);
-	order_insert(&queue->by_due, &ticket->by_due, 0, ticket->due_ms);
-	ticket->scanned = queue->scans;
+	order_insert(&queue->by_due, &ticket->wait.by_due, 0,
+	    ticket->wait.due_ms);
+	ticket->wait.scanned = queue->scans;
 	queue->count++;
 	queue->restricted += ticket_is_restricted(ticket);
 	queue->by_kinds[ticket->kinds & SCHEDULE_ANY]++;
@@ -119,10 +121,10 @@ queue_drop(struct queue *queue, struct ticket *ticket)
 	assert(queue->count > 0);
 	if (class->cursor == ticket)
 		class->cursor = queue_after(ticket);
-	order_remove(&class->by_arrival, &ticket->by_arrival);
-	order_remove(&class->by_turn, &ticket->by_turn);
-	order_remove(&class->by_caller, &ticket->by_caller);
-	order_remove(&queue->by_due, &ticket->by_due);
+	order_remove(&class->by_arrival, &ticket->wait.by_arrival);
+	order_remove(&class->by_turn, &ticket->wait.by_turn);
+	order_remove(&class->by_caller, &ticket->wait.by_caller);
+	order_remove(&queue->by_due, &ticket->wait.by_due);
 	queue->restricted -= ticket_is_restricted(ticket);
 	queue->by_kinds[ticket->kinds & SCHEDULE_ANY]--;
 	if (--queue->count == 0)
@@ -150,14 +152,14 @@ queue_due_ms(const struct queue *queue)
 struct ticket *
 queue_late(struct queue *queue, int64_t now_ms)
 {
-	struct ticket *ticket = TICKET_OF(queue->by_due.first, by_due);
+	struct ticket *ticket = TICKET_OF(queue->by_due.first, wait.by_due);
 
-	if (ticket == NULL || now_ms < ticket->due_ms)
+	if (ticket == NULL || now_ms < ticket->wait.due_ms)
 		return NULL;
 	queue_drop(queue, ticket);
 	/* The timeout of a pinned request does not imply overload. */
-	if (ticket->pin_backend == NULL && ticket->refusal == TICKET_LATE &&
-	    queue->count > 0)
+	if (ticket->pin_backend == NULL &&
+	    ticket->result.refusal == TICKET_LATE && queue->count > 0)
 		queue->overload = true;
 	return ticket;
 }
@@ -166,10 +168,10 @@ static void
 expire_ticket(struct queue *queue, struct ticket *ticket,
     enum ticket_refusal refusal, int64_t now_ms)
 {
-	ticket->refusal = refusal;
-	ticket->due_ms = now_ms;
-	order_remove(&queue->by_due, &ticket->by_due);
-	order_insert(&queue->by_due, &ticket->by_due, 0, now_ms);
+	ticket->result.refusal = refusal;
+	ticket->wait.due_ms = now_ms;
+	order_remove(&queue->by_due, &ticket->wait.by_due);
+	order_insert(&queue->by_due, &ticket->wait.by_due, 0, now_ms);
 }
 
 void
@@ -184,7 +186,7 @@ queue_shed(struct queue *queue, const struct ticket *started, int64_t lead_ms,
 	for (ticket = first_of_caller(queue, started, false);
 	    ticket != NULL && ticket->asked_ms + lead_ms < started->asked_ms &&
 	    left-- > 0; ticket = next_of_caller(ticket, false))
-		if (ticket->attempts == 0 && !ticket->spreads)
+		if (ticket->result.attempts == 0 && !ticket->spreads)
 			expire_ticket(queue, ticket, TICKET_OVERLOAD, now_ms);
 }
 
@@ -199,9 +201,9 @@ displace_oldest(struct queue *queue, enum schedule_class class, int64_t now_ms)
 	int lower;
 
 	for (lower = 0; lower <= (int)class; lower++)
-		for (ticket = oldest_of(queue, lower); ticket != NULL;
-		    ticket = TICKET_OF(ticket->by_arrival.next, by_arrival)) {
-			if (ticket->refusal == TICKET_FULL)
+		for (ticket = oldest_of(queue, lower); ticket != NULL; ticket =
+		    TICKET_OF(ticket->wait.by_arrival.next, wait.by_arrival)) {
+			if (ticket->result.refusal == TICKET_FULL)
 				continue;
 			expire_ticket(queue, ticket, TICKET_FULL, now_ms);
 			return true;
@@ -246,13 +248,13 @@ swap_turns(struct queue *queue, struct ticket *earlier, struct ticket *later)
 {
 	struct ordering *order = &queue->classes[earlier->class].by_turn;
 	struct order_node spare;
-	uint64_t turn = later->turn;
+	uint64_t turn = later->wait.turn;
 
-	later->turn = earlier->turn;
-	earlier->turn = turn;
-	order_replace(order, &earlier->by_turn, &spare);
-	order_replace(order, &later->by_turn, &earlier->by_turn);
-	order_replace(order, &spare, &later->by_turn);
+	later->wait.turn = earlier->wait.turn;
+	earlier->wait.turn = turn;
+	order_replace(order, &earlier->wait.by_turn, &spare);
+	order_replace(order, &later->wait.by_turn, &earlier->wait.by_turn);
+	order_replace(order, &spare, &later->wait.by_turn);
 }
 
 struct ticket *
@@ -266,8 +268,8 @@ queue_pick(struct queue *queue, struct ticket *ticket, int64_t now_ms)
 	if (ticket == NULL)
 		return NULL;
 	next = oldest_of(queue, ticket->class);
-	has_time = 3 * (now_ms - next->queued_ms) <
-	    2 * (next->due_ms - next->queued_ms);
+	has_time = 3 * (now_ms - next->wait.queued_ms) <
+	    2 * (next->wait.due_ms - next->wait.queued_ms);
 	newest = newest_first(queue) || (has_time && now_ms < queue->grows_ms);
 	weight = newest || has_time ? PROMPT_WEIGHT : 0;
 	for (next = first_of_caller(queue, ticket, newest);
@@ -276,14 +278,14 @@ queue_pick(struct queue *queue, struct ticket *ticket, int64_t now_ms)
 		if (rank >= least)
 			break;
 		rank += weight * next->prompt_ms;
-		if (rank < least && next->scanned != queue->scans) {
+		if (rank < least && next->wait.scanned != queue->scans) {
 			pick = next;
 			least = rank;
 		}
 	}
 	if (pick != ticket)
 		swap_turns(queue, ticket, pick);
-	pick->scanned = queue->scans;
+	pick->wait.scanned = queue->scans;
 	return pick;
 }
 
@@ -318,7 +320,7 @@ queue_watch(struct queue *queue, uint32_t in_flight, int64_t period_ms,
 struct ticket *
 queue_after(const struct ticket *ticket)
 {
-	return TICKET_OF(ticket->by_turn.next, by_turn);
+	return TICKET_OF(ticket->wait.by_turn.next, wait.by_turn);
 }
 
 int64_t
@@ -332,7 +334,7 @@ queue_longest_ms(const struct queue *queue, int64_t now_ms)
 	for (class = 0; class < SCHEDULE_CLASSES; class++) {
 		first = oldest_of(queue, class);
 		waits_ms = first == NULL ? 0 :
-		    first->waited_ms + now_ms - first->queued_ms;
+		    first->result.waited_ms + now_ms - first->wait.queued_ms;
 		longest_ms = MAX(waits_ms, longest_ms);
 	}
 	return longest_ms;

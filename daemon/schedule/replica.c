@@ -24,12 +24,12 @@ static uint32_t
 context_for(const struct sched_route *route, const struct replica_needs *needs)
 {
 	if (route->kind != SCHEDULE_OLLAMA)
-		return route->context_limit;
+		return route->replica.context_limit;
 	if (needs->sets_context)
 		return 0;
-	return route->plain_context == 0 ||
-	    (needs->ollama_api && route->context > route->plain_context) ?
-	    route->context_limit : route->plain_context;
+	return route->replica.plain_context == 0 || (needs->ollama_api &&
+	    route->replica.context > route->replica.plain_context) ?
+	    route->replica.context_limit : route->replica.plain_context;
 }
 
 /*
@@ -41,15 +41,15 @@ is_unverified(const struct sched_route *route,
     const struct replica_needs *needs)
 {
 	return needs->context > CONTEXT_MIN && route->kind == SCHEDULE_OLLAMA &&
-	    !route->cloud && route->seen_limit != route->context_limit &&
-	    context_for(route, needs) > 0;
+	    !route->replica.cloud && route->replica.seen_limit !=
+	    route->replica.context_limit && context_for(route, needs) > 0;
 }
 
 static unsigned int
 missing_for(const struct sched_route *route, const struct replica_needs *needs)
 {
-	unsigned int missing = (route->lacks & needs->capabilities) |
-	    (route->rejected & needs->proven_capabilities);
+	unsigned int missing = (route->replica.lacks & needs->capabilities) |
+	    (route->replica.rejected & needs->proven_capabilities);
 
 	/* The router shortens the vectors of a translated response itself. */
 	if (needs->ollama_api && route->kind != SCHEDULE_OLLAMA)
@@ -75,7 +75,7 @@ replica_check(const struct sched_route *route, const struct ticket *ticket,
 	uint32_t context;
 	unsigned int i;
 
-	if ((route->abroad && (ticket->stays || pinned)) ||
+	if ((route->abroad && (ticket->local_only || pinned)) ||
 	    (ticket->pin_node != NULL &&
 	    strcmp(ticket->pin_node, route->backend->node) != 0) ||
 	    (ticket->pin_backend != NULL &&
@@ -83,8 +83,8 @@ replica_check(const struct sched_route *route, const struct ticket *ticket,
 		return REPLICA_NOT_REQUESTED;
 	if ((route->kind & ticket->kinds) == 0)
 		return REPLICA_OTHER_API;
-	for (i = 0; i < ticket->tries; i++)
-		if (ticket->tried[i] == route->id)
+	for (i = 0; i < ticket->retry.tries; i++)
+		if (ticket->retry.tried[i] == route->id)
 			return REPLICA_TRIED;
 	if (!route->in_service)
 		return REPLICA_OUT_OF_SERVICE;
@@ -93,7 +93,7 @@ replica_check(const struct sched_route *route, const struct ticket *ticket,
 		return REPLICA_SUITS;
 	if (route->leaves)
 		return REPLICA_DRAINING;
-	if (!is_like(&route->identity, &needs->like))
+	if (!is_like(&route->replica.identity, &needs->like))
 		return REPLICA_UNLIKE;
 	if (missing_for(route, needs) != 0)
 		return REPLICA_INCAPABLE;
@@ -228,33 +228,35 @@ describe_exclusion(const struct sched_route *route, const struct ticket *ticket,
 }
 
 void
-replica_explain(struct ticket *ticket, const struct offer *offer,
+replica_explain(struct ticket *ticket, const struct route_search *search,
     int64_t now_ms)
 {
 	const struct sched_route *chosen = ticket->route, *route;
 	const struct sched_model *model = chosen->model;
 	struct replica_needs needs = replica_relax(model, ticket, now_ms);
-	size_t used = 0, size = sizeof(ticket->excluded);
+	size_t used = 0, size = sizeof(ticket->result.excluded);
 	const char *reason;
 	char text[32];
 	uint32_t i;
 
-	ticket->load_only = is_unverified(chosen, &needs) && !needs.verified &&
-	    ticket->resumed == 0 && any_verified(model, ticket, now_ms);
-	ticket->excluded[0] = '\0';
-	if (offer->all_usable)
+	ticket->result.load_only = is_unverified(chosen, &needs) &&
+	    !needs.verified && ticket->result.resumed == 0 &&
+	    any_verified(model, ticket, now_ms);
+	ticket->result.excluded[0] = '\0';
+	if (search->all_usable)
 		return;
 	for (i = 0; i < model->count && i < EXPLAINED_MAX && used < size; i++) {
 		route = model->routes[i];
 		reason = route == chosen ? NULL :
 		    describe_exclusion(route, ticket, &needs, text, now_ms);
 		if (reason != NULL)
-			used += (size_t)snprintf(ticket->excluded + used,
+			used += (size_t)snprintf(ticket->result.excluded + used,
 			    size - used, "%s%s/%s: %s", used > 0 ? "; " : "",
 			    route->backend->node, route->backend->name, reason);
 	}
 	if (used >= size)
-		memcpy(ticket->excluded + size - sizeof("..."), "...", 3);
+		memcpy(ticket->result.excluded + size - sizeof("..."), "...",
+		    3);
 }
 
 void
@@ -264,13 +266,13 @@ replica_learn(struct ticket *ticket)
 	struct replica_needs *needs = &ticket->needs;
 	uint32_t context = context_for(route, needs) + 1;
 
-	if (ticket->declined == TICKET_DECLINED_CAPABILITY) {
-		route->rejected |= (uint8_t)ticket->demanded;
-		route->lacks |= route->rejected;
-		route->model->lacks |= route->lacks;
-		needs->proven_capabilities |= ticket->demanded;
-	} else if (ticket->declined == TICKET_DECLINED_CONTEXT) {
-		context = MAX(ticket->demanded, context);
+	if (ticket->report.declined == TICKET_DECLINED_CAPABILITY) {
+		route->replica.rejected |= (uint8_t)ticket->report.demanded;
+		route->replica.lacks |= route->replica.rejected;
+		route->model->lacks |= route->replica.lacks;
+		needs->proven_capabilities |= ticket->report.demanded;
+	} else if (ticket->report.declined == TICKET_DECLINED_CONTEXT) {
+		context = MAX(ticket->report.demanded, context);
 		needs->proven_context = MAX(context, needs->proven_context);
 	}
 }

@@ -157,7 +157,8 @@ routes_add(struct routes *routes, struct backend *backend,
 	route->backend = backend;
 	route->model = model;
 	route->silent_ms = INT64_MAX;
-	route->busy_ms = route->reported_ms = route->shared_ms = INT64_MIN;
+	route->busy_ms = route->reported_ms = route->stats.shared_ms =
+	    INT64_MIN;
 	route->server_limit = UINT16_MAX;
 	limit_init(&route->limits, &backend->server, 0);
 	backend->used++;
@@ -201,11 +202,11 @@ free_route(struct sched_route *route)
 {
 	route->backend->used--;
 	route->model->used--;
-	free(route->model_id);
+	free(route->replica.model_id);
 	free(route->blame);
 	free(route->failure);
-	free(route->ttft);
-	free(route->tpot);
+	free(route->stats.ttft);
+	free(route->stats.tpot);
 	free(route);
 }
 

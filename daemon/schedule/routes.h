@@ -132,6 +132,75 @@ struct sched_model {
 	uint64_t	requests, refused, failures, retries, tokens;
 };
 
+/* The properties that decide which requests a route suits; see replica.c. */
+struct route_replica {
+	/* The backend's own name for the model, or NULL if it is the same. */
+	char		*model_id;
+	/* Copied from struct schedule_model. */
+	struct replica_identity identity;
+	uint32_t	context, context_limit;
+	uint8_t		supports, lacks;
+	bool		cloud;
+	/* Capabilities that the server's errors have shown to be missing. */
+	uint8_t		rejected;
+	/* The value of context_limit when the model was last loaded, or 0. */
+	uint32_t	seen_limit;
+	uint32_t	plain_context;	/* default context size, or 0 */
+	/* The last request used the default context size. */
+	bool		plain;
+};
+
+/* The loading and eviction of a route's model; see swap.c. */
+struct route_memory {
+	struct sched_route *next_loaded;	/* on the same backend */
+	double		bytes;		/* size of the model, or 0 */
+	int64_t		used_ms;	/* start of the last request */
+	/*
+	 * Until this time, the model is assumed to be loading for a client that
+	 * has disconnected.
+	 */
+	int64_t		loads_ms;
+	int64_t		assumed_ms;	/* "loaded" overrides the table */
+	uint32_t	unloads;	/* times that its cache was lost */
+	/* Requests wait for the model to load, and it may evict another. */
+	bool		pending, may_evict;
+	bool		leaving;	/* see struct schedule_model */
+};
+
+/* The cost of a route's prompts; see prompt.c. */
+struct route_prompts {
+	/* Decaying sums of time and tokens, for uncached and cached prompts. */
+	struct prompt_cost { float ms, tokens; } costs[2];
+	int64_t		sampled_ms;	/* when they last got a sample */
+	bool		stalled;	/* the last sample was far too slow */
+	/* A clock that runs at 1/in_flight of real time; its last update. */
+	double		share_ms;
+	int64_t		share_at_ms;
+	/* Predicted time for the prompts whose response has not begun. */
+	int64_t		pending_ms;
+	/* The same, without those that were added during the silence. */
+	int64_t		explained_ms;
+	/* When the last prompt was finished, and when all will be. */
+	int64_t		finished_ms, end_ms;
+};
+
+/* See pace.c. */
+struct route_pace {
+	/* Mean time to the first token if no other prompt is ahead. */
+	float		first_ms;
+	uint16_t	requests_left;	/* until pacing ends */
+};
+
+struct route_stats {
+	int64_t		tpot_at_ms;	/* last update of the route's tpot_ms */
+	int64_t		shared_ms;	/* last time with concurrent requests */
+	float		mean_ms;	/* mean request duration */
+	float		whole_tpot_ms;	/* lowest of non-streaming responses */
+	uint32_t	good, bad;	/* decaying counts for outlier.h */
+	uint64_t	requests, failures, tokens;
+	struct histogram *ttft, *tpot;	/* NULL until the first sample */
+};
+
 struct sched_route {
 	/* Fields read by every routing decision, in the first 64 bytes. */
 	uint64_t	id;		/* backend ID */
@@ -168,59 +237,23 @@ struct sched_route {
 	struct backend	*backend;
 	struct sched_model	*model;
 
-	int64_t		tpot_at_ms;	/* last update of tpot_ms */
-	/* Context size of the loaded model in tokens, or 0. */
-	uint32_t	context;
-	uint32_t	plain_context;	/* default context size, or 0 */
-	/* The last request used the default context size. */
-	bool		plain;
-	/*
-	 * The route is kept until this time, even if it is not in the cluster
-	 * table.
-	 */
+	/* The route is kept until this time, even if it is not listed. */
 	int64_t		admitted_ms;
-	/*
-	 * Until this time, the model is assumed to be loading for a client that
-	 * has disconnected.
-	 */
-	int64_t		loads_ms;
 	uint16_t	reported;	/* in-flight count in the table */
 	/* When the others field was last updated. */
 	int64_t		reported_ms;
+	struct route_replica replica;
+	struct route_memory memory;
+	struct route_prompts prompts;
+	struct route_pace pace;
+	struct route_stats stats;
+	struct limit	limits;
+	struct prompt_speed prompt;
+
+	/* The state of the failure detectors. */
 	struct breaker	breaker;
 	int64_t		tried_ms;	/* start of the last trial */
-	struct limit	limits;
 	struct outlier	outlier;
-	struct prompt_speed prompt;
-	/*
-	 * Decaying sums of request time and tokens, for uncached and cached
-	 * prompts.
-	 */
-	struct prompt_cost { float ms, tokens; } costs[2];
-	int64_t		sampled_ms;	/* when they last got a sample */
-	bool		stalled;	/* the last sample was far too slow */
-	/* A clock that runs at 1/in_flight of real time; its last update. */
-	double		share_ms;
-	int64_t		share_at_ms;
-	/* Predicted time for the prompts whose response has not begun. */
-	int64_t		prompts_ms;
-	/* The same, without those that were added during the silence. */
-	int64_t		explained_ms;
-	/* When the last prompt was finished, and when all will be. */
-	int64_t		prompted_ms, prompts_end_ms;
-	/* Mean time to the first token if no other prompt is ahead. */
-	float		first_ms;
-	uint16_t	paced;		/* further requests; see pace.c */
-	struct sched_route *next_loaded;	/* on the same backend */
-	double		bytes;		/* size of the model, or 0 */
-	int64_t		used_ms;	/* start of the last request */
-	/* Requests wait for the model to load, and it may evict another. */
-	bool		pending, may_evict;
-	int64_t		assumed_ms;	/* "loaded" overrides the table */
-	bool		leaving;	/* see struct schedule_model */
-	uint32_t	unloads;	/* times that its cache was lost */
-	float		mean_ms;	/* mean request duration */
-	float		whole_tpot_ms;	/* lowest of non-streaming responses */
 	struct silence	silence;
 	int64_t		answered_ms;	/* time of the last response byte */
 	/* When the model was judged hung, or 0 if it is not hung. */
@@ -229,21 +262,6 @@ struct sched_route {
 	struct blame	*blame;		/* NULL before the first success */
 	/* NULL if there has been no error since the last success. */
 	struct failure	*failure;
-	uint32_t	good, bad;	/* decaying counts for outlier.h */
-	int64_t		shared_ms;	/* last time with concurrent requests */
-	uint64_t	requests, failures, tokens;
-	struct histogram *ttft, *tpot;	/* NULL until the first sample */
-	/* The backend's own name for the model, or NULL if it is the same. */
-	char		*model_id;
-	/* Copied from struct schedule_model. */
-	struct replica_identity identity;
-	uint32_t	context_limit;
-	/* Context_limit when last loaded, or 0. */
-	uint32_t	seen_limit;
-	uint8_t		supports, lacks;
-	bool		cloud;
-	/* Capabilities that the server's errors have shown to be missing. */
-	uint8_t		rejected;
 };
 
 struct sched_list {
@@ -319,7 +337,8 @@ model_in_flight(const struct sched_model *model)
 static inline const char *
 route_model_id(const struct sched_route *route)
 {
-	return route->model_id != NULL ? route->model_id : route->model->name;
+	return route->replica.model_id != NULL ? route->replica.model_id :
+	    route->model->name;
 }
 
 /* The table may show a load or an eviction this late. */

@@ -184,23 +184,24 @@ update_properties(struct sched_route *route, const struct schedule_model *given)
 
 	/* Learned values may not apply to a new model or server process. */
 	if (route->backend->returns ||
-	    route->identity.digest != given->identity.digest)
-		route->plain_context = route->rejected = route->seen_limit = 0;
+	    route->replica.identity.digest != given->identity.digest)
+		route->replica.plain_context = route->replica.rejected =
+		    route->replica.seen_limit = 0;
 	if (given->loaded)
-		route->seen_limit = given->context_limit;
-	route->identity = given->identity;
-	route->context_limit = given->context_limit;
-	route->supports = (uint8_t)given->supports;
-	route->lacks = (uint8_t)given->lacks | route->rejected;
-	route->cloud = given->cloud;
+		route->replica.seen_limit = given->context_limit;
+	route->replica.identity = given->identity;
+	route->replica.context_limit = given->context_limit;
+	route->replica.supports = (uint8_t)given->supports;
+	route->replica.lacks = (uint8_t)given->lacks | route->replica.rejected;
+	route->replica.cloud = given->cloud;
 	if (given->id_part != NULL && given->id_part[0] != '\0') {
 		model_name_join(joined, given->name, given->id_part);
 		id = joined;
 	}
 	if (id[0] == '\0' || strcmp(id, route_model_id(route)) == 0)
 		return;
-	free(route->model_id);
-	route->model_id = strdup(id);
+	free(route->replica.model_id);
+	route->replica.model_id = strdup(id);
 }
 
 static void
@@ -208,20 +209,21 @@ update_residency(struct sched_route *route, const struct schedule_model *given,
     int64_t now_ms)
 {
 	struct backend *backend = route->backend;
-	bool loaded = now_ms < route->assumed_ms && !backend->returns ?
+	bool loaded = now_ms < route->memory.assumed_ms && !backend->returns ?
 	    route->loaded : given->loaded;
 
-	route->unloads += route->loaded && (!loaded || backend->returns);
+	route->memory.unloads += route->loaded && (!loaded || backend->returns);
 	backend->evicts |= route->loaded && !loaded && (backend->loading > 0 ||
 	    now_ms - backend->loaded_ms < SWAP_REPORT_MS);
 	route->loaded = loaded;
 	if (given->loaded)
-		route->loads_ms = 0;
-	route->pending &= route->in_flight > 0 || route->loads_ms > now_ms;
-	route->leaving = given->leaving;
+		route->memory.loads_ms = 0;
+	route->memory.pending &= route->in_flight > 0 ||
+	    route->memory.loads_ms > now_ms;
+	route->memory.leaving = given->leaving;
 	/* The size in memory is known only while the model is loaded. */
-	route->bytes = fmax(route->bytes, given->size);
-	backend->listed_bytes += given->loaded ? route->bytes : 0;
+	route->memory.bytes = fmax(route->memory.bytes, given->size);
+	backend->listed_bytes += given->loaded ? route->memory.bytes : 0;
 	route->fits = !given->leaving && backend->memory_free >= given->size;
 	route->crowded = backend->memory_free < given->size;
 }
@@ -245,9 +247,9 @@ update_route(struct sched_route *route, const struct schedule_model *given,
 	route->near = backend->near;
 	update_residency(route, given, now_ms);
 	update_properties(route, given);
-	route->context = given->loaded ? given->context : 0;
-	if (route->plain && route->context > 0)
-		route->plain_context = route->context;
+	route->replica.context = given->loaded ? given->context : 0;
+	if (route->replica.plain && route->replica.context > 0)
+		route->replica.plain_context = route->replica.context;
 	route->draws = (uint8_t)given->draws;
 	route->silence.load_ms = given->size > 0 ?
 	    (float)(given->size / LOAD_BYTES_PER_MS) : 0;
@@ -356,10 +358,10 @@ arrange_routes(struct routes *routes, struct sched_route **order)
 			continue;
 		model = route->model;
 		model->count++;
-		model->supports |= route->supports;
-		model->lacks |= route->lacks;
-		note_context(model, route->context_limit);
-		note_context(model, route->plain_context);
+		model->supports |= route->replica.supports;
+		model->lacks |= route->replica.lacks;
+		note_context(model, route->replica.context_limit);
+		note_context(model, route->replica.plain_context);
 		model->hangs |= route->backend->hang != SCHEDULE_HANGS_NOT ||
 		    route->hung_ms != 0;
 		if (!route->abroad)

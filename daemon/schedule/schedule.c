@@ -77,9 +77,10 @@ list_peers(const struct sched_model *model, struct outlier_peer *peers)
 			.outlier = &route->outlier,
 			.tpot_ms = route->tpot_ms > 0 ?
 			    (double)route->tpot_ms : NAN,
-			.failures = route->bad == 0 ? 0 : (double)route->bad /
-			    (route->good + route->bad),
-			.samples = route->good + route->bad,
+			.failures = route->stats.bad == 0 ? 0 :
+			    (double)route->stats.bad /
+			    (route->stats.good + route->stats.bad),
+			.samples = route->stats.good + route->stats.bad,
 			.ready = route->in_service && !route->leaves &&
 			    !route->open && !route->breaker.open &&
 			    !route->ill && !route_is_abandoned(route)
@@ -103,8 +104,8 @@ check_outliers(const struct sched_model *model, int64_t now_ms)
 		route = model->routes[i];
 		route->ejected = !panic &&
 		    outlier_is_ejected(&route->outlier, now_ms);
-		route->good -= route->good / 8;
-		route->bad -= route->bad / 8;
+		route->stats.good -= route->stats.good / 8;
+		route->stats.bad -= route->stats.bad / 8;
 	}
 }
 
@@ -215,7 +216,7 @@ schedule_usable_kinds(const struct schedule *schedule, const char *name,
 
 	if (model == NULL || model->kinds_in_service != SCHEDULE_ANY)
 		return schedule_kinds(schedule, name);
-	ticket = (struct ticket){ .kinds = SCHEDULE_ANY, .stays = true,
+	ticket = (struct ticket){ .kinds = SCHEDULE_ANY, .local_only = true,
 		.needs = *needs };
 	ticket.needs = replica_relax(model, &ticket, now_ms);
 	for (i = 0; i < model->count && kinds != SCHEDULE_ANY; i++) {
@@ -240,11 +241,11 @@ schedule_replica(const struct schedule *schedule, const char *node,
 	if (route == NULL)
 		return false;
 	str_copy(replica->id, sizeof(replica->id), route_model_id(route));
-	replica->supports = route->supports;
-	replica->lacks = route->lacks;
+	replica->supports = route->replica.supports;
+	replica->lacks = route->replica.lacks;
 	replica->token_ms = route->tpot_ms > 0 ? route->tpot_ms :
-	    route->whole_tpot_ms;
-	replica->context = route->context_limit;
+	    route->stats.whole_tpot_ms;
+	replica->context = route->replica.context_limit;
 	return true;
 }
 
@@ -253,7 +254,7 @@ schedule_takers(const struct schedule *schedule, const char *name,
     unsigned int kinds, struct replica_needs *needs, int64_t now_ms)
 {
 	const struct sched_model *model = routes_model(&schedule->routes, name);
-	struct ticket ticket = { .kinds = kinds, .stays = true,
+	struct ticket ticket = { .kinds = kinds, .local_only = true,
 		.needs = *needs };
 	const struct sched_route *route;
 	size_t i, count = 0;
@@ -269,7 +270,8 @@ schedule_takers(const struct schedule *schedule, const char *name,
 		    !(route->loaded || route->fits))
 			continue;
 		if (ticket.needs.like.digest == 0)
-			needs->like = ticket.needs.like = route->identity;
+			needs->like = ticket.needs.like =
+			    route->replica.identity;
 		count++;
 	}
 	return count;

@@ -271,39 +271,9 @@ struct prompt_marks {
 	uint32_t	hashes[PROMPT_MARKS];
 };
 
-struct ticket {
-	/*
-	 * The caller sets these fields before ticket_ask().  They must remain
-	 * valid until the ticket ends.
-	 */
-	const char		*model;		/* as named in the request */
-	const char		*pin_node; /* required node, or NULL for any */
-	/* Required backend, or NULL for any. */
-	const char		*pin_backend;
-	/* Kinds of backends that can serve the request. */
-	unsigned int		 kinds;
-	struct replica_needs	 needs;
-	bool			 stays;		/* must stay in this cluster */
-	bool			 spreads;	/* part of a split request */
-	enum schedule_class	 class;
-	uint64_t		 affinity;	/* prompt prefix hash, or 0 */
-	const struct prompt_marks *marks;	/* or NULL */
-	/* Hash that is the same for all turns of a chat, or 0. */
-	uint64_t		 chat;
-	bool			 goes_on;	/* not the chat's first turn */
-	uint32_t		 replies;	/* earlier turns of the chat */
-	uint32_t		 shared_tokens;	/* system prompt and tools */
-	uint32_t		 prompt_tokens;	/* estimated */
-	bool			 whole;		/* non-streaming response */
-	/* The client asked for a stream, even if "whole" is set. */
-	bool			 streams;
-	int64_t			 deadline_ms;	/* INT64_MAX to use queue_ms */
-	void			*context;
-
-	/* Set by the caller before ticket_end().  Use 0 for unknown values. */
+/* Set by the caller before ticket_end().  Use 0 for unknown values. */
+struct ticket_report {
 	uint64_t		 shape;		/* see blame.h */
-	uint64_t		 caller;	/* identifies the client */
-	uint64_t		 load_key;	/* hash of the load options */
 	/* The backend's error; only needs to be valid during ticket_end(). */
 	const struct ticket_error *error;
 	enum ticket_declined	 declined;
@@ -313,17 +283,18 @@ struct ticket {
 	/* Prompt length and tokens per second, as reported by the backend. */
 	uint32_t		 prompt_counted;
 	float			 prompt_speed;
-	uint32_t		 alike; /* repeated tokens; see sense.h */
-	uint32_t		 made;		/* stream events so far */
+	uint32_t		 repeated_tokens; /* see sense.h */
+	uint32_t		 stream_events;	/* so far */
 	/* The client has slowed the response down. */
-	bool			 held;
+	bool			 client_paused;
 	/* The request does not specify a context size. */
-	bool			 plain;
+	bool			 default_context;
 	/* Another backend can continue the response. */
 	bool			 resumes;
+};
 
-	/* Results, which the caller may read. */
-	enum ticket_state	 state;
+/* The scheduler's decision, which the caller may read. */
+struct ticket_result {
 	enum ticket_refusal	 refusal;
 	char			 node[SCHEDULE_NAME_BYTES];
 	char			 backend[SCHEDULE_NAME_BYTES];
@@ -351,48 +322,106 @@ struct ticket {
 	 */
 	int64_t			 retry_after_ms;
 	/* Requests that the replica already had when it got this one. */
-	unsigned int		 beside;
+	unsigned int		 concurrent_requests;
 	float			 repeated;	/* see struct delay_facts */
 	bool			 moved;
 	/* Queue position at the last schedule_rank(), or -1. */
 	int64_t			 ahead;
+};
 
-	/* Private to the scheduler. */
+/* A request's place in the queue. */
+struct ticket_wait {
 	struct order_node	 by_arrival, by_turn, by_caller, by_due;
 	uint64_t		 turn;		/* see struct turns */
-	int64_t			 asked_ms, queued_ms, due_ms;
-	int64_t			 given_ms, began_ms;
-	void			*route; /* the route, while the request runs */
-	uint64_t		 tried[4]; /* IDs of backends that failed */
-	unsigned int		 tries;
-	uint64_t		 refused_by;	/* backend that sent an error */
-	/* ID of the backend that has cached the prompt, or 0. */
-	uint64_t		 home;
-	uint32_t		 cached_tokens;	/* on that backend */
-	uint32_t		 seen_marks;	/* that some route has seen */
-	uint32_t		 hit_tokens;	/* predicted, on "route" */
-	/* Predicted prompt time; while queued, on the best route. */
-	int64_t			 prompt_ms;
-	double			 share_ms;	/* of the route, at given_ms */
-	bool			 overlaps;	/* sent behind other prompts */
-	bool			 by_prefix;	/* no chat determines "home" */
-	uint32_t		 scanned;	/* see struct queue */
-	/* When the request first declined a slot to wait for "home", or 0. */
+	int64_t			 queued_ms, due_ms;
+	/* When it first declined a slot to wait for its prompt cache, or 0. */
 	int64_t			 held_ms;
-	struct limit_mark	 mark;
-	bool			 began, trial, cold, retried;
+	uint32_t		 scanned;	/* see struct queue */
 	/* The request waits although some replica may be free. */
 	bool			 selective;
-	/* The next retry is not charged to the retry budget. */
-	bool			 free_retry;
+};
+
+/* The current attempt on a route. */
+struct ticket_attempt {
+	int64_t			 given_ms, began_ms;
+	double			 share_ms;	/* of the route, at given_ms */
+	struct limit_mark	 mark;
+	/* Prompt tokens pending on the route, including this request's. */
+	uint64_t		 owed_tokens;
+	uint32_t		 hit_tokens;	/* predicted to be cached */
 	/* The value of silence.begun when the request was sent. */
 	uint32_t		 begun;
-	/*
-	 * Prompt tokens pending on the route, including those of this request.
-	 */
-	uint64_t		 owed_tokens;
+	bool			 began;		/* output has arrived */
+	bool			 trial;		/* see breaker_admit() */
+	bool			 cold;		/* the model was not loaded */
+	bool			 overlaps;	/* sent behind other prompts */
 	/* The request may be waiting behind one of unknown duration. */
 	bool			 behind;
+};
+
+/* The attempts that have failed. */
+struct ticket_retry {
+	uint64_t		 tried[4];	/* IDs of their backends */
+	unsigned int		 tries;
+	uint64_t		 refused_by;	/* backend that sent an error */
+	/* The request has had the one retry that a failure allows. */
+	bool			 used;
+	/* The next retry is not charged to the retry budget. */
+	bool			 is_free;
+};
+
+/* Where the prompt is probably cached; see affinity.c. */
+struct ticket_cache {
+	uint64_t		 affinity_backend; /* its ID, or 0 */
+	uint32_t		 tokens;	/* cached on that backend */
+	uint32_t		 seen_marks;	/* that some route has seen */
+	bool			 by_prefix;	/* found without a known chat */
+};
+
+struct ticket {
+	/*
+	 * The caller sets these fields before ticket_ask().  They must remain
+	 * valid until the ticket ends.
+	 */
+	const char		*model;		/* as named in the request */
+	const char		*pin_node; /* required node, or NULL for any */
+	/* Required backend, or NULL for any. */
+	const char		*pin_backend;
+	/* Kinds of backends that can serve the request. */
+	unsigned int		 kinds;
+	struct replica_needs	 needs;
+	bool			 local_only;	/* must stay in this cluster */
+	bool			 spreads;	/* part of a split request */
+	enum schedule_class	 class;
+	uint64_t		 affinity;	/* prompt prefix hash, or 0 */
+	const struct prompt_marks *marks;	/* or NULL */
+	/* Hash that is the same for all turns of a chat, or 0. */
+	uint64_t		 chat;
+	bool			 continues_chat; /* not the first turn */
+	uint32_t		 replies;	/* earlier turns of the chat */
+	uint32_t		 shared_tokens;	/* system prompt and tools */
+	uint32_t		 prompt_tokens;	/* estimated */
+	bool			 non_streaming;
+	/* The client asked for a stream, even if non_streaming is set. */
+	bool			 streams;
+	int64_t			 deadline_ms;	/* INT64_MAX to use queue_ms */
+	void			*context;
+	uint64_t		 caller;	/* identifies the client */
+	uint64_t		 load_key;	/* hash of the load options */
+
+	struct ticket_report	 report;
+	enum ticket_state	 state;
+	struct ticket_result	 result;
+
+	/* Private to the scheduler. */
+	void			*route; /* the route, while the request runs */
+	int64_t			 asked_ms;
+	/* Predicted prompt time; while queued, on the best route. */
+	int64_t			 prompt_ms;
+	struct ticket_wait	 wait;
+	struct ticket_attempt	 attempt;
+	struct ticket_retry	 retry;
+	struct ticket_cache	 cache;
 };
 
 struct schedule;

@@ -104,7 +104,7 @@ schedule_route(const struct schedule *schedule, size_t index,
 		row->since_ms = route->silence.heard_ms;
 	}
 	row->hung = route_is_hung(route);
-	if (row->hung && route->requests > 0 && !row->ejected) {
+	if (row->hung && route->stats.requests > 0 && !row->ejected) {
 		row->ejected = true;
 		row->since_ms = route->hung_ms;
 	}
@@ -115,13 +115,13 @@ schedule_route(const struct schedule *schedule, size_t index,
 	row->limit = route_limit(route);
 	row->in_flight = route->in_flight;
 	row->former = route->others;
-	row->requests = route->requests;
-	row->failures = route->failures;
-	row->tokens = route->tokens;
-	row->ttft_p50 = quantile(route->ttft, 0.5, now_ms);
-	row->ttft_p90 = quantile(route->ttft, 0.9, now_ms);
-	row->tpot_p50 = quantile(route->tpot, 0.5, now_ms);
-	row->tpot_p90 = quantile(route->tpot, 0.9, now_ms);
+	row->requests = route->stats.requests;
+	row->failures = route->stats.failures;
+	row->tokens = route->stats.tokens;
+	row->ttft_p50 = quantile(route->stats.ttft, 0.5, now_ms);
+	row->ttft_p90 = quantile(route->stats.ttft, 0.9, now_ms);
+	row->tpot_p50 = quantile(route->stats.tpot, 0.5, now_ms);
+	row->tpot_p90 = quantile(route->stats.tpot, 0.9, now_ms);
 	row->prompt_speed = prompt_speed_slowest(&route->prompt);
 	if (row->prompt_speed == 0)
 		row->prompt_speed = NAN;
@@ -144,13 +144,13 @@ schedule_route_standing(const struct schedule *schedule, size_t index,
 		return false;
 	route = schedule->routes.routes.at[index];
 	if (route->guarded || route->ejected || route_is_abandoned(route) ||
-	    (route->loaded && route->hung_ms != 0) || (route->requests > 0 &&
-	    (route->ill || route_is_silent(route, now_ms))))
+	    (route->loaded && route->hung_ms != 0) || (route->stats.requests >
+	    0 && (route->ill || route_is_silent(route, now_ms))))
 		*standing = SCHEDULE_TROUBLED;
 	else if (route->in_flight > 0)
 		*standing = SCHEDULE_BUSY;
 	else
-		*standing = route->requests > 0 ? SCHEDULE_USED :
+		*standing = route->stats.requests > 0 ? SCHEDULE_USED :
 		    SCHEDULE_UNUSED;
 	return true;
 }
@@ -216,7 +216,8 @@ schedule_latency(const struct schedule *schedule, size_t index,
 	if (index < 2 * routes->here_count) {
 		route = routes->routes.at[index / 2];
 		model = route->model;
-		histogram = index % 2 == 0 ? route->ttft : route->tpot;
+		histogram = index % 2 == 0 ? route->stats.ttft :
+		    route->stats.tpot;
 		latency->measure = index % 2 == 0 ? "ttft" : "tpot";
 		memcpy(latency->backend, route->backend->name,
 		    sizeof(latency->backend));

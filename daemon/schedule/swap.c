@@ -42,9 +42,9 @@ find_victim(const struct backend *backend)
 	struct sched_route *route, *victim = NULL;
 
 	for (route = backend->first_loaded; route != NULL;
-	    route = route->next_loaded)
-		if (route->in_flight + route->others == 0 &&
-		    (victim == NULL || route->used_ms < victim->used_ms))
+	    route = route->memory.next_loaded)
+		if (route->in_flight + route->others == 0 && (victim == NULL ||
+		    route->memory.used_ms < victim->memory.used_ms))
 			victim = route;
 	return victim;
 }
@@ -53,7 +53,7 @@ find_victim(const struct backend *backend)
 static bool
 would_overflow(const struct sched_route *route)
 {
-	return route->backend->loaded_bytes + route->bytes >
+	return route->backend->loaded_bytes + route->memory.bytes >
 	    route->backend->most_bytes;
 }
 
@@ -75,12 +75,12 @@ swap_review(struct routes *routes)
 	for (i = 0; i < routes->routes.count; i++) {
 		route = routes->routes.at[i];
 		backend = route->backend;
-		backend->loading += route->pending;
+		backend->loading += route->memory.pending;
 		if (!route->listed || !route->loaded)
 			continue;
-		route->next_loaded = backend->first_loaded;
+		route->memory.next_loaded = backend->first_loaded;
 		backend->first_loaded = route;
-		backend->loaded_bytes += route->bytes;
+		backend->loaded_bytes += route->memory.bytes;
 	}
 	for (i = 0; i < routes->routes.count; i++) {
 		route = routes->routes.at[i];
@@ -94,27 +94,27 @@ swap_review(struct routes *routes)
 static void
 assume_loaded(struct sched_route *route, bool loaded, int64_t now_ms)
 {
-	route->unloads += !loaded;
+	route->memory.unloads += !loaded;
 	route->loaded = loaded;
 	route->crowded = !loaded;
-	route->assumed_ms = now_ms + SWAP_REPORT_MS;
+	route->memory.assumed_ms = now_ms + SWAP_REPORT_MS;
 }
 
 void
 swap_given(struct sched_route *route, int64_t now_ms)
 {
-	route->used_ms = now_ms;
-	if (route->loaded || route->pending || route->cloud ||
-	    route->bytes == 0 || route->model->count == 1)
+	route->memory.used_ms = now_ms;
+	if (route->loaded || route->memory.pending || route->replica.cloud ||
+	    route->memory.bytes == 0 || route->model->count == 1)
 		return;
 	/* Start with the limit that the server's other models have learned. */
 	if (route->backend->most > limit_of_server(&route->limits))
 		limit_known(&route->limits, route->backend->most);
-	route->pending = true;
+	route->memory.pending = true;
 	route->backend->loading++;
 	route->backend->loaded_ms = now_ms;
 	route->backend->evicts |= route->crowded;
-	route->may_evict = route->backend->evicts;
+	route->memory.may_evict = route->backend->evicts;
 }
 
 void
@@ -123,12 +123,12 @@ swap_ended(struct routes *routes, struct sched_route *route, bool loaded,
 {
 	struct sched_route *victim;
 
-	if (!route->pending)
+	if (!route->memory.pending)
 		return;
-	route->pending = false;
+	route->memory.pending = false;
 	route->backend->loading--;
 	route->backend->loaded_ms = now_ms;
-	if (!loaded || route->loaded || !route->may_evict)
+	if (!loaded || route->loaded || !route->memory.may_evict)
 		return;
 	victim = find_victim(route->backend);
 	/* Without a victim, the total would count as fitting. */
@@ -153,7 +153,7 @@ schedule_load_ended(struct schedule *schedule, const char *node,
 		return;
 	swap_ended(routes, route, loaded, schedule_now(schedule, now_ms));
 	if (route->loaded)
-		route->loads_ms = 0;
+		route->memory.loads_ms = 0;
 }
 
 static bool
@@ -189,7 +189,7 @@ swap_choose(struct candidate *candidates, size_t count, bool first,
 		}
 		route = candidates[i].route;
 		backend = route->backend;
-		if (backend->loading > 0 || (route->leaving && !first))
+		if (backend->loading > 0 || (route->memory.leaving && !first))
 			continue;
 		victim = find_victim(backend);
 		loss = victim == NULL ? BUSY_LOSS * backend->server.in_flight :

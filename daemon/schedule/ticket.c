@@ -73,10 +73,10 @@ ticket_refuse(struct sched_model *model, struct ticket *ticket,
     enum ticket_refusal refusal, const char *why, int64_t after_ms)
 {
 	ticket->state = TICKET_REFUSED;
-	ticket->refusal = refusal;
-	ticket->retry_after_ms = after_ms <= 0 ? 0 :
+	ticket->result.refusal = refusal;
+	ticket->result.retry_after_ms = after_ms <= 0 ? 0 :
 	    MIN(MAX(after_ms, AFTER_MIN_MS), AFTER_MAX_MS);
-	snprintf(ticket->why, sizeof(ticket->why), "%.127s", why);
+	snprintf(ticket->result.why, sizeof(ticket->result.why), "%.127s", why);
 	if (model != NULL)
 		model->refused++;
 	return ticket->state;
@@ -104,27 +104,28 @@ ticket_refuse_late(struct sched_model *model, struct ticket *ticket,
 {
 	char why[SCHEDULE_WHY_BYTES];
 
-	ticket->waited_ms += now_ms - ticket->queued_ms;
-	if (ticket->refusal == TICKET_FULL)
+	ticket->result.waited_ms += now_ms - ticket->wait.queued_ms;
+	if (ticket->result.refusal == TICKET_FULL)
 		snprintf(why, sizeof(why), "the queue is full; "
 		    "newer requests and higher classes have priority");
-	else if (ticket->refusal == TICKET_OVERLOAD)
+	else if (ticket->result.refusal == TICKET_OVERLOAD)
 		snprintf(why, sizeof(why), "no slot was free within %.1f s, "
 		    "and requests arrive faster than they are served",
-		    (double)ticket->waited_ms / 1000);
+		    (double)ticket->result.waited_ms / 1000);
 	else if (model->sleeper != NULL)
 		snprintf(why, sizeof(why), "the backend that has the model did "
-		    "not wake within %.1f s", (double)ticket->waited_ms / 1000);
+		    "not wake within %.1f s",
+		    (double)ticket->result.waited_ms / 1000);
 	else if (ticket_meets_only(model, ticket, is_silent, now_ms))
 		snprintf(why, sizeof(why), "no backend that has the model "
 		    "is responding; waited %.1f s",
-		    (double)ticket->waited_ms / 1000);
+		    (double)ticket->result.waited_ms / 1000);
 	else if (ticket_meets_only(model, ticket, is_down, now_ms))
 		strcpy(why, "no backend that has the model is in service");
 	else
 		snprintf(why, sizeof(why), "no slot was free within %.1f s",
-		    (double)ticket->waited_ms / 1000);
-	return ticket_refuse(model, ticket, ticket->refusal, why,
+		    (double)ticket->result.waited_ms / 1000);
+	return ticket_refuse(model, ticket, ticket->result.refusal, why,
 	    queue_ends_ms(model));
 }
 
@@ -134,46 +135,47 @@ ticket_serve(struct schedule *schedule, struct sched_model *model,
 {
 	const struct sched_route *home = affinity_find_home(schedule, model,
 	    ticket, now_ms);
-	struct offer offer = schedule_offer(schedule, model, ticket, now_ms);
+	struct route_search search = route_search_run(schedule, model, ticket,
+	    now_ms);
 	/* Decline a slot only if the queue will admit the request. */
-	bool may_wait = offer.route != NULL &&
+	bool may_wait = search.route != NULL &&
 	    (ticket->state == TICKET_WAITS || (!model->queue.overload &&
 	    !model->queue.beside &&
 	    model->queue.count < most_waiting(schedule, model)));
 	bool held = may_wait && ((home != NULL &&
-	    affinity_holds(schedule, ticket, home, &offer, now_ms)) ||
-	    pace_holds(ticket, &offer, now_ms));
+	    affinity_holds(schedule, ticket, home, &search, now_ms)) ||
+	    pace_holds(ticket, &search, now_ms));
 
-	*later_ms = offer.later_ms;
-	ticket->selective = offer.selective || (held && home != NULL);
-	if (offer.sleeper != NULL)
-		model->sleeper = offer.sleeper;
-	if (offer.route != NULL && !held) {
+	*later_ms = search.later_ms;
+	ticket->wait.selective = search.selective || (held && home != NULL);
+	if (search.sleeper != NULL)
+		model->sleeper = search.sleeper;
+	if (search.route != NULL && !held) {
 		schedule_measure(&model->waits,
-		    (double)(now_ms - ticket->queued_ms), now_ms);
-		ticket_give(schedule, ticket, &offer, now_ms);
+		    (double)(now_ms - ticket->wait.queued_ms), now_ms);
+		ticket_give(schedule, ticket, &search, now_ms);
 		return TICKET_RUNS;
 	}
-	if (offer.hopeful || held)
+	if (search.may_accept_soon || held)
 		return TICKET_WAITS;
-	if (!offer.exists)
+	if (!search.exists)
 		return ticket_refuse(model, ticket, TICKET_NO_MODEL,
 		    "no backend has the model", 0);
-	if (!offer.in_service)
+	if (!search.in_service)
 		return ticket_refuse(model, ticket, TICKET_NO_BACKEND,
-		    offer.selective && (ticket->needs.capabilities &
+		    search.selective && (ticket->needs.capabilities &
 		    model->lacks & MODEL_DIMENSIONS) != 0 ?
 		    "no backend in service supports \"dimensions\" for the "
 		    "model" : "no backend that has the model is in service",
 		    AFTER_MIN_MS);
-	if (offer.failing != NULL)
+	if (search.failing != NULL)
 		return ticket_refuse(model, ticket, TICKET_FAILING,
-		    offer.failing->failure->error.message,
-		    offer.later_ms - now_ms);
+		    search.failing->failure->error.message,
+		    search.later_ms - now_ms);
 	return ticket_refuse(model, ticket, TICKET_NO_BACKEND,
 	    "all backends that have the model have failed recently",
-	    offer.later_ms == INT64_MAX ? AFTER_MIN_MS :
-	    offer.later_ms - now_ms);
+	    search.later_ms == INT64_MAX ? AFTER_MIN_MS :
+	    search.later_ms - now_ms);
 }
 
 static void
@@ -210,7 +212,7 @@ serve_or_wait(struct schedule *schedule, struct sched_model *model,
 		return state;
 	if (!queue_admits(&model->queue, ticket->class,
 	    most_waiting(schedule, model), now_ms)) {
-		ticket->refusal = TICKET_FULL;
+		ticket->result.refusal = TICKET_FULL;
 		return ticket_refuse_late(model, ticket, now_ms);
 	}
 	if (model->queue.count == 0) {
@@ -219,8 +221,8 @@ serve_or_wait(struct schedule *schedule, struct sched_model *model,
 	} else if (model->wake_ms > later_ms)
 		model->wake_ms = later_ms;
 	if (model->sleeper != NULL)
-		ticket->due_ms = MIN(ticket->deadline_ms,
-		    ticket->due_ms + schedule->options.wake_ms);
+		ticket->wait.due_ms = MIN(ticket->deadline_ms,
+		    ticket->wait.due_ms + schedule->options.wake_ms);
 	home = affinity_find_home(schedule, model, ticket, now_ms);
 	ticket->prompt_ms = (int64_t)(model->prompt_token_ms *
 	    (float)(ticket->prompt_tokens - (home == NULL ? 0 :
@@ -243,13 +245,13 @@ static void
 begin_wait(const struct schedule *schedule, struct ticket *ticket,
     int64_t now_ms)
 {
-	int64_t left_ms = schedule->options.queue_ms - ticket->waited_ms;
+	int64_t left_ms = schedule->options.queue_ms - ticket->result.waited_ms;
 
-	ticket->refusal = TICKET_LATE;
-	ticket->queued_ms = now_ms;
-	ticket->held_ms = 0;
-	ticket->due_ms = now_ms + (left_ms > 0 ? left_ms : 0);
-	ticket->due_ms = MIN(ticket->deadline_ms, ticket->due_ms);
+	ticket->result.refusal = TICKET_LATE;
+	ticket->wait.queued_ms = now_ms;
+	ticket->wait.held_ms = 0;
+	ticket->wait.due_ms = now_ms + (left_ms > 0 ? left_ms : 0);
+	ticket->wait.due_ms = MIN(ticket->deadline_ms, ticket->wait.due_ms);
 }
 
 enum ticket_state
@@ -261,17 +263,20 @@ ticket_ask(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	now_ms = schedule_now(schedule, now_ms);
 	assert(ticket->class < SCHEDULE_CLASSES);
 	ticket->route = NULL;
-	ticket->seen_marks = 0;
-	ticket->tries = ticket->attempts = ticket->limited = 0;
-	ticket->declined = TICKET_DECLINED_NONE;
-	ticket->refused_by = 0;
-	ticket->began = ticket->trial = ticket->retried = false;
-	ticket->free_retry = ticket->resumes = false;
-	ticket->resumed = 0;
-	ticket->waited_ms = ticket->retry_after_ms = 0;
-	ticket->ahead = -1;
-	ticket->node[0] = ticket->backend[0] = ticket->why[0] = '\0';
-	ticket->here = false;
+	ticket->cache.seen_marks = 0;
+	ticket->retry.tries = ticket->result.attempts = ticket->report.limited =
+	    0;
+	ticket->report.declined = TICKET_DECLINED_NONE;
+	ticket->retry.refused_by = 0;
+	ticket->attempt.began = ticket->attempt.trial = ticket->retry.used =
+	    false;
+	ticket->retry.is_free = ticket->report.resumes = false;
+	ticket->result.resumed = 0;
+	ticket->result.waited_ms = ticket->result.retry_after_ms = 0;
+	ticket->result.ahead = -1;
+	ticket->result.node[0] = ticket->result.backend[0] =
+	    ticket->result.why[0] = '\0';
+	ticket->result.here = false;
 	ticket->asked_ms = now_ms;
 	begin_wait(schedule, ticket, now_ms);
 	if (model == NULL)
@@ -279,8 +284,8 @@ ticket_ask(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 		    "no backend has the model", 0);
 	swap_asked(model, now_ms);
 	routes_asked(&schedule->routes, model, now_ms);
-	ticket->turn = turns_next(&schedule->turns, hash_mix(ticket->caller +
-	    model->id), estimate_tokens(ticket),
+	ticket->wait.turn = turns_next(&schedule->turns,
+	    hash_mix(ticket->caller + model->id), estimate_tokens(ticket),
 	    model->caller_turn);
 	retry_earn(&model->retry, estimate_tokens(ticket), now_ms);
 	hedge_earn(model);
@@ -296,7 +301,7 @@ has_idle_route(struct schedule *schedule, const struct sched_model *model,
     const struct ticket *ticket, int64_t now_ms)
 {
 	const struct sched_route *route =
-	    schedule_offer(schedule, model, ticket, now_ms).route;
+	    route_search_run(schedule, model, ticket, now_ms).route;
 
 	return route != NULL && (model->queue.count == 0 ||
 	    2 * (route->in_flight + route->others) < route_limit(route));
@@ -312,9 +317,9 @@ was_refused_at_once(const struct ticket *ticket,
     int64_t now_ms)
 {
 	return outcome == TICKET_ERROR &&
-	    now_ms - ticket->given_ms <= AT_ONCE_MS &&
+	    now_ms - ticket->attempt.given_ms <= AT_ONCE_MS &&
 	    (route->blame == NULL || blame_is_able(route->blame,
-	    ticket->shape, ticket->prompt_tokens));
+	    ticket->report.shape, ticket->prompt_tokens));
 }
 
 /*
@@ -328,18 +333,18 @@ may_resume(const struct schedule *schedule, struct ticket *ticket,
     const struct sched_route *failed)
 {
 	if (ticket_is_pinned(ticket) || schedule->options.once ||
-	    ticket->resumed == TICKET_RESUMED_MAX)
+	    ticket->result.resumed == TICKET_RESUMED_MAX)
 		return false;
 	/*
 	 * Resuming requires the same weights, but not the same server version.
 	 */
-	if (failed->identity.digest != 0)
-		ticket->needs.like = failed->identity;
+	if (failed->replica.identity.digest != 0)
+		ticket->needs.like = failed->replica.identity;
 	ticket->needs.like.server = 0;
-	ticket->tried[0] = failed->id;
-	ticket->tries = 1;
-	ticket->refused_by = 0;
-	ticket->retried = true;
+	ticket->retry.tried[0] = failed->id;
+	ticket->retry.tries = 1;
+	ticket->retry.refused_by = 0;
+	ticket->retry.used = true;
 	return true;
 }
 
@@ -349,32 +354,32 @@ may_retry(struct schedule *schedule, struct sched_model *model,
     struct ticket *ticket, const struct sched_route *failed,
     enum ticket_outcome outcome, int64_t now_ms)
 {
-	if (ticket->resumes && ticket->began)
+	if (ticket->report.resumes && ticket->attempt.began)
 		return may_resume(schedule, ticket, failed);
 	if (ticket_is_pinned(ticket) ||
-	    ticket->tries == ARRAY_SIZE(ticket->tried))
+	    ticket->retry.tries == ARRAY_SIZE(ticket->retry.tried))
 		return false;
 	/* Every backend is expected to reject requests of this shape. */
-	if (outcome == TICKET_ERROR && ticket->shape != 0 &&
-	    ticket->shape == model->faulty)
+	if (outcome == TICKET_ERROR && ticket->report.shape != 0 &&
+	    ticket->report.shape == model->faulty)
 		return false;
-	ticket->tried[ticket->tries++] = failed->id;
+	ticket->retry.tried[ticket->retry.tries++] = failed->id;
 	/*
 	 * These retries need no budget.  An unreached backend did no work, a
 	 * moved request has a better route, and trials are rare.
 	 */
 	if (outcome == TICKET_UNREACHED || outcome == TICKET_MOVED ||
-	    ticket->free_retry)
+	    ticket->retry.is_free)
 		return true;
-	if (ticket->declined > TICKET_DECLINED_QUOTA)
+	if (ticket->report.declined > TICKET_DECLINED_QUOTA)
 		return !schedule->options.once;
-	if (ticket->retried || schedule->options.once)
+	if (ticket->retry.used || schedule->options.once)
 		return false;
 	if (!was_refused_at_once(ticket, failed, outcome, now_ms) &&
 	    !retry_spend(&model->retry, estimate_tokens(ticket),
 	    has_idle_route(schedule, model, ticket, now_ms), now_ms))
 		return false;
-	ticket->retried = true;
+	ticket->retry.used = true;
 	return true;
 }
 
@@ -383,9 +388,10 @@ static enum ticket_state
 try_another(struct schedule *schedule, struct sched_model *model,
     struct ticket *ticket, int64_t now_ms)
 {
-	struct offer offer = schedule_offer(schedule, model, ticket, now_ms);
+	struct route_search search = route_search_run(schedule, model, ticket,
+	    now_ms);
 
-	if (offer.route == NULL && !offer.hopeful)
+	if (search.route == NULL && !search.may_accept_soon)
 		return TICKET_ENDED;
 	model->retries++;
 	begin_wait(schedule, ticket, now_ms);
@@ -396,10 +402,10 @@ try_another(struct schedule *schedule, struct sched_model *model,
 static void
 describe_failure(struct ticket *ticket, enum ticket_outcome outcome)
 {
-	snprintf(ticket->why, sizeof(ticket->why), "%.38s on %.38s %s%s",
-	    ticket->backend, ticket->node, outcome == TICKET_UNREACHED ?
-	    "could not be reached" : "failed", ticket->attempts > 1 ?
-	    ", after another had failed" : "");
+	snprintf(ticket->result.why, sizeof(ticket->result.why),
+	    "%.38s on %.38s %s%s", ticket->result.backend, ticket->result.node,
+	    outcome == TICKET_UNREACHED ? "could not be reached" : "failed",
+	    ticket->result.attempts > 1 ? ", after another had failed" : "");
 }
 
 /*
@@ -414,13 +420,13 @@ end_error(struct schedule *schedule, struct ticket *ticket,
 	struct sched_model *model = route->model;
 	enum ticket_state state = TICKET_ENDED;
 
-	if (again && ticket->refused_by == 0 &&
+	if (again && ticket->retry.refused_by == 0 &&
 	    may_retry(schedule, model, ticket, route, outcome, now_ms))
 		state = try_another(schedule, model, ticket, now_ms);
 	if (outcome == TICKET_UNABLE)
 		return state;
 	if (state == TICKET_RUNS || state == TICKET_WAITS)
-		ticket->refused_by = route->id;
+		ticket->retry.refused_by = route->id;
 	else
 		ticket_blame(schedule, ticket, route, now_ms);
 	return state;
@@ -444,16 +450,16 @@ end_run(struct schedule *schedule, struct ticket *ticket,
 		return ticket_refuse_hung(model, ticket, now_ms);
 	if (outcome == TICKET_DONE) {
 		weight = model->mean_ms == 0 ? 1 : MEAN_WEIGHT;
-		model->mean_ms += weight *
-		    ((float)(now_ms - ticket->given_ms) - model->mean_ms);
+		model->mean_ms += weight * ((float)(now_ms -
+		    ticket->attempt.given_ms) - model->mean_ms);
 		model->mean_tokens += weight *
 		    ((float)tokens - model->mean_tokens);
 	}
-	if (again && (outcome == TICKET_LEFT ? ticket->load_only :
+	if (again && (outcome == TICKET_LEFT ? ticket->result.load_only :
 	    outcome == TICKET_BUSY &&
-	    ticket->declined == TICKET_DECLINED_NONE)) {
-		ticket->needs.verified |= ticket->load_only;
-		ticket->attempts--;
+	    ticket->report.declined == TICKET_DECLINED_NONE)) {
+		ticket->needs.verified |= ticket->result.load_only;
+		ticket->result.attempts--;
 		begin_wait(schedule, ticket, now_ms);
 		return serve_or_wait(schedule, model, ticket, now_ms);
 	}
@@ -482,7 +488,7 @@ ticket_end(struct schedule *schedule, struct ticket *ticket,
 		model = routes_model(&schedule->routes, ticket->model);
 		assert(model != NULL);
 		queue_drop(&model->queue, ticket);
-		ticket->waited_ms += now_ms - ticket->queued_ms;
+		ticket->result.waited_ms += now_ms - ticket->wait.queued_ms;
 	}
 	ticket->state = ticket->state != TICKET_RUNS ? TICKET_ENDED :
 	    end_run(schedule, ticket, outcome, again, tokens, now_ms);
@@ -502,8 +508,8 @@ ticket_load_ms(const struct ticket *ticket)
 {
 	const struct sched_route *route = ticket->route;
 
-	return ticket->state != TICKET_RUNS || !ticket->cold ||
-	    ticket->began || route->loaded ? 0 : route_load_ms(route);
+	return ticket->state != TICKET_RUNS || !ticket->attempt.cold ||
+	    ticket->attempt.began || route->loaded ? 0 : route_load_ms(route);
 }
 
 /* Return whether the route serves later requests while ignoring this one. */
@@ -512,22 +518,22 @@ is_overtaken(const struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)
 {
 	const struct silence_request request = { ticket->prompt_tokens,
-		ticket->whole };
+		ticket->non_streaming };
 
-	return silence_is_passed(&route->silence, &request,
-	    now_ms - ticket->given_ms, ticket->begun, route->limit);
+	return silence_is_passed(&route->silence, &request, now_ms -
+	    ticket->attempt.given_ms, ticket->attempt.begun, route->limit);
 }
 
 /* Look for a route other than the one that the request is running on. */
-static struct offer
-offer_another(struct schedule *schedule, const struct ticket *ticket,
+static struct route_search
+search_elsewhere(struct schedule *schedule, const struct ticket *ticket,
     int64_t now_ms)
 {
 	const struct sched_route *route = ticket->route;
 	struct ticket other = *ticket;
 
-	other.tried[other.tries++] = route->id;
-	return schedule_offer(schedule, route->model, &other, now_ms);
+	other.retry.tried[other.retry.tries++] = route->id;
+	return route_search_run(schedule, route->model, &other, now_ms);
 }
 
 bool
@@ -536,34 +542,35 @@ ticket_is_lost(struct schedule *schedule, const struct ticket *ticket,
 {
 	const struct sched_route *route = ticket->route;
 	const struct backend *backend;
-	struct offer offer;
+	struct route_search search;
 	int64_t since_ms;
 
-	if (ticket->state != TICKET_RUNS || ticket->began ||
+	if (ticket->state != TICKET_RUNS || ticket->attempt.began ||
 	    ticket_is_pinned(ticket) ||
-	    ticket->tries == ARRAY_SIZE(ticket->tried))
+	    ticket->retry.tries == ARRAY_SIZE(ticket->retry.tried))
 		return false;
 	now_ms = schedule_now(schedule, now_ms);
 	if (route_is_hung(route))
-		return offer_another(schedule, ticket, now_ms).hopeful;
+		return search_elsewhere(schedule, ticket,
+		    now_ms).may_accept_soon;
 	if (is_overtaken(route, ticket, now_ms)) {
-		offer = offer_another(schedule, ticket, now_ms);
-		if (offer.well && offer.route != NULL)
+		search = search_elsewhere(schedule, ticket, now_ms);
+		if (search.has_healthy && search.route != NULL)
 			return true;
 	}
 	backend = route->backend;
-	since_ms = backend->ailing_ms > ticket->given_ms ?
-	    backend->ailing_ms : ticket->given_ms;
+	since_ms = backend->ailing_ms > ticket->attempt.given_ms ?
+	    backend->ailing_ms : ticket->attempt.given_ms;
 	if ((backend->ailing_ms == 0 || now_ms - since_ms < AILING_MS) &&
-	    ((!route->loaded && !ticket->free_retry) ||
+	    ((!route->loaded && !ticket->retry.is_free) ||
 	    !silence_is_lost(&route->silence, now_ms)))
 		return false;
-	offer = offer_another(schedule, ticket, now_ms);
+	search = search_elsewhere(schedule, ticket, now_ms);
 	/*
 	 * A silent route may recover by itself, so move the request only if
 	 * another route has a free slot.
 	 */
-	return offer.well && (offer.route != NULL ||
+	return search.has_healthy && (search.route != NULL ||
 	    (backend->ailing_ms != 0 && route->model->queue.count <
 	    most_waiting(schedule, route->model)));
 }

@@ -12,7 +12,7 @@
 #define SHED_DIVISOR	20
 
 /* State of one scan of a model's queue. */
-struct search {
+struct queue_scan {
 	unsigned int	full;		/* backend kinds with no free slot */
 	int64_t		wake_ms;	/* time of the next scan */
 	bool		incomplete;
@@ -21,7 +21,7 @@ struct search {
 /* Returns true if the ticket has started or has been refused. */
 static bool
 try_ticket(struct schedule *schedule, struct sched_model *model,
-    struct ticket *ticket, struct search *found, int64_t now_ms)
+    struct ticket *ticket, struct queue_scan *found, int64_t now_ms)
 {
 	bool restricted = ticket_is_restricted(ticket);
 	int64_t later_ms;
@@ -31,7 +31,7 @@ try_ticket(struct schedule *schedule, struct sched_model *model,
 	if (ticket_serve(schedule, model, ticket, now_ms, &later_ms) !=
 	    TICKET_WAITS)
 		return true;
-	if (!restricted && !ticket->selective)
+	if (!restricted && !ticket->wait.selective)
 		found->full |= ticket->kinds;
 	found->wake_ms = MIN(later_ms, found->wake_ms);
 	return false;
@@ -44,7 +44,7 @@ try_ticket(struct schedule *schedule, struct sched_model *model,
  */
 static struct ticket *
 scan_class(struct schedule *schedule, struct sched_model *model,
-    enum schedule_class class, struct search *found, int64_t now_ms)
+    enum schedule_class class, struct queue_scan *found, int64_t now_ms)
 {
 	struct queue *queue = &model->queue;
 	struct queue_class *rest = &queue->classes[class];
@@ -99,7 +99,7 @@ static struct ticket *
 scan_queue(struct schedule *schedule, struct sched_model *model, int64_t now_ms)
 {
 	enum schedule_class order[SCHEDULE_CLASSES];
-	struct search found = { .wake_ms = model->rescan_ms };
+	struct queue_scan found = { .wake_ms = model->rescan_ms };
 	struct queue *queue = &model->queue;
 	struct ticket *ticket;
 	int i;
@@ -231,7 +231,7 @@ schedule_rank(struct schedule *schedule)
 			for (ticket = queue_head(&model->queue, order[i],
 			    schedule->now_ms); ticket != NULL;
 			    ticket = queue_after(ticket))
-				ticket->ahead = ahead++;
+				ticket->result.ahead = ahead++;
 	}
 }
 

@@ -200,7 +200,7 @@ follow(struct cluster *cluster, struct request *request)
 {
 	if (request->ticket.state == TICKET_RUNS)
 		run(cluster, request, (unsigned int)strtoul(
-		    request->ticket.backend, NULL, 10));
+		    request->ticket.result.backend, NULL, 10));
 	else if (request->ticket.state == TICKET_REFUSED) {
 		cluster->refused++;
 		request->used = false;
@@ -246,7 +246,8 @@ come(struct cluster *cluster)
 	request->ticket = (struct ticket){
 		.model = code ? "code" : "chat", .kinds = SCHEDULE_ANY,
 		.class = SCHEDULE_NORMAL, .deadline_ms = INT64_MAX,
-		.prompt_tokens = (uint32_t)prompt, .whole = scene->whole,
+		.prompt_tokens = (uint32_t)prompt,
+		.non_streaming = scene->whole,
 		.context = request
 	};
 	if (cluster->schedule == NULL)
@@ -287,13 +288,13 @@ work(struct cluster *cluster, struct request *request)
 			return;
 		request->began_ms = cluster->now_ms;
 		request->tokens_left--;
-		request->ticket.made = made(request);
+		request->ticket.report.stream_events = made(request);
 		if (streams)
 			ticket_began(cluster->schedule, &request->ticket,
 			    cluster->now_ms);
 	}
 	request->tokens_left -= STEP_MS / each_ms;
-	request->ticket.made = made(request);
+	request->ticket.report.stream_events = made(request);
 	if (streams && cluster->now_ms % LOOK_MS == 0)
 		ticket_goes_on(cluster->schedule, &request->ticket,
 		    cluster->now_ms);

@@ -79,7 +79,7 @@ free_batch(struct batch *batch)
 	batch->request = NULL;
 	while ((request = next_part(batch, &i)) != NULL)
 		request_leave(request);
-	parent->charge = batch->charge;
+	parent->usage.charge = batch->charge;
 	for (i = 0; i < batch->begun; i++) {
 		json_writer_free(&batch->parts[i].response);
 		json_writer_free(&batch->parts[i].vectors);
@@ -163,8 +163,8 @@ record_backend(struct batch *batch, const struct ticket *ticket)
 	char place[2 * SCHEDULE_NAME_BYTES + 2];
 	size_t length = strlen(batch->backends);
 
-	snprintf(place, sizeof(place), " %s/%s ", ticket->node,
-	    ticket->backend);
+	snprintf(place, sizeof(place), " %s/%s ", ticket->result.node,
+	    ticket->result.backend);
 	if (strstr(batch->backends, place) == NULL &&
 	    length + strlen(place) < sizeof(batch->backends))
 		memcpy(batch->backends + length - 1, place, strlen(place) + 1);
@@ -178,12 +178,16 @@ copy_to_parent(struct batch_part *part)
 	const struct ticket *ticket = &part->request->ticket;
 	struct ticket *logged = &parent->ticket;
 
-	memcpy(logged->node, ticket->node, sizeof(logged->node));
-	memcpy(logged->backend, ticket->backend, sizeof(logged->backend));
-	memcpy(logged->excluded, ticket->excluded, sizeof(logged->excluded));
-	memcpy(logged->why, ticket->why, sizeof(logged->why));
-	logged->retry_after_ms = ticket->retry_after_ms;
-	logged->waited_ms = ticket->waited_ms;
+	memcpy(logged->result.node, ticket->result.node,
+	    sizeof(logged->result.node));
+	memcpy(logged->result.backend, ticket->result.backend,
+	    sizeof(logged->result.backend));
+	memcpy(logged->result.excluded, ticket->result.excluded,
+	    sizeof(logged->result.excluded));
+	memcpy(logged->result.why, ticket->result.why,
+	    sizeof(logged->result.why));
+	logged->result.retry_after_ms = ticket->result.retry_after_ms;
+	logged->result.waited_ms = ticket->result.waited_ms;
 	parent->server = part->request->server;
 }
 
@@ -194,16 +198,18 @@ on_part_end(struct request *request)
 	struct batch *batch = part->batch;
 	struct request *parent;
 
-	batch->charge.prompt += request->charge.prompt;
-	batch->charge.estimated += request->charge.estimated;
+	batch->charge.prompt += request->usage.charge.prompt;
+	batch->charge.estimated += request->usage.charge.estimated;
 	if (batch->request != NULL && batch->failed == NULL) {
 		parent = batch->request;
-		parent->prompt_tokens += request->prompt_tokens;
-		if (parent->ticket.attempts < request->ticket.attempts)
-			parent->ticket.attempts = request->ticket.attempts;
+		parent->usage.prompt_tokens += request->usage.prompt_tokens;
+		if (parent->ticket.result.attempts <
+		    request->ticket.result.attempts)
+			parent->ticket.result.attempts =
+			    request->ticket.result.attempts;
 		if (part->status >= 400)
 			fail_part(part, part->status, NULL);
-		else if (request->state != DROVER_REQUEST_STATE_DONE)
+		else if (request->response.state != DROVER_REQUEST_STATE_DONE)
 			fail_part(part, 502,
 			    "a backend's response was interrupted");
 		else
@@ -211,7 +217,7 @@ on_part_end(struct request *request)
 		if (part == batch->parts || part == batch->failed)
 			copy_to_parent(part);
 		record_backend(batch, &request->ticket);
-		batch->cacheable = batch->cacheable && request->cacheable;
+		batch->cacheable = batch->cacheable && request->cache.storable;
 		uv_timer_start(&batch->timer, on_timer, 0, 0);
 	}
 	part->request = NULL;
@@ -235,11 +241,11 @@ copy_head(struct request *request, const struct request *parent, size_t number)
 {
 	request->endpoint = parent->endpoint;
 	request->dialect = parent->dialect;
-	request->method = parent->method;
-	request->path = parent->path;
-	request->query = parent->query;
-	request->headers = parent->headers;
-	request->header_count = parent->header_count;
+	request->head.method = parent->head.method;
+	request->head.path = parent->head.path;
+	request->head.query = parent->head.query;
+	request->head.headers = parent->head.headers;
+	request->head.header_count = parent->head.header_count;
 	request->caller = parent->caller;
 	/* The deadline is relative to the parent's arrival. */
 	request->arrived_ns = parent->arrived_ns;
@@ -247,8 +253,8 @@ copy_head(struct request *request, const struct request *parent, size_t number)
 	snprintf(request->id, sizeof(request->id), "%.60s.%u", parent->id,
 	    (unsigned int)(number % 100));
 	memcpy(request->trace, parent->trace, sizeof(request->trace));
-	request->target = parent->target;
-	request->names = parent->names;
+	request->head.target = parent->head.target;
+	request->head.lists_hop_headers = parent->head.lists_hop_headers;
 	request->kind = parent->kind;
 }
 
@@ -260,8 +266,8 @@ begin_part(struct batch *batch)
 	struct json_writer body = { 0 };
 	struct request *request;
 
-	split_request(&body, (struct json_part){ parent->body,
-	    parent->body_bytes }, batch->inputs, &part->share);
+	split_request(&body, (struct json_part){ parent->body.data,
+	    parent->body.bytes }, batch->inputs, &part->share);
 	json_writer_add(&body, "", 1);
 	request = body.failed ? NULL : request_new(batch->request->client, "",
 	    0, 0);
@@ -299,7 +305,7 @@ send_failure(struct batch *batch)
 	struct request *request = batch->request;
 	struct batch_part *part = batch->failed;
 
-	response_retry_after(request, request->ticket.retry_after_ms);
+	response_retry_after(request, request->ticket.result.retry_after_ms);
 	if (batch->why != NULL)
 		response_error(request, part->status, batch->why);
 	else
@@ -344,12 +350,14 @@ send_merged(struct batch *batch)
 		response_error(request, 503, "out of memory");
 		return;
 	}
-	snprintf(first, sizeof(first), "%s/%s", ticket->node, ticket->backend);
+	snprintf(first, sizeof(first), "%s/%s", ticket->result.node,
+	    ticket->result.backend);
 	response_add_header(request, "Drover-Backend", first);
 	batch->backends[strlen(batch->backends) - 1] = '\0';
-	snprintf(ticket->why, sizeof(ticket->why), "%u parts, served by%s",
-	    (unsigned int)batch->count, batch->backends);
-	batch->request->cacheable = batch->cacheable;
+	snprintf(ticket->result.why, sizeof(ticket->result.why),
+	    "%u parts, served by%s", (unsigned int)batch->count,
+	    batch->backends);
+	batch->request->cache.storable = batch->cacheable;
 	send_response(batch, 200, batch->parts[0].type, &text);
 }
 
@@ -431,9 +439,9 @@ batch_begin(struct request *request)
 	entry = request_route(request);
 	each = entry == NULL ? INPUTS_DEFAULT : (size_t)entry->batch;
 	/* Each input takes at least two bytes and a comma. */
-	if (each == 0 || request->body_bytes < 3 * each ||
-	    (strcmp(request->path, "/api/embed") != 0 &&
-	    strcmp(request->path, "/v1/embeddings") != 0))
+	if (each == 0 || request->body.bytes < 3 * each ||
+	    (strcmp(request->head.path, "/api/embed") != 0 &&
+	    strcmp(request->head.path, "/v1/embeddings") != 0))
 		return PHASE_NEXT;
 	count = split_count(&request->fields.index, &inputs);
 	backends = count > each && count <= INPUTS_MAX ?
@@ -447,7 +455,7 @@ batch_begin(struct request *request)
 	request->batch->request = request;
 	request->batch->kinds = kinds;
 	request->batch->needs = needs;
-	request->state = DROVER_REQUEST_STATE_RUNNING;
+	request->response.state = DROVER_REQUEST_STATE_RUNNING;
 	response_add_number(request, "Drover-Parts",
 	    (int64_t)request->batch->count);
 	uv_timer_init(&request->worker->loop, &request->batch->timer);

@@ -83,9 +83,10 @@ parse_cache_control(const struct request *request)
 	struct cache_control control = CACHE_CONTROL_NONE;
 	size_t i;
 
-	for (i = 0; i < request->header_count; i++)
-		if (strcmp(request->headers[i].name, "cache-control") == 0)
-			cache_control_add(&control, request->headers[i].value);
+	for (i = 0; i < request->head.header_count; i++)
+		if (strcmp(request->head.headers[i].name, "cache-control") == 0)
+			cache_control_add(&control,
+			    request->head.headers[i].value);
 	return control;
 }
 
@@ -98,7 +99,7 @@ is_repeatable(const struct request *request)
 	    (request->fields.empty && request->dialect == DIALECT_OLLAMA))
 		return false;
 	return request->kind == KIND_EMBED ||
-	    cache_request_is_deterministic(request->path,
+	    cache_request_is_deterministic(request->head.path,
 	    &request->fields.index);
 }
 
@@ -122,12 +123,12 @@ make_key(const struct request *request, const struct config_route_entry *entry,
 	size_t i;
 
 	if (generation == 0 ||
-	    digest(request->body, request->body_bytes, key) != 0)
+	    digest(request->body.data, request->body.bytes, key) != 0)
 		return false;
 	buf_add(&lines, (const char *)key, CACHE_KEY_BYTES);
 	buf_hex(&lines, generation, 16);
 	buf_hex(&lines, entry->context, 16);
-	buf_header(&lines, request->path, request->query);
+	buf_header(&lines, request->head.path, request->head.query);
 	for (i = 0; i < ARRAY_SIZE(others); i++)
 		buf_header(&lines, others[i],
 		    request_header(request, others[i]));
@@ -143,7 +144,7 @@ make_key(const struct request *request, const struct config_route_entry *entry,
 static void
 set_result(struct request *request, enum cache_result result)
 {
-	request->cache = result;
+	request->cache.result = result;
 	cache_count(cache_of(request), result);
 	response_add_header(request, "Drover-Cache", cache_words[result]);
 }
@@ -152,12 +153,12 @@ set_result(struct request *request, enum cache_result result)
 static size_t
 next_piece(struct request *request, const char **piece)
 {
-	const struct cache_entry *entry = request->cached;
+	const struct cache_entry *entry = request->cache.entry;
 	size_t length = stream_capacity(&request->client->http.stream);
 
-	length = MIN(length, entry->length - request->cached_sent);
-	*piece = entry->body + request->cached_sent;
-	request->cached_sent += length;
+	length = MIN(length, entry->length - request->cache.sent_bytes);
+	*piece = entry->body + request->cache.sent_bytes;
+	request->cache.sent_bytes += length;
 	return length;
 }
 
@@ -171,7 +172,7 @@ send_rest(struct request *request, int result)
 	const char *piece;
 	size_t length;
 
-	while (request->cached_sent < request->cached->length) {
+	while (request->cache.sent_bytes < request->cache.entry->length) {
 		if (result != 0)
 			return;
 		length = next_piece(request, &piece);
@@ -189,14 +190,15 @@ on_drained(struct request *request)
 static void
 send_hit(struct request *request, int64_t now_ms)
 {
-	const struct cache_entry *entry = request->cached;
+	const struct cache_entry *entry = request->cache.entry;
 	struct httpd_reply reply = { .status = 200, .type = entry->type,
 		.length = (int64_t)entry->length };
 
 	set_result(request, CACHE_HIT);
 	response_add_number(request, "Age", (now_ms - entry->kept_ms) / 1000);
-	snprintf(request->ticket.why, SCHEDULE_WHY_BYTES, "from the cache");
-	request->state = DROVER_REQUEST_STATE_RUNNING;
+	snprintf(request->ticket.result.why, SCHEDULE_WHY_BYTES,
+	    "from the cache");
+	request->response.state = DROVER_REQUEST_STATE_RUNNING;
 	request->drained = on_drained;
 	request_free_body(request);
 	reply.part_bytes = next_piece(request, &reply.part);
@@ -206,29 +208,29 @@ send_hit(struct request *request, int64_t now_ms)
 static void
 release_entry(struct request *request)
 {
-	cache_release(cache_of(request), request->cached);
-	request->cached = NULL;
+	cache_release(cache_of(request), request->cache.entry);
+	request->cache.entry = NULL;
 	request->filter = NULL;
 }
 
 static void
 on_write(struct request *request, const char *bytes, size_t length)
 {
-	if (request->cache == CACHE_MISS &&
-	    !cache_add(cache_of(request), request->cached, bytes, length))
+	if (request->cache.result == CACHE_MISS &&
+	    !cache_add(cache_of(request), request->cache.entry, bytes, length))
 		release_entry(request);
 }
 
 static void
 on_begin(struct request *request, const struct httpd_reply *reply)
 {
-	if (request->cache != CACHE_MISS)
+	if (request->cache.result != CACHE_MISS)
 		return;
 	if (reply->status != 200) {
 		release_entry(request);
 		return;
 	}
-	request_reply_type(reply, request->cached->type, CACHE_TYPE_BYTES);
+	request_reply_type(reply, request->cache.entry->type, CACHE_TYPE_BYTES);
 	on_write(request, reply->part, reply->part_bytes);
 }
 
@@ -245,14 +247,14 @@ is_complete(const struct cache_entry *entry)
 static void
 on_end(struct request *request)
 {
-	if (request->cache == CACHE_MISS && request->cacheable &&
-	    is_complete(request->cached))
-		cache_keep(cache_of(request), request->cached,
+	if (request->cache.result == CACHE_MISS && request->cache.storable &&
+	    is_complete(request->cache.entry))
+		cache_keep(cache_of(request), request->cache.entry,
 		    dispatch_now_ms());
 	release_entry(request);
 }
 
-/* Installed while request->cached is set. */
+/* Installed while request->cache.entry is set. */
 static const struct response_filter cache_filter = {
 	.begin = on_begin,
 	.write = on_write,
@@ -267,8 +269,8 @@ cache_respond(struct request *request)
 	struct cache_control control;
 	int64_t now_ms;
 
-	if (entry == NULL || !entry->cache || request->cache != CACHE_OFF ||
-	    request->part != NULL)
+	if (entry == NULL || !entry->cache ||
+	    request->cache.result != CACHE_OFF || request->part != NULL)
 		return PHASE_NEXT;
 	control = parse_cache_control(request);
 	if (control.no_store || !is_repeatable(request) ||
@@ -278,16 +280,16 @@ cache_respond(struct request *request)
 	}
 	now_ms = dispatch_now_ms();
 	if (control.age_ms > 0)
-		request->cached = cache_find(cache_of(request), key,
+		request->cache.entry = cache_find(cache_of(request), key,
 		    control.age_ms, now_ms);
-	if (request->cached != NULL) {
+	if (request->cache.entry != NULL) {
 		request->filter = &cache_filter;
 		send_hit(request, now_ms);
 		return PHASE_DONE;
 	}
 	set_result(request, CACHE_MISS);
-	request->cached = cache_begin(cache_of(request), key);
-	if (request->cached != NULL)
+	request->cache.entry = cache_begin(cache_of(request), key);
+	if (request->cache.entry != NULL)
 		request->filter = &cache_filter;
 	return PHASE_NEXT;
 }

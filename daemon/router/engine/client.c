@@ -79,7 +79,7 @@ on_refuse(struct httpd_connection *http, const struct http_refusal *refusal)
 		client_cut(client);
 		return;
 	}
-	request->dialect = endpoint_dialect(request->path);
+	request->dialect = endpoint_dialect(request->head.path);
 	if (refusal->status == 413 && request->endpoint != NULL) {
 		snprintf(limit, sizeof(limit), "the request is too large: "
 		    "the limit is %zu bytes (%.4g MiB), %s",
@@ -97,7 +97,7 @@ on_request(struct httpd_connection *http)
 {
 	struct client *client = (struct client *)http;
 
-	if (client->request->uploads)
+	if (client->request->body.streamed)
 		client->request->forward_ops->body_end(client->request);
 	else
 		phase_run(client->request, PHASE_CONTENT);
@@ -142,16 +142,18 @@ static int
 grow_body(struct request *request, size_t count)
 {
 	atomic_size_t *held = &request->client->worker->router->held_bytes;
-	size_t room = request->body_room == 0 ? BODY_FIRST : request->body_room;
-	size_t needed = request->body_bytes + count + 1, more;
+	size_t room = request->body.capacity == 0 ? BODY_FIRST :
+	    request->body.capacity;
+	size_t needed = request->body.bytes + count + 1, more;
 	size_t whole = request->client->http.framing.body_bytes + 1;
-	char *grown = request->body_room == 0 ? NULL : (char *)request->body;
+	char *grown = request->body.capacity == 0 ? NULL :
+	    (char *)request->body.data;
 
 	while (room < needed)
 		room *= 2;
 	if (room > whole && whole >= needed)
 		room = whole;
-	more = room - request->body_room;
+	more = room - request->body.capacity;
 	if (more == 0)
 		return 0;
 	if (atomic_fetch_add(held, more) + more > ROUTER_HELD_BYTES ||
@@ -159,8 +161,8 @@ grow_body(struct request *request, size_t count)
 		atomic_fetch_sub(held, more);
 		return -ENOMEM;
 	}
-	request->body = grown;
-	request->body_room = room;
+	request->body.data = grown;
+	request->body.capacity = room;
 	return 0;
 }
 
@@ -170,14 +172,14 @@ on_body(struct httpd_connection *http, const char *bytes, size_t length)
 	struct request *request = ((struct client *)http)->request;
 	char *place;
 
-	if (request->uploads)
+	if (request->body.streamed)
 		return request->forward_ops->body_part(request, bytes, length);
 	if (grow_body(request, length) != 0)
 		return false;
-	place = (char *)request->body + request->body_bytes;
+	place = (char *)request->body.data + request->body.bytes;
 	memcpy(place, bytes, length);
 	place[length] = '\0';
-	request->body_bytes += length;
+	request->body.bytes += length;
 	return true;
 }
 
@@ -357,10 +359,10 @@ client_cut_all(struct worker *worker)
 			continue;
 		/* A queued ticket is protected by the scheduler's mutex. */
 		uv_mutex_lock(mutex);
-		snprintf(request->ticket.why, SCHEDULE_WHY_BYTES,
+		snprintf(request->ticket.result.why, SCHEDULE_WHY_BYTES,
 		    "the router ended");
 		uv_mutex_unlock(mutex);
-		request->state = DROVER_REQUEST_STATE_FAILED;
+		request->response.state = DROVER_REQUEST_STATE_FAILED;
 		abort_connection(http);
 	}
 }
@@ -391,7 +393,8 @@ poll_request(struct request *request)
 	} else if (request->phase == PHASE_STARTUP ||
 	    request->phase == PHASE_RESOLVE) {
 		/* The request is waiting for the first routing table. */
-		request->lookup_ms = (int64_t)uv_now(&request->worker->loop) -
+		request->routing.lookup_ms =
+		    (int64_t)uv_now(&request->worker->loop) -
 		    request->arrived_ms;
 		phase_run(request, request->phase);
 	} else if (request->forward != NULL) {

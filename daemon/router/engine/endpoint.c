@@ -83,7 +83,7 @@ const char *
 endpoint_part(const struct request *request, unsigned int i, size_t *length)
 {
 	const char *pattern = request->endpoint->path;
-	const char *path = request->path;
+	const char *path = request->head.path;
 
 	for (; *pattern != '\0' && *path != '\0'; pattern++, path++) {
 		if (*pattern != ':' && *pattern != '*')

@@ -26,7 +26,8 @@ static const char *const phase_names[PHASES] = {
 const char *
 request_header(const struct request *request, const char *name)
 {
-	return header_value(request->headers, request->header_count, name);
+	return header_value(request->head.headers, request->head.header_count,
+	    name);
 }
 
 /*
@@ -147,20 +148,20 @@ request_new(struct client *client, const char *head, size_t length,
 
 	if (request == NULL)
 		return NULL;
-	request->headers = request->header_space;
+	request->head.headers = request->header_space;
 	request->text = (char *)(request->header_space + headers);
 	memcpy(request->text, head, length);
 	request->client = client;
-	request->state = DROVER_REQUEST_STATE_WAITING;
+	request->response.state = DROVER_REQUEST_STATE_WAITING;
 	request->worker = client->worker;
 	request->arrived_ns = clock_ns(CLOCK_REALTIME);
 	request->arrived_ms = (int64_t)uv_now(&client->worker->loop);
 	request->caller.address = &client->address.any;
 	request->caller.peer = client->peer;
-	request->method = "";
-	request->path = request->query = "";
-	request->body = "";
-	request->ahead = -1;
+	request->head.method = "";
+	request->head.path = request->head.query = "";
+	request->body.data = "";
+	request->routing.ahead = -1;
 	make_id(request);
 	atomic_fetch_add_explicit(&client->worker->counters.in_flight, 1,
 	    memory_order_relaxed);
@@ -173,16 +174,16 @@ request_fill(struct request *request, const struct http_request *head,
 {
 	char *path = request->text + length;
 
-	request->method = head->method;
-	request->header_count = head->header_count;
+	request->head.method = head->method;
+	request->head.header_count = head->header_count;
 	memcpy(request->header_space, head->headers, head->header_count *
 	    sizeof(head->headers[0]));
-	request->target = head->target;
-	request->names = head->names;
+	request->head.target = head->target;
+	request->head.lists_hop_headers = head->names;
 	adopt_client_id(request);
 	set_trace(request);
-	request->path = path;
-	return http_request_path(head->target, path, &request->query);
+	request->head.path = path;
+	return http_request_path(head->target, path, &request->head.query);
 }
 
 const struct config_route_entry *
@@ -209,9 +210,9 @@ add_head(struct request *request, struct buf *lines,
 		buf_header(lines, "Date", worker->date);
 	else {
 		buf_text(lines, "Drover-Backend: ");
-		buf_text(lines, ticket->node);
+		buf_text(lines, ticket->result.node);
 		buf_add(lines, "/", 1);
-		buf_text(lines, ticket->backend);
+		buf_text(lines, ticket->result.backend);
 		buf_add(lines, "\r\n", 2);
 	}
 	if (request->alias != NULL && request->model[0] != '\0')
@@ -220,7 +221,7 @@ add_head(struct request *request, struct buf *lines,
 	/* The Anthropic SDK reads this header. */
 	if (request->dialect == DIALECT_ANTHROPIC)
 		buf_header(lines, "Request-Id", request->id);
-	buf_add(lines, request->added, request->added_bytes);
+	buf_add(lines, request->response.added, request->response.added_bytes);
 	/* Otherwise nginx would buffer several KiB of a stream. */
 	if (reply->length < 0)
 		buf_header(lines, "X-Accel-Buffering", "no");
@@ -234,8 +235,8 @@ request_reply(struct request *request, const struct httpd_reply *reply)
 		.room = sizeof(worker->head) };
 
 	request->begun = true;
-	request->status = reply->status;
-	request->response_ms = uv_now(&worker->loop);
+	request->response.status = reply->status;
+	request->response.started_ms = uv_now(&worker->loop);
 	if (request->filter != NULL)
 		request->filter->begin(request, reply);
 	if (request->part != NULL)
@@ -282,25 +283,26 @@ count_request(const struct request *request)
 		.day = utc_day(request->arrived_ns + duration_ms * 1000000),
 		.keyed = request->caller.key != NULL,
 		.requests = 1,
-		.errors = request->status >= 400 ||
-		    request->state == DROVER_REQUEST_STATE_FAILED,
-		.limited = request->status == 429,
-		.cached = request->cache == CACHE_HIT,
-		.prompt_tokens = request->charge.prompt,
-		.output_tokens = request->charge.output,
-		.estimated_tokens = request->charge.estimated,
+		.errors = request->response.status >= 400 ||
+		    request->response.state == DROVER_REQUEST_STATE_FAILED,
+		.limited = request->response.status == 429,
+		.cached = request->cache.result == CACHE_HIT,
+		.prompt_tokens = request->usage.charge.prompt,
+		.output_tokens = request->usage.charge.output,
+		.estimated_tokens = request->usage.charge.estimated,
 	};
 	char shortened[MODEL_NAME_BYTES];
-	const char *model = request->status == 404 ||
+	const char *model = request->response.status == 404 ||
 	    request->model[0] == '\0' ? "(unknown)" : request->model;
 	size_t length = model_name_key(&model, shortened);
 
 	str_copy(record.model, MIN(sizeof(record.model), length + 1), model);
-	str_copy(record.key, sizeof(record.key), request->status == 401 &&
-	    !record.keyed ? "(invalid)" : request->caller.name);
-	if (request->state == DROVER_REQUEST_STATE_DONE && request->begun) {
+	str_copy(record.key, sizeof(record.key), request->response.status ==
+	    401 && !record.keyed ? "(invalid)" : request->caller.name);
+	if (request->response.state == DROVER_REQUEST_STATE_DONE &&
+	    request->begun) {
 		record.completed = 1;
-		record.ttft_sum_ms = (int64_t)request->response_ms -
+		record.ttft_sum_ms = (int64_t)request->response.started_ms -
 		    request->arrived_ms;
 		record.duration_sum_ms = duration_ms;
 	}
@@ -313,26 +315,27 @@ complete_facts(const struct request *request,
     const struct drover_request_row *row, struct delay_facts *facts)
 {
 	const struct ticket *ticket = &request->ticket;
-	bool done = request->state == DROVER_REQUEST_STATE_DONE;
+	bool done = request->response.state == DROVER_REQUEST_STATE_DONE;
 
-	*facts = request->facts;
+	*facts = request->response.facts;
 	facts->total_ms = (float)row->duration;
 	facts->wait_ms = (float)row->wait;
 	if ((ticket->state != TICKET_ENDED && ticket->state != TICKET_RUNS) ||
-	    ticket->given_ms == 0 ||
-	    (!done && ticket->given_ms == request->failed_ms))
+	    ticket->attempt.given_ms == 0 ||
+	    (!done && ticket->attempt.given_ms == request->response.failed_ms))
 		return;
 	facts->backend_ms = facts->total_ms -
-	    (float)(ticket->given_ms - request->arrived_ms);
-	facts->first_ms = ticket->whole ? 0 : ticket->began ? (float)(1 +
-	    ticket->began_ms - ticket->given_ms) : facts->backend_ms;
+	    (float)(ticket->attempt.given_ms - request->arrived_ms);
+	facts->first_ms = ticket->non_streaming ? 0 : ticket->attempt.began ?
+	    (float)(1 + ticket->attempt.began_ms - ticket->attempt.given_ms) :
+	    facts->backend_ms;
 	facts->prompt_tokens = (uint32_t)row->prompt_tokens;
 	facts->tokens = request->tokens;
-	facts->repeated = ticket->repeated;
-	facts->moved = ticket->moved;
-	facts->ahead = ticket->beside;
-	facts->cold = ticket->cold;
-	facts->complete = done && ticket->resumed == 0;
+	facts->repeated = ticket->result.repeated;
+	facts->moved = ticket->result.moved;
+	facts->ahead = ticket->result.concurrent_requests;
+	facts->cold = ticket->attempt.cold;
+	facts->complete = done && ticket->result.resumed == 0;
 }
 
 void
@@ -358,17 +361,18 @@ log_request(const struct request *request)
 
 	if (entry != NULL) {
 		request_row(request, &entry->row);
-		str_copy(entry->method, sizeof(entry->method), request->method);
+		str_copy(entry->method, sizeof(entry->method),
+		    request->head.method);
 		str_copy(entry->trace, sizeof(entry->trace), request->trace);
 		str_copy(entry->parent, sizeof(entry->parent), request->parent);
 		complete_facts(request, &entry->row, &entry->facts);
 		request_result_fill(request, entry);
 		entry->server = request->server;
-		entry->resumed = request->ticket.resumed;
+		entry->resumed = request->ticket.result.resumed;
 		entry->streams = request->ticket.streams &&
 		    request->kind != KIND_EMBED;
 		entry->inference = request->kind != KIND_OTHER;
-		entry->cache = request->cache;
+		entry->cache = request->cache.result;
 		entry->http2 = request->client->http2;
 		origin_text(&request->client->address.any, entry->address,
 		    sizeof(entry->address));
@@ -387,9 +391,10 @@ end_state(const struct request *request, bool client_left)
 {
 	if (client_left)
 		return DROVER_REQUEST_STATE_CANCELLED;
-	if (request->status >= 500 && request->ticket.attempts > 0)
+	if (request->response.status >= 500 &&
+	    request->ticket.result.attempts > 0)
 		return DROVER_REQUEST_STATE_FAILED;
-	return request->status >= 400 ? DROVER_REQUEST_STATE_REFUSED :
+	return request->response.status >= 400 ? DROVER_REQUEST_STATE_REFUSED :
 	    DROVER_REQUEST_STATE_DONE;
 }
 
@@ -398,22 +403,22 @@ request_free_body(struct request *request)
 {
 	struct router *router = request->client->worker->router;
 
-	if (request->body_room == 0)
+	if (request->body.capacity == 0)
 		return;
-	atomic_fetch_sub(&router->held_bytes, request->body_room);
-	free((char *)request->body);
+	atomic_fetch_sub(&router->held_bytes, request->body.capacity);
+	free((char *)request->body.data);
 	(void)json_index_build(&request->fields.index, (struct json_part){ 0 });
-	request->body = "";
-	request->body_bytes = request->body_room = 0;
+	request->body.data = "";
+	request->body.bytes = request->body.capacity = 0;
 }
 
 void
 request_set_body(struct request *request, char *body, size_t size)
 {
 	request_free_body(request);
-	request->body = body;
-	request->body_bytes = size - 1;
-	request->body_room = size;
+	request->body.data = body;
+	request->body.bytes = size - 1;
+	request->body.capacity = size;
 	atomic_fetch_add(&request->worker->router->held_bytes, size);
 }
 
@@ -426,7 +431,7 @@ free_request(struct request *request)
 	    memory_order_relaxed);
 	request_free_body(request);
 	translator_free(request->translation);
-	free(request->added);
+	free(request->response.added);
 	free(request->alias);
 	recycle_request(worker, request);
 }
@@ -442,8 +447,8 @@ finish_request(struct request *request, bool client_left)
 	if (request->forward != NULL)
 		request->forward_ops->free(request->forward, client_left);
 	request->forward = NULL;
-	if (request->state != DROVER_REQUEST_STATE_FAILED)
-		request->state = end_state(request, client_left);
+	if (request->response.state != DROVER_REQUEST_STATE_FAILED)
+		request->response.state = end_state(request, client_left);
 	if (request->part != NULL) {
 		request->filter->end(request);
 		free_request(request);
@@ -459,9 +464,10 @@ finish_request(struct request *request, bool client_left)
 		    memory_order_relaxed);
 	}
 	/* The first worker reports to the owners of keys. */
-	if (request->caller.key != NULL && callers_release(
-	    worker->router->callers, &request->caller,
-	    request->charge.prompt + request->charge.output, dispatch_now_ms()))
+	if (request->caller.key != NULL &&
+	    callers_release(worker->router->callers, &request->caller,
+	    request->usage.charge.prompt + request->usage.charge.output,
+	    dispatch_now_ms()))
 		worker_wake(&worker->router->workers[0]);
 	free_request(request);
 	client->request = NULL;
@@ -497,39 +503,43 @@ request_row(const struct request *request, struct drover_request_row *row)
 	if (request->client->node != NULL)
 		str_copy(row->passed_by, sizeof(row->passed_by),
 		    request->client->node->node);
-	str_copy(row->endpoint, sizeof(row->endpoint), request->path);
+	str_copy(row->endpoint, sizeof(row->endpoint), request->head.path);
 	model_name_shorten(row->model, request->model);
 	str_copy(row->key, sizeof(row->key), request->caller.name);
-	str_copy(row->backend, sizeof(row->backend), ticket->backend);
-	str_copy(row->backend_node, sizeof(row->backend_node), ticket->node);
-	str_copy(row->why, sizeof(row->why), ticket->why);
-	str_copy(row->excluded, sizeof(row->excluded), ticket->excluded);
+	str_copy(row->backend, sizeof(row->backend), ticket->result.backend);
+	str_copy(row->backend_node, sizeof(row->backend_node),
+	    ticket->result.node);
+	str_copy(row->why, sizeof(row->why), ticket->result.why);
+	str_copy(row->excluded, sizeof(row->excluded), ticket->result.excluded);
 	if (request->alias != NULL) {
 		str_copy(row->alias, sizeof(row->alias),
 		    request->alias->alias.name);
 		str_copy(row->passed_over, sizeof(row->passed_over),
 		    request->alias->passed_over);
 	}
-	row->state = (uint8_t)request->state;
-	row->status = request->status;
+	row->state = (uint8_t)request->response.state;
+	row->status = request->response.status;
 	row->started = request->arrived_ns;
-	row->attempts = ticket->attempts;
-	row->wait = (double)(ticket->waited_ms + request->lookup_ms);
+	row->attempts = ticket->result.attempts;
+	row->wait =
+	    (double)(ticket->result.waited_ms + request->routing.lookup_ms);
 	row->ahead = NAN;
-	row->ttft = request->response_ms == 0 ? NAN :
-	    (double)((int64_t)request->response_ms - request->arrived_ms);
+	row->ttft = request->response.started_ms == 0 ? NAN :
+	    (double)((int64_t)request->response.started_ms -
+	    request->arrived_ms);
 	row->duration = (double)((int64_t)uv_now(&worker->loop) -
 	    request->arrived_ms);
 	/* An embedding is ready as soon as its input has been evaluated. */
-	row->early = !ticket->whole || request->kind == KIND_EMBED;
-	row->prompt_tokens = request->prompt_tokens > 0 ?
-	    request->prompt_tokens : ticket->prompt_tokens;
+	row->early = !ticket->non_streaming || request->kind == KIND_EMBED;
+	row->prompt_tokens = request->usage.prompt_tokens > 0 ?
+	    request->usage.prompt_tokens : ticket->prompt_tokens;
 	row->tokens = request->tokens;
-	if (request->state == DROVER_REQUEST_STATE_WAITING &&
+	if (request->response.state == DROVER_REQUEST_STATE_WAITING &&
 	    ticket->state == TICKET_WAITS) {
-		row->wait += (double)(dispatch_now_ms() - ticket->queued_ms);
-		if (ticket->ahead >= 0)
-			row->ahead = (double)ticket->ahead;
+		row->wait +=
+		    (double)(dispatch_now_ms() - ticket->wait.queued_ms);
+		if (ticket->result.ahead >= 0)
+			row->ahead = (double)ticket->result.ahead;
 	}
 	if (request->forward != NULL)
 		request->forward_ops->describe(request->forward, row);
@@ -542,7 +552,7 @@ phase_enter(struct request *request, enum request_phase phase)
 		log_debug("%s: phase %s -> %s", request->id,
 		    phase_names[request->phase], phase_names[phase]);
 	if (request->phase == PHASE_READ_BODY)
-		request->facts.upload_ms = (float)((int64_t)
+		request->response.facts.upload_ms = (float)((int64_t)
 		    uv_now(&request->worker->loop) - request->arrived_ms);
 	request->phase = phase;
 }

@@ -149,6 +149,63 @@ struct request_alias {
 	char		 passed_over[136];	/* why models were skipped */
 };
 
+struct request_head {
+	const char		*method;	/* "POST" */
+	const char		*target;	/* as sent to a backend */
+	const char		*path;		/* decoded; "/api/chat" */
+	const char		*query;		/* raw; empty if none */
+	const struct header	*headers;
+	size_t			 header_count;
+	/* The Connection header lists other headers. */
+	bool			 lists_hop_headers;
+};
+
+struct request_body {
+	const char		*data;		/* NUL-terminated */
+	size_t			 bytes;
+	size_t			 capacity;
+	bool			 streamed;	/* not buffered */
+};
+
+/* The search for a backend. */
+struct request_routing {
+	/* The backend that stores previous_response_id, if there is one. */
+	char			 pin_node[SCHEDULE_NAME_BYTES];
+	char			 pin_backend[SCHEDULE_NAME_BYTES];
+	struct dispatch_waiter	 waiter;
+	/* Queue position last reported, or -1. */
+	int64_t			 ahead;
+	int64_t			 lookup_ms; /* time spent locating the model */
+	bool			 own_error;	/* the ticket has the error */
+	bool			 searched;	/* a model lookup has run */
+};
+
+struct request_usage {
+	uint32_t		 prompt_tokens;	/* as reported by the backend */
+	struct token_demand	 demand;
+	struct token_charge	 charge;	/* for usage and limits */
+	bool			 charged;	/* the charge is final */
+};
+
+struct request_cache {
+	enum cache_result	 result;
+	struct cache_entry	*entry;		/* being read or written */
+	size_t			 sent_bytes;	/* of a hit */
+	/* One backend in this cluster sent a complete, successful response. */
+	bool			 storable;
+};
+
+struct request_response {
+	int			 status;	/* 0 until it starts */
+	int			 state;		/* DROVER_REQUEST_STATE_* */
+	uint64_t		 started_ms;	/* when it started, or 0 */
+	struct delay_facts	 facts;		/* completed when it ends */
+	uint64_t		 paused_at_ms;	/* last wait for the client */
+	int64_t			 failed_ms;	/* start of a failed attempt */
+	char			*added;		/* from response_add_header() */
+	size_t			 added_bytes;
+};
+
 struct request {
 	/*
 	 * The fields used for every token and sweep are kept together, because
@@ -168,14 +225,7 @@ struct request {
 
 	/* The request head. */
 	struct worker		*worker;
-	const char		*method;	/* "POST" */
-	const char		*target;	/* as sent to a backend */
-	const char		*path;		/* decoded; "/api/chat" */
-	const char		*query;		/* raw; empty if none */
-	const struct header	*headers;
-	size_t			 header_count;
-	/* The Connection header lists other headers. */
-	bool			 names;
+	struct request_head	 head;
 	char			 id[REQUEST_ID_BYTES]; /* X-Request-Id */
 	char			 trace[64];	/* outgoing traceparent */
 	/* The client's span ID, if the router inserted its own span. */
@@ -193,10 +243,7 @@ struct request {
 	bool			 internal;	/* is not logged or counted */
 
 	/* The body. */
-	const char		*body;		/* NUL-terminated */
-	size_t			 body_bytes;
-	size_t			 body_room;
-	bool			 uploads;	/* streamed, not buffered */
+	struct request_body	 body;
 	struct request_fields	 fields;
 
 	/* Inference. */
@@ -205,44 +252,16 @@ struct request {
 	bool			 model_replaced;
 	struct request_alias	*alias;		/* NULL if none was named */
 	struct ticket		 ticket;
-	/* The backend that stores previous_response_id, if there is one. */
-	char			 pin_node[SCHEDULE_NAME_BYTES];
-	char			 pin_backend[SCHEDULE_NAME_BYTES];
-	struct dispatch_waiter	 waiter;
-	/* Queue position last reported, or -1. */
-	int64_t			 ahead;
-	int64_t			 lookup_ms; /* time spent locating the model */
-	bool			 own_error;	/* ticket.why is the error */
-	bool			 searched;	/* a model lookup has run */
+	struct request_routing	 routing;
 	/* No server supports the client's API. */
 	bool			 translates;
 	enum drover_backend_kind server;	/* kind of the backend */
-	uint32_t		 prompt_tokens;	/* as reported by the backend */
-	struct token_demand	 demand;
-	struct token_charge	 charge;	/* for usage and limits */
-	bool			 charged;	/* the charge is final */
+	struct request_usage	 usage;
 	struct batch_part	*part;		/* NULL unless this is a part */
 	const struct batch_ops	*batch_ops;
 
-	/* The cache. */
-	enum cache_result	 cache;
-	struct cache_entry	*cached;	/* being read or written */
-	size_t			 cached_sent;	/* bytes of a hit sent so far */
-	/*
-	 * A single backend in this cluster sent a complete, successful
-	 * response.
-	 */
-	bool			 cacheable;
-
-	/* The response. */
-	int			 status;	/* 0 until it starts */
-	int			 state;		/* DROVER_REQUEST_STATE_* */
-	uint64_t		 response_ms;	/* when it started, or 0 */
-	struct delay_facts	 facts;		/* completed when it ends */
-	uint64_t		 paused_at_ms;	/* last wait for the client */
-	int64_t			 failed_ms;	/* start of a failed attempt */
-	char			*added;		/* from response_add_header() */
-	size_t			 added_bytes;
+	struct request_cache	 cache;
+	struct request_response	 response;
 
 	/* Set by the handler; response.h describes the last two. */
 	void			*context;
@@ -261,7 +280,7 @@ struct request {
 static inline struct json_part
 request_body(const struct request *request)
 {
-	return (struct json_part){ request->body, request->body_bytes };
+	return (struct json_part){ request->body.data, request->body.bytes };
 }
 
 /* Return a request header, or "" if it is absent.  Use a lower-case name. */

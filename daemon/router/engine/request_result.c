@@ -10,9 +10,10 @@ is_demanding(const struct request *request)
 {
 	const struct ticket *ticket = &request->ticket;
 
-	if (ticket->attempts > 0 || ticket->state != TICKET_REFUSED)
+	if (ticket->result.attempts > 0 || ticket->state != TICKET_REFUSED)
 		return false;
-	if (ticket->refusal == TICKET_LATE || ticket->refusal == TICKET_FULL)
+	if (ticket->result.refusal == TICKET_LATE ||
+	    ticket->result.refusal == TICKET_FULL)
 		return request_header(request, "drover-deadline-ms")[0] != '\0';
 	return ticket->pin_backend != NULL || request->fields.has_dimensions;
 }
@@ -20,17 +21,18 @@ is_demanding(const struct request *request)
 static enum request_result
 classify_error(const struct request *request)
 {
-	int status = request->status;
+	int status = request->response.status;
 
 	if (status == 501 || is_demanding(request))
 		return RESULT_NEUTRAL;
-	if (!request->own_error)
+	if (!request->routing.own_error)
 		return status >= 500 || status == 404 || status == 429 ?
 		    RESULT_BACKEND_ERROR : RESULT_NEUTRAL;
-	if (status == 404 && request->searched)
+	if (status == 404 && request->routing.searched)
 		return RESULT_NO_MODEL;
 	/* The router sends these on behalf of a backend. */
-	if (status == 500 || (status == 429 && request->ticket.attempts > 0))
+	if (status == 500 ||
+	    (status == 429 && request->ticket.result.attempts > 0))
 		return RESULT_BACKEND_ERROR;
 	return status > 500 ? RESULT_ROUTER_ERROR : RESULT_NEUTRAL;
 }
@@ -38,20 +40,20 @@ classify_error(const struct request *request)
 static enum request_result
 classify_request(const struct request *request)
 {
-	if (request->caller.peer || request->cache == CACHE_HIT)
+	if (request->caller.peer || request->cache.result == CACHE_HIT)
 		return RESULT_NEUTRAL;
 	if (request->kind == KIND_OTHER)
-		return request->status == 200 &&
-		    strcmp(request->method, "DELETE") == 0 ?
+		return request->response.status == 200 &&
+		    strcmp(request->head.method, "DELETE") == 0 ?
 		    RESULT_DELETED : RESULT_NEUTRAL;
 	/* A non-streaming response may take longer than its caller expects. */
-	if (request->state == DROVER_REQUEST_STATE_CANCELLED)
-		return request->begun || (request->ticket.whole &&
-		    request->ticket.attempts == 1) ?
+	if (request->response.state == DROVER_REQUEST_STATE_CANCELLED)
+		return request->begun || (request->ticket.non_streaming &&
+		    request->ticket.result.attempts == 1) ?
 		    RESULT_NEUTRAL : RESULT_ABANDONED;
-	if (request->status >= 400)
+	if (request->response.status >= 400)
 		return classify_error(request);
-	return request->state == DROVER_REQUEST_STATE_FAILED ?
+	return request->response.state == DROVER_REQUEST_STATE_FAILED ?
 	    RESULT_ROUTER_ERROR : RESULT_SERVED;
 }
 
@@ -59,6 +61,6 @@ void
 request_result_fill(const struct request *request, struct journal_entry *entry)
 {
 	entry->result = classify_request(request);
-	entry->shape = request->ticket.shape;
+	entry->shape = request->ticket.report.shape;
 	entry->shape_tokens = request->ticket.prompt_tokens;
 }

@@ -21,18 +21,18 @@ response_add_header(struct request *request, const char *name,
     const char *value)
 {
 	size_t length = strlen(name) + strlen(value) + 4;
-	struct buf lines = { .length = request->added_bytes };
+	struct buf lines = { .length = request->response.added_bytes };
 
 	assert(!request->begun && strpbrk(value, "\r\n") == NULL);
-	if (request->added_bytes + length > REQUEST_ADDED_BYTES_MAX)
+	if (request->response.added_bytes + length > REQUEST_ADDED_BYTES_MAX)
 		return;
-	lines.room = request->added_bytes + length;
-	lines.text = realloc(request->added, lines.room);
+	lines.room = request->response.added_bytes + length;
+	lines.text = realloc(request->response.added, lines.room);
 	if (lines.text == NULL)
 		return;
-	request->added = lines.text;
+	request->response.added = lines.text;
 	buf_header(&lines, name, value);
-	request->added_bytes = lines.length;
+	request->response.added_bytes = lines.length;
 }
 
 void
@@ -135,8 +135,9 @@ response_error(struct request *request, int status, const char *why)
 	char *body = json_output_text(response_error_object(request, status,
 	    why));
 
-	str_copy(request->ticket.why, sizeof(request->ticket.why), why);
-	request->own_error = true;
+	str_copy(request->ticket.result.why, sizeof(request->ticket.result.why),
+	    why);
+	request->routing.own_error = true;
 	/*
 	 * The OpenAI and Anthropic SDKs retry any 5xx status, but a 501 would
 	 * fail again.
@@ -163,7 +164,8 @@ response_no_endpoint(struct request *request, const char *methods)
 		response_error(request, status, text + 4);
 		return;
 	}
-	str_copy(request->ticket.why, sizeof(request->ticket.why), text + 4);
+	str_copy(request->ticket.result.why, sizeof(request->ticket.result.why),
+	    text + 4);
 	response_send(request, status, "text/plain", strdup(text),
 	    strlen(text));
 }

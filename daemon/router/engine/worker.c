@@ -77,7 +77,7 @@ publish_request(struct worker *worker, const struct request *request,
     struct drover_request_row *row)
 {
 	uv_mutex_t *mutex = &worker->router->dispatch.mutex;
-	bool waits = request->state == DROVER_REQUEST_STATE_WAITING;
+	bool waits = request->response.state == DROVER_REQUEST_STATE_WAITING;
 
 	if (waits)
 		uv_mutex_lock(mutex);

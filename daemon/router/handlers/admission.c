@@ -17,7 +17,8 @@ static enum request_phase
 admit(struct request *request)
 {
 	const struct caller_claim claim = { &request->caller,
-		request->headers, request->header_count, request->arrived_ns };
+		request->head.headers, request->head.header_count,
+		    request->arrived_ns };
 	char why[128] = "";
 	unsigned int retry_after_s = 0;
 	int status = callers_admit(request->worker->router->callers, &claim,
@@ -92,8 +93,8 @@ static bool
 brings_token(const struct request *request)
 {
 	return request_header(request, "authorization")[0] != '\0' ||
-	    strncmp(request->query, "token=", 6) == 0 ||
-	    strcmp(request->path, "/api/v1/auth/login") == 0;
+	    strncmp(request->head.query, "token=", 6) == 0 ||
+	    strcmp(request->head.path, "/api/v1/auth/login") == 0;
 }
 
 static bool

@@ -58,10 +58,10 @@ is_for_local(const struct request *request, const char *method)
 {
 	char others[ENDPOINT_METHODS_BYTES];
 	const struct endpoint *endpoint = endpoint_find(router_endpoints,
-	    method, request->path, others);
+	    method, request->head.path, others);
 
 	return (endpoint != NULL ? endpoint->dialect :
-	    endpoint_dialect(request->path)) != DIALECT_DROVER;
+	    endpoint_dialect(request->head.path)) != DIALECT_DROVER;
 }
 
 bool
@@ -70,7 +70,7 @@ cors_pass(struct request *request, const char *origins)
 	const char *origin = request_header(request, "origin");
 	const char *method = request_header(request,
 	    "access-control-request-method");
-	bool options = strcmp(request->method, "OPTIONS") == 0;
+	bool options = strcmp(request->head.method, "OPTIONS") == 0;
 	enum origin_page page;
 
 	/*
@@ -78,13 +78,13 @@ cors_pass(struct request *request, const char *origins)
 	 * origins.
 	 */
 	if (strcmp(origins, "*") != 0 && (origin[0] != '\0' ||
-	    request->method[0] == 'G'))
+	    request->head.method[0] == 'G'))
 		response_add_header(request, "Vary", "Origin");
 	if (origin[0] == '\0')
 		return true;
 	page = origin_page(origins, origin, request_header(request, "host"));
 	if (page == ORIGIN_FOREIGN || (page == ORIGIN_LOCAL &&
-	    !is_for_local(request, options ? method : request->method))) {
+	    !is_for_local(request, options ? method : request->head.method))) {
 		response_error(request, 403,
 		    "this origin is not allowed; see router.origins");
 		return false;

@@ -77,14 +77,14 @@ set_affinity(struct request *request,
 		return;
 	if (affinity == CONFIG_AFFINITY_SESSION && session != 0) {
 		ticket->affinity = ticket->chat = session;
-		ticket->goes_on = true;
+		ticket->continues_chat = true;
 	} else if (request->kind != KIND_EMBED) {
 		ticket->affinity = fields->prefix;
 		ticket->marks = &fields->marks;
 		/* A long plain prompt that grows is a conversation too. */
 		ticket->chat = fields->chat == 0 && fields->prompt_tokens >=
 		    FIELDS_PREFIX_BYTES / 4 ? fields->prefix : fields->chat;
-		ticket->goes_on = fields->goes_on;
+		ticket->continues_chat = fields->goes_on;
 	}
 	ticket->replies = fields->replies;
 	ticket->shared_tokens = fields->chat == 0 ? 0 :
@@ -170,7 +170,7 @@ static enum request_phase
 check_unlisted(struct request *request)
 {
 	if (request->fields.model[0] == '\0') {
-		request->dialect = endpoint_dialect(request->path);
+		request->dialect = endpoint_dialect(request->head.path);
 		request->endpoint = NULL;
 		response_no_endpoint(request, "");
 		return PHASE_DONE;
@@ -187,11 +187,11 @@ inference_parse(struct request *request)
 	int status;
 
 	if (multipart_is_form(type))
-		status = multipart_read(&request->fields, type, request->body,
-		    request->body_bytes, &why);
+		status = multipart_read(&request->fields, type,
+		    request->body.data, request->body.bytes, &why);
 	else
-		status = fields_read(&request->fields, request->body,
-		    request->body_bytes, &why);
+		status = fields_read(&request->fields, request->body.data,
+		    request->body.bytes, &why);
 	/* Neither the prompt nor the progress of such a request is known. */
 	if (request->kind == KIND_PASS)
 		request->fields.empty = request->fields.streams = false;
@@ -221,7 +221,7 @@ inference_resolve(struct request *request)
 	if (!handle_allowed(request, model))
 		return PHASE_DONE;
 	if (is_early(request)) {
-		request->state = DROVER_REQUEST_STATE_WAITING;
+		request->response.state = DROVER_REQUEST_STATE_WAITING;
 		return PHASE_AGAIN;
 	}
 	if (model[0] == '\0')
@@ -244,7 +244,7 @@ inference_fill_ticket(struct request *request)
 	set_affinity(request, fields, ticket);
 	stored_response_pin(request);
 	ticket->prompt_tokens = fields->empty ? 0 : fields->prompt_tokens;
-	ticket->whole = is_buffered(request, fields);
+	ticket->non_streaming = is_buffered(request, fields);
 	ticket->streams = wants_stream(request, fields);
 	/* Skip splitting for a hosted model, which batch parts cannot name. */
 	return alias_hosted_part(request->model) != NULL ? PHASE_TRANSLATE :
@@ -261,7 +261,7 @@ start_translation(struct request *request)
 	    request->kind == KIND_EMBED)
 		return forward_translated(request);
 	response_text(request, "application/json",
-	    translation_loaded(request->path, request->model));
+	    translation_loaded(request->head.path, request->model));
 	return PHASE_DONE;
 }
 
@@ -278,7 +278,7 @@ inference_translate(struct request *request)
 		return PHASE_DONE;
 	}
 	/* Hedge only streams, in which a late first token can be detected. */
-	request->hedges = !request->ticket.whole &&
+	request->hedges = !request->ticket.non_streaming &&
 	    request->worker->config->router.hedging;
 	return PHASE_NEXT;
 }

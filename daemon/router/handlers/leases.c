@@ -114,7 +114,8 @@ void
 handle_leases(struct request *request)
 {
 	struct callers *callers = request->worker->router->callers;
-	json_t *body = json_loadb(request->body, request->body_bytes, 0, NULL);
+	json_t *body = json_loadb(request->body.data, request->body.bytes, 0,
+	    NULL);
 	json_t *reports = json_object_get(body, "keys");
 	json_t *replies = json_object(), *object;
 	uint64_t id = hash_string((uint64_t)json_get_integer(body, "process"),

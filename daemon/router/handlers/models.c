@@ -45,7 +45,7 @@ handle_no_model(struct request *request, const struct catalog *catalog,
     const struct catalog_backend *named, unsigned int kinds,
     const char *model)
 {
-	char quote = strcmp(request->path, "/api/copy") == 0 ? '"' : '\'';
+	char quote = strcmp(request->head.path, "/api/copy") == 0 ? '"' : '\'';
 	char why[SCHEDULE_MODEL_BYTES + 32];
 
 	/* A 404 would make the client pull the model again. */
@@ -142,8 +142,8 @@ handle_accepts_model(struct request *request)
 {
 	char model[SCHEDULE_MODEL_BYTES];
 	const char *why;
-	int status = fields_model(model, request->body, request->body_bytes,
-	    &why);
+	int status = fields_model(model, request->body.data,
+	    request->body.bytes, &why);
 
 	if (status == 0)
 		return handle_allowed(request, model);
@@ -215,9 +215,9 @@ rerun_handler(struct request *request)
 static bool
 start_lookup(struct request *request)
 {
-	if (request->searched || request->endpoint->canonical != NULL)
+	if (request->routing.searched || request->endpoint->canonical != NULL)
 		return false;
-	request->searched = true;
+	request->routing.searched = true;
 	return model_lookup_start(request, rerun_handler, rerun_handler);
 }
 
@@ -426,8 +426,8 @@ begin_change(struct request *request, enum change_kind kind, const char *model,
 		if (chosen[i])
 			queries[k++] = (struct subrequest_options){
 				.target = catalog->backends[i].target,
-				.method = request->method,
-				.path = request->path, .request = request,
+				.method = request->head.method,
+				.path = request->head.path, .request = request,
 				.body = body.at, .length = body.length,
 			};
 	if (change != NULL && queries != NULL)

@@ -53,15 +53,16 @@ pipeline_route(struct request *request)
 	const struct worker *worker = request->worker;
 	bool peer = request->caller.peer;
 	char others[ENDPOINT_METHODS_BYTES];
-	const struct endpoint *endpoint = endpoint_find(
-	    worker->router->endpoints, request->method, request->path, others);
+	const struct endpoint *endpoint =
+	    endpoint_find(worker->router->endpoints, request->head.method,
+	    request->head.path, others);
 
 	request->endpoint = endpoint;
 	if (endpoint != NULL) {
 		request->dialect = endpoint->dialect;
 		request->kind = endpoint->kind;
 	} else {
-		request->dialect = endpoint_dialect(request->path);
+		request->dialect = endpoint_dialect(request->head.path);
 	}
 	if (!peer && !cors_pass(request, worker->config->router.origins))
 		return PHASE_DONE;
@@ -81,9 +82,9 @@ static enum request_phase
 pipeline_read_body(struct request *request)
 {
 	/* A blob is read only as the backend accepts it; see proxy/upload.c. */
-	request->uploads = request->endpoint->handler == handle_blob &&
+	request->body.streamed = request->endpoint->handler == handle_blob &&
 	    http_has_body(&request->client->http.framing);
-	if (request->uploads)
+	if (request->body.streamed)
 		return PHASE_NEXT;
 	client_read_body(request->client);
 	return PHASE_AGAIN;
@@ -107,7 +108,7 @@ pipeline_content(struct request *request)
 		return PHASE_DONE;
 	}
 	if (endpoint->canonical != NULL)
-		request->path = request->target = endpoint->canonical;
+		request->head.path = request->head.target = endpoint->canonical;
 	return PHASE_NEXT;
 }
 

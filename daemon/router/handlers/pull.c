@@ -246,8 +246,8 @@ wake_pull(void *context)
 static char *
 streamed_body(const struct request *request, bool *streams)
 {
-	json_t *body = request->body_bytes == 0 ? json_object() :
-	    json_loadb(request->body, request->body_bytes, 0, NULL);
+	json_t *body = request->body.bytes == 0 ? json_object() :
+	    json_loadb(request->body.data, request->body.bytes, 0, NULL);
 
 	if (body == NULL)
 		return NULL;
@@ -362,7 +362,8 @@ resume_pull(struct worker *worker, struct download *download,
 static void
 begin_watched(struct request *request, const struct backend_ref *target)
 {
-	struct pull *pull = begin_pull(request, target, request->path, false);
+	struct pull *pull = begin_pull(request, target, request->head.path,
+	    false);
 
 	if (pull == NULL)
 		return;

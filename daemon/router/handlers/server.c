@@ -50,7 +50,7 @@ pass_to_server(struct request *request, const struct catalog *catalog,
 
 	for (i = 0; i < catalog->backend_count; i++)
 		if (chosen[i] && supports_path(&catalog->backends[i],
-		    request->path)) {
+		    request->head.path)) {
 			if (request->endpoint->access < ACCESS_MODELS ||
 			    handle_manages(request,
 			    catalog->backends[i].target.node))
@@ -95,14 +95,14 @@ read_model(struct request *request, char model[SCHEDULE_MODEL_BYTES],
 	int status;
 
 	model[0] = '\0';
-	if (strcmp(request->method, "GET") == 0) {
+	if (strcmp(request->head.method, "GET") == 0) {
 		*why = "invalid model name in the query";
-		status = http_query(request->query, "model", model,
+		status = http_query(request->head.query, "model", model,
 		    SCHEDULE_MODEL_BYTES);
 		return status == 0 || status == -ENOENT ? 0 : 400;
 	}
-	status = fields_read(&request->fields, request->body,
-	    request->body_bytes, why);
+	status = fields_read(&request->fields, request->body.data,
+	    request->body.bytes, why);
 	if (status == 0)
 		memcpy(model, request->fields.model, SCHEDULE_MODEL_BYTES);
 	return status;

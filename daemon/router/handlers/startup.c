@@ -15,8 +15,8 @@ must_wait(struct request *request)
 {
 	struct router *router = request->worker->router;
 	const struct caller_claim claim = { .caller = &request->caller,
-		.headers = request->headers,
-		.header_count = request->header_count };
+		.headers = request->head.headers,
+		.header_count = request->head.header_count };
 	bool peer = request->caller.peer;
 
 	if (request->endpoint->access == ACCESS_OPEN ||

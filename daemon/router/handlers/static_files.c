@@ -124,10 +124,10 @@ handle_file(struct request *request)
 {
 	const char *directory = request->worker->config->router.files;
 	const char *known = request_header(request, "if-none-match");
-	size_t length = strlen(request->path);
+	size_t length = strlen(request->head.path);
 	struct wanted *wanted;
 
-	request->dialect = endpoint_dialect(request->path);
+	request->dialect = endpoint_dialect(request->head.path);
 	if (directory[0] == '\0' || length >= PATH_MAX - sizeof("index.html")) {
 		response_no_endpoint(request, "");
 		return;
@@ -138,8 +138,8 @@ handle_file(struct request *request)
 		str_copy(wanted->directory, sizeof(wanted->directory),
 		    directory);
 		snprintf(wanted->path, sizeof(wanted->path), "%s%s",
-		    request->path + 1, request->path[length - 1] == '/' ?
-		    "index.html" : "");
+		    request->head.path + 1,
+		    request->head.path[length - 1] == '/' ? "index.html" : "");
 		if (strlen(known) < sizeof(wanted->known))
 			strcpy(wanted->known, known);
 	}

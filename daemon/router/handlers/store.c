@@ -496,7 +496,8 @@ acquire_slot(struct store_reading *reading)
 	unsigned int receivers;
 	char full[8] = "";
 
-	(void)http_query(reading->request->query, "full", full, sizeof(full));
+	(void)http_query(reading->request->head.query, "full", full,
+	    sizeof(full));
 	receivers = upload_slots_acquire(
 	    &reading->worker->router->transfer->upload_slots,
 	    client->node->node, reading->model, reading->digest[0] != '\0' ||
@@ -562,10 +563,10 @@ handle_store(struct request *request)
 	request->gone = on_gone;
 	snprintf(reading->digest, sizeof(reading->digest), "%.*s",
 	    (int)length, digest);
-	if (http_query(request->query, "model", reading->model,
+	if (http_query(request->head.query, "model", reading->model,
 	    sizeof(reading->model)) != 0 ||
-	    !parse_number(request->query, "from", &reading->at) ||
-	    !parse_number(request->query, "to", &reading->end))
+	    !parse_number(request->head.query, "from", &reading->at) ||
+	    !parse_number(request->head.query, "to", &reading->end))
 		refuse_reading(reading, 400, "missing model or invalid range");
 	else if (!acquire_slot(reading))
 		refuse_reading(reading, UPLOAD_SLOTS_FULL,
@@ -586,7 +587,7 @@ handle_coming(struct request *request)
 	struct spool *spool = NULL;
 	size_t length;
 
-	if (http_query(request->query, "model", model, sizeof(model)) == 0)
+	if (http_query(request->head.query, "model", model, sizeof(model)) == 0)
 		spool = find_spool(request, model);
 	if (spool == NULL) {
 		response_error(request, 404, "not found");

@@ -362,8 +362,8 @@ on_caller(struct request *request, int status, const char *body, size_t length)
 static const char *
 token_in_query(const struct request *request)
 {
-	return str_has_prefix(request->query, "token=") ?
-	    request->query + strlen("token=") : "";
+	return str_has_prefix(request->head.query, "token=") ?
+	    request->head.query + strlen("token=") : "";
 }
 
 static bool

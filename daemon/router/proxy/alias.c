@@ -68,7 +68,7 @@ alias_attach(struct request *request, const char *name)
 	if (request->alias == NULL)
 		return false;
 	request->alias->alias = alias;
-	request->alias->target = request->target;
+	request->alias->target = request->head.target;
 	return true;
 }
 
@@ -109,7 +109,7 @@ query_scheduler(struct request *request, const char *model)
 		.kinds = request->dialect == DIALECT_SERVER ?
 		    SCHEDULE_LLAMA_SERVER : SCHEDULE_ANY,
 		.prompt_tokens = request->fields.prompt_tokens,
-		.queued_ms = dispatch_now_ms() };
+		.wait.queued_ms = dispatch_now_ms() };
 	char current[sizeof(request->model)];
 	struct prospect prospect;
 
@@ -119,7 +119,8 @@ query_scheduler(struct request *request, const char *model)
 	forward_set_needs(request, &ticket.needs);
 	str_copy(request->model, sizeof(request->model), current);
 	uv_mutex_lock(&dispatch->mutex);
-	prospect = prospect_of(dispatch->schedule, &ticket, ticket.queued_ms);
+	prospect = prospect_of(dispatch->schedule, &ticket,
+	    ticket.wait.queued_ms);
 	uv_mutex_unlock(&dispatch->mutex);
 	return prospect;
 }
@@ -312,15 +313,15 @@ describe_failure(const struct request *request)
 {
 	const struct forward *forward = request->forward;
 
-	if (request->ticket.declined == TICKET_DECLINED_CONTEXT)
+	if (request->ticket.report.declined == TICKET_DECLINED_CONTEXT)
 		return "context too small";
-	if (request->ticket.declined == TICKET_DECLINED_QUOTA)
+	if (request->ticket.report.declined == TICKET_DECLINED_QUOTA)
 		return "quota exceeded";
-	if (request->ticket.declined == TICKET_DECLINED_CAPABILITY)
+	if (request->ticket.report.declined == TICKET_DECLINED_CAPABILITY)
 		return "capability missing";
 	if (forward->is_error && forward->status == 400)
 		return NULL;
-	return request->ticket.attempts > 0 ? "failed" : "unavailable";
+	return request->ticket.result.attempts > 0 ? "failed" : "unavailable";
 }
 
 bool
@@ -349,8 +350,8 @@ alias_fall_back(struct request *request)
 	translator_free(request->translation);
 	request->translation = NULL;
 	request->translates = false;
-	request->target = state->target;
-	request->lookup_ms += request->ticket.waited_ms;
+	request->head.target = state->target;
+	request->routing.lookup_ms += request->ticket.result.waited_ms;
 	request->ticket = (struct ticket){ 0 };
 	return true;
 }

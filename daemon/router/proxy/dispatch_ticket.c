@@ -41,38 +41,40 @@ is_quota(struct forward *forward)
 {
 	struct ticket *ticket = forward->ticket;
 
-	if (ticket->cloud || model_name_is_cloud(ticket->model))
+	if (ticket->result.cloud || model_name_is_cloud(ticket->model))
 		return true;
-	return !forward->abroad && (ticket->declined == TICKET_DECLINED_QUOTA ||
-	    ticket->retry_after_ms > 1000 || ++ticket->limited > LIMITED_MAX);
+	return !forward->abroad && (ticket->report.declined ==
+	    TICKET_DECLINED_QUOTA || ticket->result.retry_after_ms > 1000 ||
+	    ++ticket->report.limited > LIMITED_MAX);
 }
 
-/* Set ticket->declined.  Returns true if another replica should be tried. */
+/* Record why it was declined.  Returns true to try another replica. */
 static bool
 is_declined(struct forward *forward)
 {
 	struct ticket *ticket = forward->ticket;
 	bool declined;
 
-	ticket->declined = decline_parse(forward->status,
+	ticket->report.declined = decline_parse(forward->status,
 	    forward->error != NULL ? forward->error : "", forward->error_bytes,
-	    &ticket->demanded);
+	    &ticket->report.demanded);
 	if (forward->status == 429) {
 		declined = is_quota(forward);
 		/*
 		 * A peer's request is not retried here; the peer counts the
 		 * attempts.
 		 */
-		ticket->declined = declined || forward->request->caller.peer ?
-		    TICKET_DECLINED_QUOTA : TICKET_DECLINED_NONE;
+		ticket->report.declined = declined ||
+		    forward->request->caller.peer ? TICKET_DECLINED_QUOTA :
+		    TICKET_DECLINED_NONE;
 		return declined;
 	}
 	/* Ignore a refusal that any other replica would repeat. */
-	if (ticket->declined == TICKET_DECLINED_CONTEXT ?
+	if (ticket->report.declined == TICKET_DECLINED_CONTEXT ?
 	    ticket->needs.sets_context && forward->kind == SCHEDULE_OLLAMA :
-	    (ticket->demanded & ticket->needs.capabilities) == 0)
-		ticket->declined = TICKET_DECLINED_NONE;
-	return ticket->declined != TICKET_DECLINED_NONE;
+	    (ticket->report.demanded & ticket->needs.capabilities) == 0)
+		ticket->report.declined = TICKET_DECLINED_NONE;
+	return ticket->report.declined != TICKET_DECLINED_NONE;
 }
 
 /*
@@ -85,7 +87,7 @@ dispatch_attach_error(struct forward *forward, enum ticket_outcome outcome,
 {
 	struct load_options options;
 
-	forward->ticket->declined = TICKET_DECLINED_NONE;
+	forward->ticket->report.declined = TICKET_DECLINED_NONE;
 	if (forward->is_error && outcome != TICKET_LEFT && is_declined(forward))
 		return TICKET_UNABLE;
 	if ((outcome != TICKET_ERROR && outcome != TICKET_FAILED) ||
@@ -95,7 +97,7 @@ dispatch_attach_error(struct forward *forward, enum ticket_outcome outcome,
 	load_error_parse(error, forward->status,
 	    forward->error != NULL ? forward->error : "", forward->error_bytes,
 	    options.demanding);
-	forward->ticket->error = error;
+	forward->ticket->report.error = error;
 	/* A model that has failed to load has not seen the prompt. */
 	if (error->kind == TICKET_ERROR_OTHER) {
 		forward_redact(forward, error->message, sizeof(error->message));
@@ -114,7 +116,8 @@ dispatch_repeat_error(struct forward *forward)
 	struct dispatch *dispatch = &forward->worker->router->dispatch;
 	struct ticket_error error = { .status = 500 };
 
-	str_copy(error.message, sizeof(error.message), forward->ticket->why);
+	str_copy(error.message, sizeof(error.message),
+	    forward->ticket->result.why);
 	(void)DISPATCH_LOCKED(dispatch, schedule_load_error(dispatch->schedule,
 	    forward->ticket, &error, dispatch_now_ms()));
 	response_error(forward->request, error.status, error.message);
@@ -147,10 +150,11 @@ dispatch_submit(struct forward *forward)
 static void
 update_ticket(struct forward *forward)
 {
-	forward->ticket->held = forward->held;
-	forward->ticket->made = forward->activity.events;
+	forward->ticket->report.client_paused = forward->held;
+	forward->ticket->report.stream_events = forward->activity.events;
 	if (forward->streams)
-		forward->ticket->alike = forward->repeats.count;
+		forward->ticket->report.repeated_tokens =
+		    forward->repeats.count;
 }
 
 void
@@ -160,7 +164,7 @@ dispatch_began(struct forward *forward)
 	int64_t now_ms = dispatch_now_ms();
 
 	uv_mutex_lock(&dispatch->mutex);
-	forward->ticket->made = forward->activity.events;
+	forward->ticket->report.stream_events = forward->activity.events;
 	ticket_began(dispatch->schedule, forward->ticket, now_ms);
 	/* A queued request may have been waiting for this prompt. */
 	dispatch_wake_waiters(dispatch, now_ms);
@@ -200,7 +204,7 @@ dispatch_hangs(struct forward *forward)
 	const struct ticket *ticket = forward->ticket;
 
 	return DISPATCH_LOCKED(dispatch, schedule_hangs(dispatch->schedule,
-	    ticket->node, ticket->backend, dispatch_now_ms()));
+	    ticket->result.node, ticket->result.backend, dispatch_now_ms()));
 }
 
 /* Record why a backend was abandoned, and how much time that has cost. */
@@ -221,15 +225,17 @@ log_outcome(const struct forward *forward, enum ticket_outcome outcome)
 
 	if (words[outcome] == NULL)
 		return;
-	log_debug("%s: %s on %s %s", request->id, ticket->backend, ticket->node,
-	    words[outcome]);
+	log_debug("%s: %s on %s %s", request->id, ticket->result.backend,
+	    ticket->result.node, words[outcome]);
 	if (forward->rival != NULL)
 		return;
-	request->failed_ms = ticket->given_ms;
-	request->facts.retry_ms += (float)(dispatch_now_ms() - (ticket->began ?
-	    (int64_t)forward->progress_ms : ticket->given_ms));
-	snprintf(request->facts.failed_on, sizeof(request->facts.failed_on),
-	    "%.22s/%.23s", ticket->node, ticket->backend);
+	request->response.failed_ms = ticket->attempt.given_ms;
+	request->response.facts.retry_ms +=
+	    (float)(dispatch_now_ms() - (ticket->attempt.began ?
+	    (int64_t)forward->progress_ms : ticket->attempt.given_ms));
+	snprintf(request->response.facts.failed_on,
+	    sizeof(request->response.facts.failed_on), "%.22s/%.23s",
+	    ticket->result.node, ticket->result.backend);
 }
 
 enum ticket_state
@@ -247,10 +253,10 @@ dispatch_end(struct forward *forward, enum ticket_outcome outcome, bool again)
 	now_ms = dispatch_now_ms();
 	update_ticket(forward);
 	forward->held = false;
-	dispatch_cancel_wakeup(&forward->request->waiter);
+	dispatch_cancel_wakeup(&forward->request->routing.waiter);
 	state = ticket_end(dispatch->schedule, forward->ticket, outcome,
 	    again, tokens, now_ms);
-	forward->ticket->error = NULL;
+	forward->ticket->report.error = NULL;
 	dispatch_wake_waiters(dispatch, now_ms);
 	dispatch_unlock(dispatch, forward->worker, now_ms);
 	forward->ended = !again;

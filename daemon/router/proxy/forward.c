@@ -39,8 +39,8 @@ forward_refuse_key(struct forward *forward)
 	char why[SCHEDULE_WHY_BYTES];
 
 	snprintf(why, sizeof(why),
-	    "%.38s on %.38s refuses the key that drover sends", ticket->backend,
-	    ticket->node);
+	    "%.38s on %.38s refuses the key that drover sends",
+	    ticket->result.backend, ticket->result.node);
 	/*
 	 * A peer would take 503 to mean "no free slot", and would keep
 	 * retrying.
@@ -82,7 +82,7 @@ end_hedge(struct forward *winner, struct forward *loser)
 	if (winner->ticket != &request->ticket) {
 		request->ticket = *winner->ticket;
 		winner->ticket = &request->ticket;
-		winner->ticket->context = &request->waiter;
+		winner->ticket->context = &request->routing.waiter;
 	}
 	request->forward = winner;
 }
@@ -123,9 +123,9 @@ forward_interrupt(struct forward *forward, const char *why)
 {
 	struct request *request = forward->request;
 
-	snprintf(request->ticket.why, SCHEDULE_WHY_BYTES,
+	snprintf(request->ticket.result.why, SCHEDULE_WHY_BYTES,
 	    "interrupted: %s", why);
-	request->state = DROVER_REQUEST_STATE_FAILED;
+	request->response.state = DROVER_REQUEST_STATE_FAILED;
 	forward_end_incomplete(forward);
 }
 
@@ -200,8 +200,9 @@ static void
 count_pause(struct forward *forward)
 {
 	if (forward->paused)
-		forward->request->facts.paused_ms += (float)(uv_now(
-		    &forward->worker->loop) - forward->request->paused_at_ms);
+		forward->request->response.facts.paused_ms +=
+		    (float)(uv_now(&forward->worker->loop) -
+		    forward->request->response.paused_at_ms);
 }
 
 static void
@@ -227,8 +228,8 @@ is_progressing(struct forward *forward, uint64_t silence_ms)
 	if (!forward->direct && DISPATCH_LOCKED(dispatch, ticket_progress_ms(
 	    ticket)) + (int64_t)silence_ms > dispatch_now_ms())
 		return true;
-	return dispatch_upstream(dispatch, ticket->node, ticket->backend,
-	    &upstream) &&
+	return dispatch_upstream(dispatch, ticket->result.node,
+	    ticket->result.backend, &upstream) &&
 	    upstream.progress_ms + (int64_t)silence_ms > dispatch_now_ms();
 }
 
@@ -280,10 +281,11 @@ send_queue_position(struct forward *forward)
 	    request_header(request, "drover-queue")[0] == '\0')
 		return;
 	ahead = DISPATCH_LOCKED(&forward->worker->router->dispatch,
-	    request->ticket.state == TICKET_WAITS ? request->ticket.ahead : -1);
-	if (ahead < 0 || request->ahead == ahead)
+	    request->ticket.state == TICKET_WAITS ?
+	    request->ticket.result.ahead : -1);
+	if (ahead < 0 || request->routing.ahead == ahead)
 		return;
-	request->ahead = ahead;
+	request->routing.ahead = ahead;
 	length = snprintf(text, sizeof(text), "HTTP/1.1 102 Processing\r\n"
 	    "Drover-Queue: %lld\r\n\r\n", (long long)ahead);
 	(void)stream_say(&http->stream, text, (size_t)length);
@@ -315,10 +317,10 @@ static bool
 is_on_lost_node(struct forward *forward, uint64_t silent_ms)
 {
 	return silent_ms >= HANG_CHECK_MS && !forward->direct &&
-	    !forward->paused && (forward->ticket->here ||
+	    !forward->paused && (forward->ticket->result.here ||
 	    forward->request->begun || forward->tail_bytes > 0) &&
 	    dispatch_is_down(&forward->worker->router->dispatch,
-	    forward->ticket->node);
+	    forward->ticket->result.node);
 }
 
 static bool
@@ -340,7 +342,7 @@ check_silence(struct forward *forward, uint64_t stalled_ms, bool connected)
 	    forward->worker->config->router.silence_time_ms :
 	    UPSTREAM_CONNECT_MS;
 
-	if (!connected && forward->ticket->here &&
+	if (!connected && forward->ticket->result.here &&
 	    alias_hosted_part(forward->request->model) != NULL)
 		limit_ms = HOSTED_CONNECT_MS;
 	if (stalled_ms < limit_ms ||
@@ -425,16 +427,17 @@ on_describe(const struct forward *forward, struct drover_request_row *row)
 	if (forward->streams && forward->tail_bytes > 0 &&
 	    !forward->activity.seen)
 		row->ttft = NAN;
-	if (request->state == DROVER_REQUEST_STATE_RUNNING && !forward->direct)
+	if (request->response.state == DROVER_REQUEST_STATE_RUNNING &&
+	    !forward->direct)
 		row->given = request->arrived_ns + NS_PER_MS *
-		    (request->ticket.given_ms - request->arrived_ms);
+		    (request->ticket.attempt.given_ms - request->arrived_ms);
 }
 
 static void
 on_free(struct forward *forward, bool client_left)
 {
 	count_pause(forward);
-	if (!forward->request->charged)
+	if (!forward->request->usage.charged)
 		forward_charge(forward, false);
 	if (client_left)
 		load_take_over(forward);

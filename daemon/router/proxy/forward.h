@@ -202,8 +202,8 @@ bool	forward_probe_part(struct forward *forward);
 void	forward_probe_end(struct forward *forward);
 
 /*
- * forward_charge.c: set request->charge when the response is complete, or when
- * the request ends before that.  Sets request->charged if it costs anything.
+ * forward_charge.c: compute the charge when the response is complete, or when
+ * the request ends before that.  Sets usage.charged if it costs anything.
  */
 void	forward_charge(struct forward *forward, bool complete);
 

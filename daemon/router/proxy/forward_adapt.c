@@ -32,9 +32,9 @@ forward_needs_json_type(const struct forward *forward)
 	if (request->translation != NULL)
 		return true;
 	return strncasecmp(type, json, sizeof(json) - 1) != 0 &&
-	    request->body_bytes > 0 && !request->uploads &&
-	    !multipart_is_form(type) && member_match(request->body,
-	    request->body + request->body_bytes, "{") != NULL;
+	    request->body.bytes > 0 && !request->body.streamed &&
+	    !multipart_is_form(type) && member_match(request->body.data,
+	    request->body.data + request->body.bytes, "{") != NULL;
 }
 
 static bool
@@ -44,7 +44,7 @@ needs_adapter(const struct request *request, const struct upstream *upstream)
 		return false;
 	return request->translation != NULL ||
 	    (upstream->here && upstream->profile->host != NULL &&
-	    strstr(request->path, "/completions") != NULL);
+	    strstr(request->head.path, "/completions") != NULL);
 }
 
 static struct forward_adapter *
@@ -115,8 +115,8 @@ forward_amend(struct forward *forward)
 	    (struct json_part){ forward->error, forward->error_bytes }))
 		return false;
 	log_debug("%s: %s on %s refused an option; amending the request",
-	    forward->request->id, forward->ticket->backend,
-	    forward->ticket->node);
+	    forward->request->id, forward->ticket->result.backend,
+	    forward->ticket->result.node);
 	if (!forward_send(forward))
 		forward_retry(forward, TICKET_UNREACHED);
 	return true;

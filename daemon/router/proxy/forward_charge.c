@@ -26,11 +26,11 @@ possible_tokens(const struct forward *forward, bool hosted)
 
 	/* The speed of a hosted model is distorted by hidden reasoning. */
 	if (!hosted && dispatch_replica(&forward->worker->router->dispatch,
-	    ticket->node, ticket->backend, ticket->model, &replica) &&
-	    replica.token_ms > 0)
+	    ticket->result.node, ticket->result.backend, ticket->model,
+	    &replica) && replica.token_ms > 0)
 		token_ms = MAX(replica.token_ms, 0.1f);
-	return (uint32_t)MIN((float)(dispatch_now_ms() - ticket->given_ms) /
-	    token_ms, 1e9f);
+	return (uint32_t)MIN((float)(dispatch_now_ms() -
+	    ticket->attempt.given_ms) / token_ms, 1e9f);
 }
 
 /* Check whether a backend has the request, and has not rejected it. */
@@ -50,7 +50,7 @@ forward_charge(struct forward *forward, bool complete)
 	static const struct token_meter nothing;
 	struct request *request = forward->request;
 	const struct ticket *ticket = forward->ticket;
-	struct token_charge *charge = &request->charge;
+	struct token_charge *charge = &request->usage.charge;
 	uint32_t earlier = forward->earlier_tokens;
 	bool responded = forward->status / 100 == 2 && !forward->is_error &&
 	    !forward->probing && forward->tail_bytes > 0;
@@ -65,17 +65,17 @@ forward_charge(struct forward *forward, bool complete)
 	if (forward->direct || request->caller.peer ||
 	    (!responded && !running && earlier == 0))
 		return;
-	request->charged = true;
+	request->usage.charged = true;
 	/* An Ollama request without a prompt only loads the model. */
 	if (request->dialect == DIALECT_OLLAMA && request->fields.empty)
-		request->demand.prompt = 0;
+		request->usage.demand.prompt = 0;
 	/* A local stream shows all output, and a loading model has none. */
 	if (running && is_generating(request) &&
-	    (evidence.hosted || (!ticket->streams && !ticket->cold)))
+	    (evidence.hosted || (!ticket->streams && !ticket->attempt.cold)))
 		evidence.unseen = possible_tokens(forward, evidence.hosted);
 	/* The prompt of a resumed response includes the earlier output. */
-	request->demand.prompt += earlier;
-	*charge = token_charge_compute(&request->demand, &evidence);
+	request->usage.demand.prompt += earlier;
+	*charge = token_charge_compute(&request->usage.demand, &evidence);
 	charge->prompt -= MIN(charge->prompt, earlier);
 	charge->output += earlier;
 }

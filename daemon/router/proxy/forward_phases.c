@@ -36,7 +36,7 @@ refuse_unable(struct request *request)
 
 	snprintf(why, sizeof(why), "no server that has the model "
 	    "\"%s\" supports %s %s; it requires llama-server", request->model,
-	    request->method, request->endpoint->path);
+	    request->head.method, request->endpoint->path);
 	response_error(request, 501, why);
 }
 
@@ -102,7 +102,8 @@ on_found(struct request *request)
 		phase_run(request, PHASE_CONTENT);
 		return;
 	}
-	request->lookup_ms = dispatch_now_ms() - request->ticket.queued_ms;
+	request->routing.lookup_ms =
+	    dispatch_now_ms() - request->ticket.wait.queued_ms;
 	phase_run(request, PHASE_RESOLVE);
 }
 
@@ -129,11 +130,11 @@ on_missing(struct request *request)
 enum request_phase
 forward_lookup_phase(struct request *request)
 {
-	bool searched = request->searched;
+	bool searched = request->routing.searched;
 
-	request->searched = true;
+	request->routing.searched = true;
 	drop_forward(request);
-	request->state = DROVER_REQUEST_STATE_WAITING;
+	request->response.state = DROVER_REQUEST_STATE_WAITING;
 	if (searched || request->translation != NULL) {
 		refuse_missing(request);
 		return PHASE_DONE;
@@ -155,7 +156,7 @@ refuse_request(struct forward *forward)
 
 	/* A peer may learn of a new local model before this router does. */
 	if (ticket->state == TICKET_REFUSED &&
-	    ticket->refusal == TICKET_NO_MODEL) {
+	    ticket->result.refusal == TICKET_NO_MODEL) {
 		if (request->caller.peer ||
 		    atomic_load(&forward->worker->router->informed))
 			return PHASE_LOOKUP;
@@ -163,16 +164,16 @@ refuse_request(struct forward *forward)
 		return response_refuse(request, 503,
 		    "the router is starting and knows no models yet");
 	}
-	response_retry_after(request, ticket->retry_after_ms);
+	response_retry_after(request, ticket->result.retry_after_ms);
 	if (ticket->state == TICKET_REFUSED &&
-	    ticket->refusal == TICKET_FAILING) {
+	    ticket->result.refusal == TICKET_FAILING) {
 		dispatch_repeat_error(forward);
 		return PHASE_DONE;
 	}
 	if (request->caller.peer)
 		response_add_header(request, "Drover-Busy", "1");
-	return response_refuse(request, 503,
-	    ticket->why[0] != '\0' ? ticket->why : "no backend is responding");
+	return response_refuse(request, 503, ticket->result.why[0] != '\0' ?
+	    ticket->result.why : "no backend is responding");
 }
 
 /* Check whether the backends have failed, rather than the request. */
@@ -182,8 +183,8 @@ backends_failed(const struct forward *forward)
 	const struct ticket *ticket = forward->ticket;
 
 	if (forward->decision == TICKET_REFUSED)
-		return ticket->refusal == TICKET_NO_BACKEND ||
-		    ticket->refusal == TICKET_FAILING;
+		return ticket->result.refusal == TICKET_NO_BACKEND ||
+		    ticket->result.refusal == TICKET_FAILING;
 	return !forward->is_error || forward->status >= 500;
 }
 
@@ -198,12 +199,12 @@ needs_translation(const struct forward *forward)
 	if (forward->lacks_api)
 		return forward->decision == TICKET_WAITS ||
 		    forward->status != 400 ||
-		    ticket->declined != TICKET_DECLINED_NONE;
+		    ticket->report.declined != TICKET_DECLINED_NONE;
 	if (request->dialect != DIALECT_OLLAMA || request->caller.peer ||
 	    request->translation != NULL || request->part != NULL ||
 	    forward->worker->config->fault_tolerance.retry_attempts == 1)
 		return false;
-	if (ticket->declined > TICKET_DECLINED_QUOTA)
+	if (ticket->report.declined > TICKET_DECLINED_QUOTA)
 		return dispatch_usable_kinds(dispatch, request->model,
 		    &ticket->needs) == SCHEDULE_LLAMA_SERVER;
 	/* A remote cluster has every API, and has already failed. */
@@ -241,7 +242,7 @@ handle_no_backend(struct forward *forward)
 		/* A translated response has none of the backend's headers. */
 		if (forward->status == 429 && request->translation != NULL)
 			response_retry_after(request,
-			    request->ticket.retry_after_ms);
+			    request->ticket.result.retry_after_ms);
 		forward_reply_error(forward);
 	} else {
 		return refuse_request(forward);
@@ -253,7 +254,8 @@ handle_no_backend(struct forward *forward)
 static void
 on_woken(struct dispatch_waiter *waiter)
 {
-	struct request *request = container_of(waiter, struct request, waiter);
+	struct request *request = container_of(waiter, struct request,
+	    routing.waiter);
 
 	request->forward->decision = request->forward->ticket->state;
 	phase_run(request, PHASE_SCHEDULE);
@@ -265,16 +267,16 @@ submit_ticket(struct forward *forward)
 	struct request *request = forward->request;
 	struct ticket *ticket = &request->ticket;
 
-	request->waiter.worker = request->worker;
-	request->waiter.wake = on_woken;
-	ticket->context = &request->waiter;
+	request->routing.waiter.worker = request->worker;
+	request->routing.waiter.wake = on_woken;
+	ticket->context = &request->routing.waiter;
 	if (ticket->model == NULL)
 		ticket->model = request->model;
 	if (ticket->kinds == 0)
 		ticket->kinds = SCHEDULE_ANY;
 	if (ticket->deadline_ms == 0)
 		ticket->deadline_ms = INT64_MAX;
-	ticket->stays = ticket->spreads || (request->kind == KIND_PASS &&
+	ticket->local_only = ticket->spreads || (request->kind == KIND_PASS &&
 	    endpoint_is_default(request->endpoint)) ||
 	    request_header(request, CLUSTERS_HOPS_LOWER)[0] != '\0';
 	return dispatch_submit(forward);
@@ -298,7 +300,7 @@ forward_schedule_phase(struct request *request)
 	if (forward->decision != TICKET_WAITS ||
 	    (forward->lacks_api && !request->begun))
 		return handle_no_backend(forward);
-	request->state = DROVER_REQUEST_STATE_WAITING;
+	request->response.state = DROVER_REQUEST_STATE_WAITING;
 	log_debug("%s: waiting for a slot", request->id);
 	return PHASE_AGAIN;
 }
@@ -310,7 +312,7 @@ forward_send_phase(struct request *request)
 
 	forward->probe_ok = false;
 	forward_adapt_end(forward);
-	if (!forward->direct && forward->ticket->load_only) {
+	if (!forward->direct && forward->ticket->result.load_only) {
 		load_start(forward);
 		forward->decision = dispatch_end(forward, TICKET_LEFT, true);
 		return PHASE_SCHEDULE;
@@ -337,9 +339,10 @@ pin_backend(struct request *request, const struct backend_ref *target)
 	forward->direct = true;
 	if (dispatch_replica(&request->worker->router->dispatch, target->node,
 	    target->backend, request->model, &replica))
-		memcpy(request->ticket.id, replica.id, sizeof(replica.id));
-	memcpy(request->ticket.node, target->node, sizeof(target->node));
-	memcpy(request->ticket.backend, target->backend,
+		memcpy(request->ticket.result.id, replica.id,
+		    sizeof(replica.id));
+	memcpy(request->ticket.result.node, target->node, sizeof(target->node));
+	memcpy(request->ticket.result.backend, target->backend,
 	    sizeof(target->backend));
 	return PHASE_SEND;
 }
@@ -388,7 +391,7 @@ forward_peer(struct request *request)
 		str_copy(request->model, sizeof(request->model), model);
 		ticket->prompt_tokens = (uint32_t)strtoul(request_header(
 		    request, "drover-prompt-tokens"), NULL, 10);
-		ticket->whole = request_header(request,
+		ticket->non_streaming = request_header(request,
 		    "drover-streams")[0] == '\0';
 		ticket->pin_node = node;
 		ticket->pin_backend = backend;

@@ -84,9 +84,9 @@ forward_set_model(struct forward *forward, const struct upstream *upstream,
 	char name[MODEL_ID_BYTES], given[MODEL_ID_BYTES];
 
 	/* A peer has already replaced the name. */
-	if (forward->ticket->id[0] == '\0' || request->caller.peer)
+	if (forward->ticket->result.id[0] == '\0' || request->caller.peer)
 		return;
-	choose_name(name, request->model, forward->ticket->id, ollama);
+	choose_name(name, request->model, forward->ticket->result.id, ollama);
 	if (alias_hosted_part(name) != NULL && strchr(name, '/') != NULL)
 		str_copy(name, sizeof(name), strchr(name, '/') + 1);
 	if (forward->body == NULL && strcmp(name, request->fields.model) == 0)
@@ -148,10 +148,10 @@ is_for_backend(const char *name)
 static bool
 is_end_to_end(const struct request *request, const char *name)
 {
-	const struct header *header = request->headers;
+	const struct header *header = request->head.headers;
 	size_t i;
 
-	for (i = 0; i < request->header_count; i++, header++)
+	for (i = 0; i < request->head.header_count; i++, header++)
 		if (strcmp(header->name, "connection") == 0 && head_lists(
 		    header->value, strlen(header->value), name, strlen(name)))
 			return false;
@@ -174,9 +174,9 @@ is_passed_on(const struct request *request, const struct header *header,
 
 	if (third_party && !WORDS_HAVE(formats, header->name))
 		return false;
-	return is_for_backend(header->name) &&
-	    strstr(header->value, CALLER_KEY_PREFIX) == NULL &&
-	    (!request->names || is_end_to_end(request, header->name));
+	return is_for_backend(header->name) && strstr(header->value,
+	    CALLER_KEY_PREFIX) == NULL && (!request->head.lists_hop_headers ||
+	    is_end_to_end(request, header->name));
 }
 
 /* Add the headers for the peer router; see forward_peer(). */
@@ -196,7 +196,7 @@ add_peer_headers(const struct request *request, struct buf *lines,
 	buf_text(lines, "Drover-Prompt-Tokens: ");
 	buf_number(lines, request->ticket.prompt_tokens);
 	buf_add(lines, "\r\n", 2);
-	if (!request->ticket.whole)
+	if (!request->ticket.non_streaming)
 		buf_header(lines, "Drover-Streams", "1");
 }
 
@@ -210,12 +210,13 @@ add_headers(const struct forward *forward, struct buf *lines,
 
 	if (json)
 		buf_header(lines, "Content-Type", "application/json");
-	for (i = 0; i < request->header_count; i++)
-		if (is_passed_on(request, &request->headers[i],
-		    upstream->hosted || forward->ticket->cloud) && (!json ||
-		    strcmp(request->headers[i].name, "content-type") != 0))
-			buf_header(lines, request->headers[i].name,
-			    request->headers[i].value);
+	for (i = 0; i < request->head.header_count; i++)
+		if (is_passed_on(request, &request->head.headers[i],
+		    upstream->hosted || forward->ticket->result.cloud) &&
+		    (!json ||
+		    strcmp(request->head.headers[i].name, "content-type") != 0))
+			buf_header(lines, request->head.headers[i].name,
+			    request->head.headers[i].value);
 	if (upstream->hosted && upstream->here) {
 		buf_header(lines, "User-Agent", "drover/" DROVER_VERSION);
 	} else {
@@ -226,7 +227,7 @@ add_headers(const struct forward *forward, struct buf *lines,
 		add_peer_headers(request, lines, upstream);
 	if (upstream->abroad)
 		buf_header(lines, CLUSTERS_HOPS, "1");
-	if (request->uploads)
+	if (request->body.streamed)
 		upload_add_framing(request, lines);
 }
 
@@ -276,14 +277,15 @@ set_context(struct forward *forward, const struct upstream *upstream,
 	const struct json_part body = { options->body, options->body_bytes };
 	const struct config_route_entry *entry;
 	struct context context = {
-		.loaded = forward->ticket->loaded_context,
-		.plain = forward->ticket->plain_context,
+		.loaded = forward->ticket->result.loaded_context,
+		.plain = forward->ticket->result.plain_context,
 	};
 	struct json_index spare;
 	char text[CONTEXT_TEXT_BYTES];
 
 	/* The OpenAI API cannot set a context size. */
-	forward->ticket->plain = request->dialect == DIALECT_OPENAI;
+	forward->ticket->report.default_context =
+	    request->dialect == DIALECT_OPENAI;
 	if (forward->direct || !upstream->here ||
 	    upstream->kind != SCHEDULE_OLLAMA ||
 	    request->dialect != DIALECT_OLLAMA)
@@ -293,7 +295,7 @@ set_context(struct forward *forward, const struct upstream *upstream,
 		context.fixed = (unsigned int)entry->context;
 	if (!num_ctx_set(&context, json_index_reuse(&request->fields.index,
 	    body, &spare), text, &options->patch)) {
-		forward->ticket->plain = context.unspecified;
+		forward->ticket->report.default_context = context.unspecified;
 		return;
 	}
 	/* The patch must outlive this function. */
@@ -311,9 +313,10 @@ get_backend_key(const struct forward *forward, char key[KEY_FILE_BYTES])
 
 	key[0] = '\0';
 	/* A peer adds the key for its own backends. */
-	if (dispatch_upstream(&router->dispatch, ticket->node, ticket->backend,
-	    &upstream) && upstream.here)
-		backend_keys_get(&router->backend_keys, ticket->backend, key);
+	if (dispatch_upstream(&router->dispatch, ticket->result.node,
+	    ticket->result.backend, &upstream) && upstream.here)
+		backend_keys_get(&router->backend_keys, ticket->result.backend,
+		    key);
 }
 
 bool
@@ -338,8 +341,9 @@ void
 forward_redact(const struct forward *forward, char *message, size_t size)
 {
 	const struct request *request = forward->request;
-	struct redact_request sent = { .headers = request->headers,
-		.header_count = request->header_count, .query = request->query,
+	struct redact_request sent = { .headers = request->head.headers,
+		.header_count = request->head.header_count,
+		.query = request->head.query,
 		.model = request->model };
 
 	/* A later error can also repeat the response, which is not kept. */
@@ -358,26 +362,27 @@ forward_send(struct forward *forward)
 		.room = sizeof(worker->head) };
 	struct upstream_options options = {
 		.body = forward->body != NULL ? forward->body :
-		    request->body,
+		    request->body.data,
 		.body_bytes = forward->body != NULL ? forward->body_bytes :
-		    request->body_bytes,
-		.method = request->method,
+		    request->body.bytes,
+		.method = request->head.method,
 		.headers = &lines,
-		.room = ticket->whole && !ticket->streams &&
+		.room = ticket->non_streaming && !ticket->streams &&
 		    request->translation == NULL ? 0 : FORWARD_READ_BYTES,
-		.more = forward->request->uploads ? upload_more : NULL,
+		.more = forward->request->body.streamed ? upload_more : NULL,
 	};
 	struct upstream upstream;
 	char path[HOSTED_PATH_BYTES];
 
 	forward_reset(forward);
 	log_debug("%s: sending to %s on %s, attempt %u", request->id,
-	    ticket->backend, ticket->node, ticket->attempts);
-	if (!dispatch_upstream(&worker->router->dispatch, ticket->node,
-	    ticket->backend, &upstream))
+	    ticket->result.backend, ticket->result.node,
+	    ticket->result.attempts);
+	if (!dispatch_upstream(&worker->router->dispatch, ticket->result.node,
+	    ticket->result.backend, &upstream))
 		return false;
-	if (request->demand.prompts == 0)
-		request->demand = token_charge_demand(&request->fields);
+	if (request->usage.demand.prompts == 0)
+		request->usage.demand = token_charge_demand(&request->fields);
 	if (forward->resume != NULL) {
 		forward->earlier_tokens = forward->resume->earlier;
 		request->tokens = forward->earlier_tokens;
@@ -389,7 +394,8 @@ forward_send(struct forward *forward)
 	set_context(forward, &upstream, &options);
 	forward_adapt(forward, &upstream, &options);
 	add_headers(forward, &lines, &upstream);
-	options.target = forward->probing ? RESUME_PROBE_PATH : request->target;
+	options.target = forward->probing ? RESUME_PROBE_PATH :
+	    request->head.target;
 	/* Like a header, a query can hold a key or identify a user. */
 	if (upstream.hosted) {
 		str_copy(path, sizeof(path), options.target);
@@ -400,7 +406,7 @@ forward_send(struct forward *forward)
 	forward->request->server = upstream.server;
 	forward->abroad = upstream.abroad;
 	forward->kind = upstream.kind;
-	forward->request->state = DROVER_REQUEST_STATE_RUNNING;
+	forward->request->response.state = DROVER_REQUEST_STATE_RUNNING;
 	forward->paused = false;
 	forward->outgoing = lines.failed ? NULL : upstream_start(worker,
 	    &options, &forward_events, forward);

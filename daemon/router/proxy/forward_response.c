@@ -96,7 +96,7 @@ on_head(void *context, const struct http_response_head *head)
 		forward->lines_bytes = head->lines_bytes;
 	}
 	if (head->status == 429)
-		forward->ticket->retry_after_ms = decline_retry_after_ms(
+		forward->ticket->result.retry_after_ms = decline_retry_after_ms(
 		    head->lines, head->lines_bytes);
 	forward->status = head->status;
 	forward->length = head->length;
@@ -179,10 +179,11 @@ record_fingerprint(struct forward *forward)
 	const struct request *request = forward->request;
 	struct ticket *ticket = forward->ticket;
 
-	if (forward->direct || ticket->shape != 0 || request->body_bytes == 0)
+	if (forward->direct || ticket->report.shape != 0 ||
+	    request->body.bytes == 0)
 		return;
-	ticket->shape = fingerprint_of(request->path, request->body,
-	    request->body_bytes);
+	ticket->report.shape = fingerprint_of(request->head.path,
+	    request->body.data, request->body.bytes);
 }
 
 static int
@@ -260,7 +261,7 @@ relay_part(struct forward *forward, const char *bytes, size_t length)
 		result = begin_response(forward, bytes, length);
 	if (result == -EAGAIN && !forward->paused) {
 		forward->paused = forward->held = true;
-		request->paused_at_ms = uv_now(&forward->worker->loop);
+		request->response.paused_at_ms = uv_now(&forward->worker->loop);
 	}
 	upstream_watch(forward->outgoing, read_limit(forward, length));
 }
@@ -318,7 +319,7 @@ start_meter(struct forward *forward)
 	memset(&request->meter, 0, sizeof(request->meter));
 	/* Show the estimate until the backend reports a count. */
 	if (!forward->direct && forward->status == 200)
-		request->prompt_tokens = forward->ticket->prompt_tokens;
+		request->usage.prompt_tokens = forward->ticket->prompt_tokens;
 }
 
 /* Record the progress of a stream, and count its tokens. */
@@ -356,7 +357,7 @@ on_part(void *context, const char *bytes, size_t length)
 		stored_response_record(forward, bytes, length);
 		start_meter(forward);
 		/* Ollama's token IDs can push the text out of the tail. */
-		forward->ticket->alike = !forward->streams &&
+		forward->ticket->report.repeated_tokens = !forward->streams &&
 		    length > FORWARD_TAIL_BYTES &&
 		    request->dialect == DIALECT_OLLAMA &&
 		    request->kind == KIND_GENERATE ?
@@ -424,18 +425,18 @@ parse_usage(struct forward *forward)
 
 	if (reported.prompt > forward->earlier_tokens &&
 	    (!request->fields.several ||
-	    reported.prompt > request->prompt_tokens))
-		request->prompt_tokens = reported.prompt -
+	    reported.prompt > request->usage.prompt_tokens))
+		request->usage.prompt_tokens = reported.prompt -
 		    forward->earlier_tokens;
 	if (reported.generated > 0 && (forward->repeats.ends < 2 ||
 	    reported.generated > request->tokens))
 		request->tokens = forward->earlier_tokens + reported.generated;
-	request->facts.report = reported.report;
-	forward->ticket->prompt_speed = reported.prompt_speed;
-	forward->ticket->prompt_counted = reported.prompt;
-	if (!forward->streams && forward->ticket->alike == 0)
-		forward->ticket->alike = token_repeat_in_tail(forward->tail,
-		    forward->tail_bytes);
+	request->response.facts.report = reported.report;
+	forward->ticket->report.prompt_speed = reported.prompt_speed;
+	forward->ticket->report.prompt_counted = reported.prompt;
+	if (!forward->streams && forward->ticket->report.repeated_tokens == 0)
+		forward->ticket->report.repeated_tokens =
+		    token_repeat_in_tail(forward->tail, forward->tail_bytes);
 }
 
 /* Record the backend's error message as the reason in the request log. */
@@ -451,9 +452,9 @@ record_error(struct forward *forward)
 	    sizeof(message));
 	forward_redact(forward, message, sizeof(message));
 	if (message[0] != '\0')
-		snprintf(ticket->why, sizeof(ticket->why),
-		    "%.24s on %.24s: %s", ticket->backend, ticket->node,
-		    message);
+		snprintf(ticket->result.why, sizeof(ticket->result.why),
+		    "%.24s on %.24s: %s", ticket->result.backend,
+		    ticket->result.node, message);
 }
 
 void
@@ -465,7 +466,7 @@ forward_reply_error(struct forward *forward)
 
 	record_error(forward);
 	if (forward->status == 200) {
-		request->state = DROVER_REQUEST_STATE_FAILED;
+		request->response.state = DROVER_REQUEST_STATE_FAILED;
 		if (!forward->streams)
 			forward->status = 502;
 	}
@@ -542,8 +543,8 @@ report_outcome(struct forward *forward)
 	    outcome_was_aborted(forward->tail, forward->tail_bytes))
 		outcome = TICKET_FAILED;
 	(void)dispatch_end(forward, outcome, false);
-	request->cacheable = outcome == TICKET_DONE && !forward->abroad &&
-	    forward->ticket->resumed == 0;
+	request->cache.storable = outcome == TICKET_DONE && !forward->abroad &&
+	    forward->ticket->result.resumed == 0;
 	if (outcome == TICKET_DONE || forward->status >= 400)
 		return;
 	outcome_last_message(forward->tail, forward->tail_bytes, message,
@@ -551,10 +552,10 @@ report_outcome(struct forward *forward)
 	forward_redact(forward, message, sizeof(message));
 	if (outcome != TICKET_FAILED && message[0] == '\0')
 		return;
-	snprintf(request->ticket.why, SCHEDULE_WHY_BYTES,
+	snprintf(request->ticket.result.why, SCHEDULE_WHY_BYTES,
 	    "interrupted: %s", message[0] != '\0' ? message :
 	    "the response is incomplete");
-	request->state = DROVER_REQUEST_STATE_FAILED;
+	request->response.state = DROVER_REQUEST_STATE_FAILED;
 }
 
 /*
@@ -592,7 +593,7 @@ prepare_other_kind(struct forward *forward)
 	struct dispatch *dispatch = &forward->worker->router->dispatch;
 	struct ticket *ticket = forward->ticket;
 
-	ticket->free_retry = true;
+	ticket->retry.is_free = true;
 	if (forward->kind == SCHEDULE_OLLAMA &&
 	    (dispatch_kinds(dispatch, ticket->model) & ~forward->kind) != 0)
 		ticket->kinds &= ~forward->kind;
@@ -613,7 +614,7 @@ note_missing_api(struct forward *forward)
 	    (forward->status != 404 && forward->status != 501 &&
 	    !decline_is_for_limit(forward->error, forward->error_bytes)))
 		return;
-	forward->lacks_api = forward->ticket->free_retry = true;
+	forward->lacks_api = forward->ticket->retry.is_free = true;
 	if (forward->rival != NULL)
 		forward->rival->lacks_api = true;
 }
@@ -662,7 +663,7 @@ on_done(void *context)
 		report_outcome(forward);
 	else if (request->caller.peer)
 		shared_state_peer_done(forward->worker->router->shared,
-		    request->path,
+		    request->head.path,
 		    request_header(request, "drover-backend"));
 	response_end(request);
 }

@@ -35,14 +35,14 @@ forward_resume_begin(struct forward *forward)
 	if (!forward->worker->config->router.resume || forward->direct ||
 	    request->caller.peer || !forward->framed ||
 	    forward->length >= 0 || forward->status != 200 ||
-	    request->ticket.whole ||
+	    request->ticket.non_streaming ||
 	    request->translation != NULL || forward->body != NULL ||
-	    request->body_bytes == 0 ||
-	    request->body_bytes > RESUME_BODY_BYTES_MAX ||
+	    request->body.bytes == 0 ||
+	    request->body.bytes > RESUME_BODY_BYTES_MAX ||
 	    atomic_load(&forward->worker->router->held_bytes) >
 	    ROUTER_HELD_BYTES / 2)
 		return;
-	forward->resume = resume_make(request->path);
+	forward->resume = resume_make(request->head.path);
 }
 
 const char *
@@ -90,18 +90,18 @@ forward_resume(struct forward *forward, enum ticket_outcome outcome,
 	    !resume_is_supported(resume, request->server)))
 		return false;
 	text = resume_request(resume, body, (int64_t)(uv_now(
-	    &forward->worker->loop) - request->response_ms), &length);
+	    &forward->worker->loop) - request->response.started_ms), &length);
 	if (text == NULL)
 		return false;
 	str_copy(resume->why, sizeof(resume->why), why);
 	log_debug("%s: %s on %s failed after %u tokens: %s", request->id,
-	    forward->ticket->backend, forward->ticket->node, resume->tokens,
-	    why);
+	    forward->ticket->result.backend, forward->ticket->result.node,
+	    resume->tokens, why);
 	free(forward->body);
 	forward->body = text;
 	forward->body_bytes = length;
 	forward->outgoing = NULL;
-	forward->ticket->resumes = true;
+	forward->ticket->report.resumes = true;
 	/* Another kind of server would use a different stream format. */
 	forward->ticket->kinds = forward->kind;
 	forward_retry(forward, outcome);
@@ -236,7 +236,7 @@ add_event(struct json_writer *text, const struct request *request,
 {
 	/* The previous event may lack its closing empty line. */
 	json_writer_text(text, "\n");
-	if (strcmp(request->path, "/v1/responses") == 0)
+	if (strcmp(request->head.path, "/v1/responses") == 0)
 		(void)json_object_update_new(error, json_pack(
 		    "{s:s, s:s, s:s, s:n}", "type", "error", "code",
 		    "server_error", "message", STALL_MESSAGE, "param"));

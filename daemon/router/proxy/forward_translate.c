@@ -90,12 +90,12 @@ finish_job(struct request *request, const struct translate_job *job)
 {
 	request->gone = NULL;
 	request->context = NULL;
-	request->body = job->body;
-	request->body_bytes = job->body_bytes;
-	request->body_room = job->room;
+	request->body.data = job->body;
+	request->body.bytes = job->body_bytes;
+	request->body.capacity = job->room;
 	request->translation = job->translation;
 	if (job->text != NULL)
-		request->target = job->target;
+		request->head.target = job->target;
 	phase_run(request, attach_forward(request, job->text, job->why));
 }
 
@@ -126,9 +126,9 @@ request_for(const struct request *request)
 	struct dispatch *dispatch = &request->worker->router->dispatch;
 
 	return (struct translator_request){
-		.path = request->path,
-		.body = request->body,
-		.length = request->body_bytes,
+		.path = request->head.path,
+		.body = request->body.data,
+		.length = request->body.bytes,
 		.index = &request->fields.index,
 		.model = request->model,
 		.tokens = request->ticket.prompt_tokens,
@@ -146,7 +146,7 @@ start_job(struct request *request)
 		return response_refuse(request, 503, "out of memory");
 	job->request = request;
 	job->router = request->worker->router;
-	str_copy(job->path, sizeof(job->path), request->path);
+	str_copy(job->path, sizeof(job->path), request->head.path);
 	str_copy(job->model, sizeof(job->model), request->model);
 	job->input = request_for(request);
 	job->index = request->fields.index;
@@ -154,11 +154,11 @@ start_job(struct request *request)
 	job->input.path = job->path;
 	job->input.model = job->model;
 	/* The job takes the body, because the client may leave meanwhile. */
-	job->body = (char *)request->body;
-	job->body_bytes = request->body_bytes;
-	job->room = request->body_room;
-	request->body = "";
-	request->body_bytes = request->body_room = 0;
+	job->body = (char *)request->body.data;
+	job->body_bytes = request->body.bytes;
+	job->room = request->body.capacity;
+	request->body.data = "";
+	request->body.bytes = request->body.capacity = 0;
 	request->context = job;
 	request->gone = on_gone;
 	/* This fails only if the work callback is NULL. */
@@ -174,9 +174,9 @@ forward_translated(struct request *request)
 	const char *why = NULL;
 	char *text;
 
-	if (request->body_bytes > SHORT_BYTES && request->body_room > 0)
+	if (request->body.bytes > SHORT_BYTES && request->body.capacity > 0)
 		return start_job(request);
 	text = translator_make(&request->translation, &wanted,
-	    &request->target, &why);
+	    &request->head.target, &why);
 	return attach_forward(request, text, why);
 }

@@ -80,15 +80,17 @@ add_load(const struct forward *forward)
 
 	LIST_FOREACH(load, &worker->loads, of_worker)
 		if (strcmp(load->model, forward->request->model) == 0 &&
-		    strcmp(load->target.backend, ticket->backend) == 0 &&
-		    strcmp(load->target.node, ticket->node) == 0)
+		    strcmp(load->target.backend, ticket->result.backend) == 0 &&
+		    strcmp(load->target.node, ticket->result.node) == 0)
 			break;
 	if (load != NULL || atomic_load(&worker->stopping) ||
 	    (load = calloc(1, sizeof(*load))) == NULL)
 		return NULL;
 	load->worker = worker;
-	memcpy(load->target.node, ticket->node, sizeof(ticket->node));
-	memcpy(load->target.backend, ticket->backend, sizeof(ticket->backend));
+	memcpy(load->target.node, ticket->result.node,
+	    sizeof(ticket->result.node));
+	memcpy(load->target.backend, ticket->result.backend,
+	    sizeof(ticket->result.backend));
 	memcpy(load->model, forward->request->model, sizeof(load->model));
 	LIST_INSERT_HEAD(&worker->loads, load, of_worker);
 	return load;
@@ -113,7 +115,7 @@ load_take_over(struct forward *forward)
 		return;
 	}
 	load->outgoing = forward->outgoing;
-	load->whole = forward->ticket->whole;
+	load->whole = forward->ticket->non_streaming;
 	load->until_ms = (int64_t)uv_now(&load->worker->loop) + load_ms;
 	forward->outgoing = NULL;
 }
@@ -141,7 +143,7 @@ load_start(const struct forward *forward)
 	if (load == NULL)
 		return;
 	json_writer_text(&body, "{\"model\":");
-	json_writer_string(&body, forward->ticket->id);
+	json_writer_string(&body, forward->ticket->result.id);
 	json_writer_text(&body, "}");
 	if (!body.failed)
 		load->subrequest = subrequest_start(load->worker,

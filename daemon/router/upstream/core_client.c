@@ -196,8 +196,8 @@ send_request(struct request *request, const char *method, const char *target,
 	struct upstream upstream;
 	struct upstream_options options = { .upstream = &upstream,
 		.method = method, .target = target, .headers = lines,
-		.body = request->body,
-		.body_bytes = callback == NULL ? request->body_bytes : 0 };
+		.body = request->body.data,
+		.body_bytes = callback == NULL ? request->body.bytes : 0 };
 	char from[INET6_ADDRSTRLEN];
 
 	if (call == NULL) {
@@ -240,8 +240,8 @@ core_client_forward(struct request *request)
 			buf_header(&lines, kept[i][1],
 			    request_header(request, kept[i][0]));
 	/* The HTTP server omits the body for a HEAD request. */
-	send_request(request, strcmp(request->method, "HEAD") == 0 ? "GET" :
-	    request->method, request->target, &lines, NULL);
+	send_request(request, strcmp(request->head.method, "HEAD") == 0 ?
+	    "GET" : request->head.method, request->head.target, &lines, NULL);
 }
 
 void

@@ -123,7 +123,7 @@ on_token(struct engine_job *job, double now_ms)
 			    (int64_t)now_ms);
 		return;
 	}
-	chat->ticket.prompt_counted = chat->ticket.prompt_tokens;
+	chat->ticket.report.prompt_counted = chat->ticket.prompt_tokens;
 	ticket_end(chat->router, &chat->ticket, TICKET_DONE, false, job->made,
 	    (int64_t)now_ms);
 	sim->open[chat->server]--;
@@ -145,7 +145,7 @@ static void
 follow_ticket(struct ticket *ticket)
 {
 	if (ticket->state == TICKET_RUNS)
-		send_turn(ticket->context, ticket->backend[0] == '1');
+		send_turn(ticket->context, ticket->result.backend[0] == '1');
 	else if (ticket->state == TICKET_REFUSED)
 		end_turn(ticket->context, 60000);
 }
@@ -164,12 +164,12 @@ ask_scheduler(struct conversation *chat)
 	chat->ticket = (struct ticket){
 		.model = "model", .kinds = SCHEDULE_ANY, .context = chat,
 		.class = SCHEDULE_NORMAL, .deadline_ms = INT64_MAX,
-		.streams = sim->streams, .whole = !sim->streams,
+		.streams = sim->streams, .non_streaming = !sim->streams,
 		.prompt_tokens = tokens, .marks = &chat->marks,
 		.shared_tokens = sim->load->system * block,
 		.affinity = sim->load->system * block >= 512 ? 1 : ~chat->id,
 		.chat = chat->id, .replies = chat->turn,
-		.goes_on = chat->turn > 0
+		.continues_chat = chat->turn > 0
 	};
 	ticket_ask(chat->router, &chat->ticket, (int64_t)sim->now_ms);
 	follow_ticket(&chat->ticket);

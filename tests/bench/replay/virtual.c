@@ -89,12 +89,12 @@ follow(struct flight *flight)
 	struct cluster *cluster = flight->cluster;
 	struct ticket *ticket = &flight->ticket;
 
-	while (ticket->state == TICKET_RUNS && ticket->backend[0] == '0' &&
-	    cluster->failed)
+	while (ticket->state == TICKET_RUNS &&
+	    ticket->result.backend[0] == '0' && cluster->failed)
 		ticket_end(cluster->schedule, ticket, TICKET_UNREACHED, true, 0,
 		    clock_of(cluster));
 	if (ticket->state == TICKET_RUNS)
-		send_to(flight, ticket->backend[0] - '0');
+		send_to(flight, ticket->result.backend[0] - '0');
 	else if (ticket->state != TICKET_WAITS)
 		flight->ended = true;
 }
@@ -130,7 +130,7 @@ on_token(struct engine_job *job, double now_ms)
 	struct flight *flight = job->context;
 	struct cluster *cluster = flight->cluster;
 
-	flight->ticket.made = job->made;
+	flight->ticket.report.stream_events = job->made;
 	if (job->made == 1) {
 		flight->arrival->first_ms = now_ms;
 		flight->arrival->cached_tokens = job->cached_tokens;
@@ -141,7 +141,7 @@ on_token(struct engine_job *job, double now_ms)
 	if (job->made < job->tokens)
 		return;
 	flight->arrival->last_ms = now_ms;
-	flight->ticket.prompt_counted = job->request->prompt_tokens;
+	flight->ticket.report.prompt_counted = job->request->prompt_tokens;
 	end_attempt(flight, TICKET_DONE);
 }
 

@@ -33,7 +33,7 @@ is_kept(int64_t length)
 	static struct worker worker = { .router = &router,
 		.config = &config };
 	static struct request request = {
-		.path = "/api/chat", .body = "{}", .body_bytes = 2 };
+		.head.path = "/api/chat", .body.data = "{}", .body.bytes = 2 };
 	struct forward forward = { .request = &request, .worker = &worker,
 		.framed = true, .status = 200, .length = length };
 	bool kept;
@@ -125,13 +125,13 @@ ask(struct worker *worker, int status)
 	const struct http_response_head head = { .status = status, .lines = "",
 		.type = "application/json", .length = -1 };
 
-	request = (struct request){ .target = "/v1/chat/completions",
+	request = (struct request){ .head.target = "/v1/chat/completions",
 		.forward = &forward, .worker = worker,
 		.caller = { .peer = from_peer },
-		.method = "POST", .path = "/v1/chat/completions",
+		.head.method = "POST", .head.path = "/v1/chat/completions",
 		.ticket = { .model = "m", .kinds = SCHEDULE_ANY,
 		.class = SCHEDULE_NORMAL, .deadline_ms = INT64_MAX,
-		.context = &request.waiter } };
+		.context = &request.routing.waiter } };
 	forward = (struct forward){ .request = &request, .worker = worker,
 		.ticket = &request.ticket };
 	refused = 0;
@@ -143,7 +143,7 @@ ask(struct worker *worker, int status)
 		forward_events.done(&forward);
 	}
 	forward_reset(&forward);
-	return request.ticket.attempts;
+	return request.ticket.result.attempts;
 }
 
 static unsigned int

@@ -39,11 +39,12 @@ test_overflow(void)
 		tickets[i] = bed_ticket();
 		(void)bed_ask(&bed, &tickets[i]);
 	}
-	CU_ASSERT_STRING_EQUAL(tickets[0].backend, "a");
-	CU_ASSERT_STRING_EQUAL(tickets[1].backend, "a");
-	CU_ASSERT_STRING_EQUAL(tickets[2].backend, "b");
-	CU_ASSERT_STRING_EQUAL(tickets[3].backend, "b");
-	CU_ASSERT_STRING_EQUAL(tickets[2].why, "another cluster, 2 of 2 slots "
+	CU_ASSERT_STRING_EQUAL(tickets[0].result.backend, "a");
+	CU_ASSERT_STRING_EQUAL(tickets[1].result.backend, "a");
+	CU_ASSERT_STRING_EQUAL(tickets[2].result.backend, "b");
+	CU_ASSERT_STRING_EQUAL(tickets[3].result.backend, "b");
+	CU_ASSERT_STRING_EQUAL(tickets[2].result.why,
+	    "another cluster, 2 of 2 slots "
 	    "free, no local backend available");
 	CU_ASSERT_EQUAL(tickets[4].state, TICKET_WAITS);
 	CU_ASSERT_EQUAL(look(&bed).in_flight, 2);
@@ -52,7 +53,7 @@ test_overflow(void)
 	bed_end(&bed, &tickets[3], TICKET_DONE, false);
 	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms),
 	    &tickets[4]);
-	CU_ASSERT_STRING_EQUAL(tickets[4].backend, "b");
+	CU_ASSERT_STRING_EQUAL(tickets[4].result.backend, "b");
 	for (i = 0; i < 5; i++)
 		if (i != 3)
 			bed_end(&bed, &tickets[i], TICKET_DONE, false);
@@ -103,12 +104,12 @@ test_no_second_hop(void)
 	make(&bed);
 	bed.backends[0].in_service = false;
 	bed_take(&bed);
-	ticket.stays = true;
+	ticket.local_only = true;
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);
-	CU_ASSERT_EQUAL(ticket.refusal, TICKET_NO_BACKEND);
+	CU_ASSERT_EQUAL(ticket.result.refusal, TICKET_NO_BACKEND);
 	ticket = bed_ticket();
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_RUNS);
-	CU_ASSERT_STRING_EQUAL(ticket.backend, "b");
+	CU_ASSERT_STRING_EQUAL(ticket.result.backend, "b");
 	bed_end(&bed, &ticket, TICKET_DONE, false);
 	bed_free(&bed);
 }
@@ -124,12 +125,12 @@ test_unhealthy_backend(void)
 	bed.backends[1].slots = 1;
 	bed_take(&bed);
 	bed_ask(&bed, &ticket);
-	CU_ASSERT_STRING_EQUAL(ticket.backend, "b");
+	CU_ASSERT_STRING_EQUAL(ticket.result.backend, "b");
 	/*
 	 * An unhealthy local backend is better than waiting for a full cluster.
 	 */
 	bed_ask(&bed, &other);
-	CU_ASSERT_STRING_EQUAL(other.backend, "a");
+	CU_ASSERT_STRING_EQUAL(other.result.backend, "a");
 	bed_end(&bed, &ticket, TICKET_DONE, false);
 	bed_end(&bed, &other, TICKET_DONE, false);
 	bed_free(&bed);
@@ -147,11 +148,11 @@ test_unreachable_cluster_avoided(void)
 	bed_ask(&bed, &first);
 	bed_ask(&bed, &second);
 	bed_ask(&bed, &third);
-	CU_ASSERT_STRING_EQUAL(third.backend, "b");
+	CU_ASSERT_STRING_EQUAL(third.result.backend, "b");
 	bed_end(&bed, &first, TICKET_DONE, false);
 	CU_ASSERT_EQUAL(bed_end(&bed, &third, TICKET_UNREACHED, true),
 	    TICKET_RUNS);
-	CU_ASSERT_STRING_EQUAL(third.backend, "a");
+	CU_ASSERT_STRING_EQUAL(third.result.backend, "a");
 	CU_ASSERT_EQUAL(look(&bed).failures, 1);
 	bed_end(&bed, &second, TICKET_DONE, false);
 	bed_end(&bed, &third, TICKET_DONE, false);

@@ -19,7 +19,7 @@ turn_of(uint64_t chat, uint32_t replies, uint32_t tokens)
 	ticket.affinity = 77;
 	ticket.chat = hash_mix(chat + 1) | 1;
 	ticket.replies = replies;
-	ticket.goes_on = replies > 0;
+	ticket.continues_chat = replies > 0;
 	ticket.prompt_tokens = tokens;
 	return ticket;
 }
@@ -70,8 +70,8 @@ static void
 finish(struct scene *scene, const char *backend, const char *why)
 {
 	CU_ASSERT_EQUAL(scene->turn.state, TICKET_RUNS);
-	CU_ASSERT_STRING_EQUAL(scene->turn.backend, backend);
-	CU_ASSERT_PTR_NOT_NULL(strstr(scene->turn.why, why));
+	CU_ASSERT_STRING_EQUAL(scene->turn.result.backend, backend);
+	CU_ASSERT_PTR_NOT_NULL(strstr(scene->turn.result.why, why));
 	(void)bed_end(&scene->bed, &scene->turn, TICKET_LEFT, false);
 	(void)bed_end(&scene->bed, &scene->busy[0], TICKET_LEFT, false);
 	(void)bed_end(&scene->bed, &scene->busy[1], TICKET_LEFT, false);
@@ -169,8 +169,8 @@ routers_agree_on_home(void)
 			ticket = turn_of(chat, turn, 1000 + turn);
 			(void)bed_ask(&beds[turn / 2 % 2], &ticket);
 			if (turn > 0)
-				CU_ASSERT_EQUAL(ticket.backend[0], home);
-			home = ticket.backend[0];
+				CU_ASSERT_EQUAL(ticket.result.backend[0], home);
+			home = ticket.result.backend[0];
 			homes |= 1u << (home - 'a');
 			(void)bed_end(&beds[turn / 2 % 2], &ticket,
 			    TICKET_DONE, false);
@@ -193,7 +193,7 @@ only_short_chat_leaves_crowded_home(void)
 		bed.backends[0].slots = bed.backends[1].slots = 4;
 		bed_take(&bed);
 		turn = turn_of(0, 0, tokens);
-		turn.whole = true;
+		turn.non_streaming = true;
 		serve_on(&bed, turn, "a", 2000);
 		for (i = 0; i < 3; i++) {
 			busy[i] = bed_ticket();
@@ -202,7 +202,8 @@ only_short_chat_leaves_crowded_home(void)
 		}
 		turn = turn_of(0, 1, tokens + 30);
 		(void)bed_ask(&bed, &turn);
-		CU_ASSERT_EQUAL(turn.backend[0], tokens == 100 ? 'b' : 'a');
+		CU_ASSERT_EQUAL(turn.result.backend[0],
+		    tokens == 100 ? 'b' : 'a');
 		(void)bed_end(&bed, &turn, TICKET_LEFT, false);
 		for (i = 0; i < 3; i++)
 			(void)bed_end(&bed, &busy[i], TICKET_LEFT, false);
@@ -222,13 +223,13 @@ chat_stays_during_normal_silence(void)
 		bed_make(&bed, 2);
 		turn = turn_of(0, 0, 4000);
 		other = turn_of(1, 0, whole ? 100 : 4000);
-		turn.whole = other.whole = whole;
+		turn.non_streaming = other.non_streaming = whole;
 		serve_on(&bed, turn, "a", 12000);
 		run_on(&bed, &other, "a");
 		bed.now_ms += 9000;
 		turn = turn_of(0, 1, 4100);
 		(void)bed_ask(&bed, &turn);
-		CU_ASSERT_STRING_EQUAL(turn.backend, "a");
+		CU_ASSERT_STRING_EQUAL(turn.result.backend, "a");
 		(void)bed_end(&bed, &turn, TICKET_LEFT, false);
 		(void)bed_end(&bed, &other, TICKET_LEFT, false);
 		bed_free(&bed);
@@ -252,7 +253,7 @@ step(struct bed *bed, struct agent *agent, bool seen[2], int *moves)
 	int at;
 
 	if (ticket->state == TICKET_RUNS && !agent->runs) {
-		at = ticket->backend[0] - 'a';
+		at = ticket->result.backend[0] - 'a';
 		cached = &agent->cached[at];
 		if (*cached == 0 && seen[at])
 			*cached = SYSTEM;
@@ -260,8 +261,8 @@ step(struct bed *bed, struct agent *agent, bool seen[2], int *moves)
 		    (ticket->prompt_tokens - *cached) / 2;
 		*cached = ticket->prompt_tokens;
 		*moves += agent->turn > 0 &&
-		    agent->backend != ticket->backend[0];
-		agent->backend = ticket->backend[0];
+		    agent->backend != ticket->result.backend[0];
+		agent->backend = ticket->result.backend[0];
 		agent->runs = true;
 	} else if (agent->runs && bed->now_ms >= agent->next_ms) {
 		seen[agent->backend - 'a'] = true;
@@ -298,7 +299,7 @@ simulate(uint32_t b_from_turn, int *moves)
 				    agent->turn, SYSTEM + 300 +
 				    200 * agent->turn);
 				agent->ticket.shared_tokens = SYSTEM;
-				agent->ticket.whole = true;
+				agent->ticket.non_streaming = true;
 				(void)bed_ask(&bed, &agent->ticket);
 			}
 			CU_ASSERT_FATAL(agent->ticket.state != TICKET_REFUSED);

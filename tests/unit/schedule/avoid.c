@@ -51,7 +51,7 @@ start(const struct workload *work)
 	CU_ASSERT_PTR_NULL_FATAL(clients[i].work);
 	ticket = &clients[i].ticket;
 	*ticket = bed_ticket();
-	ticket->whole = work->whole;
+	ticket->non_streaming = work->whole;
 	ticket->prompt_tokens = work->prompt_tokens;
 	ticket->affinity = ++serial;
 	clients[i].work = work;
@@ -63,12 +63,13 @@ start(const struct workload *work)
 static void
 advance(struct ticket *ticket, const struct workload *work)
 {
-	enum state state = ticket->backend[0] == 'a' ? state_of_a : HEALTHY;
-	int64_t ran_ms = bed.now_ms - ticket->given_ms;
+	enum state state = ticket->result.backend[0] == 'a' ? state_of_a :
+	    HEALTHY;
+	int64_t ran_ms = bed.now_ms - ticket->attempt.given_ms;
 
 	if (state == REFUSING || state == BROKEN) {
 		bed_end(&bed, ticket, state == REFUSING ? TICKET_UNREACHED :
-		    TICKET_ERROR, !ticket->began);
+		    TICKET_ERROR, !ticket->attempt.began);
 	} else if (state == HEALTHY && ran_ms >= work->total_ms) {
 		bed_end(&bed, ticket, TICKET_DONE, false);
 		completed++;
@@ -102,9 +103,9 @@ step(void)
 		ticket = &clients[i].ticket;
 		if (clients[i].work == NULL)
 			continue;
-		if (ticket->attempts > clients[i].seen)
-			sent_to_a += ticket->backend[0] == 'a';
-		clients[i].seen = ticket->attempts;
+		if (ticket->result.attempts > clients[i].seen)
+			sent_to_a += ticket->result.backend[0] == 'a';
+		clients[i].seen = ticket->result.attempts;
 		if (ticket->state == TICKET_RUNS)
 			advance(ticket, clients[i].work);
 		failed += ticket->state == TICKET_REFUSED;

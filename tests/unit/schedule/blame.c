@@ -41,7 +41,7 @@ ask(uint64_t shape, uint64_t caller)
 {
 	struct ticket ticket = bed_ticket();
 
-	ticket.shape = shape;
+	ticket.report.shape = shape;
 	ticket.caller = caller;
 	CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &ticket), TICKET_RUNS);
 	return ticket;
@@ -113,13 +113,13 @@ success_elsewhere_proves_backend_failure(void)
 
 	bed_make(&bed, 2);
 	ticket = ask(GOOD, 1);
-	memcpy(first, ticket.backend, sizeof(first));
+	memcpy(first, ticket.result.backend, sizeof(first));
 	CU_ASSERT_EQUAL(end(&ticket, TICKET_ERROR), TICKET_RUNS);
-	CU_ASSERT_STRING_NOT_EQUAL(ticket.backend, first);
+	CU_ASSERT_STRING_NOT_EQUAL(ticket.result.backend, first);
 	CU_ASSERT_EQUAL(failures(first), 0);
 	CU_ASSERT_EQUAL(end(&ticket, TICKET_DONE), TICKET_ENDED);
 	CU_ASSERT_EQUAL(failures(first), 1);
-	CU_ASSERT_EQUAL(failures(ticket.backend), 0);
+	CU_ASSERT_EQUAL(failures(ticket.result.backend), 0);
 	bed_free(&bed);
 }
 
@@ -135,7 +135,7 @@ request_that_two_backends_reject_invalid(void)
 	CU_ASSERT_EQUAL(end(&ticket, TICKET_ERROR), TICKET_ENDED);
 	ticket = ask(WRONG, 2);
 	CU_ASSERT_EQUAL(end(&ticket, TICKET_ERROR), TICKET_ENDED);
-	CU_ASSERT_EQUAL(ticket.attempts, 1);
+	CU_ASSERT_EQUAL(ticket.result.attempts, 1);
 	CU_ASSERT_EQUAL(failures("a") + failures("b"), 0);
 	bed_free(&bed);
 }
@@ -153,7 +153,7 @@ known_good_request_retried_after_two_failures(void)
 	bed_make(&bed, 2);
 	for (i = 0; i < 2; i++) {
 		ticket = bed_ticket();
-		ticket.shape = GOOD;
+		ticket.report.shape = GOOD;
 		ticket.pin_backend = i == 0 ? "a" : "b";
 		bed_ask(&bed, &ticket);
 		end(&ticket, TICKET_DONE);
@@ -177,7 +177,7 @@ missing_capability_not_failure(void)
 	bed_make(&bed, 2);
 	for (i = 0; i < 2; i++) {
 		tickets[i] = bed_ticket();
-		tickets[i].shape = GOOD;
+		tickets[i].report.shape = GOOD;
 		tickets[i].pin_backend = i == 0 ? "a" : "b";
 		bed_ask(&bed, &tickets[i]);
 		end(&tickets[i], TICKET_DONE);
@@ -201,7 +201,7 @@ declared_missing_capability_not_failure(void)
 		ticket = ask(WRONG, 1);
 		if (end(&ticket, TICKET_UNABLE) == TICKET_RUNS)
 			end(&ticket, TICKET_DONE);
-		CU_ASSERT_EQUAL(ticket.attempts, 2);
+		CU_ASSERT_EQUAL(ticket.result.attempts, 2);
 	}
 	CU_ASSERT_EQUAL(failures("a") + failures("b"), 0);
 	bed_free(&bed);
@@ -244,7 +244,7 @@ failing_backend_does_not_drain_queue(void)
 	one(GOOD, 1, TICKET_DONE);
 	for (i = 0; i < 42; i++) {
 		tickets[i] = bed_ticket();
-		tickets[i].shape = GOOD;
+		tickets[i].report.shape = GOOD;
 		tickets[i].caller = 1;
 		bed_ask(&bed, &tickets[i]);
 	}
@@ -287,13 +287,13 @@ rejected_request_waits(void)
 	bed_take(&bed);
 	for (i = 0; i < 30; i++) {
 		tickets[i] = bed_ticket();
-		tickets[i].shape = GOOD;
+		tickets[i].report.shape = GOOD;
 		bed_ask(&bed, &tickets[i]);
 	}
-	memcpy(ill, tickets[0].backend, sizeof(ill));
+	memcpy(ill, tickets[0].result.backend, sizeof(ill));
 	for (i = 0; i < 30; i++) {
 		if (tickets[i].state != TICKET_RUNS ||
-		    strcmp(tickets[i].backend, ill) != 0)
+		    strcmp(tickets[i].result.backend, ill) != 0)
 			continue;
 		CU_ASSERT_EQUAL(bed_end(&bed, &tickets[i], TICKET_ERROR,
 		    true), TICKET_WAITS);

@@ -55,11 +55,11 @@ finish(struct ticket *ticket, const struct ticket_error *error)
 	enum ticket_state state;
 
 	bed.now_ms += 100;
-	ticket->error = error;
+	ticket->report.error = error;
 	state = bed_end(&bed, ticket, error == NULL ? TICKET_DONE :
 	    error->kind == TICKET_ERROR_OTHER ? TICKET_ERROR : TICKET_UNABLE,
 	    error != NULL);
-	ticket->error = NULL;
+	ticket->report.error = NULL;
 	return state;
 }
 
@@ -71,7 +71,7 @@ request(uint64_t caller, uint64_t key, const struct ticket_error *error)
 
 	ticket.caller = caller;
 	ticket.load_key = key;
-	ticket.shape = key + 1;
+	ticket.report.shape = key + 1;
 	ticket.pin_backend = "a";
 	if (bed_ask(&bed, &ticket) != TICKET_RUNS) {
 		CU_ASSERT_EQUAL_FATAL(ticket.state, TICKET_REFUSED);
@@ -104,8 +104,8 @@ test_back_off(void)
 	begin(1);
 	fail_loads();
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);
-	CU_ASSERT_EQUAL(ticket.refusal, TICKET_FAILING);
-	CU_ASSERT_EQUAL(ticket.retry_after_ms, FAILURE_BACKOFF_MS);
+	CU_ASSERT_EQUAL(ticket.result.refusal, TICKET_FAILING);
+	CU_ASSERT_EQUAL(ticket.result.retry_after_ms, FAILURE_BACKOFF_MS);
 	CU_ASSERT_TRUE_FATAL(schedule_load_error(bed.schedule, &ticket, &error,
 	    bed.now_ms));
 	CU_ASSERT_STRING_EQUAL(error.message, unloadable.message);
@@ -151,7 +151,7 @@ test_other_replica(void)
 	for (i = 0; i < 1000; i++) {
 		ticket = bed_ticket();
 		CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &ticket), TICKET_RUNS);
-		if (strcmp(ticket.backend, "a") == 0) {
+		if (strcmp(ticket.result.backend, "a") == 0) {
 			trials++;
 			CU_ASSERT_EQUAL_FATAL(finish(&ticket, &unloadable),
 			    TICKET_RUNS);

@@ -11,8 +11,8 @@ begin(size_t backends)
 	struct ticket ticket = bed_ticket();
 
 	bed_make(&bed, backends);
-	ticket.prompt_speed = 1000;
-	ticket.prompt_counted = 100;
+	ticket.report.prompt_speed = 1000;
+	ticket.report.prompt_counted = 100;
 	bed_ask(&bed, &ticket);
 	bed.now_ms += 100;
 	ticket_began(bed.schedule, &ticket, bed.now_ms);
@@ -74,10 +74,10 @@ requests_fail_quickly_if_all_backends_hang(void)
 	CU_ASSERT_EQUAL(waits.state, TICKET_REFUSED);
 	CU_ASSERT_EQUAL(bed_end(&bed, &runs[1], TICKET_HUNG, true),
 	    TICKET_REFUSED);
-	CU_ASSERT_EQUAL(runs[1].retry_after_ms, 10000);
-	CU_ASSERT_STRING_EQUAL(runs[1].why,
+	CU_ASSERT_EQUAL(runs[1].result.retry_after_ms, 10000);
+	CU_ASSERT_STRING_EQUAL(runs[1].result.why,
 	    "no backend that has the model is responding; waited 5.0 s");
-	CU_ASSERT_STRING_EQUAL(waits.why, runs[1].why);
+	CU_ASSERT_STRING_EQUAL(waits.result.why, runs[1].result.why);
 	bed_end(&bed, &runs[0], TICKET_HUNG, true);
 	bed_free(&bed);
 }
@@ -175,7 +175,7 @@ request_queued_behind_others_gets_more_time(void)
 	bed.options.queue_ms = 600000;
 	hang(0, SCHEDULE_HANGS_PARTLY);
 	runs[0] = bed_ticket();
-	runs[0].whole = true;
+	runs[0].non_streaming = true;
 	CU_ASSERT_EQUAL(bed_ask(&bed, &runs[0]), TICKET_RUNS);
 	runs[1] = asked(100);
 	CU_ASSERT_EQUAL(bed_ask(&bed, &waits), TICKET_WAITS);

@@ -42,7 +42,7 @@ late_request_gets_second_backend(void)
 	bed.now_ms += 30;
 	CU_ASSERT_TRUE_FATAL(hedge(&first, &second));
 	CU_ASSERT_EQUAL(second.state, TICKET_RUNS);
-	CU_ASSERT_STRING_NOT_EQUAL(second.backend, first.backend);
+	CU_ASSERT_STRING_NOT_EQUAL(second.result.backend, first.result.backend);
 	/* Cancelling the slower request does not count as a failure. */
 	CU_ASSERT_EQUAL(bed_end(&bed, &first, TICKET_LEFT, false),
 	    TICKET_ENDED);

@@ -26,7 +26,7 @@ run_load(int64_t gap_ms, int clients, enum schedule_class class)
 	for (; oldest < tickets + REQUESTS; bed.now_ms += 25) {
 		for (open = 0, ticket = oldest; ticket < next; ticket++) {
 			if (ticket->state == TICKET_RUNS &&
-			    bed.now_ms >= ticket->given_ms + SERVICE_MS)
+			    bed.now_ms >= ticket->attempt.given_ms + SERVICE_MS)
 				(void)bed_end(&bed, ticket, TICKET_DONE, false);
 			open += ticket->state == TICKET_RUNS ||
 			    ticket->state == TICKET_WAITS;
@@ -36,7 +36,7 @@ run_load(int64_t gap_ms, int clients, enum schedule_class class)
 		    next < tickets + REQUESTS) {
 			*next = bed_ticket();
 			next->class = class;
-			next->whole = true;
+			next->non_streaming = true;
 			(void)bed_ask(&bed, next++);
 		}
 		while (schedule_next(bed.schedule, bed.now_ms) != NULL)
@@ -45,10 +45,10 @@ run_load(int64_t gap_ms, int clients, enum schedule_class class)
 	for (ticket = tickets; ticket < next; ticket++) {
 		if (ticket->state == TICKET_REFUSED) {
 			outcome.refused++;
-			CU_ASSERT(ticket->retry_after_ms >= 1000);
+			CU_ASSERT(ticket->result.retry_after_ms >= 1000);
 		}
 		if (ticket >= tickets + 100)
-			outcome.longest_ms = MAX(ticket->waited_ms,
+			outcome.longest_ms = MAX(ticket->result.waited_ms,
 			    outcome.longest_ms);
 	}
 	bed_free(&bed);

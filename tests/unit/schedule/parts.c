@@ -62,7 +62,7 @@ each_part_goes_to_different_backend(void)
 			tickets[i].spreads = true;
 			CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &tickets[i]),
 			    TICKET_RUNS);
-			used |= 1u << (tickets[i].backend[0] - 'a');
+			used |= 1u << (tickets[i].result.backend[0] - 'a');
 			/* Backends with the model loaded are used first. */
 			if (i == 1)
 				CU_ASSERT_EQUAL(used, 3);

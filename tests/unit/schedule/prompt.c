@@ -28,7 +28,7 @@ ask(struct bed *bed, struct prompt *prompt, uint32_t document, uint32_t tokens,
 	prompt->ticket.prompt_tokens = tokens;
 	prompt->ticket.pin_backend = backend;
 	(void)bed_ask(bed, &prompt->ticket);
-	return prompt->ticket.backend[0];
+	return prompt->ticket.result.backend[0];
 }
 
 static void
@@ -97,7 +97,7 @@ cancelled_prompt_leaves_no_backlog(void)
 	struct bed bed;
 
 	make(&bed);
-	whole.whole = true;
+	whole.non_streaming = true;
 	whole.prompt_tokens = 500000;
 	whole.pin_backend = "a";
 	(void)bed_ask(&bed, &whole);
@@ -207,8 +207,8 @@ slow_backend_is_tried_again(void)
 		prompt.ticket.affinity = i + 1;
 		prompt.ticket.pin_backend = i < 2 ? bed.backends[i].name : NULL;
 		(void)bed_ask(&bed, &prompt.ticket);
-		early += i < 20 && prompt.ticket.backend[0] == 'a';
-		late += i >= 20 && prompt.ticket.backend[0] == 'a';
+		early += i < 20 && prompt.ticket.result.backend[0] == 'a';
+		late += i >= 20 && prompt.ticket.result.backend[0] == 'a';
 		finish(&bed, &prompt, i == 0 ? 5000 : 1000);
 	}
 	CU_ASSERT_EQUAL(early, 1);

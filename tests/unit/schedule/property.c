@@ -100,7 +100,8 @@ check_routes(void)
 	for (i = 0; i < TICKETS; i++) {
 		running += tickets[i].state == TICKET_RUNS;
 		waiting += tickets[i].state == TICKET_WAITS;
-		here += tickets[i].state == TICKET_RUNS && tickets[i].here;
+		here += tickets[i].state == TICKET_RUNS &&
+		    tickets[i].result.here;
 	}
 	for (i = 0; schedule_route(bed.schedule, i, &route, bed.now_ms); i++)
 		here -= route.in_flight;
@@ -122,19 +123,19 @@ check_given(const struct ticket *ticket)
 	unsigned int beside = 0;
 	size_t i, slots = 0;
 
-	if (ticket->state != TICKET_RUNS || !ticket->here)
+	if (ticket->state != TICKET_RUNS || !ticket->result.here)
 		return;
 	for (i = 0; i < TICKETS; i++)
 		beside += tickets[i].state == TICKET_RUNS &&
-		    strcmp(tickets[i].backend, ticket->backend) == 0 &&
-		    model_name_same(tickets[i].model, ticket->model);
+		    strcmp(tickets[i].result.backend, ticket->result.backend) ==
+		    0 && model_name_same(tickets[i].model, ticket->model);
 	for (i = 0; i < bed.backend_count; i++)
-		if (strcmp(bed.backends[i].name, ticket->backend) == 0)
+		if (strcmp(bed.backends[i].name, ticket->result.backend) == 0)
 			slots = bed.backends[i].slots;
 	CU_ASSERT_TRUE_FATAL(beside <= slots);
-	CU_ASSERT_TRUE_FATAL(ticket->why[0] != '\0');
+	CU_ASSERT_TRUE_FATAL(ticket->result.why[0] != '\0');
 	CU_ASSERT_TRUE_FATAL(ticket->pin_backend == NULL ||
-	    strcmp(ticket->pin_backend, ticket->backend) == 0);
+	    strcmp(ticket->pin_backend, ticket->result.backend) == 0);
 }
 
 static void
@@ -241,7 +242,7 @@ queued_request_resolved_in_time(void)
 			while ((ticket = schedule_next(bed.schedule,
 			    bed.now_ms)) != NULL)
 				CU_ASSERT_TRUE_FATAL(bed.now_ms <=
-				    ticket->due_ms);
+				    ticket->wait.due_ms);
 			if (schedule_wake_ms(bed.schedule) == INT64_MAX)
 				break;
 			CU_ASSERT_TRUE_FATAL(schedule_wake_ms(bed.schedule) >

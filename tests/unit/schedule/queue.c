@@ -9,10 +9,10 @@ static struct ticket *
 put(int i, enum schedule_class class, int64_t due_ms)
 {
 	tickets[i] = (struct ticket){
-		.class = class, .asked_ms = i, .queued_ms = i,
-		.due_ms = due_ms,
-		.turn = (uint64_t)i,
-		.refusal = TICKET_LATE
+		.class = class, .asked_ms = i, .wait.queued_ms = i,
+		.wait.due_ms = due_ms,
+		.wait.turn = (uint64_t)i,
+		.result.refusal = TICKET_LATE
 	};
 	queue_put(&queue, &tickets[i]);
 	return &tickets[i];
@@ -71,7 +71,8 @@ requests_ordered_by_turn_then_arrival(void)
 	queue_init(&queue);
 	for (i = 0; i < 8; i++) {
 		tickets[i] = (struct ticket){ .class = SCHEDULE_NORMAL,
-			.asked_ms = i, .due_ms = 100, .turn = turns[i],
+			.asked_ms = i, .wait.due_ms = 100,
+			.wait.turn = turns[i],
 			.caller = (uint64_t)i };
 		queue_put(&queue, &tickets[i]);
 	}
@@ -100,7 +101,7 @@ full_queue_drops_oldest_of_lowest_class(void)
 	CU_ASSERT_FALSE(queue_admits(&queue, SCHEDULE_BATCH, 4, 10));
 	CU_ASSERT_TRUE(queue_admits(&queue, SCHEDULE_NORMAL, 4, 10));
 	CU_ASSERT_PTR_EQUAL(queue_late(&queue, 10), &tickets[0]);
-	CU_ASSERT_EQUAL(tickets[0].refusal, TICKET_FULL);
+	CU_ASSERT_EQUAL(tickets[0].result.refusal, TICKET_FULL);
 	CU_ASSERT_PTR_NULL(queue_late(&queue, 10));
 }
 
@@ -162,7 +163,7 @@ newest_go_first_with_equal_turns(void)
 
 	queue_init(&queue);
 	for (i = 0; i < 3; i++)
-		put(i, SCHEDULE_NORMAL, 3000)->turn = 0;
+		put(i, SCHEDULE_NORMAL, 3000)->wait.turn = 0;
 	queue.overload = true;
 	CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL, 0),
 	    &tickets[2]);

@@ -38,7 +38,7 @@ goes_to(struct ticket like, const char *expected)
 	for (i = 0; i < 40; i++) {
 		ticket = like;
 		CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &ticket), TICKET_RUNS);
-		used |= 1u << (ticket.backend[0] - 'a');
+		used |= 1u << (ticket.result.backend[0] - 'a');
 		bed_end(&bed, &ticket, TICKET_NEUTRAL, false);
 	}
 	for (; *expected != '\0'; expected++)
@@ -49,8 +49,8 @@ goes_to(struct ticket like, const char *expected)
 static enum ticket_state
 decline(struct ticket *ticket, enum ticket_declined why, uint32_t demanded)
 {
-	ticket->declined = why;
-	ticket->demanded = demanded;
+	ticket->report.declined = why;
+	ticket->report.demanded = demanded;
 	return bed_end(&bed, ticket, TICKET_UNABLE, true);
 }
 
@@ -95,7 +95,7 @@ last_server_decides_itself(void)
 	bed_take(&bed);
 	CU_ASSERT(goes_to(ticket, "a"));
 	bed_ask(&bed, &ticket);
-	CU_ASSERT_STRING_EQUAL(ticket.excluded,
+	CU_ASSERT_STRING_EQUAL(ticket.result.excluded,
 	    "here/b: out of service; here/c: failing");
 	bed_free(&bed);
 }
@@ -112,7 +112,7 @@ waiting_long_prompt_blocks_no_short_one(void)
 		CU_ASSERT_EQUAL(bed_ask(&bed, &large[i]),
 		    i < 2 ? TICKET_RUNS : TICKET_WAITS);
 	}
-	CU_ASSERT_STRING_EQUAL(large[0].excluded,
+	CU_ASSERT_STRING_EQUAL(large[0].result.excluded,
 	    "here/a: context 256; here/b: context 256");
 	for (i = 0; i < 5; i++) {
 		CU_ASSERT_PTR_NULL(schedule_next(bed.schedule, bed.now_ms));
@@ -136,10 +136,10 @@ overflow_moves_to_larger_context_only(void)
 	bed.models[1].loaded = bed.models[2].loaded = false;
 	bed_take(&bed);
 	bed_ask(&bed, &ticket);
-	CU_ASSERT_STRING_EQUAL(ticket.backend, "a");
+	CU_ASSERT_STRING_EQUAL(ticket.result.backend, "a");
 	CU_ASSERT_EQUAL(decline(&ticket, TICKET_DECLINED_CONTEXT, 2000),
 	    TICKET_RUNS);
-	CU_ASSERT_STRING_EQUAL(ticket.backend, "c");
+	CU_ASSERT_STRING_EQUAL(ticket.result.backend, "c");
 	CU_ASSERT_EQUAL(decline(&ticket, TICKET_DECLINED_CONTEXT, 0),
 	    TICKET_ENDED);
 	bed_free(&bed);
@@ -157,9 +157,10 @@ missing_capability_is_learned(void)
 	for (i = 0; i < 2; i++)
 		CU_ASSERT_EQUAL(decline(&ticket, TICKET_DECLINED_CAPABILITY,
 		    MODEL_EMBEDDING), TICKET_RUNS);
-	able[0] = ticket.backend[0];
-	CU_ASSERT_PTR_NOT_NULL(strstr(ticket.excluded, ": no embedding"));
-	ticket.declined = TICKET_DECLINED_NONE;
+	able[0] = ticket.result.backend[0];
+	CU_ASSERT_PTR_NOT_NULL(strstr(ticket.result.excluded,
+	    ": no embedding"));
+	ticket.report.declined = TICKET_DECLINED_NONE;
 	bed_end(&bed, &ticket, TICKET_NEUTRAL, false);
 	bed_take(&bed);
 	CU_ASSERT(goes_to(ticket_for(0, MODEL_EMBEDDING), able));
@@ -182,7 +183,7 @@ only_rejection_rules_server_out(void)
 	bed_ask(&bed, &ticket);
 	CU_ASSERT_EQUAL(decline(&ticket, TICKET_DECLINED_CAPABILITY,
 	    MODEL_EMBEDDING), TICKET_RUNS);
-	CU_ASSERT_STRING_EQUAL(ticket.backend, "a");
+	CU_ASSERT_STRING_EQUAL(ticket.result.backend, "a");
 	bed_free(&bed);
 }
 
@@ -247,14 +248,14 @@ long_prompt_only_loads_unverified_replica(void)
 	bed.now_ms += 3000;
 	CU_ASSERT_PTR_EQUAL_FATAL(schedule_next(bed.schedule, bed.now_ms),
 	    last);
-	CU_ASSERT_FATAL(last->load_only);
+	CU_ASSERT_FATAL(last->result.load_only);
 	CU_ASSERT_EQUAL(bed_end(&bed, last, TICKET_LEFT, true), TICKET_WAITS);
 	CU_ASSERT_PTR_NULL(schedule_next(bed.schedule, bed.now_ms));
 	bed.models[1].loaded = true;
 	bed_take(&bed);
 	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), last);
-	CU_ASSERT(!last->load_only && last->attempts == 1);
-	CU_ASSERT_STRING_EQUAL(last->backend, "b");
+	CU_ASSERT(!last->result.load_only && last->result.attempts == 1);
+	CU_ASSERT_STRING_EQUAL(last->result.backend, "b");
 	bed_free(&bed);
 }
 
@@ -273,7 +274,7 @@ dimensions_are_not_relaxed(void)
 	bed.models[2].supports = MODEL_DIMENSIONS;
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);
-	CU_ASSERT_PTR_NOT_NULL(strstr(ticket.why, "\"dimensions\""));
+	CU_ASSERT_PTR_NOT_NULL(strstr(ticket.result.why, "\"dimensions\""));
 	bed_free(&bed);
 }
 

@@ -8,7 +8,7 @@ break_off(struct bed *bed, struct ticket *ticket)
 {
 	bed->now_ms += 50;
 	ticket_began(bed->schedule, ticket, bed->now_ms);
-	ticket->resumes = true;
+	ticket->report.resumes = true;
 	bed->now_ms += 50;
 	return bed_end(bed, ticket, TICKET_FAILED, true);
 }
@@ -24,12 +24,12 @@ response_resumed_limited_number_of_times(void)
 	bed_make(&bed, 2);
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_RUNS);
 	for (i = 0; i < TICKET_RESUMED_MAX; i++) {
-		memcpy(former, ticket.backend, sizeof(former));
+		memcpy(former, ticket.result.backend, sizeof(former));
 		CU_ASSERT_EQUAL(break_off(&bed, &ticket), TICKET_RUNS);
-		CU_ASSERT_STRING_NOT_EQUAL(ticket.backend, former);
+		CU_ASSERT_STRING_NOT_EQUAL(ticket.result.backend, former);
 	}
 	CU_ASSERT_EQUAL(break_off(&bed, &ticket), TICKET_ENDED);
-	CU_ASSERT_EQUAL(ticket.resumed, TICKET_RESUMED_MAX);
+	CU_ASSERT_EQUAL(ticket.result.resumed, TICKET_RESUMED_MAX);
 	bed_free(&bed);
 }
 
@@ -50,7 +50,7 @@ only_same_weights_continue(void)
 	bed.backends[1].in_service = bed.backends[2].in_service = true;
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(break_off(&bed, &ticket), TICKET_RUNS);
-	CU_ASSERT_STRING_EQUAL(ticket.backend, "c");
+	CU_ASSERT_STRING_EQUAL(ticket.result.backend, "c");
 	bed.backends[0].in_service = false;
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(break_off(&bed, &ticket), TICKET_ENDED);
@@ -72,7 +72,7 @@ all_responses_of_failed_backend_resumed(void)
 		CU_ASSERT_EQUAL(bed_ask(&bed, &tickets[i]), TICKET_RUNS);
 	}
 	for (i = 0; i < 12; i++)
-		if (strcmp(tickets[i].node, "here") == 0 &&
+		if (strcmp(tickets[i].result.node, "here") == 0 &&
 		    break_off(&bed, &tickets[i]) != TICKET_ENDED)
 			moved++;
 	CU_ASSERT_EQUAL(moved, 12);
@@ -92,7 +92,7 @@ resume_that_fails_at_once_not_repeated(void)
 	CU_ASSERT_EQUAL(break_off(&bed, &ticket), TICKET_RUNS);
 	CU_ASSERT_EQUAL(bed_end(&bed, &ticket, TICKET_FAILED, true),
 	    TICKET_ENDED);
-	CU_ASSERT_EQUAL(ticket.resumed, 0);
+	CU_ASSERT_EQUAL(ticket.result.resumed, 0);
 	bed_free(&bed);
 }
 

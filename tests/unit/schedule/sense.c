@@ -27,7 +27,7 @@ ask(uint64_t caller, uint32_t alike)
 
 	CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &ticket), TICKET_RUNS);
 	ticket.caller = caller;
-	ticket.alike = alike;
+	ticket.report.repeated_tokens = alike;
 	return ticket;
 }
 
@@ -103,7 +103,7 @@ long_repeating_response_counts_before_it_ends(void)
 	ticket = ask(2, SENSE_ALIKE_MIN);
 	ticket_goes_on(bed.schedule, &ticket, bed.now_ms);
 	CU_ASSERT_EQUAL(nonsense_ms(), 0);
-	ticket.alike = SENSE_ALIKE_LONG;
+	ticket.report.repeated_tokens = SENSE_ALIKE_LONG;
 	ticket_goes_on(bed.schedule, &ticket, bed.now_ms);
 	CU_ASSERT_EQUAL(nonsense_ms(), bed.now_ms);
 	(void)bed_end(&bed, &ticket, TICKET_LEFT, false);

@@ -20,10 +20,10 @@ begin(void)
 	for (i = 0; i < 8; i++) {
 		ticket = bed_ticket();
 		ticket.pin_backend = i % 2 == 0 ? "a" : "b";
-		ticket.whole = i >= 4;
-		ticket.prompt_counted = 100;
+		ticket.non_streaming = i >= 4;
+		ticket.report.prompt_counted = 100;
 		bed_ask(&bed, &ticket);
-		ticket.prompt_speed = 1000;
+		ticket.report.prompt_speed = 1000;
 		bed.now_ms += 100;
 		bed_end(&bed, &ticket, TICKET_DONE, false);
 	}
@@ -57,7 +57,7 @@ given(const char *backend)
 		ticket = bed_ticket();
 		ticket.affinity = (uint64_t)i + 1;
 		bed_ask(&bed, &ticket);
-		count += strcmp(ticket.backend, backend) == 0;
+		count += strcmp(ticket.result.backend, backend) == 0;
 		bed_end(&bed, &ticket, TICKET_LEFT, false);
 	}
 	bed_end(&bed, &even, TICKET_LEFT, false);
@@ -217,7 +217,7 @@ non_streaming_responses_may_take_longer(void)
 
 	begin();
 	held.pin_backend = "a";
-	held.whole = true;
+	held.non_streaming = true;
 	bed_ask(&bed, &held);
 	held.pin_backend = NULL;
 	bed.now_ms += 29000;
@@ -266,7 +266,7 @@ unhealthy_backend_avoided_if_another_exists(void)
 	CU_ASSERT_TRUE(ticket_is_lost(bed.schedule, &held, bed.now_ms));
 	CU_ASSERT_EQUAL(bed_end(&bed, &held, TICKET_MOVED, true),
 	    TICKET_RUNS);
-	CU_ASSERT_STRING_EQUAL(held.backend, "b");
+	CU_ASSERT_STRING_EQUAL(held.result.backend, "b");
 	CU_ASSERT_FALSE(ticket_is_lost(bed.schedule, &held,
 	    bed.now_ms + 5000));
 	bed_end(&bed, &held, TICKET_DONE, false);
@@ -308,7 +308,7 @@ refused(struct ticket *waits)
 	bed.now_ms += 30000;
 	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), waits);
 	CU_ASSERT_EQUAL(waits->state, TICKET_REFUSED);
-	return waits->why;
+	return waits->result.why;
 }
 
 static void
@@ -378,7 +378,7 @@ loaded_models_of_silent_backend_unknown(void)
 	bed.models[0].loaded = false;
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_RUNS);
-	CU_ASSERT_STRING_EQUAL(ticket.why, "not responding, "
+	CU_ASSERT_STRING_EQUAL(ticket.result.why, "not responding, "
 	    "2 of 2 slots free, the only replica");
 	bed_end(&bed, &ticket, TICKET_LEFT, false);
 	bed_free(&bed);
@@ -391,7 +391,7 @@ abandon(uint32_t prompt_tokens, int64_t waited_ms)
 	struct ticket ticket = bed_ticket();
 
 	ticket.pin_backend = "a";
-	ticket.whole = true;
+	ticket.non_streaming = true;
 	ticket.prompt_tokens = prompt_tokens;
 	CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &ticket), TICKET_RUNS);
 	bed.now_ms += waited_ms;
@@ -414,7 +414,7 @@ succeed(const char *backend, int64_t took_ms)
 	struct ticket ticket = bed_ticket();
 
 	ticket.pin_backend = backend;
-	ticket.whole = true;
+	ticket.non_streaming = true;
 	CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &ticket), TICKET_RUNS);
 	bed.now_ms += took_ms;
 	bed_end(&bed, &ticket, TICKET_DONE, false);
@@ -537,9 +537,9 @@ trials_back_off_until_one_succeeds(void)
 		CU_ASSERT_EQUAL(given("a"), 0);
 		bed.now_ms++;
 		trial = bed_ticket();
-		trial.whole = true;
+		trial.non_streaming = true;
 		CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &trial), TICKET_RUNS);
-		CU_ASSERT_STRING_EQUAL(trial.backend, "a");
+		CU_ASSERT_STRING_EQUAL(trial.result.backend, "a");
 		CU_ASSERT_EQUAL(given("a"), 0);
 		bed.now_ms += 4000;
 		bed_end(&bed, &trial, i + 1 < count ? TICKET_LEFT :

@@ -43,7 +43,7 @@ test_request_waits(void)
 	bed_take(&bed);
 	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &first);
 	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &second);
-	CU_ASSERT_STRING_EQUAL(second.backend, "a");
+	CU_ASSERT_STRING_EQUAL(second.result.backend, "a");
 	CU_ASSERT_STRING_EQUAL(awaited(&bed), "");
 	bed_end(&bed, &first, TICKET_DONE, false);
 	bed_end(&bed, &second, TICKET_DONE, false);
@@ -104,7 +104,7 @@ test_pin_drain_and_deadline(void)
 	CU_ASSERT_STRING_EQUAL(awaited(&bed), "b");
 	bed.now_ms += 1000;
 	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &ticket);
-	CU_ASSERT_STRING_EQUAL(ticket.why,
+	CU_ASSERT_STRING_EQUAL(ticket.result.why,
 	    "the backend that has the model did not wake within 1.0 s");
 	bed.backends[0].in_service = false;
 	bed.backends[1].leaves = true;

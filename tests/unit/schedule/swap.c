@@ -32,7 +32,7 @@ ask(struct ticket *ticket, int model)
 	*ticket = bed_ticket();
 	ticket->model = names[model];
 	(void)bed_ask(&bed, ticket);
-	return ticket->backend[0];
+	return ticket->result.backend[0];
 }
 
 static void
@@ -77,7 +77,7 @@ swap_waits_for_idle_model_but_not_forever(void)
 		CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule,
 		    bed.now_ms += idle ? 100 : 20000), &rare);
 		CU_ASSERT_EQUAL(rare.state, TICKET_RUNS);
-		CU_ASSERT(!idle || rare.backend[0] == 'b');
+		CU_ASSERT(!idle || rare.result.backend[0] == 'b');
 		end(&one);
 		end(&two);
 		end(&rare);
@@ -112,7 +112,7 @@ response_proves_swap_before_table_does(void)
 	ticket_began(bed.schedule, &rare, bed.now_ms);
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(ask(&two, 2), 'b');
-	CU_ASSERT_PTR_EQUAL(strstr(two.why, "loaded, "), two.why);
+	CU_ASSERT_PTR_EQUAL(strstr(two.result.why, "loaded, "), two.result.why);
 	end(&two);
 	(void)ask(&two, 1);
 	CU_ASSERT_EQUAL(two.state, TICKET_WAITS);

@@ -37,7 +37,7 @@ removed_backend_only_finishes_requests(void)
 	bed.backend_count = bed.model_count = 0;
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(bed_ask(&bed, &next), TICKET_REFUSED);
-	CU_ASSERT_EQUAL(next.refusal, TICKET_NO_MODEL);
+	CU_ASSERT_EQUAL(next.result.refusal, TICKET_NO_MODEL);
 	CU_ASSERT_EQUAL(route_of("a").in_flight, 1);
 	ticket_began(bed.schedule, &ticket, bed.now_ms);
 	CU_ASSERT_EQUAL(bed_end(&bed, &ticket, TICKET_DONE, false),
@@ -61,7 +61,7 @@ queued_requests_fail_when_last_backend_removed(void)
 	bed_take(&bed);
 	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms),
 	    &waiting);
-	CU_ASSERT_EQUAL(waiting.refusal, TICKET_NO_BACKEND);
+	CU_ASSERT_EQUAL(waiting.result.refusal, TICKET_NO_BACKEND);
 	bed_free(&bed);
 }
 
@@ -89,8 +89,8 @@ learned_state_lasts_as_long_as_backend(void)
 	bed_end(&bed, &ticket, TICKET_UNREACHED, false);
 	/* The breaker now stays open for longer than the request can wait. */
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);
-	CU_ASSERT_EQUAL(ticket.refusal, TICKET_NO_BACKEND);
-	CU_ASSERT_TRUE(ticket.retry_after_ms > 2000);
+	CU_ASSERT_EQUAL(ticket.result.refusal, TICKET_NO_BACKEND);
+	CU_ASSERT_TRUE(ticket.result.retry_after_ms > 2000);
 	bed.now_ms += 10;
 	bed.backends[0].canary_ms = bed.now_ms;
 	bed_take(&bed);
@@ -155,7 +155,7 @@ remote_load_comes_from_table(void)
 		tickets[i] = bed_ticket();
 		CU_ASSERT_EQUAL(bed_ask(&bed, &tickets[i]), i < 3 ?
 		    TICKET_RUNS : TICKET_WAITS);
-		CU_ASSERT_FALSE(tickets[i].here);
+		CU_ASSERT_FALSE(tickets[i].result.here);
 	}
 	/*
 	 * The remote count now includes our three, and two others have ended.
@@ -186,7 +186,7 @@ zone_preferred_if_rule_requires_it(void)
 	bed_take(&bed);
 	for (i = 0; i < 10; i++) {
 		bed_ask(&bed, &ticket);
-		CU_ASSERT_STRING_EQUAL(ticket.backend, "b");
+		CU_ASSERT_STRING_EQUAL(ticket.result.backend, "b");
 		bed_end(&bed, &ticket, TICKET_DONE, false);
 	}
 	bed_free(&bed);
@@ -230,8 +230,8 @@ read_prompt(float speed)
 	struct ticket ticket = bed_ticket();
 
 	bed_ask(&bed, &ticket);
-	ticket.prompt_counted = 200;
-	ticket.prompt_speed = speed;
+	ticket.report.prompt_counted = 200;
+	ticket.report.prompt_speed = speed;
 	bed_end(&bed, &ticket, TICKET_DONE, false);
 }
 
@@ -256,7 +256,7 @@ the_slowest_prompt_of_the_last_hour_is_shown(void)
 	 * If the backend reports no speed, the time to the first byte is used.
 	 */
 	bed_ask(&bed, &ticket);
-	ticket.prompt_counted = 100;
+	ticket.report.prompt_counted = 100;
 	ticket_began(bed.schedule, &ticket, bed.now_ms + 2000);
 	bed.now_ms += 2000;
 	bed_end(&bed, &ticket, TICKET_DONE, false);
@@ -278,7 +278,7 @@ model_that_backend_reports_usable_at_once(void)
 	CU_ASSERT_EQUAL(schedule_admit(bed.schedule, "here", "b", "new",
 	    bed.now_ms), 0);
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_RUNS);
-	CU_ASSERT_STRING_EQUAL(ticket.backend, "b");
+	CU_ASSERT_STRING_EQUAL(ticket.result.backend, "b");
 	bed_end(&bed, &ticket, TICKET_DONE, false);
 	bed.now_ms += 2000;
 	bed_take(&bed);

@@ -35,9 +35,10 @@ request_runs_in_free_slot_and_next_waits(void)
 	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms),
 	    &waiting);
 	CU_ASSERT_EQUAL(waiting.state, TICKET_RUNS);
-	CU_ASSERT_EQUAL(waiting.waited_ms, 700);
-	CU_ASSERT_STRING_EQUAL(waiting.backend, running[2].backend);
-	CU_ASSERT_TRUE(waiting.here);
+	CU_ASSERT_EQUAL(waiting.result.waited_ms, 700);
+	CU_ASSERT_STRING_EQUAL(waiting.result.backend,
+	    running[2].result.backend);
+	CU_ASSERT_TRUE(waiting.result.here);
 	CU_ASSERT_PTR_NULL(schedule_next(bed.schedule, bed.now_ms));
 	CU_ASSERT_EQUAL(schedule_wake_ms(bed.schedule), INT64_MAX);
 	bed_free(&bed);
@@ -59,15 +60,15 @@ queued_request_refused_at_deadline(void)
 	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms),
 	    &hurried);
 	CU_ASSERT_EQUAL(hurried.state, TICKET_REFUSED);
-	CU_ASSERT_EQUAL(hurried.refusal, TICKET_LATE);
-	CU_ASSERT_TRUE(hurried.retry_after_ms > 0);
+	CU_ASSERT_EQUAL(hurried.result.refusal, TICKET_LATE);
+	CU_ASSERT_TRUE(hurried.result.retry_after_ms > 0);
 	CU_ASSERT_PTR_NULL(schedule_next(bed.schedule, bed.now_ms));
 	CU_ASSERT_EQUAL(schedule_wake_ms(bed.schedule),
 	    bed.now_ms - 50 + bed.options.queue_ms);
 	bed.now_ms = schedule_wake_ms(bed.schedule);
 	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms),
 	    &waiting);
-	CU_ASSERT_EQUAL(waiting.refusal, TICKET_LATE);
+	CU_ASSERT_EQUAL(waiting.result.refusal, TICKET_LATE);
 	bed_free(&bed);
 }
 
@@ -126,14 +127,14 @@ queue_holds_only_what_can_run_in_time(void)
 	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms),
 	    &waiting[0]);
 	CU_ASSERT_EQUAL(waiting[0].state, TICKET_REFUSED);
-	CU_ASSERT_EQUAL(waiting[0].refusal, TICKET_FULL);
+	CU_ASSERT_EQUAL(waiting[0].result.refusal, TICKET_FULL);
 	CU_ASSERT_PTR_NULL(schedule_next(bed.schedule, bed.now_ms));
 	bed_end(&bed, &running[0], TICKET_DONE, false);
 	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &more);
 	/* A request of a lower class than all queued ones is refused. */
 	batch.class = SCHEDULE_BATCH;
 	CU_ASSERT_EQUAL(bed_ask(&bed, &batch), TICKET_REFUSED);
-	CU_ASSERT_EQUAL(batch.refusal, TICKET_FULL);
+	CU_ASSERT_EQUAL(batch.result.refusal, TICKET_FULL);
 	bed_free(&bed);
 }
 
@@ -145,17 +146,17 @@ refusal_names_what_is_missing(void)
 	bed_make(&bed, 1);
 	ticket.model = "huge";
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);
-	CU_ASSERT_EQUAL(ticket.refusal, TICKET_NO_MODEL);
+	CU_ASSERT_EQUAL(ticket.result.refusal, TICKET_NO_MODEL);
 	ticket = bed_ticket();
 	ticket.kinds = SCHEDULE_LLAMA_SERVER;
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);
-	CU_ASSERT_EQUAL(ticket.refusal, TICKET_NO_MODEL);
+	CU_ASSERT_EQUAL(ticket.result.refusal, TICKET_NO_MODEL);
 	bed.backends[0].in_service = false;
 	bed_take(&bed);
 	ticket = bed_ticket();
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);
-	CU_ASSERT_EQUAL(ticket.refusal, TICKET_NO_BACKEND);
-	CU_ASSERT_TRUE(strlen(ticket.why) > 0);
+	CU_ASSERT_EQUAL(ticket.result.refusal, TICKET_NO_BACKEND);
+	CU_ASSERT_TRUE(strlen(ticket.result.why) > 0);
 	bed_free(&bed);
 }
 
@@ -167,11 +168,11 @@ another_backend_is_tried_once(void)
 
 	bed_make(&bed, 3);
 	bed_ask(&bed, &ticket);
-	memcpy(first, ticket.backend, sizeof(first));
+	memcpy(first, ticket.result.backend, sizeof(first));
 	CU_ASSERT_EQUAL(bed_end(&bed, &ticket, TICKET_FAILED, true),
 	    TICKET_RUNS);
-	CU_ASSERT_STRING_NOT_EQUAL(ticket.backend, first);
-	CU_ASSERT_EQUAL(ticket.attempts, 2);
+	CU_ASSERT_STRING_NOT_EQUAL(ticket.result.backend, first);
+	CU_ASSERT_EQUAL(ticket.result.attempts, 2);
 	CU_ASSERT_EQUAL(bed_end(&bed, &ticket, TICKET_FAILED, true),
 	    TICKET_ENDED);
 	/* There is no retry once the client has received data. */
@@ -200,13 +201,13 @@ idle_backend_covers_all_failures_of_another(void)
 		bed_ask(&bed, &ticket);
 		while (ticket.state == TICKET_RUNS) {
 			bed.now_ms += 10;
-			if (ticket.backend[0] == 'b')
+			if (ticket.result.backend[0] == 'b')
 				break;
 			tried++;
 			bed_end(&bed, &ticket, TICKET_FAILED, true);
 		}
 		CU_ASSERT_EQUAL(ticket.state, TICKET_RUNS);
-		CU_ASSERT_STRING_EQUAL(ticket.backend, "b");
+		CU_ASSERT_STRING_EQUAL(ticket.result.backend, "b");
 		bed_end(&bed, &ticket, TICKET_DONE, false);
 	}
 	CU_ASSERT_TRUE(tried >= 8 && tried < 12);
@@ -251,7 +252,7 @@ busy_backend_spared_most_retries(void)
 	for (i = 0; i < 100; i++) {
 		ticket = bed_ticket();
 		bed_ask(&bed, &ticket);
-		if (ticket.backend[0] == 'a')
+		if (ticket.result.backend[0] == 'a')
 			again += bed_end(&bed, &ticket, TICKET_FAILED,
 			    true) == TICKET_RUNS;
 		bed_end(&bed, &ticket, TICKET_DONE, false);
@@ -302,8 +303,9 @@ undelivered_request_tries_each_backend_once(void)
 		    true), TICKET_RUNS);
 	CU_ASSERT_EQUAL(bed_end(&bed, &ticket, TICKET_UNREACHED, true),
 	    TICKET_ENDED);
-	CU_ASSERT_EQUAL(ticket.attempts, 3);
-	CU_ASSERT_PTR_NOT_NULL(strstr(ticket.why, "could not be reached"));
+	CU_ASSERT_EQUAL(ticket.result.attempts, 3);
+	CU_ASSERT_PTR_NOT_NULL(strstr(ticket.result.why,
+	    "could not be reached"));
 	bed_free(&bed);
 }
 
@@ -317,14 +319,14 @@ busy_backend_paused_while_request_waits(void)
 	bed_ask(&bed, &ticket);
 	CU_ASSERT_EQUAL(bed_end(&bed, &ticket, TICKET_BUSY, true),
 	    TICKET_WAITS);
-	CU_ASSERT_EQUAL(ticket.attempts, 0);
+	CU_ASSERT_EQUAL(ticket.result.attempts, 0);
 	wake_ms = schedule_wake_ms(bed.schedule);
 	CU_ASSERT_TRUE(wake_ms >= bed.now_ms + 50);
 	CU_ASSERT_TRUE(wake_ms <= bed.now_ms + 250);
 	CU_ASSERT_PTR_NULL(schedule_next(bed.schedule, wake_ms - 1));
 	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, wake_ms), &ticket);
 	CU_ASSERT_EQUAL(ticket.state, TICKET_RUNS);
-	CU_ASSERT_EQUAL(ticket.attempts, 1);
+	CU_ASSERT_EQUAL(ticket.result.attempts, 1);
 	bed_free(&bed);
 }
 
@@ -369,13 +371,13 @@ a_pinned_request_goes_to_its_backend_or_waits_for_it(void)
 		CU_ASSERT_EQUAL(bed_ask(&bed, &tickets[i]), i < 2 ?
 		    TICKET_RUNS : TICKET_WAITS);
 	}
-	CU_ASSERT_STRING_EQUAL(tickets[0].backend, "b");
+	CU_ASSERT_STRING_EQUAL(tickets[0].result.backend, "b");
 	/* Other requests overtake it, and avoid the draining backend. */
 	for (i = 0; i < 4; i++) {
 		struct ticket other = bed_ticket();
 
 		CU_ASSERT_EQUAL(bed_ask(&bed, &other), TICKET_RUNS);
-		CU_ASSERT_STRING_NOT_EQUAL(other.backend, "b");
+		CU_ASSERT_STRING_NOT_EQUAL(other.result.backend, "b");
 		bed_end(&bed, &other, TICKET_DONE, false);
 		CU_ASSERT_PTR_NULL(schedule_next(bed.schedule, bed.now_ms));
 	}
@@ -399,8 +401,9 @@ prompt_stays_on_backend_while_it_has_capacity(void)
 		tickets[0] = bed_ticket();
 		tickets[0].affinity = 77;
 		bed_ask(&bed, &tickets[0]);
-		CU_ASSERT_STRING_EQUAL(tickets[0].backend, first.backend);
-		CU_ASSERT_PTR_NOT_NULL(strstr(tickets[0].why,
+		CU_ASSERT_STRING_EQUAL(tickets[0].result.backend,
+		    first.result.backend);
+		CU_ASSERT_PTR_NOT_NULL(strstr(tickets[0].result.why,
 		    "same prompt as before"));
 		bed_end(&bed, &tickets[0], TICKET_DONE, false);
 	}
@@ -408,7 +411,8 @@ prompt_stays_on_backend_while_it_has_capacity(void)
 		tickets[i] = bed_ticket();
 		tickets[i].affinity = 77;
 		CU_ASSERT_EQUAL(bed_ask(&bed, &tickets[i]), TICKET_RUNS);
-		same += strcmp(tickets[i].backend, first.backend) == 0;
+		same += strcmp(tickets[i].result.backend,
+		    first.result.backend) == 0;
 	}
 	CU_ASSERT_EQUAL(same, 2);
 	bed_free(&bed);
@@ -417,7 +421,7 @@ prompt_stays_on_backend_while_it_has_capacity(void)
 static bool
 same_as_before(const struct ticket *ticket)
 {
-	return strstr(ticket->why, "same prompt as before") != NULL;
+	return strstr(ticket->result.why, "same prompt as before") != NULL;
 }
 
 /* A prompt counts as seen only once it was served, and only for that model. */
@@ -463,14 +467,14 @@ a_model_is_not_loaded_twice_for_one_more_request(void)
 	bed.backends[0].memory_free = 2e9;
 	bed_take(&bed);
 	fill(running, 2);
-	CU_ASSERT_STRING_EQUAL(running[0].backend, "b");
-	CU_ASSERT_STRING_EQUAL(running[1].backend, "b");
+	CU_ASSERT_STRING_EQUAL(running[0].result.backend, "b");
+	CU_ASSERT_STRING_EQUAL(running[1].result.backend, "b");
 	CU_ASSERT_EQUAL(bed_ask(&bed, &waiting), TICKET_WAITS);
 	bed.now_ms = schedule_wake_ms(bed.schedule);
 	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms),
 	    &waiting);
-	CU_ASSERT_STRING_EQUAL(waiting.backend, "a");
-	CU_ASSERT_TRUE(waiting.waited_ms >= 1000);
+	CU_ASSERT_STRING_EQUAL(waiting.result.backend, "a");
+	CU_ASSERT_TRUE(waiting.result.waited_ms >= 1000);
 	bed_free(&bed);
 }
 
@@ -516,7 +520,8 @@ flowing_streams_admit_queued_requests(void)
 			if (tickets[i].state != TICKET_RUNS)
 				continue;
 			running++;
-			tickets[i].made += tickets[i].began ? 12 : 1;
+			tickets[i].report.stream_events +=
+			    tickets[i].attempt.began ? 12 : 1;
 			ticket_began(bed.schedule, &tickets[i], bed.now_ms);
 			ticket_goes_on(bed.schedule, &tickets[i],
 			    bed.now_ms);

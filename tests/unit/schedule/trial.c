@@ -48,7 +48,7 @@ others_answer(int count)
 
 	for (; count > 0; count--) {
 		ticket = ask();
-		CU_ASSERT_STRING_EQUAL(ticket.backend, "b");
+		CU_ASSERT_STRING_EQUAL(ticket.result.backend, "b");
 		answer(&ticket);
 	}
 }
@@ -88,8 +88,8 @@ one_successful_trial_restores_backend(void)
 
 	begin();
 	trial = ask();
-	CU_ASSERT_STRING_EQUAL(trial.backend, "a");
-	CU_ASSERT_PTR_NOT_NULL(strstr(trial.why, "trial request"));
+	CU_ASSERT_STRING_EQUAL(trial.result.backend, "a");
+	CU_ASSERT_PTR_NOT_NULL(strstr(trial.result.why, "trial request"));
 	others_answer(10);
 	answer(&trial);
 	CU_ASSERT_EQUAL(breaker("a"), DROVER_BREAKER_CLOSED);
@@ -109,10 +109,10 @@ failed_trial_does_not_fail_client(void)
 		trial = bed_ticket();
 		trial.prompt_tokens = 30000;
 		CU_ASSERT_EQUAL(bed_ask(&bed, &trial), TICKET_RUNS);
-		CU_ASSERT_STRING_EQUAL(trial.backend, "a");
+		CU_ASSERT_STRING_EQUAL(trial.result.backend, "a");
 		CU_ASSERT_EQUAL(bed_end(&bed, &trial, i % 2 == 0 ?
 		    TICKET_FAILED : TICKET_UNREACHED, true), TICKET_RUNS);
-		CU_ASSERT_STRING_EQUAL(trial.backend, "b");
+		CU_ASSERT_STRING_EQUAL(trial.result.backend, "b");
 		answer(&trial);
 		CU_ASSERT_EQUAL(breaker("a"), DROVER_BREAKER_OPEN);
 		others_answer(3);
@@ -135,7 +135,7 @@ abandoned_trial_repeated_after_delay(void)
 	others_answer(1);
 	bed.now_ms += 1000;
 	trial = ask();
-	CU_ASSERT_STRING_EQUAL(trial.backend, "a");
+	CU_ASSERT_STRING_EQUAL(trial.result.backend, "a");
 	answer(&trial);
 	bed_free(&bed);
 }
@@ -147,14 +147,14 @@ hung_trial_moves_to_another_backend(void)
 
 	begin();
 	trial = ask();
-	CU_ASSERT_STRING_EQUAL(trial.backend, "a");
+	CU_ASSERT_STRING_EQUAL(trial.result.backend, "a");
 	bed.now_ms += 5000;
 	CU_ASSERT_FALSE(ticket_is_lost(bed.schedule, &trial, bed.now_ms));
 	bed.now_ms += 60000;
 	CU_ASSERT_TRUE(ticket_is_lost(bed.schedule, &trial, bed.now_ms));
 	CU_ASSERT_EQUAL(bed_end(&bed, &trial, TICKET_MOVED, true),
 	    TICKET_RUNS);
-	CU_ASSERT_STRING_EQUAL(trial.backend, "b");
+	CU_ASSERT_STRING_EQUAL(trial.result.backend, "b");
 	answer(&trial);
 	bed_free(&bed);
 }
@@ -172,7 +172,7 @@ backend_short_of_memory_tried_rarely(void)
 	others_answer(10);
 	bed.now_ms += 300000;
 	trial = ask();
-	CU_ASSERT_STRING_EQUAL(trial.backend, "a");
+	CU_ASSERT_STRING_EQUAL(trial.result.backend, "a");
 	bed_end(&bed, &trial, TICKET_LEFT, false);
 	bed.now_ms += 60000;
 	others_answer(10);
@@ -195,7 +195,7 @@ backends_of_other_nodes_are_tried_too(void)
 	others_answer(10);
 	bed.now_ms += 30000;
 	trial = ask();
-	CU_ASSERT_STRING_EQUAL(trial.backend, "a");
+	CU_ASSERT_STRING_EQUAL(trial.result.backend, "a");
 	others_answer(10);
 	CU_ASSERT_EQUAL(bed_end(&bed, &trial, TICKET_FAILED, true),
 	    TICKET_RUNS);

@@ -47,7 +47,7 @@ count_sent_to_a(void)
 		ticket = bed_ticket();
 		ticket.affinity = (uint64_t)i;
 		count += bed_ask(&bed, &ticket) == TICKET_RUNS &&
-		    ticket.backend[0] == 'a';
+		    ticket.result.backend[0] == 'a';
 		bed_end(&bed, &ticket, TICKET_LEFT, false);
 	}
 	return count;
@@ -93,10 +93,10 @@ requests_move_at_the_verdict(void)
 	CU_ASSERT_TRUE(ticket_is_lost(bed.schedule, &waiting, bed.now_ms));
 	CU_ASSERT_EQUAL(bed_end(&bed, &waiting, TICKET_MOVED, true),
 	    TICKET_RUNS);
-	CU_ASSERT_STRING_EQUAL(waiting.backend, "b");
+	CU_ASSERT_STRING_EQUAL(waiting.result.backend, "b");
 	/* A stream is not resumed on a replica that is hung too. */
 	judge(1, true);
-	stream.resumes = true;
+	stream.report.resumes = true;
 	CU_ASSERT_EQUAL(bed_end(&bed, &stream, TICKET_FAILED, true),
 	    TICKET_ENDED);
 	bed_end(&bed, &waiting, TICKET_LEFT, false);

@@ -28,7 +28,7 @@
 struct scan {
 	struct candidate	 choices[CHOICES_MAX];
 	size_t			 count, considered;
-	struct offer		*offer;
+	struct route_search	*search;
 	/* The sleeping backend that is quickest to wake, or NULL. */
 	const struct backend	*sleeper;
 	const struct schedule	*schedule;
@@ -72,9 +72,9 @@ ticket_meets_only(const struct sched_model *model,
 }
 
 static void
-wake_by(struct offer *offer, int64_t then_ms)
+wake_by(struct route_search *search, int64_t then_ms)
 {
-	offer->later_ms = MIN(then_ms, offer->later_ms);
+	search->later_ms = MIN(then_ms, search->later_ms);
 }
 
 static bool
@@ -86,12 +86,12 @@ breaker_holds(struct scan *scan, const struct sched_route *route)
 	    &scan->schedule->breaker, route->in_flight, scan->now_ms))
 		return false;
 	if (breaker_state(&route->breaker, scan->now_ms) == DROVER_BREAKER_OPEN)
-		wake_by(scan->offer, until_ms);
+		wake_by(scan->search, until_ms);
 	/*
 	 * The request may wait for this route, unless the breaker stays open
 	 * for a long time.
 	 */
-	scan->offer->hopeful |= until_ms - scan->now_ms < SOON_MS;
+	scan->search->may_accept_soon |= until_ms - scan->now_ms < SOON_MS;
 	return true;
 }
 
@@ -101,7 +101,8 @@ breaker_holds(struct scan *scan, const struct sched_route *route)
 static float
 tpot_ms(const struct sched_route *route, int64_t now_ms)
 {
-	return now_ms - route->tpot_at_ms < TPOT_HOLDS_MS ? route->tpot_ms : 0;
+	return now_ms - route->stats.tpot_at_ms < TPOT_HOLDS_MS ?
+	    route->tpot_ms : 0;
 }
 
 /* The slots of another cluster are shared by all its models. */
@@ -152,9 +153,9 @@ is_lagging(const struct sched_route *route, int64_t now_ms)
 	const struct silence *silence = &route->silence;
 
 	return route->in_flight > 0 &&
-	    silence_lags(silence, now_ms - route->explained_ms) &&
+	    silence_lags(silence, now_ms - route->prompts.explained_ms) &&
 	    (silence->whole < route->in_flight ||
-	    (float)(now_ms - silence->heard_ms) > route->mean_ms);
+	    (float)(now_ms - silence->heard_ms) > route->stats.mean_ms);
 }
 
 static void
@@ -162,20 +163,20 @@ consider_route(struct scan *scan, struct sched_route *route)
 {
 	unsigned int load = route->in_flight + route->others, limit;
 	bool loading = !route->loaded &&
-	    (load > 0 || route->loads_ms > scan->now_ms);
-	struct offer *offer = scan->offer;
+	    (load > 0 || route->memory.loads_ms > scan->now_ms);
+	struct route_search *search = scan->search;
 	enum replica_verdict verdict;
 
 	scan->considered++;
 	if (route->abroad != scan->abroad)
 		return;
 	verdict = replica_check(route, scan->ticket, &scan->needs);
-	offer->exists |= verdict > REPLICA_TRIED;
+	search->exists |= verdict > REPLICA_TRIED;
 	if (verdict != REPLICA_SUITS) {
-		offer->selective |= verdict >= REPLICA_UNLIKE;
+		search->selective |= verdict >= REPLICA_UNLIKE;
 		return;
 	}
-	offer->in_service = true;
+	search->in_service = true;
 	if (route->asleep) {
 		if (scan->sleeper == NULL ||
 		    route->backend->sleep < scan->sleeper->sleep)
@@ -184,8 +185,8 @@ consider_route(struct scan *scan, struct sched_route *route)
 	}
 	if (route->guarded && failure_holds(route, scan->ticket,
 	    scan->now_ms)) {
-		offer->failing = route;
-		wake_by(offer, route->failure->until_ms);
+		search->failing = route;
+		wake_by(search, route->failure->until_ms);
 		return;
 	}
 	if (!scan->hung && route_is_hung(route))
@@ -194,15 +195,15 @@ consider_route(struct scan *scan, struct sched_route *route)
 	    (route->ejected || route->ill ||
 	    route_is_silent(route, scan->now_ms))))
 		return;
-	offer->hopeful = true;
+	search->may_accept_soon = true;
 	if (scan->hung && is_quarantined(route, scan->now_ms))
 		return;
 	scan->loading |= loading;
 	limit = route_limit(route);
 	if (route->busy_ms > scan->now_ms)
-		wake_by(offer, route->busy_ms);
+		wake_by(search, route->busy_ms);
 	else if (may_be_evicted(route) && !ticket_is_pinned(scan->ticket))
-		wake_by(offer, scan->now_ms + SWAP_CHECK_MS);
+		wake_by(search, scan->now_ms + SWAP_CHECK_MS);
 	else if (load < limit && !is_full_abroad(route))
 		scan->choices[scan->count++] = (struct candidate){
 			.id = route->id, .route = route,
@@ -235,7 +236,7 @@ scan_list(struct scan *scan, struct sched_route **first, uint32_t count,
 static int64_t
 waited_ms(const struct scan *scan, const struct sched_model *model)
 {
-	int64_t own_ms = scan->now_ms - scan->ticket->queued_ms;
+	int64_t own_ms = scan->now_ms - scan->ticket->wait.queued_ms;
 	int64_t longest_ms = queue_longest_ms(&model->queue, scan->now_ms);
 
 	return own_ms > longest_ms ? own_ms : longest_ms;
@@ -250,7 +251,7 @@ static void
 scan_cold(struct scan *scan, const struct sched_model *model, uint64_t random)
 {
 	int64_t left_ms = COLD_WAIT_MS - waited_ms(scan, model);
-	bool loaded = scan->offer->hopeful;
+	bool loaded = scan->search->may_accept_soon;
 	const struct ticket *ticket = scan->ticket;
 	size_t i, count, kept = 0;
 
@@ -261,11 +262,11 @@ scan_cold(struct scan *scan, const struct sched_model *model, uint64_t random)
 	if (count > 0 && model->count > 1)
 		scan->count = swap_choose(scan->choices, count,
 		    !loaded && !scan->loading, (float)(COLD_WAIT_MS - left_ms) /
-		    (float)MAX(1, ticket->due_ms - ticket->queued_ms),
+		    (float)MAX(1, ticket->wait.due_ms - ticket->wait.queued_ms),
 		    scan->now_ms);
 	/* A model on another backend may become idle at any time. */
 	if (scan->count < count)
-		wake_by(scan->offer, scan->now_ms + SWAP_CHECK_MS);
+		wake_by(scan->search, scan->now_ms + SWAP_CHECK_MS);
 	if (!loaded && !scan->loading)
 		return;
 	for (i = 0; i < scan->count; i++)
@@ -281,7 +282,7 @@ scan_cold(struct scan *scan, const struct sched_model *model, uint64_t random)
 	scan->count = kept;
 	scan->soon = true;
 	if (kept == 0)
-		wake_by(scan->offer, scan->now_ms + left_ms);
+		wake_by(scan->search, scan->now_ms + left_ms);
 }
 
 /* A part of a split request may load another replica without waiting. */
@@ -348,7 +349,7 @@ scan_for_trial(struct scan *scan, const struct sched_model *model)
 {
 	uint32_t i;
 
-	if (!model->in_doubt || scan->ticket->tries > 0 ||
+	if (!model->in_doubt || scan->ticket->retry.tries > 0 ||
 	    ticket_is_pinned(scan->ticket))
 		return false;
 	for (i = 0; i < model->count && scan->count == 0; i++)
@@ -357,7 +358,7 @@ scan_for_trial(struct scan *scan, const struct sched_model *model)
 	if (scan->count > 0)
 		return true;
 	/* Reset the state for the normal scan. */
-	*scan->offer = (struct offer){ .later_ms = INT64_MAX };
+	*scan->search = (struct route_search){ .later_ms = INT64_MAX };
 	scan->loading = false;
 	return false;
 }
@@ -367,30 +368,31 @@ scan_for_trial(struct scan *scan, const struct sched_model *model)
  * result separate, because a full remote cluster is no reason to wait while a
  * degraded local backend is available.
  */
-static struct offer
+static struct route_search
 scan_abroad(struct scan *scan, const struct sched_model *model, uint64_t random)
 {
-	struct offer abroad = { .later_ms = INT64_MAX }, *here = scan->offer;
+	struct route_search abroad = { .later_ms = INT64_MAX },
+	    *here = scan->search;
 
 	if (model->kinds_abroad == 0 || scan->count > 0 || scan->soon)
 		return abroad;
-	scan->offer = &abroad;
+	scan->search = &abroad;
 	scan->abroad = true;
 	scan_list(scan, model->routes, model->count, random);
-	scan->offer = here;
+	scan->search = here;
 	scan->abroad = false;
 	return abroad;
 }
 
 static void
-add_abroad(struct offer *offer, const struct offer *abroad)
+add_abroad(struct route_search *search, const struct route_search *abroad)
 {
-	offer->exists |= abroad->exists;
-	offer->in_service |= abroad->in_service;
-	offer->hopeful |= abroad->hopeful;
-	if (offer->failing == NULL)
-		offer->failing = abroad->failing;
-	wake_by(offer, abroad->later_ms);
+	search->exists |= abroad->exists;
+	search->in_service |= abroad->in_service;
+	search->may_accept_soon |= abroad->may_accept_soon;
+	if (search->failing == NULL)
+		search->failing = abroad->failing;
+	wake_by(search, abroad->later_ms);
 }
 
 static void
@@ -399,7 +401,7 @@ predict_prompts(struct scan *scan)
 	struct candidate *one;
 
 	for (one = scan->choices; one < scan->choices + scan->count; one++) {
-		one->wait_ms = (float)MAX(0, one->route->prompts_end_ms -
+		one->wait_ms = (float)MAX(0, one->route->prompts.end_ms -
 		    scan->now_ms);
 		one->token_ms = prompt_assumed_ms(one->route, scan->now_ms);
 		one->prompt_ms = prompt_ms(scan->ticket, one->route,
@@ -408,27 +410,29 @@ predict_prompts(struct scan *scan)
 	}
 }
 
-struct offer
-schedule_offer(struct schedule *schedule, const struct sched_model *model,
+struct route_search
+route_search_run(struct schedule *schedule, const struct sched_model *model,
     const struct ticket *ticket, int64_t now_ms)
 {
-	struct offer offer = { .later_ms = INT64_MAX }, abroad;
+	struct route_search search = { .later_ms = INT64_MAX }, abroad;
 	struct scan scan;
 	struct balance balance;
 	size_t chosen;
 
 	if (model->count == 0)
-		return offer;
+		return search;
 	balance = (struct balance){
 		.policy = model->rule->policy, .zone = model->rule->zone,
 		.affinity = ticket->affinity, .turn = model->turn,
 		.spreads = ticket->spreads,
-		.stays_at = ticket->by_prefix ? 0 : ticket->home,
-		.cached_at = ticket->home, .tokens = model->mean_tokens,
+		.stays_at = ticket->cache.by_prefix ? 0 :
+		    ticket->cache.affinity_backend,
+		.cached_at = ticket->cache.affinity_backend,
+		.tokens = model->mean_tokens,
 		.random = random_draw(&schedule->seed)
 	};
 	scan.count = scan.considered = 0;
-	scan.offer = &offer;
+	scan.search = &search;
 	scan.sleeper = NULL;
 	scan.ticket = ticket;
 	scan.needs = replica_relax(model, ticket, now_ms);
@@ -437,41 +441,41 @@ schedule_offer(struct schedule *schedule, const struct sched_model *model,
 	scan.loading = scan.soon = scan.abroad = false;
 	scan.outliers = scan.hung = ticket_is_pinned(ticket);
 	if (scan_for_trial(&scan, model)) {
-		offer.route = scan.choices[0].route;
-		offer.reason = BALANCE_TRIAL;
-		return offer;
+		search.route = scan.choices[0].route;
+		search.reason = BALANCE_TRIAL;
+		return search;
 	}
 	scan_all(&scan, model, balance.random);
 	/* Wake a backend only if no healthy one is awake, however busy. */
-	if (!offer.hopeful && scan.sleeper != NULL) {
-		offer.sleeper = scan.sleeper;
-		offer.hopeful = offer.well = true;
-		return offer;
+	if (!search.may_accept_soon && scan.sleeper != NULL) {
+		search.sleeper = scan.sleeper;
+		search.may_accept_soon = search.has_healthy = true;
+		return search;
 	}
 	abroad = scan_abroad(&scan, model, balance.random);
-	offer.well = offer.hopeful || scan.count > 0;
-	if (!offer.well && offer.in_service && !scan.outliers) {
+	search.has_healthy = search.may_accept_soon || scan.count > 0;
+	if (!search.has_healthy && search.in_service && !scan.outliers) {
 		scan.outliers = true;
 		scan_all(&scan, model, balance.random);
 	}
-	if (!offer.hopeful && model->hangs && !scan.hung &&
-	    ticket->tries == 0) {
+	if (!search.may_accept_soon && model->hangs && !scan.hung &&
+	    ticket->retry.tries == 0) {
 		scan.hung = true;
 		scan_all(&scan, model, balance.random);
 	}
-	add_abroad(&offer, &abroad);
+	add_abroad(&search, &abroad);
 	if (scan.count == 0)
-		return offer;
-	offer.all_usable = scan.considered == scan.count &&
+		return search;
+	search.all_usable = scan.considered == scan.count &&
 	    scan.count == MIN(model->count, CHOICES_MAX);
 	if (balance.policy == SCHEDULE_AUTO && balance.affinity != 0) {
 		predict_prompts(&scan);
 		affinity_choose_hash(model, ticket, &balance);
 	}
 	chosen = balance_choose(scan.choices, scan.count, &balance,
-	    &offer.reason);
-	offer.route = scan.choices[chosen].route;
-	return offer;
+	    &search.reason);
+	search.route = scan.choices[chosen].route;
+	return search;
 }
 
 struct prospect
@@ -480,22 +484,22 @@ prospect_of(struct schedule *schedule, const struct ticket *ticket,
 {
 	const struct sched_model *model = routes_model(&schedule->routes,
 	    ticket->model);
-	struct offer offer;
+	struct route_search search;
 
 	if (model == NULL)
 		return (struct prospect){ .slots = 1 };
-	offer = schedule_offer(schedule, model, ticket,
+	search = route_search_run(schedule, model, ticket,
 	    schedule_now(schedule, now_ms));
 	return (struct prospect){
-		.known = offer.exists,
-		.available = offer.hopeful,
+		.known = search.exists,
+		.available = search.may_accept_soon,
 		/*
 		 * Count a due trial as healthy, so that the model can recover.
 		 */
-		.healthy = offer.well ||
-		    (offer.route != NULL && offer.reason == BALANCE_TRIAL),
+		.healthy = search.has_healthy ||
+		    (search.route != NULL && search.reason == BALANCE_TRIAL),
 		.suits = replica_any_suits(model, ticket, now_ms),
-		.free = offer.route != NULL && model->queue.count == 0,
+		.free = search.route != NULL && model->queue.count == 0,
 		.waiting = (unsigned int)model->queue.count,
 		.slots = model->limit > 0 ? model->limit : 1,
 	};
