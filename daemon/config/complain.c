@@ -6,6 +6,7 @@
 
 #include "config/loader.h"
 #include "config/schema.h"
+#include "lib/spelling.h"
 #include "lib/str.h"
 #include "lib/vec.h"
 
@@ -131,7 +132,7 @@ struct name_search {
 static void
 consider(struct name_search *search, const char *name)
 {
-	unsigned int distance = text_distance(search->key, name);
+	unsigned int distance = spelling_distance(search->key, name);
 
 	/*
 	 * On a tie, prefer the plural: "route" suggests "routes", not
@@ -206,7 +207,7 @@ void
 complain_unknown(struct complaints *complaints, const struct mark *mark,
     const char *section, const char *key)
 {
-	struct name_search search = { .key = key, .distance = TEXT_UNLIKE };
+	struct name_search search = { .key = key, .distance = SPELLING_UNLIKE };
 	char hint[HINT_BYTES + 32], quoted[QUOTED_BYTES];
 	const char *home = find_section_of(key);
 	size_t likely = strlen(key) / 3;

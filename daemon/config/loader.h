@@ -99,14 +99,6 @@ const char *text_check_listen(const char *text, size_t length);
 const char *text_quote(const char *text, size_t length, char *quoted,
 	    size_t size);
 
-/*
- * Return the optimal string alignment distance: the number of insertions,
- * deletions, substitutions and adjacent swaps that turn left into right.
- * Returns TEXT_UNLIKE if either is longer than 40 characters.
- */
-#define TEXT_UNLIKE	1000
-unsigned int text_distance(const char *left, const char *right);
-
 /* rules.c */
 
 /* Check all constraints, skipping values that were already rejected. */

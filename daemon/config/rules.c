@@ -12,6 +12,7 @@
 #include "config/knob.h"
 #include "config/loader.h"
 #include "config/value.h"
+#include "lib/spelling.h"
 #include "lib/str.h"
 #include "lib/util.h"
 
@@ -537,7 +538,7 @@ static const char *const strategies[] = {
 static const char *
 suggest_name(const char *word, const char *const *names, size_t count)
 {
-	unsigned int distance, least = TEXT_UNLIKE + 1;
+	unsigned int distance, least = SPELLING_UNLIKE + 1;
 	const char *nearest = names[0];
 	size_t i;
 
@@ -545,7 +546,7 @@ suggest_name(const char *word, const char *const *names, size_t count)
 		if (fnmatch(word, names[i], 0) == 0)
 			return NULL;
 		distance = strstr(names[i], word) != NULL ? 1 :
-		    text_distance(word, names[i]);
+		    spelling_distance(word, names[i]);
 		if (distance < least) {
 			least = distance;
 			nearest = names[i];

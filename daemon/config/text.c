@@ -8,7 +8,6 @@
 #include "lib/util.h"
 
 #define QUOTE_CHARACTERS	40
-#define WORD_LETTERS_MAX	40
 
 #define DIGITS		"0123456789"
 #define LETTERS		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
@@ -207,32 +206,4 @@ text_quote(const char *text, size_t length, char *quoted, size_t size)
 	}
 	snprintf(quoted + used, size - used, "%s\"", i < length ? "..." : "");
 	return quoted;
-}
-
-unsigned int
-text_distance(const char *left, const char *right)
-{
-	unsigned int row[3][WORD_LETTERS_MAX + 1], *swap, *before = row[0],
-	    *last = row[1], *now = row[2];
-	size_t n = strlen(left), m = strlen(right), i, j;
-
-	if (n > WORD_LETTERS_MAX || m > WORD_LETTERS_MAX)
-		return TEXT_UNLIKE;
-	for (j = 0; j <= m; j++)
-		last[j] = before[j] = (unsigned int)j;
-	for (i = 1; i <= n; i++) {
-		now[0] = (unsigned int)i;
-		for (j = 1; j <= m; j++) {
-			now[j] = MIN(MIN(last[j], now[j - 1]) + 1,
-			    last[j - 1] + (left[i - 1] != right[j - 1]));
-			if (i > 1 && j > 1 && left[i - 1] == right[j - 2] &&
-			    left[i - 2] == right[j - 1])
-				now[j] = MIN(now[j], before[j - 2] + 1);
-		}
-		swap = before;
-		before = last;
-		last = now;
-		now = swap;
-	}
-	return last[m];
 }

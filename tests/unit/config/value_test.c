@@ -4,6 +4,7 @@
  */
 #include "config/loader.h"
 #include "config/value.h"
+#include "lib/spelling.h"
 #include "tests/unit/suite.h"
 
 struct number_case {
@@ -144,15 +145,15 @@ every_number_round_trip(void)
 static void
 edit_distance_counts_single_typos(void)
 {
-	CU_ASSERT_EQUAL(text_distance("interval", "interval"), 0);
-	CU_ASSERT_EQUAL(text_distance("intervall", "interval"), 1);
-	CU_ASSERT_EQUAL(text_distance("interval", "intreval"), 1);
-	CU_ASSERT_EQUAL(text_distance("intarval", "interval"), 1);
-	CU_ASSERT_EQUAL(text_distance("", "abc"), 3);
-	CU_ASSERT_EQUAL(text_distance("abc", ""), 3);
-	CU_ASSERT_EQUAL(text_distance("kitten", "sitting"), 3);
-	CU_ASSERT_EQUAL(text_distance("an_overlong_word_that_nobody_"
-	    "would_ever_write", "interval"), TEXT_UNLIKE);
+	CU_ASSERT_EQUAL(spelling_distance("interval", "interval"), 0);
+	CU_ASSERT_EQUAL(spelling_distance("intervall", "interval"), 1);
+	CU_ASSERT_EQUAL(spelling_distance("interval", "intreval"), 1);
+	CU_ASSERT_EQUAL(spelling_distance("intarval", "interval"), 1);
+	CU_ASSERT_EQUAL(spelling_distance("", "abc"), 3);
+	CU_ASSERT_EQUAL(spelling_distance("abc", ""), 3);
+	CU_ASSERT_EQUAL(spelling_distance("kitten", "sitting"), 3);
+	CU_ASSERT_EQUAL(spelling_distance("an_overlong_word_that_nobody_"
+	    "would_ever_write", "interval"), SPELLING_UNLIKE);
 }
 
 static void
