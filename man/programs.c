@@ -210,22 +210,28 @@ verb_option(const struct verb *verb, enum verb_option option)
 		fputs(" Oc", stdout);
 }
 
-/* Print a verb's options in table order, with optional ones in Oo ... Oc. */
+static bool
+is_action_option(enum verb_option option)
+{
+	return option == VERB_OPTION_REASON || option == VERB_OPTION_PREVIEW ||
+	    option == VERB_OPTION_REQUEST;
+}
+
+/* Print a verb's options, with "common" for those that most actions share. */
 static void
 verb_options_of(const struct verb *verb)
 {
-	const char *names = verb->options;
-	enum verb_option option;
-	size_t length;
+	bool common = true;
 
-	for (; *names != '\0'; names += length + (names[length] == ' ')) {
-		length = strcspn(names, " ");
-		for (option = 0; option < VERB_OPTIONS; option++)
-			if (strlen(verb_options[option].name) == length &&
-			    strncmp(verb_options[option].name, names,
-			    length) == 0)
-				verb_option(verb, option);
-	}
+	for (enum verb_option i = 0; i < VERB_OPTIONS; i++)
+		if (is_action_option(i) && !verb_takes(verb, i))
+			common = false;
+	for (enum verb_option i = 0; i < VERB_OPTIONS; i++)
+		if (verb_takes(verb, i) &&
+		    (!common || !is_action_option(i) || verb_needs(verb, i)))
+			verb_option(verb, i);
+	if (common)
+		fputs(" Oo Ar common Oc", stdout);
 }
 
 /* Convert a synopsis such as "name [name ...]" to mdoc macros. */
@@ -254,24 +260,23 @@ static void
 print_verb(const struct verb *verb)
 {
 	mdoc_item("Cm", verb->name);
-	verb_options_of(verb);
 	verb_arguments(verb->arguments);
+	verb_options_of(verb);
 	putchar('\n');
 	mdoc_sentence(verb->help);
-	if (verb->pattern[0] != '\0')
-		printf(".br\nRequest:\n.Li %s %s .\n", verb->method,
-		    verb->pattern);
 }
 
 static void
 verbs_all(void)
 {
-	size_t i;
-
-	puts(".Bl -tag -width Ds");
-	for (i = 0; i < VERBS; i++)
-		print_verb(&verbs[i]);
-	puts(".El");
+	for (enum verb_group_id group = 0; group < VERB_GROUPS; group++) {
+		printf(".Ss %s\n.Bl -tag -width Ds\n",
+		    verb_groups[group].title);
+		for (size_t i = 0; i < VERBS; i++)
+			if (verbs[i].group == group)
+				print_verb(&verbs[i]);
+		puts(".El");
+	}
 }
 
 static bool
@@ -311,10 +316,9 @@ static void
 verbs_console(void)
 {
 	puts(".Bl -tag -width Ds");
-#define VERB(NAME, name, arguments, options, METHOD, pattern, ROLE, help) \
-	verb_console(name, arguments, #METHOD, help);
-#include <drover/tables/verbs.def>
-#undef VERB
+	for (size_t i = 0; i < VERBS; i++)
+		verb_console(verbs[i].name, verbs[i].arguments, verbs[i].method,
+		    verbs[i].help);
 	puts(".El");
 }
 

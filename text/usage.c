@@ -1,10 +1,52 @@
 #include "usage.h"
 
+#include <ctype.h>
 #include <limits.h>
+#include <stdbool.h>
 #include <string.h>
 
+#include "lib/spelling.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "text.h"
+
 #define HELP_COLUMN	28
-#define HELP_WIDTH	51
+#define LINE_WIDTH	79
+
+/* Names that other programs use for our options. */
+static const struct {
+	const char	*name, *others;
+} synonyms[] = {
+	{ "closed", "all" },
+	{ "end", "until to" },
+	{ "ended", "all" },
+	{ "expires", "ttl" },
+	{ "file", "output" },
+	{ "follow", "watch" },
+	{ "for", "duration" },
+	{ "last", "since" },
+	{ "limit", "tail lines" },
+	{ "preview", "dry-run" },
+	{ "reason", "message comment" },
+	{ "requests", "rpm rate limit" },
+	{ "since", "from start last" },
+	{ "start", "since from last" },
+	{ "tokens", "tpm" },
+};
+
+static void
+print_wrapped(FILE *stream, int indent, int width, const char *text)
+{
+	while ((int)strlen(text) > width) {
+		int length = width;
+
+		while (length > 0 && text[length] != ' ')
+			length--;
+		fprintf(stream, "%.*s\n%*s", length, text, indent, "");
+		text += length + 1;
+	}
+	fputs(text, stream);
+}
 
 void
 usage_item(FILE *stream, const char *head, const char *help)
@@ -14,14 +56,16 @@ usage_item(FILE *stream, const char *head, const char *help)
 	if (width >= HELP_COLUMN - 1)
 		width = fprintf(stream, "\n") - 1;
 	fprintf(stream, "%*s", HELP_COLUMN - width, "");
-	while (strlen(help) > HELP_WIDTH) {
-		width = HELP_WIDTH;
-		while (width > 0 && help[width] != ' ')
-			width--;
-		fprintf(stream, "%.*s\n%*s", width, help, HELP_COLUMN, "");
-		help += width + 1;
-	}
-	fprintf(stream, "%s\n", help);
+	print_wrapped(stream, HELP_COLUMN, LINE_WIDTH - HELP_COLUMN, help);
+	fputc('\n', stream);
+}
+
+void
+usage_sentence(FILE *stream, const char *help)
+{
+	fputc(toupper((unsigned char)help[0]), stream);
+	print_wrapped(stream, 0, LINE_WIDTH - 2, help + 1);
+	fputs(".\n", stream);
 }
 
 void
@@ -42,9 +86,138 @@ usage_option(FILE *stream, char letter, const char *name,
 	usage_item(stream, head, help);
 }
 
-int
-usage_getopt(const char *program, const char *prefix, int argc, char **argv,
+/* A lower score is a closer match, and SPELLING_UNLIKE is none. */
+static unsigned int
+score_name(const char *typed, const char *name)
+{
+	if (typed[0] == '\0')
+		return SPELLING_UNLIKE;
+	if (str_has_prefix(name, typed))
+		return 0;
+	for (size_t i = 0; i < ARRAY_SIZE(synonyms); i++)
+		if (strcmp(synonyms[i].name, name) == 0 &&
+		    str_lists_word(synonyms[i].others, typed, strlen(typed)))
+			return 0;
+	if (strchr(name, '-') != NULL &&
+	    spelling_typos(typed, strchr(name, '-') + 1) <= 1)
+		return 3;
+	return spelling_typos(typed, name);
+}
+
+static unsigned int
+find_best_score(const char *typed, const struct option *options)
+{
+	unsigned int best = SPELLING_UNLIKE;
+
+	for (; options->name != NULL; options++)
+		best = MIN(best, score_name(typed, options->name));
+	return best;
+}
+
+void
+usage_suggest(char *message, size_t size, const char *typed,
     const struct option *options)
+{
+	unsigned int best = find_best_score(typed, options);
+	const char *before = "; did you mean";
+	size_t length = strlen(message);
+
+	if (best == SPELLING_UNLIKE)
+		return;
+	for (; options->name != NULL; options++) {
+		if (score_name(typed, options->name) != best)
+			continue;
+		snprintf(message + length, size - length, "%s --%s", before,
+		    options->name);
+		length = strlen(message);
+		before = " or";
+	}
+	str_copy(message + length, size - length, "?");
+}
+
+static const struct option *
+find_code(const struct option *options, int code)
+{
+	for (; options->name != NULL; options++)
+		if (options->val == code)
+			return options;
+	return NULL;
+}
+
+/*
+ * Return true if a word is an option, or a near miss, and not a value such as
+ * "-5m".  Longer groups of letters count as values, as in "--sort -load".
+ */
+static bool
+looks_like_option(const char *word, const struct option *options)
+{
+	char name[64];
+
+	if (str_has_prefix(word, "--")) {
+		snprintf(name, sizeof(name), "%.*s",
+		    (int)strcspn(word + 2, "="), word + 2);
+		return word[2] == '\0' || (strchr(name, ' ') == NULL &&
+		    find_best_score(name, options) != SPELLING_UNLIKE);
+	}
+	if (word[0] != '-' || strlen(word) > strlen("-abc"))
+		return false;
+	while (*++word != '\0') {
+		const struct option *option = find_code(options, *word);
+
+		if (option == NULL)
+			return false;
+		if (option->has_arg != no_argument || word[1] == '\0')
+			return word[1] == '\0';
+	}
+	return false;
+}
+
+/* "word" is the last one that getopt_long() consumed. */
+static bool
+check_value(const struct option *option, const char *word,
+    const struct option *options, struct usage_error *error)
+{
+	char clean[64];
+
+	text_clean(clean, sizeof(clean), word);
+	if (word == optarg && looks_like_option(word, options))
+		snprintf(error->message, sizeof(error->message),
+		    "--%s: option requires an argument, but %s follows; if "
+		    "that is the argument, write --%s=%s", option->name, clean,
+		    option->name, clean);
+	/* "-reason" would otherwise mean "-r eason". */
+	for (; word != optarg && options->name != NULL; options++)
+		if (strcmp(word + 1, options->name) == 0)
+			snprintf(error->message, sizeof(error->message),
+			    "%s: no such option; did you mean -%s?", clean,
+			    clean);
+	return error->message[0] == '\0';
+}
+
+static void
+describe_error(int code, const char *word, const struct option *options,
+    struct usage_error *error)
+{
+	const char letter[] = { '-', (char)optopt, '\0' };
+	const char *why = "no such option";
+	char clean[64];
+
+	text_clean(clean, sizeof(clean), word);
+	clean[strcspn(clean, "=")] = '\0';
+	if (code == ':')
+		why = "option requires an argument";
+	else if (optopt == 0)
+		str_copy(error->unknown, sizeof(error->unknown), clean + 2);
+	else if (find_code(options, optopt) != NULL)
+		why = "option takes no argument";
+	else
+		text_clean(clean, sizeof(clean), letter);
+	snprintf(error->message, sizeof(error->message), "%s: %s", clean, why);
+}
+
+int
+usage_next(const char *prefix, int argc, char **argv,
+    const struct option *options, struct usage_error *error)
 {
 	char letters[128], *end = stpcpy(stpcpy(letters, prefix), ":");
 	const struct option *option;
@@ -58,12 +231,32 @@ usage_getopt(const char *program, const char *prefix, int argc, char **argv,
 			*end++ = ':';
 	}
 	*end = '\0';
+	error->message[0] = error->unknown[0] = '\0';
 	opterr = 0;
 	code = getopt_long(argc, argv, letters, options, NULL);
-	if (code != '?' && code != ':')
+	if (code == '?' || code == ':') {
+		describe_error(code, argv[optind - 1], options, error);
+		return '?';
+	}
+	option = find_code(options, code);
+	if (option != NULL && option->has_arg != no_argument &&
+	    !check_value(option, argv[optind - 1], options, error))
+		return '?';
+	return code;
+}
+
+int
+usage_getopt(const char *program, const char *prefix, int argc, char **argv,
+    const struct option *options)
+{
+	struct usage_error error;
+	int code = usage_next(prefix, argc, argv, options, &error);
+
+	if (code != '?')
 		return code;
-	fprintf(stderr, "%s: %s: %s; %s -h lists the options\n", program,
-	    argv[optind - 1], code == '?' ? "no such option" :
-	    "option requires an argument", program);
-	return '?';
+	usage_suggest(error.message, sizeof(error.message), error.unknown,
+	    options);
+	fprintf(stderr, "%s: %s (see %s --help)\n", program, error.message,
+	    program);
+	return code;
 }

@@ -10,12 +10,29 @@ void	usage_item(FILE *stream, const char *head, const char *help);
 /* Print the help for an option. letter is 0 if there is no short form. */
 void	usage_option(FILE *stream, char letter, const char *name,
 	    const char *argument, const char *help);
+/* Print a help text as a sentence, wrapped within 80 columns. */
+void	usage_sentence(FILE *stream, const char *help);
+
+#define USAGE_MESSAGE_BYTES	320
+
+struct usage_error {
+	char	message[USAGE_MESSAGE_BYTES];
+	char	unknown[64];	/* an unknown long option's name, or "" */
+};
+
 /*
  * Return the next option, or -1, as getopt_long(3) does.  The option string is
  * the prefix (such as "+") and the letter of each option whose val is a
- * character.  An invalid option is reported, and returned as '?'.
+ * character.  An invalid option is returned as '?', and described in *error.
+ * An option is never accepted as the value of the one before it.
  */
+int	usage_next(const char *prefix, int argc, char **argv,
+	    const struct option *options, struct usage_error *error);
+/* Like usage_next(), but print the error with a suggestion. */
 int	usage_getopt(const char *program, const char *prefix, int argc,
 	    char **argv, const struct option *options);
+/* Append "; did you mean --NAME?" to a message if any option is similar. */
+void	usage_suggest(char *message, size_t size, const char *typed,
+	    const struct option *options);
 
 #endif

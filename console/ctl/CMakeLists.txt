@@ -1,8 +1,9 @@
 # droverctl(8), the command-line client of the management API.
-add_library(drover-ctl STATIC act.c alias_check.c api.c audit.c backup.c bundle.c
-	copy.c doctor.c events.c follow.c history.c image.c left.c logs.c offline.c options.c perform.c
-	person.c preview.c recover.c refusal.c reload.c report.c
-	export.c post_mortem.c restore.c series.c session.c setting.c wait.c)
+add_library(drover-ctl STATIC act.c alias_check.c api.c audit.c backup.c
+	bundle.c candidates.c complete.c copy.c doctor.c events.c export.c
+	follow.c help.c history.c image.c left.c logs.c offline.c options.c
+	perform.c person.c post_mortem.c preview.c recover.c refusal.c reload.c
+	report.c restore.c series.c session.c setting.c wait.c)
 target_include_directories(drover-ctl PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(drover-ctl PUBLIC drover-answer drover-client drover-text
 	drover-verb PkgConfig::JANSSON PRIVATE drover-cluster drover-incident
@@ -13,3 +14,22 @@ target_link_libraries(drover-ctl PUBLIC drover-answer drover-client drover-text
 add_executable(droverctl main.c)
 target_link_libraries(droverctl PRIVATE drover-ctl)
 install(TARGETS droverctl DESTINATION ${CMAKE_INSTALL_BINDIR})
+
+# The completion scripts of all programs, which call "droverctl --complete".
+# Debian's zsh searches site-functions only under /usr/local.
+set(zsh_directory site-functions)
+if(CMAKE_INSTALL_PREFIX STREQUAL /usr AND EXISTS /etc/debian_version)
+	set(zsh_directory vendor-completions)
+endif()
+set(scripts ${CMAKE_CURRENT_BINARY_DIR}/completions)
+foreach(program drover drover-detect droverctl droverd drovergraph droverstat)
+	configure_file(completion.bash.in ${scripts}/${program} @ONLY)
+	configure_file(completion.zsh.in ${scripts}/_${program} @ONLY)
+	configure_file(completion.fish.in ${scripts}/${program}.fish @ONLY)
+	install(FILES ${scripts}/${program} DESTINATION
+		${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
+	install(FILES ${scripts}/_${program} DESTINATION
+		${CMAKE_INSTALL_DATADIR}/zsh/${zsh_directory})
+	install(FILES ${scripts}/${program}.fish DESTINATION
+		${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
+endforeach()

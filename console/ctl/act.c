@@ -5,8 +5,8 @@
 
 #include "act.h"
 #include "answer.h"
+#include "help.h"
 #include "lib/json_get.h"
-#include "lib/str.h"
 #include "list.h"
 #include "perform.h"
 #include "request.h"
@@ -210,6 +210,45 @@ trace_may_lag(const struct answer *answer)
 	    memmem(answer->body, answer->length, ":\"waiting\"", 10) != NULL;
 }
 
+static bool
+has_rows(const struct answer *answer)
+{
+	json_t *document = json_loadb(answer->body, answer->length, 0, NULL);
+	const char *name;
+	json_t *member;
+	size_t rows = 0;
+
+	json_object_foreach(document, name, member)
+		rows += json_array_size(member);
+	json_decref(document);
+	return rows > 0;
+}
+
+/*
+ * The API returns an empty list for a node that does not exist.  In that case,
+ * replace the response with the refusal that the node's own resource gives.
+ */
+static void
+check_node_filter(struct session *session, const char *node,
+    struct answer *answer)
+{
+	char target[VERB_TARGET_BYTES];
+	struct client_request request = { .method = "GET", .target = target };
+	struct answer found = { 0 };
+
+	if (node == NULL || node[0] == '\0' || answer->status != 200 ||
+	    has_rows(answer) ||
+	    verb_target(&verbs[VERB_NODE], node, target) != 0)
+		return;
+	if (client_ask(&session->client, &request, &found) == CLIENT_OK &&
+	    found.status == 404) {
+		answer_release(answer);
+		*answer = found;
+	} else {
+		answer_release(&found);
+	}
+}
+
 static int
 run_query(struct session *session, const struct ctl_options *options,
     const struct verb_request *asked)
@@ -227,8 +266,11 @@ run_query(struct session *session, const struct ctl_options *options,
 		answer_release(&answer);
 		usleep(250 * 1000);
 	}
-	if (status == 0)
+	if (status == 0) {
+		check_node_filter(session,
+		    options->call.options[VERB_OPTION_NODE], &answer);
 		status = handle_response(options, &answer);
+	}
 	answer_release(&answer);
 	free(body);
 	return status;
@@ -237,26 +279,17 @@ run_query(struct session *session, const struct ctl_options *options,
 static int
 act_help(const struct ctl_options *options)
 {
-	char complaint[VERB_COMPLAINT_BYTES], group[64];
-	const struct verb *verb;
-	int count = options->call.count, used, shown = 0;
+	char complaint[VERB_COMPLAINT_BYTES];
 
-	if (count == 0) {
-		ctl_options_usage(stdout);
+	if (help_print(stdout, options->call.count, options->call.arguments,
+	    complaint) == 0)
 		return act_flush();
-	}
-	verb = verb_find(count, options->call.arguments, &used, complaint);
-	/* A word such as "incident" selects every verb that starts with it. */
-	snprintf(group, sizeof(group), "%s ", options->call.arguments[0]);
-	for (size_t i = 0; i < VERBS; i++)
-		if (verb != NULL ? verb == &verbs[i] :
-		    count == 1 && str_has_prefix(verbs[i].name, group)) {
-			options_usage_verb(stdout, &verbs[i]);
-			shown++;
-		}
-	if (shown == 0)
-		fprintf(stderr, "droverctl: %s\n", complaint);
-	return shown == 0 ? CTL_EXIT_USAGE : act_flush();
+	/* --help always succeeds, whatever else is on the command line. */
+	fprintf(stderr, "droverctl: %s\n", complaint);
+	if (!options->help)
+		return CTL_EXIT_USAGE;
+	(void)help_print(stdout, 0, NULL, complaint);
+	return act_flush();
 }
 
 static int

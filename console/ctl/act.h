@@ -39,9 +39,12 @@ struct ctl_options {
  * The strings in "options" point into argv.
  */
 int	ctl_options_parse(struct ctl_options *options, int argc, char **argv);
-void	ctl_options_usage(FILE *stream);
-/* Print the help for one verb: its options, API request and required role. */
-void	options_usage_verb(FILE *stream, const struct verb *verb);
+/*
+ * Parse only the options, and leave all other words in call.arguments.  Returns
+ * 0, or -EINVAL with a message in "complaint".
+ */
+int	ctl_options_read(struct ctl_options *options, int argc, char **argv,
+	    char complaint[VERB_COMPLAINT_BYTES]);
 
 /*
  * session.c: A connection to droverd that maps client errors to exit statuses.

@@ -266,7 +266,9 @@ act_export(const struct ctl_options *options)
 		incident.about = describe(&export, options);
 		error = incident_save(&incident, path);
 	}
-	if (error == 0)
+	if (error == 0 && options->json)
+		act_print_json(json_pack("{s:s}", "file", path));
+	else if (error == 0)
 		printf("saved %s\n", path);
 	else
 		fprintf(stderr, "droverctl: cannot export to \"%s\": %s\n",

@@ -26,11 +26,6 @@ act_report(const struct ctl_options *options)
 	char start[40], path[PATH_MAX];
 	int count = 2;
 
-	if (options->place.connect != NULL || options->json) {
-		fputs("droverctl: report runs locally and prints text, so -c "
-		    "and -j cannot be used\n", stderr);
-		return CTL_EXIT_USAGE;
-	}
 	/* The value was validated during option parsing. */
 	if (last != NULL)
 		(void)verb_span(last, &span_ms);

@@ -2,8 +2,10 @@
 #include <locale.h>
 #include <signal.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "act.h"
+#include "complete.h"
 
 int
 main(int argc, char **argv)
@@ -13,13 +15,14 @@ main(int argc, char **argv)
 	setlocale(LC_CTYPE, "");
 	/* Handle a closed pipe through EPIPE instead of being killed. */
 	signal(SIGPIPE, SIG_IGN);
+	if (argc > 3 && strcmp(argv[1], "--complete") == 0) {
+		complete_line(stdout, argc - 2, argv + 2);
+		return act_flush();
+	}
 	if (ctl_options_parse(&options, argc, argv) != 0)
 		return CTL_EXIT_USAGE;
-	if (options.help)
-		ctl_options_usage(stdout);
-	else if (options.version)
-		puts("droverctl " DROVER_VERSION);
-	else
+	if (options.help || !options.version)
 		return act(&options);
+	puts("droverctl " DROVER_VERSION);
 	return act_flush();
 }

@@ -1,12 +1,9 @@
-
-#include <ctype.h>
+/* Parse and check the command line of droverctl. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "act.h"
-#include "request.h"
-#include "usage.h"
 #include "when.h"
 
 #define TIMEOUT_MS_MIN		100
@@ -23,80 +20,6 @@ static const struct option own_options[] = {
 #undef OPTION
 	{ NULL, 0, NULL, 0 }
 };
-
-static void
-print_verb(FILE *stream, const struct verb *verb)
-{
-	char head[64];
-
-	snprintf(head, sizeof(head), "%s%s%s", verb->name,
-	    verb->arguments[0] != '\0' ? " " : "", verb->arguments);
-	usage_item(stream, head, verb->help);
-}
-
-static void
-print_verb_option(FILE *stream, enum verb_option option)
-{
-	const struct verb_option_row *row = &verb_options[option];
-
-	usage_option(stream, row->letter, row->name, row->argument, row->help);
-}
-
-void
-ctl_options_usage(FILE *stream)
-{
-	size_t i;
-
-	fputs("usage: droverctl [options] verb [argument ...]\n\n"
-	    "verbs (any unique prefix is accepted):\n", stream);
-	for (i = 0; i < VERBS; i++)
-		print_verb(stream, &verbs[i]);
-	fputs("\noptions:\n", stream);
-#define OPTION(letter, name, argument, complete, help)			\
-	usage_option(stream, letter, name, argument, help);
-#include <drover/tables/options_droverctl.def>
-#undef OPTION
-	fputs("\nverb options (droverctl help VERB shows which ones apply):\n",
-	    stream);
-	for (i = 0; i < VERB_OPTIONS; i++)
-		print_verb_option(stream, (enum verb_option)i);
-}
-
-static const char *
-format_role(const char *role, char word[16])
-{
-	size_t i;
-
-	for (i = 0; role[i] != '\0' && i < 15; i++)
-		word[i] = (char)tolower((unsigned char)role[i]);
-	word[i] = '\0';
-	return word;
-}
-
-void
-options_usage_verb(FILE *stream, const struct verb *verb)
-{
-	enum verb_option option;
-	char role[16], text[32];
-
-	fprintf(stream, "usage: droverctl [options] %s%s%s", verb->name,
-	    verb->arguments[0] != '\0' ? " " : "", verb->arguments);
-	for (option = 0; option < VERB_OPTIONS; option++)
-		if (verb_needs(verb, option))
-			fprintf(stream, " %s %s", verb_option_text(option,
-			    text), verb_options[option].argument);
-	fputc('\n', stream);
-	print_verb(stream, verb);
-	for (option = 0; option < VERB_OPTIONS; option++)
-		if (verb_takes(verb, option))
-			print_verb_option(stream, option);
-	if (verb->pattern[0] != '\0')
-		fprintf(stream, "API request: %s %s\n", verb->method,
-		    verb->pattern);
-	if (strcmp(verb->role, "NONE") != 0)
-		fprintf(stream, "Required role: %s or higher\n",
-		    format_role(verb->role, role));
-}
 
 static int
 parse_timeout(struct ctl_options *options, const char *text,
@@ -138,40 +61,70 @@ apply_option(void *context, int code, const char *value,
 static int
 report_usage_error(const struct verb_call *call, const char *complaint)
 {
-	if (call->verb != NULL)
-		fprintf(stderr, "droverctl: %s; see droverctl help %s\n",
-		    complaint, call->verb->name);
-	else
-		fprintf(stderr, "droverctl: %s; droverctl help lists verbs "
-		    "and options\n", complaint);
+	fprintf(stderr, "droverctl: %s (see droverctl help%s%s)\n", complaint,
+	    call->verb != NULL ? " " : "",
+	    call->verb != NULL ? call->verb->name : "");
 	return -EINVAL;
+}
+
+/* Return why a general option would have no effect on the verb, or NULL. */
+static const char *
+find_conflict(const struct ctl_options *options)
+{
+	const struct verb *verb = options->call.verb;
+
+	if (options->place.directory != NULL && options->place.connect != NULL)
+		return "-d (local) and -c (remote) cannot be combined";
+	if (options->place.connect != NULL &&
+	    strcmp(verb->method, "NONE") == 0 && verb->id != VERB_HELP &&
+	    verb->id != VERB_INCIDENT_REPORT)
+		return "this verb runs locally, so -c cannot be used";
+	if (options->json && options->call.options[VERB_OPTION_CSV] != NULL)
+		return "-j and --csv cannot be combined";
+	if (options->json &&
+	    (verb->id == VERB_REPORT || verb->id == VERB_INCIDENT_REPORT))
+		return "this verb prints text, so -j cannot be used";
+	return NULL;
+}
+
+int
+ctl_options_read(struct ctl_options *options, int argc, char **argv,
+    char complaint[VERB_COMPLAINT_BYTES])
+{
+	struct verb_own own = { own_options, apply_option, options };
+	int first;
+
+	*options = (struct ctl_options){ .timeout_ms = TIMEOUT_MS_USUAL };
+	first = verb_read_options(&options->call, argc, argv, &own, complaint);
+	if (first < 0)
+		return first;
+	options->call.arguments = argv + first;
+	options->call.count = argc - first;
+	return 0;
 }
 
 int
 ctl_options_parse(struct ctl_options *options, int argc, char **argv)
 {
+	struct verb_call *call = &options->call;
 	char complaint[VERB_COMPLAINT_BYTES] = "";
-	struct verb_own own = { own_options, apply_option, options };
-	int words;
+	const char *conflict;
+	int error;
 
-	*options = (struct ctl_options){ .timeout_ms = TIMEOUT_MS_USUAL };
-	words = verb_read_options(&options->call, argc, argv, &own, complaint);
-	if (words < 0)
-		return report_usage_error(&options->call, complaint);
-	if (options->help || options->version)
+	if (ctl_options_read(options, argc, argv, complaint) != 0)
+		return report_usage_error(call, complaint);
+	if (options->help) {
+		call->verb = &verbs[VERB_HELP];
 		return 0;
-	if (verb_read_words(&options->call, argc - words, argv + words,
-	    complaint) != 0)
-		return report_usage_error(&options->call, complaint);
-	if (options->place.directory != NULL && options->place.connect != NULL)
-		return report_usage_error(&options->call,
-		    "-d (local) and -c (remote) cannot be combined");
-	if (options->place.connect != NULL &&
-	    (options->call.verb->id == VERB_DOCTOR ||
-	    options->call.verb->id == VERB_ALIAS_CHECK ||
-	    options->call.verb->id == VERB_INCIDENT_EXPORT ||
-	    options->call.verb->id == VERB_STORE_FLUSH))
-		return report_usage_error(&options->call,
-		    "this verb runs locally, so -c cannot be used");
-	return 0;
+	}
+	error = verb_read_words(call, call->count, argv + argc - call->count,
+	    complaint);
+	if (options->version && error == 0 && call->count > 1 &&
+	    verb_takes(call->verb, VERB_OPTION_TO))
+		return report_usage_error(call, "--version prints the version "
+		    "of droverctl; did you mean --to?");
+	if (options->version)
+		return 0;
+	conflict = error != 0 ? complaint : find_conflict(options);
+	return conflict == NULL ? 0 : report_usage_error(call, conflict);
 }

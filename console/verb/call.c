@@ -1,130 +1,213 @@
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "call.h"
-#include "text.h"
+#include "lib/str.h"
+#include "usage.h"
 
+#define WORD_CODE	1	/* getopt code of a word that is no option */
 #define FIRST_CODE	512	/* getopt code of the first verb option */
-#define OPTIONS_MAX	128
+#define OPTIONS_MAX	(VERB_OWN_MAX + VERB_OPTIONS + 1)
+/* A longer number, such as a Unix time, is plausible as a request ID. */
+#define LIMIT_DIGITS_MAX	6
 
-struct getting {
-	struct option	options[OPTIONS_MAX];
-	size_t		count;
-	char		letters[2 * OPTIONS_MAX + 2];
-};
-
-static void
-add_option(struct getting *getting, const struct option *option, char letter)
+static int
+get_code(enum verb_option option)
 {
-	char *end = getting->letters + strlen(getting->letters);
+	return verb_options[option].letter != 0 ? verb_options[option].letter :
+	    FIRST_CODE + (int)option;
+}
 
-	if (getting->count == OPTIONS_MAX - 1)
-		return;
-	getting->options[getting->count++] = *option;
-	if (letter == 0)
-		return;
-	*end++ = letter;
-	if (option->has_arg == required_argument)
-		*end++ = ':';
-	*end = '\0';
+/* List the options of a verb, or of all if it is NULL, for getopt_long(). */
+static void
+collect_options(struct option options[OPTIONS_MAX], const struct verb *verb,
+    const struct verb_own *own)
+{
+	size_t count = 0;
+
+	for (; own != NULL && own->options[count].name != NULL; count++) {
+		assert(count < VERB_OWN_MAX);
+		options[count] = own->options[count];
+	}
+	for (enum verb_option i = 0; i < VERB_OPTIONS; i++)
+		if (verb == NULL || verb_takes(verb, i))
+			options[count++] = (struct option){
+			    .name = verb_options[i].name,
+			    .has_arg = verb_options[i].argument[0] != '\0',
+			    .val = get_code(i) };
+	options[count] = (struct option){ .name = NULL };
 }
 
 static void
-collect_options(struct getting *getting, const struct verb_own *own)
+suggest_option(const struct verb *verb, const struct verb_own *own,
+    const char *typed, char complaint[VERB_COMPLAINT_BYTES])
 {
-	const struct option *each;
-	size_t i;
+	struct option options[OPTIONS_MAX];
 
-	memset(getting, 0, sizeof(*getting));
-	strcpy(getting->letters, ":");
-	for (each = own == NULL ? NULL : own->options;
-	    each != NULL && each->name != NULL; each++)
-		add_option(getting, each,
-		    each->val < 256 ? (char)each->val : 0);
-	for (i = 0; i < VERB_OPTIONS; i++)
-		add_option(getting,
-		    &(struct option){ .name = verb_options[i].name,
-		    .has_arg = verb_options[i].argument[0] != '\0' ?
-		    required_argument : no_argument,
-		    .val = FIRST_CODE + (int)i }, verb_options[i].letter);
+	collect_options(options, verb, own);
+	usage_suggest(complaint, VERB_COMPLAINT_BYTES, typed, options);
 }
 
-/* Map a getopt code to a verb option. Returns VERB_OPTIONS if it is not one. */
-static size_t
-find_verb_option(int code)
+/* Add items to a list, with the separator that the API expects for it. */
+static int
+append_items(struct verb_call *call, enum verb_option option,
+    const char *items, char complaint[VERB_COMPLAINT_BYTES])
 {
-	size_t i;
+	const char *separator =
+	    verb_options[option].type == VERB_TYPE_WORDS ? " " : ",";
 
-	if (code >= FIRST_CODE)
-		return (size_t)(code - FIRST_CODE);
-	for (i = 0; i < VERB_OPTIONS; i++)
-		if (verb_options[i].letter != 0 &&
-		    verb_options[i].letter == code)
-			break;
-	return i;
+	call->options[option] = call->list;
+	while (*(items += strspn(items, ", ")) != '\0') {
+		size_t used = strlen(call->list), length = strcspn(items, ", ");
+
+		if ((size_t)snprintf(call->list + used, VERB_LIST_BYTES - used,
+		    "%s%.*s", used > 0 ? separator : "", (int)length, items) >=
+		    VERB_LIST_BYTES - used) {
+			snprintf(complaint, VERB_COMPLAINT_BYTES,
+			    "--%s is too long", verb_options[option].name);
+			return -EINVAL;
+		}
+		items += length;
+	}
+	return 0;
 }
 
 static int
-apply_option(struct verb_call *call, int code, const char *word,
-    const struct verb_own *own, char complaint[VERB_COMPLAINT_BYTES])
+apply_option(struct verb_call *call, int code, const struct verb_own *own,
+    char complaint[VERB_COMPLAINT_BYTES])
 {
-	size_t option = find_verb_option(code);
-	char clean[64];
+	const char *value = optarg != NULL ? optarg : "";
+	enum verb_option option = 0;
 
-	if (code == '?' || code == ':') {
-		text_clean(clean, sizeof(clean), word);
-		snprintf(complaint, VERB_COMPLAINT_BYTES, "%s: %s", clean,
-		    code == '?' ? "no such option" :
-		    "option requires an argument");
+	while (option < VERB_OPTIONS && get_code(option) != code)
+		option++;
+	if (option == VERB_OPTIONS) {
+		assert(own != NULL);
+		return own->take(own->context, code, optarg, complaint);
+	}
+	if (verb_options[option].type == VERB_TYPE_WORDS ||
+	    verb_options[option].type == VERB_TYPE_LIST)
+		return append_items(call, option, value, complaint);
+	if (call->options[option] != NULL &&
+	    strcmp(call->options[option], value) != 0) {
+		snprintf(complaint, VERB_COMPLAINT_BYTES,
+		    "--%s was given twice, but takes only one value",
+		    verb_options[option].name);
 		return -EINVAL;
 	}
-	if (option == VERB_OPTIONS)
-		return own->take(own->context, code, optarg, complaint);
-	call->options[option] = optarg != NULL ? optarg : "";
+	call->options[option] = value;
 	return 0;
+}
+
+static void
+swap_words(char **argv, int one, int other)
+{
+	char *word = argv[one];
+
+	argv[one] = argv[other];
+	argv[other] = word;
 }
 
 int
 verb_read_options(struct verb_call *call, int argc, char **argv,
     const struct verb_own *own, char complaint[VERB_COMPLAINT_BYTES])
 {
-	struct getting getting;
-	int code;
+	struct usage_error first = { "", "" }, latest;
+	struct option options[OPTIONS_MAX];
+	char ignored[VERB_COMPLAINT_BYTES];
+	int code, used, words = 0, error = 0;
 
 	memset(call, 0, sizeof(*call));
-	collect_options(&getting, own);
-	opterr = 0;
+	collect_options(options, NULL, own);
 	optind = 0;	/* reset the state of getopt */
-	while ((code = getopt_long(argc, argv, getting.letters,
-	    getting.options, NULL)) != -1)
-		if (apply_option(call, code, argv[optind - 1], own,
-		    complaint) != 0)
-			return -EINVAL;
-	return optind;
+	/*
+	 * With "-", a trailing --preview is an option even if POSIXLY_CORRECT
+	 * is set.  Continue after an error, because advice depends on the verb.
+	 */
+	while ((code = usage_next("-", argc, argv, options, &latest)) != -1) {
+		if (code == WORD_CODE) {
+			swap_words(argv, ++words, optind - 1);
+		} else if (error == 0 && code == '?') {
+			first = latest;
+			str_copy(complaint, VERB_COMPLAINT_BYTES,
+			    first.message);
+			error = -EINVAL;
+		} else if (error == 0) {
+			error = apply_option(call, code, own, complaint);
+		}
+	}
+	/* Move the words next to those that follow "--". */
+	for (; words > 0; words--)
+		swap_words(argv, words, --optind);
+	if (error == 0)
+		return optind;
+	call->verb = verb_find(argc - optind, argv + optind, &used, ignored);
+	suggest_option(call->verb, own, first.unknown, complaint);
+	return error;
+}
+
+/* Refuse a pair such as --manage and --no-manage, which set the same member. */
+static int
+check_opposite(const struct verb_call *call, enum verb_option option,
+    char complaint[VERB_COMPLAINT_BYTES])
+{
+	const struct verb_option_row *row = &verb_options[option];
+
+	if (row->type != VERB_TYPE_DENIAL)
+		return 0;
+	for (enum verb_option i = 0; i < VERB_OPTIONS; i++) {
+		if (i == option || call->options[i] == NULL ||
+		    strcmp(verb_options[i].member, row->member) != 0)
+			continue;
+		snprintf(complaint, VERB_COMPLAINT_BYTES,
+		    "--%s and --%s cannot be combined", verb_options[i].name,
+		    row->name);
+		return -EINVAL;
+	}
+	return 0;
+}
+
+/* "--request 60" for "--requests 60" would create an unlimited key. */
+static int
+check_request_id(const struct verb_call *call,
+    char complaint[VERB_COMPLAINT_BYTES])
+{
+	const char *id = call->options[VERB_OPTION_REQUEST];
+
+	if (id == NULL || !verb_takes(call->verb, VERB_OPTION_REQUESTS) ||
+	    call->options[VERB_OPTION_REQUESTS] != NULL ||
+	    strlen(id) > LIMIT_DIGITS_MAX ||
+	    id[strspn(id, "0123456789")] != '\0')
+		return 0;
+	snprintf(complaint, VERB_COMPLAINT_BYTES, "--request takes an ID for "
+	    "retries, such as r%s; did you mean --requests %s?", id, id);
+	return -EINVAL;
 }
 
 static int
 check_options(const struct verb_call *call,
     char complaint[VERB_COMPLAINT_BYTES])
 {
-	enum verb_option option;
 	char text[32];
-	int error = 0;
 
-	for (option = 0; error == 0 && option < VERB_OPTIONS; option++) {
-		if (call->options[option] == NULL)
+	for (enum verb_option i = 0; i < VERB_OPTIONS; i++) {
+		if (call->options[i] == NULL)
 			continue;
-		error = verb_option_check(call->verb, option,
-		    call->options[option], complaint);
-		if (error != 0 || verb_takes(call->verb, option))
-			continue;
-		snprintf(complaint, VERB_COMPLAINT_BYTES,
-		    "%s cannot be used with %s", verb_option_text(option, text),
-		    call->verb->name);
-		error = -EINVAL;
+		if (!verb_takes(call->verb, i)) {
+			snprintf(complaint, VERB_COMPLAINT_BYTES,
+			    "%s cannot be used with %s",
+			    verb_option_text(i, text), call->verb->name);
+			suggest_option(call->verb, NULL, verb_options[i].name,
+			    complaint);
+			return -EINVAL;
+		}
+		if (verb_option_check(call->verb, i, call->options[i],
+		    complaint) != 0 || check_opposite(call, i, complaint) != 0)
+			return -EINVAL;
 	}
-	return error;
+	return check_request_id(call, complaint);
 }
 
 int
@@ -142,8 +225,11 @@ verb_read_words(struct verb_call *call, int count, char **words,
 		return -EINVAL;
 	call->arguments = words + used;
 	call->count = count - used;
-	if (verb_check(call->verb, call->count, complaint) != 0 ||
-	    verb_parse_ids(call, words + used, complaint) != 0)
+	if (verb_check(call->verb, call->count, complaint) != 0) {
+		verb_suggest_second(count, words, complaint);
+		return -EINVAL;
+	}
+	if (verb_parse_ids(call, words + used, complaint) != 0)
 		return -EINVAL;
 	return check_options(call, complaint);
 }

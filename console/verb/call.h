@@ -6,7 +6,13 @@
 
 #include "option.h"
 
-/* The strings point into the parsed command line. */
+#define VERB_LIST_BYTES	1024
+#define VERB_OWN_MAX	16	/* options of the program itself */
+
+/*
+ * The strings point into the parsed command line or into "list", so a copy
+ * must not outlive the original.
+ */
 struct verb_call {
 	/* NULL until the verb is parsed */
 	const struct verb	*verb;
@@ -14,6 +20,8 @@ struct verb_call {
 	int			 count;		/* number of arguments */
 	/* NULL if not given; "" for a flag that was given */
 	const char		*options[VERB_OPTIONS];
+	/* value of the verb's list option, of which it has at most one */
+	char			 list[VERB_LIST_BYTES];
 };
 
 /* A program's own options, which may be mixed with the verb options. */
@@ -35,7 +43,8 @@ struct verb_own {
 /*
  * Parse the options in argv, skipping argv[0]. Options may appear anywhere
  * before "--", and argv is permuted. "own" may be NULL. Returns the index of
- * the first non-option word, or -EINVAL with a message in "complaint".
+ * the first non-option word, or -EINVAL with a message in "complaint" and
+ * with call->verb set if the verb is known.
  */
 int	verb_read_options(struct verb_call *call, int argc, char **argv,
 	    const struct verb_own *own, char complaint[VERB_COMPLAINT_BYTES]);

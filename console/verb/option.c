@@ -14,8 +14,8 @@
 const struct verb_option_row verb_options[VERB_OPTIONS] = {
 #define VERB_OPTION(NAME, letter, name, argument, complete, PLACE,	\
     TYPE, member, help)							\
-	{ letter, name, argument, VERB_PLACE_##PLACE, VERB_TYPE_##TYPE,	\
-	    member, help },
+	{ letter, name, argument, complete, VERB_PLACE_##PLACE,		\
+	    VERB_TYPE_##TYPE, member, help },
 #include <drover/tables/verb_options.def>
 #undef VERB_OPTION
 };

@@ -19,13 +19,15 @@ enum verb_option {
 enum verb_option_place { VERB_PLACE_QUERY, VERB_PLACE_BODY,
 	VERB_PLACE_SELF };
 enum verb_option_type { VERB_TYPE_FLAG, VERB_TYPE_DENIAL, VERB_TYPE_TEXT,
-	VERB_TYPE_COUNT, VERB_TYPE_SPAN, VERB_TYPE_MOMENT };
+	VERB_TYPE_COUNT, VERB_TYPE_SPAN, VERB_TYPE_MOMENT, VERB_TYPE_WORDS,
+	VERB_TYPE_LIST };
 
 struct verb_option_row {
 	/* 0 if there is no short form */
 	char			 letter;
 	const char		*name;
 	const char		*argument;	/* "" for a flag */
+	const char		*complete;
 	enum verb_option_place	 place;
 	enum verb_option_type	 type;
 	/* query parameter or body member */

@@ -275,6 +275,8 @@ set_option(json_t *body, const struct verb_option_row *row,
 		break;
 	case VERB_TYPE_TEXT:
 	case VERB_TYPE_MOMENT:
+	case VERB_TYPE_WORDS:
+	case VERB_TYPE_LIST:
 		return set_text(body, row->member, value, complaint);
 	}
 	return json_object_set_new(body, row->member, number) == 0 ? 0 :

@@ -6,15 +6,23 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/spelling.h"
 #include "lib/str.h"
 #include "text.h"
 
 const struct verb verbs[VERBS] = {
-#define VERB(NAME, name, arguments, options, METHOD, pattern, ROLE, help) \
-	{ VERB_##NAME, name, arguments, options, #METHOD, pattern, #ROLE, \
-	    help },
+#define VERB(NAME, name, arguments, options, METHOD, pattern, ROLE, help, \
+    GROUP, complete, examples)						\
+	{ VERB_##NAME, VERB_GROUP_##GROUP, name, arguments, options,	\
+	    #METHOD, pattern, #ROLE, help, complete, examples },
 #include <drover/tables/verbs.def>
 #undef VERB
+};
+
+const struct verb_group verb_groups[VERB_GROUPS] = {
+#define VERB_GROUP(NAME, name, title)	{ name, title },
+#include <drover/tables/verb_groups.def>
+#undef VERB_GROUP
 };
 
 /* Every name that is accepted, the current ones first. */
@@ -139,6 +147,70 @@ starts_two_word_verb(const char *word)
 	return false;
 }
 
+static void
+append_text(char complaint[VERB_COMPLAINT_BYTES], const char *text)
+{
+	size_t length = strlen(complaint);
+
+	str_copy(complaint + length, VERB_COMPLAINT_BYTES - length, text);
+}
+
+bool
+verb_suggest_second(int count, char *const *words,
+    char complaint[VERB_COMPLAINT_BYTES])
+{
+	/* "cluster token" names one verb, whatever its second word means. */
+	for (size_t i = 0; count > 1 && i < VERBS; i++)
+		if (count_words(verbs[i].name) > 1 &&
+		    match_verb(verbs[i].name, words) != 0)
+			return false;
+	for (size_t i = 0; count > 1 && i < VERBS; i++) {
+		if (strcmp(verbs[i].name, words[1]) != 0)
+			continue;
+		append_text(complaint, "; did you mean ");
+		append_text(complaint, verbs[i].name);
+		append_text(complaint, "?");
+		return true;
+	}
+	return false;
+}
+
+/* Count the typing errors.  "pull" is a perfect match for "model pull". */
+static unsigned int
+count_typos(const char *name, int count, char *const *words)
+{
+	const char *space = strchr(name, ' ');
+	char both[64];
+
+	if (space != NULL && strcmp(space + 1, words[0]) == 0)
+		return 0;
+	if (space == NULL || count == 1)
+		return spelling_typos(words[0], name);
+	snprintf(both, sizeof(both), "%.30s %.30s", words[0], words[1]);
+	return MIN(spelling_typos(words[0], name), spelling_typos(both, name));
+}
+
+static void
+suggest_verb(int count, char *const *words,
+    char complaint[VERB_COMPLAINT_BYTES])
+{
+	const char *before = "; did you mean ";
+	unsigned int best = SPELLING_UNLIKE;
+
+	for (size_t i = 0; i < VERBS; i++)
+		best = MIN(best, count_typos(verbs[i].name, count, words));
+	if (best == SPELLING_UNLIKE)
+		return;
+	for (size_t i = 0; i < VERBS; i++) {
+		if (count_typos(verbs[i].name, count, words) != best)
+			continue;
+		append_text(complaint, before);
+		append_text(complaint, verbs[i].name);
+		before = " or ";
+	}
+	append_text(complaint, "?");
+}
+
 static const struct verb *
 set_lookup_error(char complaint[VERB_COMPLAINT_BYTES], int count,
     char *const *words, const char *names)
@@ -183,10 +255,14 @@ verb_find(int count, char *const *words, int *used,
 		if (several == 1)
 			break;
 	}
+	if (*used == 0 && count > 0 && !starts_two_word_verb(words[0])) {
+		(void)set_lookup_error(complaint, 1, words, NULL);
+		if (!verb_suggest_second(count, words, complaint))
+			suggest_verb(count, words, complaint);
+		return NULL;
+	}
 	if (*used == 0)
-		return set_lookup_error(complaint, count > 0 &&
-		    starts_two_word_verb(words[0]) ? count : count > 0, words,
-		    NULL);
+		return set_lookup_error(complaint, count, words, NULL);
 	/* Report "config sett" as an unknown verb, not as an extra argument. */
 	if (*used == 1 && count > 1 && found->arguments[0] == '\0' &&
 	    starts_two_word_verb(words[0]))
@@ -249,6 +325,26 @@ verb_argument(const struct verb *verb, int i, char name[32])
 		last = "";
 	snprintf(name, 32, "%.*s", (int)strcspn(last, " ]"), last);
 	return name;
+}
+
+const char *
+verb_completion(const struct verb *verb, int i,
+    char sources[VERB_COMPLETION_BYTES])
+{
+	const char *at = verb->complete;
+	char name[32], next[32];
+
+	/* A repeated argument keeps its sources. */
+	for (int j = 0; j < i && *at != '\0'; j++) {
+		if (strcmp(verb_argument(verb, j, name),
+		    verb_argument(verb, j + 1, next)) == 0)
+			break;
+		at += strcspn(at, ";");
+		at += *at == ';';
+	}
+	snprintf(sources, VERB_COMPLETION_BYTES, "%.*s", (int)strcspn(at, ";"),
+	    at);
+	return sources;
 }
 
 bool

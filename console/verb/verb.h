@@ -13,15 +13,27 @@
 #define VERB_WORDS_MAX		2	/* words in the name of a verb */
 
 enum verb_id {
-#define VERB(NAME, name, arguments, options, METHOD, pattern, ROLE, help) \
-	VERB_##NAME,
+#define VERB(NAME, ...)	VERB_##NAME,
 #include <drover/tables/verbs.def>
 #undef VERB
 	VERBS
 };
 
+enum verb_group_id {
+#define VERB_GROUP(NAME, name, title)	VERB_GROUP_##NAME,
+#include <drover/tables/verb_groups.def>
+#undef VERB_GROUP
+	VERB_GROUPS
+};
+
+struct verb_group {
+	const char	*name;
+	const char	*title;
+};
+
 struct verb {
 	enum verb_id	 id;
+	enum verb_group_id group;
 	const char	*name;		/* for example "config set" */
 	const char	*arguments;	/* synopsis, as shown in the help */
 	const char	*options;	/* space-separated option names */
@@ -29,9 +41,12 @@ struct verb {
 	const char	*pattern;
 	const char	*role;		/* minimum role, such as "OPERATOR" */
 	const char	*help;
+	const char	*complete;	/* see verb_completion() */
+	const char	*examples;	/* separated by newlines */
 };
 
 extern const struct verb verbs[VERBS];
+extern const struct verb_group verb_groups[VERB_GROUPS];
 
 /*
  * Find the verb that the first words name, in full or by a unique prefix, and
@@ -39,6 +54,13 @@ extern const struct verb verbs[VERBS];
  * "complaint", if the verb is unknown or ambiguous.
  */
 const struct verb *verb_find(int count, char *const *words, int *used,
+	    char complaint[VERB_COMPLAINT_BYTES]);
+
+/*
+ * If the second word is a verb, as in "node drain n1", add that suggestion to
+ * the message in "complaint" and return true.
+ */
+bool	verb_suggest_second(int count, char *const *words,
 	    char complaint[VERB_COMPLAINT_BYTES]);
 
 /*
@@ -54,6 +76,11 @@ int	verb_check(const struct verb *verb, int count,
  * otherwise "".
  */
 const char *verb_argument(const struct verb *verb, int i, char name[32]);
+
+/* Return what to offer for argument i, such as "nodes backends =all". */
+#define VERB_COMPLETION_BYTES	64
+const char *verb_completion(const struct verb *verb, int i,
+	    char sources[VERB_COMPLETION_BYTES]);
 
 /* Return true if the verb takes MODEL NODE..., and needs a request per node. */
 bool	verb_is_per_node(const struct verb *verb);

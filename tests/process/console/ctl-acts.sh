@@ -205,9 +205,7 @@ ends 3 "$ctl" config confirm
 
 # Completion offers the names of existing objects.
 completed() {
-	bash -c '. "$0"; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1))
-	    _droverctl; printf "%s\n" "${COMPREPLY[@]}"' \
-	    "$DROVER_BUILD/console/stat/completions/droverctl" "$ctl" "$@"
+	"$ctl" --complete droverctl "$@" | cut -f1
 }
 for words in 'drain n1 n' 'models --node n' '-j node n' 'hold n'; do
 	# shellcheck disable=SC2086
@@ -215,6 +213,13 @@ for words in 'drain n1 n' 'models --node n' '-j node n' 'hold n'; do
 	    fail "$words: no completion is offered"
 done
 [ "$(completed account remove '')" = ann ] || fail "no account is offered"
+
+# A filter may leave nothing to list.
+ends 0 "$ctl" transfers --node n1
+ends 0 "$ctl" events --since 1h
+has 'core.start'
+ends 0 "$ctl" events --since 2200-01-01
+[ ! -s "$work/out" ] || fail "earlier events are listed"
 
 # The audit command reads all pages and prints one line per entry.
 all=$("$ctl" -j cluster | jq .state.applied_index)

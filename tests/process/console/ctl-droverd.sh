@@ -29,9 +29,8 @@ ends 0 "$ctl" models
 has '^MODEL'
 ends 0 "$ctl" -n n1 devices
 has '^filesystem/state'
-ends 0 "$ctl" -n n2 devices
-[ "$(wc -l <"$work/out")" -eq 1 ] ||
-    fail "devices are listed for an unknown node"
+ends 4 "$ctl" -n n2 devices
+complains 'NO_NODE.*n2'
 ends 0 "$ctl" events
 has 'n1 info .*core.start'
 ends 0 "$ctl" version

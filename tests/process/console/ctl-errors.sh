@@ -24,6 +24,14 @@ ends 64 "$ctl" --jason nodes
 complains '--jason: no such option'
 ends 0 "$ctl" --help
 has '^usage: droverctl'
+ends 0 "$ctl" drain n1 --help
+has '^usage: .* drain name'
+ends 64 "$ctl" usage --csv -j
+complains 'cannot be combined'
+ends 64 "$ctl" rollout all --version 2
+complains 'did you mean --to'
+ends 64 "$ctl" -c localhost restore none --state-directory "$work/none"
+complains 'runs locally'
 ends 0 "$ctl" help image
 has 'GET /api/v1/image'
 ends 0 "$ctl" help incident

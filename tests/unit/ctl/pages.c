@@ -1,6 +1,6 @@
 /*
  * Check that droverctl accepts the verb, options and argument count of every
- * example command in the section 7 manual pages.
+ * example command in the manual pages and in its own help.
  */
 #include <dirent.h>
 #include <stdio.h>
@@ -9,6 +9,8 @@
 #include <wordexp.h>
 
 #include "act.h"
+#include "help.h"
+#include "request.h"
 #include "tests/unit/suite.h"
 
 #define LINE_BYTES	1024
@@ -72,12 +74,37 @@ has_id(const struct verb_call *call)
 	    == 'f']) != NULL;
 }
 
+/* Given a verb, also require that verb and the options that it needs. */
+static void
+check_command(const char *source, const char *command, const struct verb *verb)
+{
+	char *argv[LINE_BYTES];
+	struct ctl_options options;
+	wordexp_t words;
+	bool valid = wordexp(command, &words, WRDE_NOCMD) == 0;
+
+	if (valid) {
+		/* The parser changes the pointers, which wordfree() needs. */
+		memcpy(argv, words.we_wordv,
+		    (words.we_wordc + 1) * sizeof(*argv));
+		valid = ctl_options_parse(&options, (int)words.we_wordc,
+		    argv) == 0 && (options.version || has_id(&options.call));
+		wordfree(&words);
+	}
+	if (valid && verb != NULL)
+		valid = options.call.verb == verb &&
+		    (verb_missing(&options.call) == VERB_OPTIONS ||
+		    !verb_needs(verb, verb_missing(&options.call)));
+	if (!valid) {
+		fprintf(stderr, "%s: %s\n", source, command);
+		CU_FAIL("droverctl rejects the command");
+	}
+}
+
 static int
 check_page(const char *name)
 {
 	char path[512], line[LINE_BYTES], *call;
-	struct ctl_options options;
-	wordexp_t words;
 	int count = 0;
 	FILE *page;
 
@@ -92,18 +119,8 @@ check_page(const char *name)
 		if (call == NULL || call[strlen(call) - 1] == '.')
 			continue;
 		cut(call);
-		if (wordexp(call, &words, WRDE_NOCMD) != 0) {
-			fprintf(stderr, "%s: %s: no words\n", name, call);
-			CU_FAIL("no words");
-			continue;
-		}
-		if (ctl_options_parse(&options, (int)words.we_wordc,
-		    words.we_wordv) != 0 || !has_id(&options.call)) {
-			fprintf(stderr, "%s: %s\n", name, call);
-			CU_FAIL("droverctl rejects the command");
-		}
+		check_command(name, call, NULL);
 		count++;
-		wordfree(&words);
 	}
 	fclose(page);
 	return count;
@@ -118,14 +135,56 @@ manual_page_examples_accepted(void)
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(directory);
 	while (directory != NULL && (entry = readdir(directory)) != NULL)
-		if (strstr(entry->d_name, ".7") != NULL)
+		if (strncmp(entry->d_name, "drover", 6) == 0)
 			count += check_page(entry->d_name);
 	if (directory != NULL)
 		closedir(directory);
 	CU_ASSERT(count > 80);
 }
 
+/* Check the size and examples of a help text.  Returns the example count. */
+static int
+check_help(const char *subject, const struct verb *verb, int max_lines)
+{
+	char complaint[VERB_COMPLAINT_BYTES], *text = NULL, *rest, *line;
+	int lines = 0, examples = 0;
+	wordexp_t words;
+	size_t size;
+	FILE *stream = open_memstream(&text, &size);
+
+	CU_ASSERT_EQUAL_FATAL(wordexp(subject, &words, WRDE_NOCMD), 0);
+	CU_ASSERT_EQUAL(help_print(stream, (int)words.we_wordc, words.we_wordv,
+	    complaint), 0);
+	fclose(stream);
+	for (rest = text; (line = strsep(&rest, "\n")) != NULL; lines++) {
+		CU_ASSERT(strlen(line) <= 80);
+		/* The examples of the verb's group may follow its own. */
+		if (examples > 0 && line[0] == '\0')
+			verb = NULL;
+		if (strncmp(line, "  droverctl ", 12) == 0) {
+			check_command("help", line, verb);
+			examples++;
+		}
+	}
+	CU_ASSERT(lines <= max_lines);
+	wordfree(&words);
+	free(text);
+	return examples;
+}
+
+static void
+help_is_short_and_has_valid_examples(void)
+{
+	(void)check_help("", NULL, 23);
+	for (size_t i = 0; i < VERB_GROUPS; i++)
+		CU_ASSERT(check_help(verb_groups[i].name, NULL, 60) > 0);
+	for (size_t i = 0; i < VERBS; i++)
+		CU_ASSERT(check_help(verbs[i].name, &verbs[i], 60) > 0);
+}
+
 static const struct suite_test tests[] = {
+	{"help is short and has valid examples",
+	    help_is_short_and_has_valid_examples},
 	{"manual page examples are accepted", manual_page_examples_accepted},
 };
 

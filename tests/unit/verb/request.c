@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "tests/unit/suite.h"
 #include "when.h"
 
@@ -113,6 +114,19 @@ static const struct { const char *line, *method, *target, *body; }
 	{ "hold n1 --for 1500ms -r why", "POST", "/api/v1/holds",
 	    "{\"for_seconds\":1.5,\"reason\":\"why\","
 	    "\"scope\":\"n1\"}" },
+	{ "key put a --models b,c --models d_e", "PUT", "/api/v1/keys/a",
+	    "{\"models\":\"b c d e\"}" },
+	{ "key put a --models=", "PUT", "/api/v1/keys/a", "{\"models\":\"\"}" },
+	{ "key put a --request 1790000000", "PUT", "/api/v1/keys/a",
+	    "{\"request\":\"1790000000\"}" },
+	{ "usage --by key --by day", "GET", "/api/v1/usage?by=key%2Cday", "" },
+	/* A value may start with a dash, and an option may be abbreviated. */
+	{ "release 1 --rea=--preview", "DELETE", "/api/v1/holds/1",
+	    "{\"reason\":\"--preview\"}" },
+	{ "release 1 -r --force_failed", "DELETE", "/api/v1/holds/1",
+	    "{\"reason\":\"--force failed\"}" },
+	{ "-r -5C release -- 1", "DELETE", "/api/v1/holds/1",
+	    "{\"reason\":\"-5C\"}" },
 	{ "holds", "GET", "/api/v1/holds", "" },
 	{ "release 17", "DELETE", "/api/v1/holds/17", "{}" },
 	{ "release 17 -r done", "DELETE", "/api/v1/holds/17",
@@ -196,6 +210,28 @@ errors_reported_in_one_line(void)
 		{ "nodes n1", "nodes takes no argument" },
 		{ "--jason nodes", "--jason: no such option" },
 		{ "hold n1 --for", "--for: option requires an argument" },
+		{ "stauts", "stauts: no such verb; did you mean status?" },
+		{ "pull a", "pull: no such verb; did you mean model pull?" },
+		{ "get nodes", "get: no such verb; did you mean nodes?" },
+		{ "node drain n1", "node: too many arguments; expected name; "
+		    "did you mean drain?" },
+		{ "--dry-run drain n1",
+		    "--dry-run: no such option; did you mean --preview?" },
+		{ "nodes --previw", "--previw: no such option" },
+		{ "drain n1 --req=1",
+		    "--req: no such option; did you mean --request?" },
+		{ "drain n1 -reason x",
+		    "-reason: no such option; did you mean --reason?" },
+		{ "drain n1 -xy", "-x: no such option" },
+		{ "drain n1 --yes=no", "--yes: option takes no argument" },
+		{ "rollout all --model a", "--models cannot be used with "
+		    "rollout; did you mean --check-model?" },
+		{ "key put a --request 60", "--request takes an ID for "
+		    "retries, such as r60; did you mean --requests 60?" },
+		{ "key put a --no-hosted --hosted",
+		    "--hosted and --no-hosted cannot be combined" },
+		{ "models -n n1 -n n2",
+		    "--node was given twice, but takes only one value" },
 		{ "-f nodes", "-f cannot be used with nodes" },
 		{ "nodes -r why", "-r cannot be used with nodes" },
 		{ "undrain n1 --force n1",
@@ -228,6 +264,31 @@ errors_reported_in_one_line(void)
 		    -EINVAL);
 		CU_ASSERT_STRING_EQUAL(complaint, some[i].complaint);
 	}
+}
+
+static void
+no_option_swallows_a_preview(void)
+{
+	static const char *const previews[] = { "--preview", "--prev",
+		"--previw", "--dry-run", "-p", "-yp" };
+	struct line line;
+	char text[128];
+
+	for (size_t i = 0; i < VERB_OPTIONS; i++) {
+		if (verb_options[i].argument[0] == '\0')
+			continue;
+		for (size_t j = 0; j < ARRAY_SIZE(previews); j++) {
+			snprintf(text, sizeof(text), "key put a --%s %s",
+			    verb_options[i].name, previews[j]);
+			CU_ASSERT_EQUAL(read_line(&line, text, NULL), -EINVAL);
+			CU_ASSERT_PTR_NOT_NULL(strstr(complaint,
+			    "requires an argument"));
+		}
+	}
+	setenv("POSIXLY_CORRECT", "1", 1);
+	expect("note n1 hot --preview", "POST", "/api/v1/notes",
+	    "{\"object\":\"n1\",\"preview\":true,\"text\":\"hot\"}");
+	unsetenv("POSIXLY_CORRECT");
 }
 
 static enum verb_option
@@ -371,6 +432,7 @@ request_ids_unique(void)
 
 static const struct suite_test tests[] = {
 	{ "command lines become requests", command_lines_become_requests },
+	{ "no option swallows a preview", no_option_swallows_a_preview },
 	{ "errors are reported in one line", errors_reported_in_one_line },
 	{ "missing options are detected before sending",
 	    missing_options_detected_before_sending },

@@ -170,15 +170,22 @@ static void
 every_option_of_verb_exists(void)
 {
 	const char *at;
-	size_t i, j, named, taken;
+	size_t i, j, named, taken, lists;
 
 	for (i = 0; i < VERBS; i++) {
-		named = taken = 0;
+		named = taken = lists = 0;
 		for (at = verbs[i].options; *at != '\0';
 		    at += strspn(at, " "), named++)
 			at += strcspn(at, " ");
-		for (j = 0; j < VERB_OPTIONS; j++)
-			taken += verb_takes(&verbs[i], (enum verb_option)j);
+		for (j = 0; j < VERB_OPTIONS; j++) {
+			if (!verb_takes(&verbs[i], (enum verb_option)j))
+				continue;
+			taken++;
+			lists += verb_options[j].type == VERB_TYPE_LIST ||
+			    verb_options[j].type == VERB_TYPE_WORDS;
+		}
+		/* struct verb_call has one buffer for a list. */
+		CU_ASSERT(lists <= 1);
 		CU_ASSERT_EQUAL(named, taken);
 	}
 }
@@ -303,8 +310,8 @@ ambiguous_abbreviation_rejected(void)
 		{ "config r",
 		    "config r: ambiguous verb; could be config reload, config "
 		    "rollback" },
-		{ "nodesx", "nodesx: no such verb" },
-		{ "Nodes", "Nodes: no such verb" },
+		{ "nodesx", "nodesx: no such verb; did you mean nodes?" },
+		{ "Nodes", "Nodes: no such verb; did you mean nodes?" },
 		{ "incident", "incident: no such verb; try incident export, "
 		    "incident report" },
 		{ "incident F1", "incident F1: no such verb; try incident "
