@@ -101,7 +101,7 @@ start_hosts()
 	boot n2 10.77.0.2
 	nsenter -t "${init[n2]}" -n "$build/tests/mock-backend" -m llama3 11434 \
 	    >"$root/backend.log" 2>&1 &
-	nsenter -t "${init[n1]}" -n python3 "$helpers/notify-receiver.py" \
+	nsenter -t "${init[n1]}" -n python3 "$mock_program" webhook \
 	    "$root/port" "$root/alerts.log" &
 	await "the receiver" test -e "$root/port"
 	receiver=http://127.0.0.1:$(cat "$root/port")

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/bare-library.sh"
 private_network=yes
 build=${DROVER_BUILD:-$source_tree/build/test}
-helpers=$source_tree/tests/process/helpers
+mock_program=$source_tree/tests/mock/serve
 request='{"model": "llama3", "prompt": "Hi", "stream": false,
     "options": {"num_predict": 3}}'
 [ $# -gt 0 ] || "$source_tree/tools/install-packages" root

@@ -103,9 +103,9 @@ check_certificates()
 	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes \
 	    -subj /CN=localhost -addext subjectAltName=DNS:localhost \
 	    -keyout "$root/tmp/key" -out "$root/tmp/certificate" 2>/dev/null
-	python3 "$helpers/notify-receiver.py" "$root/tmp/port" "$root/tmp/seen" &
+	python3 "$mock_program" webhook "$root/tmp/port" "$root/tmp/seen" &
 	await "the receiver" test -e "$root/tmp/port"
-	python3 "$helpers/tls-proxy.py" 8443 "$root"/tmp/{certificate,key} \
+	python3 "$mock_program" tls-proxy 8443 "$root"/tmp/{certificate,key} \
 	    /hook "http://127.0.0.1:$(cat "$root/tmp/port")/hook" "$basic" \
 	    /ollama http://127.0.0.1:11434 "$basic" >"$root/proxy.log" 2>&1 &
 	await "the proxy" curl -sk --noproxy '*' "$url"

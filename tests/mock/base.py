@@ -68,8 +68,7 @@ class Server:
 
     def run(self, host, port):
         listener = Listener((host, port), self)
-        print(listener.server_port, flush=True)
-        listener.serve_forever()
+        listener.serve(lambda port: print(port, flush=True))
 
     def log(self, *words):
         os.write(2, (" ".join(map(str, words)) + "\n").encode())

@@ -48,14 +48,15 @@ class Request(http.server.BaseHTTPRequestHandler):
 
     def dispatch(self):
         length = int(self.headers.get("Content-Length", 0))
-        self.text = self.rfile.read(length).decode(errors="replace")
+        self.data = self.rfile.read(length)
+        self.text = self.data.decode(errors="replace")
         self.body = self.parse_body()
         self.model = str((self.body or {}).get("model", ""))
         self.route = self.path.partition("?")[0]
         self.fault = None
         self.mock.handle(self)
 
-    do_GET = do_POST = do_DELETE = dispatch
+    do_GET = do_HEAD = do_POST = do_PUT = do_DELETE = dispatch
 
     def client_left(self):
         return select.select([self.connection], [], [], 0)[0] and \
@@ -81,7 +82,8 @@ class Request(http.server.BaseHTTPRequestHandler):
         default = "text/plain" if isinstance(body, str) else "application/json"
         self.send_head(status, media or default, headers,
                        ("Content-Length", len(data)))
-        self.wfile.write(data)
+        if self.command != "HEAD":
+            self.wfile.write(data)
 
     @contextlib.contextmanager
     def stream(self, media="text/event-stream", status=200, headers=None):
@@ -105,3 +107,10 @@ class Listener(http.server.ThreadingHTTPServer):
     def __init__(self, address, mock):
         super().__init__(address, Request)
         self.mock = mock
+
+    def serve(self, announce, tls=None):
+        """Call announce with the port, and then serve forever."""
+        if tls is not None:
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
+        announce(self.server_port)
+        self.serve_forever()

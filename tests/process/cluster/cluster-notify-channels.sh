@@ -68,7 +68,7 @@ echo 'open sesame' >"$work/password"
 echo SECRET >"$work/key"
 printf 'route: {receiver: r}\nreceivers: [{name: r}]\n' >"$work/am.yml"
 start mail /usr/bin/python3 "$tests/helpers/mail-server.py" "$work" $smtp
-start receiver python3 "$tests/helpers/notify-receiver.py" "$work/port" \
+start receiver python3 "$mock_program" webhook "$work/port" \
     "$work/seen"
 start_manager
 start_models

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/cluster-library.sh"
 
-start receiver python3 "$tests/helpers/notify-receiver.py" "$work/port" "$work/seen"
+start receiver python3 "$mock_program" webhook "$work/port" "$work/seen"
 # Use a reserved port, because it stays unused for minutes during the test.
 mock_server models ollama $((port_base + 12)) m1-1
 models=$last

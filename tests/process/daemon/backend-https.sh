@@ -59,7 +59,7 @@ if [ -n "$nginx" ] && [ -z "${DROVER_NO_NGINX:-}" ]; then
 	start nginx "$nginx" -e stderr -c "$work/nginx.conf"
 else
 	basic="Basic $(printf %s "drover:$password" | base64)"
-	start proxy python3 "$tests/helpers/tls-proxy.py" "$port" \
+	start proxy python3 "$mock_program" tls-proxy "$port" \
 	    "$work/server.crt" "$work/server.key" \
 	    /ollama/ "$real_url/" "$basic" /wrong/ "$real_url/" "$basic" \
 	    /llama/ "$llama/" "$basic" /v1beta/openai/ "$hosted/v1/" "Bearer $secret"

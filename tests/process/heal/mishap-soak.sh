@@ -217,7 +217,7 @@ reject_notices() {
 
 say "seed $seed, $duration s, in $work"
 add_hosts n1 n2 n3 n9
-start_on n9 receiver python3 "$tests/helpers/notify-receiver.py" \
+start_on n9 receiver python3 "$mock_program" webhook \
     "$work/port" "$work/notices" "$(ip_of n9)"
 await 120 "the receiver" test -s "$work/port"
 mock="$DROVER_BUILD/tests/mock-backend -s 8"

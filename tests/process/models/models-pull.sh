@@ -14,7 +14,7 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 \
 cat "$work/key" "$work/crt" >"$work/pem"
 export SSL_CERT_FILE=$work/crt
 models_cluster 1 0B 0B n2 n3
-start registry python3 "$tests/helpers/registry-server.py" "$work/port" \
+start registry python3 "$mock_program" registry "$work/port" \
     "$work/registry-models" "$work/pem"
 await 20 "the registry" test -f "$work/port"
 library=127.0.0.1:$(cat "$work/port")/library

@@ -7,7 +7,7 @@
 command -v jq >/dev/null || skip "jq is not installed"
 
 mock_server backend ollama 0 small loaded=1 tokens=1
-start collector python3 "$tests/helpers/otlp-server.py" "$work/collector.port" \
+start collector python3 "$mock_program" otlp "$work/collector.port" \
     "$work/seen" "x-token: secret-of-ours"
 await 30 "a collector" test -s "$work/collector.port"
 echo 'X-Token: secret-of-ours' >"$work/headers"

@@ -20,7 +20,7 @@ replies=$(jq -nc '
 start_provider own small text=MARKoutput "replies=$replies"
 own=$provider
 start_provider api big text=MARKoutput "replies=$replies"
-start receiver python3 "$tests/helpers/notify-receiver.py" "$work/port" \
+start receiver python3 "$mock_program" webhook "$work/port" \
     "$found/posted"
 await 60 "the receiver to listen" test -s "$work/port"
 receiver=http://127.0.0.1:$(<"$work/port")

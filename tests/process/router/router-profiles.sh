@@ -9,7 +9,7 @@ routers=yes
 backends=()
 # mock KIND MODEL...
 mock() {
-	start "$1" python3 "$tests/helpers/strict-backend.py" "$@"
+	start "$1" python3 "$mock_program" strict "$@"
 	await 20 "$1 to listen" grep -q '^[0-9]' "$work/$1.log"
 	backends+=("  - name: $1"
 	    "    url: http://127.0.0.1:$(head -n 1 "$work/$1.log")")

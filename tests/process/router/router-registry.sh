@@ -9,7 +9,7 @@ command -v jq >/dev/null || skip "jq is not installed"
 command -v python3 >/dev/null || skip "python3 is not installed"
 real_install
 real_start ollama 0
-start registry python3 "$tests/helpers/registry-server.py" "$work/registry-port" \
+start registry python3 "$mock_program" registry "$work/registry-port" \
     "$work/ollama-models"
 await 20 "the registry" test -f "$work/registry-port"
 registry=127.0.0.1:$(cat "$work/registry-port")

@@ -1,18 +1,17 @@
-#!/usr/bin/env python3
 """A mock collector that validates OTLP/HTTP requests in JSON.
 
-Usage: otlp-server.py PORT_FILE SEEN [HEADER]
+Usage: serve otlp PORT_FILE SEEN [HEADER]
 
 Each span and log record is appended to SEEN as one line, with its resource.  A
 request that violates opentelemetry-proto is recorded as {"wrong": ...}.
 HEADER, such as "x-token: a", is required on every request.  While the file
 SEEN.status exists, its content is used as the response status.
 """
-import http.server
 import json
 import os
 import re
-import sys
+
+from .service import Service
 
 KINDS = {"/v1/traces": ("resourceSpans", "scopeSpans", "spans"),
          "/v1/logs": ("resourceLogs", "scopeLogs", "logRecords")}
@@ -70,41 +69,26 @@ def records(path, body):
                 yield {"resource": source, items: record}
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
+class Server(Service):
+    def __init__(self, port_file, seen, header=":"):
+        self.port_file, self.seen, self.header = port_file, seen, header
 
-    def log_message(self, *arguments):
-        pass
-
-    def answer(self, status, body=b"{}"):
-        self.send_response(status)
-        self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def do_POST(self):
-        text = self.rfile.read(int(self.headers["Content-Length"]))
-        if os.path.exists(sys.argv[2] + ".status"):
-            with open(sys.argv[2] + ".status", encoding="ascii") as status:
-                self.answer(int(status.read()))
+    def handle(self, request):
+        if os.path.exists(self.seen + ".status"):
+            with open(self.seen + ".status", encoding="ascii") as status:
+                request.reply({}, int(status.read()))
             return
-        name, _, value = (sys.argv + [":"])[3].partition(":")
-        if name and self.headers[name] != value.strip():
-            self.answer(401)
+        name, _, value = self.header.partition(":")
+        if name and request.headers[name] != value.strip():
+            request.reply({}, 401)
             return
         try:
-            check(self.headers["Content-Type"] == "application/json", "type")
-            lines = list(records(self.path, json.loads(text)))
+            check(request.command == "POST", "method")
+            check(request.headers["Content-Type"] == "application/json", "type")
+            lines = list(records(request.path, json.loads(request.data)))
         except (KeyError, TypeError, ValueError) as error:
-            lines = [{"wrong": repr(error), "body": text.decode()}]
-        with open(sys.argv[2], "a", encoding="utf-8") as seen:
+            lines = [{"wrong": repr(error), "body": request.text}]
+        with open(self.seen, "a", encoding="utf-8") as seen:
             for line in lines:
                 seen.write(json.dumps(line) + "\n")
-        self.answer(200)
-
-
-server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-with open(sys.argv[1], "w", encoding="ascii") as port:
-    port.write(str(server.server_port))
-server.serve_forever()
+        request.reply({})
