@@ -114,6 +114,7 @@ class Server(openai.Server):
         "context": 4096,
         "metrics": True,  # serve the token metrics
         "slots": 8,
+        "kv_block": 1,    # tokens in each block of the KV cache
         "rate": 20,       # tokens a second for think= and talk=
         "cpu": 10,        # CPU percentage of a working engine; 0 imitates a GPU
         "spin": 100,      # CPU percentage during the fault "spin"
@@ -130,6 +131,7 @@ class Server(openai.Server):
     def start_engine(self, *title):
         self.engine = Engine(self.traits | {
             "title": title, "slots": self.settings.slots,
+            "kv_block": self.settings.kv_block,
             "cpu": self.settings.cpu, "spin": self.settings.spin})
 
     def configure(self, settings):

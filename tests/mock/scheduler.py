@@ -1,6 +1,7 @@
 """The engine process of a mock; engine.py starts it."""
 import ctypes
 import json
+import math
 import os
 import select
 import signal
@@ -89,6 +90,11 @@ class Scheduler:
             job["kv"] += 1
             job["due"] += job["interval"]
 
+    def kv_usage(self):
+        size = self.settings["kv_block"]
+        blocks = sum(math.ceil(job["kv"] / size) for job in self.running)
+        return blocks * size / KV_TOKENS
+
     def step(self):
         now = time.monotonic()
         result = {"tokens": [], "prefilled": 0, "decoded": 0}
@@ -98,7 +104,7 @@ class Scheduler:
         self.running = [job for job in self.running
                         if job["made"] < job["tokens"]]
         result.update(running=len(self.running), waiting=len(self.waiting),
-                      kv=sum(job["kv"] for job in self.running) / KV_TOKENS)
+                      kv=self.kv_usage())
         print(json.dumps(result), flush=True)
         self.changed = False
 

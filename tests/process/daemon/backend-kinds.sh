@@ -25,7 +25,8 @@ answers() {
 echo sesame >"$work/key"
 mock_server one vllm 0 /srv/llama key=sesame
 one=$mock_port
-mock_server two sglang 0 qwen metrics=true cpu=0
+# One block is a quarter of the KV cache.
+mock_server two sglang 0 qwen metrics=true cpu=0 kv_block=262144
 two=$mock_port
 mock_server three vllm 0 mistral
 three=$mock_port
@@ -64,7 +65,7 @@ while :; do
 done &
 slow=$!
 await 30 "the busy slot and its tokens" shows second \
-    '.slots_busy == 1 and .tokens > 0 and .kv_used > 0'
+    '.slots_busy == 1 and .tokens > 0 and .kv_used == 25'
 touch "$work/seen"
 wait "$slow" || fail "$(cat "$work/slow.log")"
 

@@ -103,7 +103,10 @@ inject() {
 # the fault is raised.
 limit_of() {
 	case $1 in
-	# The allowance for a prompt grows while the engine is short of CPU.
+	# A spinning engine looks like one that processes a prompt, which must
+	# not be killed because other processes take its CPU time.  The limit of
+	# 60 s therefore stretches, here for a share as low as a quarter.
+	# core-health-matrix checks the 60 s on an idle machine.
 	loop)	echo 240 ;;
 	*)	echo 30 ;;
 	esac
@@ -161,7 +164,7 @@ long_prompt() {
 }
 
 trial() {
-	local server=$1 fault=$2 caller=$3 begun took text
+	local server=$1 fault=$2 caller=$3 timeout=100 begun took text
 	if [ "$fault" = prompt ]; then
 		long_prompt "$server"
 		return
@@ -169,7 +172,8 @@ trial() {
 	begin "$server"
 	inject "$fault" "$caller"
 	begun=$(now_ms)
-	await 300 "$server, $fault, $caller: backend.stuck" stuck
+	[ "$fault" != loop ] || timeout=300
+	await "$timeout" "$server, $fault, $caller: backend.stuck" stuck
 	took=$(($(now_ms) - begun))
 	text=$(stuck)
 	echo "$server, $fault, $caller: found after $took ms: $text"

@@ -14,8 +14,10 @@ import time
 READERS = 12
 TOKENS = 20000
 TOKEN = "token, "
-# This leaves room for fragmentation, which adds up to 30 KB with TLS.
-HEAP_BYTES_MAX = 64 << 10
+# A large response passes through buffers that are then freed.  With TLS, they
+# leave holes of up to 30 KB per client in the heap.  Later responses reuse the
+# holes, but this test cannot tell them from memory that a client holds.
+FRAGMENTED_BYTES_MAX = 64 << 10
 # The kernel may exceed the router's limit of 64 KiB by one segment.
 KERNEL_BYTES_MAX = 160 << 10
 CHAT = {"messages": [{"role": "user", "content": "hi"}], "stream": True}
@@ -56,6 +58,8 @@ def replies():
 
 
 class Reader(http.client.HTTPConnection):
+    heap_bytes_max = 32 << 10
+
     def __init__(self, port, secure):
         super().__init__("127.0.0.1", port)
         self.sock = socket.socket()
@@ -96,6 +100,9 @@ class Reader(http.client.HTTPConnection):
 class Http2Reader(Reader):
     """A client that, like curl, grants a large flow control window."""
 
+    # The connection queues frames in addition to the stream's own output.
+    heap_bytes_max = 48 << 10
+
     def __init__(self, port, secure):
         super().__init__(port, secure)
         self.sock.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
@@ -132,7 +139,10 @@ def stall(readers, pid, name, path, body):
     heap = (heap_bytes(pid) - before) // (len(readers) - 2)
     kernel = max(reader.queued_bytes() for reader in readers)
     print(f"{name}: {heap} bytes in the router, {kernel} in its socket")
-    return heap <= HEAP_BYTES_MAX and kernel <= KERNEL_BYTES_MAX
+    limit = readers[0].heap_bytes_max
+    if body is WHOLE and isinstance(readers[0].sock, ssl.SSLSocket):
+        limit = FRAGMENTED_BYTES_MAX
+    return heap <= limit and kernel <= KERNEL_BYTES_MAX
 
 
 def fill_cache(reader, path, body):

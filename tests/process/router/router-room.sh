@@ -50,8 +50,9 @@ behave $((port_base + 1)) hurry
 wait_load streams
 expect streams '.answered == 25'
 await 10 'the last answer to be shown' is_idle_after '. > 25'
-# A stall slows the streams, and the router then rightly lowers the limit.  It
-# must not fall back to its initial value.
+# Running all streams at once has proved the growth that users need.  If the
+# machine stalls afterwards, the router rightly lowers the limit again.  The
+# checks of inheritance need only a limit above the initial one, which is 4.
 [ "$(limit)" -gt 4 ] || fail "a limit of $(limit) was found"
 keeps_limit USR2 "$droverd" 2
 keeps_limit KILL "$(router_pid)" 1
