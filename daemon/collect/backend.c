@@ -90,7 +90,7 @@ select_canary_model(const struct backend_watch *watch)
 			return NULL;
 		if (model->state == DROVER_MODEL_STATE_LOADED &&
 		    ((any && chosen == NULL) ||
-		    strcmp(model->name, watch->canary_model) == 0))
+		    strcmp(model->name, watch->canary.model) == 0))
 			chosen = model;
 	}
 	return chosen;
@@ -99,7 +99,7 @@ select_canary_model(const struct backend_watch *watch)
 void
 backend_canary_question(struct backend_watch *watch)
 {
-	struct canary_question *question = &watch->canary_question;
+	struct canary_question *question = &watch->canary.question;
 	const struct canary_question before = *question;
 	const struct backend_model *model = select_canary_model(watch);
 
@@ -112,7 +112,7 @@ backend_canary_question(struct backend_watch *watch)
 	str_copy(question->id, sizeof(question->id), backend_model_id(model));
 	/* A rejection of canaries applied only to the previous model. */
 	if (strcmp(before.model, question->model) != 0)
-		canary_forget(watch->canary);
+		canary_forget(watch->canary.sender);
 	question->context_tokens = model->context_tokens;
 	question->expires_ns = model->expires_ns;
 	question->stay_s = estimate_keep_alive_s(&before, model);
@@ -147,7 +147,7 @@ backend_exclude_canary(struct backend_watch *watch)
 {
 	double *value = watch->status.value;
 
-	if (!watch->canary_counted || !canary_is_pending(watch->canary))
+	if (!watch->canary.counted || !canary_is_pending(watch->canary.sender))
 		return;
 	if (value[BACKEND_METRIC_requests_deferred] >= 1)
 		value[BACKEND_METRIC_requests_deferred]--;
@@ -187,8 +187,8 @@ is_time_for_canary(const struct backend_watch *watch)
 		return false;
 	return watch->status.state == DROVER_BACKEND_STATE_UP &&
 	    has_free_slot(watch) &&
-	    uv_now(watch->loop) >= watch->canary_due_ms + canary_extra_ms(
-	    watch->canary_interval_ms, canary_took_ms(watch->canary));
+	    uv_now(watch->loop) >= watch->canary.due_ms + canary_extra_ms(
+	    watch->canary.interval_ms, canary_took_ms(watch->canary.sender));
 }
 
 /*
@@ -201,16 +201,17 @@ canary_is_due(const struct backend_watch *watch)
 {
 	enum drover_backend_state state = watch->status.state;
 
-	if (watch->canary_interval_ms == 0 || watch->props.sleeping ||
+	if (watch->canary.interval_ms == 0 || watch->props.sleeping ||
 	    watch->status.wants_key ||
 	    watch->models_known != MODELS_KNOWN ||
 	    state == DROVER_BACKEND_STATE_DOWN ||
 	    state == DROVER_BACKEND_STATE_LOADING ||
 	    state == DROVER_BACKEND_STATE_UNKNOWN ||
-	    (watch->in_use && uv_now(watch->loop) >= watch->canary_needed_ms &&
+	    (watch->in_use && uv_now(watch->loop) >= watch->canary.needed_ms &&
 	    !backend_driver(watch->status.kind)->has_slots))
 		return false;
-	return watch->canary_wanted || canary_is_in_doubt(watch->canary) ||
+	return watch->canary.wanted ||
+	    canary_is_in_doubt(watch->canary.sender) ||
 	    is_time_for_canary(watch);
 }
 
@@ -221,12 +222,12 @@ send_canary_if_due(struct backend_watch *watch)
 
 	if (!canary_is_due(watch))
 		return;
-	error = canary_ask(watch->canary, &watch->canary_question,
-	    watch->canary_timeout_ms);
+	error = canary_ask(watch->canary.sender, &watch->canary.question,
+	    watch->canary.timeout_ms);
 	if (error == -EBUSY)
 		return;
-	watch->canary_wanted = false;
-	watch->canary_due_ms = uv_now(watch->loop) + watch->canary_interval_ms;
+	watch->canary.wanted = false;
+	watch->canary.due_ms = uv_now(watch->loop) + watch->canary.interval_ms;
 }
 
 static void
@@ -236,7 +237,7 @@ on_done(void *context, const struct http_result *result)
 
 	backend_round_handle(watch, result);
 	/* Send it now: the model list may be invalid by the next tick. */
-	if (watch->endpoint == NULL && watch->canary_wanted)
+	if (watch->endpoint == NULL && watch->canary.wanted)
 		send_canary_if_due(watch);
 	if (watch->endpoint == NULL)
 		model_details_poll(watch);
@@ -269,8 +270,8 @@ on_tick(uv_timer_t *timer)
 	uint64_t passed_ms = uv_now(watch->loop) - watch->round_ms;
 
 	model_details_poll(watch);
-	watch->canary_counted = canary_is_pending(watch->canary);
-	if (!watch->canary_counted)
+	watch->canary.counted = canary_is_pending(watch->canary.sender);
+	if (!watch->canary.counted)
 		send_canary_if_due(watch);
 	if (watch->endpoint != NULL)
 		return;
@@ -318,8 +319,8 @@ watch_create(uv_loop_t *loop, const struct backend_options *options)
 	watch->timer.data = watch;
 	watch->interval_ms = options->interval_ms;
 	watch->timeout_ms = options->timeout_ms;
-	watch->canary_interval_ms = options->canary_interval_ms;
-	watch->canary_timeout_ms = options->canary_timeout_ms;
+	watch->canary.interval_ms = options->canary_interval_ms;
+	watch->canary.timeout_ms = options->canary_timeout_ms;
 	watch->find_kind = options->kind == DROVER_BACKEND_KIND_UNKNOWN;
 	watch->kind_sure = !watch->find_kind;
 	watch->kind_exact = backend_traits(options->kind)->owner != NULL;
@@ -364,7 +365,7 @@ backend_watch_start(struct backend_watch **watch, uv_loop_t *loop,
 	error = http_client_open(&made->client, loop, &url, &events);
 	if (error != 0)
 		goto out;
-	error = canary_open(&made->canary, loop, &url);
+	error = canary_open(&made->canary.sender, loop, &url);
 	if (error != 0)
 		goto out;
 	error = uv_timer_init(loop, &made->timer);
@@ -376,8 +377,8 @@ backend_watch_start(struct backend_watch **watch, uv_loop_t *loop,
 out:
 	if (made->client != NULL)
 		http_client_close(made->client);
-	if (made->canary != NULL)
-		canary_close(made->canary);
+	if (made->canary.sender != NULL)
+		canary_close(made->canary.sender);
 	free(made);
 	return error;
 }
@@ -398,7 +399,7 @@ void
 backend_watch_stop(struct backend_watch *watch)
 {
 	http_client_close(watch->client);
-	canary_close(watch->canary);
+	canary_close(watch->canary.sender);
 	model_details_stop(&watch->details);
 	uv_close((uv_handle_t *)&watch->timer, on_watch_closed);
 }
@@ -423,7 +424,7 @@ backend_watch_key(struct backend_watch *watch, const char *key, int error)
 	watch->key_error = error;
 	watch->round_ms = 0;
 	http_client_key(watch->client, key);
-	canary_key(watch->canary, key);
+	canary_key(watch->canary.sender, key);
 	str_copy(watch->details.key, sizeof(watch->details.key), key);
 }
 
@@ -433,9 +434,9 @@ backend_watch_pace(struct backend_watch *watch,
 {
 	watch->interval_ms = options->interval_ms;
 	watch->timeout_ms = options->timeout_ms;
-	watch->canary_interval_ms = options->canary_interval_ms;
-	watch->canary_timeout_ms = options->canary_timeout_ms;
-	watch->canary_due_ms = uv_now(watch->loop) + watch->canary_interval_ms;
+	watch->canary.interval_ms = options->canary_interval_ms;
+	watch->canary.timeout_ms = options->canary_timeout_ms;
+	watch->canary.due_ms = uv_now(watch->loop) + watch->canary.interval_ms;
 	uv_timer_start(&watch->timer, on_tick, 0, watch->interval_ms);
 }
 
@@ -453,29 +454,29 @@ backend_watch_refresh(struct backend_watch *watch, uv_async_t *listed)
 void
 backend_watch_cancel_canary(struct backend_watch *watch)
 {
-	canary_cancel(watch->canary);
+	canary_cancel(watch->canary.sender);
 }
 
 void
 backend_watch_want_canary(struct backend_watch *watch)
 {
-	watch->canary_wanted = true;
+	watch->canary.wanted = true;
 }
 
 void
 backend_watch_need_canary(struct backend_watch *watch)
 {
-	watch->canary_wanted = true;
+	watch->canary.wanted = true;
 	/* The detector renews this request for as long as it needs a canary. */
-	watch->canary_needed_ms = uv_now(watch->loop) + 2 * watch->interval_ms;
+	watch->canary.needed_ms = uv_now(watch->loop) + 2 * watch->interval_ms;
 }
 
 void
 backend_watch_doubt(struct backend_watch *watch, const char *model)
 {
-	if (strcmp(watch->canary_model, model) == 0)
+	if (strcmp(watch->canary.model, model) == 0)
 		return;
-	str_copy(watch->canary_model, sizeof(watch->canary_model), model);
+	str_copy(watch->canary.model, sizeof(watch->canary.model), model);
 	/* The model of the next canary is chosen when the models are polled. */
 	if (model[0] != '\0')
 		backend_watch_refresh(watch, NULL);
@@ -498,15 +499,16 @@ backend_watch_status(struct backend_watch *watch, struct backend_status *status)
 	status->models_seen = watch->models.seen +
 	    watch->stored.seen - watch->stored.count +
 	    watch->loaded.seen - watch->loaded.count;
-	status->canary = canary_outcome(watch->canary, &status->canary_ms);
-	status->canary_late = canary_is_late(watch->canary);
+	status->canary = canary_outcome(watch->canary.sender,
+	    &status->canary_ms);
+	status->canary_late = canary_is_late(watch->canary.sender);
 	str_copy(status->canary_model, sizeof(status->canary_model),
-	    canary_model(watch->canary));
+	    canary_model(watch->canary.sender));
 	status->batches = backend_driver(status->kind)->has_slots;
-	status->canary_wall_ns = canary_wall_ns(watch->canary);
-	status->canaries = watch->canary_interval_ms != 0 &&
-	    watch->canary_question.model[0] != '\0' &&
-	    !canary_is_refused(watch->canary);
+	status->canary_wall_ns = canary_wall_ns(watch->canary.sender);
+	status->canaries = watch->canary.interval_ms != 0 &&
+	    watch->canary.question.model[0] != '\0' &&
+	    !canary_is_refused(watch->canary.sender);
 	status->work_percent = NAN;
 	if (status->state != DROVER_BACKEND_STATE_UP &&
 	    status->state != DROVER_BACKEND_STATE_LOADING)
@@ -538,7 +540,7 @@ backend_watch_clients(const struct backend_watch *watch,
 	count->address_count = http_client_addresses(watch->client,
 	    &count->addresses);
 	count->own[0] = http_client_socket(watch->client);
-	count->own[1] = canary_socket(watch->canary);
+	count->own[1] = canary_socket(watch->canary.sender);
 	count->own[2] = watch->details.client == NULL ? -1 :
 	    http_client_socket(watch->details.client);
 	count->idle_ms = IDLE_MS;

@@ -267,8 +267,8 @@ round_loading(struct backend_watch *watch)
 static void
 schedule_first_canary(struct backend_watch *watch)
 {
-	canary_forget(watch->canary);
-	watch->canary_due_ms = uv_now(watch->loop) + watch->canary_interval_ms;
+	canary_forget(watch->canary.sender);
+	watch->canary.due_ms = uv_now(watch->loop) + watch->canary.interval_ms;
 }
 
 static void
@@ -429,7 +429,7 @@ round_end_with_warning(struct backend_watch *watch,
 	backend_conclude(watch);
 	/* The model of the last round may have been swapped out. */
 	if (backend_traits(watch->status.kind)->swaps_models)
-		watch->canary_question.model[0] = '\0';
+		watch->canary.question.model[0] = '\0';
 	round_end(watch);
 }
 

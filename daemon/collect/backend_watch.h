@@ -74,6 +74,23 @@ void	model_details_poll(struct backend_watch *watch);
 /* Cancel any query. */
 void	model_details_stop(struct model_details *details);
 
+/* When canaries are sent to a backend, and for which model. */
+struct canary_schedule {
+	struct canary		*sender;
+	/* The parameters from the last successful round. */
+	struct canary_question	 question;
+	/* The model suspected of hanging, or "". */
+	char			 model[96];
+	uint64_t		 interval_ms;
+	uint64_t		 timeout_ms;
+	uint64_t		 due_ms;
+	/* Until this time, send canaries even if the backend is busy. */
+	uint64_t		 needed_ms;
+	bool			 wanted;
+	/* A canary predates this round, so the server's load includes it. */
+	bool			 counted;
+};
+
 struct backend_watch {
 	uv_loop_t		*loop;
 	uv_timer_t		 timer;
@@ -125,24 +142,10 @@ struct backend_watch {
 	unsigned int		 rest_turn;
 	uint64_t		 round_ms;	/* start of the last round */
 
-	/* Canaries. */
-	struct canary		*canary;
-	/* Canary parameters from the last successful round. */
-	struct canary_question	 canary_question;
-	/* The model suspected of hanging, or "". */
-	char			 canary_model[96];
-	uint64_t		 canary_interval_ms;
-	uint64_t		 canary_timeout_ms;
-	uint64_t		 canary_due_ms;
-	/* Until this time, send canaries even if the backend is busy. */
-	uint64_t		 canary_needed_ms;
-	bool			 canary_wanted;
+	/* State kept between rounds. */
+	struct canary_schedule	 canary;
 	enum backend_models_known models_known;
 	uv_async_t		*listed;	/* woken when they are known */
-	/* A canary predates this round, so the server's load includes it. */
-	bool			 canary_counted;
-
-	/* State kept between rounds. */
 	bool			 stored_known;
 	bool			 loaded_known;
 	bool			 has_vision;	/* KoboldCpp accepts images */
