@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "core/faults/faults_parts.h"
+#include "core/serving/service.h"
 #include "lib/str.h"
 #include "lib/time_scale.h"
 #include "lib/util.h"
@@ -89,42 +90,32 @@ replica_has_fault(const struct router_faults_view *view, const char *node,
 }
 
 static bool
-is_in_service(const struct router_faults_view *view,
-    const struct drover_model_row *replica)
+is_in_service(const struct replica_entry *replica)
 {
-	const struct drover_backend_row *backend;
-	const struct drover_node_row *node;
-
-	TABLE_IMAGE_EACH(node, view->nodes)
-		if (strcmp(node->name, replica->node) == 0 &&
-		    node->drain != DROVER_NODE_DRAIN_NONE &&
-		    node->drain != DROVER_NODE_DRAIN_WAITING)
-			return false;
-	TABLE_IMAGE_EACH(backend, view->backends)
-		if (strcmp(backend->node, replica->node) == 0 &&
-		    strcmp(backend->name, replica->backend) == 0)
-			return !backend->quarantined &&
-			    backend->state != DROVER_BACKEND_STATE_DOWN &&
-			    backend->state != DROVER_BACKEND_STATE_UNKNOWN;
-	return false;
+	switch (replica_get_status(replica)) {
+	case REPLICA_STATUS_NODE_DRAINED:
+	case REPLICA_STATUS_NODE_DOWN:
+	case REPLICA_STATUS_BACKEND_DOWN:
+	case REPLICA_STATUS_UNKNOWN:
+		return false;
+	default:
+		return !replica->backend->row->quarantined;
+	}
 }
 
 /* A fault of one replica does not explain why the others fail too. */
 static bool
 is_explained(const struct router_faults_view *view,
-    const struct trouble_row *row)
+    const struct replica_index *index, const struct trouble_row *row)
 {
-	const struct drover_model_row *replica;
 	bool found = replica_has_fault(view, row->node, row->backend,
 	    row->device);
 
-	TABLE_IMAGE_EACH(replica, view->models) {
-		if (!model_name_same(replica->name, row->device))
-			continue;
-		if (replica_has_fault(view, replica->node, replica->backend,
-		    replica->name))
+	REPLICA_EACH_OF_MODEL(replica, index, row->device) {
+		if (replica_has_fault(view, replica->row->node,
+		    replica->row->backend, replica->row->name))
 			found = true;
-		else if (is_in_service(view, replica))
+		else if (is_in_service(replica))
 			return false;
 	}
 	return found;
@@ -173,6 +164,7 @@ router_faults_confirm(struct router_faults *state, struct faults *faults,
 {
 	const struct trouble_row *row;
 	struct explained_model *model;
+	struct replica_index index = { .entries = NULL };
 	struct router_faults before;
 	bool is_new;
 
@@ -185,7 +177,11 @@ router_faults_confirm(struct router_faults *state, struct faults *faults,
 		case FAULT_REQUESTS_FAILING:
 			model = &state->models[state->count++];
 			*model = recall_model(&before, row->device);
-			if (is_explained(view, row))
+			/* A healthy node never needs the index. */
+			if (index.entries == NULL)
+				(void)service_index_rows(&index, view->nodes,
+				    view->backends, view->models);
+			if (is_explained(view, &index, row))
 				model->at_ms = now_ms;
 			is_new = row->last >= model->at_ms + AFTERMATH_MS;
 			break;
@@ -208,4 +204,5 @@ router_faults_confirm(struct router_faults *state, struct faults *faults,
 			faults_confirm(faults, (enum fault_class)row->class,
 			    NULL, row->device, row->text);
 	}
+	replica_index_free(&index);
 }
