@@ -48,7 +48,7 @@ print_allowed(const char *type, const char *minimum, const char *maximum)
 		i++;
 	fputs(types[i].words, stdout);
 	if (types[i].text)
-		printf(", %s bytes", maximum);
+		printf(", up to %s bytes", maximum);
 	else if (minimum[0] != '\0')
 		printf(", %s to %s", minimum, maximum);
 	puts(".");
@@ -80,8 +80,10 @@ print_parameter(enum config_list list, const char *path, const char *name,
 		fputs(" Pq required", stdout);
 	else if (value[0] != '\0')
 		printf(" Pq default: %s", value);
-	puts(strcmp(change, "RESTART") == 0 ? " ; restart" :
-	    strcmp(change, "HERE") == 0 ? " ; per node" : "");
+	if (strcmp(change, "LIVE") != 0)
+		printf(" %s %s", value != NULL && value[0] == '\0' ? "Pq" : ";",
+		    strcmp(change, "RESTART") == 0 ? "restart" : "per node");
+	putchar('\n');
 	if (list != LIST_UNUSED) {
 		mdoc_paragraph(help);
 		puts(".br");

@@ -13,6 +13,7 @@
  */
 #include <ctype.h>
 #include <errno.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -120,25 +121,52 @@ tables(void)
 	puts(".El");
 }
 
+/* Return true if drover-metrics(7) describes the column. */
+static bool
+is_metric(const char *table, const char *column)
+{
+	static const struct { const char *table, *column; } metrics[] = {
+#define METRIC(name, ...)	{ "node", #name },
+#include <drover/tables/metrics_node.def>
+#undef METRIC
+#define METRIC(name, ...)	{ "device", #name },
+#include <drover/tables/metrics_device.def>
+#undef METRIC
+#define METRIC(name, ...)	{ "backend", #name },
+#include <drover/tables/metrics_backend.def>
+#undef METRIC
+	};
+
+	for (size_t i = 0; i < sizeof(metrics) / sizeof(metrics[0]); i++)
+		if (strcmp(metrics[i].table, table) == 0 &&
+		    strcmp(metrics[i].column, column) == 0)
+			return true;
+	return false;
+}
+
 static void
-print_column(const char *name, const char *type, const char *argument_,
-    const char *semantics, const char *unit, const char *help)
+print_column(const char *table, const char *name, const char *type,
+    const char *argument_, const char *semantics, const char *unit,
+    const char *help)
 {
 	int dictionary = strcmp(type, "ENUM8") == 0;
 	const char *c;
 
+	if (is_metric(table, name))
+		return;
 	mdoc_item("Cm", name);
 	fputs(" Pq", stdout);
 	if (strcmp(type, "CHAR") == 0)
-		printf(" text of %s bytes", argument_);
+		printf(" char[%s]", argument_);
 	else if (dictionary)
-		printf(" one of %s", argument_);
+		printf(" enum %s", argument_);
 	else
 		printf(" %s", strcmp(type, "F64") == 0 ? "real" : "integer");
-	fputs(" ,", stdout);
-	for (c = semantics; *c != '\0'; c++)
-		printf("%s%c", c == semantics ? " " : "",
-		    tolower((unsigned char)*c));
+	if (strcmp(semantics, "STATE") != 0) {
+		fputs(" , ", stdout);
+		for (c = semantics; *c != '\0'; c++)
+			putchar(tolower((unsigned char)*c));
+	}
 	if (strcmp(unit, "none") != 0)
 		printf(" , %s", unit_words(unit));
 	putchar('\n');
@@ -146,39 +174,18 @@ print_column(const char *name, const char *type, const char *argument_,
 }
 
 #define COLUMN(name, type, argument, semantics, unit, help)		\
-	print_column(#name, #type, #argument, #semantics, #unit, help);
+	print_column(current, #name, #type, #argument, #semantics, #unit, help);
 
 static void
 columns(void)
 {
+	const char *current;
+
 #define COLUMNS_BEGIN(table)						\
+	current = #table;						\
 	puts(".Ss Columns of the table " #table "\n.Bl -tag -width Ds");
 #define COLUMNS_END	puts(".El");
 #include "all_columns.inc"
-}
-
-static void
-columns_member(void)
-{
-	puts(".Bl -tag -width Ds");
-#include <drover/tables/member.def>
-	puts(".El");
-}
-
-static void
-columns_model(void)
-{
-	puts(".Bl -tag -width Ds");
-#include <drover/tables/model.def>
-	puts(".El");
-}
-
-static void
-columns_process(void)
-{
-	puts(".Bl -tag -width Ds");
-#include <drover/tables/process.def>
-	puts(".El");
 }
 #undef COLUMN
 
@@ -234,23 +241,26 @@ static void
 print_resource(const char *method, const char *pattern, const char *role,
     const char *scope, const char *query, const char *help)
 {
+	bool viewer = strcmp(role, "VIEWER") == 0;
+	bool leader = strcmp(scope, "LEADER") == 0;
+	bool member = strcmp(scope, "MEMBER") == 0;
 	const char *c;
 	size_t length;
 
 	printf(".It Cm %s Pa %s\n", method, pattern);
 	mdoc_sentence(help);
-	puts(".br");
+	if (!viewer || leader || member || query[0] != '\0')
+		puts(".br");
 	if (strcmp(role, "NONE") == 0)
 		puts("No authentication is required.");
-	else {
+	else if (!viewer) {
 		fputs("Role: ", stdout);
 		for (c = role; *c != '\0'; c++)
 			putchar(tolower((unsigned char)*c));
 		puts(".");
 	}
-	if (strcmp(scope, "MEMBER") == 0 || strcmp(scope, "LEADER") == 0)
-		puts(strcmp(scope, "LEADER") == 0 ? "Served by the leader." :
-		    "Served by any Raft member.");
+	if (leader || member)
+		puts(leader ? "Served by the leader." : "Served by members.");
 	if (query[0] == '\0')
 		return;
 	puts("Query:");
@@ -392,9 +402,6 @@ static const struct fragment fragments[] = {
 	{ "backend-kinds", backend_kinds },
 	{ "backend-programs", backend_programs },
 	{ "columns", columns },
-	{ "columns-member", columns_member },
-	{ "columns-model", columns_model },
-	{ "columns-process", columns_process },
 	{ "config", table_config },
 	{ "config-compatibility", table_config_compatibility },
 	{ "config-rules", table_config_rules },
