@@ -1,11 +1,13 @@
 /* droverctl incident report: print a post-mortem draft in Markdown. */
 #include <ctype.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
 #include <drover/rows.h>
 
 #include "act.h"
+#include "episode.h"
 #include "incident.h"
 #include "lib/json_get.h"
 #include "lib/spawn.h"
@@ -30,6 +32,8 @@ struct draft {
 	int64_t	 from_ns, last_ns, fault;
 	double	 requests, errors;
 	const char *path;
+	struct episode *episodes;
+	int	 error;
 };
 
 #define SET(section, key, ...)						\
@@ -46,18 +50,67 @@ format_code(char code[512], const char *text)
 	return code;
 }
 
-static const char *
-describe_drill(const struct flight_image *image,
-    const struct drover_fault_row *fault)
+static bool
+is_drill(const struct flight_image *image, const struct episode *episode)
 {
 	INCIDENT_EACH(plan, image, plan)
 		if (strcmp(plan->strategy, "drill.observe") == 0 &&
-		    strcmp(plan->target, fault->target) == 0 &&
+		    strcmp(plan->target, episode->last.target) == 0 &&
 		    strcmp(plan->target, plan->node) != 0 &&
-		    fault->since >= plan->proposed - DRILL_LEAD_NS &&
-		    (plan->ended == 0 || fault->since <= plan->ended))
-			return ", injected by a drill";
-	return "";
+		    episode->start_ns >= plan->proposed - DRILL_LEAD_NS &&
+		    (plan->ended == 0 || episode->start_ns <= plan->ended))
+			return true;
+	return false;
+}
+
+static bool
+is_in_period(const struct draft *draft, const struct drover_fault_row *row)
+{
+	return row->ended == 0 || row->ended >= draft->from_ns;
+}
+
+static void
+note_faults(struct draft *draft, const struct flight_image *image)
+{
+	INCIDENT_EACH(row, image, fault) {
+		struct episode *episode = episode_record(&draft->episodes, row,
+		    image->moment.wall_ns);
+
+		if (episode == NULL)
+			draft->error = -ENOMEM;
+		else if (row->ended == 0 && is_drill(image, episode))
+			episode->drill = true;
+		if (is_in_period(draft, row) &&
+		    (row->id == draft->fault || draft->node[0] == '\0'))
+			str_copy(draft->node, sizeof(draft->node), row->node);
+	}
+	episode_link(draft->episodes, image->moment.wall_ns);
+}
+
+static void
+describe_episode(struct draft *draft, const struct episode *episode)
+{
+	const struct drover_fault_row *row = &episode->last;
+	int64_t end_ns = row->ended != 0 ? row->ended : episode->seen_ns;
+	char key[48], origin[80] = "with no recorded cause";
+
+	sprintf(key, "%020" PRId64 "%020" PRId64, episode->start_ns, row->id);
+	SET(draft->impact, key, "F%" PRId64 ", %s on %s, from %s%s for "
+	    "%s%.0f s: %s", row->id, CODE(row->class), CODE(row->target),
+	    TIME(episode->start_ns), episode->start_unknown ? " or earlier" :
+	    "", row->ended == 0 || episode->start_unknown ? "at least " : "",
+	    fmax((double)end_ns - (double)episode->start_ns, 0) / 1e9,
+	    CODE(row->text));
+	if (episode->cause != 0)
+		sprintf(origin, "caused by F%" PRId64, episode->cause);
+	else if (episode->drill)
+		strcpy(origin, "injected by a drill");
+	else if (episode->related != 0)
+		sprintf(origin, "possibly related to F%" PRId64 ", which was "
+		    "not detected first", episode->related);
+	SET(draft->cause, key, "F%" PRId64 " on %s, %s: %s (%s)", row->id,
+	    CODE(row->target), origin, CODE(episode->first.text),
+	    TIME(episode->start_ns));
 }
 
 static void
@@ -72,25 +125,7 @@ note_state(struct draft *draft, const struct flight_image *image)
 	draft->requests += fmax(rates[TRAFFIC_requests], 0) * fmin(seconds, 15);
 	draft->errors += fmax(rates[TRAFFIC_errors], 0) * fmin(seconds, 15);
 	draft->last_ns = image->moment.wall_ns;
-	INCIDENT_EACH(row, image, fault) {
-		if (row->ended != 0 && row->ended < draft->from_ns)
-			continue;
-		if (row->id == draft->fault || draft->node[0] == '\0')
-			str_copy(draft->node, sizeof(draft->node), row->node);
-		sprintf(key, "%020" PRId64, row->id);
-		SET(draft->impact, key, "F%" PRId64 ", %s on %s, from %s for "
-		    "%s%.0f s: %s", row->id, CODE(row->class),
-		    CODE(row->target), TIME(row->since), row->ended != 0 ? "" :
-		    "at least ", (double)((row->ended != 0 ? row->ended :
-		    draft->last_ns) - row->since) / 1e9, CODE(row->text));
-		if (row->cause != 0)
-			SET(draft->cause, key, "F%" PRId64 " was caused by F%"
-			    PRId64, row->id, row->cause);
-		else if (json_object_get(draft->cause, key) == NULL)
-			SET(draft->cause, key, "F%" PRId64 " on %s%s: %s",
-			    row->id, CODE(row->target),
-			    describe_drill(image, row), CODE(row->text));
-	}
+	note_faults(draft, image);
 	INCIDENT_EACH(row, image, plan) {
 		sprintf(key, "%020" PRId64, row->id);
 		if (row->ended == 0 || row->ended >= draft->from_ns)
@@ -162,14 +197,15 @@ print_graph(struct incident *incident, struct draft *draft, char *title,
 		printf("\n![%s](%s)\n", title, file);
 }
 
-static void
+static int
 print_draft(struct incident *incident, struct flight_reader *reader,
     const char *path)
 {
 	const struct flight_image *image = flight_reader_image(reader);
 	struct draft draft = { json_object(), json_object(), json_object(),
 		json_object(), "", incident->from_ns, incident->from_ns,
-		json_get_integer(incident->about, "fault"), 0, 0, path };
+		json_get_integer(incident->about, "fault"), 0, 0, path,
+		NULL, 0 };
 	const char *name;
 	json_t *lines, *line;
 	size_t i;
@@ -178,6 +214,11 @@ print_draft(struct incident *incident, struct flight_reader *reader,
 		if (image->moment.wall_ns >= draft.last_ns + NS_PER_S)
 			note_state(&draft, image);
 	note_state(&draft, image);
+	for (const struct episode *each = draft.episodes; each != NULL;
+	    each = each->older)
+		if (is_in_period(&draft, &each->last))
+			describe_episode(&draft, each);
+	episode_free(draft.episodes);
 	printf("# Post-mortem draft\n\nThe period is %s to %s.\n"
 	    "The graphs use UTC.  Red and green lines mark the start and end\n"
 	    "of a fault, and violet lines the start of a plan.\n",
@@ -201,6 +242,7 @@ print_draft(struct incident *incident, struct flight_reader *reader,
 			    TIME(json_get_integer(line, "time")) : "(no time)",
 			    CODE(json_get_text(line, "text")));
 	}
+	return draft.error;
 }
 
 int
@@ -213,8 +255,8 @@ act_post_mortem(const struct ctl_options *options)
 
 	if (error == 0 &&
 	    (error = flight_reader_open(&reader, incident.flight)) == 0)
-		print_draft(&incident, reader, path);
-	else
+		error = print_draft(&incident, reader, path);
+	if (error != 0)
 		fprintf(stderr, "droverctl: cannot read \"%s\": %s\n", path,
 		    incident_error(error));
 	flight_reader_close(reader);

@@ -3,6 +3,7 @@ drover_unit_test(ctl-show SOURCES show.c LIBS drover-ctl)
 drover_unit_test(ctl-report SOURCES report.c LIBS drover-ctl)
 drover_unit_test(ctl-served SOURCES served.c LIBS drover-ctl)
 drover_unit_test(ctl-copy SOURCES copy.c LIBS drover-ctl)
+drover_unit_test(ctl-episode SOURCES episode.c LIBS drover-ctl)
 drover_unit_test(ctl-incident SOURCES incident.c LIBS drover-incident)
 drover_unit_test(ctl-pages SOURCES pages.c LIBS drover-ctl)
 target_compile_definitions(test-ctl-pages PRIVATE
