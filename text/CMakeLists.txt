@@ -1,14 +1,15 @@
 # Formatting and parsing of text, numbers and times.
 add_library(drover-text STATIC aligned.c delay_text.c fault_order.c
 	fault_text.c figure.c guard_text.c reply_detail.c severity.c text.c
-	usage.c utc.c when.c who_may.c)
+	usage.c utc.c when.c who_may.c
+	table.c value.c)
 target_include_directories(drover-text PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(drover-text PUBLIC m)
 # Typed values, and the parsers for the texts of older releases.
 target_sources(drover-text PRIVATE legacy_text.c measurements.c)
 
 # OpenMetrics and JSON output for the rows of a segment.
-add_library(drover-openmetrics STATIC openmetrics.c value.c)
+add_library(drover-openmetrics STATIC openmetrics.c segment_value.c)
 target_link_libraries(drover-openmetrics PUBLIC drover-static
 	PRIVATE drover-text m)
 add_library(drover-segment-json STATIC segment_json.c)

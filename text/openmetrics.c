@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "text.h"
-#include "value.h"
+#include "segment_value.h"
 
 /*
  * The name of each metric type in both formats, and the suffix of its samples.

@@ -8,7 +8,6 @@
 
 #define HOUR_S		3600
 #define DAY_S		86400
-#define SPAN_MAX_S	1e9
 #define AMOUNT_BYTES	32
 #define NAMES_MAX	3
 #define NAMES_BYTES	240
@@ -19,16 +18,8 @@ const char *const capacity_headings[CAPACITY_CELLS] = { "RESOURCE", "WHERE",
 const char *
 capacity_span(char text[CAPACITY_CELL_BYTES], double seconds)
 {
-	long hours = lround(fmin(SPAN_MAX_S, fmax(0, seconds)) / HOUR_S);
-
-	if (hours < 24)
-		snprintf(text, CAPACITY_CELL_BYTES, "%ld h", hours);
-	else if (hours % 24 == 0)
-		snprintf(text, CAPACITY_CELL_BYTES, "%ld d", hours / 24);
-	else
-		snprintf(text, CAPACITY_CELL_BYTES, "%ld d %ld h", hours / 24,
-		    hours % 24);
-	return text;
+	return value_format_real(text, CAPACITY_CELL_BYTES, seconds,
+	    UNIT_seconds, STYLE_DAYS);
 }
 
 static bool
@@ -343,13 +334,14 @@ static void
 print_table(FILE *stream, const json_t *answer)
 {
 	char cells[CAPACITY_CELLS][CAPACITY_CELL_BYTES];
-	struct list_column columns[CAPACITY_CELLS];
+	struct column columns[CAPACITY_CELLS];
+	struct column_set set = { columns, CAPACITY_CELLS };
 	json_t *rows = json_array(), *row, *line;
 	size_t i, j;
 
 	for (j = 0; j < CAPACITY_CELLS; j++)
-		columns[j] = (struct list_column){ capacity_headings[j],
-		    capacity_headings[j], "" };
+		columns[j] = (struct column){ .name = capacity_headings[j],
+		    .title = capacity_headings[j] };
 	json_array_foreach(json_object_get(answer, "resources"), i, row) {
 		if (!capacity_is_listed(answer, i))
 			continue;
@@ -360,7 +352,7 @@ print_table(FILE *stream, const json_t *answer)
 			    json_string(cells[j]));
 		(void)json_array_append_new(rows, line);
 	}
-	LIST(stream, columns, rows, "no measurements");
+	list_rows(stream, &set, rows, "no measurements");
 	json_decref(rows);
 }
 

@@ -1,19 +1,6 @@
 #include "field.h"
-#include "lib/util.h"
 
-#include <stdio.h>
 #include <string.h>
-
-#include "text.h"
-
-static const struct {
-	const char	*table;
-	const char	*column;
-} shown[] = {
-#define SHOWN(table, column)	{ table, column },
-#include <drover/tables/shown.def>
-#undef SHOWN
-};
 
 const struct segment_column *
 field_find(const char *table, const char *name)
@@ -31,69 +18,67 @@ field_find(const char *table, const char *name)
 	return NULL;
 }
 
-const struct segment_column *
-field_shown(const char *table, unsigned int index)
+static enum unit
+get_unit(const struct segment_column *field)
 {
-	size_t i;
-
-	for (i = 0; i < ARRAY_SIZE(shown); i++)
-		if (strcmp(shown[i].table, table) == 0 && index-- == 0)
-			return field_find(table, shown[i].column);
-	return NULL;
+	return field == NULL ? UNIT_none : value_find_unit(field->unit);
 }
 
 bool
 field_is_number(const struct segment_column *field)
 {
-	return field != NULL &&
+	return field != NULL && get_unit(field) != UNIT_ns &&
 	    (field->type == DROVER_TYPE_F64 || field->type == DROVER_TYPE_I64);
 }
 
-static bool
-is_time(const struct segment_column *field)
+struct value
+field_read(const struct segment_column *field, const json_t *member)
 {
-	return field != NULL && strcmp(field->unit, "ns") == 0;
+	struct value value = { .unit = get_unit(field) };
+
+	if (json_is_string(member)) {
+		value.type = VALUE_TEXT;
+		value.text = json_string_value(member);
+	} else if (json_is_boolean(member)) {
+		value.type = VALUE_BOOLEAN;
+		value.boolean = json_is_true(member);
+	} else if (json_is_integer(member) && value.unit == UNIT_ns) {
+		value.type = VALUE_TIME;
+		value.time_ns = json_integer_value(member);
+	} else if (json_is_integer(member) && value.unit == UNIT_none) {
+		value.type = VALUE_INTEGER;
+		value.integer = json_integer_value(member);
+	} else if (json_is_number(member)) {
+		value.type = VALUE_REAL;
+		value.real = json_number_value(member);
+	}
+	if (field != NULL) {
+		value.unit_name = field->unit;
+		value.counter = field->semantics >= DROVER_SEMANTICS_COUNTER;
+	}
+	return value;
 }
 
-static void
-format_plain(char text[FIGURE_BYTES], const json_t *value)
+enum value_style
+field_style(const struct segment_column *field)
 {
-	if (json_is_boolean(value))
-		strcpy(text, json_is_true(value) ? "yes" : "no");
-	else if (json_is_integer(value))
-		snprintf(text, FIGURE_BYTES, "%" JSON_INTEGER_FORMAT,
-		    json_integer_value(value));
-	else if (json_is_real(value))
-		figure_digits(text, json_real_value(value));
-	else if (json_is_string(value))
-		text_clean(text, FIGURE_BYTES, json_string_value(value));
-	else
-		text[0] = '\0';
-	if (text[0] == '\0')
-		strcpy(text, "-");
+	return get_unit(field) == UNIT_none ? STYLE_EXACT : STYLE_ROUNDED;
 }
 
 void
 field_short(char text[FIGURE_BYTES], const struct segment_column *field,
     const json_t *value)
 {
-	if (json_is_integer(value) && is_time(field))
-		figure_time(text, json_integer_value(value));
-	else if (json_is_number(value) && field_is_number(field) &&
-	    strcmp(field->unit, "none") != 0)
-		figure_short(text, field->unit, field->semantics ==
-		    DROVER_SEMANTICS_COUNTER || field->semantics ==
-		    DROVER_SEMANTICS_BUCKET, json_number_value(value));
-	else
-		format_plain(text, value);
+	struct value typed = field_read(field, value);
+
+	value_format(text, FIGURE_BYTES, &typed, field_style(field));
 }
 
 void
 field_exact(char text[FIGURE_BYTES], const struct segment_column *field,
     const json_t *value)
 {
-	if (json_is_number(value) && field_is_number(field) && !is_time(field))
-		figure_exact(text, field->unit, json_number_value(value));
-	else
-		field_short(text, field, value);
+	struct value typed = field_read(field, value);
+
+	value_format(text, FIGURE_BYTES, &typed, STYLE_EXACT);
 }

@@ -11,13 +11,17 @@
 
 #include "figure.h"
 #include "shm/writer.h"
+#include "text/value.h"
 
 /* Look up a column. Returns NULL if this version does not know it. */
 const struct segment_column *field_find(const char *table, const char *name);
-/* Return a table's default column at this index, or NULL past the last one. */
-const struct segment_column *field_shown(const char *table,
-	    unsigned int index);
+/* Return true if the column holds numbers other than times. */
 bool	field_is_number(const struct segment_column *field);
+/* Convert a member, which the result points into. Both may be NULL. */
+struct value field_read(const struct segment_column *field,
+	    const json_t *member);
+/* Return the style of a column in a table. "field" may be NULL. */
+enum value_style field_style(const struct segment_column *field);
 
 /*
  * Format a value for a table cell. Text is sanitized, and a missing, null or

@@ -11,6 +11,7 @@
 
 #include <jansson.h>
 
+#include "text/table.h"
 #include "verb.h"
 
 /*
@@ -35,25 +36,19 @@ void	list_moved(FILE *stream, const json_t *rows);
 /* Print one audit record: the actor, action, object, outcome and reason. */
 void	list_act(FILE *stream, const json_t *row);
 
-/* Print an array of JSON objects as a table with aligned columns. */
-#define LIST_COLUMNS_MAX	14
+/* columns.c: The column sets of columns.def. */
+#define LIST_COLUMNS_MAX	32
 
-/*
- * "unit" selects the format: "ms" and "ns" are Unix times, "ppm" is shown as a
- * percentage, and "flag" as yes or no.
- */
-struct list_column {
-	const char	*heading;
-	const char	*member;
-	const char	*unit;
-};
+#define COLUMNS(set)	extern const struct column_set columns_##set;
+#define LISTED(member, title, style)
+#define OPTIONAL(member, title, style)
+#define END_COLUMNS(set)
+#include "columns.def"
 
-/* Print a table, or the text "none" if there are no rows. */
-void	list_rows(FILE *stream, const struct list_column *columns,
-	    size_t count, const json_t *rows, const char *none);
-#define LIST(stream, columns, rows, none)				\
-	list_rows(stream, columns, sizeof(columns) / sizeof((columns)[0]), \
-	    rows, none)
+/* Print an array of objects as a table, or the text "none" if it is empty. */
+void	list_rows(FILE *stream, const struct column_set *columns,
+	    const json_t *rows, const char *none);
+
 /* Return the text for an empty list, or a warning if the response is stale. */
 const char *list_none(const json_t *answer, const char *none);
 

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "lib/json_get.h"
-#include "lib/util.h"
 #include "list.h"
 #include "text/fault_text.h"
 
@@ -73,7 +72,7 @@ compare_faults(const void *one, const void *other, void *context)
 
 /* Return sorted copies of the faults, adding "from" to those with a cause. */
 static json_t *
-sort_faults(const json_t *faults, bool *related)
+sort_faults(const json_t *faults)
 {
 	size_t count = json_array_size(faults), i;
 	struct drover_fault_row *rows = calloc(count + 1, sizeof(*rows));
@@ -92,10 +91,9 @@ sort_faults(const json_t *faults, bool *related)
 	all = json_array();
 	for (i = 0; i < count; i++) {
 		copy = json_copy(json_array_get(faults, places[i]));
-		if (fault_set_cause(&set, &rows[places[i]]) != NULL &&
-		    json_object_set(copy, "from",
-		    json_object_get(copy, "cause")) == 0)
-			*related = true;
+		if (fault_set_cause(&set, &rows[places[i]]) != NULL)
+			(void)json_object_set(copy, "from",
+			    json_object_get(copy, "cause"));
 		(void)json_array_append_new(all, copy);
 	}
 out:
@@ -107,23 +105,10 @@ out:
 void
 list_faults(FILE *stream, const json_t *answer)
 {
-	static const struct list_column all[] = {
-		{ "FAULT", "id", "" }, { "state", "state", "" },
-		{ "severity", "severity", "" }, { "class", "class", "" },
-		{ "target", "target", "" }, { "device", "device", "" },
-		{ "since", "first_wall_ms", "ms" }, { "from", "from", "" },
-		{ "what", "text", "" },
-	};
 	const json_t *rows = json_object_get(answer, "faults");
-	struct list_column columns[LIST_COLUMNS_MAX];
-	bool related = false;
-	json_t *ordered = sort_faults(rows, &related);
-	size_t count = 0, i;
+	json_t *ordered = sort_faults(rows);
 
-	for (i = 0; i < ARRAY_SIZE(all); i++)
-		if (related || strcmp(all[i].member, "from") != 0)
-			columns[count++] = all[i];
-	list_rows(stream, columns, count, ordered != NULL ? ordered : rows,
+	list_rows(stream, &columns_faults, ordered != NULL ? ordered : rows,
 	    list_none(answer, "no faults"));
 	json_decref(ordered);
 }

@@ -56,11 +56,6 @@ print_move(FILE *stream, const char *model, const json_t *move)
 void
 list_placements(FILE *stream, const json_t *answer)
 {
-	static const struct list_column columns[] = {
-		{ "MODEL", "model", "" }, { "wanted", "wanted", "" },
-		{ "labels", "labels", "" }, { "idle s", "idle", "" },
-		{ "who", "who", "" }, { "ready", "ready", "" },
-	};
 	const json_t *all = json_object_get(answer, "placements");
 	const char *before = "\n";
 	json_t *rows = json_deep_copy(all), *row, *moves, *move;
@@ -76,7 +71,7 @@ list_placements(FILE *stream, const json_t *answer)
 		(void)json_object_set_new(row, "idle", json_integer(
 		    json_get_integer(row, "idle_ms") / 1000));
 	}
-	LIST(stream, columns, rows,
+	list_rows(stream, &columns_placements, rows,
 	    "no placement rules; see drover-placement(7)");
 	json_array_foreach(all, i, row) {
 		moves = json_object_get(row, "moves");

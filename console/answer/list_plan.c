@@ -84,15 +84,7 @@ print_head(FILE *stream, const json_t *answer, const json_t *plan,
 void
 list_plan_arms(FILE *stream, const json_t *list)
 {
-	static const struct list_column arms[] = {
-		{ "STRATEGY", "strategy", "" }, { "tried", "tried", "" },
-		{ "helped", "helped", "" }, { "low", "low", "" },
-		{ "high", "high", "" }, { "cost", "cost", "" },
-		{ "risk", "risk", "" }, { "score", "score", "" },
-		{ "not now", "barred", "" },
-	};
-
-	LIST(stream, arms, list, "");
+	list_rows(stream, &columns_plan_arms, list, "");
 }
 
 /*
@@ -120,37 +112,20 @@ add_undo_numbers(const json_t *steps)
 void
 list_steps_to_be(FILE *stream, const json_t *list)
 {
-	static const struct list_column steps[] = {
-		{ "STEP", "n", "" }, { "operation", "operation", "" },
-		{ "target", "target", "" }, { "argument", "argument", "" },
-		{ "undoes", "undo", "" }, { "note", "result", "" },
-	};
-
 	add_undo_numbers(list);
-	LIST(stream, steps, list, "no steps");
+	list_rows(stream, &columns_previewed_steps, list, "no steps");
 }
 
 static void
 list_steps(FILE *stream, const json_t *list)
 {
-	static const struct list_column steps[] = {
-		{ "STEP", "n", "" }, { "state", "state", "" },
-		{ "operation", "operation", "" }, { "target", "target", "" },
-		{ "argument", "argument", "" }, { "undoes", "undo", "" },
-		{ "result", "result", "" },
-	};
-
 	add_undo_numbers(list);
-	LIST(stream, steps, list, "no steps");
+	list_rows(stream, &columns_steps, list, "no steps");
 }
 
 void
 list_plan(FILE *stream, const json_t *answer)
 {
-	static const struct list_column approvals[] = {
-		{ "APPROVED BY", "who", "" }, { "when", "wall_ms", "ms" },
-		{ "note", "note", "" },
-	};
 	json_t *plan = json_array_get(json_object_get(answer, "plans"), 0);
 	const char *text = json_get_string(plan, "why");
 	json_t *why = text == NULL ? NULL : json_loads(text, 0, NULL);
@@ -162,7 +137,8 @@ list_plan(FILE *stream, const json_t *answer)
 		list_plan_arms(stream, json_object_get(why, "arms"));
 		fputc('\n', stream);
 	}
-	LIST(stream, approvals, json_object_get(answer, "approvals"),
+	list_rows(stream, &columns_approvals,
+	    json_object_get(answer, "approvals"),
 	    "no approvals yet");
 	json_decref(why);
 }
@@ -170,21 +146,12 @@ list_plan(FILE *stream, const json_t *answer)
 void
 list_simulation(FILE *stream, const json_t *answer)
 {
-	static const struct list_column plans[] = {
-		{ "PLAN", "id", "" }, { "strategy", "strategy", "" },
-		{ "target", "target", "" }, { "mode", "mode", "" },
-		{ "risk", "risk", "" }, { "why", "reason", "" },
-	};
-	static const struct list_column guards[] = {
-		{ "GUARD", "guard", "" }, { "name", "name", "" },
-		{ "lets it", "lets", "" }, { "have", "have", "" },
-		{ "need", "need", "" }, { "reason", "reason", "" },
-	};
 	const json_t *act, *plan;
 	size_t i;
 	char old[LIST_WORD_BYTES];
 
-	LIST(stream, plans, json_object_get(answer, "plans"),
+	list_rows(stream, &columns_simulated_plans,
+	    json_object_get(answer, "plans"),
 	    "no plan would be made");
 	json_array_foreach(json_object_get(answer, "plans"), i, plan) {
 		if (json_object_get(plan, "impact") == NULL)
@@ -195,7 +162,8 @@ list_simulation(FILE *stream, const json_t *answer)
 	}
 	fputc('\n', stream);
 	if (json_array_size(json_object_get(answer, "guards")) > 0) {
-		LIST(stream, guards, json_object_get(answer, "guards"), "");
+		list_rows(stream, &columns_guards,
+		    json_object_get(answer, "guards"), "");
 		fputc('\n', stream);
 	}
 	json_array_foreach(json_object_get(answer, "acts"), i, act) {

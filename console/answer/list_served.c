@@ -26,16 +26,10 @@ format_value(const json_t *row, const char *member, char text[FIGURE_BYTES])
 static const char *
 format_span(const json_t *row, const char *member, char text[FIGURE_BYTES])
 {
-	const json_t *what = json_object_get(row, member);
-	double ms = json_number_value(what);
+	struct value value = field_read(field_find("request", member),
+	    json_object_get(row, member));
 
-	if (!json_is_number(what))
-		return strcpy(text, "-");
-	if (ms < 999.5)
-		snprintf(text, FIGURE_BYTES, "%.0f ms", ms);
-	else
-		snprintf(text, FIGURE_BYTES, "%.2f s", ms / 1000);
-	return text;
+	return value_format(text, FIGURE_BYTES, &value, STYLE_LATENCY);
 }
 
 static bool

@@ -2,46 +2,41 @@
 #include <string.h>
 
 #include "lib/json_get.h"
-#include "lib/util.h"
 #include "list.h"
 
-#define DIMENSIONS	5
-#define COLUMNS_MAX	(DIMENSIONS + ARRAY_SIZE(figures) + 1)
-
-static const struct list_column figures[] = {
-	{ "requests", "requests", "" }, { "errors", "errors", "" },
-	{ "tokens in", "prompt_tokens", "" },
-	{ "tokens out", "output_tokens", "" }, { "ttft ms", "ttft_ms", "" },
-	{ "total ms", "duration_ms", "" }, { "cached", "cached", "" },
-	{ "est. Wh", "estimated_wh", "" }, { "est. cost", "estimated_cost", "" }
-};
-
-static size_t
-get_columns(const json_t *answer, struct list_column *columns)
+/* The estimates are shown only if the total has them. */
+static bool
+has_figure(const json_t *answer, const struct column *column)
 {
-	static const struct list_column known[DIMENSIONS] = {
-		{ "KEY", "key", "" }, { "MODEL", "model", "" },
-		{ "DAY", "day", "" }, { "MONTH", "month", "" },
-		{ "NODE", "node", "" },
-	};
-	size_t count = 0, i, j;
-	json_t *name;
+	const json_t *total = json_object_get(json_object_get(answer, "total"),
+	    column->name);
 
-	json_array_foreach(json_object_get(answer, "by"), i, name)
-		for (j = 0; j < DIMENSIONS && count < DIMENSIONS; j++)
-			if (json_is_string(name) && strcmp(known[j].member,
+	return !column->optional || json_is_real(total) ||
+	    json_integer_value(total) > 0;
+}
+
+/* Select the dimensions that the report is grouped by, and then its figures. */
+static struct column_set
+select_columns(const json_t *answer, struct column columns[LIST_COLUMNS_MAX])
+{
+	const struct column_set *dimensions = &columns_usage_dimensions;
+	const struct column_set *figures = &columns_usage_figures;
+	int count = 0;
+	json_t *name;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "by"), i, name) {
+		if (!json_is_string(name) || count == dimensions->count)
+			continue;
+		for (int j = 0; j < dimensions->count; j++)
+			if (strcmp(dimensions->column[j].name,
 			    json_string_value(name)) == 0)
-				columns[count++] = known[j];
-	memcpy(columns + count, figures, sizeof(figures));
-	/* Omit the energy and its cost if they are not known. */
-	for (count += ARRAY_SIZE(figures), i = 0; i < 2; i++)
-		count -= !json_is_real(json_object_get(json_object_get(answer,
-		    "total"), columns[count - 1].member));
-	if (json_get_integer(json_object_get(answer, "total"),
-	    "estimated_tokens") > 0)
-		columns[count++] = (struct list_column){ "est. tokens",
-			"estimated_tokens", "" };
-	return count;
+				columns[count++] = dimensions->column[j];
+	}
+	for (int j = 0; j < figures->count; j++)
+		if (has_figure(answer, &figures->column[j]))
+			columns[count++] = figures->column[j];
+	return (struct column_set){ columns, count };
 }
 
 void
@@ -58,20 +53,20 @@ list_usage_missing(FILE *stream, const json_t *answer)
 void
 list_usage(FILE *stream, const json_t *answer)
 {
-	struct list_column columns[COLUMNS_MAX];
+	struct column columns[LIST_COLUMNS_MAX] = { 0 };
 	json_t *rows = json_copy(json_object_get(answer, "usage"));
 	json_t *total = json_copy(json_object_get(answer, "total"));
-	size_t count = get_columns(answer, columns);
+	struct column_set set = select_columns(answer, columns);
 	bool complete = json_get_flag(answer, "complete");
 
 	fprintf(stream, "Usage from %s to %s (whole days, UTC)%s\n",
 	    LIST_WORD(answer, "since"), LIST_WORD(answer, "until"),
 	    complete ? "" : ", INCOMPLETE: see the last lines");
-	json_object_set_new(total, columns[0].member, json_string(complete ?
+	json_object_set_new(total, columns[0].name, json_string(complete ?
 	    "TOTAL" : "PARTIAL"));
 	if (json_array_size(rows) > 1)
 		json_array_append(rows, total);
-	list_rows(stream, columns, count, rows, "no requests");
+	list_rows(stream, &set, rows, "no requests");
 	list_usage_missing(stream, answer);
 	json_decref(total);
 	json_decref(rows);
@@ -101,19 +96,19 @@ print_text(FILE *stream, const char *text)
 void
 list_usage_csv(FILE *stream, const json_t *answer)
 {
-	struct list_column columns[COLUMNS_MAX];
-	size_t count = get_columns(answer, columns), i, j;
+	struct column columns[LIST_COLUMNS_MAX] = { 0 };
+	size_t count = (size_t)select_columns(answer, columns).count, i, j;
 	json_t *row, *value;
 
 	for (j = 0; j < count; j++)
-		fprintf(stream, "%s,", columns[j].member);
+		fprintf(stream, "%s,", columns[j].name);
 	fputs("complete\n", stream);
 	json_array_foreach(json_object_get(answer, "usage"), i, row) {
 		for (j = 0; j < count; j++) {
-			value = json_object_get(row, columns[j].member);
+			value = json_object_get(row, columns[j].name);
 			if (json_is_string(value))
 				print_text(stream,
-				    LIST_WORD(row, columns[j].member));
+				    LIST_WORD(row, columns[j].name));
 			else if (json_is_integer(value))
 				fprintf(stream, "%" JSON_INTEGER_FORMAT,
 				    json_integer_value(value));

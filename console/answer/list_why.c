@@ -78,30 +78,18 @@ print_policy_classes(FILE *stream, const json_t *policy)
 void
 list_policies(FILE *stream, const json_t *answer)
 {
-	static const struct list_column policies[] = {
-		{ "POLICY", "name", "" }, { "class", "class", "" },
-		{ "stage", "stage", "" }, { "auto to", "auto_below", "" },
-		{ "veto to", "veto_below", "" },
-		{ "two from", "two_from", "" },
-		{ "allows", "allow", "" },
-	};
-	static const struct list_column suggestions[] = {
-		{ "WELL KNOWN", "class", "" },
-		{ "strategy", "strategy", "" }, { "stage", "stage", "" },
-		{ "could be", "next", "" },
-	};
 	const json_t *list = json_object_get(answer, "policies");
 	const json_t *policy;
 	size_t i;
 
-	LIST(stream, policies, list, "");
+	list_rows(stream, &columns_policies, list, "");
 	fputc('\n', stream);
 	json_array_foreach(list, i, policy)
 		print_policy_classes(stream, policy);
 	list = json_object_get(answer, "suggestions");
 	if (json_array_size(list) > 0) {
 		fputc('\n', stream);
-		LIST(stream, suggestions, list, "");
+		list_rows(stream, &columns_suggestions, list, "");
 	}
 }
 
@@ -112,12 +100,6 @@ list_policies(FILE *stream, const json_t *answer)
 void
 list_notify(FILE *stream, const json_t *answer)
 {
-	static const struct list_column columns[] = {
-		{ "RECEIVER", "name", "" }, { "to", "to", "" },
-		{ "from", "severity", "" }, { "class", "class", "" },
-		{ "node", "node", "" }, { "last sent", "last_ms", "ms" },
-		{ "state", "state", "" },
-	};
 	json_t *list = json_object_get(answer, "notify"), *row;
 	const char *problem;
 	size_t i;
@@ -133,5 +115,5 @@ list_notify(FILE *stream, const json_t *answer)
 		    problem : json_get_integer(row,
 		    "last_ms") != 0 ? "arrived" : "-"));
 	}
-	LIST(stream, columns, list, "");
+	list_rows(stream, &columns_receivers, list, "");
 }

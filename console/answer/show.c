@@ -1,121 +1,14 @@
-#include <ctype.h>
 #include <string.h>
 
-#include "aligned.h"
 #include "answer.h"
 #include "field.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "text.h"
+#include "text/table.h"
 
-#define SHOW_COLUMNS_MAX	32
 #define SHOW_DEPTH_MAX		8
 #define SHOW_KEY_BYTES		256
-
-struct shown_column {
-	const struct segment_column	*field;
-	struct aligned_cell	 cell;
-	char			 heading[64];
-};
-
-/* As in droverstat, the name column is headed by the name of the table. */
-static void
-format_heading(char heading[64], const char *table,
-    const struct segment_column *field)
-{
-	size_t i;
-
-	if (strcmp(field->name, "name") != 0) {
-		str_copy(heading, 64, field->name);
-		return;
-	}
-	str_copy(heading, 64, table);
-	for (i = 0; heading[i] != '\0'; i++)
-		heading[i] = (char)toupper((unsigned char)heading[i]);
-}
-
-/*
- * Return the width of a column, or 0 if it is empty in every row. With no rows,
- * return the width of the heading.
- */
-static int
-measure_column(const struct segment_column *field, const char *heading,
-    const json_t *rows)
-{
-	int width = aligned_width(0, heading);
-	char text[FIGURE_BYTES];
-	bool present = json_array_size(rows) == 0;
-	size_t i;
-
-	for (i = 0; i < json_array_size(rows); i++) {
-		field_short(text, field, json_object_get(
-		    json_array_get(rows, i), field->name));
-		present = present || strcmp(text, "-") != 0;
-		width = aligned_width(width, text);
-	}
-	return present ? width : 0;
-}
-
-static size_t
-choose_columns(struct shown_column columns[SHOW_COLUMNS_MAX], const char *table,
-    const json_t *rows)
-{
-	const struct segment_column *field;
-	struct shown_column *column;
-	unsigned int i;
-	size_t count = 0;
-
-	for (i = 0; count < SHOW_COLUMNS_MAX &&
-	    (field = field_shown(table, i)) != NULL; i++) {
-		column = &columns[count];
-		*column = (struct shown_column){ .field = field };
-		format_heading(column->heading, table, field);
-		column->cell.figure = field_is_number(field) &&
-		    strcmp(field->unit, "ns") != 0;
-		column->cell.width = measure_column(field, column->heading,
-		    rows);
-		if (column->cell.width > 0)
-			count++;
-	}
-	if (count > 0)
-		columns[count - 1].cell.last = true;
-	return count;
-}
-
-void
-show_table(FILE *stream, const char *table, const json_t *rows)
-{
-	struct shown_column columns[SHOW_COLUMNS_MAX];
-	size_t i, row, count = choose_columns(columns, table, rows);
-	char text[FIGURE_BYTES];
-
-	for (i = 0; i < count; i++)
-		aligned_print(stream, &columns[i].cell, i == 0,
-		    columns[i].heading);
-	if (count > 0)
-		fputc('\n', stream);
-	for (row = 0; row < json_array_size(rows) && count > 0; row++) {
-		for (i = 0; i < count; i++) {
-			field_short(text, columns[i].field, json_object_get(
-			    json_array_get(rows, row),
-			    columns[i].field->name));
-			aligned_print(stream, &columns[i].cell, i == 0, text);
-		}
-		fputc('\n', stream);
-	}
-}
-
-/* Print a name and a value, padding the name by its display width. */
-static void
-show_member(FILE *stream, int width, const char *name, const char *text)
-{
-	struct aligned_cell cell = { .width = width };
-	char clean[SHOW_KEY_BYTES];
-
-	text_clean(clean, sizeof(clean), name);
-	aligned_print(stream, &cell, true, clean);
-	fprintf(stream, " %s\n", text);
-}
 
 void
 show_row(FILE *stream, const char *table, const json_t *row)
@@ -129,7 +22,7 @@ show_row(FILE *stream, const char *table, const json_t *row)
 			continue;
 		field_exact(text, field_find(table, key), value);
 		fputs("  ", stream);
-		show_member(stream, 24, key, text);
+		table_print_pair(stream, 24, key, text);
 	}
 }
 
@@ -153,7 +46,7 @@ show_members(FILE *stream, const json_t *object, const char *before, int depth)
 			    json_array_size(value));
 		else
 			field_short(text, NULL, value);
-		show_member(stream, 26, key, text);
+		table_print_pair(stream, 26, key, text);
 	}
 }
 

@@ -10,6 +10,8 @@
 
 #include <drover/segment.h>
 
+#include "text/table.h"
+
 #include "openmetrics.h"
 
 /*
@@ -111,8 +113,10 @@ int	source_status(const struct stat_source *source);
 struct selection_table {
 	struct drover_table	 table;
 	struct drover_column	*columns;
-	/* maximum width printed so far */
-	int			*widths;
+	/* How each column is printed.  Its width is the maximum so far. */
+	struct column		*formats;
+	char			(*titles)[TABLE_TITLE_BYTES];
+	struct placed		*placed;
 	uint32_t		 count;
 	bool			 chosen;	/* columns were named with -c */
 	bool			 sorted;

@@ -8,7 +8,7 @@
 #include "droverstat.h"
 #include "segment_json.h"
 #include "text.h"
-#include "value.h"
+#include "segment_value.h"
 
 /* Escape non-ASCII characters so that they cannot control a terminal. */
 #define JSON_FLAGS	(JSON_ENSURE_ASCII | JSON_REAL_PRECISION(15))

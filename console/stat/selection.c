@@ -8,15 +8,7 @@
 
 #include "openmetrics.h"
 #include "droverstat.h"
-
-static const struct shown {
-	const char	*table;
-	const char	*column;
-} shown[] = {
-#define SHOWN(table, column)	{ table, column },
-#include <drover/tables/shown.def>
-#undef SHOWN
-};
+#include "segment_value.h"
 
 static int
 report_no_memory(void)
@@ -29,17 +21,11 @@ static int
 add_column(struct selection_table *to, const struct drover_column *column)
 {
 	struct drover_column *more;
-	int *widths;
 
 	more = realloc(to->columns, (to->count + 1) * sizeof(*more));
 	if (more == NULL)
 		return report_no_memory();
 	to->columns = more;
-	widths = realloc(to->widths, (to->count + 1) * sizeof(*widths));
-	if (widths == NULL)
-		return report_no_memory();
-	to->widths = widths;
-	widths[to->count] = 0;
 	more[to->count++] = *column;
 	return 0;
 }
@@ -65,17 +51,44 @@ add_default_columns(struct selection_table *to,
     const struct drover_segment *segment)
 {
 	struct drover_column column;
-	size_t i;
+	const char *name;
 	int status = 0;
 
-	for (i = 0; status == 0 && i < ARRAY_SIZE(shown); i++)
-		if (strcmp(shown[i].table, to->table.name) == 0 &&
-		    drover_column_find(segment, to->table.index,
-		    shown[i].column, &column) == 0)
+	for (unsigned int i = 0; status == 0; i++) {
+		name = table_default_column(to->table.name, i);
+		if (name == NULL)
+			break;
+		if (drover_column_find(segment, to->table.index, name,
+		    &column) == 0)
 			status = add_column(to, &column);
+	}
 	if (status == 0 && to->count == 0)
 		status = add_all_columns(to, segment);
 	return status;
+}
+
+/* Describe the selected columns for text/table.c. */
+static int
+add_formats(struct selection_table *to)
+{
+	to->formats = calloc(to->count + 1, sizeof(*to->formats));
+	to->titles = calloc(to->count + 1, sizeof(*to->titles));
+	to->placed = calloc(to->count + 1, sizeof(*to->placed));
+	if (to->formats == NULL || to->titles == NULL || to->placed == NULL)
+		return report_no_memory();
+	for (uint32_t i = 0; i < to->count; i++) {
+		const struct drover_column *column = &to->columns[i];
+
+		to->formats[i] = (struct column){
+			.name = column->name,
+			.title = table_format_title(to->titles[i],
+			    to->table.name, column->name),
+			.align = column_is_text(column) ? ALIGN_LEFT :
+			    ALIGN_RIGHT,
+			.style = STYLE_ROUNDED,
+		};
+	}
+	return 0;
 }
 
 static struct selection_table *
@@ -330,6 +343,8 @@ selection_make(struct stat_selection *selection,
 		status = fill_columns(&choice);
 	if (status == 0 && options->sort != NULL)
 		status = choose_sort(&choice, options->sort);
+	for (uint32_t i = 0; status == 0 && i < selection->count; i++)
+		status = add_formats(&selection->tables[i]);
 	if (status != 0)
 		selection_free(selection);
 	return status;
@@ -342,7 +357,9 @@ selection_free(struct stat_selection *selection)
 
 	for (i = 0; i < selection->count; i++) {
 		free(selection->tables[i].columns);
-		free(selection->tables[i].widths);
+		free(selection->tables[i].formats);
+		free(selection->tables[i].titles);
+		free(selection->tables[i].placed);
 	}
 	selection->count = 0;
 }

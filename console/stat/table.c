@@ -4,12 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "aligned.h"
 #include "fault_text.h"
 #include "lib/str.h"
 #include "droverstat.h"
 #include "text.h"
-#include "value.h"
+#include "segment_value.h"
 
 static void
 to_upper_case(char *text)
@@ -45,70 +44,39 @@ output_state(FILE *stream, const struct stat_source *source)
 	    "was replaced");
 }
 
-/* Format a cell, or the heading of its column if "row" is NULL. */
-static const char *
-cell_text(char text[VALUE_BYTES], const struct selection_table *table,
-    uint32_t column, const struct drover_segment *segment, const void *row)
+/* The source of a printed table. */
+struct segment_rows {
+	const struct drover_segment	*segment;
+	const struct drover_column	*columns;
+	const void			**rows;
+	char				 buffer[VALUE_BYTES];
+};
+
+static struct value
+get_cell(void *source, size_t row, int column)
 {
-	if (row != NULL) {
-		value_short(text, segment, &table->columns[column], row);
-	} else if (strcmp(table->columns[column].name, "name") == 0) {
-		text_clean(text, VALUE_BYTES, table->table.name);
-		to_upper_case(text);
-	} else
-		text_clean(text, VALUE_BYTES, table->columns[column].name);
-	return text;
+	struct segment_rows *rows = source;
+
+	return segment_value_read(rows->segment, &rows->columns[column],
+	    rows->rows[row], rows->buffer);
 }
 
-static void
-measure_columns(struct selection_table *table,
-    const struct drover_segment *segment, const void **rows, uint32_t count)
+/* Collect the rows of a selected table.  The caller frees rows->rows. */
+static struct table
+open_table(const struct selection_table *selected,
+    const struct drover_snapshot *snapshot, struct segment_rows *rows)
 {
-	char text[VALUE_BYTES];
+	uint32_t count;
 
-	for (uint32_t column = 0; column < table->count; column++)
-		for (uint32_t i = 0; i <= count; i++)
-			table->widths[column] = aligned_width(
-			    table->widths[column], cell_text(text, table,
-			    column, segment, i < count ? rows[i] : NULL));
-}
-
-static void
-print_row(FILE *stream, const struct selection_table *table,
-    const struct drover_segment *segment, const void *row)
-{
-	char text[VALUE_BYTES];
-	uint32_t column;
-
-	for (column = 0; column < table->count; column++) {
-		struct aligned_cell cell = { .width = table->widths[column],
-			.figure = !column_is_text(&table->columns[column]),
-			.last = column + 1 == table->count };
-
-		aligned_print(stream, &cell, column == 0,
-		    cell_text(text, table, column, segment, row));
-	}
-	fputc('\n', stream);
-}
-
-/* Drop columns that have no values, unless they were requested with -c. */
-static void
-drop_empty_columns(struct selection_table *table,
-    const struct drover_segment *segment, const void **rows, uint32_t count)
-{
-	char text[VALUE_BYTES];
-	uint32_t column, kept = 0;
-
-	if (table->chosen || count == 0)
-		return;
-	for (column = 0; column < table->count; column++)
-		for (uint32_t i = 0; i < count; i++)
-			if (strcmp(cell_text(text, table, column, segment,
-			    rows[i]), "-") != 0) {
-				table->columns[kept++] = table->columns[column];
-				break;
-			}
-	table->count = kept;
+	rows->columns = selected->columns;
+	rows->rows = selection_rows(selected, snapshot, &count);
+	return (struct table){
+		.columns = { selected->formats, (int)selected->count },
+		.row_count = count,
+		.get = get_cell,
+		.source = rows,
+		.placed = selected->placed,
+	};
 }
 
 /* An empty table is omitted unless it is the only one selected. */
@@ -116,26 +84,24 @@ void
 output_table(FILE *stream, const struct stat_source *source,
     struct stat_selection *selection)
 {
+	struct segment_rows rows = { .segment = source->image };
 	struct drover_snapshot snapshot;
-	struct selection_table *table;
-	const void **rows;
-	uint32_t i, row, count, blocks = 0;
+	uint32_t blocks = 0;
 
 	if (drover_snapshot_begin(source->image, &snapshot) != 0)
 		return;
-	for (i = 0; i < selection->count; i++) {
-		table = &selection->tables[i];
-		rows = selection_rows(table, &snapshot, &count);
-		if (count > 0 || selection->count == 1) {
+	for (uint32_t i = 0; i < selection->count; i++) {
+		struct selection_table *selected = &selection->tables[i];
+		struct table table = open_table(selected, &snapshot, &rows);
+
+		for (uint32_t j = 0; j < selected->count; j++)
+			selected->formats[j].optional = !selected->chosen;
+		if (table.row_count > 0 || selection->count == 1) {
 			if (blocks++ > 0)
 				fputc('\n', stream);
-			drop_empty_columns(table, source->image, rows, count);
-			measure_columns(table, source->image, rows, count);
-			print_row(stream, table, source->image, NULL);
+			table_print(stream, &table);
 		}
-		for (row = 0; row < count; row++)
-			print_row(stream, table, source->image, rows[row]);
-		free(rows);
+		free(rows.rows);
 	}
 }
 
@@ -143,29 +109,32 @@ void
 output_follow(FILE *stream, const struct stat_source *source,
     struct stat_selection *selection, bool with_heading)
 {
+	struct segment_rows rows = { .segment = source->image };
 	struct drover_snapshot snapshot;
-	struct selection_table *table;
 	char now[VALUE_BYTES];
-	const void **rows;
-	uint32_t i, row, count;
 
 	if (drover_snapshot_begin(source->image, &snapshot) != 0)
 		return;
 	figure_time(now, source->time_ns);
-	for (i = 0; i < selection->count; i++) {
-		table = &selection->tables[i];
-		rows = selection_rows(table, &snapshot, &count);
-		measure_columns(table, source->image, rows, count);
+	for (uint32_t i = 0; i < selection->count; i++) {
+		struct selection_table *selected = &selection->tables[i];
+		struct table table = open_table(selected, &snapshot, &rows);
+
+		table_measure(&table);
+		/* Columns never shrink, so that successive lines align. */
+		for (int j = 0; j < table.placed_count; j++)
+			selected->formats[table.placed[j].column].width =
+			    table.placed[j].width;
 		if (with_heading || selection->count > 1) {
 			fputs("TIME      ", stream);
-			print_row(stream, table, source->image, NULL);
+			table_print_titles(stream, &table);
 		}
-		for (row = 0; row < count; row++) {
+		for (size_t row = 0; row < table.row_count; row++) {
 			fprintf(stream, "%.8s  ", strlen(now) > 11 ?
 			    now + 11 : now);
-			print_row(stream, table, source->image, rows[row]);
+			table_print_row(stream, &table, row);
 		}
-		free(rows);
+		free(rows.rows);
 	}
 }
 
@@ -175,7 +144,8 @@ print_row_title(FILE *stream, const struct drover_segment *segment,
     const struct drover_table *table, const void *row)
 {
 	struct drover_column column;
-	char text[VALUE_BYTES];
+	char buffer[VALUE_BYTES], text[VALUE_BYTES];
+	struct value value;
 	uint32_t i;
 
 	text_clean(text, sizeof(text), table->name);
@@ -185,7 +155,8 @@ print_row_title(FILE *stream, const struct drover_segment *segment,
 		    &column) != 0 ||
 		    column.semantics != DROVER_SEMANTICS_ID)
 			continue;
-		value_short(text, segment, &column, row);
+		value = segment_value_read(segment, &column, row, buffer);
+		value_format(text, sizeof(text), &value, STYLE_ROUNDED);
 		fprintf(stream, " %s", text);
 	}
 	fputc('\n', stream);
@@ -195,14 +166,16 @@ static void
 print_row_values(FILE *stream, const struct drover_segment *segment,
     const struct selection_table *table, const void *row)
 {
-	char name[VALUE_BYTES], text[VALUE_BYTES];
-	uint32_t column;
+	char buffer[VALUE_BYTES], text[VALUE_BYTES];
+	struct value value;
 
 	print_row_title(stream, segment, &table->table, row);
-	for (column = 0; column < table->count; column++) {
-		text_clean(name, sizeof(name), table->columns[column].name);
-		value_exact(text, segment, &table->columns[column], row);
-		fprintf(stream, "  %-24s %s\n", name, text);
+	for (uint32_t i = 0; i < table->count; i++) {
+		value = segment_value_read(segment, &table->columns[i], row,
+		    buffer);
+		value_format(text, sizeof(text), &value, STYLE_EXACT);
+		fputs("  ", stream);
+		table_print_pair(stream, 24, table->columns[i].name, text);
 	}
 }
 

@@ -20,6 +20,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "text/figure.h"
+#include "text/value.h"
 
 #define PARTIAL_S	86400
 /* The number of digest digits that Ollama displays. */
@@ -226,12 +227,14 @@ garbage_format(const struct garbage *found, const char *verb, char *text,
 	size_t length;
 	long long i;
 
-	figure_short(figure, "bytes", false, (double)found->bytes);
+	value_format_real(figure, sizeof(figure), (double)found->bytes,
+	    UNIT_bytes, STYLE_ROUNDED);
 	length = (size_t)snprintf(text, size,
 	    "%s %lld file%s, %lld bytes (%.12s)", verb, found->files,
 	    found->files == 1 ? "" : "s", found->bytes, figure);
 	for (i = 0; i < found->files && i < GARBAGE_NAMED; i++, file++) {
-		figure_short(figure, "bytes", false, (double)file->bytes);
+		value_format_real(figure, sizeof(figure), (double)file->bytes,
+		    UNIT_bytes, STYLE_ROUNDED);
 		snprintf(item, sizeof(item), "%s %.47s (%.12s)",
 		    i == 0 ? ":" : ",", file->name, figure);
 		if (length + strlen(item) + MORE_BYTES > size)

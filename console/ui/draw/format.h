@@ -9,13 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The units used in tables/metrics_*.def. */
-enum unit {
-	UNIT_none, UNIT_percent, UNIT_bytes, UNIT_bytes_per_s, UNIT_per_s,
-	UNIT_count, UNIT_ms, UNIT_us, UNIT_ns, UNIT_seconds, UNIT_celsius,
-	UNIT_tasks, UNIT_watts, UNIT_mhz, UNIT_flag, UNIT_bits,
-	UNIT_bits_per_s, UNIT_code, UNIT_tokens
-};
+#include "text/value.h"
 
 #define FORMAT_BYTES	24
 

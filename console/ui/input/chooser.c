@@ -48,7 +48,8 @@ choose_sort(struct ui *ui, int column)
 		order->descending = !order->descending;
 	else
 		order->descending = sheet == NULL ?
-		    node_column_falls(column) : !sheet->columns[column].text;
+		    node_column_falls(column) :
+		    !table_view_is_text(sheet, column);
 	order->column = column;
 	ui->list[ui->screen].frozen = 0;
 	list_begin(&ui->list[ui->screen]);

@@ -41,7 +41,8 @@ set_sort(struct ui *ui, int count, char **words)
 		order->descending = strcmp(words[2], "down") == 0;
 	else
 		order->descending = sheet == NULL ?
-		    node_column_falls(column) : !sheet->columns[column].text;
+		    node_column_falls(column) :
+		    !table_view_is_text(sheet, column);
 	order->column = column;
 	ui->list[screen].frozen = 0;
 	list_begin(&ui->list[screen]);

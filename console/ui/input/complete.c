@@ -91,9 +91,9 @@ offer_words(struct completion *completion, const struct model *model,
 		if (completion->sheet == NULL)
 			offer_words(completion, model, WORDS_COLUMNS);
 		for (i = 0; completion->sheet != NULL &&
-		    i < completion->sheet->count; i++)
+		    i < completion->sheet->columns->count; i++)
 			offer_word(completion,
-			    completion->sheet->columns[i].name);
+			    completion->sheet->columns->column[i].name);
 		break;
 	case WORDS_NODES:
 		offer_nodes(completion, model);

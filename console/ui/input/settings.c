@@ -106,7 +106,7 @@ write_order(const struct ui *ui, int screen, FILE *file)
 	const struct table_view *sheet = views[screen]->sheet;
 
 	fprintf(file, "%s\nsort %s %s\n", screen_names[screen],
-	    sheet->columns[ui->order[screen].column].name,
+	    sheet->columns->column[ui->order[screen].column].name,
 	    ui->order[screen].descending ? "down" : "up");
 }
 

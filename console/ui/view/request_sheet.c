@@ -7,46 +7,6 @@
 
 #define FIRST		1e15	/* larger than any age in ms */
 
-enum request_column { REQUEST_STATE, REQUEST_AGE, REQUEST_MODEL,
-	REQUEST_STATUS, REQUEST_BACKEND, REQUEST_KEY, REQUEST_WAIT,
-	REQUEST_TTFT, REQUEST_TOKENS, REQUEST_SPEED, REQUEST_PROMPT,
-	REQUEST_ATTEMPTS, REQUEST_ENDPOINT, REQUEST_ID, REQUEST_WHY,
-	REQUEST_COLUMNS };
-
-static const struct column columns[REQUEST_COLUMNS] = {
-	[REQUEST_STATE] = {"state", "STATE",
-	    "state; active requests sort first", 11, 0, 0,
-	    true},
-	[REQUEST_AGE] = {"age", "AGE", "time since arrival", 6, 0, 3, false},
-	[REQUEST_MODEL] = {"model", "MODEL", "requested model", 14,
-	    32, 1, true},
-	[REQUEST_STATUS] = {"status", "HTTP", "HTTP status of the response",
-	    4, 0, 2, false},
-	[REQUEST_BACKEND] = {"backend", "BACKEND",
-	    "last node and backend tried", 12, 28, 4, true},
-	[REQUEST_KEY] = {"key", "KEY",
-	    "caller: key, account or address", 8, 20, 7, true},
-	[REQUEST_WAIT] = {"wait", "WAIT", "time spent waiting for a slot", 6,
-	    0, 6, false},
-	[REQUEST_TTFT] = {"ttft", "TTFT",
-	    "time to the first response byte", 6, 0, 5, false},
-	[REQUEST_TOKENS] = {"tokens", "TOKENS", "tokens generated",
-	    6, 0, 8, false},
-	[REQUEST_SPEED] = {"speed", "TOK/S", "tokens per second", 5, 0, 9,
-	    false},
-	[REQUEST_PROMPT] = {"prompt", "PROMPT", "tokens in the prompt", 6, 0,
-	    10, false},
-	[REQUEST_ATTEMPTS] = {"attempts", "TRIED",
-	    "number of backends tried", 5, 0, 11, false},
-	[REQUEST_ENDPOINT] = {"endpoint", "ASKED", "API endpoint", 9, 20,
-	    13, true},
-	[REQUEST_ID] = {"id", "ID", "request ID", 12, 36,
-	    14, true},
-	[REQUEST_WHY] = {"why", "WHY",
-	    "routing reason, or the error", 16, 128, 12,
-	    true},
-};
-
 bool
 request_is_over(const struct drover_request_row *row)
 {
@@ -164,5 +124,5 @@ fill_cell(const struct model *model, const void *of, int column,
 	}
 }
 
-const struct table_view request_sheet = {columns, REQUEST_COLUMNS,
+const struct table_view request_sheet = {&sheet_columns_request,
 	DROVER_TABLE_REQUEST, fill_cell, REQUEST_STATE};

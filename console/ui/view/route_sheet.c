@@ -8,41 +8,6 @@
 #include "text.h"
 #include "view/table_view.h"
 
-enum route_column { ROUTE_BACKEND, ROUTE_BREAKER, ROUTE_SLOTS,
-	ROUTE_REQUESTS, ROUTE_TOKENS, ROUTE_TTFT, ROUTE_TTFT_90, ROUTE_TPOT,
-	ROUTE_TPOT_90, ROUTE_GIVEN, ROUTE_FAILED, ROUTE_VERSION,
-	ROUTE_COLUMNS };
-
-static const struct column columns[ROUTE_COLUMNS] = {
-	[ROUTE_BACKEND] = {"backend", "BACKEND", "node and backend", 14, 32,
-	    0, true},
-	[ROUTE_BREAKER] = {"breaker", "BREAKER",
-	    "circuit breaker state", 11, 0, 1, true},
-	[ROUTE_SLOTS] = {"slots", "SLOTS",
-	    "requests in flight / limit", 5, 0,
-	    2, false},
-	[ROUTE_REQUESTS] = {"requests", "REQ/S", "requests per second", 5, 0,
-	    7, false},
-	[ROUTE_TOKENS] = {"tokens", "TOK/S", "tokens per second", 5, 0, 5,
-	    false},
-	[ROUTE_TTFT] = {"ttft", "TTFT", "time to first token, median", 6,
-	    0, 6, false},
-	[ROUTE_TTFT_90] = {"ttft90", "P90", "time to first token, p90", 6, 0, 8,
-	    false},
-	[ROUTE_TPOT] = {"tpot", "TPOT",
-	    "time per output token, median", 6, 0, 9, false},
-	[ROUTE_TPOT_90] = {"tpot90", "P90", "time per output token, p90",
-	    6, 0, 10, false},
-	[ROUTE_GIVEN] = {"given", "SENT",
-	    "requests since the router started", 6, 0, 11,
-	    false},
-	[ROUTE_FAILED] = {"failed", "FAILED",
-	    "failed requests", 6, 0, 4, false},
-	[ROUTE_VERSION] = {"version", "VERSION",
-	    "server version; ! unless most servers of its kind run it", 9, 0,
-	    10, true},
-};
-
 void
 cell_share(struct table_cell *cell, double part, double whole)
 {
@@ -241,7 +206,7 @@ route_draw_why(const struct model *model, const struct drover_route_row *row,
 	    DROVER_BREAKER_OPEN ? ROLE_MAJOR : ROLE_WARNING, why);
 }
 
-const struct table_view route_sheet = {columns, ROUTE_COLUMNS,
+const struct table_view route_sheet = {&sheet_columns_route,
 	DROVER_TABLE_ROUTE, fill_cell, ROUTE_BACKEND};
 
 static int

@@ -5,11 +5,22 @@
 
 #include "data/serving.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "state/ui.h"
-#include "text.h"
 #include "view/table_view.h"
 
-#define ROWS_MEASURED	200
+#define SHEET(set)	static const struct column set##_array[] = {
+#define SHEET_COLUMN(id, word, heading, side, min, max, order, text)	\
+	{ .name = (word), .title = (heading), .align = ALIGN_##side,	\
+	    .width = (min), .max_width = (max), .rank = (order),	\
+	    .help = (text) },
+#define END_SHEET(set)							\
+	};								\
+	_Static_assert(ARRAY_SIZE(set##_array) <= TABLE_VIEW_COLUMNS,	\
+	    "too many columns");					\
+	const struct column_set sheet_columns_##set =			\
+	    { set##_array, ARRAY_SIZE(set##_array) };
+#include "view/sheets.def"
 
 const void *
 table_view_get(const struct table_view *sheet, const struct model *model,
@@ -21,67 +32,23 @@ table_view_get(const struct table_view *sheet, const struct model *model,
 	    &model->serving.models[item->index] : NULL;
 }
 
-/* Return the gap before a column.  Headings are at least two spaces apart. */
-static int
-gap_before(const struct table_view *sheet, const bool *gone, int i)
+/* The source of a table that is being laid out. */
+struct sheet_rows {
+	const struct table_view	*sheet;
+	const struct model	*model;
+	const struct item	*items;
+	struct table_cell	 cell;
+};
+
+static struct value
+get_cell(void *source, size_t row, int column)
 {
-	const struct column *column = &sheet->columns[i], *left;
-	int before = i - 1, blank;
+	struct sheet_rows *rows = source;
 
-	while (before >= 0 && gone[before])
-		before--;
-	if (before < 0)
-		return 0;
-	left = &sheet->columns[before];
-	blank = (left->text ? left->width - (int)strlen(left->title) : 0) +
-	    (column->text ? 0 : column->width - (int)strlen(column->title));
-	return blank > 0 ? 1 : 2;
-}
-
-static int
-total_width(const struct table_view *sheet, const bool *gone)
-{
-	int i, width = TABLE_VIEW_FIRST;
-
-	for (i = 0; i < sheet->count; i++)
-		if (!gone[i])
-			width += gap_before(sheet, gone, i) +
-			    sheet->columns[i].width;
-	return width;
-}
-
-/* Return the next column to drop, or -1 if only columns of rank 0 remain. */
-static int
-find_least_needed(const struct table_view *sheet, const bool *gone)
-{
-	int i, found = -1, rank = 0;
-
-	for (i = 0; i < sheet->count; i++) {
-		if (gone[i] || sheet->columns[i].rank <= rank)
-			continue;
-		found = i;
-		rank = sheet->columns[i].rank;
-	}
-	return found;
-}
-
-/* Return the width of the longest text in the first rows of a column. */
-static int
-measure_column(const struct table_view *sheet, const struct model *model,
-    const struct item *rows, int row_count, int column)
-{
-	struct table_cell cell;
-	int i, columns, most = 0;
-
-	for (i = 0; i < row_count && i < ROWS_MEASURED; i++) {
-		cell.text = cell.made;
-		cell.glyph = GLYPHS;
-		sheet->fill(model, table_view_get(sheet, model, &rows[i]),
-		    column, &cell);
-		columns = text_columns(cell.text, false);
-		most = columns > most ? columns : most;
-	}
-	return most;
+	rows->cell = (struct table_cell){.text = rows->cell.made};
+	rows->sheet->fill(rows->model, table_view_get(rows->sheet, rows->model,
+	    &rows->items[row]), column, &rows->cell);
+	return (struct value){.type = VALUE_TEXT, .text = rows->cell.text};
 }
 
 int
@@ -89,31 +56,24 @@ table_view_place(const struct table_view *sheet, const struct model *model,
     const struct item *rows, int row_count, int width,
     struct placed placed[TABLE_VIEW_COLUMNS])
 {
-	bool gone[TABLE_VIEW_COLUMNS] = {false};
-	int i, spare, more, wanted, places = 0, x = TABLE_VIEW_FIRST;
+	struct sheet_rows source = {.sheet = sheet, .model = model,
+		.items = rows};
+	struct table table = {
+		.columns = *sheet->columns,
+		.row_count = (size_t)row_count,
+		.get = get_cell,
+		.source = &source,
+		.placed = placed,
+	};
 
-	while ((spare = width - total_width(sheet, gone)) < 0 &&
-	    (i = find_least_needed(sheet, gone)) >= 0)
-		gone[i] = true;
-	for (i = 0; i < sheet->count; i++) {
-		const struct column *column = &sheet->columns[i];
+	table_fit(&table, TABLE_VIEW_FIRST, width);
+	return table.placed_count;
+}
 
-		if (gone[i])
-			continue;
-		wanted = column->most == 0 ||
-		    spare <= 0 ? 0 : measure_column(sheet,
-		    model, rows, row_count, i);
-		wanted = wanted < column->most ? wanted : column->most;
-		more = wanted - column->width;
-		more = more < spare ? more : spare;
-		more = more > 0 ? more : 0;
-		spare -= more;
-		x += gap_before(sheet, gone, i);
-		placed[places++] = (struct placed){i, x,
-			column->width + more};
-		x += column->width + more;
-	}
-	return places;
+bool
+table_view_is_text(const struct table_view *sheet, int column)
+{
+	return sheet->columns->column[column].align == ALIGN_LEFT;
 }
 
 void
@@ -123,13 +83,14 @@ table_view_titles(const struct table_view *sheet, const struct placed *placed,
 	int i, x, width;
 
 	for (i = 0; i < count; i++) {
-		const struct column *column = &sheet->columns[placed[i].column];
+		const struct column *column =
+		    &sheet->columns->column[placed[i].column];
 		bool here = placed[i].column == sorted;
 		enum role role = here ? ROLE_SORTED : ROLE_HEAD;
 
 		x = placed[i].x;
 		width = placed[i].width;
-		if (column->text)
+		if (column->align == ALIGN_LEFT)
 			grid_text(grid, y, x, width, role, column->title);
 		else
 			grid_right(grid, y, x, width, role, column->title);
@@ -137,7 +98,7 @@ table_view_titles(const struct table_view *sheet, const struct placed *placed,
 		 * If the heading fills its column, the arrow goes in the gap.
 		 */
 		if (here)
-			grid_glyph(grid, y, column->text ?
+			grid_glyph(grid, y, column->align == ALIGN_LEFT ?
 			    x + (int)strlen(column->title) :
 			    x + width - (int)strlen(column->title) - 1, role,
 			    descending ? GLYPH_FALLING : GLYPH_RISING);
@@ -162,7 +123,7 @@ table_view_row(const struct table_view *sheet, const struct placed *placed,
 			x += 2;
 			width -= 2;
 		}
-		if (sheet->columns[placed[i].column].text)
+		if (table_view_is_text(sheet, placed[i].column))
 			grid_text(grid, y, x, width, cell.role, cell.text);
 		else
 			grid_right(grid, y, x, width, cell.role, cell.text);
@@ -257,7 +218,7 @@ table_view_sort(const struct table_view *sheet, const struct model *model,
     const struct ui *ui, struct ui_list *list)
 {
 	int i, column = ui->order[ui->screen].column;
-	struct way way = {sheet->columns[column].text,
+	struct way way = {table_view_is_text(sheet, column),
 		ui->order[ui->screen].descending};
 	struct sorted *sorted = calloc((size_t)list->count + 1,
 	    sizeof(*sorted));
@@ -288,8 +249,8 @@ table_view_find(const struct table_view *sheet, const char *name)
 {
 	int i;
 
-	for (i = 0; i < sheet->count; i++)
-		if (strcasecmp(sheet->columns[i].name, name) == 0)
+	for (i = 0; i < sheet->columns->count; i++)
+		if (strcasecmp(sheet->columns->column[i].name, name) == 0)
 			return i;
 	return -1;
 }

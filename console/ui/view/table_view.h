@@ -1,6 +1,6 @@
 /*
- * Generic tables: choose the columns that fit, lay them out, draw headings and
- * cells, and sort the rows. Like the views, this code does no I/O.
+ * Draw and sort the tables of the console, which text/table.c lays out. Like
+ * the views, this code does no I/O.
  */
 #ifndef DROVER_UI_TABLE_VIEW_H
 #define DROVER_UI_TABLE_VIEW_H
@@ -11,6 +11,7 @@
 #include "draw/format.h"
 #include "draw/grid.h"
 #include "draw/sign.h"
+#include "text/table.h"
 
 #define TABLE_VIEW_COLUMNS	24
 #define TABLE_VIEW_FIRST	2	/* first column after the cursor */
@@ -20,16 +21,12 @@ struct item;
 struct ui_list;
 struct ui;
 
-struct column {
-	const char	*name;		/* name used by :sort */
-	const char	*title;
-	const char	*help;
-	int		 width;		/* normal width */
-	int		 most;		/* maximum width for long text, or 0 */
-	/* highest is dropped first; 0 never is */
-	int		 rank;
-	bool		 text;		/* left-aligned; sorts ascending */
-};
+#define SHEET(set)		enum set##_column {
+#define SHEET_COLUMN(id, ...)	id,
+#define END_SHEET(set)							\
+	};								\
+	extern const struct column_set sheet_columns_##set;
+#include "view/sheets.def"
 
 /* The content of a cell and its sort key. */
 struct table_cell {
@@ -41,22 +38,13 @@ struct table_cell {
 };
 
 struct table_view {
-	/* the first one identifies a row */
-	const struct column	*columns;
-	int			 count;
+	const struct column_set	*columns;
 	/* The source of the rows, or DROVER_TABLES for serving.models. */
 	enum drover_core_table	 table;
 	void			(*fill)(const struct model *model,
 				    const void *row, int column,
 				    struct table_cell *cell);
 	int			 sorted;	/* default sort column */
-};
-
-/* The position and width of a column after layout. */
-struct placed {
-	int	column;
-	int	x;
-	int	width;
 };
 
 /*
@@ -66,6 +54,8 @@ struct placed {
 int	table_view_place(const struct table_view *sheet,
 	    const struct model *model, const struct item *rows, int row_count,
 	    int width, struct placed placed[TABLE_VIEW_COLUMNS]);
+/* Return true if the column is left-aligned, and sorts ascending first. */
+bool	table_view_is_text(const struct table_view *sheet, int column);
 /* Return the row of an item. It points into the model. */
 const void *table_view_get(const struct table_view *sheet,
 	    const struct model *model, const struct item *item);

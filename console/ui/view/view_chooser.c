@@ -10,7 +10,7 @@ chooser_count(const struct ui *ui)
 {
 	const struct table_view *sheet = views[ui->screen]->sheet;
 
-	return sheet == NULL ? NODE_COLUMN_COUNT : sheet->count;
+	return sheet == NULL ? NODE_COLUMN_COUNT : sheet->columns->count;
 }
 
 static bool
@@ -41,9 +41,9 @@ draw_row(const struct ui *ui, const struct model *model, struct grid *grid,
 	if (is_chosen(ui, model, column))
 		grid_glyph(grid, y, x + 2, ROLE_GOOD, GLYPH_CHOSEN);
 	grid_text(grid, y, x + 4, 19, ROLE_NAME, sheet == NULL ?
-	    node_column_name(column) : sheet->columns[column].name);
+	    node_column_name(column) : sheet->columns->column[column].name);
 	grid_text(grid, y, x + 24, width - 25, ROLE_DIM, sheet == NULL ?
-	    node_column_help(column) : sheet->columns[column].help);
+	    node_column_help(column) : sheet->columns->column[column].help);
 	if (column != ui->chooser_cursor)
 		return;
 	grid_glyph(grid, y, x, ROLE_KEY, GLYPH_CURSOR);

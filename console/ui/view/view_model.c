@@ -21,37 +21,12 @@ enum kind { KIND_ROUTE, KIND_WHY, KIND_COPY, KIND_QUEUE, KIND_REQUEST,
 #define DELAY_ROWS	2
 #define HEAD_ROWS	(3 + DELAY_ROWS)
 
-enum queue_column { QUEUE_NODE, QUEUE_WAITING, QUEUE_LONGEST,
-	QUEUE_IN_FLIGHT, QUEUE_WAIT_90, QUEUE_REQUESTS, QUEUE_REFUSED,
-	QUEUE_FAILED, QUEUE_RETRIES, QUEUE_COLUMNS };
-
-static const struct column queue_columns[QUEUE_COLUMNS] = {
-	[QUEUE_NODE] = {"node", "CAME TO", "node of the router", 14, 32,
-	    0, true},
-	[QUEUE_WAITING] = {"waiting", "WAIT", "queued requests", 5, 0, 1,
-	    false},
-	[QUEUE_LONGEST] = {"longest", "LONGEST",
-	    "wait of the oldest queued request", 7, 0, 2, false},
-	[QUEUE_IN_FLIGHT] = {"running", "RUN", "running requests", 5, 0, 3,
-	    false},
-	[QUEUE_WAIT_90] = {"wait90", "WAIT 90%", "wait time, p90", 8, 0, 7,
-	    false},
-	[QUEUE_REQUESTS] = {"requests", "REQUESTS", "requests received", 8,
-	    0, 4, false},
-	[QUEUE_REFUSED] = {"refused", "REFUSED", "requests refused", 7, 0,
-	    5, false},
-	[QUEUE_FAILED] = {"failed", "FAILED", "requests failed", 6, 0, 6,
-	    false},
-	[QUEUE_RETRIES] = {"retries", "RETRIES",
-	    "retries on another backend", 7, 0, 8, false},
-};
-
 static void
 fill_queue(const struct model *model, const void *of, int column,
     struct table_cell *cell)
 {
 	const struct drover_queue_row *row = of;
-	const double values[QUEUE_COLUMNS] = {
+	const double values[] = {
 		[QUEUE_WAITING] = row->waiting,
 		[QUEUE_LONGEST] = row->waiting > 0 ? row->longest : NAN,
 		[QUEUE_IN_FLIGHT] = row->in_flight,
@@ -74,7 +49,7 @@ fill_queue(const struct model *model, const void *of, int column,
 		cell->role = ROLE_WARNING;
 }
 
-static const struct table_view queue_sheet = {queue_columns, QUEUE_COLUMNS,
+static const struct table_view queue_sheet = {&sheet_columns_queue,
 	DROVER_TABLE_QUEUE, fill_queue, QUEUE_NODE};
 
 static const struct table_view *const sheets[KINDS] = {

@@ -20,48 +20,6 @@
 #define SHOWN_NS	(600 * INT64_C(1000000000))
 #define BAR_MOST	30
 
-enum model_column { MODEL_NAME, MODEL_STATE, MODEL_COPIES, MODEL_SLOTS,
-	MODEL_WAITING, MODEL_LONGEST, MODEL_REQUESTS, MODEL_TOKENS,
-	MODEL_TTFT, MODEL_TTFT_90, MODEL_TPOT, MODEL_TPOT_90, MODEL_REFUSED,
-	MODEL_FAILED, MODEL_ERRORS, MODEL_COLUMNS };
-
-static const struct column columns[MODEL_COLUMNS] = {
-	[MODEL_NAME] = {"name", "MODEL", "name of the model", 17, 48, 0,
-	    true},
-	[MODEL_STATE] = {"state", "STATE",
-	    "state; problems sort first", 9,
-	    0, 1, true},
-	[MODEL_COPIES] = {"copies", "UP",
-	    "replicas that accept requests / all replicas", 5, 0, 2, false},
-	[MODEL_SLOTS] = {"slots", "SLOTS",
-	    "requests in flight / limit",
-	    7, 0, 3, false},
-	[MODEL_WAITING] = {"waiting", "WAIT", "requests waiting for a slot",
-	    5, 0, 2, false},
-	[MODEL_LONGEST] = {"longest", "LONGEST",
-	    "wait of the oldest queued request", 7, 0, 8, false},
-	[MODEL_REQUESTS] = {"requests", "REQ/S", "requests per second", 5, 0,
-	    5, false},
-	[MODEL_TOKENS] = {"tokens", "TOK/S", "tokens per second", 5, 0, 4,
-	    false},
-	[MODEL_TTFT] = {"ttft", "TTFT",
-	    "time to first token, median", 6, 0, 7, false},
-	[MODEL_TTFT_90] = {"ttft90", "P90",
-	    "TTFT p90 of the slowest backend", 6, 0, 11, false},
-	[MODEL_TPOT] = {"tpot", "TPOT",
-	    "time per output token, median", 6, 0, 10, false},
-	[MODEL_TPOT_90] = {"tpot90", "P90",
-	    "TPOT p90 of the slowest backend", 6, 0, 12, false},
-	[MODEL_REFUSED] = {"refused", "REFUSED",
-	    "refused since the routers started", 7, 0, 13, false},
-	[MODEL_FAILED] = {"failed", "FAILED",
-	    "requests failed by a backend", 6, 0, 9,
-	    false},
-	[MODEL_ERRORS] = {"errors", "ERRORS",
-	    "share of recent requests that failed or found no backend", 6, 0,
-	    2, false},
-};
-
 static bool
 is_running(const struct drover_transfer_row *row)
 {
@@ -251,7 +209,7 @@ fill_cell(const struct model *model, const void *of, int column,
 	}
 }
 
-static const struct table_view models_sheet = {columns, MODEL_COLUMNS,
+static const struct table_view models_sheet = {&sheet_columns_model,
 	DROVER_TABLES, fill_cell, MODEL_STATE};
 
 static void

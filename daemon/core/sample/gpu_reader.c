@@ -5,6 +5,7 @@
 
 #include "core/sample/gpu_reader.h"
 #include "figure.h"
+#include "text/value.h"
 #include "lib/clock.h"
 #include "lib/str.h"
 #include "rules/line.h"
@@ -154,7 +155,8 @@ describe_holder(const struct gpu_holder *holder, char *text, size_t size)
 	    sizeof(name)) == 0)
 		str_copy(name, sizeof(name), "?");
 	if (holder->bytes > 0)
-		figure_short(memory, "bytes", false, holder->bytes);
+		value_format_real(memory, sizeof(memory), holder->bytes,
+		    UNIT_bytes, STYLE_ROUNDED);
 	if (snprintf(text + length, size - length, "%s%.*s[%d]%s%s%s%s",
 	    length > 0 ? ", " : "", (int)strcspn(name, "\n"), name, holder->pid,
 	    holder->model[0] != '\0' ? " " : "", holder->model,

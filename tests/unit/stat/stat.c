@@ -7,7 +7,7 @@
 
 #include "droverstat.h"
 #include "openmetrics.h"
-#include "value.h"
+#include "segment_value.h"
 
 #define REPLACEMENT	"\xef\xbf\xbd"
 
@@ -27,9 +27,9 @@ shown(double value, const char *unit, enum drover_semantics semantics)
 {
 	static char text[VALUE_BYTES];
 	struct drover_column column = real("x", unit, semantics);
+	struct value cell = segment_value_read(NULL, &column, &value, text);
 
-	value_short(text, NULL, &column, &value);
-	return text;
+	return value_format(text, sizeof(text), &cell, STYLE_ROUNDED);
 }
 
 static void

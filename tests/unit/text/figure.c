@@ -12,15 +12,26 @@
 #include "aligned.h"
 #include "fault_text.h"
 #include "tests/unit/suite.h"
+#include "text/value.h"
 #include "utc.h"
 
 static const char *
 shown(const char *unit, bool counter, double value)
 {
 	static char text[FIGURE_BYTES];
+	struct value cell = { .type = VALUE_REAL, .real = value,
+	    .unit = value_find_unit(unit), .counter = counter };
 
-	figure_short(text, unit, counter, value);
-	return text;
+	return value_format(text, sizeof(text), &cell, STYLE_ROUNDED);
+}
+
+static void
+format_exact(char text[FIGURE_BYTES], const char *unit, double value)
+{
+	struct value cell = { .type = VALUE_REAL, .real = value,
+	    .unit = value_find_unit(unit), .unit_name = unit };
+
+	value_format(text, FIGURE_BYTES, &cell, STYLE_EXACT);
 }
 
 static void
@@ -40,11 +51,13 @@ exact_figures_have_every_digit_and_their_unit(void)
 {
 	char text[FIGURE_BYTES];
 
-	figure_exact(text, "percent", 0.1);
+	format_exact(text, "percent", 0.1);
 	CU_ASSERT_STRING_EQUAL(text, "0.1 percent");
-	figure_exact(text, "none", 3);
+	format_exact(text, "furlongs", 2);
+	CU_ASSERT_STRING_EQUAL(text, "2 furlongs");
+	format_exact(text, "none", 3);
 	CU_ASSERT_STRING_EQUAL(text, "3");
-	figure_exact(text, "bytes", INFINITY);
+	format_exact(text, "bytes", INFINITY);
 	CU_ASSERT_STRING_EQUAL(text, "-");
 }
 

@@ -1,0 +1,92 @@
+/* Print arrays of JSON objects as tables; see columns.def. */
+
+#include <assert.h>
+
+#include "answer.h"
+#include "field.h"
+#include "lib/util.h"
+#include "list.h"
+
+#define COLUMNS(set)	static const struct column set##_array[] = {
+#define LISTED(member, heading, format)					\
+	{ .name = (member), .title = (heading), .style = STYLE_##format },
+#define OPTIONAL(member, heading, format)				\
+	{ .name = (member), .title = (heading), .style = STYLE_##format, \
+	    .optional = true },
+#define END_COLUMNS(set)						\
+	};								\
+	const struct column_set columns_##set =				\
+	    { set##_array, ARRAY_SIZE(set##_array) };
+#include "columns.def"
+
+/* The source of a printed table. */
+struct json_rows {
+	const json_t			*rows;
+	struct column_set		 columns;
+	/* The schema of each column, or NULL if it is not in a segment. */
+	const struct segment_column	*fields[LIST_COLUMNS_MAX];
+};
+
+static struct value
+get_cell(void *context, size_t row, int column)
+{
+	const struct json_rows *source = context;
+	const json_t *object = json_array_get(source->rows, row);
+
+	return field_read(source->fields[column],
+	    json_object_get(object, source->columns.column[column].name));
+}
+
+static void
+print_rows(FILE *stream, struct json_rows *source)
+{
+	struct placed placed[LIST_COLUMNS_MAX];
+	struct table table = {
+		.columns = source->columns,
+		.row_count = json_array_size(source->rows),
+		.get = get_cell,
+		.source = source,
+		.placed = placed,
+	};
+
+	assert(source->columns.count <= LIST_COLUMNS_MAX);
+	table_print(stream, &table);
+}
+
+void
+list_rows(FILE *stream, const struct column_set *columns, const json_t *rows,
+    const char *none)
+{
+	struct json_rows source = { .rows = rows, .columns = *columns };
+
+	if (json_array_size(rows) == 0)
+		fprintf(stream, "%s\n", none);
+	else
+		print_rows(stream, &source);
+}
+
+void
+show_table(FILE *stream, const char *table, const json_t *rows)
+{
+	char titles[LIST_COLUMNS_MAX][TABLE_TITLE_BYTES];
+	struct column columns[LIST_COLUMNS_MAX];
+	struct json_rows source = { .rows = rows, .columns.column = columns };
+
+	for (unsigned int i = 0; i < LIST_COLUMNS_MAX; i++) {
+		const char *name = table_default_column(table, i);
+		const struct segment_column *field;
+
+		if (name == NULL || (field = field_find(table, name)) == NULL)
+			break;
+		source.fields[source.columns.count++] = field;
+		columns[i] = (struct column){
+			.name = name,
+			.title = table_format_title(titles[i], table, name),
+			.align = field_is_number(field) ? ALIGN_RIGHT :
+			    ALIGN_LEFT,
+			.style = field_style(field),
+			.optional = true,
+		};
+	}
+	print_rows(stream, &source);
+}

@@ -1,0 +1,230 @@
+#include "text/table.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#include "aligned.h"
+#include "figure.h"
+#include "lib/util.h"
+#include "text.h"
+
+/* A screen is laid out for every frame, so it measures only the first rows. */
+#define FIT_ROWS_MAX	200
+
+static const struct {
+	const char	*table;
+	const char	*column;
+} defaults[] = {
+#define SHOWN(table, column)	{ table, column },
+#include <drover/tables/shown.def>
+#undef SHOWN
+};
+
+const char *
+table_default_column(const char *table, unsigned int index)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(defaults); i++) {
+		if (strcmp(defaults[i].table, table) != 0)
+			continue;
+		if (index == 0)
+			return defaults[i].column;
+		index--;
+	}
+	return NULL;
+}
+
+const char *
+table_format_title(char title[TABLE_TITLE_BYTES], const char *table,
+    const char *column)
+{
+	if (strcmp(column, "name") != 0) {
+		text_clean(title, TABLE_TITLE_BYTES, column);
+		return title;
+	}
+	text_clean(title, TABLE_TITLE_BYTES, table);
+	for (char *letter = title; *letter != '\0'; letter++)
+		*letter = (char)toupper((unsigned char)*letter);
+	return title;
+}
+
+static const char *
+read_cell(const struct table *table, size_t row, int column,
+    char text[FIGURE_BYTES])
+{
+	struct value value = table->get(table->source, row, column);
+
+	return value_format(text, FIGURE_BYTES, &value,
+	    table->columns.column[column].style);
+}
+
+static const struct column *
+column_at(const struct table *table, int place)
+{
+	return &table->columns.column[table->placed[place].column];
+}
+
+void
+table_measure(struct table *table)
+{
+	char text[FIGURE_BYTES];
+
+	table->placed_count = 0;
+	for (int i = 0; i < table->columns.count; i++) {
+		const struct column *column = &table->columns.column[i];
+		int width = aligned_width(column->width, column->title);
+		bool wanted = !column->optional || table->row_count == 0;
+
+		for (size_t row = 0; row < table->row_count; row++) {
+			read_cell(table, row, i, text);
+			width = aligned_width(width, text);
+			wanted = wanted || strcmp(text, "-") != 0;
+		}
+		if (wanted)
+			table->placed[table->placed_count++] =
+			    (struct placed){ .column = i, .width = width };
+	}
+}
+
+/* Return the gap before a column.  Titles are at least two spaces apart. */
+static int
+gap_before(const struct table *table, int place)
+{
+	const struct column *left, *right = column_at(table, place);
+	int blanks = 0;
+
+	if (place == 0)
+		return 0;
+	left = column_at(table, place - 1);
+	if (left->align == ALIGN_LEFT)
+		blanks += left->width - (int)strlen(left->title);
+	if (right->align == ALIGN_RIGHT)
+		blanks += right->width - (int)strlen(right->title);
+	return blanks > 0 ? 1 : 2;
+}
+
+static int
+total_width(const struct table *table)
+{
+	int width = 0;
+
+	for (int i = 0; i < table->placed_count; i++)
+		width += gap_before(table, i) + table->placed[i].width;
+	return width;
+}
+
+/* Drop the column with the highest rank.  Returns false if all have rank 0. */
+static bool
+drop_column(struct table *table)
+{
+	int found = 0, rank = 0;
+
+	for (int i = 0; i < table->placed_count; i++) {
+		if (column_at(table, i)->rank > rank) {
+			rank = column_at(table, i)->rank;
+			found = i;
+		}
+	}
+	if (rank == 0)
+		return false;
+	table->placed_count--;
+	for (int i = found; i < table->placed_count; i++)
+		table->placed[i] = table->placed[i + 1];
+	return true;
+}
+
+/* Return the width that a column's text needs beyond the minimum width. */
+static int
+wanted_growth(const struct table *table, int place)
+{
+	const struct column *column = column_at(table, place);
+	size_t rows = MIN(table->row_count, FIT_ROWS_MAX);
+	char text[FIGURE_BYTES];
+	int longest = column->width, width;
+
+	if (column->max_width <= column->width)
+		return 0;
+	for (size_t row = 0; row < rows; row++) {
+		read_cell(table, row, table->placed[place].column, text);
+		width = text_columns(text, false);
+		longest = MAX(longest, width);
+	}
+	return MIN(longest, column->max_width) - column->width;
+}
+
+void
+table_fit(struct table *table, int x, int end)
+{
+	int spare, growth;
+
+	table->placed_count = table->columns.count;
+	for (int i = 0; i < table->placed_count; i++)
+		table->placed[i] = (struct placed){ .column = i,
+		    .width = table->columns.column[i].width };
+	do
+		spare = end - x - total_width(table);
+	while (spare < 0 && drop_column(table));
+	for (int i = 0; i < table->placed_count; i++) {
+		struct placed *placed = &table->placed[i];
+
+		if (spare > 0) {
+			growth = wanted_growth(table, i);
+			placed->width += MIN(growth, spare);
+			spare -= growth;
+		}
+		placed->x = x + gap_before(table, i);
+		x = placed->x + placed->width;
+	}
+}
+
+static void
+print_cell(FILE *stream, const struct table *table, int place, const char *text)
+{
+	struct aligned_cell cell = {
+		.width = table->placed[place].width,
+		.figure = column_at(table, place)->align == ALIGN_RIGHT,
+		.last = place + 1 == table->placed_count,
+	};
+
+	aligned_print(stream, &cell, place == 0, text);
+}
+
+void
+table_print_titles(FILE *stream, const struct table *table)
+{
+	for (int i = 0; i < table->placed_count; i++)
+		print_cell(stream, table, i, column_at(table, i)->title);
+	fputc('\n', stream);
+}
+
+void
+table_print_row(FILE *stream, const struct table *table, size_t row)
+{
+	char text[FIGURE_BYTES];
+
+	for (int i = 0; i < table->placed_count; i++)
+		print_cell(stream, table, i,
+		    read_cell(table, row, table->placed[i].column, text));
+	fputc('\n', stream);
+}
+
+void
+table_print(FILE *stream, struct table *table)
+{
+	table_measure(table);
+	if (table->placed_count == 0)
+		return;
+	table_print_titles(stream, table);
+	for (size_t row = 0; row < table->row_count; row++)
+		table_print_row(stream, table, row);
+}
+
+void
+table_print_pair(FILE *stream, int width, const char *name, const char *text)
+{
+	struct aligned_cell cell = { .width = width };
+	char clean[FIGURE_BYTES];
+
+	text_clean(clean, sizeof(clean), name);
+	aligned_print(stream, &cell, true, clean);
+	fprintf(stream, " %s\n", text);
+}
