@@ -71,7 +71,20 @@ const char *process_trouble(const struct drover_process_row *process);
  * drain.c: Format the operator actions that apply to a node: its drain, holds
  * and notes.
  */
-#define DRAIN_LINE_BYTES	512
+#define DRAIN_LINE_BYTES	544
+
+/* The two parts that drain_line(), hold_line() and note_line() join. */
+struct action_text {
+	char	title[240];	/* the action, its author and its time */
+	char	detail[300];	/* the author's reason or text */
+};
+
+struct action_text drain_describe(const struct drover_node_row *node,
+	    int64_t now_ns);
+struct action_text hold_describe(const struct drover_hold_row *hold,
+	    int64_t now_ns);
+struct action_text note_describe(const struct drover_note_row *note,
+	    int64_t now_ns);
 
 /*
  * Return the enum drover_node_state to display. A drained node is shown as such

@@ -137,7 +137,7 @@ draw_writer(const struct ui *ui, const struct model *model, bool crowded,
 	return put_writer(grid, role, text);
 }
 
-/* Format "12 nodes: 10 up 1 down". Unless "whole" is set, omit "10 up". */
+/* Format "10 up 1 down". Unless "whole" is set, omit "10 up". */
 static int
 states_text(const struct totals *sum, bool whole, char *text, size_t size)
 {
@@ -147,14 +147,14 @@ states_text(const struct totals *sum, bool whole, char *text, size_t size)
 		DROVER_NODE_STATE_AWAY, DROVER_NODE_STATE_ASLEEP,
 		DROVER_NODE_STATE_UNKNOWN};
 	bool all_up = sum->by_state[DROVER_NODE_STATE_UP] == sum->nodes;
-	int i, length;
+	int i, length = 0;
 
-	length = snprintf(text, size, "%d node%s:", sum->nodes,
-	    sum->nodes == 1 ? "" : "s");
+	text[0] = '\0';
 	for (i = whole || all_up ? 0 : 1; i < STATES; i++)
 		if (sum->by_state[order[i]] > 0)
 			length += snprintf(text + length, size - (size_t)length,
-			    " %d %s", sum->by_state[order[i]],
+			    "%s%d %s", length > 0 ? " " : "",
+			    sum->by_state[order[i]],
 			    sign_of(SIGN_NODE_STATE, order[i]).word);
 	return length;
 }
@@ -162,14 +162,17 @@ states_text(const struct totals *sum, bool whole, char *text, size_t size)
 static void
 draw_states(const struct totals *sum, struct grid *grid, int x, int end)
 {
-	char text[160];
+	char total[32], states[160], text[sizeof(total) + sizeof(states)];
+	int available = end - x - snprintf(total, sizeof(total), "%d node%s: ",
+	    sum->nodes, sum->nodes == 1 ? "" : "s");
+	int length = states_text(sum, true, states, sizeof(states));
 
-	if (states_text(sum, true, text, sizeof(text)) > end - x)
-		states_text(sum, false, text, sizeof(text));
+	if (length > available)
+		length = states_text(sum, false, states, sizeof(states));
 	/* If even that does not fit, drop the total too. */
-	if ((int)strlen(text) > end - x && sum->nodes > 1)
-		memmove(text, strchr(text, ':') + 2,
-		    strlen(strchr(text, ':') + 2) + 1);
+	if (length > available && sum->nodes > 1)
+		total[0] = '\0';
+	snprintf(text, sizeof(text), "%s%s", total, states);
 	if (end - x >= MIN(STATES_LEAST, (int)strlen(text)))
 		grid_text(grid, 0, x, end - x, ROLE_TEXT, text);
 }
@@ -186,7 +189,8 @@ draw_plans(const struct cluster_health *health, struct grid *grid, int x,
 	snprintf(text, sizeof(text), "%d plan%s %s", count, count == 1 ?
 	    " needs" : "s need", health->proposed > 0 ? "approval" : "review");
 	if ((int)strlen(text) > end - x)
-		*strstr(text, " need") = '\0';
+		snprintf(text, sizeof(text), "%d plan%s", count,
+		    count == 1 ? "" : "s");
 	return x + 2 + grid_text(grid, 0, x, end - x, ROLE_WARNING, text);
 }
 

@@ -30,53 +30,93 @@ cell_ready(struct table_cell *cell, const struct served *served)
 	    served->ready < served->expected ? ROLE_WARNING : ROLE_TEXT;
 }
 
-/* The more urgent the state, the lower its sort value. */
+/* The overall states of a model. */
+enum model_status {
+	STATUS_DOWN, STATUS_DRAINED, STATUS_ALL_OPEN, STATUS_SILENT,
+	STATUS_SOME_OPEN, STATUS_MISSING, STATUS_ERRORS, STATUS_QUEUE,
+	STATUS_EJECTED, STATUS_PARTIAL, STATUS_UNUSED_DOWN,
+	STATUS_UNUSED_DRAINED, STATUS_UNUSED_MISSING, STATUS_PULLING, STATUS_OK,
+	STATUS_STORED
+};
+
+static const struct {
+	struct sign	sign;
+	int		urgency;	/* the highest sorts first */
+} statuses[] = {
+	[STATUS_DOWN] = {{"down", GLYPH_BAD, ROLE_CRITICAL}, 8},
+	[STATUS_DRAINED] = {{"drained", GLYPH_BAD, ROLE_CRITICAL}, 8},
+	[STATUS_ALL_OPEN] = {{"open", GLYPH_BAD, ROLE_CRITICAL}, 7},
+	[STATUS_SILENT] = {{"silent", GLYPH_BAD, ROLE_CRITICAL}, 7},
+	[STATUS_SOME_OPEN] = {{"open", GLYPH_BAD, ROLE_MAJOR}, 6},
+	[STATUS_MISSING] = {{"missing", GLYPH_BAD, ROLE_MAJOR}, 5},
+	[STATUS_ERRORS] = {{"errors", GLYPH_BAD, ROLE_MAJOR}, 5},
+	[STATUS_QUEUE] = {{"queue", GLYPH_BUSY, ROLE_WARNING}, 4},
+	[STATUS_EJECTED] = {{"ejected", GLYPH_AWAY, ROLE_WARNING}, 3},
+	[STATUS_PARTIAL] = {{"partial", GLYPH_WARNING, ROLE_WARNING}, 3},
+	[STATUS_UNUSED_DOWN] = {{"down", GLYPH_BAD, ROLE_WARNING}, 2},
+	[STATUS_UNUSED_DRAINED] = {{"drained", GLYPH_BAD, ROLE_WARNING}, 2},
+	[STATUS_UNUSED_MISSING] = {{"missing", GLYPH_BAD, ROLE_WARNING}, 2},
+	[STATUS_PULLING] = {{"pulling", GLYPH_DOWNLOAD, ROLE_NOTICE}, 1},
+	[STATUS_OK] = {{"ok", GLYPH_GOOD, ROLE_GOOD}, 1},
+	[STATUS_STORED] = {{"stored", GLYPH_IDLE, ROLE_TEXT}, 0},
+};
+
+/* Classify a model whose replicas have all failed or been drained. */
+static enum model_status
+classify_unavailable(const struct served *served)
+{
+	if (served->replicas[REPLICA_FAILING] > 0)
+		return served->used ? STATUS_DOWN : STATUS_UNUSED_DOWN;
+	return served->used ? STATUS_DRAINED : STATUS_UNUSED_DRAINED;
+}
+
+static enum model_status
+classify_available(const struct served *served)
+{
+	bool has_errors = served_severity(served) > DROVER_SEVERITY_INFO &&
+	    !served_is_stalled(served);
+
+	if (has_errors)
+		return STATUS_ERRORS;
+	if (served->waiting > 0)
+		return STATUS_QUEUE;
+	if (served->ejected > 0)
+		return STATUS_EJECTED;
+	if (served->replicas[REPLICA_FAILING] > 0)
+		return STATUS_PARTIAL;
+	if (served->expected == 0 && served->routes == 0)
+		return STATUS_PULLING;
+	if (served->replicas[REPLICA_LOADED] > 0 || served->in_flight > 0)
+		return STATUS_OK;
+	return STATUS_STORED;
+}
+
+static enum model_status
+classify_model(const struct served *served)
+{
+	if (served->open > 0)
+		return served->open == served->routes ? STATUS_ALL_OPEN :
+		    STATUS_SOME_OPEN;
+	if (served_is_mute(served))
+		return STATUS_SILENT;
+	if (served_is_missing(served))
+		return served->waiting > 0 ? STATUS_MISSING :
+		    STATUS_UNUSED_MISSING;
+	if (served_is_unavailable(served))
+		return classify_unavailable(served);
+	return classify_available(served);
+}
+
 void
 served_state(const struct served *served, struct table_cell *cell)
 {
-	if (served_is_unavailable(served) && !served_is_missing(served) &&
-	    !served_is_mute(served) && served->open == 0) {
-		cell_sign(cell, (struct sign){served->replicas[
-		    REPLICA_FAILING] > 0 ? "down" : "drained", GLYPH_BAD,
-		    served->used ? ROLE_CRITICAL : ROLE_WARNING},
-		    served->used ? -7 : -1);
-	} else if (served->open > 0) {
-		cell_sign(cell, sign_of(SIGN_BREAKER, DROVER_BREAKER_OPEN),
-		    served->open == served->routes ? -6 : -5);
-		if (served->open == served->routes)
-			cell->role = ROLE_CRITICAL;
-		snprintf(cell->made, sizeof(cell->made), "%d open",
-		    served->open);
+	enum model_status status = classify_model(served);
+
+	cell_sign(cell, statuses[status].sign, -statuses[status].urgency);
+	if (status == STATUS_ALL_OPEN || status == STATUS_SOME_OPEN) {
+		snprintf(cell->made, sizeof(cell->made), "%d %s", served->open,
+		    statuses[status].sign.word);
 		cell->text = cell->made;
-	} else if (served_is_mute(served)) {
-		cell_sign(cell, (struct sign){"silent", GLYPH_BAD,
-		    ROLE_CRITICAL}, -6);
-	} else if (served_is_missing(served)) {
-		cell_sign(cell, (struct sign){"missing", GLYPH_BAD,
-		    served->waiting > 0 ? ROLE_MAJOR : ROLE_WARNING},
-		    served->waiting > 0 ? -4 : -1);
-	} else if (served_severity(served) > DROVER_SEVERITY_INFO &&
-	    !served_is_stalled(served)) {
-		cell_sign(cell, (struct sign){"errors", GLYPH_BAD, ROLE_MAJOR},
-		    -4);
-	} else if (served->waiting > 0) {
-		cell_sign(cell, (struct sign){"queue", GLYPH_BUSY,
-		    ROLE_WARNING}, -3);
-	} else if (served->ejected > 0) {
-		cell_sign(cell, (struct sign){"ejected", GLYPH_AWAY,
-		    ROLE_WARNING}, -2);
-	} else if (served->replicas[REPLICA_FAILING] > 0) {
-		cell_sign(cell, (struct sign){"partial", GLYPH_WARNING,
-		    ROLE_WARNING}, -2);
-	} else if (served->expected == 0 && served->routes == 0) {
-		cell_sign(cell, (struct sign){"pulling", GLYPH_DOWNLOAD,
-		    ROLE_NOTICE}, 0);
-	} else if (served->replicas[REPLICA_LOADED] > 0 ||
-	    served->in_flight > 0) {
-		cell_sign(cell, (struct sign){"ok", GLYPH_GOOD, ROLE_GOOD}, 0);
-	} else {
-		cell_sign(cell, (struct sign){"stored", GLYPH_IDLE,
-		    ROLE_TEXT}, 1);
 	}
 }
 

@@ -4,7 +4,6 @@
  */
 
 #include <stdio.h>
-#include <string.h>
 
 #include "lib/str.h"
 #include "state/ui.h"
@@ -53,7 +52,9 @@ draw_detail(const struct model *model, const struct item *item,
 {
 	const struct section *part = &consensus_sections[item->kind];
 	const void *row = model_row(model, part->table, item->index);
-	char line[DRAIN_LINE_BYTES], *text;
+	const char *node = "";
+	char title[DRAIN_LINE_BYTES];
+	struct action_text text;
 	uint32_t slot;
 
 	/* On a section title, show the details of its first row. */
@@ -66,22 +67,19 @@ draw_detail(const struct model *model, const struct item *item,
 		member_draw(model, row, grid, y);
 		return;
 	}
-	if (part->table == DROVER_TABLE_NODE)
-		snprintf(line, sizeof(line), "%s ", ((const struct
-		    drover_node_row *)row)->name);
-	if (part->table == DROVER_TABLE_NODE)
-		drain_line(row, model->now_ns, line + strlen(line));
-	else if (part->table == DROVER_TABLE_HOLD)
-		hold_line(row, model->now_ns, line);
-	else
-		note_line(row, model->now_ns, line);
-	text = strstr(line, ": ");
-	if (text != NULL)
-		*text = '\0';
-	grid_rule(grid, y, line);
-	if (text != NULL)
-		(void)grid_wrapped(grid, y + 1, DETAIL_ROWS - 1, ROLE_TEXT,
-		    text + 2);
+	if (part->table == DROVER_TABLE_NODE) {
+		node = ((const struct drover_node_row *)row)->name;
+		text = drain_describe(row, model->now_ns);
+	} else if (part->table == DROVER_TABLE_HOLD) {
+		text = hold_describe(row, model->now_ns);
+	} else {
+		text = note_describe(row, model->now_ns);
+	}
+	snprintf(title, sizeof(title), "%s%s%s", node, *node != '\0' ? " " : "",
+	    text.title);
+	grid_rule(grid, y, title);
+	(void)grid_wrapped(grid, y + 1, DETAIL_ROWS - 1, ROLE_TEXT,
+	    text.detail);
 }
 
 static void
