@@ -125,7 +125,7 @@ open_manual(struct ui *ui, const struct model *model)
 	page = selection.page[0] != '\0' ? selection.page : "drover";
 	snprintf(name, sizeof(name), "%s%s", page,
 	    strchr(page, '(') == NULL ? "(7)" : "");
-	ui->page_back_count = 0;
+	ui->browser.back_count = 0;
 	ui_show_page(ui, name);
 }
 
@@ -311,9 +311,9 @@ handle_replay_key(struct ui *ui, const struct model *model, enum key key)
 	switch (key) {
 	case KEY_FREEZE:
 		/* In live mode, this key freezes the screen instead. */
-		if (!ui->past)
+		if (!ui->replay.active)
 			return false;
-		ui->playing = !ui->playing;
+		ui->replay.playing = !ui->replay.playing;
 		break;
 	case KEY_EARLIER:
 	case KEY_LATER:
@@ -365,7 +365,7 @@ act_key(struct ui *ui, const struct model *model, uint32_t code, int y, int x)
 		prompt_key(ui, model, code);
 		return;
 	}
-	ui->message[0] = '\0';
+	ui->message.text[0] = '\0';
 	if (code == 'x' && flow_is_approval(&ui->flow))
 		verb_line_reject(ui);
 	else if (ui->flow.state != FLOW_NONE && code != REDRAW_CODE)

@@ -94,7 +94,7 @@ set_theme(struct ui *ui, int count, char **words)
 		    count > 1 ? words[1] : "(none)");
 	if (theme == THEME_OWN && settings_load_theme(ui) != 0)
 		return -EINVAL;
-	ui->theme = ui->kept_theme = theme;
+	ui->theme = ui->saved.theme = theme;
 	ui->want |= WANT_SAVE | WANT_REDRAW;
 	return 0;
 }
@@ -109,7 +109,7 @@ set_glyphs(struct ui *ui, int count, char **words)
 		return report_error(ui,
 		    "glyphs: expected braille, sextant, block or ascii, got",
 		    count > 1 ? words[1] : "(none)");
-	ui->kept_glyphs = mode;
+	ui->saved.glyphs = mode;
 	ui->glyphs = (enum glyph_mode)mode;
 	ui->want |= WANT_SAVE;
 	return 0;
@@ -125,7 +125,7 @@ set_mouse(struct ui *ui, int count, char **words)
 	if (state < 0)
 		return report_error(ui, "mouse: expected on or off, got",
 		    count > 1 ? words[1] : "(none)");
-	ui->kept_mouse = state;
+	ui->saved.mouse = state;
 	ui->mouse = state == 1;
 	ui->want |= WANT_SAVE | WANT_REDRAW;
 	return 0;
@@ -141,7 +141,7 @@ set_times(struct ui *ui, int count, char **words)
 		return report_error(ui, "times: expected utc or local, got",
 		    count > 1 ? words[1] : "(none)");
 	format_set_local(zone == 1);
-	ui->kept_local = zone;
+	ui->saved.local = zone;
 	ui->want |= WANT_SAVE;
 	return 0;
 }
@@ -170,7 +170,7 @@ draw_graph(struct ui *ui, int count, char **words)
 
 	graph.count = 0;
 	for (i = 1; error == 0 && i < count; i++)
-		error = graph_add(&graph, words[i], ui->node, complaint,
+		error = graph_add(&graph, words[i], ui->subject.node, complaint,
 		    sizeof(complaint));
 	if (error != 0) {
 		ui_say(ui, true, "graph: %s", complaint);

@@ -292,12 +292,12 @@ handle_tick(struct loop *loop)
 	if (loop->ui->frozen)
 		return;
 	source_ask(loop->source);
-	if (source_refresh(loop->source, model) && !loop->ui->past)
+	if (source_refresh(loop->source, model) && !loop->ui->replay.active)
 		loop->stale = true;
 	roll_advance(loop->ui, model);
 	begun_poll(loop->ui, model);
 	handle_wants(loop);
-	if (loop->ui->past) {
+	if (loop->ui->replay.active) {
 		loop_play(loop);
 		return;
 	}
@@ -385,7 +385,8 @@ wait_for_work(struct loop *loop, int tty)
 	if (wait[3].revents != 0)
 		handle_responses(loop);
 	if (wait[4].revents != 0 &&
-	    source_refresh(loop->source, &loop->model) && !loop->ui->past)
+	    source_refresh(loop->source, &loop->model) &&
+	    !loop->ui->replay.active)
 		loop->stale = true;
 	if (wait[5].revents != 0)
 		loop_apply_past(loop);

@@ -27,7 +27,7 @@ loop_ask_outlook(struct loop *loop)
 	int error = 0;
 
 	if ((loop->ui->screen != SCREEN_CAPACITY &&
-	    loop->ui->screen != SCREEN_USAGE) || loop->ui->past ||
+	    loop->ui->screen != SCREEN_USAGE) || loop->ui->replay.active ||
 	    !outlook_ask(outlook, target))
 		return;
 	if (loop->place == NULL) {

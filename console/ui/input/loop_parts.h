@@ -43,7 +43,7 @@ struct loop {
 static inline struct model *
 shown(struct loop *loop)
 {
-	return loop->ui->past ? &loop->past.model : &loop->model;
+	return loop->ui->replay.active ? &loop->past.model : &loop->model;
 }
 
 /*

@@ -9,9 +9,9 @@ leave_past(struct loop *loop)
 {
 	struct ui *ui = loop->ui;
 
-	if (!ui->past)
+	if (!ui->replay.active)
 		return;
-	ui->past = ui->playing = false;
+	ui->replay.active = ui->replay.playing = false;
 	ui->no_acts = loop->no_acts;
 	ui->seen = loop->model.event_count;
 	loop->stale = true;
@@ -22,14 +22,14 @@ enter_past(struct loop *loop, int64_t wall_ns)
 {
 	struct ui *ui = loop->ui;
 
-	if (!ui->past) {
+	if (!ui->replay.active) {
 		loop->no_acts = ui->no_acts;
 		if (!loop->source->image)
 			ui->no_acts = "actions are not available during "
 			    "replay; press . to return to live view";
 	}
-	ui->past = true;
-	ui->past_ns = wall_ns;
+	ui->replay.active = true;
+	ui->replay.time_ns = wall_ns;
 	loop->stale = true;
 }
 
@@ -44,7 +44,7 @@ loop_apply_past(struct loop *loop)
 	loop->stale = true;
 	if (result == 0)
 		return;
-	loop->ui->message[0] = '\0';
+	loop->ui->message.text[0] = '\0';
 	if (result > 0)
 		enter_past(loop, wall_ns);
 	else
@@ -71,7 +71,7 @@ seek_to(struct loop *loop, int64_t wall_ns, int64_t later_ns)
 	} else if (past_go(&loop->past, loop->source, wall_ns + later_ns,
 	    complaint, sizeof(complaint)) != 0) {
 		ui_say(ui, true, "%s", complaint);
-		ui->playing = false;
+		ui->replay.playing = false;
 	} else
 		enter_past(loop, wall_ns);
 }
@@ -80,8 +80,9 @@ static void
 seek_change(struct loop *loop, bool before)
 {
 	struct ui *ui = loop->ui;
-	int64_t from_ns = ui->past ? ui->past_ns : loop->model.now_ns;
-	int64_t found = past_change(&loop->model, ui->past ?
+	int64_t from_ns = ui->replay.active ? ui->replay.time_ns :
+	    loop->model.now_ns;
+	int64_t found = past_change(&loop->model, ui->replay.active ?
 	    &loop->past.model : NULL, from_ns, before);
 
 	/* A change is published within a second, so show the state then. */
@@ -118,7 +119,7 @@ loop_travel(struct loop *loop, unsigned int want)
 void
 loop_play(struct loop *loop)
 {
-	if (!loop->ui->playing)
+	if (!loop->ui->replay.playing)
 		return;
 	past_step(loop->ui, &loop->past.model, 1);
 	loop->ui->want &= ~WANT_PAST;

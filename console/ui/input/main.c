@@ -49,17 +49,17 @@ struct arguments {
 static int
 apply_setting(struct ui *ui, const char *command, const char *value)
 {
-	int theme = ui->kept_theme, glyphs = ui->kept_glyphs;
+	int theme = ui->saved.theme, glyphs = ui->saved.glyphs;
 	char line[UI_LINE_BYTES];
 	int error;
 
 	snprintf(line, sizeof(line), "%s %s", command, value);
 	error = command_run(ui, line);
-	ui->kept_theme = theme;
-	ui->kept_glyphs = glyphs;
+	ui->saved.theme = theme;
+	ui->saved.glyphs = glyphs;
 	if (error == 0)
 		return 0;
-	fprintf(stderr, "drover: --%s\n", ui->message);
+	fprintf(stderr, "drover: --%s\n", ui->message.text);
 	return -EINVAL;
 }
 
@@ -102,7 +102,7 @@ apply_option(int code, struct arguments *arguments, struct ui *ui)
 	case 's': arguments->screen = optarg; return 0;
 	case LONG('b', 'a'):
 		ui_say(ui, false, "%s", optarg);
-		ui->message_ticks = INT_MAX;
+		ui->message.ticks = INT_MAX;
 		return 0;
 	case LONG('c', 'a'): arguments->place.ca = optarg; return 0;
 	case LONG('g', 'l'): return apply_setting(ui, "glyphs", optarg);
@@ -140,7 +140,7 @@ read_environment(struct ui *ui)
 
 	if (strcmp(nl_langinfo(CODESET), "UTF-8") != 0)
 		ui->glyphs = GLYPH_MODE_ASCII;
-	else if (ui->kept_glyphs < 0 && has_braille())
+	else if (ui->saved.glyphs < 0 && has_braille())
 		ui->glyphs = GLYPH_MODE_BRAILLE;
 	if (no_color != NULL && *no_color != '\0')
 		ui->theme = THEME_MONO;
@@ -237,7 +237,7 @@ run_console(struct ui *ui, struct arguments *arguments)
 
 	if (arguments->screen != NULL &&
 	    command_run(ui, arguments->screen) != 0) {
-		fprintf(stderr, "drover: --screen: %s\n", ui->message);
+		fprintf(stderr, "drover: --screen: %s\n", ui->message.text);
 		return EX_USAGE;
 	}
 	status = open_source(ui, &source, arguments);

@@ -139,7 +139,7 @@ prompt_key(struct ui *ui, const struct model *model, uint32_t code)
 {
 	struct prompt *prompt = &ui->prompt;
 
-	ui->message[0] = '\0';
+	ui->message.text[0] = '\0';
 	switch (code) {
 	case '\r':
 		submit_prompt(ui, model);

@@ -87,7 +87,7 @@ ui_settings_load(struct ui *ui)
 		line[strcspn(line, "\n")] = '\0';
 		if (line[0] == '#' || command_run(ui, line) == 0)
 			continue;
-		str_copy(problem, sizeof(problem), ui->message);
+		str_copy(problem, sizeof(problem), ui->message.text);
 		ui_say(ui, true, "%.100s:%d: %.140s", path, number, problem);
 	}
 	fclose(file);
@@ -127,14 +127,15 @@ write_settings(const struct ui *ui, FILE *file)
 	}
 	fprintf(file, "trend %s\n", node_metrics[ui->trend].name);
 	/* Save only explicit choices, not NO_COLOR, the locale or options. */
-	if (ui->kept_theme >= 0)
-		fprintf(file, "theme %s\n", theme_names[ui->kept_theme]);
-	if (ui->kept_glyphs >= 0)
-		fprintf(file, "glyphs %s\n", glyph_mode_names[ui->kept_glyphs]);
-	if (ui->kept_mouse >= 0)
-		fprintf(file, "mouse %s\n", ui->kept_mouse ? "on" : "off");
-	if (ui->kept_local >= 0)
-		fprintf(file, "times %s\n", ui->kept_local ? "local" : "utc");
+	if (ui->saved.theme >= 0)
+		fprintf(file, "theme %s\n", theme_names[ui->saved.theme]);
+	if (ui->saved.glyphs >= 0)
+		fprintf(file, "glyphs %s\n",
+		    glyph_mode_names[ui->saved.glyphs]);
+	if (ui->saved.mouse >= 0)
+		fprintf(file, "mouse %s\n", ui->saved.mouse ? "on" : "off");
+	if (ui->saved.local >= 0)
+		fprintf(file, "times %s\n", ui->saved.local ? "local" : "utc");
 	for (i = 0; i < SCREENS; i++)
 		if (views[i]->sheet != NULL)
 			write_order(ui, i, file);

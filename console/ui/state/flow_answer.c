@@ -228,13 +228,13 @@ begun_poll(struct ui *ui, const struct model *model)
 	    plan_find(model, ui->begun);
 
 	/* Do not overwrite a message that is still displayed. */
-	if (plan == NULL || plan_goes_on(plan) || ui->message[0] != '\0')
+	if (plan == NULL || plan_goes_on(plan) || ui->message.text[0] != '\0')
 		return;
 	ui_say(ui, plan->state == DROVER_PLAN_STATE_FAILED,
 	    "P%lld %s of %s %s%s%s", (long long)plan->id, plan->strategy,
 	    plan->target, sign_of(SIGN_PLAN_STATE, plan->state).word,
 	    plan->end_reason[0] != '\0' ? ": " : "", plan->end_reason);
 	/* This message is unsolicited, so do not let it hide the key bar. */
-	ui->message_aside = true;
+	ui->message.aside = true;
 	ui->begun = 0;
 }

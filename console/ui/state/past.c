@@ -288,8 +288,9 @@ past_parse(const char *text, int64_t now_ns, int64_t *wall_ns)
 void
 past_step(struct ui *ui, const struct model *model, int steps)
 {
-	int64_t step_ns = paces[ui->pace].seconds * NS_PER_S;
-	int64_t from_ns = ui->past ? ui->past_ns : model->now_ns;
+	int64_t step_ns = paces[ui->replay.pace].seconds * NS_PER_S;
+	int64_t from_ns = ui->replay.active ? ui->replay.time_ns :
+	    model->now_ns;
 
 	ui->want_ns = from_ns + steps * step_ns;
 	ui->want |= WANT_PAST;
@@ -298,12 +299,14 @@ past_step(struct ui *ui, const struct model *model, int steps)
 void
 past_pace(struct ui *ui, int longer)
 {
-	ui->pace = MIN(MAX(ui->pace + longer, 0), (int)ARRAY_SIZE(paces) - 1);
-	ui_say(ui, false, "[ and ] now step by %s", paces[ui->pace].name);
+	ui->replay.pace =
+	    MIN(MAX(ui->replay.pace + longer, 0), (int)ARRAY_SIZE(paces) - 1);
+	ui_say(ui, false, "[ and ] now step by %s",
+	    paces[ui->replay.pace].name);
 }
 
 const char *
 past_pace_name(const struct ui *ui)
 {
-	return paces[ui->pace].name;
+	return paces[ui->replay.pace].name;
 }

@@ -128,7 +128,7 @@ roll_advance(struct ui *ui, const struct model *model)
 {
 	const struct drover_node_row *node;
 
-	if (ui->roll.node[0] == '\0' || ui->past)
+	if (ui->roll.node[0] == '\0' || ui->replay.active)
 		return;
 	node = model_node(model, ui->roll.node);
 	if (node == NULL || roll_marked(ui, model) == 0) {

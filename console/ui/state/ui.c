@@ -34,13 +34,13 @@ ui_init(struct ui *ui)
 	ui->height = 24;
 	ui->glyphs = GLYPH_MODE_BLOCK;
 	ui->mouse = true;
-	ui->pace = 1;
+	ui->replay.pace = 1;
 	ui->graph.window = GRAPH_WINDOW;
 	ui->outlook.in_s = OUTLOOK_USUAL_S;
 	ui->usage.in_s = OUTLOOK_USAGE_S;
 	outlook_regroup(&ui->usage);
-	ui->kept_theme = ui->kept_glyphs = -1;
-	ui->kept_mouse = ui->kept_local = -1;
+	ui->saved.theme = ui->saved.glyphs = -1;
+	ui->saved.mouse = ui->saved.local = -1;
 	ui->trend = NODE_METRIC_cpu_busy;
 	for (i = 0; i < SCREENS; i++)
 		ui->list[i].chosen = true;
@@ -67,11 +67,12 @@ ui_say(struct ui *ui, bool bad, const char *format, ...)
 	va_list arguments;
 
 	va_start(arguments, format);
-	vsnprintf(ui->message, sizeof(ui->message), format, arguments);
+	vsnprintf(ui->message.text, sizeof(ui->message.text), format,
+	    arguments);
 	va_end(arguments);
-	ui->message_bad = bad;
-	ui->message_aside = false;
-	ui->message_ticks = UI_MESSAGE_TICKS;
+	ui->message.is_error = bad;
+	ui->message.aside = false;
+	ui->message.ticks = UI_MESSAGE_TICKS;
 }
 
 int
@@ -119,20 +120,23 @@ show_object_screen(struct ui *ui, enum screen screen, char *shown, size_t size,
 void
 ui_show_node(struct ui *ui, const char *name)
 {
-	show_object_screen(ui, SCREEN_NODE, ui->node, sizeof(ui->node), name);
+	show_object_screen(ui, SCREEN_NODE, ui->subject.node,
+	    sizeof(ui->subject.node), name);
 }
 
 void
 ui_show_model(struct ui *ui, const char *name)
 {
-	show_object_screen(ui, SCREEN_MODEL, ui->served, sizeof(ui->served),
+	show_object_screen(ui, SCREEN_MODEL, ui->subject.model,
+	    sizeof(ui->subject.model),
 	    name);
 }
 
 void
 ui_show_request(struct ui *ui, const char *id)
 {
-	show_object_screen(ui, SCREEN_REQUEST, ui->request, sizeof(ui->request),
+	show_object_screen(ui, SCREEN_REQUEST, ui->subject.request,
+	    sizeof(ui->subject.request),
 	    id);
 }
 
@@ -141,8 +145,8 @@ ui_show_plan(struct ui *ui, int64_t id)
 {
 	struct ui_list *list = &ui->list[SCREEN_PLAN];
 
-	if (ui->plan != id) {
-		ui->plan = id;
+	if (ui->subject.plan != id) {
+		ui->subject.plan = id;
 		list->cursor = list->top = 0;
 		list->cursor_key = 0;
 	}
@@ -168,7 +172,7 @@ prompt_open(struct ui *ui, enum prompt_mode mode)
 		    ui->filter[ui->screen]);
 	prompt->cursor = (int)strlen(prompt->text);
 	prompt->history_at = prompt->history_count;
-	ui->message[0] = '\0';
+	ui->message.text[0] = '\0';
 }
 
 void
@@ -214,8 +218,8 @@ ui_node(const struct ui *ui, const struct model *model)
 {
 	const struct drover_node_row *first = NULL;
 
-	if (ui->node[0] != '\0')
-		return model_node(model, ui->node);
+	if (ui->subject.node[0] != '\0')
+		return model_node(model, ui->subject.node);
 	ROW_EACH(node, model, node) {
 		if (node->here)
 			return node;
@@ -242,9 +246,9 @@ ui_tick(struct ui *ui)
 		count_down(&ui->list[i].strange);
 	}
 	count_down(&ui->attended);
-	count_down(&ui->message_ticks);
-	if (ui->message_ticks == 0 && !ui->message_bad)
-		ui->message[0] = '\0';
+	count_down(&ui->message.ticks);
+	if (ui->message.ticks == 0 && !ui->message.is_error)
+		ui->message.text[0] = '\0';
 	flow_tick(ui);
 	count_down(&ui->outlook.ticks);
 	count_down(&ui->usage.ticks);

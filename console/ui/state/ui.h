@@ -171,6 +171,46 @@ enum want {
 	WANT_VISIT = 4096	/* open the peer cluster want_path */
 };
 
+/* The settings to save.  Each is -1 if no command has changed it. */
+struct ui_saved {
+	int	theme;
+	int	glyphs;
+	int	mouse;
+	int	local;		/* show local time */
+};
+
+/* The position in the flight log; see past.h. */
+struct ui_replay {
+	bool	active;
+	bool	playing;	/* the time advances automatically */
+	int64_t	time_ns;
+	int	pace;		/* index of the step size */
+};
+
+/* The objects that the screens of the same names show. */
+struct ui_subject {
+	char	node[64];
+	int64_t	plan;
+	char	model[96];
+	char	request[64];
+};
+
+/* The status message at the bottom of the screen. */
+struct ui_message {
+	char	text[UI_LINE_BYTES];
+	bool	is_error;
+	bool	aside;		/* it does not hide the key bar */
+	int	ticks;		/* until it expires, unless it is an error */
+};
+
+/* The selected link and the previous pages of the Manual screen. */
+struct ui_browser {
+	int	link;
+	char	back[UI_BACK][MANUAL_NAME_BYTES];
+	int	back_top[UI_BACK];	/* scroll position of each */
+	int	back_count;
+};
+
 struct ui {
 	enum screen	 screen;
 	enum screen	 back[UI_BACK];
@@ -180,18 +220,12 @@ struct ui {
 	int		 theme;
 	enum glyph_mode	 glyphs;
 	bool		 mouse;
-	int		 kept_theme;	/* settings to save, or -1 if */
-	int		 kept_glyphs;	/* no command has changed them */
-	int		 kept_mouse;
-	int		 kept_local;
+	struct ui_saved	 saved;
 	/* omit the clock, sparklines and key bar */
 	bool		 plain;
 	bool		 streamed;	/* --plain: also omit charts */
 	bool		 frozen;	/* updates are paused with p */
-	bool		 past;		/* replaying the time past_ns */
-	bool		 playing;	/* the replay advances automatically */
-	int64_t		 past_ns;
-	int		 pace;		/* index of the replay step size */
+	struct ui_replay replay;
 	bool		 slow;		/* the terminal is dropping frames */
 	/* ticks until the user counts as idle */
 	int		 attended;
@@ -212,10 +246,7 @@ struct ui {
 	int		 column_count;
 	/* node metric of the sparkline */
 	int		 trend;
-	char		 node[64];		/* on the Node screen */
-	int64_t		 plan;			/* on the Plan screen */
-	char		 served[96];		/* on the Model screen */
-	char		 request[64];		/* on the Request screen */
+	struct ui_subject subject;
 	struct graph	 graph;			/* on the Graphs screen */
 	struct outlook_state outlook;		/* on the Capacity screen */
 	struct outlook_state usage;		/* on the Usage screen */
@@ -226,17 +257,10 @@ struct ui {
 	struct prompt	 prompt;
 	enum chooser_mode chooser;
 	int		 chooser_cursor;
-	char		 message[UI_LINE_BYTES];
-	bool		 message_bad;
-	/* the message does not hide the key bar */
-	bool		 message_aside;
-	int		 message_ticks;	/* ticks until a non-error expires */
+	struct ui_message message;
 
 	struct manual	 manual;		/* the page being shown */
-	int		 link;
-	char		 page_back[UI_BACK][MANUAL_NAME_BYTES];
-	int		 page_back_top[UI_BACK];
-	int		 page_back_count;
+	struct ui_browser browser;
 
 	struct flow	 flow;		/* the action dialog */
 	struct roll	 roll;		/* the rolling drain */

@@ -264,12 +264,12 @@ clear_row(struct grid *grid, int y)
 static void
 draw_message(const struct ui *ui, struct grid *grid, int y)
 {
-	int x = ui->message_bad ? 2 : 0;
+	int x = ui->message.is_error ? 2 : 0;
 
-	if (ui->message_bad)
+	if (ui->message.is_error)
 		grid_glyph(grid, y, 0, ROLE_MAJOR, GLYPH_ALARM);
-	grid_rest(grid, y, x, ui->message_bad ? ROLE_MAJOR : ROLE_STRONG,
-	    ui->message);
+	grid_rest(grid, y, x, ui->message.is_error ? ROLE_MAJOR : ROLE_STRONG,
+	    ui->message.text);
 }
 
 static void
@@ -278,7 +278,7 @@ draw_prompt(const struct ui *ui, struct grid *grid, int y)
 	int x = grid_rest(grid, y, 0, ROLE_KEY, prompt_sign(ui));
 
 	grid_rest(grid, y, x, ROLE_PROMPT, ui->prompt.text + prompt_skip(ui));
-	if (ui->message[0] == '\0')
+	if (ui->message.text[0] == '\0')
 		return;
 	/* Show completions and errors above the prompt. */
 	clear_row(grid, y - 1);
@@ -289,7 +289,7 @@ static void
 draw_foot(const struct ui *ui, const struct model *model, struct grid *grid)
 {
 	int y = grid->height - 1;
-	bool aside = ui->message_aside && ui->message[0] != '\0';
+	bool aside = ui->message.aside && ui->message.text[0] != '\0';
 
 	clear_row(grid, y);
 	if (aside && ui->prompt.mode == PROMPT_NONE) {
@@ -298,7 +298,7 @@ draw_foot(const struct ui *ui, const struct model *model, struct grid *grid)
 	}
 	if (ui->prompt.mode != PROMPT_NONE) {
 		draw_prompt(ui, grid, y);
-	} else if (ui->message[0] != '\0' && !aside) {
+	} else if (ui->message.text[0] != '\0' && !aside) {
 		draw_message(ui, grid, y);
 	} else if (ui->flow.state != FLOW_NONE) {
 		grid_rest(grid, y, 0, ROLE_KEY, flow_hint(ui));

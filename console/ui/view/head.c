@@ -89,9 +89,10 @@ draw_writer(const struct ui *ui, const struct model *model, bool crowded,
 	enum role role = ROLE_GOOD;
 	double age = (double)(model->now_ns - model->heartbeat_ns) / NS_PER_S;
 
-	if (ui->past) {
-		format_date(when, ui->past_ns);
-		snprintf(text, sizeof(text), "%s %s, by %s", ui->playing ?
+	if (ui->replay.active) {
+		format_date(when, ui->replay.time_ns);
+		snprintf(text, sizeof(text), "%s %s, by %s",
+		    ui->replay.playing ?
 		    "REPLAY plays" : "REPLAY", when, past_pace_name(ui));
 		return put_writer(grid, ROLE_REPLAY, text);
 	}
@@ -259,7 +260,7 @@ others_age_ns(const struct ui *ui, const struct model *model)
 {
 	int64_t age_ns = model->now_ns - model->others_ns;
 
-	return ui->past || model->lost || model->others_ns == 0 ||
+	return ui->replay.active || model->lost || model->others_ns == 0 ||
 	    model->liveness != DROVER_WRITER_ALIVE || age_ns < OLD_NS ? 0 :
 	    age_ns;
 }
@@ -315,7 +316,7 @@ draw_first_line(const struct ui *ui, const struct model *model,
 	/*
 	 * Plans that were waiting at a replayed time may have finished since.
 	 */
-	if (!ui->past)
+	if (!ui->replay.active)
 		x = draw_plans(health, grid, x, end);
 	x = draw_process(health, grid, x, end);
 	x = draw_notes(ui, model, grid, x, end);
@@ -440,7 +441,8 @@ head_draw(const struct ui *ui, const struct model *model, struct grid *grid)
 	/* Raise the severity if there is no leader or the data is stale. */
 	if (quorum_is_lost(&quorum))
 		least = ALARM_SEVERITY(NO_QUORUM);
-	else if (quorum.removed || (!ui->past && cluster_is_stale(model)) ||
+	else if (quorum.removed ||
+	    (!ui->replay.active && cluster_is_stale(model)) ||
 	    (quorum.voters > 1 && !quorum_decides(&quorum)))
 		least = DROVER_SEVERITY_MAJOR;
 	else if (old)

@@ -135,7 +135,7 @@ overview_attention_items(const struct model *model, const struct ui *ui,
 	bool lost = quorum_is_lost(&quorum);
 	uint32_t i;
 
-	if (!ui->past && (cluster_is_stale(model) ||
+	if (!ui->replay.active && (cluster_is_stale(model) ||
 	    model->liveness == DROVER_WRITER_CLOSED))
 		add_item(list, OVERVIEW_STALE, 0, 0);
 	if (lost)

@@ -24,7 +24,7 @@ static const int widths[CAPACITY_CELLS] = { 10, 8, 8, 8, 11, 8, 18 };
 static const json_t *
 get_forecast(const struct ui *ui)
 {
-	return ui->past ? NULL : ui->outlook.answer;
+	return ui->replay.active ? NULL : ui->outlook.answer;
 }
 
 static const json_t *
@@ -301,7 +301,7 @@ capacity_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 
 	(void)model;
 	if (get_forecast(ui) == NULL) {
-		grid_wrapped(grid, y + 1, 3, ROLE_DIM, ui->past ?
+		grid_wrapped(grid, y + 1, 3, ROLE_DIM, ui->replay.active ?
 		    "no forecast is available during replay; press . to return "
 		    "to live view" :
 		    ui->outlook.problem[0] != '\0' ? ui->outlook.problem :

@@ -70,7 +70,7 @@ draw_links(const struct ui *ui, struct grid *grid, int left)
 
 			if (x < grid->width)
 				grid->cells[y * grid->width + x].role =
-				    i == ui->link ? ROLE_LINK_HERE :
+				    i == ui->browser.link ? ROLE_LINK_HERE :
 				    ROLE_LINK;
 		}
 	}
@@ -106,16 +106,16 @@ manual_loaded(struct ui *ui, const char *former, int top)
 
 	list->frozen = 0;
 	list->top = 0;
-	ui->link = ui->manual.link_count > 0 ? 0 : -1;
+	ui->browser.link = ui->manual.link_count > 0 ? 0 : -1;
 	if (returning) {
-		list->top = ui->page_back_top[ui->page_back_count];
+		list->top = ui->browser.back_top[ui->browser.back_count];
 	} else if (*former != '\0' && ui->screen == SCREEN_MANUAL &&
 	    strcmp(former, ui->manual.name) != 0) {
-		if (ui->page_back_count == UI_BACK)
-			ui->page_back_count = 0;
-		str_copy(ui->page_back[ui->page_back_count],
+		if (ui->browser.back_count == UI_BACK)
+			ui->browser.back_count = 0;
+		str_copy(ui->browser.back[ui->browser.back_count],
 		    MANUAL_NAME_BYTES, former);
-		ui->page_back_top[ui->page_back_count++] = top;
+		ui->browser.back_top[ui->browser.back_count++] = top;
 	}
 	ui_show(ui, SCREEN_MANUAL);
 }
@@ -125,7 +125,7 @@ move_link(struct ui *ui, int step)
 {
 	struct ui_list *list = &ui->list[SCREEN_MANUAL];
 	const struct manual *manual = &ui->manual;
-	int line, link = ui->link + step;
+	int line, link = ui->browser.link + step;
 
 	if (manual->link_count == 0)
 		return;
@@ -133,14 +133,14 @@ move_link(struct ui *ui, int step)
 	 * If the current link is off screen, continue from the first visible
 	 * one.
 	 */
-	line = ui->link < 0 ? -1 : manual->links[ui->link].line;
+	line = ui->browser.link < 0 ? -1 : manual->links[ui->browser.link].line;
 	if (line < list->top || line >= list->top + list->page)
 		for (link = 0; link < manual->link_count - 1 &&
 		    manual->links[link].line < list->top; link++)
 			;
 	if (link < 0 || link >= manual->link_count)
 		return;
-	ui->link = link;
+	ui->browser.link = link;
 	line = manual->links[link].line;
 	if (line < list->top || line >= list->top + list->page)
 		list_go(list, line - list->page / 2, true);
@@ -156,9 +156,9 @@ manual_key(struct ui *ui, enum key key)
 		return true;
 	case KEY_BACK:
 		/* Let the common handler clear an active search first. */
-		if (ui->search[0] != '\0' || ui->page_back_count == 0)
+		if (ui->search[0] != '\0' || ui->browser.back_count == 0)
 			return false;
-		ui_show_page(ui, ui->page_back[--ui->page_back_count]);
+		ui_show_page(ui, ui->browser.back[--ui->browser.back_count]);
 		ui->list[SCREEN_MANUAL].frozen = -1;
 		return true;
 	case KEY_QUIT:
@@ -173,8 +173,8 @@ manual_enter(struct ui *ui, const struct model *model, const struct item *item)
 {
 	(void)model;
 	(void)item;
-	if (ui->link >= 0 && ui->link < ui->manual.link_count)
-		ui_show_page(ui, ui->manual.links[ui->link].name);
+	if (ui->browser.link >= 0 && ui->browser.link < ui->manual.link_count)
+		ui_show_page(ui, ui->manual.links[ui->browser.link].name);
 }
 
 static void
@@ -184,7 +184,7 @@ manual_click(struct ui *ui, int line)
 
 	for (i = 0; i < ui->manual.link_count; i++)
 		if (ui->manual.links[i].line == line)
-			ui->link = i;
+			ui->browser.link = i;
 }
 
 const struct view view_MANUAL = {

@@ -124,7 +124,8 @@ static void
 model_items(const struct model *model, const struct ui *ui,
     struct ui_list *list)
 {
-	const struct served *served = serving_find(&model->serving, ui->served);
+	const struct served *served =
+	    serving_find(&model->serving, ui->subject.model);
 
 	if (served == NULL)
 		return;
@@ -341,7 +342,8 @@ draw_delays(const struct model *model, const struct served *served,
 static void
 model_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
-	const struct served *served = serving_find(&model->serving, ui->served);
+	const struct served *served =
+	    serving_find(&model->serving, ui->subject.model);
 	const struct ui_list *list = &ui->list[SCREEN_MODEL];
 	struct model_layout layout;
 	int i, y = frame_top(ui);
@@ -379,14 +381,15 @@ static void
 model_about(const struct model *model, const struct ui *ui,
     const struct item *item, struct selection *selection)
 {
-	const struct served *served = serving_find(&model->serving, ui->served);
+	const struct served *served =
+	    serving_find(&model->serving, ui->subject.model);
 	const char *backend, *node = item_node(model, item, &backend);
 
 	selection->page = served_page(served);
 	selection->copy = served_copy(served, model);
 	snprintf(selection->graph, sizeof(selection->graph), "%s/%s",
 	    backend != NULL && *backend != '\0' ? "backend" : "model",
-	    backend != NULL && *backend != '\0' ? backend : ui->served);
+	    backend != NULL && *backend != '\0' ? backend : ui->subject.model);
 	if (node == NULL)
 		return;
 	selection->node = model_node(model, node);

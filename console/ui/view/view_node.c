@@ -269,7 +269,7 @@ node_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 
 	if (node == NULL) {
 		grid_print(grid, y + 1, 2, ROLE_DIM, "%s %s",
-		    ui->node[0] == '\0' ? "the node" : ui->node,
+		    ui->subject.node[0] == '\0' ? "the node" : ui->subject.node,
 		    "is not known");
 		return;
 	}

@@ -123,7 +123,7 @@ add_step(const struct model *model, const struct drover_step_row *step,
 static void
 plan_items(const struct model *model, const struct ui *ui, struct ui_list *list)
 {
-	const struct drover_plan_row *plan = plan_find(model, ui->plan);
+	const struct drover_plan_row *plan = plan_find(model, ui->subject.plan);
 	const struct drover_step_row *steps[PLAN_STEPS_MOST];
 	char text[PLAN_CUTS_BYTES];
 	const char *guard;
@@ -165,7 +165,7 @@ static void
 plan_text(const struct model *model, const struct ui *ui,
     const struct item *item, char *text, size_t size)
 {
-	const struct drover_plan_row *plan = plan_find(model, ui->plan);
+	const struct drover_plan_row *plan = plan_find(model, ui->subject.plan);
 	const struct drover_audit_row *act;
 
 	*text = '\0';
@@ -425,7 +425,7 @@ draw_line(const struct model *model, const struct drover_plan_row *plan,
 static void
 plan_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
-	const struct drover_plan_row *plan = plan_find(model, ui->plan);
+	const struct drover_plan_row *plan = plan_find(model, ui->subject.plan);
 	const struct ui_list *list = &ui->list[SCREEN_PLAN];
 	int i, y = frame_top(ui);
 	char title[160];
@@ -450,14 +450,14 @@ plan_about(const struct model *model, const struct ui *ui,
     const struct item *item, struct selection *selection)
 {
 	(void)item;
-	selection->plan = plan_find(model, ui->plan);
+	selection->plan = plan_find(model, ui->subject.plan);
 }
 
 static void
 plan_enter(struct ui *ui, const struct model *model, const struct item *item)
 {
 	(void)item;
-	ui_show_node(ui, plan_find(model, ui->plan)->node);
+	ui_show_node(ui, plan_find(model, ui->subject.plan)->node);
 }
 
 const struct view view_PLAN = {

@@ -41,7 +41,7 @@ request_items(const struct model *model, const struct ui *ui,
 {
 	uint32_t line;
 
-	if (request_find(model, ui->request) == NULL)
+	if (request_find(model, ui->subject.request) == NULL)
 		return;
 	for (line = 0; line < LINES; line++)
 		list_add(list, line, 0, line + 1);
@@ -110,7 +110,8 @@ static void
 request_text(const struct model *model, const struct ui *ui,
     const struct item *item, char *text, size_t size)
 {
-	const struct drover_request_row *row = request_find(model, ui->request);
+	const struct drover_request_row *row =
+	    request_find(model, ui->subject.request);
 
 	*text = '\0';
 	if (row != NULL)
@@ -167,7 +168,8 @@ draw_line(const struct model *model, const struct drover_request_row *row,
 static void
 request_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
-	const struct drover_request_row *row = request_find(model, ui->request);
+	const struct drover_request_row *row =
+	    request_find(model, ui->subject.request);
 	const struct ui_list *list = &ui->list[SCREEN_REQUEST];
 	char cause[DELAY_TEXT_BYTES];
 	int i, y = frame_top(ui);
@@ -175,7 +177,7 @@ request_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 	if (row == NULL) {
 		grid_print(grid, y + 1, 2, ROLE_DIM,
 		    "this request is no longer listed; use droverctl trace %s",
-		    ui->request);
+		    ui->subject.request);
 		return;
 	}
 	grid_rule(grid, y++, "request");

@@ -11,7 +11,7 @@
 static const char *
 get_line(const struct ui *ui, size_t index)
 {
-	return ui->past ? NULL : json_string_value(json_array_get(
+	return ui->replay.active ? NULL : json_string_value(json_array_get(
 	    ui->usage.answer, index));
 }
 
@@ -44,7 +44,7 @@ usage_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 
 	(void)model;
 	if (get_line(ui, 1) == NULL) {
-		grid_wrapped(grid, y + 1, 3, ROLE_DIM, ui->past ?
+		grid_wrapped(grid, y + 1, 3, ROLE_DIM, ui->replay.active ?
 		    "usage is not available during replay; press . to return "
 		    "to live view" : ui->usage.problem[0] != '\0' ?
 		    ui->usage.problem : "waiting for droverd ...");

@@ -132,7 +132,7 @@ enter_shows_the_node_under_the_cursor(void)
 	open_stage();
 	stage_type(&stage, "jj\r");
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_NODE);
-	CU_ASSERT_STRING_EQUAL(stage.ui.node, "n03");
+	CU_ASSERT_STRING_EQUAL(stage.ui.subject.node, "n03");
 	stage_key(&stage, 27);
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_NODES);
 	stage_close(&stage);
@@ -315,7 +315,7 @@ links_of_a_page_are_followed_and_left(void)
 	CU_ASSERT_EQUAL(manual_load(&stage.ui.manual, "drover-other(7)", 80,
 	    false), 0);
 	manual_loaded(&stage.ui, "drover-sample(7)", 3);
-	CU_ASSERT_EQUAL(stage.ui.page_back_count, 1);
+	CU_ASSERT_EQUAL(stage.ui.browser.back_count, 1);
 	stage.ui.want = 0;
 	stage_key(&stage, 27);
 	CU_ASSERT(stage.ui.want & WANT_PAGE);
@@ -342,10 +342,10 @@ commands_may_be_shortened(void)
 	CU_ASSERT_EQUAL(command_run(&stage.ui, "ev"), 0);
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_EVENTS);
 	CU_ASSERT(command_run(&stage.ui, "ma x") != 0);
-	CU_ASSERT_STRING_EQUAL(stage.ui.message,
+	CU_ASSERT_STRING_EQUAL(stage.ui.message.text,
 	    "ambiguous command: ma");
 	CU_ASSERT(command_run(&stage.ui, "frobnicate") != 0);
-	CU_ASSERT(stage.ui.message_bad);
+	CU_ASSERT(stage.ui.message.is_error);
 	CU_ASSERT_EQUAL(command_run(&stage.ui, "q"), 0);
 	CU_ASSERT(stage.ui.want & WANT_QUIT);
 	stage_close(&stage);
@@ -411,7 +411,7 @@ a_long_line_does_no_harm(void)
 		stage_key(&stage, 0x6771);
 	CU_ASSERT(strlen(stage.ui.prompt.text) < UI_LINE_BYTES);
 	stage_type(&stage, "\r");
-	CU_ASSERT(stage.ui.message_bad);
+	CU_ASSERT(stage.ui.message.is_error);
 	stage_close(&stage);
 }
 

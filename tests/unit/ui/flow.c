@@ -310,7 +310,7 @@ abandoned_preview_dropped(void)
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
 	answer(ANSWER_FREE);
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
-	CU_ASSERT_STRING_EQUAL(stage.ui.message, "");
+	CU_ASSERT_STRING_EQUAL(stage.ui.message.text, "");
 	close_stage();
 }
 

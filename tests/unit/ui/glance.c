@@ -134,7 +134,7 @@ row_that_moved_while_hidden_not_selected(void)
 
 	begin(120, 24);
 	stage_type(&stage, "4\r");
-	CU_ASSERT_EQUAL(stage.ui.plan, 501);
+	CU_ASSERT_EQUAL(stage.ui.subject.plan, 501);
 	while ((plan = (struct drover_plan_row *)model_next(&stage.model,
 	    DROVER_TABLE_PLAN, plan)) != NULL)
 		if (plan->id == 501)

@@ -74,7 +74,7 @@ compare(const struct grid *grid, const char *name, int width, int height,
 static bool
 has_key_bar(const struct ui *ui)
 {
-	return ui->prompt.mode == PROMPT_NONE && ui->message[0] == '\0' &&
+	return ui->prompt.mode == PROMPT_NONE && ui->message.text[0] == '\0' &&
 	    ui->flow.state == FLOW_NONE && ui->chooser == CHOOSER_NONE;
 }
 
@@ -144,7 +144,7 @@ key_bars_golden(void)
 		    sizes[size / MODES].height, modes[mode].mode);
 		CU_ASSERT_EQUAL_FATAL(grid_resize(&bars, stage.ui.width,
 		    SCREENS), 0);
-		stage.ui.plan = 500;
+		stage.ui.subject.plan = 500;
 		stage.ui.no_acts = NULL;
 		for (screen = 0; screen < SCREENS; screen++) {
 			stage.ui.screen = (enum screen)screen;
@@ -362,8 +362,8 @@ to_capacity(struct stage *stage)
 static void
 to_past(struct stage *stage)
 {
-	stage->ui.past = true;
-	stage->ui.past_ns = FIXTURE_NOW_NS - 3600 * 1000000000LL;
+	stage->ui.replay.active = true;
+	stage->ui.replay.time_ns = FIXTURE_NOW_NS - 3600 * 1000000000LL;
 	stage->ui.no_acts = "not available during replay";
 	stage_type(stage, "d");
 }

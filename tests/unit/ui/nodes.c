@@ -186,7 +186,7 @@ an_event_leads_to_the_node_that_it_is_about(void)
 	stage_type(&stage, "6jj");
 	CU_ASSERT(stage_shows(&stage, "!major    n4 node.down no contact"));
 	stage_type(&stage, "\r");
-	CU_ASSERT_STRING_EQUAL(stage.ui.node, "n4");
+	CU_ASSERT_STRING_EQUAL(stage.ui.subject.node, "n4");
 	stage_close(&stage);
 }
 

@@ -73,7 +73,7 @@ rows_lead_to_their_node_and_a_filter_finds_the_rest(void)
 	stage_key(&stage, KEY_CODE_END);
 	stage_type(&stage, "\r");
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_NODE);
-	CU_ASSERT_STRING_EQUAL(stage.ui.node, "n03");
+	CU_ASSERT_STRING_EQUAL(stage.ui.subject.node, "n03");
 	stage_close(&stage);
 }
 
@@ -91,7 +91,7 @@ missing_forecast_explained(void)
 	stage_type(&stage, "j");
 	CU_ASSERT_TRUE(stage_shows(&stage, "no forecast: not enough history"));
 	answer(OUTLOOK_ANSWER);
-	stage.ui.past = true;
+	stage.ui.replay.active = true;
 	stage_draw(&stage);
 	CU_ASSERT_FALSE(stage_shows(&stage, "first limit"));
 	stage_close(&stage);

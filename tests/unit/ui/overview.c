@@ -545,7 +545,7 @@ CASE(keys_and_clicks_act_on_the_row, 3)
 	view_selection(&stage.ui, &stage.model, &here);
 	CU_ASSERT_STRING_EQUAL(here.graph, "model/mistral:7b");
 	stage_type(&stage, "\r");
-	CU_ASSERT_STRING_EQUAL(stage.ui.served, "mistral:7b");
+	CU_ASSERT_STRING_EQUAL(stage.ui.subject.model, "mistral:7b");
 	stage_type(&stage, "\033");
 	act_key(&stage.ui, &stage.model, KEY_CODE_CLICK,
 	    stage_row_of(&stage, "n2/0"), stage.ui.width - 5);

@@ -149,19 +149,19 @@ keys_navigate_in_time(void)
 	CU_ASSERT_TRUE((stage.ui.want & WANT_PAST) != 0);
 	CU_ASSERT_EQUAL(stage.ui.want_ns, stage.model.now_ns -
 	    10 * SECOND_NS);
-	stage.ui.past = true;
-	stage.ui.past_ns = stage.ui.want_ns;
+	stage.ui.replay.active = true;
+	stage.ui.replay.time_ns = stage.ui.want_ns;
 	stage_type(&stage, "+]");
-	CU_ASSERT_EQUAL(stage.ui.want_ns, stage.ui.past_ns +
+	CU_ASSERT_EQUAL(stage.ui.want_ns, stage.ui.replay.time_ns +
 	    60 * SECOND_NS);
 	stage_type(&stage, "---[");
-	CU_ASSERT_EQUAL(stage.ui.want_ns, stage.ui.past_ns - SECOND_NS);
+	CU_ASSERT_EQUAL(stage.ui.want_ns, stage.ui.replay.time_ns - SECOND_NS);
 	stage.ui.want = 0;
 	stage_type(&stage, "b1h\r");
 	CU_ASSERT_EQUAL(stage.ui.want, WANT_TIME);
 	CU_ASSERT_STRING_EQUAL(stage.ui.want_path, "1h");
 	stage_type(&stage, "p");
-	CU_ASSERT_TRUE(stage.ui.playing);
+	CU_ASSERT_TRUE(stage.ui.replay.playing);
 	CU_ASSERT_FALSE(stage.ui.frozen);
 	stage_type(&stage, ".");
 	CU_ASSERT_TRUE((stage.ui.want & WANT_NOW) != 0);

@@ -139,23 +139,23 @@ result_of_approved_plan_reported(void)
 	stage_type(&stage, "\rit hangs\r");
 	answer("{\"reply\":{\"number\":1000,\"text\":\"done\"}}");
 	CU_ASSERT(stage_shows(&stage, "approval of P500 recorded"));
-	stage.ui.message[0] = '\0';
+	stage.ui.message.text[0] = '\0';
 	plan->state = DROVER_PLAN_STATE_RUNNING;
 	begun_poll(&stage.ui, &stage.model);
-	CU_ASSERT_EQUAL(stage.ui.message[0], '\0');
+	CU_ASSERT_EQUAL(stage.ui.message.text[0], '\0');
 	plan->state = DROVER_PLAN_STATE_SUCCEEDED;
 	strcpy(plan->end_reason, "it answers again");
 	begun_poll(&stage.ui, &stage.model);
-	CU_ASSERT_STRING_EQUAL(stage.ui.message, "P500 backend.restart of "
+	CU_ASSERT_STRING_EQUAL(stage.ui.message.text, "P500 backend.restart of "
 	    "n02/ollama succeeded: it answers again");
 	stage_draw(&stage);
 	CU_ASSERT_EQUAL(stage_row_of(&stage, "succeeded: it answers again"),
 	    22);
 	CU_ASSERT_TRUE(stage_shows(&stage, "? help"));
 	/* The outcome is reported only once. */
-	stage.ui.message[0] = '\0';
+	stage.ui.message.text[0] = '\0';
 	begun_poll(&stage.ui, &stage.model);
-	CU_ASSERT_EQUAL(stage.ui.message[0], '\0');
+	CU_ASSERT_EQUAL(stage.ui.message.text[0], '\0');
 	stage_close(&stage);
 }
 
@@ -182,9 +182,9 @@ typed_plan_shown_before_approval(void)
 	open_stage(120, 24);
 	stage_type(&stage, ":approve 501\r");
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_PLAN);
-	CU_ASSERT_EQUAL(stage.ui.plan, 501);
+	CU_ASSERT_EQUAL(stage.ui.subject.plan, 501);
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
-	CU_ASSERT_FALSE(stage.ui.message_bad);
+	CU_ASSERT_FALSE(stage.ui.message.is_error);
 	CU_ASSERT(stage_shows(&stage, "a approve"));
 	stage_type(&stage, "a");
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_PREVIEW_WAIT);
@@ -196,12 +196,12 @@ plan_id_accepted_as_displayed(void)
 {
 	open_stage(120, 24);
 	stage_type(&stage, ":approve P501\r");
-	CU_ASSERT_EQUAL(stage.ui.plan, 501);
+	CU_ASSERT_EQUAL(stage.ui.subject.plan, 501);
 	stage_type(&stage, ":approve n1\r");
 	CU_ASSERT(stage_shows(&stage, "expected a plan ID"));
 	stage_type(&stage, ":approve 500 --reason seen\r");
 	CU_ASSERT(stage_shows(&stage, "enter a reason"));
-	CU_ASSERT_EQUAL(stage.ui.plan, 501);
+	CU_ASSERT_EQUAL(stage.ui.subject.plan, 501);
 	stage_close(&stage);
 }
 
@@ -226,7 +226,7 @@ id_must_match_verb_object_type(void)
 	 * A request ID starts with a node name, which may look like a plan ID.
 	 */
 	stage_type(&stage, "\033:trace P1-01\r");
-	CU_ASSERT_STRING_EQUAL(stage.ui.request, "P1-01");
+	CU_ASSERT_STRING_EQUAL(stage.ui.subject.request, "P1-01");
 	stage_close(&stage);
 }
 

@@ -158,7 +158,7 @@ open_breaker_shows_time_and_reason(void)
 	stage_type(&stage, "\r");
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_MODEL);
 	stage_type(&stage, "e\r");
-	CU_ASSERT_STRING_EQUAL(stage.ui.node, "n03");
+	CU_ASSERT_STRING_EQUAL(stage.ui.subject.node, "n03");
 	stage_type(&stage, "0");
 	CU_ASSERT(stage_shows(&stage, "n03/ollama: breaker open for 1m05s"));
 	stage_close(&stage);
@@ -229,7 +229,7 @@ request_can_be_filtered_and_opened(void)
 	stage_draw(&stage);
 	CU_ASSERT(stage_shows(&stage,
 	    "11.2 s of 12.0 s went to a failed attempt on n2/b."));
-	strcpy(stage.ui.request, "n02-1");
+	strcpy(stage.ui.subject.request, "n02-1");
 	stage_draw(&stage);
 	CU_ASSERT(stage_shows(&stage, "droverctl trace n02-1"));
 	stage_close(&stage);

@@ -58,7 +58,7 @@ missing_theme_rejected(void)
 	stage_open(&stage, 80, 24, GLYPH_MODE_BLOCK);
 	setenv("XDG_CONFIG_HOME", "/nowhere", 1);
 	CU_ASSERT_NOT_EQUAL(command_run(&stage.ui, "theme own"), 0);
-	CU_ASSERT_PTR_NOT_NULL(strstr(stage.ui.message,
+	CU_ASSERT_PTR_NOT_NULL(strstr(stage.ui.message.text,
 	    "/nowhere/drover/theme: No such file"));
 	CU_ASSERT_EQUAL(stage.ui.theme, THEME_DEFAULT);
 	stage_close(&stage);
