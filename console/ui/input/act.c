@@ -38,6 +38,7 @@ act_find(struct ui *ui, const struct model *model, bool from_here)
 		if (at + i >= list->count)
 			ui_say(ui, false, "search wrapped to the top");
 		list_go(list, line, is_scrolling(ui));
+		list_confirm(list);
 		/* Scroll so that the lines after the match are visible too. */
 		if (line < list->top || line >= list->top + list->page)
 			list->top = line - list->page / 3;

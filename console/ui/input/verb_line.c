@@ -434,6 +434,23 @@ acts_on_marked(const struct ui *ui, const struct model *model, enum key key)
 }
 
 /*
+ * Several rows of the Overview screen offer the same plan, so their order may
+ * not matter.  If none was offered, the user means the only plan that waits.
+ */
+static bool
+is_expected_plan(const struct ui *ui, const struct model *model,
+    const struct selection *here)
+{
+	int64_t offered = ui->list[ui->screen].offered;
+
+	if (ui->screen != SCREEN_OVERVIEW)
+		return false;
+	if (offered == 0)
+		return plans_waiting(model) == 1;
+	return here->waits != NULL && here->waits->id == offered;
+}
+
+/*
  * If another row has just moved under the cursor by itself, the user may have
  * meant the previous one. Warn and return true, so that the key is ignored.
  */
@@ -449,14 +466,14 @@ warn_if_moved(struct ui *ui, const struct model *model,
 	if (list->strange == 0 || acts_on_marked(ui, model, key) ||
 	    !view_is_of_row(ui, model, about_plan))
 		return false;
-	/* Several rows offer the same plan, so their order may not matter. */
-	if (key == KEY_APPROVE && ui->screen == SCREEN_OVERVIEW &&
-	    (plans_waiting(model) == 1 ||
-	    (here->waits != NULL && here->waits->id == list->offered)))
+	if (key == KEY_APPROVE && is_expected_plan(ui, model, here))
 		return false;
 	if (here->plan != NULL)
 		snprintf(name, sizeof(name), "P%lld",
 		    (long long)here->plan->id);
+	else if (about_plan && here->waits != NULL)
+		snprintf(name, sizeof(name), "P%lld",
+		    (long long)here->waits->id);
 	else if (here->hold != NULL)
 		snprintf(name, sizeof(name), "hold %lld",
 		    (long long)here->hold->id);
@@ -469,16 +486,18 @@ warn_if_moved(struct ui *ui, const struct model *model,
 	ui_say(ui, true,
 	    "the selection just moved to %s; check it and press the key again",
 	    name);
-	list->strange = 0;
+	list_confirm(list);
 	return true;
 }
 
 bool
 verb_line_key(struct ui *ui, const struct model *model, enum key key)
 {
+	/* Marks on nodes are the targets of later actions. */
+	bool marks_node = key == KEY_MARK && ui->screen == SCREEN_NODES;
 	struct selection here;
 
-	if (!key_acts(key))
+	if (!key_acts(key) && !marks_node)
 		return false;
 	view_selection(ui, model, &here);
 	if (warn_if_moved(ui, model, &here, key))

@@ -1,7 +1,7 @@
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/util.h"
 #include "lib/vec.h"
 #include "state/ui.h"
 
@@ -30,28 +30,71 @@ list_here(const struct ui_list *list)
 	return &list->items[list->cursor];
 }
 
-void
-list_keep_order(struct ui_list *list)
+static int
+compare_ranks(const void *one, const void *other, void *ranks)
 {
-	int i;
+	uint32_t a = lookup_find(ranks, ((const struct item *)one)->key);
+	uint32_t b = lookup_find(ranks, ((const struct item *)other)->key);
 
+	return (a > b) - (a < b);
+}
+
+void
+list_hold_order(struct ui_list *list, int first)
+{
+	struct lookup ranks = {0};
+	uint32_t rank = 0;
+	bool has_new = false;
+
+	if (list->frozen <= 0 || list->count - first < 2)
+		return;
+	if (lookup_begin(&ranks,
+	    (uint32_t)(list->order_count + list->count)) != 0)
+		return;
+	for (int i = 0; i < list->order_count; i++, rank++)
+		lookup_put(&ranks, list->order[i], rank);
+	for (int i = first; i < list->count; i++, rank++)
+		if (lookup_put(&ranks, list->items[i].key, rank) == rank)
+			has_new = true;
+	/* Rows that a key reveals, as by clearing the filter, are sorted. */
+	if (!has_new || !list->chosen)
+		qsort_r(list->items + first, (size_t)(list->count - first),
+		    sizeof(*list->items), compare_ranks, &ranks);
+	lookup_release(&ranks);
+}
+
+/* Record the displayed order, and where it changed without user input. */
+static void
+note_order(struct ui_list *list)
+{
+	int same = 0;
+
+	while (same < list->count && same < list->order_count &&
+	    list->items[same].key == list->order[same])
+		same++;
+	if (same == list->count && same == list->order_count)
+		return;
+	if (!list->chosen) {
+		if (list->shifted == 0)
+			list->first_shifted = same;
+		list->shifted = UI_FREEZE_TICKS;
+	}
+	/* A move to a last row that has vanished ends on the one above it. */
+	list->first_shifted = MIN(list->first_shifted, list->count - 1);
+	list->first_shifted = MIN(list->first_shifted, same);
 	if (vec_reserve(&list->order, &list->order_capacity,
 	    (size_t)list->count) != 0)
 		return;
-	for (i = 0; i < list->count; i++)
+	for (int i = same; i < list->count; i++)
 		list->order[i] = list->items[i].key;
 	list->order_count = list->count;
 }
 
-int
-list_rank(const struct ui_list *list, uint64_t key)
+void
+list_confirm(struct ui_list *list)
 {
-	int i;
-
-	for (i = 0; i < list->order_count; i++)
-		if (list->order[i] == key)
-			return i;
-	return INT_MAX;
+	list->strange = 0;
+	list->shifted = 0;
 }
 
 static void
@@ -113,12 +156,14 @@ list_settle(struct ui_list *list, bool scrolls, bool stays)
 	if (list->top < list->cursor - page + 1)
 		list->top = list->cursor - page + 1;
 	list->top = clamp(list->top, 0, list->count - page);
+	note_order(list);
 	note_shown(list);
 }
 
 void
 list_begin(struct ui_list *list)
 {
+	list_confirm(list);
 	list->shown = 0;
 	list->chosen = true;
 }
@@ -130,9 +175,12 @@ list_go(struct ui_list *list, int line, bool scrolls)
 		list->top = clamp(line, 0, list->count - list->page);
 		return;
 	}
+	/* The user may have counted the rows before they shifted. */
+	if (MAX(list->cursor, line) >= list->first_shifted)
+		list->strange = list->shifted;
+	list->offered = OFFERED_UNKNOWN;
 	list->cursor = clamp(line, 0, list->count - 1);
 	list->frozen = UI_FREEZE_TICKS;
-	list->strange = 0;
 	list->shown = list->count == 0 ? 0 : list->items[list->cursor].key;
 	list->cursor_key = list->cursor == 0 ? 0 : list->shown;
 }

@@ -92,7 +92,7 @@ ui_show(struct ui *ui, enum screen screen)
 		    (size_t)--ui->back_count * sizeof(*ui->back));
 	ui->back[ui->back_count++] = ui->screen;
 	/* The user has acted on the current row, so clear the warning. */
-	ui->list[ui->screen].strange = 0;
+	list_confirm(&ui->list[ui->screen]);
 	ui->screen = screen;
 	list_begin(&ui->list[screen]);
 	ui->chooser = CHOOSER_NONE;
@@ -244,6 +244,7 @@ ui_tick(struct ui *ui)
 	for (i = 0; i < SCREENS; i++) {
 		count_down(&ui->list[i].frozen);
 		count_down(&ui->list[i].strange);
+		count_down(&ui->list[i].shifted);
 	}
 	count_down(&ui->attended);
 	count_down(&ui->message.ticks);

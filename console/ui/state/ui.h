@@ -111,6 +111,9 @@ struct item {
 	uint64_t	key;
 };
 
+/* A value of ui_list.offered: it is not known which row the user meant. */
+#define OFFERED_UNKNOWN	(-1)
+
 struct ui_list {
 	struct item	*items;
 	int		 count;
@@ -126,8 +129,14 @@ struct ui_list {
 	/* ticks left of the "selection moved" warning */
 	int		 strange;
 	int64_t		 offered;	/* plan that was offered before that */
+	/* the selected plan, and a hash of the selected node or backend */
+	int64_t		 plan;
+	uint64_t	 target;
+	/* ticks left since rows moved by themselves, and the first of them */
+	int		 shifted;
+	int		 first_shifted;
 	int		 frozen;	/* ticks until re-sorting resumes */
-	uint64_t	*order;		/* keys in their last sorted order */
+	uint64_t	*order;		/* keys as they were last displayed */
 	int		 order_count;
 	size_t		 order_capacity;
 };
@@ -321,9 +330,13 @@ void	list_add(struct ui_list *list, uint32_t kind, uint32_t index,
 	    uint64_t key);
 const struct item *list_here(const struct ui_list *list);
 
-/* Save the current order. list_rank() returns a key's index, or INT_MAX. */
-void	list_keep_order(struct ui_list *list);
-int	list_rank(const struct ui_list *list, uint64_t key);
+/*
+ * While re-sorting is suspended, put the items from index "first" on back in
+ * the order in which they were last displayed, with new ones at the end.
+ */
+void	list_hold_order(struct ui_list *list, int first);
+/* Cancel the "selection moved" warning, because the user knows the row. */
+void	list_confirm(struct ui_list *list);
 
 /*
  * Restore the cursor and scroll position after the items were rebuilt. A cursor
@@ -333,7 +346,10 @@ int	list_rank(const struct ui_list *list, uint64_t key);
 void	list_settle(struct ui_list *list, bool scrolls, bool stays);
 /* Unless the user has moved the cursor, reset it to the first row. */
 void	list_begin(struct ui_list *list);
-/* Move by a number of lines, and suspend re-sorting for a while. */
+/*
+ * Move by a number of lines or to a line, and suspend re-sorting for a while.
+ * A move among rows that have just shifted arms the "selection moved" warning.
+ */
 void	list_move(struct ui_list *list, int lines, bool scrolls);
 void	list_go(struct ui_list *list, int line, bool scrolls);
 

@@ -469,11 +469,14 @@ void
 overview_attention_draw(const struct model *model, const struct ui *ui,
     const struct overview_list *list, struct grid *grid)
 {
+	enum role role = list->count == 0 ? ROLE_RULE : ROLE_NOTICE;
 	int i;
 
-	panel_frame(grid, list->panel, list->count == 0 ? ROLE_RULE :
-	    get_severity(model, list->items) >= DROVER_SEVERITY_MAJOR ?
-	    ROLE_MAJOR : ROLE_NOTICE, "Needs attention");
+	for (i = 0; i < list->count; i++)
+		if (get_severity(model, &list->items[i]) >=
+		    DROVER_SEVERITY_MAJOR)
+			role = ROLE_MAJOR;
+	panel_frame(grid, list->panel, role, "Needs attention");
 	if (list->count == 0)
 		sign_draw((struct sign){ui->filter[ui->screen][0] != '\0' ?
 		    "no matches; Esc clears the filter" :

@@ -277,4 +277,5 @@ route_items(const struct model *model, const struct served *served,
 	if (list->count > first)
 		qsort_r(list->items + first, (size_t)(list->count - first),
 		    sizeof(*list->items), compare_routes, (void *)model);
+	list_hold_order(list, first);
 }

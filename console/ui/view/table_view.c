@@ -196,23 +196,6 @@ read_cell(const struct table_view *sheet, const struct model *model,
 	return cell.order;
 }
 
-/* Restore the saved order, with new rows at the end. */
-static bool
-restore_ranks(const struct ui_list *list, struct sorted *sorted)
-{
-	struct lookup ranks = {0};
-	int i;
-
-	if (lookup_begin(&ranks, (uint32_t)list->order_count) != 0)
-		return false;
-	for (i = 0; i < list->order_count; i++)
-		lookup_put(&ranks, list->order[i], (uint32_t)i);
-	for (i = 0; i < list->count; i++)
-		sorted[i].order = lookup_find(&ranks, list->items[i].key);
-	lookup_release(&ranks);
-	return true;
-}
-
 void
 table_view_sort(const struct table_view *sheet, const struct model *model,
     const struct ui *ui, struct ui_list *list)
@@ -233,15 +216,12 @@ table_view_sort(const struct table_view *sheet, const struct model *model,
 		    sorted[i].text);
 		read_cell(sheet, model, row, 0, sorted[i].name);
 	}
-	if (list->frozen > 0 && restore_ranks(list, sorted))
-		way = (struct way){false, false};
 	qsort_r(sorted, (size_t)list->count, sizeof(*sorted), compare_rows,
 	    &way);
 	for (i = 0; i < list->count; i++)
 		list->items[i] = sorted[i].item;
 	free(sorted);
-	if (list->frozen == 0)
-		list_keep_order(list);
+	list_hold_order(list, 0);
 }
 
 int

@@ -4,6 +4,7 @@
 #include "lib/str.h"
 #include "state/ui.h"
 #include "status/status.h"
+#include "text.h"
 #include "view/nodes.h"
 #include "view/view.h"
 
@@ -35,12 +36,40 @@ view_first(const struct model *model, const struct ui *ui)
 	    frame_top(ui) + view->head_rows;
 }
 
+/*
+ * A row can stay in place while the objects that its keys act on are replaced,
+ * for example when a fault gets another plan.  Treat that like a moved row.
+ */
+static void
+note_target(struct ui *ui, const struct model *model, bool by_user)
+{
+	struct ui_list *list = &ui->list[ui->screen];
+	const struct drover_plan_row *plan;
+	struct selection here;
+	bool other_plan, other_target;
+	char name[160];
+	uint64_t target;
+
+	view_selection(ui, model, &here);
+	view_log_name(&here, name);
+	target = name[0] == '\0' ? 0 : text_hash(TEXT_HASH_START, name);
+	plan = here.plan != NULL ? here.plan : here.waits;
+	other_plan = plan != NULL && list->plan != 0 && plan->id != list->plan;
+	other_target = list->target != 0 && target != list->target;
+	if (!by_user && (other_plan || other_target))
+		list->strange = UI_FREEZE_TICKS;
+	list->target = target;
+	list->plan = plan != NULL ? plan->id : 0;
+	if (list->strange == 0)
+		list->offered = list->plan;
+}
+
 void
 view_settle(struct ui *ui, const struct model *model)
 {
 	const struct view *view = views[ui->screen];
 	struct ui_list *list = &ui->list[ui->screen];
-	struct selection here;
+	bool by_user = list->chosen;
 
 	list->count = 0;
 	if (view->items != NULL)
@@ -49,10 +78,7 @@ view_settle(struct ui *ui, const struct model *model)
 	    frame_top(ui) + frame_body(ui) - view_first(model,
 	    ui) - view_detail_rows(ui);
 	list_settle(list, view->scrolls, ui->attended > 0 && !view->follows);
-	if (ui->screen == SCREEN_OVERVIEW && list->strange == 0) {
-		view_selection(ui, model, &here);
-		list->offered = here.waits != NULL ? here.waits->id : 0;
-	}
+	note_target(ui, model, by_user);
 	/*
 	 * Rows from the first snapshot must not trigger the moved-row warning.
 	 */

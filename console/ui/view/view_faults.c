@@ -44,6 +44,7 @@ faults_items(const struct model *model, const struct ui *ui,
 {
 	view_list_items(model, ui, list, DROVER_TABLE_FAULT,
 	    offsetof(struct drover_fault_row, id), faults_text, compare_faults);
+	list_hold_order(list, 0);
 }
 
 /* Do not show an informational fault as an alarm. */

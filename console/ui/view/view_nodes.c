@@ -20,7 +20,6 @@ enum kind { KIND_NODE, KIND_BACKEND, KIND_MODEL, KIND_PEER };
 struct sorting {
 	const struct model	*model;
 	const struct ui		*ui;
-	const struct ui_list	*list;
 };
 
 /* The heights of the node table, the detail panel and the event panel. */
@@ -69,13 +68,8 @@ compare_nodes(const void *one, const void *other, void *context)
 	const struct drover_node_row *b = model_row(sorting->model,
 	    DROVER_TABLE_NODE, second->index);
 	const struct order *by = &sorting->ui->order[SCREEN_NODES];
-	int order = 0, column = by->column;
+	int order, column = by->column;
 
-	if (sorting->list->frozen > 0)
-		order = (first->kind > second->kind) -
-		    (first->kind < second->kind);
-	if (order != 0)
-		return order;
 	order = node_column_compare(column, a, b);
 	if (by->descending && !(column >= NODE_COLUMN_METRIC &&
 	    (isnan(metric_value(&node_metrics[column - NODE_COLUMN_METRIC],
@@ -94,12 +88,12 @@ row_text(const struct drover_node_row *node, char *text, size_t size)
 	    node->drain_reason);
 }
 
-/* Collect and sort the matching nodes. "kind" holds their previous rank. */
+/* Collect and sort the matching nodes. */
 static void
 collect_nodes(const struct model *model, const struct ui *ui,
     struct ui_list *list)
 {
-	struct sorting sorting = {model, ui, list};
+	struct sorting sorting = {model, ui};
 	char text[640];
 	uint64_t key;
 
@@ -108,15 +102,13 @@ collect_nodes(const struct model *model, const struct ui *ui,
 		if (!text_contains(text, ui->filter[SCREEN_NODES]))
 			continue;
 		key = model_node_hash(node->name);
-		list_add(list, list->frozen == 0 ? 0 :
-		    (uint32_t)list_rank(list, key), model_slot(model,
-		    DROVER_TABLE_NODE, node), key);
+		list_add(list, KIND_NODE,
+		    model_slot(model, DROVER_TABLE_NODE, node), key);
 	}
 	if (list->count > 0)
 		qsort_r(list->items, (size_t)list->count,
 		    sizeof(*list->items), compare_nodes, &sorting);
-	if (list->frozen == 0)
-		list_keep_order(list);
+	list_hold_order(list, 0);
 }
 
 static void

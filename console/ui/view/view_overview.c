@@ -134,29 +134,45 @@ overview_text(const struct model *model, const struct ui *ui,
 	}
 }
 
+/* Filter a panel's rows, which start at "first", and hold their order. */
 static void
-overview_items(const struct model *model, const struct ui *ui,
-    struct ui_list *list)
+finish_panel(const struct model *model, const struct ui *ui,
+    struct ui_list *list, int first)
 {
 	const char *filter = ui->filter[SCREEN_OVERVIEW];
-	char text[512];
-	int i, kept = 0;
+	char text[512] = "";
+	int kept = first;
 
-	overview_attention_items(model, ui, list);
-	/* Rows that are not drawn must not be selectable. */
-	if (frame_body(ui) >= 8) {
-		overview_models_items(model, list);
-		if (ui->width >= NARROW)
-			overview_gpus_items(model, many_gpus(ui), list);
-	}
-	if (*filter == '\0')
-		return;
-	for (i = 0; i < list->count; i++) {
-		overview_text(model, ui, &list->items[i], text, sizeof(text));
+	for (int i = first; i < list->count; i++) {
+		if (*filter != '\0')
+			overview_text(model, ui, &list->items[i], text,
+			    sizeof(text));
 		if (text_contains(text, filter))
 			list->items[kept++] = list->items[i];
 	}
 	list->count = kept;
+	list_hold_order(list, first);
+}
+
+static void
+overview_items(const struct model *model, const struct ui *ui,
+    struct ui_list *list)
+{
+	int first;
+
+	overview_attention_items(model, ui, list);
+	finish_panel(model, ui, list, 0);
+	/* Rows that are not drawn must not be selectable. */
+	if (frame_body(ui) < 8)
+		return;
+	first = list->count;
+	overview_models_items(model, list);
+	finish_panel(model, ui, list, first);
+	if (ui->width < NARROW)
+		return;
+	first = list->count;
+	overview_gpus_items(model, many_gpus(ui), list);
+	finish_panel(model, ui, list, first);
 }
 
 static void

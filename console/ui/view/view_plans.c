@@ -55,6 +55,7 @@ plans_items(const struct model *model, const struct ui *ui,
 {
 	view_list_items(model, ui, list, DROVER_TABLE_PLAN,
 	    offsetof(struct drover_plan_row, id), plans_text, compare_plans);
+	list_hold_order(list, 0);
 }
 
 static void

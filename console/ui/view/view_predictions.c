@@ -93,6 +93,7 @@ predictions_items(const struct model *model, const struct ui *ui,
 	view_list_items(model, ui, list, DROVER_TABLE_PREDICTION,
 	    offsetof(struct drover_prediction_row, id), predictions_text,
 	    compare_predictions);
+	list_hold_order(list, 0);
 }
 
 static void
