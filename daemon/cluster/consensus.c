@@ -462,14 +462,14 @@ notice_corrupt_files(struct consensus *consensus, int before)
 	int files = log_directory_corrupt_files(&consensus->directory);
 	char text[128];
 
-	if (before < 0 || files <= before)
+	if (before < 0 || files <= before || consensus->watch.damaged == NULL)
 		return;
 	snprintf(text, sizeof(text),
 	    "replicated log: %d damaged file%s set aside (corrupt-*); "
 	    "the log now ends at entry %" PRIu64, files - before,
 	    files - before == 1 ? " was" : "s were",
 	    consensus->disk.loaded_index);
-	report_notice(consensus, text);
+	consensus->watch.damaged(consensus->watch.context, text);
 }
 
 static int

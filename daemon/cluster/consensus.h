@@ -152,6 +152,8 @@ struct consensus_watch {
 	void	(*fatal)(void *context, const char *text);
 	/* Reports a condition to the operator.  May be NULL. */
 	void	(*notice)(void *context, const char *text);
+	/* Reports that damaged files were set aside.  May be NULL. */
+	void	(*damaged)(void *context, const char *text);
 };
 
 /* A server's role in the Raft configuration. */

@@ -179,7 +179,7 @@ make_consensus(struct server *server)
 		.segment_bytes = 1024 * 1024 };
 	struct consensus_machine machine = { server, applied, apply,
 		snapshot, release, restore, NULL, NULL };
-	struct consensus_watch watch = { server, fatal, NULL };
+	struct consensus_watch watch = { .context = server, .fatal = fatal };
 	struct consensus_text complaint;
 	struct consensus *consensus;
 

@@ -241,15 +241,20 @@ handle_notice(void *context, const char *text)
 
 	log_warnx("%s", text);
 	/*
-	 * An incomplete last record is normal after a crash, but a file that
-	 * was set aside indicates corruption.  If the store is lost too, we
-	 * cannot tell how much is missing, so record every notice.
+	 * An incomplete last record is normal after a crash.  But if the store
+	 * is lost too, we cannot tell how much is missing.
 	 */
-	if (shared->phase != SHARED_OPENING)
-		return;
-	if (shared->state_lost)
+	if (shared->phase == SHARED_OPENING && shared->state_lost)
 		repair_note(shared, text);
-	if (strstr(text, "set aside") == NULL)
+}
+
+static void
+handle_damage(void *context, const char *text)
+{
+	struct shared *shared = context;
+
+	log_warnx("%s", text);
+	if (shared->phase != SHARED_OPENING)
 		return;
 	if (shared->state_lost)
 		shared->log_short = true;
@@ -479,7 +484,8 @@ static int
 start_log(struct shared *shared, const struct consensus_options *options,
     struct consensus_text *complaint)
 {
-	struct consensus_watch watch = { shared, log_failed, handle_notice };
+	struct consensus_watch watch = { .context = shared, .fatal = log_failed,
+		.notice = handle_notice, .damaged = handle_damage };
 	struct consensus_machine machine = shared_machine;
 	int error;
 

@@ -119,7 +119,7 @@ group_start_on(int number, uv_loop_t *on)
 {
 	struct member *member = &group[number];
 	struct consensus_machine machine = ledger_machine(&member->ledger);
-	struct consensus_watch watch = { member, fatal, notice };
+	struct consensus_watch watch = { member, fatal, notice, notice };
 	int error;
 
 	error = consensus_open(on, &member->options, &machine, &watch,

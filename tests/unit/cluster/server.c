@@ -106,6 +106,7 @@ server_open(struct server *server)
 	struct consensus_machine machine = ledger_machine(&server->ledger);
 	struct consensus_watch watch = {
 		.context = server, .fatal = fatal, .notice = notice,
+		.damaged = notice,
 	};
 	int error;
 
