@@ -408,6 +408,7 @@ on_gguf_location(void *context, const struct subrequest_response *response)
 {
 	struct store_reading *reading = context;
 	const char *why;
+	bool several;
 
 	reading->subrequest = NULL;
 	if (response->error != 0 || response->status == 503) {
@@ -415,8 +416,8 @@ on_gguf_location(void *context, const struct subrequest_response *response)
 		return;
 	}
 	why = gguf_path(reading->path, response->body, response->body_bytes,
-	    reading->model);
-	if (why != NULL && strcmp(why, GGUF_SEVERAL) == 0 && !reading->gguf) {
+	    reading->model, &several);
+	if (several && !reading->gguf) {
 		reading->gguf = true;
 		query_backend(reading, "/v1/models", NULL, on_gguf_location);
 	} else if (why == NULL) {

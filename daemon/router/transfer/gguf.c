@@ -40,7 +40,7 @@ path_in_list(const json_t *list, const char *model)
 
 const char *
 gguf_path(char path[PATH_MAX], const char *response, size_t length,
-    const char *model)
+    const char *model, bool *several)
 {
 	json_t *object = json_loadb(response, length, 0, NULL);
 	const json_t *list = json_object_get(object, "data");
@@ -48,9 +48,10 @@ gguf_path(char path[PATH_MAX], const char *response, size_t length,
 	    json_get_text(object, "model_path");
 	const char *why = NULL;
 
-	if (list == NULL &&
-	    strcmp(json_get_text(object, "role"), "router") == 0)
-		why = GGUF_SEVERAL;
+	*several = list == NULL &&
+	    strcmp(json_get_text(object, "role"), "router") == 0;
+	if (*several)
+		why = "llama-server has several models";
 	else if (reported[0] == '\0' || strlen(reported) >= PATH_MAX)
 		why = "llama-server does not report its model file";
 	else if (reported[0] != '/')

@@ -21,12 +21,12 @@ int	store_path(char path[PATH_MAX], const char *store, const char *digest);
 
 #define GGUF_MANIFEST_BYTES	384
 
-/* The result for a server with several models, whose paths /v1/models has. */
-#define GGUF_SEVERAL		"llama-server has several models"
-
-/* Parse /props or /v1/models.  Returns NULL, or why there is no usable file. */
+/*
+ * Parse /props or /v1/models.  Returns NULL, or why there is no usable file.
+ * *several is set if the server has several models, whose paths /v1/models has.
+ */
 const char *gguf_path(char path[PATH_MAX], const char *response, size_t length,
-	    const char *model);
+	    const char *model, bool *several);
 /* Build a manifest with one layer and no configuration.  Returns its length. */
 size_t	gguf_manifest(char manifest[GGUF_MANIFEST_BYTES], const char *digest,
 	    int64_t size);

@@ -167,10 +167,12 @@ responses_take_priority_over_model_transfers(void)
 	uv_mutex_destroy(&bandwidth.mutex);
 }
 
+static bool several;
+
 static const char *
 place_of(char path[PATH_MAX], const char *answer)
 {
-	return gguf_path(path, answer, strlen(answer), "Two:latest");
+	return gguf_path(path, answer, strlen(answer), "Two:latest", &several);
 }
 
 static void
@@ -200,9 +202,11 @@ finds_the_file_of_a_llama_server(void)
 	    "{\"id\":\"two\",\"status\":{\"args\":[\"--model\",\"/2\"]}}]}"),
 	    NULL);
 	CU_ASSERT_STRING_EQUAL(path, "/2");
-	for (i = 0; i < sizeof(refused) / sizeof(refused[0]); i++)
+	for (i = 0; i < sizeof(refused) / sizeof(refused[0]); i++) {
 		CU_ASSERT_PTR_NOT_NULL(strstr(place_of(path, refused[i].answer),
 		    refused[i].why));
+		CU_ASSERT_EQUAL(several, i == 0);
+	}
 }
 
 static void
