@@ -12,6 +12,7 @@ target_sources(drover-collect PRIVATE
 	memory.c
 	nic.c
 	pressure.c
+	process_limits.c
 	process_table.c
 	processor.c
 	program.c

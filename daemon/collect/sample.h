@@ -30,6 +30,7 @@ enum backend_metric {
 #define METRIC(name, unit, semantics, key, title, help)			\
 	BACKEND_METRIC_##name,
 #include <drover/tables/metrics_backend.def>
+#include "detect/backend_limits.def"
 #undef METRIC
 	BACKEND_METRICS
 };

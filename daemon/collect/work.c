@@ -18,6 +18,7 @@
 #include "backend/manifest_file.h"
 #include "collect/backend.h"
 #include "collect/locate.h"
+#include "collect/process_limits.h"
 #include "collect/process_table.h"
 #include "collect/socket_diag.h"
 #include "lib/json_get.h"
@@ -552,6 +553,8 @@ sample_members(struct work *work, const struct work_question *question,
 		if (process.state == 'T' || process.state == 't')
 			add_stopped(report, &process);
 		*cpu_s += cpu_seconds(&process);
+		report->resident_bytes += (double)process.pages *
+		    (double)sysconf(_SC_PAGESIZE);
 		if (member->pid != work->root || !question->has_runners)
 			add_engine(work, member, &process, question, report);
 		else if (question->in_doubt)
@@ -561,6 +564,30 @@ sample_members(struct work *work, const struct work_question *question,
 	report->identified = report->seen && work->server != 0 && !distributed;
 	report->may_use_gpu = !report->identified || work->may_use_gpu;
 	return all;
+}
+
+static void
+sample_limits(struct work *work, const struct work_report *report,
+    int64_t now_ns)
+{
+	struct memory_limit memory;
+	size_t i;
+
+	if (work->server != 0 && work->at_ns != 0 &&
+	    now_ns - work->limits_ns < WORK_LIMITS_NS)
+		return;
+	work->limits_ns = now_ns;
+	work->memory_limit_used = work->files_limit_used = NAN;
+	if (work->server == 0)
+		return;
+	for (i = 0; i < work->count; i++)
+		work->files_limit_used = fmax(work->files_limit_used,
+		    process_limits_files("", work->members[i].pid));
+	/* Do not blame the server for a group that other programs fill. */
+	memory = process_limits_memory("", work->server);
+	if (report->resident_bytes >= memory.used_bytes / 2)
+		work->memory_limit_used = 100 * memory.used_bytes /
+		    memory.limit_bytes;
 }
 
 void
@@ -582,6 +609,7 @@ work_sample(struct work *work, const struct work_question *question,
 		list_processes(work, question);
 		(void)sample_members(work, question, report, &cpu_s);
 	}
+	sample_limits(work, report, question->now_ns);
 	/* The total drops when one of the processes exits. */
 	if (report->seen && work->at_ns != 0 && cpu_s >= work->cpu_s &&
 	    question->now_ns > work->at_ns)

@@ -17,6 +17,8 @@
 #define WORK_PROCESSES_MAX	32
 /* Interval between reads of the process table while no hang is suspected. */
 #define WORK_LIST_NS		INT64_C(10000000000)
+/* Interval between measurements of the server's resource limits. */
+#define WORK_LIMITS_NS		INT64_C(3000000000)
 
 struct backend_model;
 
@@ -88,6 +90,9 @@ struct work {
 	/* CPU time and bytes written by the server, excluding its runners. */
 	double		own_cpu_s, own_written;
 	int64_t		at_ns;
+	/* Use of the limits on memory and open files, in percent, or NaN. */
+	double		memory_limit_used, files_limit_used;
+	int64_t		limits_ns;
 };
 
 /* Shared by all servers that are sampled together.  Zero it first. */
@@ -124,6 +129,7 @@ struct work_report {
 	bool			busy;
 	/* CPU use in percent of one CPU; NaN until measured. */
 	double			percent;
+	double			resident_bytes;
 	struct hang_engine	engines[HANG_ENGINES_MAX];
 	size_t			engine_count;
 };

@@ -7,6 +7,7 @@
 
 #include "detect/metric.h"
 #include "lib/str.h"
+#include "lib/util.h"
 
 #define GONE_MS		86400000
 /* A saved baseline is a name, a 32-bit little-endian length and its data. */
@@ -31,7 +32,7 @@ baseline_metrics(const char *backend, size_t *count)
 		*count = DETECT_NODE_METRICS;
 		return node_metrics;
 	}
-	*count = DETECT_BACKEND_METRICS;
+	*count = ARRAY_SIZE(backend_metrics);
 	return backend_metrics;
 }
 

@@ -491,6 +491,23 @@ emit_reached(const struct detect *detect, const struct watched_trend *one,
 	emit(detect, &reached, FINDING_REACHED, text, sink);
 }
 
+/* Return true if the rule must not start a prediction now. */
+static bool
+is_doubted(const struct detect *detect, const struct trend_rule *rule,
+    const struct detect_row *row)
+{
+	const struct learned_predictor *model = find_predictor(detect,
+	    rule->number);
+
+	if (detect->foresight == NULL)
+		return false;
+	if (rule->window_ms == 0)
+		return foresight_is_loading(detect->foresight, rule->number,
+		    row->at_ms);
+	return model != NULL &&
+	    predictor_doubts(model, detect->foresight, rule->horizon_ms);
+}
+
 static void
 trend_row(const struct detect *detect, struct watched_trend *one,
     const struct detect_row *row, const struct finding_sink *sink)
@@ -507,13 +524,11 @@ trend_row(const struct detect *detect, struct watched_trend *one,
 	if (one->first && foresee_reached(&one->foresee, &rule, row->value,
 	    row->at_ms, detect->gap_ms) && (on || settings->levels))
 		emit_reached(detect, one, row, sink);
-	if (rule.window_ms != one->foresee.trend.window_ms)
-		trend_init(&one->foresee.trend, rule.window_ms);
 	step.verdict = foresee_step(&one->foresee, &rule, row->value,
 	    row->at_ms);
 	/* The model's averages are slow to notice that the growth is over. */
 	if (step.verdict != VERDICT_UNKNOWN && one->foresee.ended &&
-	    model != NULL)
+	    (rule.window_ms > 0 || one->latch.dwell.active) && model != NULL)
 		predictor_clear(model, detect->foresight, row->at_ms,
 		    NAMED(detect, sink));
 	if (one->latch.dwell.active && (one->foresee.ended ||
@@ -523,13 +538,12 @@ trend_row(const struct detect *detect, struct watched_trend *one,
 		clear(detect, &one->latch, row->at_ms, sink);
 	if (!on || step.verdict == VERDICT_UNKNOWN)
 		return;
-	if (step.verdict == VERDICT_BAD && model != NULL &&
-	    predictor_doubts(model, detect->foresight, rule.horizon_ms))
+	if (step.verdict == VERDICT_BAD && is_doubted(detect, &rule, row))
 		step.verdict = VERDICT_BETWEEN;
 	one->latch.value = one->foresee.value;
 	one->latch.probability = one->foresee.probability;
 	one->latch.confidence_ppm = finding_ppm(one->foresee.probability);
-	one->latch.span = foresee_span(&one->foresee, one->latch.threshold);
+	one->latch.span = foresee_span(&one->foresee, &rule);
 	latch_step(detect, &one->latch, &step, sink);
 }
 

@@ -5,13 +5,24 @@
 #include "detect/metric.h"
 #include "lib/util.h"
 
+#define CLIMB_RAISE_PPM	700000
+#define CLIMB_CLEAR_PPM	240000
+
 static const struct trend_rule rules[] = {
 #define TREND(FAULT, OF, SCOPE, KIND, metric, limit_milli, window_ms,	\
     horizon_ms, raise_ppm, clear_ppm)					\
 	{ FAULT_##FAULT, FAULT_##OF, DROVER_METRIC_SCOPE_##SCOPE,	\
 	    DROVER_DEVICE_KIND_##KIND, DETECT_##SCOPE##_##metric,	\
-	    limit_milli, window_ms, horizon_ms, raise_ppm, clear_ppm },
+	    limit_milli, window_ms, horizon_ms, raise_ppm, clear_ppm,	\
+	    false },
+#define CLIMB(FAULT, OF, SCOPE, KIND, metric, limit_milli, horizon_ms,	\
+    fluctuates)								\
+	{ FAULT_##FAULT, FAULT_##OF, DROVER_METRIC_SCOPE_##SCOPE,	\
+	    DROVER_DEVICE_KIND_##KIND, DETECT_##SCOPE##_##metric,	\
+	    limit_milli, 0, horizon_ms, CLIMB_RAISE_PPM,		\
+	    CLIMB_CLEAR_PPM, fluctuates },
 #include <drover/tables/trends.def>
+#undef CLIMB
 #undef TREND
 };
 
@@ -25,7 +36,8 @@ void
 foresee_init(struct foresee *foresee, const struct trend_rule *rule)
 {
 	memset(foresee, 0, sizeof(*foresee));
-	trend_init(&foresee->trend, rule->window_ms);
+	if (rule->window_ms > 0)
+		trend_init(&foresee->trend, rule->window_ms);
 	foresee->probability = NAN;
 	foresee->value = NAN;
 }
@@ -38,10 +50,14 @@ foresee_goes_on(const struct foresee *foresee)
 }
 
 struct trend_span
-foresee_span(const struct foresee *foresee, double limit)
+foresee_span(const struct foresee *foresee, const struct trend_rule *rule)
 {
-	struct trend_span span = trend_time_to(&foresee->trend.line, limit);
+	double limit = (double)rule->limit_milli / 1000;
+	struct trend_span span;
 
+	if (rule->window_ms == 0)
+		return climb_time_to(&foresee->climb, foresee->value, limit);
+	span = trend_time_to(&foresee->trend.line, limit);
 	span.soonest_s = fmin(span.soonest_s, FORESEE_SOONER * span.expected_s);
 	span.latest_s = fmax(span.latest_s, FORESEE_LATER * span.expected_s);
 	return span;
@@ -72,6 +88,27 @@ settle_claim(struct foresee *foresee, const struct trend_rule *rule,
 	foresee->claim_due_ms = 0;
 }
 
+/*
+ * A climb keeps no record of its claims, because a leak that a plan has ended
+ * must be reported again when it returns.
+ */
+static enum verdict
+step_climb(struct foresee *foresee, const struct trend_rule *rule,
+    int64_t at_ms)
+{
+	climb_step(&foresee->climb, foresee->value, at_ms, rule->fluctuates);
+	/* At the limit, the predicted fault takes over if there is one. */
+	foresee->ended = !foresee->climb.active ||
+	    (rule->foreseen != FAULT_NONE && foresee->reached.active);
+	foresee->probability = foresee->ended ? 0 : FORESEE_GOES_ON;
+	if (foresee->ended)
+		return VERDICT_GOOD;
+	return foresee->probability * 1e6 >= rule->raise_ppm &&
+	    1000 * foresee->value < (double)rule->limit_milli &&
+	    1000 * foresee_span(foresee, rule).expected_s * FORESEE_LATER <=
+	    (double)rule->horizon_ms ? VERDICT_BAD : VERDICT_BETWEEN;
+}
+
 enum verdict
 foresee_step(struct foresee *foresee, const struct trend_rule *rule,
     const double *values, int64_t at_ms)
@@ -81,6 +118,11 @@ foresee_step(struct foresee *foresee, const struct trend_rule *rule,
 
 	if (isfinite(value))
 		foresee->value = value;
+	if (rule->window_ms == 0)
+		return isfinite(value) ? step_climb(foresee, rule, at_ms) :
+		    VERDICT_UNKNOWN;
+	if (rule->window_ms != foresee->trend.window_ms)
+		trend_init(&foresee->trend, rule->window_ms);
 	if (!trend_step(&foresee->trend, value, at_ms))
 		return VERDICT_UNKNOWN;
 	p = trend_probability(&foresee->trend.line, limit,

@@ -1,13 +1,14 @@
 /*
- * Extrapolates a metric to its limit, with one trend (trend.h) for each row of
- * include/drover/tables/trends.def.  Does no I/O and uses at most
- * FORESEE_BYTES_MAX.
+ * Extrapolates a metric to its limit, with a trend (trend.h) or a climb
+ * (climb.h) for each row of include/drover/tables/trends.def.  Does no I/O and
+ * uses at most FORESEE_BYTES_MAX.
  */
 #ifndef DROVER_DETECT_FORESEE_H
 #define DROVER_DETECT_FORESEE_H
 
 #include <stddef.h>
 
+#include "detect/climb.h"
 #include "detect/dwell.h"
 #include "detect/fault.h"
 #include "detect/trend.h"
@@ -45,21 +46,25 @@ struct trend_rule {
 	enum drover_device_kind		kind;
 	size_t				metric;
 	int64_t				limit_milli;	/* upper limit */
-	int32_t				window_ms;
+	int32_t				window_ms;	/* 0 for a climb */
 	int64_t				horizon_ms;
 	int32_t				raise_ppm;
 	int32_t				clear_ppm;
+	bool				fluctuates;	/* see climb_step() */
 };
 
 struct foresee {
-	struct trend	trend;
+	union {
+		struct trend	trend;
+		struct climb	climb;
+	};
 	/* Probability of reaching the limit, or NaN if not yet known. */
 	double		probability;
 	double		value;		/* latest value */
 	struct dwell	reached;
 	/* When the limit was last more than FORESEE_HORIZONS horizons away. */
 	int64_t		flat_ms;
-	bool		ended;		/* see trend_has_ended() */
+	bool		ended;		/* the growth has stopped */
 	/* When the open claim is due, or 0 if there is none. */
 	int64_t		claim_due_ms;
 	double		claim_value;
@@ -91,8 +96,9 @@ double	foresee_goes_on(const struct foresee *foresee);
  */
 #define FORESEE_SOONER		(1.0 / 3)
 #define FORESEE_LATER		1.5
-struct trend_span foresee_span(const struct foresee *foresee, double limit);
-/* Process a sample.  Returns UNKNOWN unless a new line was fitted. */
+struct trend_span foresee_span(const struct foresee *foresee,
+	    const struct trend_rule *rule);
+/* Process a sample.  A trend returns UNKNOWN unless it fitted a new line. */
 enum verdict foresee_step(struct foresee *foresee,
 	    const struct trend_rule *rule, const double *values,
 	    int64_t at_ms);

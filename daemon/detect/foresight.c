@@ -39,6 +39,16 @@ foresight_trend(const struct foresight_settings *settings,
 }
 
 bool
+foresight_is_loading(const struct foresight *foresight, enum fault_class number,
+    int64_t at_ms)
+{
+	return at_ms < foresight->loading_until_ms &&
+	    (number == FAULT_PREDICTED_NODE_MEM ||
+	    number == FAULT_PREDICTED_GPU_MEM ||
+	    number == FAULT_PREDICTED_BACKEND_MEM);
+}
+
+bool
 foresight_has_last_words(const struct foresight *foresight)
 {
 	return foresight->learned.last_words.x[0] != 0;

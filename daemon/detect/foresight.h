@@ -71,6 +71,9 @@ void	foresight_init(struct foresight *foresight);
 /* Return the rule scaled by the settings.  Long windows are not scaled. */
 struct trend_rule foresight_trend(const struct foresight_settings *settings,
 	    const struct trend_rule *rule);
+/* Return true if loading a model explains the symptoms of a predicted class. */
+bool	foresight_is_loading(const struct foresight *foresight,
+	    enum fault_class number, int64_t at_ms);
 bool	foresight_has_last_words(const struct foresight *foresight);
 /* Drop the node.down prediction, because a clean stop is not a failure. */
 void	foresight_clean_stop(struct foresight *foresight);

@@ -32,6 +32,7 @@ static const struct detect_metric device[] = {
 
 static const struct detect_metric backend[] = {
 #include <drover/tables/metrics_backend.def>
+#include "detect/backend_limits.def"
 };
 #undef METRIC
 

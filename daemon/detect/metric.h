@@ -26,6 +26,7 @@ enum {
 #define METRIC(name, unit, semantics, key, title, help)			\
 	DETECT_BACKEND_##name,
 #include <drover/tables/metrics_backend.def>
+#include "detect/backend_limits.def"
 #undef METRIC
 	DETECT_BACKEND_METRICS
 };

@@ -207,22 +207,14 @@ has_history(const struct learned_predictor *predictor,
 	    FORESIGHT_WINDOWS * foresight->settings.window_ms;
 }
 
-/* Return true if loading a model explains the growth of memory use. */
-static bool
-is_loading(const struct features *features, const struct foresight *foresight)
-{
-	return features->row_ms < foresight->loading_until_ms &&
-	    (features->predictor == PREDICTOR_NODE_MEM ||
-	    features->predictor == PREDICTOR_GPU_MEM);
-}
-
 bool
 predictor_doubts(const struct learned_predictor *predictor,
     const struct foresight *foresight, int64_t horizon_ms)
 {
 	if (horizon_ms > rule_of(predictor)->horizon_ms)
 		return false;
-	return is_loading(&predictor->features, foresight) ||
+	return foresight_is_loading(foresight, rule_of(predictor)->number,
+	    predictor->features.row_ms) ||
 	    (predictor_is_on(predictor, foresight) &&
 	    has_history(predictor, foresight) && predictor->probability <
 	    fmin(DOUBTED_BELOW, foresight->settings.threshold));
@@ -256,8 +248,8 @@ predict(struct learned_predictor *predictor, const struct foresight *foresight,
 	for (i = 0; i < count; i++)
 		if (claim.x[i] < needed[first + i])
 			return VERDICT_BETWEEN;
-	return is_loading(&predictor->features, foresight) ? VERDICT_BETWEEN :
-	    VERDICT_BAD;
+	return foresight_is_loading(foresight, rule_of(predictor)->number,
+	    at_ms) ? VERDICT_BETWEEN : VERDICT_BAD;
 }
 
 static void

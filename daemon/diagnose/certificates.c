@@ -7,6 +7,19 @@
 #include "diagnose/diagnose.h"
 
 #define EXPIRY_WARNING_S	((time_t)14 * 86400)
+/*
+ * ACME clients and drover renew a certificate when a third of its lifetime is
+ * left, so a short-lived one needs no attention before that.
+ */
+#define OVERDUE_SHARE		0.3
+
+static time_t
+to_unix_time(const ASN1_TIME *when)
+{
+	struct tm fields = { 0 };
+
+	return ASN1_TIME_to_tm(when, &fields) == 1 ? timegm(&fields) : 0;
+}
 
 struct certificate_diagnosis
 diagnose_certificate(const char *path, const char *key)
@@ -30,6 +43,12 @@ diagnose_certificate(const char *path, const char *key)
 		result.problem = "has expired";
 	else if (X509_cmp_time(X509_get0_notAfter(x509), &soon) < 0)
 		result.expires_soon = true;
+	if (result.expires_soon) {
+		result.expires = to_unix_time(X509_get0_notAfter(x509));
+		result.renewal_overdue = difftime(result.expires, time(NULL)) <
+		    OVERDUE_SHARE * difftime(result.expires,
+		    to_unix_time(X509_get0_notBefore(x509)));
+	}
 	X509_free(x509);
 	ERR_clear_error();
 	return result;

@@ -35,6 +35,9 @@ void	diagnose_files_text(const char *process,
 struct certificate_diagnosis {
 	const char	*problem;	/* such as "has expired", or NULL */
 	bool		 expires_soon;	/* within 14 days */
+	/* The next two are set only if the certificate expires soon. */
+	bool		 renewal_overdue;
+	time_t		 expires;
 	char		 detail[TLS_DETAIL_BYTES];
 };
 

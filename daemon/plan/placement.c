@@ -54,6 +54,7 @@ struct replica_count {
 	size_t	recent;		/* needed within RECENT_MS */
 	size_t	kept;		/* replicas needed within the idle time */
 	bool	waits;
+	bool	will_wait;	/* all ready replicas are saturating */
 };
 
 struct placement_work {
@@ -183,6 +184,10 @@ add_replica(struct placement_work *work, size_t which,
 	if (ready < least)
 		add_move(work, PLACEMENT_ADD, which, copy->site,
 		    "%zu of %zu replicas ready", ready, least);
+	else if (work->tallies[which].will_wait && !work->tallies[which].waits)
+		add_move(work, PLACEMENT_ADD, which, copy->site,
+		    "demand is predicted to exceed the slots; ready replicas: "
+		    "%zu", ready);
 	else
 		add_move(work, PLACEMENT_ADD, which, copy->site,
 		    "requests are waiting; ready replicas: %zu", ready);
@@ -226,9 +231,9 @@ update_history(struct placement_history *history,
 }
 
 /*
- * Estimate the number of replicas needed.  Without waiting requests, it never
- * exceeds the current number.  Queue length is a poor measure of the
- * shortfall, so the number at most doubles in one step.
+ * Estimate the number of replicas needed.  Unless requests wait or are
+ * predicted to, it never exceeds the current number.  Queue length is a poor
+ * measure of the shortfall, so the number at most doubles in one step.
  */
 static size_t
 copies_needed(const struct placement_model *model,
@@ -241,6 +246,8 @@ copies_needed(const struct placement_model *model,
 
 	if (tally->waits)
 		needed = fmin(fmax(needed, ready + 1), fmax(2 * ready, 1));
+	else if (tally->will_wait)
+		needed = ready + 1;
 	else
 		needed = fmin(needed, ready);
 	if (model->in_flight > 0 || model->requests != history->requests)
@@ -254,13 +261,14 @@ count_replicas(const struct placement_case *asked,
 {
 	struct placement_history *history = model->history;
 	const struct placement_copy *copy = model->copies;
-	size_t loaded = 0, i;
+	size_t loaded = 0, saturating = 0, i;
 	double slots = 0;
 
 	for (i = 0; i < model->copy_count; i++, copy++) {
 		loaded += copy->loaded && asked->sites[copy->site].serves;
 		if (placement_is_ready(asked, model, copy)) {
 			tally->ready++;
+			saturating += asked->sites[copy->site].saturating;
 			slots += asked->sites[copy->site].slots;
 		} else if (is_coming(asked, model, copy))
 			tally->coming++;
@@ -270,6 +278,9 @@ count_replicas(const struct placement_case *asked,
 	update_history(history, model, loaded, asked->now_ms);
 	tally->waits = history->waits_ms >= 0 && (tally->ready == 0 ||
 	    asked->now_ms - history->waits_ms >= PLACEMENT_WAIT_MS);
+	/* Models share a backend's slots, so only the main user grows. */
+	tally->will_wait = saturating > 0 && saturating == tally->ready &&
+	    history->demand >= slots / 2;
 	tally->needed = copies_needed(model, tally, tally->ready == 0 ? 1 :
 	    slots / (double)tally->ready);
 	history->requests = model->requests;
@@ -579,7 +590,8 @@ goal_of(const struct replica_count *tally)
 {
 	size_t proposed = MIN(tally->ready + tally->proposed, tally->kept);
 
-	return tally->waits ? MAX(tally->needed, proposed) : proposed;
+	return tally->waits || tally->will_wait ?
+	    MAX(tally->needed, proposed) : proposed;
 }
 
 /* Remove one surplus replica, preferring one on an unsuitable node. */

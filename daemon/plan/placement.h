@@ -4,10 +4,12 @@
  * same code runs on the leader and in tests/bench/placement.c.
  *
  * A model gets its minimum number of replicas, and up to its maximum while
- * requests are waiting.  A replica is removed when it has been unnecessary for
- * the idle time, or at once if it can be spared and another model needs the
- * memory.  A move that has been proposed is preferred to any other, so that
- * its plan stays valid while it waits for approval.
+ * requests are waiting or are predicted to.
+ *
+ * A replica is removed when it has been unnecessary for the idle time, or at
+ * once if it can be spared and another model needs the memory.  A move that
+ * has been proposed is preferred to any other, so that its plan stays valid
+ * while it waits for approval.
  */
 #ifndef DROVER_PLAN_PLACEMENT_H
 #define DROVER_PLAN_PLACEMENT_H
@@ -57,6 +59,8 @@ struct placement_site {
 	/* The backend is listed in drover.conf, so drover may control it. */
 	bool			 listed;
 	bool			 fetches;	/* can pull missing models */
+	/* Demand is predicted to outgrow the slots. */
+	bool			 saturating;
 };
 
 /* The state of a model at one site. */

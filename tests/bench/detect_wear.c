@@ -142,7 +142,7 @@ predict(const struct wear_column *columns, const struct trend_rule *rule,
 		(void)dwell_step(&dwell, verdict, at_ms, &times);
 		printf("%s,%.0f,%s,%.3f,%.0f\n", path, row.at_s, kind,
 		    dwell.active ? foresee.probability : 0,
-		    foresee_span(&foresee, LIMIT).expected_s);
+		    foresee_span(&foresee, rule).expected_s);
 	}
 	fclose(in);
 }

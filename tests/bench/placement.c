@@ -319,7 +319,7 @@ place(struct world *world)
 		nodes[j] = (struct placement_node){ "", "", PLACES + 0.5, NAN };
 		sites[j] = (struct placement_site){ &nodes[j], SLOTS,
 			in_flight(world, j, MODELS), is_up(world, j), true,
-			true, true };
+			true, true, false };
 	}
 	for (i = 0; i < MODELS; i++) {
 		models[i] = (struct placement_model){ .name = "", .labels = "",

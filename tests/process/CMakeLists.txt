@@ -19,7 +19,7 @@ set(label_long api-idle core-hung demo quickstart router-abandoned
 	router-host-lost router-progress)
 set(label_root avahi systemd-owners systemd-repair systemd-upgrade)
 set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
-	drill-real incident-long mishap-soak
+	drill-real exhaustion incident-long mishap-soak
 	containers containers-real hosts-real hung-model-real models-pull
 	rollout-nightly rollout-real sleep-node sleep-real
 	router-delays router-delays-real router-provider-schemas
@@ -40,6 +40,7 @@ set(own_network api-accounts api-curl api-keys backend-droverd console-drain
 # Time limits in seconds.  They exist only to stop a test that hangs.
 set(timeout_default 500)
 set(timeout_cluster-fifteen 900)
+set(timeout_exhaustion 3600)
 set(timeout_hang-nightly 10000)
 set(timeout_healing-soak 9000)
 set(timeout_mishap-soak 10000)
@@ -125,3 +126,6 @@ foreach(script ${scripts})
 endforeach()
 
 add_subdirectory(helpers)
+
+# Its OOM kills would raise node.mem in the daemons of other tests.
+set_tests_properties(process-exhaustion PROPERTIES RUN_SERIAL TRUE)

@@ -10,3 +10,9 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
 	set_target_properties(real-hang PROPERTIES
 		RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 endif()
+
+# Makes a model server leak memory.
+add_library(real-leak MODULE leak.c)
+target_link_libraries(real-leak PRIVATE Threads::Threads ${CMAKE_DL_LIBS})
+set_target_properties(real-leak PROPERTIES PREFIX ""
+	LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "core/faults/inspection.h"
@@ -80,18 +81,34 @@ check_configuration(const char *path)
 	config_free(config);
 }
 
+static void
+report_expiry(const char *setting, const char *path, time_t expires)
+{
+	char date[32], text[256];
+	struct tm fields;
+
+	if (gmtime_r(&expires, &fields) == NULL ||
+	    strftime(date, sizeof(date), "%F %T UTC", &fields) == 0)
+		return;
+	snprintf(text, sizeof(text), "the certificate %.90s expires at %s; "
+	    "renew it", path, date);
+	inspection_add(&setup, FAULT_CERTIFICATE_EXPIRING, "", setting, text);
+}
+
 /* A key that the core cannot read is not requested from droverd. */
 static void
 check_certificate(const char *setting, const char *path, const char *key)
 {
 	char copy[PATH_MAX], text[256];
-	const char *problem = diagnose_certificate(protected_path(path, copy),
-	    access(key, R_OK) == 0 ? key : NULL).problem;
+	const struct certificate_diagnosis found = diagnose_certificate(
+	    protected_path(path, copy), access(key, R_OK) == 0 ? key : NULL);
 
-	if (problem == NULL)
+	if (found.renewal_overdue)
+		report_expiry(setting, path, found.expires);
+	if (found.problem == NULL)
 		return;
 	snprintf(text, sizeof(text), "the certificate %.90s %s; run "
-	    "\"droverctl doctor\"", path, problem);
+	    "\"droverctl doctor\"", path, found.problem);
 	inspection_add(&setup, FAULT_SETUP_INVALID, "", setting, text);
 }
 

@@ -462,6 +462,10 @@ sample_processes(struct backend_entry *entry, struct work_round *round,
 		.now_ns = clock_ns(CLOCK_MONOTONIC) };
 
 	work_sample(&entry->work, &question, &entry->report);
+	status->value[BACKEND_METRIC_memory_limit_used] =
+	    entry->work.memory_limit_used;
+	status->value[BACKEND_METRIC_files_limit_used] =
+	    entry->work.files_limit_used;
 	/*
 	 * If only one of several runners is stopped, it is detected as an idle
 	 * engine instead.
@@ -593,6 +597,8 @@ count_clients(struct backends *backends,
 		backend_status_conclude(status, counts[i].connections,
 		    (double)counts[i].idle,
 		    router_reader_in_flight(requests->router, status->name));
+		traffic_average_demand(&shown_entry(backends, i)->demand,
+		    clock_ms(CLOCK_BOOTTIME), status);
 		request_canary_if_suspect(backends, i, requests->router);
 		sample_work(backends, i, requests->router);
 	}

@@ -122,6 +122,19 @@ const char *waiting_latest_model(const struct backend_waiting *waiting);
 /* Minimum number of requests for a meaningful failure rate. */
 #define TRAFFIC_REQUESTS_MIN	5
 
+/* Time constant of the metric slot_demand. */
+#define TRAFFIC_DEMAND_MS	30000
+
+/* A moving average of the requests per slot.  Zero it before first use. */
+struct traffic_demand {
+	double	percent;
+	int64_t	at_ms;
+};
+
+/* Set slot_demand, once the status has its number of requests in flight. */
+void	traffic_average_demand(struct traffic_demand *demand, int64_t now_ms,
+	    struct backend_status *status);
+
 /* The router's counters, summed over all models of a backend. */
 struct traffic_sum {
 	double	requests;
@@ -266,6 +279,7 @@ struct backend_entry {
 	/* Sum of the engines' pids, to detect changes. */
 	int64_t				 engines;
 	struct traffic			 traffic;
+	struct traffic_demand	 demand;
 	struct backend_sleep		 sleep;
 	struct backend_startup		 startup;
 	struct backend_waiting		 waiting;

@@ -300,3 +300,21 @@ traffic_step(struct traffic *traffic, const struct router_reader *router,
 	value[BACKEND_METRIC_failing] = failing_percent(traffic, &sums, status,
 	    now_ms);
 }
+
+void
+traffic_average_demand(struct traffic_demand *demand, int64_t now_ms,
+    struct backend_status *status)
+{
+	double *value = status->value;
+	double percent = 100 * (value[BACKEND_METRIC_in_flight] +
+	    fmax(value[BACKEND_METRIC_queued], 0)) /
+	    value[BACKEND_METRIC_slots_total];
+
+	value[BACKEND_METRIC_slot_demand] = NAN;
+	if (!isfinite(percent))
+		return;
+	demand->percent += (percent - demand->percent) *
+	    -expm1((double)(demand->at_ms - now_ms) / TRAFFIC_DEMAND_MS);
+	demand->at_ms = now_ms;
+	value[BACKEND_METRIC_slot_demand] = demand->percent;
+}

@@ -138,8 +138,18 @@ loads_on_request(const struct drover_backend_row *row)
 	    (traits->starts_models && row->models_stored > 1));
 }
 
+static bool
+is_saturating(const struct cluster_state *shared, const char *backend)
+{
+	const struct row_fault *fault = model_fault_of(shared,
+	    FAULT_PREDICTED_CAP_SATURATED, backend, "");
+
+	return fault != NULL && fault->end_ms == 0;
+}
+
 static void
-add_sites(struct survey *survey, const struct service *service)
+add_sites(struct survey *survey, const struct service *service,
+    const struct cluster_state *shared)
 {
 	const struct service_backend *backend = service->backends;
 	size_t i;
@@ -152,6 +162,7 @@ add_sites(struct survey *survey, const struct service *service)
 			.slots = (double)backend->slots,
 			.in_flight = or_zero(backend->row->in_flight),
 			.serves = is_going_to_serve(backend),
+			.saturating = is_saturating(shared, backend->target),
 			.manages = loads_on_request(backend->row),
 			.fetches = backend_traits(
 			    backend->row->kind)->manages_models,
@@ -453,7 +464,7 @@ survey_make(struct survey *survey, const struct survey_source *source)
 			.models = survey->models, .model_count = count };
 		add_nodes(survey, service);
 		add_gpus(survey, source, has_gpus);
-		add_sites(survey, service);
+		add_sites(survey, service, source->shared);
 		add_models(survey, source->shared);
 		note_models(&work);
 		note_routes(&work);

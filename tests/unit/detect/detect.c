@@ -138,9 +138,9 @@ a_filling_disk_is_predicted_and_then_reached(void)
 		if (values[DETECT_DEVICE_used_share] >= 95 && full == 0)
 			full = second;
 	}
-	raised = found_last(&found, FINDING_RAISED,
-	    FAULT_PREDICTED_DISK_FULL);
-	CU_ASSERT_PTR_NOT_NULL_FATAL(raised);
+	raised = &found.list[0];
+	CU_ASSERT_EQUAL_FATAL(raised->edge, FINDING_RAISED);
+	CU_ASSERT_EQUAL(raised->number, FAULT_PREDICTED_DISK_FULL);
 	CU_ASSERT_EQUAL(raised->foreseen, FAULT_DISK_FULL);
 	CU_ASSERT_EQUAL(raised->horizon_ms, 7200000);
 	CU_ASSERT_TRUE(raised->value_milli > 50000 &&
@@ -150,6 +150,10 @@ a_filling_disk_is_predicted_and_then_reached(void)
 	    60000);
 	CU_ASSERT_TRUE(raised->at_ms + raised->latest_ms >= full * 1000 -
 	    60000);
+	/*
+	 * A warning before half of the time would also be given for every
+	 * download that takes half of the free space.
+	 */
 	CU_ASSERT_TRUE(raised->at_ms < full * 1000 * 0.6);
 	CU_ASSERT_EQUAL(found_count(&found, FINDING_REACHED,
 	    FAULT_PREDICTED_DISK_FULL), 1);

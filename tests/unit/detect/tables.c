@@ -122,6 +122,7 @@ every_class_has_a_detector(void)
 		/* core/self_check.c raises these. */
 		found |= kind->number >= FAULT_REQUESTS_FAILING &&
 		    kind->number <= FAULT_NOTIFY_FAILING;
+		found |= kind->number == FAULT_CERTIFICATE_EXPIRING;
 		/* Only nodes of earlier releases report this one. */
 		found |= kind->number == FAULT_BACKEND_PREFILL;
 		for (k = 0; (threshold = threshold_rule_at(k)) != NULL; k++)

@@ -34,9 +34,11 @@ begin(void)
 
 	memset(histories, 0, sizeof(histories));
 	for (j = 0; j < SITES; j++) {
-		nodes[j] = (struct placement_node){ "", "", 100, 100 };
-		sites[j] = (struct placement_site){ &nodes[j], 2, 0, true, true,
-			true, true };
+		nodes[j] = (struct placement_node){ .zone = "", .labels = "",
+			.memory_free = 100, .disk_free = 100 };
+		sites[j] = (struct placement_site){ .node = &nodes[j],
+			.slots = 2, .serves = true, .manages = true,
+			.listed = true, .fetches = true };
 	}
 	for (i = 0; i < MODELS; i++) {
 		models[i] = (struct placement_model){ .name = i ? "b" : "a",
@@ -374,7 +376,24 @@ a_plan_that_failed_is_tried_again_after_a_while(void)
 	model_free(state);
 }
 
+static void
+predicted_saturation_adds_one_replica(void)
+{
+	begin();
+	load(0, 0);
+	load(1, 0);
+	models[0].in_flight = sites[0].in_flight = 1.5;
+	CU_ASSERT_EQUAL(look(10000), 0);
+	sites[0].saturating = true;
+	look(10000);
+	CU_ASSERT_TRUE(does(PLACEMENT_ADD, 0, 1));
+	load(0, 1);
+	CU_ASSERT_EQUAL(look(10000), 0);
+}
+
 static const struct suite_test tests[] = {
+	{ "predicted saturation adds one replica",
+	    predicted_saturation_adds_one_replica },
 	{ "labels are whole words in any order and case",
 	    labels_are_whole_words_in_any_order_and_case },
 	{ "minimum replicas prefer zones over stored copies",

@@ -1,0 +1,118 @@
+#include "collect/process_limits.h"
+
+#include <dirent.h>
+#include <limits.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "collect/host_parts.h"
+#include "lib/file.h"
+
+/* cgroup v1 reports the absence of a limit as a number close to 2^63. */
+#define UNLIMITED_BYTES	0x1p62
+
+struct memory_controller {
+	const char	*name;		/* in /proc/PID/cgroup; NULL for v2 */
+	const char	*mount;
+	const char	*limit_file;
+	const char	*anonymous_key;
+	const char	*shared_key;
+};
+
+static const struct memory_controller version_1 = { "memory", "/memory",
+	"memory.limit_in_bytes", "total_rss ", "total_shmem " };
+static const struct memory_controller version_2 = { NULL, "", "memory.max",
+	"anon ", "shmem " };
+
+/* Return the number on the first line that starts with the key, or NaN. */
+static double
+read_number(const char *directory, const char *name, const char *key)
+{
+	char path[PATH_MAX], text[4096], *end;
+	const char *line = text;
+	double value;
+
+	if (snprintf(path, sizeof(path), "%s/%s", directory, name) >=
+	    PATH_MAX || file_read_text(path, 0, text, sizeof(text)) <= 0)
+		return NAN;
+	while (strncmp(line, key, strlen(key)) != 0) {
+		line = strchr(line, '\n');
+		if (line == NULL)
+			return NAN;
+		line++;
+	}
+	line += strlen(key);
+	value = strtod(line, &end);
+	return end == line ? NAN : value;
+}
+
+static double
+count_files(const char *root, int pid)
+{
+	char path[PATH_MAX];
+	struct dirent *entry;
+	struct stat status;
+	DIR *directory;
+	double count = 0;
+
+	snprintf(path, sizeof(path), "%s/proc/%d/fd", root, pid);
+	/* Since Linux 6.2, the size of the directory is the number of files. */
+	if (stat(path, &status) == 0 && status.st_size > 0)
+		return (double)status.st_size;
+	directory = opendir(path);
+	if (directory == NULL)
+		return NAN;
+	while ((entry = readdir(directory)) != NULL)
+		count += entry->d_name[0] != '.';
+	closedir(directory);
+	return count;
+}
+
+double
+process_limits_files(const char *root, int pid)
+{
+	char directory[PATH_MAX];
+	double limit;
+
+	snprintf(directory, sizeof(directory), "%s/proc/%d", root, pid);
+	limit = read_number(directory, "limits", "Max open files");
+	return limit > 0 ? 100 * count_files(root, pid) / limit : NAN;
+}
+
+struct memory_limit
+process_limits_memory(const char *root, int pid)
+{
+	const struct memory_limit none = { NAN, NAN };
+	const struct memory_controller *controller = &version_1;
+	char path[PATH_MAX], text[4096], *slash;
+	struct collect_text membership, group;
+	double limit;
+	int length;
+
+	snprintf(path, sizeof(path), "%s/proc/%d/cgroup", root, pid);
+	if (file_read_text(path, 0, text, sizeof(text)) <= 0)
+		return none;
+	membership = (struct collect_text){ text, text + strlen(text) };
+	if (text_length(cgroup_path(membership, controller->name)) == 0)
+		controller = &version_2;
+	group = cgroup_path(membership, controller->name);
+	length = snprintf(path, sizeof(path), "%s/sys/fs/cgroup%s%.*s", root,
+	    controller->mount, (int)text_length(group), group.at);
+	if (length >= PATH_MAX)
+		return none;
+	for (;;) {
+		limit = read_number(path, controller->limit_file, "");
+		if (limit > 0 && limit < UNLIMITED_BYTES)
+			break;
+		slash = strrchr(path + length - text_length(group), '/');
+		if (slash == NULL)
+			return none;
+		*slash = '\0';
+	}
+	return (struct memory_limit){ .limit_bytes = limit, .used_bytes =
+		read_number(path, "memory.stat", controller->anonymous_key) +
+		read_number(path, "memory.stat", controller->shared_key) };
+}

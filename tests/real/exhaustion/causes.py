@@ -1,0 +1,336 @@
+"""The resources that run out.
+
+A cause starts its servers in the constructor.  set_usage() then consumes a
+share of the initial headroom, and returns False if that caused an outage.
+get_percent() is the usage that an ordinary monitoring system would see.
+"""
+import calendar
+import errno
+import http.client
+import os
+import re
+import socket
+import ssl
+import subprocess
+import threading
+import time
+
+import shapes
+from node import (NETWORK_ERRORS, ROUTER_PORT, SERVER_PORT, request,
+                  upload_blob, wait_for, write_file)
+
+MIB = 1 << 20
+
+
+class Cause:
+    fault_class = None
+    strategy = None
+    look_alikes = [shapes.job, shapes.rotation, shapes.warming]
+
+    def begin(self, seconds, healthy):
+        """Prepare for the growth, once droverd is running."""
+
+    def get_band(self, fault):
+        return self.node.get_band(self.fault_class)
+
+    def treat(self):
+        """Do what an operator would do, and return whether that is done."""
+        return any(self.node.control("approve", str(plan["id"]), "-r", "test")
+                   for plan in self.node.get_list("plans")
+                   if plan["strategy"] == self.strategy and
+                   plan["class"] in (self.fault_class, "placement.short"))
+
+    def serves(self):
+        return self.node.generates()
+
+
+class Disk(Cause):
+    fault_class = "predicted.disk.full"
+    strategy = "disk.clean"
+    size = 48 * MIB
+
+    def __init__(self, node, random):
+        self.node = node
+        self.written = 0
+        subprocess.check_call(["mount", "-t", "tmpfs", "-o",
+                               f"size={self.size}", "none", node.store])
+        node.config["collect"] = {"model_store": node.store}
+        node.start_ollama()
+        self.add_old_data(int(self.size * random.uniform(0.25, 0.5)))
+        self.headroom = self.size * (1 - self.get_percent() / 100)
+
+    def get_percent(self):
+        status = os.statvfs(self.node.store)
+        return 100 - 100 * status.f_bavail / status.f_blocks
+
+
+class Pulls(Disk):
+    """Ollama receives model files, next to an abandoned download."""
+    look_alikes = [shapes.job, shapes.warming]
+
+    def add_old_data(self, size):
+        path = f"{self.node.store}/blobs/sha256-{'b' * 64}-partial"
+        write_file(path, "x" * size)
+        os.utime(path, (time.time() - 3 * 86400,) * 2)
+
+    def set_usage(self, share):
+        size = int(share * self.headroom - self.written) // 131072 * 131072
+        if size <= 0:
+            return True
+        self.written += size
+        return upload_blob(os.urandom(size))
+
+
+class Logs(Disk):
+    """A log grows in the store's file system.  A hook deletes old logs."""
+
+    def add_old_data(self, size):
+        path = self.node.store + "/old.log"
+        write_file(path, "x" * size)
+        write_file("hooks/disk.clean", f"#!/bin/sh\nrm -f {path}\n", 0o700)
+
+    def set_usage(self, share):
+        size = int(share * self.headroom)
+        try:
+            with open(self.node.store + "/new.log", "ab") as log:
+                log.write(b"x" * (size - log.tell()))
+                log.truncate(size)
+        except OSError as error:
+            if error.errno != errno.ENOSPC:
+                raise
+            return False
+        return True
+
+
+class Memory(Cause):
+    """llama-server leaks until the OOM killer acts."""
+    fault_class = "predicted.backend.mem"
+    strategy = "backend.restart"
+    look_alikes = [shapes.job, shapes.warming]
+
+    def __init__(self, node, random):
+        self.node = node
+        self.group = node.options.group
+        self.is_v2 = os.path.exists(self.group + "/memory.max")
+        self.start_server(f"echo 0 >{self.group}/cgroup.procs")
+        self.headroom = self.choose_headroom(random)
+        self.limit = self.read_usage() + self.headroom
+        self.consumed = 0
+        for name, value in (("max", self.limit), ("swap.max", 0),
+                            ("limit_in_bytes", self.limit), ("swappiness", 0)):
+            if os.path.exists(f"{self.group}/memory.{name}"):
+                write_file(f"{self.group}/memory.{name}", str(value), 0o644)
+
+    def start_server(self, prelude):
+        os.mkfifo("leak")
+        self.fifo = os.open("leak", os.O_RDWR)
+        self.node.start_llama(prelude=prelude, variables=[
+            f"LEAK_FIFO={self.node.work}/leak"])
+
+    def choose_headroom(self, random):
+        return random.randint(150, 250) * MIB
+
+    def read_file(self, version_2, version_1):
+        name = version_2 if self.is_v2 else version_1
+        with open(f"{self.group}/memory.{name}") as file:
+            return file.read()
+
+    def read_usage(self):
+        return int(self.read_file("current", "usage_in_bytes"))
+
+    def get_percent(self):
+        return 100 * self.read_usage() / self.limit
+
+    def consume(self, share):
+        count = int(share * self.headroom / 65536) - self.consumed
+        self.consumed += os.write(self.fifo, b"x" * count)
+
+    def set_usage(self, share):
+        self.consume(share)
+        return "oom_kill 0" in self.read_file(
+            "events", "oom_control").splitlines()
+
+
+class PageCache(Memory):
+    """Reading a large file fills the server's control group, harmlessly."""
+    look_alikes = [shapes.warming]
+
+    def consume(self, share):
+        count = int(3 * share * self.headroom / (8 * MIB))
+        if count > self.consumed:
+            subprocess.check_call([
+                "sh", "-ec", f"echo 0 >{self.group}/cgroup.procs; "
+                "truncate -s 1G sparse; dd if=sparse of=/dev/null bs=1M "
+                f"skip={8 * self.consumed} "
+                f"count={8 * (count - self.consumed)} status=none"])
+            self.consumed = count
+
+
+class ModelLoad(Memory):
+    """Ollama loads a model that takes much of its memory limit."""
+    look_alikes = [shapes.job]
+
+    def start_server(self, prelude):
+        self.node.start_ollama(prelude)
+
+    def choose_headroom(self, random):
+        return random.randint(350, 450) * MIB
+
+    def consume(self, share):
+        if share > 0.1 and not self.consumed:
+            self.consumed = self.node.generates()
+
+
+class Files(Cause):
+    """A client never closes its connections to Ollama."""
+    fault_class = "predicted.backend.files"
+    strategy = "backend.restart"
+    own_files = 10
+
+    def __init__(self, node, random):
+        self.node = node
+        self.limit = random.randint(120, 250)
+        self.connections = []
+        node.start_ollama(f"ulimit -n {self.limit}")
+
+    def get_percent(self):
+        return 100 * (len(self.connections) + self.own_files) / self.limit
+
+    def set_usage(self, share):
+        count = int(share * (self.limit - self.own_files))
+        while len(self.connections) > count:
+            self.connections.pop().close()
+        while len(self.connections) < count:
+            connection = http.client.HTTPConnection("127.0.0.1", SERVER_PORT,
+                                                    timeout=30)
+            try:
+                connection.request("GET", "/api/version")
+                connection.getresponse().read()
+            except NETWORK_ERRORS:
+                break
+            self.connections.append(connection)
+        with open(f"server-{SERVER_PORT}.log") as log:
+            return ("too many open files" not in log.read() and
+                    count - len(self.connections) < self.limit / 4)
+
+
+class Demand(Cause):
+    """More and more clients stream from a model, until one has to wait.
+
+    The model is the untrained one, slowed down, because the trained one would
+    need a CPU for each episode.  A second server could also load it.
+    """
+    fault_class = "predicted.cap.saturated"
+    strategy = "model.place"
+
+    def __init__(self, node, random):
+        self.node = node
+        self.random = random
+        self.slots = random.randint(12, 16)
+        self.wanted = 0
+        self.clients = {}
+        for name in ("tiny", "other"):
+            os.symlink(node.options.servers + "/tiny.gguf",
+                       f"{node.store}/{name}.gguf")
+        for _ in range(2):
+            node.start_llama([
+                "--models-dir", node.store, "-c", "8192", "-np",
+                str(self.slots)], variables=["DECODE_MS=700"])
+
+    def begin(self, seconds, healthy):
+        wait_for("the model", self.serves)
+        wait_for("the placement", lambda: self.node.control(
+            "model", "want", "tiny", "1-2"))
+
+    def run_client(self, number):
+        while number < self.wanted:
+            if request(ROUTER_PORT, "/v1/completions", {
+                    "model": "tiny", "prompt": str(number), "stream": True,
+                    "max_tokens": self.random.randint(20, 50),
+                    "ignore_eos": True, "frequency_penalty": 0.5}) != 200:
+                time.sleep(1)
+
+    def get_percent(self):
+        return 100 * self.wanted / self.slots
+
+    def set_usage(self, share):
+        self.wanted = 1 + int(share * self.slots)
+        for number in range(self.wanted):
+            client = self.clients.get(number)
+            if client is None or not client.is_alive():
+                self.clients[number] = threading.Thread(
+                    target=self.run_client, args=[number], daemon=True)
+                self.clients[number].start()
+        if self.wanted <= self.slots:
+            return True
+        return not any(row["queued"] or row["requests_deferred"]
+                       for row in self.node.get_list("backends"))
+
+    def serves(self):
+        return self.node.generates("tiny")
+
+
+class Certificate(Cause):
+    """The router's certificate expires, unless it is renewed on time."""
+    fault_class = "certificate.expiring"
+    look_alikes = [shapes.job]
+
+    def __init__(self, node, random):
+        self.node = node
+        self.issue(86400)
+        node.config["router"].update(certificate=node.work + "/tls.crt",
+                                     key=node.work + "/tls.key")
+        node.start_llama()
+
+    def issue(self, left_s):
+        """Issue a certificate; only "openssl ca" accepts exact times."""
+        self.start = time.time()
+        self.end = time.time() + left_s
+        dates = [time.strftime("%y%m%d%H%M%SZ", time.gmtime(moment))
+                 for moment in (self.start, self.end)]
+        write_file("index", "")
+        write_file("ca.conf", "[ca]\ndefault_ca = own\n[own]\n"
+                   "database = index\nserial = serial\nnew_certs_dir = .\n"
+                   "policy = any\n[any]\ncommonName = supplied\n")
+        subprocess.check_call([
+            "sh", "-ec", "umask 77; [ -e tls.key ] || openssl req -new -nodes "
+            "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=localhost "
+            "-keyout tls.key -out tls.csr; openssl ca -batch -config ca.conf "
+            "-selfsign -keyfile tls.key -in tls.csr -md sha256 -notext "
+            f"-rand_serial -startdate {dates[0]} -enddate {dates[1]} "
+            "-out new.crt; mv new.crt tls.crt"])
+
+    def begin(self, seconds, healthy):
+        self.renews = healthy
+        self.issue(seconds)
+        assert self.node.control("config", "reload")
+
+    def get_percent(self):
+        return 100 * (time.time() - self.start) / (self.end - self.start)
+
+    def set_usage(self, share):
+        if self.renews and self.get_percent() > 200 / 3:
+            self.treat()
+        return time.time() < self.end - 5 or self.serves()
+
+    def get_band(self, fault):
+        date = re.search(r"expires at (.*) UTC", fault["text"])[1]
+        moment = calendar.timegm(time.strptime(date, "%Y-%m-%d %H:%M:%S"))
+        return [moment - 5, moment + 5]
+
+    def treat(self):
+        self.issue(86400)
+        return self.node.control("config", "reload")
+
+    def serves(self):
+        context = ssl.create_default_context(cafile="tls.crt")
+        try:
+            with socket.create_connection(("127.0.0.1", ROUTER_PORT)) as plain:
+                context.wrap_socket(plain, server_hostname="localhost").close()
+        except ssl.SSLCertVerificationError:
+            return False
+        return True
+
+
+FAILING = [Pulls, Logs, Memory, Files, Demand, Certificate]
+HARMLESS = [PageCache, ModelLoad]

@@ -1,0 +1,208 @@
+/* Test the prediction of exhaustion, for growth of any speed and shape. */
+#include <math.h>
+
+#include "detect/foresight.h"
+#include "lib/util.h"
+#include "tests/unit/detect/virtual.h"
+#include "tests/unit/suite.h"
+
+#define SAMPLES		300	/* per course */
+#define BASE_PERCENT	30
+
+/* Map the elapsed share of the time to the used share of the headroom. */
+typedef double	course(double elapsed);
+
+static struct foresight foresight;
+static struct detect *detect;
+static struct found found;
+static const struct trend_rule *rule;
+static int64_t now_ms, each_ms;
+
+static double
+flat(double elapsed)
+{
+	(void)elapsed;
+	return 0;
+}
+
+static double
+steady(double elapsed)
+{
+	return elapsed;
+}
+
+static double
+accelerating(double elapsed)
+{
+	return pow(elapsed, 1.8);
+}
+
+static double
+in_steps(double elapsed)
+{
+	return floor(10 * elapsed) / 10;
+}
+
+static double
+with_plateau(double elapsed)
+{
+	return (fmin(elapsed, 0.25) + fmax(elapsed - 0.45, 0)) / 0.8;
+}
+
+static double
+one_jump(double elapsed)
+{
+	return 0.1 * elapsed + (elapsed > 0.5 ? 0.7 : 0);
+}
+
+static double
+levelling_off(double elapsed)
+{
+	return -0.8 * expm1(-4 * elapsed);
+}
+
+static double
+rotated(double elapsed)
+{
+	return 0.5 * fmod(3 * elapsed, 1);
+}
+
+static void
+keep_warnings(void *user, const struct finding *finding)
+{
+	if (finding->edge == FINDING_CLEAR ||
+	    (finding->edge == FINDING_RAISED && !finding->shadow))
+		found_take(user, finding);
+}
+
+static void
+run(course *used, double until)
+{
+	const struct finding_sink sink = { keep_warnings, &found };
+	double values[VALUES_MAX];
+
+	values_unknown(values);
+	for (int i = 0; i < until * SAMPLES; i++) {
+		values[rule->metric] = BASE_PERCENT + (100 - BASE_PERCENT) *
+		    used((double)i / SAMPLES);
+		now_ms += each_ms;
+		detect_step(detect, &(struct detect_row){ now_ms, values, NAN },
+		    &sink);
+	}
+}
+
+/* Start with enough history for the learned models to have an opinion. */
+static void
+begin(enum fault_class class, int64_t course_s)
+{
+	size_t i = 0;
+
+	do
+		rule = trend_rule_at(i++);
+	while (rule->number != class);
+	each_ms = 1000 * course_s / SAMPLES;
+	foresight_init(&foresight);
+	detect_free(detect);
+	CU_ASSERT_EQUAL_FATAL(detect_new(&detect, &(struct detect_subject){
+	    rule->scope, rule->kind, "n1", "", 15 * each_ms }), 0);
+	CU_ASSERT_EQUAL_FATAL(detect_foresee(detect, &foresight), 0);
+	found.count = 0;
+	run(flat, 3);
+}
+
+static size_t
+count(enum finding_edge edge)
+{
+	return found_count(&found, edge, rule->number);
+}
+
+static void
+expect_warning(enum fault_class class, int64_t course_s, course *used)
+{
+	const struct finding *first = &found.list[0];
+	int64_t outage_ms;
+
+	begin(class, course_s);
+	outage_ms = now_ms + 1000 * course_s;
+	run(used, 0.75);
+	CU_ASSERT_TRUE_FATAL(count(FINDING_RAISED) > 0);
+	while (first->edge != FINDING_RAISED)
+		first++;
+	CU_ASSERT_TRUE(first->at_ms + first->soonest_ms <= outage_ms);
+	CU_ASSERT_TRUE(first->at_ms + first->latest_ms >= outage_ms);
+}
+
+static void
+a_warning_leaves_a_quarter_of_the_time(void)
+{
+	course *const courses[] = { steady, accelerating, in_steps,
+		with_plateau };
+
+	for (size_t i = 0; i < ARRAY_SIZE(courses); i++) {
+		expect_warning(FAULT_PREDICTED_DISK_FULL, 600, courses[i]);
+		expect_warning(FAULT_PREDICTED_DISK_FULL, 86400, courses[i]);
+		expect_warning(FAULT_PREDICTED_NODE_MEM, 600, courses[i]);
+		expect_warning(FAULT_PREDICTED_BACKEND_MEM, 3600, courses[i]);
+		expect_warning(FAULT_PREDICTED_BACKEND_FILES, 86400,
+		    courses[i]);
+		expect_warning(FAULT_PREDICTED_CAP_SATURATED, 1800, courses[i]);
+	}
+}
+
+static void
+harmless_growth_causes_no_warning(void)
+{
+	course *const courses[] = { one_jump, levelling_off, rotated };
+
+	for (size_t i = 0; i < ARRAY_SIZE(courses); i++) {
+		begin(FAULT_PREDICTED_BACKEND_MEM, 3600);
+		run(courses[i], 1);
+		CU_ASSERT_EQUAL(found.count, 0);
+	}
+}
+
+static void
+a_model_load_is_no_leak(void)
+{
+	begin(FAULT_PREDICTED_BACKEND_MEM, 360);
+	foresight.loading_until_ms = now_ms + FORESIGHT_LOAD_MS;
+	run(steady, 0.8);
+	CU_ASSERT_EQUAL(found.count, 0);
+}
+
+static void
+a_leak_is_reported_again_after_each_restart(void)
+{
+	begin(FAULT_PREDICTED_BACKEND_MEM, 600);
+	for (size_t restarts = 1; restarts <= 5; restarts++) {
+		run(in_steps, 0.9);
+		CU_ASSERT_EQUAL(count(FINDING_RAISED), restarts);
+		run(flat, 1.0 / SAMPLES);
+		CU_ASSERT_EQUAL(count(FINDING_CLEAR), restarts);
+	}
+}
+
+static void
+a_recurring_peak_of_demand_is_reported_once(void)
+{
+	begin(FAULT_PREDICTED_CAP_SATURATED, 3600);
+	for (int day = 0; day < 20; day++) {
+		run(steady, day == 0 ? 0.73 : 0.7);
+		run(flat, 1);
+		now_ms += 22 * INT64_C(3600000);
+	}
+	CU_ASSERT_EQUAL(count(FINDING_RAISED), 1);
+	run(steady, 0.95);
+	CU_ASSERT_EQUAL(count(FINDING_RAISED), 2);
+}
+
+static const struct suite_test tests[] = {
+#define TEST(name)	{ #name, name }
+	TEST(a_warning_leaves_a_quarter_of_the_time),
+	TEST(harmless_growth_causes_no_warning),
+	TEST(a_model_load_is_no_leak),
+	TEST(a_leak_is_reported_again_after_each_restart),
+	TEST(a_recurring_peak_of_demand_is_reported_once),
+};
+
+SUITE_MAIN("detect-climb", tests)
