@@ -11,6 +11,7 @@
 
 #define THERMAL_REASONS	0x60	/* NVML's software and hardware slowdown */
 #define EVICTION_MS	15000	/* from an unload to the load that caused it */
+#define EVICTION_AGE_S	60000	/* an older eviction is not mentioned */
 #define SAMPLE_MS	1000	/* the tables lag by about this much */
 #define DETAIL_BYTES	sizeof((struct drover_request_row){ 0 }.cause_detail)
 #define CONDITIONS	(DROVER_DELAY_GPU - DROVER_DELAY_CPU + 1)
@@ -178,61 +179,123 @@ add_conditions(const struct history *history, int64_t since_ms,
 		}
 }
 
+/* Add the conditions of the replica, its backend and its node's processors. */
+static void
+collect_conditions(struct table *table, struct journal_entry *entry,
+    const struct history *replica, int64_t sent_ms,
+    const char *details[DELAY_CAUSES])
+{
+	const struct drover_request_row *row = &entry->row;
+	const char *processor = replica->used_gpu ? "gpu" : "cpu";
+	const struct history *backend, *node;
+	int64_t since_ms = MIN(sent_ms, table->seen_ms);
+
+	backend = find_history(table, row->backend_node, row->backend, "",
+	    false);
+	node = find_history(table, row->backend_node, "", processor, false);
+	add_conditions(replica, since_ms, &entry->facts, details);
+	add_conditions(backend, since_ms, &entry->facts, details);
+	add_conditions(node, since_ms, &entry->facts, details);
+}
+
+/* Name the model that evicted the replica, if that is why it had to load. */
+static void
+describe_eviction(char *detail, const struct history *replica, int64_t sent_ms)
+{
+	int64_t age_s = MAX(0, sent_ms - replica->evicted_ms) / 1000;
+	bool served_since = replica->served_ms >= replica->evicted_ms &&
+	    replica->served_ms < sent_ms;
+	bool loaded_since = replica->loaded_ms >= replica->evicted_ms &&
+	    replica->loaded_ms < sent_ms;
+
+	if (replica->other[0] == '\0' || served_since || loaded_since ||
+	    age_s >= EVICTION_AGE_S)
+		return;
+	if (age_s < 120)
+		snprintf(detail, DETAIL_BYTES, "%s %d s earlier",
+		    replica->other, (int)age_s);
+	else
+		snprintf(detail, DETAIL_BYTES, "%s %d min earlier",
+		    replica->other, (int)(age_s / 60));
+}
+
+static void
+describe_backend(struct drover_request_row *row)
+{
+	snprintf(row->cause_detail, DETAIL_BYTES, "%.22s/%.23s",
+	    row->backend_node, row->backend);
+}
+
+/* Fill in the detail of a cause that is not a condition of the node. */
+static void
+describe_cause(struct journal_entry *entry, const struct delay_verdict *verdict,
+    const struct history *replica, int64_t sent_ms)
+{
+	const struct delay_facts *facts = &entry->facts;
+	char *detail = entry->row.cause_detail;
+
+	switch (verdict->cause) {
+	case DROVER_DELAY_RETRY:
+		str_copy(detail, DETAIL_BYTES, facts->failed_on);
+		break;
+	case DROVER_DELAY_CLIENT:
+		str_copy(detail, DETAIL_BYTES,
+		    facts->upload_ms > facts->paused_ms ?
+		    "send the request" : "read the response");
+		break;
+	case DROVER_DELAY_LOAD:
+		describe_eviction(detail, replica, sent_ms);
+		break;
+	case DROVER_DELAY_PROMPT:
+		snprintf(detail, DETAIL_BYTES, "%u tokens",
+		    facts->prompt_tokens);
+		break;
+	case DROVER_DELAY_CACHE:
+		describe_backend(&entry->row);
+		break;
+	case DROVER_DELAY_QUEUE:
+		if (verdict->backend_wait_ms > facts->wait_ms)
+			describe_backend(&entry->row);
+		break;
+	default:
+		break;
+	}
+}
+
 void
 explain_request(struct table *table, struct journal_entry *entry,
     struct tally *tally)
 {
 	struct drover_request_row *row = &entry->row;
 	struct delay_facts *facts = &entry->facts;
-	struct history none = { 0 }, *replica = find_history(table,
-	    row->backend_node, row->backend, row->model, facts->complete);
-	int64_t given_ms = row->started / NS_PER_MS +
-	    (int64_t)(facts->total_ms - facts->backend_ms);
-	int64_t since_ms = MIN(given_ms, table->seen_ms), ago;
-	const char *details[DELAY_CAUSES] = {
-		[DROVER_DELAY_RETRY] = facts->failed_on,
-		[DROVER_DELAY_CLIENT] = facts->upload_ms > facts->paused_ms ?
-		    "send the request" : "read the response"
-	};
+	const char *details[DELAY_CAUSES] = { NULL };
+	struct history unknown = { 0 }, *replica;
 	struct delay_verdict verdict;
+	int64_t sent_ms;
 
 	/* The router that received a request explains it. */
 	if (!entry->inference || row->passed_by[0] != '\0')
 		return;
+	replica = find_history(table, row->backend_node, row->backend,
+	    row->model, facts->complete);
 	if (replica == NULL)
-		replica = &none;
-	add_conditions(replica, since_ms, facts, details);
-	add_conditions(find_history(table, row->backend_node, row->backend,
-	    "", false), since_ms, facts, details);
-	add_conditions(find_history(table, row->backend_node, "",
-	    replica->used_gpu ? "gpu" : "cpu", false), since_ms, facts,
-	    details);
-	facts->loading_ms = (float)MAX(0, replica->loaded_ms - given_ms -
-	    SAMPLE_MS);
+		replica = &unknown;
+	sent_ms = row->started / NS_PER_MS +
+	    (int64_t)(facts->total_ms - facts->backend_ms);
+	collect_conditions(table, entry, replica, sent_ms, details);
+	facts->loading_ms = (float)MAX(0,
+	    replica->loaded_ms - sent_ms - SAMPLE_MS);
+
 	verdict = delay_judge(facts, &replica->baseline);
 	replica->baseline = verdict.baseline;
+	/* An eviction explains no load after the next complete response. */
+	if (facts->complete && replica->served_ms < replica->evicted_ms)
+		replica->served_ms = sent_ms + (int64_t)facts->backend_ms;
+
 	row->cause = (uint8_t)verdict.cause;
 	row->cause_time = (int64_t)verdict.ms[verdict.cause];
 	str_copy(row->cause_detail, DETAIL_BYTES, details[verdict.cause]);
-	ago = MAX(0, given_ms - replica->evicted_ms) / 1000;
-	/* An eviction explains no load after the next complete response. */
-	if (facts->complete && replica->served_ms < replica->evicted_ms)
-		replica->served_ms = given_ms + (int64_t)facts->backend_ms;
-	if (verdict.cause == DROVER_DELAY_LOAD && replica->other[0] != '\0' &&
-	    (replica->served_ms < replica->evicted_ms ||
-	    replica->served_ms >= given_ms) &&
-	    ago < 60000 && (replica->loaded_ms < replica->evicted_ms ||
-	    replica->loaded_ms >= given_ms))
-		snprintf(row->cause_detail, DETAIL_BYTES, "%s %d %s earlier",
-		    replica->other, (int)(ago < 120 ? ago : ago / 60),
-		    ago < 120 ? "s" : "min");
-	else if (verdict.cause == DROVER_DELAY_PROMPT)
-		snprintf(row->cause_detail, DETAIL_BYTES, "%u tokens",
-		    facts->prompt_tokens);
-	else if (verdict.cause == DROVER_DELAY_CACHE || (verdict.cause ==
-	    DROVER_DELAY_QUEUE && verdict.backend_wait_ms > facts->wait_ms))
-		snprintf(row->cause_detail, DETAIL_BYTES, "%.22s/%.23s",
-		    row->backend_node, row->backend);
+	describe_cause(entry, &verdict, replica, sent_ms);
 	if (verdict.cause != DROVER_DELAY_NONE)
 		tally_delays(tally, row, verdict.ms, dispatch_now_ms());
 }

@@ -20,39 +20,80 @@ struct phases {
 	bool	measured;	/* the start of generation is no estimate */
 };
 
-static struct phases
-split_attempt(const struct delay_facts *facts, float usual_prompt, float usual)
-{
-	const struct delay_report *report = &facts->report;
-	float work = MAX(0, facts->backend_ms - facts->paused_ms), head = 0;
-	bool is_long = facts->prompt_tokens >= LONG_PROMPT;
-	struct phases parts = { .measured = facts->first_ms > 0 ||
-	    report->generation_ms > 0 };
+/* The normal times for a request of this size in ms, or 0 if unknown. */
+struct expected_times {
+	float	prompt, generation;
+};
 
-	if (parts.measured)
-		head = facts->first_ms > 0 ? facts->first_ms :
-		    work - report->generation_ms;
-	else if (facts->complete && (usual > 0 ||
-	    facts->tokens < SAMPLE_TOKENS))
-		head = work - usual;
-	head = MAX(0, MIN(work, MAX(head, facts->loading_ms)));
-	parts.generation = work - head;
-	if (report->load_ms > 0 || !facts->cold)
-		parts.load = MIN(head, report->load_ms > 0 ? report->load_ms :
-		    facts->loading_ms);
-	else
-		parts.load = MAX(0, head - (report->prompt_ms > 0 ?
-		    report->prompt_ms : usual_prompt));
-	head -= parts.load;
-	parts.prompt = MIN(head, report->prompt_ms > 0 ? report->prompt_ms :
-	    !is_long ? 0 : facts->ahead > 0 ? usual_prompt : head);
-	head -= parts.prompt;
+/* Return the part of "work" that passed before generation started. */
+static float
+time_before_output(const struct delay_facts *facts,
+    const struct expected_times *expected, float work)
+{
+	if (facts->first_ms > 0)
+		return facts->first_ms;
+	if (facts->report.generation_ms > 0)
+		return work - facts->report.generation_ms;
+	if (facts->complete &&
+	    (expected->generation > 0 || facts->tokens < SAMPLE_TOKENS))
+		return work - expected->generation;
+	return 0;
+}
+
+/* Return the part of "available" that was spent on loading the model. */
+static float
+time_for_load(const struct delay_facts *facts,
+    const struct expected_times *expected, float available)
+{
+	if (facts->report.load_ms > 0)
+		return MIN(available, facts->report.load_ms);
+	if (!facts->cold)
+		return MIN(available, facts->loading_ms);
+	if (facts->report.prompt_ms > 0)
+		return MAX(0, available - facts->report.prompt_ms);
+	return MAX(0, available - expected->prompt);
+}
+
+/* Return the part of "available" that was spent on the prompt. */
+static float
+time_for_prompt(const struct delay_facts *facts,
+    const struct expected_times *expected, float available)
+{
+	if (facts->report.prompt_ms > 0)
+		return MIN(available, facts->report.prompt_ms);
+	if (facts->prompt_tokens < LONG_PROMPT)
+		return 0;
+	if (facts->ahead > 0)
+		return MIN(available, expected->prompt);
+	return available;
+}
+
+static struct phases
+split_attempt(const struct delay_facts *facts,
+    const struct expected_times *expected)
+{
+	float work = MAX(0, facts->backend_ms - facts->paused_ms);
+	float rest = time_before_output(facts, expected, work);
+	bool is_long = facts->prompt_tokens >= LONG_PROMPT;
+	struct phases parts = { 0 };
+
+	parts.measured = facts->first_ms > 0 || facts->report.generation_ms > 0;
+	rest = MIN(work, MAX(rest, facts->loading_ms));
+	parts.generation = work - rest;
+	parts.load = time_for_load(facts, expected, rest);
+	rest -= parts.load;
+	parts.prompt = time_for_prompt(facts, expected, rest);
+	rest -= parts.prompt;
 	/* Without a time for a long prompt, it looks like a wait for others. */
-	if (facts->ahead > 0 && parts.measured && (!is_long ||
-	    parts.prompt > 0))
-		parts.queue = head;
-	parts.other = head - parts.queue + (is_long ? 0 : parts.prompt);
-	parts.prompt *= is_long;
+	if (facts->ahead > 0 && parts.measured &&
+	    (!is_long || parts.prompt > 0))
+		parts.queue = rest;
+	else
+		parts.other = rest;
+	if (!is_long) {
+		parts.other += parts.prompt;
+		parts.prompt = 0;
+	}
 	return parts;
 }
 
@@ -79,8 +120,12 @@ learn_baseline(struct delay_baseline *baseline, const struct delay_facts *facts,
 	mean = &baseline->token_ms;
 	ms = (parts->measured ? parts->generation : facts->backend_ms) /
 	    (float)facts->tokens;
-	*mean = *mean == 0 ? ms : ms < *mean ? (*mean + ms) / 2 :
-	    *mean + 0.05f * MIN(ms - *mean, *mean);
+	if (*mean == 0)
+		*mean = ms;
+	else if (ms < *mean)
+		*mean = (*mean + ms) / 2;
+	else
+		*mean += 0.05f * MIN(ms - *mean, *mean);
 }
 
 /*
@@ -97,62 +142,132 @@ find_condition(const struct delay_facts *facts, unsigned int usual, float slow)
 	return DROVER_DELAY_UNKNOWN;
 }
 
-struct delay_verdict
-delay_judge(const struct delay_facts *facts,
-    const struct delay_baseline *baseline)
+/* Return the generation time as a multiple of the normal one, or 0. */
+static float
+measure_slowdown(const struct phases *parts,
+    const struct expected_times *expected)
 {
-	struct delay_verdict verdict = { DROVER_DELAY_UNKNOWN,
-	    .baseline = *baseline };
-	float usual = facts->tokens < SAMPLE_TOKENS ? 0 :
-	    baseline->token_ms * (float)facts->tokens;
-	float usual_prompt = baseline->prompt_token_ms *
-	    (float)facts->prompt_tokens, *ms = verdict.ms, delay, unknown;
-	struct phases parts = split_attempt(facts, usual_prompt, usual);
-	float running = parts.generation + parts.other, factor = usual == 0 ?
-	    0 : (parts.measured ? parts.generation : running) / usual;
-	enum drover_delay condition = find_condition(facts,
-	    baseline->conditions, factor);
+	if (expected->generation == 0)
+		return 0;
+	if (parts->measured)
+		return parts->generation / expected->generation;
+	return (parts->generation + parts->other) / expected->generation;
+}
 
-	if (facts->complete)
-		learn_baseline(&verdict.baseline, facts, &parts);
-	verdict.backend_wait_ms = parts.queue;
+/* Return whether the repeated part of the prompt was processed again. */
+static bool
+missed_cache(const struct delay_facts *facts, const struct phases *parts,
+    const struct expected_times *expected)
+{
+	float repeated_tokens = facts->repeated * (float)facts->prompt_tokens;
+
+	if (facts->report.cached > 0)
+		return facts->report.cached < repeated_tokens / 2;
+	if (facts->moved || facts->cold)
+		return true;
+	return expected->prompt > 0 && parts->prompt > expected->prompt / 2;
+}
+
+/* Store the time of each cause that the measurements show. */
+static void
+assign_times(float ms[DELAY_CAUSES], const struct delay_facts *facts,
+    struct phases parts, const struct expected_times *expected,
+    unsigned int normal_conditions)
+{
+	float slowdown = measure_slowdown(&parts, expected);
+	float running = parts.generation + parts.other + parts.prompt;
+	enum drover_delay condition;
+
 	ms[DROVER_DELAY_QUEUE] = facts->wait_ms + parts.queue;
 	ms[DROVER_DELAY_RETRY] = facts->retry_ms;
 	ms[DROVER_DELAY_CLIENT] = facts->upload_ms + facts->paused_ms;
 	ms[DROVER_DELAY_LOAD] = parts.load;
-	if (factor > SLOW_FACTOR && condition != DROVER_DELAY_UNKNOWN) {
+	condition = find_condition(facts, normal_conditions, slowdown);
+	if (slowdown > SLOW_FACTOR && condition != DROVER_DELAY_UNKNOWN) {
+		ms[condition] = running * (1 - 1 / slowdown);
 		/* The condition has slowed the prompt down as well. */
-		ms[condition] = (running + parts.prompt) * (1 - 1 / factor);
-		parts.prompt /= factor;
+		parts.prompt /= slowdown;
 	}
-	if (facts->report.cached > 0 ? facts->report.cached < facts->repeated *
-	    (float)facts->prompt_tokens / 2 : facts->moved || facts->cold ||
-	    (usual_prompt > 0 && parts.prompt > usual_prompt / 2))
+	if (missed_cache(facts, &parts, expected))
 		ms[DROVER_DELAY_CACHE] = parts.prompt * facts->repeated;
 	ms[DROVER_DELAY_PROMPT] = parts.prompt - ms[DROVER_DELAY_CACHE];
-	unknown = delay = facts->total_ms - (factor > SLOW_FACTOR ? usual :
-	    usual > 0 ? parts.generation : 0);
+}
+
+/*
+ * Select the cause that explains most of the delay.  Returns false if it does
+ * not explain enough.  "unrated" is generation time for which there is no
+ * baseline; it does not outweigh a measured cause.
+ */
+static bool
+choose_main_cause(struct delay_verdict *verdict, float delay, float unrated)
+{
+	enum drover_delay longest = DROVER_DELAY_UNKNOWN;
+	float *ms = verdict->ms, unexplained = delay;
+
 	for (unsigned int i = DROVER_DELAY_UNKNOWN + 1; i < DELAY_CAUSES; i++) {
-		unknown -= ms[i];
-		if (ms[i] > ms[verdict.cause])
-			verdict.cause = (enum drover_delay)i;
+		unexplained -= ms[i];
+		if (ms[i] > ms[longest])
+			longest = (enum drover_delay)i;
 	}
-	/* Without a baseline, generation does not outweigh a measured cause. */
-	ms[DROVER_DELAY_UNKNOWN] = MAX(0, unknown -
-	    (usual == 0 ? parts.generation : 0));
-	if (ms[verdict.cause] > MAX(ms[DROVER_DELAY_UNKNOWN],
-	    MAIN_SHARE * delay) && delay >= SLOW_MS)
-		return verdict;
-	/* If the speed without a harmful condition is unknown, assume harm. */
-	condition = find_condition(facts, usual > 0 ? ~baseline->conditions : 0,
-	    0);
-	ms[DROVER_DELAY_UNKNOWN] = MAX(0, unknown);
-	verdict.cause = delay < SLOW_MS ? DROVER_DELAY_NONE :
+	if (delay >= SLOW_MS && ms[longest] > MAIN_SHARE * delay &&
+	    ms[longest] > unexplained - unrated) {
+		verdict->cause = longest;
+		ms[DROVER_DELAY_UNKNOWN] = MAX(0, unexplained - unrated);
+		return true;
+	}
+	verdict->cause = delay < SLOW_MS ? DROVER_DELAY_NONE :
 	    DROVER_DELAY_UNKNOWN;
-	if (condition != DROVER_DELAY_UNKNOWN && factor <= SLOW_FACTOR &&
-	    parts.generation >= MAX(SLOW_MS, parts.other)) {
-		ms[DROVER_DELAY_UNKNOWN] = parts.other;
-		ms[verdict.cause = condition] = parts.generation;
-	}
+	ms[DROVER_DELAY_UNKNOWN] = MAX(0, unexplained);
+	return false;
+}
+
+/* If the speed without a harmful condition is unknown, assume harm. */
+static void
+blame_lasting_condition(struct delay_verdict *verdict,
+    const struct delay_facts *facts, const struct phases *parts,
+    unsigned int harmless)
+{
+	enum drover_delay condition = find_condition(facts, harmless, 0);
+
+	if (condition == DROVER_DELAY_UNKNOWN ||
+	    parts->generation < MAX(SLOW_MS, parts->other))
+		return;
+	verdict->cause = condition;
+	verdict->ms[condition] = parts->generation;
+	verdict->ms[DROVER_DELAY_UNKNOWN] = parts->other;
+}
+
+struct delay_verdict
+delay_judge(const struct delay_facts *facts,
+    const struct delay_baseline *baseline)
+{
+	struct delay_verdict verdict = { .baseline = *baseline };
+	struct expected_times expected = { 0 };
+	struct phases parts;
+	float delay = facts->total_ms, unrated = 0;
+	unsigned int harmless = 0;
+	bool slow;
+
+	expected.prompt =
+	    baseline->prompt_token_ms * (float)facts->prompt_tokens;
+	if (facts->tokens >= SAMPLE_TOKENS)
+		expected.generation = baseline->token_ms * (float)facts->tokens;
+	parts = split_attempt(facts, &expected);
+	if (facts->complete)
+		learn_baseline(&verdict.baseline, facts, &parts);
+	verdict.backend_wait_ms = parts.queue;
+	assign_times(verdict.ms, facts, parts, &expected, baseline->conditions);
+
+	/* Generation at the normal speed is not a delay. */
+	slow = measure_slowdown(&parts, &expected) > SLOW_FACTOR;
+	if (slow)
+		delay -= expected.generation;
+	else if (expected.generation > 0) {
+		delay -= parts.generation;
+		harmless = ~baseline->conditions;
+	} else
+		unrated = parts.generation;
+	if (!choose_main_cause(&verdict, delay, unrated) && !slow)
+		blame_lasting_condition(&verdict, facts, &parts, harmless);
 	return verdict;
 }
