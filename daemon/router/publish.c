@@ -220,6 +220,7 @@ put_route(struct seg_publisher *publisher, const struct schedule_route *route,
 	str_copy(row.message, sizeof(row.message), route->message);
 	row.breaker = (uint8_t)route->breaker;
 	row.ejected = route->ejected;
+	row.avoided = route->avoided;
 	row.since = wall_ns(publisher, route->since_ms, now_ms);
 	row.limit = route->limit;
 	row.in_flight = route->in_flight + route->former;

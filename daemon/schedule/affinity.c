@@ -90,49 +90,83 @@ affinity_find_home(const struct schedule *schedule,
 	return home;
 }
 
+/* Return whether a free slot is all that the home backend lacks. */
+static bool
+is_only_full(const struct sched_route *home, int64_t now_ms)
+{
+	return home->in_flight + home->others >= route_limit(home) &&
+	    home->loaded &&
+	    (route_avoidance(home, now_ms) & AVOID_UNUSABLE) == 0;
+}
+
+static bool
+uses_affinity(const struct sched_route *route)
+{
+	enum schedule_policy policy = route->model->rule->policy;
+
+	return route->draws != SCHEDULE_DRAWS_NONE &&
+	    policy != SCHEDULE_ROUND_ROBIN && policy != SCHEDULE_WEIGHTED;
+}
+
+/* Estimate the time that is lost if the prompt is processed on "other". */
+static float
+estimate_move_ms(const struct schedule *schedule, const struct ticket *ticket,
+    const struct sched_route *home, const struct sched_route *other)
+{
+	const struct chat *chat = CHAT(schedule, ticket);
+	bool measured = other->prompts.costs[false].tokens > 0;
+	float uncached_ms = prompt_token_ms(measured ? other : home, false);
+	/* The saving is near 0 if the home has not been keeping its prompts. */
+	float saved_ms = uncached_ms - prompt_token_ms(home, true);
+	float lost_tokens = (float)ticket->cache.tokens -
+	    (float)prompt_cached(schedule, ticket, other);
+	float move_ms = saved_ms * fmaxf(0, lost_tokens);
+
+	/* Processing a prompt also delays the responses that are running. */
+	if (ticket->class != SCHEDULE_URGENT)
+		move_ms *= (float)(1 + other->in_flight + other->others);
+	/* Moving costs time once; a busy home backend delays every turn. */
+	if (!ticket->cache.by_prefix && chat->chat == ticket->chat)
+		move_ms -= (float)chat->held_ms;
+	return move_ms;
+}
+
+/* Estimate the time until the home backend has a slot for the request. */
+static float
+estimate_wait_ms(const struct ticket *ticket, const struct sched_route *home)
+{
+	const struct ticket *next;
+	unsigned int i, position = 1;
+
+	next = queue_first(&home->model->queue, ticket->class);
+	for (i = 0; i < LOOK_AHEAD && next != NULL && next != ticket; i++) {
+		if (next->cache.affinity_backend == home->id)
+			position++;
+		next = queue_after(next);
+	}
+	return (float)position * home->stats.mean_ms / (float)route_limit(home);
+}
+
 bool
 affinity_holds(const struct schedule *schedule, struct ticket *ticket,
     const struct sched_route *home, struct route_search *search, int64_t now_ms)
 {
-	const struct sched_route *other = search->route;
-	const struct sched_model *model = other->model;
-	const struct ticket *next = queue_first(&model->queue, ticket->class);
-	int64_t since_ms = ticket->wait.held_ms != 0 ? ticket->wait.held_ms :
-	    now_ms;
-	/* Leave half of the allowed time for finding another slot. */
-	int64_t until_ms = (since_ms + ticket->wait.due_ms) / 2;
-	float worth_ms, wait_ms = home->stats.mean_ms;
-	int i = 0, load = other->in_flight + other->others;
+	int64_t since_ms, until_ms;
+	float move_ms, wait_ms;
 
-	if (home->in_flight + home->others < route_limit(home) ||
-	    !home->loaded || home->ejected || route_is_hung(home) ||
-	    !replica_is_available(home, now_ms) ||
-	    home->draws == SCHEDULE_DRAWS_NONE ||
-	    search->reason == BALANCE_TRIAL ||
-	    model->rule->policy == SCHEDULE_ROUND_ROBIN ||
-	    model->rule->policy == SCHEDULE_WEIGHTED)
+	if (!is_only_full(home, now_ms) || !uses_affinity(home) ||
+	    search->reason == BALANCE_TRIAL)
 		return false;
-	/* The saving is near 0 if the home has not been keeping its prompts. */
-	worth_ms = (prompt_token_ms(other->prompts.costs[false].tokens > 0 ?
-	    other : home, false) - prompt_token_ms(home, true)) * fmaxf(0,
-	    (float)ticket->cache.tokens - (float)prompt_cached(schedule, ticket,
-	    other));
-	/* Processing a prompt also delays the responses that are running. */
-	if (ticket->class != SCHEDULE_URGENT)
-		worth_ms *= (float)(1 + load);
-	/* Moving costs time once; a busy home backend delays every turn. */
-	if (!ticket->cache.by_prefix &&
-	    CHAT(schedule, ticket)->chat == ticket->chat)
-		worth_ms -= (float)CHAT(schedule, ticket)->held_ms;
-	for (; next != NULL && next != ticket && i++ < LOOK_AHEAD;
-	    next = queue_after(next))
-		if (next->cache.affinity_backend == home->id)
-			wait_ms += home->stats.mean_ms;
-	wait_ms /= (float)route_limit(home);
-	if (wait_ms > worth_ms || wait_ms > (float)(until_ms - now_ms))
+	since_ms = ticket->wait.held_ms != 0 ? ticket->wait.held_ms : now_ms;
+	/* Leave half of the allowed time for finding another slot. */
+	until_ms = (since_ms + ticket->wait.due_ms) / 2;
+	move_ms = estimate_move_ms(schedule, ticket, home, search->route);
+	wait_ms = estimate_wait_ms(ticket, home);
+	if (wait_ms > move_ms || wait_ms > (float)(until_ms - now_ms))
 		return false;
-	if (worth_ms < (float)(until_ms - since_ms))
-		until_ms = since_ms + (int64_t)worth_ms;
+	/* If the estimate is wrong, lose no more than moving would cost. */
+	if (move_ms < (float)(until_ms - since_ms))
+		until_ms = since_ms + (int64_t)move_ms;
 	if (until_ms <= now_ms)
 		return false;
 	ticket->wait.held_ms = since_ms;

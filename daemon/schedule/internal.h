@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include "lib/util.h"
+#include "schedule/avoid.h"
 #include "schedule/balance.h"
 #include "schedule/routes.h"
 
@@ -250,10 +251,5 @@ void	replica_explain(struct ticket *ticket,
     const struct route_search *search, int64_t now_ms);
 /* Record why the route declined the request, for later routing decisions. */
 void	replica_learn(struct ticket *ticket);
-/*
- * Return whether a replica is worth waiting for: it may be busy, but not
- * failing.
- */
-bool	replica_is_available(const struct sched_route *route, int64_t now_ms);
 
 #endif

@@ -178,12 +178,7 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	model->in_flight[ticket->class]++;
 	model->turn = route->id;
 	model->caller_turn = MAX(ticket->wait.turn, model->caller_turn);
-	ticket->attempt.trial = route->guarded &&
-	    breaker_admit(&route->breaker);
-	ticket->retry.is_free = ticket->attempt.trial || route->half_open;
-	if (ticket->retry.is_free || failure_is_confirmed(route) ||
-	    route_is_hung(route))
-		route->tried_ms = now_ms;
+	avoid_note_request(route, ticket, now_ms);
 	ticket->route = route;
 	pace_given(ticket, now_ms);
 	prompt_given(schedule, ticket, now_ms);

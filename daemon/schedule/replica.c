@@ -104,13 +104,11 @@ replica_check(const struct sched_route *route, const struct ticket *ticket,
 	    REPLICA_UNVERIFIED : REPLICA_SUITS;
 }
 
-bool
+/* A replica is worth waiting for if it is busy, but not if it is failing. */
+static bool
 replica_is_available(const struct sched_route *route, int64_t now_ms)
 {
-	return !route->ill && !route->open &&
-	    breaker_state(&route->breaker, now_ms) != DROVER_BREAKER_OPEN &&
-	    !failure_backs_off(route, now_ms) &&
-	    !route_is_silent(route, now_ms);
+	return (route_avoidance(route, now_ms) & AVOID_UNAVAILABLE) == 0;
 }
 
 /* Return true if an available replica is known to fit the prompt. */

@@ -1,7 +1,6 @@
 /* Find the routes that can accept a request, and choose one of them. */
 
 #include "lib/hash.h"
-#include "lib/time_scale.h"
 #include "lib/util.h"
 #include "schedule/internal.h"
 #include "schedule/schedule.h"
@@ -18,12 +17,6 @@
 #define TPOT_HOLDS_MS	30000
 /* Wait for an open breaker only if it becomes half-open within this time. */
 #define SOON_MS		2500
-/*
- * Delay after an inconclusive trial, whose client may have left before the
- * model was loaded.  It is longer if loading would evict other models.
- */
-#define TRIAL_MS	policy_time(30000)
-#define TRIAL_CROWDED_MS policy_time(300000)
 
 struct scan {
 	struct candidate	 choices[CHOICES_MAX];
@@ -35,9 +28,8 @@ struct scan {
 	const struct ticket	*ticket;
 	struct replica_needs	 needs;		/* relaxed */
 	int64_t			 now_ms;
-	/* Accept routes that were ejected as outliers, as a last resort. */
-	bool			 outliers;
-	bool			 hung;		/* accept even hung routes */
+	/* Skip the routes with any of these reasons in avoid.def. */
+	unsigned int		 avoided;
 	/* Some backend is loading the model. */
 	bool			 loading;
 	/* A backend may start loading the model within a second. */
@@ -116,23 +108,6 @@ is_full_abroad(const struct sched_route *route)
 }
 
 /*
- * Return whether requests for a hung model must stay in the queue.  In Ollama,
- * such a request can block the other models, so the router on that node holds
- * it back.  An occasional trial request is let through, because nothing else
- * may show that the model has recovered.
- */
-static bool
-is_quarantined(const struct sched_route *route, int64_t now_ms)
-{
-	int64_t since_ms = route->tried_ms > route->hung_ms ? route->tried_ms :
-	    route->hung_ms;
-
-	return route->here && route->backend->has_unhung &&
-	    route_is_hung(route) &&
-	    (route->in_flight > 0 || now_ms - since_ms < TRIAL_MS);
-}
-
-/*
  * A request for a model that is being evicted would load it again, and evict
  * the next one.
  */
@@ -158,62 +133,97 @@ is_lagging(const struct sched_route *route, int64_t now_ms)
 	    (float)(now_ms - silence->heard_ms) > route->stats.mean_ms);
 }
 
-static void
-consider_route(struct scan *scan, struct sched_route *route)
+/* Return whether the replica is awake, and meets the needs of the request. */
+static bool
+check_suitability(struct scan *scan, const struct sched_route *route)
 {
-	unsigned int load = route->in_flight + route->others, limit;
-	bool loading = !route->loaded &&
-	    (load > 0 || route->memory.loads_ms > scan->now_ms);
 	struct route_search *search = scan->search;
 	enum replica_verdict verdict;
 
-	scan->considered++;
-	if (route->abroad != scan->abroad)
-		return;
 	verdict = replica_check(route, scan->ticket, &scan->needs);
 	search->exists |= verdict > REPLICA_TRIED;
 	if (verdict != REPLICA_SUITS) {
 		search->selective |= verdict >= REPLICA_UNLIKE;
-		return;
+		return false;
 	}
 	search->in_service = true;
-	if (route->asleep) {
-		if (scan->sleeper == NULL ||
-		    route->backend->sleep < scan->sleeper->sleep)
-			scan->sleeper = route->backend;
-		return;
+	if (!route->asleep)
+		return true;
+	if (scan->sleeper == NULL ||
+	    route->backend->sleep < scan->sleeper->sleep)
+		scan->sleeper = route->backend;
+	return false;
+}
+
+/* Return whether the route is healthy enough for this scan. */
+static bool
+check_health(struct scan *scan, const struct sched_route *route)
+{
+	unsigned int reasons = route_avoidance(route, scan->now_ms);
+	unsigned int avoided = reasons & scan->avoided;
+
+	if (route->guarded &&
+	    failure_holds(route, scan->ticket, scan->now_ms)) {
+		scan->search->failing = route;
+		wake_by(scan->search, route->failure->until_ms);
+		return false;
 	}
-	if (route->guarded && failure_holds(route, scan->ticket,
-	    scan->now_ms)) {
-		search->failing = route;
-		wake_by(search, route->failure->until_ms);
-		return;
+	/* A degraded route's breaker is worth waiting for; others' are not. */
+	if ((avoided & ~AVOID_DEGRADED) != 0)
+		return false;
+	if (breaker_holds(scan, route))
+		return false;
+	if (avoided != 0)
+		return false;
+	scan->search->may_accept_soon = true;
+	return reasons == 0 || !avoid_is_quarantined(route, scan->now_ms);
+}
+
+/* Return whether the route must pause, even if it has a free slot. */
+static bool
+check_pause(struct scan *scan, const struct sched_route *route)
+{
+	if (route->busy_ms > scan->now_ms) {
+		wake_by(scan->search, route->busy_ms);
+		return true;
 	}
-	if (!scan->hung && route_is_hung(route))
+	if (may_be_evicted(route) && !ticket_is_pinned(scan->ticket)) {
+		wake_by(scan->search, scan->now_ms + SWAP_CHECK_MS);
+		return true;
+	}
+	return false;
+}
+
+/* Add the route to the candidates if it can start the request now. */
+static void
+consider_route(struct scan *scan, struct sched_route *route)
+{
+	unsigned int load = route->in_flight + route->others, limit;
+	bool loading;
+
+	scan->considered++;
+	if (route->abroad != scan->abroad || !check_suitability(scan, route) ||
+	    !check_health(scan, route))
 		return;
-	if (route->open || breaker_holds(scan, route) || (!scan->outliers &&
-	    (route->ejected || route->ill ||
-	    route_is_silent(route, scan->now_ms))))
-		return;
-	search->may_accept_soon = true;
-	if (scan->hung && is_quarantined(route, scan->now_ms))
-		return;
+	loading = !route->loaded &&
+	    (load > 0 || route->memory.loads_ms > scan->now_ms);
 	scan->loading |= loading;
 	limit = route_limit(route);
-	if (route->busy_ms > scan->now_ms)
-		wake_by(search, route->busy_ms);
-	else if (may_be_evicted(route) && !ticket_is_pinned(scan->ticket))
-		wake_by(search, scan->now_ms + SWAP_CHECK_MS);
-	else if (load < limit && !is_full_abroad(route))
-		scan->choices[scan->count++] = (struct candidate){
-			.id = route->id, .route = route,
-			.limit = limit, .load = load,
-			.tpot_ms = tpot_ms(route, scan->now_ms),
-			.loaded = route->loaded,
-			.lags = is_lagging(route, scan->now_ms),
-			.loading = loading, .draws = route->draws,
-			.fits = route->fits, .near = route->near
-		};
+	if (check_pause(scan, route) || load >= limit || is_full_abroad(route))
+		return;
+	scan->choices[scan->count++] = (struct candidate){
+		.id = route->id,
+		.route = route,
+		.limit = limit,
+		.load = load,
+		.tpot_ms = tpot_ms(route, scan->now_ms),
+		.loaded = route->loaded,
+		.loading = loading,
+		.lags = is_lagging(route, scan->now_ms),
+		.draws = route->draws,
+		.fits = route->fits,
+		.near = route->near
+	};
 }
 
 /* Consider count routes starting at first, until the candidate list is full. */
@@ -316,28 +326,15 @@ scan_all(struct scan *scan, const struct sched_model *model, uint64_t random)
 		scan_cold(scan, model, random);
 }
 
-static bool
-needs_trial(const struct sched_route *route, int64_t now_ms)
+/* Repeat the scan, and accept the routes that these reasons have excluded. */
+static void
+scan_despite(struct scan *scan, const struct sched_model *model,
+    unsigned int reasons, uint64_t random)
 {
-	const struct breaker *breaker = &route->breaker;
-	int64_t since_ms = route->tried_ms;
-
-	if (route_is_abandoned(route))
-		return !route_is_silent(route, now_ms);
-	if (failure_is_confirmed(route) && !breaker->open) {
-		if (route->in_flight > 0)
-			return false;
-		since_ms = MAX(route->failure->last_ms, since_ms);
-	} else if (breaker_state(breaker, now_ms) == DROVER_BREAKER_HALF_OPEN) {
-		if (breaker->trials > 0)
-			return false;
-		if (since_ms <= breaker->opened_ms && !route->crowded)
-			return true;
-		since_ms = MAX(breaker->opened_ms, since_ms);
-	} else if (!route->half_open)
-		return false;
-	return now_ms - since_ms >= (route->crowded ? TRIAL_CROWDED_MS :
-	    TRIAL_MS);
+	if ((scan->avoided & reasons) == 0)
+		return;
+	scan->avoided &= ~reasons;
+	scan_all(scan, model, random);
 }
 
 /*
@@ -353,7 +350,7 @@ scan_for_trial(struct scan *scan, const struct sched_model *model)
 	    ticket_is_pinned(scan->ticket))
 		return false;
 	for (i = 0; i < model->count && scan->count == 0; i++)
-		if (needs_trial(model->routes[i], scan->now_ms))
+		if (avoid_needs_trial(model->routes[i], scan->now_ms))
 			consider_route(scan, model->routes[i]);
 	if (scan->count > 0)
 		return true;
@@ -439,7 +436,9 @@ route_search_run(struct schedule *schedule, const struct sched_model *model,
 	scan.schedule = schedule;
 	scan.now_ms = now_ms;
 	scan.loading = scan.soon = scan.abroad = false;
-	scan.outliers = scan.hung = ticket_is_pinned(ticket);
+	scan.avoided = AVOID_UNUSABLE & ~AVOID_PER_REQUEST;
+	if (ticket_is_pinned(ticket))
+		scan.avoided &= ~AVOID_LAST_RESORT;
 	if (scan_for_trial(&scan, model)) {
 		search.route = scan.choices[0].route;
 		search.reason = BALANCE_TRIAL;
@@ -454,15 +453,10 @@ route_search_run(struct schedule *schedule, const struct sched_model *model,
 	}
 	abroad = scan_abroad(&scan, model, balance.random);
 	search.has_healthy = search.may_accept_soon || scan.count > 0;
-	if (!search.has_healthy && search.in_service && !scan.outliers) {
-		scan.outliers = true;
-		scan_all(&scan, model, balance.random);
-	}
-	if (!search.may_accept_soon && model->hangs && !scan.hung &&
-	    ticket->retry.tries == 0) {
-		scan.hung = true;
-		scan_all(&scan, model, balance.random);
-	}
+	if (!search.has_healthy && search.in_service)
+		scan_despite(&scan, model, AVOID_DEGRADED, balance.random);
+	if (!search.may_accept_soon && model->hangs && ticket->retry.tries == 0)
+		scan_despite(&scan, model, AVOID_HUNG, balance.random);
 	add_abroad(&search, &abroad);
 	if (scan.count == 0)
 		return search;

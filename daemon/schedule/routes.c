@@ -4,6 +4,7 @@
 #include "lib/hash.h"
 #include "lib/str.h"
 #include "lib/vec.h"
+#include "schedule/avoid.h"
 #include "schedule/model_name.h"
 #include "schedule/name.h"
 #include "schedule/routes.h"
@@ -156,7 +157,7 @@ routes_add(struct routes *routes, struct backend *backend,
 	route->id = backend->id;
 	route->backend = backend;
 	route->model = model;
-	route->silent_ms = INT64_MAX;
+	route->healthy_until_ms = INT64_MAX;
 	route->busy_ms = route->reported_ms = route->stats.shared_ms =
 	    INT64_MIN;
 	route->server_limit = UINT16_MAX;
@@ -170,31 +171,7 @@ void
 route_listen(struct sched_route *route)
 {
 	route->silence.speed = (float)prompt_speed_slowest(&route->prompt);
-	route->silent_ms = silence_begins_ms(&route->silence);
-}
-
-/* A route that is still loading its model is not silent. */
-bool
-route_is_silent(const struct sched_route *route, int64_t now_ms)
-{
-	return now_ms > route->silent_ms && route->loaded &&
-	    silence_lasts(&route->silence, now_ms);
-}
-
-bool
-route_is_abandoned(const struct sched_route *route)
-{
-	return route->loaded && silence_is_ejected(&route->silence);
-}
-
-/*
- * A later response overrides the hang verdict, because the core process cannot
- * withdraw the verdict while it is stopped.
- */
-bool
-route_is_hung(const struct sched_route *route)
-{
-	return route->hung_ms != 0 && route->answered_ms <= route->hung_ms;
+	avoid_refresh(route);
 }
 
 static void

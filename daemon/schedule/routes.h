@@ -206,8 +206,8 @@ struct sched_route {
 	uint64_t	id;		/* backend ID */
 	/* The route accepts no requests until this time. */
 	int64_t		busy_ms;
-	/* Earliest time at which the route can count as silent. */
-	int64_t		silent_ms;
+	/* There is no reason to avoid the route until this time. */
+	int64_t		healthy_until_ms;
 	uint16_t	limit;		/* see route_limit() */
 	/*
 	 * Limit shared with the server's other models, or UINT16_MAX if none.
@@ -355,14 +355,6 @@ void	route_refresh(struct sched_route *route);
 void	route_listen(struct sched_route *route);
 /* Return the time allowed for loading the model from a slow disk. */
 int64_t	route_load_ms(const struct sched_route *route);
-/* Return whether the route accepts requests but sends no responses. */
-bool	route_is_silent(const struct sched_route *route, int64_t now_ms);
-/*
- * Check whether clients gave up on the route, and it has not recovered since.
- */
-bool	route_is_abandoned(const struct sched_route *route);
-/* Check whether the route has been judged hung, and has not responded since. */
-bool	route_is_hung(const struct sched_route *route);
 
 /* Look up a model, backend or route.  Returns NULL if it does not exist. */
 struct sched_model *routes_model(const struct routes *routes,

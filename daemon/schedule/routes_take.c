@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/util.h"
+#include "schedule/avoid.h"
 #include "schedule/name.h"
 #include "schedule/routes.h"
 
@@ -65,11 +66,7 @@ route_refresh(struct sched_route *route)
 	if (shared < UINT16_MAX && route->in_flight > 0 &&
 	    route->backend->most < shared)
 		route->backend->most = (uint16_t)shared;
-	route->guarded = !breaker_plain(&route->breaker) ||
-	    failure_is_confirmed(route);
-	route->model->in_doubt |= failure_is_confirmed(route);
-	route->model->in_doubt |= route->half_open || route->breaker.open ||
-	    route_is_abandoned(route);
+	avoid_refresh(route);
 }
 
 static void

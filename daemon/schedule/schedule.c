@@ -64,7 +64,8 @@ schedule_change(struct schedule *schedule,
 }
 
 static size_t
-list_peers(const struct sched_model *model, struct outlier_peer *peers)
+list_peers(const struct sched_model *model, struct outlier_peer *peers,
+    int64_t now_ms)
 {
 	size_t i, count = 0;
 	struct sched_route *route;
@@ -82,8 +83,8 @@ list_peers(const struct sched_model *model, struct outlier_peer *peers)
 			    (route->stats.good + route->stats.bad),
 			.samples = route->stats.good + route->stats.bad,
 			.ready = route->in_service && !route->leaves &&
-			    !route->open && !route->breaker.open &&
-			    !route->ill && !route_is_abandoned(route)
+			    (route_avoidance(route, now_ms) & ~AVOID_OUTLIER) ==
+			    0
 		};
 	}
 	return count;
@@ -94,7 +95,7 @@ static void
 check_outliers(const struct sched_model *model, int64_t now_ms)
 {
 	struct outlier_peer peers[OUTLIER_PEERS_MAX];
-	size_t i, count = list_peers(model, peers);
+	size_t i, count = list_peers(model, peers, now_ms);
 	struct sched_route *route;
 	bool panic;
 
@@ -104,6 +105,7 @@ check_outliers(const struct sched_model *model, int64_t now_ms)
 		route = model->routes[i];
 		route->ejected = !panic &&
 		    outlier_is_ejected(&route->outlier, now_ms);
+		avoid_refresh(route);
 		route->stats.good -= route->stats.good / 8;
 		route->stats.bad -= route->stats.bad / 8;
 	}
@@ -192,18 +194,6 @@ schedule_kinds(const struct schedule *schedule, const char *name)
 	    model->kinds_abroad != 0 ? model->kinds_abroad : model->kinds;
 }
 
-/*
- * An ejected route no longer counts as hung when a trial is due, so that it
- * can receive the trial request.
- */
-static bool
-is_hung(const struct sched_route *route, int64_t now_ms)
-{
-	return route->backend->ailing_ms != 0 || route_is_hung(route) ||
-	    (route_is_abandoned(route) && (route->ill ||
-	    route_is_silent(route, now_ms)));
-}
-
 unsigned int
 schedule_usable_kinds(const struct schedule *schedule, const char *name,
     const struct replica_needs *needs, int64_t now_ms)
@@ -223,8 +213,7 @@ schedule_usable_kinds(const struct schedule *schedule, const char *name,
 		route = model->routes[i];
 		if (replica_check(route, &ticket, &ticket.needs) ==
 		    REPLICA_SUITS &&
-		    !failure_backs_off(route, now_ms) &&
-		    !is_hung(route, now_ms))
+		    !avoid_prefers_other_kind(route, now_ms))
 			kinds |= route->kind;
 	}
 	return kinds != 0 ? kinds : SCHEDULE_ANY;
@@ -265,8 +254,7 @@ schedule_takers(const struct schedule *schedule, const char *name,
 	for (i = 0; i < model->count; i++) {
 		route = model->routes[i];
 		if (replica_check(route, &ticket, &ticket.needs) !=
-		    REPLICA_SUITS || route->open || route->ill ||
-		    route->ejected || route_is_abandoned(route) ||
+		    REPLICA_SUITS || route_avoidance(route, now_ms) != 0 ||
 		    !(route->loaded || route->fits))
 			continue;
 		if (ticket.needs.like.digest == 0)

@@ -15,7 +15,7 @@
  * Its parts are independent and tested separately.  balance.h chooses among
  * backends.  limit.h adapts each route's concurrency to the time to first
  * token (TTFT) and the time per output token (TPOT).  queue.h holds waiting
- * requests.  breaker.h and outlier.h eject failing routes, and retry.h limits
+ * requests.  avoid.h diverts requests from failing routes, and retry.h limits
  * retries.  drover-scheduling(7) and drover-failover(7) list the parameters.
  */
 #ifndef DROVER_SCHEDULE_SCHEDULE_H
@@ -600,9 +600,7 @@ struct schedule_route {
 	int		breaker;	/* DROVER_BREAKER_* */
 	bool		ejected;
 	bool		abandoned;	/* ejected because clients gave up */
-	/* If either is set, other routes are preferred. */
-	bool		silent, ill;
-	bool		hung;
+	unsigned int	avoided;	/* mask of the reasons in avoid.def */
 	bool		abroad;
 	int64_t		since_ms;
 	char		message[96];

@@ -1,6 +1,5 @@
 /* Report the scheduler's statistics for the route, queue and latency tables. */
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "lib/str.h"
@@ -11,74 +10,6 @@ quantile(const struct histogram *histogram, double share, int64_t now_ms)
 {
 	return histogram == NULL ? NAN :
 	    histogram_quantile(histogram, share, now_ms);
-}
-
-/*
- * Return whether the model has another, healthy replica. If not, a route that
- * clients gave up on still gets requests.
- */
-static bool
-has_healthy_replica(const struct sched_route *route, int64_t now_ms)
-{
-	const struct sched_model *model = route->model;
-	const struct sched_route *other;
-	uint32_t i;
-
-	for (i = 0; i < model->count; i++) {
-		other = model->routes[i];
-		if (other != route && other->in_service && !other->leaves &&
-		    !other->open && !other->breaker.open && !other->ill &&
-		    !other->ejected && !route_is_abandoned(other) &&
-		    !route_is_silent(other, now_ms))
-			return true;
-	}
-	return false;
-}
-
-/* Describe in one line why the route gets less traffic than it could serve. */
-static void
-describe_state(const struct sched_route *route, struct schedule_route *row,
-    int64_t now_ms)
-{
-	const struct breaker *breaker = &route->breaker;
-	size_t size = sizeof(row->message);
-
-	row->message[0] = '\0';
-	row->error[0] = '\0';
-	if (failure_is_confirmed(route) &&
-	    now_ms - route->failure->last_ms < FAILURE_REPORT_MS)
-		snprintf(row->error, sizeof(row->error), "%.159s",
-		    route->failure->error.message);
-	if (row->error[0] != '\0' && row->breaker == DROVER_BREAKER_CLOSED)
-		snprintf(row->message, size, "every request fails: %.74s",
-		    row->error);
-	else if (row->hung)
-		snprintf(row->message, size,
-		    "the model is hung; ejected until it is repaired");
-	else if (row->breaker == DROVER_BREAKER_OPEN)
-		snprintf(row->message, size,
-		    "circuit breaker open; next trial in %.1f s",
-		    (double)(breaker->until_ms - now_ms) / 1000);
-	else if (row->breaker == DROVER_BREAKER_HALF_OPEN)
-		snprintf(row->message, size,
-		    "circuit breaker half-open; trials in progress: %u",
-		    breaker->trials);
-	else if (route->ejected)
-		snprintf(row->message, size, "slower or failing more "
-		    "than other replicas; ejected for %.0f s",
-		    (double)(route->outlier.until_ms - now_ms) / 1000);
-	else if (row->ill)
-		snprintf(row->message, size,
-		    "unhealthy; other backends are preferred");
-	else if (row->abandoned)
-		snprintf(row->message, size,
-		    "clients gave up waiting; ejected until a trial succeeds");
-	else if (row->silent)
-		snprintf(row->message, size,
-		    "not responding; other backends are preferred");
-	else if (breaker->ramp > 0)
-		snprintf(row->message, size,
-		    "recovering; concurrency limited to %u", breaker->ramp);
 }
 
 bool
@@ -93,25 +24,8 @@ schedule_route(const struct schedule *schedule, size_t index,
 	memcpy(row->model, route->model->name, sizeof(row->model));
 	memcpy(row->node, route->backend->node, sizeof(row->node));
 	memcpy(row->backend, route->backend->name, sizeof(row->backend));
-	row->breaker = (int)breaker_state(&route->breaker, now_ms);
-	row->ejected = route->ejected;
-	row->since_ms = route->ejected ? route->outlier.since_ms :
-	    route->breaker.since_ms;
-	row->abandoned = route_is_abandoned(route) &&
-	    has_healthy_replica(route, now_ms);
-	if (row->abandoned && !row->ejected) {
-		row->ejected = true;
-		row->since_ms = route->silence.heard_ms;
-	}
-	row->hung = route_is_hung(route);
-	if (row->hung && route->stats.requests > 0 && !row->ejected) {
-		row->ejected = true;
-		row->since_ms = route->hung_ms;
-	}
-	row->ill = route->ill;
+	avoid_describe(route, row, now_ms);
 	row->abroad = route->abroad;
-	row->silent = route_is_silent(route, now_ms);
-	describe_state(route, row, now_ms);
 	row->limit = route_limit(route);
 	row->in_flight = route->in_flight;
 	row->former = route->others;
@@ -130,10 +44,6 @@ schedule_route(const struct schedule *schedule, size_t index,
 	return true;
 }
 
-/*
- * Get a route's display priority. The unused models of an unhealthy backend do
- * not count as troubled, because there may be many of them.
- */
 bool
 schedule_route_standing(const struct schedule *schedule, size_t index,
     enum schedule_standing *standing, int64_t now_ms)
@@ -143,9 +53,7 @@ schedule_route_standing(const struct schedule *schedule, size_t index,
 	if (index >= schedule->routes.here_count)
 		return false;
 	route = schedule->routes.routes.at[index];
-	if (route->guarded || route->ejected || route_is_abandoned(route) ||
-	    (route->loaded && route->hung_ms != 0) || (route->stats.requests >
-	    0 && (route->ill || route_is_silent(route, now_ms))))
+	if (avoid_is_troubled(route, now_ms))
 		*standing = SCHEDULE_TROUBLED;
 	else if (route->in_flight > 0)
 		*standing = SCHEDULE_BUSY;

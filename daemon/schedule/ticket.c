@@ -94,8 +94,8 @@ static bool
 is_down(const struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)
 {
-	(void)ticket, (void)now_ms;
-	return route->open || route->half_open || route->breaker.open;
+	(void)ticket;
+	return (route_avoidance(route, now_ms) & AVOID_ANY_BREAKER) != 0;
 }
 
 enum ticket_state

@@ -1,6 +1,7 @@
 /* Tests that the parts of a split request are spread over the backends. */
 #include "../suite.h"
 #include "bed.h"
+#include "schedule/avoid.h"
 
 /*
  * Set up five backends.  Two have the model loaded, and one lacks the memory.
@@ -74,7 +75,33 @@ each_part_goes_to_different_backend(void)
 	bed_free(&bed);
 }
 
+static void
+open_breaker_is_not_counted(void)
+{
+	struct schedule_route route;
+	struct ticket ticket;
+	struct bed bed;
+	int i;
+
+	bed_make(&bed, 2);
+	for (i = 0; i < BREAKER_UNREACHED_MAX; i++) {
+		ticket = bed_ticket();
+		ticket.pin_backend = "a";
+		(void)bed_ask(&bed, &ticket);
+		(void)bed_end(&bed, &ticket, TICKET_UNREACHED, false);
+	}
+	CU_ASSERT_EQUAL(bed_takers(&bed, "tiny", SCHEDULE_ANY), 1);
+	CU_ASSERT_FATAL(schedule_route(bed.schedule, 0, &route, bed.now_ms));
+	CU_ASSERT_EQUAL(route.avoided, AVOID_BREAKER_OPEN);
+	bed.now_ms += 2 * BREAKER_OPEN_MS;
+	CU_ASSERT_FATAL(schedule_route(bed.schedule, 0, &route, bed.now_ms));
+	CU_ASSERT_EQUAL(route.avoided, AVOID_BREAKER_HALF_OPEN);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
+	{ "a backend with an open breaker is not counted",
+	    open_breaker_is_not_counted },
 	{ "eligible backends are counted", eligible_backends_counted },
 	{ "each part goes to a different backend",
 	    each_part_goes_to_different_backend },

@@ -1,6 +1,7 @@
 /* Tests of backends that accept requests but never respond. */
 #include <string.h>
 
+#include "schedule/avoid.h"
 #include "tests/unit/schedule/bed.h"
 #include "tests/unit/suite.h"
 
@@ -72,7 +73,7 @@ is_silent(const char *backend)
 
 	for (i = 0; schedule_route(bed.schedule, i, &route, bed.now_ms); i++)
 		if (strcmp(route.backend, backend) == 0)
-			return route.silent;
+			return (route.avoided & AVOID_SILENT) != 0;
 	CU_FAIL_FATAL("no such route");
 	return false;
 }

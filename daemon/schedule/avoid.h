@@ -1,0 +1,77 @@
+/*
+ * Combine the verdicts of the failure detectors into one mask of reasons to
+ * avoid a route.  avoid.def lists the reasons.
+ */
+#ifndef DROVER_SCHEDULE_AVOID_H
+#define DROVER_SCHEDULE_AVOID_H
+
+#include "schedule/routes.h"
+
+enum avoid_strength { STRENGTH_EXCLUDE, STRENGTH_LAST_RESORT, STRENGTH_TRIAL };
+
+enum avoid_mask {
+#define AVOID(NAME, bit, strength, message)	AVOID_##NAME = 1 << (bit),
+#include "schedule/avoid.def"
+#undef AVOID
+
+	/* The replica is not used while there is a healthy one. */
+	AVOID_UNUSABLE = 0
+#define AVOID(NAME, bit, strength, message) \
+	| (STRENGTH_##strength != STRENGTH_TRIAL ? AVOID_##NAME : 0)
+#include "schedule/avoid.def"
+#undef AVOID
+	,
+	AVOID_LAST_RESORT = 0
+#define AVOID(NAME, bit, strength, message) \
+	| (STRENGTH_##strength == STRENGTH_LAST_RESORT ? AVOID_##NAME : 0)
+#include "schedule/avoid.def"
+#undef AVOID
+	,
+	/* These replicas are tried before the hung ones. */
+	AVOID_DEGRADED = AVOID_LAST_RESORT & ~AVOID_HUNG,
+	/*
+	 * A response is unlikely.  An outlier still responds, so it is better
+	 * than a replica that lacks the required context size or capability.
+	 */
+	AVOID_UNAVAILABLE = AVOID_UNUSABLE & ~AVOID_OUTLIER,
+	AVOID_ANY_BREAKER = AVOID_BREAKER_OPEN | AVOID_BREAKER_HALF_OPEN |
+	    AVOID_REMOTE_OPEN | AVOID_REMOTE_HALF_OPEN,
+	/* The detector decides for each request whether these reasons apply. */
+	AVOID_PER_REQUEST = AVOID_BACKOFF | AVOID_BREAKER_OPEN
+};
+
+/* Update the route's cached fields.  Call this after any detector changes. */
+void	avoid_refresh(struct sched_route *route);
+/* Query all detectors.  Use route_avoidance() instead, which is faster. */
+unsigned int avoid_evaluate(const struct sched_route *route, int64_t now_ms);
+
+/* Return the mask of reasons to avoid the route, or 0 if it is healthy. */
+static inline unsigned int
+route_avoidance(const struct sched_route *route, int64_t now_ms)
+{
+	return now_ms <= route->healthy_until_ms ? 0 :
+	    avoid_evaluate(route, now_ms);
+}
+
+/* Return whether the route accepts requests but sends no responses. */
+bool	route_is_silent(const struct sched_route *route, int64_t now_ms);
+/* Return whether the route was judged hung, and has not responded since. */
+bool	route_is_hung(const struct sched_route *route);
+
+/* Return whether a request should be sent to test if the route works again. */
+bool	avoid_needs_trial(const struct sched_route *route, int64_t now_ms);
+/* Record that a request is sent to the route, which may count as a trial. */
+void	avoid_note_request(struct sched_route *route, struct ticket *ticket,
+	    int64_t now_ms);
+/* Return whether requests for a hung model must stay in the queue. */
+bool	avoid_is_quarantined(const struct sched_route *route, int64_t now_ms);
+/* Return whether it is better to translate a request than to use the route. */
+bool	avoid_prefers_other_kind(const struct sched_route *route,
+	    int64_t now_ms);
+/* Return whether the route should be listed as SCHEDULE_TROUBLED. */
+bool	avoid_is_troubled(const struct sched_route *route, int64_t now_ms);
+/* Fill in the members of a row that describe the route's health. */
+void	avoid_describe(const struct sched_route *route,
+	    struct schedule_route *row, int64_t now_ms);
+
+#endif
