@@ -1,5 +1,6 @@
 # Print the drover commands in the examples of a manual page, one per line,
-# without the shell prompt and the rest of the pipeline.
+# without the shell prompt and the rest of the pipeline.  With -v verbatim=1,
+# keep the pipeline, omit the file name, and also print droverd and curl.
 /^\.Bd -literal/ {
 	shown = 1
 	next
@@ -14,12 +15,15 @@ shown || /^\.Dl / || whole != "" {
 	gsub(/\\\(dq/, "\"", line)
 	gsub(/\\ /, " ", line)
 	whole = whole line
-	if (sub(/\\e$/, "", whole))
+	# The page indents the next line, so a continuation also splits words.
+	if (sub(/\\e$/, " ", whole))
 		next
 	gsub(/\\e/, "\\", whole)
+	if (verbatim && whole ~ /^(drover(ctl|stat|graph|d)|curl) /)
+		print whole
 	sub(/ \| .*/, "", whole)
 	sub(/[ \t]*#.*/, "", whole)
-	if (whole ~ /^(droverctl|droverstat|drovergraph) /)
+	if (!verbatim && whole ~ /^(droverctl|droverstat|drovergraph) /)
 		print FILENAME ": " whole
 	whole = ""
 }
