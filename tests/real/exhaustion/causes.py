@@ -27,6 +27,9 @@ class Cause:
     strategy = None
     look_alikes = [shapes.job, shapes.rotation, shapes.warming]
 
+    def add_spare(self):
+        """Start a second replica, because a guard protects the last one."""
+
     def begin(self, seconds, healthy):
         """Prepare for the growth, once droverd is running."""
 
@@ -127,6 +130,9 @@ class Memory(Cause):
         self.node.start_llama(prelude=prelude, variables=[
             f"LEAK_FIFO={self.node.work}/leak"])
 
+    def add_spare(self):
+        self.node.start_llama()
+
     def choose_headroom(self, random):
         return random.randint(150, 250) * MIB
 
@@ -192,6 +198,9 @@ class Files(Cause):
         self.limit = random.randint(120, 250)
         self.connections = []
         node.start_ollama(f"ulimit -n {self.limit}")
+
+    def add_spare(self):
+        self.node.serve_store()
 
     def get_percent(self):
         return 100 * (len(self.connections) + self.own_files) / self.limit

@@ -58,6 +58,8 @@ def main():
     subprocess.check_call(["ip", "link", "set", "lo", "up"])
     node = Node(options)
     cause = getattr(causes, options.cause)(node, random)
+    if options.role == "treated":
+        cause.add_spare()
     node.start_daemon()
     time.sleep(options.quiet_seconds)
     cause.begin(seconds, healthy)

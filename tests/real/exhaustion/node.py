@@ -85,17 +85,20 @@ class Node:
                 "-m", f"{options.trained}/smol.gguf", "--alias", "smol",
                 "-c", "512", "-np", "1"])], "/health")
 
+    def serve_store(self, prelude=""):
+        self.start_server(prelude, [
+            f"HOME={self.work}", f"OLLAMA_MODELS={self.store}",
+            f"OLLAMA_HOST=127.0.0.1:{SERVER_PORT + len(self.backends)}",
+            "OLLAMA_NO_CLOUD=1", "OLLAMA_NOPRUNE=1",
+            f"{self.options.servers}/bin/ollama", "serve"], "/api/version")
+
     def start_ollama(self, prelude=""):
         # Link the weights, so that a small file system can hold the store.
         digest = self.options.digest
         os.mkdir(self.store + "/blobs")
         os.symlink(f"{self.options.trained}/smol.gguf",
                    f"{self.store}/blobs/sha256-{digest}")
-        self.start_server(prelude, [
-            f"HOME={self.work}", f"OLLAMA_MODELS={self.store}",
-            f"OLLAMA_HOST=127.0.0.1:{SERVER_PORT}", "OLLAMA_NO_CLOUD=1",
-            "OLLAMA_NOPRUNE=1", f"{self.options.servers}/bin/ollama",
-            "serve"], "/api/version")
+        self.serve_store(prelude)
         assert request(SERVER_PORT, "/api/create", {
             "model": "smol", "stream": False,
             "files": {"smol.gguf": "sha256:" + digest},
