@@ -55,6 +55,8 @@ static const struct plain_list {
 	    "no predictions" },
 	{ VERB_ACCURACY, "accuracy", &columns_accuracy,
 	    "no prediction has an outcome yet" },
+	{ VERB_RISKS, "risks", &columns_risks,
+	    "no node or GPU has failed recently" },
 	{ VERB_PLANS, "plans", &columns_plans, "no plans" },
 	{ VERB_BENCHMARKS, "benchmarks", &columns_benchmarks, "no benchmarks" },
 	{ VERB_ROLLOUTS, "rollouts", &columns_rollouts, "no rollouts" },

@@ -5,6 +5,7 @@
 
 #include "api/resources.h"
 #include "api/server.h"
+#include "capacity/failure_risk.h"
 #include "lib/clock.h"
 #include "lib/util.h"
 #include "rules/expiry.h"
@@ -310,6 +311,21 @@ resource_placements(struct api_exchange *exchange)
 	    provider->placements(provider->context, &body);
 
 	answer_provided(exchange, reply, body, "");
+}
+
+void
+resource_risks(struct api_exchange *exchange)
+{
+	const struct cluster_state *model = resource_model(exchange);
+	struct json_writer text = { 0 };
+	json_t *body;
+
+	if (model == NULL)
+		return;
+	body = json_pack("{s:o}", "risks", failure_risks_to_json(model,
+	    exchange_time_ms(exchange)));
+	text.failed = body == NULL;
+	answer(exchange, body, &text);
 }
 
 void

@@ -8,6 +8,7 @@
 #include "detect/latch.h"
 #include "detect/metric.h"
 #include "detect/predictor.h"
+#include "detect/stale_gpu.h"
 #include "detect/threshold.h"
 #include "lib/str.h"
 #include "lib/time_scale.h"
@@ -28,9 +29,11 @@ struct watched_trend {
 	bool				 first;
 };
 
-struct watched_leak {
-	struct latch	latch;
-	struct leak	leak;
+struct watched_gpu {
+	struct latch		leak_latch;
+	struct leak		leak;
+	struct latch		stale_latch;
+	struct stale_gpu	stale;
 };
 
 struct watched_backend {
@@ -52,7 +55,7 @@ struct detect {
 	struct foresight		*foresight;
 	struct learned_predictor	*predictors;
 	size_t				 predictor_count;
-	struct watched_leak		*leak;		/* GPUs only */
+	struct watched_gpu		*gpu;		/* GPUs only */
 	struct watched_backend		*backend;	/* backends only */
 	struct latch			*conditions;	/* models only */
 	char				 object[FINDING_NAME_MAX];
@@ -160,13 +163,17 @@ make_scope_detectors(struct detect *detect)
 	if (!applies(detect, DROVER_METRIC_SCOPE_DEVICE,
 	    DROVER_DEVICE_KIND_GPU))
 		return 0;
-	detect->leak = calloc(1, sizeof(*detect->leak));
-	if (detect->leak == NULL)
+	detect->gpu = calloc(1, sizeof(*detect->gpu));
+	if (detect->gpu == NULL)
 		return -ENOMEM;
-	latch_init(&detect->leak->latch, FAULT_GPU_VRAMLEAK, "unclaimed", "B");
-	detect->leak->latch.verb = "grew by ";
-	detect->leak->latch.threshold = LEAK_BYTES;
-	leak_init(&detect->leak->leak);
+	latch_init(&detect->gpu->leak_latch, FAULT_GPU_VRAMLEAK, "unclaimed",
+	    "B");
+	detect->gpu->leak_latch.verb = "grew by ";
+	detect->gpu->leak_latch.threshold = LEAK_BYTES;
+	leak_init(&detect->gpu->leak);
+	latch_init(&detect->gpu->stale_latch, FAULT_GPU_LOST, "stale", "");
+	/* This is too low for a policy to reboot the node without approval. */
+	detect->gpu->stale_latch.confidence_ppm = 850000;
 	return 0;
 }
 
@@ -226,7 +233,7 @@ detect_free(struct detect *detect)
 	free(detect->thresholds);
 	free(detect->trends);
 	free(detect->predictors);
-	free(detect->leak);
+	free(detect->gpu);
 	if (detect->backend != NULL)
 		judge_free(&detect->backend->judge);
 	free(detect->backend);
@@ -241,7 +248,7 @@ detect_bytes(const struct detect *detect)
 	    detect->threshold_count * sizeof(*detect->thresholds) +
 	    detect->trend_count * sizeof(*detect->trends) +
 	    detect->predictor_count * sizeof(*detect->predictors) +
-	    (detect->leak != NULL ? sizeof(*detect->leak) : 0) +
+	    (detect->gpu != NULL ? sizeof(*detect->gpu) : 0) +
 	    (detect->backend != NULL ? sizeof(*detect->backend) : 0) +
 	    (detect->conditions != NULL ?
 	    CONDITIONS * sizeof(*detect->conditions) : 0);
@@ -262,8 +269,10 @@ latch_at(const struct detect *detect, size_t i)
 			return &detect->backend->latch[i];
 		i -= JUDGE_FINDINGS;
 	}
-	if (detect->leak != NULL && i-- == 0)
-		return &detect->leak->latch;
+	if (detect->gpu != NULL && i-- == 0)
+		return &detect->gpu->leak_latch;
+	if (detect->gpu != NULL && i-- == 0)
+		return &detect->gpu->stale_latch;
 	return detect->conditions != NULL && i < CONDITIONS ?
 	    &detect->conditions[i] : NULL;
 }
@@ -548,7 +557,7 @@ trend_row(const struct detect *detect, struct watched_trend *one,
 }
 
 static void
-leak_row(const struct detect *detect, struct watched_leak *one,
+leak_row(const struct detect *detect, struct watched_gpu *one,
     const struct detect_row *row, const struct finding_sink *sink)
 {
 	struct step step = { VERDICT_UNKNOWN, row->at_ms, -1,
@@ -557,9 +566,20 @@ leak_row(const struct detect *detect, struct watched_leak *one,
 	step.verdict = leak_step(&one->leak, row->unclaimed_bytes, row->at_ms);
 	if (step.verdict == VERDICT_UNKNOWN)
 		return;
-	one->latch.value = one->leak.grown_bytes;
-	one->latch.confidence_ppm = 900000;
-	latch_step(detect, &one->latch, &step, sink);
+	one->leak_latch.value = one->leak.grown_bytes;
+	one->leak_latch.confidence_ppm = 900000;
+	latch_step(detect, &one->leak_latch, &step, sink);
+}
+
+static void
+stale_row(const struct detect *detect, struct watched_gpu *one,
+    const struct detect_row *row, const struct finding_sink *sink)
+{
+	const struct step step = { stale_gpu_step(&one->stale, row->value),
+	    row->at_ms, -1, { STALE_GPU_MS, one->stale_latch.kind->clear_ms,
+	    detect->gap_ms }, NULL };
+
+	latch_step(detect, &one->stale_latch, &step, sink);
 }
 
 void
@@ -580,8 +600,10 @@ detect_step(struct detect *detect, const struct detect_row *row,
 	    (detect->backend == NULL || !detect->foresight->paused); i++)
 		predictor_step(&detect->predictors[i], detect->foresight,
 		    row->value, row->at_ms, NAMED(detect, sink));
-	if (detect->leak != NULL)
-		leak_row(detect, detect->leak, row, sink);
+	if (detect->gpu != NULL) {
+		leak_row(detect, detect->gpu, row, sink);
+		stale_row(detect, detect->gpu, row, sink);
+	}
 	/* For a backend, detect_judge() has more evidence to add first. */
 	if (detect->backend == NULL)
 		expire_findings(detect, row->at_ms, sink);

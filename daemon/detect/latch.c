@@ -37,6 +37,7 @@ flag_text(const char *metric)
 	static const char *const texts[][2] = {
 		{ "clock_reasons", "the GPU is throttled because it is hot" },
 		{ "lost", "the GPU is no longer accessible" },
+		{ "stale", "the GPU's readings have frozen or vanished" },
 		{ "temperature_margin", "the GPU is near its thermal limit" },
 		{ "remap_failed", "the GPU cannot remap a faulty memory row" },
 	};

@@ -384,7 +384,7 @@ has_move(const struct placement_work *work, const struct placement_node *node)
 }
 
 /* Criteria for choosing a site, most important first.  Higher is better. */
-#define REASONS	7
+#define REASONS	8
 struct rank {
 	double	reasons[REASONS];
 };
@@ -414,6 +414,7 @@ rank_for_copy(const struct placement_work *work, size_t which,
 	return (struct rank){ { !copy->avoided,
 		copy->proposed == PLACEMENT_ADD,
 		lacks ? alone : copy->stored, lacks ? copy->stored : alone,
+		lacks ? -site->node->failure_risk : 0,
 		!has_move(work, site->node),
 		-site->in_flight / site->slots,
 		fmax(site->node->memory_free, 0) } };
@@ -618,7 +619,9 @@ shrink_replicas(struct placement_work *work, size_t which)
 			continue;
 		rank = (struct rank){ { copy->proposed == PLACEMENT_REMOVE,
 			!ready, (double)count_zone_replicas(work, which,
-			asked->sites[copy->site].node), -copy->in_flight,
+			asked->sites[copy->site].node),
+			asked->sites[copy->site].node->failure_risk,
+			-copy->in_flight,
 			asked->sites[copy->site].in_flight, (double)i } };
 		if (best == NULL || is_better(&rank, &best_rank)) {
 			best = copy;

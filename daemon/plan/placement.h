@@ -47,6 +47,7 @@ struct placement_node {
 	const char	*labels;
 	double		 memory_free;
 	double		 disk_free;
+	int		 failure_risk;	/* see failure_risks_grade() */
 };
 
 /* A backend that could hold replicas. */

@@ -151,9 +151,18 @@ count_zone_peers(const struct role_view *view, const struct role_node *node,
 	return count;
 }
 
+/* Order by the lower failure risk, then by the longer uptime. */
+static bool
+is_safer(const struct role_node *node, const struct role_node *than)
+{
+	if (node->failure_risk != than->failure_risk)
+		return node->failure_risk < than->failure_risk;
+	return node->since_ms > than->since_ms;
+}
+
 /*
  * Choose a node to move from one role to another.  Prefer the zone with the
- * fewest members in the new role, then the longest uptime.
+ * fewest members in the new role, then the safest node.
  */
 static size_t
 choose_candidate(const struct role_view *view, enum node_member from,
@@ -168,7 +177,7 @@ choose_candidate(const struct role_view *view, enum node_member from,
 			continue;
 		near = count_zone_peers(view, &nodes[i], to);
 		if (found != NOBODY && (near > least || (near == least &&
-		    nodes[i].since_ms <= nodes[found].since_ms)))
+		    !is_safer(&nodes[i], &nodes[found]))))
 			continue;
 		found = i;
 		least = near;
@@ -203,7 +212,7 @@ may_remove(const struct role_view *view, size_t i)
 	    view->live - 1 >= majority(view->voters - 1);
 }
 
-/* Order by removal rank, then by the fullest zone, then by shortest uptime. */
+/* Order by removal rank, then by the fullest zone, then by the least safe. */
 static bool
 is_worse(const struct role_view *view, const struct role_node *node,
     const struct role_node *than)
@@ -213,7 +222,7 @@ is_worse(const struct role_view *view, const struct role_node *node,
 
 	if (removal_rank(node) != removal_rank(than))
 		return removal_rank(node) > removal_rank(than);
-	return near != other ? near > other : node->since_ms < than->since_ms;
+	return near != other ? near > other : is_safer(than, node);
 }
 
 static size_t

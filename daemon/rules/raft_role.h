@@ -62,6 +62,8 @@ struct role_node {
 	/* The node is a standby or voter whose log is up to date. */
 	bool			 caught_up;
 	bool			 leads;
+	/* Higher after recent failures.  It never displaces a member. */
+	int			 failure_risk;
 };
 
 struct role_case {

@@ -316,7 +316,8 @@ place(struct world *world)
 	size_t i, j;
 
 	for (j = 0; j < NODES; j++) {
-		nodes[j] = (struct placement_node){ "", "", PLACES + 0.5, NAN };
+		nodes[j] = (struct placement_node){ "", "", PLACES + 0.5, NAN,
+			0 };
 		sites[j] = (struct placement_site){ &nodes[j], SLOTS,
 			in_flight(world, j, MODELS), is_up(world, j), true,
 			true, true, false };

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "capacity/failure_risk.h"
 #include "core/cluster/cluster.h"
 #include "core/state/shared_marks.h"
 #include "lib/str.h"
@@ -372,6 +373,20 @@ roles_note_event(struct cluster *cluster, const struct drover_event *event)
 		node->zone_told = true;
 }
 
+/* The risks only order the candidates, so a lack of memory is no error. */
+static void
+add_risks(struct seats *seats, const struct cluster_state *model,
+    int64_t cluster_ms)
+{
+	struct failure_risks risks;
+
+	(void)failure_risks_compute(&risks, model, cluster_ms);
+	for (size_t i = 0; i < seats->count; i++)
+		seats->nodes[i].failure_risk = failure_risks_grade(&risks,
+		    seats->nodes[i].name);
+	free(risks.list);
+}
+
 static void
 review_roles(struct cluster *cluster, struct seats *seats,
     const struct cluster_state *model)
@@ -390,6 +405,7 @@ review_roles(struct cluster *cluster, struct seats *seats,
 	for (i = 0; i < seats->count; i++)
 		fill_role_node(cluster, seats, model_at(model, ROW_TABLE_NODE,
 		    i), &seats->nodes[i]);
+	add_risks(seats, model, shared_time_ms(cluster->shared));
 	asked.nodes = seats->nodes;
 	asked.count = seats->count;
 	change = role_next(&asked);

@@ -8,6 +8,7 @@
 
 #include <drover/rows.h>
 
+#include "capacity/failure_risk.h"
 #include "config/backend_kind.h"
 #include "detect/fault.h"
 #include "lib/vec.h"
@@ -114,6 +115,19 @@ add_nodes(struct survey *survey, const struct service *service)
 			.disk_free = node->row->store_free };
 	/* A placeholder for backends whose node is not published. */
 	survey->nodes[i] = (struct placement_node){ .zone = "", .labels = "" };
+}
+
+/* The risks only order the candidates, so a lack of memory is no error. */
+static void
+add_risks(struct survey *survey, const struct survey_source *source)
+{
+	struct failure_risks risks;
+
+	(void)failure_risks_compute(&risks, source->shared, source->cluster_ms);
+	for (size_t i = 0; i < source->service->node_count; i++)
+		survey->nodes[i].failure_risk = failure_risks_grade(&risks,
+		    source->service->nodes[i].row->name);
+	free(risks.list);
 }
 
 /* A suspect node usually returns before a new replica would be ready. */
@@ -463,6 +477,7 @@ survey_make(struct survey *survey, const struct survey_source *source)
 			.site_count = service->backend_count,
 			.models = survey->models, .model_count = count };
 		add_nodes(survey, service);
+		add_risks(survey, source);
 		add_gpus(survey, source, has_gpus);
 		add_sites(survey, service, source->shared);
 		add_models(survey, source->shared);

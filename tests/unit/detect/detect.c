@@ -545,7 +545,47 @@ the_time_span_is_parsed_from_the_finding_text(void)
 		CU_ASSERT_FALSE(finding_span_of(none[i], &span));
 }
 
+/* Count the losses when a GPU's memory use vanishes and a metric changes. */
+static size_t
+count_losses(double used, size_t metric, double value, double slope)
+{
+	struct detect *detect = begin(DROVER_METRIC_SCOPE_DEVICE,
+	    DROVER_DEVICE_KIND_GPU);
+	int64_t second;
+
+	values[DETECT_DEVICE_lost] = values[DETECT_DEVICE_busy] = 0;
+	values[DETECT_DEVICE_temperature] = 40;
+	values[DETECT_DEVICE_used] = used;
+	for (second = 0; second < 600; second++)
+		row(detect, second * 1000, NAN);
+	CU_ASSERT_EQUAL(found.count, 0);
+	values[DETECT_DEVICE_used] = NAN;
+	for (; second < 700; second++) {
+		values[metric] = value + slope * (double)second;
+		row(detect, second * 1000, NAN);
+	}
+	detect_free(detect);
+	return found_count(&found, FINDING_RAISED, FAULT_GPU_LOST);
+}
+
+static void
+stale_readings_show_a_lost_gpu(void)
+{
+	CU_ASSERT_EQUAL(count_losses(GIB, DETECT_DEVICE_power, 300, 0), 1);
+	CU_ASSERT_EQUAL(count_losses(GIB, DETECT_DEVICE_busy, NAN, 0), 1);
+	CU_ASSERT_EQUAL(count_losses(GIB, DETECT_DEVICE_power, 300, 0.01), 0);
+	/* The GPU never reports its memory, is suspended, or is not sampled. */
+	CU_ASSERT_EQUAL(count_losses(NAN, DETECT_DEVICE_power, 300, 0), 0);
+	CU_ASSERT_EQUAL(count_losses(GIB, DETECT_DEVICE_temperature, NAN, 0),
+	    0);
+	CU_ASSERT_EQUAL(count_losses(GIB, DETECT_DEVICE_lost, NAN, 0), 0);
+	CU_ASSERT_EQUAL(count_losses(GIB, DETECT_DEVICE_driver_mismatch, 1, 0),
+	    0);
+}
+
 static const struct suite_test tests[] = {
+	{ "stale readings show a lost gpu",
+	    stale_readings_show_a_lost_gpu },
 	{ "a stopped process is reported with a remedy",
 	    stopped_process_reported_with_remedy },
 #define TEST(name)	{ #name, name }

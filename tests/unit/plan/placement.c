@@ -391,7 +391,22 @@ predicted_saturation_adds_one_replica(void)
 	CU_ASSERT_EQUAL(look(10000), 0);
 }
 
+static void
+the_last_replica_is_on_a_safe_node(void)
+{
+	begin();
+	nodes[0].failure_risk = 3;
+	look(0);
+	CU_ASSERT_TRUE(does(PLACEMENT_ADD, 0, 1));
+	load(0, 0);
+	load(0, 1);
+	look(IDLE_MS + 2000);
+	CU_ASSERT_TRUE(does(PLACEMENT_REMOVE, 0, 0));
+}
+
 static const struct suite_test tests[] = {
+	{ "the last replica is on a safe node",
+	    the_last_replica_is_on_a_safe_node },
 	{ "predicted saturation adds one replica",
 	    predicted_saturation_adds_one_replica },
 	{ "labels are whole words in any order and case",

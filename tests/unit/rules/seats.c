@@ -557,7 +557,19 @@ flapping_nodes_change_no_raft_role(void)
 	CU_ASSERT_EQUAL(changes, 0);
 }
 
+static void
+a_vacancy_goes_to_the_safer_node(void)
+{
+	begin("VVVSS");
+	nodes[1].failure_risk = nodes[3].failure_risk = 3;
+	expect(ROLE_ACT_KEEP, 0);
+	take_down(2, LONG_MS);
+	expect(ROLE_ACT_PROMOTE, 4);
+}
+
 static const struct suite_test tests[] = {
+	{ "a vacancy goes to the safer node",
+	    a_vacancy_goes_to_the_safer_node },
 	{ "two nodes give one voter and one standby",
 	    two_nodes_give_one_voter_and_one_standby },
 	{ "two new voters are added together", two_new_voters_added_together },
