@@ -250,9 +250,7 @@ parse_calendar(const char *text, time_t now, struct tm *time)
 	gmtime_r(&now, time);
 	if (parse_months_ago(text, time))
 		return true;
-	/* Without a time of day, this is 24 hours ago, as in date(1). */
-	if (strcasecmp(text, "yesterday") != 0)
-		time->tm_hour = time->tm_min = time->tm_sec = 0;
+	time->tm_hour = time->tm_min = time->tm_sec = 0;
 	if ((rest = parse_date(text, time)) != NULL)
 		return *rest == '\0' || parse_after_date(rest, time);
 	if ((rest = parse_clock(text, time)) != NULL) {

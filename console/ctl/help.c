@@ -145,8 +145,8 @@ print_times(FILE *stream)
 	fputs("\nTimes, in UTC:\n", stream);
 	usage_item(stream, "5m, -5m, '5 min ago'", "that long ago");
 	usage_item(stream, "14:30, 14:30:07", "the most recent such time");
-	usage_item(stream, "today, 2026-11-21", "the start of that day");
-	usage_item(stream, "yesterday", "24 hours ago");
+	usage_item(stream, "today, yesterday, 2026-11-21",
+	    "the start of that day");
 	usage_item(stream, "'yesterday 14:30'",
 	    "any day with a time; Z or +02:00 may follow");
 	usage_item(stream, "@1790000000", "Unix time");

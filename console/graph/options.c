@@ -33,6 +33,10 @@ graph_options_usage(FILE *stream)
 	usage_option(stream, letter, name, argument, help);
 #include <drover/tables/options_drovergraph.def>
 #undef OPTION
+	fputs("\nExamples (see droverctl help times):\n"
+	    "  drovergraph -s 15m cpu_busy n2:gpu/0:busy\n"
+	    "  drovergraph -s yesterday -e today -o day.png 'model/*'\n",
+	    stream);
 }
 
 static int

@@ -93,8 +93,7 @@ period_parse(const char *start, const char *end, int64_t now_s,
 
 	setenv("TZ", "UTC0", 1);
 	tzset();
-	/* A period that ends "today" includes today. */
-	if (end == NULL || strcasecmp(end, "today") == 0)
+	if (end == NULL)
 		end = "now";
 	if (parse_time("start", start == NULL ? "end-1h" : start, now_ns,
 	    &from) != 0 || parse_time("end", end, when_is_time_of_day(end) ?

@@ -36,7 +36,7 @@ duration_means_that_long_ago(void)
 	is("2.5h", NOW_S - 9000);
 	is("2000ms", NOW_S - 2);
 	is("now-3m", NOW_S - 180);
-	is("yesterday", NOW_S - 86400);
+	is("yesterday", NOW_S - 727 - 86400);
 	is("1 month ago", NOW_S - 2678400);
 	is("1w1d1s", NOW_S - 8 * 86400 - 1);
 }
