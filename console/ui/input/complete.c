@@ -118,15 +118,6 @@ offer_words(struct completion *completion, const struct model *model,
 	}
 }
 
-/* The completion type of each option's argument. */
-static const char *const option_words[VERB_OPTIONS] = {
-#define VERB_OPTION(NAME, letter, name, argument, complete, PLACE, TYPE, \
-    member, help)							\
-	complete,
-#include <drover/tables/verb_options.def>
-#undef VERB_OPTION
-};
-
 /* Offer the words of a list in the form "=a b c". */
 static void
 offer_list(struct completion *completion, const char *list)
@@ -203,14 +194,26 @@ option_before(const struct verb *verb, const char *word)
 	return option;
 }
 
-/* Return true if the verb's argument can be a node name. */
-static bool
-takes_node(const struct verb *verb)
+/* Offer the literal words and the names that a "complete" column lists. */
+static void
+offer_sources(struct completion *completion, const struct model *model,
+    const char *sources)
 {
-	return strstr(verb->pattern, "/nodes/:name") != NULL ||
-	    strcmp(verb->arguments, "[node]") == 0 ||
-	    strncmp(verb->arguments, "scope", 5) == 0 ||
-	    strncmp(verb->arguments, "object", 6) == 0;
+	char name[UI_LINE_BYTES];
+
+	if (strstr(sources, "nodes") != NULL)
+		offer_nodes(completion, model);
+	if (strstr(sources, "models") != NULL)
+		offer_words(completion, model, WORDS_MODELS);
+	/* Where a node is valid too, its backends wait for the slash. */
+	if (strstr(sources, "backends") != NULL && completion->count == 0)
+		ROW_EACH(backend, model, backend) {
+			snprintf(name, sizeof(name), "%s/%s", backend->node,
+			    backend->name);
+			offer_word(completion, name);
+		}
+	if (strchr(sources, '=') != NULL)
+		offer_list(completion, strchr(sources, '='));
 }
 
 static void
@@ -220,8 +223,8 @@ offer_arguments(struct completion *completion, const struct model *model,
 	const char *last = words[count - 1];
 	const struct verb *verb;
 	enum verb_option option;
-	char complaint[VERB_COMPLAINT_BYTES];
-	int used;
+	char complaint[VERB_COMPLAINT_BYTES], sources[VERB_COMPLETION_BYTES];
+	int used, position = 0;
 
 	if (count == 1)
 		offer_verbs(completion, 1, words[0]);
@@ -229,14 +232,17 @@ offer_arguments(struct completion *completion, const struct model *model,
 	if (verb == NULL)
 		return;
 	option = option_before(verb, last);
+	for (int i = used; i < count; i++)
+		if (words[i][0] != '-' &&
+		    option_before(verb, words[i - 1]) == VERB_OPTIONS)
+			position++;
 	if (completion->prefix[0] == '-')
 		offer_options(completion, verb);
-	else if (option != VERB_OPTIONS && option_words[option][0] == '=')
-		offer_list(completion, option_words[option]);
-	else if (option != VERB_OPTIONS && option_words[option][0] != '\0')
-		offer_nodes(completion, model);
-	else if (option == VERB_OPTIONS && takes_node(verb))
-		offer_nodes(completion, model);
+	else if (option != VERB_OPTIONS)
+		offer_sources(completion, model, verb_options[option].complete);
+	else
+		offer_sources(completion, model,
+		    verb_completion(verb, position, sources));
 }
 
 static void

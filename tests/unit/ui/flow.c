@@ -726,6 +726,7 @@ tab_completes_verbs_options_and_names(void)
 		{":drain n05 --force n05\t", "drain n05 --force n05 "},
 		{":hold cluster --kind m\t", "hold cluster --kind "
 		    "maintenance "},
+		{":cluster role n05 pl\t", "cluster role n05 plain "},
 		{":config rel\t", "config reload "},
 		{":undrain n1\t", "undrain n10 "},
 	};
