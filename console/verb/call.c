@@ -207,6 +207,12 @@ check_options(const struct verb_call *call,
 		    complaint) != 0 || check_opposite(call, i, complaint) != 0)
 			return -EINVAL;
 	}
+	if (call->options[VERB_OPTION_PLAN] != NULL &&
+	    call->options[VERB_OPTION_INJECT] != NULL) {
+		str_copy(complaint, VERB_COMPLAINT_BYTES,
+		    "--plan and --inject cannot be combined");
+		return -EINVAL;
+	}
 	return check_request_id(call, complaint);
 }
 

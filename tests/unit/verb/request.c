@@ -230,6 +230,8 @@ errors_reported_in_one_line(void)
 		    "retries, such as r60; did you mean --requests 60?" },
 		{ "key put a --no-hosted --hosted",
 		    "--hosted and --no-hosted cannot be combined" },
+		{ "simulate --plan 1 --inject a@b",
+		    "--plan and --inject cannot be combined" },
 		{ "models -n n1 -n n2",
 		    "--node was given twice, but takes only one value" },
 		{ "-f nodes", "-f cannot be used with nodes" },
