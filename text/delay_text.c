@@ -20,30 +20,79 @@ static const struct {
 #undef CAUSE
 };
 
-void
-delay_text(char text[DELAY_TEXT_BYTES], unsigned int cause, double ms,
-    double total_ms, bool active, const char *model, const char *detail,
-    const char *why)
+static bool
+has_delay(const struct drover_request_row *row)
 {
-	if (!active && (strstr(why, "no backend that has the model is") ||
-	    strstr(why, "that have the model have failed")))
+	return row->cause > DROVER_DELAY_NONE && row->cause < DELAY_CAUSES;
+}
+
+static void
+append_delay(char text[DELAY_TEXT_BYTES], const char *before,
+    const struct drover_request_row *row)
+{
+	const char *phrase = causes[row->cause].phrase;
+	size_t used = strlen(text);
+
+	snprintf(text + used, DELAY_TEXT_BYTES - used,
+	    "%s%.1f s of %.1f s went to %s%s%s%s.", before,
+	    row->cause_time / 1000, row->duration / 1000, phrase,
+	    str_has_suffix(phrase, " ") ? row->model : "",
+	    row->cause_detail[0] != '\0' ? causes[row->cause].link : "",
+	    row->cause_detail);
+}
+
+static void
+describe_failure(char text[DELAY_TEXT_BYTES],
+    const struct drover_request_row *row)
+{
+	enum drover_request_outcome outcome = row->outcome;
+	/* Without an outcome, "why" may only say how a backend was chosen. */
+	bool explained = outcome > DROVER_REQUEST_OUTCOME_NONE &&
+	    row->why[0] != '\0';
+	const char *ending = "failed";
+	char status[32] = "";
+
+	/* Time that was spent waiting for a broken backend is no queueing. */
+	if (outcome == DROVER_REQUEST_OUTCOME_NO_BACKEND) {
 		snprintf(text, DELAY_TEXT_BYTES, "The request failed after "
 		    "%.1f s, because no backend with %s was up and in service.",
-		    total_ms / 1000, model);
-	else if (!active && strstr(why, "slots free") == NULL &&
-	    (str_has_suffix(why, " failed") ||
-	    str_has_suffix(why, " could not be reached")))
+		    row->duration / 1000, row->model);
+		return;
+	}
+	if (outcome == DROVER_REQUEST_OUTCOME_BACKEND_FAILED && explained) {
 		snprintf(text, DELAY_TEXT_BYTES, "The request failed after "
-		    "%.1f s, because %s.", total_ms / 1000, why);
-	else if (cause == DROVER_DELAY_NONE)
-		snprintf(text, DELAY_TEXT_BYTES, "The request took %.1f s, "
-		    "with no notable delay.", total_ms / 1000);
-	else if (cause > DROVER_DELAY_NONE && cause < DELAY_CAUSES)
-		snprintf(text, DELAY_TEXT_BYTES, "%s%.1f s of %.1f s went to "
-		    "%s%s%s%s.", active ? "So far, " : "",
-		    ms / 1000, total_ms / 1000, causes[cause].phrase,
-		    str_has_suffix(causes[cause].phrase, " ") ? model : "",
-		    detail[0] != '\0' ? causes[cause].link : "", detail);
+		    "%.1f s, because %s.", row->duration / 1000, row->why);
+		return;
+	}
+	if (row->state == DROVER_REQUEST_STATE_CANCELLED)
+		ending = "was cancelled";
+	else if (row->status >= 400)
+		snprintf(status, sizeof(status), " with HTTP %d",
+		    (int)row->status);
+	snprintf(text, DELAY_TEXT_BYTES, "The request %s%s after %.1f s%s%s%s",
+	    ending, status, row->duration / 1000, explained ? ": " : "",
+	    explained ? row->why : "",
+	    explained && str_has_suffix(row->why, ".") ? "" : ".");
+	if (has_delay(row) && (row->cause != DROVER_DELAY_QUEUE ||
+	    outcome != DROVER_REQUEST_OUTCOME_UNRECORDED))
+		append_delay(text, "  ", row);
+}
+
+void
+delay_text(char text[DELAY_TEXT_BYTES], const struct drover_request_row *row)
+{
+	bool active = row->state < DROVER_REQUEST_STATE_DONE;
+
+	text[0] = '\0';
+	if (!active &&
+	    (row->state != DROVER_REQUEST_STATE_DONE || row->status >= 400))
+		describe_failure(text, row);
+	else if (has_delay(row))
+		append_delay(text, active ? "So far, " : "", row);
+	else if (row->cause == DROVER_DELAY_NONE)
+		snprintf(text, DELAY_TEXT_BYTES, "%s %.1f s, with no notable "
+		    "delay.", active ? "So far, the request has taken" :
+		    "The request took", row->duration / 1000);
 	else
 		str_copy(text, DELAY_TEXT_BYTES, "The cause of any delay is "
 		    "unknown; it is recorded when an inference request ends.");

@@ -20,13 +20,6 @@ static const struct {
 	{ VERB_TRANSFERS, "transfers", "transfer" },
 };
 
-static void
-print_fault(FILE *stream, const json_t *answer)
-{
-	show_row(stream, "fault", json_array_get(json_object_get(answer,
-	    "faults"), 0));
-}
-
 /* Prefix a version with "!" unless most backends of the kind run it. */
 static void
 print_backends(FILE *stream, const json_t *answer)
@@ -68,7 +61,7 @@ static const struct {
 	{ VERB_QUEUES, list_queues },
 	{ VERB_REQUESTS, list_requests },
 	{ VERB_TRACE, list_request },
-	{ VERB_FAULT, print_fault },
+	{ VERB_FAULT, list_fault },
 	{ VERB_FAULTS, list_faults },
 	{ VERB_CAPACITY, capacity_print },
 	{ VERB_PLAN, list_plan },

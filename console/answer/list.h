@@ -25,6 +25,7 @@ void	list_placements(FILE *stream, const json_t *answer);
 void	list_accounts(FILE *stream, const json_t *answer);
 void	list_aliases(FILE *stream, const json_t *answer);
 void	list_keys(FILE *stream, const json_t *answer);
+void	list_fault(FILE *stream, const json_t *answer);
 void	list_faults(FILE *stream, const json_t *answer);
 void	list_cluster(FILE *stream, const json_t *answer);
 /*

@@ -5,7 +5,9 @@
 #include "delay_text.h"
 #include "field.h"
 #include "lib/json_get.h"
+#include "lib/words.h"
 #include "list.h"
+#include "text.h"
 
 #define LAST	5	/* number of recent requests shown */
 
@@ -139,6 +141,47 @@ print_member(FILE *stream, const char *label, const json_t *row,
 		fprintf(stream, "  %-9s %s\n", label, VALUE(row, member));
 }
 
+#define WORD(dictionary, NAME, value, text)	[value] = (text),
+static const char *const states[] = {
+	DROVER_DICTIONARY_REQUEST_STATE(WORD)
+}, *const outcomes[] = {
+	DROVER_DICTIONARY_REQUEST_OUTCOME(WORD)
+};
+#undef WORD
+
+/* Return the value of an enumerated member, or 0 if it is unknown. */
+static uint8_t
+parse_word(const json_t *row, const char *member, const char *const *words,
+    size_t count)
+{
+	int value = words_find(words, count, json_get_text(row, member),
+	    strcmp);
+
+	return (uint8_t)MAX(value, 0);
+}
+
+static void
+summarize_request(char text[DELAY_TEXT_BYTES], const json_t *row)
+{
+	struct drover_request_row request = {
+		.state = parse_word(row, "state", states, ARRAY_SIZE(states)),
+		.outcome = parse_word(row, "outcome", outcomes,
+		    ARRAY_SIZE(outcomes)),
+		.cause = parse_word(row, "cause", delay_words, DELAY_CAUSES),
+		.status = json_get_integer(row, "status"),
+		.cause_time = json_number_value(json_object_get(row,
+		    "cause_time")),
+		.duration = json_number_value(json_object_get(row, "duration")),
+	};
+
+	text_clean(request.model, sizeof(request.model),
+	    json_get_text(row, "model"));
+	text_clean(request.why, sizeof(request.why), json_get_text(row, "why"));
+	text_clean(request.cause_detail, sizeof(request.cause_detail),
+	    json_get_text(row, "cause_detail"));
+	delay_text(text, &request);
+}
+
 void
 list_request(FILE *stream, const json_t *answer)
 {
@@ -146,17 +189,8 @@ list_request(FILE *stream, const json_t *answer)
 	json_t *sorted = sort_requests(answer);
 	const json_t *row = json_array_get(sorted, json_array_size(sorted) - 1);
 	char text[DELAY_TEXT_BYTES];
-	unsigned int cause = DELAY_CAUSES - 1;
 
-	while (cause > 0 &&
-	    strcmp(VALUE(row, "cause"), delay_words[cause]) != 0)
-		cause--;
-	delay_text(text, cause, json_number_value(json_object_get(row,
-	    "cause_time")), json_number_value(json_object_get(row, "duration")),
-	    strcmp(VALUE(row, "state"), "waiting") == 0 ||
-	    strcmp(VALUE(row, "state"), "running") == 0,
-	    VALUE(row, "model"), has_value(row, "cause_detail") ?
-	    VALUE(row, "cause_detail") : "", LIST_WORD(row, "why"));
+	summarize_request(text, row);
 	fprintf(stream, "%s\n%s  %s", text, VALUE(row, "id"),
 	    VALUE(row, "state"));
 	if (has_value(row, "status"))

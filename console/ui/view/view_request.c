@@ -181,9 +181,7 @@ request_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 		return;
 	}
 	grid_rule(grid, y++, "request");
-	delay_text(cause, row->cause, row->cause_time, row->duration,
-	    row->state < DROVER_REQUEST_STATE_DONE, row->model,
-	    row->cause_detail, row->why);
+	delay_text(cause, row);
 	grid_wrapped(grid, y, CAUSE_ROWS, ROLE_TEXT, cause);
 	y += CAUSE_ROWS;
 	for (i = 0; i < list->page && list->top + i < list->count; i++) {

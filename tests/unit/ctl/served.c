@@ -1,4 +1,4 @@
-/* Check the output of "droverctl route" and "droverctl trace". */
+/* Check the output of "droverctl route", "trace" and "fault". */
 #include <locale.h>
 #include <stdlib.h>
 #include <string.h>
@@ -66,6 +66,7 @@ crashed_backend_is_not_a_lack_of_slots(void)
 	const char *text = printed(list_request, "{\"requests\":[{"
 	    "\"state\":\"refused\",\"status\":503,\"model\":\"tiny\","
 	    "\"backend\":\"ollama\",\"attempts\":0,\"wait\":1300,"
+	    "\"outcome\":\"no_backend\","
 	    "\"duration\":2500,\"cause\":\"queue\",\"why\":\"ollama on n2: "
 	    "no backend that has the model is in service\"}]}");
 
@@ -75,6 +76,7 @@ crashed_backend_is_not_a_lack_of_slots(void)
 	CU_ASSERT_PTR_NULL(strstr(text, "tried"));
 	text = printed(list_request, "{\"requests\":[{\"state\":\"failed\","
 	    "\"duration\":1100,\"cause\":\"queue\","
+	    "\"outcome\":\"backend_failed\","
 	    "\"why\":\"llama on n1 failed\"}]}");
 	CU_ASSERT_PTR_EQUAL(strstr(text, "The request failed after 1.1 s, "
 	    "because llama on n1 failed.\n"), text);
@@ -82,6 +84,55 @@ crashed_backend_is_not_a_lack_of_slots(void)
 	    "\"duration\":1100,\"cause\":\"retry\",\"why\":\"loaded, 1 of 2 "
 	    "slots free, after another backend failed\"}]}");
 	CU_ASSERT_PTR_NULL(strstr(text, "The request failed"));
+}
+
+static void
+failure_leads_the_trace(void)
+{
+	static const struct {
+		const char	*state, *outcome, *cause;
+		int		 status;
+		const char	*line;
+	} cases[] = {
+		{ "refused", "refused", "none", 404,
+		    "The request failed with HTTP 404 after 2.0 s: why.\n" },
+		{ "failed", "interrupted", "none", 200,
+		    "The request failed after 2.0 s: why.\n" },
+		{ "cancelled", "none", "queue", 0, "The request was cancelled "
+		    "after 2.0 s.  1.5 s of 2.0 s went to waiting for a slot" },
+		{ "failed", "backend_error", "retry", 500, "The request failed "
+		    "with HTTP 500 after 2.0 s: why.  1.5 s of 2.0 s went to" },
+		/* An older release records no outcome. */
+		{ "failed", "", "none", 500,
+		    "The request failed with HTTP 500 after 2.0 s" },
+	};
+	char json[256];
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		snprintf(json, sizeof(json), "{\"requests\":[{\"state\":\"%s\","
+		    "\"outcome\":\"%s\",\"cause\":\"%s\",\"status\":%d,"
+		    "\"duration\":2000,\"cause_time\":1500,\"why\":\"why\"}]}",
+		    cases[i].state, cases[i].outcome, cases[i].cause,
+		    cases[i].status);
+		CU_ASSERT_NSTRING_EQUAL(printed(list_request, json),
+		    cases[i].line, strlen(cases[i].line));
+	}
+}
+
+static void
+fault_has_times_and_a_runbook(void)
+{
+	const char *text = printed(list_fault, "{\"faults\":[{\"id\":7,"
+	    "\"class\":\"backend.crash\",\"target\":\"n1/a\",\"text\":\"x\","
+	    "\"first_ms\":4444,\"first_wall_ms\":1795219921000,"
+	    "\"confidence_ppm\":900000}]}");
+
+	CU_ASSERT_PTR_EQUAL(strstr(text, "F7 backend.crash on n1/a: x"), text);
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "2026-11-21T00:12:01Z"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, " 90 %"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "man 7 drover-backend-down"));
+	CU_ASSERT_PTR_NULL(strstr(text, "4444"));
+	CU_ASSERT_PTR_NULL(strstr(text, "ended"));
 }
 
 static void
@@ -111,6 +162,7 @@ unexpected_responses_handled_safely(void)
 	size_t i;
 
 	for (i = 0; i < sizeof(odd) / sizeof(odd[0]); i++) {
+		printed(list_fault, odd[i]);
 		printed(list_route, odd[i]);
 		printed(list_request, odd[i]);
 	}
@@ -118,6 +170,8 @@ unexpected_responses_handled_safely(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a failure leads the trace", failure_leads_the_trace },
+	{ "a fault has times and a runbook", fault_has_times_and_a_runbook },
 	{ "a crashed backend is not reported as a lack of slots",
 	    crashed_backend_is_not_a_lack_of_slots },
 	{ "a request is shown from start to finish",

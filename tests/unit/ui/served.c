@@ -217,10 +217,12 @@ request_can_be_filtered_and_opened(void)
 	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_REQUEST);
 	CU_ASSERT(stage_shows(&stage, "failed, HTTP 502"));
 	CU_ASSERT(stage_shows(&stage, "response truncated"));
-	CU_ASSERT(stage_shows(&stage, "The cause of any delay is unknown"));
+	CU_ASSERT(stage_shows(&stage, "The request failed with HTTP 502"));
 	ROW_EACH(row, &stage.model, request) {
 		struct drover_request_row *slow = (void *)row;
 
+		slow->state = DROVER_REQUEST_STATE_DONE;
+		slow->status = 200;
 		slow->cause = DROVER_DELAY_RETRY;
 		slow->cause_time = 11200;
 		slow->duration = 12000;

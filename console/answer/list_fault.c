@@ -1,0 +1,94 @@
+/* Describe one fault: its symptom, its times and where to go next. */
+#include <string.h>
+
+#include "lib/json_get.h"
+#include "lib/util.h"
+#include "list.h"
+#include "utc.h"
+
+static const struct {
+	const char	*name, *page, *help;
+} classes[] = {
+#define FAULT(NAME, number, name, TYPE, SCOPE, SEVERITY, confirm_ms,	\
+    clear_ms, watch, page, help)					\
+	{ name, page, help },
+#include <drover/tables/faults.def>
+#undef FAULT
+};
+
+static void
+print_line(FILE *stream, const char *label, const char *text)
+{
+	if (text[0] != '\0')
+		fprintf(stream, "  %-16s %s\n", label, text);
+}
+
+static void
+print_times(FILE *stream, const json_t *fault)
+{
+	json_int_t first_s = json_get_integer(fault, "first_wall_ms") / 1000;
+	json_int_t end_s = json_get_integer(fault, "end_wall_ms") / 1000;
+	json_int_t flaps = json_get_integer(fault, "flaps");
+	char text[UTC_BYTES];
+
+	if (first_s != 0)
+		print_line(stream, flaps > 0 ? "first detected" : "detected",
+		    utc_text(text, first_s));
+	if (flaps > 0)
+		fprintf(stream, "  %-16s %" JSON_INTEGER_FORMAT "; droverctl "
+		    "audit --object F%" JSON_INTEGER_FORMAT " has the times\n",
+		    "recurrences", flaps, json_get_integer(fault, "id"));
+	if (end_s != 0)
+		print_line(stream, "ended", utc_text(text, end_s));
+}
+
+static void
+print_evidence(FILE *stream, const json_t *fault)
+{
+	json_int_t threshold = json_get_integer(fault, "threshold_milli");
+	json_int_t confidence = json_get_integer(fault, "confidence_ppm");
+
+	if (threshold != 0)
+		fprintf(stream, "  %-16s %g, with a threshold of %g\n",
+		    "measured",
+		    (double)json_get_integer(fault, "measured_milli") / 1000,
+		    (double)threshold / 1000);
+	if (confidence != 0)
+		fprintf(stream, "  %-16s %.0f %%\n", "confidence",
+		    (double)confidence / 10000);
+	/* This fault may be the older one, so do not call the other a cause. */
+	if (json_get_integer(fault, "cause") != 0)
+		fprintf(stream, "  %-16s F%" JSON_INTEGER_FORMAT "\n",
+		    "grouped under", json_get_integer(fault, "cause"));
+}
+
+void
+list_fault(FILE *stream, const json_t *answer)
+{
+	const json_t *fault = json_array_get(json_object_get(answer, "faults"),
+	    0);
+	json_int_t id = json_get_integer(fault, "id");
+
+	fprintf(stream, "F%" JSON_INTEGER_FORMAT " %s on %s: %s\n", id,
+	    LIST_WORD(fault, "class"), LIST_WORD(fault, "target"),
+	    LIST_WORD(fault, "text"));
+	print_line(stream, "device", LIST_WORD(fault, "device"));
+	print_line(stream, "state", LIST_WORD(fault, "state"));
+	print_line(stream, "severity", LIST_WORD(fault, "severity"));
+	print_times(stream, fault);
+	print_evidence(stream, fault);
+	print_line(stream, "acknowledged by",
+	    LIST_WORD(fault, "acknowledged_by"));
+	for (size_t i = 0; i < ARRAY_SIZE(classes); i++) {
+		if (strcmp(classes[i].name, json_get_text(fault, "class")) != 0)
+			continue;
+		print_line(stream, "meaning", classes[i].help);
+		if (classes[i].page[0] != '\0')
+			fprintf(stream, "  %-16s man 7 %s\n", "runbook",
+			    classes[i].page);
+	}
+	if (json_get_integer(fault, "open_ms") != 0 &&
+	    json_get_integer(fault, "end_ms") == 0)
+		fprintf(stream, "  %-16s droverctl why F%" JSON_INTEGER_FORMAT
+		    "\n", "repair options", id);
+}
