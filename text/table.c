@@ -48,7 +48,7 @@ table_format_title(char title[TABLE_TITLE_BYTES], const char *table,
 }
 
 static const char *
-read_cell(const struct table *table, size_t row, int column,
+read_cell(const struct text_table *table, size_t row, int column,
     char text[FIGURE_BYTES])
 {
 	struct value value = table->get(table->source, row, column);
@@ -58,13 +58,13 @@ read_cell(const struct table *table, size_t row, int column,
 }
 
 static const struct column *
-column_at(const struct table *table, int place)
+column_at(const struct text_table *table, int place)
 {
 	return &table->columns.column[table->placed[place].column];
 }
 
 void
-table_measure(struct table *table)
+table_measure(struct text_table *table)
 {
 	char text[FIGURE_BYTES];
 
@@ -87,7 +87,7 @@ table_measure(struct table *table)
 
 /* Return the gap before a column.  Titles are at least two spaces apart. */
 static int
-gap_before(const struct table *table, int place)
+gap_before(const struct text_table *table, int place)
 {
 	const struct column *left, *right = column_at(table, place);
 	int blanks = 0;
@@ -103,7 +103,7 @@ gap_before(const struct table *table, int place)
 }
 
 static int
-total_width(const struct table *table)
+total_width(const struct text_table *table)
 {
 	int width = 0;
 
@@ -114,7 +114,7 @@ total_width(const struct table *table)
 
 /* Drop the column with the highest rank.  Returns false if all have rank 0. */
 static bool
-drop_column(struct table *table)
+drop_column(struct text_table *table)
 {
 	int found = 0, rank = 0;
 
@@ -134,7 +134,7 @@ drop_column(struct table *table)
 
 /* Return the width that a column's text needs beyond the minimum width. */
 static int
-wanted_growth(const struct table *table, int place)
+wanted_growth(const struct text_table *table, int place)
 {
 	const struct column *column = column_at(table, place);
 	size_t rows = MIN(table->row_count, FIT_ROWS_MAX);
@@ -152,7 +152,7 @@ wanted_growth(const struct table *table, int place)
 }
 
 void
-table_fit(struct table *table, int x, int end)
+table_fit(struct text_table *table, int x, int end)
 {
 	int spare, growth;
 
@@ -177,7 +177,8 @@ table_fit(struct table *table, int x, int end)
 }
 
 static void
-print_cell(FILE *stream, const struct table *table, int place, const char *text)
+print_cell(FILE *stream, const struct text_table *table, int place,
+    const char *text)
 {
 	struct aligned_cell cell = {
 		.width = table->placed[place].width,
@@ -189,7 +190,7 @@ print_cell(FILE *stream, const struct table *table, int place, const char *text)
 }
 
 void
-table_print_titles(FILE *stream, const struct table *table)
+table_print_titles(FILE *stream, const struct text_table *table)
 {
 	for (int i = 0; i < table->placed_count; i++)
 		print_cell(stream, table, i, column_at(table, i)->title);
@@ -197,7 +198,7 @@ table_print_titles(FILE *stream, const struct table *table)
 }
 
 void
-table_print_row(FILE *stream, const struct table *table, size_t row)
+table_print_row(FILE *stream, const struct text_table *table, size_t row)
 {
 	char text[FIGURE_BYTES];
 
@@ -208,7 +209,7 @@ table_print_row(FILE *stream, const struct table *table, size_t row)
 }
 
 void
-table_print(FILE *stream, struct table *table)
+table_print(FILE *stream, struct text_table *table)
 {
 	table_measure(table);
 	if (table->placed_count == 0)

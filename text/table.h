@@ -43,7 +43,7 @@ struct placed {
 	int	width;
 };
 
-struct table {
+struct text_table {
 	struct column_set columns;
 	size_t		 row_count;
 	/* Return a cell.  Its text must stay valid until the next call. */
@@ -67,15 +67,16 @@ const char *table_format_title(char title[TABLE_TITLE_BYTES], const char *table,
 	    const char *column);
 
 /* Lay out a table for a stream, so that no cell is truncated. */
-void	table_measure(struct table *table);
+void	table_measure(struct text_table *table);
 /* Lay out a table for a screen, from column "x" up to column "end". */
-void	table_fit(struct table *table, int x, int end);
+void	table_fit(struct text_table *table, int x, int end);
 
 /* Print one line of a table, after table_measure(). */
-void	table_print_titles(FILE *stream, const struct table *table);
-void	table_print_row(FILE *stream, const struct table *table, size_t row);
+void	table_print_titles(FILE *stream, const struct text_table *table);
+void	table_print_row(FILE *stream, const struct text_table *table,
+    size_t row);
 /* Measure a table, and print its titles and all its rows. */
-void	table_print(FILE *stream, struct table *table);
+void	table_print(FILE *stream, struct text_table *table);
 /* Print a name, sanitized and padded to "width", and its formatted value. */
 void	table_print_pair(FILE *stream, int width, const char *name,
 	    const char *text);

@@ -41,7 +41,7 @@ static void
 print_rows(FILE *stream, struct json_rows *source)
 {
 	struct placed placed[LIST_COLUMNS_MAX];
-	struct table table = {
+	struct text_table table = {
 		.columns = source->columns,
 		.row_count = json_array_size(source->rows),
 		.get = get_cell,

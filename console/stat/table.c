@@ -45,7 +45,7 @@ output_state(FILE *stream, const struct stat_source *source)
 }
 
 /* The source of a printed table. */
-struct segment_rows {
+struct selected_rows {
 	const struct drover_segment	*segment;
 	const struct drover_column	*columns;
 	const void			**rows;
@@ -55,22 +55,22 @@ struct segment_rows {
 static struct value
 get_cell(void *source, size_t row, int column)
 {
-	struct segment_rows *rows = source;
+	struct selected_rows *rows = source;
 
 	return segment_value_read(rows->segment, &rows->columns[column],
 	    rows->rows[row], rows->buffer);
 }
 
 /* Collect the rows of a selected table.  The caller frees rows->rows. */
-static struct table
+static struct text_table
 open_table(const struct selection_table *selected,
-    const struct drover_snapshot *snapshot, struct segment_rows *rows)
+    const struct drover_snapshot *snapshot, struct selected_rows *rows)
 {
 	uint32_t count;
 
 	rows->columns = selected->columns;
 	rows->rows = selection_rows(selected, snapshot, &count);
-	return (struct table){
+	return (struct text_table){
 		.columns = { selected->formats, (int)selected->count },
 		.row_count = count,
 		.get = get_cell,
@@ -84,7 +84,7 @@ void
 output_table(FILE *stream, const struct stat_source *source,
     struct stat_selection *selection)
 {
-	struct segment_rows rows = { .segment = source->image };
+	struct selected_rows rows = { .segment = source->image };
 	struct drover_snapshot snapshot;
 	uint32_t blocks = 0;
 
@@ -92,7 +92,8 @@ output_table(FILE *stream, const struct stat_source *source,
 		return;
 	for (uint32_t i = 0; i < selection->count; i++) {
 		struct selection_table *selected = &selection->tables[i];
-		struct table table = open_table(selected, &snapshot, &rows);
+		struct text_table table =
+		    open_table(selected, &snapshot, &rows);
 
 		for (uint32_t j = 0; j < selected->count; j++)
 			selected->formats[j].optional = !selected->chosen;
@@ -109,7 +110,7 @@ void
 output_follow(FILE *stream, const struct stat_source *source,
     struct stat_selection *selection, bool with_heading)
 {
-	struct segment_rows rows = { .segment = source->image };
+	struct selected_rows rows = { .segment = source->image };
 	struct drover_snapshot snapshot;
 	char now[VALUE_BYTES];
 
@@ -118,7 +119,8 @@ output_follow(FILE *stream, const struct stat_source *source,
 	figure_time(now, source->time_ns);
 	for (uint32_t i = 0; i < selection->count; i++) {
 		struct selection_table *selected = &selection->tables[i];
-		struct table table = open_table(selected, &snapshot, &rows);
+		struct text_table table =
+		    open_table(selected, &snapshot, &rows);
 
 		table_measure(&table);
 		/* Columns never shrink, so that successive lines align. */

@@ -58,7 +58,7 @@ table_view_place(const struct table_view *sheet, const struct model *model,
 {
 	struct sheet_rows source = {.sheet = sheet, .model = model,
 		.items = rows};
-	struct table table = {
+	struct text_table table = {
 		.columns = *sheet->columns,
 		.row_count = (size_t)row_count,
 		.get = get_cell,

@@ -27,19 +27,19 @@ get_cell(void *source, size_t row, int column)
 	return cells[row][column];
 }
 
-static struct table
+static struct text_table
 make_table(size_t rows)
 {
 	static struct placed placed[ARRAY_SIZE(columns)];
 
-	return (struct table){ .columns = { columns, ARRAY_SIZE(columns) },
+	return (struct text_table){ .columns = { columns, ARRAY_SIZE(columns) },
 	    .row_count = rows, .get = get_cell, .placed = placed };
 }
 
 static void
 check_printed(size_t rows, const char *expected)
 {
-	struct table table = make_table(rows);
+	struct text_table table = make_table(rows);
 	char *text = NULL;
 	size_t length;
 	FILE *stream = open_memstream(&text, &length);
@@ -62,7 +62,7 @@ optional_column_needs_a_value(void)
 static void
 screen_drops_and_widens_columns(void)
 {
-	struct table table = make_table(2);
+	struct text_table table = make_table(2);
 
 	table_fit(&table, 2, 80);
 	CU_ASSERT_EQUAL(table.placed_count, 3);
