@@ -53,7 +53,7 @@ add_library(drover-core-parts STATIC
 	cluster/usage_sync.c cluster/view.c
 
 	checks.c energy.c model_stores.c self_check.c
-	audit.c core.c drain_next.c endpoint.c healing.c hosts.c own.c provider.c
+	audit.c core.c drain_next.c endpoint.c healing.c hosts.c local_rows.c provider.c
 	provider_cluster.c provider_config.c provider_plans.c
 	provider_simulate.c show.c sleep.c tick.c)
 target_link_libraries(drover-core-parts PUBLIC

@@ -273,7 +273,7 @@ open_segments(struct core *core)
 	snprintf(path, sizeof(path), "%s/core.seg",
 	    core->options.runtime_directory);
 	for (table = 0; table < DROVER_TABLES; table++)
-		table_image_init(&core->own[table], table,
+		table_image_init(&core->local_rows[table], table,
 		    &segment_core_schema.tables[table]);
 	error = report_init(&core->report);
 	if (error != 0)
@@ -375,7 +375,7 @@ stop_when_answered(uv_timer_t *timer)
 {
 	const struct core *core = timer->data;
 
-	if ((core->asked > 0 || core->cluster.requests != NULL) &&
+	if ((core->pending_commands > 0 || core->cluster.requests != NULL) &&
 	    uv_now(timer->loop) < core->cluster.ends_ms)
 		uv_timer_start(timer, stop_when_answered, ANSWERED_MS, 0);
 	else
@@ -406,8 +406,8 @@ start_cluster(struct core *core)
 	cluster->tasks = &core->tasks;
 	cluster->route = &core->route;
 	cluster->faults = core->faults;
-	cluster->watch = core->watch;
-	cluster->unusual = &core->unusual;
+	cluster->watch = core->reconciler;
+	cluster->unusual = &core->anomalies;
 	cluster->sink = &core->sink;
 	cluster->applied_sink = &core->applied_sink;
 	cluster->end = schedule_stop;
@@ -430,7 +430,7 @@ prepare_shared(struct core *core)
 	leader_tasks_init(&core->tasks, &core->shared, core->name,
 	    core_poll_soon, core);
 	healing_start(core);
-	anomalies_start(&core->unusual, &core->loop, core->name,
+	anomalies_start(&core->anomalies, &core->loop, core->name,
 	    core->options.state_directory,
 	    &(struct finding_sink){ faults_add_finding, core->faults });
 	log_reader_start(&core->logs, &core->loop,
@@ -513,7 +513,7 @@ start_core(struct core *core, struct reload_text *text)
 	int error;
 
 	config_node_name(core->config, core->name);
-	error = child_attach(&core->attended);
+	error = child_attach(&core->has_parent);
 	if (error == 0)
 		error = complete_join(core);
 	if (error == 0)
@@ -549,13 +549,13 @@ start_core(struct core *core, struct reload_text *text)
 		    "the change was not confirmed before a restart and was "
 		    "rolled back");
 	endpoint_start(core);
-	if (core->attended) {
+	if (core->has_parent) {
 		uv_poll_init(&core->loop, &core->control, CHILD_CONTROL_FD);
 		core->control.data = core;
 		uv_poll_start(&core->control, UV_READABLE | UV_DISCONNECT,
 		    control_readable);
 	}
-	return core->attended ? child_ready() : 0;
+	return core->has_parent ? child_ready() : 0;
 }
 
 static void
@@ -584,7 +584,7 @@ shut_down_core(struct core *core)
 	feed_stop(&core->feed);
 	reload_stop(&core->reload);
 	healing_stop(core);
-	anomalies_stop(&core->unusual);
+	anomalies_stop(&core->anomalies);
 	core->cluster.unusual = NULL;
 	/* Stop before the API, so that pending proposals get a response. */
 	shared_stop(&core->shared);
@@ -613,7 +613,7 @@ shut_down_core(struct core *core)
 	publisher_close(&core->publisher);
 	report_free(&core->report);
 	for (table = 0; table < DROVER_TABLES; table++)
-		table_image_free(&core->own[table]);
+		table_image_free(&core->local_rows[table]);
 	gpu_reader_close(&core->gpus);
 	router_reader_close(&core->router);
 	shares_free(&core->shares);

@@ -85,7 +85,7 @@ struct core {
 	struct processes		 processes;
 	struct machine_conditions	 conditions;
 	/* This node's rows. */
-	struct table_image		 own[DROVER_TABLES];
+	struct table_image		 local_rows[DROVER_TABLES];
 	/* This node's rows as reported to the members. */
 	struct report			 report;
 	struct publisher		 publisher;
@@ -99,9 +99,9 @@ struct core {
 	struct leader_tasks			 tasks;
 	struct faults			*faults;	/* NULL if out of
 							   memory */
-	struct reconciler		*watch;		/* NULL if out of
+	struct reconciler		*reconciler;	/* NULL if out of
 							   memory */
-	struct anomalies		 unusual;
+	struct anomalies		 anomalies;
 	/* Findings report to be sent, or NULL. */
 	const char			*findings;
 	struct copy_wanted		 copies[COPIES_MAX];
@@ -131,7 +131,7 @@ struct core {
 	/* NULL if the API is not being served. */
 	struct api			*api;
 	/* Number of API commands awaiting a response. */
-	unsigned int			 asked;
+	unsigned int			 pending_commands;
 	/* The API's TLS address, or "". */
 	char				 listening[128];
 	/* The last failure to listen on api.listen, and its loop time. */
@@ -149,7 +149,7 @@ struct core {
 	/* Time of the last heartbeat to the parent. */
 	uint64_t			 signed_ms;
 	/* The core has a parent process. */
-	bool				 attended;
+	bool				 has_parent;
 	/* A SIGHUP is being handled. */
 	bool				 hung_up;
 	bool				 sampled;
@@ -206,7 +206,7 @@ void	sleep_task_done(void *core, const struct effector_message *result);
 /* Update core->idle, and wake the nodes that requests wait for. */
 void	sleep_update_nodes(struct core *core);
 
-/* hosts.c: read the latest polls, and add the hosts' rows to core->own. */
+/* hosts.c: read the latest polls, and add the hosts' rows to core->local_rows. */
 void	hosts_sample(struct core *core);
 int	hosts_add_rows(struct core *core);
 /* Return the status of the named backend, or NULL if it is not a host's. */
@@ -222,10 +222,11 @@ void	energy_finish(const struct core *core);
 /* model_stores.c: add the model stores to the sample, and check them. */
 void	model_stores_sample(struct core *core);
 
-/* own.c: build this node's rows in core->own. */
-int	own_name(struct core *core);
+/* local_rows.c: build this node's rows in core->local_rows. */
+int	local_rows_build(struct core *core);
 /* Add a backend's models.  If steady is set, emit events for their changes. */
-int	own_add_models(struct core *core, const struct backend_status *status,
+int	local_rows_add_models(struct core *core,
+    const struct backend_status *status,
 	    const char *node, bool steady);
 /* tick.c: take a sample and publish it, now or after a delay. */
 void	core_tick(struct core *core);

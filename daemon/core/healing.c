@@ -42,7 +42,8 @@ is_cleared(void *context, const struct row_fault *fault)
 {
 	const struct core *core = context;
 
-	return core->watch != NULL && reconcile_is_cleared(core->watch,
+	return core->reconciler != NULL &&
+	    reconcile_is_cleared(core->reconciler,
 	    shared_current(&core->shared), fault, now_ms(core));
 }
 
@@ -149,7 +150,7 @@ start_faults(struct core *core)
 		.context = core };
 
 	core->placer = placer_new(PUBLISHED(core, DEVICE));
-	core->watch = reconcile_new(core->name, &calls);
+	core->reconciler = reconcile_new(core->name, &calls);
 	core->faults = faults_new(core->name);
 	if (core->faults == NULL)
 		return;
@@ -208,7 +209,7 @@ start_healer(struct core *core)
 	struct healer *healer = &core->healer;
 
 	healer->shared = &core->shared;
-	healer->watch = core->watch;
+	healer->watch = core->reconciler;
 	healer->rows = (struct serving){
 		.nodes = PUBLISHED(core, NODE),
 		.backends = PUBLISHED(core, BACKEND),
@@ -266,7 +267,7 @@ healing_free(struct core *core)
 {
 	inspect_setup_finish();
 	faults_free(core->faults);
-	reconcile_free(core->watch);
+	reconcile_free(core->reconciler);
 	placer_free(core->placer);
 	tuner_free(core->tuner);
 }
@@ -276,8 +277,8 @@ static void
 collect_findings(struct core *core)
 {
 	core->findings = faults_build_report(core->faults);
-	if (core->findings != NULL && core->watch != NULL)
-		(void)reconcile_store_report(core->watch, core->name,
+	if (core->findings != NULL && core->reconciler != NULL)
+		(void)reconcile_store_report(core->reconciler, core->name,
 		    core->findings, strlen(core->findings), now_ms(core));
 }
 
@@ -357,7 +358,8 @@ healing_sample(struct core *core)
 	clones_update_finding(&core->cluster);
 	endpoint_poll(core);
 	checks_poll(core);
-	faults_explain_crashes(core->faults, &core->own[DROVER_TABLE_BACKEND]);
+	faults_explain_crashes(core->faults,
+	    &core->local_rows[DROVER_TABLE_BACKEND]);
 	check_failing(core);
 	self_check_sample(core);
 	collect_findings(core);
@@ -373,8 +375,9 @@ healing_poll(struct core *core)
 	placer_update(core->placer, &core->healer, now_ms(core));
 	availability_update(&core->availability, &core->healer, now_ms(core));
 	tuner_update(core->tuner, core->faults);
-	if (core->watch != NULL)
-		reconcile_propose(core->watch, &core->shared, now_ms(core));
+	if (core->reconciler != NULL)
+		reconcile_propose(core->reconciler, &core->shared,
+		    now_ms(core));
 	core->healer.state_room_mib = isnan(room) ? -1 :
 	    (int64_t)(room / 1048576);
 	healer_run(&core->healer, now_ms(core));

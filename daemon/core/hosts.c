@@ -119,7 +119,7 @@ static int
 add_host_rows(struct core *core, const struct row_node *host,
     const struct backend_status *status)
 {
-	struct table_image *nodes = &core->own[DROVER_TABLE_NODE];
+	struct table_image *nodes = &core->local_rows[DROVER_TABLE_NODE];
 	const struct drover_node_row *before = table_image_row(nodes,
 	    host->name);
 	struct sample sample = { .wall_ns = core->sample.wall_ns };
@@ -157,10 +157,10 @@ add_host_rows(struct core *core, const struct row_node *host,
 	if (error != 0 || row.state == DROVER_NODE_STATE_AWAY ||
 	    (row.state != DROVER_NODE_STATE_UP && status->model_count == 0))
 		return error;
-	error = table_image_name(&core->own[DROVER_TABLE_BACKEND], backend.name,
-	    &backend);
-	return error != 0 ? error : own_add_models(core, status, host->name,
-	    false);
+	error = table_image_name(&core->local_rows[DROVER_TABLE_BACKEND],
+	    backend.name, &backend);
+	return error != 0 ? error : local_rows_add_models(core, status,
+	    host->name, false);
 }
 
 int
@@ -180,6 +180,6 @@ hosts_add_rows(struct core *core)
 		error = add_host_rows(core, host, status != NULL ? status :
 		    &unpolled);
 	}
-	table_image_end(&core->own[DROVER_TABLE_NODE], NULL, NULL);
+	table_image_end(&core->local_rows[DROVER_TABLE_NODE], NULL, NULL);
 	return error;
 }

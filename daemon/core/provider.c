@@ -109,7 +109,7 @@ proposal_done(void *context, const struct rules_result *result)
 	/* Publish first, so that the caller can read its own change. */
 	core_show_applied(asked->core);
 	asked->done(asked->context, &outcome);
-	asked->core->asked--;
+	asked->core->pending_commands--;
 	free(asked);
 }
 
@@ -154,7 +154,7 @@ propose_entry(void *context, struct entry *entry, api_done *done,
 		return;
 	}
 	*asked = (struct provider_call){ core, done, done_context };
-	core->asked++;
+	core->pending_commands++;
 	/* The entry is encoded before this returns. */
 	shared_propose(&core->shared, entry, proposal_done, asked);
 	free(models);

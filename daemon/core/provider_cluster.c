@@ -110,7 +110,7 @@ mark_down_done(void *context, const struct rules_result *result)
 		mark_next_down(marking);
 		return;
 	}
-	marking->core->asked--;
+	marking->core->pending_commands--;
 	free(marking);
 }
 
@@ -145,7 +145,7 @@ mark_next_down(struct marking *marking)
 	char request[ENTRY_NAME_MAX + 1];
 
 	if (row == NULL) {
-		core->asked--;
+		core->pending_commands--;
 		free(marking);
 		return;
 	}
@@ -169,7 +169,7 @@ mark_others_down(struct core *core)
 	if (marking == NULL)
 		return;
 	marking->core = core;
-	core->asked++;
+	core->pending_commands++;
 	mark_next_down(marking);
 }
 

@@ -105,10 +105,11 @@ int
 show_name_nodes(struct core *core)
 {
 	struct report *report = &core->report;
-	int error = own_name(core);
+	int error = local_rows_build(core);
 
 	if (error == 0)
-		error = report_capture(report, core->own, core->sample.wall_ns);
+		error = report_capture(report, core->local_rows,
+		    core->sample.wall_ns);
 	if (error != 0)
 		return error;
 	healer_forget_rows(&core->healer);
@@ -164,7 +165,7 @@ send_updates(struct core *core)
 	if (!show->untold)
 		return;
 	show->untold = false;
-	dropped_rows_check(&core->left_out, &core->publisher, core->own,
+	dropped_rows_check(&core->left_out, &core->publisher, core->local_rows,
 	    &core->sink);
 	feed_published(&core->feed);
 	cluster_view_send(&core->cluster);
@@ -201,7 +202,8 @@ show_due(struct core *core)
 	enum show_reach how_far = show->due;
 	int64_t wait_ns = show->shown_ns + SHOW_SHARE * show->cost_ns -
 	    clock_ns(CLOCK_MONOTONIC);
-	int64_t cheap_ns = core->asked == 1 ? SHOW_ANSWER_NS : SHOW_CHEAP_NS;
+	int64_t cheap_ns = core->pending_commands == 1 ? SHOW_ANSWER_NS :
+	    SHOW_CHEAP_NS;
 	int64_t begin_ns;
 
 	if (how_far == SHOW_NOTHING || !core->sampled)

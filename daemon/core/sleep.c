@@ -242,7 +242,7 @@ is_routing(struct core *core)
 	const struct drover_queue_row *queue;
 	bool busy = false;
 
-	TABLE_IMAGE_EACH(queue, &core->own[DROVER_TABLE_QUEUE])
+	TABLE_IMAGE_EACH(queue, &core->local_rows[DROVER_TABLE_QUEUE])
 		busy |= queue->waiting + queue->in_flight > 0 ||
 		    queue->request_rate > 0;
 	TABLE_IMAGE_EACH(transfer, PUBLISHED(core, TRANSFER))

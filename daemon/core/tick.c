@@ -135,7 +135,7 @@ take_sample(struct core *core)
 	}
 	machine_conditions_update(&core->conditions, sample, &core->sink);
 	if (core->faults != NULL && !healing_is_drilled(core))
-		anomalies_sample(&core->unusual, sample,
+		anomalies_sample(&core->anomalies, sample,
 		    core->backends.statuses, core->backends.shown,
 		    core->config->detection.anomaly_sensitivity);
 	healing_sample(core);

@@ -102,7 +102,7 @@ set_node_row(struct core *core)
 		    core->config->node.mac);
 	row.severity = (uint8_t)worst_severity(core);
 	row_of_drain(&row, &core->shared);
-	image = &core->own[DROVER_TABLE_NODE];
+	image = &core->local_rows[DROVER_TABLE_NODE];
 	table_image_begin(image);
 	return table_image_name(image, row.name, &row);
 }
@@ -145,7 +145,7 @@ set_device_rows(struct core *core)
 	size_t i;
 	int error;
 
-	image = &core->own[DROVER_TABLE_DEVICE];
+	image = &core->local_rows[DROVER_TABLE_DEVICE];
 	table_image_begin(image);
 	error = 0;
 	for (i = 0; error == 0 && i < core->sample.device_count; i++)
@@ -188,7 +188,7 @@ keep_stored(struct drover_model_row *row, const struct drover_model_row *before)
  * models that appear or vanish with the backend emit no load or unload event.
  */
 int
-own_add_models(struct core *core, const struct backend_status *status,
+local_rows_add_models(struct core *core, const struct backend_status *status,
     const char *node, bool steady)
 {
 	struct table_image *image;
@@ -200,7 +200,7 @@ own_add_models(struct core *core, const struct backend_status *status,
 	size_t i;
 	int error;
 
-	image = &core->own[DROVER_TABLE_MODEL];
+	image = &core->local_rows[DROVER_TABLE_MODEL];
 	for (i = 0, error = 0; error == 0 && i < status->model_count; i++) {
 		model = &status->models[i];
 		snprintf(key, sizeof(key), "%s/%s", status->name, model->name);
@@ -252,8 +252,8 @@ set_backend_rows(struct core *core)
 	size_t i;
 	int error;
 
-	backends = &core->own[DROVER_TABLE_BACKEND];
-	models = &core->own[DROVER_TABLE_MODEL];
+	backends = &core->local_rows[DROVER_TABLE_BACKEND];
+	models = &core->local_rows[DROVER_TABLE_MODEL];
 	table_image_begin(backends);
 	table_image_begin(models);
 	for (i = 0, error = 0; error == 0 && i < core->backends.shown; i++) {
@@ -277,7 +277,7 @@ set_backend_rows(struct core *core)
 		describe_group(core, &row);
 		error = table_image_name(backends, row.name, &row);
 		if (error == 0)
-			error = own_add_models(core, status, core->name,
+			error = local_rows_add_models(core, status, core->name,
 			    steady);
 	}
 	if (error == 0)
@@ -295,7 +295,7 @@ set_process_rows(struct core *core)
 	size_t i;
 	int error;
 
-	image = &core->own[DROVER_TABLE_PROCESS];
+	image = &core->local_rows[DROVER_TABLE_PROCESS];
 	table_image_begin(image);
 	for (i = 0, error = 0; error == 0 && i < core->processes.count;
 	    i++) {
@@ -309,7 +309,7 @@ set_process_rows(struct core *core)
 static void
 fill_route_wanted(struct core *core)
 {
-	struct table_image *routes = &core->own[DROVER_TABLE_ROUTE];
+	struct table_image *routes = &core->local_rows[DROVER_TABLE_ROUTE];
 	const struct cluster_state *state = shared_current(&core->shared);
 	const struct row_placement *placement;
 	struct drover_route_row *row;
@@ -325,7 +325,7 @@ fill_route_wanted(struct core *core)
 static void
 fill_route_health(struct core *core)
 {
-	struct table_image *routes = &core->own[DROVER_TABLE_ROUTE];
+	struct table_image *routes = &core->local_rows[DROVER_TABLE_ROUTE];
 	struct drover_route_row *row;
 
 	if (core->faults == NULL)
@@ -336,7 +336,7 @@ fill_route_health(struct core *core)
 }
 
 int
-own_name(struct core *core)
+local_rows_build(struct core *core)
 {
 	int error = set_node_row(core);
 
@@ -347,14 +347,15 @@ own_name(struct core *core)
 	if (error == 0)
 		error = set_process_rows(core);
 	if (error == 0)
-		error = router_rows_name(core->own, &core->router,
+		error = router_rows_name(core->local_rows, &core->router,
 		    core->cluster.known.count + 1, core->publisher.tables);
-	tuner_apply_routing(core->tuner, &core->own[DROVER_TABLE_ROUTE]);
+	tuner_apply_routing(core->tuner, &core->local_rows[DROVER_TABLE_ROUTE]);
 	fill_route_health(core);
 	fill_route_wanted(core);
-	shares_fill_usage(&core->shares, &core->own[DROVER_TABLE_USAGE]);
+	shares_fill_usage(&core->shares, &core->local_rows[DROVER_TABLE_USAGE]);
 	if (error == 0)
-		error = shared_member_name(&core->own[DROVER_TABLE_MEMBER],
+		error =
+		    shared_member_name(&core->local_rows[DROVER_TABLE_MEMBER],
 		    &core->shared, core->log_bytes, core->state_bytes);
 	return error;
 }
