@@ -52,10 +52,11 @@ add_library(drover-core-parts STATIC
 	cluster/roles.c cluster/rosters.c cluster/steps.c cluster/tasks.c
 	cluster/usage_sync.c cluster/view.c
 
-	checks.c energy.c model_stores.c self_check.c
-	audit.c core.c drain_next.c endpoint.c healing.c hosts.c local_rows.c provider.c
-	provider_cluster.c provider_config.c provider_plans.c
-	provider_simulate.c show.c sleep.c tick.c)
+	api_endpoint.c audit.c checks.c detection.c drain_next.c energy.c
+	healing.c hosts.c model_stores.c self_check.c sleep.c
+
+	core.c local_rows.c modules.c provider.c provider_cluster.c
+	provider_config.c provider_plans.c provider_simulate.c show.c tick.c)
 target_link_libraries(drover-core-parts PUBLIC
 	drover-static drover-plan drover-effector-message drover-api
 	drover-cluster drover-collect drover-config drover-join-parts

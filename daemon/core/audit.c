@@ -1,4 +1,4 @@
-#include "lib/str.h"
+#include "core/audit.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -8,8 +8,8 @@
 #include <jansson.h>
 
 #include "api/passed.h"
-#include "core/core.h"
 #include "lib/json_writer.h"
+#include "lib/str.h"
 #include "process/log.h"
 #include "rules/line.h"
 
@@ -19,10 +19,10 @@
  * node's own log.
  */
 #define GIVE_UP_MS	3600000
-#define ACTS_MAX	64
+#define RECORDS_MAX	64
 
-struct audit_act {
-	struct audit_act	*next;
+struct audit_record {
+	struct audit_record	*next;
 	enum entry_kind		 kind;
 	struct peer		 peer;		/* VIA_SYSTEM if drover
 						   itself acted */
@@ -43,22 +43,22 @@ is_retryable(enum reply reply)
 
 /* Handle the reply for the first queued record. */
 static void
-handle_reply(struct core *core, enum reply reply)
+handle_reply(struct audit *audit, enum reply reply)
 {
-	struct audit_act *act = core->audited;
-	uint64_t now_ms = uv_now(&core->loop);
+	struct audit_record *record = audit->queue;
+	uint64_t now_ms = uv_now(audit->core->loop);
 
-	core->auditing = false;
-	core->audited_ms = now_ms;
+	audit->submitted = false;
+	audit->failed_ms = now_ms;
 	if (!reply_is_done((int)reply) && is_retryable(reply) &&
-	    now_ms - act->since_ms < GIVE_UP_MS)
+	    now_ms - record->since_ms < GIVE_UP_MS)
 		return;
 	if (!reply_is_done((int)reply))
 		log_warnx("cannot write \"%s\" to the audit log: %d %s",
-		    act->text, (int)reply, reply_find((int)reply)->text);
-	core->audited_ms = 0;
-	core->audited = act->next;
-	free(act);
+		    record->text, (int)reply, reply_find((int)reply)->text);
+	audit->failed_ms = 0;
+	audit->queue = record->next;
+	free(record);
 }
 
 static void
@@ -68,16 +68,18 @@ proposal_done(void *context, const struct rules_result *result)
 }
 
 static void
-propose_record(struct core *core, const struct audit_act *act)
+propose_record(struct audit *audit, const struct audit_record *record)
 {
-	struct entry entry = { .kind = (uint16_t)act->kind,
-		.request = act->request, .caller = peer_caller(&act->peer) };
+	const struct core_services *core = audit->core;
+	struct entry entry = { .kind = (uint16_t)record->kind,
+		.request = record->request,
+		    .caller = peer_caller(&record->peer) };
 
-	entry.measured_index = shared_applied(&core->shared);
-	entry.measured_ms = shared_time_ms(&core->shared);
+	entry.measured_index = shared_applied(core->shared);
+	entry.measured_ms = shared_time_ms(core->shared);
 	(void)entry_add_target(&entry, core->name);
-	(void)entry_add_text(&entry, ARGUMENT_TEXT, act->text);
-	shared_propose(&core->shared, &entry, proposal_done, core);
+	(void)entry_add_text(&entry, ARGUMENT_TEXT, record->text);
+	shared_propose(core->shared, &entry, proposal_done, audit);
 }
 
 static void
@@ -94,101 +96,111 @@ forward_done(void *context, enum reply reply, const void *bytes, size_t length)
 
 /* Forward the record to the leader.  drover's own actions have no caller. */
 static void
-forward_record(struct core *core, const struct audit_act *act)
+forward_record(struct audit *audit, const struct audit_record *record)
 {
-	json_t *body = json_pack("{s:s, s:s, s:i}", "request", act->request,
-	    "text", act->text, "kind", (int)act->kind);
+	json_t *body = json_pack("{s:s, s:s, s:i}", "request", record->request,
+	    "text", record->text, "kind", (int)record->kind);
 	void *bytes = NULL;
 	size_t length;
 
-	if (body != NULL && act->peer.via != VIA_SYSTEM)
+	if (body != NULL && record->peer.via != VIA_SYSTEM)
 		json_object_set_new(body, "caller", json_pack(
 		    "{s:o, s:o, s:i}", "name",
-		    json_string_lossy(act->peer.name), "origin",
-		    json_string_lossy(act->peer.origin), "via",
-		    (int)act->peer.via));
+		    json_string_lossy(record->peer.name), "origin",
+		    json_string_lossy(record->peer.origin), "via",
+		    (int)record->peer.via));
 	if (body != NULL && passed_request_make(REQUEST_POST,
 	    "/api/v1/cluster/audit", body, &bytes, &length) == 0)
-		cluster_forward_request(&core->cluster, API_SCOPE_LEADER, bytes,
-		    length, forward_done, core);
+		cluster_forward_request(audit->core->cluster, API_SCOPE_LEADER,
+		    bytes, length, forward_done, audit);
 	else
-		handle_reply(core, REPLY_BUSY);
+		handle_reply(audit, REPLY_BUSY);
 	json_decref(body);
 	free(bytes);
 }
 
-void
-audit_flush(struct core *core)
+static void
+audit_flush(void *state)
 {
-	uint64_t now_ms = uv_now(&core->loop);
+	struct audit *audit = state;
+	const struct core_services *core = audit->core;
+	uint64_t now_ms = uv_now(core->loop);
 
-	while (core->audited != NULL && !core->auditing &&
-	    (core->audited_ms == 0 || now_ms - core->audited_ms >= AGAIN_MS)) {
-		core->auditing = true;
-		if (cluster_forward_is_local(&core->cluster, API_SCOPE_LEADER))
-			propose_record(core, core->audited);
+	while (audit->queue != NULL && !audit->submitted &&
+	    (audit->failed_ms == 0 || now_ms - audit->failed_ms >= AGAIN_MS)) {
+		audit->submitted = true;
+		if (cluster_forward_is_local(core->cluster, API_SCOPE_LEADER))
+			propose_record(audit, audit->queue);
 		else
-			forward_record(core, core->audited);
+			forward_record(audit, audit->queue);
 	}
 }
 
 static bool
-is_kind_supported(struct core *core, enum entry_kind kind)
+is_kind_supported(const struct core_services *core, enum entry_kind kind)
 {
-	const struct cluster_state *shared = shared_current(&core->shared);
+	const struct cluster_state *shared = shared_current(core->shared);
 
 	return kind == ENTRY_CONFIG_RELOAD || (shared != NULL &&
 	    model_meta(shared)->feature_level >= kind_find(kind)->since);
 }
 
 void
-audit_add(struct core *core, enum entry_kind kind, const struct peer *peer,
+audit_add(struct audit *audit, enum entry_kind kind, const struct peer *peer,
     const char *text)
 {
-	struct audit_act *act, **at;
+	const struct core_services *core = audit->core;
+	struct audit_record *record, **at;
 	uint64_t number;
 	size_t count = 0;
 
 	/* Skip the record if older voters could not decode the entry. */
 	if (!is_kind_supported(core, kind))
 		return;
-	for (at = &core->audited; *at != NULL; at = &(*at)->next)
+	for (at = &audit->queue; *at != NULL; at = &(*at)->next)
 		count++;
-	if (count >= ACTS_MAX || (act = calloc(1, sizeof(*act))) == NULL) {
+	if (count >= RECORDS_MAX ||
+	    (record = calloc(1, sizeof(*record))) == NULL) {
 		log_warnx("cannot queue \"%s\" for the audit log", text);
 		return;
 	}
-	act->kind = kind;
-	act->peer = (struct peer){ .role = ROLE_SYSTEM, .via = VIA_SYSTEM };
-	snprintf(act->peer.name, sizeof(act->peer.name), "drover/%.57s",
+	record->kind = kind;
+	record->peer = (struct peer){ .role = ROLE_SYSTEM, .via = VIA_SYSTEM };
+	snprintf(record->peer.name, sizeof(record->peer.name), "drover/%.57s",
 	    core->name);
 	if (peer != NULL)
-		act->peer = *peer;
+		record->peer = *peer;
 	/* Use a random ID, because a repeated ID marks a retry. */
 	if (getrandom(&number, sizeof(number), GRND_NONBLOCK) < 0)
 		number = uv_hrtime();
-	snprintf(act->request, sizeof(act->request), "%.20s.%016" PRIx64,
+	snprintf(record->request, sizeof(record->request), "%.20s.%016" PRIx64,
 	    core->name, number);
-	str_copy(act->text, sizeof(act->text), text);
+	str_copy(record->text, sizeof(record->text), text);
 	/*
 	 * An entry must contain a valid line of text, or it is rejected and the
 	 * record is lost.
 	 */
-	line_make(act->text);
-	act->since_ms = uv_now(&core->loop);
-	*at = act;
-	audit_flush(core);
+	line_make(record->text);
+	record->since_ms = uv_now(core->loop);
+	*at = record;
+	audit_flush(audit);
 }
 
-void
-audit_free(struct core *core)
+static void
+audit_free(void *state)
 {
-	struct audit_act *act;
+	struct audit *audit = state;
+	struct audit_record *record;
 
-	while ((act = core->audited) != NULL) {
+	while ((record = audit->queue) != NULL) {
 		log_warnx("exiting before \"%s\" was written to the audit log",
-		    act->text);
-		core->audited = act->next;
-		free(act);
+		    record->text);
+		audit->queue = record->next;
+		free(record);
 	}
 }
+
+const struct core_module audit_module = {
+	.tick = audit_flush,
+	.free = audit_free,
+};

@@ -1,39 +1,23 @@
-/*
- * Runs the site's check scripts, which follow the conventions of Nagios
- * plugins, and raises faults from their results; see drover-checks(7).
- */
+#include "core/checks.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <stdlib.h>
 
-#include "core/core.h"
 #include "core/faults/spawn.h"
 #include "effector/hook.h"
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/time_scale.h"
 
-#define CHECKS_MAX	64
 /* A restarted router counts as failing until it has run for this long. */
 #define ROUTER_STABLE_MS	policy_time(10000)
 #define ROUTER_DOWN_MS		policy_time(20000)
 /* Hidden files, and the copies that editors and package managers leave. */
 #define IGNORED		"@([.#]*|*~|*.@(bak|orig|old|save|sw?|disabled|" \
 			"dpkg-*|ucf-*|rpm@(new|save|orig)))"
-
-static struct check {
-	char		 device[TARGET_BYTES];	/* "" if the entry is free */
-	char		 text[256];		/* "" if the result is OK */
-	bool		 critical;
-	struct spawn	*spawn;			/* NULL if not running */
-	uint64_t	 listed_ms;		/* last scan that found it */
-	uint64_t	 started_ms;
-} checks[CHECKS_MAX];
-static const char	*problem;		/* with the directory */
-static uint64_t		 scanned_ms;
-static uint64_t		 router_ok_ms;	/* when it was last healthy */
 
 static void
 on_result(void *context, int status, const char *output)
@@ -57,17 +41,18 @@ on_result(void *context, int status, const char *output)
 }
 
 static struct check *
-find_check(const char *device)
+find_check(struct checks *checks, const char *device)
 {
 	for (size_t i = 0; i < CHECKS_MAX; i++)
-		if (strcmp(checks[i].device, device) == 0)
-			return &checks[i];
+		if (strcmp(checks->list[i].device, device) == 0)
+			return &checks->list[i];
 	return NULL;
 }
 
 static void
-start_check(struct core *core, const char *name)
+start_check(struct checks *checks, const char *name)
 {
+	const struct core_services *core = checks->core;
 	char path[PATH_MAX], device[TARGET_BYTES], why[257] = "", start[3];
 	int error = hook_find(core->config->checks.directory, name, false, path,
 	    sizeof(path), why);
@@ -79,37 +64,58 @@ start_check(struct core *core, const char *name)
 	    strcmp(start, "#!") != 0)
 		return;
 	snprintf(device, sizeof(device), "check/%.58s", name);
-	if ((check = find_check(device)) == NULL &&
-	    (check = find_check("")) == NULL) {
-		problem = "more than 64 checks";
+	if ((check = find_check(checks, device)) == NULL &&
+	    (check = find_check(checks, "")) == NULL) {
+		checks->problem = "more than 64 checks";
 		return;
 	}
 	strcpy(check->device, device);
-	check->listed_ms = scanned_ms;
+	check->listed_ms = checks->scanned_ms;
 	if (check->spawn != NULL)
 		return;
-	check->started_ms = scanned_ms;
+	check->started_ms = checks->scanned_ms;
 	if (error != 0)
 		on_result(check, 3, why[0] != '\0' ? why : strerror(-error));
-	else if ((check->spawn = spawn_capture(&core->loop,
+	else if ((check->spawn = spawn_capture(core->loop,
 	    (char *[]){ path, NULL }, on_result, check, &error)) == NULL)
 		on_result(check, 3, error != -ENOENT ? strerror(-error) :
 		    "cannot find the interpreter; check the #! line, and "
 		    "remove any DOS line endings");
 }
 
+static void
+scan_directory(struct checks *checks, uint64_t now_ms)
+{
+	DIR *directory = opendir(checks->core->config->checks.directory);
+	const struct dirent *file;
+
+	checks->scanned_ms = now_ms;
+	checks->problem = NULL;
+	if (directory == NULL) {
+		if (errno != ENOENT)
+			checks->problem = strerror(errno);
+		return;
+	}
+	while ((file = readdir(directory)) != NULL)
+		if (fnmatch(IGNORED, file->d_name, FNM_EXTMATCH) != 0)
+			start_check(checks, file->d_name);
+	closedir(directory);
+}
+
 /* The built-in check reports a router that restarting does not repair. */
 static void
-check_router(struct core *core, const struct child_status *router)
+check_router(struct checks *checks, const struct child_status *router)
 {
+	const struct core_services *core = checks->core;
 	char text[256];
 
-	if (router_ok_ms == 0 || router->message[0] == '\0' ||
+	if (checks->router_ok_ms == 0 || router->message[0] == '\0' ||
 	    (router->state == DROVER_PROCESS_STATE_UP &&
 	    llabs(clock_ns(CLOCK_REALTIME) - router->started_ns) >=
 	    ROUTER_STABLE_MS * NS_PER_MS))
-		router_ok_ms = uv_now(&core->loop);
-	if ((int64_t)(uv_now(&core->loop) - router_ok_ms) < ROUTER_DOWN_MS)
+		checks->router_ok_ms = uv_now(core->loop);
+	if ((int64_t)(uv_now(core->loop) - checks->router_ok_ms) <
+	    ROUTER_DOWN_MS)
 		return;
 	snprintf(text, sizeof(text), "the router is down or keeps "
 	    "exiting: %s", router->message);
@@ -117,31 +123,22 @@ check_router(struct core *core, const struct child_status *router)
 	    "process/router", text);
 }
 
-void
-checks_poll(struct core *core)
+static void
+checks_poll(void *state)
 {
+	struct checks *checks = state;
+	const struct core_services *core = checks->core;
 	const struct config *config = core->config;
-	uint64_t now_ms = uv_now(&core->loop);
-	const struct dirent *file;
+	uint64_t now_ms = uv_now(core->loop);
 	struct check *check;
 	char text[256];
-	DIR *directory;
 
-	if (scanned_ms == 0 ||
-	    now_ms - scanned_ms >= config->checks.interval_ms) {
-		scanned_ms = now_ms;
-		directory = opendir(config->checks.directory);
-		problem = directory == NULL && errno != ENOENT ?
-		    strerror(errno) : NULL;
-		while (directory != NULL && (file = readdir(directory)) != NULL)
-			if (fnmatch(IGNORED, file->d_name, FNM_EXTMATCH) != 0)
-				start_check(core, file->d_name);
-		if (directory != NULL)
-			closedir(directory);
-	}
-	for (check = checks; check < checks + CHECKS_MAX; check++) {
+	if (checks->scanned_ms == 0 ||
+	    now_ms - checks->scanned_ms >= config->checks.interval_ms)
+		scan_directory(checks, now_ms);
+	for (check = checks->list; check < checks->list + CHECKS_MAX; check++) {
 		if (check->device[0] != '\0' &&
-		    check->listed_ms != scanned_ms) {
+		    check->listed_ms != checks->scanned_ms) {
 			spawn_kill(check->spawn);
 			*check = (struct check){ .spawn = NULL };
 		} else if (check->spawn != NULL &&
@@ -155,22 +152,30 @@ checks_poll(struct core *core)
 			    FAULT_CHECK_CRITICAL : FAULT_CHECK_WARNING, NULL,
 			    check->device, check->text);
 	}
-	if (problem != NULL) {
+	if (checks->problem != NULL) {
 		snprintf(text, sizeof(text), "UNKNOWN: %.100s: %s",
-		    config->checks.directory, problem);
+		    config->checks.directory, checks->problem);
 		faults_confirm(core->faults, FAULT_CHECK_WARNING, NULL,
 		    "checks", text);
 	}
-	for (size_t i = 0; i < core->processes.count; i++)
-		if (!strcmp(core->processes.process[i].status.name, "router"))
-			check_router(core, &core->processes.process[i].status);
+	for (size_t i = 0; i < core->processes->count; i++)
+		if (!strcmp(core->processes->process[i].status.name, "router"))
+			check_router(checks,
+			    &core->processes->process[i].status);
 	faults_sweep(core->faults, FAULT_CHECK_WARNING);
 	faults_sweep(core->faults, FAULT_CHECK_CRITICAL);
 }
 
-void
-checks_stop(void)
+static void
+checks_stop(void *state)
 {
+	struct checks *checks = state;
+
 	for (size_t i = 0; i < CHECKS_MAX; i++)
-		spawn_kill(checks[i].spawn);
+		spawn_kill(checks->list[i].spawn);
 }
+
+const struct core_module checks_module = {
+	.detect = checks_poll,
+	.stop = checks_stop,
+};

@@ -8,6 +8,8 @@
 #include <unistd.h>
 
 #include "core/core.h"
+#include "core/provider.h"
+#include "core/tick.h"
 #include "join/settle.h"
 #include "lib/clock.h"
 #include "process/grant.h"
@@ -20,6 +22,8 @@
 #define LOOK_MS		SHARED_COMMIT_MS
 /* Time allowed for a leadership transfer, out of the parent's CHILD_STOP_MS. */
 #define HAND_OVER_MS	700
+
+static void	core_poll_soon(void *context);
 
 static void
 publish_event(struct core *core, enum event_id id, const char *object,
@@ -65,9 +69,9 @@ heart_fired(uv_timer_t *timer)
 	 * Use the elapsed time, so that a stalled core sends a heartbeat as
 	 * soon as it resumes.
 	 */
-	if (now_ms - core->signed_ms <= CHILD_SIGN_MS - HEARTBEAT_MS)
+	if (now_ms - core->heartbeat_ms <= CHILD_SIGN_MS - HEARTBEAT_MS)
 		return;
-	core->signed_ms = now_ms;
+	core->heartbeat_ms = now_ms;
 	(void)child_ready();
 }
 
@@ -155,11 +159,7 @@ configuration_changed(void *context)
 	log_level_set((enum log_level)config->log.level);
 	core_schedule_tick(core, config->collect.interval_ms);
 	backends_pace(&core->backends, config);
-	core->hosts.reloaded = core->hosts.count > 0;
-	if (core->faults != NULL)
-		faults_set_interval(core->faults,
-		    (int64_t)config->collect.interval_ms);
-	endpoint_renew(core);
+	modules_reload(&core->modules);
 }
 
 /* Called before a reloaded configuration becomes active. */
@@ -167,7 +167,9 @@ static int
 prepare_configuration(void *context, const struct config *config,
     char detail[RELOAD_DETAIL_BYTES])
 {
-	return endpoint_move(context, config, detail);
+	struct core *core = context;
+
+	return api_endpoint_move(&core->modules.api_endpoint, config, detail);
 }
 
 /* Ask the parent to reload the other processes, unless SIGHUP has done so. */
@@ -176,14 +178,16 @@ configuration_settled(void *context)
 {
 	const struct core *core = context;
 
-	if (!core->hung_up)
+	if (!core->in_sighup)
 		(void)child_ask_reload();
 }
 
 static void
 configuration_undone(void *context)
 {
-	audit_add(context, ENTRY_CONFIG_RELOAD, NULL,
+	struct core *core = context;
+
+	audit_add(&core->modules.audit, ENTRY_CONFIG_RELOAD, NULL,
 	    "the change was not confirmed in time and was rolled back");
 }
 
@@ -201,9 +205,9 @@ reload_requested(uv_signal_t *signal, int number)
 	struct core *core = signal->data;
 
 	(void)number;
-	core->hung_up = true;
+	core->in_sighup = true;
 	reload_by_signal(core);
-	core->hung_up = false;
+	core->in_sighup = false;
 }
 
 static void
@@ -295,9 +299,9 @@ later_fired(uv_timer_t *timer)
 static void
 schedule_check(struct core *core, uint64_t ms)
 {
-	if (ms > 0 && (!uv_is_active((uv_handle_t *)&core->later) ||
-	    uv_timer_get_due_in(&core->later) > ms))
-		uv_timer_start(&core->later, later_fired, ms, 0);
+	if (ms > 0 && (!uv_is_active((uv_handle_t *)&core->work.later) ||
+	    uv_timer_get_due_in(&core->work.later) > ms))
+		uv_timer_start(&core->work.later, later_fired, ms, 0);
 }
 
 void
@@ -311,15 +315,15 @@ run_pending_work(uv_check_t *check)
 {
 	struct core *core = check->data;
 
-	uv_check_stop(&core->applied);
-	uv_idle_stop(&core->awake);
-	core->looked_ms = uv_now(&core->loop);
+	uv_check_stop(&core->work.check);
+	uv_idle_stop(&core->work.awake);
+	core->work.ran_ms = uv_now(&core->loop);
 	reload_settings(&core->reload);
 	core_show_applied(core);
 	schedule_check(core, (uint64_t)show_send(core));
 	/* Start the next task, finding or step without waiting for a tick. */
 	cluster_tasks(&core->cluster);
-	healing_poll(core);
+	modules_poll(&core->modules);
 }
 
 /* An active idle handle keeps the loop from blocking. */
@@ -329,13 +333,14 @@ stay_awake(uv_idle_t *idle)
 	(void)idle;
 }
 
-void
+/* Schedule the pending work for the next iteration of the loop. */
+static void
 core_poll_soon(void *context)
 {
 	struct core *core = context;
 
-	uv_check_start(&core->applied, run_pending_work);
-	uv_idle_start(&core->awake, stay_awake);
+	uv_check_start(&core->work.check, run_pending_work);
+	uv_idle_start(&core->work.awake, stay_awake);
 }
 
 /*
@@ -347,7 +352,7 @@ static void
 shared_changed(void *context)
 {
 	struct core *core = context;
-	uint64_t since_ms = uv_now(&core->loop) - core->looked_ms;
+	uint64_t since_ms = uv_now(&core->loop) - core->work.ran_ms;
 
 	if (core->show.due < SHOW_ROWS)
 		core->show.due = SHOW_ROWS;
@@ -404,10 +409,10 @@ start_cluster(struct core *core)
 	cluster->sample = &core->sample;
 	cluster->replicas = &core->replicas;
 	cluster->tasks = &core->tasks;
-	cluster->route = &core->route;
-	cluster->faults = core->faults;
-	cluster->watch = core->reconciler;
-	cluster->unusual = &core->anomalies;
+	cluster->route = &core->modules.healing.route;
+	cluster->faults = core->services.faults;
+	cluster->watch = core->modules.healing.reconciler;
+	cluster->unusual = &core->modules.detection.anomalies;
 	cluster->sink = &core->sink;
 	cluster->applied_sink = &core->applied_sink;
 	cluster->end = schedule_stop;
@@ -416,23 +421,61 @@ start_cluster(struct core *core)
 	cluster_start(cluster);
 }
 
+static void
+init_pending_work(struct core *core)
+{
+	uv_check_init(&core->loop, &core->work.check);
+	uv_idle_init(&core->loop, &core->work.awake);
+	uv_timer_init(&core->loop, &core->work.later);
+	core->work.check.data = core;
+	core->work.later.data = core;
+}
+
+static int
+start_modules(struct core *core)
+{
+	const char *failed = "detectors";
+	int error = -ENOMEM;
+
+	core->services = (struct core_services){
+		.loop = &core->loop,
+		.options = &core->options,
+		.config = core->config,
+		.name = core->name,
+		.sink = &core->sink,
+		.poll_soon = core_poll_soon,
+		.context = core,
+		.collector = core->collector,
+		.sample = &core->sample,
+		.backends = &core->backends,
+		.gpus = &core->gpus,
+		.router = &core->router,
+		.processes = &core->processes,
+		.faults = faults_new(core->name),
+		.local_rows = core->local_rows,
+		.published = core->publisher.tables,
+		.shared = &core->shared,
+		.cluster = &core->cluster,
+		.healing = &core->modules.healing,
+		.hosts = &core->modules.hosts,
+		.self_check = &core->modules.self_check,
+		.sleep = &core->modules.sleep,
+	};
+	if (core->services.faults != NULL)
+		error = modules_start(&core->modules, &core->services, &failed);
+	if (error != 0)
+		report_startup_error(failed, strerror(-error));
+	return error;
+}
+
 /* The core continues to monitor even if the shared state is unavailable. */
 static void
 prepare_shared(struct core *core)
 {
 	int error;
 
-	uv_check_init(&core->loop, &core->applied);
-	uv_idle_init(&core->loop, &core->awake);
-	uv_timer_init(&core->loop, &core->later);
-	core->applied.data = core;
-	core->later.data = core;
 	leader_tasks_init(&core->tasks, &core->shared, core->name,
 	    core_poll_soon, core);
-	healing_start(core);
-	anomalies_start(&core->anomalies, &core->loop, core->name,
-	    core->options.state_directory,
-	    &(struct finding_sink){ faults_add_finding, core->faults });
 	log_reader_start(&core->logs, &core->loop,
 	    core->options.runtime_directory);
 	core->shared = (struct shared){
@@ -510,6 +553,7 @@ complete_join(struct core *core)
 static int
 start_core(struct core *core, struct reload_text *text)
 {
+	struct api_provider provider;
 	int error;
 
 	config_node_name(core->config, core->name);
@@ -542,13 +586,18 @@ start_core(struct core *core, struct reload_text *text)
 	event_emit(&core->sink, EVENT_CORE_START, "process/core",
 	    "droverd %s, %s", DROVER_VERSION, core->system);
 	start_reload(core, text);
+	init_pending_work(core);
+	error = start_modules(core);
+	if (error != 0)
+		return error;
 	prepare_shared(core);
 	publish_and_open_log(core);
 	if (core->reload.found == RELOAD_KEPT_TAKEN)
-		audit_add(core, ENTRY_CONFIG_RELOAD, NULL,
+		audit_add(&core->modules.audit, ENTRY_CONFIG_RELOAD, NULL,
 		    "the change was not confirmed before a restart and was "
 		    "rolled back");
-	endpoint_start(core);
+	provider = provider_of(core);
+	api_endpoint_open(&core->modules.api_endpoint, &provider);
 	if (core->has_parent) {
 		uv_poll_init(&core->loop, &core->control, CHILD_CONTROL_FD);
 		core->control.data = core;
@@ -578,24 +627,22 @@ shut_down_core(struct core *core)
 	close_handle(&core->terminate);
 	close_handle(&core->interrupt);
 	close_handle(&core->hangup);
-	close_handle(&core->applied);
-	close_handle(&core->awake);
-	close_handle(&core->later);
+	close_handle(&core->work.check);
+	close_handle(&core->work.awake);
+	close_handle(&core->work.later);
 	feed_stop(&core->feed);
 	reload_stop(&core->reload);
-	healing_stop(core);
-	anomalies_stop(&core->anomalies);
+	/* The routers keep using the last rows, so those must be complete. */
+	core->show.enabled = false;
+	modules_stop(&core->modules);
 	core->cluster.unusual = NULL;
 	/* Stop before the API, so that pending proposals get a response. */
 	shared_stop(&core->shared);
-	backends_stop(&core->hosts);
-	free(core->hosts_config.backends);
-	energy_finish(core);
 	/* Pending container queries refer to the backends. */
 	log_reader_stop(&core->logs);
 	backends_stop(&core->backends);
 	usage_sync_stop(core->cluster.usage);
-	api_stop(core->api);
+	api_stop(core->modules.api_endpoint.api);
 	cluster_say_goodbye(&core->cluster);
 	/* Keep the links up until the log is closed. */
 	while (core->shared.consensus != NULL)
@@ -603,11 +650,11 @@ shut_down_core(struct core *core)
 	cluster_stop(&core->cluster);
 	uv_run(&core->loop, UV_RUN_DEFAULT);
 	uv_loop_close(&core->loop);
-	audit_free(core);
 	usage_sync_free(core->cluster.usage);
 	cluster_free(&core->cluster);
 	shared_free(&core->shared);
-	healing_free(core);
+	modules_free(&core->modules);
+	faults_free(core->services.faults);
 	reload_free(&core->reload);
 	feed_free(&core->feed);
 	publisher_close(&core->publisher);
@@ -626,6 +673,7 @@ int
 core_run(const struct child_options *options, struct config *config,
     struct reload_text *text)
 {
+	/* This is static, because a blocked thread may outlive the call. */
 	static struct core core;
 	int error;
 

@@ -1,16 +1,15 @@
-/*
- * Continues a waiting drain with the next zone (see rules/drains.h), once the
- * models that have a placement have moved off that zone.
- */
+#include "core/drain_next.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "core/core.h"
+#include "core/healing.h"
 #include "core/serving/serving.h"
 #include "process/log.h"
 #include "rules/drains.h"
+#include "rules/kind.h"
 
 /* Zones to try per check.  Each attempt examines all models. */
 #define TRIES_MAX	8
@@ -18,25 +17,26 @@
 static void
 proposal_done(void *context, const struct rules_result *result)
 {
-	struct core *core = context;
+	struct drain_next *next = context;
 
-	core->drain_next = false;
+	next->proposed = false;
 	if (!reply_is_done(result->reply))
-		log_debug("%s: %d %s", core->name, result->reply,
+		log_debug("%s: %d %s", next->core->name, result->reply,
 		    reply_find(result->reply)->text);
 }
 
 static void
-propose_entry(struct core *core, struct entry *entry)
+propose_entry(struct drain_next *next, struct entry *entry)
 {
+	const struct core_services *core = next->core;
 	char request[ENTRY_NAME_MAX + 1];
 
 	snprintf(request, sizeof(request), "drain.%" PRId64 ".%d",
-	    shared_applied(&core->shared), (int)getpid());
+	    shared_applied(core->shared), (int)getpid());
 	entry->request = request;
-	core->drain_next = true;
-	shared_propose_own(&core->shared, core->name, entry, proposal_done,
-	    core);
+	next->proposed = true;
+	shared_propose_own(core->shared, core->name, entry, proposal_done,
+	    next);
 }
 
 /*
@@ -46,11 +46,12 @@ propose_entry(struct core *core, struct entry *entry)
  * while a model is being moved off this one.
  */
 static bool
-try_zone(struct core *core, const struct cluster_state *model,
+try_zone(struct drain_next *next, const struct cluster_state *model,
     const struct row_node *first)
 {
+	const struct core_services *core = next->core;
 	struct entry entry = { .kind = ENTRY_DRAIN_NEXT };
-	struct serving serving = core->healer.rows;
+	struct serving serving = core->healing->healer.rows;
 	struct serving_model *models = NULL;
 	bool last = false, moves = false;
 	int count, i;
@@ -58,7 +59,8 @@ try_zone(struct core *core, const struct cluster_state *model,
 	serving.shared = model;
 	entry.target_count = (uint8_t)drains_next(model, first, entry.targets,
 	    ENTRY_TARGETS_MAX);
-	count = placer_preview_drain(core->placer, &core->healer, &serving,
+	count = placer_preview_drain(core->healing->placer,
+	    &core->healing->healer, &serving,
 	    entry.targets, entry.target_count, &models);
 	for (i = 0; i < count; i++) {
 		last |= serving_is_last(&models[i]);
@@ -67,23 +69,29 @@ try_zone(struct core *core, const struct cluster_state *model,
 	if (count >= 0 && !last && !moves) {
 		serving_facts(models, (size_t)count, &entry);
 		/* The entry is encoded before this returns. */
-		propose_entry(core, &entry);
+		propose_entry(next, &entry);
 	}
 	free(models);
 	return moves && !last;
 }
 
-void
-drain_next_poll(struct core *core)
+static void
+drain_next_poll(void *state)
 {
-	const struct cluster_state *model = shared_current(&core->shared);
+	struct drain_next *next = state;
+	const struct core_services *core = next->core;
+	const struct cluster_state *model = shared_current(core->shared);
 	const struct row_node *first = NULL;
 	int tries = 0;
 
-	if (model == NULL || core->drain_next || !shared_leads(&core->shared))
+	if (model == NULL || next->proposed || !shared_leads(core->shared))
 		return;
 	do
 		first = drains_first(model, first);
-	while (first != NULL && try_zone(core, model, first) &&
+	while (first != NULL && try_zone(next, model, first) &&
 	    ++tries < TRIES_MAX);
 }
+
+const struct core_module drain_next_module = {
+	.tick = drain_next_poll,
+};

@@ -1,9 +1,5 @@
-/*
- * Integrates the power of this node's GPUs, and divides the energy among the
- * requests that its backends were serving at the time.  The result joins the
- * routers' counters in the usage spool; see drover-usage(7).
- */
-#include "core/core.h"
+#include "core/energy.h"
+
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/json_get.h"
@@ -20,30 +16,27 @@
 /* If at least this many finished requests are listed, some may be missing. */
 #define FINISHED_MANY	250
 
-static struct energy_window {
-	int64_t	from_ns, to_ns;		/* UNIX time */
-	double	joules;
-} previous, current;
-static json_t	*records;		/* not written yet, or NULL */
-static int64_t	 due_ns;		/* when to write them */
-
 static void
-add_energy(const char *key, const char *model, double joules, int64_t delay_s)
+add_energy(struct energy *energy, const char *key, const char *model,
+    double joules, int64_t delay_s)
 {
 	char id[256], shortened[MODEL_NAME_BYTES];
 	size_t length = model_name_key(&model, shortened);
-	int64_t day = utc_day(previous.to_ns);
+	json_int_t millijoules = llround(joules * 1000);
+	int64_t day = utc_day(energy->previous.to_ns);
 
-	if (records == NULL) {
-		records = json_object();
-		due_ns = INT64_MAX;
+	if (energy->records == NULL) {
+		energy->records = json_object();
+		energy->due_ns = INT64_MAX;
 	}
 	snprintf(id, sizeof(id), "%lld %s\n%s", (long long)day, key, model);
-	json_object_set_new(records, id, json_pack("{s:I, s:s, s:s%, "
-	    "s:I}", "day", (json_int_t)day, "key", key, "model", model, length,
-	    "energy_mj", json_get_integer(json_object_get(records, id),
-	    "energy_mj") + llround(joules * 1000)));
-	due_ns = MIN(due_ns, previous.to_ns + delay_s * NS_PER_S);
+	millijoules += json_get_integer(json_object_get(energy->records, id),
+	    "energy_mj");
+	json_object_set_new(energy->records, id, json_pack(
+	    "{s:I, s:s, s:s%, s:I}", "day", (json_int_t)day, "key", key,
+	    "model", model, length, "energy_mj", millijoules));
+	energy->due_ns = MIN(energy->due_ns,
+	    energy->previous.to_ns + delay_s * NS_PER_S);
 }
 
 static int64_t
@@ -54,15 +47,15 @@ get_end_ns(const struct drover_request_row *request)
 
 /* Return how long a local server worked on the request within a window. */
 static double
-get_overlap_ns(const struct core *core,
+get_overlap_ns(const struct core_services *core,
     const struct drover_request_row *request, struct energy_window window)
 {
 	int64_t ns = MIN(get_end_ns(request), window.to_ns) - MAX(
 	    request->started + llround(request->wait * 1e6), window.from_ns);
 
-	for (size_t i = 0; ns > 0 && i < core->backends.shown; i++)
-		if (core->backends.statuses[i].listens &&
-		    strcmp(core->backends.statuses[i].name,
+	for (size_t i = 0; ns > 0 && i < core->backends->shown; i++)
+		if (core->backends->statuses[i].listens &&
+		    strcmp(core->backends->statuses[i].name,
 		    request->backend) == 0 &&
 		    strcmp(core->name, request->backend_node) == 0)
 			return (double)ns;
@@ -70,11 +63,12 @@ get_overlap_ns(const struct core *core,
 }
 
 static void
-attribute_window(const struct core *core)
+attribute_window(struct energy *energy)
 {
+	const struct core_services *core = energy->core;
 	const struct table_rows *rows =
-	    &core->router.tables[ROUTER_TABLE_REQUEST];
-	struct energy_window window = previous;
+	    &core->router->tables[ROUTER_TABLE_REQUEST];
+	struct energy_window window = energy->previous;
 	const struct drover_request_row *row;
 	int64_t oldest_ns = INT64_MAX;
 	double total = 0, overlap;
@@ -94,67 +88,78 @@ attribute_window(const struct core *core)
 		total += get_overlap_ns(core, row, window);
 	for (i = 0; (row = table_rows_at(rows, i)) != NULL; i++)
 		if ((overlap = get_overlap_ns(core, row, window)) > 0)
-			add_energy(row->key, row->model,
+			add_energy(energy, row->key, row->model,
 			    window.joules * overlap / total, 5);
 	if (total == 0)
-		add_energy("(none)", "(none)", window.joules, 600);
+		add_energy(energy, "(none)", "(none)", window.joules, 600);
 }
 
 static void
-end_window(const struct core *core)
+end_window(struct energy *energy)
 {
-	if (previous.joules > 0)
-		attribute_window(core);
-	previous = current;
-	current = (struct energy_window){ current.to_ns, current.to_ns, 0 };
+	if (energy->previous.joules > 0)
+		attribute_window(energy);
+	energy->previous = energy->current;
+	energy->current.from_ns = energy->current.to_ns;
+	energy->current.joules = 0;
 }
 
 /* After a failure, the records are kept for the next attempt. */
 static void
-write_records(const struct core *core)
+write_records(struct energy *energy)
 {
 	json_t *list = json_array(), *record;
 	char path[PATH_MAX], *text;
 	const char *id;
 
-	json_object_foreach(records, id, record)
+	json_object_foreach(energy->records, id, record)
 		json_array_append(list, record);
 	text = json_dumps(list, JSON_COMPACT);
 	snprintf(path, sizeof(path), "%.4000s/" GRANT_USAGE "/%lld-energy.json",
-	    core->options.state_directory, (long long)clock_ns(CLOCK_REALTIME));
+	    energy->core->options->state_directory,
+	    (long long)clock_ns(CLOCK_REALTIME));
 	if (text != NULL && file_replace(path, 0600, &(struct file_piece){ text,
 	    strlen(text) }, 1, FILE_UNSYNCED) == 0) {
-		json_decref(records);
-		records = NULL;
+		json_decref(energy->records);
+		energy->records = NULL;
 	}
 	json_decref(list);
 	free(text);
 }
 
-void
-energy_sample(const struct core *core)
+static void
+energy_sample(void *state)
 {
-	int64_t now_ns = core->sample.wall_ns;
-	int64_t elapsed_ns = now_ns - current.to_ns;
+	struct energy *energy = state;
+	const struct core_services *core = energy->core;
+	int64_t now_ns = core->sample->wall_ns;
+	int64_t elapsed_ns = now_ns - energy->current.to_ns;
 	/* The power is unknown across a suspend or a step of the clock. */
 	bool gap = elapsed_ns < 0 || elapsed_ns > 5 * NS_PER_S +
 	    (int64_t)core->config->collect.interval_ms * 1000000;
 
-	for (size_t i = 0; !gap && i < core->gpus.count; i++)
-		current.joules += (double)elapsed_ns / 1e9 *
-		    fmax(core->gpus.gpus[i].value[DEVICE_METRIC_power], 0);
-	current.to_ns = now_ns;
-	if (gap || now_ns - current.from_ns >= WINDOW_NS)
-		end_window(core);
-	if (records != NULL && (gap || now_ns >= due_ns))
-		write_records(core);
+	for (size_t i = 0; !gap && i < core->gpus->count; i++)
+		energy->current.joules += (double)elapsed_ns / 1e9 *
+		    fmax(core->gpus->gpus[i].value[DEVICE_METRIC_power], 0);
+	energy->current.to_ns = now_ns;
+	if (gap || now_ns - energy->current.from_ns >= WINDOW_NS)
+		end_window(energy);
+	if (energy->records != NULL && (gap || now_ns >= energy->due_ns))
+		write_records(energy);
 }
 
-void
-energy_finish(const struct core *core)
+static void
+energy_finish(void *state)
 {
-	end_window(core);
-	end_window(core);
-	if (records != NULL)
-		write_records(core);
+	struct energy *energy = state;
+
+	end_window(energy);
+	end_window(energy);
+	if (energy->records != NULL)
+		write_records(energy);
 }
+
+const struct core_module energy_module = {
+	.sample = energy_sample,
+	.stop = energy_finish,
+};

@@ -1,87 +1,101 @@
-/*
- * Connects the detectors, findings, plans and steps:
- *
- *	sample -> faults -> reconciler -> shared state -> healer -> step_route
- */
+#include "core/healing.h"
+
+#include <errno.h>
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "core/core.h"
-#include "core/faults/inspection.h"
 #include "core/heal/settle.h"
 #include "core/notify/notify.h"
 #include "core/self_check.h"
+#include "core/sleep.h"
 #include "plan/trial.h"
 #include "rules/plan_work.h"
 
 static int64_t
-now_ms(const struct core *core)
+now_ms(const struct core_services *core)
 {
-	return core->sample.boottime_ns / 1000000;
+	return core->sample->boottime_ns / 1000000;
+}
+
+static void
+poll_soon(void *context)
+{
+	const struct healing *healing = context;
+
+	healing->core->poll_soon(healing->core->context);
+}
+
+static void
+on_task_done(void *context, const struct effector_message *result)
+{
+	const struct healing *healing = context;
+
+	sleep_task_done(healing->core->sleep, result);
 }
 
 static int64_t
 room_milli(void *context, int64_t class, const char *target)
 {
-	const struct core *core = context;
+	struct healing *healing = context;
 
-	return healer_room_milli(&core->healer, class, target);
+	return healer_room_milli(&healing->healer, class, target);
 }
 
 static bool
 is_disproved(void *context, const struct row_fault *fault)
 {
-	const struct core *core = context;
+	struct healing *healing = context;
 
-	return healer_disproves(&core->healer, fault);
+	return healer_disproves(&healing->healer, fault);
 }
 
 static bool
 is_cleared(void *context, const struct row_fault *fault)
 {
-	const struct core *core = context;
+	struct healing *healing = context;
+	const struct core_services *core = healing->core;
 
-	return core->reconciler != NULL &&
-	    reconcile_is_cleared(core->reconciler,
-	    shared_current(&core->shared), fault, now_ms(core));
+	return reconcile_is_cleared(healing->reconciler,
+	    shared_current(core->shared), fault, now_ms(core));
 }
 
 static void
 send_step(void *context, const char *node,
     const struct effector_message *message)
 {
-	struct core *core = context;
+	struct healing *healing = context;
 
-	step_route_send(&core->route, node, message);
+	step_route_send(&healing->route, node, message);
 }
 
 static void
 on_models_changed(void *context, const char *target)
 {
-	struct core *core = context;
+	struct healing *healing = context;
 	const char *name = strchr(target, '/');
 
 	if (name != NULL)
-		backends_models(&core->backends, name + 1, NULL);
+		backends_models(healing->core->backends, name + 1, NULL);
 }
 
 /* Request a canary and a model list from a backend that was just repaired. */
 static void
 want_canary(void *context, const char *wanted)
 {
-	struct core *core = context;
+	struct healing *healing = context;
+	const struct core_services *core = healing->core;
 	char target[TARGET_BYTES];
 	size_t i;
 
-	for (i = 0; i < core->backends.shown; i++) {
+	for (i = 0; i < core->backends->shown; i++) {
 		target_of_backend(target, core->name,
-		    core->backends.statuses[i].name);
+		    core->backends->statuses[i].name);
 		if (strcmp(target, wanted) != 0)
 			continue;
-		backends_want_canary(&core->backends, i);
-		backends_models(&core->backends,
-		    core->backends.statuses[i].name, NULL);
+		backends_want_canary(core->backends, i);
+		backends_models(core->backends,
+		    core->backends->statuses[i].name, NULL);
 	}
 }
 
@@ -89,10 +103,11 @@ static void
 collect_evidence(void *context, const char *target, const char *model,
     struct precondition_evidence *evidence)
 {
-	const struct core *core = context;
+	struct healing *healing = context;
+	const struct core_services *core = healing->core;
 	const struct evidence_source source = { core->faults,
-		core->backends.statuses, core->backends.shown,
-		core->healer.rows.routes, core->name };
+		core->backends->statuses, core->backends->shown,
+		healing->healer.rows.routes, core->name };
 
 	evidence_collect(evidence, &source, target, model);
 }
@@ -104,8 +119,9 @@ collect_evidence(void *context, const char *target, const char *model,
 static bool
 has_diverged(void *context, const char *node)
 {
-	struct core *core = context;
-	const struct table_image *image = PUBLISHED(core, MEMBER);
+	struct healing *healing = context;
+	const struct core_services *core = healing->core;
+	const struct table_image *image = CORE_TABLE(core, MEMBER);
 	const struct drover_member_row *row;
 	size_t others = 0, differ = 0;
 	bool differs = false;
@@ -125,194 +141,173 @@ has_diverged(void *context, const char *node)
 static const struct reconcile_finding *
 get_placement_findings(void *context, size_t *count)
 {
-	const struct core *core = context;
+	struct healing *healing = context;
 
-	return placer_get_findings(core->placer, count);
+	return placer_get_findings(healing->placer, count);
 }
 
 static const struct reconcile_finding *
 get_availability_findings(void *context, size_t *count)
 {
-	const struct core *core = context;
+	struct healing *healing = context;
 
-	return availability_get_findings(&core->availability, count);
+	return availability_get_findings(&healing->availability, count);
 }
 
-/* If allocation fails, fault detection is disabled and the rest continues. */
 static void
-start_faults(struct core *core)
+start_reconciler(struct healing *healing)
 {
+	const struct core_services *core = healing->core;
 	const struct reconcile_calls calls = { .room_milli = room_milli,
-		.soon = core_poll_soon, .diverged = has_diverged,
+		.soon = poll_soon, .diverged = has_diverged,
 		.unavailable = get_availability_findings,
 		.placed = get_placement_findings, .disproves = is_disproved,
-		.shown = PUBLISHED(core, FAULT),
-		.context = core };
+		.shown = CORE_TABLE(core, FAULT),
+		.context = healing };
 
-	core->placer = placer_new(PUBLISHED(core, DEVICE));
-	core->reconciler = reconcile_new(core->name, &calls);
-	core->faults = faults_new(core->name);
-	if (core->faults == NULL)
-		return;
-	faults_set_interval(core->faults,
-	    (int64_t)core->config->collect.interval_ms);
-	faults_load_state(core->faults, core->options.state_directory);
+	healing->placer = placer_new(CORE_TABLE(core, DEVICE));
+	healing->reconciler = reconcile_new(core->name, &calls);
 }
 
 static void
 get_quorum(void *context, const char *node, struct healer_quorum *voters)
 {
-	const struct core *core = context;
+	struct healing *healing = context;
 
-	roles_get_quorum(&core->cluster, node, voters);
+	roles_get_quorum(healing->core->cluster, node, voters);
 }
 
 static int
 run_step(void *context, const struct row_step *step, char text[257])
 {
-	struct core *core = context;
+	struct healing *healing = context;
+	const struct core_services *core = healing->core;
 
 	if (step->operation == OPERATION_BACKEND_SETTLE)
-		return settle_check(&core->healer, step, text);
+		return settle_check(&healing->healer, step, text);
 	if (step->operation == OPERATION_ROLLOUT_CHECK)
-		return rollout_check(shared_current(&core->shared), step, text);
-	return cluster_carry_out(&core->cluster, step, text);
+		return rollout_check(shared_current(core->shared), step, text);
+	return cluster_carry_out(core->cluster, step, text);
 }
 
 static bool
 is_trial_ready(void *context, const char *target)
 {
-	const struct core *core = context;
+	struct healing *healing = context;
 
-	return tuner_is_ready(core->tuner, target);
+	return tuner_is_ready(healing->tuner, target);
 }
 
 static enum plan_verdict
 judge_trial(void *context, const struct row_plan *plan, char why[257])
 {
-	const struct core *core = context;
+	struct healing *healing = context;
 
-	return tuner_judge_trial(core->tuner, plan, why);
+	return tuner_judge_trial(healing->tuner, plan, why);
 }
 
 static void
 pass_step(void *context, const char *node, const void *bytes, size_t length)
 {
-	struct core *core = context;
+	struct healing *healing = context;
 
-	cluster_forward_step(&core->cluster, node, bytes, length);
+	cluster_forward_step(healing->core->cluster, node, bytes, length);
 }
 
 static void
-start_healer(struct core *core)
+start_healer(struct healing *healing)
 {
-	struct healer *healer = &core->healer;
+	const struct core_services *core = healing->core;
+	struct healer *healer = &healing->healer;
 
-	healer->shared = &core->shared;
-	healer->watch = core->reconciler;
+	healer->shared = core->shared;
+	healer->watch = healing->reconciler;
 	healer->rows = (struct serving){
-		.nodes = PUBLISHED(core, NODE),
-		.backends = PUBLISHED(core, BACKEND),
-		.models = PUBLISHED(core, MODEL),
-		.routes = PUBLISHED(core, ROUTE) };
-	core->availability.transfers = PUBLISHED(core, TRANSFER);
-	healer->queues = PUBLISHED(core, QUEUE);
+		.nodes = CORE_TABLE(core, NODE),
+		.backends = CORE_TABLE(core, BACKEND),
+		.models = CORE_TABLE(core, MODEL),
+		.routes = CORE_TABLE(core, ROUTE) };
+	healing->availability.transfers = CORE_TABLE(core, TRANSFER);
+	healer->queues = CORE_TABLE(core, QUEUE);
 	healer->config = core->config;
 	healer->node = core->name;
-	healer->calls = (struct healer_calls){ .look_soon = core_poll_soon,
+	healer->calls = (struct healer_calls){ .look_soon = poll_soon,
 		.send = send_step, .quorum = get_quorum,
 		.carry_out = run_step, .trial_is_ready = is_trial_ready,
-		.judge_trial = judge_trial, .context = core };
+		.judge_trial = judge_trial, .context = healing };
 	healer->state_room_mib = -1;
-	healer->state_directory = core->options.state_directory;
+	healer->state_directory = core->options->state_directory;
 	snprintf(healer->store, sizeof(healer->store), "%.1000s",
 	    core->config->collect.model_store);
-	core->tuner = tuner_new(healer, &(struct tuner_tables){
-	    .routes = PUBLISHED(core, ROUTE), .queues = PUBLISHED(core, QUEUE),
-	    .faults = PUBLISHED(core, FAULT), .plans = PUBLISHED(core, PLAN),
-	    .holds = PUBLISHED(core, HOLD) }, &core->sink);
-	healer_start(healer, &core->loop);
+	healing->tuner = tuner_new(healer, &(struct tuner_tables){
+	    .routes = CORE_TABLE(core, ROUTE),
+	    .queues = CORE_TABLE(core, QUEUE),
+	    .faults = CORE_TABLE(core, FAULT), .plans = CORE_TABLE(core, PLAN),
+	    .holds = CORE_TABLE(core, HOLD) }, core->sink);
+	healer_start(healer, core->loop);
 }
 
-void
-healing_start(struct core *core)
+static int
+healing_start(void *state)
 {
+	struct healing *healing = state;
+	const struct core_services *core = healing->core;
 	const struct step_route_calls calls = { .canary = want_canary,
 		.changed = on_models_changed, .observe = collect_evidence,
-		.pass = pass_step, .task_done = sleep_task_done,
-		.context = core };
+		.pass = pass_step, .task_done = on_task_done,
+		.context = healing };
 
-	start_faults(core);
-	start_healer(core);
-	core->notify = notify_make(&(struct notify_options){
-	    .loop = &core->loop, .shared = &core->shared, .node = core->name,
-	    .state_directory = core->options.state_directory,
-	    .sink = &core->sink, .is_cleared = is_cleared, .context = core });
-	step_route_start(&core->route, &core->loop,
-	    core->options.runtime_directory, &core->healer, &calls);
+	start_reconciler(healing);
+	start_healer(healing);
+	healing->notify = notify_make(&(struct notify_options){
+	    .loop = core->loop, .shared = core->shared, .node = core->name,
+	    .state_directory = core->options->state_directory,
+	    .sink = core->sink, .is_cleared = is_cleared, .context = healing });
+	step_route_start(&healing->route, core->loop,
+	    core->options->runtime_directory, &healing->healer, &calls);
+	if (healing->reconciler == NULL || healing->placer == NULL ||
+	    healing->tuner == NULL || healing->notify == NULL)
+		return -ENOMEM;
+	return 0;
 }
 
-void
-healing_stop(struct core *core)
+static void
+healing_stop(void *state)
 {
-	step_route_stop(&core->route);
-	healer_stop(&core->healer);
-	checks_stop();
-	notify_free(core->notify);
-	core->notify = NULL;
+	struct healing *healing = state;
+
+	step_route_stop(&healing->route);
+	healer_stop(&healing->healer);
+	notify_free(healing->notify);
+	healing->notify = NULL;
 }
 
-void
-healing_free(struct core *core)
+static void
+healing_free(void *state)
 {
-	inspect_setup_finish();
-	faults_free(core->faults);
-	reconcile_free(core->reconciler);
-	placer_free(core->placer);
-	tuner_free(core->tuner);
+	struct healing *healing = state;
+
+	reconcile_free(healing->reconciler);
+	placer_free(healing->placer);
+	tuner_free(healing->tuner);
 }
 
 /* Collect this node's findings, whether or not it is the leader. */
 static void
-collect_findings(struct core *core)
+collect_findings(struct healing *healing)
 {
-	core->findings = faults_build_report(core->faults);
-	if (core->findings != NULL && core->reconciler != NULL)
-		(void)reconcile_store_report(core->reconciler, core->name,
-		    core->findings, strlen(core->findings), now_ms(core));
-}
+	const struct core_services *core = healing->core;
 
-/* Compute the wanted replicas from the published rows, as all nodes do. */
-static void
-want_copies(struct core *core)
-{
-	if (now_ms(core) - core->copies_ms < copies_poll_ms(core->config))
-		return;
-	core->copies_ms = now_ms(core);
-	faults_set_replicas(core->faults, core->copies, copies_wanted(
-	    core->publisher.tables, core->config, core->name, core->copies));
+	healing->findings = faults_build_report(core->faults);
+	if (healing->findings != NULL)
+		(void)reconcile_store_report(healing->reconciler, core->name,
+		    healing->findings, strlen(healing->findings), now_ms(core));
 }
 
 static void
-check_failing(struct core *core)
+request_canaries(const struct core_services *core)
 {
-	/* The array is large, but its unused pages are never touched. */
-	static struct progress_row rows[PROGRESS_ROWS_MAX];
-	int count = router_progress_failing(&core->router, rows,
-	    PROGRESS_ROWS_MAX), i;
-
-	/* A fault of a host without droverd would be blamed on this node. */
-	for (i = count; i-- > 0;)
-		if (hosts_find_backend(core, rows[i].backend) != NULL)
-			rows[i] = rows[--count];
-	if (count >= 0)
-		faults_check_failing(core->faults, rows, (size_t)count);
-}
-
-static void
-request_canaries(struct core *core)
-{
-	struct backends *backends = &core->backends;
+	struct backends *backends = core->backends;
 	const char *name;
 	uint64_t model;
 	size_t i;
@@ -327,65 +322,54 @@ request_canaries(struct core *core)
 }
 
 bool
-healing_is_drilled(const struct core *core)
+healing_is_drilled(const struct healing *healing)
 {
-	const struct cluster_state *model = shared_current(&core->shared);
+	const struct core_services *core = healing->core;
+	const struct cluster_state *model = shared_current(core->shared);
 
 	/* Other nodes receive the drill's requests and the target's load. */
-	return core->sample.boottime_ns / 1000000 <
-	    core->route.drill_until_ms || (model != NULL &&
-	    drill_is_running(model, shared_time_ms(&core->shared)));
+	return core->sample->boottime_ns / 1000000 <
+	    healing->route.drill_until_ms || (model != NULL &&
+	    drill_is_running(model, shared_time_ms(core->shared)));
 }
 
-void
-healing_sample(struct core *core)
+static void
+healing_detect(void *state)
 {
-	struct backends *backends = &core->backends;
-	struct faults_input seen = { core->gpus.gpus, core->gpus.count,
-		backends->statuses, backends->shown, healing_is_drilled(core) };
-	const struct cluster_state *model = shared_current(&core->shared);
+	struct healing *healing = state;
 
-	if (core->faults == NULL)
-		return;
-	faults_set_config(core->faults, core->config);
-	if (model != NULL)
-		faults_set_level(core->faults,
-		    model_meta(model)->feature_level);
-	want_copies(core);
-	faults_read_round_trips(core->faults, PUBLISHED(core, MEMBER));
-	model_stores_sample(core);
-	faults_sample(core->faults, &core->sample, &seen);
-	clones_update_finding(&core->cluster);
-	endpoint_poll(core);
-	checks_poll(core);
-	faults_explain_crashes(core->faults,
-	    &core->local_rows[DROVER_TABLE_BACKEND]);
-	check_failing(core);
-	self_check_sample(core);
-	collect_findings(core);
-	request_canaries(core);
+	collect_findings(healing);
+	request_canaries(healing->core);
+	step_route_release(&healing->route);
 }
 
-void
-healing_poll(struct core *core)
+static void
+healing_poll(void *state)
 {
-	double room = core->sample.node[NODE_METRIC_state_free];
+	struct healing *healing = state;
+	const struct core_services *core = healing->core;
+	double room = core->sample->node[NODE_METRIC_state_free];
 	struct notify_nobody nobody;
 
-	placer_update(core->placer, &core->healer, now_ms(core));
-	availability_update(&core->availability, &core->healer, now_ms(core));
-	tuner_update(core->tuner, core->faults);
-	if (core->reconciler != NULL)
-		reconcile_propose(core->reconciler, &core->shared,
-		    now_ms(core));
-	core->healer.state_room_mib = isnan(room) ? -1 :
+	placer_update(healing->placer, &healing->healer, now_ms(core));
+	availability_update(&healing->availability, &healing->healer,
+	    now_ms(core));
+	tuner_update(healing->tuner, core->faults);
+	reconcile_propose(healing->reconciler, core->shared, now_ms(core));
+	healing->healer.state_room_mib = isnan(room) ? -1 :
 	    (int64_t)(room / 1048576);
-	healer_run(&core->healer, now_ms(core));
-	if (core->notify == NULL)
-		return;
-	cluster_leaderless(&core->cluster, &nobody.since_ms, nobody.text);
-	nobody.led = shared_leads(&core->shared) || core->cluster.removed ||
-	    (!core->cluster.leaderless && core->cluster.leader[0] != '\0');
-	self_check_leaderless(core, &nobody);
-	notify_poll(core->notify, core->config, &nobody);
+	healer_run(&healing->healer, now_ms(core));
+	cluster_leaderless(core->cluster, &nobody.since_ms, nobody.text);
+	nobody.led = shared_leads(core->shared) || core->cluster->removed ||
+	    (!core->cluster->leaderless && core->cluster->leader[0] != '\0');
+	self_check_leaderless(core->self_check, &nobody);
+	notify_poll(healing->notify, core->config, &nobody);
 }
+
+const struct core_module healing_module = {
+	.start = healing_start,
+	.detect = healing_detect,
+	.poll = healing_poll,
+	.stop = healing_stop,
+	.free = healing_free,
+};

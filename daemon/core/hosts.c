@@ -1,14 +1,11 @@
-/*
- * Polls the hosts without droverd; see drover-hosts(7).  Every Raft member
- * polls every host and reports its rows, so that another member can take over
- * at once.  cluster/view.c selects the report that is published.
- */
+#include "core/hosts.h"
+
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/core.h"
+#include "core/local_rows.h"
 #include "core/publish/row_text.h"
 #include "core/publish/summary.h"
 #include "core/sample/rows.h"
@@ -23,9 +20,9 @@
 #define BACKEND_BYTES	40
 
 static const struct row_node *
-next_host(const struct core *core, size_t *at)
+next_host(const struct core_services *core, size_t *at)
 {
-	const struct cluster_state *model = cluster_model(&core->cluster);
+	const struct cluster_state *model = cluster_model(core->cluster);
 	const struct row_node *row;
 
 	while (model != NULL && *at < model_count(model, ROW_TABLE_NODE))
@@ -36,9 +33,10 @@ next_host(const struct core *core, size_t *at)
 
 /* Present the hosts as configured backends, with their names appended. */
 static bool
-configure_hosts(struct core *core, size_t count)
+configure_hosts(struct hosts *hosts, size_t count)
 {
-	struct config *config = &core->hosts_config;
+	const struct core_services *core = hosts->core;
+	struct config *config = &hosts->config;
 	struct config_backend_entry *entry = reallocarray(config->backends,
 	    count + 1, sizeof(*entry) + BACKEND_BYTES);
 	const struct row_node *row;
@@ -57,17 +55,20 @@ configure_hosts(struct core *core, size_t count)
 			.url = (char *)row->address, .command = "",
 			.container = "", .key_file = "", .ca = "" };
 	}
-	if (core->hosts.clients == NULL)
-		return backends_start(&core->hosts, &core->loop, config) == 0;
-	backends_pace(&core->hosts, config);
+	if (hosts->backends.clients == NULL)
+		return backends_start(&hosts->backends, core->loop,
+		    config) == 0;
+	backends_pace(&hosts->backends, config);
 	return true;
 }
 
-void
-hosts_sample(struct core *core)
+static void
+hosts_sample(void *state)
 {
-	const struct backends_requests requests = { .router = &core->router,
-		.queues = PUBLISHED(core, QUEUE) };
+	struct hosts *hosts = state;
+	const struct core_services *core = hosts->core;
+	const struct backends_requests requests = { .router = core->router,
+		.queues = CORE_TABLE(core, QUEUE) };
 	const struct row_node *row;
 	size_t at = 0, count = 0;
 	uint64_t digest = 0;
@@ -75,22 +76,22 @@ hosts_sample(struct core *core)
 	for (; (row = next_host(core, &at)) != NULL; count++)
 		digest = hash_string(hash_string(hash_add(digest, 1),
 		    row->name), row->address);
-	if ((digest != core->hosts_digest || core->hosts.reloaded) &&
-	    !configure_hosts(core, count))
+	if ((digest != hosts->digest || hosts->backends.reloaded) &&
+	    !configure_hosts(hosts, count))
 		return;
-	core->hosts_digest = digest;
+	hosts->digest = digest;
 	/* The leader reports each change once, as a change of the node. */
-	backends_update(&core->hosts, &requests, NULL);
+	backends_update(&hosts->backends, &requests, NULL);
 }
 
 const struct backend_status *
-hosts_find_backend(const struct core *core, const char *name)
+hosts_find_backend(const struct hosts *hosts, const char *name)
 {
 	size_t i;
 
-	for (i = 0; i < core->hosts.shown; i++)
-		if (strcmp(core->hosts.statuses[i].name, name) == 0)
-			return &core->hosts.statuses[i];
+	for (i = 0; i < hosts->backends.shown; i++)
+		if (strcmp(hosts->backends.statuses[i].name, name) == 0)
+			return &hosts->backends.statuses[i];
 	return NULL;
 }
 
@@ -116,13 +117,13 @@ judge_host(const struct drover_node_row *row, const struct row_node *host,
 }
 
 static int
-add_host_rows(struct core *core, const struct row_node *host,
+add_host_rows(const struct core_services *core, const struct row_node *host,
     const struct backend_status *status)
 {
 	struct table_image *nodes = &core->local_rows[DROVER_TABLE_NODE];
 	const struct drover_node_row *before = table_image_row(nodes,
 	    host->name);
-	struct sample sample = { .wall_ns = core->sample.wall_ns };
+	struct sample sample = { .wall_ns = core->sample->wall_ns };
 	struct drover_node_row row = { .system = "no droverd", .garbage = NAN,
 		.agentless = true, .intermittent = host->intermittent != 0 };
 	const char *model = summary_model(status, 1);
@@ -134,7 +135,7 @@ add_host_rows(struct core *core, const struct row_node *host,
 		sample.node[i] = NAN;
 	summary_of_backends(&sample, status, 1);
 	row_of_sample(&row, &sample);
-	row.in_flight = fmax(0, router_reader_in_flight(&core->router,
+	row.in_flight = fmax(0, router_reader_in_flight(core->router,
 	    status->name));
 	row.state = (uint8_t)judge_host(before != NULL ? before : &row, host,
 	    status, row.sampled);
@@ -164,8 +165,10 @@ add_host_rows(struct core *core, const struct row_node *host,
 }
 
 int
-hosts_add_rows(struct core *core)
+hosts_add_rows(const struct hosts *hosts)
 {
+	const struct core_services *core = hosts->core;
+
 	/* A host is listed as soon as it is added, before its first poll. */
 	static const struct backend_status unpolled;
 	const struct backend_status *status;
@@ -176,10 +179,33 @@ hosts_add_rows(struct core *core)
 
 	while (error == 0 && (host = next_host(core, &at)) != NULL) {
 		snprintf(name, sizeof(name), BACKEND_FORMAT, host->name);
-		status = hosts_find_backend(core, name);
+		status = hosts_find_backend(hosts, name);
 		error = add_host_rows(core, host, status != NULL ? status :
 		    &unpolled);
 	}
 	table_image_end(&core->local_rows[DROVER_TABLE_NODE], NULL, NULL);
 	return error;
 }
+
+static void
+hosts_reload(void *state)
+{
+	struct hosts *hosts = state;
+
+	hosts->backends.reloaded = hosts->backends.count > 0;
+}
+
+static void
+hosts_stop(void *state)
+{
+	struct hosts *hosts = state;
+
+	backends_stop(&hosts->backends);
+	free(hosts->config.backends);
+}
+
+const struct core_module hosts_module = {
+	.sample = hosts_sample,
+	.reload = hosts_reload,
+	.stop = hosts_stop,
+};

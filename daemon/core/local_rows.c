@@ -1,4 +1,5 @@
-/* Builds this node's rows from the latest sample. */
+#include "core/local_rows.h"
+
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -40,13 +41,14 @@ worst_severity(struct core *core)
 
 /* Publish what disk.clean would remove. */
 static void
-describe_cleanup(const struct core *core, struct drover_node_row *row)
+describe_cleanup(struct core *core, struct drover_node_row *row)
 {
 	const struct reclaimable_disk disk = { row->store_free_share,
 		condition_is_seen(&core->conditions.store_full) };
 	const struct reclaimable_report report = reclaimable_poll(
-	    core->config->collect.model_store, core->options.state_directory,
-	    &disk, core->sample.boottime_ns / 1000000);
+	    &core->reclaimable, core->config->collect.model_store,
+	    core->options.state_directory, &disk,
+	    core->sample.boottime_ns / 1000000);
 
 	row->garbage = NAN;
 	row->store_shared = report.shared;
@@ -97,7 +99,7 @@ set_node_row(struct core *core)
 	if (model != NULL)
 		snprintf(row.model, sizeof(row.model), "%.63s", model);
 	row.state = DROVER_NODE_STATE_UP;
-	if (core->idle)
+	if (core->modules.sleep.idle)
 		str_copy(row.idle_mac, sizeof(row.idle_mac),
 		    core->config->node.mac);
 	row.severity = (uint8_t)worst_severity(core);
@@ -157,7 +159,7 @@ set_device_rows(struct core *core)
 }
 
 static void
-report_model_change(struct core *core, const char *name,
+report_model_change(const struct core_services *core, const char *name,
     const struct drover_model_row *before, enum drover_model_state state)
 {
 	bool is, was;
@@ -165,9 +167,9 @@ report_model_change(struct core *core, const char *name,
 	was = before != NULL && before->state == DROVER_MODEL_STATE_LOADED;
 	is = state == DROVER_MODEL_STATE_LOADED;
 	if (is && !was)
-		event_emit(&core->sink, EVENT_MODEL_LOADED, name, "loaded");
+		event_emit(core->sink, EVENT_MODEL_LOADED, name, "loaded");
 	if (was && !is)
-		event_emit(&core->sink, EVENT_MODEL_UNLOADED, name, "unloaded");
+		event_emit(core->sink, EVENT_MODEL_UNLOADED, name, "unloaded");
 }
 
 /*
@@ -188,8 +190,8 @@ keep_stored(struct drover_model_row *row, const struct drover_model_row *before)
  * models that appear or vanish with the backend emit no load or unload event.
  */
 int
-local_rows_add_models(struct core *core, const struct backend_status *status,
-    const char *node, bool steady)
+local_rows_add_models(const struct core_services *core,
+    const struct backend_status *status, const char *node, bool steady)
 {
 	struct table_image *image;
 	struct drover_model_row row;
@@ -277,11 +279,11 @@ set_backend_rows(struct core *core)
 		describe_group(core, &row);
 		error = table_image_name(backends, row.name, &row);
 		if (error == 0)
-			error = local_rows_add_models(core, status, core->name,
-			    steady);
+			error = local_rows_add_models(&core->services, status,
+			    core->name, steady);
 	}
 	if (error == 0)
-		error = hosts_add_rows(core);
+		error = hosts_add_rows(&core->modules.hosts);
 	table_image_end(models, NULL, NULL);
 	table_image_end(backends, NULL, NULL);
 	return error;
@@ -328,10 +330,9 @@ fill_route_health(struct core *core)
 	struct table_image *routes = &core->local_rows[DROVER_TABLE_ROUTE];
 	struct drover_route_row *row;
 
-	if (core->faults == NULL)
-		return;
 	TABLE_IMAGE_EACH(row, routes)
-		row->health = faults_model_is_hung(core->faults, row->backend,
+		row->health = faults_model_is_hung(core->services.faults,
+		    row->backend,
 		    row->model) ? DROVER_HEALTH_HUNG : DROVER_HEALTH_OK;
 }
 
@@ -349,13 +350,15 @@ local_rows_build(struct core *core)
 	if (error == 0)
 		error = router_rows_name(core->local_rows, &core->router,
 		    core->cluster.known.count + 1, core->publisher.tables);
-	tuner_apply_routing(core->tuner, &core->local_rows[DROVER_TABLE_ROUTE]);
+	tuner_apply_routing(core->modules.healing.tuner,
+	    &core->local_rows[DROVER_TABLE_ROUTE]);
 	fill_route_health(core);
 	fill_route_wanted(core);
 	shares_fill_usage(&core->shares, &core->local_rows[DROVER_TABLE_USAGE]);
 	if (error == 0)
-		error =
-		    shared_member_name(&core->local_rows[DROVER_TABLE_MEMBER],
-		    &core->shared, core->log_bytes, core->state_bytes);
+		error = shared_member_name(
+		    &core->local_rows[DROVER_TABLE_MEMBER],
+		    &core->shared, core->sizes.log_bytes,
+		    core->sizes.state_bytes);
 	return error;
 }

@@ -1,34 +1,14 @@
-/*
- * Finds, monitors and scrubs the model store of each local Ollama server.  The
- * other processes find a store through manifests_find_store().
- */
+#include "core/model_stores.h"
+
 #include <errno.h>
 #include <pwd.h>
 
-#include "backend/manifests.h"
-#include "collect/host_parts.h"
 #include "config/backend_kind.h"
-#include "core/core.h"
 #include "core/faults/spawn.h"
-#include "core/sample/scrub.h"
 #include "lib/str.h"
 #include "schedule/model_name.h"
 
-#define STORES_MAX	16
 #define VARIABLE	"OLLAMA_MODELS=/"
-
-/* This is static because a hung scrub may outlive the core. */
-static struct model_store {
-	char		 backend[64];
-	int		 server;	/* pid of the backend's server */
-	/* The store that the server's environment selects, or "". */
-	char		 expected[MANIFEST_STORE_BYTES];
-	char		 linked[MANIFEST_STORE_BYTES];
-	char		 monitored[MANIFEST_STORE_BYTES];
-	struct spawn	*query;		/* running systemctl, or NULL */
-	struct filesystem filesystem;
-	struct scrubber	 scrubber;
-} stores[STORES_MAX];
 
 static void
 on_unit_environment(void *context, int status, const char *text)
@@ -84,7 +64,7 @@ read_environment(struct model_store *store, uv_loop_t *loop)
  * known store remains in effect.
  */
 static void
-locate_store(struct core *core, struct model_store *store,
+locate_store(const struct core_services *core, struct model_store *store,
     const struct backend_status *status)
 {
 	const char *path = status->store[0] != '\0' ? status->store :
@@ -97,13 +77,13 @@ locate_store(struct core *core, struct model_store *store,
 		store->expected[0] = '\0';
 		store->server = status->server;
 		if (store->server != 0)
-			read_environment(store, &core->loop);
+			read_environment(store, core->loop);
 	}
 	str_copy(store->backend, sizeof(store->backend), status->name);
 	if (store->query != NULL || path[0] == '\0')
 		path = other ? "" : store->linked;
 	if (other || strcmp(store->linked, path) != 0)
-		(void)manifests_link_store(core->options.runtime_directory,
+		(void)manifests_link_store(core->options->runtime_directory,
 		    store->backend, path);
 	str_copy(store->linked, sizeof(store->linked), path);
 }
@@ -113,18 +93,20 @@ locate_store(struct core *core, struct model_store *store,
  * host collector's device, for which "" selects the default location.
  */
 static void
-monitor_store(struct core *core, struct model_store *store, const char *path)
+monitor_store(struct model_stores *stores, struct model_store *store,
+    const char *path)
 {
-	struct filesystem *filesystem = store == stores ?
+	const struct core_services *core = stores->core;
+	struct filesystem *filesystem = store == stores->list ?
 	    host_collector_store(core->collector) : &store->filesystem;
 	char text[256];
 
 	filesystem_sample(&store->filesystem, &(struct collect_round){
-	    .sample = &core->sample });
+	    .sample = core->sample });
 	if (strncmp(store->monitored, path, MANIFEST_STORE_BYTES - 1) != 0) {
 		str_copy(store->monitored, sizeof(store->monitored), path);
 		filesystem_close(filesystem);
-		if (store == stores || path[0] != '\0')
+		if (store == stores->list || path[0] != '\0')
 			filesystem_open_store(filesystem, "", path);
 		snprintf(store->filesystem.name, sizeof(filesystem->name),
 		    "filesystem/models-%.45s", store->backend);
@@ -139,8 +121,8 @@ monitor_store(struct core *core, struct model_store *store, const char *path)
 }
 
 static void
-report_damage(struct core *core, const struct backend_status *status,
-    const struct scrub_report *report)
+report_damage(const struct core_services *core,
+    const struct backend_status *status, const struct scrub_report *report)
 {
 	for (size_t i = 0; i < report->count; i++)
 		for (size_t j = 0; j < status->model_count; j++)
@@ -152,41 +134,59 @@ report_damage(struct core *core, const struct backend_status *status,
 				    report->damage[i].text);
 }
 
-void
-model_stores_sample(struct core *core)
+static void
+model_stores_sample(void *state)
 {
+	struct model_stores *stores = state;
+	const struct core_services *core = stores->core;
 	const char *configured = core->config->collect.model_store, *path;
-	const struct backend_status *status = core->backends.statuses;
-	struct model_store *store = stores, *owner;
+	const struct backend_status *status = core->backends->statuses;
+	struct model_store *store = stores->list, *owner;
 	char file[PATH_MAX];
 	bool busy = false;
 
-	for (size_t i = 0; i < core->backends.shown; i++)
+	for (size_t i = 0; i < core->backends->shown; i++)
 		busy |= status[i].value[BACKEND_METRIC_in_flight] > 0;
-	for (size_t i = 0; i < core->backends.shown; i++, status++) {
+	for (size_t i = 0; i < core->backends->shown; i++, status++) {
 		if (!backend_traits(status->kind)->manages_models ||
-		    store == stores + STORES_MAX)
+		    store == stores->list + MODEL_STORES_MAX)
 			continue;
 		locate_store(core, store, status);
 		path = configured[0] != '\0' ? configured : store->linked;
 		/* The first user of a shared store is in charge of it. */
-		for (owner = stores; owner < store && (path[0] == '\0' ||
+		for (owner = stores->list; owner < store && (path[0] == '\0' ||
 		    strcmp(owner->monitored, path) != 0);)
 			owner++;
-		monitor_store(core, store, owner == store ? path : "");
+		monitor_store(stores, store, owner == store ? path : "");
 		snprintf(file, sizeof(file), "%s/scrub%s%s.json",
-		    core->options.state_directory, store == stores ? "" : "-",
-		    store == stores ? "" : store->backend);
+		    core->options->state_directory,
+		    store == stores->list ? "" : "-",
+		    store == stores->list ? "" : store->backend);
 		if (owner == store && path[0] != '\0')
 			scrubber_poll(&store->scrubber, core->config,
 			    &(struct scrubber_input){ path, file, busy,
-			    core->sample.wall_ns / 1000000 });
+			    core->sample->wall_ns / 1000000 });
 		if (path[0] != '\0')
 			report_damage(core, status, &owner->scrubber.shown);
 		store++;
 	}
-	for (; store < stores + STORES_MAX; store++)
-		monitor_store(core, store, store == stores ? configured : "");
+	for (; store < stores->list + MODEL_STORES_MAX; store++)
+		monitor_store(stores, store,
+		    store == stores->list ? configured : "");
 	faults_sweep(core->faults, FAULT_MODEL_UNREADABLE);
 	faults_sweep(core->faults, FAULT_MODEL_DAMAGED);
 }
+
+static void
+model_stores_stop(void *state)
+{
+	struct model_stores *stores = state;
+
+	for (size_t i = 0; i < MODEL_STORES_MAX; i++)
+		spawn_kill(stores->list[i].query);
+}
+
+const struct core_module model_stores_module = {
+	.detect = model_stores_sample,
+	.stop = model_stores_stop,
+};

@@ -5,6 +5,7 @@
 #include "core/core.h"
 #include "core/heal/impact.h"
 #include "core/notify/notify.h"
+#include "core/provider.h"
 #include "core/serving/serving.h"
 #include "process/log.h"
 #include "rules/raft_role.h"
@@ -88,7 +89,8 @@ add_facts(struct core *core, struct entry *entry, struct serving_model **models)
 		    shared_leads(&core->shared));
 	if (entry->kind != ENTRY_NODE_DRAIN)
 		return 0;
-	count = placer_preview_drain(core->placer, &core->healer, &serving,
+	count = placer_preview_drain(core->modules.healing.placer,
+	    &core->modules.healing.healer, &serving,
 	    entry->targets, entry->target_count, models);
 	if (count > 0)
 		serving_facts(*models, (size_t)count, entry);
@@ -122,8 +124,8 @@ build_requested_plan(struct core *core, struct entry *entry,
     struct healer_request *plan, struct rules_result *result)
 {
 	enum reply reply = healer_is_request(entry) ?
-	    healer_plan_request(&core->healer, entry, plan) :
-	    series_redirect(&core->healer, entry, plan);
+	    healer_plan_request(&core->modules.healing.healer, entry, plan) :
+	    series_redirect(&core->modules.healing.healer, entry, plan);
 
 	if (reply == REPLY_OK)
 		return true;
@@ -166,8 +168,8 @@ resolve_target(void *context, enum api_named named, const char *given,
 {
 	struct core *core = context;
 	const struct cluster_state *state = shared_current(&core->shared);
-	const struct service *service = healer_get_service(&core->healer,
-	    state);
+	const struct service *service =
+	    healer_get_service(&core->modules.healing.healer, state);
 
 	if (named == API_NAMED_MODEL)
 		return names_settle_model(service, core->shared.model, given,
@@ -223,7 +225,7 @@ add_impact(struct core *core, const struct entry *entry,
 	json_t *impact = NULL;
 
 	if (healer_is_request(entry))
-		impact = impact_preview(&core->healer,
+		impact = impact_preview(&core->modules.healing.healer,
 		    shared_current(&core->shared), &asked->plan);
 	else if (entry->kind == ENTRY_PLAN_APPROVE)
 		impact = provide_impact(core,
@@ -264,8 +266,10 @@ preview_entry(void *context, struct entry *entry, struct rules_result *result)
 		    (size_t)count));
 	if (body != NULL && healer_is_request(entry))
 		json_object_update_new(body, json_pack("{s:o, s:o}", "plan",
-		    healer_list_steps(&core->healer), "warnings",
-		    series_list_warnings(&core->healer, entry)));
+		    healer_list_steps(&core->modules.healing.healer),
+		    "warnings",
+		    series_list_warnings(&core->modules.healing.healer,
+		    entry)));
 	if (body != NULL)
 		add_impact(core, entry, &plan, body);
 	free(models);
@@ -362,8 +366,9 @@ list_placements(void *context, json_t **body)
 {
 	struct core *core = context;
 
-	*body = json_pack("{s:o}", "placements", placer_list(core->placer,
-	    &core->healer));
+	*body = json_pack("{s:o}", "placements",
+	    placer_list(core->modules.healing.placer,
+	    &core->modules.healing.healer));
 	return *body == NULL ? REPLY_STARTING : REPLY_OK;
 }
 
@@ -399,9 +404,11 @@ handle_notice(void *context, enum api_notice notice, const struct peer *peer,
 	    "certificate authority, as every Raft member does");
 	/* A refused command is already in the audit log. */
 	if (notice == API_NOTICE_BACKUP)
-		audit_add(core, ENTRY_BACKUP_TAKEN, peer, "the shared state");
+		audit_add(&core->modules.audit, ENTRY_BACKUP_TAKEN, peer,
+		    "the shared state");
 	else if (notice == API_NOTICE_AUTHORITY)
-		audit_add(core, ENTRY_AUTHORITY_GIVEN, NULL, text);
+		audit_add(&core->modules.audit, ENTRY_AUTHORITY_GIVEN, NULL,
+		    text);
 }
 
 static json_t *
@@ -409,7 +416,7 @@ list_receivers(void *context)
 {
 	const struct core *core = context;
 
-	return notify_list(core->notify, core->config);
+	return notify_list(core->modules.healing.notify, core->config);
 }
 
 static void
@@ -418,7 +425,8 @@ test_receivers(void *context, const char *name, api_listed *done,
 {
 	struct core *core = context;
 
-	notify_test(core->notify, core->config, name, done, done_context);
+	notify_test(core->modules.healing.notify, core->config, name, done,
+	    done_context);
 }
 
 /* The effector needs the URL to identify a backend that is not configured. */
@@ -472,7 +480,7 @@ provider_of(struct core *core)
 	};
 
 	provide_config(&provider);
-	if (core->notify != NULL) {
+	if (core->modules.healing.notify != NULL) {
 		provider.notify = list_receivers;
 		provider.notify_test = test_receivers;
 	}

@@ -8,9 +8,10 @@
 
 #include "core/cluster/cluster.h"
 #include "core/core.h"
-#include "core/self_check.h"
+#include "core/provider.h"
 #include "core/publish/row_text.h"
 #include "core/publish/wording.h"
+#include "core/self_check.h"
 #include "lib/str.h"
 #include "rules/fault.h"
 #include "tls/authority.h"
@@ -227,7 +228,7 @@ local_fault(void *context, struct row_fault *fault)
 {
 	const struct core *core = context;
 
-	return self_check_local_fault(core, fault);
+	return self_check_local_fault(&core->modules.self_check, fault);
 }
 
 static void

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/core.h"
+#include "core/provider.h"
 #include "lib/json_writer.h"
 
 /* Space reserved for " and N more". */
@@ -129,7 +130,8 @@ audit_reload(struct core *core, const struct peer *peer, enum reload_end end,
 		snprintf(text, sizeof(text), "%zu change(s)", report->count);
 	add_changes(report, text);
 	if (end == RELOAD_DONE || end == RELOAD_WAITS)
-		audit_add(core, ENTRY_CONFIG_RELOAD, peer, text);
+		audit_add(&core->modules.audit, ENTRY_CONFIG_RELOAD, peer,
+		    text);
 }
 
 static enum reply
@@ -169,7 +171,7 @@ confirm_reload(void *context, const struct peer *peer, json_t **body)
 
 	*body = NULL;
 	if (end == RELOAD_DONE)
-		audit_add(core, ENTRY_CONFIG_RELOAD, peer,
+		audit_add(&core->modules.audit, ENTRY_CONFIG_RELOAD, peer,
 		    "the change was confirmed");
 	return result_to_reply(end, false);
 }
@@ -186,7 +188,8 @@ roll_back_reload(void *context, const struct peer *peer, json_t **body)
 	*body = end == RELOAD_DONE ? build_body(&report) : NULL;
 	if (end == RELOAD_DONE) {
 		add_changes(&report, text);
-		audit_add(core, ENTRY_CONFIG_RELOAD, peer, text);
+		audit_add(&core->modules.audit, ENTRY_CONFIG_RELOAD, peer,
+		    text);
 	}
 	reload_report_free(&report);
 	return result_to_reply(end, false);

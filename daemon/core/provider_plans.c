@@ -7,6 +7,7 @@
 #include "core/core.h"
 #include "core/heal/impact.h"
 #include "core/heal/policies.h"
+#include "core/provider.h"
 #include "detect/fault.h"
 #include "lib/json_get.h"
 #include "plan/draw.h"
@@ -113,7 +114,8 @@ provide_impact(void *context, int64_t id)
 	const struct row_plan *plan = model == NULL ? NULL :
 	    model_plan(model, id);
 
-	return plan == NULL ? NULL : impact_preview(&core->healer, model, plan);
+	return plan == NULL ? NULL :
+	    impact_preview(&core->modules.healing.healer, model, plan);
 }
 
 static json_t *

@@ -5,6 +5,7 @@
 
 #include "core/core.h"
 #include "core/heal/impact.h"
+#include "core/provider.h"
 #include "plan/simulate.h"
 #include "text/guard_text.h"
 
@@ -55,7 +56,8 @@ add_plan(void *context, const struct cluster_state *model,
 	    strategy == NULL ? "?" : strategy->name, "target", plan->target,
 	    "mode", plan_mode_word(plan->mode), "risk",
 	    (json_int_t)plan->risk, "reason", plan->reason, "impact",
-	    impact_preview(&collecting->core->healer, model, plan)));
+	    impact_preview(&collecting->core->modules.healing.healer, model,
+	    plan)));
 }
 
 static void
@@ -64,8 +66,9 @@ build_case(void *context, const struct cluster_state *model,
 {
 	struct collecting *collecting = context;
 
-	healer_build_case(&collecting->core->healer, model, fault, asked);
-	healer_add_offers(&collecting->core->healer, asked);
+	healer_build_case(&collecting->core->modules.healing.healer, model,
+	    fault, asked);
+	healer_add_offers(&collecting->core->modules.healing.healer, asked);
 }
 
 static void
@@ -74,7 +77,8 @@ add_facts(void *context, const struct cluster_state *model,
 {
 	struct collecting *collecting = context;
 
-	healer_add_facts(&collecting->core->healer, model, plan, entry);
+	healer_add_facts(&collecting->core->modules.healing.healer, model, plan,
+	    entry);
 }
 
 static enum plan_verdict

@@ -3,9 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "core/core.h"
-#include "core/faults/inspection.h"
-#include "core/faults/router_faults.h"
+#include "core/healing.h"
 #include "core/notify/notify.h"
 #include "core/publish/row_text.h"
 #include "core/state/shared_marks.h"
@@ -29,10 +27,6 @@ static const enum fault_class classes[] = {
 	FAULT_NOTIFY_FAILING, FAULT_CERTIFICATE_EXPIRING
 };
 
-/* Why the log cannot be written, and since when in UNIX time, or 0. */
-static char	log_problem[FINDINGS_TEXT_BYTES];
-static int64_t	log_failed_ms;
-
 /* Return true once a condition has been present for the given time. */
 static bool
 has_lasted(int64_t *since_ms, bool present, int64_t duration_ms)
@@ -47,17 +41,16 @@ has_lasted(int64_t *since_ms, bool present, int64_t duration_ms)
 }
 
 static void
-check_router(struct core *core)
+check_router(struct self_check *self)
 {
-	static struct router_faults state;
-	static struct trouble_list list;
-	const struct router_faults_view view = { PUBLISHED(core, NODE),
-		PUBLISHED(core, BACKEND), PUBLISHED(core, MODEL),
-		PUBLISHED(core, FAULT) };
+	const struct core_services *core = self->core;
+	const struct router_faults_view view = { CORE_TABLE(core, NODE),
+		CORE_TABLE(core, BACKEND), CORE_TABLE(core, MODEL),
+		CORE_TABLE(core, FAULT) };
 
-	router_trouble_read(&core->router, &list);
-	router_faults_confirm(&state, core->faults, &list, &view,
-	    clock_ms(CLOCK_MONOTONIC));
+	router_trouble_read(core->router, &self->troubles);
+	router_faults_confirm(&self->router_faults, core->faults,
+	    &self->troubles, &view, clock_ms(CLOCK_MONOTONIC));
 }
 
 /*
@@ -65,61 +58,63 @@ check_router(struct core *core)
  * raised before the less specific requests.failing.
  */
 static void
-refresh_models(struct core *core)
+refresh_models(struct self_check *self)
 {
-	static int64_t handled_ns;
+	const struct core_services *core = self->core;
 	const struct drover_request_row *row, *last = NULL;
 
-	ROUTER_READER_EACH(row, &core->router, REQUEST)
+	ROUTER_READER_EACH(row, core->router, REQUEST)
 		if (row->status == 404 &&
 		    strcmp(row->backend_node, core->name) == 0 &&
 		    (last == NULL || row->started > last->started))
 			last = row;
-	if (last == NULL || last->started == handled_ns)
+	if (last == NULL || last->started == self->handled_ns)
 		return;
-	handled_ns = last->started;
-	backends_models(&core->backends, last->backend, NULL);
+	self->handled_ns = last->started;
+	backends_models(core->backends, last->backend, NULL);
 }
 
 static void
-check_log(struct core *core)
+check_log(struct self_check *self)
 {
-	static int64_t since_ms;
-	const struct shared *shared = &core->shared;
+	const struct core_services *core = self->core;
+	const struct shared *shared = core->shared;
 	bool closed = shared->phase != SHARED_READY &&
 	    shared->detail[0] != '\0';
 
-	if (!has_lasted(&since_ms, closed || shared->starved, UNWRITABLE_MS)) {
-		log_failed_ms = 0;
+	if (!has_lasted(&self->log_since_ms, closed ||
+	    shared->starved, UNWRITABLE_MS)) {
+		self->log_failed_ms = 0;
 		return;
 	}
-	if (log_failed_ms == 0)
-		log_failed_ms = clock_ms(CLOCK_REALTIME);
-	snprintf(log_problem, sizeof(log_problem), "cannot write the shared "
+	if (self->log_failed_ms == 0)
+		self->log_failed_ms = clock_ms(CLOCK_REALTIME);
+	snprintf(self->log_problem, sizeof(self->log_problem),
+	    "cannot write the shared "
 	    "state: %.128s", closed ? shared->detail : "the disk is full");
 	/* The check of the directory gives the better reason, if it has one. */
 	if (!faults_is_confirmed(core->faults, FAULT_STATE_UNWRITABLE))
 		faults_confirm(core->faults, FAULT_STATE_UNWRITABLE, NULL, "",
-		    log_problem);
+		    self->log_problem);
 }
 
 static void
-check_files(struct core *core)
+check_files(struct self_check *self)
 {
-	static int64_t until_ms;
 	char text[DIAGNOSE_TEXT_BYTES];
 
 	if (diagnose_files_exhausted())
-		until_ms = clock_ms(CLOCK_MONOTONIC) + FILES_QUIET_MS;
-	if (clock_ms(CLOCK_MONOTONIC) >= until_ms)
+		self->files_until_ms =
+		    clock_ms(CLOCK_MONOTONIC) + FILES_QUIET_MS;
+	if (clock_ms(CLOCK_MONOTONIC) >= self->files_until_ms)
 		return;
 	diagnose_files_text("core", text);
-	faults_confirm(core->faults, FAULT_FILES_LIMIT, NULL, "process/core",
-	    text);
+	faults_confirm(self->core->faults, FAULT_FILES_LIMIT, NULL,
+	    "process/core", text);
 }
 
 static bool
-is_failing(const struct core *core, const struct child_status *process)
+is_failing(const struct core_services *core, const struct child_status *process)
 {
 	switch (process->state) {
 	case DROVER_PROCESS_STATE_BACKOFF:
@@ -138,19 +133,19 @@ is_failing(const struct core *core, const struct child_status *process)
 }
 
 static void
-check_processes(struct core *core)
+check_processes(struct self_check *self)
 {
-	static int64_t since_ms[PROCESSES_MAX];
+	const struct core_services *core = self->core;
 	const struct child_status *process;
 	char device[TARGET_BYTES], text[256];
 	size_t i;
 
-	for (i = 0; i < core->processes.count; i++) {
-		process = &core->processes.process[i].status;
+	for (i = 0; i < core->processes->count; i++) {
+		process = &core->processes->process[i].status;
 		/* checks.c reports the router, under its released class. */
 		if (strcmp(process->name, "router") == 0 ||
-		    !has_lasted(&since_ms[i], is_failing(core, process),
-		    DOWN_MS))
+		    !has_lasted(&self->process_since_ms[i], is_failing(core,
+		    process), DOWN_MS))
 			continue;
 		snprintf(device, sizeof(device), "process/%s", process->name);
 		snprintf(text, sizeof(text), "drover-%s is down or keeps "
@@ -163,78 +158,97 @@ check_processes(struct core *core)
 
 /* Only the leader retries, so another node's errors may be outdated. */
 static void
-check_receivers(struct core *core)
+check_receivers(struct self_check *self)
 {
-	static int64_t since_ms;
+	const struct core_services *core = self->core;
 	json_t *list = NULL, *receiver;
 	char text[256] = "";
 	size_t i;
 
-	if (core->notify != NULL && shared_leads(&core->shared))
-		list = notify_list(core->notify, core->config);
+	if (shared_leads(core->shared))
+		list = notify_list(core->healing->notify, core->config);
 	json_array_foreach(list, i, receiver)
 		if (json_get_text(receiver, "problem")[0] != '\0')
 			snprintf(text, sizeof(text), "cannot notify %.32s; run "
 			    "\"droverctl notify test\"",
 			    json_get_text(receiver, "name"));
 	json_decref(list);
-	if (has_lasted(&since_ms, text[0] != '\0', UNDELIVERED_MS))
+	if (has_lasted(&self->notify_since_ms, text[0] != '\0', UNDELIVERED_MS))
 		faults_confirm(core->faults, FAULT_NOTIFY_FAILING, NULL, "",
 		    text);
 }
 
-void
-self_check_sample(struct core *core)
+static void
+self_check_sample(void *state)
 {
+	struct self_check *self = state;
+	const struct core_services *core = self->core;
 	size_t i;
 
-	inspect_setup(core->faults, core->config, &core->options);
-	inspect_models(core->faults, core->options.state_directory,
-	    core->backends.statuses, core->backends.shown);
-	refresh_models(core);
-	check_router(core);
-	check_log(core);
-	check_files(core);
-	check_processes(core);
-	check_receivers(core);
+	inspect_setup(&self->setup, core->faults, core->config, core->options);
+	inspect_models(&self->models, core->faults,
+	    core->options->state_directory,
+	    core->backends->statuses, core->backends->shown);
+	refresh_models(self);
+	check_router(self);
+	check_log(self);
+	check_files(self);
+	check_processes(self);
+	check_receivers(self);
 	for (i = 0; i < ARRAY_SIZE(classes); i++)
 		faults_sweep(core->faults, classes[i]);
 }
 
 static bool
-is_only_voter_failing(const struct core *core)
+is_only_voter_failing(const struct self_check *self)
 {
-	const struct shared *shared = &core->shared;
+	const struct shared *shared = self->core->shared;
 
 	/* The voters are not known while the log is closed. */
-	return log_failed_ms != 0 && !mark_is_there(shared, MARK_OTHERS) &&
+	return self->log_failed_ms != 0 &&
+	    !mark_is_there(shared, MARK_OTHERS) &&
 	    (!shared->joins || mark_is_there(shared, "cluster/log"));
 }
 
 bool
-self_check_local_fault(const struct core *core, struct row_fault *fault)
+self_check_local_fault(const struct self_check *self, struct row_fault *fault)
 {
+	const struct core_services *core = self->core;
 	const struct fault_kind *kind = fault_kind_find(FAULT_STATE_UNWRITABLE);
 
-	if (!is_only_voter_failing(core))
-		return quorum_fault_get(&core->cluster, fault);
+	if (!is_only_voter_failing(self))
+		return quorum_fault_get(core->cluster, fault);
 	*fault = (struct row_fault){ .id = QUORUM_FAULT_ID,
 		.class = kind->number, .state = FAULT_STATE_OPEN,
 		.severity = kind->severity, .confidence_ppm = 1000000,
-		.revision = 1, .first_wall_ms = log_failed_ms };
+		.revision = 1, .first_wall_ms = self->log_failed_ms };
 	COPY(fault->node, core->name);
 	COPY(fault->target, core->name);
-	COPY(fault->text, log_problem);
+	COPY(fault->text, self->log_problem);
 	return true;
 }
 
 void
-self_check_leaderless(const struct core *core, struct notify_nobody *nobody)
+self_check_leaderless(const struct self_check *self,
+    struct notify_nobody *nobody)
 {
-	if (!is_only_voter_failing(core))
+	if (!is_only_voter_failing(self))
 		return;
 	nobody->led = false;
-	nobody->since_ms = log_failed_ms;
-	snprintf(nobody->text, sizeof(nobody->text), "%s %s", core->name,
-	    log_problem);
+	nobody->since_ms = self->log_failed_ms;
+	snprintf(nobody->text, sizeof(nobody->text), "%s %s", self->core->name,
+	    self->log_problem);
 }
+
+static void
+self_check_free(void *state)
+{
+	struct self_check *self = state;
+
+	inspect_setup_finish(&self->setup);
+}
+
+const struct core_module self_check_module = {
+	.detect = self_check_sample,
+	.free = self_check_free,
+};

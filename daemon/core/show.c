@@ -1,7 +1,5 @@
-/*
- * Decides what is published in core.seg, and when.  Each tick updates
- * everything; an applied entry updates only what it can have affected.
- */
+#include "core/show.h"
+
 #include <string.h>
 #include <time.h>
 
@@ -9,6 +7,7 @@
 
 #include "core/cluster/cluster.h"
 #include "core/core.h"
+#include "core/local_rows.h"
 #include "core/self_check.h"
 #include "core/state/shared_rows.h"
 #include "lib/clock.h"
@@ -92,13 +91,15 @@ set_healing_rows(struct core *core)
 {
 	const struct cluster_state *model = shared_current(&core->shared);
 	struct row_fault quorum;
-	int error = fault_rows_publish(&core->publisher, &core->healer, model,
-	    self_check_local_fault(core, &quorum) ? &quorum : NULL);
+	int error = fault_rows_publish(&core->publisher,
+	    &core->modules.healing.healer, model,
+	    self_check_local_fault(&core->modules.self_check,
+	    &quorum) ? &quorum : NULL);
 
 	if (model == NULL)
 		return error;
 	return error != 0 ? error : plan_rows_publish(&core->publisher,
-	    &core->shared, &core->healer, model);
+	    &core->shared, &core->modules.healing.healer, model);
 }
 
 int
@@ -112,7 +113,7 @@ show_name_nodes(struct core *core)
 		    core->sample.wall_ns);
 	if (error != 0)
 		return error;
-	healer_forget_rows(&core->healer);
+	healer_forget_rows(&core->modules.healing.healer);
 	return cluster_merge(&core->cluster);
 }
 
@@ -206,7 +207,7 @@ show_due(struct core *core)
 	    SHOW_CHEAP_NS;
 	int64_t begin_ns;
 
-	if (how_far == SHOW_NOTHING || !core->sampled)
+	if (how_far == SHOW_NOTHING || !show->enabled)
 		return 0;
 	if (shared_current(&core->shared) == NULL)
 		how_far = SHOW_ALL;

@@ -1,9 +1,5 @@
-/*
- * Stops the idle backends of this node, and starts them again when a router
- * reports requests that wait for them.  Wakes suspended nodes likewise; see
- * drover-sleep(7).  Like routing, this needs no leader, so it uses the
- * published rows and not the shared state.
- */
+#include "core/sleep.h"
+
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <stdio.h>
@@ -13,7 +9,7 @@
 
 #include <drover/rows.h>
 
-#include "core/core.h"
+#include "core/healing.h"
 #include "lib/str.h"
 #include "lib/time_scale.h"
 #include "lib/util.h"
@@ -31,7 +27,7 @@
  * placement needs it, or if it could not use its GPU after a new start.
  */
 static bool
-must_stay_awake(struct core *core, const char *backend)
+must_stay_awake(const struct core_services *core, const char *backend)
 {
 	const struct drover_hold_row *hold;
 	const struct drover_fault_row *fault;
@@ -40,15 +36,15 @@ must_stay_awake(struct core *core, const char *backend)
 	bool stays = false;
 
 	target_of_backend(target, core->name, backend);
-	TABLE_IMAGE_EACH(hold, PUBLISHED(core, HOLD))
+	TABLE_IMAGE_EACH(hold, CORE_TABLE(core, HOLD))
 		stays |= hold->kind != DROVER_HOLD_KIND_SILENCE &&
 		    target_is_held(hold->scope, core->name, target);
-	TABLE_IMAGE_EACH(fault, PUBLISHED(core, FAULT))
+	TABLE_IMAGE_EACH(fault, CORE_TABLE(core, FAULT))
 		stays |= fault->ended == 0 &&
 		    (strcmp(fault->target, target) == 0 ||
 		    (strcmp(fault->node, core->name) == 0 &&
 		    strcmp(fault->class, "gpu.driver") == 0));
-	TABLE_IMAGE_EACH(route, PUBLISHED(core, ROUTE))
+	TABLE_IMAGE_EACH(route, CORE_TABLE(core, ROUTE))
 		stays |= route->wanted > 0 &&
 		    strcmp(route->node, core->name) == 0 &&
 		    strcmp(route->backend, backend) == 0;
@@ -75,58 +71,138 @@ was_used(struct backend_entry *entry, const struct backend_status *status)
 	    status->value[BACKEND_METRIC_tokens] > 0;
 }
 
+/* The observations that decide a backend's next phase. */
+struct sleep_input {
+	const struct backend_sleep	*sleep;
+	const char			*backend;
+	bool				 up, down;
+	/* The core had not polled the backend before this sample. */
+	bool				 first_poll;
+	int64_t				 idle_stop_ms;	/* 0: never stop */
+	int64_t				 idle_ms;
+	int64_t				 phase_ms;	/* time in the phase */
+};
+
+static bool
+is_awaited(const struct core_services *core, const struct sleep_input *input)
+{
+	return service_is_awaited(CORE_TABLE(core, QUEUE), core->name,
+	    input->backend);
+}
+
+static enum sleep_phase
+next_when_awake(const struct core_services *core,
+    const struct sleep_input *input)
+{
+	bool idle = input->up && input->idle_ms >= input->idle_stop_ms;
+
+	if (input->idle_stop_ms == 0)
+		return SLEEP_AWAKE;
+	/* A core that has just started does not know the models. */
+	if (input->down && input->first_poll)
+		return SLEEP_STARTING;
+	if (idle && !must_stay_awake(core, input->backend))
+		return SLEEP_CLOSING;
+	return SLEEP_AWAKE;
+}
+
+static enum sleep_phase
+next_when_closing(const struct core_services *core,
+    const struct sleep_input *input)
+{
+	bool used_meanwhile = input->idle_ms < input->phase_ms;
+
+	if (!input->up || used_meanwhile || is_awaited(core, input))
+		return SLEEP_AWAKE;
+	return input->phase_ms < CLOSING_MS ? SLEEP_CLOSING : SLEEP_STOPPING;
+}
+
+static enum sleep_phase
+next_when_stopping(const struct sleep_input *input)
+{
+	if (input->sleep->done && !input->up)
+		return SLEEP_ASLEEP;
+	return input->phase_ms < STOPPING_MS ? SLEEP_STOPPING : SLEEP_AWAKE;
+}
+
+static enum sleep_phase
+next_when_asleep(const struct core_services *core,
+    const struct sleep_input *input)
+{
+	if (input->up)
+		return SLEEP_AWAKE;
+	if (input->idle_stop_ms == 0 || is_awaited(core, input))
+		return SLEEP_STARTING;
+	return SLEEP_ASLEEP;
+}
+
+/* A backend that fails to start counts as awake, so that it gets a fault. */
+static enum sleep_phase
+next_when_starting(const struct core_services *core,
+    const struct sleep_input *input)
+{
+	bool crashed = input->down && input->sleep->was_loading;
+	bool timed_out =
+	    input->phase_ms >= (int64_t)core->config->router.wake_time_ms;
+
+	if (input->up || crashed || timed_out)
+		return SLEEP_AWAKE;
+	return SLEEP_STARTING;
+}
+
+/* A discovered backend has no configuration, and is never stopped. */
+static int64_t
+get_idle_stop_ms(const struct core_services *core,
+    const struct backend_entry *entry)
+{
+	size_t index = (size_t)(entry - core->backends->entries);
+
+	if (index >= core->config->backend_count)
+		return 0;
+	return (int64_t)core->config->backends[index].idle_stop_ms;
+}
+
 /* Return the phase that follows from the latest sample. */
 static enum sleep_phase
-next_phase(struct core *core, const struct backend_entry *entry,
-    const struct backend_status *status, int64_t idle_stop_ms, int64_t now_ms)
+next_phase(const struct core_services *core, const struct backend_entry *entry,
+    const struct backend_status *status, int64_t now_ms)
 {
-	const struct backend_sleep *sleep = &entry->sleep;
-	bool up = status->state == DROVER_BACKEND_STATE_UP;
-	bool down = status->state == DROVER_BACKEND_STATE_DOWN;
-	bool awaited = sleep->phase != SLEEP_AWAKE && service_is_awaited(
-	    PUBLISHED(core, QUEUE), core->name, status->name);
-	int64_t lasted_ms = now_ms - sleep->since_ms;
+	const struct sleep_input input = {
+		.sleep = &entry->sleep,
+		.backend = status->name,
+		.up = status->state == DROVER_BACKEND_STATE_UP,
+		.down = status->state == DROVER_BACKEND_STATE_DOWN,
+		.first_poll = entry->state == DROVER_BACKEND_STATE_UNKNOWN,
+		.idle_stop_ms = get_idle_stop_ms(core, entry),
+		.idle_ms = now_ms - entry->sleep.used_ms,
+		.phase_ms = now_ms - entry->sleep.since_ms,
+	};
 
-	switch (sleep->phase) {
+	switch (entry->sleep.phase) {
 	case SLEEP_AWAKE:
-		/* A core that has just started does not know the models. */
-		if (idle_stop_ms > 0 && down &&
-		    entry->state == DROVER_BACKEND_STATE_UNKNOWN)
-			return SLEEP_STARTING;
-		return idle_stop_ms > 0 && up &&
-		    now_ms - sleep->used_ms >= idle_stop_ms &&
-		    !must_stay_awake(core, status->name) ? SLEEP_CLOSING :
-		    SLEEP_AWAKE;
+		return next_when_awake(core, &input);
 	case SLEEP_CLOSING:
-		if (!up || sleep->used_ms > sleep->since_ms || awaited)
-			return SLEEP_AWAKE;
-		return lasted_ms < CLOSING_MS ? SLEEP_CLOSING : SLEEP_STOPPING;
+		return next_when_closing(core, &input);
 	case SLEEP_STOPPING:
-		if (sleep->done && !up)
-			return SLEEP_ASLEEP;
-		return lasted_ms < STOPPING_MS ? SLEEP_STOPPING : SLEEP_AWAKE;
+		return next_when_stopping(&input);
 	case SLEEP_ASLEEP:
-		if (up)
-			return SLEEP_AWAKE;
-		return idle_stop_ms == 0 || awaited ? SLEEP_STARTING :
-		    SLEEP_ASLEEP;
+		return next_when_asleep(core, &input);
 	default:
-		return up || (down && sleep->was_loading) ||
-		    lasted_ms >= (int64_t)core->config->router.wake_time_ms ?
-		    SLEEP_AWAKE : SLEEP_STARTING;
+		return next_when_starting(core, &input);
 	}
 }
 
 /* Have the effector stop or start the backend, once it is connected. */
 static void
-send_task(struct core *core, struct backend_sleep *sleep, const char *backend)
+send_task(const struct core_services *core, struct backend_sleep *sleep,
+    const char *backend)
 {
 	bool stops = sleep->phase == SLEEP_STOPPING;
 	struct effector_message task = { .type = EFFECTOR_TASK,
 		.timeout_ms = stops ? STOPPING_MS :
 		    (int64_t)core->config->router.wake_time_ms };
 
-	if (sleep->sent || !core->route.link.link.up ||
+	if (sleep->sent || !core->healing->route.link.link.up ||
 	    (!stops && sleep->phase != SLEEP_STARTING))
 		return;
 	str_copy(task.op, sizeof(task.op),
@@ -134,7 +210,7 @@ send_task(struct core *core, struct backend_sleep *sleep, const char *backend)
 	str_copy(task.node, sizeof(task.node), core->name);
 	target_of_backend(task.target, core->name, backend);
 	str_copy(task.argument, sizeof(task.argument), backend);
-	effector_link_send(&core->route.link, &task);
+	effector_link_send(&core->healing->route.link, &task);
 	sleep->sent = true;
 }
 
@@ -149,22 +225,20 @@ void
 sleep_update_backend(void *context, struct backend_entry *entry,
     struct backend_status *status)
 {
-	struct core *core = context;
+	struct sleep *module = context;
+	const struct core_services *core = module->core;
 	struct backend_sleep *sleep = &entry->sleep;
 	/* This clock stops while the machine is suspended. */
-	int64_t now_ms = (int64_t)uv_now(&core->loop);
-	size_t index = (size_t)(entry - core->backends.entries);
+	int64_t now_ms = (int64_t)uv_now(core->loop);
 	bool used = was_used(entry, status) || sleep->phase == SLEEP_STARTING;
 	enum sleep_phase phase;
 
 	if (used)
-		core->used_ms = core->sample.boottime_ns / NS_PER_MS;
+		module->used_ms = core->sample->boottime_ns / NS_PER_MS;
 	if (used || sleep->used_ms == 0 ||
 	    status->state != DROVER_BACKEND_STATE_UP)
 		sleep->used_ms = now_ms;
-	phase = next_phase(core, entry, status,
-	    index >= core->config->backend_count ? 0 :
-	    (int64_t)core->config->backends[index].idle_stop_ms, now_ms);
+	phase = next_phase(core, entry, status, now_ms);
 	if (phase != sleep->phase)
 		enter_phase(sleep, phase, now_ms);
 	sleep->was_loading = status->state == DROVER_BACKEND_STATE_LOADING;
@@ -179,16 +253,16 @@ sleep_update_backend(void *context, struct backend_entry *entry,
 }
 
 void
-sleep_task_done(void *context, const struct effector_message *result)
+sleep_task_done(struct sleep *module, const struct effector_message *result)
 {
-	struct core *core = context;
-	struct backend_entry *entry = core->backends.entries;
+	const struct core_services *core = module->core;
+	struct backend_entry *entry = core->backends->entries;
 	char object[80];
 	size_t i;
 
-	for (i = 0; i < core->backends.shown; i++, entry++) {
+	for (i = 0; i < core->backends->shown; i++, entry++) {
 		if (!entry->sleep.sent || strcmp(result->argument,
-		    core->backends.statuses[i].name) != 0)
+		    core->backends->statuses[i].name) != 0)
 			continue;
 		entry->sleep.done = true;
 		backend_watch_refresh(entry->watch, NULL);
@@ -196,10 +270,10 @@ sleep_task_done(void *context, const struct effector_message *result)
 			return;
 		snprintf(object, sizeof(object), "backend/%.63s",
 		    result->argument);
-		event_emit(&core->sink, EVENT_SLEEP_FAILED, object,
+		event_emit(core->sink, EVENT_SLEEP_FAILED, object,
 		    "%s failed: %s", result->op, result->text);
 		enter_phase(&entry->sleep, SLEEP_AWAKE,
-		    (int64_t)uv_now(&core->loop));
+		    (int64_t)uv_now(core->loop));
 	}
 }
 
@@ -236,7 +310,7 @@ send_wake_packet(const char *mac)
 
 /* Return true if this node's router has clients, or a model is being copied. */
 static bool
-is_routing(struct core *core)
+is_routing(const struct core_services *core)
 {
 	const struct drover_transfer_row *transfer;
 	const struct drover_queue_row *queue;
@@ -245,34 +319,40 @@ is_routing(struct core *core)
 	TABLE_IMAGE_EACH(queue, &core->local_rows[DROVER_TABLE_QUEUE])
 		busy |= queue->waiting + queue->in_flight > 0 ||
 		    queue->request_rate > 0;
-	TABLE_IMAGE_EACH(transfer, PUBLISHED(core, TRANSFER))
+	TABLE_IMAGE_EACH(transfer, CORE_TABLE(core, TRANSFER))
 		busy |= transfer->state == DROVER_TRANSFER_STATE_RUNNING;
 	return busy;
 }
 
-void
-sleep_update_nodes(struct core *core)
+static void
+sleep_update_nodes(void *state)
 {
+	struct sleep *module = state;
+	const struct core_services *core = module->core;
 	int64_t limit_ms = (int64_t)core->config->node.idle_suspend_ms;
-	int64_t now_ms = core->sample.boottime_ns / NS_PER_MS;
+	int64_t now_ms = core->sample->boottime_ns / NS_PER_MS;
 	const struct drover_node_row *node;
 	size_t i;
 
 	/* Every node sends, since only some may share the sleeper's network. */
-	TABLE_IMAGE_EACH(node, PUBLISHED(core, NODE))
+	TABLE_IMAGE_EACH(node, CORE_TABLE(core, NODE))
 		if (node->state == DROVER_NODE_STATE_ASLEEP &&
 		    str_has_prefix(node->state_reason, ABSENCE_ASLEEP) &&
-		    service_is_awaited(PUBLISHED(core, QUEUE), node->name,
+		    service_is_awaited(CORE_TABLE(core, QUEUE), node->name,
 		    NULL))
 			send_wake_packet(node->state_reason +
 			    strlen(ABSENCE_ASLEEP));
 	/* A gap between samples means that the machine has just resumed. */
-	if (limit_ms == 0 || is_routing(core) || now_ms - core->checked_ms >
+	if (limit_ms == 0 || is_routing(core) || now_ms - module->checked_ms >
 	    (int64_t)core->config->collect.interval_ms + CLOSING_MS)
-		core->used_ms = now_ms;
-	core->checked_ms = now_ms;
-	core->idle = now_ms - core->used_ms > limit_ms;
-	for (i = 0; core->idle && i < core->backends.shown; i++)
-		core->idle = !must_stay_awake(core,
-		    core->backends.statuses[i].name);
+		module->used_ms = now_ms;
+	module->checked_ms = now_ms;
+	module->idle = now_ms - module->used_ms > limit_ms;
+	for (i = 0; module->idle && i < core->backends->shown; i++)
+		module->idle = !must_stay_awake(core,
+		    core->backends->statuses[i].name);
 }
+
+const struct core_module sleep_module = {
+	.sample = sleep_update_nodes,
+};

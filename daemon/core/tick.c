@@ -1,3 +1,5 @@
+#include "core/tick.h"
+
 #include <libgen.h>
 #include <limits.h>
 #include <math.h>
@@ -111,7 +113,7 @@ take_sample(struct core *core)
 	const struct backends_requests requests = { &core->router,
 		router.pid > 0 ? router.pid : 0,
 		PUBLISHED(core, QUEUE),
-		sleep_update_backend, core, &core->logs };
+		sleep_update_backend, &core->modules.sleep, &core->logs };
 	struct sample *sample = &core->sample;
 	int64_t start_ns;
 
@@ -123,9 +125,6 @@ take_sample(struct core *core)
 	summary_of_gpus(sample, core->gpus.gpus, core->gpus.count);
 	backends_update(&core->backends, &requests, &core->sink);
 	gpu_holders_update(&core->gpus, &core->backends);
-	hosts_sample(core);
-	energy_sample(core);
-	sleep_update_nodes(core);
 	summary_of_backends(sample, core->backends.statuses,
 	    core->backends.shown);
 	if (sample->boottime_ns - core->processes_measured_ns >=
@@ -134,12 +133,6 @@ take_sample(struct core *core)
 		core->processes_measured_ns = sample->boottime_ns;
 	}
 	machine_conditions_update(&core->conditions, sample, &core->sink);
-	if (core->faults != NULL && !healing_is_drilled(core))
-		anomalies_sample(&core->anomalies, sample,
-		    core->backends.statuses, core->backends.shown,
-		    core->config->detection.anomaly_sensitivity);
-	healing_sample(core);
-	step_route_release(&core->route);
 }
 
 static double
@@ -160,16 +153,16 @@ measure_stores(struct core *core)
 	const struct shared *shared = &core->shared;
 	uint64_t bytes;
 
-	if (core->stores_measured_ns != 0 && core->sample.boottime_ns -
-	    core->stores_measured_ns < STORES_INTERVAL_NS)
+	if (core->sizes.measured_ns != 0 && core->sample.boottime_ns -
+	    core->sizes.measured_ns < STORES_INTERVAL_NS)
 		return;
-	core->stores_measured_ns = core->sample.boottime_ns;
-	core->log_bytes = NAN;
-	core->state_bytes = file_bytes(core, "state.db") +
+	core->sizes.measured_ns = core->sample.boottime_ns;
+	core->sizes.log_bytes = NAN;
+	core->sizes.state_bytes = file_bytes(core, "state.db") +
 	    file_bytes(core, "state.db-wal");
 	if (shared->consensus != NULL &&
 	    consensus_log_bytes(shared->consensus, &bytes) == 0)
-		core->log_bytes = (double)bytes;
+		core->sizes.log_bytes = (double)bytes;
 }
 
 /* Use the published row, which exists on non-member nodes too. */
@@ -206,18 +199,19 @@ core_tick(struct core *core)
 	int error;
 
 	take_sample(core);
-	core->sampled = true;
+	modules_sample(&core->modules);
+	modules_detect(&core->modules);
+	core->show.enabled = true;
 	error = show_name_nodes(core);
 	measure_stores(core);
 	shared_watch(&core->shared);
 	cluster_tasks(&core->cluster);
-	healing_poll(core);
-	drain_next_poll(core);
-	audit_flush(core);
+	modules_poll(&core->modules);
+	modules_tick(&core->modules);
 	spread_limits(core);
 	show_all(core, error);
 	check_leftovers(core);
 	core->cluster.knows = core->cluster.knows || core->backends.known;
-	cluster_report_changes(&core->cluster, core->findings);
+	cluster_report_changes(&core->cluster, core->modules.healing.findings);
 	core->cluster.shown = true;
 }

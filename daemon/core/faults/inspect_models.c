@@ -21,19 +21,13 @@
 
 /* After this time, an empty backend is accepted as intended. */
 #define ACCEPT_S	86400
+#define INTERVAL_MS	5000
 
 struct inspected_backend {
 	char	name[64];
 	char	store[512];	/* "" if unknown */
 	int64_t	models;		/* -1 if unknown */
 };
-
-static void	run_checks(void *context);
-
-static struct inspection stock = { .run = run_checks, .interval_ms = 5000 };
-static const char *directory;
-static struct inspected_backend *inspected;
-static size_t inspected_count, inspected_capacity;
 
 static bool
 stat_blobs(const char *store, struct stat *status)
@@ -97,8 +91,8 @@ were_deleted(const char *path, const json_t *record)
 }
 
 static void
-report_loss(const struct inspected_backend *backend, const char *path,
-    json_t *record)
+report_loss(struct model_inspection *stock,
+    const struct inspected_backend *backend, const char *path, json_t *record)
 {
 	const char *store = json_get_text(record, "store");
 	json_int_t lost = json_get_integer(record, "lost");
@@ -117,38 +111,39 @@ report_loss(const struct inspected_backend *backend, const char *path,
 	    "%lld; check that %.80s is mounted and readable",
 	    json_get_integer(record, "models"),
 	    store[0] != '\0' ? store : "its model directory");
-	inspection_add(&stock, FAULT_BACKEND_EMPTY, backend->name, "", text);
+	inspection_add(&stock->inspection, FAULT_BACKEND_EMPTY, backend->name,
+	    "", text);
 }
 
 static void
 run_checks(void *context)
 {
+	struct model_inspection *stock = context;
 	const struct inspected_backend *backend;
 	char path[PATH_MAX];
 	json_t *record;
 	size_t i;
 
-	(void)context;
-	for (i = 0; i < inspected_count; i++) {
-		backend = &inspected[i];
-		snprintf(path, sizeof(path), "%s/models-%s.json", directory,
-		    backend->name);
+	for (i = 0; i < stock->count; i++) {
+		backend = &stock->backends[i];
+		snprintf(path, sizeof(path), "%s/models-%s.json",
+		    stock->directory, backend->name);
 		record = json_load_file(path, 0, NULL);
 		if (backend->models > 0)
 			record_models(backend, path, record);
 		else if (record != NULL && (backend->models == 0 ||
 		    json_get_integer(record, "lost") != 0))
-			report_loss(backend, path, record);
+			report_loss(stock, backend, path, record);
 		json_decref(record);
 	}
 }
 
 static void
-add_backend(const struct backend_status *status)
+add_backend(struct model_inspection *stock, const struct backend_status *status)
 {
 	double models = status->value[BACKEND_METRIC_models_stored];
-	struct inspected_backend *backend = vec_append(&inspected,
-	    &inspected_count, &inspected_capacity);
+	struct inspected_backend *backend = vec_append(&stock->backends,
+	    &stock->count, &stock->capacity);
 
 	if (backend == NULL)
 		return;
@@ -159,10 +154,10 @@ add_backend(const struct backend_status *status)
 }
 
 void
-inspect_models(struct faults *faults, const char *state_directory,
+inspect_models(struct model_inspection *stock, struct faults *faults,
+    const char *state_directory,
     const struct backend_status *backends, size_t count)
 {
-	static double last_total;
 	double total = 0;
 	size_t i;
 
@@ -170,14 +165,14 @@ inspect_models(struct faults *faults, const char *state_directory,
 	for (i = 0; i < count; i++)
 		total += fmax(backends[i].value[BACKEND_METRIC_models_stored],
 		    0);
-	if (!inspection_poll(&stock, faults) &&
-	    (stock.pending || total == last_total))
+	if (!inspection_poll(&stock->inspection, faults) &&
+	    (stock->inspection.pending || total == stock->last_total))
 		return;
-	last_total = total;
-	directory = state_directory;
-	inspected_count = 0;
+	stock->last_total = total;
+	stock->directory = state_directory;
+	stock->count = 0;
 	for (i = 0; i < count; i++)
 		if (!backends[i].hosted)
-			add_backend(&backends[i]);
-	inspection_start(&stock);
+			add_backend(stock, &backends[i]);
+	inspection_start(&stock->inspection, INTERVAL_MS, run_checks, stock);
 }

@@ -13,16 +13,12 @@
 #include "process/directory.h"
 
 #define FINISH_MS	500
+#define INTERVAL_MS	15000
 
-static void	run_checks(void *context);
-
-static struct inspection setup = { .run = run_checks, .interval_ms = 15000 };
-static struct child_options paths;
-static struct inspected_certificate {
+struct inspected_certificate {
 	char	setting[32];
 	char	path[CONFIG_PATH_BYTES], key[CONFIG_PATH_BYTES];
-} *certificates;
-static size_t certificate_count, certificate_capacity;
+};
 
 static bool
 share_file_system(const char *one, const char *other)
@@ -34,55 +30,57 @@ share_file_system(const char *one, const char *other)
 }
 
 static void
-check_directories(void)
+check_directories(struct setup_inspection *setup)
 {
 	const struct directory_owner owner = { .uid = geteuid() };
-	const char *state = paths.state_directory;
+	const char *state = setup->paths.state_directory;
 	struct directory_complaint complaint;
 	char text[DIAGNOSE_TEXT_BYTES];
 
 	/* disk.full covers the file system of the state directory. */
-	if (diagnose_runtime_full(paths.runtime_directory, text) &&
-	    !share_file_system(paths.runtime_directory, state))
-		inspection_add(&setup, FAULT_RUNTIME_FULL, "", "", text);
-	if (diagnose_unwritable(state, text))
-		inspection_add(&setup, FAULT_STATE_UNWRITABLE, "", "", text);
-	else if (directory_check(state, &owner, false, &complaint) != 0)
-		inspection_add(&setup, FAULT_SETUP_INVALID, "", "permissions",
-		    complaint.text);
-	else if (diagnose_foreign_file(state, owner.uid, text))
-		inspection_add(&setup, FAULT_SETUP_INVALID, "", "permissions",
+	if (diagnose_runtime_full(setup->paths.runtime_directory, text) &&
+	    !share_file_system(setup->paths.runtime_directory, state))
+		inspection_add(&setup->inspection, FAULT_RUNTIME_FULL, "", "",
 		    text);
+	if (diagnose_unwritable(state, text))
+		inspection_add(&setup->inspection, FAULT_STATE_UNWRITABLE, "",
+		    "", text);
+	else if (directory_check(state, &owner, false, &complaint) != 0)
+		inspection_add(&setup->inspection, FAULT_SETUP_INVALID, "",
+		    "permissions", complaint.text);
+	else if (diagnose_foreign_file(state, owner.uid, text))
+		inspection_add(&setup->inspection, FAULT_SETUP_INVALID, "",
+		    "permissions", text);
 }
 
 /* The errors are not quoted, because they can contain a secret. */
 static void
-check_configuration(const char *path)
+check_configuration(struct setup_inspection *setup, const char *path)
 {
-	static struct timespec valid;
 	struct config_errors errors = { 0 };
 	struct config *config = NULL;
 	struct stat status = { 0 };
 	char text[256];
 
 	if (stat(path, &status) == 0 && (!S_ISREG(status.st_mode) ||
-	    (status.st_ctim.tv_sec == valid.tv_sec &&
-	    status.st_ctim.tv_nsec == valid.tv_nsec)))
+	    (status.st_ctim.tv_sec == setup->valid.tv_sec &&
+	    status.st_ctim.tv_nsec == setup->valid.tv_nsec)))
 		return;
 	if (config_load(&config, path, &errors) == 0) {
-		valid = status.st_ctim;
+		setup->valid = status.st_ctim;
 	} else {
 		snprintf(text, sizeof(text), "cannot load %.80s, so droverd "
 		    "would not start again; run \"droverd -n\"", path);
-		inspection_add(&setup, FAULT_SETUP_INVALID, "", "configuration",
-		    text);
+		inspection_add(&setup->inspection, FAULT_SETUP_INVALID, "",
+		    "configuration", text);
 	}
 	config_errors_free(&errors);
 	config_free(config);
 }
 
 static void
-report_expiry(const char *setting, const char *path, time_t expires)
+report_expiry(struct setup_inspection *setup, const char *setting,
+    const char *path, time_t expires)
 {
 	char date[32], text[256];
 	struct tm fields;
@@ -92,60 +90,65 @@ report_expiry(const char *setting, const char *path, time_t expires)
 		return;
 	snprintf(text, sizeof(text), "the certificate %.90s expires at %s; "
 	    "renew it", path, date);
-	inspection_add(&setup, FAULT_CERTIFICATE_EXPIRING, "", setting, text);
+	inspection_add(&setup->inspection, FAULT_CERTIFICATE_EXPIRING, "",
+	    setting, text);
 }
 
 /* A key that the core cannot read is not requested from droverd. */
 static void
-check_certificate(const char *setting, const char *path, const char *key)
+check_certificate(struct setup_inspection *setup, const char *setting,
+    const char *path, const char *key)
 {
 	char copy[PATH_MAX], text[256];
 	const struct certificate_diagnosis found = diagnose_certificate(
 	    protected_path(path, copy), access(key, R_OK) == 0 ? key : NULL);
 
 	if (found.renewal_overdue)
-		report_expiry(setting, path, found.expires);
+		report_expiry(setup, setting, path, found.expires);
 	if (found.problem == NULL)
 		return;
 	snprintf(text, sizeof(text), "the certificate %.90s %s; run "
 	    "\"droverctl doctor\"", path, found.problem);
-	inspection_add(&setup, FAULT_SETUP_INVALID, "", setting, text);
+	inspection_add(&setup->inspection, FAULT_SETUP_INVALID, "", setting,
+	    text);
 }
 
 static void
-check_cluster_certificate(const char *name)
+check_cluster_certificate(struct setup_inspection *setup, const char *name)
 {
 	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/%s", paths.state_directory, name);
-	check_certificate(name, path, "");
+	snprintf(path, sizeof(path), "%s/%s", setup->paths.state_directory,
+	    name);
+	check_certificate(setup, name, path, "");
 }
 
 static void
 run_checks(void *context)
 {
+	struct setup_inspection *setup = context;
 	size_t i;
 
-	(void)context;
-	check_directories();
-	if (paths.configuration != NULL)
-		check_configuration(paths.configuration);
-	check_cluster_certificate("cluster/node.pem");
-	check_cluster_certificate("cluster/ca.crt");
-	for (i = 0; i < certificate_count; i++)
-		check_certificate(certificates[i].setting, certificates[i].path,
-		    certificates[i].key);
+	check_directories(setup);
+	if (setup->paths.configuration != NULL)
+		check_configuration(setup, setup->paths.configuration);
+	check_cluster_certificate(setup, "cluster/node.pem");
+	check_cluster_certificate(setup, "cluster/ca.crt");
+	for (i = 0; i < setup->count; i++)
+		check_certificate(setup, setup->certificates[i].setting,
+		    setup->certificates[i].path, setup->certificates[i].key);
 }
 
 static void
-add_certificate(const char *setting, const char *path, const char *key)
+add_certificate(struct setup_inspection *setup, const char *setting,
+    const char *path, const char *key)
 {
 	struct inspected_certificate *one;
 
 	if (path[0] == '\0')
 		return;
-	one = vec_append(&certificates, &certificate_count,
-	    &certificate_capacity);
+	one = vec_append(&setup->certificates, &setup->count,
+	    &setup->capacity);
 	if (one == NULL)
 		return;
 	COPY(one->setting, setting);
@@ -154,31 +157,32 @@ add_certificate(const char *setting, const char *path, const char *key)
 }
 
 void
-inspect_setup(struct faults *faults, const struct config *config,
-    const struct child_options *options)
+inspect_setup(struct setup_inspection *setup, struct faults *faults,
+    const struct config *config, const struct child_options *options)
 {
 	char setting[40];
 	size_t i;
 
-	if (!inspection_poll(&setup, faults))
+	if (!inspection_poll(&setup->inspection, faults))
 		return;
-	paths = *options;
-	certificate_count = 0;
-	add_certificate("api.certificate", config->api.certificate,
+	setup->paths = *options;
+	setup->count = 0;
+	add_certificate(setup, "api.certificate", config->api.certificate,
 	    config->api.key);
-	add_certificate("router.certificate", config->router.certificate,
+	add_certificate(setup, "router.certificate", config->router.certificate,
 	    config->router.key);
 	for (i = 0; i < config->certificate_count; i++) {
 		snprintf(setting, sizeof(setting), "certificates/%zu", i);
-		add_certificate(setting, config->certificates[i].certificate,
+		add_certificate(setup, setting,
+		    config->certificates[i].certificate,
 		    config->certificates[i].key);
 	}
-	inspection_start(&setup);
+	inspection_start(&setup->inspection, INTERVAL_MS, run_checks, setup);
 }
 
 void
-inspect_setup_finish(void)
+inspect_setup_finish(struct setup_inspection *setup)
 {
-	if (setup.pending)
-		(void)io_thread_finish(&setup.thread, FINISH_MS);
+	if (setup->inspection.pending)
+		(void)io_thread_finish(&setup->inspection.thread, FINISH_MS);
 }

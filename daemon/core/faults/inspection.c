@@ -25,13 +25,13 @@ inspection_poll(struct inspection *inspection, struct faults *faults)
 }
 
 void
-inspection_start(struct inspection *inspection)
+inspection_start(struct inspection *inspection, int64_t interval_ms,
+    void (*run)(void *context), void *context)
 {
 	if (inspection->due_ms == 0)
-		io_thread_init(&inspection->thread, inspection->run,
-		    inspection);
+		io_thread_init(&inspection->thread, run, context);
 	inspection->due_ms = clock_ms(CLOCK_MONOTONIC) +
-	    policy_time(inspection->interval_ms);
+	    policy_time(interval_ms);
 	inspection->next.count = 0;
 	inspection->pending = io_thread_wake(&inspection->thread);
 }

@@ -5,6 +5,7 @@
 #ifndef DROVER_CORE_RECLAIMABLE_H
 #define DROVER_CORE_RECLAIMABLE_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -39,10 +40,26 @@ struct reclaimable_report {
 };
 
 /*
+ * Zero this before use, and never free it, because a scan may hang.  While busy
+ * is set, the paths and "next" belong to the scanning thread.
+ */
+struct reclaimable_scan {
+	char				store[1024];
+	char				state[1024];
+	struct reclaimable_report	next, last;
+	atomic_bool			busy;
+	bool				started;
+	int64_t				started_ms;
+	bool				full;
+	int64_t				full_ms; /* when the disk became full */
+};
+
+/*
  * Return the result of the last completed scan, and start the next scan if it
  * is due.  state is the state directory, or NULL.  Call from one thread only.
  */
-struct reclaimable_report reclaimable_poll(const char *store, const char *state,
+struct reclaimable_report reclaimable_poll(struct reclaimable_scan *scan,
+	    const char *store, const char *state,
 	    const struct reclaimable_disk *disk, int64_t now_ms);
 
 #endif

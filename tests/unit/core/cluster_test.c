@@ -11,6 +11,7 @@
 
 #include "api/passed.h"
 #include "core/core.h"
+#include "core/provider.h"
 #include "tests/unit/core/node.h"
 #include "tests/unit/rules/level.h"
 #include "tests/unit/suite.h"
@@ -22,6 +23,7 @@
 	"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 
 static struct core core;
+static struct api *api;
 static struct node node;
 static json_t *answer;
 static int number;
@@ -105,7 +107,7 @@ begin(void)
 	options.provider.open = open_links;
 	/* Treat n2 as a Raft member. */
 	options.provider.trusts = NULL;
-	CU_ASSERT_EQUAL_FATAL(api_start(&core.api, &options), 0);
+	CU_ASSERT_EQUAL_FATAL(api_start(&api, &options), 0);
 	CU_ASSERT_EQUAL_FATAL(mkdir(node_file(&node, JOINER), 0700), 0);
 }
 
@@ -114,7 +116,7 @@ end(void)
 {
 	json_decref(answer);
 	answer = NULL;
-	api_stop(core.api);
+	api_stop(api);
 	node_stop(&node);
 	node_remove(&node);
 }
@@ -165,7 +167,7 @@ ask(const struct peer *caller, enum request_method method,
 	    strlen(target), &why), 0);
 	CU_ASSERT_EQUAL_FATAL(passed_request_encode(&request, caller, id,
 	    &bytes, &length), 0);
-	CU_ASSERT_EQUAL_FATAL(api_perform(core.api, "n2", bytes, length,
+	CU_ASSERT_EQUAL_FATAL(api_perform(api, "n2", bytes, length,
 	    on_performed, NULL), 0);
 	free(bytes);
 	return await_answer();
@@ -216,7 +218,7 @@ join(const char *name, const char *secret)
 	    "secret", secret, "request", request, "version", DROVER_VERSION,
 	    "address", "192.0.2.2:8444");
 	text = json_dumps(body, 0);
-	CU_ASSERT_EQUAL(api_join(core.api, "192.0.2.2", text, on_joined,
+	CU_ASSERT_EQUAL(api_join(api, "192.0.2.2", text, on_joined,
 	    NULL), 0);
 	free(text);
 	json_decref(body);

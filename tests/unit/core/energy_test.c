@@ -3,7 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "core/core.h"
+#include "core/energy.h"
 #include "lib/json_get.h"
 #include "lib/util.h"
 #include "store/usage_db.h"
@@ -12,20 +12,26 @@
 
 #define START_S	INT64_C(1798000000)
 
-static struct core core;
 static struct config config;
 static struct drover_request_row rows[256];
 static struct backend_status backends[] = {
 	{ .name = "local", .listens = true }, { .name = "hosted" } };
 static char directory[64], path[128];
-static int64_t base_s = START_S;
 static json_t *report;
+static struct sample sample;
+static struct gpu_reader gpus;
+static struct router_reader router;
+static const struct core_services services = { .name = "n1", .config = &config,
+	.options = &(struct child_options){ .state_directory = directory },
+	.backends = &(struct backends){ .statuses = backends, .shown = 2 },
+	.sample = &sample, .gpus = &gpus, .router = &router };
+static struct energy energy;
 
 static void
 sample_at(int64_t second)
 {
-	core.sample.wall_ns = (base_s + second) * NS_PER_S;
-	energy_sample(&core);
+	sample.wall_ns = (START_S + second) * NS_PER_S;
+	energy_module.sample(&energy);
 }
 
 /* Two GPUs draw 3600 W together, which is 1 Wh in each second. */
@@ -36,18 +42,14 @@ begin(void)
 	CU_ASSERT_PTR_NOT_NULL_FATAL(mkdtemp(directory));
 	snprintf(path, sizeof(path), "%s/usage-spool", directory);
 	CU_ASSERT_EQUAL(mkdir(path, 0700), 0);
-	strcpy(core.name, "n1");
 	config.collect.interval_ms = 1000;
-	core.config = &config;
-	core.options.state_directory = directory;
-	core.backends = (struct backends){ .statuses = backends, .shown = 2 };
-	core.gpus.count = 3;
-	core.gpus.gpus[0].value[DEVICE_METRIC_power] = 3000;
-	core.gpus.gpus[1].value[DEVICE_METRIC_power] = NAN;
-	core.gpus.gpus[2].value[DEVICE_METRIC_power] = 600;
-	core.router.tables[ROUTER_TABLE_REQUEST] = (struct table_rows){
+	gpus.count = 3;
+	gpus.gpus[0].value[DEVICE_METRIC_power] = 3000;
+	gpus.gpus[1].value[DEVICE_METRIC_power] = NAN;
+	gpus.gpus[2].value[DEVICE_METRIC_power] = 600;
+	router.tables[ROUTER_TABLE_REQUEST] = (struct table_rows){
 		.binding.row_bytes = sizeof(rows[0]), .rows = (void *)rows };
-	base_s += 1000;
+	energy = (struct energy){ .core = &services };
 	sample_at(0);
 }
 
@@ -55,12 +57,12 @@ static struct drover_request_row *
 add_request(const char *key, double from_s, double to_s)
 {
 	struct drover_request_row *row =
-	    &rows[core.router.tables[ROUTER_TABLE_REQUEST].count++];
+	    &rows[router.tables[ROUTER_TABLE_REQUEST].count++];
 
 	*row = (struct drover_request_row){ .model = "tiny:latest",
 		.backend = "local", .backend_node = "n1",
 		.state = DROVER_REQUEST_STATE_DONE,
-		.started = base_s * NS_PER_S + llround(from_s * 1e9),
+		.started = START_S * NS_PER_S + llround(from_s * 1e9),
 		.duration = (to_s - from_s) * 1000 };
 	strcpy(row->key, key);
 	return row;
@@ -74,10 +76,10 @@ make_report(double price)
 	char pattern[160], *text;
 	glob_t files;
 
-	energy_finish(&core);
+	energy_module.stop(&energy);
 	snprintf(pattern, sizeof(pattern), "%s/*", path);
 	CU_ASSERT_EQUAL_FATAL(glob(pattern, 0, NULL, &files), 0);
-	usage_db_begin(&db, utc_day(core.sample.wall_ns));
+	usage_db_begin(&db, utc_day(sample.wall_ns));
 	for (size_t i = 0; i < files.gl_pathc; i++) {
 		json_t *records = json_load_file(files.gl_pathv[i], 0, NULL);
 

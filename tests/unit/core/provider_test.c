@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "core/core.h"
+#include "core/provider.h"
 #include "tests/unit/core/damage.h"
 #include "tests/unit/core/rows.h"
 #include "tests/unit/suite.h"

@@ -20,6 +20,7 @@
 static const struct reclaimable_disk roomy = { 60, false };
 static const struct reclaimable_disk half_full = { 20, false };
 static const struct reclaimable_disk full = { 3, true };
+static struct reclaimable_scan scan;
 static char store[SCRATCH_BYTES];
 
 static void
@@ -56,7 +57,7 @@ finds(const struct reclaimable_disk *disk, int64_t now_ms, bool something)
 	int i;
 
 	for (i = 0; i < LOOKS; i++) {
-		report = reclaimable_poll(store, store, disk, now_ms);
+		report = reclaimable_poll(&scan, store, store, disk, now_ms);
 		if (report.known && (report.garbage.bytes > 0) == something)
 			return true;
 		(void)poll(NULL, 0, LOOK_MS);
@@ -78,7 +79,8 @@ full_disk_triggers_another_scan(void)
 	now_ms += RECLAIMABLE_FULL_MS;
 	CU_ASSERT_TRUE(finds(&half_full, now_ms, false));
 	CU_ASSERT_TRUE(finds(&full, now_ms, true));
-	CU_ASSERT_TRUE(reclaimable_poll(store, store, &full, now_ms).shared);
+	CU_ASSERT_TRUE(reclaimable_poll(&scan, store, store, &full,
+	    now_ms).shared);
 	scratch_remove(store);
 }
 

@@ -1,0 +1,112 @@
+#include "core/detection.h"
+
+#include "core/healing.h"
+#include "core/hosts.h"
+#include "lib/util.h"
+
+static void
+detection_reload(void *state)
+{
+	struct detection *detection = state;
+	const struct core_services *core = detection->core;
+
+	faults_set_interval(core->faults,
+	    (int64_t)core->config->collect.interval_ms);
+}
+
+static int
+detection_start(void *state)
+{
+	struct detection *detection = state;
+	const struct core_services *core = detection->core;
+
+	detection_reload(detection);
+	faults_load_state(core->faults, core->options->state_directory);
+	anomalies_start(&detection->anomalies, core->loop, core->name,
+	    core->options->state_directory,
+	    &(struct finding_sink){ faults_add_finding, core->faults });
+	return 0;
+}
+
+/* Compute the wanted replicas from the published rows, as all nodes do. */
+static void
+find_wanted_replicas(struct detection *detection)
+{
+	const struct core_services *core = detection->core;
+	int64_t now_ms = core->sample->boottime_ns / NS_PER_MS;
+	size_t count;
+
+	if (now_ms - detection->wanted_ms < copies_poll_ms(core->config))
+		return;
+	detection->wanted_ms = now_ms;
+	count = copies_wanted(core->published, core->config, core->name,
+	    detection->wanted);
+	faults_set_replicas(core->faults, detection->wanted, count);
+}
+
+static void
+detection_sample(void *state)
+{
+	struct detection *detection = state;
+	const struct core_services *core = detection->core;
+	const struct cluster_state *model = shared_current(core->shared);
+
+	if (!healing_is_drilled(core->healing))
+		anomalies_sample(&detection->anomalies, core->sample,
+		    core->backends->statuses, core->backends->shown,
+		    core->config->detection.anomaly_sensitivity);
+	faults_set_config(core->faults, core->config);
+	if (model != NULL)
+		faults_set_level(core->faults,
+		    model_meta(model)->feature_level);
+	find_wanted_replicas(detection);
+	faults_read_round_trips(core->faults, CORE_TABLE(core, MEMBER));
+}
+
+static void
+check_failing(struct detection *detection)
+{
+	const struct core_services *core = detection->core;
+	struct progress_row *rows = detection->failing;
+	int count = router_progress_failing(core->router, rows,
+	    PROGRESS_ROWS_MAX);
+
+	/* A fault of a host without droverd would be blamed on this node. */
+	for (int i = count; i-- > 0;)
+		if (hosts_find_backend(core->hosts, rows[i].backend) != NULL)
+			rows[i] = rows[--count];
+	if (count >= 0)
+		faults_check_failing(core->faults, rows, (size_t)count);
+}
+
+static void
+detection_detect(void *state)
+{
+	struct detection *detection = state;
+	const struct core_services *core = detection->core;
+	const struct faults_input input = { core->gpus->gpus, core->gpus->count,
+		core->backends->statuses, core->backends->shown,
+		healing_is_drilled(core->healing) };
+
+	faults_sample(core->faults, core->sample, &input);
+	clones_update_finding(core->cluster);
+	faults_explain_crashes(core->faults,
+	    &core->local_rows[DROVER_TABLE_BACKEND]);
+	check_failing(detection);
+}
+
+static void
+detection_stop(void *state)
+{
+	struct detection *detection = state;
+
+	anomalies_stop(&detection->anomalies);
+}
+
+const struct core_module detection_module = {
+	.start = detection_start,
+	.sample = detection_sample,
+	.detect = detection_detect,
+	.reload = detection_reload,
+	.stop = detection_stop,
+};

@@ -1,0 +1,34 @@
+/*
+ * Finds, monitors and scrubs the model store of each local Ollama server.  The
+ * other processes find a store through manifests_find_store().
+ */
+#ifndef DROVER_CORE_MODEL_STORES_H
+#define DROVER_CORE_MODEL_STORES_H
+
+#include "backend/manifests.h"
+#include "collect/host_parts.h"
+#include "core/module.h"
+#include "core/sample/scrub.h"
+
+#define MODEL_STORES_MAX	16
+
+struct model_store {
+	char		 backend[64];
+	int		 server;	/* pid of the backend's server */
+	/* The store that the server's environment selects, or "". */
+	char		 expected[MANIFEST_STORE_BYTES];
+	char		 linked[MANIFEST_STORE_BYTES];
+	char		 monitored[MANIFEST_STORE_BYTES];
+	struct spawn	*query;		/* running systemctl, or NULL */
+	struct filesystem filesystem;
+	struct scrubber	 scrubber;
+};
+
+struct model_stores {
+	const struct core_services *core;
+	struct model_store list[MODEL_STORES_MAX];
+};
+
+extern const struct core_module model_stores_module;
+
+#endif
