@@ -16,7 +16,7 @@ add_library(drover-ui STATIC
 
 	state/command_table.c state/flow.c state/flow_answer.c
 	state/flow_lines.c state/flow_log.c state/flow_verb.c
-	state/list.c state/outlook_state.c
+	state/fault_state.c state/list.c state/outlook_state.c
 	state/past.c state/roll.c state/ui.c
 
 	view/flow_about.c view/frame.c view/head.c view/keys.c view/mark_row.c
@@ -29,6 +29,8 @@ add_library(drover-ui STATIC
 	view/view_node.c view/view_nodes.c view/view_plan.c view/view_plans.c
 	view/view_predictions.c view/view_request.c view/view_requests.c
 	view/view_usage.c
+	view/view_fault.c view/fault_affected.c view/fault_charts.c
+	view/fault_plan.c
 	view/view_overview.c view/overview_attention.c view/overview_charts.c
 	view/overview_gpus.c view/overview_models.c
 

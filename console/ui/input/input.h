@@ -76,6 +76,8 @@ bool	verb_line_begins(const char *word, bool *whole);
  * after setting the status message.
  */
 int	verb_line_run(struct ui *ui, int count, char **words);
+/* Open the fault "12" or "F12". Returns 0, or -EINVAL with a message. */
+int	verb_line_show_fault(struct ui *ui, const char *id);
 /* If a pending action names the node "all", apply it to each Ollama backend. */
 void	verb_line_expand_all(struct ui *ui, const struct model *model);
 

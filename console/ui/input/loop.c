@@ -15,6 +15,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "state/flow.h"
+#include "status/status.h"
 #include "view/view.h"
 
 #define EXIT_GONE	1
@@ -79,6 +80,7 @@ loop_close(struct loop *loop)
 	asker_close(loop->asker);
 	asker_close(loop->outlook_asker);
 	fetch_close(&loop->curves);
+	fetch_close(&loop->fault);
 	fetch_close(&loop->totals);
 	graph_release(&loop->recent);
 	close(loop->timer);
@@ -89,11 +91,30 @@ loop_close(struct loop *loop)
 	model_release(&loop->model);
 }
 
+/* Format the runbook of the Fault screen, once for each width. */
+static void
+load_runbook(struct ui *ui, const struct model *model)
+{
+	struct fault_state *state = &ui->fault;
+	const struct drover_fault_row *fault = fault_with_id(model, state->id);
+	int width = view_fault_runbook_width(ui);
+	char name[MANUAL_NAME_BYTES];
+
+	if (fault == NULL || state->runbook_width == width)
+		return;
+	snprintf(name, sizeof(name), "%s(7)", fault->page);
+	state->runbook_width = width;
+	state->runbook_error = manual_load(&state->runbook, name, width,
+	    ui->glyphs == GLYPH_MODE_ASCII);
+}
+
 static void
 make_grid(struct loop *loop)
 {
 	struct ui *ui = loop->ui;
 
+	if (ui->screen == SCREEN_FAULT)
+		load_runbook(ui, shown(loop));
 	loop_load_history(loop, false);
 	loop_ask_outlook(loop);
 	if (grid_resize(&loop->grid, ui->width, ui->height) != 0)
@@ -367,6 +388,7 @@ wait_for_work(struct loop *loop, int tty)
 		{asker_descriptor(loop->past.asker), POLLIN, 0},
 		{asker_descriptor(loop->outlook_asker), POLLIN, 0},
 		{asker_descriptor(loop->curves.asker), POLLIN, 0},
+		{asker_descriptor(loop->fault.asker), POLLIN, 0},
 		{asker_descriptor(loop->totals.asker), POLLIN, 0}};
 
 	if (poll(wait, ARRAY_SIZE(wait), -1) < 0)
@@ -392,7 +414,8 @@ wait_for_work(struct loop *loop, int tty)
 		loop_apply_past(loop);
 	if (wait[6].revents != 0)
 		loop_apply_outlook(loop);
-	if (wait[7].revents != 0 || wait[8].revents != 0)
+	if (wait[7].revents != 0 || wait[8].revents != 0 ||
+	    wait[9].revents != 0)
 		loop_apply_history(loop);
 }
 

@@ -1,4 +1,4 @@
-/* Load the history for the Graphs and Overview screens. */
+/* Load the history for the Graphs, Fault and Overview screens. */
 #include <math.h>
 #include <string.h>
 
@@ -6,6 +6,7 @@
 #include "input/loop_parts.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "status/status.h"
 #include "view/view.h"
 
 static void
@@ -48,6 +49,21 @@ load_graph(struct loop *loop, bool wait)
 		if (fetch_is_pending(&loop->curves) || !graph_fit(graph))
 			return;
 	}
+}
+
+static void
+load_fault(struct loop *loop, bool wait)
+{
+	struct fault_state *state = &loop->ui->fault;
+	const struct model *model = shown(loop);
+	const struct drover_fault_row *fault = fault_with_id(model, state->id);
+	bool loading = !state->graph.stale && fetch_is_pending(&loop->fault);
+
+	if (fault == NULL || loading)
+		return;
+	if (fault_state_settle_graph(state, fault, model->now_ns / NS_PER_S))
+		start_fetch(loop, &loop->fault, &state->graph);
+	fetch_apply(&loop->fault, &state->graph, wait);
 }
 
 static void
@@ -110,6 +126,8 @@ loop_load_history(struct loop *loop, bool wait)
 		ui_say(ui, true, "an image has no history to graph");
 	else if (ui->screen == SCREEN_GRAPH)
 		load_graph(loop, wait);
+	else if (ui->screen == SCREEN_FAULT && !image)
+		load_fault(loop, wait);
 	else if (ui->screen == SCREEN_OVERVIEW && shown(loop)->attached &&
 	    !image)
 		load_recent(loop, wait);
@@ -119,6 +137,7 @@ void
 loop_apply_history(struct loop *loop)
 {
 	fetch_apply(&loop->curves, &loop->ui->graph, false);
+	fetch_apply(&loop->fault, &loop->ui->fault.graph, false);
 	fetch_apply(&loop->totals, &loop->recent, false);
 	loop->stale = true;
 }

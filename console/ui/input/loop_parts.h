@@ -28,6 +28,7 @@ struct loop {
 	struct asker	*asker;		/* for actions; NULL if unavailable */
 	struct asker	*outlook_asker;	/* for forecasts; opened on demand */
 	struct fetch	 curves;	/* loads ui->graph */
+	struct fetch	 fault;		/* loads ui->fault.graph */
 	struct fetch	 totals;	/* loads "recent" */
 	struct graph	 recent;	/* the history for model->recent */
 	int		 signals;

@@ -40,6 +40,7 @@ struct arguments {
 	struct incident	 incident;
 	struct client_place place;
 	const char	*screen;
+	const char	*fault;
 	bool		 once;
 	bool		 plain;
 	struct loop_options loop;
@@ -105,6 +106,7 @@ apply_option(int code, struct arguments *arguments, struct ui *ui)
 		ui->message.ticks = INT_MAX;
 		return 0;
 	case LONG('c', 'a'): arguments->place.ca = optarg; return 0;
+	case LONG('f', 'a'): arguments->fault = optarg; return 0;
 	case LONG('g', 'l'): return apply_setting(ui, "glyphs", optarg);
 	case LONG('i', 'm'): arguments->image = optarg; return 0;
 	case LONG('m', 'a'): manual_set_path(optarg); return 0;
@@ -238,6 +240,11 @@ run_console(struct ui *ui, struct arguments *arguments)
 	if (arguments->screen != NULL &&
 	    command_run(ui, arguments->screen) != 0) {
 		fprintf(stderr, "drover: --screen: %s\n", ui->message.text);
+		return EX_USAGE;
+	}
+	if (arguments->fault != NULL &&
+	    verb_line_show_fault(ui, arguments->fault) != 0) {
+		fprintf(stderr, "drover: --fault: %s\n", ui->message.text);
 		return EX_USAGE;
 	}
 	status = open_source(ui, &source, arguments);

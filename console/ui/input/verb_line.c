@@ -1,3 +1,4 @@
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -120,6 +121,21 @@ show_screen(struct ui *ui, const struct verb_call *call)
 	return true;
 }
 
+int
+verb_line_show_fault(struct ui *ui, const char *id)
+{
+	const char *digits = id + (*id == 'F' || *id == 'f');
+	size_t length = strspn(digits, "0123456789");
+
+	if (length == 0 || length > 18 || digits[length] != '\0') {
+		ui_say(ui, true, "invalid fault ID \"%.40s\": expected a "
+		    "number, such as 12 or F12", id);
+		return -EINVAL;
+	}
+	ui_show_fault(ui, strtoll(digits, NULL, 10));
+	return 0;
+}
+
 static int
 show_plan(struct ui *ui, const struct verb_call *call)
 {
@@ -174,6 +190,8 @@ verb_line_run(struct ui *ui, int count, char **words)
 		    "use droverctl %s for this", call.verb->name);
 		return ui_refuse(ui, complaint);
 	}
+	if (call.verb->id == VERB_FAULT)
+		return verb_line_show_fault(ui, call.arguments[0]);
 	/* Show a plan before it can be approved. */
 	if (call.verb->id == VERB_PLAN || (call.verb->id == VERB_APPROVE &&
 	    call.options[VERB_OPTION_HASH] == NULL))
@@ -258,6 +276,10 @@ find_plan(struct ui *ui, const struct model *model)
 {
 	int count = plans_waiting(model);
 
+	if (ui->screen == SCREEN_FAULT) {
+		ui_say(ui, true, "this fault has no plan");
+		return;
+	}
 	if (ui->screen == SCREEN_PLANS || count == 0) {
 		ui_say(ui, true, "%s", count == 0 ? quorum_none(model,
 		    "no plan is waiting for approval") : "no plan is selected");

@@ -56,6 +56,7 @@ ui_release(struct ui *ui)
 		list_release(&ui->list[i]);
 	manual_release(&ui->manual);
 	flow_release(ui);
+	fault_state_release(&ui->fault);
 	graph_release(&ui->graph);
 	outlook_release(&ui->outlook);
 	outlook_release(&ui->usage);
@@ -138,6 +139,17 @@ ui_show_request(struct ui *ui, const char *id)
 	show_object_screen(ui, SCREEN_REQUEST, ui->subject.request,
 	    sizeof(ui->subject.request),
 	    id);
+}
+
+void
+ui_show_fault(struct ui *ui, int64_t id)
+{
+	if (ui->fault.id != id) {
+		fault_state_release(&ui->fault);
+		ui->fault.id = id;
+		ui->list[SCREEN_FAULT].top = 0;
+	}
+	ui_show(ui, SCREEN_FAULT);
 }
 
 void

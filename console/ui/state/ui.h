@@ -17,6 +17,7 @@
 #include "draw/graph.h"
 #include "draw/grid.h"
 #include "draw/key_code.h"
+#include "state/fault_state.h"
 #include "state/flow.h"
 
 /*
@@ -256,6 +257,7 @@ struct ui {
 	/* node metric of the sparkline */
 	int		 trend;
 	struct ui_subject subject;
+	struct fault_state fault;		/* on the Fault screen */
 	struct graph	 graph;			/* on the Graphs screen */
 	struct outlook_state outlook;		/* on the Capacity screen */
 	struct outlook_state usage;		/* on the Usage screen */
@@ -293,6 +295,7 @@ void	ui_say(struct ui *ui, bool bad, const char *format, ...)
 int	ui_refuse(struct ui *ui, const char *message);
 void	ui_show(struct ui *ui, enum screen screen);
 void	ui_show_node(struct ui *ui, const char *name);
+void	ui_show_fault(struct ui *ui, int64_t id);
 void	ui_show_plan(struct ui *ui, int64_t id);
 void	ui_show_model(struct ui *ui, const char *name);
 void	ui_show_request(struct ui *ui, const char *id);

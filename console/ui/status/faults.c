@@ -3,6 +3,15 @@
 #include "data/foreseen.h"
 #include "status/status.h"
 
+const struct drover_fault_row *
+fault_with_id(const struct model *model, int64_t id)
+{
+	ROW_EACH(row, model, fault)
+		if (row->id == id)
+			return row;
+	return NULL;
+}
+
 bool
 fault_is_trouble(const struct drover_fault_row *row)
 {
@@ -42,12 +51,7 @@ fault_of_prediction(const struct model *model,
 static const struct drover_fault_row *
 find_fault(const void *model, int64_t id)
 {
-	const struct drover_fault_row *row = NULL;
-
-	do
-		row = model_next(model, DROVER_TABLE_FAULT, row);
-	while (row != NULL && row->id != id);
-	return row;
+	return fault_with_id(model, id);
 }
 
 int

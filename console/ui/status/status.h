@@ -140,6 +140,9 @@ bool	backend_version_differs(const struct model *model,
  * faults.c: Fault queries shared by several screens. These functions do no I/O.
  */
 
+/* Return the fault with this ID, or NULL if it is not listed. */
+const struct drover_fault_row *fault_with_id(const struct model *model,
+	    int64_t id);
 /* Return true if the fault is active and more severe than "info". */
 bool	fault_is_trouble(const struct drover_fault_row *row);
 /* Return the next active anomaly on a node or its backends. Start with NULL. */

@@ -11,7 +11,6 @@
 #include "status/status.h"
 #include "view/view.h"
 
-#define STEP_BYTES	256
 /* The risk scores from which a plan is shown as medium or high risk. */
 #define RISK_MEDIUM	25
 #define RISK_HIGH	50
@@ -106,9 +105,9 @@ replace_phrase(char text[STEP_BYTES], const char *phrase, const char *name)
  * Describe a step by inserting its target and argument into the help text of
  * its operation.
  */
-static void
-describe_step(const struct model *model, const struct drover_step_row *step,
-    char text[STEP_BYTES])
+void
+view_describe_step(const struct model *model,
+    const struct drover_step_row *step, char text[STEP_BYTES])
 {
 	static const char *const operations[][2] = {
 #define OPERATION(NAME, number, name, BY, idempotence, DISRUPTIVE, ms, help) \
@@ -159,7 +158,7 @@ add_steps(struct flow *flow, const struct model *model,
 	for (i = 0; i < count; i++) {
 		if ((steps[i]->undo_of > 0) != undo)
 			continue;
-		describe_step(model, steps[i], text);
+		view_describe_step(model, steps[i], text);
 		if (undo)
 			add_line(flow, ROLE_TEXT, added++ == 0 ? "undo" : "",
 			    "R will %s", text);

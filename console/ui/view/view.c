@@ -71,6 +71,8 @@ view_settle(struct ui *ui, const struct model *model)
 	struct ui_list *list = &ui->list[ui->screen];
 	bool by_user = list->chosen;
 
+	if (view->settle != NULL)
+		view->settle(ui, model);
 	list->count = 0;
 	if (view->items != NULL)
 		view->items(model, ui, list);
@@ -158,7 +160,7 @@ get_selection(const struct ui *ui, const struct model *model,
 	if (selection->waits != NULL && !plan_takes(selection->waits,
 	    "APPROVE"))
 		selection->waits = NULL;
-	if (selection->plan == NULL)
+	if (selection->plan == NULL || selection->fault != NULL)
 		return;
 	selection->node = model_node(model, selection->plan->node);
 	fault = plan_fault(model, selection->plan);
@@ -229,7 +231,8 @@ view_graph_selection(struct ui *ui, const struct model *model)
 	const struct drover_node_row *node;
 
 	view_selection(ui, model, &selection);
-	if (selection.plan != NULL && plan_fault(model, selection.plan) != NULL)
+	if (selection.fault == NULL && selection.plan != NULL &&
+	    plan_fault(model, selection.plan) != NULL)
 		view_fault_about(model, plan_fault(model, selection.plan),
 		    &selection);
 	node = selection.node != NULL ? selection.node : ui_node(ui, model);

@@ -1,7 +1,8 @@
 /*
  * The screens. Each entry in tables/screens.def has a view in its own file. A
  * view does no I/O: it draws cells from the model and the UI state, and reports
- * which object a line refers to. Only its input handlers change the UI state.
+ * which object a line refers to. Only its input handlers and settle() change
+ * the UI state.
  */
 #ifndef DROVER_UI_VIEW_H
 #define DROVER_UI_VIEW_H
@@ -78,6 +79,8 @@ struct view {
 	/* The sortable table, or NULL. The Nodes screen has its own columns. */
 	const struct table_view	*sheet;
 
+	/* Update the screen's own state for a new model. May be NULL. */
+	void	(*settle)(struct ui *, const struct model *);
 	/* Fill the empty list with items. NULL if the screen has no list. */
 	void	(*items)(const struct model *, const struct ui *,
 		    struct ui_list *);
@@ -166,15 +169,17 @@ void	event_line(const struct model *model,
 /* Return the runbook for a kind of event, or "" if there is none. */
 const char *event_page(const char *kind);
 
-/*
- * Fill in the selection for a fault, and handle Enter on it by opening its plan
- * or else its location (view_faults.c).
- */
+/* Fill in the selection for a fault (view_faults.c). */
 void	view_fault_about(const struct model *model,
 	    const struct drover_fault_row *fault, struct selection *selection);
-void	view_fault_enter(struct ui *ui, const struct model *model,
-	    const struct drover_fault_row *fault);
+/* Return the state of a fault. An informational one is not an alarm. */
+struct sign view_fault_sign(const struct drover_fault_row *row);
+/* Return the width for which to format the runbook (view_fault.c). */
+int	view_fault_runbook_width(const struct ui *ui);
 
+/* Draw a line of a manual page from column x up to "end" (view_manual.c). */
+void	manual_draw_line(const struct manual_line *line, struct grid *grid,
+	    int y, int x, int end);
 /* Call this after a page has been loaded into ui->manual (view_manual.c). */
 void	manual_loaded(struct ui *ui, const char *former, int top);
 
@@ -185,6 +190,10 @@ int	chooser_count(const struct ui *ui);
 
 /* Update the details shown below the response in a dialog (flow_about.c). */
 void	flow_note_about(struct flow *flow, const struct model *model);
+/* Describe a step in plain words, as the dialog does (flow_about.c). */
+#define STEP_BYTES	256
+void	view_describe_step(const struct model *model,
+	    const struct drover_step_row *step, char text[STEP_BYTES]);
 /* Lay out and draw the action dialog (view_flow.c). */
 void	flow_settle(struct ui *ui, const struct model *model);
 void	flow_draw(const struct ui *ui, struct grid *grid);

@@ -47,9 +47,8 @@ faults_items(const struct model *model, const struct ui *ui,
 	list_hold_order(list, 0);
 }
 
-/* Do not show an informational fault as an alarm. */
-static struct sign
-state_sign(const struct drover_fault_row *row)
+struct sign
+view_fault_sign(const struct drover_fault_row *row)
 {
 	struct sign sign = sign_of(SIGN_FAULT_STATE, row->state);
 
@@ -63,7 +62,7 @@ draw_row(const struct model *model, const struct item *item,
     struct grid *grid, int y)
 {
 	const struct drover_fault_row *row = fault_row(model, item);
-	struct sign state = state_sign(row);
+	struct sign state = view_fault_sign(row);
 	struct sign severity = sign_severity(row->severity);
 	enum role role = fault_is_over(row) ? ROLE_DIM : ROLE_TEXT;
 	int x = 2;
@@ -140,7 +139,8 @@ draw_detail(const struct model *model, const struct item *item,
 	 * A long text may displace these lines, which mostly repeat the table.
 	 */
 	if (y < end) {
-		x = sign_draw(state_sign(row), grid, y, 0, grid->width) + 1;
+		x = sign_draw(view_fault_sign(row), grid, y, 0,
+		    grid->width) + 1;
 		x += 1 + sign_draw(sign_severity(row->severity), grid, y, x,
 		    grid->width - x);
 		draw_weight(row, grid, y++, x);
@@ -199,24 +199,10 @@ faults_about(const struct model *model, const struct ui *ui,
 		view_fault_about(model, fault_row(model, item), selection);
 }
 
-void
-view_fault_enter(struct ui *ui, const struct model *model,
-    const struct drover_fault_row *fault)
-{
-	const struct drover_plan_row *plan = plan_of_fault(model, fault->id);
-
-	if (plan != NULL)
-		ui_show_plan(ui, plan->id);
-	else if (strcmp(fault->class, "placement.unmet") == 0)
-		ui_show_model(ui, fault->device);
-	else
-		ui_show_node(ui, fault->node);
-}
-
 static void
 faults_enter(struct ui *ui, const struct model *model, const struct item *item)
 {
-	view_fault_enter(ui, model, fault_row(model, item));
+	ui_show_fault(ui, fault_row(model, item)->id);
 }
 
 const struct view view_FAULTS = {

@@ -34,20 +34,20 @@ style_role(unsigned char style)
 	return style & MANUAL_UNDERLINE ? ROLE_EMPHASIS : ROLE_TEXT;
 }
 
-static void
-draw_line(const struct manual_line *line, struct grid *grid, int y, int left)
+void
+manual_draw_line(const struct manual_line *line, struct grid *grid, int y,
+    int x, int end)
 {
 	const char *text = line->text;
-	int x = left;
 	uint32_t code;
 
-	while (*text != '\0') {
+	while (*text != '\0' && x < end) {
 		enum role role = style_role(line->style[text - line->text]);
 		char one[5] = {0};
 
 		code = text_next(&text);
 		utf8_encode(code, one);
-		x += grid_rest(grid, y, x, role, one);
+		x += grid_text(grid, y, x, end - x, role, one);
 	}
 }
 
@@ -92,7 +92,8 @@ manual_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 	left = grid->width > manual->width ?
 	    (grid->width - manual->width) / 2 : 0;
 	for (i = 0; i < list->page && list->top + i < list->count; i++)
-		draw_line(&manual->lines[list->top + i], grid, y + i, left);
+		manual_draw_line(&manual->lines[list->top + i], grid, y + i,
+		    left, grid->width);
 	draw_links(ui, grid, left);
 	for (i = 0; i < list->page && ui->search[0] != '\0'; i++)
 		grid_find(grid, y + i, ui->search, ROLE_FOUND);

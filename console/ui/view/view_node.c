@@ -331,9 +331,11 @@ node_about(const struct model *model, const struct ui *ui,
 static void
 node_enter(struct ui *ui, const struct model *model, const struct item *item)
 {
+	const struct drover_fault_row *fault = model_row(model,
+	    DROVER_TABLE_FAULT, item->index);
+
 	if (sections[item->kind].table == DROVER_TABLE_FAULT)
-		view_fault_enter(ui, model, model_row(model,
-		    DROVER_TABLE_FAULT, item->index));
+		ui_show_fault(ui, fault->id);
 }
 
 const struct view view_NODE = {

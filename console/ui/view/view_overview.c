@@ -303,7 +303,7 @@ overview_enter(struct ui *ui, const struct model *model,
 
 	overview_about(model, ui, item, &about);
 	if (about.fault != NULL)
-		view_fault_enter(ui, model, about.fault);
+		ui_show_fault(ui, about.fault->id);
 	else if (about.plan != NULL || about.waits != NULL)
 		ui_show_plan(ui, (about.plan != NULL ? about.plan :
 		    about.waits)->id);

@@ -17,6 +17,7 @@
 #include "text/utc.h"
 
 #define BODY_BYTES	1024
+#define COMMAND_BYTES	48
 
 const char *
 notice_word(enum notice_kind kind)
@@ -50,6 +51,17 @@ notice_title(const struct fault_notice *notice, char title[NOTICE_TITLE_BYTES])
 	line_make(title);
 }
 
+/* A problem without a fault, such as a lost leader, is on the first screen. */
+static const char *
+format_command(const struct fault_notice *notice, char command[COMMAND_BYTES])
+{
+	if (notice->fault == 0)
+		return "drover";
+	snprintf(command, COMMAND_BYTES, "drover --fault %" PRId64,
+	    notice->fault);
+	return command;
+}
+
 /* Append to the body. */
 #define ADD(...)							\
 	snprintf(body + strlen(body), BODY_BYTES - strlen(body), __VA_ARGS__)
@@ -58,7 +70,7 @@ static void
 format_body(const struct fault_notice *notice, char body[BODY_BYTES])
 {
 	long long s = MAX(notice->end_ms - notice->since_ms, 0) / 1000;
-	char since[UTC_BYTES];
+	char since[UTC_BYTES], command[COMMAND_BYTES];
 
 	str_copy(body, BODY_BYTES, notice->kind != NOTICE_TEST ? notice->text :
 	    "This is a test, sent by \"droverctl notify test\". No action is "
@@ -73,12 +85,12 @@ format_body(const struct fault_notice *notice, char body[BODY_BYTES])
 	if (notice->end_ms != 0 || notice->kind == NOTICE_TEST)
 		return;
 	ADD("\nSince %s", utc_text(since, notice->since_ms / 1000));
+	ADD("\nTo open it in the console, run: %s",
+	    format_command(notice, command));
 	if (notice->plan != 0)
 		ADD("\nP%" PRId64 " proposes %s. To approve it, run: droverctl "
 		    "approve %" PRId64, notice->plan, notice->strategy,
 		    notice->plan);
-	if (notice->fault != 0)
-		ADD("\nDetails: droverctl fault %" PRId64, notice->fault);
 	if (notice->page[0] != '\0')
 		ADD("\nWhat to do: man %s", notice->page);
 }
@@ -87,10 +99,11 @@ json_t *
 notice_object(const struct fault_notice *notice)
 {
 	char title[NOTICE_TITLE_BYTES], since[UTC_BYTES], end[UTC_BYTES];
+	char command[COMMAND_BYTES];
 
 	notice_title(notice, title);
 	return json_pack("{s:s, s:s, s:s, s:I, s:s, s:s, s:s, s:s, s:s, s:s, "
-	    "s:s, s:s, s:s*, s:o*, s:s*, s:o*}", "what",
+	    "s:s, s:s, s:s*, s:o*, s:s*, s:o*, s:s}", "what",
 	    notice_word(notice->kind),
 	    "title", title, "cluster", notice->cluster,
 	    "fault", (json_int_t)notice->fault, "class", notice->class,
@@ -101,7 +114,8 @@ notice_object(const struct fault_notice *notice)
 	    notice->end_ms == 0 ? NULL : utc_text(end, notice->end_ms / 1000),
 	    "plan", notice->plan == 0 ? NULL : json_integer(notice->plan),
 	    "strategy", notice->plan == 0 ? NULL : notice->strategy,
-	    "drill", notice->drill ? json_true() : NULL);
+	    "drill", notice->drill ? json_true() : NULL,
+	    "console", format_command(notice, command));
 }
 
 /*

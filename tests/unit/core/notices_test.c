@@ -514,6 +514,8 @@ longest_fault_text_is_sent_whole(void)
 	CU_ASSERT_TRUE_FATAL(notices_next(&notices, &now, &notice));
 	CU_ASSERT_PTR_NOT_NULL(strstr(member(payload(), "text"), fault.text));
 	CU_ASSERT_PTR_NOT_NULL(strstr(member(payload(), "text"), "What to do"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(member(payload(), "text"),
+	    "run: drover --fault "));
 	end();
 }
 

@@ -44,3 +44,5 @@ drover_unit_test(ui-overview SOURCES overview.c asked.c stage.c fixture.c
 	fixture_served.c LIBS drover-ui)
 drover_unit_test(ui-moved SOURCES moved.c stage.c fixture.c
 	fixture_served.c LIBS drover-ui)
+drover_unit_test(ui-fault SOURCES fault.c stage.c fixture.c
+	fixture_served.c LIBS drover-ui)

@@ -16,6 +16,7 @@
 #include "input/input.h"
 #include "outlook_answer.h"
 #include "stage.h"
+#include "status/status.h"
 #include "tests/unit/suite.h"
 
 static bool update;
@@ -145,6 +146,7 @@ key_bars_golden(void)
 		CU_ASSERT_EQUAL_FATAL(grid_resize(&bars, stage.ui.width,
 		    SCREENS), 0);
 		stage.ui.subject.plan = 500;
+		stage.ui.fault.id = 400;
 		stage.ui.no_acts = NULL;
 		for (screen = 0; screen < SCREENS; screen++) {
 			stage.ui.screen = (enum screen)screen;
@@ -333,6 +335,23 @@ to_graph(struct stage *stage)
 	fill_curve(graph, 0);
 	fill_curve(graph, 1);
 	ui_show(&stage->ui, SCREEN_GRAPH);
+}
+
+static void
+to_fault(struct stage *stage)
+{
+	struct fault_state *state = &stage->ui.fault;
+
+	stage->ui.no_acts = NULL;
+	stage_type(stage, "2\r");
+	fault_state_settle_graph(state, fault_with_id(&stage->model, state->id),
+	    FIXTURE_NOW_NS / 1000000000);
+	fill_curve(&state->graph, 0);
+	fill_curve(&state->graph, 1);
+	manual_set_path(MAN_DIRECTORY);
+	CU_ASSERT_EQUAL(manual_load(&state->runbook, "drover-sample(7)",
+	    view_fault_runbook_width(&stage->ui),
+	    stage->ui.glyphs == GLYPH_MODE_ASCII), 0);
 }
 
 static void
@@ -533,6 +552,7 @@ static void
 faults_golden(void)
 {
 	check("faults", to_faults);
+	check("fault", to_fault);
 }
 
 static void

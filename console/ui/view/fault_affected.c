@@ -1,0 +1,249 @@
+/* The "Affected" panel of the Fault screen. */
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/util.h"
+#include "status/status.h"
+#include "view/fault_panels.h"
+
+#define CLIENTS_MAX	64
+#define NAME_WIDTH_MAX	28
+
+/* The recent requests of an API key, account or address. */
+struct affected_client {
+	const char	*name;
+	int		 failed;
+	int		 queued;
+};
+
+struct affected_set {
+	/* Whether each element of serving.models is affected. */
+	bool			*has_model;
+	int			 model_count;
+	struct affected_client	 clients[CLIENTS_MAX];
+	int			 client_count;
+};
+
+static void
+add_model(struct affected_set *set, const struct model *model,
+    const struct served *served)
+{
+	if (served == NULL || set->has_model[served - model->serving.models])
+		return;
+	set->has_model[served - model->serving.models] = true;
+	set->model_count++;
+}
+
+static bool
+is_on_target(const struct drover_model_row *replica, const char *target)
+{
+	char backend[sizeof(replica->node) + sizeof(replica->backend)];
+
+	snprintf(backend, sizeof(backend), "%s/%s", replica->node,
+	    replica->backend);
+	return strcmp(target, replica->node) == 0 ||
+	    strcmp(target, backend) == 0;
+}
+
+static void
+find_models(struct affected_set *set, const struct model *model,
+    const struct drover_fault_row *fault)
+{
+	/* The device of a fault may be a model. */
+	add_model(set, model, serving_find(&model->serving, fault->device));
+	if (set->model_count > 0)
+		return;
+	ROW_EACH(replica, model, model)
+		if (is_on_target(replica, fault->target))
+			add_model(set, model,
+			    serving_find(&model->serving, replica->name));
+}
+
+/* Find or add a client.  Returns NULL if there are too many. */
+static struct affected_client *
+get_client(struct affected_set *set, const char *name)
+{
+	for (int i = 0; i < set->client_count; i++)
+		if (strcmp(set->clients[i].name, name) == 0)
+			return &set->clients[i];
+	if (set->client_count == CLIENTS_MAX)
+		return NULL;
+	set->clients[set->client_count].name = name;
+	return &set->clients[set->client_count++];
+}
+
+static bool
+overlaps_fault(const struct drover_request_row *request,
+    const struct drover_fault_row *fault)
+{
+	double lead_ms = (double)(fault->since - request->started) / NS_PER_MS;
+
+	if (fault->ended != 0 && request->started > fault->ended)
+		return false;
+	return lead_ms <= 0 || !request_is_over(request) ||
+	    request->duration >= lead_ms;
+}
+
+/* A request that was refused for a reason of the client's own is no failure. */
+static bool
+has_failed(const struct drover_request_row *request)
+{
+	if (request->state == DROVER_REQUEST_STATE_REFUSED)
+		return request->status >= 500;
+	return request->state == DROVER_REQUEST_STATE_FAILED;
+}
+
+static int
+compare_clients(const void *one, const void *other)
+{
+	const struct affected_client *a = one, *b = other;
+
+	if (a->failed != b->failed)
+		return b->failed - a->failed;
+	return strcmp(a->name, b->name);
+}
+
+static void
+find_clients(struct affected_set *set, const struct model *model,
+    const struct drover_fault_row *fault)
+{
+	ROW_EACH(request, model, request) {
+		bool queued = request->state == DROVER_REQUEST_STATE_WAITING;
+		const struct served *served;
+		struct affected_client *client;
+
+		if (!queued && !has_failed(request))
+			continue;
+		/* A forwarded request is also listed by its first router. */
+		if (request->passed_by[0] != '\0' ||
+		    !overlaps_fault(request, fault))
+			continue;
+		served = serving_find(&model->serving, request->model);
+		if (served == NULL ||
+		    !set->has_model[served - model->serving.models])
+			continue;
+		client = get_client(set, request->key);
+		if (client == NULL)
+			continue;
+		if (queued)
+			client->queued++;
+		else
+			client->failed++;
+	}
+	qsort(set->clients, (size_t)set->client_count, sizeof(set->clients[0]),
+	    compare_clients);
+}
+
+static void
+draw_entry(struct grid *grid, struct panel panel, int y, const char *name,
+    enum role role, const char *text)
+{
+	int width = MIN(NAME_WIDTH_MAX, (panel.width - 4) * 2 / 5);
+
+	grid_text(grid, y, panel.x + 2, width, ROLE_NAME, name);
+	grid_text(grid, y, panel.x + 3 + width, panel.width - 5 - width, role,
+	    text);
+}
+
+static void
+draw_model(const struct served *served, struct panel panel, struct grid *grid,
+    int y)
+{
+	struct table_cell ready = {.text = ready.made};
+	char traffic[48] = "", text[TABLE_VIEW_CELL_BYTES + 64];
+
+	cell_ready(&ready, served);
+	if (served->errors > 0)
+		snprintf(traffic, sizeof(traffic), ", %s fail",
+		    FORMAT_SHORT(served_error_percent(served), UNIT_percent));
+	else if (served->waiting > 0)
+		snprintf(traffic, sizeof(traffic), ", %s queued",
+		    FORMAT_SHORT(served->waiting, UNIT_count));
+	else if (served->requests > 0)
+		snprintf(traffic, sizeof(traffic), ", %s req/s",
+		    FORMAT_SHORT(served->requests, UNIT_per_s));
+	snprintf(text, sizeof(text), "%s up%s", ready.made, traffic);
+	draw_entry(grid, panel, y, served->name,
+	    served->errors > 0 ? ROLE_MAJOR : ready.role, text);
+}
+
+/* Draw up to "rows" models, the most severely affected first. */
+static void
+draw_models(const struct affected_set *set, const struct model *model, int rows,
+    struct panel panel, struct grid *grid)
+{
+	int severity = DROVER_SEVERITY_INFO, drawn = 0;
+
+	if (model->serving.worst != NULL)
+		severity = (int)served_severity(model->serving.worst);
+	for (; severity >= DROVER_SEVERITY_INFO; severity--) {
+		for (uint32_t i = 0; i < model->serving.count; i++) {
+			const struct served *served = &model->serving.models[i];
+
+			if (drawn == rows)
+				return;
+			if (set->has_model[i] &&
+			    (int)served_severity(served) == severity)
+				draw_model(served, panel, grid,
+				    panel.y + ++drawn);
+		}
+	}
+}
+
+static void
+draw_client(const struct affected_client *client, struct panel panel,
+    struct grid *grid, int y)
+{
+	char name[96], text[64];
+
+	snprintf(name, sizeof(name), "client %.80s", client->name);
+	snprintf(text, sizeof(text), "%d failed, %d queued", client->failed,
+	    client->queued);
+	draw_entry(grid, panel, y, name,
+	    client->failed > 0 ? ROLE_MAJOR : ROLE_WARNING, text);
+}
+
+/* The clients get half of the rows, and those that the models do not need. */
+static void
+draw_set(const struct affected_set *set, const struct model *model,
+    struct panel panel, struct grid *grid)
+{
+	int rows = panel.height - 2;
+	int reserved = MIN(set->client_count, rows / 2);
+	int models = MIN(set->model_count, rows - reserved);
+	int clients = MIN(set->client_count, rows - models);
+	int hidden = set->model_count - models + set->client_count - clients;
+	int y = panel.y + 1 + models;
+	char text[32];
+
+	draw_models(set, model, models, panel, grid);
+	for (int i = 0; i < clients; i++)
+		draw_client(&set->clients[i], panel, grid, y + i);
+	if (set->client_count == 0 && models < rows)
+		grid_text(grid, y, panel.x + 2, panel.width - 4, ROLE_DIM,
+		    models == 0 ? "no model is known to be affected" :
+		    "no recent request failed or is queued");
+	snprintf(text, sizeof(text), "%d more", hidden);
+	if (hidden > 0)
+		panel_footer(grid, panel, ROLE_TEXT, text);
+	else if (clients > 0)
+		panel_footer(grid, panel, ROLE_DIM, "recent requests");
+}
+
+void
+fault_affected_draw(const struct model *model,
+    const struct drover_fault_row *fault, struct panel panel, struct grid *grid)
+{
+	struct affected_set set = {0};
+
+	panel_frame(grid, panel, ROLE_RULE, "Affected");
+	set.has_model = calloc(model->serving.count + 1, sizeof(bool));
+	if (set.has_model == NULL)
+		return;
+	find_models(&set, model, fault);
+	find_clients(&set, model, fault);
+	draw_set(&set, model, panel, grid);
+	free(set.has_model);
+}

@@ -1,0 +1,366 @@
+/*
+ * The Fault screen has what an operator needs between a notification and the
+ * recovery: who is affected, the graphs, the plan and the runbook.  Its list
+ * holds the lines of the runbook.
+ */
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "call.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "status/status.h"
+#include "view/fault_panels.h"
+#include "view/overview.h"
+
+#define TWO_COLUMNS	140	/* the width that two columns need */
+#define CHART_FROM	72	/* the width that a chart needs */
+#define PANEL_MIN	3	/* the height of a panel with one line */
+#define TEXT_ROWS_MAX	3
+#define CAUSES_MAX	8
+
+/* A panel that is lower than PANEL_MIN is not drawn. */
+struct fault_layout {
+	int		text_rows;
+	struct panel	charts;
+	struct panel	affected;
+	struct panel	plan;
+	struct panel	runbook;
+};
+
+static int
+runbook_panel_width(const struct ui *ui)
+{
+	return ui->width >= TWO_COLUMNS ? MAX(ui->width / 2, 80) : ui->width;
+}
+
+int
+view_fault_runbook_width(const struct ui *ui)
+{
+	return runbook_panel_width(ui) - 1;
+}
+
+static int
+count_text_rows(const struct ui *ui, const struct drover_fault_row *fault)
+{
+	const char *text = fault != NULL ? fault->text : "";
+	int limit = MIN(TEXT_ROWS_MAX, frame_body(ui) / 6), rows = 0;
+
+	while (rows < limit && (rows == 0 || *text != '\0')) {
+		text += grid_fit(text, ui->width, false);
+		text += strspn(text, " ");
+		rows++;
+	}
+	return rows;
+}
+
+/* Remove rows from the top of an area, and return them as a panel. */
+static struct panel
+cut_rows(struct panel *area, int height)
+{
+	struct panel panel = *area;
+
+	panel.height = height < PANEL_MIN ? 0 : MIN(height, area->height);
+	area->y += panel.height;
+	area->height -= panel.height;
+	return panel;
+}
+
+/* Remove columns from the right of an area, and return them as a panel. */
+static struct panel
+cut_columns(struct panel *area, int width)
+{
+	area->width -= width;
+	return (struct panel){area->y, area->x + area->width, area->height,
+		width};
+}
+
+static void
+place_two_columns(struct fault_layout *layout, const struct ui *ui,
+    struct panel area)
+{
+	if (!ui->streamed)
+		layout->charts = cut_rows(&area, area.height * 3 / 10);
+	layout->runbook = cut_columns(&area, runbook_panel_width(ui));
+	layout->affected = cut_rows(&area, area.height * 2 / 5);
+	layout->plan = area;
+}
+
+/* Once the runbook is scrolled, it also gets the space of the upper panels. */
+static void
+place_one_column(struct fault_layout *layout, const struct model *model,
+    const struct ui *ui, struct panel area)
+{
+	int share = (area.height + 1) / 3;
+	int plan_max = MAX(share, 2 * PANEL_MIN);
+	int plan = fault_plan_height(model, ui, area.width);
+
+	if (ui->list[SCREEN_FAULT].top == 0)
+		layout->affected = cut_rows(&area, share);
+	if (ui->width >= CHART_FROM && !ui->streamed)
+		layout->charts = cut_columns(&layout->affected,
+		    ui->width * 9 / 20);
+	layout->plan = cut_rows(&area, MIN(plan, plan_max));
+	layout->runbook = area;
+}
+
+static struct fault_layout
+compute_layout(const struct model *model, const struct ui *ui)
+{
+	int rows = count_text_rows(ui, fault_with_id(model, ui->fault.id));
+	struct fault_layout layout = {.text_rows = rows};
+	struct panel area = {frame_top(ui) + 1 + rows, 0,
+		frame_body(ui) - 1 - rows, ui->width};
+
+	if (ui->width >= TWO_COLUMNS)
+		place_two_columns(&layout, ui, area);
+	else
+		place_one_column(&layout, model, ui, area);
+	return layout;
+}
+
+/* Return the plan for the fault or for what causes it, or NULL. */
+static const struct drover_plan_row *
+find_plan(const struct model *model, const struct drover_fault_row *fault)
+{
+	const struct served *served = serving_find(&model->serving,
+	    fault->device);
+	const struct drover_plan_row *plan, *finished = NULL;
+	const struct drover_fault_row *cause = fault;
+	struct selection outage = {.page = ""};
+
+	for (int i = 0; cause != NULL && i < CAUSES_MAX; i++) {
+		plan = plan_of_fault(model, cause->id);
+		if (plan != NULL && plan_goes_on(plan))
+			return plan;
+		if (finished == NULL)
+			finished = plan;
+		cause = fault_with_id(model, cause->cause);
+	}
+	/* For an outage, offer the same plan as the Overview screen. */
+	if (served != NULL && served_is_unavailable(served) &&
+	    !fault_is_over(fault))
+		overview_attention_about(model, &(struct item){OVERVIEW_OUTAGE,
+		    (uint32_t)(served - model->serving.models), 0}, &outage);
+	return outage.waits != NULL ? outage.waits : finished;
+}
+
+static void
+fault_settle(struct ui *ui, const struct model *model)
+{
+	const struct drover_fault_row *fault = fault_with_id(model,
+	    ui->fault.id);
+	const struct drover_plan_row *plan = fault != NULL ?
+	    find_plan(model, fault) : plan_of_fault(model, ui->fault.id);
+
+	if (plan == NULL)
+		return;
+	/* Do not go back to an earlier plan when the displayed one ends. */
+	if (plan_goes_on(plan) || plan->id > ui->fault.plan ||
+	    plan_find(model, ui->fault.plan) == NULL)
+		ui->fault.plan = plan->id;
+}
+
+/* List the runbook from its procedure on; the screen shows the symptoms. */
+static void
+fault_items(const struct model *model, const struct ui *ui,
+    struct ui_list *list)
+{
+	const struct manual *runbook = &ui->fault.runbook;
+	int first = 0;
+
+	(void)model;
+	for (int i = 0; i < runbook->line_count && first == 0; i++)
+		if (strcmp(runbook->lines[i].text, "PROCEDURE") == 0)
+			first = i + 1;
+	/* A single column has no space for blank lines. */
+	for (int i = first; i < runbook->line_count; i++)
+		if (runbook->lines[i].text[0] != '\0' ||
+		    ui->width >= TWO_COLUMNS)
+			list_add(list, 0, (uint32_t)i, 0);
+	/* Keys need an item, so an empty runbook gets a blank line. */
+	if (list->count == 0)
+		list_add(list, 0, ITEM_TITLE, 0);
+}
+
+static int
+fault_page(const struct model *model, const struct ui *ui)
+{
+	int height = compute_layout(model, ui).runbook.height;
+
+	return MAX(height - 2, 1);
+}
+
+static void
+runbook_text(const struct model *model, const struct ui *ui,
+    const struct item *item, char *text, size_t size)
+{
+	(void)model;
+	str_copy(text, size, item->index == ITEM_TITLE ? "" :
+	    ui->fault.runbook.lines[item->index].text);
+}
+
+static void
+draw_heading(const struct model *model, const struct drover_fault_row *fault,
+    struct grid *grid, int y)
+{
+	struct sign severity = sign_severity(fault->severity);
+	int64_t end_ns = fault->ended != 0 ? fault->ended : model->now_ns;
+	int x = 1 + grid_print(grid, y, 0, ROLE_STRONG, "F%lld",
+	    (long long)fault->id);
+
+	x += 2 + sign_draw(view_fault_sign(fault), grid, y, x, grid->width - x);
+	x += 2 + grid_rest(grid, y, x,
+	    fault_is_over(fault) ? ROLE_DIM : severity.role, severity.word);
+	x += grid_print(grid, y, x, ROLE_TEXT, "%s of ", fault->class);
+	x += 2 + grid_print(grid, y, x, ROLE_NAME, "%s%s%s", fault->target,
+	    fault->device[0] != '\0' ? " " : "", fault->device);
+	if (fault->cause != 0)
+		x += 2 + grid_print(grid, y, x, ROLE_NOTICE, "caused by F%lld",
+		    (long long)fault->cause);
+	grid_print(grid, y, x, ROLE_DIM, "%s from %s",
+	    FORMAT_SPAN(end_ns - fault->since),
+	    FORMAT_MOMENT(fault->since, model->now_ns));
+}
+
+static const char *
+describe_missing_runbook(const struct ui *ui,
+    const struct drover_fault_row *fault)
+{
+	if (fault->page[0] == '\0')
+		return "this class of fault has no runbook";
+	if (ui->fault.runbook_error == -ENOEXEC)
+		return "cannot run mandoc or man";
+	return "the manual page is not installed";
+}
+
+static void
+draw_runbook(const struct ui *ui, const struct drover_fault_row *fault,
+    struct panel panel, struct grid *grid)
+{
+	const struct ui_list *list = &ui->list[SCREEN_FAULT];
+	int x = panel_frame(grid, panel, ROLE_RULE, "Runbook");
+	int rows = MIN(panel.height - 2, list->count - list->top);
+	char text[64];
+
+	snprintf(text, sizeof(text), "%s(7)", fault->page);
+	if (fault->page[0] != '\0')
+		x = panel_label(grid, panel, panel.y, x, ROLE_TEXT, text);
+	if (rows <= 0 || list->items[0].index == ITEM_TITLE) {
+		grid_text(grid, panel.y + 1, panel.x + 2, panel.width - 4,
+		    ROLE_DIM, describe_missing_runbook(ui, fault));
+		return;
+	}
+	panel_label(grid, panel, panel.y, x, ROLE_DIM,
+	    "names in commands are examples");
+	for (int i = 0; i < rows; i++) {
+		uint32_t line = list->items[list->top + i].index;
+
+		manual_draw_line(&ui->fault.runbook.lines[line], grid,
+		    panel.y + 1 + i, panel.x + 1, panel.x + panel.width - 1);
+		grid_find(grid, panel.y + 1 + i, ui->search, ROLE_FOUND);
+	}
+	if (!ui->plain)
+		panel_footer(grid, panel, ROLE_KEY, "j k scroll  m whole page");
+}
+
+static void
+draw_unlisted(const struct model *model, const struct ui *ui, struct grid *grid)
+{
+	struct panel area = {frame_top(ui) + 2, 0, frame_body(ui) - 2,
+		ui->width};
+
+	grid_print(grid, frame_top(ui), 0, ROLE_STRONG,
+	    "F%lld is not among the active and recent faults",
+	    (long long)ui->fault.id);
+	grid_print(grid, frame_top(ui) + 1, 0, ROLE_TEXT,
+	    "%s droverctl fault %lld to look up its record.",
+	    ui->no_acts == NULL ? "Press Enter or run" : "Run",
+	    (long long)ui->fault.id);
+	if (plan_find(model, ui->fault.plan) != NULL &&
+	    area.height >= PANEL_MIN)
+		fault_plan_draw(model, ui, cut_rows(&area,
+		    fault_plan_height(model, ui, ui->width)), grid);
+}
+
+static void
+fault_draw(const struct model *model, const struct ui *ui, struct grid *grid)
+{
+	const struct drover_fault_row *fault = fault_with_id(model,
+	    ui->fault.id);
+	struct fault_layout layout = compute_layout(model, ui);
+
+	if (fault == NULL) {
+		draw_unlisted(model, ui, grid);
+		return;
+	}
+	draw_heading(model, fault, grid, frame_top(ui));
+	if (layout.text_rows > 0)
+		(void)grid_wrapped(grid, frame_top(ui) + 1, layout.text_rows,
+		    ROLE_STRONG, fault->text);
+	if (layout.charts.height >= PANEL_MIN)
+		fault_charts_draw(&ui->fault.graph, fault, layout.charts, grid);
+	if (layout.affected.height >= PANEL_MIN)
+		fault_affected_draw(model, fault, layout.affected, grid);
+	if (layout.plan.height >= PANEL_MIN)
+		fault_plan_draw(model, ui, layout.plan, grid);
+	if (layout.runbook.height >= PANEL_MIN)
+		draw_runbook(ui, fault, layout.runbook, grid);
+}
+
+static void
+fault_about(const struct model *model, const struct ui *ui,
+    const struct item *item, struct selection *selection)
+{
+	const struct drover_fault_row *fault = fault_with_id(model,
+	    ui->fault.id);
+
+	if (fault != NULL)
+		view_fault_about(model, fault, selection);
+	/* The plan can be replaced at any time, so it counts as a row. */
+	if (item != NULL)
+		selection->plan = plan_find(model, ui->fault.plan);
+	selection->waits = selection->plan;
+}
+
+static void
+request_record(struct ui *ui)
+{
+	char id[32], *arguments[] = {id};
+	struct verb_call call = {.verb = &verbs[VERB_FAULT],
+		.arguments = arguments, .count = 1};
+
+	snprintf(id, sizeof(id), "%lld", (long long)ui->fault.id);
+	flow_begin_verb(ui, &call);
+}
+
+static void
+fault_enter(struct ui *ui, const struct model *model, const struct item *item)
+{
+	const struct drover_fault_row *fault = fault_with_id(model,
+	    ui->fault.id);
+
+	(void)item;
+	if (fault == NULL)
+		request_record(ui);
+	else if (plan_find(model, ui->fault.plan) != NULL)
+		ui_show_plan(ui, ui->fault.plan);
+	else if (strcmp(fault->class, "placement.unmet") == 0)
+		ui_show_model(ui, fault->device);
+	else
+		ui_show_node(ui, fault->node);
+}
+
+const struct view view_FAULT = {
+	.letter = 'I',
+	.scrolls = true,
+	.settle = fault_settle,
+	.items = fault_items,
+	.page = fault_page,
+	.text = runbook_text,
+	.draw = fault_draw,
+	.about = fault_about,
+	.enter = fault_enter,
+};

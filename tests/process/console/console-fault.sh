@@ -1,0 +1,67 @@
+#!/bin/bash
+# The command in a notification opens the fault in the console.  On that one
+# screen, three keys approve the plan, and R rolls it back.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/mock-library.sh"
+. "$tests/lib/healing-library.sh"
+. "$tests/lib/console-library.sh"
+time_scale 4
+
+mock_server spare ollama 0 tiny:latest loaded=1
+spare_url=$mock_url
+mock_server frozen ollama 0 tiny:latest loaded=1
+frozen=$last
+cat >"$work/drover.conf" <<END
+node: {name: n1}
+collect: {interval: 200ms}
+backend: {discover: false, probe_interval: 200ms, probe_timeout: 2s}
+backends:
+  - {name: one, url: "$mock_url"}
+  - {name: two, url: "$spare_url"}
+router: {listen: "", peers: ""}
+policies:
+  - {name: hangs, class: backend.stuck, allow: quarantine}
+notify:
+  - name: program
+    command: sh -c 'cat >>$work/notices'
+    delay: 1s
+END
+launch
+await 60 "both backends to have the model" eval '"$ctl" -j models |
+    jq -e ".models | length == 2"'
+
+notified_command() {
+	jq -ers 'map(select(.target == "n1/one" and .plan))[0].console' \
+	    "$work/notices"
+}
+kill -STOP "$frozen"
+await 90 "a notification with a plan" notified_command
+mux new-session -d -x 80 -y 24 "PATH=$bin:\$PATH $(notified_command)"
+see '^F[0-9]* .*backend.stuck of n1/one'
+see '│ tiny:latest  *1/2 up'
+see ' peak [0-9]'
+see ' start ▲'
+see '┌ Plan P[0-9]* .*quarantine of n1/one'
+see '│ .*proposed  *awaits approval'
+see '┌ Runbook .*drover-backend-stuck(7)'
+see '^│  *1\. '
+
+keys a
+see 'Enter approve  x reject'
+keys Enter Enter
+see '│ . done  *1\. '
+see 'R roll back'
+keys R
+see '┌ .*[Rr]oll.*P[0-9]'
+see '^Enter '
+keys Enter 'a false alarm' Enter
+await 60 "the rollback" eval '"$ctl" -j plans --ended |
+    jq -e "any(.plans[]; .state | test(\"rolled.back\"))"'
+see '│ . done  *undo: '
+see '\[Fault\]'
+
+output_has '^F999999 is not among' "$drover" --fault F999999 --once ||
+    fail "an unknown fault is not reported"
+! "$drover" --fault 12x 2>"$work/error" || fail "an invalid ID was accepted"
+grep -q 'invalid fault ID "12x"' "$work/error" || fail "$(cat "$work/error")"
+finish
