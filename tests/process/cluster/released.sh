@@ -115,6 +115,8 @@ for node in $nodes; do
 	records "$node" >"$work/new.records"
 	has_all "records at $node" "$work/old.records" "$work/new.records"
 done
+# The CPU usage of a process is known only after its second measurement.
+await 60 "n2 measures its processes" has n1 nodes/n2 'any(.processes[]; .cpu)'
 fields n1 >"$work/new.fields"
 has_all fields "$work/old.fields" "$work/new.fields"
 for node in $all; do
