@@ -53,7 +53,7 @@ act_status(const struct ctl_options *options, const struct answer *answer,
 		status = refusal_status(json_integer_value(number));
 		if (status != CTL_EXIT_DONE)
 			fprintf(stderr, "droverctl: %s\n", refusal_line(options,
-			    reply, json_object_get(*document, "leader"), line));
+			    reply, *document, line));
 		return status;
 	}
 	status = map_http_status(answer->status);

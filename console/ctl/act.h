@@ -170,10 +170,10 @@ int	refusal_status(json_int_t number);
 
 /*
  * Format a reply as "NUMBER NAME: text: detail; advice" and return "line".
- * "reply" and "leader" are members of the response; "leader" may be NULL.
+ * "result" is the object that may have the members "leader" and "have".
  */
 const char *refusal_line(const struct ctl_options *options, const json_t *reply,
-	    const json_t *leader, char line[REFUSAL_BYTES]);
+	    const json_t *result, char line[REFUSAL_BYTES]);
 
 /*
  * offline.c: Access the state directory of a stopped droverd. Functions that

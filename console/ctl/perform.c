@@ -191,8 +191,7 @@ report_refusal(const struct verb_act *performing, const json_t *document)
 	if (number == NUMBER_BAD_CONFIG)
 		report_errors(stderr, document);
 	fprintf(stderr, "droverctl: %s\n", refusal_line(&performing->options,
-	    json_object_get(document, "reply"),
-	    json_object_get(document, "leader"), line));
+	    json_object_get(document, "reply"), document, line));
 	return refusal_status(number);
 }
 

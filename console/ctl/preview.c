@@ -181,5 +181,5 @@ report_would(FILE *stream, const struct ctl_options *options,
 	else
 		fprintf(stream, "%s would be refused: %s\n",
 		    options->call.verb->name, refusal_line(options, would,
-		    NULL, line));
+		    would, line));
 }

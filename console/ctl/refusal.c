@@ -127,15 +127,11 @@ choose_advice(const struct ctl_options *options, int number,
 		advise_token(options, advice);
 }
 
-/*
- * Reduce the detail to the ID of the conflicting plan, and say how to stop it.
- */
+/* Name the conflicting plan, and say how to stop it. */
 static void
-advise_plan(char detail[PART_BYTES], char advice[PART_BYTES])
+advise_plan(long long id, char detail[PART_BYTES], char advice[PART_BYTES])
 {
-	long long id;
-
-	if (sscanf(detail, "plan %lld", &id) != 1)
+	if (id == 0)
 		return;
 	snprintf(detail, PART_BYTES, "plan %lld", id);
 	snprintf(advice, PART_BYTES, "stop it with droverctl rollback %lld, or "
@@ -144,7 +140,7 @@ advise_plan(char detail[PART_BYTES], char advice[PART_BYTES])
 
 const char *
 refusal_line(const struct ctl_options *options, const json_t *reply,
-    const json_t *leader, char line[REFUSAL_BYTES])
+    const json_t *result, char line[REFUSAL_BYTES])
 {
 	json_int_t number = json_get_integer(reply, "number");
 	char name[PART_BYTES], text[PART_BYTES], detail[PART_BYTES];
@@ -159,9 +155,10 @@ refusal_line(const struct ctl_options *options, const json_t *reply,
 	if (number == NUMBER_NO_HOLD || number == NUMBER_NO_NOTE ||
 	    number == NUMBER_NO_FAULT)
 		text_clean(detail, sizeof(detail), first_argument(options));
-	choose_advice(options, (int)number, leader, advice);
+	choose_advice(options, (int)number, json_object_get(result, "leader"),
+	    advice);
 	if (number == NUMBER_PLANNED)
-		advise_plan(detail, advice);
+		advise_plan(json_get_integer(result, "have"), detail, advice);
 	snprintf(line, REFUSAL_BYTES, "%" JSON_INTEGER_FORMAT " %s%s%s%s%s"
 	    "%s%s", number, name, name[0] != '\0' ? ": " : "", text,
 	    text[0] != '\0' && detail[0] != '\0' ? ": " : "", detail,
