@@ -11,6 +11,9 @@
 #include "text/fault_text.h"
 
 #define DIGITS		"0123456789"
+#define SHUTDOWN	"droverd stops"
+#define REMOVED		" was removed from the cluster"
+#define IN_EPOCH	" in epoch "
 #define CUT_OFF		"cut off"
 #define ASLEEP		"suspended while idle; Wake-on-LAN address "
 
@@ -495,4 +498,69 @@ legacy_format_delivery(char *text, size_t size,
 		    severity_word(delivery->severity));
 	snprintf(text, size, "%s%s%s%s", delivery->receiver,
 	    delivery_words[delivery->kind], plan, severity);
+}
+
+enum drover_request_outcome
+legacy_request_outcome(unsigned int outcome, const char *why, int64_t status)
+{
+	if (outcome != DROVER_REQUEST_OUTCOME_UNRECORDED)
+		return (enum drover_request_outcome)outcome;
+	if (str_has_prefix(why, "interrupted: "))
+		return DROVER_REQUEST_OUTCOME_INTERRUPTED;
+	if (strstr(why, ": ") != NULL)
+		return DROVER_REQUEST_OUTCOME_BACKEND_ERROR;
+	if (strcmp(why, "the router ended") == 0)
+		return DROVER_REQUEST_OUTCOME_ROUTER_ENDED;
+	if (str_has_prefix(why, "no backend that has the model is") ||
+	    str_has_prefix(why, "all backends that have the model have failed"))
+		return DROVER_REQUEST_OUTCOME_NO_BACKEND;
+	if (strstr(why, "slots free") == NULL &&
+	    (str_has_suffix(why, " failed") ||
+	    str_has_suffix(why, " could not be reached")))
+		return DROVER_REQUEST_OUTCOME_BACKEND_FAILED;
+	return status >= 400 ? DROVER_REQUEST_OUTCOME_REFUSED :
+	    DROVER_REQUEST_OUTCOME_NONE;
+}
+
+bool
+legacy_next_gpu_process(const char **text, char name[64])
+{
+	const char *bracket = strchr(*text, '[');
+
+	if (bracket == NULL)
+		return false;
+	snprintf(name, 64, "%.*s", (int)(bracket - *text), *text);
+	*text = text_after(bracket, ", ");
+	return true;
+}
+
+void
+legacy_format_link_cause(char *text, size_t size, const char *receiver,
+    const struct link_cause *cause)
+{
+	if (cause->code == LINK_CAUSE_SHUTDOWN)
+		str_copy(text, size, SHUTDOWN);
+	else if (cause->epoch == 0)
+		snprintf(text, size, "%.64s" REMOVED, receiver);
+	else
+		snprintf(text, size, "%.64s" REMOVED IN_EPOCH "%016" PRIx64
+		    "%s%s", receiver, cause->epoch,
+		    cause->recoveries[0] != '\0' ? " " : "", cause->recoveries);
+}
+
+struct link_cause
+legacy_parse_link_cause(const char *text, const char *sender)
+{
+	struct link_cause cause = { .code = LINK_CAUSE_OTHER };
+	char *rest;
+
+	if (strstr(text, REMOVED) != NULL) {
+		cause.code = LINK_CAUSE_REMOVED;
+		cause.epoch = strtoull(text_after(text, REMOVED IN_EPOCH),
+		    &rest, 16);
+		str_copy(cause.recoveries, sizeof(cause.recoveries),
+		    rest + strspn(rest, " "));
+	} else if (skip(&text, sender) && strcmp(text, ": " SHUTDOWN) == 0)
+		cause.code = LINK_CAUSE_SHUTDOWN;
+	return cause;
 }

@@ -12,6 +12,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include <drover/enums.h>
+
 #include "text/measurements.h"
 #include "text/typed_values.h"
 
@@ -59,5 +61,36 @@ void	legacy_format_bench(char *text, size_t size,
 struct notice_delivery legacy_parse_delivery(const char *text);
 void	legacy_format_delivery(char *text, size_t size,
 	    const struct notice_delivery *delivery);
+
+/* Return a request's outcome.  If it is unrecorded, derive it from "why". */
+enum drover_request_outcome legacy_request_outcome(unsigned int outcome,
+	    const char *why, int64_t status);
+/*
+ * Get the next name in a device's processes, "NAME[PID] ..., ...", and advance
+ * *text.  Returns false at the end.
+ */
+bool	legacy_next_gpu_process(const char **text, char name[64]);
+
+/* Why a peer closed or refused a link. */
+struct link_cause {
+	enum {
+		LINK_CAUSE_OTHER,
+		LINK_CAUSE_SHUTDOWN,
+		LINK_CAUSE_REMOVED	/* the receiver was removed */
+	}		code;
+	/* For a removal, the sender's log epoch or 0; see struct hello. */
+	uint64_t	epoch;
+	char		recoveries[96];
+};
+
+/*
+ * Convert a cause to and from the text of a LINK_END frame.  Every version
+ * sends these texts, because a refusal precedes the exchange of versions, and
+ * older nodes accept no other frame at that point.
+ */
+void	legacy_format_link_cause(char *text, size_t size, const char *receiver,
+	    const struct link_cause *cause);
+/* The text is "SENDER: TEXT", as the links report it. */
+struct link_cause legacy_parse_link_cause(const char *text, const char *sender);
 
 #endif

@@ -160,7 +160,65 @@ test_deliveries(void)
 	CU_ASSERT_EQUAL(legacy_parse_delivery("night").kind, DELIVERY_NONE);
 }
 
+#define CHECK_OUTCOME(why, status, NAME)				\
+	CU_ASSERT_EQUAL(legacy_request_outcome(0, why, status),		\
+	    DROVER_REQUEST_OUTCOME_##NAME)
+
+static void
+test_request_outcomes(void)
+{
+	CHECK_OUTCOME("1 of 2 slots free, after another had failed", 200, NONE);
+	CHECK_OUTCOME("the queue is full", 503, REFUSED);
+	CHECK_OUTCOME("no backend that has the model is in service", 503,
+	    NO_BACKEND);
+	CHECK_OUTCOME("b on n1 could not be reached", 503, BACKEND_FAILED);
+	CHECK_OUTCOME("b on n1: the load failed", 500, BACKEND_ERROR);
+	CHECK_OUTCOME("interrupted: b on n1 failed", 200, INTERRUPTED);
+	CHECK_OUTCOME("the router ended", 0, ROUTER_ENDED);
+	CU_ASSERT_EQUAL(legacy_request_outcome(DROVER_REQUEST_OUTCOME_NONE,
+	    "the router ended", 0), DROVER_REQUEST_OUTCOME_NONE);
+}
+
+static void
+test_gpu_processes(void)
+{
+	const char *text = "ollama[7] tiny 5G, a, b[8] 1G, trunc...";
+	char name[64];
+
+	CU_ASSERT(legacy_next_gpu_process(&text, name));
+	CU_ASSERT_STRING_EQUAL(name, "ollama");
+	CU_ASSERT(legacy_next_gpu_process(&text, name));
+	CU_ASSERT_STRING_EQUAL(name, "a, b");
+	CU_ASSERT_FALSE(legacy_next_gpu_process(&text, name));
+}
+
+static void
+test_link_causes(void)
+{
+	static const char *const texts[] = { "n1: droverd stops",
+		"n1: n2 was removed from the cluster",
+		("n1: n2 was removed from the cluster "
+		"in epoch 00000000000000ab 3 17") };
+	struct link_cause cause;
+	char text[256];
+
+	for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
+		cause = legacy_parse_link_cause(texts[i], "n1");
+		CU_ASSERT_EQUAL(cause.code,
+		    i == 0 ? LINK_CAUSE_SHUTDOWN : LINK_CAUSE_REMOVED);
+		legacy_format_link_cause(text, sizeof(text), "n2", &cause);
+		CU_ASSERT_STRING_EQUAL(text, texts[i] + strlen("n1: "));
+	}
+	CU_ASSERT_EQUAL(cause.epoch, 0xab);
+	/* This node's own shutdown has no prefix. */
+	CU_ASSERT_EQUAL(legacy_parse_link_cause("droverd stops", "n1").code,
+	    LINK_CAUSE_OTHER);
+}
+
 static const struct suite_test tests[] = {
+	{ "the outcomes of requests are derived", test_request_outcomes },
+	{ "GPU processes are parsed", test_gpu_processes },
+	{ "the causes of closed links convert both ways", test_link_causes },
 	{ "measurements are encoded and decoded", test_measurements },
 	{ "the kind of an absence survives any wording", test_absence },
 	{ "forecasts are parsed", test_forecast },
