@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/str.h"
+#include "text/legacy_text.h"
 
 const char *const delay_words[DELAY_CAUSES] = {
 #define WORD(dictionary, name, value, text)	[value] = text,
@@ -45,7 +46,8 @@ static void
 describe_failure(char text[DELAY_TEXT_BYTES],
     const struct drover_request_row *row)
 {
-	enum drover_request_outcome outcome = row->outcome;
+	enum drover_request_outcome outcome =
+	    legacy_request_outcome(row->outcome, row->why, row->status);
 	/* Without an outcome, "why" may only say how a backend was chosen. */
 	bool explained = outcome > DROVER_REQUEST_OUTCOME_NONE &&
 	    row->why[0] != '\0';

@@ -108,6 +108,10 @@ convert_row(const struct incident *incident, const struct segment_table *table,
     const struct flight_table *from, char *row, const char *source,
     const char *seen)
 {
+	/* Let the filter read the columns that an older row lacks as zero. */
+	_Alignas(8) char padded[DROVER_ROW_BYTES_MAX] = "";
+
+	memcpy(padded, source, from->row_bytes);
 	memcpy(row, source, sizeof(uint32_t));
 	for (uint32_t i = 0; i < table->column_count; i++) {
 		const struct segment_column *to = &table->columns[i];
@@ -122,7 +126,7 @@ convert_row(const struct incident *incident, const struct segment_table *table,
 			    found ? source + in->offset : NULL);
 		else if (found && memcmp(source + in->offset, seen + in->offset,
 		    in->width) != 0)
-			convert_text(incident, table->name, to->name, source,
+			convert_text(incident, table->name, to->name, padded,
 			    row + to->offset, to->width, source + in->offset,
 			    in->width);
 	}

@@ -8,6 +8,7 @@
 
 #include "lib/str.h"
 #include "lib/util.h"
+#include "text/legacy_text.h"
 
 #define CLASSIFY(CLASS, kind)	{ PRIVACY_##CLASS, PRIVACY_KIND_##kind }
 
@@ -106,8 +107,20 @@ find_declaration(const char *table, const char *name)
 static bool
 may_quote_error(const struct drover_request_row *request)
 {
-	return request->status >= 400 ||
-	    memmem(request->why, sizeof(request->why), ": ", 2) != NULL;
+	/* For an older row, a guess from the text must not reveal an error. */
+	if (request->outcome == DROVER_REQUEST_OUTCOME_UNRECORDED &&
+	    request->status >= 400)
+		return true;
+	switch (legacy_request_outcome(request->outcome, request->why,
+	    request->status)) {
+	case DROVER_REQUEST_OUTCOME_NONE:
+	case DROVER_REQUEST_OUTCOME_NO_BACKEND:
+	case DROVER_REQUEST_OUTCOME_BACKEND_FAILED:
+	case DROVER_REQUEST_OUTCOME_ROUTER_ENDED:
+		return false;
+	default:
+		return true;
+	}
 }
 
 /* drover's own audit notes are findings, not operators' comments. */

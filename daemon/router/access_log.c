@@ -20,6 +20,12 @@
 #define FLUSH_MS	1000
 #define POLL_MS		3000
 
+static const char *const outcome_words[] = {
+#define WORD(dictionary, NAME, value, text)	[value] = text,
+	DROVER_DICTIONARY_REQUEST_OUTCOME(WORD)
+#undef WORD
+};
+
 #define WORD(dictionary, name, value, text)	[value] = text,
 static const char *const states[] = { DROVER_DICTIONARY_REQUEST_STATE(WORD) };
 static const char *const servers[] = { DROVER_DICTIONARY_BACKEND_KIND(WORD) };
@@ -184,6 +190,8 @@ add_entry(struct access_log *log, struct json_writer *text,
 	    "drover" : entry->server == DROVER_BACKEND_KIND_UNKNOWN ||
 	    entry->server >= ARRAY_SIZE(servers) ? "" : servers[entry->server]);
 	add_text(text, MEMBER("why"), row->why);
+	if (row->outcome > DROVER_REQUEST_OUTCOME_NONE)
+		add_text(text, MEMBER("outcome"), outcome_words[row->outcome]);
 	add_text(text, MEMBER("excluded"), row->excluded);
 	add_text(text, MEMBER("cache"), cache_words[entry->cache]);
 	add_number(text, MEMBER("attempts"), row->attempts);

@@ -103,6 +103,7 @@ describe_choice(struct schedule *schedule, struct ticket *ticket,
 	    ticket->cache.affinity_backend != route->id &&
 	    route->model->rule->policy == SCHEDULE_AUTO)
 		reason = ", chosen by predicted delay";
+	ticket->result.outcome = DROVER_REQUEST_OUTCOME_NONE;
 	at = stpcpy(ticket->result.why, describe_residency(route, load));
 	at = put_number(at, limit > load ? limit - load : 0);
 	at = put_number(stpcpy(at, " of "), limit);

@@ -25,6 +25,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include <drover/enums.h>
+
 #include "schedule/capability.h"
 #include "schedule/histogram.h"
 #include "schedule/limit.h"
@@ -302,9 +304,10 @@ struct ticket_result {
 	/* The prompt may not fit: load the model and retry with TICKET_LEFT. */
 	bool			 load_only;
 	char			 why[SCHEDULE_WHY_BYTES];
+	enum drover_request_outcome outcome;	/* what "why" describes */
 	/* The backend's own name for the model. */
 	char			 id[MODEL_ID_BYTES];
-	char			 excluded[72];	/* see request.def */
+	char			 excluded[71];	/* see request.def */
 	bool			 cloud;		/* see struct schedule_model */
 	unsigned int		 attempts;
 	/*

@@ -74,6 +74,8 @@ ticket_refuse(struct sched_model *model, struct ticket *ticket,
 {
 	ticket->state = TICKET_REFUSED;
 	ticket->result.refusal = refusal;
+	ticket->result.outcome = refusal == TICKET_NO_BACKEND ?
+	    DROVER_REQUEST_OUTCOME_NO_BACKEND : DROVER_REQUEST_OUTCOME_REFUSED;
 	ticket->result.retry_after_ms = after_ms <= 0 ? 0 :
 	    MIN(MAX(after_ms, AFTER_MIN_MS), AFTER_MAX_MS);
 	snprintf(ticket->result.why, sizeof(ticket->result.why), "%.127s", why);
@@ -103,6 +105,7 @@ ticket_refuse_late(struct sched_model *model, struct ticket *ticket,
     int64_t now_ms)
 {
 	char why[SCHEDULE_WHY_BYTES];
+	bool no_backend = false;
 
 	ticket->result.waited_ms += now_ms - ticket->wait.queued_ms;
 	if (ticket->result.refusal == TICKET_FULL)
@@ -116,17 +119,33 @@ ticket_refuse_late(struct sched_model *model, struct ticket *ticket,
 		snprintf(why, sizeof(why), "the backend that has the model did "
 		    "not wake within %.1f s",
 		    (double)ticket->result.waited_ms / 1000);
-	else if (ticket_meets_only(model, ticket, is_silent, now_ms))
+	else if (ticket_meets_only(model, ticket, is_silent, now_ms)) {
+		no_backend = true;
 		snprintf(why, sizeof(why), "no backend that has the model "
 		    "is responding; waited %.1f s",
 		    (double)ticket->result.waited_ms / 1000);
-	else if (ticket_meets_only(model, ticket, is_down, now_ms))
+	} else if (ticket_meets_only(model, ticket, is_down, now_ms)) {
+		no_backend = true;
 		strcpy(why, "no backend that has the model is in service");
-	else
+	} else
 		snprintf(why, sizeof(why), "no slot was free within %.1f s",
 		    (double)ticket->result.waited_ms / 1000);
-	return ticket_refuse(model, ticket, ticket->result.refusal, why,
+	(void)ticket_refuse(model, ticket, ticket->result.refusal, why,
 	    queue_ends_ms(model));
+	if (no_backend)
+		ticket->result.outcome = DROVER_REQUEST_OUTCOME_NO_BACKEND;
+	return ticket->state;
+}
+
+static enum ticket_state
+refuse_dimensions(struct sched_model *model, struct ticket *ticket)
+{
+	(void)ticket_refuse(model, ticket, TICKET_NO_BACKEND,
+	    "no backend in service supports \"dimensions\" for the model",
+	    AFTER_MIN_MS);
+	/* Backends without that capability may be in service. */
+	ticket->result.outcome = DROVER_REQUEST_OUTCOME_REFUSED;
+	return ticket->state;
 }
 
 enum ticket_state
@@ -161,12 +180,12 @@ ticket_serve(struct schedule *schedule, struct sched_model *model,
 	if (!search.exists)
 		return ticket_refuse(model, ticket, TICKET_NO_MODEL,
 		    "no backend has the model", 0);
+	if (!search.in_service && search.selective &&
+	    (ticket->needs.capabilities & model->lacks & MODEL_DIMENSIONS) != 0)
+		return refuse_dimensions(model, ticket);
 	if (!search.in_service)
 		return ticket_refuse(model, ticket, TICKET_NO_BACKEND,
-		    search.selective && (ticket->needs.capabilities &
-		    model->lacks & MODEL_DIMENSIONS) != 0 ?
-		    "no backend in service supports \"dimensions\" for the "
-		    "model" : "no backend that has the model is in service",
+		    "no backend that has the model is in service",
 		    AFTER_MIN_MS);
 	if (search.failing != NULL)
 		return ticket_refuse(model, ticket, TICKET_FAILING,
@@ -276,6 +295,7 @@ ticket_ask(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	ticket->result.ahead = -1;
 	ticket->result.node[0] = ticket->result.backend[0] =
 	    ticket->result.why[0] = '\0';
+	ticket->result.outcome = DROVER_REQUEST_OUTCOME_NONE;
 	ticket->result.here = false;
 	ticket->asked_ms = now_ms;
 	begin_wait(schedule, ticket, now_ms);
@@ -406,6 +426,7 @@ describe_failure(struct ticket *ticket, enum ticket_outcome outcome)
 	    "%.38s on %.38s %s%s", ticket->result.backend, ticket->result.node,
 	    outcome == TICKET_UNREACHED ? "could not be reached" : "failed",
 	    ticket->result.attempts > 1 ? ", after another had failed" : "");
+	ticket->result.outcome = DROVER_REQUEST_OUTCOME_BACKEND_FAILED;
 }
 
 /*

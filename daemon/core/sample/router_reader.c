@@ -6,6 +6,7 @@
 #include "lib/str.h"
 #include "shm/sigbus.h"
 #include "shm/writer.h"
+#include "text/legacy_text.h"
 
 #define ATTEMPTS	4
 
@@ -69,6 +70,17 @@ attach_segment(struct router_reader *reader)
 	return false;
 }
 
+/* During an upgrade, the router may be older than the core. */
+static void
+derive_outcomes(const struct table_rows *rows)
+{
+	struct drover_request_row *row;
+
+	for (size_t i = 0; (row = table_rows_at(rows, i)) != NULL; i++)
+		row->outcome = (uint8_t)legacy_request_outcome(row->outcome,
+		    row->why, row->status);
+}
+
 static bool
 read_all(struct router_reader *reader)
 {
@@ -86,8 +98,10 @@ read_all(struct router_reader *reader)
 			    rows_max) != 0)
 				break;
 		}
-		if (i == ROUTER_TABLES && drover_snapshot_valid(&snapshot))
+		if (i == ROUTER_TABLES && drover_snapshot_valid(&snapshot)) {
+			derive_outcomes(&reader->tables[ROUTER_TABLE_REQUEST]);
 			return true;
+		}
 	}
 	/* Discard a partial read. */
 	for (i = 0; i < ROUTER_TABLES; i++)
@@ -125,7 +139,8 @@ fail_requests(const struct table_rows *rows)
 		    request->state != DROVER_REQUEST_STATE_RUNNING)
 			continue;
 		request->state = DROVER_REQUEST_STATE_FAILED;
-		snprintf(request->why, sizeof(request->why), ROUTER_ENDED);
+		request->outcome = DROVER_REQUEST_OUTCOME_ROUTER_ENDED;
+		strcpy(request->why, "the router ended");
 		count++;
 	}
 	return count;
@@ -220,7 +235,8 @@ report_requests(const struct router_reader *router, const char *node,
 
 	ROUTER_READER_EACH(request, router, REQUEST) {
 		if (node == NULL)
-			affected = strcmp(request->why, ROUTER_ENDED) == 0;
+			affected = request->outcome ==
+			    DROVER_REQUEST_OUTCOME_ROUTER_ENDED;
 		else
 			affected = request->state ==
 			    DROVER_REQUEST_STATE_RUNNING &&

@@ -35,9 +35,6 @@ enum router_table {
 	ROUTER_TABLES
 };
 
-/* The "why" of a request that was cut off.  The router writes the same text. */
-#define ROUTER_ENDED	"the router ended"
-
 struct router_reader {
 	struct drover_segment	*segment;
 	struct drover_event_cursor cursor;

@@ -186,6 +186,7 @@ copy_to_parent(struct batch_part *part)
 	    sizeof(logged->result.excluded));
 	memcpy(logged->result.why, ticket->result.why,
 	    sizeof(logged->result.why));
+	logged->result.outcome = ticket->result.outcome;
 	logged->result.retry_after_ms = ticket->result.retry_after_ms;
 	logged->result.waited_ms = ticket->result.waited_ms;
 	parent->server = part->request->server;

@@ -198,6 +198,7 @@ send_hit(struct request *request, int64_t now_ms)
 	response_add_number(request, "Age", (now_ms - entry->kept_ms) / 1000);
 	snprintf(request->ticket.result.why, SCHEDULE_WHY_BYTES,
 	    "from the cache");
+	request->ticket.result.outcome = DROVER_REQUEST_OUTCOME_NONE;
 	request->response.state = DROVER_REQUEST_STATE_RUNNING;
 	request->drained = on_drained;
 	request_free_body(request);

@@ -361,6 +361,8 @@ client_cut_all(struct worker *worker)
 		uv_mutex_lock(mutex);
 		snprintf(request->ticket.result.why, SCHEDULE_WHY_BYTES,
 		    "the router ended");
+		request->ticket.result.outcome =
+		    DROVER_REQUEST_OUTCOME_ROUTER_ENDED;
 		uv_mutex_unlock(mutex);
 		request->response.state = DROVER_REQUEST_STATE_FAILED;
 		abort_connection(http);

@@ -491,6 +491,17 @@ request_leave(struct request *request)
 	finish_request(request, true);
 }
 
+static enum drover_request_outcome
+get_outcome(const struct request *request)
+{
+	if (request->ticket.result.outcome > DROVER_REQUEST_OUTCOME_NONE)
+		return request->ticket.result.outcome;
+	/* The router's own errors have an outcome, so this one was relayed. */
+	if (request->response.status >= 400)
+		return DROVER_REQUEST_OUTCOME_BACKEND_ERROR;
+	return DROVER_REQUEST_OUTCOME_NONE;
+}
+
 void
 request_row(const struct request *request, struct drover_request_row *row)
 {
@@ -510,6 +521,7 @@ request_row(const struct request *request, struct drover_request_row *row)
 	str_copy(row->backend_node, sizeof(row->backend_node),
 	    ticket->result.node);
 	str_copy(row->why, sizeof(row->why), ticket->result.why);
+	row->outcome = (uint8_t)get_outcome(request);
 	str_copy(row->excluded, sizeof(row->excluded), ticket->result.excluded);
 	if (request->alias != NULL) {
 		str_copy(row->alias, sizeof(row->alias),

@@ -132,11 +132,19 @@ response_error_object(const struct request *request, int status,
 void
 response_error(struct request *request, int status, const char *why)
 {
+	response_fail(request, status, DROVER_REQUEST_OUTCOME_REFUSED, why);
+}
+
+void
+response_fail(struct request *request, int status,
+    enum drover_request_outcome outcome, const char *why)
+{
 	char *body = json_output_text(response_error_object(request, status,
 	    why));
 
 	str_copy(request->ticket.result.why, sizeof(request->ticket.result.why),
 	    why);
+	request->ticket.result.outcome = outcome;
 	request->routing.own_error = true;
 	/*
 	 * The OpenAI and Anthropic SDKs retry any 5xx status, but a 501 would
@@ -166,6 +174,7 @@ response_no_endpoint(struct request *request, const char *methods)
 	}
 	str_copy(request->ticket.result.why, sizeof(request->ticket.result.why),
 	    text + 4);
+	request->ticket.result.outcome = DROVER_REQUEST_OUTCOME_REFUSED;
 	response_send(request, status, "text/plain", strdup(text),
 	    strlen(text));
 }

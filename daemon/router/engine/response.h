@@ -23,6 +23,9 @@ json_t	*response_error_object(const struct request *request, int status,
 	    const char *why);
 /* Send a one-line error message in the format of the request's API. */
 void	response_error(struct request *request, int status, const char *why);
+/* Like response_error(), with an outcome other than a refusal. */
+void	response_fail(struct request *request, int status,
+	    enum drover_request_outcome outcome, const char *why);
 
 /* Like response_error(), for the handler of a phase. */
 static inline enum request_phase

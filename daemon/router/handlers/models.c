@@ -51,7 +51,7 @@ handle_no_model(struct request *request, const struct catalog *catalog,
 	/* A 404 would make the client pull the model again. */
 	if (catalog_is_silent(catalog, model, kinds, named)) {
 		response_add_header(request, "Retry-After", "10");
-		response_error(request, 503,
+		response_fail(request, 503, DROVER_REQUEST_OUTCOME_NO_BACKEND,
 		    "no backend that has the model is responding");
 		return;
 	}

@@ -120,7 +120,8 @@ dispatch_repeat_error(struct forward *forward)
 	    forward->ticket->result.why);
 	(void)DISPATCH_LOCKED(dispatch, schedule_load_error(dispatch->schedule,
 	    forward->ticket, &error, dispatch_now_ms()));
-	response_error(forward->request, error.status, error.message);
+	response_fail(forward->request, error.status,
+	    DROVER_REQUEST_OUTCOME_BACKEND_ERROR, error.message);
 }
 
 enum ticket_state

@@ -45,8 +45,8 @@ forward_refuse_key(struct forward *forward)
 	 * A peer would take 503 to mean "no free slot", and would keep
 	 * retrying.
 	 */
-	response_error(request, request->caller.peer && !forward->direct ?
-	    502 : 503, why);
+	response_fail(request, request->caller.peer && !forward->direct ?
+	    502 : 503, DROVER_REQUEST_OUTCOME_BACKEND_FAILED, why);
 }
 
 struct forward *
@@ -125,6 +125,7 @@ forward_interrupt(struct forward *forward, const char *why)
 
 	snprintf(request->ticket.result.why, SCHEDULE_WHY_BYTES,
 	    "interrupted: %s", why);
+	request->ticket.result.outcome = DROVER_REQUEST_OUTCOME_INTERRUPTED;
 	request->response.state = DROVER_REQUEST_STATE_FAILED;
 	forward_end_incomplete(forward);
 }
@@ -146,7 +147,8 @@ forward_failed(void *context, bool unreached, const char *why)
 	}
 	forward->outgoing = NULL;
 	if (!request->begun) {
-		response_error(request, 502, why);
+		response_fail(request, 502,
+		    DROVER_REQUEST_OUTCOME_BACKEND_FAILED, why);
 		return;
 	}
 	if (forward_resume(forward, unreached ? TICKET_UNREACHED :
@@ -375,7 +377,8 @@ on_poll(struct forward *forward)
 		upstream_stop(outgoing);
 		forward->outgoing = NULL;
 		response_add_header(forward->request, "Retry-After", "10");
-		response_error(forward->request, 503,
+		response_fail(forward->request, 503,
+		    DROVER_REQUEST_OUTCOME_BACKEND_FAILED,
 		    "the backend is not responding");
 	} else if (is_cut_off(forward, silent_ms)) {
 		forward_abort(forward, "the remote cluster is not responding");

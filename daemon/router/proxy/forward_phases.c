@@ -172,8 +172,13 @@ refuse_request(struct forward *forward)
 	}
 	if (request->caller.peer)
 		response_add_header(request, "Drover-Busy", "1");
-	return response_refuse(request, 503, ticket->result.why[0] != '\0' ?
-	    ticket->result.why : "no backend is responding");
+	if (ticket->result.why[0] == '\0')
+		response_fail(request, 503, DROVER_REQUEST_OUTCOME_NO_BACKEND,
+		    "no backend is responding");
+	else
+		response_fail(request, 503, ticket->result.outcome,
+		    ticket->result.why);
+	return PHASE_DONE;
 }
 
 /* Check whether the backends have failed, rather than the request. */
@@ -319,9 +324,12 @@ forward_send_phase(struct request *request)
 	}
 	if (forward_send(forward))
 		return PHASE_NEXT;
-	if (forward->direct)
-		return response_refuse(request, 502,
+	if (forward->direct) {
+		response_fail(request, 502,
+		    DROVER_REQUEST_OUTCOME_BACKEND_FAILED,
 		    "the backend is unreachable");
+		return PHASE_DONE;
+	}
 	/* Nothing was sent, so this does not count as a retry. */
 	forward->decision = dispatch_end(forward,
 	    forward->cannot_resume ? TICKET_MOVED : TICKET_UNREACHED, true);

@@ -451,10 +451,12 @@ record_error(struct forward *forward)
 	outcome_message(forward->error, forward->error_bytes, message,
 	    sizeof(message));
 	forward_redact(forward, message, sizeof(message));
-	if (message[0] != '\0')
-		snprintf(ticket->result.why, sizeof(ticket->result.why),
-		    "%.24s on %.24s: %s", ticket->result.backend,
-		    ticket->result.node, message);
+	if (message[0] == '\0')
+		return;
+	snprintf(ticket->result.why, sizeof(ticket->result.why),
+	    "%.24s on %.24s: %s", ticket->result.backend, ticket->result.node,
+	    message);
+	ticket->result.outcome = DROVER_REQUEST_OUTCOME_BACKEND_ERROR;
 }
 
 void
@@ -555,6 +557,7 @@ report_outcome(struct forward *forward)
 	snprintf(request->ticket.result.why, SCHEDULE_WHY_BYTES,
 	    "interrupted: %s", message[0] != '\0' ? message :
 	    "the response is incomplete");
+	request->ticket.result.outcome = DROVER_REQUEST_OUTCOME_INTERRUPTED;
 	request->response.state = DROVER_REQUEST_STATE_FAILED;
 }
 

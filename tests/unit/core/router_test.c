@@ -205,6 +205,7 @@ requests_of_dead_router_marked_failed(void)
 	CU_ASSERT_PTR_NOT_NULL_FATAL(request);
 	CU_ASSERT_EQUAL(request->state, DROVER_REQUEST_STATE_FAILED);
 	CU_ASSERT_STRING_EQUAL(request->why, "the router ended");
+	CU_ASSERT_EQUAL(request->outcome, DROVER_REQUEST_OUTCOME_ROUTER_ENDED);
 	request = router_reader_row(&reader, ROUTER_TABLE_REQUEST, 1);
 	CU_ASSERT_PTR_NOT_NULL_FATAL(request);
 	CU_ASSERT_EQUAL(request->state, DROVER_REQUEST_STATE_DONE);

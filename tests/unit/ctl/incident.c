@@ -67,6 +67,13 @@ secrets_are_removed(void)
 	becomes("request", "why", "least loaded", "least loaded");
 	request.status = 500;
 	becomes("request", "why", "my diary", "[removed]");
+	becomes("request", "why", "my exam failed", "[removed]");
+	request.outcome = DROVER_REQUEST_OUTCOME_BACKEND_FAILED;
+	becomes("request", "why", "b on n1 failed", "b on n1 failed");
+	/* The outcome decides, whatever the wording. */
+	request.status = 200;
+	request.outcome = DROVER_REQUEST_OUTCOME_INTERRUPTED;
+	becomes("request", "why", "cut off by my diary", "[removed]");
 }
 
 static void

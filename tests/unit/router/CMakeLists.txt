@@ -30,5 +30,5 @@ drover_unit_test(router-caller SOURCES caller_test.c ../jwt/sign.c
 	LIBS drover-router-auth)
 
 target_link_libraries(test-router-ollama_show PRIVATE drover-router-catalog)
-target_link_options(test-router-forward PRIVATE -Wl,--wrap=response_error)
+target_link_options(test-router-forward PRIVATE -Wl,--wrap=response_fail)
 set_property(TEST router-caller router-idle APPEND PROPERTY LABELS tsan)

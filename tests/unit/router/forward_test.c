@@ -57,13 +57,15 @@ static bool from_peer;
 static int refused;
 static char refusal[SCHEDULE_WHY_BYTES];
 
-void	__wrap_response_error(struct request *request, int status,
-	    const char *why);
+void	__wrap_response_fail(struct request *request, int status,
+	    enum drover_request_outcome outcome, const char *why);
 
 void
-__wrap_response_error(struct request *request, int status, const char *why)
+__wrap_response_fail(struct request *request, int status,
+    enum drover_request_outcome outcome, const char *why)
 {
 	(void)request;
+	CU_ASSERT_EQUAL(outcome, DROVER_REQUEST_OUTCOME_BACKEND_FAILED);
 	refused = status;
 	snprintf(refusal, sizeof(refusal), "%s", why);
 }

@@ -78,6 +78,7 @@ requests_fail_quickly_if_all_backends_hang(void)
 	CU_ASSERT_STRING_EQUAL(runs[1].result.why,
 	    "no backend that has the model is responding; waited 5.0 s");
 	CU_ASSERT_STRING_EQUAL(waits.result.why, runs[1].result.why);
+	CU_ASSERT(waits.result.outcome == DROVER_REQUEST_OUTCOME_NO_BACKEND);
 	bed_end(&bed, &runs[0], TICKET_HUNG, true);
 	bed_free(&bed);
 }

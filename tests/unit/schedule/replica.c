@@ -275,6 +275,7 @@ dimensions_are_not_relaxed(void)
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);
 	CU_ASSERT_PTR_NOT_NULL(strstr(ticket.result.why, "\"dimensions\""));
+	CU_ASSERT(ticket.result.outcome == DROVER_REQUEST_OUTCOME_REFUSED);
 	bed_free(&bed);
 }
 

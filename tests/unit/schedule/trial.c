@@ -90,6 +90,7 @@ one_successful_trial_restores_backend(void)
 	trial = ask();
 	CU_ASSERT_STRING_EQUAL(trial.result.backend, "a");
 	CU_ASSERT_PTR_NOT_NULL(strstr(trial.result.why, "trial request"));
+	CU_ASSERT(trial.result.outcome == DROVER_REQUEST_OUTCOME_NONE);
 	others_answer(10);
 	answer(&trial);
 	CU_ASSERT_EQUAL(breaker("a"), DROVER_BREAKER_CLOSED);
