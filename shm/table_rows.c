@@ -8,7 +8,11 @@ int
 table_rows_bind(struct table_rows *rows,
     const struct drover_segment *segment, enum drover_core_table table)
 {
-	return drover_binding_make(&rows->binding, segment, table);
+	int error = drover_binding_make(&rows->binding, segment, table);
+
+	if (error != 0)
+		rows->binding.table = UINT32_MAX;
+	return error;
 }
 
 static int

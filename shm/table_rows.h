@@ -15,7 +15,10 @@ struct table_rows {
 	size_t			 room;
 };
 
-/* Call drover_binding_make().  This is required for each new segment. */
+/*
+ * Call drover_binding_make().  This is required for each new segment.  After
+ * an error, such as -ENOENT for an older segment, the table reads as empty.
+ */
 int	table_rows_bind(struct table_rows *rows,
 	    const struct drover_segment *segment,
 	    enum drover_core_table table);

@@ -46,7 +46,7 @@ struct sample_device {
 	char			label[64];
 	enum drover_device_kind	kind;
 	double			value[DEVICE_METRICS];
-	/* For GPUs; see device.def.  In gpu.seg, processes lists "PID:MIB". */
+	/* For GPUs; see device.def.  The core fills in processes. */
 	char			id[48], address[16], message[96];
 	char			processes[256];
 };

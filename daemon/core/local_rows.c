@@ -308,6 +308,26 @@ set_process_rows(struct core *core)
 	return error;
 }
 
+static int
+set_gpu_process_rows(struct core *core)
+{
+	struct table_image *image = &core->local_rows[DROVER_TABLE_GPU_PROCESS];
+	const struct table_rows *processes = &core->gpus.processes;
+	struct drover_gpu_process_row *row;
+	char key[TABLE_IMAGE_KEY_BYTES];
+	int error = 0;
+
+	table_image_begin(image);
+	for (size_t i = 0; error == 0 && i < processes->count; i++) {
+		row = table_rows_at(processes, i);
+		str_copy(row->node, sizeof(row->node), core->name);
+		snprintf(key, sizeof(key), "%s/%d", row->gpu, (int)row->pid);
+		error = table_image_name(image, key, row);
+	}
+	table_image_end(image, NULL, NULL);
+	return error;
+}
+
 static void
 fill_route_wanted(struct core *core)
 {
@@ -347,6 +367,8 @@ local_rows_build(struct core *core)
 		error = set_backend_rows(core);
 	if (error == 0)
 		error = set_process_rows(core);
+	if (error == 0)
+		error = set_gpu_process_rows(core);
 	if (error == 0)
 		error = router_rows_name(core->local_rows, &core->router,
 		    core->cluster.known.count + 1, core->publisher.tables);

@@ -12,6 +12,7 @@
 
 /* Limit for each sample, in case the kernel logs errors without pause. */
 #define LOGGED_MAX	1000
+#define HOLDER_SLOTS	(SAMPLER_GPUS_MAX * SAMPLER_HOLDERS_MAX)
 
 enum event_index {
 #define EVENT(NAME, kind, severity, page, help)	EVENT_##NAME,
@@ -49,6 +50,26 @@ raise_event(struct gpu_publisher *publisher, enum event_index index,
 		log_warnx("%s: %s", object, event.text);
 }
 
+/* Each GPU has a fixed range of slots for its processes. */
+static int
+put_holder(struct gpu_publisher *publisher, const struct worker_report *report,
+    uint32_t slot)
+{
+	size_t gpu = slot / SAMPLER_HOLDERS_MAX;
+	const struct sampler_holder *holder =
+	    &report->holders[gpu][slot % SAMPLER_HOLDERS_MAX];
+	struct drover_gpu_process_row row = { .pid = holder->pid,
+		.memory = holder->bytes > 0 ? holder->bytes : NAN };
+
+	if (gpu >= report->count || holder->pid <= 0)
+		return segment_remove(publisher->writer,
+		    DROVER_TABLE_GPU_PROCESS, slot);
+	str_copy(row.gpu, sizeof(row.gpu), report->devices[gpu].name);
+	str_copy(row.node, sizeof(row.node), publisher->node);
+	return segment_put(publisher->writer, DROVER_TABLE_GPU_PROCESS, slot,
+	    &row);
+}
+
 static int
 publish_report(struct gpu_publisher *publisher,
     const struct worker_report *report, enum drover_process_state state,
@@ -72,6 +93,8 @@ publish_report(struct gpu_publisher *publisher,
 	}
 	for (; error == 0 && slot < publisher->shown.count; slot++)
 		error = segment_remove(writer, DROVER_TABLE_DEVICE, slot);
+	for (slot = 0; error == 0 && slot < HOLDER_SLOTS; slot++)
+		error = put_holder(publisher, report, slot);
 	if (error == 0 && (error = segment_publish(writer)) == 0) {
 		publisher->shown = *report;
 		return 0;
@@ -93,6 +116,7 @@ gpu_publisher_open(struct gpu_publisher *publisher, const char *path,
 	publisher->started_ns = clock_ns(CLOCK_REALTIME);
 	rows[DROVER_TABLE_DEVICE] = SAMPLER_GPUS_MAX;
 	rows[DROVER_TABLE_PROCESS] = 1;
+	rows[DROVER_TABLE_GPU_PROCESS] = HOLDER_SLOTS;
 	options.pool_bytes = segment_pool_bytes(&segment_core_schema, rows);
 	return segment_create(&publisher->writer, path,
 	    &segment_core_schema, &options);

@@ -81,16 +81,9 @@ derive_memory(const struct sampler *sampler, const struct sampler_gpu *gpu,
 static void
 describe_gpu(const struct sampler_gpu *gpu, struct sample_device *device)
 {
-	size_t length = 0;
-
 	str_copy(device->label, sizeof(device->label), gpu->label);
 	str_copy(device->id, sizeof(device->id), gpu->id);
 	str_copy(device->address, sizeof(device->address), gpu->address);
-	for (size_t i = 0; i < SAMPLER_HOLDERS_MAX && gpu->holders[i].pid > 0 &&
-	    length < sizeof(device->processes); i++)
-		length += (size_t)snprintf(device->processes + length,
-		    sizeof(device->processes) - length, " %d:%.0f",
-		    gpu->holders[i].pid, ceil(gpu->holders[i].bytes / 0x1p20));
 }
 
 static void

@@ -119,6 +119,10 @@ run_worker(void *argument)
 		report.error = prepare_sampler(worker, report.why);
 		report.count = report.error != 0 ? 0 :
 		    sampler_read(&worker->sampler, report.devices);
+		for (size_t i = 0; i < report.count; i++)
+			memcpy(report.holders[i],
+			    worker->sampler.gpus[i].holders,
+			    sizeof(report.holders[i]));
 		str_copy(report.driver, sizeof(report.driver),
 		    worker->sampler.driver);
 		(void)send(worker->out, &report, sizeof(report), MSG_NOSIGNAL);

@@ -15,6 +15,8 @@ struct worker_report {
 	int			error;
 	char			why[SAMPLER_WHY_BYTES], driver[32];
 	struct sample_device	devices[SAMPLER_GPUS_MAX];
+	/* The processes of each GPU, largest first.  Unused ones are zero. */
+	struct sampler_holder	holders[SAMPLER_GPUS_MAX][SAMPLER_HOLDERS_MAX];
 	size_t			count;
 };
 

@@ -8,11 +8,13 @@
 #include "router/publish.h"
 #include "router/routing_table.h"
 #include "schedule/name.h"
+#include "text/legacy_text.h"
 
 #define THERMAL_REASONS	0x60	/* NVML's software and hardware slowdown */
 #define EVICTION_MS	15000	/* from an unload to the load that caused it */
 #define EVICTION_AGE_S	60000	/* an older eviction is not mentioned */
 #define SAMPLE_MS	1000	/* the tables lag by about this much */
+#define GPU_BACKENDS_MAX 16
 #define DETAIL_BYTES	sizeof((struct drover_request_row){ 0 }.cause_detail)
 #define CONDITIONS	(DROVER_DELAY_GPU - DROVER_DELAY_CPU + 1)
 
@@ -98,44 +100,103 @@ observe_model(struct table *table, const struct drover_model_row *row,
 	    DROVER_DELAY_CPU, text);
 }
 
+/* The processes on one GPU. */
+struct gpu_users {
+	const struct drover_backend_row	*backends[GPU_BACKENDS_MAX];
+	size_t				 count;
+	char				 foreign[DETAIL_BYTES];
+};
+
+static uint64_t
+hash_gpu(const char *node, const char *gpu)
+{
+	return hash_mix(name_hash(node, strlen(node))) ^
+	    name_hash(gpu, strlen(gpu));
+}
+
+/* "backend" is NULL for a foreign program. */
+static void
+add_gpu_user(struct gpu_users *users, const struct drover_backend_row *backend,
+    const char *program)
+{
+	if (backend == NULL)
+		str_copy(users->foreign, sizeof(users->foreign), program);
+	else if (users->count < GPU_BACKENDS_MAX)
+		users->backends[users->count++] = backend;
+}
+
+static void
+find_gpu_users(struct gpu_users *users, const struct core_image *image,
+    const struct map *processes, const struct drover_device_row *gpu)
+{
+	uint64_t key = hash_gpu(gpu->node, gpu->name);
+	const struct drover_gpu_process_row *process;
+	const char *text = gpu->processes;
+	bool has_rows = false;
+	size_t cursor = 0;
+	char name[64];
+
+	while ((process = map_next(processes, key, &cursor)) != NULL) {
+		has_rows = true;
+		add_gpu_user(users, core_image_backend(image, gpu->node,
+		    process->backend), process->program);
+	}
+	/* A node before 0.7.0 reports only the text. */
+	while (!has_rows && legacy_next_gpu_process(&text, name))
+		add_gpu_user(users, core_image_backend(image, gpu->node, name),
+		    name);
+}
+
 /*
- * The processes are listed as "NAME[PID] ..., ...".  A process counts as
- * foreign only beside a recognized backend, since it might be that backend.
+ * A process counts as foreign only beside a recognized backend, since it might
+ * be that backend.
  */
 static void
-observe_gpu(struct table *table, const struct drover_device_row *gpu)
+observe_gpu(struct table *table, const struct map *processes,
+    const struct drover_device_row *gpu)
 {
-	const struct core_image *image = &table->image;
 	bool hot = gpu->clock_reasons > 0 && gpu->clock_reasons < 0x1p63 &&
-	    ((uint64_t)gpu->clock_reasons & THERMAL_REASONS), known = false;
-	char name[64], foreign[DETAIL_BYTES] = "";
+	    ((uint64_t)gpu->clock_reasons & THERMAL_REASONS);
+	struct gpu_users users = { .count = 0 };
 
-	for (int pass = 0; pass < 2; pass++)
-		for (const char *at = gpu->processes; at != NULL &&
-		    sscanf(at + strspn(at, ", "), "%63[^[]", name) == 1 &&
-		    strchr(at, '[') != NULL; at = strstr(at + 1, ", ")) {
-			if (!core_image_backend(image, gpu->node, name)) {
-				str_copy(foreign, sizeof(foreign), name);
-				continue;
-			}
-			known = true;
-			if (hot)
-				set_condition(table, gpu->node, name, "",
-				    DROVER_DELAY_THERMAL, gpu->name);
-			if (foreign[0] != '\0')
-				set_condition(table, gpu->node, name, "",
-				    DROVER_DELAY_GPU, foreign);
-		}
-	if (hot && !known)
+	find_gpu_users(&users, &table->image, processes, gpu);
+	for (size_t i = 0; i < users.count; i++) {
+		const char *backend = users.backends[i]->name;
+
+		if (hot)
+			set_condition(table, gpu->node, backend, "",
+			    DROVER_DELAY_THERMAL, gpu->name);
+		if (users.foreign[0] != '\0')
+			set_condition(table, gpu->node, backend, "",
+			    DROVER_DELAY_GPU, users.foreign);
+	}
+	if (hot && users.count == 0)
 		set_condition(table, gpu->node, "", "gpu",
 		    DROVER_DELAY_THERMAL, gpu->name);
+}
+
+static void
+observe_gpus(struct table *table)
+{
+	const struct core_image *image = &table->image;
+	const struct drover_device_row *device;
+	struct drover_gpu_process_row *process;
+	struct map processes = { 0 };
+	size_t i;
+
+	for (i = 0; (process = table_rows_at(&image->gpu_processes, i)); i++)
+		(void)map_add(&processes, hash_gpu(process->node, process->gpu),
+		    process);
+	for (i = 0; (device = table_rows_at(&image->devices, i)); i++)
+		if (device->kind == DROVER_DEVICE_KIND_GPU)
+			observe_gpu(table, &processes, device);
+	map_free(&processes);
 }
 
 void
 explain_observe(struct table *table)
 {
 	const struct core_image *image = &table->image;
-	const struct drover_device_row *device;
 	const struct drover_model_row *model;
 	const struct drover_node_row *node;
 	struct history *past;
@@ -153,9 +214,7 @@ explain_observe(struct table *table)
 			if (!model->alias && resident ==
 			    (model->state >= DROVER_MODEL_STATE_LOADED))
 				observe_model(table, model, resident);
-	for (i = 0; (device = table_rows_at(&image->devices, i)); i++)
-		if (device->kind == DROVER_DEVICE_KIND_GPU)
-			observe_gpu(table, device);
+	observe_gpus(table);
 	for (i = 0; (node = table_rows_at(&image->nodes, i)); i++) {
 		if (!(node->core_throttles > 0) || (past = find_history(
 		    table, node->name, "", "cpu", true)) == NULL)

@@ -11,12 +11,14 @@
 #include "rules/line.h"
 
 #define ATTEMPTS	4
+#define PROCESSES_MAX	1024
 
 void
 gpu_reader_close(struct gpu_reader *reader)
 {
 	drover_segment_detach(reader->segment);
 	reader->segment = NULL;
+	table_rows_free(&reader->processes);
 }
 
 static bool
@@ -35,6 +37,8 @@ ensure_attached(struct gpu_reader *reader)
 	memset(&reader->cursor, 0, sizeof(reader->cursor));
 	if (drover_segment_attach(&reader->segment, reader->path) != 0)
 		return false;
+	(void)table_rows_bind(&reader->processes, reader->segment,
+	    DROVER_TABLE_GPU_PROCESS);
 	if (is_alive(reader) && drover_binding_make(&reader->binding,
 	    reader->segment, DROVER_TABLE_DEVICE) == 0)
 		return true;
@@ -66,6 +70,7 @@ clear_values(struct gpu_reader *reader)
 {
 	size_t gpu, metric;
 
+	reader->processes.count = 0;
 	/* The process exits when the removal of the last GPU is accepted. */
 	while (reader->count > 0 &&
 	    reader->gpus[reader->count - 1].value[DEVICE_METRIC_missing] == 1)
@@ -91,6 +96,9 @@ gpu_reader_sample(struct gpu_reader *reader)
 		if (drover_snapshot_begin(reader->segment, &snapshot) != 0)
 			continue;
 		count = read_rows(reader, &snapshot, gpus);
+		reader->processes.count = 0;
+		(void)table_rows_add(&reader->processes, &snapshot,
+		    PROCESSES_MAX);
 		if (!drover_snapshot_valid(&snapshot))
 			continue;
 		/* A starting gpu process has not published its GPUs yet. */
@@ -114,15 +122,8 @@ gpu_reader_event(struct gpu_reader *reader, struct drover_event *event)
 	    &reader->cursor, event) == 1;
 }
 
-/* A process that uses a GPU. */
-struct gpu_holder {
-	int	pid;
-	double	bytes;			/* 0 if unknown */
-	char	backend[64], model[96];	/* "" if unknown */
-};
-
 static void
-find_backend(struct gpu_holder *holder, struct backends *backends)
+find_backend(struct drover_gpu_process_row *holder, struct backends *backends)
 {
 	const struct backend_status *status = backends->statuses;
 	struct backend_entry *entry;
@@ -134,7 +135,7 @@ find_backend(struct gpu_holder *holder, struct backends *backends)
 		model = work_find_model(&entry->work, &(struct work_question){
 		    .models = status->models,
 		    .model_count = status->model_count,
-		    .now_ns = clock_ns(CLOCK_MONOTONIC) }, holder->pid);
+		    .now_ns = clock_ns(CLOCK_MONOTONIC) }, (int)holder->pid);
 		if (model != NULL) {
 			str_copy(holder->backend, sizeof(holder->backend),
 			    status->name);
@@ -145,20 +146,32 @@ find_backend(struct gpu_holder *holder, struct backends *backends)
 }
 
 static void
-describe_holder(const struct gpu_holder *holder, char *text, size_t size)
+find_program(struct drover_gpu_process_row *holder)
 {
-	char memory[FIGURE_BYTES] = "", name[64];
-	size_t length = strlen(text);
+	char name[64];
 
-	str_copy(name, sizeof(name), holder->backend);
-	if (name[0] == '\0' && process_read_file(holder->pid, "comm", name,
+	if (process_read_file((int)holder->pid, "comm", name,
 	    sizeof(name)) == 0)
 		str_copy(name, sizeof(name), "?");
-	if (holder->bytes > 0)
-		value_format_real(memory, sizeof(memory), holder->bytes,
+	name[strcspn(name, "\n")] = '\0';
+	str_copy(holder->program, sizeof(holder->program), name);
+	line_make(holder->program);
+}
+
+static void
+describe_holder(const struct drover_gpu_process_row *holder, char *text,
+    size_t size)
+{
+	char memory[FIGURE_BYTES] = "";
+	const char *name = holder->backend[0] != '\0' ? holder->backend :
+	    holder->program;
+	size_t length = strlen(text);
+
+	if (holder->memory > 0)
+		value_format_real(memory, sizeof(memory), holder->memory,
 		    UNIT_bytes, STYLE_ROUNDED);
-	if (snprintf(text + length, size - length, "%s%.*s[%d]%s%s%s%s",
-	    length > 0 ? ", " : "", (int)strcspn(name, "\n"), name, holder->pid,
+	if (snprintf(text + length, size - length, "%s%s[%d]%s%s%s%s",
+	    length > 0 ? ", " : "", name, (int)holder->pid,
 	    holder->model[0] != '\0' ? " " : "", holder->model,
 	    memory[0] != '\0' ? " " : "", memory) >= (int)(size - length))
 		memcpy(text + size - 4, "...", 4);
@@ -168,22 +181,19 @@ describe_holder(const struct gpu_holder *holder, char *text, size_t size)
 void
 gpu_holders_update(struct gpu_reader *reader, struct backends *backends)
 {
-	char pairs[sizeof(reader->gpus[0].processes)], *text;
-	struct gpu_holder holder;
-	int length;
+	struct drover_gpu_process_row *holder;
+	struct sample_device *gpu, *end = reader->gpus + reader->count;
 
-	for (size_t gpu = 0; gpu < reader->count; gpu++) {
-		text = reader->gpus[gpu].processes;
-		str_copy(pairs, sizeof(pairs), text);
-		memset(text, 0, sizeof(pairs));
-		for (const char *pair = pairs;; pair += length) {
-			holder = (struct gpu_holder){ 0 };
-			if (sscanf(pair, "%d:%lf%n", &holder.pid, &holder.bytes,
-			    &length) != 2)
-				break;
-			holder.bytes *= 0x1p20;
-			find_backend(&holder, backends);
-			describe_holder(&holder, text, sizeof(pairs));
-		}
+	for (gpu = reader->gpus; gpu < end; gpu++)
+		memset(gpu->processes, 0, sizeof(gpu->processes));
+	for (size_t i = 0; i < reader->processes.count; i++) {
+		holder = table_rows_at(&reader->processes, i);
+		find_backend(holder, backends);
+		if (holder->backend[0] == '\0')
+			find_program(holder);
+		for (gpu = reader->gpus; gpu < end; gpu++)
+			if (strcmp(gpu->name, holder->gpu) == 0)
+				describe_holder(holder, gpu->processes,
+				    sizeof(gpu->processes));
 	}
 }

@@ -7,6 +7,7 @@
 #include <drover/segment.h>
 
 #include "core/sample/backends.h"
+#include "shm/table_rows.h"
 
 #define GPUS_MAX	32
 
@@ -17,6 +18,7 @@ struct gpu_reader {
 	struct drover_event_cursor cursor;
 	struct sample_device	 gpus[GPUS_MAX];
 	size_t			 count;
+	struct table_rows	 processes;	/* rows of gpu_process */
 	char			 path[PATH_MAX];
 };
 
@@ -33,7 +35,7 @@ void	gpu_reader_sample(struct gpu_reader *reader);
  */
 bool	gpu_reader_event(struct gpu_reader *reader, struct drover_event *event);
 /*
- * Replace the "PID:MIB" pairs in each GPU's processes with a description.
+ * Identify the processes, and describe them in the text of their GPU.
  * Call once after each gpu_reader_sample().
  */
 void	gpu_holders_update(struct gpu_reader *reader,

@@ -23,6 +23,8 @@ static const struct {
 	{ DROVER_TABLE_FAULT, offsetof(struct core_image, faults) },
 	{ DROVER_TABLE_MEMBER, offsetof(struct core_image, members) },
 	{ DROVER_TABLE_ALIAS, offsetof(struct core_image, aliases) },
+	{ DROVER_TABLE_GPU_PROCESS,
+	    offsetof(struct core_image, gpu_processes) },
 };
 #define WANTED	ARRAY_SIZE(wanted)
 
@@ -38,9 +40,13 @@ core_image_bind(struct core_image *image, const struct drover_segment *segment)
 	int error = 0;
 	size_t i;
 
-	for (i = 0; error == 0 && i < WANTED; i++)
+	for (i = 0; error == 0 && i < WANTED; i++) {
 		error = table_rows_bind(rows_of(image, i), segment,
 		    wanted[i].table);
+		/* During an upgrade, the core may lack the newer tables. */
+		if (error == -ENOENT && wanted[i].table > DROVER_TABLE_ALIAS)
+			error = 0;
+	}
 	return error;
 }
 

@@ -17,7 +17,8 @@
 /* Zero it before use. */
 struct core_image {
 	struct table_rows	nodes, backends, models, routes, keys,
-				devices, transfers, faults, members, aliases;
+				devices, transfers, faults, members, aliases,
+				gpu_processes;
 	struct replica_index	replicas;
 	struct map		by_route;
 	uint64_t		version;

@@ -53,6 +53,10 @@ has_plan() {
 await 20 'the processes of gpu/1' json '.tables.device[] |
     select(.name == "gpu/1") | .id == "GPU-fake-1" and (.processes |
     test("^b001\\['"$server"'] \\S+ 5.*, \\S+\\['$$'] 300"))'
+await 20 'the rows of the processes' json '[.tables.gpu_process[] |
+    select(.gpu == "gpu/1")] |
+    any(.pid == '"$server"' and .backend == "b001") and
+    any(.pid == '$$' and .program != "" and .memory == 300 * 1048576)'
 
 # A harmless Xid is only an event, and does not hide the error before it.
 script 'count 3' 'set reasons 0' 'xid 0 43' 'xid 1 31' 'xid 1 45'

@@ -90,7 +90,12 @@ every_gpu_metric_read_in_unit(void)
 	CU_ASSERT_STRING_EQUAL(devices[1].label, "Fake Tesla F1");
 	CU_ASSERT_STRING_EQUAL(devices[1].id, "GPU-fake-1");
 	CU_ASSERT_STRING_EQUAL(devices[1].address, "0000:1b:00.0");
-	CU_ASSERT_STRING_EQUAL(devices[1].processes, " 71:900 70:5 72:0");
+	CU_ASSERT_EQUAL(sampler.gpus[1].holders[0].pid, 71);
+	CU_ASSERT_EQUAL(sampler.gpus[1].holders[0].bytes, 900 << 20);
+	CU_ASSERT_EQUAL(sampler.gpus[1].holders[1].pid, 70);
+	CU_ASSERT_EQUAL(sampler.gpus[1].holders[1].bytes, 5 << 20);
+	CU_ASSERT_EQUAL(sampler.gpus[1].holders[2].pid, 72);
+	CU_ASSERT_EQUAL(sampler.gpus[1].holders[2].bytes, 0);
 	CU_ASSERT_EQUAL(devices[1].kind, DROVER_DEVICE_KIND_GPU);
 	CU_ASSERT_EQUAL(value(1, DEVICE_METRIC_busy), 41);
 	CU_ASSERT_EQUAL(value(0, DEVICE_METRIC_temperature), 61);

@@ -336,6 +336,21 @@ put_client(const char *pid, int fd, const char *target, const char *info)
 	CU_ASSERT_EQUAL(symlink(target, path_of(file)), 0);
 }
 
+/* List the processes of the first GPU as " PID:MIB". */
+static const char *
+list_holders(void)
+{
+	const struct sampler_holder *holders = sampler.gpus[0].holders;
+	static char text[512];
+	int length = 0;
+
+	text[0] = '\0';
+	for (int i = 0; i < SAMPLER_HOLDERS_MAX && holders[i].pid > 0; i++)
+		length += sprintf(text + length, " %d:%.0f", holders[i].pid,
+		    ceil(holders[i].bytes / 0x1p20));
+	return text;
+}
+
 #define UEVENT(bus)	"DRIVER=amdgpu\nPCI_SLOT_NAME=0000:" bus ":00.0"
 #define CLIENT(id)	"drm-pdev:\t0000:03:00.0\ndrm-client-id:\t" #id "\n"
 #define RENDER		"/dev/dri/renderD128"
@@ -362,10 +377,10 @@ processes(void)
 	put(KFD "proc/20/vram_59419", "4294967296");
 	put(KFD "proc/21/vram_59419", "0");
 	CU_ASSERT_EQUAL_FATAL(find(), 1);
-	CU_ASSERT_STRING_EQUAL(devices[0].processes, " 20:4096 11:9 10:7 14:0");
+	CU_ASSERT_STRING_EQUAL(list_holders(), " 20:4096 11:9 10:7 14:0");
 	put(CHIP(1) "in1_label", "vddnb");
 	CU_ASSERT_EQUAL_FATAL(find(), 1);
-	CU_ASSERT_PTR_NOT_NULL(strstr(devices[0].processes, " 10:107 "));
+	CU_ASSERT_PTR_NOT_NULL(strstr(list_holders(), " 10:107 "));
 	/* The largest processes are kept when there are too many. */
 	for (int i = 100; i < 140; i++) {
 		char file[64], bytes[32];
@@ -375,7 +390,7 @@ processes(void)
 		put(file, bytes);
 	}
 	CU_ASSERT_EQUAL_FATAL(find(), 1);
-	CU_ASSERT_PTR_NOT_NULL(strstr(devices[0].processes, ":4096 139:139 "));
+	CU_ASSERT_PTR_NOT_NULL(strstr(list_holders(), ":4096 139:139 "));
 	end();
 }
 
