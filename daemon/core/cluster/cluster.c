@@ -39,6 +39,21 @@ is_cluster_peer(const struct cluster *cluster, const struct identity *identity)
 	    strcmp(identity->node, cluster->identity.node) != 0;
 }
 
+/* Include the epoch, because a node that refuses a link sends no hello. */
+static void
+format_removal(const struct cluster *cluster, const char *node,
+    char detail[LINKS_DETAIL_BYTES])
+{
+	struct link_cause cause = { .code = LINK_CAUSE_REMOVED };
+
+	if (cluster->about.has_log) {
+		cause.epoch = cluster->about.epoch;
+		str_copy(cause.recoveries, sizeof(cause.recoveries),
+		    cluster->about.recoveries);
+	}
+	legacy_format_link_cause(detail, LINKS_DETAIL_BYTES, node, &cause);
+}
+
 /*
  * Decide whether to accept a peer.  A removed node has no row, or its name now
  * belongs to a node with another number.  A node whose join entry has not been
@@ -73,9 +88,7 @@ admit_peer(void *context, const struct identity *identity,
 		    "%.64s is not known here yet", identity->node);
 		return false;
 	}
-	snprintf(detail, LINKS_DETAIL_BYTES, "%.64s " CLUSTER_REMOVED,
-	    identity->node);
-	cluster_epoch_say(cluster, detail, LINKS_DETAIL_BYTES);
+	format_removal(cluster, identity->node, detail);
 	return false;
 }
 
@@ -121,6 +134,7 @@ handle_link_up(void *context, const char *name, uint64_t server,
 	node->authority_s = 0;
 	node->unknown_since_ms = 0;
 	node->failed[0] = '\0';
+	node->refusal.code = LINK_CAUSE_OTHER;
 	log_info("linked with %s, droverd %s", name, node->about.version);
 	cluster_members_meet(cluster, node);
 	cluster_report_all_rows(cluster, node);
@@ -132,18 +146,8 @@ handle_link_up(void *context, const char *name, uint64_t server,
 	usage_sync_meet(cluster->usage, name);
 }
 
-/* A reason sent by the peer is prefixed with the peer's name. */
-static bool
-is_goodbye(const struct peers_node *node, const char *why)
-{
-	size_t length = strlen(node->name);
-
-	return strncmp(why, node->name, length) == 0 &&
-	    strcmp(why + length, ": " CLUSTER_GOODBYE) == 0;
-}
-
 static void
-unlink_node(struct cluster *cluster, struct peers_node *node, const char *why)
+unlink_node(struct cluster *cluster, struct peers_node *node, bool stopped)
 {
 	node->linked = node->told = false;
 	json_decref(node->roster);
@@ -152,7 +156,7 @@ unlink_node(struct cluster *cluster, struct peers_node *node, const char *why)
 	report_stream_clear(&node->viewing);
 	if (node->suspicion >= 0)
 		suspicion_ended(&cluster->suspicions, node->suspicion,
-		    is_goodbye(node, why), (int64_t)uv_now(cluster->loop));
+		    stopped, (int64_t)uv_now(cluster->loop));
 }
 
 static void
@@ -160,11 +164,12 @@ handle_link_down(void *context, const char *name, const char *why)
 {
 	struct cluster *cluster = context;
 	struct peers_node *node = peers_find(&cluster->known, name);
+	struct link_cause cause = legacy_parse_link_cause(why, name);
 
 	log_info("link to %s closed: %s", name, why);
 	/* The entry of a removed node has already been deleted. */
 	if (node != NULL)
-		unlink_node(cluster, node, why);
+		unlink_node(cluster, node, cause.code == LINK_CAUSE_SHUTDOWN);
 	if (cluster->shared->consensus != NULL)
 		consensus_lost(cluster->shared->consensus, name);
 	cluster_forward_fail_requests(cluster, name);
@@ -199,6 +204,7 @@ handle_link_failed(void *context, const char *name, const char *why)
 	    sizeof(node->failed) - 1) == 0)
 		return;
 	str_copy(node->failed, sizeof(node->failed), why);
+	node->refusal = legacy_parse_link_cause(why, name);
 	log_info("cannot link to %s: %s", name, why);
 }
 
@@ -516,6 +522,17 @@ cluster_broadcast(const struct cluster *cluster,
 			send(cluster, cluster->known.nodes[i]->name);
 }
 
+static void
+send_goodbye(const struct cluster *cluster, const char *node)
+{
+	const struct link_cause cause = { .code = LINK_CAUSE_SHUTDOWN };
+	char text[LINKS_DETAIL_BYTES] = "its core is restarting";
+
+	if (!cluster->anew)
+		legacy_format_link_cause(text, sizeof(text), node, &cause);
+	links_drop(cluster->links, node, text);
+}
+
 /* Close the links explicitly, so that peers do not wait for a timeout. */
 void
 cluster_say_goodbye(struct cluster *cluster)
@@ -528,8 +545,7 @@ cluster_say_goodbye(struct cluster *cluster)
 		if (!node->linked)
 			continue;
 		cluster_report_shutdown(cluster, node);
-		links_drop(cluster->links, node->name, cluster->anew ?
-		    "its core is restarting" : CLUSTER_GOODBYE);
+		send_goodbye(cluster, node->name);
 	}
 }
 

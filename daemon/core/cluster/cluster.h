@@ -61,10 +61,6 @@ struct raft_uv_transport;
 #define CLUSTER_REMOVAL_BYTES	128
 /* A leader is considered alive if it was heard from within this time. */
 #define CLUSTER_LED_MS		5000
-/* The reason for closing a link at shutdown.  Peers compare this text. */
-#define CLUSTER_GOODBYE		"droverd stops"
-/* Sent to a node that has been removed.  Peers search for this text. */
-#define CLUSTER_REMOVED		"was removed from the cluster"
 
 /* The core's frame types, starting at LINK_FREE.  Never renumber them. */
 enum cluster_message {
@@ -505,9 +501,6 @@ void	cluster_epoch_poll(struct cluster *cluster);
 /* Handle a MESSAGE_SEAT text.  Returns false if the caller should do so. */
 bool	cluster_epoch_hear(struct cluster *cluster,
 	    struct peers_node *node, const char *word);
-/* Append this node's epoch to the refusal that is sent to a removed node. */
-void	cluster_epoch_say(const struct cluster *cluster, char *text,
-	    size_t size);
 /* Return true if the node's log has a later epoch, so it will refuse ours. */
 bool	cluster_epoch_is_later(const struct cluster *cluster, const char *name);
 /* Return true if the node is in the epoch for which we gave up our log. */

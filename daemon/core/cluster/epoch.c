@@ -34,11 +34,6 @@
  * log.  The leader does not wait.
  */
 #define DISMISS_WAIT_MS	10000
-/*
- * Appended to CLUSTER_REMOVED to give the epoch, because a node that refuses a
- * link sends no hello.
- */
-#define IN_EPOCH	" in epoch "
 /* The MESSAGE_SEAT prefix that announces an epoch; older versions skip it. */
 #define EPOCH		"epoch "
 #define EPOCH_BYTES	(HELLO_RECOVERIES_BYTES + 24)
@@ -246,28 +241,17 @@ cluster_epoch_hear(struct cluster *cluster, struct peers_node *node,
 	return order > 0 || (order < 0 && !is_in_configuration(cluster, node));
 }
 
-void
-cluster_epoch_say(const struct cluster *cluster, char *text, size_t size)
-{
-	size_t length = strlen(text);
-	char epoch[EPOCH_BYTES];
-
-	write_epoch(&cluster->about, epoch);
-	if (cluster->about.has_log && cluster->about.epoch != 0)
-		snprintf(text + length, size - length, IN_EPOCH "%s", epoch);
-}
-
 /* Check whether the node refused the link because a later epoch removed us. */
 static void
 check_refusal(struct cluster *cluster, const struct peers_node *node)
 {
-	const char *said = strstr(node->failed, CLUSTER_REMOVED IN_EPOCH);
-	struct hello later = { .epoch = 0 };
+	struct hello later = { .epoch = node->refusal.epoch };
 
-	if (said == NULL || node->linked || !cluster->about.has_log ||
-	    !cluster_is_member(cluster, node))
+	if (node->refusal.code != LINK_CAUSE_REMOVED || node->linked ||
+	    !cluster->about.has_log || !cluster_is_member(cluster, node))
 		return;
-	read_epoch(said + strlen(CLUSTER_REMOVED IN_EPOCH), &later);
+	str_copy(later.recoveries, sizeof(later.recoveries),
+	    node->refusal.recoveries);
 	if (later.epoch > cluster->about.epoch && !is_foreign(cluster, &later))
 		yield_to_epoch(cluster, node->name, &later);
 }

@@ -178,7 +178,7 @@ cluster_is_removed(struct cluster *cluster, char line[CLUSTER_REMOVAL_BYTES])
 		return true;
 	}
 	PEERS_EACH(node, &cluster->known)
-		refused += strstr(node->failed, CLUSTER_REMOVED) != NULL &&
+		refused += node->refusal.code == LINK_CAUSE_REMOVED &&
 		    cluster_is_member(cluster, node);
 	for (i = 0; refused > 0 && i < cluster->known.count; i++) {
 		node = cluster->known.nodes[i];
@@ -187,8 +187,8 @@ cluster_is_removed(struct cluster *cluster, char line[CLUSTER_REMOVAL_BYTES])
 	/* A member that refuses the link may itself have been removed. */
 	if (refused <= linked || !cluster_is_settled(cluster))
 		return false;
-	snprintf(line, CLUSTER_REMOVAL_BYTES, "%.64s " CLUSTER_REMOVED
-	    "; run \"droverd join\" to rejoin", cluster->name);
+	snprintf(line, CLUSTER_REMOVAL_BYTES, "%.64s was removed from the "
+	    "cluster; run \"droverd join\" to rejoin", cluster->name);
 	return true;
 }
 

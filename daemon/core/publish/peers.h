@@ -11,6 +11,7 @@
 
 #include "core/publish/report.h"
 #include "tls/authority.h"
+#include "text/legacy_text.h"
 
 /*
  * The description that a core sends of its node when a link is
@@ -88,6 +89,7 @@ struct peers_node {
 	/* The event seat.zone was emitted for the node; see cluster/roles.c. */
 	bool		 zone_told;
 	char		 failed[256];	/* last reported link error */
+	struct link_cause refusal;	/* the cause of that error */
 };
 
 struct peers {
