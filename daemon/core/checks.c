@@ -59,7 +59,7 @@ start_check(struct checks *checks, const char *name)
 	struct check *check;
 
 	/* Ignore a README, but report a script that lacks its execute bit. */
-	if (strstr(why, "not an executable") != NULL && file_read_text(path,
+	if (error == -ENOEXEC && file_read_text(path,
 	    O_NONBLOCK, start, sizeof(start)) != -EACCES &&
 	    strcmp(start, "#!") != 0)
 		return;

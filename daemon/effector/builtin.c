@@ -238,7 +238,7 @@ act_main(int argc, char **argv)
 		    "install the hooks backend.upgrade and backend.downgrade "
 		    "first; see drover-rollout(7)"));
 	error = find_hook(argv[ACT_OP], config, probe, path, sizeof(path), why);
-	if (error == -EPERM)
+	if (error == -EPERM || error == -ENOEXEC)
 		exit(builtin_say(probe ? STEP_CODE_UNKNOWN :
 		    STEP_CODE_REFUSED, "%s", why));
 	if (error == 0 && !probe &&

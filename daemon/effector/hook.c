@@ -52,8 +52,10 @@ hook_find(const char *directory, const char *op, bool probe, char *path,
 		return -ENOENT;
 	if (stat(path, &status) != 0)
 		return -ENOENT;
-	if (!S_ISREG(status.st_mode) || access(path, X_OK) != 0)
-		return distrust(why, path, "not an executable file");
+	if (!S_ISREG(status.st_mode) || access(path, X_OK) != 0) {
+		snprintf(why, 257, "hook %.150s: not an executable file", path);
+		return -ENOEXEC;
+	}
 	if (!is_trusted(&status))
 		return distrust(why, path,
 		    "owned or writable by an untrusted user");

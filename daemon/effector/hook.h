@@ -19,8 +19,9 @@
 /* Get the default hook directory of the current user. */
 int	hook_directory(char *path, size_t size);
 /*
- * Find a hook. Returns 0 with "path" set, -ENOENT if there is none, or -EPERM
- * with the reason in "why" if it cannot be trusted.
+ * Find a hook. Returns 0 with "path" set, or -ENOENT if there is none.  Returns
+ * -ENOEXEC if it is not executable, or -EPERM if it cannot be trusted, with a
+ * message in "why".
  */
 int	hook_find(const char *directory, const char *op, bool probe,
 	    char *path, size_t size, char why[257]);

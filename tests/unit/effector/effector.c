@@ -253,7 +253,7 @@ a_hook_that_others_could_have_written_is_not_run(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(why, "gpu.reset"));
 	chmod(path_of("gpu.reset"), 0644);
 	CU_ASSERT_EQUAL(hook_find(place, "gpu.reset", false, path,
-	    sizeof(path), why), -EPERM);
+	    sizeof(path), why), -ENOEXEC);
 	chmod(path_of("gpu.reset"), 0755);
 	chmod(place, 0777);
 	CU_ASSERT_EQUAL(hook_find(place, "gpu.reset", false, path,
