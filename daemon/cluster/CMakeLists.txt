@@ -30,7 +30,3 @@ add_library(drover-cluster STATIC
 target_link_libraries(drover-cluster PUBLIC drover-rules drover-collect
 	drover-frames drover-stream PkgConfig::RAFT PkgConfig::LIBUV
 	PkgConfig::ZLIB resolv m)
-
-# This overrides a function of the C library, so it must not be in an archive.
-add_library(drover-aio-destroy OBJECT aio_destroy.c)
-target_link_libraries(drover-aio-destroy PUBLIC ${CMAKE_DL_LIBS})

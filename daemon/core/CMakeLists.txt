@@ -66,4 +66,3 @@ target_link_libraries(drover-core-parts PUBLIC
 add_executable(drover-core main.c)
 target_link_libraries(drover-core PRIVATE drover-core-parts)
 install(TARGETS drover-core RUNTIME DESTINATION ${DROVER_LIBEXEC_DIR})
-target_link_libraries(drover-core PRIVATE drover-aio-destroy)

@@ -55,8 +55,7 @@ drover_bench(schedule SOURCES schedule.c goodput.c LIBS drover-schedule)
 drover_bench(season SOURCES season.c LIBS drover-detect)
 drover_bench(capacity SOURCES capacity.c LIBS capacity-recorded)
 drover_bench(state SOURCES state.c LIBS rules-generate drover-store)
-drover_bench(stalls SOURCES stalls.c LIBS core-node group-test
-	drover-aio-destroy)
+drover_bench(stalls SOURCES stalls.c LIBS core-node group-test)
 drover_bench(history SOURCES history.c LIBS store-moments drover-series
 	PkgConfig::RRD PkgConfig::SQLITE)
 drover_bench(consensus SOURCES consensus.c etcd.c samples.c LIBS drover-cluster)
