@@ -198,9 +198,9 @@ endpoint_poll(void *state)
 		endpoint_renew(endpoint);
 	if (awaits_listener(endpoint))
 		raise_finding(core, "api.listen", endpoint->listen_error);
-	if (core->cluster->listen_error[0] != '\0')
+	if (core->cluster->address.listen_error[0] != '\0')
 		raise_finding(core, "cluster.listen",
-		    core->cluster->listen_error);
+		    core->cluster->address.listen_error);
 	snprintf(path, sizeof(path), "%s/" API_SOCKET_NAME,
 	    core->options->runtime_directory);
 	if (endpoint->api != NULL && access(path, F_OK) != 0) {

@@ -368,7 +368,7 @@ shared_forgotten(void *context, const char *why)
 {
 	struct core *core = context;
 
-	cluster_begin_anew(&core->cluster, why);
+	cluster_restart_core(&core->cluster, why);
 }
 
 /*
@@ -380,7 +380,8 @@ stop_when_answered(uv_timer_t *timer)
 {
 	const struct core *core = timer->data;
 
-	if ((core->pending_commands > 0 || core->cluster.requests != NULL) &&
+	if ((core->pending_commands > 0 ||
+	    core->cluster.forward.requests != NULL) &&
 	    uv_now(timer->loop) < core->cluster.ends_ms)
 		uv_timer_start(timer, stop_when_answered, ANSWERED_MS, 0);
 	else

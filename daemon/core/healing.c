@@ -360,8 +360,10 @@ healing_poll(void *state)
 	    (int64_t)(room / 1048576);
 	healer_run(&healing->healer, now_ms(core));
 	cluster_leaderless(core->cluster, &nobody.since_ms, nobody.text);
-	nobody.led = shared_leads(core->shared) || core->cluster->removed ||
-	    (!core->cluster->leaderless && core->cluster->leader[0] != '\0');
+	nobody.led = shared_leads(core->shared) ||
+	    core->cluster->leadership.removed ||
+	    (!core->cluster->leadership.lost &&
+	    core->cluster->leader[0] != '\0');
 	self_check_leaderless(core->self_check, &nobody);
 	notify_poll(healing->notify, core->config, &nobody);
 }

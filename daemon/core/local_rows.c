@@ -92,7 +92,7 @@ set_node_row(struct core *core)
 	    repair_has_hook(core->config, "backend.downgrade", true) ?
 	    DROVER_SUPPORT_YES : DROVER_SUPPORT_NO;
 	if (cluster_is_joined(&core->cluster))
-		router_rows_address(core->cluster.about.address,
+		router_rows_address(core->cluster.hello.address,
 		    core->config->router.peers, row.router,
 		    sizeof(row.router));
 	model = summary_model(core->backends.statuses, core->backends.shown);
@@ -371,7 +371,7 @@ local_rows_build(struct core *core)
 		error = set_gpu_process_rows(core);
 	if (error == 0)
 		error = router_rows_name(core->local_rows, &core->router,
-		    core->cluster.known.count + 1, core->publisher.tables);
+		    core->cluster.peers.count + 1, core->publisher.tables);
 	tuner_apply_routing(core->modules.healing.tuner,
 	    &core->local_rows[DROVER_TABLE_ROUTE]);
 	fill_route_health(core);

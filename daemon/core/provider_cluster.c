@@ -183,7 +183,7 @@ open_cluster(void *context, char text[API_OPEN_BYTES])
 
 	/* The request is a repeat, and the cluster already exists. */
 	if (cluster_is_joined(&core->cluster)) {
-		str_copy(text, API_OPEN_BYTES, core->cluster.about.address);
+		str_copy(text, API_OPEN_BYTES, core->cluster.hello.address);
 		return REPLY_OK;
 	}
 	if (cluster_certify_self(&core->shared, detail) != 0) {
@@ -193,7 +193,7 @@ open_cluster(void *context, char text[API_OPEN_BYTES])
 	cluster_address(&core->cluster, address, sizeof(address));
 	str_copy(text, API_OPEN_BYTES, address);
 	mark_others_down(core);
-	cluster_begin_anew(&core->cluster, "this node is now in a cluster");
+	cluster_restart_core(&core->cluster, "this node is now in a cluster");
 	return REPLY_OK;
 }
 
@@ -202,10 +202,10 @@ address(void *context, const char *name, char text[API_OPEN_BYTES])
 {
 	const struct core *core = context;
 	const struct cluster *cluster = &core->cluster;
-	const struct peers_node *node = peers_find(&cluster->known, name);
+	const struct peers_node *node = peers_find(&cluster->peers, name);
 
 	if (cluster_is_joined(cluster) && strcmp(name, core->name) == 0)
-		str_copy(text, API_OPEN_BYTES, cluster->about.address);
+		str_copy(text, API_OPEN_BYTES, cluster->hello.address);
 	else if (node != NULL && node->linked)
 		str_copy(text, API_OPEN_BYTES, node->about.address);
 }

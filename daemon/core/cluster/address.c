@@ -70,12 +70,12 @@ find_address(const struct cluster *cluster, const char *port, char *address,
 {
 	char text[16384], before[CLUSTER_ADDRESS_BYTES];
 	char host[LISTENER_HOST_BYTES];
-	json_t *roster = json_incref(cluster->roster);
+	json_t *roster = json_incref(cluster->rosters.current);
 
 	if (roster == NULL && mark_read(cluster->shared,
 	    "cluster/roster.json", text, sizeof(text)) == 0)
 		roster = roster_read(text);
-	str_copy(before, sizeof(before), cluster->about.address);
+	str_copy(before, sizeof(before), cluster->hello.address);
 	if (!find_route_to_members(json_object_get(roster, "members"),
 	    cluster->name, before, host) && !listener_own_any(host))
 		host[0] = '\0';
@@ -127,7 +127,7 @@ cluster_listen(const struct cluster *cluster, char *address, size_t size)
 
 	/* The IPv6 wildcard address also accepts IPv4 connections. */
 	if (str_has_prefix(listen, ANY_IPV4) &&
-	    cluster->about.address[0] == '[')
+	    cluster->hello.address[0] == '[')
 		snprintf(address, size, ANY_IPV6 "%s",
 		    listen + strlen(ANY_IPV4));
 	else
@@ -154,7 +154,7 @@ find_external_address(const struct cluster *cluster,
 
 	if (port == NULL)
 		return false;
-	discovery_outer(cluster->discovery, ipv4, ipv6);
+	discovery_outer(cluster->rosters.discovery, ipv4, ipv6);
 	if (ipv4[0] != '\0')
 		snprintf(address, ADDRESS_BYTES, "%s%s", ipv4, port);
 	else
@@ -165,7 +165,7 @@ find_external_address(const struct cluster *cluster,
 void
 external_address_send(const struct cluster *cluster, const char *node)
 {
-	const char *address = cluster->about.address;
+	const char *address = cluster->hello.address;
 
 	(void)links_send(cluster->links, node, MESSAGE_ADDRESS, address,
 	    strlen(address));
@@ -174,7 +174,7 @@ external_address_send(const struct cluster *cluster, const char *node)
 static void
 announce_address(struct cluster *cluster)
 {
-	char *hello = hello_encode(&cluster->about);
+	char *hello = hello_encode(&cluster->hello);
 
 	if (hello != NULL)
 		(void)links_greet(cluster->links, hello);
@@ -190,10 +190,10 @@ cluster_open_port(struct cluster *cluster)
 	cluster_listen(cluster, address, sizeof(address));
 	if (address[0] != '\0' &&
 	    links_listen(cluster->links, address, detail) == 0)
-		strcpy(cluster->listening, address);
-	if (strcmp(detail, cluster->listen_error) == 0)
+		strcpy(cluster->address.listening, address);
+	if (strcmp(detail, cluster->address.listen_error) == 0)
 		return;
-	strcpy(cluster->listen_error, detail);
+	strcpy(cluster->address.listen_error, detail);
 	if (detail[0] == '\0')
 		log_info("cluster.listen: listening on %s", address);
 	else
@@ -208,7 +208,8 @@ listen_again(struct cluster *cluster)
 	char address[CLUSTER_ADDRESS_BYTES];
 
 	cluster_listen(cluster, address, sizeof(address));
-	if (address[0] == '[' && strcmp(address, cluster->listening) != 0)
+	if (address[0] == '[' &&
+	    strcmp(address, cluster->address.listening) != 0)
 		cluster_open_port(cluster);
 }
 
@@ -216,11 +217,12 @@ listen_again(struct cluster *cluster)
 static bool
 has_moved(struct cluster *cluster, const char *address)
 {
-	if (strcmp(address, cluster->moving) != 0)
-		cluster->moved = 0;
-	str_copy(cluster->moving, sizeof(cluster->moving), address);
-	return strcmp(address, cluster->about.address) != 0 &&
-	    ++cluster->moved >= POLLS;
+	if (strcmp(address, cluster->address.candidate) != 0)
+		cluster->address.sightings = 0;
+	str_copy(cluster->address.candidate, sizeof(cluster->address.candidate),
+	    address);
+	return strcmp(address, cluster->hello.address) != 0 &&
+	    ++cluster->address.sightings >= POLLS;
 }
 
 void
@@ -229,19 +231,19 @@ external_address_check(struct cluster *cluster)
 	uint64_t now_ms = uv_now(cluster->loop);
 	char address[CLUSTER_ADDRESS_BYTES];
 
-	if (now_ms - cluster->moved_ms < POLL_MS)
+	if (now_ms - cluster->address.checked_ms < POLL_MS)
 		return;
-	cluster->moved_ms = now_ms;
-	if (cluster->listen_error[0] != '\0')
+	cluster->address.checked_ms = now_ms;
+	if (cluster->address.listen_error[0] != '\0')
 		cluster_open_port(cluster);
-	if (cluster->discovery == NULL ||
+	if (cluster->rosters.discovery == NULL ||
 	    cluster->config->node.address[0] != '\0' ||
 	    !find_external_address(cluster, address))
 		cluster_address(cluster, address, sizeof(address));
 	if (!has_moved(cluster, address))
 		return;
 	log_info("address of this node changed to %s", address);
-	str_copy(cluster->about.address, sizeof(cluster->about.address),
+	str_copy(cluster->hello.address, sizeof(cluster->hello.address),
 	    address);
 	listen_again(cluster);
 	announce_address(cluster);

@@ -28,8 +28,8 @@ cluster_authority_load(struct cluster *cluster)
 	char path[PATH_MAX];
 
 	mark_path(cluster->shared, "cluster", path);
-	cluster->authority_s = authority_since(path);
-	cluster->signed_anew = authority_has_signed(path);
+	cluster->renewal.authority_s = authority_since(path);
+	cluster->renewal.is_current = authority_has_signed(path);
 }
 
 /* Only a node that can sign certificates announces its authority. */
@@ -39,8 +39,8 @@ cluster_authority_send(const struct cluster *cluster, const char *node)
 	char text[40];
 
 	snprintf(text, sizeof(text), AUTHORITY "%" PRId64,
-	    cluster->authority_s);
-	if (cluster->about.has_log &&
+	    cluster->renewal.authority_s);
+	if (cluster->hello.has_log &&
 	    mark_is_there(cluster->shared, MARK_AUTHORITY))
 		(void)links_send(cluster->links, node, MESSAGE_SEAT, text,
 		    strlen(text));
@@ -60,8 +60,8 @@ has_authority(const struct cluster *cluster, const struct peers_node *node,
     bool later)
 {
 	return node->linked && (later ?
-	    node->authority_s > cluster->authority_s :
-	    node->authority_s == cluster->authority_s);
+	    node->authority_s > cluster->renewal.authority_s :
+	    node->authority_s == cluster->renewal.authority_s);
 }
 
 /*
@@ -72,18 +72,18 @@ has_authority(const struct cluster *cluster, const struct peers_node *node,
 static const struct peers_node *
 choose_signer(const struct cluster *cluster, bool later)
 {
-	const struct peers *known = &cluster->known;
+	const struct peers *known = &cluster->peers;
 	const struct peers_node *leader = peers_find(known, cluster->leader);
 	size_t i, count = 0, which;
 
-	if (cluster->refusals == 0 && leader != NULL &&
+	if (cluster->renewal.refusals == 0 && leader != NULL &&
 	    has_authority(cluster, leader, later))
 		return leader;
 	for (i = 0; i < known->count; i++)
 		count += has_authority(cluster, known->nodes[i], later);
 	if (count == 0)
 		return NULL;
-	which = cluster->refusals % count;
+	which = cluster->renewal.refusals % count;
 	for (i = 0; !has_authority(cluster, known->nodes[i], later) ||
 	    which-- > 0; i++)
 		continue;
@@ -164,7 +164,7 @@ cluster_certify_self(struct shared *shared, char detail[TLS_DETAIL_BYTES])
 static bool
 is_renewal_due(const struct cluster *cluster)
 {
-	return authority_is_before(cluster->authority_s,
+	return authority_is_before(cluster->renewal.authority_s,
 	    cluster->shared->rekeyed_ms / 1000) &&
 	    cluster_authority_later(cluster) == NULL;
 }
@@ -280,14 +280,14 @@ cluster_authority_poll(struct cluster *cluster)
 
 	if (!shared_leads(cluster->shared) || (!is_renewal_due(cluster) &&
 	    count_stale_invitations(cluster->shared) == 0)) {
-		cluster->owed_ms = 0;
+		cluster->renewal.rekey_ms = 0;
 		return;
 	}
-	if (cluster->owed_ms == 0)
-		cluster->owed_ms = now_ms + DUE_MS;
-	if (now_ms < cluster->owed_ms)
+	if (cluster->renewal.rekey_ms == 0)
+		cluster->renewal.rekey_ms = now_ms + DUE_MS;
+	if (now_ms < cluster->renewal.rekey_ms)
 		return;
-	cluster->owed_ms = now_ms + DUE_AGAIN_MS;
+	cluster->renewal.rekey_ms = now_ms + DUE_AGAIN_MS;
 	revoke_stale_invitations(cluster);
 	if (is_renewal_due(cluster) && cluster_authority_renew(cluster,
 	    API_REKEY_DUE, text) != REPLY_OK)

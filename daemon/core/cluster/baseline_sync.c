@@ -35,7 +35,7 @@ baseline_sync_send(struct cluster *cluster)
 	if (unusual == NULL || now_ms < unusual->share_ms ||
 	    !baselines_know(&unusual->baselines))
 		return;
-	PEERS_EACH(node, &cluster->known) {
+	PEERS_EACH(node, &cluster->peers) {
 		if (!node->linked || !node->about.has_log)
 			continue;
 		if (bytes == NULL)

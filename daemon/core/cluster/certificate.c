@@ -35,7 +35,7 @@
 static void
 report_failure(struct cluster *cluster, const char *what, const char *detail)
 {
-	cluster->certified_ms += RETRY_MS;
+	cluster->renewal.checked_ms += RETRY_MS;
 	log_warnx("%s: %s", what, detail);
 	event_emit(cluster->sink, EVENT_CLUSTER_UNREACHABLE,
 	    "node/certificate", "%.78s", detail);
@@ -84,7 +84,7 @@ void
 cluster_certificate_use(struct cluster *cluster)
 {
 	char directory[PATH_MAX], detail[TLS_DETAIL_BYTES];
-	int64_t former_s = cluster->authority_s;
+	int64_t former_s = cluster->renewal.authority_s;
 	struct tls_peer self;
 
 	mark_path(cluster->shared, "cluster", directory);
@@ -97,13 +97,13 @@ cluster_certificate_use(struct cluster *cluster)
 	cluster->identity = self.identity;
 	cluster->expires_s = self.expires_s;
 	if (has_clock_mismatch(cluster))
-		cluster->certified_ms += RETRY_MS;
+		cluster->renewal.checked_ms += RETRY_MS;
 	log_info("this node has a new certificate");
 	cluster_authority_load(cluster);
-	if (cluster->authority_s == former_s)
+	if (cluster->renewal.authority_s == former_s)
 		return;
 	/* The authority has changed, so request its key at the next check. */
-	cluster->certified_ms = 0;
+	cluster->renewal.checked_ms = 0;
 	cluster_members_doubt(cluster);
 	cluster_members_prove(cluster);
 	cluster_broadcast(cluster, cluster_authority_send);
@@ -115,15 +115,15 @@ handle_refusal(struct cluster *cluster, enum reply reply, const void *bytes,
 {
 	struct passed_answer answer;
 
-	if (cluster->links == NULL || cluster->removed ||
+	if (cluster->links == NULL || cluster->leadership.removed ||
 	    seconds_left(cluster) > URGENT_S)
 		return;
 	/*
 	 * Just after startup, links are still being established, and other
 	 * members that are starting may not have the state or the key yet.
 	 */
-	if (uv_now(cluster->loop) < cluster->begun_ms + BEGIN_MS) {
-		cluster->certified_ms -= POLL_MS - REISSUE_MS;
+	if (uv_now(cluster->loop) < cluster->settling.started_ms + BEGIN_MS) {
+		cluster->renewal.checked_ms -= POLL_MS - REISSUE_MS;
 		return;
 	}
 	if (reply == REPLY_OK &&
@@ -143,8 +143,9 @@ handle_certificate(void *context, enum reply reply, const void *bytes,
 	    get_response_string(bytes, length, "certificate") : NULL;
 	char *authority;
 
-	cluster->certifying = false;
-	cluster->refusals = certificate == NULL ? cluster->refusals + 1 : 0;
+	cluster->renewal.pending = false;
+	cluster->renewal.refusals = certificate == NULL ?
+	    cluster->renewal.refusals + 1 : 0;
 	if (certificate == NULL || cluster->links == NULL) {
 		handle_refusal(cluster, reply, bytes, length);
 		free(certificate);
@@ -177,7 +178,7 @@ send_request(struct cluster *cluster, const struct peers_node *whom,
 
 	if (passed_request_make(method, target, body, &bytes, &length) != 0)
 		return;
-	cluster->certifying = true;
+	cluster->renewal.pending = true;
 	if (whom != NULL)
 		cluster_forward_to_node(cluster, whom->name, bytes, length,
 		    came, cluster);
@@ -222,8 +223,9 @@ handle_key(void *context, enum reply reply, const void *bytes, size_t length)
 	    "key") : NULL;
 	int error;
 
-	cluster->certifying = false;
-	cluster->refusals = key == NULL ? cluster->refusals + 1 : 0;
+	cluster->renewal.pending = false;
+	cluster->renewal.refusals = key == NULL ?
+	    cluster->renewal.refusals + 1 : 0;
 	if (key == NULL)
 		return;
 	mark_path(cluster->shared, "cluster", path);
@@ -246,15 +248,15 @@ clock_has_jumped(struct cluster *cluster, int64_t now_ms)
 {
 	int64_t offset_s = (int64_t)time(NULL) -
 	    clock_ms(CLOCK_BOOTTIME) / 1000;
-	int64_t moved_s = offset_s - cluster->clock_offset_s;
-	bool first = cluster->clock_offset_s == 0;
+	int64_t moved_s = offset_s - cluster->renewal.clock_offset_s;
+	bool first = cluster->renewal.clock_offset_s == 0;
 
 	if (moved_s > JUMP_S || moved_s < -JUMP_S) {
-		cluster->clock_offset_s = offset_s;
-		cluster->jumped_ms = first ? 0 : now_ms;
+		cluster->renewal.clock_offset_s = offset_s;
+		cluster->renewal.jumped_ms = first ? 0 : now_ms;
 	}
-	return cluster->jumped_ms != 0 &&
-	    now_ms - cluster->jumped_ms < RETRY_MS;
+	return cluster->renewal.jumped_ms != 0 &&
+	    now_ms - cluster->renewal.jumped_ms < RETRY_MS;
 }
 
 /*
@@ -285,15 +287,15 @@ cluster_certificate_poll(struct cluster *cluster)
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
 	bool is_reissued = cluster_authority_later(cluster) != NULL;
 
-	if (cluster->certifying || now_ms - cluster->certified_ms <
+	if (cluster->renewal.pending || now_ms - cluster->renewal.checked_ms <
 	    (is_reissued ? REISSUE_MS : POLL_MS))
 		return;
-	cluster->certified_ms = now_ms;
+	cluster->renewal.checked_ms = now_ms;
 	/* Wait for the clock to settle, unless the certificate has expired. */
 	if (clock_has_jumped(cluster, now_ms) && seconds_left(cluster) > 0)
 		return;
 	if (seconds_left(cluster) < API_CERTIFICATE_S / 3 || is_reissued ||
-	    !cluster->signed_anew || has_clock_mismatch(cluster))
+	    !cluster->renewal.is_current || has_clock_mismatch(cluster))
 		renew_certificate(cluster);
 	else if (row != NULL && row->member != MEMBER_PLAIN &&
 	    !mark_is_there(cluster->shared, MARK_AUTHORITY))

@@ -38,10 +38,10 @@ static struct cluster_rival *
 get_rival(struct cluster *cluster, const struct link_claim *claim,
     uint64_t instance, uint64_t now_us)
 {
-	struct cluster_rival *rival, *oldest = cluster->rivals;
+	struct cluster_rival *rival, *oldest = cluster->clones.rivals;
 
 	for (size_t i = 0; i < CLUSTER_RIVALS_MAX; i++) {
-		rival = &cluster->rivals[i];
+		rival = &cluster->clones.rivals[i];
 		if (rival->instance == instance &&
 		    strcmp(rival->node, claim->node) == 0 &&
 		    strcmp(rival->host, claim->host) == 0 &&
@@ -120,11 +120,11 @@ clones_screen(void *context, struct link_claim *claim)
 {
 	struct cluster *cluster = context;
 	const struct peers_node *holder = !claim->contested ? NULL :
-	    peers_find(&cluster->known, claim->node);
+	    peers_find(&cluster->peers, claim->node);
 	struct hello about;
 	bool same;
 
-	if (cluster->about.clone)
+	if (cluster->hello.clone)
 		return LINK_SCREEN_WAIT;
 	/* An invalid greeting is rejected once the link is up. */
 	(void)hello_parse(&about, claim->hello);
@@ -155,7 +155,7 @@ clones_screen(void *context, struct link_claim *claim)
 static void
 stand_aside(struct cluster *cluster, const char *judge)
 {
-	const struct peers_node *leader = peers_find(&cluster->known,
+	const struct peers_node *leader = peers_find(&cluster->peers,
 	    cluster->leader);
 
 	/* The leader's acceptance outweighs the verdict of a former leader. */
@@ -163,7 +163,7 @@ stand_aside(struct cluster *cluster, const char *judge)
 	    strcmp(leader->name, judge) != 0)
 		return;
 	if (mark_set(cluster->shared, MARK_CLONE) == 0)
-		cluster_begin_anew(cluster,
+		cluster_restart_core(cluster,
 		    "another host is running with this node's certificate");
 }
 
@@ -175,7 +175,7 @@ succeed_holder(struct cluster *cluster)
 		return;
 	mark_clear(cluster->shared, MARK_SEAT);
 	mark_clear(cluster->shared, MARK_CLONE);
-	cluster_begin_anew(cluster,
+	cluster_restart_core(cluster,
 	    "replacing the other host with this certificate, which is down");
 }
 
@@ -183,13 +183,14 @@ void
 clones_handle_refusal(void *context, const char *name, uint64_t code)
 {
 	struct cluster *cluster = context;
-	const struct peers_node *node = peers_add(&cluster->known, name);
+	const struct peers_node *node = peers_add(&cluster->peers, name);
 
-	if (cluster->anew || node == NULL || !cluster_is_member(cluster, node))
+	if (cluster->restart_pending || node == NULL ||
+	    !cluster_is_member(cluster, node))
 		return;
-	if (code == CLONE_STAND_ASIDE && !cluster->about.clone)
+	if (code == CLONE_STAND_ASIDE && !cluster->hello.clone)
 		stand_aside(cluster, name);
-	else if (code == CLONE_SUCCEED && cluster->about.clone)
+	else if (code == CLONE_SUCCEED && cluster->hello.clone)
 		succeed_holder(cluster);
 }
 
@@ -200,11 +201,11 @@ clones_receive_report(struct cluster *cluster, const char *text)
 
 	if (object == NULL)
 		return;
-	snprintf(cluster->cloned, sizeof(cluster->cloned), "%.64s at %.46s has "
-	    "a clone at %.46s, which is refused; run there: droverd join "
-	    "--name NAME TOKEN", cluster->name, json_get_text(object, "holder"),
-	    json_get_text(object, "clone"));
-	cluster->cloned_until_ms = uv_now(cluster->loop) + FORGET_MS;
+	snprintf(cluster->clones.finding, sizeof(cluster->clones.finding),
+	    "%.64s at %.46s has a clone at %.46s, which is refused; "
+	    "run there: droverd join --name NAME TOKEN", cluster->name,
+	    json_get_text(object, "holder"), json_get_text(object, "clone"));
+	cluster->clones.until_ms = uv_now(cluster->loop) + FORGET_MS;
 	json_decref(object);
 }
 
@@ -213,8 +214,8 @@ clones_update_finding(struct cluster *cluster)
 {
 	if (cluster->faults == NULL)
 		return;
-	if (uv_now(cluster->loop) < cluster->cloned_until_ms)
+	if (uv_now(cluster->loop) < cluster->clones.until_ms)
 		faults_confirm(cluster->faults, FAULT_NODE_CLONED, NULL, "",
-		    cluster->cloned);
+		    cluster->clones.finding);
 	faults_sweep(cluster->faults, FAULT_NODE_CLONED);
 }

@@ -21,11 +21,11 @@
 
 /* Pending responses are sent before the core exits. */
 void
-cluster_begin_anew(struct cluster *cluster, const char *why)
+cluster_restart_core(struct cluster *cluster, const char *why)
 {
-	if (cluster->anew)
+	if (cluster->restart_pending)
 		return;
-	cluster->anew = true;
+	cluster->restart_pending = true;
 	cluster->ends_ms = uv_now(cluster->loop) + ANSWERED_MS_MAX;
 	log_info("restarting the core: %s", why);
 	(void)child_report(DROVER_PROCESS_STATE_STOPPED, why);
@@ -46,10 +46,10 @@ format_removal(const struct cluster *cluster, const char *node,
 {
 	struct link_cause cause = { .code = LINK_CAUSE_REMOVED };
 
-	if (cluster->about.has_log) {
-		cause.epoch = cluster->about.epoch;
+	if (cluster->hello.has_log) {
+		cause.epoch = cluster->hello.epoch;
 		str_copy(cause.recoveries, sizeof(cause.recoveries),
-		    cluster->about.recoveries);
+		    cluster->hello.recoveries);
 	}
 	legacy_format_link_cause(detail, LINKS_DETAIL_BYTES, node, &cause);
 }
@@ -116,11 +116,11 @@ handle_link_up(void *context, const char *name, uint64_t server,
     const char *hello)
 {
 	struct cluster *cluster = context;
-	struct peers_node *node = peers_add(&cluster->known, name);
+	struct peers_node *node = peers_add(&cluster->peers, name);
 
 	(void)server;
 	/* Older versions accept a clone. */
-	if (cluster->about.clone) {
+	if (cluster->hello.clone) {
 		links_drop(cluster->links, name, "this host is a clone");
 		return;
 	}
@@ -163,7 +163,7 @@ static void
 handle_link_down(void *context, const char *name, const char *why)
 {
 	struct cluster *cluster = context;
-	struct peers_node *node = peers_find(&cluster->known, name);
+	struct peers_node *node = peers_find(&cluster->peers, name);
 	struct link_cause cause = legacy_parse_link_cause(why, name);
 
 	log_info("link to %s closed: %s", name, why);
@@ -179,7 +179,7 @@ static void
 handle_heartbeat(void *context, const char *name)
 {
 	struct cluster *cluster = context;
-	struct peers_node *node = peers_find(&cluster->known, name);
+	struct peers_node *node = peers_find(&cluster->peers, name);
 
 	if (node != NULL && node->suspicion >= 0)
 		suspicion_heard(&cluster->suspicions, node->suspicion,
@@ -198,7 +198,7 @@ static void
 handle_link_failed(void *context, const char *name, const char *why)
 {
 	struct cluster *cluster = context;
-	struct peers_node *node = peers_add(&cluster->known, name);
+	struct peers_node *node = peers_add(&cluster->peers, name);
 
 	if (node == NULL || strncmp(node->failed, why,
 	    sizeof(node->failed) - 1) == 0)
@@ -270,7 +270,7 @@ handle_frame(void *context, const char *name, uint16_t type, const void *bytes,
     size_t length)
 {
 	struct cluster *cluster = context;
-	struct peers_node *node = peers_find(&cluster->known, name);
+	struct peers_node *node = peers_find(&cluster->peers, name);
 
 	if (node == NULL || !cluster_may_say(cluster, node, type))
 		return;
@@ -341,12 +341,12 @@ run_periodic_checks(uv_timer_t *timer)
 static void
 describe_self(struct cluster *cluster)
 {
-	struct hello *about = &cluster->about;
+	struct hello *about = &cluster->hello;
 
 	str_copy(about->version, sizeof(about->version), DROVER_VERSION);
 	about->level = MODEL_FEATURE_LEVEL;
 	/* The request counter starts at a random value. */
-	about->instance = (uint32_t)cluster->request_count | 1;
+	about->instance = (uint32_t)cluster->forward.request_count | 1;
 	about->clone = mark_is_there(cluster->shared, MARK_CLONE);
 	about->has_log = !about->clone &&
 	    (mark_is_there(cluster->shared, "cluster/log") ||
@@ -365,7 +365,7 @@ start_links(struct cluster *cluster, const char *directory,
 {
 	struct links_options options = {
 		.loop = cluster->loop, .directory = directory,
-		.server = cluster->about.server,
+		.server = cluster->hello.server,
 		.heartbeat_ms = (uint32_t)cluster->config->cluster.heartbeat_ms,
 		.events = { .context = cluster, .admit = admit_peer,
 		    .knows = is_pinned_peer, .up = handle_link_up,
@@ -378,7 +378,7 @@ start_links(struct cluster *cluster, const char *directory,
 	int error;
 
 	cluster_members_prove(cluster);
-	hello = hello_encode(&cluster->about);
+	hello = hello_encode(&cluster->hello);
 	snprintf(detail, LINKS_DETAIL_BYTES, "out of memory");
 	options.hello = hello;
 	error = hello == NULL ? -ENOMEM :
@@ -421,7 +421,7 @@ attach_transport(struct cluster *cluster)
 	    may_send_to };
 	struct shared *shared = cluster->shared;
 
-	if (!cluster->about.has_log)
+	if (!cluster->hello.has_log)
 		return;
 	cluster->transport = transport_new(cluster->links, &options);
 	shared->transport = cluster->transport;
@@ -434,10 +434,10 @@ static void
 start_networking(struct cluster *cluster, const char *directory)
 {
 	char detail[LINKS_DETAIL_BYTES];
-	int error = shared_identify(cluster->shared, &cluster->about.server);
+	int error = shared_identify(cluster->shared, &cluster->hello.server);
 
-	cluster_address(cluster, cluster->about.address,
-	    sizeof(cluster->about.address));
+	cluster_address(cluster, cluster->hello.address,
+	    sizeof(cluster->hello.address));
 	snprintf(detail, sizeof(detail), "cannot get the Raft server id: %s",
 	    strerror(-error));
 	if (error == 0)
@@ -455,7 +455,7 @@ start_networking(struct cluster *cluster, const char *directory)
 	uv_timer_init(cluster->loop, &cluster->timer);
 	cluster->timer.data = cluster;
 	cluster->due_ms = uv_now(cluster->loop) + POLL_MS;
-	cluster->led_ms = (int64_t)uv_now(cluster->loop);
+	cluster->leadership.seen_ms = (int64_t)uv_now(cluster->loop);
 	uv_timer_start(&cluster->timer, run_periodic_checks, POLL_MS, POLL_MS);
 }
 
@@ -469,12 +469,12 @@ cluster_start(struct cluster *cluster)
 	/*
 	 * Start at random, since a previous core's responses may still arrive.
 	 */
-	if (getrandom(&cluster->request_count,
-	    sizeof(cluster->request_count), GRND_NONBLOCK) < 0)
-		cluster->request_count = uv_hrtime();
-	cluster->known.schema = &cluster->report->now;
-	reported_init(&cluster->whole, &cluster->report->now);
-	if (report_init(&cluster->view) != 0)
+	if (getrandom(&cluster->forward.request_count,
+	    sizeof(cluster->forward.request_count), GRND_NONBLOCK) < 0)
+		cluster->forward.request_count = uv_hrtime();
+	cluster->peers.schema = &cluster->report->now;
+	reported_init(&cluster->views.member_view, &cluster->report->now);
+	if (report_init(&cluster->views.sent) != 0)
 		return;
 	mark_path(cluster->shared, "cluster", path);
 	if (authority_settle(path, detail) != 0)
@@ -508,7 +508,7 @@ cluster_start(struct cluster *cluster)
 bool
 cluster_has_log(const struct cluster *cluster)
 {
-	return !cluster_is_joined(cluster) || cluster->about.has_log;
+	return !cluster_is_joined(cluster) || cluster->hello.has_log;
 }
 
 void
@@ -517,9 +517,9 @@ cluster_broadcast(const struct cluster *cluster,
 {
 	size_t i;
 
-	for (i = 0; i < cluster->known.count; i++)
-		if (cluster->known.nodes[i]->linked)
-			send(cluster, cluster->known.nodes[i]->name);
+	for (i = 0; i < cluster->peers.count; i++)
+		if (cluster->peers.nodes[i]->linked)
+			send(cluster, cluster->peers.nodes[i]->name);
 }
 
 static void
@@ -528,7 +528,7 @@ send_goodbye(const struct cluster *cluster, const char *node)
 	const struct link_cause cause = { .code = LINK_CAUSE_SHUTDOWN };
 	char text[LINKS_DETAIL_BYTES] = "its core is restarting";
 
-	if (!cluster->anew)
+	if (!cluster->restart_pending)
 		legacy_format_link_cause(text, sizeof(text), node, &cause);
 	links_drop(cluster->links, node, text);
 }
@@ -540,8 +540,8 @@ cluster_say_goodbye(struct cluster *cluster)
 	const struct peers_node *node;
 	size_t i;
 
-	for (i = 0; cluster->links != NULL && i < cluster->known.count; i++) {
-		node = cluster->known.nodes[i];
+	for (i = 0; cluster->links != NULL && i < cluster->peers.count; i++) {
+		node = cluster->peers.nodes[i];
 		if (!node->linked)
 			continue;
 		cluster_report_shutdown(cluster, node);
@@ -555,7 +555,7 @@ cluster_stop(struct cluster *cluster)
 	if (cluster->links == NULL)
 		return;
 	cluster_forward_fail_requests(cluster, "");
-	discovery_stop(cluster->discovery);
+	discovery_stop(cluster->rosters.discovery);
 	if (cluster->transport != NULL)
 		transport_free(cluster->transport);
 	links_stop(cluster->links);
@@ -566,9 +566,9 @@ cluster_stop(struct cluster *cluster)
 void
 cluster_free(struct cluster *cluster)
 {
-	peers_free(&cluster->known);
+	peers_free(&cluster->peers);
 	suspicions_free(&cluster->suspicions);
 	cluster_roster_free(cluster);
-	reported_free(&cluster->whole);
-	report_free(&cluster->view);
+	reported_free(&cluster->views.member_view);
+	report_free(&cluster->views.sent);
 }

@@ -102,6 +102,105 @@ struct cluster_rival {
 	unsigned int	proofs;
 };
 
+/* The state of address.c. */
+struct cluster_addressing {
+	uint64_t	checked_ms;
+	/* A new address, and the number of consecutive checks that saw it. */
+	char		candidate[CLUSTER_ADDRESS_BYTES];
+	unsigned int	sightings;
+	char		listening[CLUSTER_ADDRESS_BYTES];
+	/* Why the cluster port is not open, or "". */
+	char		listen_error[LINKS_DETAIL_BYTES];
+};
+
+/* The state of search.c. */
+struct cluster_search {
+	uint64_t	probed_ms;
+	size_t		next;		/* index of a node */
+};
+
+/* The state of clones.c. */
+struct cluster_clones {
+	struct cluster_rival	rivals[CLUSTER_RIVALS_MAX];
+	/* The text of node.cloned, and the time at which the finding ends. */
+	char			finding[256];
+	uint64_t		until_ms;
+};
+
+/* The state of certificate.c and authority.c. */
+struct cluster_renewal {
+	bool		pending;	/* a certificate has been requested */
+	int64_t		checked_ms;
+	int64_t		jumped_ms;	/* last clock jump, or 0 */
+	int64_t		clock_offset_s;	/* wall clock minus uptime */
+	int64_t		authority_s;	/* start of the CA's validity */
+	bool		is_current;	/* the current CA has signed for us */
+	unsigned int	refusals;	/* consecutive */
+	uint64_t	rekey_ms;	/* when to create a new CA, or 0 */
+};
+
+/* The wait in epoch.c until every known member has linked or failed to. */
+struct cluster_settling {
+	uint64_t	started_ms;	/* first check, or 0 */
+	bool		done;
+};
+
+/* The state of forward.c. */
+struct cluster_forwarding {
+	struct cluster_request	*requests;
+	uint64_t		 request_count;
+	/* Total size of the responses queued in parts. */
+	size_t			 parts_bytes;
+};
+
+/* The state of roles.c. */
+struct cluster_roles {
+	bool		changing;	/* a role change is running */
+	bool		compacted;
+	char		reason[192];	/* last logged reason for a change */
+	bool		vacancy_reported; /* the event seat.free was emitted */
+	int64_t		changed_ms;
+	struct cluster_silence {
+		uint64_t	server;
+		int64_t		ms;	/* 0 if it responds */
+	}		silences[CONSENSUS_SERVERS_MAX];
+};
+
+/* The state of leader.c. */
+struct cluster_leadership {
+	char	reported[65];	/* name of the last reported leader */
+	int64_t	seen_ms;	/* when there last was a leader */
+	int64_t	lost_wall_ms;
+	bool	lost;		/* the lack of a leader has been reported */
+	bool	removed;	/* this node's removal has been reported */
+};
+
+/* The state of rosters.c. */
+struct cluster_rosters {
+	struct discovery	*discovery;	/* NULL if not in use */
+	uint64_t		 discovered_ms;
+	struct json_t		*current;	/* NULL until known */
+	char			*text;		/* the same, encoded */
+	bool			 from_log;	/* derived from the local log */
+	struct json_t		*saved;		/* the roster on disk */
+	/* The wait for a trusted roster has been logged. */
+	bool			 wait_logged;
+	/* Time since which the roster has been undisputed. */
+	uint64_t		 unopposed_ms;
+	/* After a join, the roster is trusted until this time. */
+	uint64_t		 new_until_ms;
+};
+
+/* The state of view.c. */
+struct cluster_views {
+	struct report	sent;		/* what this node sends as a member */
+	unsigned int	versions;
+	struct reported	member_view;	/* what it receives from a member */
+	char		supplier[65];	/* the name of that member */
+	/* Time of the last request for the view, or of its last record. */
+	int64_t		active_ms;
+};
+
 struct cluster {
 	/* Set before cluster_start().  These objects outlive the cluster. */
 	uv_loop_t			*loop;
@@ -133,111 +232,30 @@ struct cluster {
 	struct raft_uv_transport	*transport;
 	struct identity			 identity;
 	int64_t				 expires_s;	/* certificate expiry */
-	struct hello			 about;	/* description of this node */
-	struct peers			 known;
+	struct hello			 hello;	/* description of this node */
+	struct peers			 peers;
 	/* During a merge, the watcher of each host without droverd. */
 	struct json_t			*watchers;
 	struct suspicions		 suspicions;
 	uv_timer_t			 timer;
 	uint64_t			 due_ms;	/* of the timer */
 	char				 leader[65];	/* "" if unknown */
-	/* A restart of the core is pending. */
-	bool				 anew;
+	bool				 restart_pending;
 	uint64_t			 ends_ms;	/* restart deadline */
 
-	/* State of address.c. */
-	uint64_t			 moved_ms;	/* last check */
-	/* Consecutive checks that saw the new address. */
-	unsigned int			 moved;
-	char				 moving[CLUSTER_ADDRESS_BYTES];
-	char				 listening[CLUSTER_ADDRESS_BYTES];
-	/* Why the cluster port is not open, or "". */
-	char				 listen_error[LINKS_DETAIL_BYTES];
-
-	/* State of search.c. */
-	uint64_t			 searched_ms;
-	size_t				 search_next;	/* index of a node */
-
-	/* State of clones.c. */
-	struct cluster_rival		 rivals[CLUSTER_RIVALS_MAX];
-	/* The text of node.cloned, and the time at which the finding ends. */
-	char				 cloned[256];
-	uint64_t			 cloned_until_ms;
-
-	/* State of certificate.c. */
-	bool				 certifying;	/* request pending */
-	int64_t				 certified_ms;	/* last check */
-	int64_t				 jumped_ms; /* last clock jump, or 0 */
-	int64_t				 clock_offset_s; /* wall minus uptime */
-	int64_t				 authority_s;	/* CA is valid since */
-	/* Our certificate is signed by the current CA. */
-	bool				 signed_anew;
-	unsigned int			 refusals;	/* consecutive */
-	/* When to create the requested CA, or 0. */
-	uint64_t			 owed_ms;
-
-	/* State of epoch.c. */
-	uint64_t			 begun_ms;	/* first check, or 0 */
-	/* Every known member has linked or failed to respond. */
-	bool				 settled;
-
-	struct cluster_request		*requests;
-	uint64_t			 request_count;
-	/* Total size of the responses queued in parts. */
-	size_t				 parts_bytes;
-
+	/* The state that belongs to a single file. */
+	struct cluster_addressing	 address;
+	struct cluster_search		 search;
+	struct cluster_clones		 clones;
+	struct cluster_renewal		 renewal;
+	struct cluster_settling		 settling;
+	struct cluster_forwarding	 forward;
+	struct cluster_roles		 roles;
+	struct cluster_leadership	 leadership;
+	struct cluster_rosters		 rosters;
+	struct cluster_views		 views;
 	struct usage_sync		*usage;		/* NULL until started */
-
-	/* State of repair_audit.c. */
-	uint64_t			 mended_ms;	/* next resend */
-
-	/* State of roles.c. */
-	bool				 seating; /* a role change is running */
-	bool				 compacted;
-	/* Last logged reason for a role change. */
-	char				 seating_why[192];
-	/* The event seat.free has been emitted. */
-	bool				 lacks_names;
-	int64_t				 seated_ms;
-	struct cluster_silence {
-		uint64_t	server;
-		int64_t		ms;		/* 0 if it responds */
-	}				 silences[CONSENSUS_SERVERS_MAX];
-
-	/* State of leader.c. */
-	char				 led[65]; /* last reported leader */
-	int64_t				 led_ms; /* when there last was one */
-	int64_t				 leaderless_wall_ms;
-	/* The lack of a leader has been reported. */
-	bool				 leaderless;
-	/* This node's removal has been reported. */
-	bool				 removed;
-
-	/* State of rosters.c. */
-	struct discovery		*discovery;	/* NULL if not in use */
-	/* The wait for a trusted roster has been logged. */
-	bool				 waits;
-	uint64_t			 discovered_ms;
-	char				*told;		/* roster as text */
-	/* The roster was derived from the local log. */
-	bool				 tells;
-	struct json_t			*roster;	/* NULL until known */
-	struct json_t			*kept;		/* the roster on disk */
-	/* Time since which the roster has been undisputed. */
-	uint64_t			 unopposed_ms;
-	/* After a join, the roster is trusted until this time. */
-	uint64_t			 new_until_ms;
-
-	/* State of view.c. */
-	/* The view that this node sends as a member. */
-	struct report			 view;
-	unsigned int			 views;	/* versions so far */
-	/* The view received from a member. */
-	struct reported			 whole;
-	/* The member that supplies the view. */
-	char				 viewing[65];
-	/* Time of the last request for the view, or of its last record. */
-	int64_t				 viewed_ms;
+	uint64_t			 repair_resend_ms;
 };
 
 /*
@@ -262,7 +280,7 @@ cluster_is_joined(const struct cluster *cluster)
 	return cluster->links != NULL;
 }
 /* Request a restart of the core for the given reason. */
-void	cluster_begin_anew(struct cluster *cluster, const char *why);
+void	cluster_restart_core(struct cluster *cluster, const char *why);
 
 /*
  * report.c: send this node's report.  Call once per tick, after

@@ -63,7 +63,7 @@ cluster_epoch_load(struct cluster *cluster)
 	char text[EPOCH_BYTES];
 
 	if (mark_read(cluster->shared, MARK_EPOCH, text, sizeof(text)) == 0)
-		read_epoch(text, &cluster->about);
+		read_epoch(text, &cluster->hello);
 }
 
 static bool
@@ -95,7 +95,7 @@ is_foreign(const struct cluster *cluster, const struct hello *other)
 {
 	const struct shared *shared = cluster->shared;
 	const struct cluster_state *model = shared_current(shared);
-	const char *own = cluster->about.recoveries, *list = other->recoveries;
+	const char *own = cluster->hello.recoveries, *list = other->recoveries;
 	const struct row_node *row;
 	int64_t number;
 
@@ -123,7 +123,8 @@ static void
 yield_to_epoch(struct cluster *cluster, const char *name,
     const struct hello *later)
 {
-	if (cluster->anew || cluster->shared->phase == SHARED_OPENING)
+	if (cluster->restart_pending ||
+	    cluster->shared->phase == SHARED_OPENING)
 		return;
 	log_warnx("%s has the recovered cluster log; abandoning the local log",
 	    name);
@@ -152,7 +153,7 @@ is_in_configuration(const struct cluster *cluster,
 static int
 compare_epochs(const struct cluster *cluster, const struct peers_node *node)
 {
-	const struct hello *own = &cluster->about, *other = &node->about;
+	const struct hello *own = &cluster->hello, *other = &node->about;
 
 	if (!own->has_log || !other->has_log || !other->tells_epoch ||
 	    other->epoch == own->epoch || !cluster_is_member(cluster, node))
@@ -164,18 +165,18 @@ compare_epochs(const struct cluster *cluster, const struct peers_node *node)
 bool
 cluster_epoch_is_later(const struct cluster *cluster, const char *name)
 {
-	const struct peers_node *node = peers_find(&cluster->known, name);
+	const struct peers_node *node = peers_find(&cluster->peers, name);
 
 	return node != NULL && node->linked && node->about.has_log &&
-	    node->about.epoch > cluster->about.epoch;
+	    node->about.epoch > cluster->hello.epoch;
 }
 
 bool
 cluster_epoch_is_awaited(const struct cluster *cluster,
     const struct peers_node *node)
 {
-	return cluster->about.epoch != 0 &&
-	    cluster->about.epoch == node->about.epoch;
+	return cluster->hello.epoch != 0 &&
+	    cluster->hello.epoch == node->about.epoch;
 }
 
 bool
@@ -203,7 +204,7 @@ send_verdict(struct cluster *cluster, struct peers_node *node)
 
 	if (is_in_configuration(cluster, node))
 		snprintf(text, sizeof(text), EPOCH "%016" PRIx64,
-		    cluster->about.epoch);
+		    cluster->hello.epoch);
 	else if (!may_dismiss(cluster, node))
 		return;
 	(void)links_send(cluster->links, node->name, MESSAGE_SEAT, text,
@@ -229,7 +230,7 @@ cluster_epoch_hear(struct cluster *cluster, struct peers_node *node,
 
 	if (str_has_prefix(word, EPOCH)) {
 		if (order > 0 && save_epoch(cluster, &node->about))
-			cluster_begin_anew(cluster,
+			cluster_restart_core(cluster,
 			    "adopting the epoch of the recovered cluster");
 		return true;
 	}
@@ -248,11 +249,11 @@ check_refusal(struct cluster *cluster, const struct peers_node *node)
 	struct hello later = { .epoch = node->refusal.epoch };
 
 	if (node->refusal.code != LINK_CAUSE_REMOVED || node->linked ||
-	    !cluster->about.has_log || !cluster_is_member(cluster, node))
+	    !cluster->hello.has_log || !cluster_is_member(cluster, node))
 		return;
 	str_copy(later.recoveries, sizeof(later.recoveries),
 	    node->refusal.recoveries);
-	if (later.epoch > cluster->about.epoch && !is_foreign(cluster, &later))
+	if (later.epoch > cluster->hello.epoch && !is_foreign(cluster, &later))
 		yield_to_epoch(cluster, node->name, &later);
 }
 
@@ -260,7 +261,7 @@ check_refusal(struct cluster *cluster, const struct peers_node *node)
 static void
 learn_recoveries(struct cluster *cluster, const struct peers_node *node)
 {
-	struct hello *own = &cluster->about;
+	struct hello *own = &cluster->hello;
 
 	if (own->recoveries[0] != '\0' || node->about.recoveries[0] == '\0' ||
 	    own->epoch == 0 || node->about.epoch != own->epoch ||
@@ -277,9 +278,9 @@ cluster_epoch_poll(struct cluster *cluster)
 {
 	struct peers_node *node;
 
-	if (cluster->begun_ms == 0)
-		cluster->begun_ms = uv_now(cluster->loop);
-	PEERS_EACH(node, &cluster->known) {
+	if (cluster->settling.started_ms == 0)
+		cluster->settling.started_ms = uv_now(cluster->loop);
+	PEERS_EACH(node, &cluster->peers) {
 		if (node->linked && compare_epochs(cluster, node) < 0)
 			send_verdict(cluster, node);
 		check_refusal(cluster, node);
@@ -297,12 +298,12 @@ has_met_all(const struct cluster *cluster)
 	bool met = true;
 	size_t i;
 
-	json_array_foreach(json_object_get(cluster->roster, "members"), i,
-	    member) {
+	json_array_foreach(json_object_get(cluster->rosters.current, "members"),
+	    i, member) {
 		name = json_get_string(member, "name");
 		if (name == NULL || strcmp(name, cluster->name) == 0)
 			continue;
-		node = peers_find(&cluster->known, name);
+		node = peers_find(&cluster->peers, name);
 		met = met && node != NULL &&
 		    (node->linked || node->failed[0] != '\0');
 	}
@@ -312,11 +313,12 @@ has_met_all(const struct cluster *cluster)
 bool
 cluster_is_settled(struct cluster *cluster)
 {
-	if (!cluster->settled)
-		cluster->settled = has_met_all(cluster) ||
-		    (cluster->begun_ms != 0 && uv_now(cluster->loop) >=
-		    cluster->begun_ms + SETTLE_MS);
-	return cluster->settled;
+	if (!cluster->settling.done)
+		cluster->settling.done = has_met_all(cluster) ||
+		    (cluster->settling.started_ms != 0 &&
+		    uv_now(cluster->loop) >=
+		    cluster->settling.started_ms + SETTLE_MS);
+	return cluster->settling.done;
 }
 
 /* Return true if a linked node of a later epoch may make us drop the log. */
@@ -325,9 +327,9 @@ is_in_doubt(const struct cluster *cluster)
 {
 	size_t i;
 
-	for (i = 0; i < cluster->known.count; i++)
-		if (cluster->known.nodes[i]->linked &&
-		    compare_epochs(cluster, cluster->known.nodes[i]) > 0)
+	for (i = 0; i < cluster->peers.count; i++)
+		if (cluster->peers.nodes[i]->linked &&
+		    compare_epochs(cluster, cluster->peers.nodes[i]) > 0)
 			return true;
 	return false;
 }
@@ -335,7 +337,7 @@ is_in_doubt(const struct cluster *cluster)
 bool
 cluster_epoch_shares(struct cluster *cluster, const char *name)
 {
-	const struct peers_node *node = peers_find(&cluster->known, name);
+	const struct peers_node *node = peers_find(&cluster->peers, name);
 	int order = node == NULL ? 0 : compare_epochs(cluster, node);
 
 	if (node == NULL)

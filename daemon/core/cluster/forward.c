@@ -44,12 +44,12 @@ bool
 cluster_forward_is_local(const struct cluster *cluster, enum api_scope scope)
 {
 	/* A restarting core leaves commands to its successor. */
-	if (cluster->anew && scope == API_SCOPE_LEADER)
+	if (cluster->restart_pending && scope == API_SCOPE_LEADER)
 		return false;
 	if (!cluster_is_joined(cluster))
 		return true;
 	return scope == API_SCOPE_LEADER ? shared_leads(cluster->shared) :
-	    cluster->about.has_log;
+	    cluster->hello.has_log;
 }
 
 /*
@@ -60,15 +60,15 @@ cluster_forward_is_local(const struct cluster *cluster, enum api_scope scope)
 static const struct peers_node *
 choose_target(const struct cluster *cluster, enum api_scope scope)
 {
-	const struct peers_node *node = peers_find(&cluster->known,
+	const struct peers_node *node = peers_find(&cluster->peers,
 	    cluster->leader);
 	size_t i;
 
 	if (node != NULL && node->linked)
 		return node;
-	for (i = 0; (scope == API_SCOPE_MEMBER || !cluster->about.has_log) &&
-	    i < cluster->known.count; i++) {
-		node = cluster->known.nodes[i];
+	for (i = 0; (scope == API_SCOPE_MEMBER || !cluster->hello.has_log) &&
+	    i < cluster->peers.count; i++) {
+		node = cluster->peers.nodes[i];
 		if (node->linked && node->about.has_log &&
 		    cluster_is_member(cluster, node))
 			return node;
@@ -119,11 +119,11 @@ send_request(struct cluster *cluster, const struct peers_node *node, bool leads,
 	    calloc(1, sizeof(*request));
 
 	if (request == NULL) {
-		done(done_context, cluster->removed ? REPLY_REMOVED :
+		done(done_context, cluster->leadership.removed ? REPLY_REMOVED :
 		    REPLY_NO_LEADER, NULL, 0);
 		return;
 	}
-	request->number = ++cluster->request_count;
+	request->number = ++cluster->forward.request_count;
 	request->until_ms = uv_now(cluster->loop) + ANSWER_MS;
 	memcpy(request->node, node->name, sizeof(request->node));
 	request->leads = leads && strcmp(node->name, cluster->leader) == 0;
@@ -135,8 +135,8 @@ send_request(struct cluster *cluster, const struct peers_node *node, bool leads,
 		done(done_context, REPLY_NO_LEADER, NULL, 0);
 		return;
 	}
-	request->next = cluster->requests;
-	cluster->requests = request;
+	request->next = cluster->forward.requests;
+	cluster->forward.requests = request;
 }
 
 /* Raft learns of a new leader before the next periodic check does. */
@@ -160,7 +160,7 @@ cluster_forward_request(struct cluster *cluster, enum api_scope scope,
 
 	if (leads && has_new_leader(cluster))
 		cluster_roster_poll(cluster);
-	send_request(cluster, leads && cluster->anew ? NULL :
+	send_request(cluster, leads && cluster->restart_pending ? NULL :
 	    choose_target(cluster, scope), leads, bytes, length, done,
 	    done_context);
 }
@@ -169,7 +169,7 @@ void
 cluster_forward_to_node(struct cluster *cluster, const char *name,
     const void *bytes, size_t length, api_passed *done, void *done_context)
 {
-	const struct peers_node *node = peers_find(&cluster->known, name);
+	const struct peers_node *node = peers_find(&cluster->peers, name);
 
 	send_request(cluster, node != NULL && node->linked ? node : NULL, false,
 	    bytes, length, done, done_context);
@@ -208,7 +208,7 @@ void
 cluster_forward_receive_response(struct cluster *cluster,
     struct peers_node *node, bool whole, const void *bytes, size_t length)
 {
-	struct cluster_request **at = &cluster->requests, *request;
+	struct cluster_request **at = &cluster->forward.requests, *request;
 	uint64_t number;
 
 	if (!parse_number(&bytes, &length, &number))
@@ -249,7 +249,7 @@ find_failed_request(struct cluster *cluster, const char *node, uint64_t now_ms)
 {
 	struct cluster_request **at;
 
-	for (at = &cluster->requests; *at != NULL; at = &(*at)->next)
+	for (at = &cluster->forward.requests; *at != NULL; at = &(*at)->next)
 		if ((*at)->until_ms <= now_ms || (node != NULL &&
 		    (node[0] == '\0' || strcmp((*at)->node, node) == 0)) ||
 		    leader_was_replaced(cluster, *at, now_ms))
@@ -294,7 +294,7 @@ free_parts(uv_handle_t *timer)
 {
 	struct parts *parts = timer->data;
 
-	parts->cluster->parts_bytes -= parts->length;
+	parts->cluster->forward.parts_bytes -= parts->length;
 	free(parts);
 }
 
@@ -333,13 +333,14 @@ static void
 fragment_send_response(struct cluster *cluster, const char *node,
     uint64_t number, const void *bytes, size_t length)
 {
-	struct parts *parts = cluster->parts_bytes + length > BYTES_MAX ?
+	struct parts *parts =
+	    cluster->forward.parts_bytes + length > BYTES_MAX ?
 	    NULL : malloc(sizeof(*parts) + length);
 
 	/* The requester times out, as it does for any lost response. */
 	if (parts == NULL)
 		return;
-	cluster->parts_bytes += length;
+	cluster->forward.parts_bytes += length;
 	*parts = (struct parts){ .cluster = cluster, .number = number,
 		.length = length };
 	str_copy(parts->node, sizeof(parts->node), node);

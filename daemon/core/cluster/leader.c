@@ -28,7 +28,7 @@ count_voters(const struct cluster *cluster, int *heard, int *voters)
 	for (i = 0; i < count; i++) {
 		if (servers[i].seat != CONSENSUS_SEAT_VOTER)
 			continue;
-		node = peers_find(&cluster->known, servers[i].address);
+		node = peers_find(&cluster->peers, servers[i].address);
 		(*voters)++;
 		*heard += node != NULL ? node->linked :
 		    strcmp(servers[i].address, cluster->name) == 0;
@@ -51,7 +51,7 @@ cluster_count_voters(const struct cluster *cluster, int *reachable, int *voters)
 	TABLE_IMAGE_EACH(row, nodes) {
 		if (row->role != DROVER_MEMBER_KIND_VOTER)
 			continue;
-		node = peers_find(&cluster->known, row->name);
+		node = peers_find(&cluster->peers, row->name);
 		(*voters)++;
 		*reachable += node != NULL && node->linked;
 	}
@@ -60,9 +60,9 @@ cluster_count_voters(const struct cluster *cluster, int *reachable, int *voters)
 static void
 set_leaderless(struct cluster *cluster)
 {
-	cluster->leaderless = true;
-	cluster->leaderless_wall_ms = (int64_t)time(NULL) * 1000 -
-	    ((int64_t)uv_now(cluster->loop) - cluster->led_ms);
+	cluster->leadership.lost = true;
+	cluster->leadership.lost_wall_ms = (int64_t)time(NULL) * 1000 -
+	    ((int64_t)uv_now(cluster->loop) - cluster->leadership.seen_ms);
 }
 
 /* Return the error of the first failed link, or "" if there is none. */
@@ -71,7 +71,7 @@ find_link_error(const struct cluster *cluster)
 {
 	const struct peers_node *node;
 
-	PEERS_EACH(node, &cluster->known)
+	PEERS_EACH(node, &cluster->peers)
 		if (!node->linked && node->failed[0] != '\0')
 			return node->failed;
 	return "";
@@ -101,14 +101,14 @@ cluster_leaderless(const struct cluster *cluster, int64_t *since_ms,
 	const struct peers_node *node;
 
 	*since_ms = 0;
-	if (!cluster->leaderless || cluster->removed)
+	if (!cluster->leadership.lost || cluster->leadership.removed)
 		return;
-	PEERS_EACH(node, &cluster->known)
+	PEERS_EACH(node, &cluster->peers)
 		if (node->linked && strcmp(node->name, cluster->name) < 0)
 			return;
 	describe_quorum(cluster, text);
 	*since_ms = (int64_t)time(NULL) * 1000 - ((int64_t)uv_now(
-	    cluster->loop) - cluster->led_ms);
+	    cluster->loop) - cluster->leadership.seen_ms);
 }
 
 static void
@@ -121,7 +121,7 @@ report_no_leader(struct cluster *cluster)
 	    cluster->identity.cluster);
 	event_emit(cluster->applied_sink, EVENT_LEADER_NONE, object, "%s",
 	    text);
-	cluster->led[0] = '\0';
+	cluster->leadership.reported[0] = '\0';
 	set_leaderless(cluster);
 }
 
@@ -131,12 +131,14 @@ report_leader(struct cluster *cluster)
 	char object[80];
 
 	snprintf(object, sizeof(object), "node/%.64s", cluster->leader);
-	if (cluster->led[0] != '\0' || cluster->leaderless)
+	if (cluster->leadership.reported[0] != '\0' || cluster->leadership.lost)
 		event_emit(cluster->applied_sink, EVENT_LEADER_CHANGE,
 		    object, "elected leader (previous: %s)",
-		    cluster->led[0] != '\0' ? cluster->led : "none");
-	memcpy(cluster->led, cluster->leader, sizeof(cluster->led));
-	cluster->leaderless = false;
+		    cluster->leadership.reported[0] != '\0' ?
+		    cluster->leadership.reported : "none");
+	memcpy(cluster->leadership.reported, cluster->leader,
+	    sizeof(cluster->leadership.reported));
+	cluster->leadership.lost = false;
 }
 
 static void
@@ -146,7 +148,7 @@ report_cut_off(struct cluster *cluster)
 
 	set_leaderless(cluster);
 	/* A removal has already been reported. */
-	if (!cluster->removed)
+	if (!cluster->leadership.removed)
 		event_emit(cluster->sink, EVENT_CLUSTER_UNREACHABLE,
 		    "node/cluster", "no member reachable%s%.90s",
 		    why[0] != '\0' ? ": " : "", why);
@@ -156,11 +158,11 @@ report_cut_off(struct cluster *cluster)
 static void
 check_member_contact(struct cluster *cluster, int64_t now_ms)
 {
-	if (cluster->viewing[0] != '\0') {
-		cluster->led_ms = now_ms;
-		cluster->leaderless = false;
-	} else if (!cluster->leaderless &&
-	    now_ms - cluster->led_ms >= NO_LEADER_MS) {
+	if (cluster->views.supplier[0] != '\0') {
+		cluster->leadership.seen_ms = now_ms;
+		cluster->leadership.lost = false;
+	} else if (!cluster->leadership.lost &&
+	    now_ms - cluster->leadership.seen_ms >= NO_LEADER_MS) {
 		report_cut_off(cluster);
 	}
 }
@@ -171,17 +173,17 @@ cluster_is_removed(struct cluster *cluster, char line[CLUSTER_REMOVAL_BYTES])
 	const struct peers_node *node;
 	size_t i, linked = 0, refused = 0;
 
-	if (cluster->about.clone) {
+	if (cluster->hello.clone) {
 		snprintf(line, CLUSTER_REMOVAL_BYTES, "this host is a clone of "
 		    "%.40s; run \"droverd join --name NAME TOKEN\"",
 		    cluster->name);
 		return true;
 	}
-	PEERS_EACH(node, &cluster->known)
+	PEERS_EACH(node, &cluster->peers)
 		refused += node->refusal.code == LINK_CAUSE_REMOVED &&
 		    cluster_is_member(cluster, node);
-	for (i = 0; refused > 0 && i < cluster->known.count; i++) {
-		node = cluster->known.nodes[i];
+	for (i = 0; refused > 0 && i < cluster->peers.count; i++) {
+		node = cluster->peers.nodes[i];
 		linked += node->linked && cluster_is_member(cluster, node);
 	}
 	/* A member that refuses the link may itself have been removed. */
@@ -198,10 +200,10 @@ check_removal(struct cluster *cluster)
 	char line[CLUSTER_REMOVAL_BYTES];
 	bool removed = cluster_is_removed(cluster, line);
 
-	if (removed && !cluster->removed)
+	if (removed && !cluster->leadership.removed)
 		event_emit(cluster->sink, EVENT_CLUSTER_UNREACHABLE,
 		    "node/cluster", "%s", line);
-	cluster->removed = removed;
+	cluster->leadership.removed = removed;
 }
 
 void
@@ -219,11 +221,11 @@ cluster_leader_poll(struct cluster *cluster)
 	if (model_count(model, ROW_TABLE_NODE) == 0)
 		return;
 	if (cluster->leader[0] != '\0') {
-		cluster->led_ms = now_ms;
-		if (strcmp(cluster->leader, cluster->led) != 0)
+		cluster->leadership.seen_ms = now_ms;
+		if (strcmp(cluster->leader, cluster->leadership.reported) != 0)
 			report_leader(cluster);
-	} else if (!cluster->leaderless &&
-	    now_ms - cluster->led_ms >= NO_LEADER_MS) {
+	} else if (!cluster->leadership.lost &&
+	    now_ms - cluster->leadership.seen_ms >= NO_LEADER_MS) {
 		report_no_leader(cluster);
 	}
 }
@@ -234,7 +236,7 @@ quorum_fault_get(const struct cluster *cluster, struct row_fault *fault)
 	const struct fault_kind *kind = fault_kind_find(FAULT_QUORUM_LOST);
 	int reachable, voters;
 
-	if (!cluster->leaderless || cluster->removed)
+	if (!cluster->leadership.lost || cluster->leadership.removed)
 		return false;
 	cluster_count_voters(cluster, &reachable, &voters);
 	/* With a majority, an election is all that is needed. */
@@ -244,7 +246,7 @@ quorum_fault_get(const struct cluster *cluster, struct row_fault *fault)
 		.class = kind->number, .target = "cluster",
 		.state = FAULT_STATE_OPEN, .severity = kind->severity,
 		.confidence_ppm = 1000000, .revision = 1,
-		.first_wall_ms = cluster->leaderless_wall_ms };
+		.first_wall_ms = cluster->leadership.lost_wall_ms };
 	COPY(fault->node, cluster->name);
 	if (voters == 0)
 		snprintf(fault->text, sizeof(fault->text), "quorum lost: no "

@@ -18,7 +18,7 @@ start_watching(struct cluster *cluster, const struct row_node *row)
 {
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
 	int64_t age_ms = shared_time_ms(cluster->shared) - row->state_ms;
-	struct peers_node *node = peers_add(&cluster->known, row->name);
+	struct peers_node *node = peers_add(&cluster->peers, row->name);
 
 	if (node == NULL || (node->suspicion >= 0 &&
 	    node->number == row->number))
@@ -61,8 +61,8 @@ forget_removed(struct cluster *cluster, const struct cluster_state *model)
 	struct peers_node *node;
 	size_t i;
 
-	for (i = cluster->known.count; i-- > 0;) {
-		node = cluster->known.nodes[i];
+	for (i = cluster->peers.count; i-- > 0;) {
+		node = cluster->peers.nodes[i];
 		if (model_node(model, node->name) != NULL ||
 		    (node->suspicion < 0 && !linked_before_removal(cluster,
 		    node)))
@@ -74,7 +74,7 @@ forget_removed(struct cluster *cluster, const struct cluster_state *model)
 		links_unwant(cluster->links, node->name);
 		if (cluster->watch != NULL)
 			reconcile_forget_node(cluster->watch, node->name);
-		peers_remove(&cluster->known, node->name);
+		peers_remove(&cluster->peers, node->name);
 	}
 }
 
@@ -87,7 +87,7 @@ watch_all(struct cluster *cluster, const struct cluster_state *model)
 	MODEL_EACH(row, model, NODE)
 		if (strcmp(row->name, cluster->name) != 0 && !row->agentless)
 			start_watching(cluster, row);
-	PEERS_EACH(node, &cluster->known)
+	PEERS_EACH(node, &cluster->peers)
 		if (node->suspicion >= 0)
 			suspicion_member(&cluster->suspicions,
 			    node->suspicion, node->about.has_log &&
@@ -100,9 +100,9 @@ find_by_suspicion(const struct cluster *cluster, int suspicion)
 {
 	size_t i;
 
-	for (i = 0; i < cluster->known.count; i++)
-		if (cluster->known.nodes[i]->suspicion == suspicion)
-			return cluster->known.nodes[i];
+	for (i = 0; i < cluster->peers.count; i++)
+		if (cluster->peers.nodes[i]->suspicion == suspicion)
+			return cluster->peers.nodes[i];
 	return NULL;
 }
 
@@ -136,7 +136,7 @@ check_machines(struct cluster *cluster, int64_t now_ms)
 	const struct peers_node *node;
 	struct link_status status;
 
-	PEERS_EACH(node, &cluster->known)
+	PEERS_EACH(node, &cluster->peers)
 		if (node->suspicion >= 0 &&
 		    node->found != DROVER_NODE_STATE_UP &&
 		    links_status(cluster->links, node->name, &status) == 0 &&
@@ -191,8 +191,8 @@ liveness_check_nodes(struct cluster *cluster, int64_t late_ms)
 		return;
 	watch_all(cluster, model);
 	check_machines(cluster, now_ms);
-	for (i = 0; i < cluster->known.count; i++)
-		count_interfaces(cluster, cluster->known.nodes[i]);
+	for (i = 0; i < cluster->peers.count; i++)
+		count_interfaces(cluster, cluster->peers.nodes[i]);
 	cluster->suspicions.tells_cut_off =
 	    model_meta(model)->feature_level >= MODEL_FEATURE_LEARNING;
 	cluster->suspicions.silence_ms =
@@ -206,7 +206,7 @@ void
 liveness_handle_query(struct cluster *cluster, struct peers_node *node,
     const char *name)
 {
-	const struct peers_node *asked = peers_find(&cluster->known, name);
+	const struct peers_node *asked = peers_find(&cluster->peers, name);
 	char answer[128];
 	int64_t ago_ms = -1;
 
@@ -226,7 +226,7 @@ liveness_handle_response(struct cluster *cluster, struct peers_node *node,
 	char *name;
 	int64_t ago_ms = strtoll(text, &name, 10);
 
-	asked = *name == ' ' ? peers_find(&cluster->known, name + 1) : NULL;
+	asked = *name == ' ' ? peers_find(&cluster->peers, name + 1) : NULL;
 	if (asked != NULL && asked->suspicion >= 0 && node->suspicion >= 0)
 		suspicion_answered(&cluster->suspicions, asked->suspicion,
 		    node->suspicion, ago_ms);

@@ -32,7 +32,7 @@ write_claim(const struct cluster *cluster, const char *node,
 void
 cluster_members_prove(struct cluster *cluster)
 {
-	struct hello *about = &cluster->about;
+	struct hello *about = &cluster->hello;
 	char path[PATH_MAX], claim[CLAIM_BYTES], detail[TLS_DETAIL_BYTES];
 	char *hello;
 	int error;
@@ -67,8 +67,8 @@ cluster_members_doubt(struct cluster *cluster)
 {
 	size_t i;
 
-	for (i = 0; i < cluster->known.count; i++)
-		cluster_members_meet(cluster, cluster->known.nodes[i]);
+	for (i = 0; i < cluster->peers.count; i++)
+		cluster_members_meet(cluster, cluster->peers.nodes[i]);
 }
 
 const struct cluster_state *
@@ -119,7 +119,7 @@ static bool
 proves_membership(const struct cluster *cluster, const struct peers_node *node,
     const struct row_node *row)
 {
-	if (!node->proven || (node->about.epoch == cluster->about.epoch &&
+	if (!node->proven || (node->about.epoch == cluster->hello.epoch &&
 	    has_whole_log(cluster)))
 		return false;
 	return row == NULL || row->seat != SEAT_PLAIN;
@@ -134,8 +134,9 @@ cluster_is_member(const struct cluster *cluster, const struct peers_node *node)
 	const struct row_node *row;
 
 	if (model == NULL)
-		return cluster->roster == NULL ||
-		    roster_address(cluster->roster, node->name) != NULL;
+		return cluster->rosters.current == NULL ||
+		    roster_address(cluster->rosters.current,
+		    node->name) != NULL;
 	/* With an empty log, only nodes in the roster were accepted. */
 	if (model_count(model, ROW_TABLE_NODE) == 0)
 		return true;
@@ -167,7 +168,7 @@ bool
 cluster_trusts(struct cluster *cluster, const char *name)
 {
 	const struct cluster_state *model = cluster_model(cluster);
-	const struct peers_node *known = peers_find(&cluster->known, name);
+	const struct peers_node *known = peers_find(&cluster->peers, name);
 	struct consensus_server servers[CONSENSUS_SERVERS_MAX];
 	size_t i, count = cluster_servers(cluster, servers);
 	const struct row_node *node;

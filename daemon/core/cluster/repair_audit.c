@@ -25,13 +25,13 @@ repair_audit_send(struct cluster *cluster)
 	uint64_t now_ms = uv_now(cluster->loop);
 	char text[sizeof(MENDED) + sizeof(shared->mended)];
 
-	if (shared->mended[0] == '\0' || now_ms < cluster->mended_ms ||
+	if (shared->mended[0] == '\0' || now_ms < cluster->repair_resend_ms ||
 	    shared_current(shared) == NULL || shared_leads(shared))
 		return;
 	snprintf(text, sizeof(text), MENDED "%s", shared->mended);
 	if (links_send(cluster->links, cluster->leader, MESSAGE_SEAT, text,
 	    strlen(text)) == 0)
-		cluster->mended_ms = now_ms + AGAIN_MS;
+		cluster->repair_resend_ms = now_ms + AGAIN_MS;
 }
 
 static void

@@ -35,7 +35,7 @@ cluster_report_schema(struct cluster *cluster, const struct peers_node *node,
 {
 	struct flight_record *record;
 
-	if (node->about.schema == cluster->about.schema)
+	if (node->about.schema == cluster->hello.schema)
 		return;
 	record = report_schema(cluster->report);
 	if (record != NULL)
@@ -49,7 +49,7 @@ cluster_report_shutdown(struct cluster *cluster, const struct peers_node *node)
 {
 	struct flight_record *record;
 
-	if (node->about.schema == cluster->about.schema)
+	if (node->about.schema == cluster->hello.schema)
 		return;
 	record = report_farewell();
 	if (record != NULL && node->about.has_log)
@@ -75,8 +75,9 @@ link_to(const struct cluster *cluster, const struct peers_node *node)
 static bool
 is_report_ready(const struct cluster *cluster)
 {
-	return cluster->knows || (cluster->begun_ms != 0 &&
-	    uv_now(cluster->loop) >= cluster->begun_ms + INVENTORY_MS);
+	return cluster->knows || (cluster->settling.started_ms != 0 &&
+	    uv_now(cluster->loop) >=
+	    cluster->settling.started_ms + INVENTORY_MS);
 }
 
 void
@@ -106,7 +107,7 @@ cluster_report_changes(struct cluster *cluster, const char *findings)
 	if (cluster->links == NULL)
 		return;
 	step = report_stream_wrap(report_step(cluster->report));
-	PEERS_EACH(node, &cluster->known) {
+	PEERS_EACH(node, &cluster->peers) {
 		if (!node->linked || !node->about.has_log)
 			continue;
 		if (!node->told) {
@@ -173,8 +174,8 @@ cluster_report_event(struct cluster *cluster, const struct drover_event *event,
 	char *text = NULL;
 	size_t i;
 
-	for (i = 0; cluster->links != NULL && i < cluster->known.count; i++) {
-		node = cluster->known.nodes[i];
+	for (i = 0; cluster->links != NULL && i < cluster->peers.count; i++) {
+		node = cluster->peers.nodes[i];
 		if (!node->linked || strcmp(event->node, node->name) == 0 ||
 		    !(node->about.has_log ? members : node->views))
 			continue;
@@ -219,7 +220,7 @@ cluster_report_receive_event(struct cluster *cluster, struct peers_node *node,
 		event.time_ns = time_ns;
 		event.severity = (enum drover_severity)severity;
 		/* Only non-members accept events relayed for another node. */
-		if (cluster->about.has_log)
+		if (cluster->hello.has_log)
 			snprintf(event.node, sizeof(event.node), "%.63s",
 			    node->name);
 		else if (str_has_prefix(event.kind, "fault.") ||
@@ -229,7 +230,7 @@ cluster_report_receive_event(struct cluster *cluster, struct peers_node *node,
 		publisher_foreign(cluster->publisher, &event);
 		if (cluster_is_member(cluster, node))
 			roles_note_event(cluster, &event);
-		if (cluster->about.has_log)
+		if (cluster->hello.has_log)
 			cluster_report_event(cluster, &event, false);
 	}
 	json_decref(object);

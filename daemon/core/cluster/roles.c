@@ -44,7 +44,7 @@ change_done(void *context, int status)
 {
 	struct cluster *cluster = context;
 
-	cluster->seating = false;
+	cluster->roles.changing = false;
 	if (status != 0 && status != -ECANCELED)
 		log_info("Raft role change failed: %s", strerror(-status));
 }
@@ -53,7 +53,7 @@ change_done(void *context, int status)
 static void
 check_change_started(struct cluster *cluster, int error)
 {
-	cluster->seating = error == 0;
+	cluster->roles.changing = error == 0;
 	if (error != 0 && error != -EBUSY)
 		log_warnx("cannot change Raft roles: %s", strerror(-error));
 }
@@ -76,8 +76,8 @@ compaction_done(void *context, int status)
 {
 	struct cluster *cluster = context;
 
-	cluster->seating = false;
-	cluster->compacted = status == 0;
+	cluster->roles.changing = false;
+	cluster->roles.compacted = status == 0;
 }
 
 /*
@@ -88,7 +88,7 @@ static void
 add_member(struct cluster *cluster, const struct seats *seats, const char *name)
 {
 	struct consensus *consensus = cluster->shared->consensus;
-	const struct peers_node *node = peers_find(&cluster->known, name);
+	const struct peers_node *node = peers_find(&cluster->peers, name);
 	const struct consensus_server *server = find_server(seats, name);
 
 	if (node == NULL || !node->linked)
@@ -101,7 +101,7 @@ add_member(struct cluster *cluster, const struct seats *seats, const char *name)
 	else if (server != NULL)
 		check_change_started(cluster, consensus_assign(consensus,
 		    server->id, CONSENSUS_SEAT_STANDBY, change_done, cluster));
-	else if (seats->server_count == 1 && !cluster->compacted)
+	else if (seats->server_count == 1 && !cluster->roles.compacted)
 		check_change_started(cluster, consensus_compact(consensus,
 		    compaction_done, cluster));
 	else
@@ -113,9 +113,9 @@ add_member(struct cluster *cluster, const struct seats *seats, const char *name)
 static void
 log_change(struct cluster *cluster, const struct role_change *change)
 {
-	if (strcmp(cluster->seating_why, change->why) == 0)
+	if (strcmp(cluster->roles.reason, change->why) == 0)
 		return;
-	str_copy(cluster->seating_why, sizeof(cluster->seating_why),
+	str_copy(cluster->roles.reason, sizeof(cluster->roles.reason),
 	    change->why);
 	log_info("Raft roles: %s", change->why);
 }
@@ -168,7 +168,7 @@ get_member_kind(const struct consensus_server *server)
 static bool
 is_too_old(const struct cluster *cluster, const char *name)
 {
-	const struct peers_node *node = peers_find(&cluster->known, name);
+	const struct peers_node *node = peers_find(&cluster->peers, name);
 
 	return node != NULL && node->linked && node->about.level <
 	    model_meta(cluster->shared->model)->feature_level;
@@ -178,10 +178,10 @@ is_too_old(const struct cluster *cluster, const char *name)
 static bool
 only_dials(const struct cluster *cluster, const struct row_node *row)
 {
-	const struct peers_node *node = peers_find(&cluster->known, row->name);
+	const struct peers_node *node = peers_find(&cluster->peers, row->name);
 
 	if (strcmp(row->name, cluster->name) == 0)
-		return cluster->about.address[0] == '\0';
+		return cluster->hello.address[0] == '\0';
 	return node != NULL && node->linked ?
 	    node->about.address[0] == '\0' : row->address[0] == '\0';
 }
@@ -202,8 +202,8 @@ silence_ms(const struct cluster *cluster, const struct consensus_server *server)
 	size_t i;
 
 	for (i = 0; server != NULL && i < CONSENSUS_SERVERS_MAX; i++)
-		if (cluster->silences[i].server == server->id)
-			return cluster->silences[i].ms;
+		if (cluster->roles.silences[i].server == server->id)
+			return cluster->roles.silences[i].ms;
 	return 0;
 }
 
@@ -230,7 +230,7 @@ update_silences(struct cluster *cluster, const struct seats *seats,
 		    server->answered_ms > REACHABLE_MS)
 			now[i].ms = silence_ms(cluster, server) + passed_ms;
 	}
-	memcpy(cluster->silences, now, sizeof(now));
+	memcpy(cluster->roles.silences, now, sizeof(now));
 }
 
 static void
@@ -284,7 +284,7 @@ remove_stale(struct cluster *cluster, const struct seats *seats,
 
 	for (i = 0; i < seats->server_count; i++) {
 		server = &seats->servers[i];
-		node = peers_find(&cluster->known, server->address);
+		node = peers_find(&cluster->peers, server->address);
 		dismiss_if_entries_lost(cluster, node, server);
 		if (strcmp(server->address, cluster->name) == 0 ||
 		    (model_node(model, server->address) != NULL &&
@@ -315,7 +315,7 @@ dismiss_others(struct cluster *cluster, const struct seats *seats,
 
 	if (change->act != ROLE_ACT_KEEP)
 		return;
-	PEERS_EACH(node, &cluster->known) {
+	PEERS_EACH(node, &cluster->peers) {
 		row = model_node(model, node->name);
 		if (node->linked && node->about.has_log &&
 		    find_server(seats, node->name) == NULL && (full ||
@@ -329,7 +329,7 @@ dismiss_others(struct cluster *cluster, const struct seats *seats,
 static void
 advise_zone(const struct cluster *cluster, const char *name, const char *why)
 {
-	struct peers_node *node = peers_find(&cluster->known, name);
+	struct peers_node *node = peers_find(&cluster->peers, name);
 	char object[80];
 
 	if (node == NULL || node->zone_told)
@@ -351,10 +351,10 @@ advise_names(struct cluster *cluster, const struct cluster_state *model)
 
 	snprintf(object, sizeof(object), "cluster/%.64s",
 	    cluster->identity.cluster);
-	if (lacks && !cluster->lacks_names)
+	if (lacks && !cluster->roles.vacancy_reported)
 		event_emit(cluster->sink, EVENT_SEAT_FREE, object, "%s",
 		    advice);
-	cluster->lacks_names = lacks;
+	cluster->roles.vacancy_reported = lacks;
 }
 
 void
@@ -364,11 +364,11 @@ roles_note_event(struct cluster *cluster, const struct drover_event *event)
 	struct peers_node *node;
 
 	if (strcmp(event->kind, event_kind(EVENT_SEAT_FREE)->kind) == 0)
-		cluster->lacks_names = true;
+		cluster->roles.vacancy_reported = true;
 	if (strcmp(event->kind, event_kind(EVENT_SEAT_ZONE)->kind) != 0 ||
 	    strncmp(event->object, prefix, sizeof(prefix) - 1) != 0)
 		return;
-	node = peers_find(&cluster->known, event->object + sizeof(prefix) - 1);
+	node = peers_find(&cluster->peers, event->object + sizeof(prefix) - 1);
 	if (node != NULL)
 		node->zone_told = true;
 }
@@ -427,20 +427,21 @@ roles_assign(struct cluster *cluster)
 	const struct shared *shared = cluster->shared;
 	const struct cluster_state *model = shared_current(shared);
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
-	int64_t passed_ms = now_ms - cluster->seated_ms;
+	int64_t passed_ms = now_ms - cluster->roles.changed_ms;
 	struct seats seats;
 
 	if (model == NULL || !shared_leads(shared)) {
-		memset(cluster->silences, 0, sizeof(cluster->silences));
+		memset(cluster->roles.silences, 0,
+		    sizeof(cluster->roles.silences));
 		return;
 	}
 	if (passed_ms < POLL_MS)
 		return;
-	cluster->seated_ms = now_ms;
+	cluster->roles.changed_ms = now_ms;
 	seats.server_count = cluster_servers(cluster, seats.servers);
 	update_silences(cluster, &seats, passed_ms < 2 * POLL_MS ? passed_ms :
 	    2 * POLL_MS);
-	if (!cluster->seating && !remove_stale(cluster, &seats, model))
+	if (!cluster->roles.changing && !remove_stale(cluster, &seats, model))
 		review_roles(cluster, &seats, model);
 }
 
@@ -480,7 +481,7 @@ roles_abandon_log(struct cluster *cluster)
 	if (mark_set(shared, MARK_DISMISSED) != 0)
 		return false;
 	mark_clear(shared, MARK_SEAT);
-	cluster_begin_anew(cluster, "this node is no longer a Raft member");
+	cluster_restart_core(cluster, "this node is no longer a Raft member");
 	return true;
 }
 
@@ -506,14 +507,14 @@ void
 roles_handle_command(struct cluster *cluster, const struct peers_node *node,
     const char *word)
 {
-	bool has_log = cluster->about.has_log;
+	bool has_log = cluster->hello.has_log;
 
 	if (strcmp(word, "log") == 0 && !has_log &&
 	    (cluster_epoch_is_awaited(cluster, node) ||
 	    cluster_obeys(cluster))) {
 		if (cluster_epoch_follow(cluster, node) &&
 		    mark_set(cluster->shared, MARK_SEAT) == 0)
-			cluster_begin_anew(cluster,
+			cluster_restart_core(cluster,
 			    "this node is becoming a Raft member");
 	} else if (strcmp(word, "none") == 0 && has_log &&
 	    !is_led_by_another(cluster, node->name)) {

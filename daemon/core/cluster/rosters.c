@@ -51,7 +51,8 @@ cluster_discover(struct cluster *cluster)
 	if (options.finder.seeds[0] == '\0' && options.finder.stun[0] ==
 	    '\0' && !options.lan)
 		return;
-	error = discovery_start(&cluster->discovery, cluster->loop, &options);
+	error = discovery_start(&cluster->rosters.discovery, cluster->loop,
+	    &options);
 	if (error != 0)
 		log_warnx("cannot start discovery (cluster.seeds, "
 		    "cluster.stun): %s", strerror(-error));
@@ -61,7 +62,8 @@ cluster_discover(struct cluster *cluster)
 static void
 dial_member(struct cluster *cluster, const char *name)
 {
-	const json_t *const rosters[] = { cluster->roster, cluster->kept };
+	const json_t *const rosters[] = { cluster->rosters.current,
+	    cluster->rosters.saved };
 	char found[LINKS_ADDRESSES_MAX][ADDRESS_BYTES];
 	const char *addresses[LINKS_ADDRESSES_MAX], *address;
 	size_t i, count = 0, more = 0;
@@ -74,9 +76,9 @@ dial_member(struct cluster *cluster, const char *name)
 		    (count == 0 || strcmp(address, addresses[0]) != 0))
 			addresses[count++] = address;
 	}
-	if (cluster->discovery != NULL)
-		more = discovery_addresses(cluster->discovery, name, found,
-		    LINKS_ADDRESSES_MAX - count);
+	if (cluster->rosters.discovery != NULL)
+		more = discovery_addresses(cluster->rosters.discovery, name,
+		    found, LINKS_ADDRESSES_MAX - count);
 	for (i = 0; i < more; i++)
 		addresses[count++] = found[i];
 	if (count > 0 && links_want(cluster->links, name, addresses,
@@ -107,12 +109,13 @@ drop_former_members(struct cluster *cluster)
 {
 	const struct peers_node *node;
 
-	PEERS_EACH(node, &cluster->known) {
-		if (roster_address(cluster->roster, node->name) != NULL ||
-		    roster_address(cluster->kept, node->name) != NULL)
+	PEERS_EACH(node, &cluster->peers) {
+		if (roster_address(cluster->rosters.current,
+		    node->name) != NULL ||
+		    roster_address(cluster->rosters.saved, node->name) != NULL)
 			continue;
 		links_unwant(cluster->links, node->name);
-		if (!cluster->about.has_log && node->linked)
+		if (!cluster->hello.has_log && node->linked)
 			links_drop(cluster->links, node->name,
 			    "no longer a Raft member");
 	}
@@ -121,8 +124,8 @@ drop_former_members(struct cluster *cluster)
 static void
 update_links(struct cluster *cluster)
 {
-	dial_members(cluster, cluster->roster);
-	dial_members(cluster, cluster->kept);
+	dial_members(cluster, cluster->rosters.current);
+	dial_members(cluster, cluster->rosters.saved);
 	drop_former_members(cluster);
 }
 
@@ -136,12 +139,12 @@ use_roster(struct cluster *cluster, char *text)
 		free(text);
 		return;
 	}
-	if (!roster_agrees(roster, cluster->roster))
-		cluster->unopposed_ms = uv_now(cluster->loop);
-	free(cluster->told);
-	cluster->told = text;
-	json_decref(cluster->roster);
-	cluster->roster = roster;
+	if (!roster_agrees(roster, cluster->rosters.current))
+		cluster->rosters.unopposed_ms = uv_now(cluster->loop);
+	free(cluster->rosters.text);
+	cluster->rosters.text = text;
+	json_decref(cluster->rosters.current);
+	cluster->rosters.current = roster;
 	snprintf(cluster->leader, sizeof(cluster->leader), "%.64s",
 	    roster_leader(roster));
 }
@@ -149,12 +152,12 @@ use_roster(struct cluster *cluster, char *text)
 static void
 save_roster(struct cluster *cluster)
 {
-	if (json_equal(cluster->kept, cluster->roster))
+	if (json_equal(cluster->rosters.saved, cluster->rosters.current))
 		return;
-	if (mark_write(cluster->shared, ROSTER, cluster->told) != 0)
+	if (mark_write(cluster->shared, ROSTER, cluster->rosters.text) != 0)
 		log_warnx("cannot write %s", ROSTER);
-	json_decref(cluster->kept);
-	cluster->kept = json_incref(cluster->roster);
+	json_decref(cluster->rosters.saved);
+	cluster->rosters.saved = json_incref(cluster->rosters.current);
 }
 
 void
@@ -165,19 +168,20 @@ cluster_roster_load(struct cluster *cluster)
 	if (mark_read(cluster->shared, ROSTER, text, sizeof(text)) != 0)
 		return;
 	use_roster(cluster, strdup(text));
-	cluster->kept = json_incref(cluster->roster);
+	cluster->rosters.saved = json_incref(cluster->rosters.current);
 	/* Index 0 marks the roster received on joining, which is trusted. */
-	if (roster_index(cluster->roster) == 0)
-		cluster->new_until_ms = uv_now(cluster->loop) + UNSURE_MS;
+	if (roster_index(cluster->rosters.current) == 0)
+		cluster->rosters.new_until_ms =
+		    uv_now(cluster->loop) + UNSURE_MS;
 	update_links(cluster);
 }
 
 void
 cluster_roster_free(struct cluster *cluster)
 {
-	free(cluster->told);
-	json_decref(cluster->roster);
-	json_decref(cluster->kept);
+	free(cluster->rosters.text);
+	json_decref(cluster->rosters.current);
+	json_decref(cluster->rosters.saved);
 }
 
 /* Return true for a saved member, but not for another node of its name. */
@@ -187,14 +191,14 @@ is_saved_member(const struct cluster *cluster, const struct peers_node *node)
 	struct identity identity = { .number = 0 };
 	struct link_status status;
 
-	if (cluster->kept == NULL)
+	if (cluster->rosters.saved == NULL)
 		return true;
 	if (links_status(cluster->links, node->name, &status) != 0)
 		return false;
 	memcpy(identity.node, node->name, sizeof(identity.node));
 	memcpy(identity.key, status.key, sizeof(identity.key));
 	identity.number = status.number;
-	return roster_has(cluster->kept, &identity, false);
+	return roster_has(cluster->rosters.saved, &identity, false);
 }
 
 /* Count the saved members that report the same set of members as roster. */
@@ -204,7 +208,7 @@ count_supporters(const struct cluster *cluster, const json_t *roster)
 	const struct peers_node *node;
 	size_t count = 0;
 
-	PEERS_EACH(node, &cluster->known)
+	PEERS_EACH(node, &cluster->peers)
 		count += node->linked && node->roster != NULL &&
 		    roster_agrees(node->roster, roster) &&
 		    is_saved_member(cluster, node);
@@ -214,7 +218,7 @@ count_supporters(const struct cluster *cluster, const json_t *roster)
 static bool
 is_majority(const struct cluster *cluster, size_t tellers)
 {
-	return 2 * tellers > roster_count(cluster->kept);
+	return 2 * tellers > roster_count(cluster->rosters.saved);
 }
 
 /*
@@ -225,13 +229,15 @@ is_majority(const struct cluster *cluster, size_t tellers)
 static bool
 is_better_roster(const struct cluster *cluster, const struct peers_node *node)
 {
-	size_t now = count_supporters(cluster, cluster->roster);
+	size_t now = count_supporters(cluster, cluster->rosters.current);
 	size_t then = count_supporters(cluster, node->roster);
 
-	if (!roster_agrees(node->roster, cluster->roster) && now != then &&
+	if (!roster_agrees(node->roster, cluster->rosters.current) &&
+	    now != then &&
 	    (now > 0 || is_majority(cluster, then)))
 		return then > now;
-	return roster_index(node->roster) >= roster_index(cluster->roster) ||
+	return roster_index(node->roster) >=
+	    roster_index(cluster->rosters.current) ||
 	    strcmp(roster_leader(node->roster), node->name) == 0;
 }
 
@@ -250,7 +256,8 @@ cluster_hear_roster(struct cluster *cluster, struct peers_node *node,
 	node->roster = roster;
 	if (is_better_roster(cluster, node))
 		use_roster(cluster, json_dumps(roster, JSON_COMPACT));
-	if (is_majority(cluster, count_supporters(cluster, cluster->roster)))
+	if (is_majority(cluster,
+	    count_supporters(cluster, cluster->rosters.current)))
 		save_roster(cluster);
 	update_links(cluster);
 }
@@ -258,7 +265,7 @@ cluster_hear_roster(struct cluster *cluster, struct peers_node *node,
 static bool
 is_unopposed(const struct cluster *cluster, uint64_t span_ms)
 {
-	return uv_now(cluster->loop) - cluster->unopposed_ms >= span_ms;
+	return uv_now(cluster->loop) - cluster->rosters.unopposed_ms >= span_ms;
 }
 
 /*
@@ -271,10 +278,10 @@ review_roster(struct cluster *cluster)
 	const struct peers_node *node, *news = NULL;
 	bool told = false, opposed = false;
 
-	PEERS_EACH(node, &cluster->known) {
+	PEERS_EACH(node, &cluster->peers) {
 		if (!node->linked || node->roster == NULL)
 			continue;
-		if (roster_agrees(node->roster, cluster->roster)) {
+		if (roster_agrees(node->roster, cluster->rosters.current)) {
 			told = true;
 			continue;
 		}
@@ -287,7 +294,7 @@ review_roster(struct cluster *cluster)
 		update_links(cluster);
 	}
 	if (!told || opposed)
-		cluster->unopposed_ms = uv_now(cluster->loop);
+		cluster->rosters.unopposed_ms = uv_now(cluster->loop);
 	else if (is_unopposed(cluster, UNOPPOSED_MS))
 		save_roster(cluster);
 }
@@ -296,8 +303,9 @@ bool
 cluster_roster_is_sure(const struct cluster *cluster)
 {
 	return cluster_model(cluster) != NULL ||
-	    uv_now(cluster->loop) < cluster->new_until_ms ||
-	    is_majority(cluster, count_supporters(cluster, cluster->roster)) ||
+	    uv_now(cluster->loop) < cluster->rosters.new_until_ms ||
+	    is_majority(cluster,
+	    count_supporters(cluster, cluster->rosters.current)) ||
 	    is_unopposed(cluster, UNSURE_MS);
 }
 
@@ -306,11 +314,11 @@ cluster_obeys(struct cluster *cluster)
 {
 	bool sure = cluster_roster_is_sure(cluster);
 
-	if (!sure && !cluster->waits)
+	if (!sure && !cluster->rosters.wait_logged)
 		log_info("deferring the leader's request until most previously "
 		    "known members agree, or for up to %d minutes",
 		    UNSURE_MS / 60000);
-	cluster->waits = !sure;
+	cluster->rosters.wait_logged = !sure;
 	return sure;
 }
 
@@ -344,26 +352,26 @@ bool
 cluster_roster_has(const struct cluster *cluster,
     const struct identity *identity)
 {
-	return cluster->roster == NULL ||
-	    roster_has(cluster->roster, identity, false) ||
-	    roster_has(cluster->kept, identity, false);
+	return cluster->rosters.current == NULL ||
+	    roster_has(cluster->rosters.current, identity, false) ||
+	    roster_has(cluster->rosters.saved, identity, false);
 }
 
 bool
 cluster_roster_knows(const struct cluster *cluster,
     const struct identity *identity)
 {
-	return roster_has(cluster->roster, identity, true) ||
-	    roster_has(cluster->kept, identity, true);
+	return roster_has(cluster->rosters.current, identity, true) ||
+	    roster_has(cluster->rosters.saved, identity, true);
 }
 
 /* Send only a roster derived from the log; any other may be outdated. */
 void
 cluster_roster_send(const struct cluster *cluster, const char *node)
 {
-	if (cluster->tells)
+	if (cluster->rosters.from_log)
 		(void)links_send(cluster->links, node, MESSAGE_ROSTER,
-		    cluster->told, strlen(cluster->told));
+		    cluster->rosters.text, strlen(cluster->rosters.text));
 }
 
 static void
@@ -372,11 +380,12 @@ refresh_discovery(struct cluster *cluster)
 	uint64_t now_ms = uv_now(cluster->loop);
 	char problem[FINDER_TEXT_BYTES];
 
-	if (cluster->discovery == NULL || cluster->roster == NULL ||
-	    now_ms - cluster->discovered_ms < DISCOVER_MS)
+	if (cluster->rosters.discovery == NULL ||
+	    cluster->rosters.current == NULL ||
+	    now_ms - cluster->rosters.discovered_ms < DISCOVER_MS)
 		return;
-	cluster->discovered_ms = now_ms;
-	while (discovery_problem(cluster->discovery, problem))
+	cluster->rosters.discovered_ms = now_ms;
+	while (discovery_problem(cluster->rosters.discovery, problem))
 		log_warnx("node discovery: %s", problem);
 	update_links(cluster);
 }
@@ -401,9 +410,11 @@ cluster_roster_poll(struct cluster *cluster)
 	 * Build the roster with the old index, so that only a change of members
 	 * or leader counts as a difference.
 	 */
-	text = build_roster(cluster, model, roster_index(cluster->roster));
-	if (text == NULL || (cluster->tells && cluster->told != NULL &&
-	    strcmp(text, cluster->told) == 0)) {
+	text = build_roster(cluster, model,
+	    roster_index(cluster->rosters.current));
+	if (text == NULL ||
+	    (cluster->rosters.from_log && cluster->rosters.text != NULL &&
+	    strcmp(text, cluster->rosters.text) == 0)) {
 		free(text);
 		return;
 	}
@@ -414,6 +425,6 @@ cluster_roster_poll(struct cluster *cluster)
 	use_roster(cluster, text);
 	save_roster(cluster);
 	update_links(cluster);
-	cluster->tells = true;
+	cluster->rosters.from_log = true;
 	cluster_broadcast(cluster, cluster_roster_send);
 }

@@ -23,7 +23,7 @@ lacks_member(const struct cluster *cluster, const json_t *members)
 
 	json_array_foreach(members, i, member) {
 		name = json_get_text(member, "name");
-		node = peers_find(&cluster->known, name);
+		node = peers_find(&cluster->peers, name);
 		if (strcmp(name, cluster->name) != 0 &&
 		    (node == NULL || !node->linked))
 			return true;
@@ -37,9 +37,9 @@ probe_address(struct cluster *cluster, const char *address)
 {
 	const struct peers_node *node;
 
-	if (strcmp(address, cluster->about.address) == 0)
+	if (strcmp(address, cluster->hello.address) == 0)
 		return false;
-	PEERS_EACH(node, &cluster->known)
+	PEERS_EACH(node, &cluster->peers)
 		if (node->linked && strcmp(address, node->about.address) == 0)
 			return false;
 	links_probe(cluster->links, address);
@@ -54,7 +54,7 @@ probe_non_members(struct cluster *cluster, const struct cluster_state *model)
 
 	for (i = 0; i < count && probed < OTHERS_MAX; i++) {
 		row = model_at(model, ROW_TABLE_NODE,
-		    cluster->search_next++ % count);
+		    cluster->search.next++ % count);
 		if (row->member == MEMBER_PLAIN && !row->agentless)
 			probed += probe_address(cluster, row->address);
 	}
@@ -63,17 +63,18 @@ probe_non_members(struct cluster *cluster, const struct cluster_state *model)
 void
 search_poll(struct cluster *cluster)
 {
-	const json_t *members = json_object_get(cluster->roster, "members");
+	const json_t *members =
+	    json_object_get(cluster->rosters.current, "members");
 	const struct cluster_state *model = cluster_model(cluster);
 	uint64_t now_ms = uv_now(cluster->loop);
 	const json_t *member;
 	size_t i;
 
-	if (cluster->searched_ms == 0 || !lacks_member(cluster, members))
-		cluster->searched_ms = now_ms;
-	if (now_ms - cluster->searched_ms < SEARCH_MS)
+	if (cluster->search.probed_ms == 0 || !lacks_member(cluster, members))
+		cluster->search.probed_ms = now_ms;
+	if (now_ms - cluster->search.probed_ms < SEARCH_MS)
 		return;
-	cluster->searched_ms = now_ms;
+	cluster->search.probed_ms = now_ms;
 	json_array_foreach(members, i, member)
 		(void)probe_address(cluster, json_get_text(member, "address"));
 	if (model != NULL)

@@ -61,7 +61,7 @@ static int
 repair_replica(struct cluster *cluster, const struct row_step *step,
     char text[257])
 {
-	const struct peers_node *node = peers_find(&cluster->known,
+	const struct peers_node *node = peers_find(&cluster->peers,
 	    step->target);
 	const struct drover_member_row *row = find_member_row(cluster,
 	    step->target);

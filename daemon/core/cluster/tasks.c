@@ -140,7 +140,7 @@ static struct leader_tasks_node
 describe_self(const struct cluster *cluster)
 {
 	struct leader_tasks_node self = node_from_about(cluster->name,
-	    &cluster->about);
+	    &cluster->hello);
 
 	self.says = true;
 	self.key = cluster->identity.key;
@@ -173,7 +173,7 @@ void
 cluster_tasks(struct cluster *cluster)
 {
 	struct consensus_server servers[CONSENSUS_SERVERS_MAX];
-	size_t i, count = cluster->known.count + 1, server_count;
+	size_t i, count = cluster->peers.count + 1, server_count;
 	const struct table_image *shown = publisher_table(cluster->publisher,
 	    DROVER_TABLE_NODE);
 	const struct drover_node_row *said;
@@ -188,7 +188,7 @@ cluster_tasks(struct cluster *cluster)
 	server_count = cluster_servers(cluster, servers);
 	nodes[0] = describe_self(cluster);
 	for (i = 1; i < count; i++)
-		nodes[i] = describe_node(cluster, cluster->known.nodes[i - 1]);
+		nodes[i] = describe_node(cluster, cluster->peers.nodes[i - 1]);
 	TABLE_IMAGE_EACH(said, shown) {
 		row = cluster_node_row(cluster, said->name);
 		if (row != NULL && row->agentless)

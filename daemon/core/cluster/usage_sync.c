@@ -361,7 +361,7 @@ usage_sync_fill_keys(struct usage_sync *sync, struct table_image *keys)
 const char *
 usage_sync_gap(const struct usage_sync *sync, const char *name)
 {
-	const struct peers_node *node = peers_find(&sync->cluster->known, name);
+	const struct peers_node *node = peers_find(&sync->cluster->peers, name);
 	const json_t *current = json_object_get(sync->current, name);
 
 	if (strcmp(name, sync->cluster->name) == 0)

@@ -43,7 +43,7 @@ static const struct peers_node *
 local_verdict(const struct cluster *cluster, const char *name)
 {
 	const struct peers_node *node = cluster->leader[0] != '\0' ? NULL :
-	    peers_find(&cluster->known, name);
+	    peers_find(&cluster->peers, name);
 
 	return node == NULL || node->suspicion < 0 ? NULL : node;
 }
@@ -94,7 +94,7 @@ adjust_node(const struct cluster *cluster, struct drover_node_row *row)
 static bool
 adjust_member(const struct cluster *cluster, struct drover_member_row *row)
 {
-	const struct peers_node *node = peers_find(&cluster->known, row->name);
+	const struct peers_node *node = peers_find(&cluster->peers, row->name);
 	const struct row_node *shared = cluster_node_row(cluster, row->name);
 	struct link_status status;
 
@@ -202,8 +202,8 @@ choose_watchers(struct cluster *cluster)
 	cluster->watchers = json_object();
 	offer_reports(cluster, cluster->name, &cluster->report->now);
 	for (i = 0; json_object_size(cluster->watchers) > 0 &&
-	    i < cluster->known.count; i++) {
-		node = cluster->known.nodes[i];
+	    i < cluster->peers.count; i++) {
+		node = cluster->peers.nodes[i];
 		if (node->linked && node->about.has_log &&
 		    node->found == DROVER_NODE_STATE_UP &&
 		    cluster_is_member(cluster, node))
@@ -296,7 +296,7 @@ add_silent_node(struct cluster *cluster, const struct row_node *node)
 static bool
 has_reported(const struct cluster *cluster, const char *name)
 {
-	const struct peers_node *node = peers_find(&cluster->known, name);
+	const struct peers_node *node = peers_find(&cluster->peers, name);
 
 	return strcmp(name, cluster->name) == 0 ||
 	    (node != NULL && node->rows.rows.tables[DROVER_TABLE_NODE].used >
@@ -336,8 +336,8 @@ merge_reported(struct cluster *cluster)
 	size_t i;
 	int error = 0;
 
-	for (i = 0; error == 0 && i < cluster->known.count; i++) {
-		node = cluster->known.nodes[i];
+	for (i = 0; error == 0 && i < cluster->peers.count; i++) {
+		node = cluster->peers.nodes[i];
 		reported = (struct reported_rows){ cluster, node->name,
 			get_node_state(cluster, node->name) };
 		error = merge_add(cluster->publisher, node->name,
@@ -385,7 +385,7 @@ filter_view_row(void *context, enum drover_core_table table, void *row)
 {
 	const struct cluster *cluster = context;
 
-	if (cluster->viewing[0] == '\0') {
+	if (cluster->views.supplier[0] == '\0') {
 		mark_stale(table, row);
 		if (is_router_table(table))
 			return false;
@@ -401,7 +401,8 @@ static const void *
 find_own_row_in_view(const struct cluster *cluster, enum drover_core_table id,
     const char *backend)
 {
-	const struct flight_table *table = &cluster->whole.rows.tables[id];
+	const struct flight_table *table =
+	    &cluster->views.member_view.rows.tables[id];
 	const struct drover_backend_row *row;
 	uint32_t slot;
 
@@ -462,7 +463,7 @@ filter_own_row(void *context, enum drover_core_table table, void *row)
 		return adjust_own_member(cluster, row);
 	if (table == DROVER_TABLE_BACKEND)
 		adjust_own_backend(cluster, row);
-	if (table == DROVER_TABLE_NODE && cluster->removed &&
+	if (table == DROVER_TABLE_NODE && cluster->leadership.removed &&
 	    own->severity < DROVER_SEVERITY_MAJOR)
 		own->severity = DROVER_SEVERITY_MAJOR;
 	if (table != DROVER_TABLE_NODE || !uses_remote_view(cluster))
@@ -493,8 +494,9 @@ filter_own_row(void *context, enum drover_core_table table, void *row)
 static bool
 is_view_partial(const struct cluster *cluster)
 {
-	return cluster->whole.partial && cluster->viewing[0] != '\0' &&
-	    (int64_t)uv_now(cluster->loop) - cluster->viewed_ms <
+	return cluster->views.member_view.partial &&
+	    cluster->views.supplier[0] != '\0' &&
+	    (int64_t)uv_now(cluster->loop) - cluster->views.active_ms <
 	    PART_MS;
 }
 
@@ -514,12 +516,14 @@ cluster_merge(struct cluster *cluster)
 	if (error == 0 && cluster_is_joined(cluster))
 		error = uses_remote_view(cluster) ?
 		    merge_add(cluster->publisher, "",
-		    &cluster->whole.rows, filter_view_row, cluster) :
+		    &cluster->views.member_view.rows, filter_view_row,
+		    cluster) :
 		    merge_reported(cluster);
 	merge_end(cluster->publisher);
 	json_decref(cluster->watchers);
 	if (error == 0 && uses_remote_view(cluster))
-		error = merge_shared(cluster->publisher, &cluster->whole.rows);
+		error = merge_shared(cluster->publisher,
+		    &cluster->views.member_view.rows);
 	return error;
 }
 
@@ -530,7 +534,7 @@ send_queued_parts(struct cluster *cluster)
 	struct report_stream_link link;
 	struct peers_node *node;
 
-	PEERS_EACH(node, &cluster->known) {
+	PEERS_EACH(node, &cluster->peers) {
 		link = (struct report_stream_link){ cluster->links, node->name,
 			MESSAGE_VIEW };
 		if (node->linked && node->viewed)
@@ -549,15 +553,17 @@ cluster_view_send(struct cluster *cluster)
 	bool taken = false;
 
 	send_queued_parts(cluster);
-	if (cluster->views++ % (1 + cluster->known.count / VIEW_NODES) != 0)
+	if (cluster->views.versions++ % (1 +
+	    cluster->peers.count / VIEW_NODES) != 0)
 		return;
-	PEERS_EACH(node, &cluster->known) {
+	PEERS_EACH(node, &cluster->peers) {
 		if (!node->linked || !node->views)
 			continue;
-		if (!taken && report_capture(&cluster->view,
+		if (!taken && report_capture(&cluster->views.sent,
 		    cluster->publisher->tables,
 		    cluster->sample->wall_ns) == 0)
-			step = report_stream_wrap(report_step(&cluster->view));
+			step = report_stream_wrap(
+			    report_step(&cluster->views.sent));
 		taken = true;
 		link = (struct report_stream_link){ cluster->links, node->name,
 			MESSAGE_VIEW };
@@ -565,8 +571,8 @@ cluster_view_send(struct cluster *cluster)
 			cluster_report_schema(cluster, node, MESSAGE_VIEW);
 		node->viewed = (node->viewed ?
 		    report_stream_send(&node->viewing, &link, step) :
-		    report_stream_start(&node->viewing, &link, &cluster->view,
-		    &all)) == 0;
+		    report_stream_start(&node->viewing, &link,
+		    &cluster->views.sent, &all)) == 0;
 	}
 	report_stream_release(step);
 	report_stream_release_full(&all);
@@ -586,19 +592,19 @@ void
 cluster_hear_view(struct cluster *cluster, struct peers_node *node,
     const void *bytes, size_t length)
 {
-	if (strcmp(node->name, cluster->viewing) != 0)
+	if (strcmp(node->name, cluster->views.supplier) != 0)
 		return;
 	/* After an invalid record, the whole view is requested again. */
-	cluster->viewed_ms = (int64_t)uv_now(cluster->loop);
-	if (reported_apply(&cluster->whole, bytes, length) != 0)
-		cluster->viewing[0] = '\0';
+	cluster->views.active_ms = (int64_t)uv_now(cluster->loop);
+	if (reported_apply(&cluster->views.member_view, bytes, length) != 0)
+		cluster->views.supplier[0] = '\0';
 }
 
 int64_t
 cluster_view_age_ms(const struct cluster *cluster)
 {
-	return cluster->viewing[0] == '\0' ? -1 :
-	    (int64_t)uv_now(cluster->loop) - cluster->viewed_ms;
+	return cluster->views.supplier[0] == '\0' ? -1 :
+	    (int64_t)uv_now(cluster->loop) - cluster->views.active_ms;
 }
 
 static void
@@ -612,11 +618,11 @@ want_view(struct cluster *cluster, const char *node, const char *word)
 void
 cluster_view_meet(struct cluster *cluster, const char *name)
 {
-	if (cluster->viewing[0] == '\0') {
+	if (cluster->views.supplier[0] == '\0') {
 		/* The router rejects other nodes until a view lists them. */
 		cluster_view_poll(cluster);
-	} else if (strcmp(name, cluster->viewing) == 0) {
-		reported_begin(&cluster->whole);
+	} else if (strcmp(name, cluster->views.supplier) == 0) {
+		reported_begin(&cluster->views.member_view);
 		want_view(cluster, name, "1");
 	}
 }
@@ -625,12 +631,12 @@ cluster_view_meet(struct cluster *cluster, const char *name)
 static const struct peers_node *
 choose_view_source(const struct cluster *cluster, const char *former)
 {
-	const struct peers_node *node = peers_find(&cluster->known,
+	const struct peers_node *node = peers_find(&cluster->peers,
 	    cluster->leader), *first = NULL;
 
 	if (node != NULL && node->linked && strcmp(node->name, former) != 0)
 		return node;
-	PEERS_EACH(node, &cluster->known) {
+	PEERS_EACH(node, &cluster->peers) {
 		if (!node->linked || !node->about.has_log ||
 		    !cluster_is_member(cluster, node))
 			continue;
@@ -645,22 +651,23 @@ choose_view_source(const struct cluster *cluster, const char *former)
 void
 cluster_view_poll(struct cluster *cluster)
 {
-	const struct peers_node *node = peers_find(&cluster->known,
-	    cluster->viewing);
+	const struct peers_node *node = peers_find(&cluster->peers,
+	    cluster->views.supplier);
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
 	bool told = uses_remote_view(cluster);
 
 	if (told && node != NULL && node->linked &&
 	    cluster_is_member(cluster, node) &&
-	    now_ms - cluster->viewed_ms < SILENT_MS)
+	    now_ms - cluster->views.active_ms < SILENT_MS)
 		return;
 	if (node != NULL)
 		want_view(cluster, node->name, "0");
-	node = told ? choose_view_source(cluster, cluster->viewing) : NULL;
-	str_copy(cluster->viewing, sizeof(cluster->viewing),
+	node = told ? choose_view_source(cluster, cluster->views.supplier) :
+	    NULL;
+	str_copy(cluster->views.supplier, sizeof(cluster->views.supplier),
 	    node == NULL ? "" : node->name);
-	cluster->viewed_ms = now_ms;
-	reported_begin(&cluster->whole);
+	cluster->views.active_ms = now_ms;
+	reported_begin(&cluster->views.member_view);
 	if (node != NULL)
 		want_view(cluster, node->name, "1");
 }

@@ -17,9 +17,9 @@ static void
 begin(void)
 {
 	memset(&cluster, 0, sizeof(cluster));
-	cluster.known.nodes = nodes;
-	cluster.known.count = 4;
-	cluster.authority_s = 1700000000;
+	cluster.peers.nodes = nodes;
+	cluster.peers.count = 4;
+	cluster.renewal.authority_s = 1700000000;
 	n1.linked = n2.linked = n3.linked = n4.linked = true;
 	n1.authority_s = n3.authority_s = n4.authority_s = 1700000000;
 	n2.authority_s = 0;
@@ -53,7 +53,7 @@ another_member_tried_after_refusal(void)
 	bool first = false, last = false;
 
 	begin();
-	while (++cluster.refusals <= 3) {
+	while (++cluster.renewal.refusals <= 3) {
 		first = first || strcmp(asked(), "n1") == 0;
 		last = last || strcmp(asked(), "n4") == 0;
 		CU_ASSERT_STRING_NOT_EQUAL(asked(), "n2");

@@ -62,7 +62,7 @@ begin(void)
 	CU_ASSERT_EQUAL_FATAL(config_load(&config, NULL, &errors), 0);
 	cluster = (struct cluster){ .name = "n1", .config = config,
 		.shared = node.shared, .loop = &node.loop, .sink = &node.sink,
-		.about.address = "192.0.2.1:7433" };
+		.hello.address = "192.0.2.1:7433" };
 	strcpy(cluster.identity.cluster, "farm");
 }
 
@@ -82,7 +82,7 @@ meet_former(struct peers_node *known)
 
 	strcpy(former.identity.cluster, "farm");
 	cluster_members_prove(&former);
-	*known = (struct peers_node){ .name = "n6", .about = former.about };
+	*known = (struct peers_node){ .name = "n6", .about = former.hello };
 	cluster_members_meet(&cluster, known);
 	CU_ASSERT_TRUE(known->proven);
 }
@@ -155,7 +155,7 @@ static bool
 is_changed(struct node *it)
 {
 	(void)it;
-	return !cluster.seating;
+	return !cluster.roles.changing;
 }
 
 static enum consensus_seat
@@ -177,7 +177,7 @@ added(void *context, int status)
 {
 	(void)context;
 	CU_ASSERT_EQUAL(status, 0);
-	cluster.seating = false;
+	cluster.roles.changing = false;
 }
 
 /* Mark a node as up for long enough to become a Raft member. */
@@ -201,7 +201,7 @@ bring_up(struct peers_node *known, const char *name, uint64_t server)
 static void
 look_at_seats(void)
 {
-	cluster.seated_ms = INT64_MIN / 2;
+	cluster.roles.changed_ms = INT64_MIN / 2;
 	roles_assign(&cluster);
 }
 
@@ -212,9 +212,9 @@ node_being_added_still_promoted(void)
 	struct peers_node other, *known[] = { &other };
 
 	begin();
-	cluster.known = (struct peers){ .nodes = known, .count = 1 };
+	cluster.peers = (struct peers){ .nodes = known, .count = 1 };
 	put_node("n2", SEAT_AUTO);
-	cluster.seating = true;
+	cluster.roles.changing = true;
 	CU_ASSERT_EQUAL_FATAL(consensus_add(node.shared->consensus, 77, "n2",
 	    added, NULL), 0);
 	CU_ASSERT_TRUE_FATAL(node_await(&node, is_changed));
@@ -234,8 +234,8 @@ silence_of(uint64_t server)
 	size_t i;
 
 	for (i = 0; i < CONSENSUS_SERVERS_MAX; i++)
-		if (cluster.silences[i].server == server)
-			return cluster.silences[i].ms;
+		if (cluster.roles.silences[i].server == server)
+			return cluster.roles.silences[i].ms;
 	return 0;
 }
 
@@ -250,9 +250,9 @@ raft_silence_excludes_local_pauses(void)
 	int64_t before;
 
 	begin();
-	cluster.known = (struct peers){ .nodes = known, .count = 1 };
+	cluster.peers = (struct peers){ .nodes = known, .count = 1 };
 	put_node("n2", SEAT_AUTO);
-	cluster.seating = true;
+	cluster.roles.changing = true;
 	CU_ASSERT_EQUAL_FATAL(consensus_add(node.shared->consensus, 77, "n2",
 	    added, NULL), 0);
 	CU_ASSERT_TRUE_FATAL(node_await(&node, is_changed));
@@ -287,7 +287,7 @@ vacant_raft_role_reported_once(void)
 	struct drover_event event = { .kind = "seat.free" };
 
 	begin();
-	cluster.known = (struct peers){ .nodes = known, .count = 1 };
+	cluster.peers = (struct peers){ .nodes = known, .count = 1 };
 	put_node("n2", SEAT_AUTO);
 	say_seat("n1", SEAT_MEMBER);
 	bring_up(&other, "n2", 0);
@@ -298,7 +298,7 @@ vacant_raft_role_reported_once(void)
 	/*
 	 * The event is not repeated if another leader has already emitted it.
 	 */
-	cluster.lacks_names = false;
+	cluster.roles.vacancy_reported = false;
 	roles_note_event(&cluster, &event);
 	look_at_seats();
 	CU_ASSERT_EQUAL(count_events(EVENT_SEAT_FREE), 1);
