@@ -5,8 +5,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "schedule/name.h"
-
 #define ATTEMPTS	8
 
 static const struct {
@@ -80,9 +78,9 @@ core_image_index_replicas(struct core_image *image)
 static uint64_t
 key_of(const char *node, const char *backend, const char *model)
 {
-	return hash_mix(hash_mix(name_hash(node, strlen(node)) ^
-	    name_hash(backend, strlen(backend))) ^
-	    name_hash(model, strlen(model)));
+	uint64_t hash = hash_string(HASH_START, node);
+
+	return hash_mix(hash_string(hash_string(hash, backend), model));
 }
 
 /*
