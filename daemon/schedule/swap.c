@@ -166,11 +166,64 @@ needs_swap(const struct candidate *candidate)
 	    (route->backend->loading > 0 && route->backend->evicts));
 }
 
+/* Return the demand for the model that a load would evict. */
+static float
+eviction_loss(const struct backend *backend, int64_t now_ms)
+{
+	const struct sched_route *victim = find_victim(backend);
+
+	if (victim == NULL)
+		return BUSY_LOSS * backend->server.in_flight;
+	return demand_for(victim->model, victim->model->loaded, now_ms);
+}
+
+/*
+ * Return the loss if the model turns out not to fit beside a backend's only
+ * model.  A backend with several evicts the least recently used, which costs
+ * little.
+ */
+static float
+possible_loss(const struct sched_route *route, int64_t now_ms)
+{
+	const struct sched_route *loaded = route->backend->first_loaded;
+
+	if (loaded == NULL || loaded->memory.next_loaded != NULL ||
+	    !would_overflow(route))
+		return 0;
+	return eviction_loss(route->backend, now_ms);
+}
+
+/*
+ * Only a load shows whether a backend can hold more than it ever has.  Remove
+ * the candidates on which that test could cost much more than on another.  If
+ * a swap is possible instead, remove all whose models are busy.
+ */
+static size_t
+drop_risky(struct candidate *candidates, size_t count, bool can_swap,
+    int64_t now_ms)
+{
+	float tolerated = can_swap ? BUSY_LOSS / 2 : INFINITY;
+	const struct sched_route *route;
+	size_t i, kept = 0;
+
+	for (i = 0; i < count; i++)
+		if (candidates[i].fits)
+			tolerated = fminf(tolerated, 1 + MARGIN *
+			    possible_loss(candidates[i].route, now_ms));
+	for (i = 0; i < count; i++) {
+		route = candidates[i].route;
+		if (possible_loss(route, now_ms) <= tolerated ||
+		    (route->near && route->model->rule->zone))
+			candidates[kept++] = candidates[i];
+	}
+	return kept;
+}
+
 size_t
 swap_choose(struct candidate *candidates, size_t count, bool first,
     float waited, int64_t now_ms)
 {
-	const struct sched_route *route = candidates[0].route, *victim;
+	const struct sched_route *route = candidates[0].route;
 	const struct backend *backend;
 	struct candidate best = { 0 };
 	float loss, least = INFINITY, gain = demand_for(route->model,
@@ -191,9 +244,7 @@ swap_choose(struct candidate *candidates, size_t count, bool first,
 		backend = route->backend;
 		if (backend->loading > 0 || (route->memory.leaving && !first))
 			continue;
-		victim = find_victim(backend);
-		loss = victim == NULL ? BUSY_LOSS * backend->server.in_flight :
-		    demand_for(victim->model, victim->model->loaded, now_ms);
+		loss = eviction_loss(backend, now_ms);
 		/* An idle backend always accepts a model's first replica. */
 		worthwhile = forced || gain >= loss ||
 		    (first && backend->server.in_flight == 0);
@@ -203,6 +254,8 @@ swap_choose(struct candidate *candidates, size_t count, bool first,
 		best = candidates[i];
 		best.fits = !first;
 	}
+	if (first)
+		kept = drop_risky(candidates, kept, best.route != NULL, now_ms);
 	if (best.route != NULL)
 		candidates[kept++] = best;
 	return kept;

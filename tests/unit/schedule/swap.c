@@ -171,7 +171,28 @@ eviction_shows_that_nothing_more_fits(void)
 	bed_free(&bed);
 }
 
+/* No eviction has shown yet that the backends hold only one model. */
+static void
+first_load_spares_popular_model(void)
+{
+	struct ticket ticket;
+	int i, popular;
+
+	for (popular = 0; popular < 2; popular++) {
+		make(1e11);
+		for (i = 0; i < 5; i++) {
+			(void)ask(&ticket, popular);
+			end(&ticket);
+		}
+		CU_ASSERT_EQUAL(ask(&ticket, 2), 'b' - popular);
+		end(&ticket);
+		bed_free(&bed);
+	}
+}
+
 static const struct suite_test tests[] = {
+	{ "the first load spares the popular model",
+	    first_load_spares_popular_model },
 	{ "the least popular model is evicted",
 	    least_popular_model_is_evicted },
 	{ "a swap waits for an idle model, but not forever",
