@@ -75,6 +75,7 @@ struct route_search {
 	const struct sched_route *failing; /* a route in back-off, or NULL */
 	const struct backend	*sleeper; /* the backend to wake, or NULL */
 	enum balance_reason reason;
+	float		 prompt_ms;	/* predicted on that route, or 0 */
 	int64_t		 later_ms;	/* when a slot may become free */
 	bool		 exists;	/* some backend has the model */
 	/* A backend that has the model is in service. */
@@ -186,7 +187,7 @@ bool	route_has_prefix(const struct schedule *schedule,
 
 /*
  * Return true, and set search->later_ms, if the request should wait until the
- * chosen route has processed its earlier prompts.
+ * chosen route has processed its earlier prompts or finished its responses.
  */
 bool	pace_holds(const struct ticket *ticket, struct route_search *search,
 	    int64_t now_ms);
@@ -194,6 +195,16 @@ bool	pace_holds(const struct ticket *ticket, struct route_search *search,
 void	pace_given(struct ticket *ticket, int64_t now_ms);
 /* Record the first token of a stream. */
 void	pace_began(const struct ticket *ticket, int64_t now_ms);
+/* Record the end of a response.  "alone" means that no other one overlapped. */
+void	pace_ended(const struct ticket *ticket, unsigned int tokens, bool alone,
+	    int64_t now_ms);
+/* Return whether prompts stall the route, and batching gains little there. */
+bool	pace_is_compute_bound(const struct sched_route *route);
+/* Predict the wait before the route starts a prompt that takes own_ms. */
+float	pace_wait_ms(const struct ticket *ticket,
+	    const struct sched_route *route, float own_ms, int64_t now_ms);
+/* Return the duration of a request, as the period for detecting overload. */
+int64_t	pace_duration_ms(const struct sched_model *model);
 
 /* swap.c */
 

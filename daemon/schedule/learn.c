@@ -402,6 +402,7 @@ learn_tpot(struct sched_route *route, const struct ticket *ticket,
 {
 	double tpot_ms;
 
+	pace_ended(ticket, tokens, ran_alone(route, ticket), now_ms);
 	if (tokens < TPOT_TOKENS_MIN)
 		return;
 	if (!ticket->attempt.began || ticket->non_streaming) {

@@ -6,6 +6,10 @@
  * That would slow down a server that processes prompts in parallel.  A route is
  * therefore paced only for a number of requests after it has shown that one
  * prompt delays the next.  The first overlap after that repeats the test.
+ *
+ * On a compute-bound server, such as a CPU, a prompt also stalls the running
+ * responses, and batching saves little.  There, a stream also waits for those
+ * responses if they need less time than its prompt would take from them.
  */
 #include "schedule/internal.h"
 
@@ -15,24 +19,135 @@
 /* A first token counts as delayed after this multiple of the normal time. */
 #define DELAYED		1.5f
 #define WEIGHT		0.2f	/* of the newest sample */
+/*
+ * A server is compute-bound if it processes fewer than this many prompt tokens
+ * in the time of one output token.  A CPU manages about 5, and a GPU over 100.
+ */
+#define COMPUTE_BOUND_TOKENS	32
+/* A stream that did not run alone raises the token time by at most this. */
+#define SHARED_GROWTH	1.05f
+/* A larger batch is not worth draining, so no further responses are counted. */
+#define STALLED_MAX	4
+/* The share of the generation time that batching is assumed to save. */
+#define BATCH_SAVING	0.5f
+/* Free slots are used once a request has waited 1/3 of the queue time. */
+#define WAIT_DIVISOR	3
+
+bool
+pace_is_compute_bound(const struct sched_route *route)
+{
+	const struct route_pace *pace = &route->pace;
+
+	return pace->requests_left > 0 && pace->token_ms > 0 && pace->token_ms <
+	    COMPUTE_BOUND_TOKENS * prompt_token_ms(route, false);
+}
+
+/* A non-streaming response does not show when its prompt is done. */
+static bool
+is_paced(const struct ticket *ticket, const struct sched_route *route)
+{
+	return route->pace.requests_left > 0 && !ticket->non_streaming &&
+	    route->silence.whole == 0 && !ticket_is_pinned(ticket) &&
+	    route->model->rule->policy == SCHEDULE_AUTO;
+}
+
+static float
+generation_ms(const struct sched_route *route)
+{
+	return route->model->mean_tokens * route->pace.token_ms;
+}
+
+static float
+others_queued(const struct ticket *ticket, const struct sched_model *model)
+{
+	return (float)model->queue.count - (ticket->state == TICKET_WAITS);
+}
+
+/*
+ * Return until when a prompt that takes own_ms should wait for the running
+ * responses, or 0.  Their length is unknown, so the wait ends when it has cost
+ * as much as the stall that it avoids.
+ */
+static int64_t
+drain_deadline_ms(const struct ticket *ticket, const struct sched_route *route,
+    float own_ms, int64_t now_ms)
+{
+	const struct sched_model *model = route->model;
+	int64_t allowed_ms = ticket->wait.due_ms - ticket->wait.queued_ms;
+	int64_t start_ms = route->prompts.finished_ms;
+	float stall_ms = own_ms * (float)MIN(route->in_flight, STALLED_MAX);
+	float backlog;
+
+	if (!pace_is_compute_bound(route) || ticket->class == SCHEDULE_URGENT)
+		return 0;
+	/* Forgoing a batch also delays the requests behind this one. */
+	backlog = others_queued(ticket, model) / (float)MAX(1, model->loaded);
+	if (generation_ms(route) * (1 + BATCH_SAVING * backlog) >= stall_ms)
+		return 0;
+	if (queue_longest_ms(&model->queue, now_ms) > allowed_ms / WAIT_DIVISOR)
+		return 0;
+	if (route->silence.owed > 0)
+		start_ms = route->prompts.end_ms;
+	return start_ms + (int64_t)stall_ms;
+}
+
+float
+pace_wait_ms(const struct ticket *ticket, const struct sched_route *route,
+    float own_ms, int64_t now_ms)
+{
+	float left_ms = (float)(route->prompts.end_ms - now_ms);
+	float wait_ms = MAX(0, left_ms);
+
+	if (!pace_is_compute_bound(route) || !is_paced(ticket, route))
+		return wait_ms;
+	/* An overdue prompt probably needs as long again. */
+	if (route->silence.owed > 0 && left_ms < 0)
+		wait_ms = -left_ms;
+	/*
+	 * Count the delay to the other queued requests.  Otherwise all of them
+	 * would wait for the fastest server while the slower ones are idle.
+	 */
+	if (ticket->cache.affinity_backend != route->id &&
+	    drain_deadline_ms(ticket, route, own_ms, now_ms) > now_ms)
+		wait_ms += others_queued(ticket, route->model) *
+		    (own_ms + generation_ms(route));
+	return wait_ms;
+}
 
 bool
 pace_holds(const struct ticket *ticket, struct route_search *search,
     int64_t now_ms)
 {
 	const struct sched_route *route = search->route;
-	/* A request must not time out while a slot is free. */
-	int64_t until_ms = MIN(route->prompts.end_ms - LEAD_MS,
-	    (ticket->wait.queued_ms + ticket->wait.due_ms) / 2);
+	int64_t until_ms;
 
-	/* A non-streaming response does not show when its prompt is done. */
-	if (route->pace.requests_left == 0 || until_ms <= now_ms ||
-	    ticket->non_streaming || route->silence.whole > 0 ||
-	    ticket_is_pinned(ticket) ||
-	    route->model->rule->policy != SCHEDULE_AUTO)
+	if (!is_paced(ticket, route))
+		return false;
+	until_ms = drain_deadline_ms(ticket, route, search->prompt_ms, now_ms);
+	until_ms = MAX(until_ms, route->prompts.end_ms - LEAD_MS);
+	/* A request must not time out while a slot is free. */
+	until_ms = MIN(until_ms,
+	    (ticket->wait.queued_ms + ticket->wait.due_ms) / 2);
+	if (until_ms <= now_ms)
 		return false;
 	search->later_ms = MIN(until_ms, search->later_ms);
 	return true;
+}
+
+/*
+ * Running requests one at a time shortens them, which must not make a brief
+ * burst look like overload.  While the queued requests would fit in the slots,
+ * use the duration that they would have there.
+ */
+int64_t
+pace_duration_ms(const struct sched_model *model)
+{
+	uint32_t running = MAX(1, model_in_flight(model));
+
+	if (!model->compute_bound || running >= model->limit ||
+	    model->queue.count > model->limit)
+		return (int64_t)model->mean_ms;
+	return (int64_t)model->mean_ms * model->limit / running;
 }
 
 void
@@ -41,6 +156,7 @@ pace_given(struct ticket *ticket, int64_t now_ms)
 	struct sched_route *route = ticket->route;
 
 	ticket->attempt.overlaps = route->prompts.end_ms - LEAD_MS > now_ms;
+	route->model->compute_bound = pace_is_compute_bound(route);
 	if (route->pace.requests_left > 0)
 		route->pace.requests_left--;
 }
@@ -59,4 +175,48 @@ pace_began(const struct ticket *ticket, int64_t now_ms)
 	else if (route->pace.first_ms > 0 &&
 	    ms > DELAYED * route->pace.first_ms)
 		route->pace.requests_left = PACED_REQUESTS;
+}
+
+/* Return whether the server's own timing shows that it is compute-bound. */
+static bool
+reports_slow_prompts(const struct ticket *ticket, float token_ms)
+{
+	float tokens = ticket->report.prompt_speed * token_ms / 1000;
+
+	return tokens > 0 && tokens < COMPUTE_BOUND_TOKENS;
+}
+
+/* Other requests can only slow a stream down, so trust its faster samples. */
+static void
+learn_token_time(struct route_pace *pace, float ms, bool alone)
+{
+	if (pace->token_ms == 0)
+		pace->token_ms = ms;
+	else if (alone)
+		pace->token_ms = (pace->token_ms + ms) / 2;
+	else
+		pace->token_ms = MIN(ms, SHARED_GROWTH * pace->token_ms);
+}
+
+void
+pace_ended(const struct ticket *ticket, unsigned int tokens, bool alone,
+    int64_t now_ms)
+{
+	struct sched_route *route = ticket->route;
+	struct route_pace *pace = &route->pace;
+	float ms;
+
+	if (tokens < 2 || !ticket->attempt.began || ticket->non_streaming ||
+	    route->replica.cloud || route->abroad)
+		return;
+	ms = (float)(now_ms - ticket->attempt.began_ms) / (float)(tokens - 1);
+	/* Tokens that arrive in a burst do not show the server's speed. */
+	if (ms < 1)
+		return;
+	learn_token_time(pace, ms, alone);
+	/* Do not wait for a burst to show that prompts collide. */
+	if (!pace->reported && reports_slow_prompts(ticket, ms)) {
+		pace->reported = true;
+		pace->requests_left = PACED_REQUESTS;
+	}
 }

@@ -19,6 +19,7 @@
 #define SLOW_MS		200
 #define STALL_FACTOR	10
 #define STALE_MS	30000	/* age at which a measurement is in doubt */
+#define STALE_REQUESTS	10	/* the same, in durations of a request */
 #define STALE_DECAY	0.25f
 #define DECAY		0.95f	/* of earlier samples */
 
@@ -98,12 +99,16 @@ prompt_assumed_ms(const struct sched_route *route, int64_t now_ms)
 {
 	float own_ms = prompt_token_ms(route, false);
 	float other_ms = route->model->prompt_token_ms;
+	int64_t age_ms = now_ms - route->prompts.sampled_ms;
 
 	if (own_ms == 0)
 		return other_ms;
+	/* The slower a server is, the more it costs to test its speed again. */
+	if (pace_is_compute_bound(route) &&
+	    (float)age_ms <= STALE_REQUESTS * route->stats.mean_ms)
+		return own_ms;
 	/* A route that was slow once must get requests to show otherwise. */
-	return now_ms - route->prompts.sampled_ms > STALE_MS ?
-	    MIN(own_ms, other_ms) : own_ms;
+	return age_ms > STALE_MS ? MIN(own_ms, other_ms) : own_ms;
 }
 
 float

@@ -398,12 +398,12 @@ predict_prompts(struct scan *scan)
 	struct candidate *one;
 
 	for (one = scan->choices; one < scan->choices + scan->count; one++) {
-		one->wait_ms = (float)MAX(0, one->route->prompts.end_ms -
-		    scan->now_ms);
 		one->token_ms = prompt_assumed_ms(one->route, scan->now_ms);
 		one->prompt_ms = prompt_ms(scan->ticket, one->route,
 		    prompt_cached(scan->schedule, scan->ticket, one->route),
 		    scan->now_ms);
+		one->wait_ms = pace_wait_ms(scan->ticket, one->route,
+		    one->prompt_ms, scan->now_ms);
 	}
 }
 
@@ -469,6 +469,7 @@ route_search_run(struct schedule *schedule, const struct sched_model *model,
 	chosen = balance_choose(scan.choices, scan.count, &balance,
 	    &search.reason);
 	search.route = scan.choices[chosen].route;
+	search.prompt_ms = scan.choices[chosen].prompt_ms;
 	return search;
 }
 

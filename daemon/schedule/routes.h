@@ -112,6 +112,8 @@ struct sched_model {
 	int64_t		swept_ms;	/* last vain search for hung requests */
 	/* Share of recent chat turns that followed one on another router. */
 	float		roaming;
+	/* The last request went to a compute-bound route; see pace.c. */
+	bool		compute_bound;
 	/* The sleeping backend that queued requests need, or NULL. */
 	const struct backend *sleeper;
 	/* Kinds of backends that have no free slot until wake_ms. */
@@ -188,7 +190,11 @@ struct route_prompts {
 struct route_pace {
 	/* Mean time to the first token if no other prompt is ahead. */
 	float		first_ms;
+	/* Time per output token of a stream that runs alone, or 0. */
+	float		token_ms;
 	uint16_t	requests_left;	/* until pacing ends */
+	/* The server's own timing has started the pacing once. */
+	bool		reported;
 };
 
 struct route_stats {

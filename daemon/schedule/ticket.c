@@ -250,7 +250,7 @@ serve_or_wait(struct schedule *schedule, struct sched_model *model,
 	/* A queue also grows without overload while the model is loading. */
 	if (model->mean_ms > 0 && model->loaded > 0)
 		queue_watch(&model->queue, model_in_flight(model),
-		    (int64_t)model->mean_ms, now_ms);
+		    pace_duration_ms(model), now_ms);
 	/*
 	 * Some requests will time out, so switch to LIFO order, which lets the
 	 * newer ones succeed.

@@ -91,7 +91,7 @@ shed_passed(const struct schedule *schedule, const struct ticket *started,
 	    now_ms - route->backend->loaded_ms < queue_ms)
 		return;
 	queue_shed(&model->queue, started,
-	    MAX((int64_t)model->mean_ms, queue_ms / SHED_DIVISOR), now_ms);
+	    MAX(pace_duration_ms(model), queue_ms / SHED_DIVISOR), now_ms);
 }
 
 /* Dequeue a ticket that starts or is refused, if any. */

@@ -16,3 +16,5 @@ set_tests_properties(replay-trace PROPERTIES TIMEOUT 60 LABELS process)
 drover_bench(replay-virtual SOURCES virtual.c virtual_main.c
 	LIBS replay-scene drover-router-protocol)
 drover_bench(replay-chats SOURCES chats.c LIBS replay-scene drover-schedule)
+drover_bench(replay-cpu SOURCES cpu.c virtual.c
+	LIBS replay-scene drover-router-protocol)

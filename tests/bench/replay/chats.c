@@ -123,6 +123,9 @@ on_token(struct engine_job *job, double now_ms)
 			    (int64_t)now_ms);
 		return;
 	}
+	chat->ticket.report.prompt_speed = (float)(1000 /
+	    sim->hardware->prompt_token_ms *
+	    (chat->server == 0 ? 1 : sim->load->second_speed));
 	chat->ticket.report.prompt_counted = chat->ticket.prompt_tokens;
 	ticket_end(chat->router, &chat->ticket, TICKET_DONE, false, job->made,
 	    (int64_t)now_ms);

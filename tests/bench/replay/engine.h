@@ -31,6 +31,8 @@ struct engine_spec {
 	unsigned int	cache_blocks;
 	/* As in llama-server, each slot must read a shared prefix once. */
 	bool		slot_caches;
+	/* The response states how fast the prompt was processed. */
+	bool		reports_speed;
 };
 
 /* A request on a server.  The caller sets the first four members. */

@@ -59,6 +59,8 @@ struct replay {
 	size_t			 count;
 	double			 first_target_ms;
 	double			 fails_ms;	/* or INFINITY */
+	/* The queue timeout of a simulated peer, or 0 for none. */
+	double			 peer_queue_ms;
 };
 
 struct score {

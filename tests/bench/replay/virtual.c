@@ -27,6 +27,7 @@ struct cluster {
 	struct replay		*replay;
 	enum virtual_proxy	 proxy;
 	unsigned int		 maxconn;
+	unsigned int		 servers;
 	struct schedule		*schedule;
 	struct engine		 engines[SCENE_SERVERS];
 	unsigned int		 open[SCENE_SERVERS];
@@ -129,6 +130,7 @@ on_token(struct engine_job *job, double now_ms)
 {
 	struct flight *flight = job->context;
 	struct cluster *cluster = flight->cluster;
+	const struct engine_spec *spec = &cluster->engines[flight->server].spec;
 
 	flight->ticket.report.stream_events = job->made;
 	if (job->made == 1) {
@@ -142,6 +144,9 @@ on_token(struct engine_job *job, double now_ms)
 		return;
 	flight->arrival->last_ms = now_ms;
 	flight->ticket.report.prompt_counted = job->request->prompt_tokens;
+	if (spec->reports_speed)
+		flight->ticket.report.prompt_speed =
+		    (float)(1000 / spec->prompt_token_ms);
 	end_attempt(flight, TICKET_DONE);
 }
 
@@ -162,8 +167,16 @@ balance(struct cluster *cluster, const struct arrival *arrival)
 		cost = cluster->proxy == VIRTUAL_HASH ?
 		    (double)hash_mix(hash_mix(key + 1) + (uint64_t)server) :
 		    cluster->open[server];
+		if (scene->speeds[server] == 0)
+			continue;
+		if (cluster->proxy == VIRTUAL_INFORMED) {
+			if (scene->models > 1 &&
+			    (server == 0) != (arrival->model == 0))
+				continue;
+			cost = (cost + 1) / scene->speeds[server];
+		}
 		if ((server == 0 && cluster->failed) || cost >= least ||
-		    (cluster->proxy == VIRTUAL_MAXCONN &&
+		    (cluster->maxconn > 0 &&
 		    cluster->open[server] >= cluster->maxconn))
 			continue;
 		least = cost;
@@ -188,9 +201,16 @@ serve_waiting(struct cluster *cluster)
 	for (; flight < cluster->flights + cluster->next; flight++) {
 		if (flight->ended || flight->server >= 0)
 			continue;
-		if ((server = balance(cluster, flight->arrival)) < 0)
+		if (cluster->replay->peer_queue_ms > 0 && cluster->now_ms >
+		    flight->arrival->at_ms + cluster->replay->peer_queue_ms) {
+			flight->ended = true;
+			continue;
+		}
+		server = balance(cluster, flight->arrival);
+		if (server >= 0)
+			send_to(flight, server);
+		else if (cluster->proxy != VIRTUAL_INFORMED)
 			return;
-		send_to(flight, server);
 	}
 }
 
@@ -232,7 +252,7 @@ publish_table(struct cluster *cluster)
 	unsigned int i, model;
 	size_t count = 0;
 
-	for (i = 0; i < SCENE_SERVERS; i++) {
+	for (i = 0; i < cluster->servers; i++) {
 		engine = &cluster->engines[i];
 		backends[i] = (struct schedule_backend){
 			.node = "here", .name = { (char)('0' + i) },
@@ -255,8 +275,8 @@ publish_table(struct cluster *cluster)
 			stpcpy(models[count++].name, cluster->models[model]);
 		}
 	}
-	if (schedule_table(cluster->schedule, backends, SCENE_SERVERS, models,
-	    count, clock_of(cluster)) != 0)
+	if (schedule_table(cluster->schedule, backends, cluster->servers,
+	    models, count, clock_of(cluster)) != 0)
 		errx(EX_OSERR, "out of memory");
 }
 
@@ -354,8 +374,10 @@ virtual_run(struct replay *replay, const struct request_fields *fields,
 	for (i = 0; i < ENGINE_MODELS_MAX; i++)
 		snprintf(cluster.models[i], sizeof(cluster.models[i]), "m%u",
 		    i);
-	for (i = 0; i < SCENE_SERVERS; i++)
+	for (i = 0; i < SCENE_SERVERS; i++) {
 		replay_engine(replay, i, &cluster.engines[i], on_token);
+		cluster.servers += replay->scene->speeds[i] > 0;
+	}
 	if (proxy == VIRTUAL_DROVER &&
 	    schedule_make(&cluster.schedule, &options, 1) != 0)
 		errx(EX_OSERR, "out of memory");

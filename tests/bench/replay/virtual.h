@@ -14,6 +14,8 @@ enum virtual_proxy {
 	VIRTUAL_LEAST_CONN,
 	VIRTUAL_HASH,		/* of the conversation, or of the model */
 	VIRTUAL_MAXCONN,	/* least connections, limited, with a queue */
+	/* The same, with true weights and a server for the popular model. */
+	VIRTUAL_INFORMED,
 	VIRTUAL_PROXIES
 };
 
@@ -23,8 +25,8 @@ enum virtual_proxy {
  */
 struct request_fields *virtual_parse(const struct trace *trace);
 /*
- * Only VIRTUAL_DROVER needs the fields.  maxconn is the limit of each server
- * with VIRTUAL_MAXCONN.
+ * Only VIRTUAL_DROVER needs the fields.  maxconn is the limit of each server,
+ * or 0 for none.  The scene's last servers are absent if their speed is 0.
  */
 struct score virtual_run(struct replay *replay,
 	    const struct request_fields *fields, enum virtual_proxy proxy,

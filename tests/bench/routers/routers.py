@@ -43,7 +43,7 @@ def control(run, port, *arguments):
         stderr=run.log, text=True)
 
 
-def start_drover(run, scene, port, program="droverd"):
+def start_drover(run, scene, port, program="droverd", queue_time="30s"):
     """Configure only addresses.  In a cluster, each server has its node."""
     first = ENTRY_PORT + 1
     clustered = scene.routers > 1
@@ -54,6 +54,7 @@ def start_drover(run, scene, port, program="droverd"):
         "backend": {"discover": False},
         "backends": [{"name": "b" + url[-1], "url": url} for url in urls],
         "router": {"listen": f"127.0.0.1:{port}",
+                   "queue_time": queue_time,
                    "peers": f"127.0.0.1:{port + 200}"}}))
     options = ["-s", run.work / f"state{port}", "-f", config]
     if port > first:
