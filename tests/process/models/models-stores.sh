@@ -94,11 +94,11 @@ grep -q 'waiting for Ollama to restart' "$work/pull.log" ||
 [ "$(grep -c 'msg="downloading' "$work/server.log")" -le 1 ] ||
     fail 'the small files were pulled instead of uploaded'
 
-await 60 'the energy to be reported' has n2 usage '.usage | any(.model ==
+# Only n1 has the price, and n2 uses its own once it is a Raft member.
+await 60 'the energy to be reported' has n1 usage '.usage | any(.model ==
     "shared" and .requests == 1 and .estimated_wh > 0 and
     (.estimated_cost / .estimated_wh * 100 | round) == 32)'
-# The core of n2 may be restarting to become a Raft member.
 await 30 'the table to show the energy' \
-    output_has 'est. Wh  *est. cost' ctl n2 usage
+    output_has 'est. Wh  *est. cost' ctl n1 usage
 await 30 'the CSV to show the energy' output_has \
-    '"shared",.*,[0-9]*[.][0-9]*,[0-9]*[.][0-9]*,' ctl n2 usage --csv
+    '"shared",.*,[0-9]*[.][0-9]*,[0-9]*[.][0-9]*,' ctl n1 usage --csv
