@@ -107,9 +107,6 @@ swap_given(struct sched_route *route, int64_t now_ms)
 	if (route->loaded || route->memory.pending || route->replica.cloud ||
 	    route->memory.bytes == 0 || route->model->count == 1)
 		return;
-	/* Start with the limit that the server's other models have learned. */
-	if (route->backend->most > limit_of_server(&route->limits))
-		limit_known(&route->limits, route->backend->most);
 	route->memory.pending = true;
 	route->backend->loading++;
 	route->backend->loaded_ms = now_ms;
