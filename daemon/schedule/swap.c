@@ -18,6 +18,8 @@
 #define URGENCY		8
 /* The share of the queue time after which a busy model may be evicted. */
 #define FORCE_AFTER	0.67f
+/* The same for a load that only might evict a busy model. */
+#define RISK_AFTER	0.1f
 /* The cost of each request on a backend without an idle model. */
 #define BUSY_LOSS	1e6f
 
@@ -193,7 +195,7 @@ possible_loss(const struct sched_route *route, int64_t now_ms)
 /*
  * Only a load shows whether a backend can hold more than it ever has.  Remove
  * the candidates on which that test could cost much more than on another.  If
- * a swap is possible instead, remove all whose models are busy.
+ * a swap is possible now or soon, remove all whose models are busy.
  */
 static size_t
 drop_risky(struct candidate *candidates, size_t count, bool can_swap,
@@ -226,7 +228,7 @@ swap_choose(struct candidate *candidates, size_t count, bool first,
 	float loss, least = INFINITY, gain = demand_for(route->model,
 	    route->model->loaded + 1, now_ms) *
 	    (first ? 1 + URGENCY * waited : 1.0f / MARGIN);
-	bool forced = first && waited >= FORCE_AFTER, worthwhile;
+	bool forced = first && waited >= FORCE_AFTER, worthwhile, can_swap;
 	size_t i, kept = 0;
 
 	/* A swap that is under way will leave an idle model soon. */
@@ -251,8 +253,9 @@ swap_choose(struct candidate *candidates, size_t count, bool first,
 		best = candidates[i];
 		best.fits = !first;
 	}
+	can_swap = best.route != NULL || (kept < count && waited < RISK_AFTER);
 	if (first)
-		kept = drop_risky(candidates, kept, best.route != NULL, now_ms);
+		kept = drop_risky(candidates, kept, can_swap, now_ms);
 	if (best.route != NULL)
 		candidates[kept++] = best;
 	return kept;

@@ -190,7 +190,35 @@ first_load_spares_popular_model(void)
 	}
 }
 
+/* Both backends are busy, and only "b" is known to be full. */
+static void
+load_beside_busy_model_waits_briefly(void)
+{
+	struct ticket one, two, rare;
+	int idle;
+
+	for (idle = 0; idle < 2; idle++) {
+		make(0);
+		bed.backends[0].memory_free = 1e11;
+		bed_take(&bed);
+		(void)ask(&one, 0);
+		(void)ask(&two, 1);
+		(void)ask(&rare, 2);
+		if (idle)
+			end(&two);
+		CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule,
+		    bed.now_ms += idle ? 100 : 3100), &rare);
+		CU_ASSERT_EQUAL(rare.result.backend[0], idle ? 'b' : 'a');
+		end(&one);
+		end(&two);
+		end(&rare);
+		bed_free(&bed);
+	}
+}
+
 static const struct suite_test tests[] = {
+	{ "a load beside a busy model waits briefly",
+	    load_beside_busy_model_waits_briefly },
 	{ "the first load spares the popular model",
 	    first_load_spares_popular_model },
 	{ "the least popular model is evicted",
