@@ -76,7 +76,7 @@ describe_failure(char text[DELAY_TEXT_BYTES],
 	    explained ? row->why : "",
 	    explained && str_has_suffix(row->why, ".") ? "" : ".");
 	if (has_delay(row) && (row->cause != DROVER_DELAY_QUEUE ||
-	    outcome != DROVER_REQUEST_OUTCOME_UNRECORDED))
+	    row->outcome != DROVER_REQUEST_OUTCOME_UNRECORDED))
 		append_delay(text, "  ", row);
 }
 

@@ -178,8 +178,11 @@ on_value_complete(llhttp_t *parser)
 	if (is_name(name, length, "location", 8))
 		store_value(response, response->location,
 		    sizeof(response->location));
-	if (is_name(name, length, "drover-busy", 11))
+	if (is_name(name, length, "drover-busy", 11)) {
 		response->busy = true;
+		response->no_backend = is_name(value,
+		    response->lines.length - response->value, "down", 4);
+	}
 	if (is_connection(name, length) &&
 	    names_headers(value, response->lines.length - response->value))
 		response->names = true;
@@ -209,6 +212,7 @@ on_headers_complete(llhttp_t *parser)
 		.length = (parser->flags & F_CONTENT_LENGTH) != 0 ?
 		    (int64_t)parser->content_length : -1,
 		.busy = response->busy,
+		.no_backend = response->no_backend,
 	};
 
 	if (is_interim(parser)) {

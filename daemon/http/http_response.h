@@ -27,6 +27,7 @@ struct http_response_head {
 	size_t		 lines_bytes;
 	int64_t		 length;	/* body length, or -1 */
 	bool		 busy;		/* a peer has no free slot */
+	bool		 no_backend;	/* because its backend is down */
 };
 
 struct http_response_events {
@@ -42,7 +43,7 @@ struct http_response {
 	size_t			 received;	/* bytes since the last reset */
 	int			 status;	/* 0 until the head has ended */
 	int			 error;
-	bool			 busy;
+	bool			 busy, no_backend;
 	bool			 names;		/* Connection lists headers */
 	bool			 complete;
 	bool			 keep;		/* the connection is reusable */

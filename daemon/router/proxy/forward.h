@@ -77,6 +77,7 @@ struct forward {
 	bool		 ended;
 	bool		 is_hedge;
 	bool		 busy;
+	bool		 no_backend;	/* the peer's backend is down */
 	bool		 framed; /* the stream is NDJSON or SSE */
 	bool		 json;
 	bool		 cannot_resume;

@@ -171,7 +171,9 @@ refuse_request(struct forward *forward)
 		return PHASE_DONE;
 	}
 	if (request->caller.peer)
-		response_add_header(request, "Drover-Busy", "1");
+		response_add_header(request, "Drover-Busy",
+		    ticket->result.outcome ==
+		    DROVER_REQUEST_OUTCOME_NO_BACKEND ? "down" : "1");
 	if (ticket->result.why[0] == '\0')
 		response_fail(request, 503, DROVER_REQUEST_OUTCOME_NO_BACKEND,
 		    "no backend is responding");

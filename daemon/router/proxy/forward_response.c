@@ -21,6 +21,7 @@
 #include "router/proxy/forward.h"
 #include "router/translate/translator.h"
 #include "router/upstream/upstream.h"
+#include "text/legacy_text.h"
 
 #define CACHE_LINE_BYTES	64
 
@@ -101,6 +102,7 @@ on_head(void *context, const struct http_response_head *head)
 	forward->status = head->status;
 	forward->length = head->length;
 	forward->busy = head->busy || head->status == 429;
+	forward->no_backend = head->no_backend;
 	forward->key_rejected = (head->status == 401 || head->status == 403) &&
 	    forward_sends_key(forward);
 	forward->is_error = forward->busy || forward->key_rejected ||
@@ -439,6 +441,19 @@ parse_usage(struct forward *forward)
 		    token_repeat_in_tail(forward->tail, forward->tail_bytes);
 }
 
+static enum drover_request_outcome
+get_request_outcome(const struct forward *forward, const char *message)
+{
+	/* A 503 with Drover-Busy comes from another router, not a backend. */
+	if (!forward->busy || forward->status != 503)
+		return DROVER_REQUEST_OUTCOME_BACKEND_ERROR;
+	if (forward->no_backend)
+		return DROVER_REQUEST_OUTCOME_NO_BACKEND;
+	/* A router before 0.7.0 gives the reason only in its message. */
+	return legacy_request_outcome(DROVER_REQUEST_OUTCOME_UNRECORDED,
+	    message, forward->status);
+}
+
 /* Record the backend's error message as the reason in the request log. */
 static void
 record_error(struct forward *forward)
@@ -456,7 +471,7 @@ record_error(struct forward *forward)
 	snprintf(ticket->result.why, sizeof(ticket->result.why),
 	    "%.24s on %.24s: %s", ticket->result.backend, ticket->result.node,
 	    message);
-	ticket->result.outcome = DROVER_REQUEST_OUTCOME_BACKEND_ERROR;
+	ticket->result.outcome = get_request_outcome(forward, message);
 }
 
 void

@@ -84,6 +84,11 @@ crashed_backend_is_not_a_lack_of_slots(void)
 	    "\"duration\":1100,\"cause\":\"retry\",\"why\":\"loaded, 1 of 2 "
 	    "slots free, after another backend failed\"}]}");
 	CU_ASSERT_PTR_NULL(strstr(text, "The request failed"));
+	/* An older node relays the refusal of another, without an outcome. */
+	text = printed(list_request, "{\"requests\":[{\"state\":\"failed\","
+	    "\"status\":503,\"cause\":\"queue\",\"why\":\"ollama on n2: "
+	    "no backend that has the model is in service\"}]}");
+	CU_ASSERT_PTR_NULL(strstr(text, "slot"));
 }
 
 static void

@@ -13,7 +13,7 @@ struct heard {
 	char	type[64];
 	char	lines[256];
 	char	body[256];
-	bool	busy;
+	bool	busy, no_backend;
 };
 
 static void
@@ -24,6 +24,7 @@ on_head(void *context, const struct http_response_head *head)
 	heard->status = head->status;
 	heard->length = (long)head->length;
 	heard->busy = head->busy;
+	heard->no_backend = head->no_backend;
 	snprintf(heard->type, sizeof(heard->type), "%s", head->type);
 	snprintf(heard->lines, sizeof(heard->lines), "%.*s",
 	    (int)head->lines_bytes, head->lines_bytes > 0 ? head->lines : "");
@@ -69,7 +70,7 @@ responses_parsed_in_pieces(void)
 {
 	static const char text[] = "HTTP/1.1 100 Continue\r\n\r\n"
 	    "HTTP/1.1 200 OK\r\nContent-Type: application/x-ndjson\r\n"
-	    "X-A: b\r\nConnection: keep-alive\r\nDrover-Busy: 1\r\n"
+	    "X-A: b\r\nConnection: keep-alive\r\nDrover-Busy: down\r\n"
 	    "Transfer-Encoding: chunked\r\n\r\n"
 	    "3\r\nabc\r\n4\r\ndefg\r\n0\r\n\r\n";
 	struct heard heard;
@@ -79,7 +80,7 @@ responses_parsed_in_pieces(void)
 		CU_ASSERT_EQUAL(hear(text, piece, false, &heard), 2);
 		CU_ASSERT_EQUAL(heard.status, 200);
 		CU_ASSERT_EQUAL(heard.length, -1);
-		CU_ASSERT(heard.busy);
+		CU_ASSERT(heard.busy && heard.no_backend);
 		CU_ASSERT_STRING_EQUAL(heard.type, "application/x-ndjson");
 		CU_ASSERT_STRING_EQUAL(heard.lines, "Content-Type: "
 		    "application/x-ndjson\r\nX-A: b\r\n");
