@@ -27,6 +27,9 @@ const struct graph_window graph_windows[] = {
 };
 const int graph_window_count = ARRAY_SIZE(graph_windows);
 
+/* A counter is plotted as a rate. */
+#undef DROVER_SINCE
+#define DROVER_SINCE(text)
 static const struct graph_metric of_node[] = {
 #define METRIC(name, unit, semantics, key, title, help)			\
 	{ #name, title, help, UNIT_##unit,				\
@@ -128,24 +131,18 @@ step_metric(const char *object, const char *metric, int step)
 	return &table[at];
 }
 
-/*
- * Describe a curve with its metric's help text. A counter is plotted as a rate,
- * so phrases such as "since boot" are removed.
- */
+/* Describe a curve with the first clause of its metric's help text. */
 static void
 describe_curve(const struct graph_curve *curve, char *text, size_t size)
 {
 	const struct graph_metric *metric =
 	    graph_metric_find(curve->object, curve->metric);
-	const char *help = find_clause(curve->object, metric->help), *end;
+	const char *help = find_clause(curve->object, metric->help);
 	enum unit unit = graph_unit(curve);
 
 	if (help == NULL)
 		help = metric->title;
-	if (!metric->counter || ((end = strstr(help, " since ")) == NULL &&
-	    (end = strstr(help, " over the ")) == NULL))
-		end = help + strcspn(help, ";");
-	snprintf(text, size, "%.*s%s", (int)(end - help), help,
+	snprintf(text, size, "%.*s%s", (int)strcspn(help, ";"), help,
 	    unit != UNIT_per_s && unit != UNIT_bytes_per_s ? "" :
 	    strchr(help, ',') != NULL ? " (per second)" : " per second");
 }
