@@ -60,7 +60,6 @@ detection_sample(void *state)
 		faults_set_level(core->faults,
 		    model_meta(model)->feature_level);
 	find_wanted_replicas(detection);
-	faults_read_round_trips(core->faults, CORE_TABLE(core, MEMBER));
 }
 
 static void

@@ -48,7 +48,7 @@ static const double lasts_s[] = { 45, 240 };
 static const double points_a_horizon[FEATURES_SCALES] = { 90, 36, 12 };
 
 enum { READING_GAUGE, READING_TIME, READING_COUNTER };
-enum { FROM_OWN, FROM_NODE, FROM_LINKS };
+enum { FROM_OWN, FROM_NODE };
 
 enum {
 #define SIGNAL(CLASS, name, ...)	SIGNAL_##CLASS##_##name,
@@ -184,8 +184,6 @@ read_signal(const struct signal_rule *rule, const struct features_row *row)
 	const double *values = rule->from == FROM_OWN ? row->own : row->node;
 	double value, also;
 
-	if (rule->from == FROM_LINKS)
-		return sane(row->round_trip_ms);
 	if (values == NULL)
 		return NAN;
 	value = sane(values[rule->metric]);
@@ -350,14 +348,6 @@ verdict_of_limit(double value, double limit)
 }
 
 static enum verdict
-verdict_of_flag(double value, bool bad)
-{
-	if (isnan(value))
-		return VERDICT_UNKNOWN;
-	return (value != 0) == bad ? VERDICT_BAD : VERDICT_GOOD;
-}
-
-static enum verdict
 verdict_of_answers(const struct features *features,
     const struct features_row *row)
 {
@@ -399,10 +389,11 @@ verdict_of(const struct features *features, const struct features_row *row,
 	case FAILURE_LIMIT:
 	case FAILURE_HEAT:
 		return verdict_of_limit(read_signal(first, row), rule->limit);
-	case FAILURE_LOST:
-		return verdict_of_flag(row->own[DETECT_DEVICE_lost], true);
 	case FAILURE_CARRIER:
-		return verdict_of_flag(row->own[DETECT_DEVICE_carrier], false);
+		if (isnan(row->own[DETECT_DEVICE_carrier]))
+			return VERDICT_UNKNOWN;
+		return row->own[DETECT_DEVICE_carrier] == 0 ? VERDICT_BAD :
+		    VERDICT_GOOD;
 	case FAILURE_SLOW:
 		return verdict_of_answers(features, row);
 	default:
@@ -433,14 +424,8 @@ features_step(struct features *features, const struct features_row *row)
 
 	if (features->seen && passed_ms <= 0)
 		return FEATURES_NOTHING;
-	if (features->seen && passed_ms > features->gap_ms) {
+	if (features->seen && passed_ms > features->gap_ms)
 		event = FEATURES_GAP;
-		if (predictors[features->predictor].failure ==
-		    FAILURE_SILENCE) {
-			event = FEATURES_FAILURE;
-			features->failed.since_ms = features->row_ms;
-		}
-	}
 	if (!features->seen || event != FEATURES_NOTHING) {
 		reset_tick(features, row->at_ms);
 		passed_ms = 0;
@@ -577,7 +562,7 @@ level_feature(const struct feature_rule *rule, const struct features_level *one,
 	case SHAPE_ALONE:
 		return isnan(other->usual) ? log_over(mean, one->usual) : 0;
 	default:
-		return within(fmax(mean, one->mean[rule->scale + 1]) / 100, 1);
+		return 0;
 	}
 }
 
@@ -615,7 +600,6 @@ features_get(const struct features *features, float x[FEATURES_MAX])
 	for (i = 0; i < count; i++, rule++) {
 		x[i] = (float)feature(features, rule, first_signal);
 		sign |= rule->sign > 0 && x[i] >= rule->sign;
-		veto |= rule->sign < 0 && x[i] >= -rule->sign;
 	}
 	return sign && !veto;
 }

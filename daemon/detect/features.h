@@ -43,16 +43,14 @@ enum predictor_failure {
 	FAILURE_LIMIT,		/* the first signal is at the limit */
 	/* Like FAILURE_LIMIT, or the device is thermally throttled. */
 	FAILURE_HEAT,
-	FAILURE_LOST,		/* the driver has lost the GPU */
 	/* Requests are queued, and the first token is late or unknown. */
 	FAILURE_SLOW,
-	FAILURE_CARRIER,	/* the link is down */
-	FAILURE_SILENCE		/* no sample arrived within the gap timeout */
+	FAILURE_CARRIER		/* the link is down */
 };
 
 enum predictor_family {
 	FAMILY_LEVELS,		/* tracks gauges */
-	FAMILY_EVENTS		/* tracks errors and stalls */
+	FAMILY_EVENTS		/* tracks errors */
 };
 
 enum feature_shape {
@@ -91,9 +89,7 @@ enum feature_shape {
 	/* Share of time above the baseline; 0 if a second signal is known. */
 	SHAPE_INSTEAD,
 	/* Like SHAPE_ABOVE, but 0 if the feature's second signal is known. */
-	SHAPE_ALONE,
-	/* The higher of two means, as a fraction of 100 %. */
-	SHAPE_SHARE
+	SHAPE_ALONE
 };
 
 struct predictor_rule {
@@ -126,8 +122,6 @@ struct features_row {
 	int64_t		 at_ms;
 	const double	*own;		/* the object's metrics */
 	const double	*node;		/* its node's metrics, or NULL */
-	/* Round-trip time to the nearest other node. */
-	double		 round_trip_ms;
 };
 
 struct features_signal {

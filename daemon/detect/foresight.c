@@ -8,14 +8,27 @@
 #include "lib/hash.h"
 
 #define IMAGE_MAGIC	UINT32_C(0x6e726c64)
-#define IMAGE_VERSION	1
+#define IMAGE_VERSION	2
 #define INTERVAL_MS	30000
+
+/* Version 1 also had models of gpu.lost and node.down. */
+#define IMAGE_V1_WEIGHTS	UINT64_C(0xa97ee8611993978c)
+struct foresight_image_v1 {
+	uint32_t		magic;
+	uint32_t		version;
+	uint64_t		weights;
+	struct learner		disk_full, node_mem, gpu_mem, gpu_thermal;
+	struct learner		gpu_lost, backend_slow, net_flap, node_down;
+	struct learner_claim	node_down_claim;
+	uint64_t		check;
+};
+_Static_assert(sizeof(struct foresight_image_v1) <= FORESIGHT_IMAGE_BYTES_MAX &&
+    sizeof(struct foresight_image) <= FORESIGHT_IMAGE_BYTES_MAX, "too large");
 
 void
 foresight_init(struct foresight *foresight)
 {
 	*foresight = (struct foresight){ .weights = &learner_shipped,
-		.round_trip_ms = NAN,
 		.settings = { .trends = true, .levels = true, .events = true,
 		    .threshold = FORESIGHT_THRESHOLD,
 		    .interval_ms = INTERVAL_MS,
@@ -48,22 +61,6 @@ foresight_is_loading(const struct foresight *foresight, enum fault_class number,
 	    number == FAULT_PREDICTED_BACKEND_MEM);
 }
 
-bool
-foresight_has_last_words(const struct foresight *foresight)
-{
-	return foresight->learned.last_words.x[0] != 0;
-}
-
-void
-foresight_clean_stop(struct foresight *foresight)
-{
-	if (!foresight_has_last_words(foresight))
-		return;
-	memset(&foresight->learned.last_words, 0,
-	    sizeof(foresight->learned.last_words));
-	foresight->revision++;
-}
-
 static uint64_t
 hash_of(const void *bytes, size_t length)
 {
@@ -87,10 +84,31 @@ foresight_save(const struct foresight *foresight, struct foresight_image *image)
 	image->check = hash_of(image, offsetof(struct foresight_image, check));
 }
 
+/* This is valid only while the remaining models keep their shipped weights. */
+static int
+load_version_1(struct foresight *foresight, const void *bytes, size_t length)
+{
+	struct foresight_image_v1 image;
+
+	if (length != sizeof(image))
+		return -EBADMSG;
+	memcpy(&image, bytes, length);
+	if (image.check != hash_of(bytes,
+	    offsetof(struct foresight_image_v1, check)))
+		return -EBADMSG;
+	foresight->learned = (struct foresight_learned){ {
+		[PREDICTOR_DISK_FULL] = image.disk_full,
+		[PREDICTOR_NODE_MEM] = image.node_mem,
+		[PREDICTOR_GPU_MEM] = image.gpu_mem,
+		[PREDICTOR_GPU_THERMAL] = image.gpu_thermal,
+		[PREDICTOR_BACKEND_SLOW] = image.backend_slow,
+		[PREDICTOR_NET_FLAP] = image.net_flap } };
+	return 0;
+}
+
 int
 foresight_load(struct foresight *foresight, const void *bytes, size_t length)
 {
-	struct foresight_learned *learned = &foresight->learned;
 	struct foresight_image image = { 0 }, own;
 
 	foresight_save(foresight, &own);
@@ -98,16 +116,13 @@ foresight_load(struct foresight *foresight, const void *bytes, size_t length)
 	if (length < offsetof(struct foresight_image, learned) ||
 	    image.magic != own.magic)
 		return -EBADMSG;
+	if (image.version == 1 && image.weights == IMAGE_V1_WEIGHTS)
+		return load_version_1(foresight, bytes, length);
 	if (image.version != own.version || image.weights != own.weights)
 		return -ESTALE;
 	if (length != sizeof(image) || image.check != hash_of(bytes,
 	    offsetof(struct foresight_image, check)))
 		return -EBADMSG;
-	*learned = image.learned;
-	if (foresight_has_last_words(foresight))
-		learner_update(&learned->learner[PREDICTOR_NODE_DOWN],
-		    foresight->weights, PREDICTOR_NODE_DOWN,
-		    &learned->last_words, true);
-	foresight_clean_stop(foresight);
+	foresight->learned = image.learned;
 	return 0;
 }

@@ -35,11 +35,6 @@ struct foresight_settings {
 
 struct foresight_learned {
 	struct learner		learner[PREDICTORS];
-	/*
-	 * The active node.down prediction, or zeros.  If the node does fail,
-	 * the outcome can be recorded only after it restarts.
-	 */
-	struct learner_claim	last_words;
 };
 
 struct foresight {
@@ -52,9 +47,11 @@ struct foresight {
 	uint64_t			 revision;
 	/* Set by the caller for the following rows; see struct features_row. */
 	const double			*node;
-	double				 round_trip_ms;
 	int64_t				 loading_until_ms;
 };
+
+/* No version of the file is larger. */
+#define FORESIGHT_IMAGE_BYTES_MAX	1184
 
 /* The file format of the learned state, which is not portable. */
 struct foresight_image {
@@ -74,14 +71,11 @@ struct trend_rule foresight_trend(const struct foresight_settings *settings,
 /* Return true if loading a model explains the symptoms of a predicted class. */
 bool	foresight_is_loading(const struct foresight *foresight,
 	    enum fault_class number, int64_t at_ms);
-bool	foresight_has_last_words(const struct foresight *foresight);
-/* Drop the node.down prediction, because a clean stop is not a failure. */
-void	foresight_clean_stop(struct foresight *foresight);
 
 void	foresight_save(const struct foresight *foresight,
 	    struct foresight_image *image);
 /*
- * Load the learned state.  A saved node.down prediction is counted as a hit.
+ * Load the learned state.  Version 1 of the format is accepted too.
  * Returns 0, -EBADMSG if the data is corrupt, or -ESTALE if it was saved by
  * another version or with other weights.  On error, nothing is changed.
  */

@@ -14,8 +14,8 @@
 /*
  * Memory and disk usage grow in steps, such as when a model is loaded, and a
  * step initially looks like a leak.  A limit must therefore be predicted for
- * 1/LIMIT_DWELLS of the horizon.  So must the loss of a GPU, because stray
- * errors come in bursts.  Other failures leave no time for such a delay.
+ * 1/LIMIT_DWELLS of the horizon.  Other failures leave no time for such a
+ * delay.
  */
 #define LIMIT_DWELLS	30
 
@@ -163,8 +163,6 @@ predictor_clear(struct learned_predictor *predictor,
 	if (!stood)
 		return;
 	predictor->at_ms = at_ms;
-	if (rule_of(predictor)->failure == FAILURE_SILENCE)
-		foresight_clean_stop(foresight);
 	report_finding(predictor, foresight, FINDING_CLEAR, sink);
 }
 
@@ -257,8 +255,7 @@ evaluate_tick(struct learned_predictor *predictor, struct foresight *foresight,
     int64_t at_ms, const struct finding_sink *sink)
 {
 	const struct predictor_rule *rule = rule_of(predictor);
-	const struct dwell_times times = { rule->failure == FAILURE_LIMIT ||
-		rule->failure == FAILURE_LOST ?
+	const struct dwell_times times = { rule->failure == FAILURE_LIMIT ?
 		    rule->horizon_ms / LIMIT_DWELLS : 0,
 		fault_kind_find(rule->number)->clear_ms,
 		predictor->features.gap_ms + FEATURES_TICK_MS };
@@ -268,12 +265,6 @@ evaluate_tick(struct learned_predictor *predictor, struct foresight *foresight,
 	learn(predictor, foresight, at_ms - rule->horizon_ms, false);
 	verdict = predict(predictor, foresight, at_ms);
 	edge = dwell_step(&predictor->dwell, verdict, at_ms, &times);
-	if (rule->failure == FAILURE_SILENCE && edge > 0) {
-		foresight->learned.last_words = predictor->claim;
-		foresight->revision++;
-	} else if (rule->failure == FAILURE_SILENCE && edge < 0) {
-		foresight_clean_stop(foresight);
-	}
 	if (edge == 0 && (!predictor->dwell.active ||
 	    at_ms - predictor->reported_ms < foresight->settings.interval_ms))
 		return;
@@ -293,7 +284,6 @@ handle_failure(struct learned_predictor *predictor, struct foresight *foresight,
 	learn(predictor, foresight, at_ms, true);
 	/* Recognizing a slow backend requires a baseline. */
 	if (rule->failure != FAILURE_LIMIT &&
-	    rule->failure != FAILURE_SILENCE &&
 	    (rule->failure != FAILURE_SLOW ||
 	    has_history(predictor, foresight)))
 		report_finding(predictor, foresight, FINDING_REACHED, sink);
@@ -305,8 +295,7 @@ predictor_step(struct learned_predictor *predictor,
     struct foresight *foresight, const double *value, int64_t at_ms,
     const struct finding_sink *sink)
 {
-	const struct features_row row = { at_ms, value, foresight->node,
-		foresight->round_trip_ms };
+	const struct features_row row = { at_ms, value, foresight->node };
 	/* Track features even while disabled, so that history is ready. */
 	enum features_event event = features_step(&predictor->features, &row);
 

@@ -44,8 +44,7 @@ bool	predictor_is_on(const struct learned_predictor *predictor,
 /*
  * Process a row.  The caller must fill in the object, device and standing
  * fields of each finding.  FINDING_REACHED is not reported for FAILURE_LIMIT,
- * which the trend detector reports, or for a stopped node, which only other
- * nodes can observe.
+ * which the trend detector reports.
  */
 void	predictor_step(struct learned_predictor *predictor,
 	    struct foresight *foresight, const double *value, int64_t at_ms,

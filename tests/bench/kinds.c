@@ -274,7 +274,6 @@ sample_node(struct kinds_run *run, const struct llmsim_row *row)
 		    CANARY_OUTCOME_GOOD : CANARY_OUTCOME_FAILED;
 		backend->canary_ms = row->at_ms;
 	}
-	run->faults->foresight.round_trip_ms = llmsim_round_trip_ms(row);
 	faults_sample(run->faults, &sample, &seen);
 	backend->hang = NULL;
 }

@@ -55,9 +55,6 @@ static const struct {
 	{ "gpu_temp_c", GPU(temperature), READ_GAUGE, 1 },
 	{ "gpu_power_w", GPU(power), READ_GAUGE, 1 },
 	{ "gpu_clock_mhz", GPU(clock), READ_GAUGE, 1 },
-	{ "ecc_corr_rate", GPU(ecc_corrected), READ_RATE, 1 },
-	{ "pcie_replay", GPU(pcie_replays), READ_RATE, 1 },
-	{ "xid_count", GPU(xid_errors), READ_GAUGE, 1 },
 	{ "req_rate", BACKEND(requests), READ_GAUGE, 1 },
 	{ "queue_len", BACKEND(requests_deferred), READ_GAUGE, 1 },
 	{ "tokens_s", BACKEND(tokens), READ_GAUGE, 1 },
@@ -76,7 +73,6 @@ struct llmsim {
 	size_t			 room;
 	/* Column indexes in the file, or COLUMNS_MAX if missing. */
 	size_t			 column[MAPPED];
-	size_t			 round_trip;
 	size_t			 missed;
 	bool			 ollama;
 	double			 sum[MAPPED];
@@ -135,7 +131,6 @@ llmsim_open(struct llmsim **sim, const char *path)
 	}
 	for (i = 0; i < MAPPED; i++)
 		made->column[i] = column_of(field, count, mapped[i].column);
-	made->round_trip = column_of(field, count, "hb_rtt_ms");
 	made->missed = column_of(field, count, "hb_miss");
 	*sim = made;
 	return 0;
@@ -147,7 +142,7 @@ llmsim_limit_to_ollama(struct llmsim *sim)
 	size_t i;
 
 	sim->ollama = true;
-	sim->round_trip = sim->missed = COLUMNS_MAX;
+	sim->missed = COLUMNS_MAX;
 	for (i = 0; i < MAPPED; i++)
 		if (mapped[i].part == LLMSIM_BACKEND &&
 		    (mapped[i].metric == DETECT_BACKEND_kv_used ||
@@ -184,7 +179,6 @@ forget(double *value)
 static void
 derive_gpu(double *gpu, double *node)
 {
-	double xid_errors = gpu[DETECT_DEVICE_xid_errors];
 	bool lost = gpu[DETECT_DEVICE_clock] == 0 &&
 	    gpu[DETECT_DEVICE_power] == 0;
 
@@ -192,7 +186,6 @@ derive_gpu(double *gpu, double *node)
 		return;
 	if (lost)
 		forget(gpu);
-	gpu[DETECT_DEVICE_xid_errors] = xid_errors;
 	gpu[DETECT_DEVICE_lost] = lost;
 	node[DETECT_NODE_gpus] = !lost;
 	node[DETECT_NODE_gpu_busy] = gpu[DETECT_DEVICE_busy];
@@ -249,7 +242,6 @@ llmsim_next(struct llmsim *sim)
 	passed_s = row->runs ? (double)(at_ms - row->at_ms) / 1000 : 0;
 	row->at_ms = at_ms;
 	row->runs = false;
-	row->round_trip_ms = number(field, count, sim->round_trip);
 	row->beats_missed = number(field, count, sim->missed);
 	for (i = 0; i < LLMSIM_PARTS; i++)
 		forget(row->value[i]);
@@ -294,13 +286,6 @@ llmsim_subject(enum llmsim_part part)
 #undef DEVICE
 
 	return &subjects[part];
-}
-
-double
-llmsim_round_trip_ms(const struct llmsim_row *row)
-{
-	return row->value[LLMSIM_NIC][DETECT_DEVICE_carrier] == 0 ? NAN :
-	    row->round_trip_ms;
 }
 
 struct detect_row

@@ -35,7 +35,6 @@ struct llmsim_row {
 	 */
 	bool	runs;
 	/* The node's heartbeats, as another node sees them. */
-	double	round_trip_ms;
 	double	beats_missed;		/* since the previous row */
 	/* Indexed by the metrics of each scope.  The node has the most. */
 	double	value[LLMSIM_PARTS][DETECT_NODE_METRICS];
@@ -58,8 +57,6 @@ const struct llmsim_row *llmsim_next(struct llmsim *sim);
 void	llmsim_close(struct llmsim *sim);
 
 const struct detect_subject *llmsim_subject(enum llmsim_part part);
-/* Return the round-trip time that the node measures, or NaN without a link. */
-double	llmsim_round_trip_ms(const struct llmsim_row *row);
 /* Return the input of detect_step() for one part.  It points into row. */
 struct detect_row llmsim_detect_row(const struct llmsim_row *row,
 	    enum llmsim_part part);

@@ -56,7 +56,10 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
 head -n $((count + 1)) "$data/$set/manifest.csv" >manifest.csv
-cp "$data/$set/forecast.csv" "$data/$set/kinds.csv" .
+# The simulator's precursors of these two failures have no basis in real data.
+for file in forecast.csv kinds.csv; do
+	grep -vwE 'gpu_fail|node_death' "$data/$set/$file" >"$file"
+done
 mapfile -t files < <(sed '1d; s/,.*//' manifest.csv)
 if [ -d "$data/$set/FORECAST" ]; then
 	ln -s "$data/$set/FORECAST" .

@@ -120,8 +120,6 @@ make_gpu(struct making *making)
 	static double decay[ROWS];
 	double cool = between(making, 28, 45), hot = between(making, 58, 83);
 	double lag_s = scale(making, 20, 150), heat = cool, work, *gpu;
-	double stray = chance(making, 0.5) ? scale(making, 0.001, 0.3) : 0;
-	double ecc = 0, replays = 0, xid = 0;
 	int i;
 
 	make_decay(making, decay, 900);
@@ -131,18 +129,10 @@ make_gpu(struct making *making)
 		heat += (cool + work * (hot - cool) + decay[i] * (92 - cool -
 		    making->work[i] * (hot - cool)) - heat) *
 		    -expm1(-ROW_S / lag_s);
-		ecc += chance(making, stray) ? ceil(scale(making, 0.5, 4)) : 0;
-		ecc += chance(making, 0.0005) ? ceil(scale(making, 2, 200)) : 0;
-		replays += chance(making, 0.001) ?
-		    ceil(scale(making, 1, 30)) : 0;
-		xid += chance(making, 0.0003);
 		gpu[DETECT_DEVICE_busy] = 100 * work;
 		gpu[DETECT_DEVICE_power] = 50 + 300 * work;
 		gpu[DETECT_DEVICE_temperature] = round(heat +
 		    0.4 * noise(making));
-		gpu[DETECT_DEVICE_ecc_corrected] = ecc;
-		gpu[DETECT_DEVICE_pcie_replays] = replays;
-		gpu[DETECT_DEVICE_xid_errors] = xid;
 		gpu[DETECT_DEVICE_lost] = 0;
 	}
 }
@@ -196,7 +186,7 @@ make_host(struct making *making)
 {
 	static double running[ROWS], blocked[ROWS];
 	double cpus = ceil(scale(making, 2, 64)), load = 0, resent = 0, *node;
-	double trip_ms = scale(making, 0.1, 5), usual = scale(making, 0.01, 2);
+	double usual = scale(making, 0.01, 2);
 	double hiccup = 0;
 	int i;
 
@@ -214,8 +204,6 @@ make_host(struct making *making)
 		    exp(0.1 * noise(making)));
 		node[DETECT_NODE_tcp_retransmits] = floor(resent);
 		node[DETECT_NODE_psi_memory_some] = scale(making, 0.01, 0.5);
-		making->rows[i].round_trip_ms = trip_ms * (1 + hiccup) *
-		    exp(0.2 * noise(making)) + fmax(running[i] / cpus - 0.8, 0);
 	}
 }
 

@@ -36,10 +36,8 @@ static const char *const kinds[PREDICTORS] = {
 	[PREDICTOR_NODE_MEM] = "host_oom",
 	[PREDICTOR_GPU_MEM] = "vram_oom",
 	[PREDICTOR_GPU_THERMAL] = "thermal",
-	[PREDICTOR_GPU_LOST] = "gpu_fail",
 	[PREDICTOR_BACKEND_SLOW] = "slo_breach",
 	[PREDICTOR_NET_FLAP] = "link_down",
-	[PREDICTOR_NODE_DOWN] = "node_death",
 };
 
 /* The current prediction of one class. */
@@ -174,13 +172,11 @@ predict(const char *path, const struct learner_weights *weights, bool trends)
 	foresight.settings.trends = trends;
 	for (; count > 0; count--, row++) {
 		if (!row->runs) {
-			settle(&foreseen[PREDICTOR_NODE_DOWN], row->at_ms);
 			llmsim_node_end(&node);
 		} else if (node.detect[0] == NULL) {
 			start(&node, &foresight);
 		}
 		foresight.node = row->value[LLMSIM_NODE];
-		foresight.round_trip_ms = llmsim_round_trip_ms(row);
 		llmsim_node_step(&node, row, &sink);
 		for (part = 0; row->runs && part < LLMSIM_PARTS; part++)
 			detect_standing(node.detect[part], &sink);

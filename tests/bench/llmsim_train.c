@@ -38,7 +38,6 @@ struct variant {
 	double	stretch;	/* time factor */
 	double	gain;		/* factor for error counters */
 	bool	lacks[LLMSIM_PARTS][DETECT_NODE_METRICS];
-	bool	alone;		/* no heartbeats */
 };
 
 static const struct {
@@ -51,9 +50,6 @@ static const struct {
 	{ LLMSIM_NODE, DETECT_NODE_gpu_busy, false, false },
 	{ LLMSIM_NODE, DETECT_NODE_tcp_retransmits, false, false },
 	{ LLMSIM_GPU, DETECT_DEVICE_power, false, false },
-	{ LLMSIM_GPU, DETECT_DEVICE_ecc_corrected, true, false },
-	{ LLMSIM_GPU, DETECT_DEVICE_pcie_replays, true, false },
-	{ LLMSIM_GPU, DETECT_DEVICE_xid_errors, false, false },
 	{ LLMSIM_NIC, DETECT_DEVICE_in_errors, true, true },
 	{ LLMSIM_NIC, DETECT_DEVICE_in_drops, true, false },
 	{ LLMSIM_BACKEND, DETECT_BACKEND_kv_used, false, false },
@@ -131,8 +127,6 @@ vary(struct llmsim_row *row, const struct variant *variant)
 	size_t i;
 
 	row->at_ms = llround((double)row->at_ms * variant->stretch);
-	if (variant->alone)
-		row->round_trip_ms = NAN;
 	row->value[LLMSIM_NODE][DETECT_NODE_tcp_retransmits] *=
 	    variant->stretch;
 	for (i = 0; i < VARIED; i++) {
@@ -167,8 +161,7 @@ add_variant(const struct llmsim_row *rows, size_t count, int fold,
 		vary(&row, variant);
 		for (k = 0; k < PREDICTORS; k++) {
 			seen = (struct features_row){ row.at_ms,
-				row.value[part_of(k)], row.value[LLMSIM_NODE],
-				llmsim_round_trip_ms(&row) };
+				row.value[part_of(k)], row.value[LLMSIM_NODE] };
 			label(&labelling[k], fold, &seen);
 		}
 	}
@@ -186,7 +179,6 @@ draw_variant(struct variant *variant, uint64_t *random, bool stretched)
 		variant->stretch = exp(llmsim_between(random, -0.5, 0.8));
 		variant->gain = exp(llmsim_between(random, -3, 0.5));
 	}
-	variant->alone = llmsim_between(random, 0, 1) < LACKS;
 	for (i = 0; i < VARIED; i++)
 		variant->lacks[varied[i].part][varied[i].metric] =
 		    llmsim_between(random, 0, 1) < LACKS && !varied[i].needed;

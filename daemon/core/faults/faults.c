@@ -27,7 +27,6 @@ forget_all(struct faults *faults)
 	while (faults->looked_count > 0)
 		detect_free(faults->looked[--faults->looked_count].detect);
 	findings_free(&faults->findings);
-	foresight_clean_stop(&faults->foresight);
 }
 
 void

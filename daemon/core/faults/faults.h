@@ -46,9 +46,6 @@ void	faults_free(struct faults *faults);
  * file is logged and replaced.
  */
 void	faults_load_state(struct faults *faults, const char *directory);
-/* Read the round-trip times to other nodes from the member table. */
-void	faults_read_round_trips(struct faults *faults,
-	    const struct table_image *members);
 
 /*
  * Set the sampling interval.  If several samples in a row are missing, the

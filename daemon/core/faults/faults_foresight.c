@@ -26,8 +26,8 @@ faults_set_config(struct faults *faults, const struct config *config)
 	/* This is the order of predictors.def. */
 	*settings = (struct foresight_settings){ .promoted = {
 		promote->disk_full, promote->node_mem, promote->gpu_mem,
-		promote->gpu_thermal, promote->gpu_lost, promote->backend_slow,
-		promote->net_flap, promote->node_down } };
+		promote->gpu_thermal, promote->backend_slow,
+		promote->net_flap } };
 	settings->trends = on &&
 	    config->fault_tolerance.predictive_detection.enable_statistical;
 	settings->levels = on &&
@@ -67,25 +67,11 @@ faults_watch_loads(struct faults *faults, const struct faults_input *seen)
 	faults->loaded = loaded;
 }
 
-/* Use the lowest round-trip time, which is unaffected by one stalled peer. */
-void
-faults_read_round_trips(struct faults *faults,
-    const struct table_image *members)
-{
-	const struct drover_member_row *member;
-	double least_ms = NAN;
-
-	TABLE_IMAGE_EACH(member, members)
-		if (member->latency > 0)
-			least_ms = fmin(least_ms, member->latency);
-	faults->foresight.round_trip_ms = least_ms;
-}
-
 void
 faults_load_state(struct faults *faults, const char *directory)
 {
 	/* Allow for the NUL, and one more byte to detect a longer file. */
-	char bytes[sizeof(struct foresight_image) + 2];
+	char bytes[FORESIGHT_IMAGE_BYTES_MAX + 2];
 	int error;
 
 	if ((size_t)snprintf(faults->file, sizeof(faults->file),
@@ -113,13 +99,11 @@ void
 faults_save(struct faults *faults, bool now)
 {
 	const struct foresight *foresight = &faults->foresight;
-	bool last_words = foresight_has_last_words(foresight);
 	struct foresight_image image;
 	int error;
 
 	if (faults->file[0] == '\0' || foresight->revision == faults->saved ||
-	    (!now && last_words == faults->saved_last_words &&
-	    faults->looked_ms - faults->saved_ms < FAULTS_SAVE_MS))
+	    (!now && faults->looked_ms - faults->saved_ms < FAULTS_SAVE_MS))
 		return;
 	foresight_save(foresight, &image);
 	error = file_save(faults->file, 0600,
@@ -129,7 +113,6 @@ faults_save(struct faults *faults, bool now)
 		    strerror(-error));
 	faults->save_failed = error != 0;
 	faults->saved_ms = faults->looked_ms;
-	faults->saved_last_words = last_words;
 	if (error == 0)
 		faults->saved = foresight->revision;
 }

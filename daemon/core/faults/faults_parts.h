@@ -53,7 +53,6 @@ struct faults {
 	char		 file[PATH_MAX];
 	uint64_t	 saved; /* revision of the state saved in that file */
 	int64_t		 saved_ms;	/* time of the last attempt to save */
-	bool		 saved_last_words;
 	bool		 save_failed;	/* a failure to save has been logged */
 	/* An extra receiver of each finding, for tests/unit/detect/replay.c. */
 	struct finding_sink tap;

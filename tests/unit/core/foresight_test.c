@@ -12,6 +12,8 @@
 
 #include "core/faults/faults_parts.h"
 #include "core/faults/predictions.h"
+#include "lib/file.h"
+#include "lib/hash.h"
 #include "tests/unit/detect/virtual.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
@@ -21,14 +23,14 @@
 static struct faults *faults;
 static struct config *config;
 static struct sample sample;
-static struct sample_device gpu;
+static struct sample_device gpu, nic;
 static struct backend_model replica = { .name = "large" };
 static struct backend_status backend = { .name = "ollama", .models = &replica,
 	.model_count = 1 };
 static size_t backend_count;
 static struct found found;
 static int now_s;
-/* Seconds since the node began to stall and its GPU began to heat up. */
+/* Seconds since the link began to fail and its GPU began to heat up. */
 static int wrong_s;
 
 static void
@@ -61,21 +63,15 @@ begin(const char *settings)
 		.kind = DROVER_DEVICE_KIND_GPU };
 	for (i = 0; i < DEVICE_METRICS; i++)
 		gpu.value[i] = NAN;
+	nic = gpu;
+	nic.kind = DROVER_DEVICE_KIND_NIC;
+	strcpy(nic.name, "nic/eth0");
+	nic.value[DEVICE_METRIC_in_errors] = 0;
+	sample.devices = &nic;
+	sample.device_count = 1;
 	found.count = 0;
 	now_s = wrong_s = 0;
 	set(settings);
-}
-
-static void
-hear(double round_trip_ms)
-{
-	struct drover_member_row own = { .latency = NAN },
-	    near = { .latency = round_trip_ms }, far = { .latency = 80 };
-	struct table_image_row rows[] = { { .row = (void *)&own }, { 0 },
-		{ .row = (void *)&far }, { .row = (void *)&near } };
-
-	faults_read_round_trips(faults, &(struct table_image){ .rows = rows,
-	    .slots = 4 });
 }
 
 static void
@@ -88,9 +84,7 @@ run(int seconds, bool wrong)
 		now_s += STEP_S;
 		wrong_s = wrong ? wrong_s + STEP_S : 0;
 		sample.boottime_ns = now_s * INT64_C(1000000000);
-		sample.node[NODE_METRIC_cpu_busy] = 30;
-		sample.node[NODE_METRIC_load1] = 4 + 0.02 * wrong_s;
-		hear(0.5 + 0.03 * wrong_s);
+		nic.value[DEVICE_METRIC_in_errors] += wrong_s;
 		gpu.value[DEVICE_METRIC_power] = 200;
 		gpu.value[DEVICE_METRIC_temperature] = 55 + 0.04 * wrong_s;
 		gpu.value[DEVICE_METRIC_used_share] = 60 + 0.05 * wrong_s;
@@ -110,19 +104,19 @@ static bool
 stands(enum fault_class class)
 {
 	return findings_find(&faults->findings, class, "n1",
-	    class == FAULT_PREDICTED_NODE_DOWN ? "" : "gpu/0") != NULL;
+	    class == FAULT_PREDICTED_NET_FLAP ? "nic/eth0" : "gpu/0") != NULL;
 }
 
 /*
  * Assert which predictions are active.  "memory" comes from a trend or a model,
- * "heat" from a model of levels, and "stall" from a model of events.
+ * "heat" from a model of levels, and "link" from a model of events.
  */
 static void
-expect(bool memory, bool heat, bool stall)
+expect(bool memory, bool heat, bool link)
 {
 	CU_ASSERT_EQUAL(stands(FAULT_PREDICTED_GPU_MEM), memory);
 	CU_ASSERT_EQUAL(stands(FAULT_PREDICTED_GPU_THERMAL), heat);
-	CU_ASSERT_EQUAL(stands(FAULT_PREDICTED_NODE_DOWN), stall);
+	CU_ASSERT_EQUAL(stands(FAULT_PREDICTED_NET_FLAP), link);
 }
 
 static void
@@ -158,7 +152,7 @@ enabled_setting_controls_all_predictors(void)
 	set("");
 	run(60, true);
 	expect(true, true, true);
-	CU_ASSERT_EQUAL(faults->findings.ahead_count, 2);
+	CU_ASSERT_EQUAL(faults->findings.ahead_count, 3);
 	set("enabled: false");
 	run(400, true);
 	CU_ASSERT_EQUAL(faults->findings.reached_count, 0);
@@ -414,33 +408,6 @@ learned_state_survives_restart(void)
 	scratch_remove(directory);
 }
 
-static void
-node_learns_from_crash_but_not_clean_stop(void)
-{
-	char directory[SCRATCH_BYTES];
-	float after;
-	int dies;
-
-	scratch_make(directory, "foresight");
-	for (dies = 0; dies <= 1; dies++) {
-		start_in(directory);
-		run(1200, false);
-		run(500, true);
-		CU_ASSERT_TRUE(stands(FAULT_PREDICTED_NODE_DOWN));
-		/* Simulate a crash by preventing any further write. */
-		if (dies)
-			faults->file[0] = '\0';
-		start_in(directory);
-		CU_ASSERT_EQUAL(learned(PREDICTOR_NODE_DOWN) > 0, dies);
-	}
-	after = learned(PREDICTOR_NODE_DOWN);
-	faults->file[0] = '\0';
-	start_in(directory);
-	CU_ASSERT_EQUAL(learned(PREDICTOR_NODE_DOWN), after);
-	begin("");
-	scratch_remove(directory);
-}
-
 /* Any change to the weights or the layout would discard what nodes learned. */
 static void
 released_image_is_unchanged(void)
@@ -450,12 +417,58 @@ released_image_is_unchanged(void)
 
 	foresight_init(&foresight);
 	foresight_save(&foresight, &image);
-	CU_ASSERT_EQUAL(sizeof(image), 1184);
+	CU_ASSERT_EQUAL(sizeof(image), 840);
+	if (__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__)
+		CU_ASSERT_EQUAL(image.check, UINT64_C(0xbfec363c75718da1));
+}
+
+/* The file as version 0.6 wrote it. */
+struct old_image {
+	uint32_t	magic, version;
+	uint64_t	weights;
+	float		models[8][34];
+	float		claim[18];
+	uint64_t	check;
+};
+
+static void
+seal(struct old_image *image)
+{
+	image->check = HASH_START;
+	for (size_t i = 0; i < offsetof(struct old_image, check); i++)
+		image->check = hash_add(image->check,
+		    ((unsigned char *)image)[i]);
+}
+
+static void
+version_1_of_the_file_is_loaded(void)
+{
+	struct old_image image = { .magic = 0x6e726c64, .version = 1,
+		.weights = UINT64_C(0xa97ee8611993978c) };
+	char directory[SCRATCH_BYTES], path[2 * SCRATCH_BYTES];
+
+	/* That release had this checksum before it had learned anything. */
+	seal(&image);
 	if (__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__)
 		CU_ASSERT_EQUAL(image.check, UINT64_C(0x20a63a04dfff1825));
+	for (int i = 0; i < 8; i++)
+		image.models[i][0] = (float)i / 8;
+	seal(&image);
+	scratch_make(directory, "foresight");
+	snprintf(path, sizeof(path), "%s/" FAULTS_FILE, directory);
+	CU_ASSERT_EQUAL(file_save(path, 0600,
+	    &(struct file_piece){ &image, sizeof(image) }, 1), 0);
+	start_in(directory);
+	CU_ASSERT_EQUAL(learned(PREDICTOR_GPU_THERMAL), 3.0f / 8);
+	CU_ASSERT_EQUAL(learned(PREDICTOR_BACKEND_SLOW), 5.0f / 8);
+	CU_ASSERT_EQUAL(learned(PREDICTOR_NET_FLAP), 6.0f / 8);
+	begin("");
+	scratch_remove(directory);
 }
 
 static const struct suite_test tests[] = {
+	{ "version 1 of the file is loaded",
+	    version_1_of_the_file_is_loaded },
 	{ "the released image is unchanged", released_image_is_unchanged },
 	{ "the defaults match the tables", defaults_match_tables },
 	{ "the enabled setting controls all predictors",
@@ -476,8 +489,6 @@ static const struct suite_test tests[] = {
 	{ "new classes wait for their feature level",
 	    new_classes_wait_for_feature_level },
 	{ "learned state survives a restart", learned_state_survives_restart },
-	{ "a node learns from a crash but not a clean stop",
-	    node_learns_from_crash_but_not_clean_stop },
 };
 
 SUITE_MAIN("core-foresight", tests)

@@ -106,14 +106,6 @@ heats(double second)
 	values[DETECT_DEVICE_temperature] = 55 + 33 * part(second, 800);
 }
 
-static void
-decays(double second)
-{
-	values[DETECT_DEVICE_ecc_corrected] = 700 + mounting(second, 1200, 10);
-	values[DETECT_DEVICE_pcie_replays] = mounting(second, 1200, 1);
-	values[DETECT_DEVICE_lost] = second >= 1200;
-}
-
 /* Like Ollama, this backend reports neither slots nor cache use. */
 static void
 slows(double second)
@@ -133,15 +125,6 @@ frays(double second)
 	values[DETECT_DEVICE_carrier] = second < 600;
 }
 
-static void
-stalls(double second)
-{
-	values[DETECT_NODE_cpu_busy] = 30;
-	values[DETECT_NODE_load1] = 4 + 8 * part(second, 400);
-	values[DETECT_NODE_tcp_retransmits] = mounting(second, 400, 5);
-	foresight.round_trip_ms = 0.5 + 10 * part(second, 400);
-}
-
 static const struct {
 	course		*fill;
 	int		 fails_s;	/* approximate */
@@ -151,10 +134,8 @@ static const struct {
 	[PREDICTOR_NODE_MEM] = { leaks, 1500, "rising" },
 	[PREDICTOR_GPU_MEM] = { gpu_leaks, 800, "rising" },
 	[PREDICTOR_GPU_THERMAL] = { heats, 800, "rising" },
-	[PREDICTOR_GPU_LOST] = { decays, 1200, "errors" },
 	[PREDICTOR_BACKEND_SLOW] = { slows, 450, "token" },
 	[PREDICTOR_NET_FLAP] = { frays, 600, "errors" },
-	[PREDICTOR_NODE_DOWN] = { stalls, 400, "heartbeats" },
 };
 
 static const struct finding *
@@ -188,8 +169,6 @@ each_failure_predicted_with_time_and_reason(void)
 		CU_ASSERT_PTR_NOT_NULL(strstr(strchr(raised->text, '%'),
 		    failures[i].why));
 		CU_ASSERT_TRUE(strlen(raised->text) < PREDICTOR_TEXT_BYTES);
-		if (i == PREDICTOR_NODE_DOWN)
-			continue;
 		run(failures[i].fill, failures[i].fails_s + 120);
 		CU_ASSERT_EQUAL(found_count(&found, FINDING_REACHED,
 		    raised->number), 1);
@@ -236,14 +215,6 @@ builds(double second)
 	values[DETECT_NODE_load1] = 30.1 - 30 * exp(-part(second, 60));
 	values[DETECT_NODE_memory_used] = 20 + 50 * fmin(part(second, 30), 1);
 	values[DETECT_NODE_tcp_retransmits] = mounting(second, 400, 5);
-	foresight.round_trip_ms = second < 0 ? 0.2 : 8;
-}
-
-static void
-copies_a_model(double second)
-{
-	stalls(fmin(second, 300));
-	values[DETECT_NODE_net_transmit] = second < 0 ? 1e5 : 1e8;
 }
 
 static void
@@ -292,8 +263,7 @@ normal_load_causes_no_prediction(void)
 	int i;
 
 	expect_nothing(PREDICTOR_GPU_MEM, loads_a_model);
-	expect_nothing(PREDICTOR_NODE_DOWN, builds);
-	expect_nothing(PREDICTOR_NODE_DOWN, copies_a_model);
+	expect_nothing(PREDICTOR_NODE_MEM, builds);
 	expect_nothing(PREDICTOR_NET_FLAP, is_plugged_in_late);
 	expect_nothing(PREDICTOR_BACKEND_SLOW, wakes_up);
 	expect_nothing(PREDICTOR_BACKEND_SLOW, reads_long_prompts);
@@ -324,7 +294,6 @@ run_made(int seed, bool healthy, const struct finding_sink *to)
 		    &foresight), 0);
 	for (i = 0; i < LLMSIM_MADE_ROWS; i++) {
 		foresight.node = rows[i].value[LLMSIM_NODE];
-		foresight.round_trip_ms = rows[i].round_trip_ms;
 		llmsim_node_step(&node, &rows[i], to);
 	}
 	llmsim_node_end(&node);
@@ -694,7 +663,7 @@ any_value_makes_finite_features(void)
 {
 	static const double odd[] = { NAN, INFINITY, -INFINITY, -1, 0, 1e-300,
 		1e17, 1e300, 50, 99 };
-	struct features_row row = { 0, values, values, 0 };
+	struct features_row row = { 0, values, values };
 	struct random random = { 1 };
 	struct features features;
 	float x[FEATURES_MAX];
@@ -709,7 +678,6 @@ any_value_makes_finite_features(void)
 				if (random_next(&random) % 8 == 0)
 					values[k] =
 					    odd[random_next(&random) % 10];
-			row.round_trip_ms = values[0];
 			(void)features_step(&features, &row);
 			(void)features_get(&features, x);
 			for (k = 0; k < FEATURES_MAX; k++)

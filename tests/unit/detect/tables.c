@@ -123,8 +123,10 @@ every_class_has_a_detector(void)
 		found |= kind->number >= FAULT_REQUESTS_FAILING &&
 		    kind->number <= FAULT_NOTIFY_FAILING;
 		found |= kind->number == FAULT_CERTIFICATE_EXPIRING;
-		/* Only nodes of earlier releases report this one. */
-		found |= kind->number == FAULT_BACKEND_PREFILL;
+		/* Only nodes of earlier releases report these. */
+		found |= kind->number == FAULT_BACKEND_PREFILL ||
+		    kind->number == FAULT_PREDICTED_GPU_LOST ||
+		    kind->number == FAULT_PREDICTED_NODE_DOWN;
 		for (k = 0; (threshold = threshold_rule_at(k)) != NULL; k++)
 			found |= threshold->number == kind->number;
 		for (k = 0; (trend = trend_rule_at(k)) != NULL; k++)

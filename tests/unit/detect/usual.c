@@ -244,6 +244,10 @@ random_jobs_raise_at_most_three_alarms_in_two_days(void)
 		CU_ASSERT_EQUAL(made_run(&node, USUAL_LEARN_MS, MINUTE_MS), 0);
 		alarms += made_run(&node, 14 * DAY_MS, MINUTE_MS);
 	}
+	/*
+	 * An anomaly is only context for another fault and alerts nobody, so
+	 * recall matters more.  A limit of one a day hid many labelled events.
+	 */
 	CU_ASSERT(alarms <= SEEDS * 14 * 3 / 2);
 }
 

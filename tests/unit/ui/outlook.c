@@ -165,10 +165,8 @@ each_prediction_class_has_curve(void)
 {
 	static const char *const cases[][4] = {
 		{ "predicted.gpu.thermal", "n03", "gpu/0", "temperature" },
-		{ "predicted.gpu.lost", "n03", "gpu/0", "ecc_corrected" },
 		{ "predicted.backend.slow", "n03/ollama", "", "ttft" },
 		{ "predicted.net.flap", "n03", "nic/eth0", "in_errors" },
-		{ "predicted.node.down", "n03", "", "load1" },
 	};
 	size_t i;
 
