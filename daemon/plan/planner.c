@@ -252,6 +252,14 @@ assess_risk(const struct planner_case *asked, struct planner_arm *arm)
 		.voter = node && asked->voter, .leads = node && asked->leads,
 		.lower_ppm = (int64_t)(1e6 * arm_lower_bound(&arm->arm)) };
 
+	/*
+	 * A preventive restart is charged only for the slots that the other
+	 * replicas cannot make up.  Otherwise it would need two approvers even
+	 * with a spare replica, and the outage would come first.
+	 */
+	if (risk.predicted && strategy->number == STRATEGY_BACKEND_RESTART &&
+	    asked->ready_slots > asked->needed_slots)
+		risk.slots_lost -= asked->ready_slots - asked->needed_slots;
 	arm->risk = risk_of(&risk);
 }
 

@@ -3,6 +3,7 @@
 
 #include "rules/applying.h"
 #include "rules/fault.h"
+#include "rules/strategy.h"
 
 /* Maximum number of settled predictions removed to make space for a new one. */
 #define SETTLED_MAX	16
@@ -80,7 +81,28 @@ settle_prediction(struct applying *applying,
 	audit_prediction(applying, &prediction, outcome_word(before->outcome));
 }
 
-/* Return whether the node was drained or the predicted fault acknowledged. */
+static bool
+was_repaired(const struct cluster_state *model,
+    const struct row_prediction *prediction)
+{
+	const struct row_plan *plan;
+
+	if (model_meta(model)->feature_level < MODEL_FEATURE_TYPED)
+		return false;
+	MODEL_EACH(plan, model, PLAN)
+		if (plan->class == prediction->class &&
+		    plan->strategy != STRATEGY_WATCH &&
+		    plan->acted_ms >= prediction->made_ms &&
+		    strcmp(plan->target, prediction->target) == 0 &&
+		    strcmp(plan->device, prediction->device) == 0)
+			return true;
+	return false;
+}
+
+/*
+ * Return whether the node was drained, or the predicted fault was acknowledged
+ * or treated by a plan.
+ */
 static bool
 is_acted_on(const struct applying *applying,
     const struct row_prediction *prediction)
@@ -98,7 +120,7 @@ is_acted_on(const struct applying *applying,
 		    strcmp(fault->target, prediction->target) == 0 &&
 		    strcmp(fault->device, prediction->device) == 0)
 			return true;
-	return false;
+	return was_repaired(applying->model, prediction);
 }
 
 static bool

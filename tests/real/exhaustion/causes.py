@@ -40,8 +40,7 @@ class Cause:
         """Do what an operator would do, and return whether that is done."""
         return any(self.node.control("approve", str(plan["id"]), "-r", "test")
                    for plan in self.node.get_list("plans")
-                   if plan["strategy"] == self.strategy and
-                   plan["class"] in (self.fault_class, "placement.short"))
+                   if plan["strategy"] == self.strategy)
 
     def serves(self):
         return self.node.generates()

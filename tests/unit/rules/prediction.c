@@ -3,8 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "rules/strategy.h"
 #include "tests/unit/detect/predictor.h"
 #include "tests/unit/rules/generate.h"
+#include "tests/unit/rules/level.h"
 #include "tests/unit/suite.h"
 
 #define HORIZON_MS	3600000
@@ -305,7 +307,38 @@ oldest_resolved_predictions_evicted(void)
 	CU_ASSERT_TRUE(accuracy()->hits_milli <= 50000);
 }
 
+static int64_t
+outcome_after_plan(int64_t level, enum strategy_number strategy)
+{
+	struct row_plan *plan = calloc(1, sizeof(*plan));
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(plan);
+	begin();
+	set_level(model, level);
+	claim(CLASS, 800000, HORIZON_MS);
+	*plan = (struct row_plan){ .id = 1, .class = CLASS, .target = "n1",
+		.device = "filesystem/state", .strategy = strategy,
+		.acted_ms = now_ms + 1, .end_ms = now_ms + 2 };
+	CU_ASSERT_EQUAL(model_put(model, ROW_TABLE_PLAN, plan), 0);
+	pass(HORIZON_MS + 1);
+	due(last()->id, 1);
+	return last()->outcome;
+}
+
+static void
+a_plan_averts_its_prediction(void)
+{
+	CU_ASSERT_EQUAL(outcome_after_plan(MODEL_FEATURE_TYPED,
+	    STRATEGY_DISK_CLEAN), OUTCOME_AVERTED);
+	CU_ASSERT_EQUAL(outcome_after_plan(MODEL_FEATURE_TYPED,
+	    STRATEGY_WATCH), OUTCOME_MISS);
+	CU_ASSERT_EQUAL(outcome_after_plan(MODEL_FEATURE_TYPED - 1,
+	    STRATEGY_DISK_CLEAN), OUTCOME_MISS);
+}
+
 static const struct suite_test tests[] = {
+	{ "a plan averts its prediction",
+	    a_plan_averts_its_prediction },
 	{ "only the first prediction counts", only_first_prediction_counts },
 	{ "an event within the horizon is a hit", event_within_horizon_hit },
 	{ "an event that never occurs is a miss",
