@@ -98,8 +98,10 @@ step_climb(struct foresee *foresee, const struct trend_rule *rule,
 {
 	climb_step(&foresee->climb, foresee->value, at_ms, rule->fluctuates);
 	/* At the limit, the predicted fault takes over if there is one. */
-	foresee->ended = !foresee->climb.active ||
-	    (rule->foreseen != FAULT_NONE && foresee->reached.active);
+	if (rule->foreseen != FAULT_NONE &&
+	    1000 * foresee->value >= (double)rule->limit_milli)
+		foresee->climb.active = false;
+	foresee->ended = !foresee->climb.active;
 	foresee->probability = foresee->ended ? 0 : FORESEE_GOES_ON;
 	if (foresee->ended)
 		return VERDICT_GOOD;

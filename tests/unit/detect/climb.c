@@ -196,7 +196,18 @@ a_recurring_peak_of_demand_is_reported_once(void)
 	CU_ASSERT_EQUAL(count(FINDING_RAISED), 2);
 }
 
+static void
+a_full_disk_ends_its_prediction(void)
+{
+	begin(FAULT_PREDICTED_DISK_FULL, 600);
+	run(steady, 1);
+	CU_ASSERT_EQUAL(count(FINDING_RAISED), 1);
+	CU_ASSERT_EQUAL(count(FINDING_CLEAR), 1);
+}
+
 static const struct suite_test tests[] = {
+	{ "a full disk ends its prediction",
+	    a_full_disk_ends_its_prediction },
 #define TEST(name)	{ #name, name }
 	TEST(a_warning_leaves_a_quarter_of_the_time),
 	TEST(harmless_growth_causes_no_warning),
