@@ -10,6 +10,15 @@
 #include "lib/file.h"
 #include "process/log.h"
 
+static bool
+wants_all_anomalies(const struct config *config)
+{
+	for (size_t i = 0; i < config->notify_count; i++)
+		if (config->notify[i].severity == CONFIG_NOTIFY_INFO)
+			return true;
+	return config->detection.anomaly_sensitivity == CONFIG_SENSITIVITY_HIGH;
+}
+
 void
 faults_set_config(struct faults *faults, const struct config *config)
 {
@@ -21,6 +30,10 @@ faults_set_config(struct faults *faults, const struct config *config)
 	faults->wanted = config;
 	if (config == NULL)
 		return;
+	if (faults->findings.all_anomalies != wants_all_anomalies(config)) {
+		faults->findings.all_anomalies = wants_all_anomalies(config);
+		faults->findings.revision++;
+	}
 	on = config->fault_tolerance.predictive_detection.enabled;
 	promote = &config->fault_tolerance.predictive_detection.promote;
 	/* This is the order of predictors.def. */

@@ -119,6 +119,22 @@ all_voters_know(const struct findings *findings, int64_t class)
 	    kind->since <= findings->level;
 }
 
+/* Most anomalies are harmless, so they serve only as context for a fault. */
+static bool
+is_lone_anomaly(const struct findings *findings, enum fault_class class)
+{
+	const struct finding_standing *other = findings->standing;
+
+	if (findings->all_anomalies ||
+	    (class != FAULT_UNUSUAL && class != FAULT_BACKEND_UNUSUAL))
+		return false;
+	for (size_t i = 0; i < findings->standing_count; i++, other++)
+		if (!other->shadow && fault_kind_find(other->class)->severity >
+		    DROVER_SEVERITY_INFO)
+			return false;
+	return true;
+}
+
 static void
 write_lists(const struct findings *findings, int64_t now_ms, json_t *object)
 {
@@ -128,7 +144,8 @@ write_lists(const struct findings *findings, int64_t now_ms, json_t *object)
 
 	for (i = 0; i < findings->standing_count &&
 	    i < FINDINGS_STANDING_MAX; i++)
-		if (all_voters_know(findings, findings->standing[i].class))
+		if (all_voters_know(findings, findings->standing[i].class) &&
+		    !is_lone_anomaly(findings, findings->standing[i].class))
 			json_array_append_new(standing,
 			    standing_write(&findings->standing[i], now_ms));
 	for (i = 0; i < findings->reached_count; i++)

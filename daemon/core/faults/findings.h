@@ -79,6 +79,8 @@ struct findings {
 	int64_t			 gap_ms;
 	int64_t			 level;		/* feature level; 0 if
 						   unknown */
+	/* Report anomalies even if the node has no other problem. */
+	bool			 all_anomalies;
 	struct finding_standing	*standing;
 	size_t			 standing_count;
 	struct finding_reached	*reached;	/* oldest first */

@@ -229,6 +229,7 @@ reconcile_get_severity(const struct reconciler *watch,
 	 */
 	if (watch->calls.room_milli != NULL &&
 	    standing->class != FAULT_BACKEND_EMPTY &&
+	    standing->class != FAULT_BACKEND_UNUSUAL &&
 	    standing->class != FAULT_MODEL_FAILING &&
 	    standing->class != FAULT_MODEL_MISMATCH &&
 	    standing->class != FAULT_MODEL_UNAVAILABLE)

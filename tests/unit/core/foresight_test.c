@@ -466,7 +466,31 @@ version_1_of_the_file_is_loaded(void)
 	scratch_remove(directory);
 }
 
+static bool
+reports_anomaly(void)
+{
+	return strstr(faults_build_full_report(faults), "odd load") != NULL;
+}
+
+static void
+an_anomaly_is_only_context_for_a_fault(void)
+{
+	begin("");
+	run(STEP_S, false);
+	faults_confirm(faults, FAULT_UNUSUAL, NULL, "", "odd load");
+	CU_ASSERT_FALSE(reports_anomaly());
+	config->detection.anomaly_sensitivity = CONFIG_SENSITIVITY_HIGH;
+	faults_set_config(faults, config);
+	CU_ASSERT_TRUE(reports_anomaly());
+	set("");
+	CU_ASSERT_FALSE(reports_anomaly());
+	faults_confirm(faults, FAULT_NODE_MEM, NULL, "", "tasks stall");
+	CU_ASSERT_TRUE(reports_anomaly());
+}
+
 static const struct suite_test tests[] = {
+	{ "an anomaly is only context for a fault",
+	    an_anomaly_is_only_context_for_a_fault },
 	{ "version 1 of the file is loaded",
 	    version_1_of_the_file_is_loaded },
 	{ "the released image is unchanged", released_image_is_unchanged },
