@@ -52,7 +52,7 @@ grid_clear(struct grid *grid)
 	int i, cells = grid->width * grid->height;
 
 	for (i = 0; i < cells; i++)
-		grid->cells[i] = (struct cell){' ', ROLE_TEXT, false};
+		grid->cells[i] = (struct cell){.code = ' ', .role = ROLE_TEXT};
 }
 
 static struct cell *
@@ -176,6 +176,20 @@ grid_rule(struct grid *grid, int y, const char *title)
 	grid_put(grid, y, 2, ROLE_RULE, ' ');
 	x = 3 + grid_text(grid, y, 3, grid->width - 6, ROLE_STRONG, title);
 	grid_put(grid, y, x, ROLE_RULE, ' ');
+}
+
+void
+grid_underline(struct grid *grid, int y, enum role role)
+{
+	if (y < 0 || y >= grid->height)
+		return;
+	for (int x = 0; x < grid->width; x++) {
+		struct cell *cell = &grid->cells[y * grid->width + x];
+
+		cell->underlined = true;
+		if (cell->code == ' ')
+			cell->role = (uint8_t)role;
+	}
 }
 
 void

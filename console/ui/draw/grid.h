@@ -45,6 +45,7 @@ struct cell {
 	uint32_t	code;
 	uint8_t		role;
 	bool		selected;	/* in the row under the cursor */
+	bool		underlined;
 };
 
 struct grid {
@@ -86,6 +87,8 @@ int	grid_glyph(struct grid *grid, int y, int x, enum role role,
 /* Draw a horizontal rule with a title. */
 void	grid_rule(struct grid *grid, int y, const char *title);
 void	grid_select(struct grid *grid, int y);
+/* Underline a whole row, and give its blank cells this role. */
+void	grid_underline(struct grid *grid, int y, enum role role);
 /* Highlight every occurrence of "text" in a row, ignoring ASCII case. */
 void	grid_find(struct grid *grid, int y, const char *text, enum role role);
 

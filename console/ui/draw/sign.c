@@ -184,5 +184,8 @@ sign_draw(struct sign sign, struct grid *grid, int y, int x, int columns)
 	if (columns < 1)
 		return 0;
 	grid_glyph(grid, y, x, sign.role, sign.glyph);
+	/* A role may have a background, which must not have a gap. */
+	if (columns > 1)
+		grid_put(grid, y, x + 1, sign.role, ' ');
 	return 2 + grid_text(grid, y, x + 2, columns - 2, sign.role, sign.word);
 }

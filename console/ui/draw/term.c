@@ -450,6 +450,8 @@ blit_cell(const struct term *term, const struct cell *cell, int y, int x)
 		pair = term->selected[cell->role];
 	else if (cell->selected)
 		attributes ^= A_REVERSE;
+	if (cell->underlined)
+		attributes |= A_UNDERLINE;
 	setcchar(&out, text, attributes, pair, NULL);
 	mvadd_wch(y, x, &out);
 }
@@ -459,7 +461,8 @@ is_same_row(const struct cell *a, const struct cell *b, int width)
 {
 	for (; width > 0; width--, a++, b++)
 		if (a->code != b->code || a->role != b->role ||
-		    a->selected != b->selected)
+		    a->selected != b->selected ||
+		    a->underlined != b->underlined)
 			return false;
 	return true;
 }

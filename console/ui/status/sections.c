@@ -51,7 +51,7 @@ static const struct section_field member_fields[] = {
 };
 
 static const struct section_field backend_fields[] = {
-	BACKEND("answer", probe_time, ms, 7),
+	BACKEND("probe", probe_time, ms, 7),
 	BACKEND("loaded", models_loaded, count, 6),
 	BACKEND("busy", slots_busy, count, 4),
 	BACKEND("slots", slots_total, count, 5),

@@ -307,6 +307,26 @@ draw_foot(const struct ui *ui, const struct model *model, struct grid *grid)
 	}
 }
 
+/* Show the position in a list that does not fit, if the tabs leave space. */
+static void
+draw_position(const struct ui *ui, struct grid *grid)
+{
+	const struct ui_list *list = &ui->list[ui->screen];
+	const struct view *view = views[ui->screen];
+	int line = view->scrolls ? list->top + list->page : list->cursor + 1;
+	int y = frame_tabs(ui), x;
+	char text[32];
+
+	if (ui->plain || view->has_panels || list->count <= list->page)
+		return;
+	x = grid->width - snprintf(text, sizeof(text), " %d/%d", line,
+	    list->count);
+	for (int i = MAX(x, 0); i < grid->width; i++)
+		if (grid->cells[y * grid->width + i].code != ' ')
+			return;
+	grid_rest(grid, y, x, ROLE_DIM, text);
+}
+
 void
 frame_draw(const struct ui *ui, const struct model *model, struct grid *grid)
 {
@@ -318,5 +338,6 @@ frame_draw(const struct ui *ui, const struct model *model, struct grid *grid)
 	if (width > 0)
 		grid_text(grid, frame_tabs(ui), grid->width - width, width,
 		    ROLE_NOTICE, text);
+	draw_position(ui, grid);
 	draw_foot(ui, model, grid);
 }

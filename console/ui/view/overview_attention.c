@@ -17,6 +17,7 @@
 
 #define TEXT_BYTES	512
 #define SEVERITY_WIDTH	11
+#define IMPACT_WIDTH_MIN 12	/* a shorter fragment says nothing */
 #define MODELS_NAMED	3	/* affected models that are listed by name */
 
 static const void *
@@ -462,7 +463,8 @@ draw_entry(const struct model *model, const struct ui *ui,
 	    ROLE_STRONG, problem);
 	if (last == y)
 		x += width + 2;
-	grid_text(grid, last, x, key_x - 2 - x, ROLE_TEXT, impact);
+	if (key_x - 2 - x >= IMPACT_WIDTH_MIN)
+		grid_text(grid, last, x, key_x - 2 - x, ROLE_TEXT, impact);
 }
 
 void

@@ -1,4 +1,5 @@
 #include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -120,6 +121,7 @@ table_view_row(const struct table_view *sheet, const struct placed *placed,
 		sheet->fill(model, row, placed[i].column, &cell);
 		if (cell.glyph != GLYPHS) {
 			grid_glyph(grid, y, x, cell.role, cell.glyph);
+			grid_put(grid, y, x + 1, cell.role, ' ');
 			x += 2;
 			width -= 2;
 		}
@@ -146,6 +148,29 @@ cell_sign(struct table_cell *cell, struct sign sign, double order)
 	cell->role = sign.role;
 	cell->glyph = sign.glyph;
 	cell->order = order;
+}
+
+void
+cell_id(struct table_cell *cell, char prefix, int64_t id)
+{
+	snprintf(cell->made, sizeof(cell->made), "%c%lld", prefix,
+	    (long long)id);
+	cell->role = ROLE_DIM;
+}
+
+void
+cell_clock(struct table_cell *cell, int64_t time_ns)
+{
+	format_clock(cell->made, time_ns);
+	cell->role = ROLE_DIM;
+}
+
+void
+cell_target(struct table_cell *cell, const char *target, const char *device)
+{
+	snprintf(cell->made, sizeof(cell->made), "%s%s%s", target,
+	    *device != '\0' ? " " : "", device);
+	cell->role = ROLE_NAME;
 }
 
 /* Sort the rows of a table view. */

@@ -15,7 +15,7 @@
 
 #define TABLE_VIEW_COLUMNS	24
 #define TABLE_VIEW_FIRST	2	/* first column after the cursor */
-#define TABLE_VIEW_CELL_BYTES	136	/* enough for "node/backend" */
+#define TABLE_VIEW_CELL_BYTES	192	/* enough for a plan's progress */
 
 struct item;
 struct ui_list;
@@ -80,6 +80,11 @@ int	table_view_find(const struct table_view *sheet, const char *name);
 /* Fill a cell with a number ("-" if it is unknown) or with a state. */
 void	cell_value(struct table_cell *cell, double value, enum unit unit);
 void	cell_sign(struct table_cell *cell, struct sign sign, double order);
+/* Fill a cell with an ID such as "F12", a time of day, or "TARGET DEVICE". */
+void	cell_id(struct table_cell *cell, char prefix, int64_t id);
+void	cell_clock(struct table_cell *cell, int64_t time_ns);
+void	cell_target(struct table_cell *cell, const char *target,
+	    const char *device);
 
 /*
  * request_sheet.c: The table of router requests, and helpers for showing a

@@ -121,9 +121,13 @@ draw_body(const struct model *model, const struct ui *ui, struct grid *grid)
 	int rows = view_detail_rows(ui);
 
 	view->draw(model, ui, grid);
+	/* Set the body apart from the tabs without spending a row on it. */
+	if (view->has_titles && here != NULL && ui->flow.state == FLOW_NONE &&
+	    ui->chooser == CHOOSER_NONE)
+		grid_underline(grid, view_first(model, ui) - 1, ROLE_HEAD);
 	if (view->detail != NULL && rows > 0 && here != NULL)
-		view->detail(model, here, grid,
-		    frame_top(ui) + frame_body(ui) - rows);
+		view->detail(model, here, grid, view_first(model, ui) +
+		    view_list_height(&ui->list[ui->screen]));
 }
 
 void

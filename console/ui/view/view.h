@@ -69,6 +69,8 @@ struct view {
 	bool	scrolls;		/* scrolls as text, without a cursor */
 	bool	offline;		/* works without a segment */
 	bool	follows;		/* the cursor stays on the newest row */
+	bool	has_titles;		/* column titles precede the list */
+	bool	has_panels;		/* the list is inside framed panels */
 	int	head_rows;		/* fixed rows above the list */
 	int	detail_rows;		/* height of the panel below it, or 0 */
 	/* The body height that the panel needs, if that is more than usual. */
@@ -264,17 +266,13 @@ void	view_list_draw(const struct model *model, const struct ui *ui,
 void	view_sheet_draw(const struct model *model, const struct ui *ui,
 	    const struct table_view *sheet, struct grid *grid, int y,
 	    const char *nothing);
-/* The subject of a fault or a prediction, for view_list_subject(). */
-struct view_subject {
-	const char	*target, *device, *class, *text;
-};
-void	view_list_subject(const struct view_subject *subject, enum role role,
-	    struct grid *grid, int y, int x);
 /* If the list is empty, draw "nothing", or a hint if a filter is active. */
 void	view_list_nothing(const struct ui *ui, struct grid *grid, int y,
 	    const char *nothing);
 /* Highlight the search matches and the cursor in row y, after drawing it. */
 void	view_list_mark(const struct ui *ui, int line, struct grid *grid, int y);
+/* Return the distance from a list's first row to the panel below it. */
+int	view_list_height(const struct ui_list *list);
 /* Return the height of the detail panel, or 0 if the screen is too short. */
 int	view_detail_rows(const struct ui *ui);
 /*

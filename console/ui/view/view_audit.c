@@ -332,6 +332,7 @@ audit_key(struct ui *ui, enum key key)
 
 const struct view view_AUDIT = {
 	.letter = 'A',
+	.has_titles = true,
 	.follows = true,
 	.items = audit_items,
 	.detail_rows = VIEW_DETAIL_ROWS,

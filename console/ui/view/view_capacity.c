@@ -243,6 +243,8 @@ draw_plot(const json_t *row, struct capacity_plot *plot, struct grid *grid,
 
 	most = fmax(find_maximum(plot, "past", 0, plot->now),
 	    find_maximum(plot, "high", 0, plot->points));
+	if (isnan(most))
+		grid_rest(grid, y, 2, ROLE_DIM, "no history recorded yet");
 	if (!(most < 1e18) || canvas_init(&canvas, grid->mode,
 	    grid->width - GRAPH_AXIS - 1, rows) != 0)
 		return;
@@ -356,6 +358,7 @@ capacity_key(struct ui *ui, enum key key)
 
 const struct view view_CAPACITY = {
 	.letter = 'K',
+	.has_titles = true,
 	.items = capacity_items,
 	.page = capacity_page,
 	.first = capacity_first,

@@ -68,6 +68,21 @@ event_node(const struct drover_event *event)
 	    event->node;
 }
 
+/* On a wide screen, the node and the object are padded to form columns. */
+#define ALIGNED_FROM	120
+#define NODE_WIDTH	12
+#define OBJECT_WIDTH	24
+
+/* Draw a field of an event, and return the distance to the next one. */
+static int
+draw_field(struct grid *grid, int y, int x, int width, enum role role,
+    const char *text)
+{
+	int used = grid_text(grid, y, x, width, role, text);
+
+	return 1 + (grid->width >= ALIGNED_FROM ? width : used);
+}
+
 void
 event_line(const struct model *model, const struct model_event *shown,
     struct grid *grid, int y, int x, bool dated)
@@ -85,10 +100,10 @@ event_line(const struct model *model, const struct model_event *shown,
 	grid_text(grid, y, x + 1, 8, sign.role, sign.word);
 	x += 10;
 	if (grid->width >= 60 || model_has_others(model))
-		x += 1 + grid_text(grid, y, x, 12, ROLE_NAME,
+		x += draw_field(grid, y, x, NODE_WIDTH, ROLE_NAME,
 		    event_node(event));
 	/* If the object is the node itself, show the event kind instead. */
-	x += 1 + grid_text(grid, y, x, 24, ROLE_TEXT,
+	x += draw_field(grid, y, x, OBJECT_WIDTH, ROLE_TEXT,
 	    whole_node(event) != NULL ? event->kind : event->object);
 	x += grid_rest(grid, y, x, ROLE_TEXT, event->text);
 	/* A text that fills its field was truncated by the daemon. */
@@ -163,7 +178,12 @@ draw_titles(const struct model *model, const struct ui *ui,
 	if (ui->width >= 60) {
 		grid_text(grid, y, x, 15, ROLE_HEAD, "WHEN");
 		grid_text(grid, y, x + 16, 9, ROLE_HEAD, "SEVERITY");
-		grid_text(grid, y, x + 26, 20, ROLE_HEAD, "NODE, OBJECT, WHAT");
+		if (ui->width >= ALIGNED_FROM)
+			grid_print(grid, y, x + 26, ROLE_HEAD, "%-*s %-*s WHAT",
+			    NODE_WIDTH, "NODE", OBJECT_WIDTH, "OBJECT");
+		else
+			grid_rest(grid, y, x + 26, ROLE_HEAD,
+			    "NODE, OBJECT, WHAT");
 		return;
 	}
 	grid_text(grid, y, x, 9, ROLE_HEAD, "WHEN");
@@ -221,6 +241,7 @@ events_enter(struct ui *ui, const struct model *model, const struct item *item)
 
 const struct view view_EVENTS = {
 	.letter = 'E',
+	.has_titles = true,
 	.follows = true,
 	.items = events_items,
 	.detail_rows = VIEW_DETAIL_ROWS,

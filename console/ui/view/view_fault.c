@@ -355,6 +355,7 @@ fault_enter(struct ui *ui, const struct model *model, const struct item *item)
 
 const struct view view_FAULT = {
 	.letter = 'I',
+	.has_panels = true,
 	.scrolls = true,
 	.settle = fault_settle,
 	.items = fault_items,

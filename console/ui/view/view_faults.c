@@ -58,29 +58,45 @@ view_fault_sign(const struct drover_fault_row *row)
 }
 
 static void
-draw_row(const struct model *model, const struct item *item,
-    struct grid *grid, int y)
+fill_cell(const struct model *model, const void *of, int column,
+    struct table_cell *cell)
 {
-	const struct drover_fault_row *row = fault_row(model, item);
-	struct sign state = view_fault_sign(row);
-	struct sign severity = sign_severity(row->severity);
-	enum role role = fault_is_over(row) ? ROLE_DIM : ROLE_TEXT;
-	int x = 2;
+	const struct drover_fault_row *row = of;
 
-	x += 1 + grid_print(grid, y, x, ROLE_DIM, "F%lld", (long long)row->id);
-	x = x < 9 ? 9 : x;
-	grid_glyph(grid, y, x, state.role, state.glyph);
-	grid_text(grid, y, x + 2, 9, state.role, state.word);
-	x += 12;
-	if (grid->width >= VIEW_WIDE) {
-		grid_text(grid, y, x, 8, severity.role, severity.word);
-		grid_text(grid, y, x + 9, 8, ROLE_DIM,
-		    FORMAT_CLOCK(row->since));
-		x += 18;
+	(void)model;
+	cell->role = fault_is_over(row) ? ROLE_DIM : ROLE_TEXT;
+	switch ((enum faults_column)column) {
+	case FAULTS_ID:
+		cell_id(cell, 'F', row->id);
+		break;
+	case FAULTS_STATE:
+		cell_sign(cell, view_fault_sign(row), 0);
+		break;
+	case FAULTS_SEVERITY:
+		cell->text = sign_severity(row->severity).word;
+		if (!fault_is_over(row))
+			cell->role = sign_severity(row->severity).role;
+		break;
+	case FAULTS_SINCE:
+		cell_clock(cell, row->since);
+		break;
+	case FAULTS_TARGET:
+		cell_target(cell, row->target, row->device);
+		break;
+	case FAULTS_CLASS:
+		cell->text = row->class;
+		break;
+	case FAULTS_TEXT:
+		cell->text = row->text;
+		break;
 	}
-	view_list_subject(&(struct view_subject){ row->target, row->device,
-	    row->class, row->text }, role, grid, y, x);
 }
+
+static const struct table_view sheet = {
+	.columns = &sheet_columns_faults,
+	.table = DROVER_TABLE_FAULT,
+	.fill = fill_cell,
+};
 
 static void
 draw_history(const struct drover_fault_row *row, struct grid *grid, int y)
@@ -159,19 +175,8 @@ draw_detail(const struct model *model, const struct item *item,
 static void
 faults_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
-	int y = frame_top(ui);
-
-	view_list_draw(model, ui, grid, y + 1, draw_row,
+	view_sheet_draw(model, ui, &sheet, grid, frame_top(ui),
 	    quorum_none(model, "no faults"));
-	grid_text(grid, y, 2, 6, ROLE_HEAD, "FAULT");
-	grid_text(grid, y, 11, 9, ROLE_HEAD, "STATE");
-	if (ui->width < VIEW_WIDE) {
-		grid_text(grid, y, 21, 20, ROLE_HEAD, "TARGET, CLASS");
-		return;
-	}
-	grid_text(grid, y, 21, 8, ROLE_HEAD, "SEVERITY");
-	grid_text(grid, y, 30, 8, ROLE_HEAD, "SINCE");
-	grid_text(grid, y, 39, 40, ROLE_HEAD, "TARGET, CLASS, WHAT");
 }
 
 void
@@ -207,6 +212,7 @@ faults_enter(struct ui *ui, const struct model *model, const struct item *item)
 
 const struct view view_FAULTS = {
 	.letter = 'F',
+	.has_titles = true,
 	.items = faults_items,
 	.detail_rows = VIEW_DETAIL_ROWS,
 	.head_rows = 1,

@@ -179,6 +179,9 @@ draw_axis(const struct graph *graph, struct grid *grid,
 	enum role role = graph_right(graph) == 0 ? ROLE_DIM : curve_role(curve);
 	char text[FORMAT_BYTES];
 
+	for (y = layout->plot; y < layout->marks; y++)
+		grid_glyph(grid, y, curve == 0 ? GRAPH_AXIS - 1 : x, ROLE_RULE,
+		    GLYPH_SIDE);
 	for (; (value = (double)i * step) > scale.low - step / 2; i--) {
 		y = row_of(layout, grid, curve, value);
 		if (y <= last || y >= layout->marks)
@@ -375,7 +378,7 @@ draw_figure(struct grid *grid, int y, int x, const char *title,
     double value, enum unit unit)
 {
 	x += 1 + grid_rest(grid, y, x, ROLE_DIM, title);
-	grid_right(grid, y, x, 7, ROLE_TEXT, FORMAT_SHORT(value, unit));
+	grid_text(grid, y, x, 7, ROLE_TEXT, FORMAT_SHORT(value, unit));
 	return x + 8;
 }
 

@@ -7,6 +7,8 @@
 #include "text.h"
 #include "view/view.h"
 
+#define LIST_STEP	12
+
 int
 view_detail_rows(const struct ui *ui)
 {
@@ -14,6 +16,15 @@ view_detail_rows(const struct ui *ui)
 
 	return frame_body(ui) >= MAX(14, view->detail_body) ?
 	    view->detail_rows : 0;
+}
+
+int
+view_list_height(const struct ui_list *list)
+{
+	/* Grow in steps, so that the panel does not jump with every new row. */
+	int rows = (list->count / LIST_STEP + 1) * LIST_STEP;
+
+	return MIN(rows, list->page);
 }
 
 void
@@ -49,18 +60,6 @@ view_list_mark(const struct ui *ui, int line, struct grid *grid, int y)
 }
 
 void
-view_list_subject(const struct view_subject *subject, enum role role,
-    struct grid *grid, int y, int x)
-{
-	x += 1 + grid_text(grid, y, x, 24, ROLE_NAME, subject->target);
-	if (subject->device[0] != '\0')
-		x += 1 + grid_text(grid, y, x, 24, ROLE_NAME, subject->device);
-	x += 1 + grid_rest(grid, y, x, role, subject->class);
-	if (grid->width >= VIEW_WIDE && x < grid->width)
-		grid_rest(grid, y, x, role, subject->text);
-}
-
-void
 view_list_nothing(const struct ui *ui, struct grid *grid, int y,
     const char *nothing)
 {
@@ -92,8 +91,10 @@ view_sheet_draw(const struct model *model, const struct ui *ui,
 	struct placed placed[TABLE_VIEW_COLUMNS];
 	int count = table_view_place(sheet, model, list->items, list->count,
 	    grid->width, placed), i;
+	bool sortable = views[ui->screen]->sheet != NULL;
 
-	table_view_titles(sheet, placed, count, ui->order[ui->screen].column,
+	table_view_titles(sheet, placed, count,
+	    sortable ? ui->order[ui->screen].column : -1,
 	    ui->order[ui->screen].descending, grid, y++);
 	for (i = 0; i < list->page && list->top + i < list->count; i++) {
 		table_view_row(sheet, placed, count, model,

@@ -317,7 +317,8 @@ models_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 	view_sheet_draw(model, ui, &models_sheet, grid, y,
 	    "no backend has a model yet");
 	if (served != NULL)
-		draw_backends(model, served, grid, y + panels.table,
+		draw_backends(model, served, grid,
+		    y + 1 + view_list_height(&ui->list[SCREEN_MODELS]),
 		    panels.detail);
 	draw_transfers(model, ui, grid, y + panels.table + panels.detail,
 	    panels.transfers);
@@ -349,6 +350,7 @@ models_enter(struct ui *ui, const struct model *model, const struct item *item)
 
 const struct view view_MODELS = {
 	.letter = 'S',
+	.has_titles = true,
 	.sheet = &models_sheet,
 	.items = models_items,
 	.page = models_page,

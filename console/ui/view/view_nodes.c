@@ -405,6 +405,7 @@ nodes_key(struct ui *ui, enum key key)
 
 const struct view view_NODES = {
 	.letter = 'N',
+	.has_titles = true,
 	.items = nodes_items,
 	.page = nodes_page,
 	.head_rows = 1,

@@ -318,6 +318,7 @@ overview_enter(struct ui *ui, const struct model *model,
 
 const struct view view_OVERVIEW = {
 	.letter = 'V',
+	.has_panels = true,
 	.items = overview_items,
 	.text = overview_text,
 	.draw = overview_draw,

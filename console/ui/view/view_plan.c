@@ -242,7 +242,7 @@ draw_fault(const struct model *model, const struct drover_plan_row *plan,
 	x += grid_print(grid, y, x, ROLE_TEXT, ", %s: %s",
 	    sign_of(SIGN_FAULT_STATE, fault->state).word, fault->text);
 	if (fault->page[0] != '\0')
-		grid_print(grid, y, x, ROLE_LINK, "  %s(7)", fault->page);
+		grid_print(grid, y, x + 2, ROLE_LINK, "%s(7)", fault->page);
 }
 
 static void
@@ -281,9 +281,9 @@ draw_arm(const struct drover_plan_row *plan,
 	bool chosen = strcmp(arm->strategy, plan->strategy) == 0;
 
 	grid_text(grid, y, 2, 1, ROLE_KEY, chosen ? "*" : " ");
-	grid_text(grid, y, 4, 22, chosen ? ROLE_STRONG : ROLE_TEXT,
+	grid_text(grid, y, 4, 20, chosen ? ROLE_STRONG : ROLE_TEXT,
 	    arm->strategy);
-	grid_print(grid, y, 27, ROLE_TEXT, "tried %3lld  helped %3lld  "
+	grid_print(grid, y, 25, ROLE_TEXT, "tried %3lld  helped %3lld  "
 	    "worse %2lld  %3.0f..%3.0f%%  %4lld slot-s",
 	    (long long)arm->tried, (long long)arm->helped,
 	    (long long)arm->worse, arm->low, arm->high,

@@ -59,30 +59,40 @@ plans_items(const struct model *model, const struct ui *ui,
 }
 
 static void
-draw_row(const struct model *model, const struct item *item,
-    struct grid *grid, int y)
+fill_cell(const struct model *model, const void *of, int column,
+    struct table_cell *cell)
 {
-	const struct drover_plan_row *row = plan_row(model, item);
-	struct sign state = sign_of(SIGN_PLAN_STATE, row->state);
-	enum role role = rank_plan(row) < 3 ? ROLE_TEXT : ROLE_DIM;
-	char phrase[192];
-	int x = 2;
+	const struct drover_plan_row *row = of;
 
-	x += 1 + grid_print(grid, y, x, ROLE_DIM, "P%lld", (long long)row->id);
-	x = x < 9 ? 9 : x;
-	grid_glyph(grid, y, x, state.role, state.glyph);
-	grid_text(grid, y, x + 2, 12, state.role, state.word);
-	x += 15;
-	if (grid->width >= VIEW_WIDE) {
-		grid_print(grid, y, x, role, "%4lld", (long long)row->risk);
-		x += 6;
+	if (!plan_waits(row) && !plan_goes_on(row))
+		cell->role = ROLE_DIM;
+	switch ((enum plans_column)column) {
+	case PLANS_ID:
+		cell_id(cell, 'P', row->id);
+		break;
+	case PLANS_STATE:
+		cell_sign(cell, sign_of(SIGN_PLAN_STATE, row->state), 0);
+		break;
+	case PLANS_RISK:
+		cell_value(cell, (double)row->risk, UNIT_count);
+		break;
+	case PLANS_TARGET:
+		cell_target(cell, row->target, "");
+		break;
+	case PLANS_STRATEGY:
+		cell->text = row->strategy;
+		break;
+	case PLANS_PROGRESS:
+		plan_phrase(row, model->now_ns, cell->made, sizeof(cell->made));
+		break;
 	}
-	x += 1 + grid_text(grid, y, x, 24, ROLE_NAME, row->target);
-	x += 1 + grid_rest(grid, y, x, role, row->strategy);
-	plan_phrase(row, model->now_ns, phrase, sizeof(phrase));
-	if (grid->width >= VIEW_WIDE && x < grid->width)
-		grid_rest(grid, y, x, role, phrase);
 }
+
+static const struct table_view sheet = {
+	.columns = &sheet_columns_plans,
+	.table = DROVER_TABLE_PLAN,
+	.fill = fill_cell,
+};
 
 static void
 draw_detail(const struct model *model, const struct item *item,
@@ -114,16 +124,8 @@ draw_detail(const struct model *model, const struct item *item,
 static void
 plans_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
-	int y = frame_top(ui);
-
-	view_list_draw(model, ui, grid, y + 1, draw_row,
+	view_sheet_draw(model, ui, &sheet, grid, frame_top(ui),
 	    quorum_none(model, "no plans"));
-	grid_text(grid, y, 2, 6, ROLE_HEAD, "NUMBER");
-	grid_text(grid, y, 9, 14, ROLE_HEAD, "STATE");
-	if (ui->width >= VIEW_WIDE)
-		grid_text(grid, y, 24, 6, ROLE_HEAD, "RISK");
-	grid_text(grid, y, ui->width >= VIEW_WIDE ? 30 : 24, 40, ROLE_HEAD,
-	    "TARGET, STRATEGY");
 }
 
 static void
@@ -145,6 +147,7 @@ plans_enter(struct ui *ui, const struct model *model, const struct item *item)
 
 const struct view view_PLANS = {
 	.letter = 'L',
+	.has_titles = true,
 	.items = plans_items,
 	.detail_rows = VIEW_DETAIL_ROWS,
 	.head_rows = 1,

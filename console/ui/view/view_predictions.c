@@ -97,30 +97,45 @@ predictions_items(const struct model *model, const struct ui *ui,
 }
 
 static void
-draw_row(const struct model *model, const struct item *item,
-    struct grid *grid, int y)
+fill_cell(const struct model *model, const void *of, int column,
+    struct table_cell *cell)
 {
-	const struct drover_prediction_row *row = prediction_row(model, item);
-	struct sign outcome = sign_prediction(row);
+	const struct drover_prediction_row *row = of;
 	bool open = row->outcome == DROVER_OUTCOME_OPEN;
-	enum role role = open ? ROLE_TEXT : ROLE_DIM;
-	int x = 2;
 
-	x += 1 + grid_print(grid, y, x, ROLE_DIM, "~%lld", (long long)row->id);
-	x = x < 9 ? 9 : x;
-	grid_glyph(grid, y, x, outcome.role, outcome.glyph);
-	grid_text(grid, y, x + 2, 9, outcome.role, outcome.word);
-	x += 12;
-	if (grid->width >= VIEW_WIDE) {
-		grid_print(grid, y, x, role, "%4.0f%%",
-		    open ? row->latest : row->probability);
-		grid_text(grid, y, x + 7, 8, ROLE_DIM,
-		    FORMAT_CLOCK(open ? row->due : row->settled));
-		x += 16;
+	(void)model;
+	cell->role = open ? ROLE_TEXT : ROLE_DIM;
+	switch ((enum predictions_column)column) {
+	case PREDICTED_ID:
+		cell_id(cell, '~', row->id);
+		break;
+	case PREDICTED_OUTCOME:
+		cell_sign(cell, sign_prediction(row), 0);
+		break;
+	case PREDICTED_LIKELY:
+		cell_value(cell, open ? row->latest : row->probability,
+		    UNIT_percent);
+		break;
+	case PREDICTED_TIME:
+		cell_clock(cell, open ? row->due : row->settled);
+		break;
+	case PREDICTED_TARGET:
+		cell_target(cell, row->target, row->device);
+		break;
+	case PREDICTED_CLASS:
+		cell->text = row->class;
+		break;
+	case PREDICTED_TEXT:
+		cell->text = row->text;
+		break;
 	}
-	view_list_subject(&(struct view_subject){ row->target, row->device,
-	    row->class, row->text }, role, grid, y, x);
 }
+
+static const struct table_view sheet = {
+	.columns = &sheet_columns_predictions,
+	.table = DROVER_TABLE_PREDICTION,
+	.fill = fill_cell,
+};
 
 static void
 draw_history(const struct drover_prediction_row *row, struct grid *grid, int y)
@@ -252,19 +267,8 @@ static void
 predictions_draw(const struct model *model, const struct ui *ui,
     struct grid *grid)
 {
-	int y = frame_top(ui);
-
-	view_list_draw(model, ui, grid, y + 1, draw_row,
+	view_sheet_draw(model, ui, &sheet, grid, frame_top(ui),
 	    quorum_none(model, "no predictions"));
-	grid_text(grid, y, 2, 6, ROLE_HEAD, "NUMBER");
-	grid_text(grid, y, 9, 9, ROLE_HEAD, "OUTCOME");
-	if (ui->width < VIEW_WIDE) {
-		grid_text(grid, y, 21, 20, ROLE_HEAD, "TARGET, CLASS");
-		return;
-	}
-	grid_text(grid, y, 21, 6, ROLE_HEAD, "LIKELY");
-	grid_text(grid, y, 28, 8, ROLE_HEAD, "BY, AT");
-	grid_text(grid, y, 37, 40, ROLE_HEAD, "TARGET, CLASS, WHAT");
 }
 
 static void
@@ -294,6 +298,7 @@ predictions_enter(struct ui *ui, const struct model *model,
 
 const struct view view_PREDICTIONS = {
 	.letter = 'P',
+	.has_titles = true,
 	.items = predictions_items,
 	.detail_rows = VIEW_DETAIL_ROWS + MORE_ROWS,
 	.head_rows = 1,

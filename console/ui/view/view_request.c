@@ -6,6 +6,7 @@
 
 #include "delay_text.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "state/ui.h"
 #include "view/table_view.h"
 #include "view/view.h"
@@ -14,12 +15,13 @@
 #define LINE_BYTES	320
 #define CAUSE_ROWS	2
 
-enum line { LINE_STATE, LINE_PARTS, LINE_MODEL, LINE_CALLER, LINE_CAME,
-	LINE_WAIT, LINE_BACKEND, LINE_WHY, LINE_FIRST, LINE_TOKENS,
+enum line { LINE_STATE, LINE_PARTS, LINE_LEGEND, LINE_MODEL, LINE_CALLER,
+	LINE_CAME, LINE_WAIT, LINE_BACKEND, LINE_WHY, LINE_FIRST, LINE_TOKENS,
 	LINE_TOOK, LINE_ID, LINES };
 
 static const char *const labels[LINES] = {
-	[LINE_STATE] = "state", [LINE_PARTS] = "", [LINE_MODEL] = "model",
+	[LINE_STATE] = "state", [LINE_PARTS] = "timing", [LINE_LEGEND] = "",
+	[LINE_MODEL] = "model",
 	[LINE_CALLER] = "caller", [LINE_CAME] = "received", [LINE_WAIT] =
 	"waited", [LINE_BACKEND] = "backend", [LINE_WHY] = "why",
 	[LINE_FIRST] = "first byte", [LINE_TOKENS] = "tokens", [LINE_TOOK] =
@@ -141,6 +143,19 @@ draw_parts(const struct model *model, const struct drover_request_row *row,
 }
 
 static void
+draw_legend(struct grid *grid, int y, int x)
+{
+	static const struct sign parts[] = {
+		{"queued", GLYPH_PART_LEFT, ROLE_WARNING},
+		{"until the first token", GLYPH_PART_UNDER_WAY, ROLE_NOTICE},
+		{"generating", GLYPH_PART_DONE, ROLE_GOOD},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
+		x += 2 + sign_draw(parts[i], grid, y, x, grid->width - x);
+}
+
+static void
 draw_line(const struct model *model, const struct drover_request_row *row,
     enum line line, struct grid *grid, int y)
 {
@@ -153,6 +168,10 @@ draw_line(const struct model *model, const struct drover_request_row *row,
 	grid_text(grid, y, 2, LABEL_WIDTH, ROLE_DIM, labels[line]);
 	if (line == LINE_PARTS) {
 		draw_parts(model, row, grid, y, x);
+		return;
+	}
+	if (line == LINE_LEGEND) {
+		draw_legend(grid, y, x);
 		return;
 	}
 	if (line == LINE_STATE) {

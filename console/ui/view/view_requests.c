@@ -138,6 +138,7 @@ requests_enter(struct ui *ui, const struct model *model,
 
 const struct view view_REQUESTS = {
 	.letter = 'R',
+	.has_titles = true,
 	.follows = true,
 	.sheet = &request_sheet,
 	.items = requests_items,

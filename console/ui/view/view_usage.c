@@ -73,6 +73,7 @@ usage_key(struct ui *ui, enum key key)
 
 const struct view view_USAGE = {
 	.letter = 'U',
+	.has_titles = true,
 	.items = usage_items,
 	.head_rows = HEAD_LINES,
 	.text = usage_text,

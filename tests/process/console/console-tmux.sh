@@ -68,7 +68,7 @@ keys 9
 see 'llama3:70b .*✗ 2 open'
 see 'open since .*: 3 connections were refused'
 keys Enter
-see '^ *CAME TO'
+see '^ *ROUTER'
 keys 0
 see '^✗ llama3:70b on n03/ollama: breaker open for'
 see 'running .*llama3:70b'
