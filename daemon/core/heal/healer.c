@@ -340,6 +340,16 @@ why_unneeded(struct healer *healer, const struct cluster_state *model,
 
 	if (is_overtaken(healer, model, plan->class, plan->target))
 		return "the backend has exited, so its crash is repaired";
+	/*
+	 * The rules refuse to approve such a plan.  One that only awaits the
+	 * end of its veto period still starts.
+	 */
+	if (fault != NULL && fault->revision != plan->revision &&
+	    plan->veto_until_ms == 0)
+		return "the fault has changed since the plan was proposed";
+	if (plan->strategy == STRATEGY_FAILOVER && fault != NULL &&
+	    !healer_needs_failover(healer, model, plan, fault->node))
+		return "the models are already loaded on other nodes";
 	if (other != NULL)
 		snprintf(healer->text, sizeof(healer->text),
 		    "plan %" PRId64 " takes the same action", other->id);

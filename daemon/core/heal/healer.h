@@ -175,6 +175,10 @@ void	healer_build_case(const struct healer *healer,
 /* healer_offers.c: add the backends that could take over the models. */
 void	healer_add_offers(const struct healer *healer,
 	    struct planner_case *asked);
+/* Return true if the plan loads a model that only "node" could serve. */
+bool	healer_needs_failover(const struct healer *healer,
+	    const struct cluster_state *model, const struct row_plan *plan,
+	    const char *node);
 /* Return true if disk.clean on the node, which may be NULL, could help. */
 bool	healer_can_clean(const struct service_node *node,
 	    const struct row_fault *fault);

@@ -66,6 +66,22 @@ healer_add_offers(const struct healer *healer, struct planner_case *input)
 }
 
 bool
+healer_needs_failover(const struct healer *healer,
+    const struct cluster_state *model, const struct row_plan *plan,
+    const char *node)
+{
+	const struct service *service = healer_get_service(healer, model);
+	const struct row_step *step;
+	int64_t n;
+
+	for (n = 0; (step = model_step(model, plan->id, n)) != NULL; n++)
+		if (step->operation == OPERATION_MODEL_LOAD &&
+		    !find_offer(service, node, step->argument).ready)
+			return true;
+	return false;
+}
+
+bool
 healer_can_clean(const struct service_node *node, const struct row_fault *fault)
 {
 	/* Older nodes report only the number of bytes. */

@@ -380,6 +380,58 @@ a_symptom_gets_no_plan_while_its_cause_lasts(void)
 }
 
 static void
+a_plan_can_be_approved_after_the_severity_has_changed(void)
+{
+	struct row_fault fault;
+	int64_t severity;
+
+	begin(MODEL_FEATURE_LEVEL);
+	add_replica("n2", "big", DROVER_MODEL_STATE_LOADED);
+	find(FAULT_BACKEND_STUCK, "n2/a", "");
+	run(15000);
+	CU_ASSERT_EQUAL_FATAL(count_plans(), 1);
+	fault = *model_fault(door.model, plan_at(0)->fault);
+
+	/* The next report restores the severity, with a new revision. */
+	severity = fault.severity;
+	fault.severity = DROVER_SEVERITY_MINOR;
+	put(ROW_TABLE_FAULT, &fault);
+	run(60000);
+	CU_ASSERT_EQUAL(model_fault(door.model, fault.id)->severity, severity);
+	CU_ASSERT_EQUAL_FATAL(count_plans(), 2);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_SUPERSEDED);
+	decide(ENTRY_PLAN_APPROVE, plan_at(1));
+	CU_ASSERT_EQUAL(plan_at(1)->state, PLAN_STATE_APPROVED);
+	end();
+}
+
+static void
+a_failover_is_withdrawn_once_the_model_is_loaded(void)
+{
+	static const char text[] = "policies:\n"
+	    "  - name: nodes\n    class: node.down\n    allow: failover\n";
+	struct config_errors errors = { 0 };
+
+	begin(MODEL_FEATURE_LEVEL);
+	config_free(config);
+	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", text,
+	    sizeof(text) - 1, &errors), 0);
+	healer.config = config;
+	add_replica("n2", "big", DROVER_MODEL_STATE_LOADED);
+	add_replica("n3", "big", DROVER_MODEL_STATE_STORED);
+	put(ROW_TABLE_NODE, &(struct row_node){ .name = "n2",
+	    .member = MEMBER_VOTER, .state = NODE_DOWN,
+	    .state_ms = door.now_ms });
+	run(60000);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_PROPOSED);
+	add_replica("n1", "big", DROVER_MODEL_STATE_LOADED);
+	run(10000);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_SUPERSEDED);
+	CU_ASSERT_EQUAL(count_plans(), 1);
+	end();
+}
+
+static void
 a_plan_is_withdrawn_when_the_cause_is_found(void)
 {
 	begin(MODEL_FEATURE_LEVEL);
@@ -510,6 +562,10 @@ static const struct suite_test tests[] = {
 	    an_automatic_restart_replaces_one_that_awaits_approval },
 	{ "a symptom gets no plan while its cause lasts",
 	    a_symptom_gets_no_plan_while_its_cause_lasts },
+	{ "a plan can be approved after the severity has changed",
+	    a_plan_can_be_approved_after_the_severity_has_changed },
+	{ "a failover is withdrawn once the model is loaded",
+	    a_failover_is_withdrawn_once_the_model_is_loaded },
 	{ "a plan is withdrawn when the cause is found",
 	    a_plan_is_withdrawn_when_the_cause_is_found },
 	{ "a cause that is only observed does not block for ever",
