@@ -67,9 +67,22 @@ format_command(const struct fault_notice *notice, char command[COMMAND_BYTES])
 	snprintf(body + strlen(body), BODY_BYTES - strlen(body), __VA_ARGS__)
 
 static void
+add_duration(char body[BODY_BYTES], const char *label, int64_t ms)
+{
+	long long s = MAX(ms, 0) / 1000;
+
+	if (s >= 7200)
+		ADD("\n%s %lld h %lld min", label, s / 3600, s / 60 % 60);
+	else if (s >= 120)
+		ADD("\n%s %lld min", label, s / 60);
+	else
+		ADD("\n%s %lld s", label, s);
+}
+
+static void
 format_body(const struct fault_notice *notice, char body[BODY_BYTES])
 {
-	long long s = MAX(notice->end_ms - notice->since_ms, 0) / 1000;
+	bool recurred = notice->recurrence_ms > 0;
 	char since[UTC_BYTES], command[COMMAND_BYTES];
 
 	str_copy(body, BODY_BYTES, notice->kind != NOTICE_TEST ? notice->text :
@@ -77,14 +90,16 @@ format_body(const struct fault_notice *notice, char body[BODY_BYTES])
 	    "needed.");
 	if (notice->drill)
 		ADD("\nThis fault was injected by \"droverctl drill\".");
-	if (notice->end_ms != 0 && s >= 7200)
-		ADD("\nDuration: %lld h %lld min", s / 3600, s / 60 % 60);
+	if (recurred)
+		add_duration(body, "Duration of the latest occurrence:",
+		    notice->recurrence_ms);
 	else if (notice->end_ms != 0)
-		ADD("\nDuration: %lld %s", s < 120 ? s : s / 60,
-		    s < 120 ? "s" : "min");
+		add_duration(body, "Duration:",
+		    notice->end_ms - notice->since_ms);
 	if (notice->end_ms != 0 || notice->kind == NOTICE_TEST)
 		return;
-	ADD("\nSince %s", utc_text(since, notice->since_ms / 1000));
+	ADD("\n%s %s", recurred ? "First seen at" : "Since",
+	    utc_text(since, notice->since_ms / 1000));
 	ADD("\nTo open it in the console, run: %s",
 	    format_command(notice, command));
 	if (notice->plan != 0)

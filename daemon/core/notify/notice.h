@@ -35,6 +35,8 @@ struct fault_notice {
 	const char	*text;
 	const char	*page;		/* manual page in section 7, or "" */
 	int64_t		 since_ms;	/* UNIX time */
+	/* The duration of the last occurrence, or 0 if it is the first. */
+	int64_t		 recurrence_ms;
 	int64_t		 end_ms;	/* 0 while the fault is active */
 	int64_t		 plan;		/* plan awaiting approval, or 0 */
 	const char	*strategy;	/* strategy of that plan */

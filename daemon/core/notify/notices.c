@@ -275,6 +275,10 @@ fill_notice(const struct notices_now *now, const struct row_fault *fault,
 	notice->page = kind->page;
 	notice->drill = drill_explains(now->model, fault);
 	notice->since_ms = fault->first_wall_ms;
+	notice->recurrence_ms = 0;
+	if (fault->flaps > 0)
+		notice->recurrence_ms = (fault->end_ms != 0 ? fault->end_ms :
+		    now->now_ms) - fault->since_ms;
 	notice->end_ms = notice->kind == NOTICE_OVER ? fault->end_wall_ms : 0;
 	notice->plan = plan == NULL ? 0 : plan->id;
 	notice->strategy = plan == NULL ? "" : strategy_find(

@@ -97,6 +97,21 @@ fault_and_end_each_notified_once(void)
 	end();
 }
 
+static void
+recurrence_excludes_the_healthy_time(void)
+{
+	begin();
+	fault.flaps = 1;
+	put(FAULT_STATE_PLANNED);
+	CU_ASSERT_TRUE(tells(10, NOTICE_OPEN));
+	CU_ASSERT_EQUAL(notice.recurrence_ms, 15000);
+	fault.end_ms = now.now_ms;
+	put(FAULT_STATE_CLOSED);
+	CU_ASSERT_TRUE(tells(600, NOTICE_OVER));
+	CU_ASSERT_EQUAL(notice.recurrence_ms, 15000);
+	end();
+}
+
 /* The first notice waits briefly, so that it can include the decision. */
 static void
 one_notice_includes_plan_or_reason(void)
@@ -567,6 +582,8 @@ a_slow_or_failed_repair_is_reported(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a recurrence excludes the healthy time",
+	    recurrence_excludes_the_healthy_time },
 	{ "the longest fault text is sent whole",
 	    longest_fault_text_is_sent_whole },
 	{ "a fault and its end are each notified once",
