@@ -440,6 +440,22 @@ check_cluster(struct doctor *doctor, const struct config *config)
 	json_decref(roster);
 }
 
+/* A clone or a removed node does not receive the cluster's faults. */
+static void
+check_membership(struct doctor *doctor)
+{
+	json_t *status = json_object_get(doctor->answers, "cluster/status");
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "members"), i, row)
+		if (is(row, "role", "removed"))
+			report(doctor, ERROR(REFUSED),
+			    json_get_text(row, "problem"), "join the cluster "
+			    "again; for a clone, see drover-node-cloned(7)",
+			    "the cluster refuses this node");
+}
+
 static struct problem_kind
 classify_fault(const json_t *fault)
 {
@@ -609,6 +625,7 @@ act_doctor(const struct ctl_options *options)
 	else
 		check_node(&doctor, &options->call);
 	check_daemon(&doctor);
+	check_membership(&doctor);
 	if (options->json)
 		act_print_json(json_incref(result));
 	else if (json_array_size(doctor.problems) == 0)

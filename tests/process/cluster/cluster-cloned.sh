@@ -22,6 +22,9 @@ clone() {
 	    fault_text n3 node.cloned
 	await 60 "the clone knows what it is" output_has "is a clone of $1" \
 	    ctl "$2" cluster
+	! ctl "$2" doctor >"$work/doctor.log" 2>&1 || fail "doctor is satisfied"
+	grep -q 'refuses this node' "$work/doctor.log" ||
+	    fail "doctor does not report the clone"
 }
 # is_at NODE HOST: succeed if the node is a member at the host's address.
 is_at() {
