@@ -87,19 +87,25 @@ add_line(struct flow *flow, enum role role, const char *label,
 	va_end(arguments);
 }
 
-/* Replace the first occurrence of a phrase.  Returns false if there is none. */
+/* Replace a placeholder.  Returns false if the text does not have it. */
 static bool
-replace_phrase(char text[STEP_BYTES], const char *phrase, const char *name)
+expand_placeholder(char text[STEP_BYTES], const char *placeholder,
+    const char *value)
 {
-	char *at = strstr(text, phrase), rest[STEP_BYTES];
+	char *at = strstr(text, placeholder), rest[STEP_BYTES];
 
-	if (at == NULL || *name == '\0')
+	if (at == NULL)
 		return false;
-	str_copy(rest, sizeof(rest), at + strlen(phrase));
-	snprintf(at, STEP_BYTES - (size_t)(at - text), "%.128s%.100s", name,
+	str_copy(rest, sizeof(rest), at + strlen(placeholder));
+	snprintf(at, STEP_BYTES - (size_t)(at - text), "%.128s%.100s", value,
 	    rest);
 	return true;
 }
+
+#undef DROVER_STEP_TARGET
+#undef DROVER_STEP_MODEL
+#define DROVER_STEP_TARGET(text)	"{target}"
+#define DROVER_STEP_MODEL(text)		"{model}"
 
 /*
  * Describe a step by inserting its target and argument into the help text of
@@ -124,14 +130,12 @@ view_describe_step(const struct model *model,
 	for (i = 0; i < ARRAY_SIZE(operations); i++)
 		if (strcmp(operations[i][0], step->operation) == 0)
 			str_copy(text, STEP_BYTES, operations[i][1]);
-	target = replace_phrase(text, "a backend", step->target) ||
-	    replace_phrase(text, "a quarantined backend", step->target) ||
-	    replace_phrase(text, "a node", step->target) ||
-	    replace_phrase(text, "a machine", step->target);
+	target = expand_placeholder(text, "{target}", step->target);
 	/* A model name may be followed by an option, such as "by-force". */
 	length = strcspn(step->argument, " ");
 	str_copy(method, MIN(length + 1, sizeof(method)), step->argument);
-	if (!replace_phrase(text, "a model", method))
+	if (!expand_placeholder(text, "{model}",
+	    length > 0 ? method : "a model"))
 		length = 0;
 	str_copy(method, sizeof(method), step->argument + length +
 	    (length > 0 && step->argument[length] == ' '));
