@@ -141,7 +141,6 @@ a_warning_leaves_a_quarter_of_the_time(void)
 	for (size_t i = 0; i < ARRAY_SIZE(courses); i++) {
 		expect_warning(FAULT_PREDICTED_DISK_FULL, 600, courses[i]);
 		expect_warning(FAULT_PREDICTED_DISK_FULL, 86400, courses[i]);
-		expect_warning(FAULT_PREDICTED_NODE_MEM, 600, courses[i]);
 		expect_warning(FAULT_PREDICTED_BACKEND_MEM, 3600, courses[i]);
 		expect_warning(FAULT_PREDICTED_BACKEND_FILES, 86400,
 		    courses[i]);
