@@ -210,6 +210,8 @@ acts_print_common(void)
 static void
 print_row_member(const char *row, const char *name, size_t *column)
 {
+	if (row_field_is_internal(name))
+		return;
 	/* The API never returns the hash of a secret. */
 	if (strcmp(name, "hash") == 0 && (strcmp(row, "token") == 0 ||
 	    strcmp(row, "invitation") == 0 || strcmp(row, "key") == 0))
@@ -239,7 +241,7 @@ acts_print_rows(void)
 	puts(".Bl -tag -width Ds -compact");
 #define TEXT(name, room)	print_row_member(row, #name, &column);
 #define NUMBER(name)		print_row_member(row, #name, &column);
-#define ROW(NAME, name, kept, keys, later)				\
+#define ROW(NAME, name, kept, keys, later, typed)			\
 	row = #name;							\
 	column = 0;							\
 	if (is_shown(row)) {						\

@@ -179,6 +179,47 @@ add_compatible(sqlite3 *db, int64_t version)
 	    run_migration(db, schema_host, version) : error;
 }
 
+static int
+add_missing_column(sqlite3 *db, const char *table,
+    const struct row_field *field)
+{
+	int64_t count = 0;
+	char sql[192];
+	int error;
+
+	snprintf(sql, sizeof(sql), "SELECT count(*) FROM "
+	    "pragma_table_info('%s') WHERE name = '%s'", table, field->name);
+	error = sql_number(db, sql, &count);
+	if (error != 0 || count > 0)
+		return error;
+	snprintf(sql, sizeof(sql), "ALTER TABLE %s ADD COLUMN %s %s", table,
+	    field->name, field->room > 0 ? "TEXT NOT NULL DEFAULT ''" :
+	    "INTEGER NOT NULL DEFAULT 0");
+	return sql_run(db, sql);
+}
+
+/* Add the typed fields of rows.def, which older releases ignore. */
+static int
+add_typed_columns(sqlite3 *db)
+{
+	const struct row_kind *kind;
+	int error = sql_run(db, "BEGIN");
+	size_t table, i;
+
+	for (table = 0; table < ROW_TABLES; table++) {
+		kind = row_kind((enum row_table)table);
+		for (i = kind->count - kind->typed;
+		    error == 0 && i < kind->count; i++)
+			error = add_missing_column(db, kind->name,
+			    &kind->fields[i]);
+	}
+	if (error == 0)
+		error = sql_run(db, "COMMIT");
+	if (error != 0)
+		sql_run(db, "ROLLBACK");
+	return error;
+}
+
 int
 state_migrate(sqlite3 *db)
 {
@@ -189,7 +230,9 @@ state_migrate(sqlite3 *db)
 		return -ENOTSUP;
 	for (; error == 0 && version < STATE_VERSION; version++)
 		error = run_migration(db, migrations[version], version + 1);
-	return error == 0 ? add_compatible(db, version) : error;
+	if (error == 0)
+		error = add_compatible(db, version);
+	return error == 0 ? add_typed_columns(db) : error;
 }
 
 static int
@@ -406,6 +449,8 @@ version_of_row(const struct row_change *change)
 {
 	const struct row_key *key = change->row;
 
+	if (row_is_typed(change->table, change->row))
+		return STATE_VERSION_TYPED;
 	switch (change->table) {
 	case ROW_TABLE_PIN:
 		return STATE_VERSION_PINS;
@@ -428,15 +473,19 @@ version_of_row(const struct row_change *change)
 }
 
 static int
-raise_version(sqlite3 *db, int64_t needed)
+raise_version(struct state *state, int64_t needed)
 {
 	int64_t version = 0;
 	int error;
 
-	if (needed == 0)
+	if (needed <= state->known_version)
 		return 0;
-	error = sql_number(db, "PRAGMA user_version", &version);
-	return error == 0 && version < needed ? set_version(db, needed) : error;
+	error = sql_number(state->db, "PRAGMA user_version", &version);
+	if (error == 0 && version < needed)
+		error = set_version(state->db, needed);
+	if (error == 0)
+		state->known_version = needed;
+	return error;
 }
 
 static int
@@ -449,13 +498,13 @@ store_in_transaction(struct state *state, const struct changes *changes)
 	for (i = 0; error == 0 && i < changes->count; i++) {
 		error = store_change(state, &changes->list[i]);
 		if (error == 0)
-			error = raise_version(state->db,
+			error = raise_version(state,
 			    version_of_row(&changes->list[i]));
 	}
 	if (error == 0)
 		error = state_prune(state->db, &changes->meta, &pruned);
 	if (pruned)
-		error = raise_version(state->db, STATE_VERSION_PRUNED);
+		error = raise_version(state, STATE_VERSION_PRUNED);
 	state->last = changes->meta;
 	state->has_last = true;
 	return error;
@@ -467,6 +516,7 @@ roll_back(struct state *state)
 {
 	if (!sqlite3_get_autocommit(state->db))
 		sql_run(state->db, "ROLLBACK");
+	state->known_version = 0;
 	state->in_batch = false;
 }
 

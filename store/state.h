@@ -35,7 +35,9 @@
 #define STATE_VERSION_ALIASES	10
 /* Old records have been deleted from the audit log. */
 #define STATE_VERSION_PRUNED	11
-#define STATE_VERSION_NEWEST	STATE_VERSION_PRUNED
+/* A row has been stored with the typed fields of feature level 19. */
+#define STATE_VERSION_TYPED	12
+#define STATE_VERSION_NEWEST	STATE_VERSION_TYPED
 
 /*
  * The audit records of this many recent log entries are always kept.  Of the

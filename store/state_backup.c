@@ -210,6 +210,7 @@ state_restore_snapshot(struct state *state, const void *bytes, size_t size,
 		error = state_migrate(db);
 	if (error == 0)
 		error = state_check(db, report->why, sizeof(report->why));
+	state->known_version = 0;
 	if (error == 0)
 		error = copy_database(state->db, db);
 	(void)sqlite3_db_release_memory(state->db);

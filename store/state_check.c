@@ -82,13 +82,12 @@ skip_gap(struct chain *chain, int64_t id)
 static int
 verify_row(struct chain *chain, const struct row_audit *row)
 {
-	const size_t fields = row_kind(ROW_TABLE_AUDIT)->count - 1;
 	char text[DIGEST_TEXT];
 	int error;
 
 	chain->bytes.length = 0;
 	row_bytes_add(&chain->bytes, chain->hash, sizeof(chain->hash));
-	row_bytes_row(&chain->bytes, ROW_TABLE_AUDIT, row, fields);
+	row_bytes_audit(&chain->bytes, row);
 	error = chain->bytes.failed ? -ENOMEM : digest(chain->bytes.bytes,
 	    chain->bytes.length, chain->hash);
 	if (error != 0)

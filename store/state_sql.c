@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/util.h"
+#include "rules/typed.h"
 #include "store/state_sql.h"
 
 int
@@ -222,6 +223,8 @@ sql_read_row(sqlite3_stmt *statement, enum row_table table, void *row)
 		number = sqlite3_column_int64(statement, (int)i);
 		memcpy(field, &number, sizeof(number));
 	}
+	if (error == 0)
+		typed_upgrade_row(table, row);
 	return error;
 }
 

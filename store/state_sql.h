@@ -24,6 +24,8 @@ struct state {
 	int		 pages;		/* WAL size at the last commit */
 	int		 growth;	/* see state_wal_growth() */
 	int		 lock; /* lock file descriptor, or -1 */
+	/* A lower bound of the file's version, to save a query for each row. */
+	int64_t		 known_version;
 	bool		 in_batch;
 	/* Metadata of the batch's last entry, written at commit. */
 	struct model_meta last;

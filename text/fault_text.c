@@ -1,19 +1,58 @@
 #include "fault_text.h"
-#include "lib/str.h"
 
 #include <stdio.h>
 #include <string.h>
 
-const char *
-fault_text_format(char shown[FAULT_TEXT_BYTES], const char *text)
-{
-	const char *separator = strstr(text, FAULT_TEXT_SEPARATOR);
+#include "lib/str.h"
+#include "lib/utf8.h"
 
-	if (separator == NULL)
-		str_copy(shown, FAULT_TEXT_BYTES, text);
-	else
-		snprintf(shown, FAULT_TEXT_BYTES, "%.*s" FAULT_TEXT_SHOWN "%s",
-		    (int)(separator - text), text,
-		    separator + strlen(FAULT_TEXT_SEPARATOR));
-	return shown;
+#define CUT	" ..."
+
+/* End a truncated text with an ellipsis. */
+static void
+mark_cut(char *text, size_t size)
+{
+	char *end = text + size - sizeof(CUT);
+
+	while (end > text + size / 2 && *end != ' ')
+		end--;
+	/* Within one long word, cut at a UTF-8 character boundary. */
+	end = text + utf8_boundary(text, (size_t)(end - text));
+	memcpy(end, CUT, sizeof(CUT));
+}
+
+size_t
+fault_text_join(char *text, size_t size, const char *symptom,
+    const char *separator, const char *note)
+{
+	size_t symptom_bytes = strlen(symptom), length;
+
+	if (symptom_bytes == 0 || note[0] == '\0')
+		separator = "";
+	if ((size_t)snprintf(text, size, "%s%s%s", symptom, separator, note) >=
+	    size)
+		mark_cut(text, size);
+	length = strlen(text);
+	return length > symptom_bytes ? length - symptom_bytes : 0;
+}
+
+size_t
+fault_text_format(char *text, size_t size, const char *symptom,
+    const char *repair_note)
+{
+	return fault_text_join(text, size, symptom, "; not repaired: ",
+	    repair_note);
+}
+
+const char *
+fault_text_symptom(char symptom[FAULT_TEXT_BYTES], const char *text,
+    int64_t note_bytes)
+{
+	size_t length;
+
+	str_copy(symptom, FAULT_TEXT_BYTES, text);
+	length = strlen(symptom);
+	if (note_bytes > 0 && (size_t)note_bytes <= length)
+		symptom[length - (size_t)note_bytes] = '\0';
+	return symptom;
 }

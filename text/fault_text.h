@@ -3,26 +3,26 @@
 #define DROVER_TEXT_FAULT_TEXT_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include <drover/rows.h>
 
-/*
- * A stored fault text consists of the symptom, and optionally this separator
- * and the reason why drover does not repair the fault.  Nodes of all versions
- * parse the separator, so it must not change.
- */
-#define FAULT_TEXT_SEPARATOR	"; not mended: "
-#define FAULT_TEXT_SHOWN	"; not repaired: "
 #define FAULT_TEXT_BYTES	720
-/* The text of a prediction that was made in shadow mode starts with this. */
-#define PREDICTION_UNPROVEN	"unproven: "
 
 /*
- * Copy a fault's text for display, replacing FAULT_TEXT_SEPARATOR with
- * FAULT_TEXT_SHOWN.  Returns the buffer.
+ * Join a symptom and a note, with the separator if neither is empty.  Truncate
+ * at a word boundary.  Returns the number of bytes that follow the symptom.
+ * The rules store the result, so changing it needs a feature level.
  */
-const char *fault_text_format(char shown[FAULT_TEXT_BYTES], const char *text);
+size_t	fault_text_join(char *text, size_t size, const char *symptom,
+	    const char *separator, const char *note);
+/* Like fault_text_join(), with the separator that operators see. */
+size_t	fault_text_format(char *text, size_t size, const char *symptom,
+	    const char *repair_note);
+/* Copy a joined text without its last note_bytes.  Returns the buffer. */
+const char *fault_text_symptom(char symptom[FAULT_TEXT_BYTES], const char *text,
+	    int64_t note_bytes);
 
 /*
  * fault_order.c: The display order of faults, shared by the console and

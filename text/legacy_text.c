@@ -133,7 +133,7 @@ legacy_parse_fault(const char *text, size_t *symptom_bytes)
 bool
 legacy_is_unproven(const char *text)
 {
-	return str_has_prefix(text, "unproven: ");
+	return str_has_prefix(text, LEGACY_UNPROVEN);
 }
 
 /* Read "40 s", "12 min" or "3.5 h". */

@@ -19,6 +19,8 @@
 
 /* The start of the reason of a withdrawn plan. */
 #define LEGACY_WITHDRAWN	"withdrawn: "
+/* The start of the text of a prediction that was made in shadow mode. */
+#define LEGACY_UNPROVEN		"unproven: "
 /* The separator between the symptom of a fault and its repair note. */
 #define LEGACY_NOT_REPAIRED	"; not mended: "
 

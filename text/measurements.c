@@ -1,6 +1,7 @@
 #include "text/measurements.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,6 +27,13 @@ measurements_set(struct measurements *set, enum measurement_key key,
 {
 	set->has[key] = true;
 	set->value[key] = value < 0 ? 0 : MIN(value, MEASUREMENT_MAX);
+}
+
+double
+measurements_scale(const struct measurements *set, enum measurement_key key,
+    double divisor)
+{
+	return set->has[key] ? (double)set->value[key] / divisor : NAN;
 }
 
 static void

@@ -31,6 +31,9 @@ const char *measurement_name(enum measurement_key key);
 /* Add or replace a value, limiting it to the range 0 to MEASUREMENT_MAX. */
 void	measurements_set(struct measurements *set, enum measurement_key key,
 	    int64_t value);
+/* Return a value divided by "divisor", or NaN if it is absent. */
+double	measurements_scale(const struct measurements *set,
+	    enum measurement_key key, double divisor);
 /* Encode a set, omitting any items that do not fit.  Returns the buffer. */
 const char *measurements_encode(const struct measurements *set,
 	    char encoded[MEASUREMENTS_BYTES]);

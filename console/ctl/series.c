@@ -13,6 +13,7 @@
 #include "list.h"
 #include "perform.h"
 #include "rules/plan.h"
+#include "text/legacy_text.h"
 
 #define POLL_MS		250
 
@@ -25,31 +26,69 @@ struct series_progress {
 	json_t		*figures;	/* of a drill with -j, or NULL */
 };
 
-/* Extract the numbers from a drill's step result, which is stored as text. */
-static void
-add_figures(json_t *figures, const char *result)
+/* Return the measurements of a step, which an older daemon has in its text. */
+static struct measurements
+get_measurements(const json_t *step)
 {
-	static const char *const times[][2] = {
-		{ "avoided_s", "avoided after " },
-		{ "detected_s", "detected after " },
-		{ "notified_s", "notified after " },
-		{ "repaired_s", "repaired after " },
-		{ "cleared_s", "cleared after " },
-		{ "restarted_s", "restarted after " },
-		{ "restarted_s", "replaced it after " }
-	};
-	const char *at;
-	int lost, sent, slow;
+	const json_t *object = json_object_get(step, "measurements"), *value;
+	struct measurements set = { .version = "" };
+	enum measurement_key key;
 
-	for (size_t i = 0; i < ARRAY_SIZE(times); i++)
-		if ((at = strstr(result, times[i][1])) != NULL)
-			json_object_set_new(figures, times[i][0],
-			    json_real(strtod(at + strlen(times[i][1]), NULL)));
-	for (at = result; (at = strchr(at, ';')) != NULL; at++)
-		if (sscanf(at, "; %9d of %9d requests lost, %9d", &lost, &sent,
-		    &slow) == 3)
-			json_object_update_new(figures, json_pack("{sisisi}",
-			    "requests", sent, "lost", lost, "delayed", slow));
+	if (object == NULL)
+		return legacy_parse_result(json_get_text(step, "operation"),
+		    json_get_text(step, "result"));
+	for (key = 0; key < MEASUREMENT_KEYS; key++) {
+		value = json_object_get(object, measurement_name(key));
+		if (value != NULL)
+			measurements_set(&set, key, json_integer_value(value));
+	}
+	return set;
+}
+
+/* Return true if the plan's series has further backends. */
+static bool
+has_later_backends(const json_t *plan)
+{
+	const char *rest = json_get_string(plan, "series_rest");
+	struct plan_series series;
+
+	if (rest != NULL)
+		return rest[0] != '\0';
+	legacy_parse_series(json_get_text(plan, "why"), &series);
+	return series.rest[0] != '\0';
+}
+
+/* Add the measurements of a drill's step to its report. */
+static void
+add_figures(json_t *figures, const json_t *step)
+{
+	static const struct {
+		const char		*name;
+		enum measurement_key	 key;
+		bool			 is_time;
+	} members[] = {
+		{ "avoided_s", MEASUREMENT_AVOIDED, true },
+		{ "detected_s", MEASUREMENT_DETECTED, true },
+		{ "notified_s", MEASUREMENT_NOTIFIED, true },
+		{ "repaired_s", MEASUREMENT_REPAIRED, true },
+		{ "cleared_s", MEASUREMENT_CLEARED, true },
+		{ "restarted_s", MEASUREMENT_RESTARTED, true },
+		{ "requests", MEASUREMENT_REQUESTS, false },
+		{ "lost", MEASUREMENT_LOST, false },
+		{ "delayed", MEASUREMENT_DELAYED, false },
+	};
+	struct measurements set = get_measurements(step);
+	int64_t value;
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(members); i++) {
+		if (!set.has[members[i].key])
+			continue;
+		value = set.value[members[i].key];
+		json_object_set_new(figures, members[i].name,
+		    members[i].is_time ? json_real((double)value / 1000) :
+		    json_integer(value));
+	}
 }
 
 static void
@@ -73,7 +112,7 @@ print_progress(struct series_progress *progress, const json_t *plan,
 		    (!running && json_get_integer(step, "end_ms") == 0))
 			continue;
 		strcpy(progress->seen[i], state);
-		add_figures(progress->figures, json_get_text(step, "result"));
+		add_figures(progress->figures, step);
 		fprintf(stderr, "%s: %s%s: %s%s\n", LIST_WORD(step, "target"),
 		    json_get_integer(step, "undo_of") > 0 ? "undo: " : "",
 		    LIST_WORD(step, "operation"),
@@ -123,7 +162,7 @@ poll_series(void *context)
 	    !json_get_flag(document, "continues");
 	if (ended && (strcmp(json_get_text(plan, "state"), "succeeded") != 0 ||
 	    (json_get_integer(plan, "successor") == 0 &&
-	    strstr(json_get_text(plan, "why"), PLAN_SERIES_REST) != NULL))) {
+	    has_later_backends(plan)))) {
 		progress->status = CTL_EXIT_REFUSED;
 		fprintf(stderr, "droverctl: plan %" JSON_INTEGER_FORMAT " on "
 		    "%s %s: %s\n", progress->plan, LIST_WORD(plan, "target"),

@@ -1,18 +1,17 @@
 /* Lists the results of benchmarks and rollouts; see drover-rollout(7). */
+#include <string.h>
 
 #include "api/resources.h"
 #include "backend/bench.h"
-#include "lib/json_get.h"
 #include "rules/plan_work.h"
 #include "rules/strategy.h"
 #include "schedule/model_name.h"
 
 /* A series is identified by its first plan. */
 static json_int_t
-series_id(const struct row_plan *plan, const json_t *series)
+series_id(const struct row_plan *plan)
 {
-	return json_get_integer(series, "id") != 0 ?
-	    json_get_integer(series, "id") : plan->id;
+	return plan->series_id != 0 ? plan->series_id : plan->id;
 }
 
 static void
@@ -38,7 +37,7 @@ add_figures(json_t *row, const struct bench *bench)
 /* Add a row for each measurement of a plan that has ended or was given up. */
 static void
 add_benchmarks(json_t *rows, const struct cluster_state *model,
-    const struct row_plan *plan, const json_t *series)
+    const struct row_plan *plan)
 {
 	const char *when = plan->strategy == STRATEGY_BENCH ? "" : "before";
 	const struct row_step *step;
@@ -54,10 +53,10 @@ add_benchmarks(json_t *rows, const struct cluster_state *model,
 		    plan_is_live(plan->state))))
 			continue;
 		row = json_pack("{s:I, s:I, s:I, s:s, s:s, s:s}", "series",
-		    series_id(plan, series), "plan", (json_int_t)plan->id,
+		    series_id(plan), "plan", (json_int_t)plan->id,
 		    "wall_ms", (json_int_t)plan->proposed_wall_ms, "model",
 		    plan->device, "target", step->target, "note", when);
-		if (bench_parse(&bench, step->result))
+		if (bench_decode(&bench, step->measurements))
 			add_figures(row, &bench);
 		else
 			(void)json_object_set_new(row, "note", json_string(
@@ -70,12 +69,11 @@ add_benchmarks(json_t *rows, const struct cluster_state *model,
 /* Add a row for a plan, and after the last plan one for each later backend. */
 static void
 add_rollout(json_t *rows, const struct cluster_state *model,
-    const struct row_plan *plan, const json_t *series)
+    const struct row_plan *plan)
 {
 	const char *result = plan->end_reason;
 	const struct row_step *step;
-	json_t *target;
-	size_t i;
+	char rest[sizeof(plan->series_rest)], *target, *position;
 	int64_t n;
 
 	for (n = 0; (step = model_step(model, plan->id, n)) != NULL; n++)
@@ -85,15 +83,17 @@ add_rollout(json_t *rows, const struct cluster_state *model,
 		    step->undo_of == 0 && plan->state == PLAN_STATE_SUCCEEDED)
 			result = step->result;
 	(void)json_array_append_new(rows, json_pack("{s:I, s:I, s:I, s:s, s:s, "
-	    "s:s, s:s}", "series", series_id(plan, series), "plan",
+	    "s:s, s:s}", "series", series_id(plan), "plan",
 	    (json_int_t)plan->id, "wall_ms", (json_int_t)plan->proposed_wall_ms,
-	    "target", plan->target, "version", json_get_text(series, "version"),
+	    "target", plan->target, "version", plan->series_version,
 	    "state", plan_state_word(plan->state), "result", result));
 	if (plan->successor != 0)
 		return;
-	json_array_foreach(json_object_get(series, "rest"), i, target)
-		(void)json_array_append_new(rows, json_pack("{s:I, s:O, s:s}",
-		    "series", series_id(plan, series), "target", target,
+	memcpy(rest, plan->series_rest, sizeof(rest));
+	for (target = strtok_r(rest, " ", &position); target != NULL;
+	    target = strtok_r(NULL, " ", &position))
+		(void)json_array_append_new(rows, json_pack("{s:I, s:s, s:s}",
+		    "series", series_id(plan), "target", target,
 		    "state", "not started"));
 }
 
@@ -103,7 +103,7 @@ list_series(struct api_exchange *exchange, bool rollouts)
 	const struct cluster_state *model = resource_model(exchange);
 	const char *name = exchange->match.name;
 	const struct row_plan *plan;
-	json_t *rows, *why;
+	json_t *rows;
 
 	if (model == NULL)
 		return;
@@ -113,10 +113,10 @@ list_series(struct api_exchange *exchange, bool rollouts)
 		    (rollouts || plan->strategy != STRATEGY_BENCH)) ||
 		    (name[0] != '\0' && !model_name_same(name, plan->device)))
 			continue;
-		why = json_loads(plan->why, 0, NULL);
-		(rollouts ? add_rollout : add_benchmarks)(rows, model, plan,
-		    json_object_get(why, "series"));
-		json_decref(why);
+		if (rollouts)
+			add_rollout(rows, model, plan);
+		else
+			add_benchmarks(rows, model, plan);
 	}
 	exchange_reply(exchange, REPLY_OK, json_pack("{s:o}",
 	    rollouts ? "rollouts" : "benchmarks", rows));

@@ -16,6 +16,7 @@
 #include "rules/plan.h"
 #include "rules/strategy.h"
 #include "text/fault_text.h"
+#include "text/measurements.h"
 
 static const char *
 word_of_plan(const char *table, const char *field, int64_t value)
@@ -31,6 +32,8 @@ word_of_plan(const char *table, const char *field, int64_t value)
 		return plan_mode_word(value);
 	if (strcmp(field, "verdict") == 0)
 		return plan_verdict_word(value);
+	if (strcmp(field, "end_code") == 0)
+		return value == PLAN_END_WITHDRAWN ? "withdrawn" : "none";
 	if (strcmp(field, "blocked_by") == 0)
 		return value == 0 ? "" : guard_find(value)->name;
 	if (strcmp(field, "state") == 0)
@@ -81,19 +84,52 @@ word_of(const char *table, const char *field, int64_t value)
 }
 
 static void
+add_measurements(struct json_writer *text, const char *encoded)
+{
+	struct measurements set = measurements_decode(encoded);
+	const char *separator = "";
+	enum measurement_key key;
+
+	json_writer_text(text, "{");
+	for (key = 0; key < MEASUREMENT_KEYS; key++) {
+		if (!set.has[key])
+			continue;
+		json_writer_text(text, separator);
+		json_writer_string(text, measurement_name(key));
+		json_writer_text(text, ":");
+		json_writer_integer(text, set.value[key]);
+		separator = ",";
+	}
+	json_writer_text(text, "}");
+}
+
+static void
+add_fault_text(struct json_writer *text, const struct row_fault *fault)
+{
+	char symptom[FAULT_TEXT_BYTES], joined[FAULT_TEXT_BYTES];
+
+	(void)fault_text_symptom(symptom, fault->text, fault->note_bytes);
+	(void)fault_text_format(joined, sizeof(joined), symptom,
+	    fault->repair_note);
+	json_writer_string(text, joined);
+}
+
+static void
 add_field(struct json_writer *text, const struct row_kind *kind,
     const struct row_field *field, const void *row)
 {
 	const char *bytes = (const char *)row + field->offset;
-	char shown[FAULT_TEXT_BYTES];
 	const char *word;
 	int64_t number;
 
 	if (field->room != 0) {
 		if (kind == row_kind(ROW_TABLE_FAULT) &&
 		    strcmp(field->name, "text") == 0)
-			bytes = fault_text_format(shown, bytes);
-		json_writer_string(text, bytes);
+			add_fault_text(text, row);
+		else if (strcmp(field->name, "measurements") == 0)
+			add_measurements(text, bytes);
+		else
+			json_writer_string(text, bytes);
 		return;
 	}
 	memcpy(&number, bytes, sizeof(number));
@@ -111,6 +147,8 @@ shared_add_row(struct json_writer *text, enum row_table table, const void *row)
 	size_t i, count = 0;
 
 	for (i = 0; i < kind->count; i++) {
+		if (row_field_is_internal(kind->fields[i].name))
+			continue;
 		if ((table == ROW_TABLE_TOKEN || table == ROW_TABLE_KEY ||
 		    table == ROW_TABLE_INVITATION) &&
 		    str_has_suffix(kind->fields[i].name, "hash"))

@@ -1,15 +1,12 @@
-/*
- * The result of benchmarking one replica.  It is stored as the result text of a
- * model.bench step, in a form that both people and bench_parse() can read.
- */
+/* The result of benchmarking one replica, which a model.bench step stores. */
 #ifndef DROVER_BACKEND_BENCH_H
 #define DROVER_BACKEND_BENCH_H
 
 #include <stdbool.h>
 
+#include "text/measurements.h"
+
 #define BENCH_TEXT_BYTES	257
-/* Appended to the model name if the replica is only measured for comparison. */
-#define BENCH_PEER		" peer"
 
 enum bench_metric {
 	BENCH_FIRST_TOKEN,	/* milliseconds */
@@ -33,8 +30,8 @@ struct bench {
 
 extern const char *const bench_output_words[];
 
-void	bench_format(const struct bench *bench, char text[BENCH_TEXT_BYTES]);
-/* Parse the output of bench_format().  Returns false for any other text. */
-bool	bench_parse(struct bench *bench, const char *text);
+struct measurements bench_to_measurements(const struct bench *bench);
+/* Decode a step's measurements.  Returns false if they are no benchmark. */
+bool	bench_decode(struct bench *bench, const char *measurements);
 
 #endif

@@ -203,6 +203,19 @@ append_reason(struct suspicion_decision *decision, const char *format, ...)
 	va_end(arguments);
 }
 
+/* Append the duration of a silence, and record where it can be updated. */
+static void
+append_silence(struct suspicion_decision *decision, int64_t silent_ms)
+{
+	struct absence *absence = &decision->absence;
+
+	absence->silent_ms = silent_ms > 0 ? silent_ms : 0;
+	absence->silent_offset = (int64_t)strlen(decision->reason);
+	append_reason(decision, "%.1f s", (double)silent_ms / 1000);
+	absence->silent_bytes = (int64_t)strlen(decision->reason) -
+	    absence->silent_offset;
+}
+
 /* Append the names of the witnesses that gave this response. */
 static void
 append_witnesses(const struct suspicions *suspicions,
@@ -226,8 +239,8 @@ explain_silent(const struct suspicions *suspicions,
     const struct suspicion *node, int64_t now_ms,
     struct suspicion_decision *decision)
 {
-	append_reason(decision, "no contact for %.1f s",
-	    (double)(now_ms - node->heard_ms) / 1000);
+	append_reason(decision, "no contact for ");
+	append_silence(decision, now_ms - node->heard_ms);
 	if (decision->state != DROVER_NODE_STATE_DOWN)
 		return;
 	append_witnesses(suspicions, node, WITNESS_SILENT, ", confirmed by ",
@@ -253,12 +266,15 @@ explain_cut_off(const struct suspicion *node,
 	const char *trouble = link_signs_trouble(&node->link);
 
 	if (decision->cause == SUSPICION_PATH)
-		append_reason(decision, ABSENCE_CUT_OFF ": ");
+		append_reason(decision, "cut off: ");
 	else if (decision->cause == SUSPICION_SILENT && trouble != NULL &&
 	    decision->state == DROVER_NODE_STATE_DOWN && !has_hung_up(node))
 		append_reason(decision,
-		    ABSENCE_CUT_OFF ", probably: its network link %s; ",
+		    "cut off, probably: its network link %s; ",
 		    trouble);
+	else
+		return;
+	decision->absence.kind = ABSENCE_CUT_OFF;
 }
 
 /* Fill in decision->reason.  Call this before updating the node's state. */
@@ -268,6 +284,7 @@ suspicion_explain(const struct suspicions *suspicions,
     struct suspicion_decision *decision)
 {
 	decision->reason[0] = '\0';
+	decision->absence = (struct absence){ .kind = ABSENCE_NONE };
 	if (suspicions->tells_cut_off)
 		explain_cut_off(node, decision);
 	switch (decision->cause) {
@@ -281,9 +298,9 @@ suspicion_explain(const struct suspicions *suspicions,
 		explain_silent(suspicions, node, now_ms, decision);
 		break;
 	case SUSPICION_STANDSTILL:
-		append_reason(decision, "droverd has been silent for %.1f s, "
-		    "but its machine responds",
-		    (double)(now_ms - node->heard_ms) / 1000);
+		append_reason(decision, "droverd has been silent for ");
+		append_silence(decision, now_ms - node->heard_ms);
+		append_reason(decision, ", but its machine responds");
 		break;
 	case SUSPICION_PATH:
 		append_reason(decision, "unreachable from %s only",

@@ -39,6 +39,8 @@
 
 #include <drover/rows.h>
 
+#include "text/typed_values.h"
+
 #define SUSPICION_WITNESSES_MAX	3
 #define SUSPICION_NAME_BYTES	64
 /* Upper bound on the memory per node, including its name. */
@@ -109,6 +111,7 @@ struct suspicion_decision {
 	enum drover_node_state	 state;		/* UP, SUSPECT or DOWN */
 	enum suspicion_cause	 cause;
 	char			 reason[200];	/* human-readable line */
+	struct absence		 absence;
 };
 
 void	suspicions_free(struct suspicions *suspicions);

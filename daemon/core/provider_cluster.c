@@ -14,6 +14,7 @@
 #include "core/self_check.h"
 #include "lib/str.h"
 #include "rules/fault.h"
+#include "text/typed_values.h"
 #include "tls/authority.h"
 
 static enum reply
@@ -158,6 +159,7 @@ mark_next_down(struct marking *marking)
 	(void)entry_add_number(&entry, ARGUMENT_STATE, NODE_DOWN);
 	(void)entry_add_text(&entry, ARGUMENT_REASON,
 	    "the cluster was reinitialized; this node must join again");
+	(void)entry_add_number(&entry, ARGUMENT_ABSENCE, ABSENCE_NONE);
 	shared_propose_own(&core->shared, core->name, &entry, mark_down_done,
 	    marking);
 }
@@ -241,8 +243,9 @@ update_text(void *context, enum row_table table, void *row)
 	char text[FAULT_TEXT_BYTES];
 
 	if (table == ROW_TABLE_FAULT) {
-		COPY(fault->text, wording_of_fault(text,
-		    core->shared.shown, fault));
+		wording_get_symptom(text, core->shared.shown, fault);
+		COPY(fault->text, text);
+		fault->note_bytes = 0;
 		return;
 	}
 	prediction->outcome = prediction_outcome(prediction);

@@ -15,6 +15,7 @@
 #include "lib/util.h"
 #include "rules/absence.h"
 #include "rules/plan.h"
+#include "text/legacy_text.h"
 
 /* Time for all routers to learn that a backend is asleep before it stops. */
 #define CLOSING_MS	(policy_time(2000) + 1000)
@@ -325,6 +326,21 @@ is_routing(const struct core_services *core)
 }
 
 static void
+wake_node(const struct drover_node_row *node)
+{
+	struct absence absence;
+
+	if (node->idle_mac[0] != '\0') {
+		send_wake_packet(node->idle_mac);
+		return;
+	}
+	/* The row comes from an older member. */
+	absence = legacy_parse_absence(node->state_reason);
+	if (absence.kind == ABSENCE_ASLEEP)
+		send_wake_packet(absence.wake_address);
+}
+
+static void
 sleep_update_nodes(void *state)
 {
 	struct sleep *module = state;
@@ -337,11 +353,9 @@ sleep_update_nodes(void *state)
 	/* Every node sends, since only some may share the sleeper's network. */
 	TABLE_IMAGE_EACH(node, CORE_TABLE(core, NODE))
 		if (node->state == DROVER_NODE_STATE_ASLEEP &&
-		    str_has_prefix(node->state_reason, ABSENCE_ASLEEP) &&
 		    service_is_awaited(CORE_TABLE(core, QUEUE), node->name,
 		    NULL))
-			send_wake_packet(node->state_reason +
-			    strlen(ABSENCE_ASLEEP));
+			wake_node(node);
 	/* A gap between samples means that the machine has just resumed. */
 	if (limit_ms == 0 || is_routing(core) || now_ms - module->checked_ms >
 	    (int64_t)core->config->collect.interval_ms + CLOSING_MS)

@@ -334,8 +334,10 @@ emit(const struct detect *detect, const struct latch *latch,
 	struct finding finding;
 
 	latch_describe(latch, edge, &finding);
-	if (text != NULL && text[0] != '\0')
+	if (text != NULL && text[0] != '\0') {
 		str_copy(finding.text, sizeof(finding.text), text);
+		finding.author = NULL;
+	}
 	relay_finding(&relay, &finding);
 }
 

@@ -5,9 +5,6 @@
 #include "detect/finding.h"
 #include "lib/util.h"
 
-/* Maximum digits in a duration, so that it fits in 64 bits as nanoseconds. */
-#define DURATION_DIGITS_MAX	5
-
 int64_t
 finding_milli(double value)
 {
@@ -68,6 +65,8 @@ finding_foresee(struct finding *finding, const char *what,
 {
 	char expected[24], soonest[24], latest[24], between[56] = "";
 
+	finding->has_forecast = isfinite(span->expected_s);
+	finding->expected_ms = finding_milli(span->expected_s);
 	duration_text(expected, sizeof(expected), span->expected_s);
 	duration_text(soonest, sizeof(soonest), span->soonest_s);
 	duration_text(latest, sizeof(latest), span->latest_s);
@@ -77,64 +76,4 @@ finding_foresee(struct finding *finding, const char *what,
 	snprintf(finding->text, sizeof(finding->text),
 	    "%.60s in %s%s: %.0f %% likely", what, expected, between,
 	    finding->probability_ppm / 1e4);
-}
-
-static bool
-skip(const char **text, const char *word)
-{
-	if (strncmp(*text, word, strlen(word)) != 0)
-		return false;
-	*text += strlen(word);
-	return true;
-}
-
-/* Parse the output of duration_text().  Returns NaN if it is malformed. */
-static double
-read_duration(const char **text)
-{
-	size_t length = strspn(*text, "0123456789");
-	double number = 0;
-
-	if (skip(text, "never"))
-		return INFINITY;
-	if (length == 0 || length > DURATION_DIGITS_MAX)
-		return NAN;
-	while (length-- > 0)
-		number = 10 * number + (*(*text)++ - '0');
-	if (skip(text, ".") && **text >= '0' && **text <= '9')
-		number += (*(*text)++ - '0') / 10.0;
-	return number * (skip(text, " s") ? 1 : skip(text, " min") ? 60 :
-	    skip(text, " h") ? 3600 : NAN);
-}
-
-static bool
-read_span(const char *text, struct trend_span *span)
-{
-	span->expected_s = span->soonest_s = span->latest_s =
-	    read_duration(&text);
-	if (skip(&text, " (")) {
-		span->soonest_s = read_duration(&text);
-		span->latest_s = skip(&text, " to ") ? read_duration(&text) :
-		    NAN;
-		if (!skip(&text, ")"))
-			return false;
-	}
-	return *text == ':' && isfinite(span->expected_s) &&
-	    span->soonest_s <= span->expected_s &&
-	    span->expected_s <= span->latest_s;
-}
-
-bool
-finding_span_of(const char *text, struct trend_span *span)
-{
-	struct trend_span found;
-
-	while (*text != '\0')
-		if (!skip(&text, " in ")) {
-			text++;
-		} else if (read_span(text, &found)) {
-			*span = found;
-			return true;
-		}
-	return false;
 }

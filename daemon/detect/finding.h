@@ -59,6 +59,11 @@ struct finding {
 	 */
 	int64_t			soonest_ms;
 	int64_t			latest_ms;
+	/* The most likely time, which is valid if has_forecast is set. */
+	int64_t			expected_ms;
+	bool			has_forecast;
+	/* Identifies the detector that wrote the text; NULL for its caller. */
+	const void		*author;
 	char			text[160];	/* one-line description */
 };
 
@@ -74,15 +79,11 @@ int64_t	finding_milli(double value);
 int32_t	finding_ppm(double share);
 /* Format a value with its unit, such as "93.4 %" or "512 MiB". */
 void	finding_text(char *text, size_t size, double value, const char *unit);
-/* Set the text to "WHAT in 12 min (9 min to 20 min): 85 % likely". */
+/*
+ * Set the expected time, and set the text to "WHAT in 12 min (9 min to 20 min):
+ * 85 % likely".
+ */
 void	finding_foresee(struct finding *finding, const char *what,
 	    const struct trend_span *span);
-/*
- * Parse the rounded time span from a text made by finding_foresee(), which may
- * be followed by reasons.  The span must be parsed because only the text is
- * reported by all versions and stored in the shared state.  Returns false,
- * leaving span unchanged, if the text has no span.
- */
-bool	finding_span_of(const char *text, struct trend_span *span);
 
 #endif

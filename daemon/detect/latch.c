@@ -80,6 +80,7 @@ latch_describe(const struct latch *latch, enum finding_edge edge,
 {
 	memset(finding, 0, sizeof(*finding));
 	finding->edge = edge;
+	finding->author = latch;
 	finding->number = latch->kind->number;
 	finding->metric = latch->metric;
 	finding->unit = latch->unit;

@@ -116,7 +116,7 @@ report_finding(const struct learned_predictor *predictor,
 		.at_ms = predictor->at_ms, .foreseen = rule->foreseen,
 		.confidence_ppm = finding_ppm(predictor->probability),
 		.probability_ppm = finding_ppm(predictor->probability),
-		.horizon_ms = rule->horizon_ms,
+		.horizon_ms = rule->horizon_ms, .author = predictor,
 		.shadow = !foresight->settings.promoted[features->predictor],
 		.soonest_ms = finding_milli(span.soonest_s),
 		.latest_ms = finding_milli(span.latest_s) };

@@ -3,6 +3,7 @@
 #include "lib/util.h"
 #include "process/child.h"
 #include "rules/plan.h"
+#include "text/legacy_text.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -62,6 +63,15 @@ builtin_note(const char *format, ...)
 	va_start(list, format);
 	(void)vsnprintf(note, sizeof(note), format, list);
 	va_end(list);
+}
+
+void
+builtin_measure(const struct measurements *set)
+{
+	char encoded[MEASUREMENTS_BYTES];
+
+	printf("%c%s\n", BUILTIN_MEASUREMENTS_MARK,
+	    measurements_encode(set, encoded));
 }
 
 int
@@ -131,20 +141,22 @@ find_hook(const char *op, const struct config *config, bool probe, char *path,
  * the hook interface.
  */
 static char *
-argument_of(char **argv)
+argument_of(char **argv, struct step_input *input)
 {
 	if (strcmp(argv[ACT_OP], "backend.restart") == 0)
 		return (char *)"";
 	if (strcmp(argv[ACT_OP], "model.unload") == 0)
-		argv[ACT_ARGUMENT][strcspn(argv[ACT_ARGUMENT], " ")] = '\0';
+		return input->operand;
 	return argv[ACT_ARGUMENT];
 }
 
 static void
 run_hook(char **argv, char *path)
 {
-	char *words[] = { path, argv[ACT_NODE], argv[ACT_ID],
-		argv[ACT_TOKEN], argv[ACT_TARGET], argument_of(argv), NULL };
+	struct step_input input = legacy_parse_argument(argv[ACT_OP],
+	    argv[ACT_ARGUMENT]);
+	char *words[] = { path, argv[ACT_NODE], argv[ACT_ID], argv[ACT_TOKEN],
+		argv[ACT_TARGET], argument_of(argv, &input), NULL };
 	const struct rlimit none = { 0, 0 };
 
 	(void)umask(077);
@@ -192,13 +204,16 @@ run_builtin(char **argv, const struct config *config, bool probe)
 	const struct builtin *builtin = builtin_find(argv[ACT_OP]);
 	builtin_function *function = builtin == NULL ? NULL :
 	    probe ? builtin->probe : builtin->act;
+	struct step_input input = legacy_parse_argument(argv[ACT_OP],
+	    argv[ACT_ARGUMENT]);
 	char directory[PLACE_BYTES], logs[PLACE_BYTES];
 	struct builtin_case asked = { .config = config,
 		.directory = directory, .logs = logs,
 		.state_directory = argv[ACT_STATE],
 		.runtime_directory = getenv(ACT_RUNTIME_ENVIRONMENT),
 		.configuration = argv[ACT_CONFIGURATION],
-		.target = argv[ACT_TARGET], .argument = argv[ACT_ARGUMENT],
+		.target = argv[ACT_TARGET], .argument = input.operand,
+		.flags = input.flags, .number = input.number,
 		.started_ms = strtoll(argv[ACT_STARTED], NULL, 10) };
 	int error;
 

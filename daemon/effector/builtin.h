@@ -16,6 +16,10 @@
 #include "effector/owner.h"
 #include "effector/supervised.h"
 #include "process/identity.h"
+#include "text/measurements.h"
+
+/* The first byte of an output line that holds measurements instead of text. */
+#define BUILTIN_MEASUREMENTS_MARK	'\036'
 
 struct builtin_case {
 	const struct config	*config;
@@ -27,7 +31,10 @@ struct builtin_case {
 	const char		*runtime_directory;	/* NULL if unknown */
 	const char		*configuration;	/* path, or "-" */
 	const char		*target;
+	/* The operand, flags and number of struct step_input. */
 	const char		*argument;
+	int64_t			 flags;
+	int64_t			 number;
 	/* For a probe, when the operation began, in CLOCK_BOOTTIME. */
 	int64_t			 started_ms;
 	/* Setting to try in a tuning trial, or NULL. */
@@ -47,6 +54,8 @@ struct builtin {
 /* Print one line of result text, and return "code". */
 int	builtin_say(int code, const char *format, ...)
 	    __attribute__((format(printf, 2, 3)));
+/* Report the figures of the result. */
+void	builtin_measure(const struct measurements *set);
 /* Set a prefix for the next result line, such as "2 runners killed; ". */
 void	builtin_note(const char *format, ...)
 	    __attribute__((format(printf, 1, 2)));

@@ -15,6 +15,7 @@
 #include "plan/trial.h"
 #include "rules/plan.h"
 #include "schedule/model_name.h"
+#include "text/legacy_text.h"
 
 /*
  * Requests are repeated for a whole window, so that even a small model is
@@ -240,16 +241,15 @@ model_bench(const struct builtin_case *asked)
 	struct bench_run run = { .backend = find_backend(asked),
 		.timeout_ms = LOAD_MS,
 		.result = { .output = BENCH_PLAUSIBLE, .gpu_percent = -1 } };
-	bool peer = str_has_suffix(asked->argument, BENCH_PEER);
+	bool peer = (asked->flags & STEP_PEER) != 0;
 	/* A rollout continues without a peer that cannot be measured. */
 	int failure = peer ? STEP_CODE_DONE : STEP_CODE_REFUSED;
 	char text[BENCH_TEXT_BYTES];
+	struct measurements figures;
 
 	if (run.backend == NULL)
 		return failure;
-	snprintf(run.model, sizeof(run.model), "%.*s", (int)(strlen(
-	    asked->argument) - (peer ? strlen(BENCH_PEER) : 0)),
-	    asked->argument);
+	str_copy(run.model, sizeof(run.model), asked->argument);
 	run.ollama = proof_is_ollama(run.backend, STATUS_MS,
 	    run.result.version);
 	if (!warm_up(&run) || !measure(&run))
@@ -257,6 +257,8 @@ model_bench(const struct builtin_case *asked)
 		    run.model, run.error);
 	if (run.ollama)
 		read_gpu_share(&run);
-	bench_format(&run.result, text);
+	figures = bench_to_measurements(&run.result);
+	builtin_measure(&figures);
+	legacy_format_bench(text, sizeof(text), &figures);
 	return builtin_say(STEP_CODE_DONE, "%s", text);
 }

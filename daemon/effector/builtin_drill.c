@@ -31,6 +31,7 @@
 #define IN_FLIGHT_MAX	64
 /* The fault counts as avoided once this many requests in a row are normal. */
 #define NORMAL_RUN	8
+#define LIMIT_MAX_S	600
 #define INJECT_WAIT_MS	300000
 #define EXIT_WAIT_MS	30000
 /* droverd kills an effector that takes CHILD_STOP_MS to exit. */
@@ -80,6 +81,22 @@ static bool
 is_fault(const char *fault)
 {
 	return strcmp(drill->fault, fault) == 0;
+}
+
+/* Return the name that the record uses for a step's fault, or "". */
+static const char *
+name_fault(int64_t flags)
+{
+	switch (flags) {
+	case STEP_KILL:
+		return "kill";
+	case STEP_FREEZE:
+		return "freeze";
+	case STEP_ROUTER:
+		return "router";
+	default:
+		return "";
+	}
 }
 
 bool
@@ -324,8 +341,10 @@ drill_begin(const struct builtin_case *asked)
 	memset(drill, 0, sizeof(*drill));
 	str_copy(drill->target, sizeof(drill->target), asked->target);
 	(void)supervised_of_pid(&drill->effector, getppid());
-	if (sscanf(asked->argument, "%3d %7s %64[^\n]", &drill->limit_s,
-	    drill->fault, drill->model) != 3 || !find_victim(asked))
+	drill->limit_s = (int)MIN(asked->number, LIMIT_MAX_S);
+	str_copy(drill->fault, sizeof(drill->fault), name_fault(asked->flags));
+	str_copy(drill->model, sizeof(drill->model), asked->argument);
+	if (drill->fault[0] == '\0' || !find_victim(asked))
 		return STEP_CODE_REFUSED;
 	if ((status = measure_baseline()) != 200)
 		return builtin_say(STEP_CODE_REFUSED, "requests to the router "
@@ -348,6 +367,7 @@ drill_inject(const struct builtin_case *asked)
 {
 	/* The lock keeps a cleanup from overtaking the signal. */
 	int lock = builtin_lock(asked);
+	struct measurements figures = { .version = "" };
 	char name[HOLDER_NAME_BYTES];
 
 	if (!map_record(asked->directory, 0) || drill->cleaned ||
@@ -368,14 +388,18 @@ drill_inject(const struct builtin_case *asked)
 		return builtin_say(STEP_CODE_DONE, "%s", "");
 	if (!supervised_ends(&drill->victim, MIN(drill->limit_s, 45) * 1000L))
 		return builtin_say(STEP_CODE_REFUSED, "; not replaced in time");
+	measurements_set(&figures, MEASUREMENT_RESTARTED,
+	    clock_ms(CLOCK_BOOTTIME) - drill->injected_ms);
+	builtin_measure(&figures);
 	return builtin_say(STEP_CODE_DONE, "; droverd replaced it after %.1f s",
-	    (double)(clock_ms(CLOCK_BOOTTIME) - drill->injected_ms) / 1000);
+	    measurements_scale(&figures, MEASUREMENT_RESTARTED, 1000));
 }
 
 static int
 report_requests(void)
 {
 	const struct drill_request *request = drill->requests;
+	struct measurements figures = { .version = "" };
 	size_t lost = 0, delayed = 0, run = 0;
 	int64_t normal_ms = 0;
 	char restart[48] = "";
@@ -392,6 +416,15 @@ report_requests(void)
 		if (run == 0 && request + 1 < drill->requests + drill->count)
 			normal_ms = request[1].sent_ms - drill->injected_ms;
 	}
+	measurements_set(&figures, MEASUREMENT_REQUESTS, (int64_t)drill->count);
+	measurements_set(&figures, MEASUREMENT_LOST, (int64_t)lost);
+	measurements_set(&figures, MEASUREMENT_DELAYED, (int64_t)delayed);
+	if (run == NORMAL_RUN)
+		measurements_set(&figures, MEASUREMENT_AVOIDED, normal_ms);
+	if (drill->replaced_ms != 0)
+		measurements_set(&figures, MEASUREMENT_RESTARTED,
+		    drill->replaced_ms - drill->injected_ms);
+	builtin_measure(&figures);
 	builtin_note(run == NORMAL_RUN ? "avoided after %.1f s" : "not avoided",
 	    (double)normal_ms / 1000);
 	if (drill->replaced_ms != 0)

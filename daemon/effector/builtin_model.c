@@ -199,26 +199,15 @@ query_models(const struct config_backend_entry *backend, const char *path,
 	return bytes;
 }
 
-/* Parse "tiny:latest" or "tiny:latest by-force".  Returns true if forced. */
-static bool
-read_argument(const struct builtin_case *asked, char model[NAME_BYTES])
-{
-	size_t length = strcspn(asked->argument, " ");
-
-	snprintf(model, NAME_BYTES, "%.*s", (int)length, asked->argument);
-	return strcmp(asked->argument + length, PLAN_BY_FORCE) == 0;
-}
-
 static int
 probe_loaded(const struct builtin_case *asked, bool loaded)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
 	enum llama_state state = LLAMA_UNKNOWN;
-	char model[NAME_BYTES];
+	const char *model = asked->argument;
 	json_int_t bytes;
 	bool listed = false;
 
-	(void)read_argument(asked, model);
 	bytes = backend == NULL ? -EIO :
 	    query_models(backend, "/api/ps", model, &listed);
 	if (bytes == -ENOTSUP) {
@@ -474,13 +463,13 @@ model_unload(const struct builtin_case *asked)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
 	json_int_t before, after = -1;
-	char model[NAME_BYTES];
-	bool by_force = read_argument(asked, model), listed;
+	const char *model = asked->argument;
+	bool by_force = (asked->flags & STEP_FORCE) != 0, listed;
 	long status;
 
 	if (backend == NULL)
 		return STEP_CODE_REFUSED;
-	if (strcmp(asked->argument + strlen(model), PLAN_UNHURRIED) == 0)
+	if ((asked->flags & STEP_UNHURRIED) != 0)
 		(void)nanosleep(&(struct timespec){ UNHURRIED_S, 0 }, NULL);
 	before = query_models(backend, "/api/ps", model, &listed);
 	if (before == -ENOTSUP && llama_get_state(backend, model) !=

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "effector/builtin.h"
+#include "lib/util.h"
 #include "process/read_room.h"
 #include "rules/line.h"
 #include "rules/plan.h"
@@ -21,7 +22,7 @@ struct effect {
 	uv_pipe_t			 output;
 	uv_timer_t			 limit;
 	/* Incomplete line of output. */
-	char				 last[257];
+	char				 last[1 + MEASUREMENTS_BYTES];
 	size_t				 last_length;
 	/* Last complete line of output. */
 	char				 text[257];
@@ -93,13 +94,26 @@ finish(struct effect *effect)
 	effect->setup->done(effect->setup->context, &message, effect->probe);
 }
 
+/* Copy as much of a line as fits, unless that part is empty or invalid. */
+static void
+keep_line(char *to, size_t size, const char *line, size_t length)
+{
+	length = MIN(length, size - 1);
+	if (length > 0 && line_is_valid(line, length))
+		str_copy(to, length + 1, line);
+}
+
 static void
 end_line(struct effect *effect)
 {
-	effect->last[effect->last_length] = '\0';
-	if (effect->last_length > 0 &&
-	    line_is_valid(effect->last, effect->last_length))
-		memcpy(effect->text, effect->last, sizeof(effect->text));
+	size_t length = effect->last_length;
+
+	if (length > 0 && effect->last[0] == BUILTIN_MEASUREMENTS_MARK)
+		keep_line(effect->message.measurements, MEASUREMENTS_BYTES,
+		    effect->last + 1, length - 1);
+	else
+		keep_line(effect->text, sizeof(effect->text), effect->last,
+		    length);
 	effect->last_length = 0;
 }
 

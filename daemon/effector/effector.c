@@ -177,8 +177,11 @@ on_effect_done(void *context, const struct effector_message *message,
 		return;
 	}
 	note_effect(effector, message, "end");
-	if (job != NULL && job->state == JOB_STARTED)
-		finish(effector, job, message->code, message->text);
+	if (job == NULL || job->state != JOB_STARTED)
+		return;
+	memcpy(job->message.measurements, message->measurements,
+	    sizeof(message->measurements));
+	finish(effector, job, message->code, message->text);
 }
 
 /*

@@ -32,7 +32,7 @@ effector_message_write(const struct effector_message *message, char *line,
     size_t size)
 {
 	json_t *object = json_pack("{s:s, s:I, s:I, s:I, s:I, s:I, s:I, "
-	    "s:s, s:s, s:s, s:s, s:s}", "type", types[message->type],
+	    "s:s, s:s, s:s, s:s, s:s, s:s*}", "type", types[message->type],
 	    "plan", (json_int_t)message->plan,
 	    "step", (json_int_t)message->step,
 	    "attempt", (json_int_t)message->attempt,
@@ -40,7 +40,9 @@ effector_message_write(const struct effector_message *message, char *line,
 	    "timeout_ms", (json_int_t)message->timeout_ms,
 	    "code", (json_int_t)message->code, "op", message->op,
 	    "node", message->node, "target", message->target,
-	    "argument", message->argument, "text", message->text);
+	    "argument", message->argument, "text", message->text,
+	    "measurements",
+	    message->measurements[0] != '\0' ? message->measurements : NULL);
 	size_t length;
 
 	if (object == NULL)
@@ -94,6 +96,9 @@ effector_message_read(struct effector_message *to, const char *line,
 	    read_text(object, "target", to->target, sizeof(to->target)) &&
 	    read_text(object, "argument", to->argument, sizeof(to->argument)) &&
 	    read_text(object, "text", to->text, sizeof(to->text));
+	if (!read_text(object, "measurements", to->measurements,
+	    sizeof(to->measurements)))
+		to->measurements[0] = '\0';
 	json_decref(object);
 	return valid ? 0 : -EPROTO;
 }

@@ -31,6 +31,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "text/measurements.h"
+
 #define EFFECTOR_SOCKET		"effector.sock"
 #define EFFECTOR_LINE_MAX	4096
 #define EFFECTOR_REPEAT_MS	1000
@@ -62,6 +64,8 @@ struct effector_message {
 	char				 target[65];
 	char				 argument[257];
 	char				 text[257];
+	/* The encoded figures of a result.  Older effectors send none. */
+	char				 measurements[MEASUREMENTS_BYTES];
 };
 
 /* Return true for a message from an effector to the leader. */

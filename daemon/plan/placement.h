@@ -117,6 +117,7 @@ struct placement_move {
 	enum placement_kind	kind;
 	size_t			model;
 	size_t			site;	/* unused for PLACEMENT_UNMET */
+	size_t			wanted;	/* minimum number of replicas */
 	char			text[PLACEMENT_TEXT_BYTES];	/* reason */
 };
 

@@ -92,6 +92,7 @@ planner_steps(const struct planner_case *asked, enum strategy_number strategy,
     struct planner_plan *plan)
 {
 	plan->step_count = 0;
+	plan->measurements[0] = '\0';
 	strategy_get_ops(strategy)->build_steps(asked, plan);
 	extend_timeouts(asked, plan);
 	set_tries(asked, plan);
@@ -619,6 +620,8 @@ planner_entry(const struct planner_case *asked,
 	    asked->policy.veto_wait_ms);
 	error |= entry_add_text(entry, ARGUMENT_REASON, plan->reason);
 	error |= entry_add_text(entry, ARGUMENT_WHY, plan->why);
+	error |= entry_add_text(entry, ARGUMENT_MEASUREMENTS,
+	    plan->measurements);
 	return error == 0 ? 0 : -E2BIG;
 }
 

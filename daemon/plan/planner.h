@@ -27,6 +27,7 @@
 #include "rules/plan.h"
 #include "rules/risk.h"
 #include "rules/strategy.h"
+#include "text/measurements.h"
 
 #define PLANNER_MODELS_MAX	8
 #define PLANNER_ARMS_MAX	8
@@ -141,6 +142,7 @@ struct planner_plan {
 	char			 text[PLAN_TEXT_MAX + 1];
 	char			 reason[513];
 	char			 why[PLANNER_WHY_MAX + 1];
+	char			 measurements[MEASUREMENTS_BYTES];
 };
 
 /*

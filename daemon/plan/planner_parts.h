@@ -24,5 +24,9 @@ void	planner_explain(const struct planner_case *asked,
 /* Return whether a strategy starts a server that was stopped on purpose. */
 bool	planner_overrides_stop(const struct planner_case *asked,
 	    enum strategy_number strategy);
+/* Store the slot counts, and the risk unless it is NULL, as measurements. */
+void	planner_measure(const struct planner_case *asked,
+	    enum strategy_number strategy, const struct risk *risk,
+	    struct planner_plan *plan);
 
 #endif

@@ -47,6 +47,27 @@ explain_arm(struct json *json, const struct planner_arm *arm, bool first)
 }
 
 void
+planner_measure(const struct planner_case *asked, enum strategy_number strategy,
+    const struct risk *risk, struct planner_plan *plan)
+{
+	bool takes = strategy_effect(strategy)->takes != STRATEGY_TAKES_NOTHING;
+	struct measurements set = { .version = "" };
+
+	measurements_set(&set, MEASUREMENT_SLOTS_TARGET,
+	    takes ? asked->target_slots : 0);
+	measurements_set(&set, MEASUREMENT_SLOTS_READY, asked->ready_slots);
+	measurements_set(&set, MEASUREMENT_SLOTS_NEEDED, asked->needed_slots);
+	if (risk != NULL) {
+		measurements_set(&set, MEASUREMENT_RISK_BASE, risk->base);
+		measurements_set(&set, MEASUREMENT_RISK_SCOPE, risk->scope);
+		measurements_set(&set, MEASUREMENT_RISK_STATE, risk->state);
+		measurements_set(&set, MEASUREMENT_RISK_NOVELTY, risk->novelty);
+		measurements_set(&set, MEASUREMENT_RISK_TRUST, risk->trust);
+	}
+	(void)measurements_encode(&set, plan->measurements);
+}
+
+void
 planner_explain(const struct planner_case *asked, struct planner_plan *plan)
 {
 	const struct planner_arm *arm = &plan->arms[plan->chosen];
@@ -81,6 +102,7 @@ planner_explain(const struct planner_case *asked, struct planner_plan *plan)
 	    "and waits for them to finish" : "");
 	if (ops->describe != NULL)
 		ops->describe(asked, plan->reason, sizeof(plan->reason));
+	planner_measure(asked, arm->strategy->number, &arm->risk, plan);
 	add(&json, "{\"arms\":[");
 	for (i = 0; i < plan->arm_count; i++)
 		explain_arm(&json, &plan->arms[i], i == 0);

@@ -26,9 +26,9 @@ kills_work(const struct row_step *step)
 	case OPERATION_BACKEND_RESTART:
 		return true;
 	case OPERATION_MODEL_UNLOAD:
-		return strstr(step->argument, PLAN_BY_FORCE) != NULL;
+		return (step->flags & STEP_FORCE) != 0;
 	case OPERATION_TUNE_TRY:
-		return !knob_sets_router(step->argument);
+		return !knob_sets_router(step->operand);
 	default:
 		return false;
 	}

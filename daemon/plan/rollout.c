@@ -1,7 +1,6 @@
 /* Decides whether a backend may return to service during a rollout. */
 #include <math.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "plan/trial.h"
@@ -113,7 +112,7 @@ rollout_check(const struct cluster_state *model, const struct row_step *check,
 		if (step->operation != OPERATION_MODEL_BENCH ||
 		    check->undo_of > 0)
 			continue;
-		if (bench_parse(&bench, step->result)) {
+		if (bench_decode(&bench, step->measurements)) {
 			(own ? results.own : results.peer)[restarted] = bench;
 		} else if (own) {
 			snprintf(text, 257, "step %d has no measurement",
@@ -123,6 +122,6 @@ rollout_check(const struct cluster_state *model, const struct row_step *check,
 	}
 	strcpy(text, "no check has failed");
 	return check->undo_of > 0 || rollout_judge(&results,
-	    strtod(check->argument, NULL), text) ? STEP_CODE_DONE :
+	    (double)check->number, text) ? STEP_CODE_DONE :
 	    STEP_CODE_REFUSED;
 }

@@ -10,6 +10,7 @@
 #include "rules/fault.h"
 #include "rules/kind.h"
 #include "rules/plan_work.h"
+#include "rules/typed.h"
 #include "text/guard_text.h"
 
 #define ENTRIES_MAX	400
@@ -65,9 +66,15 @@ void
 obstacle_add(const struct cluster_state *model, const struct row_plan *plan,
     struct entry *entry, int64_t now_ms, char text[OBSTACLE_BYTES])
 {
-	if (plan_has_availability(model) &&
-	    obstacle_find(model, plan, entry, now_ms, text) != GUARD_NONE)
-		(void)entry_add_text(entry, ARGUMENT_TEXT, text);
+	enum guard_number guard;
+
+	if (!plan_has_availability(model))
+		return;
+	guard = obstacle_find(model, plan, entry, now_ms, text);
+	if (guard == GUARD_NONE)
+		return;
+	(void)entry_add_text(entry, ARGUMENT_TEXT, text);
+	(void)entry_add_number(entry, ARGUMENT_GUARD, guard);
 }
 
 /* Run the simulation. */
@@ -92,6 +99,7 @@ apply_entry(struct simulation *simulation, struct entry *entry, const char *who,
 {
 	static _Alignas(8) unsigned char bytes[ENTRY_BYTES_MAX];
 	const struct model_meta *meta = model_meta(simulation->model);
+	struct downgraded_entry buffer;
 	struct entry decoded;
 	char request[32];
 	size_t length;
@@ -107,7 +115,8 @@ apply_entry(struct simulation *simulation, struct entry *entry, const char *who,
 	entry->caller = (struct entry_caller){ .name = who, .origin = "",
 		.role = (uint8_t)role, .via = role == ROLE_SYSTEM ?
 		    VIA_SYSTEM : VIA_LOCAL };
-	simulation->error = entry_encode(entry, bytes, sizeof(bytes), &length);
+	simulation->error = entry_encode(downgrade_entry(simulation->model,
+	    entry, &buffer), bytes, sizeof(bytes), &length);
 	if (simulation->error == 0)
 		simulation->error = entry_decode(&decoded, bytes, length);
 	if (simulation->error == 0)

@@ -17,6 +17,7 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "plan/planner_parts.h"
+#include "rules/typed.h"
 
 #define SNAPSHOT_VERSION	1
 
@@ -236,6 +237,7 @@ row_read(struct cluster_state *model, enum row_table table,
 		free(row);
 		return error;
 	}
+	typed_upgrade_row(table, row);
 	return model_put(model, table, row);
 }
 

@@ -1,13 +1,12 @@
 #include "rules/absence.h"
 
-#include "lib/str.h"
 #include "rules/strategy.h"
 
 bool
 absence_is_asleep(const struct row_node *node)
 {
 	return node != NULL && node->state == NODE_DOWN &&
-	    str_has_prefix(node->state_reason, ABSENCE_ASLEEP);
+	    node->absence == ABSENCE_ASLEEP;
 }
 
 const struct row_plan *
@@ -26,7 +25,7 @@ classify_node(const struct row_node *node)
 	if ((node->state != NODE_SUSPECT && node->state != NODE_DOWN) ||
 	    absence_is_asleep(node))
 		return FAULT_NONE;
-	if (str_has_prefix(node->state_reason, ABSENCE_CUT_OFF))
+	if (node->absence == ABSENCE_CUT_OFF)
 		return FAULT_NODE_ISOLATED;
 	return node->state == NODE_DOWN ? FAULT_NODE_DOWN : FAULT_NONE;
 }
@@ -56,12 +55,12 @@ absence_stands(const struct row_node *node, int64_t class)
 
 bool
 absence_is_news(const struct cluster_state *model,
-    const struct row_node *node, int64_t state, const char *reason)
+    const struct row_node *node, int64_t state, enum absence_kind kind)
 {
-	if (absence_is_asleep(node) && !str_has_prefix(reason, ABSENCE_ASLEEP))
+	if (absence_is_asleep(node) && kind != ABSENCE_ASLEEP)
 		return true;
 	return state != node->state || (state == NODE_SUSPECT &&
 	    model_meta(model)->feature_level >= MODEL_FEATURE_LEARNING &&
-	    str_has_prefix(reason, ABSENCE_CUT_OFF) &&
-	    !str_has_prefix(node->state_reason, ABSENCE_CUT_OFF));
+	    kind == ABSENCE_CUT_OFF &&
+	    node->absence != ABSENCE_CUT_OFF);
 }

@@ -1,7 +1,7 @@
 /*
  * Classify a node that the leader cannot reach: node.isolated if there is
  * evidence that it is still running, otherwise node.down.  The evidence is
- * stored in the node's state reason, so every leader reaches the same result.
+ * stored in the node's row, so every leader reaches the same result.
  */
 #ifndef DROVER_RULES_ABSENCE_H
 #define DROVER_RULES_ABSENCE_H
@@ -11,11 +11,8 @@
 
 #include "detect/fault.h"
 #include "rules/model.h"
+#include "text/typed_values.h"
 
-/* Prefix of an isolated node's state reason, since MODEL_FEATURE_LEARNING. */
-#define ABSENCE_CUT_OFF	"cut off"
-/* Prefix of a suspended node's state reason.  Its MAC address follows. */
-#define ABSENCE_ASLEEP	"suspended while idle; Wake-on-LAN address "
 /* Grace period in which a lost link can reconnect without raising a fault. */
 #define ABSENCE_PATH_MS	10000
 
@@ -39,6 +36,6 @@ bool	absence_stands(const struct row_node *node, int64_t class);
  * has failed to wake.
  */
 bool	absence_is_news(const struct cluster_state *model,
-	    const struct row_node *node, int64_t state, const char *reason);
+	    const struct row_node *node, int64_t state, enum absence_kind kind);
 
 #endif

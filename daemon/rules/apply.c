@@ -9,6 +9,7 @@
 
 #include "lib/vec.h"
 #include "rules/applying.h"
+#include "rules/typed.h"
 
 /* Maximum number of expired rows that one entry removes from a table. */
 #define EXPIRED_MAX	16
@@ -125,6 +126,8 @@ add_change(struct applying *applying, bool put, enum row_table table,
 		return;
 	}
 	memcpy(copy, row, bytes);
+	if (typed_is_enabled(applying->model))
+		row_set_typed(table, copy);
 	changes->list[changes->count++] =
 	    (struct row_change){ put, table, copy };
 }
@@ -166,6 +169,9 @@ applying_audit(struct applying *applying, const char *object,
 	put_text(row.new, new);
 	put_text(row.note, entry_text(entry, ARGUMENT_REASON));
 	put_text(row.request, entry->request);
+	/* The row of a refusal has no new value. */
+	if (entry->kind == ENTRY_NOTICE_SENT && new[0] != '\0')
+		typed_set_delivery(&row, entry);
 	applying_put(applying, ROW_TABLE_AUDIT, &row);
 }
 
@@ -235,7 +241,8 @@ is_added_by_leader(const struct entry *entry, unsigned int argument)
 		return false;
 	return argument == ARGUMENT_NODE || argument == ARGUMENT_STRATEGY ||
 	    argument == ARGUMENT_STEPS || argument == ARGUMENT_RISK ||
-	    argument == ARGUMENT_COST_SLOT_S || argument == ARGUMENT_WHY;
+	    argument == ARGUMENT_COST_SLOT_S || argument == ARGUMENT_WHY ||
+	    typed_is_argument(argument);
 }
 
 /*
@@ -426,7 +433,6 @@ repeat_result(struct rules_result *result, const struct row_request *row)
 static int
 chain_audit(struct changes *changes)
 {
-	const size_t fields = row_kind(ROW_TABLE_AUDIT)->count - 1;
 	struct row_bytes bytes = { 0 };
 	struct row_audit *row;
 	int error = 0;
@@ -438,7 +444,7 @@ chain_audit(struct changes *changes)
 		row = changes->list[i].row;
 		bytes.length = 0;
 		row_bytes_add(&bytes, changes->meta.audit_hash, DIGEST_BYTES);
-		row_bytes_row(&bytes, ROW_TABLE_AUDIT, row, fields);
+		row_bytes_audit(&bytes, row);
 		error = bytes.failed ? -ENOMEM : digest(bytes.bytes,
 		    bytes.length, changes->meta.audit_hash);
 		digest_text(changes->meta.audit_hash, DIGEST_BYTES, row->hash);

@@ -7,6 +7,7 @@
 #include "rules/fault.h"
 #include "rules/plan_rate.h"
 #include "rules/plan_work.h"
+#include "rules/typed.h"
 
 /* Maximum number of closed faults removed to make space for a new one. */
 #define CLOSED_MAX	16
@@ -136,7 +137,7 @@ update_evidence(const struct applying *applying, struct row_fault *fault)
 	const struct entry *entry = applying->entry;
 
 	put_text(fault->node, entry_text(entry, ARGUMENT_NODE));
-	put_text(fault->text, entry_text(entry, ARGUMENT_TEXT));
+	typed_set_fault_text(fault, entry);
 	/*
 	 * Plans and approvals are bound to the revision, so repeated evidence
 	 * of the same severity must not increment it.
@@ -223,6 +224,8 @@ apply_event(struct applying *applying, enum fault_event event)
 	int64_t id = entry_number(applying->entry, ARGUMENT_ID, 0);
 	const struct row_fault *before = model_fault(applying->model, id);
 	const char *text = entry_text(applying->entry, ARGUMENT_TEXT);
+	bool has_text = text[0] != '\0' ||
+	    entry_argument(applying->entry, ARGUMENT_REPAIR_NOTE) != NULL;
 	struct row_fault fault;
 
 	if (before == NULL)
@@ -231,9 +234,8 @@ apply_event(struct applying *applying, enum fault_event event)
 	if (!advance_fault(&fault, event))
 		return refuse(applying, REPLY_FAULT_STATE,
 		    fault_state_word(before->state), 0, 0);
-	if (text[0] != '\0' &&
-	    strlen(text) < model_fault_text_bytes(applying->model))
-		put_text(fault.text, text);
+	if (has_text && strlen(text) < model_fault_text_bytes(applying->model))
+		typed_set_fault_text(&fault, applying->entry);
 	if (event == FAULT_EVENT_CLEAR) {
 		fault.end_ms = applying->now_ms;
 		fault.end_wall_ms = applying->entry->wall_ms;

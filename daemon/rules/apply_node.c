@@ -3,11 +3,18 @@
 
 #include "rules/absence.h"
 #include "rules/applying.h"
+#include "rules/typed.h"
 
 static const char *const found_names[] = {
 	"unknown", "up", "suspect", "down"
 };
 static const char *const member_names[] = { "voter", "standby", "plain" };
+
+const char *
+member_word(int64_t member)
+{
+	return member_names[member];
+}
 
 const struct row_node *
 find_node(const struct applying *applying, size_t target)
@@ -94,6 +101,7 @@ apply_node_state(struct applying *applying)
 {
 	const struct entry *entry = applying->entry;
 	const struct row_node *before = find_node(applying, 0);
+	struct absence absence = typed_entry_absence(entry);
 	struct row_node node;
 	char object[129];
 
@@ -101,12 +109,11 @@ apply_node_state(struct applying *applying)
 		return refuse(applying, REPLY_NO_NODE, entry->targets[0], 0, 0);
 	node = *before;
 	node.state = entry_number(entry, ARGUMENT_STATE, NODE_UNKNOWN);
-	if (!absence_is_news(applying->model, before, node.state,
-	    entry_text(entry, ARGUMENT_REASON)))
+	if (!absence_is_news(applying->model, before, node.state, absence.kind))
 		return REPLY_UNCHANGED;
 	if (node.state != before->state)
 		node.state_ms = applying->now_ms;
-	put_text(node.state_reason, entry_text(entry, ARGUMENT_REASON));
+	typed_set_absence(&node, entry_text(entry, ARGUMENT_REASON), &absence);
 	if (before->state == NODE_UP)
 		applying->changes->meta.serving_index = applying->index;
 	applying_put(applying, ROW_TABLE_NODE, &node);

@@ -8,6 +8,7 @@
 #include "rules/plan.h"
 #include "rules/plan_work.h"
 #include "rules/strategy.h"
+#include "rules/typed.h"
 
 /* Maximum number of ended plans removed to make space for a new one. */
 #define ENDED_MAX	16
@@ -84,7 +85,7 @@ fill_plan(struct plan_work *work)
 	put_text(plan->policy, entry_text(entry, ARGUMENT_POLICY));
 	put_text(plan->proposer, entry->caller.name);
 	put_text(plan->reason, entry_text(entry, ARGUMENT_REASON));
-	put_text(plan->why, entry_text(entry, ARGUMENT_WHY));
+	typed_set_why(plan, entry);
 	plan->proposed_ms = work->applying->now_ms;
 	plan->proposed_wall_ms = entry->wall_ms;
 	plan->decide_by_ms = work->applying->now_ms + PLAN_DECIDE_MS;

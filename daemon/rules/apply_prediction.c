@@ -4,6 +4,7 @@
 #include "rules/applying.h"
 #include "rules/fault.h"
 #include "rules/strategy.h"
+#include "rules/typed.h"
 
 /* Maximum number of settled predictions removed to make space for a new one. */
 #define SETTLED_MAX	16
@@ -222,7 +223,7 @@ create_prediction(struct applying *applying, int64_t class,
 	put_text(one.target, entry->targets[0]);
 	put_text(one.device, entry_text(entry, ARGUMENT_DEVICE));
 	put_text(one.node, entry_text(entry, ARGUMENT_NODE));
-	put_text(one.text, entry_text(entry, ARGUMENT_TEXT));
+	typed_set_prediction(&one, entry);
 	applying_put(applying, ROW_TABLE_PREDICTION, &one);
 	audit_prediction(applying, &one, "");
 	return REPLY_OK;

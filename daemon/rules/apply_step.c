@@ -11,6 +11,7 @@
 #include "rules/guard.h"
 #include "rules/plan_work.h"
 #include "rules/strategy.h"
+#include "rules/typed.h"
 
 /* Time allowed for probing a step whose outcome is unknown. */
 #define PROBE_MS	60000
@@ -151,7 +152,7 @@ roll_back_setting(struct plan_work *work, const struct row_step *step,
     char result[257])
 {
 	const struct row_setting *setting = model_setting(
-	    work->applying->model, step->argument);
+	    work->applying->model, step->operand);
 
 	if (setting == NULL) {
 		snprintf(result, 257, "there is no such setting");
@@ -298,7 +299,7 @@ end_step(struct plan_work *work, struct row_step *step, int64_t code,
 	enum step_event event = STEP_EVENT_LOSE;
 
 	step->code = code;
-	str_copy(step->result, sizeof(step->result), result);
+	typed_set_result(step, work->applying->entry, result);
 	if (code == STEP_CODE_DONE)
 		event = STEP_EVENT_SUCCEED;
 	else if (code == STEP_CODE_REFUSED)
@@ -354,7 +355,7 @@ apply_step_dispatch(struct applying *applying)
 	operation = operation_find(step->operation);
 	if (should_skip(applying, step)) {
 		step->code = STEP_CODE_SKIPPED;
-		put_text(step->result, plan_message(applying,
+		typed_set_result(step, applying->entry, plan_message(applying,
 		    PLAN_MESSAGE_SKIPPED));
 		(void)plan_step_go(&work, step, STEP_EVENT_CANCEL);
 	} else {
@@ -407,7 +408,7 @@ end_unbegun(struct plan_work *work, struct row_step *step, int64_t code,
     const char *result)
 {
 	step->code = code;
-	str_copy(step->result, sizeof(step->result), result);
+	typed_set_result(step, work->applying->entry, result);
 	if (code == STEP_CODE_REFUSED)
 		plan_work_reason(work, step->result);
 	(void)plan_step_go(work, step, code == STEP_CODE_REFUSED ?
@@ -430,7 +431,7 @@ end_probed(struct plan_work *work, struct row_step *step, int64_t code,
 
 	if (known) {
 		step->code = code;
-		str_copy(step->result, sizeof(step->result), result);
+		typed_set_result(step, work->applying->entry, result);
 	}
 	(void)plan_step_go(work, step, code == STEP_CODE_DONE ?
 	    STEP_EVENT_SUCCEED : retries ? STEP_EVENT_RETRY : STEP_EVENT_FAIL);

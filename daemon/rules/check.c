@@ -125,7 +125,7 @@ static const struct entry_use uses[] = {
 /*
  * Optional arguments that were added to an existing kind of entry, and the
  * feature level that nodes need to decode them.  Arguments numbered above 64 do
- * not fit in the bit masks, and must be listed here.
+ * not fit in the bit masks, and must be listed here or in the next table.
  */
 static const struct added_argument {
 	uint16_t	kind, number;
@@ -138,11 +138,43 @@ static const struct added_argument {
 	{ ENTRY_ROLLOUT, ARGUMENT_TOLERANCE, MODEL_FEATURE_TEAMS },
 };
 
+/* The range of typed arguments that each kind of entry accepts. */
+static const struct {
+	uint16_t	kind, first, last;
+} typed_arguments[] = {
+	{ ENTRY_NODE_STATE, ARGUMENT_ABSENCE, ARGUMENT_SILENT_BYTES },
+	{ ENTRY_FAULT_SEEN, ARGUMENT_REPAIR_NOTE, ARGUMENT_REPAIR_NOTE },
+	{ ENTRY_FAULT_CLEAR, ARGUMENT_REPAIR_NOTE, ARGUMENT_REPAIR_NOTE },
+	{ ENTRY_FAULT_ESCALATE, ARGUMENT_REPAIR_NOTE, ARGUMENT_REPAIR_NOTE },
+	{ ENTRY_FAULT_REOPEN, ARGUMENT_REPAIR_NOTE, ARGUMENT_REPAIR_NOTE },
+	{ ENTRY_PREDICTION_MADE, ARGUMENT_UNPROVEN, ARGUMENT_MEASUREMENTS },
+	{ ENTRY_STEP_RESULT, ARGUMENT_MEASUREMENTS, ARGUMENT_MEASUREMENTS },
+	{ ENTRY_PLAN_ROLLBACK, ARGUMENT_END_CODE, ARGUMENT_END_CODE },
+	{ ENTRY_PLAN_START, ARGUMENT_GUARD, ARGUMENT_GUARD },
+	{ ENTRY_BENCH, ARGUMENT_SERIES_ID, ARGUMENT_SERIES_REST },
+	{ ENTRY_ROLLOUT, ARGUMENT_SERIES_ID, ARGUMENT_SERIES_REST },
+	{ ENTRY_NOTICE_SENT, ARGUMENT_NOTICE_KIND, ARGUMENT_NOTICE_SEVERITY },
+};
+
 static const char *const argument_names[] = {
 #define ARGUMENT(NAME, number, TYPE, limit, name, help)	[number] = name,
 #include <drover/tables/arguments.def>
 #undef ARGUMENT
 };
+
+static bool
+accepts_typed(unsigned int kind, unsigned int number)
+{
+	bool creates_plan = (uses[kind].needed & BIT(STEPS)) != 0;
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(typed_arguments); i++)
+		if (typed_arguments[i].kind == kind &&
+		    typed_arguments[i].first <= number &&
+		    number <= typed_arguments[i].last)
+			return true;
+	return creates_plan && number == ARGUMENT_MEASUREMENTS;
+}
 
 /* Return the level that added the argument to this kind of entry, or 0. */
 static int64_t
@@ -154,7 +186,7 @@ added_level(const struct entry *entry, unsigned int number)
 		if (added_arguments[i].kind == entry->kind &&
 		    added_arguments[i].number == number)
 			return added_arguments[i].level;
-	return 0;
+	return accepts_typed(entry->kind, number) ? MODEL_FEATURE_TYPED : 0;
 }
 
 int64_t

@@ -32,7 +32,7 @@
 #define ENTRY_NAME_MAX		64	/* name length in bytes, without NUL */
 #define ENTRY_TARGETS_MAX	32
 #define ENTRY_FACTS_MAX		64
-#define ENTRY_ARGUMENTS_MAX	16
+#define ENTRY_ARGUMENTS_MAX	24	/* 16 below feature level 19 */
 
 enum entry_argument_number {
 #define ARGUMENT(NAME, number, TYPE, limit, name, help)	\

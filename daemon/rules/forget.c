@@ -1,6 +1,7 @@
 /* Clean up the state of nodes that are removed or replaced. */
 #include "rules/plan_work.h"
 #include "rules/target.h"
+#include "rules/typed.h"
 
 #define WHY(work)	applying_words((work)->applying,		\
 	"its node is no longer there", "the node was removed from the cluster")
@@ -29,7 +30,7 @@ end_steps(struct plan_work *work)
 		if (step->state != STEP_STATE_RUNNING &&
 		    step->state != STEP_STATE_UNKNOWN)
 			continue;
-		put_text(step->result, WHY(work));
+		typed_set_result(step, work->applying->entry, WHY(work));
 		step->deadline_ms = 0;
 		(void)plan_step_go(work, step, STEP_EVENT_FAIL);
 	}

@@ -13,6 +13,7 @@
 
 #include "rules/digest.h"
 #include "rules/row.h"
+#include "text/typed_values.h"
 
 #define PLAN_STEPS_MAX		32
 /*
@@ -32,11 +33,12 @@
 /* Reason for refusing or ending an operator's plan.  Stored in the state. */
 #define PLAN_LOST	"its node is down"
 
-/* Prefix of the reason that is recorded when a plan is withdrawn. */
-#define PLAN_WITHDRAWN	"withdrawn: "
-
-/* Start of the "why" of a plan if more backends of its series remain. */
-#define PLAN_SERIES_REST	"{\"series\":{\"rest\":"
+/* What a plan's state and verdict do not say about its end. */
+enum plan_end_code {
+	PLAN_END_NONE,
+	/* The leader stopped it, because a precondition no longer held. */
+	PLAN_END_WITHDRAWN
+};
 
 /* Exit codes of a step; see drover-hooks(5). */
 enum step_code {
@@ -131,14 +133,6 @@ enum operation_number {
 #undef OPERATION
 };
 
-/* Appended to an unload step's model name to kill a hung runner. */
-#define PLAN_BY_FORCE	" by-force"
-/*
- * Appended to an unload step's model name to delay the unload until the routers
- * have stopped sending requests to the replica.
- */
-#define PLAN_UNHURRIED	" unhurried"
-
 /* Time after a drill's limit at which the node removes the fault itself. */
 #define PLAN_DRILL_GRACE_MS	60000
 
@@ -194,6 +188,14 @@ const struct operation *operation_by_name(const char *name);
 const struct guard_kind *guard_find(int64_t number);
 /* Return row i of the guard table, or NULL past the last row. */
 const struct guard_kind *guard_at(size_t i);
+
+/*
+ * Set the operand, flags and number of a step that has its operation.  Also
+ * encode them in its argument, which is what approvals cover and what effectors
+ * of every version receive (typed.c).
+ */
+void	step_set_input(struct row_step *step, const char *operand,
+	    int64_t flags, int64_t number);
 
 /* plan_text.c */
 

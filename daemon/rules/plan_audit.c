@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "rules/strategy.h"
+#include "rules/typed.h"
 
 static const struct {
 	/* The wording of older releases, which is hashed below level 16. */
@@ -96,13 +97,12 @@ describe_block(const struct plan_work *work, const struct guard_kind *guard,
 	const struct row_plan *plan = &work->plan;
 	const char *state = plan_state_word(plan->state);
 	const char *given = entry_text(work->applying->entry, ARGUMENT_TEXT);
-	size_t length = strlen(guard->id);
 
 	if (!plan_has_availability(work->applying->model))
 		snprintf(text, 1025, "%s: %s %s stands against it: "
 		    "have %" PRId64 ", need %" PRId64, state, guard->id,
 		    guard->name, plan->blocked_have, plan->blocked_need);
-	else if (strncmp(given, guard->id, length) == 0 && given[length] == ' ')
+	else if (typed_explains_guard(work->applying->entry, guard))
 		snprintf(text, 1025, "%s: blocked by guard %s", state, given);
 	else
 		snprintf(text, 1025, "%s: blocked by guard %s %s", state,

@@ -19,6 +19,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "rules/plan.h"
+#include "rules/typed.h"
 
 #define FIELDS		10
 #define NUMBER_MAX	INT64_C(1000000000000)
@@ -144,7 +145,10 @@ read_step(char *line, struct row_step *step, size_t n)
 	if (rest != NULL)
 		return -EPROTO;
 	error = read_fields(fields, step);
-	return error == 0 ? check_step(step, n) : error;
+	if (error != 0)
+		return error;
+	typed_upgrade_row(ROW_TABLE_STEP, step);
+	return check_step(step, n);
 }
 
 int

@@ -4,6 +4,7 @@
 #include "lib/str.h"
 #include "rules/plan_work.h"
 #include "rules/strategy.h"
+#include "rules/typed.h"
 
 bool
 plan_is_asked(const struct row_plan *plan)
@@ -27,8 +28,8 @@ plan_is_passive(const struct cluster_state *model, const struct row_plan *plan)
 bool
 plan_is_withdrawn(const struct row_plan *plan)
 {
-	return plan->verdict == PLAN_VERDICT_NONE && strncmp(plan->end_reason,
-	    PLAN_WITHDRAWN, strlen(PLAN_WITHDRAWN)) == 0;
+	return plan->verdict == PLAN_VERDICT_NONE &&
+	    plan->end_code == PLAN_END_WITHDRAWN;
 }
 
 bool
@@ -126,7 +127,7 @@ plan_awaits_successor(const struct row_plan *plan, int64_t now_ms)
 
 	return continues && plan_is_asked(plan) && plan->successor == 0 &&
 	    now_ms - plan->end_ms < PLAN_DECIDE_MS &&
-	    (str_has_prefix(plan->why, PLAN_SERIES_REST) ||
+	    (plan->series_rest[0] != '\0' ||
 	    (plan_is_drill(plan) && plan->strategy != STRATEGY_DRILL_OBSERVE));
 }
 
@@ -189,8 +190,8 @@ void
 plan_work_reason(struct plan_work *work, const char *why)
 {
 	if (work->plan.end_reason[0] == '\0')
-		str_copy(work->plan.end_reason,
-		    sizeof(work->plan.end_reason), why);
+		typed_set_end_reason(&work->plan, work->applying->model,
+		    work->applying->entry, why);
 }
 
 /* Apply an event to the plan's fault, if it has one. */

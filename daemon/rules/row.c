@@ -15,14 +15,14 @@ const struct row_kind *
 row_kind(enum row_table table)
 {
 	switch (table) {
-#define ROW(NAME, name, kept, keys, later)				\
+#define ROW(NAME, name, kept, keys, later, typed)			\
 	case ROW_TABLE_##NAME: {					\
 		const struct row_##name *row;				\
 		static const struct row_field fields[] = {		\
 			ROW_##NAME(FIELD_TEXT, FIELD_NUMBER)		\
 		};							\
 		static const struct row_kind kind = { #name,		\
-		    sizeof(*row), kept, keys, later,			\
+		    sizeof(*row), kept, keys, later, typed,		\
 		    ARRAY_SIZE(fields), fields };			\
 									\
 		return &kind;						\
@@ -47,6 +47,28 @@ static const char *
 text_of(const struct row_field *field, const void *row)
 {
 	return (const char *)row + field->offset;
+}
+
+bool
+row_is_typed(enum row_table table, const void *row)
+{
+	const struct row_kind *kind = row_kind(table);
+
+	return kind->typed > 0 &&
+	    number_of(&kind->fields[kind->count - kind->typed], row) != 0;
+}
+
+void
+row_set_typed(enum row_table table, void *row)
+{
+	const struct row_kind *kind = row_kind(table);
+	const int64_t yes = 1;
+	size_t offset;
+
+	if (kind->typed == 0)
+		return;
+	offset = kind->fields[kind->count - kind->typed].offset;
+	memcpy((char *)row + offset, &yes, sizeof(yes));
 }
 
 static int
@@ -147,21 +169,42 @@ is_empty(const struct row_field *field, const void *row)
 	    number_of(field, row) == 0;
 }
 
-void
-row_bytes_row(struct row_bytes *bytes, enum row_table table, const void *row,
+/* Fields added by later versions are optional, so tag them by name. */
+static void
+add_optional(struct row_bytes *bytes, enum row_table table, const void *row,
     size_t count)
 {
 	const struct row_kind *kind = row_kind(table);
-	size_t first = kind->count - kind->later, i;
+	size_t untyped = kind->count - kind->typed, i;
+	size_t end = row_is_typed(table, row) ? kind->count : untyped;
 
-	row_bytes_text(bytes, kind->name);
-	for (i = 0; i < first && i < count; i++)
-		add_field(bytes, &kind->fields[i], row);
-	/* Fields added by later versions are optional, so tag them by name. */
-	for (; i < kind->count && i < count; i++) {
+	for (i = untyped - kind->later; i < end && i < count; i++) {
 		if (is_empty(&kind->fields[i], row))
 			continue;
 		row_bytes_text(bytes, kind->fields[i].name);
 		add_field(bytes, &kind->fields[i], row);
 	}
+}
+
+void
+row_bytes_row(struct row_bytes *bytes, enum row_table table, const void *row,
+    size_t count)
+{
+	const struct row_kind *kind = row_kind(table);
+	size_t original = kind->count - kind->typed - kind->later, i;
+
+	row_bytes_text(bytes, kind->name);
+	for (i = 0; i < original && i < count; i++)
+		add_field(bytes, &kind->fields[i], row);
+	add_optional(bytes, table, row, count);
+}
+
+void
+row_bytes_audit(struct row_bytes *bytes, const struct row_audit *row)
+{
+	const struct row_kind *kind = row_kind(ROW_TABLE_AUDIT);
+	size_t before_hash = kind->count - kind->typed - 1;
+
+	row_bytes_row(bytes, ROW_TABLE_AUDIT, row, before_hash);
+	add_optional(bytes, ROW_TABLE_AUDIT, row, SIZE_MAX);
 }

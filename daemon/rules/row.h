@@ -8,10 +8,11 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 /* Numbered in the order of rows.def.  The store identifies tables by name. */
 enum row_table {
-#define ROW(NAME, name, kept, keys, later)	ROW_TABLE_##NAME,
+#define ROW(NAME, name, kept, keys, later, typed)	ROW_TABLE_##NAME,
 #include "rules/rows.def"
 #undef ROW
 	ROW_TABLES
@@ -19,7 +20,7 @@ enum row_table {
 
 #define ROW_TEXT(name, room)	char name[room];
 #define ROW_NUMBER(name)	int64_t name;
-#define ROW(NAME, name, kept, keys, later)	\
+#define ROW(NAME, name, kept, keys, later, typed)	\
 	struct row_##name { ROW_##NAME(ROW_TEXT, ROW_NUMBER) };
 #include "rules/rows.def"
 #undef ROW
@@ -27,6 +28,8 @@ enum row_table {
 #undef ROW_NUMBER
 
 enum node_member { MEMBER_VOTER, MEMBER_STANDBY, MEMBER_PLAIN };
+/* Return "voter", "standby" or "plain".  The value must be valid. */
+const char *member_word(int64_t member);
 /* These have the same values as the first states of enum drover_node_state. */
 enum node_found { NODE_UNKNOWN, NODE_UP, NODE_SUSPECT, NODE_DOWN };
 enum node_drain {
@@ -56,11 +59,26 @@ struct row_kind {
 	size_t			 keys;
 	/* Number of trailing fields that later versions added. */
 	size_t			 later;
+	/* Number of typed fields after those; see rows.def. */
+	size_t			 typed;
 	size_t			 count;
 	const struct row_field	*fields;
 };
 
 const struct row_kind *row_kind(enum row_table table);
+
+/* Return true if the row's typed fields are stored, and not derived. */
+bool	row_is_typed(enum row_table table, const void *row);
+/* Declare the typed fields as stored, if the table has any. */
+void	row_set_typed(enum row_table table, void *row);
+
+/* Return true for a field that the API omits. */
+static inline bool
+row_field_is_internal(const char *name)
+{
+	return strcmp(name, "typed") == 0 || strcmp(name, "note_bytes") == 0 ||
+	    strncmp(name, "notice_", strlen("notice_")) == 0;
+}
 
 /* Compare the keys of two rows, with a result like that of strcmp(). */
 int	row_compare(enum row_table table, const void *left, const void *right);
@@ -85,5 +103,7 @@ void	row_bytes_text(struct row_bytes *bytes, const char *text);
  */
 void	row_bytes_row(struct row_bytes *bytes, enum row_table table,
 	    const void *row, size_t count);
+/* Append an audit row without its own hash. */
+void	row_bytes_audit(struct row_bytes *bytes, const struct row_audit *row);
 
 #endif

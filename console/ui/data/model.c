@@ -5,6 +5,7 @@
 
 #include "data/model.h"
 #include "text.h"
+#include "text/legacy_rows.h"
 
 const uint32_t model_row_bytes[DROVER_TABLES] = {
 #define TABLE(name, NAME, rows_max, help)				\
@@ -83,11 +84,26 @@ model_add_event(struct model *model, const struct drover_event *event)
 	slot->key = key;
 }
 
+/* Complete the model's copies of the rows that older versions published. */
+static void
+upgrade_rows(struct model *model)
+{
+	ROW_EACH(row, model, fault)
+		legacy_fill_fault((struct drover_fault_row *)row);
+	ROW_EACH(row, model, prediction)
+		legacy_fill_prediction((struct drover_prediction_row *)row);
+	ROW_EACH(row, model, plan)
+		legacy_fill_plan((struct drover_plan_row *)row);
+	ROW_EACH(row, model, step)
+		legacy_fill_step((struct drover_step_row *)row);
+}
+
 void
 model_note(struct model *model)
 {
 	bool others = false, news = false, newer;
 
+	upgrade_rows(model);
 	ROW_EACH(node, model, node) {
 		newer = trend_note(&model->trends,
 		    model_node_hash(node->name), node);

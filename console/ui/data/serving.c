@@ -343,12 +343,10 @@ note_wanted(struct ui_serving *serving, const struct model *model)
 	struct served *served;
 
 	ROW_EACH(row, model, fault)
-		if (row->ended == 0 && str_has_prefix(row->class,
-		    "placement.") && str_has_prefix(row->text, "0 of ") &&
+		if (row->ended == 0 && row->wanted > 0 &&
 		    (served = get_model(serving, row->device)) != NULL &&
 		    isnan(served->wanted))
-			served->wanted = strtod(row->text + strlen("0 of "),
-			    NULL);
+			served->wanted = (double)row->wanted;
 }
 
 static void

@@ -9,6 +9,7 @@
 #include "lib/util.h"
 #include "status/status.h"
 #include "text/guard_text.h"
+#include "text/plan_row.h"
 
 bool
 plan_is_manual(const struct drover_plan_row *plan)
@@ -245,6 +246,24 @@ format_proposed(const struct drover_plan_row *plan, int64_t now_ns,
 		    FORMAT_SPAN(plan->decide_by - now_ns));
 }
 
+/*
+ * "blocked_by" was stored earlier and its numbers may be stale, so prefer the
+ * same guard's entry in the current list.
+ */
+static void
+format_blocked(const struct drover_plan_row *plan, char *text, size_t size)
+{
+	char phrase[GUARD_PHRASE_BYTES];
+	struct plan_row_guard guard;
+	size_t chosen = 0, i;
+
+	for (i = 0; plan_row_get_guard(plan, i, &guard); i++)
+		if (strcmp(guard.name, plan->blocked_by) == 0)
+			chosen = i;
+	snprintf(text, size, "blocked: %s",
+	    guard_phrase(plan, chosen, phrase) ? phrase : plan->blocked_by);
+}
+
 void
 plan_phrase(const struct drover_plan_row *plan, int64_t now_ns, char *text,
     size_t size)
@@ -256,20 +275,11 @@ plan_phrase(const struct drover_plan_row *plan, int64_t now_ns, char *text,
 		    "steps finished; verifying the result",
 		[DROVER_PLAN_STATE_ROLLING_BACK] = "undoing its steps",
 	};
-	/*
-	 * "blocked_by" was stored earlier and its numbers may be stale, so
-	 * prefer the same guard's entry in the current list.
-	 */
-	const char *now = strstr(plan->guards, plan->blocked_by);
-	char guard[GUARD_PHRASE_BYTES];
 
 	if (plan->state == DROVER_PLAN_STATE_PROPOSED) {
 		format_proposed(plan, now_ns, text, size);
-	} else if (plan->blocked_by[0] != '\0' &&
-	    strcmp(plan->guards, "all pass") != 0) {
-		(void)guard_next(now != NULL ? now : plan->guards[0] != '\0' ?
-		    plan->guards : plan->blocked_by, guard);
-		snprintf(text, size, "blocked: %s", guard);
+	} else if (plan->blocked_by[0] != '\0' && !plan->guards_pass) {
+		format_blocked(plan, text, size);
 	} else if (plan->kept) {
 		snprintf(text, size, "%s; review it, then :plan release %lld",
 		    plan->end_reason, (long long)plan->id);
@@ -281,35 +291,13 @@ plan_phrase(const struct drover_plan_row *plan, int64_t now_ns, char *text,
 }
 
 bool
-plan_has_impact(const struct drover_plan_row *plan)
-{
-	/* Model names follow a heading such as "unavailable:". */
-	return strchr(plan->impact, ':') != NULL;
-}
-
-void
-guard_phrase(const char *guard, int64_t have, int64_t need,
+guard_phrase(const struct drover_plan_row *plan, size_t i,
     char text[GUARD_PHRASE_BYTES])
 {
-	char reason[GUARD_TEXT_BYTES];
+	struct plan_row_guard guard;
 
-	snprintf(text, GUARD_PHRASE_BYTES, "%s (%.28s)",
-	    guard_text(guard, have, need, reason), guard);
-}
-
-const char *
-guard_next(const char *guards, char text[GUARD_PHRASE_BYTES])
-{
-	const char *end = strstr(guards, "; ");
-	char name[29], reason[GUARD_TEXT_BYTES], rest;
-	int64_t have, need;
-	int length = end == NULL ? (int)strlen(guards) : (int)(end - guards);
-
-	snprintf(text, GUARD_PHRASE_BYTES, "%.*s", length, guards);
-	if (sscanf(text, "%28[^:]: have %" SCNd64 ", need %" SCNd64 "%c",
-	    name, &have, &need, &rest) == 3)
-		guard_phrase(name, have, need, text);
-	else if (sscanf(text, "%28[^:]: %95[^\n]", name, reason) == 2)
-		snprintf(text, GUARD_PHRASE_BYTES, "%s (%s)", reason, name);
-	return end == NULL ? NULL : end + 2;
+	if (!plan_row_get_guard(plan, i, &guard))
+		return false;
+	snprintf(text, GUARD_PHRASE_BYTES, "%s (%s)", guard.reason, guard.name);
+	return true;
 }

@@ -206,8 +206,6 @@ bool	plan_goes_on(const struct drover_plan_row *plan);
 /* Describe a plan's progress, as in "starts in 37s unless rejected". */
 void	plan_phrase(const struct drover_plan_row *plan, int64_t now_ns,
 	    char *text, size_t size);
-/* Return whether the plan's impact column names any model. */
-bool	plan_has_impact(const struct drover_plan_row *plan);
 
 /*
  * Explain in plain words why a guard (see tables/guards.def) blocks a
@@ -215,15 +213,12 @@ bool	plan_has_impact(const struct drover_plan_row *plan);
  */
 #define GUARD_PHRASE_BYTES	128
 
-/* Format a denial, for example "hold 7 is in force (G10 hold)". */
-void	guard_phrase(const char *guard, int64_t have, int64_t need,
-	    char text[GUARD_PHRASE_BYTES]);
 /*
- * Format the first item of a plan's "guards" column. Older daemons publish raw
- * numbers there, which are converted to a sentence. Returns the next item, or
- * NULL.
+ * Format blocking guard i of a plan, as in "hold 7 is in force (G10 hold)".
+ * Returns false, leaving the text unchanged, if there is none.
  */
-const char *guard_next(const char *guards, char text[GUARD_PHRASE_BYTES]);
+bool	guard_phrase(const struct drover_plan_row *plan, size_t i,
+	    char text[GUARD_PHRASE_BYTES]);
 
 /*
  * hurdles.c: List what is currently delaying requests, worst first: open

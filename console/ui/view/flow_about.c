@@ -131,15 +131,11 @@ view_describe_step(const struct model *model,
 		if (strcmp(operations[i][0], step->operation) == 0)
 			str_copy(text, STEP_BYTES, operations[i][1]);
 	target = expand_placeholder(text, "{target}", step->target);
-	/* A model name may be followed by an option, such as "by-force". */
-	length = strcspn(step->argument, " ");
-	str_copy(method, MIN(length + 1, sizeof(method)), step->argument);
+	method[0] = '\0';
 	if (!expand_placeholder(text, "{model}",
-	    length > 0 ? method : "a model"))
-		length = 0;
-	str_copy(method, sizeof(method), step->argument + length +
-	    (length > 0 && step->argument[length] == ' '));
-	if (strcmp(method, "by-force") == 0)
+	    step->operand[0] != '\0' ? step->operand : "a model"))
+		str_copy(method, sizeof(method), step->argument);
+	if (step->force)
 		str_copy(method, sizeof(method), "kill its runner process");
 	str_copy(node, strcspn(step->target, "/") + 1, step->target);
 	if (name != NULL && strcmp(step->operation, "backend.restart") == 0)
@@ -202,7 +198,7 @@ add_impact(struct flow *flow, const struct model *model,
 {
 	char text[PLAN_CUTS_BYTES];
 
-	add_line(flow, plan_has_impact(plan) ? ROLE_WARNING : ROLE_TEXT,
+	add_line(flow, plan->has_impact ? ROLE_WARNING : ROLE_TEXT,
 	    "impact", "%s", plan->impact[0] != '\0' ? plan->impact :
 	    "no effect on models is known");
 	if (plan_cuts(model, steps, count, text))
@@ -222,7 +218,7 @@ add_risk(struct flow *flow, const struct model *model,
     const struct drover_plan_row *plan)
 {
 	const struct drover_arm_row *arm = find_statistics(model, plan);
-	const char *guards = plan->guards, *label = "blocked";
+	size_t i;
 	char guard[GUARD_PHRASE_BYTES];
 
 	add_line(flow, plan->risk < RISK_MEDIUM ? ROLE_TEXT : ROLE_WARNING,
@@ -240,12 +236,9 @@ add_risk(struct flow *flow, const struct model *model,
 		    (long long)arm->worse, FORMAT_MOMENT(arm->last,
 		    model->now_ns), FORMAT_AGE(arm->duration));
 	}
-	if (*guards == '\0' || strcmp(guards, "all pass") == 0)
-		return;
-	for (; guards != NULL; label = "") {
-		guards = guard_next(guards, guard);
-		add_line(flow, ROLE_WARNING, label, "waits while %s", guard);
-	}
+	for (i = 0; guard_phrase(plan, i, guard); i++)
+		add_line(flow, ROLE_WARNING, i == 0 ? "blocked" : "",
+		    "waits while %s", guard);
 }
 
 /* Describe the plan, so that the user does not decide on a bare ID. */

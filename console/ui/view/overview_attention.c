@@ -239,13 +239,11 @@ is_plan_for(const struct model *model, const struct drover_plan_row *plan,
 {
 	const struct drover_step_row *steps[PLAN_STEPS_MOST];
 	int i, count = plan_steps(model, plan, steps);
-	char name[sizeof(steps[0]->argument)];
 	bool others = false;
 
 	for (i = 0; i < count; i++) {
-		str_copy(name, strcspn(steps[i]->argument, " ") + 1,
-		    steps[i]->argument);
-		if (serving_find(&model->serving, name) == served ||
+		if (serving_find(&model->serving, steps[i]->operand) ==
+		    served ||
 		    strcmp(steps[i]->operation, "backend.restart") == 0)
 			return true;
 		others |= str_has_prefix(steps[i]->operation, "model.");

@@ -14,6 +14,7 @@
 #include "lib/util.h"
 #include "state/ui.h"
 #include "status/status.h"
+#include "text/plan_row.h"
 #include "view/view.h"
 
 #define RESULT_BYTES	sizeof(((struct drover_step_row *)NULL)->result)
@@ -28,7 +29,7 @@ enum line {
 	LINE_USERS,
 	LINE_MODELS,
 	LINE_IMPACT,
-	LINE_GUARD,		/* index is an offset into plan->guards */
+	LINE_GUARD,		/* index is that of guard_phrase() */
 	LINE_FAULT,
 	LINE_RESULT,		/* index is slot * RESULT_BYTES + offset */
 	LINE_STEPS,		/* from here on, pairs of title and row */
@@ -126,7 +127,7 @@ plan_items(const struct model *model, const struct ui *ui, struct ui_list *list)
 	const struct drover_plan_row *plan = plan_find(model, ui->subject.plan);
 	const struct drover_step_row *steps[PLAN_STEPS_MOST];
 	char text[PLAN_CUTS_BYTES];
-	const char *guard;
+	struct plan_row_guard guard;
 	int i, count;
 
 	if (plan == NULL)
@@ -144,10 +145,10 @@ plan_items(const struct model *model, const struct ui *ui, struct ui_list *list)
 		add_line(list, LINE_MODELS, 0);
 	if (plan->slots_before >= 0)
 		add_line(list, LINE_IMPACT, 0);
-	for (guard = plan->guards; guard != NULL && *guard != '\0'; ) {
-		add_line(list, LINE_GUARD, (uint32_t)(guard - plan->guards));
-		guard = guard_next(guard, text);
-	}
+	if (plan->guards_pass)
+		add_line(list, LINE_GUARD, 0);
+	for (i = 0; plan_row_get_guard(plan, (size_t)i, &guard); i++)
+		add_line(list, LINE_GUARD, (uint32_t)i);
 	add_line(list, LINE_FAULT, 0);
 	add_line(list, LINE_STEPS, 0);
 	for (i = 0; i < count; i++)
@@ -293,18 +294,14 @@ draw_arm(const struct drover_plan_row *plan,
 static void
 draw_risk(const struct drover_plan_row *plan, struct grid *grid, int y)
 {
-	const char *novelty = strstr(plan->risk_parts, " novelty");
-	int known = novelty == NULL ? (int)strlen(plan->risk_parts) :
-	    (int)(novelty - plan->risk_parts);
+	char factors[128];
 	int x = 2 + grid_print(grid, y, 2, ROLE_TEXT, "risk %lld of 100",
 	    (long long)plan->risk);
 
 	/* Explain the novelty factor: rarely tried strategies are riskier. */
-	if (plan->risk_parts[0] != '\0')
-		x += grid_print(grid, y, x, ROLE_DIM, " = %.*s%s%s", known,
-		    plan->risk_parts, novelty == NULL ? "" :
-		    " rarely tried", novelty == NULL ? "" :
-		    novelty + strlen(" novelty"));
+	plan_row_format_risk(plan, "rarely tried", factors, sizeof(factors));
+	if (factors[0] != '\0')
+		x += grid_print(grid, y, x, ROLE_DIM, " = %s", factors);
 	grid_print(grid, y, x, ROLE_TEXT, "  %s  policy %s",
 	    mode_help(plan->mode), plan->policy);
 }
@@ -334,14 +331,15 @@ draw_users(const struct model *model, const struct drover_plan_row *plan,
 }
 
 static void
-draw_guard(const char *guard, struct grid *grid, int y)
+draw_guard(const struct drover_plan_row *plan, size_t i, struct grid *grid,
+    int y)
 {
-	bool pass = strncmp(guard, "all ", 4) == 0;
 	char text[GUARD_PHRASE_BYTES];
 
-	(void)guard_next(guard, text);
-	grid_print(grid, y, 2, pass ? ROLE_TEXT : ROLE_NOTICE, "%s%s", pass ?
-	    "guards: " : "blocked now: ", text);
+	if (guard_phrase(plan, i, text))
+		grid_print(grid, y, 2, ROLE_NOTICE, "blocked now: %s", text);
+	else
+		grid_print(grid, y, 2, ROLE_TEXT, "guards: all pass");
 }
 
 static void
@@ -380,7 +378,7 @@ draw_line(const struct model *model, const struct drover_plan_row *plan,
 		draw_service(plan, grid, y);
 		break;
 	case LINE_MODELS:
-		grid_print(grid, y, 2, plan_has_impact(plan) ? ROLE_NOTICE :
+		grid_print(grid, y, 2, plan->has_impact ? ROLE_NOTICE :
 		    ROLE_TEXT, "impact: %s", plan->impact);
 		break;
 	case LINE_IMPACT:
@@ -390,7 +388,7 @@ draw_line(const struct model *model, const struct drover_plan_row *plan,
 		draw_users(model, plan, grid, y);
 		break;
 	case LINE_GUARD:
-		draw_guard(plan->guards + item->index, grid, y);
+		draw_guard(plan, item->index, grid, y);
 		break;
 	case LINE_FAULT:
 		draw_fault(model, plan, grid, y);

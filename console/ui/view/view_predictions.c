@@ -43,8 +43,7 @@ sign_prediction(const struct drover_prediction_row *row)
 {
 	struct sign sign = sign_of(SIGN_OUTCOME, row->outcome);
 
-	if (row->outcome == DROVER_OUTCOME_OPEN &&
-	    str_has_prefix(row->text, PREDICTION_UNPROVEN))
+	if (row->outcome == DROVER_OUTCOME_OPEN && row->unproven)
 		sign = (struct sign){ .glyph = GLYPH_IDLE, .role = ROLE_NOTICE,
 			.word = "unproven" };
 	return sign;

@@ -11,6 +11,7 @@
 #include "config/config.h"
 #include "core/cluster/cluster.h"
 #include "process/log.h"
+#include "rules/typed.h"
 
 /* Start watching a node, continuing from the state that the log records. */
 static void
@@ -37,6 +38,7 @@ start_watching(struct cluster *cluster, const struct row_node *row)
 	    node->found_ms, now_ms);
 	snprintf(node->reason, sizeof(node->reason), "%.190s",
 	    row->state_reason);
+	node->absence = typed_get_absence(row);
 }
 
 /*
@@ -126,6 +128,7 @@ apply_decision(struct cluster *cluster,
 	node->found_ms = (int64_t)uv_now(cluster->loop);
 	snprintf(node->reason, sizeof(node->reason), "%.190s",
 	    decision->reason);
+	node->absence = decision->absence;
 	log_info("%s: %s", node->name, node->reason);
 }
 

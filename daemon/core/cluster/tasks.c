@@ -9,8 +9,11 @@
 #include "core/publish/publish.h"
 #include "core/serving/service.h"
 #include "core/state/leader_tasks.h"
+#include "lib/str.h"
 #include "rules/absence.h"
 #include "rules/plan.h"
+#include "rules/typed.h"
+#include "text/legacy_text.h"
 
 static enum node_member
 get_member_kind(const struct consensus_server *servers, size_t count,
@@ -96,20 +99,27 @@ explain_sleep(const struct cluster *cluster, struct peers_node *node,
 		if (plan == NULL || row->state == NODE_DOWN ||
 		    model_step(model, plan->id, 0)->begin_ms == 0)
 			return false;
-		snprintf(node->reason, sizeof(node->reason),
-		    ABSENCE_ASLEEP "%s", plan->device);
+		node->absence = (struct absence){ .kind = ABSENCE_ASLEEP };
+		str_copy(node->absence.wake_address,
+		    sizeof(node->absence.wake_address), plan->device);
+		/* An older non-member node finds the address in the text. */
+		legacy_format_absence(node->reason, sizeof(node->reason),
+		    ABSENCE_ASLEEP, plan->device, "");
 		return true;
 	}
 	if (node->woken_ms == 0 && service_is_awaited(publisher_table(
 	    cluster->publisher, DROVER_TABLE_QUEUE), node->name, NULL))
 		node->woken_ms = now_ms;
-	if (node->woken_ms == 0 || now_ms - node->woken_ms < limit_ms)
+	if (node->woken_ms == 0 || now_ms - node->woken_ms < limit_ms) {
+		node->absence = typed_get_absence(row);
 		snprintf(node->reason, sizeof(node->reason), "%.190s",
 		    row->state_reason);
-	else
+	} else {
+		node->absence = (struct absence){ .kind = ABSENCE_NONE };
 		snprintf(node->reason, sizeof(node->reason), "did not wake "
 		    "within %d s of Wake-on-LAN; see drover-sleep(7)",
 		    (int)(limit_ms / 1000));
+	}
 	return true;
 }
 
@@ -131,6 +141,7 @@ describe_node(const struct cluster *cluster, struct peers_node *node)
 	else if (row != NULL && explain_sleep(cluster, node, row))
 		described.found = NODE_DOWN;
 	described.reason = node->reason;
+	described.absence = node->absence;
 	described.in_flight = said == NULL ? NAN : said->in_flight;
 	described.sampled_ns = said == NULL ? 0 : said->sampled;
 	return described;

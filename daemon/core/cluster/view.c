@@ -17,6 +17,7 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "rules/absence.h"
+#include "rules/typed.h"
 
 /* Switch to another member if the current one sends nothing for this long. */
 #define SILENT_MS	30000
@@ -82,7 +83,7 @@ adjust_node(const struct cluster *cluster, struct drover_node_row *row)
 	row->state_since = 0;
 	found = (struct row_node){.state = NODE_DOWN,
 		.state_ms = here->found_ms};
-	str_copy(found.state_reason, sizeof(found.state_reason), here->reason);
+	typed_set_absence(&found, here->reason, &here->absence);
 	wording_of_node(row->state_reason, sizeof(row->state_reason), &found,
 	    (int64_t)uv_now(cluster->loop));
 }

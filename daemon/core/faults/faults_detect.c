@@ -35,6 +35,24 @@ grow_array(struct faults *faults, void *rows, size_t count, size_t bytes)
 	return more;
 }
 
+/* Copy the text of a finding, and the forecast that it describes. */
+static void
+copy_description(struct finding_standing *standing,
+    const struct finding *finding)
+{
+	struct measurements *set = &standing->forecast;
+
+	memcpy(standing->text, finding->text, sizeof(standing->text));
+	standing->author = finding->author;
+	memset(set, 0, sizeof(*set));
+	if (!finding->has_forecast)
+		return;
+	measurements_set(set, MEASUREMENT_EXPECTED, finding->expected_ms);
+	measurements_set(set, MEASUREMENT_SOONEST, finding->soonest_ms);
+	if (finding->latest_ms != FINDING_NO_VALUE)
+		measurements_set(set, MEASUREMENT_LATEST, finding->latest_ms);
+}
+
 static void
 store_finding(struct faults *faults, const struct finding *finding,
     const struct finding_place *place)
@@ -58,7 +76,7 @@ store_finding(struct faults *faults, const struct finding *finding,
 		.threshold_milli = finding->threshold_milli,
 		.probability_ppm = finding->probability_ppm,
 		.horizon_ms = finding->horizon_ms, .shadow = finding->shadow };
-	memcpy(standing->text, finding->text, sizeof(standing->text));
+	copy_description(standing, finding);
 }
 
 /* Drop limit-reached events that have expired or exceed the given count. */
@@ -137,8 +155,8 @@ faults_add_finding(void *context, const struct finding *finding)
 
 /*
  * Update the measurements in the text of an active finding.  Skip the update if
- * the text starts differently, because it then comes from another detector of
- * the same class, or if the condition was absent in the latest sample.
+ * the text comes from another detector of the same class, or if the condition
+ * was absent in the latest sample.
  */
 static void
 update_text(void *context, const struct finding *finding)
@@ -147,16 +165,14 @@ update_text(void *context, const struct finding *finding)
 	struct findings *findings = &faults->findings;
 	struct finding_standing *standing = findings_find(findings,
 	    finding->number, finding->object, finding->device);
-	size_t start = strcspn(finding->text, "0123456789");
 	/* A trend is not refitted with every sample. */
 	int64_t slack_ms = finding->probability_ppm > 0 ? FAULTS_TEXT_MS : 0;
 
 	if (standing == NULL || faults->looked_ms - finding->at_ms > slack_ms ||
 	    strcmp(standing->text, finding->text) == 0 ||
-	    strcspn(standing->text, "0123456789") != start ||
-	    strncmp(standing->text, finding->text, start) != 0)
+	    standing->author != finding->author)
 		return;
-	memcpy(standing->text, finding->text, sizeof(standing->text));
+	copy_description(standing, finding);
 	if (standing->probability_ppm > 0 && finding->probability_ppm > 0)
 		standing->probability_ppm = finding->probability_ppm;
 	findings->revision++;

@@ -9,6 +9,7 @@
 #include "core/publish/row_text.h"
 #include "detect/fault.h"
 #include "rules/line.h"
+#include "text/legacy_text.h"
 
 /* The largest valid age or horizon, ten years. */
 #define AGE_MAX_MS	INT64_C(315360000000)
@@ -82,11 +83,11 @@ age_of(int64_t at_ms, int64_t now_ms)
 static json_t *
 standing_write(const struct finding_standing *standing, int64_t now_ms)
 {
-	char text[sizeof(standing->text)];
+	char text[sizeof(standing->text)], forecast[MEASUREMENTS_BYTES];
 
 	put_line(text, sizeof(text), standing->text);
 	return json_pack(
-	    "{s:i, s:b, s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:s}",
+	    "{s:i, s:b, s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:s, s:s}",
 	    "class", (int)standing->class, "shadow", standing->shadow,
 	    "object", standing->place.object,
 	    "device", standing->place.device,
@@ -95,7 +96,8 @@ standing_write(const struct finding_standing *standing, int64_t now_ms)
 	    "value_milli", (json_int_t)standing->value_milli,
 	    "threshold_milli", (json_int_t)standing->threshold_milli,
 	    "probability_ppm", (json_int_t)standing->probability_ppm,
-	    "horizon_ms", (json_int_t)standing->horizon_ms, "text", text);
+	    "horizon_ms", (json_int_t)standing->horizon_ms, "text", text,
+	    "forecast", measurements_encode(&standing->forecast, forecast));
 }
 
 static json_t *
@@ -248,6 +250,8 @@ static bool
 read_standing(struct findings_reading *reading, void *row)
 {
 	struct finding_standing *standing = row;
+	const char *forecast = json_string_value(
+	    json_object_get(reading->object, "forecast"));
 	int64_t class = read_number(reading, "class", 1, UINT16_MAX);
 
 	standing->class = (enum fault_class)class;
@@ -266,6 +270,8 @@ read_standing(struct findings_reading *reading, void *row)
 	standing->shadow = json_is_true(json_object_get(reading->object,
 	    "shadow"));
 	read_line(reading, "text", standing->text, sizeof(standing->text));
+	standing->forecast = forecast != NULL ? measurements_decode(forecast) :
+	    legacy_parse_forecast(standing->text);
 	return fault_kind_find((unsigned int)class) != NULL;
 }
 

@@ -22,6 +22,7 @@
 
 #include "detect/finding.h"
 #include "rules/target.h"
+#include "text/measurements.h"
 
 #define FINDINGS_BYTES_MAX	131072
 #define FINDINGS_STANDING_MAX	256
@@ -51,6 +52,8 @@ struct finding_standing {
 	int64_t			horizon_ms;
 	bool			shadow;	/* see struct finding */
 	char			text[FINDINGS_TEXT_BYTES];
+	struct measurements	forecast;	/* the times in the text */
+	const void		*author;	/* see struct finding */
 	bool			stale;	/* see faults_sweep() */
 };
 

@@ -35,11 +35,11 @@ begin_entry(struct entry *entry, enum entry_kind kind, const char *object,
 
 bool
 predictions_build_update(const struct cluster_state *model, const char *node,
-    const struct finding_standing *standing, char text[FAULT_TEXT_BYTES],
+    const struct finding_standing *standing, struct prediction_texts *texts,
     struct entry *entry)
 {
 	const struct row_prediction *one;
-	char whole[sizeof(PREDICTION_UNPROVEN) + sizeof(standing->text)];
+	bool unproven;
 
 	if (standing->horizon_ms <= 0)
 		return false;
@@ -58,10 +58,13 @@ predictions_build_update(const struct cluster_state *model, const char *node,
 	    standing->probability_ppm);
 	(void)entry_add_number(entry, ARGUMENT_HORIZON_MS,
 	    standing->horizon_ms);
-	snprintf(whole, sizeof(whole), "%s%s", predictions_is_unproven(model,
-	    standing) ? PREDICTION_UNPROVEN : "", standing->text);
-	wording_copy(text, sizeof(one->text), whole);
-	(void)entry_add_text(entry, ARGUMENT_TEXT, text);
+	unproven = predictions_is_unproven(model, standing);
+	(void)fault_text_join(texts->text, sizeof(texts->text),
+	    unproven ? "unproven" : "", ": ", standing->text);
+	(void)entry_add_text(entry, ARGUMENT_TEXT, texts->text);
+	(void)entry_add_number(entry, ARGUMENT_UNPROVEN, unproven);
+	(void)entry_add_text(entry, ARGUMENT_MEASUREMENTS,
+	    measurements_encode(&standing->forecast, texts->forecast));
 	return true;
 }
 

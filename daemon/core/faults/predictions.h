@@ -17,6 +17,12 @@
 #include "rules/model.h"
 #include "text/fault_text.h"
 
+/* Storage for the texts that a prediction.made entry points to. */
+struct prediction_texts {
+	char	text[sizeof(((struct row_prediction *)NULL)->text)];
+	char	forecast[MEASUREMENTS_BYTES];
+};
+
 /* A prediction is updated when its probability has changed by this much. */
 #define PREDICTIONS_MOVED_PPM	50000
 
@@ -29,7 +35,7 @@ bool	predictions_is_unproven(const struct cluster_state *model,
  */
 bool	predictions_build_update(const struct cluster_state *model,
 	    const char *node, const struct finding_standing *standing,
-	    char text[FAULT_TEXT_BYTES], struct entry *entry);
+	    struct prediction_texts *texts, struct entry *entry);
 /*
  * Return true if a limit-reached event should count towards prediction
  * accuracy.  If the detectors started recently ("fresh"), it counts only if it

@@ -153,17 +153,15 @@ reconcile_is_reporting(const struct reconcile_node *one, int64_t now_ms)
 	return one != NULL && now_ms - one->taken_ms <= one->findings.gap_ms;
 }
 
-const char *
-reconcile_get_text(const struct reconciler *watch,
+const struct finding_standing *
+reconcile_get_finding(const struct reconciler *watch,
     const struct row_fault *fault)
 {
 	const struct reconcile_node *one = reconcile_find_node(watch,
 	    fault->node);
-	const struct finding_standing *standing = one == NULL ? NULL :
-	    findings_find(&one->findings, fault->class, fault->target,
-	    fault->device);
 
-	return standing == NULL ? NULL : standing->text;
+	return one == NULL ? NULL : findings_find(&one->findings, fault->class,
+	    fault->target, fault->device);
 }
 
 /*

@@ -114,9 +114,9 @@ bool	reconcile_is_cleared(const struct reconciler *watch,
 	    const struct row_fault *fault, int64_t now_ms);
 /* Return true for the classes that the leader detects from the model rows. */
 bool	reconcile_is_replica_class(int64_t class);
-/* Return the text that the fault's node now reports for it, or NULL. */
-const char *reconcile_get_text(const struct reconciler *watch,
-	    const struct row_fault *fault);
+/* Return the finding that the fault's node now reports for it, or NULL. */
+const struct finding_standing *reconcile_get_finding(
+	    const struct reconciler *watch, const struct row_fault *fault);
 /* Return when the node was last checked for this class, or -1 if never. */
 int64_t	reconcile_last_check_ms(const struct reconciler *watch, int64_t class,
 	    const char *node, int64_t now_ms);

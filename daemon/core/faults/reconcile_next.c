@@ -12,6 +12,7 @@
 #include "rules/fault.h"
 #include "rules/kind.h"
 #include "rules/plan_work.h"
+#include "rules/typed.h"
 
 /* Confidence of the findings that the leader makes itself. */
 #define FOUND_HERE_PPM	990000
@@ -194,29 +195,23 @@ all_voters_know(const struct comparison *pass, enum fault_class class)
 }
 
 /*
- * Build the fault's text.  The reason for an escalation is kept until the
- * fault ends.  If there is no such reason, append what the effector refused,
- * which an operator may be able to correct.
+ * Return why the fault is not repaired, or "".  The reason for an escalation is
+ * kept until the fault ends.  If there is no such reason, use what the effector
+ * refused, which an operator may be able to correct.
  */
 static const char *
-build_text(const struct comparison *pass,
+get_repair_note(const struct comparison *pass,
     const struct finding_standing *standing)
 {
 	const struct row_fault *fault = model_fault_of(pass->model,
 	    standing->class, standing->place.object, standing->place.device);
-	const char *why;
 
 	if (fault == NULL)
-		return standing->text;
-	why = fault->state == FAULT_STATE_ESCALATED ?
-	    wording_get_reason(fault->text) : "";
-	if (why[0] == '\0')
-		why = plan_refusal(pass->model, fault);
-	if (why[0] == '\0')
-		return standing->text;
-	wording_join(pass->watch->text, model_fault_text_bytes(pass->model),
-	    standing->text, why);
-	return pass->watch->text;
+		return "";
+	if (fault->state == FAULT_STATE_ESCALATED &&
+	    fault->repair_note[0] != '\0')
+		return fault->repair_note;
+	return plan_refusal(pass->model, fault);
 }
 
 /* Return true if the effector has refused something since the text was set. */
@@ -224,10 +219,13 @@ static bool
 lacks_refusal(const struct comparison *pass,
     const struct finding_standing *standing, const struct row_fault *fault)
 {
+	/* An older log cannot store a note without a symptom. */
+	if (standing->text[0] == '\0')
+		return false;
 	return (fault->state == FAULT_STATE_OPEN ||
 	    fault->state == FAULT_STATE_ESCALATED) &&
-	    wording_get_reason(fault->text)[0] == '\0' &&
-	    wording_get_reason(build_text(pass, standing))[0] != '\0';
+	    fault->repair_note[0] == '\0' &&
+	    get_repair_note(pass, standing)[0] != '\0';
 }
 
 /* Return true if the shared state does not yet reflect the finding. */
@@ -286,7 +284,8 @@ make_seen(struct comparison *pass, const char *node, const char *finder,
 	if (standing->threshold_milli >= 0)
 		(void)entry_add_number(entry, ARGUMENT_THRESHOLD_MILLI,
 		    standing->threshold_milli);
-	(void)entry_add_text(entry, ARGUMENT_TEXT, build_text(pass, standing));
+	typed_add_fault_text(entry, standing->text,
+	    get_repair_note(pass, standing));
 	begin_entry(pass, node, finder);
 	pass->watch->is_news = true;
 }
@@ -306,7 +305,7 @@ next_for_node(struct comparison *pass, const struct reconcile_node *one)
 	for (i = 0; i < findings->standing_count; i++)
 		if (all_voters_know(pass, findings->standing[i].class) &&
 		    predictions_build_update(pass->model, one->node,
-		    &findings->standing[i], pass->watch->text, pass->entry)) {
+		    &findings->standing[i], &pass->watch->prediction, pass->entry)) {
 			begin_entry(pass, one->node, one->node);
 			pass->watch->is_news = true;
 			return true;
@@ -463,10 +462,12 @@ next_ending(struct comparison *pass)
 		*pass->entry = (struct entry){ .kind = (uint16_t)kind };
 		(void)entry_add_number(pass->entry, ARGUMENT_ID, fault->id);
 		/* Log the last measurements for nodes that missed them. */
-		if (kind == ENTRY_FAULT_CLEAR && fault->text[0] != '\0')
-			(void)entry_add_text(pass->entry, ARGUMENT_TEXT,
-			    wording_of_fault(pass->watch->text,
-			    pass->watch->calls.shown, fault));
+		if (kind == ENTRY_FAULT_CLEAR && fault->text[0] != '\0') {
+			wording_get_symptom(pass->watch->text,
+			    pass->watch->calls.shown, fault);
+			typed_add_fault_text(pass->entry, pass->watch->text,
+			    fault->repair_note);
+		}
 		begin_entry(pass, fault->node, finder_of(pass, fault));
 		return true;
 	}
@@ -599,7 +600,7 @@ withdraw(struct comparison *pass, const struct row_prediction *one)
 		.class = (enum fault_class)one->class };
 	findings_set_place(&ended->place, one->target, one->device);
 	if (!predictions_build_update(pass->model, one->node, ended,
-	    pass->watch->text, pass->entry))
+	    &pass->watch->prediction, pass->entry))
 		return false;
 	begin_entry(pass, one->node, one->node);
 	return true;

@@ -7,6 +7,7 @@
 #define DROVER_CORE_RECONCILE_PARTS_H
 
 #include "core/faults/findings.h"
+#include "core/faults/predictions.h"
 #include "core/faults/reconcile.h"
 #include "core/publish/wording.h"
 
@@ -42,6 +43,7 @@ struct reconciler {
 	char			 caller[ENTRY_NAME_MAX + 1];
 	char			 request[ENTRY_NAME_MAX + 1];
 	char			 text[FAULT_TEXT_BYTES];
+	struct prediction_texts	 prediction;
 	/* Sequence number of the entry's limit-reached event, or 0. */
 	int64_t			 number;
 	/* Time of the outage that the entry records, or 0. */

@@ -46,7 +46,7 @@ is_affected(const struct service *service, const struct cluster_state *model,
 
 	for (n = 0; (step = model_step(model, plan->id, n)) != NULL; n++)
 		if (step->operation == OPERATION_MODEL_LOAD &&
-		    model_name_same(step->argument, name))
+		    model_name_same(step->operand, name))
 			return true;
 	if (node == NULL || strategy_relieves(plan->strategy))
 		return false;

@@ -11,6 +11,7 @@
 #include "core/publish/table_image.h"
 #include "core/publish/wording.h"
 #include "detect/fault.h"
+#include "lib/str.h"
 #include "plan/planner.h"
 #include "rules/absence.h"
 #include "rules/correlate.h"
@@ -49,37 +50,75 @@ fill_weight(struct drover_fault_row *row, const struct healer *healer,
 	row->priority = (double)planner_priority(&asked) / 1000;
 }
 
+/* Return the finding behind a fault that has not ended, or NULL. */
+static const struct finding_standing *
+current_finding(const struct healer *healer, const struct row_fault *fault)
+{
+	if (healer == NULL || healer->watch == NULL || fault->end_ms != 0)
+		return NULL;
+	return reconcile_get_finding(healer->watch, fault);
+}
+
 /*
- * Fill in the text with current measurements.  If there are none, keep the
+ * Get the symptom with current measurements.  If there are none, keep the
  * published ones, which are usually newer than those in the shared state.
  */
+static void
+get_symptom(char symptom[FAULT_TEXT_BYTES], struct table_image *image,
+    const struct healer *healer, const struct cluster_state *model,
+    const struct row_fault *fault)
+{
+	const struct finding_standing *finding = current_finding(healer, fault);
+	const struct row_node *node = model == NULL ? NULL :
+	    model_node(model, fault->node);
+	char published[FAULT_TEXT_BYTES];
+
+	if (healer != NULL && fault->end_ms == 0 &&
+	    absence_is_class(fault->class) &&
+	    absence_stands(node, fault->class)) {
+		wording_of_node(symptom, FINDINGS_TEXT_BYTES, node,
+		    shared_time_ms(healer->shared));
+		return;
+	}
+	if (finding != NULL) {
+		str_copy(symptom, FAULT_TEXT_BYTES, finding->text);
+		return;
+	}
+	wording_get_symptom(symptom, NULL, fault);
+	if (model == NULL || fault->state == FAULT_STATE_CLEARED ||
+	    reconcile_is_replica_class(fault->class))
+		return;
+	wording_get_symptom(published, image, fault);
+	if (wording_is_same(published, symptom))
+		str_copy(symptom, FAULT_TEXT_BYTES, published);
+}
+
+static double
+forecast_seconds(const struct finding_standing *finding,
+    enum measurement_key key)
+{
+	return finding == NULL ? NAN :
+	    measurements_scale(&finding->forecast, key, 1000);
+}
+
+/* Fill in the text, and the values that it mentions. */
 static void
 fill_text(struct drover_fault_row *row, struct table_image *image,
     const struct healer *healer, const struct cluster_state *model,
     const struct row_fault *fault)
 {
-	char text[FAULT_TEXT_BYTES], symptom[FAULT_TEXT_BYTES];
-	const struct row_node *node = model == NULL ? NULL :
-	    model_node(model, fault->node);
-	const char *found = healer == NULL || healer->watch == NULL ? NULL :
-	    reconcile_get_text(healer->watch, fault);
+	const struct finding_standing *finding = current_finding(healer, fault);
+	char symptom[FAULT_TEXT_BYTES];
 
-	if (healer != NULL && absence_is_class(fault->class) &&
-	    absence_stands(node, fault->class)) {
-		wording_of_node(symptom, FINDINGS_TEXT_BYTES, node,
-		    shared_time_ms(healer->shared));
-		found = symptom;
-	}
-	if (found != NULL && fault->end_ms == 0)
-		wording_join(text, sizeof(fault->text), found,
-		    wording_get_reason(fault->text));
-	else if (model == NULL || fault->state == FAULT_STATE_CLEARED ||
-	    reconcile_is_replica_class(fault->class) ||
-	    !wording_is_same(wording_of_fault(text, image,
-	    fault), fault->text))
-		copy_line(text, sizeof(text), fault->text);
-	wording_copy(row->text, sizeof(row->text),
-	    fault_text_format(symptom, text));
+	get_symptom(symptom, image, healer, model, fault);
+	row->typed = true;
+	row->note_bytes = (int64_t)fault_text_format(row->text,
+	    sizeof(row->text), symptom, fault->repair_note);
+	row->expected_in = forecast_seconds(finding, MEASUREMENT_EXPECTED);
+	row->soonest_in = forecast_seconds(finding, MEASUREMENT_SOONEST);
+	row->latest_in = forecast_seconds(finding, MEASUREMENT_LATEST);
+	if (fault_kind_is_placement(fault->class))
+		row->wanted = fault->threshold_milli / 1000;
 }
 
 static int

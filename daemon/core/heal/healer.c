@@ -22,6 +22,7 @@
 #include "rules/fault.h"
 #include "rules/kind.h"
 #include "rules/plan_work.h"
+#include "rules/typed.h"
 
 #define PLANS_LEVEL	4
 /*
@@ -535,16 +536,16 @@ next_fault(struct healer *healer, const struct cluster_state *model)
 }
 
 static void
-escalate_fault(struct healer *healer, const struct cluster_state *model,
-    const struct row_fault *fault)
+escalate_fault(struct healer *healer, const struct row_fault *fault)
 {
 	struct entry entry = { .kind = ENTRY_FAULT_ESCALATE };
-	char text[FAULT_TEXT_BYTES], now[FAULT_TEXT_BYTES];
+	char symptom[FAULT_TEXT_BYTES], note[sizeof(fault->repair_note)];
 
-	wording_join(text, model_fault_text_bytes(model), wording_of_fault(now,
-	    healer->shared->shown, fault), healer->planned.reason);
+	wording_get_symptom(symptom, healer->shared->shown, fault);
+	(void)fault_text_join(note, sizeof(note), fault->repair_note, "; ",
+	    healer->planned.reason);
 	(void)entry_add_number(&entry, ARGUMENT_ID, fault->id);
-	(void)entry_add_text(&entry, ARGUMENT_TEXT, text);
+	typed_add_fault_text(&entry, symptom, note);
 	healer_propose(healer, &entry);
 }
 
@@ -585,7 +586,7 @@ plan_next_fault(struct healer *healer, const struct cluster_state *model)
 	healer->proposes = error == 0;
 	log_debug("fault %" PRId64 ": %s", fault->id, healer->planned.reason);
 	if (error == -ENOENT)
-		escalate_fault(healer, model, fault);
+		escalate_fault(healer, fault);
 	else if (input.policy.stage == POLICY_OBSERVE)
 		log_observed(healer, fault);
 	else if (planner_entry(&input, &healer->planned, &entry) == 0)
@@ -594,8 +595,8 @@ plan_next_fault(struct healer *healer, const struct cluster_state *model)
 
 /*
  * Return true if a plan can now be made for an escalated fault, for example
- * after a change of policy or the end of a hold.  A fault whose text gives no
- * reason was escalated after its target was isolated, and is skipped.
+ * after a change of policy or the end of a hold.  A fault without a repair
+ * note was escalated after its target was isolated, and is skipped.
  */
 static bool
 can_be_healed(struct healer *healer, const struct cluster_state *model,
@@ -603,7 +604,7 @@ can_be_healed(struct healer *healer, const struct cluster_state *model,
 {
 	struct planner_case input;
 
-	if (wording_get_reason(fault->text)[0] == '\0' ||
+	if (fault->repair_note[0] == '\0' ||
 	    policies_ignore(healer->config, fault) ||
 	    is_overtaken(healer, model, fault->class, fault->target) ||
 	    !planner_wants_again(model, fault,
@@ -637,7 +638,7 @@ reopen_escalated(struct healer *healer, const struct cluster_state *model)
 			continue;
 		wording_get_symptom(text, NULL, fault);
 		(void)entry_add_number(&entry, ARGUMENT_ID, fault->id);
-		(void)entry_add_text(&entry, ARGUMENT_TEXT, text);
+		typed_add_fault_text(&entry, text, "");
 		healer_propose(healer, &entry);
 		return;
 	}

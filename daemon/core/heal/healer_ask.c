@@ -102,6 +102,74 @@ check_removal(const struct healer *healer, const struct cluster_state *model,
 	    loss.wanted, loss.remaining);
 }
 
+/* Allow a backend whose kind is not known yet to try. */
+static enum reply
+check_manages_models(const struct drover_backend_row *backend,
+    struct healer_request *asked)
+{
+	if (backend->kind == DROVER_BACKEND_KIND_UNKNOWN ||
+	    backend_traits(backend->kind)->manages_models)
+		return REPLY_OK;
+	return REFUSE(asked, "only Ollama can pull and remove models");
+}
+
+/* Use the backend's name for the model, such as "tiny:latest" for "tiny". */
+static void
+adopt_name(const struct drover_model_row *replica, struct entry *entry,
+    struct healer_request *asked)
+{
+	str_copy(asked->plan.device, sizeof(asked->plan.device), replica->name);
+	entry_replace_text(entry, ARGUMENT_DEVICE, replica->name);
+}
+
+static enum reply
+refuse_unknown_model(const struct entry *entry, struct healer_request *asked)
+{
+	str_copy(asked->subject, sizeof(asked->subject),
+	    entry_text(entry, ARGUMENT_DEVICE));
+	return REPLY_NO_MODEL;
+}
+
+static enum reply
+check_load_or_unload(const struct drover_model_row *replica,
+    struct entry *entry, struct healer_request *asked)
+{
+	bool wants_loaded = entry->kind == ENTRY_MODEL_LOAD, is_loaded;
+
+	if (replica == NULL)
+		return refuse_unknown_model(entry, asked);
+	adopt_name(replica, entry, asked);
+	is_loaded = replica->state == DROVER_MODEL_STATE_LOADED;
+	return is_loaded == wants_loaded ? REPLY_UNCHANGED : REPLY_OK;
+}
+
+static enum reply
+check_pull(const char *model, struct healer_request *asked)
+{
+	if (model[0] == '\0' || strlen(model) > ENTRY_NAME_MAX ||
+	    strchr(model, ' ') != NULL)
+		return REFUSE(asked,
+		    "a model name has 1 to 64 bytes and no spaces");
+	str_copy(asked->plan.device, sizeof(asked->plan.device), model);
+	return REPLY_OK;
+}
+
+static enum reply
+check_copy(const struct service *service, const char *node, struct entry *entry,
+    struct healer_request *asked)
+{
+	const char *model = entry_text(entry, ARGUMENT_DEVICE);
+	const struct drover_model_row *source = find_copy_source(service, model,
+	    node);
+
+	if (replica_index_model(&service->replicas, model) == NULL)
+		return refuse_unknown_model(entry, asked);
+	if (source == NULL)
+		return REFUSE(asked, "no other node can supply %.100s", model);
+	adopt_name(source, entry, asked);
+	return REPLY_OK;
+}
+
 /* Check that the request would change something, and that the model exists. */
 static enum reply
 check_request(const struct healer *healer, const struct service *service,
@@ -109,49 +177,35 @@ check_request(const struct healer *healer, const struct service *service,
     struct healer_request *asked)
 {
 	const char *model = entry_text(entry, ARGUMENT_DEVICE);
-	const struct drover_model_row *copy;
-	bool loaded;
+	const struct drover_model_row *replica = healer_find_replica(healer,
+	    backend, model);
 
-	if (entry->kind == ENTRY_BACKEND_START)
+	switch (entry->kind) {
+	case ENTRY_BACKEND_START:
 		return backend->state == DROVER_BACKEND_STATE_UP ?
 		    REPLY_UNCHANGED : REPLY_OK;
-	if (entry->kind == ENTRY_BACKEND_RESTART)
+	case ENTRY_MODEL_LOAD:
+	case ENTRY_MODEL_UNLOAD:
+		return check_load_or_unload(replica, entry, asked);
+	case ENTRY_MODEL_PULL:
+	case ENTRY_MODEL_COPY:
+		if (replica != NULL)
+			return REPLY_UNCHANGED;
+		if (check_manages_models(backend, asked) != REPLY_OK)
+			return REPLY_NOT_ABLE;
+		if (entry->kind == ENTRY_MODEL_PULL)
+			return check_pull(model, asked);
+		return check_copy(service, backend->node, entry, asked);
+	case ENTRY_MODEL_REMOVE:
+		if (check_manages_models(backend, asked) != REPLY_OK)
+			return REPLY_NOT_ABLE;
+		if (replica == NULL)
+			return REPLY_UNCHANGED;
+		adopt_name(replica, entry, asked);
 		return REPLY_OK;
-	copy = healer_find_replica(healer, backend, model);
-	if (strategy_of(entry) == STRATEGY_MODEL_PULL && copy != NULL)
-		return REPLY_UNCHANGED;
-	if (entry->kind != ENTRY_MODEL_LOAD &&
-	    entry->kind != ENTRY_MODEL_UNLOAD &&
-	    backend->kind != DROVER_BACKEND_KIND_UNKNOWN &&
-	    !backend_traits(backend->kind)->manages_models)
-		return REFUSE(asked, "only Ollama can pull and remove models");
-	if (entry->kind == ENTRY_MODEL_PULL) {
-		str_copy(asked->plan.device, sizeof(asked->plan.device), model);
-		return model[0] != '\0' && strchr(model, ' ') == NULL &&
-		    strlen(model) <= ENTRY_NAME_MAX ? REPLY_OK : REFUSE(
-		    asked, "a model name has 1 to 64 bytes and no spaces");
-	}
-	if (entry->kind == ENTRY_MODEL_REMOVE && copy == NULL)
-		return REPLY_UNCHANGED;
-	if (entry->kind == ENTRY_MODEL_COPY)
-		copy = find_copy_source(service, model, backend->node);
-	if (copy == NULL && entry->kind == ENTRY_MODEL_COPY &&
-	    replica_index_model(&service->replicas, model) != NULL)
-		return REFUSE(asked, "no other node can supply %.100s", model);
-	if (copy == NULL) {
-		str_copy(asked->subject, sizeof(asked->subject), model);
-		return REPLY_NO_MODEL;
-	}
-	snprintf(asked->plan.device, sizeof(asked->plan.device), "%.64s",
-	    copy->name);
-	/* Use the backend's name, such as "tiny:latest" for "tiny". */
-	entry_replace_text(entry, ARGUMENT_DEVICE, copy->name);
-	if (entry->kind == ENTRY_MODEL_COPY ||
-	    entry->kind == ENTRY_MODEL_REMOVE)
+	default:
 		return REPLY_OK;
-	loaded = copy->state == DROVER_MODEL_STATE_LOADED;
-	return loaded == (entry->kind == ENTRY_MODEL_LOAD) ?
-	    REPLY_UNCHANGED : REPLY_OK;
+	}
 }
 
 /* Build the plan's steps by passing the planner a synthetic fault. */
@@ -190,6 +244,8 @@ make_steps(struct healer *healer, const struct cluster_state *model,
 	if (strategy == STRATEGY_MODEL_PULL ||
 	    strategy == STRATEGY_MODEL_REMOVE)
 		str_copy(made->why, sizeof(made->why), "{}");
+	else
+		planner_measure(&planned, strategy, NULL, made);
 	return plan_text_write(made->steps, made->step_count, made->text,
 	    sizeof(made->text)) == 0 ? REPLY_OK : REPLY_INTERNAL;
 }
@@ -209,6 +265,8 @@ healer_complete_request(const struct healer *healer,
 	(void)entry_add_number(entry, ARGUMENT_COST_SLOT_S,
 	    strategy->cost_slot_s);
 	(void)entry_add_text(entry, ARGUMENT_WHY, healer->planned.why);
+	(void)entry_add_text(entry, ARGUMENT_MEASUREMENTS,
+	    healer->planned.measurements);
 	healer_add_facts(healer, model, &asked->plan, entry);
 }
 

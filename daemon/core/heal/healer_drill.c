@@ -1,7 +1,6 @@
 /* The leader's part of a drill: planning it, and timing drover's response. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include <drover/rows.h>
@@ -20,7 +19,26 @@
 /* Time after a drill in which its quarantines and failovers are undone. */
 #define UNDO_MS			600000
 
-static const char *const faults[] = { "kill", "freeze", "router" };
+/* These are in the order of the strategies, from STRATEGY_DRILL_KILL. */
+static const struct {
+	const char	*name;
+	enum step_flag	 flag;
+} faults[] = {
+	{ "kill", STEP_KILL },
+	{ "freeze", STEP_FREEZE },
+	{ "router", STEP_ROUTER },
+};
+
+/* What has happened since a drill injected its fault. */
+struct drill_progress {
+	const struct row_step	*inject;
+	int64_t			 strategy;	/* of the injecting plan */
+	const struct row_fault	*first_fault;	/* NULL if none was opened */
+	bool			 fault_active;	/* some fault has not ended */
+	int64_t			 last_end_ms;	/* of the faults that ended */
+	const struct row_plan	*repair;	/* the newest one, or NULL */
+	int64_t			 elapsed_ms;
+};
 
 /* Return the wanted model if it is loaded, or for "" any loaded model. */
 static const char *
@@ -51,7 +69,8 @@ check_drill(const struct service *service, const struct entry *entry,
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(faults); i++)
-		if (strcmp(faults[i], entry_text(entry, ARGUMENT_VALUE)) == 0)
+		if (strcmp(faults[i].name,
+		    entry_text(entry, ARGUMENT_VALUE)) == 0)
 			plan->strategy = STRATEGY_DRILL_KILL + (int64_t)i;
 	if (plan->strategy == STRATEGY_DRILL_OBSERVE)
 		return "the fault must be kill, freeze or router";
@@ -92,10 +111,8 @@ add_plan(struct healer *healer, const struct cluster_state *model,
 		made->steps[1].timeout_ms = 1000 * limit_s +
 		    PLAN_DRILL_GRACE_MS;
 	else
-		snprintf(made->steps[0].argument,
-		    sizeof(made->steps[0].argument), "%" PRId64 " %s %s",
-		    limit_s, faults[strategy - STRATEGY_DRILL_KILL],
-		    asked->plan.device);
+		step_set_input(&made->steps[0], asked->plan.device,
+		    faults[strategy - STRATEGY_DRILL_KILL].flag, limit_s);
 	strcpy(made->why, "{}");
 	/* So few steps always fit. */
 	(void)plan_text_write(made->steps, made->step_count, made->text,
@@ -131,8 +148,8 @@ drill_continue(struct healer *healer, const struct cluster_state *model,
 	(void)entry_add_target(&entry, injection->target);
 	(void)entry_add_number(&entry, ARGUMENT_ID, injection->id);
 	(void)entry_add_text(&entry, ARGUMENT_REASON, injection->reason);
-	(void)add_plan(healer, model, &asked, strtoll(model_step(model,
-	    injection->id, 0)->argument, NULL, 10), &entry);
+	(void)add_plan(healer, model, &asked,
+	    model_step(model, injection->id, 0)->number, &entry);
 	healer_propose(healer, &entry);
 	return true;
 }
@@ -141,114 +158,198 @@ drill_continue(struct healer *healer, const struct cluster_state *model,
 static int
 note_delivery(void *at_ms, const struct row_audit *row)
 {
-	if (strcmp(row->verb, kind_find(ENTRY_NOTICE_SENT)->name) == 0 &&
-	    (strstr(row->new, ": open") != NULL ||
-	    strstr(row->new, ": over") != NULL))
+	if (row->notice_kind == DELIVERY_OPEN ||
+	    row->notice_kind == DELIVERY_OVER)
 		*(int64_t *)at_ms = row->at_ms;
 	return 0;
 }
 
-/* Format the time since the injection, or that the event did not happen. */
-static const char *
-format_time(char text[TIME_BYTES], const char *what, int64_t at_ms,
-    const struct row_step *inject)
+/* Return when the drill's first fault was first notified, or 0. */
+static int64_t
+find_notification(struct healer *healer, const struct drill_progress *progress)
 {
-	if (at_ms == 0)
-		snprintf(text, TIME_BYTES, "not %s", what);
+	char object[32];
+	const struct state_audit_query query = { .object = object,
+		.after = progress->inject->token };
+	int64_t notified_ms = 0;
+
+	snprintf(object, sizeof(object), "fault/%" PRId64,
+	    progress->first_fault->id);
+	shared_commit(healer->shared);
+	(void)state_audit_read(healer->shared->state, &query, note_delivery,
+	    &notified_ms);
+	return notified_ms;
+}
+
+static void
+measure_response(struct healer *healer, const struct drill_progress *progress,
+    struct measurements *times)
+{
+	int64_t injected_ms = progress->inject->begin_ms;
+	int64_t notified_ms = find_notification(healer, progress);
+	/* If the fault has ended, such a plan cannot take the credit. */
+	bool repair_unfinished = progress->repair != NULL &&
+	    progress->repair->state != PLAN_STATE_SUCCEEDED;
+
+	measurements_set(times, MEASUREMENT_DETECTED,
+	    progress->first_fault->open_ms - injected_ms);
+	if (notified_ms != 0)
+		measurements_set(times, MEASUREMENT_NOTIFIED,
+		    notified_ms - injected_ms);
+	if (!progress->fault_active)
+		measurements_set(times, repair_unfinished ?
+		    MEASUREMENT_CLEARED : MEASUREMENT_REPAIRED,
+		    progress->last_end_ms - injected_ms);
+}
+
+/* Format the time since the injection, or that the event did not happen. */
+static void
+format_time(char text[TIME_BYTES], const char *event,
+    const struct measurements *times, enum measurement_key key)
+{
+	if (times->has[key])
+		snprintf(text, TIME_BYTES, "%s after %.1f s", event,
+		    measurements_scale(times, key, 1000));
 	else
-		snprintf(text, TIME_BYTES, "%s after %.1f s", what,
-		    (double)(at_ms - inject->begin_ms) / 1000);
-	return text;
+		snprintf(text, TIME_BYTES, "not %s", event);
 }
 
 /* Describe the response to the first fault that the drill caused. */
 static void
-describe_response(struct healer *healer, const struct row_step *inject,
-    const struct row_fault *fault, const struct row_plan *repair,
-    int64_t repaired_ms)
+describe_response(struct healer *healer, const struct drill_progress *progress,
+    const struct measurements *times)
 {
-	char object[32], times[3][TIME_BYTES], how[80] = "";
-	int64_t notified_ms = 0;
-	/* The fault ended, but the plan cannot take the credit. */
-	bool cleared = repaired_ms != 0 && repair != NULL &&
-	    repair->state != PLAN_STATE_SUCCEEDED;
+	char detected[TIME_BYTES], notified[TIME_BYTES], ended[TIME_BYTES];
+	const struct row_plan *repair = progress->repair;
+	char how[80] = "";
 
-	snprintf(object, sizeof(object), "fault/%" PRId64, fault->id);
-	shared_commit(healer->shared);
-	(void)state_audit_read(healer->shared->state,
-	    &(struct state_audit_query){ .object = object,
-	    .after = inject->token }, note_delivery, &notified_ms);
+	format_time(detected, "detected", times, MEASUREMENT_DETECTED);
+	format_time(notified, "notified", times, MEASUREMENT_NOTIFIED);
+	if (times->has[MEASUREMENT_CLEARED])
+		format_time(ended, "cleared", times, MEASUREMENT_CLEARED);
+	else
+		format_time(ended, "repaired", times, MEASUREMENT_REPAIRED);
 	if (repair != NULL)
 		snprintf(how, sizeof(how), " (P%" PRId64 " %s, %s)", repair->id,
 		    strategy_find((unsigned int)repair->strategy)->name,
 		    repair->state == PLAN_STATE_PROPOSED ? "not approved" :
 		    plan_state_word(repair->state));
 	snprintf(healer->text, sizeof(healer->text),
-	    "%s (F%" PRId64 "); %s; %s%s",
-	    format_time(times[0], "detected", fault->open_ms, inject),
-	    fault->id, format_time(times[1], "notified", notified_ms, inject),
-	    format_time(times[2], cleared ? "cleared" : "repaired", repaired_ms,
-	    inject), how);
+	    "%s (F%" PRId64 "); %s; %s%s", detected, progress->first_fault->id,
+	    notified, ended, how);
 }
 
-int
-drill_observe(struct healer *healer, const struct cluster_state *model,
-    const struct row_plan *drill, const struct row_step *step)
+static void
+collect_faults(struct drill_progress *progress,
+    const struct cluster_state *model, const struct row_plan *drill)
 {
-	/* Time the first step if the injecting plan has been forgotten. */
-	const struct row_step *inject = model_step(model, drill->id, 0);
-	const struct service_backend *backend = service_backend(
-	    healer_get_service(healer, model), drill->target);
-	const struct row_plan *plan, *repair = NULL;
-	const struct row_fault *fault, *first = NULL;
-	int64_t limit_ms = step->timeout_ms - PLAN_DRILL_GRACE_MS;
-	int64_t elapsed_ms, repaired_ms = 0, strategy = STRATEGY_NONE;
-	bool active = false, late, unnoticed;
+	const struct row_fault *fault;
 
 	MODEL_EACH(fault, model, FAULT) {
 		if (!healer_stops_service(fault->class) ||
 		    drill_at(model, fault->target, fault->open_ms) != drill)
 			continue;
-		if (first == NULL || fault->open_ms < first->open_ms)
-			first = fault;
-		active |= fault->end_ms == 0;
-		repaired_ms = MAX(repaired_ms, fault->end_ms);
+		if (progress->first_fault == NULL ||
+		    fault->open_ms < progress->first_fault->open_ms)
+			progress->first_fault = fault;
+		if (fault->end_ms == 0)
+			progress->fault_active = true;
+		else if (fault->end_ms > progress->last_end_ms)
+			progress->last_end_ms = fault->end_ms;
 	}
-	MODEL_EACH(plan, model, PLAN)
+}
+
+/* Find the plan that injected the fault, and the plan that repairs it. */
+static void
+collect_plans(struct drill_progress *progress,
+    const struct cluster_state *model, const struct row_plan *drill)
+{
+	const struct row_plan *plan;
+
+	/* Time the first step if the injecting plan has been forgotten. */
+	progress->inject = model_step(model, drill->id, 0);
+	MODEL_EACH(plan, model, PLAN) {
 		if (plan->successor == drill->id) {
-			inject = model_step(model, plan->id, 1);
-			strategy = plan->strategy;
+			progress->inject = model_step(model, plan->id, 1);
+			progress->strategy = plan->strategy;
 		} else if (plan->id > drill->id &&
 		    healer_stops_service(plan->class) &&
 		    drill_of_plan(model, plan) == drill) {
-			repair = plan;
+			progress->repair = plan;
 		}
-	elapsed_ms = shared_time_ms(healer->shared) - inject->begin_ms;
-	/* Give a repair that is under way some time to finish. */
-	if (repair != NULL && plan_is_acting(repair->state) &&
-	    repair->strategy != STRATEGY_WATCH)
-		limit_ms += PLAN_DRILL_GRACE_MS / 2;
-	late = elapsed_ms >= limit_ms ||
-	    drill->state == PLAN_STATE_ROLLING_BACK;
-	if (first != NULL && (late || (!active && (repair == NULL ||
-	    !plan_is_acting(repair->state))))) {
-		describe_response(healer, inject, first, repair,
-		    active ? 0 : repaired_ms);
-		return active ? STEP_CODE_REFUSED : STEP_CODE_DONE;
 	}
-	unnoticed = strategy == STRATEGY_DRILL_ROUTER ||
-	    (strategy == STRATEGY_DRILL_KILL && first == NULL &&
-	    elapsed_ms >= UNNOTICED_MS && backend != NULL &&
-	    backend->row->state == DROVER_BACKEND_STATE_UP);
-	if (strategy == STRATEGY_DRILL_ROUTER)
+}
+
+static bool
+is_repairing(const struct drill_progress *progress)
+{
+	return progress->repair != NULL &&
+	    plan_is_acting(progress->repair->state);
+}
+
+static bool
+is_out_of_time(const struct drill_progress *progress,
+    const struct row_step *step)
+{
+	int64_t limit_ms = step->timeout_ms - PLAN_DRILL_GRACE_MS;
+
+	/* Give a repair that is in progress some time to finish. */
+	if (is_repairing(progress) &&
+	    progress->repair->strategy != STRATEGY_WATCH)
+		limit_ms += PLAN_DRILL_GRACE_MS / 2;
+	return progress->elapsed_ms >= limit_ms;
+}
+
+static bool
+has_restarted_itself(const struct drill_progress *progress,
+    const struct service_backend *backend)
+{
+	return progress->strategy == STRATEGY_DRILL_KILL &&
+	    progress->first_fault == NULL &&
+	    progress->elapsed_ms >= UNNOTICED_MS && backend != NULL &&
+	    backend->row->state == DROVER_BACKEND_STATE_UP;
+}
+
+int
+drill_observe(struct healer *healer, const struct cluster_state *model,
+    const struct row_plan *drill, const struct row_step *step,
+    struct measurements *times)
+{
+	const struct service_backend *backend = service_backend(
+	    healer_get_service(healer, model), drill->target);
+	struct drill_progress progress = { .strategy = STRATEGY_NONE };
+	bool must_stop, recovered;
+	int64_t injected_ms;
+
+	collect_faults(&progress, model, drill);
+	collect_plans(&progress, model, drill);
+	injected_ms = progress.inject->begin_ms;
+	progress.elapsed_ms = shared_time_ms(healer->shared) - injected_ms;
+	must_stop = drill->state == PLAN_STATE_ROLLING_BACK ||
+	    is_out_of_time(&progress, step);
+	recovered = !progress.fault_active && !is_repairing(&progress);
+
+	if (progress.first_fault != NULL && (recovered || must_stop)) {
+		measure_response(healer, &progress, times);
+		describe_response(healer, &progress, times);
+		return progress.fault_active ? STEP_CODE_REFUSED :
+		    STEP_CODE_DONE;
+	}
+	if (progress.strategy == STRATEGY_DRILL_ROUTER) {
 		snprintf(healer->text, sizeof(healer->text), "replaced by "
 		    "droverd after %.0f s, without a fault; not notified",
-		    (double)(inject->end_ms - inject->begin_ms) / 1000);
-	else
-		str_copy(healer->text, sizeof(healer->text), unnoticed ?
-		    "restarted before a fault was opened; not notified" :
-		    "not detected; not notified; not repaired");
-	return unnoticed ? STEP_CODE_DONE : late ? STEP_CODE_REFUSED : -1;
+		    (double)(progress.inject->end_ms - injected_ms) / 1000);
+		return STEP_CODE_DONE;
+	}
+	if (has_restarted_itself(&progress, backend)) {
+		put_text(healer->text,
+		    "restarted before a fault was opened; not notified");
+		return STEP_CODE_DONE;
+	}
+	if (!must_stop)
+		return -1;
+	put_text(healer->text, "not detected; not notified; not repaired");
+	return STEP_CODE_REFUSED;
 }
 
 bool
@@ -271,6 +372,7 @@ drill_undo_response(struct healer *healer, const struct cluster_state *model,
 		return false;
 	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
 	(void)entry_add_text(&entry, ARGUMENT_REASON, "the drill has ended");
+	(void)entry_add_number(&entry, ARGUMENT_END_CODE, PLAN_END_NONE);
 	healer_propose(healer, &entry);
 	return true;
 }

@@ -76,7 +76,7 @@ healer_needs_failover(const struct healer *healer,
 
 	for (n = 0; (step = model_step(model, plan->id, n)) != NULL; n++)
 		if (step->operation == OPERATION_MODEL_LOAD &&
-		    !find_offer(service, node, step->argument).ready)
+		    !find_offer(service, node, step->operand).ready)
 			return true;
 	return false;
 }

@@ -75,10 +75,11 @@ bool	drill_continue(struct healer *healer, const struct cluster_state *model,
 	    const struct row_plan *injection);
 /*
  * Run drill.observe.  Returns -1 while it waits, or else an enum step_code with
- * the result in healer->text.
+ * the result in healer->text and the measured times added to *times.
  */
 int	drill_observe(struct healer *healer, const struct cluster_state *model,
-	    const struct row_plan *drill, const struct row_step *step);
+	    const struct row_plan *drill, const struct row_step *step,
+	    struct measurements *times);
 /*
  * Roll back the plan if it is a quarantine or failover that a finished drill
  * left behind.  Returns true if an entry was proposed.

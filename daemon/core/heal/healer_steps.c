@@ -109,8 +109,7 @@ add_precondition(const struct healer *healer, const struct row_plan *plan,
 	    !precondition_needs_proof(plan->class))
 		return;
 	if (step->operation == OPERATION_MODEL_UNLOAD)
-		snprintf(message->text, sizeof(message->text), "%.*s",
-		    (int)strcspn(step->argument, " "), step->argument);
+		str_copy(message->text, sizeof(message->text), step->operand);
 	else
 		str_copy(message->text, sizeof(message->text), plan->device);
 }
@@ -123,11 +122,11 @@ static bool
 withdraw(struct healer *healer, const struct row_plan *plan, const char *why)
 {
 	struct entry entry = { .kind = ENTRY_PLAN_ROLLBACK };
-	char reason[sizeof(PLAN_WITHDRAWN) + sizeof(healer->text)];
 
-	snprintf(reason, sizeof(reason), PLAN_WITHDRAWN "%s", why);
 	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
-	(void)entry_add_text(&entry, ARGUMENT_REASON, reason);
+	(void)entry_add_text(&entry, ARGUMENT_REASON,
+	    why[0] != '\0' ? why : "the node declined the step");
+	(void)entry_add_number(&entry, ARGUMENT_END_CODE, PLAN_END_WITHDRAWN);
 	healer_propose(healer, &entry);
 	return true;
 }
@@ -247,6 +246,10 @@ healer_propose_message(struct healer *healer, const struct cluster_state *model)
 	if (message->type != EFFECTOR_BEGIN) {
 		(void)entry_add_number(&entry, ARGUMENT_CODE, message->code);
 		(void)entry_add_text(&entry, ARGUMENT_TEXT, message->text);
+		/* An older effector or a hook has its figures in the text. */
+		if (message->measurements[0] != '\0')
+			(void)entry_add_text(&entry, ARGUMENT_MEASUREMENTS,
+			    message->measurements);
 	}
 	if (message->type == EFFECTOR_PROBED)
 		(void)entry_add_number(&entry, ARGUMENT_PROBED, 1);
@@ -280,8 +283,8 @@ send_step(struct healer *healer, const struct row_plan *plan,
 
 /* Propose the result of the step's latest attempt. */
 static void
-propose_result(struct healer *healer, const struct row_step *step, int64_t code,
-    const char *text)
+propose_measured(struct healer *healer, const struct row_step *step,
+    int64_t code, const char *text, const char *measurements)
 {
 	struct entry entry = { .kind = ENTRY_STEP_RESULT };
 
@@ -291,9 +294,17 @@ propose_result(struct healer *healer, const struct row_step *step, int64_t code,
 	(void)entry_add_number(&entry, ARGUMENT_TOKEN, step->token);
 	(void)entry_add_number(&entry, ARGUMENT_CODE, code);
 	(void)entry_add_text(&entry, ARGUMENT_TEXT, text);
+	(void)entry_add_text(&entry, ARGUMENT_MEASUREMENTS, measurements);
 	if (step->state == STEP_STATE_UNKNOWN)
 		(void)entry_add_number(&entry, ARGUMENT_PROBED, 1);
 	healer_propose(healer, &entry);
+}
+
+static void
+propose_result(struct healer *healer, const struct row_step *step, int64_t code,
+    const char *text)
+{
+	propose_measured(healer, step, code, text, "");
 }
 
 static bool
@@ -337,6 +348,8 @@ run_core_step(struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan, const struct row_step *step)
 {
 	const struct operation *operation = operation_find(step->operation);
+	struct measurements times = { .version = "" };
+	char encoded[MEASUREMENTS_BYTES];
 	int code;
 
 	if (operation == NULL || operation->by != BY_CORE ||
@@ -356,7 +369,7 @@ run_core_step(struct healer *healer, const struct cluster_state *model,
 	snprintf(healer->text, sizeof(healer->text),
 	    "the leader cannot carry out this step");
 	if (step->operation == OPERATION_DRILL_OBSERVE)
-		code = drill_observe(healer, model, plan, step);
+		code = drill_observe(healer, model, plan, step, &times);
 	else
 		code = healer->calls.carry_out == NULL ? STEP_CODE_REFUSED :
 		    healer->calls.carry_out(healer->calls.context, step,
@@ -366,7 +379,8 @@ run_core_step(struct healer *healer, const struct cluster_state *model,
 	if (step->operation == OPERATION_BACKEND_SETTLE &&
 	    code != STEP_CODE_DONE && plan->state == PLAN_STATE_RUNNING)
 		return withdraw_late(healer, plan, step);
-	propose_result(healer, step, code, healer->text);
+	propose_measured(healer, step, code, healer->text,
+	    measurements_encode(&times, encoded));
 	return true;
 }
 

@@ -58,7 +58,7 @@ unloaded_model(const struct cluster_state *model, const struct row_plan *plan)
 	if (plan_is_asked(plan) || plan->class == FAULT_PLACEMENT_IDLE)
 		return plan->device;
 	step = model_step(model, plan->id, 0);
-	return step == NULL ? NULL : step->argument;
+	return step == NULL ? NULL : step->operand;
 }
 
 static struct impact_scope

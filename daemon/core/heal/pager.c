@@ -4,6 +4,7 @@
 
 #include "core/faults/spawn.h"
 #include "core/heal/hook_env.h"
+#include "core/publish/wording.h"
 #include "detect/fault.h"
 #include "process/command_line.h"
 #include "process/log.h"
@@ -89,7 +90,7 @@ check_fault(struct pager *pager, const char *command,
 	char text[FAULT_TEXT_BYTES];
 	const struct hook_env_subject page = { "fault", fault->id,
 	    fault_state_word(fault->state), fault->node, fault->target,
-	    class_name(fault->class), fault_text_format(text, fault->text),
+	    class_name(fault->class), wording_of_fault(text, NULL, fault),
 	    fault->state == FAULT_STATE_ESCALATED &&
 	    drill_explains(model, fault) };
 

@@ -6,43 +6,36 @@
 #include <drover/rows.h>
 
 #include "core/heal/impact.h"
-#include "lib/json_get.h"
 #include "plan/simulate.h"
 #include "rules/kind.h"
 #include "rules/strategy.h"
+#include "text/guard_text.h"
+#include "text/plan_row.h"
 
-/* Format the risk as in "10 x 1.62 novelty", omitting factors of 1. */
 static void
-describe_risk(struct drover_plan_row *row, const json_t *risk)
+describe_risk(struct drover_plan_row *row, const struct measurements *set)
 {
-	static const char *const factors[] = { "scope", "state", "novelty",
-		"trust" };
-	size_t length, i;
-	int64_t milli;
-
-	if (!json_is_object(risk))
-		return;
-	length = (size_t)snprintf(row->risk_parts, sizeof(row->risk_parts),
-	    "%" PRId64, (int64_t)json_get_integer(risk, "base"));
-	for (i = 0; i < 4; i++) {
-		milli = json_get_integer(risk, factors[i]);
-		if (milli != 1000 && length < sizeof(row->risk_parts))
-			length += (size_t)snprintf(row->risk_parts + length,
-			    sizeof(row->risk_parts) - length, " x %.2f %s",
-			    (double)milli / 1000, factors[i]);
-	}
+	row->risk_base = measurements_scale(set, MEASUREMENT_RISK_BASE, 1);
+	row->risk_scope = measurements_scale(set, MEASUREMENT_RISK_SCOPE, 1000);
+	row->risk_state = measurements_scale(set, MEASUREMENT_RISK_STATE, 1000);
+	row->risk_novelty = measurements_scale(set, MEASUREMENT_RISK_NOVELTY,
+	    1000);
+	row->risk_trust = measurements_scale(set, MEASUREMENT_RISK_TRUST, 1000);
+	plan_row_format_risk(row, "novelty", row->risk_parts,
+	    sizeof(row->risk_parts));
 }
 
 static void
-describe_slots(struct drover_plan_row *row, const json_t *slots)
+describe_slots(struct drover_plan_row *row, const struct measurements *set)
 {
+	row->slots_before = row->slots_while = -1;
 	/* Most node-level faults have no slot counts. */
-	if (json_get_integer(slots, "needed") == 0)
+	if (set->value[MEASUREMENT_SLOTS_NEEDED] == 0)
 		return;
-	row->slots_before = json_get_integer(slots, "ready");
-	row->slots_while = row->slots_before - json_get_integer(slots,
-	    "target");
-	row->slots_needed = json_get_integer(slots, "needed");
+	row->slots_before = set->value[MEASUREMENT_SLOTS_READY];
+	row->slots_while = row->slots_before -
+	    set->value[MEASUREMENT_SLOTS_TARGET];
+	row->slots_needed = set->value[MEASUREMENT_SLOTS_NEEDED];
 }
 
 static void
@@ -56,21 +49,25 @@ describe_guards(struct drover_plan_row *row, const struct healer *healer,
 		.now_ms = shared_time_ms(healer->shared) };
 	const struct guard_kind *guard;
 	struct guard_answer answer;
-	char text[OBSTACLE_BYTES];
+	char name[sizeof(row->guard_1)], reason[GUARD_TEXT_BYTES];
 	size_t length = 0, i;
 
 	healer_add_facts(healer, model, plan, &entry);
 	asked.count = model_steps(model, plan->id, steps, PLAN_STEPS_MAX);
 	for (i = 0; (guard = guard_at(i)) != NULL; i++) {
 		answer = guard_ask_one(&asked, guard->number);
-		if (answer.guard == GUARD_NONE || length >= sizeof(row->guards))
+		if (answer.guard == GUARD_NONE)
 			continue;
-		obstacle_format(&answer, text);
-		length += (size_t)snprintf(row->guards + length,
-		    sizeof(row->guards) - length, "%s%s",
-		    length > 0 ? "; " : "", text);
+		snprintf(name, sizeof(name), "%s %s", guard->id, guard->name);
+		(void)guard_text(guard->id, answer.have, answer.need, reason);
+		plan_row_add_guard(row, name, reason);
+		if (length < sizeof(row->guards))
+			length += (size_t)snprintf(row->guards + length,
+			    sizeof(row->guards) - length, "%s%s: %s",
+			    length > 0 ? "; " : "", name, reason);
 	}
-	if (length == 0)
+	row->guards_pass = length == 0;
+	if (row->guards_pass)
 		snprintf(row->guards, sizeof(row->guards), "all pass");
 }
 
@@ -96,6 +93,18 @@ plan_preview_describe_cleanup(const struct healer *healer,
 		    "listed now");
 }
 
+static bool
+may_remove_files(const struct healer *healer, const struct cluster_state *model,
+    const struct row_plan *plan)
+{
+	const struct service_node *node;
+
+	if (plan->strategy != STRATEGY_DISK_CLEAN)
+		return false;
+	node = service_node(healer_get_service(healer, model), plan->node);
+	return node == NULL || node->row->garbage != 0;
+}
+
 static void
 describe_impact(struct drover_plan_row *row, const struct healer *healer,
     const struct cluster_state *model, const struct row_plan *plan)
@@ -106,6 +115,8 @@ describe_impact(struct drover_plan_row *row, const struct healer *healer,
 		impact_format(&impact, row->impact, sizeof(row->impact));
 	plan_preview_describe_cleanup(healer, model, plan, row->impact,
 	    sizeof(row->impact));
+	row->has_impact = impact.count > 0 ||
+	    may_remove_files(healer, model, plan);
 	if (row->slots_before < 0 && impact.count > 0) {
 		row->slots_before = impact.models[0].ready;
 		row->slots_while = row->slots_before - impact.models[0].lost;
@@ -171,15 +182,11 @@ void
 plan_preview_fill_row(struct drover_plan_row *row, const struct healer *healer,
     const struct cluster_state *model, const struct row_plan *plan)
 {
-	json_t *why;
+	struct measurements set = measurements_decode(
+	    plan_is_live(plan->state) ? plan->measurements : "");
 
-	row->slots_before = row->slots_while = -1;
-	if (!plan_is_live(plan->state))
-		return;
-	why = json_loads(plan->why, 0, NULL);
-	describe_risk(row, json_object_get(why, "risk"));
-	describe_slots(row, json_object_get(why, "slots"));
-	json_decref(why);
+	describe_risk(row, &set);
+	describe_slots(row, &set);
 	if (healer != NULL && (plan->state == PLAN_STATE_PROPOSED ||
 	    plan->state == PLAN_STATE_APPROVED)) {
 		describe_guards(row, healer, model, plan);

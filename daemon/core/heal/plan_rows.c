@@ -81,6 +81,7 @@ fill_plan(struct drover_plan_row *row, const struct shared *shared,
 
 	memset(row, 0, sizeof(*row));
 	row->id = plan->id;
+	row->typed = true;
 	row->fault = plan->fault;
 	row->state = (uint8_t)plan->state;
 	row->mode = (uint8_t)plan->mode;
@@ -143,6 +144,9 @@ set_step_row(struct table_image *image, const struct row_plan *plan,
 	COPY(row.node, step->node);
 	COPY(row.target, step->target);
 	COPY(row.argument, step->argument);
+	row.typed = true;
+	row.force = (step->flags & STEP_FORCE) != 0;
+	COPY(row.operand, step->operand);
 	COPY(row.result, step->result);
 	snprintf(key, sizeof(key), "%" PRId64 ".%" PRId64, step->plan, step->n);
 	return table_image_name(image, key, &row);

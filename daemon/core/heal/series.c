@@ -1,8 +1,8 @@
 /*
  * Benchmarks and rollouts; see drover-rollout(7).  Each is a series of plans,
  * one for each backend, so the guards judge every backend when its turn comes.
- * A plan carries the options and the remaining backends in the member "series"
- * of its "why" object, from which any leader can create the next plan.
+ * A plan carries the options and the remaining backends, from which any leader
+ * can create the next plan.
  */
 #include <stdio.h>
 #include <string.h>
@@ -11,12 +11,13 @@
 #include <drover/rows.h>
 
 #include "core/heal/healer_parts.h"
-#include "lib/json_get.h"
 #include "lib/str.h"
 #include "plan/planner_parts.h"
 #include "rules/guard.h"
 #include "rules/plan_work.h"
+#include "rules/typed.h"
 
+#define TOO_MANY		"too many backends for one command"
 #define TOLERANCE_PERCENT	10
 /* Time for a new leader to receive the rows of the next backend. */
 #define ROWS_WAIT_MS		30000
@@ -33,15 +34,77 @@ is_version(const char *text)
 }
 
 static bool
-is_listed(const json_t *list, const char *target)
+is_listed(const char *list, const char *target)
 {
-	const json_t *item;
-	size_t i;
+	return str_lists_word(list, target, strlen(target));
+}
 
-	json_array_foreach(list, i, item)
-		if (strcmp(json_string_value(item), target) == 0)
-			return true;
-	return false;
+/* Copy the next target of a list, and advance.  Returns false at the end. */
+static bool
+next_target(const char **list, char target[ENTRY_NAME_MAX + 1])
+{
+	size_t length = strcspn(*list, " ");
+
+	snprintf(target, ENTRY_NAME_MAX + 1, "%.*s", (int)length, *list);
+	*list += length + strspn(*list + length, " ");
+	return length > 0;
+}
+
+/* Return the first backend of a list, or NULL if its rows are missing. */
+static const struct service_backend *
+first_backend(const struct service *service, const char *list)
+{
+	char target[ENTRY_NAME_MAX + 1];
+
+	(void)next_target(&list, target);
+	return service_backend(service, target);
+}
+
+/* Append a backend unless it is listed.  Returns false if the list is full. */
+static bool
+append_target(struct plan_series *series, const char *target)
+{
+	size_t length = strlen(series->rest);
+	size_t space = sizeof(series->rest) - length;
+
+	return is_listed(series->rest, target) ||
+	    (size_t)snprintf(series->rest + length, space, "%s%s",
+	    length > 0 ? " " : "", target) < space;
+}
+
+/* Return the model to measure, or NULL if any will do. */
+static const char *
+wanted_model(const struct plan_series *series)
+{
+	return series->model[0] != '\0' ? series->model : NULL;
+}
+
+/*
+ * Describe the series in a plan's "why".  Older nodes continue from this, and
+ * require "rest" to be the first member.  Returns false if it does not fit.
+ */
+static bool
+write_why(const struct plan_series *series, char *why, size_t size)
+{
+	json_t *rest = series->rest[0] != '\0' ? json_array() : NULL, *document;
+	/* Leave space for the ID that later plans add. */
+	size_t reserve = series->id == 0 ? 32 : 1, length;
+	const char *list = series->rest;
+	char target[ENTRY_NAME_MAX + 1];
+
+	while (next_target(&list, target))
+		(void)json_array_append_new(rest, json_string(target));
+	document = json_pack("{s:{s:o*, s:s*, s:s, s:I, s:o*}}", "series",
+	    "rest", rest, "model", wanted_model(series),
+	    "version", series->version,
+	    "tolerance", (json_int_t)series->tolerance,
+	    "id", series->id != 0 ? json_integer(series->id) : NULL);
+	length = json_dumpb(document, why, size, JSON_COMPACT);
+	json_decref(document);
+	if (length == 0 || length + reserve > size)
+		return false;
+	why[length] = '\0';
+	return true;
 }
 
 static bool
@@ -54,7 +117,7 @@ is_managed(const struct service_backend *backend)
 /* Choose a peer on another node, preferably one that awaits its own turn. */
 static void
 choose_peer(const struct healer *healer, const struct service *service,
-    const json_t *rest, struct planner_case *input)
+    const char *rest, struct planner_case *input)
 {
 	const struct service_backend *peer;
 	const struct drover_model_row *replica;
@@ -79,48 +142,39 @@ choose_peer(const struct healer *healer, const struct service *service,
 	}
 }
 
-/* Complete the entry with a plan for the first backend in "rest". */
+/* Complete the entry with a plan for the next backend of healer->series. */
 static enum reply
 plan_next_backend(struct healer *healer, const struct cluster_state *model,
-    json_t *series, struct entry *entry, struct healer_request *asked)
+    struct entry *entry, struct healer_request *asked)
 {
 	const struct service *service = healer_get_service(healer, model);
-	json_t *rest = json_object_get(series, "rest");
+	struct plan_series *series = &healer->series;
+	const char *rest = series->rest;
 	struct planner_plan *made = &healer->planned;
 	const struct drover_model_row *replica;
 	const struct service_backend *backend;
 	struct row_plan *plan = &asked->plan;
 	struct row_fault place = { .id = 0 };
 	struct planner_case input;
-	size_t length;
 
-	put_text(place.target, json_string_value(json_array_get(rest, 0)));
-	(void)json_array_remove(rest, 0);
+	(void)next_target(&rest, place.target);
+	str_copy(series->rest, sizeof(series->rest), rest);
 	backend = service_backend(service, place.target);
 	replica = backend == NULL ? NULL : healer_find_replica(healer,
-	    backend->row, json_get_string(series, "model"));
-	put_text(place.device, replica != NULL ? replica->name :
-	    json_get_text(series, "model"));
+	    backend->row, wanted_model(series));
+	put_text(place.device, replica != NULL ? replica->name : series->model);
 	put_text(place.node, backend == NULL ? place.target :
 	    backend->row->node);
 	place.node[strcspn(place.node, "/")] = '\0';
 	healer_build_case(healer, model, &place, &input);
-	input.new_version = json_get_text(series, "version");
+	input.new_version = series->version;
 	input.old_version = backend != NULL &&
 	    is_version(backend->row->version) ? backend->row->version : "";
-	input.tolerance = (int)json_get_integer(series, "tolerance");
-	choose_peer(healer, service, rest, &input);
+	input.tolerance = (int)series->tolerance;
+	choose_peer(healer, service, series->rest, &input);
 	planner_steps(&input, (enum strategy_number)plan->strategy, made);
-	if (json_array_size(rest) == 0)
-		(void)json_object_del(series, "rest");
-	length = (size_t)sprintf(made->why, "{\"series\":");
-	length += json_dumpb(series, made->why + length,
-	    sizeof(made->why) - length, JSON_COMPACT);
-	/* Leave space for the ID that later plans add. */
-	if (length > sizeof(made->why) - (json_object_get(series, "id") ==
-	    NULL ? 32 : 2))
-		return REFUSE(asked, "too many backends for one command");
-	strcpy(made->why + length, "}");
+	if (!write_why(series, made->why, sizeof(made->why)))
+		return REFUSE(asked, TOO_MANY);
 	if (plan_text_write(made->steps, made->step_count, made->text,
 	    sizeof(made->text)) != 0)
 		return REPLY_INTERNAL;
@@ -130,6 +184,7 @@ plan_next_backend(struct healer *healer, const struct cluster_state *model,
 	(void)entry_add_target(entry, plan->target);
 	(void)entry_add_text(entry, ARGUMENT_DEVICE, plan->device);
 	entry_replace_text(entry, ARGUMENT_DEVICE, plan->device);
+	typed_add_series(entry, series);
 	healer_complete_request(healer, model, asked, entry);
 	return REPLY_OK;
 }
@@ -137,10 +192,10 @@ plan_next_backend(struct healer *healer, const struct cluster_state *model,
 /* Refuse a backend now, rather than stop when its turn comes. */
 static enum reply
 check_backend(const struct healer *healer,
-    const struct service_backend *backend, const json_t *series,
+    const struct service_backend *backend, const struct plan_series *series,
     struct healer_request *asked)
 {
-	const char *name = json_get_string(series, "model");
+	const char *name = wanted_model(series);
 	const char *why = planner_lacks(&(struct planner_case){
 	    .backend.repair = backend->row->repair }, STRATEGY_ROLLOUT);
 
@@ -152,7 +207,7 @@ check_backend(const struct healer *healer,
 	    healer_find_replica(healer, backend->row, name) == NULL)
 		why = name != NULL ? "it does not have that model" :
 		    "it has no model to measure";
-	if (why == NULL && json_get_text(series, "version")[0] != '\0' &&
+	if (why == NULL && series->version[0] != '\0' &&
 	    backend->node->row->upgrade_hooks == DROVER_SUPPORT_NO)
 		why = "its hook backend.upgrade or backend.downgrade is "
 		    "missing or lacks mode 755";
@@ -162,12 +217,12 @@ check_backend(const struct healer *healer,
 
 /* Return a model whose last ready replica is on the backend, or NULL. */
 static const char *
-find_last_replica(const struct healer *healer, const json_t *target)
+find_last_replica(const struct healer *healer, const char *target)
 {
 	struct row_plan plan = { .strategy = STRATEGY_ROLLOUT };
 	struct entry entry = { .kind = ENTRY_ROLLOUT };
 
-	put_text(plan.target, json_string_value(target));
+	put_text(plan.target, target);
 	healer_add_facts(healer, shared_current(healer->shared), &plan, &entry);
 	return guard_last_copy(&entry);
 }
@@ -177,18 +232,20 @@ find_last_replica(const struct healer *healer, const json_t *target)
  * first plan require confirmation, instead of stopping the rollout halfway.
  */
 static void
-add_last_replica(const struct healer *healer, const json_t *rest,
+add_last_replica(const struct healer *healer, const char *rest,
     struct entry *entry, struct healer_request *asked)
 {
 	const char *name = NULL;
-	size_t i = 0;
+	char target[ENTRY_NAME_MAX + 1];
 
-	while (name == NULL && ++i < json_array_size(rest))
-		name = find_last_replica(healer, json_array_get(rest, i));
+	/* The first plan has the facts about its own backend. */
+	(void)next_target(&rest, target);
+	while (name == NULL && next_target(&rest, target))
+		name = find_last_replica(healer, target);
 	if (name == NULL)
 		return;
 	snprintf(asked->subject, sizeof(asked->subject), "%s on %s", name,
-	    json_string_value(json_array_get(rest, i)));
+	    target);
 	(void)entry_add_fact(entry, FACT_READY_AFTER, asked->subject, 0);
 	(void)entry_add_fact(entry, FACT_TARGET_SLOTS, asked->subject, 1);
 }
@@ -196,10 +253,9 @@ add_last_replica(const struct healer *healer, const json_t *rest,
 /* Append the backends that a word selects: all, NODE, BACKEND or both. */
 static enum reply
 select_backends(const struct healer *healer, const struct service *service,
-    const char *word, json_t *series, struct healer_request *asked)
+    const char *word, struct plan_series *series, struct healer_request *asked)
 {
-	const char *name = json_get_string(series, "model");
-	json_t *rest = json_object_get(series, "rest");
+	const char *name = wanted_model(series);
 	const struct service_backend *backend, *first;
 	/* A node's name must not select backends on other nodes. */
 	bool is_node = service_node(service, word) != NULL, found = false;
@@ -218,12 +274,10 @@ select_backends(const struct healer *healer, const struct service *service,
 		if (asked->plan.strategy == STRATEGY_ROLLOUT &&
 		    check_backend(healer, backend, series, asked) != REPLY_OK)
 			return REPLY_NOT_ABLE;
-		if (!is_listed(rest, backend->target) && json_array_append_new(
-		    rest, json_string(backend->target)) != 0)
-			return REPLY_INTERNAL;
-		first = service_backend(service,
-		    json_string_value(json_array_get(rest, 0)));
-		if (json_get_text(series, "version")[0] != '\0' &&
+		if (!append_target(series, backend->target))
+			return REFUSE(asked, TOO_MANY);
+		first = first_backend(service, series->rest);
+		if (series->version[0] != '\0' && first != NULL &&
 		    first->row->kind != backend->row->kind)
 			return REFUSE(asked, "%.30s and %.30s are different "
 			    "servers; name the backends to upgrade",
@@ -233,7 +287,7 @@ select_backends(const struct healer *healer, const struct service *service,
 		return REPLY_OK;
 	if (asked->plan.strategy == STRATEGY_BENCH)
 		return REFUSE(asked, "\"%.30s\" matches no backend that has "
-		    "%.40s; see droverctl models", word, name);
+		    "%.40s; see droverctl models", word, series->model);
 	return REFUSE(asked, "\"%.30s\" matches no backend run by droverd; "
 	    "expected all, NODE, BACKEND or NODE/BACKEND", word);
 }
@@ -246,32 +300,34 @@ series_begin(struct healer *healer, const struct cluster_state *model,
 	const char *typed = entry_text(entry, ARGUMENT_TYPED);
 	char words[1025], *rest, *word;
 	enum reply reply = REPLY_OK;
-	json_t *series;
+	struct plan_series *series = &healer->series;
 
 	if (!is_version(version) || (version[0] == '\0' &&
 	    entry_argument(entry, ARGUMENT_VALUE) != NULL))
 		return REFUSE(asked, "invalid version \"%.32s\": expected 1 to "
 		    "64 letters, digits and . _ + : ~ -", version);
+	if (entry_argument(entry, ARGUMENT_DEVICE) != NULL &&
+	    entry_text(entry, ARGUMENT_DEVICE)[0] == '\0')
+		return REFUSE(asked, "the name of the model is empty");
 	str_copy(words, sizeof(words), entry_text(entry, ARGUMENT_TEXT));
 	if (entry->kind == ENTRY_BENCH && words[0] == '\0')
 		strcpy(words, "all");
-	/* PLAN_SERIES_REST requires "rest" to be the first member. */
-	series = json_pack("{s:[], s:s*, s:s, s:i}", "rest", "model",
-	    entry_argument(entry, ARGUMENT_DEVICE) == NULL ? NULL :
-	    entry_text(entry, ARGUMENT_DEVICE), "version", version, "tolerance",
-	    (int)entry_number(entry, ARGUMENT_TOLERANCE, TOLERANCE_PERCENT));
+	memset(series, 0, sizeof(*series));
+	str_copy(series->model, sizeof(series->model),
+	    entry_text(entry, ARGUMENT_DEVICE));
+	put_text(series->version, version);
+	series->tolerance = entry_number(entry, ARGUMENT_TOLERANCE,
+	    TOLERANCE_PERCENT);
 	for (word = strtok_r(words, " ,", &rest); word != NULL &&
 	    reply == REPLY_OK; word = strtok_r(NULL, " ,", &rest))
 		reply = select_backends(healer, healer_get_service(healer,
 		    model), word, series, asked);
 	if (reply == REPLY_OK && entry->kind == ENTRY_ROLLOUT)
-		add_last_replica(healer, json_object_get(series, "rest"), entry,
-		    asked);
+		add_last_replica(healer, series->rest, entry, asked);
 	if (reply == REPLY_OK)
-		reply = json_array_size(json_object_get(series, "rest")) == 0 ?
+		reply = series->rest[0] == '\0' ?
 		    REFUSE(asked, "no backend was named") :
-		    plan_next_backend(healer, model, series, entry, asked);
-	json_decref(series);
+		    plan_next_backend(healer, model, entry, asked);
 	/* The operator repeats the first word; the rule expects the target. */
 	if (typed[0] != '\0' && strcmp(typed, words) == 0)
 		entry_replace_text(entry, ARGUMENT_TYPED, asked->plan.target);
@@ -286,20 +342,16 @@ series_continue(struct healer *healer, const struct cluster_state *model,
 	struct entry entry = { .kind = plan->strategy == STRATEGY_BENCH ?
 	    ENTRY_BENCH : ENTRY_ROLLOUT };
 	struct healer_request asked = { .plan.strategy = plan->strategy };
-	json_t *why = json_loads(plan->why, 0, NULL);
-	json_t *series = json_object_get(why, "series");
-	const char *next = json_string_value(json_array_get(json_object_get(
-	    series, "rest"), 0));
-	bool ready = next != NULL && (service_backend(healer_get_service(healer,
-	    model), next) != NULL || shared_time_ms(healer->shared) -
-	    plan->end_ms > ROWS_WAIT_MS);
+	const struct service *service = healer_get_service(healer, model);
+	int64_t waited_ms = shared_time_ms(healer->shared) - plan->end_ms;
 
-	if (json_object_get(series, "id") == NULL)
-		(void)json_object_set_new(series, "id", json_integer(plan->id));
-	ready = ready && plan_next_backend(healer, model, series, &entry,
-	    &asked) == REPLY_OK;
-	json_decref(why);
-	if (!ready)
+	if (first_backend(service, plan->series_rest) == NULL &&
+	    waited_ms <= ROWS_WAIT_MS)
+		return false;
+	typed_get_series(plan, &healer->series);
+	if (healer->series.id == 0)
+		healer->series.id = plan->id;
+	if (plan_next_backend(healer, model, &entry, &asked) != REPLY_OK)
 		return false;
 	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
 	(void)entry_add_text(&entry, ARGUMENT_REASON, plan->reason);
@@ -342,20 +394,17 @@ series_redirect(const struct healer *healer, struct entry *entry,
 json_t *
 series_list_warnings(const struct healer *healer, const struct entry *entry)
 {
-	json_t *why = json_loads(healer->planned.why, 0, NULL), *target;
+	const char *rest = entry_text(entry, ARGUMENT_SERIES_REST), *last;
+	char target[ENTRY_NAME_MAX + 1];
 	json_t *warnings = json_array();
-	const char *last;
-	size_t i;
 
-	json_array_foreach(json_object_get(json_object_get(why, "series"),
-	    "rest"), i, target) {
+	while (next_target(&rest, target)) {
 		last = entry->kind == ENTRY_ROLLOUT ?
 		    find_last_replica(healer, target) : NULL;
 		(void)json_array_append_new(warnings, json_sprintf("a similar "
-		    "plan then runs on %s%s%s", json_string_value(target),
+		    "plan then runs on %s%s%s", target,
 		    last != NULL ? ", which has the last replica of " : "",
 		    last != NULL ? last : ""));
 	}
-	json_decref(why);
 	return warnings;
 }

@@ -84,7 +84,7 @@ settle_check(const struct healer *healer, const struct row_step *step,
 	}
 	if (backend != NULL && waited_ms >= SPREAD_MS +
 	    2 * (int64_t)healer->config->collect.interval_ms &&
-	    count_requests(healer, backend->row, step->argument, proceeds &&
+	    count_requests(healer, backend->row, step->operand, proceeds &&
 	    has_fault(model, FAULT_BACKEND_STUCK, step->target)) == 0) {
 		str_copy(text, 257, "no requests in flight");
 		return STEP_CODE_DONE;

@@ -175,9 +175,13 @@ no_effect(const struct row_plan *plan, const struct verify_facts *facts,
 	const char *persists = plan->class == FAULT_MODEL_OFFGPU ?
 	    "the model is not back in GPU memory" : "the fault persists";
 
-	str_copy(why, 257, facts->stands ? persists :
-	    !facts->answers ? "the backend does not respond" :
-	    "the backend responds but produces no output");
+	if (facts->stands)
+		str_copy(why, 257, persists);
+	else if (!facts->answers)
+		str_copy(why, 257, "the backend does not respond");
+	else
+		str_copy(why, 257,
+		    "the backend responds but produces no output");
 	return PLAN_VERDICT_NO_EFFECT;
 }
 
@@ -186,9 +190,10 @@ describe_success(const struct row_plan *plan)
 {
 	if (strategy_relieves(plan->strategy))
 		return "another node now serves the models";
-	return strategy_isolates(plan->strategy) ?
-	    "the target is out of service until an operator repairs it" :
-	    plan->class ? "the fault has cleared" : "the target is healthy";
+	if (strategy_isolates(plan->strategy))
+		return "the target is out of service until an operator "
+		    "repairs it";
+	return plan->class ? "the fault has cleared" : "the target is healthy";
 }
 
 /* Add the requests since the previous check. */
@@ -246,51 +251,98 @@ has_ended(struct verify *verify, const struct row_plan *plan,
 	    facts->now_ms - verify->gone_ms >= facts->gap_ms;
 }
 
-enum plan_verdict
-verify_judge_plan(struct verify *verify, const struct cluster_state *model,
-    const struct row_plan *plan, const struct verify_facts *facts,
-    char why[257])
+/* Record a check.  Start afresh for another plan, or after missed checks. */
+static void
+record_check(struct verify *verify, const struct row_plan *plan,
+    const struct verify_facts *facts)
 {
-	const struct row_fault *worse = find_new_fault(model, plan, facts);
-	const struct fault_kind *kind;
+	bool missed_checks = facts->now_ms - verify->looked_ms > facts->gap_ms;
 
-	if (verify->plan != plan->id ||
-	    facts->now_ms - verify->looked_ms > facts->gap_ms)
+	if (verify->plan != plan->id || missed_checks)
 		*verify = (struct verify){ .plan = plan->id, .good_ms = -1,
 			.gone_ms = -1, .counters = facts->clients };
 	verify->looked_ms = facts->now_ms;
 	if (verify->good_ms < 0)
 		verify->window = (struct verify_clients){ .requests = 0 };
 	count_clients(verify, &facts->clients);
-	if (worse != NULL) {
-		kind = fault_kind_find((unsigned int)worse->class);
-		snprintf(why, 257, "%s developed %s after the plan started",
-		    worse->target, kind == NULL ? "another fault" : kind->name);
-		return PLAN_VERDICT_WORSE;
+}
+
+static enum plan_verdict
+blame_new_fault(const struct row_fault *fault, char why[257])
+{
+	const struct fault_kind *kind = fault_kind_find(
+	    (unsigned int)fault->class);
+
+	snprintf(why, 257, "%s developed %s after the plan started",
+	    fault->target, kind == NULL ? "another fault" : kind->name);
+	return PLAN_VERDICT_WORSE;
+}
+
+/* A plan that only routes around its target is not expected to repair it. */
+static bool
+target_is_as_planned(const struct row_plan *plan,
+    const struct verify_facts *facts)
+{
+	if (strategy_isolates(plan->strategy) ||
+	    strategy_relieves(plan->strategy))
+		return true;
+	return !facts->stands && facts->answers && facts->canaries;
+}
+
+static bool
+window_is_complete(const struct verify *verify,
+    const struct verify_facts *facts)
+{
+	if (verify->good_ms < 0)
+		return false;
+	return facts->delivered ||
+	    facts->now_ms - verify->good_ms >= VERIFY_DWELL_MS;
+}
+
+/* Judge a complete window by its requests, or else start another window. */
+static enum plan_verdict
+judge_window(struct verify *verify, const struct row_plan *plan,
+    const struct verify_facts *facts, char why[257])
+{
+	if (clients_are_served(verify)) {
+		str_copy(why, 257, describe_success(plan));
+		return PLAN_VERDICT_HELPED;
 	}
-	if (!strategy_isolates(plan->strategy) &&
-	    !strategy_relieves(plan->strategy) &&
-	    (facts->stands || !facts->answers || !facts->canaries))
+	if (strategy_isolates(plan->strategy) &&
+	    verify->total.failed >= VERIFY_FAILED_WORSE)
+		return blame_failures(verify, PLAN_VERDICT_WORSE, why);
+	if (is_overdue(verify, plan, facts))
+		return blame_failures(verify, PLAN_VERDICT_NO_EFFECT, why);
+	verify->good_ms = facts->now_ms;
+	verify->window = (struct verify_clients){ .requests = 0 };
+	return PLAN_VERDICT_NONE;
+}
+
+enum plan_verdict
+verify_judge_plan(struct verify *verify, const struct cluster_state *model,
+    const struct row_plan *plan, const struct verify_facts *facts,
+    char why[257])
+{
+	const struct row_fault *new_fault = find_new_fault(model, plan, facts);
+	bool must_watch_longer = facts->watch_ms > 0 &&
+	    facts->cluster_ms - plan->acted_ms < facts->watch_ms;
+	enum plan_verdict verdict;
+
+	record_check(verify, plan, facts);
+	if (new_fault != NULL)
+		return blame_new_fault(new_fault, why);
+
+	if (!target_is_as_planned(plan, facts))
 		verify->good_ms = -1;
 	else if (verify->good_ms < 0)
 		verify->good_ms = facts->now_ms;
-	if (facts->watch_ms > 0 &&
-	    facts->cluster_ms - plan->acted_ms < facts->watch_ms)
+	if (must_watch_longer)
 		return PLAN_VERDICT_NONE;
-	if (verify->good_ms >= 0 && (facts->delivered ||
-	    facts->now_ms - verify->good_ms >= VERIFY_DWELL_MS)) {
-		if (clients_are_served(verify)) {
-			str_copy(why, 257, describe_success(plan));
-			return PLAN_VERDICT_HELPED;
-		}
-		if (strategy_isolates(plan->strategy) &&
-		    verify->total.failed >= VERIFY_FAILED_WORSE)
-			return blame_failures(verify, PLAN_VERDICT_WORSE, why);
-		if (is_overdue(verify, plan, facts))
-			return blame_failures(verify, PLAN_VERDICT_NO_EFFECT,
-			    why);
-		verify->good_ms = facts->now_ms;
-		verify->window = (struct verify_clients){ .requests = 0 };
+
+	if (window_is_complete(verify, facts)) {
+		verdict = judge_window(verify, plan, facts, why);
+		if (verdict != PLAN_VERDICT_NONE)
+			return verdict;
 	}
 	if (has_ended(verify, plan, facts)) {
 		snprintf(why, 257, "the backend responded and then exited");

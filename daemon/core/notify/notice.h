@@ -12,8 +12,9 @@
 #include "lib/time_scale.h"
 #include "rules/model.h"
 #include "text/fault_text.h"
+#include "text/typed_values.h"
 
-/* The quoted words are stored in the audit log and must not change. */
+/* The quoted words are sent to receivers and must not change. */
 enum notice_kind {
 	NOTICE_TEST,		/* "test" */
 	NOTICE_OPEN,		/* "open" */
@@ -135,12 +136,9 @@ bool	notices_need_refresh(const struct config_notify_entry *entry,
 /* Record the result of a delivery attempt. */
 void	notices_went(struct notices *notices, const struct fault_notice *notice,
 	    bool arrived, int64_t now_ms);
-/*
- * Update *told from an audit text such as "night: open P9 as major" or "night
- * pending".  Pass the newest first.
- */
-void	notices_replay(struct notices_told *told, const char *name,
-	    const char *text, int64_t at_ms);
+/* Update *told from a record of its receiver.  Pass the newest first. */
+void	notices_replay(struct notices_told *told,
+	    const struct notice_delivery *delivery, int64_t at_ms);
 void	notices_free(struct notices *notices);
 
 #endif

@@ -231,7 +231,6 @@ describe_fault(const struct notices_now *now, const struct row_fault *fault,
 	const struct row_plan *repair = over ?
 	    finished_repair(now->model, fault) :
 	    running_repair(now->model, fault);
-	char current[FAULT_TEXT_BYTES];
 	size_t length;
 
 	/* The text of a hang has advice about processes that may be gone. */
@@ -244,8 +243,7 @@ describe_fault(const struct notices_now *now, const struct row_fault *fault,
 	else if (over)
 		wording_get_symptom(text, now->shown, fault);
 	else
-		(void)fault_text_format(text, wording_of_fault(current,
-		    now->shown, fault));
+		(void)wording_of_fault(text, now->shown, fault);
 	length = strlen(text);
 	if (repair != NULL)
 		snprintf(text + length, FAULT_TEXT_BYTES - length,
@@ -349,29 +347,23 @@ notices_went(struct notices *notices, const struct fault_notice *notice,
 }
 
 void
-notices_replay(struct notices_told *told, const char *name, const char *text,
-    int64_t at_ms)
+notices_replay(struct notices_told *told,
+    const struct notice_delivery *delivery, int64_t at_ms)
 {
-	unsigned int i;
-
-	if (!str_has_prefix(text, name))
+	if (told->plan == 0)
+		told->plan = delivery->plan;
+	/* The newest delivery determines everything else. */
+	if (told->told_ms != 0)
 		return;
-	text += strlen(name);
-	if (told->told_ms == 0 && strcmp(text, " pending") == 0)
+	if (delivery->kind == DELIVERY_PENDING) {
 		told->tried = told->pending = true;
-	if (!str_has_prefix(text, ": "))
 		return;
-	if (told->told_ms == 0) {
-		told->told_ms = at_ms;
-		told->over = str_has_prefix(text, ": over");
-		told->legacy = strstr(text, " as ") == NULL;
-		for (i = 0; i <= DROVER_SEVERITY_CRITICAL; i++)
-			if (str_has_suffix(text, severity_word(i)))
-				told->severity = i;
 	}
-	text = strstr(text, " P");
-	if (told->plan == 0 && text != NULL)
-		told->plan = strtoll(text + 2, NULL, 10);
+	told->told_ms = at_ms;
+	told->over = delivery->kind == DELIVERY_OVER;
+	told->legacy = delivery->severity < 0;
+	if (!told->legacy)
+		told->severity = (unsigned int)delivery->severity;
 }
 
 void

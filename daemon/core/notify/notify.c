@@ -26,7 +26,9 @@
 #include "process/command_line.h"
 #include "process/log.h"
 #include "rules/kind.h"
+#include "rules/typed.h"
 #include "text/fault_text.h"
+#include "text/legacy_text.h"
 
 #define RECEIVERS	16	/* the limit in drover.conf */
 /* First retry delay; doubled after each failure. */
@@ -158,10 +160,11 @@ static int
 load_history_row(void *context, const struct row_audit *row)
 {
 	const struct receiver *receiver = context;
+	struct notice_delivery delivery = typed_get_delivery(row);
 
-	if (strcmp(row->verb, kind_find(ENTRY_NOTICE_SENT)->name) == 0)
-		notices_replay(receiver->loading, receiver->name, row->new,
-		    row->at_ms);
+	if (delivery.kind != DELIVERY_NONE &&
+	    strcmp(delivery.receiver, receiver->name) == 0)
+		notices_replay(receiver->loading, &delivery, row->at_ms);
 	return 0;
 }
 
@@ -200,45 +203,52 @@ on_recorded(void *context, const struct rules_result *result)
 }
 
 static void
-record_text(struct notifier *notify, int64_t fault, const char *text)
+propose_record(const struct receiver *receiver, int64_t fault,
+    struct notice_delivery *delivery)
 {
-	char request[ENTRY_NAME_MAX + 1];
+	struct notifier *notify = receiver->notify;
+	char request[ENTRY_NAME_MAX + 1], text[128];
 	struct entry entry = { .kind = ENTRY_NOTICE_SENT, .request = request };
 
 	snprintf(request, sizeof(request), "%d.notice.%" PRIu64,
 	    (int)getpid(), ++notify->proposals);
+	str_copy(delivery->receiver, sizeof(delivery->receiver),
+	    receiver->name);
+	legacy_format_delivery(text, sizeof(text), delivery);
+	typed_add_delivery(&entry, delivery);
 	(void)entry_add_number(&entry, ARGUMENT_ID, fault);
 	(void)entry_add_text(&entry, ARGUMENT_TEXT, text);
 	shared_propose_own(notify->options.shared, notify->options.node,
 	    &entry, on_recorded, notify);
 }
 
-/* The text has no colon, so that older nodes do not read it as a delivery. */
 static void
 record_pending(void *context, int64_t fault)
 {
-	const struct receiver *receiver = context;
-	char text[64];
+	struct notice_delivery delivery = { .kind = DELIVERY_PENDING,
+		.severity = -1 };
 
-	snprintf(text, sizeof(text), "%s pending", receiver->name);
-	record_text(receiver->notify, fault, text);
+	propose_record(context, fault, &delivery);
 }
 
 static void
 record_delivery(const struct receiver *receiver)
 {
+	static const enum delivery_kind kinds[NOTICE_KINDS] = {
+		[NOTICE_OPEN] = DELIVERY_OPEN,
+		[NOTICE_PLAN] = DELIVERY_PLAN,
+		[NOTICE_AGAIN] = DELIVERY_AGAIN,
+		[NOTICE_OVER] = DELIVERY_OVER,
+	};
 	const struct fault_notice *sent = &receiver->sent;
 	bool identified = !sent->legacy &&
 	    (receiver->form == CONFIG_NOTIFY_ALERTMANAGER ||
 	    receiver->form == CONFIG_NOTIFY_PAGERDUTY);
-	char text[96], plan[24] = "";
+	struct notice_delivery delivery = { .kind = kinds[sent->kind],
+		.plan = sent->plan,
+		.severity = identified ? (int64_t)sent->severity : -1 };
 
-	if (sent->plan != 0)
-		snprintf(plan, sizeof(plan), " P%" PRId64, sent->plan);
-	snprintf(text, sizeof(text), "%s: %s%s%s%s", receiver->name,
-	    notice_word(sent->kind), plan, identified ? " as " : "",
-	    identified ? severity_word(sent->severity) : "");
-	record_text(receiver->notify, sent->fault, text);
+	propose_record(receiver, sent->fault, &delivery);
 }
 
 static bool

@@ -154,7 +154,7 @@ fill_finding(const struct placer *placer, const struct service *service,
 	*standing = (struct finding_standing){ .class = classes[move->kind],
 		.since_ms = placer->looked_ms, .confidence_ppm = 1000000,
 		.value_milli = FINDING_NO_VALUE,
-		.threshold_milli = FINDING_NO_VALUE };
+		.threshold_milli = 1000 * (int64_t)move->wanted };
 	COPY(finding->node, backend == NULL ? WHOLE_CLUSTER :
 	    backend->row->node);
 	findings_set_place(&standing->place, backend == NULL ? WHOLE_CLUSTER :

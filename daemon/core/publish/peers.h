@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "core/publish/report.h"
+#include "text/typed_values.h"
 #include "tls/authority.h"
 #include "text/legacy_text.h"
 
@@ -56,6 +57,7 @@ struct peers_node {
 	int		 suspicion;	/* failure detector index, or -1 */
 	enum drover_node_state found;	/* state as seen by this node */
 	char		 reason[200];	/* reason for that state */
+	struct absence	 absence;
 	int64_t		 found_ms;	/* loop time at which it was found */
 	/* Loop time of the first request that it should wake for, or 0. */
 	int64_t		 woken_ms;

@@ -3,54 +3,18 @@
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include <drover/rows.h>
 
 #include "core/publish/row_text.h"
-#include "lib/utf8.h"
 
-#define BETWEEN	FAULT_TEXT_SEPARATOR
 #define DIGITS	"0123456789"
-#define CUT	" ..."
-
-/* End a truncated text with an ellipsis. */
-static void
-mark_cut(char *text, size_t size)
-{
-	char *end = text + size - sizeof(CUT);
-
-	while (end > text + size / 2 && *end != ' ')
-		end--;
-	/* Within one long word, cut at a UTF-8 character boundary. */
-	end = text + utf8_boundary(text, (size_t)(end - text));
-	memcpy(end, CUT, sizeof(CUT));
-}
-
-void
-wording_join(char *text, size_t size, const char *what, const char *why)
-{
-	int length = snprintf(text, size, "%s%s%s", what,
-	    what[0] != '\0' && why[0] != '\0' ? BETWEEN : "", why);
-
-	if ((size_t)length >= size)
-		mark_cut(text, size);
-}
 
 void
 wording_copy(char *to, size_t size, const char *text)
 {
-	if ((size_t)snprintf(to, size, "%s", text) >= size)
-		mark_cut(to, size);
-}
-
-const char *
-wording_get_reason(const char *text)
-{
-	const char *between = strstr(text, BETWEEN);
-
-	return between == NULL ? "" : between + strlen(BETWEEN);
+	(void)fault_text_format(to, size, text, "");
 }
 
 void
@@ -58,14 +22,13 @@ wording_get_symptom(char what[FAULT_TEXT_BYTES], struct table_image *shown,
     const struct row_fault *fault)
 {
 	const struct drover_fault_row *row;
-	char *end;
 
 	snprintf(what, FAULT_TEXT_BYTES, "%" PRId64, fault->id);
 	row = shown == NULL ? NULL : table_image_row(shown, what);
-	copy_line(what, FAULT_TEXT_BYTES, row ? row->text : fault->text);
-	end = strstr(what, row == NULL ? BETWEEN : FAULT_TEXT_SHOWN);
-	if (end != NULL)
-		*end = '\0';
+	if (row != NULL)
+		(void)fault_text_symptom(what, row->text, row->note_bytes);
+	else
+		(void)fault_text_symptom(what, fault->text, fault->note_bytes);
 }
 
 /*
@@ -93,31 +56,36 @@ wording_is_same(const char *one, const char *other)
 	return one[-1] == other[-1];
 }
 
-/*
- * Find the duration by its decimal place, as in "for 3.2 s".  Round it
- * coarsely, because the flight log records every change of the text.
- */
+/* Round coarsely, because the flight log records every change of the text. */
+static void
+format_silence(char *text, size_t size, int64_t seconds)
+{
+	if (seconds < 120)
+		snprintf(text, size, "%" PRId64 " s", seconds / 5 * 5);
+	else if (seconds < 7200)
+		snprintf(text, size, "%" PRId64 " min", seconds / 60);
+	else
+		snprintf(text, size, "%" PRId64 " h", seconds / 3600);
+}
+
 void
 wording_of_node(char *text, size_t size, const struct row_node *node,
     int64_t cluster_ms)
 {
-	const char *reason = node->state_reason, *at = reason;
+	const char *reason = node->state_reason;
 	int64_t seconds = (cluster_ms - node->state_ms) / 1000;
-	int length = 0;
+	size_t end = (size_t)(node->silent_offset + node->silent_bytes);
+	char silence[32];
 
-	copy_line(text, size, reason);
-	while (length == 0 && (at = strstr(at, " for ")) != NULL) {
-		at += strlen(" for ");
-		(void)sscanf(at, "%*9[" DIGITS "].%*1[" DIGITS "] s%n",
-		    &length);
-	}
-	if (at == NULL || seconds < 5 || node->state == NODE_UP)
+	if (node->silent_bytes == 0 || end > strlen(reason) || seconds < 5 ||
+	    node->state == NODE_UP) {
+		copy_line(text, size, reason);
 		return;
-	seconds += strtol(at, NULL, 10);
-	snprintf(text, size, "%.*s%" PRId64 " %s%s", (int)(at - reason), reason,
-	    seconds < 120 ? seconds / 5 * 5 :
-	    seconds < 7200 ? seconds / 60 : seconds / 3600,
-	    seconds < 120 ? "s" : seconds < 7200 ? "min" : "h", at + length);
+	}
+	format_silence(silence, sizeof(silence),
+	    seconds + node->silent_ms / 1000);
+	snprintf(text, size, "%.*s%s%s", (int)node->silent_offset, reason,
+	    silence, reason + end);
 }
 
 const char *
@@ -127,7 +95,7 @@ wording_of_fault(char text[FAULT_TEXT_BYTES], struct table_image *shown,
 	char symptom[FAULT_TEXT_BYTES];
 
 	wording_get_symptom(symptom, shown, fault);
-	wording_join(text, sizeof(fault->text), symptom,
-	    wording_get_reason(fault->text));
+	(void)fault_text_format(text, FAULT_TEXT_BYTES, symptom,
+	    fault->repair_note);
 	return text;
 }

@@ -10,13 +10,8 @@
 #include "rules/model.h"
 #include "text/fault_text.h"
 
-/* Join the symptom and the reason, truncating at a word boundary. */
-void	wording_join(char *text, size_t size, const char *what,
-	    const char *why);
 /* Copy a text, truncating it at a word boundary if necessary. */
 void	wording_copy(char *to, size_t size, const char *text);
-/* Return the reason part of a fault's text, or "" if it has none. */
-const char *wording_get_reason(const char *text);
 /*
  * Copy a fault's symptom from the published fault table.  If the table is NULL
  * or lacks the fault, copy the symptom from the shared state.
@@ -31,7 +26,7 @@ bool	wording_is_same(const char *one, const char *other);
  */
 void	wording_of_node(char *text, size_t size,
 	    const struct row_node *node, int64_t cluster_ms);
-/* Format a fault's text from its published symptom and its stored reason. */
+/* Format a fault's text for display, from its symptom and its repair note. */
 const char *wording_of_fault(char text[FAULT_TEXT_BYTES],
 	    struct table_image *shown, const struct row_fault *fault);
 

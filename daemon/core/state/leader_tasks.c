@@ -11,6 +11,7 @@
 #include "rules/absence.h"
 #include "rules/expiry.h"
 #include "rules/kind.h"
+#include "rules/typed.h"
 
 #define SEEN_ZERO_NEEDED	2
 
@@ -142,6 +143,7 @@ propose_state(struct leader_tasks *tasks, const struct leader_tasks_node *node)
 
 	(void)entry_add_number(&entry, ARGUMENT_STATE, node->found);
 	(void)entry_add_text(&entry, ARGUMENT_REASON, node->reason);
+	typed_add_absence(&entry, &node->absence);
 	propose_on_node(tasks, &entry, node->name);
 }
 
@@ -338,7 +340,7 @@ check_node(struct leader_tasks *tasks, const struct cluster_state *model,
 	if (row == NULL || !matches_registration(&said, row))
 		register_node(tasks, &said);
 	else if (node->found != NODE_UNKNOWN &&
-	    absence_is_news(model, row, node->found, node->reason))
+	    absence_is_news(model, row, node->found, node->absence.kind))
 		propose_state(tasks, node);
 	else if (needs_pin(tasks, model, node, row))
 		pin_node(tasks, node, row->number);

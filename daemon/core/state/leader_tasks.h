@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "core/state/shared.h"
+#include "text/typed_values.h"
 
 /* Maximum cluster time that a restart may lose while a deadline is pending. */
 #define LEADER_TASKS_TIME_MS	60000
@@ -50,6 +51,7 @@ struct leader_tasks_node {
 	/* Observed state; NODE_UNKNOWN until determined. */
 	enum node_found		 found;
 	const char		*reason;	/* reason for that state */
+	struct absence		 absence;
 	double			 in_flight;	/* NaN if unknown */
 	int64_t			 sampled_ns;	/* when in_flight was sampled */
 };

@@ -11,6 +11,7 @@
 #include "detect/alarm.h"
 #include "lib/clock.h"
 #include "rules/kind.h"
+#include "rules/typed.h"
 
 /* Maximum age of the last contact with the leader: several heartbeats. */
 #define CONTACT_MS	2000
@@ -345,6 +346,8 @@ shared_propose(struct shared *shared, struct entry *entry,
 {
 	_Alignas(8) unsigned char bytes[ENTRY_BYTES_MAX];
 	struct shared_proposal *proposal;
+	struct downgraded_entry buffer;
+	const struct entry *logged;
 	size_t length = 0;
 	int error;
 
@@ -352,19 +355,20 @@ shared_propose(struct shared *shared, struct entry *entry,
 		send_reply(done, context, shared->why, shared->detail);
 		return;
 	}
-	if (is_too_new(shared, entry)) {
+	stamp_entry(shared, entry);
+	logged = downgrade_entry(shared->model, entry, &buffer);
+	if (is_too_new(shared, logged)) {
 		send_reply(done, context, REPLY_LEVEL_TOO_LOW,
 		    kind_find(entry->kind)->name);
 		return;
 	}
-	stamp_entry(shared, entry);
 	proposal = malloc(sizeof(*proposal));
 	if (proposal == NULL) {
 		send_reply(done, context, REPLY_BUSY, "out of memory");
 		return;
 	}
 	*proposal = (struct shared_proposal){ shared, done, context };
-	error = entry_encode(entry, bytes, sizeof(bytes), &length);
+	error = entry_encode(logged, bytes, sizeof(bytes), &length);
 	if (error == 0)
 		error = consensus_propose(shared->consensus, bytes, length,
 		    proposal_done, proposal);
@@ -382,6 +386,7 @@ shared_preview(struct shared *shared, struct entry *entry,
 	_Alignas(8) unsigned char bytes[ENTRY_BYTES_MAX];
 	struct rules_result *result = &changes->result;
 	const struct model_meta *meta;
+	struct downgraded_entry buffer;
 	struct entry decoded;
 	size_t length;
 
@@ -390,7 +395,8 @@ shared_preview(struct shared *shared, struct entry *entry,
 		return 0;
 	stamp_entry(shared, entry);
 	result->reply = REPLY_BAD_ENTRY;
-	if (entry_encode(entry, bytes, sizeof(bytes), &length) != 0 ||
+	if (entry_encode(downgrade_entry(shared->model, entry, &buffer), bytes,
+	    sizeof(bytes), &length) != 0 ||
 	    entry_decode(&decoded, bytes, length) != 0)
 		return 0;
 	meta = model_meta(shared->model);

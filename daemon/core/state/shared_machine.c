@@ -9,6 +9,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "core/publish/wording.h"
 #include "core/state/shared.h"
 #include "detect/fault.h"
 #include "lib/clock.h"
@@ -19,6 +20,7 @@
 #include "rules/kind.h"
 #include "rules/plan.h"
 #include "rules/strategy.h"
+#include "rules/typed.h"
 #include "text/fault_text.h"
 
 /* Limit on automatic events, so that a storm cannot flush the event ring. */
@@ -153,27 +155,28 @@ report_node_state(struct shared *shared, const struct entry *entry,
 		[NODE_SUSPECT] = EVENT_NODE_SUSPECT,
 		[NODE_DOWN] = EVENT_NODE_DOWN };
 	const char *reason = entry_text(entry, ARGUMENT_REASON);
+	enum event_id id = events[entry_number(entry, ARGUMENT_STATE,
+	    NODE_UNKNOWN)];
 
+	if (typed_entry_absence(entry).kind == ABSENCE_ASLEEP)
+		id = EVENT_NODE_ASLEEP;
 	if (strcmp(entry->targets[0], shared->node) != 0)
-		event_emit(shared->applied_sink,
-		    str_has_prefix(reason, ABSENCE_ASLEEP) ? EVENT_NODE_ASLEEP :
-		    events[entry_number(entry, ARGUMENT_STATE, NODE_UNKNOWN)],
-		    row->object, "%s", reason);
+		event_emit(shared->applied_sink, id, row->object, "%s", reason);
 }
 
-/*
- * Report a change of Raft role.  The role is the first word of the audit
- * values, as in "standby at 192.0.2.1:7433, ...".
- */
+/* Report a change of Raft role.  The model does not include the entry yet. */
 static void
-report_role_change(struct shared *shared, const struct row_audit *row)
+report_role_change(struct shared *shared, const struct entry *entry,
+    const struct row_audit *row)
 {
-	size_t was = strcspn(row->old, " ,"), is = strcspn(row->new, " ,");
+	const struct row_node *before = model_node(shared->model,
+	    entry->targets[0]);
+	int64_t member = entry_number(entry, ARGUMENT_MEMBER, MEMBER_PLAIN);
 
-	if (was > 0 && (was != is || strncmp(row->old, row->new, is) != 0))
+	if (before != NULL && before->member != member)
 		event_emit(shared->applied_sink, EVENT_SEAT_CHANGE,
-		    row->object, "now %.*s, was %.*s", (int)is, row->new,
-		    (int)was, row->old);
+		    row->object, "now %s, was %s", member_word(member),
+		    member_word(before->member));
 }
 
 /* Return a short form of the new value, such as "5s" or "operator". */
@@ -239,7 +242,7 @@ report_action(struct shared *shared, const struct entry *entry,
 	if (entry->kind == ENTRY_NODE_STATE)
 		report_node_state(shared, entry, row);
 	if (entry->kind == ENTRY_NODE_REGISTER)
-		report_role_change(shared, row);
+		report_role_change(shared, entry, row);
 	for (i = 0; i < ARRAY_SIZE(told); i++) {
 		if (told[i].kind != (enum entry_kind)entry->kind ||
 		    is_side_effect(entry, row))
@@ -304,7 +307,7 @@ report_fault(struct shared *shared, const struct entry *entry,
 	    fault_kind_find((unsigned int)fault->class)->name, fault->target,
 	    fault->device[0] != '\0' ? " " : "", fault->device,
 	    is_open(fault) ? ": " : "",
-	    is_open(fault) ? fault_text_format(shown, fault->text) : "");
+	    is_open(fault) ? wording_of_fault(shown, NULL, fault) : "");
 	emit_limited(shared, entry, id, object, text);
 }
 
@@ -313,13 +316,13 @@ static void
 emit_plan(struct shared *shared, const struct entry *entry,
     const struct row_plan *plan, enum event_id id, const char *who)
 {
-	const char *why = plan_is_live(plan->state) ? "" : plan->end_reason;
+	bool ended = !plan_is_live(plan->state);
+	const char *why = ended ? typed_get_end_detail(plan) : "";
 	char object[32], text[1024];
 
-	if (str_has_prefix(why, PLAN_WITHDRAWN)) {
-		why += strlen(PLAN_WITHDRAWN);
-		id = id == EVENT_PLAN_FAILED ? id : EVENT_PLAN_WITHDRAWN;
-	}
+	if (ended && plan->end_code == PLAN_END_WITHDRAWN &&
+	    id != EVENT_PLAN_FAILED)
+		id = EVENT_PLAN_WITHDRAWN;
 	snprintf(object, sizeof(object), "plan/%" PRId64, plan->id);
 	snprintf(text, sizeof(text), "%s%s%s: %s of %s%s%s",
 	    id == EVENT_PLAN_ROLLED_BACK ? "rolled back" :

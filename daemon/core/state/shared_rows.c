@@ -13,10 +13,12 @@
 #include "core/publish/wording.h"
 #include "detect/finding.h"
 #include "lib/clock.h"
+#include "rules/absence.h"
 #include "rules/drains.h"
 #include "rules/expiry.h"
 #include "rules/fault.h"
 #include "rules/target.h"
+#include "text/measurements.h"
 
 /* Return true if the fault is confirmed, unresolved and not silenced. */
 static bool
@@ -74,6 +76,8 @@ row_of_drain(struct drover_node_row *row, const struct shared *shared)
 	if (!node->agentless)
 		wording_of_node(row->state_reason, sizeof(row->state_reason),
 		    node, shared_time_ms(shared));
+	if (absence_is_asleep(node))
+		COPY(row->idle_mac, node->wake_address);
 	COPY(row->zone, node->zone);
 	fill_severity(row, node, model);
 	if (node->drain == DRAIN_NONE)
@@ -230,25 +234,68 @@ set_note_row(struct table_image *image, const char *key,
 }
 
 /*
- * Set the text and the forecast range.  Times in the text are relative to
- * at_ns.  A range without an upper bound ends at the prediction's horizon.
+ * Set the forecast range, whose times are relative to at_ns.  A range without
+ * an upper bound ends at the prediction's horizon.
  */
 static void
-fill_forecast(struct drover_prediction_row *row, const char *text,
+fill_forecast(struct drover_prediction_row *row, const struct trend_span *span,
     int64_t at_ns)
 {
-	struct trend_span span;
+	/* Ten years.  The comparisons also exclude NaN. */
+	const double max_s = 3650.0 * 86400;
 
-	COPY(row->text, text);
-	if (!finding_span_of(text, &span))
+	if (!(span->expected_s < max_s && span->soonest_s < max_s))
 		return;
-	row->expected = at_ns + (int64_t)(1e9 * span.expected_s);
-	row->band_begin = at_ns + (int64_t)(1e9 * span.soonest_s);
-	if (isfinite(span.latest_s))
-		row->band_end = at_ns + (int64_t)(1e9 * span.latest_s);
+	row->expected = at_ns + (int64_t)(1e9 * span->expected_s);
+	row->band_begin = at_ns + (int64_t)(1e9 * span->soonest_s);
+	if (span->latest_s < max_s)
+		row->band_end = at_ns + (int64_t)(1e9 * span->latest_s);
 	else
-		row->band_end = row->due > row->expected ? row->due :
-		    row->expected;
+		row->band_end = MAX(row->due, row->expected);
+}
+
+static void
+fill_first_forecast(struct drover_prediction_row *row,
+    const struct row_prediction *prediction)
+{
+	struct measurements set = measurements_decode(prediction->measurements);
+	const struct trend_span span = {
+		.expected_s = measurements_scale(&set, MEASUREMENT_EXPECTED,
+		    1000),
+		.soonest_s = measurements_scale(&set, MEASUREMENT_SOONEST,
+		    1000),
+		.latest_s = measurements_scale(&set, MEASUREMENT_LATEST, 1000),
+	};
+
+	COPY(row->text, prediction->text);
+	row->unproven = prediction->unproven != 0;
+	fill_forecast(row, &span, row->made);
+}
+
+/* Adopt the text and the forecast of the prediction's fault if they changed. */
+static void
+follow_fault(struct drover_prediction_row *row, const struct shared *shared,
+    const struct row_fault *fault)
+{
+	char symptom[FAULT_TEXT_BYTES], text[sizeof(row->text)], key[24];
+	const struct drover_fault_row *published = NULL;
+
+	wording_get_symptom(symptom, shared->shown, fault);
+	COPY(text, symptom);
+	if (text[0] == '\0' || strcmp(text, row->text) == 0)
+		return;
+	COPY(row->text, text);
+	/* Only a predictor that has proven itself opens a fault. */
+	row->unproven = false;
+	snprintf(key, sizeof(key), "%" PRId64, fault->id);
+	if (shared->shown != NULL)
+		published = table_image_row(shared->shown, key);
+	if (published != NULL)
+		fill_forecast(row, &(struct trend_span){
+		    .expected_s = published->expected_in,
+		    .soonest_s = published->soonest_in,
+		    .latest_s = published->latest_in },
+		    shared_wall_ns(shared, shared_time_ms(shared)));
 }
 
 static int
@@ -263,12 +310,12 @@ set_prediction_row(struct table_image *image, const char *key,
 	    NULL : model_fault_of(shared->model, prediction->class,
 	    prediction->target, prediction->device);
 	struct drover_prediction_row row;
-	char text[FAULT_TEXT_BYTES];
 
 	memset(&row, 0, sizeof(row));
 	if (shown != NULL)
 		row = *shown;
 	row.id = prediction->id;
+	row.typed = true;
 	if (kind != NULL) {
 		COPY(row.class, kind->name);
 		COPY(row.page, kind->page);
@@ -286,14 +333,9 @@ set_prediction_row(struct table_image *image, const char *key,
 	else if (row.settled == 0)
 		row.settled = shared_wall_ns(shared, shared_time_ms(shared));
 	if (shown == NULL)
-		fill_forecast(&row, prediction->text, row.made);
-	/* While the prediction is open, use the current text of its fault. */
-	if (fault != NULL && fault->end_ms == 0) {
-		wording_get_symptom(text, shared->shown, fault);
-		if (text[0] != '\0' && !str_has_prefix(text, row.text))
-			fill_forecast(&row, text, shared_wall_ns(shared,
-			    shared_time_ms(shared)));
-	}
+		fill_first_forecast(&row, prediction);
+	if (fault != NULL && fault->end_ms == 0)
+		follow_fault(&row, shared, fault);
 	return table_image_name(image, key, &row);
 }
 

@@ -76,7 +76,7 @@ strategy_add_undo(struct planner_plan *plan, enum operation_number operation,
 	size_t n = strategy_add_step(plan, STEP_PHASE_RESTORE, operation,
 	    done.node, done.target);
 
-	memcpy(plan->steps[n].argument, done.argument, sizeof(done.argument));
+	step_set_input(&plan->steps[n], done.operand, 0, 0);
 	plan->steps[n].undo_of = (int64_t)of + 1;
 	plan->steps[n].after = 0;
 	return &plan->steps[n];
@@ -89,8 +89,7 @@ strategy_add_action(struct planner_plan *plan, enum operation_number operation,
 	size_t n = strategy_add_step(plan, STEP_PHASE_ACT, operation,
 	    fault->node, fault->target);
 
-	str_copy(plan->steps[n].argument, sizeof(plan->steps[n].argument),
-	    argument);
+	step_set_input(&plan->steps[n], argument, 0, 0);
 	return n;
 }
 
@@ -104,9 +103,8 @@ strategy_add_undoable(const struct planner_case *asked,
 }
 
 /*
- * If the backend is hung, append PLAN_BY_FORCE to each model name, so that the
- * effector may kill the runner.  Omit the suffix for an older effector, which
- * would treat it as part of the name.
+ * If the backend is hung, allow the effector to kill the runner.  The oldest
+ * effectors would treat that flag as part of the model's name.
  */
 void
 strategy_add_unloads(const struct planner_case *asked,
@@ -114,14 +112,13 @@ strategy_add_unloads(const struct planner_case *asked,
 {
 	bool by_force = asked->fault->class == FAULT_BACKEND_STUCK &&
 	    asked->backend.repair != DROVER_REPAIR_UNKNOWN;
-	char argument[257];
-	size_t i;
+	size_t i, n;
 
 	for (i = 0; i < asked->model_count; i++) {
-		snprintf(argument, sizeof(argument), "%.240s%s",
-		    asked->models[i], by_force ? PLAN_BY_FORCE : "");
-		(void)strategy_add_action(plan, OPERATION_MODEL_UNLOAD,
-		    asked->fault, argument);
+		n = strategy_add_action(plan, OPERATION_MODEL_UNLOAD,
+		    asked->fault, "");
+		step_set_input(&plan->steps[n], asked->models[i],
+		    by_force ? STEP_FORCE : 0, 0);
 	}
 }
 

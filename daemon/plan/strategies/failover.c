@@ -51,8 +51,7 @@ build_failover(const struct planner_case *asked, struct planner_plan *plan)
 			continue;
 		loads[count] = strategy_add_step(plan, STEP_PHASE_CAPACITY,
 		    OPERATION_MODEL_LOAD, offer->node, offer->target);
-		str_copy(plan->steps[loads[count]].argument,
-		    sizeof(plan->steps[0].argument), offer->model);
+		step_set_input(&plan->steps[loads[count]], offer->model, 0, 0);
 		count++;
 	}
 	for (i = 0; i < count; i++)

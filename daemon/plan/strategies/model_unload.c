@@ -1,6 +1,4 @@
 /* The model.unload strategy: free the memory of a model. */
-#include <stdio.h>
-
 #include "config/backend_kind.h"
 #include "detect/fault.h"
 #include "plan/strategies/common.h"
@@ -46,8 +44,7 @@ add_retirement(const struct planner_case *asked, struct planner_plan *plan)
 	unload = &plan->steps[plan->step_count];
 	strategy_add_undoable(asked, plan, OPERATION_MODEL_UNLOAD,
 	    OPERATION_MODEL_LOAD, asked->fault->device);
-	snprintf(unload->argument, sizeof(unload->argument),
-	    "%s" PLAN_UNHURRIED, asked->fault->device);
+	step_set_input(unload, asked->fault->device, STEP_UNHURRIED, 0);
 }
 
 static void

@@ -71,12 +71,12 @@ check_unload_restart(const struct planner_case *asked)
 static void
 add_model(struct row_step *step, const char *model, size_t spare)
 {
-	size_t length = strlen(step->argument);
+	char models[sizeof(step->operand)];
+	int length = snprintf(models, sizeof(models), "%s%s%s", step->operand,
+	    step->operand[0] == '\0' ? "" : " ", model);
 
-	if (length + strlen(model) + 1 + spare < sizeof(step->argument))
-		snprintf(step->argument + length,
-		    sizeof(step->argument) - length, "%s%s",
-		    length == 0 ? "" : " ", model);
+	if ((size_t)length + spare < sizeof(models))
+		step_set_input(step, models, 0, 0);
 }
 
 /*

@@ -1,7 +1,4 @@
 /* The strategies bench and rollout, for one backend; see drover-rollout(7). */
-#include <stdio.h>
-
-#include "backend/bench.h"
 #include "plan/strategies/common.h"
 
 static void
@@ -23,8 +20,7 @@ add_measurement(const struct planner_case *asked, struct planner_plan *plan)
 		return;
 	step = &plan->steps[strategy_add_step(plan, STEP_PHASE_ACT,
 	    OPERATION_MODEL_BENCH, peer->node, peer->target)];
-	snprintf(step->argument, sizeof(step->argument), "%.240s" BENCH_PEER,
-	    peer->model);
+	step_set_input(step, peer->model, STEP_PEER, 0);
 	step->after = step[-1].after;
 }
 
@@ -36,9 +32,8 @@ static void
 build_rollout(const struct planner_case *asked, struct planner_plan *plan)
 {
 	const struct row_fault *fault = asked->fault;
-	size_t held, upgraded = 0, released;
+	size_t held, upgraded = 0, check, released;
 	struct row_step *undo;
-	char tolerance[16];
 
 	held = strategy_add_step(plan, STEP_PHASE_ISOLATE, OPERATION_QUARANTINE,
 	    fault->node, fault->target);
@@ -51,9 +46,8 @@ build_rollout(const struct planner_case *asked, struct planner_plan *plan)
 	strategy_name_models(asked, &plan->steps[strategy_add_action(plan,
 	    OPERATION_BACKEND_RESTART, fault, "")]);
 	add_measurement(asked, plan);
-	snprintf(tolerance, sizeof(tolerance), "%d%%", asked->tolerance);
-	(void)strategy_add_action(plan, OPERATION_ROLLOUT_CHECK, fault,
-	    tolerance);
+	check = strategy_add_action(plan, OPERATION_ROLLOUT_CHECK, fault, "");
+	step_set_input(&plan->steps[check], "", 0, asked->tolerance);
 	released = strategy_add_step(plan, STEP_PHASE_VERIFY, OPERATION_RELEASE,
 	    fault->node, fault->target);
 	if (upgraded != 0) {
@@ -61,16 +55,15 @@ build_rollout(const struct planner_case *asked, struct planner_plan *plan)
 		strategy_add_undo(plan, OPERATION_BACKEND_SETTLE, released);
 		undo = strategy_add_undo(plan, OPERATION_BACKEND_DOWNGRADE,
 		    upgraded);
-		snprintf(undo->argument, sizeof(undo->argument), "%s",
-		    asked->old_version);
+		step_set_input(undo, asked->old_version, 0, 0);
 		undo = strategy_add_undo(plan, OPERATION_BACKEND_RESTART,
 		    upgraded);
-		undo->argument[0] = '\0';
+		step_set_input(undo, "", 0, 0);
 		strategy_name_models(asked, undo);
 	} else {
 		/* With no version to return to, a failure bars the release. */
 		undo = strategy_add_undo(plan, OPERATION_ROLLOUT_CHECK, held);
-		snprintf(undo->argument, sizeof(tolerance), "%s", tolerance);
+		step_set_input(undo, "", 0, asked->tolerance);
 	}
 	strategy_add_undo(plan, OPERATION_RELEASE, held);
 }

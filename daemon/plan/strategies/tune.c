@@ -21,8 +21,7 @@ add_tune_undo(struct planner_plan *plan, const struct row_fault *fault,
     size_t before_try)
 {
 	strategy_add_undo(plan, OPERATION_TUNE_UNDO, before_try);
-	str_copy(plan->steps[plan->step_count - 1].argument,
-	    sizeof(plan->steps[0].argument), fault->device);
+	step_set_input(&plan->steps[plan->step_count - 1], fault->device, 0, 0);
 }
 
 /* A router knob needs no restart, so the backend stays in service. */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "rules/typed.h"
 #include "tests/unit/rules/generate.h"
 #include "tests/unit/rules/level.h"
 
@@ -79,12 +80,14 @@ shared_propose(struct shared *shared, struct entry *entry,
     shared_done *done, void *context)
 {
 	struct proposal *proposal = &proposals[proposal_count];
+	struct downgraded_entry buffer;
 
 	if (proposal_count++ == PROPOSALS_MAX)
 		abort();
 	entry->version = ENTRY_VERSION;
 	entry->cluster_ms = entry->wall_ms = door.now_ms;
-	make_entry(entry, &proposal->made);
+	make_entry(downgrade_entry(door.model, entry, &buffer),
+	    &proposal->made);
 	proposal->member = (size_t)(shared - door.members);
 	proposal->done = done;
 	proposal->context = context;

@@ -12,6 +12,7 @@
 #include "core/faults/reconcile.h"
 #include "tests/unit/detect/predictor.h"
 #include "rules/fault.h"
+#include "rules/typed.h"
 #include "tests/unit/rules/generate.h"
 #include "tests/unit/rules/level.h"
 #include "tests/unit/suite.h"
@@ -73,6 +74,7 @@ apply(struct entry *entry)
 {
 	static struct made made;
 	static char request[32];
+	struct downgraded_entry buffer;
 
 	entries++;
 	snprintf(request, sizeof(request), "f%u", ++requests);
@@ -82,7 +84,7 @@ apply(struct entry *entry)
 	entry->cluster_ms = cluster_ms;
 	entry->wall_ms = 1700000000000 + cluster_ms;
 	entry->version = ENTRY_VERSION;
-	make_entry(entry, &made);
+	make_entry(downgrade_entry(model, entry, &buffer), &made);
 	CU_ASSERT_EQUAL_FATAL(rules_apply(model,
 	    model_meta(model)->applied_index + 1, 1, &made.entry, &changes),
 	    0);
@@ -127,6 +129,12 @@ only(void)
 {
 	CU_ASSERT_EQUAL_FATAL(model_count(model, ROW_TABLE_FAULT), 1);
 	return model_at(model, ROW_TABLE_FAULT, 0);
+}
+
+static const struct finding_standing *
+reported(void)
+{
+	return reconcile_get_finding(watch, only());
 }
 
 static void
@@ -420,13 +428,13 @@ figures_change_without_log_entries(void)
 		disk.value[DEVICE_METRIC_used_share]++;
 		run(15);
 	}
-	CU_ASSERT_PTR_NOT_NULL(strstr(reconcile_get_text(watch, only()),
+	CU_ASSERT_PTR_NOT_NULL(strstr(reported()->text,
 	    " 99 %"));
 	CU_ASSERT_EQUAL(entries, 1);
 	/* When the fault ends, its text keeps the last bad value. */
 	disk.value[DEVICE_METRIC_used_share] = 50;
-	for (i = 0; i < 40 && reconcile_get_text(watch, only()) != NULL; i++) {
-		CU_ASSERT_PTR_NOT_NULL(strstr(reconcile_get_text(watch, only()),
+	for (i = 0; i < 40 && reported() != NULL; i++) {
+		CU_ASSERT_PTR_NOT_NULL(strstr(reported()->text,
 		    " 99 %"));
 		run(1);
 	}
@@ -437,17 +445,15 @@ figures_change_without_log_entries(void)
 static void
 prediction_counts_down(void)
 {
-	struct trend_span before, after;
+	int64_t before_ms, after_ms;
 
 	begin();
 	disk.value[DEVICE_METRIC_used_share] = 60;
 	fill(55);
-	CU_ASSERT_FATAL(finding_span_of(reconcile_get_text(watch, only()),
-	    &before));
+	before_ms = reported()->forecast.value[MEASUREMENT_EXPECTED];
 	fill(5);
-	CU_ASSERT_FATAL(finding_span_of(reconcile_get_text(watch, only()),
-	    &after));
-	CU_ASSERT_DOUBLE_EQUAL(before.expected_s - after.expected_s, 300, 61);
+	after_ms = reported()->forecast.value[MEASUREMENT_EXPECTED];
+	CU_ASSERT_DOUBLE_EQUAL(before_ms - after_ms, 300000, 61000);
 	end();
 }
 

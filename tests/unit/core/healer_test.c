@@ -513,7 +513,7 @@ fault_of_disk(void)
 static void
 escalation_gives_fault_and_reason(void)
 {
-	static const char wrong[] = "3 % free; not mended: ";
+	static const char wrong[] = "3 % free; not repaired: ";
 	int64_t escalated_ms;
 
 	begin(1);
@@ -750,18 +750,18 @@ step_retries_follow_configured_count_and_delay(void)
 static void
 long_text_truncated_at_word_boundary(void)
 {
-	char text[FAULT_TEXT_BYTES], row[24], shown[FAULT_TEXT_BYTES];
+	char text[FAULT_TEXT_BYTES], row[24], symptom[FAULT_TEXT_BYTES];
+	int64_t note_bytes;
 
-	wording_join(text, sizeof(text), "it hangs", "no way");
-	CU_ASSERT_STRING_EQUAL(text, "it hangs; not mended: no way");
-	CU_ASSERT_STRING_EQUAL(wording_get_reason(text), "no way");
-	fault_text_format(shown, text);
-	CU_ASSERT_STRING_EQUAL(shown, "it hangs; not repaired: no way");
+	note_bytes = (int64_t)fault_text_format(text, sizeof(text), "it hangs",
+	    "no way");
+	CU_ASSERT_STRING_EQUAL(text, "it hangs; not repaired: no way");
+	CU_ASSERT_STRING_EQUAL(fault_text_symptom(symptom, text, note_bytes),
+	    "it hangs");
 	wording_copy(row, sizeof(row), text);
 	CU_ASSERT_STRING_EQUAL(row, "it hangs; not ...");
 	wording_copy(row, sizeof(row), "it hangs");
 	CU_ASSERT_STRING_EQUAL(row, "it hangs");
-	CU_ASSERT_STRING_EQUAL(wording_get_reason(row), "");
 }
 
 static const struct suite_test tests[] = {

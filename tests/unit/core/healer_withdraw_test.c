@@ -17,6 +17,7 @@
 #include "rules/absence.h"
 #include "rules/fault.h"
 #include "rules/plan_work.h"
+#include "rules/typed.h"
 #include "tests/unit/core/door.h"
 #include "tests/unit/core/plan_fixture.h"
 #include "tests/unit/core/rows.h"
@@ -392,7 +393,7 @@ only_steps_that_kill_work_have_a_precondition(void)
 	} cases[] = {
 		{ 0, OPERATION_BACKEND_RESTART, 0, "", PRECONDITION_NONE },
 		{ FAULT_BACKEND_STUCK, OPERATION_MODEL_UNLOAD, 0,
-		    "big" PLAN_BY_FORCE, PRECONDITION_HUNG },
+		    "big by-force", PRECONDITION_HUNG },
 		{ FAULT_NODE_MEM, OPERATION_MODEL_UNLOAD, 0, "big",
 		    PRECONDITION_NONE },
 		{ FAULT_GPU_VRAMLEAK, OPERATION_BACKEND_RESTART, 0, "",
@@ -411,6 +412,7 @@ only_steps_that_kill_work_have_a_precondition(void)
 		step.undo_of = cases[i].undo_of;
 		snprintf(step.argument, sizeof(step.argument), "%s",
 		    cases[i].argument);
+		typed_upgrade_row(ROW_TABLE_STEP, &step);
 		CU_ASSERT_EQUAL(precondition_of(door.model, &(struct row_plan){
 		    .class = cases[i].class }, &step), cases[i].expected);
 	}

@@ -250,7 +250,8 @@ class_when_cut_off(int64_t level)
 	known[1].reason = "not heard";
 	tick();
 	since_ms = model_node(door.model, "n2")->state_ms;
-	known[1].reason = ABSENCE_CUT_OFF ": only n1 does not hear it";
+	known[1].reason = "only n1 does not hear it";
+	known[1].absence.kind = ABSENCE_CUT_OFF;
 	tick();
 	applied = door.applied;
 	tick();

@@ -15,6 +15,7 @@
 #include "rules/strategy.h"
 #include "tests/unit/rules/level.h"
 #include "tests/unit/suite.h"
+#include "text/legacy_text.h"
 
 #define NOON		(12 * 60)
 
@@ -256,9 +257,13 @@ static void
 recall(void *context, struct notices_told *told)
 {
 	const char *const *texts = context;
+	struct notice_delivery delivery;
 
-	for (; *texts != NULL; texts++)
-		notices_replay(told, "night", *texts, 50000);
+	for (; *texts != NULL; texts++) {
+		delivery = legacy_parse_delivery(*texts);
+		if (strcmp(delivery.receiver, "night") == 0)
+			notices_replay(told, &delivery, 50000);
+	}
 }
 
 /* The audit texts are listed newest first, in the order they are read. */

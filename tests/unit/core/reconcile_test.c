@@ -12,6 +12,7 @@
 #include "tests/unit/detect/predictor.h"
 #include "lib/str.h"
 #include "rules/fault.h"
+#include "rules/typed.h"
 #include "tests/unit/rules/generate.h"
 #include "tests/unit/rules/level.h"
 #include "tests/unit/suite.h"
@@ -151,6 +152,7 @@ apply(size_t member, struct entry *entry, enum reply expected)
 {
 	static struct made made;
 	static char request[32];
+	struct downgraded_entry buffer;
 
 	entries++;
 	snprintf(request, sizeof(request), "w%u", ++requests);
@@ -159,7 +161,7 @@ apply(size_t member, struct entry *entry, enum reply expected)
 	entry->cluster_ms = cluster_ms;
 	entry->wall_ms = 1700000000000 + cluster_ms;
 	entry->version = ENTRY_VERSION;
-	make_entry(entry, &made);
+	make_entry(downgrade_entry(model, entry, &buffer), &made);
 	CU_ASSERT_EQUAL_FATAL(rules_apply(model,
 	    model_meta(model)->applied_index + 1, 1, &made.entry, &changes),
 	    0);
@@ -400,8 +402,7 @@ shadow_prediction_needs_a_record(void)
 	for (hits = 0; hits <= 3; hits++) {
 		one = predict_full_disk(true);
 		CU_ASSERT_PTR_NOT_NULL_FATAL(one);
-		CU_ASSERT_EQUAL(str_has_prefix(one->text, PREDICTION_UNPROVEN),
-		    hits < 3);
+		CU_ASSERT_EQUAL(one->unproven != 0, hits < 3);
 		CU_ASSERT_EQUAL(model_count(model, ROW_TABLE_FAULT), hits == 3);
 		nodes[0].standing_count = 0;
 		reach(0, hits + 1);

@@ -17,6 +17,7 @@
 #include "lib/clock.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
+#include "rules/typed.h"
 #include "tests/unit/core/damage.h"
 #include "tests/unit/loop_clock.h"
 #include "tests/unit/suite.h"
@@ -425,6 +426,7 @@ silence_of_a_node_is_counted_until_now(void)
 	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		snprintf(down.state_reason, sizeof(down.state_reason), "%s",
 		    cases[i].stored);
+		typed_upgrade_row(ROW_TABLE_NODE, &down);
 		wording_of_node(text, sizeof(text), &down,
 		    cases[i].seconds * 1000);
 		CU_ASSERT_STRING_EQUAL(text, cases[i].shown);

@@ -522,27 +522,17 @@ any_value_is_reported_as_an_integer(void)
 	CU_ASSERT_STRING_EQUAL(text, "3");
 }
 
+/* An older leader parses the forecast from this text. */
 static void
-the_time_span_is_parsed_from_the_finding_text(void)
+forecast_is_in_the_finding_and_its_text(void)
 {
-	static const struct trend_span spans[] = { { 360, 100, 9000 },
-	    { 60, 60, 60 }, { 86400, 0, INFINITY } };
-	static const char *const none[] = { "", "full in 40 min",
-	    "x in never: 9 % likely", "x in 5 min (9 min to 12 min): ",
-	    "x in 5 min (1 min to", "x in 99999999999 h: ", "x in 5 d: " };
 	struct finding finding = { .probability_ppm = 800000 };
-	struct trend_span span;
-	size_t i;
 
-	for (i = 0; i < sizeof(spans) / sizeof(spans[0]); i++) {
-		finding_foresee(&finding, "requests in flight wait", &spans[i]);
-		CU_ASSERT_TRUE_FATAL(finding_span_of(finding.text, &span));
-		CU_ASSERT_EQUAL(span.expected_s, spans[i].expected_s);
-		CU_ASSERT_EQUAL(span.soonest_s, spans[i].soonest_s);
-		CU_ASSERT_EQUAL(span.latest_s, spans[i].latest_s);
-	}
-	for (i = 0; i < sizeof(none) / sizeof(none[0]); i++)
-		CU_ASSERT_FALSE(finding_span_of(none[i], &span));
+	finding_foresee(&finding, "full",
+	    &(struct trend_span){ 360, 100, 9000 });
+	CU_ASSERT(finding.has_forecast && finding.expected_ms == 360000);
+	CU_ASSERT_STRING_EQUAL(finding.text,
+	    "full in 6 min (100 s to 2.5 h): 80 % likely");
 }
 
 /* Count the losses when a GPU's memory use vanishes and a metric changes. */
@@ -605,7 +595,7 @@ static const struct suite_test tests[] = {
 	TEST(removing_an_object_clears_its_findings),
 	TEST(an_object_without_metrics_is_rejected),
 	TEST(a_long_name_is_truncated),
-	TEST(the_time_span_is_parsed_from_the_finding_text),
+	TEST(forecast_is_in_the_finding_and_its_text),
 	TEST(any_value_is_reported_as_an_integer),
 };
 

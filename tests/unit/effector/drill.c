@@ -2,6 +2,7 @@
 #include "effector/builtin_drill.c"	/* NOLINT: the record is private */
 
 #include "tests/unit/suite.h"
+#include "text/legacy_text.h"
 
 /*
  * Report on one request every 250 ms: "." is normal, "d" delayed and "x" lost.
@@ -13,7 +14,9 @@ expect(const char *outcomes, const char *expected)
 	static struct drill_record record = { .baseline_ms = 25,
 		.injected_ms = 1300 };
 	struct drill_request *request;
-	char text[257] = "";
+	char text[512] = "", *result;
+	char parsed[MEASUREMENTS_BYTES];
+	struct measurements set;
 	FILE *output = stdout;
 	size_t i;
 
@@ -29,8 +32,14 @@ expect(const char *outcomes, const char *expected)
 	(void)report_requests();
 	fclose(stdout);
 	stdout = output;
-	text[strlen(expected)] = '\0';
-	CU_ASSERT_STRING_EQUAL(text, expected);
+	result = text + strcspn(text, "\n");
+	*result++ = '\0';
+	/* An older droverctl must find the same figures in the text. */
+	set = legacy_parse_result("drill.end", result);
+	CU_ASSERT_EQUAL(text[0], BUILTIN_MEASUREMENTS_MARK);
+	CU_ASSERT_STRING_EQUAL(text + 1, measurements_encode(&set, parsed));
+	result[strlen(expected)] = '\0';
+	CU_ASSERT_STRING_EQUAL(result, expected);
 }
 
 static void

@@ -6,6 +6,7 @@
 #include "lib/hash.h"
 #include "plan/trial.h"
 #include "tests/unit/suite.h"
+#include "text/legacy_text.h"
 
 #define RUNS		5000
 #define WINDOWS		10
@@ -30,6 +31,24 @@ static double
 uniform(void)
 {
 	return (double)(random_draw(&seed) % 1000000 + 1) / 1000001;
+}
+
+/* Pass results through the text of older releases, the less precise path. */
+static void
+bench_format(const struct bench *bench, char text[BENCH_TEXT_BYTES])
+{
+	struct measurements set = bench_to_measurements(bench);
+
+	legacy_format_bench(text, BENCH_TEXT_BYTES, &set);
+}
+
+static bool
+bench_parse(struct bench *bench, const char *text)
+{
+	struct measurements set = legacy_parse_result("model.bench", text);
+	char encoded[MEASUREMENTS_BYTES];
+
+	return bench_decode(bench, measurements_encode(&set, encoded));
 }
 
 static double

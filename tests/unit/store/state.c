@@ -684,6 +684,9 @@ old_audit_records_expire(void)
 
 	begin(3);
 	steps(600);
+	/* The generated log has typed rows, whose version would hide ours. */
+	CU_ASSERT_EQUAL(sql_run(run.state->db, "PRAGMA user_version = 10"), 0);
+	run.state->known_version = 0;
 	all = count_rows("audit");
 	kept = count_rows(operators);
 	age_log(MODEL_FEATURE_TEAMS, many, STATE_AUDIT_ALL_MS);

@@ -30,6 +30,12 @@ begin(uint64_t seed)
 static void
 make_old(sqlite3 *db)
 {
+	CU_ASSERT_EQUAL(sql_run(db, "ALTER TABLE node DROP COLUMN typed;"
+	    "ALTER TABLE node DROP COLUMN absence;"
+	    "ALTER TABLE node DROP COLUMN wake_address;"
+	    "ALTER TABLE node DROP COLUMN silent_ms;"
+	    "ALTER TABLE node DROP COLUMN silent_offset;"
+	    "ALTER TABLE node DROP COLUMN silent_bytes;"), 0);
 	CU_ASSERT_EQUAL(sql_run(db, "DROP TABLE key; DROP TABLE bar;"
 	    "DROP TABLE cluster; DROP TABLE pin; DROP TABLE placement;"
 	    "DROP TABLE invitation; ALTER TABLE node DROP COLUMN number;"
@@ -141,8 +147,8 @@ raise_level(void)
 
 	begin_entry(&entry, ENTRY_FEATURE_LEVEL, "level");
 	as_system(&entry);
-	entry_add_number(&entry, ARGUMENT_LEVEL, MODEL_FEATURE_LEVEL);
-	entry_add_fact(&entry, FACT_VOTERS_LEVEL, "", MODEL_FEATURE_LEVEL);
+	entry_add_number(&entry, ARGUMENT_LEVEL, MODEL_FEATURE_MISHAPS);
+	entry_add_fact(&entry, FACT_VOTERS_LEVEL, "", MODEL_FEATURE_MISHAPS);
 	apply_entry(&entry);
 }
 

@@ -63,12 +63,18 @@ test_absence(void)
 static void
 test_forecast(void)
 {
+	static const char *const none[] = { "", "full in 40 min",
+	    "x in never: 9 % likely", "x in 5 min (9 min to 12 min): ",
+	    "x in 5 min (1 min to", "x in 9999999999999 h: ", "x in 5 d: " };
+	size_t i;
+
 	CU_ASSERT(encodes_as(legacy_parse_forecast(
 	    "space in /a ends in 2 min (40 s to 3.5 h): 71 % likely"),
 	    "expected_ms=120000 soonest_ms=40000 latest_ms=12600000"));
 	CU_ASSERT(encodes_as(legacy_parse_forecast("x in 2 s (1 s to never):"),
 	    "expected_ms=2000 soonest_ms=1000"));
-	CU_ASSERT(encodes_as(legacy_parse_forecast("3 errors in 2 min"), ""));
+	for (i = 0; i < ARRAY_SIZE(none); i++)
+		CU_ASSERT(encodes_as(legacy_parse_forecast(none[i]), ""));
 }
 
 static void

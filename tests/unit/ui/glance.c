@@ -12,6 +12,7 @@
 #include "status/status.h"
 #include "status/sections.h"
 #include "tests/unit/suite.h"
+#include "text/legacy_rows.h"
 
 static struct stage stage;
 
@@ -562,19 +563,24 @@ blocked_plan_explained_in_words(void)
 		    "the guard measured 1 against a limit of 2 (G99 newer)"},
 	};
 	char text[GUARD_PHRASE_BYTES];
-	const char *next;
+	struct drover_plan_row plan = {.id = 1};
 	size_t i;
 
 	for (i = 0; i < sizeof(guards) / sizeof(guards[0]); i++) {
-		guard_phrase(guards[i].guard, guards[i].have, guards[i].need,
-		    text);
+		snprintf(plan.guards, sizeof(plan.guards),
+		    "%s: have %lld, need %lld", guards[i].guard,
+		    (long long)guards[i].have, (long long)guards[i].need);
+		legacy_fill_plan(&plan);
+		CU_ASSERT(guard_phrase(&plan, 0, text));
 		CU_ASSERT_STRING_EQUAL(text, guards[i].says);
 	}
-	next = guard_next("G10 hold: hold 3 is in force; "
-	    "G6 leader: have 1, need 0", text);
+	strcpy(plan.guards, "G10 hold: hold 3 is in force; "
+	    "G6 leader: have 1, need 0");
+	legacy_fill_plan(&plan);
+	CU_ASSERT(guard_phrase(&plan, 0, text));
 	CU_ASSERT_STRING_EQUAL(text, "hold 3 is in force (G10 hold)");
-	CU_ASSERT_PTR_NOT_NULL_FATAL(next);
-	CU_ASSERT_PTR_NULL(guard_next(next, text));
+	CU_ASSERT(guard_phrase(&plan, 1, text));
+	CU_ASSERT_FALSE(guard_phrase(&plan, 2, text));
 	CU_ASSERT_STRING_EQUAL(text, guards[4].says);
 }
 

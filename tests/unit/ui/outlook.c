@@ -271,7 +271,7 @@ unproven_and_withdrawn_predictions_are_marked(void)
 	row = row_at(DROVER_TABLE_PREDICTION, 0);
 	row->outcome = DROVER_OUTCOME_WITHDRAWN;
 	row = row_at(DROVER_TABLE_PREDICTION, 1);
-	snprintf(row->text, sizeof(row->text), "unproven: full in 6 min");
+	row->typed = row->unproven = true;
 	stage_type(&stage, "3");
 	CU_ASSERT_TRUE(stage_shows(&stage, "unproven     71%"));
 	CU_ASSERT_TRUE(stage_shows(&stage, "withdrawn    94%"));

@@ -9,6 +9,7 @@
 #include "state/flow.h"
 #include "status/status.h"
 #include "tests/unit/suite.h"
+#include "text/legacy_rows.h"
 
 #define WOULD_BE_DONE	ANSWER_PREVIEWED "\"would\":{\"number\":1000,"	\
 	"\"name\":\"OK\",\"text\":\"done\",\"detail\":\"\"}}"
@@ -278,6 +279,7 @@ blocked_plan_shows_current_guard_values(void)
 		    "need 0"};
 	char text[192];
 
+	legacy_fill_plan(&plan);
 	plan_phrase(&plan, 0, text, sizeof(text));
 	CU_ASSERT_STRING_EQUAL(text,
 	    "blocked: waiting 9 s after a failed repair (G3 pace)");
@@ -285,14 +287,17 @@ blocked_plan_shows_current_guard_values(void)
 	strcpy(plan.blocked_by, "G10 hold");
 	strcpy(plan.guards, "G3 pace: have 0, need 9000; G10 hold: have 7, "
 	    "need 0");
+	legacy_fill_plan(&plan);
 	plan_phrase(&plan, 0, text, sizeof(text));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "G10 hold"));
 	strcpy(plan.guards, "all pass");
+	legacy_fill_plan(&plan);
 	plan_phrase(&plan, 0, text, sizeof(text));
 	CU_ASSERT_STRING_EQUAL(text, "about to start");
 	/* An older droverd does not send the guard details. */
 	strcpy(plan.blocked_by, "G3 pace");
 	plan.guards[0] = '\0';
+	legacy_fill_plan(&plan);
 	plan_phrase(&plan, 0, text, sizeof(text));
 	CU_ASSERT_STRING_EQUAL(text, "blocked: G3 pace");
 }

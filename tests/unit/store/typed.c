@@ -1,0 +1,240 @@
+/* Test typed values across the upgrade from state format 11 to 12. */
+#include <stdlib.h>
+
+#include "lib/file.h"
+#include "rules/absence.h"
+#include "rules/plan_work.h"
+#include "rules/strategy.h"
+#include "rules/typed.h"
+#include "store/state_sql.h"
+#include "tests/unit/store/old_texts.h"
+#include "tests/unit/store/place.h"
+#include "tests/unit/suite.h"
+
+static struct cluster_state *model;
+static struct state *state;
+
+static void
+open_state(const char *name)
+{
+	struct state_report report;
+
+	model = model_new();
+	CU_ASSERT_EQUAL_FATAL(state_open(&state, place_of(name), &report), 0);
+	CU_ASSERT_EQUAL_FATAL(state_load(state, model), 0);
+}
+
+static void
+open_format_11(void)
+{
+	static char sql[65536];
+	sqlite3 *db;
+
+	place();
+	place_empty();
+	CU_ASSERT_FATAL(file_read_text(FORMAT_11, 0, sql, sizeof(sql)) > 0);
+	CU_ASSERT_EQUAL_FATAL(sqlite3_open(place_of("state"), &db), SQLITE_OK);
+	CU_ASSERT_EQUAL(sql_run(db, sql), 0);
+	sqlite3_close(db);
+	open_state("state");
+}
+
+/* Check that the file has this version and matches the model, and close it. */
+static void
+check_and_close(int64_t expected_version)
+{
+	struct cluster_state *before = model;
+	int64_t version = 0;
+
+	state_close(state);
+	open_state("state");
+	CU_ASSERT(model_equal(before, model));
+	(void)sql_number(state->db, "PRAGMA user_version", &version);
+	CU_ASSERT_EQUAL(version, expected_version);
+	state_close(state);
+	model_free(before);
+	model_free(model);
+}
+
+/* Propose an entry as the leader does, and return its index. */
+static int64_t
+propose(const struct entry *entry)
+{
+	struct downgraded_entry buffer;
+	struct entry logged = *downgrade_entry(model, entry, &buffer);
+	int reply = old_texts_apply(state, model, &logged);
+
+	CU_ASSERT_FATAL(reply == REPLY_OK || reply == REPLY_ACCEPTED);
+	return model_meta(model)->applied_index;
+}
+
+static void
+raise_level(void)
+{
+	struct entry entry = { .kind = ENTRY_FEATURE_LEVEL };
+
+	entry_add_number(&entry, ARGUMENT_LEVEL, MODEL_FEATURE_TYPED);
+	propose(&entry);
+}
+
+static int
+copy_delivery(void *delivery, const struct row_audit *row)
+{
+	*(struct notice_delivery *)delivery = typed_get_delivery(row);
+	return 0;
+}
+
+static void
+check_last_delivery(enum delivery_kind kind, int64_t plan, int64_t severity)
+{
+	struct notice_delivery delivery = { .kind = DELIVERY_NONE };
+
+	(void)state_audit_read(state, &(struct state_audit_query){ .limit = 1 },
+	    copy_delivery, &delivery);
+	CU_ASSERT_STRING_EQUAL(delivery.receiver, "night");
+	CU_ASSERT_EQUAL(delivery.kind, kind);
+	CU_ASSERT(delivery.plan == plan && delivery.severity == severity);
+}
+
+static void
+format_11_opens_with_values(void)
+{
+	const struct row_plan *plan;
+	const struct row_step *step;
+
+	open_format_11();
+	CU_ASSERT(absence_is_asleep(model_node(model, "n1")));
+	CU_ASSERT_STRING_EQUAL(model_node(model, "n1")->wake_address, "0a:0b");
+	CU_ASSERT_STRING_EQUAL(model_fault(model, OLD_FAULT)->repair_note,
+	    "no garbage");
+	CU_ASSERT(model_prediction(model, OLD_PREDICTION)->unproven == 1);
+	plan = model_plan(model, OLD_PLAN);
+	CU_ASSERT(plan_is_withdrawn(plan));
+	CU_ASSERT_STRING_EQUAL(plan->series_rest, "n1/b n1/c");
+	step = model_step(model, OLD_PLAN, 0);
+	CU_ASSERT_STRING_EQUAL(step->operand, "tiny");
+	CU_ASSERT_EQUAL(step->flags, STEP_PEER);
+	CU_ASSERT_EQUAL(measurements_decode(step->measurements)
+	    .value[MEASUREMENT_GENERATION], 41070);
+	CU_ASSERT_EQUAL(model_step(model, OLD_PLAN, 1)->number, 7);
+	check_last_delivery(DELIVERY_OPEN, 9, 3);
+	check_and_close(STATE_VERSION_PRUNED);
+}
+
+/* model_equal() also compares both hash chains and the checksum. */
+static void
+replay_matches_the_release(void)
+{
+	open_format_11();
+	check_and_close(STATE_VERSION_PRUNED);
+	open_state("replayed");
+	CU_ASSERT(old_texts_write(state, model));
+	check_and_close(STATE_VERSION_PRUNED);
+}
+
+static void
+check_absence(enum node_found found, const char *reason, enum absence_kind kind)
+{
+	struct entry entry = { .kind = ENTRY_NODE_STATE };
+	const struct absence absence = { .kind = kind };
+
+	entry_add_target(&entry, "n1");
+	entry_add_number(&entry, ARGUMENT_STATE, found);
+	entry_add_text(&entry, ARGUMENT_REASON, reason);
+	typed_add_absence(&entry, &absence);
+	propose(&entry);
+	CU_ASSERT_EQUAL(model_node(model, "n1")->absence, kind);
+}
+
+static void
+check_absences(void)
+{
+	check_absence(NODE_SUSPECT, "cut off power?", ABSENCE_NONE);
+	check_absence(NODE_SUSPECT, "isolated", ABSENCE_CUT_OFF);
+	check_absence(NODE_DOWN, "sleeping", ABSENCE_ASLEEP);
+}
+
+static void
+wording_is_free_at_both_levels(void)
+{
+	open_format_11();
+	check_absences();
+	check_and_close(STATE_VERSION_PRUNED);
+	open_state("state");
+	raise_level();
+	check_absences();
+	check_and_close(STATE_VERSION_TYPED);
+}
+
+static void
+typed_rows_are_not_parsed(void)
+{
+	const struct notice_delivery over = { DELIVERY_OVER, "night", 0, -1 };
+	struct entry entry = { .kind = ENTRY_NOTICE_SENT };
+
+	open_format_11();
+	raise_level();
+	entry_add_number(&entry, ARGUMENT_ID, OLD_FAULT);
+	entry_add_text(&entry, ARGUMENT_TEXT, "day: open P3 as major");
+	typed_add_delivery(&entry, &over);
+	propose(&entry);
+	check_last_delivery(DELIVERY_OVER, 0, -1);
+
+	entry = (struct entry){ .kind = ENTRY_FAULT_CLEAR };
+	entry_add_number(&entry, ARGUMENT_ID, OLD_FAULT);
+	typed_add_fault_text(&entry, "a check says; not mended: x", "");
+	propose(&entry);
+	CU_ASSERT_STRING_EQUAL(model_fault(model, OLD_FAULT)->repair_note, "");
+	check_and_close(STATE_VERSION_TYPED);
+}
+
+static void
+operator_reason_is_not_a_withdrawal(void)
+{
+	struct entry entry = { .kind = ENTRY_BENCH };
+	int64_t id;
+
+	open_format_11();
+	raise_level();
+	entry_add_target(&entry, "n2/a");
+	entry_add_text(&entry, ARGUMENT_REASON, "benchmark");
+	entry_add_text(&entry, ARGUMENT_NODE, "n2");
+	entry_add_number(&entry, ARGUMENT_STRATEGY, STRATEGY_BENCH);
+	entry_add_text(&entry, ARGUMENT_STEPS,
+	    "0 5 model.bench n2 n2/a tiny 9000 1 0 0");
+	id = propose(&entry);
+	entry = (struct entry){ .kind = ENTRY_PLAN_REJECT,
+		.caller = { "alice", "", ROLE_OPERATOR, VIA_LOCAL } };
+	entry_add_number(&entry, ARGUMENT_ID, id);
+	entry_add_text(&entry, ARGUMENT_REASON, "withdrawn: not today");
+	propose(&entry);
+	CU_ASSERT_FALSE(plan_is_withdrawn(model_plan(model, id)));
+	check_and_close(STATE_VERSION_TYPED);
+}
+
+static void
+typed_fields_are_checksummed(void)
+{
+	char why[128];
+
+	open_format_11();
+	raise_level();
+	check_absences();
+	CU_ASSERT_EQUAL(state_check(state->db, why, sizeof(why)), 0);
+	CU_ASSERT_EQUAL(sql_run(state->db, "UPDATE node SET absence = 0"), 0);
+	CU_ASSERT_NOT_EQUAL(state_check(state->db, why, sizeof(why)), 0);
+	state_close(state);
+	model_free(model);
+}
+
+static const struct suite_test tests[] = {
+	{ "format 11 opens with its values", format_11_opens_with_values },
+	{ "a replay matches release 0.6.0", replay_matches_the_release },
+	{ "wording is free at both levels", wording_is_free_at_both_levels },
+	{ "typed rows are not parsed", typed_rows_are_not_parsed },
+	{ "an operator's reason is not a withdrawal",
+	    operator_reason_is_not_a_withdrawal },
+	{ "typed fields are checksummed", typed_fields_are_checksummed },
+};
+
+SUITE_MAIN("store-typed", tests)
