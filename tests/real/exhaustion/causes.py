@@ -200,6 +200,9 @@ class Files(Cause):
 
     def add_spare(self):
         self.node.serve_store()
+        for port in (SERVER_PORT, SERVER_PORT + 1):
+            assert request(port, "/api/generate",
+                           {"model": "smol", "keep_alive": -1}) == 200
 
     def get_percent(self):
         return 100 * (len(self.connections) + self.own_files) / self.limit
