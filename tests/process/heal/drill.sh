@@ -120,6 +120,6 @@ has_pace || fail "a real repair did not count towards the guard on pace"
 "$ctl" incident export 10m now --file "$work/incident"
 (cd "$work" && "$ctl" incident report incident) | tr -d '`' >"$work/out"
 has_line '^\* F[0-9]+ on n1/a, injected by a drill: '
-has_line '^\* F[0-9]+ on n1/b: '
+has_line '^\* F[0-9]+ on n1/b, with no recorded cause: '
 finish
 check

@@ -495,7 +495,7 @@ static void
 an_unload_waits_only_for_its_own_model(void)
 {
 	struct row_step step = { .node = "n2", .target = "n2/a",
-		.argument = "big", .timeout_ms = INT64_MAX };
+		.operand = "big", .timeout_ms = INT64_MAX };
 	char text[257];
 
 	set_up(MODEL_FEATURE_LEVEL);
@@ -524,6 +524,7 @@ every_reported_fault_ends_with_its_finding(void)
 		target = kind->scope == DROVER_METRIC_SCOPE_BACKEND ||
 		    kind->scope == DROVER_METRIC_SCOPE_MODEL ? "n2/a" : "n2";
 		set_up(MODEL_FEATURE_LEVEL);
+		findings[1].all_anomalies = true;
 		find(kind->number, target, "");
 		advance(kind->confirm_ms + 30000);
 		findings[1].standing_count = 0;

@@ -525,6 +525,7 @@ show_prediction(const char *text)
 	one->made_wall_ms = MINUTE_MS;
 	one->horizon_ms = 15 * MINUTE_MS;
 	snprintf(one->text, sizeof(one->text), "%s", text);
+	typed_upgrade_row(ROW_TABLE_PREDICTION, one);
 	CU_ASSERT_EQUAL_FATAL(model_put(node.shared->model,
 	    ROW_TABLE_PREDICTION, one), 0);
 	table_image_forget(publisher_table(&publisher, DROVER_TABLE_PREDICTION),
@@ -553,7 +554,8 @@ a_prediction_shows_its_band(void)
 static void
 an_open_prediction_follows_its_fault(void)
 {
-	struct drover_fault_row fault = { .id = 7,
+	struct drover_fault_row fault = { .id = 7, .typed = true,
+		.expected_in = 120, .soonest_in = 60, .latest_in = 240,
 		.text = "it fails in 2 min: 90 % likely" };
 	struct row_prediction *one;
 	const struct drover_prediction_row *shown;

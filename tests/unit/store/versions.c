@@ -26,9 +26,8 @@ begin(uint64_t seed)
 	CU_ASSERT_EQUAL_FATAL(run_begin(&run, place_of("state"), seed), 0);
 }
 
-/* Downgrade to schema version 4, which predates multi-node clusters. */
 static void
-make_old(sqlite3 *db)
+drop_typed_columns(sqlite3 *db)
 {
 	CU_ASSERT_EQUAL(sql_run(db, "ALTER TABLE node DROP COLUMN typed;"
 	    "ALTER TABLE node DROP COLUMN absence;"
@@ -36,6 +35,13 @@ make_old(sqlite3 *db)
 	    "ALTER TABLE node DROP COLUMN silent_ms;"
 	    "ALTER TABLE node DROP COLUMN silent_offset;"
 	    "ALTER TABLE node DROP COLUMN silent_bytes;"), 0);
+}
+
+/* Downgrade to schema version 4, which predates multi-node clusters. */
+static void
+make_old(sqlite3 *db)
+{
+	drop_typed_columns(db);
 	CU_ASSERT_EQUAL(sql_run(db, "DROP TABLE key; DROP TABLE bar;"
 	    "DROP TABLE cluster; DROP TABLE pin; DROP TABLE placement;"
 	    "DROP TABLE invitation; ALTER TABLE node DROP COLUMN number;"
@@ -337,6 +343,7 @@ make_seats_old(void)
 
 	CU_ASSERT_EQUAL_FATAL(sqlite3_open(place_of("state"), &db),
 	    SQLITE_OK);
+	drop_typed_columns(db);
 	CU_ASSERT_EQUAL(sql_run(db, "ALTER TABLE node DROP COLUMN agentless;"
 	    "ALTER TABLE node DROP COLUMN intermittent;"
 	    "PRAGMA writable_schema = ON; "
