@@ -10,7 +10,7 @@ allowed='calloc|free|reallocarray|mem(chr|cmp|cpy|move|set)|snprintf'
 allowed="$allowed|fnmatch|str(chr|cmp|len|ncmp|nlen|spn)|__.*"
 allowed="$allowed|erfc?|exp|expm1|fabs|fmax|fmin|log|log1p|nearbyint|pow|sqrt"
 # The time scale is constant while a process runs.
-calls_only "$allowed|lround|policy_time|vec_grow"
+calls_only "$allowed|ceil|floor|lround|policy_time|vec_grow"
 keeps_nothing
 has_no 'time_t|FILE' "$sources"/*.[ch]
 has_no 'float|double' "$sources"/{fault,accuracy,dwell}.[ch]

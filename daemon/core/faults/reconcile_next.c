@@ -305,7 +305,8 @@ next_for_node(struct comparison *pass, const struct reconcile_node *one)
 	for (i = 0; i < findings->standing_count; i++)
 		if (all_voters_know(pass, findings->standing[i].class) &&
 		    predictions_build_update(pass->model, one->node,
-		    &findings->standing[i], &pass->watch->prediction, pass->entry)) {
+		    &findings->standing[i], &pass->watch->prediction,
+		    pass->entry)) {
 			begin_entry(pass, one->node, one->node);
 			pass->watch->is_news = true;
 			return true;

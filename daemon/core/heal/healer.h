@@ -132,7 +132,7 @@ struct healer {
 	struct healer_try	 sent[HEALER_STARTS_MAX];
 	struct healer_try	 failed[HEALER_STARTS_MAX];
 	struct planner_plan	 planned; /* storage for the texts of entries */
-	struct plan_series	 series;	/* of that plan, if it has one */
+	struct plan_series	 series;	/* of that plan, if any */
 	char			 store[1024];	/* model store directory */
 	char			 text[257];
 	const char		*state_directory;

@@ -22,7 +22,8 @@ static const struct {
 	{ ENTRY_FAULT_SEEN, "n1", { NUMBER(CLASS, FAULT_DISK_FULL),
 	    TEXT(NODE, "n1"), NUMBER(SEVERITY, 3), NUMBER(CONFIDENCE_PPM, 9),
 	    TEXT(TEXT, "3 % free; not mended: no garbage") } },
-	{ ENTRY_PREDICTION_MADE, "n1", { NUMBER(CLASS, FAULT_PREDICTED_DISK_FULL),
+	{ ENTRY_PREDICTION_MADE, "n1", {
+	    NUMBER(CLASS, FAULT_PREDICTED_DISK_FULL),
 	    TEXT(NODE, "n1"), NUMBER(PROBABILITY_PPM, 800000),
 	    NUMBER(HORIZON_MS, 3600000),
 	    TEXT(TEXT, "unproven: full in 9 s (5 s to never): 80 % likely") } },
