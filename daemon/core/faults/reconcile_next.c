@@ -137,6 +137,13 @@ reconcile_is_cleared(const struct reconciler *watch,
 	    reconcile_node_is_down(model, fault->node) ||
 	    is_found(one, model, fault, now_ms))
 		return false;
+	/*
+	 * A port is briefly closed while a node joins, just before its core
+	 * restarts.  Ports are checked at once, so do not keep the suspicion.
+	 */
+	if (fault->class == FAULT_LISTEN_FAILED &&
+	    fault->state == FAULT_STATE_SUSPECTED)
+		return true;
 	/* A finding below its false-alarm threshold needs no grace period. */
 	return would_be_found(one, fault, now_ms) ||
 	    is_disproved(watch, one, fault) || findings_find(

@@ -73,6 +73,11 @@ get_symptom(char symptom[FAULT_TEXT_BYTES], struct table_image *image,
 	    model_node(model, fault->node);
 	char published[FAULT_TEXT_BYTES];
 
+	/* The text of a hang has advice about processes that may be gone. */
+	if (fault->class == FAULT_BACKEND_STUCK && fault->end_ms != 0) {
+		str_copy(symptom, FAULT_TEXT_BYTES, "the backend was hung");
+		return;
+	}
 	if (healer != NULL && fault->end_ms == 0 &&
 	    absence_is_class(fault->class) &&
 	    absence_stands(node, fault->class)) {

@@ -636,7 +636,26 @@ gpu_limit_replaces_fixed_temperature(void)
 	end();
 }
 
+static void
+restart_drops_a_suspected_port(void)
+{
+	begin();
+	model_free(model);
+	model = model_of_level(MODEL_FEATURE_LEVEL);
+	run(1);
+	faults_confirm(faults, FAULT_LISTEN_FAILED, NULL, "router.peers",
+	    "the router cannot listen");
+	run(1);
+	CU_ASSERT_EQUAL(only()->state, FAULT_STATE_SUSPECTED);
+	faults_free(faults);
+	faults = faults_new("n1");
+	run(3);
+	CU_ASSERT_EQUAL(only()->state, FAULT_STATE_CLEARED);
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a restart drops a suspected port", restart_drops_a_suspected_port },
 	{ "a GPU's own limit replaces the fixed temperature",
 	    gpu_limit_replaces_fixed_temperature },
 	{ "figures change without log entries",
