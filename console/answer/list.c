@@ -139,6 +139,22 @@ list_keys(FILE *stream, const json_t *answer)
 	    "");
 }
 
+/* Print the shared state's summary without the row counts of its tables. */
+static void
+list_shared_state(FILE *stream, const json_t *state)
+{
+	static const char *const names[] = { "applied_index", "applied_term",
+	    "cluster_ms", "feature_level", "serving_index", "log_base", "chain",
+	    "audit_hash", "nodes", "named", "seats" };
+	json_t *shown = json_object();
+
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+		(void)json_object_set(shown, names[i],
+		    json_object_get(state, names[i]));
+	show_object(stream, shown);
+	json_decref(shown);
+}
+
 void
 list_cluster(FILE *stream, const json_t *answer)
 {
@@ -148,7 +164,7 @@ list_cluster(FILE *stream, const json_t *answer)
 	    "no Raft members yet");
 	if (json_is_object(state)) {
 		fputc('\n', stream);
-		show_object(stream, state);
+		list_shared_state(stream, state);
 	}
 }
 

@@ -51,7 +51,10 @@ episode_record(struct episode **list, const struct drover_fault_row *row,
 	}
 	episode->last = *row;
 	episode->seen_ns = now_ns;
-	if (row->state != DROVER_FAULT_STATE_SUSPECTED)
+	/* A suspicion that is dropped is cleared without being confirmed. */
+	if (row->state != DROVER_FAULT_STATE_SUSPECTED && (episode != latest ||
+	    (row->state != DROVER_FAULT_STATE_CLEARED &&
+	    row->state != DROVER_FAULT_STATE_CLOSED)))
 		episode->confirmed = true;
 	return episode;
 }

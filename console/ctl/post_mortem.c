@@ -93,14 +93,18 @@ describe_episode(struct draft *draft, const struct episode *episode)
 	const struct drover_fault_row *row = &episode->last;
 	int64_t end_ns = row->ended != 0 ? row->ended : episode->seen_ns;
 	char key[48], origin[80] = "with no recorded cause";
+	const char *doubt = episode->confirmed ? "" :
+	    "; recorded only as suspected";
 
-	sprintf(key, "%020" PRId64 "%020" PRId64, episode->start_ns, row->id);
+	/* Unconfirmed faults sort last. */
+	sprintf(key, "%d%020" PRId64 "%020" PRId64, !episode->confirmed,
+	    episode->start_ns, row->id);
 	SET(draft->impact, key, "F%" PRId64 ", %s on %s, from %s%s for "
-	    "%s%.0f s: %s", row->id, CODE(row->class), CODE(row->target),
+	    "%s%.0f s: %s%s", row->id, CODE(row->class), CODE(row->target),
 	    TIME(episode->start_ns), episode->start_unknown ? " or earlier" :
 	    "", row->ended == 0 || episode->start_unknown ? "at least " : "",
 	    fmax((double)end_ns - (double)episode->start_ns, 0) / 1e9,
-	    CODE(row->text));
+	    CODE(row->text), doubt);
 	if (episode->cause != 0)
 		sprintf(origin, "caused by F%" PRId64, episode->cause);
 	else if (episode->drill)
@@ -108,9 +112,9 @@ describe_episode(struct draft *draft, const struct episode *episode)
 	else if (episode->related != 0)
 		sprintf(origin, "possibly related to F%" PRId64 ", which was "
 		    "not detected first", episode->related);
-	SET(draft->cause, key, "F%" PRId64 " on %s, %s: %s (%s)", row->id,
+	SET(draft->cause, key, "F%" PRId64 " on %s, %s: %s (%s)%s", row->id,
 	    CODE(row->target), origin, CODE(episode->first.text),
-	    TIME(episode->start_ns));
+	    TIME(episode->start_ns), doubt);
 }
 
 static void
@@ -237,6 +241,9 @@ print_draft(struct incident *incident, struct flight_reader *reader,
 	json_object_foreach(json_object_get(incident->about, "logs"), name,
 	    lines) {
 		printf("\n## Log of %s\n\n", CODE(name));
+		if (json_array_size(lines) == 0)
+			puts("No lines were exported.  Without --raw-logs, a "
+			    "backend's log\nis reduced to well-known errors.");
 		json_array_foreach(lines, i, line)
 			printf("* %s %s\n", json_get_integer(line, "time") > 0 ?
 			    TIME(json_get_integer(line, "time")) : "(no time)",

@@ -159,6 +159,11 @@ refusal_line(const struct ctl_options *options, const json_t *reply,
 	    advice);
 	if (number == NUMBER_PLANNED)
 		advise_plan(json_get_integer(result, "have"), detail, advice);
+	/* The detail of this reply is the name of the plan's state. */
+	if (number == NUMBER_PLAN_STATE && strcmp(detail, "proposed") == 0 &&
+	    options->call.verb->id == VERB_ROLLBACK)
+		str_copy(advice, sizeof(advice),
+		    "it has not started, so cancel it with droverctl reject");
 	snprintf(line, REFUSAL_BYTES, "%" JSON_INTEGER_FORMAT " %s%s%s%s%s"
 	    "%s%s", number, name, name[0] != '\0' ? ": " : "", text,
 	    text[0] != '\0' && detail[0] != '\0' ? ": " : "", detail,

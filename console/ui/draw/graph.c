@@ -177,6 +177,22 @@ graph_title(const struct graph *graph, char text[GRAPH_SPEC_BYTES])
 	}
 }
 
+/* Return true if every curve was read, and none has a sample. */
+static bool
+is_empty(const struct graph *graph)
+{
+	for (int i = 0; i < graph->count; i++) {
+		const struct history_curve *data = &graph->curves[i].data;
+
+		if (graph->curves[i].error != 0 || data->count == 0)
+			return false;
+		for (int j = 0; j < data->count; j++)
+			if (!isnan(data->columns[j].mean))
+				return false;
+	}
+	return graph->count > 0;
+}
+
 bool
 graph_warning(const struct graph *graph, char text[GRAPH_SPEC_BYTES])
 {
@@ -188,7 +204,11 @@ graph_warning(const struct graph *graph, char text[GRAPH_SPEC_BYTES])
 		snprintf(text, GRAPH_SPEC_BYTES,
 		    "%s %s; showing only what this node has recorded",
 		    graph->curves[i].node, graph->curves[i].partial);
-	return i < graph->count;
+	else if (is_empty(graph))
+		str_copy(text, GRAPH_SPEC_BYTES, "no data in this period");
+	else
+		return false;
+	return true;
 }
 
 enum unit
@@ -291,6 +311,27 @@ expand_backend_name(char text[GRAPH_SPEC_BYTES])
 	str_copy(text + length, GRAPH_SPEC_BYTES - length, rest);
 }
 
+/* Report an unknown metric, and suggest the first one that begins with it. */
+static void
+report_unknown_metric(const char *object, const char *metric, char *complaint,
+    size_t size)
+{
+	int count;
+	const struct graph_metric *table = get_metric_table(object, &count);
+
+	for (int i = 0; i < count; i++) {
+		if (!str_has_prefix(table[i].name, metric))
+			continue;
+		snprintf(complaint, size,
+		    "unknown metric %.40s for %.40s; did you mean %s?", metric,
+		    object, table[i].name);
+		return;
+	}
+	snprintf(complaint, size,
+	    "unknown metric %.40s for %.40s; see drover-metrics(7)", metric,
+	    object);
+}
+
 static int
 add_curve(struct graph *graph, const struct graph_curve *like,
     const char *metric, char *complaint, size_t size)
@@ -301,9 +342,7 @@ add_curve(struct graph *graph, const struct graph_curve *like,
 		return -E2BIG;
 	}
 	if (graph_metric_find(like->object, metric) == NULL) {
-		snprintf(complaint, size,
-		    "unknown metric %.40s for %.40s; see drover-metrics(7)",
-		    metric, like->object);
+		report_unknown_metric(like->object, metric, complaint, size);
 		return -EINVAL;
 	}
 	graph->curves[graph->count] = *like;

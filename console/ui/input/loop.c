@@ -505,8 +505,9 @@ loop_once(struct ui *ui, struct ui_source *source,
 	handle_wants(&loop);
 	ui->plain = true;
 	if (!loop.model.attached && !views[ui->screen]->offline) {
-		fprintf(stderr, "drover: %s: %s\n", loop.model.path,
-		    loop.model.problem);
+		fprintf(stderr, "drover: %s: %s%s\n", loop.model.path,
+		    loop.model.problem, loop.model.remote ? "" :
+		    "; if it runs elsewhere, use -d DIRECTORY or -c HOST");
 		status = 1;
 	} else {
 		loop_await_outlook(&loop);

@@ -225,8 +225,9 @@ add_verdict(struct ui *ui, const json_t *would)
 	const char *detail = json_get_text(would, "detail");
 
 	flow->would = get_int(would, "number");
-	/* For an approval, "done" could be mistaken for the plan's result. */
-	if (flow->would == FLOW_DONE && flow->act.verb == VERB_APPROVE)
+	/* "Done" could be mistaken for the plan's result. */
+	if (flow->would == FLOW_DONE && (flow->act.verb == VERB_APPROVE ||
+	    flow->act.verb == VERB_ROLLBACK || flow->act.verb == VERB_REJECT))
 		return;
 	if (flow->would < FLOW_REFUSED) {
 		flow_add(ui, ROLE_GOOD, "would be", "%s",

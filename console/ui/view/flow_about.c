@@ -161,7 +161,8 @@ add_steps(struct flow *flow, const struct model *model,
 		view_describe_step(model, steps[i], text);
 		if (undo)
 			add_line(flow, ROLE_TEXT, added++ == 0 ? "undo" : "",
-			    "R will %s", text);
+			    "%s will %s", flow->act.verb == VERB_ROLLBACK ?
+			    "the rollback" : "R", text);
 		else
 			add_line(flow, ROLE_TEXT, added++ == 0 ? "action" : "",
 			    "%lld. %s", (long long)steps[i]->n + 1, text);
@@ -238,7 +239,7 @@ add_risk(struct flow *flow, const struct model *model,
 	}
 	for (i = 0; guard_phrase(plan, i, guard); i++)
 		add_line(flow, ROLE_WARNING, i == 0 ? "blocked" : "",
-		    "waits while %s", guard);
+		    "%s", guard);
 }
 
 /* Describe the plan, so that the user does not decide on a bare ID. */
@@ -260,7 +261,10 @@ add_plan(struct flow *flow, const struct model *model)
 		    fault->device, fault->class, fault->text);
 	else
 		add_line(flow, ROLE_STRONG, "reason", "%s", plan->reason);
-	if (add_steps(flow, model, steps, count, false) == 0)
+	if (flow->act.verb == VERB_ROLLBACK)
+		add_line(flow, ROLE_TEXT, "action", "roll back %s of %s",
+		    plan->strategy, plan->target);
+	else if (add_steps(flow, model, steps, count, false) == 0)
 		add_line(flow, ROLE_TEXT, "action", "%s of %s", plan->strategy,
 		    plan->target);
 	if (flow->act.verb == VERB_APPROVE) {

@@ -111,6 +111,9 @@ draw_waiting(const struct model *model, const struct ui *ui, struct grid *grid)
 	    "          systemctl start droverd");
 	grid_print(grid, y + 6, 2, ROLE_DIM,
 	    "This screen will update as soon as droverd starts.");
+	if (y + 8 < frame_top(ui) + frame_body(ui))
+		grid_print(grid, y + 8, 2, ROLE_TEXT,
+		    "If it runs elsewhere, use -d DIRECTORY or -c HOST.");
 }
 
 static void

@@ -65,8 +65,10 @@ format_status(const struct ui *ui, char text[256])
 		    "loading" : "requesting a preview", waited);
 		break;
 	case FLOW_REASON:
-		snprintf(text, 256,
-		    "Reason for the audit log (at least %d characters%s)",
+		snprintf(text, 256, "%s (at least %d characters%s)",
+		    flow->act.verb == VERB_APPROVE ?
+		    "Not approved yet. Give a reason" :
+		    "Reason for the audit log",
 		    FLOW_REASON_LEAST,
 		    flow->act.reason == FLOW_MUST ? "" : ", or none");
 		break;
@@ -306,7 +308,7 @@ flow_draw(const struct ui *ui, struct grid *grid)
 	for (i = 0; i < flow->about_count; i++)
 		y = draw_line(ui, &flow->about[i], grid, y);
 	draw_status(ui, grid, top + rows - rows_around(ui) + 1);
-	if (ui->prompt.mode == PROMPT_NONE)
+	if (ui->prompt.mode == PROMPT_NONE || flow->state == FLOW_REASON)
 		panel_footer(grid, box, ROLE_KEY, flow_hint(ui));
 }
 
@@ -316,7 +318,9 @@ preview_hint(const struct flow *flow)
 	if (flow_is_barred(flow) || flow_is_idle(flow))
 		return "Esc close";
 	if (flow_is_approval(flow))
-		return "Enter approve  x reject  Esc back";
+		return flow_has_reason(flow) ?
+		    "Enter approve  x reject  Esc back" :
+		    "Enter continue  x reject  Esc back";
 	if (flow->act.reason == FLOW_NO || flow_has_reason(flow))
 		return flow->act.deadline ?
 		    "Enter confirm  t deadline  Esc cancel" :
@@ -334,6 +338,9 @@ flow_hint(const struct ui *ui)
 	switch (flow->state) {
 	case FLOW_PREVIEW:
 		return preview_hint(flow);
+	case FLOW_REASON:
+		return flow->act.verb == VERB_APPROVE ?
+		    "Enter approve  Esc cancel" : "Enter confirm  Esc cancel";
 	case FLOW_SUBMIT:
 		return "Esc stop waiting (the request is not cancelled)";
 	case FLOW_RESULT:

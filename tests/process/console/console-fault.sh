@@ -47,7 +47,7 @@ see '┌ Runbook .*drover-backend-stuck(7)'
 see '^│  *1\. '
 
 keys a
-see 'Enter approve  x reject'
+see 'Enter continue  x reject'
 keys Enter Enter
 see '│ . done  *1\. '
 see 'R roll back'

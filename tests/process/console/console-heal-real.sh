@@ -74,7 +74,7 @@ approve() {
 	see '^drover  !.*  1 plan needs approval  '
 	see '  a approve  '
 	keys a
-	see 'Enter approve  x reject'
+	see 'Enter continue  x reject'
 	see "│ Problem  *n1.* $1: "
 	[ "$2" != disk.clean ] || see '│ Impact  *removes 1 file, .*: sha256-'
 	keys Enter

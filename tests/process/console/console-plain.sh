@@ -14,7 +14,7 @@ ends() {
 }
 
 ends 1 "$drover" -d "$segments" --once
-grep -q "core.seg: no segment found" "$work/err" ||
+grep -q "core.seg: no segment found.* -d .* -c " "$work/err" ||
     fail "the error gives no reason"
 [ "$(wc -l <"$work/err")" -eq 1 ] || fail "more than one line"
 

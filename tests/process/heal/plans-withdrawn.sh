@@ -45,6 +45,8 @@ await 90 "a restart plan" plan \
     '.state == "proposed" and .strategy == "backend.restart"' backend.stuck
 id=$("$ctl" -j plans |
     jq '[.plans[] | select(.class == "backend.stuck")][-1].id')
+! "$ctl" rollback "$id" -r test 2>"$work/error" || fail "rolled back a proposal"
+grep -q 'droverctl reject' "$work/error" || fail "$(cat "$work/error")"
 
 # plan_is FILTER
 plan_is() {
@@ -65,6 +67,8 @@ kill -CONT "$effector"
 "$ctl" plan "$id" | grep 'withdrawn: ' || fail "$("$ctl" plan "$id")"
 
 await 60 "the fault to clear" fault backend.stuck '.state == "cleared"'
+await 30 "the advice to be dropped" fault backend.stuck \
+    '.text | startswith("the backend was hung")'
 "$ctl" -j arms | jq -e 'all(.arms[]; .strategy != "backend.restart" or
     .tried == 0)' >/dev/null || fail "$("$ctl" arms)"
 finish

@@ -102,7 +102,21 @@ an_earlier_episode_is_no_cause(void)
 	reset();
 }
 
+static void
+clearing_does_not_confirm(void)
+{
+	struct drover_fault_row row = make_fault(1, "listen.failed", 10, 0);
+
+	row.state = DROVER_FAULT_STATE_SUSPECTED;
+	CU_ASSERT_FALSE(record(&row, 11)->confirmed);
+	row.state = DROVER_FAULT_STATE_CLEARED;
+	row.ended = 12 * NS_PER_S;
+	CU_ASSERT_FALSE(record(&row, 12)->confirmed);
+	reset();
+}
+
 static const struct suite_test tests[] = {
+	{ "clearing does not confirm a fault", clearing_does_not_confirm },
 	{ "each recurrence is an episode", each_recurrence_is_an_episode },
 	{ "a cause comes first", a_cause_comes_first },
 	{ "an earlier episode is no cause", an_earlier_episode_is_no_cause },

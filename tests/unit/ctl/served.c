@@ -1,4 +1,4 @@
-/* Check the output of "droverctl route", "trace" and "fault". */
+/* Check the output of "droverctl route", "trace", "fault" and "cluster". */
 #include <locale.h>
 #include <stdlib.h>
 #include <string.h>
@@ -174,7 +174,18 @@ unexpected_responses_handled_safely(void)
 	CU_PASS("it is still here");
 }
 
+static void
+cluster_omits_row_counts(void)
+{
+	const char *text = printed(list_cluster,
+	    "{\"state\":{\"feature_level\":19,\"accuracys\":2}}");
+
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "feature_level"));
+	CU_ASSERT_PTR_NULL(strstr(text, "accuracys"));
+}
+
 static const struct suite_test tests[] = {
+	{ "cluster omits the row counts", cluster_omits_row_counts },
 	{ "a failure leads the trace", failure_leads_the_trace },
 	{ "a fault has times and a runbook", fault_has_times_and_a_runbook },
 	{ "a crashed backend is not reported as a lack of slots",

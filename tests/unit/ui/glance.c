@@ -284,6 +284,8 @@ key_bar_returns_after_message(void)
 static void
 impossible_undo_not_offered(void)
 {
+	static const char preview[] = "{\"reply\":{\"number\":1003},"
+	    "\"would\":{\"number\":1000,\"text\":\"done\"}}";
 	struct drover_step_row *step = NULL;
 
 	begin(120, 24);
@@ -304,6 +306,12 @@ impossible_undo_not_offered(void)
 	set_plan(500, DROVER_PLAN_STATE_VERIFYING);
 	stage_type(&stage, "R");
 	CU_ASSERT_EQUAL(stage.ui.flow.act.verb, VERB_ROLLBACK);
+	flow_answered(&stage.ui, &(struct flow_answer){
+	    .number = stage.ui.flow.number, .body = preview,
+	    .length = sizeof(preview) - 1 });
+	stage_draw(&stage);
+	CU_ASSERT(stage_shows(&stage, "Action     roll back backend.restart"));
+	CU_ASSERT_FALSE(stage_shows(&stage, "Would be"));
 	stage_close(&stage);
 }
 

@@ -343,7 +343,32 @@ scale_ends_are_ticks(void)
 	CU_ASSERT_EQUAL(scale_step(&scale, UNIT_bytes), 5.0 * (1 << 30));
 }
 
+static void
+unknown_metric_gets_a_suggestion(void)
+{
+	struct graph graph = { .count = 0 };
+
+	CU_ASSERT_EQUAL(add(&graph, "cpu"), -EINVAL);
+	CU_ASSERT_PTR_NOT_NULL(strstr(complaint, "did you mean cpu_busy?"));
+}
+
+static void
+empty_graph_has_a_warning(void)
+{
+	struct history_column column = { .mean = NAN };
+	struct graph graph = { .count = 1,
+		.curves[0].data = { .columns = &column, .count = 1 } };
+	char text[GRAPH_SPEC_BYTES] = "";
+
+	CU_ASSERT_TRUE(graph_warning(&graph, text));
+	CU_ASSERT_STRING_EQUAL(text, "no data in this period");
+	column.mean = 0;
+	CU_ASSERT_FALSE(graph_warning(&graph, text));
+}
+
 static const struct suite_test tests[] = {
+	{ "a metric is suggested", unknown_metric_gets_a_suggestion },
+	{ "an empty graph has a warning", empty_graph_has_a_warning },
 	{ "a title describes the kind of object",
 	    title_describes_kind_of_object },
 	{ "the ends of a scale are ticks", scale_ends_are_ticks },

@@ -598,9 +598,9 @@ CASE(approval_dialog, 3)
 	SEE("Impact     unavailable: mistral:7b");
 	SEE("Risk       low (16 of 100)");
 	SEE("worked 3 of 4 times, did harm 0; last 00:02; takes 6s");
-	SEE("Blocked    waits while the evidence is 31 s old");
+	SEE("Blocked    the evidence is 31 s old");
 	SEE("Undo       backend.restart cannot be undone");
-	SEE("Enter approve  x reject  Esc back ┘");
+	SEE("Enter continue  x reject  Esc back ┘");
 	TEXT(ROW(step, STEP, 0)->operation, "model.unload");
 	TEXT(ROW(step, STEP, 0)->argument, "tiny by-force");
 	refresh();

@@ -114,7 +114,10 @@ plan_visible_during_approval(void)
 		    .length = strlen(WOULD_BE_DONE) });
 		stage_draw(&stage);
 	}
-	CU_ASSERT(stage_shows(&stage, "Enter approve"));
+	CU_ASSERT(stage_shows(&stage, "Enter continue"));
+	stage_type(&stage, "\n");
+	CU_ASSERT(stage_shows(&stage, "Not approved yet"));
+	CU_ASSERT(stage_shows(&stage, "Enter approve  Esc cancel"));
 	stage_close(&stage);
 }
 
