@@ -19,7 +19,7 @@
  */
 struct buf {
 	char	*text;		/* not NUL-terminated */
-	size_t	 length, room;
+	size_t	 length, capacity;
 	bool	 grows;
 	bool	 failed;	/* some bytes did not fit and were dropped */
 };
@@ -27,9 +27,10 @@ struct buf {
 static inline void
 buf_add(struct buf *buf, const char *bytes, size_t length)
 {
-	if (length > buf->room - buf->length && (!buf->grows ||
+	if (length > buf->capacity - buf->length && (!buf->grows ||
 	    length > SIZE_MAX - buf->length ||
-	    vec_reserve(&buf->text, &buf->room, buf->length + length) != 0)) {
+	    vec_reserve(&buf->text, &buf->capacity,
+	    buf->length + length) != 0)) {
 		buf->failed = true;
 		return;
 	}

@@ -214,13 +214,13 @@ json_scan_next(struct json_scan *scan, struct json_part *key,
 		scan->at++;
 		return 0;
 	}
-	if (scan->begun) {
+	if (scan->started) {
 		if (*scan->at != ',')
 			return -EBADMSG;
 		scan->at++;
 		skip_space(scan);
 	}
-	scan->begun = true;
+	scan->started = true;
 	if (scan->close == '}' && scan_key(scan, key) != 0)
 		return -EBADMSG;
 	return scan_value(scan, value) == 0 ? 1 : -EBADMSG;

@@ -29,7 +29,7 @@ struct json_scan {
 	const char	*at;
 	const char	*end;
 	char		 close;		/* "}" or "]" */
-	bool		 begun;
+	bool		 started;
 	/* Size of the strings scanned in UTF-8, with a fixed size per image. */
 	uint64_t	 text_bytes;
 };

@@ -27,10 +27,10 @@ json_writer_free(struct json_writer *text)
 static bool
 grow(struct json_writer *text, size_t length)
 {
-	if (!text->failed && vec_reserve(&text->bytes, &text->room,
+	if (!text->failed && vec_reserve(&text->bytes, &text->capacity,
 	    MAX(text->length + length, FIRST_BYTES)) != 0) {
 		text->failed = true;
-		text->room = text->length;
+		text->capacity = text->length;
 	}
 	return !text->failed;
 }
@@ -38,7 +38,7 @@ grow(struct json_writer *text, size_t length)
 static inline bool
 make_room(struct json_writer *text, size_t length)
 {
-	return text->room - text->length >= length || grow(text, length);
+	return text->capacity - text->length >= length || grow(text, length);
 }
 
 void

@@ -18,7 +18,7 @@
 struct json_writer {
 	char	*bytes;		/* not NUL-terminated */
 	size_t	 length;
-	size_t	 room;
+	size_t	 capacity;
 	bool	 failed;	/* out of memory; further text is dropped */
 };
 

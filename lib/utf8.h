@@ -39,7 +39,7 @@ utf8_encode(uint32_t code, char *bytes)
 static inline size_t
 utf8_decode(const char *text, size_t length, uint32_t *code)
 {
-	static const uint32_t least[] = { 0, 0, 0x80, 0x800, 0x10000 };
+	static const uint32_t min[] = { 0, 0, 0x80, 0x800, 0x10000 };
 	const unsigned char *at = (const unsigned char *)text;
 	size_t bytes = *at < 0xe0 ? 2 : *at < 0xf0 ? 3 : 4;
 
@@ -54,7 +54,7 @@ utf8_decode(const char *text, size_t length, uint32_t *code)
 			return 0;
 		*code = *code << 6 | (at[i] & 0x3fU);
 	}
-	return *code >= least[bytes] && *code <= 0x10ffff &&
+	return *code >= min[bytes] && *code <= 0x10ffff &&
 	    (*code < 0xd800 || *code > 0xdfff) ? bytes : 0;
 }
 

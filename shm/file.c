@@ -196,16 +196,16 @@ same_file(int descriptor, const char *path)
  * a valid header is modified.  A file too short for a header has no readers.
  */
 static void
-mark_superseded(int former)
+mark_superseded(int previous)
 {
 	struct segment_header *header;
 	struct stat status;
 
-	if (fstat(former, &status) != 0 ||
+	if (fstat(previous, &status) != 0 ||
 	    status.st_size < (off_t)SEGMENT_PAGE_BYTES)
 		return;
 	header = mmap(NULL, SEGMENT_PAGE_BYTES, PROT_READ | PROT_WRITE,
-	    MAP_SHARED, former, 0);
+	    MAP_SHARED, previous, 0);
 	if (header == MAP_FAILED)
 		return;
 	if (memcmp(header->magic, SEGMENT_MAGIC, sizeof(header->magic)) == 0 &&
@@ -233,18 +233,18 @@ rename_error(int result)
  * the race rather than let a reader block the writer.
  */
 static int
-replace_file(struct segment_file *file, const char *path, int former)
+replace_file(struct segment_file *file, const char *path, int previous)
 {
 	int error;
 
-	error = acquire_lock(former);
-	if (error == -EBUSY && segment_file_locked(former) == 0)
+	error = acquire_lock(previous);
+	if (error == -EBUSY && segment_file_locked(previous) == 0)
 		error = 0;
 	if (error != 0)
 		return error;
-	if (!same_file(former, path))
+	if (!same_file(previous, path))
 		return -EBUSY;
-	mark_superseded(former);
+	mark_superseded(previous);
 	return rename_error(rename(file->temporary, path));
 }
 
@@ -265,12 +265,12 @@ place_first(struct segment_file *file, const char *path)
 int
 segment_file_place(struct segment_file *file, const char *path)
 {
-	int error = 0, former;
+	int error = 0, previous;
 
-	former = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-	if (former != -1) {
-		error = replace_file(file, path, former);
-		close(former);
+	previous = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	if (previous != -1) {
+		error = replace_file(file, path, previous);
+		close(previous);
 	} else if (errno == ENOENT) {
 		error = place_first(file, path);
 	} else {

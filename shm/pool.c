@@ -19,9 +19,9 @@
 uint32_t
 pool_small_units(uint32_t pool_units, uint32_t tables)
 {
-	uint32_t least = 2 * (segment_root_count(tables) + 2 * tables);
+	uint32_t min = 2 * (segment_root_count(tables) + 2 * tables);
 
-	return (uint32_t)segment_whole(MAX(pool_units / 8, least),
+	return (uint32_t)segment_whole(MAX(pool_units / 8, min),
 	    SEGMENT_LEAF_UNITS);
 }
 
@@ -30,12 +30,12 @@ class_init(struct pool_class *class, uint32_t first, uint32_t end,
     uint32_t units)
 {
 	class->units = units;
-	class->room = (end - first) / units;
+	class->capacity = (end - first) / units;
 	class->fresh = first;
-	class->fresh_end = first + class->room * units;
+	class->fresh_end = first + class->capacity * units;
 	class->head = 0;
 	class->count = 0;
-	class->retired = calloc(class->room, sizeof(*class->retired));
+	class->retired = calloc(class->capacity, sizeof(*class->retired));
 	return class->retired == NULL ? -ENOMEM : 0;
 }
 
@@ -74,7 +74,7 @@ static void
 class_pop(struct pool_class *class, struct pool_block *block)
 {
 	*block = class->retired[class->head];
-	class->head = class->head + 1 == class->room ? 0 : class->head + 1;
+	class->head = class->head + 1 == class->capacity ? 0 : class->head + 1;
 	class->count--;
 }
 
@@ -134,8 +134,8 @@ pool_unalloc(struct pool_class *from, const struct pool_block *block)
 		from->fresh = block->unit;
 		return;
 	}
-	assert(from->count < from->room);
-	from->head = from->head == 0 ? from->room - 1 : from->head - 1;
+	assert(from->count < from->capacity);
+	from->head = from->head == 0 ? from->capacity - 1 : from->head - 1;
 	from->retired[from->head] = *block;
 	from->count++;
 }
@@ -147,10 +147,10 @@ pool_retire(struct pool_class *to, uint32_t unit, uint64_t last_version,
 	struct pool_block *block;
 	uint32_t tail;
 
-	assert(to->count < to->room);
+	assert(to->count < to->capacity);
 	tail = to->head + to->count;
-	if (tail >= to->room)
-		tail -= to->room;
+	if (tail >= to->capacity)
+		tail -= to->capacity;
 	block = &to->retired[tail];
 	block->unit = unit;
 	block->last_version = last_version;

@@ -24,7 +24,7 @@ struct pool_block {
 /* The blocks of one size.  Retired blocks form a ring, oldest first. */
 struct pool_class {
 	struct pool_block	*retired;
-	uint32_t		 room;		/* capacity of the ring */
+	uint32_t		 capacity;	/* capacity of the ring */
 	uint32_t		 head;		/* index of the oldest entry */
 	uint32_t		 count;
 	uint32_t		 fresh; /* first unit that was never used */

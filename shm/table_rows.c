@@ -18,16 +18,16 @@ table_rows_bind(struct table_rows *rows,
 static int
 reserve_rows(struct table_rows *rows, size_t more)
 {
-	size_t room = rows->count + more;
+	size_t capacity = rows->count + more;
 	unsigned char *grown;
 
-	if (room <= rows->room)
+	if (capacity <= rows->capacity)
 		return 0;
-	grown = reallocarray(rows->rows, room, rows->binding.row_bytes);
+	grown = reallocarray(rows->rows, capacity, rows->binding.row_bytes);
 	if (grown == NULL)
 		return -ENOMEM;
 	rows->rows = grown;
-	rows->room = room;
+	rows->capacity = capacity;
 	return 0;
 }
 
@@ -40,14 +40,14 @@ table_rows_append(struct table_rows *rows)
 
 static int
 add_part(struct table_rows *rows, const struct drover_snapshot *snapshot,
-    uint32_t table, uint32_t most)
+    uint32_t table, uint32_t max)
 {
 	uint32_t slot, slots = drover_rows(snapshot, table);
 	const void *source;
 	unsigned char *row;
 
-	if (slots > most)
-		slots = most;
+	if (slots > max)
+		slots = max;
 	if (reserve_rows(rows, slots) != 0)
 		return -ENOMEM;
 	for (slot = 0; slot < slots; slot++) {
@@ -63,12 +63,12 @@ add_part(struct table_rows *rows, const struct drover_snapshot *snapshot,
 
 int
 table_rows_add(struct table_rows *rows,
-    const struct drover_snapshot *snapshot, uint32_t most)
+    const struct drover_snapshot *snapshot, uint32_t max)
 {
 	int table = (int)rows->binding.table, error = 0;
 
 	while (error == 0 && table >= 0) {
-		error = add_part(rows, snapshot, (uint32_t)table, most);
+		error = add_part(rows, snapshot, (uint32_t)table, max);
 		table = drover_table_more(snapshot->segment, (uint32_t)table);
 	}
 	return error;
@@ -86,5 +86,5 @@ table_rows_free(struct table_rows *rows)
 {
 	free(rows->rows);
 	rows->rows = NULL;
-	rows->count = rows->room = 0;
+	rows->count = rows->capacity = 0;
 }

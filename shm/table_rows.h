@@ -12,7 +12,7 @@ struct table_rows {
 	struct drover_binding	 binding;
 	unsigned char		*rows;	/* binding.row_bytes per row */
 	size_t			 count;
-	size_t			 room;
+	size_t			 capacity;
 };
 
 /*
@@ -29,7 +29,7 @@ int	table_rows_bind(struct table_rows *rows,
  * or -ENOMEM.
  */
 int	table_rows_add(struct table_rows *rows,
-	    const struct drover_snapshot *snapshot, uint32_t most);
+	    const struct drover_snapshot *snapshot, uint32_t max);
 /* Append an uninitialized row and return it, or NULL if out of memory. */
 void	*table_rows_append(struct table_rows *rows);
 /* Return row i, or NULL if i is out of range. */

@@ -18,7 +18,7 @@
 struct bits_writer {
 	unsigned char	*bytes;
 	size_t		 used;		/* complete bytes written */
-	size_t		 room;
+	size_t		 capacity;
 	uint64_t	 pending;
 	unsigned int	 count;		/* bits in pending; less than 8 */
 	bool		 failed;
@@ -36,8 +36,8 @@ struct bits_reader {
 static inline bool
 bits_room(struct bits_writer *bits, size_t more)
 {
-	if (bits->used + more <= bits->room || vec_reserve(&bits->bytes,
-	    &bits->room, MAX(bits->used + more, 4096)) == 0)
+	if (bits->used + more <= bits->capacity || vec_reserve(&bits->bytes,
+	    &bits->capacity, MAX(bits->used + more, 4096)) == 0)
 		return true;
 	bits->failed = true;
 	return false;

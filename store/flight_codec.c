@@ -215,26 +215,26 @@ put_bytes(struct bits_writer *bits, const unsigned char *bytes, size_t count)
 }
 
 static void
-get_bytes(struct bits_reader *bits, unsigned char *bytes, size_t room)
+get_bytes(struct bits_reader *bits, unsigned char *bytes, size_t capacity)
 {
 	uint64_t count = flight_get_number(bits), i;
 
-	if (count > room) {
+	if (count > capacity) {
 		bits->failed = true;
 		return;
 	}
 	for (i = 0; i < count; i++)
 		bytes[i] = (unsigned char)bits_get(bits, 8);
-	memset(bytes + count, 0, room - count);
+	memset(bytes + count, 0, capacity - count);
 }
 
 /* Return the length without trailing zero bytes. */
 static size_t
-trimmed_length(const unsigned char *bytes, size_t room)
+trimmed_length(const unsigned char *bytes, size_t capacity)
 {
-	while (room > 0 && bytes[room - 1] == 0)
-		room--;
-	return room;
+	while (capacity > 0 && bytes[capacity - 1] == 0)
+		capacity--;
+	return capacity;
 }
 
 static void

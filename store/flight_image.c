@@ -117,7 +117,7 @@ flight_image_init_like(struct flight_image *image,
 	memset(&image->moment, 0, sizeof(image->moment));
 	for (i = 0; i < image->table_count; i++) {
 		image->tables[i].rows = NULL;
-		image->tables[i].used = image->tables[i].room = 0;
+		image->tables[i].used = image->tables[i].capacity = 0;
 	}
 }
 
@@ -167,21 +167,21 @@ int
 flight_table_reserve(struct flight_table *table, uint32_t slots)
 {
 	unsigned char *rows;
-	uint32_t room = table->room == 0 ? 1 : table->room;
+	uint32_t capacity = table->capacity == 0 ? 1 : table->capacity;
 
-	if (slots <= table->room)
+	if (slots <= table->capacity)
 		return 0;
 	if (slots > table->rows_max)
 		return -EBADMSG;
-	while (room < slots)
-		room *= 2;
-	rows = realloc(table->rows, (size_t)room * table->row_bytes);
+	while (capacity < slots)
+		capacity *= 2;
+	rows = realloc(table->rows, (size_t)capacity * table->row_bytes);
 	if (rows == NULL)
 		return -ENOMEM;
-	memset(rows + (size_t)table->room * table->row_bytes, 0,
-	    (size_t)(room - table->room) * table->row_bytes);
+	memset(rows + (size_t)table->capacity * table->row_bytes, 0,
+	    (size_t)(capacity - table->capacity) * table->row_bytes);
 	table->rows = rows;
-	table->room = room;
+	table->capacity = capacity;
 	return 0;
 }
 
@@ -220,14 +220,15 @@ copy_table(struct flight_table *table, const struct drover_segment *segment,
 
 	do {
 		if (error == -ENOSPC) {
-			error = flight_table_reserve(table, table->room == 0 ?
-			    1 : table->room * 2 < table->rows_max ?
-			    table->room * 2 : table->rows_max);
+			error = flight_table_reserve(table,
+			    table->capacity == 0 ?
+			    1 : table->capacity * 2 < table->rows_max ?
+			    table->capacity * 2 : table->rows_max);
 			if (error != 0)
 				return error;
 		}
 		used = drover_table_copy(segment, number, table->rows,
-		    table->room, version);
+		    table->capacity, version);
 		error = (int)used;
 	} while (used == -ENOSPC);
 	if (used < 0)

@@ -39,7 +39,7 @@ struct flight_table {
 	uint32_t		 rows_max;
 	uint32_t		 used;		/* slots in use */
 	/* Number of slots allocated.  Unused slots are zeroed. */
-	uint32_t		 room;
+	uint32_t		 capacity;
 };
 
 /* Identifies the source of an image and the time at which it was taken. */

@@ -68,9 +68,9 @@ flight_record_check(const struct flight_record *record, size_t length)
 /* Copy the newest events, oldest first.  The limit keeps KEYs small. */
 static size_t
 newest_events(const struct flight_image *image, struct drover_event *events,
-    size_t room)
+    size_t capacity)
 {
-	uint64_t count = MIN(MIN(image->event_count, FLIGHT_EVENTS), room);
+	uint64_t count = MIN(MIN(image->event_count, FLIGHT_EVENTS), capacity);
 	size_t i;
 
 	for (i = 0; i < count; i++)

@@ -75,10 +75,10 @@ history_add(struct history_curve *curve, struct history_sum *sums,
 		column = &curve->columns[i];
 		sums[i].sum += what->mean * weight;
 		sums[i].weight += weight;
-		column->least = fmin(column->least, isnan(what->least) ?
-		    what->mean : what->least);
-		column->most = fmax(column->most, isnan(what->most) ?
-		    what->mean : what->most);
+		column->min = fmin(column->min, isnan(what->min) ?
+		    what->mean : what->min);
+		column->max = fmax(column->max, isnan(what->max) ?
+		    what->mean : what->max);
 	}
 }
 

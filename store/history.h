@@ -30,9 +30,9 @@ struct history_query {
 
 /* Unknown values are NaN. */
 struct history_column {
-	double	least;
+	double	min;
 	double	mean;
-	double	most;
+	double	max;
 };
 
 struct history_curve {

@@ -33,24 +33,25 @@ open_socket(const char *directory)
 
 /* Read one complete response before the deadline. */
 static int
-read_answer(int made, struct recorder_answer *answer, int64_t until_ns)
+read_answer(int made, struct recorder_response *response, int64_t until_ns)
 {
 	struct pollfd ready = { .fd = made, .events = POLLIN };
 	size_t got = 0;
 	ssize_t some;
 	int64_t left_ns;
 
-	while (got < sizeof(*answer)) {
+	while (got < sizeof(*response)) {
 		left_ns = until_ns - clock_ns(CLOCK_MONOTONIC);
 		if (left_ns <= 0 ||
 		    poll(&ready, 1, (int)(left_ns / 1000000) + 1) == 0)
 			return -ETIMEDOUT;
-		some = read(made, (char *)answer + got, sizeof(*answer) - got);
+		some = read(made, (char *)response + got,
+		    sizeof(*response) - got);
 		if (some <= 0)
 			return some == 0 ? -ECONNRESET : -errno;
 		got += (size_t)some;
 	}
-	return answer->magic == RECORDER_MAGIC ? 0 : -EPROTO;
+	return response->magic == RECORDER_MAGIC ? 0 : -EPROTO;
 }
 
 int
@@ -58,7 +59,7 @@ recorder_flush(const char *directory, int wait_ms)
 {
 	int64_t until_ns = clock_ns(CLOCK_MONOTONIC) +
 	    wait_ms * INT64_C(1000000);
-	struct recorder_answer answer = { 0 };
+	struct recorder_response response = { 0 };
 	struct flight_record *record;
 	int made = open_socket(directory), error = 0;
 
@@ -71,13 +72,13 @@ recorder_flush(const char *directory, int wait_ms)
 	else if (send(made, record, record->bytes, MSG_NOSIGNAL) !=
 	    (ssize_t)record->bytes)
 		error = -errno;
-	while (error == 0 && answer.kind != RECORDER_FLUSHED)
-		error = read_answer(made, &answer, until_ns);
+	while (error == 0 && response.kind != RECORDER_FLUSHED)
+		error = read_answer(made, &response, until_ns);
 	free(record);
 	close(made);
 	if (error != 0)
 		return error;
 	/* Remap errors that the caller would take to mean "no recorder". */
-	return answer.error == -ENOENT || answer.error == -ECONNREFUSED ?
-	    -EIO : answer.error;
+	return response.error == -ENOENT || response.error == -ECONNREFUSED ?
+	    -EIO : response.error;
 }

@@ -3,7 +3,7 @@
  *
  * The core sends flight log records (see flight_record.h): a SCHEMA and a KEY,
  * and then STEPs.  Other tools may send a FLUSH record.  The recorder responds
- * with a struct recorder_answer of one of these kinds:
+ * with a struct recorder_response of one of these kinds:
  *
  *	HELLO		the last stored step and its instance; sent on
  *			connection, and if a STEP is out of sequence
@@ -24,7 +24,7 @@
 #define RECORDER_MAGIC		0x44525253u
 #define RECORDER_FLUSH		64u	/* extends enum flight_kind */
 
-enum recorder_answer_kind {
+enum recorder_response_kind {
 	RECORDER_HELLO = 1,
 	RECORDER_DONE = 2,
 	RECORDER_FLUSHED = 3,
@@ -32,7 +32,7 @@ enum recorder_answer_kind {
 	RECORDER_TELEMETRY = 5
 };
 
-struct recorder_answer {
+struct recorder_response {
 	uint32_t	magic;
 	uint32_t	kind;
 	int32_t		error;		/* negative errno, or 0 */

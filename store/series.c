@@ -99,7 +99,7 @@ series_now_s(const struct series_set *set)
 void
 series_complain(const struct series_set *set, struct series *series, int error)
 {
-	const char *what = error == -EREMOTEIO ? series_file_complaint() :
+	const char *what = error == -EREMOTEIO ? series_file_diagnostic() :
 	    error == -EFBIG ? "not created, because store.size is too small" :
 	    strerror(-error);
 

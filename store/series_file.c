@@ -32,10 +32,10 @@ static const struct {
 #undef ARCHIVE
 };
 
-static char complaint[SERIES_COMPLAINT_BYTES];
+static char complaint[SERIES_DIAGNOSTIC_BYTES];
 
 const char *
-series_file_complaint(void)
+series_file_diagnostic(void)
 {
 	return complaint;
 }

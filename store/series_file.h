@@ -10,7 +10,7 @@
  *
  * Only one thread of one process may write.  Errors are negative errno values.
  * -EUCLEAN means that the file is not a valid RRD file.  -EREMOTEIO means that
- * librrd failed; see series_file_complaint().
+ * librrd failed; see series_file_diagnostic().
  */
 #ifndef DROVER_STORE_SERIES_FILE_H
 #define DROVER_STORE_SERIES_FILE_H
@@ -70,6 +70,6 @@ int	series_file_add(struct series_file *file, const char *name);
 int	series_file_update(struct series_file *file,
 	    const struct series_row *rows, size_t count);
 /* Return librrd's last error message, as a single line. */
-const char *series_file_complaint(void);
+const char *series_file_diagnostic(void);
 
 #endif

@@ -18,7 +18,7 @@ tune_rrd(const struct series_rrd_call *call)
 
 bool
 series_rrd(const struct series_rrd_call *call,
-    char complaint[SERIES_COMPLAINT_BYTES])
+    char diagnostic[SERIES_DIAGNOSTIC_BYTES])
 {
 	int result;
 
@@ -32,7 +32,7 @@ series_rrd(const struct series_rrd_call *call,
 		    (int)call->count, call->words);
 	if (result == 0)
 		return true;
-	str_copy(complaint, SERIES_COMPLAINT_BYTES, rrd_get_error());
+	str_copy(diagnostic, SERIES_DIAGNOSTIC_BYTES, rrd_get_error());
 	rrd_clear_error();
 	return false;
 }

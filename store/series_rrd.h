@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define SERIES_COMPLAINT_BYTES	256
+#define SERIES_DIAGNOSTIC_BYTES	256
 
 enum series_rrd_verb {
 	SERIES_RRD_CREATE,
@@ -33,6 +33,6 @@ struct series_rrd_call {
  * in complaint.  A failed operation may have been partly applied.
  */
 bool	series_rrd(const struct series_rrd_call *call,
-	    char complaint[SERIES_COMPLAINT_BYTES]);
+	    char diagnostic[SERIES_DIAGNOSTIC_BYTES]);
 
 #endif

@@ -193,7 +193,7 @@ add_missing_column(sqlite3 *db, const char *table,
 	if (error != 0 || count > 0)
 		return error;
 	snprintf(sql, sizeof(sql), "ALTER TABLE %s ADD COLUMN %s %s", table,
-	    field->name, field->room > 0 ? "TEXT NOT NULL DEFAULT ''" :
+	    field->name, field->capacity > 0 ? "TEXT NOT NULL DEFAULT ''" :
 	    "INTEGER NOT NULL DEFAULT 0");
 	return sql_run(db, sql);
 }
@@ -419,7 +419,7 @@ state_load_from(sqlite3 *db, struct cluster_state *model)
 	size_t table;
 
 	for (table = 0; error == 0 && table < ROW_TABLES; table++)
-		if (row_kind((enum row_table)table)->kept)
+		if (row_kind((enum row_table)table)->in_memory)
 			error = load_table(db, (enum row_table)table, model);
 	if (error == 0)
 		model_set_meta(model, &meta);

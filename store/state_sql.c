@@ -99,7 +99,7 @@ write_put(FILE *stream, const struct row_kind *kind)
 	fputs(") VALUES (", stream);
 	write_fields(stream, kind, 0, kind->count, ", ", "?");
 	fputs(")", stream);
-	if (!kind->kept)
+	if (!kind->in_memory)
 		return;
 	fputs(" ON CONFLICT (", stream);
 	write_fields(stream, kind, 0, kind->keys, ", ", "@");
@@ -182,7 +182,7 @@ sql_bind_row(sqlite3_stmt *statement, enum row_table table, const void *row,
 
 	for (i = 0; i < kind->count && i < count; i++) {
 		field = (const char *)row + kind->fields[i].offset;
-		if (kind->fields[i].room > 0) {
+		if (kind->fields[i].capacity > 0) {
 			sqlite3_bind_text(statement, (int)i + 1, field, -1,
 			    SQLITE_STATIC);
 			continue;
@@ -193,12 +193,12 @@ sql_bind_row(sqlite3_stmt *statement, enum row_table table, const void *row,
 }
 
 static int
-read_text(sqlite3_stmt *statement, int column, char *field, size_t room)
+read_text(sqlite3_stmt *statement, int column, char *field, size_t capacity)
 {
 	const unsigned char *text = sqlite3_column_text(statement, column);
 	size_t bytes = (size_t)sqlite3_column_bytes(statement, column);
 
-	if (text == NULL || bytes >= room || memchr(text, '\0', bytes))
+	if (text == NULL || bytes >= capacity || memchr(text, '\0', bytes))
 		return -EUCLEAN;
 	memcpy(field, text, bytes + 1);
 	return 0;
@@ -215,9 +215,9 @@ sql_read_row(sqlite3_stmt *statement, enum row_table table, void *row)
 
 	for (i = 0; error == 0 && i < kind->count; i++) {
 		field = (char *)row + kind->fields[i].offset;
-		if (kind->fields[i].room > 0) {
+		if (kind->fields[i].capacity > 0) {
 			error = read_text(statement, (int)i, field,
-			    kind->fields[i].room);
+			    kind->fields[i].capacity);
 			continue;
 		}
 		number = sqlite3_column_int64(statement, (int)i);

@@ -22,9 +22,9 @@ static const struct {
 
 /* Prefix a version with "!" unless most backends of the kind run it. */
 static void
-print_backends(FILE *stream, const json_t *answer)
+print_backends(FILE *stream, const json_t *response)
 {
-	const json_t *rows = json_object_get(answer, "backends"), *other;
+	const json_t *rows = json_object_get(response, "backends"), *other;
 	json_t *marked = json_deep_copy(rows), *row;
 	const char *version, *kind;
 	size_t i, j;
@@ -52,7 +52,7 @@ print_backends(FILE *stream, const json_t *answer)
 /* Verbs that have their own print function. */
 static const struct {
 	enum verb_id	  verb;
-	void		(*print)(FILE *stream, const json_t *answer);
+	void		(*print)(FILE *stream, const json_t *response);
 } printed[] = {
 	{ VERB_STATUS, show_status },
 	{ VERB_BACKENDS, print_backends },
@@ -80,20 +80,20 @@ static const struct {
 };
 
 bool
-answer_print(enum verb_id verb, FILE *stream, const json_t *answer)
+answer_print(enum verb_id verb, FILE *stream, const json_t *response)
 {
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(listed); i++)
 		if (listed[i].verb == verb) {
 			show_table(stream, listed[i].table,
-			    json_object_get(answer, listed[i].member));
+			    json_object_get(response, listed[i].member));
 			return true;
 		}
 	for (i = 0; i < ARRAY_SIZE(printed); i++)
 		if (printed[i].verb == verb) {
-			printed[i].print(stream, answer);
+			printed[i].print(stream, response);
 			return true;
 		}
-	return list_plain(verb, stream, answer);
+	return list_plain(verb, stream, response);
 }

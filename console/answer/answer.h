@@ -10,7 +10,7 @@
 #include "verb.h"
 
 /* Print a response. Returns false if the verb has no specific format. */
-bool	answer_print(enum verb_id verb, FILE *stream, const json_t *answer);
+bool	answer_print(enum verb_id verb, FILE *stream, const json_t *response);
 
 /*
  * show.c: Print management API responses in human-readable form. Responses are
@@ -32,7 +32,7 @@ void	show_event(FILE *stream, const json_t *event);
 void	show_text(FILE *stream, const char *text);
 
 /* Print the responses of the status and node verbs. */
-void	show_status(FILE *stream, const json_t *answer);
-void	show_node(FILE *stream, const json_t *answer);
+void	show_status(FILE *stream, const json_t *response);
+void	show_node(FILE *stream, const json_t *response);
 
 #endif

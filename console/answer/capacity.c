@@ -78,10 +78,11 @@ format_amount(const json_t *row, double value, double like, bool with_unit,
 
 /* Format a time as "now" or "in 3 d 4 h", or return NULL if it is absent. */
 static const char *
-format_when(const json_t *answer, const json_t *row, const char *member,
+format_when(const json_t *response, const json_t *row, const char *member,
     char text[CAPACITY_CELL_BYTES])
 {
-	double ahead_s = (json_get_number(row, member) - json_get_number(answer,
+	double ahead_s =
+	    (json_get_number(row, member) - json_get_number(response,
 	    "time_ns")) / 1e9;
 	char span[CAPACITY_CELL_BYTES];
 
@@ -96,19 +97,19 @@ format_when(const json_t *answer, const json_t *row, const char *member,
 }
 
 static void
-format_reached(const json_t *answer, const json_t *row,
+format_reached(const json_t *response, const json_t *row,
     char text[CAPACITY_CELL_BYTES])
 {
 	double ahead_s = json_get_number(row, "ahead_seconds");
 	char when[CAPACITY_CELL_BYTES];
 
-	if (format_when(answer, row, "reached", text) != NULL)
+	if (format_when(response, row, "reached", text) != NULL)
 		return;
-	if (format_when(answer, row, "earliest", when) != NULL)
+	if (format_when(response, row, "earliest", when) != NULL)
 		snprintf(text, CAPACITY_CELL_BYTES, "maybe %.40s", when);
 	else if (!(ahead_s > 0) || isnan(json_get_number(row, "limit")))
 		snprintf(text, CAPACITY_CELL_BYTES, "unknown");
-	else if (ahead_s < json_get_number(answer, "in_seconds"))
+	else if (ahead_s < json_get_number(response, "in_seconds"))
 		snprintf(text, CAPACITY_CELL_BYTES, "not in %.40s",
 		    capacity_span(when, ahead_s));
 	else
@@ -116,9 +117,9 @@ format_reached(const json_t *answer, const json_t *row,
 }
 
 bool
-capacity_is_listed(const json_t *answer, size_t index)
+capacity_is_listed(const json_t *response, size_t index)
 {
-	const json_t *rows = json_object_get(answer, "resources");
+	const json_t *rows = json_object_get(response, "resources");
 	const json_t *row = json_array_get(rows, index);
 	const json_t *before = index == 0 ? NULL : json_array_get(rows,
 	    index - 1);
@@ -130,7 +131,7 @@ capacity_is_listed(const json_t *answer, size_t index)
 }
 
 void
-capacity_cells(const json_t *answer, const json_t *row,
+capacity_cells(const json_t *response, const json_t *row,
     char cells[CAPACITY_CELLS][CAPACITY_CELL_BYTES])
 {
 	double size = json_get_number(row, "size");
@@ -152,7 +153,7 @@ capacity_cells(const json_t *answer, const json_t *row,
 	else
 		snprintf(cells[CAPACITY_BAND], CAPACITY_CELL_BYTES, "%s-%s",
 		    low, high);
-	format_reached(answer, row, cells[CAPACITY_REACHED]);
+	format_reached(response, row, cells[CAPACITY_REACHED]);
 }
 
 bool
@@ -161,18 +162,18 @@ capacity_help(const json_t *row, char text[CAPACITY_LINE_BYTES])
 	double need = json_get_number(row, "need");
 	double high = fmax(need, json_get_number(row, "need_high"));
 	char resource[CAPACITY_CELL_BYTES], node[CAPACITY_CELL_BYTES];
-	char some[AMOUNT_BYTES], most[AMOUNT_BYTES], more[80] = "";
+	char some[AMOUNT_BYTES], max[AMOUNT_BYTES], more[80] = "";
 	bool one = (need > 0 ? need : high) == 1 &&
 	    member_equals(row, "resource", "slots");
 
 	if (!(high > 0))
 		return false;
-	format_amount(row, high, high, true, most);
+	format_amount(row, high, high, true, max);
 	format_amount(row, need > 0 ? need : high, high, true, some);
 	if (!(need > 0))
 		snprintf(more, sizeof(more), ", only in the worst case");
-	else if (strcmp(some, most) != 0)
-		snprintf(more, sizeof(more), "; %s in the worst case", most);
+	else if (strcmp(some, max) != 0)
+		snprintf(more, sizeof(more), "; %s in the worst case", max);
 	get_text(row, "node", "", node);
 	snprintf(text, CAPACITY_LINE_BYTES, "%s more %s%s%s%s", some,
 	    one ? "slot" : format_resource(row, resource),
@@ -181,27 +182,27 @@ capacity_help(const json_t *row, char text[CAPACITY_LINE_BYTES])
 }
 
 static double
-find_maximum(const json_t *answer, const char *member)
+find_maximum(const json_t *response, const char *member)
 {
 	const json_t *row;
-	double most = 0;
+	double max = 0;
 	size_t i;
 
-	json_array_foreach(json_object_get(answer, "resources"), i, row)
-		most = fmax(most, json_get_number(row, member));
-	return most;
+	json_array_foreach(json_object_get(response, "resources"), i, row)
+		max = fmax(max, json_get_number(row, member));
+	return max;
 }
 
 void
-capacity_verdict(const json_t *answer, char text[CAPACITY_LINE_BYTES])
+capacity_verdict(const json_t *response, char text[CAPACITY_LINE_BYTES])
 {
-	const json_t *first = json_object_get(answer, "first");
+	const json_t *first = json_object_get(response, "first");
 	char what[CAPACITY_CELL_BYTES], node[CAPACITY_CELL_BYTES];
 	char when[CAPACITY_CELL_BYTES], early[CAPACITY_CELL_BYTES];
-	double ahead_s = find_maximum(answer, "ahead_seconds");
+	double ahead_s = find_maximum(response, "ahead_seconds");
 	int length;
 
-	if (format_when(answer, first, "earliest", early) == NULL) {
+	if (format_when(response, first, "earliest", early) == NULL) {
 		if (ahead_s > 0)
 			snprintf(text, CAPACITY_LINE_BYTES, "no known limit is "
 			    "reached within %s", capacity_span(when, ahead_s));
@@ -214,7 +215,7 @@ capacity_verdict(const json_t *answer, char text[CAPACITY_LINE_BYTES])
 	length = snprintf(text, CAPACITY_LINE_BYTES, "first limit: %s%s%s, ",
 	    format_resource(first, what), node[0] != '\0' ? " of " : "", node);
 	text += length;
-	if (format_when(answer, first, "reached", when) == NULL)
+	if (format_when(response, first, "reached", when) == NULL)
 		snprintf(text, (size_t)(CAPACITY_LINE_BYTES - length),
 		    "not expected, but possible %s", early);
 	else
@@ -228,11 +229,11 @@ capacity_verdict(const json_t *answer, char text[CAPACITY_LINE_BYTES])
  * "2 nodes" if droverd sent no names. Returns their number.
  */
 static long long
-format_nodes(const json_t *answer, const char *member, char text[NAMES_BYTES])
+format_nodes(const json_t *response, const char *member, char text[NAMES_BYTES])
 {
-	const json_t *names = json_object_get(json_object_get(answer, "names"),
-	    member);
-	long long count = json_get_integer(answer, member);
+	const json_t *names =
+	    json_object_get(json_object_get(response, "names"), member);
+	long long count = json_get_integer(response, member);
 	const char *name;
 	char clean[64];
 	int length = 0, i;
@@ -255,14 +256,14 @@ format_nodes(const json_t *answer, const char *member, char text[NAMES_BYTES])
 
 /* Describe a lack of history. Returns false if there is enough. */
 static bool
-note_history(const json_t *answer, char text[CAPACITY_LINE_BYTES])
+note_history(const json_t *response, char text[CAPACITY_LINE_BYTES])
 {
-	double in_s = json_get_number(answer, "in_seconds");
-	double least_s = json_get_number(answer, "least_history_seconds");
-	double ahead_s = find_maximum(answer, "ahead_seconds");
-	double history_s = find_maximum(answer, "history_seconds");
+	double in_s = json_get_number(response, "in_seconds");
+	double least_s = json_get_number(response, "least_history_seconds");
+	double ahead_s = find_maximum(response, "ahead_seconds");
+	double history_s = find_maximum(response, "history_seconds");
 	char spans[4][CAPACITY_CELL_BYTES], nodes[NAMES_BYTES];
-	long long young = format_nodes(answer, "nodes_short_history", nodes);
+	long long young = format_nodes(response, "nodes_short_history", nodes);
 
 	capacity_span(spans[0], history_s);
 	capacity_span(spans[1], in_s);
@@ -292,13 +293,13 @@ note_history(const json_t *answer, char text[CAPACITY_LINE_BYTES])
 
 /* Count the nodes that reach a limit but have no row of their own. */
 static long long
-count_unlisted(const json_t *answer)
+count_unlisted(const json_t *response)
 {
 	const json_t *row;
 	long long count = 0;
 	size_t i;
 
-	json_array_foreach(json_object_get(answer, "resources"), i, row) {
+	json_array_foreach(json_object_get(response, "resources"), i, row) {
 		count += (int)json_get_integer(row, "nodes_reaching");
 		if (count > 0 && json_is_string(json_object_get(row, "node")) &&
 		    !isnan(json_get_number(row, "reached")))
@@ -308,30 +309,31 @@ count_unlisted(const json_t *answer)
 }
 
 int
-capacity_notes(const json_t *answer,
+capacity_notes(const json_t *response,
     char notes[CAPACITY_NOTES][CAPACITY_LINE_BYTES])
 {
 	char nodes[NAMES_BYTES];
-	long long unrecorded = format_nodes(answer, "nodes_unrecorded", nodes);
-	int count = note_history(answer, notes[0]);
+	long long unrecorded = format_nodes(response, "nodes_unrecorded",
+	    nodes);
+	int count = note_history(response, notes[0]);
 
 	if (unrecorded > 0)
 		snprintf(notes[count++], CAPACITY_LINE_BYTES, "%s %s no series "
 		    "here yet; see store.series in drover.conf(5)", nodes,
 		    unrecorded == 1 ? "has" : "have");
-	if (format_nodes(answer, "nodes_without_slots", nodes) > 0)
+	if (format_nodes(response, "nodes_without_slots", nodes) > 0)
 		snprintf(notes[count++], CAPACITY_LINE_BYTES,
 		    "the slot count of %s is unknown; set backends[].slots",
 		    nodes);
-	if (count_unlisted(answer) > 0)
+	if (count_unlisted(response) > 0)
 		snprintf(notes[count++], CAPACITY_LINE_BYTES,
 		    "limits reached later and not listed: %lld",
-		    count_unlisted(answer));
+		    count_unlisted(response));
 	return count;
 }
 
 static void
-print_table(FILE *stream, const json_t *answer)
+print_table(FILE *stream, const json_t *response)
 {
 	char cells[CAPACITY_CELLS][CAPACITY_CELL_BYTES];
 	struct column columns[CAPACITY_CELLS];
@@ -342,10 +344,10 @@ print_table(FILE *stream, const json_t *answer)
 	for (j = 0; j < CAPACITY_CELLS; j++)
 		columns[j] = (struct column){ .name = capacity_headings[j],
 		    .title = capacity_headings[j] };
-	json_array_foreach(json_object_get(answer, "resources"), i, row) {
-		if (!capacity_is_listed(answer, i))
+	json_array_foreach(json_object_get(response, "resources"), i, row) {
+		if (!capacity_is_listed(response, i))
 			continue;
-		capacity_cells(answer, row, cells);
+		capacity_cells(response, row, cells);
 		line = json_object();
 		for (j = 0; j < CAPACITY_CELLS; j++)
 			(void)json_object_set_new(line, capacity_headings[j],
@@ -357,18 +359,18 @@ print_table(FILE *stream, const json_t *answer)
 }
 
 void
-capacity_print(FILE *stream, const json_t *answer)
+capacity_print(FILE *stream, const json_t *response)
 {
 	char notes[CAPACITY_NOTES][CAPACITY_LINE_BYTES];
 	char line[CAPACITY_LINE_BYTES];
-	int count = capacity_notes(answer, notes), note;
+	int count = capacity_notes(response, notes), note;
 	const json_t *row;
 	size_t i;
 
-	print_table(stream, answer);
-	capacity_verdict(answer, line);
+	print_table(stream, response);
+	capacity_verdict(response, line);
 	fprintf(stream, "\n%s\n", line);
-	json_array_foreach(json_object_get(answer, "resources"), i, row)
+	json_array_foreach(json_object_get(response, "resources"), i, row)
 		if (!json_is_integer(json_object_get(row, "nodes_reaching")) &&
 		    capacity_help(row, line))
 			fprintf(stream, "recommended: %s\n", line);

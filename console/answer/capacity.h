@@ -26,19 +26,20 @@ const char *capacity_span(char text[CAPACITY_CELL_BYTES], double seconds);
  * Return true if an entry of "resources" should be shown. Among per-node
  * entries, show the fullest node and any node that may reach its limit.
  */
-bool	capacity_is_listed(const json_t *answer, size_t index);
-void	capacity_cells(const json_t *answer, const json_t *row,
+bool	capacity_is_listed(const json_t *response, size_t index);
+void	capacity_cells(const json_t *response, const json_t *row,
 	    char cells[CAPACITY_CELLS][CAPACITY_CELL_BYTES]);
 /* Describe the additional capacity needed. Returns false if none is needed. */
 bool	capacity_help(const json_t *row, char text[CAPACITY_LINE_BYTES]);
 /*
  * Describe which limit is reached first and when, or why there is no forecast.
  */
-void	capacity_verdict(const json_t *answer, char text[CAPACITY_LINE_BYTES]);
+void	capacity_verdict(const json_t *response,
+    char text[CAPACITY_LINE_BYTES]);
 /* Describe the limitations of the forecast. Returns the number of notes. */
-int	capacity_notes(const json_t *answer,
+int	capacity_notes(const json_t *response,
 	    char notes[CAPACITY_NOTES][CAPACITY_LINE_BYTES]);
 
-void	capacity_print(FILE *stream, const json_t *answer);
+void	capacity_print(FILE *stream, const json_t *response);
 
 #endif

@@ -21,26 +21,26 @@ list_word(const json_t *object, const char *member, char text[LIST_WORD_BYTES])
 }
 
 bool
-list_is_behind(const json_t *answer)
+list_is_behind(const json_t *response)
 {
-	const json_t *age = json_object_get(answer, "age_ms");
+	const json_t *age = json_object_get(response, "age_ms");
 
 	return json_is_null(age) || json_integer_value(age) > BEHIND_MS;
 }
 
 const char *
-list_none(const json_t *answer, const char *none)
+list_none(const json_t *response, const char *none)
 {
-	return list_is_behind(answer) ? "unknown: no contact with a leader" :
+	return list_is_behind(response) ? "unknown: no contact with a leader" :
 	    none;
 }
 
 static void
 list_member(FILE *stream, const struct column_set *columns,
-    const json_t *answer, const char *member, const char *none)
+    const json_t *response, const char *member, const char *none)
 {
-	list_rows(stream, columns, json_object_get(answer, member),
-	    list_none(answer, none));
+	list_rows(stream, columns, json_object_get(response, member),
+	    list_none(response, none));
 }
 
 /* Verbs that print one array of the response as a table. */
@@ -72,7 +72,7 @@ static const struct plain_list {
 };
 
 bool
-list_plain(enum verb_id verb, FILE *stream, const json_t *answer)
+list_plain(enum verb_id verb, FILE *stream, const json_t *response)
 {
 	const struct plain_list *list;
 
@@ -80,7 +80,7 @@ list_plain(enum verb_id verb, FILE *stream, const json_t *answer)
 		list = &plain_lists[i];
 		if (list->verb != verb)
 			continue;
-		list_member(stream, list->columns, answer, list->member,
+		list_member(stream, list->columns, response, list->member,
 		    list->none);
 		return true;
 	}
@@ -88,30 +88,31 @@ list_plain(enum verb_id verb, FILE *stream, const json_t *answer)
 }
 
 void
-list_accounts(FILE *stream, const json_t *answer)
+list_accounts(FILE *stream, const json_t *response)
 {
-	list_member(stream, &columns_accounts, answer, "accounts",
+	list_member(stream, &columns_accounts, response, "accounts",
 	    "no accounts");
 	fputc('\n', stream);
-	list_member(stream, &columns_tokens, answer, "tokens", "no tokens");
+	list_member(stream, &columns_tokens, response, "tokens", "no tokens");
 }
 
 void
-list_aliases(FILE *stream, const json_t *answer)
+list_aliases(FILE *stream, const json_t *response)
 {
-	list_member(stream, &columns_aliases, answer, "aliases", "no aliases");
+	list_member(stream, &columns_aliases, response, "aliases",
+	    "no aliases");
 }
 
 /* Print the keys that have a token budget, with their totals. */
 static void
-list_budgets(FILE *stream, const json_t *answer)
+list_budgets(FILE *stream, const json_t *response)
 {
 	json_t *totals = json_object(), *rows = json_array(), *row;
 	size_t i;
 
-	json_array_foreach(json_object_get(answer, "totals"), i, row)
+	json_array_foreach(json_object_get(response, "totals"), i, row)
 		json_object_set(totals, LIST_WORD(row, "name"), row);
-	json_array_foreach(json_object_get(answer, "keys"), i, row) {
+	json_array_foreach(json_object_get(response, "keys"), i, row) {
 		if (json_get_integer(row, "tokens_per_day") == 0 &&
 		    json_get_integer(row, "tokens_per_month") == 0)
 			continue;
@@ -128,15 +129,15 @@ list_budgets(FILE *stream, const json_t *answer)
 }
 
 void
-list_keys(FILE *stream, const json_t *answer)
+list_keys(FILE *stream, const json_t *response)
 {
-	list_member(stream, &columns_keys, answer, "keys", "no keys");
-	list_budgets(stream, answer);
-	if (json_array_size(json_object_get(answer, "usage")) == 0)
+	list_member(stream, &columns_keys, response, "keys", "no keys");
+	list_budgets(stream, response);
+	if (json_array_size(json_object_get(response, "usage")) == 0)
 		return;
 	fputc('\n', stream);
-	list_rows(stream, &columns_key_usage, json_object_get(answer, "usage"),
-	    "");
+	list_rows(stream, &columns_key_usage,
+	    json_object_get(response, "usage"), "");
 }
 
 /* Print the shared state's summary without the row counts of its tables. */
@@ -156,12 +157,12 @@ list_shared_state(FILE *stream, const json_t *state)
 }
 
 void
-list_cluster(FILE *stream, const json_t *answer)
+list_cluster(FILE *stream, const json_t *response)
 {
-	json_t *state = json_object_get(answer, "state");
+	json_t *state = json_object_get(response, "state");
 
-	list_rows(stream, &columns_members, json_object_get(answer, "members"),
-	    "no Raft members yet");
+	list_rows(stream, &columns_members,
+	    json_object_get(response, "members"), "no Raft members yet");
 	if (json_is_object(state)) {
 		fputc('\n', stream);
 		list_shared_state(stream, state);

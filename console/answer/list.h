@@ -17,17 +17,17 @@
 /*
  * Return true if the response may be stale for lack of contact with a leader.
  */
-bool	list_is_behind(const json_t *answer);
+bool	list_is_behind(const json_t *response);
 
 /* Print the table of a verb that has only one. Returns false for others. */
-bool	list_plain(enum verb_id verb, FILE *stream, const json_t *answer);
-void	list_placements(FILE *stream, const json_t *answer);
-void	list_accounts(FILE *stream, const json_t *answer);
-void	list_aliases(FILE *stream, const json_t *answer);
-void	list_keys(FILE *stream, const json_t *answer);
-void	list_fault(FILE *stream, const json_t *answer);
-void	list_faults(FILE *stream, const json_t *answer);
-void	list_cluster(FILE *stream, const json_t *answer);
+bool	list_plain(enum verb_id verb, FILE *stream, const json_t *response);
+void	list_placements(FILE *stream, const json_t *response);
+void	list_accounts(FILE *stream, const json_t *response);
+void	list_aliases(FILE *stream, const json_t *response);
+void	list_keys(FILE *stream, const json_t *response);
+void	list_fault(FILE *stream, const json_t *response);
+void	list_faults(FILE *stream, const json_t *response);
+void	list_cluster(FILE *stream, const json_t *response);
 /*
  * Print the tables of a preview. The caller adds the display texts "flight" and
  * "ready" to the rows.
@@ -51,7 +51,7 @@ void	list_rows(FILE *stream, const struct column_set *columns,
 	    const json_t *rows, const char *none);
 
 /* Return the text for an empty list, or a warning if the response is stale. */
-const char *list_none(const json_t *answer, const char *none);
+const char *list_none(const json_t *response, const char *none);
 
 /* Return a sanitized string member, or "" if it is missing. */
 #define LIST_WORD_BYTES		1024
@@ -67,13 +67,13 @@ const char *list_word(const json_t *object, const char *member,
  */
 
 /* Print the response of /plans/:name. */
-void	list_plan(FILE *stream, const json_t *answer);
+void	list_plan(FILE *stream, const json_t *response);
 /* Print the guard that blocks a plan, if any. */
 void	list_plan_guard(FILE *stream, const json_t *plan);
 /* Print the strategies that were considered for a plan. */
 void	list_plan_arms(FILE *stream, const json_t *list);
 /* Print the response of /simulate. */
-void	list_simulation(FILE *stream, const json_t *answer);
+void	list_simulation(FILE *stream, const json_t *response);
 
 /* Print the steps of a previewed plan. */
 void	list_steps_to_be(FILE *stream, const json_t *steps);
@@ -89,19 +89,19 @@ const char *effect_line(const json_t *effect, char line[EFFECT_BYTES]);
 /* list_served.c: Print routes, queues and requests. */
 
 /* Print the routes of all models, or one model with its queues and requests. */
-void	list_route(FILE *stream, const json_t *answer);
+void	list_route(FILE *stream, const json_t *response);
 /* Print the queue statistics and the waiting requests. */
-void	list_queues(FILE *stream, const json_t *answer);
+void	list_queues(FILE *stream, const json_t *response);
 /* Print running and finished requests in order of arrival. */
-void	list_requests(FILE *stream, const json_t *answer);
+void	list_requests(FILE *stream, const json_t *response);
 /* Print the trace of one request. */
-void	list_request(FILE *stream, const json_t *answer);
+void	list_request(FILE *stream, const json_t *response);
 
 /* list_usage.c: Print the usage report; see drover-usage(7). */
-void	list_usage(FILE *stream, const json_t *answer);
-void	list_usage_csv(FILE *stream, const json_t *answer);
+void	list_usage(FILE *stream, const json_t *response);
+void	list_usage_csv(FILE *stream, const json_t *response);
 /* Print a line for each node whose counters are incomplete. */
-void	list_usage_missing(FILE *stream, const json_t *answer);
+void	list_usage_missing(FILE *stream, const json_t *response);
 
 /*
  * list_why.c: Print the reasoning behind a plan, the policies, and notification
@@ -109,10 +109,10 @@ void	list_usage_missing(FILE *stream, const json_t *answer);
  */
 
 /* Print the response of /plans/:name/why. */
-void	list_why(FILE *stream, const json_t *answer);
+void	list_why(FILE *stream, const json_t *response);
 /* Print the response of /notify. */
-void	list_notify(FILE *stream, const json_t *answer);
+void	list_notify(FILE *stream, const json_t *response);
 /* Print the response of /policies. */
-void	list_policies(FILE *stream, const json_t *answer);
+void	list_policies(FILE *stream, const json_t *response);
 
 #endif

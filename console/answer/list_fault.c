@@ -63,10 +63,10 @@ print_evidence(FILE *stream, const json_t *fault)
 }
 
 void
-list_fault(FILE *stream, const json_t *answer)
+list_fault(FILE *stream, const json_t *response)
 {
-	const json_t *fault = json_array_get(json_object_get(answer, "faults"),
-	    0);
+	const json_t *fault =
+	    json_array_get(json_object_get(response, "faults"), 0);
 	json_int_t id = json_get_integer(fault, "id");
 
 	fprintf(stream, "F%" JSON_INTEGER_FORMAT " %s on %s: %s\n", id,

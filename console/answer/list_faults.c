@@ -103,12 +103,12 @@ out:
 }
 
 void
-list_faults(FILE *stream, const json_t *answer)
+list_faults(FILE *stream, const json_t *response)
 {
-	const json_t *rows = json_object_get(answer, "faults");
+	const json_t *rows = json_object_get(response, "faults");
 	json_t *ordered = sort_faults(rows);
 
 	list_rows(stream, &columns_faults, ordered != NULL ? ordered : rows,
-	    list_none(answer, "no faults"));
+	    list_none(response, "no faults"));
 	json_decref(ordered);
 }

@@ -54,19 +54,19 @@ print_move(FILE *stream, const char *model, const json_t *move)
 }
 
 void
-list_placements(FILE *stream, const json_t *answer)
+list_placements(FILE *stream, const json_t *response)
 {
-	const json_t *all = json_object_get(answer, "placements");
+	const json_t *all = json_object_get(response, "placements");
 	const char *before = "\n";
 	json_t *rows = json_deep_copy(all), *row, *moves, *move;
 	size_t i, j;
 
 	json_array_foreach(rows, i, row) {
-		long long least = json_get_integer(row, "least");
-		long long most = json_get_integer(row, "most");
+		long long min = json_get_integer(row, "least");
+		long long max = json_get_integer(row, "most");
 
 		(void)json_object_set_new(row, "wanted", json_sprintf(
-		    least == most ? "%lld" : "%lld-%lld", least, most));
+		    min == max ? "%lld" : "%lld-%lld", min, max));
 		(void)json_object_set_new(row, "ready", format_ready(row));
 		(void)json_object_set_new(row, "idle", json_integer(
 		    json_get_integer(row, "idle_ms") / 1000));

@@ -49,7 +49,7 @@ list_impact(FILE *stream, const json_t *object)
 }
 
 static void
-print_head(FILE *stream, const json_t *answer, const json_t *plan,
+print_head(FILE *stream, const json_t *response, const json_t *plan,
     const json_t *why)
 {
 	char a[LIST_WORD_BYTES];
@@ -76,7 +76,7 @@ print_head(FILE *stream, const json_t *answer, const json_t *plan,
 	    " slot-seconds, if it prevents a 10-minute outage\n",
 	    json_get_integer(plan, "cost_slot_s"), json_get_integer(plan,
 	    "gain_slot_s"));
-	list_impact(stream, answer);
+	list_impact(stream, response);
 	list_plan_guard(stream, plan);
 	fprintf(stream, "hash %s\n\n", list_word(plan, "hash", a));
 }
@@ -124,36 +124,36 @@ list_steps(FILE *stream, const json_t *list)
 }
 
 void
-list_plan(FILE *stream, const json_t *answer)
+list_plan(FILE *stream, const json_t *response)
 {
-	json_t *plan = json_array_get(json_object_get(answer, "plans"), 0);
+	json_t *plan = json_array_get(json_object_get(response, "plans"), 0);
 	const char *text = json_get_string(plan, "why");
 	json_t *why = text == NULL ? NULL : json_loads(text, 0, NULL);
 
-	print_head(stream, answer, plan, why);
-	list_steps(stream, json_object_get(answer, "steps"));
+	print_head(stream, response, plan, why);
+	list_steps(stream, json_object_get(response, "steps"));
 	fputc('\n', stream);
 	if (why != NULL) {
 		list_plan_arms(stream, json_object_get(why, "arms"));
 		fputc('\n', stream);
 	}
 	list_rows(stream, &columns_approvals,
-	    json_object_get(answer, "approvals"),
+	    json_object_get(response, "approvals"),
 	    "no approvals yet");
 	json_decref(why);
 }
 
 void
-list_simulation(FILE *stream, const json_t *answer)
+list_simulation(FILE *stream, const json_t *response)
 {
-	const json_t *act, *plan;
+	const json_t *action, *plan;
 	size_t i;
 	char old[LIST_WORD_BYTES];
 
 	list_rows(stream, &columns_simulated_plans,
-	    json_object_get(answer, "plans"),
+	    json_object_get(response, "plans"),
 	    "no plan would be made");
-	json_array_foreach(json_object_get(answer, "plans"), i, plan) {
+	json_array_foreach(json_object_get(response, "plans"), i, plan) {
 		if (json_object_get(plan, "impact") == NULL)
 			continue;
 		fprintf(stream, "plan %" JSON_INTEGER_FORMAT " ",
@@ -161,20 +161,20 @@ list_simulation(FILE *stream, const json_t *answer)
 		list_impact(stream, plan);
 	}
 	fputc('\n', stream);
-	if (json_array_size(json_object_get(answer, "guards")) > 0) {
+	if (json_array_size(json_object_get(response, "guards")) > 0) {
 		list_rows(stream, &columns_guards,
-		    json_object_get(answer, "guards"), "");
+		    json_object_get(response, "guards"), "");
 		fputc('\n', stream);
 	}
-	json_array_foreach(json_object_get(answer, "acts"), i, act) {
-		list_word(act, "old", old);
+	json_array_foreach(json_object_get(response, "acts"), i, action) {
+		list_word(action, "old", old);
 		fprintf(stream, "%7.1f s  %-15s %-10s %s%s%s\n",
-		    (double)json_get_integer(act, "after_ms") / 1000,
-		    LIST_WORD(act, "verb"), LIST_WORD(act, "object"), old,
-		    old[0] != '\0' ? " -> " : "", LIST_WORD(act, "new"));
+		    (double)json_get_integer(action, "after_ms") / 1000,
+		    LIST_WORD(action, "verb"), LIST_WORD(action, "object"), old,
+		    old[0] != '\0' ? " -> " : "", LIST_WORD(action, "new"));
 	}
 	fprintf(stream, "%soutcome: %s; nothing was changed\n",
-	    i > 0 ? "\n" : "", LIST_WORD(answer, "end"));
+	    i > 0 ? "\n" : "", LIST_WORD(response, "end"));
 }
 
 const char *

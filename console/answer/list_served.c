@@ -54,9 +54,9 @@ compare_start_times(const void *one, const void *other)
 
 /* Return a new array with the requests of a response, oldest first. */
 static json_t *
-sort_requests(const json_t *answer)
+sort_requests(const json_t *response)
 {
-	json_t *rows = json_object_get(answer, "requests"), *sorted;
+	json_t *rows = json_object_get(response, "requests"), *sorted;
 	size_t i, count = json_array_size(rows);
 	json_t **order = calloc(count + 1, sizeof(*order));
 
@@ -72,9 +72,9 @@ sort_requests(const json_t *answer)
 }
 
 static void
-print_recent(FILE *stream, const json_t *answer)
+print_recent(FILE *stream, const json_t *response)
 {
-	json_t *sorted = sort_requests(answer), *row;
+	json_t *sorted = sort_requests(response), *row;
 	size_t i = json_array_size(sorted), shown = 0;
 
 	while (i > 0 && shown < LAST)
@@ -88,11 +88,11 @@ print_recent(FILE *stream, const json_t *answer)
 }
 
 void
-list_route(FILE *stream, const json_t *answer)
+list_route(FILE *stream, const json_t *response)
 {
-	const json_t *routes = json_object_get(answer, "routes");
-	const json_t *models = json_object_get(answer, "models");
-	const json_t *queues = json_object_get(answer, "queues");
+	const json_t *routes = json_object_get(response, "routes");
+	const json_t *models = json_object_get(response, "models");
+	const json_t *queues = json_object_get(response, "queues");
 
 	if (json_array_size(routes) > 0)
 		show_table(stream, "route", routes);
@@ -109,15 +109,15 @@ list_route(FILE *stream, const json_t *answer)
 		fputc('\n', stream);
 		show_table(stream, "queue", queues);
 	}
-	print_recent(stream, answer);
+	print_recent(stream, response);
 }
 
 void
-list_queues(FILE *stream, const json_t *answer)
+list_queues(FILE *stream, const json_t *response)
 {
-	const json_t *waiting = json_object_get(answer, "waiting");
+	const json_t *waiting = json_object_get(response, "waiting");
 
-	show_table(stream, "queue", json_object_get(answer, "queues"));
+	show_table(stream, "queue", json_object_get(response, "queues"));
 	if (json_array_size(waiting) == 0)
 		return;
 	fputc('\n', stream);
@@ -125,9 +125,9 @@ list_queues(FILE *stream, const json_t *answer)
 }
 
 void
-list_requests(FILE *stream, const json_t *answer)
+list_requests(FILE *stream, const json_t *response)
 {
-	json_t *sorted = sort_requests(answer);
+	json_t *sorted = sort_requests(response);
 
 	show_table(stream, "request", sorted);
 	json_decref(sorted);
@@ -183,10 +183,10 @@ summarize_request(char text[DELAY_TEXT_BYTES], const json_t *row)
 }
 
 void
-list_request(FILE *stream, const json_t *answer)
+list_request(FILE *stream, const json_t *response)
 {
 	/* A client may reuse an ID, so show the latest request. */
-	json_t *sorted = sort_requests(answer);
+	json_t *sorted = sort_requests(response);
 	const json_t *row = json_array_get(sorted, json_array_size(sorted) - 1);
 	char text[DELAY_TEXT_BYTES];
 

@@ -6,10 +6,10 @@
 
 /* The estimates are shown only if the total has them. */
 static bool
-has_figure(const json_t *answer, const struct column *column)
+has_figure(const json_t *response, const struct column *column)
 {
-	const json_t *total = json_object_get(json_object_get(answer, "total"),
-	    column->name);
+	const json_t *total =
+	    json_object_get(json_object_get(response, "total"), column->name);
 
 	return !column->optional || json_is_real(total) ||
 	    json_integer_value(total) > 0;
@@ -17,7 +17,7 @@ has_figure(const json_t *answer, const struct column *column)
 
 /* Select the dimensions that the report is grouped by, and then its figures. */
 static struct column_set
-select_columns(const json_t *answer, struct column columns[LIST_COLUMNS_MAX])
+select_columns(const json_t *response, struct column columns[LIST_COLUMNS_MAX])
 {
 	const struct column_set *dimensions = &columns_usage_dimensions;
 	const struct column_set *figures = &columns_usage_figures;
@@ -25,7 +25,7 @@ select_columns(const json_t *answer, struct column columns[LIST_COLUMNS_MAX])
 	json_t *name;
 	size_t i;
 
-	json_array_foreach(json_object_get(answer, "by"), i, name) {
+	json_array_foreach(json_object_get(response, "by"), i, name) {
 		if (!json_is_string(name) || count == dimensions->count)
 			continue;
 		for (int j = 0; j < dimensions->count; j++)
@@ -34,40 +34,40 @@ select_columns(const json_t *answer, struct column columns[LIST_COLUMNS_MAX])
 				columns[count++] = dimensions->column[j];
 	}
 	for (int j = 0; j < figures->count; j++)
-		if (has_figure(answer, &figures->column[j]))
+		if (has_figure(response, &figures->column[j]))
 			columns[count++] = figures->column[j];
 	return (struct column_set){ columns, count };
 }
 
 void
-list_usage_missing(FILE *stream, const json_t *answer)
+list_usage_missing(FILE *stream, const json_t *response)
 {
 	json_t *row;
 	size_t i;
 
-	json_array_foreach(json_object_get(answer, "missing"), i, row)
+	json_array_foreach(json_object_get(response, "missing"), i, row)
 		fprintf(stream, "incomplete: %s %s\n", LIST_WORD(row, "node"),
 		    LIST_WORD(row, "reason"));
 }
 
 void
-list_usage(FILE *stream, const json_t *answer)
+list_usage(FILE *stream, const json_t *response)
 {
 	struct column columns[LIST_COLUMNS_MAX] = { 0 };
-	json_t *rows = json_copy(json_object_get(answer, "usage"));
-	json_t *total = json_copy(json_object_get(answer, "total"));
-	struct column_set set = select_columns(answer, columns);
-	bool complete = json_get_flag(answer, "complete");
+	json_t *rows = json_copy(json_object_get(response, "usage"));
+	json_t *total = json_copy(json_object_get(response, "total"));
+	struct column_set set = select_columns(response, columns);
+	bool complete = json_get_flag(response, "complete");
 
 	fprintf(stream, "Usage from %s to %s (whole days, UTC)%s\n",
-	    LIST_WORD(answer, "since"), LIST_WORD(answer, "until"),
+	    LIST_WORD(response, "since"), LIST_WORD(response, "until"),
 	    complete ? "" : ", INCOMPLETE: see the last lines");
 	json_object_set_new(total, columns[0].name, json_string(complete ?
 	    "TOTAL" : "PARTIAL"));
 	if (json_array_size(rows) > 1)
 		json_array_append(rows, total);
 	list_rows(stream, &set, rows, "no requests");
-	list_usage_missing(stream, answer);
+	list_usage_missing(stream, response);
 	json_decref(total);
 	json_decref(rows);
 }
@@ -94,16 +94,16 @@ print_text(FILE *stream, const char *text)
 }
 
 void
-list_usage_csv(FILE *stream, const json_t *answer)
+list_usage_csv(FILE *stream, const json_t *response)
 {
 	struct column columns[LIST_COLUMNS_MAX] = { 0 };
-	size_t count = (size_t)select_columns(answer, columns).count, i, j;
+	size_t count = (size_t)select_columns(response, columns).count, i, j;
 	json_t *row, *value;
 
 	for (j = 0; j < count; j++)
 		fprintf(stream, "%s,", columns[j].name);
 	fputs("complete\n", stream);
-	json_array_foreach(json_object_get(answer, "usage"), i, row) {
+	json_array_foreach(json_object_get(response, "usage"), i, row) {
 		for (j = 0; j < count; j++) {
 			value = json_object_get(row, columns[j].name);
 			if (json_is_string(value))
@@ -116,7 +116,7 @@ list_usage_csv(FILE *stream, const json_t *answer)
 				fprintf(stream, "%.4f", json_real_value(value));
 			fputc(',', stream);
 		}
-		fputs(json_get_flag(answer, "complete") ?
+		fputs(json_get_flag(response, "complete") ?
 		    "true\n" : "false\n", stream);
 	}
 }

@@ -33,21 +33,21 @@ print_input(FILE *stream, const json_t *input)
 }
 
 void
-list_why(FILE *stream, const json_t *answer)
+list_why(FILE *stream, const json_t *response)
 {
-	const json_t *now = json_object_get(answer, "now");
+	const json_t *now = json_object_get(response, "now");
 	const json_t *list = json_object_get(json_object_get(now, "why"),
 	    "arms");
 	char text[LIST_WORD_BYTES];
 
-	if (list_word(answer, "asked_by", text)[0] != '\0') {
+	if (list_word(response, "asked_by", text)[0] != '\0') {
 		fprintf(stream, "requested by %s, not caused by a fault: ",
 		    text);
-		fprintf(stream, "'%s'\n", list_word(answer, "reason", text));
+		fprintf(stream, "'%s'\n", list_word(response, "reason", text));
 		return;
 	}
-	fprintf(stream, "%s\n\n", list_word(answer, "reason", text));
-	print_input(stream, json_object_get(answer, "input"));
+	fprintf(stream, "%s\n\n", list_word(response, "reason", text));
+	print_input(stream, json_object_get(response, "input"));
 	if (json_array_size(list) > 0) {
 		fputc('\n', stream);
 		list_plan_arms(stream, list);
@@ -76,9 +76,9 @@ print_policy_classes(FILE *stream, const json_t *policy)
 }
 
 void
-list_policies(FILE *stream, const json_t *answer)
+list_policies(FILE *stream, const json_t *response)
 {
-	const json_t *list = json_object_get(answer, "policies");
+	const json_t *list = json_object_get(response, "policies");
 	const json_t *policy;
 	size_t i;
 
@@ -86,7 +86,7 @@ list_policies(FILE *stream, const json_t *answer)
 	fputc('\n', stream);
 	json_array_foreach(list, i, policy)
 		print_policy_classes(stream, policy);
-	list = json_object_get(answer, "suggestions");
+	list = json_object_get(response, "suggestions");
 	if (json_array_size(list) > 0) {
 		fputc('\n', stream);
 		list_rows(stream, &columns_suggestions, list, "");
@@ -98,9 +98,9 @@ list_policies(FILE *stream, const json_t *answer)
  * been sent since this node became the leader.
  */
 void
-list_notify(FILE *stream, const json_t *answer)
+list_notify(FILE *stream, const json_t *response)
 {
-	json_t *list = json_object_get(answer, "notify"), *row;
+	json_t *list = json_object_get(response, "notify"), *row;
 	const char *problem;
 	size_t i;
 

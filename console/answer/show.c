@@ -100,11 +100,11 @@ get_text(const json_t *object, const char *name, char text[FIGURE_BYTES])
 }
 
 void
-show_status(FILE *stream, const json_t *answer)
+show_status(FILE *stream, const json_t *response)
 {
 	static const char *const tables[] = { "node", "backend", "model",
 	    "process" };
-	const json_t *writer = json_object_get(answer, "writer"), *rows;
+	const json_t *writer = json_object_get(response, "writer"), *rows;
 	char state[FIGURE_BYTES], pid[FIGURE_BYTES], started[FIGURE_BYTES];
 	size_t i;
 
@@ -113,7 +113,7 @@ show_status(FILE *stream, const json_t *answer)
 		    get_text(writer, "state", state), get_text(writer, "pid",
 		    pid), get_text(writer, "started", started));
 	for (i = 0; i < ARRAY_SIZE(tables); i++) {
-		rows = json_object_get(json_object_get(answer, "tables"),
+		rows = json_object_get(json_object_get(response, "tables"),
 		    tables[i]);
 		if (json_array_size(rows) == 0)
 			continue;
@@ -123,7 +123,7 @@ show_status(FILE *stream, const json_t *answer)
 }
 
 void
-show_node(FILE *stream, const json_t *answer)
+show_node(FILE *stream, const json_t *response)
 {
 	static const struct { const char *member, *table; } parts[] = {
 		{ "devices", "device" }, { "backends", "backend" },
@@ -132,9 +132,9 @@ show_node(FILE *stream, const json_t *answer)
 	const json_t *rows;
 	size_t i;
 
-	show_row(stream, "node", json_object_get(answer, "node"));
+	show_row(stream, "node", json_object_get(response, "node"));
 	for (i = 0; i < ARRAY_SIZE(parts); i++) {
-		rows = json_object_get(answer, parts[i].member);
+		rows = json_object_get(response, parts[i].member);
 		if (json_array_size(rows) == 0)
 			continue;
 		fputc('\n', stream);

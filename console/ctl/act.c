@@ -36,8 +36,8 @@ map_http_status(long status)
 }
 
 int
-act_status(const struct ctl_options *options, const struct answer *answer,
-    json_t **document)
+act_status(const struct ctl_options *options,
+    const struct client_response *response, json_t **document)
 {
 	const json_t *reply;
 	json_t *number;
@@ -45,8 +45,9 @@ act_status(const struct ctl_options *options, const struct answer *answer,
 	char line[REFUSAL_BYTES];
 
 	*document = NULL;
-	if (strcmp(answer->type, "application/json") == 0)
-		*document = json_loadb(answer->body, answer->length, 0, NULL);
+	if (strcmp(response->type, "application/json") == 0)
+		*document = json_loadb(response->body, response->length, 0,
+		    NULL);
 	reply = json_object_get(*document, "reply");
 	number = json_object_get(reply, "number");
 	if (json_is_integer(number)) {
@@ -56,11 +57,11 @@ act_status(const struct ctl_options *options, const struct answer *answer,
 			    reply, *document, line));
 		return status;
 	}
-	status = map_http_status(answer->status);
+	status = map_http_status(response->status);
 	if (status != CTL_EXIT_DONE)
 		fprintf(stderr,
 		    "droverctl: HTTP status %ld without a reply code\n",
-		    answer->status);
+		    response->status);
 	return status;
 }
 
@@ -68,13 +69,13 @@ int
 act_ask(struct session *session, const struct ctl_options *options,
     const struct client_request *request, json_t **document)
 {
-	struct answer answer;
-	int status = session_ask(session, request, &answer);
+	struct client_response response;
+	int status = session_ask(session, request, &response);
 
 	*document = NULL;
 	if (status == 0)
-		status = act_status(options, &answer, document);
-	answer_release(&answer);
+		status = act_status(options, &response, document);
+	response_release(&response);
 	return status;
 }
 
@@ -114,10 +115,10 @@ act_is_gone(int status)
 
 /* Print the configuration in a form that can be saved and loaded again. */
 static void
-print_config(const json_t *answer)
+print_config(const json_t *response)
 {
-	const char *text = json_get_string(answer, "text");
-	const char *path = json_get_string(answer, "path");
+	const char *text = json_get_string(response, "text");
+	const char *path = json_get_string(response, "path");
 
 	fputs("# ", stdout);
 	show_text(stdout, path != NULL ? path :
@@ -126,9 +127,9 @@ print_config(const json_t *answer)
 }
 
 static int
-print_setting(const struct ctl_options *options, const json_t *answer)
+print_setting(const struct ctl_options *options, const json_t *response)
 {
-	const char *text = json_get_string(answer, "text");
+	const char *text = json_get_string(response, "text");
 	const char *name = options->call.arguments[0];
 	char clean[128];
 
@@ -141,52 +142,53 @@ print_setting(const struct ctl_options *options, const json_t *answer)
 }
 
 static void
-print_version(json_t *answer)
+print_version(json_t *response)
 {
 	json_t *all = json_pack("{s:s, s:O?}", "droverctl", DROVER_VERSION,
-	    "droverd", json_object_get(answer, "version"));
+	    "droverd", json_object_get(response, "version"));
 
-	json_object_del(answer, "reply");
-	json_object_del(answer, "version");
-	json_object_update_missing(all, answer);
+	json_object_del(response, "reply");
+	json_object_del(response, "version");
+	json_object_update_missing(all, response);
 	show_object(stdout, all);
 	json_decref(all);
 }
 
 /* Print the response in the human-readable format of the verb. */
 static int
-print_answer(const struct ctl_options *options, json_t *answer)
+print_answer(const struct ctl_options *options, json_t *response)
 {
 	enum verb_id verb = options->call.verb->id;
 
 	if (options->call.options[VERB_OPTION_CSV] != NULL) {
-		list_usage_missing(stderr, answer);
-		list_usage_csv(stdout, answer);
+		list_usage_missing(stderr, response);
+		list_usage_csv(stdout, response);
 		return act_flush();
 	}
-	if (answer_print(verb, stdout, answer))
+	if (answer_print(verb, stdout, response))
 		return act_flush();
 	if (verb == VERB_CONFIG_GET)
-		return print_setting(options, answer);
+		return print_setting(options, response);
 	if (verb == VERB_CONFIG)
-		print_config(answer);
+		print_config(response);
 	else if (verb == VERB_VERSION)
-		print_version(answer);
+		print_version(response);
 	else
-		show_object(stdout, answer);
+		show_object(stdout, response);
 	return act_flush();
 }
 
 static int
-handle_response(const struct ctl_options *options, const struct answer *answer)
+handle_response(const struct ctl_options *options,
+    const struct client_response *response)
 {
 	json_t *document;
-	int status = act_status(options, answer, &document), written = 0;
+	int status = act_status(options, response, &document), written = 0;
 
 	if (options->json) {
-		fwrite(answer->body, 1, answer->length, stdout);
-		if (answer->length > 0 &&
-		    answer->body[answer->length - 1] != '\n')
+		fwrite(response->body, 1, response->length, stdout);
+		if (response->length > 0 &&
+		    response->body[response->length - 1] != '\n')
 			fputc('\n', stdout);
 		written = act_flush();
 	} else if (status == 0 && document != NULL) {
@@ -203,17 +205,20 @@ handle_response(const struct ctl_options *options, const struct answer *answer)
 
 /* A request that has just ended may still be unlisted, or listed as active. */
 static bool
-trace_may_lag(const struct answer *answer)
+trace_may_lag(const struct client_response *response)
 {
-	return answer->status == 404 ||
-	    memmem(answer->body, answer->length, ":\"running\"", 10) != NULL ||
-	    memmem(answer->body, answer->length, ":\"waiting\"", 10) != NULL;
+	return response->status == 404 ||
+	    memmem(response->body, response->length, ":\"running\"",
+	    10) != NULL ||
+	    memmem(response->body, response->length, ":\"waiting\"",
+	    10) != NULL;
 }
 
 static bool
-has_rows(const struct answer *answer)
+has_rows(const struct client_response *response)
 {
-	json_t *document = json_loadb(answer->body, answer->length, 0, NULL);
+	json_t *document = json_loadb(response->body, response->length, 0,
+	    NULL);
 	const char *name;
 	json_t *member;
 	size_t rows = 0;
@@ -230,22 +235,22 @@ has_rows(const struct answer *answer)
  */
 static void
 check_node_filter(struct session *session, const char *node,
-    struct answer *answer)
+    struct client_response *response)
 {
 	char target[VERB_TARGET_BYTES];
 	struct client_request request = { .method = "GET", .target = target };
-	struct answer found = { 0 };
+	struct client_response found = { 0 };
 
-	if (node == NULL || node[0] == '\0' || answer->status != 200 ||
-	    has_rows(answer) ||
+	if (node == NULL || node[0] == '\0' || response->status != 200 ||
+	    has_rows(response) ||
 	    verb_target(&verbs[VERB_NODE], node, target) != 0)
 		return;
 	if (client_ask(&session->client, &request, &found) == CLIENT_OK &&
 	    found.status == 404) {
-		answer_release(answer);
-		*answer = found;
+		response_release(response);
+		*response = found;
 	} else {
-		answer_release(&found);
+		response_release(&found);
 	}
 }
 
@@ -257,21 +262,21 @@ run_query(struct session *session, const struct ctl_options *options,
 	    json_dumps(asked->body, JSON_COMPACT);
 	struct client_request request = { .method = asked->method,
 		.target = asked->target, .body = body };
-	struct answer answer;
+	struct client_response response;
 	int status, retries = options->call.verb->id == VERB_TRACE &&
 	    !options->json ? 12 : 0;
 
-	while ((status = session_ask(session, &request, &answer)) == 0 &&
-	    retries-- > 0 && trace_may_lag(&answer)) {
-		answer_release(&answer);
+	while ((status = session_ask(session, &request, &response)) == 0 &&
+	    retries-- > 0 && trace_may_lag(&response)) {
+		response_release(&response);
 		usleep(250 * 1000);
 	}
 	if (status == 0) {
 		check_node_filter(session,
-		    options->call.options[VERB_OPTION_NODE], &answer);
-		status = handle_response(options, &answer);
+		    options->call.options[VERB_OPTION_NODE], &response);
+		status = handle_response(options, &response);
 	}
-	answer_release(&answer);
+	response_release(&response);
 	free(body);
 	return status;
 }
@@ -279,23 +284,23 @@ run_query(struct session *session, const struct ctl_options *options,
 static int
 act_help(const struct ctl_options *options)
 {
-	char complaint[VERB_COMPLAINT_BYTES];
+	char diagnostic[VERB_DIAGNOSTIC_BYTES];
 
 	if (help_print(stdout, options->call.count, options->call.arguments,
-	    complaint) == 0)
+	    diagnostic) == 0)
 		return act_flush();
 	/* --help always succeeds, whatever else is on the command line. */
-	fprintf(stderr, "droverctl: %s\n", complaint);
+	fprintf(stderr, "droverctl: %s\n", diagnostic);
 	if (!options->help)
 		return CTL_EXIT_USAGE;
-	(void)help_print(stdout, 0, NULL, complaint);
+	(void)help_print(stdout, 0, NULL, diagnostic);
 	return act_flush();
 }
 
 static int
 dispatch_verb(struct session *session, const struct ctl_options *options)
 {
-	char complaint[VERB_COMPLAINT_BYTES];
+	char diagnostic[VERB_DIAGNOSTIC_BYTES];
 	struct verb_request request;
 	int status;
 
@@ -317,8 +322,8 @@ dispatch_verb(struct session *session, const struct ctl_options *options)
 	}
 	if (strcmp(options->call.verb->method, "GET") != 0)
 		return perform_verb(session, options);
-	if (verb_request(&request, &options->call, complaint) != 0) {
-		fprintf(stderr, "droverctl: %s\n", complaint);
+	if (verb_request(&request, &options->call, diagnostic) != 0) {
+		fprintf(stderr, "droverctl: %s\n", diagnostic);
 		return CTL_EXIT_USAGE;
 	}
 	if (options->call.verb->id == VERB_IMAGE)

@@ -44,7 +44,7 @@ int	ctl_options_parse(struct ctl_options *options, int argc, char **argv);
  * 0, or -EINVAL with a message in "complaint".
  */
 int	ctl_options_read(struct ctl_options *options, int argc, char **argv,
-	    char complaint[VERB_COMPLAINT_BYTES]);
+	    char diagnostic[VERB_DIAGNOSTIC_BYTES]);
 
 /*
  * session.c: A connection to droverd that maps client errors to exit statuses.
@@ -63,7 +63,8 @@ void	session_close(struct session *session);
 
 /* Send a request. The caller releases the response even if this fails. */
 int	session_ask(struct session *session,
-	    const struct client_request *request, struct answer *answer);
+	    const struct client_request *request,
+	    struct client_response *response);
 /* Fetch a URL and return the parsed body, or NULL. The caller releases it. */
 json_t	*session_read(struct session *session, const char *target);
 
@@ -80,7 +81,7 @@ int	act(const struct ctl_options *options);
  * not JSON; the caller releases it.
  */
 int	act_status(const struct ctl_options *options,
-	    const struct answer *answer, json_t **document);
+	    const struct client_response *response, json_t **document);
 /*
  * Download "target" into a new file, which gets the name PATH.XXXXXX and the
  * given mode.  The file is removed on failure (image.c).

@@ -81,7 +81,7 @@ act_api(struct session *session, const struct ctl_options *options)
 	char target[VERB_TARGET_BYTES], method[METHOD_BYTES], *body = NULL;
 	struct client_request request = { .method = method,
 		.target = target, .body = given };
-	struct answer answer = { 0 };
+	struct client_response response = { 0 };
 	json_t *document = NULL;
 	int status = read_method(options->call.arguments[0], method);
 	int written = 0;
@@ -93,14 +93,14 @@ act_api(struct session *session, const struct ctl_options *options)
 		request.body = body;
 	}
 	if (status == 0)
-		status = session_ask(session, &request, &answer);
+		status = session_ask(session, &request, &response);
 	if (status == 0) {
-		status = act_status(options, &answer, &document);
-		fwrite(answer.body, 1, answer.length, stdout);
+		status = act_status(options, &response, &document);
+		fwrite(response.body, 1, response.length, stdout);
 		written = act_flush();
 	}
 	json_decref(document);
-	answer_release(&answer);
+	response_release(&response);
 	free(body);
 	return status != 0 ? status : written;
 }

@@ -44,7 +44,7 @@ fetch_page(struct session *session, const struct ctl_options *options,
 {
 	struct ctl_options page = *options;
 	struct client_request request = { .method = "GET" };
-	char complaint[VERB_COMPLAINT_BYTES], from[24], count[24];
+	char diagnostic[VERB_DIAGNOSTIC_BYTES], from[24], count[24];
 	struct verb_request asked;
 	int status;
 
@@ -53,8 +53,8 @@ fetch_page(struct session *session, const struct ctl_options *options,
 	snprintf(from, sizeof(from), "%lld", before);
 	if (before > 0)
 		page.call.options[VERB_OPTION_BEFORE] = from;
-	if (verb_request(&asked, &page.call, complaint) != 0) {
-		fprintf(stderr, "droverctl: %s\n", complaint);
+	if (verb_request(&asked, &page.call, diagnostic) != 0) {
+		fprintf(stderr, "droverctl: %s\n", diagnostic);
 		return CTL_EXIT_USAGE;
 	}
 	request.target = asked.target;

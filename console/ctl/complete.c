@@ -98,9 +98,9 @@ add_verbs(struct candidates *candidates, const char *first)
 static void
 complete_verb(struct candidates *candidates, int count, char *const *words)
 {
-	char complaint[VERB_COMPLAINT_BYTES], sources[VERB_COMPLETION_BYTES];
+	char diagnostic[VERB_DIAGNOSTIC_BYTES], sources[VERB_COMPLETION_BYTES];
 	int used;
-	const struct verb *verb = verb_find(count, words, &used, complaint);
+	const struct verb *verb = verb_find(count, words, &used, diagnostic);
 
 	if (candidates->word[0] == '-') {
 		for (enum verb_option i = 0; i < VERB_OPTIONS; i++)
@@ -143,7 +143,7 @@ complete_program(struct candidates *candidates,
 {
 	const struct verb_option_row *option = NULL;
 	const char *word = candidates->word;
-	char complaint[VERB_COMPLAINT_BYTES];
+	char diagnostic[VERB_DIAGNOSTIC_BYTES];
 	struct ctl_options options = { .json = false };
 
 	options.place.directory = find_directory(program, count, words);
@@ -154,7 +154,7 @@ complete_program(struct candidates *candidates,
 	    (option = find_option(program, word)) != NULL)
 		candidates->part = strchr(word, '=') + 1;
 	if (program->operands == NULL &&
-	    ctl_options_read(&options, count, words, complaint) != 0)
+	    ctl_options_read(&options, count, words, diagnostic) != 0)
 		return;
 	candidates->place = options.place;
 	if (option != NULL) {

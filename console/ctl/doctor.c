@@ -129,14 +129,14 @@ check_configuration(struct doctor *doctor, const char *file)
 static void
 check_state(struct doctor *doctor, const struct directory_owner *owner)
 {
-	struct directory_complaint complaint;
+	struct directory_diagnostic diagnostic;
 	char text[DIAGNOSE_TEXT_BYTES];
 
 	if (access(doctor->state, F_OK) != 0)
 		return;
-	if (directory_check(doctor->state, owner, false, &complaint) != 0)
+	if (directory_check(doctor->state, owner, false, &diagnostic) != 0)
 		report(doctor, ERROR(PERMISSIONS), "", "give the directory "
-		    "to droverd's user, with mode 0750", "%s", complaint.text);
+		    "to droverd's user, with mode 0750", "%s", diagnostic.text);
 	else if (diagnose_unwritable(doctor->state, text))
 		report(doctor, ERROR(UNWRITABLE), "", "check the disk with "
 		    "dmesg; see drover-node-setup(7)", "%s", text);
@@ -151,14 +151,14 @@ check_limits(struct doctor *doctor)
 {
 	const char *given = doctor->options->place.directory;
 	char runtime[DIRECTORY_PATH_BYTES], text[DIAGNOSE_TEXT_BYTES];
-	struct directory_complaint complaint;
+	struct directory_diagnostic diagnostic;
 	struct rlimit limit;
 	json_t *row;
 	size_t i;
 
 	if (directory_runtime(given != NULL ? given :
 	    doctor->config->node.runtime_directory, doctor->service, runtime,
-	    &complaint) == 0 && diagnose_runtime_full(runtime, text))
+	    &diagnostic) == 0 && diagnose_runtime_full(runtime, text))
 		report(doctor, ERROR(RUNTIME), "", "remove other files from "
 		    "it, or enlarge it; see drover-node-setup(7)", "%s", text);
 	EACH_ROW("processes")
@@ -340,15 +340,15 @@ static json_t *
 read_nodes_later(const struct doctor *doctor)
 {
 	struct session session = { .quiet = true };
-	json_t *answer = NULL;
+	json_t *response = NULL;
 
 	sleep(SAMPLE_WAIT_S +
 	    (unsigned int)(doctor->config->collect.interval_ms / 1000));
 	if (client_open(&session.client, &doctor->options->place,
 	    doctor->options->timeout_ms) == CLIENT_OK)
-		answer = session_read(&session, "/api/v1/nodes");
+		response = session_read(&session, "/api/v1/nodes");
 	session_close(&session);
-	return answer != NULL ? answer : json_object();
+	return response != NULL ? response : json_object();
 }
 
 static bool
@@ -532,7 +532,7 @@ check_node(struct doctor *doctor, const struct verb_call *call)
 	const char *file = call->options[VERB_OPTION_FILE];
 	const char *state = call->options[VERB_OPTION_STATE_DIRECTORY];
 	struct config_errors errors = { 0 };
-	struct directory_complaint complaint;
+	struct directory_diagnostic diagnostic;
 	struct config *config;
 	char found[CONFIG_PATH_BYTES];
 	size_t i;
@@ -549,7 +549,7 @@ check_node(struct doctor *doctor, const struct verb_call *call)
 		return;
 	if (directory_state(state != NULL ? state :
 	    config->node.state_directory, doctor->service, doctor->state,
-	    &complaint) == 0) {
+	    &diagnostic) == 0) {
 		check_permissions(doctor);
 		check_cluster(doctor, config);
 	}
@@ -581,15 +581,15 @@ query_daemon(struct doctor *doctor, const struct ctl_options *options)
 	    options->timeout_ms);
 	struct stat status;
 	char target[64];
-	json_t *answer;
+	json_t *response;
 	size_t i;
 
 	for (i = 0; fault == CLIENT_OK && i < ARRAY_SIZE(targets); i++) {
 		snprintf(target, sizeof(target), "/api/v1/%s", targets[i]);
-		answer = session_read(&session, target);
-		if (answer == NULL && session.client.complaint[0] != '\0')
+		response = session_read(&session, target);
+		if (response == NULL && session.client.diagnostic[0] != '\0')
 			fault = CLIENT_FAILED;
-		json_object_set_new(doctor->answers, targets[i], answer);
+		json_object_set_new(doctor->answers, targets[i], response);
 	}
 	doctor->running = json_object_size(doctor->answers) > 0;
 	doctor->service = doctor->running ?
@@ -600,7 +600,7 @@ query_daemon(struct doctor *doctor, const struct ctl_options *options)
 	doctor->uid = doctor->service ? 0 : stat(session.client.name,
 	    &status) == 0 ? status.st_uid : geteuid();
 	if (fault != CLIENT_OK)
-		report(doctor, ERROR(DAEMON), session.client.complaint,
+		report(doctor, ERROR(DAEMON), session.client.diagnostic,
 		    "start it, or see \"journalctl -u droverd\"; to use the "
 		    "service, be root or a member of the group drover",
 		    "cannot query droverd");

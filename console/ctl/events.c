@@ -23,9 +23,9 @@ struct place {
 
 /* Detect a new segment, in which the sequence numbers start again. */
 static bool
-segment_changed(struct place *place, const json_t *answer)
+segment_changed(struct place *place, const json_t *response)
 {
-	const char *instance = json_get_string(json_object_get(answer,
+	const char *instance = json_get_string(json_object_get(response,
 	    "segment"), "instance");
 	bool other = instance != NULL && place->instance[0] != '\0' &&
 	    strcmp(instance, place->instance) != 0;
@@ -36,16 +36,16 @@ segment_changed(struct place *place, const json_t *answer)
 }
 
 static int
-print_page(const struct ctl_options *options, const json_t *answer,
+print_page(const struct ctl_options *options, const json_t *response,
     struct place *place, size_t *count)
 {
-	const json_t *events = json_object_get(answer, "events");
-	const json_t *next = json_object_get(answer, "next");
-	json_int_t lost = json_get_integer(answer, "lost");
+	const json_t *events = json_object_get(response, "events");
+	const json_t *next = json_object_get(response, "next");
+	json_int_t lost = json_get_integer(response, "lost");
 	size_t i;
 
 	*count = 0;
-	if (segment_changed(place, answer)) {
+	if (segment_changed(place, response)) {
 		place->since = 0;
 		return 0;
 	}
@@ -83,22 +83,22 @@ fetch_page(struct session *session, const struct ctl_options *options,
 	struct client_request request = {
 		.method = options->call.verb->method, .target = target,
 		.wait_ms = waiting ? WAIT_SECONDS * 1000 : 0 };
-	struct answer answer;
+	struct client_response response;
 	json_t *document = NULL;
 	int status;
 
 	snprintf(target, sizeof(target), "%s?since=%" JSON_INTEGER_FORMAT
 	    "&limit=%d&wait=%d", options->call.verb->pattern, place->since,
 	    PAGE_EVENTS, waiting ? WAIT_SECONDS : 0);
-	status = session_ask(session, &request, &answer);
-	if (status == 0 && session->quiet && answer.status >= 500)
+	status = session_ask(session, &request, &response);
+	if (status == 0 && session->quiet && response.status >= 500)
 		status = CTL_EXIT_UNABLE;
 	else if (status == 0)
-		status = act_status(options, &answer, &document);
+		status = act_status(options, &response, &document);
 	if (status == 0)
 		status = print_page(options, document, place, count);
 	json_decref(document);
-	answer_release(&answer);
+	response_release(&response);
 	return status;
 }
 

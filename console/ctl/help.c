@@ -212,7 +212,7 @@ print_topic(FILE *stream, const char *word)
 
 int
 help_print(FILE *stream, int count, char *const *words,
-    char complaint[VERB_COMPLAINT_BYTES])
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	const struct verb *verb;
 	int used;
@@ -223,7 +223,7 @@ help_print(FILE *stream, int count, char *const *words,
 	}
 	if (count == 1 && print_topic(stream, words[0]))
 		return 0;
-	verb = verb_find(count, words, &used, complaint);
+	verb = verb_find(count, words, &used, diagnostic);
 	if (verb == NULL)
 		return -EINVAL;
 	print_verb(stream, verb);

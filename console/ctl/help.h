@@ -12,7 +12,7 @@
  * "complaint".
  */
 int	help_print(FILE *stream, int count, char *const *words,
-	    char complaint[VERB_COMPLAINT_BYTES]);
+	    char diagnostic[VERB_DIAGNOSTIC_BYTES]);
 /* Return the name of the i-th group or topic, or NULL past the last one. */
 const char *help_topic(size_t i);
 

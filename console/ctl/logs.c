@@ -21,7 +21,7 @@
 /* The position in the log, taken from the last response. */
 struct log_place {
 	char		cursor[VERB_TARGET_BYTES];
-	bool		begun;		/* a response has been received */
+	bool		started;	/* a response has been received */
 	/* more lines may already be available */
 	bool		full;
 	/* the log is missing; already reported */
@@ -31,16 +31,16 @@ struct log_place {
 };
 
 static void
-print_lines(const struct ctl_options *options, const json_t *answer)
+print_lines(const struct ctl_options *options, const json_t *response)
 {
 	const json_t *line;
 	size_t i;
 
 	if (options->json) {
-		act_print_json(json_incref((json_t *)answer));
+		act_print_json(json_incref((json_t *)response));
 		return;
 	}
-	json_array_foreach(json_object_get(answer, "lines"), i, line)
+	json_array_foreach(json_object_get(response, "lines"), i, line)
 		show_text(stdout, json_string_length(line) == 0 ? "\n" :
 		    json_string_value(line));
 }
@@ -57,24 +57,24 @@ is_full(const json_t *lines)
 }
 
 static int
-handle_page(const struct ctl_options *options, const json_t *answer,
+handle_page(const struct ctl_options *options, const json_t *response,
     struct log_place *place, size_t *count)
 {
-	const char *cursor = json_get_string(answer, "cursor");
+	const char *cursor = json_get_string(response, "cursor");
 
-	if (cursor == NULL || !json_is_array(json_object_get(answer,
+	if (cursor == NULL || !json_is_array(json_object_get(response,
 	    "lines"))) {
 		fputs("droverctl: the response does not contain a log\n",
 		    stderr);
 		return CTL_EXIT_PROTOCOL;
 	}
-	*count = json_array_size(json_object_get(answer, "lines"));
+	*count = json_array_size(json_object_get(response, "lines"));
 	/* When following, skip empty responses after the first. */
-	if (*count > 0 || !place->begun)
-		print_lines(options, answer);
+	if (*count > 0 || !place->started)
+		print_lines(options, response);
 	str_copy(place->cursor, sizeof(place->cursor), cursor);
-	place->begun = true;
-	place->full = is_full(json_object_get(answer, "lines"));
+	place->started = true;
+	place->full = is_full(json_object_get(response, "lines"));
 	place->missing = false;
 	place->unknown = 0;
 	return act_flush();
@@ -110,9 +110,10 @@ is_removed(struct session *session, const struct ctl_options *options,
 /* Handle an error while following. A missing log may appear again. */
 static int
 handle_error(struct session *session, const struct ctl_options *options,
-    const struct answer *answer, struct log_place *place)
+    const struct client_response *response, struct log_place *place)
 {
-	json_t *document = json_loadb(answer->body, answer->length, 0, NULL);
+	json_t *document = json_loadb(response->body, response->length, 0,
+	    NULL);
 	json_int_t number = refusal_number(document);
 	bool missing = place->missing;
 	int status;
@@ -124,9 +125,9 @@ handle_error(struct session *session, const struct ctl_options *options,
 		return 0;
 	if (number == NUMBER_NO_LINK && is_removed(session, options, place))
 		return CTL_EXIT_WRONG;
-	if (session->quiet && answer->status >= 500)
+	if (session->quiet && response->status >= 500)
 		return CTL_EXIT_UNABLE;
-	status = act_status(options, answer, &document);
+	status = act_status(options, response, &document);
 	json_decref(document);
 	if (!place->missing)
 		return status;
@@ -139,37 +140,37 @@ fetch_page(struct session *session, const struct ctl_options *options,
     void *context, bool waiting, size_t *count)
 {
 	struct client_request request = { .method = "GET" };
-	char complaint[VERB_COMPLAINT_BYTES];
+	char diagnostic[VERB_DIAGNOSTIC_BYTES];
 	struct verb_call call = options->call;
 	struct log_place *place = context;
 	struct verb_request asked;
 	json_t *document = NULL;
-	struct answer answer;
+	struct client_response response;
 	int status;
 
 	*count = 0;
-	if (place->begun)
+	if (place->started)
 		call.options[VERB_OPTION_LIMIT] = PAGE_LINES_TEXT;
 	/* The log API does not long-poll, so sleep between requests. */
 	if (waiting && !place->full)
 		sleep(1);
-	if (verb_request(&asked, &call, complaint) != 0 ||
+	if (verb_request(&asked, &call, diagnostic) != 0 ||
 	    (place->cursor[0] != '\0' && verb_query(asked.target, "after",
 	    place->cursor) != 0)) {
-		fprintf(stderr, "droverctl: %s\n", complaint);
+		fprintf(stderr, "droverctl: %s\n", diagnostic);
 		return CTL_EXIT_USAGE;
 	}
 	request.target = asked.target;
-	status = session_ask(session, &request, &answer);
-	if (status == 0 && place->begun && answer.status != 200)
-		status = handle_error(session, options, &answer, place);
+	status = session_ask(session, &request, &response);
+	if (status == 0 && place->started && response.status != 200)
+		status = handle_error(session, options, &response, place);
 	else if (status == 0) {
-		status = act_status(options, &answer, &document);
+		status = act_status(options, &response, &document);
 		if (status == 0)
 			status = handle_page(options, document, place, count);
 	}
 	json_decref(document);
-	answer_release(&answer);
+	response_release(&response);
 	return status;
 }
 

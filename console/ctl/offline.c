@@ -27,12 +27,12 @@ find_directory(struct offline *offline, const struct ctl_options *options)
 {
 	const char *given = options->call.options[VERB_OPTION_STATE_DIRECTORY];
 	bool service = geteuid() == 0 && access("/var/lib/drover", F_OK) == 0;
-	struct directory_complaint complaint;
+	struct directory_diagnostic diagnostic;
 	char *directory = offline->directory;
 	struct stat status;
 
-	if (directory_state(given, service, directory, &complaint) != 0) {
-		fprintf(stderr, "droverctl: %s\n", complaint.text);
+	if (directory_state(given, service, directory, &diagnostic) != 0) {
+		fprintf(stderr, "droverctl: %s\n", diagnostic.text);
 		return CTL_EXIT_USAGE;
 	}
 	if (stat(directory, &status) != 0) {

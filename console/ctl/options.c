@@ -23,13 +23,13 @@ static const struct option own_options[] = {
 
 static int
 parse_timeout(struct ctl_options *options, const char *text,
-    char complaint[VERB_COMPLAINT_BYTES])
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	int64_t ms;
 
 	if (when_parse_seconds(text, TIMEOUT_MS_MIN, TIMEOUT_MS_MAX,
 	    &ms) != 0) {
-		snprintf(complaint, VERB_COMPLAINT_BYTES,
+		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
 		    "invalid timeout \"%.64s\": expected 0.1s to 1h", text);
 		return -EINVAL;
 	}
@@ -40,7 +40,7 @@ parse_timeout(struct ctl_options *options, const char *text,
 
 static int
 apply_option(void *context, int code, const char *value,
-    char complaint[VERB_COMPLAINT_BYTES])
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	struct ctl_options *options = context;
 
@@ -51,7 +51,7 @@ apply_option(void *context, int code, const char *value,
 	case 'd': options->place.directory = value; return 0;
 	case 'h': options->help = true; return 0;
 	case 'j': options->json = true; return 0;
-	case 't': return parse_timeout(options, value, complaint);
+	case 't': return parse_timeout(options, value, diagnostic);
 	case 'V': options->version = true; return 0;
 	}
 	return -EINVAL;
@@ -59,9 +59,9 @@ apply_option(void *context, int code, const char *value,
 
 /* Print a usage error with a pointer to the relevant help. */
 static int
-report_usage_error(const struct verb_call *call, const char *complaint)
+report_usage_error(const struct verb_call *call, const char *diagnostic)
 {
-	fprintf(stderr, "droverctl: %s (see droverctl help%s%s)\n", complaint,
+	fprintf(stderr, "droverctl: %s (see droverctl help%s%s)\n", diagnostic,
 	    call->verb != NULL ? " " : "",
 	    call->verb != NULL ? call->verb->name : "");
 	return -EINVAL;
@@ -89,13 +89,13 @@ find_conflict(const struct ctl_options *options)
 
 int
 ctl_options_read(struct ctl_options *options, int argc, char **argv,
-    char complaint[VERB_COMPLAINT_BYTES])
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	struct verb_own own = { own_options, apply_option, options };
 	int first;
 
 	*options = (struct ctl_options){ .timeout_ms = TIMEOUT_MS_USUAL };
-	first = verb_read_options(&options->call, argc, argv, &own, complaint);
+	first = verb_read_options(&options->call, argc, argv, &own, diagnostic);
 	if (first < 0)
 		return first;
 	options->call.arguments = argv + first;
@@ -107,24 +107,24 @@ int
 ctl_options_parse(struct ctl_options *options, int argc, char **argv)
 {
 	struct verb_call *call = &options->call;
-	char complaint[VERB_COMPLAINT_BYTES] = "";
+	char diagnostic[VERB_DIAGNOSTIC_BYTES] = "";
 	const char *conflict;
 	int error;
 
-	if (ctl_options_read(options, argc, argv, complaint) != 0)
-		return report_usage_error(call, complaint);
+	if (ctl_options_read(options, argc, argv, diagnostic) != 0)
+		return report_usage_error(call, diagnostic);
 	if (options->help) {
 		call->verb = &verbs[VERB_HELP];
 		return 0;
 	}
 	error = verb_read_words(call, call->count, argv + argc - call->count,
-	    complaint);
+	    diagnostic);
 	if (options->version && error == 0 && call->count > 1 &&
 	    verb_takes(call->verb, VERB_OPTION_TO))
 		return report_usage_error(call, "--version prints the version "
 		    "of droverctl; did you mean --to?");
 	if (options->version)
 		return 0;
-	conflict = error != 0 ? complaint : find_conflict(options);
+	conflict = error != 0 ? diagnostic : find_conflict(options);
 	return conflict == NULL ? 0 : report_usage_error(call, conflict);
 }

@@ -20,7 +20,7 @@
 #define LINE_BYTES	512
 
 /* An action in progress, including the input collected from prompts. */
-struct verb_act {
+struct verb_action {
 	struct session		*session;
 	struct ctl_options options; /* copy, extended by prompts */
 	struct verb_request	 request;
@@ -44,77 +44,78 @@ report_error(int status, const char *text)
 }
 
 static bool
-has_option(const struct verb_act *performing, enum verb_option option)
+has_option(const struct verb_action *action, enum verb_option option)
 {
-	return performing->options.call.options[option] != NULL;
+	return action->options.call.options[option] != NULL;
 }
 
 static bool
-is_preview(const struct verb_act *performing)
+is_preview(const struct verb_action *action)
 {
-	return has_option(performing, VERB_OPTION_PREVIEW);
+	return has_option(action, VERB_OPTION_PREVIEW);
 }
 
 /* Prompt for a missing reason. Any other missing option is a usage error. */
 static int
-prompt_reason(struct verb_act *performing)
+prompt_reason(struct verb_action *action)
 {
-	struct verb_call *call = &performing->options.call;
+	struct verb_call *call = &action->options.call;
 
-	if (verb_missing(call) != VERB_OPTION_REASON || !performing->asks)
+	if (verb_missing(call) != VERB_OPTION_REASON || !action->asks)
 		return 0;
 	if (!person_line("Reason (recorded in the audit log):",
-	    performing->reason,
-	    sizeof(performing->reason)) || performing->reason[0] == '\0')
+	    action->reason,
+	    sizeof(action->reason)) || action->reason[0] == '\0')
 		return report_error(CTL_EXIT_USAGE,
 		    "a reason is required; nothing was done");
-	call->options[VERB_OPTION_REASON] = performing->reason;
+	call->options[VERB_OPTION_REASON] = action->reason;
 	return 0;
 }
 
 static int
-build_request(struct verb_act *performing)
+build_request(struct verb_action *action)
 {
-	char complaint[VERB_COMPLAINT_BYTES];
-	const char *id = performing->options.call.options[ VERB_OPTION_REQUEST];
+	char diagnostic[VERB_DIAGNOSTIC_BYTES];
+	const char *id = action->options.call.options[ VERB_OPTION_REQUEST];
 
-	verb_request_release(&performing->request);
-	if (verb_request(&performing->request, &performing->options.call,
-	    complaint) != 0)
-		return report_error(CTL_EXIT_USAGE, complaint);
-	if (!verb_is_act(performing->options.call.verb))
+	verb_request_release(&action->request);
+	if (verb_request(&action->request, &action->options.call,
+	    diagnostic) != 0)
+		return report_error(CTL_EXIT_USAGE, diagnostic);
+	if (!verb_is_action(action->options.call.verb))
 		return 0;
-	if (id == NULL && performing->id[0] == '\0' &&
-	    verb_new_id(performing->id) != 0)
+	if (id == NULL && action->id[0] == '\0' &&
+	    verb_new_id(action->id) != 0)
 		return report_error(CTL_EXIT_FAILED,
 		    "cannot generate a random request ID");
-	if (id == NULL && json_object_set_new(performing->request.body,
-	    "request", json_string(performing->id)) != 0)
+	if (id == NULL && json_object_set_new(action->request.body,
+	    "request", json_string(action->id)) != 0)
 		return report_error(CTL_EXIT_FAILED, "out of memory");
 	return 0;
 }
 
 /* Send the request once. *document is NULL if there is no JSON response. */
 static int
-send_once(struct verb_act *performing, struct answer *answer, json_t **document)
+send_once(struct verb_action *action, struct client_response *response,
+    json_t **document)
 {
 	struct client_request request = {
-		.method = performing->request.method,
-		.target = performing->request.target };
-	char *body = json_dumps(performing->request.body, JSON_COMPACT);
+		.method = action->request.method,
+		.target = action->request.target };
+	char *body = json_dumps(action->request.body, JSON_COMPACT);
 	int status;
 
 	request.body = body;
 	*document = NULL;
 	if (body == NULL)
 		return report_error(CTL_EXIT_FAILED, "out of memory");
-	status = session_ask(performing->session, &request, answer);
-	if (status == 0 && strcmp(answer->type, "application/json") == 0)
-		*document = json_loadb(answer->body, answer->length, 0,
+	status = session_ask(action->session, &request, response);
+	if (status == 0 && strcmp(response->type, "application/json") == 0)
+		*document = json_loadb(response->body, response->length, 0,
 		    NULL);
 	if (status == 0 && *document == NULL) {
 		status = CTL_EXIT_PROTOCOL;
-		if (!performing->session->quiet)
+		if (!action->session->quiet)
 			report_error(status, "the response is not valid JSON");
 	}
 	free(body);
@@ -127,13 +128,13 @@ send_once(struct verb_act *performing, struct answer *answer, json_t **document)
  * applied.
  */
 static bool
-is_lost(const struct verb_act *performing, int status,
+is_lost(const struct verb_action *action, int status,
     const json_t *document, bool was_sent)
 {
 	json_int_t number = refusal_number(document);
 
 	if (status != 0)
-		return was_sent || performing->session->client.sent;
+		return was_sent || action->session->client.sent;
 	return number == NUMBER_UNCONFIRMED ||
 	    (was_sent && refusal_status(number) == CTL_EXIT_UNABLE);
 }
@@ -143,75 +144,75 @@ is_lost(const struct verb_act *performing, int status,
  * example because droverd restarted. Only the last error is printed.
  */
 static int
-send_with_retry(struct verb_act *performing, struct answer *answer,
+send_with_retry(struct verb_action *action, struct client_response *response,
     json_t **document)
 {
 	int64_t end_ms = clock_ms(CLOCK_MONOTONIC) +
-	    performing->options.timeout_ms;
+	    action->options.timeout_ms;
 	bool lost = false, again = false;
 	int status;
 
 	/* A request without an ID cannot be retried safely. */
-	if (!verb_is_act(performing->options.call.verb))
-		return send_once(performing, answer, document);
+	if (!verb_is_action(action->options.call.verb))
+		return send_once(action, response, document);
 	for (;; again = true) {
-		performing->session->quiet = true;
-		status = send_once(performing, answer, document);
-		lost = is_lost(performing, status, *document, lost);
+		action->session->quiet = true;
+		status = send_once(action, response, document);
+		lost = is_lost(action, status, *document, lost);
 		/* Stop if the outcome is known or a retry cannot help. */
 		if (!lost || status == CTL_EXIT_UNTRUSTED ||
 		    status == CTL_EXIT_PERMISSION ||
 		    (again && clock_ms(CLOCK_MONOTONIC) >= end_ms))
 			break;
 		json_decref(*document);
-		answer_release(answer);
+		response_release(response);
 		nanosleep(&(struct timespec){ 0, RETRY_MS * 1000000L }, NULL);
 	}
-	performing->session->quiet = false;
+	action->session->quiet = false;
 	if (status != 0)
 		report_error(status,
-		    performing->session->client.complaint[0] != '\0' ?
-		    performing->session->client.complaint :
+		    action->session->client.diagnostic[0] != '\0' ?
+		    action->session->client.diagnostic :
 		    "the response is not valid JSON");
 	if (!lost)
 		return status;
 	fprintf(stderr, "droverctl: the outcome is unknown; to retry safely, "
 	    "repeat the command with --request %s\n",
-	    performing->whole != NULL ? performing->whole :
-	    json_get_text(performing->request.body, "request"));
+	    action->whole != NULL ? action->whole :
+	    json_get_text(action->request.body, "request"));
 	return status != 0 ? status : CTL_EXIT_UNABLE;
 }
 
 static int
-report_refusal(const struct verb_act *performing, const json_t *document)
+report_refusal(const struct verb_action *action, const json_t *document)
 {
 	json_int_t number = refusal_number(document);
 	char line[REFUSAL_BYTES];
 
 	if (number == NUMBER_BAD_CONFIG)
 		report_errors(stderr, document);
-	fprintf(stderr, "droverctl: %s\n", refusal_line(&performing->options,
+	fprintf(stderr, "droverctl: %s\n", refusal_line(&action->options,
 	    json_object_get(document, "reply"), document, line));
 	return refusal_status(number);
 }
 
 static void
-print_result(const struct verb_act *performing, const json_t *document)
+print_result(const struct verb_action *action, const json_t *document)
 {
-	switch (performing->options.call.verb->id) {
+	switch (action->options.call.verb->id) {
 	case VERB_CONFIG_RELOAD:
 	case VERB_CONFIG_ROLLBACK:
 		report_reload(stdout, document);
 		return;
 	case VERB_ACCOUNT_TOKEN:
-		report_token(&performing->options, document);
+		report_token(&action->options, document);
 		return;
 	case VERB_CLUSTER_TOKEN:
 		report_invitation(document);
 		return;
 	case VERB_KEY_PUT:
 	case VERB_KEY_ROTATE:
-		if (report_key(&performing->options, document))
+		if (report_key(&action->options, document))
 			return;
 		break;
 	case VERB_CLUSTER_TRANSFER:
@@ -223,16 +224,16 @@ print_result(const struct verb_act *performing, const json_t *document)
 	default:
 		break;
 	}
-	if (is_preview(performing)) {
+	if (is_preview(action)) {
 		report_moves(stdout, document);
-		report_would(stdout, &performing->options, document);
+		report_would(stdout, &action->options, document);
 	} else {
-		report_done(stdout, &performing->options,
-		    performing->request.body, document);
-		if (performing->options.call.verb->id == VERB_CLUSTER_INIT)
+		report_done(stdout, &action->options,
+		    action->request.body, document);
+		if (action->options.call.verb->id == VERB_CLUSTER_INIT)
 			report_cluster(document);
-		if (performing->options.call.verb->id == VERB_CLUSTER_REMOVE)
-			left_report(performing->session, &performing->options);
+		if (action->options.call.verb->id == VERB_CLUSTER_REMOVE)
+			left_report(action->session, &action->options);
 	}
 }
 
@@ -258,23 +259,23 @@ check_deliveries(const struct verb_call *call, const json_t *document)
 }
 
 static int
-handle_response(const struct verb_act *performing, const struct answer *answer,
-    const json_t *document)
+handle_response(const struct verb_action *action,
+    const struct client_response *response, const json_t *document)
 {
 	int status = refusal_status(refusal_number(document)), written;
 
 	if (status != CTL_EXIT_DONE)
-		status = report_refusal(performing, document);
-	if (status == CTL_EXIT_DONE && performing->deferred != NULL)
-		json_object_update(performing->deferred, (json_t *)document);
-	else if (performing->options.json)
-		fwrite(answer->body, 1, answer->length, stdout);
+		status = report_refusal(action, document);
+	if (status == CTL_EXIT_DONE && action->deferred != NULL)
+		json_object_update(action->deferred, (json_t *)document);
+	else if (action->options.json)
+		fwrite(response->body, 1, response->length, stdout);
 	else if (status == CTL_EXIT_DONE)
-		print_result(performing, document);
+		print_result(action, document);
 	written = act_flush();
 	if (status == 0 &&
-	    performing->options.call.verb->id == VERB_NOTIFY_TEST)
-		status = check_deliveries(&performing->options.call, document);
+	    action->options.call.verb->id == VERB_NOTIFY_TEST)
+		status = check_deliveries(&action->options.call, document);
 	return status != 0 ? status : written;
 }
 
@@ -285,11 +286,11 @@ handle_response(const struct verb_act *performing, const struct answer *answer,
  * secret, so it is kept in that case.
  */
 static enum verb_id
-find_revoke_verb(const struct verb_act *performing, const json_t *document)
+find_revoke_verb(const struct verb_action *action, const json_t *document)
 {
-	enum verb_id verb = performing->options.call.verb->id;
+	enum verb_id verb = action->options.call.verb->id;
 
-	if (performing->id[0] == '\0' || !json_get_flag(document, "repeated") ||
+	if (action->id[0] == '\0' || !json_get_flag(document, "repeated") ||
 	    !json_is_string(json_object_get(document, "id")) ||
 	    json_object_get(document, "token") != NULL)
 		return VERBS;
@@ -298,13 +299,13 @@ find_revoke_verb(const struct verb_act *performing, const json_t *document)
 }
 
 static int
-revoke_secret(const struct verb_act *performing, enum verb_id verb,
+revoke_secret(const struct verb_action *action, enum verb_id verb,
     const json_t *document)
 {
 	char *id = (char *)json_get_string(document, "id");
-	struct verb_act revoking = { .session = performing->session,
-		.options = performing->options };
-	struct answer answer = { 0 };
+	struct verb_action revoking = { .session = action->session,
+		.options = action->options };
+	struct client_response response = { 0 };
 	json_t *answered = NULL;
 	int status;
 
@@ -313,50 +314,50 @@ revoke_secret(const struct verb_act *performing, enum verb_id verb,
 		"the response containing the secret was lost" };
 	status = build_request(&revoking);
 	if (status == 0)
-		status = send_with_retry(&revoking, &answer, &answered);
+		status = send_with_retry(&revoking, &response, &answered);
 	if (status == 0)
 		status = refusal_status(refusal_number(answered));
 	json_decref(answered);
-	answer_release(&answer);
+	response_release(&response);
 	verb_request_release(&revoking.request);
 	return status;
 }
 
 /* Send the request. If a new secret was lost, revoke it and create another. */
 static int
-send_action(struct verb_act *performing, struct answer *answer,
+send_action(struct verb_action *action, struct client_response *response,
     json_t **document)
 {
-	int status = send_with_retry(performing, answer, document);
+	int status = send_with_retry(action, response, document);
 	enum verb_id verb = status != 0 ? VERBS :
-	    find_revoke_verb(performing, *document);
+	    find_revoke_verb(action, *document);
 
-	if (verb == VERBS || revoke_secret(performing, verb, *document) != 0)
+	if (verb == VERBS || revoke_secret(action, verb, *document) != 0)
 		return status;
 	json_decref(*document);
-	answer_release(answer);
+	response_release(response);
 	*document = NULL;
-	performing->id[0] = '\0';
-	status = build_request(performing);
-	return status != 0 ? status : send_with_retry(performing, answer,
+	action->id[0] = '\0';
+	status = build_request(action);
+	return status != 0 ? status : send_with_retry(action, response,
 	    document);
 }
 
 static int
-run_action(struct verb_act *performing)
+run_action(struct verb_action *action)
 {
-	struct answer answer = { 0 };
+	struct client_response response = { 0 };
 	json_t *document = NULL;
-	int status = send_action(performing, &answer, &document);
+	int status = send_action(action, &response, &document);
 
-	if (status == 0 && performing->options.call.verb->id ==
+	if (status == 0 && action->options.call.verb->id ==
 	    VERB_CLUSTER_INIT && json_object_get(document, "address") != NULL)
-		perform_begin(performing->session, &performing->options);
-	performing->index = json_get_integer(document, "index");
+		perform_begin(action->session, &action->options);
+	action->index = json_get_integer(document, "index");
 	if (status == 0)
-		status = handle_response(performing, &answer, document);
+		status = handle_response(action, &response, document);
 	json_decref(document);
-	answer_release(&answer);
+	response_release(&response);
 	return status;
 }
 
@@ -369,9 +370,9 @@ needs_confirmation(const struct verb *verb)
 
 /* The target is still in use, so require the user to type its name. */
 static int
-confirm_by_name(struct verb_act *performing)
+confirm_by_name(struct verb_action *action)
 {
-	struct verb_call *call = &performing->options.call;
+	struct verb_call *call = &action->options.call;
 	char question[LINE_BYTES];
 
 	if (call->count != 1 && (call->verb->id == VERB_DRAIN ||
@@ -385,17 +386,17 @@ confirm_by_name(struct verb_act *performing)
 	    "remove" : call->verb->id == VERB_UNLOAD ||
 	    call->verb->id == VERB_ROLLOUT ? "do" :
 	    call->verb->name, call->arguments[0]);
-	if (!person_line(question, performing->typed,
-	    sizeof(performing->typed)) ||
-	    strcmp(performing->typed, call->arguments[0]) != 0)
+	if (!person_line(question, action->typed,
+	    sizeof(action->typed)) ||
+	    strcmp(action->typed, call->arguments[0]) != 0)
 		return report_error(CTL_EXIT_REFUSED,
 		    "the name does not match; nothing was done");
-	call->options[VERB_OPTION_FORCE] = performing->typed;
-	return build_request(performing);
+	call->options[VERB_OPTION_FORCE] = action->typed;
+	return build_request(action);
 }
 
 static int
-confirm_preview(struct verb_act *performing, const json_t *document)
+confirm_preview(struct verb_action *action, const json_t *document)
 {
 	const json_t *would = json_object_get(document, "would");
 	json_int_t number = json_get_integer(would, "number");
@@ -404,69 +405,69 @@ confirm_preview(struct verb_act *performing, const json_t *document)
 	report_moves(stderr, document);
 	if (refusal_status(number) != CTL_EXIT_DONE ||
 	    number == NUMBER_UNCHANGED)
-		report_would(stderr, &performing->options, document);
+		report_would(stderr, &action->options, document);
 	if (number == NUMBER_LAST_COPY || number == NUMBER_IN_SERVICE)
-		status = confirm_by_name(performing);
+		status = confirm_by_name(action);
 	else if (refusal_status(number) != CTL_EXIT_DONE)
 		status = refusal_status(number);
 	else if ((number != NUMBER_UNCHANGED ||
-	    !verb_is_per_node(performing->options.call.verb)) &&
-	    !person_agrees(performing->options.call.verb->id ==
+	    !verb_is_per_node(action->options.call.verb)) &&
+	    !person_agrees(action->options.call.verb->id ==
 	    VERB_CLUSTER_REMOVE ? "Remove permanently from the cluster? [y/N]" :
 	    "Proceed? [y/N]"))
 		status = report_error(CTL_EXIT_REFUSED, "nothing was done");
 	/* Apply the action only to the state version that was previewed. */
-	if (status == 0 && json_object_set(performing->request.body,
+	if (status == 0 && json_object_set(action->request.body,
 	    "version", json_object_get(document, "version")) != 0)
 		status = report_error(CTL_EXIT_FAILED, "out of memory");
 	return status;
 }
 
 static int
-run_preview(struct verb_act *performing)
+run_preview(struct verb_action *action)
 {
-	struct answer answer = { 0 };
-	json_t *document = NULL, *body = performing->request.body;
+	struct client_response response = { 0 };
+	json_t *document = NULL, *body = action->request.body;
 	int status;
 
 	/* A preview must not use up the request ID of the real action. */
-	performing->request.body = json_copy(body);
-	json_object_set_new(performing->request.body, "preview", json_true());
-	json_object_del(performing->request.body, "request");
-	status = send_once(performing, &answer, &document);
-	json_decref(performing->request.body);
-	performing->request.body = body;
+	action->request.body = json_copy(body);
+	json_object_set_new(action->request.body, "preview", json_true());
+	json_object_del(action->request.body, "request");
+	status = send_once(action, &response, &document);
+	json_decref(action->request.body);
+	action->request.body = body;
 	if (status == 0 && refusal_number(document) != NUMBER_PREVIEW)
-		status = report_refusal(performing, document);
+		status = report_refusal(action, document);
 	if (status == 0)
-		status = confirm_preview(performing, document);
+		status = confirm_preview(action, document);
 	json_decref(document);
-	answer_release(&answer);
+	response_release(&response);
 	return status;
 }
 
 static bool
-should_preview(const struct verb_act *performing)
+should_preview(const struct verb_action *action)
 {
-	return needs_confirmation(performing->options.call.verb) &&
-	    performing->asks &&
-	    !is_preview(performing) && !has_option(performing, VERB_OPTION_YES);
+	return needs_confirmation(action->options.call.verb) &&
+	    action->asks &&
+	    !is_preview(action) && !has_option(action, VERB_OPTION_YES);
 }
 
 /* Send the plan's hash, so that the approval applies to the plan as shown. */
 static int
-confirm_plan(struct verb_act *performing, json_t *document)
+confirm_plan(struct verb_action *action, json_t *document)
 {
 	const json_t *plan = json_array_get(json_object_get(document,
 	    "plans"), 0);
 	const char *hash = json_get_string(plan, "hash");
-	bool shows = performing->asks && !is_preview(performing) &&
-	    !has_option(performing, VERB_OPTION_YES);
+	bool shows = action->asks && !is_preview(action) &&
+	    !has_option(action, VERB_OPTION_YES);
 
 	if (hash == NULL)
-		return report_refusal(performing, document);
-	str_copy(performing->hash, sizeof(performing->hash), hash);
-	performing->options.call.options[VERB_OPTION_HASH] = performing->hash;
+		return report_refusal(action, document);
+	str_copy(action->hash, sizeof(action->hash), hash);
+	action->options.call.options[VERB_OPTION_HASH] = action->hash;
 	if (!shows)
 		return 0;
 	list_plan(stderr, document);
@@ -475,42 +476,42 @@ confirm_plan(struct verb_act *performing, json_t *document)
 }
 
 static int
-fetch_plan(struct verb_act *performing)
+fetch_plan(struct verb_action *action)
 {
 	struct verb_call call = { .verb = &verbs[VERB_PLAN],
-		.arguments = performing->options.call.arguments,
-		.count = performing->options.call.count };
-	char complaint[VERB_COMPLAINT_BYTES];
+		.arguments = action->options.call.arguments,
+		.count = action->options.call.count };
+	char diagnostic[VERB_DIAGNOSTIC_BYTES];
 	struct client_request request = { .method = "GET" };
 	struct verb_request asked;
-	struct answer answer = { 0 };
+	struct client_response response = { 0 };
 	json_t *document;
 	int status;
 
-	if (verb_request(&asked, &call, complaint) != 0)
-		return report_error(CTL_EXIT_USAGE, complaint);
+	if (verb_request(&asked, &call, diagnostic) != 0)
+		return report_error(CTL_EXIT_USAGE, diagnostic);
 	request.target = asked.target;
-	status = session_ask(performing->session, &request, &answer);
-	document = status != 0 ? NULL : json_loadb(answer.body,
-	    answer.length, 0, NULL);
+	status = session_ask(action->session, &request, &response);
+	document = status != 0 ? NULL : json_loadb(response.body,
+	    response.length, 0, NULL);
 	if (status == 0)
 		status = document == NULL ? report_error(CTL_EXIT_PROTOCOL,
 		    "the response is not valid JSON") :
-		    confirm_plan(performing, document);
+		    confirm_plan(action, document);
 	json_decref(document);
-	answer_release(&answer);
+	response_release(&response);
 	verb_request_release(&asked);
 	return status;
 }
 
 static int
-perform_once(struct verb_act *performing)
+perform_once(struct verb_action *action)
 {
-	int status = build_request(performing);
+	int status = build_request(action);
 
-	if (status == 0 && should_preview(performing))
-		status = run_preview(performing);
-	return status == 0 ? run_action(performing) : status;
+	if (status == 0 && should_preview(action))
+		status = run_preview(action);
+	return status == 0 ? run_action(action) : status;
 }
 
 /*
@@ -519,86 +520,86 @@ perform_once(struct verb_act *performing)
  * their plans to "plans", and update *count.
  */
 static int
-perform_each(struct verb_act *performing, char **begun, json_int_t *plans,
+perform_each(struct verb_action *action, char **started, json_int_t *plans,
     int *count)
 {
-	struct verb_call *call = &performing->options.call;
+	struct verb_call *call = &action->options.call;
 	const struct verb_call all = *call;
 	char *pair[2] = { all.arguments[0] }, own[PERFORM_ID_BYTES];
 	int i, status = 0, first = 0;
 
-	performing->whole = all.options[VERB_OPTION_REQUEST];
-	if (performing->whole == NULL && verb_new_id(performing->id) != 0)
+	action->whole = all.options[VERB_OPTION_REQUEST];
+	if (action->whole == NULL && verb_new_id(action->id) != 0)
 		return report_error(CTL_EXIT_FAILED,
 		    "cannot generate a random request ID");
-	if (performing->whole == NULL)
-		performing->whole = performing->id;
+	if (action->whole == NULL)
+		action->whole = action->id;
 	for (i = 1; i < all.count; i++) {
 		pair[1] = all.arguments[i];
 		call->arguments = pair;
 		call->count = 2;
-		perform_copy_id(performing->whole, pair[1], own);
+		perform_copy_id(action->whole, pair[1], own);
 		call->options[VERB_OPTION_REQUEST] = all.count > 2 ? own :
-		    performing->whole;
-		status = perform_once(performing);
+		    action->whole;
+		status = perform_once(action);
 		if (first == 0)
 			first = status;
 		if (status != 0)
 			continue;
 		if (call->verb->id != VERB_MODEL_REMOVE &&
-		    performing->index != 0)
+		    action->index != 0)
 			call->options[VERB_OPTION_YES] = "";
-		plans[*count] = performing->index;
-		begun[(*count)++] = all.arguments[i];
+		plans[*count] = action->index;
+		started[(*count)++] = all.arguments[i];
 	}
 	*call = all;
 	return first;
 }
 
 static bool
-should_wait(const struct verb_act *performing)
+should_wait(const struct verb_action *action)
 {
-	enum verb_id verb = performing->options.call.verb->id;
+	enum verb_id verb = action->options.call.verb->id;
 
-	return (has_option(performing, VERB_OPTION_WAIT) ||
-	    (verb == VERB_DRILL && !performing->options.json) ||
-	    verb == VERB_BENCH || (performing->asks && (verb == VERB_ROLLOUT ||
+	return (has_option(action, VERB_OPTION_WAIT) ||
+	    (verb == VERB_DRILL && !action->options.json) ||
+	    verb == VERB_BENCH || (action->asks && (verb == VERB_ROLLOUT ||
 	    verb == VERB_MODEL_PULL || verb == VERB_MODEL_REMOVE))) &&
-	    !is_preview(performing);
+	    !is_preview(action);
 }
 
 /* Wait for the accepted nodes even if others were refused. */
 static int
-perform_copies(struct verb_act *performing)
+perform_copies(struct verb_action *action)
 {
-	struct verb_call *call = &performing->options.call;
+	struct verb_call *call = &action->options.call;
 	json_t *all = call->count == 2 && strcmp(call->arguments[1], "all") ==
-	    0 ? perform_all_backends(performing->session) : NULL;
-	size_t i, room = (size_t)call->count + json_array_size(all);
-	char **begun = calloc(room, sizeof(*begun));
-	json_int_t *plans = calloc(room, sizeof(*plans));
+	    0 ? perform_all_backends(action->session) : NULL;
+	size_t i, capacity = (size_t)call->count + json_array_size(all);
+	char **started = calloc(capacity, sizeof(*started));
+	json_int_t *plans = calloc(capacity, sizeof(*plans));
 	int status, waited = 0, count = 1;
 
-	if (begun == NULL || plans == NULL) {
+	if (started == NULL || plans == NULL) {
 		status = report_error(CTL_EXIT_FAILED, "out of memory");
 		goto out;
 	}
-	begun[0] = call->arguments[0];
+	started[0] = call->arguments[0];
 	for (i = 0; i < json_array_size(all); i++) {
-		begun[i + 1] = (char *)json_string_value(json_array_get(all,
+		started[i + 1] = (char *)json_string_value(json_array_get(all,
 		    i));
-		call->arguments = begun;
+		call->arguments = started;
 		call->count = (int)i + 2;
 	}
-	status = perform_each(performing, begun, plans, &count);
-	call->arguments = begun;
+	status = perform_each(action, started, plans, &count);
+	call->arguments = started;
 	call->count = count;
-	if (count > 1 && should_wait(performing))
-		waited = perform_wait_copies(performing->session,
-		    &performing->options, plans);
+	if (count > 1 && should_wait(action))
+		waited = perform_wait_copies(action->session,
+		    &action->options, plans);
 out:
 	json_decref(all);
-	free(begun);
+	free(started);
 	free(plans);
 	return status != 0 ? status : waited;
 }
@@ -606,30 +607,30 @@ out:
 int
 perform_verb(struct session *session, const struct ctl_options *options)
 {
-	struct verb_act performing = { .session = session,
+	struct verb_action action = { .session = session,
 		.options = *options };
 	int status;
 
-	performing.asks = !options->json && person_is_there();
-	status = prompt_reason(&performing);
+	action.asks = !options->json && person_is_there();
+	status = prompt_reason(&action);
 	if (status == 0 && options->call.verb->id == VERB_APPROVE &&
-	    !has_option(&performing, VERB_OPTION_HASH))
-		status = fetch_plan(&performing);
+	    !has_option(&action, VERB_OPTION_HASH))
+		status = fetch_plan(&action);
 	if (status == 0 && verb_is_per_node(options->call.verb)) {
-		status = perform_copies(&performing);
+		status = perform_copies(&action);
 	} else if (status == 0) {
 		/* Scripts expect one object, so the report must be in it. */
 		if (options->json && options->call.verb->id == VERB_DRILL &&
-		    should_wait(&performing))
-			performing.deferred = json_object();
-		status = perform_once(&performing);
-		if (status == 0 && should_wait(&performing))
+		    should_wait(&action))
+			action.deferred = json_object();
+		status = perform_once(&action);
+		if (status == 0 && should_wait(&action))
 			status = options->call.verb->id == VERB_DRAIN ?
-			    perform_wait(session, &performing.options) :
-			    perform_wait_series(session, &performing.options,
-			    performing.index, performing.deferred);
-		json_decref(performing.deferred);
+			    perform_wait(session, &action.options) :
+			    perform_wait_series(session, &action.options,
+			    action.index, action.deferred);
+		json_decref(action.deferred);
 	}
-	verb_request_release(&performing.request);
+	verb_request_release(&action.request);
 	return status;
 }

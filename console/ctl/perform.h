@@ -80,39 +80,39 @@ const char *person_name(void);
 
 /* Print one line, such as "node n1 is draining: 'disk swap' (entry 41)". */
 void	report_done(FILE *stream, const struct ctl_options *options,
-	    const json_t *body, const json_t *answer);
+	    const json_t *body, const json_t *response);
 
 /*
  * Print a new token. Only the token goes to standard output, so that it can be
  * redirected to a file; the instructions go to standard error.
  */
-void	report_token(const struct ctl_options *options, const json_t *answer);
+void	report_token(const struct ctl_options *options, const json_t *response);
 
 /*
  * Print a new API key in the same way. Returns false if the response has none.
  */
-bool	report_key(const struct ctl_options *options, const json_t *answer);
+bool	report_key(const struct ctl_options *options, const json_t *response);
 
 /*
  * Print the join command to standard output and the instructions to standard
  * error.
  */
-void	report_invitation(const json_t *answer);
+void	report_invitation(const json_t *response);
 /* Print the address of a new cluster and the next step. */
-void	report_cluster(const json_t *answer);
-void	report_leader(FILE *stream, const json_t *answer);
+void	report_cluster(const json_t *response);
+void	report_leader(FILE *stream, const json_t *response);
 
 /*
  * Print a preview (preview.c). report_moves() prints the effects of the action,
  * and report_would() says whether it would succeed or be refused.
  */
-void	report_moves(FILE *stream, const json_t *answer);
+void	report_moves(FILE *stream, const json_t *response);
 void	report_would(FILE *stream, const struct ctl_options *options,
-	    const json_t *answer);
+	    const json_t *response);
 
 /* Print the changed parameters and whether they were applied (reload.c). */
-void	report_reload(FILE *stream, const json_t *answer);
+void	report_reload(FILE *stream, const json_t *response);
 /* Print the errors in a rejected configuration file, one per line. */
-void	report_errors(FILE *stream, const json_t *answer);
+void	report_errors(FILE *stream, const json_t *response);
 
 #endif

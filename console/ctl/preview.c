@@ -145,20 +145,20 @@ print_warnings(FILE *stream, const json_t *warnings)
 }
 
 void
-report_moves(FILE *stream, const json_t *answer)
+report_moves(FILE *stream, const json_t *response)
 {
-	const json_t *preview = json_object_get(answer, "preview");
-	const json_t *plan = json_object_get(answer, "plan");
+	const json_t *preview = json_object_get(response, "preview");
+	const json_t *plan = json_object_get(response, "plan");
 	const json_t *effect;
 	char line[EFFECT_BYTES];
 	size_t i;
 
 	if (json_is_object(plan))
 		print_plan(stream, plan);
-	list_impact(stream, answer);
-	json_array_foreach(json_object_get(answer, "effects"), i, effect)
+	list_impact(stream, response);
+	json_array_foreach(json_object_get(response, "effects"), i, effect)
 		fprintf(stream, "%s\n", effect_line(effect, line));
-	print_warnings(stream, json_object_get(answer, "warnings"));
+	print_warnings(stream, json_object_get(response, "warnings"));
 	if (json_is_object(preview)) {
 		print_targets(stream, preview);
 		print_capacity(stream, preview);
@@ -168,9 +168,9 @@ report_moves(FILE *stream, const json_t *answer)
 
 void
 report_would(FILE *stream, const struct ctl_options *options,
-    const json_t *answer)
+    const json_t *response)
 {
-	const json_t *would = json_object_get(answer, "would");
+	const json_t *would = json_object_get(response, "would");
 	json_int_t number = json_get_integer(would, "number");
 	char line[REFUSAL_BYTES];
 

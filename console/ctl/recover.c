@@ -45,10 +45,10 @@ struct recovering {
 };
 
 static int
-report_error(int error, const struct consensus_text *complaint)
+report_error(int error, const struct consensus_text *diagnostic)
 {
-	fprintf(stderr, "droverctl: %s\n", complaint->text[0] != '\0' ?
-	    complaint->text : strerror(-error));
+	fprintf(stderr, "droverctl: %s\n", diagnostic->text[0] != '\0' ?
+	    diagnostic->text : strerror(-error));
 	return error == -EBUSY ? CTL_EXIT_UNAVAILABLE : CTL_EXIT_FAILED;
 }
 
@@ -90,13 +90,13 @@ static int
 inspect_log(struct recovering *recovering)
 {
 	struct consensus_report *report = &recovering->report;
-	struct consensus_text complaint = { "" };
+	struct consensus_text diagnostic = { "" };
 	int error = consensus_inspect(recovering->directory, report,
-	    &complaint);
+	    &diagnostic);
 	size_t i;
 
 	if (error != 0)
-		return report_error(error, &complaint);
+		return report_error(error, &diagnostic);
 	for (i = 0; i < report->count; i++)
 		if (report->servers[i].id == recovering->id)
 			strcpy(recovering->name, report->servers[i].address);
@@ -108,14 +108,14 @@ inspect_log(struct recovering *recovering)
 }
 
 static const char *
-log_seat_word(enum consensus_seat seat)
+log_seat_word(enum consensus_seat raft_role)
 {
 	static const char *const words[] = { [CONSENSUS_SEAT_NONE] = "none",
 		[CONSENSUS_SEAT_SPARE] = "spare",
 		[CONSENSUS_SEAT_STANDBY] = "standby",
 		[CONSENSUS_SEAT_VOTER] = "voter" };
 
-	return words[seat];
+	return words[raft_role];
 }
 
 /* A survivor that has the CA key may be a better choice for recovery. */
@@ -145,8 +145,8 @@ print_log(const struct recovering *recovering)
 		    "may be too low to compare with those of other nodes");
 	for (i = 0; i < report->count; i++) {
 		text_clean(name, sizeof(name), report->servers[i].address);
-		printf("  %-8s %s\n", log_seat_word(report->servers[i].seat),
-		    name);
+		printf("  %-8s %s\n",
+		    log_seat_word(report->servers[i].raft_role), name);
 	}
 	if (lacks_key(recovering))
 		puts("this node does not have the cluster's CA key, so no node "
@@ -163,7 +163,7 @@ print_log_json(const struct recovering *recovering, bool recovered)
 	for (i = 0; i < report->count; i++)
 		json_array_append_new(servers, json_pack("{s:s, s:s}",
 		    "node", report->servers[i].address, "seat",
-		    log_seat_word(report->servers[i].seat)));
+		    log_seat_word(report->servers[i].raft_role)));
 	base = recovering->base < 0 ? json_null() :
 	    json_integer(recovering->base);
 	all = json_pack("{s:s, s:I, s:I, s:I, s:o, s:o, s:b, s:b}", "node",
@@ -253,7 +253,7 @@ begin_epoch(const struct recovering *recovering)
 static int
 recover_log(struct recovering *recovering, const struct ctl_options *options)
 {
-	struct consensus_text complaint = { "" };
+	struct consensus_text diagnostic = { "" };
 	int error, status;
 
 	if (!confirm_recovery(recovering, options))
@@ -263,8 +263,8 @@ recover_log(struct recovering *recovering, const struct ctl_options *options)
 	if (status != 0)
 		return status;
 	error = consensus_recover(recovering->directory, recovering->id,
-	    recovering->name, &recovering->report, &complaint);
-	return error != 0 ? report_error(error, &complaint) :
+	    recovering->name, &recovering->report, &diagnostic);
+	return error != 0 ? report_error(error, &diagnostic) :
 	    write_audit_note(recovering);
 }
 

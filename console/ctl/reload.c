@@ -33,12 +33,12 @@ print_confirm_by(FILE *stream, json_int_t confirm_by_ns)
 }
 
 void
-report_reload(FILE *stream, const json_t *answer)
+report_reload(FILE *stream, const json_t *response)
 {
-	const json_t *reply = json_object_get(answer, "reply");
+	const json_t *reply = json_object_get(response, "reply");
 	json_int_t number = json_get_integer(reply, "number");
-	const json_t *changes = json_object_get(answer, "changes"), *change;
-	const json_t *confirm_by = json_object_get(answer, "confirm_by");
+	const json_t *changes = json_object_get(response, "changes"), *change;
+	const json_t *confirm_by = json_object_get(response, "confirm_by");
 	char path[TEXT_BYTES], old[TEXT_BYTES], new[TEXT_BYTES];
 	size_t i;
 
@@ -61,9 +61,9 @@ report_reload(FILE *stream, const json_t *answer)
 }
 
 void
-report_errors(FILE *stream, const json_t *answer)
+report_errors(FILE *stream, const json_t *response)
 {
-	const json_t *errors = json_object_get(answer, "errors"), *error;
+	const json_t *errors = json_object_get(response, "errors"), *error;
 	char text[TEXT_BYTES];
 	size_t i;
 

@@ -199,18 +199,18 @@ print_action(FILE *stream, const struct ctl_options *options, json_int_t index)
 
 void
 report_done(FILE *stream, const struct ctl_options *options, const json_t *body,
-    const json_t *answer)
+    const json_t *response)
 {
-	const json_t *reply = json_object_get(answer, "reply");
-	json_int_t index = json_get_integer(answer, "index");
+	const json_t *reply = json_object_get(response, "reply");
+	json_int_t index = json_get_integer(response, "index");
 	const char *reason = json_get_string(body, "reason");
 	char model[LIST_WORD_BYTES], clean[NAMES_BYTES];
 
 	print_action(stream, options, index);
 	if (options->call.verb->id == VERB_DRAIN &&
-	    list_word(answer, "subject", model)[0] != '\0')
+	    list_word(response, "subject", model)[0] != '\0')
 		fprintf(stream, " once %s is ready on another node", model);
-	if (list_word(answer, "missing", model)[0] != '\0')
+	if (list_word(response, "missing", model)[0] != '\0')
 		fprintf(stream, ", but no backend has %s yet", model);
 	if (reason != NULL) {
 		text_clean(clean, sizeof(clean), reason);
@@ -224,7 +224,7 @@ report_done(FILE *stream, const struct ctl_options *options, const json_t *body,
 		    "shows it as down", stream);
 	if (index > 0)
 		fprintf(stream, " (entry %" JSON_INTEGER_FORMAT "%s)", index,
-		    json_get_flag(answer, "repeated") ?
+		    json_get_flag(response, "repeated") ?
 		    ", already applied by an earlier request" : "");
 	if (options->call.verb->id == VERB_ALIAS_SET &&
 	    strcasestr(json_get_text(body, "models"), "hosted:") != NULL)
@@ -234,13 +234,13 @@ report_done(FILE *stream, const struct ctl_options *options, const json_t *body,
 }
 
 void
-report_token(const struct ctl_options *options, const json_t *answer)
+report_token(const struct ctl_options *options, const json_t *response)
 {
-	const char *token = json_get_string(answer, "token");
+	const char *token = json_get_string(response, "token");
 	char name[WORD_BYTES], clean[WORD_BYTES], secret[512];
 
 	get_argument(options, 0, name);
-	text_clean(clean, sizeof(clean), json_get_text(answer, "id"));
+	text_clean(clean, sizeof(clean), json_get_text(response, "id"));
 	if (token == NULL) {
 		fprintf(stderr, "droverctl: token %s of account %s was created "
 		    "by an earlier request with this ID and cannot be shown "
@@ -260,14 +260,14 @@ report_token(const struct ctl_options *options, const json_t *answer)
 }
 
 bool
-report_key(const struct ctl_options *options, const json_t *answer)
+report_key(const struct ctl_options *options, const json_t *response)
 {
-	const char *token = json_get_string(answer, "token");
+	const char *token = json_get_string(response, "token");
 	const char *overlap = options->call.options[VERB_OPTION_OVERLAP];
 	char name[WORD_BYTES], secret[512];
 
 	get_argument(options, 0, name);
-	if (token == NULL && json_get_flag(answer, "repeated"))
+	if (token == NULL && json_get_flag(response, "repeated"))
 		fprintf(stderr, "droverctl: a secret created by an earlier "
 		    "request with this ID cannot be shown again; if it is "
 		    "lost, run droverctl key rotate %s\n", name);
@@ -293,12 +293,12 @@ report_key(const struct ctl_options *options, const json_t *answer)
 #define TOKEN_BYTES	2048
 
 void
-report_invitation(const json_t *answer)
+report_invitation(const json_t *response)
 {
-	const char *token = json_get_string(answer, "token");
+	const char *token = json_get_string(response, "token");
 	char id[LIST_WORD_BYTES], clean[TOKEN_BYTES];
 
-	list_word(answer, "id", id);
+	list_word(response, "id", id);
 	if (token == NULL) {
 		fprintf(stderr, "droverctl: invitation %s was created by an "
 		    "earlier request with this ID and cannot be shown again; "
@@ -316,24 +316,24 @@ report_invitation(const json_t *answer)
 }
 
 void
-report_cluster(const json_t *answer)
+report_cluster(const json_t *response)
 {
 	char text[LIST_WORD_BYTES];
 
-	if (list_word(answer, "address", text)[0] != '\0')
+	if (list_word(response, "address", text)[0] != '\0')
 		fprintf(stderr, "The cluster address is %s.  To add a node, "
 		    "run droverctl cluster token\n", text);
 	else
 		fprintf(stderr,
 		    "droverctl: the cluster is not reachable yet: %s\n",
-		    list_word(answer, "problem", text));
+		    list_word(response, "problem", text));
 }
 
 void
-report_leader(FILE *stream, const json_t *answer)
+report_leader(FILE *stream, const json_t *response)
 {
 	char text[LIST_WORD_BYTES];
 
 	fprintf(stream, "%s is the leader\n",
-	    list_word(answer, "leader", text));
+	    list_word(response, "leader", text));
 }

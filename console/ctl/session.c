@@ -16,7 +16,7 @@ static int
 report_fault(const struct session *session, enum client_fault fault)
 {
 	if (fault != CLIENT_OK && (!session->quiet || fault == CLIENT_OUTPUT))
-		fprintf(stderr, "droverctl: %s\n", session->client.complaint);
+		fprintf(stderr, "droverctl: %s\n", session->client.diagnostic);
 	return exit_statuses[fault];
 }
 
@@ -36,10 +36,10 @@ session_close(struct session *session)
 
 int
 session_ask(struct session *session, const struct client_request *request,
-    struct answer *answer)
+    struct client_response *response)
 {
 	return report_fault(session, client_ask(&session->client, request,
-	    answer));
+	    response));
 }
 
 json_t *
@@ -47,12 +47,12 @@ session_read(struct session *session, const char *target)
 {
 	struct client_request request = { .method = "GET",
 		.target = target };
-	struct answer answer = { 0 };
+	struct client_response response = { 0 };
 	json_t *document = NULL;
 
-	if (session_ask(session, &request, &answer) == 0 &&
-	    answer.status == 200)
-		document = json_loadb(answer.body, answer.length, 0, NULL);
-	answer_release(&answer);
+	if (session_ask(session, &request, &response) == 0 &&
+	    response.status == 200)
+		document = json_loadb(response.body, response.length, 0, NULL);
+	response_release(&response);
 	return document;
 }

@@ -228,14 +228,14 @@ fetch_nodes(struct waiting *waiting, json_t **document)
 {
 	struct client_request request = { .method = "GET",
 		.target = verbs[VERB_NODES].pattern };
-	struct answer answer;
-	int status = session_ask(waiting->session, &request, &answer);
+	struct client_response response;
+	int status = session_ask(waiting->session, &request, &response);
 
-	if (status == 0 && answer.status >= 500)
+	if (status == 0 && response.status >= 500)
 		status = CTL_EXIT_UNABLE;
 	else if (status == 0)
-		status = act_status(waiting->options, &answer, document);
-	answer_release(&answer);
+		status = act_status(waiting->options, &response, document);
+	response_release(&response);
 	return status;
 }
 

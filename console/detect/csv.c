@@ -24,13 +24,13 @@ static char *
 convert_utf16(char *bytes, size_t length)
 {
 	iconv_t converter = iconv_open("UTF-8", "UTF-16");
-	size_t room = 2 * length;
+	size_t capacity = 2 * length;
 	char *text = NULL, *from = bytes, *to;
 
 	if ((intptr_t)converter != -1) {
-		to = text = calloc(1, room + 1);
+		to = text = calloc(1, capacity + 1);
 		if (text != NULL && (iconv(converter, &from, &length, &to,
-		    &room) == SIZE_MAX || text + strlen(text) != to)) {
+		    &capacity) == SIZE_MAX || text + strlen(text) != to)) {
 			free(text);
 			text = NULL;
 			errno = EILSEQ;

@@ -39,7 +39,7 @@ is_number(const char *text)
 static char
 detect_separator(const char *text, struct csv_record *record)
 {
-	size_t most = 0;
+	size_t max = 0;
 	char best = ',';
 
 	for (const char *tried = "\t;|,"; *tried != '\0'; tried++) {
@@ -52,8 +52,8 @@ detect_separator(const char *text, struct csv_record *record)
 			    i < record->count; i++)
 				sound += is_number(record->cells[i]) ||
 				    is_date(record->cells[i]);
-		if (sound > most) {
-			most = sound;
+		if (sound > max) {
+			max = sound;
 			best = *tried;
 		}
 	}
@@ -91,7 +91,7 @@ find_time_column(const struct csv_record *row, const struct csv_record *header,
     const char *wanted)
 {
 	size_t column = NONE;
-	int most = 0;
+	int max = 0;
 
 	for (size_t i = 0; i < row->count; i++) {
 		int like = score_time_cell(row->cells[i], csv_cell(header, i),
@@ -101,8 +101,8 @@ find_time_column(const struct csv_record *row, const struct csv_record *header,
 		 * Byte counts also look like Unix times, so accept a weak match
 		 * only in the first two columns.
 		 */
-		if (like > most && (like > 1 || i < 2)) {
-			most = like;
+		if (like > max && (like > 1 || i < 2)) {
+			max = like;
 			column = i;
 		}
 	}

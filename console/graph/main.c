@@ -22,18 +22,18 @@ static int
 add_curves(struct graph *graph, const struct graph_options *options,
     const struct graph_place *place)
 {
-	char complaint[192];
+	char diagnostic[192];
 	int i;
 
 	for (i = 0; i < options->count; i++)
 		if (graph_add(graph, options->metrics[i], place->node,
-		    complaint, sizeof(complaint)) != 0) {
-			fprintf(stderr, "drovergraph: %s\n", complaint);
+		    diagnostic, sizeof(diagnostic)) != 0) {
+			fprintf(stderr, "drovergraph: %s\n", diagnostic);
 			return GRAPH_EXIT_USAGE;
 		}
 	if (options->count == 0)
-		(void)graph_add(graph, "cpu_busy", place->node, complaint,
-		    sizeof(complaint));
+		(void)graph_add(graph, "cpu_busy", place->node, diagnostic,
+		    sizeof(diagnostic));
 	return 0;
 }
 

@@ -55,16 +55,16 @@ set_output(struct graph_options *options, enum graph_output output)
 }
 
 static int
-parse_number(const char *name, const char *value, long most, int *number)
+parse_number(const char *name, const char *value, long max, int *number)
 {
 	char *end;
 	long wide = strtol(value, &end, 10);
 
 	*number = (int)wide;
-	if (*end == '\0' && wide >= 1 && wide <= most)
+	if (*end == '\0' && wide >= 1 && wide <= max)
 		return 0;
 	fprintf(stderr, "drovergraph: invalid --%s \"%s\": expected an integer "
-	    "from 1 to %ld\n", name, value, most);
+	    "from 1 to %ld\n", name, value, max);
 	return -EINVAL;
 }
 

@@ -144,12 +144,12 @@ report_graph(const struct graph_options *options,
     int64_t start_s, int64_t end_s)
 {
 	struct graph graph = { .count = 0 };
-	char complaint[128];
+	char diagnostic[128];
 	int status = 0, i;
 
 	for (i = 0; i < 2 && metrics[i] != NULL; i++)
-		(void)graph_add(&graph, metrics[i], place->node, complaint,
-		    sizeof(complaint));
+		(void)graph_add(&graph, metrics[i], place->node, diagnostic,
+		    sizeof(diagnostic));
 	graph_span(&graph, page_columns(options, &graph), start_s, end_s,
 	    clock_ns(CLOCK_REALTIME) / NS_PER_S);
 	place_load(place, &graph);

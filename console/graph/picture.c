@@ -111,7 +111,7 @@ compute_axis(const struct graph *graph, int curve)
 	static const char *const signs[] = { "", "k", "M", "G", "T" };
 	enum unit unit = graph_unit(&graph->curves[curve]);
 	struct scale scale = scales[curve];
-	double most = fmax(fabs(scale.low), fabs(scale.high));
+	double max = fmax(fabs(scale.low), fabs(scale.high));
 	bool bytes = unit == UNIT_bytes || unit == UNIT_bytes_per_s;
 	char text[GRAPH_UNIT_BYTES];
 	struct axis axis = { .power = 1 };
@@ -119,7 +119,7 @@ compute_axis(const struct graph *graph, int curve)
 
 	for (; (bytes || unit == UNIT_count || unit == UNIT_per_s ||
 	    unit == UNIT_bits_per_s) && i < 4 &&
-	    most / axis.power >= (bytes ? 1024 : 1000); i++)
+	    max / axis.power >= (bytes ? 1024 : 1000); i++)
 		axis.power *= bytes ? 1024 : 1000;
 	graph_unit_text(&graph->curves[curve], text);
 	snprintf(axis.unit, sizeof(axis.unit), "%s%s%s", bytes && i == 1 ?
@@ -236,9 +236,9 @@ add_forecast(struct rrd_arguments *arguments, const struct graph *graph,
 	at = forecast_at(&forecast, graph->now - 1);
 	add_line(arguments, "f", number, &forecast, now_s, at.mean,
 	    forecast.slope / width);
-	add_line(arguments, "g", number, &forecast, now_s, at.least,
+	add_line(arguments, "g", number, &forecast, now_s, at.min,
 	    forecast.slope_low / width);
-	add_line(arguments, "i", number, &forecast, now_s, at.most,
+	add_line(arguments, "i", number, &forecast, now_s, at.max,
 	    forecast.slope_high / width);
 	add_fitted(arguments, graph, number, "fgi");
 	add_argument(arguments, "CDEF:j%d=I%d,G%d,-", number, number, number);

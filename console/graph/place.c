@@ -104,7 +104,7 @@ void
 place_load(const struct graph_place *place, struct graph *graph)
 {
 	const struct client_place socket = { .directory = place->directory };
-	struct fetch fetch = { .asker = NULL };
+	struct fetch fetch = { .async_client = NULL };
 
 	str_copy(fetch.directory, sizeof(fetch.directory), place->directory);
 	fetch_start(&fetch, graph, &place->model, &socket);

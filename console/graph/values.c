@@ -55,8 +55,8 @@ values_csv(const struct graph *graph, FILE *stream)
 			    graph->curves[i].data.columns[column] :
 			    (struct history_column){ NAN, NAN, NAN };
 			print_value(at.mean, stream);
-			print_value(at.least, stream);
-			print_value(at.most, stream);
+			print_value(at.min, stream);
+			print_value(at.max, stream);
 		}
 		fputc('\n', stream);
 	}
@@ -78,8 +78,8 @@ curve_values(const struct graph *graph, const struct graph_curve *curve)
 	for (i = 0; i < curve->data.count; i++, second += graph->column_s)
 		json_array_append_new(rows, json_pack("[I, o, o, o]", second,
 		    number_or_null(curve->data.columns[i].mean),
-		    number_or_null(curve->data.columns[i].least),
-		    number_or_null(curve->data.columns[i].most)));
+		    number_or_null(curve->data.columns[i].min),
+		    number_or_null(curve->data.columns[i].max)));
 	return rows;
 }
 

@@ -223,7 +223,7 @@ incident_add(struct incident *incident, const struct flight_image *source)
 		forget_source(incident);
 	incident->source_schema = source->schema_hash;
 	for (uint32_t i = 0; i < source->table_count; i++)
-		incident->work += (uint64_t)source->tables[i].room *
+		incident->work += (uint64_t)source->tables[i].capacity *
 		    source->tables[i].row_bytes;
 	for (uint32_t i = 0; error == 0 && i < schema->table_count; i++)
 		if ((from = flight_table_find(source,

@@ -76,7 +76,7 @@ struct stat_source {
 	/* buffer that holds the image */
 	void			*bytes;
 	size_t			 length;
-	size_t			 room;
+	size_t			 capacity;
 	struct drover_segment_info info;
 	enum drover_liveness	 liveness;
 	int64_t			 time_ns;	/* Unix time of the capture */

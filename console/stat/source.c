@@ -67,7 +67,7 @@ read_all(struct stat_source *source, int file)
 	    source->length += (size_t)got) {
 		if (source->length > IMAGE_BYTES_MAX)
 			return -EFBIG;
-		if (vec_grow(&source->bytes, &source->room,
+		if (vec_grow(&source->bytes, &source->capacity,
 		    source->length + READ_BYTES, 1) != 0)
 			return -ENOMEM;
 		if ((got = file_read_all(file, (char *)source->bytes +
@@ -152,7 +152,7 @@ open_replay(struct stat_source *source, const char *at)
 	if (error == 0)
 		error = replay_image(directory, wall_ns, &source->bytes,
 		    &source->length, &found);
-	source->room = source->length;
+	source->capacity = source->length;
 	if (error != 0)
 		return report_replay_error(directory, at, error, &found);
 	source->moment_ns = found.wall_ns;
@@ -194,12 +194,12 @@ copy_live(struct stat_source *source)
 		length = drover_segment_image(source->live, NULL, 0);
 		if (length < 0)
 			return (int)length;
-		error = vec_grow(&source->bytes, &source->room, (size_t)length,
-		    1);
+		error = vec_grow(&source->bytes, &source->capacity,
+		    (size_t)length, 1);
 		if (error != 0)
 			return error;
 		length = drover_segment_image(source->live, source->bytes,
-		    source->room);
+		    source->capacity);
 		if (length >= 0) {
 			source->length = (size_t)length;
 			return 0;

@@ -4,7 +4,7 @@ add_library(drover-verb STATIC call.c id.c option.c request.c verb.c)
 target_include_directories(drover-verb PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(drover-verb PUBLIC drover-text PkgConfig::JANSSON)
 
-add_library(drover-client STATIC asker.c client.c place.c)
+add_library(drover-client STATIC async_client.c client.c place.c)
 target_link_libraries(drover-client PUBLIC drover-verb drover-static
 	drover-http-curl PkgConfig::CURL PRIVATE PkgConfig::CRYPTO
 	Threads::Threads)

@@ -42,18 +42,18 @@ collect_options(struct option options[OPTIONS_MAX], const struct verb *verb,
 
 static void
 suggest_option(const struct verb *verb, const struct verb_own *own,
-    const char *typed, char complaint[VERB_COMPLAINT_BYTES])
+    const char *typed, char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	struct option options[OPTIONS_MAX];
 
 	collect_options(options, verb, own);
-	usage_suggest(complaint, VERB_COMPLAINT_BYTES, typed, options);
+	usage_suggest(diagnostic, VERB_DIAGNOSTIC_BYTES, typed, options);
 }
 
 /* Add items to a list, with the separator that the API expects for it. */
 static int
 append_items(struct verb_call *call, enum verb_option option,
-    const char *items, char complaint[VERB_COMPLAINT_BYTES])
+    const char *items, char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	const char *separator =
 	    verb_options[option].type == VERB_TYPE_WORDS ? " " : ",";
@@ -65,7 +65,7 @@ append_items(struct verb_call *call, enum verb_option option,
 		if ((size_t)snprintf(call->list + used, VERB_LIST_BYTES - used,
 		    "%s%.*s", used > 0 ? separator : "", (int)length, items) >=
 		    VERB_LIST_BYTES - used) {
-			snprintf(complaint, VERB_COMPLAINT_BYTES,
+			snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
 			    "--%s is too long", verb_options[option].name);
 			return -EINVAL;
 		}
@@ -76,7 +76,7 @@ append_items(struct verb_call *call, enum verb_option option,
 
 static int
 apply_option(struct verb_call *call, int code, const struct verb_own *own,
-    char complaint[VERB_COMPLAINT_BYTES])
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	const char *value = optarg != NULL ? optarg : "";
 	enum verb_option option = 0;
@@ -85,14 +85,14 @@ apply_option(struct verb_call *call, int code, const struct verb_own *own,
 		option++;
 	if (option == VERB_OPTIONS) {
 		assert(own != NULL);
-		return own->take(own->context, code, optarg, complaint);
+		return own->take(own->context, code, optarg, diagnostic);
 	}
 	if (verb_options[option].type == VERB_TYPE_WORDS ||
 	    verb_options[option].type == VERB_TYPE_LIST)
-		return append_items(call, option, value, complaint);
+		return append_items(call, option, value, diagnostic);
 	if (call->options[option] != NULL &&
 	    strcmp(call->options[option], value) != 0) {
-		snprintf(complaint, VERB_COMPLAINT_BYTES,
+		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
 		    "--%s was given twice, but takes only one value",
 		    verb_options[option].name);
 		return -EINVAL;
@@ -112,11 +112,11 @@ swap_words(char **argv, int one, int other)
 
 int
 verb_read_options(struct verb_call *call, int argc, char **argv,
-    const struct verb_own *own, char complaint[VERB_COMPLAINT_BYTES])
+    const struct verb_own *own, char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	struct usage_error first = { "", "" }, latest;
 	struct option options[OPTIONS_MAX];
-	char ignored[VERB_COMPLAINT_BYTES];
+	char ignored[VERB_DIAGNOSTIC_BYTES];
 	int code, used, words = 0, error = 0;
 
 	memset(call, 0, sizeof(*call));
@@ -131,11 +131,11 @@ verb_read_options(struct verb_call *call, int argc, char **argv,
 			swap_words(argv, ++words, optind - 1);
 		} else if (error == 0 && code == '?') {
 			first = latest;
-			str_copy(complaint, VERB_COMPLAINT_BYTES,
+			str_copy(diagnostic, VERB_DIAGNOSTIC_BYTES,
 			    first.message);
 			error = -EINVAL;
 		} else if (error == 0) {
-			error = apply_option(call, code, own, complaint);
+			error = apply_option(call, code, own, diagnostic);
 		}
 	}
 	/* Move the words next to those that follow "--". */
@@ -144,14 +144,14 @@ verb_read_options(struct verb_call *call, int argc, char **argv,
 	if (error == 0)
 		return optind;
 	call->verb = verb_find(argc - optind, argv + optind, &used, ignored);
-	suggest_option(call->verb, own, first.unknown, complaint);
+	suggest_option(call->verb, own, first.unknown, diagnostic);
 	return error;
 }
 
 /* Refuse a pair such as --manage and --no-manage, which set the same member. */
 static int
 check_opposite(const struct verb_call *call, enum verb_option option,
-    char complaint[VERB_COMPLAINT_BYTES])
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	const struct verb_option_row *row = &verb_options[option];
 
@@ -161,7 +161,7 @@ check_opposite(const struct verb_call *call, enum verb_option option,
 		if (i == option || call->options[i] == NULL ||
 		    strcmp(verb_options[i].member, row->member) != 0)
 			continue;
-		snprintf(complaint, VERB_COMPLAINT_BYTES,
+		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
 		    "--%s and --%s cannot be combined", verb_options[i].name,
 		    row->name);
 		return -EINVAL;
@@ -172,7 +172,7 @@ check_opposite(const struct verb_call *call, enum verb_option option,
 /* "--request 60" for "--requests 60" would create an unlimited key. */
 static int
 check_request_id(const struct verb_call *call,
-    char complaint[VERB_COMPLAINT_BYTES])
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	const char *id = call->options[VERB_OPTION_REQUEST];
 
@@ -181,14 +181,14 @@ check_request_id(const struct verb_call *call,
 	    strlen(id) > LIMIT_DIGITS_MAX ||
 	    id[strspn(id, "0123456789")] != '\0')
 		return 0;
-	snprintf(complaint, VERB_COMPLAINT_BYTES, "--request takes an ID for "
+	snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES, "--request takes an ID for "
 	    "retries, such as r%s; did you mean --requests %s?", id, id);
 	return -EINVAL;
 }
 
 static int
 check_options(const struct verb_call *call,
-    char complaint[VERB_COMPLAINT_BYTES])
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	char text[32];
 
@@ -196,46 +196,48 @@ check_options(const struct verb_call *call,
 		if (call->options[i] == NULL)
 			continue;
 		if (!verb_takes(call->verb, i)) {
-			snprintf(complaint, VERB_COMPLAINT_BYTES,
+			snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
 			    "%s cannot be used with %s",
 			    verb_option_text(i, text), call->verb->name);
 			suggest_option(call->verb, NULL, verb_options[i].name,
-			    complaint);
+			    diagnostic);
 			return -EINVAL;
 		}
 		if (verb_option_check(call->verb, i, call->options[i],
-		    complaint) != 0 || check_opposite(call, i, complaint) != 0)
+		    diagnostic) != 0 ||
+		    check_opposite(call, i, diagnostic) != 0)
 			return -EINVAL;
 	}
 	if (call->options[VERB_OPTION_PLAN] != NULL &&
 	    call->options[VERB_OPTION_INJECT] != NULL) {
-		str_copy(complaint, VERB_COMPLAINT_BYTES,
+		str_copy(diagnostic, VERB_DIAGNOSTIC_BYTES,
 		    "--plan and --inject cannot be combined");
 		return -EINVAL;
 	}
-	return check_request_id(call, complaint);
+	return check_request_id(call, diagnostic);
 }
 
 int
 verb_read_words(struct verb_call *call, int count, char **words,
-    char complaint[VERB_COMPLAINT_BYTES])
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	int used;
 
 	if (count == 0) {
-		snprintf(complaint, VERB_COMPLAINT_BYTES, "no verb was given");
+		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
+		    "no verb was given");
 		return -EINVAL;
 	}
-	call->verb = verb_find(count, words, &used, complaint);
+	call->verb = verb_find(count, words, &used, diagnostic);
 	if (call->verb == NULL)
 		return -EINVAL;
 	call->arguments = words + used;
 	call->count = count - used;
-	if (verb_check(call->verb, call->count, complaint) != 0) {
-		verb_suggest_second(count, words, complaint);
+	if (verb_check(call->verb, call->count, diagnostic) != 0) {
+		verb_suggest_second(count, words, diagnostic);
 		return -EINVAL;
 	}
-	if (verb_parse_ids(call, words + used, complaint) != 0)
+	if (verb_parse_ids(call, words + used, diagnostic) != 0)
 		return -EINVAL;
-	return check_options(call, complaint);
+	return check_options(call, diagnostic);
 }

@@ -36,7 +36,7 @@ struct verb_own {
 	 */
 	int			(*take)(void *context, int code,
 				    const char *value,
-				    char complaint[VERB_COMPLAINT_BYTES]);
+				    char diagnostic[VERB_DIAGNOSTIC_BYTES]);
 	void			*context;
 };
 
@@ -47,7 +47,7 @@ struct verb_own {
  * with call->verb set if the verb is known.
  */
 int	verb_read_options(struct verb_call *call, int argc, char **argv,
-	    const struct verb_own *own, char complaint[VERB_COMPLAINT_BYTES]);
+	    const struct verb_own *own, char diagnostic[VERB_DIAGNOSTIC_BYTES]);
 
 /*
  * Parse the verb and its arguments, and validate the options against the verb.
@@ -55,7 +55,7 @@ int	verb_read_options(struct verb_call *call, int argc, char **argv,
  * message in "complaint"; call->verb is NULL if the verb is unknown.
  */
 int	verb_read_words(struct verb_call *call, int count, char **words,
-	    char complaint[VERB_COMPLAINT_BYTES]);
+	    char diagnostic[VERB_DIAGNOSTIC_BYTES]);
 
 /*
  * id.c: Parse IDs as they appear on screens and in notifications: F20 is a
@@ -69,7 +69,7 @@ int	verb_read_words(struct verb_call *call, int count, char **words,
  * -EINVAL with a message in "complaint" if an ID is of the wrong kind.
  */
 int	verb_parse_ids(struct verb_call *call, char **first,
-	    char complaint[VERB_COMPLAINT_BYTES]);
+	    char diagnostic[VERB_DIAGNOSTIC_BYTES]);
 /*
  * Return the value of --object, or NULL if it was not given. For the audit
  * verb, an ID such as F20 is expanded to "fault/20".

@@ -85,10 +85,10 @@ client_close(struct api_client *client)
 }
 
 void
-answer_release(struct answer *answer)
+response_release(struct client_response *response)
 {
-	free(answer->body);
-	memset(answer, 0, sizeof(*answer));
+	free(response->body);
+	memset(response, 0, sizeof(*response));
 }
 
 static size_t
@@ -322,17 +322,17 @@ set_request(struct api_client *client, const struct client_request *request)
 
 enum client_fault
 client_begin(struct api_client *client, const struct client_request *request,
-    struct answer *answer)
+    struct client_response *response)
 {
 	client_cancel(client);
-	memset(answer, 0, sizeof(*answer));
-	client->answer = answer;
+	memset(response, 0, sizeof(*response));
+	client->response = response;
 	client->sink = request->sink;
 	client->error = 0;
 	client->sent = false;
 	/* Do not retry a long poll; its caller must learn of a restart. */
 	client->again = request->wait_ms > 0;
-	client->detail[0] = client->complaint[0] = '\0';
+	client->detail[0] = client->diagnostic[0] = '\0';
 	if (set_request(client, request) != 0 ||
 	    curl_multi_add_handle(client->multi, client->handle) !=
 	    CURLM_OK) {
@@ -347,7 +347,7 @@ static enum client_fault
 finish_request(struct api_client *client, CURLcode code)
 {
 	struct buf *body = &client->request.response;
-	struct answer *answer = client->answer;
+	struct client_response *response = client->response;
 	const char *type = NULL;
 	curl_off_t us = 0;
 
@@ -361,15 +361,15 @@ finish_request(struct api_client *client, CURLcode code)
 	if (code != CURLE_OK)
 		return set_transfer_error(client, code);
 	curl_easy_getinfo(client->handle, CURLINFO_RESPONSE_CODE,
-	    &answer->status);
+	    &response->status);
 	curl_easy_getinfo(client->handle, CURLINFO_CONTENT_TYPE, &type);
-	snprintf(answer->type, sizeof(answer->type), "%.*s",
+	snprintf(response->type, sizeof(response->type), "%.*s",
 	    type == NULL ? 0 : (int)strcspn(type, "; "),
 	    type == NULL ? "" : type);
-	answer->length = body->length;
-	answer->body = body->text != NULL ? body->text : calloc(1, 1);
+	response->length = body->length;
+	response->body = body->text != NULL ? body->text : calloc(1, 1);
 	body->text = NULL;
-	return answer->body != NULL ? CLIENT_OK :
+	return response->body != NULL ? CLIENT_OK :
 	    set_error(client, CLIENT_FAILED, "out of memory");
 }
 
@@ -449,9 +449,9 @@ client_cancel(struct api_client *client)
 
 enum client_fault
 client_ask(struct api_client *client, const struct client_request *request,
-    struct answer *answer)
+    struct client_response *response)
 {
-	enum client_fault fault = client_begin(client, request, answer);
+	enum client_fault fault = client_begin(client, request, response);
 	int step = fault == CLIENT_OK ? -EINPROGRESS : (int)fault;
 
 	while (step == -EINPROGRESS) {

@@ -21,7 +21,7 @@
 #include "http/http_curl.h"
 
 #define CLIENT_PATH_BYTES	4096
-#define CLIENT_COMPLAINT_BYTES	(CLIENT_PATH_BYTES + 512)
+#define CLIENT_DIAGNOSTIC_BYTES	(CLIENT_PATH_BYTES + 512)
 #define CLIENT_BODY_BYTES_MAX	((size_t)64 << 20)
 #define CLIENT_DESCRIPTORS_MAX	8
 #define CLIENT_TOKEN_BYTES	512
@@ -51,7 +51,7 @@ struct client_place {
 	const char	*token_file;
 };
 
-struct answer {
+struct client_response {
 	long	 status;	/* HTTP status */
 	char	 type[64];	/* media type, without parameters */
 	char	*body;		/* NUL-terminated */
@@ -72,7 +72,7 @@ struct api_client {
 	CURLM			*multi;
 	struct http_curl	 request;
 	/* response to the current request */
-	struct answer		*answer;
+	struct client_response	*response;
 	FILE			*sink;
 	int			 error;	/* local negative errno, or 0 */
 	uint32_t		 timeout_ms;
@@ -89,7 +89,7 @@ struct api_client {
 	char			 token[CLIENT_TOKEN_BYTES];
 	char			 token_file[CLIENT_PATH_BYTES];
 	char			 detail[CURL_ERROR_SIZE];
-	char			 complaint[CLIENT_COMPLAINT_BYTES];
+	char			 diagnostic[CLIENT_DIAGNOSTIC_BYTES];
 };
 
 /* Initialize a client. Call client_close() even if this fails. */
@@ -102,15 +102,17 @@ void	client_close(struct api_client *client);
  * even if this fails.
  */
 enum client_fault client_ask(struct api_client *client,
-	    const struct client_request *request, struct answer *answer);
-void	answer_release(struct answer *answer);
+	    const struct client_request *request,
+	    struct client_response *response);
+void	response_release(struct client_response *response);
 
 /*
  * Start a request. "answer" must stay valid until the request completes; the
  * strings in "request" are copied.
  */
 enum client_fault client_begin(struct api_client *client,
-	    const struct client_request *request, struct answer *answer);
+	    const struct client_request *request,
+	    struct client_response *response);
 /*
  * Advance the request. Returns -EINPROGRESS, or an enum client_fault when done.
  */

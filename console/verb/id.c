@@ -56,13 +56,13 @@ kind_of_verb(const struct verb *verb)
 
 static int
 check_id_kind(const char *taker, enum id_kind wanted, const char *word,
-    char complaint[VERB_COMPLAINT_BYTES])
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	enum id_kind kind = kind_of_word(word);
 
 	if (kind == ID_NONE || kind == wanted)
 		return 0;
-	snprintf(complaint, VERB_COMPLAINT_BYTES,
+	snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
 	    "%s does not accept the %s %.32s: expected a %s ID", taker,
 	    kinds[kind].name, word, kinds[wanted].name);
 	return -EINVAL;
@@ -70,13 +70,13 @@ check_id_kind(const char *taker, enum id_kind wanted, const char *word,
 
 int
 verb_parse_ids(struct verb_call *call, char **first,
-    char complaint[VERB_COMPLAINT_BYTES])
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	const char **plan = &call->options[VERB_OPTION_PLAN];
 	enum id_kind wanted = kind_of_verb(call->verb);
 
 	if (*plan != NULL &&
-	    check_id_kind("--plan", ID_PLAN, *plan, complaint) != 0)
+	    check_id_kind("--plan", ID_PLAN, *plan, diagnostic) != 0)
 		return -EINVAL;
 	if (*plan != NULL && kind_of_word(*plan) == ID_PLAN)
 		++*plan;
@@ -87,7 +87,7 @@ verb_parse_ids(struct verb_call *call, char **first,
 		**first = 'f';
 		return 0;
 	}
-	if (check_id_kind(call->verb->name, wanted, *first, complaint) != 0)
+	if (check_id_kind(call->verb->name, wanted, *first, diagnostic) != 0)
 		return -EINVAL;
 	if (kind_of_word(*first) == wanted)
 		++*first;

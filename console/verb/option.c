@@ -69,7 +69,7 @@ is_time(const char *value)
 
 int
 verb_option_check(const struct verb *verb, enum verb_option option,
-    const char *value, char complaint[VERB_COMPLAINT_BYTES])
+    const char *value, char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	char clean[64], text[32];
 	const char *why = NULL;
@@ -99,7 +99,7 @@ verb_option_check(const struct verb *verb, enum verb_option option,
 	if (why == NULL)
 		return 0;
 	text_clean(clean, sizeof(clean), value);
-	snprintf(complaint, VERB_COMPLAINT_BYTES, "%s \"%s\" %s%s",
+	snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES, "%s \"%s\" %s%s",
 	    verb_option_text(option, text), clean, why,
 	    verb_options[option].type == VERB_TYPE_SPAN ?
 	    "; expected " WHEN_DURATION_ALLOWED : "");

@@ -44,7 +44,7 @@ const char *verb_option_text(enum verb_option option, char text[32]);
 
 /* Validate an option's value. Returns 0, or -EINVAL and sets "complaint". */
 int	verb_option_check(const struct verb *verb, enum verb_option option,
-	    const char *value, char complaint[VERB_COMPLAINT_BYTES]);
+	    const char *value, char diagnostic[VERB_DIAGNOSTIC_BYTES]);
 
 /*
  * Parse a duration such as "1h30m" into milliseconds. Returns NULL on success,

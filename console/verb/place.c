@@ -26,7 +26,7 @@ place_complain(struct api_client *client, enum client_fault fault,
 	char clean[CLIENT_PATH_BYTES];
 
 	text_clean(clean, sizeof(clean), name);
-	snprintf(client->complaint, sizeof(client->complaint), "%s: %.500s",
+	snprintf(client->diagnostic, sizeof(client->diagnostic), "%s: %.500s",
 	    clean, what);
 	return fault;
 }

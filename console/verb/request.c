@@ -39,7 +39,7 @@ static const struct {
 };
 
 bool
-verb_is_act(const struct verb *verb)
+verb_is_action(const struct verb *verb)
 {
 	return verb_takes(verb, VERB_OPTION_REQUEST);
 }
@@ -176,12 +176,12 @@ verb_new_id(char id[VERB_ID_BYTES])
 /* json_string() fails if the text is not valid UTF-8. */
 static int
 set_text(json_t *body, const char *member, const char *text,
-    char complaint[VERB_COMPLAINT_BYTES])
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	json_t *value = json_string(text);
 
 	if (value == NULL) {
-		snprintf(complaint, VERB_COMPLAINT_BYTES,
+		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
 		    "%s is not valid UTF-8", member);
 		return -EINVAL;
 	}
@@ -191,7 +191,7 @@ set_text(json_t *body, const char *member, const char *text,
 /* Join the remaining arguments with spaces into one string. */
 static int
 set_joined(json_t *body, const char *member, const struct verb_call *call,
-    int first, char complaint[VERB_COMPLAINT_BYTES])
+    int first, char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	char joined[JOINED_BYTES];
 	size_t length = 0;
@@ -202,17 +202,17 @@ set_joined(json_t *body, const char *member, const struct verb_call *call,
 		    sizeof(joined) - length, "%s%s", i > first ? " " : "",
 		    call->arguments[i]);
 		if (length >= sizeof(joined)) {
-			snprintf(complaint, VERB_COMPLAINT_BYTES,
+			snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
 			    "%s is too long", member);
 			return -EINVAL;
 		}
 	}
-	return set_text(body, member, joined, complaint);
+	return set_text(body, member, joined, diagnostic);
 }
 
 static int
 set_other_names(json_t *body, const struct verb_call *call,
-    char complaint[VERB_COMPLAINT_BYTES])
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	json_t *list = json_array();
 	int i;
@@ -222,7 +222,7 @@ set_other_names(json_t *body, const struct verb_call *call,
 		    json_string(call->arguments[i])) == 0)
 			continue;
 		json_decref(list);
-		snprintf(complaint, VERB_COMPLAINT_BYTES,
+		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
 		    "a name is not valid UTF-8");
 		return -EINVAL;
 	}
@@ -231,7 +231,7 @@ set_other_names(json_t *body, const struct verb_call *call,
 
 static int
 set_arguments(json_t *body, const struct verb_call *call,
-    char complaint[VERB_COMPLAINT_BYTES])
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	int i = strchr(call->verb->pattern, ':') != NULL, error = 0;
 	char first[32], name[32], next[32];
@@ -240,20 +240,20 @@ set_arguments(json_t *body, const struct verb_call *call,
 	for (; error == 0 && i < call->count; i++) {
 		verb_argument(call->verb, i, name);
 		if (i > 0 && strcmp(name, first) == 0)
-			return set_other_names(body, call, complaint);
+			return set_other_names(body, call, diagnostic);
 		/*
 		 * The last argument in the synopsis takes all remaining words.
 		 */
 		if (strcmp(name, verb_argument(call->verb, i + 1, next)) == 0)
-			return set_joined(body, name, call, i, complaint);
-		error = set_text(body, name, call->arguments[i], complaint);
+			return set_joined(body, name, call, i, diagnostic);
+		error = set_text(body, name, call->arguments[i], diagnostic);
 	}
 	return error;
 }
 
 static int
 set_option(json_t *body, const struct verb_option_row *row,
-    const char *value, char complaint[VERB_COMPLAINT_BYTES])
+    const char *value, char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	json_t *number = NULL;
 	int64_t ms = 0;
@@ -277,7 +277,7 @@ set_option(json_t *body, const struct verb_option_row *row,
 	case VERB_TYPE_MOMENT:
 	case VERB_TYPE_WORDS:
 	case VERB_TYPE_LIST:
-		return set_text(body, row->member, value, complaint);
+		return set_text(body, row->member, value, diagnostic);
 	}
 	return json_object_set_new(body, row->member, number) == 0 ? 0 :
 	    -ENOMEM;
@@ -306,7 +306,7 @@ query_value(const struct verb_option_row *row, const char *value,
 
 static int
 set_options(struct verb_request *request, const struct verb_call *call,
-    char complaint[VERB_COMPLAINT_BYTES])
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	const struct verb_option_row *row;
 	char number[24], object[VERB_OBJECT_BYTES];
@@ -319,7 +319,7 @@ set_options(struct verb_request *request, const struct verb_call *call,
 			continue;
 		if (row->place == VERB_PLACE_BODY)
 			error = set_option(request->body, row,
-			    call->options[i], complaint);
+			    call->options[i], diagnostic);
 		else if (row->place == VERB_PLACE_QUERY)
 			error = verb_query(request->target, row->member,
 			    i == VERB_OPTION_OBJECT ?
@@ -333,13 +333,14 @@ set_options(struct verb_request *request, const struct verb_call *call,
 	if (error == 0 && call->options[VERB_OPTION_PREVIEW] != NULL &&
 	    call->options[VERB_OPTION_REASON] == NULL &&
 	    is_needed(find_entry(call->verb), "reason"))
-		error = set_text(request->body, "reason", "preview", complaint);
+		error = set_text(request->body, "reason", "preview",
+		    diagnostic);
 	return error;
 }
 
 static int
 fill_request(struct verb_request *request, const struct verb_call *call,
-    char complaint[VERB_COMPLAINT_BYTES])
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	int error = verb_target(call->verb, call->count > 0 ?
 	    call->arguments[0] : NULL, request->target);
@@ -347,14 +348,14 @@ fill_request(struct verb_request *request, const struct verb_call *call,
 	if (error == 0 && strcmp(request->method, "GET") != 0) {
 		request->body = json_object();
 		error = request->body == NULL ? -ENOMEM :
-		    set_arguments(request->body, call, complaint);
+		    set_arguments(request->body, call, diagnostic);
 	}
-	return error == 0 ? set_options(request, call, complaint) : error;
+	return error == 0 ? set_options(request, call, diagnostic) : error;
 }
 
 int
 verb_request(struct verb_request *request, const struct verb_call *call,
-    char complaint[VERB_COMPLAINT_BYTES])
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	enum verb_option missing = verb_missing(call);
 	char text[32];
@@ -363,21 +364,21 @@ verb_request(struct verb_request *request, const struct verb_call *call,
 	memset(request, 0, sizeof(*request));
 	request->method = call->verb->method;
 	if (missing != VERB_OPTIONS) {
-		snprintf(complaint, VERB_COMPLAINT_BYTES,
+		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
 		    "%s: %s %s is missing: %s", call->verb->name,
 		    verb_option_text(missing, text),
 		    verb_options[missing].argument,
 		    verb_options[missing].help);
 		return -EINVAL;
 	}
-	error = fill_request(request, call, complaint);
+	error = fill_request(request, call, diagnostic);
 	if (error == 0)
 		return 0;
 	if (error == -ENAMETOOLONG)
-		snprintf(complaint, VERB_COMPLAINT_BYTES,
+		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
 		    "the name is too long");
 	if (error == -ENOMEM)
-		snprintf(complaint, VERB_COMPLAINT_BYTES, "out of memory");
+		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES, "out of memory");
 	verb_request_release(request);
 	return error == -ENOMEM ? -ENOMEM : -EINVAL;
 }

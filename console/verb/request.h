@@ -18,7 +18,7 @@ struct verb_request {
 /*
  * Return true if the verb is an action from acts.def, which has a request ID.
  */
-bool	verb_is_act(const struct verb *verb);
+bool	verb_is_action(const struct verb *verb);
 
 /*
  * Return true if the verb requires the option. A required reason may instead be
@@ -40,7 +40,7 @@ enum verb_option verb_missing(const struct verb_call *call);
  */
 int	verb_request(struct verb_request *request,
 	    const struct verb_call *call,
-	    char complaint[VERB_COMPLAINT_BYTES]);
+	    char diagnostic[VERB_DIAGNOSTIC_BYTES]);
 void	verb_request_release(struct verb_request *request);
 
 /* Generate a random request ID. Returns 0 or a negative errno. */

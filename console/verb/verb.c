@@ -148,16 +148,16 @@ starts_two_word_verb(const char *word)
 }
 
 static void
-append_text(char complaint[VERB_COMPLAINT_BYTES], const char *text)
+append_text(char diagnostic[VERB_DIAGNOSTIC_BYTES], const char *text)
 {
-	size_t length = strlen(complaint);
+	size_t length = strlen(diagnostic);
 
-	str_copy(complaint + length, VERB_COMPLAINT_BYTES - length, text);
+	str_copy(diagnostic + length, VERB_DIAGNOSTIC_BYTES - length, text);
 }
 
 bool
 verb_suggest_second(int count, char *const *words,
-    char complaint[VERB_COMPLAINT_BYTES])
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	/* "cluster token" names one verb, whatever its second word means. */
 	for (size_t i = 0; count > 1 && i < VERBS; i++)
@@ -167,9 +167,9 @@ verb_suggest_second(int count, char *const *words,
 	for (size_t i = 0; count > 1 && i < VERBS; i++) {
 		if (strcmp(verbs[i].name, words[1]) != 0)
 			continue;
-		append_text(complaint, "; did you mean ");
-		append_text(complaint, verbs[i].name);
-		append_text(complaint, "?");
+		append_text(diagnostic, "; did you mean ");
+		append_text(diagnostic, verbs[i].name);
+		append_text(diagnostic, "?");
 		return true;
 	}
 	return false;
@@ -192,7 +192,7 @@ count_typos(const char *name, int count, char *const *words)
 
 static void
 suggest_verb(int count, char *const *words,
-    char complaint[VERB_COMPLAINT_BYTES])
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	const char *before = "; did you mean ";
 	unsigned int best = SPELLING_UNLIKE;
@@ -204,15 +204,15 @@ suggest_verb(int count, char *const *words,
 	for (size_t i = 0; i < VERBS; i++) {
 		if (count_typos(verbs[i].name, count, words) != best)
 			continue;
-		append_text(complaint, before);
-		append_text(complaint, verbs[i].name);
+		append_text(diagnostic, before);
+		append_text(diagnostic, verbs[i].name);
 		before = " or ";
 	}
-	append_text(complaint, "?");
+	append_text(diagnostic, "?");
 }
 
 static const struct verb *
-set_lookup_error(char complaint[VERB_COMPLAINT_BYTES], int count,
+set_lookup_error(char diagnostic[VERB_DIAGNOSTIC_BYTES], int count,
     char *const *words, const char *names)
 {
 	char clean[2][64] = { "", "" };
@@ -220,24 +220,26 @@ set_lookup_error(char complaint[VERB_COMPLAINT_BYTES], int count,
 
 	for (i = 0; i < count && i < 2; i++)
 		text_clean(clean[i], sizeof(clean[i]), words[i]);
-	snprintf(complaint, VERB_COMPLAINT_BYTES, "%s%s%s: %s%.300s", clean[0],
+	snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES, "%s%s%s: %s%.300s",
+	    clean[0],
 	    count > 1 ? " " : "", clean[1], names == NULL ? "no such verb" :
 	    "ambiguous verb; could be ", names == NULL ? "" : names);
 	/* After a word such as "incident", list the verbs that it starts. */
 	for (i = 0; names == NULL && count > 0 && i < VERBS; i++)
 		if (match_word(words[0], verbs[i].name) != FIT_NONE)
-			snprintf(strchr(complaint, '\0'), VERB_COMPLAINT_BYTES -
-			    strlen(complaint), "%s%s", listed++ > 0 ? ", " :
+			snprintf(strchr(diagnostic, '\0'),
+			    VERB_DIAGNOSTIC_BYTES -
+			    strlen(diagnostic), "%s%s", listed++ > 0 ? ", " :
 			    "; try ", verbs[i].name);
 	return NULL;
 }
 
 const struct verb *
 verb_find(int count, char *const *words, int *used,
-    char complaint[VERB_COMPLAINT_BYTES])
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
 	const struct verb *found = NULL;
-	char names[VERB_COMPLAINT_BYTES];
+	char names[VERB_DIAGNOSTIC_BYTES];
 	int several;
 
 	for (*used = VERB_WORDS_MAX; *used > 0; --*used) {
@@ -251,36 +253,37 @@ verb_find(int count, char *const *words, int *used,
 			break;
 		}
 		if (several > 1)
-			return set_lookup_error(complaint, *used, words, names);
+			return set_lookup_error(diagnostic, *used, words,
+			    names);
 		if (several == 1)
 			break;
 	}
 	if (*used == 0 && count > 0 && !starts_two_word_verb(words[0])) {
-		(void)set_lookup_error(complaint, 1, words, NULL);
-		if (!verb_suggest_second(count, words, complaint))
-			suggest_verb(count, words, complaint);
+		(void)set_lookup_error(diagnostic, 1, words, NULL);
+		if (!verb_suggest_second(count, words, diagnostic))
+			suggest_verb(count, words, diagnostic);
 		return NULL;
 	}
 	if (*used == 0)
-		return set_lookup_error(complaint, count, words, NULL);
+		return set_lookup_error(diagnostic, count, words, NULL);
 	/* Report "config sett" as an unknown verb, not as an extra argument. */
 	if (*used == 1 && count > 1 && found->arguments[0] == '\0' &&
 	    starts_two_word_verb(words[0]))
-		return set_lookup_error(complaint, count, words, NULL);
+		return set_lookup_error(diagnostic, count, words, NULL);
 	return found;
 }
 
 static void
-count_arguments(const char *arguments, int *least, int *most)
+count_arguments(const char *arguments, int *min, int *max)
 {
-	*least = *most = 0;
+	*min = *max = 0;
 	while (*arguments != '\0') {
 		if (str_has_prefix(arguments, "..."))
-			*most = INT_MAX;
+			*max = INT_MAX;
 		else if (*arguments != '[')
-			++*least;
-		if (*most < INT_MAX)
-			++*most;
+			++*min;
+		if (*max < INT_MAX)
+			++*max;
 		arguments += strcspn(arguments, " ");
 		arguments += strspn(arguments, " ");
 	}
@@ -288,20 +291,20 @@ count_arguments(const char *arguments, int *least, int *most)
 
 int
 verb_check(const struct verb *verb, int count,
-    char complaint[VERB_COMPLAINT_BYTES])
+    char diagnostic[VERB_DIAGNOSTIC_BYTES])
 {
-	int least, most;
+	int min, max;
 
-	count_arguments(verb->arguments, &least, &most);
-	if (count >= least && count <= most)
+	count_arguments(verb->arguments, &min, &max);
+	if (count >= min && count <= max)
 		return 0;
-	if (most == 0)
-		snprintf(complaint, VERB_COMPLAINT_BYTES,
+	if (max == 0)
+		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
 		    "%s takes no argument", verb->name);
 	else
-		snprintf(complaint, VERB_COMPLAINT_BYTES,
+		snprintf(diagnostic, VERB_DIAGNOSTIC_BYTES,
 		    "%s: too %s arguments; expected %s", verb->name,
-		    count < least ? "few" : "many", verb->arguments);
+		    count < min ? "few" : "many", verb->arguments);
 	return -EINVAL;
 }
 

@@ -9,7 +9,7 @@
 #include <stddef.h>
 
 /* Error messages are one line and do not include the program name. */
-#define VERB_COMPLAINT_BYTES	512
+#define VERB_DIAGNOSTIC_BYTES	512
 #define VERB_WORDS_MAX		2	/* words in the name of a verb */
 
 enum verb_id {
@@ -54,21 +54,21 @@ extern const struct verb_group verb_groups[VERB_GROUPS];
  * "complaint", if the verb is unknown or ambiguous.
  */
 const struct verb *verb_find(int count, char *const *words, int *used,
-	    char complaint[VERB_COMPLAINT_BYTES]);
+	    char diagnostic[VERB_DIAGNOSTIC_BYTES]);
 
 /*
  * If the second word is a verb, as in "node drain n1", add that suggestion to
  * the message in "complaint" and return true.
  */
 bool	verb_suggest_second(int count, char *const *words,
-	    char complaint[VERB_COMPLAINT_BYTES]);
+	    char diagnostic[VERB_DIAGNOSTIC_BYTES]);
 
 /*
  * Check the argument count. Returns 0, or -EINVAL with a message in
  * "complaint".
  */
 int	verb_check(const struct verb *verb, int count,
-	    char complaint[VERB_COMPLAINT_BYTES]);
+	    char diagnostic[VERB_DIAGNOSTIC_BYTES]);
 
 /*
  * Return the name of argument i in the synopsis, such as "name" in "name [name

@@ -46,10 +46,10 @@ static const struct {
  * the unknown name or the candidates in detail.
  */
 static enum reply
-resolve_targets(struct act *act, char detail[FIELDS_DETAIL_BYTES])
+resolve_targets(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 {
-	const struct api_provider *provider = &act->exchange->api->provider;
-	struct entry *entry = &act->entry;
+	const struct api_provider *provider = &action->exchange->api->provider;
+	struct entry *entry = &action->entry;
 	enum reply reply;
 	size_t i, kind = 0;
 
@@ -62,34 +62,34 @@ resolve_targets(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 		    strcmp(entry->targets[i], "cluster") == 0)
 			continue;
 		reply = provider->name(provider->context, kinds[kind].named,
-		    entry->targets[i], act->names[i], detail);
+		    entry->targets[i], action->names[i], detail);
 		/* The confirmation may repeat the name as it was given. */
 		if (reply == REPLY_OK && strcmp(entry_text(entry,
 		    ARGUMENT_TYPED), entry->targets[i]) == 0)
 			entry_replace_text(entry, ARGUMENT_TYPED,
-			    act->names[i]);
+			    action->names[i]);
 		if (reply == REPLY_OK)
-			entry->targets[i] = act->names[i];
+			entry->targets[i] = action->names[i];
 		else if (kinds[kind].must && (!kinds[kind].asked ||
-		    act->exchange->request.known_names))
+		    action->exchange->request.known_names))
 			return reply;
 	}
 	return REPLY_OK;
 }
 
 static void
-act_free(struct act *act)
+act_free(struct api_action *action)
 {
-	json_decref(act->object);
-	explicit_bzero(act->secret, sizeof(act->secret));
-	free(act);
+	json_decref(action->object);
+	explicit_bzero(action->secret, sizeof(action->secret));
+	free(action);
 }
 
 static void
-refuse(struct act *act, enum reply reply, const char *detail)
+refuse(struct api_action *action, enum reply reply, const char *detail)
 {
-	exchange_refuse(act->exchange, reply, detail);
-	act_free(act);
+	exchange_refuse(action->exchange, reply, detail);
+	act_free(action);
 }
 
 static json_t *
@@ -108,11 +108,11 @@ result_object(const struct rules_result *result)
 }
 
 static json_t *
-outcome_body(struct act *act, const struct api_outcome *outcome)
+outcome_body(struct api_action *action, const struct api_outcome *outcome)
 {
 	const struct rules_result *result = &outcome->result;
 	json_t *body = json_pack("{s:s, s:I, s:b, s:s, s:I, s:I}",
-	    "request", act->entry.request,
+	    "request", action->entry.request,
 	    "index", (json_int_t)result->index,
 	    "repeated", result->repeated, "subject", result->subject,
 	    "have", (json_int_t)result->have,
@@ -123,28 +123,28 @@ outcome_body(struct act *act, const struct api_outcome *outcome)
 		    json_string(outcome->leader));
 	if (!reply_is_done(result->reply))
 		return body;
-	if (act->entry.kind == ENTRY_CLUSTER_INIT)
-		act_open_cluster(act, body);
-	if (act->entry.kind == ENTRY_ALIAS_PUT)
-		act_report_alias(act, body);
-	if (act->secret[0] == '\0')
+	if (action->entry.kind == ENTRY_CLUSTER_INIT)
+		act_open_cluster(action, body);
+	if (action->entry.kind == ENTRY_ALIAS_PUT)
+		act_report_alias(action, body);
+	if (action->secret[0] == '\0')
 		return body;
-	json_object_set_new(body, "id", json_string(act->id));
+	json_object_set_new(body, "id", json_string(action->id));
 	/*
 	 * A repeated request stored no new secret, and the original secret
 	 * cannot be recovered.
 	 */
 	if (!result->repeated)
-		json_object_set_new(body, "token", json_string(act->secret));
+		json_object_set_new(body, "token", json_string(action->secret));
 	return body;
 }
 
 static void
-send_result(struct act *act)
+send_result(struct api_action *action)
 {
-	exchange_reply_detail(act->exchange, (enum reply)act->reply,
-	    act->detail, act->answer);
-	act_free(act);
+	exchange_reply_detail(action->exchange, (enum reply)action->reply,
+	    action->detail, action->response);
+	act_free(action);
 }
 
 static void
@@ -157,85 +157,87 @@ revoked(void *context, const struct api_outcome *outcome)
 static void
 done(void *context, const struct api_outcome *outcome)
 {
-	struct act *act = context;
-	struct api_exchange *exchange = act->exchange;
+	struct api_action *action = context;
+	struct api_exchange *exchange = action->exchange;
 	int reply = outcome->result.reply;
 
 	/* This node lost leadership after the request arrived. */
 	if (reply == REPLY_NOT_LEADER &&
 	    exchange->performed == NULL && pass_is_due(exchange)) {
-		act_free(act);
+		act_free(action);
 		pass_on(exchange);
 		return;
 	}
 	reply_detail(outcome->result.reply, outcome->result.subject,
-	    outcome->result.have, outcome->result.need, act->detail,
-	    sizeof(act->detail));
-	if (act->entry.kind == ENTRY_CLUSTER_REKEY && reply_is_done(reply))
-		reply = (int)act_rekey(act, outcome->result.repeated,
-		    act->detail);
-	act->reply = reply;
-	act->answer = outcome_body(act, outcome);
+	    outcome->result.have, outcome->result.need, action->detail,
+	    sizeof(action->detail));
+	if (action->entry.kind == ENTRY_CLUSTER_REKEY && reply_is_done(reply))
+		reply = (int)act_rekey(action, outcome->result.repeated,
+		    action->detail);
+	action->reply = reply;
+	action->response = outcome_body(action, outcome);
 	/*
 	 * A repeated rekey request must not revoke invitations created since
 	 * the original request.
 	 */
-	if (act->entry.kind != ENTRY_CLUSTER_REKEY || !reply_is_done(reply) ||
-	    outcome->result.repeated ||
-	    !act_revoke_invitations(act, revoked, act))
-		send_result(act);
+	if (action->entry.kind != ENTRY_CLUSTER_REKEY ||
+	    !reply_is_done(reply) || outcome->result.repeated ||
+	    !act_revoke_invitations(action, revoked, action))
+		send_result(action);
 }
 
 static enum reply
-parse_id(struct act *act)
+parse_id(struct api_action *action)
 {
-	const char *name = act->exchange->match.name;
+	const char *name = action->exchange->match.name;
 	size_t length = strspn(name, "0123456789");
 
 	if (length == 0 || length > 18 || name[length] != '\0')
 		return REPLY_BAD_FIELD;
-	(void)entry_add_number(&act->entry, ARGUMENT_ID,
+	(void)entry_add_number(&action->entry, ARGUMENT_ID,
 	    strtoll(name, NULL, 10));
 	return REPLY_OK;
 }
 
 static enum reply
-parse_target(struct act *act)
+parse_target(struct api_action *action)
 {
-	const struct route_match *match = &act->exchange->match;
+	const struct route_match *match = &action->exchange->match;
 
 	if (match->route->target == ROUTE_TARGET_ID)
-		return parse_id(act);
+		return parse_id(action);
 	if (match->route->target == ROUTE_TARGET_BODY)
 		return REPLY_OK;
 	if (!entry_name_is_valid(match->name))
 		return REPLY_BAD_NAME;
-	return entry_add_target(&act->entry, match->name) == 0 ? REPLY_OK :
+	return entry_add_target(&action->entry, match->name) == 0 ? REPLY_OK :
 	    REPLY_BAD_FIELD;
 }
 
 /* Validate a setting against the schema before it is replicated. */
 static enum reply
-check_setting(struct act *act, char detail[FIELDS_DETAIL_BYTES])
+check_setting(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 {
-	const struct api_provider *provider = &act->exchange->api->provider;
+	const struct api_provider *provider = &action->exchange->api->provider;
 
 	/* Use the canonical form of the value, which older nodes can parse. */
-	if (config_normal(act->exchange->match.name, entry_text(&act->entry,
-	    ARGUMENT_VALUE), act->value, sizeof(act->value)))
-		entry_replace_text(&act->entry, ARGUMENT_VALUE, act->value);
+	if (config_normal(action->exchange->match.name,
+	    entry_text(&action->entry,
+	    ARGUMENT_VALUE), action->value, sizeof(action->value)))
+		entry_replace_text(&action->entry, ARGUMENT_VALUE,
+		    action->value);
 	return provider->setting == NULL ? REPLY_STARTING :
-	    provider->setting(provider->context, act->exchange->match.name,
-	    entry_text(&act->entry, ARGUMENT_VALUE), detail,
+	    provider->setting(provider->context, action->exchange->match.name,
+	    entry_text(&action->entry, ARGUMENT_VALUE), detail,
 	    FIELDS_DETAIL_BYTES);
 }
 
 static enum reply
-prepare(struct act *act, char detail[FIELDS_DETAIL_BYTES])
+prepare(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 {
 	static const struct {
 		uint16_t	kind;
-		enum reply	(*prepare)(struct act *act,
+		enum reply	(*prepare)(struct api_action *action,
 				    char detail[FIELDS_DETAIL_BYTES]);
 	} all[] = {
 		{ ENTRY_CONFIG_SET, check_setting },
@@ -253,66 +255,67 @@ prepare(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(all); i++)
-		if (all[i].kind == act->entry.kind)
-			return all[i].prepare(act, detail);
+		if (all[i].kind == action->entry.kind)
+			return all[i].prepare(action, detail);
 	return REPLY_OK;
 }
 
 /* Build and authorize the log entry.  Returns REPLY_OK if it is complete. */
 static enum reply
-make_entry(struct act *act, char detail[FIELDS_DETAIL_BYTES])
+make_entry(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 {
-	enum reply reply = parse_target(act);
+	enum reply reply = parse_target(action);
 
 	snprintf(detail, FIELDS_DETAIL_BYTES, "%.60s",
-	    act->exchange->match.name);
+	    action->exchange->match.name);
 	if (reply == REPLY_OK)
-		reply = api_fields_read(&act->fields, &act->entry, act->object,
-		    act->now_ms, detail);
+		reply = api_fields_read(&action->fields, &action->entry,
+		    action->object, action->now_ms, detail);
 	if (reply == REPLY_OK)
-		reply = resolve_targets(act, detail);
+		reply = resolve_targets(action, detail);
 	if (reply != REPLY_OK)
 		return reply;
-	peer_name(&act->exchange->peer);
-	act->entry.caller = peer_caller(&act->exchange->peer);
+	peer_name(&action->exchange->peer);
+	action->entry.caller = peer_caller(&action->exchange->peer);
 	/*
 	 * A generated request ID does not make retries idempotent, but it
 	 * distinguishes requests in the audit log.
 	 */
-	if (act->fields.request == NULL && exchange_make_id(act->exchange) != 0)
+	if (action->fields.request == NULL &&
+	    exchange_make_id(action->exchange) != 0)
 		return REPLY_INTERNAL;
-	act->entry.request = act->fields.request != NULL ?
-	    act->fields.request : act->exchange->id;
-	act->entry.measured_index = act->fields.version;
-	reply = rights_of_act(act->exchange, &act->entry, detail);
-	return reply == REPLY_OK ? prepare(act, detail) : reply;
+	action->entry.request = action->fields.request != NULL ?
+	    action->fields.request : action->exchange->id;
+	action->entry.measured_index = action->fields.version;
+	reply = rights_of_action(action->exchange, &action->entry, detail);
+	return reply == REPLY_OK ? prepare(action, detail) : reply;
 }
 
 static void
-reopen_cluster(struct act *act)
+reopen_cluster(struct api_action *action)
 {
 	json_t *body = json_object();
 
-	act_open_cluster(act, body);
-	exchange_reply(act->exchange, REPLY_OK, body);
-	act_free(act);
+	act_open_cluster(action, body);
+	exchange_reply(action->exchange, REPLY_OK, body);
+	act_free(action);
 }
 
 static void
-show_preview(struct act *act)
+show_preview(struct api_action *action)
 {
-	const struct api_provider *provider = &act->exchange->api->provider;
+	const struct api_provider *provider = &action->exchange->api->provider;
 	struct rules_result result;
 	json_t *body;
 
-	body = provider->preview(provider->context, &act->entry, &result);
+	body = provider->preview(provider->context, &action->entry, &result);
 	if (body == NULL) {
-		refuse(act, REPLY_INTERNAL, "out of memory");
+		refuse(action, REPLY_INTERNAL, "out of memory");
 		return;
 	}
 	json_object_set_new(body, "would", result_object(&result));
-	exchange_reply(act->exchange, REPLY_PREVIEW, body);
-	act_free(act);
+	exchange_reply(action->exchange, REPLY_PREVIEW, body);
+	act_free(action);
 }
 
 void
@@ -321,7 +324,7 @@ resource_act(struct api_exchange *exchange)
 	const struct api_provider *provider = &exchange->api->provider;
 	char detail[FIELDS_DETAIL_BYTES];
 	enum reply reply;
-	struct act *act;
+	struct api_action *action;
 	json_t *object;
 
 	if (provider->propose == NULL) {
@@ -333,25 +336,26 @@ resource_act(struct api_exchange *exchange)
 	object = body_object(exchange);
 	if (object == NULL)
 		return;
-	act = calloc(1, sizeof(*act));
-	if (act == NULL) {
+	action = calloc(1, sizeof(*action));
+	if (action == NULL) {
 		json_decref(object);
 		exchange_refuse(exchange, REPLY_INTERNAL, "out of memory");
 		return;
 	}
-	act->exchange = exchange;
-	act->object = object;
-	act->entry.kind = exchange->match.route->entry;
-	act->now_ms = exchange_time_ms(exchange);
-	reply = make_entry(act, detail);
+	action->exchange = exchange;
+	action->object = object;
+	action->entry.kind = exchange->match.route->entry;
+	action->now_ms = exchange_time_ms(exchange);
+	reply = make_entry(action, detail);
 	if (reply == REPLY_ROLE)
 		notice_refused(exchange);
 	if (reply != REPLY_OK)
-		refuse(act, reply, detail);
-	else if (act->fields.preview)
-		show_preview(act);
-	else if (act_begins_again(act))
-		reopen_cluster(act);
+		refuse(action, reply, detail);
+	else if (action->fields.preview)
+		show_preview(action);
+	else if (act_begins_again(action))
+		reopen_cluster(action);
 	else
-		provider->propose(provider->context, &act->entry, done, act);
+		provider->propose(provider->context, &action->entry, done,
+		    action);
 }

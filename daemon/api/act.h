@@ -21,7 +21,7 @@
 
 #define ACT_ID_BYTES	6		/* size of a secret's ID */
 
-struct act {
+struct api_action {
 	struct api_exchange	*exchange;
 	json_t		*object;	/* request body */
 	struct entry	 entry;
@@ -36,7 +36,7 @@ struct act {
 	char		 detail[FIELDS_DETAIL_BYTES];
 	char		 value[64];	/* canonical setting or URL */
 	char		 models[ALIAS_LIST_BYTES]; /* canonical alias list */
-	json_t		*answer;
+	json_t		*response;
 	/* Storage for the canonical names of the targets. */
 	char		 names[ENTRY_TARGETS_MAX][ENTRY_NAME_MAX + 1];
 };
@@ -46,44 +46,51 @@ struct act {
  * REPLY_OK, or a refusal with a one-line message in "detail".  The first four
  * are in act_secret.c, and the rest in act_cluster.c.
  */
-enum reply act_make_token(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
-enum reply act_make_invitation(struct act *act,
+enum reply act_make_token(struct api_action *action,
+    char detail[FIELDS_DETAIL_BYTES]);
+enum reply act_make_invitation(struct api_action *action,
 	    char detail[FIELDS_DETAIL_BYTES]);
-enum reply act_make_key(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
-enum reply act_rotate_key(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
-enum reply act_make_authority(struct act *act,
+enum reply act_make_key(struct api_action *action,
+    char detail[FIELDS_DETAIL_BYTES]);
+enum reply act_rotate_key(struct api_action *action,
+    char detail[FIELDS_DETAIL_BYTES]);
+enum reply act_make_authority(struct api_action *action,
 	    char detail[FIELDS_DETAIL_BYTES]);
 /* Check that every voter supports the requested Raft role. */
-enum reply act_check_seat(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
+enum reply act_check_seat(struct api_action *action,
+    char detail[FIELDS_DETAIL_BYTES]);
 /* Check that the certificate authority can be replaced. */
-enum reply act_check_rekey(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
+enum reply act_check_rekey(struct api_action *action,
+    char detail[FIELDS_DETAIL_BYTES]);
 /* Validate an alias and normalize its name and models (aliases.c). */
-enum reply act_check_alias(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
+enum reply act_check_alias(struct api_action *action,
+    char detail[FIELDS_DETAIL_BYTES]);
 /* Validate a host without droverd, and normalize its address (hosts.c). */
-enum reply act_check_host(struct act *act, char detail[FIELDS_DETAIL_BYTES]);
+enum reply act_check_host(struct api_action *action,
+    char detail[FIELDS_DETAIL_BYTES]);
 /* Add a "missing" member that lists the alias's models that no backend has. */
-void	act_report_alias(const struct act *act, json_t *body);
+void	act_report_alias(const struct api_action *action, json_t *body);
 /*
  * Replace the certificate authority after the request has been logged.  For a
  * repeated request this may already be done.  Sets detail on failure.
  */
-enum reply act_rekey(struct act *act, bool repeated,
+enum reply act_rekey(struct api_action *action, bool repeated,
 	    char detail[FIELDS_DETAIL_BYTES]);
 /*
  * Propose the revocation of all open invitations, which refer to the old
  * certificate authority.  Calls done() when all revocations are
  * committed.  Returns false without calling done() if there are no invitations.
  */
-bool	act_revoke_invitations(const struct act *act, api_done *done,
+bool	act_revoke_invitations(const struct api_action *action, api_done *done,
 	    void *context);
 /* Start listening for other nodes once cluster.init is committed. */
-void	act_open_cluster(struct act *act, json_t *body);
+void	act_open_cluster(struct api_action *action, json_t *body);
 /*
  * Return true if this is cluster.init on a restored state: the state names the
  * cluster, but the node has no certificate.  That case needs a new certificate
  * authority but no log entry.
  */
-bool	act_begins_again(const struct act *act);
+bool	act_begins_again(const struct api_action *action);
 
 /* cluster.c: join tokens and certificates for the nodes of a cluster. */
 

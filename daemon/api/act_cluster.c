@@ -12,25 +12,25 @@
 #include "tls/authority.h"
 
 bool
-act_begins_again(const struct act *act)
+act_begins_again(const struct api_action *action)
 {
-	const struct api_provider *provider = &act->exchange->api->provider;
-	const struct cluster_state *model = exchange_model(act->exchange);
+	const struct api_provider *provider = &action->exchange->api->provider;
+	const struct cluster_state *model = exchange_model(action->exchange);
 	char why[TLS_DETAIL_BYTES];
 	struct tls_peer node;
 
-	return act->entry.kind == ENTRY_CLUSTER_INIT &&
+	return action->entry.kind == ENTRY_CLUSTER_INIT &&
 	    model_cluster(model) != NULL && strcmp(model_cluster(model)->name,
-	    act->entry.targets[0]) == 0 && authority_node(
+	    action->entry.targets[0]) == 0 && authority_node(
 	    provider->authority, &node, why) == -ENOENT;
 }
 
 /* Create the certificate authority, unless an earlier attempt did. */
 enum reply
-act_make_authority(struct act *act, char detail[FIELDS_DETAIL_BYTES])
+act_make_authority(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 {
-	const struct api_provider *provider = &act->exchange->api->provider;
-	const char *name = act->entry.targets[0];
+	const struct api_provider *provider = &action->exchange->api->provider;
+	const char *name = action->entry.targets[0];
 	char why[TLS_DETAIL_BYTES];
 	int error;
 
@@ -42,9 +42,9 @@ act_make_authority(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 	if (provider->authority[0] == '\0')
 		return REPLY_STARTING;
 	/* If the cluster exists, the rules will refuse the entry. */
-	if (act->fields.preview ||
-	    (model_cluster(exchange_model(act->exchange)) != NULL &&
-	    !act_begins_again(act)))
+	if (action->fields.preview ||
+	    (model_cluster(exchange_model(action->exchange)) != NULL &&
+	    !act_begins_again(action)))
 		return REPLY_OK;
 	error = authority_make(provider->authority, name, why);
 	if (error == 0)
@@ -56,9 +56,9 @@ act_make_authority(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 }
 
 void
-act_open_cluster(struct act *act, json_t *body)
+act_open_cluster(struct api_action *action, json_t *body)
 {
-	const struct api_provider *provider = &act->exchange->api->provider;
+	const struct api_provider *provider = &action->exchange->api->provider;
 	char text[API_OPEN_BYTES] = "";
 	enum reply reply = provider->open == NULL ? REPLY_STARTING :
 	    provider->open(provider->context, text);
@@ -69,11 +69,11 @@ act_open_cluster(struct act *act, json_t *body)
 
 /* Refuse the role "member" unless all voters are new enough to decode it. */
 enum reply
-act_check_seat(struct act *act, char detail[FIELDS_DETAIL_BYTES])
+act_check_seat(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 {
-	const struct cluster_state *model = exchange_model(act->exchange);
+	const struct cluster_state *model = exchange_model(action->exchange);
 
-	if (entry_number(&act->entry, ARGUMENT_SEAT, 0) != SEAT_MEMBER ||
+	if (entry_number(&action->entry, ARGUMENT_SEAT, 0) != SEAT_MEMBER ||
 	    model_meta(model)->feature_level >= MODEL_FEATURE_SEATS)
 		return REPLY_OK;
 	snprintf(detail, FIELDS_DETAIL_BYTES, "seat: member");
@@ -196,9 +196,10 @@ resource_cluster_transfer(struct api_exchange *exchange)
 }
 
 static enum reply
-rekey(struct act *act, enum api_rekey how, char detail[FIELDS_DETAIL_BYTES])
+rekey(struct api_action *action, enum api_rekey how,
+    char detail[FIELDS_DETAIL_BYTES])
 {
-	const struct api_provider *provider = &act->exchange->api->provider;
+	const struct api_provider *provider = &action->exchange->api->provider;
 	char text[API_OPEN_BYTES] = "";
 	enum reply reply = provider->rekey == NULL ? REPLY_STARTING :
 	    provider->rekey(provider->context, how, text);
@@ -209,15 +210,16 @@ rekey(struct act *act, enum api_rekey how, char detail[FIELDS_DETAIL_BYTES])
 }
 
 enum reply
-act_check_rekey(struct act *act, char detail[FIELDS_DETAIL_BYTES])
+act_check_rekey(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 {
-	return rekey(act, API_REKEY_TRY, detail);
+	return rekey(action, API_REKEY_TRY, detail);
 }
 
 enum reply
-act_rekey(struct act *act, bool repeated, char detail[FIELDS_DETAIL_BYTES])
+act_rekey(struct api_action *action, bool repeated,
+    char detail[FIELDS_DETAIL_BYTES])
 {
-	return rekey(act, repeated ? API_REKEY_DUE : API_REKEY_NOW, detail);
+	return rekey(action, repeated ? API_REKEY_DUE : API_REKEY_NOW, detail);
 }
 
 /* Revokes open invitations when the certificate authority is replaced. */
@@ -228,10 +230,10 @@ typedef char	invitation_id[sizeof(((struct row_invitation *)0)->id)];
 
 /* List the invitations that are neither used up nor expired. */
 static size_t
-find_open(const struct act *act, const struct cluster_state *model,
+find_open(const struct api_action *action, const struct cluster_state *model,
     invitation_id *found)
 {
-	int64_t now_ms = exchange_time_ms(act->exchange);
+	int64_t now_ms = exchange_time_ms(action->exchange);
 	const struct row_invitation *row;
 	size_t count = 0;
 
@@ -242,15 +244,15 @@ find_open(const struct act *act, const struct cluster_state *model,
 }
 
 static void
-propose_end(const struct act *act, const char *id, api_done *done,
+propose_end(const struct api_action *action, const char *id, api_done *done,
     void *context)
 {
-	const struct api_provider *provider = &act->exchange->api->provider;
+	const struct api_provider *provider = &action->exchange->api->provider;
 	struct entry entry = { .kind = ENTRY_INVITATION_REVOKE,
-		.measured_index = -1, .caller = act->entry.caller };
+		.measured_index = -1, .caller = action->entry.caller };
 	char request[ENTRY_NAME_MAX + 1];
 
-	snprintf(request, sizeof(request), "%.40s.%.20s", act->entry.request,
+	snprintf(request, sizeof(request), "%.40s.%.20s", action->entry.request,
 	    id);
 	entry.request = request;
 	(void)entry_add_target(&entry, id);
@@ -259,19 +261,20 @@ propose_end(const struct act *act, const char *id, api_done *done,
 }
 
 bool
-act_revoke_invitations(const struct act *act, api_done *done, void *context)
+act_revoke_invitations(const struct api_action *action, api_done *done,
+    void *context)
 {
-	const struct cluster_state *model = exchange_model(act->exchange);
+	const struct cluster_state *model = exchange_model(action->exchange);
 	invitation_id *ids;
 	size_t i, count = 0;
 
 	ids = model == NULL ? NULL : calloc(model_count(model,
 	    ROW_TABLE_INVITATION) + 1, sizeof(*ids));
 	if (ids != NULL)
-		count = find_open(act, model, ids);
+		count = find_open(action, model, ids);
 	/* Entries commit in order, so only the last needs a callback. */
 	for (i = 0; i < count; i++)
-		propose_end(act, ids[i], i + 1 == count ? done :
+		propose_end(action, ids[i], i + 1 == count ? done :
 		    api_ignore_outcome, context);
 	free(ids);
 	return count > 0;

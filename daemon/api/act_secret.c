@@ -17,39 +17,39 @@
  * names the same secret.  The secret itself is always random.
  */
 static int
-make_id(struct act *act)
+make_id(struct api_action *action)
 {
 	unsigned char result[DIGEST_BYTES];
 	struct row_bytes bytes = { 0 };
 	int error;
 
-	row_bytes_text(&bytes, act->entry.caller.name);
-	row_bytes_text(&bytes, act->entry.request);
+	row_bytes_text(&bytes, action->entry.caller.name);
+	row_bytes_text(&bytes, action->entry.request);
 	error = bytes.failed ? -ENOMEM :
 	    digest(bytes.bytes, bytes.length, result);
 	row_bytes_free(&bytes);
 	if (error == 0)
-		digest_text(result, ACT_ID_BYTES, act->id);
+		digest_text(result, ACT_ID_BYTES, action->id);
 	return error;
 }
 
 /* Generate a secret of the form "PREFIXid-secret", and its hash. */
 static int
-make_secret(struct act *act, const char *prefix)
+make_secret(struct api_action *action, const char *prefix)
 {
 	unsigned char secret[SECRET_BYTES], result[DIGEST_BYTES];
 	char text[2 * SECRET_BYTES + 1];
-	int error = make_id(act);
+	int error = make_id(action);
 
 	if (error != 0)
 		return error;
 	if (getrandom(secret, sizeof(secret), 0) != (ssize_t)sizeof(secret))
 		return -EIO;
 	digest_text(secret, sizeof(secret), text);
-	snprintf(act->secret, sizeof(act->secret), "%s%s-%s", prefix,
-	    act->id, text);
-	error = digest(act->secret, strlen(act->secret), result);
-	digest_text(result, DIGEST_BYTES, act->hash);
+	snprintf(action->secret, sizeof(action->secret), "%s%s-%s", prefix,
+	    action->id, text);
+	error = digest(action->secret, strlen(action->secret), result);
+	digest_text(result, DIGEST_BYTES, action->hash);
 	explicit_bzero(secret, sizeof(secret));
 	explicit_bzero(text, sizeof(text));
 	return error;
@@ -57,37 +57,37 @@ make_secret(struct act *act, const char *prefix)
 
 /* Add the secret's ID, hash and wall-clock expiry time to the entry. */
 static void
-add_secret(struct act *act)
+add_secret(struct api_action *action)
 {
-	int64_t expires_ms = entry_number(&act->entry, ARGUMENT_EXPIRES_MS,
-	    act->now_ms);
+	int64_t expires_ms = entry_number(&action->entry, ARGUMENT_EXPIRES_MS,
+	    action->now_ms);
 
-	(void)entry_add_target(&act->entry, act->id);
-	(void)entry_add_text(&act->entry, ARGUMENT_HASH, act->hash);
-	(void)entry_add_number(&act->entry, ARGUMENT_EXPIRES_WALL_MS,
-	    clock_ms(CLOCK_REALTIME) + expires_ms - act->now_ms);
+	(void)entry_add_target(&action->entry, action->id);
+	(void)entry_add_text(&action->entry, ARGUMENT_HASH, action->hash);
+	(void)entry_add_number(&action->entry, ARGUMENT_EXPIRES_WALL_MS,
+	    clock_ms(CLOCK_REALTIME) + expires_ms - action->now_ms);
 }
 
 enum reply
-act_make_token(struct act *act, char detail[FIELDS_DETAIL_BYTES])
+act_make_token(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 {
 	(void)detail;
-	if (make_secret(act, "drover-") != 0)
+	if (make_secret(action, "drover-") != 0)
 		return REPLY_INTERNAL;
-	(void)entry_add_text(&act->entry, ARGUMENT_ACCOUNT,
-	    act->exchange->match.name);
-	add_secret(act);
+	(void)entry_add_text(&action->entry, ARGUMENT_ACCOUNT,
+	    action->exchange->match.name);
+	add_secret(action);
 	return REPLY_OK;
 }
 
 /* Create a join token, which holds a new secret and the cluster's addresses. */
 enum reply
-act_make_invitation(struct act *act, char detail[FIELDS_DETAIL_BYTES])
+act_make_invitation(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 {
-	if (make_secret(act, "") != 0)
+	if (make_secret(action, "") != 0)
 		return REPLY_INTERNAL;
-	add_secret(act);
-	return cluster_word(act->exchange, act->secret, detail);
+	add_secret(action);
+	return cluster_word(action->exchange, action->secret, detail);
 }
 
 /*
@@ -95,22 +95,22 @@ act_make_invitation(struct act *act, char detail[FIELDS_DETAIL_BYTES])
  * two requests race, the state machine refuses the second.
  */
 enum reply
-act_make_key(struct act *act, char detail[FIELDS_DETAIL_BYTES])
+act_make_key(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 {
-	const struct cluster_state *model = exchange_model(act->exchange);
+	const struct cluster_state *model = exchange_model(action->exchange);
 
-	if (model_key(model, act->exchange->match.name) != NULL ||
-	    entry_number(&act->entry, ARGUMENT_SUBJECT, 0) != 0)
+	if (model_key(model, action->exchange->match.name) != NULL ||
+	    entry_number(&action->entry, ARGUMENT_SUBJECT, 0) != 0)
 		return REPLY_OK;
-	return act_rotate_key(act, detail);
+	return act_rotate_key(action, detail);
 }
 
 enum reply
-act_rotate_key(struct act *act, char detail[FIELDS_DETAIL_BYTES])
+act_rotate_key(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 {
 	(void)detail;
-	if (make_secret(act, "drover-key-") != 0)
+	if (make_secret(action, "drover-key-") != 0)
 		return REPLY_INTERNAL;
-	(void)entry_add_text(&act->entry, ARGUMENT_HASH, act->hash);
+	(void)entry_add_text(&action->entry, ARGUMENT_HASH, action->hash);
 	return REPLY_OK;
 }

@@ -36,18 +36,19 @@ is_only_alias(const struct cluster_state *model, const char *name)
 }
 
 enum reply
-act_check_alias(struct act *act, char detail[FIELDS_DETAIL_BYTES])
+act_check_alias(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 {
-	const struct cluster_state *model = exchange_model(act->exchange);
-	struct entry *entry = &act->entry;
+	const struct cluster_state *model = exchange_model(action->exchange);
+	struct entry *entry = &action->entry;
 	const struct row_alias *alias = find_alias(model, entry->targets[0]);
 	struct alias_list list;
 	const char *why, *name;
 	size_t i;
 
 	if (alias != NULL) {
-		str_copy(act->names[0], sizeof(act->names[0]), alias->name);
-		entry->targets[0] = act->names[0];
+		str_copy(action->names[0], sizeof(action->names[0]),
+		    alias->name);
+		entry->targets[0] = action->names[0];
 	}
 	if (entry->kind == ENTRY_ALIAS_REMOVE)
 		return REPLY_OK;
@@ -67,8 +68,8 @@ act_check_alias(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 		    "list its models instead", name);
 		return REPLY_BAD_FIELD;
 	}
-	alias_list_format(&list, act->models);
-	entry_replace_text(entry, ARGUMENT_TEXT, act->models);
+	alias_list_format(&list, action->models);
+	entry_replace_text(entry, ARGUMENT_TEXT, action->models);
 	return REPLY_OK;
 }
 
@@ -145,11 +146,12 @@ find_missing(const json_t *names, const char *models)
 }
 
 void
-act_report_alias(const struct act *act, json_t *body)
+act_report_alias(const struct api_action *action, json_t *body)
 {
-	json_t *names = load_names(&act->exchange->api->view);
+	json_t *names = load_names(&action->exchange->api->view);
 
-	json_object_set_new(body, "missing", find_missing(names, act->models));
+	json_object_set_new(body, "missing",
+	    find_missing(names, action->models));
 	json_decref(names);
 }
 

@@ -156,7 +156,7 @@ resource_cluster_caller(struct api_exchange *exchange)
 	const struct row_account *account;
 	const char *token = NULL, *name = "", *role = "";
 	enum reply reply = REPLY_OK;
-	json_t *body, *answer;
+	json_t *body, *response;
 
 	if (model == NULL)
 		return;
@@ -175,10 +175,10 @@ resource_cluster_caller(struct api_exchange *exchange)
 	else
 		caller_of_group(model, &peer);
 	if (reply == REPLY_OK) {
-		answer = json_pack("{s:s, s:s}", "name", peer.name, "role",
+		response = json_pack("{s:s, s:s}", "name", peer.name, "role",
 		    role_name((int)peer.role));
-		add_roles(exchange, model, name, role, answer);
-		exchange_reply(exchange, reply, answer);
+		add_roles(exchange, model, name, role, response);
+		exchange_reply(exchange, reply, response);
 	} else {
 		exchange_refuse(exchange, reply, "");
 	}

@@ -43,7 +43,7 @@ connection_respond(struct api_connection *connection,
     const struct reply_row *row, const char *type, const char *allow,
     void *body, size_t length)
 {
-	const struct httpd_reply answer = {
+	const struct httpd_reply response = {
 		.status = row->http,
 		.type = type,
 		.length = (int64_t)length,
@@ -52,9 +52,9 @@ connection_respond(struct api_connection *connection,
 		.taken = true,
 	};
 	char text[HEAD_BYTES];
-	struct buf head = { .text = text, .room = sizeof(text) };
+	struct buf head = { .text = text, .capacity = sizeof(text) };
 
-	httpd_begin_head(&head, &answer);
+	httpd_begin_head(&head, &response);
 	buf_text(&head, "Cache-Control: no-store\r\nDrover-Reply: ");
 	buf_number(&head, (uint64_t)row->number);
 	buf_text(&head, "\r\n");
@@ -62,7 +62,7 @@ connection_respond(struct api_connection *connection,
 		buf_header(&head, "Allow", allow);
 	if (row->http == 401)
 		buf_header(&head, "WWW-Authenticate", "Bearer");
-	(void)httpd_respond(&connection->http, &head, &answer);
+	(void)httpd_respond(&connection->http, &head, &response);
 	httpd_next(&connection->http);
 }
 

@@ -144,20 +144,20 @@ exchange_reply_bytes(struct api_exchange *exchange, const char *type,
 
 void
 exchange_relay(struct api_exchange *exchange,
-    const struct passed_answer *answer)
+    const struct passed_response *response)
 {
-	const struct reply_row row = { .number = answer->reply,
-		.http = answer->http };
-	void *body = malloc(answer->body_bytes + 1);
+	const struct reply_row row = { .number = response->reply,
+		.http = response->http };
+	void *body = malloc(response->body_bytes + 1);
 
 	if (body == NULL || exchange->api->http.kept_output +
-	    answer->body_bytes > exchange->api->limits.output_bytes) {
+	    response->body_bytes > exchange->api->limits.output_bytes) {
 		free(body);
 		exchange_refuse(exchange, REPLY_BUSY, "");
 		return;
 	}
-	memcpy(body, answer->body, answer->body_bytes);
-	send_answer(exchange, &row, answer->type, body, answer->body_bytes);
+	memcpy(body, response->body, response->body_bytes);
+	send_answer(exchange, &row, response->type, body, response->body_bytes);
 }
 
 int

@@ -66,7 +66,7 @@ void	exchange_reply_bytes(struct api_exchange *exchange, const char *type,
 	    void *bytes, size_t length);
 /* Relay another node's response.  The caller keeps ownership of it. */
 void	exchange_relay(struct api_exchange *exchange,
-	    const struct passed_answer *answer);
+	    const struct passed_response *response);
 /* Generate a request ID if there is none.  Returns 0 or -EIO. */
 int	exchange_make_id(struct api_exchange *exchange);
 /* Return the shared state or a node's row in it, or NULL if there is none. */

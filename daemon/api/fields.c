@@ -157,7 +157,7 @@ read_span(struct fields_reading *reading, const struct field *field,
 
 /* Parse "2", "2-5", "2..5" or "2 to 5".  An en dash is accepted too. */
 static bool
-parse_range(const char *text, int64_t *least, int64_t *most)
+parse_range(const char *text, int64_t *min, int64_t *max)
 {
 	static const char *const betweens[] = { "-", "..", "to", "\u2013" };
 	char *end;
@@ -165,7 +165,7 @@ parse_range(const char *text, int64_t *least, int64_t *most)
 
 	if (text == NULL || !isdigit((unsigned char)text[0]))
 		return false;
-	*least = *most = strtoll(text, &end, 10);
+	*min = *max = strtoll(text, &end, 10);
 	end += strspn(end, " ");
 	for (i = 0; i < ARRAY_SIZE(betweens); i++) {
 		if (!str_has_prefix(end, betweens[i]))
@@ -174,7 +174,7 @@ parse_range(const char *text, int64_t *least, int64_t *most)
 		text += strspn(text, " ");
 		if (!isdigit((unsigned char)text[0]))
 			return false;
-		*most = strtoll(text, &end, 10);
+		*max = strtoll(text, &end, 10);
 		break;
 	}
 	return *end == '\0';
@@ -184,19 +184,19 @@ static enum reply
 read_range(struct fields_reading *reading, const struct field *field,
     const json_t *value)
 {
-	int64_t least = json_integer_value(value), most = least;
+	int64_t min = json_integer_value(value), max = min;
 	char allowed[96];
 
 	if ((!json_is_integer(value) &&
-	    !parse_range(json_string_value(value), &least, &most)) ||
-	    least < 0 || most < least || most > limits[field->argument]) {
+	    !parse_range(json_string_value(value), &min, &max)) ||
+	    min < 0 || max < min || max > limits[field->argument]) {
 		snprintf(allowed, sizeof(allowed), "a number from 0 to %lld, "
 		    "or a range such as 2-5",
 		    (long long)limits[field->argument]);
 		return refuse(reading, REPLY_BAD_FIELD, field->name, allowed);
 	}
-	(void)entry_add_number(reading->entry, field->argument, least);
-	(void)entry_add_number(reading->entry, field->argument + 1, most);
+	(void)entry_add_number(reading->entry, field->argument, min);
+	(void)entry_add_number(reading->entry, field->argument + 1, max);
 	return REPLY_OK;
 }
 

@@ -51,8 +51,8 @@ encode_curve(const struct history_curve *curve)
 	for (i = 0; i < curve->count; i++)
 		json_array_append_new(values, json_pack("[o?, o?, o?]",
 		    json_real(curve->columns[i].mean),
-		    json_real(curve->columns[i].least),
-		    json_real(curve->columns[i].most)));
+		    json_real(curve->columns[i].min),
+		    json_real(curve->columns[i].max)));
 	return json_pack("{s:s, s:I, s:o}", "source", curve->flight ? "flight" :
 	    "series", "source_step_s", (json_int_t)curve->step_s, "values",
 	    values);

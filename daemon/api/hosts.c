@@ -12,11 +12,11 @@
 #define HOST_NAME_MOST	28
 
 enum reply
-act_check_host(struct act *act, char detail[FIELDS_DETAIL_BYTES])
+act_check_host(struct api_action *action, char detail[FIELDS_DETAIL_BYTES])
 {
-	const struct cluster_state *model = exchange_model(act->exchange);
-	const char *name = act->entry.targets[0];
-	const char *typed = entry_text(&act->entry, ARGUMENT_ADDRESS);
+	const struct cluster_state *model = exchange_model(action->exchange);
+	const char *name = action->entry.targets[0];
+	const char *typed = entry_text(&action->entry, ARGUMENT_ADDRESS);
 	const struct row_node *node;
 
 	snprintf(detail, FIELDS_DETAIL_BYTES, "invalid host name \"%.32s\": "
@@ -28,9 +28,9 @@ act_check_host(struct act *act, char detail[FIELDS_DETAIL_BYTES])
 	snprintf(detail, FIELDS_DETAIL_BYTES, "invalid address \"%.48s\": "
 	    "expected [http://]HOST[:PORT], at most 63 bytes; no https or user",
 	    typed);
-	if (http_url_of_typed(typed, act->value, sizeof(act->value)) != 0)
+	if (http_url_of_typed(typed, action->value, sizeof(action->value)) != 0)
 		return REPLY_BAD_FIELD;
-	entry_replace_text(&act->entry, ARGUMENT_ADDRESS, act->value);
+	entry_replace_text(&action->entry, ARGUMENT_ADDRESS, action->value);
 	/* The feature level says nothing about nodes that are not members. */
 	MODEL_EACH(node, model, NODE) {
 		if (node->agentless || strverscmp(node->version, "0.5") >= 0)

@@ -318,13 +318,13 @@ static void
 on_performed(void *context, const void *bytes, size_t length)
 {
 	struct joiner *joiner = context;
-	struct passed_answer answer;
+	struct passed_response response;
 	char *text = NULL;
 
-	if (passed_reply_decode(bytes, length, &answer) == 0) {
-		text = strndup(answer.body, answer.body_bytes);
-		if (answer.reply == REPLY_BAD_INVITATION ||
-		    answer.reply == REPLY_SPENT_INVITATION)
+	if (passed_reply_decode(bytes, length, &response) == 0) {
+		text = strndup(response.body, response.body_bytes);
+		if (response.reply == REPLY_BAD_INVITATION ||
+		    response.reply == REPLY_SPENT_INVITATION)
 			admit_intruder(joiner->api, joiner->address);
 	}
 	joiner->done(joiner->context, text == NULL ? "{}" : text);

@@ -12,7 +12,7 @@ static bool
 is_recent(const struct notice *notice, uint64_t now_ms)
 {
 	return notice->who[0] != '\0' &&
-	    now_ms - notice->told_ms < NOTICE_SPAN_MS;
+	    now_ms - notice->reported_ms < NOTICE_SPAN_MS;
 }
 
 bool
@@ -31,7 +31,7 @@ notice_is_due(struct api *api, unsigned int kind, const char *who)
 	if (place == NULL)
 		return false;
 	str_copy(place->who, sizeof(place->who), who);
-	place->told_ms = now_ms;
+	place->reported_ms = now_ms;
 	return true;
 }
 

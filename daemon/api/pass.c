@@ -49,7 +49,7 @@ pass_is_due(const struct api_exchange *exchange)
 
 /* A response that is held until its log entry is applied locally. */
 struct relaying {
-	struct passed_answer	 answer;
+	struct passed_response	 response;
 	int64_t			 index;		/* log index of the entry */
 	uint64_t		 until_ms;	/* deadline, in loop time */
 	char			 body[];
@@ -68,10 +68,10 @@ is_behind(const struct api_exchange *exchange, int64_t index)
 
 /* Return the log index in the response, or 0 if nothing was done. */
 static int64_t
-index_of(const struct passed_answer *answer)
+index_of(const struct passed_response *response)
 {
-	json_t *body = reply_is_done(answer->reply) ? json_loadb(answer->body,
-	    answer->body_bytes, 0, NULL) : NULL;
+	json_t *body = reply_is_done(response->reply) ?
+	    json_loadb(response->body, response->body_bytes, 0, NULL) : NULL;
 	int64_t index = json_get_integer(body, "index");
 
 	json_decref(body);
@@ -80,17 +80,17 @@ index_of(const struct passed_answer *answer)
 
 static struct relaying *
 hold_response(const struct api_exchange *exchange,
-    const struct passed_answer *answer,
+    const struct passed_response *response,
     int64_t index)
 {
 	struct relaying *relaying = malloc(sizeof(*relaying) +
-	    answer->body_bytes);
+	    response->body_bytes);
 
 	if (relaying == NULL)
 		return NULL;
-	memcpy(relaying->body, answer->body, answer->body_bytes);
-	relaying->answer = *answer;
-	relaying->answer.body = relaying->body;
+	memcpy(relaying->body, response->body, response->body_bytes);
+	relaying->response = *response;
+	relaying->response.body = relaying->body;
 	relaying->index = index;
 	relaying->until_ms = uv_now(exchange->api->loop) + API_SHOW_MS;
 	return relaying;
@@ -119,7 +119,7 @@ poll_applied(struct api_exchange *exchange)
 	}
 	exchange->hurry = NULL;
 	publish_state(exchange);
-	exchange_relay(exchange, &relaying->answer);
+	exchange_relay(exchange, &relaying->response);
 	free(relaying);
 }
 
@@ -129,17 +129,17 @@ poll_applied(struct api_exchange *exchange)
  * until it is applied locally.
  */
 static void
-relay(struct api_exchange *exchange, const struct passed_answer *answer)
+relay(struct api_exchange *exchange, const struct passed_response *response)
 {
 	int64_t index = exchange->match.route->entry == 0 ? 0 :
-	    index_of(answer);
+	    index_of(response);
 	struct relaying *relaying = index > 0 && is_behind(exchange, index) ?
-	    hold_response(exchange, answer, index) : NULL;
+	    hold_response(exchange, response, index) : NULL;
 
 	if (relaying == NULL) {
 		if (index > 0)
 			publish_state(exchange);
-		exchange_relay(exchange, answer);
+		exchange_relay(exchange, response);
 		return;
 	}
 	exchange->context = relaying;
@@ -176,7 +176,7 @@ should_retry(const struct pass_call *passing, int reply)
 
 /* Complete the request.  If "answer" is NULL, passing->reply says why. */
 static void
-finish_call(struct pass_call *passing, const struct passed_answer *answer)
+finish_call(struct pass_call *passing, const struct passed_response *response)
 {
 	struct api_exchange *exchange = passing->exchange;
 	enum reply reply = passing->why != NULL ? passing->refusal :
@@ -184,8 +184,8 @@ finish_call(struct pass_call *passing, const struct passed_answer *answer)
 	const char *why = passing->why != NULL ? passing->why : "";
 
 	passing_free(passing);
-	if (answer != NULL)
-		relay(exchange, answer);
+	if (response != NULL)
+		relay(exchange, response);
 	else
 		exchange_refuse(exchange, reply, why);
 }
@@ -195,22 +195,22 @@ on_answer(void *context, enum reply reply, const void *bytes, size_t length)
 {
 	struct pass_call *passing = context;
 	struct api *api = passing->exchange->api;
-	struct passed_answer answer = { .reply = (int)reply };
+	struct passed_response response = { .reply = (int)reply };
 	bool answered = reply == REPLY_OK;
 
 	passing->reply = reply;
-	if (answered && passed_reply_decode(bytes, length, &answer) != 0) {
+	if (answered && passed_reply_decode(bytes, length, &response) != 0) {
 		passing->reply = REPLY_INTERNAL;
 		answered = false;
 	}
-	if (should_retry(passing, answer.reply)) {
+	if (should_retry(passing, response.reply)) {
 		if (answered)
-			passing->reply = (enum reply)answer.reply;
+			passing->reply = (enum reply)response.reply;
 		connection_pause(passing->exchange->connection,
 		    answered ? API_PASS_AGAIN_MS : API_PASS_SOON_MS,
 		    send_again);
 	} else {
-		finish_call(passing, answered ? &answer : NULL);
+		finish_call(passing, answered ? &response : NULL);
 	}
 	api_handle_closed(api);
 }
@@ -355,20 +355,20 @@ pass_must_identify(const struct api_exchange *exchange)
 static enum reply
 read_caller(const void *bytes, size_t length, struct peer *peer)
 {
-	struct passed_answer answer;
+	struct passed_response response;
 	const char *name = NULL;
 	const char *word = "";
 	enum reply reply;
 	json_t *body;
 	int role;
 
-	if (passed_reply_decode(bytes, length, &answer) != 0 ||
-	    reply_find(answer.reply) == NULL)
+	if (passed_reply_decode(bytes, length, &response) != 0 ||
+	    reply_find(response.reply) == NULL)
 		return REPLY_INTERNAL;
-	reply = (enum reply)answer.reply;
+	reply = (enum reply)response.reply;
 	if (reply != REPLY_OK)
 		return reply;
-	body = json_loadb(answer.body, answer.body_bytes, 0, NULL);
+	body = json_loadb(response.body, response.body_bytes, 0, NULL);
 	(void)json_unpack(body, "{s:s, s:s}", "name", &name, "role", &word);
 	role = role_of_account(word);
 	if (name != NULL && role > ROLE_NONE) {

@@ -203,29 +203,29 @@ passed_request_decode(const void *bytes, size_t length,
 }
 
 int
-passed_reply_encode(const struct passed_answer *answer, void **bytes,
+passed_reply_encode(const struct passed_response *response, void **bytes,
     size_t *length)
 {
-	return encode(json_pack("{s:i, s:i, s:s}", "reply", answer->reply,
-	    "http", answer->http, "type", answer->type), answer->body,
-	    answer->body_bytes, bytes, length);
+	return encode(json_pack("{s:i, s:i, s:s}", "reply", response->reply,
+	    "http", response->http, "type", response->type), response->body,
+	    response->body_bytes, bytes, length);
 }
 
 int
 passed_reply_decode(const void *bytes, size_t length,
-    struct passed_answer *answer)
+    struct passed_response *response)
 {
-	json_t *head = decode(bytes, length, &answer->body,
-	    &answer->body_bytes);
+	json_t *head = decode(bytes, length, &response->body,
+	    &response->body_bytes);
 	json_int_t reply = json_get_integer(head, "reply");
 	json_int_t http = json_get_integer(head, "http");
 	int error = -EPROTO;
 
 	if (reply >= 1000 && reply <= 9999 && http >= 200 && http <= 599 &&
-	    parse_line(head, "type", answer->type,
-	    sizeof(answer->type)) == 0) {
-		answer->reply = (int)reply;
-		answer->http = (int)http;
+	    parse_line(head, "type", response->type,
+	    sizeof(response->type)) == 0) {
+		response->reply = (int)reply;
+		response->http = (int)http;
 		error = 0;
 	}
 	json_decref(head);

@@ -38,7 +38,7 @@
 #define PASSED_ANSWER_BYTES_MAX		(((size_t)4 << 20) - 4096)
 #define PASSED_ID_BYTES			(ENTRY_NAME_MAX + 1)
 
-struct passed_answer {
+struct passed_response {
 	int		 reply; /* reply code; may be unknown to this version */
 	int		 http;
 	char		 type[64]; /* content type, e.g. "application/json" */
@@ -66,10 +66,10 @@ int	passed_request_decode(const void *bytes, size_t length,
 	    struct api_request *request, struct peer *caller,
 	    char id[PASSED_ID_BYTES]);
 
-int	passed_reply_encode(const struct passed_answer *answer,
+int	passed_reply_encode(const struct passed_response *response,
 	    void **bytes, size_t *length);
 /* Decode a response.  Returns 0, or -EPROTO if it is malformed. */
 int	passed_reply_decode(const void *bytes, size_t length,
-	    struct passed_answer *answer);
+	    struct passed_response *response);
 
 #endif

@@ -31,10 +31,11 @@ rights_believe(const struct api_exchange *exchange)
 void
 rights_name(char name[ENTRY_NAME_MAX + 1], const char *user, const char *node)
 {
-	int room = ENTRY_NAME_MAX - 1 - (int)strnlen(node, ENTRY_NAME_MAX / 2);
+	int capacity = ENTRY_NAME_MAX - 1 - (int)strnlen(node,
+	    ENTRY_NAME_MAX / 2);
 
-	snprintf(name, ENTRY_NAME_MAX + 1, "%.*s@%.*s", room, user,
-	    ENTRY_NAME_MAX - 1 - (int)strnlen(user, (size_t)room), node);
+	snprintf(name, ENTRY_NAME_MAX + 1, "%.*s@%.*s", capacity, user,
+	    ENTRY_NAME_MAX - 1 - (int)strnlen(user, (size_t)capacity), node);
 }
 
 const struct row_account *
@@ -292,7 +293,7 @@ affects_only(const struct cluster_state *model, const struct entry *entry,
 }
 
 enum reply
-rights_of_act(const struct api_exchange *exchange, struct entry *entry,
+rights_of_action(const struct api_exchange *exchange, struct entry *entry,
     char detail[FIELDS_DETAIL_BYTES])
 {
 	const struct peer *peer = &exchange->peer;

@@ -79,7 +79,7 @@ enum reply rights_identify(struct api_exchange *exchange,
 enum reply rights_of_route(const struct api_exchange *exchange,
 	    char detail[FIELDS_DETAIL_BYTES]);
 /* Authorize a complete entry, and store the caller's effective role in it. */
-enum reply rights_of_act(const struct api_exchange *exchange,
+enum reply rights_of_action(const struct api_exchange *exchange,
 	    struct entry *entry, char detail[FIELDS_DETAIL_BYTES]);
 
 /*

@@ -129,7 +129,7 @@ void
 perform_respond(struct api_exchange *exchange, const struct reply_row *row,
     const char *type, void *body, size_t length)
 {
-	struct passed_answer answer = { .reply = row->number,
+	struct passed_response response = { .reply = row->number,
 		.http = row->http, .body = body, .body_bytes = length };
 	struct api *api = exchange->api;
 	void *bytes = NULL;
@@ -142,9 +142,9 @@ perform_respond(struct api_exchange *exchange, const struct reply_row *row,
 		    "directly");
 		return;
 	}
-	str_copy(answer.type, sizeof(answer.type), type);
+	str_copy(response.type, sizeof(response.type), type);
 	/* If this fails, the empty response is treated as an error. */
-	(void)passed_reply_encode(&answer, &bytes, &count);
+	(void)passed_reply_encode(&response, &bytes, &count);
 	free(body);
 	exchange->performed(exchange->performed_context, bytes, count);
 	free(bytes);

@@ -50,7 +50,7 @@ struct api_origin {
 #define NOTICE_KINDS	(API_NOTICES + 1)
 struct notice {
 	char		who[140]; /* the caller, or "" if the slot is free */
-	uint64_t	told_ms;	/* when it was reported, in loop time */
+	uint64_t	reported_ms;	/* when it was reported, in loop time */
 };
 
 struct api {

@@ -122,7 +122,7 @@ add_field(struct json_writer *text, const struct row_kind *kind,
 	const char *word;
 	int64_t number;
 
-	if (field->room != 0) {
+	if (field->capacity != 0) {
 		if (kind == row_kind(ROW_TABLE_FAULT) &&
 		    strcmp(field->name, "text") == 0)
 			add_fault_text(text, row);

@@ -78,13 +78,13 @@ static void
 on_work(uv_work_t *work)
 {
 	struct trace_search *search = work->data;
-	char former[sizeof(search->path) + 4];
+	char previous[sizeof(search->path) + 4];
 
 	search->line = trace_line(search->path, search->id);
 	if (search->line != NULL)
 		return;
-	snprintf(former, sizeof(former), "%s.1", search->path);
-	search->line = trace_line(former, search->id);
+	snprintf(previous, sizeof(previous), "%s.1", search->path);
+	search->line = trace_line(previous, search->id);
 }
 
 /* Rename access log fields to the column names of the request table. */

@@ -44,7 +44,7 @@ on_role(void *context, enum reply reply, const void *bytes, size_t length)
 {
 	struct api_exchange *exchange = context;
 	struct api *api = exchange->api;
-	struct passed_answer answered;
+	struct passed_response answered;
 	const char *here = "", *beyond = "";
 	enum role role = ROLE_VIEWER;
 	json_t *body = NULL;

@@ -113,20 +113,21 @@ copy_rows(struct copy *copy, uint32_t table)
 	struct drover_snapshot snapshot;
 	int64_t slots = -EAGAIN;
 	unsigned char *rows;
-	uint32_t room;
+	uint32_t capacity;
 	int attempt, error;
 
 	for (attempt = 0; attempt < ATTEMPTS; attempt++) {
 		error = drover_snapshot_begin(copy->segment, &snapshot);
 		if (error != 0)
 			return error;
-		room = drover_rows(&snapshot, table) + 16;
-		rows = reallocarray(copy->rows, copy->slots + room, row_bytes);
+		capacity = drover_rows(&snapshot, table) + 16;
+		rows = reallocarray(copy->rows, copy->slots + capacity,
+		    row_bytes);
 		if (rows == NULL)
 			return -ENOMEM;
 		copy->rows = rows;
 		slots = drover_table_copy(copy->segment, table,
-		    rows + copy->slots * row_bytes, room, NULL);
+		    rows + copy->slots * row_bytes, capacity, NULL);
 		if (slots >= 0) {
 			copy->slots += (uint32_t)slots;
 			return 0;

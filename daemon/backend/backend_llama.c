@@ -218,7 +218,7 @@ parse_capability(struct llama_props *props, const json_t *object,
 	const json_t *value = json_object_get(object, member);
 
 	props->supports |= json_is_true(value) ? capability : 0;
-	props->lacks |= json_is_false(value) ? capability : 0;
+	props->unsupported |= json_is_false(value) ? capability : 0;
 }
 
 int
@@ -235,7 +235,7 @@ llama_parse_props(const char *body, size_t length, struct llama_props *props)
 	props->slots_total = backend_json_amount(root, "total_slots");
 	props->context_tokens = backend_json_amount(settings, "n_ctx");
 	props->supports = 0;
-	props->lacks = MODEL_DIMENSIONS;
+	props->unsupported = MODEL_DIMENSIONS;
 	parse_capability(props, json_object_get(root, "modalities"), "vision",
 	    MODEL_VISION);
 	parse_capability(props, json_object_get(root, "chat_template_caps"),

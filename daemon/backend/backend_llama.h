@@ -35,7 +35,7 @@ struct llama_props {
 	char	version[24];
 	double	slots_total;
 	double	context_tokens;	/* context size of each slot */
-	unsigned int supports, lacks;	/* masks of enum model_capability */
+	unsigned int supports, unsupported; /* masks of enum model_capability */
 	bool	several;	/* the server has several models */
 	bool	can_sleep;	/* supports --sleep-idle-seconds */
 	bool	sleeping; /* the model is unloaded until the next request */

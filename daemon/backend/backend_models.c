@@ -71,8 +71,8 @@ backend_model_set_capability(struct backend_model *model,
     unsigned int capability, bool supported)
 {
 	model->supports &= ~capability;
-	model->lacks &= ~capability;
-	*(supported ? &model->supports : &model->lacks) |= capability;
+	model->unsupported &= ~capability;
+	*(supported ? &model->supports : &model->unsupported) |= capability;
 }
 
 const char *
@@ -111,7 +111,7 @@ model_list_add(struct model_list *list, const struct backend_model *model)
 	list->seen++;
 	if (list->count == BACKEND_MODELS_MAX)
 		return 0;
-	if (vec_reserve(&list->models, &list->room, list->count + 1) != 0)
+	if (vec_reserve(&list->models, &list->capacity, list->count + 1) != 0)
 		return -ENOMEM;
 	list->models[list->count++] = *model;
 	return 0;
@@ -156,7 +156,7 @@ merge_loaded(struct backend_model *model, const struct backend_model *loaded)
 	model->context_tokens = loaded->context_tokens;
 	model->expires_ns = loaded->expires_ns;
 	model->supports |= loaded->supports;
-	model->lacks |= loaded->lacks;
+	model->unsupported |= loaded->unsupported;
 	/* After a model is replaced, the runner still has the old digest. */
 	if (model->digest[0] == '\0')
 		copy_if_set(model->digest, loaded->digest,
@@ -184,7 +184,7 @@ keep_learned(struct backend_model *model, const struct model_list *previous)
 	model->described = true;
 	model->context_limit = old->context_limit;
 	model->supports = old->supports;
-	model->lacks = old->lacks;
+	model->unsupported = old->unsupported;
 	memcpy(model->weights, old->weights, sizeof(model->weights));
 }
 

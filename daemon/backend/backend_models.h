@@ -37,7 +37,7 @@ struct backend_model {
 	double			context_last;
 	double			context_limit;	/* as configured or trained */
 	/* Masks of enum model_capability; a bit set in neither is unknown. */
-	unsigned int		supports, lacks;
+	unsigned int		supports, unsupported;
 	/* The details have been requested; see collect/driver_ollama.c. */
 	bool			described;
 	/* When the model will be unloaded, in UNIX time; 0 if never. */
@@ -49,7 +49,7 @@ struct backend_model {
 struct model_list {
 	struct backend_model	*models;
 	size_t			 count;
-	size_t			 room;
+	size_t			 capacity;
 	/* Number of models, including those that did not fit in the list. */
 	size_t			 seen;
 };

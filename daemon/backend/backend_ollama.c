@@ -239,7 +239,8 @@ parse_capabilities(struct backend_model *model, const json_t *list)
 	size_t i;
 
 	if (json_array_size(list) > 0)
-		model->lacks |= MODEL_TOOLS | MODEL_VISION | MODEL_EMBEDDING |
+		model->unsupported |=
+		    MODEL_TOOLS | MODEL_VISION | MODEL_EMBEDDING |
 		    MODEL_THINKING;
 	json_array_foreach(list, i, entry) {
 		word = json_is_string(entry) ? json_string_value(entry) : "";

@@ -176,11 +176,11 @@ used_of(const struct outlook_row *row, double percent)
 }
 
 static void
-shift_band(struct season_band *band, double by, double least)
+shift_band(struct season_band *band, double by, double min)
 {
-	band->low = fmax(least, band->low + by);
-	band->expected = fmax(least, band->expected + by);
-	band->high = fmax(least, band->high + by);
+	band->low = fmax(min, band->low + by);
+	band->expected = fmax(min, band->expected + by);
+	band->high = fmax(min, band->high + by);
 }
 
 /*

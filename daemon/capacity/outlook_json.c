@@ -68,13 +68,13 @@ curve_of(const struct outlook *outlook, const struct outlook_row *row)
 	    "start", (json_int_t)outlook->start_s * NS_PER_S, "step_seconds",
 	    encode_duration(step), "past", "low", "expected", "high");
 	const struct season_band *value = row->forecast.value, *top;
-	double most;
+	double max;
 
 	for (at = SEASON_HISTORY - span / step * step; at < SEASON_HISTORY;
 	    at += step) {
-		for (most = NAN, i = at; i < at + step; i++)
-			most = fmax(most, row->past[i]);
-		add_point(curve, "past", most);
+		for (max = NAN, i = at; i < at + step; i++)
+			max = fmax(max, row->past[i]);
+		add_point(curve, "past", max);
 	}
 	for (at = 0; at < row->forecast.hours; at += step) {
 		top = &value[at];

@@ -51,7 +51,7 @@ struct srv_target {
 int	srv_ask(const char *name, const struct sockaddr_in *server,
 	    struct srv_target targets[SRV_TARGETS_MAX], const char **why);
 /* Parse a DNS response.  Returns the number of targets, or -EBADMSG. */
-int	srv_read(const unsigned char *answer, size_t length,
+int	srv_read(const unsigned char *response, size_t length,
 	    struct srv_target targets[SRV_TARGETS_MAX]);
 
 #endif

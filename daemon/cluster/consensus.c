@@ -59,9 +59,9 @@ value_or(uint32_t value, uint32_t otherwise)
 }
 
 static int
-set_error(struct consensus_text *complaint, const char *what, int error)
+set_error(struct consensus_text *diagnostic, const char *what, int error)
 {
-	str_copy(complaint->text, sizeof(complaint->text), what);
+	str_copy(diagnostic->text, sizeof(diagnostic->text), what);
 	return error;
 }
 
@@ -224,17 +224,18 @@ on_message(void *context, const struct raft_message *message)
 
 static int
 check_options(const struct consensus_options *options,
-    struct consensus_text *complaint)
+    struct consensus_text *diagnostic)
 {
 	if (options->directory == NULL || options->address == NULL ||
 	    strlen(options->address) >= CONSENSUS_ADDRESS_BYTES)
-		return set_error(complaint,
+		return set_error(diagnostic,
 		    "the log directory or server address is missing or invalid",
 		    -EINVAL);
 	if (options->id == 0)
-		return set_error(complaint, "server ID must not be 0", -EINVAL);
+		return set_error(diagnostic, "server ID must not be 0",
+		    -EINVAL);
 	if (options->bootstrap && options->join)
-		return set_error(complaint,
+		return set_error(diagnostic,
 		    "cannot both bootstrap and join a cluster", -EINVAL);
 	return 0;
 }
@@ -242,7 +243,7 @@ check_options(const struct consensus_options *options,
 static int
 ensure_log(struct consensus *consensus,
     const struct consensus_options *options,
-    struct consensus_text *complaint)
+    struct consensus_text *diagnostic)
 {
 	uint64_t index;
 
@@ -250,21 +251,21 @@ ensure_log(struct consensus *consensus,
 		return 0;
 	index = applied_index(consensus);
 	if (index > 0) {
-		snprintf(complaint->text, sizeof(complaint->text),
+		snprintf(diagnostic->text, sizeof(diagnostic->text),
 		    "%.300s: the log is missing, but entry %" PRIu64
 		    " was applied", options->directory, index);
 		return -ESTALE;
 	}
 	if (options->join)
 		return log_directory_make_empty(&consensus->directory,
-		    complaint);
+		    diagnostic);
 	if (!options->bootstrap) {
-		snprintf(complaint->text, sizeof(complaint->text),
+		snprintf(diagnostic->text, sizeof(diagnostic->text),
 		    "%.300s: log not found", options->directory);
 		return -ENOENT;
 	}
 	return log_directory_bootstrap(&consensus->directory, options->id,
-	    options->address, complaint);
+	    options->address, diagnostic);
 }
 
 void
@@ -325,7 +326,7 @@ errno_of(int raft_error)
 static int
 open_disk(struct consensus *consensus, struct uv_loop_s *loop,
     const struct consensus_options *options,
-    struct consensus_text *complaint)
+    struct consensus_text *diagnostic)
 {
 	struct raft_uv_transport *transport = options->transport;
 	struct log_disk *disk = &consensus->disk;
@@ -337,7 +338,7 @@ open_disk(struct consensus *consensus, struct uv_loop_s *loop,
 		null_transport_init(transport);
 	}
 	if (raft_uv_init(io, loop, consensus->directory.path, transport) != 0)
-		return set_error(complaint, io->errmsg, -EIO);
+		return set_error(diagnostic, io->errmsg, -EIO);
 	raft_uv_set_disk_retry(io, value_or(options->disk_retry_ms,
 	    DISK_RETRY_MS));
 	raft_uv_set_connect_retry_delay(io, CONNECT_RETRY_MS);
@@ -365,7 +366,7 @@ seed_elections(struct raft *raft)
 int
 consensus_make_engine(struct consensus *consensus,
     const struct consensus_options *options,
-    struct consensus_text *complaint)
+    struct consensus_text *diagnostic)
 {
 	struct raft_io *io = &consensus->disk.io;
 	int error;
@@ -377,7 +378,7 @@ consensus_make_engine(struct consensus *consensus,
 	    options->id, options->address);
 	log_directory_make_reserve(&consensus->directory);
 	if (error != 0) {
-		set_error(complaint, consensus->raft.errmsg, 0);
+		set_error(diagnostic, consensus->raft.errmsg, 0);
 		raft_uv_close(io);
 		return errno_of(error);
 	}
@@ -427,26 +428,26 @@ consensus_open(struct uv_loop_s *loop,
     const struct consensus_options *options,
     const struct consensus_machine *machine,
     const struct consensus_watch *watch, struct consensus **result,
-    struct consensus_text *complaint)
+    struct consensus_text *diagnostic)
 {
 	struct consensus *consensus;
 	int error;
 
-	complaint->text[0] = '\0';
-	error = check_options(options, complaint);
+	diagnostic->text[0] = '\0';
+	error = check_options(options, diagnostic);
 	if (error != 0)
 		return error;
 	consensus = consensus_make(options, machine, watch);
 	if (consensus == NULL)
-		return set_error(complaint, strerror(ENOMEM), -ENOMEM);
+		return set_error(diagnostic, strerror(ENOMEM), -ENOMEM);
 	error = log_directory_open(options->directory, &consensus->directory,
-	    complaint);
+	    diagnostic);
 	if (error == 0)
-		error = ensure_log(consensus, options, complaint);
+		error = ensure_log(consensus, options, diagnostic);
 	if (error == 0)
-		error = open_disk(consensus, loop, options, complaint);
+		error = open_disk(consensus, loop, options, diagnostic);
 	if (error == 0)
-		error = consensus_make_engine(consensus, options, complaint);
+		error = consensus_make_engine(consensus, options, diagnostic);
 	if (error != 0) {
 		log_directory_close(&consensus->directory);
 		free(consensus);
@@ -474,16 +475,16 @@ notice_corrupt_files(struct consensus *consensus, int before)
 
 static int
 start_error(struct consensus *consensus, int raft_error,
-    struct consensus_text *complaint)
+    struct consensus_text *diagnostic)
 {
 	consensus->phase = PHASE_FAILED;
 	if (consensus->failure[0] != '\0')
-		return set_error(complaint, consensus->failure,
+		return set_error(diagnostic, consensus->failure,
 		    consensus->replica.damaged ? -EBADMSG : -EIO);
-	set_error(complaint, consensus->raft.errmsg, 0);
+	set_error(diagnostic, consensus->raft.errmsg, 0);
 	/* The engine sets no message if the transport cannot listen. */
-	if (complaint->text[0] == '\0')
-		snprintf(complaint->text, sizeof(complaint->text),
+	if (diagnostic->text[0] == '\0')
+		snprintf(diagnostic->text, sizeof(diagnostic->text),
 		    "cannot listen as %.200s", consensus->raft.address);
 	if (consensus->disk.behind)
 		return -ESTALE;
@@ -491,12 +492,12 @@ start_error(struct consensus *consensus, int raft_error,
 }
 
 int
-consensus_start(struct consensus *consensus, struct consensus_text *complaint)
+consensus_start(struct consensus *consensus, struct consensus_text *diagnostic)
 {
 	struct raft *raft = &consensus->raft;
 	int corrupt, error;
 
-	complaint->text[0] = '\0';
+	diagnostic->text[0] = '\0';
 	assert(consensus->phase == PHASE_OPEN);
 	corrupt = log_directory_corrupt_files(&consensus->directory);
 	log_directory_lengthen_segments(&consensus->directory);
@@ -504,11 +505,11 @@ consensus_start(struct consensus *consensus, struct consensus_text *complaint)
 	notice_corrupt_files(consensus, corrupt);
 	/* raft_start() does not return every error that occurs. */
 	if (error != 0 || consensus->failure[0] != '\0')
-		return start_error(consensus, error, complaint);
+		return start_error(consensus, error, diagnostic);
 	if (raft->configuration.n > 0 && raft_role(raft) == -1 &&
 	    !consensus->joins) {
 		consensus->phase = PHASE_FAILED;
-		snprintf(complaint->text, sizeof(complaint->text),
+		snprintf(diagnostic->text, sizeof(diagnostic->text),
 		    "%.300s: this log belongs to server %llu, not %llu",
 		    consensus->directory.path,
 		    raft->configuration.servers[0].id, raft->id);
@@ -615,7 +616,7 @@ consensus_status(struct consensus *consensus, struct consensus_status *status)
 	    raft_state(raft) == RAFT_CANDIDATE ? CONSENSUS_CANDIDATE :
 	    raft_state(raft) == RAFT_FOLLOWER ? CONSENSUS_VOTER :
 	    CONSENSUS_STOPPED;
-	status->seat = consensus_seat_of(raft_role(raft));
+	status->raft_role = consensus_seat_of(raft_role(raft));
 	status->voters = consensus_voters(consensus);
 	status->servers = raft->configuration.n;
 	status->term = raft_current_term(raft);

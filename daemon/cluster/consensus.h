@@ -174,7 +174,7 @@ enum consensus_role {
 
 struct consensus_status {
 	enum consensus_role role;
-	enum consensus_seat seat;
+	enum consensus_seat raft_role;
 	uint32_t	voters;		/* voters in the configuration */
 	uint32_t	servers;	/* including standbys and spares */
 	uint64_t	term;
@@ -244,7 +244,7 @@ int	consensus_open(struct uv_loop_s *loop,
 	    const struct consensus_options *options,
 	    const struct consensus_machine *machine,
 	    const struct consensus_watch *watch,
-	    struct consensus **consensus, struct consensus_text *complaint);
+	    struct consensus **consensus, struct consensus_text *diagnostic);
 /*
  * Read the log, restore the snapshot if it is newer than the state machine,
  * and apply the entries known to be committed.  A cluster of one is the leader
@@ -257,7 +257,7 @@ int	consensus_open(struct uv_loop_s *loop,
  *	-EIO		disk error
  */
 int	consensus_start(struct consensus *consensus,
-	    struct consensus_text *complaint);
+	    struct consensus_text *diagnostic);
 /*
  * Fail all outstanding requests with -ECANCELED and free the log.  The closed
  * callback runs from the loop once cleanup is complete.
@@ -271,7 +271,7 @@ void	consensus_close(struct consensus *consensus,
  * no log.  Returns -EBUSY if a process has the log open.
  */
 int	consensus_set_aside(const char *directory, const char *ending,
-	    char *aside, struct consensus_text *complaint);
+	    char *aside, struct consensus_text *diagnostic);
 
 /*
  * Propose an entry.  The bytes are copied, and length must be a multiple of 8.

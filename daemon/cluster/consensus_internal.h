@@ -37,7 +37,7 @@ struct contact {
 		uint16_t	room_kib;	/* its reserved disk space */
 	} servers[CONSENSUS_SERVERS_MAX];
 	bool	heard;
-	int64_t	heard_ms;	/* last contact with leader or majority */
+	int64_t	received_ms;	/* last contact with leader or majority */
 };
 
 /* Record a message from another server, after the engine has processed it. */
@@ -128,7 +128,7 @@ struct consensus *consensus_make(const struct consensus_options *options,
 	    const struct consensus_watch *watch);
 int	consensus_make_engine(struct consensus *consensus,
 	    const struct consensus_options *options,
-	    struct consensus_text *complaint);
+	    struct consensus_text *diagnostic);
 /* Apply the normal snapshot settings, for example after a compaction. */
 void	consensus_set_snapshots(struct consensus *consensus);
 

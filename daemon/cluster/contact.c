@@ -142,7 +142,7 @@ contact_note(struct contact *contact, struct raft *raft,
 		age = majority_age_ms(contact, raft, now_ms);
 		if (age < contact_age_ms(contact, now_ms)) {
 			contact->heard = true;
-			contact->heard_ms = now_ms - age;
+			contact->received_ms = now_ms - age;
 		}
 		return;
 	}
@@ -154,11 +154,11 @@ contact_note(struct contact *contact, struct raft *raft,
 	if (leader != message->server_id)
 		return;
 	contact->heard = true;
-	contact->heard_ms = now_ms;
+	contact->received_ms = now_ms;
 }
 
 int64_t
 contact_age_ms(const struct contact *contact, int64_t now_ms)
 {
-	return contact->heard ? now_ms - contact->heard_ms : INT64_MAX;
+	return contact->heard ? now_ms - contact->received_ms : INT64_MAX;
 }

@@ -36,7 +36,7 @@ struct discovery {
 	struct finder_work	*work;	/* freed by the thread */
 	struct finder_found	 found;
 	struct mdns		*mdns;	/* NULL if disabled */
-	char			 told[SOURCES][FINDER_TEXT_BYTES];
+	char			 reported[SOURCES][FINDER_TEXT_BYTES];
 };
 
 /*
@@ -364,7 +364,7 @@ discovery_problem(struct discovery *discovery, char text[FINDER_TEXT_BYTES])
 	if (discovery->mdns != NULL)
 		problems[SOURCE_LAN] = mdns_problem(discovery->mdns);
 	for (i = 0; i < SOURCES; i++) {
-		told = discovery->told[i];
+		told = discovery->reported[i];
 		if (problems[i][0] == '\0' || strcmp(problems[i], told) == 0)
 			continue;
 		str_copy(told, FINDER_TEXT_BYTES, problems[i]);

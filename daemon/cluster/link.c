@@ -200,7 +200,7 @@ handle_frame(struct link *link, const struct link_frame *frame)
 	else if (frame->type == LINK_BEAT && link->state >= LINK_TAKEN)
 		link_receive_beat(link, frame);
 	else
-		link->common->events->came(link, frame);
+		link->common->events->received(link, frame);
 }
 
 static void
@@ -226,7 +226,7 @@ on_received(struct stream *stream, const char *bytes, size_t count)
 	if (link->state == LINK_OVER)
 		return;
 	link->silent = 0;
-	link->heard_ms = uv_now(link->common->loop);
+	link->received_ms = uv_now(link->common->loop);
 	link->common->events->heard(link);
 	if (link_frames_feed(&link->frames, bytes, count) != 0)
 		link_end(link, true, "out of memory");
@@ -270,7 +270,7 @@ on_stream_closed(struct stream *stream)
 
 static const struct stream_events stream_events = {
 	.ready = on_ready,
-	.came = on_received,
+	.received = on_received,
 	.ended = on_ended,
 	.sent = on_sent,
 	.failed = on_failed,
@@ -317,7 +317,7 @@ link_activate(struct link *link)
 	struct link_common *common = link->common;
 
 	link->state = LINK_TAKEN;
-	link->frames.most = LINK_PAYLOAD_BYTES_MAX;
+	link->frames.max = LINK_PAYLOAD_BYTES_MAX;
 	link->since_ms = uv_now(common->loop);
 	uv_timer_stop(&link->timer);
 	link_begin_beats(link);
@@ -356,7 +356,7 @@ link_new(struct link_common *common)
 		return NULL;
 	link->common = common;
 	link->generation = common->generation;
-	link->frames.most = LINK_GREETING_BYTES_MAX;
+	link->frames.max = LINK_GREETING_BYTES_MAX;
 	stream_init(&link->stream, common->loop, UV_TCP, &stream_events,
 	    &common->scratch);
 	uv_timer_init(common->loop, &link->timer);

@@ -42,7 +42,7 @@ struct link_events {
 	/* The greeting has arrived, in link->hello and link->greeting. */
 	void	(*greeted)(struct link *link);
 	/* A frame other than a heartbeat or LINK_END has arrived. */
-	void	(*came)(struct link *link, const struct link_frame *frame);
+	void	(*received)(struct link *link, const struct link_frame *frame);
 	void	(*heard)(struct link *link);
 	/* Some queued output has been sent. */
 	void	(*sent)(struct link *link);
@@ -112,7 +112,7 @@ struct link {
 	/* When the link was created or selected. */
 	uint64_t		 since_ms;
 	uint64_t		 renew_ms;	/* earliest next renewal */
-	uint64_t		 heard_ms;
+	uint64_t		 received_ms;
 };
 
 void	link_common_start(struct link_common *common);

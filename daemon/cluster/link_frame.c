@@ -38,13 +38,14 @@ buffer_input(struct link_frames *frames, const void *bytes, size_t count)
 	size_t held = frames->kept_end - frames->kept_begin;
 
 	if (frames->kept_begin > 0)
-		memmove(frames->kept, frames->kept + frames->kept_begin, held);
+		memmove(frames->buffered, frames->buffered + frames->kept_begin,
+		    held);
 	frames->kept_begin = 0;
 	frames->kept_end = held;
-	if (vec_reserve(&frames->kept, &frames->kept_room,
+	if (vec_reserve(&frames->buffered, &frames->kept_room,
 	    MAX(held + count, KEPT_BYTES)) != 0)
 		return -ENOMEM;
-	memcpy(frames->kept + held, bytes, count);
+	memcpy(frames->buffered + held, bytes, count);
 	frames->kept_end += count;
 	return 0;
 }
@@ -65,7 +66,7 @@ link_frames_next(struct link_frames *frames, struct link_frame *frame)
 	size_t held = frames->kept_end - frames->kept_begin;
 	size_t count = held > 0 ? held : frames->fed_bytes;
 	const unsigned char *bytes = held > 0 ?
-	    frames->kept + frames->kept_begin : frames->fed;
+	    frames->buffered + frames->kept_begin : frames->fed;
 	struct link_head head;
 
 	if (count < sizeof(head))
@@ -76,7 +77,7 @@ link_frames_next(struct link_frames *frames, struct link_frame *frame)
 	frame->payload = bytes + sizeof(head);
 	if (head.zero != 0 || frame->type == 0)
 		return -EPROTO;
-	if (frame->length > frames->most)
+	if (frame->length > frames->max)
 		return -EMSGSIZE;
 	if (count - sizeof(head) < frame->length)
 		return 0;
@@ -105,8 +106,8 @@ link_frames_keep(struct link_frames *frames)
 void
 link_frames_free(struct link_frames *frames)
 {
-	free(frames->kept);
-	frames->kept = NULL;
+	free(frames->buffered);
+	frames->buffered = NULL;
 	frames->kept_begin = frames->kept_end = frames->kept_room = 0;
 	frames->fed_bytes = 0;
 }

@@ -75,10 +75,10 @@ struct link_frame {
 
 /* Splits a byte stream into frames.  Zero it and set "most" before use. */
 struct link_frames {
-	size_t			 most;		/* maximum payload size */
+	size_t			 max;		/* maximum payload size */
 	const unsigned char	*fed;
 	size_t			 fed_bytes;
-	unsigned char		*kept;		/* buffered earlier input */
+	unsigned char		*buffered;	/* buffered earlier input */
 	size_t			 kept_begin;
 	size_t			 kept_end;
 	size_t			 kept_room;

@@ -538,13 +538,13 @@ links_is_up(const struct links *links, const char *node)
 /* Queue a frame, unless more than "most" bytes are already queued. */
 static int
 queue_frame(struct link *link, uint16_t type, const void *bytes,
-    size_t length, size_t most)
+    size_t length, size_t max)
 {
 	if (link == NULL)
 		return -ENOTCONN;
 	if (length > LINK_PAYLOAD_BYTES_MAX)
 		return -EMSGSIZE;
-	if (link_waiting(link) > most)
+	if (link_waiting(link) > max)
 		return -ENOBUFS;
 	return link_write(link, type, bytes, length, NULL, 0);
 }
@@ -598,7 +598,7 @@ describe_link(const struct link *link, struct link_status *status)
 	status->up = true;
 	status->dialed = link->dialed;
 	address_write((const struct sockaddr *)&link->address, status->address);
-	status->heard_ms = now - link->heard_ms;
+	status->received_ms = now - link->received_ms;
 	status->stands_still = link_stands_still(link);
 	status->round_trip_us = link->round_trip_us;
 	status->expires_s = link->peer.expires_s;

@@ -89,7 +89,7 @@ struct links_events {
 	/* Some data was received, possibly just a heartbeat. */
 	void	(*heard)(void *context, const char *node);
 	/* A frame with a type of LINK_FREE or above was received. */
-	void	(*came)(void *context, const char *node, uint16_t type,
+	void	(*received)(void *context, const char *node, uint16_t type,
 		    const void *bytes, size_t length);
 	/*
 	 * Check whether this key is pinned for the node. If so, its certificate
@@ -125,7 +125,7 @@ struct link_status {
 	bool		up;
 	bool		dialed;		/* this node opened the connection */
 	char		address[ADDRESS_BYTES];	/* peer's address */
-	uint64_t	heard_ms;	/* time since last input */
+	uint64_t	received_ms;	/* time since last input */
 	/* The peer is silent, but its kernel responds. */
 	bool		stands_still;
 	uint32_t	round_trip_us;	/* 0 if not known yet */

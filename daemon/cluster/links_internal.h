@@ -15,7 +15,7 @@ struct link_peer {
 	LIST_ENTRY(link_peer)	 others;
 	struct links		*links;
 	struct link		*link;		/* the active link */
-	struct link		*former;	/* old link being drained */
+	struct link		*previous;	/* old link being drained */
 	struct link		*dialing;
 	unsigned int		 uses;		/* links that refer to it */
 	bool			 full; /* reading is paused by links_hold() */
@@ -37,7 +37,7 @@ LIST_HEAD(peer_list, link_peer);
 struct links_carrier {
 	void	*context;
 	void	(*down)(void *context, const char *node);
-	void	(*came)(void *context, const char *node,
+	void	(*received)(void *context, const char *node,
 		    const struct link_frame *frame);
 	/* Called once after links_await(), when some output has been sent. */
 	void	(*sent)(void *context, const char *node);

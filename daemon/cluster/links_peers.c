@@ -89,7 +89,7 @@ update_hold(struct link_peer *peer)
 {
 	if (is_live(peer->link))
 		link_hold(peer->link, peer->full ||
-		    (peer->former != NULL && !peer->former->moved));
+		    (peer->previous != NULL && !peer->previous->moved));
 }
 
 void
@@ -138,11 +138,11 @@ report_down(struct link_peer *peer, const char *why)
 static void
 lose_link(struct link_peer *peer, struct link *held, const char *why)
 {
-	struct link *former = peer->former;
+	struct link *previous = peer->previous;
 
-	peer->former = NULL;
-	if (former != NULL)
-		link_end(former, false, "%s", why);
+	peer->previous = NULL;
+	if (previous != NULL)
+		link_end(previous, false, "%s", why);
 	link_end(held, false, "%s", why);
 	report_down(peer, held->why);
 }
@@ -162,7 +162,7 @@ activate_link(struct link *link, uint64_t after)
 	if (after != 0) {
 		(void)link_write(held, LINK_MOVED, NULL, 0, NULL, 0);
 		held->state = LINK_LEAVING;
-		peer->former = held;
+		peer->previous = held;
 		/*
 		 * Drain the old link even if reading is paused, since the new
 		 * link is waiting for it.
@@ -191,7 +191,7 @@ select_link(struct link *link)
 	unsigned char bytes[sizeof(uint64_t)];
 	uint64_t after = 0;
 
-	if (is_live(held) && (link_is_young(held) || peer->former != NULL)) {
+	if (is_live(held) && (link_is_young(held) || peer->previous != NULL)) {
 		link_end(link, true, "a link already exists");
 		return;
 	}
@@ -213,7 +213,7 @@ accept_selection(struct link *link, const struct link_frame *frame)
 		link_end(link, true,
 		    "unexpected frame before the link was selected");
 	else if (after != 0 && (!is_live(peer->link) ||
-	    peer->link->id != after || peer->former != NULL))
+	    peer->link->id != after || peer->previous != NULL))
 		link_end(link, true,
 		    "the link to be replaced no longer exists");
 	else
@@ -345,7 +345,7 @@ on_moved(struct link *link)
 	struct link_peer *peer = link->owner;
 
 	link->moved = true;
-	if (link != peer->former)
+	if (link != peer->previous)
 		return;
 	update_hold(peer);
 	if (link_waiting(link) == 0)
@@ -357,8 +357,9 @@ static void
 pass_log_frame(struct links *links, struct link_peer *peer,
     const struct link_frame *frame)
 {
-	if (links->carrier.came != NULL)
-		links->carrier.came(links->carrier.context, peer->name, frame);
+	if (links->carrier.received != NULL)
+		links->carrier.received(links->carrier.context, peer->name,
+		    frame);
 	else if (frame->type == LINK_LOG_OPEN && frame->length ==
 	    2 * sizeof(uint64_t))
 		(void)link_write(peer->link, LINK_LOG_BREAK, frame->payload +
@@ -372,7 +373,7 @@ handle_active_frame(struct link *link, const struct link_frame *frame)
 	struct link_peer *peer = link->owner;
 
 	if (frame->type >= LINK_FREE)
-		links->events.came(links->events.context, peer->name,
+		links->events.received(links->events.context, peer->name,
 		    frame->type, frame->payload, frame->length);
 	else if (frame->type >= LINK_LOG_OPEN)
 		pass_log_frame(links, peer, frame);
@@ -448,8 +449,8 @@ detach_link(struct link_peer *peer, struct link *link, enum link_state state)
 		peer->link = NULL;
 		lose_link(peer, link, link->why);
 		dialer_lost(peer);
-	} else if (peer->former == link) {
-		peer->former = NULL;
+	} else if (peer->previous == link) {
+		peer->previous = NULL;
 		/*
 		 * Frames may have been lost, so the link that continues this
 		 * one must end too.
@@ -493,7 +494,7 @@ on_closed(struct link_common *common)
 const struct link_events links_peer_events = {
 	.ready = on_ready,
 	.greeted = on_greeted,
-	.came = on_frame,
+	.received = on_frame,
 	.heard = on_heard,
 	.sent = on_sent,
 	.over = on_over,

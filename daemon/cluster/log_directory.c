@@ -61,7 +61,7 @@ discard_trace(struct raft_tracer *tracer, int type, const void *info)
 
 int
 log_files_open(const char *path, uint64_t id, const char *address,
-    log_files_work *work, void *context, struct consensus_text *complaint)
+    log_files_work *work, void *context, struct consensus_text *diagnostic)
 {
 	struct raft_tracer tracer = { .version = 2, .emit = discard_trace };
 	struct raft_uv_transport transport;
@@ -85,7 +85,7 @@ log_files_open(const char *path, uint64_t id, const char *address,
 		}
 	}
 	if (error != 0)
-		snprintf(complaint->text, sizeof(complaint->text),
+		snprintf(diagnostic->text, sizeof(diagnostic->text),
 		    "%.200s: %.300s", path, io.errmsg);
 	uv_loop_close(&loop);
 	return errno_of(error);
@@ -171,24 +171,24 @@ log_files_copy(const char *from, const char *to)
 
 /* Format an error message, using strerror() if "why" is NULL. */
 static int
-set_error(struct consensus_text *complaint, const char *path,
+set_error(struct consensus_text *diagnostic, const char *path,
     const char *why, int error)
 {
-	snprintf(complaint->text, sizeof(complaint->text), "%.200s: %.300s",
+	snprintf(diagnostic->text, sizeof(diagnostic->text), "%.200s: %.300s",
 	    path, why != NULL ? why : strerror(-error));
 	return error;
 }
 
 int
 log_directory_open(const char *path, struct log_directory *directory,
-    struct consensus_text *complaint)
+    struct consensus_text *diagnostic)
 {
 	char lock[PATH_MAX];
 	int error;
 
 	/* The engine builds file names in 1024-byte buffers. */
 	if (strlen(path) > 880)
-		return set_error(complaint, path, "the path is too long",
+		return set_error(diagnostic, path, "the path is too long",
 		    -ENAMETOOLONG);
 	snprintf(directory->path, sizeof(directory->path), "%s/log", path);
 	snprintf(directory->reserve, sizeof(directory->reserve),
@@ -198,12 +198,12 @@ log_directory_open(const char *path, struct log_directory *directory,
 	snprintf(lock, sizeof(lock), "%s/lock", path);
 	directory->lock = open(lock, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (directory->lock == -1)
-		return set_error(complaint, lock, NULL, -errno);
+		return set_error(diagnostic, lock, NULL, -errno);
 	if (flock(directory->lock, LOCK_EX | LOCK_NB) == 0)
 		return 0;
 	error = errno == EWOULDBLOCK ? -EBUSY : -errno;
 	log_directory_close(directory);
-	return set_error(complaint, lock, error == -EBUSY ?
+	return set_error(diagnostic, lock, error == -EBUSY ?
 	    "another process has this log open" : NULL, error);
 }
 
@@ -232,7 +232,7 @@ write_first(struct raft_io *io, void *context)
 
 static int
 make_log(const char *path, uint64_t id, const char *address,
-    struct consensus_text *complaint)
+    struct consensus_text *diagnostic)
 {
 	struct raft_configuration all;
 	int error = -ENOMEM;
@@ -240,14 +240,14 @@ make_log(const char *path, uint64_t id, const char *address,
 	raft_configuration_init(&all);
 	if (raft_configuration_add(&all, id, address, RAFT_VOTER) == 0)
 		error = log_files_open(path, id, address, write_first, &all,
-		    complaint);
+		    diagnostic);
 	raft_configuration_close(&all);
 	return error;
 }
 
 int
 log_directory_bootstrap(const struct log_directory *directory, uint64_t id,
-    const char *address, struct consensus_text *complaint)
+    const char *address, struct consensus_text *diagnostic)
 {
 	char new[PATH_MAX + 8];
 	int error;
@@ -256,8 +256,8 @@ log_directory_bootstrap(const struct log_directory *directory, uint64_t id,
 	/* Remove the remains of an interrupted attempt. */
 	log_files_remove(new);
 	if (mkdir(new, 0700) != 0)
-		return set_error(complaint, new, NULL, -errno);
-	error = make_log(new, id, address, complaint);
+		return set_error(diagnostic, new, NULL, -errno);
+	error = make_log(new, id, address, diagnostic);
 	if (error != 0)
 		return error;
 	error = file_sync(new);
@@ -265,20 +265,20 @@ log_directory_bootstrap(const struct log_directory *directory, uint64_t id,
 		error = rename(new, directory->path) == 0 ?
 		    file_sync_name(directory->path) : -errno;
 	if (error != 0)
-		set_error(complaint, directory->path, NULL, error);
+		set_error(diagnostic, directory->path, NULL, error);
 	return error;
 }
 
 int
 log_directory_make_empty(const struct log_directory *directory,
-    struct consensus_text *complaint)
+    struct consensus_text *diagnostic)
 {
 	int error;
 
 	error = mkdir(directory->path, 0700) == 0 ?
 	    file_sync_name(directory->path) : -errno;
 	if (error != 0)
-		set_error(complaint, directory->path, NULL, error);
+		set_error(diagnostic, directory->path, NULL, error);
 	return error;
 }
 
@@ -425,13 +425,13 @@ log_directory_replace(const struct log_directory *directory,
 
 int
 consensus_set_aside(const char *directory, const char *ending,
-    char *aside, struct consensus_text *complaint)
+    char *aside, struct consensus_text *diagnostic)
 {
 	struct log_directory log;
 	int error;
 
 	aside[0] = '\0';
-	error = log_directory_open(directory, &log, complaint);
+	error = log_directory_open(directory, &log, diagnostic);
 	if (error != 0)
 		return error;
 	if (log_directory_has_log(&log))
@@ -439,7 +439,7 @@ consensus_set_aside(const char *directory, const char *ending,
 	if (error == 0)
 		error = file_sync(directory);
 	if (error != 0) {
-		set_error(complaint, log.path, NULL, error);
+		set_error(diagnostic, log.path, NULL, error);
 		aside[0] = '\0';
 	}
 	log_directory_close(&log);

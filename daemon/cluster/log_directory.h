@@ -28,7 +28,7 @@ struct log_directory {
 
 /* Lock the directory without reading the log.  Returns -EBUSY if in use. */
 int	log_directory_open(const char *path, struct log_directory *directory,
-	    struct consensus_text *complaint);
+	    struct consensus_text *diagnostic);
 void	log_directory_close(struct log_directory *directory);
 bool	log_directory_has_log(const struct log_directory *directory);
 /*
@@ -37,10 +37,10 @@ bool	log_directory_has_log(const struct log_directory *directory);
  */
 int	log_directory_bootstrap(const struct log_directory *directory,
 	    uint64_t id, const char *address,
-	    struct consensus_text *complaint);
+	    struct consensus_text *diagnostic);
 /* Create an empty log, for a server that will join a cluster. */
 int	log_directory_make_empty(const struct log_directory *directory,
-	    struct consensus_text *complaint);
+	    struct consensus_text *diagnostic);
 /* Replace the log with directory "new", keeping it as PATH.ENDING.N. */
 int	log_directory_replace(const struct log_directory *directory,
 	    const char *new, const char *ending);
@@ -76,7 +76,7 @@ typedef int	log_files_work(struct raft_io *io, void *context);
 
 int	log_files_open(const char *path, uint64_t id, const char *address,
 	    log_files_work *work, void *context,
-	    struct consensus_text *complaint);
+	    struct consensus_text *diagnostic);
 /* Copy a log directory, keeping the files sparse. */
 int	log_files_copy(const char *from, const char *to);
 /* Remove a log directory and its files, if it exists. */
@@ -112,7 +112,7 @@ struct consensus_report {
  */
 int	consensus_inspect(const char *directory,
 	    struct consensus_report *report,
-	    struct consensus_text *complaint);
+	    struct consensus_text *diagnostic);
 /*
  * Atomically make this server the only voter, keeping all entries, even
  * uncommitted ones.  The old log is kept as DIRECTORY/log.forsaken.N, and
@@ -120,6 +120,6 @@ int	consensus_inspect(const char *directory,
  */
 int	consensus_recover(const char *directory, uint64_t id,
 	    const char *address, struct consensus_report *report,
-	    struct consensus_text *complaint);
+	    struct consensus_text *diagnostic);
 
 #endif

@@ -29,7 +29,7 @@ struct member_change {
 	enum change_kind	 kind;
 	uint64_t		 id;
 	char			 address[CONSENSUS_ADDRESS_BYTES];
-	enum consensus_seat	 seat;
+	enum consensus_seat	 raft_role;
 	consensus_finished	*done;
 	void			*context;
 };
@@ -55,7 +55,7 @@ describe_server(struct consensus *consensus, const struct raft_server *from,
 	raft_index match = 0;
 
 	*server = (struct consensus_server) {
-		.id = from->id, .seat = consensus_seat_of(from->role),
+		.id = from->id, .raft_role = consensus_seat_of(from->role),
 		.answered_ms = INT64_MAX,
 	};
 	str_copy(server->address, sizeof(server->address), from->address);
@@ -102,7 +102,7 @@ check_change(const struct member_change *change)
 	if (server == NULL)
 		return -ENOENT;
 	if (change->kind == CHANGE_ASSIGN &&
-	    consensus_seat_of(server->role) == change->seat)
+	    consensus_seat_of(server->role) == change->raft_role)
 		return -EALREADY;
 	return change->id == consensus->raft.id ? -EPERM : 0;
 }
@@ -125,10 +125,10 @@ on_changed(struct raft_change *request, int raft_status)
 }
 
 static int
-raft_role_of(enum consensus_seat seat)
+raft_role_of(enum consensus_seat raft_role)
 {
-	return seat == CONSENSUS_SEAT_VOTER ? RAFT_VOTER :
-	    seat == CONSENSUS_SEAT_STANDBY ? RAFT_STANDBY : RAFT_SPARE;
+	return raft_role == CONSENSUS_SEAT_VOTER ? RAFT_VOTER :
+	    raft_role == CONSENSUS_SEAT_STANDBY ? RAFT_STANDBY : RAFT_SPARE;
 }
 
 static int
@@ -140,7 +140,7 @@ request_change(struct raft *raft, struct member_change *change)
 		    change->address, on_changed);
 	case CHANGE_ASSIGN:
 		return raft_assign(raft, &change->request, change->id,
-		    raft_role_of(change->seat), on_changed);
+		    raft_role_of(change->raft_role), on_changed);
 	default:
 		return raft_remove(raft, &change->request, change->id,
 		    on_changed);
@@ -231,14 +231,14 @@ consensus_add(struct consensus *consensus, uint64_t id, const char *address,
 
 int
 consensus_assign(struct consensus *consensus, uint64_t id,
-    enum consensus_seat seat, consensus_finished *done, void *context)
+    enum consensus_seat raft_role, consensus_finished *done, void *context)
 {
 	const struct member_change change = {
 		.consensus = consensus, .kind = CHANGE_ASSIGN, .id = id,
-		.seat = seat, .done = done, .context = context,
+		.raft_role = raft_role, .done = done, .context = context,
 	};
 
-	return seat == CONSENSUS_SEAT_NONE ? -EINVAL :
+	return raft_role == CONSENSUS_SEAT_NONE ? -EINVAL :
 	    start_change(consensus, &change);
 }
 
@@ -300,15 +300,15 @@ choose_successor(struct consensus *consensus)
 	const struct raft *raft = &consensus->raft;
 	const struct raft_server *server = raft->configuration.servers;
 	const struct raft_server *end = server + raft->configuration.n;
-	raft_index match, most = 0;
+	raft_index match, max = 0;
 	uint64_t chosen = 0;
 
 	for (; server < end; server++) {
 		if (!can_lead(consensus, server) ||
 		    raft_match_index(raft, server->id, &match) != 0 ||
-		    match < most)
+		    match < max)
 			continue;
-		most = match;
+		max = match;
 		chosen = server->id;
 	}
 	return chosen;

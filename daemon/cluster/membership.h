@@ -24,7 +24,7 @@
 struct consensus_server {
 	uint64_t	 id;
 	char		 address[CONSENSUS_ADDRESS_BYTES];
-	enum consensus_seat seat;
+	enum consensus_seat raft_role;
 	/* The fields below are valid only on the leader. */
 	uint64_t	 match_index;	/* last index on its disk */
 	int64_t		 answered_ms;	/* age of last response, or INT64_MAX */
@@ -60,7 +60,7 @@ size_t	consensus_servers(struct consensus *consensus,
 int	consensus_add(struct consensus *consensus, uint64_t id,
 	    const char *address, consensus_finished *done, void *context);
 int	consensus_assign(struct consensus *consensus, uint64_t id,
-	    enum consensus_seat seat, consensus_finished *done,
+	    enum consensus_seat raft_role, consensus_finished *done,
 	    void *context);
 int	consensus_remove(struct consensus *consensus, uint64_t id,
 	    consensus_finished *done, void *context);

@@ -91,12 +91,12 @@ note_commit(struct messages *messages, uint64_t commit)
 	/* The engine's clock stops while the machine is suspended. */
 	int64_t now_ms = clock_ms(CLOCK_BOOTTIME);
 
-	if (messages->heard_ms == 0 ||
-	    now_ms - messages->heard_ms >= CONSENSUS_AWAY_MS)
+	if (messages->received_ms == 0 ||
+	    now_ms - messages->received_ms >= CONSENSUS_AWAY_MS)
 		messages->back_ms = now_ms;
 	if (now_ms - messages->back_ms < BACK_MS)
 		messages->missed_index = commit;
-	messages->heard_ms = now_ms;
+	messages->received_ms = now_ms;
 	messages->leader_commit = commit;
 }
 
@@ -165,7 +165,7 @@ receive_entries(struct messages *messages, struct raft_message *message)
 static void
 hold_response(struct messages *messages, const struct raft_message *message)
 {
-	struct held_answer *held = messages->held, *slot = NULL;
+	struct held_response *held = messages->held, *slot = NULL;
 	size_t i;
 
 	for (i = 0; i < CONSENSUS_SERVERS_MAX; i++)
@@ -203,7 +203,7 @@ messages_stored(struct messages *messages)
 	struct raft *raft = messages->raft;
 	struct raft_message message = { .type = RAFT_APPEND_ENTRIES_RESULT };
 	const struct raft_server *server;
-	struct held_answer *held;
+	struct held_response *held;
 	size_t i;
 
 	for (i = 0; i < CONSENSUS_SERVERS_MAX; i++) {

@@ -49,7 +49,7 @@
 #include "cluster/consensus.h"
 
 /* A response that acknowledges entries that the leader has not stored yet. */
-struct held_answer {
+struct held_response {
 	uint64_t				id; /* 0 if the slot is free */
 	struct raft_append_entries_result	result;
 };
@@ -66,13 +66,13 @@ struct messages {
 	bool			 paused;	/* commit no further entries */
 	bool			 silent;	/* drop outgoing messages */
 	/* Internal state. */
-	struct held_answer	 held[CONSENSUS_SERVERS_MAX];
+	struct held_response	 held[CONSENSUS_SERVERS_MAX];
 	/* The message being processed is stale. */
 	bool			 refuses;
 	uint64_t		 leader_commit;	/* as last received */
 	/* The commit index after this server's last absence. */
 	uint64_t		 missed_index;
-	int64_t			 heard_ms; /* last leader message, or 0 */
+	int64_t			 received_ms; /* last leader message, or 0 */
 	int64_t			 back_ms; /* when the last absence ended */
 	/* When the commit index was last advanced, on the engine's clock. */
 	raft_time		 applied_ms;

@@ -33,7 +33,7 @@ describe_servers(const struct raft_configuration *all,
 	for (i = 0; i < report->count; i++) {
 		server = &report->servers[i];
 		server->id = all->servers[i].id;
-		server->seat = consensus_seat_of(all->servers[i].role);
+		server->raft_role = consensus_seat_of(all->servers[i].role);
 		server->answered_ms = INT64_MAX;
 		str_copy(server->address, sizeof(server->address),
 		    all->servers[i].address);
@@ -98,7 +98,7 @@ inspect_or_recover(struct raft_io *io, void *context)
 /* Work on a copy, which replaces the log after a successful recovery. */
 static int
 work_on_copy(const struct log_directory *directory,
-    struct recovery *recovery, struct consensus_text *complaint)
+    struct recovery *recovery, struct consensus_text *diagnostic)
 {
 	struct log_directory copy = { .lock = -1 };
 	int error;
@@ -110,33 +110,33 @@ work_on_copy(const struct log_directory *directory,
 	if (error == 0) {
 		log_directory_lengthen_segments(&copy);
 		error = log_files_open(copy.path, 1, recovery->address,
-		    inspect_or_recover, recovery, complaint);
+		    inspect_or_recover, recovery, diagnostic);
 	}
 	if (error == 0 && recovery->id != 0)
 		error = log_directory_replace(directory, copy.path, "forsaken");
 	log_files_remove(copy.path);
-	if (error != 0 && complaint->text[0] == '\0')
-		snprintf(complaint->text, sizeof(complaint->text),
+	if (error != 0 && diagnostic->text[0] == '\0')
+		snprintf(diagnostic->text, sizeof(diagnostic->text),
 		    "%.300s: %s", directory->path, strerror(-error));
 	return error;
 }
 
 static int
 run_recovery(const char *path, struct recovery *recovery,
-    struct consensus_text *complaint)
+    struct consensus_text *diagnostic)
 {
 	struct log_directory directory;
 	int error;
 
-	complaint->text[0] = '\0';
-	error = log_directory_open(path, &directory, complaint);
+	diagnostic->text[0] = '\0';
+	error = log_directory_open(path, &directory, diagnostic);
 	if (error != 0)
 		return error;
 	if (log_directory_has_log(&directory)) {
-		error = work_on_copy(&directory, recovery, complaint);
+		error = work_on_copy(&directory, recovery, diagnostic);
 	} else {
 		error = -ENOENT;
-		snprintf(complaint->text, sizeof(complaint->text),
+		snprintf(diagnostic->text, sizeof(diagnostic->text),
 		    "%.300s: log not found", path);
 	}
 	log_directory_close(&directory);
@@ -145,21 +145,21 @@ run_recovery(const char *path, struct recovery *recovery,
 
 int
 consensus_inspect(const char *directory, struct consensus_report *report,
-    struct consensus_text *complaint)
+    struct consensus_text *diagnostic)
 {
 	struct recovery recovery = { .address = "", .report = report };
 
-	return run_recovery(directory, &recovery, complaint);
+	return run_recovery(directory, &recovery, diagnostic);
 }
 
 int
 consensus_recover(const char *directory, uint64_t id, const char *address,
-    struct consensus_report *report, struct consensus_text *complaint)
+    struct consensus_report *report, struct consensus_text *diagnostic)
 {
 	struct recovery recovery = { .address = address, .id = id,
 		.report = report };
 
 	if (id == 0 || address[0] == '\0')
 		return -EINVAL;
-	return run_recovery(directory, &recovery, complaint);
+	return run_recovery(directory, &recovery, diagnostic);
 }

@@ -52,14 +52,14 @@ compare_targets(const void *left, const void *right)
 }
 
 int
-srv_read(const unsigned char *answer, size_t length,
+srv_read(const unsigned char *response, size_t length,
     struct srv_target targets[SRV_TARGETS_MAX])
 {
 	ns_msg message;
 	ns_rr record;
 	int i, count = 0;
 
-	if (ns_initparse(answer, (int)length, &message) != 0)
+	if (ns_initparse(response, (int)length, &message) != 0)
 		return -EBADMSG;
 	for (i = 0; i < ns_msg_count(message, ns_s_an) &&
 	    count < SRV_TARGETS_MAX; i++) {
@@ -75,18 +75,18 @@ static int
 send_query(struct __res_state *state, const char *name,
     struct srv_target targets[SRV_TARGETS_MAX], const char **why)
 {
-	unsigned char answer[ANSWER_BYTES];
+	unsigned char response[ANSWER_BYTES];
 	int length, count;
 
-	length = res_nquery(state, name, ns_c_in, ns_t_srv, answer,
-	    sizeof(answer));
+	length = res_nquery(state, name, ns_c_in, ns_t_srv, response,
+	    sizeof(response));
 	if (length < 0) {
 		*why = hstrerror(state->res_h_errno);
 		return state->res_h_errno == TRY_AGAIN ? -EAGAIN : -ENOENT;
 	}
 	/* The length exceeds the buffer size if the response was truncated. */
-	count = srv_read(answer, (size_t)length < sizeof(answer) ?
-	    (size_t)length : sizeof(answer), targets);
+	count = srv_read(response, (size_t)length < sizeof(response) ?
+	    (size_t)length : sizeof(response), targets);
 	*why = count < 0 ? "invalid DNS response" : "no SRV records";
 	return count == 0 ? -ENOENT : count;
 }

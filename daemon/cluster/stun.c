@@ -65,14 +65,14 @@ stun_request_write(const unsigned char id[STUN_ID_BYTES],
 
 /* Read the attribute at *at and advance.  Returns false if there is none. */
 static bool
-next_attribute(const unsigned char *answer, size_t length, size_t *at,
+next_attribute(const unsigned char *response, size_t length, size_t *at,
     struct attribute *attribute)
 {
 	if (length - *at < 4)
 		return false;
-	attribute->type = read_16(answer + *at);
-	attribute->length = read_16(answer + *at + 2);
-	attribute->value = answer + *at + 4;
+	attribute->type = read_16(response + *at);
+	attribute->length = read_16(response + *at + 2);
+	attribute->value = response + *at + 4;
 	if (length - *at - 4 < attribute->length)
 		return false;
 	/* Both the message and its attributes are padded to 4 bytes. */
@@ -82,17 +82,17 @@ next_attribute(const unsigned char *answer, size_t length, size_t *at,
 
 /* Check that the attributes fill the message, and verify any fingerprint. */
 static bool
-has_valid_attributes(const unsigned char *answer, size_t length)
+has_valid_attributes(const unsigned char *response, size_t length)
 {
 	struct attribute attribute;
 	size_t at = HEAD_BYTES, begin = at;
 	uint32_t sum;
 
-	while (next_attribute(answer, length, &at, &attribute)) {
+	while (next_attribute(response, length, &at, &attribute)) {
 		if (attribute.type == FINGERPRINT) {
 			if (attribute.length != 4 || at != length)
 				return false;
-			sum = (uint32_t)crc32(0, answer, (uInt)begin) ^
+			sum = (uint32_t)crc32(0, response, (uInt)begin) ^
 			    FINGERPRINT_XOR;
 			return read_16(attribute.value) == sum >> 16 &&
 			    read_16(attribute.value + 2) == (sum & 0xffff);
@@ -103,16 +103,16 @@ has_valid_attributes(const unsigned char *answer, size_t length)
 }
 
 static bool
-is_response_to(const unsigned char *answer, size_t length,
+is_response_to(const unsigned char *response, size_t length,
     const unsigned char id[STUN_ID_BYTES])
 {
 	return length >= HEAD_BYTES && length % 4 == 0 &&
-	    (read_16(answer) == BINDING_SUCCESS ||
-	    read_16(answer) == BINDING_ERROR) &&
-	    read_16(answer + 2) == length - HEAD_BYTES &&
-	    memcmp(answer + 4, cookie, sizeof(cookie)) == 0 &&
-	    memcmp(answer + 8, id, STUN_ID_BYTES) == 0 &&
-	    has_valid_attributes(answer, length);
+	    (read_16(response) == BINDING_SUCCESS ||
+	    read_16(response) == BINDING_ERROR) &&
+	    read_16(response + 2) == length - HEAD_BYTES &&
+	    memcmp(response + 4, cookie, sizeof(cookie)) == 0 &&
+	    memcmp(response + 8, id, STUN_ID_BYTES) == 0 &&
+	    has_valid_attributes(response, length);
 }
 
 /* The port and address are XORed with the cookie and transaction ID. */
@@ -157,11 +157,11 @@ is_known(unsigned int type)
 }
 
 int
-stun_response_read(const void *answer, size_t length,
+stun_response_read(const void *response, size_t length,
     const unsigned char id[STUN_ID_BYTES], struct sockaddr_storage *outer,
     int *code)
 {
-	const unsigned char *bytes = answer;
+	const unsigned char *bytes = response;
 	struct attribute attribute;
 	size_t at = HEAD_BYTES;
 	bool understood = true;
@@ -195,18 +195,18 @@ await_response(const struct question *question, int64_t wait_ms,
 {
 	struct pollfd readable = { question->socket, POLLIN, 0 };
 	int64_t left_ms, until_ms = clock_ms(CLOCK_MONOTONIC) + wait_ms;
-	unsigned char answer[1500];
+	unsigned char response[1500];
 	ssize_t length;
 	int error;
 
 	while ((left_ms = until_ms - clock_ms(CLOCK_MONOTONIC)) > 0) {
 		if (poll(&readable, 1, (int)left_ms) <= 0)
 			continue;
-		length = recv(question->socket, answer, sizeof(answer),
+		length = recv(question->socket, response, sizeof(response),
 		    MSG_DONTWAIT);
 		if (length == -1 && errno != EAGAIN && errno != EINTR)
 			return -errno;
-		error = length <= 0 ? -EBADMSG : stun_response_read(answer,
+		error = length <= 0 ? -EBADMSG : stun_response_read(response,
 		    (size_t)length, question->id, outer, code);
 		if (error != -EBADMSG)
 			return error;

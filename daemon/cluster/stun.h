@@ -34,7 +34,7 @@ int	stun_ask(const struct sockaddr *server, socklen_t length,
  * should keep waiting.  Returns -EPROTO for an error or an unusable response;
  * *code is then the server's error code (RFC 8489, 14.8) or 0.
  */
-int	stun_response_read(const void *answer, size_t length,
+int	stun_response_read(const void *response, size_t length,
 	    const unsigned char id[STUN_ID_BYTES],
 	    struct sockaddr_storage *outer, int *code);
 

@@ -17,7 +17,7 @@
 /* A flapping node must be heard for this long before it is up again. */
 #define SUSPICION_STEADY_MS	60000
 
-enum witness_answer {
+enum witness_response {
 	WITNESS_NONE,
 	WITNESS_HEARS,
 	WITNESS_SILENT
@@ -26,7 +26,7 @@ enum witness_answer {
 /* One quantity, summed with two different exponential decays. */
 struct faded_sum {
 	float	recent;
-	float	usual;
+	float	baseline;
 };
 
 struct link_signs {
@@ -41,16 +41,16 @@ struct suspicion {
 	struct link_signs	link;
 	struct phi_accrual	arrivals;
 	struct flap	flap;
-	int64_t		heard_ms;
+	int64_t		received_ms;
 	/* The node has been heard continuously since this time. */
 	int64_t		steady_ms;
 	int64_t		state_ms; /* time of the last change to or from "up" */
 	int64_t		ended_ms;	/* when the node's link ended */
-	int64_t		asked_ms;	/* start of the witness queries */
+	int64_t		requested_ms;	/* start of the witness queries */
 	int64_t		machine_ms;	/* last response from its kernel */
 	int32_t		patience_ms;
 	int32_t		witness[SUSPICION_WITNESSES_MAX];
-	uint8_t		answer[SUSPICION_WITNESSES_MAX];
+	uint8_t		response[SUSPICION_WITNESSES_MAX];
 	uint8_t		witnesses;
 	uint8_t		asked;		/* witnesses asked so far */
 	uint8_t		state;
@@ -98,7 +98,7 @@ _Static_assert(sizeof(struct suspicion) <= SUSPICION_BYTES_MAX, "grew");
 #define TIMES_USUAL	4.0
 
 static const struct {
-	double		 least;
+	double		 min;
 	const char	*text;
 } signs[SUSPICION_SIGNS] = {
 	/* One flap counts as two carrier changes. */
@@ -111,7 +111,8 @@ static void
 add_decayed(struct faded_sum *sum, double amount, double passed_s)
 {
 	sum->recent = (float)(sum->recent * exp(-passed_s / RECENT_S) + amount);
-	sum->usual = (float)(sum->usual * exp(-passed_s / USUAL_S) + amount);
+	sum->baseline =
+	    (float)(sum->baseline * exp(-passed_s / USUAL_S) + amount);
 }
 
 static void
@@ -143,8 +144,8 @@ link_signs_add(struct link_signs *link,
 static bool
 exceeds_baseline(const struct faded_sum *grown, const struct faded_sum *seconds)
 {
-	double before_s = (double)seconds->usual - seconds->recent;
-	double before = (double)grown->usual - grown->recent;
+	double before_s = (double)seconds->baseline - seconds->recent;
+	double before = (double)grown->baseline - grown->recent;
 
 	return grown->recent * before_s >=
 	    TIMES_USUAL * before * seconds->recent;
@@ -157,7 +158,7 @@ link_signs_trouble(const struct link_signs *link)
 	int i;
 
 	for (i = 0; i < SUSPICION_SIGNS; i++)
-		if (link->grown[i].recent >= signs[i].least &&
+		if (link->grown[i].recent >= signs[i].min &&
 		    exceeds_baseline(&link->grown[i], &link->seconds))
 			return signs[i].text;
 	return NULL;
@@ -219,14 +220,14 @@ append_silence(struct suspicion_decision *decision, int64_t silent_ms)
 /* Append the names of the witnesses that gave this response. */
 static void
 append_witnesses(const struct suspicions *suspicions,
-    const struct suspicion *node, enum witness_answer answer,
+    const struct suspicion *node, enum witness_response response,
     const char *before, struct suspicion_decision *decision)
 {
 	bool some = false;
 	int i;
 
 	for (i = 0; i < node->asked; i++) {
-		if (node->answer[i] != answer)
+		if (node->response[i] != response)
 			continue;
 		append_reason(decision, "%s%s", some ? ", " : before,
 		    suspicions->nodes[node->witness[i]].name);
@@ -240,7 +241,7 @@ explain_silent(const struct suspicions *suspicions,
     struct suspicion_decision *decision)
 {
 	append_reason(decision, "no contact for ");
-	append_silence(decision, now_ms - node->heard_ms);
+	append_silence(decision, now_ms - node->received_ms);
 	if (decision->state != DROVER_NODE_STATE_DOWN)
 		return;
 	append_witnesses(suspicions, node, WITNESS_SILENT, ", confirmed by ",
@@ -256,7 +257,7 @@ static bool
 has_hung_up(const struct suspicion *node)
 {
 	return node->ended &&
-	    node->ended_ms - node->heard_ms < PHI_ACCRUAL_PAUSE_MS / 2;
+	    node->ended_ms - node->received_ms < PHI_ACCRUAL_PAUSE_MS / 2;
 }
 
 static void
@@ -299,7 +300,7 @@ suspicion_explain(const struct suspicions *suspicions,
 		break;
 	case SUSPICION_STANDSTILL:
 		append_reason(decision, "droverd has been silent for ");
-		append_silence(decision, now_ms - node->heard_ms);
+		append_silence(decision, now_ms - node->received_ms);
 		append_reason(decision, ", but its machine responds");
 		break;
 	case SUSPICION_PATH:
@@ -322,7 +323,7 @@ suspicion_explain(const struct suspicions *suspicions,
 static struct suspicion *
 get_node(const struct suspicions *suspicions, int node)
 {
-	assert(node >= 0 && (size_t)node < suspicions->room &&
+	assert(node >= 0 && (size_t)node < suspicions->capacity &&
 	    suspicions->nodes[node].used);
 	return &suspicions->nodes[node];
 }
@@ -340,13 +341,13 @@ suspicion_add(struct suspicions *suspicions, const char *name, int64_t now_ms)
 	struct suspicion *node;
 	size_t i = 0;
 
-	if (suspicions->count == suspicions->room) {
-		i = suspicions->room;
-		if (vec_reserve(&suspicions->nodes, &suspicions->room,
+	if (suspicions->count == suspicions->capacity) {
+		i = suspicions->capacity;
+		if (vec_reserve(&suspicions->nodes, &suspicions->capacity,
 		    i + 1) != 0)
 			return -ENOMEM;
 		memset(&suspicions->nodes[i], 0,
-		    (suspicions->room - i) * sizeof(*node));
+		    (suspicions->capacity - i) * sizeof(*node));
 	}
 	while (suspicions->nodes[i].used)
 		i++;
@@ -388,7 +389,7 @@ suspicion_assume(struct suspicions *suspicions, int number,
 	node->questioned = false;
 	if (node->seen)
 		return;
-	node->heard_ms = now_ms;
+	node->received_ms = now_ms;
 	node->patience_ms = FIRST_PATIENCE_MS;
 }
 
@@ -396,7 +397,7 @@ void
 suspicion_heard(struct suspicions *suspicions, int number, int64_t now_ms)
 {
 	struct suspicion *node = get_node(suspicions, number);
-	int64_t interval_ms = now_ms - node->heard_ms;
+	int64_t interval_ms = now_ms - node->received_ms;
 
 	if (!node->seen || node->ended) {
 		/* A new link may use another network path, so start over. */
@@ -413,7 +414,7 @@ suspicion_heard(struct suspicions *suspicions, int number, int64_t now_ms)
 	node->ended = false;
 	node->stopped = false;
 	node->questioned = false;
-	node->heard_ms = now_ms;
+	node->received_ms = now_ms;
 	node->patience_ms = (int32_t)phi_accrual_patience_ms(&node->arrivals);
 }
 
@@ -435,7 +436,7 @@ suspicion_counted(struct suspicions *suspicions, int number,
 	 * evidence does not decay while it is silent.
 	 */
 	if (node->seen)
-		link_signs_add(&node->link, counters, node->heard_ms);
+		link_signs_add(&node->link, counters, node->received_ms);
 }
 
 void
@@ -480,8 +481,8 @@ suspicion_answered(struct suspicions *suspicions, int number, int witness,
 	for (i = 0; i < node->asked; i++) {
 		if (node->witness[i] != witness)
 			continue;
-		node->answer[i] = heard_ago_ms < 0 || heard_ago_ms >= HEARS_MS ?
-		    WITNESS_SILENT : WITNESS_HEARS;
+		node->response[i] = heard_ago_ms < 0 ||
+		    heard_ago_ms >= HEARS_MS ? WITNESS_SILENT : WITNESS_HEARS;
 	}
 }
 
@@ -494,7 +495,8 @@ suspicion_heard_ago_ms(const struct suspicions *suspicions, int number,
 	if (!node->seen)
 		return -1;
 	/* Data that arrived while we were late may still be unread. */
-	return MAX(now_ms - node->heard_ms - doubt_ms(suspicions, now_ms), 0);
+	return MAX(now_ms - node->received_ms - doubt_ms(suspicions, now_ms),
+	    0);
 }
 
 static bool
@@ -526,7 +528,7 @@ can_witness(const struct suspicion *witness, const struct suspicion *node,
 {
 	return witness != node && witness->used && witness->member &&
 	    witness->state == DROVER_NODE_STATE_UP && !witness->ended &&
-	    now_ms - witness->heard_ms < HEARS_MS;
+	    now_ms - witness->received_ms < HEARS_MS;
 }
 
 /* Choose witnesses, rotating among the members by node and by round. */
@@ -537,33 +539,33 @@ choose_witnesses(const struct suspicions *suspicions,
 	size_t i, skip, able = 0;
 
 	node->questioned = true;
-	node->asked_ms = now_ms;
+	node->requested_ms = now_ms;
 	node->asked = 0;
 	node->witnesses = 0;
-	for (i = 0; i < suspicions->room; i++)
+	for (i = 0; i < suspicions->capacity; i++)
 		able += can_witness(&suspicions->nodes[i], node, now_ms);
 	if (able == 0)
 		return;
 	skip = ((size_t)(node - suspicions->nodes) +
 	    (size_t)(now_ms / ASK_AGAIN_MS)) % able;
 	for (i = 0; node->witnesses < SUSPICION_WITNESSES_MAX &&
-	    node->witnesses < able; i = (i + 1) % suspicions->room) {
+	    node->witnesses < able; i = (i + 1) % suspicions->capacity) {
 		if (!can_witness(&suspicions->nodes[i], node, now_ms) ||
 		    skip-- > 0)
 			continue;
 		skip = 0;
-		node->answer[node->witnesses] = WITNESS_NONE;
+		node->response[node->witnesses] = WITNESS_NONE;
 		node->witness[node->witnesses++] = (int32_t)i;
 	}
 }
 
 static int
-count_answers(const struct suspicion *node, enum witness_answer answer)
+count_answers(const struct suspicion *node, enum witness_response response)
 {
 	int i, count = 0;
 
 	for (i = 0; i < node->asked; i++)
-		count += node->answer[i] == answer;
+		count += node->response[i] == response;
 	return count;
 }
 
@@ -592,7 +594,7 @@ static bool
 check_down_node(const struct suspicions *suspicions, struct suspicion *node,
     int64_t now_ms, struct suspicion_decision *decision)
 {
-	if (!node->questioned || now_ms - node->asked_ms >= ASK_DOWN_MS)
+	if (!node->questioned || now_ms - node->requested_ms >= ASK_DOWN_MS)
 		choose_witnesses(suspicions, node, now_ms);
 	return ask_next(suspicions, node, decision) ||
 	    (count_answers(node, WITNESS_HEARS) > 0 &&
@@ -608,13 +610,13 @@ check_suspect(const struct suspicions *suspicions, struct suspicion *node,
 	enum suspicion_cause cause = SUSPICION_SILENT;
 	int64_t waited_ms;
 
-	if (now_ms - node->heard_ms < suspicions->silence_ms)
+	if (now_ms - node->received_ms < suspicions->silence_ms)
 		return false;
 	if (!node->questioned)
 		choose_witnesses(suspicions, node, now_ms);
 	if (ask_next(suspicions, node, decision))
 		return true;
-	waited_ms = now_ms - node->asked_ms;
+	waited_ms = now_ms - node->requested_ms;
 	if (waited_ms < CONFIRM_LEAST_MS)
 		return false;
 	if (count_answers(node, WITNESS_HEARS) > 0) {
@@ -625,7 +627,7 @@ check_suspect(const struct suspicions *suspicions, struct suspicion *node,
 	}
 	if (now_ms - node->machine_ms < MACHINE_ANSWERS_MS) {
 		cause = SUSPICION_STANDSTILL;
-		if (now_ms - node->heard_ms < STANDSTILL_MS)
+		if (now_ms - node->received_ms < STANDSTILL_MS)
 			return report_milder_cause(suspicions, node, cause,
 			    now_ms, decision);
 	} else if (waited_ms < CONFIRM_MS + suspicions->doubt_ms &&
@@ -640,7 +642,7 @@ static bool
 is_heard(const struct suspicions *suspicions, const struct suspicion *node,
     int64_t now_ms)
 {
-	return now_ms - node->heard_ms <
+	return now_ms - node->received_ms <
 	    node->patience_ms + suspicions->doubt_ms;
 }
 
@@ -696,7 +698,8 @@ suspicion_poll(struct suspicions *suspicions, int64_t now_ms,
 
 	if (suspicions->cursor == 0)
 		suspicions->doubt_ms = doubt_ms(suspicions, now_ms);
-	for (; suspicions->cursor < suspicions->room; suspicions->cursor++) {
+	for (; suspicions->cursor < suspicions->capacity;
+	    suspicions->cursor++) {
 		node = &suspicions->nodes[suspicions->cursor];
 		if (!node->used)
 			continue;

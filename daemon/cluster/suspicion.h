@@ -92,7 +92,7 @@ struct suspicions {
 	bool	 many;
 	/* Internal state. */
 	struct suspicion	*nodes;
-	size_t			 room;
+	size_t			 capacity;
 	size_t			 count;		/* slots in use */
 	size_t			 cursor;	/* for suspicion_poll() */
 	size_t			 recent; /* nodes vanished in the last minute */

@@ -434,7 +434,7 @@ transport_new(struct links *links, const struct transport_options *options)
 {
 	struct transport *transport = calloc(1, sizeof(*transport));
 	struct links_carrier carrier = { .context = transport, .down = on_down,
-		.came = on_frame, .sent = on_sent };
+		.received = on_frame, .sent = on_sent };
 
 	if (transport == NULL)
 		return NULL;

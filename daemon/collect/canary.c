@@ -41,22 +41,22 @@ struct canary {
 
 /* Return the text of an Ollama or OpenAI completion, or NULL. */
 static const json_t *
-answer_text(const json_t *answer)
+answer_text(const json_t *response)
 {
-	const json_t *text = json_object_get(answer, "response");
+	const json_t *text = json_object_get(response, "response");
 
 	if (text == NULL)
-		text = json_object_get(json_array_get(json_object_get(answer,
+		text = json_object_get(json_array_get(json_object_get(response,
 		    "choices"), 0), "text");
 	return json_is_string(text) ? text : NULL;
 }
 
 static double
-answer_tokens(const json_t *answer)
+answer_tokens(const json_t *response)
 {
-	double tokens = backend_json_amount(answer, "eval_count");
+	double tokens = backend_json_amount(response, "eval_count");
 
-	return isnan(tokens) ? backend_json_amount(json_object_get(answer,
+	return isnan(tokens) ? backend_json_amount(json_object_get(response,
 	    "usage"), "completion_tokens") : tokens;
 }
 
@@ -77,9 +77,9 @@ is_one_character(const char *text, size_t length)
 }
 
 static enum canary_outcome
-classify_text(const json_t *answer)
+classify_text(const json_t *response)
 {
-	const json_t *text = answer_text(answer);
+	const json_t *text = answer_text(response);
 	size_t length;
 
 	if (text == NULL)
@@ -87,7 +87,7 @@ classify_text(const json_t *answer)
 	length = json_string_length(text);
 	/* Tokens that render as empty text still count. */
 	if (length == 0)
-		return answer_tokens(answer) >= 1 ? CANARY_OUTCOME_GOOD :
+		return answer_tokens(response) >= 1 ? CANARY_OUTCOME_GOOD :
 		    CANARY_OUTCOME_WRONG;
 	return is_one_character(json_string_value(text), length) ?
 	    CANARY_OUTCOME_WRONG : CANARY_OUTCOME_GOOD;
@@ -96,10 +96,10 @@ classify_text(const json_t *answer)
 enum canary_outcome
 canary_judge_response(const char *body, size_t length)
 {
-	json_t *answer = backend_json_parse_tokens(body, length);
-	enum canary_outcome outcome = classify_text(answer);
+	json_t *response = backend_json_parse_tokens(body, length);
+	enum canary_outcome outcome = classify_text(response);
 
-	json_decref(answer);
+	json_decref(response);
 	return outcome;
 }
 

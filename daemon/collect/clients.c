@@ -22,7 +22,7 @@
 struct held {
 	struct socket_seen	*seen;		/* sorted by client port */
 	size_t			 count;
-	size_t			 room;
+	size_t			 capacity;
 	uint64_t		*inodes; /* socket inodes of the process */
 	size_t			 inode_count;
 	size_t			 inode_room;
@@ -49,7 +49,7 @@ struct counted_server {
 	size_t			listener[ADDRESSES_MAX];
 	size_t			address_count;
 	struct own_connection	own[CLIENTS_OWN];
-	bool			here;
+	bool			is_local;
 	size_t			connections;
 	size_t			waiting;
 	size_t			idle;
@@ -81,7 +81,7 @@ take_client(void *context, const struct socket_seen *seen)
 {
 	struct held *held = context;
 
-	if (vec_reserve(&held->seen, &held->room, held->count + 1) != 0)
+	if (vec_reserve(&held->seen, &held->capacity, held->count + 1) != 0)
 		held->error = -ENOMEM;
 	else
 		held->seen[held->count++] = *seen;
@@ -284,10 +284,10 @@ server_prepare(struct counted_server *server, struct socket_diag *diag,
 	server->idle_ms = count->idle_ms;
 	for (i = 0; i < CLIENTS_OWN; i++)
 		server->own[i].known = find_own(&server->own[i], count->own[i]);
-	server->here = count->address_count > 0 &&
+	server->is_local = count->address_count > 0 &&
 	    count->address_count <= ADDRESSES_MAX;
-	for (i = 0; server->here && i < count->address_count; i++) {
-		server->here = socket_end_of(&server->address[i],
+	for (i = 0; server->is_local && i < count->address_count; i++) {
+		server->is_local = socket_end_of(&server->address[i],
 		    &count->addresses[i]) &&
 		    socket_diag_is_here(diag, &count->addresses[i]);
 		server->listener[i] = NO_LISTENER;
@@ -332,11 +332,11 @@ find_ports(struct clients *clients, uint16_t *ports)
 
 	for (i = 0; i < clients->server_count; i++) {
 		server = &clients->servers[i];
-		if (!server->here ||
+		if (!server->is_local ||
 		    has_port(ports, count, server->address[0].port))
 			continue;
 		if (count == SOCKET_DIAG_PORTS_MAX)
-			server->here = false;
+			server->is_local = false;
 		else
 			ports[count++] = server->address[0].port;
 	}
@@ -411,7 +411,7 @@ belongs_to_server(const struct counted_server *server,
 {
 	size_t i;
 
-	if (!server->here || server->address[0].port != end->port)
+	if (!server->is_local || server->address[0].port != end->port)
 		return false;
 	for (i = 0; i < server->address_count; i++)
 		if (server->listener[i] == listener)
@@ -541,7 +541,7 @@ clients_count(struct clients *clients, struct client_count *counts,
 		counts[i].listener_uid = 0;
 		counts[i].listener_port = 0;
 		server = error == 0 ? &clients->servers[i] : NULL;
-		if (server != NULL && server->here &&
+		if (server != NULL && server->is_local &&
 		    !is_elsewhere(server, &counts[i]))
 			store_counts(clients, server, &counts[i]);
 	}

@@ -209,7 +209,7 @@ conclude_llama_models(struct backend_watch *watch)
 	for (i = 0; i < watch->models.count; i++) {
 		model = &watch->models.models[i];
 		model->supports = watch->props.supports;
-		model->lacks = watch->props.lacks;
+		model->unsupported = watch->props.unsupported;
 		if (watch->props.sleeping)
 			model->state = DROVER_MODEL_STATE_STORED;
 		if (model->state != DROVER_MODEL_STATE_LOADED)
@@ -226,18 +226,18 @@ conclude_llama_models(struct backend_watch *watch)
 static double
 slots_used_percent(const struct llama_slots *slots)
 {
-	double used = 0, room = 0;
+	double used = 0, capacity = 0;
 	bool known = false;
 	size_t i;
 
 	for (i = 0; i < slots->count; i++) {
-		room += slots->slot[i].context;
+		capacity += slots->slot[i].context;
 		if (isnan(slots->slot[i].used))
 			continue;
 		used += slots->slot[i].used;
 		known = true;
 	}
-	return known && room > 0 ? fmin(100 * used / room, 100) : NAN;
+	return known && capacity > 0 ? fmin(100 * used / capacity, 100) : NAN;
 }
 
 static void

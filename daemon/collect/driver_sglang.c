@@ -43,7 +43,7 @@ take_info(struct backend_watch *watch, const struct http_result *result)
 	    sizeof(watch->status.version));
 	watch->props.slots_total = count_slots(info);
 	/* Without a parser, the server returns tool calls as plain text. */
-	watch->props.lacks = json_is_null(json_object_get(info,
+	watch->props.unsupported = json_is_null(json_object_get(info,
 	    "tool_call_parser")) ? MODEL_TOOLS : 0;
 	json_decref(info);
 	return known ? VERDICT_NEXT : VERDICT_FAILED;
@@ -115,7 +115,7 @@ conclude(struct backend_watch *watch)
 	size_t i;
 
 	for (i = 0; i < watch->loaded.count; i++)
-		watch->loaded.models[i].lacks = watch->props.lacks;
+		watch->loaded.models[i].unsupported = watch->props.unsupported;
 	openai_conclude(watch);
 }
 

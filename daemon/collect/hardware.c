@@ -45,7 +45,7 @@ struct sensor_reading {
 struct hardware_report {
 	struct sensor_reading	*readings;
 	size_t		 count;
-	size_t		 room;
+	size_t		 capacity;
 	double		 core_throttles;
 	double		 package_throttles;
 	int64_t		 taken_ns; /* start of the reading, in CLOCK_BOOTTIME */
@@ -202,7 +202,7 @@ throttle_read(struct throttle *throttle, struct source_buffer *buffer,
 static struct sensor_reading *
 report_add(struct hardware_report *report)
 {
-	return vec_append(&report->readings, &report->count, &report->room);
+	return vec_append(&report->readings, &report->count, &report->capacity);
 }
 
 static void

@@ -259,7 +259,7 @@ struct sensor {
 struct sensors {
 	struct sensor	*sensors;	/* sorted by name */
 	size_t		 count;
-	size_t		 room;
+	size_t		 capacity;
 };
 
 /* Rebuild the list of sensors.  sysfs is normally "/sys". */

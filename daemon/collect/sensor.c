@@ -43,7 +43,7 @@ sensors_close(struct sensors *sensors)
 		source_file_close(&sensors->sensors[i].input);
 	free(sensors->sensors);
 	sensors->sensors = NULL;
-	sensors->count = sensors->room = 0;
+	sensors->count = sensors->capacity = 0;
 }
 
 /* Copy the first line, replacing characters that are invalid in a name. */
@@ -98,7 +98,7 @@ make_unique(const struct sensors *sensors, struct sensor *sensor)
 static void
 add(struct sensors *sensors, struct sensor *sensor)
 {
-	if (vec_reserve(&sensors->sensors, &sensors->room,
+	if (vec_reserve(&sensors->sensors, &sensors->capacity,
 	    sensors->count + 1) != 0) {
 		source_file_close(&sensor->input);
 		return;

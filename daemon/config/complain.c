@@ -13,28 +13,28 @@
 #define FILE_CHARACTERS_MAX	160
 
 static struct config_error *
-error_new(struct complaints *complaints)
+error_new(struct diagnostics *diagnostics)
 {
-	struct config_errors *errors = complaints->errors;
+	struct config_errors *errors = diagnostics->errors;
 	struct config_error *error = vec_append(&errors->errors,
-	    &errors->count, &errors->room);
+	    &errors->count, &errors->capacity);
 
-	complaints->error = error == NULL ? -ENOMEM : -EINVAL;
+	diagnostics->error = error == NULL ? -ENOMEM : -EINVAL;
 	return error;
 }
 
 /* Write "FILE:LINE:COLUMN: ".  A long path is shortened from the left. */
 static size_t
-write_position(const struct complaints *complaints, const struct mark *mark,
+write_position(const struct diagnostics *diagnostics, const struct mark *mark,
     char *text, size_t size)
 {
-	const char *file = complaints->file;
+	const char *file = diagnostics->file;
 	size_t length = strlen(file), used;
 
 	if (length > FILE_CHARACTERS_MAX)
 		file += length - FILE_CHARACTERS_MAX;
 	used = (size_t)snprintf(text, size, "%s%s: ",
-	    file != complaints->file ? "..." : "", file);
+	    file != diagnostics->file ? "..." : "", file);
 	if (mark->line != 0)
 		used += (size_t)snprintf(text + used - 1, size - used,
 		    "%u:%u: ", mark->line, mark->column) - 1;
@@ -51,25 +51,25 @@ make_printable(char *text)
 }
 
 void
-complain(struct complaints *complaints, const struct mark *mark,
+complain(struct diagnostics *diagnostics, const struct mark *mark,
     const char *format, ...)
 {
 	static const struct mark nowhere;
-	bool last = complaints->errors->count == CONFIG_ERRORS_MAX;
+	bool last = diagnostics->errors->count == CONFIG_ERRORS_MAX;
 	struct config_error *error;
 	va_list arguments;
 	size_t used;
 
-	if (complaints->errors->count > CONFIG_ERRORS_MAX)
+	if (diagnostics->errors->count > CONFIG_ERRORS_MAX)
 		return;
-	error = error_new(complaints);
+	error = error_new(diagnostics);
 	if (error == NULL)
 		return;
 	if (mark == NULL || last)
 		mark = &nowhere;
 	error->line = mark->line;
 	error->column = mark->column;
-	used = write_position(complaints, mark, error->text,
+	used = write_position(diagnostics, mark, error->text,
 	    sizeof(error->text));
 	va_start(arguments, format);
 	if (last)
@@ -99,9 +99,9 @@ compare(const void *left, const void *right)
 }
 
 void
-complaints_sort(struct complaints *complaints)
+diagnostics_sort(struct diagnostics *diagnostics)
 {
-	struct config_errors *errors = complaints->errors;
+	struct config_errors *errors = diagnostics->errors;
 
 	if (errors->count > 1)
 		qsort(errors->errors, errors->count, sizeof(*errors->errors),
@@ -204,7 +204,7 @@ find_section_of(const char *key)
 }
 
 void
-complain_unknown(struct complaints *complaints, const struct mark *mark,
+complain_unknown(struct diagnostics *diagnostics, const struct mark *mark,
     const char *section, const char *key)
 {
 	struct name_search search = { .key = key, .distance = SPELLING_UNLIKE };
@@ -221,7 +221,7 @@ complain_unknown(struct complaints *complaints, const struct mark *mark,
 		snprintf(hint, sizeof(hint), "it belongs under %s", home);
 	else
 		snprintf(hint, sizeof(hint), "allowed: %s", search.names);
-	complain(complaints, mark, "unknown key %s%s%s; %s",
+	complain(diagnostics, mark, "unknown key %s%s%s; %s",
 	    text_quote(key, strlen(key), quoted, sizeof(quoted)),
 	    section[0] != '\0' ? " in " : "", section, hint);
 }

@@ -37,7 +37,7 @@ struct config_error {
 struct config_errors {
 	struct config_error	*errors;
 	size_t			 count;
-	size_t			 room;
+	size_t			 capacity;
 	/*
 	 * Also reject unusable settings and missing files.  This is set when
 	 * checking an edited file; a running daemon tolerates such errors.

@@ -21,7 +21,7 @@ struct document {
 	unsigned int		 depth;
 	struct config		*config;
 	struct origin		*origin;
-	struct complaints	*complaints;
+	struct diagnostics	*diagnostics;
 	const char		*text;
 	size_t			 length;
 };
@@ -75,22 +75,22 @@ complain_syntax(struct document *document)
 	size_t at = offset_of(document, parser->problem_mark.index);
 
 	if (parser->error == YAML_MEMORY_ERROR) {
-		document->complaints->error = -ENOMEM;
+		document->diagnostics->error = -ENOMEM;
 	} else if (parser->error == YAML_READER_ERROR) {
 		mark = mark_of_offset(document, parser->problem_offset);
-		complain(document->complaints, &mark,
+		complain(document->diagnostics, &mark,
 		    "the file must be printable text in UTF-8: %s",
 		    parser->problem);
 	} else if (at < document->length && document->text[at] == '\t') {
-		complain(document->complaints, &mark,
+		complain(document->diagnostics, &mark,
 		    "a tab is not allowed here; indent with spaces");
 	} else if (parser->context != NULL) {
-		complain(document->complaints, &mark,
+		complain(document->diagnostics, &mark,
 		    "invalid YAML: %s, %s that began in line %zu",
 		    parser->problem, parser->context,
 		    parser->context_mark.line + 1);
 	} else {
-		complain(document->complaints, &mark, "invalid YAML: %s",
+		complain(document->diagnostics, &mark, "invalid YAML: %s",
 		    parser->problem);
 	}
 }
@@ -124,17 +124,17 @@ refuse_indirection(struct document *document)
 		anchor = event->data.sequence_start.anchor;
 		tag = event->data.sequence_start.tag;
 	} else if (event->type == YAML_ALIAS_EVENT) {
-		complain(document->complaints, &mark,
+		complain(document->diagnostics, &mark,
 		    "YAML aliases are not supported; replace *%.40s with the "
 		    "value that it refers to",
 		    (const char *)event->data.alias.anchor);
 	}
 	if (anchor != NULL)
-		complain(document->complaints, &mark,
+		complain(document->diagnostics, &mark,
 		    "YAML anchors are not supported; remove &%.40s",
 		    (const char *)anchor);
 	if (tag != NULL)
-		complain(document->complaints, &mark,
+		complain(document->diagnostics, &mark,
 		    "YAML tags are not supported; remove the tag %.40s",
 		    (const char *)tag);
 }
@@ -164,7 +164,7 @@ next_event(struct document *document)
 	if (++document->depth <= CONFIG_DEPTH_MAX)
 		return true;
 	mark = mark_of(&event->start_mark);
-	complain(document->complaints, &mark,
+	complain(document->diagnostics, &mark,
 	    "values must not be nested more than %d levels deep",
 	    CONFIG_DEPTH_MAX);
 	stop_parsing(document);
@@ -222,7 +222,7 @@ is_repeated(struct document *document, const char *path,
 		*first = *key;
 		return false;
 	}
-	complain(document->complaints, key,
+	complain(document->diagnostics, key,
 	    "%s is already given in line %u; remove one of the two", path,
 	    first->line);
 	skip_node(document);
@@ -276,7 +276,8 @@ read_parameter(struct document *document, const char *path,
 		return;
 	/* An unquoted [::]:11435 would cause more syntax errors, so stop. */
 	if (list && form_is_listen(parameter)) {
-		complain(document->complaints, mark, "%s is a list; an address "
+		complain(document->diagnostics, mark,
+		    "%s is a list; an address "
 		    "in brackets must be quoted: \"[::]:11435\"", path);
 		stop_parsing(document);
 		return;
@@ -299,10 +300,10 @@ read_parameter(struct document *document, const char *path,
 	}
 	mark->refused = error != 0;
 	if (error == -ENOMEM) {
-		document->complaints->error = error;
+		document->diagnostics->error = error;
 	} else if (error != 0) {
 		value_allowed(parameter, allowed, sizeof(allowed));
-		complain(document->complaints, mark, "%s%s; %s %s", path,
+		complain(document->diagnostics, mark, "%s%s; %s %s", path,
 		    message, *message == ':' ? "allowed:" : "it must be",
 		    allowed);
 	}
@@ -331,13 +332,13 @@ read_key(struct document *document, const char *prefix, char *path,
 		    PATH_BYTES, "%s%s%s", prefix, prefix[0] != '\0' ? "." : "",
 		    key) < PATH_BYTES)
 			return true;
-		complain(document->complaints, mark, "unknown key %s%s",
+		complain(document->diagnostics, mark, "unknown key %s%s",
 		    text_quote(key, length, quoted, sizeof(quoted)),
 		    has_hard_blank(event) ? ", which contains a no-break "
 		    "space" :
 		    "");
 	} else if (event->type != YAML_ALIAS_EVENT) {
-		complain(document->complaints, mark,
+		complain(document->diagnostics, mark,
 		    "a key must be a word, but this one is %s",
 		    event->type == YAML_MAPPING_START_EVENT ? "a mapping" :
 		    "a list");
@@ -366,7 +367,7 @@ read_member(struct document *document, const char *prefix, size_t list,
 	    index++)
 		member++;
 	if (index == schema->members) {
-		complain_unknown(document->complaints, &key, schema->name,
+		complain_unknown(document->diagnostics, &key, schema->name,
 		    name);
 		if (next_event(document))
 			skip_node(document);
@@ -406,7 +407,7 @@ item_new(struct document *document, size_t list)
 	config_list_set(document->config, schema, items, count + 1);
 	return items + count * schema->item_bytes;
 out:
-	document->complaints->error = -ENOMEM;
+	document->diagnostics->error = -ENOMEM;
 	document->stopped = true;
 	return NULL;
 }
@@ -426,7 +427,7 @@ check_required(struct document *document, size_t list, size_t number,
 		    list, number, i)->line != 0)
 			continue;
 		value_allowed(member, allowed, sizeof(allowed));
-		complain(document->complaints, mark,
+		complain(document->diagnostics, mark,
 		    "%s has no %s; it is required: %s", path, member->name,
 		    allowed);
 	}
@@ -443,7 +444,7 @@ read_item(struct document *document, size_t list)
 	config_list_items(document->config, schema, &number);
 	if (document->event.type != YAML_MAPPING_START_EVENT) {
 		if (document->event.type != YAML_ALIAS_EVENT)
-			complain(document->complaints, &mark,
+			complain(document->diagnostics, &mark,
 			    "each item of %s must have lines such as \"%s: "
 			    "...\", but this one %s", schema->name,
 			    config_members[schema->first].name,
@@ -453,7 +454,7 @@ read_item(struct document *document, size_t list)
 	}
 	if (number >= schema->maximum) {
 		if (number == schema->maximum)
-			complain(document->complaints, &mark,
+			complain(document->diagnostics, &mark,
 			    "%s must not have more than %zu items",
 			    schema->name, schema->maximum);
 		skip_node(document);
@@ -479,7 +480,7 @@ read_list(struct document *document, size_t list)
 	    is_null(&document->event))
 		return;
 	if (document->event.type != YAML_SEQUENCE_START_EVENT) {
-		complain(document->complaints, &mark,
+		complain(document->diagnostics, &mark,
 		    "%s must be a list whose items begin with \"- \", but it "
 		    "%s", config_lists[list].name,
 		    describe_node(&document->event));
@@ -547,7 +548,7 @@ read_section(struct document *document, const char *section)
 	    is_null(&document->event))
 		return;
 	if (document->event.type != YAML_MAPPING_START_EVENT) {
-		complain(document->complaints, &mark,
+		complain(document->diagnostics, &mark,
 		    "%s must consist of \"name: value\" lines, but it %s",
 		    section[0] != '\0' ? section : "the file",
 		    describe_node(&document->event));
@@ -559,7 +560,7 @@ read_section(struct document *document, const char *section)
 		if (!read_key(document, section, path, &mark))
 			continue;
 		if (!is_known(path))
-			complain_unknown(document->complaints, &mark, section,
+			complain_unknown(document->diagnostics, &mark, section,
 			    path + (section[0] != '\0' ?
 			    strlen(section) + 1 : 0));
 		if (next_event(document))
@@ -582,25 +583,25 @@ read_stream(struct document *document)
 	    document->event.type == YAML_STREAM_END_EVENT)
 		return;
 	mark = mark_of(&document->event.start_mark);
-	complain(document->complaints, &mark,
+	complain(document->diagnostics, &mark,
 	    "the file must contain only one YAML document");
 	document->stopped = true;
 }
 
 bool
 document_read(struct config *config, struct origin *origin,
-    struct complaints *complaints, const char *text, size_t length)
+    struct diagnostics *diagnostics, const char *text, size_t length)
 {
 	struct document document = {
 		.config = config,
 		.origin = origin,
-		.complaints = complaints,
+		.diagnostics = diagnostics,
 		.text = text,
 		.length = length
 	};
 
 	if (!yaml_parser_initialize(&document.parser)) {
-		complaints->error = -ENOMEM;
+		diagnostics->error = -ENOMEM;
 		return false;
 	}
 	yaml_parser_set_encoding(&document.parser, YAML_UTF8_ENCODING);

@@ -205,7 +205,8 @@ knob_given(const struct config_backend_entry *backend,
 	for (knob = 0; knob < KNOBS; knob++) {
 		value = values->of[knob];
 		if (!read_given(backend, knob, value))
-			str_copy(value, KNOB_VALUE_BYTES, knobs[knob].usual);
+			str_copy(value, KNOB_VALUE_BYTES,
+			    knobs[knob].default_value);
 		/* llama-server may divide its context among the slots. */
 		if (rank_of(knob, value) == 0 || (knob == KNOB_CONTEXT &&
 		    !backend_traits_configured(backend)->tuned_by_variables))
@@ -277,7 +278,7 @@ add_flash_attention(const struct knob_values *values,
     char command[KNOB_COMMAND_BYTES])
 {
 	if (knob_compare(KNOB_KV, values->of[KNOB_KV],
-	    knobs[KNOB_KV].usual) != 0 &&
+	    knobs[KNOB_KV].default_value) != 0 &&
 	    find_value(command, KNOB_FLASH_VARIABLE) == NULL)
 		set_variable(command, KNOB_FLASH_VARIABLE, "1");
 }

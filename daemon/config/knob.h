@@ -32,7 +32,7 @@ struct knob {
 	const char	*option;
 	const char	*brief;
 	const char	*variable;
-	const char	*usual;
+	const char	*default_value;
 	const char	*values;
 	enum knob_way	 way;
 	const char	*help;

@@ -112,33 +112,33 @@ int
 config_load_text(struct config **config, const char *name, const char *text,
     size_t length, struct config_errors *errors)
 {
-	struct complaints complaints = { .file = name, .errors = errors };
+	struct diagnostics diagnostics = { .file = name, .errors = errors };
 	struct origin *origin = calloc(1, sizeof(*origin));
 	size_t i;
 
 	*config = calloc(1, sizeof(**config));
 	if (*config == NULL || origin == NULL ||
 	    defaults_of_config(*config) != 0) {
-		complaints.error = -ENOMEM;
+		diagnostics.error = -ENOMEM;
 		goto out;
 	}
 	if (length >= 3 && memcmp(text, BYTE_ORDER_MARK, 3) == 0) {
 		text += 3;
 		length -= 3;
 	}
-	if (document_read(*config, origin, &complaints, text, length))
-		rules_check(*config, origin, &complaints);
+	if (document_read(*config, origin, &diagnostics, text, length))
+		rules_check(*config, origin, &diagnostics);
 	rules_promote(*config, origin);
-	complaints_sort(&complaints);
+	diagnostics_sort(&diagnostics);
 out:
 	for (i = 0; origin != NULL && i < CONFIG_LISTS; i++)
 		free(origin->members[i]);
 	free(origin);
-	if (complaints.error != 0) {
+	if (diagnostics.error != 0) {
 		config_free(*config);
 		*config = NULL;
 	}
-	return complaints.error;
+	return diagnostics.error;
 }
 
 /* Read the whole file.  Returns NULL with errno set on failure. */
@@ -169,15 +169,15 @@ read_file(int fd, size_t *length)
 static int
 complain_file(const char *path, int error, struct config_errors *errors)
 {
-	struct complaints complaints = { .file = path, .errors = errors };
+	struct diagnostics diagnostics = { .file = path, .errors = errors };
 
 	if (error == -EFBIG)
-		complain(&complaints, NULL,
+		complain(&diagnostics, NULL,
 		    "more than %d KiB; the file is too large for a "
 		    "configuration",
 		    CONFIG_FILE_BYTES_MAX / 1024);
 	else
-		complain(&complaints, NULL, "cannot be read: %s",
+		complain(&diagnostics, NULL, "cannot be read: %s",
 		    strerror(-error));
 	return error;
 }

@@ -21,24 +21,24 @@ struct mark {
 	bool		refused;
 };
 
-struct complaints {
+struct diagnostics {
 	const char		*file;
 	struct config_errors	*errors;
 	int			 error;		/* 0, -EINVAL or -ENOMEM */
 };
 
-void	complain(struct complaints *complaints, const struct mark *mark,
+void	complain(struct diagnostics *diagnostics, const struct mark *mark,
 	    const char *format, ...) __attribute__((format(printf, 3, 4)));
 
 /* Sort the errors by position. */
-void	complaints_sort(struct complaints *complaints);
+void	diagnostics_sort(struct diagnostics *diagnostics);
 
 /*
  * Report an unknown key in section, which is "" for the top level and may be a
  * list name.  The error suggests a similar key, names the right section, or
  * lists the valid keys.
  */
-void	complain_unknown(struct complaints *complaints,
+void	complain_unknown(struct diagnostics *diagnostics,
 	    const struct mark *mark, const char *section, const char *key);
 
 /* The position of each value in the configuration file. */
@@ -75,7 +75,7 @@ bool	defaults_equal(const struct config_parameter *parameter,
  * the end of the text was reached.
  */
 bool	document_read(struct config *config, struct origin *origin,
-	    struct complaints *complaints, const char *text, size_t length);
+	    struct diagnostics *diagnostics, const char *text, size_t length);
 
 /* Return the word separator, or '\0' if the parameter is not a word list. */
 char	form_separator(const struct config_parameter *parameter);
@@ -103,7 +103,7 @@ const char *text_quote(const char *text, size_t length, char *quoted,
 
 /* Check all constraints, skipping values that were already rejected. */
 void	rules_check(const struct config *config, const struct origin *origin,
-	    struct complaints *complaints);
+	    struct diagnostics *diagnostics);
 /* Return true if the rule is broken, with a one-line explanation in "why". */
 bool	rules_broken(const struct config *config,
 	    const struct config_rule *rule, char *why, size_t size);
@@ -123,6 +123,6 @@ const struct mark *rules_mark(const struct origin *origin,
 	    const char *list_name, size_t item, const char *name);
 /* Check the notify list.  Defined in rules_notify.c. */
 void	rules_check_notify(const struct config *config,
-	    const struct origin *origin, struct complaints *complaints);
+	    const struct origin *origin, struct diagnostics *diagnostics);
 
 #endif

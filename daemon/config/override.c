@@ -30,8 +30,8 @@ struct overlay {
 };
 
 /* Prefix errors with the setting instead of a file name. */
-static struct complaints
-complaints_about(const struct config_setting *setting,
+static struct diagnostics
+diagnostics_about(const struct config_setting *setting,
     struct config_errors *errors, char subject[SUBJECT_BYTES])
 {
 	bool known = setting->who[0] != '\0';
@@ -39,7 +39,7 @@ complaints_about(const struct config_setting *setting,
 	snprintf(subject, SUBJECT_BYTES, "setting %.64s = %.40s%s%.32s%s",
 	    setting->path, setting->value, known ? " (by " : "",
 	    setting->who, known ? ")" : "");
-	return (struct complaints){ .file = subject, .errors = errors };
+	return (struct diagnostics){ .file = subject, .errors = errors };
 }
 
 /* Record a skipped setting. -ENOMEM takes precedence over other errors. */
@@ -57,11 +57,11 @@ refuse(struct overlay *overlay, size_t index, enum config_fit fit,
     const char *why)
 {
 	char subject[SUBJECT_BYTES];
-	struct complaints complaints = complaints_about(
+	struct diagnostics diagnostics = diagnostics_about(
 	    &overlay->settings[index], overlay->errors, subject);
 
-	complain(&complaints, NULL, "%s", why);
-	mark_skipped(overlay, index, fit, complaints.error);
+	complain(&diagnostics, NULL, "%s", why);
+	mark_skipped(overlay, index, fit, diagnostics.error);
 }
 
 /* Return true if path names a list, a list item or a member of one. */
@@ -84,7 +84,7 @@ refuse_unknown(struct overlay *overlay, size_t index)
 	const struct config_setting *setting = &overlay->settings[index];
 	char subject[SUBJECT_BYTES], section[WORD_BYTES] = "";
 	char path[WORD_BYTES], *word = path, *end;
-	struct complaints complaints = complaints_about(setting,
+	struct diagnostics diagnostics = diagnostics_about(setting,
 	    overlay->errors, subject);
 
 	str_copy(path, sizeof(path), setting->path);
@@ -107,11 +107,11 @@ refuse_unknown(struct overlay *overlay, size_t index)
 		*end = whole || config_parameter_find(path) >= 0 ? '.' : '\0';
 	}
 	if (config_section_find(path) >= 0)
-		complain(&complaints, NULL, "%s is a section; name one of its "
+		complain(&diagnostics, NULL, "%s is a section; name one of its "
 		    "parameters instead", path);
 	else
-		complain_unknown(&complaints, NULL, section, word);
-	mark_skipped(overlay, index, CONFIG_UNKNOWN, complaints.error);
+		complain_unknown(&diagnostics, NULL, section, word);
+	mark_skipped(overlay, index, CONFIG_UNKNOWN, diagnostics.error);
 }
 
 static void

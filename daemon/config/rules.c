@@ -101,7 +101,7 @@ rules_broken(const struct config *config, const struct config_rule *rule,
 
 static void
 check_rule(const struct config *config, const struct origin *origin,
-    struct complaints *complaints, const struct config_rule *rule)
+    struct diagnostics *diagnostics, const struct config_rule *rule)
 {
 	const struct mark *left = mark_of(origin, rule->left);
 	const struct mark *right = mark_of(origin, rule->right);
@@ -109,13 +109,14 @@ check_rule(const struct config *config, const struct origin *origin,
 
 	if (!left->refused && !right->refused &&
 	    rules_broken(config, rule, why, sizeof(why)))
-		complain(complaints, left->line != 0 ? left : right, "%s", why);
+		complain(diagnostics, left->line != 0 ? left : right, "%s",
+		    why);
 }
 
 /* Names and URLs identify list items, so they must be unique. */
 static void
 check_unique(const struct config *config, const struct origin *origin,
-    struct complaints *complaints, size_t list, size_t member)
+    struct diagnostics *diagnostics, size_t list, size_t member)
 {
 	const struct config_list *schema = &config_lists[list];
 	const struct config_parameter *parameter =
@@ -139,7 +140,7 @@ check_unique(const struct config *config, const struct origin *origin,
 				break;
 		}
 		if (j < i)
-			complain(complaints, mark,
+			complain(diagnostics, mark,
 			    "%s[%zu].%s: \"%s\" is already used by %s[%zu] in "
 			    "line %u; allowed: a unique value",
 			    schema->name, i, parameter->name, left,
@@ -150,12 +151,12 @@ check_unique(const struct config *config, const struct origin *origin,
 /* Accept a name for dlopen(3) to search for, or an absolute path. */
 static void
 check_library(const struct config *config, const struct origin *origin,
-    struct complaints *complaints)
+    struct diagnostics *diagnostics)
 {
 	const char *library = config->collect.nvml_library;
 
 	if (strchr(library, '/') != NULL && library[0] != '/')
-		complain(complaints,
+		complain(diagnostics,
 		    mark_of(origin, "collect.nvml_library"),
 		    "collect.nvml_library: \"%.200s\" is a relative path; "
 		    "allowed: a name or an absolute path", library);
@@ -167,19 +168,19 @@ check_library(const struct config *config, const struct origin *origin,
  */
 static void
 check_users(const struct config *config, const struct origin *origin,
-    struct complaints *complaints)
+    struct diagnostics *diagnostics)
 {
 	const struct mark *mark;
 	const char *user;
 	size_t i;
 
-	if (!complaints->errors->asks_users)
+	if (!diagnostics->errors->asks_users)
 		return;
 	for (i = 0; i < config->backend_count; i++) {
 		user = config->backends[i].user;
 		mark = rules_mark(origin, "backends", i, "user");
 		if (user[0] != '\0' && !mark->refused && getpwnam(user) == NULL)
-			complain(complaints, mark,
+			complain(diagnostics, mark,
 			    "backends[%zu].user: there is no user "
 			    "\"%s\"; allowed: a user on this machine", i, user);
 	}
@@ -188,7 +189,7 @@ check_users(const struct config *config, const struct origin *origin,
 /* Validate listen addresses.  Non-strict mode checks only api.listen. */
 static void
 check_listen(const struct config *config, const struct origin *origin,
-    struct complaints *complaints)
+    struct diagnostics *diagnostics)
 {
 	const struct config_parameter *parameter;
 	char quoted[192], allowed[128];
@@ -199,7 +200,7 @@ check_listen(const struct config *config, const struct origin *origin,
 		parameter = &config_parameters[i];
 		if (!form_is_listen(parameter) ||
 		    origin->parameters[i].refused ||
-		    (!complaints->errors->strict &&
+		    (!diagnostics->errors->strict &&
 		    strcmp(parameter->section, "api") != 0))
 			continue;
 		memcpy(&text, config_field_of(config, parameter), sizeof(text));
@@ -207,7 +208,7 @@ check_listen(const struct config *config, const struct origin *origin,
 		    strlen(text));
 		value_allowed(parameter, allowed, sizeof(allowed));
 		if (why != NULL)
-			complain(complaints, &origin->parameters[i],
+			complain(diagnostics, &origin->parameters[i],
 			    "%s.%s: %s %s; allowed: %s", parameter->section,
 			    parameter->name, text_quote(text, strlen(text),
 			    quoted, sizeof(quoted)), why, allowed);
@@ -215,17 +216,17 @@ check_listen(const struct config *config, const struct origin *origin,
 }
 
 static void
-check_file(struct complaints *complaints, const struct mark *mark,
+check_file(struct diagnostics *diagnostics, const struct mark *mark,
     const char *path, const char *file)
 {
-	if (complaints->errors->strict && !mark->refused &&
+	if (diagnostics->errors->strict && !mark->refused &&
 	    file[0] != '\0' && access(file, R_OK) != 0)
-		complain(complaints, mark, "%s: \"%.200s\" cannot be read: "
+		complain(diagnostics, mark, "%s: \"%.200s\" cannot be read: "
 		    "%s", path, file, strerror(errno));
 }
 
 static void
-check_key(struct complaints *complaints, const struct mark *mark,
+check_key(struct diagnostics *diagnostics, const struct mark *mark,
     const char *file)
 {
 	char key[KEY_FILE_BYTES];
@@ -234,7 +235,7 @@ check_key(struct complaints *complaints, const struct mark *mark,
 	explicit_bzero(key, sizeof(key));
 	if (error == -ENODATA || error == -EBADMSG || error == -EMSGSIZE ||
 	    error == -EISDIR)
-		complain(complaints, mark, "invalid key file \"%.200s\": "
+		complain(diagnostics, mark, "invalid key file \"%.200s\": "
 		    "expected a key of 1 to %d printable ASCII characters",
 		    file, KEY_FILE_BYTES - 2);
 }
@@ -242,28 +243,28 @@ check_key(struct complaints *complaints, const struct mark *mark,
 /* For droverd -n, report the key files that hold no usable key. */
 static void
 check_keys(const struct config *config, const struct origin *origin,
-    struct complaints *complaints)
+    struct diagnostics *diagnostics)
 {
 	size_t i;
 
-	if (!complaints->errors->asks_users)
+	if (!diagnostics->errors->asks_users)
 		return;
 	for (i = 0; i < config->backend_count; i++)
-		check_key(complaints, rules_mark(origin, "backends", i,
+		check_key(diagnostics, rules_mark(origin, "backends", i,
 		    "key_file"), config->backends[i].key_file);
 	for (i = 0; i < config->peer_count; i++)
-		check_key(complaints, rules_mark(origin, "peers", i,
+		check_key(diagnostics, rules_mark(origin, "peers", i,
 		    "key_file"), config->peers[i].key_file);
 	for (i = 0; i < config->notify_count; i++)
-		check_key(complaints, rules_mark(origin, "notify", i,
+		check_key(diagnostics, rules_mark(origin, "notify", i,
 		    "key_file"), config->notify[i].key_file);
-	check_key(complaints, mark_of(origin, "healing.drill_key_file"),
+	check_key(diagnostics, mark_of(origin, "healing.drill_key_file"),
 	    config->healing.drill_key_file);
 }
 
 static void
 check_certificate(const struct config *config, const struct origin *origin,
-    struct complaints *complaints)
+    struct diagnostics *diagnostics)
 {
 	const struct {
 		const char	*section, *certificate, *key;
@@ -282,23 +283,23 @@ check_certificate(const struct config *config, const struct origin *origin,
 		snprintf(path[1], sizeof(path[1]), "%s.key", pairs[i].section);
 		certificate = mark_of(origin, path[0]);
 		key = mark_of(origin, path[1]);
-		check_file(complaints, certificate, path[0],
+		check_file(diagnostics, certificate, path[0],
 		    pairs[i].certificate);
-		check_file(complaints, key, path[1], pairs[i].key);
+		check_file(diagnostics, key, path[1], pairs[i].key);
 		missing = pairs[i].key[0] == '\0';
 		if (certificate->refused || key->refused ||
-		    (i > 0 && !complaints->errors->strict) ||
+		    (i > 0 && !diagnostics->errors->strict) ||
 		    missing == (pairs[i].certificate[0] == '\0'))
 			continue;
-		complain(complaints, missing ? certificate : key, "%s: %s must "
-		    "be set as well", path[!missing],
+		complain(diagnostics, missing ? certificate : key,
+		    "%s: %s must " "be set as well", path[!missing],
 		    path[missing]);
 	}
 }
 
 static void
 check_backend_access(const struct config *config, const struct origin *origin,
-    struct complaints *complaints)
+    struct diagnostics *diagnostics)
 {
 	const struct config_backend_entry *entry = config->backends;
 	const struct mark *mark;
@@ -308,13 +309,13 @@ check_backend_access(const struct config *config, const struct origin *origin,
 	for (i = 0; i < config->backend_count; i++, entry++) {
 		snprintf(path, sizeof(path), "backends[%zu].key_file", i);
 		mark = rules_mark(origin, "backends", i, "key_file");
-		check_file(complaints, mark, path, entry->key_file);
+		check_file(diagnostics, mark, path, entry->key_file);
 		if (entry->url_secret != NULL && entry->key_file[0] != '\0')
-			complain(complaints, mark,
+			complain(diagnostics, mark,
 			    "%s: the URL also has credentials; "
 			    "allowed: only one of them", path);
 		snprintf(path, sizeof(path), "backends[%zu].ca", i);
-		check_file(complaints, rules_mark(origin, "backends", i, "ca"),
+		check_file(diagnostics, rules_mark(origin, "backends", i, "ca"),
 		    path, entry->ca);
 	}
 }
@@ -322,14 +323,14 @@ check_backend_access(const struct config *config, const struct origin *origin,
 /* A router that is its own backend would forward requests in a loop. */
 static void
 check_own_port(const struct config *config, const struct origin *origin,
-    struct complaints *complaints)
+    struct diagnostics *diagnostics)
 {
 	size_t i;
 
 	for (i = 0; i < config->backend_count; i++)
 		if (config->backends[i].url != NULL && config_is_own_router(
 		    config, config->backends[i].url))
-			complain(complaints,
+			complain(diagnostics,
 			    rules_mark(origin, "backends", i, "url"),
 			    "backends[%zu].url: \"%s\" is where "
 			    "drover's own router listens; allowed: another "
@@ -360,7 +361,7 @@ check_member(const struct config *config, size_t backend, const char *name,
 
 static void
 check_spread(const struct config *config, const struct origin *origin,
-    struct complaints *complaints, size_t i)
+    struct diagnostics *diagnostics, size_t i)
 {
 	const struct config_backend_entry *backend = &config->backends[i];
 	const char *rest = backend->spread, *why;
@@ -371,30 +372,30 @@ check_spread(const struct config *config, const struct origin *origin,
 	for (; group_next(&rest, name); count++) {
 		why = check_member(config, i, name, rest);
 		if (why != NULL)
-			complain(complaints, mark, "backends[%zu].spread: "
+			complain(diagnostics, mark, "backends[%zu].spread: "
 			    "\"%s\" %s", i, name, why);
 	}
 	if (count > GROUP_MEMBERS_MAX)
-		complain(complaints, mark, "backends[%zu].spread: %zu nodes; "
+		complain(diagnostics, mark, "backends[%zu].spread: %zu nodes; "
 		    "allowed: at most %d", i, count, GROUP_MEMBERS_MAX);
 	if (count > 0 && (backend->command[0] == '\0' ||
 	    (backend->kind != CONFIG_BACKEND_AUTO &&
 	    !backend_traits_configured(backend)->llama_options)))
-		complain(complaints, mark, "backends[%zu].spread: drover does "
+		complain(diagnostics, mark, "backends[%zu].spread: drover does "
 		    "not start a llama-server here; allowed: only with a "
 		    "llama-server command", i);
 }
 
 static void
 check_hosted(const struct config *config, const struct origin *origin,
-    struct complaints *complaints, size_t i)
+    struct diagnostics *diagnostics, size_t i)
 {
 	const struct config_backend_entry *backend = &config->backends[i];
 
 	if (backend->hosted && (backend->unit[0] != '\0' ||
 	    backend->command[0] != '\0' || backend->models[0] != '\0' ||
 	    backend->tune[0] != '\0' || backend->container[0] != '\0'))
-		complain(complaints,
+		complain(diagnostics,
 		    rules_mark(origin, "backends", i, "hosted"),
 		    "backends[%zu].hosted: drover does not manage a hosted "
 		    "API; allowed: only without unit, command, container, "
@@ -404,14 +405,14 @@ check_hosted(const struct config *config, const struct origin *origin,
 /* The name becomes part of a URL, so accept only what the engines accept. */
 static void
 check_container(const struct config *config, const struct origin *origin,
-    struct complaints *complaints, size_t i)
+    struct diagnostics *diagnostics, size_t i)
 {
 	const char *name = config->backends[i].container;
 
 	if (name[0] == '\0' ? config->backends[i].container_socket[0] != '\0' :
 	    strchr("_.-", name[0]) != NULL ||
 	    fnmatch("*[!A-Za-z0-9_.-]*", name, 0) == 0)
-		complain(complaints, rules_mark(origin, "backends", i,
+		complain(diagnostics, rules_mark(origin, "backends", i,
 		    name[0] == '\0' ? "container_socket" : "container"),
 		    "backends[%zu].container: %s; allowed: a name as docker ps "
 		    "shows it, with letters, digits and _.-", i,
@@ -421,14 +422,14 @@ check_container(const struct config *config, const struct origin *origin,
 
 static void
 check_idle_stop(const struct config *config, const struct origin *origin,
-    struct complaints *complaints, size_t i)
+    struct diagnostics *diagnostics, size_t i)
 {
 	const struct config_backend_entry *backend = &config->backends[i];
 
 	if (backend->idle_stop_ms > 0 && (backend->spread[0] != '\0' ||
 	    backend->models[0] != '\0' || (backend->command[0] == '\0' &&
 	    backend->unit[0] == '\0' && backend->container[0] == '\0')))
-		complain(complaints,
+		complain(diagnostics,
 		    rules_mark(origin, "backends", i, "idle_stop"),
 		    "backends[%zu].idle_stop: drover cannot stop this backend; "
 		    "allowed: only with a command, unit or container, and "
@@ -437,7 +438,7 @@ check_idle_stop(const struct config *config, const struct origin *origin,
 
 static void
 check_suspend(const struct config *config, const struct origin *origin,
-    struct complaints *complaints)
+    struct diagnostics *diagnostics)
 {
 #define OCTET	"[[:xdigit:]][[:xdigit:]]"
 #define NEXT	"[-:]" OCTET
@@ -445,12 +446,12 @@ check_suspend(const struct config *config, const struct origin *origin,
 
 	if (mac[0] != '\0' &&
 	    fnmatch(OCTET NEXT NEXT NEXT NEXT NEXT, mac, 0) != 0)
-		complain(complaints, mark_of(origin, "node.mac"),
+		complain(diagnostics, mark_of(origin, "node.mac"),
 		    "node.mac: \"%s\" is not a MAC address; allowed: six "
 		    "hexadecimal bytes, such as 3c:7c:3f:1e:a2:05", mac);
 	if (config->node.idle_suspend_ms > 0 &&
 	    (mac[0] == '\0' || config->rpc.head[0] != '\0'))
-		complain(complaints, mark_of(origin, "node.idle_suspend"),
+		complain(diagnostics, mark_of(origin, "node.idle_suspend"),
 		    "node.idle_suspend: the node could not be woken; allowed: "
 		    "only with node.mac, and without rpc.head");
 }
@@ -470,7 +471,7 @@ list_knobs(const struct config_backend_entry *backend, char *text, size_t size)
 
 static void
 check_tune(const struct config *config, const struct origin *origin,
-    struct complaints *complaints, size_t i)
+    struct diagnostics *diagnostics, size_t i)
 {
 	const struct config_backend_entry *backend = &config->backends[i];
 	const struct mark *mark = rules_mark(origin, "backends", i, "tune");
@@ -484,14 +485,15 @@ check_tune(const struct config *config, const struct origin *origin,
 	while (group_next(&rest, name)) {
 		knob = knob_find(name);
 		if (knob == KNOBS || !knob_is_of(knob, backend))
-			complain(complaints, mark, "backends[%zu].tune: \"%s\" "
+			complain(diagnostics, mark,
+			    "backends[%zu].tune: \"%s\" "
 			    "cannot be tuned on this backend; allowed: %s%s",
 			    i, name, allowed,
 			    knob_is_of(KNOB_SLOTS, backend) ? "" : "; others "
 			    "require a command, kind llama-server or ollama, "
 			    "and no spread, or kind ollama under systemd");
 		else if (knob == KNOB_SLOTS && backend->slots != 0)
-			complain(complaints, mark, "backends[%zu].tune: slots "
+			complain(diagnostics, mark, "backends[%zu].tune: slots "
 			    "cannot be both tuned and set; allowed: "
 			    "one of the two", i);
 	}
@@ -499,7 +501,7 @@ check_tune(const struct config *config, const struct origin *origin,
 
 static void
 check_peers(const struct config *config, const struct origin *origin,
-    struct complaints *complaints)
+    struct diagnostics *diagnostics)
 {
 	const struct mark *mark;
 	const char *url;
@@ -509,13 +511,13 @@ check_peers(const struct config *config, const struct origin *origin,
 		url = config->peers[i].url;
 		mark = rules_mark(origin, "peers", i, "url");
 		if (url != NULL && config_is_own_router(config, url))
-			complain(complaints, mark,
+			complain(diagnostics, mark,
 			    "peers[%zu].url: \"%s\" is where the "
 			    "router of this node listens; allowed: the router "
 			    "of another cluster", i, url);
 		else if (url != NULL && url[0] != '\0' &&
 		    strchr(strstr(url, "://") + 3, '/') != NULL)
-			complain(complaints, mark,
+			complain(diagnostics, mark,
 			    "peers[%zu].url: \"%s\" has a path; "
 			    "allowed: https://HOST:PORT or http://HOST:PORT",
 			    i, url);
@@ -538,7 +540,7 @@ static const char *const strategies[] = {
 static const char *
 suggest_name(const char *word, const char *const *names, size_t count)
 {
-	unsigned int distance, least = SPELLING_UNLIKE + 1;
+	unsigned int distance, min = SPELLING_UNLIKE + 1;
 	const char *nearest = names[0];
 	size_t i;
 
@@ -547,8 +549,8 @@ suggest_name(const char *word, const char *const *names, size_t count)
 			return NULL;
 		distance = strstr(names[i], word) != NULL ? 1 :
 		    spelling_distance(word, names[i]);
-		if (distance < least) {
-			least = distance;
+		if (distance < min) {
+			min = distance;
 			nearest = names[i];
 		}
 	}
@@ -563,7 +565,7 @@ rules_class_meant(const char *pattern)
 
 static void
 check_policies(const struct config *config, const struct origin *origin,
-    struct complaints *complaints)
+    struct diagnostics *diagnostics)
 {
 	const struct mark *class, *allow;
 	const char *meant, *word;
@@ -576,7 +578,7 @@ check_policies(const struct config *config, const struct origin *origin,
 		meant = class->refused ? NULL :
 		    rules_class_meant(config->policies[i].class);
 		if (meant != NULL)
-			complain(complaints, class, "policies[%zu].class: "
+			complain(diagnostics, class, "policies[%zu].class: "
 			    "unknown fault class \"%s\"; did you mean \"%s\"?",
 			    i, config->policies[i].class, meant);
 		str_copy(words, sizeof(words),
@@ -585,7 +587,7 @@ check_policies(const struct config *config, const struct origin *origin,
 			meant = *word == '\0' ? NULL : suggest_name(word,
 			    strategies, ARRAY_SIZE(strategies));
 			if (meant != NULL)
-				complain(complaints, allow, "policies[%zu]."
+				complain(diagnostics, allow, "policies[%zu]."
 				    "allow: unknown strategy \"%s\"; did you "
 				    "mean \"%s\"?", i, word, meant);
 		}
@@ -621,49 +623,49 @@ rules_promote(struct config *config, const struct origin *origin)
 
 void
 rules_check(const struct config *config, const struct origin *origin,
-    struct complaints *complaints)
+    struct diagnostics *diagnostics)
 {
 	const struct config_list *list;
 	enum config_type type;
 	size_t i, j;
 
 	for (i = 0; i < CONFIG_RULES; i++)
-		check_rule(config, origin, complaints, &config_rules[i]);
+		check_rule(config, origin, diagnostics, &config_rules[i]);
 	for (i = 0; i < CONFIG_LISTS; i++) {
 		list = &config_lists[i];
 		for (j = 0; j < list->members; j++) {
 			type = config_members[list->first + j].type;
 			if (type == CONFIG_NAME || type == CONFIG_URL)
-				check_unique(config, origin, complaints, i, j);
+				check_unique(config, origin, diagnostics, i, j);
 		}
 	}
 	if (config->store.size_bytes > 0 &&
 	    config->store.size_bytes < 256 << 20)
-		complain(complaints, mark_of(origin, "store.size"),
+		complain(diagnostics, mark_of(origin, "store.size"),
 		    "store.size: %s is too small; allowed: at least 256MiB, or "
 		    "0B for no limit", side_of(config, "store.size").text);
-	check_library(config, origin, complaints);
-	check_suspend(config, origin, complaints);
-	check_listen(config, origin, complaints);
-	check_certificate(config, origin, complaints);
-	check_keys(config, origin, complaints);
-	check_file(complaints, mark_of(origin, "telemetry.headers"),
+	check_library(config, origin, diagnostics);
+	check_suspend(config, origin, diagnostics);
+	check_listen(config, origin, diagnostics);
+	check_certificate(config, origin, diagnostics);
+	check_keys(config, origin, diagnostics);
+	check_file(diagnostics, mark_of(origin, "telemetry.headers"),
 	    "telemetry.headers", config->telemetry.headers);
-	check_file(complaints, mark_of(origin, "telemetry.certificate"),
+	check_file(diagnostics, mark_of(origin, "telemetry.certificate"),
 	    "telemetry.certificate", config->telemetry.certificate);
-	check_backend_access(config, origin, complaints);
-	check_users(config, origin, complaints);
+	check_backend_access(config, origin, diagnostics);
+	check_users(config, origin, diagnostics);
 	for (i = 0; i < config->backend_count; i++) {
-		check_spread(config, origin, complaints, i);
-		check_hosted(config, origin, complaints, i);
-		check_idle_stop(config, origin, complaints, i);
-		check_container(config, origin, complaints, i);
-		check_tune(config, origin, complaints, i);
+		check_spread(config, origin, diagnostics, i);
+		check_hosted(config, origin, diagnostics, i);
+		check_idle_stop(config, origin, diagnostics, i);
+		check_container(config, origin, diagnostics, i);
+		check_tune(config, origin, diagnostics, i);
 	}
-	rules_check_notify(config, origin, complaints);
-	if (complaints->errors->strict) {
-		check_own_port(config, origin, complaints);
-		check_peers(config, origin, complaints);
-		check_policies(config, origin, complaints);
+	rules_check_notify(config, origin, diagnostics);
+	if (diagnostics->errors->strict) {
+		check_own_port(config, origin, diagnostics);
+		check_peers(config, origin, diagnostics);
+		check_policies(config, origin, diagnostics);
 	}
 }

@@ -13,28 +13,29 @@
 
 static void
 check_method(const struct config_notify_entry *entry, size_t i,
-    const struct origin *origin, struct complaints *complaints)
+    const struct origin *origin, struct diagnostics *diagnostics)
 {
 	int ways = (entry->webhook[0] != '\0') + (entry->mail[0] != '\0') +
 	    (entry->command[0] != '\0');
 
 	if (ways != 1)
-		complain(complaints, mark_of(origin, i, "name"), "notify[%zu]: "
+		complain(diagnostics, mark_of(origin, i, "name"),
+		    "notify[%zu]: "
 		    "%s of webhook, mail and command must be given", i,
 		    ways == 0 ? "one" : "only one");
 	else if (entry->webhook[0] != '\0' && !str_has_prefix(entry->webhook,
 	    "http://") && !str_has_prefix(entry->webhook, "https://"))
-		complain(complaints, mark_of(origin, i, "webhook"),
+		complain(diagnostics, mark_of(origin, i, "webhook"),
 		    "notify[%zu].webhook: it must begin with https:// or "
 		    "http://", i);
 	else if (entry->form == CONFIG_NOTIFY_PAGERDUTY &&
 	    entry->key_file[0] == '\0')
-		complain(complaints, mark_of(origin, i, "form"),
+		complain(diagnostics, mark_of(origin, i, "form"),
 		    "notify[%zu].key_file: pagerduty requires a file with the "
 		    "routing key", i);
 	else if (entry->form == CONFIG_NOTIFY_HEARTBEAT &&
 	    entry->webhook[0] == '\0')
-		complain(complaints, mark_of(origin, i, "form"),
+		complain(diagnostics, mark_of(origin, i, "form"),
 		    "notify[%zu].form: heartbeat requires a webhook", i);
 }
 
@@ -73,18 +74,18 @@ check_smtp(const struct config_notify_entry *entry)
 /* For droverd -n, report a file that a delivery needs but cannot read. */
 static void
 check_file(const char *file, size_t i, const char *name,
-    const struct origin *origin, struct complaints *complaints)
+    const struct origin *origin, struct diagnostics *diagnostics)
 {
-	if (complaints->errors->asks_users && file[0] != '\0' &&
+	if (diagnostics->errors->asks_users && file[0] != '\0' &&
 	    access(file, R_OK) != 0)
-		complain(complaints, mark_of(origin, i, name),
+		complain(diagnostics, mark_of(origin, i, name),
 		    "notify[%zu].%s: \"%.200s\" cannot be read: %s", i, name,
 		    file, strerror(errno));
 }
 
 void
 rules_check_notify(const struct config *config, const struct origin *origin,
-    struct complaints *complaints)
+    struct diagnostics *diagnostics)
 {
 	const struct config_notify_entry *entry;
 	const struct mark *class;
@@ -96,28 +97,28 @@ rules_check_notify(const struct config *config, const struct origin *origin,
 		entry = &config->notify[i];
 		if (mark_of(origin, i, "name")->refused)
 			continue;
-		check_method(entry, i, origin, complaints);
+		check_method(entry, i, origin, diagnostics);
 		why = entry->smtp[0] != '\0' || entry->login[0] != '\0' ?
 		    check_smtp(entry) : entry->mail[0] != '\0' &&
-		    complaints->errors->asks_users ?
-		    check_sendmail(complaints->errors->as_root) : NULL;
+		    diagnostics->errors->asks_users ?
+		    check_sendmail(diagnostics->errors->as_root) : NULL;
 		if (why != NULL)
-			complain(complaints, mark_of(origin, i, "smtp"),
+			complain(diagnostics, mark_of(origin, i, "smtp"),
 			    "notify[%zu].smtp: %s", i, why);
-		check_file(entry->key_file, i, "key_file", origin, complaints);
+		check_file(entry->key_file, i, "key_file", origin, diagnostics);
 		check_file(entry->password_file, i, "password_file", origin,
-		    complaints);
-		check_file(entry->ca, i, "ca", origin, complaints);
+		    diagnostics);
+		check_file(entry->ca, i, "ca", origin, diagnostics);
 		class = mark_of(origin, i, "class");
-		meant = class->refused || !complaints->errors->strict ? NULL :
+		meant = class->refused || !diagnostics->errors->strict ? NULL :
 		    rules_class_meant(entry->class);
 		if (meant != NULL)
-			complain(complaints, class, "notify[%zu].class: "
+			complain(diagnostics, class, "notify[%zu].class: "
 			    "unknown fault class \"%s\"; did you mean \"%s\"?",
 			    i, entry->class, meant);
 		if (entry->quiet[0] != '\0' && !hours_read(entry->quiet,
 		    &quiet))
-			complain(complaints, mark_of(origin, i, "quiet"),
+			complain(diagnostics, mark_of(origin, i, "quiet"),
 			    "notify[%zu].quiet: \"%s\" is not a time range "
 			    "such as 22:00-07:00", i, entry->quiet);
 	}

@@ -104,19 +104,19 @@ separates_addresses(const char *rest, bool after_address)
 static void
 join_addresses(char *text)
 {
-	bool begun = false, after_address = false;
+	bool started = false, after_address = false;
 	char closing = '\0';
 
 	for (char *at = text; *at != '\0'; at++) {
 		if (closing != '\0') {
 			if (*at == closing)
 				closing = '\0';
-		} else if (*at == ',' || *at == ';' || (*at == ' ' && begun &&
+		} else if (*at == ',' || *at == ';' || (*at == ' ' && started &&
 		    separates_addresses(at, after_address))) {
 			*at = ',';
-			begun = after_address = false;
+			started = after_address = false;
 		} else if (*at != ' ') {
-			begun = true;
+			started = true;
 			after_address |= *at == '@' || *at == '<';
 			if (*at == '"')
 				closing = '"';

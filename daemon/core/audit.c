@@ -85,12 +85,12 @@ propose_record(struct audit *audit, const struct audit_record *record)
 static void
 forward_done(void *context, enum reply reply, const void *bytes, size_t length)
 {
-	struct passed_answer answer;
+	struct passed_response response;
 
 	if (reply == REPLY_OK)
-		reply = passed_reply_decode(bytes, length, &answer) == 0 &&
-		    reply_find(answer.reply) != NULL ?
-		    (enum reply)answer.reply : REPLY_INTERNAL;
+		reply = passed_reply_decode(bytes, length, &response) == 0 &&
+		    reply_find(response.reply) != NULL ?
+		    (enum reply)response.reply : REPLY_INTERNAL;
 	handle_reply(context, reply);
 }
 

@@ -491,7 +491,7 @@ prepare_shared(struct core *core)
 		.context = core,
 	};
 	error = shared_start(&core->shared);
-	core->shared.shown = PUBLISHED(core, FAULT);
+	core->shared.published = PUBLISHED(core, FAULT);
 	if (error != 0)
 		log_warnx("cannot initialize the shared state: %s",
 		    strerror(-error));
@@ -514,8 +514,8 @@ publish_and_open_log(struct core *core)
 }
 
 static void
-handle_recorder_status(void *context, enum recorder_answer_kind kind, int error,
-    const char *text)
+handle_recorder_status(void *context, enum recorder_response_kind kind,
+    int error, const char *text)
 {
 	struct core *core = context;
 	enum event_id id = kind == RECORDER_TELEMETRY ?

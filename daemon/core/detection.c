@@ -53,7 +53,7 @@ detection_sample(void *state)
 
 	if (!healing_is_drilled(core->healing))
 		anomalies_sample(&detection->anomalies, core->sample,
-		    core->backends->statuses, core->backends->shown,
+		    core->backends->statuses, core->backends->published,
 		    core->config->detection.anomaly_sensitivity);
 	faults_set_config(core->faults, core->config);
 	if (model != NULL)
@@ -84,7 +84,7 @@ detection_detect(void *state)
 	struct detection *detection = state;
 	const struct core_services *core = detection->core;
 	const struct faults_input input = { core->gpus->gpus, core->gpus->count,
-		core->backends->statuses, core->backends->shown,
+		core->backends->statuses, core->backends->published,
 		healing_is_drilled(core->healing) };
 
 	faults_sample(core->faults, core->sample, &input);

@@ -53,7 +53,7 @@ get_overlap_ns(const struct core_services *core,
 	int64_t ns = MIN(get_end_ns(request), window.to_ns) - MAX(
 	    request->started + llround(request->wait * 1e6), window.from_ns);
 
-	for (size_t i = 0; ns > 0 && i < core->backends->shown; i++)
+	for (size_t i = 0; ns > 0 && i < core->backends->published; i++)
 		if (core->backends->statuses[i].listens &&
 		    strcmp(core->backends->statuses[i].name,
 		    request->backend) == 0 &&

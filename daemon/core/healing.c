@@ -88,7 +88,7 @@ want_canary(void *context, const char *wanted)
 	char target[TARGET_BYTES];
 	size_t i;
 
-	for (i = 0; i < core->backends->shown; i++) {
+	for (i = 0; i < core->backends->published; i++) {
 		target_of_backend(target, core->name,
 		    core->backends->statuses[i].name);
 		if (strcmp(target, wanted) != 0)
@@ -106,7 +106,7 @@ collect_evidence(void *context, const char *target, const char *model,
 	struct healing *healing = context;
 	const struct core_services *core = healing->core;
 	const struct evidence_source source = { core->faults,
-		core->backends->statuses, core->backends->shown,
+		core->backends->statuses, core->backends->published,
 		healing->healer.rows.routes, core->name };
 
 	evidence_collect(evidence, &source, target, model);
@@ -162,7 +162,7 @@ start_reconciler(struct healing *healing)
 		.soon = poll_soon, .diverged = has_diverged,
 		.unavailable = get_availability_findings,
 		.placed = get_placement_findings, .disproves = is_disproved,
-		.shown = CORE_TABLE(core, FAULT),
+		.published = CORE_TABLE(core, FAULT),
 		.context = healing };
 
 	healing->placer = placer_new(CORE_TABLE(core, DEVICE));
@@ -312,7 +312,7 @@ request_canaries(const struct core_services *core)
 	uint64_t model;
 	size_t i;
 
-	for (i = 0; i < backends->shown; i++) {
+	for (i = 0; i < backends->published; i++) {
 		name = backends->statuses[i].name;
 		if (faults_need_canary(core->faults, name, &model))
 			backends_need_canary(backends, i, model);
@@ -348,7 +348,7 @@ healing_poll(void *state)
 {
 	struct healing *healing = state;
 	const struct core_services *core = healing->core;
-	double room = core->sample->node[NODE_METRIC_state_free];
+	double capacity = core->sample->node[NODE_METRIC_state_free];
 	struct notify_nobody nobody;
 
 	placer_update(healing->placer, &healing->healer, now_ms(core));
@@ -356,8 +356,8 @@ healing_poll(void *state)
 	    now_ms(core));
 	tuner_update(healing->tuner, core->faults);
 	reconcile_propose(healing->reconciler, core->shared, now_ms(core));
-	healing->healer.state_room_mib = isnan(room) ? -1 :
-	    (int64_t)(room / 1048576);
+	healing->healer.state_room_mib = isnan(capacity) ? -1 :
+	    (int64_t)(capacity / 1048576);
 	healer_run(&healing->healer, now_ms(core));
 	cluster_leaderless(core->cluster, &nobody.since_ms, nobody.text);
 	nobody.led = shared_leads(core->shared) ||

@@ -89,7 +89,7 @@ hosts_find_backend(const struct hosts *hosts, const char *name)
 {
 	size_t i;
 
-	for (i = 0; i < hosts->backends.shown; i++)
+	for (i = 0; i < hosts->backends.published; i++)
 		if (strcmp(hosts->backends.statuses[i].name, name) == 0)
 			return &hosts->backends.statuses[i];
 	return NULL;

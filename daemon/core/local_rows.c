@@ -36,7 +36,7 @@ worst_severity(struct core *core)
 	worst = max_severity(worst,
 	    machine_conditions_severity(&core->conditions));
 	return max_severity(worst, backends_severity(core->backends.statuses,
-	    core->backends.shown, core->name, holds));
+	    core->backends.published, core->name, holds));
 }
 
 /* Publish what disk.clean would remove. */
@@ -85,7 +85,7 @@ set_node_row(struct core *core)
 	describe_cleanup(core, &row);
 	repair_list_launchers(core->config, row.launchers,
 	    sizeof(row.launchers));
-	repair_list_owners(core->backends.statuses, core->backends.shown,
+	repair_list_owners(core->backends.statuses, core->backends.published,
 	    row.launchers, sizeof(row.launchers));
 	row.upgrade_hooks =
 	    repair_has_hook(core->config, "backend.upgrade", true) &&
@@ -95,7 +95,8 @@ set_node_row(struct core *core)
 		router_rows_address(core->cluster.hello.address,
 		    core->config->router.peers, row.router,
 		    sizeof(row.router));
-	model = summary_model(core->backends.statuses, core->backends.shown);
+	model = summary_model(core->backends.statuses,
+	    core->backends.published);
 	if (model != NULL)
 		snprintf(row.model, sizeof(row.model), "%.63s", model);
 	row.state = DROVER_NODE_STATE_UP;
@@ -131,7 +132,7 @@ set_device_row(struct core *core, struct table_image *image,
 	if (kept != NULL) {
 		sample_of_device_row(&before, kept);
 		device_changes(&before, device, &core->sink);
-	} else if (core->cluster.shown) {
+	} else if (core->cluster.published) {
 		event_emit(&core->sink, EVENT_DEVICE_NEW, device->name,
 		    "%s appeared", device->label[0] != '\0' ?
 		    device->label : device->name);
@@ -258,7 +259,8 @@ set_backend_rows(struct core *core)
 	models = &core->local_rows[DROVER_TABLE_MODEL];
 	table_image_begin(backends);
 	table_image_begin(models);
-	for (i = 0, error = 0; error == 0 && i < core->backends.shown; i++) {
+	for (i = 0, error = 0; error == 0 && i < core->backends.published;
+	    i++) {
 		status = &core->backends.statuses[i];
 		before = table_image_row(backends, status->name);
 		steady = status->state == DROVER_BACKEND_STATE_UP &&

@@ -145,9 +145,9 @@ model_stores_sample(void *state)
 	char file[PATH_MAX];
 	bool busy = false;
 
-	for (size_t i = 0; i < core->backends->shown; i++)
+	for (size_t i = 0; i < core->backends->published; i++)
 		busy |= status[i].value[BACKEND_METRIC_in_flight] > 0;
-	for (size_t i = 0; i < core->backends->shown; i++, status++) {
+	for (size_t i = 0; i < core->backends->published; i++, status++) {
 		if (!backend_traits(status->kind)->manages_models ||
 		    store == stores->list + MODEL_STORES_MAX)
 			continue;
@@ -167,7 +167,7 @@ model_stores_sample(void *state)
 			    &(struct scrubber_input){ path, file, busy,
 			    core->sample->wall_ns / 1000000 });
 		if (path[0] != '\0')
-			report_damage(core, status, &owner->scrubber.shown);
+			report_damage(core, status, &owner->scrubber.published);
 		store++;
 	}
 	for (; store < stores->list + MODEL_STORES_MAX; store++)

@@ -203,16 +203,17 @@ static json_t *
 list_effects(const struct changes *changes)
 {
 	json_t *effects = json_array();
-	const struct row_audit *act;
+	const struct row_audit *action;
 	size_t i;
 
 	for (i = 0; i < changes->count; i++) {
-		act = changes->list[i].row;
+		action = changes->list[i].row;
 		if (changes->list[i].table == ROW_TABLE_AUDIT &&
-		    changes->list[i].put && strcmp(act->old, act->new) != 0)
+		    changes->list[i].put &&
+		    strcmp(action->old, action->new) != 0)
 			(void)json_array_append_new(effects, json_pack(
-			    "{s:s, s:s, s:s}", "object", act->object,
-			    "old", act->old, "new", act->new));
+			    "{s:s, s:s, s:s}", "object", action->object,
+			    "old", action->old, "new", action->new));
 	}
 	return effects;
 }
@@ -284,7 +285,7 @@ count_rows(json_t *object, const struct cluster_state *shared)
 	size_t table;
 
 	for (table = 0; table < ROW_TABLES; table++) {
-		if (!row_kind((enum row_table)table)->kept)
+		if (!row_kind((enum row_table)table)->in_memory)
 			continue;
 		snprintf(name, sizeof(name), "%ss",
 		    row_kind((enum row_table)table)->name);
@@ -435,7 +436,7 @@ find_backend_url(const struct core *core, const char *backend)
 {
 	size_t i;
 
-	for (i = 0; i < core->backends.shown; i++)
+	for (i = 0; i < core->backends.published; i++)
 		if (strcmp(core->backends.statuses[i].name, backend) == 0)
 			return core->backends.statuses[i].url;
 	return "";

@@ -243,7 +243,7 @@ update_text(void *context, enum row_table table, void *row)
 	char text[FAULT_TEXT_BYTES];
 
 	if (table == ROW_TABLE_FAULT) {
-		wording_get_symptom(text, core->shared.shown, fault);
+		wording_get_symptom(text, core->shared.published, fault);
 		COPY(fault->text, text);
 		fault->note_bytes = 0;
 		return;

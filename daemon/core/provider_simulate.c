@@ -29,18 +29,19 @@ add_action(void *context, int64_t after_ms, const struct row_audit *row)
 
 static void
 add_guard(void *context, const struct row_plan *plan,
-    const struct guard_kind *guard, const struct guard_answer *answer)
+    const struct guard_kind *guard, const struct guard_result *response)
 {
 	struct collecting *collecting = context;
 	char reason[GUARD_TEXT_BYTES] = "";
 
-	if (answer->guard != GUARD_NONE)
-		(void)guard_text(guard->id, answer->have, answer->need, reason);
+	if (response->guard != GUARD_NONE)
+		(void)guard_text(guard->id, response->have, response->need,
+		    reason);
 	json_array_append_new(collecting->guards, json_pack("{s:I, s:s, "
 	    "s:s, s:b, s:I, s:I, s:s}", "plan", (json_int_t)plan->id, "guard",
 	    guard->id, "name", guard->name, "lets",
-	    answer->guard == GUARD_NONE, "have", (json_int_t)answer->have,
-	    "need", (json_int_t)answer->need, "reason", reason));
+	    response->guard == GUARD_NONE, "have", (json_int_t)response->have,
+	    "need", (json_int_t)response->need, "reason", reason));
 }
 
 static void
@@ -62,7 +63,7 @@ add_plan(void *context, const struct cluster_state *model,
 
 static void
 build_case(void *context, const struct cluster_state *model,
-    const struct row_fault *fault, struct planner_case *asked)
+    const struct row_fault *fault, struct planner_input *asked)
 {
 	struct collecting *collecting = context;
 

@@ -261,7 +261,7 @@ sleep_task_done(struct sleep *module, const struct effector_message *result)
 	char object[80];
 	size_t i;
 
-	for (i = 0; i < core->backends->shown; i++, entry++) {
+	for (i = 0; i < core->backends->published; i++, entry++) {
 		if (!entry->sleep.sent || strcmp(result->argument,
 		    core->backends->statuses[i].name) != 0)
 			continue;
@@ -362,7 +362,7 @@ sleep_update_nodes(void *state)
 		module->used_ms = now_ms;
 	module->checked_ms = now_ms;
 	module->idle = now_ms - module->used_ms > limit_ms;
-	for (i = 0; module->idle && i < core->backends->shown; i++)
+	for (i = 0; module->idle && i < core->backends->published; i++)
 		module->idle = !must_stay_awake(core,
 		    core->backends->statuses[i].name);
 }

@@ -126,7 +126,7 @@ take_sample(struct core *core)
 	backends_update(&core->backends, &requests, &core->sink);
 	gpu_holders_update(&core->gpus, &core->backends);
 	summary_of_backends(sample, core->backends.statuses,
-	    core->backends.shown);
+	    core->backends.published);
 	if (sample->boottime_ns - core->processes_measured_ns >=
 	    PROCESSES_INTERVAL_NS) {
 		processes_measure(&core->processes, sample->boottime_ns);
@@ -213,5 +213,5 @@ core_tick(struct core *core)
 	check_leftovers(core);
 	core->cluster.knows = core->cluster.knows || core->backends.known;
 	cluster_report_changes(&core->cluster, core->modules.healing.findings);
-	core->cluster.shown = true;
+	core->cluster.published = true;
 }

@@ -40,7 +40,7 @@ void
 baselines_free(struct baselines *baselines)
 {
 	while (baselines->count > 0)
-		usual_free(baselines->list[--baselines->count].usual);
+		usual_free(baselines->list[--baselines->count].baseline);
 }
 
 static struct usual *
@@ -73,10 +73,10 @@ store_baseline(struct baselines *baselines, size_t i, const char *backend,
 	if (i == baselines->count)
 		baselines->count++;
 	else
-		usual_free(baseline->usual);
+		usual_free(baseline->baseline);
 	memset(baseline, 0, sizeof(*baseline));
 	str_copy(baseline->backend, sizeof(baseline->backend), backend);
-	baseline->usual = usual;
+	baseline->baseline = usual;
 }
 
 /* Return a free or reusable slot, or BASELINES_MAX if there is none. */
@@ -89,7 +89,7 @@ find_free_slot(const struct baselines *baselines, int64_t time_ms)
 	if (baselines->count < BASELINES_MAX)
 		return baselines->count;
 	for (i = 0; i < BASELINES_MAX; i++) {
-		last_ms = usual_learned(baselines->list[i].usual).last_ms;
+		last_ms = usual_learned(baselines->list[i].baseline).last_ms;
 		if (baselines->list[i].backend[0] != '\0' && last_ms != 0 &&
 		    time_ms - last_ms > GONE_MS)
 			break;
@@ -125,8 +125,8 @@ baselines_step(struct baselines *baselines, const char *backend,
 	(void)baseline_metrics(backend, &count);
 	memcpy(row, values, count * sizeof(*row));
 	mask_metrics(backend, row);
-	usual_set_bar(baselines->list[i].usual, baselines->threshold);
-	return usual_step(baselines->list[i].usual, time_ms, row, verdict);
+	usual_set_bar(baselines->list[i].baseline, baselines->threshold);
+	return usual_step(baselines->list[i].baseline, time_ms, row, verdict);
 }
 
 bool
@@ -137,7 +137,7 @@ baselines_know(const struct baselines *baselines)
 
 	if (i == baselines->count)
 		return false;
-	learned = usual_learned(baselines->list[i].usual);
+	learned = usual_learned(baselines->list[i].baseline);
 	return learned.periods >= USUAL_LEARN_PERIODS &&
 	    learned.span_ms >= USUAL_LEARN_MS;
 }
@@ -151,15 +151,15 @@ baselines_save(const struct baselines *baselines, size_t *length)
 
 	*length = 0;
 	for (one = baselines->list; one < end; one++)
-		*length += HEAD_BYTES + usual_save(one->usual, NULL, 0);
+		*length += HEAD_BYTES + usual_save(one->baseline, NULL, 0);
 	at = bytes = malloc(*length + 1);
 	for (one = baselines->list; bytes != NULL && one < end; one++) {
-		size = usual_save(one->usual, NULL, 0);
+		size = usual_save(one->baseline, NULL, 0);
 		memcpy(at, one->backend, BASELINE_NAME_BYTES);
 		for (i = 0; i < 4; i++)
 			at[BASELINE_NAME_BYTES + i] =
 			    (unsigned char)(size >> (8 * i));
-		at += HEAD_BYTES + usual_save(one->usual, at + HEAD_BYTES,
+		at += HEAD_BYTES + usual_save(one->baseline, at + HEAD_BYTES,
 		    size);
 	}
 	return bytes;
@@ -177,7 +177,7 @@ load_baseline(struct baselines *baselines, const char *backend,
 
 	if (matched > 0 && (i == baselines->count ||
 	    usual_learned(usual).periods >
-	    usual_learned(baselines->list[i].usual).periods)) {
+	    usual_learned(baselines->list[i].baseline).periods)) {
 		store_baseline(baselines, i, backend, usual);
 		return 1;
 	}

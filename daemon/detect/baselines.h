@@ -19,7 +19,7 @@
 struct baseline {
 	/* Name of the backend, or "" for the node's own baseline. */
 	char		 backend[BASELINE_NAME_BYTES];
-	struct usual	*usual;
+	struct usual	*baseline;
 };
 
 /* Must be zeroed before first use. */

@@ -23,7 +23,7 @@ struct watched_threshold {
 
 struct watched_trend {
 	struct latch			 latch;
-	struct foresee			 foresee;
+	struct foresee			 forecast;
 	const struct trend_rule		*rule;
 	/* This trend reports for its class when the limit is reached. */
 	bool				 first;
@@ -128,7 +128,7 @@ make_trends(struct detect *detect)
 		one->latch.horizon_ms = rule->horizon_ms;
 		one->first = one == detect->trends ||
 		    one[-1].rule->number != rule->number;
-		foresee_init(&one->foresee, rule);
+		foresee_init(&one->forecast, rule);
 	}
 	return 0;
 }
@@ -496,7 +496,7 @@ emit_reached(const struct detect *detect, const struct watched_trend *one,
 
 	reached.value = row->value[one->rule->metric];
 	reached.at_ms = row->at_ms;
-	reached.dwell.since_ms = one->foresee.reached.since_ms;
+	reached.dwell.since_ms = one->forecast.reached.since_ms;
 	finding_text(limit, sizeof(limit), reached.threshold, reached.unit);
 	snprintf(text, sizeof(text), "%s reached %s", reached.metric, limit);
 	emit(detect, &reached, FINDING_REACHED, text, sink);
@@ -532,18 +532,18 @@ trend_row(const struct detect *detect, struct watched_trend *one,
 	struct learned_predictor *model = find_predictor(detect, rule.number);
 	bool on = settings == NULL || settings->trends;
 
-	if (one->first && foresee_reached(&one->foresee, &rule, row->value,
+	if (one->first && foresee_reached(&one->forecast, &rule, row->value,
 	    row->at_ms, detect->gap_ms) && (on || settings->levels))
 		emit_reached(detect, one, row, sink);
-	step.verdict = foresee_step(&one->foresee, &rule, row->value,
+	step.verdict = foresee_step(&one->forecast, &rule, row->value,
 	    row->at_ms);
 	/* The model's averages are slow to notice that the growth is over. */
-	if (step.verdict != VERDICT_UNKNOWN && one->foresee.ended &&
+	if (step.verdict != VERDICT_UNKNOWN && one->forecast.ended &&
 	    (rule.window_ms > 0 || one->latch.dwell.active) && model != NULL)
 		predictor_clear(model, detect->foresight, row->at_ms,
 		    NAMED(detect, sink));
-	if (one->latch.dwell.active && (one->foresee.ended ||
-	    foresee_refuted(&one->foresee, &rule, row->value)))
+	if (one->latch.dwell.active && (one->forecast.ended ||
+	    foresee_refuted(&one->forecast, &rule, row->value)))
 		on = false;
 	if (!on)
 		clear(detect, &one->latch, row->at_ms, sink);
@@ -551,10 +551,10 @@ trend_row(const struct detect *detect, struct watched_trend *one,
 		return;
 	if (step.verdict == VERDICT_BAD && is_doubted(detect, &rule, row))
 		step.verdict = VERDICT_BETWEEN;
-	one->latch.value = one->foresee.value;
-	one->latch.probability = one->foresee.probability;
-	one->latch.confidence_ppm = finding_ppm(one->foresee.probability);
-	one->latch.span = foresee_span(&one->foresee, &rule);
+	one->latch.value = one->forecast.value;
+	one->latch.probability = one->forecast.probability;
+	one->latch.confidence_ppm = finding_ppm(one->forecast.probability);
+	one->latch.span = foresee_span(&one->forecast, &rule);
 	latch_step(detect, &one->latch, &step, sink);
 }
 

@@ -221,13 +221,13 @@ static void
 update_signal(struct features_signal *signal, const struct signal_rule *rule,
     double value, double passed_s, bool fresh)
 {
-	double level = signal->usual + rule->floor;
+	double level = signal->baseline + rule->floor;
 	size_t i;
 
 	if (fresh || signal->known_s == 0 || signal->missed_s > STALE_S) {
 		for (i = 0; i < FEATURES_SCALES; i++)
 			signal->mean[i] = signal->known_s == 0 ? (float)value :
-			    signal->usual;
+			    signal->baseline;
 		signal->lasts[0] = signal->lasts[1] = 0;
 	}
 	if (rule->reading == READING_TIME)
@@ -244,7 +244,7 @@ update_signal(struct features_signal *signal, const struct signal_rule *rule,
 	signal->missed_s = 0;
 	signal->known_s = (float)fmin(signal->known_s + passed_s,
 	    fmax(USUAL_S, passed_s));
-	signal->usual += (float)((value - signal->usual) * passed_s /
+	signal->baseline += (float)((value - signal->baseline) * passed_s /
 	    signal->known_s);
 }
 
@@ -353,7 +353,7 @@ verdict_of_answers(const struct features *features,
 {
 	const struct signal_rule *rule = &signals[SIGNAL_BACKEND_SLOW_ttft];
 	const struct features_signal *usual = &features->signal[0];
-	double times = read_signal(rule, row) / (usual->usual + rule->floor);
+	double times = read_signal(rule, row) / (usual->baseline + rule->floor);
 	double waiting = read_signal(&signals[SIGNAL_BACKEND_SLOW_waiting],
 	    row);
 
@@ -449,9 +449,9 @@ features_step(struct features *features, const struct features_row *row)
 
 /* Clamp value to the range 0 to most.  NaN becomes 0. */
 static double
-within(double value, double most)
+within(double value, double max)
 {
-	return value > 0 ? fmin(value, most) : 0;
+	return value > 0 ? fmin(value, max) : 0;
 }
 
 static double
@@ -484,22 +484,22 @@ history_slopes(const struct features *features, int scale,
 static double
 history_feature(const struct features *features, int shape, int scale)
 {
-	double pace[PARTS - 1], least, most;
+	double pace[PARTS - 1], min, max;
 
 	history_slopes(features, scale, pace);
-	least = fmin(pace[0], fmin(pace[1], pace[2]));
-	most = fmax(pace[0], fmax(pace[1], pace[2]));
+	min = fmin(pace[0], fmin(pace[1], pace[2]));
+	max = fmax(pace[0], fmax(pace[1], pace[2]));
 	if (shape == SHAPE_CLIMB)
-		return log1p(within(least, REACH_MAX));
+		return log1p(within(min, REACH_MAX));
 	if (shape == SHAPE_EASES)
-		return within((most - pace[2]) / (fabs(most) + 1), 1.5);
-	return within((most - least) / (fabs(most) + 1), 1.5);
+		return within((max - pace[2]) / (fabs(max) + 1), 1.5);
+	return within((max - min) / (fabs(max) + 1), 1.5);
 }
 
 /* A signal's averages (NaN if unknown), plus its floor from predictors.def. */
 struct features_level {
 	double	mean[FEATURES_SCALES];
-	double	usual;
+	double	baseline;
 	double	lasts[2];
 };
 
@@ -510,7 +510,7 @@ level_of(const struct features *features, size_t first, int number)
 	    &features->signal[(size_t)number - first];
 	double floor = signal->known_s < SETTLED_S / 2 ||
 	    signal->missed_s > STALE_S / 3 ? NAN : signals[number].floor;
-	struct features_level level = { .usual = signal->usual + floor,
+	struct features_level level = { .baseline = signal->baseline + floor,
 		.lasts = { signal->lasts[0], signal->lasts[1] } };
 	size_t i;
 
@@ -533,8 +533,8 @@ level_feature(const struct feature_rule *rule, const struct features_level *one,
 
 	switch (rule->shape) {
 	case SHAPE_RISEN:
-		return within((mean - one->usual) /
-		    fmax(limit - one->usual, HEADROOM_NEAR / 2), 1);
+		return within((mean - one->baseline) /
+		    fmax(limit - one->baseline, HEADROOM_NEAR / 2), 1);
 	case SHAPE_NEAR:
 		return within(1 - (limit - mean) / HEADROOM_NEAR, 1);
 	case SHAPE_HEADS:
@@ -543,24 +543,25 @@ level_feature(const struct feature_rule *rule, const struct features_level *one,
 		    (double)predictors[rule->predictor].horizon_ms / 1000 /
 		    fmax(limit - mean, HEADROOM_NEAR / 2), REACH_MAX));
 	case SHAPE_ABOVE:
-		return log_over(mean, one->usual);
+		return log_over(mean, one->baseline);
 	case SHAPE_BOTH:
-		return fmin(log_over(mean, one->usual),
-		    log_over(other->mean[rule->scale], other->usual));
+		return fmin(log_over(mean, one->baseline),
+		    log_over(other->mean[rule->scale], other->baseline));
 	case SHAPE_BEYOND:
-		return log_over(mean / one->usual,
-		    other->mean[rule->scale] / other->usual);
+		return log_over(mean / one->baseline,
+		    other->mean[rule->scale] / other->baseline);
 	case SHAPE_GROWS:
 		return log_over(mean, one->mean[rule->scale + 1]);
 	case SHAPE_FALLS:
 		return log_over(one->mean[rule->scale + 1], mean);
 	case SHAPE_LASTS:
-		return isnan(other->usual) ? 0 : fmin(one->lasts[rule->scale],
-		    other->lasts[rule->scale]);
+		return isnan(other->baseline) ? 0 :
+		    fmin(one->lasts[rule->scale], other->lasts[rule->scale]);
 	case SHAPE_INSTEAD:
-		return isnan(other->usual) ? one->lasts[rule->scale] : 0;
+		return isnan(other->baseline) ? one->lasts[rule->scale] : 0;
 	case SHAPE_ALONE:
-		return isnan(other->usual) ? log_over(mean, one->usual) : 0;
+		return isnan(other->baseline) ? log_over(mean, one->baseline) :
+		    0;
 	default:
 		return 0;
 	}
@@ -576,7 +577,7 @@ feature(const struct features *features, const struct feature_rule *rule,
 
 	if (rule->shape == SHAPE_ONE)
 		return 1;
-	if (isnan(one.usual))
+	if (isnan(one.baseline))
 		return 0;
 	if (rule->shape == SHAPE_GOES_ON)
 		return fmin(history_feature(features, SHAPE_CLIMB, rule->scale),

@@ -134,7 +134,7 @@ struct features_signal {
 	float	missed_s;
 	/* Moving averages, from the shortest time scale to the longest. */
 	float	mean[FEATURES_SCALES];
-	float	usual;
+	float	baseline;
 	/* Share of recent ticks above the baseline, at two time scales. */
 	float	lasts[2];
 };

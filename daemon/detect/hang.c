@@ -193,7 +193,7 @@ has_idle_engine(const struct hang *hang, const struct hang_task *task,
 	    signs->row->swapping || !signs->row->processes.identified))
 		return false;
 	return engine == NULL || signs->activity.working == 0 ||
-	    (!engine->works && !engine->unused);
+	    (!engine->progressing && !engine->unused);
 }
 
 static double
@@ -434,8 +434,8 @@ mark_engines(struct hang *hang, const struct hang_task *task,
 
 	for (i = 0; i < hang->engines.count; i++) {
 		engine = &hang->engines.engine[i];
-		if (own != NULL ? engine == own : (working || !engine->works) &&
-		    !engine->produces &&
+		if (own != NULL ? engine == own :
+		    (working || !engine->progressing) && !engine->produces &&
 		    !(engine->unused && signs->activity.blocked > 0))
 			engine->suspect = true;
 	}
@@ -558,7 +558,7 @@ finish_verdict(const struct hang *hang, const struct sample_signs *signs,
 	struct hang_verdict verdict = hang->found;
 	size_t i;
 
-	verdict.works = verdict.kind == HANG_NONE && (had_verdict ||
+	verdict.progressing = verdict.kind == HANG_NONE && (had_verdict ||
 	    signs->output || signs->counted || signs->probed ||
 	    signs->activity.output);
 	verdict.proven = verdict.kind != HANG_NONE && is_proven(hang);

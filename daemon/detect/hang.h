@@ -126,7 +126,7 @@ struct hang_row {
 
 struct hang_verdict {
 	enum hang_kind	kind;
-	bool		works;		/* this sample showed progress */
+	bool		progressing;	/* this sample showed progress */
 	/* There is direct proof of the hang, so a restart is justified. */
 	bool		proven;
 	bool		wants_probe;

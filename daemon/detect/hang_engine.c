@@ -56,7 +56,7 @@ restart_tracking(struct hang_tracked *tracked, const struct hang_engine *engine)
 {
 	tracked->memory_bytes = engine->memory_bytes;
 	tracked->read_bytes = engine->read_bytes;
-	tracked->works = true;
+	tracked->progressing = true;
 }
 
 static void
@@ -73,7 +73,7 @@ compare_samples(struct hang_tracked *tracked, const struct hang_engine *engine,
 	bool computes = 1e5 * (ran_s + waited_s) / (double)passed_ms >=
 	    HANG_IDLE_PERCENT;
 
-	tracked->works = computes || engine->waits || loading || output;
+	tracked->progressing = computes || engine->waits || loading || output;
 	if (output)
 		tracked->output_ms = at_ms;
 	if (computes)
@@ -81,7 +81,7 @@ compare_samples(struct hang_tracked *tracked, const struct hang_engine *engine,
 		    ran_s / (ran_s + waited_s));
 	activity->output |= output;
 	activity->loading |= loading;
-	activity->suspect_works |= tracked->suspect && tracked->works;
+	activity->suspect_works |= tracked->suspect && tracked->progressing;
 }
 
 /* Return the tracking entry for an engine, or NULL if the table is full. */
@@ -139,10 +139,11 @@ hang_engines_step(struct hang_engines *engines,
 		if (tracked == NULL)
 			continue;
 		/* The load of a GPU cannot be attributed to one engine. */
-		tracked->works |= processes->on_gpu && processes->gpu_works;
-		activity.working += tracked->works;
+		tracked->progressing |= processes->on_gpu &&
+		    processes->gpu_works;
+		activity.working += tracked->progressing;
 		activity.producing += tracked->produces;
-		blocked = !tracked->works && engine->requests_known &&
+		blocked = !tracked->progressing && engine->requests_known &&
 		    engine->requests > 0;
 		tracked->blocked_ms = blocked ? tracked->blocked_ms +
 		    passed_ms : 0;

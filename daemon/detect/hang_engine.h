@@ -57,7 +57,7 @@ struct hang_tracked {
 	/* How long the engine has been idle although it has requests. */
 	int64_t		blocked_ms;
 	bool		traffic_known;
-	bool		works;
+	bool		progressing;
 	/* The engine produced output within the last HANG_RECENT_MS. */
 	bool		produces;
 	/* The engine is known to have no requests. */

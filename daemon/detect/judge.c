@@ -282,7 +282,7 @@ judge_stuck(struct judge *judge, const struct judge_row *row, int64_t gap_ms,
 			.remedy = describe_remedy(judge, row->hang) };
 		stuck->revised = revise_advice(judge, stuck);
 	} else {
-		judge->recovered |= found->works || is_empty(judge, row);
+		judge->recovered |= found->progressing || is_empty(judge, row);
 		stuck->verdict = judge->recovered ? VERDICT_GOOD :
 		    VERDICT_UNKNOWN;
 	}

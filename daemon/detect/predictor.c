@@ -174,13 +174,13 @@ learn(struct learned_predictor *predictor, struct foresight *foresight,
 	enum predictor_number number = predictor->features.predictor;
 
 	while (predictor->kept_count > 0 &&
-	    predictor->kept[0].at_ms <= until_ms) {
+	    predictor->retained[0].at_ms <= until_ms) {
 		learner_update(&foresight->learned.learner[number],
-		    foresight->weights, number, &predictor->kept[0].claim,
+		    foresight->weights, number, &predictor->retained[0].claim,
 		    failed);
 		foresight->revision++;
-		memmove(predictor->kept, predictor->kept + 1,
-		    --predictor->kept_count * sizeof(predictor->kept[0]));
+		memmove(predictor->retained, predictor->retained + 1,
+		    --predictor->kept_count * sizeof(predictor->retained[0]));
 	}
 }
 
@@ -190,10 +190,11 @@ keep_sample(struct learned_predictor *predictor, int64_t at_ms)
 	size_t count = predictor->kept_count;
 
 	if (count == PREDICTOR_KEPT || (count > 0 &&
-	    at_ms - predictor->kept[count - 1].at_ms <
+	    at_ms - predictor->retained[count - 1].at_ms <
 	    rule_of(predictor)->horizon_ms / PREDICTOR_KEPT))
 		return;
-	predictor->kept[predictor->kept_count++] = (struct predictor_moment){
+	predictor->retained[predictor->kept_count++] =
+	    (struct predictor_moment){
 		at_ms, predictor->claim };
 }
 

@@ -33,7 +33,7 @@ struct learned_predictor {
 	/* When probability was computed. */
 	int64_t			at_ms;
 	int64_t			reported_ms;
-	struct predictor_moment	kept[PREDICTOR_KEPT];	/* oldest first */
+	struct predictor_moment	retained[PREDICTOR_KEPT]; /* oldest first */
 	size_t			kept_count;
 };
 

@@ -77,7 +77,7 @@ weigh_models(const struct season_work *work, int day,
     double weight[SEASON_MODELS])
 {
 	double error[SEASON_MODELS] = { 0 }, said[SEASON_MODELS];
-	double least = INFINITY, sum = 0, share = 1, value;
+	double min = INFINITY, sum = 0, share = 1, value;
 	int origin, hour, known = 0, i, power;
 
 	for (origin = day + 1; origin < trials_end(work, day); origin++) {
@@ -98,11 +98,11 @@ weigh_models(const struct season_work *work, int day,
 	if (known == 0)
 		return;
 	for (i = 0; i < SEASON_MODELS; i++)
-		least = fmin(least, error[i]);
+		min = fmin(min, error[i]);
 	for (i = 0; i < SEASON_MODELS; i++) {
 		weight[i] = 1;
-		for (power = 0; error[i] > least && power < SHARP; power++)
-			weight[i] *= least / error[i];
+		for (power = 0; error[i] > min && power < SHARP; power++)
+			weight[i] *= min / error[i];
 		sum += weight[i];
 	}
 	for (i = 0; i < SEASON_MODELS; i++)

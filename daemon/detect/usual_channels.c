@@ -47,12 +47,12 @@ profile_at(const struct usual_baseline *b, unsigned slot)
 static void
 learn_profile(struct usual_baseline *b, float x, unsigned slot, float rate)
 {
-	float miss = x - b->profile[slot], most = PROFILE_PULL * b->misses;
+	float miss = x - b->profile[slot], max = PROFILE_PULL * b->misses;
 
 	if (b->visits[slot] > 0)
 		follow(&b->misses, fabsf(miss), rate);
-	if (b->visits[slot] > VISITS_MIN && most > 0)
-		x = b->profile[slot] + within(miss, most);
+	if (b->visits[slot] > VISITS_MIN && max > 0)
+		x = b->profile[slot] + within(miss, max);
 	if (b->visits[slot] < VISITS_MAX)
 		b->visits[slot]++;
 	follow(&b->profile[slot], x, 1.0f / (float)b->visits[slot]);

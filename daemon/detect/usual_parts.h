@@ -207,9 +207,9 @@ smaller(float a, float b)
 }
 
 static inline float
-within(float value, float most)
+within(float value, float max)
 {
-	return smaller(larger(value, -most), most);
+	return smaller(larger(value, -max), max);
 }
 
 /* Update a moving mean, flushing to zero to avoid slow subnormals. */

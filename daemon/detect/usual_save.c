@@ -21,7 +21,7 @@
 /* A saved field, whose width gives its type: uint8_t, float or int64_t. */
 struct saved_field {
 	size_t	offset, bytes, width;
-	double	least, most;
+	double	min, max;
 };
 
 #define FIELD(type, member, width, least, most)				\
@@ -122,7 +122,7 @@ fields_get(const uint8_t *at, const struct saved_field *field, void *to)
 				value = word.real;
 			} else
 				value = (double)(word.whole = get(at, 8));
-			if (!(value >= field->least && value <= field->most))
+			if (!(value >= field->min && value <= field->max))
 				return false;
 			if (to != NULL)
 				memcpy((char *)to + field->offset + i, &word,

@@ -75,7 +75,7 @@ builtin_measure(const struct measurements *set)
 }
 
 int
-builtin_say(int code, const char *format, ...)
+builtin_report(int code, const char *format, ...)
 {
 	va_list list;
 
@@ -169,16 +169,17 @@ run_hook(char **argv, char *path)
 	    setenv("DROVER_TARGET", argv[ACT_TARGET], 1) != 0 ||
 	    setenv("DROVER_ARGUMENT", words[5], 1) != 0 ||
 	    chdir("/") != 0)
-		exit(builtin_say(STEP_CODE_REFUSED, "%s", strerror(errno)));
+		exit(builtin_report(STEP_CODE_REFUSED, "%s", strerror(errno)));
 	execv(path, words);
-	exit(builtin_say(STEP_CODE_REFUSED, "%s: %s", path, strerror(errno)));
+	exit(builtin_report(STEP_CODE_REFUSED, "%s: %s", path,
+	    strerror(errno)));
 }
 
 /* Run the restart hook, then verify that the server works. */
 static void
 restart_by_hook(char **argv, const struct config *config, char *path)
 {
-	const struct builtin_case asked = { .config = config,
+	const struct step_context asked = { .config = config,
 		.state_directory = argv[ACT_STATE],
 		.target = argv[ACT_TARGET], .argument = argv[ACT_ARGUMENT] };
 	pid_t pid = fork();
@@ -189,7 +190,7 @@ restart_by_hook(char **argv, const struct config *config, char *path)
 	/* Let the hook handle SIGTERM in its own way until SIGKILL arrives. */
 	(void)signal(SIGTERM, SIG_IGN);
 	if (pid == -1)
-		exit(builtin_say(STEP_CODE_NOT_NOW, "%s", strerror(errno)));
+		exit(builtin_report(STEP_CODE_NOT_NOW, "%s", strerror(errno)));
 	if (waitpid(pid, &status, 0) != pid || !WIFEXITED(status))
 		exit(STEP_CODE_UNKNOWN);
 	if (WEXITSTATUS(status) != STEP_CODE_DONE)
@@ -203,11 +204,11 @@ run_builtin(char **argv, const struct config *config, bool probe)
 {
 	const struct builtin *builtin = builtin_find(argv[ACT_OP]);
 	builtin_function *function = builtin == NULL ? NULL :
-	    probe ? builtin->probe : builtin->act;
+	    probe ? builtin->probe : builtin->action;
 	struct step_input input = legacy_parse_argument(argv[ACT_OP],
 	    argv[ACT_ARGUMENT]);
 	char directory[PLACE_BYTES], logs[PLACE_BYTES];
-	struct builtin_case asked = { .config = config,
+	struct step_context asked = { .config = config,
 		.directory = directory, .logs = logs,
 		.state_directory = argv[ACT_STATE],
 		.runtime_directory = getenv(ACT_RUNTIME_ENVIRONMENT),
@@ -218,15 +219,15 @@ run_builtin(char **argv, const struct config *config, bool probe)
 	int error;
 
 	if (function == NULL)
-		return probe ? builtin_say(STEP_CODE_UNKNOWN,
+		return probe ? builtin_report(STEP_CODE_UNKNOWN,
 		    "cannot determine whether %s took effect", argv[ACT_OP]) :
-		    builtin_say(STEP_CODE_REFUSED,
+		    builtin_report(STEP_CODE_REFUSED,
 		    "%s is not built in, and there is no hook of that name",
 		    argv[ACT_OP]);
 	error = place_open(argv[ACT_STATE], "effector", directory);
 	if (error == 0)
 		error = place_open(argv[ACT_STATE], "backends", logs);
-	return error == 0 ? function(&asked) : builtin_say(
+	return error == 0 ? function(&asked) : builtin_report(
 	    probe ? STEP_CODE_UNKNOWN : STEP_CODE_NOT_NOW, "%s: %s",
 	    argv[ACT_STATE], strerror(-error));
 }
@@ -244,17 +245,18 @@ act_main(int argc, char **argv)
 	probe = strcmp(argv[ACT_HOW], "--probe") == 0;
 	config = act_configuration(argv[ACT_CONFIGURATION]);
 	if (config == NULL)
-		exit(builtin_say(STEP_CODE_NOT_NOW,
+		exit(builtin_report(STEP_CODE_NOT_NOW,
 		    "the configuration cannot be read"));
 	/* Never begin an upgrade that could not be undone. */
 	if (!probe && strcmp(argv[ACT_OP], "backend.upgrade") == 0 && find_hook(
 	    "backend.downgrade", config, false, path, sizeof(path), why) != 0)
-		exit(builtin_say(STEP_CODE_REFUSED, "%s", why[0] != '\0' ? why :
+		exit(builtin_report(STEP_CODE_REFUSED, "%s",
+		    why[0] != '\0' ? why :
 		    "install the hooks backend.upgrade and backend.downgrade "
 		    "first; see drover-rollout(7)"));
 	error = find_hook(argv[ACT_OP], config, probe, path, sizeof(path), why);
 	if (error == -EPERM || error == -ENOEXEC)
-		exit(builtin_say(probe ? STEP_CODE_UNKNOWN :
+		exit(builtin_report(probe ? STEP_CODE_UNKNOWN :
 		    STEP_CODE_REFUSED, "%s", why));
 	if (error == 0 && !probe &&
 	    strcmp(argv[ACT_OP], "backend.restart") == 0)

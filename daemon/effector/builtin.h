@@ -21,7 +21,7 @@
 /* The first byte of an output line that holds measurements instead of text. */
 #define BUILTIN_MEASUREMENTS_MARK	'\036'
 
-struct builtin_case {
+struct step_context {
 	const struct config	*config;
 	/* The effector's directory, from place_open(). */
 	const char		*directory;
@@ -43,16 +43,16 @@ struct builtin_case {
 	bool			 tuning;
 };
 
-typedef int	builtin_function(const struct builtin_case *asked);
+typedef int	builtin_function(const struct step_context *asked);
 
 struct builtin {
 	const char		*op;
-	builtin_function	*act;
+	builtin_function	*action;
 	builtin_function	*probe; /* NULL if the operation has no probe */
 };
 
 /* Print one line of result text, and return "code". */
-int	builtin_say(int code, const char *format, ...)
+int	builtin_report(int code, const char *format, ...)
 	    __attribute__((format(printf, 2, 3)));
 /* Report the figures of the result. */
 void	builtin_measure(const struct measurements *set);
@@ -60,52 +60,52 @@ void	builtin_measure(const struct measurements *set);
 void	builtin_note(const char *format, ...)
 	    __attribute__((format(printf, 1, 2)));
 /* Lock out other operations that start servers, until the result is closed. */
-int	builtin_lock(const struct builtin_case *asked);
+int	builtin_lock(const struct step_context *asked);
 /* Return the target's backend, or NULL after printing the reason. */
 const struct config_backend_entry *builtin_backend(
-	    const struct builtin_case *asked);
+	    const struct step_context *asked);
 
 /*
  * Pull the model named by the step's argument.  If "again" is set, fetch it
  * from other nodes even if the backend has it.  Returns the same values as
  * ask().
  */
-long	builtin_pull(const struct builtin_case *asked,
+long	builtin_pull(const struct step_context *asked,
 	    const struct config_backend_entry *backend, bool again,
 	    json_t **object);
 
 /* Return a copy of a table that the core publishes, to be freed, or NULL. */
-void	*builtin_copy_table(const struct builtin_case *asked, const char *name,
+void	*builtin_copy_table(const struct step_context *asked, const char *name,
 	    size_t row_bytes, int64_t *count);
 /* Record the URL of a server that drover runs, for backend_reload(). */
-void	backend_record_url(const struct builtin_case *asked,
+void	backend_record_url(const struct step_context *asked,
 	    const struct config_backend_entry *backend, bool replace);
 /* Start or stop a backend's command, unless that has been done already. */
-int	backend_start_command(const struct builtin_case *asked,
+int	backend_start_command(const struct step_context *asked,
 	    const struct config_backend_entry *backend);
-int	backend_stop_command(const struct builtin_case *asked,
+int	backend_stop_command(const struct step_context *asked,
 	    const struct config_backend_entry *backend);
 /* Stop a process and its family.  Returns the number of leftovers killed. */
 size_t	backend_stop_child(const struct supervised_child *child, int *error);
 
 /* Like transient_run(), for a backend that is spread over several nodes. */
-int	spread_start_group(const struct builtin_case *asked,
+int	spread_start_group(const struct step_context *asked,
 	    const struct config_backend_entry *backend, const char *log);
 /* Start or stop this node's RPC server to match the configuration. */
-void	spread_start_member(const struct builtin_case *asked);
+void	spread_start_member(const struct step_context *asked);
 
 /*
  * Build the backend's command line with its tuned settings, and record those
  * settings (see tuned.h).
  */
-void	tune_command(const struct builtin_case *asked,
+void	tune_command(const struct step_context *asked,
 	    const struct config_backend_entry *backend,
 	    char command[KNOB_COMMAND_BYTES]);
 /*
  * Like tune_command(), but put the settings in drop-in files of the backend's
  * unit.  Returns false after printing the reason.
  */
-bool	tune_unit(const struct builtin_case *asked,
+bool	tune_unit(const struct step_context *asked,
 	    const struct config_backend_entry *backend,
 	    const struct owner *owner);
 
@@ -267,13 +267,13 @@ struct runner {
  * with the GPU groups.  Returns a negative errno if we cannot switch to the
  * user.  In either case, the caller frees "identity" with identity_free().
  */
-int	runner_find(struct runner *runner, const struct builtin_case *asked,
+int	runner_find(struct runner *runner, const struct step_context *asked,
 	    const struct config_backend_entry *backend);
 /*
  * Record the user of a process for future starts.  Call this only for a
  * process that drover started, since any user can listen on a free port.
  */
-void	runner_seen(const struct builtin_case *asked,
+void	runner_seen(const struct step_context *asked,
 	    const struct config_backend_entry *backend, pid_t pid);
 /* Switch to the chosen user.  Call this in the child, just before exec. */
 int	runner_become(const struct runner *runner);
@@ -281,7 +281,7 @@ int	runner_become(const struct runner *runner);
 /* transient.c */
 
 /* Like supervised_run(), but outside droverd.service if we are part of it. */
-int	transient_run(const struct builtin_case *asked, const char *name,
+int	transient_run(const struct step_context *asked, const char *name,
 	    char *const words[], const char *log, const struct runner *runner);
 /* Entry point for --serve.  Does not return. */
 void	transient_main(const char *name) __attribute__((noreturn));

@@ -44,7 +44,7 @@
 
 /* Match the target by name, or by the shortened form used for long names. */
 static bool
-is_named(const struct builtin_case *asked, const char *backend)
+is_named(const struct step_context *asked, const char *backend)
 {
 	const char *name = strchr(asked->target, '/');
 	char node[64], target[TARGET_BYTES];
@@ -63,7 +63,7 @@ is_record_of_target(const struct owner_record *record, const void *asked)
 }
 
 const struct config_backend_entry *
-builtin_backend(const struct builtin_case *asked)
+builtin_backend(const struct step_context *asked)
 {
 	char directory[PLACE_BYTES];
 	struct owner_record record;
@@ -76,12 +76,13 @@ builtin_backend(const struct builtin_case *asked)
 	    owner_open_directory(asked->state_directory, directory) == 0 &&
 	    owner_record_find(&record, directory, is_record_of_target, asked))
 		return owner_make_backend(record.backend, record.url);
-	(void)builtin_say(0, "%s is not a configured backend", asked->target);
+	(void)builtin_report(0, "%s is not a configured backend",
+	    asked->target);
 	return NULL;
 }
 
 int
-builtin_lock(const struct builtin_case *asked)
+builtin_lock(const struct step_context *asked)
 {
 	int lock = open(asked->directory, O_RDONLY | O_CLOEXEC);
 
@@ -104,7 +105,7 @@ accepts_connection(const struct addrinfo *address)
 }
 
 static bool
-is_blocked(const struct builtin_case *asked,
+is_blocked(const struct step_context *asked,
     const struct config_backend_entry *backend, char why[SPREAD_STATUS_BYTES])
 {
 	return backend->spread[0] != '\0' && asked->runtime_directory != NULL &&
@@ -113,7 +114,7 @@ is_blocked(const struct builtin_case *asked,
 
 /* Wait until the port accepts connections.  Health is verified later. */
 static bool
-wait_listening(const struct builtin_case *asked,
+wait_listening(const struct step_context *asked,
     const struct config_backend_entry *backend, int64_t until_ms)
 {
 	struct addrinfo *address, hints = { .ai_socktype = SOCK_STREAM };
@@ -151,7 +152,7 @@ warn_guessed_user(const struct config_backend_entry *backend,
 }
 
 static int
-run_command(const struct builtin_case *asked, const char *name,
+run_command(const struct step_context *asked, const char *name,
     const char *command, const char *log, const struct runner *runner)
 {
 	char *words[COMMAND_WORDS_MAX + 1];
@@ -165,7 +166,7 @@ run_command(const struct builtin_case *asked, const char *name,
 }
 
 static int
-start_as(const struct builtin_case *asked,
+start_as(const struct step_context *asked,
     const struct config_backend_entry *backend, const struct runner *runner,
     bool waits)
 {
@@ -182,30 +183,31 @@ start_as(const struct builtin_case *asked,
 	    spread_start_group(asked, backend, log) :
 	    run_command(asked, backend->name, command, log, runner);
 	if (error != 0)
-		return builtin_say(STEP_CODE_REFUSED, "cannot run the "
+		return builtin_report(STEP_CODE_REFUSED, "cannot run the "
 		    "command of %s%s: %s", backend->name, as, strerror(-error));
 	backend_record_url(asked, backend, true);
 	if (!waits)
 		return STEP_CODE_DONE;
 	if (wait_listening(asked, backend, INT64_MAX))
-		return builtin_say(STEP_CODE_DONE, "started%s and listening at "
-		    "%s", as, backend->url);
+		return builtin_report(STEP_CODE_DONE,
+		    "started%s and listening at " "%s", as, backend->url);
 	if (is_blocked(asked, backend, why))
-		return builtin_say(STEP_CODE_REFUSED, "%s", why);
-	return builtin_say(STEP_CODE_REFUSED,
+		return builtin_report(STEP_CODE_REFUSED, "%s", why);
+	return builtin_report(STEP_CODE_REFUSED,
 	    "the server exited immediately%s; see %s/backends/%s.log", as,
 	    asked->state_directory, backend->name);
 }
 
 static int
-start(const struct builtin_case *asked,
+start(const struct step_context *asked,
     const struct config_backend_entry *backend, bool waits)
 {
 	struct runner runner;
 	int code, error = runner_find(&runner, asked, backend);
 
 	if (error != 0)
-		code = builtin_say(STEP_CODE_REFUSED, "cannot start the server "
+		code = builtin_report(STEP_CODE_REFUSED,
+		    "cannot start the server "
 		    "as user %s: %s", backend->user, error == -EPERM ?
 		    "droverd is not root" : error == -ENOENT ?
 		    "there is no such user" : strerror(-error));
@@ -233,7 +235,7 @@ backend_stop_child(const struct supervised_child *child, int *error)
  * that were killed.
  */
 static size_t
-stop_running(const struct builtin_case *asked,
+stop_running(const struct step_context *asked,
     const struct config_backend_entry *backend, int *error)
 {
 	struct supervised_child child;
@@ -281,7 +283,7 @@ kill_orphans(const struct config_backend_entry *backend, size_t killed)
 
 /* Check that the server can be stopped, and print the reason if it cannot. */
 static bool
-may_restart(const struct builtin_case *asked,
+may_restart(const struct step_context *asked,
     const struct config_backend_entry *backend)
 {
 	struct supervised_child child;
@@ -300,7 +302,8 @@ may_restart(const struct builtin_case *asked,
 		if (kill(occupant.server, 0) == 0 || errno != EPERM)
 			return true;
 		holder_name(occupant.server, name);
-		(void)builtin_say(0, "cannot stop %s (pid %d): it belongs to "
+		(void)builtin_report(0,
+		    "cannot stop %s (pid %d): it belongs to "
 		    "another user", name, (int)occupant.server);
 		return false;
 	}
@@ -309,14 +312,15 @@ may_restart(const struct builtin_case *asked,
 	    (!occupant.forwards && holder_is_proxy(occupant.holder)))
 		return true;
 	holder_name(occupant.holder, name);
-	(void)builtin_say(0, "%s (pid %d) has its port, %s, and is not known "
+	(void)builtin_report(0,
+	    "%s (pid %d) has its port, %s, and is not known "
 	    "to be the model server; no process was signalled", name,
 	    (int)occupant.holder, backend->url);
 	return false;
 }
 
 static int
-restart_command(const struct builtin_case *asked,
+restart_command(const struct step_context *asked,
     const struct config_backend_entry *backend, const char *models)
 {
 	struct supervised_child child;
@@ -327,7 +331,7 @@ restart_command(const struct builtin_case *asked,
 		return STEP_CODE_REFUSED;
 	left = stop_running(asked, backend, &error);
 	if (error == -ETIMEDOUT)
-		return builtin_say(STEP_CODE_UNKNOWN,
+		return builtin_report(STEP_CODE_UNKNOWN,
 		    "the server did not exit after SIGKILL");
 	code = start(asked, backend, true);
 	if (code != STEP_CODE_DONE || supervised_read(asked->directory,
@@ -338,7 +342,7 @@ restart_command(const struct builtin_case *asked,
 }
 
 int
-backend_stop_command(const struct builtin_case *asked,
+backend_stop_command(const struct step_context *asked,
     const struct config_backend_entry *backend)
 {
 	int error;
@@ -346,12 +350,12 @@ backend_stop_command(const struct builtin_case *asked,
 	if (!may_restart(asked, backend))
 		return STEP_CODE_REFUSED;
 	(void)stop_running(asked, backend, &error);
-	return error == 0 ? STEP_CODE_DONE : builtin_say(STEP_CODE_UNKNOWN,
+	return error == 0 ? STEP_CODE_DONE : builtin_report(STEP_CODE_UNKNOWN,
 	    "the server did not exit after SIGKILL");
 }
 
 int
-backend_start_command(const struct builtin_case *asked,
+backend_start_command(const struct step_context *asked,
     const struct config_backend_entry *backend)
 {
 	int lock = builtin_lock(asked);
@@ -377,7 +381,7 @@ verify_process(const struct config_backend_entry *backend, pid_t pid,
 }
 
 static int
-restart_unit(const struct builtin_case *asked,
+restart_unit(const struct step_context *asked,
     const struct config_backend_entry *backend, const struct owner *owner,
     const char *models)
 {
@@ -394,7 +398,8 @@ restart_unit(const struct builtin_case *asked,
 	owner_describe(owner, name);
 	(void)unit_read(&status, owner);
 	if (status.pid == 0 && status.exit_status != 0)
-		return builtin_say(STEP_CODE_REFUSED, "%s exited immediately "
+		return builtin_report(STEP_CODE_REFUSED,
+		    "%s exited immediately "
 		    "after the restart; see droverctl logs", name);
 	builtin_note("restarted %s; ", name);
 	kill_orphans(backend, 0);
@@ -411,9 +416,10 @@ restart_container(const struct config_backend_entry *backend,
 	if (code != STEP_CODE_DONE)
 		return code;
 	if (!container_find(&container, owner))
-		return builtin_say(STEP_CODE_UNKNOWN, "%s", container.problem);
+		return builtin_report(STEP_CODE_UNKNOWN, "%s",
+		    container.problem);
 	if (container.state[0] != '\0')
-		return builtin_say(STEP_CODE_REFUSED, "%s after the restart",
+		return builtin_report(STEP_CODE_REFUSED, "%s after the restart",
 		    container.state);
 	builtin_note("restarted container %s; ", owner->name);
 	return verify_process(backend, container.pid, models);
@@ -421,7 +427,7 @@ restart_container(const struct config_backend_entry *backend,
 
 /* List the models to reload: those in the step, or else those loaded now. */
 static void
-find_models(const struct builtin_case *asked,
+find_models(const struct step_context *asked,
     const struct config_backend_entry *backend, char models[PROOF_MODELS])
 {
 	enum drover_backend_kind kind = backend_kind(backend->kind);
@@ -433,7 +439,7 @@ find_models(const struct builtin_case *asked,
 }
 
 int
-backend_restart(const struct builtin_case *asked)
+backend_restart(const struct step_context *asked)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
 	char models[PROOF_MODELS];
@@ -445,7 +451,8 @@ backend_restart(const struct builtin_case *asked)
 	if (backend->command[0] != '\0')
 		return restart_command(asked, backend, models);
 	if (!owner_find(&search, asked->state_directory, backend))
-		return builtin_say(STEP_CODE_REFUSED, "cannot restart %s: %s",
+		return builtin_report(STEP_CODE_REFUSED,
+		    "cannot restart %s: %s",
 		    backend->name, search.problem[0] != '\0' ? search.problem :
 		    "configure a container, a command or a unit, or add a "
 		    "backend.restart hook");
@@ -455,7 +462,7 @@ backend_restart(const struct builtin_case *asked)
 }
 
 int
-backend_restarted(const struct builtin_case *asked)
+backend_restarted(const struct step_context *asked)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
 
@@ -466,7 +473,7 @@ backend_restarted(const struct builtin_case *asked)
 
 /* Check whether the unit has been restarted since the step began. */
 static int
-probe_unit(const struct builtin_case *asked, const struct owner *owner)
+probe_unit(const struct step_context *asked, const struct owner *owner)
 {
 	/* Unlike CLOCK_BOOTTIME, systemd's clock stops during a suspend. */
 	int64_t began_ms = clock_ms(CLOCK_MONOTONIC) -
@@ -476,15 +483,15 @@ probe_unit(const struct builtin_case *asked, const struct owner *owner)
 
 	(void)unit_read(&status, owner);
 	if (status.active_ms == 0)
-		return builtin_say(STEP_CODE_UNKNOWN,
+		return builtin_report(STEP_CODE_UNKNOWN,
 		    "systemd reports no start time for %s", unit);
 	if (status.active_ms >= began_ms)
-		return builtin_say(STEP_CODE_DONE, "%s was restarted", unit);
-	return builtin_say(STEP_CODE_REFUSED, "%s was not restarted", unit);
+		return builtin_report(STEP_CODE_DONE, "%s was restarted", unit);
+	return builtin_report(STEP_CODE_REFUSED, "%s was not restarted", unit);
 }
 
 static int
-probe_container(const struct builtin_case *asked, const struct owner *owner)
+probe_container(const struct step_context *asked, const struct owner *owner)
 {
 	int64_t began_ms = clock_ms(CLOCK_REALTIME) -
 	    (clock_ms(CLOCK_BOOTTIME) - asked->started_ms);
@@ -492,16 +499,17 @@ probe_container(const struct builtin_case *asked, const struct owner *owner)
 	bool done;
 
 	if (!container_find(&container, owner))
-		return builtin_say(STEP_CODE_UNKNOWN, "%s", container.problem);
+		return builtin_report(STEP_CODE_UNKNOWN, "%s",
+		    container.problem);
 	done = container.state[0] == '\0' &&
 	    container.started_ns / 1000000 >= began_ms;
-	return builtin_say(done ? STEP_CODE_DONE : STEP_CODE_REFUSED,
+	return builtin_report(done ? STEP_CODE_DONE : STEP_CODE_REFUSED,
 	    "container %s was %srestarted", owner->name,
 	    done ? "" : "not ");
 }
 
 int
-backend_restart_probe(const struct builtin_case *asked)
+backend_restart_probe(const struct step_context *asked)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
 	struct supervised_child child;
@@ -514,22 +522,22 @@ backend_restart_probe(const struct builtin_case *asked)
 		    probe_unit(asked, &search.owner) :
 		    probe_container(asked, &search.owner);
 	if (backend->command[0] == '\0')
-		return builtin_say(STEP_CODE_UNKNOWN,
+		return builtin_report(STEP_CODE_UNKNOWN,
 		    "the backend has no command, unit or container");
 	if (supervised_read(asked->directory, backend->name, &child) != 0 ||
 	    !supervised_is_of_boot(&child) ||
 	    child.started_ms < asked->started_ms)
-		return builtin_say(STEP_CODE_REFUSED,
+		return builtin_report(STEP_CODE_REFUSED,
 		    "the backend was not restarted");
 	if (!supervised_lives(&child))
-		return builtin_say(STEP_CODE_REFUSED,
+		return builtin_report(STEP_CODE_REFUSED,
 		    "the backend was restarted but has exited");
-	return builtin_say(STEP_CODE_DONE, "the backend was restarted");
+	return builtin_report(STEP_CODE_DONE, "the backend was restarted");
 }
 
 /* Record the backend's user for future starts, whether or not it is running. */
 static void
-record_user(const struct builtin_case *asked,
+record_user(const struct step_context *asked,
     const struct config_backend_entry *backend)
 {
 	struct supervised_child child;
@@ -547,7 +555,7 @@ record_user(const struct builtin_case *asked,
 
 /* Wait for a single-node server that has been started since began_ms. */
 static void
-await_start(const struct builtin_case *asked,
+await_start(const struct step_context *asked,
     const struct config_backend_entry *backend, int64_t began_ms)
 {
 	struct supervised_child child;
@@ -562,16 +570,16 @@ await_start(const struct builtin_case *asked,
 		snprintf(as, sizeof(as), " as user %.64s", runner.name);
 	identity_free(&runner.identity);
 	if (wait_listening(asked, backend, began_ms + START_WAIT_MS))
-		(void)builtin_say(0, "started%s and listening at %s", as,
+		(void)builtin_report(0, "started%s and listening at %s", as,
 		    backend->url);
 	else if (!supervised_lives(&child))
-		(void)builtin_say(0, "the server exited immediately%s; see "
+		(void)builtin_report(0, "the server exited immediately%s; see "
 		    "%s/backends/%s.log", as, asked->state_directory,
 		    backend->name);
 }
 
 int
-backend_start(const struct builtin_case *asked)
+backend_start(const struct step_context *asked)
 {
 	const struct config_backend_entry *backend;
 	struct supervised_child child;

@@ -216,7 +216,7 @@ read_gpu_share(struct bench_run *run)
 
 /* The URL of a discovered backend is known only from the core's table. */
 static const struct config_backend_entry *
-find_backend(const struct builtin_case *asked)
+find_backend(const struct step_context *asked)
 {
 	static char url[128], target[130];
 	static const struct config_backend_entry backend = { .url = url,
@@ -236,7 +236,7 @@ find_backend(const struct builtin_case *asked)
 }
 
 int
-model_bench(const struct builtin_case *asked)
+model_bench(const struct step_context *asked)
 {
 	struct bench_run run = { .backend = find_backend(asked),
 		.timeout_ms = LOAD_MS,
@@ -253,12 +253,12 @@ model_bench(const struct builtin_case *asked)
 	run.ollama = proof_is_ollama(run.backend, STATUS_MS,
 	    run.result.version);
 	if (!warm_up(&run) || !measure(&run))
-		return builtin_say(failure, "cannot measure %.64s: %s",
+		return builtin_report(failure, "cannot measure %.64s: %s",
 		    run.model, run.error);
 	if (run.ollama)
 		read_gpu_share(&run);
 	figures = bench_to_measurements(&run.result);
 	builtin_measure(&figures);
 	legacy_format_bench(text, sizeof(text), &figures);
-	return builtin_say(STEP_CODE_DONE, "%s", text);
+	return builtin_report(STEP_CODE_DONE, "%s", text);
 }

@@ -30,7 +30,7 @@ has_manifest(const char *store, const char *model)
 
 /* A node can have several servers, each with a store of its own. */
 static bool
-is_accounted_for(const struct builtin_case *asked, const char *backend,
+is_accounted_for(const struct step_context *asked, const char *backend,
     const json_t *model)
 {
 	const char *name = json_get_text(model, "name");
@@ -61,7 +61,7 @@ request_models(const struct config *config,
 }
 
 static int
-check_server(const struct builtin_case *asked,
+check_server(const struct step_context *asked,
     const struct drover_backend_row *row)
 {
 	json_t *response, *model;
@@ -75,12 +75,13 @@ check_server(const struct builtin_case *asked,
 	size_t i;
 
 	if (!stopped && (status != 200 || models == NULL))
-		code = builtin_say(STEP_CODE_REFUSED, "nothing removed: cannot "
+		code = builtin_report(STEP_CODE_REFUSED,
+		    "nothing removed: cannot "
 		    "get the list of models from %s", row->name);
 	json_array_foreach(models, i, model)
 		if (code == STEP_CODE_DONE &&
 		    !is_accounted_for(asked, row->name, model))
-			code = builtin_say(STEP_CODE_REFUSED,
+			code = builtin_report(STEP_CODE_REFUSED,
 			    "nothing removed: %s lists %s, which has no "
 			    "manifest in %s", row->name,
 			    json_get_text(model, "name"), asked->argument);
@@ -89,7 +90,7 @@ check_server(const struct builtin_case *asked,
 }
 
 static int
-check_servers(const struct builtin_case *asked)
+check_servers(const struct step_context *asked)
 {
 	int64_t count;
 	struct drover_backend_row *rows = builtin_copy_table(asked, "backend",
@@ -99,7 +100,7 @@ check_servers(const struct builtin_case *asked)
 
 	if (rows == NULL || count < 0) {
 		free(rows);
-		return builtin_say(STEP_CODE_REFUSED,
+		return builtin_report(STEP_CODE_REFUSED,
 		    "nothing removed: cannot read the list of backends");
 	}
 	str_copy(node, sizeof(node), asked->target);
@@ -113,7 +114,7 @@ check_servers(const struct builtin_case *asked)
 }
 
 int
-disk_clean(const struct builtin_case *asked)
+disk_clean(const struct step_context *asked)
 {
 	char text[sizeof(((struct drover_step_row *)NULL)->result)];
 	struct garbage found;
@@ -124,13 +125,15 @@ disk_clean(const struct builtin_case *asked)
 		return STEP_CODE_REFUSED;
 	error = garbage_find(asked->argument, true, &found);
 	if (error == -EPROTO)
-		return builtin_say(STEP_CODE_REFUSED, "nothing removed: \"%s\" "
+		return builtin_report(STEP_CODE_REFUSED,
+		    "nothing removed: \"%s\" "
 		    "in %s is not part of a known layout", found.unknown,
 		    asked->argument);
 	if (error != 0)
-		return builtin_say(STEP_CODE_REFUSED, "nothing removed: cannot "
+		return builtin_report(STEP_CODE_REFUSED,
+		    "nothing removed: cannot "
 		    "read %s or one of its manifests: %s", asked->argument,
 		    strerror(-error));
 	garbage_format(&found, "removed", text, sizeof(text));
-	return builtin_say(STEP_CODE_DONE, "%s", text);
+	return builtin_report(STEP_CODE_DONE, "%s", text);
 }

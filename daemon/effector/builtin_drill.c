@@ -122,7 +122,7 @@ drill_await_cleanup(void)
 }
 
 static pid_t
-find_server(const struct builtin_case *asked,
+find_server(const struct step_context *asked,
     const struct config_backend_entry *backend)
 {
 	pid_t pid = occupant_find(backend).server;
@@ -136,10 +136,10 @@ find_server(const struct builtin_case *asked,
 
 /* Remove what is left of the fault.  Outside a step, the target is "-". */
 static bool
-clean_up(const struct builtin_case *asked)
+clean_up(const struct step_context *asked)
 {
 	const struct config_backend_entry *backend;
-	struct builtin_case restart = *asked;
+	struct step_context restart = *asked;
 	int lock = builtin_lock(asked), code = STEP_CODE_DONE;
 
 	restart.target = drill->target;
@@ -180,7 +180,7 @@ find_router(void)
 
 /* Identify the process to signal.  Returns false after printing the reason. */
 static bool
-find_victim(const struct builtin_case *asked)
+find_victim(const struct step_context *asked)
 {
 	const struct config_backend_entry *backend = NULL;
 	struct owner_search search;
@@ -190,11 +190,12 @@ find_victim(const struct builtin_case *asked)
 		return false;
 	if (backend != NULL && is_fault("kill") && !*backend->command &&
 	    !owner_find(&search, asked->state_directory, backend))
-		return builtin_say(false, "cannot start %s again without a "
+		return builtin_report(false, "cannot start %s again without a "
 		    "container, a command or a unit", asked->target);
 	pid = backend == NULL ? find_router() : find_server(asked, backend);
 	return (pid > 1 && supervised_of_pid(&drill->victim, pid) == 0) ||
-	    builtin_say(false, "cannot identify the process of %s; no process "
+	    builtin_report(false,
+	    "cannot identify the process of %s; no process "
 	    "was signalled", asked->target);
 }
 
@@ -240,7 +241,7 @@ run_request(void *request)
 
 /* A service manager can replace a killed server before any fault is opened. */
 static void
-check_replacement(struct builtin_case asked)
+check_replacement(struct step_context asked)
 {
 	const struct config_backend_entry *backend;
 	pid_t pid;
@@ -256,7 +257,7 @@ check_replacement(struct builtin_case asked)
 
 /* Keep a fixed pace; clients that wait would all end up on a frozen server. */
 int
-drill_traffic(const struct builtin_case *asked)
+drill_traffic(const struct step_context *asked)
 {
 	int64_t end_ms = clock_ms(CLOCK_BOOTTIME) + INJECT_WAIT_MS;
 	pthread_t thread;
@@ -293,7 +294,7 @@ drill_traffic(const struct builtin_case *asked)
 
 /* Wait for the traffic process to exit.  Returns true if it still runs. */
 static bool
-traffic_outlasts(const struct builtin_case *asked, int64_t wait_ms)
+traffic_outlasts(const struct step_context *asked, int64_t wait_ms)
 {
 	struct supervised_child traffic;
 
@@ -323,7 +324,7 @@ measure_baseline(void)
 
 /* The argument is "SECONDS FAULT MODEL". */
 int
-drill_begin(const struct builtin_case *asked)
+drill_begin(const struct step_context *asked)
 {
 	const char *words[ACT_ARGUMENTS + 1] = { "/proc/self/exe", "--act",
 		asked->state_directory, asked->configuration, "drill.traffic",
@@ -332,7 +333,7 @@ drill_begin(const struct builtin_case *asked)
 
 	config = asked->config;
 	if (!map_record(asked->directory, O_CREAT))
-		return builtin_say(STEP_CODE_REFUSED, "cannot write the "
+		return builtin_report(STEP_CODE_REFUSED, "cannot write the "
 		    "drill's record in %s", asked->state_directory);
 	/* An earlier drill may have been abandoned. */
 	(void)drill_resume(asked->directory);
@@ -347,7 +348,8 @@ drill_begin(const struct builtin_case *asked)
 	if (drill->fault[0] == '\0' || !find_victim(asked))
 		return STEP_CODE_REFUSED;
 	if ((status = measure_baseline()) != 200)
-		return builtin_say(STEP_CODE_REFUSED, "requests to the router "
+		return builtin_report(STEP_CODE_REFUSED,
+		    "requests to the router "
 		    "fail even without a fault (HTTP %ld); check %s", status,
 		    status == 401 || status == 403 ? "healing.drill_key_file" :
 		    status == 0 ? "router.listen" : "droverctl requests");
@@ -355,15 +357,17 @@ drill_begin(const struct builtin_case *asked)
 	if (supervised_run(asked->directory, TRAFFIC, (char *const *)words,
 	    "/dev/null", &(struct runner){ .changes = false }) != 0 ||
 	    !traffic_outlasts(asked, 7 * drill->interval_ms / 2))
-		return builtin_say(STEP_CODE_REFUSED, "cannot start traffic");
-	return builtin_say(STEP_CODE_DONE, "sending %d requests for %s every "
+		return builtin_report(STEP_CODE_REFUSED,
+		    "cannot start traffic");
+	return builtin_report(STEP_CODE_DONE,
+	    "sending %d requests for %s every "
 	    "%.1f s; the target served %zu of the first %zu", BURST,
 	    drill->model, (double)drill->interval_ms / 1000,
 	    (size_t)drill->served_by_target, (size_t)drill->finished);
 }
 
 int
-drill_inject(const struct builtin_case *asked)
+drill_inject(const struct step_context *asked)
 {
 	/* The lock keeps a cleanup from overtaking the signal. */
 	int lock = builtin_lock(asked);
@@ -372,26 +376,28 @@ drill_inject(const struct builtin_case *asked)
 
 	if (!map_record(asked->directory, 0) || drill->cleaned ||
 	    !traffic_outlasts(asked, 0))
-		return builtin_say(STEP_CODE_REFUSED,
+		return builtin_report(STEP_CODE_REFUSED,
 		    "the traffic has stopped; no process was signalled");
 	if (!find_victim(asked))
 		return STEP_CODE_REFUSED;
 	holder_name(drill->victim.pid, name);
 	drill->injected_ms = clock_ms(CLOCK_BOOTTIME);
 	if (kill(drill->victim.pid, is_fault("kill") ? SIGKILL : SIGSTOP) != 0)
-		return builtin_say(STEP_CODE_REFUSED, "cannot signal %s: %s",
+		return builtin_report(STEP_CODE_REFUSED, "cannot signal %s: %s",
 		    name, strerror(errno));
 	close(lock);
 	builtin_note("%s %s (pid %d)", is_fault("kill") ? "killed" : "froze",
 	    name, (int)drill->victim.pid);
 	if (!is_fault("router"))
-		return builtin_say(STEP_CODE_DONE, "%s", "");
+		return builtin_report(STEP_CODE_DONE, "%s", "");
 	if (!supervised_ends(&drill->victim, MIN(drill->limit_s, 45) * 1000L))
-		return builtin_say(STEP_CODE_REFUSED, "; not replaced in time");
+		return builtin_report(STEP_CODE_REFUSED,
+		    "; not replaced in time");
 	measurements_set(&figures, MEASUREMENT_RESTARTED,
 	    clock_ms(CLOCK_BOOTTIME) - drill->injected_ms);
 	builtin_measure(&figures);
-	return builtin_say(STEP_CODE_DONE, "; droverd replaced it after %.1f s",
+	return builtin_report(STEP_CODE_DONE,
+	    "; droverd replaced it after %.1f s",
 	    measurements_scale(&figures, MEASUREMENT_RESTARTED, 1000));
 }
 
@@ -430,14 +436,15 @@ report_requests(void)
 	if (drill->replaced_ms != 0)
 		snprintf(restart, sizeof(restart), "; restarted after %.1f s",
 		    (double)(drill->replaced_ms - drill->injected_ms) / 1000);
-	return builtin_say(STEP_CODE_DONE, "%s; %zu of %zu requests lost, %zu "
+	return builtin_report(STEP_CODE_DONE,
+	    "%s; %zu of %zu requests lost, %zu "
 	    "delayed; %s", restart, lost, (size_t)drill->count, delayed,
 	    *drill->cleanup ? drill->cleanup : "no cleanup was needed");
 }
 
 /* An undo step has an argument, and succeeds even after an interruption. */
 int
-drill_end(const struct builtin_case *asked)
+drill_end(const struct step_context *asked)
 {
 	if (!map_record(asked->directory, 0) || !clean_up(asked))
 		return STEP_CODE_NOT_NOW;
@@ -446,10 +453,10 @@ drill_end(const struct builtin_case *asked)
 	drill->stopping = true;
 	(void)traffic_outlasts(asked, EXIT_WAIT_MS);
 	if (drill->injected_ms == 0)
-		return builtin_say(STEP_CODE_DONE, "no fault was injected");
+		return builtin_report(STEP_CODE_DONE, "no fault was injected");
 	if (!drill->interrupted)
 		return report_requests();
-	return builtin_say(asked->argument[0] != '\0' ? STEP_CODE_DONE :
+	return builtin_report(asked->argument[0] != '\0' ? STEP_CODE_DONE :
 	    STEP_CODE_REFUSED, "the drill was interrupted, and the fault was "
 	    "removed");
 }

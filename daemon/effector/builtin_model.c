@@ -120,10 +120,10 @@ verify_model(const struct config_backend_entry *backend, const char *name)
 
 	if (status == 200 || status == 501 ||
 	    strstr(ask_error(object), "logits") != NULL)
-		code = builtin_say(STEP_CODE_DONE,
+		code = builtin_report(STEP_CODE_DONE,
 		    "a server for %s is running and responding", name);
 	else
-		code = builtin_say(STEP_CODE_REFUSED,
+		code = builtin_report(STEP_CODE_REFUSED,
 		    "the server for %s does not work (%ld): %.120s", name,
 		    status, ask_error(object));
 	json_decref(object);
@@ -138,14 +138,14 @@ llama_load(const struct config_backend_entry *backend, const char *model)
 	enum llama_state state;
 
 	if (query_state(backend, model, name) <= LLAMA_MISSING)
-		return builtin_say(STEP_CODE_REFUSED, "the backend does not "
+		return builtin_report(STEP_CODE_REFUSED, "the backend does not "
 		    "have %s",
 		    model);
 	post_command(backend, "/models/load", name);
 	while ((state = llama_get_state(backend, name)) == LLAMA_LOADING)
 		(void)poll(NULL, 0, LOOK_MS);
 	if (state == LLAMA_STORED)
-		return builtin_say(STEP_CODE_REFUSED, "the server for %s "
+		return builtin_report(STEP_CODE_REFUSED, "the server for %s "
 		    "exited while loading; see the backend's log", name);
 	return verify_model(backend, name);
 }
@@ -157,15 +157,15 @@ llama_unload(const struct config_backend_entry *backend, const char *model)
 	enum llama_state state = query_state(backend, model, name);
 
 	if (state == LLAMA_MISSING || state == LLAMA_STORED)
-		return builtin_say(STEP_CODE_DONE, "%s was not in memory",
+		return builtin_report(STEP_CODE_DONE, "%s was not in memory",
 		    model);
 	post_command(backend, "/models/unload", name);
 	while ((state = llama_get_state(backend, name)) >= LLAMA_LOADING)
 		(void)poll(NULL, 0, LOOK_MS);
 	if (state == LLAMA_UNKNOWN)
-		return builtin_say(STEP_CODE_UNKNOWN,
+		return builtin_report(STEP_CODE_UNKNOWN,
 		    "cannot list the loaded models");
-	return builtin_say(STEP_CODE_DONE, "the server for %s has exited",
+	return builtin_report(STEP_CODE_DONE, "the server for %s has exited",
 	    name);
 }
 
@@ -200,7 +200,7 @@ query_models(const struct config_backend_entry *backend, const char *path,
 }
 
 static int
-probe_loaded(const struct builtin_case *asked, bool loaded)
+probe_loaded(const struct step_context *asked, bool loaded)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
 	enum llama_state state = LLAMA_UNKNOWN;
@@ -215,27 +215,27 @@ probe_loaded(const struct builtin_case *asked, bool loaded)
 		listed = state == LLAMA_LOADED;
 	}
 	if (bytes < 0 && (state == LLAMA_UNKNOWN || state == LLAMA_LOADING))
-		return builtin_say(STEP_CODE_UNKNOWN,
+		return builtin_report(STEP_CODE_UNKNOWN,
 		    "cannot list the loaded models");
-	return builtin_say(listed == loaded ? STEP_CODE_DONE :
+	return builtin_report(listed == loaded ? STEP_CODE_DONE :
 	    STEP_CODE_REFUSED, "%s is %sin memory", model,
 	    listed ? "" : "not ");
 }
 
 int
-model_load_probe(const struct builtin_case *asked)
+model_load_probe(const struct step_context *asked)
 {
 	return probe_loaded(asked, true);
 }
 
 int
-model_unload_probe(const struct builtin_case *asked)
+model_unload_probe(const struct step_context *asked)
 {
 	return probe_loaded(asked, false);
 }
 
 static int
-load(const struct builtin_case *asked, bool keep)
+load(const struct step_context *asked, bool keep)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
 	char error[129];
@@ -245,32 +245,32 @@ load(const struct builtin_case *asked, bool keep)
 		return STEP_CODE_REFUSED;
 	status = proof_of_model(backend, asked->argument, keep, error);
 	if (status == 200)
-		return builtin_say(STEP_CODE_DONE, "%s is in memory and "
+		return builtin_report(STEP_CODE_DONE, "%s is in memory and "
 		    "generates", asked->argument);
 	if (status == 503 || status == 429)
-		return builtin_say(STEP_CODE_NOT_NOW, "the backend is busy "
+		return builtin_report(STEP_CODE_NOT_NOW, "the backend is busy "
 		    "(HTTP %ld)",
 		    status);
 	if (status == 404 &&
 	    llama_get_state(backend, asked->argument) != LLAMA_UNKNOWN)
 		return llama_load(backend, asked->argument);
 	if (status == 404 || status == 400)
-		return builtin_say(STEP_CODE_REFUSED,
+		return builtin_report(STEP_CODE_REFUSED,
 		    "the backend does not have %s, or is not Ollama (HTTP %ld)",
 		    asked->argument, status);
-	return builtin_say(STEP_CODE_UNKNOWN,
+	return builtin_report(STEP_CODE_UNKNOWN,
 	    "HTTP %ld: %s does not generate: %s", status,
 	    asked->argument, error);
 }
 
 int
-model_load(const struct builtin_case *asked)
+model_load(const struct step_context *asked)
 {
 	return load(asked, false);
 }
 
 int
-model_keep(const struct builtin_case *asked)
+model_keep(const struct step_context *asked)
 {
 	return load(asked, true);
 }
@@ -286,15 +286,15 @@ has_model(const struct config_backend_entry *backend, const char *model)
 }
 
 int
-model_pull_probe(const struct builtin_case *asked)
+model_pull_probe(const struct step_context *asked)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
 	int found = backend == NULL ? -1 : has_model(backend, asked->argument);
 
 	if (found < 0)
-		return builtin_say(STEP_CODE_UNKNOWN,
+		return builtin_report(STEP_CODE_UNKNOWN,
 		    "cannot list the backend's models");
-	return builtin_say(found ? STEP_CODE_DONE : STEP_CODE_REFUSED,
+	return builtin_report(found ? STEP_CODE_DONE : STEP_CODE_REFUSED,
 	    "the backend %s %s",
 	    found ? "has" : "does not have", asked->argument);
 }
@@ -304,7 +304,7 @@ model_pull_probe(const struct builtin_case *asked)
  * If the router is unavailable or requires a key, pull directly.
  */
 long
-builtin_pull(const struct builtin_case *asked,
+builtin_pull(const struct step_context *asked,
     const struct config_backend_entry *backend, bool again, json_t **object)
 {
 	json_t *body = json_pack("{s:s, s:b, s:b}", "model", asked->argument,
@@ -330,12 +330,12 @@ report_pull_error(const char *model, long status, const char *error)
 	size_t length = strlen(error);
 
 	if (strstr(error, "manifest: file does not exist") != NULL)
-		return builtin_say(STEP_CODE_REFUSED,
+		return builtin_report(STEP_CODE_REFUSED,
 		    "cannot pull %s: the registry has no such model", model);
 	if (length == 0)
-		return builtin_say(STEP_CODE_UNKNOWN, "cannot pull %s: no "
+		return builtin_report(STEP_CODE_UNKNOWN, "cannot pull %s: no "
 		    "reason given (HTTP %ld)", model, status);
-	return builtin_say(status == 404 || status == 400 ||
+	return builtin_report(status == 404 || status == 400 ||
 	    strstr(error, "no space left") != NULL ? STEP_CODE_REFUSED :
 	    STEP_CODE_UNKNOWN, "cannot pull %s: %s%s", model,
 	    length > ERROR_BYTES ? "..." : "",
@@ -344,7 +344,7 @@ report_pull_error(const char *model, long status, const char *error)
 
 /* An interrupted pull keeps its data, so the next attempt resumes it. */
 int
-model_pull(const struct builtin_case *asked)
+model_pull(const struct step_context *asked)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
 	json_t *object;
@@ -355,7 +355,7 @@ model_pull(const struct builtin_case *asked)
 		return STEP_CODE_REFUSED;
 	status = builtin_pull(asked, backend, false, &object);
 	if (has_model(backend, asked->argument) == 1)
-		code = builtin_say(STEP_CODE_DONE, "the backend has %s",
+		code = builtin_report(STEP_CODE_DONE, "the backend has %s",
 		    asked->argument);
 	else
 		code = report_pull_error(asked->argument, status,
@@ -369,7 +369,7 @@ model_pull(const struct builtin_case *asked)
  * runner exits when the running requests have finished.
  */
 int
-model_remove(const struct builtin_case *asked)
+model_remove(const struct step_context *asked)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
 
@@ -378,10 +378,10 @@ model_remove(const struct builtin_case *asked)
 	(void)ask_unload(backend, asked->argument, UNLOAD_MS);
 	ask_delete(backend, asked->argument, LIST_MS);
 	if (has_model(backend, asked->argument) == 0)
-		return builtin_say(STEP_CODE_DONE, "%s was deleted",
+		return builtin_report(STEP_CODE_DONE, "%s was deleted",
 		    asked->argument);
-	return builtin_say(STEP_CODE_UNKNOWN, "the backend did not delete %s; "
-	    "see its log", asked->argument);
+	return builtin_report(STEP_CODE_UNKNOWN,
+	    "the backend did not delete %s; " "see its log", asked->argument);
 }
 
 /* Wait until the model is no longer listed.  Returns false if it stays. */
@@ -436,7 +436,8 @@ kill_runner(const struct config_backend_entry *backend, const char *model)
 
 	if (occupant.server == 0 && occupant.holder != 0) {
 		holder_name(occupant.holder, name);
-		return builtin_say(STEP_CODE_UNKNOWN, "cannot kill the runner "
+		return builtin_report(STEP_CODE_UNKNOWN,
+		    "cannot kill the runner "
 		    "of %s: %s (pid %d) holds the port and is not known to be "
 		    "the model server", model, name, (int)occupant.holder);
 	}
@@ -444,22 +445,24 @@ kill_runner(const struct config_backend_entry *backend, const char *model)
 	if (!find_blob(backend, model, blob))
 		str_copy(blob, sizeof(blob), model);
 	if (family_runner(&runner, occupant.server, blob) != 0)
-		return builtin_say(STEP_CODE_UNKNOWN, "%s is still in "
+		return builtin_report(STEP_CODE_UNKNOWN, "%s is still in "
 		    "memory, and its runner cannot be found", model);
 	if (kill(runner.pid, 0) != 0 && errno == EPERM)
-		return builtin_say(STEP_CODE_UNKNOWN, "cannot kill the runner "
+		return builtin_report(STEP_CODE_UNKNOWN,
+		    "cannot kill the runner "
 		    "of %s (pid %d): it belongs to another user", model,
 		    (int)runner.pid);
 	if (supervised_stop(&runner, 0) != 0)
-		return builtin_say(STEP_CODE_UNKNOWN, "the runner of %s (pid "
+		return builtin_report(STEP_CODE_UNKNOWN,
+		    "the runner of %s (pid "
 		    "%d) did not exit after SIGKILL", model,
 		    (int)runner.pid);
-	return builtin_say(STEP_CODE_DONE,
+	return builtin_report(STEP_CODE_DONE,
 	    "the runner of %s did not unload and was killed", model);
 }
 
 int
-model_unload(const struct builtin_case *asked)
+model_unload(const struct step_context *asked)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
 	json_int_t before, after = -1;
@@ -476,18 +479,19 @@ model_unload(const struct builtin_case *asked)
 	    LLAMA_UNKNOWN)
 		return llama_unload(backend, model);
 	if (before < 0)
-		return builtin_say(STEP_CODE_REFUSED, "cannot list the loaded "
+		return builtin_report(STEP_CODE_REFUSED,
+		    "cannot list the loaded "
 		    "models; the backend may not be Ollama");
 	if (!listed)
-		return builtin_say(STEP_CODE_DONE, "%s was not in memory",
+		return builtin_report(STEP_CODE_DONE, "%s was not in memory",
 		    model);
 	status = ask_unload(backend, model, by_force ? UNLOAD_MS : 0);
 	if (wait_unloaded(backend, model, by_force ? POLLS_BY_FORCE :
 	    POLLS, &after))
-		return builtin_say(STEP_CODE_DONE, "unloading %s freed %lld "
+		return builtin_report(STEP_CODE_DONE, "unloading %s freed %lld "
 		    "MiB",
 		    model, (long long)(before - after) / 1048576);
 	return by_force ? kill_runner(backend, model) :
-	    builtin_say(STEP_CODE_UNKNOWN, "HTTP %ld: %s is still in memory",
+	    builtin_report(STEP_CODE_UNKNOWN, "HTTP %ld: %s is still in memory",
 	    status, model);
 }

@@ -23,7 +23,7 @@
 #define FINISH_S	600
 
 void
-backend_record_url(const struct builtin_case *asked,
+backend_record_url(const struct step_context *asked,
     const struct config_backend_entry *backend, bool replace)
 {
 	const struct file_piece url = { backend->url, strlen(backend->url) };
@@ -38,7 +38,7 @@ backend_record_url(const struct builtin_case *asked,
 }
 
 void *
-builtin_copy_table(const struct builtin_case *asked, const char *name,
+builtin_copy_table(const struct step_context *asked, const char *name,
     size_t row_bytes, int64_t *count)
 {
 	struct drover_segment *segment;
@@ -64,7 +64,7 @@ builtin_copy_table(const struct builtin_case *asked, const char *name,
 
 /* Return true if the router of this node has a request on the backend. */
 static bool
-is_busy(const struct builtin_case *asked, const char *name)
+is_busy(const struct step_context *asked, const char *name)
 {
 	int64_t count;
 	struct drover_request_row *rows = builtin_copy_table(asked, "request",
@@ -83,7 +83,7 @@ is_busy(const struct builtin_case *asked, const char *name)
 
 /* Read the configuration again, because a later reload may have changed it. */
 static bool
-is_obsolete(const struct builtin_case *asked, const char *name,
+is_obsolete(const struct step_context *asked, const char *name,
     const char *path)
 {
 	struct config *config = act_configuration(asked->configuration);
@@ -101,7 +101,7 @@ is_obsolete(const struct builtin_case *asked, const char *name,
 }
 
 static void
-stop_if_obsolete(const struct builtin_case *asked, const char *name)
+stop_if_obsolete(const struct step_context *asked, const char *name)
 {
 	struct supervised_child child;
 	char path[PATH_MAX];
@@ -122,7 +122,7 @@ stop_if_obsolete(const struct builtin_case *asked, const char *name)
 			    asked->directory, name);
 			(void)unlink(path);
 		}
-		(void)builtin_say(0, "%s the server of %s",
+		(void)builtin_report(0, "%s the server of %s",
 		    error == 0 ? "stopped" : "cannot stop", name);
 		return;
 	}
@@ -132,9 +132,9 @@ stop_if_obsolete(const struct builtin_case *asked, const char *name)
  * Start backends again at the end, since one may need a port that was in use.
  */
 int
-backend_reload(const struct builtin_case *asked)
+backend_reload(const struct step_context *asked)
 {
-	struct builtin_case latest = *asked;
+	struct step_context latest = *asked;
 	const struct dirent *entry;
 	char path[PATH_MAX];
 	DIR *urls;

@@ -27,7 +27,7 @@
 struct repair {
 	const char	*model;
 	/* Name under which the manifest is backed up. */
-	char		 kept[sizeof(MANIFEST_KEPT) + 16];
+	char		 retained[sizeof(MANIFEST_KEPT) + 16];
 	int		 store;
 	int		 blobs;
 	size_t		 seen;
@@ -110,8 +110,8 @@ copy(const struct config_backend_entry *backend, const char *from,
 static void
 restore(const struct config_backend_entry *backend, const struct repair *repair)
 {
-	if (copy(backend, repair->kept, repair->model))
-		ask_delete(backend, repair->kept, ANSWER_MS);
+	if (copy(backend, repair->retained, repair->model))
+		ask_delete(backend, repair->retained, ANSWER_MS);
 }
 
 /*
@@ -120,13 +120,13 @@ restore(const struct config_backend_entry *backend, const struct repair *repair)
  * failure, the error is written to "why".
  */
 static void
-fetch(const struct builtin_case *asked,
+fetch(const struct step_context *asked,
     const struct config_backend_entry *backend, const struct repair *repair,
     char why[129])
 {
 	json_t *object;
 
-	if (!copy(backend, repair->model, repair->kept)) {
+	if (!copy(backend, repair->model, repair->retained)) {
 		snprintf(why, 129, "cannot back up its manifest");
 		return;
 	}
@@ -138,7 +138,7 @@ fetch(const struct builtin_case *asked,
 }
 
 static int
-repair_files(const struct builtin_case *asked,
+repair_files(const struct step_context *asked,
     const struct config_backend_entry *backend, const struct repair *repair)
 {
 	char why[129];
@@ -157,16 +157,18 @@ repair_files(const struct builtin_case *asked,
 	lacking = put_back(repair);
 	manifests_give_rights_back();
 	if (error != 0 || lacking > 0)
-		return builtin_say(STEP_CODE_REFUSED, "a file of %s is still "
+		return builtin_report(STEP_CODE_REFUSED,
+		    "a file of %s is still "
 		    "damaged: %s", asked->argument, why);
 	/* The runner still has the damaged file open. */
 	(void)ask_unload(backend, asked->argument, UNLOAD_MS);
-	return builtin_say(STEP_CODE_DONE, "files of %s downloaded again: %zu",
+	return builtin_report(STEP_CODE_DONE,
+	    "files of %s downloaded again: %zu",
 	    asked->argument, repair->count);
 }
 
 int
-model_repair(const struct builtin_case *asked)
+model_repair(const struct step_context *asked)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
 	struct repair repair = { .model = asked->argument, .blobs = -1 };
@@ -176,7 +178,8 @@ model_repair(const struct builtin_case *asked)
 
 	if (backend == NULL)
 		return STEP_CODE_REFUSED;
-	snprintf(repair.kept, sizeof(repair.kept), MANIFEST_KEPT "%016" PRIx64,
+	snprintf(repair.retained, sizeof(repair.retained),
+	    MANIFEST_KEPT "%016" PRIx64,
 	    name_hash(repair.model, strlen(repair.model)));
 	restore(backend, &repair);
 	if (store[0] == '\0' && asked->runtime_directory != NULL &&
@@ -189,11 +192,12 @@ model_repair(const struct builtin_case *asked)
 	if (repair.blobs >= 0)
 		(void)manifests_walk(repair.store, check_blob, &repair);
 	if (repair.seen == 0)
-		code = builtin_say(STEP_CODE_REFUSED, "cannot find the files "
+		code = builtin_report(STEP_CODE_REFUSED,
+		    "cannot find the files "
 		    "of %s; set collect.model_store", asked->argument);
 	else if (repair.count == 0)
-		code = builtin_say(STEP_CODE_DONE, "the files of %s are intact",
-		    asked->argument);
+		code = builtin_report(STEP_CODE_DONE,
+		    "the files of %s are intact", asked->argument);
 	else
 		code = repair_files(asked, backend, &repair);
 	if (repair.blobs >= 0)

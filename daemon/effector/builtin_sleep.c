@@ -20,7 +20,7 @@ run_systemctl(const char *option, const char *verb, const char *unit)
 }
 
 static int
-control_backend(const struct builtin_case *asked, bool starts)
+control_backend(const struct step_context *asked, bool starts)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
 	const char *verb = starts ? "start" : "stop";
@@ -39,23 +39,23 @@ control_backend(const struct builtin_case *asked, bool starts)
 }
 
 int
-backend_stop(const struct builtin_case *asked)
+backend_stop(const struct step_context *asked)
 {
 	return control_backend(asked, false);
 }
 
 int
-backend_wake(const struct builtin_case *asked)
+backend_wake(const struct step_context *asked)
 {
 	return control_backend(asked, true);
 }
 
 /* The option makes systemctl refuse while a user is logged in. */
 int
-node_suspend(const struct builtin_case *asked)
+node_suspend(const struct step_context *asked)
 {
 	if (asked->config->node.idle_suspend_ms == 0)
-		return builtin_say(STEP_CODE_REFUSED,
+		return builtin_report(STEP_CODE_REFUSED,
 		    "node.idle_suspend is not set");
 	return run_systemctl("--check-inhibitors=yes", "suspend", NULL);
 }

@@ -22,7 +22,7 @@
 
 /* Start drover-spread from the directory of this executable. */
 static int
-start(const struct builtin_case *asked, const char *name, const char *backend,
+start(const struct step_context *asked, const char *name, const char *backend,
     const char *log)
 {
 	const struct runner as_we_are = { .changes = false };
@@ -42,7 +42,7 @@ start(const struct builtin_case *asked, const char *name, const char *backend,
 }
 
 int
-spread_start_group(const struct builtin_case *asked,
+spread_start_group(const struct step_context *asked,
     const struct config_backend_entry *backend, const char *log)
 {
 	if (asked->runtime_directory != NULL)
@@ -52,7 +52,7 @@ spread_start_group(const struct builtin_case *asked,
 }
 
 void
-spread_start_member(const struct builtin_case *asked)
+spread_start_member(const struct step_context *asked)
 {
 	struct supervised_child child;
 	bool lives = supervised_read(asked->directory, MEMBER, &child) == 0 &&

@@ -26,7 +26,7 @@ struct tune_step {
 
 /* Record the values with which the backend is about to be started. */
 static struct tuned
-record_start(const struct builtin_case *asked,
+record_start(const struct step_context *asked,
     const struct config_backend_entry *backend)
 {
 	struct tuned tuned = { .count = 0 };
@@ -49,7 +49,7 @@ record_start(const struct builtin_case *asked,
 }
 
 void
-tune_command(const struct builtin_case *asked,
+tune_command(const struct step_context *asked,
     const struct config_backend_entry *backend,
     char command[KNOB_COMMAND_BYTES])
 {
@@ -59,7 +59,7 @@ tune_command(const struct builtin_case *asked,
 }
 
 bool
-tune_unit(const struct builtin_case *asked,
+tune_unit(const struct step_context *asked,
     const struct config_backend_entry *backend, const struct owner *owner)
 {
 	struct tuned tuned = record_start(asked, backend);
@@ -77,7 +77,7 @@ tune_unit(const struct builtin_case *asked,
 
 /* Return true if a unit applies the step's setting, and find that unit. */
 static bool
-find_unit(const struct builtin_case *asked, const struct tune_step *step,
+find_unit(const struct step_context *asked, const struct tune_step *step,
     struct owner_search *search)
 {
 	return !knob_is_of_router(step->setting.knob) &&
@@ -99,7 +99,7 @@ has_setting(const struct tune_step *step, pid_t server)
 
 /* Prepare a step.  Returns STEP_CODE_DONE, or prints the reason for failure. */
 static int
-prepare_step(const struct builtin_case *asked, struct tune_step *step)
+prepare_step(const struct step_context *asked, struct tune_step *step)
 {
 	int error;
 
@@ -107,23 +107,23 @@ prepare_step(const struct builtin_case *asked, struct tune_step *step)
 	if (step->backend == NULL)
 		return STEP_CODE_REFUSED;
 	if (!knob_read(&step->setting, asked->argument))
-		return builtin_say(STEP_CODE_REFUSED, "%s is not a valid "
+		return builtin_report(STEP_CODE_REFUSED, "%s is not a valid "
 		    "tuning setting", asked->argument);
 	error = place_open(asked->state_directory, TUNED_DIRECTORY,
 	    step->directory);
 	if (error != 0)
-		return builtin_say(STEP_CODE_NOT_NOW, "%s/" TUNED_DIRECTORY
+		return builtin_report(STEP_CODE_NOT_NOW, "%s/" TUNED_DIRECTORY
 		    ": %s", asked->state_directory, strerror(-error));
 	tuned_read(&step->tuned, step->directory, step->backend);
 	return STEP_CODE_DONE;
 }
 
 static int
-save(const struct builtin_case *asked, const struct tune_step *step)
+save(const struct step_context *asked, const struct tune_step *step)
 {
 	int error = tuned_write(&step->tuned, step->directory, step->backend);
 
-	return error == 0 ? STEP_CODE_DONE : builtin_say(STEP_CODE_NOT_NOW,
+	return error == 0 ? STEP_CODE_DONE : builtin_report(STEP_CODE_NOT_NOW,
 	    "%s/" TUNED_DIRECTORY ": %s", asked->state_directory,
 	    strerror(-error));
 }
@@ -133,9 +133,9 @@ save(const struct builtin_case *asked, const struct tune_step *step)
  * values that tuning has kept.
  */
 static int
-restart(const struct builtin_case *asked, const struct knob_setting *trial)
+restart(const struct step_context *asked, const struct knob_setting *trial)
 {
-	struct builtin_case again = *asked;
+	struct step_context again = *asked;
 
 	again.argument = "";
 	again.trial = trial;
@@ -145,7 +145,7 @@ restart(const struct builtin_case *asked, const struct knob_setting *trial)
 
 /* Like restart(), but for a router setting, so the server keeps running. */
 static int
-reroute(const struct builtin_case *asked, struct tune_step *step,
+reroute(const struct step_context *asked, struct tune_step *step,
     const struct knob_setting *trial)
 {
 	struct knob_values values = { 0 };
@@ -160,7 +160,7 @@ reroute(const struct builtin_case *asked, struct tune_step *step,
 			memcpy(step->tuned.runs.of[knob], values.of[knob],
 			    KNOB_VALUE_BYTES);
 	code = save(asked, step);
-	return code != STEP_CODE_DONE ? code : builtin_say(code,
+	return code != STEP_CODE_DONE ? code : builtin_report(code,
 	    "requests are now routed with%s %s", trial == NULL ? "out" : "",
 	    asked->argument);
 }
@@ -180,7 +180,7 @@ context_of(const struct config_backend_entry *backend)
 }
 
 int
-tune_try(const struct builtin_case *asked)
+tune_try(const struct step_context *asked)
 {
 	struct tune_step step;
 	struct owner_search search;
@@ -190,13 +190,13 @@ tune_try(const struct builtin_case *asked)
 	if (code != STEP_CODE_DONE)
 		return code;
 	if (!knob_is_tuned(step.setting.knob, step.backend))
-		return builtin_say(STEP_CODE_REFUSED, "the backend's tune "
+		return builtin_report(STEP_CODE_REFUSED, "the backend's tune "
 		    "setting does not list %s", knobs[step.setting.knob].name);
 	if (knob_is_of_router(step.setting.knob))
 		return reroute(asked, &step, &step.setting);
 	if (step.backend->command[0] == '\0' &&
 	    !find_unit(asked, &step, &search))
-		return builtin_say(STEP_CODE_REFUSED, "cannot set %s: the "
+		return builtin_report(STEP_CODE_REFUSED, "cannot set %s: the "
 		    "backend has neither a command nor a unit",
 		    asked->argument);
 	before = context_of(step.backend);
@@ -204,7 +204,7 @@ tune_try(const struct builtin_case *asked)
 	if (code == STEP_CODE_DONE && find_unit(asked, &step, &search) &&
 	    !has_setting(&step, search.server)) {
 		(void)tune_unit(asked, step.backend, &search.owner);
-		return builtin_say(STEP_CODE_REFUSED, "cannot set %s: %s "
+		return builtin_report(STEP_CODE_REFUSED, "cannot set %s: %s "
 		    "overrides it, for example with EnvironmentFile",
 		    knobs[step.setting.knob].variable, search.owner.name);
 	}
@@ -214,15 +214,16 @@ tune_try(const struct builtin_case *asked)
 	/* Revert now, because a rollback from the leader may take a while. */
 	(void)restart(asked, NULL);
 	if (code == STEP_CODE_DONE)
-		return builtin_say(STEP_CODE_REFUSED, "%s reduces the context "
-		    "to %lld tokens from %lld",
+		return builtin_report(STEP_CODE_REFUSED,
+		    "%s reduces the context " "to %lld tokens from %lld",
 		    asked->argument, (long long)after, (long long)before);
-	return builtin_say(STEP_CODE_REFUSED, "the backend does not work with "
+	return builtin_report(STEP_CODE_REFUSED,
+	    "the backend does not work with "
 	    "%s; see droverctl logs %s", asked->argument, asked->target);
 }
 
 int
-tune_keep(const struct builtin_case *asked)
+tune_keep(const struct step_context *asked)
 {
 	struct owner_search search;
 	struct tune_step step;
@@ -235,12 +236,12 @@ tune_keep(const struct builtin_case *asked)
 	if (code == STEP_CODE_DONE && find_unit(asked, &step, &search) &&
 	    !tune_unit(asked, step.backend, &search.owner))
 		return STEP_CODE_NOT_NOW;
-	return code != STEP_CODE_DONE ? code : builtin_say(code,
+	return code != STEP_CODE_DONE ? code : builtin_report(code,
 	    "%s is now the permanent setting", asked->argument);
 }
 
 static bool
-runs_as_kept(const struct builtin_case *asked, const struct tune_step *step)
+runs_as_kept(const struct step_context *asked, const struct tune_step *step)
 {
 	struct knob_values values = { 0 };
 	struct supervised_child child;
@@ -256,7 +257,7 @@ runs_as_kept(const struct builtin_case *asked, const struct tune_step *step)
 
 /* Remove the setting from a unit, and restart the unit only if necessary. */
 static int
-undo_in_unit(const struct builtin_case *asked, const struct tune_step *step,
+undo_in_unit(const struct step_context *asked, const struct tune_step *step,
     const struct owner_search *search)
 {
 	struct unit_status status;
@@ -267,12 +268,12 @@ undo_in_unit(const struct builtin_case *asked, const struct tune_step *step,
 		return restart(asked, NULL);
 	if (!tune_unit(asked, step->backend, &search->owner))
 		return STEP_CODE_NOT_NOW;
-	return builtin_say(STEP_CODE_DONE, "removed %s from %s",
+	return builtin_report(STEP_CODE_DONE, "removed %s from %s",
 	    asked->argument, search->owner.name);
 }
 
 int
-tune_undo(const struct builtin_case *asked)
+tune_undo(const struct step_context *asked)
 {
 	struct owner_search search;
 	struct tune_step step;
@@ -289,7 +290,7 @@ tune_undo(const struct builtin_case *asked)
 	if (find_unit(asked, &step, &search))
 		return undo_in_unit(asked, &step, &search);
 	if (runs_as_kept(asked, &step))
-		return builtin_say(code, "the backend is running without %s",
+		return builtin_report(code, "the backend is running without %s",
 		    asked->argument);
 	return restart(asked, NULL);
 }

@@ -343,7 +343,8 @@ container_control(const struct owner *owner, const char *action)
 
 	if (container_find(&container, owner)) {
 		if (container.auto_remove && strcmp(action, "stop") == 0)
-			return builtin_say(code, "cannot stop container %s: it "
+			return builtin_report(code,
+			    "cannot stop container %s: it "
 			    "was created with --rm, and would be deleted",
 			    owner->name);
 		/* Podman refuses to stop or restart a paused container. */
@@ -351,7 +352,7 @@ container_control(const struct owner *owner, const char *action)
 			(void)post_action(&container, "unpause");
 		code = post_action(&container, action);
 	}
-	return code == STEP_CODE_DONE ? code : builtin_say(code,
+	return code == STEP_CODE_DONE ? code : builtin_report(code,
 	    "cannot %s container %s: %s", action, owner->name,
 	    container.problem);
 }

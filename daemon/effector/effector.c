@@ -190,7 +190,7 @@ on_effect_done(void *context, const struct effector_message *message,
  */
 static bool
 may_run(struct effector *effector, const struct effector_message *message,
-    enum effector_message_type answer)
+    enum effector_message_type response)
 {
 	const struct operation *operation = operation_by_name(message->op);
 	struct effector_message refused = *message;
@@ -202,7 +202,7 @@ may_run(struct effector *effector, const struct effector_message *message,
 	    "%s is not an effector operation", message->op);
 	log_warnx("plan %" PRId64 ".%" PRId64 ": %s", message->plan,
 	    message->step, refused.text);
-	send_message(effector, &refused, answer);
+	send_message(effector, &refused, response);
 	return false;
 }
 
@@ -319,13 +319,13 @@ static void
 handle_probe(struct effector *effector, const struct effector_message *message)
 {
 	struct job *job = journal_job(&effector->journal, message);
-	struct effector_message answer = *message;
+	struct effector_message response = *message;
 
 	if (!may_run(effector, message, EFFECTOR_PROBED))
 		return;
-	answer.code = STEP_CODE_REFUSED;
-	snprintf(answer.text, sizeof(answer.text), "the step never started on "
-	    "this node");
+	response.code = STEP_CODE_REFUSED;
+	snprintf(response.text, sizeof(response.text),
+	    "the step never started on " "this node");
 	if (job != NULL && job->state == JOB_STARTED && job->lives)
 		return;		/* the job's result will be sent later */
 	if (job != NULL && job->state == JOB_FINISHED &&
@@ -336,8 +336,8 @@ handle_probe(struct effector *effector, const struct effector_message *message)
 	if ((job == NULL || job->state == JOB_ACCEPTED) && message->token >
 	    journal_fence(&effector->journal, message->target)) {
 		if (fence_step(effector, message, STEP_CODE_REFUSED,
-		    answer.text) == 0)
-			send_message(effector, &answer, EFFECTOR_PROBED);
+		    response.text) == 0)
+			send_message(effector, &response, EFFECTOR_PROBED);
 		return;
 	}
 	if (effect_begin(&effector->setup, message, true,

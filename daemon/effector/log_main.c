@@ -63,7 +63,7 @@ log_main(int argc, char **argv)
 	char problem[512] = "the configuration cannot be read, or has changed";
 	char name[3 * sizeof(source.name)];
 	struct config *config;
-	json_t *request, *answer = NULL;
+	json_t *request, *response = NULL;
 	bool written;
 
 	if (argc != LOG_ARGUMENTS)
@@ -76,24 +76,24 @@ log_main(int argc, char **argv)
 	config = act_configuration(argv[LOG_CONFIGURATION]);
 	if (json_get_flag(request, "inspect")) {
 		if (config != NULL)
-			answer = owner_inspect(config, argv[LOG_STATE],
+			response = owner_inspect(config, argv[LOG_STATE],
 			    json_get_text(request, "backend"),
 			    json_get_text(request, "url"));
 	} else if (find(&source, config, request, argv[LOG_STATE], problem) &&
 	    log_tail_read(&tail, &source, limit_of(request),
 	    json_get_text(request, "after"), problem)) {
 		text_valid(name, sizeof(name), source.name);
-		answer = json_pack("{s:s, s:O, s:s}", "source", name, "lines",
+		response = json_pack("{s:s, s:O, s:s}", "source", name, "lines",
 		    tail.lines, "cursor", tail.cursor);
 	}
 	config_free(config);
-	if (answer == NULL) {
+	if (response == NULL) {
 		text_valid(name, sizeof(name), problem);
-		answer = json_pack("{s:s}", "problem", name);
+		response = json_pack("{s:s}", "problem", name);
 	}
-	written = json_dumpf(answer, stdout,
+	written = json_dumpf(response, stdout,
 	    JSON_COMPACT | JSON_ENSURE_ASCII) == 0 && fflush(stdout) == 0;
-	json_decref(answer);
+	json_decref(response);
 	json_decref(request);
 	exit(written ? CHILD_EXIT_ORDERLY : CHILD_EXIT_OUTPUT);
 }

@@ -59,8 +59,8 @@ rotate(const char *path)
 	}
 	/* Truncate even if the copy failed, because the disk may be full. */
 	if (ftruncate(log, 0) != 0)
-		(void)builtin_say(0, "cannot truncate %s: %s", basename(path),
-		    strerror(errno));
+		(void)builtin_report(0, "cannot truncate %s: %s",
+		    basename(path), strerror(errno));
 	close(log);
 }
 
@@ -74,7 +74,7 @@ log_rotate_count(const char *state)
 }
 
 int
-log_rotate(const struct builtin_case *asked)
+log_rotate(const struct step_context *asked)
 {
 	(void)visit_full_logs(asked->logs, rotate);
 	return STEP_CODE_DONE;

@@ -440,12 +440,12 @@ start_journalctl(const struct log_source *source, size_t limit,
 static bool
 parse_journal(struct log_tail *tail, FILE *stream)
 {
-	size_t room = 0, taken = 0;
+	size_t capacity = 0, taken = 0;
 	bool dropped = false;
 	char *line = NULL;
 	ssize_t length;
 
-	while ((length = getline(&line, &room, stream)) > 0) {
+	while ((length = getline(&line, &capacity, stream)) > 0) {
 		if (line[length - 1] == '\n')
 			line[--length] = '\0';
 		if (str_has_prefix(line, CURSOR_LINE)) {

@@ -42,9 +42,9 @@ open_directory(int parent, const char *name)
 
 /* Open only a regular file with one link, which cannot alias another file. */
 static int
-open_journal(int former)
+open_journal(int previous)
 {
-	int fd = openat(former, "journal", O_RDONLY | O_NOFOLLOW |
+	int fd = openat(previous, "journal", O_RDONLY | O_NOFOLLOW |
 	    O_NONBLOCK | O_CLOEXEC);
 	struct stat status;
 
@@ -62,9 +62,9 @@ open_journal(int former)
  * and never causes a step to start.
  */
 static void
-keep_journal(int former, int place)
+keep_journal(int previous, int place)
 {
-	int from = open_journal(former), to;
+	int from = open_journal(previous), to;
 
 	if (from == -1)
 		return;
@@ -103,7 +103,7 @@ set_aside(int parent, const char *state, const char *name)
  * negative if there is none.
  */
 static int
-make_anew(int parent, const char *state, const char *name, int former)
+make_anew(int parent, const char *state, const char *name, int previous)
 {
 	int fd = set_aside(parent, state, name);
 
@@ -113,24 +113,25 @@ make_anew(int parent, const char *state, const char *name, int former)
 		close(fd);
 		return -EPERM;
 	}
-	if (fd >= 0 && former >= 0)
-		keep_journal(former, fd);
+	if (fd >= 0 && previous >= 0)
+		keep_journal(previous, fd);
 	return fd;
 }
 
 int
 place_open(const char *state, const char *name, char path[PLACE_BYTES])
 {
-	int parent = open(state, O_PATH | O_DIRECTORY | O_CLOEXEC), fd, former;
+	int parent = open(state, O_PATH | O_DIRECTORY | O_CLOEXEC), fd,
+	    previous;
 
 	if (parent == -1)
 		return -errno;
 	fd = open_directory(parent, name);
 	if (fd == -ENOTDIR || fd == -ELOOP || (fd >= 0 && !is_closed(fd))) {
-		former = fd;
-		fd = make_anew(parent, state, name, former);
-		if (former >= 0)
-			close(former);
+		previous = fd;
+		fd = make_anew(parent, state, name, previous);
+		if (previous >= 0)
+			close(previous);
 	}
 	close(parent);
 	if (fd < 0)

@@ -188,12 +188,12 @@ prove_ollama(const struct config_backend_entry *backend, const char *models)
 			    status, error);
 	}
 	if (good == 0 && failure[0] != '\0')
-		return builtin_say(STEP_CODE_REFUSED,
+		return builtin_report(STEP_CODE_REFUSED,
 		    "the backend responds, but %s", failure);
 	if (good == 0)
-		return builtin_say(STEP_CODE_DONE,
+		return builtin_report(STEP_CODE_DONE,
 		    "the backend responds; it had no model in memory");
-	return builtin_say(STEP_CODE_DONE, "the backend generates text with "
+	return builtin_report(STEP_CODE_DONE, "the backend generates text with "
 	    "%d model%s%s%s",
 	    good, good == 1 ? "" : "s", failure[0] == '\0' ? "" : "; ",
 	    failure);
@@ -243,20 +243,20 @@ prove_other(const struct config_backend_entry *backend)
 	(void)ask(backend, "/v1/models", NULL, ANSWER_MS, &list);
 	if (may_load_on_demand(json_object_get(list, "data"))) {
 		json_decref(list);
-		return builtin_say(STEP_CODE_DONE,
+		return builtin_report(STEP_CODE_DONE,
 		    "the backend responds; it loads its models on demand");
 	}
 	status = ask_token(backend, json_object_get(list, "data"), &object);
 	json_decref(list);
 	if (status == 200 && ask_error(object)[0] == '\0')
-		code = builtin_say(STEP_CODE_DONE,
+		code = builtin_report(STEP_CODE_DONE,
 		    "the backend generates text");
 	else if (status == 501 || (status >= 400 && status < 500))
-		code = builtin_say(STEP_CODE_DONE,
+		code = builtin_report(STEP_CODE_DONE,
 		    "the backend responds but accepts no prompts (HTTP %ld)",
 		    status);
 	else
-		code = builtin_say(STEP_CODE_REFUSED,
+		code = builtin_report(STEP_CODE_REFUSED,
 		    "the backend responds but does not generate (HTTP %ld): "
 		    "%.120s", status,
 		    ask_error(object));
@@ -275,11 +275,12 @@ proof_of_backend(const struct config_backend_entry *backend,
 		return prove_other(backend);
 	default:
 		if (child != NULL)
-			return builtin_say(STEP_CODE_REFUSED, "the server "
+			return builtin_report(STEP_CODE_REFUSED, "the server "
 			    "started but exited before it responded at %s",
 			    backend->url);
 		/* A container or machine may take longer to start. */
-		return builtin_say(STEP_CODE_DONE, "the restart ended without "
+		return builtin_report(STEP_CODE_DONE,
+		    "the restart ended without "
 		    "an error, but nothing answers at %s yet", backend->url);
 	}
 }

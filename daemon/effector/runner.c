@@ -23,7 +23,7 @@
 
 /* droverd is a service if it runs as root with a non-root state directory. */
 static bool
-is_service(const struct builtin_case *asked, struct stat *owner)
+is_service(const struct step_context *asked, struct stat *owner)
 {
 	return geteuid() == 0 && stat(asked->state_directory, owner) == 0 &&
 	    owner->st_uid != 0;
@@ -41,7 +41,7 @@ set_user(struct runner *runner, const struct passwd *entry)
 }
 
 static void
-path_of(const struct builtin_case *asked,
+path_of(const struct step_context *asked,
     const struct config_backend_entry *backend, char path[4096])
 {
 	snprintf(path, 4096, "%s/users/%s", asked->directory, backend->name);
@@ -49,7 +49,7 @@ path_of(const struct builtin_case *asked,
 
 /* Return the user that last ran the backend, or 0 if unknown or root. */
 static uid_t
-last_seen(const struct builtin_case *asked,
+last_seen(const struct step_context *asked,
     const struct config_backend_entry *backend)
 {
 	char path[4096], line[32];
@@ -105,7 +105,7 @@ guess_user(struct runner *runner)
 }
 
 int
-runner_find(struct runner *runner, const struct builtin_case *asked,
+runner_find(struct runner *runner, const struct step_context *asked,
     const struct config_backend_entry *backend)
 {
 	struct stat owner;
@@ -127,7 +127,7 @@ runner_find(struct runner *runner, const struct builtin_case *asked,
 }
 
 void
-runner_seen(const struct builtin_case *asked,
+runner_seen(const struct step_context *asked,
     const struct config_backend_entry *backend, pid_t pid)
 {
 	char path[4096], text[1024];

@@ -258,7 +258,7 @@ run_group(struct keeper *keeper, const struct config_backend_entry *backend,
 static void
 find_runner(struct keeper *keeper, const struct config_backend_entry *backend)
 {
-	const struct builtin_case asked = { .directory = keeper->directory,
+	const struct step_context asked = { .directory = keeper->directory,
 		.state_directory = keeper->state };
 	int error;
 

@@ -53,10 +53,10 @@ struct path {
 	/* A local connection is waiting to be accepted. */
 	bool			 knocks;
 	/* When the connection to the member was started. */
-	uint64_t		 asked_ms;
+	uint64_t		 requested_ms;
 	/* When llama-server's connection closed, or 0. */
 	uint64_t		 left_ms;
-	char			 answer[2048];
+	char			 response[2048];
 	size_t			 answer_bytes;
 };
 
@@ -172,7 +172,7 @@ on_near_failed(struct stream *stream, const char *why)
 }
 
 static const struct stream_events near_events = {
-	.came = on_near_came,
+	.received = on_near_came,
 	.ended = on_near_ended,
 	.sent = on_sent,
 	.failed = on_near_failed,
@@ -263,16 +263,16 @@ read_answer(struct path *member, const char *bytes, size_t count)
 	static const char agreed[] = "HTTP/1.1 101 ", error[] = "\"error\":\"";
 	char *body, *why, *end;
 
-	if (count >= sizeof(member->answer) - member->answer_bytes)
+	if (count >= sizeof(member->response) - member->answer_bytes)
 		lose(member, "invalid response");
-	memcpy(member->answer + member->answer_bytes, bytes, count);
+	memcpy(member->response + member->answer_bytes, bytes, count);
 	member->answer_bytes += count;
-	member->answer[member->answer_bytes] = '\0';
-	body = strstr(member->answer, "\r\n\r\n");
+	member->response[member->answer_bytes] = '\0';
+	body = strstr(member->response, "\r\n\r\n");
 	if (body == NULL)
 		return;
-	member->open = strncmp(member->answer, agreed, strlen(agreed)) == 0;
-	if (strncmp(member->answer, "HTTP/1.1 404 ", 13) == 0)
+	member->open = strncmp(member->response, agreed, strlen(agreed)) == 0;
+	if (strncmp(member->response, "HTTP/1.1 404 ", 13) == 0)
 		lose(member, "its droverd is too old for this");
 	why = strstr(body, error);
 	end = why == NULL ? NULL : strchr(why + strlen(error), '"');
@@ -339,7 +339,7 @@ on_far_failed(struct stream *stream, const char *why)
 
 static const struct stream_events far_events = {
 	.ready = on_far_ready,
-	.came = on_far_came,
+	.received = on_far_came,
 	.ended = on_far_ended,
 	.sent = on_sent,
 	.failed = on_far_failed,
@@ -374,7 +374,7 @@ dial(struct path *member)
 		lose(member, "it has no router.peers");
 	member->open = false;
 	member->answer_bytes = 0;
-	member->asked_ms = uv_now(&member->tunnel->loop);
+	member->requested_ms = uv_now(&member->tunnel->loop);
 	member->far = end_new(member, &far_events);
 	member->connect.data = member;
 	(void)uv_tcp_nodelay(&member->far->stream.uv.tcp, 1);
@@ -446,7 +446,7 @@ on_poll(uv_timer_t *timer)
 	uint64_t now_ms = uv_now(&tunnel->loop);
 
 	for (; member < tunnel->members + tunnel->count; member++) {
-		if (!member->open && now_ms - member->asked_ms > CONNECT_MS)
+		if (!member->open && now_ms - member->requested_ms > CONNECT_MS)
 			lose(member, "the connection timed out");
 		if (member->near == NULL && member->left_ms != 0 &&
 		    now_ms - member->left_ms > UNUSED_MS &&

@@ -47,7 +47,7 @@ list_strings(char *const strings[])
 }
 
 static int
-write_request(const struct builtin_case *asked, const char *name,
+write_request(const struct step_context *asked, const char *name,
     char *const words[], const char *log, const struct runner *runner)
 {
 	json_t *groups = json_array(), *request;
@@ -98,7 +98,7 @@ start_unit(const struct owner *unit, const char *name)
 }
 
 int
-transient_run(const struct builtin_case *asked, const char *name,
+transient_run(const struct step_context *asked, const char *name,
     char *const words[], const char *log, const struct runner *runner)
 {
 	struct owner unit = { .kind = DROVER_REPAIR_UNIT };

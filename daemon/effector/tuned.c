@@ -49,7 +49,7 @@ print(FILE *stream, const struct tuned *tuned, const char *command)
 	fprintf(stream, "command %016" PRIx64 "\n",
 	    hash_string(HASH_START, command));
 	for (i = 0; i < tuned->count; i++) {
-		knob_write(&tuned->kept[i], text);
+		knob_write(&tuned->retained[i], text);
 		fprintf(stream, "kept %s\n", text);
 	}
 	for (i = 0; i < KNOBS; i++)
@@ -85,9 +85,9 @@ tuned_forget(struct tuned *tuned, const struct knob_setting *setting)
 	size_t count = 0, i;
 
 	for (i = 0; i < tuned->count; i++)
-		if (tuned->kept[i].knob != setting->knob ||
-		    strcmp(tuned->kept[i].value, setting->value) != 0)
-			tuned->kept[count++] = tuned->kept[i];
+		if (tuned->retained[i].knob != setting->knob ||
+		    strcmp(tuned->retained[i].value, setting->value) != 0)
+			tuned->retained[count++] = tuned->retained[i];
 	tuned->count = count;
 }
 
@@ -96,7 +96,7 @@ tuned_keep(struct tuned *tuned, const struct knob_setting *setting)
 {
 	tuned_forget(tuned, setting);
 	if (tuned->count < TUNED_MAX)
-		tuned->kept[tuned->count++] = *setting;
+		tuned->retained[tuned->count++] = *setting;
 }
 
 void
@@ -106,6 +106,6 @@ tuned_values(const struct tuned *tuned,
 	size_t i;
 
 	for (i = 0; i < tuned->count; i++)
-		if (knob_is_tuned(tuned->kept[i].knob, backend))
-			knob_set(values, &tuned->kept[i]);
+		if (knob_is_tuned(tuned->retained[i].knob, backend))
+			knob_set(values, &tuned->retained[i]);
 }

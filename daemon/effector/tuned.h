@@ -21,7 +21,7 @@ struct tuned {
 	/*
 	 * The last value of each knob applies.  Earlier ones allow a rollback.
 	 */
-	struct knob_setting	kept[TUNED_MAX];
+	struct knob_setting	retained[TUNED_MAX];
 	size_t			count;
 	struct knob_values	runs;
 };

@@ -246,10 +246,10 @@ unit_restart(const struct owner *owner)
 		    "kill", "-s", "KILL", "--", owner->name, NULL }, NULL, 0);
 	status = spawn_wait(pid);
 	if (status == 127)
-		return builtin_say(STEP_CODE_REFUSED,
+		return builtin_report(STEP_CODE_REFUSED,
 		    "cannot restart %s: systemctl not found", owner->name);
 	if (status != 0)
-		return builtin_say(STEP_CODE_UNKNOWN,
+		return builtin_report(STEP_CODE_UNKNOWN,
 		    "systemctl restart %s exited with status %d", owner->name,
 		    status);
 	return STEP_CODE_DONE;

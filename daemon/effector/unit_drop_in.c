@@ -40,7 +40,7 @@ format_values(char text[TEXT_BYTES], const struct knob_values *values,
 			add_variable(text, knobs[knob].variable,
 			    values->of[knob]);
 	if (knob_compare(KNOB_KV, values->of[KNOB_KV],
-	    knobs[KNOB_KV].usual) != 0 &&
+	    knobs[KNOB_KV].default_value) != 0 &&
 	    strstr(variables, KNOB_FLASH_VARIABLE "=0") == NULL &&
 	    strcasestr(variables, KNOB_FLASH_VARIABLE "=f") == NULL)
 		add_variable(text, KNOB_FLASH_VARIABLE, "1");
@@ -95,7 +95,7 @@ update_file(const struct owner *owner, bool lasting, const char *text,
 	    text[0] != '\0' ? write_script : remove_script, "sh", directory,
 	    file, text, NULL }, NULL, 0) == 0)
 		return true;
-	return builtin_say(false, "cannot update %s; see the journal", path);
+	return builtin_report(false, "cannot update %s; see the journal", path);
 }
 
 bool

@@ -7,7 +7,7 @@
  * The access log serves as its buffer, so the exporter never blocks anyone.
  * After a restart it resumes from the log, skipping records older than
  * QUEUE_LATE_NS.  It reports errors and recoveries to the recorder by sending a
- * struct recorder_answer on CHILD_CONTROL_FD.
+ * struct recorder_response on CHILD_CONTROL_FD.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -147,14 +147,14 @@ static void
 send_report(const struct exporter *exporter, const struct telemetry_flow *flow,
     int error, const char *what)
 {
-	struct recorder_answer answer = { .magic = RECORDER_MAGIC,
+	struct recorder_response response = { .magic = RECORDER_MAGIC,
 		.kind = RECORDER_TELEMETRY, .error = error };
 
-	snprintf(answer.text, sizeof(answer.text), "%s: %.80s", flow->word,
+	snprintf(response.text, sizeof(response.text), "%s: %.80s", flow->word,
 	    what);
-	log_warnx("%s", answer.text);
+	log_warnx("%s", response.text);
 	if (exporter->attended)
-		(void)send(CHILD_CONTROL_FD, &answer, sizeof(answer),
+		(void)send(CHILD_CONTROL_FD, &response, sizeof(response),
 		    MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 

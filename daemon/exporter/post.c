@@ -50,8 +50,8 @@ count_of(const json_t *value)
 static void
 check_partial_success(struct post *post, const char *body)
 {
-	json_t *answer = json_loads(body, 0, NULL);
-	const json_t *part = json_object_get(answer, "partialSuccess");
+	json_t *response = json_loads(body, 0, NULL);
+	const json_t *part = json_object_get(response, "partialSuccess");
 	uint64_t lost = count_of(json_object_get(part, "rejectedSpans")) +
 	    count_of(json_object_get(part, "rejectedLogRecords"));
 
@@ -62,7 +62,7 @@ check_partial_success(struct post *post, const char *body)
 		    (unsigned long long)lost,
 		    json_get_text(part, "errorMessage"));
 	}
-	json_decref(answer);
+	json_decref(response);
 }
 
 void

@@ -50,10 +50,11 @@ intel_sample(struct sampler *sampler, struct sampler_gpu *gpu, bool asleep,
 	(void)sampler;
 	if (!asleep)
 		sysfs_read(gpu, metrics, value);
-	idle = (value[DEVICE_METRIC_busy] - gpu->kept[KEPT_IDLE]) / seconds;
-	watts = (value[DEVICE_METRIC_power] - gpu->kept[KEPT_ENERGY]) / seconds;
-	gpu->kept[KEPT_IDLE] = value[DEVICE_METRIC_busy];
-	gpu->kept[KEPT_ENERGY] = value[DEVICE_METRIC_power];
+	idle = (value[DEVICE_METRIC_busy] - gpu->retained[KEPT_IDLE]) / seconds;
+	watts =
+	    (value[DEVICE_METRIC_power] - gpu->retained[KEPT_ENERGY]) / seconds;
+	gpu->retained[KEPT_IDLE] = value[DEVICE_METRIC_busy];
+	gpu->retained[KEPT_ENERGY] = value[DEVICE_METRIC_power];
 	gpu->kept_ns = now_ns;
 	/* No idle time and no energy means that the counters stalled. */
 	if (idle == 0 && watts == 0)

@@ -245,8 +245,8 @@ nvidia_sample(struct sampler *sampler, struct sampler_gpu *gpu, bool asleep,
 
 	read_xids(sampler);
 	if (asleep) {
-		value[DEVICE_METRIC_size] = gpu->kept[KEPT_SIZE];
-		value[DEVICE_METRIC_used] = gpu->kept[KEPT_USED];
+		value[DEVICE_METRIC_size] = gpu->retained[KEPT_SIZE];
+		value[DEVICE_METRIC_used] = gpu->retained[KEPT_USED];
 	} else {
 		gpu->responded = gpu->failed = gpu->needs_reset = false;
 		sample_usage(sampler, index, value);
@@ -254,8 +254,8 @@ nvidia_sample(struct sampler *sampler, struct sampler_gpu *gpu, bool asleep,
 		value[DEVICE_METRIC_recovery] = find_recovery(sampler, index);
 		for (int i = 0; sampler->lists_holders && i < 2; i++)
 			list_holders(sampler, index, i == 1);
-		gpu->kept[KEPT_SIZE] = value[DEVICE_METRIC_size];
-		gpu->kept[KEPT_USED] = value[DEVICE_METRIC_used];
+		gpu->retained[KEPT_SIZE] = value[DEVICE_METRIC_size];
+		gpu->retained[KEPT_USED] = value[DEVICE_METRIC_used];
 	}
 	/* Discard values that were read just before the GPU was lost. */
 	for (size_t i = 0; gpu->lost && i < DEVICE_METRICS; i++)

@@ -34,13 +34,13 @@ nvml_call_end(struct nvml_call *call, int result)
 
 /* POSIX guarantees that function and object pointers are compatible. */
 static void
-resolve_symbol(void *library, const char *symbol, const char *former,
+resolve_symbol(void *library, const char *symbol, const char *previous,
     void *function)
 {
 	void *address = dlsym(library, symbol);
 
-	if (address == NULL && former != NULL)
-		address = dlsym(library, former);
+	if (address == NULL && previous != NULL)
+		address = dlsym(library, previous);
 	memcpy(function, &address, sizeof(address));
 }
 

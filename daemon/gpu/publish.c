@@ -91,12 +91,12 @@ publish_report(struct gpu_publisher *publisher,
 		row_of_device(&row, &report->devices[slot], publisher->node);
 		error = segment_put(writer, DROVER_TABLE_DEVICE, slot, &row);
 	}
-	for (; error == 0 && slot < publisher->shown.count; slot++)
+	for (; error == 0 && slot < publisher->published.count; slot++)
 		error = segment_remove(writer, DROVER_TABLE_DEVICE, slot);
 	for (slot = 0; error == 0 && slot < HOLDER_SLOTS; slot++)
 		error = put_holder(publisher, report, slot);
 	if (error == 0 && (error = segment_publish(writer)) == 0) {
-		publisher->shown = *report;
+		publisher->published = *report;
 		return 0;
 	}
 	segment_abandon(writer);
@@ -226,8 +226,9 @@ gpu_publisher_show(struct gpu_publisher *publisher,
 	for (size_t gpu = 0; gpu < report->count; gpu++) {
 		const struct sample_device *device = &report->devices[gpu];
 		bool lost = device->value[DEVICE_METRIC_lost] == 1;
-		bool is_new = gpu >= publisher->shown.count;
-		bool was_lost = !is_new && publisher->shown.devices[gpu].value[
+		bool is_new = gpu >= publisher->published.count;
+		bool was_lost = !is_new &&
+		    publisher->published.devices[gpu].value[
 		    DEVICE_METRIC_lost] == 1;
 
 		if (is_new || (was_lost && !lost))
@@ -245,7 +246,7 @@ gpu_publisher_show(struct gpu_publisher *publisher,
 int
 gpu_publisher_hung(struct gpu_publisher *publisher, const char *message)
 {
-	struct worker_report report = publisher->shown;
+	struct worker_report report = publisher->published;
 
 	for (size_t gpu = 0; gpu < report.count; gpu++)
 		for (size_t metric = 0; metric < DEVICE_METRICS; metric++)

@@ -22,7 +22,7 @@ sampler_add(struct sampler *sampler, const struct gpu_driver *driver)
 	if (sampler->count == SAMPLER_GPUS_MAX)
 		return NULL;
 	*gpu = (struct sampler_gpu){ .driver = driver, .memory_kind = NAN,
-		.kept = { NAN, NAN },
+		.retained = { NAN, NAN },
 		.left = (sampler->leave >> sampler->count++ & 1) != 0 };
 	return gpu;
 }

@@ -80,7 +80,7 @@ struct sampler_gpu {
 	/* Largest first.  The last element is scratch space. */
 	struct sampler_holder	 holders[SAMPLER_HOLDERS_MAX + 1];
 	/* What the driver keeps from one sample to the next. */
-	double			 kept[2];
+	double			 retained[2];
 	int64_t			 kept_ns;
 	bool			 lost, missing;
 	bool			 left;		/* skipped because it hung */

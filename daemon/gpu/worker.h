@@ -64,7 +64,7 @@ struct gpu_publisher {
 	struct segment_writer	*writer;
 	char			 node[64];
 	int64_t			 started_ns;	/* UNIX time */
-	struct worker_report	 shown;		/* last published */
+	struct worker_report	 published;	/* last published */
 	struct kernel_log	 log;
 	struct gpu_error_state	 errors[SAMPLER_GPUS_MAX];
 };

@@ -376,7 +376,7 @@ http2_begin(struct http2 *http2, struct httpd_connection *connection,
     const char *bytes, size_t length)
 {
 	static const struct stream_events events = {
-		.came = on_received,
+		.received = on_received,
 		.ended = on_ended,
 		.sent = on_sent,
 		.failed = on_failed,

@@ -24,19 +24,19 @@ text_equals(const struct http2_text *text, const struct http2_text *other)
 static int
 grow_buffer(struct http2_head *head, size_t needed, size_t max)
 {
-	size_t room = head->room == 0 ? FIRST_ROOM : head->room;
+	size_t capacity = head->capacity == 0 ? FIRST_ROOM : head->capacity;
 	char *grown;
 
-	while (room < needed)
-		room *= 2;
-	room = MIN(room, max);
-	if (room == head->room)
+	while (capacity < needed)
+		capacity *= 2;
+	capacity = MIN(capacity, max);
+	if (capacity == head->capacity)
 		return 0;
-	grown = realloc(head->text, room);
+	grown = realloc(head->text, capacity);
 	if (grown == NULL)
 		return -ENOMEM;
 	head->text = grown;
-	head->room = room;
+	head->capacity = capacity;
 	return 0;
 }
 
@@ -49,10 +49,10 @@ insert_text(struct http2_head *head, size_t max, size_t at, const char *bytes,
 
 	if (grow_buffer(head, head->length + length, max) != 0)
 		return -ENOMEM;
-	if (at >= head->room)
+	if (at >= head->capacity)
 		return 0;
-	length = MIN(length, head->room - at);
-	behind = MIN(head->length - at, head->room - at - length);
+	length = MIN(length, head->capacity - at);
+	behind = MIN(head->length - at, head->capacity - at - length);
 	memmove(head->text + at + length, head->text + at, behind);
 	memcpy(head->text + at, bytes, length);
 	head->length = at + length + behind;
@@ -152,9 +152,9 @@ http2_head_add(struct http2_head *head, size_t max,
 	    sizeof(FIRST_LINE) - 1) != 0)
 		return -ENOMEM;
 	if (name->bytes[0] == ':')
-		return head->begun ? -EINVAL : add_pseudo(head, max, name,
+		return head->started ? -EINVAL : add_pseudo(head, max, name,
 		    value);
-	head->begun = true;
+	head->started = true;
 	if (text_equals(name, &cookie))
 		return add_cookie(head, max, name, value);
 	/* :authority overrides Host (RFC 9113, 8.3.1). */

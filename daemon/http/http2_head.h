@@ -18,11 +18,11 @@ struct http2_text {
 /* A request head under construction.  Zero it before use. */
 struct http2_head {
 	char	*text;			/* the caller must free this */
-	size_t	 length, room;
+	size_t	 length, capacity;
 	size_t	 method, path;		/* lengths in the request line */
 	size_t	 cookie;		/* end of the cookie value, or 0 */
 	bool	 host;
-	bool	 begun;			/* a regular header has been seen */
+	bool	 started;		/* a regular header has been seen */
 	bool	 sized;			/* Content-Length has been seen */
 };
 

@@ -40,7 +40,7 @@ consume_output(struct http2_stream *stream, size_t count)
 }
 
 static ssize_t
-on_output(nghttp2_session *nghttp2, int32_t id, uint8_t *place, size_t room,
+on_output(nghttp2_session *nghttp2, int32_t id, uint8_t *place, size_t capacity,
     uint32_t *flags, nghttp2_data_source *source, void *context)
 {
 	struct http2_stream *stream = http2_find(context, id);
@@ -50,7 +50,7 @@ on_output(nghttp2_session *nghttp2, int32_t id, uint8_t *place, size_t room,
 	(void)source;
 	if (stream == NULL || (count == 0 && !stream->stream->finished))
 		return NGHTTP2_ERR_DEFERRED;
-	count = MIN(room, count);
+	count = MIN(capacity, count);
 	if (count > 0)
 		memcpy(place, stream->stream->behind + stream->done, count);
 	consume_output(stream, count);
@@ -156,9 +156,10 @@ static size_t
 on_capacity(const struct stream *output)
 {
 	const struct http2_stream *stream = output->carried;
-	size_t room = stream_capacity(&stream->session->connection->stream);
+	size_t capacity = stream_capacity(&stream->session->connection->stream);
 
-	return MIN(room, (size_t)nghttp2_session_get_stream_remote_window_size(
+	return MIN(capacity,
+	    (size_t)nghttp2_session_get_stream_remote_window_size(
 	    stream->session->nghttp2, stream->id));
 }
 
@@ -188,7 +189,7 @@ on_watch(struct stream *output)
 	nghttp2_session *nghttp2 = stream->session->nghttp2;
 	bool was_long = stream->read >= HTTP2_LONG_WINDOW_BYTES;
 
-	if (output->room == 0 || stream->unread == 0 || stream->id == 0)
+	if (output->read_limit == 0 || stream->unread == 0 || stream->id == 0)
 		return;
 	(void)nghttp2_session_consume_stream(nghttp2, stream->id,
 	    stream->unread);
@@ -240,7 +241,7 @@ http2_feed(const struct http2_session *session, int32_t id, const char *bytes,
 	const struct http2_stream *stream = http2_find(session, id);
 
 	if (stream != NULL)
-		stream->stream->events->came(stream->stream, bytes, length);
+		stream->stream->events->received(stream->stream, bytes, length);
 }
 
 struct http2_stream *
@@ -271,7 +272,7 @@ http2_feed_body(struct http2_session *session, int32_t id, const char *bytes,
 {
 	struct http2_stream *stream = http2_find(session, id);
 	char size[20], end[] = "\r\n";
-	struct buf lines = { .text = size, .room = sizeof(size) };
+	struct buf lines = { .text = size, .capacity = sizeof(size) };
 
 	if (stream == NULL)
 		return;

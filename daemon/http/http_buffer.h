@@ -18,8 +18,8 @@ http_buffer_add(struct buf *buffer, const char *bytes, size_t length,
 
 	if (length > limit - buffer->length)
 		return -EMSGSIZE;
-	if (needed > buffer->room && vec_reserve(&buffer->text,
-	    &buffer->room, MAX(needed, (size_t)512)) != 0)
+	if (needed > buffer->capacity && vec_reserve(&buffer->text,
+	    &buffer->capacity, MAX(needed, (size_t)512)) != 0)
 		return -ENOMEM;
 	memcpy(buffer->text + buffer->length, bytes, length);
 	buffer->length += length;

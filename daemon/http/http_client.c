@@ -164,7 +164,7 @@ send_request(struct http_client *client)
 	    "\r\nAccept: */*\r\n" JSON_TYPE;
 	size_t length = strlen(client->body);
 	char text[2048 + HTTP_KEY_BYTES + sizeof(client->url)];
-	struct buf lines = { .text = text, .room = sizeof(text) };
+	struct buf lines = { .text = text, .capacity = sizeof(text) };
 	uv_buf_t part;
 	int sent;
 
@@ -293,7 +293,7 @@ static int
 connect_to(struct http_client *client, const struct sockaddr *address)
 {
 	static const struct stream_events events = { .ready = on_ready,
-		.came = on_data, .ended = on_ended, .sent = on_sent,
+		.received = on_data, .ended = on_ended, .sent = on_sent,
 		.failed = on_failed, .closed = on_closed };
 	struct client_connection *connection = calloc(1, sizeof(*connection));
 	int error;

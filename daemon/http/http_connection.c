@@ -196,7 +196,7 @@ int
 http_connection_use_proxy(struct http_connection *connection,
     const struct http_url *url)
 {
-	static const struct stream_events events = { .came = on_tunnel_data,
+	static const struct stream_events events = { .received = on_tunnel_data,
 		.ended = on_tunnel_ended, .sent = on_tunnel_sent,
 		.failed = on_tunnel_failed, .closed = on_tunnel_closed };
 	struct http_tunnel *tunnel;

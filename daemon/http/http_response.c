@@ -285,7 +285,7 @@ static const llhttp_settings_t settings = {
 void
 http_response_reset(struct http_response *response, void *context)
 {
-	if (response->body.room > BODY_KEPT_BYTES)
+	if (response->body.capacity > BODY_KEPT_BYTES)
 		http_response_free(response);
 	*response = (struct http_response){
 		.events = response->events,

@@ -127,16 +127,17 @@ httpd_expire(struct httpd_connection *connection, uint64_t now_ms)
 void
 httpd_watch(struct httpd_connection *connection)
 {
-	size_t room = HTTPD_AHEAD_BYTES;
+	size_t capacity = HTTPD_AHEAD_BYTES;
 
 	if (httpd_is_closing(connection))
 		return;
 	if (connection->phase <= HTTPD_ANSWER)
-		room = connection->input_bytes >= room ||
+		capacity = connection->input_bytes >= capacity ||
 		    (connection->raw && (connection->slow ||
 		    connection->held)) ? 0 :
-		    room - connection->input_bytes;
-	(void)stream_watch(&connection->stream, connection->ended ? 0 : room);
+		    capacity - connection->input_bytes;
+	(void)stream_watch(&connection->stream,
+	    connection->ended ? 0 : capacity);
 }
 
 /* Start a lingering close after the final response has been sent. */
@@ -267,7 +268,7 @@ on_closed(struct stream *stream)
 	atomic_fetch_sub_explicit(&server->counters.connections, 1,
 	    memory_order_relaxed);
 	httpd_set_kept_output(connection, 0);
-	free(connection->kept);
+	free(connection->saved_input);
 	server->events->closed(connection);
 }
 
@@ -277,7 +278,7 @@ add_connection(struct httpd *server, struct httpd_connection *connection,
 {
 	static const struct stream_events events = {
 		.ready = on_ready,
-		.came = on_received,
+		.received = on_received,
 		.ended = on_ended,
 		.sent = on_sent,
 		.failed = on_failed,

@@ -44,7 +44,7 @@ struct httpd_connection {
 	struct httpd		*server;
 	char			*input;		/* unparsed input */
 	size_t			 input_bytes;
-	char			*kept;		/* buffer for saved input */
+	char			*saved_input;	/* buffer for saved input */
 	size_t			 kept_room;
 	struct head_scan	 scan;
 	struct chunks		 chunks;

@@ -153,21 +153,21 @@ read_body(struct httpd_connection *connection)
 static int
 save_input(struct httpd_connection *connection, size_t needed)
 {
-	bool saved = connection->input == connection->kept;
+	bool saved = connection->input == connection->saved_input;
 
 	if (needed == 0) {
-		free(connection->kept);
-		connection->kept = NULL;
+		free(connection->saved_input);
+		connection->saved_input = NULL;
 		connection->kept_room = 0;
 		return 0;
 	}
-	if (vec_reserve(&connection->kept, &connection->kept_room,
+	if (vec_reserve(&connection->saved_input, &connection->kept_room,
 	    MAX(needed, INPUT_FIRST)) != 0)
 		return -ENOMEM;
 	if (!saved)
-		memmove(connection->kept, connection->input,
+		memmove(connection->saved_input, connection->input,
 		    connection->input_bytes);
-	connection->input = connection->kept;
+	connection->input = connection->saved_input;
 	return 0;
 }
 

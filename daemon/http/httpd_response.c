@@ -210,7 +210,7 @@ httpd_part(struct httpd_connection *connection, const char *bytes,
     size_t length)
 {
 	char size[20];
-	struct buf lines = { .text = size, .room = sizeof(size) };
+	struct buf lines = { .text = size, .capacity = sizeof(size) };
 	uv_buf_t parts[3];
 
 	if (length == 0 || connection->framing.bare)

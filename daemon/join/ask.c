@@ -170,7 +170,7 @@ send_request(struct conversation *with, const char *question)
 
 /* The peer may close right after responding, so check for a frame first. */
 static int
-receive_response(struct conversation *with, char **answer)
+receive_response(struct conversation *with, char **response)
 {
 	struct link_frame frame;
 	int error = 0, got;
@@ -184,8 +184,8 @@ receive_response(struct conversation *with, char **answer)
 		return -ECONNREFUSED;
 	if (got < 0 || frame.type != LINK_JOINED)
 		return -EBADMSG;
-	*answer = strndup((const char *)frame.payload, frame.length);
-	return *answer == NULL ? -ENOMEM : 0;
+	*response = strndup((const char *)frame.payload, frame.length);
+	return *response == NULL ? -ENOMEM : 0;
 }
 
 static const char *
@@ -215,7 +215,7 @@ start_conversation(struct conversation *with, const char *address,
 	int error;
 
 	*with = (struct conversation){ .socket = -1,
-		.heard = { .most = ANSWER_BYTES_MAX },
+		.heard = { .max = ANSWER_BYTES_MAX },
 		.until_ns = clock_ns(CLOCK_MONOTONIC) + ASK_SECONDS *
 		    INT64_C(1000000000) };
 	detail[0] = '\0';
@@ -241,7 +241,7 @@ end_conversation(struct conversation *with, int error,
 
 int
 join_request(const char *address, SSL_CTX *context, const char *question,
-    char **answer, char detail[TLS_DETAIL_BYTES])
+    char **response, char detail[TLS_DETAIL_BYTES])
 {
 	struct conversation with;
 	int error = start_conversation(&with, address, context, detail);
@@ -249,7 +249,7 @@ join_request(const char *address, SSL_CTX *context, const char *question,
 	if (error == 0)
 		error = send_request(&with, question);
 	if (error == 0)
-		error = receive_response(&with, answer);
+		error = receive_response(&with, response);
 	return end_conversation(&with, error, detail);
 }
 
@@ -308,14 +308,14 @@ format_detail(char detail[TLS_DETAIL_BYTES], const char *text, const char *more)
 }
 
 static int
-parse_response(struct join_answer *answer, char detail[TLS_DETAIL_BYTES])
+parse_response(struct join_response *response, char detail[TLS_DETAIL_BYTES])
 {
-	json_t *members = json_object_get(answer->json, "members");
+	json_t *members = json_object_get(response->json, "members");
 	const char *text = "", *more = "";
 	int number;
 
-	if (json_unpack(answer->json, "{s:{s:i, s:s, s?s}}", "reply", "number",
-	    &number, "text", &text, "detail", &more) != 0)
+	if (json_unpack(response->json, "{s:{s:i, s:s, s?s}}", "reply",
+	    "number", &number, "text", &text, "detail", &more) != 0)
 		return -EBADMSG;
 	if (number != REPLY_DONE) {
 		format_detail(detail, text, more);
@@ -327,38 +327,38 @@ parse_response(struct join_answer *answer, char detail[TLS_DETAIL_BYTES])
 			return -EEXIST;
 		return number < REPLY_SERVER ? -EACCES : -EAGAIN;
 	}
-	if (json_unpack(answer->json, "{s:s, s:s}",
-	    "certificate", &answer->stage.certificate,
-	    "authority", &answer->stage.authority) != 0 ||
+	if (json_unpack(response->json, "{s:s, s:s}",
+	    "certificate", &response->stage.certificate,
+	    "authority", &response->stage.authority) != 0 ||
 	    json_array_size(members) == 0)
 		return -EBADMSG;
 	members = json_pack("{s:O}", "members", members);
-	answer->roster = json_dumps(members, JSON_COMPACT);
+	response->roster = json_dumps(members, JSON_COMPACT);
 	json_decref(members);
-	answer->stage.roster = answer->roster;
-	return answer->roster == NULL ? -ENOMEM : 0;
+	response->stage.roster = response->roster;
+	return response->roster == NULL ? -ENOMEM : 0;
 }
 
 int
-answer_read(const char *text, struct join_answer *answer,
+answer_read(const char *text, struct join_response *response,
     char detail[TLS_DETAIL_BYTES])
 {
 	int error;
 
-	memset(answer, 0, sizeof(*answer));
+	memset(response, 0, sizeof(*response));
 	snprintf(detail, TLS_DETAIL_BYTES, "invalid response");
-	answer->json = json_loads(text, JSON_REJECT_DUPLICATES, NULL);
-	error = answer->json == NULL ? -EBADMSG :
-	    parse_response(answer, detail);
+	response->json = json_loads(text, JSON_REJECT_DUPLICATES, NULL);
+	error = response->json == NULL ? -EBADMSG :
+	    parse_response(response, detail);
 	if (error != 0)
-		answer_free(answer);
+		answer_free(response);
 	return error;
 }
 
 void
-answer_free(struct join_answer *answer)
+answer_free(struct join_response *response)
 {
-	json_decref(answer->json);
-	free(answer->roster);
-	memset(answer, 0, sizeof(*answer));
+	json_decref(response->json);
+	free(response->roster);
+	memset(response, 0, sizeof(*response));
 }

@@ -19,7 +19,8 @@
  * message in detail.
  */
 int	join_request(const char *address, SSL_CTX *context,
-	    const char *question, char **answer, char detail[TLS_DETAIL_BYTES]);
+	    const char *question, char **response,
+	    char detail[TLS_DETAIL_BYTES]);
 /* Perform only the handshake, and return the member's verified identity. */
 int	ask_who(const char *address, SSL_CTX *context,
 	    struct identity *member, char detail[TLS_DETAIL_BYTES]);
@@ -27,7 +28,7 @@ int	ask_who(const char *address, SSL_CTX *context,
 /* stage.c */
 
 /* The strings from the cluster's response. */
-struct stage_answer {
+struct stage_response {
 	const char	*certificate;
 	const char	*authority;
 	const char	*roster;	/* the member list, in JSON */
@@ -51,7 +52,7 @@ bool	stage_knows(const char *directory, const struct identity *member);
  * complete the join with join_settle().
  */
 int	stage_commit(const char *directory, const char *name,
-	    const char *fingerprint, const struct stage_answer *answer,
+	    const char *fingerprint, const struct stage_response *response,
 	    struct identity *node, char detail[TLS_DETAIL_BYTES]);
 
 struct join_question {
@@ -64,8 +65,8 @@ struct join_question {
 /* Encode a request.  The caller frees the result, which is NULL on failure. */
 char	*question_write(const struct join_question *question);
 
-struct join_answer {
-	struct stage_answer	 stage;
+struct join_response {
+	struct stage_response	 stage;
 	json_t			*json;		/* owns the strings in stage */
 	char			*roster;
 };
@@ -80,8 +81,8 @@ struct join_answer {
  *	-EAGAIN		retry later, or with another member
  *	-EBADMSG	the response is invalid
  */
-int	answer_read(const char *text, struct join_answer *answer,
+int	answer_read(const char *text, struct join_response *response,
 	    char detail[TLS_DETAIL_BYTES]);
-void	answer_free(struct join_answer *answer);
+void	answer_free(struct join_response *response);
 
 #endif

@@ -35,7 +35,7 @@ struct join {
 	const char	*address;
 	struct token	 token;
 	char		 request[PEM_BYTES];
-	struct join_answer	 answer;
+	struct join_response	 response;
 	/* The reason why each address failed. */
 	char		 why[TOKEN_ADDRESSES_MAX][TLS_DETAIL_BYTES];
 };
@@ -137,7 +137,7 @@ ask_members(struct join *join, SSL_CTX *context, const char *question,
 		    question, &text, join->why[i]);
 		if (error != 0)
 			continue;
-		error = answer_read(text, &join->answer, join->why[i]);
+		error = answer_read(text, &join->response, join->why[i]);
 		free(text);
 		*refusal = join->why[i];
 	}
@@ -237,14 +237,14 @@ make_request(struct join *join, SSL_CTX *context)
 static int
 commit_join(struct join *join)
 {
-	char detail[TLS_DETAIL_BYTES], former[64], key[PATH_MAX];
-	bool renamed = certified_name_read(join->directory, former) &&
-	    strcmp(former, join->name) != 0;
+	char detail[TLS_DETAIL_BYTES], previous[64], key[PATH_MAX];
+	bool renamed = certified_name_read(join->directory, previous) &&
+	    strcmp(previous, join->name) != 0;
 	struct identity node;
 	int status;
 
 	if (stage_commit(join->directory, join->name,
-	    join->token.fingerprint, &join->answer.stage, &node,
+	    join->token.fingerprint, &join->response.stage, &node,
 	    detail) != 0)
 		return report_error(detail);
 	/* A new node must not keep the CA key of the member that it was. */
@@ -271,7 +271,7 @@ join_cluster(struct join *join)
 	SSL_CTX_free(context);
 	if (status == 0)
 		status = commit_join(join);
-	answer_free(&join->answer);
+	answer_free(&join->response);
 	return status;
 }
 

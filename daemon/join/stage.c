@@ -133,7 +133,7 @@ check_staged_identity(const char *stage, const char *name,
 
 int
 stage_commit(const char *directory, const char *name,
-    const char *fingerprint, const struct stage_answer *answer,
+    const char *fingerprint, const struct stage_response *response,
     struct identity *node, char detail[TLS_DETAIL_BYTES])
 {
 	char stage[PATH_MAX], joining[PATH_MAX];
@@ -141,15 +141,15 @@ stage_commit(const char *directory, const char *name,
 
 	snprintf(stage, sizeof(stage), "%s/" STAGE, directory);
 	snprintf(joining, sizeof(joining), "%s/" JOINING, directory);
-	error = authority_install(stage, answer->certificate,
-	    answer->authority, detail);
+	error = authority_install(stage, response->certificate,
+	    response->authority, detail);
 	if (error == 0)
 		error = check_staged_identity(stage, name, fingerprint, node,
 		    detail);
 	if (error == 0)
 		error = write_text(stage, "name", node->cluster, detail);
 	if (error == 0)
-		error = write_text(stage, ROSTER, answer->roster, detail);
+		error = write_text(stage, ROSTER, response->roster, detail);
 	if (error != 0)
 		return error;
 	if (rename(stage, joining) != 0)

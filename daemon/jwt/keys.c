@@ -37,10 +37,10 @@ algorithm_find(const char *name)
 /* Decode a base64url member.  Returns -EINVAL if it is missing or invalid. */
 static ssize_t
 decode_member(const json_t *object, const char *member, unsigned char *bytes,
-    size_t room)
+    size_t capacity)
 {
 	const char *text = json_get_text(object, member);
-	ssize_t count = base64url_read(text, strlen(text), bytes, room);
+	ssize_t count = base64url_read(text, strlen(text), bytes, capacity);
 
 	return count == 0 ? -EINVAL : count;
 }

@@ -239,12 +239,12 @@ refresh_copy(const struct lend *lend, struct lent *lent)
 
 /* The copier may hang, so it must not hold the parent's locks or sockets. */
 static _Noreturn void
-run_copier(struct lend *lend, pid_t parent, int answer)
+run_copier(struct lend *lend, pid_t parent, int response)
 {
 	struct lent_seen seen[LEND_FILES_MAX];
 	size_t i, bytes = (lend->count - LEND_OWN) * sizeof(seen[0]);
 
-	if (dup2(answer, STDIN_FILENO) == -1)
+	if (dup2(response, STDIN_FILENO) == -1)
 		_exit(1);
 	spawn_close_range(STDERR_FILENO + 1, ~0U);
 	if (identity_borrow(lend->owner) != 0)
@@ -329,7 +329,7 @@ open_log(struct lend *lend)
 static int
 maintain_access_log(struct lend *lend)
 {
-	char former[PATH_ROOM];
+	char previous[PATH_ROOM];
 	struct stat status;
 	int fd = open_log(lend), error;
 
@@ -339,8 +339,8 @@ maintain_access_log(struct lend *lend)
 	close(fd);
 	if (error == 0 &&
 	    status.st_size >= CHILD_ACCESS_BYTES_MAX(lend->store_bytes)) {
-		snprintf(former, sizeof(former), "%s.1", lend->log);
-		return rename(lend->log, former) == 0 ?
+		snprintf(previous, sizeof(previous), "%s.1", lend->log);
+		return rename(lend->log, previous) == 0 ?
 		    maintain_access_log(lend) :
 		    -errno;
 	}

@@ -21,18 +21,18 @@
  */
 static int
 acquire_directory(const char *path, const struct process_identity *identity,
-    int error, struct directory_complaint *complaint)
+    int error, struct directory_diagnostic *diagnostic)
 {
 	struct directory_owner owner = runtime_get_owner(identity);
 	int lock = -1;
 
 	if (error == 0)
-		error = directory_make(path, &owner, complaint);
+		error = directory_make(path, &owner, diagnostic);
 	if (error == 0)
-		error = directory_lock(path, &lock, complaint);
+		error = directory_lock(path, &lock, diagnostic);
 	if (error != 0)
 		fatal(error == -EBUSY ? DROVERD_EXIT_ANOTHER :
-		    DROVERD_EXIT_DIRECTORY, "%s", complaint->text);
+		    DROVERD_EXIT_DIRECTORY, "%s", diagnostic->text);
 	return lock;
 }
 
@@ -42,13 +42,13 @@ acquire_state_directory(char path[DIRECTORY_PATH_BYTES], const char *runtime,
     const struct droverd_options *options, const struct config *config,
     const struct process_identity *identity)
 {
-	struct directory_complaint complaint;
+	struct directory_diagnostic diagnostic;
 	int error = directory_state(options->state_directory != NULL ?
 	    options->state_directory : config->node.state_directory,
-	    options->service, path, &complaint);
+	    options->service, path, &diagnostic);
 
 	return error == 0 && strcmp(runtime, path) == 0 ? -1 :
-	    acquire_directory(path, identity, error, &complaint);
+	    acquire_directory(path, identity, error, &diagnostic);
 }
 
 /* Look up the router's user.  Returns false if it has no separate user. */
@@ -132,19 +132,19 @@ run_daemon(const struct droverd_options *options, struct settings *settings,
 	struct notify notify;
 	struct run_plan plan = { .setup = &setup, .notify = &notify,
 		.argv = argv, .runtime = &watch, .settings = settings };
-	struct directory_complaint complaint;
+	struct directory_diagnostic diagnostic;
 	int error = directory_runtime(options->runtime_directory != NULL ?
 	    options->runtime_directory : config->node.runtime_directory,
-	    options->service, runtime, &complaint);
+	    options->service, runtime, &diagnostic);
 
-	watch.lock = acquire_directory(runtime, identity, error, &complaint);
+	watch.lock = acquire_directory(runtime, identity, error, &diagnostic);
 	(void)acquire_state_directory(state, runtime, options, config,
 	    identity);
 	choose_node_name(config, state);
 	if (notify_open(&notify) != 0)
 		log_warnx("cannot use NOTIFY_SOCKET; "
 		    "the service manager will not be notified");
-	settings->told = &setup.configuration;
+	settings->passed_file = &setup.configuration;
 	if (identity != NULL) {
 		isolate_router(&setup, settings, options, identity);
 		watch.broker = broker_listen(runtime, identity);

@@ -63,12 +63,12 @@ process_init(struct process *process, enum process_index index,
 }
 
 void
-process_renew(struct process *process, const struct process *former)
+process_renew(struct process *process, const struct process *previous)
 {
-	*process = *former;
+	*process = *previous;
 	process->pid = 0;
 	process->control = -1;
-	init_supervision(process, former->supervised.rules);
+	init_supervision(process, previous->supervised.rules);
 }
 
 static size_t
@@ -170,7 +170,8 @@ log_change(struct process *process, int64_t now_ns)
 		process->logged[0] = '\0';
 		break;
 	case DROVER_PROCESS_STATE_HUNG:
-		log_warnx("%s: hung: %s", process->name, supervised->said);
+		log_warnx("%s: hung: %s", process->name,
+		    supervised->last_message);
 		break;
 	case DROVER_PROCESS_STATE_BACKOFF:
 		log_warnx("%s: %s; starting it again in %.1f s", process->name,
@@ -208,7 +209,7 @@ process_act(struct process *process, unsigned int acts, int64_t now_ns)
 {
 	if ((acts & SUPERVISE_TELL) != 0) {
 		process->changed = true;
-		process->told = false;
+		process->reported = false;
 		log_change(process, now_ns);
 	}
 	if ((acts & SUPERVISE_START) != 0)
@@ -288,7 +289,7 @@ process_status(const struct process *process, struct child_status *status)
 	/* A hung process has no exit message yet, so use its last report. */
 	memcpy(status->message,
 	    process->supervised.state == DROVER_PROCESS_STATE_HUNG ?
-	    process->supervised.said : process->supervised.message,
+	    process->supervised.last_message : process->supervised.message,
 	    sizeof(status->message));
 	status->started_ns = process->started_wall_ns;
 	status->pid = process->pid;

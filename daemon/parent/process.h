@@ -94,7 +94,7 @@ struct process {
 	int64_t				 started_wall_ns;
 	bool				 changed; /* state changed recently */
 	/* The core has been sent this process's current status. */
-	bool				 told;
+	bool				 reported;
 	/* The process has asked for all processes to be reloaded. */
 	bool				 asks_reload;
 	/* The last message logged, to suppress duplicates. */
@@ -104,7 +104,7 @@ struct process {
 void	process_init(struct process *process, enum process_index index,
 	    const struct process_setup *setup);
 /* Initialize a new, not yet started instance of the same program. */
-void	process_renew(struct process *process, const struct process *former);
+void	process_renew(struct process *process, const struct process *previous);
 /* Carry out a mask of actions from supervise.h. */
 void	process_act(struct process *process, unsigned int acts, int64_t now_ns);
 /* Process pending control messages.  The socket is closed at end of file. */

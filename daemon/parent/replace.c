@@ -23,7 +23,7 @@ replace_begin(struct replace *replace, int64_t now_ns)
 {
 	struct process *process = replace->process;
 
-	replace->again = replace->under_way ||
+	replace->again = replace->in_progress ||
 	    (process->supervised.running &&
 	    process->supervised.state != DROVER_PROCESS_STATE_UP);
 	if (replace->again)
@@ -35,13 +35,13 @@ replace_begin(struct replace *replace, int64_t now_ns)
 	}
 	log_info("%s: starting a replacement for process %ld",
 	    process->name, (long)process->pid);
-	replace->under_way = true;
+	replace->in_progress = true;
 	process_renew(&replace->next, process);
 	process_act(&replace->next, supervise_start(&replace->next.supervised),
 	    now_ns);
 	/* If the fork failed, no exit will ever be reported. */
-	replace->under_way = replace->next.supervised.running;
-	replace->again = !replace->under_way;
+	replace->in_progress = replace->next.supervised.running;
+	replace->again = !replace->in_progress;
 }
 
 static void
@@ -71,7 +71,7 @@ replace_listen(struct replace *replace, int64_t now_ns)
 {
 	struct process *process = replace->process;
 
-	if (!replace->under_way &&
+	if (!replace->in_progress &&
 	    process->supervised.state == DROVER_PROCESS_STATE_UP) {
 		if (replace->adopted)
 			replace_end(replace, CHILD_LEAVE_SIGNAL);
@@ -79,12 +79,12 @@ replace_listen(struct replace *replace, int64_t now_ns)
 		if (replace->again)
 			replace_begin(replace, now_ns);
 	}
-	if (!replace->under_way)
+	if (!replace->in_progress)
 		return;
 	process_listen(&replace->next);
 	if (replace->next.supervised.state != DROVER_PROCESS_STATE_UP)
 		return;
-	replace->under_way = false;
+	replace->in_progress = false;
 	if (process->pid != 0)
 		keep_former(replace, process->pid, process->control);
 	replace_end(replace, CHILD_LEAVE_SIGNAL);
@@ -98,15 +98,15 @@ replace_reaped(struct replace *replace, pid_t pid, int status, int64_t now_ns)
 {
 	size_t i;
 
-	if (replace->under_way && replace->next.pid == pid) {
-		replace->under_way = false;
+	if (replace->in_progress && replace->next.pid == pid) {
+		replace->in_progress = false;
 		/* Prevent a restart of the failed replacement. */
 		replace->next.supervised.stopping = true;
 		process_reaped(&replace->next, now_ns, status);
 		log_warnx("%s: the replacement exited before it was ready%s%s; "
 		    "keeping the old process", replace->next.name,
-		    replace->next.supervised.said[0] != '\0' ? ": " : "",
-		    replace->next.supervised.said);
+		    replace->next.supervised.last_message[0] != '\0' ? ": " :
+		    "", replace->next.supervised.last_message);
 		return true;
 	}
 	for (i = 0; i < replace->former_count; i++)
@@ -124,7 +124,7 @@ replace_end(struct replace *replace, int number)
 {
 	size_t i;
 
-	if (replace->under_way && replace->next.pid != 0)
+	if (replace->in_progress && replace->next.pid != 0)
 		(void)kill(replace->next.pid, number);
 	for (i = 0; i < replace->former_count; i++)
 		(void)kill(replace->formers[i].pid, number);
@@ -133,7 +133,7 @@ replace_end(struct replace *replace, int number)
 bool
 replace_is_over(const struct replace *replace)
 {
-	return !replace->under_way && replace->former_count == 0;
+	return !replace->in_progress && replace->former_count == 0;
 }
 
 bool

@@ -17,7 +17,7 @@ struct replace {
 	struct process	*process;	/* the router being replaced */
 	/* The new router; valid while under_way is set. */
 	struct process	 next;
-	bool		 under_way;
+	bool		 in_progress;
 	bool		 again;		/* another one is pending */
 	/* A router from before an upgrade still accepts connections. */
 	bool		 adopted;

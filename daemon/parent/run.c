@@ -377,12 +377,12 @@ update_core(struct parent *parent)
 	if (!parent->own_told)
 		return false;
 	for (i = 0; i < PROCESSES; i++) {
-		if (parent->processes[i].told)
+		if (parent->processes[i].reported)
 			continue;
 		process_status(&parent->processes[i], &status);
 		if (!send_status(parent, &status))
 			return false;
-		parent->processes[i].told = true;
+		parent->processes[i].reported = true;
 	}
 	return true;
 }
@@ -423,7 +423,7 @@ handle_changes(struct parent *parent)
 		/* A restarted core must be sent every status again. */
 		parent->own_told = false;
 		for (i = 0; i < PROCESSES; i++)
-			parent->processes[i].told = false;
+			parent->processes[i].reported = false;
 		parent->ready = true;
 	}
 	for (i = 0; i < PROCESSES; i++) {
@@ -488,7 +488,7 @@ all_ended(const struct parent *parent)
 		if (parent->processes[i].pid != 0 &&
 		    !(parent->upgrading && i == PROCESS_router))
 			return false;
-	return parent->upgrading ? !parent->replace.under_way :
+	return parent->upgrading ? !parent->replace.in_progress :
 	    replace_is_over(&parent->replace);
 }
 
@@ -512,7 +512,7 @@ wait_for_events(struct parent *parent, bool core_listens)
 		slots[PROCESS_core].events |= POLLOUT;
 	slots[SIGNAL_SLOT].fd = parent->signals;
 	slots[SIGNAL_SLOT].events = POLLIN;
-	slots[NEXT_SLOT].fd = parent->replace.under_way ?
+	slots[NEXT_SLOT].fd = parent->replace.in_progress ?
 	    parent->replace.next.control : -1;
 	slots[NEXT_SLOT].events = POLLIN;
 	slots[BROKER_SLOT] = (struct pollfd){ plan->runtime->broker, POLLIN,

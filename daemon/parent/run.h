@@ -67,7 +67,7 @@ struct settings {
 	struct config	*config;
 	char		 path[CONFIG_PATH_BYTES];
 	const char	*file;		/* path, or NULL for the defaults */
-	const char	**told;		/* file passed to children, or NULL */
+	const char	**passed_file;	/* file passed to children, or NULL */
 	/* NULL unless files are copied for the router; see lend.h. */
 	struct lend	*lend;
 	bool		 service;

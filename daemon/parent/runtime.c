@@ -49,15 +49,15 @@ has_lock(const struct runtime_watch *watch)
 
 static int
 recreate_directory(struct runtime_watch *watch,
-    struct directory_complaint *complaint)
+    struct directory_diagnostic *diagnostic)
 {
 	const char *path = watch->setup->runtime_directory;
 	const struct directory_owner owner = runtime_get_owner(
 	    watch->setup->identities[SERVICE]);
-	int lock, error = directory_make(path, &owner, complaint);
+	int lock, error = directory_make(path, &owner, diagnostic);
 
 	if (error == 0)
-		error = directory_lock(path, &lock, complaint);
+		error = directory_lock(path, &lock, diagnostic);
 	if (error != 0)
 		return error;
 	log_warnx("recreated the runtime directory %s", path);
@@ -70,7 +70,7 @@ recreate_directory(struct runtime_watch *watch,
 /* Recreate what the unprivileged processes of a service need from root. */
 static int
 furnish_directory(struct runtime_watch *watch,
-    struct directory_complaint *complaint)
+    struct directory_diagnostic *diagnostic)
 {
 	const struct process_setup *setup = watch->setup;
 	struct lend *lend = watch->settings->lend;
@@ -78,7 +78,7 @@ furnish_directory(struct runtime_watch *watch,
 	    setup->runtime_directory);
 
 	if (error != 0) {
-		snprintf(complaint->text, sizeof(complaint->text),
+		snprintf(diagnostic->text, sizeof(diagnostic->text),
 		    "cannot give the router access: %s", strerror(-error));
 		return error;
 	}
@@ -147,20 +147,20 @@ bool
 runtime_restore(struct runtime_watch *watch,
     struct process processes[PROCESSES])
 {
-	struct directory_complaint complaint;
+	struct directory_diagnostic diagnostic;
 	int error = 0;
 
 	if (!has_lock(watch)) {
 		/* Include the processes that started since the last check. */
 		for (size_t i = 0; i < RUNTIME_FILES; i++)
 			watch->files[i].owner = processes[files[i].process].pid;
-		error = recreate_directory(watch, &complaint);
+		error = recreate_directory(watch, &diagnostic);
 	}
 	if (error == 0 && watch->unfurnished)
-		error = furnish_directory(watch, &complaint);
+		error = furnish_directory(watch, &diagnostic);
 	if (error != 0 && error != watch->error)
 		log_warnx("cannot restore the runtime directory: %s; retrying",
-		    complaint.text);
+		    diagnostic.text);
 	watch->error = error;
 	return error == 0 && restore_files(watch, processes);
 }

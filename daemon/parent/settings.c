@@ -75,8 +75,8 @@ settings_load(struct settings *settings)
 	(void)config_idle(config, warn_idle, NULL);
 	if (settings->lend != NULL)
 		lend_configuration(settings->lend, config);
-	if (settings->told != NULL)
-		*settings->told = settings->file;
+	if (settings->passed_file != NULL)
+		*settings->passed_file = settings->file;
 	if (settings->config != NULL) {
 		config_swap_live(settings->config, config);
 		config_free(config);

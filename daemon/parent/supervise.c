@@ -65,7 +65,7 @@ supervise_started(struct supervised *process, int64_t now_ns)
 	process->state = DROVER_PROCESS_STATE_STARTING;
 	process->started_ns = now_ns;
 	process->watched = false;
-	process->said[0] = '\0';
+	process->last_message[0] = '\0';
 	return SUPERVISE_TELL;
 }
 
@@ -97,7 +97,7 @@ unsigned int
 supervise_said(struct supervised *process, enum drover_process_state state,
     const char *message)
 {
-	SET_MESSAGE(process->said, message);
+	SET_MESSAGE(process->last_message, message);
 	if (!process->running || process->stopping ||
 	    (state != DROVER_PROCESS_STATE_UP &&
 	    state != DROVER_PROCESS_STATE_HUNG) || state == process->state)
@@ -144,7 +144,7 @@ describe_end(struct supervised *process, int status)
 
 	if (WIFSIGNALED(status) && process->watched &&
 	    process->state == DROVER_PROCESS_STATE_HUNG) {
-		SET_MESSAGE(process->message, process->said);
+		SET_MESSAGE(process->message, process->last_message);
 		return;
 	}
 	if (WIFSIGNALED(status)) {
@@ -156,7 +156,7 @@ describe_end(struct supervised *process, int status)
 		return;
 	}
 	/* Prefer the process's own message to the meaning of its exit code. */
-	meaning = process->said[0] != '\0' ? process->said :
+	meaning = process->last_message[0] != '\0' ? process->last_message :
 	    exit_meaning(WEXITSTATUS(status));
 	snprintf(process->message, sizeof(process->message), "exit %d%s%.*s",
 	    WEXITSTATUS(status), meaning[0] != '\0' ? ": " : "",
@@ -177,8 +177,8 @@ supervise_ended(struct supervised *process, int64_t now_ns, int status)
 	describe_end(process, status);
 	if (code == CHILD_EXIT_ABSENT) {
 		/* This is not a failure, so omit the exit code. */
-		SET_MESSAGE(process->message, process->said[0] != '\0' ?
-		    process->said : exit_meaning(code));
+		SET_MESSAGE(process->message, process->last_message[0] != '\0' ?
+		    process->last_message : exit_meaning(code));
 		process->state = DROVER_PROCESS_STATE_ABSENT;
 		process->wake_ns = now_ns + process->rules->absent_ns;
 		return SUPERVISE_TELL;
@@ -228,7 +228,7 @@ handle_missed_heartbeat(struct supervised *process, int64_t late_ns,
 		return 0;
 	}
 	process->state = DROVER_PROCESS_STATE_HUNG;
-	snprintf(process->said, sizeof(process->said),
+	snprintf(process->last_message, sizeof(process->last_message),
 	    "no heartbeat for %d s, killed",
 	    (int)(process->rules->life_ns / NS_PER_S));
 	return SUPERVISE_KILL | SUPERVISE_TELL;

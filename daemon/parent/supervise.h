@@ -29,7 +29,7 @@
 #define SUPERVISE_NEVER		INT64_MAX
 
 /* Actions for the caller to take.  Several can be set at once. */
-enum supervise_act {
+enum supervise_action {
 	SUPERVISE_START = 1, /* fork, then call supervise_started() */
 	SUPERVISE_TERMINATE = 2,	/* send SIGTERM */
 	SUPERVISE_KILL = 4,		/* send SIGKILL */
@@ -66,7 +66,7 @@ struct supervised {
 	int64_t				 wake_ns;
 	int64_t				 backoff_ns;	/* next backoff */
 	uint64_t			 random;
-	char				 said[SUPERVISE_MESSAGE_BYTES];
+	char				 last_message[SUPERVISE_MESSAGE_BYTES];
 	/* One-line reason for the last exit, or "" if there was none. */
 	char				 message[SUPERVISE_MESSAGE_BYTES];
 };

@@ -49,10 +49,10 @@ struct replica_count {
 	size_t	ready;		/* excluding those being removed */
 	size_t	coming;
 	size_t	proposed;	/* proposed in the previous pass */
-	size_t	least;		/* minimum; at least 1 if recently used */
+	size_t	min;		/* minimum; at least 1 if recently used */
 	size_t	needed;		/* needed now */
 	size_t	recent;		/* needed within RECENT_MS */
-	size_t	kept;		/* replicas needed within the idle time */
+	size_t	retained;	/* replicas needed within the idle time */
 	bool	waits;
 	bool	will_wait;	/* all ready replicas are saturating */
 };
@@ -64,7 +64,7 @@ struct placement_work {
 	/* For each move, whether the memory it frees is already reserved. */
 	bool				*claimed;
 	size_t				 count;
-	size_t				 room;
+	size_t				 capacity;
 	size_t				 unmet;
 };
 
@@ -133,7 +133,7 @@ static struct placement_copy
 copy_at(const struct placement_model *model, size_t site)
 {
 	const struct placement_copy *copy = model->copy_count == 0 ? NULL :
-	    bsearch(&site, model->copies, model->copy_count, sizeof(*copy),
+	    bsearch(&site, model->replicas, model->copy_count, sizeof(*copy),
 	    compare_site);
 
 	return copy != NULL ? *copy : (struct placement_copy){ .site = site };
@@ -159,11 +159,11 @@ add_move(struct placement_work *work, enum placement_kind kind, size_t model,
 	struct placement_move *move = &work->moves[work->count];
 	va_list list;
 
-	if (work->count == work->room)
+	if (work->count == work->capacity)
 		return;
 	work->count++;
 	*move = (struct placement_move){ .kind = kind, .model = model,
-		.site = site, .wanted = work->tallies[model].least };
+		.site = site, .wanted = work->tallies[model].min };
 	va_start(list, format);
 	(void)vsnprintf(move->text, sizeof(move->text), format, list);
 	va_end(list);
@@ -176,14 +176,14 @@ add_replica(struct placement_work *work, size_t which,
 	const struct placement_model *model = &work->asked->models[which];
 	struct placement_node *node = work->asked->sites[copy->site].node;
 	size_t ready = work->tallies[which].ready;
-	size_t least = work->tallies[which].least;
+	size_t min = work->tallies[which].min;
 
 	node->memory_free -= model->memory;
 	if (!copy->stored)
 		node->disk_free -= model->size;
-	if (ready < least)
+	if (ready < min)
 		add_move(work, PLACEMENT_ADD, which, copy->site,
-		    "%zu of %zu replicas ready", ready, least);
+		    "%zu of %zu replicas ready", ready, min);
 	else if (work->tallies[which].will_wait && !work->tallies[which].waits)
 		add_move(work, PLACEMENT_ADD, which, copy->site,
 		    "demand is predicted to exceed the slots; ready replicas: "
@@ -211,15 +211,15 @@ update_history(struct placement_history *history,
 	double demand = model->waiting + model->in_flight;
 	size_t i;
 
-	if (!history->begun) {
-		*history = (struct placement_history){ .begun = true,
-			.looked_ms = now_ms, .waits_ms = -1,
+	if (!history->started) {
+		*history = (struct placement_history){ .started = true,
+			.checked_ms = now_ms, .waits_ms = -1,
 			.requests = model->requests, .demand = demand };
 		for (i = 0; i < PLACEMENT_COPIES_MAX; i++)
 			history->needed_ms[i] = -1;
 	}
 	history->demand += (demand - history->demand) *
-	    -expm1((double)(history->looked_ms - now_ms) / SMOOTH_MS);
+	    -expm1((double)(history->checked_ms - now_ms) / SMOOTH_MS);
 	if (loaded > history->loaded)
 		history->grown_ms = now_ms;
 	if (!(model->waiting > 0))
@@ -227,7 +227,7 @@ update_history(struct placement_history *history,
 	else if (history->waits_ms < 0 || loaded > history->loaded)
 		history->waits_ms = now_ms;
 	history->loaded = loaded;
-	history->looked_ms = now_ms;
+	history->checked_ms = now_ms;
 }
 
 /*
@@ -252,7 +252,7 @@ copies_needed(const struct placement_model *model,
 		needed = fmin(needed, ready);
 	if (model->in_flight > 0 || model->requests != history->requests)
 		needed = fmax(needed, 1);
-	return (size_t)fmin(fmax(needed, 0), (double)model->most);
+	return (size_t)fmin(fmax(needed, 0), (double)model->max);
 }
 
 static void
@@ -260,7 +260,7 @@ count_replicas(const struct placement_case *asked,
     const struct placement_model *model, struct replica_count *tally)
 {
 	struct placement_history *history = model->history;
-	const struct placement_copy *copy = model->copies;
+	const struct placement_copy *copy = model->replicas;
 	size_t loaded = 0, saturating = 0, i;
 	double slots = 0;
 
@@ -284,18 +284,18 @@ count_replicas(const struct placement_case *asked,
 	tally->needed = copies_needed(model, tally, tally->ready == 0 ? 1 :
 	    slots / (double)tally->ready);
 	history->requests = model->requests;
-	for (i = 0; i < model->most && i < PLACEMENT_COPIES_MAX; i++) {
+	for (i = 0; i < model->max && i < PLACEMENT_COPIES_MAX; i++) {
 		if (i < tally->needed)
 			history->needed_ms[i] = asked->now_ms;
 		if (history->needed_ms[i] < 0 ||
 		    asked->now_ms - history->needed_ms[i] >= model->idle_ms)
 			break;
-		tally->kept = i + 1;
+		tally->retained = i + 1;
 		if (asked->now_ms - history->needed_ms[i] < RECENT_MS)
 			tally->recent = i + 1;
 	}
-	tally->least = model->least == 0 && tally->recent > 0 ? 1 :
-	    model->least;
+	tally->min = model->min == 0 && tally->recent > 0 ? 1 :
+	    model->min;
 }
 
 /* Keep reporting the moves that plans are executing until they complete. */
@@ -303,7 +303,7 @@ static void
 continue_moves(struct placement_work *work, size_t which)
 {
 	const struct placement_model *model = &work->asked->models[which];
-	const struct placement_copy *copy = model->copies;
+	const struct placement_copy *copy = model->replicas;
 	size_t i;
 
 	for (i = 0; i < model->copy_count; i++, copy++)
@@ -360,8 +360,9 @@ count_zone_replicas(const struct placement_work *work, size_t which,
 	size_t count = 0, i;
 
 	for (i = 0; i < model->copy_count; i++)
-		count += placement_is_ready(asked, model, &model->copies[i]) &&
-		    is_same_zone(asked->sites[model->copies[i].site].node,
+		count += placement_is_ready(asked, model,
+		    &model->replicas[i]) &&
+		    is_same_zone(asked->sites[model->replicas[i].site].node,
 		    node);
 	for (i = 0; i < work->count; i++)
 		count += work->moves[i].model == which &&
@@ -406,15 +407,16 @@ is_better(const struct rank *one, const struct rank *other)
  */
 static struct rank
 rank_for_copy(const struct placement_work *work, size_t which,
-    const struct placement_copy *copy, bool lacks)
+    const struct placement_copy *copy, bool unsupported)
 {
 	const struct placement_site *site = &work->asked->sites[copy->site];
 	double alone = count_zone_replicas(work, which, site->node) == 0;
 
 	return (struct rank){ { !copy->avoided,
 		copy->proposed == PLACEMENT_ADD,
-		lacks ? alone : copy->stored, lacks ? copy->stored : alone,
-		lacks ? -site->node->failure_risk : 0,
+		unsupported ? alone : copy->stored,
+		    unsupported ? copy->stored : alone,
+		unsupported ? -site->node->failure_risk : 0,
 		!has_move(work, site->node),
 		-site->in_flight / site->slots,
 		fmax(site->node->memory_free, 0) } };
@@ -436,7 +438,7 @@ has_slot(const struct placement_site *site, double freed)
  * passed the most checks.
  */
 static bool
-add_copy(struct placement_work *work, size_t which, bool lacks,
+add_copy(struct placement_work *work, size_t which, bool unsupported,
     enum obstacle *obstacle)
 {
 	const struct placement_case *asked = work->asked;
@@ -455,11 +457,11 @@ add_copy(struct placement_work *work, size_t which, bool lacks,
 				*obstacle = own;
 			continue;
 		}
-		if ((!lacks && copy.proposed != PLACEMENT_ADD &&
+		if ((!unsupported && copy.proposed != PLACEMENT_ADD &&
 		    (copy.avoided || !has_slot(&asked->sites[site], 0))) ||
 		    find_move(work, which, site) >= 0)
 			continue;
-		rank = rank_for_copy(work, which, &copy, lacks);
+		rank = rank_for_copy(work, which, &copy, unsupported);
 		if (best.site == NO_SITE || is_better(&rank, &best_rank)) {
 			best = copy;
 			best_rank = rank;
@@ -483,7 +485,7 @@ can_unload(const struct placement_case *asked,
 /* Return whether the model can give up this replica for another model. */
 static bool
 can_spare(const struct placement_work *work, size_t which,
-    const struct placement_copy *copy, bool lacks)
+    const struct placement_copy *copy, bool unsupported)
 {
 	const struct placement_model *model = &work->asked->models[which];
 	const struct replica_count *tally = &work->tallies[which];
@@ -492,22 +494,22 @@ can_spare(const struct placement_work *work, size_t which,
 
 	if (move >= 0)
 		return !work->claimed[move];
-	return tally->ready >= tally->least + own &&
-	    (lacks || tally->ready >= tally->recent + own);
+	return tally->ready >= tally->min + own &&
+	    (unsupported || tally->ready >= tally->recent + own);
 }
 
 /* Return whether removing the replica would let the model load at its site. */
 static bool
 is_in_the_way(const struct placement_case *asked,
     const struct placement_model *model, const struct placement_copy *copy,
-    bool lacks)
+    bool unsupported)
 {
 	struct placement_copy place = copy_at(model, copy->site);
 
 	return !place.avoided &&
 	    obstacle_of(asked, model, &place, 0) == OBSTACLE_MEMORY &&
 	    obstacle_of(asked, model, &place, copy->memory) == OBSTACLE_NONE &&
-	    (lacks || copy->proposed == PLACEMENT_REMOVE ||
+	    (unsupported || copy->proposed == PLACEMENT_REMOVE ||
 	    has_slot(&asked->sites[copy->site], copy->in_flight));
 }
 
@@ -525,7 +527,7 @@ rank_for_unload(const struct placement_work *work,
 
 /* Unload a replica of another model, so that a later pass can load this one. */
 static bool
-free_memory_for(struct placement_work *work, size_t which, bool lacks)
+free_memory_for(struct placement_work *work, size_t which, bool unsupported)
 {
 	const struct placement_case *asked = work->asked;
 	const struct placement_model *model = &asked->models[which];
@@ -536,10 +538,10 @@ free_memory_for(struct placement_work *work, size_t which, bool lacks)
 
 	for (other = 0; other < asked->model_count; other++)
 		for (i = 0; i < asked->models[other].copy_count; i++) {
-			copy = &asked->models[other].copies[i];
+			copy = &asked->models[other].replicas[i];
 			if (!can_unload(asked, copy) ||
-			    !is_in_the_way(asked, model, copy, lacks) ||
-			    !can_spare(work, other, copy, lacks))
+			    !is_in_the_way(asked, model, copy, unsupported) ||
+			    !can_spare(work, other, copy, unsupported))
 				continue;
 			rank = rank_for_unload(work, model, copy);
 			if (best == NULL || is_better(&rank, &best_rank)) {
@@ -562,19 +564,20 @@ free_memory_for(struct placement_work *work, size_t which, bool lacks)
 /* Add replicas until their number, including those loading, reaches "goal". */
 static void
 grow_replicas(struct placement_work *work, size_t which, size_t goal,
-    bool lacks)
+    bool unsupported)
 {
 	struct replica_count *tally = &work->tallies[which];
 	enum obstacle obstacle;
 
 	for (; tally->ready + tally->coming < goal &&
-	    work->count < work->room && tally->coming < PLACEMENT_ADDS_MAX;
+	    work->count < work->capacity && tally->coming < PLACEMENT_ADDS_MAX;
 	    tally->coming++) {
-		if (add_copy(work, which, lacks, &obstacle) ||
-		    (obstacle == OBSTACLE_MEMORY && (lacks || tally->waits) &&
-		    free_memory_for(work, which, lacks)))
+		if (add_copy(work, which, unsupported, &obstacle) ||
+		    (obstacle == OBSTACLE_MEMORY &&
+		    (unsupported || tally->waits) &&
+		    free_memory_for(work, which, unsupported)))
 			continue;
-		if (lacks && work->unmet++ < PLACEMENT_UNMET_MAX)
+		if (unsupported && work->unmet++ < PLACEMENT_UNMET_MAX)
 			add_move(work, PLACEMENT_UNMET, which, NO_SITE,
 			    "%zu of %zu replicas ready; %s",
 			    tally->ready, goal, obstacles[obstacle]);
@@ -589,7 +592,7 @@ grow_replicas(struct placement_work *work, size_t which, size_t goal,
 static size_t
 goal_of(const struct replica_count *tally)
 {
-	size_t proposed = MIN(tally->ready + tally->proposed, tally->kept);
+	size_t proposed = MIN(tally->ready + tally->proposed, tally->retained);
 
 	return tally->waits || tally->will_wait ?
 	    MAX(tally->needed, proposed) : proposed;
@@ -601,9 +604,9 @@ shrink_replicas(struct placement_work *work, size_t which)
 {
 	const struct placement_case *asked = work->asked;
 	const struct placement_model *model = &asked->models[which];
-	const struct placement_copy *copy = model->copies, *best = NULL;
+	const struct placement_copy *copy = model->replicas, *best = NULL;
 	const struct replica_count *tally = &work->tallies[which];
-	size_t kept = MAX(tally->kept, model->least);
+	size_t kept = MAX(tally->retained, model->min);
 	struct rank rank, best_rank;
 	size_t i;
 	bool ready;
@@ -639,13 +642,13 @@ static bool
 could_free_memory(const struct placement_case *asked,
     const struct placement_model *model, const struct placement_model *other)
 {
-	const struct placement_copy *copy = other->copies;
+	const struct placement_copy *copy = other->replicas;
 	size_t ready = 0, i;
 
 	for (i = 0; i < other->copy_count; i++)
 		ready += placement_is_ready(asked, other, &copy[i]);
 	for (i = 0; i < other->copy_count; i++, copy++)
-		if (can_unload(asked, copy) && ready >= other->least +
+		if (can_unload(asked, copy) && ready >= other->min +
 		    placement_is_ready(asked, other, copy) &&
 		    is_in_the_way(asked, model, copy, true))
 			return true;
@@ -673,14 +676,14 @@ placement_has_place(const struct placement_case *asked, size_t which)
 
 int
 placement_plan(const struct placement_case *asked, struct placement_move *moves,
-    size_t room)
+    size_t capacity)
 {
 	struct placement_work work = { .asked = asked, .moves = moves,
-		.room = room };
+		.capacity = capacity };
 	size_t count = asked->model_count, i;
 
 	work.tallies = calloc(count + 1, sizeof(*work.tallies));
-	work.claimed = calloc(room + 1, sizeof(*work.claimed));
+	work.claimed = calloc(capacity + 1, sizeof(*work.claimed));
 	if (work.tallies == NULL || work.claimed == NULL) {
 		free(work.tallies);
 		free(work.claimed);
@@ -691,7 +694,7 @@ placement_plan(const struct placement_case *asked, struct placement_move *moves,
 		continue_moves(&work, i);
 	}
 	for (i = 0; i < count; i++)
-		grow_replicas(&work, i, work.tallies[i].least, true);
+		grow_replicas(&work, i, work.tallies[i].min, true);
 	for (i = 0; i < count; i++)
 		grow_replicas(&work, i, goal_of(&work.tallies[i]), false);
 	for (i = 0; i < count; i++)

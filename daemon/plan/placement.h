@@ -79,8 +79,8 @@ struct placement_copy {
 
 /* Per-model state that is kept between passes.  Must initially be zeroed. */
 struct placement_history {
-	bool		begun;
-	int64_t		looked_ms;
+	bool		started;
+	int64_t		checked_ms;
 	int64_t		waits_ms;	/* when requests began to wait, or -1 */
 	int64_t		grown_ms;	/* when a replica was last added */
 	size_t		loaded;
@@ -93,8 +93,8 @@ struct placement_history {
 struct placement_model {
 	const char			*name;
 	const char			*labels;
-	size_t				 least;
-	size_t				 most;
+	size_t				 min;
+	size_t				 max;
 	int64_t				 idle_ms;
 	double				 memory;	/* bytes per replica */
 	double				 size;		/* bytes on disk */
@@ -108,7 +108,7 @@ struct placement_model {
 	double				 waiting;
 	double				 in_flight;
 	double				 requests;	/* cumulative */
-	const struct placement_copy	*copies;	/* sorted by site */
+	const struct placement_copy	*replicas;	/* sorted by site */
 	size_t				 copy_count;
 	struct placement_history	*history;
 };
@@ -134,7 +134,7 @@ struct placement_case {
  * -ENOMEM.  Updates the models' histories and the nodes' free space.
  */
 int	placement_plan(const struct placement_case *asked,
-	    struct placement_move *moves, size_t room);
+	    struct placement_move *moves, size_t capacity);
 /*
  * Return whether a replica of the model is being loaded, or some site could
  * load one, possibly after unloading another model.  No history is needed.

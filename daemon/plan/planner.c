@@ -29,7 +29,7 @@
 
 /* Like planner_lacks(), but only for reasons that a setting could remove. */
 static const char *
-planner_lacks_setting(const struct planner_case *asked,
+planner_lacks_setting(const struct planner_input *asked,
     enum strategy_number strategy)
 {
 	const struct strategy_effect *effect = strategy_effect(strategy);
@@ -49,7 +49,7 @@ planner_lacks_setting(const struct planner_case *asked,
 }
 
 const char *
-planner_lacks(const struct planner_case *asked, enum strategy_number strategy)
+planner_lacks(const struct planner_input *asked, enum strategy_number strategy)
 {
 	const struct strategy_ops *ops = strategy_get_ops(strategy);
 	const char *why = planner_lacks_setting(asked, strategy);
@@ -59,7 +59,7 @@ planner_lacks(const struct planner_case *asked, enum strategy_number strategy)
 
 /* Extend the timeouts, or a slow load would never finish. */
 static void
-extend_timeouts(const struct planner_case *asked, struct planner_plan *plan)
+extend_timeouts(const struct planner_input *asked, struct planner_plan *plan)
 {
 	int64_t bytes = asked->backend.bytes;
 	struct row_step *step = plan->steps;
@@ -77,7 +77,7 @@ extend_timeouts(const struct planner_case *asked, struct planner_plan *plan)
 
 /* Apply the configured tries, except to operations that cannot be repeated. */
 static void
-set_tries(const struct planner_case *asked, struct planner_plan *plan)
+set_tries(const struct planner_input *asked, struct planner_plan *plan)
 {
 	struct row_step *step = plan->steps;
 
@@ -88,7 +88,7 @@ set_tries(const struct planner_case *asked, struct planner_plan *plan)
 }
 
 void
-planner_steps(const struct planner_case *asked, enum strategy_number strategy,
+planner_steps(const struct planner_input *asked, enum strategy_number strategy,
     struct planner_plan *plan)
 {
 	plan->step_count = 0;
@@ -102,7 +102,7 @@ planner_steps(const struct planner_case *asked, enum strategy_number strategy,
 
 /* Return whether the plan was made for this fault, or has covered it. */
 static bool
-belongs_to_fault(const struct planner_case *asked, const struct row_plan *plan)
+belongs_to_fault(const struct planner_input *asked, const struct row_plan *plan)
 {
 	if (cover_is_shared(plan, asked->fault))
 		return plan->end_ms >= asked->fault->since_ms;
@@ -123,7 +123,7 @@ is_failure(const struct row_plan *plan)
  * backend has recovered.  The withdrawn strategy backs off exponentially.
  */
 static bool
-is_backing_off(const struct planner_case *asked, enum strategy_number strategy)
+is_backing_off(const struct planner_input *asked, enum strategy_number strategy)
 {
 	int64_t backoff_ms = PLANNER_WITHDRAWN_MS, wait_ms;
 	const struct row_plan *plan;
@@ -162,7 +162,7 @@ planner_ignores(int64_t class)
  * that only mitigate the fault, without repairing it, are ignored.
  */
 static int64_t
-failed_risk(const struct planner_case *asked)
+failed_risk(const struct planner_input *asked)
 {
 	const struct strategy *strategy;
 	const struct row_plan *plan;
@@ -179,7 +179,7 @@ failed_risk(const struct planner_case *asked)
 }
 
 static const char *
-check_history(const struct planner_case *asked, enum strategy_number strategy)
+check_history(const struct planner_input *asked, enum strategy_number strategy)
 {
 	const struct row_plan *plan;
 	size_t i;
@@ -211,7 +211,7 @@ check_history(const struct planner_case *asked, enum strategy_number strategy)
 
 /* Return whether the cluster's feature level allows this strategy. */
 static bool
-is_supported(const struct planner_case *asked, const struct strategy *strategy)
+is_supported(const struct planner_input *asked, const struct strategy *strategy)
 {
 	return strategy_effect(strategy->number)->level <=
 	    model_meta(asked->model)->feature_level;
@@ -219,7 +219,7 @@ is_supported(const struct planner_case *asked, const struct strategy *strategy)
 
 /* Return why the fault's i-th strategy is excluded, or NULL if it is not. */
 static const char *
-find_exclusion(const struct planner_case *asked,
+find_exclusion(const struct planner_input *asked,
     const struct strategy *strategy, size_t i, int64_t floor)
 {
 	const char *why = check_history(asked, strategy->number);
@@ -237,7 +237,7 @@ find_exclusion(const struct planner_case *asked,
 }
 
 static void
-assess_risk(const struct planner_case *asked, struct planner_arm *arm)
+assess_risk(const struct planner_input *asked, struct planner_arm *arm)
 {
 	const struct strategy *strategy = arm->strategy;
 	enum strategy_takes takes = strategy_effect(strategy->number)->takes;
@@ -250,7 +250,8 @@ assess_risk(const struct planner_case *asked, struct planner_arm *arm)
 		.tried = arm->arm.tried, .undo = strategy->undo,
 		.predicted = fault_kind_is_predicted(
 		    (unsigned int)asked->fault->class),
-		.voter = node && asked->voter, .leads = node && asked->leads,
+		.voter = node && asked->voter, .is_leader = node &&
+		    asked->is_leader,
 		.lower_ppm = (int64_t)(1e6 * arm_lower_bound(&arm->arm)) };
 
 	/*
@@ -265,7 +266,7 @@ assess_risk(const struct planner_case *asked, struct planner_arm *arm)
 }
 
 const struct row_arm *
-planner_learned(const struct planner_case *asked, int64_t strategy)
+planner_learned(const struct planner_input *asked, int64_t strategy)
 {
 	size_t i;
 
@@ -279,7 +280,7 @@ planner_learned(const struct planner_case *asked, int64_t strategy)
 }
 
 static struct planner_arm
-arm_of(const struct planner_case *asked, const struct strategy *strategy)
+arm_of(const struct planner_input *asked, const struct strategy *strategy)
 {
 	const struct row_arm *row = planner_learned(asked, strategy->number);
 
@@ -303,7 +304,7 @@ score_strategy(struct planner_arm *arm, struct draw *draw, bool steady)
 }
 
 static size_t
-plans_of_fault(const struct planner_case *asked)
+plans_of_fault(const struct planner_input *asked)
 {
 	const struct row_plan *plan;
 	size_t count = 0;
@@ -314,7 +315,7 @@ plans_of_fault(const struct planner_case *asked)
 }
 
 static int
-seed_generator(const struct planner_case *asked, struct draw *draw)
+seed_generator(const struct planner_input *asked, struct draw *draw)
 {
 	char text[256];
 
@@ -325,7 +326,7 @@ seed_generator(const struct planner_case *asked, struct draw *draw)
 }
 
 bool
-planner_interrupts(const struct planner_case *asked,
+planner_interrupts(const struct planner_input *asked,
     enum strategy_number strategy)
 {
 	return (asked->fault->class == FAULT_BACKEND_SLOW ||
@@ -335,7 +336,7 @@ planner_interrupts(const struct planner_case *asked,
 }
 
 bool
-planner_overrides_stop(const struct planner_case *asked,
+planner_overrides_stop(const struct planner_input *asked,
     enum strategy_number strategy)
 {
 	return asked->backend.owner_state == DROVER_OWNER_STATE_STOPPED &&
@@ -344,16 +345,16 @@ planner_overrides_stop(const struct planner_case *asked,
 
 /* Allow a random choice only of low-risk, automatic, non-disruptive plans. */
 static bool
-may_explore(const struct planner_case *asked, const struct planner_arm *arm)
+may_explore(const struct planner_input *asked, const struct planner_arm *arm)
 {
-	return arm->barred == NULL && mode_of(&asked->policy,
+	return arm->excluded == NULL && mode_of(&asked->policy,
 	    arm->risk.points, asked->fault->confidence_ppm) ==
 	    PLAN_MODE_AUTO && arm->risk.points <= DRAW_RISK_MAX &&
 	    !planner_interrupts(asked, arm->strategy->number);
 }
 
 static void
-choose_exploration(const struct planner_case *asked, struct planner_plan *plan,
+choose_exploration(const struct planner_input *asked, struct planner_plan *plan,
     struct draw *draw)
 {
 	size_t may[PLANNER_ARMS_MAX], count = 0, i;
@@ -372,7 +373,8 @@ choose_exploration(const struct planner_case *asked, struct planner_plan *plan,
 }
 
 static int
-evaluate_strategies(const struct planner_case *asked, struct planner_plan *plan)
+evaluate_strategies(const struct planner_input *asked,
+    struct planner_plan *plan)
 {
 	int64_t floor = failed_risk(asked);
 	const struct strategy *strategy;
@@ -389,10 +391,10 @@ evaluate_strategies(const struct planner_case *asked, struct planner_plan *plan)
 		*arm = arm_of(asked, strategy);
 		assess_risk(asked, arm);
 		score_strategy(arm, &draw, asked->steady);
-		arm->barred = find_exclusion(asked, strategy, i, floor);
-		if (arm->barred == NULL &&
+		arm->excluded = find_exclusion(asked, strategy, i, floor);
+		if (arm->excluded == NULL &&
 		    is_backing_off(asked, strategy->number)) {
-			arm->barred = "a plan was withdrawn recently";
+			arm->excluded = "a plan was withdrawn recently";
 			plan->waits = true;
 		}
 	}
@@ -402,7 +404,7 @@ evaluate_strategies(const struct planner_case *asked, struct planner_plan *plan)
 }
 
 static int
-choose_strategy(const struct planner_case *asked, struct planner_plan *plan)
+choose_strategy(const struct planner_input *asked, struct planner_plan *plan)
 {
 	const struct planner_arm *arm;
 	bool found = false;
@@ -416,7 +418,7 @@ choose_strategy(const struct planner_case *asked, struct planner_plan *plan)
 			if (arm->strategy->number != asked->wanted ||
 			    !is_supported(asked, arm->strategy))
 				continue;
-		} else if (arm->barred != NULL || (found && arm->score >=
+		} else if (arm->excluded != NULL || (found && arm->score >=
 		    plan->arms[plan->chosen].score)) {
 			continue;
 		}
@@ -431,7 +433,7 @@ choose_strategy(const struct planner_case *asked, struct planner_plan *plan)
  * all of its own plans regardless of age.
  */
 static int64_t
-count_attempts(const struct planner_case *asked)
+count_attempts(const struct planner_input *asked)
 {
 	const struct row_fault *fault = asked->fault;
 	const struct row_plan *plan;
@@ -449,7 +451,7 @@ count_attempts(const struct planner_case *asked)
 }
 
 int64_t
-planner_priority(const struct planner_case *asked)
+planner_priority(const struct planner_input *asked)
 {
 	const struct row_fault *fault = asked->fault;
 	int64_t ready = asked->ready_slots - asked->target_slots;
@@ -465,7 +467,7 @@ planner_priority(const struct planner_case *asked)
 }
 
 static int
-write_plan(const struct planner_case *asked, struct planner_plan *plan)
+write_plan(const struct planner_input *asked, struct planner_plan *plan)
 {
 	const struct planner_arm *arm = &plan->arms[plan->chosen];
 
@@ -491,24 +493,24 @@ write_plan(const struct planner_case *asked, struct planner_plan *plan)
 
 /* If a setting would enable a strategy, name it and the fault's manual page. */
 static bool
-suggest_setting(const struct planner_case *asked,
+suggest_setting(const struct planner_input *asked,
     const struct planner_plan *plan, char reason[513])
 {
 	const struct fault_kind *kind = fault_kind_find(
 	    (unsigned int)asked->fault->class);
-	const char *lacks;
+	const char *unsupported;
 	size_t i;
 
 	for (i = 0; i < plan->arm_count; i++) {
-		lacks = asked->bars[i] != NULL ? NULL :
+		unsupported = asked->bars[i] != NULL ? NULL :
 		    planner_lacks_setting(asked,
 		    plan->arms[i].strategy->number);
-		if (lacks == NULL)
+		if (unsupported == NULL)
 			continue;
 		snprintf(reason, 513, "see %s(7); cannot use %s: %s",
 		    kind == NULL || kind->page[0] == '\0' ?
 		    "drover-faults" : kind->page,
-		    plan->arms[i].strategy->name, lacks);
+		    plan->arms[i].strategy->name, unsupported);
 		return true;
 	}
 	return false;
@@ -517,7 +519,7 @@ suggest_setting(const struct planner_case *asked,
 static const char *
 exclusion_of(const struct planner_arm *arm)
 {
-	return arm->barred == NULL ? "not requested" : arm->barred;
+	return arm->excluded == NULL ? "not requested" : arm->excluded;
 }
 
 /*
@@ -546,7 +548,7 @@ list_excluded(const struct planner_plan *plan, size_t first, char *text,
 }
 
 static void
-explain_no_plan(const struct planner_case *asked,
+explain_no_plan(const struct planner_input *asked,
     const struct planner_plan *plan, char reason[513])
 {
 	const char *refusal;
@@ -568,7 +570,7 @@ explain_no_plan(const struct planner_case *asked,
 }
 
 int
-planner_make(const struct planner_case *asked, struct planner_plan *plan)
+planner_make(const struct planner_input *asked, struct planner_plan *plan)
 {
 	int64_t tried = count_attempts(asked);
 	int error;
@@ -594,7 +596,7 @@ planner_make(const struct planner_case *asked, struct planner_plan *plan)
 }
 
 int
-planner_entry(const struct planner_case *asked,
+planner_entry(const struct planner_input *asked,
     const struct planner_plan *plan, struct entry *entry)
 {
 	const struct planner_arm *arm = &plan->arms[plan->chosen];

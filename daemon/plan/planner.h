@@ -71,7 +71,7 @@ struct planner_backend {
 };
 
 /* The planner's input: a fault and what is known about its target. */
-struct planner_case {
+struct planner_input {
 	const struct cluster_state	*model;
 	const struct row_fault	*fault;
 	int64_t			 now_ms;	/* cluster time */
@@ -96,7 +96,7 @@ struct planner_case {
 	int64_t			 ready_slots;	/* including other replicas */
 	int64_t			 needed_slots;
 	bool			 voter;
-	bool			 leads;		/* leads a multi-node cluster */
+	bool			 is_leader;	/* leads a multi-node cluster */
 	/* The fault was escalated, so its old plans still count. */
 	bool			 again;
 	int64_t			 tries;	/* per step; 0 for the default */
@@ -119,7 +119,7 @@ struct planner_case {
 struct planner_arm {
 	const struct strategy	*strategy;
 	struct row_arm		 arm;
-	const char		*barred;	/* why excluded, or NULL */
+	const char		*excluded;	/* why excluded, or NULL */
 	double			 success;	/* sampled or mean rate */
 	double			 score;		/* expected slot-seconds */
 	struct risk		 risk;
@@ -149,13 +149,13 @@ struct planner_plan {
  * Make a plan.  Returns 0, -ENOMEM, or -ENOENT if no strategy is left, in
  * which case plan->reason explains why.
  */
-int	planner_make(const struct planner_case *asked,
+int	planner_make(const struct planner_input *asked,
 	    struct planner_plan *plan);
 /* Build the plan.propose log entry.  Its strings point into "plan". */
-int	planner_entry(const struct planner_case *asked,
+int	planner_entry(const struct planner_input *asked,
 	    const struct planner_plan *plan, struct entry *entry);
 /* Return the fault's current priority, in thousandths of a point. */
-int64_t	planner_priority(const struct planner_case *asked);
+int64_t	planner_priority(const struct planner_input *asked);
 /* Return whether a class describes normal operation, which needs no plan. */
 bool	planner_ignores(int64_t class);
 /*
@@ -193,12 +193,12 @@ const struct row_plan *cover_find_duplicate(const struct cluster_state *model,
 struct snapshot;
 
 /* Returns a new reference, or NULL if out of memory. */
-json_t	*snapshot_write(const struct planner_case *asked);
+json_t	*snapshot_write(const struct planner_input *asked);
 
 /* Returns 0, -ENOMEM, or -EINVAL if malformed or of another version. */
 int	snapshot_read(struct snapshot **snapshot, const json_t *value);
 void	snapshot_free(struct snapshot *snapshot);
 /* Return the planner's input, which is valid until the snapshot is freed. */
-const struct planner_case *snapshot_case(const struct snapshot *snapshot);
+const struct planner_input *snapshot_case(const struct snapshot *snapshot);
 
 #endif

@@ -4,28 +4,28 @@
 #include "plan/planner.h"
 
 /* Return the strategy's statistics for the fault's class, or NULL if none. */
-const struct row_arm *planner_learned(const struct planner_case *asked,
+const struct row_arm *planner_learned(const struct planner_input *asked,
 	    int64_t strategy);
 /* Return why the strategy cannot treat this fault, or NULL if it can. */
-const char *planner_lacks(const struct planner_case *asked,
+const char *planner_lacks(const struct planner_input *asked,
 	    enum strategy_number strategy);
 /*
  * Return whether the strategy would restart a backend that is degraded but
  * still serving requests.  Such a plan needs an operator's approval.
  */
-bool	planner_interrupts(const struct planner_case *asked,
+bool	planner_interrupts(const struct planner_input *asked,
 	    enum strategy_number strategy);
 /* Fill in the strategy's steps in order, including the undo steps. */
-void	planner_steps(const struct planner_case *asked,
+void	planner_steps(const struct planner_input *asked,
 	    enum strategy_number strategy, struct planner_plan *plan);
 /* Fill in the plan's one-sentence reason and its JSON explanation. */
-void	planner_explain(const struct planner_case *asked,
+void	planner_explain(const struct planner_input *asked,
 	    struct planner_plan *plan);
 /* Return whether a strategy starts a server that was stopped on purpose. */
-bool	planner_overrides_stop(const struct planner_case *asked,
+bool	planner_overrides_stop(const struct planner_input *asked,
 	    enum strategy_number strategy);
 /* Store the slot counts, and the risk unless it is NULL, as measurements. */
-void	planner_measure(const struct planner_case *asked,
+void	planner_measure(const struct planner_input *asked,
 	    enum strategy_number strategy, const struct risk *risk,
 	    struct planner_plan *plan);
 

@@ -39,15 +39,16 @@ explain_arm(struct json *json, const struct planner_arm *arm, bool first)
 	    (long long)row->worse, arm_lower_bound(row),
 	    arm_upper_bound(row), (long long)row->cost_slot_s,
 	    (long long)arm->risk.points);
-	if (arm->barred != NULL)
-		add(json, ",\"barred\":\"%s\"}", arm->barred);
+	if (arm->excluded != NULL)
+		add(json, ",\"barred\":\"%s\"}", arm->excluded);
 	else
 		add(json, ",\"success\":%.3f,\"score\":%.1f}", arm->success,
 		    arm->score);
 }
 
 void
-planner_measure(const struct planner_case *asked, enum strategy_number strategy,
+planner_measure(const struct planner_input *asked,
+    enum strategy_number strategy,
     const struct risk *risk, struct planner_plan *plan)
 {
 	bool takes = strategy_effect(strategy)->takes != STRATEGY_TAKES_NOTHING;
@@ -68,7 +69,7 @@ planner_measure(const struct planner_case *asked, enum strategy_number strategy,
 }
 
 void
-planner_explain(const struct planner_case *asked, struct planner_plan *plan)
+planner_explain(const struct planner_input *asked, struct planner_plan *plan)
 {
 	const struct planner_arm *arm = &plan->arms[plan->chosen];
 	const struct strategy_ops *ops = strategy_get_ops(

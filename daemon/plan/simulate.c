@@ -36,13 +36,13 @@ struct simulation {
 /* Describe the guard that blocks a plan.  These functions do no I/O. */
 
 void
-obstacle_format(const struct guard_answer *answer, char text[OBSTACLE_BYTES])
+obstacle_format(const struct guard_result *response, char text[OBSTACLE_BYTES])
 {
-	const struct guard_kind *guard = guard_find(answer->guard);
+	const struct guard_kind *guard = guard_find(response->guard);
 	char reason[GUARD_TEXT_BYTES];
 
 	snprintf(text, OBSTACLE_BYTES, "%s %s: %s", guard->id, guard->name,
-	    guard_text(guard->id, answer->have, answer->need, reason));
+	    guard_text(guard->id, response->have, response->need, reason));
 }
 
 enum guard_number
@@ -53,13 +53,13 @@ obstacle_find(const struct cluster_state *model, const struct row_plan *plan,
 	struct guard_case asked = { .model = model, .entry = entry,
 		.plan = plan, .steps = steps, .now_ms = now_ms,
 		.running = plan_is_acting(plan->state) };
-	struct guard_answer answer;
+	struct guard_result response;
 
 	asked.count = model_steps(model, plan->id, steps, PLAN_STEPS_MAX);
-	answer = guard_ask(&asked);
-	if (answer.guard != GUARD_NONE)
-		obstacle_format(&answer, text);
-	return answer.guard;
+	response = guard_ask(&asked);
+	if (response.guard != GUARD_NONE)
+		obstacle_format(&response, text);
+	return response.guard;
 }
 
 void
@@ -87,7 +87,7 @@ report_audit(struct simulation *simulation)
 
 	for (i = 0; i < changes->count; i++)
 		if (changes->list[i].table == ROW_TABLE_AUDIT)
-			simulation->sink->act(simulation->sink->context,
+			simulation->sink->action(simulation->sink->context,
 			    simulation->now_ms - simulation->begun_ms,
 			    changes->list[i].row);
 }
@@ -168,15 +168,15 @@ report_guards(struct simulation *simulation)
 		.entry = &entry, .plan = plan, .steps = steps,
 		.now_ms = simulation->now_ms };
 	const struct guard_kind *guard;
-	struct guard_answer answer;
+	struct guard_result response;
 	size_t i;
 
 	asked.count = model_steps(simulation->model, plan->id, steps,
 	    PLAN_STEPS_MAX);
 	for (i = 0; (guard = guard_at(i)) != NULL; i++) {
-		answer = guard_ask_one(&asked, guard->number);
+		response = guard_ask_one(&asked, guard->number);
 		simulation->sink->guard(simulation->sink->context, plan,
-		    guard, &answer);
+		    guard, &response);
 	}
 	simulation->asked_guards = true;
 }
@@ -190,7 +190,7 @@ make_plan(struct simulation *simulation)
 {
 	const struct row_fault *fault = model_fault(simulation->model,
 	    simulation->fault);
-	struct planner_case asked;
+	struct planner_input asked;
 	struct entry entry = { .kind = ENTRY_FAULT_ESCALATE };
 	char text[257];
 	int error;

@@ -33,7 +33,7 @@ struct simulate_options {
 	void			(*measure)(void *context,
 				    const struct cluster_state *model,
 				    const struct row_fault *fault,
-				    struct planner_case *asked);
+				    struct planner_input *asked);
 	void			(*facts)(void *context,
 				    const struct cluster_state *model,
 				    const struct row_plan *plan,
@@ -44,12 +44,12 @@ struct simulate_options {
 /* Callbacks that receive the results as they are produced. */
 struct simulate_sink {
 	/* after_ms is the time since the start of the simulation. */
-	void	(*act)(void *context, int64_t after_ms,
+	void	(*action)(void *context, int64_t after_ms,
 		    const struct row_audit *row);
 	/* Called for each guard when a plan is about to start. */
 	void	(*guard)(void *context, const struct row_plan *plan,
 		    const struct guard_kind *guard,
-		    const struct guard_answer *answer);
+		    const struct guard_result *response);
 	/* Called for each proposed plan, with the simulated state. */
 	void	(*plan)(void *context, const struct cluster_state *model,
 		    const struct row_plan *plan);
@@ -75,7 +75,7 @@ int	simulate(const struct cluster_state *model, int64_t now_ms,
 #define OBSTACLE_BYTES	128
 
 /* Format a denial, for example "G10 hold: hold 7 is in force". */
-void	obstacle_format(const struct guard_answer *answer,
+void	obstacle_format(const struct guard_result *response,
 	    char text[OBSTACLE_BYTES]);
 /*
  * Evaluate the guards against the facts in a log entry, as the rules module

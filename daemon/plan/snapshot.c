@@ -22,14 +22,14 @@
 #define SNAPSHOT_VERSION	1
 
 struct snapshot {
-	struct planner_case	 asked;
+	struct planner_input	 asked;
 	struct cluster_state		*model;
 	json_t			*value;		/* owns the strings */
 };
 
 /* Return whether the planner reads this row, apart from the fault itself. */
 static bool
-is_planner_input(const struct planner_case *asked, enum row_table table,
+is_planner_input(const struct planner_input *asked, enum row_table table,
     const void *row)
 {
 	const struct row_plan *plan = row;
@@ -67,7 +67,7 @@ field_write(const struct row_field *field, const void *row)
 	const char *bytes = (const char *)row + field->offset;
 	int64_t number;
 
-	if (field->room != 0)
+	if (field->capacity != 0)
 		return bytes[0] == '\0' ? NULL : json_string(bytes);
 	memcpy(&number, bytes, sizeof(number));
 	return number == 0 ? NULL : json_integer((json_int_t)number);
@@ -92,7 +92,7 @@ row_write(enum row_table table, const void *row)
 }
 
 static json_t *
-rows_write(const struct planner_case *asked)
+rows_write(const struct planner_input *asked)
 {
 	json_t *rows = json_object(), *list;
 	const void *row;
@@ -102,7 +102,7 @@ rows_write(const struct planner_case *asked)
 	    json_pack("[o]", row_write(ROW_TABLE_FAULT, asked->fault)));
 	for (table = 0; table < ROW_TABLES; table++) {
 		list = json_array();
-		for (i = 0; row_kind(table)->kept &&
+		for (i = 0; row_kind(table)->in_memory &&
 		    i < model_count(asked->model, table); i++) {
 			row = model_at(asked->model, table, i);
 			if (!is_planner_input(asked, table, row))
@@ -131,7 +131,7 @@ policy_write(const struct policy *policy)
 }
 
 static json_t *
-offers_write(const struct planner_case *asked)
+offers_write(const struct planner_input *asked)
 {
 	const struct planner_offer *offer = asked->offers;
 	json_t *offers = json_array();
@@ -149,7 +149,7 @@ offers_write(const struct planner_case *asked)
  * name, because another version may order the strategies differently.
  */
 static json_t *
-bars_write(const struct planner_case *asked)
+bars_write(const struct planner_input *asked)
 {
 	unsigned int class = (unsigned int)asked->fault->class;
 	json_t *bars = json_object();
@@ -163,7 +163,7 @@ bars_write(const struct planner_case *asked)
 }
 
 json_t *
-snapshot_write(const struct planner_case *asked)
+snapshot_write(const struct planner_input *asked)
 {
 	json_t *models = json_array();
 	size_t i;
@@ -180,7 +180,7 @@ snapshot_write(const struct planner_case *asked)
 	    "seed", asked->seed, "store", asked->store,
 	    "policy", policy_write(&asked->policy), "models", models,
 	    "offers", offers_write(asked),
-	    "voter", asked->voter, "leads", asked->leads,
+	    "voter", asked->voter, "leads", asked->is_leader,
 	    "store_clean", asked->store_clean,
 	    "tries", (json_int_t)asked->tries,
 	    "wanted", (int)asked->wanted, "slots",
@@ -206,9 +206,9 @@ field_read(const struct row_field *field, const json_t *value, void *row)
 
 	if (value == NULL)
 		return 0;
-	if (field->room != 0) {
+	if (field->capacity != 0) {
 		if (!json_is_string(value) ||
-		    json_string_length(value) >= field->room)
+		    json_string_length(value) >= field->capacity)
 			return -EINVAL;
 		memcpy(bytes, json_string_value(value),
 		    json_string_length(value));
@@ -250,7 +250,7 @@ rows_read(struct cluster_state *model, const json_t *rows)
 
 	for (table = 0; error == 0 && table < ROW_TABLES; table++) {
 		list = json_object_get(rows, row_kind(table)->name);
-		for (i = 0; error == 0 && row_kind(table)->kept &&
+		for (i = 0; error == 0 && row_kind(table)->in_memory &&
 		    i < json_array_size(list); i++)
 			error = row_read(model, table, json_array_get(list, i));
 	}
@@ -271,7 +271,7 @@ policy_read(const json_t *value)
 
 /* Read the list of alternative backends, which older snapshots lack. */
 static void
-offers_read(struct planner_case *asked, const json_t *offers)
+offers_read(struct planner_input *asked, const json_t *offers)
 {
 	const json_t *offer;
 	size_t i;
@@ -309,7 +309,7 @@ backend_read(const json_t *value)
 }
 
 static void
-case_read(struct planner_case *asked, const json_t *value)
+case_read(struct planner_input *asked, const json_t *value)
 {
 	const json_t *slots = json_object_get(value, "slots");
 	const json_t *models = json_object_get(value, "models");
@@ -321,7 +321,7 @@ case_read(struct planner_case *asked, const json_t *value)
 	asked->store = json_get_text(value, "store");
 	asked->policy = policy_read(json_object_get(value, "policy"));
 	asked->voter = json_get_flag(value, "voter");
-	asked->leads = json_get_flag(value, "leads");
+	asked->is_leader = json_get_flag(value, "leads");
 	asked->store_clean = json_get_flag(value, "store_clean");
 	asked->steady = json_get_flag(value, "steady");
 	asked->tries = json_get_integer(value, "tries");
@@ -341,7 +341,7 @@ case_read(struct planner_case *asked, const json_t *value)
 
 /* Read the reasons for which the configuration forbids each remedy. */
 static void
-bars_read(struct planner_case *asked, const json_t *bars)
+bars_read(struct planner_input *asked, const json_t *bars)
 {
 	const struct strategy *strategy;
 	size_t i;
@@ -405,7 +405,7 @@ snapshot_free(struct snapshot *snapshot)
 	free(snapshot);
 }
 
-const struct planner_case *
+const struct planner_input *
 snapshot_case(const struct snapshot *snapshot)
 {
 	return &snapshot->asked;

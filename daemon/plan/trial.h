@@ -91,7 +91,7 @@ struct trial_result trial_judge_pool(const struct trial_windows *before,
 struct tuning_past {
 	struct knob_setting	setting;
 	bool			own;
-	bool			kept;
+	bool			retained;
 };
 
 struct tuning_case {

@@ -15,7 +15,7 @@ has_failed(const struct tuning_case *asked, const struct knob_setting *setting)
 	const struct tuning_past *past = asked->past;
 
 	for (; past < asked->past + asked->past_count; past++)
-		if (past->own && !past->kept &&
+		if (past->own && !past->retained &&
 		    past->setting.knob == setting->knob &&
 		    strcmp(past->setting.value, setting->value) == 0)
 			return true;
@@ -60,7 +60,7 @@ last_kept(const struct tuning_case *asked, enum knob_number knob)
 	const struct tuning_past *past = asked->past;
 
 	for (; past < asked->past + asked->past_count; past++)
-		if (past->kept && past->setting.knob == knob)
+		if (past->retained && past->setting.knob == knob)
 			return past;
 	return NULL;
 }

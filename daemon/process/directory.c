@@ -11,19 +11,19 @@
 #include <unistd.h>
 
 static int __attribute__((format(printf, 3, 4)))
-set_error(struct directory_complaint *complaint, int error,
+set_error(struct directory_diagnostic *diagnostic, int error,
     const char *format, ...)
 {
 	va_list list;
 
 	va_start(list, format);
-	vsnprintf(complaint->text, sizeof(complaint->text), format, list);
+	vsnprintf(diagnostic->text, sizeof(diagnostic->text), format, list);
 	va_end(list);
 	return -error;
 }
 
 static int __attribute__((format(printf, 3, 4)))
-path_set(char *path, struct directory_complaint *complaint,
+path_set(char *path, struct directory_diagnostic *diagnostic,
     const char *format, ...)
 {
 	va_list list;
@@ -33,11 +33,11 @@ path_set(char *path, struct directory_complaint *complaint,
 	length = vsnprintf(path, DIRECTORY_PATH_BYTES, format, list);
 	va_end(list);
 	if (length < 0 || length >= DIRECTORY_PATH_BYTES)
-		return set_error(complaint, ENAMETOOLONG,
+		return set_error(diagnostic, ENAMETOOLONG,
 		    "the path %.64s... is longer than %d bytes", path,
 		    DIRECTORY_PATH_BYTES - 1);
 	if (path[0] != '/')
-		return set_error(complaint, EINVAL,
+		return set_error(diagnostic, EINVAL,
 		    "the directory %.900s must be an absolute path", path);
 	return 0;
 }
@@ -55,70 +55,70 @@ environment_path(const char *name)
 /* Resolve a configured path relative to the current directory. */
 static int
 resolve_path(const char *wanted, char *path,
-    struct directory_complaint *complaint)
+    struct directory_diagnostic *diagnostic)
 {
 	char here[DIRECTORY_PATH_BYTES];
 
 	if (wanted[0] == '/')
-		return path_set(path, complaint, "%s", wanted);
+		return path_set(path, diagnostic, "%s", wanted);
 	if (getcwd(here, sizeof(here)) == NULL)
-		return set_error(complaint, errno,
+		return set_error(diagnostic, errno,
 		    "cannot resolve relative directory %.900s: "
 		    "cannot get the current directory: %s", wanted,
 		    strerror(errno));
-	return path_set(path, complaint, "%s/%s", here, wanted);
+	return path_set(path, diagnostic, "%s/%s", here, wanted);
 }
 
 int
 directory_runtime(const char *wanted, bool service, char *path,
-    struct directory_complaint *complaint)
+    struct directory_diagnostic *diagnostic)
 {
 	const char *base;
 
 	if (wanted != NULL && wanted[0] != '\0')
-		return resolve_path(wanted, path, complaint);
+		return resolve_path(wanted, path, diagnostic);
 	if (service)
-		return path_set(path, complaint, "/run/drover");
+		return path_set(path, diagnostic, "/run/drover");
 	base = getenv("DROVER_RUNTIME_DIRECTORY");
 	if (base != NULL && base[0] != '\0')
-		return resolve_path(base, path, complaint);
+		return resolve_path(base, path, diagnostic);
 	base = environment_path("XDG_RUNTIME_DIR");
 	if (base != NULL && access(base, W_OK | X_OK) == 0)
-		return path_set(path, complaint, "%s/drover", base);
-	return path_set(path, complaint, "/tmp/drover-%lu",
+		return path_set(path, diagnostic, "%s/drover", base);
+	return path_set(path, diagnostic, "/tmp/drover-%lu",
 	    (unsigned long)geteuid());
 }
 
 int
 directory_state(const char *wanted, bool service, char *path,
-    struct directory_complaint *complaint)
+    struct directory_diagnostic *diagnostic)
 {
 	const char *base;
 
 	if (wanted != NULL && wanted[0] != '\0')
-		return resolve_path(wanted, path, complaint);
+		return resolve_path(wanted, path, diagnostic);
 	if (service)
-		return path_set(path, complaint, "/var/lib/drover");
+		return path_set(path, diagnostic, "/var/lib/drover");
 	base = environment_path("XDG_STATE_HOME");
 	if (base != NULL)
-		return path_set(path, complaint, "%s/drover", base);
+		return path_set(path, diagnostic, "%s/drover", base);
 	base = environment_path("HOME");
 	if (base != NULL)
-		return path_set(path, complaint, "%s/.local/state/drover",
+		return path_set(path, diagnostic, "%s/.local/state/drover",
 		    base);
-	return set_error(complaint, ENOENT, "cannot choose a state directory: "
+	return set_error(diagnostic, ENOENT, "cannot choose a state directory: "
 	    "neither XDG_STATE_HOME nor HOME is set; use -s");
 }
 
 /* Create the parent directories of path, like mkdir -p. */
 static int
-make_parents(const char *path, struct directory_complaint *complaint)
+make_parents(const char *path, struct directory_diagnostic *diagnostic)
 {
 	char part[DIRECTORY_PATH_BYTES];
 	char *slash;
 
 	if (strlen(path) >= sizeof(part))
-		return set_error(complaint, ENAMETOOLONG,
+		return set_error(diagnostic, ENAMETOOLONG,
 		    "the path %.64s... is too long", path);
 	strcpy(part, path);
 	for (slash = strchr(part + 1, '/'); slash != NULL;
@@ -126,7 +126,7 @@ make_parents(const char *path, struct directory_complaint *complaint)
 		*slash = '\0';
 		if (mkdir(part, 0755) == -1 && errno != EEXIST &&
 		    errno != EROFS && errno != EACCES)
-			return set_error(complaint, errno,
+			return set_error(diagnostic, errno,
 			    "cannot create directory %.900s: %s", part,
 			    strerror(errno));
 		*slash = '/';
@@ -155,20 +155,20 @@ parent_is_shared(const char *path, uid_t uid)
 
 static int
 check_status(int fd, const char *path, const struct directory_owner *owner,
-    struct directory_complaint *complaint)
+    struct directory_diagnostic *diagnostic)
 {
 	struct stat status;
 
 	if (fstat(fd, &status) == -1)
-		return set_error(complaint, errno, "%.900s: %s", path,
+		return set_error(diagnostic, errno, "%.900s: %s", path,
 		    strerror(errno));
 	if (status.st_uid != owner->uid)
-		return set_error(complaint, EPERM,
+		return set_error(diagnostic, EPERM,
 		    "%.900s belongs to uid %lu, not to uid %lu; "
 		    "change its owner or use another directory", path,
 		    (unsigned long)status.st_uid, (unsigned long)owner->uid);
 	if ((status.st_mode & (S_IWGRP | S_IWOTH)) != 0)
-		return set_error(complaint, EPERM,
+		return set_error(diagnostic, EPERM,
 		    "%.900s is writable by other users (mode %04o); "
 		    "run chmod go-w on it", path,
 		    (unsigned int)(status.st_mode & 07777));
@@ -181,15 +181,15 @@ check_status(int fd, const char *path, const struct directory_owner *owner,
  */
 static int
 set_ownership(int fd, const char *path, const struct directory_owner *owner,
-    struct directory_complaint *complaint)
+    struct directory_diagnostic *diagnostic)
 {
 	if (geteuid() == 0 && fchown(fd, owner->uid, owner->gid) == -1)
-		return set_error(complaint, errno,
+		return set_error(diagnostic, errno,
 		    "cannot change the owner of %.900s to uid %lu: %s", path,
 		    (unsigned long)owner->uid, strerror(errno));
 	/* mkdir() applied the umask, so set the mode explicitly. */
 	if (fchmod(fd, owner->mode) == -1)
-		return set_error(complaint, errno,
+		return set_error(diagnostic, errno,
 		    "cannot set the mode of %.900s: %s", path,
 		    strerror(errno));
 	return 0;
@@ -197,7 +197,7 @@ set_ownership(int fd, const char *path, const struct directory_owner *owner,
 
 int
 directory_check(const char *path, const struct directory_owner *owner,
-    bool made, struct directory_complaint *complaint)
+    bool made, struct directory_diagnostic *diagnostic)
 {
 	int error, fd, flags;
 
@@ -206,37 +206,37 @@ directory_check(const char *path, const struct directory_owner *owner,
 		flags |= O_NOFOLLOW;
 	fd = open(path, flags);
 	if (fd == -1 && (errno == ELOOP || errno == ENOTDIR))
-		return set_error(complaint, ENOTDIR,
+		return set_error(diagnostic, ENOTDIR,
 		    "%.900s is not a directory%s", path,
 		    (flags & O_NOFOLLOW) != 0 ? ", or is a symbolic link that "
 		    "another user could have created" : "");
 	if (fd == -1)
-		return set_error(complaint, errno,
+		return set_error(diagnostic, errno,
 		    "cannot open the directory %.900s: %s", path,
 		    strerror(errno));
-	error = made ? set_ownership(fd, path, owner, complaint) : 0;
+	error = made ? set_ownership(fd, path, owner, diagnostic) : 0;
 	if (error == 0)
-		error = check_status(fd, path, owner, complaint);
+		error = check_status(fd, path, owner, diagnostic);
 	close(fd);
 	return error;
 }
 
 int
 directory_make(const char *path, const struct directory_owner *owner,
-    struct directory_complaint *complaint)
+    struct directory_diagnostic *diagnostic)
 {
 	bool made;
 	int error;
 
-	error = make_parents(path, complaint);
+	error = make_parents(path, diagnostic);
 	if (error != 0)
 		return error;
 	made = mkdir(path, owner->mode) == 0;
 	if (!made && errno != EEXIST)
-		return set_error(complaint, errno,
+		return set_error(diagnostic, errno,
 		    "cannot create directory %.900s: %s", path,
 		    strerror(errno));
-	return directory_check(path, owner, made, complaint);
+	return directory_check(path, owner, made, diagnostic);
 }
 
 /*
@@ -245,62 +245,62 @@ directory_make(const char *path, const struct directory_owner *owner,
  */
 static int
 report_lock_holder(int fd, const char *path,
-    struct directory_complaint *complaint)
+    struct directory_diagnostic *diagnostic)
 {
 	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
 
 	if (fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK &&
 	    lock.l_pid > 0)
-		return set_error(complaint, EBUSY,
+		return set_error(diagnostic, EBUSY,
 		    "another droverd (process %ld) is already using %.900s",
 		    (long)lock.l_pid, path);
-	return set_error(complaint, EBUSY,
+	return set_error(diagnostic, EBUSY,
 	    "another droverd is already using %.900s", path);
 }
 
 static int
-lock_open(const char *file, int *fd, struct directory_complaint *complaint)
+lock_open(const char *file, int *fd, struct directory_diagnostic *diagnostic)
 {
 	struct stat status;
 
 	*fd = open(file, O_RDWR | O_CREAT | O_NOFOLLOW | O_NONBLOCK |
 	    O_CLOEXEC, 0644);
 	if (*fd == -1)
-		return set_error(complaint, errno, "cannot open %.900s: %s",
+		return set_error(diagnostic, errno, "cannot open %.900s: %s",
 		    file, strerror(errno));
 	/* We may be root in another user's directory, so refuse hard links. */
 	if (fstat(*fd, &status) == 0 && S_ISREG(status.st_mode) &&
 	    status.st_nlink == 1)
 		return 0;
 	close(*fd);
-	return set_error(complaint, EPERM,
+	return set_error(diagnostic, EPERM,
 	    "%.900s is not a regular file or has multiple hard links; "
 	    "remove it", file);
 }
 
 int
 directory_lock(const char *path, int *lock,
-    struct directory_complaint *complaint)
+    struct directory_diagnostic *diagnostic)
 {
 	char file[DIRECTORY_PATH_BYTES + 16];
 	struct flock request = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
 	int error, fd;
 
 	snprintf(file, sizeof(file), "%s/droverd.pid", path);
-	error = lock_open(file, &fd, complaint);
+	error = lock_open(file, &fd, diagnostic);
 	if (error != 0)
 		return error;
 	if (fcntl(fd, F_SETLK, &request) == -1) {
 		if (errno == EACCES || errno == EAGAIN)
-			error = report_lock_holder(fd, path, complaint);
+			error = report_lock_holder(fd, path, diagnostic);
 		else
-			error = set_error(complaint, errno,
+			error = set_error(diagnostic, errno,
 			    "cannot lock %.900s: %s", file, strerror(errno));
 		goto out;
 	}
 	if (ftruncate(fd, 0) == -1 ||
 	    dprintf(fd, "%ld\n", (long)getpid()) < 0) {
-		error = set_error(complaint, errno, "cannot write %.900s: %s",
+		error = set_error(diagnostic, errno, "cannot write %.900s: %s",
 		    file, strerror(errno));
 		goto out;
 	}

@@ -22,10 +22,10 @@
 #include <sys/types.h>
 
 #define DIRECTORY_PATH_BYTES		1024
-#define DIRECTORY_COMPLAINT_BYTES	1280
+#define DIRECTORY_DIAGNOSTIC_BYTES	1280
 
-struct directory_complaint {
-	char	text[DIRECTORY_COMPLAINT_BYTES];
+struct directory_diagnostic {
+	char	text[DIRECTORY_DIAGNOSTIC_BYTES];
 };
 
 /* The required owner and mode of a directory. */
@@ -37,9 +37,9 @@ struct directory_owner {
 
 /* Choose the path.  wanted is the configured value, or NULL or "" if unset. */
 int	directory_runtime(const char *wanted, bool service, char *path,
-	    struct directory_complaint *complaint);
+	    struct directory_diagnostic *diagnostic);
 int	directory_state(const char *wanted, bool service, char *path,
-	    struct directory_complaint *complaint);
+	    struct directory_diagnostic *diagnostic);
 
 /*
  * Create path and its parents if necessary, then check it.  It must be a
@@ -48,10 +48,10 @@ int	directory_state(const char *wanted, bool service, char *path,
  * created directory is given to the owner.
  */
 int	directory_make(const char *path, const struct directory_owner *owner,
-	    struct directory_complaint *complaint);
+	    struct directory_diagnostic *diagnostic);
 /* Only check it.  If "made" is set, first give it its owner and mode. */
 int	directory_check(const char *path, const struct directory_owner *owner,
-	    bool made, struct directory_complaint *complaint);
+	    bool made, struct directory_diagnostic *diagnostic);
 
 /*
  * Lock the directory against other droverd processes, until *lock is closed or
@@ -59,6 +59,6 @@ int	directory_check(const char *path, const struct directory_owner *owner,
  * the holder named in the complaint, if it is already locked.
  */
 int	directory_lock(const char *path, int *lock,
-	    struct directory_complaint *complaint);
+	    struct directory_diagnostic *diagnostic);
 
 #endif

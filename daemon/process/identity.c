@@ -16,18 +16,18 @@
 static int
 find_groups(struct process_identity *identity, const char *user)
 {
-	int room, got, count = GROUPS_FIRST;
+	int capacity, got, count = GROUPS_FIRST;
 	gid_t *more;
 
 	do {
-		room = count;
-		more = reallocarray(identity->groups, (size_t)room,
+		capacity = count;
+		more = reallocarray(identity->groups, (size_t)capacity,
 		    sizeof(*more));
 		if (more == NULL)
 			return -ENOMEM;
 		identity->groups = more;
 		got = getgrouplist(user, identity->gid, more, &count);
-	} while (got == -1 && count > room);
+	} while (got == -1 && count > capacity);
 	identity->group_count = count;
 	return got == -1 ? -ENOMEM : 0;
 }

@@ -22,7 +22,7 @@
 /* The exporter sends status messages and reports about the collector. */
 union exporter_message {
 	struct child_status	status;
-	struct recorder_answer	answer;
+	struct recorder_response response;
 };
 
 static void	start_exporter(struct exporter_process *process);
@@ -71,12 +71,13 @@ static void
 handle_message(struct exporter_process *process,
     union exporter_message *message, ssize_t length)
 {
-	struct recorder_answer *answer = &message->answer;
+	struct recorder_response *response = &message->response;
 	struct child_status *status = &message->status;
 
-	if (length == sizeof(*answer) && answer->magic == RECORDER_MAGIC) {
-		answer->text[sizeof(answer->text) - 1] = '\0';
-		process->told(process->context, answer->error, answer->text);
+	if (length == sizeof(*response) && response->magic == RECORDER_MAGIC) {
+		response->text[sizeof(response->text) - 1] = '\0';
+		process->report(process->context, response->error,
+		    response->text);
 	} else if (length == sizeof(*status) &&
 	    status->state == DROVER_PROCESS_STATE_STOPPED) {
 		status->message[sizeof(status->message) - 1] = '\0';
@@ -140,7 +141,7 @@ exporter_process_init(struct exporter_process *process, uv_loop_t *loop,
 {
 	memset(process, 0, sizeof(*process));
 	process->options = options;
-	process->told = told;
+	process->report = told;
 	process->context = context;
 	uv_timer_init(loop, &process->again);
 	process->again.data = process;

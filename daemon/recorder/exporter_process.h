@@ -17,7 +17,7 @@
 struct exporter_process {
 	const struct child_options	*options;
 	/* Reports a collector error, or recovery if error is 0. */
-	void				(*told)(void *context, int error,
+	void				(*report)(void *context, int error,
 					    const char *text);
 	void				*context;
 	uv_poll_t			 control;

@@ -47,7 +47,7 @@ struct recorder_connection {
 	struct recorder			*recorder;
 	unsigned char			*bytes;
 	size_t				 used;
-	size_t				 room;
+	size_t				 capacity;
 	bool				 may_feed; /* may send log records */
 	bool				 closing;
 };
@@ -76,9 +76,9 @@ struct recorder {
 	char				 series_directory[PATH_MAX];
 	struct exporter_process		 exporter;
 	bool				 oversized; /* see check_size() */
-	int				 told;	/* last error reported */
+	int				 reported; /* last error reported */
 	/* TOLD and TELEMETRY reports, queued until the core connects. */
-	struct recorder_answer		 news, telemetry;
+	struct recorder_response	 news, telemetry;
 	/* records lost during that error */
 	uint64_t			 missed;
 };
@@ -87,7 +87,7 @@ struct recorder {
 
 struct answering {
 	uv_write_t		request;
-	struct recorder_answer	answer;
+	struct recorder_response response;
 };
 
 static void
@@ -99,7 +99,7 @@ on_written(uv_write_t *request, int status)
 
 static void
 recorder_conn_reply(struct recorder_connection *connection,
-    const struct recorder_answer *answer)
+    const struct recorder_response *response)
 {
 	struct answering *answering;
 	uv_buf_t buffer;
@@ -109,11 +109,11 @@ recorder_conn_reply(struct recorder_connection *connection,
 	answering = malloc(sizeof(*answering));
 	if (answering == NULL)
 		return;
-	answering->answer = *answer;
-	answering->answer.magic = RECORDER_MAGIC;
+	answering->response = *response;
+	answering->response.magic = RECORDER_MAGIC;
 	answering->request.data = answering;
-	buffer = uv_buf_init((char *)&answering->answer,
-	    sizeof(answering->answer));
+	buffer = uv_buf_init((char *)&answering->response,
+	    sizeof(answering->response));
 	if (uv_write(&answering->request,
 	    (uv_stream_t *)&connection->pipe, &buffer, 1, on_written) != 0)
 		free(answering);
@@ -126,7 +126,7 @@ recorder_conn_reply(struct recorder_connection *connection,
 #define ALONG	16
 
 static void
-send_report(struct recorder *recorder, struct recorder_answer *news)
+send_report(struct recorder *recorder, struct recorder_response *news)
 {
 	if (recorder->core == NULL || news->kind == 0)
 		return;
@@ -136,10 +136,10 @@ send_report(struct recorder *recorder, struct recorder_answer *news)
 
 /* Send a report to the core, or queue it until the core connects. */
 static void
-queue_report(struct recorder *recorder, struct recorder_answer *news,
-    enum recorder_answer_kind kind, int error, const char *text)
+queue_report(struct recorder *recorder, struct recorder_response *news,
+    enum recorder_response_kind kind, int error, const char *text)
 {
-	*news = (struct recorder_answer){ .kind = kind, .error = error };
+	*news = (struct recorder_response){ .kind = kind, .error = error };
 	snprintf(news->text, sizeof(news->text), "%.95s", text);
 	send_report(recorder, news);
 }
@@ -164,7 +164,7 @@ report_result(struct recorder *recorder, const char *what, int error)
 {
 	char text[96];
 
-	if (error == recorder->told)
+	if (error == recorder->reported)
 		return;
 	if (error != 0) {
 		snprintf(text, sizeof(text), "%.30s: write failed: %.40s",
@@ -175,7 +175,7 @@ report_result(struct recorder *recorder, const char *what, int error)
 		    " records were lost", recorder->missed);
 	}
 	log_warnx("%s", text);
-	recorder->told = error;
+	recorder->reported = error;
 	report_to_core(recorder, error, text);
 }
 
@@ -183,13 +183,13 @@ static void
 send_hello(struct recorder *recorder, struct recorder_connection *connection)
 {
 	const struct flight_image *image = flight_log_image(recorder->flight);
-	struct recorder_answer answer = { .kind = RECORDER_HELLO };
+	struct recorder_response response = { .kind = RECORDER_HELLO };
 
 	if (image != NULL) {
-		answer.instance = image->moment.instance;
-		answer.step = flight_log_step(recorder->flight);
+		response.instance = image->moment.instance;
+		response.step = flight_log_step(recorder->flight);
 	}
-	recorder_conn_reply(connection, &answer);
+	recorder_conn_reply(connection, &response);
 }
 
 static void
@@ -232,14 +232,14 @@ on_record(struct recorder_connection *connection,
     const struct flight_record *record)
 {
 	struct recorder *recorder = connection->recorder;
-	struct recorder_answer answer = { .kind = RECORDER_FLUSHED };
+	struct recorder_response response = { .kind = RECORDER_FLUSHED };
 
 	if (record->kind == RECORDER_FLUSH) {
 		if (recorder->series != NULL)
-			answer.error = series_flush(recorder->series, NULL);
-		if (answer.error == 0)
-			answer.error = sync_flight(recorder);
-		recorder_conn_reply(connection, &answer);
+			response.error = series_flush(recorder->series, NULL);
+		if (response.error == 0)
+			response.error = sync_flight(recorder);
+		recorder_conn_reply(connection, &response);
 		return;
 	}
 	/* The connection that last sent a record is the running core's. */
@@ -257,12 +257,12 @@ static void
 on_drained(struct recorder_connection *connection)
 {
 	struct recorder *recorder = connection->recorder;
-	struct recorder_answer answer = { .kind = RECORDER_DONE };
+	struct recorder_response response = { .kind = RECORDER_DONE };
 
 	if (connection != recorder->core)
 		return;
-	answer.step = flight_log_step(recorder->flight);
-	recorder_conn_reply(connection, &answer);
+	response.step = flight_log_step(recorder->flight);
+	recorder_conn_reply(connection, &response);
 	/* Only now do we know that this connection is the core. */
 	send_report(recorder, &recorder->news);
 	send_report(recorder, &recorder->telemetry);
@@ -294,7 +294,7 @@ allocate_buffer(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 	struct recorder_connection *connection = handle->data;
 
 	(void)suggested;
-	if (vec_reserve(&connection->bytes, &connection->room,
+	if (vec_reserve(&connection->bytes, &connection->capacity,
 	    connection->used + READ_BYTES) != 0)
 		*buffer = uv_buf_init(NULL, 0);
 	else
@@ -323,10 +323,10 @@ deliver_records(struct recorder_connection *connection)
 	    connection->used - done);
 	connection->used -= done;
 	/* Free a large buffer, because only schema and KEY records need one. */
-	if (connection->used == 0 && connection->room > READ_BYTES) {
+	if (connection->used == 0 && connection->capacity > READ_BYTES) {
 		free(connection->bytes);
 		connection->bytes = NULL;
-		connection->room = 0;
+		connection->capacity = 0;
 	}
 	if (done > 0)
 		on_drained(connection);

@@ -21,7 +21,7 @@ run_request(const struct rrd_request *request, const char *text,
 {
 	const struct series_rrd_call call = { request->verb, text, words,
 		request->count, request->step_s, request->start_s };
-	char complaint[SERIES_COMPLAINT_BYTES] = "";
+	char diagnostic[SERIES_DIAGNOSTIC_BYTES] = "";
 	const char *at = text;
 	size_t i;
 
@@ -31,10 +31,10 @@ run_request(const struct rrd_request *request, const char *text,
 			return false;
 		words[i] = at;
 	}
-	if (!series_rrd(&call, complaint) && complaint[0] == '\0')
-		strcpy(complaint, "librrd failed");
-	return write(STDIN_FILENO, complaint, sizeof(complaint)) ==
-	    (ssize_t)sizeof(complaint);
+	if (!series_rrd(&call, diagnostic) && diagnostic[0] == '\0')
+		strcpy(diagnostic, "librrd failed");
+	return write(STDIN_FILENO, diagnostic, sizeof(diagnostic)) ==
+	    (ssize_t)sizeof(diagnostic);
 }
 
 static bool

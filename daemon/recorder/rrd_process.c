@@ -104,14 +104,14 @@ make_request(const struct series_rrd_call *call, size_t *length)
 }
 
 static void
-describe_exit(int status, char complaint[SERIES_COMPLAINT_BYTES])
+describe_exit(int status, char diagnostic[SERIES_DIAGNOSTIC_BYTES])
 {
 	if (WIFSIGNALED(status))
-		snprintf(complaint, SERIES_COMPLAINT_BYTES, RRD_PROGRAM
+		snprintf(diagnostic, SERIES_DIAGNOSTIC_BYTES, RRD_PROGRAM
 		    " was killed by signal %d", WTERMSIG(status));
 	else
 		/* Status 127 means that a shared library is missing. */
-		snprintf(complaint, SERIES_COMPLAINT_BYTES, RRD_PROGRAM
+		snprintf(diagnostic, SERIES_DIAGNOSTIC_BYTES, RRD_PROGRAM
 		    " exited with status %d%s", WEXITSTATUS(status),
 		    WEXITSTATUS(status) == 127 ?
 		    ": a shared library is missing" : "");
@@ -119,7 +119,7 @@ describe_exit(int status, char complaint[SERIES_COMPLAINT_BYTES])
 
 bool
 series_rrd(const struct series_rrd_call *call,
-    char complaint[SERIES_COMPLAINT_BYTES])
+    char diagnostic[SERIES_DIAGNOSTIC_BYTES])
 {
 	size_t length;
 	char *request = make_request(call, &length);
@@ -127,15 +127,15 @@ series_rrd(const struct series_rrd_call *call,
 	    start_helper() : 0;
 
 	if (error != 0)
-		snprintf(complaint, SERIES_COMPLAINT_BYTES,
+		snprintf(diagnostic, SERIES_DIAGNOSTIC_BYTES,
 		    "cannot start " RRD_PROGRAM ": %s", strerror(error));
 	else if (!transfer_bytes(request, length, true) ||
-	    !transfer_bytes(complaint, SERIES_COMPLAINT_BYTES, false))
-		describe_exit(stop_helper(), complaint);
+	    !transfer_bytes(diagnostic, SERIES_DIAGNOSTIC_BYTES, false))
+		describe_exit(stop_helper(), diagnostic);
 	free(request);
 	process.used_ms = clock_ms(CLOCK_MONOTONIC);
-	complaint[SERIES_COMPLAINT_BYTES - 1] = '\0';
-	return complaint[0] == '\0';
+	diagnostic[SERIES_DIAGNOSTIC_BYTES - 1] = '\0';
+	return diagnostic[0] == '\0';
 }
 
 void

@@ -6,7 +6,7 @@
  * the helper on demand and waits for each result.  The helper's standard input
  * is a socket, from which it reads a struct rrd_request followed by the path
  * and arguments as NUL-terminated strings.  It responds with an error message
- * of SERIES_COMPLAINT_BYTES, which is all zeros on success.  It exits at end
+ * of SERIES_DIAGNOSTIC_BYTES, which is all zeros on success.  It exits at end
  * of file, and is killed if the recorder dies.
  */
 #ifndef DROVER_RECORDER_RRD_PROCESS_H

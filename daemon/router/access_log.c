@@ -61,12 +61,12 @@ static void
 rotate_if_full(struct access_log *log)
 {
 	uint64_t store_bytes = log->store_bytes;
-	char former[PATH_MAX + 4];
+	char previous[PATH_MAX + 4];
 
 	if (lseek(log->fd, 0, SEEK_END) < CHILD_ACCESS_BYTES_MAX(store_bytes))
 		return;
-	snprintf(former, sizeof(former), "%s.1", log->path);
-	(void)rename(log->path, former);
+	snprintf(previous, sizeof(previous), "%s.1", log->path);
+	(void)rename(log->path, previous);
 	(void)open_file(log);
 }
 

@@ -25,7 +25,7 @@ old_process_begin(struct old_router *old_router, struct router *router)
 	int error;
 
 	old_router->router = router;
-	old_router->shown = 0;
+	old_router->published = 0;
 	(void)grant_segment(router->options.runtime_directory, old_router->path,
 	    sizeof(old_router->path));
 	length = strlen(old_router->path) - strlen(last);
@@ -61,10 +61,10 @@ old_process_report(struct old_router *old_router)
 		(void)segment_put(old_router->writer, DROVER_TABLE_ROUTE,
 		    count++, &row);
 	}
-	for (slot = count; slot < old_router->shown; slot++)
+	for (slot = count; slot < old_router->published; slot++)
 		(void)segment_remove(old_router->writer, DROVER_TABLE_ROUTE,
 		    slot);
-	old_router->shown = count;
+	old_router->published = count;
 	if (segment_publish(old_router->writer) != 0)
 		segment_abandon(old_router->writer);
 }

@@ -223,7 +223,7 @@ put_route(struct seg_publisher *publisher, const struct schedule_route *route,
 	row.avoided = route->avoided;
 	row.since = wall_ns(publisher, route->since_ms, now_ms);
 	row.limit = route->limit;
-	row.in_flight = route->in_flight + route->former;
+	row.in_flight = route->in_flight + route->previous;
 	row.requests = (double)route->requests;
 	row.failures = (double)route->failures;
 	row.tokens = (double)route->tokens;
@@ -251,7 +251,7 @@ put_progress(struct seg_publisher *publisher,
 	str_copy(row.backend, sizeof(row.backend), route->backend);
 	row.last = wall_ns(publisher, route->progress_ms, now_ms);
 	row.abandoned = route->abandoned;
-	if (!route->abroad)
+	if (!route->in_remote_cluster)
 		memcpy(row.error, route->error, strlen(route->error));
 	(void)segment_put(publisher->writer, TABLE_PROGRESS, (*count)++, &row);
 }
@@ -349,7 +349,7 @@ put_routes(struct seg_publisher *publisher, size_t route_count,
 		    dispatch->schedule, i, &route, dispatch_now_ms())))
 			continue;
 		/* A remote cluster may have many unused models. */
-		if (!route.abroad || wanted != SCHEDULE_UNUSED)
+		if (!route.in_remote_cluster || wanted != SCHEDULE_UNUSED)
 			put_route(publisher, &route, now_ms);
 		put_progress(publisher, &route, now_ms);
 	}

@@ -150,18 +150,18 @@ make_upstream(struct table *table, struct upstream *upstream,
 	memset(upstream, 0, sizeof(*upstream));
 	str_copy(upstream->node, sizeof(upstream->node), backend->node);
 	str_copy(upstream->backend, sizeof(upstream->backend), backend->name);
-	upstream->here = strcmp(backend->node, router->node) == 0;
+	upstream->is_local = strcmp(backend->node, router->node) == 0;
 	if (node != NULL && node->agentless) {
 		str_copy(upstream->watcher, sizeof(upstream->watcher),
 		    node->router);
-		upstream->here = strcmp(node->router, router->node) == 0;
+		upstream->is_local = strcmp(node->router, router->node) == 0;
 		node = core_image_node(image, node->router);
 	}
 	upstream->hosted = backend->hosted;
 	upstream->kind = catalog_kind(backend->kind);
 	upstream->server = (enum drover_backend_kind)backend->kind;
 	upstream->profile = find_profile(backend);
-	if (upstream->here &&
+	if (upstream->is_local &&
 	    http_url_parse(&upstream->url, backend->url) == 0) {
 		for (i = 0; i < config->backend_count; i++)
 			if (strcmp(config->backends[i].name,
@@ -173,7 +173,7 @@ make_upstream(struct table *table, struct upstream *upstream,
 			upstream->url.proxy = http_proxy_for(&upstream->url);
 		resolve_upstream(&router->dispatch, upstream,
 		    is_reached(backend), &table->names_ms);
-	} else if (!upstream->here && node != NULL && listener_address(
+	} else if (!upstream->is_local && node != NULL && listener_address(
 	    node->router, &upstream->addresses[0]) == 0) {
 		upstream->address_count = 1;
 		str_copy(upstream->url.authority,
@@ -185,12 +185,12 @@ make_upstream(struct table *table, struct upstream *upstream,
 static int64_t
 progress_ms(const struct router *router, const struct drover_backend_row *row)
 {
-	struct upstream former;
+	struct upstream previous;
 
 	if (row->tokens > 0 || row->prompt_tokens > 0)
 		return dispatch_now_ms();
 	return dispatch_upstream((struct dispatch *)&router->dispatch,
-	    row->node, row->name, &former) ? former.progress_ms : 0;
+	    row->node, row->name, &previous) ? previous.progress_ms : 0;
 }
 
 static int64_t
@@ -222,7 +222,7 @@ is_in_service(const struct drover_backend_row *backend,
 	    backend->state == DROVER_BACKEND_STATE_SILENT;
 
 	return upstream->address_count > 0 && !backend->quarantined &&
-	    responsive && (upstream->here || (node != NULL &&
+	    responsive && (upstream->is_local || (node != NULL &&
 	    node->state != DROVER_NODE_STATE_DOWN &&
 	    node->state != DROVER_NODE_STATE_QUARANTINE));
 }
@@ -260,7 +260,7 @@ make_backend(struct schedule_backend *built,
 	str_copy(built->node, sizeof(built->node), row->node);
 	str_copy(built->name, sizeof(built->name), row->name);
 	built->kind = upstream->kind;
-	built->here = upstream->here;
+	built->is_local = upstream->is_local;
 	if (backend_state_sleeps(row->state))
 		built->sleep = row->state == DROVER_BACKEND_STATE_WAKING ?
 		    SCHEDULE_WAKING : SCHEDULE_STOPPED;
@@ -272,11 +272,12 @@ make_backend(struct schedule_backend *built,
 	    monotonic_ms(row->canary_ended) : INT64_MIN;
 	built->doubtful = failed_canary(row);
 	built->doubt_ms = monotonic_ms(row->canary_ended);
-	built->silent = built->ill = row->state == DROVER_BACKEND_STATE_SILENT;
+	built->silent = built->unhealthy =
+	    row->state == DROVER_BACKEND_STATE_SILENT;
 	if (node == NULL)
 		return;
 	str_copy(built->zone, sizeof(built->zone), node->zone);
-	built->leaves = is_drained(node);
+	built->draining = is_drained(node);
 	if (node->state == DROVER_NODE_STATE_ASLEEP)
 		built->sleep = SCHEDULE_SUSPENDED;
 }
@@ -291,7 +292,7 @@ apply_group_members(struct schedule_backend *built, const char *members,
 
 	while (members[0] != '\0' && group_next(&members, name)) {
 		node = core_image_node(image, name);
-		built->leaves |= node != NULL && is_drained(node);
+		built->draining |= node != NULL && is_drained(node);
 		built->in_service &= node != NULL &&
 		    node->state != DROVER_NODE_STATE_DOWN &&
 		    node->state != DROVER_NODE_STATE_QUARANTINE;
@@ -372,7 +373,7 @@ mark_unhealthy(struct schedule_backend *backends,
 		if (row == NULL ||
 		    (stuck && has_route(image, row, DROVER_HEALTH_OK)))
 			continue;
-		backends[row - rows].ill = true;
+		backends[row - rows].unhealthy = true;
 		if (stuck)
 			backends[row - rows].hang = routing_hang(fault, row);
 	}
@@ -422,7 +423,7 @@ add_properties(struct schedule_model *built, const struct drover_model_row *row,
 		built->context_limit = built->context;
 #define CAPABILITY(NAME, name, bit)					\
 	built->supports |= row->name == DROVER_SUPPORT_YES ? (bit) : 0;	\
-	built->lacks |= row->name == DROVER_SUPPORT_NO ? (bit) : 0;
+	built->unsupported |= row->name == DROVER_SUPPORT_NO ? (bit) : 0;
 	MODEL_CAPABILITIES(CAPABILITY)
 #undef CAPABILITY
 }
@@ -464,7 +465,7 @@ make_models(const struct table *table, struct schedule_model *built,
 		row = replica->row;
 		backend = replica->backend->row;
 		make_model(table, &built[count], image, row,
-		    upstreams[backend - backends].here);
+		    upstreams[backend - backends].is_local);
 		add_properties(&built[count], row, backend);
 		built[count++].backend = (uint32_t)(backend - backends);
 	}
@@ -548,16 +549,16 @@ make_cluster(struct table *table, struct dispatch_table *built,
 	memcpy(upstream->node, router->node, sizeof(upstream->node));
 	memcpy(upstream->backend, cluster->name, sizeof(upstream->backend));
 	upstream->url = cluster->address;
-	upstream->here = upstream->abroad = true;
+	upstream->is_local = upstream->in_remote_cluster = true;
 	upstream->kind = SCHEDULE_ANY;
 	resolve_upstream(&router->dispatch, upstream, true, &table->names_ms);
 	memcpy(backend->node, upstream->node, sizeof(backend->node));
 	memcpy(backend->name, upstream->backend, sizeof(backend->name));
 	backend->kind = upstream->kind;
-	backend->abroad = true;
+	backend->in_remote_cluster = true;
 	backend->in_service = cluster->limit > 0 && (silent ||
 	    cluster->state == DROVER_BACKEND_STATE_UP);
-	backend->silent = backend->ill = silent;
+	backend->silent = backend->unhealthy = silent;
 	backend->hang = silent ? SCHEDULE_HANGS : SCHEDULE_HANGS_NOT;
 	backend->slots = cluster->limit;
 	backend->memory_free = NAN;

@@ -80,7 +80,8 @@ check_settled(struct table *table, const struct dispatch_table *built)
 	for (i = 0; i < built->model_count; i++)
 		usable +=
 		    built->backends[built->models[i].backend].in_service &&
-		    !built->backends[built->models[i].backend].abroad;
+		    !built->backends[built->models[i].backend]
+		    .in_remote_cluster;
 	less = usable < table->usable || built->node_count < table->nodes;
 	if (less && clock_ms(CLOCK_MONOTONIC) < table->settled_ms)
 		return -EAGAIN;

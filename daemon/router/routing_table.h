@@ -83,7 +83,7 @@ enum schedule_hang routing_hang(const struct drover_fault_row *fault,
 struct old_router {
 	struct router		*router;
 	struct segment_writer	*writer;	/* NULL if there is none */
-	uint32_t		 shown;
+	uint32_t		 published;
 	char			 path[PATH_MAX];
 };
 

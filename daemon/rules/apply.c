@@ -118,7 +118,7 @@ add_change(struct applying *applying, bool put, enum row_table table,
 	struct changes *changes = applying->changes;
 	void *copy = NULL;
 
-	if (vec_reserve(&changes->list, &changes->room,
+	if (vec_reserve(&changes->list, &changes->capacity,
 	    changes->count + 1) == 0)
 		copy = malloc(bytes);
 	if (copy == NULL) {
@@ -491,7 +491,7 @@ sum_changes(const struct applying *applying)
 
 	for (i = 0; error == 0 && i < changes->count; i++) {
 		change = &changes->list[i];
-		if (!row_kind(change->table)->kept)
+		if (!row_kind(change->table)->in_memory)
 			continue;
 		old = model_find(applying->model, change->table, change->row);
 		if (old != NULL)
@@ -564,12 +564,12 @@ rules_commit(struct cluster_state *model, struct changes *changes)
 
 	for (i = 0; i < changes->count; i++) {
 		change = &changes->list[i];
-		if (row_kind(change->table)->kept && change->put &&
+		if (row_kind(change->table)->in_memory && change->put &&
 		    error == 0) {
 			error = model_put(model, change->table, change->row);
 			continue;
 		}
-		if (row_kind(change->table)->kept && !change->put)
+		if (row_kind(change->table)->in_memory && !change->put)
 			model_delete(model, change->table, change->row);
 		free(change->row);
 	}

@@ -82,7 +82,7 @@ struct changes {
 	/* Each row appears at most once. */
 	struct row_change		*list;
 	size_t			count;
-	size_t			room;
+	size_t			capacity;
 };
 
 /*

@@ -9,9 +9,11 @@ int
 apply_cluster_init(struct applying *applying)
 {
 	const struct entry *entry = applying->entry;
-	const struct entry_fact *leads = entry_fact(entry, FACT_LEADS, NULL);
-	const struct row_node *before = leads == NULL || leads->value == 0 ?
-	    NULL : model_node(applying->model, leads->subject);
+	const struct entry_fact *is_leader = entry_fact(entry, FACT_LEADS,
+	    NULL);
+	const struct row_node *before = is_leader == NULL ||
+	    is_leader->value == 0 ?
+	    NULL : model_node(applying->model, is_leader->subject);
 	const struct row_cluster *other = model_cluster(applying->model);
 	struct row_cluster cluster = { .made_ms = applying->now_ms,
 		.made_wall_ms = entry->wall_ms };

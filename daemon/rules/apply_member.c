@@ -8,12 +8,13 @@
 #include "rules/raft_role.h"
 
 const char *
-seat_word(int64_t seat)
+seat_word(int64_t raft_role)
 {
 	static const char *const words[] = { [SEAT_AUTO] = "auto",
 		[SEAT_PLAIN] = "plain", [SEAT_MEMBER] = "member" };
 
-	return seat >= SEAT_AUTO && seat <= SEAT_MEMBER ? words[seat] : "auto";
+	return raft_role >= SEAT_AUTO &&
+	    raft_role <= SEAT_MEMBER ? words[raft_role] : "auto";
 }
 
 /* Return whether the node may still be running and in use. */
@@ -275,13 +276,13 @@ apply_node_remove(struct applying *applying)
 
 static void
 seat_node(struct applying *applying, const struct row_node *before,
-    int64_t seat)
+    int64_t raft_role)
 {
 	struct row_node node = *before;
 
-	node.seat = seat;
+	node.seat = raft_role;
 	applying_put(applying, ROW_TABLE_NODE, &node);
-	applying_auditf(applying, seat_word(before->seat), seat_word(seat),
+	applying_auditf(applying, seat_word(before->seat), seat_word(raft_role),
 	    "node/%s", node.name);
 }
 
@@ -307,13 +308,13 @@ name_members(struct applying *applying)
 int
 apply_node_seat(struct applying *applying)
 {
-	int64_t seat = entry_number(applying->entry, ARGUMENT_SEAT, 0);
+	int64_t raft_role = entry_number(applying->entry, ARGUMENT_SEAT, 0);
 	int64_t level = model_meta(applying->model)->feature_level;
 	const struct row_node *before;
 	int reply;
 	size_t i;
 
-	if (seat == SEAT_MEMBER && level < MODEL_FEATURE_SEATS)
+	if (raft_role == SEAT_MEMBER && level < MODEL_FEATURE_SEATS)
 		return refuse(applying, REPLY_LEVEL_TOO_LOW, "member", level,
 		    MODEL_FEATURE_SEATS);
 	for (i = 0; i < applying->entry->target_count; i++) {
@@ -321,13 +322,13 @@ apply_node_seat(struct applying *applying)
 		if (before == NULL || before->agentless)
 			return refuse(applying, REPLY_NO_NODE,
 			    applying->entry->targets[i], 0, 0);
-		if (before->seat != seat)
-			seat_node(applying, before, seat);
+		if (before->seat != raft_role)
+			seat_node(applying, before, raft_role);
 	}
-	reply = seat == SEAT_PLAIN ? check_named(applying) : REPLY_OK;
+	reply = raft_role == SEAT_PLAIN ? check_named(applying) : REPLY_OK;
 	if (reply != REPLY_OK)
 		return reply;
-	if (seat == SEAT_MEMBER && !role_is_closed(applying->model))
+	if (raft_role == SEAT_MEMBER && !role_is_closed(applying->model))
 		name_members(applying);
 	return applying->acts > 0 ? REPLY_OK : REPLY_UNCHANGED;
 }

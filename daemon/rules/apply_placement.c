@@ -22,12 +22,12 @@ static int
 check_placement(struct applying *applying, const struct row_placement *before)
 {
 	const struct entry *entry = applying->entry;
-	int64_t least = entry_number(entry, ARGUMENT_LEAST, 0);
-	int64_t most = entry_number(entry, ARGUMENT_MOST, 0);
+	int64_t min = entry_number(entry, ARGUMENT_LEAST, 0);
+	int64_t max = entry_number(entry, ARGUMENT_MOST, 0);
 	size_t length = strlen(entry_text(entry, ARGUMENT_TEXT));
 
-	if (most < least)
-		return refuse(applying, REPLY_BAD_FIELD, "copies", most, least);
+	if (max < min)
+		return refuse(applying, REPLY_BAD_FIELD, "copies", max, min);
 	if (length >= sizeof(before->labels))
 		return refuse(applying, REPLY_BAD_FIELD, "labels, bytes",
 		    (int64_t)length, (int64_t)sizeof(before->labels) - 1);

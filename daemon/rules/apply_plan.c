@@ -223,7 +223,7 @@ check_operator_plan(struct applying *applying, const struct plan_work *work)
 {
 	const struct row_plan *other = find_conflict(applying->model,
 	    &work->plan);
-	struct guard_answer held = guard_ask_one(&(struct guard_case){
+	struct guard_result held = guard_ask_one(&(struct guard_case){
 	    .model = applying->model, .entry = applying->entry,
 	    .plan = &work->plan, .steps = work->steps, .count = work->count,
 	    .now_ms = applying->now_ms }, GUARD_HOLD);
@@ -489,7 +489,7 @@ int
 apply_plan_start(struct applying *applying)
 {
 	struct plan_work work;
-	struct guard_answer answer;
+	struct guard_result response;
 	int reply = plan_work_load(&work, applying, id_of(applying));
 
 	if (reply != REPLY_OK)
@@ -502,22 +502,22 @@ apply_plan_start(struct applying *applying)
 		plan_work_store(&work);
 		return REPLY_OK;
 	}
-	answer = guard_ask(&(struct guard_case){ .model = applying->model,
+	response = guard_ask(&(struct guard_case){ .model = applying->model,
 		.entry = applying->entry, .plan = &work.plan,
 		.steps = work.steps, .count = work.count,
 		.now_ms = applying->now_ms });
-	if (answer.guard != GUARD_NONE) {
-		if (work.plan.blocked_by == (int64_t)answer.guard)
+	if (response.guard != GUARD_NONE) {
+		if (work.plan.blocked_by == (int64_t)response.guard)
 			return REPLY_UNCHANGED;
-		work.plan.blocked_by = answer.guard;
-		work.plan.blocked_have = answer.have;
-		work.plan.blocked_need = answer.need;
+		work.plan.blocked_by = response.guard;
+		work.plan.blocked_have = response.have;
+		work.plan.blocked_need = response.need;
 	} else {
 		(void)plan_work_go(&work, PLAN_EVENT_START);
 		plan_work_settle(&work);
 	}
 	plan_work_store(&work);
-	return refuse(applying, REPLY_OK, "", answer.have, answer.need);
+	return refuse(applying, REPLY_OK, "", response.have, response.need);
 }
 
 int

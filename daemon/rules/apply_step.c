@@ -271,7 +271,7 @@ check_guards(struct plan_work *work, const struct row_step *step)
 	struct applying *applying = work->applying;
 	int64_t measured = applying->entry->measured_index;
 	int64_t serving = model_meta(applying->model)->serving_index;
-	struct guard_answer answer;
+	struct guard_result response;
 
 	if (bypasses_guards(step))
 		return REPLY_OK;
@@ -282,14 +282,14 @@ check_guards(struct plan_work *work, const struct row_step *step)
 	if (plan_has_availability(applying->model) && measured < serving)
 		return refuse(applying, REPLY_STALE_FACTS, "index", measured,
 		    serving);
-	answer = guard_ask(&(struct guard_case){ .model = applying->model,
+	response = guard_ask(&(struct guard_case){ .model = applying->model,
 		.entry = applying->entry, .plan = &work->plan,
 		.steps = work->steps, .count = work->count,
 		.now_ms = applying->now_ms, .running = true });
-	if (answer.guard == GUARD_NONE)
+	if (response.guard == GUARD_NONE)
 		return REPLY_OK;
 	return refuse(applying, REPLY_GUARDED,
-	    guard_find(answer.guard)->name, answer.have, answer.need);
+	    guard_find(response.guard)->name, response.have, response.need);
 }
 
 static void

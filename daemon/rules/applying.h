@@ -66,12 +66,12 @@ int	check_entry(struct applying *applying);
 
 /* Copy a text.  Entry limits match the row sizes, so it always fits. */
 static inline void
-copy_text(char *to, size_t room, const char *from)
+copy_text(char *to, size_t capacity, const char *from)
 {
 	size_t length = strlen(from);
 
-	assert(length < room);
-	(void)room;
+	assert(length < capacity);
+	(void)capacity;
 	memcpy(to, from, length + 1);
 }
 #define put_text(field, from)	copy_text(field, sizeof(field), from)

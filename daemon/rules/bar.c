@@ -34,9 +34,9 @@ has_bar(int64_t class)
 }
 
 static int64_t
-clamp(int64_t value, int64_t least, int64_t most)
+clamp(int64_t value, int64_t min, int64_t max)
 {
-	return value < least ? least : value > most ? most : value;
+	return value < min ? min : value > max ? max : value;
 }
 
 /*
@@ -65,18 +65,18 @@ raise_by_value(struct row_bar *bar, int64_t share)
 static void
 describe_bar(struct row_bar *bar)
 {
-	long long least = bar->least;
+	long long min = bar->least;
 	char what[64];
 
 	if (bar->kind == BAR_LASTING)
-		snprintf(what, sizeof(what), "after %lld s", least / 1000);
+		snprintf(what, sizeof(what), "after %lld s", min / 1000);
 	else if (bar->kind == BAR_LIKELY)
 		snprintf(what, sizeof(what), "when %lld %% likely",
-		    least / 10000);
+		    min / 10000);
 	else
 		snprintf(what, sizeof(what), "%s %lld.%lld %% of its threshold",
 		    bar->kind == BAR_ABOVE ? "from" : "at or below",
-		    least / 10000, least / 1000 % 10);
+		    min / 10000, min / 1000 % 10);
 	snprintf(bar->text, sizeof(bar->text), "%.32s of %s%s%s only %s",
 	    fault_kind_find((unsigned int)bar->class)->name, bar->target,
 	    bar->device[0] != '\0' ? " " : "", bar->device, what);

@@ -16,8 +16,8 @@
 
 struct entry_use {
 	/* Minimum and maximum number of targets. */
-	uint8_t		least;
-	uint8_t		most;
+	uint8_t		min;
+	uint8_t		max;
 	uint64_t	needed;		/* required arguments */
 	uint64_t	allowed;	/* optional arguments */
 };
@@ -207,11 +207,11 @@ check_targets(struct applying *applying, const struct entry_use *use)
 	const struct entry *entry = applying->entry;
 	size_t i, j;
 
-	if (entry->target_count < use->least)
-		return refuse(applying, REPLY_NO_TARGET, "", 0, use->least);
-	if (entry->target_count > use->most)
-		return refuse(applying, use->most == 1 ? REPLY_ONE_TARGET :
-		    REPLY_BAD_ENTRY, "", entry->target_count, use->most);
+	if (entry->target_count < use->min)
+		return refuse(applying, REPLY_NO_TARGET, "", 0, use->min);
+	if (entry->target_count > use->max)
+		return refuse(applying, use->max == 1 ? REPLY_ONE_TARGET :
+		    REPLY_BAD_ENTRY, "", entry->target_count, use->max);
 	for (i = 0; i < entry->target_count; i++)
 		for (j = 0; j < i; j++)
 			if (strcmp(entry->targets[i], entry->targets[j]) == 0)

@@ -54,12 +54,12 @@ drains_first(const struct cluster_state *model, const struct row_node *behind)
 
 size_t
 drains_next(const struct cluster_state *model, const struct row_node *first,
-    const char **names, size_t room)
+    const char **names, size_t capacity)
 {
 	const struct row_node *node;
 	size_t i, count = 0;
 
-	for (i = 0; first != NULL && count < room &&
+	for (i = 0; first != NULL && count < capacity &&
 	    i < model_count(model, ROW_TABLE_NODE); i++) {
 		node = model_at(model, ROW_TABLE_NODE, i);
 		if (node->drain == DRAIN_WAITING &&

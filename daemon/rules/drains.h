@@ -35,6 +35,6 @@ const struct row_node *drains_first(const struct cluster_state *model,
  * names point into the state.
  */
 size_t	drains_next(const struct cluster_state *model,
-	    const struct row_node *first, const char **names, size_t room);
+	    const struct row_node *first, const char **names, size_t capacity);
 
 #endif

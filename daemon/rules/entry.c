@@ -7,7 +7,7 @@
 #include "rules/kind.h"
 #include "rules/line.h"
 
-struct coder {
+struct entry_codec {
 	unsigned char	*begin;
 	unsigned char	*at;
 	unsigned char	*end;
@@ -72,37 +72,37 @@ entry_name_is_valid(const char *name)
 }
 
 static void
-mark_invalid(struct coder *coder)
+mark_invalid(struct entry_codec *codec)
 {
-	if (coder->error == 0)
-		coder->error = coder->decoding ? -EPROTO : -EINVAL;
+	if (codec->error == 0)
+		codec->error = codec->decoding ? -EPROTO : -EINVAL;
 }
 
 /* Advance over the next bytes and return them, or NULL if too few remain. */
 static unsigned char *
-consume_bytes(struct coder *coder, size_t bytes)
+consume_bytes(struct entry_codec *codec, size_t bytes)
 {
-	unsigned char *taken = coder->at;
+	unsigned char *taken = codec->at;
 
-	if (coder->error != 0)
+	if (codec->error != 0)
 		return NULL;
-	if ((size_t)(coder->end - coder->at) < bytes) {
-		coder->error = coder->decoding ? -EPROTO : -ENOSPC;
+	if ((size_t)(codec->end - codec->at) < bytes) {
+		codec->error = codec->decoding ? -EPROTO : -ENOSPC;
 		return NULL;
 	}
-	coder->at += bytes;
+	codec->at += bytes;
 	return taken;
 }
 
 static uint64_t
-code_bits(struct coder *coder, uint64_t value, size_t bytes)
+code_bits(struct entry_codec *codec, uint64_t value, size_t bytes)
 {
-	unsigned char *at = consume_bytes(coder, bytes);
+	unsigned char *at = consume_bytes(codec, bytes);
 	size_t i;
 
 	if (at == NULL)
 		return 0;
-	if (!coder->decoding) {
+	if (!codec->decoding) {
 		for (i = 0; i < bytes; i++)
 			at[i] = (unsigned char)(value >> (8 * i));
 		return value;
@@ -113,39 +113,39 @@ code_bits(struct coder *coder, uint64_t value, size_t bytes)
 }
 
 static void
-code_8(struct coder *coder, uint8_t *value)
+code_8(struct entry_codec *codec, uint8_t *value)
 {
-	*value = (uint8_t)code_bits(coder, *value, 1);
+	*value = (uint8_t)code_bits(codec, *value, 1);
 }
 
 static void
-code_16(struct coder *coder, uint16_t *value)
+code_16(struct entry_codec *codec, uint16_t *value)
 {
-	*value = (uint16_t)code_bits(coder, *value, 2);
+	*value = (uint16_t)code_bits(codec, *value, 2);
 }
 
 static void
-code_number(struct coder *coder, int64_t *value, int64_t limit)
+code_number(struct entry_codec *codec, int64_t *value, int64_t limit)
 {
-	*value = (int64_t)code_bits(coder, (uint64_t)*value, 8);
+	*value = (int64_t)code_bits(codec, (uint64_t)*value, 8);
 	if (*value < 0 || *value > limit)
-		mark_invalid(coder);
+		mark_invalid(codec);
 }
 
 static void
-code_text(struct coder *coder, const char **text, size_t limit)
+code_text(struct entry_codec *codec, const char **text, size_t limit)
 {
-	const bool decoding = coder->decoding;
+	const bool decoding = codec->decoding;
 	const char *from = decoding || *text == NULL ? "" : *text;
 	size_t length = strnlen(from, limit + 1);
 	unsigned char *at;
 
 	if (!decoding && *text == NULL)
-		mark_invalid(coder);
-	length = (size_t)code_bits(coder, length, 2);
+		mark_invalid(codec);
+	length = (size_t)code_bits(codec, length, 2);
 	if (length > limit)
-		mark_invalid(coder);
-	at = consume_bytes(coder, length + 1);
+		mark_invalid(codec);
+	at = consume_bytes(codec, length + 1);
 	if (at == NULL)
 		return;
 	if (decoding)
@@ -153,57 +153,57 @@ code_text(struct coder *coder, const char **text, size_t limit)
 	else
 		memcpy(at, from, length + 1);
 	if (at[length] != '\0' || !line_is_valid((const char *)at, length))
-		mark_invalid(coder);
+		mark_invalid(codec);
 }
 
 static void
-code_name(struct coder *coder, const char **name)
+code_name(struct entry_codec *codec, const char **name)
 {
-	code_text(coder, name, ENTRY_NAME_MAX);
-	if (coder->error == 0 && (*name == NULL || !entry_name_is_valid(*name)))
-		mark_invalid(coder);
+	code_text(codec, name, ENTRY_NAME_MAX);
+	if (codec->error == 0 && (*name == NULL || !entry_name_is_valid(*name)))
+		mark_invalid(codec);
 }
 
 static void
-code_fact(struct coder *coder, struct entry_fact *fact)
+code_fact(struct entry_codec *codec, struct entry_fact *fact)
 {
-	code_16(coder, &fact->number);
+	code_16(codec, &fact->number);
 	if (!is_fact(fact->number))
-		mark_invalid(coder);
-	code_number(coder, &fact->value, INT64_MAX);
-	code_text(coder, &fact->subject, 2 * ENTRY_NAME_MAX);
+		mark_invalid(codec);
+	code_number(codec, &fact->value, INT64_MAX);
+	code_text(codec, &fact->subject, 2 * ENTRY_NAME_MAX);
 }
 
 static void
-code_argument(struct coder *coder, struct entry_argument *argument)
+code_argument(struct entry_codec *codec, struct entry_argument *argument)
 {
 	const struct argument_row *row;
 
-	code_16(coder, &argument->number);
+	code_16(codec, &argument->number);
 	row = argument_row(argument->number);
 	if (row == NULL) {
-		mark_invalid(coder);
+		mark_invalid(codec);
 		return;
 	}
 	if (row->type == NUMBER) {
-		code_number(coder, &argument->value, row->limit);
+		code_number(codec, &argument->value, row->limit);
 		argument->text = NULL;
 	} else {
-		code_text(coder, &argument->text, (size_t)row->limit);
+		code_text(codec, &argument->text, (size_t)row->limit);
 		argument->value = 0;
 	}
 }
 
 static void
-code_counts(struct coder *coder, struct entry *entry)
+code_counts(struct entry_codec *codec, struct entry *entry)
 {
-	code_8(coder, &entry->caller.role);
-	code_8(coder, &entry->caller.via);
-	code_8(coder, &entry->target_count);
-	code_8(coder, &entry->fact_count);
-	code_8(coder, &entry->argument_count);
-	if (code_bits(coder, 0, 3) != 0)
-		mark_invalid(coder);
+	code_8(codec, &entry->caller.role);
+	code_8(codec, &entry->caller.via);
+	code_8(codec, &entry->target_count);
+	code_8(codec, &entry->fact_count);
+	code_8(codec, &entry->argument_count);
+	if (code_bits(codec, 0, 3) != 0)
+		mark_invalid(codec);
 	if (entry->caller.role >= ROLES ||
 	    entry->caller.via < VIA_LOCAL || entry->caller.via > VIA_SYSTEM ||
 	    (entry->caller.via == VIA_SYSTEM) !=
@@ -211,62 +211,62 @@ code_counts(struct coder *coder, struct entry *entry)
 	    entry->target_count > ENTRY_TARGETS_MAX ||
 	    entry->fact_count > ENTRY_FACTS_MAX ||
 	    entry->argument_count > ENTRY_ARGUMENTS_MAX)
-		mark_invalid(coder);
+		mark_invalid(codec);
 }
 
 static void
-code_lists(struct coder *coder, struct entry *entry)
+code_lists(struct entry_codec *codec, struct entry *entry)
 {
 	size_t i;
 
-	for (i = 0; coder->error == 0 && i < entry->target_count; i++)
-		code_name(coder, &entry->targets[i]);
-	for (i = 0; coder->error == 0 && i < entry->fact_count; i++)
-		code_fact(coder, &entry->facts[i]);
-	for (i = 0; coder->error == 0 && i < entry->argument_count; i++) {
-		code_argument(coder, &entry->arguments[i]);
+	for (i = 0; codec->error == 0 && i < entry->target_count; i++)
+		code_name(codec, &entry->targets[i]);
+	for (i = 0; codec->error == 0 && i < entry->fact_count; i++)
+		code_fact(codec, &entry->facts[i]);
+	for (i = 0; codec->error == 0 && i < entry->argument_count; i++) {
+		code_argument(codec, &entry->arguments[i]);
 		if (i > 0 && entry->arguments[i].number <=
 		    entry->arguments[i - 1].number)
-			mark_invalid(coder);
+			mark_invalid(codec);
 	}
 }
 
 static void
-code_zeros(struct coder *coder)
+code_zeros(struct entry_codec *codec)
 {
-	while ((coder->at - coder->begin) % 8 != 0 && coder->error == 0)
-		if (code_bits(coder, 0, 1) != 0)
-			mark_invalid(coder);
+	while ((codec->at - codec->begin) % 8 != 0 && codec->error == 0)
+		if (code_bits(codec, 0, 1) != 0)
+			mark_invalid(codec);
 }
 
 /* Encode or decode an entry.  When encoding, the caller fills in the length. */
 static void
-code_entry(struct coder *coder, struct entry *entry)
+code_entry(struct entry_codec *codec, struct entry *entry)
 {
 	uint32_t length;
 
-	code_16(coder, &entry->version);
-	code_16(coder, &entry->kind);
-	length = (uint32_t)code_bits(coder, 0, 4);
-	if (coder->decoding && coder->error == 0 &&
+	code_16(codec, &entry->version);
+	code_16(codec, &entry->kind);
+	length = (uint32_t)code_bits(codec, 0, 4);
+	if (codec->decoding && codec->error == 0 &&
 	    (entry->version > ENTRY_VERSION || kind_find(entry->kind) == NULL)
-	    && length == (size_t)(coder->end - coder->begin))
-		coder->error = -ENOTSUP;
+	    && length == (size_t)(codec->end - codec->begin))
+		codec->error = -ENOTSUP;
 	if (entry->version != ENTRY_VERSION || kind_find(entry->kind) == NULL)
-		mark_invalid(coder);
-	code_number(coder, &entry->cluster_ms, INT64_MAX);
-	code_number(coder, &entry->wall_ms, INT64_MAX);
-	code_number(coder, &entry->measured_index, INT64_MAX);
-	code_number(coder, &entry->measured_ms, INT64_MAX);
-	code_counts(coder, entry);
-	code_name(coder, &entry->request);
-	code_name(coder, &entry->caller.name);
-	code_text(coder, &entry->caller.origin, ENTRY_NAME_MAX);
-	code_lists(coder, entry);
-	code_zeros(coder);
-	if (coder->decoding && (length != (size_t)(coder->at - coder->begin) ||
-	    coder->at != coder->end))
-		mark_invalid(coder);
+		mark_invalid(codec);
+	code_number(codec, &entry->cluster_ms, INT64_MAX);
+	code_number(codec, &entry->wall_ms, INT64_MAX);
+	code_number(codec, &entry->measured_index, INT64_MAX);
+	code_number(codec, &entry->measured_ms, INT64_MAX);
+	code_counts(codec, entry);
+	code_name(codec, &entry->request);
+	code_name(codec, &entry->caller.name);
+	code_text(codec, &entry->caller.origin, ENTRY_NAME_MAX);
+	code_lists(codec, entry);
+	code_zeros(codec);
+	if (codec->decoding && (length != (size_t)(codec->at - codec->begin) ||
+	    codec->at != codec->end))
+		mark_invalid(codec);
 }
 
 int
@@ -274,34 +274,34 @@ entry_encode(const struct entry *entry, void *buffer, size_t size,
     size_t *length)
 {
 	struct entry copy = *entry;
-	struct coder coder = { .begin = buffer, .at = buffer };
+	struct entry_codec codec = { .begin = buffer, .at = buffer };
 
-	coder.end = coder.begin +
+	codec.end = codec.begin +
 	    (size < ENTRY_BYTES_MAX ? size : ENTRY_BYTES_MAX);
-	code_entry(&coder, &copy);
-	if (coder.error != 0)
-		return coder.error;
-	*length = (size_t)(coder.at - coder.begin);
-	coder.at = coder.begin + 4;
-	code_bits(&coder, *length, 4);
+	code_entry(&codec, &copy);
+	if (codec.error != 0)
+		return codec.error;
+	*length = (size_t)(codec.at - codec.begin);
+	codec.at = codec.begin + 4;
+	code_bits(&codec, *length, 4);
 	return 0;
 }
 
 int
 entry_decode(struct entry *entry, const void *bytes, size_t length)
 {
-	struct coder coder = { .decoding = true };
+	struct entry_codec codec = { .decoding = true };
 
 	if (length % 8 != 0 || length > ENTRY_BYTES_MAX)
 		return -EPROTO;
 	memset(entry, 0, sizeof(*entry));
 	/* The cast is safe, because decoding never writes to the buffer. */
-	coder.begin = coder.at = (unsigned char *)bytes;
-	coder.end = coder.begin + length;
-	code_entry(&coder, entry);
+	codec.begin = codec.at = (unsigned char *)bytes;
+	codec.end = codec.begin + length;
+	code_entry(&codec, entry);
 	entry->bytes = bytes;
 	entry->length = length;
-	return coder.error;
+	return codec.error;
 }
 
 /* Build entries and look up their arguments and facts. */

@@ -11,12 +11,12 @@
 #include "rules/strategy.h"
 #include "rules/target.h"
 
-static const struct guard_answer passed = { GUARD_NONE, 0, 0 };
+static const struct guard_result passed = { GUARD_NONE, 0, 0 };
 
-static struct guard_answer
+static struct guard_result
 denied(enum guard_number guard, int64_t have, int64_t need)
 {
-	return (struct guard_answer){ guard, have, need };
+	return (struct guard_result){ guard, have, need };
 }
 
 static bool
@@ -137,7 +137,7 @@ is_unloaded_elsewhere(const struct guard_case *input)
  * A plan that an operator requested must leave one ready replica of each model,
  * unless the operator confirmed it by typing the target's name.
  */
-static struct guard_answer
+static struct guard_result
 check_last_replica(const struct guard_case *input)
 {
 	if (!removes_slots(input) ||
@@ -152,7 +152,7 @@ check_last_replica(const struct guard_case *input)
  * A target with no ready slots may be repaired even if the model is below its
  * minimum, because the repair removes no capacity (kubernetes#72320).
  */
-static struct guard_answer
+static struct guard_result
 check_min_ready(const struct guard_case *input)
 {
 	const struct entry *entry = input->entry;
@@ -184,7 +184,7 @@ zone_of(const struct cluster_state *model, const struct row_plan *plan)
 	return node == NULL ? "" : node->zone;
 }
 
-static struct guard_answer
+static struct guard_result
 check_budget(const struct guard_case *input)
 {
 	const struct cluster_state *model = input->model;
@@ -214,7 +214,7 @@ check_budget(const struct guard_case *input)
 	    denied(GUARD_BUDGET, 1, 1) : passed;
 }
 
-static struct guard_answer
+static struct guard_result
 check_pace(const struct guard_case *input)
 {
 	int64_t have, need;
@@ -225,7 +225,7 @@ check_pace(const struct guard_case *input)
 	return denied(GUARD_PACE, have, need);
 }
 
-static struct guard_answer
+static struct guard_result
 check_attempts(const struct guard_case *input)
 {
 	const struct row_plan *plan;
@@ -243,7 +243,7 @@ check_attempts(const struct guard_case *input)
 	    denied(GUARD_ATTEMPTS, count, GUARD_ATTEMPTS_MAX) : passed;
 }
 
-static struct guard_answer
+static struct guard_result
 check_quorum(const struct guard_case *input)
 {
 	const struct entry_fact *after = entry_fact(input->entry,
@@ -263,19 +263,20 @@ check_quorum(const struct guard_case *input)
  * Do not stop the leader.  A plan that first transfers the leadership may
  * start, because the guard is checked again before each disruptive step.
  */
-static struct guard_answer
+static struct guard_result
 check_leader(const struct guard_case *input)
 {
-	const struct entry_fact *leads = entry_fact(input->entry, FACT_LEADS,
-	    NULL);
+	const struct entry_fact *is_leader = entry_fact(input->entry,
+	    FACT_LEADS, NULL);
 
 	if (!input->running && has_operation(input, OPERATION_LEADER_TRANSFER))
 		return passed;
-	return stops_a_node(input) && (leads == NULL || leads->value != 0) ?
+	return stops_a_node(input) &&
+	    (is_leader == NULL || is_leader->value != 0) ?
 	    denied(GUARD_LEADER, 1, 0) : passed;
 }
 
-static struct guard_answer
+static struct guard_result
 check_drains(const struct guard_case *input)
 {
 	const struct row_step *step;
@@ -292,7 +293,7 @@ check_drains(const struct guard_case *input)
 	    denied(GUARD_DRAINS, count, GUARD_DRAINS_MAX) : passed;
 }
 
-static struct guard_answer
+static struct guard_result
 check_flap(const struct guard_case *input)
 {
 	const struct row_plan *plan = input->plan;
@@ -339,7 +340,7 @@ storm_nodes(const struct guard_case *input)
 	return nodes;
 }
 
-static struct guard_answer
+static struct guard_result
 check_storm(const struct guard_case *input)
 {
 	int64_t nodes = storm_nodes(input);
@@ -357,7 +358,7 @@ check_storm(const struct guard_case *input)
 }
 
 /* Ignore silences here, because a silenced fault gets no plan anyway. */
-static struct guard_answer
+static struct guard_result
 check_hold(const struct guard_case *input)
 {
 	const struct row_plan *plan = input->plan;
@@ -371,7 +372,7 @@ check_hold(const struct guard_case *input)
 	return passed;
 }
 
-static struct guard_answer
+static struct guard_result
 check_fresh(const struct guard_case *input)
 {
 	const struct entry_fact *age = entry_fact(input->entry,
@@ -386,7 +387,7 @@ check_fresh(const struct guard_case *input)
 	    denied(GUARD_FRESH, age->value, RULES_FACT_AGE_MS) : passed;
 }
 
-static struct guard_answer
+static struct guard_result
 check_extent(const struct guard_case *input)
 {
 	int64_t others = 0;
@@ -400,7 +401,7 @@ check_extent(const struct guard_case *input)
 	    denied(GUARD_EXTENT, others + 1, 1) : passed;
 }
 
-static struct guard_answer
+static struct guard_result
 check_one_change(const struct guard_case *input)
 {
 	const struct row_plan *plan;
@@ -415,7 +416,7 @@ check_one_change(const struct guard_case *input)
 }
 
 /* A plan that lowers the concurrency limit sheds the excess load itself. */
-static struct guard_answer
+static struct guard_result
 check_load(const struct guard_case *input)
 {
 	const struct entry_fact *after = entry_fact(input->entry,
@@ -432,17 +433,17 @@ check_load(const struct guard_case *input)
  * A plan needs disk space to record its progress.  Plans that only watch or
  * that free space are exempt.
  */
-static struct guard_answer
+static struct guard_result
 check_disk(const struct guard_case *input)
 {
-	const struct entry_fact *room = entry_fact(input->entry,
+	const struct entry_fact *space = entry_fact(input->entry,
 	    FACT_STATE_ROOM, NULL);
 
-	if (room == NULL || room->value >= GUARD_DISK_MIB ||
+	if (space == NULL || space->value >= GUARD_DISK_MIB ||
 	    input->plan->strategy == STRATEGY_WATCH ||
 	    has_operation(input, OPERATION_DISK_CLEAN))
 		return passed;
-	return denied(GUARD_DISK, room->value, GUARD_DISK_MIB);
+	return denied(GUARD_DISK, space->value, GUARD_DISK_MIB);
 }
 
 /* Return whether the node went down without being drained or suspended. */
@@ -457,7 +458,7 @@ has_vanished(const struct row_node *node)
  * Block plans after many nodes have gone down.  Count backwards from the most
  * recent loss, so that the guard stays in force for the full delay after it.
  */
-static struct guard_answer
+static struct guard_result
 check_vanished(const struct guard_case *input)
 {
 	const struct cluster_state *model = input->model;
@@ -479,7 +480,7 @@ check_vanished(const struct guard_case *input)
 	return count > limit ? denied(GUARD_VANISHED, count, limit) : passed;
 }
 
-static struct guard_answer (*const functions[])(const struct guard_case *) = {
+static struct guard_result (*const functions[])(const struct guard_case *) = {
 	[GUARD_MIN_READY] = check_min_ready,
 	[GUARD_BUDGET] = check_budget,
 	[GUARD_PACE] = check_pace,
@@ -511,7 +512,7 @@ static const enum guard_number order[] = {
  * apply to a plan that an operator has reviewed and requested.  A drill is
  * never urgent, so it does wait for a cluster that is in trouble.
  */
-struct guard_answer
+struct guard_result
 guard_ask_one(const struct guard_case *input, enum guard_number guard)
 {
 	bool automatic_only = guard == GUARD_PACE || guard == GUARD_ATTEMPTS ||
@@ -523,13 +524,13 @@ guard_ask_one(const struct guard_case *input, enum guard_number guard)
 	    functions[guard](input);
 }
 
-struct guard_answer
+struct guard_result
 guard_ask(const struct guard_case *input)
 {
-	struct guard_answer answer = passed;
+	struct guard_result response = passed;
 	size_t i;
 
-	for (i = 0; answer.guard == GUARD_NONE && i < ARRAY_SIZE(order); i++)
-		answer = guard_ask_one(input, order[i]);
-	return answer;
+	for (i = 0; response.guard == GUARD_NONE && i < ARRAY_SIZE(order); i++)
+		response = guard_ask_one(input, order[i]);
+	return response;
 }

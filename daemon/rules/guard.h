@@ -45,7 +45,7 @@ struct guard_case {
 	bool			 running; /* the plan has already started */
 };
 
-struct guard_answer {
+struct guard_result {
 	/* The guard that blocks the plan, or GUARD_NONE. */
 	enum guard_number	guard;
 	int64_t			have;
@@ -53,9 +53,9 @@ struct guard_answer {
 };
 
 /* Return the first guard that blocks the plan. */
-struct guard_answer guard_ask(const struct guard_case *input);
+struct guard_result guard_ask(const struct guard_case *input);
 /* Evaluate a single guard, for callers that report each result. */
-struct guard_answer guard_ask_one(const struct guard_case *input,
+struct guard_result guard_ask_one(const struct guard_case *input,
 	    enum guard_number guard);
 /* Return a model that would lose its last ready replica, or NULL. */
 const char *guard_last_copy(const struct entry *entry);

@@ -13,7 +13,7 @@
 struct list {
 	void	**rows;
 	size_t	  count;
-	size_t	  room;
+	size_t	  capacity;
 };
 
 struct cluster_state {
@@ -141,7 +141,7 @@ model_find(const struct cluster_state *model, enum row_table table,
 static int
 list_insert(struct list *list, size_t place, void *row)
 {
-	if (vec_reserve(&list->rows, &list->room, list->count + 1) != 0)
+	if (vec_reserve(&list->rows, &list->capacity, list->count + 1) != 0)
 		return -ENOMEM;
 	memmove(list->rows + place + 1, list->rows + place,
 	    (list->count - place) * sizeof(*list->rows));
@@ -425,11 +425,11 @@ model_equal(const struct cluster_state *left, const struct cluster_state *right)
 
 /* Set a text field of a lookup key.  Returns false if the name is too long. */
 static bool
-put_name(char *field, size_t room, const char *name)
+put_name(char *field, size_t capacity, const char *name)
 {
 	size_t length = strlen(name);
 
-	if (length >= room)
+	if (length >= capacity)
 		return false;
 	memcpy(field, name, length + 1);
 	return true;
@@ -560,12 +560,12 @@ model_step(const struct cluster_state *model, int64_t plan, int64_t n)
 
 size_t
 model_steps(const struct cluster_state *model, int64_t plan,
-    struct row_step *steps, size_t room)
+    struct row_step *steps, size_t capacity)
 {
 	const struct row_step *step;
 	size_t count = 0;
 
-	while (count < room && (step = model_step(model, plan,
+	while (count < capacity && (step = model_step(model, plan,
 	    (int64_t)count)) != NULL)
 		steps[count++] = *step;
 	return count;

@@ -57,7 +57,7 @@ encode_field(char *at, const char *end, const char *text)
 }
 
 static int
-decode_field(const char *field, char *text, size_t room)
+decode_field(const char *field, char *text, size_t capacity)
 {
 	size_t length = 0;
 
@@ -65,7 +65,7 @@ decode_field(const char *field, char *text, size_t room)
 		text[0] = '\0';
 		return 0;
 	}
-	for (; *field != '\0' && length + 1 < room; field++) {
+	for (; *field != '\0' && length + 1 < capacity; field++) {
 		if (*field != '%') {
 			text[length++] = *field;
 			continue;

@@ -40,14 +40,14 @@ is_lost(const struct role_node *node)
 static bool
 should_replace(const struct role_node *node)
 {
-	return node->barred || node->leaving || node->only_dials ||
+	return node->excluded || node->leaving || node->only_dials ||
 	    is_lost(node);
 }
 
 static bool
 is_fit(const struct role_node *node)
 {
-	return !node->barred && !node->leaving && !node->only_dials &&
+	return !node->excluded && !node->leaving && !node->only_dials &&
 	    node->up && node->since_ms >= ROLE_UP_MS;
 }
 
@@ -66,15 +66,15 @@ majority(size_t voters)
 static size_t
 odd_of(size_t wanted, size_t nodes)
 {
-	size_t least = nodes < wanted ? nodes : wanted;
+	size_t min = nodes < wanted ? nodes : wanted;
 
-	return least == 0 ? 1 : least - (least + 1) % 2;
+	return min == 0 ? 1 : min - (min + 1) % 2;
 }
 
 static bool
 may_vote(const struct role_node *node)
 {
-	return !node->barred &&
+	return !node->excluded &&
 	    (!node->only_dials || node->member != MEMBER_PLAIN);
 }
 
@@ -119,7 +119,7 @@ survey_members(const struct role_case *input)
 		view.voters++;
 		view.live += node->up;
 		view.good += !should_replace(node);
-		if (node->leads)
+		if (node->is_leader)
 			view.leader = i;
 	}
 	return view;
@@ -169,18 +169,18 @@ choose_candidate(const struct role_view *view, enum node_member from,
     enum node_member to)
 {
 	const struct role_node *nodes = view->input->nodes;
-	size_t found = NOBODY, least = 0, near, i;
+	size_t found = NOBODY, min = 0, near, i;
 
 	for (i = 0; i < view->input->count; i++) {
 		if (nodes[i].member != from || !is_fit(&nodes[i]) ||
 		    (from != MEMBER_PLAIN && !nodes[i].caught_up))
 			continue;
 		near = count_zone_peers(view, &nodes[i], to);
-		if (found != NOBODY && (near > least || (near == least &&
+		if (found != NOBODY && (near > min || (near == min &&
 		    !is_safer(&nodes[i], &nodes[found]))))
 			continue;
 		found = i;
-		least = near;
+		min = near;
 	}
 	return found;
 }
@@ -189,7 +189,7 @@ choose_candidate(const struct role_view *view, enum node_member from,
 static int
 removal_rank(const struct role_node *node)
 {
-	if (node->barred)
+	if (node->excluded)
 		return 5;
 	if (is_lost(node))
 		return 4;
@@ -242,9 +242,9 @@ choose_removal(const struct role_view *view, enum node_member member)
 }
 
 static struct role_change
-change(enum role_act act, size_t node, const char *why)
+change(enum role_action action, size_t node, const char *why)
 {
-	struct role_change change = { .act = act, .node = node };
+	struct role_change change = { .action = action, .node = node };
 
 	str_copy(change.why, sizeof(change.why), why);
 	return change;
@@ -254,7 +254,7 @@ change(enum role_act act, size_t node, const char *why)
 static void
 describe_replacement(const struct role_node *node, char why[192])
 {
-	if (node->barred)
+	if (node->excluded)
 		snprintf(why, 192, "%.64s is not eligible for Raft membership",
 		    node->name);
 	else if (!node->up)
@@ -342,7 +342,7 @@ try_demote(const struct role_view *view, struct role_change *next)
 	if (i == NOBODY)
 		return false;
 	node = &view->input->nodes[i];
-	*next = change(node->barred || (is_lost(node) && !node->silent) ?
+	*next = change(node->excluded || (is_lost(node) && !node->silent) ?
 	    ROLE_ACT_DROP : ROLE_ACT_DEMOTE, i,
 	    "there are more voters than needed");
 	if (should_replace(node))
@@ -392,7 +392,7 @@ try_drop(const struct role_view *view, struct role_change *next)
 	if (should_replace(node))
 		describe_replacement(node, next->why);
 	/* With few members, keep the standby for its copy of the log. */
-	return node->barred || (node->only_dials &&
+	return node->excluded || (node->only_dials &&
 	    view->good_members >= VOTERS_LEAST) ||
 	    (view->good_members >= wanted && view->count > wanted);
 }

@@ -54,14 +54,14 @@ struct role_node {
 	int64_t			 since_ms;
 	/* The node is running, but its Raft instance does not respond. */
 	bool			 silent;
-	bool			 barred; /* not eligible for membership */
+	bool			 excluded; /* not eligible for membership */
 	bool			 named; /* designated with SEAT_MEMBER */
 	bool			 leaving;	/* drained, or in maintenance */
 	/* The node has no address, so it can only make outgoing connections. */
 	bool			 only_dials;
 	/* The node is a standby or voter whose log is up to date. */
 	bool			 caught_up;
-	bool			 leads;
+	bool			 is_leader;
 	/* Higher after recent failures.  It never displaces a member. */
 	int			 failure_risk;
 };
@@ -73,7 +73,7 @@ struct role_case {
 	size_t			 standbys;
 };
 
-enum role_act {
+enum role_action {
 	ROLE_ACT_KEEP,		/* no change is needed or possible */
 	ROLE_ACT_ADD,		/* a non-member becomes a standby */
 	ROLE_ACT_PROMOTE,		/* a standby becomes a voter */
@@ -83,7 +83,7 @@ enum role_act {
 };
 
 struct role_change {
-	enum role_act	 act;
+	enum role_action  action;
 	/*
 	 * Index into role_case.nodes.  With ROLE_ACT_KEEP, it is a node that an
 	 * administrator should designate, or ROLE_NOBODY.

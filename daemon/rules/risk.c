@@ -26,7 +26,7 @@ novelty_of(const struct risk_case *input)
 		novelty = times(novelty, 1500);
 	if (input->voter)
 		novelty = times(novelty, 1500);
-	if (input->leads)
+	if (input->is_leader)
 		novelty = times(novelty, 2000);
 	if (!input->undo)
 		novelty = times(novelty, 1300);

@@ -25,7 +25,7 @@ struct risk_case {
 	bool	predicted;	/* the fault has not occurred yet */
 	bool	undo;		/* the plan can be undone */
 	bool	voter;
-	bool	leads;
+	bool	is_leader;
 	int64_t	lower_ppm;	/* 90% lower bound of the success rate */
 };
 

@@ -76,7 +76,7 @@ compare(const struct row_field *field, const void *left, const void *right)
 {
 	int64_t a, b;
 
-	if (field->room > 0)
+	if (field->capacity > 0)
 		return strcmp(text_of(field, left), text_of(field, right));
 	a = number_of(field, left);
 	b = number_of(field, right);
@@ -122,7 +122,7 @@ void
 row_bytes_add(struct row_bytes *bytes, const void *data, size_t length)
 {
 	/* Start large enough for most rows, to avoid repeated growth. */
-	if (vec_reserve(&bytes->bytes, &bytes->room,
+	if (vec_reserve(&bytes->bytes, &bytes->capacity,
 	    MAX(bytes->length + length, 4096)) != 0) {
 		bytes->failed = true;
 		return;
@@ -156,7 +156,7 @@ static void
 add_field(struct row_bytes *bytes, const struct row_field *field,
     const void *row)
 {
-	if (field->room > 0)
+	if (field->capacity > 0)
 		row_bytes_text(bytes, text_of(field, row));
 	else
 		row_bytes_number(bytes, (uint64_t)number_of(field, row));
@@ -165,7 +165,7 @@ add_field(struct row_bytes *bytes, const struct row_field *field,
 static bool
 is_empty(const struct row_field *field, const void *row)
 {
-	return field->room > 0 ? text_of(field, row)[0] == '\0' :
+	return field->capacity > 0 ? text_of(field, row)[0] == '\0' :
 	    number_of(field, row) == 0;
 }
 

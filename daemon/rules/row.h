@@ -43,19 +43,19 @@ enum node_drain {
  */
 enum node_seat { SEAT_AUTO, SEAT_PLAIN, SEAT_MEMBER };
 /* Return "auto", "plain" or "member".  An invalid value gives "auto". */
-const char *seat_word(int64_t seat);
+const char *seat_word(int64_t raft_role);
 enum hold_kind { HOLD_PAUSE, HOLD_MAINTENANCE, HOLD_SILENCE, HOLD_VETO };
 
 struct row_field {
 	const char	*name;
 	size_t		 offset;
-	size_t		 room;		/* text size, or 0 for a number */
+	size_t		 capacity;	/* text size, or 0 for a number */
 };
 
 struct row_kind {
 	const char		*name;
 	size_t			 bytes;		/* size of the struct */
-	bool			 kept;		/* also kept in memory */
+	bool			 in_memory;	/* also kept in memory */
 	size_t			 keys;
 	/* Number of trailing fields that later versions added. */
 	size_t			 later;
@@ -89,7 +89,7 @@ bool	row_equal(enum row_table table, const void *left, const void *right);
 struct row_bytes {
 	unsigned char	*bytes;
 	size_t		 length;
-	size_t		 room;
+	size_t		 capacity;
 	bool		 failed;
 };
 

@@ -25,12 +25,12 @@ digest_of(const char *name)
 
 /* Copy a name.  If it is too long, replace its tail with a hash suffix. */
 static void
-shorten_name(char *to, size_t most, const char *name)
+shorten_name(char *to, size_t max, const char *name)
 {
-	if (strlen(name) <= most)
-		str_copy(to, most + 1, name);
+	if (strlen(name) <= max)
+		str_copy(to, max + 1, name);
 	else
-		snprintf(to, most + 1, "%.*s_%08x", (int)(most - DIGEST_MAX),
+		snprintf(to, max + 1, "%.*s_%08x", (int)(max - DIGEST_MAX),
 		    name, digest_of(name));
 }
 

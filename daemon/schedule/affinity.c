@@ -17,7 +17,7 @@ find_by_prefix(const struct schedule *schedule, const struct sched_model *model,
 {
 	const struct sched_route *route, *home = NULL;
 	struct replica_needs needs;
-	uint32_t i, tokens, most = 0;
+	uint32_t i, tokens, max = 0;
 
 	if (ticket->cache.seen_marks == 0)
 		return NULL;
@@ -25,13 +25,13 @@ find_by_prefix(const struct schedule *schedule, const struct sched_model *model,
 	for (i = 0; i < model->loaded; i++) {
 		route = model->routes[i];
 		tokens = prompt_cached(schedule, ticket, route);
-		if (tokens < most ||
+		if (tokens < max ||
 		    replica_check(route, ticket, &needs) != REPLICA_SUITS)
 			continue;
-		home = tokens > most ? route : NULL;
-		most = tokens;
+		home = tokens > max ? route : NULL;
+		max = tokens;
 	}
-	ticket->cache.tokens = most;
+	ticket->cache.tokens = max;
 	ticket->cache.affinity_backend = home == NULL ? 0 : home->id;
 	return home;
 }
@@ -187,7 +187,7 @@ affinity_begin(struct schedule *schedule, struct ticket *ticket,
 	/* On a single node, an unknown chat may just have a new history. */
 	model->roaming *= DECAY;
 	if (is_roaming(chat, ticket) &&
-	    (chat->chat == ticket->chat || !search->route->here))
+	    (chat->chat == ticket->chat || !search->route->is_local))
 		model->roaming += 1 - DECAY;
 	if (chat->chat != ticket->chat)
 		*chat = (struct chat){ .chat = ticket->chat };
@@ -211,7 +211,7 @@ affinity_end(struct schedule *schedule, const struct ticket *ticket,
 {
 	struct chat *chat = CHAT(schedule, ticket);
 	struct sched_route *route = ticket->route;
-	float ms = (float)(now_ms - ticket->attempt.given_ms);
+	float ms = (float)(now_ms - ticket->attempt.dispatched_ms);
 
 	if (chat->chat == ticket->chat && chat->runs > 0)
 		chat->runs--;

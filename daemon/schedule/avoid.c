@@ -60,7 +60,7 @@ avoid_evaluate(const struct sched_route *route, int64_t now_ms)
 		mask |= AVOID_BREAKER_HALF_OPEN;
 	if (route->ejected)
 		mask |= AVOID_OUTLIER;
-	if (route->ill)
+	if (route->unhealthy)
 		mask |= AVOID_UNHEALTHY;
 	if (is_abandoned(route))
 		mask |= AVOID_ABANDONED;
@@ -138,7 +138,7 @@ avoid_note_request(struct sched_route *route, struct ticket *ticket,
 bool
 avoid_is_quarantined(const struct sched_route *route, int64_t now_ms)
 {
-	if (!route->here || !route->backend->has_unhung ||
+	if (!route->is_local || !route->backend->has_unhung ||
 	    !route_is_hung(route))
 		return false;
 	return route->in_flight > 0 ||
@@ -180,7 +180,7 @@ has_healthy_replica(const struct sched_model *model, int64_t now_ms)
 
 	for (i = 0; i < model->count; i++) {
 		route = model->routes[i];
-		if (route->in_service && !route->leaves &&
+		if (route->in_service && !route->draining &&
 		    route_avoidance(route, now_ms) == 0)
 			return true;
 	}
@@ -264,7 +264,7 @@ avoid_describe(const struct sched_route *route, struct schedule_route *row,
 	if ((row->avoided & AVOID_OUTLIER) != 0)
 		row->since_ms = route->outlier.since_ms;
 	else if (row->abandoned)
-		row->since_ms = route->silence.heard_ms;
+		row->since_ms = route->silence.received_ms;
 	else if ((row->avoided & AVOID_HUNG) != 0 && route->stats.requests > 0)
 		row->since_ms = route->hung_ms;
 	else {

@@ -35,7 +35,7 @@ rank_candidate(const struct candidate *candidate, const struct balance *balance)
 	 * that would have to load the model.
 	 */
 	return 4 * value + 2 * !candidate->lags +
-	    (balance->zone && candidate->near);
+	    (balance->zone && candidate->same_zone);
 }
 
 /* Move the candidates of the best rank to the front, and return their count. */
@@ -158,22 +158,22 @@ choose_soonest(const struct candidate *candidates, size_t count,
     const struct balance *balance)
 {
 	float fastest_ms = fastest_of(candidates, count);
-	double cost, least = INFINITY;
+	double cost, min = INFINITY;
 	uint64_t hash, highest = 0;
 	size_t i, best = 0;
 
 	for (i = 0; i < count; i++)
-		least = fmin(least, predict_cost(&candidates[i], balance,
+		min = fmin(min, predict_cost(&candidates[i], balance,
 		    fastest_ms));
 	for (i = 0; i < count; i++) {
 		cost = predict_cost(&candidates[i], balance, fastest_ms);
 		if (candidates[i].id == balance->cached_at &&
-		    cost <= CACHED * least +
+		    cost <= CACHED * min +
 		    (balance->stays_at != 0 ? MOVE_GAIN_MS : 0))
 			return i;
 		hash = hash_mix(candidates[i].id ^ balance->affinity);
 		if (hash < highest ||
-		    cost > (balance->roams ? ROAMING : ALIKE) * least)
+		    cost > (balance->roams ? ROAMING : ALIKE) * min)
 			continue;
 		highest = hash;
 		best = i;

@@ -56,7 +56,7 @@ struct candidate {
 	bool		lags;		/* see silence_lags() */
 	/* There is enough free memory to load the model. */
 	bool		fits;
-	bool		near;		/* in the router's zone */
+	bool		same_zone;	/* in the router's zone */
 	uint8_t		draws;		/* enum schedule_affinity */
 };
 

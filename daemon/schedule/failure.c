@@ -56,7 +56,7 @@ record_error(const struct schedule *schedule, const struct ticket *ticket,
 	struct sched_route *route = ticket->route;
 	struct failure *failure = route->failure;
 	/* Requests that waited for the same load count as one attempt. */
-	bool attempt = ticket->attempt.given_ms >= failure->last_ms;
+	bool attempt = ticket->attempt.dispatched_ms >= failure->last_ms;
 
 	if (error->kind != TICKET_ERROR_OTHER || failure->key_count == 0)
 		failure->error = *error;

@@ -33,8 +33,9 @@ is_kept_waiting(const struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)
 {
 	const struct silence *silence = &route->silence;
-	int64_t since_ms = ticket->attempt.given_ms > silence->heard_ms ?
-	    ticket->attempt.given_ms : silence->heard_ms;
+	int64_t since_ms =
+	    ticket->attempt.dispatched_ms > silence->received_ms ?
+	    ticket->attempt.dispatched_ms : silence->received_ms;
 
 	if (ticket->route != route)
 		return route_is_silent(route, now_ms) &&
@@ -71,9 +72,9 @@ model_hangs(const struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)
 {
 	return route_is_hung(route) && (ticket->route != route ||
-	    !ticket->attempt.cold || ticket->attempt.given_ms <
+	    !ticket->attempt.cold || ticket->attempt.dispatched_ms <
 	    route->hung_ms || route->backend->silent ||
-	    now_ms - ticket->attempt.given_ms > route_load_ms(route));
+	    now_ms - ticket->attempt.dispatched_ms > route_load_ms(route));
 }
 
 static bool
@@ -100,7 +101,7 @@ bool
 ticket_is_in_vain(const struct sched_model *model,
     const struct ticket *ticket, int64_t now_ms)
 {
-	return model->hangs && now_ms - ticket->asked_ms >= HUNG_MS &&
+	return model->hangs && now_ms - ticket->requested_ms >= HUNG_MS &&
 	    ticket_meets_only(model, ticket, hangs_for, now_ms);
 }
 
@@ -119,7 +120,7 @@ ticket_hangs(struct schedule *schedule, const struct ticket *ticket,
 		return false;
 	now_ms = schedule_now(schedule, now_ms);
 	if (model_hangs(route, ticket, now_ms))
-		return now_ms - ticket->asked_ms >= HUNG_MS;
+		return now_ms - ticket->requested_ms >= HUNG_MS;
 	return !ticket_is_pinned(ticket) &&
 	    ticket_is_in_vain(route->model, ticket, now_ms);
 }
@@ -145,7 +146,7 @@ ticket_refuse_hung(struct sched_model *model, struct ticket *ticket,
 
 	snprintf(why, sizeof(why), "no backend that has the model is "
 	    "responding; waited %.1f s",
-	    (double)(now_ms - ticket->asked_ms) / 1000);
+	    (double)(now_ms - ticket->requested_ms) / 1000);
 	return ticket_refuse(model, ticket, TICKET_NO_BACKEND, why,
 	    HUNG_AFTER_MS);
 }

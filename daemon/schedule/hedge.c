@@ -25,7 +25,7 @@ is_late(const struct sched_model *model, const struct ticket *ticket,
 	const struct histogram *firsts = model->firsts;
 
 	return firsts != NULL && firsts->all >= KNOWN_MIN &&
-	    (double)(now_ms - ticket->attempt.given_ms) >
+	    (double)(now_ms - ticket->attempt.dispatched_ms) >
 	    histogram_quantile(firsts, LATE, now_ms);
 }
 

@@ -37,7 +37,7 @@ schedule_measure(struct histogram **histogram, double ms, int64_t now_ms)
 static const char *
 describe_residency(const struct sched_route *route, unsigned int load)
 {
-	if (route->abroad)
+	if (route->in_remote_cluster)
 		return "another cluster, ";
 	if (route->loaded)
 		return "loaded, ";
@@ -78,13 +78,13 @@ describe_choice(struct schedule *schedule, struct ticket *ticket,
 		[BALANCE_TRIAL] = ", trial request after a failure"
 	};
 	const struct sched_route *route = search->route;
-	const char *reason = route->abroad ? ", no local backend available" :
-	    reasons[search->reason];
+	const char *reason = route->in_remote_cluster ?
+	    ", no local backend available" : reasons[search->reason];
 	unsigned int load = route->in_flight + route->others;
 	unsigned int limit = route_limit(route);
 	char *at;
 
-	if (route->abroad)
+	if (route->in_remote_cluster)
 		;
 	else if (ticket->wait.held_ms != 0)
 		reason = ticket->cache.affinity_backend == route->id ||
@@ -162,11 +162,11 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	backend->requests++;
 	if (route->in_flight > 1)
 		route->stats.shared_ms = now_ms;
-	if (route->here)
+	if (route->is_local)
 		limit_given(&route->limits, route->in_flight);
 	ticket->attempt.mark.runs = false;
 	ticket->report.stream_events = 0;
-	if (route->here && is_non_streaming(ticket))
+	if (route->is_local && is_non_streaming(ticket))
 		limit_runs(&route->limits, &ticket->attempt.mark, now_ms);
 	/*
 	 * Other routers' requests might be non-streaming, so assume they are.
@@ -186,15 +186,15 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	replica_explain(ticket, search, now_ms);
 	stpcpy(ticket->result.id, route_model_id(route));
 	ticket->result.cloud = route->replica.cloud;
-	ticket->result.here = route->here;
+	ticket->result.is_local = route->is_local;
 	ticket->result.loaded_context = route->replica.context;
 	ticket->result.plain_context = route->replica.plain_context;
 	/* Another cluster manages its own model loading. */
-	ticket->attempt.cold = !route->loaded && !route->abroad;
+	ticket->attempt.cold = !route->loaded && !route->in_remote_cluster;
 	swap_given(route, now_ms);
 	ticket->attempt.began = false;
-	ticket->attempt.begun = route->silence.begun;
-	ticket->attempt.given_ms = now_ms;
+	ticket->attempt.started = route->silence.started;
+	ticket->attempt.dispatched_ms = now_ms;
 	ticket->result.waited_ms += now_ms - ticket->wait.queued_ms;
 	ticket->result.attempts++;
 	memcpy(ticket->result.node, backend->node, sizeof(ticket->result.node));
@@ -207,7 +207,7 @@ static bool
 ran_alone(const struct sched_route *route, const struct ticket *ticket)
 {
 	return route->in_flight == 1 &&
-	    route->stats.shared_ms < ticket->attempt.given_ms;
+	    route->stats.shared_ms < ticket->attempt.dispatched_ms;
 }
 
 static struct limit_wanted
@@ -272,13 +272,14 @@ static bool
 is_overdue(const struct sched_route *route, const struct ticket *ticket,
     const struct silence_request *request, int64_t now_ms)
 {
-	int64_t limit_ms, waited_ms = now_ms - (ticket->attempt.given_ms >
-	    route->answered_ms ? ticket->attempt.given_ms : route->answered_ms);
+	int64_t limit_ms, waited_ms = now_ms - (ticket->attempt.dispatched_ms >
+	    route->answered_ms ? ticket->attempt.dispatched_ms :
+	    route->answered_ms);
 
 	if (ticket->attempt.cold || waited_ms <= SILENCE_MIN_MS)
 		return false;
 	limit_ms = overdue_ms(route, request,
-	    ticket->attempt.given_ms >= route->silence.abandoned_ms ? 1 :
+	    ticket->attempt.dispatched_ms >= route->silence.abandoned_ms ? 1 :
 	    OVERDUE_FACTOR);
 	return limit_ms > 0 && waited_ms > limit_ms;
 }
@@ -297,11 +298,11 @@ learn_silence(struct sched_route *route, const struct ticket *ticket,
 
 	if (outcome == TICKET_LEFT &&
 	    is_overdue(route, ticket, &request, now_ms))
-		silence_abandoned(&route->silence, ticket->attempt.given_ms,
-		    now_ms);
+		silence_abandoned(&route->silence,
+		    ticket->attempt.dispatched_ms, now_ms);
 	if (outcome == TICKET_DONE && !ticket->attempt.cold)
 		silence_answered(&route->silence, &request,
-		    now_ms - ticket->attempt.given_ms, now_ms);
+		    now_ms - ticket->attempt.dispatched_ms, now_ms);
 	else
 		silence_left(&route->silence, &request, now_ms);
 	if (outcome == TICKET_DONE)
@@ -360,7 +361,7 @@ ticket_began(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	if (ticket->state != TICKET_RUNS || ticket->attempt.began)
 		return;
 	now_ms = schedule_now(schedule, now_ms);
-	ttft_ms = (double)(now_ms - ticket->attempt.given_ms);
+	ttft_ms = (double)(now_ms - ticket->attempt.dispatched_ms);
 	learn_silence(route, ticket, TICKET_DONE, now_ms);
 	ticket->attempt.began = true;
 	swap_ended(&schedule->routes, route, true, now_ms);
@@ -376,18 +377,18 @@ ticket_began(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 		record_breaker(schedule, ticket, BREAKER_GOOD, now_ms);
 	if (schedule->options.hedges && !ticket->attempt.cold)
 		schedule_measure(&route->model->firsts, ttft_ms, now_ms);
-	if (!route->here)
+	if (!route->is_local)
 		return;
 	times = latency_targets(route);
 	if (!ticket->attempt.cold)
 		schedule_measure(&route->stats.ttft, ttft_ms, now_ms);
 	/* A wait behind the load of another model says nothing about slots. */
 	if (!ticket->attempt.cold && !ticket->non_streaming &&
-	    route->backend->loaded_ms < ticket->attempt.given_ms)
+	    route->backend->loaded_ms < ticket->attempt.dispatched_ms)
 		limit_first(&route->limits, &times, ttft_ms,
 		    (unsigned int)ticket->attempt.owed_tokens,
 		    ticket->result.concurrent_requests < MAX(1,
-		    route->limits.most_running), ticket->attempt.given_ms,
+		    route->limits.most_running), ticket->attempt.dispatched_ms,
 		    now_ms);
 	if (!ticket->attempt.mark.runs) {
 		limit_runs(&route->limits, &ticket->attempt.mark, now_ms);
@@ -407,7 +408,8 @@ learn_tpot(struct sched_route *route, const struct ticket *ticket,
 		return;
 	if (!ticket->attempt.began || ticket->non_streaming) {
 		/* This includes the prompt, so the lowest value is the best. */
-		tpot_ms = (double)(now_ms - ticket->attempt.given_ms) / tokens;
+		tpot_ms =
+		    (double)(now_ms - ticket->attempt.dispatched_ms) / tokens;
 		if (route->stats.whole_tpot_ms == 0 ||
 		    tpot_ms < route->stats.whole_tpot_ms)
 			route->stats.whole_tpot_ms = (float)tpot_ms;
@@ -419,7 +421,7 @@ learn_tpot(struct sched_route *route, const struct ticket *ticket,
 	route->stats.tpot_at_ms = now_ms;
 	route->outlier.later +=
 	    ticket->attempt.began_ms > route->outlier.suspected_ms;
-	if (route->here)
+	if (route->is_local)
 		schedule_measure(&route->stats.tpot, tpot_ms, now_ms);
 }
 
@@ -452,9 +454,9 @@ learn_limit(struct sched_route *route, struct ticket *ticket,
 	    (outcome == TICKET_LEFT && tokens > 0))
 		count_tokens(ticket, whole ? work_of(ticket, tokens) : tokens,
 		    now_ms);
-	else if (outcome == TICKET_BUSY && route->here && route->loaded)
+	else if (outcome == TICKET_BUSY && route->is_local && route->loaded)
 		limit_refused(&route->limits, route->in_flight +
-		    route->others - 1u, ticket->attempt.given_ms, now_ms);
+		    route->others - 1u, ticket->attempt.dispatched_ms, now_ms);
 	limit_stops(&route->limits, &ticket->attempt.mark, now_ms);
 }
 
@@ -467,7 +469,8 @@ learn_prompt(struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)
 {
 	float speed = ticket->report.prompt_speed;
-	int64_t took_ms = ticket->attempt.began_ms - ticket->attempt.given_ms;
+	int64_t took_ms =
+	    ticket->attempt.began_ms - ticket->attempt.dispatched_ms;
 
 	if (ticket->attempt.cold ||
 	    ticket->report.prompt_counted < PROMPT_SPEED_TOKENS_MIN)
@@ -512,7 +515,7 @@ learn_failure(struct sched_route *route, const struct ticket *ticket,
 	route->stats.bad++;
 	record_retries(route->model, ticket, false, now_ms);
 	if (!ticket->attempt.began && !ticket->attempt.cold &&
-	    now_ms - ticket->attempt.given_ms > patience_ms)
+	    now_ms - ticket->attempt.dispatched_ms > patience_ms)
 		limit_timed_out(&route->limits, now_ms);
 }
 
@@ -622,12 +625,13 @@ wake_waiting(struct schedule *schedule, const struct sched_route *route)
 	struct sched_model *model;
 
 	route->model->wake_ms = INT64_MIN;
-	if (route->server_limit == UINT16_MAX && !route->abroad)
+	if (route->server_limit == UINT16_MAX && !route->in_remote_cluster)
 		return;
 	for (model = schedule->waiting; model != NULL;
 	    model = model->next_waiting) {
 		other = routes_find(&schedule->routes, route->backend, model);
-		if (other != NULL && (other->loaded || other->abroad) &&
+		if (other != NULL &&
+		    (other->loaded || other->in_remote_cluster) &&
 		    other->in_service &&
 		    other->in_flight + other->others < route_limit(other))
 			model->wake_ms = INT64_MIN;

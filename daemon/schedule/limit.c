@@ -114,10 +114,10 @@ limit_of_server(const struct limit *limit)
 unsigned int
 limit_now(const struct limit *limit)
 {
-	unsigned int most = limit_of_server(limit);
+	unsigned int max = limit_of_server(limit);
 
-	return limit->slots == 0 && limit->found > 0 && limit->found < most ?
-	    limit->found : most;
+	return limit->slots == 0 && limit->found > 0 && limit->found < max ?
+	    limit->found : max;
 }
 
 void
@@ -243,10 +243,10 @@ expected_tpot_ms(const struct limit *limit, float n)
 static float
 peak_concurrency(const struct limit *limit)
 {
-	uint16_t most = limit->server_peak > limit->server_running_peak ?
+	uint16_t max = limit->server_peak > limit->server_running_peak ?
 	    limit->server_peak : limit->server_running_peak;
 
-	return most > limit->peak ? most : limit->peak;
+	return max > limit->peak ? max : limit->peak;
 }
 
 /*
@@ -272,14 +272,14 @@ is_worse(const struct limit *limit, float n, float tpot_ms)
 static void
 fall_back(struct limit *limit, int64_t *wait_ms, int64_t now_ms)
 {
-	float most = peak_concurrency(limit);
+	float max = peak_concurrency(limit);
 
-	if (limit->good >= most)
+	if (limit->good >= max)
 		limit->good = (float)(int)(limit->best_n + 0.9f);
 	if (limit->good < limit->value / 2)
 		limit->good = limit->value / 2;
 	limit->back = limit->good < 1 ? 1 : limit->good;
-	limit->too_many = most > limit->back + 1 ? most : limit->back + 1;
+	limit->too_many = max > limit->back + 1 ? max : limit->back + 1;
 	limit->again_ms = extend_delay(wait_ms, now_ms);
 	limit->worse = 0;
 	set_limit(limit, limit->back);
@@ -397,10 +397,10 @@ ideal_limit(const struct limit *limit, const struct limit_wanted *wanted,
 static bool
 has_too_many(const struct limit *limit)
 {
-	unsigned int most = limit_of_server(limit);
+	unsigned int max = limit_of_server(limit);
 
 	return limit->fell && limit->slots == 0 && limit->peak > 1 &&
-	    (limit->peak > most || limit->counted_peak > most);
+	    (limit->peak > max || limit->counted_peak > max);
 }
 
 /*
@@ -411,13 +411,13 @@ static void
 follow_others(struct limit *limit, const struct limit_wanted *wanted,
     float tpot_ms, int64_t now_ms)
 {
-	float most = BESIDE * (float)limit->counted_peak;
+	float max = BESIDE * (float)limit->counted_peak;
 	float value = limit->value + 1;
 
 	if (limit->peak <= limit_of_server(limit) &&
 	    now_ms - limit->changed_ms >= BESIDE_MS &&
-	    (double)tpot_ms <= wanted->tpot_ms && limit->value + 0.5f < most)
-		set_limit(limit, value < most ? value : most);
+	    (double)tpot_ms <= wanted->tpot_ms && limit->value + 0.5f < max)
+		set_limit(limit, value < max ? value : max);
 }
 
 static void
@@ -526,7 +526,7 @@ lower_limit(struct limit *limit, int64_t now_ms)
 void
 limit_first(struct limit *limit, const struct limit_wanted *wanted,
     double ttft_ms, unsigned int prompt_tokens, bool had_slot,
-    int64_t given_ms, int64_t now_ms)
+    int64_t dispatched_ms, int64_t now_ms)
 {
 	double prompt_ms, rest_ms;
 	bool late;
@@ -541,12 +541,12 @@ limit_first(struct limit *limit, const struct limit_wanted *wanted,
 	    (limit->first_ms == 0 || (float)rest_ms < limit->first_ms ? 1 :
 	    FIRST_WEIGHT);
 	limit->firsts++;
-	limit->waited += !had_slot && limit->stopped_ms > given_ms &&
+	limit->waited += !had_slot && limit->stopped_ms > dispatched_ms &&
 	    ttft_ms > WAITED_MS +
 	    WAITED * (prompt_ms + (double)limit->first_ms);
 	late = ttft_ms > wanted->ttft_ms + 2 * prompt_ms;
 	limit->late += late;
-	if (given_ms < limit->fell_ms)
+	if (dispatched_ms < limit->fell_ms)
 		return;
 	limit->first_count++;
 	limit->first_late += late;
@@ -567,16 +567,16 @@ limit_first(struct limit *limit, const struct limit_wanted *wanted,
 }
 
 void
-limit_refused(struct limit *limit, unsigned int in_flight, int64_t given_ms,
-    int64_t now_ms)
+limit_refused(struct limit *limit, unsigned int in_flight,
+    int64_t dispatched_ms, int64_t now_ms)
 {
 	/*
 	 * If the server now refuses with even fewer requests in flight, its
 	 * slot count is not the cause.
 	 */
 	bool again = limit->refused && limit->found > 0 &&
-	    now_ms < limit->found_again_ms && given_ms > limit->refused_ms &&
-	    in_flight < limit->found;
+	    now_ms < limit->found_again_ms &&
+	    dispatched_ms > limit->refused_ms && in_flight < limit->found;
 
 	if (again) {
 		limit->found = 0;

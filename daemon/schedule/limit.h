@@ -180,7 +180,7 @@ void	limit_given(struct limit *limit, unsigned int in_flight);
  */
 void	limit_first(struct limit *limit, const struct limit_wanted *wanted,
 	    double ttft_ms, unsigned int prompt_tokens, bool had_slot,
-	    int64_t given_ms, int64_t now_ms);
+	    int64_t dispatched_ms, int64_t now_ms);
 /*
  * Start counting a request as running.  A stream runs from its first token,
  * and a non-streaming request from the time at which it is sent.
@@ -204,7 +204,7 @@ void	limit_stops(struct limit *limit, struct limit_mark *mark,
  * for a while.
  */
 void	limit_refused(struct limit *limit, unsigned int in_flight,
-	    int64_t given_ms, int64_t now_ms);
+	    int64_t dispatched_ms, int64_t now_ms);
 void	limit_timed_out(struct limit *limit, int64_t now_ms);
 
 #endif

@@ -165,9 +165,10 @@ void
 pace_began(const struct ticket *ticket, int64_t now_ms)
 {
 	struct sched_route *route = ticket->route;
-	float ms = (float)(now_ms - ticket->attempt.given_ms);
+	float ms = (float)(now_ms - ticket->attempt.dispatched_ms);
 
-	if (ticket->attempt.cold || route->replica.cloud || route->abroad)
+	if (ticket->attempt.cold || route->replica.cloud ||
+	    route->in_remote_cluster)
 		return;
 	if (!ticket->attempt.overlaps)
 		route->pace.first_ms += (route->pace.first_ms == 0 ? 1 :
@@ -207,7 +208,7 @@ pace_ended(const struct ticket *ticket, unsigned int tokens, bool alone,
 	float ms;
 
 	if (tokens < 2 || !ticket->attempt.began || ticket->non_streaming ||
-	    route->replica.cloud || route->abroad)
+	    route->replica.cloud || route->in_remote_cluster)
 		return;
 	ms = (float)(now_ms - ticket->attempt.began_ms) / (float)(tokens - 1);
 	/* Tokens that arrive in a burst do not show the server's speed. */

@@ -234,7 +234,7 @@ prompt_ended(struct schedule *schedule, const struct ticket *ticket,
 	float ms = (float)(route->prompts.share_ms - ticket->attempt.share_ms);
 
 	if (!ticket->non_streaming) {
-		ms = (float)(now_ms - MAX(ticket->attempt.given_ms,
+		ms = (float)(now_ms - MAX(ticket->attempt.dispatched_ms,
 		    route->prompts.finished_ms));
 		route->prompts.finished_ms = now_ms;
 	}

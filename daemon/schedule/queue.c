@@ -100,11 +100,11 @@ queue_put(struct queue *queue, struct ticket *ticket)
 		queue->sample_ms = queue->grows_ms = 0;
 	}
 	order_insert(&class->by_arrival, &ticket->wait.by_arrival, 0,
-	    ticket->asked_ms);
+	    ticket->requested_ms);
 	order_insert(&class->by_turn, &ticket->wait.by_turn, ticket->wait.turn,
-	    ticket->asked_ms);
+	    ticket->requested_ms);
 	order_insert(&class->by_caller, &ticket->wait.by_caller, ticket->caller,
-	    ticket->asked_ms);
+	    ticket->requested_ms);
 	order_insert(&queue->by_due, &ticket->wait.by_due, 0,
 	    ticket->wait.due_ms);
 	ticket->wait.scanned = queue->scans;
@@ -184,7 +184,8 @@ queue_shed(struct queue *queue, const struct ticket *started, int64_t lead_ms,
 	if (!is_shedding(queue, now_ms) || started->class == SCHEDULE_BATCH)
 		return;
 	for (ticket = first_of_caller(queue, started, false);
-	    ticket != NULL && ticket->asked_ms + lead_ms < started->asked_ms &&
+	    ticket != NULL &&
+	    ticket->requested_ms + lead_ms < started->requested_ms &&
 	    left-- > 0; ticket = next_of_caller(ticket, false))
 		if (ticket->result.attempts == 0 && !ticket->spreads)
 			expire_ticket(queue, ticket, TICKET_OVERLOAD, now_ms);
@@ -212,14 +213,14 @@ displace_oldest(struct queue *queue, enum schedule_class class, int64_t now_ms)
 }
 
 bool
-queue_admits(struct queue *queue, enum schedule_class class, uint64_t most,
+queue_admits(struct queue *queue, enum schedule_class class, uint64_t max,
     int64_t now_ms)
 {
 	if (class == SCHEDULE_BATCH && newest_first(queue) &&
 	    (oldest_of(queue, SCHEDULE_NORMAL) != NULL ||
 	    oldest_of(queue, SCHEDULE_URGENT) != NULL))
 		return false;
-	if (queue->count < most)
+	if (queue->count < max)
 		return true;
 	queue->overload = true;
 	return displace_oldest(queue, class, now_ms);
@@ -261,7 +262,7 @@ struct ticket *
 queue_pick(struct queue *queue, struct ticket *ticket, int64_t now_ms)
 {
 	struct ticket *next, *pick = ticket;
-	int64_t rank, least = INT64_MAX, weight;
+	int64_t rank, min = INT64_MAX, weight;
 	int left = COMPARED_MAX;
 	bool newest, has_time;
 
@@ -274,13 +275,13 @@ queue_pick(struct queue *queue, struct ticket *ticket, int64_t now_ms)
 	weight = newest || has_time ? PROMPT_WEIGHT : 0;
 	for (next = first_of_caller(queue, ticket, newest);
 	    next != NULL && left-- > 0; next = next_of_caller(next, newest)) {
-		rank = newest ? -next->asked_ms : next->asked_ms;
-		if (rank >= least)
+		rank = newest ? -next->requested_ms : next->requested_ms;
+		if (rank >= min)
 			break;
 		rank += weight * next->prompt_ms;
-		if (rank < least && next->wait.scanned != queue->scans) {
+		if (rank < min && next->wait.scanned != queue->scans) {
 			pick = next;
-			least = rank;
+			min = rank;
 		}
 	}
 	if (pick != ticket)

@@ -84,7 +84,7 @@ struct ticket *queue_late(struct queue *queue, int64_t now_ms);
  * a lower class, which queue_late() then returns with the refusal TICKET_FULL.
  */
 bool	queue_admits(struct queue *queue, enum schedule_class class,
-	    uint64_t most, int64_t now_ms);
+	    uint64_t max, int64_t now_ms);
 /* Order the classes for service, given their in-flight counts and the limit. */
 void	queue_order(const struct queue *queue, const uint32_t *in_flight,
 	    unsigned int limit, enum schedule_class order[SCHEDULE_CLASSES]);

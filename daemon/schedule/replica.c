@@ -48,7 +48,8 @@ is_unverified(const struct sched_route *route,
 static unsigned int
 missing_for(const struct sched_route *route, const struct replica_needs *needs)
 {
-	unsigned int missing = (route->replica.lacks & needs->capabilities) |
+	unsigned int missing =
+	    (route->replica.unsupported & needs->capabilities) |
 	    (route->replica.rejected & needs->proven_capabilities);
 
 	/* The router shortens the vectors of a translated response itself. */
@@ -75,7 +76,7 @@ replica_check(const struct sched_route *route, const struct ticket *ticket,
 	uint32_t context;
 	unsigned int i;
 
-	if ((route->abroad && (ticket->local_only || pinned)) ||
+	if ((route->in_remote_cluster && (ticket->local_only || pinned)) ||
 	    (ticket->pin_node != NULL &&
 	    strcmp(ticket->pin_node, route->backend->node) != 0) ||
 	    (ticket->pin_backend != NULL &&
@@ -91,7 +92,7 @@ replica_check(const struct sched_route *route, const struct ticket *ticket,
 	/* The router that pinned the request has made the other checks. */
 	if (pinned)
 		return REPLICA_SUITS;
-	if (route->leaves)
+	if (route->draining)
 		return REPLICA_DRAINING;
 	if (!is_like(&route->replica.identity, &needs->like))
 		return REPLICA_UNLIKE;
@@ -122,7 +123,7 @@ any_verified(const struct sched_model *model, const struct ticket *ticket,
 
 	for (i = 0; i < model->count; i++) {
 		route = model->routes[i];
-		if (!is_unverified(route, needs) && !route->abroad &&
+		if (!is_unverified(route, needs) && !route->in_remote_cluster &&
 		    !route->asleep && context_for(route, needs) > 0 &&
 		    replica_check(route, ticket, needs) == REPLICA_SUITS &&
 		    replica_is_available(route, now_ms))
@@ -135,27 +136,28 @@ struct replica_needs
 replica_relax(const struct sched_model *model, const struct ticket *ticket,
     int64_t now_ms)
 {
-	struct replica_needs least = ticket->needs, best;
+	struct replica_needs min = ticket->needs, best;
 	const struct sched_route *route;
 	unsigned int met;
 	uint32_t i, context;
 
-	least.verified = least.verified && any_verified(model, ticket, now_ms);
-	if ((least.capabilities & model->lacks) == 0 &&
-	    least.context <= model->context_least)
-		return least;
+	min.verified = min.verified && any_verified(model, ticket, now_ms);
+	if ((min.capabilities & model->unsupported) == 0 &&
+	    min.context <= model->context_least)
+		return min;
 	/* Other replicas would silently return vectors of another length. */
-	least.capabilities &= model->supports & MODEL_DIMENSIONS;
-	least.context = 0;
-	best = least;
+	min.capabilities &= model->supports & MODEL_DIMENSIONS;
+	min.context = 0;
+	best = min;
 	for (i = 0; i < model->count; i++) {
 		route = model->routes[i];
-		if (route->abroad || !replica_is_available(route, now_ms) ||
-		    replica_check(route, ticket, &least) != REPLICA_SUITS)
+		if (route->in_remote_cluster ||
+		    !replica_is_available(route, now_ms) ||
+		    replica_check(route, ticket, &min) != REPLICA_SUITS)
 			continue;
 		met = ticket->needs.capabilities &
 		    ~missing_for(route, &ticket->needs);
-		context = context_for(route, &least);
+		context = context_for(route, &min);
 		if (context == 0 || context > ticket->needs.context)
 			context = ticket->needs.context;
 		if (met > best.capabilities ||
@@ -266,8 +268,8 @@ replica_learn(struct ticket *ticket)
 
 	if (ticket->report.declined == TICKET_DECLINED_CAPABILITY) {
 		route->replica.rejected |= (uint8_t)ticket->report.demanded;
-		route->replica.lacks |= route->replica.rejected;
-		route->model->lacks |= route->replica.lacks;
+		route->replica.unsupported |= route->replica.rejected;
+		route->model->unsupported |= route->replica.unsupported;
 		needs->proven_capabilities |= ticket->report.demanded;
 	} else if (ticket->report.declined == TICKET_DECLINED_CONTEXT) {
 		context = MAX(ticket->report.demanded, context);

@@ -34,7 +34,8 @@ struct scan {
 	bool			 loading;
 	/* A backend may start loading the model within a second. */
 	bool			 soon;
-	bool			 abroad;	/* scan only other clusters */
+	/* Scan only other clusters. */
+	bool			 in_remote_cluster;
 };
 
 bool
@@ -103,7 +104,8 @@ is_full_abroad(const struct sched_route *route)
 {
 	const struct backend *backend = route->backend;
 
-	return route->abroad && backend->server.in_flight + backend->former >=
+	return route->in_remote_cluster &&
+	    backend->server.in_flight + backend->previous >=
 	    (int)backend->slots;
 }
 
@@ -130,7 +132,7 @@ is_lagging(const struct sched_route *route, int64_t now_ms)
 	return route->in_flight > 0 &&
 	    silence_lags(silence, now_ms - route->prompts.explained_ms) &&
 	    (silence->whole < route->in_flight ||
-	    (float)(now_ms - silence->heard_ms) > route->stats.mean_ms);
+	    (float)(now_ms - silence->received_ms) > route->stats.mean_ms);
 }
 
 /* Return whether the replica is awake, and meets the needs of the request. */
@@ -202,8 +204,8 @@ consider_route(struct scan *scan, struct sched_route *route)
 	bool loading;
 
 	scan->considered++;
-	if (route->abroad != scan->abroad || !check_suitability(scan, route) ||
-	    !check_health(scan, route))
+	if (route->in_remote_cluster != scan->in_remote_cluster ||
+	    !check_suitability(scan, route) || !check_health(scan, route))
 		return;
 	loading = !route->loaded &&
 	    (load > 0 || route->memory.loads_ms > scan->now_ms);
@@ -222,7 +224,7 @@ consider_route(struct scan *scan, struct sched_route *route)
 		.lags = is_lagging(route, scan->now_ms),
 		.draws = route->draws,
 		.fits = route->fits,
-		.near = route->near
+		.same_zone = route->same_zone
 	};
 }
 
@@ -368,28 +370,29 @@ scan_for_trial(struct scan *scan, const struct sched_model *model)
 static struct route_search
 scan_abroad(struct scan *scan, const struct sched_model *model, uint64_t random)
 {
-	struct route_search abroad = { .later_ms = INT64_MAX },
+	struct route_search in_remote_cluster = { .later_ms = INT64_MAX },
 	    *here = scan->search;
 
 	if (model->kinds_abroad == 0 || scan->count > 0 || scan->soon)
-		return abroad;
-	scan->search = &abroad;
-	scan->abroad = true;
+		return in_remote_cluster;
+	scan->search = &in_remote_cluster;
+	scan->in_remote_cluster = true;
 	scan_list(scan, model->routes, model->count, random);
 	scan->search = here;
-	scan->abroad = false;
-	return abroad;
+	scan->in_remote_cluster = false;
+	return in_remote_cluster;
 }
 
 static void
-add_abroad(struct route_search *search, const struct route_search *abroad)
+add_abroad(struct route_search *search,
+    const struct route_search *in_remote_cluster)
 {
-	search->exists |= abroad->exists;
-	search->in_service |= abroad->in_service;
-	search->may_accept_soon |= abroad->may_accept_soon;
+	search->exists |= in_remote_cluster->exists;
+	search->in_service |= in_remote_cluster->in_service;
+	search->may_accept_soon |= in_remote_cluster->may_accept_soon;
 	if (search->failing == NULL)
-		search->failing = abroad->failing;
-	wake_by(search, abroad->later_ms);
+		search->failing = in_remote_cluster->failing;
+	wake_by(search, in_remote_cluster->later_ms);
 }
 
 static void
@@ -411,7 +414,8 @@ struct route_search
 route_search_run(struct schedule *schedule, const struct sched_model *model,
     const struct ticket *ticket, int64_t now_ms)
 {
-	struct route_search search = { .later_ms = INT64_MAX }, abroad;
+	struct route_search search = { .later_ms = INT64_MAX },
+	    in_remote_cluster;
 	struct scan scan;
 	struct balance balance;
 	size_t chosen;
@@ -435,7 +439,7 @@ route_search_run(struct schedule *schedule, const struct sched_model *model,
 	scan.needs = replica_relax(model, ticket, now_ms);
 	scan.schedule = schedule;
 	scan.now_ms = now_ms;
-	scan.loading = scan.soon = scan.abroad = false;
+	scan.loading = scan.soon = scan.in_remote_cluster = false;
 	scan.avoided = AVOID_UNUSABLE & ~AVOID_PER_REQUEST;
 	if (ticket_is_pinned(ticket))
 		scan.avoided &= ~AVOID_LAST_RESORT;
@@ -451,13 +455,13 @@ route_search_run(struct schedule *schedule, const struct sched_model *model,
 		search.may_accept_soon = search.has_healthy = true;
 		return search;
 	}
-	abroad = scan_abroad(&scan, model, balance.random);
+	in_remote_cluster = scan_abroad(&scan, model, balance.random);
 	search.has_healthy = search.may_accept_soon || scan.count > 0;
 	if (!search.has_healthy && search.in_service)
 		scan_despite(&scan, model, AVOID_DEGRADED, balance.random);
 	if (!search.may_accept_soon && model->hangs && ticket->retry.tries == 0)
 		scan_despite(&scan, model, AVOID_HUNG, balance.random);
-	add_abroad(&search, &abroad);
+	add_abroad(&search, &in_remote_cluster);
 	if (scan.count == 0)
 		return search;
 	search.all_usable = scan.considered == scan.count &&

@@ -28,8 +28,8 @@ struct backend {
 	int64_t		canary_ms;
 	struct limit_server server;
 	/* Requests still running in previous router processes. */
-	uint16_t	former;
-	uint16_t	most; /* highest server_limit of its active models */
+	uint16_t	previous;
+	uint16_t	max; /* highest server_limit of its active models */
 	/* When schedule_table() last found one of its models overloaded. */
 	int64_t		overload_ms;
 	unsigned int	kind, slots;
@@ -48,12 +48,12 @@ struct backend {
 	uint16_t	loading;	/* routes that are pending */
 	int64_t		loaded_ms;	/* when a load last began or ended */
 	bool		listed;		/* in the latest table */
-	bool		here, near, in_service, leaves;
-	bool		abroad;
+	bool		is_local, same_zone, in_service, draining;
+	bool		in_remote_cluster;
 	/* Totals, kept if the backend is another cluster. */
 	uint64_t	requests, failures;
 	bool		returns;	/* just returned to service */
-	bool		ill;
+	bool		unhealthy;
 	bool		doubtful;	/* a canary failed, cause unknown */
 	bool		has_unhung;	/* one of its models is not hung */
 	/* When one of its models was last seen hung. */
@@ -99,7 +99,7 @@ struct sched_model {
 	/* Mask of the kinds of in-service backends in other clusters. */
 	uint8_t		kinds_abroad;
 	/* Capabilities that any route has or lacks; the smallest context. */
-	uint8_t		supports, lacks;
+	uint8_t		supports, unsupported;
 	uint32_t	context_least;
 	uint32_t	in_flight[SCHEDULE_CLASSES];
 	/* Next model in the list of models with queued requests. */
@@ -123,7 +123,7 @@ struct sched_model {
 	/* A request shape (see blame.h) that has failed on two backends. */
 	uint64_t	faulty;
 	size_t		at;		/* index in routes.models */
-	int64_t		asked_ms;	/* time of the last request */
+	int64_t		requested_ms;	/* time of the last request */
 	float		mean_ms;	/* mean request duration */
 	float		demand;		/* decaying count of requests */
 	float		mean_tokens;	/* mean response length */
@@ -141,7 +141,7 @@ struct route_replica {
 	/* Copied from struct schedule_model. */
 	struct replica_identity identity;
 	uint32_t	context, context_limit;
-	uint8_t		supports, lacks;
+	uint8_t		supports, unsupported;
 	bool		cloud;
 	/* Capabilities that the server's errors have shown to be missing. */
 	uint8_t		rejected;
@@ -225,18 +225,18 @@ struct sched_route {
 	uint16_t	others;
 	uint8_t		kind;
 	bool		listed;		/* in the latest table */
-	bool		in_service, leaves;
-	bool		here, near, loaded, fits;
+	bool		in_service, draining;
+	bool		is_local, same_zone, loaded, fits;
 	/* The breaker is open in the router on the backend's own node. */
 	bool		open;
 	/* The breaker and the failure back-off must be checked before use. */
 	bool		guarded;
 	bool		ejected;		/* ejected as an outlier */
-	bool		ill;		/* unhealthy backend or hung model */
+	bool		unhealthy;	/* unhealthy backend or hung model */
 	/* The breaker is half-open in the router on the backend's own node. */
 	bool		half_open;
 	bool		crowded;	/* loading would evict other models */
-	bool		abroad;		/* in another cluster */
+	bool		in_remote_cluster;	/* in another cluster */
 	bool		asleep;
 	uint8_t		draws;		/* enum schedule_affinity */
 	float		tpot_ms;	/* moving average, or 0 if unknown */
@@ -315,18 +315,18 @@ static inline unsigned int
 route_limit(const struct sched_route *route)
 {
 	const struct backend *backend = route->backend;
-	unsigned int beside, left, part, most = route->server_limit;
+	unsigned int beside, left, part, max = route->server_limit;
 
-	if (most == UINT16_MAX)
+	if (max == UINT16_MAX)
 		return route->limit;
-	beside = backend->server.in_flight + backend->former -
+	beside = backend->server.in_flight + backend->previous -
 	    route->in_flight - route->others;
-	left = most > beside ? most - beside : 1;
-	if (backend->most > most && backend->most > beside) {
-		part = most / (backend->server.models +
+	left = max > beside ? max - beside : 1;
+	if (backend->max > max && backend->max > beside) {
+		part = max / (backend->server.models +
 		    (route->in_flight == 0));
-		if (part > backend->most - beside)
-			part = backend->most - beside;
+		if (part > backend->max - beside)
+			part = backend->max - beside;
 		left = MAX(part, left);
 	}
 	return left < route->limit ? left : route->limit;

@@ -54,18 +54,18 @@ route_refresh(struct sched_route *route)
 	const struct limit *limits = &route->limits;
 	unsigned int limit = limit_now(limits), shared = UINT16_MAX;
 
-	if (route->here && limits->slots == 0)
+	if (route->is_local && limits->slots == 0)
 		shared = limit_of_server(limits);
 	/* The limit has risen, so queued requests may now have a slot. */
-	if (route->here && (limit > route->limit ||
+	if (route->is_local && (limit > route->limit ||
 	    shared > route->server_limit))
 		route->model->wake_ms = INT64_MIN;
-	if (route->here)
+	if (route->is_local)
 		route->limit = (uint16_t)limit;
 	route->server_limit = (uint16_t)shared;
 	if (shared < UINT16_MAX && route->in_flight > 0 &&
-	    route->backend->most < shared)
-		route->backend->most = (uint16_t)shared;
+	    route->backend->max < shared)
+		route->backend->max = (uint16_t)shared;
 	avoid_refresh(route);
 }
 
@@ -78,8 +78,8 @@ update_backend(struct backend *backend, const struct schedule_backend *given,
 	backend->sleep = given->sleep;
 	backend->listed = true;
 	backend->in_service = given->in_service;
-	backend->leaves = given->leaves;
-	backend->ill = given->ill;
+	backend->draining = given->draining;
+	backend->unhealthy = given->unhealthy;
 	/* A canary that failed on a hung model says nothing about the other
 	   models, or about that model after its repair. */
 	backend->doubtful = given->doubtful && (backend->verdict_ms == 0 ||
@@ -93,17 +93,18 @@ update_backend(struct backend *backend, const struct schedule_backend *given,
 	backend->hang = given->hang;
 	backend->answered_ms = MAX(given->canary_ms, backend->answered_ms);
 	backend->recovers = backend->ailing_ms != 0 && given->in_service &&
-	    !backend->ill && !backend->doubtful;
-	if (given->in_service && !given->ill)
+	    !backend->unhealthy && !backend->doubtful;
+	if (given->in_service && !given->unhealthy)
 		backend->ailing_ms = 0;
 	else if (backend->ailing_ms == 0)
 		backend->ailing_ms = now_ms;
-	backend->here = given->here || strcmp(given->node, options->node) == 0;
-	backend->abroad = given->abroad;
-	backend->former = backend->most = 0;
+	backend->is_local = given->is_local ||
+	    strcmp(given->node, options->node) == 0;
+	backend->in_remote_cluster = given->in_remote_cluster;
+	backend->previous = backend->max = 0;
 	backend->listed_bytes = 0;
 	backend->evicts &= !backend->returns;
-	backend->near = options->zone[0] != '\0' &&
+	backend->same_zone = options->zone[0] != '\0' &&
 	    strcmp(given->zone, options->zone) == 0;
 	backend->kind = given->kind;
 	backend->slots = given->slots;
@@ -189,7 +190,8 @@ update_properties(struct sched_route *route, const struct schedule_model *given)
 	route->replica.identity = given->identity;
 	route->replica.context_limit = given->context_limit;
 	route->replica.supports = (uint8_t)given->supports;
-	route->replica.lacks = (uint8_t)given->lacks | route->replica.rejected;
+	route->replica.unsupported =
+	    (uint8_t)given->unsupported | route->replica.rejected;
 	route->replica.cloud = given->cloud;
 	if (given->id_part != NULL && given->id_part[0] != '\0') {
 		model_name_join(joined, given->name, given->id_part);
@@ -235,13 +237,14 @@ update_route(struct sched_route *route, const struct schedule_model *given,
 	route->listed = true;
 	route->kind = (uint8_t)backend->kind;
 	route->in_service = backend->in_service;
-	route->leaves = backend->leaves;
+	route->draining = backend->draining;
 	route->asleep = backend->sleep != SCHEDULE_AWAKE;
 	update_verdict(route, given->hung, now_ms);
-	route->ill = backend->ill || backend->doubtful || route_is_hung(route);
-	route->here = backend->here;
-	route->abroad = backend->abroad;
-	route->near = backend->near;
+	route->unhealthy = backend->unhealthy || backend->doubtful ||
+	    route_is_hung(route);
+	route->is_local = backend->is_local;
+	route->in_remote_cluster = backend->in_remote_cluster;
+	route->same_zone = backend->same_zone;
 	update_residency(route, given, now_ms);
 	update_properties(route, given);
 	route->replica.context = given->loaded ? given->context : 0;
@@ -250,7 +253,7 @@ update_route(struct sched_route *route, const struct schedule_model *given,
 	route->draws = (uint8_t)given->draws;
 	route->silence.load_ms = given->size > 0 ?
 	    (float)(given->size / LOAD_BYTES_PER_MS) : 0;
-	if (backend->here) {
+	if (backend->is_local) {
 		route->open = route->half_open = false;
 		route->others = given->in_flight < UINT16_MAX ?
 		    (uint16_t)given->in_flight : UINT16_MAX;
@@ -258,7 +261,7 @@ update_route(struct sched_route *route, const struct schedule_model *given,
 		limit_slots(&route->limits, backend->slots);
 		if (!known && given->limit > 0)
 			limit_known(&route->limits, given->limit +
-			    backend->former - given->in_flight);
+			    backend->previous - given->in_flight);
 		if (backend->returns && known)
 			limit_restarted(&route->limits);
 	} else {
@@ -277,7 +280,7 @@ update_route(struct sched_route *route, const struct schedule_model *given,
 	if (backend->canary_ms != INT64_MIN) {
 		breaker_proved(&route->breaker, backend->canary_ms, now_ms);
 		outlier_proved(&route->outlier, backend->canary_ms);
-		if (backend->canary_ms > route->silence.heard_ms)
+		if (backend->canary_ms > route->silence.received_ms)
 			silence_heard(&route->silence, backend->canary_ms);
 	}
 	failure_review(route, now_ms);
@@ -300,7 +303,7 @@ reset_order(struct routes *routes)
 		model->limit = model->limit_alone = 0;
 		model->hangs = false;
 		model->kinds = model->kinds_in_service = 0;
-		model->kinds_abroad = model->supports = model->lacks = 0;
+		model->kinds_abroad = model->supports = model->unsupported = 0;
 		model->context_least = UINT32_MAX;
 	}
 }
@@ -356,20 +359,20 @@ arrange_routes(struct routes *routes, struct sched_route **order)
 		model = route->model;
 		model->count++;
 		model->supports |= route->replica.supports;
-		model->lacks |= route->replica.lacks;
+		model->unsupported |= route->replica.unsupported;
 		note_context(model, route->replica.context_limit);
 		note_context(model, route->replica.plain_context);
 		model->hangs |= route->backend->hang != SCHEDULE_HANGS_NOT ||
 		    route->hung_ms != 0;
-		if (!route->abroad)
+		if (!route->in_remote_cluster)
 			model->kinds |= route->kind;
 		if (!route->in_service)
 			continue;
-		if (route->abroad)
+		if (route->in_remote_cluster)
 			model->kinds_abroad |= route->kind;
 		else if (!route->asleep)
 			model->kinds_in_service |= route->kind;
-		if (route->leaves)
+		if (route->draining)
 			continue;
 		model->limit += route_limit(route);
 		model->limit_alone += route->limit;
@@ -422,14 +425,15 @@ sort_for_report(struct routes *routes, const struct schedule_options *options,
 	routes->here_count = routes->asked_count = 0;
 	for (i = 0; i < routes->routes.count; i++) {
 		route = routes->routes.at[i];
-		if (route->here)
+		if (route->is_local)
 			swap_items(&routes->routes, i, routes->here_count++);
 	}
 	for (i = 0; i < routes->models.count; i++) {
 		model = routes->models.at[i];
 		if (model->rule == NULL)
 			find_rule(model, options);
-		if (model->requests > 0 && now_ms - model->asked_ms < ASKED_MS)
+		if (model->requests > 0 &&
+		    now_ms - model->requested_ms < ASKED_MS)
 			swap_items(&routes->models, i, routes->asked_count++);
 	}
 	for (i = 0; i < routes->models.count; i++) {
@@ -444,7 +448,7 @@ routes_asked(struct routes *routes, struct sched_model *model, int64_t now_ms)
 	struct sched_model *other;
 
 	model->requests++;
-	model->asked_ms = now_ms;
+	model->requested_ms = now_ms;
 	if (model->at < routes->asked_count)
 		return;
 	other = routes->models.at[routes->asked_count];
@@ -579,8 +583,8 @@ routes_apply(struct routes *routes, const struct schedule_options *options,
 	for (i = 0; i < backend_count; i++)
 		update_backend(known[i], &backends[i], options, now_ms);
 	for (i = 0; i < model_count; i++)
-		if (rows[i] != NULL && rows[i]->backend->here)
-			rows[i]->backend->former +=
+		if (rows[i] != NULL && rows[i]->backend->is_local)
+			rows[i]->backend->previous +=
 			    (uint16_t)models[i].in_flight;
 	for (i = 0; i < model_count; i++)
 		if (rows[i] != NULL && !rows[i]->listed) {

@@ -82,7 +82,7 @@ list_peers(const struct sched_model *model, struct outlier_peer *peers,
 			    (double)route->stats.bad /
 			    (route->stats.good + route->stats.bad),
 			.samples = route->stats.good + route->stats.bad,
-			.ready = route->in_service && !route->leaves &&
+			.ready = route->in_service && !route->draining &&
 			    (route_avoidance(route, now_ms) & ~AVOID_OUTLIER) ==
 			    0
 		};
@@ -231,7 +231,7 @@ schedule_replica(const struct schedule *schedule, const char *node,
 		return false;
 	str_copy(replica->id, sizeof(replica->id), route_model_id(route));
 	replica->supports = route->replica.supports;
-	replica->lacks = route->replica.lacks;
+	replica->unsupported = route->replica.unsupported;
 	replica->token_ms = route->tpot_ms > 0 ? route->tpot_ms :
 	    route->stats.whole_tpot_ms;
 	replica->context = route->replica.context_limit;

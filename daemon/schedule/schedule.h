@@ -123,13 +123,14 @@ struct schedule_backend {
 	unsigned int	kind;		/* e.g. SCHEDULE_OLLAMA */
 	bool		in_service;	/* up and reachable */
 	enum schedule_sleep sleep;	/* if in service */
-	bool		here;	/* reached directly, even if on another host */
-	bool		leaves; /* draining; accepts only pinned requests */
+	/* Reached directly, even if on another host. */
+	bool		is_local;
+	bool		draining; /* draining; accepts only pinned requests */
 	/*
 	 * The backend is another cluster, which is used as a last resort.  All
 	 * its models share its slots.
 	 */
-	bool		abroad;
+	bool		in_remote_cluster;
 	/*
 	 * The backend is not responding, so the state of its models is unknown.
 	 */
@@ -140,7 +141,7 @@ struct schedule_backend {
 	 * The backend is hung or producing garbage.  Other backends are
 	 * preferred, and its requests are moved to them.
 	 */
-	bool		ill;
+	bool		unhealthy;
 	enum schedule_hang hang;
 	unsigned int	slots;		/* 0 if unknown */
 	double		memory_free;	/* bytes available for models, or NaN */
@@ -185,7 +186,8 @@ struct schedule_model {
 	enum schedule_affinity draws;
 	struct replica_identity identity;
 	const char	*id_part;	/* see model_name_join(), or NULL */
-	unsigned int	supports, lacks; /* masks of enum model_capability */
+	/* Masks of enum model_capability. */
+	unsigned int	supports, unsupported;
 	bool		cloud;		/* a remote service runs the model */
 	uint32_t	context_limit;	/* see model.def; 0 if unknown */
 	double		size;		/* bytes of memory, or NaN */
@@ -300,7 +302,7 @@ struct ticket_result {
 	enum ticket_refusal	 refusal;
 	char			 node[SCHEDULE_NAME_BYTES];
 	char			 backend[SCHEDULE_NAME_BYTES];
-	bool			 here;		/* the backend is local */
+	bool			 is_local;	/* the backend is local */
 	/* The prompt may not fit: load the model and retry with TICKET_LEFT. */
 	bool			 load_only;
 	char			 why[SCHEDULE_WHY_BYTES];
@@ -346,14 +348,14 @@ struct ticket_wait {
 
 /* The current attempt on a route. */
 struct ticket_attempt {
-	int64_t			 given_ms, began_ms;
+	int64_t			 dispatched_ms, began_ms;
 	double			 share_ms;	/* of the route, at given_ms */
 	struct limit_mark	 mark;
 	/* Prompt tokens pending on the route, including this request's. */
 	uint64_t		 owed_tokens;
 	uint32_t		 hit_tokens;	/* predicted to be cached */
 	/* The value of silence.begun when the request was sent. */
-	uint32_t		 begun;
+	uint32_t		 started;
 	bool			 began;		/* output has arrived */
 	bool			 trial;		/* see breaker_admit() */
 	bool			 cold;		/* the model was not loaded */
@@ -418,7 +420,7 @@ struct ticket {
 
 	/* Private to the scheduler. */
 	void			*route; /* the route, while the request runs */
-	int64_t			 asked_ms;
+	int64_t			 requested_ms;
 	/* Predicted prompt time; while queued, on the best route. */
 	int64_t			 prompt_ms;
 	struct ticket_wait	 wait;
@@ -490,7 +492,7 @@ size_t	schedule_takers(const struct schedule *schedule, const char *model,
  */
 struct schedule_replica {
 	char		id[MODEL_ID_BYTES];
-	unsigned int	supports, lacks;
+	unsigned int	supports, unsupported;
 	float		token_ms;	/* per output token; 0 if unknown */
 	uint32_t	context;	/* tokens, or 0 if unknown */
 };
@@ -593,7 +595,7 @@ struct schedule_abroad {
 	uint64_t	requests, failures;
 };
 bool	schedule_abroad(const struct schedule *schedule, const char *node,
-	    const char *name, struct schedule_abroad *abroad);
+	    const char *name, struct schedule_abroad *in_remote_cluster);
 
 /* Statistics of a model on a local backend, for the route table. */
 struct schedule_route {
@@ -604,14 +606,14 @@ struct schedule_route {
 	bool		ejected;
 	bool		abandoned;	/* ejected because clients gave up */
 	unsigned int	avoided;	/* mask of the reasons in avoid.def */
-	bool		abroad;
+	bool		in_remote_cluster;
 	int64_t		since_ms;
 	char		message[96];
 	/* The error text if every request fails, otherwise "". */
 	char		error[160];
 	unsigned int	limit, in_flight;
 	/* Requests still running in previous router processes. */
-	unsigned int	former;
+	unsigned int	previous;
 	uint64_t	requests, failures, tokens;
 	double		ttft_p50, ttft_p90, tpot_p50, tpot_p90;	/* ms, or NaN */
 	double		prompt_speed;	/* tokens per second, or NaN */

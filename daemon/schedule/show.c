@@ -25,10 +25,10 @@ schedule_route(const struct schedule *schedule, size_t index,
 	memcpy(row->node, route->backend->node, sizeof(row->node));
 	memcpy(row->backend, route->backend->name, sizeof(row->backend));
 	avoid_describe(route, row, now_ms);
-	row->abroad = route->abroad;
+	row->in_remote_cluster = route->in_remote_cluster;
 	row->limit = route_limit(route);
 	row->in_flight = route->in_flight;
-	row->former = route->others;
+	row->previous = route->others;
 	row->requests = route->stats.requests;
 	row->failures = route->stats.failures;
 	row->tokens = route->stats.tokens;
@@ -65,16 +65,17 @@ schedule_route_standing(const struct schedule *schedule, size_t index,
 
 bool
 schedule_abroad(const struct schedule *schedule, const char *node,
-    const char *name, struct schedule_abroad *abroad)
+    const char *name, struct schedule_abroad *in_remote_cluster)
 {
 	const struct backend *backend = routes_backend(&schedule->routes, node,
 	    name);
 
 	if (backend == NULL)
 		return false;
-	abroad->in_flight = backend->server.in_flight + backend->former;
-	abroad->requests = backend->requests;
-	abroad->failures = backend->failures;
+	in_remote_cluster->in_flight =
+	    backend->server.in_flight + backend->previous;
+	in_remote_cluster->requests = backend->requests;
+	in_remote_cluster->failures = backend->failures;
 	return true;
 }
 

@@ -52,7 +52,7 @@ silence_given(struct silence *silence, const struct silence_request *request,
     int64_t now_ms)
 {
 	if (silence->owed++ == 0)
-		silence->heard_ms = now_ms;
+		silence->received_ms = now_ms;
 	silence->whole += request->whole;
 	silence->tokens += request->prompt_tokens;
 }
@@ -74,12 +74,12 @@ static void
 update_estimate(float *usual_ms, double took_ms, float fades)
 {
 	float took = took_ms < 1 ? 1 : (float)took_ms;
-	float most = 2 * *usual_ms + 500;
+	float max = 2 * *usual_ms + 500;
 
-	if (*usual_ms == 0 || (took > *usual_ms && took < most))
+	if (*usual_ms == 0 || (took > *usual_ms && took < max))
 		*usual_ms = took;
 	else if (took > *usual_ms)
-		*usual_ms = most;
+		*usual_ms = max;
 	else
 		*usual_ms -= (*usual_ms - took) / fades;
 }
@@ -106,7 +106,7 @@ silence_answered(struct silence *silence,
 
 	remove_request(silence, request);
 	silence_heard(silence, now_ms);
-	silence->begun++;
+	silence->started++;
 	learn_baseline(silence, request, took_ms);
 	if (request->whole)
 		update_estimate(&silence->whole_ms, rest_ms, WHOLE_FADES);
@@ -146,9 +146,10 @@ trial_pause_ms(const struct silence *silence)
 }
 
 void
-silence_abandoned(struct silence *silence, int64_t given_ms, int64_t now_ms)
+silence_abandoned(struct silence *silence, int64_t dispatched_ms,
+    int64_t now_ms)
 {
-	if (silence->gone && given_ms >= silence->trial_ms &&
+	if (silence->gone && dispatched_ms >= silence->trial_ms &&
 	    trial_pause_ms(silence) < SILENCE_TRIAL_MAX_MS)
 		silence->failed_trials++;
 	if (silence->abandoned < SILENCE_ABANDONED_MAX)
@@ -180,7 +181,7 @@ silence_left(struct silence *silence, const struct silence_request *request,
 void
 silence_heard(struct silence *silence, int64_t now_ms)
 {
-	silence->heard_ms = now_ms;
+	silence->received_ms = now_ms;
 	silence->gone = false;
 	silence->abandoned = silence->failed_trials = 0;
 }
@@ -188,7 +189,7 @@ silence_heard(struct silence *silence, int64_t now_ms)
 bool
 silence_lags(const struct silence *silence, int64_t now_ms)
 {
-	return now_ms - silence->heard_ms > SILENCE_LAG_MS;
+	return now_ms - silence->received_ms > SILENCE_LAG_MS;
 }
 
 int64_t
@@ -199,7 +200,8 @@ silence_begins_ms(const struct silence *silence)
 	if (silence->gone)
 		return INT64_MIN;
 	patience = silence->owed == 0 ? INT64_MAX : threshold_ms(silence);
-	return patience == INT64_MAX ? INT64_MAX : silence->heard_ms + patience;
+	return patience == INT64_MAX ? INT64_MAX :
+	    silence->received_ms + patience;
 }
 
 bool
@@ -223,7 +225,7 @@ outlasts(const struct silence *silence, int64_t now_ms, int64_t times,
 
 	return silence->owed > 0 && silence->whole == 0 &&
 	    patience < INT64_MAX / 4 &&
-	    now_ms - silence->heard_ms > times * patience + more_ms +
+	    now_ms - silence->received_ms > times * patience + more_ms +
 	    (int64_t)silence->load_ms;
 }
 
@@ -249,7 +251,7 @@ silence_exceeds(const struct silence *silence, uint64_t tokens,
 
 bool
 silence_is_passed(const struct silence *silence,
-    const struct silence_request *request, int64_t waited_ms, uint32_t begun,
+    const struct silence_request *request, int64_t waited_ms, uint32_t started,
     unsigned int limit)
 {
 	double ms = 6 * (double)silence->first_ms + 4 * prompts_ms(silence,
@@ -257,7 +259,7 @@ silence_is_passed(const struct silence *silence,
 
 	return !request->whole && silence->first_ms > 0 &&
 	    (double)waited_ms > ms + SILENCE_LOST_MS &&
-	    silence->begun - begun > 2 * limit;
+	    silence->started - started > 2 * limit;
 }
 
 void

@@ -39,7 +39,7 @@
 
 struct silence {
 	/* Time of the last response byte, or the start of the wait. */
-	int64_t		heard_ms;
+	int64_t		received_ms;
 	/* Earliest time for a trial request, once the route is idle. */
 	int64_t		trial_ms;
 	uint64_t	tokens;		/* pending prompt tokens */
@@ -51,7 +51,7 @@ struct silence {
 	uint32_t	whole;
 	float		speed;		/* prompt tokens per second, or 0 */
 	float		load_ms;	/* estimated model load time */
-	uint32_t	begun;		/* total responses begun */
+	uint32_t	started;	/* total responses begun */
 	/* Recent times to the first byte, including the prompt, and the mean
 	   length of those prompts; indexed by silence_request.whole. */
 	struct silence_baseline {
@@ -93,7 +93,7 @@ int64_t	silence_overdue_ms(const struct silence *silence,
 	    const struct silence_request *request, double factor);
 /* Record that the client of an overdue request, sent at given_ms, gave up.
    Call this before silence_left(). */
-void	silence_abandoned(struct silence *silence, int64_t given_ms,
+void	silence_abandoned(struct silence *silence, int64_t dispatched_ms,
 	    int64_t now_ms);
 /* Check whether the route is avoided because clients gave up on it. */
 bool	silence_is_ejected(const struct silence *silence);
@@ -132,7 +132,7 @@ bool	silence_exceeds(const struct silence *silence, uint64_t tokens,
  */
 bool	silence_is_passed(const struct silence *silence,
 	    const struct silence_request *request, int64_t waited_ms,
-	    uint32_t begun, unsigned int limit);
+	    uint32_t started, unsigned int limit);
 
 /*
  * Track the slowest prompt processing speed of a route over the last 30 to 60

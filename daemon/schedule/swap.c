@@ -28,7 +28,7 @@ static float
 demand_for(const struct sched_model *model, uint32_t replicas, int64_t now_ms)
 {
 	return model->demand / (float)MAX(1, replicas) *
-	    expf((float)(model->asked_ms - now_ms) / DEMAND_MS);
+	    expf((float)(model->requested_ms - now_ms) / DEMAND_MS);
 }
 
 void
@@ -212,7 +212,7 @@ drop_risky(struct candidate *candidates, size_t count, bool can_swap,
 	for (i = 0; i < count; i++) {
 		route = candidates[i].route;
 		if (possible_loss(route, now_ms) <= tolerated ||
-		    (route->near && route->model->rule->zone))
+		    (route->same_zone && route->model->rule->zone))
 			candidates[kept++] = candidates[i];
 	}
 	return kept;
@@ -225,7 +225,7 @@ swap_choose(struct candidate *candidates, size_t count, bool first,
 	const struct sched_route *route = candidates[0].route;
 	const struct backend *backend;
 	struct candidate best = { 0 };
-	float loss, least = INFINITY, gain = demand_for(route->model,
+	float loss, min = INFINITY, gain = demand_for(route->model,
 	    route->model->loaded + 1, now_ms) *
 	    (first ? 1 + URGENCY * waited : 1.0f / MARGIN);
 	bool forced = first && waited >= FORCE_AFTER, worthwhile, can_swap;
@@ -247,9 +247,9 @@ swap_choose(struct candidate *candidates, size_t count, bool first,
 		/* An idle backend always accepts a model's first replica. */
 		worthwhile = forced || gain >= loss ||
 		    (first && backend->server.in_flight == 0);
-		if (!worthwhile || loss >= least)
+		if (!worthwhile || loss >= min)
 			continue;
-		least = loss;
+		min = loss;
 		best = candidates[i];
 		best.fits = !first;
 	}

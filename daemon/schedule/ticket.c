@@ -181,7 +181,8 @@ ticket_serve(struct schedule *schedule, struct sched_model *model,
 		return ticket_refuse(model, ticket, TICKET_NO_MODEL,
 		    "no backend has the model", 0);
 	if (!search.in_service && search.selective &&
-	    (ticket->needs.capabilities & model->lacks & MODEL_DIMENSIONS) != 0)
+	    (ticket->needs.capabilities & model->unsupported &
+	    MODEL_DIMENSIONS) != 0)
 		return refuse_dimensions(model, ticket);
 	if (!search.in_service)
 		return ticket_refuse(model, ticket, TICKET_NO_BACKEND,
@@ -296,8 +297,8 @@ ticket_ask(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	ticket->result.node[0] = ticket->result.backend[0] =
 	    ticket->result.why[0] = '\0';
 	ticket->result.outcome = DROVER_REQUEST_OUTCOME_NONE;
-	ticket->result.here = false;
-	ticket->asked_ms = now_ms;
+	ticket->result.is_local = false;
+	ticket->requested_ms = now_ms;
 	begin_wait(schedule, ticket, now_ms);
 	if (model == NULL)
 		return ticket_refuse(NULL, ticket, TICKET_NO_MODEL,
@@ -337,7 +338,7 @@ was_refused_at_once(const struct ticket *ticket,
     int64_t now_ms)
 {
 	return outcome == TICKET_ERROR &&
-	    now_ms - ticket->attempt.given_ms <= AT_ONCE_MS &&
+	    now_ms - ticket->attempt.dispatched_ms <= AT_ONCE_MS &&
 	    (route->blame == NULL || blame_is_able(route->blame,
 	    ticket->report.shape, ticket->prompt_tokens));
 }
@@ -472,7 +473,7 @@ end_run(struct schedule *schedule, struct ticket *ticket,
 	if (outcome == TICKET_DONE) {
 		weight = model->mean_ms == 0 ? 1 : MEAN_WEIGHT;
 		model->mean_ms += weight * ((float)(now_ms -
-		    ticket->attempt.given_ms) - model->mean_ms);
+		    ticket->attempt.dispatched_ms) - model->mean_ms);
 		model->mean_tokens += weight *
 		    ((float)tokens - model->mean_tokens);
 	}
@@ -542,7 +543,8 @@ is_overtaken(const struct sched_route *route, const struct ticket *ticket,
 		ticket->non_streaming };
 
 	return silence_is_passed(&route->silence, &request, now_ms -
-	    ticket->attempt.given_ms, ticket->attempt.begun, route->limit);
+	    ticket->attempt.dispatched_ms, ticket->attempt.started,
+	    route->limit);
 }
 
 /* Look for a route other than the one that the request is running on. */
@@ -580,8 +582,8 @@ ticket_is_lost(struct schedule *schedule, const struct ticket *ticket,
 			return true;
 	}
 	backend = route->backend;
-	since_ms = backend->ailing_ms > ticket->attempt.given_ms ?
-	    backend->ailing_ms : ticket->attempt.given_ms;
+	since_ms = backend->ailing_ms > ticket->attempt.dispatched_ms ?
+	    backend->ailing_ms : ticket->attempt.dispatched_ms;
 	if ((backend->ailing_ms == 0 || now_ms - since_ms < AILING_MS) &&
 	    ((!route->loaded && !ticket->retry.is_free) ||
 	    !silence_is_lost(&route->silence, now_ms)))

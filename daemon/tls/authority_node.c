@@ -114,24 +114,24 @@ int
 authority_install(const char *directory, const char *certificate,
     const char *authority, char detail[TLS_DETAIL_BYTES])
 {
-	X509 *answer = NULL, *issuer = NULL;
+	X509 *response = NULL, *issuer = NULL;
 	EVP_PKEY *key;
 	int error = files_key(directory, NODE_KEY_NEW, &key, detail);
 
 	if (error == 0)
 		error = load_authority(directory, authority, &issuer, detail);
-	if (error == 0 && pem_certificate(certificate, &answer) != 0) {
+	if (error == 0 && pem_certificate(certificate, &response) != 0) {
 		snprintf(detail, TLS_DETAIL_BYTES,
 		    "received an invalid node certificate");
 		error = -EKEYREJECTED;
 	}
 	if (error == 0)
-		error = check_match(answer, key, issuer, detail);
+		error = check_match(response, key, issuer, detail);
 	if (error == 0)
-		error = save_credentials(directory, key, answer,
+		error = save_credentials(directory, key, response,
 		    authority != NULL ? issuer : NULL, detail);
 	ERR_clear_error();
-	X509_free(answer);
+	X509_free(response);
 	X509_free(issuer);
 	EVP_PKEY_free(key);
 	return error;

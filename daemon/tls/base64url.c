@@ -34,7 +34,7 @@ value_of(char digit)
 
 ssize_t
 base64url_read(const char *text, size_t length, unsigned char *bytes,
-    size_t room)
+    size_t capacity)
 {
 	unsigned int bits = 0, left = 0;
 	size_t i, count = 0;
@@ -48,7 +48,7 @@ base64url_read(const char *text, size_t length, unsigned char *bytes,
 		left += 6;
 		if (left < 8)
 			continue;
-		if (count == room)
+		if (count == capacity)
 			return -EINVAL;
 		left -= 8;
 		bytes[count++] = (unsigned char)(bits >> left);

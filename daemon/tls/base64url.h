@@ -18,6 +18,6 @@ void	base64url_write(const unsigned char *bytes, size_t count, char *text);
  * invalid or the result does not fit.
  */
 ssize_t	base64url_read(const char *text, size_t length, unsigned char *bytes,
-	    size_t room);
+	    size_t capacity);
 
 #endif

@@ -50,16 +50,16 @@ int
 listener_move(uv_tcp_t **listener, uv_loop_t *loop, const char *text,
     uv_connection_cb on_connection, void *data)
 {
-	struct sockaddr_storage address, former;
-	int length = sizeof(former), error = listener_address(text, &address);
+	struct sockaddr_storage address, previous;
+	int length = sizeof(previous), error = listener_address(text, &address);
 	bool listened = *listener != NULL && uv_tcp_getsockname(*listener,
-	    (struct sockaddr *)&former, &length) == 0;
+	    (struct sockaddr *)&previous, &length) == 0;
 
 	if (error != 0)
 		return error;
 	listener_end(listener);
 	error = listen_at(listener, loop, &address, on_connection, data);
 	if (error != 0 && listened)
-		(void)listen_at(listener, loop, &former, on_connection, data);
+		(void)listen_at(listener, loop, &previous, on_connection, data);
 	return error;
 }

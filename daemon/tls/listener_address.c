@@ -230,9 +230,9 @@ is_with_domain(const char *name, const char *host)
  * rest to strtok_r() for the other words.
  */
 static bool
-next_line(FILE *file, char **line, size_t *room, char **rest, char **first)
+next_line(FILE *file, char **line, size_t *capacity, char **rest, char **first)
 {
-	if (getline(line, room, file) == -1)
+	if (getline(line, capacity, file) == -1)
 		return false;
 	(*line)[strcspn(*line, "#\n")] = '\0';
 	*first = strtok_r(*line, " \t", rest);
@@ -244,10 +244,10 @@ add_from_hosts(char names[NAMES_BYTES], const char *host, const char *path)
 {
 	FILE *file = fopen(path, "re");
 	char *line = NULL, *rest, *first, *name;
-	size_t room = 0;
+	size_t capacity = 0;
 	bool found = false;
 
-	while (file != NULL && next_line(file, &line, &room, &rest, &first))
+	while (file != NULL && next_line(file, &line, &capacity, &rest, &first))
 		while (first != NULL &&
 		    (name = strtok_r(NULL, " \t", &rest)) != NULL)
 			if (is_with_domain(name, host)) {
@@ -266,10 +266,10 @@ add_from_resolver(char names[NAMES_BYTES], const char *host, const char *path)
 	FILE *file = fopen(path, "re");
 	char *line = NULL, *rest, *first, *domain = NULL;
 	char name[HOST_NAME_BYTES];
-	size_t room = 0;
+	size_t capacity = 0;
 
 	while (file != NULL && domain == NULL &&
-	    next_line(file, &line, &room, &rest, &first))
+	    next_line(file, &line, &capacity, &rest, &first))
 		if (first != NULL && (strcmp(first, "search") == 0 ||
 		    strcmp(first, "domain") == 0))
 			domain = strtok_r(NULL, " \t", &rest);

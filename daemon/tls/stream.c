@@ -104,10 +104,10 @@ static void
 on_allocate(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 {
 	struct stream *stream = handle->data;
-	size_t room = MIN(stream->room, STREAM_READ_BYTES);
+	size_t capacity = MIN(stream->read_limit, STREAM_READ_BYTES);
 
 	(void)suggested;
-	*buffer = uv_buf_init(stream->scratch->read, (unsigned int)room);
+	*buffer = uv_buf_init(stream->scratch->read, (unsigned int)capacity);
 }
 
 /* Limit the control messages that a peer can provoke without reading. */
@@ -135,7 +135,7 @@ decrypt_input(struct stream *stream, const char *bytes, size_t count)
 			stream->events->ready(stream);
 		}
 		if (got > 0 && !is_closing(stream))
-			stream->events->came(stream, scratch->plain,
+			stream->events->received(stream, scratch->plain,
 			    (size_t)got);
 		if (got > 0 && !is_closing(stream) &&
 		    !tls_has_more(stream->tls))
@@ -164,15 +164,15 @@ on_read(uv_stream_t *handle, ssize_t count, const uv_buf_t *buffer)
 	else if (count > 0 && stream->tls != NULL && !stream->finished)
 		decrypt_input(stream, buffer->base, (size_t)count);
 	else if (count > 0)
-		stream->events->came(stream, buffer->base, (size_t)count);
+		stream->events->received(stream, buffer->base, (size_t)count);
 }
 
 int
-stream_watch(struct stream *stream, size_t room)
+stream_watch(struct stream *stream, size_t capacity)
 {
-	bool wanted = room > 0;
+	bool wanted = capacity > 0;
 
-	stream->room = room;
+	stream->read_limit = capacity;
 	if (stream->carrier != NULL) {
 		stream->carrier->watch(stream);
 		return 0;

@@ -27,7 +27,8 @@ struct stream_events {
 	 * Data was received.  It is valid until the callback returns.  After
 	 * stream_finish(), only the count is meaningful.
 	 */
-	void	(*came)(struct stream *stream, const char *bytes, size_t count);
+	void	(*received)(struct stream *stream, const char *bytes,
+	    size_t count);
 	/* The peer has stopped sending, but may still be reading. */
 	void	(*ended)(struct stream *stream);
 	/* Output queued by stream_send() or stream_pass() has been sent. */
@@ -78,7 +79,7 @@ struct stream {
 	struct stream_output		*output;	/* being written */
 	char				*behind; /* queued after output */
 	size_t				 behind_bytes, behind_room;
-	size_t				 room; /* read limit; 0 pauses */
+	size_t				 read_limit; /* read limit; 0 pauses */
 	bool				 reading;
 	bool				 secure;	/* uses TLS */
 	bool				 ready;
@@ -101,7 +102,7 @@ int	stream_secure(struct stream *stream, struct tls *tls);
  * Limit reads to about room bytes, or up to one record more with TLS.  A value
  * of 0 pauses reading.
  */
-int	stream_watch(struct stream *stream, size_t room);
+int	stream_watch(struct stream *stream, size_t capacity);
 /*
  * Send a buffer from malloc(), and take ownership of it.  Returns 1 if all of
  * it was written, or a negative error.  Returns 0 if some data was queued; do

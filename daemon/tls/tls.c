@@ -30,7 +30,7 @@ struct tls {
 
 /* A BIO that uses our buffers, so that an idle session holds none. */
 static int
-on_read(BIO *bio, char *bytes, size_t room, size_t *count)
+on_read(BIO *bio, char *bytes, size_t capacity, size_t *count)
 {
 	struct tls *tls = BIO_get_data(bio);
 
@@ -39,7 +39,7 @@ on_read(BIO *bio, char *bytes, size_t room, size_t *count)
 		BIO_set_retry_read(bio);
 		return 0;
 	}
-	*count = room < tls->input_bytes ? room : tls->input_bytes;
+	*count = capacity < tls->input_bytes ? capacity : tls->input_bytes;
 	memcpy(bytes, tls->input, *count);
 	tls->input += *count;
 	tls->input_bytes -= *count;
@@ -221,12 +221,12 @@ clear_errors(void)
 }
 
 ssize_t
-tls_read(struct tls *tls, void *bytes, size_t room)
+tls_read(struct tls *tls, void *bytes, size_t capacity)
 {
 	size_t count;
 
 	clear_errors();
-	if (SSL_read_ex(tls->ssl, bytes, room, &count) == 1)
+	if (SSL_read_ex(tls->ssl, bytes, capacity, &count) == 1)
 		return (ssize_t)count;
 	switch (SSL_get_error(tls->ssl, 0)) {
 	case SSL_ERROR_WANT_READ:

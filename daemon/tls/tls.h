@@ -42,7 +42,7 @@ void	tls_feed(struct tls *tls, const void *bytes, size_t count);
  * more input is needed, -EPIPE if the peer sent close_notify, or -EPROTO on a
  * protocol error (see tls_why()).  This may produce output to send.
  */
-ssize_t	tls_read(struct tls *tls, void *bytes, size_t room);
+ssize_t	tls_read(struct tls *tls, void *bytes, size_t capacity);
 /* After a successful read, check whether more input is buffered. */
 bool	tls_has_more(const struct tls *tls);
 /* Encrypt plaintext.  Returns 0 or a negative errno. */

@@ -165,7 +165,7 @@ by_truth(const struct world *world, unsigned int failed)
 static int
 by_planner(struct world *world, int tries)
 {
-	struct planner_case asked = { .model = world->model,
+	struct planner_input asked = { .model = world->model,
 		.fault = &world->fault, .now_ms = INT64_C(7200000),
 		.seed = world->seed, .store = "", .models = { "m" },
 		.model_count = 1, .needed_slots = 1, .policy = {

@@ -139,7 +139,7 @@ start(struct links **links, const char *name, bool serves)
 		.directory = path,
 		.events = { .context = links, .admit = on_admit, .up = on_up,
 			.down = on_down, .heard = on_heard,
-			.came = serves ? on_asked : on_answered },
+			.received = serves ? on_asked : on_answered },
 	};
 
 	path_of(path, sizeof(path), name);

@@ -57,7 +57,7 @@ join(const char *directory, const char *name, SSL_CTX *context)
 	struct join_question question = { name, token.secret, request, "" };
 	struct settled settled;
 	struct identity identity;
-	struct join_answer answer;
+	struct join_response answer;
 	char *text, *asked;
 
 	snprintf(path, sizeof(path), "%s/%s", directory, name);
@@ -142,7 +142,7 @@ link_node(struct node *node, const char *directory, const char *member)
 	struct links_options options = { .loop = &loop, .directory = path,
 		.hello = hello, .events = { .context = node,
 		.admit = on_admit, .up = on_up, .down = on_down,
-		.heard = on_heard, .came = on_came } };
+		.heard = on_heard, .received = on_came } };
 
 	snprintf(path, sizeof(path), "%s/%s/cluster", directory, node->name);
 	require(links_start(&node->links, &options, detail) == 0, detail);

@@ -324,10 +324,10 @@ place(struct world *world)
 	}
 	for (i = 0; i < MODELS; i++) {
 		models[i] = (struct placement_model){ .name = "", .labels = "",
-			.least = world->scene->least, .most = NODES,
+			.min = world->scene->least, .max = NODES,
 			.idle_ms = 120000, .memory = 1, .can_be_fetched = true,
 			.waiting = (double)waiting(world, i),
-			.requests = world->came[i], .copies = copies[i],
+			.requests = world->came[i], .replicas = copies[i],
 			.copy_count = NODES, .history = &world->histories[i] };
 		for (j = 0, node = world->nodes; j < NODES; j++, node++) {
 			copies[i][j] = (struct placement_copy){ .site = j,

@@ -36,7 +36,7 @@ add(struct reading *reading, const struct link_frame *frame)
 static struct reading
 read_pieces(const uint8_t *data, size_t size, size_t piece)
 {
-	struct link_frames frames = { .most = 4096 };
+	struct link_frames frames = { .max = 4096 };
 	struct reading reading = { 0 };
 	struct link_frame frame;
 	size_t at, now;

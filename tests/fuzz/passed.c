@@ -49,7 +49,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	/* Use an exact-size copy, so that ASan detects overruns. */
 	unsigned char *copy = malloc(size > 0 ? size : 1);
-	struct passed_answer answer;
+	struct passed_response answer;
 	struct route_match match;
 	char id[PASSED_ID_BYTES];
 	struct api_request request;

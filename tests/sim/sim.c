@@ -72,7 +72,7 @@ seat_of(int leads, int number)
 	    CONSENSUS_SERVERS_MAX);
 	for (i = 0; i < count; i++)
 		if (all[i].id == servers[number].id)
-			return all[i].seat;
+			return all[i].raft_role;
 	return CONSENSUS_SEAT_NONE;
 }
 

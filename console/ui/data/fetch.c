@@ -55,11 +55,11 @@ send_request(struct fetch *fetch, const struct graph *graph, int i, bool local)
 	snprintf(target, sizeof(target), "/api/v1/history?start=%" PRId64
 	    "&step=%" PRId64 "&columns=%d%s", query.start_s, query.column_s,
 	    query.columns, local ? "&local=yes" : "");
-	if (fetch->asker == NULL ||
+	if (fetch->async_client == NULL ||
 	    verb_query(target, "node", query.node) != 0 ||
 	    verb_query(target, "object", query.object) != 0 ||
 	    verb_query(target, "metric", query.metric) != 0 ||
-	    asker_ask(fetch->asker, &(struct asker_request){
+	    async_client_send(fetch->async_client, &(struct async_request){
 	    .number = ++fetch->number, .method = "GET",
 	    .target = target }) != 0)
 		return false;
@@ -79,7 +79,8 @@ fetch_start(struct fetch *fetch, struct graph *graph, const struct model *model,
 
 	for (i = 0; i < GRAPH_CURVES; i++)
 		if (fetch->pending[i] != 0)
-			asker_drop(fetch->asker, fetch->pending[i]);
+			async_client_drop(fetch->async_client,
+			    fetch->pending[i]);
 	memset(fetch->pending, 0, sizeof(fetch->pending));
 	for (i = 0; i < graph->count; i++) {
 		curve = &graph->curves[i];
@@ -95,9 +96,9 @@ fetch_start(struct fetch *fetch, struct graph *graph, const struct model *model,
 		if (strstr(fetch->directory, HISTORY_INCIDENT) == NULL &&
 		    (fetch->directory[0] == '\0' || (node != NULL ?
 		    !node->here : model->attached && graph_is_model(curve)))) {
-			if (fetch->asker == NULL && place != NULL)
-				(void)asker_open(&fetch->asker, place,
-				    TIMEOUT_MS);
+			if (fetch->async_client == NULL && place != NULL)
+				(void)async_client_open(&fetch->async_client,
+				    place, TIMEOUT_MS);
 			/* Skip an unresponsive node, to avoid a timeout. */
 			hung = model->liveness == DROVER_WRITER_HUNG;
 			lost = node != NULL && (hung ||
@@ -152,12 +153,13 @@ decode_curve(const struct history_query *query, const json_t *body,
 
 static void
 apply_response(struct fetch *fetch, struct graph *graph, int i,
-    const struct asker_answer *answer)
+    const struct async_response *response)
 {
 	struct history_query query = make_query(fetch, graph, i);
 	struct graph_curve *curve = &graph->curves[i];
-	json_t *body = answer->fault != CLIENT_OK ? NULL :
-	    json_loadb(answer->answer.body, answer->answer.length, 0, NULL);
+	json_t *body = response->fault != CLIENT_OK ? NULL :
+	    json_loadb(response->response.body, response->response.length, 0,
+	    NULL);
 	json_int_t reply = json_get_integer(json_object_get(body, "reply"),
 	    "number");
 
@@ -181,14 +183,16 @@ apply_response(struct fetch *fetch, struct graph *graph, int i,
 void
 fetch_apply(struct fetch *fetch, struct graph *graph, bool wait)
 {
-	struct pollfd ready = { asker_descriptor(fetch->asker), POLLIN, 0 };
-	struct asker_answer answer;
+	struct pollfd ready = { async_client_descriptor(fetch->async_client),
+	    POLLIN, 0 };
+	struct async_response response;
 	int i;
 
 	do {
-		while (ready.fd != -1 && asker_receive(fetch->asker, &answer)) {
+		while (ready.fd != -1 &&
+		    async_client_receive(fetch->async_client, &response)) {
 			for (i = 0; i < GRAPH_CURVES; i++) {
-				if (fetch->pending[i] != answer.number)
+				if (fetch->pending[i] != response.number)
 					continue;
 				fetch->pending[i] = 0;
 				/*
@@ -196,9 +200,9 @@ fetch_apply(struct fetch *fetch, struct graph *graph, bool wait)
 				 */
 				if (!graph->stale)
 					apply_response(fetch, graph, i,
-					    &answer);
+					    &response);
 			}
-			answer_release(&answer.answer);
+			response_release(&response.response);
 		}
 	} while (wait && fetch_is_pending(fetch) &&
 	    (poll(&ready, 1, -1) >= 0 || errno == EINTR));
@@ -207,5 +211,5 @@ fetch_apply(struct fetch *fetch, struct graph *graph, bool wait)
 void
 fetch_close(struct fetch *fetch)
 {
-	asker_close(fetch->asker);
+	async_client_close(fetch->async_client);
 }

@@ -6,13 +6,13 @@
 #ifndef DROVER_UI_FETCH_H
 #define DROVER_UI_FETCH_H
 
-#include "asker.h"
+#include "async_client.h"
 #include "data/model.h"
 #include "draw/graph.h"
 
 /* Must be zeroed before first use. */
 struct fetch {
-	struct asker	*asker;
+	struct async_client *async_client;
 	/* The number of each curve's pending request, or 0. */
 	uint32_t	 pending[GRAPH_CURVES];
 	bool		 local[GRAPH_CURVES];	/* uses the local fallback */

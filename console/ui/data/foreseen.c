@@ -95,7 +95,7 @@ foreseen_scale(const struct model *model, const struct graph *graph, int curve)
 	enum unit unit = graph_unit(&graph->curves[curve]);
 	struct scale scale = graph_scale(graph, curve);
 	struct foreseen foreseen;
-	double most = scale.high;
+	double max = scale.high;
 	int i;
 
 	for (i = 0; i < graph->count; i++) {
@@ -104,12 +104,12 @@ foreseen_scale(const struct model *model, const struct graph *graph, int curve)
 			continue;
 		foreseen = foreseen_curve(model, graph, i);
 		if (!isnan(foreseen.limit))
-			most = fmax(most, foreseen.limit);
+			max = fmax(max, foreseen.limit);
 		else if (foreseen.forecast.known && graph->now < graph->columns)
-			most = fmax(most, forecast_at(&foreseen.forecast,
-			    graph->columns - 1).most);
+			max = fmax(max, forecast_at(&foreseen.forecast,
+			    graph->columns - 1).max);
 	}
-	return most > scale.high ? scale_make(scale.low, most, unit) : scale;
+	return max > scale.high ? scale_make(scale.low, max, unit) : scale;
 }
 
 #define SHARE		3	/* fit the last third of the columns */
@@ -133,7 +133,7 @@ forecast_make(const struct history_curve *curve, int now, double ceiling,
 	forecast->ceiling = ceiling;
 	trend_init(&trend, (int32_t)((now - first) * curve->column_s * 1000));
 	for (i = 0; i < now; i++)
-		if (curve->columns[i].least < 0)
+		if (curve->columns[i].min < 0)
 			forecast->floor = -INFINITY;
 	for (i = first; i < now; i++)
 		(void)trend_step(&trend, curve->columns[i].mean,
@@ -163,11 +163,11 @@ forecast_at(const struct forecast *forecast, int column)
 	double spread = QUANTILE * forecast->spread;
 
 	return (struct history_column){
-	    .least = clamp_value(forecast, forecast->level +
+	    .min = clamp_value(forecast, forecast->level +
 		forecast->slope_low * ahead - spread),
 	    .mean = clamp_value(forecast, forecast->level +
 		forecast->slope * ahead),
-	    .most = clamp_value(forecast, forecast->level +
+	    .max = clamp_value(forecast, forecast->level +
 		forecast->slope_high * ahead + spread),
 	};
 }

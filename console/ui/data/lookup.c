@@ -5,12 +5,12 @@
 #include <string.h>
 
 int
-lookup_begin(struct lookup *lookup, uint32_t most)
+lookup_begin(struct lookup *lookup, uint32_t max)
 {
 	uint32_t places = lookup->places > 0 ? lookup->places : 64;
 	struct lookup_place *place;
 
-	while (places / 2 < most)
+	while (places / 2 < max)
 		places *= 2;
 	if (places > lookup->places) {
 		place = realloc(lookup->place, places * sizeof(*place));

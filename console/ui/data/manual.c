@@ -106,8 +106,9 @@ run_man(char *path, int width, bool ascii, int *length)
 static int
 add_line(struct manual *manual, const char *from, const char *end)
 {
-	size_t room = (size_t)(end - from) + 1, used = 0, last = 0;
-	struct manual_line line = {malloc(room), calloc(room, 1)}, *lines;
+	size_t capacity = (size_t)(end - from) + 1, used = 0, last = 0;
+	struct manual_line line = {malloc(capacity), calloc(capacity, 1)},
+	    *lines;
 
 	lines = realloc(manual->lines, ((size_t)manual->line_count + 1) *
 	    sizeof(*lines));

@@ -19,7 +19,7 @@
 #define ERRORS_MAJOR	25
 #define STALLED_MS	10000	/* the period over which rates are averaged */
 
-static const struct served unknown = {.wanted = NAN, .in_flight = NAN,
+static const struct model_summary unknown = {.wanted = NAN, .in_flight = NAN,
 	.limit = NAN, .waiting = NAN, .longest = NAN, .requests = NAN,
 	.tokens = NAN, .errors = NAN, .failing = NAN, .refusing = NAN,
 	.failed = NAN, .refused = NAN, .ttft_p50 = NAN, .tpot_p50 = NAN,
@@ -32,12 +32,12 @@ name_key(const char *name)
 	return text_hash(TEXT_HASH_START, name);
 }
 
-static struct served *
+static struct model_summary *
 get_model(struct ui_serving *serving, const char *name)
 {
 	uint64_t key = name_hash_model(name);
 	uint32_t found = lookup_find(&serving->by_name, key);
-	struct served *model;
+	struct model_summary *model;
 
 	if (found != LOOKUP_NONE)
 		return &serving->models[found];
@@ -180,7 +180,7 @@ note_replica(struct ui_serving *serving, const struct model *model,
 {
 	const struct drover_model_row *row = replica->row;
 	uint32_t slot = model_slot(model, DROVER_TABLE_MODEL, row);
-	struct served *served = get_model(serving, row->name);
+	struct model_summary *served = get_model(serving, row->name);
 	enum replica_state state;
 
 	serving->statuses[slot] = (uint8_t)replica_get_status(replica);
@@ -197,7 +197,7 @@ note_replica(struct ui_serving *serving, const struct model *model,
 		served->broken = slot;
 	if (serving_is_away(serving, row->node))
 		return;
-	served->copies++;
+	served->replica_count++;
 	served->copy = slot;
 	served->mute += is_silent(replica->backend);
 }
@@ -212,7 +212,7 @@ note_replicas(struct ui_serving *serving, const struct model *model)
 		.models = describe_table(model, DROVER_TABLE_MODEL),
 		.get_row = get_used_row };
 	struct replica_index index = { .entries = NULL };
-	struct served *served;
+	struct model_summary *served;
 	size_t i;
 
 	free(serving->statuses);
@@ -242,7 +242,7 @@ add_to_mean(double mean, double weight, double value, double more)
 }
 
 static void
-add_route(struct served *served, const struct drover_route_row *row)
+add_route(struct model_summary *served, const struct drover_route_row *row)
 {
 	double more = row->requests + 1;
 
@@ -267,7 +267,7 @@ add_route(struct served *served, const struct drover_route_row *row)
 static void
 note_routes(struct ui_serving *serving, const struct model *model)
 {
-	struct served *served;
+	struct model_summary *served;
 	uint64_t key;
 
 	(void)lookup_begin(&serving->blocked,
@@ -291,7 +291,7 @@ note_routes(struct ui_serving *serving, const struct model *model)
 }
 
 static void
-add_queue(struct served *served, const struct drover_queue_row *row,
+add_queue(struct model_summary *served, const struct drover_queue_row *row,
     const struct ui_rate *rate)
 {
 	served->waiting = metric_plus(served->waiting, row->waiting);
@@ -321,7 +321,7 @@ add_queue(struct served *served, const struct drover_queue_row *row,
 static void
 note_queues(struct ui_serving *serving, const struct model *model)
 {
-	struct served *served;
+	struct model_summary *served;
 
 	ROW_EACH(row, model, queue) {
 		served = serving_is_away(serving, row->node) ? NULL :
@@ -340,7 +340,7 @@ note_queues(struct ui_serving *serving, const struct model *model)
 static void
 note_wanted(struct ui_serving *serving, const struct model *model)
 {
-	struct served *served;
+	struct model_summary *served;
 
 	ROW_EACH(row, model, fault)
 		if (row->ended == 0 && row->wanted > 0 &&
@@ -352,7 +352,7 @@ note_wanted(struct ui_serving *serving, const struct model *model)
 static void
 note_totals(struct ui_serving *serving)
 {
-	struct served *served, *total = &serving->total;
+	struct model_summary *served, *total = &serving->total;
 	uint32_t i, state;
 
 	for (i = 0; i < serving->count; i++) {
@@ -470,7 +470,7 @@ serving_release(struct ui_serving *serving)
 	memset(serving, 0, sizeof(*serving));
 }
 
-const struct served *
+const struct model_summary *
 serving_find(const struct ui_serving *serving, const char *name)
 {
 	uint32_t found = lookup_find(&serving->by_name, name_hash_model(name));
@@ -479,27 +479,27 @@ serving_find(const struct ui_serving *serving, const char *name)
 }
 
 const struct drover_model_row *
-served_copy(const struct served *served, const struct model *model)
+served_copy(const struct model_summary *served, const struct model *model)
 {
-	return served == NULL || served->copies == 0 ? NULL :
+	return served == NULL || served->replica_count == 0 ? NULL :
 	    model_row(model, DROVER_TABLE_MODEL, served->copy);
 }
 
 bool
-served_is_missing(const struct served *served)
+served_is_missing(const struct model_summary *served)
 {
 	return served->expected == 0 && served->routes == 0 &&
 	    served->replicas[REPLICA_PULLING] == 0;
 }
 
 const struct drover_model_row *
-served_broken(const struct served *served, const struct model *model)
+served_broken(const struct model_summary *served, const struct model *model)
 {
 	return model_row(model, DROVER_TABLE_MODEL, served->broken);
 }
 
 bool
-served_is_unavailable(const struct served *served)
+served_is_unavailable(const struct model_summary *served)
 {
 	return served->ready == 0 && !served->peered && (served->expected > 0 ||
 	    (served->routes == 0 && served->errors > 0));
@@ -513,13 +513,13 @@ error_percent(double errors, double requests)
 }
 
 double
-served_error_percent(const struct served *served)
+served_error_percent(const struct model_summary *served)
 {
 	return error_percent(served->errors, served->requests);
 }
 
 bool
-served_is_stalled(const struct served *served)
+served_is_stalled(const struct model_summary *served)
 {
 	/* Embeddings have no tokens, and abandoned requests have no TTFT. */
 	bool responds = served->tokens > 0 || served->errors > 0 ||
@@ -530,7 +530,7 @@ served_is_stalled(const struct served *served)
 }
 
 unsigned int
-served_severity(const struct served *served)
+served_severity(const struct model_summary *served)
 {
 	bool unavailable = served_is_unavailable(served);
 	double share = served_error_percent(served);
@@ -545,9 +545,10 @@ served_severity(const struct served *served)
 }
 
 bool
-served_is_mute(const struct served *served)
+served_is_mute(const struct model_summary *served)
 {
-	return served->copies > 0 && served->mute == served->copies;
+	return served->replica_count > 0 &&
+	    served->mute == served->replica_count;
 }
 
 double

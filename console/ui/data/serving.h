@@ -34,7 +34,7 @@ struct lookup {
  * Clear the table and size it for "most" entries. Returns 0, or -ENOMEM, in
  * which case all lookups fail.
  */
-int	lookup_begin(struct lookup *lookup, uint32_t most);
+int	lookup_begin(struct lookup *lookup, uint32_t max);
 void	lookup_release(struct lookup *lookup);
 /* Insert the value unless the key exists. Returns the key's value. */
 uint32_t lookup_put(struct lookup *lookup, uint64_t key, uint32_t value);
@@ -83,11 +83,11 @@ enum replica_state {
 };
 
 /* The totals of one model. Unknown values are NaN. */
-struct served {
+struct model_summary {
 	char		name[96];
 	uint64_t	key;		/* hash of the normalized name */
 	/* replicas on nodes that are not down */
-	int		copies;
+	int		replica_count;
 	int		replicas[REPLICA_STATES];
 	int		expected;	/* all replicas, on any node */
 	int		ready;		/* replicas that accept requests */
@@ -130,17 +130,17 @@ struct key_use {
 };
 
 struct ui_serving {
-	struct served	*models;
+	struct model_summary *models;
 	uint32_t	 count;
 	size_t		 capacity;
 	struct key_use	*keys;
 	uint32_t	 key_count;
 	size_t		 key_capacity;
 	/* The sums of the rates, queues and replicas of all models. */
-	struct served	 total;
+	struct model_summary  total;
 	int		 outages;	/* number of models with a problem */
 	/* The model with the most severe problem, or NULL. */
-	const struct served *worst;
+	const struct model_summary *worst;
 	struct lookup	 by_name;	/* index into models */
 	struct lookup	 by_key;	/* index into keys */
 	struct lookup	 away;		/* nodes that are down */
@@ -156,22 +156,22 @@ struct ui_serving {
 void	serving_note(struct ui_serving *serving, const struct model *model);
 void	serving_release(struct ui_serving *serving);
 /* Find a model by any form of its name. Returns NULL if it is unknown. */
-const struct served *serving_find(const struct ui_serving *serving,
+const struct model_summary *serving_find(const struct ui_serving *serving,
 	    const char *name);
 /* Return one replica on a node that is not down, or NULL. */
-const struct drover_model_row *served_copy(const struct served *served,
+const struct drover_model_row *served_copy(const struct model_summary *served,
 	    const struct model *model);
 /* Return one replica that cannot accept requests, or NULL. */
-const struct drover_model_row *served_broken(const struct served *served,
+const struct drover_model_row *served_broken(const struct model_summary *served,
 	    const struct model *model);
 /* Return true if the model has or needs replicas, but none can serve it. */
-bool	served_is_unavailable(const struct served *served);
+bool	served_is_unavailable(const struct model_summary *served);
 /* Return true if requests are queued, and none has made progress lately. */
-bool	served_is_stalled(const struct served *served);
+bool	served_is_stalled(const struct model_summary *served);
 /* Return the enum drover_severity of the model's failures or outage. */
-unsigned int served_severity(const struct served *served);
+unsigned int served_severity(const struct model_summary *served);
 /* Return the percentage of requests that fail, or NaN if it is unknown. */
-double	served_error_percent(const struct served *served);
+double	served_error_percent(const struct model_summary *served);
 double	error_percent(double errors, double requests);
 enum replica_state serving_replica(const struct model *model,
 	    const struct drover_model_row *replica);
@@ -182,9 +182,9 @@ void	serving_explain(const struct model *model,
 bool	serving_is_pulling(const struct ui_serving *serving,
 	    const struct drover_transfer_row *transfer);
 /* Return true if the model was requested but no backend has it. */
-bool	served_is_missing(const struct served *served);
+bool	served_is_missing(const struct model_summary *served);
 /* Return true if all backends that have the model are unresponsive. */
-bool	served_is_mute(const struct served *served);
+bool	served_is_mute(const struct model_summary *served);
 /* Return true if the node is down, so that its values are stale. */
 bool	serving_is_away(const struct ui_serving *serving, const char *node);
 /* Return the highest percentage of its limits that a key uses, or 0. */

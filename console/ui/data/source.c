@@ -83,7 +83,7 @@ source_close(struct ui_source *source)
 
 	drover_segment_detach(source->segment);
 	free(source->bytes);
-	asker_close(source->asker);
+	async_client_close(source->async_client);
 	for (i = 0; i < DROVER_TABLES; i++)
 		free(source->staging[i].rows);
 	memset(source, 0, sizeof(*source));
@@ -153,7 +153,7 @@ is_replaced(const struct ui_source *source)
 static bool
 follow_writer(struct ui_source *source, struct model *model)
 {
-	struct drover_segment *former = source->segment;
+	struct drover_segment *previous = source->segment;
 
 	if (source->image)
 		return false;
@@ -164,10 +164,10 @@ follow_writer(struct ui_source *source, struct model *model)
 	source->segment = NULL;
 	if (attach_segment(source, model) != 0) {
 		/* Keep showing the old segment. */
-		source->segment = former;
+		source->segment = previous;
 		return false;
 	}
-	drover_segment_detach(former);
+	drover_segment_detach(previous);
 	return true;
 }
 
@@ -231,10 +231,10 @@ source_read_snapshot(struct ui_source *source, struct model *model)
 		return error;
 	/* Swap in the staged tables, now that the whole snapshot is valid. */
 	for (i = 0; i < DROVER_TABLES; i++) {
-		struct model_table former = model->table[i];
+		struct model_table previous = model->table[i];
 
 		model->table[i] = source->staging[i];
-		source->staging[i] = former;
+		source->staging[i] = previous;
 	}
 	model->version = drover_snapshot_version(&snapshot);
 	return 0;
@@ -263,7 +263,7 @@ source_refresh(struct ui_source *source, struct model *model)
 
 	model->now_ns = source->end_ns != 0 ? source->end_ns :
 	    clock_ns(CLOCK_REALTIME);
-	if (source->asker != NULL)
+	if (source->async_client != NULL)
 		return source_api_refresh(source, model);
 	changed = follow_writer(source, model) || first;
 	if (source->segment == NULL)

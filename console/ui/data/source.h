@@ -13,7 +13,7 @@
 
 #include <drover/segment.h>
 
-#include "asker.h"
+#include "async_client.h"
 #include "data/model.h"
 
 struct ui_source {
@@ -33,7 +33,7 @@ struct ui_source {
 	/* buffer that holds the image */
 	void				*bytes;
 	/* These fields are used only with the API. */
-	struct asker			*asker;
+	struct async_client		*async_client;
 	uint32_t			 asked;
 	bool				 asking;
 	/* Unix time of the last request */
@@ -61,7 +61,7 @@ int	source_open_bytes(struct ui_source *source, void *bytes, size_t length,
  */
 enum client_fault source_open_api(struct ui_source *source,
 	    const struct client_place *place,
-	    char complaint[CLIENT_COMPLAINT_BYTES]);
+	    char diagnostic[CLIENT_DIAGNOSTIC_BYTES]);
 void	source_close(struct ui_source *source);
 
 /*
@@ -89,7 +89,8 @@ int	source_read_snapshot(struct ui_source *source, struct model *model);
 bool	source_read_events(struct ui_source *source, struct model *model);
 
 /* Format an error response as "NUMBER text: detail" (source_api.c). */
-void	source_explain_reply(const struct answer *answer, char *problem,
+void	source_explain_reply(const struct client_response *response,
+    char *problem,
 	    size_t size);
 /* Implement source_refresh() for an API source. */
 bool	source_api_refresh(struct ui_source *source, struct model *model);

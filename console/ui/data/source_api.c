@@ -21,32 +21,32 @@
 
 enum client_fault
 source_open_api(struct ui_source *source, const struct client_place *place,
-    char complaint[CLIENT_COMPLAINT_BYTES])
+    char diagnostic[CLIENT_DIAGNOSTIC_BYTES])
 {
 	struct api_client client;
 	enum client_fault fault = client_open(&client, place, TIMEOUT_MS);
 
 	source_prepare(source);
 	snprintf(source->path, sizeof(source->path), "%.255s", client.name);
-	str_copy(complaint, CLIENT_COMPLAINT_BYTES, client.complaint);
+	str_copy(diagnostic, CLIENT_DIAGNOSTIC_BYTES, client.diagnostic);
 	client_close(&client);
 	if (fault != CLIENT_OK)
 		return fault;
-	if (asker_open(&source->asker, place, TIMEOUT_MS) == 0)
+	if (async_client_open(&source->async_client, place, TIMEOUT_MS) == 0)
 		return CLIENT_OK;
-	snprintf(complaint, CLIENT_COMPLAINT_BYTES, "cannot create a thread");
+	snprintf(diagnostic, CLIENT_DIAGNOSTIC_BYTES, "cannot create a thread");
 	return CLIENT_FAILED;
 }
 
 void
 source_ask(struct ui_source *source)
 {
-	struct asker_request request = { .number = source->asked + 1,
+	struct async_request request = { .number = source->asked + 1,
 		.method = "GET", .target = "/api/v1/image" };
 
-	if (source->asker == NULL || source->asking)
+	if (source->async_client == NULL || source->asking)
 		return;
-	if (asker_ask(source->asker, &request) != 0)
+	if (async_client_send(source->async_client, &request) != 0)
 		return;
 	source->asked++;
 	source->asking = true;
@@ -54,9 +54,10 @@ source_ask(struct ui_source *source)
 }
 
 void
-source_explain_reply(const struct answer *answer, char *problem, size_t size)
+source_explain_reply(const struct client_response *response, char *problem,
+    size_t size)
 {
-	json_t *object = json_loadb(answer->body, answer->length, 0, NULL);
+	json_t *object = json_loadb(response->body, response->length, 0, NULL);
 	const json_t *reply = json_object_get(object, "reply");
 	const char *text = json_get_string(reply, "text");
 	char clean[200], more[100];
@@ -66,27 +67,27 @@ source_explain_reply(const struct answer *answer, char *problem, size_t size)
 	text_clean(more, sizeof(more), json_get_text(reply, "detail"));
 	snprintf(problem, size, "%lld %s%s%s", text != NULL ?
 	    (long long)json_get_integer(reply, "number") :
-	    (long long)answer->status, clean, *more != '\0' ? ": " : "",
+	    (long long)response->status, clean, *more != '\0' ? ": " : "",
 	    more);
 	json_decref(object);
 }
 
 /* Validate the image in a response and make it the current one. */
 static int
-attach_image(struct ui_source *source, struct answer *answer)
+attach_image(struct ui_source *source, struct client_response *response)
 {
 	struct drover_segment *segment;
 	struct drover_segment_info info;
-	int error = drover_segment_attach_image(&segment, answer->body,
-	    answer->length);
+	int error = drover_segment_attach_image(&segment, response->body,
+	    response->length);
 
 	if (error != 0)
 		return error;
 	drover_segment_detach(source->segment);
 	free(source->bytes);
 	source->segment = segment;
-	source->bytes = answer->body;
-	answer->body = NULL;
+	source->bytes = response->body;
+	response->body = NULL;
 	source_bind(source);
 	drover_segment_info(segment, &info);
 	/* Keep the event cursor, unless the image is from another core. */
@@ -113,9 +114,10 @@ update_liveness(struct ui_source *source, struct model *model)
 }
 
 static int
-show_image(struct ui_source *source, struct model *model, struct answer *answer)
+show_image(struct ui_source *source, struct model *model,
+    struct client_response *response)
 {
-	int error = attach_image(source, answer);
+	int error = attach_image(source, response);
 
 	if (error == 0)
 		error = source_read_snapshot(source, model);
@@ -146,19 +148,19 @@ strip_path(const char *problem, const char *path)
 
 static void
 handle_response(struct ui_source *source, struct model *model,
-    struct asker_answer *answer)
+    struct async_response *response)
 {
 	bool fine = false;
 
 	source->asking = false;
-	if (answer->fault != CLIENT_OK)
+	if (response->fault != CLIENT_OK)
 		snprintf(model->problem, sizeof(model->problem), "%.255s",
-		    strip_path(answer->problem, source->path));
-	else if (answer->answer.status != HTTP_OK)
-		source_explain_reply(&answer->answer, model->problem,
+		    strip_path(response->problem, source->path));
+	else if (response->response.status != HTTP_OK)
+		source_explain_reply(&response->response, model->problem,
 		    sizeof(model->problem));
 	else
-		fine = show_image(source, model, &answer->answer) == 0;
+		fine = show_image(source, model, &response->response) == 0;
 	model->lost = !fine;
 	if (fine)
 		model->seen_ns = model->now_ns;
@@ -167,7 +169,7 @@ handle_response(struct ui_source *source, struct model *model,
 bool
 source_api_refresh(struct ui_source *source, struct model *model)
 {
-	struct asker_answer answer;
+	struct async_response response;
 	bool changed = false;
 
 	model->remote = true;
@@ -175,9 +177,9 @@ source_api_refresh(struct ui_source *source, struct model *model)
 	if (!model->attached && !model->lost)
 		snprintf(model->problem, sizeof(model->problem),
 		    "connecting ...");
-	while (asker_receive(source->asker, &answer)) {
-		handle_response(source, model, &answer);
-		answer_release(&answer.answer);
+	while (async_client_receive(source->async_client, &response)) {
+		handle_response(source, model, &response);
+		response_release(&response.response);
 		changed = true;
 	}
 	if (source->asking && !model->lost &&

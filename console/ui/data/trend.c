@@ -178,7 +178,7 @@ step_value(const struct ui_trend *trend, int metric, int64_t step)
 static double
 compute_top(const struct ui_trend *trend, int metric, int64_t first)
 {
-	double least = INFINITY, top = 0, value;
+	double min = INFINITY, top = 0, value;
 	int64_t step;
 
 	if (node_metrics[metric].unit == UNIT_percent)
@@ -186,9 +186,9 @@ compute_top(const struct ui_trend *trend, int metric, int64_t first)
 	for (step = first; step <= trend->step; step++) {
 		value = step_value(trend, metric, step);
 		top = fmax(top, value);
-		least = fmin(least, value);
+		min = fmin(min, value);
 	}
-	return least == top ? 2.1 * top : top;
+	return min == top ? 2.1 * top : top;
 }
 
 /* Return 0 for a gap, or a height from 1 to "levels". */

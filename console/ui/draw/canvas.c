@@ -256,7 +256,7 @@ panel_chart(struct grid *grid, struct panel panel, const double *values,
     int count, double top, bool filled, enum role role)
 {
 	struct canvas canvas;
-	int columns, dots, height, x, former = -1;
+	int columns, dots, height, x, previous = -1;
 	double value;
 
 	if (canvas_init(&canvas, grid->mode, panel.width - 2,
@@ -267,7 +267,7 @@ panel_chart(struct grid *grid, struct panel panel, const double *values,
 	for (x = 0; x < columns; x++) {
 		value = resample(values, count, x, columns);
 		if (isnan(value)) {
-			former = -1;
+			previous = -1;
 			continue;
 		}
 		/*
@@ -275,10 +275,11 @@ panel_chart(struct grid *grid, struct panel panel, const double *values,
 		 */
 		height = value > 0 ? (int)ceil(fmin(value / top, 1) *
 		    (dots - 1)) : 0;
-		canvas_column(&canvas, x, dots - 1 - (filled ? 0 : former < 0 ?
-		    height : former), dots - 1 - height, role,
+		canvas_column(&canvas, x,
+		    dots - 1 - (filled ? 0 : previous < 0 ?
+		    height : previous), dots - 1 - height, role,
 		    !(value > 0) ? '_' : filled ? '#' : '-');
-		former = height;
+		previous = height;
 	}
 	canvas_draw(&canvas, grid, panel.y + 1, panel.x + 1);
 	canvas_release(&canvas);

@@ -313,7 +313,7 @@ expand_backend_name(char text[GRAPH_SPEC_BYTES])
 
 /* Report an unknown metric, and suggest the first one that begins with it. */
 static void
-report_unknown_metric(const char *object, const char *metric, char *complaint,
+report_unknown_metric(const char *object, const char *metric, char *diagnostic,
     size_t size)
 {
 	int count;
@@ -322,27 +322,27 @@ report_unknown_metric(const char *object, const char *metric, char *complaint,
 	for (int i = 0; i < count; i++) {
 		if (!str_has_prefix(table[i].name, metric))
 			continue;
-		snprintf(complaint, size,
+		snprintf(diagnostic, size,
 		    "unknown metric %.40s for %.40s; did you mean %s?", metric,
 		    object, table[i].name);
 		return;
 	}
-	snprintf(complaint, size,
+	snprintf(diagnostic, size,
 	    "unknown metric %.40s for %.40s; see drover-metrics(7)", metric,
 	    object);
 }
 
 static int
 add_curve(struct graph *graph, const struct graph_curve *like,
-    const char *metric, char *complaint, size_t size)
+    const char *metric, char *diagnostic, size_t size)
 {
 	if (graph->count == GRAPH_CURVES) {
-		snprintf(complaint, size, "a graph has at most %d curves",
+		snprintf(diagnostic, size, "a graph has at most %d curves",
 		    GRAPH_CURVES);
 		return -E2BIG;
 	}
 	if (graph_metric_find(like->object, metric) == NULL) {
-		report_unknown_metric(like->object, metric, complaint, size);
+		report_unknown_metric(like->object, metric, diagnostic, size);
 		return -EINVAL;
 	}
 	graph->curves[graph->count] = *like;
@@ -354,7 +354,7 @@ add_curve(struct graph *graph, const struct graph_curve *like,
 
 int
 graph_add(struct graph *graph, const char *spec, const char *node,
-    char *complaint, size_t size)
+    char *diagnostic, size_t size)
 {
 	const char *object = "node", *metric, *const *usual = NULL;
 	struct graph_curve curve = { .before_s = 0 };
@@ -368,7 +368,7 @@ graph_add(struct graph *graph, const char *spec, const char *node,
 	if (at != NULL && parse_before(at + 1, &curve.before_s) == 0) {
 		*at = '\0';
 	} else if (at != NULL && strstr(text, "model/") == NULL) {
-		snprintf(complaint, size, "%.40s: expected a duration "
+		snprintf(diagnostic, size, "%.40s: expected a duration "
 		    "after @, such as 90s, 10m, 2h, 1d or 1w", spec);
 		return -EINVAL;
 	}
@@ -382,9 +382,9 @@ graph_add(struct graph *graph, const char *spec, const char *node,
 		    str_has_prefix(object, usual_curves[i].prefix))
 			usual = usual_curves[i].metrics;
 	if (usual == NULL)
-		return add_curve(graph, &curve, metric, complaint, size);
+		return add_curve(graph, &curve, metric, diagnostic, size);
 	for (; error == 0 && *usual != NULL; usual++)
-		error = add_curve(graph, &curve, *usual, complaint, size);
+		error = add_curve(graph, &curve, *usual, diagnostic, size);
 	return error;
 }
 
@@ -466,7 +466,7 @@ graph_scale(const struct graph *graph, int curve)
 {
 	enum unit unit = graph_unit(&graph->curves[curve]);
 	const struct history_curve *data;
-	double least = NAN, most = NAN;
+	double min = NAN, max = NAN;
 	int i, j;
 
 	for (i = 0; i < graph->count; i++) {
@@ -474,11 +474,11 @@ graph_scale(const struct graph *graph, int curve)
 			continue;
 		data = &graph->curves[i].data;
 		for (j = 0; j < data->count; j++) {
-			least = fmin(least, data->columns[j].least);
-			most = fmax(most, data->columns[j].most);
+			min = fmin(min, data->columns[j].min);
+			max = fmax(max, data->columns[j].max);
 		}
 	}
-	return scale_make(least, most, unit);
+	return scale_make(min, max, unit);
 }
 
 int
@@ -684,17 +684,17 @@ void
 graph_step_metric(struct graph *graph, int step)
 {
 	const struct graph_metric *next;
-	char former[32];
+	char previous[32];
 	int i;
 
 	if (graph->count == 0)
 		return;
 	next = step_metric(graph->curves[0].object,
 	    graph->curves[0].metric, step);
-	str_copy(former, sizeof(former), graph->curves[0].metric);
+	str_copy(previous, sizeof(previous), graph->curves[0].metric);
 	for (i = 0; i < graph->count; i++)
 		if (i == 0 || (graph->curves[i].before_s != 0 &&
-		    strcmp(graph->curves[i].metric, former) == 0))
+		    strcmp(graph->curves[i].metric, previous) == 0))
 			str_copy(graph->curves[i].metric,
 			    sizeof(graph->curves[i].metric),
 			    next->name);

@@ -23,7 +23,7 @@ struct scale {
  * at zero if the values come close to zero, and ends at 100 for large
  * percentages.
  */
-struct scale scale_make(double least, double most, enum unit unit);
+struct scale scale_make(double min, double max, enum unit unit);
 /* Round a positive value up, so that it is a round number in its unit. */
 double	scale_round(double value, enum unit unit);
 /* Return the distance between ticks, of which there are at most six. */
@@ -113,7 +113,7 @@ double	graph_ceiling(const struct graph_curve *curve);
  * message in "complaint".
  */
 int	graph_add(struct graph *graph, const char *spec, const char *node,
-	    char *complaint, size_t size);
+	    char *diagnostic, size_t size);
 /* Set the node of all curves that have none. */
 void	graph_default_node(struct graph *graph, const char *node);
 void	graph_clear(struct graph *graph);

@@ -113,7 +113,7 @@ grid_text(struct grid *grid, int y, int x, int columns, enum role role,
 {
 	bool ascii = grid->mode == GLYPH_MODE_ASCII;
 	bool cut = text_columns(text, ascii) > columns;
-	int used = 0, room = cut ? columns - 1 : columns;
+	int used = 0, capacity = cut ? columns - 1 : columns;
 	uint32_t code;
 
 	if (columns <= 0)
@@ -121,7 +121,7 @@ grid_text(struct grid *grid, int y, int x, int columns, enum role role,
 	while ((code = text_next(&text)) != 0) {
 		int wide = text_columns_of(code, ascii);
 
-		if (used + wide > room)
+		if (used + wide > capacity)
 			break;
 		if (wide == 2)
 			put_wide(grid, y, x + used, role, code);

@@ -103,7 +103,7 @@ size_t	grid_line(const struct grid *grid, int y, char *text, size_t size);
 
 /* The hashes of the lines in the previous screen. */
 struct plain {
-	uint64_t	*said;
+	uint64_t	*printed;
 	int		 count;
 };
 

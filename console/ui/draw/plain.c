@@ -34,7 +34,7 @@ was_printed(const struct plain *plain, uint64_t hash)
 	int i;
 
 	for (i = 0; i < plain->count; i++)
-		if (plain->said[i] == hash)
+		if (plain->printed[i] == hash)
 			return true;
 	return false;
 }
@@ -60,8 +60,8 @@ plain_write_changes(struct plain *plain, const struct grid *grid, FILE *file)
 		}
 	}
 	free(line);
-	free(plain->said);
-	plain->said = now;
+	free(plain->printed);
+	plain->printed = now;
 	plain->count = grid->height;
 	return fflush(file) == 0 ? 0 : -errno;
 }
@@ -69,7 +69,7 @@ plain_write_changes(struct plain *plain, const struct grid *grid, FILE *file)
 void
 plain_release(struct plain *plain)
 {
-	free(plain->said);
+	free(plain->printed);
 	memset(plain, 0, sizeof(*plain));
 }
 

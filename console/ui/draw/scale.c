@@ -45,31 +45,31 @@ scale_step(const struct scale *scale, enum unit unit)
 }
 
 struct scale
-scale_make(double least, double most, enum unit unit)
+scale_make(double min, double max, enum unit unit)
 {
 	struct scale scale = { 0, 1 };
 	double step;
 
-	if (isnan(least) || isnan(most))
+	if (isnan(min) || isnan(max))
 		return scale;
-	if (unit == UNIT_percent && least >= 0 && most <= 100) {
-		scale.high = most > 40 ? 100 : most > 0 ? fmax(1,
-		    round_up(most)) : 1;
+	if (unit == UNIT_percent && min >= 0 && max <= 100) {
+		scale.high = max > 40 ? 100 : max > 0 ? fmax(1,
+		    round_up(max)) : 1;
 		return scale;
 	}
-	if (least == most) {
-		least -= fabs(least) / 10;
-		most += most == 0 ? 1 : fabs(most) / 10;
+	if (min == max) {
+		min -= fabs(min) / 10;
+		max += max == 0 ? 1 : fabs(max) / 10;
 	}
 	/* Include zero, unless that would flatten a small variation. */
-	if (least >= 0 && least < most / 2)
-		least = 0;
+	if (min >= 0 && min < max / 2)
+		min = 0;
 	/* Rounding outwards can make the range need a larger step. */
-	scale = (struct scale){ least, most };
+	scale = (struct scale){ min, max };
 	do {
 		step = scale_round((scale.high - scale.low) / 5, unit);
-		scale.low = floor(least / step) * step;
-		scale.high = ceil(most / step) * step;
+		scale.low = floor(min / step) * step;
+		scale.high = ceil(max / step) * step;
 	} while (scale_round((scale.high - scale.low) / 5, unit) > step);
 	return scale;
 }

@@ -306,7 +306,7 @@ static short
 map_colour(short wanted)
 {
 	int cube = wanted - 16, red = cube / 36, green = cube / 6 % 6;
-	int blue = cube % 6, least = (2 * MAX(red, MAX(green, blue)) + 4) / 5;
+	int blue = cube % 6, min = (2 * MAX(red, MAX(green, blue)) + 4) / 5;
 
 	if (wanted < COLORS)
 		return wanted;
@@ -315,8 +315,8 @@ map_colour(short wanted)
 	if (wanted == 16 || wanted >= 232)
 		return wanted < 244 ? COLOR_BLACK : COLOR_WHITE;
 	/* Keep the RGB components that reach 40% of the strongest one. */
-	return (short)((red >= least) + 2 * (green >= least) +
-	    4 * (blue >= least));
+	return (short)((red >= min) + 2 * (green >= min) +
+	    4 * (blue >= min));
 }
 
 /* Return a lighter shade of a colour in the 6x6x6 cube. */

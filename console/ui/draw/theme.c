@@ -85,7 +85,7 @@ parse_attribute(const char *word)
 }
 
 int
-theme_own_line(const char *line, char *complaint, size_t size)
+theme_own_line(const char *line, char *diagnostic, size_t size)
 {
 	struct look look = { -1, -1, LOOK_NONE };
 	char copy[256], *rest = copy, *word;
@@ -100,7 +100,7 @@ theme_own_line(const char *line, char *complaint, size_t size)
 		if (strcasecmp(role_names[role], word) == 0)
 			break;
 	if (role == ROLES) {
-		snprintf(complaint, size,
+		snprintf(diagnostic, size,
 		    "unknown theme element \"%.40s\"; see drover(1)", word);
 		return -EINVAL;
 	}
@@ -110,7 +110,7 @@ theme_own_line(const char *line, char *complaint, size_t size)
 		} else if (parse_attribute(word) != LOOK_NONE) {
 			look.attributes |= parse_attribute(word);
 		} else if ((*colour = parse_colour(word)) == COLOUR_NONE) {
-			snprintf(complaint, size, "invalid colour \"%.40s\": "
+			snprintf(diagnostic, size, "invalid colour \"%.40s\": "
 			    "expected a name or a number up to 255", word);
 			return -EINVAL;
 		}

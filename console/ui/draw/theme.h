@@ -35,6 +35,6 @@ const struct look *theme_style(enum theme theme, enum role role);
  * returns 0, or -EINVAL with a message in "complaint".
  */
 void	theme_own_reset(void);
-int	theme_own_line(const char *line, char *complaint, size_t size);
+int	theme_own_line(const char *line, char *diagnostic, size_t size);
 
 #endif

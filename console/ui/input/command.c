@@ -165,15 +165,15 @@ static int
 draw_graph(struct ui *ui, int count, char **words)
 {
 	struct graph graph = ui->graph;
-	char complaint[UI_LINE_BYTES];
+	char diagnostic[UI_LINE_BYTES];
 	int i, error = 0;
 
 	graph.count = 0;
 	for (i = 1; error == 0 && i < count; i++)
-		error = graph_add(&graph, words[i], ui->subject.node, complaint,
-		    sizeof(complaint));
+		error = graph_add(&graph, words[i], ui->subject.node,
+		    diagnostic, sizeof(diagnostic));
 	if (error != 0) {
-		ui_say(ui, true, "graph: %s", complaint);
+		ui_say(ui, true, "graph: %s", diagnostic);
 		return -EINVAL;
 	}
 	if (count > 1) {
@@ -311,10 +311,10 @@ is_whole(int command, const char *word)
 static bool
 is_verb(int count, char **words)
 {
-	char complaint[VERB_COMPLAINT_BYTES];
+	char diagnostic[VERB_DIAGNOSTIC_BYTES];
 	int i, used;
 
-	if (count > 2 && verb_find(count, words, &used, complaint) != NULL &&
+	if (count > 2 && verb_find(count, words, &used, diagnostic) != NULL &&
 	    used == 2)
 		return true;
 
@@ -415,13 +415,13 @@ parse_word(char **at)
 }
 
 int
-words_split(char *line, char **words, int most)
+words_split(char *line, char **words, int max)
 {
 	int count = 0;
 
 	for (line += strspn(line, " \t"); *line != '\0';
 	    line += strspn(line, " \t")) {
-		if (count == most)
+		if (count == max)
 			return -E2BIG;
 		words[count++] = line;
 		if (parse_word(&line) != 0)

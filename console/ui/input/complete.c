@@ -223,12 +223,12 @@ offer_arguments(struct completion *completion, const struct model *model,
 	const char *last = words[count - 1];
 	const struct verb *verb;
 	enum verb_option option;
-	char complaint[VERB_COMPLAINT_BYTES], sources[VERB_COMPLETION_BYTES];
+	char diagnostic[VERB_DIAGNOSTIC_BYTES], sources[VERB_COMPLETION_BYTES];
 	int used, position = 0;
 
 	if (count == 1)
 		offer_verbs(completion, 1, words[0]);
-	verb = verb_find(count, words, &used, complaint);
+	verb = verb_find(count, words, &used, diagnostic);
 	if (verb == NULL)
 		return;
 	option = option_before(verb, last);

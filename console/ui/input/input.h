@@ -57,7 +57,7 @@ void	command_suggest(struct ui *ui, const struct model *model,
  * backslash escapes. Returns the number of words, -EINVAL for an unterminated
  * quote, or -E2BIG if there are more than "most".
  */
-int	words_split(char *line, char **words, int most);
+int	words_split(char *line, char **words, int max);
 
 /*
  * verb_line.c: Run droverctl(8) verbs from the ':' line or from shortcut keys.

@@ -67,7 +67,8 @@ open_acts(struct loop *loop, const struct loop_options *options)
 
 	if (options->place == NULL)
 		ui->no_acts = "actions are not available when viewing an image";
-	else if (asker_open(&loop->asker, options->place, ASK_TIMEOUT_MS) != 0)
+	else if (async_client_open(&loop->async_client, options->place,
+	    ASK_TIMEOUT_MS) != 0)
 		ui->no_acts =
 		    "actions are not available: cannot create a thread";
 	else
@@ -77,8 +78,8 @@ open_acts(struct loop *loop, const struct loop_options *options)
 static void
 loop_close(struct loop *loop)
 {
-	asker_close(loop->asker);
-	asker_close(loop->outlook_asker);
+	async_client_close(loop->async_client);
+	async_client_close(loop->outlook_client);
 	fetch_close(&loop->curves);
 	fetch_close(&loop->fault);
 	fetch_close(&loop->totals);
@@ -126,14 +127,14 @@ make_grid(struct loop *loop)
 static void
 load_page(struct ui *ui)
 {
-	char former[MANUAL_NAME_BYTES];
+	char previous[MANUAL_NAME_BYTES];
 	int error, top = ui->list[SCREEN_MANUAL].top;
 
-	str_copy(former, sizeof(former), ui->manual.name);
+	str_copy(previous, sizeof(previous), ui->manual.name);
 	error = manual_load(&ui->manual, ui->want_page, ui->width,
 	    ui->glyphs == GLYPH_MODE_ASCII);
 	if (error == 0)
-		manual_loaded(ui, former, top);
+		manual_loaded(ui, previous, top);
 	else if (error == -ENOEXEC)
 		ui_say(ui, true, "cannot run mandoc or man");
 	else
@@ -163,15 +164,16 @@ send_request(struct loop *loop)
 
 	if (!flow_next_request(loop->ui, &request))
 		return;
-	if (loop->asker != NULL)
-		error = asker_ask(loop->asker, &(struct asker_request){
+	if (loop->async_client != NULL)
+		error = async_client_send(loop->async_client,
+		    &(struct async_request){
 		    .number = request.number, .method = request.method,
 		    .target = request.target, .body = request.body });
 	if (request.body != NULL)
 		explicit_bzero(request.body, strlen(request.body));
 	free(request.body);
 	if (error != 0)
-		flow_answered(loop->ui, &(struct flow_answer){
+		flow_answered(loop->ui, &(struct flow_response){
 		    .number = request.number, .problem = error == -EBUSY ?
 		    "too many requests are pending" :
 		    strerror(-error) });
@@ -180,15 +182,15 @@ send_request(struct loop *loop)
 static void
 handle_responses(struct loop *loop)
 {
-	struct asker_answer answer;
+	struct async_response response;
 
-	while (asker_receive(loop->asker, &answer)) {
-		flow_answered(loop->ui, &(struct flow_answer){
-		    .number = answer.number, .sent = answer.sent,
-		    .problem = answer.fault == CLIENT_OK ? NULL :
-		    answer.problem, .body = answer.answer.body,
-		    .length = answer.answer.length });
-		answer_release(&answer.answer);
+	while (async_client_receive(loop->async_client, &response)) {
+		flow_answered(loop->ui, &(struct flow_response){
+		    .number = response.number, .sent = response.sent,
+		    .problem = response.fault == CLIENT_OK ? NULL :
+		    response.problem, .body = response.response.body,
+		    .length = response.response.length });
+		response_release(&response.response);
 		loop->stale = true;
 	}
 }
@@ -232,8 +234,8 @@ handle_wants(struct loop *loop)
 	}
 	if (want & WANT_SAVE)
 		settings_save(ui);
-	if ((want & WANT_DROP) && loop->asker != NULL)
-		asker_drop(loop->asker, ui->flow.dropped);
+	if ((want & WANT_DROP) && loop->async_client != NULL)
+		async_client_drop(loop->async_client, ui->flow.dropped);
 	if (want & WANT_ASK)
 		send_request(loop);
 	if (want & WANT_VISIT)
@@ -382,14 +384,16 @@ wait_for_work(struct loop *loop, int tty)
 	/* poll() ignores descriptors of -1. */
 	struct pollfd wait[] = {{loop->signals, POLLIN, 0},
 		{loop->timer, POLLIN, 0}, {tty, POLLIN, 0},
-		{asker_descriptor(loop->asker), POLLIN, 0},
-		{loop->ui->frozen ? -1 : asker_descriptor(loop->source->asker),
+		{async_client_descriptor(loop->async_client), POLLIN, 0},
+		{loop->ui->frozen ? -1 :
+		    async_client_descriptor(loop->source->async_client),
 		    POLLIN, 0},
-		{asker_descriptor(loop->past.asker), POLLIN, 0},
-		{asker_descriptor(loop->outlook_asker), POLLIN, 0},
-		{asker_descriptor(loop->curves.asker), POLLIN, 0},
-		{asker_descriptor(loop->fault.asker), POLLIN, 0},
-		{asker_descriptor(loop->totals.asker), POLLIN, 0}};
+		{async_client_descriptor(loop->past.async_client), POLLIN, 0},
+		{async_client_descriptor(loop->outlook_client), POLLIN, 0},
+		{async_client_descriptor(loop->curves.async_client), POLLIN, 0},
+		{async_client_descriptor(loop->fault.async_client), POLLIN, 0},
+		{async_client_descriptor(loop->totals.async_client), POLLIN,
+		    0}};
 
 	if (poll(wait, ARRAY_SIZE(wait), -1) < 0)
 		return;

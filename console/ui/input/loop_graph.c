@@ -14,7 +14,7 @@ start_fetch(struct loop *loop, struct fetch *fetch, struct graph *graph)
 {
 	char *slash;
 
-	if (loop->source->asker == NULL)
+	if (loop->source->async_client == NULL)
 		str_copy(fetch->directory, sizeof(fetch->directory),
 		    loop->source->path);
 	if ((slash = strrchr(fetch->directory, '/')) != NULL)

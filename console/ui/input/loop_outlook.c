@@ -36,11 +36,12 @@ loop_ask_outlook(struct loop *loop)
 		    "an image has no history to forecast from", NULL, 0);
 		return;
 	}
-	if (loop->outlook_asker == NULL)
-		error = asker_open(&loop->outlook_asker, loop->place,
+	if (loop->outlook_client == NULL)
+		error = async_client_open(&loop->outlook_client, loop->place,
 		    TIMEOUT_MS);
 	if (error == 0)
-		error = asker_ask(loop->outlook_asker, &(struct asker_request){
+		error = async_client_send(loop->outlook_client,
+		    &(struct async_request){
 		    .method = "GET", .target = target });
 	if (error != 0)
 		outlook_answered(outlook, strerror(-error), NULL, 0);
@@ -49,13 +50,13 @@ loop_ask_outlook(struct loop *loop)
 void
 loop_apply_outlook(struct loop *loop)
 {
-	struct asker_answer answer;
+	struct async_response response;
 
-	while (asker_receive(loop->outlook_asker, &answer)) {
+	while (async_client_receive(loop->outlook_client, &response)) {
 		outlook_answered(get_report(loop->ui),
-		    answer.fault == CLIENT_OK ? NULL : answer.problem,
-		    answer.answer.body, answer.answer.length);
-		answer_release(&answer.answer);
+		    response.fault == CLIENT_OK ? NULL : response.problem,
+		    response.response.body, response.response.length);
+		response_release(&response.response);
 		loop->stale = true;
 	}
 }
@@ -66,7 +67,7 @@ loop_await_outlook(struct loop *loop)
 	struct pollfd wait = { .events = POLLIN };
 
 	loop_ask_outlook(loop);
-	wait.fd = asker_descriptor(loop->outlook_asker);
+	wait.fd = async_client_descriptor(loop->outlook_client);
 	while (get_report(loop->ui)->waiting &&
 	    (poll(&wait, 1, -1) >= 0 || errno == EINTR))
 		loop_apply_outlook(loop);

@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include "asker.h"
+#include "async_client.h"
 #include "data/fetch.h"
 #include "data/model.h"
 #include "data/source.h"
@@ -25,8 +25,10 @@ struct loop {
 	struct grid	 grid;
 	struct term	*term;
 	struct plain	 plain;
-	struct asker	*asker;		/* for actions; NULL if unavailable */
-	struct asker	*outlook_asker;	/* for forecasts; opened on demand */
+	/* For actions; NULL if unavailable. */
+	struct async_client *async_client;
+	/* For forecasts; opened on demand. */
+	struct async_client *outlook_client;
 	struct fetch	 curves;	/* loads ui->graph */
 	struct fetch	 fault;		/* loads ui->fault.graph */
 	struct fetch	 totals;	/* loads "recent" */

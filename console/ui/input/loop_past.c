@@ -36,10 +36,10 @@ enter_past(struct loop *loop, int64_t wall_ns)
 void
 loop_apply_past(struct loop *loop)
 {
-	char complaint[UI_LINE_BYTES];
+	char diagnostic[UI_LINE_BYTES];
 	int64_t wall_ns;
 	int result = past_apply(&loop->past, loop->source, &wall_ns,
-	    complaint, sizeof(complaint));
+	    diagnostic, sizeof(diagnostic));
 
 	loop->stale = true;
 	if (result == 0)
@@ -48,7 +48,7 @@ loop_apply_past(struct loop *loop)
 	if (result > 0)
 		enter_past(loop, wall_ns);
 	else
-		ui_say(loop->ui, true, "%s", complaint);
+		ui_say(loop->ui, true, "%s", diagnostic);
 }
 
 /*
@@ -58,19 +58,19 @@ static void
 seek_to(struct loop *loop, int64_t wall_ns, int64_t later_ns)
 {
 	struct ui *ui = loop->ui;
-	char complaint[UI_LINE_BYTES];
+	char diagnostic[UI_LINE_BYTES];
 
 	if (wall_ns >= loop->model.now_ns) {
 		leave_past(loop);
-	} else if (loop->source->asker != NULL && loop->place != NULL) {
+	} else if (loop->source->async_client != NULL && loop->place != NULL) {
 		int error = past_ask(&loop->past, loop->place, wall_ns,
 		    later_ns);
 
 		ui_say(ui, error != 0, "%s", error != 0 ? strerror(-error) :
 		    "loading ...");
 	} else if (past_go(&loop->past, loop->source, wall_ns + later_ns,
-	    complaint, sizeof(complaint)) != 0) {
-		ui_say(ui, true, "%s", complaint);
+	    diagnostic, sizeof(diagnostic)) != 0) {
+		ui_say(ui, true, "%s", diagnostic);
 		ui->replay.playing = false;
 	} else
 		enter_past(loop, wall_ns);

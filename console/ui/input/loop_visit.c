@@ -114,7 +114,8 @@ loop_export(struct loop *loop, char *what)
 		"--", what, NULL };
 
 	if (loop->term == NULL || loop->source->image ||
-	    loop->source->asker != NULL || realpath(SELF, self) == NULL) {
+	    loop->source->async_client != NULL ||
+	    realpath(SELF, self) == NULL) {
 		ui_say(loop->ui, true, "an incident can be exported only on a "
 		    "node of the cluster");
 		return;

@@ -190,7 +190,7 @@ static int
 open_source(struct ui *ui, struct ui_source *source,
     struct arguments *arguments)
 {
-	char complaint[CLIENT_COMPLAINT_BYTES];
+	char diagnostic[CLIENT_DIAGNOSTIC_BYTES];
 	enum client_fault fault;
 
 	if (arguments->file != NULL)
@@ -204,10 +204,10 @@ open_source(struct ui *ui, struct ui_source *source,
 		source_open(source, arguments->directory);
 		return 0;
 	}
-	fault = source_open_api(source, &arguments->place, complaint);
+	fault = source_open_api(source, &arguments->place, diagnostic);
 	if (fault == CLIENT_OK)
 		return 0;
-	fprintf(stderr, "drover: %s\n", complaint);
+	fprintf(stderr, "drover: %s\n", diagnostic);
 	return fault == CLIENT_MISUSED ? EX_USAGE : 1;
 }
 

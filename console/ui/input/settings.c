@@ -48,7 +48,7 @@ settings_token_path(char *path, size_t size, const char *cluster)
 int
 settings_load_theme(struct ui *ui)
 {
-	char path[PATH_MAX], line[256], complaint[160];
+	char path[PATH_MAX], line[256], diagnostic[160];
 	int error = build_path(path, sizeof(path), "XDG_CONFIG_HOME", ".config",
 	    "theme"), number = 0;
 	FILE *file = error == 0 ? fopen(path, "re") : NULL;
@@ -61,12 +61,12 @@ settings_load_theme(struct ui *ui)
 	theme_own_reset();
 	while (error == 0 && fgets(line, sizeof(line), file) != NULL) {
 		number++;
-		error = theme_own_line(line, complaint, sizeof(complaint));
+		error = theme_own_line(line, diagnostic, sizeof(diagnostic));
 	}
 	fclose(file);
 	if (error != 0)
 		ui_say(ui, true, "theme: %.100s:%d: %s", path, number,
-		    complaint);
+		    diagnostic);
 	return error;
 }
 

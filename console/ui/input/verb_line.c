@@ -155,24 +155,24 @@ show_plan(struct ui *ui, const struct verb_call *call)
 void
 verb_line_expand_all(struct ui *ui, const struct model *model)
 {
-	struct flow_act *act = &ui->flow.act;
+	struct flow_action *action = &ui->flow.action;
 
-	if (act->rest != NULL || !verb_is_per_node(&verbs[act->verb]) ||
-	    strcmp(json_get_text(act->body, "node"), "all") != 0)
+	if (action->rest != NULL || !verb_is_per_node(&verbs[action->verb]) ||
+	    strcmp(json_get_text(action->body, "node"), "all") != 0)
 		return;
-	act->rest = json_array();
+	action->rest = json_array();
 	ROW_EACH(row, model, backend)
 		if (backend_traits(row->kind)->manages_models)
-			json_array_append_new(act->rest,
+			json_array_append_new(action->rest,
 			    json_sprintf("%s/%s", row->node, row->name));
-	if (json_array_size(act->rest) > 0)
+	if (json_array_size(action->rest) > 0)
 		flow_next(ui);
 }
 
 int
 verb_line_run(struct ui *ui, int count, char **words)
 {
-	char *argv[WORDS_MAX + 2], complaint[VERB_COMPLAINT_BYTES];
+	char *argv[WORDS_MAX + 2], diagnostic[VERB_DIAGNOSTIC_BYTES];
 	struct verb_call call;
 	int first;
 
@@ -181,14 +181,14 @@ verb_line_run(struct ui *ui, int count, char **words)
 	argv[0] = words[0];
 	memcpy(argv + 1, words, (size_t)count * sizeof(*argv));
 	argv[count + 1] = NULL;
-	first = verb_read_options(&call, count + 1, argv, NULL, complaint);
+	first = verb_read_options(&call, count + 1, argv, NULL, diagnostic);
 	if (first < 0 || verb_read_words(&call, count + 1 - first,
-	    argv + first, complaint) != 0)
-		return ui_refuse(ui, complaint);
+	    argv + first, diagnostic) != 0)
+		return ui_refuse(ui, diagnostic);
 	if (!verb_is_offered(call.verb)) {
-		snprintf(complaint, sizeof(complaint),
+		snprintf(diagnostic, sizeof(diagnostic),
 		    "use droverctl %s for this", call.verb->name);
-		return ui_refuse(ui, complaint);
+		return ui_refuse(ui, diagnostic);
 	}
 	if (call.verb->id == VERB_FAULT)
 		return verb_line_show_fault(ui, call.arguments[0]);
@@ -250,7 +250,7 @@ act_on_nodes(struct ui *ui, const struct model *model,
 	call.arguments = names.pointers;
 	call.count = names.count;
 	if (flow_begin_verb(ui, &call) == 0)
-		ui->flow.act.marked = marked;
+		ui->flow.action.marked = marked;
 }
 
 /* Undrain the selected or marked nodes, or release the selected hold. */
@@ -333,7 +333,7 @@ verb_line_reject(struct ui *ui)
 	struct verb_call call = {.verb = &verbs[VERB_REJECT],
 		.arguments = arguments, .count = 1};
 
-	str_copy(id, sizeof(id), ui->flow.act.name);
+	str_copy(id, sizeof(id), ui->flow.action.name);
 	flow_begin_verb(ui, &call);
 }
 

@@ -17,27 +17,27 @@
 static bool
 can_be_forced(const struct flow *flow)
 {
-	return flow->act.guarded && flow->act.count == 1 &&
-	    (flow->would == 3001 || flow->would == 3004 ||
-	    flow->would == 3005 || flow->would == 3030);
+	return flow->action.guarded && flow->action.count == 1 &&
+	    (flow->predicted_reply == 3001 || flow->predicted_reply == 3004 ||
+	    flow->predicted_reply == 3005 || flow->predicted_reply == 3030);
 }
 
 bool
 flow_is_barred(const struct flow *flow)
 {
-	return flow->would >= FLOW_REFUSED && !can_be_forced(flow);
+	return flow->predicted_reply >= FLOW_REFUSED && !can_be_forced(flow);
 }
 
 bool
 flow_is_idle(const struct flow *flow)
 {
-	return flow->would == FLOW_UNCHANGED;
+	return flow->predicted_reply == FLOW_UNCHANGED;
 }
 
 bool
 flow_is_approval(const struct flow *flow)
 {
-	return flow->state == FLOW_PREVIEW && flow->act.verb == VERB_APPROVE;
+	return flow->state == FLOW_PREVIEW && flow->action.verb == VERB_APPROVE;
 }
 
 bool
@@ -49,31 +49,32 @@ flow_is_waiting(const struct flow *flow)
 bool
 flow_has_reason(const struct flow *flow)
 {
-	return json_object_get(flow->act.body, "reason") != NULL;
+	return json_object_get(flow->action.body, "reason") != NULL;
 }
 
 int64_t
 flow_deadline_s(const struct flow *flow)
 {
-	return json_integer_value(json_object_get(flow->act.body, DEADLINE));
+	return json_integer_value(json_object_get(flow->action.body, DEADLINE));
 }
 
 /* A name given with --force on the ':' line counts as typed. */
 static bool
 must_type(const struct flow *flow)
 {
-	return flow->act.guarded && (flow->limited || flow->act.count > 1 ||
-	    flow->would >= FLOW_REFUSED) &&
-	    json_object_get(flow->act.body, "typed") == NULL;
+	return flow->action.guarded &&
+	    (flow->limited || flow->action.count > 1 ||
+	    flow->predicted_reply >= FLOW_REFUSED) &&
+	    json_object_get(flow->action.body, "typed") == NULL;
 }
 
 static void
 drop_act(struct flow *flow)
 {
-	json_decref(flow->act.body);
+	json_decref(flow->action.body);
 	json_decref(flow->asks);
-	json_decref(flow->act.rest);
-	flow->act.body = flow->act.rest = flow->asks = NULL;
+	json_decref(flow->action.rest);
+	flow->action.body = flow->action.rest = flow->asks = NULL;
 	flow->state = FLOW_NONE;
 	flow->following = false;
 }
@@ -104,12 +105,12 @@ abandon_flow(struct ui *ui)
 
 	if (flow->state == FLOW_SUBMIT) {
 		flow->left_number = flow->number;
-		memcpy(flow->left_title, flow->act.title,
+		memcpy(flow->left_title, flow->action.title,
 		    sizeof(flow->left_title));
-		memcpy(flow->left_done, flow->act.done,
+		memcpy(flow->left_done, flow->action.done,
 		    sizeof(flow->left_done));
 		ui_say(ui, false, "%.100s: already sent and not cancelled; the "
-		    "result will appear here", flow->act.title);
+		    "result will appear here", flow->action.title);
 	} else if (flow->state == FLOW_PREVIEW_WAIT) {
 		flow->dropped = flow->number;
 		ui->want |= WANT_DROP;
@@ -144,12 +145,12 @@ static void
 request_preview(struct ui *ui)
 {
 	struct flow *flow = &ui->flow;
-	json_t *body = json_deep_copy(flow->act.body);
+	json_t *body = json_deep_copy(flow->action.body);
 
 	flow->looks++;
 	json_object_set_new(body, "preview", json_true());
 	/* The API requires a reason, but does not record it for a preview. */
-	if (flow->act.reason == FLOW_MUST && !flow_has_reason(flow))
+	if (flow->action.reason == FLOW_MUST && !flow_has_reason(flow))
 		json_object_set_new(body, "reason", json_string("preview"));
 	queue_request(ui, FLOW_PREVIEW_WAIT, body);
 }
@@ -158,15 +159,16 @@ static void
 submit_action(struct ui *ui)
 {
 	struct flow *flow = &ui->flow;
-	json_t *body = json_deep_copy(flow->act.body);
+	json_t *body = json_deep_copy(flow->action.body);
 	char id[FLOW_ID_BYTES + 16];
 
 	/* A refused request has used up its ID, so a retry needs a new one. */
 	snprintf(id, sizeof(id), flow->looks > 1 ? "%s-%d" : "%s",
-	    flow->act.id, flow->looks);
-	if (flow->act.id[0] != '\0' && json_object_get(body, "request") == NULL)
+	    flow->action.id, flow->looks);
+	if (flow->action.id[0] != '\0' &&
+	    json_object_get(body, "request") == NULL)
 		json_object_set_new(body, "request", json_string(id));
-	if (flow->act.id[0] != '\0' && flow->version >= 0)
+	if (flow->action.id[0] != '\0' && flow->version >= 0)
 		json_object_set_new(body, "version",
 		    json_integer(flow->version));
 	queue_request(ui, FLOW_SUBMIT, body);
@@ -180,27 +182,27 @@ start_action(struct ui *ui)
 
 	flow_clear(ui);
 	flow->version = -1;
-	flow->would = 0;
+	flow->predicted_reply = 0;
 	flow->why[0] = flow->note[0] = '\0';
 	flow->limited = false;
 	flow->again = FLOW_ONCE;
 	flow->cursor[0] = '\0';
 	flow->following = false;
-	flow->last = flow->act.follows;
-	if (flow->act.reads)
+	flow->last = flow->action.follows;
+	if (flow->action.reads)
 		queue_request(ui, FLOW_PREVIEW_WAIT,
-		    json_deep_copy(flow->act.body));
-	else if (flow->act.previews)
+		    json_deep_copy(flow->action.body));
+	else if (flow->action.previews)
 		request_preview(ui);
 	else
 		submit_action(ui);
 }
 
 void
-flow_begin(struct ui *ui, const struct flow_act *act)
+flow_begin(struct ui *ui, const struct flow_action *action)
 {
 	abandon_flow(ui);
-	ui->flow.act = *act;
+	ui->flow.action = *action;
 	ui->flow.looks = 0;
 	start_action(ui);
 }
@@ -208,22 +210,23 @@ flow_begin(struct ui *ui, const struct flow_act *act)
 void
 flow_next(struct ui *ui)
 {
-	struct flow_act *act = &ui->flow.act;
-	json_t *node = json_array_get(act->rest, 0);
+	struct flow_action *action = &ui->flow.action;
+	json_t *node = json_array_get(action->rest, 0);
 
 	if (node == NULL) {
 		flow_end(ui);
 		return;
 	}
-	snprintf(act->title, sizeof(act->title), "%s %s %.96s",
-	    verbs[act->verb].name, act->name, json_string_value(node));
-	str_copy(act->done, sizeof(act->done), act->title);
-	json_object_set(act->body, "node", node);
-	json_object_del(act->body, "request");
-	json_array_remove(act->rest, 0);
+	snprintf(action->title, sizeof(action->title), "%s %s %.96s",
+	    verbs[action->verb].name, action->name, json_string_value(node));
+	str_copy(action->done, sizeof(action->done), action->title);
+	json_object_set(action->body, "node", node);
+	json_object_del(action->body, "request");
+	json_array_remove(action->rest, 0);
 	/* One confirmation covers all nodes, unless something is deleted. */
-	act->confirmed |= ui->flow.state == FLOW_SUBMIT;
-	act->unasked = act->confirmed && act->verb != VERB_MODEL_REMOVE;
+	action->confirmed |= ui->flow.state == FLOW_SUBMIT;
+	action->unasked = action->confirmed &&
+	    action->verb != VERB_MODEL_REMOVE;
 	start_action(ui);
 }
 
@@ -249,7 +252,7 @@ advance_flow(struct ui *ui)
 {
 	struct flow *flow = &ui->flow;
 
-	if (flow->state == FLOW_PREVIEW && flow->act.reason != FLOW_NO &&
+	if (flow->state == FLOW_PREVIEW && flow->action.reason != FLOW_NO &&
 	    !flow_has_reason(flow))
 		open_prompt(ui, FLOW_REASON, PROMPT_REASON);
 	else if (flow->state != FLOW_TYPED && must_type(flow))
@@ -264,12 +267,12 @@ flow_previewed(struct ui *ui)
 	struct flow *flow = &ui->flow;
 
 	flow->state = FLOW_PREVIEW;
-	if (flow->act.unasked && !flow_is_barred(flow) && !must_type(flow))
+	if (flow->action.unasked && !flow_is_barred(flow) && !must_type(flow))
 		advance_flow(ui);
 	/* Any later preview of this action needs confirmation. */
-	flow->act.unasked = false;
+	flow->action.unasked = false;
 	if (flow->state == FLOW_PREVIEW && flow_is_idle(flow) &&
-	    json_array_size(flow->act.rest) > 0)
+	    json_array_size(flow->action.rest) > 0)
 		flow_next(ui);
 }
 
@@ -284,18 +287,18 @@ handle_enter(struct ui *ui)
 	} else if (flow->state == FLOW_RESULT &&
 	    flow->again == FLOW_LOOK_AGAIN) {
 		/* Start over after a refusal. The name must be typed again. */
-		json_object_del(ui->flow.act.body, "typed");
-		json_object_del(ui->flow.act.body, "request");
+		json_object_del(ui->flow.action.body, "typed");
+		json_object_del(ui->flow.action.body, "request");
 		start_action(ui);
 	} else if (flow->state == FLOW_RESULT) {
 		flow_next(ui);
 	} else if (flow->state == FLOW_PREVIEW && flow_is_barred(flow)) {
 		ui_say(ui, true, "this would be refused: %s", flow->why);
-		if (json_array_size(flow->act.rest) > 0)
+		if (json_array_size(flow->action.rest) > 0)
 			flow_next(ui);
 	} else if (flow->state == FLOW_PREVIEW && flow_is_idle(flow)) {
 		ui_say(ui, false, "%.100s: no change needed; nothing was done",
-		    flow->act.title);
+		    flow->action.title);
 		flow_end(ui);
 	} else if (flow->state == FLOW_PREVIEW) {
 		advance_flow(ui);
@@ -306,7 +309,8 @@ static void
 scroll_dialog(struct flow *flow, int rows)
 {
 	flow->top = MAX(MIN(flow->top + rows, flow->rows - flow->page), 0);
-	flow->last = flow->act.follows && flow->top >= flow->rows - flow->page;
+	flow->last = flow->action.follows &&
+	    flow->top >= flow->rows - flow->page;
 }
 
 void
@@ -324,8 +328,8 @@ flow_key(struct ui *ui, uint32_t code)
 		abandon_flow(ui);
 		break;
 	case 't':
-		if (ui->flow.state == FLOW_PREVIEW && ui->flow.act.deadline &&
-		    !flow_is_barred(&ui->flow))
+		if (ui->flow.state == FLOW_PREVIEW &&
+		    ui->flow.action.deadline && !flow_is_barred(&ui->flow))
 			open_prompt(ui, FLOW_DEADLINE, PROMPT_DEADLINE);
 		break;
 	case 'k':
@@ -373,7 +377,7 @@ accept_reason(struct ui *ui, const char *line)
 	int count = trim_input(line, text);
 
 	if (count < FLOW_REASON_LEAST &&
-	    (count > 0 || flow->act.reason == FLOW_MUST)) {
+	    (count > 0 || flow->action.reason == FLOW_MUST)) {
 		prompt_again(ui, PROMPT_REASON, text);
 		snprintf(flow->note, sizeof(flow->note),
 		    "the reason must have at least %d characters",
@@ -381,7 +385,7 @@ accept_reason(struct ui *ui, const char *line)
 		return;
 	}
 	if (count > 0)
-		json_object_set_new(flow->act.body, "reason",
+		json_object_set_new(flow->action.body, "reason",
 		    json_string(text));
 	advance_flow(ui);
 }
@@ -397,13 +401,13 @@ accept_deadline(struct ui *ui, const char *line)
 
 	if (trim_input(line, text) == 0) {
 		flow->state = FLOW_PREVIEW;
-		json_object_del(flow->act.body, DEADLINE);
+		json_object_del(flow->action.body, DEADLINE);
 		return;
 	}
 	why = verb_span(text, &span_ms);
 	if (why == NULL) {
 		flow->state = FLOW_PREVIEW;
-		json_object_set_new(flow->act.body, DEADLINE,
+		json_object_set_new(flow->action.body, DEADLINE,
 		    json_integer((span_ms + 999) / 1000));
 		return;
 	}
@@ -420,15 +424,16 @@ accept_name(struct ui *ui, const char *line)
 	char text[UI_LINE_BYTES];
 
 	trim_input(line, text);
-	if (strcmp(text, flow->act.name) != 0) {
+	if (strcmp(text, flow->action.name) != 0) {
 		prompt_again(ui, PROMPT_TYPED, text);
 		snprintf(flow->note, sizeof(flow->note),
-		    "the name does not match %.64s", flow->act.name);
+		    "the name does not match %.64s", flow->action.name);
 		return;
 	}
 	/* droverd accepts a typed name only for a single target. */
-	if (flow->act.count == 1)
-		json_object_set_new(flow->act.body, "typed", json_string(text));
+	if (flow->action.count == 1)
+		json_object_set_new(flow->action.body, "typed",
+		    json_string(text));
 	advance_flow(ui);
 }
 
@@ -449,7 +454,7 @@ flow_tick(struct ui *ui)
 {
 	if (flow_is_waiting(&ui->flow))
 		ui->flow.waited_s++;
-	else if (ui->flow.state == FLOW_RESULT && ui->flow.act.follows)
+	else if (ui->flow.state == FLOW_RESULT && ui->flow.action.follows)
 		flow_follow(ui);
 }
 
@@ -461,8 +466,8 @@ flow_next_request(struct ui *ui, struct flow_request *request)
 	if (!flow_is_waiting(flow) && !flow->following)
 		return false;
 	*request = (struct flow_request){ .number = flow->number,
-		.method = flow->act.method,
-		.target = flow->following ? flow->next : flow->act.target,
+		.method = flow->action.method,
+		.target = flow->following ? flow->next : flow->action.target,
 		.body = flow->asks == NULL ? NULL :
 		    json_dumps(flow->asks, JSON_COMPACT) };
 	json_decref(flow->asks);

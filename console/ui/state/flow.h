@@ -61,7 +61,7 @@ enum flow_again {
 };
 
 /* The action to perform. */
-struct flow_act {
+struct flow_action {
 	enum verb_id	 verb;
 	/* for example "drain n1, n2" */
 	char		 title[FLOW_TITLE_BYTES];
@@ -87,7 +87,7 @@ struct flow_act {
 	bool		 confirmed;	/* an earlier node was confirmed */
 	bool		 follows;	/* poll for more lines (flow_log.c) */
 	/* Formats the response. If NULL, a default format is used. */
-	void		(*show)(struct ui *ui, json_t *answer);
+	void		(*show)(struct ui *ui, json_t *response);
 };
 
 struct flow_line {
@@ -98,7 +98,7 @@ struct flow_line {
 
 struct flow {
 	enum flow_state	 state;
-	struct flow_act	 act;
+	struct flow_action  action;
 	struct flow_line now;		/* current state of the target */
 	/* The details of a target plan, shown below the response. */
 	struct flow_line about[FLOW_ABOUT];
@@ -115,7 +115,7 @@ struct flow {
 	int		 waited_s;	/* time spent waiting for a response */
 	/* The result of the preview. */
 	int64_t		 version;	/* state version, or -1 */
-	int64_t		 would;		/* predicted reply code */
+	int64_t		 predicted_reply;	/* predicted reply code */
 	char		 why[256];	/* reason for a predicted refusal */
 	bool		 limited;	/* a limit would be violated */
 	enum flow_again	 again;
@@ -146,7 +146,7 @@ struct flow_request {
 	char		*body;		/* freed by the caller; may be NULL */
 };
 
-struct flow_answer {
+struct flow_response {
 	uint32_t	 number;	/* number of the request */
 	const char	*problem;	/* why there is no response, or NULL */
 	bool		 sent;		/* the request may have been applied */
@@ -169,7 +169,7 @@ struct flow_answer {
 void	flow_release(struct ui *ui);
 
 /* Start an action, closing any open dialog. Takes ownership of act->body. */
-void	flow_begin(struct ui *ui, const struct flow_act *act);
+void	flow_begin(struct ui *ui, const struct flow_action *action);
 void	flow_key(struct ui *ui, uint32_t code);
 /* Handle a line entered at one of the dialog's prompts. */
 void	flow_typed(struct ui *ui, const char *line);
@@ -178,7 +178,7 @@ void	flow_escape(struct ui *ui);
 /* Enter the PREVIEW state, and proceed at once if no confirmation is needed. */
 void	flow_previewed(struct ui *ui);
 /* Handle a response, ignoring it if it is obsolete (flow_answer.c). */
-void	flow_answered(struct ui *ui, const struct flow_answer *answer);
+void	flow_answered(struct ui *ui, const struct flow_response *response);
 /*
  * Fetch the request after WANT_ASK. Its strings are valid until the next flow
  * call. Returns false if there is no request.
@@ -200,11 +200,11 @@ bool	flow_is_barred(const struct flow *flow);
 bool	flow_is_idle(const struct flow *flow);
 
 /* Append the log lines in a response to the dialog (flow_log.c). */
-void	flow_show_log(struct ui *ui, json_t *answer);
+void	flow_show_log(struct ui *ui, json_t *response);
 /* Request new log lines. This is called once per second. */
 void	flow_follow(struct ui *ui);
 /* Handle the response to flow_follow(). */
-void	flow_followed(struct ui *ui, const struct flow_answer *answer,
+void	flow_followed(struct ui *ui, const struct flow_response *response,
 	    json_t *object);
 
 /* The remaining functions manage the lines of the dialog (flow_lines.c). */
@@ -218,14 +218,14 @@ void	flow_add(struct ui *ui, enum role role, const char *label,
 /* Repeat the action for the next node in act.rest, or else close the dialog. */
 void	flow_next(struct ui *ui);
 /* Show a preview, and store its result in ui->flow. */
-void	flow_add_preview(struct ui *ui, const json_t *answer);
+void	flow_add_preview(struct ui *ui, const json_t *response);
 /* Show the changes made by a reload, or the errors in the file. */
-void	flow_add_changes(struct ui *ui, const json_t *answer);
+void	flow_add_changes(struct ui *ui, const json_t *response);
 void	flow_add_object(struct ui *ui, const json_t *object);
 /*
  * Show a response as droverctl would. Returns false if the verb has no format.
  */
-bool	flow_add_printed(struct ui *ui, const json_t *answer);
+bool	flow_add_printed(struct ui *ui, const json_t *response);
 
 /* flow_verb.c: Run droverctl(8) verbs through the action dialog. */
 
@@ -240,8 +240,8 @@ void	flow_ask_audit(struct ui *ui, int64_t before);
 /* Track the plan that the user last started, and report its outcome. */
 
 /* Remember the plan, if the completed action started one or rolled one back. */
-void	begun_keep(struct ui *ui, const struct flow_act *act,
-	    const json_t *answer);
+void	begun_keep(struct ui *ui, const struct flow_action *action,
+	    const json_t *response);
 /* Report the plan's outcome if it has ended. Call this once per second. */
 void	begun_poll(struct ui *ui, const struct model *model);
 

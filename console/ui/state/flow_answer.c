@@ -12,52 +12,53 @@
 #define TEXT_BYTES	256
 
 static int64_t
-reply_code(const json_t *answer)
+reply_code(const json_t *response)
 {
-	return json_get_integer(json_object_get(answer, "reply"), "number");
+	return json_get_integer(json_object_get(response, "reply"), "number");
 }
 
 /* Format a reply as "NUMBER text: detail". */
 static void
-format_reply(const json_t *answer, char text[TEXT_BYTES])
+format_reply(const json_t *response, char text[TEXT_BYTES])
 {
-	const json_t *reply = json_object_get(answer, "reply");
+	const json_t *reply = json_object_get(response, "reply");
 	const char *detail = json_get_text(reply, "detail");
 
-	if (reply_code(answer) == 0)
+	if (reply_code(response) == 0)
 		snprintf(text, TEXT_BYTES, "invalid response from droverd");
 	else
 		snprintf(text, TEXT_BYTES, "%lld %s%s%s",
-		    (long long)reply_code(answer), json_get_text(reply, "text"),
+		    (long long)reply_code(response),
+		    json_get_text(reply, "text"),
 		    *detail != '\0' ? ": " : "", detail);
 }
 
 /* Format the log index as " (entry 41)", or as "" if there is none. */
 static void
-format_entry(const json_t *answer, char entry[64])
+format_entry(const json_t *response, char entry[64])
 {
-	long long index = json_get_integer(answer, "index");
+	long long index = json_get_integer(response, "index");
 
 	entry[0] = '\0';
 	if (index > 0)
 		snprintf(entry, 64, " (entry %lld%s)", index,
-		    json_is_true(json_object_get(answer, "repeated")) ?
+		    json_is_true(json_object_get(response, "repeated")) ?
 		    ", from an earlier request" : "");
 }
 
 /* Report the result in the status line, as in "n1 is draining (entry 41)". */
 static void
 report_result(struct ui *ui, const char *title, const char *done,
-    const json_t *answer)
+    const json_t *response)
 {
-	int64_t number = reply_code(answer);
+	int64_t number = reply_code(response);
 	char text[TEXT_BYTES], entry[64];
 
-	format_reply(answer, text);
-	format_entry(answer, entry);
+	format_reply(response, text);
+	format_entry(response, entry);
 	if (number == FLOW_ACCEPTED)
 		ui_say(ui, false, "%.160s: created plan P%lld", done,
-		    (long long)json_get_integer(answer, "index"));
+		    (long long)json_get_integer(response, "index"));
 	else if (number == FLOW_DONE)
 		ui_say(ui, false, "%.160s%s", done, entry);
 	else
@@ -67,11 +68,11 @@ report_result(struct ui *ui, const char *title, const char *done,
 
 /* Keep the dialog open for output that cannot be retrieved again. */
 static bool
-must_be_read(const json_t *answer)
+must_be_read(const json_t *response)
 {
-	return json_object_get(answer, "token") != NULL ||
-	    json_array_size(json_object_get(answer, "changes")) > 0 ||
-	    json_array_size(json_object_get(answer, "errors")) > 0;
+	return json_object_get(response, "token") != NULL ||
+	    json_array_size(json_object_get(response, "changes")) > 0 ||
+	    json_array_size(json_object_get(response, "errors")) > 0;
 }
 
 static void
@@ -83,25 +84,25 @@ enter_result(struct ui *ui, enum flow_again again)
 }
 
 static void
-show_refusal(struct ui *ui, const json_t *answer)
+show_refusal(struct ui *ui, const json_t *response)
 {
 	struct flow *flow = &ui->flow;
 	char text[TEXT_BYTES];
 
-	format_reply(answer, text);
-	enter_result(ui, reply_code(answer) >= FLOW_UNABLE ||
-	    (flow->state == FLOW_SUBMIT && flow->act.previews) ?
+	format_reply(response, text);
+	enter_result(ui, reply_code(response) >= FLOW_UNABLE ||
+	    (flow->state == FLOW_SUBMIT && flow->action.previews) ?
 	    FLOW_LOOK_AGAIN : FLOW_ONCE);
 	flow_add(ui, ROLE_MAJOR, "refused", "! %s", text);
 	flow_add(ui, ROLE_TEXT, "", "Nothing was done.");
-	flow_add_changes(ui, answer);
+	flow_add_changes(ui, response);
 }
 
 /* Show a failure that may leave the outcome of the action unknown. */
 static void
 show_unknown(struct ui *ui, const char *why, bool sent)
 {
-	bool same = ui->flow.act.id[0] != '\0';
+	bool same = ui->flow.action.id[0] != '\0';
 
 	enter_result(ui, same ? FLOW_SEND_AGAIN : FLOW_ONCE);
 	flow_add(ui, ROLE_MAJOR, "error", "! %s", why);
@@ -113,97 +114,98 @@ show_unknown(struct ui *ui, const char *why, bool sent)
 }
 
 static void
-handle_preview(struct ui *ui, json_t *answer)
+handle_preview(struct ui *ui, json_t *response)
 {
 	struct flow *flow = &ui->flow;
 
 	flow->top = 0;
-	if (reply_code(answer) >= FLOW_REFUSED || reply_code(answer) == 0) {
-		show_refusal(ui, answer);
-	} else if (!flow->act.reads) {
-		flow_add_preview(ui, answer);
+	if (reply_code(response) >= FLOW_REFUSED || reply_code(response) == 0) {
+		show_refusal(ui, response);
+	} else if (!flow->action.reads) {
+		flow_add_preview(ui, response);
 		flow_previewed(ui);
 	} else {
 		enter_result(ui, FLOW_ONCE);
-		if (flow->act.show != NULL)
-			flow->act.show(ui, answer);
-		else if (!flow_add_printed(ui, answer))
-			flow_add_object(ui, answer);
+		if (flow->action.show != NULL)
+			flow->action.show(ui, response);
+		else if (!flow_add_printed(ui, response))
+			flow_add_object(ui, response);
 		if (flow->line_count == 0)
 			flow_add(ui, ROLE_DIM, "", "No results.");
 	}
 }
 
 static void
-handle_result(struct ui *ui, json_t *answer)
+handle_result(struct ui *ui, json_t *response)
 {
 	struct flow *flow = &ui->flow;
 	char text[TEXT_BYTES];
 
-	format_reply(answer, text);
-	if (reply_code(answer) >= FLOW_UNABLE || reply_code(answer) == 0) {
+	format_reply(response, text);
+	if (reply_code(response) >= FLOW_UNABLE || reply_code(response) == 0) {
 		show_unknown(ui, text, true);
-	} else if (reply_code(answer) >= FLOW_REFUSED) {
-		show_refusal(ui, answer);
+	} else if (reply_code(response) >= FLOW_REFUSED) {
+		show_refusal(ui, response);
 	} else {
-		if (flow->act.marked)
+		if (flow->action.marked)
 			ui->mark_count = 0;
-		if (flow->act.rolls)
+		if (flow->action.rolls)
 			roll_accepted(ui);
-		begun_keep(ui, &flow->act, answer);
-		report_result(ui, flow->act.title, flow->act.done, answer);
-		if (!must_be_read(answer)) {
+		begun_keep(ui, &flow->action, response);
+		report_result(ui, flow->action.title, flow->action.done,
+		    response);
+		if (!must_be_read(response)) {
 			flow_next(ui);
 			return;
 		}
 		enter_result(ui, FLOW_ONCE);
-		flow_add_object(ui, answer);
+		flow_add_object(ui, response);
 	}
 }
 
 /* Report the result of a request whose dialog has been closed. */
 static void
-handle_abandoned(struct ui *ui, const struct flow_answer *answer,
+handle_abandoned(struct ui *ui, const struct flow_response *response,
     const json_t *object)
 {
 	struct flow *flow = &ui->flow;
 
 	flow->left_number = 0;
-	if (answer->problem != NULL)
+	if (response->problem != NULL)
 		ui_say(ui, true, "%.80s: %s: %.120s", flow->left_title,
-		    answer->sent ? "outcome unknown" :
-		    "not done", answer->problem);
+		    response->sent ? "outcome unknown" :
+		    "not done", response->problem);
 	else
 		report_result(ui, flow->left_title, flow->left_done, object);
 }
 
 static void
-handle_failure(struct ui *ui, const struct flow_answer *answer)
+handle_failure(struct ui *ui, const struct flow_response *response)
 {
 	if (ui->flow.state == FLOW_SUBMIT) {
-		show_unknown(ui, answer->problem, answer->sent);
+		show_unknown(ui, response->problem, response->sent);
 		return;
 	}
 	enter_result(ui, FLOW_LOOK_AGAIN);
-	flow_add(ui, ROLE_MAJOR, "error", "! %s", answer->problem);
+	flow_add(ui, ROLE_MAJOR, "error", "! %s", response->problem);
 	flow_add(ui, ROLE_TEXT, "", "Nothing was done.");
 }
 
 void
-flow_answered(struct ui *ui, const struct flow_answer *answer)
+flow_answered(struct ui *ui, const struct flow_response *response)
 {
 	struct flow *flow = &ui->flow;
-	bool waited = answer->number == flow->number && flow_is_waiting(flow);
-	json_t *object = answer->problem != NULL ? NULL :
-	    json_loadb(answer->body, answer->length, 0, NULL);
+	bool waited = response->number == flow->number && flow_is_waiting(flow);
+	json_t *object = response->problem != NULL ? NULL :
+	    json_loadb(response->body, response->length, 0, NULL);
 
 	if (!waited && flow->left_number != 0 &&
-	    answer->number == flow->left_number)
-		handle_abandoned(ui, answer, object);
-	else if (flow->following && answer->number == flow->number)
-		flow_followed(ui, answer, object);
-	else if (waited && answer->problem != NULL)
-		handle_failure(ui, answer);
+	    response->number == flow->left_number)
+		handle_abandoned(ui, response, object);
+	else if (flow->following && response->number == flow->number)
+		flow_followed(ui, response, object);
+	else if (waited && response->problem != NULL)
+		handle_failure(ui, response);
 	else if (waited && flow->state == FLOW_SUBMIT)
 		handle_result(ui, object);
 	else if (waited)
@@ -212,20 +214,21 @@ flow_answered(struct ui *ui, const struct flow_answer *answer)
 }
 
 void
-begun_keep(struct ui *ui, const struct flow_act *act, const json_t *answer)
+begun_keep(struct ui *ui, const struct flow_action *action,
+    const json_t *response)
 {
-	if (json_get_integer(json_object_get(answer, "reply"), "number") ==
+	if (json_get_integer(json_object_get(response, "reply"), "number") ==
 	    FLOW_ACCEPTED)
-		ui->begun = json_get_integer(answer, "index");
-	else if (act->verb == VERB_APPROVE || act->verb == VERB_ROLLBACK)
-		ui->begun = strtoll(act->name, NULL, 10);
+		ui->started = json_get_integer(response, "index");
+	else if (action->verb == VERB_APPROVE || action->verb == VERB_ROLLBACK)
+		ui->started = strtoll(action->name, NULL, 10);
 }
 
 void
 begun_poll(struct ui *ui, const struct model *model)
 {
-	const struct drover_plan_row *plan = ui->begun == 0 ? NULL :
-	    plan_find(model, ui->begun);
+	const struct drover_plan_row *plan = ui->started == 0 ? NULL :
+	    plan_find(model, ui->started);
 
 	/* Do not overwrite a message that is still displayed. */
 	if (plan == NULL || plan_goes_on(plan) || ui->message.text[0] != '\0')
@@ -236,5 +239,5 @@ begun_poll(struct ui *ui, const struct model *model)
 	    plan->end_reason[0] != '\0' ? ": " : "", plan->end_reason);
 	/* This message is unsolicited, so do not let it hide the key bar. */
 	ui->message.aside = true;
-	ui->begun = 0;
+	ui->started = 0;
 }

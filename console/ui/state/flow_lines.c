@@ -179,22 +179,22 @@ get_setting(const json_t *change, const char *name)
 }
 
 void
-flow_add_changes(struct ui *ui, const json_t *answer)
+flow_add_changes(struct ui *ui, const json_t *response)
 {
 	const json_t *item;
 	size_t i;
 
-	json_array_foreach(json_object_get(answer, "changes"), i, item)
+	json_array_foreach(json_object_get(response, "changes"), i, item)
 		flow_add(ui, ROLE_TEXT, label_at("changes", i),
 		    "%s: %s -> %s%s", json_get_text(item, "path"),
 		    get_setting(item, "old"), get_setting(item, "new"),
 		    json_get_flag(item, "live") ? "" : " (requires a restart)");
-	json_array_foreach(json_object_get(answer, "errors"), i, item)
+	json_array_foreach(json_object_get(response, "errors"), i, item)
 		flow_add(ui, ROLE_MAJOR, label_at("errors", i),
 		    "! line %lld, column %lld: %s", get_int(item, "line"),
 		    get_int(item, "column"), json_get_text(item, "text"));
-	if (json_is_array(json_object_get(answer, "changes")) &&
-	    json_array_size(json_object_get(answer, "changes")) == 0)
+	if (json_is_array(json_object_get(response, "changes")) &&
+	    json_array_size(json_object_get(response, "changes")) == 0)
 		flow_add(ui, ROLE_DIM, "changes", "none");
 }
 
@@ -204,16 +204,16 @@ add_advice(struct ui *ui)
 {
 	struct flow *flow = &ui->flow;
 
-	if (flow->would == 3003)
+	if (flow->predicted_reply == 3003)
 		flow_add(ui, ROLE_TEXT, "",
 		    "To take over the drain: :drain %s --replace",
-		    flow->act.name);
-	else if ((flow->would == 3001 || flow->would == 3030) &&
-	    flow->act.count > 1)
+		    flow->action.name);
+	else if ((flow->predicted_reply == 3001 ||
+	    flow->predicted_reply == 3030) && flow->action.count > 1)
 		flow_add(ui, ROLE_TEXT, "",
 		    "To force this, select one node at a time.");
-	else if ((flow->would == 3001 || flow->would == 3030) &&
-	    flow->act.guarded)
+	else if ((flow->predicted_reply == 3001 ||
+	    flow->predicted_reply == 3030) && flow->action.guarded)
 		flow_add(ui, ROLE_TEXT, "",
 		    "You can force this by typing the name.");
 }
@@ -224,23 +224,25 @@ add_verdict(struct ui *ui, const json_t *would)
 	struct flow *flow = &ui->flow;
 	const char *detail = json_get_text(would, "detail");
 
-	flow->would = get_int(would, "number");
+	flow->predicted_reply = get_int(would, "number");
 	/* "Done" could be mistaken for the plan's result. */
-	if (flow->would == FLOW_DONE && (flow->act.verb == VERB_APPROVE ||
-	    flow->act.verb == VERB_ROLLBACK || flow->act.verb == VERB_REJECT))
+	if (flow->predicted_reply == FLOW_DONE &&
+	    (flow->action.verb == VERB_APPROVE ||
+	    flow->action.verb == VERB_ROLLBACK ||
+	    flow->action.verb == VERB_REJECT))
 		return;
-	if (flow->would < FLOW_REFUSED) {
+	if (flow->predicted_reply < FLOW_REFUSED) {
 		flow_add(ui, ROLE_GOOD, "would be", "%s",
-		    flow->would == FLOW_ACCEPTED ? "done by a plan" :
+		    flow->predicted_reply == FLOW_ACCEPTED ? "done by a plan" :
 		    json_get_text(would, "text"));
-		if (flow->act.verb == VERB_MODEL_WANT)
+		if (flow->action.verb == VERB_MODEL_WANT)
 			flow_add(ui, ROLE_TEXT, "then", "each replica is added "
 			    "or removed by a plan, which needs approval unless "
 			    "a policy allows it; see :placements");
 		return;
 	}
 	snprintf(flow->why, sizeof(flow->why), "%lld %s%s%s",
-	    (long long)flow->would, json_get_text(would, "text"),
+	    (long long)flow->predicted_reply, json_get_text(would, "text"),
 	    detail[0] != '\0' ? ": " : "", detail);
 	flow_add(ui, ROLE_MAJOR, "would be", "! refused: %s", flow->why);
 	add_advice(ui);
@@ -288,11 +290,11 @@ add_plan(struct ui *ui, const json_t *plan, const json_t *impact)
 }
 
 void
-flow_add_preview(struct ui *ui, const json_t *answer)
+flow_add_preview(struct ui *ui, const json_t *response)
 {
-	const json_t *preview = json_object_get(answer, "preview");
-	const json_t *version = json_object_get(answer, "version");
-	const json_t *would = json_object_get(answer, "would");
+	const json_t *preview = json_object_get(response, "preview");
+	const json_t *version = json_object_get(response, "version");
+	const json_t *would = json_object_get(response, "would");
 	const json_t *warning, *effect;
 	char line[EFFECT_BYTES];
 	size_t i;
@@ -303,30 +305,30 @@ flow_add_preview(struct ui *ui, const json_t *answer)
 	/* Put the verdict first, since a small screen may cut off the rest. */
 	if (json_is_object(would))
 		add_verdict(ui, would);
-	if (json_array_size(ui->flow.act.rest) > 0)
+	if (json_array_size(ui->flow.action.rest) > 0)
 		flow_add(ui, ROLE_TEXT, "then", "%zu more, beginning with %s",
-		    json_array_size(ui->flow.act.rest),
-		    json_string_value(json_array_get(ui->flow.act.rest, 0)));
-	json_array_foreach(json_object_get(answer, "warnings"), i, warning)
+		    json_array_size(ui->flow.action.rest),
+		    json_string_value(json_array_get(ui->flow.action.rest, 0)));
+	json_array_foreach(json_object_get(response, "warnings"), i, warning)
 		if (json_is_string(warning))
 			flow_add(ui, ROLE_WARNING, label_at("warning", i), "%s",
 			    json_string_value(warning));
-	json_array_foreach(json_object_get(answer, "effects"), i, effect)
+	json_array_foreach(json_object_get(response, "effects"), i, effect)
 		flow_add(ui, ROLE_TEXT, label_at("changes", i), "%s",
 		    effect_line(effect, line));
 	/*
 	 * Skip the details if the request is invalid, as for an unknown node.
 	 */
-	if (json_is_object(preview) && ui->flow.would < WRONG) {
+	if (json_is_object(preview) && ui->flow.predicted_reply < WRONG) {
 		add_limits(ui, json_object_get(preview, "limits"));
 		add_targets(ui, json_object_get(preview, "targets"));
 		add_models(ui, json_object_get(preview, "models"));
 		add_capacity(ui, preview);
 	}
-	if (json_is_object(json_object_get(answer, "plan")))
-		add_plan(ui, json_object_get(answer, "plan"),
-		    json_object_get(answer, "impact"));
-	flow_add_changes(ui, answer);
+	if (json_is_object(json_object_get(response, "plan")))
+		add_plan(ui, json_object_get(response, "plan"),
+		    json_object_get(response, "impact"));
+	flow_add_changes(ui, response);
 }
 
 static void
@@ -435,14 +437,14 @@ flow_add_object(struct ui *ui, const json_t *object)
 void
 flow_add_text(struct ui *ui, const char *text)
 {
-	const size_t room = sizeof(ui->flow.lines->text) - 1;
+	const size_t capacity = sizeof(ui->flow.lines->text) - 1;
 	const char *end, *blank;
 
 	do {
 		end = strchrnul(text, '\n');
-		if ((size_t)(end - text) > room) {
-			blank = memrchr(text + room / 2, ' ', room / 2);
-			end = blank != NULL ? blank : text + room;
+		if ((size_t)(end - text) > capacity) {
+			blank = memrchr(text + capacity / 2, ' ', capacity / 2);
+			end = blank != NULL ? blank : text + capacity;
 			/* Do not split a UTF-8 sequence. */
 			while (end > text + 1 && (*end & 0xc0) == 0x80)
 				end--;
@@ -453,13 +455,13 @@ flow_add_text(struct ui *ui, const char *text)
 }
 
 bool
-flow_add_printed(struct ui *ui, const json_t *answer)
+flow_add_printed(struct ui *ui, const json_t *response)
 {
 	char *text = NULL;
 	size_t length;
 	FILE *stream = open_memstream(&text, &length);
-	bool printed = stream != NULL && answer_print(ui->flow.act.verb,
-	    stream, answer);
+	bool printed = stream != NULL && answer_print(ui->flow.action.verb,
+	    stream, response);
 
 	if (stream != NULL && fclose(stream) != 0)
 		printed = false;

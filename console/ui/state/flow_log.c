@@ -8,15 +8,15 @@
 #include "state/ui.h"
 
 void
-flow_show_log(struct ui *ui, json_t *answer)
+flow_show_log(struct ui *ui, json_t *response)
 {
 	const json_t *line;
 	size_t i;
 
 	if (ui->flow.line_count == 0)
 		flow_add(ui, ROLE_DIM, "", "# %s",
-		    json_get_text(answer, "source"));
-	json_array_foreach(json_object_get(answer, "lines"), i, line)
+		    json_get_text(response, "source"));
+	json_array_foreach(json_object_get(response, "lines"), i, line)
 		if (json_is_string(line)) {
 			/* A split line fills at least half of each part. */
 			flow_make_room(ui, 1 + (int)(json_string_length(line) /
@@ -24,7 +24,7 @@ flow_show_log(struct ui *ui, json_t *answer)
 			flow_add_text(ui, json_string_value(line));
 		}
 	str_copy(ui->flow.cursor, sizeof(ui->flow.cursor),
-	    json_get_text(answer, "cursor"));
+	    json_get_text(response, "cursor"));
 }
 
 void
@@ -35,7 +35,7 @@ flow_follow(struct ui *ui)
 	/* Skip this if the log was refused or a response is still pending. */
 	if (flow->cursor[0] == '\0' || flow->following)
 		return;
-	str_copy(flow->next, sizeof(flow->next), flow->act.target);
+	str_copy(flow->next, sizeof(flow->next), flow->action.target);
 	if (verb_query(flow->next, "after", flow->cursor) != 0)
 		return;
 	flow->following = true;
@@ -45,7 +45,8 @@ flow_follow(struct ui *ui)
 
 /* After a failure, keep polling until droverd responds again. */
 void
-flow_followed(struct ui *ui, const struct flow_answer *answer, json_t *object)
+flow_followed(struct ui *ui, const struct flow_response *response,
+    json_t *object)
 {
 	struct flow *flow = &ui->flow;
 
@@ -55,6 +56,6 @@ flow_followed(struct ui *ui, const struct flow_answer *answer, json_t *object)
 		flow_show_log(ui, object);
 	else
 		snprintf(flow->note, sizeof(flow->note), "log paused: %.120s",
-		    answer->problem != NULL ? answer->problem :
+		    response->problem != NULL ? response->problem :
 		    "droverd cannot read the log at the moment");
 }

@@ -82,19 +82,20 @@ format_success(const struct verb_call *call, const char *title,
 
 /* Adopt the body, removing the members that were added only for the preview. */
 static void
-adopt_body(struct flow_act *act, const struct verb_call *call, json_t *body)
+adopt_body(struct flow_action *action, const struct verb_call *call,
+    json_t *body)
 {
 	bool given = call->options[VERB_OPTION_REASON] != NULL;
 
-	act->body = body;
+	action->body = body;
 	json_object_del(body, "preview");
-	act->reason = FLOW_NO;
+	action->reason = FLOW_NO;
 	if (!verb_takes(call->verb, VERB_OPTION_REASON))
 		return;
 	/*
 	 * If a reason is required, verb_request() has inserted a placeholder.
 	 */
-	act->reason = !given && json_object_get(body, "reason") != NULL ?
+	action->reason = !given && json_object_get(body, "reason") != NULL ?
 	    FLOW_MUST : FLOW_MAY;
 	if (!given)
 		json_object_del(body, "reason");
@@ -102,23 +103,23 @@ adopt_body(struct flow_act *act, const struct verb_call *call, json_t *body)
 
 /* Show the configuration in file syntax. */
 static void
-show_config(struct ui *ui, json_t *answer)
+show_config(struct ui *ui, json_t *response)
 {
-	const char *path = json_string_value(json_object_get(answer, "path"));
+	const char *path = json_string_value(json_object_get(response, "path"));
 
 	flow_add(ui, ROLE_DIM, "", "# %s", path != NULL ? path :
 	    "defaults; no configuration file");
-	flow_add_text(ui, json_get_text(answer, "text"));
+	flow_add_text(ui, json_get_text(response, "text"));
 }
 
 /* Show one audit record: time, actor, action, object, change and reason. */
 static void
-show_record(struct ui *ui, const json_t *act)
+show_record(struct ui *ui, const json_t *action)
 {
-	long long reply = json_get_integer(act, "reply");
-	const char *old = json_get_text(act, "old");
-	const char *new = json_get_text(act, "new");
-	const char *note = json_get_text(act, "note");
+	long long reply = json_get_integer(action, "reply");
+	const char *old = json_get_text(action, "old");
+	const char *new = json_get_text(action, "new");
+	const char *note = json_get_text(action, "note");
 	char what[256];
 	bool refused = reply >= FLOW_REFUSED;
 
@@ -129,26 +130,27 @@ show_record(struct ui *ui, const json_t *act)
 		    *old != '\0' ? old : "-", *new != '\0' ? new : "-");
 	flow_add(ui, refused ? ROLE_MAJOR : ROLE_TEXT, "",
 	    "%s  %s  %s  %s  %s%s%s",
-	    FORMAT_DATE(json_get_integer(act, "time")), json_get_text(act,
-	    "actor"), json_get_text(act, "verb"), json_get_text(act, "object"),
+	    FORMAT_DATE(json_get_integer(action, "time")), json_get_text(action,
+	    "actor"), json_get_text(action, "verb"),
+	    json_get_text(action, "object"),
 	    what, *note != '\0' ? ": " : "", note);
 }
 
 /* Show audit records, followed by the command that fetches older ones. */
 static void
-show_audit(struct ui *ui, json_t *answer)
+show_audit(struct ui *ui, json_t *response)
 {
-	const json_t *before = json_object_get(answer, "next_before");
-	const json_t *act;
+	const json_t *before = json_object_get(response, "next_before");
+	const json_t *action;
 	size_t i;
 
-	json_array_foreach(json_object_get(answer, "audit"), i, act)
-		show_record(ui, act);
+	json_array_foreach(json_object_get(response, "audit"), i, action)
+		show_record(ui, action);
 	if (i > 0 && json_is_integer(before))
 		flow_add(ui, ROLE_DIM, "",
 		    "older records: :audit --before %lld%s",
 		    (long long)json_integer_value(before),
-		    strstr(ui->flow.act.target, "people=") != NULL ?
+		    strstr(ui->flow.action.target, "people=") != NULL ?
 		    " --people" : "");
 }
 
@@ -156,8 +158,8 @@ int
 flow_begin_verb(struct ui *ui, struct verb_call *call)
 {
 	struct verb_request request;
-	struct flow_act act = {.count = 1};
-	char complaint[VERB_COMPLAINT_BYTES], id[VERB_ID_BYTES];
+	struct flow_action action = {.count = 1};
+	char diagnostic[VERB_DIAGNOSTIC_BYTES], id[VERB_ID_BYTES];
 	int i, count = call->count;
 
 	if (ui->no_acts != NULL)
@@ -165,40 +167,40 @@ flow_begin_verb(struct ui *ui, struct verb_call *call)
 	/* Each node needs its own plan; flow_next() requests the others. */
 	if (verb_is_per_node(call->verb) && count > 2)
 		call->count = 2;
-	act.reads = strcmp(call->verb->method, "GET") == 0;
-	act.previews = verb_takes(call->verb, VERB_OPTION_PREVIEW);
-	if (act.previews)
+	action.reads = strcmp(call->verb->method, "GET") == 0;
+	action.previews = verb_takes(call->verb, VERB_OPTION_PREVIEW);
+	if (action.previews)
 		call->options[VERB_OPTION_PREVIEW] = "";
-	if (verb_request(&request, call, complaint) != 0)
-		return ui_refuse(ui, complaint);
-	act.verb = call->verb->id;
-	format_title(call, act.title);
-	format_success(call, act.title, act.done);
-	str_copy(act.method, sizeof(act.method), request.method);
-	str_copy(act.target, sizeof(act.target), request.target);
-	if (verb_is_act(call->verb) && verb_new_id(id) == 0)
-		str_copy(act.id, sizeof(act.id), id);
-	act.deadline = verb_takes(call->verb, VERB_OPTION_DEADLINE);
-	act.guarded = verb_takes(call->verb, VERB_OPTION_FORCE);
+	if (verb_request(&request, call, diagnostic) != 0)
+		return ui_refuse(ui, diagnostic);
+	action.verb = call->verb->id;
+	format_title(call, action.title);
+	format_success(call, action.title, action.done);
+	str_copy(action.method, sizeof(action.method), request.method);
+	str_copy(action.target, sizeof(action.target), request.target);
+	if (verb_is_action(call->verb) && verb_new_id(id) == 0)
+		str_copy(action.id, sizeof(action.id), id);
+	action.deadline = verb_takes(call->verb, VERB_OPTION_DEADLINE);
+	action.guarded = verb_takes(call->verb, VERB_OPTION_FORCE);
 	if (call->count > 0)
-		str_copy(act.name, sizeof(act.name), call->arguments[0]);
-	act.thing = call->verb->id == VERB_RELEASE ? FLOW_HOLD :
+		str_copy(action.name, sizeof(action.name), call->arguments[0]);
+	action.thing = call->verb->id == VERB_RELEASE ? FLOW_HOLD :
 	    is_plan_verb(call->verb) ? FLOW_PLAN : FLOW_NODE;
 	if (takes_several_names(call->verb))
-		act.count = call->count;
+		action.count = call->count;
 	if (call->verb->id == VERB_CONFIG)
-		act.show = show_config;
+		action.show = show_config;
 	else if (call->verb->id == VERB_AUDIT)
-		act.show = show_audit;
+		action.show = show_audit;
 	else if (call->verb->id == VERB_LOGS)
-		act.show = flow_show_log;
-	act.follows = call->verb->id == VERB_LOGS;
-	act.rest = count > call->count ? json_array() : NULL;
+		action.show = flow_show_log;
+	action.follows = call->verb->id == VERB_LOGS;
+	action.rest = count > call->count ? json_array() : NULL;
 	for (i = call->count; i < count; i++)
-		json_array_append_new(act.rest,
+		json_array_append_new(action.rest,
 		    json_string(call->arguments[i]));
-	adopt_body(&act, call, request.body);
-	flow_begin(ui, &act);
+	adopt_body(&action, call, request.body);
+	flow_begin(ui, &action);
 	return 0;
 }
 

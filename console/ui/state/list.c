@@ -128,11 +128,11 @@ note_shown(struct ui_list *list)
 }
 
 static int
-clamp(int value, int least, int most)
+clamp(int value, int min, int max)
 {
-	if (value > most)
-		value = most;
-	return value < least ? least : value;
+	if (value > max)
+		value = max;
+	return value < min ? min : value;
 }
 
 void

@@ -17,8 +17,8 @@ static const char *const groupings[] = { "key", "model", "key,model", "day",
 void
 outlook_release(struct outlook_state *outlook)
 {
-	json_decref(outlook->answer);
-	outlook->answer = NULL;
+	json_decref(outlook->response);
+	outlook->response = NULL;
 }
 
 void
@@ -64,7 +64,7 @@ outlook_ask(struct outlook_state *outlook, char target[OUTLOOK_TARGET_BYTES])
 
 /* Return the lines of the usage report as an array, and free the response. */
 static json_t *
-format_usage(json_t *answer)
+format_usage(json_t *response)
 {
 	json_t *lines = json_array();
 	char *text = NULL, *rest;
@@ -72,13 +72,13 @@ format_usage(json_t *answer)
 	FILE *stream = open_memstream(&text, &length);
 
 	if (stream != NULL) {
-		list_usage(stream, answer);
+		list_usage(stream, response);
 		fclose(stream);
 	}
 	for (rest = text; rest != NULL && *rest != '\0';)
 		json_array_append_new(lines, json_string(strsep(&rest, "\n")));
 	free(text);
-	json_decref(answer);
+	json_decref(response);
 	return lines;
 }
 
@@ -86,22 +86,22 @@ void
 outlook_answered(struct outlook_state *outlook, const char *problem,
     const char *body, size_t length)
 {
-	json_t *answer = problem != NULL ? NULL : json_loadb(body, length, 0,
+	json_t *response = problem != NULL ? NULL : json_loadb(body, length, 0,
 	    NULL);
-	const json_t *reply = json_object_get(answer, "reply");
+	const json_t *reply = json_object_get(response, "reply");
 	char text[LIST_WORD_BYTES], detail[LIST_WORD_BYTES];
 
 	outlook_release(outlook);
 	outlook->waiting = false;
 	outlook->problem[0] = '\0';
-	if (json_is_array(json_object_get(answer, "resources"))) {
-		outlook->answer = answer;
+	if (json_is_array(json_object_get(response, "resources"))) {
+		outlook->response = response;
 		outlook->ticks = AGAIN_TICKS;
 		return;
 	}
 	outlook->ticks = RETRY_TICKS;
-	if (json_is_array(json_object_get(answer, "usage"))) {
-		outlook->answer = format_usage(answer);
+	if (json_is_array(json_object_get(response, "usage"))) {
+		outlook->response = format_usage(response);
 		return;
 	}
 	list_word(reply, "detail", detail);
@@ -110,5 +110,5 @@ outlook_answered(struct outlook_state *outlook, const char *problem,
 		    list_word(reply, "text", text);
 	snprintf(outlook->problem, sizeof(outlook->problem), "%.160s%s%.90s",
 	    problem, detail[0] != '\0' ? ": " : "", detail);
-	json_decref(answer);
+	json_decref(response);
 }

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "asker.h"
+#include "async_client.h"
 #include "data/model.h"
 #include "data/source.h"
 #include "draw/format.h"
@@ -28,7 +28,8 @@ open_reader(struct past *past, const struct ui_source *source)
 {
 	int error;
 
-	if ((source->image && source->end_ns == 0) || source->asker != NULL)
+	if ((source->image && source->end_ns == 0) ||
+	    source->async_client != NULL)
 		return -ENOTSUP;
 	if (past->reader != NULL)
 		return 0;
@@ -39,21 +40,21 @@ open_reader(struct past *past, const struct ui_source *source)
 }
 
 static void
-format_error(const struct past *past, int error, char *complaint, size_t size)
+format_error(const struct past *past, int error, char *diagnostic, size_t size)
 {
 	if (error == -ENOTSUP)
-		snprintf(complaint, size,
+		snprintf(diagnostic, size,
 		    "replay is not available when viewing an image");
 	else if (past->reader == NULL)
-		snprintf(complaint, size, "%.200s: %s", past->directory,
+		snprintf(diagnostic, size, "%.200s: %s", past->directory,
 		    error == -ENOENT ?
 		    "no flight log found; is the recorder running?" :
 		    strerror(-error));
 	else if (error == -ENOENT && flight_reader_first(past->reader) != 0) {
-		snprintf(complaint, size, "the flight log starts at %s",
+		snprintf(diagnostic, size, "the flight log starts at %s",
 		    FORMAT_DATE(flight_reader_first(past->reader)));
 	} else {
-		snprintf(complaint, size, "flight log: %s", strerror(-error));
+		snprintf(diagnostic, size, "flight log: %s", strerror(-error));
 	}
 }
 
@@ -98,11 +99,11 @@ past_fill(struct past *past, const struct ui_source *source,
 static void
 drop_image(struct past *past)
 {
-	if (!past->shown)
+	if (!past->valid)
 		return;
 	source_close(&past->source);
 	model_release(&past->model);
-	past->shown = false;
+	past->valid = false;
 }
 
 /* Takes ownership of "bytes". */
@@ -118,7 +119,7 @@ load_bytes(struct past *past, const struct ui_source *source, void *bytes,
 		error = model_init(&past->model);
 	if (error != 0)
 		return error;
-	past->shown = true;
+	past->valid = true;
 	(void)source_refresh(&past->source, &past->model);
 	past->model.now_ns = past->model.heartbeat_ns = wall_ns;
 	return 0;
@@ -126,7 +127,7 @@ load_bytes(struct past *past, const struct ui_source *source, void *bytes,
 
 int
 past_go(struct past *past, const struct ui_source *source, int64_t wall_ns,
-    char *complaint, size_t size)
+    char *diagnostic, size_t size)
 {
 	const struct flight_image *image;
 	struct trends trends = { 0 };
@@ -142,7 +143,7 @@ past_go(struct past *past, const struct ui_source *source, int64_t wall_ns,
 			    image->moment.wall_ns);
 	}
 	if (error != 0)
-		format_error(past, error, complaint, size);
+		format_error(past, error, diagnostic, size);
 	trends_release(error != 0 ? &trends : &past->model.trends);
 	if (error == 0)
 		past->model.trends = trends;
@@ -153,59 +154,59 @@ int
 past_ask(struct past *past, const struct client_place *place,
     int64_t wall_ns, int64_t later_ns)
 {
-	struct asker_request request = { .method = "GET" };
+	struct async_request request = { .method = "GET" };
 	char target[64];
 	int error;
 
-	if (past->asker == NULL) {
-		error = asker_open(&past->asker, place, ASK_MS);
+	if (past->async_client == NULL) {
+		error = async_client_open(&past->async_client, place, ASK_MS);
 		if (error != 0)
 			return error;
 	}
 	/* Only the latest request matters. */
-	asker_drop(past->asker, past->asked);
+	async_client_drop(past->async_client, past->asked);
 	snprintf(target, sizeof(target), "/api/v1/image?at=%lld",
 	    (long long)wall_ns + later_ns);
 	request.number = ++past->asked;
 	request.target = target;
 	past->asked_ns = wall_ns;
-	return asker_ask(past->asker, &request);
+	return async_client_send(past->async_client, &request);
 }
 
 static int
 handle_response(struct past *past, const struct ui_source *source,
-    struct asker_answer *answer, char *complaint, size_t size)
+    struct async_response *response, char *diagnostic, size_t size)
 {
 	int error;
 
-	if (answer->fault != CLIENT_OK) {
-		str_copy(complaint, size, answer->problem);
+	if (response->fault != CLIENT_OK) {
+		str_copy(diagnostic, size, response->problem);
 		return -EIO;
 	}
-	if (answer->answer.status != HTTP_OK) {
-		source_explain_reply(&answer->answer, complaint, size);
+	if (response->response.status != HTTP_OK) {
+		source_explain_reply(&response->response, diagnostic, size);
 		return -ENOENT;
 	}
-	error = load_bytes(past, source, answer->answer.body,
-	    answer->answer.length, past->asked_ns);
-	answer->answer.body = NULL;
+	error = load_bytes(past, source, response->response.body,
+	    response->response.length, past->asked_ns);
+	response->response.body = NULL;
 	if (error != 0)
-		snprintf(complaint, size, "not a valid segment image");
+		snprintf(diagnostic, size, "not a valid segment image");
 	return error != 0 ? error : 1;
 }
 
 int
 past_apply(struct past *past, const struct ui_source *source, int64_t *wall_ns,
-    char *complaint, size_t size)
+    char *diagnostic, size_t size)
 {
-	struct asker_answer answer;
+	struct async_response response;
 	int result = 0;
 
-	while (asker_receive(past->asker, &answer)) {
-		if (answer.number == past->asked)
-			result = handle_response(past, source, &answer,
-			    complaint, size);
-		answer_release(&answer.answer);
+	while (async_client_receive(past->async_client, &response)) {
+		if (response.number == past->asked)
+			result = handle_response(past, source, &response,
+			    diagnostic, size);
+		response_release(&response.response);
 	}
 	*wall_ns = past->asked_ns;
 	return result;
@@ -215,8 +216,8 @@ void
 past_release(struct past *past)
 {
 	drop_image(past);
-	asker_close(past->asker);
-	past->asker = NULL;
+	async_client_close(past->async_client);
+	past->async_client = NULL;
 	flight_reader_close(past->reader);
 	past->reader = NULL;
 }

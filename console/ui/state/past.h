@@ -20,9 +20,9 @@ struct past {
 	char			 directory[PATH_MAX];
 	struct ui_source		 source;
 	struct model		 model;
-	bool			 shown;		/* source and model are valid */
+	bool			 valid;		/* source and model are valid */
 	/* Remote replay: the API client and its latest request. */
-	struct asker		*asker;
+	struct async_client	*async_client;
 	uint32_t		 asked;
 	int64_t			 asked_ns;
 };
@@ -32,17 +32,17 @@ struct past {
  * negative errno with a message in "complaint".
  */
 int	past_go(struct past *past, const struct ui_source *source,
-	    int64_t wall_ns, char *complaint, size_t size);
+	    int64_t wall_ns, char *diagnostic, size_t size);
 /*
  * The asynchronous equivalent for an API source. Call past_ask(), then call
- * past_apply() when the descriptor of past->asker becomes readable. It returns
+ * past_apply() when the descriptor of its client becomes readable. It returns
  * 1 if the state at *wall_ns was loaded, 0 if it has not arrived, or a negative
  * errno with a message in "complaint".
  */
 int	past_ask(struct past *past, const struct client_place *place,
 	    int64_t wall_ns, int64_t later_ns);
 int	past_apply(struct past *past, const struct ui_source *source,
-	    int64_t *wall_ns, char *complaint, size_t size);
+	    int64_t *wall_ns, char *diagnostic, size_t size);
 
 /* Fill the model's trends from the flight log, as far as it reaches. */
 void	past_fill(struct past *past, const struct ui_source *source,

@@ -56,7 +56,7 @@ start_drain(struct ui *ui, const struct model *model, struct verb_call *call,
     bool unasked)
 {
 	const struct drover_node_row *node = roll_first(ui, model);
-	struct flow_act *act = &ui->flow.act;
+	struct flow_action *action = &ui->flow.action;
 	char name[sizeof(node->name)], *arguments[] = {name};
 	int marked = roll_marked(ui, model);
 	size_t length;
@@ -69,15 +69,15 @@ start_drain(struct ui *ui, const struct model *model, struct verb_call *call,
 	call->count = 1;
 	if (flow_begin_verb(ui, call) != 0)
 		return;
-	act->rolls = true;
-	act->unasked = unasked;
-	length = strlen(act->title);
+	action->rolls = true;
+	action->unasked = unasked;
+	length = strlen(action->title);
 	node = next_marked(ui, model, node);
 	if (node != NULL)
-		length += (size_t)snprintf(act->title + length,
-		    sizeof(act->title) - length, ", then %s", node->name);
-	if (marked > 2 && length < sizeof(act->title))
-		snprintf(act->title + length, sizeof(act->title) - length,
+		length += (size_t)snprintf(action->title + length,
+		    sizeof(action->title) - length, ", then %s", node->name);
+	if (marked > 2 && length < sizeof(action->title))
+		snprintf(action->title + length, sizeof(action->title) - length,
 		    " and %d more", marked - 2);
 }
 
@@ -94,17 +94,17 @@ void
 roll_accepted(struct ui *ui)
 {
 	const struct flow *flow = &ui->flow;
-	uint64_t mark = model_node_hash(flow->act.name);
+	uint64_t mark = model_node_hash(flow->action.name);
 
 	memset(&ui->roll, 0, sizeof(ui->roll));
 	str_copy(ui->roll.reason, sizeof(ui->roll.reason),
-	    json_get_text(flow->act.body, "reason"));
+	    json_get_text(flow->action.body, "reason"));
 	ui->roll.deadline_s = flow_deadline_s(flow);
 	if (ui_has(ui->marks, ui->mark_count, mark))
 		ui_toggle(ui->marks, &ui->mark_count, mark);
 	if (ui->mark_count > 0)
 		snprintf(ui->roll.node, sizeof(ui->roll.node), "%.63s",
-		    flow->act.name);
+		    flow->action.name);
 }
 
 static void

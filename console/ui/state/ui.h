@@ -68,7 +68,7 @@ struct outlook_state {
 	int64_t	 asked_s;	/* horizon of the last request, or 0 */
 	int	 ticks;		/* ticks until the next refresh */
 	bool	 waiting;	/* a request is in progress */
-	json_t	*answer;	/* the forecast, lines of usage, or NULL */
+	json_t	*response;	/* the forecast, lines of usage, or NULL */
 	char	 problem[256];	/* error message, or "" */
 };
 
@@ -275,7 +275,7 @@ struct ui {
 
 	struct flow	 flow;		/* the action dialog */
 	struct roll	 roll;		/* the rolling drain */
-	int64_t		 begun;		/* tracked plan, or 0 */
+	int64_t		 started;	/* tracked plan, or 0 */
 	const char	*no_acts;	/* why actions are disabled, or NULL */
 	const char	*visited;	/* name of the visited peer, or NULL */
 

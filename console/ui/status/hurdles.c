@@ -11,7 +11,7 @@
 
 struct found {
 	struct hurdle	*hurdles;
-	int		 most;
+	int		 max;
 	int		 count;
 };
 
@@ -21,7 +21,7 @@ add_hurdle(struct found *found, enum role role, enum glyph glyph)
 {
 	struct hurdle *hurdle = &found->hurdles[found->count];
 
-	if (found->count++ >= found->most)
+	if (found->count++ >= found->max)
 		return NULL;
 	hurdle->role = role;
 	hurdle->glyph = glyph;
@@ -72,7 +72,7 @@ find_routes(const struct model *model, bool ejected, struct found *found)
 static void
 find_queues(const struct model *model, struct found *found)
 {
-	const struct served *served;
+	const struct model_summary *served;
 	struct hurdle *hurdle;
 	uint32_t i;
 
@@ -140,11 +140,11 @@ find_keys(const struct model *model, struct found *found)
 }
 
 int
-hurdles_find(const struct model *model, int most,
+hurdles_find(const struct model *model, int max,
     struct hurdle hurdles[HURDLES_MOST])
 {
 	struct found found = {.hurdles = hurdles,
-		.most = most < HURDLES_MOST ? most : HURDLES_MOST};
+		.max = max < HURDLES_MOST ? max : HURDLES_MOST};
 
 	find_routes(model, false, &found);
 	find_queues(model, &found);

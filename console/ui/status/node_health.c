@@ -15,15 +15,15 @@ node_health_sign(const struct drover_node_row *node)
 unsigned int
 node_health_severity(const struct drover_node_row *node)
 {
-	unsigned int least = DROVER_SEVERITY_INFO;
+	unsigned int min = DROVER_SEVERITY_INFO;
 	bool serves = (node->drain == DROVER_NODE_DRAIN_NONE ||
 	    node->drain == DROVER_NODE_DRAIN_WAITING) && !node->intermittent;
 
 	if (serves && node->state == DROVER_NODE_STATE_DOWN)
-		least = DROVER_SEVERITY_MAJOR;
+		min = DROVER_SEVERITY_MAJOR;
 	else if (serves && node->state == DROVER_NODE_STATE_SUSPECT)
-		least = DROVER_SEVERITY_WARNING;
-	return node->severity > least ? node->severity : least;
+		min = DROVER_SEVERITY_WARNING;
+	return node->severity > min ? node->severity : min;
 }
 
 /* Rank unplanned outages first, then drained nodes, then nodes in service. */

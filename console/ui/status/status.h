@@ -234,7 +234,7 @@ struct hurdle {
 };
 
 /* Fill in up to "most" entries and return the total number found. */
-int	hurdles_find(const struct model *model, int most,
+int	hurdles_find(const struct model *model, int max,
 	    struct hurdle hurdles[HURDLES_MOST]);
 /* Explain a route's state, as in "open since 00:11, 1m05s: no connection". */
 void	route_why(const struct drover_route_row *row, int64_t now_ns,

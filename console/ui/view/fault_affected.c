@@ -28,7 +28,7 @@ struct affected_set {
 
 static void
 add_model(struct affected_set *set, const struct model *model,
-    const struct served *served)
+    const struct model_summary *served)
 {
 	if (served == NULL || set->has_model[served - model->serving.models])
 		return;
@@ -111,7 +111,7 @@ find_clients(struct affected_set *set, const struct model *model,
 {
 	ROW_EACH(request, model, request) {
 		bool queued = request->state == DROVER_REQUEST_STATE_WAITING;
-		const struct served *served;
+		const struct model_summary *served;
 		struct affected_client *client;
 
 		if (!queued && !has_failed(request))
@@ -148,8 +148,8 @@ draw_entry(struct grid *grid, struct panel panel, int y, const char *name,
 }
 
 static void
-draw_model(const struct served *served, struct panel panel, struct grid *grid,
-    int y)
+draw_model(const struct model_summary *served, struct panel panel,
+    struct grid *grid, int y)
 {
 	struct table_cell ready = {.text = ready.made};
 	char traffic[48] = "", text[TABLE_VIEW_CELL_BYTES + 64];
@@ -180,7 +180,8 @@ draw_models(const struct affected_set *set, const struct model *model, int rows,
 		severity = (int)served_severity(model->serving.worst);
 	for (; severity >= DROVER_SEVERITY_INFO; severity--) {
 		for (uint32_t i = 0; i < model->serving.count; i++) {
-			const struct served *served = &model->serving.models[i];
+			const struct model_summary *served =
+			    &model->serving.models[i];
 
 			if (drawn == rows)
 				return;

@@ -34,9 +34,9 @@ find_hold(const struct model *model, const char *id)
 static const struct drover_plan_row *
 find_plan(const struct flow *flow, const struct model *model)
 {
-	return flow->state == FLOW_NONE || flow->act.reads ||
-	    flow->act.thing != FLOW_PLAN ? NULL :
-	    plan_find(model, strtoll(flow->act.name, NULL, 10));
+	return flow->state == FLOW_NONE || flow->action.reads ||
+	    flow->action.thing != FLOW_PLAN ? NULL :
+	    plan_find(model, strtoll(flow->action.name, NULL, 10));
 }
 
 /* Update the "now" line with the current state of the target. */
@@ -55,14 +55,14 @@ update_now_line(struct flow *flow, const struct model *model)
 		 */
 		if (plan->state != DROVER_PLAN_STATE_PROPOSED)
 			plan_decision(plan, model->now_ns, text, sizeof(text));
-	} else if (flow->state != FLOW_NONE && !flow->act.reads &&
-	    flow->act.count == 1) {
-		hold = flow->act.thing == FLOW_HOLD ?
-		    find_hold(model, flow->act.name) : NULL;
-		node = model_node(model, flow->act.name);
+	} else if (flow->state != FLOW_NONE && !flow->action.reads &&
+	    flow->action.count == 1) {
+		hold = flow->action.thing == FLOW_HOLD ?
+		    find_hold(model, flow->action.name) : NULL;
+		node = model_node(model, flow->action.name);
 		if (hold != NULL)
 			hold_line(hold, model->now_ns, text);
-		else if (node != NULL && flow->act.thing == FLOW_NODE)
+		else if (node != NULL && flow->action.thing == FLOW_NODE)
 			drain_line(node, model->now_ns, text);
 	}
 	flow->now.role = ROLE_WARNING;
@@ -161,7 +161,7 @@ add_steps(struct flow *flow, const struct model *model,
 		view_describe_step(model, steps[i], text);
 		if (undo)
 			add_line(flow, ROLE_TEXT, added++ == 0 ? "undo" : "",
-			    "%s will %s", flow->act.verb == VERB_ROLLBACK ?
+			    "%s will %s", flow->action.verb == VERB_ROLLBACK ?
 			    "the rollback" : "R", text);
 		else
 			add_line(flow, ROLE_TEXT, added++ == 0 ? "action" : "",
@@ -261,13 +261,13 @@ add_plan(struct flow *flow, const struct model *model)
 		    fault->device, fault->class, fault->text);
 	else
 		add_line(flow, ROLE_STRONG, "reason", "%s", plan->reason);
-	if (flow->act.verb == VERB_ROLLBACK)
+	if (flow->action.verb == VERB_ROLLBACK)
 		add_line(flow, ROLE_TEXT, "action", "roll back %s of %s",
 		    plan->strategy, plan->target);
 	else if (add_steps(flow, model, steps, count, false) == 0)
 		add_line(flow, ROLE_TEXT, "action", "%s of %s", plan->strategy,
 		    plan->target);
-	if (flow->act.verb == VERB_APPROVE) {
+	if (flow->action.verb == VERB_APPROVE) {
 		add_impact(flow, model, plan, steps, count);
 		add_risk(flow, model, plan);
 	}
@@ -285,11 +285,12 @@ add_voters(struct flow *flow, const struct model *model)
 	const char *next = NULL;
 	bool votes = false;
 
-	if (flow->state == FLOW_NONE || flow->act.verb != VERB_CLUSTER_REMOVE ||
-	    flow->act.count != 1 || quorum.voters == 0)
+	if (flow->state == FLOW_NONE ||
+	    flow->action.verb != VERB_CLUSTER_REMOVE ||
+	    flow->action.count != 1 || quorum.voters == 0)
 		return;
 	ROW_EACH(member, model, member) {
-		if (strcmp(member->name, flow->act.name) == 0)
+		if (strcmp(member->name, flow->action.name) == 0)
 			votes = quorum_kind(model, member) ==
 			    DROVER_MEMBER_KIND_VOTER;
 		else if (quorum_kind(model, member) ==
@@ -314,23 +315,24 @@ add_voters(struct flow *flow, const struct model *model)
 static void
 add_backend(struct flow *flow, const struct model *model)
 {
-	const char *name = strchr(flow->act.name, '/');
+	const char *name = strchr(flow->action.name, '/');
 	const struct drover_backend_row *backend;
 	struct drover_step_row step = {.undo_of = 0};
 	char node[sizeof(backend->node)], text[PLAN_CUTS_BYTES];
 
 	if (flow->state == FLOW_NONE || name == NULL ||
-	    (flow->act.verb != VERB_RESTART && flow->act.verb != VERB_START))
+	    (flow->action.verb != VERB_RESTART &&
+	    flow->action.verb != VERB_START))
 		return;
-	snprintf(node, sizeof(node), "%.*s", (int)(name - flow->act.name),
-	    flow->act.name);
+	snprintf(node, sizeof(node), "%.*s", (int)(name - flow->action.name),
+	    flow->action.name);
 	backend = model_backend(model, node, name + 1);
 	if (backend == NULL)
 		return;
 	backend_method(model, backend, text);
 	add_line(flow, ROLE_TEXT, "method", "%s", text);
 	snprintf(step.operation, sizeof(step.operation), "backend.restart");
-	snprintf(step.target, sizeof(step.target), "%.63s", flow->act.name);
+	snprintf(step.target, sizeof(step.target), "%.63s", flow->action.name);
 	if (plan_cuts(model, &(const struct drover_step_row *){&step}, 1, text))
 		add_line(flow, ROLE_WARNING, "requests", "%s", text);
 }

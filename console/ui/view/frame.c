@@ -231,9 +231,9 @@ prompt_sign(const struct ui *ui)
 static int
 prompt_skip(const struct ui *ui)
 {
-	int room = ui->width - 1 - (int)strlen(prompt_sign(ui));
+	int capacity = ui->width - 1 - (int)strlen(prompt_sign(ui));
 
-	return ui->prompt.cursor > room ? ui->prompt.cursor - room : 0;
+	return ui->prompt.cursor > capacity ? ui->prompt.cursor - capacity : 0;
 }
 
 int

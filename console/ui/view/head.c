@@ -32,7 +32,7 @@ struct totals {
 static struct totals
 compute_totals(const struct model *model)
 {
-	const struct served *routed = &model->serving.total;
+	const struct model_summary *routed = &model->serving.total;
 	struct totals sum = {.requests = NAN, .tokens = NAN, .ttft = NAN,
 	    .waiting = routed->waiting, .errors = served_error_percent(routed),
 	    .cpu = NAN, .memory = NAN};
@@ -436,19 +436,19 @@ head_draw(const struct ui *ui, const struct model *model, struct grid *grid)
 	struct cluster_health health = cluster_health_of(model);
 	struct totals sum = compute_totals(model);
 	bool old = others_age_ns(ui, model) > 0;
-	unsigned int least = DROVER_SEVERITY_INFO;
+	unsigned int min = DROVER_SEVERITY_INFO;
 
 	/* Raise the severity if there is no leader or the data is stale. */
 	if (quorum_is_lost(&quorum))
-		least = ALARM_SEVERITY(NO_QUORUM);
+		min = ALARM_SEVERITY(NO_QUORUM);
 	else if (quorum.removed ||
 	    (!ui->replay.active && cluster_is_stale(model)) ||
 	    (quorum.voters > 1 && !quorum_decides(&quorum)))
-		least = DROVER_SEVERITY_MAJOR;
+		min = DROVER_SEVERITY_MAJOR;
 	else if (old)
-		least = DROVER_SEVERITY_WARNING;
-	if (health.severity < least)
-		health.severity = least;
+		min = DROVER_SEVERITY_WARNING;
+	if (health.severity < min)
+		health.severity = min;
 	draw_first_line(ui, model, &sum, &quorum, &health, grid);
 	if (frame_top(ui) > 2 && model->attached && model->lost)
 		draw_lost(model, grid);

@@ -14,8 +14,8 @@ static const struct {
 	const char	*name;
 	const char	*title;
 	const char	*help;
-	int		 least;
-	int		 most;
+	int		 min;
+	int		 max;
 } properties[NODE_COLUMN_METRIC] = {
 	[NODE_COLUMN_NAME] = {"name", "NODE", "name of the node", 5, 20},
 	[NODE_COLUMN_STATE] = {"state", "STATE", "state of the node", 5, 12},
@@ -152,7 +152,7 @@ property_width(const struct model *model, const struct ui *ui, int column)
 {
 	const struct model_table *nodes = &model->table[DROVER_TABLE_NODE];
 	bool ascii = ui->glyphs == GLYPH_MODE_ASCII;
-	int columns, width = properties[column].least;
+	int columns, width = properties[column].min;
 	uint32_t slot;
 
 	/* Leave room for the sort arrow. */
@@ -167,8 +167,8 @@ property_width(const struct model *model, const struct ui *ui, int column)
 		if (columns > width)
 			width = columns;
 	}
-	return width < properties[column].most ?
-	    width : properties[column].most;
+	return width < properties[column].max ?
+	    width : properties[column].max;
 }
 
 int

@@ -127,14 +127,14 @@ gap_after(const struct placed *placed, int count, int i)
 }
 
 static int
-drop_columns(struct placed *placed, int *ranks, int count, int room)
+drop_columns(struct placed *placed, int *ranks, int count, int capacity)
 {
 	int i, used, worst;
 
 	for (;;) {
 		for (i = 0, used = 0; i < count; i++)
 			used += placed[i].width + gap_after(placed, count, i);
-		if (used <= room || count <= 1)
+		if (used <= capacity || count <= 1)
 			return count;
 		worst = find_least_needed(ranks, count);
 		count--;
@@ -146,7 +146,7 @@ drop_columns(struct placed *placed, int *ranks, int count, int room)
 }
 
 static void
-assign_positions(struct placed *placed, int count, int room)
+assign_positions(struct placed *placed, int count, int capacity)
 {
 	int i, x = CURSOR_WIDTH;
 
@@ -158,7 +158,7 @@ assign_positions(struct placed *placed, int count, int room)
 	i = count - 1;
 	if (i < 0)
 		return;
-	x = room - (placed[i].x - CURSOR_WIDTH);
+	x = capacity - (placed[i].x - CURSOR_WIDTH);
 	if (placed[i].column == NODE_COLUMN_TREND)
 		placed[i].width = x < TREND_MOST ? x : TREND_MOST;
 	else if (placed[i].width > x)
@@ -171,7 +171,7 @@ node_columns_place(const struct ui *ui, const struct model *model,
 {
 	int chosen[UI_COLUMNS], ranks[UI_COLUMNS];
 	int count = columns_wanted(ui, chosen), i, kept = 0;
-	int room = ui->width - CURSOR_WIDTH;
+	int capacity = ui->width - CURSOR_WIDTH;
 	bool drains = some_node_drains(model);
 
 	for (i = 0; i < count; i++) {
@@ -184,8 +184,8 @@ node_columns_place(const struct ui *ui, const struct model *model,
 		placed[kept].width = node_column_width(model, ui, chosen[i]);
 		ranks[kept++] = ui->column_count > 0 ? i : usual[i].rank;
 	}
-	kept = drop_columns(placed, ranks, kept, room);
-	assign_positions(placed, kept, room);
+	kept = drop_columns(placed, ranks, kept, capacity);
+	assign_positions(placed, kept, capacity);
 	return kept;
 }
 

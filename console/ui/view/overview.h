@@ -25,7 +25,7 @@ struct overview_list {
 	const struct item	*items;
 	int			 count;
 	int			 top;	/* first visible item */
-	int			 shown;	/* number of visible items */
+	int			 visible;	/* number of visible items */
 	int			 y;	/* row of the first visible item */
 	int			 lines;	/* rows per item */
 };

@@ -168,7 +168,7 @@ overview_attention_items(const struct model *model, const struct ui *ui,
 }
 
 static void
-describe_outage(const struct model *model, const struct served *served,
+describe_outage(const struct model *model, const struct model_summary *served,
     char *text, size_t size)
 {
 	const struct drover_model_row *replica = served_broken(served, model);
@@ -235,7 +235,7 @@ overview_attention_text(const struct model *model, const struct item *item,
 /* Return false if the plan's steps act on other models only. */
 static bool
 is_plan_for(const struct model *model, const struct drover_plan_row *plan,
-    const struct served *served)
+    const struct model_summary *served)
 {
 	const struct drover_step_row *steps[PLAN_STEPS_MOST];
 	int i, count = plan_steps(model, plan, steps);
@@ -253,7 +253,7 @@ is_plan_for(const struct model *model, const struct drover_plan_row *plan,
 
 /* Select the replica that causes an outage, so that keys act on the cause. */
 static void
-select_cause(const struct model *model, const struct served *served,
+select_cause(const struct model *model, const struct model_summary *served,
     struct selection *selection)
 {
 	const struct drover_model_row *replica = served_broken(served, model);
@@ -320,9 +320,9 @@ static void
 describe_affected(const struct model *model, const struct selection *about,
     char text[TEXT_BYTES])
 {
-	const struct served *served, *named[MODELS_NAMED];
+	const struct model_summary *served, *named[MODELS_NAMED];
 	/* The device of a fault may be a model. */
-	const struct served *only = about->fault == NULL ? NULL :
+	const struct model_summary *only = about->fault == NULL ? NULL :
 	    serving_find(&model->serving, about->fault->device);
 	int count = 0, length = 0, pass, i;
 
@@ -357,7 +357,7 @@ static void
 describe_impact(const struct model *model, const struct item *item,
     const struct selection *about, char text[TEXT_BYTES])
 {
-	const struct served *served = get_row(model, item);
+	const struct model_summary *served = get_row(model, item);
 
 	text[0] = '\0';
 	if (item->kind == OVERVIEW_QUORUM) {
@@ -482,7 +482,7 @@ overview_attention_draw(const struct model *model, const struct ui *ui,
 		    "no matches; Esc clears the filter" :
 		    quorum_none(model, "nothing"), GLYPH_GOOD, ROLE_GOOD}, grid,
 		    list->y, 2, list->panel.width - 4);
-	for (i = 0; i < list->shown; i++)
+	for (i = 0; i < list->visible; i++)
 		draw_entry(model, ui, list, &list->items[list->top + i], grid,
 		    list->y + i * list->lines);
 }

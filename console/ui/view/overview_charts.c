@@ -15,7 +15,7 @@ struct chart {
 	enum unit	 unit;
 	enum role	 role;
 	/* Minimum top of the scale, so that noise is not magnified. */
-	double		 least;
+	double		 min;
 	char		 now[2][2 * FORMAT_BYTES];
 };
 
@@ -63,9 +63,9 @@ fit_window(const double *requests)
 
 /* Round the peak up to get the top of the scale. */
 static double
-find_top(const double *values, int steps, double least)
+find_top(const double *values, int steps, double min)
 {
-	double power, top = least;
+	double power, top = min;
 	int i;
 
 	for (i = 0; i < steps; i++)
@@ -79,7 +79,7 @@ draw_chart(const struct chart *chart, int steps, struct panel panel,
     struct grid *grid)
 {
 	const double *values = chart->values + RECENT_STEPS - steps;
-	double top = find_top(values, steps, chart->least);
+	double top = find_top(values, steps, chart->min);
 	int x = panel_frame(grid, panel, chart->role, chart->title);
 	char text[2 * FORMAT_BYTES];
 
@@ -111,7 +111,7 @@ void
 overview_charts_draw(const struct model *model, struct panel area,
     struct grid *grid)
 {
-	const struct served *total = &model->serving.total;
+	const struct model_summary *total = &model->serving.total;
 	const double (*recent)[RECENT_STEPS] = model->recent.value;
 	double share[RECENT_STEPS], tokens[RECENT_STEPS];
 	double requests[RECENT_STEPS];

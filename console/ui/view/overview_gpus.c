@@ -201,7 +201,8 @@ void
 overview_gpus_draw(const struct model *model, const struct overview_list *list,
     struct grid *grid)
 {
-	int room = list->panel.width - 3, x = list->panel.x + 2, i, gpus = 0;
+	int capacity = list->panel.width - 3, x = list->panel.x + 2, i,
+	    gpus = 0;
 	struct meter_widths width = {.single = !model_has_others(model)};
 	struct meters meters = {.node = ""};
 	char title[80];
@@ -220,19 +221,20 @@ overview_gpus_draw(const struct model *model, const struct overview_list *list,
 	    gpus > 0 ? "GPUs" : "Nodes");
 	if (list->y > list->panel.y + 2)
 		draw_heat_map(model, list, list->y - list->panel.y - 2, grid);
-	width.name = MIN(width.name, MIN(NAME_MOST, room / 3));
-	room -= width.name + width.temperature + 10;
-	width.label = gpus > 0 && room >= LABEL_WIDTH + 16 ? LABEL_WIDTH : 0;
-	room -= width.label;
-	width.sizes = room >= SIZES_WIDTH + 20 ? SIZES_WIDTH : 0;
-	width.bar = MAX(room - width.sizes, 0) / 2;
+	width.name = MIN(width.name, MIN(NAME_MOST, capacity / 3));
+	capacity -= width.name + width.temperature + 10;
+	width.label = gpus > 0 &&
+	    capacity >= LABEL_WIDTH + 16 ? LABEL_WIDTH : 0;
+	capacity -= width.label;
+	width.sizes = capacity >= SIZES_WIDTH + 20 ? SIZES_WIDTH : 0;
+	width.bar = MAX(capacity - width.sizes, 0) / 2;
 	i = x + width.name + width.label;
 	grid_text(grid, list->y - 1, i, 4, ROLE_HEAD, gpus > 0 ? "BUSY" :
 	    "CPU");
 	grid_text(grid, list->y - 1, i + width.bar + 5, 6, ROLE_HEAD, "MEMORY");
 	grid_text(grid, list->y - 1, i + 2 * width.bar + 10 + width.sizes,
 	    width.temperature, ROLE_HEAD, "TEMP");
-	for (i = 0; i < list->shown; i++) {
+	for (i = 0; i < list->visible; i++) {
 		meters = get_meters(model, &list->items[list->top + i]);
 		draw_row(&meters, width, grid, list->y + i, x,
 		    x + list->panel.width - 4);

@@ -47,9 +47,9 @@ struct model_grid {
 static int
 compare_models(const void *one, const void *other, void *models)
 {
-	const struct served *a = (struct served *)models +
+	const struct model_summary *a = (struct model_summary *)models +
 	    ((const struct item *)one)->index;
-	const struct served *b = (struct served *)models +
+	const struct model_summary *b = (struct model_summary *)models +
 	    ((const struct item *)other)->index;
 	int order = (int)served_severity(b) - (int)served_severity(a);
 
@@ -61,7 +61,7 @@ compare_models(const void *one, const void *other, void *models)
 void
 overview_models_items(const struct model *model, struct ui_list *list)
 {
-	const struct served *served = model->serving.models;
+	const struct model_summary *served = model->serving.models;
 	int first = list->count;
 	uint32_t i;
 
@@ -77,7 +77,8 @@ overview_models_items(const struct model *model, struct ui_list *list)
 
 /* Return a model's name without the default tag. */
 static const char *
-shorten_name(const struct served *served, char text[sizeof(served->name)])
+shorten_name(const struct model_summary *served,
+    char text[sizeof(served->name)])
 {
 	str_copy(text, strlen(served->name) + 1 - (str_has_suffix(served->name,
 	    ":latest") ? strlen(":latest") : 0), served->name);
@@ -121,18 +122,19 @@ locate_cell(const struct model *model, const struct overview_list *list,
     const struct model_grid *columns, const char *name, const char *node,
     int *y, int *x)
 {
-	const struct served *served = serving_find(&model->serving, name);
+	const struct model_summary *served = serving_find(&model->serving,
+	    name);
 	int row = 0, column = 0;
 
-	while (row < list->shown && served !=
+	while (row < list->visible && served !=
 	    &model->serving.models[list->items[list->top + row].index])
 		row++;
-	while (row < list->shown && column < columns->count &&
+	while (row < list->visible && column < columns->count &&
 	    strcmp(columns->nodes[column]->name, node) != 0)
 		column++;
 	*y = list->y + row;
 	*x = columns->x + column * columns->step;
-	return row < list->shown && column < columns->count;
+	return row < list->visible && column < columns->count;
 }
 
 static void
@@ -165,8 +167,8 @@ draw_replicas(const struct model *model, const struct overview_list *list,
 
 /* Count the replicas in each state, worst first, instead of listing them. */
 static void
-draw_counts(const struct served *served, const struct model_grid *columns,
-    struct grid *grid, int y)
+draw_counts(const struct model_summary *served,
+    const struct model_grid *columns, struct grid *grid, int y)
 {
 	int state, x = columns->x;
 	char text[16];
@@ -182,8 +184,8 @@ draw_counts(const struct served *served, const struct model_grid *columns,
 }
 
 static void
-draw_figure(const struct served *served, enum figure figure, struct grid *grid,
-    int y, int x)
+draw_figure(const struct model_summary *served, enum figure figure,
+    struct grid *grid, int y, int x)
 {
 	static const enum unit units[FIGURES] = {
 		[FIGURE_ERRORS] = UNIT_percent, [FIGURE_TTFT] = UNIT_ms};
@@ -225,52 +227,53 @@ void
 overview_models_draw(const struct model *model,
     const struct overview_list *list, struct grid *grid)
 {
-	const struct served *served, *models = model->serving.models;
+	const struct model_summary *served, *models = model->serving.models;
 	struct model_grid columns = {.count = 0};
 	int longest = collect_nodes(model, &columns), left = list->panel.x + 2;
-	int room = list->panel.width - 4, name = NAME_LEAST, count = 0, i, j, y;
-	int least = columns.count * NODE_LEAST;
+	int capacity = list->panel.width - 4, name = NAME_LEAST, count = 0, i,
+	    j, y;
+	int min = columns.count * NODE_LEAST;
 	enum figure figures[FIGURES];
 	char text[sizeof(served->name)];
 
 	panel_frame(grid, list->panel, ROLE_RULE, "Models");
 	if (list->count == 0) {
-		grid_text(grid, list->y - 1, left, room, ROLE_DIM,
+		grid_text(grid, list->y - 1, left, capacity, ROLE_DIM,
 		    "no backend has a model yet");
 		return;
 	}
 	for (i = 0; i < list->count; i++)
 		name = MAX(name, 1 + text_columns(shorten_name(
 		    &models[list->items[i].index], text), false));
-	name = MIN(name, MAX(NAME_LEAST, MIN(NAME_MOST, room / 3)));
-	if (least == 0 || name + least + FIGURE_WIDTH > room) {
+	name = MIN(name, MAX(NAME_LEAST, MIN(NAME_MOST, capacity / 3)));
+	if (min == 0 || name + min + FIGURE_WIDTH > capacity) {
 		columns.count = 0;
-		least = MIN(room / 4, 20);
+		min = MIN(capacity / 4, 20);
 	}
-	room -= name;
-	for (i = 0; i < FIGURES && room - FIGURE_WIDTH >= least; i++) {
+	capacity -= name;
+	for (i = 0; i < FIGURES && capacity - FIGURE_WIDTH >= min; i++) {
 		if (i == FIGURE_WANTED && !(model->serving.total.wanted > 0))
 			continue;
 		figures[count++] = (enum figure)i;
-		room -= FIGURE_WIDTH;
+		capacity -= FIGURE_WIDTH;
 		/* Legible node names matter more than the further figures. */
-		least = MAX(least, columns.count * MIN(longest + 1,
+		min = MAX(min, columns.count * MIN(longest + 1,
 		    NODE_USUAL - 1));
 	}
 	columns.x = left + name;
-	columns.end = columns.x + room;
-	columns.step = MIN(room / MAX(columns.count, 1),
+	columns.end = columns.x + capacity;
+	columns.step = MIN(capacity / MAX(columns.count, 1),
 	    MIN(MAX(longest + 2, NODE_USUAL), NODE_MOST));
 	for (j = 0; j < columns.count; j++)
 		draw_node_name(columns.nodes[j], columns.step - 1, grid,
 		    list->y - 1, columns.x + j * columns.step);
 	if (columns.count == 0)
-		grid_text(grid, list->y - 1, columns.x, room, ROLE_HEAD,
+		grid_text(grid, list->y - 1, columns.x, capacity, ROLE_HEAD,
 		    "REPLICAS");
 	for (j = 0; j < count; j++)
 		grid_right(grid, list->y - 1, columns.end + j * FIGURE_WIDTH,
 		    FIGURE_WIDTH, ROLE_HEAD, figure_titles[figures[j]]);
-	for (i = 0, y = list->y; i < list->shown; i++, y++) {
+	for (i = 0, y = list->y; i < list->visible; i++, y++) {
 		served = &models[list->items[list->top + i].index];
 		grid_text(grid, y, left, name - 1, served_severity(served) >=
 		    DROVER_SEVERITY_MAJOR ? ROLE_MAJOR : ROLE_NAME,

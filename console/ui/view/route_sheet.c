@@ -23,7 +23,7 @@ cell_share(struct table_cell *cell, double part, double whole)
 }
 
 void
-cell_ready(struct table_cell *cell, const struct served *served)
+cell_ready(struct table_cell *cell, const struct model_summary *served)
 {
 	cell_share(cell, served->ready, served->expected);
 	cell->role = served_is_unavailable(served) ? ROLE_MAJOR :
@@ -63,7 +63,7 @@ static const struct {
 
 /* Classify a model whose replicas have all failed or been drained. */
 static enum model_status
-classify_unavailable(const struct served *served)
+classify_unavailable(const struct model_summary *served)
 {
 	if (served->replicas[REPLICA_FAILING] > 0)
 		return served->used ? STATUS_DOWN : STATUS_UNUSED_DOWN;
@@ -71,7 +71,7 @@ classify_unavailable(const struct served *served)
 }
 
 static enum model_status
-classify_available(const struct served *served)
+classify_available(const struct model_summary *served)
 {
 	bool has_errors = served_severity(served) > DROVER_SEVERITY_INFO &&
 	    !served_is_stalled(served);
@@ -92,7 +92,7 @@ classify_available(const struct served *served)
 }
 
 static enum model_status
-classify_model(const struct served *served)
+classify_model(const struct model_summary *served)
 {
 	if (served->open > 0)
 		return served->open == served->routes ? STATUS_ALL_OPEN :
@@ -108,7 +108,7 @@ classify_model(const struct served *served)
 }
 
 void
-served_state(const struct served *served, struct table_cell *cell)
+served_state(const struct model_summary *served, struct table_cell *cell)
 {
 	enum model_status status = classify_model(served);
 
@@ -121,7 +121,7 @@ served_state(const struct served *served, struct table_cell *cell)
 }
 
 const char *
-served_page(const struct served *served)
+served_page(const struct model_summary *served)
 {
 	if (served != NULL && served_is_missing(served))
 		return "drover-model-missing";
@@ -264,7 +264,7 @@ compare_routes(const void *one, const void *other, void *context)
 }
 
 void
-route_items(const struct model *model, const struct served *served,
+route_items(const struct model *model, const struct model_summary *served,
     uint32_t kind, struct ui_list *list)
 {
 	int first = list->count;

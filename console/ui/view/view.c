@@ -233,7 +233,7 @@ view_next_wrong(struct ui *ui, const struct model *model)
 void
 view_graph_selection(struct ui *ui, const struct model *model)
 {
-	char spec[GRAPH_SPEC_BYTES], complaint[UI_LINE_BYTES];
+	char spec[GRAPH_SPEC_BYTES], diagnostic[UI_LINE_BYTES];
 	struct selection selection;
 	const struct drover_node_row *node;
 
@@ -257,9 +257,9 @@ view_graph_selection(struct ui *ui, const struct model *model)
 	else
 		str_copy(spec, sizeof(spec), node_metrics[ui->trend].name);
 	graph_clear(&ui->graph);
-	if (graph_add(&ui->graph, spec, node->name, complaint,
-	    sizeof(complaint)) != 0)
-		ui_say(ui, true, "%s", complaint);
+	if (graph_add(&ui->graph, spec, node->name, diagnostic,
+	    sizeof(diagnostic)) != 0)
+		ui_say(ui, true, "%s", diagnostic);
 	ui_show(ui, SCREEN_GRAPH);
 }
 

@@ -183,7 +183,7 @@ int	view_fault_runbook_width(const struct ui *ui);
 void	manual_draw_line(const struct manual_line *line, struct grid *grid,
 	    int y, int x, int end);
 /* Call this after a page has been loaded into ui->manual (view_manual.c). */
-void	manual_loaded(struct ui *ui, const char *former, int top);
+void	manual_loaded(struct ui *ui, const char *previous, int top);
 
 /* Draw the column chooser over a table (view_chooser.c). */
 void	chooser_draw(const struct ui *ui, const struct model *model,

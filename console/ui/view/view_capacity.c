@@ -24,7 +24,7 @@ static const int widths[CAPACITY_CELLS] = { 10, 8, 8, 8, 11, 8, 18 };
 static const json_t *
 get_forecast(const struct ui *ui)
 {
-	return ui->replay.active ? NULL : ui->outlook.answer;
+	return ui->replay.active ? NULL : ui->outlook.response;
 }
 
 static const json_t *
@@ -46,15 +46,15 @@ static int
 head_lines(const struct ui *ui,
     char lines[2 + CAPACITY_NOTES][CAPACITY_LINE_BYTES])
 {
-	const json_t *answer = get_forecast(ui);
+	const json_t *response = get_forecast(ui);
 	char help[CAPACITY_LINE_BYTES];
 	int count = 1;
 
-	capacity_verdict(answer, lines[0]);
-	if (capacity_help(json_object_get(answer, "first"), help))
+	capacity_verdict(response, lines[0]);
+	if (capacity_help(json_object_get(response, "first"), help))
 		snprintf(lines[count++], CAPACITY_LINE_BYTES,
 		    "recommended: %.300s", help);
-	count += capacity_notes(answer, &lines[count]);
+	count += capacity_notes(response, &lines[count]);
 	return count < frame_body(ui) / 3 ? count : frame_body(ui) / 3;
 }
 
@@ -161,15 +161,15 @@ find_maximum(const struct capacity_plot *plot, const char *member, int first,
     int end)
 {
 	const json_t *values = json_object_get(plot->curve, member), *value;
-	double most = NAN;
+	double max = NAN;
 	int i;
 
 	for (i = first < 0 ? 0 : first; i < end; i++) {
 		value = json_array_get(values, (size_t)i);
 		if (json_is_number(value))
-			most = fmax(most, json_number_value(value));
+			max = fmax(max, json_number_value(value));
 	}
-	return most;
+	return max;
 }
 
 static int
@@ -237,19 +237,19 @@ static void
 draw_plot(const json_t *row, struct capacity_plot *plot, struct grid *grid,
     int y, int rows)
 {
-	double limit = json_get_number(row, "limit"), most;
+	double limit = json_get_number(row, "limit"), max;
 	struct canvas canvas;
 	int x, line;
 
-	most = fmax(find_maximum(plot, "past", 0, plot->now),
+	max = fmax(find_maximum(plot, "past", 0, plot->now),
 	    find_maximum(plot, "high", 0, plot->points));
-	if (isnan(most))
+	if (isnan(max))
 		grid_rest(grid, y, 2, ROLE_DIM, "no history recorded yet");
-	if (!(most < 1e18) || canvas_init(&canvas, grid->mode,
+	if (!(max < 1e18) || canvas_init(&canvas, grid->mode,
 	    grid->width - GRAPH_AXIS - 1, rows) != 0)
 		return;
-	plot->scale = (struct scale){ 0, fmax(limit < 3 * most ?
-	    fmax(limit, most) : most, 1e-3) };
+	plot->scale = (struct scale){ 0, fmax(limit < 3 * max ?
+	    fmax(limit, max) : max, 1e-3) };
 	draw_points(plot, &canvas);
 	canvas_draw(&canvas, grid, y, GRAPH_AXIS);
 	grid_right(grid, y, 0, GRAPH_AXIS - 1, ROLE_DIM,

@@ -125,7 +125,7 @@ compute_layout(const struct model *model, const struct ui *ui)
 static const struct drover_plan_row *
 find_plan(const struct model *model, const struct drover_fault_row *fault)
 {
-	const struct served *served = serving_find(&model->serving,
+	const struct model_summary *served = serving_find(&model->serving,
 	    fault->device);
 	const struct drover_plan_row *plan, *finished = NULL;
 	const struct drover_fault_row *cause = fault;

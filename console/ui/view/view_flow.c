@@ -21,7 +21,7 @@
 static int
 box_width(const struct ui *ui)
 {
-	if (ui->flow.act.reads || ui->width < NARROW)
+	if (ui->flow.action.reads || ui->width < NARROW)
 		return ui->width;
 	return MIN(ui->width - 2, WIDTH_MOST);
 }
@@ -39,14 +39,15 @@ format_title(const struct ui *ui, char title[FLOW_TITLE_BYTES + 32])
 	const struct flow *flow = &ui->flow;
 	const char *what = "";
 
-	if (flow->act.verb == VERB_APPROVE && flow->state != FLOW_RESULT) {
+	if (flow->action.verb == VERB_APPROVE && flow->state != FLOW_RESULT) {
 		snprintf(title, FLOW_TITLE_BYTES + 32, "Approve plan P%s?",
-		    flow->act.name);
+		    flow->action.name);
 		return;
 	}
-	if (!flow->act.reads && flow->state != FLOW_RESULT)
-		what = flow->act.previews ? ": preview" : "";
-	snprintf(title, FLOW_TITLE_BYTES + 32, "%s%s", flow->act.title, what);
+	if (!flow->action.reads && flow->state != FLOW_RESULT)
+		what = flow->action.previews ? ": preview" : "";
+	snprintf(title, FLOW_TITLE_BYTES + 32, "%s%s", flow->action.title,
+	    what);
 }
 
 /* Format the status line, which says what the dialog is waiting for. */
@@ -61,29 +62,29 @@ format_status(const struct ui *ui, char text[256])
 		snprintf(waited, sizeof(waited), ", %d s", flow->waited_s);
 	switch (flow->state) {
 	case FLOW_PREVIEW_WAIT:
-		snprintf(text, 256, "%s%s ...", flow->act.reads ?
+		snprintf(text, 256, "%s%s ...", flow->action.reads ?
 		    "loading" : "requesting a preview", waited);
 		break;
 	case FLOW_REASON:
 		snprintf(text, 256, "%s (at least %d characters%s)",
-		    flow->act.verb == VERB_APPROVE ?
+		    flow->action.verb == VERB_APPROVE ?
 		    "Not approved yet. Give a reason" :
 		    "Reason for the audit log",
 		    FLOW_REASON_LEAST,
-		    flow->act.reason == FLOW_MUST ? "" : ", or none");
+		    flow->action.reason == FLOW_MUST ? "" : ", or none");
 		break;
 	case FLOW_DEADLINE:
 		snprintf(text, 256,
 		    "Deadline, such as 90s, 10m or 2h; leave empty for none");
 		break;
 	case FLOW_TYPED:
-		if (flow->act.count > 1)
+		if (flow->action.count > 1)
 			snprintf(text, 256, "%d nodes selected: to continue, "
-			    "type the name of the first, %s", flow->act.count,
-			    flow->act.name);
+			    "type the name of the first, %s",
+			    flow->action.count, flow->action.name);
 		else
 			snprintf(text, 256, "To proceed anyway, type %s",
-			    flow->act.name);
+			    flow->action.name);
 		break;
 	case FLOW_SUBMIT:
 		snprintf(text, 256, "sent; waiting for the response%s ...",
@@ -148,7 +149,8 @@ hang_cell(const struct ui *ui, const char *text, char *row, const char **rest)
 	const char *cell = NULL, *at;
 	int column = 0;
 
-	if (!ui->flow.act.reads || ui->flow.act.show != NULL || **rest == '\0')
+	if (!ui->flow.action.reads || ui->flow.action.show != NULL ||
+	    **rest == '\0')
 		return 0;
 	for (at = text; (at = strstr(at, "  ")) != NULL && at < *rest;)
 		cell = at += strspn(at, " ");
@@ -181,7 +183,7 @@ box_rows(const struct ui *ui)
 static int
 box_top(const struct ui *ui)
 {
-	return frame_top(ui) + (ui->flow.act.reads ? 0 :
+	return frame_top(ui) + (ui->flow.action.reads ? 0 :
 	    (frame_body(ui) - box_rows(ui)) / 3);
 }
 
@@ -202,7 +204,7 @@ draw_line(const struct ui *ui, const struct flow_line *line,
 	snprintf(text, ROW_BYTES, "%s%s%s", label ? line->label : "",
 	    label ? ": " : "", line->text);
 	snprintf(row, sizeof(row), "%s", line->label);
-	if (ui->flow.act.thing == FLOW_PLAN)
+	if (ui->flow.action.thing == FLOW_PLAN)
 		row[0] = (char)toupper((unsigned char)row[0]);
 	if (y >= first && y < end && ui->width >= NARROW)
 		grid_text(grid, y, left + 2, LABEL_WIDTH - 1, ROLE_HEAD, row);
@@ -321,11 +323,11 @@ preview_hint(const struct flow *flow)
 		return flow_has_reason(flow) ?
 		    "Enter approve  x reject  Esc back" :
 		    "Enter continue  x reject  Esc back";
-	if (flow->act.reason == FLOW_NO || flow_has_reason(flow))
-		return flow->act.deadline ?
+	if (flow->action.reason == FLOW_NO || flow_has_reason(flow))
+		return flow->action.deadline ?
 		    "Enter confirm  t deadline  Esc cancel" :
 		    "Enter confirm  Esc cancel";
-	return flow->act.deadline ?
+	return flow->action.deadline ?
 	    "Enter give a reason  t deadline  Esc cancel" :
 	    "Enter give a reason  Esc cancel";
 }
@@ -339,7 +341,7 @@ flow_hint(const struct ui *ui)
 	case FLOW_PREVIEW:
 		return preview_hint(flow);
 	case FLOW_REASON:
-		return flow->act.verb == VERB_APPROVE ?
+		return flow->action.verb == VERB_APPROVE ?
 		    "Enter approve  Esc cancel" : "Enter confirm  Esc cancel";
 	case FLOW_SUBMIT:
 		return "Esc stop waiting (the request is not cancelled)";

@@ -76,8 +76,8 @@ draw_band(struct canvas *canvas, const struct history_curve *data, int x,
 
 	if (isnan(data->columns[x].mean))
 		return;
-	from = scale_row(scale, data->columns[x].most, rows);
-	to = scale_row(scale, data->columns[x].least, rows);
+	from = scale_row(scale, data->columns[x].max, rows);
+	to = scale_row(scale, data->columns[x].min, rows);
 	for (y = from; y <= to && to - from > 1; y++)
 		canvas_band(canvas, x, y);
 }
@@ -115,8 +115,8 @@ draw_forecast(struct canvas *canvas, const struct graph *graph, int curve,
 
 	for (x = graph->now; forecast->known && x < graph->columns; x++) {
 		at = forecast_at(forecast, x);
-		for (y = scale_row(scale, fmin(at.most, scale->high), rows);
-		    y <= scale_row(scale, fmax(at.least, scale->low), rows);
+		for (y = scale_row(scale, fmin(at.max, scale->high), rows);
+		    y <= scale_row(scale, fmax(at.min, scale->low), rows);
 		    y++)
 			canvas_band(canvas, x, y);
 		if ((x - graph->now) % 4 < 2)
@@ -348,7 +348,7 @@ draw_title(const struct graph *graph, struct grid *grid, int y)
 }
 
 struct figures {
-	double	least, mean, most, last;
+	double	min, mean, max, last;
 };
 
 static struct figures
@@ -359,8 +359,8 @@ compute_figures(const struct history_curve *data, int at)
 	int count = 0, i;
 
 	for (i = 0; i < data->count; i++) {
-		figures.least = fmin(figures.least, data->columns[i].least);
-		figures.most = fmax(figures.most, data->columns[i].most);
+		figures.min = fmin(figures.min, data->columns[i].min);
+		figures.max = fmax(figures.max, data->columns[i].max);
 		if (isnan(data->columns[i].mean))
 			continue;
 		sum += data->columns[i].mean;
@@ -429,9 +429,9 @@ draw_legend(const struct graph *graph, struct grid *grid, int y, int curve)
 	}
 	x = draw_figure(grid, y, name + 3, graph->cursor ? "here" : "last",
 	    graph->cursor ? figures.last : graph_last(graph, curve), unit);
-	x = draw_figure(grid, y, x, "min", figures.least, unit);
+	x = draw_figure(grid, y, x, "min", figures.min, unit);
 	x = draw_figure(grid, y, x, "mean", figures.mean, unit);
-	x = draw_figure(grid, y, x, "max", figures.most, unit);
+	x = draw_figure(grid, y, x, "max", figures.max, unit);
 	if (!graph_has_axis(graph, curve))
 		grid_rest(grid, y, x, ROLE_DIM, "(own scale)");
 }

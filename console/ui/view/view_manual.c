@@ -100,7 +100,7 @@ manual_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 }
 
 void
-manual_loaded(struct ui *ui, const char *former, int top)
+manual_loaded(struct ui *ui, const char *previous, int top)
 {
 	struct ui_list *list = &ui->list[SCREEN_MANUAL];
 	bool returning = list->frozen == -1;
@@ -110,12 +110,12 @@ manual_loaded(struct ui *ui, const char *former, int top)
 	ui->browser.link = ui->manual.link_count > 0 ? 0 : -1;
 	if (returning) {
 		list->top = ui->browser.back_top[ui->browser.back_count];
-	} else if (*former != '\0' && ui->screen == SCREEN_MANUAL &&
-	    strcmp(former, ui->manual.name) != 0) {
+	} else if (*previous != '\0' && ui->screen == SCREEN_MANUAL &&
+	    strcmp(previous, ui->manual.name) != 0) {
 		if (ui->browser.back_count == UI_BACK)
 			ui->browser.back_count = 0;
 		str_copy(ui->browser.back[ui->browser.back_count],
-		    MANUAL_NAME_BYTES, former);
+		    MANUAL_NAME_BYTES, previous);
 		ui->browser.back_top[ui->browser.back_count++] = top;
 	}
 	ui_show(ui, SCREEN_MANUAL);

@@ -60,7 +60,7 @@ static const struct table_view *const sheets[KINDS] = {
 };
 
 static bool
-names_model(const struct model *model, const struct served *served,
+names_model(const struct model *model, const struct model_summary *served,
     const char *name)
 {
 	return serving_find(&model->serving, name) == served;
@@ -68,7 +68,7 @@ names_model(const struct model *model, const struct served *served,
 
 /* Add the routes, each followed by an explanation if it is unhealthy. */
 static void
-add_routes(const struct model *model, const struct served *served,
+add_routes(const struct model *model, const struct model_summary *served,
     struct ui_list *list)
 {
 	struct ui_list routes = {0};
@@ -88,7 +88,7 @@ add_routes(const struct model *model, const struct served *served,
 
 /* Add the replicas that no router has a route to yet. */
 static void
-add_copies(const struct model *model, const struct served *served,
+add_copies(const struct model *model, const struct model_summary *served,
     struct ui_list *list)
 {
 	struct lookup known = {0};
@@ -124,7 +124,7 @@ static void
 model_items(const struct model *model, const struct ui *ui,
     struct ui_list *list)
 {
-	const struct served *served =
+	const struct model_summary *served =
 	    serving_find(&model->serving, ui->subject.model);
 
 	if (served == NULL)
@@ -285,7 +285,7 @@ put_share(struct grid *grid, int y, int x, double part, double whole,
 }
 
 static void
-draw_head(const struct served *served, struct grid *grid, int y)
+draw_head(const struct model_summary *served, struct grid *grid, int y)
 {
 	struct table_cell state = {.text = state.made};
 	int x;
@@ -311,12 +311,12 @@ draw_head(const struct served *served, struct grid *grid, int y)
 
 /* Sum the delays over all routers, and list the largest first. */
 static void
-draw_delays(const struct model *model, const struct served *served,
+draw_delays(const struct model *model, const struct model_summary *served,
     struct grid *grid, int y)
 {
 	double seconds[DELAY_CAUSES] = {0};
 	char text[DELAY_TEXT_BYTES] = "delays in the last hour:", *end;
-	int i, most;
+	int i, max;
 
 	ROW_EACH(row, model, queue) {
 		const char *at = names_model(model, served, row->model) ?
@@ -326,14 +326,14 @@ draw_delays(const struct model *model, const struct served *served,
 			seconds[i] += strtod(at, &end);
 	}
 	for (;;) {
-		for (i = most = 0; i < DELAY_CAUSES; i++)
-			most = seconds[i] > seconds[most] ? i : most;
-		if (most == 0)
+		for (i = max = 0; i < DELAY_CAUSES; i++)
+			max = seconds[i] > seconds[max] ? i : max;
+		if (max == 0)
 			break;
 		snprintf(text + strlen(text), sizeof(text) - strlen(text),
 		    "%s %s %.0f s", str_has_suffix(text, ":") ? "" : ",",
-		    delay_words[most], seconds[most]);
-		seconds[most] = 0;
+		    delay_words[max], seconds[max]);
+		seconds[max] = 0;
 	}
 	grid_wrapped(grid, y, DELAY_ROWS, ROLE_TEXT, str_has_suffix(text, ":") ?
 	    "no delays in the last hour" : text);
@@ -342,7 +342,7 @@ draw_delays(const struct model *model, const struct served *served,
 static void
 model_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
-	const struct served *served =
+	const struct model_summary *served =
 	    serving_find(&model->serving, ui->subject.model);
 	const struct ui_list *list = &ui->list[SCREEN_MODEL];
 	struct model_layout layout;
@@ -366,7 +366,7 @@ model_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 
 /* Return the model's replica on a backend, or NULL. */
 static const struct drover_model_row *
-find_replica(const struct model *model, const struct served *served,
+find_replica(const struct model *model, const struct model_summary *served,
     const struct drover_backend_row *backend)
 {
 	ROW_EACH(row, model, model)
@@ -381,7 +381,7 @@ static void
 model_about(const struct model *model, const struct ui *ui,
     const struct item *item, struct selection *selection)
 {
-	const struct served *served =
+	const struct model_summary *served =
 	    serving_find(&model->serving, ui->subject.model);
 	const char *backend, *node = item_node(model, item, &backend);
 

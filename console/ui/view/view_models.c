@@ -38,21 +38,21 @@ sorts_before(const struct drover_transfer_row *a,
 
 /* Pick up to "most" running or recent transfers. Returns their number. */
 static int
-pick_transfers(const struct model *model, int most,
+pick_transfers(const struct model *model, int max,
     const struct drover_transfer_row *picked[TRANSFERS_MOST])
 {
 	int count = 0, i;
 
-	most = most < TRANSFERS_MOST ? most : TRANSFERS_MOST;
+	max = max < TRANSFERS_MOST ? max : TRANSFERS_MOST;
 	ROW_EACH(row, model, transfer) {
 		if (!is_running(row) && model->now_ns - row->ended > SHOWN_NS)
 			continue;
 		for (i = count; i > 0 && sorts_before(row, picked[i - 1]); i--)
-			if (i < most)
+			if (i < max)
 				picked[i] = picked[i - 1];
-		if (i < most)
+		if (i < max)
 			picked[i] = row;
-		if (count < most)
+		if (count < max)
 			count++;
 	}
 	return count;
@@ -128,12 +128,12 @@ static struct models_panels
 size_panels(const struct model *model, const struct ui *ui)
 {
 	const struct drover_transfer_row *picked[TRANSFERS_MOST];
-	int body = frame_body(ui), most = body / 5;
+	int body = frame_body(ui), max = body / 5;
 	struct models_panels panels = {body, 0, 0};
 
 	if (body < 14)
 		return panels;
-	panels.transfers = pick_transfers(model, most, picked);
+	panels.transfers = pick_transfers(model, max, picked);
 	panels.transfers += panels.transfers > 0;
 	panels.detail = body >= 30 ? 10 : 6;
 	panels.table = body - panels.detail - panels.transfers;
@@ -153,7 +153,7 @@ static void
 fill_cell(const struct model *model, const void *of, int column,
     struct table_cell *cell)
 {
-	const struct served *row = of;
+	const struct model_summary *row = of;
 
 	(void)model;
 	switch ((enum model_column)column) {
@@ -216,7 +216,7 @@ static void
 models_items(const struct model *model, const struct ui *ui,
     struct ui_list *list)
 {
-	const struct served *row;
+	const struct model_summary *row;
 	uint32_t i;
 
 	for (i = 0; i < model->serving.count; i++) {
@@ -237,7 +237,8 @@ static void
 models_text(const struct model *model, const struct ui *ui,
     const struct item *item, char *text, size_t size)
 {
-	const struct served *row = table_view_get(&models_sheet, model, item);
+	const struct model_summary *row = table_view_get(&models_sheet, model,
+	    item);
 
 	(void)ui;
 	str_copy(text, size, row == NULL ? "" : row->name);
@@ -267,7 +268,7 @@ draw_routes(const struct model *model, const struct ui_list *routes,
 }
 
 static void
-draw_backends(const struct model *model, const struct served *served,
+draw_backends(const struct model *model, const struct model_summary *served,
     struct grid *grid, int y, int rows)
 {
 	struct ui_list routes = {0};
@@ -285,7 +286,8 @@ draw_backends(const struct model *model, const struct served *served,
 	grid_rule(grid, y, title);
 	if (routes.count == 0)
 		grid_rest(grid, y + 1, 2, ROLE_DIM, served_is_missing(served) ?
-		    "no backend has it" : served->copies < served->expected ?
+		    "no backend has it" :
+		    served->replica_count < served->expected ?
 		    "its node is down" :
 		    "no router has sent a request to it yet");
 	list_release(&routes);
@@ -309,7 +311,7 @@ static void
 models_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 {
 	const struct item *here = list_here(&ui->list[SCREEN_MODELS]);
-	const struct served *served = here == NULL ? NULL :
+	const struct model_summary *served = here == NULL ? NULL :
 	    table_view_get(&models_sheet, model, here);
 	struct models_panels panels = size_panels(model, ui);
 	int y = frame_top(ui);
@@ -328,7 +330,7 @@ static void
 models_about(const struct model *model, const struct ui *ui,
     const struct item *item, struct selection *selection)
 {
-	const struct served *served = item == NULL ? NULL :
+	const struct model_summary *served = item == NULL ? NULL :
 	    table_view_get(&models_sheet, model, item);
 
 	(void)ui;

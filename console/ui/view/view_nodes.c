@@ -36,7 +36,7 @@ struct nodes_panels {
 static struct nodes_panels
 size_panels(const struct model *model, const struct ui *ui)
 {
-	int body = frame_body(ui), most;
+	int body = frame_body(ui), max;
 	int rows = ui->list[SCREEN_NODES].count;
 	int nodes = (int)model->table[DROVER_TABLE_NODE].slots;
 	struct nodes_panels panels = {body, 0, 0};
@@ -46,8 +46,8 @@ size_panels(const struct model *model, const struct ui *ui)
 	if (rows < nodes)
 		rows = nodes;
 	panels.detail = body >= 30 ? 9 : 6;
-	most = body - panels.detail - (body >= 30 ? 9 : 0);
-	panels.table = rows + 2 < most ? rows + 2 : most;
+	max = body - panels.detail - (body >= 30 ? 9 : 0);
+	panels.table = rows + 2 < max ? rows + 2 : max;
 	panels.events = body - panels.table - panels.detail;
 	return panels;
 }

@@ -44,7 +44,7 @@ place_list(struct overview_list *list, struct panel panel, int headings,
 
 	list->panel = panel;
 	list->y = panel.y + 1 + headings;
-	list->shown = MIN(list->count, rows);
+	list->visible = MIN(list->count, rows);
 	if (cursor != NULL && rows > 0 && cursor >= list->items + rows &&
 	    cursor < list->items + list->count)
 		list->top = (int)(cursor - list->items) - rows + 1;
@@ -77,7 +77,7 @@ compute_layout(const struct ui *ui)
 	struct layout layout = {0};
 	struct overview_list *lists = layout.lists;
 	int body = frame_body(ui), y = frame_top(ui), width = ui->width;
-	int most = MAX(2, body / 3), attention, charts = 0, lower, heat = 0;
+	int max = MAX(2, body / 3), attention, charts = 0, lower, heat = 0;
 	int split = width < NARROW ? width : width * (width < 100 ? 23 : 21) /
 	    40;
 
@@ -85,7 +85,7 @@ compute_layout(const struct ui *ui)
 	if (width < ONE_LINE_WIDTH && body >= 12)
 		lists[ATTENTION].lines = 2;
 	attention = MIN(body, 2 + MAX(1, lists[ATTENTION].lines *
-	    MIN(lists[ATTENTION].count, most / lists[ATTENTION].lines)));
+	    MIN(lists[ATTENTION].count, max / lists[ATTENTION].lines)));
 	lower = MAX(LISTS_LEAST, 3 + MAX(lists[MODELS].count,
 	    lists[GPUS].count));
 	if (!ui->streamed && width >= NARROW &&
@@ -206,13 +206,13 @@ decorate_list(const struct ui *ui, const struct overview_list *list,
 	char text[48];
 	int i, x;
 
-	if (list->shown < list->count) {
+	if (list->visible < list->count) {
 		x = snprintf(text, sizeof(text), "%d-%d of %d", list->top + 1,
-		    list->top + list->shown, list->count);
+		    list->top + list->visible, list->count);
 		panel_label(grid, panel, panel.y, panel.x + panel.width - 3 - x,
 		    ROLE_TEXT, text);
 	}
-	for (i = 0; i < list->shown * list->lines; i++) {
+	for (i = 0; i < list->visible * list->lines; i++) {
 		grid_find(grid, list->y + i, ui->search, ROLE_FOUND);
 		if (ui->plain ||
 		    &list->items[list->top + i / list->lines] != here)
@@ -254,7 +254,7 @@ overview_item_at(const struct ui *ui, int y, int x)
 	for (list = layout.lists; list < layout.lists + LISTS; list++)
 		if (x >= list->panel.x && x < list->panel.x +
 		    list->panel.width && y >= list->y &&
-		    y < list->y + list->shown * list->lines)
+		    y < list->y + list->visible * list->lines)
 			return (int)(list->items -
 			    ui->list[SCREEN_OVERVIEW].items) + list->top +
 			    (y - list->y) / list->lines;
@@ -266,7 +266,7 @@ overview_about(const struct model *model, const struct ui *ui,
     const struct item *item, struct selection *selection)
 {
 	const struct drover_device_row *gpu;
-	const struct served *served;
+	const struct model_summary *served;
 
 	(void)ui;
 	if (item == NULL)

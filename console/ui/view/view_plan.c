@@ -48,15 +48,15 @@ add_line(struct ui_list *list, enum line line, uint32_t index)
 
 /* Match "plan/6" and its steps, such as "plan/6.1". */
 static bool
-is_about(const struct drover_audit_row *act, int64_t plan)
+is_about(const struct drover_audit_row *action, int64_t plan)
 {
 	char object[32];
 	size_t length;
 
 	length = (size_t)snprintf(object, sizeof(object), "plan/%" PRId64,
 	    plan);
-	return strncmp(act->object, object, length) == 0 &&
-	    (act->object[length] == '\0' || act->object[length] == '.');
+	return strncmp(action->object, object, length) == 0 &&
+	    (action->object[length] == '\0' || action->object[length] == '.');
 }
 
 static int
@@ -167,7 +167,7 @@ plan_text(const struct model *model, const struct ui *ui,
     const struct item *item, char *text, size_t size)
 {
 	const struct drover_plan_row *plan = plan_find(model, ui->subject.plan);
-	const struct drover_audit_row *act;
+	const struct drover_audit_row *action;
 
 	*text = '\0';
 	if (item->kind == LINE_REASON && plan != NULL) {
@@ -176,9 +176,9 @@ plan_text(const struct model *model, const struct ui *ui,
 		step_text(model_row(model, DROVER_TABLE_STEP, item->index),
 		    text, size);
 	} else if (item->kind == LINE_ACT) {
-		act = model_row(model, DROVER_TABLE_AUDIT, item->index);
-		snprintf(text, size, "%s %s %s", act->actor, act->verb,
-		    act->after);
+		action = model_row(model, DROVER_TABLE_AUDIT, item->index);
+		snprintf(text, size, "%s %s %s", action->actor, action->verb,
+		    action->after);
 	}
 }
 
@@ -343,16 +343,16 @@ draw_guard(const struct drover_plan_row *plan, size_t i, struct grid *grid,
 }
 
 static void
-draw_act(const struct drover_audit_row *act, struct grid *grid, int y)
+draw_act(const struct drover_audit_row *action, struct grid *grid, int y)
 {
 	int x = 2;
 
-	x += 1 + grid_text(grid, y, x, 8, ROLE_DIM, FORMAT_CLOCK(act->time));
-	x += 1 + grid_text(grid, y, x, 16, ROLE_NAME, act->actor);
-	x += 1 + grid_text(grid, y, x, 16, ROLE_TEXT, act->verb);
-	x += grid_rest(grid, y, x, ROLE_TEXT, act->after);
-	if (act->note[0] != '\0' && x < grid->width)
-		grid_print(grid, y, x, ROLE_DIM, "  '%s'", act->note);
+	x += 1 + grid_text(grid, y, x, 8, ROLE_DIM, FORMAT_CLOCK(action->time));
+	x += 1 + grid_text(grid, y, x, 16, ROLE_NAME, action->actor);
+	x += 1 + grid_text(grid, y, x, 16, ROLE_TEXT, action->verb);
+	x += grid_rest(grid, y, x, ROLE_TEXT, action->after);
+	if (action->note[0] != '\0' && x < grid->width)
+		grid_print(grid, y, x, ROLE_DIM, "  '%s'", action->note);
 }
 
 static void

@@ -18,12 +18,12 @@ static int
 hurdle_rows(const struct model *model, const struct ui *ui)
 {
 	struct hurdle hurdles[HURDLES_MOST];
-	int most = frame_body(ui) / 4, count;
+	int max = frame_body(ui) / 4, count;
 
 	if (frame_body(ui) < 12)
 		return 0;
-	count = hurdles_find(model, most, hurdles);
-	return count < most ? count : most;
+	count = hurdles_find(model, max, hurdles);
+	return count < max ? count : max;
 }
 
 static int

@@ -12,7 +12,7 @@ static const char *
 get_line(const struct ui *ui, size_t index)
 {
 	return ui->replay.active ? NULL : json_string_value(json_array_get(
-	    ui->usage.answer, index));
+	    ui->usage.response, index));
 }
 
 static void

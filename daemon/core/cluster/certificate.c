@@ -48,14 +48,14 @@ report_failure(struct cluster *cluster, const char *what, const char *detail)
 static char *
 get_response_string(const void *bytes, size_t length, const char *name)
 {
-	struct passed_answer answer;
+	struct passed_response response;
 	json_t *body = NULL;
 	const char *text;
 	char *taken = NULL;
 
-	if (passed_reply_decode(bytes, length, &answer) == 0 &&
-	    reply_is_done(answer.reply))
-		body = json_loadb(answer.body, answer.body_bytes,
+	if (passed_reply_decode(bytes, length, &response) == 0 &&
+	    reply_is_done(response.reply))
+		body = json_loadb(response.body, response.body_bytes,
 		    JSON_REJECT_DUPLICATES, NULL);
 	text = json_get_string(body, name);
 	if (text != NULL)
@@ -113,7 +113,7 @@ static void
 handle_refusal(struct cluster *cluster, enum reply reply, const void *bytes,
     size_t length)
 {
-	struct passed_answer answer;
+	struct passed_response response;
 
 	if (cluster->links == NULL || cluster->leadership.removed ||
 	    seconds_left(cluster) > URGENT_S)
@@ -127,8 +127,8 @@ handle_refusal(struct cluster *cluster, enum reply reply, const void *bytes,
 		return;
 	}
 	if (reply == REPLY_OK &&
-	    passed_reply_decode(bytes, length, &answer) == 0)
-		reply = (enum reply)answer.reply;
+	    passed_reply_decode(bytes, length, &response) == 0)
+		reply = (enum reply)response.reply;
 	report_failure(cluster, "cannot renew the certificate",
 	    reply_find(reply)->text);
 }

@@ -130,7 +130,7 @@ handle_link_up(void *context, const char *name, uint64_t server,
 	}
 	reported_begin(&node->rows);
 	node->linked = true;
-	node->told = false;
+	node->reported = false;
 	node->authority_s = 0;
 	node->unknown_since_ms = 0;
 	node->failed[0] = '\0';
@@ -149,7 +149,7 @@ handle_link_up(void *context, const char *name, uint64_t server,
 static void
 unlink_node(struct cluster *cluster, struct peers_node *node, bool stopped)
 {
-	node->linked = node->told = false;
+	node->linked = node->reported = false;
 	json_decref(node->roster);
 	node->roster = NULL;
 	report_stream_clear(&node->telling);
@@ -370,7 +370,7 @@ start_links(struct cluster *cluster, const char *directory,
 		.events = { .context = cluster, .admit = admit_peer,
 		    .knows = is_pinned_peer, .up = handle_link_up,
 		    .down = handle_link_down, .heard = handle_heartbeat,
-		    .came = handle_frame, .joining = cluster_hear_joining,
+		    .received = handle_frame, .joining = cluster_hear_joining,
 		    .screen = clones_screen, .screened = clones_handle_refusal,
 		    .refused = handle_link_refused,
 		    .failed = handle_link_failed } };

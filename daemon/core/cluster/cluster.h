@@ -221,7 +221,7 @@ struct cluster {
 	struct event_sink		*applied_sink;
 	struct api			*api;		/* may be NULL */
 	/* core.seg has been published. */
-	bool				 shown;
+	bool				 published;
 	/* The local backends are known. */
 	bool				 knows;
 	/* Stops the core once pending responses are sent, or at ends_ms. */

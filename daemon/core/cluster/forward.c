@@ -25,8 +25,8 @@ struct cluster_request {
 	uint64_t		 until_ms;
 	char			 node[65];
 	/* The request was addressed to the leader. */
-	bool			 leads;
-	unsigned char		*came; /* response parts received so far */
+	bool			 is_leader;
+	unsigned char		*received; /* response parts received so far */
 	size_t			 came_bytes;
 	api_passed		*done;
 	void			*context;
@@ -112,7 +112,8 @@ parse_number(const void **bytes, size_t *length, uint64_t *number)
 }
 
 static void
-send_request(struct cluster *cluster, const struct peers_node *node, bool leads,
+send_request(struct cluster *cluster, const struct peers_node *node,
+    bool is_leader,
     const void *bytes, size_t length, api_passed *done, void *done_context)
 {
 	struct cluster_request *request = node == NULL ? NULL :
@@ -126,7 +127,8 @@ send_request(struct cluster *cluster, const struct peers_node *node, bool leads,
 	request->number = ++cluster->forward.request_count;
 	request->until_ms = uv_now(cluster->loop) + ANSWER_MS;
 	memcpy(request->node, node->name, sizeof(request->node));
-	request->leads = leads && strcmp(node->name, cluster->leader) == 0;
+	request->is_leader = is_leader &&
+	    strcmp(node->name, cluster->leader) == 0;
 	request->done = done;
 	request->context = done_context;
 	if (cluster_forward_send_frame(cluster, node->name, MESSAGE_REQUEST,
@@ -156,12 +158,12 @@ void
 cluster_forward_request(struct cluster *cluster, enum api_scope scope,
     const void *bytes, size_t length, api_passed *done, void *done_context)
 {
-	bool leads = scope == API_SCOPE_LEADER;
+	bool is_leader = scope == API_SCOPE_LEADER;
 
-	if (leads && has_new_leader(cluster))
+	if (is_leader && has_new_leader(cluster))
 		cluster_roster_poll(cluster);
-	send_request(cluster, leads && cluster->restart_pending ? NULL :
-	    choose_target(cluster, scope), leads, bytes, length, done,
+	send_request(cluster, is_leader && cluster->restart_pending ? NULL :
+	    choose_target(cluster, scope), is_leader, bytes, length, done,
 	    done_context);
 }
 
@@ -184,7 +186,7 @@ finish_request(struct cluster_request **at, enum reply reply, const void *bytes,
 
 	*at = request->next;
 	request->done(request->context, reply, bytes, length);
-	free(request->came);
+	free(request->received);
 	free(request);
 }
 
@@ -193,13 +195,13 @@ static bool
 add_part(struct cluster_request *request, const void *bytes, size_t length)
 {
 	unsigned char *more = length > API_OUTPUT_BYTES -
-	    request->came_bytes ? NULL : realloc(request->came,
+	    request->came_bytes ? NULL : realloc(request->received,
 	    request->came_bytes + length + 1);
 
 	if (more == NULL)
 		return false;
 	memcpy(more + request->came_bytes, bytes, length);
-	request->came = more;
+	request->received = more;
 	request->came_bytes += length;
 	return true;
 }
@@ -219,12 +221,12 @@ cluster_forward_receive_response(struct cluster *cluster,
 	request = *at;
 	if (request == NULL)
 		return;
-	if (whole && request->came == NULL)
+	if (whole && request->received == NULL)
 		finish_request(at, REPLY_OK, bytes, length);
 	else if (!add_part(request, bytes, length))
 		finish_request(at, REPLY_BUSY, NULL, 0);
 	else if (whole)
-		finish_request(at, REPLY_OK, request->came,
+		finish_request(at, REPLY_OK, request->received,
 		    request->came_bytes);
 	else
 		request->until_ms = uv_now(cluster->loop) + ANSWER_MS;
@@ -238,7 +240,7 @@ static bool
 leader_was_replaced(const struct cluster *cluster,
     const struct cluster_request *request, uint64_t now_ms)
 {
-	return request->leads && cluster->leader[0] != '\0' &&
+	return request->is_leader && cluster->leader[0] != '\0' &&
 	    strcmp(cluster->leader, request->node) != 0 &&
 	    request->until_ms + FORMER_MS <= now_ms + ANSWER_MS;
 }

@@ -26,7 +26,7 @@ count_voters(const struct cluster *cluster, int *heard, int *voters)
 
 	*heard = *voters = 0;
 	for (i = 0; i < count; i++) {
-		if (servers[i].seat != CONSENSUS_SEAT_VOTER)
+		if (servers[i].raft_role != CONSENSUS_SEAT_VOTER)
 			continue;
 		node = peers_find(&cluster->peers, servers[i].address);
 		(*voters)++;

@@ -210,15 +210,15 @@ liveness_handle_query(struct cluster *cluster, struct peers_node *node,
     const char *name)
 {
 	const struct peers_node *asked = peers_find(&cluster->peers, name);
-	char answer[128];
+	char response[128];
 	int64_t ago_ms = -1;
 
 	if (asked != NULL && asked->suspicion >= 0 && asked->linked)
 		ago_ms = suspicion_heard_ago_ms(&cluster->suspicions,
 		    asked->suspicion, (int64_t)uv_now(cluster->loop));
-	snprintf(answer, sizeof(answer), "%" PRId64 " %.64s", ago_ms, name);
-	(void)links_offer(cluster->links, node->name, MESSAGE_HEARD, answer,
-	    strlen(answer));
+	snprintf(response, sizeof(response), "%" PRId64 " %.64s", ago_ms, name);
+	(void)links_offer(cluster->links, node->name, MESSAGE_HEARD, response,
+	    strlen(response));
 }
 
 void

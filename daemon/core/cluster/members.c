@@ -179,7 +179,7 @@ cluster_trusts(struct cluster *cluster, const char *name)
 	if (node == NULL || node->seat == SEAT_PLAIN)
 		return false;
 	for (i = 0; i < count; i++)
-		if (servers[i].seat != CONSENSUS_SEAT_SPARE &&
+		if (servers[i].raft_role != CONSENSUS_SEAT_SPARE &&
 		    strcmp(servers[i].address, name) == 0)
 			return true;
 	return role_is_sure(model, node, cluster->config->cluster.voters +

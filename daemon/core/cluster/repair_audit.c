@@ -23,12 +23,12 @@ repair_audit_send(struct cluster *cluster)
 {
 	const struct shared *shared = cluster->shared;
 	uint64_t now_ms = uv_now(cluster->loop);
-	char text[sizeof(MENDED) + sizeof(shared->mended)];
+	char text[sizeof(MENDED) + sizeof(shared->repairs)];
 
-	if (shared->mended[0] == '\0' || now_ms < cluster->repair_resend_ms ||
+	if (shared->repairs[0] == '\0' || now_ms < cluster->repair_resend_ms ||
 	    shared_current(shared) == NULL || shared_leads(shared))
 		return;
-	snprintf(text, sizeof(text), MENDED "%s", shared->mended);
+	snprintf(text, sizeof(text), MENDED "%s", shared->repairs);
 	if (links_send(cluster->links, cluster->leader, MESSAGE_SEAT, text,
 	    strlen(text)) == 0)
 		cluster->repair_resend_ms = now_ms + AGAIN_MS;
@@ -48,7 +48,7 @@ repair_audit_receive(struct cluster *cluster, const struct peers_node *node,
     const char *word)
 {
 	struct entry entry = { .kind = ENTRY_STATE_MENDED };
-	char text[sizeof(cluster->shared->mended)];
+	char text[sizeof(cluster->shared->repairs)];
 	char request[ENTRY_NAME_MAX + 1];
 
 	if (!str_has_prefix(word, MENDED))

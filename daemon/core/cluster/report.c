@@ -90,7 +90,7 @@ cluster_report_all_rows(struct cluster *cluster, struct peers_node *node)
 	if (!node->about.has_log || !is_report_ready(cluster))
 		return;
 	cluster_report_schema(cluster, node, MESSAGE_ROWS);
-	node->told = report_stream_start(&node->telling, &link,
+	node->reported = report_stream_start(&node->telling, &link,
 	    cluster->report, &all) == 0;
 	report_stream_release_full(&all);
 	if (faults != NULL)
@@ -110,12 +110,12 @@ cluster_report_changes(struct cluster *cluster, const char *findings)
 	PEERS_EACH(node, &cluster->peers) {
 		if (!node->linked || !node->about.has_log)
 			continue;
-		if (!node->told) {
+		if (!node->reported) {
 			cluster_report_all_rows(cluster, node);
 			continue;
 		}
 		link = link_to(cluster, node);
-		node->told = report_stream_send(&node->telling, &link,
+		node->reported = report_stream_send(&node->telling, &link,
 		    step) == 0;
 		send_findings(cluster, node, findings);
 	}
@@ -128,9 +128,9 @@ request_resend(struct cluster *cluster, struct peers_node *node)
 {
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
 
-	if (node->asked_ms != 0 && now_ms - node->asked_ms < RESEND_MS)
+	if (node->requested_ms != 0 && now_ms - node->requested_ms < RESEND_MS)
 		return;
-	node->asked_ms = now_ms;
+	node->requested_ms = now_ms;
 	(void)links_offer(cluster->links, node->name, MESSAGE_ROWS_ANEW, "", 0);
 }
 
@@ -188,11 +188,12 @@ cluster_report_event(struct cluster *cluster, const struct drover_event *event,
 }
 
 static bool
-parse_string(const json_t *object, const char *name, char *text, size_t room)
+parse_string(const json_t *object, const char *name, char *text,
+    size_t capacity)
 {
 	const char *value = json_get_string(object, name);
 
-	if (value == NULL || strlen(value) >= room)
+	if (value == NULL || strlen(value) >= capacity)
 		return false;
 	memcpy(text, value, strlen(value) + 1);
 	return true;

@@ -130,7 +130,7 @@ apply_change(struct cluster *cluster, const struct seats *seats,
 	uint64_t id = server == NULL ? 0 : server->id;
 
 	log_change(cluster, change);
-	switch (change->act) {
+	switch (change->action) {
 	case ROLE_ACT_ADD:
 		add_member(cluster, seats, name);
 		break;
@@ -158,9 +158,9 @@ apply_change(struct cluster *cluster, const struct seats *seats,
 static enum node_member
 get_member_kind(const struct consensus_server *server)
 {
-	if (server == NULL || server->seat == CONSENSUS_SEAT_SPARE)
+	if (server == NULL || server->raft_role == CONSENSUS_SEAT_SPARE)
 		return MEMBER_PLAIN;
-	return server->seat == CONSENSUS_SEAT_VOTER ? MEMBER_VOTER :
+	return server->raft_role == CONSENSUS_SEAT_VOTER ? MEMBER_VOTER :
 	    MEMBER_STANDBY;
 }
 
@@ -226,7 +226,7 @@ update_silences(struct cluster *cluster, const struct seats *seats,
 		server = &seats->servers[i];
 		now[i].server = server->id;
 		/* A spare receives no Raft messages, so it is always silent. */
-		if (server->seat != CONSENSUS_SEAT_SPARE &&
+		if (server->raft_role != CONSENSUS_SEAT_SPARE &&
 		    server->answered_ms > REACHABLE_MS)
 			now[i].ms = silence_ms(cluster, server) + passed_ms;
 	}
@@ -247,14 +247,14 @@ fill_role_node(struct cluster *cluster, const struct seats *seats,
 		.member = get_member_kind(server),
 		.up = row->state == NODE_UP && !silent,
 		.since_ms = silent ? silent_ms : since_ms, .silent = silent,
-		.barred = is_barred(cluster, seats, row, server),
+		.excluded = is_barred(cluster, seats, row, server),
 		.named = row->seat == SEAT_MEMBER,
 		.only_dials = only_dials(cluster, row),
 		.leaving = drain_takes(row) || model_hold_on(
 		    cluster->shared->model, HOLD_MAINTENANCE,
 		    row->name) != NULL,
 		.caught_up = here || (server != NULL && server->current),
-		.leads = here };
+		.is_leader = here };
 }
 
 /* A server that lost acknowledged entries must rejoin under a new id. */
@@ -313,7 +313,7 @@ dismiss_others(struct cluster *cluster, const struct seats *seats,
 	const struct peers_node *node;
 	const struct row_node *row;
 
-	if (change->act != ROLE_ACT_KEEP)
+	if (change->action != ROLE_ACT_KEEP)
 		return;
 	PEERS_EACH(node, &cluster->peers) {
 		row = model_node(model, node->name);
@@ -346,15 +346,15 @@ advise_names(struct cluster *cluster, const struct cluster_state *model)
 {
 	const struct config *config = cluster->config;
 	char object[80], advice[ROLE_ADVICE_BYTES];
-	bool lacks = role_lacks_names(model, config->cluster.voters +
+	bool unsupported = role_lacks_names(model, config->cluster.voters +
 	    config->cluster.standbys, shared_time_ms(cluster->shared), advice);
 
 	snprintf(object, sizeof(object), "cluster/%.64s",
 	    cluster->identity.cluster);
-	if (lacks && !cluster->roles.vacancy_reported)
+	if (unsupported && !cluster->roles.vacancy_reported)
 		event_emit(cluster->sink, EVENT_SEAT_FREE, object, "%s",
 		    advice);
-	cluster->roles.vacancy_reported = lacks;
+	cluster->roles.vacancy_reported = unsupported;
 }
 
 void
@@ -409,7 +409,7 @@ review_roles(struct cluster *cluster, struct seats *seats,
 	asked.nodes = seats->nodes;
 	asked.count = seats->count;
 	change = role_next(&asked);
-	if (change.act != ROLE_ACT_KEEP)
+	if (change.action != ROLE_ACT_KEEP)
 		apply_change(cluster, seats, &change);
 	else if (change.node != ROLE_NOBODY)
 		advise_zone(cluster, seats->nodes[change.node].name,
@@ -456,12 +456,12 @@ roles_get_quorum(const struct cluster *cluster, const char *node,
 	int64_t voters = 0;
 	bool here;
 
-	*quorum = (struct healer_quorum){ .leads = strcmp(node,
+	*quorum = (struct healer_quorum){ .is_leader = strcmp(node,
 	    cluster->name) == 0 };
 	for (i = 0; i < count; i++) {
 		server = &servers[i];
 		here = strcmp(server->address, cluster->name) == 0;
-		if (server->seat != CONSENSUS_SEAT_VOTER)
+		if (server->raft_role != CONSENSUS_SEAT_VOTER)
 			continue;
 		voters++;
 		if (!here && server->answered_ms > REACHABLE_MS)

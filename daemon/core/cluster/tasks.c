@@ -23,8 +23,8 @@ get_member_kind(const struct consensus_server *servers, size_t count,
 
 	for (i = 0; i < count; i++)
 		if (strcmp(servers[i].address, name) == 0 &&
-		    servers[i].seat != CONSENSUS_SEAT_SPARE)
-			return servers[i].seat == CONSENSUS_SEAT_VOTER ?
+		    servers[i].raft_role != CONSENSUS_SEAT_SPARE)
+			return servers[i].raft_role == CONSENSUS_SEAT_VOTER ?
 			    MEMBER_VOTER : MEMBER_STANDBY;
 	return MEMBER_PLAIN;
 }

@@ -507,7 +507,7 @@ cluster_merge(struct cluster *cluster)
 	int error;
 
 	/* Keep the published rows until the new view is complete. */
-	if (cluster->shown && uses_remote_view(cluster) &&
+	if (cluster->published && uses_remote_view(cluster) &&
 	    is_view_partial(cluster))
 		return 0;
 	choose_watchers(cluster);
@@ -630,18 +630,18 @@ cluster_view_meet(struct cluster *cluster, const char *name)
 
 /* Choose the leader, or the next member after the one that sent nothing. */
 static const struct peers_node *
-choose_view_source(const struct cluster *cluster, const char *former)
+choose_view_source(const struct cluster *cluster, const char *previous)
 {
 	const struct peers_node *node = peers_find(&cluster->peers,
 	    cluster->leader), *first = NULL;
 
-	if (node != NULL && node->linked && strcmp(node->name, former) != 0)
+	if (node != NULL && node->linked && strcmp(node->name, previous) != 0)
 		return node;
 	PEERS_EACH(node, &cluster->peers) {
 		if (!node->linked || !node->about.has_log ||
 		    !cluster_is_member(cluster, node))
 			continue;
-		if (strcmp(node->name, former) > 0)
+		if (strcmp(node->name, previous) > 0)
 			return node;
 		if (first == NULL)
 			first = node;

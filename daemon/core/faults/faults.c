@@ -16,7 +16,7 @@ faults_new(const char *node)
 		return NULL;
 	faults->node = node;
 	faults->gap_ms = DETECT_GAP_MS;
-	faults->looked_ms = -1;
+	faults->checked_ms = -1;
 	foresight_init(&faults->foresight);
 	return faults;
 }
@@ -68,7 +68,7 @@ static const char *
 write_report(const struct faults *faults, char **text, bool whole)
 {
 	free(*text);
-	*text = findings_write(&faults->findings, faults->looked_ms, whole);
+	*text = findings_write(&faults->findings, faults->checked_ms, whole);
 	return *text;
 }
 
@@ -83,7 +83,7 @@ const char *
 faults_build_report(struct faults *faults)
 {
 	const struct findings *findings = &faults->findings;
-	int64_t now_ms = faults->looked_ms;
+	int64_t now_ms = faults->checked_ms;
 	bool whole = findings->revision != faults->revision ||
 	    now_ms - faults->whole_ms >= FAULTS_WHOLE_MS;
 

@@ -81,12 +81,12 @@ store_finding(struct faults *faults, const struct finding *finding,
 
 /* Drop limit-reached events that have expired or exceed the given count. */
 static void
-forget_reached(struct faults *faults, size_t most)
+forget_reached(struct faults *faults, size_t max)
 {
 	struct findings *findings = &faults->findings;
 
 	while (findings->reached_count > 0 && (findings->reached_count >
-	    most || faults->looked_ms - findings->reached[0].found_ms >
+	    max || faults->checked_ms - findings->reached[0].found_ms >
 	    FINDINGS_KEEP_MS)) {
 		findings->reached_count--;
 		memmove(findings->reached, findings->reached + 1,
@@ -118,7 +118,7 @@ record_reached(struct faults *faults, const struct finding *finding,
 	more[findings->reached_count++] = (struct finding_reached){
 		.place = *place, .class = finding->number,
 		.number = faults->number, .at_ms = finding->since_ms,
-		.found_ms = faults->looked_ms };
+		.found_ms = faults->checked_ms };
 }
 
 void
@@ -168,7 +168,8 @@ update_text(void *context, const struct finding *finding)
 	/* A trend is not refitted with every sample. */
 	int64_t slack_ms = finding->probability_ppm > 0 ? FAULTS_TEXT_MS : 0;
 
-	if (standing == NULL || faults->looked_ms - finding->at_ms > slack_ms ||
+	if (standing == NULL ||
+	    faults->checked_ms - finding->at_ms > slack_ms ||
 	    strcmp(standing->text, finding->text) == 0 ||
 	    standing->author != finding->author)
 		return;
@@ -189,10 +190,11 @@ update_texts(struct faults *faults)
 	int64_t level = faults->findings.level;
 	size_t i;
 
-	if (faults->looked_ms - faults->text_ms < policy_time(FAULTS_TEXT_MS) ||
+	if (faults->checked_ms - faults->text_ms <
+	    policy_time(FAULTS_TEXT_MS) ||
 	    (level > 0 && level < MODEL_FEATURE_TEAMS))
 		return;
-	faults->text_ms = faults->looked_ms;
+	faults->text_ms = faults->checked_ms;
 	for (i = 0; i < faults->looked_count; i++)
 		if (faults->looked[i].detect != NULL)
 			detect_standing(faults->looked[i].detect, &sink);
@@ -258,7 +260,7 @@ step_object(struct faults *faults, const struct detect_subject *subject,
     const double *value, double unclaimed_bytes)
 {
 	const struct finding_sink sink = { faults_add_finding, faults };
-	const struct detect_row row = { .at_ms = faults->looked_ms,
+	const struct detect_row row = { .at_ms = faults->checked_ms,
 		.value = value, .unclaimed_bytes = unclaimed_bytes };
 	struct faults_object *looked = get_object(faults, subject);
 
@@ -389,7 +391,7 @@ step_backend(struct faults *faults, const struct faults_input *seen,
 	char object[TARGET_BYTES];
 	struct detect_subject subject = { .object = object, .device = "",
 		.scope = DROVER_METRIC_SCOPE_BACKEND };
-	struct judge_row row = { .at_ms = faults->looked_ms,
+	struct judge_row row = { .at_ms = faults->checked_ms,
 		.state = status->state, .value = status->value,
 		.canary = canaries[status->canary],
 		.canary_ms = status->canary_ms,
@@ -447,9 +449,9 @@ find_wanted_copy(const struct faults *faults, const char *backend,
 	size_t i;
 
 	for (i = 0; i < faults->copy_count; i++)
-		if (strcmp(faults->copies[i].backend, backend) == 0 &&
-		    strcmp(faults->copies[i].model, model) == 0)
-			return &faults->copies[i];
+		if (strcmp(faults->replicas[i].backend, backend) == 0 &&
+		    strcmp(faults->replicas[i].model, model) == 0)
+			return &faults->replicas[i];
 	return NULL;
 }
 
@@ -484,12 +486,12 @@ faults_set_condition(struct faults *faults, struct faults_object *looked,
     enum fault_class class, enum verdict verdict, const char *text)
 {
 	const struct finding_sink sink = { faults_add_finding, faults };
-	struct finding now = { .number = class, .at_ms = faults->looked_ms };
+	struct finding now = { .number = class, .at_ms = faults->checked_ms };
 
 	if (looked == NULL || looked->detect == NULL)
 		return;
 	(void)detect_condition(looked->detect, class, verdict,
-	    faults->looked_ms, text, &sink);
+	    faults->checked_ms, text, &sink);
 	now.object = looked->object;
 	now.device = looked->device;
 	str_copy(now.text, sizeof(now.text), text);
@@ -639,8 +641,8 @@ start_run(struct faults *faults)
 	if (faults->findings.run != 0)
 		return;
 	/* Derive a run identifier that differs from those of earlier runs. */
-	faults->findings.run = faults->wall_ms + faults->looked_ms;
-	faults->findings.begun_ms = faults->looked_ms;
+	faults->findings.run = faults->wall_ms + faults->checked_ms;
+	faults->findings.begun_ms = faults->checked_ms;
 	faults->findings.gap_ms = faults->gap_ms;
 }
 
@@ -652,7 +654,7 @@ faults_sample(struct faults *faults, const struct sample *sample,
 		.device = "", .scope = DROVER_METRIC_SCOPE_NODE };
 	size_t i;
 
-	faults->looked_ms = sample->boottime_ns / 1000000;
+	faults->checked_ms = sample->boottime_ns / 1000000;
 	faults->wall_ms = sample->wall_ns / 1000000;
 	faults->foresight.node = sample->node;
 	faults->foresight.paused = seen->drill;
@@ -671,10 +673,10 @@ faults_sample(struct faults *faults, const struct sample *sample,
 	}
 	step_wanted(faults, seen);
 	for (i = 0; i < faults->copy_count; i++)
-		step_copy(faults, faults->copies[i].backend,
-		    faults->copies[i].model);
+		step_copy(faults, faults->replicas[i].backend,
+		    faults->replicas[i].model);
 	clear_unwanted(faults);
-	forget_gone(faults, faults->looked_ms);
+	forget_gone(faults, faults->checked_ms);
 	update_texts(faults);
 	if (faults->others)
 		list_predictable(faults);
@@ -686,6 +688,6 @@ void
 faults_set_replicas(struct faults *faults, const struct copy_wanted *copies,
     size_t count)
 {
-	faults->copies = copies;
+	faults->replicas = copies;
 	faults->copy_count = count;
 }

@@ -36,7 +36,7 @@ faults_confirm(struct faults *faults, enum fault_class class,
 		.device = device, .metric = "model", .unit = "",
 		.value_milli = FINDING_NO_VALUE,
 		.threshold_milli = FINDING_NO_VALUE,
-		.since_ms = faults->looked_ms, .at_ms = faults->looked_ms,
+		.since_ms = faults->checked_ms, .at_ms = faults->checked_ms,
 		.confidence_ppm = CONFIDENCE_PPM, .standing = 1 };
 	struct finding_standing *standing;
 	struct finding_place place;

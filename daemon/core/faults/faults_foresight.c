@@ -75,7 +75,7 @@ faults_watch_loads(struct faults *faults, const struct faults_input *seen)
 			loading |= state == DROVER_MODEL_STATE_LOADING;
 		}
 	if (loading || (loaded > 0 && loaded != faults->loaded))
-		faults->foresight.loading_until_ms = faults->looked_ms +
+		faults->foresight.loading_until_ms = faults->checked_ms +
 		    FORESIGHT_LOAD_MS;
 	faults->loaded = loaded;
 }
@@ -116,7 +116,7 @@ faults_save(struct faults *faults, bool now)
 	int error;
 
 	if (faults->file[0] == '\0' || foresight->revision == faults->saved ||
-	    (!now && faults->looked_ms - faults->saved_ms < FAULTS_SAVE_MS))
+	    (!now && faults->checked_ms - faults->saved_ms < FAULTS_SAVE_MS))
 		return;
 	foresight_save(foresight, &image);
 	error = file_save(faults->file, 0600,
@@ -125,7 +125,7 @@ faults_save(struct faults *faults, bool now)
 		log_warnx("cannot write %s: %s", faults->file,
 		    strerror(-error));
 	faults->save_failed = error != 0;
-	faults->saved_ms = faults->looked_ms;
+	faults->saved_ms = faults->checked_ms;
 	if (error == 0)
 		faults->saved = foresight->revision;
 }

@@ -30,7 +30,7 @@ struct faults {
 	struct faults_object	*looked;
 	size_t		 looked_count;
 	bool		 others;	/* objects were added or removed */
-	int64_t		 looked_ms; /* time of the last sample; -1 if none */
+	int64_t		 checked_ms; /* time of the last sample; -1 if none */
 	int64_t		 wall_ms;	/* wall time of that sample */
 	/* findings.run is 0 before the first sample. */
 	struct findings	 findings;
@@ -45,7 +45,7 @@ struct faults {
 	bool		 failed; /* an allocation failure has been logged */
 	/* Configuration that lists the models to keep loaded, or NULL. */
 	const struct config *wanted;
-	const struct copy_wanted *copies;
+	const struct copy_wanted *replicas;
 	size_t		 copy_count;
 	struct foresight foresight;
 	size_t		 loaded;	/* checksum of the loaded models */

@@ -59,9 +59,9 @@ findings_has_predictor(const struct findings *findings, const char *object,
 }
 
 static void
-put_line(char *to, size_t room, const char *from)
+put_line(char *to, size_t capacity, const char *from)
 {
-	copy_line(to, room, from);
+	copy_line(to, capacity, from);
 	line_make(to);
 }
 
@@ -204,16 +204,16 @@ set_error(struct findings_reading *reading, int error)
 }
 
 static int64_t
-read_number(struct findings_reading *reading, const char *name, int64_t least,
-    int64_t most)
+read_number(struct findings_reading *reading, const char *name, int64_t min,
+    int64_t max)
 {
 	const json_t *value = json_object_get(reading->object, name);
 	int64_t number = json_integer_value(value);
 
-	if (json_is_integer(value) && number >= least && number <= most)
+	if (json_is_integer(value) && number >= min && number <= max)
 		return number;
 	set_error(reading, -EPROTO);
-	return least;
+	return min;
 }
 
 static int64_t
@@ -224,13 +224,13 @@ read_age(struct findings_reading *reading, const char *name)
 
 static void
 read_line(struct findings_reading *reading, const char *name, char *to,
-    size_t room)
+    size_t capacity)
 {
 	const json_t *value = json_object_get(reading->object, name);
 	const char *text = json_string_value(value);
 	size_t length = json_string_length(value);
 
-	if (text == NULL || length >= room || !line_is_valid(text, length))
+	if (text == NULL || length >= capacity || !line_is_valid(text, length))
 		set_error(reading, -EPROTO);
 	else
 		memcpy(to, text, length + 1);
@@ -298,12 +298,12 @@ read_ahead(struct findings_reading *reading, void *row)
 
 /* Parse an array, and return and count the rows that read() accepts. */
 static void *
-read_list(struct findings_reading *reading, const json_t *list, size_t most,
+read_list(struct findings_reading *reading, const json_t *list, size_t max,
     size_t row_bytes, bool (*read)(struct findings_reading *reading, void *row),
     size_t *kept)
 {
 	size_t count = json_array_size(list), i;
-	bool valid = json_is_array(list) && count <= most;
+	bool valid = json_is_array(list) && count <= max;
 	unsigned char *rows = valid ? calloc(count + 1, row_bytes) : NULL;
 
 	if (rows == NULL)

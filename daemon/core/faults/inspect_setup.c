@@ -34,7 +34,7 @@ check_directories(struct setup_inspection *setup)
 {
 	const struct directory_owner owner = { .uid = geteuid() };
 	const char *state = setup->paths.state_directory;
-	struct directory_complaint complaint;
+	struct directory_diagnostic diagnostic;
 	char text[DIAGNOSE_TEXT_BYTES];
 
 	/* disk.full covers the file system of the state directory. */
@@ -45,9 +45,9 @@ check_directories(struct setup_inspection *setup)
 	if (diagnose_unwritable(state, text))
 		inspection_add(&setup->inspection, FAULT_STATE_UNWRITABLE, "",
 		    "", text);
-	else if (directory_check(state, &owner, false, &complaint) != 0)
+	else if (directory_check(state, &owner, false, &diagnostic) != 0)
 		inspection_add(&setup->inspection, FAULT_SETUP_INVALID, "",
-		    "permissions", complaint.text);
+		    "permissions", diagnostic.text);
 	else if (diagnose_foreign_file(state, owner.uid, text))
 		inspection_add(&setup->inspection, FAULT_SETUP_INVALID, "",
 		    "permissions", text);

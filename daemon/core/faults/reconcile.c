@@ -85,7 +85,7 @@ add_node(struct reconciler *watch, const char *node)
 	size_t at = find_index(watch, node);
 	struct reconcile_node *one;
 
-	if (vec_reserve(&watch->nodes, &watch->room, watch->count + 1) != 0)
+	if (vec_reserve(&watch->nodes, &watch->capacity, watch->count + 1) != 0)
 		return NULL;
 	one = &watch->nodes[at];
 	memmove(one + 1, one, (watch->count++ - at) * sizeof(*one));
@@ -126,7 +126,7 @@ reconcile_store_report(struct reconciler *watch, const char *node,
 	/* Reset the state if the node's detectors have restarted. */
 	if (one->findings.run != findings.run) {
 		one->met_ms = -1;
-		one->told = 0;
+		one->reported = 0;
 	}
 	findings_free(&one->findings);
 	one->findings = findings;
@@ -256,7 +256,7 @@ reconcile_record_result(struct reconciler *watch,
 	if (one == NULL || watch->is_placed)
 		return;
 	if (watch->number > 0)
-		one->told = watch->number;
+		one->reported = watch->number;
 	if (watch->down_ms > 0)
 		one->down_ms = watch->down_ms;
 	if (watch->is_news && !reply_is_done(result->reply))

@@ -73,7 +73,7 @@ struct reconcile_calls {
 	const struct reconcile_finding *(*unavailable)(void *context,
 		    size_t *count);
 	/* The published fault table, or NULL; see wording.h. */
-	struct table_image *shown;
+	struct table_image *published;
 };
 
 /*

@@ -472,7 +472,7 @@ next_ending(struct comparison *pass)
 		/* Log the last measurements for nodes that missed them. */
 		if (kind == ENTRY_FAULT_CLEAR && fault->text[0] != '\0') {
 			wording_get_symptom(pass->watch->text,
-			    pass->watch->calls.shown, fault);
+			    pass->watch->calls.published, fault);
 			typed_add_fault_text(pass->entry, pass->watch->text,
 			    fault->repair_note);
 		}
@@ -494,7 +494,7 @@ is_settled(struct comparison *pass, const struct reconcile_node *one,
 	bool fresh = reached->found_ms - one->findings.begun_ms <
 	    RECONCILE_GRACE_MS;
 
-	if (reached->number <= one->told ||
+	if (reached->number <= one->reported ||
 	    !all_voters_know(pass, reached->class))
 		return true;
 	begin_entry(pass, one->node, one->node);

@@ -18,7 +18,7 @@ struct reconcile_node {
 	/* Cluster time when the leader first saw this run, or -1. */
 	int64_t		met_ms;
 	/* Sequence number of the last limit-reached event that was recorded. */
-	int64_t		told;
+	int64_t		reported;
 	int64_t		down_ms;	/* cluster time of the last recorded
 					   outage */
 	/* Propose nothing new for this node before this time. */
@@ -30,7 +30,7 @@ struct reconciler {
 	struct reconcile_calls	 calls;
 	struct reconcile_node	*nodes;		/* sorted by name */
 	size_t			 count;
-	size_t			 room;
+	size_t			 capacity;
 	size_t			 turn; /* index of the node to check first */
 	/* Time of the first check as leader, or -1. */
 	int64_t			 begun_ms;

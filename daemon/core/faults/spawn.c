@@ -11,10 +11,10 @@
 struct spawn {
 	uv_process_t	 process;
 	uv_timer_t	 limit;
-	uv_pipe_t	 input, complaints;
+	uv_pipe_t	 input, diagnostics;
 	uv_write_t	 write;
 	char		*text;		/* copy of the input */
-	char		 said[2048];
+	char		 message[2048];
 	size_t		 length;
 	bool		 captures;	/* standard output is read instead */
 	int		 handles;
@@ -50,20 +50,20 @@ close_all(struct spawn *spawn)
 	close_handle((uv_handle_t *)&spawn->process);
 	close_handle((uv_handle_t *)&spawn->limit);
 	close_handle((uv_handle_t *)&spawn->input);
-	close_handle((uv_handle_t *)&spawn->complaints);
+	close_handle((uv_handle_t *)&spawn->diagnostics);
 }
 
 /* Do not wait for end of file, because a child may keep the pipe open. */
 static void
 read_remaining(struct spawn *spawn)
 {
-	size_t room = sizeof(spawn->said) - 1 - spawn->length;
+	size_t capacity = sizeof(spawn->message) - 1 - spawn->length;
 	uv_os_fd_t fd;
 	ssize_t count;
 
-	if (uv_fileno((uv_handle_t *)&spawn->complaints, &fd) != 0)
+	if (uv_fileno((uv_handle_t *)&spawn->diagnostics, &fd) != 0)
 		return;
-	count = read(fd, spawn->said + spawn->length, room);
+	count = read(fd, spawn->message + spawn->length, capacity);
 	if (count > 0)
 		spawn->length += (size_t)count;
 }
@@ -74,13 +74,13 @@ handle_exit(uv_process_t *process, int64_t status, int number)
 	struct spawn *spawn = process->data;
 
 	read_remaining(spawn);
-	spawn->said[strcspn(spawn->said, "\r\n")] = '\0';
+	spawn->message[strcspn(spawn->message, "\r\n")] = '\0';
 	if (!spawn->captures)
-		spawn->said[SPAWN_SAID_BYTES - 1] = '\0';
-	line_make(spawn->said);
+		spawn->message[SPAWN_SAID_BYTES - 1] = '\0';
+	line_make(spawn->message);
 	if (spawn->done != NULL)
 		spawn->done(spawn->context, number != 0 ? 128 + number :
-		    (int)status, spawn->said);
+		    (int)status, spawn->message);
 	close_all(spawn);
 }
 
@@ -97,11 +97,11 @@ allocate_buffer(uv_handle_t *handle, size_t size, uv_buf_t *buffer)
 {
 	static char rest[4096];
 	struct spawn *spawn = handle->data;
-	size_t room = sizeof(spawn->said) - 1 - spawn->length;
+	size_t capacity = sizeof(spawn->message) - 1 - spawn->length;
 
 	(void)size;
-	*buffer = room > 0 ? uv_buf_init(spawn->said + spawn->length,
-	    (unsigned int)room) : uv_buf_init(rest, sizeof(rest));
+	*buffer = capacity > 0 ? uv_buf_init(spawn->message + spawn->length,
+	    (unsigned int)capacity) : uv_buf_init(rest, sizeof(rest));
 }
 
 static void
@@ -111,7 +111,7 @@ handle_stderr(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffer)
 
 	if (count < 0)
 		uv_read_stop(stream);
-	else if (buffer->base == spawn->said + spawn->length)
+	else if (buffer->base == spawn->message + spawn->length)
 		spawn->length += (size_t)count;
 }
 
@@ -141,13 +141,13 @@ start_process(struct spawn *spawn, uv_loop_t *loop, char *const words[],
 
 	streams[spawn->captures ? 1 : 2] = (uv_stdio_container_t){
 		.flags = UV_CREATE_PIPE | UV_WRITABLE_PIPE,
-		.data.stream = (uv_stream_t *)&spawn->complaints };
+		.data.stream = (uv_stream_t *)&spawn->diagnostics };
 	uv_timer_init(loop, &spawn->limit);
 	uv_pipe_init(loop, &spawn->input, 0);
-	uv_pipe_init(loop, &spawn->complaints, 0);
+	uv_pipe_init(loop, &spawn->diagnostics, 0);
 	spawn->handles = 4;
 	spawn->process.data = spawn->limit.data = spawn->input.data =
-	    spawn->complaints.data = spawn->write.data = spawn;
+	    spawn->diagnostics.data = spawn->write.data = spawn;
 	return uv_spawn(loop, &spawn->process, &options);
 }
 
@@ -190,11 +190,11 @@ spawn_run(uv_loop_t *loop, char *const words[], char *const variables[],
 		uv_timer_start(&spawn->limit, handle_timeout, SPAWN_LIMIT_MS,
 		    0);
 	write_input(spawn);
-	(void)uv_read_start((uv_stream_t *)&spawn->complaints, allocate_buffer,
+	(void)uv_read_start((uv_stream_t *)&spawn->diagnostics, allocate_buffer,
 	    handle_stderr);
 	uv_unref((uv_handle_t *)&spawn->limit);
 	uv_unref((uv_handle_t *)&spawn->process);
-	uv_unref((uv_handle_t *)&spawn->complaints);
+	uv_unref((uv_handle_t *)&spawn->diagnostics);
 	return spawn;
 }
 

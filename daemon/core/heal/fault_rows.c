@@ -37,7 +37,7 @@ fill_weight(struct drover_fault_row *row, const struct healer *healer,
     const struct cluster_state *model, const struct row_fault *fault)
 {
 	struct healer_weight weight;
-	struct planner_case asked;
+	struct planner_input asked;
 
 	row->impact = NAN;
 	row->priority = NAN;

@@ -167,11 +167,11 @@ get_verify_slot(struct healer *healer, int64_t plan, int64_t gap_ms)
 	for (i = 0; i < HEALER_VERIFY_MAX; i++) {
 		if (healer->verify[i].plan == plan)
 			return &healer->verify[i];
-		if (healer->verify[i].looked_ms < oldest->looked_ms)
+		if (healer->verify[i].checked_ms < oldest->checked_ms)
 			oldest = &healer->verify[i];
 	}
 	return oldest->plan == 0 ||
-	    healer->now_ms - oldest->looked_ms > gap_ms ? oldest : NULL;
+	    healer->now_ms - oldest->checked_ms > gap_ms ? oldest : NULL;
 }
 
 /* Request a canary, which shows the routers that the backend works again. */
@@ -209,7 +209,7 @@ verify_repair(struct healer *healer, const struct cluster_state *model,
 	verify = get_verify_slot(healer, plan->id, facts.gap_ms);
 	if (verify == NULL)
 		return PLAN_VERDICT_NONE;
-	if (!facts.told)
+	if (!facts.reported)
 		want_canary(healer, plan);
 	facts.replicas = healer->rows.models;
 	return verify_judge_plan(verify, model, plan, &facts, healer->text);
@@ -484,7 +484,7 @@ has_live_plan(const struct cluster_state *model, const char *target)
 
 /* Return whether another plan already does what the planner would choose. */
 static bool
-would_duplicate(struct healer *healer, struct planner_case *input)
+would_duplicate(struct healer *healer, struct planner_input *input)
 {
 	const struct planner_plan *made = &healer->planned;
 	const struct row_fault *fault = input->fault;
@@ -508,8 +508,8 @@ static const struct row_fault *
 next_fault(struct healer *healer, const struct cluster_state *model)
 {
 	const struct row_fault *best = NULL, *fault;
-	struct planner_case input;
-	int64_t priority, most = 0;
+	struct planner_input input;
+	int64_t priority, max = 0;
 
 	MODEL_EACH(fault, model, FAULT) {
 		if (!planner_wants(model, fault) ||
@@ -526,10 +526,10 @@ next_fault(struct healer *healer, const struct cluster_state *model)
 		    is_observed(healer, fault))
 			continue;
 		priority = planner_priority(&input);
-		if ((best == NULL || priority > most) &&
+		if ((best == NULL || priority > max) &&
 		    !would_duplicate(healer, &input)) {
 			best = fault;
-			most = priority;
+			max = priority;
 		}
 	}
 	return best;
@@ -541,7 +541,7 @@ escalate_fault(struct healer *healer, const struct row_fault *fault)
 	struct entry entry = { .kind = ENTRY_FAULT_ESCALATE };
 	char symptom[FAULT_TEXT_BYTES], note[sizeof(fault->repair_note)];
 
-	wording_get_symptom(symptom, healer->shared->shown, fault);
+	wording_get_symptom(symptom, healer->shared->published, fault);
 	(void)fault_text_join(note, sizeof(note), fault->repair_note, "; ",
 	    healer->planned.reason);
 	(void)entry_add_number(&entry, ARGUMENT_ID, fault->id);
@@ -564,7 +564,7 @@ static void
 plan_next_fault(struct healer *healer, const struct cluster_state *model)
 {
 	const struct row_fault *fault;
-	struct planner_case input;
+	struct planner_input input;
 	struct entry entry;
 	int error;
 
@@ -602,7 +602,7 @@ static bool
 can_be_healed(struct healer *healer, const struct cluster_state *model,
     const struct row_fault *fault)
 {
-	struct planner_case input;
+	struct planner_input input;
 
 	if (fault->repair_note[0] == '\0' ||
 	    policies_ignore(healer->config, fault) ||

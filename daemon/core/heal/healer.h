@@ -50,7 +50,7 @@ struct pager {
 	struct pager_record {
 		int64_t	 id;		/* 0 if unused */
 		int64_t	 open_ms;	/* when the fault opened */
-	}		 told[PAGER_TOLD_MAX];	/* ring buffer */
+	}		 reported[PAGER_TOLD_MAX];	/* ring buffer */
 	size_t		 at;
 	/* A failure to run the command was logged. */
 	bool		 complained;
@@ -78,7 +78,7 @@ struct healer_quorum {
 	int64_t	reachable;	/* reachable voters, including this node */
 	int64_t	majority;	/* number of voters that form a majority */
 	bool	votes;		/* the given node is a reachable voter */
-	bool	leads;		/* the given node is the leader */
+	bool	is_leader;	/* the given node is the leader */
 };
 
 struct healer_calls {
@@ -172,10 +172,10 @@ const struct service *healer_get_service(const struct healer *healer,
 /* healer_facts.c: build the planner's input for a fault. */
 void	healer_build_case(const struct healer *healer,
 	    const struct cluster_state *model,
-	    const struct row_fault *fault, struct planner_case *asked);
+	    const struct row_fault *fault, struct planner_input *asked);
 /* healer_offers.c: add the backends that could take over the models. */
 void	healer_add_offers(const struct healer *healer,
-	    struct planner_case *asked);
+	    struct planner_input *asked);
 /* Return true if the plan loads a model that only "node" could serve. */
 bool	healer_needs_failover(const struct healer *healer,
 	    const struct cluster_state *model, const struct row_plan *plan,
@@ -214,7 +214,7 @@ void	healer_get_verify_facts(const struct healer *healer,
  * if plan is 0 because no plan resulted.
  */
 void	healer_capture_input(struct healer *healer,
-	    const struct planner_case *asked);
+	    const struct planner_input *asked);
 void	healer_save_input(struct healer *healer, int64_t plan);
 void	healer_drop_input(struct healer *healer);
 

@@ -217,8 +217,8 @@ make_steps(struct healer *healer, const struct cluster_state *model,
 	    (enum strategy_number)asked->plan.strategy;
 	struct planner_plan *made = &healer->planned;
 	struct row_fault place = { .id = 0 };
-	struct planner_case planned;
-	const char *lacks;
+	struct planner_input planned;
+	const char *unsupported;
 
 	memcpy(place.target, asked->plan.target, sizeof(place.target));
 	memcpy(place.node, asked->plan.node, sizeof(place.node));
@@ -228,9 +228,9 @@ make_steps(struct healer *healer, const struct cluster_state *model,
 		planned.models[0] = place.device;
 		planned.model_count = 1;
 	}
-	lacks = planner_lacks(&planned, strategy);
-	if (lacks != NULL)
-		return REFUSE(asked, "%s", lacks);
+	unsupported = planner_lacks(&planned, strategy);
+	if (unsupported != NULL)
+		return REFUSE(asked, "%s", unsupported);
 	planner_steps(&planned, strategy, made);
 	/* The target does not serve the model until it is loaded. */
 	if (strategy == STRATEGY_MODEL_LOAD)

@@ -101,7 +101,7 @@ add_plan(struct healer *healer, const struct cluster_state *model,
 	    (enum strategy_number)asked->plan.strategy;
 	struct planner_plan *made = &healer->planned;
 	struct row_fault place = { .id = 0 };
-	struct planner_case input;
+	struct planner_input input;
 
 	put_text(place.target, asked->plan.target);
 	put_text(place.node, asked->plan.node);

@@ -156,7 +156,7 @@ healer_disproves(const struct healer *healer, const struct row_fault *fault)
 /* Add all models of the node, and the slots of the worst affected one. */
 static void
 fill_node_case(const struct service *service, const struct service_node *node,
-    struct planner_case *input)
+    struct planner_input *input)
 {
 	const struct service_backend *backend;
 	const struct drover_model_row *copy;
@@ -204,7 +204,7 @@ bytes_of(const struct drover_model_row *copy)
 
 /* An operator request or a placement concerns the model that it names. */
 static const char *
-model_in_question(const struct planner_case *input)
+model_in_question(const struct planner_input *input)
 {
 	if ((input->fault->class == 0 ||
 	    fault_kind_is_placement(input->fault->class)) &&
@@ -215,7 +215,7 @@ model_in_question(const struct planner_case *input)
 
 static void
 fill_backend_case(const struct service *service,
-    const struct service_backend *backend, struct planner_case *input)
+    const struct service_backend *backend, struct planner_input *input)
 {
 	const struct drover_model_row *copy;
 	struct service_slots slots;
@@ -247,7 +247,7 @@ fill_backend_case(const struct service *service,
 
 static void
 fill_placement_case(const struct service *service,
-    const struct service_backend *backend, struct planner_case *input)
+    const struct service_backend *backend, struct planner_input *input)
 {
 	const char *model = input->fault->device;
 
@@ -260,7 +260,7 @@ fill_placement_case(const struct service *service,
 }
 
 static void
-add_bars(const struct healer *healer, struct planner_case *input)
+add_bars(const struct healer *healer, struct planner_input *input)
 {
 	unsigned int class = (unsigned int)input->fault->class;
 	const char *doubt = predictions_check_accuracy(healer->config,
@@ -301,7 +301,7 @@ get_max_attempts(const struct config *config)
 void
 healer_build_case(const struct healer *healer,
     const struct cluster_state *model,
-    const struct row_fault *fault, struct planner_case *input)
+    const struct row_fault *fault, struct planner_input *input)
 {
 	const struct service *service = healer_get_service(healer, model);
 	const struct service_backend *backend = service_backend(service,
@@ -311,7 +311,7 @@ healer_build_case(const struct healer *healer,
 	    (unsigned int)fault->class);
 	struct healer_quorum quorum = get_quorum(healer, fault->node);
 
-	*input = (struct planner_case){
+	*input = (struct planner_input){
 		.model = model, .fault = fault,
 		.now_ms = shared_time_ms(healer->shared),
 		.seed = healer->node,
@@ -319,7 +319,7 @@ healer_build_case(const struct healer *healer,
 		.store_clean = !healer_can_clean(node, fault),
 		.policy = policies_find(healer->config, kind == NULL ? "" :
 		    kind->name), .voter = quorum.votes,
-		.leads = quorum.leads && quorum.majority > 1,
+		.is_leader = quorum.is_leader && quorum.majority > 1,
 		.tries = get_max_attempts(healer->config),
 		.arms = healer->learned, .arm_count = healer->learned_count,
 		.steady = !healer->config->fault_tolerance.self_healing.
@@ -362,7 +362,7 @@ add_quorum_facts(const struct healer *healer, const struct row_plan *plan,
 	    quorum.reachable - quorum.votes);
 	(void)entry_add_fact(entry, FACT_MAJORITY, "", quorum.majority);
 	(void)entry_add_fact(entry, FACT_LEADS, plan->node,
-	    quorum.leads && quorum.majority > 1);
+	    quorum.is_leader && quorum.majority > 1);
 }
 
 /* Report the lower of the free space on this node and on the plan's node. */
@@ -421,7 +421,7 @@ healer_add_facts(const struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan, struct entry *entry)
 {
 	const struct service *service = healer_get_service(healer, model);
-	int64_t looked_ms = healer->watch == NULL ? -1 :
+	int64_t checked_ms = healer->watch == NULL ? -1 :
 	    reconcile_last_check_ms(healer->watch, plan->class, plan->node,
 	    healer->now_ms);
 
@@ -429,9 +429,9 @@ healer_add_facts(const struct healer *healer, const struct cluster_state *model,
 	add_room_fact(healer, service_node(service, plan->node), entry);
 	if (is_gone(healer, model, plan))
 		(void)entry_add_fact(entry, FACT_FAULT_GONE, "", 1);
-	if (looked_ms >= 0)
+	if (checked_ms >= 0)
 		(void)entry_add_fact(entry, FACT_EVIDENCE_AGE, "",
-		    healer->now_ms - looked_ms);
+		    healer->now_ms - checked_ms);
 	if (!needs_none(model, plan))
 		add_impact_facts(healer, model, plan, entry);
 }
@@ -515,12 +515,12 @@ healer_get_verify_facts(const struct healer *healer,
 	facts->proven = backend->row->repair == DROVER_REPAIR_COMMAND &&
 	    strategy_effect(plan->strategy)->needs == STRATEGY_NEEDS_RESTART;
 	facts->loads = backend->row->state == DROVER_BACKEND_STATE_LOADING;
-	facts->told = generates(backend, now_ms - plan->acted_ms);
+	facts->reported = generates(backend, now_ms - plan->acted_ms);
 	/* Skip the canary for these plans, because it would load a model. */
 	if (unloads_one(plan) || plan->strategy == STRATEGY_MODEL_REMOVE ||
 	    pulls)
-		facts->told = true;
+		facts->reported = true;
 	facts->delivered = pulls &&
 	    healer_find_replica(healer, backend->row, plan->device) != NULL;
-	facts->canaries = facts->told || is_proven(backend, model, plan);
+	facts->canaries = facts->reported || is_proven(backend, model, plan);
 }

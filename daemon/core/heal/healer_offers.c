@@ -31,7 +31,7 @@ find_offer(const struct service *service, const char *node, const char *model)
 		    strcmp(copy->node, node) == 0)
 			continue;
 		backend = service_backend_of(service, replica);
-		if (backend == NULL || !backend->works ||
+		if (backend == NULL || !backend->healthy ||
 		    backend->node == NULL || !backend->node->in_service ||
 		    (backend->row->repair == DROVER_REPAIR_AGENTLESS &&
 		    copy->state != DROVER_MODEL_STATE_LOADED))
@@ -49,7 +49,7 @@ find_offer(const struct service *service, const char *node, const char *model)
 }
 
 void
-healer_add_offers(const struct healer *healer, struct planner_case *input)
+healer_add_offers(const struct healer *healer, struct planner_input *input)
 {
 	const struct service *service = healer_get_service(healer,
 	    input->model);

@@ -109,7 +109,7 @@ has_something_to_lose(const struct impact_scope *scope,
 	    (backend->node->drained ||
 	    backend->node->row->state == DROVER_NODE_STATE_DOWN)))
 		return false;
-	return backend->works ||
+	return backend->healthy ||
 	    backend->row->state == DROVER_BACKEND_STATE_LOADING;
 }
 
@@ -200,7 +200,7 @@ has_other_replica(const struct impact_scope *scope, const char *model)
 
 	REPLICA_EACH_OF_MODEL(replica, &scope->service->replicas, model) {
 		backend = serving_lasting_backend(scope->service, replica);
-		if (backend != NULL && backend->works &&
+		if (backend != NULL && backend->healthy &&
 		    !is_in_scope(scope, backend))
 			return true;
 	}

@@ -37,10 +37,10 @@ is_new(struct pager *pager, int64_t id, int64_t open_ms)
 	size_t i;
 
 	for (i = 0; i < PAGER_TOLD_MAX; i++)
-		if (pager->told[i].id == id &&
-		    pager->told[i].open_ms == open_ms)
+		if (pager->reported[i].id == id &&
+		    pager->reported[i].open_ms == open_ms)
 			return false;
-	pager->told[pager->at++ % PAGER_TOLD_MAX] =
+	pager->reported[pager->at++ % PAGER_TOLD_MAX] =
 	    (struct pager_record){ id, open_ms };
 	return true;
 }

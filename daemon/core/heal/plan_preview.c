@@ -48,18 +48,19 @@ describe_guards(struct drover_plan_row *row, const struct healer *healer,
 		.plan = plan, .steps = steps,
 		.now_ms = shared_time_ms(healer->shared) };
 	const struct guard_kind *guard;
-	struct guard_answer answer;
+	struct guard_result response;
 	char name[sizeof(row->guard_1)], reason[GUARD_TEXT_BYTES];
 	size_t length = 0, i;
 
 	healer_add_facts(healer, model, plan, &entry);
 	asked.count = model_steps(model, plan->id, steps, PLAN_STEPS_MAX);
 	for (i = 0; (guard = guard_at(i)) != NULL; i++) {
-		answer = guard_ask_one(&asked, guard->number);
-		if (answer.guard == GUARD_NONE)
+		response = guard_ask_one(&asked, guard->number);
+		if (response.guard == GUARD_NONE)
 			continue;
 		snprintf(name, sizeof(name), "%s %s", guard->id, guard->name);
-		(void)guard_text(guard->id, answer.have, answer.need, reason);
+		(void)guard_text(guard->id, response.have, response.need,
+		    reason);
 		plan_row_add_guard(row, name, reason);
 		if (length < sizeof(row->guards))
 			length += (size_t)snprintf(row->guards + length,

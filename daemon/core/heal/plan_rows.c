@@ -43,21 +43,21 @@ wall_of_deadline(const struct shared *shared, const struct row_plan *plan,
 }
 
 static void
-copy_class_name(char *text, size_t room, int64_t class)
+copy_class_name(char *text, size_t capacity, int64_t class)
 {
 	const struct fault_kind *kind = fault_kind_find((unsigned int)class);
 
 	if (kind != NULL)
-		copy_line(text, room, kind->name);
+		copy_line(text, capacity, kind->name);
 }
 
 static void
-copy_strategy_name(char *text, size_t room, int64_t number)
+copy_strategy_name(char *text, size_t capacity, int64_t number)
 {
 	const struct strategy *strategy = strategy_find((unsigned int)number);
 
 	if (strategy != NULL)
-		copy_line(text, room, strategy->name);
+		copy_line(text, capacity, strategy->name);
 }
 
 static int64_t

@@ -52,7 +52,7 @@ list_files(int directory, size_t *count)
 {
 	DIR *stream = fdopendir(dup(directory));
 	struct aged *all = NULL;
-	size_t room = 0;
+	size_t capacity = 0;
 	struct dirent *entry;
 	struct stat status;
 
@@ -62,7 +62,7 @@ list_files(int directory, size_t *count)
 		    strlen(entry->d_name) >= sizeof(all->name) ||
 		    fstatat(directory, entry->d_name, &status, 0) != 0)
 			continue;
-		if (vec_reserve(&all, &room, *count + 1) != 0)
+		if (vec_reserve(&all, &capacity, *count + 1) != 0)
 			break;
 		memcpy(all[*count].name, entry->d_name,
 		    strlen(entry->d_name) + 1);
@@ -138,7 +138,7 @@ planner_inputs_load(const char *state_directory, const char *name)
 
 /* Keep the input in memory until the plan's ID is known. */
 void
-healer_capture_input(struct healer *healer, const struct planner_case *input)
+healer_capture_input(struct healer *healer, const struct planner_input *input)
 {
 	const struct planner_plan *made = &healer->planned;
 

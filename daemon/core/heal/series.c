@@ -117,7 +117,7 @@ is_managed(const struct service_backend *backend)
 /* Choose a peer on another node, preferably one that awaits its own turn. */
 static void
 choose_peer(const struct healer *healer, const struct service *service,
-    const char *rest, struct planner_case *input)
+    const char *rest, struct planner_input *input)
 {
 	const struct service_backend *peer;
 	const struct drover_model_row *replica;
@@ -155,7 +155,7 @@ plan_next_backend(struct healer *healer, const struct cluster_state *model,
 	const struct service_backend *backend;
 	struct row_plan *plan = &asked->plan;
 	struct row_fault place = { .id = 0 };
-	struct planner_case input;
+	struct planner_input input;
 
 	(void)next_target(&rest, place.target);
 	str_copy(series->rest, sizeof(series->rest), rest);
@@ -196,7 +196,7 @@ check_backend(const struct healer *healer,
     struct healer_request *asked)
 {
 	const char *name = wanted_model(series);
-	const char *why = planner_lacks(&(struct planner_case){
+	const char *why = planner_lacks(&(struct planner_input){
 	    .backend.repair = backend->row->repair }, STRATEGY_ROLLOUT);
 
 	if (why == NULL && (backend->row->state != DROVER_BACKEND_STATE_UP ||

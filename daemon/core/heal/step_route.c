@@ -155,7 +155,7 @@ step_route_send(struct step_route *route, const char *node,
 }
 
 int
-step_route_receive(struct step_route *route, const char *from, bool leads,
+step_route_receive(struct step_route *route, const char *from, bool is_leader,
     const void *bytes, size_t length)
 {
 	struct effector_message message;
@@ -165,7 +165,7 @@ step_route_receive(struct step_route *route, const char *from, bool leads,
 		return error;
 	if (effector_message_is_reply(&message))
 		healer_receive(route->healer, from, &message);
-	else if (leads)
+	else if (is_leader)
 		deliver_locally(route, &message);
 	else
 		return -EPERM;

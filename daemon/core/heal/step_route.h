@@ -86,7 +86,7 @@ void	step_route_send(struct step_route *route, const char *node,
  * leader.
  */
 int	step_route_receive(struct step_route *route, const char *from,
-	    bool leads, const void *bytes, size_t length);
+	    bool is_leader, const void *bytes, size_t length);
 
 /* evidence.c: the data that is checked before a destructive step. */
 struct evidence_source {

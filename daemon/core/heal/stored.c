@@ -59,7 +59,7 @@ stored_measure(const struct healer *healer, const struct cluster_state *model,
 		backend = serving_lasting_backend(service, replica);
 		if (strcmp(target, plan->target) == 0)
 			loss.bytes = row->size;
-		else if (backend != NULL && backend->works &&
+		else if (backend != NULL && backend->healthy &&
 		    !has_twin(model, plan, target))
 			loss.remaining++;
 	}

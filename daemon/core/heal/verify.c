@@ -256,12 +256,12 @@ static void
 record_check(struct verify *verify, const struct row_plan *plan,
     const struct verify_facts *facts)
 {
-	bool missed_checks = facts->now_ms - verify->looked_ms > facts->gap_ms;
+	bool missed_checks = facts->now_ms - verify->checked_ms > facts->gap_ms;
 
 	if (verify->plan != plan->id || missed_checks)
 		*verify = (struct verify){ .plan = plan->id, .good_ms = -1,
 			.gone_ms = -1, .counters = facts->clients };
-	verify->looked_ms = facts->now_ms;
+	verify->checked_ms = facts->now_ms;
 	if (verify->good_ms < 0)
 		verify->window = (struct verify_clients){ .requests = 0 };
 	count_clients(verify, &facts->clients);

@@ -55,7 +55,7 @@ struct verify {
 	int64_t	good_ms; /* when the target became healthy; -1 if it is not */
 	int64_t	gone_ms; /* when the backend exited; -1 if it is running */
 	bool	answered; /* the backend has responded since the plan acted */
-	int64_t	looked_ms;
+	int64_t	checked_ms;
 	/* Cluster time when the backend was last seen loading a model. */
 	int64_t	loads_ms;
 };
@@ -80,7 +80,7 @@ struct verify_facts {
 	/* The backend is known to generate tokens, or canaries are disabled. */
 	bool	canaries;
 	/* A canary or a request has produced output since the plan acted. */
-	bool	told;
+	bool	reported;
 	/* An operator's pull has arrived.  It has no fault that could recur. */
 	bool	delivered;
 };

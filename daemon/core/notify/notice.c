@@ -203,7 +203,7 @@ build_slack_payload(const char *title, const char *body)
 {
 	char text[NOTICE_TITLE_BYTES + BODY_BYTES + 1];
 	char escaped[5 * sizeof(text)];
-	struct buf buf = { .text = escaped, .room = sizeof(escaped) };
+	struct buf buf = { .text = escaped, .capacity = sizeof(escaped) };
 	const char *c;
 
 	snprintf(text, sizeof(text), " %s\n%s", title, body);
@@ -256,7 +256,7 @@ build_alertmanager_payload(const struct fault_notice *notice, const char *title,
 	snprintf(fault, sizeof(fault), "%" PRId64, notice->fault);
 	for (i = 0; i <= DROVER_SEVERITY_CRITICAL; i++) {
 		current = i == notice->severity;
-		if (!current && i != notice->former && !notice->legacy)
+		if (!current && i != notice->previous && !notice->legacy)
 			continue;
 		json_array_append_new(alerts, json_pack("{s:{s:s, s:s, s:s, "
 		    "s:s, s:s, s:s}, s:{s:s, s:s}, s:s, s:s*}", "labels",

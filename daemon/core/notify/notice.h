@@ -42,7 +42,7 @@ struct fault_notice {
 	int64_t		 plan;		/* plan awaiting approval, or 0 */
 	const char	*strategy;	/* strategy of that plan */
 	int64_t		 sent_ms;	/* UNIX time of this attempt */
-	unsigned int	 former;	/* severity that the receiver has */
+	unsigned int	 previous;	/* severity that the receiver has */
 	bool		 legacy;	/* see struct notices_told */
 	bool		 refresh;	/* periodic repetition; not audited */
 	bool		 drill;		/* a drill caused the fault */
@@ -80,7 +80,7 @@ json_t	*notice_request(const struct fault_notice *notice,
 /* What the receiver has been sent about one fault. */
 struct notices_told {
 	int64_t	fault;
-	int64_t	told_ms;	/* time of the last delivery; 0 if none */
+	int64_t	reported_ms;	/* time of the last delivery; 0 if none */
 	int64_t	plan;		/* last plan reported, or 0 */
 	int64_t	refreshed_ms;	/* likewise, but counting refreshes */
 	unsigned int severity;	/* last severity reported */
@@ -96,7 +96,7 @@ struct notices_told {
 
 /* The notifications sent to one receiver.  Must be zeroed before first use. */
 struct notices {
-	struct notices_told	*told;
+	struct notices_told	*reported;
 	size_t			 count;
 	size_t			 capacity;
 	size_t			 found;	/* index of the last lookup */
@@ -107,7 +107,8 @@ struct notices {
 struct notices_now {
 	const struct config_notify_entry *entry;
 	const struct cluster_state	*model;
-	struct table_image		*shown;	/* published faults, or NULL */
+	/* Published faults, or NULL. */
+	struct table_image		*published;
 	int64_t				 now_ms;	/* cluster time */
 	int				 minute;	/* minute of the day,
 							   in local time */

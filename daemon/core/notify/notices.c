@@ -37,9 +37,10 @@ find_record(struct notices *notices, int64_t fault)
 	size_t i;
 
 	for (i = 0; i < notices->count; i++, notices->found++)
-		if (notices->told[notices->found % notices->count].fault ==
+		if (notices->reported[notices->found % notices->count].fault ==
 		    fault)
-			return &notices->told[notices->found % notices->count];
+			return &notices->reported[notices->found %
+			    notices->count];
 	return NULL;
 }
 
@@ -50,7 +51,8 @@ get_record(struct notices *notices, const struct notices_now *now,
 {
 	struct notices_told *told = find_record(notices, fault);
 
-	if (told == NULL && (told = vec_append(&notices->told, &notices->count,
+	if (told == NULL &&
+	    (told = vec_append(&notices->reported, &notices->count,
 	    &notices->capacity)) != NULL) {
 		told->fault = fault;
 		if (now->recall != NULL)
@@ -66,8 +68,8 @@ prune_records(struct notices *notices, const struct cluster_state *model)
 	size_t i, kept = 0;
 
 	for (i = 0; i < notices->count; i++)
-		if (model_fault(model, notices->told[i].fault) != NULL)
-			notices->told[kept++] = notices->told[i];
+		if (model_fault(model, notices->reported[i].fault) != NULL)
+			notices->reported[kept++] = notices->reported[i];
 	notices->count = kept;
 }
 
@@ -155,14 +157,14 @@ due_for_active_fault(const struct notices_now *now,
 
 	if (now->now_ms - since_ms < (int64_t)now->entry->delay_ms)
 		return NOTICE_KINDS;
-	if (told->told_ms == 0 || told->over)
+	if (told->reported_ms == 0 || told->over)
 		return fault->state == FAULT_STATE_OPEN && now->now_ms -
 		    since_ms < (int64_t)now->entry->delay_ms + DECIDED_MS ?
 		    NOTICE_KINDS : NOTICE_OPEN;
 	if (plan != NULL && plan->id != told->plan)
 		return NOTICE_PLAN;
 	return repeat_ms > 0 && fault->acknowledged_by[0] == '\0' &&
-	    now->now_ms - told->told_ms >= repeat_ms ? NOTICE_AGAIN :
+	    now->now_ms - told->reported_ms >= repeat_ms ? NOTICE_AGAIN :
 	    NOTICE_KINDS;
 }
 
@@ -170,7 +172,7 @@ static enum notice_kind
 due_for_ended_fault(const struct notices_now *now,
     const struct row_fault *fault, const struct notices_told *told)
 {
-	if (((told->over || told->told_ms == 0) && !told->tried) ||
+	if (((told->over || told->reported_ms == 0) && !told->tried) ||
 	    (fault->flaps > 0 && fault->state != FAULT_STATE_CLOSED) ||
 	    now->now_ms - fault->end_ms < (int64_t)now->entry->delay_ms)
 		return NOTICE_KINDS;
@@ -182,9 +184,9 @@ notices_need_refresh(const struct config_notify_entry *entry,
     const struct notices_told *told, int64_t now_ms)
 {
 	return entry->form == CONFIG_NOTIFY_ALERTMANAGER &&
-	    told->told_ms != 0 &&
+	    told->reported_ms != 0 &&
 	    now_ms - told->refreshed_ms >= NOTICES_REFRESH_MS &&
-	    (!told->over || now_ms - told->told_ms < RESOLVED_MS);
+	    (!told->over || now_ms - told->reported_ms < RESOLVED_MS);
 }
 
 /*
@@ -198,9 +200,9 @@ find_due(const struct notices_now *now, const struct row_fault *fault,
 {
 	unsigned int severity = (unsigned int)MIN(fault->severity,
 	    DROVER_SEVERITY_CRITICAL);
-	bool firing = told->told_ms != 0 && !told->over, changed;
+	bool firing = told->reported_ms != 0 && !told->over, changed;
 	struct fault_notice due = { .severity = severity,
-		.former = firing ? told->severity : severity,
+		.previous = firing ? told->severity : severity,
 		.legacy = told->legacy };
 
 	due.kind = fault->state == FAULT_STATE_RESOLVED ||
@@ -217,7 +219,7 @@ find_due(const struct notices_now *now, const struct row_fault *fault,
 	if (now->entry->form != CONFIG_NOTIFY_ALERTMANAGER ||
 	    due.kind != NOTICE_KINDS)
 		return due;
-	changed = told->legacy || due.former != severity;
+	changed = told->legacy || due.previous != severity;
 	due.refresh = !changed;
 	if (changed || notices_need_refresh(now->entry, told, now->now_ms))
 		due.kind = firing ? NOTICE_OPEN : NOTICE_OVER;
@@ -241,9 +243,9 @@ describe_fault(const struct notices_now *now, const struct row_fault *fault,
 		str_copy(text, FAULT_TEXT_BYTES,
 		    fault_kind_find((unsigned int)fault->class)->help);
 	else if (over)
-		wording_get_symptom(text, now->shown, fault);
+		wording_get_symptom(text, now->published, fault);
 	else
-		(void)wording_of_fault(text, now->shown, fault);
+		(void)wording_of_fault(text, now->published, fault);
 	length = strlen(text);
 	if (repair != NULL)
 		snprintf(text + length, FAULT_TEXT_BYTES - length,
@@ -301,13 +303,13 @@ notices_next(struct notices *notices, const struct notices_now *now,
 		if (due.kind == NOTICE_KINDS)
 			continue;
 		if (due.kind == NOTICE_OPEN && now->record_pending != NULL &&
-		    (told->told_ms == 0 || told->over) && !told->pending) {
+		    (told->reported_ms == 0 || told->over) && !told->pending) {
 			told->tried = told->pending = true;
 			now->record_pending(now->context, fault->id);
 		}
 		/* If the fault does end, only its end is reported. */
 		if (due.kind == NOTICE_OPEN &&
-		    (told->told_ms == 0 || told->over) &&
+		    (told->reported_ms == 0 || told->over) &&
 		    is_ending(now, fault)) {
 			told->tried = true;
 			continue;
@@ -339,7 +341,7 @@ notices_went(struct notices *notices, const struct fault_notice *notice,
 		told->refreshed_ms = now_ms;
 	} else {
 		*told = (struct notices_told){ .fault = notice->fault,
-			.told_ms = now_ms, .refreshed_ms = now_ms,
+			.reported_ms = now_ms, .refreshed_ms = now_ms,
 			.plan = notice->plan != 0 ? notice->plan : told->plan,
 			.severity = notice->severity, .legacy = notice->legacy,
 			.over = notice->kind == NOTICE_OVER };
@@ -353,13 +355,13 @@ notices_replay(struct notices_told *told,
 	if (told->plan == 0)
 		told->plan = delivery->plan;
 	/* The newest delivery determines everything else. */
-	if (told->told_ms != 0)
+	if (told->reported_ms != 0)
 		return;
 	if (delivery->kind == DELIVERY_PENDING) {
 		told->tried = told->pending = true;
 		return;
 	}
-	told->told_ms = at_ms;
+	told->reported_ms = at_ms;
 	told->over = delivery->kind == DELIVERY_OVER;
 	told->legacy = delivery->severity < 0;
 	if (!told->legacy)
@@ -369,6 +371,6 @@ notices_replay(struct notices_told *told,
 void
 notices_free(struct notices *notices)
 {
-	free(notices->told);
-	*notices = (struct notices){ .told = NULL };
+	free(notices->reported);
+	*notices = (struct notices){ .reported = NULL };
 }

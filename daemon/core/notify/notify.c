@@ -279,7 +279,7 @@ handle_success(struct receiver *receiver)
 		receiver->nobody.refreshed_ms = sent->sent_ms;
 		receiver->nobody.over = sent->kind == NOTICE_OVER;
 		if (!sent->refresh)
-			receiver->nobody.told_ms = sent->sent_ms;
+			receiver->nobody.reported_ms = sent->sent_ms;
 		if (receiver->nobody.over)
 			(void)unlink(leaderless_path(receiver, path));
 	}
@@ -435,7 +435,7 @@ send_test(struct receiver *receiver, const struct config_notify_entry *entry)
 	struct fault_notice notice = { .kind = NOTICE_TEST,
 		.cluster = cluster == NULL ? "" : cluster->name,
 		.class = test_class, .severity = entry->severity,
-		.former = entry->severity,
+		.previous = entry->severity,
 		.node = receiver->notify->options.node,
 		.target = receiver->notify->options.node, .device = "",
 		.text = "test notification; no action is needed", .page = "",
@@ -487,7 +487,7 @@ notify_leader_loss(struct receiver *receiver,
 	char path[PATH_MAX], line[32], text[sizeof(nobody->text) + 96];
 	struct fault_notice notice = { .kind = NOTICE_OPEN, .cluster = "",
 		.class = leaderless_class, .severity = DROVER_SEVERITY_CRITICAL,
-		.former = DROVER_SEVERITY_CRITICAL,
+		.previous = DROVER_SEVERITY_CRITICAL,
 		.node = notify->options.node, .target = "the cluster",
 		.device = "", .strategy = "", .page = "drover-quorum-lost",
 		.text = text };
@@ -502,7 +502,7 @@ notify_leader_loss(struct receiver *receiver,
 	    wall_ms() - nobody->since_ms >= (int64_t)entry->delay_ms) {
 		receiver->nobody_ms = nobody->since_ms;
 		receiver->nobody_unsent = true;
-		receiver->nobody = (struct notices_told){ .told_ms = 0 };
+		receiver->nobody = (struct notices_told){ .reported_ms = 0 };
 		snprintf(line, sizeof(line), "%" PRId64, nobody->since_ms);
 		(void)file_replace(leaderless_path(receiver, path), 0600,
 		    &(struct file_piece){ line, strlen(line) }, 1, 0);
@@ -512,10 +512,10 @@ notify_leader_loss(struct receiver *receiver,
 		notice.kind = NOTICE_OVER;
 		snprintf(text, sizeof(text), "%.64s can reach a leader again",
 		    notice.node);
-		notice.end_ms = told->over ? told->told_ms : wall_ms();
+		notice.end_ms = told->over ? told->reported_ms : wall_ms();
 	}
 	notice.refresh = nobody->led ? told->over :
-	    told->told_ms != 0 || nobody->since_ms == 0;
+	    told->reported_ms != 0 || nobody->since_ms == 0;
 	if (notice.since_ms == 0 || (notice.refresh &&
 	    !notices_need_refresh(entry, told, wall_ms())))
 		return false;
@@ -544,7 +544,8 @@ poll_receiver(struct receiver *receiver,
 		.now_ms = shared_time_ms(notify->options.shared),
 		.recall = load_history, .is_cleared = is_cleared,
 		.record_pending = ahead ? record_pending : NULL,
-		.shown = notify->options.shared->shown, .context = receiver };
+		.published = notify->options.shared->published,
+		    .context = receiver };
 	bool heartbeat = entry->form == CONFIG_NOTIFY_HEARTBEAT;
 	struct fault_notice notice;
 	bool due;

@@ -27,7 +27,7 @@ struct placer {
 	struct reconcile_finding	 findings[PLACER_MOVES_MAX];
 	size_t			 count;
 	int64_t			 begun_ms;	/* -1 before the first sample */
-	int64_t			 looked_ms;
+	int64_t			 checked_ms;
 	bool			 knows;		/* the findings are valid */
 };
 
@@ -152,7 +152,7 @@ fill_finding(const struct placer *placer, const struct service *service,
 	const struct reconcile_finding *before;
 
 	*standing = (struct finding_standing){ .class = classes[move->kind],
-		.since_ms = placer->looked_ms, .confidence_ppm = 1000000,
+		.since_ms = placer->checked_ms, .confidence_ppm = 1000000,
 		.value_milli = FINDING_NO_VALUE,
 		.threshold_milli = 1000 * (int64_t)move->wanted };
 	COPY(finding->node, backend == NULL ? WHOLE_CLUSTER :
@@ -184,7 +184,7 @@ find_moves(struct placer *placer, const struct healer *healer,
 		for (which = 0; which < placer->model_count; which++)
 			survey.models[which].history =
 			    &placer->models[which].history;
-		survey.asked.now_ms = placer->looked_ms;
+		survey.asked.now_ms = placer->checked_ms;
 		count = placement_plan(&survey.asked, moves, PLACER_MOVES_MAX);
 	}
 	for (i = 0; i < count; i++)
@@ -206,9 +206,9 @@ placer_update(struct placer *placer, const struct healer *healer,
 {
 	const struct cluster_state *shared = shared_current(healer->shared);
 
-	if (placer == NULL || now_ms == placer->looked_ms)
+	if (placer == NULL || now_ms == placer->checked_ms)
 		return;
-	placer->looked_ms = now_ms;
+	placer->checked_ms = now_ms;
 	if (placer->begun_ms < 0)
 		placer->begun_ms = now_ms;
 	if (shared == NULL || !shared_leads(healer->shared) ||
@@ -287,9 +287,9 @@ list_ready(const struct service *service, const struct survey *survey,
 
 	for (i = 0; i < model->copy_count; i++)
 		if (placement_is_ready(&survey->asked, model,
-		    &model->copies[i]))
+		    &model->replicas[i]))
 			(void)json_array_append_new(ready, json_string(
-			    service->backends[model->copies[i].site].target));
+			    service->backends[model->replicas[i].site].target));
 	return ready;
 }
 

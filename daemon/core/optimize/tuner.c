@@ -169,7 +169,7 @@ measure_window(const struct tuner *tuner, struct tuner_track *track,
 	/* Close the window at the sample nearest to its end. */
 	int64_t window_ms = tuner_window_ms(config) -
 	    (int64_t)config->collect.interval_ms / 2;
-	double step_s = (double)(now_ms - tuner->looked_ms) / 1000;
+	double step_s = (double)(now_ms - tuner->checked_ms) / 1000;
 
 	*window = (struct trial_window){ .seconds = 0 };
 	if (pool->frozen != NULL || !pool->serves)
@@ -295,8 +295,8 @@ update_track(const struct tuner *tuner, struct tuner_track *track,
 	    track->target);
 	int64_t id = plan != NULL && plan->class == FAULT_TUNE_TRIAL ?
 	    plan->id : 0;
-	double step_s = tuner->looked_ms == 0 ? 0 :
-	    (double)(now_ms - tuner->looked_ms) / 1000;
+	double step_s = tuner->checked_ms == 0 ? 0 :
+	    (double)(now_ms - tuner->checked_ms) / 1000;
 
 	if (id != track->plan) {
 		if (track->plan != 0)
@@ -324,16 +324,17 @@ update_track(const struct tuner *tuner, struct tuner_track *track,
 static void
 report_ended_trials(struct tuner *tuner)
 {
-	int64_t told_ms = tuner->told_ms == 0 ? tuner->cluster_ms :
-	    tuner->told_ms;
+	int64_t reported_ms = tuner->reported_ms == 0 ? tuner->cluster_ms :
+	    tuner->reported_ms;
 	const struct row_plan *plan;
 
-	tuner->told_ms = told_ms;
+	tuner->reported_ms = reported_ms;
 	MODEL_EACH(plan, tuner->shared, PLAN) {
-		if (plan->class != FAULT_TUNE_TRIAL || plan->end_ms <= told_ms)
+		if (plan->class != FAULT_TUNE_TRIAL ||
+		    plan->end_ms <= reported_ms)
 			continue;
-		if (plan->end_ms > tuner->told_ms)
-			tuner->told_ms = plan->end_ms;
+		if (plan->end_ms > tuner->reported_ms)
+			tuner->reported_ms = plan->end_ms;
 		if (plan->state == PLAN_STATE_SUCCEEDED)
 			event_emit(tuner->sink, EVENT_TUNE_KEPT, plan->target,
 			    "%s", plan->end_reason);
@@ -350,7 +351,7 @@ tuner_update(struct tuner *tuner, struct faults *faults)
 	struct tuner_track *track;
 
 	if (tuner == NULL || faults == NULL ||
-	    faults->looked_ms == tuner->looked_ms)
+	    faults->checked_ms == tuner->checked_ms)
 		return;
 	tuner->shared = shared_current(tuner->healer->shared);
 	tuner->cluster_ms = shared_time_ms(tuner->healer->shared);
@@ -364,8 +365,8 @@ tuner_update(struct tuner *tuner, struct faults *faults)
 	if (tuner->shared == NULL && tuner->tracks != NULL)
 		return;
 	for (track = tuner->tracks; track != NULL; track = track->next)
-		update_track(tuner, track, faults->looked_ms);
-	tuner->looked_ms = faults->looked_ms;
+		update_track(tuner, track, faults->checked_ms);
+	tuner->checked_ms = faults->checked_ms;
 	tuner_offer_trials(tuner, &faults->findings);
 	model_free(shown);
 }

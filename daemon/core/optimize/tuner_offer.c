@@ -84,11 +84,11 @@ read_past(const struct tuner *tuner, const struct tuner_track *track,
 		    !knob_read(&one.setting, plan->device))
 			continue;
 		one.own = strcmp(plan->target, track->target) == 0;
-		one.kept = plan->state == PLAN_STATE_SUCCEEDED;
+		one.retained = plan->state == PLAN_STATE_SUCCEEDED;
 		if (is_recent(tuner->healer->config, plan, one.own,
 		    now_ms - plan->end_ms))
 			return -1;
-		if (count < PAST_MAX && (one.kept || (one.own &&
+		if (count < PAST_MAX && (one.retained || (one.own &&
 		    was_unsuccessful(plan) &&
 		    now_ms - plan->end_ms < IN_VAIN_MS)))
 			past[count++] = one;
@@ -277,7 +277,7 @@ find_trial(const struct tuner *tuner, const struct config_backend_entry *entry,
 		    "the context is unknown until each model has been loaded" :
 		    "no untried value suits the current load";
 	*standing = (struct finding_standing){ .class = FAULT_TUNE_TRIAL,
-		.since_ms = tuner->looked_ms, .confidence_ppm = 1000000,
+		.since_ms = tuner->checked_ms, .confidence_ppm = 1000000,
 		.value_milli = FINDING_NO_VALUE,
 		.threshold_milli = FINDING_NO_VALUE };
 	knob_write(&next, device);

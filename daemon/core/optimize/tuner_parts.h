@@ -81,12 +81,12 @@ struct tuner {
 	/* CPU cores; -1 if not read yet, 0 if unknown. */
 	long				 cores;
 	/* Cluster time of the last event, or 0. */
-	int64_t				 told_ms;
+	int64_t				 reported_ms;
 	/* The state and its time; valid only during tuner_update(). */
 	const struct cluster_state	*shared;
 	int64_t				 cluster_ms;
 	struct tuner_track		*tracks;
-	int64_t				 looked_ms;
+	int64_t				 checked_ms;
 };
 
 /* tuner.c: return the target's track, or NULL if it is not being measured. */

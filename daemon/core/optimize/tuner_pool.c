@@ -37,15 +37,15 @@ tuner_choose_model(const struct tuner *tuner, const char *target,
 {
 	const struct drover_route_row *route;
 	char of[TARGET_BYTES];
-	double most = 0;
+	double max = 0;
 
 	model[0] = '\0';
 	TABLE_IMAGE_EACH(route, tuner->tables.routes) {
 		target_of_backend(of, route->node, route->backend);
-		if (strcmp(of, target) != 0 || !(route->requests > most) ||
+		if (strcmp(of, target) != 0 || !(route->requests > max) ||
 		    tuner_find_replica(tuner, target, route->model) == NULL)
 			continue;
-		most = route->requests;
+		max = route->requests;
 		str_copy(model, TUNER_MODEL_BYTES, route->model);
 	}
 }
@@ -174,7 +174,7 @@ add_route(const struct tuner *tuner, const struct tuner_track *track,
 		return;
 	if (strcmp(target, track->target) == 0) {
 		add_counts(&pool->own, route);
-		pool->serves = backend->works;
+		pool->serves = backend->healthy;
 	} else {
 		add_counts(&pool->peers, route);
 		pool->peer_count++;

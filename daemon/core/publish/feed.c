@@ -85,18 +85,18 @@ queue_record(struct feed *feed, struct flight_record *record)
  * Otherwise, start again with a full snapshot (KEY).
  */
 static void
-handle_hello(struct feed *feed, const struct recorder_answer *answer)
+handle_hello(struct feed *feed, const struct recorder_response *response)
 {
 	bool same = feed->known &&
-	    answer->instance == feed->before.moment.instance;
+	    response->instance == feed->before.moment.instance;
 
 	while (same && feed->first < feed->next &&
-	    (*record_slot(feed, feed->first))->step <= answer->step)
+	    (*record_slot(feed, feed->first))->step <= response->step)
 		drop_first(feed);
-	if (!same || answer->step > feed->step ||
+	if (!same || response->step > feed->step ||
 	    (feed->first < feed->next ?
-	    (*record_slot(feed, feed->first))->step != answer->step + 1 :
-	    feed->step != answer->step))
+	    (*record_slot(feed, feed->first))->step != response->step + 1 :
+	    feed->step != response->step))
 		reset_queue(feed);
 	feed->sent = feed->first;
 	feed->greeted = true;
@@ -106,20 +106,21 @@ handle_hello(struct feed *feed, const struct recorder_answer *answer)
 }
 
 static void
-handle_response(struct feed *feed, const struct recorder_answer *answer)
+handle_response(struct feed *feed, const struct recorder_response *response)
 {
-	if (answer->kind == RECORDER_HELLO) {
-		handle_hello(feed, answer);
+	if (response->kind == RECORDER_HELLO) {
+		handle_hello(feed, response);
 		return;
 	}
-	if (answer->kind == RECORDER_TOLD || answer->kind == RECORDER_TELEMETRY)
-		feed->told(feed->context, answer->kind, answer->error,
-		    answer->text);
-	if (answer->kind != RECORDER_DONE)
+	if (response->kind == RECORDER_TOLD ||
+	    response->kind == RECORDER_TELEMETRY)
+		feed->report(feed->context, response->kind, response->error,
+		    response->text);
+	if (response->kind != RECORDER_DONE)
 		return;
 	feed->behind = false;
 	while (feed->first < feed->sent &&
-	    (*record_slot(feed, feed->first))->step <= answer->step)
+	    (*record_slot(feed, feed->first))->step <= response->step)
 		drop_first(feed);
 }
 
@@ -138,19 +139,19 @@ static bool
 handle_input(void *context, const char *bytes, size_t length)
 {
 	struct feed *feed = context;
-	struct recorder_answer answer;
+	struct recorder_response response;
 	size_t i;
 
 	for (i = 0; i < length && feed->link.up; i++) {
-		feed->answer[feed->answer_bytes++] = (unsigned char)bytes[i];
-		if (feed->answer_bytes < sizeof(answer))
+		feed->response[feed->answer_bytes++] = (unsigned char)bytes[i];
+		if (feed->answer_bytes < sizeof(response))
 			continue;
 		feed->answer_bytes = 0;
-		memcpy(&answer, feed->answer, sizeof(answer));
-		answer.text[sizeof(answer.text) - 1] = '\0';
-		if (answer.magic != RECORDER_MAGIC)
+		memcpy(&response, feed->response, sizeof(response));
+		response.text[sizeof(response.text) - 1] = '\0';
+		if (response.magic != RECORDER_MAGIC)
 			return false;
-		handle_response(feed, &answer);
+		handle_response(feed, &response);
 	}
 	return true;
 }
@@ -165,7 +166,7 @@ feed_start(struct feed *feed, uv_loop_t *loop, const char *runtime_directory,
     feed_told *told, void *context)
 {
 	memset(feed, 0, sizeof(*feed));
-	feed->told = told;
+	feed->report = told;
 	feed->context = context;
 	snprintf(feed->segment_path, sizeof(feed->segment_path),
 	    "%.4000s/core.seg", runtime_directory);

@@ -24,7 +24,7 @@
  * Called when the recorder reports the status of the store or of the telemetry
  * export.  An error of 0 means that the problem has cleared.
  */
-typedef void	feed_told(void *context, enum recorder_answer_kind kind,
+typedef void	feed_told(void *context, enum recorder_response_kind kind,
 		    int error, const char *text);
 
 struct feed {
@@ -33,9 +33,9 @@ struct feed {
 						   HELLO */
 	bool			 behind;	/* an overflow has been
 						   logged */
-	feed_told		*told;
+	feed_told		*report;
 	void			*context;
-	unsigned char		 answer[sizeof(struct recorder_answer)];
+	unsigned char		 response[sizeof(struct recorder_response)];
 	size_t			 answer_bytes;
 
 	char			 segment_path[PATH_MAX];

@@ -45,7 +45,7 @@ peers_add(struct peers *known, const char *name)
 
 	if (node != NULL)
 		return node;
-	if (vec_reserve(&known->nodes, &known->room, known->count + 1) == 0)
+	if (vec_reserve(&known->nodes, &known->capacity, known->count + 1) == 0)
 		node = calloc(1, sizeof(*node));
 	if (node == NULL)
 		return NULL;
@@ -91,7 +91,7 @@ peers_free(struct peers *known)
 		free_node(known->nodes[--known->count]);
 	free(known->nodes);
 	known->nodes = NULL;
-	known->room = 0;
+	known->capacity = 0;
 }
 
 char *
@@ -119,14 +119,15 @@ hello_encode(const struct hello *about)
 
 /* Copy a string member.  If it is missing, text is left unchanged. */
 static int
-parse_string(const json_t *object, const char *name, char *text, size_t room)
+parse_string(const json_t *object, const char *name, char *text,
+    size_t capacity)
 {
 	const json_t *member = json_object_get(object, name);
 	const char *value = json_string_value(member);
 
 	if (member == NULL)
 		return 0;
-	if (value == NULL || strlen(value) >= room ||
+	if (value == NULL || strlen(value) >= capacity ||
 	    !line_is_valid(value, strlen(value)))
 		return -EPROTO;
 	memcpy(text, value, strlen(value) + 1);

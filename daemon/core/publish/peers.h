@@ -76,11 +76,11 @@ struct peers_node {
 	 */
 	int64_t		 authority_s;
 	struct json_t	*roster; /* the roster that the node sent, or NULL */
-	bool		 told; /* the node is up to date with our report */
+	bool		 reported; /* the node is up to date with our report */
 	bool		 views; /* the node subscribes to the cluster view */
 	/* The node is up to date with the cluster view. */
 	bool		 viewed;
-	int64_t		 asked_ms;	/* time of last resync request */
+	int64_t		 requested_ms;	/* time of last resync request */
 	/*
 	 * Loop time at which the node was first found to have a log without
 	 * being in the Raft configuration, or 0; see cluster/epoch.c.
@@ -97,7 +97,7 @@ struct peers_node {
 struct peers {
 	struct peers_node	**nodes;
 	size_t			  count;
-	size_t			  room;
+	size_t			  capacity;
 	const struct flight_image *schema;	/* layout of the nodes' rows */
 };
 

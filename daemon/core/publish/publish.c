@@ -39,7 +39,7 @@ rows_wanted(const struct publisher *publisher, uint32_t table)
 	uint32_t count = table_image_count(&publisher->tables[table]);
 	uint32_t rows = rows_first[table] != 0 ? rows_first[table] : ROWS_FIRST;
 
-	count = MIN(count, publisher->most);
+	count = MIN(count, publisher->max);
 	while (rows < count + count / 2)
 		rows *= 2;
 	return rows;
@@ -72,7 +72,7 @@ pool_bytes(const struct publisher *publisher,
 	}
 	bytes = segment_pool_bytes(schema, rows);
 	return bytes > publisher->pool_bytes ||
-	    publisher->most != UINT32_MAX ? bytes : 2 * publisher->pool_bytes;
+	    publisher->max != UINT32_MAX ? bytes : 2 * publisher->pool_bytes;
 }
 
 /*
@@ -92,12 +92,12 @@ schema_for(const struct publisher *publisher)
 }
 
 static void
-carry_events(struct publisher *publisher, const struct drover_segment *former)
+carry_events(struct publisher *publisher, const struct drover_segment *previous)
 {
 	struct drover_event_cursor cursor = { 0 };
 	struct drover_event event;
 
-	while (drover_event_next(former, &cursor, &event) == 1) {
+	while (drover_event_next(previous, &cursor, &event) == 1) {
 		if (event.time_ns > publisher->carried_ns)
 			publisher->carried_ns = event.time_ns;
 		segment_event(publisher->writer, &event);
@@ -113,11 +113,11 @@ make_segment(struct publisher *publisher)
 {
 	const struct segment_schema *schema = schema_for(publisher);
 	struct segment_options options = { 0 };
-	struct drover_segment *former;
+	struct drover_segment *previous;
 	int error;
 
-	if (drover_segment_attach(&former, publisher->path) != 0)
-		former = NULL;
+	if (drover_segment_attach(&previous, publisher->path) != 0)
+		previous = NULL;
 	options.pool_bytes = pool_bytes(publisher, schema);
 	error = segment_create(&publisher->writer, publisher->path, schema,
 	    &options);
@@ -125,9 +125,9 @@ make_segment(struct publisher *publisher)
 		publisher->pool_bytes = options.pool_bytes;
 		(void)grant_router(publisher->path, GRANT_READ);
 	}
-	if (error == 0 && former != NULL)
-		carry_events(publisher, former);
-	drover_segment_detach(former);
+	if (error == 0 && previous != NULL)
+		carry_events(publisher, previous);
+	drover_segment_detach(previous);
 	return error;
 }
 
@@ -186,7 +186,7 @@ publisher_open(struct publisher *publisher, const char *path, const char *node)
 	int error;
 
 	memset(publisher, 0, sizeof(*publisher));
-	publisher->most = UINT32_MAX;
+	publisher->max = UINT32_MAX;
 	publisher->opened_ns = clock_ns(CLOCK_REALTIME);
 	str_copy(publisher->path, sizeof(publisher->path), path);
 	str_copy(publisher->node, sizeof(publisher->node), node);
@@ -227,7 +227,7 @@ write_tables(struct publisher *publisher, bool all)
 
 	for (table = 0; table < DROVER_TABLES; table++) {
 		error = table_image_write(&publisher->tables[table],
-		    publisher->writer, publisher->most, all);
+		    publisher->writer, publisher->max, all);
 		if (error != 0) {
 			segment_abandon(publisher->writer);
 			return error;
@@ -266,17 +266,17 @@ lower_slot_limit(struct publisher *publisher)
 		used = table_image_used(&publisher->tables[table]);
 		longest = MAX(longest, used);
 	}
-	publisher->most = publisher->most > longest ? longest :
-	    publisher->most / 2;
+	publisher->max = publisher->max > longest ? longest :
+	    publisher->max / 2;
 	publisher->cut_commits = CUT_COMMITS;
-	return publisher->most >= ROWS_FIRST;
+	return publisher->max >= ROWS_FIRST;
 }
 
 /* If the file system is too full for all rows, publish as many as fit. */
 int
 publisher_commit(struct publisher *publisher)
 {
-	bool again = publisher->most != UINT32_MAX &&
+	bool again = publisher->max != UINT32_MAX &&
 	    --publisher->cut_commits == 0;
 	int error;
 
@@ -284,7 +284,7 @@ publisher_commit(struct publisher *publisher)
 	    write_tables(publisher, true);
 	if (error != -ENOSPC)
 		return error;
-	publisher->most = UINT32_MAX;
+	publisher->max = UINT32_MAX;
 	do
 		error = replace_segment(publisher);
 	while (is_out_of_space(error) && lower_slot_limit(publisher));
@@ -306,7 +306,7 @@ publisher_left_out(const struct publisher *publisher,
 	uint32_t count = image->left_out;
 	size_t slot;
 
-	for (slot = publisher->most; slot < image->slots; slot++)
+	for (slot = publisher->max; slot < image->slots; slot++)
 		count += image->rows[slot].row != NULL;
 	return count;
 }
@@ -370,9 +370,9 @@ dropped_rows_check(struct dropped_rows *left_out,
 		count = own[table].left_out + publisher_left_out(publisher,
 		    table);
 		bit = UINT64_C(1) << table;
-		if ((count > 0) == ((left_out->told & bit) != 0))
+		if ((count > 0) == ((left_out->reported & bit) != 0))
 			continue;
-		left_out->told ^= bit;
+		left_out->reported ^= bit;
 		snprintf(object, sizeof(object), "table/%.40s",
 		    segment_core_schema.tables[table].name);
 		if (count > 0)

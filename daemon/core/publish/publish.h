@@ -23,7 +23,7 @@ struct publisher {
 	char			 path[PATH_MAX];
 	char			 node[64];
 	size_t			 pool_bytes;	/* size of the current pool */
-	uint32_t		 most;		/* slot limit per table;
+	uint32_t		 max;		/* slot limit per table;
 						   UINT32_MAX if unlimited */
 	unsigned int		 cut_commits;	/* commits until the limit is
 						   lifted */
@@ -73,7 +73,7 @@ bool	publisher_relay(struct publisher *publisher,
 
 /* Must be zeroed before first use. */
 struct dropped_rows {
-	uint64_t	told;		/* bit mask of tables reported as
+	uint64_t	reported;	/* bit mask of tables reported as
 					   full */
 };
 

@@ -40,14 +40,14 @@ report_init(struct report *report)
 	if (error != 0)
 		return error;
 	flight_image_init_like(&report->now, &wide);
-	flight_image_init_like(&report->said, &wide);
+	flight_image_init_like(&report->sent, &wide);
 	return 0;
 }
 
 void
 report_free(struct report *report)
 {
-	flight_image_free(&report->said);
+	flight_image_free(&report->sent);
 	flight_image_free(&report->now);
 	free(report->bits.bytes);
 	memset(report, 0, sizeof(*report));
@@ -124,7 +124,7 @@ static int
 mark_sent(struct report *report)
 {
 	const struct flight_table *now = report->now.tables;
-	struct flight_table *sent = report->said.tables;
+	struct flight_table *sent = report->sent.tables;
 	uint32_t i;
 	int error = 0;
 
@@ -138,7 +138,7 @@ mark_sent(struct report *report)
 			memcpy(sent[i].rows, now[i].rows,
 			    (size_t)now[i].used * now[i].row_bytes);
 	}
-	report->said.moment = report->now.moment;
+	report->sent.moment = report->now.moment;
 	return 0;
 }
 
@@ -166,7 +166,7 @@ make_step(struct report *report, const struct flight_image *before,
 struct flight_record *
 report_step(struct report *report)
 {
-	struct flight_record *record = make_step(report, &report->said,
+	struct flight_record *record = make_step(report, &report->sent,
 	    &report->now, report->step + 1, false);
 
 	if (record == NULL || mark_sent(report) != 0) {
@@ -192,7 +192,7 @@ table_bytes(const struct flight_table *table)
 static bool
 fits_at_once(struct report *report)
 {
-	struct flight_record *record = flight_record_key(&report->said,
+	struct flight_record *record = flight_record_key(&report->sent,
 	    report->step, &report->bits);
 	bool fits = record != NULL && record->bytes <= REPORT_BYTES_MAX;
 
@@ -210,8 +210,8 @@ report_parts(struct report *report)
 	uint64_t bytes = 0;
 	uint32_t i;
 
-	for (i = 0; i < report->said.table_count; i++)
-		bytes += table_bytes(&report->said.tables[i]);
+	for (i = 0; i < report->sent.table_count; i++)
+		bytes += table_bytes(&report->sent.tables[i]);
 	if (bytes < PART_BYTES)
 		return 1;
 	if (report->parts == 0 || report->parts_step != report->step) {
@@ -226,7 +226,7 @@ report_parts(struct report *report)
 static struct flight_image
 image_prefix(const struct report *report, uint64_t bytes)
 {
-	struct flight_image image = report->said;
+	struct flight_image image = report->sent;
 	struct flight_table *table;
 	uint64_t of_table;
 	uint32_t i;
@@ -246,7 +246,7 @@ report_part(struct report *report, uint32_t part)
 {
 	uint32_t left = report_parts(report) - 1 - part;
 	struct flight_image before = image_prefix(report, part * PART_BYTES);
-	struct flight_image now = left == 0 ? report->said :
+	struct flight_image now = left == 0 ? report->sent :
 	    image_prefix(report, (part + 1) * PART_BYTES);
 	struct flight_record *record;
 

@@ -51,7 +51,7 @@ int	schema_compat_apply(struct schema_compat *compat,
 /* The sender's state. */
 struct report {
 	struct flight_image	now;
-	struct flight_image	said;
+	struct flight_image	sent;
 	struct bits_writer	bits;
 	uint64_t		step;
 	/* Cached number of parts for parts_step, or 0. */

@@ -12,12 +12,12 @@
 
 /* Copy a string, truncating it at a UTF-8 character boundary if necessary. */
 static inline void
-copy_line(char *to, size_t room, const char *from)
+copy_line(char *to, size_t capacity, const char *from)
 {
 	size_t length = strlen(from);
 
-	if (length >= room)
-		length = utf8_boundary(from, room - 1);
+	if (length >= capacity)
+		length = utf8_boundary(from, capacity - 1);
 	memcpy(to, from, length);
 	to[length] = '\0';
 }

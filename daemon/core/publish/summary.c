@@ -120,19 +120,19 @@ const char *
 summary_model(const struct backend_status *statuses, size_t count)
 {
 	const char *busiest, *model;
-	double most, tokens;
+	double max, tokens;
 	size_t i;
 
 	busiest = NULL;
-	most = -1;
+	max = -1;
 	for (i = 0; i < count; i++) {
 		model = loaded_model(&statuses[i]);
 		tokens = statuses[i].value[BACKEND_METRIC_tokens];
 		if (isnan(tokens))
 			tokens = 0;
-		if (model != NULL && tokens > most) {
+		if (model != NULL && tokens > max) {
 			busiest = model;
-			most = tokens;
+			max = tokens;
 		}
 	}
 	return busiest;

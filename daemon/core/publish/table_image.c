@@ -264,13 +264,13 @@ write_slot(const struct table_image *image, struct segment_writer *writer,
 
 int
 table_image_write(const struct table_image *image,
-    struct segment_writer *writer, uint32_t most, bool all)
+    struct segment_writer *writer, uint32_t max, bool all)
 {
 	size_t slot = all ? 0 : image->touched_from;
 	size_t to = all ? image->slots : image->touched_to;
 	int error = 0;
 
-	for (; error == 0 && slot < to && slot < most; slot++)
+	for (; error == 0 && slot < to && slot < max; slot++)
 		error = write_slot(image, writer, (uint32_t)slot);
 	return error;
 }

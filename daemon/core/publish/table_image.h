@@ -93,7 +93,7 @@ void	table_image_end(struct table_image *image,
  * only the slots that changed since table_image_written() are written.
  */
 int	table_image_write(const struct table_image *image,
-	    struct segment_writer *writer, uint32_t most, bool all);
+	    struct segment_writer *writer, uint32_t max, bool all);
 void	table_image_written(struct table_image *image);
 /* Return the number of slots up to and including the last one in use. */
 uint32_t table_image_used(const struct table_image *image);

@@ -62,7 +62,7 @@ start_backend(struct backends *backends, const char *name, const char *url,
 		return error;
 	/* Until its use is known, send nothing that could wake the server. */
 	backend_watch_use(entry->watch, BACKEND_RESTS_PERHAPS);
-	entry->shown = listed != NULL;
+	entry->published = listed != NULL;
 	entry->state = DROVER_BACKEND_STATE_UNKNOWN;
 	entry->starting_ms = listed != NULL && listed->command[0] != '\0' ?
 	    uv_now(backends->loop) + STARTING_MS : 0;
@@ -275,14 +275,14 @@ free_entries(struct backends *backends)
 static int
 follow_config(struct backends *backends)
 {
-	size_t room = MAX(backends->config->backend_count, DEFAULT_PORTS);
+	size_t capacity = MAX(backends->config->backend_count, DEFAULT_PORTS);
 	struct backends previous = *backends;
 	int error = -ENOMEM;
 
-	backends->entries = calloc(room, sizeof(*backends->entries));
-	backends->statuses = calloc(room, sizeof(*backends->statuses));
-	backends->counts = calloc(room, sizeof(*backends->counts));
-	backends->count = backends->shown = 0;
+	backends->entries = calloc(capacity, sizeof(*backends->entries));
+	backends->statuses = calloc(capacity, sizeof(*backends->statuses));
+	backends->counts = calloc(capacity, sizeof(*backends->counts));
+	backends->count = backends->published = 0;
 	if (backends->entries != NULL && backends->statuses != NULL &&
 	    backends->counts != NULL)
 		error = fill_entries(backends, &previous);
@@ -313,7 +313,7 @@ backends_recall(struct backends *backends, const char *state_directory)
 	snprintf(directory, sizeof(directory), "%s/" OWNER_DIRECTORY,
 	    state_directory);
 	for (; entry < backends->entries + backends->count; entry++) {
-		if (entry->shown)
+		if (entry->published)
 			continue;
 		backend_watch_status(entry->watch, &status);
 		entry->remembered = owner_record_find(&record, directory,
@@ -352,7 +352,7 @@ shown_entry(const struct backends *backends, size_t which)
 	size_t i;
 
 	for (i = 0; i < backends->count; i++)
-		if (backends->entries[i].shown && which-- == 0)
+		if (backends->entries[i].published && which-- == 0)
 			return &backends->entries[i];
 	return NULL;
 }
@@ -406,7 +406,7 @@ backends_models(struct backends *backends, const char *name, uv_async_t *listed)
 {
 	size_t i;
 
-	for (i = 0; i < backends->shown; i++)
+	for (i = 0; i < backends->published; i++)
 		if (str_has_prefix(backends->statuses[i].name, name))
 			backend_watch_refresh(shown_entry(backends, i)->watch,
 			    listed);
@@ -583,13 +583,14 @@ count_clients(struct backends *backends,
 {
 	struct client_count *counts = backends->counts;
 	struct backend_status *status;
-	size_t i, shown = 0, count = backends->shown;
+	size_t i, shown = 0, count = backends->published;
 
 	for (i = 0; i < backends->count; i++)
 		backend_watch_clients(backends->entries[i].watch,
-		    &counts[backends->entries[i].shown ? shown++ : count++]);
+		    &counts[backends->entries[i].published ? shown++ :
+		    count++]);
 	clients_count(backends->clients, counts, count, requests->router_pid);
-	for (i = 0; i < backends->shown; i++) {
+	for (i = 0; i < backends->published; i++) {
 		status = &backends->statuses[i];
 		traffic_step(&shown_entry(backends, i)->traffic,
 		    requests->router, requests->queues,
@@ -667,11 +668,11 @@ backends_update(struct backends *backends,
 	/* The statuses point into the entries, so replace both together. */
 	if (backends->reloaded && follow_config(backends) != 0)
 		log_warnx("cannot monitor all configured backends; retrying");
-	backends->shown = 0;
+	backends->published = 0;
 	backends->known = true;
 	for (i = 0; i < backends->count; i++) {
 		entry = &backends->entries[i];
-		status = &backends->statuses[backends->shown];
+		status = &backends->statuses[backends->published];
 		backend_watch_status(entry->watch, status);
 		/* Only aliases may route to a hosted backend's models. */
 		status->hosted = entry->hosted;
@@ -680,19 +681,19 @@ backends_update(struct backends *backends,
 		if (status->state == DROVER_BACKEND_STATE_UNKNOWN ||
 		    status->first_round)
 			backends->known = false;
-		if (!entry->shown) {
+		if (!entry->published) {
 			if (is_found(status))
 				name_discovered(entry, status);
 			else if (!is_missed(entry, requests->effector, status))
 				continue;
-			entry->shown = true;
+			entry->published = true;
 			backend_watch_status(entry->watch, status);
 		}
-		backends->shown++;
+		backends->published++;
 	}
-	if (backends->shown > 0)
+	if (backends->published > 0)
 		count_clients(backends, requests);
-	for (i = 0; sink != NULL && i < backends->shown; i++) {
+	for (i = 0; sink != NULL && i < backends->published; i++) {
 		entry = shown_entry(backends, i);
 		status = &backends->statuses[i];
 		status->contained = entry->work.contained;

@@ -261,7 +261,7 @@ struct backend_entry {
 	enum drover_backend_state	 state;	/* state at the last sample */
 	/* Loop time until which its command may still be starting it. */
 	uint64_t			 starting_ms;
-	bool				 shown;
+	bool				 published;
 	bool				 hosted;
 	int				 key_error;	/* last logged key
 							   error */
@@ -300,7 +300,7 @@ struct backends {
 	struct clients		*clients;
 	struct work_round	 round;
 	size_t			 count;
-	size_t			 shown;
+	size_t			 published;
 	bool			 known; /* every backend has been probed once */
 };
 

@@ -130,7 +130,7 @@ find_backend(struct drover_gpu_process_row *holder, struct backends *backends)
 	const char *model;
 
 	for (size_t i = 0; i < backends->count; i++) {
-		if (!(entry = &backends->entries[i])->shown)
+		if (!(entry = &backends->entries[i])->published)
 			continue;
 		model = work_find_model(&entry->work, &(struct work_question){
 		    .models = status->models,

@@ -137,7 +137,7 @@ int	router_rows_name(struct table_image *tables,
  * most recently failed, and the rest the most recently finished.  Any unused
  * share goes to the other groups.  Returns the number stored in chosen.
  */
-size_t	router_rows_choose(const struct router_reader *reader, size_t most,
+size_t	router_rows_choose(const struct router_reader *reader, size_t max,
 	    const struct drover_request_row **chosen);
 
 /*

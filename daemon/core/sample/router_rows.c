@@ -14,10 +14,10 @@ enum kind {
 size_t
 router_rows_requests(size_t nodes)
 {
-	size_t most = ROUTER_REQUESTS_ALL / (nodes == 0 ? 1 : nodes);
+	size_t max = ROUTER_REQUESTS_ALL / (nodes == 0 ? 1 : nodes);
 
-	return most > ROUTER_REQUESTS_MAX ? ROUTER_REQUESTS_MAX :
-	    most < 1 ? 1 : most;
+	return max > ROUTER_REQUESTS_MAX ? ROUTER_REQUESTS_MAX :
+	    max < 1 ? 1 : max;
 }
 
 static enum kind
@@ -79,17 +79,17 @@ find_next_request(const struct router_reader *reader, enum kind kind,
 }
 
 size_t
-router_rows_choose(const struct router_reader *reader, size_t most,
+router_rows_choose(const struct router_reader *reader, size_t max,
     const struct drover_request_row **chosen)
 {
-	const size_t share[KINDS] = { most - most / 2, most / 4, most };
+	const size_t share[KINDS] = { max - max / 2, max / 4, max };
 	const struct drover_request_row *next;
 	size_t count = 0, of_kind, round;
 	int kind;
 
 	for (round = 0; round < 2; round++)
 		for (kind = 0; kind < KINDS; kind++)
-			for (of_kind = 0; count < most && (round > 0 ||
+			for (of_kind = 0; count < max && (round > 0 ||
 			    of_kind < share[kind]); of_kind++) {
 				next = find_next_request(reader,
 				    (enum kind)kind, chosen, count);
@@ -130,20 +130,20 @@ static size_t
 get_row_limit(const struct table_image *image, const struct table_image *all,
     size_t nodes)
 {
-	size_t part = image->slots_max / nodes, most = image->slots_max;
-	size_t own = table_image_count(image), used, room;
+	size_t part = image->slots_max / nodes, max = image->slots_max;
+	size_t own = table_image_count(image), used, capacity;
 
 	if (all == NULL)
 		return part;
 	used = table_image_count(all);
-	room = all->left_out > 0 ? own - own / 8 :
-	    used < most - most / 8 ? own + (most - used) / 8 + 1 : own;
-	return room > part ? room : part;
+	capacity = all->left_out > 0 ? own - own / 8 :
+	    used < max - max / 8 ? own + (max - used) / 8 + 1 : own;
+	return capacity > part ? capacity : part;
 }
 
 static int
 set_table_rows(struct table_image *image, const struct router_reader *reader,
-    enum router_table table, size_t most)
+    enum router_table table, size_t max)
 {
 	char key[TABLE_IMAGE_KEY_BYTES];
 	size_t i;
@@ -151,7 +151,7 @@ set_table_rows(struct table_image *image, const struct router_reader *reader,
 	int error = 0;
 
 	table_image_begin(image);
-	for (i = 0; error == 0 && i < most && (row = router_reader_row(
+	for (i = 0; error == 0 && i < max && (row = router_reader_row(
 	    reader, table, i)) != NULL; i++) {
 		format_key(&segment_core_schema.tables[image->table], row, key);
 		error = table_image_name(image, key, row);
@@ -163,10 +163,10 @@ set_table_rows(struct table_image *image, const struct router_reader *reader,
 /* The key includes the start time, because clients may reuse request ids. */
 static int
 set_request_rows(struct table_image *image, const struct router_reader *reader,
-    size_t most)
+    size_t max)
 {
 	const struct drover_request_row *chosen[ROUTER_REQUESTS_MAX];
-	size_t i, count = router_rows_choose(reader, most, chosen);
+	size_t i, count = router_rows_choose(reader, max, chosen);
 	char key[TABLE_IMAGE_KEY_BYTES];
 	int error = 0;
 

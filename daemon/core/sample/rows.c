@@ -75,7 +75,7 @@ row_of_model(struct drover_model_row *row, const struct backend_model *model,
 	    model->context_limit;
 #define CAPABILITY(NAME, name, bit)					\
 	row->name = (model->supports & (bit)) != 0 ? DROVER_SUPPORT_YES : \
-	    (model->lacks & (bit)) != 0 ? DROVER_SUPPORT_NO :		\
+	    (model->unsupported & (bit)) != 0 ? DROVER_SUPPORT_NO :	\
 	    DROVER_SUPPORT_UNKNOWN;
 	MODEL_CAPABILITIES(CAPABILITY)
 #undef CAPABILITY

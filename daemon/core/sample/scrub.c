@@ -33,7 +33,7 @@ struct scrub {
 	json_t			*records; /* records of the blobs in use */
 	bool			 unsaved;
 	/* Time of the last manifest scan; 0 if none. */
-	int64_t			 looked_ms;
+	int64_t			 checked_ms;
 	struct scrub_report	 found;		/* result of that scan */
 	struct blob_check	*check;		/* NULL if no blob is being
 						   read */
@@ -278,7 +278,7 @@ next_scan_ms(const struct scrub *scrub, const struct scrub_order *order)
 	int64_t every_ms = scrub->found.count > 0 ? SCRUB_DAMAGED_MS :
 	    SCRUB_LOOK_MS;
 
-	return scrub->looked_ms > order->now_ms ? 0 : scrub->looked_ms +
+	return scrub->checked_ms > order->now_ms ? 0 : scrub->checked_ms +
 	    MIN(order->interval_ms, every_ms);
 }
 
@@ -295,10 +295,10 @@ scrub_step(struct scrub *scrub, const struct scrub_order *order,
 		scrub->records = json_load_file(scrub->file, 0, NULL);
 	blobs = open_blobs(scrub, looks);
 	if (looks)
-		scrub->looked_ms = order->now_ms;
+		scrub->checked_ms = order->now_ms;
 	if (blobs >= 0) {
 		if (check_blobs(scrub, blobs, order))
-			scrub->looked_ms = 0;
+			scrub->checked_ms = 0;
 		close(blobs);
 		due_ms = scrub->check != NULL ? 0 :
 		    next_due(scrub, order, &name);
@@ -331,7 +331,7 @@ scrubber_poll(struct scrubber *scrubber, const struct config *config,
 	pthread_t thread;
 
 	if (interval_ms == 0)
-		scrubber->shown.count = 0;
+		scrubber->published.count = 0;
 	if (interval_ms == 0 || atomic_load(&scrubber->runs))
 		return;
 	if (scrubber->scrub == NULL || scrubber->store_hash != hash) {
@@ -340,10 +340,10 @@ scrubber_poll(struct scrubber *scrubber, const struct config *config,
 		scrubber->store_hash = hash;
 		scrubber->made = (struct scrub_report){ .due_ms = 0 };
 	}
-	scrubber->shown = scrubber->made;
+	scrubber->published = scrubber->made;
 	/* A step is also due if the interval changed or the clock went back. */
 	if (scrubber->scrub == NULL ||
-	    (input->now_ms < scrubber->shown.due_ms &&
+	    (input->now_ms < scrubber->published.due_ms &&
 	    input->now_ms >= scrubber->order.now_ms &&
 	    interval_ms == scrubber->order.interval_ms))
 		return;

@@ -70,7 +70,7 @@ struct scrubber {
 	struct scrub_order	 order;
 	_Atomic bool		 runs;
 	struct scrub_report	 made;
-	struct scrub_report	 shown;	/* result of the last step */
+	struct scrub_report	 published;	/* result of the last step */
 };
 
 struct scrubber_input {

@@ -30,8 +30,8 @@ struct site {
 
 /* Limits for all models, from fault_tolerance in drover.conf(5). */
 struct limits {
-	uint64_t	usual;
-	uint64_t	most;
+	uint64_t	normal;
+	uint64_t	max;
 	bool		grows;		/* add replicas while requests wait */
 };
 
@@ -40,7 +40,7 @@ struct limits {
  * queued.  If both are 0, drover does not manage its replicas.
  */
 struct aim {
-	unsigned int	copies, copies_max;
+	unsigned int	replicas, copies_max;
 	double		ttft_ms;
 };
 
@@ -190,16 +190,16 @@ choose_site(const struct sites *sites, const char *model, double size)
 static void
 find_limits(const struct config *config, struct limits *limits)
 {
-	*limits = (struct limits){ .most = UINT64_MAX,
+	*limits = (struct limits){ .max = UINT64_MAX,
 		.grows = config->fault_tolerance.self_healing.enable_scaling };
 	if (config_is_changed(config, "fault_tolerance.replication_factor"))
-		limits->usual = config->fault_tolerance.replication_factor;
+		limits->normal = config->fault_tolerance.replication_factor;
 	if (config_is_changed(config,
 	    "fault_tolerance.redundancy.default_factor"))
-		limits->usual =
+		limits->normal =
 		    config->fault_tolerance.redundancy.default_factor;
 	if (config_is_changed(config, "fault_tolerance.redundancy.max_factor"))
-		limits->most = config->fault_tolerance.redundancy.max_factor;
+		limits->max = config->fault_tolerance.redundancy.max_factor;
 }
 
 /* The first matching route applies. */
@@ -209,18 +209,18 @@ get_aim(const struct config *config, const struct limits *limits,
 {
 	const struct config_route_entry *entry = config->routes;
 	const struct config_route_entry *end = entry + config->route_count;
-	struct aim aim = { .copies =
-	    (unsigned int)MIN(limits->usual, limits->most) };
+	struct aim aim = { .replicas =
+	    (unsigned int)MIN(limits->normal, limits->max) };
 
 	while (entry < end && !name_matches(entry->model, model))
 		entry++;
 	if (entry == end)
 		return aim;
 	if (entry->copies > 0)
-		aim.copies = (unsigned int)MIN(entry->copies, limits->most);
+		aim.replicas = (unsigned int)MIN(entry->copies, limits->max);
 	if (limits->grows)
 		aim.copies_max =
-		    (unsigned int)MIN(entry->copies_max, limits->most);
+		    (unsigned int)MIN(entry->copies_max, limits->max);
 	aim.ttft_ms = (double)entry->ttft_ms;
 	return aim;
 }
@@ -257,9 +257,9 @@ is_full(const struct table_image *routes, const char *model)
 static size_t
 add_model(const struct table_image *tables, const struct sites *sites,
     const struct aim *aim, const char *model,
-    struct copy_wanted *copies, size_t room)
+    struct copy_wanted *copies, size_t capacity)
 {
-	unsigned int wanted = aim->copies, have, i;
+	unsigned int wanted = aim->replicas, have, i;
 	struct site *site;
 	size_t count = 0;
 	double size;
@@ -271,7 +271,7 @@ add_model(const struct table_image *tables, const struct sites *sites,
 	    is_full(sites->routes, model);
 	if (busy)
 		wanted = have + 1;
-	for (i = have; i < wanted && count < room; i++) {
+	for (i = have; i < wanted && count < capacity; i++) {
 		site = choose_site(sites, model, size);
 		if (site == NULL)
 			break;
@@ -318,7 +318,7 @@ manages_replicas(const struct config *config, const struct limits *limits)
 		if (config->routes[i].copies > 0 ||
 		    config->routes[i].copies_max > 0)
 			return true;
-	return limits->usual > 0;
+	return limits->normal > 0;
 }
 
 size_t
@@ -341,7 +341,7 @@ copies_wanted(const struct table_image *tables, const struct config *config,
 		if (!is_first(&sites.index, row))
 			continue;
 		aim = get_aim(config, &limits, row->name);
-		if (aim.copies > 0 || aim.copies_max > 0)
+		if (aim.replicas > 0 || aim.copies_max > 0)
 			count += add_model(tables, &sites, &aim, row->name,
 			    copies + count, COPIES_MAX - count);
 	}
@@ -356,5 +356,5 @@ copies_target(const struct config *config, const char *model)
 	struct limits limits;
 
 	find_limits(config, &limits);
-	return get_aim(config, &limits, model).copies;
+	return get_aim(config, &limits, model).replicas;
 }

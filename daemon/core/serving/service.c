@@ -113,7 +113,7 @@ bool
 service_replica_works(const struct service *service,
     const struct service_backend *backend, const char *model)
 {
-	return backend->works || (backend->partly_hung &&
+	return backend->healthy || (backend->partly_hung &&
 	    count_routes(service, backend, model, DROVER_HEALTH_HUNG) == 0);
 }
 
@@ -148,7 +148,7 @@ add_nodes(struct service *service, const struct serving *serving)
 		one = &service->nodes[service->node_count++];
 		one->row = row;
 		one->drained = node != NULL && drain_takes(node);
-		one->leaves = node != NULL && node->drain == DRAIN_WAITING;
+		one->draining = node != NULL && node->drain == DRAIN_WAITING;
 		one->in_service = !one->drained &&
 		    row->state != DROVER_NODE_STATE_DOWN &&
 		    row->state != DROVER_NODE_STATE_SUSPECT &&
@@ -170,7 +170,7 @@ check_group_members(const struct service *service,
 
 	while (members[0] != '\0' && group_next(&members, name)) {
 		node = service_node(service, name);
-		backend->works &= node != NULL && node->in_service;
+		backend->healthy &= node != NULL && node->in_service;
 		backend->drained |= node != NULL && node->drained;
 	}
 }
@@ -217,7 +217,7 @@ add_backends(struct service *service)
 		one->node = service_node(service, row->node);
 		one->slots = row->slots_total >= 1 ?
 		    (int64_t)row->slots_total : 1;
-		one->works = row->state == DROVER_BACKEND_STATE_UP;
+		one->healthy = row->state == DROVER_BACKEND_STATE_UP;
 		check_group_members(service, one);
 		target_of_backend(one->target, row->node, row->name);
 	}
@@ -251,7 +251,7 @@ mark_unusable(struct service *service, const char *target)
 	struct service_backend *backend = service_backend(service, target);
 
 	if (backend != NULL)
-		backend->works = backend->partly_hung = false;
+		backend->healthy = backend->partly_hung = false;
 }
 
 static void
@@ -259,9 +259,9 @@ mark_hung(struct service *service, const char *target)
 {
 	struct service_backend *backend = service_backend(service, target);
 
-	if (backend == NULL || !backend->works)
+	if (backend == NULL || !backend->healthy)
 		return;
-	backend->works = false;
+	backend->healthy = false;
 	backend->partly_hung = service->routes != NULL &&
 	    count_routes(service, backend, NULL, DROVER_HEALTH_OK) > 0;
 }
@@ -327,7 +327,7 @@ slots_in_service(const struct service_backend *backend)
 int64_t
 service_ready_slots(const struct service_backend *backend)
 {
-	return backend->works ? slots_in_service(backend) : 0;
+	return backend->healthy ? slots_in_service(backend) : 0;
 }
 
 /* A backend that is down counts as missing capacity; a drained one does not. */

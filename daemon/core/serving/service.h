@@ -36,7 +36,7 @@ struct service_node {
 	struct service_backend		*backends;	/* linked list, or
 							   NULL */
 	/* The node is waiting to be drained, and serves until then. */
-	bool				 leaves;
+	bool				 draining;
 };
 
 struct service_backend {
@@ -49,7 +49,7 @@ struct service_backend {
 	/* Number of slots, or 1 if the backend does not report it. */
 	int64_t				 slots;
 	/* The backend is up, not quarantined, and gives usable output. */
-	bool				 works;
+	bool				 healthy;
 	/* The backend would work, except that some of its models are hung. */
 	bool				 partly_hung;
 	/* A node that holds a part of the backend's model is drained. */

@@ -64,7 +64,7 @@ serving_lasting_backend(const struct service *service,
 	    backend->node;
 
 	/* Replicas on a node that is waiting to be drained do not count. */
-	return node != NULL && node->in_service && !node->leaves ?
+	return node != NULL && node->in_service && !node->draining ?
 	    backend : NULL;
 }
 
@@ -107,7 +107,7 @@ static struct serving_model
 count_replicas(const struct service *service, const struct replica_list *list,
     const char *const *targets, size_t target_count)
 {
-	struct serving_model model = { .here = 0 };
+	struct serving_model model = { .on_targets = 0 };
 	const struct service_backend *server;
 	bool loaded;
 
@@ -117,7 +117,7 @@ count_replicas(const struct service *service, const struct replica_list *list,
 			continue;
 		loaded = replica->row->state == DROVER_MODEL_STATE_LOADED;
 		if (serving_is_taken(targets, target_count, server->row)) {
-			if (model.here++ == 0)
+			if (model.on_targets++ == 0)
 				copy_name(model.name, replica->row->name);
 			model.loaded += loaded;
 		} else if (keeps_serving(service, replica)) {
@@ -158,7 +158,7 @@ serving_models(const struct serving *serving, const char *const *targets,
 	for (i = 0; i < service.replicas.model_count; i++) {
 		model = count_replicas(&service, &service.replicas.models[i],
 		    targets, target_count);
-		if (model.here == 0)
+		if (model.on_targets == 0)
 			continue;
 		model.moves = must_move(serving, &model);
 		(*models)[count++] = model;
@@ -286,7 +286,7 @@ models_array(const struct serving_model *models, size_t count)
 	for (i = 0; i < count; i++)
 		json_array_append_new(array, json_pack(
 		    "{s:s, s:i, s:i, s:i, s:b, s:b}", "name", models[i].name,
-		    "here", (int)models[i].here,
+		    "here", (int)models[i].on_targets,
 		    "loaded", (int)models[i].loaded,
 		    "elsewhere", (int)models[i].elsewhere,
 		    "last", serving_is_last(&models[i]),

@@ -24,7 +24,7 @@
  */
 struct serving_model {
 	char		name[97];
-	unsigned int	here;		/* replicas on the targets */
+	unsigned int	on_targets;	/* replicas on the targets */
 	unsigned int	loaded;		/* loaded replicas on the targets */
 	unsigned int	elsewhere;	/* replicas on the remaining nodes */
 	unsigned int	ready; /* loaded replicas on the remaining nodes */
@@ -123,7 +123,7 @@ struct survey {
 	struct placement_node	*nodes;
 	struct placement_site	*sites;
 	struct placement_model	*models;
-	struct placement_copy	*copies;
+	struct placement_copy	*replicas;
 };
 
 /* Build the survey.  Returns 0 or -ENOMEM.  Always call survey_free(). */

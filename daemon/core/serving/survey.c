@@ -32,7 +32,7 @@ struct survey_work {
 	const struct survey_source	*source;
 	struct survey_note		*notes;
 	size_t				 count;
-	size_t				 room;
+	size_t				 capacity;
 	bool				 failed;
 };
 
@@ -136,7 +136,7 @@ is_going_to_serve(const struct service_backend *backend)
 {
 	const struct service_node *node = backend->node;
 
-	return backend->works && node != NULL && !node->leaves &&
+	return backend->healthy && node != NULL && !node->draining &&
 	    (node->in_service || (!node->drained &&
 	    node->row->state == DROVER_NODE_STATE_SUSPECT));
 }
@@ -194,7 +194,7 @@ add_models(struct survey *survey, const struct cluster_state *shared)
 		row = model_at(shared, ROW_TABLE_PLACEMENT, i);
 		survey->models[i] = (struct placement_model){
 			.name = row->model, .labels = row->labels,
-			.least = (size_t)row->least, .most = (size_t)row->most,
+			.min = (size_t)row->least, .max = (size_t)row->most,
 			.idle_ms = row->idle_ms };
 	}
 }
@@ -238,7 +238,7 @@ add_note(struct survey_work *work, const struct placement_model *model,
 
 	if (backend == NULL)
 		return NULL;
-	note = vec_append(&work->notes, &work->count, &work->room);
+	note = vec_append(&work->notes, &work->count, &work->capacity);
 	if (note == NULL) {
 		work->failed = true;
 		return NULL;
@@ -432,8 +432,8 @@ merge_notes(struct survey_work *work)
 	struct placement_model *model;
 	size_t count = 0, i;
 
-	survey->copies = calloc(work->count + 1, sizeof(*survey->copies));
-	if (survey->copies == NULL || work->failed)
+	survey->replicas = calloc(work->count + 1, sizeof(*survey->replicas));
+	if (survey->replicas == NULL || work->failed)
 		return -ENOMEM;
 	if (work->count > 0)
 		qsort(work->notes, work->count, sizeof(*work->notes),
@@ -441,13 +441,13 @@ merge_notes(struct survey_work *work)
 	for (i = 0; i < work->count; i++) {
 		model = &survey->models[work->notes[i].model];
 		if (model->copy_count == 0)
-			model->copies = &survey->copies[count];
+			model->replicas = &survey->replicas[count];
 		if (i == 0 || compare_notes(&work->notes[i - 1],
 		    &work->notes[i]) != 0) {
 			model->copy_count++;
 			count++;
 		}
-		merge_copy(&survey->copies[count - 1], &work->notes[i].copy);
+		merge_copy(&survey->replicas[count - 1], &work->notes[i].copy);
 	}
 	for (i = 0; i < survey->asked.model_count; i++)
 		if (survey->models[i].memory == 0)
@@ -498,5 +498,5 @@ survey_free(struct survey *survey)
 	free(survey->nodes);
 	free(survey->sites);
 	free(survey->models);
-	free(survey->copies);
+	free(survey->replicas);
 }

@@ -152,7 +152,7 @@ propose_repair(struct leader_tasks *tasks)
 {
 	struct entry entry = { .kind = ENTRY_STATE_MENDED };
 
-	(void)entry_add_text(&entry, ARGUMENT_REASON, tasks->shared->mended);
+	(void)entry_add_text(&entry, ARGUMENT_REASON, tasks->shared->repairs);
 	tasks->mending = true;
 	propose_on_node(tasks, &entry, tasks->node);
 }
@@ -164,12 +164,12 @@ drain_watch_update(struct drain_watch *watch, const struct row_node *node,
 {
 	if (node->drain_index != watch->index)
 		*watch = (struct drain_watch){ .index = node->drain_index,
-			.looked_ms = now_ms };
+			.checked_ms = now_ms };
 	if (node->drain != DRAIN_RUNNING && node->drain != DRAIN_LATE)
 		return DRAIN_NONE;
 	/* Ignore the first sample, which may predate the drain. */
-	if (now_ms - watch->looked_ms >= interval_ms) {
-		watch->looked_ms = now_ms;
+	if (now_ms - watch->checked_ms >= interval_ms) {
+		watch->checked_ms = now_ms;
 		watch->zero_seen = in_flight == 0 ? watch->zero_seen + 1 : 0;
 	}
 	/* Requests may have arrived since a failed proposal. */
@@ -399,7 +399,7 @@ leader_tasks_tick(struct leader_tasks *tasks,
 			return;
 	if (model_meta(model)->feature_level < level)
 		raise_level(tasks, level);
-	else if (tasks->shared->mended[0] != '\0')
+	else if (tasks->shared->repairs[0] != '\0')
 		propose_repair(tasks);
 	else if (leader_tasks_time_is_due(model, shared_time_ms(tasks->shared)))
 		/* This entry only advances the cluster time. */

@@ -31,7 +31,7 @@ struct drain_watch {
 	int64_t	index;		/* log index of the drain; 0 if none */
 	int64_t	zero_seen;	/* consecutive samples with no requests in
 				   flight */
-	int64_t	looked_ms;	/* time of the last counted sample */
+	int64_t	checked_ms;	/* time of the last counted sample */
 };
 
 /* A node's description of itself, and its observed state. */

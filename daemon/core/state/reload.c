@@ -146,11 +146,11 @@ out:
 
 /* Strip the directory from "/etc/drover.conf:2:11: ...", to fit in an event. */
 static const char *
-without_directory(const char *complaint)
+without_directory(const char *diagnostic)
 {
-	const char *c, *name = complaint;
+	const char *c, *name = diagnostic;
 
-	for (c = complaint; complaint[0] == '/' && *c != ':' && *c != '\0';
+	for (c = diagnostic; diagnostic[0] == '/' && *c != ':' && *c != '\0';
 	    c++)
 		if (*c == '/')
 			name = c + 1;
@@ -182,7 +182,7 @@ reload_start(struct reload *reload, const struct reload_options *options,
 	memset(reload, 0, sizeof(*reload));
 	reload->options = *options;
 	reload->taken = *text;
-	reload->found = text->kept;
+	reload->found = text->retained;
 	memset(text, 0, sizeof(*text));
 	uv_timer_init(options->loop, &reload->deadline);
 	reload->deadline.data = reload;
@@ -202,7 +202,7 @@ void
 reload_free(struct reload *reload)
 {
 	reload_text_free(&reload->taken);
-	reload_text_free(&reload->former);
+	reload_text_free(&reload->previous);
 }
 
 void
@@ -265,14 +265,14 @@ can_await_confirmation(const struct config *active, const struct config *config,
 {
 	static const char *const found_by[] = { "node.runtime_directory",
 	    "node.state_directory" };
-	struct complaints complaints = { .file = reload_text_name(text),
+	struct diagnostics diagnostics = { .file = reload_text_name(text),
 		.errors = &report->errors };
 	size_t i, j;
 
 	for (i = 0; i < report->count; i++)
 		for (j = 0; j < ARRAY_SIZE(found_by); j++)
 			if (strcmp(report->changes[i].path, found_by[j]) == 0)
-				complain(&complaints, NULL,
+				complain(&diagnostics, NULL,
 				    "cannot change %s with a confirmation "
 				    "timeout: it is needed at startup to find "
 				    "the previous configuration; reload "
@@ -284,16 +284,16 @@ can_await_confirmation(const struct config *active, const struct config *config,
 		    str_has_prefix(report->changes[i].path, "backends[") &&
 		    (str_has_suffix(report->changes[i].path, ".key_file") ||
 		    str_has_suffix(report->changes[i].path, ".ca")))
-			complain(&complaints, NULL, "cannot set %s with a "
+			complain(&diagnostics, NULL, "cannot set %s with a "
 			    "confirmation timeout; reload without one",
 			    report->changes[i].path);
 	for (i = 0; i < config->backend_count; i++)
 		if (has_stale_credentials(active, &config->backends[i]))
-			complain(&complaints, NULL, "cannot change "
+			complain(&diagnostics, NULL, "cannot change "
 			    "backends[%zu].url with a confirmation timeout: "
 			    "the new URL would receive the old credentials; "
 			    "reload without a timeout", i);
-	return complaints.error == 0;
+	return diagnostics.error == 0;
 }
 
 /* Prepare a configuration. On failure, returns false and reports the errors. */
@@ -301,7 +301,7 @@ static bool
 prepare_config(const struct reload *reload, const struct reload_text *text,
     const struct config *config, struct reload_report *report)
 {
-	struct complaints complaints = { .file = reload_text_name(text),
+	struct diagnostics diagnostics = { .file = reload_text_name(text),
 		.errors = &report->errors };
 	int64_t begun_ns = clock_ns(CLOCK_MONOTONIC);
 	char detail[RELOAD_DETAIL_BYTES] = "";
@@ -310,7 +310,7 @@ prepare_config(const struct reload *reload, const struct reload_text *text,
 
 	report->apply_us += (clock_ns(CLOCK_MONOTONIC) - begun_ns) / 1000;
 	if (error != 0)
-		complain(&complaints, NULL, "%s", detail);
+		complain(&diagnostics, NULL, "%s", detail);
 	return error == 0;
 }
 
@@ -357,7 +357,7 @@ stop_waiting(struct reload *reload)
 {
 	uv_timer_stop(&reload->deadline);
 	reload->confirm_by_ns = 0;
-	reload_text_free(&reload->former);
+	reload_text_free(&reload->previous);
 }
 
 /* Restore the configuration that was active before the pending change. */
@@ -367,20 +367,20 @@ roll_back(struct reload *reload, struct reload_report *report)
 	struct config *config;
 
 	/* This text was active before, so it is valid. */
-	(void)reload_make(reload, &reload->former, &config, &report->errors);
+	(void)reload_make(reload, &reload->previous, &config, &report->errors);
 	if (config == NULL) {
 		log_errors(&report->errors);
 		return RELOAD_FAILED;
 	}
 	/* Roll back the rest even if a resource is no longer available. */
-	if (!prepare_config(reload, &reload->former, config, report))
+	if (!prepare_config(reload, &reload->previous, config, report))
 		report_rejection(reload, &report->errors);
 	else
 		log_errors(&report->errors);
 	config_difference(reload->options.config, config, record_change,
 	    report);
 	apply_config(reload, config, report);
-	move_text(&reload->taken, &reload->former);
+	move_text(&reload->taken, &reload->previous);
 	stop_waiting(reload);
 	return RELOAD_DONE;
 }
@@ -421,7 +421,7 @@ await_confirmation(struct reload *reload, const struct reload_text *text,
 		(void)reload_text_settle(reload->options.directory);
 		return RELOAD_REFUSED;
 	}
-	reload->former = reload->taken;
+	reload->previous = reload->taken;
 	memset(&reload->taken, 0, sizeof(reload->taken));
 	reload->confirm_by_ns = clock_ns(CLOCK_REALTIME) + confirm_ms * 1000000;
 	report->confirm_by_ns = reload->confirm_by_ns;

@@ -43,7 +43,7 @@ struct reload_text {
 	char			*text;
 	size_t			 length;
 	char			 path[CONFIG_PATH_BYTES]; /* "" for defaults */
-	enum reload_kept	 kept;
+	enum reload_kept	 retained;
 };
 
 struct reload_options {
@@ -76,7 +76,7 @@ struct reload {
 	struct reload_options	 options;
 	uv_timer_t		 deadline;
 	struct reload_text	 taken;		/* active text */
-	struct reload_text	 former;	/* previous text, while a
+	struct reload_text	 previous;	/* previous text, while a
 						   change is pending */
 	int64_t			 confirm_by_ns;	/* UNIX time; 0 if none
 						   pending */

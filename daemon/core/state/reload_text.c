@@ -125,13 +125,13 @@ reload_text_restore(const char *directory, struct reload_text *text)
 		return 0;
 	if (error != 0 && error != -ENOMEM)
 		log_warnx("cannot read %s: %s", path, strerror(-error));
-	text->kept = RELOAD_KEPT_DAMAGED;
+	text->retained = RELOAD_KEPT_DAMAGED;
 	if (error == 0 && has_head(&kept)) {
 		error = make_head(text, head);
-		text->kept = memcmp(kept.text, head, HEAD_BYTES) == 0 ?
+		text->retained = memcmp(kept.text, head, HEAD_BYTES) == 0 ?
 		    RELOAD_KEPT_TAKEN : RELOAD_KEPT_EDITED;
 	}
-	if (error == 0 && text->kept == RELOAD_KEPT_TAKEN)
+	if (error == 0 && text->retained == RELOAD_KEPT_TAKEN)
 		use_saved_text(text, &kept);
 	free(kept.text);
 	return error == -ENOMEM ? error : 0;

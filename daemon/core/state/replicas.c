@@ -6,12 +6,12 @@
 void
 replicas_note(struct replicas *replicas, int64_t index, const char *chain)
 {
-	struct replica_point *last = &replicas->kept[
+	struct replica_point *last = &replicas->retained[
 	    (replicas->next + REPLICAS_KEPT - 1) % REPLICAS_KEPT];
 
 	if (last->index == index)
 		return;
-	last = &replicas->kept[replicas->next++ % REPLICAS_KEPT];
+	last = &replicas->retained[replicas->next++ % REPLICAS_KEPT];
 	last->index = index;
 	str_copy(last->chain, sizeof(last->chain), chain);
 }
@@ -40,8 +40,8 @@ find_point(const struct replicas *replicas, int64_t index)
 	size_t i;
 
 	for (i = 0; index > 0 && i < REPLICAS_KEPT; i++)
-		if (replicas->kept[i].index == index)
-			return &replicas->kept[i];
+		if (replicas->retained[i].index == index)
+			return &replicas->retained[i];
 	return NULL;
 }
 

@@ -197,7 +197,8 @@ watch_holds(struct shared *shared, const struct consensus_status *status)
 static void
 watch_others(struct shared *shared, const struct consensus_status *status)
 {
-	bool others = status->voters > (status->seat == CONSENSUS_SEAT_VOTER);
+	bool others =
+	    status->voters > (status->raft_role == CONSENSUS_SEAT_VOTER);
 
 	/* A node that has not been added yet knows of no voters. */
 	if (others == shared->others || status->voters == 0)

@@ -121,7 +121,7 @@ struct shared {
 	char			 failure[160];	/* why the log is being
 						   closed */
 	/* Repairs to be written to the audit log; "" if none. */
-	char			 mended[513];
+	char			 repairs[513];
 	struct state		*state;
 	struct cluster_state		*model;
 	struct consensus	*consensus;
@@ -149,7 +149,7 @@ struct shared {
 	/* The log was restarted and has no snapshot yet. */
 	bool			 incomplete;
 	/* The published fault table, or NULL. */
-	struct table_image	*shown;
+	struct table_image	*published;
 	/* The current window of the rate limit for fault and plan events. */
 	int64_t			 window_end_ms;
 	int64_t			 window_events;
@@ -291,7 +291,7 @@ struct replica_state {
 
 /* Recent state hashes.  Must be zeroed before first use. */
 struct replicas {
-	struct replica_point	kept[REPLICAS_KEPT];	/* ring buffer */
+	struct replica_point	retained[REPLICAS_KEPT]; /* ring buffer */
 	size_t			next;
 	struct replica_state		members[REPLICAS_MEMBERS_MAX];
 };

@@ -222,7 +222,7 @@ check_repair_logged(struct shared *shared, const struct entry *entry)
 	    !shared->catching_up &&
 	    reply_is_done(shared->changes.result.reply) &&
 	    strcmp(entry->targets[0], shared->node) == 0 &&
-	    strcmp(entry_text(entry, ARGUMENT_REASON), shared->mended) == 0)
+	    strcmp(entry_text(entry, ARGUMENT_REASON), shared->repairs) == 0)
 		shared_repair_logged(shared);
 }
 

@@ -66,13 +66,13 @@ mark_read(const struct shared *shared, const char *name, char *text,
 static void
 append_repair(struct shared *shared, const char *text)
 {
-	size_t used = strlen(shared->mended);
+	size_t used = strlen(shared->repairs);
 
-	if (text[0] == '\0' || strstr(shared->mended, text) != NULL)
+	if (text[0] == '\0' || strstr(shared->repairs, text) != NULL)
 		return;
-	snprintf(shared->mended + used, sizeof(shared->mended) - used,
+	snprintf(shared->repairs + used, sizeof(shared->repairs) - used,
 	    "%s%s", used > 0 ? "; " : "", text);
-	line_make(shared->mended);
+	line_make(shared->repairs);
 }
 
 void
@@ -80,14 +80,14 @@ repair_note(struct shared *shared, const char *text)
 {
 	append_repair(shared, text);
 	/* If the write fails, the text is lost when the process exits. */
-	(void)mark_write(shared, MENDED, shared->mended);
+	(void)mark_write(shared, MENDED, shared->repairs);
 }
 
 /* Append the first line of a file, or the given default if it is empty. */
 static void
 load_line(struct shared *shared, const char *name, const char *otherwise)
 {
-	char line[sizeof(shared->mended)];
+	char line[sizeof(shared->repairs)];
 
 	if (mark_read(shared, name, line, sizeof(line)) != 0)
 		return;
@@ -112,7 +112,7 @@ void
 shared_repair_logged(struct shared *shared)
 {
 	shared_commit(shared);
-	shared->mended[0] = '\0';
+	shared->repairs[0] = '\0';
 	mark_clear(shared, MENDED);
 	mark_clear(shared, MARK_RESTORED);
 }
@@ -128,7 +128,7 @@ int
 shared_forget(struct shared *shared, const char *why)
 {
 	char path[PATH_MAX], aside[PATH_MAX] = "", log[PATH_MAX] = "";
-	struct consensus_text complaint = { "" };
+	struct consensus_text diagnostic = { "" };
 	size_t i;
 	int error = 0;
 
@@ -137,10 +137,10 @@ shared_forget(struct shared *shared, const char *why)
 		error = file_set_aside_database(path, "former", aside);
 	mark_path(shared, "cluster", path);
 	if (error == 0)
-		error = consensus_set_aside(path, "former", log, &complaint);
+		error = consensus_set_aside(path, "former", log, &diagnostic);
 	if (error != 0) {
 		log_warnx("cannot set aside the local state and log: %s",
-		    complaint.text[0] != '\0' ? complaint.text :
+		    diagnostic.text[0] != '\0' ? diagnostic.text :
 		    strerror(-error));
 		return error;
 	}

@@ -290,12 +290,12 @@ static int
 set_log_aside(struct shared *shared, const char *why)
 {
 	char directory[PATH_MAX], aside[PATH_MAX];
-	struct consensus_text complaint = { "" };
+	struct consensus_text diagnostic = { "" };
 	uint64_t id;
 	int error;
 
 	mark_path(shared, "cluster", directory);
-	error = consensus_set_aside(directory, "damaged", aside, &complaint);
+	error = consensus_set_aside(directory, "damaged", aside, &diagnostic);
 	if (error == 0)
 		error = mark_set(shared, MARK_INCOMPLETE);
 	if (error == 0)
@@ -305,8 +305,8 @@ set_log_aside(struct shared *shared, const char *why)
 	if (error == 0)
 		error = shared_load(shared);
 	if (error != 0) {
-		handle_open_error(shared, error, complaint.text[0] != '\0' ?
-		    complaint.text : strerror(-error));
+		handle_open_error(shared, error, diagnostic.text[0] != '\0' ?
+		    diagnostic.text : strerror(-error));
 		return error;
 	}
 	report_log_set_aside(shared, why, aside);
@@ -383,11 +383,11 @@ is_damage(const struct shared *shared, int error)
 
 static void
 handle_log_error(struct shared *shared, int error,
-    const struct consensus_text *complaint)
+    const struct consensus_text *diagnostic)
 {
-	log_warnx("%s", complaint->text);
+	log_warnx("%s", diagnostic->text);
 	snprintf(shared->failure, sizeof(shared->failure), "%.158s",
-	    complaint->text);
+	    diagnostic->text);
 	shared->mending = is_damage(shared, error);
 	if (shared->consensus != NULL)
 		consensus_close(shared->consensus, log_closed, shared);
@@ -409,7 +409,7 @@ schedule_snapshot(struct shared *shared)
 	consensus_set_snapshot_threshold(shared->consensus, 1);
 	snprintf(text, sizeof(text), "a new log started after entry %"
 	    PRId64, model_meta(shared->model)->log_base);
-	if (shared->mended[0] == '\0')
+	if (shared->repairs[0] == '\0')
 		repair_note(shared, text);
 }
 
@@ -461,7 +461,7 @@ rename_sole_server(const struct shared *shared,
     const struct consensus_options *options)
 {
 	struct consensus_report report;
-	struct consensus_text complaint;
+	struct consensus_text diagnostic;
 	const struct row_node *row;
 	bool renamed = false;
 
@@ -469,20 +469,20 @@ rename_sole_server(const struct shared *shared,
 		renamed |= row->member == MEMBER_VOTER &&
 		    strcmp(row->name, shared->node) != 0;
 	if (!renamed || shared->others || shared->transport == NULL ||
-	    consensus_inspect(options->directory, &report, &complaint) != 0 ||
+	    consensus_inspect(options->directory, &report, &diagnostic) != 0 ||
 	    report.count != 1 || report.servers[0].id != options->id ||
 	    strcmp(report.servers[0].address, shared->node) == 0)
 		return;
 	if (consensus_recover(options->directory, options->id, shared->node,
-	    &report, &complaint) != 0)
+	    &report, &diagnostic) != 0)
 		log_warnx("cannot rename this node in the replicated log: %s",
-		    complaint.text);
+		    diagnostic.text);
 }
 
 /* Open and start the log.  This replays its entries if the store was lost. */
 static int
 start_log(struct shared *shared, const struct consensus_options *options,
-    struct consensus_text *complaint)
+    struct consensus_text *diagnostic)
 {
 	struct consensus_watch watch = { .context = shared, .fatal = log_failed,
 		.notice = handle_notice, .damaged = handle_damage };
@@ -494,15 +494,15 @@ start_log(struct shared *shared, const struct consensus_options *options,
 	shared->log_short = false;
 	shared->replaying = true;
 	error = consensus_open(shared->loop, options, &machine, &watch,
-	    &shared->consensus, complaint);
+	    &shared->consensus, diagnostic);
 	if (error == 0)
-		error = consensus_start(shared->consensus, complaint);
+		error = consensus_start(shared->consensus, diagnostic);
 	shared->replaying = false;
 	if (error != 0 || !shared->log_short)
 		return error;
 	/* Log files were set aside.  Remember that for the next start. */
 	error = mark_set(shared, MARK_INCOMPLETE);
-	str_copy(complaint->text, sizeof(complaint->text),
+	str_copy(diagnostic->text, sizeof(diagnostic->text),
 	    error != 0 ? strerror(-error) : LOG_SHORT);
 	return error != 0 ? error : -EUCLEAN;
 }
@@ -516,7 +516,7 @@ open_log(struct shared *shared)
 		.election_timeout_ms = shared->election_timeout_ms,
 		.heartbeat_ms = shared->election_timeout_ms / 10,
 		.snapshot_threshold = shared->snapshot_threshold };
-	struct consensus_text complaint = { "" };
+	struct consensus_text diagnostic = { "" };
 	char directory[PATH_MAX];
 	int error;
 
@@ -529,15 +529,15 @@ open_log(struct shared *shared)
 	}
 	error = shared_identify(shared, &options.id);
 	if (error != 0)
-		snprintf(complaint.text, sizeof(complaint.text),
+		snprintf(diagnostic.text, sizeof(diagnostic.text),
 		    "%s: %s", MARK_ID, error == -EUCLEAN ?
 		    "invalid server id" : strerror(-error));
 	else
-		error = start_log(shared, &options, &complaint);
+		error = start_log(shared, &options, &diagnostic);
 	if (error == 0)
 		become_ready(shared);
 	else
-		handle_log_error(shared, error, &complaint);
+		handle_log_error(shared, error, &diagnostic);
 }
 
 /*

@@ -280,7 +280,7 @@ follow_fault(struct drover_prediction_row *row, const struct shared *shared,
 	char symptom[FAULT_TEXT_BYTES], text[sizeof(row->text)], key[24];
 	const struct drover_fault_row *published = NULL;
 
-	wording_get_symptom(symptom, shared->shown, fault);
+	wording_get_symptom(symptom, shared->published, fault);
 	COPY(text, symptom);
 	if (text[0] == '\0' || strcmp(text, row->text) == 0)
 		return;
@@ -288,8 +288,8 @@ follow_fault(struct drover_prediction_row *row, const struct shared *shared,
 	/* Only a predictor that has proven itself opens a fault. */
 	row->unproven = false;
 	snprintf(key, sizeof(key), "%" PRId64, fault->id);
-	if (shared->shown != NULL)
-		published = table_image_row(shared->shown, key);
+	if (shared->published != NULL)
+		published = table_image_row(shared->published, key);
 	if (published != NULL)
 		fill_forecast(row, &(struct trend_span){
 		    .expected_s = published->expected_in,
@@ -434,24 +434,24 @@ static int
 set_audit_row(struct table_image *image, const char *key,
     const struct shared *shared, const void *kept)
 {
-	const struct row_audit *act = kept;
+	const struct row_audit *action = kept;
 	struct drover_audit_row row;
 
 	(void)shared;
 	memset(&row, 0, sizeof(row));
-	row.id = act->id;
-	row.n = act->n;
-	row.time = MS_TO_NS(act->wall_ms);
-	COPY(row.actor, act->actor);
-	COPY(row.origin, act->origin);
-	COPY(row.verb, act->verb);
-	COPY(row.object, act->object);
-	row.reply = act->reply;
-	row.have = act->have;
-	row.need = act->need;
-	COPY(row.before, act->old);
-	COPY(row.after, act->new);
-	COPY(row.note, act->note);
+	row.id = action->id;
+	row.n = action->n;
+	row.time = MS_TO_NS(action->wall_ms);
+	COPY(row.actor, action->actor);
+	COPY(row.origin, action->origin);
+	COPY(row.verb, action->verb);
+	COPY(row.object, action->object);
+	row.reply = action->reply;
+	row.have = action->have;
+	row.need = action->need;
+	COPY(row.before, action->old);
+	COPY(row.after, action->new);
+	COPY(row.note, action->note);
 	return table_image_name(image, key, &row);
 }
 
@@ -479,13 +479,13 @@ static void
 format_key(enum row_table table, const void *row,
     char key[TABLE_IMAGE_KEY_BYTES])
 {
-	const struct row_audit *act = row;
+	const struct row_audit *action = row;
 
-	if (row_kind(table)->fields[0].room > 0)
+	if (row_kind(table)->fields[0].capacity > 0)
 		str_copy(key, TABLE_IMAGE_KEY_BYTES, row);
 	else if (table == ROW_TABLE_AUDIT)
 		snprintf(key, TABLE_IMAGE_KEY_BYTES, "%" PRId64 ".%" PRId64,
-		    act->id, act->n);
+		    action->id, action->n);
 	else
 		snprintf(key, TABLE_IMAGE_KEY_BYTES, "%" PRId64,
 		    *(const int64_t *)row);

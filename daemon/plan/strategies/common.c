@@ -10,7 +10,7 @@
 
 /* Placement faults are exempt, because placement.c makes the same check. */
 bool
-strategy_has_fixed_models(const struct planner_case *asked)
+strategy_has_fixed_models(const struct planner_input *asked)
 {
 	return asked->backend.kind != DROVER_BACKEND_KIND_UNKNOWN &&
 	    !fault_kind_is_placement(asked->fault->class) &&
@@ -18,7 +18,7 @@ strategy_has_fixed_models(const struct planner_case *asked)
 }
 
 const char *
-strategy_check_unload(const struct planner_case *asked, bool stuck)
+strategy_check_unload(const struct planner_input *asked, bool stuck)
 {
 	enum drover_backend_state state = asked->backend.state;
 
@@ -34,7 +34,7 @@ strategy_check_unload(const struct planner_case *asked, bool stuck)
 }
 
 bool
-strategy_is_engine_hung(const struct planner_case *asked)
+strategy_is_engine_hung(const struct planner_input *asked)
 {
 	return asked->fault->class == FAULT_BACKEND_STUCK &&
 	    asked->backend.kind != DROVER_BACKEND_KIND_UNKNOWN &&
@@ -42,7 +42,7 @@ strategy_is_engine_hung(const struct planner_case *asked)
 }
 
 const char *
-strategy_check_redundancy(const struct planner_case *asked)
+strategy_check_redundancy(const struct planner_input *asked)
 {
 	return asked->ready_slots <= asked->target_slots ?
 	    "no other backend serves its models" : NULL;
@@ -94,7 +94,7 @@ strategy_add_action(struct planner_plan *plan, enum operation_number operation,
 }
 
 void
-strategy_add_undoable(const struct planner_case *asked,
+strategy_add_undoable(const struct planner_input *asked,
     struct planner_plan *plan, enum operation_number operation,
     enum operation_number undo, const char *argument)
 {
@@ -107,7 +107,7 @@ strategy_add_undoable(const struct planner_case *asked,
  * effectors would treat that flag as part of the model's name.
  */
 void
-strategy_add_unloads(const struct planner_case *asked,
+strategy_add_unloads(const struct planner_input *asked,
     struct planner_plan *plan)
 {
 	bool by_force = asked->fault->class == FAULT_BACKEND_STUCK &&
@@ -123,10 +123,10 @@ strategy_add_unloads(const struct planner_case *asked,
 }
 
 void
-strategy_add_leader_transfer(const struct planner_case *asked,
+strategy_add_leader_transfer(const struct planner_input *asked,
     struct planner_plan *plan)
 {
-	if (asked->leads)
+	if (asked->is_leader)
 		(void)strategy_add_step(plan, STEP_PHASE_ROLES,
 		    OPERATION_LEADER_TRANSFER,
 		    asked->fault->node, asked->fault->node);

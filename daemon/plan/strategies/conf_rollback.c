@@ -5,7 +5,7 @@
 
 /* Return the setting that was changed last within a day, or NULL. */
 static const struct row_setting *
-find_newest_setting(const struct planner_case *asked)
+find_newest_setting(const struct planner_input *asked)
 {
 	const struct row_setting *newest = NULL, *setting;
 
@@ -17,14 +17,14 @@ find_newest_setting(const struct planner_case *asked)
 }
 
 static const char *
-check_rollback(const struct planner_case *asked)
+check_rollback(const struct planner_input *asked)
 {
 	return find_newest_setting(asked) == NULL ?
 	    "no setting has changed in the last 24 hours" : NULL;
 }
 
 static void
-build_rollback(const struct planner_case *asked, struct planner_plan *plan)
+build_rollback(const struct planner_input *asked, struct planner_plan *plan)
 {
 	(void)strategy_add_action(plan, OPERATION_CONF_ROLLBACK, asked->fault,
 	    find_newest_setting(asked)->name);

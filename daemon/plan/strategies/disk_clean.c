@@ -2,7 +2,7 @@
 #include "plan/strategies/common.h"
 
 static const char *
-check_clean(const struct planner_case *asked)
+check_clean(const struct planner_input *asked)
 {
 	if (asked->store[0] == '\0')
 		return "the model directory is unknown";
@@ -11,7 +11,7 @@ check_clean(const struct planner_case *asked)
 }
 
 static void
-build_clean(const struct planner_case *asked, struct planner_plan *plan)
+build_clean(const struct planner_input *asked, struct planner_plan *plan)
 {
 	(void)strategy_add_action(plan, OPERATION_DISK_CLEAN, asked->fault,
 	    asked->store);

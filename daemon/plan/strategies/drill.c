@@ -7,7 +7,7 @@
  * whose own argument the caller later sets to the time limit, fault and model.
  */
 static void
-build_injection(const struct planner_case *asked, struct planner_plan *plan)
+build_injection(const struct planner_input *asked, struct planner_plan *plan)
 {
 	(void)strategy_add_action(plan, OPERATION_DRILL_BEGIN, asked->fault,
 	    "abort");
@@ -18,7 +18,7 @@ build_injection(const struct planner_case *asked, struct planner_plan *plan)
 
 /* The first step exists so that the undo step has a completed step to undo. */
 static void
-build_observation(const struct planner_case *asked, struct planner_plan *plan)
+build_observation(const struct planner_input *asked, struct planner_plan *plan)
 {
 	(void)strategy_add_action(plan, OPERATION_WATCH, asked->fault, "undo");
 	(void)strategy_add_action(plan, OPERATION_DRILL_OBSERVE, asked->fault,

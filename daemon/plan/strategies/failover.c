@@ -9,7 +9,7 @@
  * Returns NULL if there is none, or if another node already has it ready.
  */
 static const struct planner_offer *
-find_offer(const struct planner_case *asked, const char *model)
+find_offer(const struct planner_input *asked, const char *model)
 {
 	const struct planner_offer *best = NULL, *offer;
 	size_t i;
@@ -27,7 +27,7 @@ find_offer(const struct planner_case *asked, const char *model)
 }
 
 static const char *
-check_failover(const struct planner_case *asked)
+check_failover(const struct planner_input *asked)
 {
 	size_t i;
 
@@ -40,7 +40,7 @@ check_failover(const struct planner_case *asked)
 
 /* Load the models on other nodes.  The routers then redirect the traffic. */
 static void
-build_failover(const struct planner_case *asked, struct planner_plan *plan)
+build_failover(const struct planner_input *asked, struct planner_plan *plan)
 {
 	size_t loads[PLANNER_MODELS_MAX], count = 0, i;
 	const struct planner_offer *offer;

@@ -2,7 +2,7 @@
 #include "plan/strategies/common.h"
 
 static void
-build_lower(const struct planner_case *asked, struct planner_plan *plan)
+build_lower(const struct planner_input *asked, struct planner_plan *plan)
 {
 	strategy_add_undoable(asked, plan, OPERATION_LIMIT_LOWER,
 	    OPERATION_LIMIT_RESTORE, "");

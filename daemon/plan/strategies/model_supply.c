@@ -5,7 +5,7 @@
 #include "plan/strategies/common.h"
 
 static const char *
-check_model(const struct planner_case *asked)
+check_model(const struct planner_input *asked)
 {
 	if (strategy_has_fixed_models(asked))
 		return "the backend's models are fixed at startup";
@@ -13,21 +13,21 @@ check_model(const struct planner_case *asked)
 }
 
 static void
-build_load(const struct planner_case *asked, struct planner_plan *plan)
+build_load(const struct planner_input *asked, struct planner_plan *plan)
 {
 	strategy_add_undoable(asked, plan, OPERATION_MODEL_LOAD,
 	    OPERATION_MODEL_UNLOAD, asked->fault->device);
 }
 
 static void
-build_pull(const struct planner_case *asked, struct planner_plan *plan)
+build_pull(const struct planner_input *asked, struct planner_plan *plan)
 {
 	(void)strategy_add_action(plan, OPERATION_MODEL_PULL, asked->fault,
 	    asked->fault->device);
 }
 
 static void
-build_place(const struct planner_case *asked, struct planner_plan *plan)
+build_place(const struct planner_input *asked, struct planner_plan *plan)
 {
 	if (asked->backend.lacks_model)
 		build_pull(asked, plan);
@@ -36,14 +36,14 @@ build_place(const struct planner_case *asked, struct planner_plan *plan)
 }
 
 static void
-build_repair(const struct planner_case *asked, struct planner_plan *plan)
+build_repair(const struct planner_input *asked, struct planner_plan *plan)
 {
 	(void)strategy_add_action(plan, OPERATION_MODEL_REPAIR, asked->fault,
 	    asked->fault->device);
 }
 
 static void
-build_remove(const struct planner_case *asked, struct planner_plan *plan)
+build_remove(const struct planner_input *asked, struct planner_plan *plan)
 {
 	(void)strategy_add_action(plan, OPERATION_MODEL_REMOVE, asked->fault,
 	    asked->fault->device);

@@ -4,7 +4,7 @@
 #include "plan/strategies/common.h"
 
 static const char *
-check_unload(const struct planner_case *asked)
+check_unload(const struct planner_input *asked)
 {
 	return strategy_check_unload(asked,
 	    asked->fault->class == FAULT_BACKEND_STUCK);
@@ -16,7 +16,7 @@ check_unload(const struct planner_case *asked)
  * until its engine has exited.
  */
 static void
-add_reload(const struct planner_case *asked, struct planner_plan *plan)
+add_reload(const struct planner_input *asked, struct planner_plan *plan)
 {
 	const struct row_fault *fault = asked->fault;
 	size_t i;
@@ -32,7 +32,7 @@ add_reload(const struct planner_case *asked, struct planner_plan *plan)
  * pinning it, because it may not have been pinned before.
  */
 static void
-add_retirement(const struct planner_case *asked, struct planner_plan *plan)
+add_retirement(const struct planner_input *asked, struct planner_plan *plan)
 {
 	struct row_step *unload;
 
@@ -48,7 +48,7 @@ add_retirement(const struct planner_case *asked, struct planner_plan *plan)
 }
 
 static void
-build_unload(const struct planner_case *asked, struct planner_plan *plan)
+build_unload(const struct planner_input *asked, struct planner_plan *plan)
 {
 	if (asked->fault->class == FAULT_BACKEND_STUCK)
 		add_reload(asked, plan);

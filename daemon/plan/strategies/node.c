@@ -6,7 +6,7 @@
 
 /* Drain the node first, and return it to service once it works again. */
 static void
-add_drained(const struct planner_case *asked, struct planner_plan *plan,
+add_drained(const struct planner_input *asked, struct planner_plan *plan,
     enum operation_number operation)
 {
 	const struct row_fault *fault = asked->fault;
@@ -23,26 +23,26 @@ add_drained(const struct planner_case *asked, struct planner_plan *plan,
 }
 
 static void
-build_drain(const struct planner_case *asked, struct planner_plan *plan)
+build_drain(const struct planner_input *asked, struct planner_plan *plan)
 {
 	add_drained(asked, plan, OPERATION_NONE);
 }
 
 static void
-build_gpu_reset(const struct planner_case *asked, struct planner_plan *plan)
+build_gpu_reset(const struct planner_input *asked, struct planner_plan *plan)
 {
 	add_drained(asked, plan, OPERATION_GPU_RESET);
 }
 
 static void
-build_reboot(const struct planner_case *asked, struct planner_plan *plan)
+build_reboot(const struct planner_input *asked, struct planner_plan *plan)
 {
 	strategy_add_leader_transfer(asked, plan);
 	add_drained(asked, plan, OPERATION_NODE_REBOOT);
 }
 
 static void
-build_fence(const struct planner_case *asked, struct planner_plan *plan)
+build_fence(const struct planner_input *asked, struct planner_plan *plan)
 {
 	strategy_add_leader_transfer(asked, plan);
 	(void)strategy_add_action(plan, OPERATION_NODE_FENCE, asked->fault, "");
@@ -50,13 +50,13 @@ build_fence(const struct planner_case *asked, struct planner_plan *plan)
 
 /* Without this voter, one more failure could cost the cluster its quorum. */
 static const char *
-check_suspend(const struct planner_case *asked)
+check_suspend(const struct planner_input *asked)
 {
 	return asked->voter ? "a voter is never suspended" : NULL;
 }
 
 static void
-build_suspend(const struct planner_case *asked, struct planner_plan *plan)
+build_suspend(const struct planner_input *asked, struct planner_plan *plan)
 {
 	(void)strategy_add_action(plan, OPERATION_NODE_SUSPEND, asked->fault,
 	    "");

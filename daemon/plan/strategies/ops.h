@@ -14,22 +14,22 @@ struct strategy_ops {
 	 * Return NULL if the strategy applies to the fault, or else the reason
 	 * as a static string that needs no escaping in JSON.
 	 */
-	const char *(*check)(const struct planner_case *asked);
+	const char *(*check)(const struct planner_input *asked);
 	/*
 	 * Append the steps to an empty plan, with the undo steps last.  Called
 	 * only if the strategy applies.  Add capacity before removing any, and
 	 * restore service only after verification.
 	 */
-	void	(*build_steps)(const struct planner_case *asked,
+	void	(*build_steps)(const struct planner_input *asked,
 		    struct planner_plan *plan);
 	/* Write the plan's reason, in place of the standard sentence. */
-	void	(*describe)(const struct planner_case *asked, char *text,
+	void	(*describe)(const struct planner_input *asked, char *text,
 		    size_t size);
 	/*
 	 * Return true if this case needs no restart command, although
 	 * strategies.def says that the strategy does.
 	 */
-	bool	(*avoids_restart)(const struct planner_case *asked);
+	bool	(*avoids_restart)(const struct planner_input *asked);
 };
 
 #define STRATEGY(NAME, number, name, risk, duration_ms, cost_slot_s, undo, \

@@ -3,7 +3,7 @@
 
 /* Require a redundant backend, because only an operator ends a quarantine. */
 static const char *
-check_quarantine(const struct planner_case *asked)
+check_quarantine(const struct planner_input *asked)
 {
 	if (strategy_is_engine_hung(asked))
 		return "the routers already isolate the hung model";
@@ -11,7 +11,7 @@ check_quarantine(const struct planner_case *asked)
 }
 
 static void
-build_quarantine(const struct planner_case *asked, struct planner_plan *plan)
+build_quarantine(const struct planner_input *asked, struct planner_plan *plan)
 {
 	strategy_add_undoable(asked, plan, OPERATION_QUARANTINE,
 	    OPERATION_RELEASE, "");

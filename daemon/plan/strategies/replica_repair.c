@@ -2,7 +2,7 @@
 #include "plan/strategies/common.h"
 
 static void
-build_repair(const struct planner_case *asked, struct planner_plan *plan)
+build_repair(const struct planner_input *asked, struct planner_plan *plan)
 {
 	strategy_add_leader_transfer(asked, plan);
 	(void)strategy_add_action(plan, OPERATION_REPLICA_REPAIR, asked->fault,

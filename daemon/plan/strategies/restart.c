@@ -9,7 +9,7 @@
 
 /* Return whether an earlier repair of this fault failed or was rejected. */
 static bool
-has_failed_repair(const struct planner_case *asked)
+has_failed_repair(const struct planner_input *asked)
 {
 	const struct row_plan *plan;
 	size_t i;
@@ -29,7 +29,7 @@ has_failed_repair(const struct planner_case *asked)
 
 /* Return whether to try unloading the hung model before a full restart. */
 static bool
-prefers_unload(const struct planner_case *asked)
+prefers_unload(const struct planner_input *asked)
 {
 	const struct strategy *strategy;
 	size_t i;
@@ -45,7 +45,7 @@ prefers_unload(const struct planner_case *asked)
 }
 
 static const char *
-check_restart(const struct planner_case *asked)
+check_restart(const struct planner_input *asked)
 {
 	const char *conflict = precondition_check_owner(
 	    asked->backend.owner_state);
@@ -60,7 +60,7 @@ check_restart(const struct planner_case *asked)
 }
 
 static const char *
-check_unload_restart(const struct planner_case *asked)
+check_unload_restart(const struct planner_input *asked)
 {
 	const char *why = strategy_check_unload(asked, false);
 
@@ -88,7 +88,7 @@ add_model(struct row_step *step, const char *model, size_t spare)
  * model even if it has expired, and load it last so that no other evicts it.
  */
 void
-strategy_name_models(const struct planner_case *asked, struct row_step *step)
+strategy_name_models(const struct planner_input *asked, struct row_step *step)
 {
 	const struct row_fault *fault = asked->fault;
 	/* A name that fills the field may have been truncated. */
@@ -113,7 +113,7 @@ strategy_name_models(const struct planner_case *asked, struct row_step *step)
  * not wait if the backend is dead or hung.
  */
 static bool
-must_settle(const struct planner_case *asked)
+must_settle(const struct planner_input *asked)
 {
 	return (asked->fault->class != 0 ||
 	    asked->backend.state != DROVER_BACKEND_STATE_DOWN) &&
@@ -128,7 +128,7 @@ must_settle(const struct planner_case *asked)
  * because verification needs real traffic.
  */
 static void
-add_restart(const struct planner_case *asked, struct planner_plan *plan,
+add_restart(const struct planner_input *asked, struct planner_plan *plan,
     bool unload)
 {
 	const struct row_fault *fault = asked->fault;
@@ -152,13 +152,13 @@ add_restart(const struct planner_case *asked, struct planner_plan *plan,
 }
 
 static void
-build_restart(const struct planner_case *asked, struct planner_plan *plan)
+build_restart(const struct planner_input *asked, struct planner_plan *plan)
 {
 	add_restart(asked, plan, false);
 }
 
 static void
-build_unload_restart(const struct planner_case *asked,
+build_unload_restart(const struct planner_input *asked,
     struct planner_plan *plan)
 {
 	add_restart(asked, plan, true);

@@ -2,7 +2,7 @@
 #include "plan/strategies/common.h"
 
 static void
-build_bench(const struct planner_case *asked, struct planner_plan *plan)
+build_bench(const struct planner_input *asked, struct planner_plan *plan)
 {
 	(void)strategy_add_action(plan, OPERATION_MODEL_BENCH, asked->fault,
 	    asked->fault->device);
@@ -10,7 +10,7 @@ build_bench(const struct planner_case *asked, struct planner_plan *plan)
 
 /* Measure the backend and its peer at the same time. */
 static void
-add_measurement(const struct planner_case *asked, struct planner_plan *plan)
+add_measurement(const struct planner_input *asked, struct planner_plan *plan)
 {
 	const struct planner_offer *peer = &asked->offers[0];
 	struct row_step *step;
@@ -29,7 +29,7 @@ add_measurement(const struct planner_case *asked, struct planner_plan *plan)
  * backends stay in service.
  */
 static void
-build_rollout(const struct planner_case *asked, struct planner_plan *plan)
+build_rollout(const struct planner_input *asked, struct planner_plan *plan)
 {
 	const struct row_fault *fault = asked->fault;
 	size_t held, upgraded = 0, check, released;

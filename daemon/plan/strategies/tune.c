@@ -7,7 +7,7 @@
 #include "plan/strategies/common.h"
 
 static bool
-is_router_knob(const struct planner_case *asked)
+is_router_knob(const struct planner_input *asked)
 {
 	return knob_sets_router(asked->fault->device);
 }
@@ -26,7 +26,7 @@ add_tune_undo(struct planner_plan *plan, const struct row_fault *fault,
 
 /* A router knob needs no restart, so the backend stays in service. */
 static void
-add_router_trial(const struct planner_case *asked, struct planner_plan *plan)
+add_router_trial(const struct planner_input *asked, struct planner_plan *plan)
 {
 	const struct row_fault *fault = asked->fault;
 	size_t watched = strategy_add_step(plan, STEP_PHASE_ISOLATE,
@@ -42,7 +42,7 @@ add_router_trial(const struct planner_case *asked, struct planner_plan *plan)
 
 /* Wait until the backend is idle before each restart, including the undo. */
 static void
-add_backend_trial(const struct planner_case *asked, struct planner_plan *plan)
+add_backend_trial(const struct planner_input *asked, struct planner_plan *plan)
 {
 	const struct row_fault *fault = asked->fault;
 	size_t held = strategy_add_step(plan, STEP_PHASE_ISOLATE,
@@ -65,7 +65,7 @@ add_backend_trial(const struct planner_case *asked, struct planner_plan *plan)
 }
 
 static void
-build_trial(const struct planner_case *asked, struct planner_plan *plan)
+build_trial(const struct planner_input *asked, struct planner_plan *plan)
 {
 	if (is_router_knob(asked))
 		add_router_trial(asked, plan);
@@ -74,7 +74,7 @@ build_trial(const struct planner_case *asked, struct planner_plan *plan)
 }
 
 static void
-describe_trial(const struct planner_case *asked, char *text, size_t size)
+describe_trial(const struct planner_input *asked, char *text, size_t size)
 {
 	const struct row_fault *fault = asked->fault;
 	const struct fault_kind *kind = fault_kind_find(

@@ -2,7 +2,7 @@
 #include "plan/strategies/common.h"
 
 static void
-build_watch(const struct planner_case *asked, struct planner_plan *plan)
+build_watch(const struct planner_input *asked, struct planner_plan *plan)
 {
 	(void)strategy_add_action(plan, OPERATION_WATCH, asked->fault, "");
 }

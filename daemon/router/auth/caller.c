@@ -49,7 +49,7 @@ struct callers {
 	struct grants		 grants;
 	bool			 keys_loaded;	/* the key table has arrived */
 	struct auth_settings	*settings;
-	struct origin_addresses	 here;
+	struct origin_addresses	 local_addresses;
 	int			 watch;		/* reports address changes */
 	/* Main thread only: the current key rows. */
 	struct drover_key_row	*rows;
@@ -86,7 +86,7 @@ acquire_settings(struct callers *callers, const struct sockaddr *address,
 	uv_mutex_lock(&callers->mutex);
 	settings = callers->settings;
 	atomic_fetch_add(&settings->references, 1);
-	*here = origin_is_here(&callers->here, address);
+	*here = origin_is_here(&callers->local_addresses, address);
 	uv_mutex_unlock(&callers->mutex);
 	return settings;
 }
@@ -176,7 +176,7 @@ refresh_addresses(struct callers *callers)
 
 	origin_refresh(&here);
 	uv_mutex_lock(&callers->mutex);
-	callers->here = here;
+	callers->local_addresses = here;
 	uv_mutex_unlock(&callers->mutex);
 }
 
@@ -188,7 +188,8 @@ callers_poll(struct callers *callers, char why[256])
 	int error;
 
 	/* An empty list means that the last query failed. */
-	if (origin_has_changed(callers->watch) || callers->here.count == 0)
+	if (origin_has_changed(callers->watch) ||
+	    callers->local_addresses.count == 0)
 		refresh_addresses(callers);
 	if (!has_changed(callers))
 		return 0;
@@ -538,7 +539,7 @@ callers_is_local(struct callers *callers, const struct sockaddr *address)
 	bool here;
 
 	uv_mutex_lock(&callers->mutex);
-	here = origin_is_here(&callers->here, address);
+	here = origin_is_here(&callers->local_addresses, address);
 	uv_mutex_unlock(&callers->mutex);
 	return here;
 }

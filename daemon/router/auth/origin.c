@@ -98,7 +98,7 @@ origin_is_here(const struct origin_addresses *addresses,
 static void
 format_ipv4(const unsigned char *address, char *text, size_t size)
 {
-	struct buf lines = { .text = text, .room = size - 1 };
+	struct buf lines = { .text = text, .capacity = size - 1 };
 	int i;
 
 	for (i = 0; i < 4; i++) {

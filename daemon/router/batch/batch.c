@@ -40,7 +40,7 @@ struct batch {
 	struct split_sums	 sums;
 	unsigned int		 kinds;
 	struct replica_needs	 needs;		/* what each part requires */
-	size_t			 begun, running, running_max, count;
+	size_t			 started, running, running_max, count;
 	/* Counted against ROUTER_HELD_BYTES. */
 	size_t			 held_bytes;
 	struct token_charge	 charge;	/* of all parts */
@@ -64,7 +64,7 @@ next_part(const struct batch *batch, size_t *index)
 {
 	struct request *request = NULL;
 
-	while (request == NULL && *index < batch->begun)
+	while (request == NULL && *index < batch->started)
 		request = batch->parts[(*index)++].request;
 	return request;
 }
@@ -80,7 +80,7 @@ free_batch(struct batch *batch)
 	while ((request = next_part(batch, &i)) != NULL)
 		request_leave(request);
 	parent->usage.charge = batch->charge;
-	for (i = 0; i < batch->begun; i++) {
+	for (i = 0; i < batch->started; i++) {
 		json_writer_free(&batch->parts[i].response);
 		json_writer_free(&batch->parts[i].vectors);
 	}
@@ -262,7 +262,7 @@ copy_head(struct request *request, const struct request *parent, size_t number)
 static void
 begin_part(struct batch *batch)
 {
-	struct batch_part *part = &batch->parts[batch->begun++];
+	struct batch_part *part = &batch->parts[batch->started++];
 	const struct request *parent = batch->request;
 	struct json_writer body = { 0 };
 	struct request *request;
@@ -277,7 +277,7 @@ begin_part(struct batch *batch)
 		fail_part(part, 503, "out of memory");
 		return;
 	}
-	copy_head(request, batch->request, batch->begun);
+	copy_head(request, batch->request, batch->started);
 	request->part = part;
 	request->filter = &part_filter;
 	request_set_body(request, body.bytes, body.length);
@@ -371,7 +371,7 @@ on_timer(uv_timer_t *timer)
 {
 	struct batch *batch = (struct batch *)timer;
 
-	while (batch->failed == NULL && batch->begun < batch->count &&
+	while (batch->failed == NULL && batch->started < batch->count &&
 	    batch->running < batch->running_max)
 		begin_part(batch);
 	if (batch->failed != NULL)

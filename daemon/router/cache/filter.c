@@ -117,7 +117,7 @@ make_key(const struct request *request, const struct config_route_entry *entry,
 		"anthropic-beta" };
 	struct worker *worker = request->worker;
 	struct buf lines = { .text = worker->head,
-		.room = sizeof(worker->head) };
+		.capacity = sizeof(worker->head) };
 	uint64_t generation = generations_number(worker->router->generations,
 	    request->model);
 	size_t i;

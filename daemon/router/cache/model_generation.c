@@ -95,7 +95,7 @@ generations_set(struct generations *generations, struct generation *replicas,
     size_t count)
 {
 	const struct generation *known;
-	struct generation *former;
+	struct generation *previous;
 	size_t i;
 
 	count = replicas == NULL ||
@@ -106,11 +106,11 @@ generations_set(struct generations *generations, struct generation *replicas,
 		replicas[i].number = known != NULL && known->content ==
 		    replicas[i].content ? known->number : ++generations->last;
 	}
-	former = generations->all;
+	previous = generations->all;
 	generations->all = replicas;
 	generations->count = count;
 	uv_mutex_unlock(&generations->mutex);
-	free(former);
+	free(previous);
 }
 
 void

@@ -71,7 +71,7 @@ release_entry(struct cache *cache, struct cache_entry *entry)
 {
 	if (--entry->users > 0)
 		return;
-	cache->counts.bytes -= ENTRY_BYTES + entry->room;
+	cache->counts.bytes -= ENTRY_BYTES + entry->capacity;
 	free(entry->body);
 	free(entry);
 }
@@ -171,18 +171,19 @@ cache_begin(struct cache *cache, const unsigned char key[CACHE_KEY_BYTES])
 static bool
 grow_entry(struct cache *cache, struct cache_entry *entry, size_t needed)
 {
-	size_t room = MAX(needed, 2 * entry->room);
+	size_t capacity = MAX(needed, 2 * entry->capacity);
 	char *body;
 	bool fits;
 
 	uv_mutex_lock(&cache->mutex);
-	room = MIN(room, cache->counts.size / CACHE_LARGEST_PART);
-	fits = needed <= room && reserve_bytes(cache, room - entry->room);
+	capacity = MIN(capacity, cache->counts.size / CACHE_LARGEST_PART);
+	fits = needed <= capacity &&
+	    reserve_bytes(cache, capacity - entry->capacity);
 	uv_mutex_unlock(&cache->mutex);
 	if (!fits)
 		return false;
-	entry->room = room;
-	body = realloc(entry->body, room);
+	entry->capacity = capacity;
+	body = realloc(entry->body, capacity);
 	if (body != NULL)
 		entry->body = body;
 	return body != NULL;
@@ -194,7 +195,7 @@ cache_add(struct cache *cache, struct cache_entry *entry, const char *bytes,
 {
 	if (length == 0)
 		return true;
-	if (entry->length + length > entry->room &&
+	if (entry->length + length > entry->capacity &&
 	    !grow_entry(cache, entry, entry->length + length))
 		return false;
 	memcpy(entry->body + entry->length, bytes, length);
@@ -225,17 +226,17 @@ cache_keep(struct cache *cache, struct cache_entry *entry, int64_t now_ms)
 {
 	char *body = entry->length == 0 ? NULL :
 	    realloc(entry->body, entry->length);
-	struct cache_entry *former;
+	struct cache_entry *previous;
 
 	uv_mutex_lock(&cache->mutex);
 	if (body != NULL) {
 		entry->body = body;
-		cache->counts.bytes -= entry->room - entry->length;
-		entry->room = entry->length;
+		cache->counts.bytes -= entry->capacity - entry->length;
+		entry->capacity = entry->length;
 	}
-	former = *find_link(cache, entry->key);
-	if (former != NULL)
-		evict_entry(cache, former);
+	previous = *find_link(cache, entry->key);
+	if (previous != NULL)
+		evict_entry(cache, previous);
 	if (cache->counts.entries >= cache->bucket_count)
 		double_buckets(cache);
 	entry->kept_ms = now_ms;

@@ -35,7 +35,7 @@ struct cache_entry {
 	size_t			 length;
 	int64_t			 kept_ms;
 	/* Private to the cache. */
-	size_t			 room;
+	size_t			 capacity;
 	unsigned int		 users;
 	struct cache_entry	*next;
 	TAILQ_ENTRY(cache_entry) of_lru;

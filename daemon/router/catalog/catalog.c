@@ -168,7 +168,7 @@ struct cover {
 	 * Links hold an index plus 1, and "most" is the highest bucket in use.
 	 */
 	uint32_t		*heads, *next;
-	uint32_t		 most;
+	uint32_t		 max;
 	/* The model indexes, grouped by backend. */
 	size_t			*first; /* start of each group, and the end */
 	uint32_t		*models;
@@ -235,10 +235,10 @@ count_added(struct cover *cover)
 		    is_candidate(cover->catalog, model, cover->kinds);
 	memset(cover->heads, 0, (cover->catalog->model_count + 1) *
 	    sizeof(*cover->heads));
-	cover->most = 0;
+	cover->max = 0;
 	for (i = cover->catalog->backend_count; i > 0; i--) {
 		enqueue_backend(cover, (uint32_t)i - 1);
-		cover->most = MAX(cover->most, cover->added[i - 1]);
+		cover->max = MAX(cover->max, cover->added[i - 1]);
 	}
 }
 
@@ -271,14 +271,14 @@ pop_best(struct cover *cover)
 {
 	uint32_t backend;
 
-	while (cover->most > 0) {
-		if (cover->heads[cover->most] == 0) {
-			cover->most--;
+	while (cover->max > 0) {
+		if (cover->heads[cover->max] == 0) {
+			cover->max--;
 			continue;
 		}
-		backend = cover->heads[cover->most] - 1;
-		cover->heads[cover->most] = cover->next[backend];
-		if (cover->added[backend] == cover->most)
+		backend = cover->heads[cover->max] - 1;
+		cover->heads[cover->max] = cover->next[backend];
+		if (cover->added[backend] == cover->max)
 			return backend;
 		enqueue_backend(cover, backend);
 	}
@@ -410,14 +410,14 @@ catalog_restrict(struct catalog *catalog, const char *node)
 
 	for (i = 0; i < catalog->backend_count; i++)
 		if (strcmp(catalog->backends[i].target.node, node) != 0)
-			catalog->backends[i].leaves = true;
+			catalog->backends[i].draining = true;
 }
 
 static bool
 takes_models(const struct catalog_backend *backend)
 {
 	return backend->kind == SCHEDULE_OLLAMA && backend->responsive &&
-	    !backend->leaves && !backend->agentless;
+	    !backend->draining && !backend->agentless;
 }
 
 /*

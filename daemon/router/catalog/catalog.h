@@ -38,7 +38,7 @@ struct catalog_backend {
 	/* The backend is hung or loading, but still has its models. */
 	bool			 silent;
 	bool			 asleep;
-	bool			 leaves;	/* drained or quarantined */
+	bool			 draining;	/* drained or quarantined */
 	bool			 agentless;	/* its files are out of reach */
 	bool			 hides_models;	/* see struct backend_traits */
 	/* Free disk space for models; NaN if unknown. */

@@ -22,7 +22,7 @@ apply_node_row(struct catalog_backend *backend,
 {
 	if (row->state == DROVER_NODE_STATE_DOWN)
 		backend->responsive = backend->silent = false;
-	backend->leaves = row->drain != DROVER_NODE_DRAIN_NONE ||
+	backend->draining = row->drain != DROVER_NODE_DRAIN_NONE ||
 	    row->state == DROVER_NODE_STATE_DRAIN ||
 	    row->state == DROVER_NODE_STATE_QUARANTINE;
 }

@@ -26,7 +26,7 @@ client_cut(struct client *client)
 {
 	struct request *request = client->request;
 
-	if (request != NULL && request->begun)
+	if (request != NULL && request->started)
 		httpd_cut(&client->http);
 	else
 		httpd_close(&client->http);
@@ -142,27 +142,27 @@ static int
 grow_body(struct request *request, size_t count)
 {
 	atomic_size_t *held = &request->client->worker->router->held_bytes;
-	size_t room = request->body.capacity == 0 ? BODY_FIRST :
+	size_t capacity = request->body.capacity == 0 ? BODY_FIRST :
 	    request->body.capacity;
 	size_t needed = request->body.bytes + count + 1, more;
 	size_t whole = request->client->http.framing.body_bytes + 1;
 	char *grown = request->body.capacity == 0 ? NULL :
 	    (char *)request->body.data;
 
-	while (room < needed)
-		room *= 2;
-	if (room > whole && whole >= needed)
-		room = whole;
-	more = room - request->body.capacity;
+	while (capacity < needed)
+		capacity *= 2;
+	if (capacity > whole && whole >= needed)
+		capacity = whole;
+	more = capacity - request->body.capacity;
 	if (more == 0)
 		return 0;
 	if (atomic_fetch_add(held, more) + more > ROUTER_HELD_BYTES ||
-	    (grown = realloc(grown, room)) == NULL) {
+	    (grown = realloc(grown, capacity)) == NULL) {
 		atomic_fetch_sub(held, more);
 		return -ENOMEM;
 	}
 	request->body.data = grown;
-	request->body.capacity = room;
+	request->body.capacity = capacity;
 	return 0;
 }
 

@@ -37,8 +37,8 @@ struct upstream {
 	unsigned int		address_count;
 	/* When the host name was resolved. */
 	int64_t			resolved_ms;
-	bool			here;
-	bool			abroad;		/* in a remote cluster */
+	bool			is_local;
+	bool			in_remote_cluster; /* in a remote cluster */
 	bool			hosted;		/* run by a third party */
 	unsigned int		kind;	/* the API, such as SCHEDULE_OLLAMA */
 	enum drover_backend_kind server;	/* the server program */

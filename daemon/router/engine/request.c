@@ -39,7 +39,7 @@ make_id(struct request *request)
 {
 	struct worker *worker = request->client->worker;
 	struct buf lines = { .text = request->id,
-		.room = REQUEST_ID_BYTES - 1 };
+		.capacity = REQUEST_ID_BYTES - 1 };
 
 	buf_add(&lines, worker->router->node,
 	    strnlen(worker->router->node, 40));
@@ -79,7 +79,7 @@ set_trace(struct request *request)
 	struct worker *worker = request->client->worker;
 	const struct config *config = worker->config;
 	struct buf lines = { .text = request->trace,
-		.room = sizeof(request->trace) - 1 };
+		.capacity = sizeof(request->trace) - 1 };
 
 	if (traceparent_parse(trace, request->trace)) {
 		if (config->telemetry.endpoint[0] != '\0' &&
@@ -104,25 +104,25 @@ set_trace(struct request *request)
 static struct request *
 allocate_request(struct worker *worker, size_t needed)
 {
-	size_t room = (needed / REQUEST_ROOM_STEP + 1) * REQUEST_ROOM_STEP;
+	size_t capacity = (needed / REQUEST_ROOM_STEP + 1) * REQUEST_ROOM_STEP;
 	struct request *request = worker->spare_requests;
 
 	if (request != NULL) {
 		worker->spare_requests = request->next_spare;
 		worker->spare_request_count--;
-		if (request->room < needed ||
-		    request->room > room + REQUEST_ROOM_STEP) {
+		if (request->capacity < needed ||
+		    request->capacity > capacity + REQUEST_ROOM_STEP) {
 			free(request);
 			request = NULL;
 		} else
-			room = request->room;
+			capacity = request->capacity;
 	}
 	if (request == NULL)
-		request = malloc(sizeof(*request) + room);
+		request = malloc(sizeof(*request) + capacity);
 	if (request == NULL)
 		return NULL;
 	memset(request, 0, sizeof(*request));
-	request->room = room;
+	request->capacity = capacity;
 	return request;
 }
 
@@ -232,9 +232,9 @@ request_reply(struct request *request, const struct httpd_reply *reply)
 {
 	struct worker *worker = request->client->worker;
 	struct buf lines = { .text = worker->head,
-		.room = sizeof(worker->head) };
+		.capacity = sizeof(worker->head) };
 
-	request->begun = true;
+	request->started = true;
 	request->response.status = reply->status;
 	request->response.started_ms = uv_now(&worker->loop);
 	if (request->filter != NULL)
@@ -300,7 +300,7 @@ count_request(const struct request *request)
 	str_copy(record.key, sizeof(record.key), request->response.status ==
 	    401 && !record.keyed ? "(invalid)" : request->caller.name);
 	if (request->response.state == DROVER_REQUEST_STATE_DONE &&
-	    request->begun) {
+	    request->started) {
 		record.completed = 1;
 		record.ttft_sum_ms = (int64_t)request->response.started_ms -
 		    request->arrived_ms;
@@ -321,14 +321,15 @@ complete_facts(const struct request *request,
 	facts->total_ms = (float)row->duration;
 	facts->wait_ms = (float)row->wait;
 	if ((ticket->state != TICKET_ENDED && ticket->state != TICKET_RUNS) ||
-	    ticket->attempt.given_ms == 0 ||
-	    (!done && ticket->attempt.given_ms == request->response.failed_ms))
+	    ticket->attempt.dispatched_ms == 0 ||
+	    (!done &&
+	    ticket->attempt.dispatched_ms == request->response.failed_ms))
 		return;
 	facts->backend_ms = facts->total_ms -
-	    (float)(ticket->attempt.given_ms - request->arrived_ms);
+	    (float)(ticket->attempt.dispatched_ms - request->arrived_ms);
 	facts->first_ms = ticket->non_streaming ? 0 : ticket->attempt.began ?
-	    (float)(1 + ticket->attempt.began_ms - ticket->attempt.given_ms) :
-	    facts->backend_ms;
+	    (float)(1 + ticket->attempt.began_ms -
+	    ticket->attempt.dispatched_ms) : facts->backend_ms;
 	facts->prompt_tokens = (uint32_t)row->prompt_tokens;
 	facts->tokens = request->tokens;
 	facts->repeated = ticket->result.repeated;

@@ -219,7 +219,7 @@ struct request {
 	struct batch		*batch;		/* NULL unless split */
 	enum request_phase	 phase;
 	uint32_t		 tokens;	/* generated so far */
-	bool			 begun;		/* the response has started */
+	bool			 started;	/* the response has started */
 	bool			 hedges;	/* may be hedged */
 	struct token_meter	 meter;
 
@@ -273,7 +273,7 @@ struct request {
 	/* The allocation. */
 	struct request		*next_spare;
 	char			*text;		/* the head, as strings */
-	size_t			 room;	/* bytes for header_space and text */
+	size_t			 capacity; /* bytes for header_space and text */
 	struct header		 header_space[];
 };
 

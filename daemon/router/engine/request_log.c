@@ -18,9 +18,9 @@
 static bool
 has_room(struct journal_ended *ended)
 {
-	return ended->count < ended->room ||
+	return ended->count < ended->capacity ||
 	    (ended->count < JOURNAL_ENDED_MAX && vec_reserve(&ended->entries,
-	    &ended->room, MAX(ended->count + 1, ENTRIES_FIRST)) == 0);
+	    &ended->capacity, MAX(ended->count + 1, ENTRIES_FIRST)) == 0);
 }
 
 struct journal_entry *
@@ -49,9 +49,9 @@ request_log_drain(struct access_journal *journal, struct journal_ended *ended)
 {
 	struct journal_ended next = { 0 };
 
-	if (ended->room <= 2 * JOURNAL_ENDED_MANY) {
+	if (ended->capacity <= 2 * JOURNAL_ENDED_MANY) {
 		next.entries = ended->entries;
-		next.room = ended->room;
+		next.capacity = ended->capacity;
 	} else
 		free(ended->entries);
 	uv_mutex_lock(&journal->mutex);

@@ -69,13 +69,13 @@ void	request_result_fill(const struct request *request,
 
 struct journal_ended {
 	struct journal_entry	*entries;
-	size_t			 count, room;
+	size_t			 count, capacity;
 	uint64_t		 lost;
 };
 
 struct journal_running {
 	struct drover_request_row	*rows;
-	size_t				 count, room;
+	size_t				 count, capacity;
 };
 
 /* Counters for one UTC day, caller and model. */

@@ -48,7 +48,7 @@ classify_request(const struct request *request)
 		    RESULT_DELETED : RESULT_NEUTRAL;
 	/* A non-streaming response may take longer than its caller expects. */
 	if (request->response.state == DROVER_REQUEST_STATE_CANCELLED)
-		return request->begun || (request->ticket.non_streaming &&
+		return request->started || (request->ticket.non_streaming &&
 		    request->ticket.result.attempts == 1) ?
 		    RESULT_NEUTRAL : RESULT_ABANDONED;
 	if (request->response.status >= 400)

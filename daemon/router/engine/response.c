@@ -23,11 +23,11 @@ response_add_header(struct request *request, const char *name,
 	size_t length = strlen(name) + strlen(value) + 4;
 	struct buf lines = { .length = request->response.added_bytes };
 
-	assert(!request->begun && strpbrk(value, "\r\n") == NULL);
+	assert(!request->started && strpbrk(value, "\r\n") == NULL);
 	if (request->response.added_bytes + length > REQUEST_ADDED_BYTES_MAX)
 		return;
-	lines.room = request->response.added_bytes + length;
-	lines.text = realloc(request->response.added, lines.room);
+	lines.capacity = request->response.added_bytes + length;
+	lines.text = realloc(request->response.added, lines.capacity);
 	if (lines.text == NULL)
 		return;
 	request->response.added = lines.text;
@@ -196,7 +196,7 @@ response_begin(struct request *request, int status, const char *type,
 int
 response_write(struct request *request, const char *bytes, size_t length)
 {
-	assert(request->begun);
+	assert(request->started);
 	if (request->filter != NULL) {
 		request->filter->write(request, bytes, length);
 		if (request->part != NULL)

@@ -54,13 +54,13 @@ write_amounts(const double *amounts, size_t count)
 
 static bool
 read_amounts(const json_t *object, const char *name, double *amounts,
-    size_t count, double least)
+    size_t count, double min)
 {
 	const json_t *list = json_object_get(object, name);
 
 	for (size_t i = 0; i < count; i++) {
 		amounts[i] = json_number_value(json_array_get(list, i));
-		if (amounts[i] < least || amounts[i] > AMOUNT_MAX)
+		if (amounts[i] < min || amounts[i] > AMOUNT_MAX)
 			return false;
 	}
 	return json_array_size(list) >= count;

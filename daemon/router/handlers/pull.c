@@ -55,7 +55,7 @@ struct pull {
 	/* Continues without a client. */
 	bool				 outlives_client;
 	bool				 streams; /* progress is streamed */
-	bool				 begun;
+	bool				 started;
 	bool				 finished;	/* the row is final */
 };
 
@@ -94,10 +94,10 @@ send_progress(struct pull *pull, const char *line, size_t length)
 {
 	if (pull->request == NULL || !pull->streams)
 		return;
-	if (!pull->begun)
+	if (!pull->started)
 		(void)response_begin(pull->request, 200,
 		    "application/x-ndjson", NULL);
-	pull->begun = true;
+	pull->started = true;
 	(void)response_write(pull->request, line, length);
 }
 
@@ -112,7 +112,7 @@ fail_pull(struct pull *pull, int status, const char *why, bool reported)
 	    DROVER_TRANSFER_STATE_FAILED, why);
 	if (request != NULL) {
 		request->gone = NULL;
-		if (pull->begun && !reported)
+		if (pull->started && !reported)
 			line = json_output_text(json_pack("{s:s}", "error",
 			    why));
 		if (line != NULL) {
@@ -120,7 +120,7 @@ fail_pull(struct pull *pull, int status, const char *why, bool reported)
 			send_progress(pull, "\n", 1);
 		}
 		free(line);
-		if (pull->begun)
+		if (pull->started)
 			response_end(request);
 		else
 			response_error(request, status == 0 ? 500 : status,
@@ -141,7 +141,7 @@ on_seen(void *context)
 	if (request != NULL) {
 		request->gone = NULL;
 		send_progress(pull, success, sizeof(success) - 1);
-		if (pull->begun)
+		if (pull->started)
 			response_end(request);
 		else
 			response_send(request, 200, "application/json",
@@ -201,7 +201,7 @@ on_done(void *context, const struct subrequest_response *response)
 	/* The client has not seen the lines of an error response. */
 	if (progress->failed)
 		fail_pull(pull, pull->status == 200 ? 500 : pull->status,
-		    progress->error, pull->begun && pull->status == 200);
+		    progress->error, pull->started && pull->status == 200);
 	else if (response->error != 0 || !progress->success)
 		fail_pull(pull, 502, pull->status == 0 ?
 		    "the backend is not responding" :

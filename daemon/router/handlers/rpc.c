@@ -120,7 +120,7 @@ on_server_sent(struct stream *server)
 }
 
 static const struct stream_events server_events = {
-	.came = on_server_data,
+	.received = on_server_data,
 	.ended = on_ended,
 	.sent = on_server_sent,
 	.failed = on_failed,

@@ -62,7 +62,7 @@ finish_show(struct shown_model *show, bool embeds)
 		.props_bytes = strlen(show->props),
 		.embeds = embeds,
 		.supports = show->replica.supports,
-		.lacks = show->replica.lacks,
+		.unsupported = show->replica.unsupported,
 	};
 	json_t *entries = model_list_parse(MERGE_MODELS, SCHEDULE_LLAMA_SERVER,
 	    show->models, strlen(show->models));
@@ -98,7 +98,7 @@ on_tools(void *context, const struct fanout_response *responses, size_t count)
 	if (responses[0].error == 0 && body != NULL &&
 	    decline_parse(responses[0].status, body, strlen(body), &missing) ==
 	    TICKET_DECLINED_CAPABILITY)
-		show->replica.lacks |= missing;
+		show->replica.unsupported |= missing;
 	finish_show(show, false);
 }
 
@@ -242,7 +242,7 @@ describe_sleeping(struct request *request, struct show_facts *facts)
 	}
 	catalog_free(&catalog);
 	facts->supports = replica.supports;
-	facts->lacks = replica.lacks;
+	facts->unsupported = replica.unsupported;
 	facts->embeds = (replica.supports & MODEL_EMBEDDING) != 0;
 	return asleep && !awake;
 }

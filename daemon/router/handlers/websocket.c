@@ -169,11 +169,12 @@ on_message(wslay_event_context_ptr frames,
 }
 
 static ssize_t
-on_read(wslay_event_context_ptr frames, uint8_t *buffer, size_t room,
+on_read(wslay_event_context_ptr frames, uint8_t *buffer, size_t capacity,
     int flags, void *context)
 {
 	struct websocket *socket = context;
-	size_t count = socket->input_bytes < room ? socket->input_bytes : room;
+	size_t count = socket->input_bytes < capacity ? socket->input_bytes :
+	    capacity;
 
 	(void)flags;
 	if (count == 0) {

@@ -77,12 +77,12 @@ outcome_is_held(int status)
 static enum ticket_outcome
 outcome_of_refusal(int status, const char *body, size_t length)
 {
-	static const char lacks[] = "does not support";
+	static const char unsupported[] = "does not support";
 
 	if (status == 404)
 		return TICKET_UNABLE;
-	return memmem(body, length, lacks, sizeof(lacks) - 1) != NULL ?
-	    TICKET_ERROR : TICKET_NEUTRAL;
+	return memmem(body, length, unsupported,
+	    sizeof(unsupported) - 1) != NULL ? TICKET_ERROR : TICKET_NEUTRAL;
 }
 
 enum ticket_outcome
@@ -361,18 +361,18 @@ outcome_message(const char *body, size_t length, char *message, size_t size)
 static uint32_t
 most_tokens(const char *message)
 {
-	unsigned long number, most = 0;
+	unsigned long number, max = 0;
 	char *end;
 
 	while ((message = strpbrk(message, "0123456789")) != NULL) {
 		number = strtoul(message, &end, 10);
-		if (number > most && number < UINT32_MAX &&
+		if (number > max && number < UINT32_MAX &&
 		    (str_has_prefix(end, " tokens") ||
 		    str_has_prefix(end, " input tokens")))
-			most = number;
+			max = number;
 		message = end;
 	}
-	return (uint32_t)most;
+	return (uint32_t)max;
 }
 
 enum ticket_declined

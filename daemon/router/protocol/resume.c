@@ -441,7 +441,7 @@ resume_part(struct resume *resume, const char *bytes, size_t *length)
 	plain = pass_tokens(resume, bytes, *length);
 	if (plain == *length) {
 		/* From here on, nearly all parts take the fast path. */
-		if (resume->output.room > 0)
+		if (resume->output.capacity > 0)
 			json_writer_free(&resume->output);
 		return bytes;
 	}

@@ -219,7 +219,7 @@ uint32_t
 token_repeat_in_tail(const char *tail, size_t length)
 {
 	const char *text = find_text(tail, length, &length);
-	uint32_t most = 0, count;
+	uint32_t max = 0, count;
 	size_t period, best = 1;
 
 	/* Ollama appends token IDs, which do not show what is repeated. */
@@ -231,14 +231,14 @@ token_repeat_in_tail(const char *tail, size_t length)
 		return 0;
 	for (period = 1; period <= PERIOD_MAX; period++) {
 		count = count_repeats(text, length, period);
-		if (count > most) {
-			most = count;
+		if (count > max) {
+			max = count;
 			best = period;
 		}
 	}
 	/* A text that starts before the tail may have started with anything. */
 	if (is_plausible_run(text + length - best, best,
-	    text != tail && most * best == length))
+	    text != tail && max * best == length))
 		return 1;
-	return most;
+	return max;
 }

@@ -45,7 +45,7 @@ void
 traceparent_enter(char trace[TRACEPARENT_BYTES], uint64_t span,
     char parent[TRACEPARENT_SPAN_BYTES])
 {
-	struct buf lines = { .text = trace + SPAN_AT, .room = 16 };
+	struct buf lines = { .text = trace + SPAN_AT, .capacity = 16 };
 
 	memcpy(parent, trace + SPAN_AT, TRACEPARENT_SPAN_BYTES - 1);
 	parent[TRACEPARENT_SPAN_BYTES - 1] = '\0';

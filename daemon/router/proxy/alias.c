@@ -331,7 +331,7 @@ alias_fall_back(struct request *request)
 	struct rating ratings[ALIAS_NAMES_MAX];
 	struct forward *forward = request->forward;
 
-	if (state == NULL || request->begun || !is_generating(request))
+	if (state == NULL || request->started || !is_generating(request))
 		return false;
 	state->failures[state->chosen] = describe_failure(request);
 	/*

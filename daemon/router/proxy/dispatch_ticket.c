@@ -43,7 +43,7 @@ is_quota(struct forward *forward)
 
 	if (ticket->result.cloud || model_name_is_cloud(ticket->model))
 		return true;
-	return !forward->abroad && (ticket->report.declined ==
+	return !forward->in_remote_cluster && (ticket->report.declined ==
 	    TICKET_DECLINED_QUOTA || ticket->result.retry_after_ms > 1000 ||
 	    ++ticket->report.limited > LIMITED_MAX);
 }
@@ -230,10 +230,10 @@ log_outcome(const struct forward *forward, enum ticket_outcome outcome)
 	    ticket->result.node, words[outcome]);
 	if (forward->rival != NULL)
 		return;
-	request->response.failed_ms = ticket->attempt.given_ms;
+	request->response.failed_ms = ticket->attempt.dispatched_ms;
 	request->response.facts.retry_ms +=
 	    (float)(dispatch_now_ms() - (ticket->attempt.began ?
-	    (int64_t)forward->progress_ms : ticket->attempt.given_ms));
+	    (int64_t)forward->progress_ms : ticket->attempt.dispatched_ms));
 	snprintf(request->response.facts.failed_on,
 	    sizeof(request->response.facts.failed_on), "%.22s/%.23s",
 	    ticket->result.node, ticket->result.backend);

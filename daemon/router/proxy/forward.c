@@ -140,13 +140,13 @@ forward_failed(void *context, bool unreached, const char *why)
 	struct forward *forward = context;
 	struct request *request = forward->request;
 
-	if (!request->begun && !forward->direct) {
+	if (!request->started && !forward->direct) {
 		forward_retry(forward, unreached ? TICKET_UNREACHED :
 		    TICKET_FAILED);
 		return;
 	}
 	forward->outgoing = NULL;
-	if (!request->begun) {
+	if (!request->started) {
 		response_fail(request, 502,
 		    DROVER_REQUEST_OUTCOME_BACKEND_FAILED, why);
 		return;
@@ -174,7 +174,7 @@ start_hedge(struct forward *forward)
 	struct dispatch *dispatch = &forward->worker->router->dispatch;
 	struct hedge *hedge;
 
-	if (!request->hedges || request->begun)
+	if (!request->hedges || request->started)
 		return;
 	hedge = calloc(1, sizeof(*hedge));
 	if (hedge == NULL)
@@ -278,7 +278,7 @@ send_queue_position(struct forward *forward)
 	int64_t ahead;
 	int length;
 
-	if (http->framing.old || request->begun || http->slow ||
+	if (http->framing.old || request->started || http->slow ||
 	    request->part != NULL ||
 	    request_header(request, "drover-queue")[0] == '\0')
 		return;
@@ -297,7 +297,7 @@ send_queue_position(struct forward *forward)
 static bool
 is_hung(struct forward *forward, uint64_t silent_ms)
 {
-	return forward->direct && !forward->request->begun &&
+	return forward->direct && !forward->request->started &&
 	    silent_ms >= HANG_CHECK_MS && dispatch_hangs(forward);
 }
 
@@ -305,7 +305,7 @@ is_hung(struct forward *forward, uint64_t silent_ms)
 static bool
 is_cut_off(struct forward *forward, uint64_t silent_ms)
 {
-	return forward->abroad && forward->request->begun &&
+	return forward->in_remote_cluster && forward->request->started &&
 	    !forward->paused && silent_ms >= HANG_CHECK_MS &&
 	    dispatch_hangs(forward);
 }
@@ -319,8 +319,8 @@ static bool
 is_on_lost_node(struct forward *forward, uint64_t silent_ms)
 {
 	return silent_ms >= HANG_CHECK_MS && !forward->direct &&
-	    !forward->paused && (forward->ticket->result.here ||
-	    forward->request->begun || forward->tail_bytes > 0) &&
+	    !forward->paused && (forward->ticket->result.is_local ||
+	    forward->request->started || forward->tail_bytes > 0) &&
 	    dispatch_is_down(&forward->worker->router->dispatch,
 	    forward->ticket->result.node);
 }
@@ -331,7 +331,7 @@ is_stalled(struct forward *forward, uint64_t stalled_ms)
 	struct dispatch *dispatch = &forward->worker->router->dispatch;
 
 	return stalled_ms >= HANG_CHECK_MS && !forward->direct &&
-	    !forward->paused && (forward->request->begun ||
+	    !forward->paused && (forward->request->started ||
 	    forward->tail_bytes > 0) && DISPATCH_LOCKED(dispatch,
 	    ticket_is_stalled(dispatch->schedule, forward->ticket,
 	    dispatch_now_ms()));
@@ -344,7 +344,7 @@ check_silence(struct forward *forward, uint64_t stalled_ms, bool connected)
 	    forward->worker->config->router.silence_time_ms :
 	    UPSTREAM_CONNECT_MS;
 
-	if (!connected && forward->ticket->result.here &&
+	if (!connected && forward->ticket->result.is_local &&
 	    alias_hosted_part(forward->request->model) != NULL)
 		limit_ms = HOSTED_CONNECT_MS;
 	if (stalled_ms < limit_ms ||
@@ -433,7 +433,8 @@ on_describe(const struct forward *forward, struct drover_request_row *row)
 	if (request->response.state == DROVER_REQUEST_STATE_RUNNING &&
 	    !forward->direct)
 		row->given = request->arrived_ns + NS_PER_MS *
-		    (request->ticket.attempt.given_ms - request->arrived_ms);
+		    (request->ticket.attempt.dispatched_ms -
+		    request->arrived_ms);
 }
 
 static void

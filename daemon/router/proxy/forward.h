@@ -62,7 +62,7 @@ struct forward {
 	uint16_t	 tail_at;	/* next write position */
 	uint16_t	 tail_bytes;
 	bool		 direct;	/* bypasses the scheduler */
-	bool		 abroad;	/* goes to a remote cluster */
+	bool		 in_remote_cluster;	/* goes to a remote cluster */
 	bool		 is_error;	/* the response is a backend error */
 	bool		 streams;	/* the response is a stream */
 	bool		 began;		/* the first token was reported */

@@ -43,7 +43,7 @@ needs_adapter(const struct request *request, const struct upstream *upstream)
 	if (upstream->profile == NULL)
 		return false;
 	return request->translation != NULL ||
-	    (upstream->here && upstream->profile->host != NULL &&
+	    (upstream->is_local && upstream->profile->host != NULL &&
 	    strstr(request->head.path, "/completions") != NULL);
 }
 

@@ -30,7 +30,7 @@ possible_tokens(const struct forward *forward, bool hosted)
 	    &replica) && replica.token_ms > 0)
 		token_ms = MAX(replica.token_ms, 0.1f);
 	return (uint32_t)MIN((float)(dispatch_now_ms() -
-	    ticket->attempt.given_ms) / token_ms, 1e9f);
+	    ticket->attempt.dispatched_ms) / token_ms, 1e9f);
 }
 
 /* Check whether a backend has the request, and has not rejected it. */

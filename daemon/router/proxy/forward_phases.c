@@ -216,7 +216,8 @@ needs_translation(const struct forward *forward)
 		    &ticket->needs) == SCHEDULE_LLAMA_SERVER;
 	/* A remote cluster has every API, and has already failed. */
 	return backends_failed(forward) && !request->fields.empty &&
-	    !forward->abroad && (dispatch_kinds(dispatch, request->model) &
+	    !forward->in_remote_cluster &&
+	    (dispatch_kinds(dispatch, request->model) &
 	    SCHEDULE_LLAMA_SERVER) != 0;
 }
 
@@ -228,7 +229,7 @@ handle_no_backend(struct forward *forward)
 	bool unsupported = forward->is_error && forward->status == 404 &&
 	    !request->caller.peer;
 
-	if (request->begun) {
+	if (request->started) {
 		forward_interrupt(forward, forward->resume->why);
 	} else if (request->ticket.pin_backend == NULL &&
 	    needs_translation(forward)) {
@@ -305,7 +306,7 @@ forward_schedule_phase(struct request *request)
 		return PHASE_NEXT;
 	/* Translate instead of waiting for a server that has the API. */
 	if (forward->decision != TICKET_WAITS ||
-	    (forward->lacks_api && !request->begun))
+	    (forward->lacks_api && !request->started))
 		return handle_no_backend(forward);
 	request->response.state = DROVER_REQUEST_STATE_WAITING;
 	log_debug("%s: waiting for a slot", request->id);
@@ -375,7 +376,7 @@ is_for_host(struct router *router, const char *node, const char *backend,
 	struct upstream upstream;
 
 	return dispatch_upstream(&router->dispatch, node, backend, &upstream) &&
-	    upstream.watcher[0] != '\0' && (upstream.here || scheduled);
+	    upstream.watcher[0] != '\0' && (upstream.is_local || scheduled);
 }
 
 enum request_phase

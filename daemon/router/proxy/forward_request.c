@@ -217,15 +217,15 @@ add_headers(const struct forward *forward, struct buf *lines,
 		    strcmp(request->head.headers[i].name, "content-type") != 0))
 			buf_header(lines, request->head.headers[i].name,
 			    request->head.headers[i].value);
-	if (upstream->hosted && upstream->here) {
+	if (upstream->hosted && upstream->is_local) {
 		buf_header(lines, "User-Agent", "drover/" DROVER_VERSION);
 	} else {
 		buf_header(lines, "X-Request-Id", request->id);
 		buf_header(lines, "traceparent", request->trace);
 	}
-	if (!upstream->here)
+	if (!upstream->is_local)
 		add_peer_headers(request, lines, upstream);
-	if (upstream->abroad)
+	if (upstream->in_remote_cluster)
 		buf_header(lines, CLUSTERS_HOPS, "1");
 	if (request->body.streamed)
 		upload_add_framing(request, lines);
@@ -286,7 +286,7 @@ set_context(struct forward *forward, const struct upstream *upstream,
 	/* The OpenAI API cannot set a context size. */
 	forward->ticket->report.default_context =
 	    request->dialect == DIALECT_OPENAI;
-	if (forward->direct || !upstream->here ||
+	if (forward->direct || !upstream->is_local ||
 	    upstream->kind != SCHEDULE_OLLAMA ||
 	    request->dialect != DIALECT_OLLAMA)
 		return;
@@ -314,7 +314,7 @@ get_backend_key(const struct forward *forward, char key[KEY_FILE_BYTES])
 	key[0] = '\0';
 	/* A peer adds the key for its own backends. */
 	if (dispatch_upstream(&router->dispatch, ticket->result.node,
-	    ticket->result.backend, &upstream) && upstream.here)
+	    ticket->result.backend, &upstream) && upstream.is_local)
 		backend_keys_get(&router->backend_keys, ticket->result.backend,
 		    key);
 }
@@ -347,7 +347,7 @@ forward_redact(const struct forward *forward, char *message, size_t size)
 		.model = request->model };
 
 	/* A later error can also repeat the response, which is not kept. */
-	if (!request->begun)
+	if (!request->started)
 		sent.body = request_body(request);
 	redact_message(message, size, &sent);
 }
@@ -359,7 +359,7 @@ forward_send(struct forward *forward)
 	struct worker *worker = forward->worker;
 	struct request *request = forward->request;
 	struct buf lines = { .text = worker->head,
-		.room = sizeof(worker->head) };
+		.capacity = sizeof(worker->head) };
 	struct upstream_options options = {
 		.body = forward->body != NULL ? forward->body :
 		    request->body.data,
@@ -367,7 +367,7 @@ forward_send(struct forward *forward)
 		    request->body.bytes,
 		.method = request->head.method,
 		.headers = &lines,
-		.room = ticket->non_streaming && !ticket->streams &&
+		.read_limit = ticket->non_streaming && !ticket->streams &&
 		    request->translation == NULL ? 0 : FORWARD_READ_BYTES,
 		.more = forward->request->body.streamed ? upload_more : NULL,
 	};
@@ -404,7 +404,7 @@ forward_send(struct forward *forward)
 	}
 	options.upstream = &upstream;
 	forward->request->server = upstream.server;
-	forward->abroad = upstream.abroad;
+	forward->in_remote_cluster = upstream.in_remote_cluster;
 	forward->kind = upstream.kind;
 	forward->request->response.state = DROVER_REQUEST_STATE_RUNNING;
 	forward->paused = false;

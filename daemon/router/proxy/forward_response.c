@@ -121,7 +121,7 @@ on_head(void *context, const struct http_response_head *head)
 	 * When resuming, the client already has a head and part of the
 	 * response.
 	 */
-	if (forward->request->begun)
+	if (forward->request->started)
 		forward->is_error = forward->is_error || head->status != 200 ||
 		    (!forward->framed && !forward->probing);
 	if (!forward->framed)
@@ -256,7 +256,7 @@ relay_part(struct forward *forward, const char *bytes, size_t length)
 	struct request *request = forward->request;
 	int result;
 
-	if (request->begun) {
+	if (request->started) {
 		report_first_token(forward);
 		result = response_write(request, bytes, length);
 	} else
@@ -384,7 +384,7 @@ on_part(void *context, const char *bytes, size_t length)
 static void
 relay_last(struct forward *forward, const char *rest, size_t length)
 {
-	if (forward->request->begun)
+	if (forward->request->started)
 		(void)response_write(forward->request, rest, length);
 	else
 		(void)begin_response(forward, rest, length);
@@ -560,8 +560,8 @@ report_outcome(struct forward *forward)
 	    outcome_was_aborted(forward->tail, forward->tail_bytes))
 		outcome = TICKET_FAILED;
 	(void)dispatch_end(forward, outcome, false);
-	request->cache.storable = outcome == TICKET_DONE && !forward->abroad &&
-	    forward->ticket->result.resumed == 0;
+	request->cache.storable = outcome == TICKET_DONE &&
+	    !forward->in_remote_cluster && forward->ticket->result.resumed == 0;
 	if (outcome == TICKET_DONE || forward->status >= 400)
 		return;
 	outcome_last_message(forward->tail, forward->tail_bytes, message,
@@ -589,7 +589,7 @@ refuse_invalid_json(struct forward *forward)
 	const char *why;
 
 	if ((forward->status != 400 && forward->status != 500) ||
-	    request->begun || request->translation != NULL ||
+	    request->started || request->translation != NULL ||
 	    multipart_is_form(request_header(request, "content-type")))
 		return false;
 	why = json_syntax_error(request_body(request));
@@ -673,7 +673,7 @@ on_done(void *context)
 		flush_resume(forward);
 	if (request->translation != NULL || forward->usage != NULL)
 		flush_filter(forward);
-	if (!request->begun) {
+	if (!request->started) {
 		forward->length = MAX(0, forward->length);
 		(void)begin_response(forward, NULL, 0);
 	}
@@ -688,7 +688,7 @@ on_done(void *context)
 
 const struct upstream_events forward_events = {
 	.near = on_near,
-	.answer = { .head = on_head, .part = on_part },
+	.response = { .head = on_head, .part = on_part },
 	.done = on_done,
 	.failed = forward_failed,
 };

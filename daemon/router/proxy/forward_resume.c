@@ -27,7 +27,7 @@ forward_resume_begin(struct forward *forward)
 {
 	const struct request *request = forward->request;
 
-	if (request->begun)
+	if (request->started)
 		return;
 	resume_free(forward->resume);
 	forward->resume = NULL;
@@ -58,7 +58,7 @@ forward_resume_record(struct forward *forward, const char *bytes,
 	if (resume->over && !resume->again) {
 		resume_free(resume);
 		forward->resume = NULL;
-		if (forward->request->begun)
+		if (forward->request->started)
 			request_free_body(forward->request);
 		return bytes;
 	}
@@ -85,7 +85,7 @@ forward_resume(struct forward *forward, enum ticket_outcome outcome,
 	char *text;
 
 	/* Only backends of the same kind are candidates. */
-	if (resume == NULL || !request->begun ||
+	if (resume == NULL || !request->started ||
 	    (forward->kind == SCHEDULE_OLLAMA &&
 	    !resume_is_supported(resume, request->server)))
 		return false;

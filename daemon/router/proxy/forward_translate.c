@@ -31,7 +31,7 @@ struct translate_job {
 	struct router		*router;
 	char			*body;		/* the original body */
 	size_t			 body_bytes;
-	size_t			 room;	/* counted in router->held_bytes */
+	size_t			 held_bytes; /* counted in router->held_bytes */
 	char			 path[32];
 	char			 model[SCHEDULE_MODEL_BYTES];
 	struct json_index	 index;
@@ -79,7 +79,7 @@ on_work(uv_work_t *work)
 static void
 discard_job(struct translate_job *job)
 {
-	atomic_fetch_sub(&job->router->held_bytes, job->room);
+	atomic_fetch_sub(&job->router->held_bytes, job->held_bytes);
 	free(job->body);
 	free(job->text);
 	translator_free(job->translation);
@@ -92,7 +92,7 @@ finish_job(struct request *request, const struct translate_job *job)
 	request->context = NULL;
 	request->body.data = job->body;
 	request->body.bytes = job->body_bytes;
-	request->body.capacity = job->room;
+	request->body.capacity = job->held_bytes;
 	request->translation = job->translation;
 	if (job->text != NULL)
 		request->head.target = job->target;
@@ -156,7 +156,7 @@ start_job(struct request *request)
 	/* The job takes the body, because the client may leave meanwhile. */
 	job->body = (char *)request->body.data;
 	job->body_bytes = request->body.bytes;
-	job->room = request->body.capacity;
+	job->held_bytes = request->body.capacity;
 	request->body.data = "";
 	request->body.bytes = request->body.capacity = 0;
 	request->context = job;

@@ -65,7 +65,7 @@ on_failed(void *context, bool unreached, const char *why)
 }
 
 static const struct upstream_events events = {
-	.answer = { .head = on_head },
+	.response = { .head = on_head },
 	.done = on_done,
 	.failed = on_failed,
 };

@@ -60,7 +60,7 @@ stored_response_record(const struct forward *forward, const char *bytes,
 	struct stored stored;
 
 	if (request->kind != KIND_AGENT || request->translation != NULL ||
-	    request->caller.peer || forward->abroad ||
+	    request->caller.peer || forward->in_remote_cluster ||
 	    json_part_starts(json_index_get(&request->fields.index, "store"),
 	    'f'))
 		return;

@@ -60,7 +60,7 @@ bool
 upload_part(struct request *request, const char *bytes, size_t length)
 {
 	char size[20];
-	struct buf lines = { .text = size, .room = sizeof(size) };
+	struct buf lines = { .text = size, .capacity = sizeof(size) };
 	uv_buf_t parts[3];
 
 	if (length == 0)

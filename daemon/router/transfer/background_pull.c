@@ -111,7 +111,7 @@ download_begin(struct worker *worker, const struct download_order *order)
 {
 	struct holders holders;
 	bool from_peers = find_replicas(worker, order, &holders) &&
-	    !holders.here && holders.whole_count > 0;
+	    !holders.on_target && holders.whole_count > 0;
 	json_t *text = json_pack("{s:s, s:s, s:s, s:s, s:b}", "id", order->id,
 	    "backend", order->backend, "model", order->model, "body",
 	    order->body, "near", from_peers);
@@ -163,10 +163,11 @@ resume_download(struct worker *worker, const char *name,
 		download_end(download, age_s > NEW_S);
 	else if (!find_replicas(worker, &order, &holders))
 		download_end(download, age_s > OLD_S);
-	else if (from_peers && (holders.here || (holders.whole_count == 0 &&
+	else if (from_peers &&
+	    (holders.on_target || (holders.whole_count == 0 &&
 	    uv_now(&worker->loop) <
 	    worker->router->transfer->begun_ms + SETTLE_MS)))
-		download_end(download, holders.here);
+		download_end(download, holders.on_target);
 	else {
 		log_info("resuming the download of %s", order.model);
 		resume(worker, download, &order);

@@ -30,11 +30,11 @@ static uint64_t
 allowed_rate(const struct bandwidth *bandwidth,
     const struct bandwidth_limits *limits)
 {
-	uint64_t least = limits->all / LEAST_PART + 1, rate = limits->all;
+	uint64_t min = limits->all / LEAST_PART + 1, rate = limits->all;
 
 	if (rate > 0)
-		rate = rate > bandwidth->others + least ?
-		    rate - bandwidth->others : least;
+		rate = rate > bandwidth->others + min ?
+		    rate - bandwidth->others : min;
 	return rate == 0 || (limits->models > 0 && limits->models < rate) ?
 	    limits->models : rate;
 }

@@ -71,7 +71,7 @@ holders_find(struct holders *holders, const struct catalog *catalog,
 		if (!model_name_same(copy->name, model))
 			continue;
 		local = strcmp(backend->target.node, target->node) == 0;
-		holders->here |= copy->transfer[0] == '\0' &&
+		holders->on_target |= copy->transfer[0] == '\0' &&
 		    !copy->memory_only && local &&
 		    strcmp(backend->target.backend, target->backend) == 0;
 		peer.target = backend->target;

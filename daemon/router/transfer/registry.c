@@ -34,7 +34,7 @@
 #define SEND_TIMEOUT_MS	600000
 
 /* A connection from Ollama, or an upload to it. */
-struct puller {
+struct blob_connection {
 	struct httpd_connection	 http;		/* must be first */
 	struct registry		*registry;
 	struct subrequest	*upload;	/* replaces the socket */
@@ -60,7 +60,7 @@ struct registry {
 	struct registry_options	 options;
 	struct source_peers	 peers;
 	struct spool		*spool;		/* NULL if not spooling */
-	struct puller		 uploader;
+	struct blob_connection	 uploader;
 	char			 batch[BATCH_BYTES + STREAM_READ_BYTES];
 	char			 short_manifest[GGUF_MANIFEST_BYTES];
 	unsigned int		 handles;	/* still open */
@@ -74,52 +74,53 @@ release_registry(struct registry *registry)
 }
 
 static void
-abort_puller(struct httpd_connection *http)
+abort_blob_connection(struct httpd_connection *http)
 {
-	struct puller *puller = (struct puller *)http;
+	struct blob_connection *connection = (struct blob_connection *)http;
 
-	if (puller->outgoing != NULL)
-		subrequest_stop(puller->outgoing);
-	puller->outgoing = NULL;
-	spool_flush(&puller->chunk);
-	if (puller != &puller->registry->uploader)
+	if (connection->outgoing != NULL)
+		subrequest_stop(connection->outgoing);
+	connection->outgoing = NULL;
+	spool_flush(&connection->chunk);
+	if (connection != &connection->registry->uploader)
 		httpd_cut(http);
 }
 
 static void
-begin_response(struct puller *puller, const struct httpd_reply *begun)
+begin_response(struct blob_connection *connection,
+    const struct httpd_reply *started)
 {
 	char text[HEAD_BUFFER_BYTES];
-	struct buf head = { .text = text, .room = sizeof(text) };
+	struct buf head = { .text = text, .capacity = sizeof(text) };
 
-	httpd_begin_head(&head, begun);
-	(void)httpd_respond(&puller->http, &head, begun);
+	httpd_begin_head(&head, started);
+	(void)httpd_respond(&connection->http, &head, started);
 }
 
 static void
-send_whole(struct puller *puller, const struct httpd_reply *whole)
+send_whole(struct blob_connection *connection, const struct httpd_reply *whole)
 {
-	begin_response(puller, whole);
-	httpd_next(&puller->http);
+	begin_response(connection, whole);
+	httpd_next(&connection->http);
 }
 
-static void	fetch_range(struct puller *puller);
+static void	fetch_range(struct blob_connection *connection);
 
 static void
 on_head(void *context, int status, const char *type)
 {
 	(void)type;
-	((struct puller *)context)->source_ok = status == 200;
+	((struct blob_connection *)context)->source_ok = status == 200;
 }
 
 /* Read from the source only while Ollama and the disk keep up. */
 static void
-set_pause(struct puller *puller)
+set_pause(struct blob_connection *connection)
 {
-	const struct spool *spool = puller->registry->spool;
+	const struct spool *spool = connection->registry->spool;
 
-	if (puller->outgoing != NULL)
-		subrequest_pause(puller->outgoing, puller->http.slow ||
+	if (connection->outgoing != NULL)
+		subrequest_pause(connection->outgoing, connection->http.slow ||
 		    (spool != NULL && spool_is_behind(spool)));
 }
 
@@ -131,7 +132,7 @@ on_spool_drained(void *context)
 
 	set_pause(&registry->uploader);
 	for (; http != NULL; http = http->next)
-		set_pause((struct puller *)http);
+		set_pause((struct blob_connection *)http);
 }
 
 static void
@@ -142,7 +143,7 @@ end_spool(struct registry *registry)
 	if (registry->spool == NULL)
 		return;
 	for (; http != NULL; http = http->next)
-		spool_flush(&((struct puller *)http)->chunk);
+		spool_flush(&((struct blob_connection *)http)->chunk);
 	spool_flush(&registry->uploader.chunk);
 	spool_end(registry->spool);
 	registry->spool = NULL;
@@ -163,50 +164,51 @@ registry_describe_error(char why[REGISTRY_ERROR_BYTES],
 static void
 on_part(void *context, const char *bytes, size_t length)
 {
-	struct puller *puller = context;
-	struct spool *spool = puller->registry->spool;
+	struct blob_connection *connection = context;
+	struct spool *spool = connection->registry->spool;
 
-	if (!puller->source_ok) {
-		registry_describe_error(puller->registry->options.error,
-		    &puller->source, bytes, length);
+	if (!connection->source_ok) {
+		registry_describe_error(connection->registry->options.error,
+		    &connection->source, bytes, length);
 		return;
 	}
-	length = MIN(length, puller->end - puller->at);
-	if (spool != NULL && !spool_write(spool, &puller->chunk,
-	    puller->spool_at + (int64_t)puller->at, bytes, length))
-		end_spool(puller->registry);
-	puller->at += length;
-	puller->failed = 0;
-	if (puller->upload == NULL)
-		(void)httpd_part(&puller->http, bytes, length);
+	length = MIN(length, connection->end - connection->at);
+	if (spool != NULL && !spool_write(spool, &connection->chunk,
+	    connection->spool_at + (int64_t)connection->at, bytes, length))
+		end_spool(connection->registry);
+	connection->at += length;
+	connection->failed = 0;
+	if (connection->upload == NULL)
+		(void)httpd_part(&connection->http, bytes, length);
 	else {
-		memcpy(puller->registry->batch + puller->batched, bytes,
+		memcpy(connection->registry->batch + connection->batched, bytes,
 		    length);
-		puller->batched += length;
-		if (puller->batched < BATCH_BYTES && puller->at < puller->end)
+		connection->batched += length;
+		if (connection->batched < BATCH_BYTES &&
+		    connection->at < connection->end)
 			return;
-		puller->http.slow = !subrequest_part(puller->upload,
-		    puller->registry->batch, puller->batched);
-		puller->batched = 0;
+		connection->http.slow = !subrequest_part(connection->upload,
+		    connection->registry->batch, connection->batched);
+		connection->batched = 0;
 	}
-	set_pause(puller);
+	set_pause(connection);
 }
 
 static void
 on_done(void *context, const struct subrequest_response *response)
 {
-	struct puller *puller = context;
+	struct blob_connection *connection = context;
 
 	if (response->error != 0)
-		registry_describe_error(puller->registry->options.error,
-		    &puller->source, "", 0);
-	puller->outgoing = NULL;
-	spool_flush(&puller->chunk);
-	puller->failed++;
-	if (puller->at < puller->end)
-		fetch_range(puller);
-	else if (puller->upload == NULL)
-		httpd_next(&puller->http);
+		registry_describe_error(connection->registry->options.error,
+		    &connection->source, "", 0);
+	connection->outgoing = NULL;
+	spool_flush(&connection->chunk);
+	connection->failed++;
+	if (connection->at < connection->end)
+		fetch_range(connection);
+	else if (connection->upload == NULL)
+		httpd_next(&connection->http);
 }
 
 void
@@ -226,87 +228,88 @@ registry_add_model(struct buf *lines, const struct source_peer *peer)
  * because Ollama would treat an error response as model data.
  */
 static void
-fetch_range(struct puller *puller)
+fetch_range(struct blob_connection *connection)
 {
-	struct registry *registry = puller->registry;
+	struct registry *registry = connection->registry;
 	const struct source_peer *source;
 	struct catalog catalog = { 0 };
 	struct holders holders;
 	char path[HEAD_BUFFER_BYTES] = "";
-	struct buf target = { .text = path, .room = sizeof(path) - 1 };
+	struct buf target = { .text = path, .capacity = sizeof(path) - 1 };
 
-	puller->source_ok = false;
+	connection->source_ok = false;
 	(void)shared_state_catalog(registry->worker->router->shared, &catalog);
 	holders_find(&holders, &catalog, registry->options.target,
-	    registry->options.model, puller->seed);
+	    registry->options.model, connection->seed);
 	peer_select_mark(&registry->peers, &catalog);
 	catalog_free(&catalog);
 	source = peer_select_choose(&registry->peers, &holders,
-	    puller->size, puller->failed);
+	    connection->size, connection->failed);
 	if (source == NULL) {
-		abort_puller(&puller->http);
+		abort_blob_connection(&connection->http);
 		return;
 	}
-	puller->source = *source;
+	connection->source = *source;
 	buf_text(&target, "/api/v1/store/blobs/");
-	buf_text(&target, puller->digest);
+	buf_text(&target, connection->digest);
 	registry_add_model(&target, source);
 	buf_text(&target, "&from=");
-	buf_number(&target, puller->at);
+	buf_number(&target, connection->at);
 	buf_text(&target, "&to=");
-	buf_number(&target, puller->end);
-	puller->outgoing = subrequest_start(registry->worker,
+	buf_number(&target, connection->end);
+	connection->outgoing = subrequest_start(registry->worker,
 	    &(struct subrequest_options){ .target = source->target,
 	    .method = "GET", .path = path }, UINT64_MAX,
 	    &(struct subrequest_events){ .done = on_done, .head = on_head,
-	    .part = on_part, .context = puller });
-	if (puller->outgoing == NULL)
-		abort_puller(&puller->http);
+	    .part = on_part, .context = connection });
+	if (connection->outgoing == NULL)
+		abort_blob_connection(&connection->http);
 }
 
 static void
-fetch_blob(struct puller *puller, const char *digest, int64_t size)
+fetch_blob(struct blob_connection *connection, const char *digest, int64_t size)
 {
-	const struct registry *registry = puller->registry;
+	const struct registry *registry = connection->registry;
 
-	str_copy(puller->digest, sizeof(puller->digest), digest);
-	puller->size = (uint64_t)size;
-	puller->seed = worker_random(registry->worker);
-	puller->failed = 0;
+	str_copy(connection->digest, sizeof(connection->digest), digest);
+	connection->size = (uint64_t)size;
+	connection->seed = worker_random(registry->worker);
+	connection->failed = 0;
 	if (registry->spool != NULL)
-		puller->spool_at = spool_blob(registry->spool, digest, &size);
-	fetch_range(puller);
+		connection->spool_at = spool_blob(registry->spool, digest,
+		    &size);
+	fetch_range(connection);
 }
 
 void
 registry_upload(struct registry *registry, struct subrequest *upload,
     const char *digest)
 {
-	struct puller *puller = &registry->uploader;
+	struct blob_connection *connection = &registry->uploader;
 
-	puller->http.slow = false;
-	set_pause(puller);
-	if (puller->upload != NULL)
+	connection->http.slow = false;
+	set_pause(connection);
+	if (connection->upload != NULL)
 		return;
-	puller->upload = upload;
-	puller->end = json_get_integer(registry->options.sizes, digest);
-	fetch_blob(puller, digest, (int64_t)puller->end);
+	connection->upload = upload;
+	connection->end = json_get_integer(registry->options.sizes, digest);
+	fetch_blob(connection, digest, (int64_t)connection->end);
 }
 
 int64_t
 registry_uploaded(const struct registry *registry)
 {
-	const struct puller *puller = &registry->uploader;
+	const struct blob_connection *connection = &registry->uploader;
 
-	return puller->outgoing == NULL && puller->at < puller->end ? -1 :
-	    (int64_t)puller->at;
+	return connection->outgoing == NULL &&
+	    connection->at < connection->end ? -1 : (int64_t)connection->at;
 }
 
 void
 registry_end_upload(struct registry *registry)
 {
-	abort_puller(&registry->uploader.http);
-	registry->uploader = (struct puller){ .registry = registry };
+	abort_blob_connection(&registry->uploader.http);
+	registry->uploader = (struct blob_connection){ .registry = registry };
 }
 
 void
@@ -319,8 +322,8 @@ registry_list_only(struct registry *registry, const char *digest)
 
 /* Parse a range such as "bytes=0-99", which must lie within the blob. */
 static bool
-parse_range(struct puller *puller, const struct http_request *request,
-    uint64_t size)
+parse_range(struct blob_connection *connection,
+    const struct http_request *request, uint64_t size)
 {
 	unsigned long long first, last;
 	size_t i;
@@ -329,8 +332,8 @@ parse_range(struct puller *puller, const struct http_request *request,
 		if (strcmp(request->headers[i].name, "range") == 0 &&
 		    sscanf(request->headers[i].value, "bytes=%llu-%llu",
 		    &first, &last) == 2 && first <= last && last < size) {
-			puller->at = first;
-			puller->end = last + 1;
+			connection->at = first;
+			connection->end = last + 1;
 			return true;
 		}
 	return false;
@@ -341,60 +344,61 @@ parse_range(struct puller *puller, const struct http_request *request,
  * ranges from that location.
  */
 static void
-send_blob(struct puller *puller, const struct http_request *request,
-    const char *digest)
+send_blob(struct blob_connection *connection,
+    const struct http_request *request, const char *digest)
 {
 	char text[HEAD_BUFFER_BYTES], range[72];
-	struct buf lines = { .text = text, .room = sizeof(text) };
-	const struct registry *registry = puller->registry;
+	struct buf lines = { .text = text, .capacity = sizeof(text) };
+	const struct registry *registry = connection->registry;
 	int64_t size = json_get_integer(registry->options.sizes, digest);
 	struct httpd_reply found = { .status = 200, .lines = text,
 		.type = "application/octet-stream" };
 
 	if (size == 0) {
-		send_whole(puller, &(struct httpd_reply){ .status = 404 });
+		send_whole(connection, &(struct httpd_reply){ .status = 404 });
 		return;
 	}
 	buf_header(&lines, "Location", request->target);
-	if (!parse_range(puller, request, (uint64_t)size)) {
-		found.length = puller->http.framing.bare ? size : 0;
+	if (!parse_range(connection, request, (uint64_t)size)) {
+		found.length = connection->http.framing.bare ? size : 0;
 		found.lines_bytes = lines.length;
-		send_whole(puller, &found);
+		send_whole(connection, &found);
 		return;
 	}
 	snprintf(range, sizeof(range), "bytes %llu-%llu/%lld",
-	    (unsigned long long)puller->at, (unsigned long long)puller->end - 1,
-	    (long long)size);
+	    (unsigned long long)connection->at,
+	    (unsigned long long)connection->end - 1, (long long)size);
 	buf_header(&lines, "Content-Range", range);
 	found.status = 206;
-	found.length = (int64_t)(puller->end - puller->at);
+	found.length = (int64_t)(connection->end - connection->at);
 	found.lines_bytes = lines.length;
-	begin_response(puller, &found);
-	fetch_blob(puller, digest, size);
+	begin_response(connection, &found);
+	fetch_blob(connection, digest, size);
 }
 
 static void
-handle_request(struct puller *puller, const struct http_request *request)
+handle_request(struct blob_connection *connection,
+    const struct http_request *request)
 {
-	const struct registry *registry = puller->registry;
+	const struct registry *registry = connection->registry;
 	const char *rest = str_has_prefix(request->target, registry->path) ?
 	    request->target + strlen(registry->path) : "";
 
 	if (str_has_prefix(rest, "/blobs/"))
-		send_blob(puller, request, rest + strlen("/blobs/"));
+		send_blob(connection, request, rest + strlen("/blobs/"));
 	else if (str_has_prefix(rest, "/manifests/"))
-		send_whole(puller, &(struct httpd_reply){ .status = 200,
+		send_whole(connection, &(struct httpd_reply){ .status = 200,
 		    .type = MANIFEST_TYPE, .part = registry->options.manifest,
 		    .part_bytes = registry->options.manifest_bytes,
 		    .length = (int64_t)registry->options.manifest_bytes });
 	else
-		send_whole(puller, &(struct httpd_reply){ .status = 404 });
+		send_whole(connection, &(struct httpd_reply){ .status = 404 });
 }
 
 static void
 on_refuse(struct httpd_connection *http, const struct http_refusal *refusal)
 {
-	send_whole((struct puller *)http, &(struct httpd_reply){
+	send_whole((struct blob_connection *)http, &(struct httpd_reply){
 	    .status = refusal->status });
 }
 
@@ -402,13 +406,13 @@ on_refuse(struct httpd_connection *http, const struct http_refusal *refusal)
 static void
 on_request_head(struct httpd_connection *http, const char *bytes, size_t length)
 {
-	struct puller *puller = (struct puller *)http;
+	struct blob_connection *connection = (struct blob_connection *)http;
 	struct http_refusal refusal = { 405, "method not allowed" };
 	struct http_request request;
 	char *text = malloc(length + 1);
 
 	if (text == NULL) {
-		abort_puller(http);
+		abort_blob_connection(http);
 		return;
 	}
 	memcpy(text, bytes, length);
@@ -419,7 +423,7 @@ on_request_head(struct httpd_connection *http, const char *bytes, size_t length)
 		request.method = "";
 	if (strcmp(request.method, "GET") == 0 ||
 	    strcmp(request.method, "HEAD") == 0)
-		handle_request(puller, &request);
+		handle_request(connection, &request);
 	else
 		httpd_refuse(http, &refusal);
 	free(text);
@@ -434,23 +438,23 @@ on_ready(struct httpd_connection *http)
 static void
 on_drained(struct httpd_connection *http)
 {
-	set_pause((struct puller *)http);
+	set_pause((struct blob_connection *)http);
 }
 
 static void
 on_closed(struct httpd_connection *http)
 {
-	release_registry(((struct puller *)http)->registry);
+	release_registry(((struct blob_connection *)http)->registry);
 	free(http);
 }
 
-static const struct httpd_events puller_events = {
+static const struct httpd_events blob_connection_events = {
 	.ready = on_ready,
 	.head = on_request_head,
 	.refuse = on_refuse,
 	.drained = on_drained,
-	.hurry = abort_puller,
-	.failed = abort_puller,
+	.hurry = abort_blob_connection,
+	.failed = abort_blob_connection,
 	.closed = on_closed,
 };
 
@@ -458,15 +462,16 @@ static void
 on_connection(uv_stream_t *listener, int status)
 {
 	struct registry *registry = (struct registry *)listener;
-	struct puller *puller = status == 0 ? calloc(1, sizeof(*puller)) : NULL;
+	struct blob_connection *connection = status == 0 ?
+	    calloc(1, sizeof(*connection)) : NULL;
 
-	if (puller == NULL)
+	if (connection == NULL)
 		return;
-	puller->registry = registry;
+	connection->registry = registry;
 	registry->handles++;
-	if (httpd_accept(&registry->http, &puller->http, listener) != 0 ||
-	    httpd_start(&puller->http, NULL) != 0)
-		abort_puller(&puller->http);
+	if (httpd_accept(&registry->http, &connection->http, listener) != 0 ||
+	    httpd_start(&connection->http, NULL) != 0)
+		abort_blob_connection(&connection->http);
 }
 
 static void
@@ -484,7 +489,7 @@ registry_stop(struct registry *registry)
 		return;
 	for (http = registry->http.connections; http != NULL; http = next) {
 		next = http->next;
-		abort_puller(http);
+		abort_blob_connection(http);
 	}
 	registry_end_upload(registry);
 	end_spool(registry);
@@ -532,7 +537,7 @@ registry_start(struct registry **started, struct worker *worker,
 	registry->http = (struct httpd){
 		.loop = &worker->loop,
 		.scratch = &worker->scratch,
-		.events = &puller_events,
+		.events = &blob_connection_events,
 		.timed = true,
 		.limits = {
 			.head = { .line_bytes = HEAD_BYTES_MAX,

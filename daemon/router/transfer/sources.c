@@ -87,7 +87,7 @@ begin_round(struct source_search *search)
 	holders_find(holders, &catalog, &search->target, search->model,
 	    worker_random(search->worker));
 	catalog_free(&catalog);
-	holders->here = holders->here && !search->options.repair;
+	holders->on_target = holders->on_target && !search->options.repair;
 	search->exists |= holders->whole_count > 0 || holders->silent;
 	search->missed = search->exists && holders->whole_count == 0;
 	search->wanted = holders->whole_count / (holders->receivers + 1);
@@ -121,7 +121,7 @@ on_again(uv_timer_t *timer)
 	struct source_search *search = (struct source_search *)timer;
 
 	begin_round(search);
-	if (!search->holders.here)
+	if (!search->holders.on_target)
 		query_next(search);
 	else
 		finish_search(search);
@@ -169,7 +169,7 @@ query_next(struct source_search *search)
 	const struct subrequest_events events = { .done = on_response,
 		.context = search };
 	char path[TARGET_BYTES];
-	struct buf lines = { .text = path, .room = sizeof(path) - 1 };
+	struct buf lines = { .text = path, .capacity = sizeof(path) - 1 };
 	struct subrequest_options query = { .method = "GET", .path = path };
 	uint64_t now_ms = uv_now(&search->worker->loop);
 	size_t waiting = search->holders.receivers;
@@ -219,7 +219,7 @@ sources_search(struct worker *worker, const struct backend_ref *target,
 	search->context = context;
 	str_copy(search->model, sizeof(search->model), model);
 	begin_round(search);
-	if (search->holders.here) {
+	if (search->holders.on_target) {
 		free(search);
 		return NULL;
 	}

@@ -54,7 +54,7 @@ struct holders {
 	size_t		whole_count, coming_count;
 	size_t		receivers;	/* other nodes that are pulling it */
 	bool		receiving;	/* one of them is receiving data */
-	bool		here;		/* the target has it */
+	bool		on_target;	/* the target has it */
 	bool		silent;		/* an unresponsive backend has it */
 };
 

@@ -153,7 +153,7 @@ static int64_t
 choose_limit(const struct rewrite *rewrite, int64_t limit)
 {
 	const struct json_part prompt = get_member(rewrite, "prompt");
-	int64_t context = rewrite->adaptation->context, most;
+	int64_t context = rewrite->adaptation->context, max;
 
 	if (rewrite->amendments->limit > 0 || rewrite->amendments->no_limit)
 		return rewrite->amendments->limit;
@@ -164,8 +164,8 @@ choose_limit(const struct rewrite *rewrite, int64_t limit)
 		return context > 0 && limit >= context ? 0 : limit;
 	if (context == 0)
 		return limit > 0 ? limit : LIMIT_DEFAULT;
-	most = estimate_free_tokens(context, prompt);
-	return limit > 0 ? MIN(limit, most) : most;
+	max = estimate_free_tokens(context, prompt);
+	return limit > 0 ? MIN(limit, max) : max;
 }
 
 static void

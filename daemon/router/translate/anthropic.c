@@ -53,9 +53,9 @@ begin_events(struct message_state *messages)
 {
 	json_t *message;
 
-	if (messages->parser.begun)
+	if (messages->parser.started)
 		return;
-	messages->parser.begun = true;
+	messages->parser.started = true;
 	message = json_copy(messages->base);
 	/* The server reports the real count only at the end. */
 	json_object_set_new(message, "usage", json_pack("{s:I, s:i}",
@@ -264,7 +264,7 @@ emit_error(struct message_state *messages)
 	json_t *error = anthropic_error(messages->parser.status,
 	    messages->parser.error);
 
-	if (messages->parser.begun)
+	if (messages->parser.started)
 		sse_add(&messages->parser.output, error);
 	else
 		sse_add_whole(&messages->parser.output, error);

@@ -211,7 +211,7 @@ struct chat_response {
 	struct json_writer	 text;		/* the open block's text */
 	json_t		*items;		/* finished blocks */
 	json_t		*open_call;	/* the open tool call, or NULL */
-	bool		 begun;		/* an event has been sent */
+	bool		 started;	/* an event has been sent */
 };
 
 /* Reset the parser for a new response, keeping its events. */

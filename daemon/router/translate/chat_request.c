@@ -91,14 +91,16 @@ json_template(struct json_writer *to, const char *template, ...)
 void
 chat_put(struct chat_request *request, const char *template, ...)
 {
-	const size_t room = GROWTH_FACTOR * request->from->json.length + 1024;
+	const size_t capacity =
+	    GROWTH_FACTOR * request->from->json.length + 1024;
 	va_list arguments;
 
 	if (request->why != NULL)
 		return;
 	/* Growing a large buffer would leave copies of it in the heap. */
-	if (request->to.room == 0 && (request->to.bytes = malloc(room)) != NULL)
-		request->to.room = room;
+	if (request->to.capacity == 0 &&
+	    (request->to.bytes = malloc(capacity)) != NULL)
+		request->to.capacity = capacity;
 	va_start(arguments, template);
 	json_template_list(&request->to, template, arguments);
 	va_end(arguments);

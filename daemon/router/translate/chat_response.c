@@ -270,7 +270,7 @@ chat_response_type(const void *state)
 {
 	const struct chat_response *response = state;
 
-	return response->begun ? "text/event-stream" : "application/json";
+	return response->started ? "text/event-stream" : "application/json";
 }
 
 /* An error after the first event is sent as an event. */
@@ -279,7 +279,7 @@ chat_response_status(const void *state, int status)
 {
 	const struct chat_response *response = state;
 
-	return response->begun || response->error[0] == '\0' ? status :
+	return response->started || response->error[0] == '\0' ? status :
 	    response->status;
 }
 

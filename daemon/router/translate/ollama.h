@@ -138,7 +138,7 @@ struct show_facts {
 	size_t		 props_bytes;
 	bool		 embeds;	/* it supports embeddings */
 	/* Masks of enum model_capability, from the model table. */
-	unsigned int	 supports, lacks;
+	unsigned int	 supports, unsupported;
 };
 
 /*

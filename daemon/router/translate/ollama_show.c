@@ -92,7 +92,7 @@ supports_tools(const json_t *props, const char *template,
 		return json_get_flag(able, "supports_tools") ||
 		    json_get_flag(able, "supports_tool_calls");
 	return template != NULL ? template_mentions(template, "tools") :
-	    (facts->lacks & MODEL_TOOLS) == 0;
+	    (facts->unsupported & MODEL_TOOLS) == 0;
 }
 
 static json_t *

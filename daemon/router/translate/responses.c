@@ -104,9 +104,9 @@ emit_response(struct responses *responses, const char *type, const char *status)
 static void
 begin_events(struct responses *responses)
 {
-	if (responses->parser.begun || !responses->streams)
+	if (responses->parser.started || !responses->streams)
 		return;
-	responses->parser.begun = true;
+	responses->parser.started = true;
 	emit_response(responses, "response.created", "in_progress");
 	emit_response(responses, "response.in_progress", "in_progress");
 }
@@ -347,11 +347,11 @@ static const struct chat_events chat_events = {
 
 /* Return a copy of a value if it fits in the remaining room, or else NULL. */
 static json_t *
-echo_value(struct json_part value, size_t *room)
+echo_value(struct json_part value, size_t *capacity)
 {
-	if (json_part_none(value) || value.length > *room)
+	if (json_part_none(value) || value.length > *capacity)
 		return NULL;
-	*room -= value.length;
+	*capacity -= value.length;
 	return json_loadb(value.at, value.length,
 	    JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
 }
@@ -364,15 +364,15 @@ echo_request(json_t *base, const struct json_index *from)
 		"parallel_tool_calls", "temperature", "top_p", "truncation",
 		"reasoning", "tool_choice", "metadata", "tools",
 		"instructions" };
-	size_t i, room = ECHO_BYTES_MAX;
+	size_t i, capacity = ECHO_BYTES_MAX;
 
 	/* Setting a member to NULL fails, which leaves its default. */
 	json_object_set_new(json_object_get(base, "text"), "format",
 	    echo_value(json_part_get(json_index_get(from, "text"), "format"),
-	    &room));
+	    &capacity));
 	for (i = 0; i < ARRAY_SIZE(names); i++)
 		json_object_set_new(base, names[i],
-		    echo_value(json_index_get(from, names[i]), &room));
+		    echo_value(json_index_get(from, names[i]), &capacity));
 }
 
 static json_t *
@@ -458,7 +458,7 @@ emit_error(struct responses *responses)
 	json_t *type = json_object_get(error, "type");
 	json_t *message = json_object_get(error, "message"), *response;
 
-	if (!responses->parser.begun) {
+	if (!responses->parser.started) {
 		sse_add_whole(&responses->parser.output, event);
 		return;
 	}

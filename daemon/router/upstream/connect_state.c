@@ -34,13 +34,13 @@ connect_state_make(struct worker *worker,
 
 	/* A peer adds the key for its own backends. */
 	key[0] = '\0';
-	if (upstream->here && upstream->watcher[0] == '\0')
+	if (upstream->is_local && upstream->watcher[0] == '\0')
 		backend_keys_get(&worker->router->backend_keys,
 		    upstream->backend, key);
-	lines.room = strlen(head.method) + strlen(head.target) +
+	lines.capacity = strlen(head.method) + strlen(head.target) +
 	    strlen(head.url->authority) + strlen(head.url->prefix) +
 	    head.headers_bytes + strlen(key) + HTTP_HEAD_EXTRA_BYTES;
-	bytes = sizeof(struct connect_state) + lines.room;
+	bytes = sizeof(struct connect_state) + lines.capacity;
 	pending = worker_alloc(worker, bytes);
 	if (pending == NULL)
 		return NULL;
@@ -52,7 +52,7 @@ connect_state_make(struct worker *worker,
 		    sizeof(pending->addresses[i]));
 	pending->address_count = upstream->address_count;
 	pending->address = 0;
-	pending->here = upstream->here;
+	pending->is_local = upstream->is_local;
 	pending->proxied = upstream->url.proxy != NULL;
 	pending->cluster = 0;
 	if (upstream->url.secure) {

@@ -29,7 +29,7 @@ struct connect_state {
 	union address	addresses[HOP_ADDRESSES_MAX];
 	unsigned int	address_count;
 	unsigned int	address;	/* index of the current address */
-	bool		here;
+	bool		is_local;
 	bool		proxied;	/* the addresses are a proxy's */
 	/*
 	 * For an https URL, a nonzero hash of the server's name.  "node" then

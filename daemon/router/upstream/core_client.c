@@ -163,7 +163,7 @@ on_failed(void *context, bool unreached, const char *why)
 }
 
 static const struct upstream_events events = {
-	.answer = { .head = on_head, .part = on_part },
+	.response = { .head = on_head, .part = on_part },
 	.done = on_done,
 	.failed = on_failed,
 };
@@ -180,7 +180,7 @@ upstream_to_core(const struct router *router, struct upstream *upstream)
 	    router->options.runtime_directory, API_INNER_NAME);
 	strcpy(upstream->url.authority, "drover");
 	upstream->address_count = 1;
-	upstream->here = true;
+	upstream->is_local = true;
 }
 
 /*
@@ -232,7 +232,7 @@ core_client_forward(struct request *request)
 	};
 	struct worker *worker = request->worker;
 	struct buf lines = { .text = worker->head,
-		.room = sizeof(worker->head) };
+		.capacity = sizeof(worker->head) };
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(kept); i++)
@@ -250,7 +250,7 @@ core_get(struct request *request, const char *path, const char *token,
 {
 	struct worker *worker = request->worker;
 	struct buf lines = { .text = worker->head,
-		.room = sizeof(worker->head) };
+		.capacity = sizeof(worker->head) };
 
 	buf_text(&lines, "Authorization: Bearer ");
 	buf_text(&lines, token);

@@ -158,7 +158,7 @@ subrequest_pause(struct subrequest *subrequest, bool paused)
 }
 
 static const struct upstream_events upstream_events = {
-	.answer = { .head = on_head, .part = on_part },
+	.response = { .head = on_head, .part = on_part },
 	.done = on_done,
 	.failed = on_failed,
 };
@@ -179,7 +179,7 @@ send_subrequest(struct subrequest *subrequest,
 	const struct backend_ref *target = &query->target;
 	struct worker *worker = subrequest->worker;
 	struct buf lines = { .text = worker->head,
-		.room = sizeof(worker->head) };
+		.capacity = sizeof(worker->head) };
 	bool streams = subrequest->events.more != NULL;
 	struct upstream upstream;
 	struct upstream_options options = {
@@ -203,9 +203,9 @@ send_subrequest(struct subrequest *subrequest,
 		buf_text(&lines, "\r\n");
 	} else if (query->length > 0 || strcmp(query->method, "GET") != 0)
 		buf_header(&lines, "Content-Type", "application/json");
-	if (upstream.abroad)
+	if (upstream.in_remote_cluster)
 		buf_header(&lines, CLUSTERS_HOPS, "1");
-	if (!upstream.here) {
+	if (!upstream.is_local) {
 		buf_header(&lines, "Drover-Node", upstream.node);
 		buf_header(&lines, "Drover-Backend", upstream.backend);
 		if (query->request != NULL)

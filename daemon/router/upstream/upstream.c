@@ -32,7 +32,7 @@ struct upstream_request {
 	struct connect_state		*pending;
 	uint64_t			 active_ms;	/* last activity */
 	const char			*body;
-	size_t				 body_bytes, room;
+	size_t				 body_bytes, read_limit;
 	struct json_patch		 patch;
 	void				(*more)(void *context);
 	bool				 resent; /* may have been sent twice */
@@ -97,7 +97,7 @@ upstream_hand_over(struct upstream_request *outgoing,
 	outgoing->events = events;
 	outgoing->context = context;
 	free_pending(outgoing);
-	connection->http.response.events = &events->answer;
+	connection->http.response.events = &events->response;
 	connection->http.response.context = context;
 	return true;
 }
@@ -219,8 +219,8 @@ connection_send(struct connection *connection)
 	int sent = http_connection_send(&connection->http, parts,
 	    make_parts(outgoing, parts), outgoing->context);
 
-	if (outgoing->room > 0)
-		upstream_watch(outgoing, outgoing->room);
+	if (outgoing->read_limit > 0)
+		upstream_watch(outgoing, outgoing->read_limit);
 	if (sent < 0)
 		connection_events.failed(&connection->http.stream,
 		    "cannot send the request");
@@ -234,7 +234,7 @@ is_expected_peer(const struct upstream_request *outgoing, const struct tls *tls)
 	struct tls_peer peer;
 
 	/* The handshake has already verified any host name. */
-	if (outgoing->pending->here)
+	if (outgoing->pending->is_local)
 		return true;
 	return tls_peer(tls, &peer) == 0 &&
 	    strcmp(peer.identity.node, outgoing->pending->node) == 0 &&
@@ -394,7 +394,7 @@ on_closed(struct stream *stream)
 
 static const struct stream_events connection_events = {
 	.ready = on_ready,
-	.came = on_data,
+	.received = on_data,
 	.ended = on_ended,
 	.sent = on_sent,
 	.failed = on_failed,
@@ -448,9 +448,9 @@ connection_new(struct upstream_request *outgoing)
 	    &connection_events, &worker->scratch);
 	connection->worker = worker;
 	connection->cluster = outgoing->pending->cluster;
-	if (!outgoing->pending->here || connection->cluster != 0)
+	if (!outgoing->pending->is_local || connection->cluster != 0)
 		connection->http.session = make_session;
-	connection->http.response.events = &outgoing->events->answer;
+	connection->http.response.events = &outgoing->events->response;
 	return connection;
 }
 
@@ -464,14 +464,14 @@ find_kept(struct upstream_request *outgoing)
 
 	for (; *link != NULL; link = &(*link)->next) {
 		connection = *link;
-		if (is_to_peer(connection) == pending->here ||
+		if (is_to_peer(connection) == pending->is_local ||
 		    connection->cluster != pending->cluster || memcmp(
 		    (const void *)&connection->address, address,
 		    sizeof(connection->address)) != 0)
 			continue;
 		*link = connection->next;
 		outgoing->worker->kept_count--;
-		connection->http.response.events = &outgoing->events->answer;
+		connection->http.response.events = &outgoing->events->response;
 		return connection;
 	}
 	return NULL;
@@ -528,7 +528,7 @@ upstream_start(struct worker *worker, const struct upstream_options *options,
 		.context = context,
 		.body = options->body,
 		.body_bytes = options->body_bytes,
-		.room = options->room,
+		.read_limit = options->read_limit,
 		.patch = options->patch,
 		.more = options->more,
 		.active_ms = uv_now(&worker->loop),
@@ -578,13 +578,13 @@ upstream_end_body(struct upstream_request *outgoing)
 }
 
 void
-upstream_watch(struct upstream_request *outgoing, size_t room)
+upstream_watch(struct upstream_request *outgoing, size_t capacity)
 {
 	struct connection *connection = outgoing->connection;
 
 	if (connection != NULL &&
 	    !uv_is_closing(&connection->http.stream.uv.handle))
-		(void)stream_watch(&connection->http.stream, room);
+		(void)stream_watch(&connection->http.stream, capacity);
 	outgoing->active_ms = uv_now(&outgoing->worker->loop);
 }
 

@@ -46,7 +46,7 @@ struct worker;
 struct upstream_events {
 	/* Optional; called just before the first bytes are parsed. */
 	void	(*near)(void *context);
-	struct http_response_events	answer;
+	struct http_response_events	response;
 	void	(*done)(void *context);
 	/* "unreached" means that the server cannot have seen the request. */
 	void	(*failed)(void *context, bool unreached, const char *why);
@@ -64,7 +64,8 @@ struct upstream_options {
 	const char		*body;
 	size_t			 body_bytes;
 	struct json_patch	 patch;		/* applied to the body */
-	size_t			 room;	/* initial read limit, or 0 for none */
+	/* Initial read limit, or 0 for none. */
+	size_t			 read_limit;
 	/*
 	 * Set if the body is streamed.  Each call allows upstream_part() to
 	 * send more.
@@ -97,7 +98,7 @@ void	upstream_stop(struct upstream_request *outgoing);
 bool	upstream_hand_over(struct upstream_request *outgoing,
 	    const struct upstream_events *events, void *context);
 /* Limit each read of the response to room bytes.  A value of 0 pauses. */
-void	upstream_watch(struct upstream_request *outgoing, size_t room);
+void	upstream_watch(struct upstream_request *outgoing, size_t capacity);
 /*
  * Return the ms since the last activity, and store whether the connection is
  * established.

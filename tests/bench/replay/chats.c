@@ -222,7 +222,7 @@ publish_tables(struct simulation *sim)
 		backends[i] = (struct schedule_backend){
 			.node = "server", .name = { (char)('0' + i) },
 			.kind = SCHEDULE_LLAMA_SERVER, .in_service = true,
-			.here = alone, .slots = sim->hardware->slots,
+			.is_local = alone, .slots = sim->hardware->slots,
 			.memory_free = NAN, .canary_ms = INT64_MIN
 		};
 		models[i] = (struct schedule_model){

@@ -30,7 +30,7 @@ __attribute__((format(printf, 2, 3)))
 static void
 print(struct buf *buf, const char *format, ...)
 {
-	size_t room = buf->room - buf->length;
+	size_t room = buf->capacity - buf->length;
 	va_list arguments;
 	int length;
 
@@ -53,7 +53,7 @@ respond(struct mock_connection *connection, const char *status,
     const struct buf *body)
 {
 	char text[RESPONSE_BYTES];
-	struct buf out = { .text = text, .room = sizeof(text) };
+	struct buf out = { .text = text, .capacity = sizeof(text) };
 
 	print(&out, "HTTP/1.1 %s\r\nContent-Type: application/json; "
 	    "charset=utf-8\r\nContent-Length: %zu\r\n\r\n%.*s", status,
@@ -65,7 +65,7 @@ static void
 refuse(struct mock_connection *connection, const char *status)
 {
 	char text[256];
-	struct buf body = { .text = text, .room = sizeof(text) };
+	struct buf body = { .text = text, .capacity = sizeof(text) };
 
 	print(&body, "{\"error\":{\"message\":\"%s\",\"code\":%.3s}}",
 	    status + 4, status);
@@ -274,7 +274,7 @@ mock_api_request(struct mock_connection *connection)
 	struct mock *mock = connection->mock;
 	const char *path = connection->path.text;
 	char text[RESPONSE_BYTES];
-	struct buf body = { .text = text, .room = sizeof(text) };
+	struct buf body = { .text = text, .capacity = sizeof(text) };
 	bool canary = strcmp(path, is_ollama(mock) ? "/api/generate" :
 	    "/v1/completions") == 0;
 	size_t i;
@@ -302,7 +302,7 @@ static void
 answer_canary(struct mock_connection *connection)
 {
 	char text[256];
-	struct buf body = { .text = text, .room = sizeof(text) };
+	struct buf body = { .text = text, .capacity = sizeof(text) };
 
 	if (is_ollama(connection->mock))
 		print(&body, "{\"response\":\" 7,\",\"done\":true,"
@@ -371,8 +371,9 @@ mock_api_token(struct mock_connection *connection, double now_ms)
 	bool ollama = is_ollama(connection->mock);
 	bool last = job->made == job->tokens;
 	char event_text[2048], text[4096];
-	struct buf events = { .text = event_text, .room = sizeof(event_text) };
-	struct buf out = { .text = text, .room = sizeof(text) };
+	struct buf events = { .text = event_text,
+	    .capacity = sizeof(event_text) };
+	struct buf out = { .text = text, .capacity = sizeof(text) };
 
 	if (connection->arrival == NULL) {
 		if (last)

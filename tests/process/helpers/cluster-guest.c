@@ -103,7 +103,7 @@ renew(const char *node)
 }
 
 static void
-install(const struct passed_answer *answer)
+install(const struct passed_response *answer)
 {
 	json_t *body = json_loadb(answer->body, answer->body_bytes, 0, NULL);
 	const char *certificate = json_string_value(json_object_get(body,
@@ -167,7 +167,7 @@ came(void *context, const char *node, uint16_t type, const void *bytes,
     size_t length)
 {
 	const unsigned char *number = bytes;
-	struct passed_answer answer;
+	struct passed_response answer;
 
 	(void)context;
 	(void)node;
@@ -236,7 +236,7 @@ main(int count, char **arguments)
 	uv_loop_t *loop = uv_default_loop();
 	struct links_options options = { .loop = loop, .server = 99,
 		.events = { .context = loop, .admit = admit, .up = up,
-		    .down = down, .heard = heard, .came = came,
+		    .down = down, .heard = heard, .received = came,
 		    .joining = joining, .failed = failed } };
 	const char *address;
 	uv_timer_t timer;

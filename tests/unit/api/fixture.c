@@ -97,7 +97,7 @@ static void
 answer_as_older(const struct fixture *fixture, api_passed *done,
     void *done_context)
 {
-	const struct passed_answer answer = { .reply = REPLY_OK,
+	const struct passed_response answer = { .reply = REPLY_OK,
 		.http = 200, .type = "application/json",
 		.body = fixture->older, .body_bytes = strlen(fixture->older) };
 	size_t length;
@@ -255,7 +255,7 @@ write_segment(struct fixture *fixture, const char *node)
 static void
 on_answer(void *context, const void *bytes, size_t length)
 {
-	struct passed_answer answer;
+	struct passed_response answer;
 
 	CU_ASSERT_EQUAL_FATAL(passed_reply_decode(bytes, length, &answer),
 	    0);

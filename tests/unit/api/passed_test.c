@@ -98,7 +98,7 @@ malformed_request_rejected(void)
 static void
 response_round_trip(void)
 {
-	struct passed_answer sent = { .reply = 3999, .http = 409,
+	struct passed_response sent = { .reply = 3999, .http = 409,
 		.type = "application/octet-stream", .body = "a\0b",
 		.body_bytes = 3 }, answer;
 	size_t length, i;

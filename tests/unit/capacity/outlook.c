@@ -100,7 +100,7 @@ hourly_values_match_librrd(void)
 		CU_ASSERT(isnan(none[i]));
 		CU_ASSERT(!isnan(means[i]) == !isnan(curve.columns[i].mean));
 		known += fabs(means[i] - curve.columns[i].mean) < 1e-9 &&
-		    fabs(highs[i] - curve.columns[i].most) < 1e-9;
+		    fabs(highs[i] - curve.columns[i].max) < 1e-9;
 	}
 	CU_ASSERT(known >= 66);
 	history_free(&curve);

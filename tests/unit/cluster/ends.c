@@ -125,7 +125,7 @@ end_start(struct end *end, uv_loop_t *loop)
 		    END_HEARTBEAT_MS,
 		.greeting_ms = end->greeting_ms,
 		.events = { .context = end, .admit = on_admit, .up = on_up,
-			.down = on_down, .heard = on_heard, .came = on_came,
+			.down = on_down, .heard = on_heard, .received = on_came,
 			.joining = on_joining, .refused = on_refused },
 	};
 

@@ -239,7 +239,7 @@ static void
 joiner_open(struct joiner *joiner, struct two *two)
 {
 	static const struct stream_events events = { .ready = joiner_ready,
-		.came = joiner_came, .ended = joiner_ended,
+		.received = joiner_came, .ended = joiner_ended,
 		.failed = joiner_failed, .closed = joiner_closed };
 	char detail[TLS_DETAIL_BYTES];
 	struct sockaddr_storage address;
@@ -283,7 +283,7 @@ joining_node_gets_one_response(void)
 {
 	static const char answer[] = "{\"certificate\":\"...\"}";
 	struct link_frame frame;
-	struct link_frames frames = { .most = 100 };
+	struct link_frames frames = { .max = 100 };
 	struct joiner joiner;
 	struct two two;
 

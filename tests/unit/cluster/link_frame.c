@@ -44,7 +44,7 @@ static void
 read_in_pieces(const unsigned char *bytes, size_t count, size_t piece,
     size_t at_once)
 {
-	struct link_frames frames = { .most = FRAMES * FRAMES };
+	struct link_frames frames = { .max = FRAMES * FRAMES };
 	struct link_frame frame;
 	size_t at = 0, now, seen = 0, i;
 	void *copy;
@@ -64,7 +64,7 @@ read_in_pieces(const unsigned char *bytes, size_t count, size_t piece,
 	}
 	CU_ASSERT_EQUAL(link_frames_next(&frames, &frame), 0);
 	CU_ASSERT_EQUAL(link_frames_keep(&frames), 0);
-	CU_ASSERT_PTR_NULL(frames.kept);
+	CU_ASSERT_PTR_NULL(frames.buffered);
 }
 
 static void
@@ -84,7 +84,7 @@ frames_reassembled_at_any_split(void)
 static void
 malformed_frame_rejected(void)
 {
-	struct link_frames frames = { .most = 100 };
+	struct link_frames frames = { .max = 100 };
 	unsigned char bytes[LINK_HEAD_BYTES];
 	struct link_frame frame;
 

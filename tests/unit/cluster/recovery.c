@@ -59,7 +59,7 @@ best_surviving_server_found(void)
 	CU_ASSERT_EQUAL_FATAL(second.count, 3);
 	CU_ASSERT_EQUAL(second.servers[2].id, 3);
 	CU_ASSERT_STRING_EQUAL(second.servers[2].address, "n3");
-	CU_ASSERT_EQUAL(second.servers[2].seat, CONSENSUS_SEAT_VOTER);
+	CU_ASSERT_EQUAL(second.servers[2].raft_role, CONSENSUS_SEAT_VOTER);
 	group_remove();
 }
 

@@ -46,14 +46,14 @@ three_servers_hold_same_state(void)
 	status = status_of(2);
 	CU_ASSERT_EQUAL(status.voters, 3);
 	CU_ASSERT_EQUAL(status.role, CONSENSUS_VOTER);
-	CU_ASSERT_EQUAL(status.seat, CONSENSUS_SEAT_VOTER);
+	CU_ASSERT_EQUAL(status.raft_role, CONSENSUS_SEAT_VOTER);
 	CU_ASSERT_EQUAL(status.leader_id, 1);
 	CU_ASSERT_STRING_EQUAL(status.leader_address, "n1");
 	CU_ASSERT_EQUAL(consensus_servers(group[0].consensus, servers,
 	    GROUP_SERVERS), 3);
 	CU_ASSERT_EQUAL(servers[1].id, 2);
 	CU_ASSERT_STRING_EQUAL(servers[1].address, "n2");
-	CU_ASSERT_EQUAL(servers[1].seat, CONSENSUS_SEAT_VOTER);
+	CU_ASSERT_EQUAL(servers[1].raft_role, CONSENSUS_SEAT_VOTER);
 	CU_ASSERT_TRUE(servers[1].current);
 	CU_ASSERT_EQUAL(servers[1].match_index, status_of(0).last_index);
 	expect_no_failure();
@@ -69,7 +69,7 @@ empty_server_still_waits_after_restart(void)
 	CU_ASSERT_EQUAL_FATAL(group_start(1), 0);
 	status = status_of(1);
 	CU_ASSERT_EQUAL(status.role, CONSENSUS_VOTER);
-	CU_ASSERT_EQUAL(status.seat, CONSENSUS_SEAT_NONE);
+	CU_ASSERT_EQUAL(status.raft_role, CONSENSUS_SEAT_NONE);
 	CU_ASSERT_EQUAL(status.contact_ms, INT64_MAX);
 	CU_ASSERT_EQUAL(status.last_index, 0);
 	group_stop(1);

@@ -456,11 +456,12 @@ test_model_details_parsed(void)
 		backend_model_init(&model, DROVER_MODEL_STATE_STORED);
 		ollama_parse_show(show, length, &model,
 		    (char[MANIFEST_STORE_BYTES]){ "" });
-		CU_ASSERT_EQUAL(model.lacks != 0, length == sizeof(show) - 1);
+		CU_ASSERT_EQUAL(model.unsupported != 0,
+		    length == sizeof(show) - 1);
 	}
 	CU_ASSERT_STRING_EQUAL(model.weights, "00001a1");
 	CU_ASSERT_EQUAL(model.supports, MODEL_TOOLS);
-	CU_ASSERT(model.lacks & MODEL_VISION);
+	CU_ASSERT(model.unsupported & MODEL_VISION);
 	CU_ASSERT_EQUAL(model.context_limit, 512);
 }
 

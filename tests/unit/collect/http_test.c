@@ -66,7 +66,7 @@ static const char *
 head_of(const char *text, const char *target, const char *key)
 {
 	static char head[1024];
-	struct buf buf = { .text = head, .room = sizeof(head) - 1 };
+	struct buf buf = { .text = head, .capacity = sizeof(head) - 1 };
 	struct http_url url;
 
 	CU_ASSERT_EQUAL(http_url_parse(&url, text), 0);
@@ -360,9 +360,9 @@ test_headers_and_bodies_are_bounded(void)
 		result = http_response_feed(&response, header,
 		    strlen(header));
 	CU_ASSERT_EQUAL(result, -EMSGSIZE);
-	CU_ASSERT_TRUE(response.body.room <= 2 * HTTP_BODY_BYTES_MAX);
+	CU_ASSERT_TRUE(response.body.capacity <= 2 * HTTP_BODY_BYTES_MAX);
 	http_response_reset(&response, NULL);
-	CU_ASSERT_EQUAL(response.body.room, 0);
+	CU_ASSERT_EQUAL(response.body.capacity, 0);
 	http_response_free(&response);
 }
 

@@ -139,7 +139,7 @@ await_answer(void)
 static void
 on_performed(void *context, const void *bytes, size_t length)
 {
-	struct passed_answer passed;
+	struct passed_response passed;
 
 	(void)context;
 	CU_ASSERT_EQUAL_FATAL(passed_reply_decode(bytes, length, &passed),

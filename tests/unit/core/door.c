@@ -72,7 +72,7 @@ shared_applied(const struct shared *shared)
 void
 shared_repair_logged(struct shared *shared)
 {
-	shared->mended[0] = '\0';
+	shared->repairs[0] = '\0';
 }
 
 void

@@ -23,7 +23,7 @@ static struct gpu_reader gpus;
 static struct router_reader router;
 static const struct core_services services = { .name = "n1", .config = &config,
 	.options = &(struct child_options){ .state_directory = directory },
-	.backends = &(struct backends){ .statuses = backends, .shown = 2 },
+	.backends = &(struct backends){ .statuses = backends, .published = 2 },
 	.sample = &sample, .gpus = &gpus, .router = &router };
 static struct energy energy;
 

@@ -32,12 +32,12 @@ static struct {
 	uint64_t	step;
 } records[HEARD_MAX];
 static int record_count;
-static struct recorder_answer hello;
+static struct recorder_response hello;
 static int told_error = 1;
 static char told_text[96];
 
 static void
-told(void *context, enum recorder_answer_kind kind, int error,
+told(void *context, enum recorder_response_kind kind, int error,
     const char *text)
 {
 	(void)kind;
@@ -161,9 +161,9 @@ came(uv_stream_t *stream, ssize_t length, const uv_buf_t *buffer)
 }
 
 static void
-say(const struct recorder_answer *answer)
+say(const struct recorder_response *answer)
 {
-	struct recorder_answer said = *answer;
+	struct recorder_response said = *answer;
 	uv_buf_t buffer = uv_buf_init((char *)&said, sizeof(said));
 
 	said.magic = RECORDER_MAGIC;
@@ -223,7 +223,7 @@ await_records(int count)
 static void
 new_recorder_receives_everything(void)
 {
-	struct recorder_answer answer = { .kind = RECORDER_DONE };
+	struct recorder_response answer = { .kind = RECORDER_DONE };
 	int i;
 
 	begin();

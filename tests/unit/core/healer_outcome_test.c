@@ -192,7 +192,7 @@ a_response_without_tokens_is_progress(void)
 		healer_get_verify_facts(&healer, door.model, &(struct row_plan){
 		    .target = "n2/a", .node = "n2",
 		    .strategy = STRATEGY_WATCH }, &facts);
-		CU_ASSERT_EQUAL(facts.told, percent == 0);
+		CU_ASSERT_EQUAL(facts.reported, percent == 0);
 	}
 	end();
 }
@@ -319,7 +319,7 @@ static void
 a_guard_explains_itself_with_units(void)
 {
 	static const struct {
-		struct guard_answer	 answer;
+		struct guard_result	 answer;
 		const char		*text;
 	} cases[] = {
 		{ { GUARD_BUDGET, 64, 0 },
@@ -342,7 +342,7 @@ a_guard_explains_itself_with_units(void)
 		CU_ASSERT_STRING_EQUAL(text, cases[i].text);
 	}
 	for (i = 0; (guard = guard_at(i)) != NULL; i++) {
-		obstacle_format(&(struct guard_answer){ guard->number, 2, 3 },
+		obstacle_format(&(struct guard_result){ guard->number, 2, 3 },
 		    text);
 		CU_ASSERT_PTR_NULL(strstr(text, "the guard measured"));
 	}

@@ -119,9 +119,9 @@ state_repair_reported_once(void)
 	node_write(&node, "state.restored", "restored from a backup");
 	node_stop(&node);
 	node_start(&node);
-	CU_ASSERT_STRING_EQUAL(node.shared->mended, "restored from a backup");
+	CU_ASSERT_STRING_EQUAL(node.shared->repairs, "restored from a backup");
 	node_settle(&node, NAN);
-	CU_ASSERT_STRING_EQUAL(node.shared->mended, "");
+	CU_ASSERT_STRING_EQUAL(node.shared->repairs, "");
 	CU_ASSERT_FALSE(node_has(&node, "state.restored"));
 	CU_ASSERT_EQUAL(damage_audit(&node, "state.mended", text), 1);
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "restored from a backup"));

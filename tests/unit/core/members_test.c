@@ -167,7 +167,7 @@ seat_in_log(const char *name)
 
 	for (i = 0; i < count; i++)
 		if (strcmp(servers[i].address, name) == 0)
-			return servers[i].seat;
+			return servers[i].raft_role;
 	CU_FAIL_FATAL("no such server");
 	return CONSENSUS_SEAT_SPARE;
 }

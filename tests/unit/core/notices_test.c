@@ -479,7 +479,7 @@ alertmanager_is_kept_current(void)
 	CU_ASSERT_TRUE(tells(29, NOTICE_KINDS));
 	put(FAULT_STATE_SILENCED);
 	CU_ASSERT_TRUE(tells(1, NOTICE_OPEN));
-	CU_ASSERT_TRUE(notices_need_refresh(&entry, notices.told,
+	CU_ASSERT_TRUE(notices_need_refresh(&entry, notices.reported,
 	    now.now_ms + 30000));
 	CU_ASSERT_STRING_EQUAL(alerts(), "+major");
 	fault.severity = DROVER_SEVERITY_CRITICAL;

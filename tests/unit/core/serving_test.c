@@ -84,7 +84,7 @@ only_replicas_on_remaining_nodes_count(void)
 	add_node("n4", "other", DROVER_MODEL_STATE_LOADED);
 	CU_ASSERT_EQUAL_FATAL(look("n1"), 1);
 	CU_ASSERT_STRING_EQUAL(found[0].name, "llama");
-	CU_ASSERT_EQUAL(found[0].here, 1);
+	CU_ASSERT_EQUAL(found[0].on_targets, 1);
 	CU_ASSERT_EQUAL(found[0].loaded, 1);
 	CU_ASSERT_EQUAL(found[0].elsewhere, 2);
 	CU_ASSERT_EQUAL_FATAL(look("n4"), 1);
@@ -167,7 +167,7 @@ targets_not_substitutes_for_each_other(void)
 	add_node("n1", "llama", DROVER_MODEL_STATE_LOADED);
 	add_node("n2", "llama", DROVER_MODEL_STATE_STORED);
 	CU_ASSERT_EQUAL_FATAL(serving_models(&serving, both, 2, &found), 1);
-	CU_ASSERT_EQUAL(found[0].here, 2);
+	CU_ASSERT_EQUAL(found[0].on_targets, 2);
 	CU_ASSERT_EQUAL(found[0].loaded, 1);
 	CU_ASSERT_EQUAL(found[0].elsewhere, 0);
 	end();

@@ -150,7 +150,7 @@ expect_told(const struct scenario *scenario, bool restored)
 	int told;
 
 	if (!scenario->damaged) {
-		CU_ASSERT_STRING_EQUAL(node.shared->mended, "");
+		CU_ASSERT_STRING_EQUAL(node.shared->repairs, "");
 		CU_ASSERT_FALSE(node_saw(&node, EVENT_STATE_DAMAGED));
 		CU_ASSERT_FALSE(node_saw(&node, EVENT_LOG_DAMAGED));
 	}

@@ -51,7 +51,7 @@ expect_told(const char *what)
 	node_settle(&node, 0);
 	CU_ASSERT_EQUAL(damage_audit(&node, "state.mended", text), 1);
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, what));
-	CU_ASSERT_STRING_EQUAL(node.shared->mended, "");
+	CU_ASSERT_STRING_EQUAL(node.shared->repairs, "");
 	CU_ASSERT_FALSE(node_has(&node, "state.lost"));
 	CU_ASSERT_FALSE(node_has(&node, "state.mended"));
 	CU_ASSERT_FALSE(node_has(&node, "state.restored"));
@@ -112,7 +112,7 @@ a_node_gets_an_id_once(void)
 	node_make(&node);
 	node_start(&node);
 	CU_ASSERT_TRUE(node_is_ready(&node));
-	CU_ASSERT_STRING_EQUAL(node.shared->mended, "");
+	CU_ASSERT_STRING_EQUAL(node.shared->repairs, "");
 	snprintf(id, sizeof(id), "%.31s", node_line(&node, "cluster/id"));
 	CU_ASSERT_EQUAL(strlen(id), 16);
 	for (i = 0; id[i] != '\0'; i++)
@@ -403,7 +403,7 @@ opening_waits_for_locked_database(void)
 	state_close(other);
 	CU_ASSERT_TRUE(node_await(&node, node_is_ready));
 	damage_expect_notes(&node, NOTES);
-	CU_ASSERT_EQUAL(node.shared->mended[0], '\0');
+	CU_ASSERT_EQUAL(node.shared->repairs[0], '\0');
 	end();
 }
 

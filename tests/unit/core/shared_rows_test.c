@@ -561,19 +561,20 @@ an_open_prediction_follows_its_fault(void)
 	const struct drover_prediction_row *shown;
 
 	begin();
-	node.shared->shown = publisher_table(&publisher, DROVER_TABLE_FAULT);
+	node.shared->published = publisher_table(&publisher,
+	    DROVER_TABLE_FAULT);
 	(void)show_prediction("it fails in 6 min: 71 % likely");
 	one = (void *)(uintptr_t)model_at(node.shared->model,
 	    ROW_TABLE_PREDICTION, 0);
 	one->outcome = OUTCOME_OPEN;
 	put_fault("n1", FAULT_STATE_OPEN);
-	(void)table_image_name(node.shared->shown, "7", &fault);
+	(void)table_image_name(node.shared->published, "7", &fault);
 	name_rows();
 	shown = row(DROVER_TABLE_PREDICTION, 0);
 	CU_ASSERT_STRING_EQUAL(shown->text, fault.text);
 	CU_ASSERT_TRUE(is_now(shown->expected - 120 * SECOND_NS));
 	one->outcome = OUTCOME_HIT;
-	table_image_forget(node.shared->shown, "7");
+	table_image_forget(node.shared->published, "7");
 	name_rows();
 	shown = row(DROVER_TABLE_PREDICTION, 0);
 	CU_ASSERT_STRING_EQUAL(shown->text, fault.text);

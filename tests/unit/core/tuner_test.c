@@ -104,7 +104,7 @@ set_trial(int64_t id, const char *tried, enum plan_state state)
 		.strategy = STRATEGY_TUNE, .state = state, .target = "n1/a" };
 	snprintf(plan->device, sizeof(plan->device), "%s", tried);
 	CU_ASSERT_EQUAL_FATAL(model_put(door.model, ROW_TABLE_PLAN, plan), 0);
-	faults.looked_ms += 1000;
+	faults.checked_ms += 1000;
 	tuner_update(tuner, &faults);
 }
 

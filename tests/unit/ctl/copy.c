@@ -49,10 +49,11 @@ answer_look(const char *target)
 
 int
 session_ask(struct session *session, const struct client_request *request,
-    struct answer *answer)
+    struct client_response *answer)
 {
 	(void)session;
-	*answer = (struct answer){ .status = 200, .type = "application/json",
+	*answer = (struct client_response){ .status = 200,
+		.type = "application/json",
 		.body = strdup(request->body != NULL ?
 		    answer_copy(request->body) :
 		    answer_look(request->target)) };

@@ -48,7 +48,7 @@ options_may_precede_or_follow_verb(void)
 static int
 status_of(long http, const char *type, const char *body)
 {
-	struct answer answer = { .status = http, .body = (char *)body,
+	struct client_response answer = { .status = http, .body = (char *)body,
 	    .length = strlen(body) };
 	struct ctl_options options = { .call.verb = &verbs[VERB_NODES] };
 	json_t *document;

@@ -146,7 +146,7 @@ manual_page_examples_accepted(void)
 static int
 check_help(const char *subject, const struct verb *verb, int max_lines)
 {
-	char complaint[VERB_COMPLAINT_BYTES], *text = NULL, *rest, *line;
+	char complaint[VERB_DIAGNOSTIC_BYTES], *text = NULL, *rest, *line;
 	int lines = 0, examples = 0;
 	wordexp_t words;
 	size_t size;

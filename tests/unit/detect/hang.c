@@ -96,7 +96,7 @@ a_stopped_process_is_found_without_a_request(void)
 	CU_ASSERT_TRUE(verdict.proven && hang_affects(&hang, "chat"));
 	row.stopped = false;
 	CU_ASSERT_EQUAL(second(), HANG_NONE);
-	CU_ASSERT_TRUE(verdict.works);
+	CU_ASSERT_TRUE(verdict.progressing);
 }
 
 static void

@@ -112,7 +112,7 @@ follow_log(uint64_t seed)
 		count = MIN(count, LINES);
 		if (next < 0)
 			next = MAX(0, count - (int)limit);
-		log = (struct buf){ .text = text, .room = sizeof(text) };
+		log = (struct buf){ .text = text, .capacity = sizeof(text) };
 		str_copy(after, sizeof(after), tail.cursor);
 		(void)sscanf(after, "container-%d", &since_s);
 		write_log(&log, seconds, count, since_s, style);

@@ -312,7 +312,7 @@ static int
 clean(void)
 {
 	static struct config config;
-	struct builtin_case asked = { .config = &config, .directory = place,
+	struct step_context asked = { .config = &config, .directory = place,
 		.state_directory = place, .target = "n1",
 		.argument = place };
 

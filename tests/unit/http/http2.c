@@ -41,7 +41,7 @@ on_head(struct httpd_connection *http, const char *bytes, size_t length)
 		.length = sizeof(body), .part = body,
 		.part_bytes = sizeof(body) };
 	char text[512];
-	struct buf head = { .text = text, .room = sizeof(text) };
+	struct buf head = { .text = text, .capacity = sizeof(text) };
 
 	(void)bytes;
 	(void)length;

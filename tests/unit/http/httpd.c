@@ -45,7 +45,7 @@ answer(struct httpd_connection *http, int status, const char *text,
 	struct httpd_reply whole = { .status = status, .type = "text/plain",
 		.length = length, .part = text, .part_bytes = strlen(text) };
 	char bytes[512];
-	struct buf head = { .text = bytes, .room = sizeof(bytes) };
+	struct buf head = { .text = bytes, .capacity = sizeof(bytes) };
 
 	httpd_begin_head(&head, &whole);
 	CU_ASSERT_EQUAL(httpd_respond(http, &head, &whole), 0);

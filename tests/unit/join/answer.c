@@ -16,7 +16,7 @@ static char detail[TLS_DETAIL_BYTES];
 static void
 an_admission_is_read(void)
 {
-	struct join_answer answer;
+	struct join_response answer;
 
 	CU_ASSERT_EQUAL_FATAL(answer_read(REPLY(1000) REST, &answer, detail),
 	    0);
@@ -30,7 +30,7 @@ an_admission_is_read(void)
 static void
 refusal_final_if_all_members_would_refuse(void)
 {
-	struct join_answer answer;
+	struct join_response answer;
 
 	CU_ASSERT_EQUAL(answer_read(REPLY(3005) "}", &answer, detail),
 	    -EACCES);
@@ -55,7 +55,7 @@ incomplete_response_rejected(void)
 		REPLY(1000) ",\"certificate\":1" REST,
 		REPLY(1000) ",\"certificate\":\"c\",\"authority\":\"a\","
 		    "\"members\":[]}" };
-	struct join_answer answer;
+	struct join_response answer;
 	size_t i;
 
 	for (i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)

@@ -62,7 +62,7 @@ scene_open(void)
 static int
 commit(const char *name)
 {
-	const struct stage_answer answer = { certificate, authority,
+	const struct stage_response answer = { certificate, authority,
 		"{\"members\":[]}" };
 	struct identity node;
 

@@ -28,7 +28,7 @@ static void
 fixed_buffer_remembers_overflow(void)
 {
 	char text[24];
-	struct buf buf = { .text = text, .room = sizeof(text) };
+	struct buf buf = { .text = text, .capacity = sizeof(text) };
 
 	buf_header(&buf, "A", "b");
 	buf_chunk_size(&buf, 0x1f0);

@@ -48,10 +48,10 @@ put_failure(enum strategy_number strategy)
 	put(ROW_TABLE_PLAN, &plan);
 }
 
-static struct planner_case
+static struct planner_input
 make_case(const struct fault_kind *kind, enum situation situation)
 {
-	struct planner_case asked = { .now_ms = 5000, .seed = "corpus",
+	struct planner_input asked = { .now_ms = 5000, .seed = "corpus",
 		.store = "/models", .needed_slots = 1, .voter = true,
 		.backend = { DROVER_BACKEND_KIND_OLLAMA,
 		DROVER_BACKEND_STATE_UP, DROVER_REPAIR_COMMAND,
@@ -104,8 +104,8 @@ print_arm(FILE *stream, const struct planner_arm *arm, bool chosen)
 	fprintf(stream, "%c %-20s risk %3lld  cost %4lld  ", chosen ? '*' :
 	    ' ', arm->strategy->name, (long long)arm->risk.points,
 	    (long long)arm->arm.cost_slot_s);
-	if (arm->barred != NULL)
-		fprintf(stream, "not: %s\n", arm->barred);
+	if (arm->excluded != NULL)
+		fprintf(stream, "not: %s\n", arm->excluded);
 	else
 		fprintf(stream, "success %.2f  score %.1f\n", arm->success,
 		    arm->score);
@@ -126,7 +126,7 @@ print_step(FILE *stream, const struct row_step *step)
 static char *
 write_case(const struct fault_kind *kind, enum situation situation)
 {
-	struct planner_case asked = make_case(kind, situation);
+	struct planner_input asked = make_case(kind, situation);
 	json_t *kept = snapshot_write(&asked);
 	struct snapshot *snapshot;
 	int error = snapshot_read(&snapshot, kept);

@@ -16,7 +16,7 @@ plan_restart(enum drover_owner_state state)
 	struct cluster_state *model = model_of_level(MODEL_FEATURE_LEVEL);
 	const struct row_fault fault = { .id = 4, .class = FAULT_BACKEND_CRASH,
 		.confidence_ppm = 990000, .target = "n1/a", .node = "n1" };
-	const struct planner_case asked = { .model = model, .fault = &fault,
+	const struct planner_input asked = { .model = model, .fault = &fault,
 		.seed = "s", .store = "", .needed_slots = 1,
 		.backend = { .repair = DROVER_REPAIR_UNIT,
 		    .owner = "llm.service", .owner_state = state },

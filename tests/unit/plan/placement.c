@@ -42,9 +42,9 @@ begin(void)
 	}
 	for (i = 0; i < MODELS; i++) {
 		models[i] = (struct placement_model){ .name = i ? "b" : "a",
-			.labels = "", .least = i == 0, .most = SITES,
+			.labels = "", .min = i == 0, .max = SITES,
 			.idle_ms = IDLE_MS, .memory = 10, .size = 10,
-			.can_be_fetched = true, .copies = copies[i],
+			.can_be_fetched = true, .replicas = copies[i],
 			.copy_count = SITES, .history = &histories[i] };
 		for (j = 0; j < SITES; j++)
 			copies[i][j] = (struct placement_copy){ .site = j };
@@ -117,7 +117,7 @@ minimum_replicas_prefer_zones(void)
 	nodes[2].zone = nodes[3].zone = "b";
 	copies[0][0].stored = copies[0][1].stored = true;
 	sites[0].in_flight = sites[2].in_flight = 1;
-	models[0].least = 2;
+	models[0].min = 2;
 	CU_ASSERT_EQUAL_FATAL(look(0), 2);
 	CU_ASSERT_EQUAL(moves[0].site, 1);
 	CU_ASSERT_EQUAL(moves[1].site, 3);
@@ -199,7 +199,7 @@ memory_reserved_only_once(void)
 	begin();
 	for (i = 0; i < SITES; i++)
 		nodes[i].memory_free = i == 2 ? 15 : 0;
-	models[1].least = 1;
+	models[1].min = 1;
 	CU_ASSERT_EQUAL_FATAL(look(0), 2);
 	CU_ASSERT_EQUAL(moves[0].kind, PLACEMENT_ADD);
 	CU_ASSERT_EQUAL(moves[1].kind, PLACEMENT_UNMET);
@@ -230,7 +230,7 @@ queued_requests_add_replicas_where_slots_free(void)
 	CU_ASSERT_TRUE(does(PLACEMENT_ADD, 0, 3));
 	CU_ASSERT_EQUAL(look(IDLE_MS), 0);
 	models[0].waiting = 50;
-	models[0].most = 1;
+	models[0].max = 1;
 	CU_ASSERT_EQUAL(look(60000), 0);
 }
 
@@ -255,7 +255,7 @@ static void
 requests_between_checks_prevent_scaling_to_zero(void)
 {
 	begin();
-	models[0].least = 0;
+	models[0].min = 0;
 	load(0, 1);
 	CU_ASSERT_EQUAL(look(IDLE_MS / 2), 0);
 	models[0].requests++;
@@ -294,10 +294,10 @@ model_yields_capacity_down_to_minimum(void)
 	load(1, 1);
 	load(1, 2);
 	sites[1].in_flight = 1;
-	models[1].least = 2;
+	models[1].min = 2;
 	CU_ASSERT_TRUE(is_unmet("memory"));
 	CU_ASSERT_FALSE(placement_has_place(&all, 0));
-	models[1].least = 1;
+	models[1].min = 1;
 	CU_ASSERT_TRUE(placement_has_place(&all, 0));
 	look(0);
 	CU_ASSERT_TRUE(does(PLACEMENT_REMOVE, 1, 2));
@@ -358,7 +358,7 @@ a_plan_that_failed_is_tried_again_after_a_while(void)
 	struct cluster_state *state = model_of_level(MODEL_FEATURE_LEVEL);
 	const struct row_fault fault = { .id = 4, .target = "n1/a",
 		.class = FAULT_PLACEMENT_SHORT, .device = "llama3" };
-	struct planner_case asked = { .model = state, .fault = &fault,
+	struct planner_input asked = { .model = state, .fault = &fault,
 		.seed = "", .store = "", .again = true,
 		.policy = { .name = "", .allow = "" },
 		.backend.lacks_model = true };

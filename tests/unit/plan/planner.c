@@ -29,7 +29,7 @@ put(enum row_table table, const void *row)
 	CU_ASSERT_EQUAL_FATAL(model_put(model, table, copy), 0);
 }
 
-static struct planner_case
+static struct planner_input
 begin(enum fault_class class)
 {
 	model_free(model);
@@ -44,7 +44,7 @@ begin(enum fault_class class)
 	fault.since_ms = fault.open_ms = 1000;
 	snprintf(fault.target, sizeof(fault.target), "n1/a");
 	snprintf(fault.node, sizeof(fault.node), "n1");
-	return (struct planner_case){ .model = model, .fault = &fault,
+	return (struct planner_input){ .model = model, .fault = &fault,
 		.now_ms = 5000, .seed = "s", .store = "",
 		.needed_slots = 1, .policy = { .name = "p",
 		.stage = POLICY_AUTO, .auto_below = 20, .veto_below = 40,
@@ -64,7 +64,7 @@ ended(enum strategy_number strategy, enum plan_state state, int64_t start_ms)
 }
 
 static void
-offer(struct planner_case *asked, const char *node, const char *model_name,
+offer(struct planner_input *asked, const char *node, const char *model_name,
     bool ready, int64_t free_slots)
 {
 	asked->offers[asked->offer_count++] = (struct planner_offer){
@@ -76,7 +76,7 @@ static void
 the_same_case_gives_the_same_plan(void)
 {
 	static struct planner_plan again;
-	struct planner_case asked = begin(FAULT_BACKEND_CRASH);
+	struct planner_input asked = begin(FAULT_BACKEND_CRASH);
 
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
 	CU_ASSERT_EQUAL(planner_make(&asked, &again), 0);
@@ -102,7 +102,7 @@ every_remedy_produces_valid_steps(void)
 	for (i = 0; (kind = fault_kind_at(i)) != NULL; i++)
 		for (j = 0; (strategy = strategy_for(kind->number,
 		    j)) != NULL; j++) {
-			struct planner_case asked = begin(kind->number);
+			struct planner_input asked = begin(kind->number);
 
 			put(ROW_TABLE_SETTING, &setting);
 			asked.store = "/var/lib/my models";
@@ -124,7 +124,7 @@ every_remedy_produces_valid_steps(void)
 static void
 last_replica_moves_to_most_free_memory(void)
 {
-	struct planner_case asked = begin(FAULT_NODE_DOWN);
+	struct planner_input asked = begin(FAULT_NODE_DOWN);
 
 	asked.models[asked.model_count++] = "small";
 	asked.models[asked.model_count++] = "large";
@@ -151,7 +151,7 @@ last_replica_moves_to_most_free_memory(void)
 static void
 strategy_requires_support_from_all_voters(void)
 {
-	struct planner_case asked = begin(FAULT_NODE_DOWN);
+	struct planner_input asked = begin(FAULT_NODE_DOWN);
 	const int64_t since = strategy_effect(STRATEGY_FAILOVER)->level;
 
 	asked.models[asked.model_count++] = "large";
@@ -173,7 +173,7 @@ strategy_requires_support_from_all_voters(void)
 static void
 failed_failover_does_not_block_milder_remedies(void)
 {
-	struct planner_case asked = begin(FAULT_BACKEND_CRASH);
+	struct planner_input asked = begin(FAULT_BACKEND_CRASH);
 
 	asked.models[asked.model_count++] = "m";
 	offer(&asked, "n2", "m", false, 1);
@@ -189,16 +189,16 @@ failed_failover_does_not_block_milder_remedies(void)
 static void
 leader_steps_down_before_machine_stops(void)
 {
-	struct planner_case asked = begin(FAULT_GPU_LOST);
+	struct planner_input asked = begin(FAULT_GPU_LOST);
 
-	asked.leads = true;
+	asked.is_leader = true;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
 	CU_ASSERT_EQUAL(made.arms[made.chosen].strategy->number,
 	    STRATEGY_NODE_REBOOT);
 	CU_ASSERT_EQUAL(made.steps[0].operation, OPERATION_LEADER_TRANSFER);
 	CU_ASSERT_EQUAL(made.steps[1].operation, OPERATION_DRAIN);
 	CU_ASSERT_EQUAL(made.steps[1].after, 1);
-	asked.leads = false;
+	asked.is_leader = false;
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
 	CU_ASSERT_EQUAL(made.steps[0].operation, OPERATION_DRAIN);
 }
@@ -206,7 +206,7 @@ leader_steps_down_before_machine_stops(void)
 static void
 a_long_prompt_is_never_restarted(void)
 {
-	struct planner_case asked = begin(FAULT_BACKEND_PREFILL);
+	struct planner_input asked = begin(FAULT_BACKEND_PREFILL);
 	size_t i;
 
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
@@ -229,16 +229,16 @@ arm_of(enum strategy_number number)
 static void
 failed_and_milder_remedies_not_retried(void)
 {
-	struct planner_case asked = begin(FAULT_BACKEND_STUCK);
+	struct planner_input asked = begin(FAULT_BACKEND_STUCK);
 
 	/* Another backend also serves its models. */
 	asked.ready_slots = 1;
 	asked.models[asked.model_count++] = "m";
 	ended(STRATEGY_BACKEND_RESTART, PLAN_STATE_ROLLED_BACK, 2500);
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
-	CU_ASSERT_PTR_NOT_NULL(arm_of(STRATEGY_BACKEND_RESTART)->barred);
-	CU_ASSERT_PTR_NOT_NULL(arm_of(STRATEGY_WATCH)->barred);
-	CU_ASSERT_PTR_NULL(arm_of(STRATEGY_UNLOAD_RESTART)->barred);
+	CU_ASSERT_PTR_NOT_NULL(arm_of(STRATEGY_BACKEND_RESTART)->excluded);
+	CU_ASSERT_PTR_NOT_NULL(arm_of(STRATEGY_WATCH)->excluded);
+	CU_ASSERT_PTR_NULL(arm_of(STRATEGY_UNLOAD_RESTART)->excluded);
 	ended(STRATEGY_UNLOAD_RESTART, PLAN_STATE_FAILED, 2600);
 	ended(STRATEGY_QUARANTINE, PLAN_STATE_REJECTED, 0);
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
@@ -254,7 +254,7 @@ static void
 some_minor_faults_explore_remedies_uniformly(void)
 {
 	size_t taken[PLANNER_ARMS_MAX] = { 0 }, explored = 0, i;
-	struct planner_case asked = begin(FAULT_BACKEND_SLOW);
+	struct planner_input asked = begin(FAULT_BACKEND_SLOW);
 	struct row_fault *small = &fault;
 	char name[24];
 
@@ -273,7 +273,7 @@ some_minor_faults_explore_remedies_uniformly(void)
 	CU_ASSERT_TRUE(explored > 850 && explored < 1150);
 	CU_ASSERT_TRUE(made.arm_count >= 2);
 	for (i = 0; i < made.arm_count; i++)
-		if (made.arms[i].barred == NULL)
+		if (made.arms[i].excluded == NULL)
 			/* A restart needs approval, so it is not explored. */
 			CU_ASSERT_TRUE(made.arms[i].strategy->number ==
 			    STRATEGY_BACKEND_RESTART ? taken[i] == 0 :
@@ -292,7 +292,7 @@ static void
 a_snapshot_gives_the_same_plan(void)
 {
 	static struct planner_plan again;
-	struct planner_case asked = begin(FAULT_BACKEND_STUCK);
+	struct planner_input asked = begin(FAULT_BACKEND_STUCK);
 	struct snapshot *snapshot;
 	json_t *value, *read;
 	char *text;
@@ -334,7 +334,7 @@ a_snapshot_gives_the_same_plan(void)
 static void
 three_attempts_per_hour(void)
 {
-	struct planner_case asked = begin(FAULT_BACKEND_CRASH);
+	struct planner_input asked = begin(FAULT_BACKEND_CRASH);
 	int i;
 
 	fault.since_ms = 4500;
@@ -348,7 +348,7 @@ three_attempts_per_hour(void)
 static void
 operator_requests_do_not_count_as_attempts(void)
 {
-	struct planner_case asked = begin(FAULT_BACKEND_CRASH);
+	struct planner_input asked = begin(FAULT_BACKEND_CRASH);
 	struct row_plan plan = { .strategy = STRATEGY_BACKEND_RESTART,
 		.state = PLAN_STATE_SUCCEEDED, .proposed_ms = 2000,
 		.start_ms = 2500, .end_ms = 4000, .target = "n1/a" };
@@ -364,7 +364,7 @@ operator_requests_do_not_count_as_attempts(void)
 static void
 escalated_fault_does_not_get_same_plan_again(void)
 {
-	struct planner_case asked = begin(FAULT_BACKEND_CRASH);
+	struct planner_input asked = begin(FAULT_BACKEND_CRASH);
 	size_t i;
 
 	ended(STRATEGY_WATCH, PLAN_STATE_ROLLED_BACK, 2500);
@@ -386,10 +386,10 @@ escalated_fault_does_not_get_same_plan_again(void)
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), -ENOENT);
 }
 
-static struct planner_case
+static struct planner_input
 begin_ollama(enum fault_class class, enum drover_repair repair)
 {
-	struct planner_case asked = begin(class);
+	struct planner_input asked = begin(class);
 
 	asked.models[asked.model_count++] = "llama3:70b";
 	asked.models[asked.model_count++] = "embed:latest";
@@ -404,7 +404,7 @@ begin_ollama(enum fault_class class, enum drover_repair repair)
 static void
 restart_reloads_models_then_releases_backend(void)
 {
-	struct planner_case asked = begin_ollama(FAULT_BACKEND_CRASH,
+	struct planner_input asked = begin_ollama(FAULT_BACKEND_CRASH,
 	    DROVER_REPAIR_UNIT);
 
 	asked.wanted = STRATEGY_BACKEND_RESTART;
@@ -428,7 +428,7 @@ restart_reloads_models_then_releases_backend(void)
 static void
 hung_runner_removed(void)
 {
-	struct planner_case asked = begin_ollama(FAULT_BACKEND_STUCK,
+	struct planner_input asked = begin_ollama(FAULT_BACKEND_STUCK,
 	    DROVER_REPAIR_NONE);
 
 	asked.policy.allow = "model.unload";
@@ -456,7 +456,7 @@ hung_runner_removed(void)
 static void
 each_reason_is_given_once(void)
 {
-	struct planner_case asked = begin_ollama(FAULT_BACKEND_STUCK,
+	struct planner_input asked = begin_ollama(FAULT_BACKEND_STUCK,
 	    DROVER_REPAIR_NONE);
 
 	ended(STRATEGY_WATCH, PLAN_STATE_FAILED, 2500);
@@ -480,7 +480,7 @@ each_reason_is_given_once(void)
 static void
 infeasible_not_offered(void)
 {
-	struct planner_case asked = begin_ollama(FAULT_BACKEND_CRASH,
+	struct planner_input asked = begin_ollama(FAULT_BACKEND_CRASH,
 	    DROVER_REPAIR_NONE);
 
 	ended(STRATEGY_WATCH, PLAN_STATE_ROLLED_BACK, 2500);
@@ -513,7 +513,7 @@ infeasible_not_offered(void)
 static void
 policy_excludes_and_selects_remedies(void)
 {
-	struct planner_case asked = begin(FAULT_BACKEND_CRASH);
+	struct planner_input asked = begin(FAULT_BACKEND_CRASH);
 
 	asked.policy.allow = "backend.restart";
 	CU_ASSERT_EQUAL(planner_make(&asked, &made), 0);
@@ -565,7 +565,7 @@ the_generator_is_xoshiro(void)
 static void
 effective_remedy_learned(void)
 {
-	struct planner_case asked = begin(FAULT_BACKEND_CRASH);
+	struct planner_input asked = begin(FAULT_BACKEND_CRASH);
 	const struct strategy *strategy;
 	struct row_arm arm;
 	int i, watched = 0;
@@ -732,7 +732,7 @@ restarting_degraded_backend_needs_approval(void)
 {
 	static const enum fault_class serve[] = { FAULT_BACKEND_SLOW,
 		FAULT_MODEL_OFFGPU };
-	struct planner_case asked = begin(FAULT_BACKEND_CRASH);
+	struct planner_input asked = begin(FAULT_BACKEND_CRASH);
 	size_t i;
 
 	asked.wanted = STRATEGY_BACKEND_RESTART;

@@ -35,7 +35,7 @@ refusal_given_as_reason_for_not_healing(void)
 	struct row_step step = { .plan = 10, .state = STEP_STATE_FAILED,
 		.code = STEP_CODE_REFUSED, .result = "python3 has its port" };
 	struct cluster_state *model = model_of_level(MODEL_FEATURE_LEVEL);
-	struct planner_case asked = { .model = model, .fault = &fault,
+	struct planner_input asked = { .model = model, .fault = &fault,
 		.now_ms = 5000, .seed = "s", .store = "",
 		.policy = { .name = "p", .allow = "none" } };
 	struct snapshot *snapshot;
@@ -66,7 +66,7 @@ static void
 refusal_names_right_kind_of_server(void)
 {
 	const struct row_fault fault = { .target = "n1/a", .device = "m" };
-	const struct planner_case asked = { .fault = &fault,
+	const struct planner_input asked = { .fault = &fault,
 		.backend.kind = DROVER_BACKEND_KIND_VLLM };
 
 	CU_ASSERT_STRING_EQUAL(planner_lacks(&asked, STRATEGY_MODEL_LOAD),

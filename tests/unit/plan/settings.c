@@ -18,7 +18,7 @@ static struct cluster_state *model;
 static struct row_fault fault;
 static struct planner_plan made;
 
-static struct planner_case
+static struct planner_input
 begin(enum fault_class class)
 {
 	model_free(model);
@@ -26,7 +26,7 @@ begin(enum fault_class class)
 	fault = (struct row_fault){ .id = 4, .class = class,
 		.state = FAULT_STATE_OPEN, .severity = 3,
 		.confidence_ppm = 990000, .target = "n1/a", .node = "n1" };
-	return (struct planner_case){ .model = model, .fault = &fault,
+	return (struct planner_input){ .model = model, .fault = &fault,
 		.now_ms = 5000, .seed = "s", .store = "", .needed_slots = 1,
 		.policy = { .name = "p", .stage = POLICY_AUTO,
 		.auto_below = 20, .veto_below = 40, .two_from = 60,
@@ -36,7 +36,7 @@ begin(enum fault_class class)
 static void
 setting_that_disables_remedy_named(void)
 {
-	struct planner_case asked = begin(FAULT_BACKEND_CRASH);
+	struct planner_input asked = begin(FAULT_BACKEND_CRASH);
 	struct snapshot *snapshot;
 	json_t *value;
 
@@ -68,7 +68,7 @@ setting_that_disables_remedy_named(void)
 static void
 only_repeatable_steps_retried(void)
 {
-	struct planner_case asked = begin(FAULT_GPU_LOST);
+	struct planner_input asked = begin(FAULT_GPU_LOST);
 	size_t i;
 
 	asked.wanted = STRATEGY_NODE_REBOOT;
@@ -84,7 +84,7 @@ only_repeatable_steps_retried(void)
 }
 
 static int64_t
-tried_in_snapshot(const struct planner_case *asked)
+tried_in_snapshot(const struct planner_input *asked)
 {
 	json_t *value = snapshot_write(asked);
 	struct snapshot *snapshot;
@@ -104,7 +104,7 @@ tried_in_snapshot(const struct planner_case *asked)
 static void
 learning_settings_select_statistics_used(void)
 {
-	struct planner_case asked = begin(FAULT_BACKEND_CRASH);
+	struct planner_input asked = begin(FAULT_BACKEND_CRASH);
 	struct row_arm *now = malloc(sizeof(*now)), then = strategy_stats_new(
 	    FAULT_BACKEND_CRASH, strategy_find(STRATEGY_BACKEND_RESTART));
 
@@ -147,7 +147,7 @@ plan_verified_for_configured_time(void)
 static void
 restart_loads_model_that_left_gpu_last(void)
 {
-	struct planner_case asked = begin(FAULT_MODEL_OFFGPU);
+	struct planner_input asked = begin(FAULT_MODEL_OFFGPU);
 
 	strcpy(fault.device, "llama3:70b");
 	asked.backend.kind = DROVER_BACKEND_KIND_OLLAMA;

@@ -13,7 +13,7 @@
 #include "process/directory.h"
 #include "tests/unit/suite.h"
 
-static struct directory_complaint complaint;
+static struct directory_diagnostic complaint;
 static struct directory_owner owner;
 static char base[64];
 

@@ -212,7 +212,7 @@ pulls_go_to_backends_with_space_that_lack_model(void)
 	 */
 	CU_ASSERT_PTR_EQUAL(catalog_pull_target(&catalog, "x"),
 	    &catalog.backends[1]);
-	catalog.backends[1].leaves = true;
+	catalog.backends[1].draining = true;
 	CU_ASSERT_PTR_EQUAL(catalog_pull_target(&catalog, "new"),
 	    &catalog.backends[0]);
 	catalog.backends[0].free_bytes = NAN;

@@ -85,7 +85,7 @@ make_backends(struct dispatch *dispatch, unsigned int count)
 	CU_ASSERT_PTR_NOT_NULL_FATAL(table.upstreams);
 	for (i = 0; i < count; i++) {
 		table.upstreams[i] = (struct upstream){ .node = "n1",
-			.backend = { (char)('a' + i) }, .here = true,
+			.backend = { (char)('a' + i) }, .is_local = true,
 			.kind = SCHEDULE_LLAMA_SERVER };
 		backends[i] = (struct schedule_backend){ .node = "n1",
 			.name = { (char)('a' + i) }, .in_service = true,
@@ -138,10 +138,10 @@ ask(struct worker *worker, int status)
 		.ticket = &request.ticket };
 	refused = 0;
 	CU_ASSERT_EQUAL_FATAL(dispatch_submit(&forward), TICKET_RUNS);
-	forward_events.answer.head(&forward, &head);
+	forward_events.response.head(&forward, &head);
 	/* Only a response that is held back as a failure needs a body. */
 	if (forward.is_error) {
-		forward_events.answer.part(&forward, "{}", 2);
+		forward_events.response.part(&forward, "{}", 2);
 		forward_events.done(&forward);
 	}
 	forward_reset(&forward);

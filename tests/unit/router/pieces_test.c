@@ -76,11 +76,11 @@ nodes_with_model_found(void)
 
 	find(&holders, "ghdh", 0);
 	CU_ASSERT(holders.whole_count == 2 && holders.receivers == 0);
-	CU_ASSERT(!holders.here && !holders.receiving);
+	CU_ASSERT(!holders.on_target && !holders.receiving);
 	CU_ASSERT_STRING_NOT_EQUAL(holders.whole[0].target.node,
 	    holders.whole[1].target.node);
 	find(&holders, "hhwl", 0);
-	CU_ASSERT(holders.here && !holders.receiving);
+	CU_ASSERT(holders.on_target && !holders.receiving);
 	for (seed = 0; seed < 200; seed++) {
 		find(&holders, "whwwwwwwwwwwwwwwwwwwg", seed);
 		last |= strcmp(holders.coming[0].target.node, "20") == 0;

@@ -402,12 +402,12 @@ dropping_the_text_loses_no_output(void)
 	resume_limit_text(resume, strlen("onetwo"));
 	CU_ASSERT_EQUAL(resume->text.length, strlen("onetwo"));
 	resume_limit_text(resume, strlen("one"));
-	CU_ASSERT_EQUAL(resume->text.room, 0);
+	CU_ASSERT_EQUAL(resume->text.capacity, 0);
 	request = ask(resume, ASKED);
 	CU_ASSERT_PTR_NULL(request);
 	say(&client, resume, stream + cut, 7);
 	CU_ASSERT_STRING_EQUAL(client.text, stream);
-	CU_ASSERT_EQUAL(resume->text.room, 0);
+	CU_ASSERT_EQUAL(resume->text.capacity, 0);
 	free(request);
 	free(start);
 	resume_free(resume);

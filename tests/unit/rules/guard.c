@@ -71,7 +71,7 @@ lets(enum guard_number guard)
 static void
 denies(enum guard_number guard, int64_t have, int64_t need)
 {
-	struct guard_answer answer = guard_ask_one(&asked, guard);
+	struct guard_result answer = guard_ask_one(&asked, guard);
 
 	CU_ASSERT_EQUAL(answer.guard, guard);
 	CU_ASSERT_EQUAL(answer.have, have);

@@ -141,7 +141,7 @@ risk_grows_with_capacity_removed(void)
 	asked.tried = 0;
 	asked.undo = false;
 	CU_ASSERT_EQUAL(risk_of(&asked).points, 73);
-	asked.leads = true;
+	asked.is_leader = true;
 	CU_ASSERT_EQUAL(risk_of(&asked).points, 100);
 	asked = (struct risk_case){ .base = 10, .undo = true, .tried = 99,
 		.lower_ppm = 1000000 };

@@ -510,7 +510,7 @@ guards_block_and_release_plan(void)
 	CU_ASSERT_EQUAL(plan()->blocked_by, GUARD_NONE);
 }
 
-static struct guard_answer
+static struct guard_result
 ask_slots(int64_t after, int64_t needed, int64_t target)
 {
 	struct entry entry;

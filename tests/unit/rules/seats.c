@@ -33,7 +33,7 @@ begin(const char *members)
 			.member = members[i] == 'V' ? MEMBER_VOTER :
 			    members[i] == 'S' ? MEMBER_STANDBY : MEMBER_PLAIN,
 			.up = true, .since_ms = LONG_MS,
-			.caught_up = members[i] != '-', .leads = i == 0 };
+			.caught_up = members[i] != '-', .is_leader = i == 0 };
 }
 
 static void
@@ -45,19 +45,19 @@ take_down(size_t node, int64_t since_ms)
 
 /* Check that the next change is the given one, and apply it. */
 static void
-expect(enum role_act act, size_t node)
+expect(enum role_action act, size_t node)
 {
 	struct role_change next = role_next(&cluster);
 	size_t i;
 
-	CU_ASSERT_EQUAL_FATAL(next.act, act);
+	CU_ASSERT_EQUAL_FATAL(next.action, act);
 	if (act == ROLE_ACT_KEEP)
 		return;
 	CU_ASSERT_EQUAL_FATAL(next.node, node);
 	CU_ASSERT_TRUE(strlen(next.why) > 10);
 	if (act == ROLE_ACT_TRANSFER)
 		for (i = 0; i < cluster.count; i++)
-			nodes[i].leads = i == node;
+			nodes[i].is_leader = i == node;
 	else
 		nodes[node].member = act == ROLE_ACT_PROMOTE ? MEMBER_VOTER :
 		    act == ROLE_ACT_DROP ? MEMBER_PLAIN : MEMBER_STANDBY;
@@ -150,7 +150,7 @@ leader_steps_down_before_removal(void)
 	expect(ROLE_ACT_KEEP, 0);
 	/* The only voter needs a successor to be promoted first. */
 	begin("VS");
-	nodes[0].barred = true;
+	nodes[0].excluded = true;
 	expect(ROLE_ACT_PROMOTE, 1);
 	expect(ROLE_ACT_TRANSFER, 1);
 	expect(ROLE_ACT_DROP, 0);
@@ -210,11 +210,11 @@ claimed_zone_does_not_displace_other_voters(void)
 	expect(ROLE_ACT_KEEP, 0);
 	/* A vacancy is filled without a designation. */
 	nodes[5].named = false;
-	nodes[1].barred = true;
+	nodes[1].excluded = true;
 	take_down(2, ROLE_DOWN_MS);
 	expect(ROLE_ACT_PROMOTE, 3);
 	expect(ROLE_ACT_DROP, 2);
-	nodes[1].barred = false;
+	nodes[1].excluded = false;
 	expect(ROLE_ACT_ADD, 1);
 }
 
@@ -378,13 +378,13 @@ elect(void)
 	size_t i, leaders = 0;
 
 	for (i = 0; i < cluster.count; i++) {
-		nodes[i].leads = nodes[i].leads && nodes[i].up &&
+		nodes[i].is_leader = nodes[i].is_leader && nodes[i].up &&
 		    has_majority();
-		leaders += nodes[i].leads;
+		leaders += nodes[i].is_leader;
 	}
 	for (i = 0; leaders == 0 && has_majority() && i < cluster.count; i++)
 		if (nodes[i].member == MEMBER_VOTER && nodes[i].up) {
-			nodes[i].leads = true;
+			nodes[i].is_leader = true;
 			leaders = 1;
 		}
 }
@@ -406,7 +406,7 @@ live(bool disturbed)
 		if (disturbed && one_in(200))
 			node->leaving = !node->leaving;
 		if (disturbed && has_majority() && one_in(600))
-			node->barred = !node->barred;
+			node->excluded = !node->excluded;
 		if (disturbed && one_in(400))
 			node->only_dials = !node->only_dials;
 		node->caught_up = node->member == MEMBER_VOTER ||
@@ -423,7 +423,7 @@ carry_out(const struct role_change *next)
 	size_t i;
 
 	CU_ASSERT_TRUE_FATAL(next->node < cluster.count);
-	switch (next->act) {
+	switch (next->action) {
 	case ROLE_ACT_ADD:
 		CU_ASSERT_TRUE_FATAL(node->member == MEMBER_PLAIN &&
 		    node->up);
@@ -432,20 +432,20 @@ carry_out(const struct role_change *next)
 		break;
 	case ROLE_ACT_PROMOTE:
 		CU_ASSERT_TRUE_FATAL(node->member == MEMBER_STANDBY &&
-		    node->caught_up && node->up && !node->barred);
+		    node->caught_up && node->up && !node->excluded);
 		node->member = MEMBER_VOTER;
 		break;
 	case ROLE_ACT_TRANSFER:
 		CU_ASSERT_TRUE_FATAL(node->member == MEMBER_VOTER &&
-		    node->up && !node->leads);
+		    node->up && !node->is_leader);
 		for (i = 0; i < cluster.count; i++)
-			nodes[i].leads = i == next->node;
+			nodes[i].is_leader = i == next->node;
 		break;
 	default:
-		CU_ASSERT_TRUE_FATAL(!node->leads &&
+		CU_ASSERT_TRUE_FATAL(!node->is_leader &&
 		    node->member != MEMBER_PLAIN);
-		node->member = next->act == ROLE_ACT_DEMOTE ? MEMBER_STANDBY :
-		    MEMBER_PLAIN;
+		node->member = next->action == ROLE_ACT_DEMOTE ?
+		    MEMBER_STANDBY : MEMBER_PLAIN;
 	}
 }
 
@@ -459,7 +459,7 @@ tick(bool disturbed)
 	live(disturbed);
 	decided = has_majority();
 	next = role_next(&cluster);
-	if (next.act == ROLE_ACT_KEEP)
+	if (next.action == ROLE_ACT_KEEP)
 		return false;
 	CU_ASSERT_TRUE_FATAL(decided);
 	carry_out(&next);
@@ -526,7 +526,7 @@ any_cluster_keeps_majority_and_converges(void)
 		for (i = 0; i < 600; i++)
 			changes += tick(true);
 		for (i = 0; i < cluster.count; i++) {
-			nodes[i].barred = nodes[i].leaving = false;
+			nodes[i].excluded = nodes[i].leaving = false;
 			nodes[i].only_dials = false;
 			nodes[i].up = true;
 		}
@@ -552,7 +552,7 @@ flapping_nodes_change_no_raft_role(void)
 		nodes[5].up = i % 12 < 8;
 		nodes[5].since_ms = 1000 * (int64_t)(i % 12 < 8 ? i % 12 :
 		    i % 12 - 8);
-		changes += role_next(&cluster).act != ROLE_ACT_KEEP;
+		changes += role_next(&cluster).action != ROLE_ACT_KEEP;
 	}
 	CU_ASSERT_EQUAL(changes, 0);
 }

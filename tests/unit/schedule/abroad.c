@@ -12,7 +12,7 @@ static void
 make(struct bed *bed)
 {
 	bed_make(bed, 2);
-	bed->backends[1].abroad = true;
+	bed->backends[1].in_remote_cluster = true;
 	bed->backends[1].kind = SCHEDULE_ANY;
 	bed->models[1].loaded = false;
 	bed_take(bed);
@@ -121,7 +121,7 @@ test_unhealthy_backend(void)
 	struct bed bed;
 
 	make(&bed);
-	bed.backends[0].ill = true;
+	bed.backends[0].unhealthy = true;
 	bed.backends[1].slots = 1;
 	bed_take(&bed);
 	bed_ask(&bed, &ticket);

@@ -119,11 +119,11 @@ turn_leaves_unusable_home(void)
 		scene.turn.needs.capabilities = MODEL_TOOLS;
 		CU_ASSERT_EQUAL(bed_ask(bed, &scene.turn), TICKET_WAITS);
 		bed->backends[0].in_service = fault != 0;
-		bed->backends[0].leaves = fault == 1;
-		bed->backends[0].ill = fault == 2;
+		bed->backends[0].draining = fault == 1;
+		bed->backends[0].unhealthy = fault == 2;
 		bed->models[0].hung = fault == 3;
 		bed->models[0].loaded = fault != 4;
-		bed->models[0].lacks = fault == 5 ? MODEL_TOOLS : 0;
+		bed->models[0].unsupported = fault == 5 ? MODEL_TOOLS : 0;
 		bed_take(bed);
 		(void)schedule_next(bed->schedule, bed->now_ms);
 		finish(&scene, "b", "gave up waiting");

@@ -65,7 +65,7 @@ advance(struct ticket *ticket, const struct workload *work)
 {
 	enum state state = ticket->result.backend[0] == 'a' ? state_of_a :
 	    HEALTHY;
-	int64_t ran_ms = bed.now_ms - ticket->attempt.given_ms;
+	int64_t ran_ms = bed.now_ms - ticket->attempt.dispatched_ms;
 
 	if (state == REFUSING || state == BROKEN) {
 		bed_end(&bed, ticket, state == REFUSING ? TICKET_UNREACHED :
@@ -78,7 +78,7 @@ advance(struct ticket *ticket, const struct workload *work)
 		ticket_began(bed.schedule, ticket, bed.now_ms);
 		ticket_goes_on(bed.schedule, ticket, bed.now_ms);
 	} else if (work->timeout_ms > 0 &&
-	    bed.now_ms - ticket->asked_ms >= work->timeout_ms) {
+	    bed.now_ms - ticket->requested_ms >= work->timeout_ms) {
 		bed_end(&bed, ticket, TICKET_LEFT, false);
 	} else if (ticket_is_lost(bed.schedule, ticket, bed.now_ms)) {
 		bed_end(&bed, ticket, TICKET_MOVED, true);

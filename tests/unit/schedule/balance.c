@@ -48,7 +48,7 @@ auto_goes_where_the_model_is_loaded(void)
 	candidates[1].fits = true;
 	CU_ASSERT_EQUAL(choose(3, &balance), hash_mix(2));
 	begin(3);
-	candidates[2].near = balance.zone = true;
+	candidates[2].same_zone = balance.zone = true;
 	CU_ASSERT_EQUAL(choose(3, &balance), hash_mix(3));
 }
 

@@ -23,7 +23,7 @@ static void
 hang(size_t backend, enum schedule_hang how)
 {
 	bed.backends[backend].hang = how;
-	bed.backends[backend].ill = how != SCHEDULE_HANGS_NOT;
+	bed.backends[backend].unhealthy = how != SCHEDULE_HANGS_NOT;
 	bed.backends[backend].silent = how == SCHEDULE_HANGS;
 	bed_take(&bed);
 }
@@ -90,7 +90,7 @@ starting_backend_awaited(void)
 	struct ticket runs;
 
 	begin(1);
-	bed.backends[0].silent = bed.backends[0].ill = true;
+	bed.backends[0].silent = bed.backends[0].unhealthy = true;
 	bed_take(&bed);
 	runs = asked(100);
 	bed.now_ms += 60000;

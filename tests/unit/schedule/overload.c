@@ -26,7 +26,8 @@ run_load(int64_t gap_ms, int clients, enum schedule_class class)
 	for (; oldest < tickets + REQUESTS; bed.now_ms += 25) {
 		for (open = 0, ticket = oldest; ticket < next; ticket++) {
 			if (ticket->state == TICKET_RUNS &&
-			    bed.now_ms >= ticket->attempt.given_ms + SERVICE_MS)
+			    bed.now_ms >=
+			    ticket->attempt.dispatched_ms + SERVICE_MS)
 				(void)bed_end(&bed, ticket, TICKET_DONE, false);
 			open += ticket->state == TICKET_RUNS ||
 			    ticket->state == TICKET_WAITS;

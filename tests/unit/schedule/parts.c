@@ -38,7 +38,7 @@ eligible_backends_counted(void)
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(bed_takers(&bed, "tiny", SCHEDULE_ANY), 3);
 	bed.models[3].leaving = false;
-	bed.backends[0].leaves = true;
+	bed.backends[0].draining = true;
 	bed.backends[1].in_service = false;
 	bed.backends[2].kind = SCHEDULE_LLAMA_SERVER;
 	bed_take(&bed);

@@ -46,7 +46,7 @@ another_table(void)
 		backend->kind = i % 2 == 0 ? SCHEDULE_OLLAMA :
 		    SCHEDULE_LLAMA_SERVER;
 		backend->in_service = draw(8) != 0;
-		backend->leaves = draw(8) == 0;
+		backend->draining = draw(8) == 0;
 		backend->slots = 1 + (unsigned int)(i % 4);
 		backend->memory_free = draw(2) == 0 ? NAN : 1e9;
 		backend->canary_ms = draw(4) == 0 ? bed.now_ms : INT64_MIN;
@@ -101,7 +101,7 @@ check_routes(void)
 		running += tickets[i].state == TICKET_RUNS;
 		waiting += tickets[i].state == TICKET_WAITS;
 		here += tickets[i].state == TICKET_RUNS &&
-		    tickets[i].result.here;
+		    tickets[i].result.is_local;
 	}
 	for (i = 0; schedule_route(bed.schedule, i, &route, bed.now_ms); i++)
 		here -= route.in_flight;
@@ -123,7 +123,7 @@ check_given(const struct ticket *ticket)
 	unsigned int beside = 0;
 	size_t i, slots = 0;
 
-	if (ticket->state != TICKET_RUNS || !ticket->result.here)
+	if (ticket->state != TICKET_RUNS || !ticket->result.is_local)
 		return;
 	for (i = 0; i < TICKETS; i++)
 		beside += tickets[i].state == TICKET_RUNS &&

@@ -76,7 +76,7 @@ unknown_properties_exclude_nothing(void)
 {
 	begin(256, 0, 4096);
 	CU_ASSERT(goes_to(ticket_for(500, 0), "bc"));
-	bed.models[0].lacks = bed.models[2].supports = MODEL_VISION;
+	bed.models[0].unsupported = bed.models[2].supports = MODEL_VISION;
 	bed_take(&bed);
 	CU_ASSERT(goes_to(ticket_for(0, MODEL_VISION), "bc"));
 	CU_ASSERT(goes_to(ticket_for(0, MODEL_TOOLS), "abc"));
@@ -89,9 +89,9 @@ last_server_decides_itself(void)
 	struct ticket ticket = ticket_for(500, MODEL_TOOLS);
 
 	begin(256, 4096, 4096);
-	bed.models[0].lacks = MODEL_TOOLS;
+	bed.models[0].unsupported = MODEL_TOOLS;
 	bed.backends[1].in_service = false;
-	bed.backends[2].ill = true;
+	bed.backends[2].unhealthy = true;
 	bed_take(&bed);
 	CU_ASSERT(goes_to(ticket, "a"));
 	bed_ask(&bed, &ticket);
@@ -178,7 +178,7 @@ only_rejection_rules_server_out(void)
 	struct ticket ticket = ticket_for(0, MODEL_EMBEDDING);
 
 	bed_make(&bed, 2);
-	bed.models[0].lacks = MODEL_EMBEDDING;
+	bed.models[0].unsupported = MODEL_EMBEDDING;
 	bed_take(&bed);
 	bed_ask(&bed, &ticket);
 	CU_ASSERT_EQUAL(decline(&ticket, TICKET_DECLINED_CAPABILITY,
@@ -265,12 +265,13 @@ dimensions_are_not_relaxed(void)
 	struct ticket ticket = ticket_for(0, MODEL_DIMENSIONS);
 
 	begin(0, 0, 0);
-	bed.models[0].lacks = bed.models[1].lacks = MODEL_DIMENSIONS;
-	bed.models[2].lacks = MODEL_DIMENSIONS;
+	bed.models[0].unsupported = bed.models[1].unsupported =
+	    MODEL_DIMENSIONS;
+	bed.models[2].unsupported = MODEL_DIMENSIONS;
 	bed.backends[2].in_service = false;
 	bed_take(&bed);
 	CU_ASSERT(goes_to(ticket, "ab"));
-	bed.models[2].lacks = 0;
+	bed.models[2].unsupported = 0;
 	bed.models[2].supports = MODEL_DIMENSIONS;
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);

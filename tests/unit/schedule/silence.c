@@ -259,7 +259,7 @@ unhealthy_backend_avoided_if_another_exists(void)
 
 	begin();
 	held = at("a", 60000);
-	bed.backends[0].ill = true;
+	bed.backends[0].unhealthy = true;
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(given("a"), 0);
 	CU_ASSERT_FALSE(ticket_is_lost(bed.schedule, &held, bed.now_ms));
@@ -359,7 +359,7 @@ timed_out_request_reports_silent_backend(void)
 	 */
 	waits = bed_ticket();
 	CU_ASSERT_EQUAL(bed_ask(&bed, &waits), TICKET_WAITS);
-	bed.backends[0].silent = bed.backends[0].ill = true;
+	bed.backends[0].silent = bed.backends[0].unhealthy = true;
 	bed.models[0].loaded = false;
 	bed_take(&bed);
 	CU_ASSERT_STRING_EQUAL(refused(&waits),
@@ -375,7 +375,7 @@ loaded_models_of_silent_backend_unknown(void)
 	struct ticket ticket = bed_ticket();
 
 	bed_make(&bed, 1);
-	bed.backends[0].silent = bed.backends[0].ill = true;
+	bed.backends[0].silent = bed.backends[0].unhealthy = true;
 	bed.models[0].loaded = false;
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_RUNS);
@@ -564,12 +564,12 @@ a_hung_backend_is_not_a_usable_replica(void)
 	begin();
 	bed.backends[1].kind = SCHEDULE_LLAMA_SERVER;
 	CU_ASSERT_EQUAL(usable_kinds(), SCHEDULE_ANY);
-	bed.backends[0].ill = true;
+	bed.backends[0].unhealthy = true;
 	CU_ASSERT_EQUAL(usable_kinds(), SCHEDULE_LLAMA_SERVER);
 	/* Translation gains nothing if both backends hang. */
-	bed.backends[1].ill = true;
+	bed.backends[1].unhealthy = true;
 	CU_ASSERT_EQUAL(usable_kinds(), SCHEDULE_ANY);
-	bed.backends[0].ill = bed.backends[1].ill = false;
+	bed.backends[0].unhealthy = bed.backends[1].unhealthy = false;
 	CU_ASSERT_EQUAL(usable_kinds(), SCHEDULE_ANY);
 	abandon_three(100, 4000);
 	CU_ASSERT_EQUAL(usable_kinds(), SCHEDULE_LLAMA_SERVER);

@@ -107,7 +107,7 @@ test_pin_drain_and_deadline(void)
 	CU_ASSERT_STRING_EQUAL(ticket.result.why,
 	    "the backend that has the model did not wake within 1.0 s");
 	bed.backends[0].in_service = false;
-	bed.backends[1].leaves = true;
+	bed.backends[1].draining = true;
 	bed_take(&bed);
 	ticket = bed_ticket();
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);

@@ -155,7 +155,7 @@ remote_load_comes_from_table(void)
 		tickets[i] = bed_ticket();
 		CU_ASSERT_EQUAL(bed_ask(&bed, &tickets[i]), i < 3 ?
 		    TICKET_RUNS : TICKET_WAITS);
-		CU_ASSERT_FALSE(tickets[i].result.here);
+		CU_ASSERT_FALSE(tickets[i].result.is_local);
 	}
 	/*
 	 * The remote count now includes our three, and two others have ended.

@@ -38,7 +38,7 @@ request_runs_in_free_slot_and_next_waits(void)
 	CU_ASSERT_EQUAL(waiting.result.waited_ms, 700);
 	CU_ASSERT_STRING_EQUAL(waiting.result.backend,
 	    running[2].result.backend);
-	CU_ASSERT_TRUE(waiting.result.here);
+	CU_ASSERT_TRUE(waiting.result.is_local);
 	CU_ASSERT_PTR_NULL(schedule_next(bed.schedule, bed.now_ms));
 	CU_ASSERT_EQUAL(schedule_wake_ms(bed.schedule), INT64_MAX);
 	bed_free(&bed);
@@ -362,7 +362,7 @@ a_pinned_request_goes_to_its_backend_or_waits_for_it(void)
 	int i;
 
 	bed_make(&bed, 3);
-	bed.backends[1].leaves = true;
+	bed.backends[1].draining = true;
 	bed_take(&bed);
 	for (i = 0; i < 3; i++) {
 		tickets[i] = bed_ticket();

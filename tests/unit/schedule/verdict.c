@@ -165,7 +165,7 @@ any_other_replica_is_preferred(void)
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(count_sent_to_a(), 0);
 	bed.backends[1].doubtful = false;
-	bed.backends[1].abroad = true;
+	bed.backends[1].in_remote_cluster = true;
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(count_sent_to_a(), 0);
 	bed_free(&bed);

@@ -137,10 +137,10 @@ long_ranges_come_from_rrd_files(void)
 			most = fmax(most, busy[i]);
 		}
 	CU_ASSERT_TRUE(fabs(curve.columns[10].mean - sum / samples) < 5);
-	CU_ASSERT_TRUE(curve.columns[10].least >= least - 1e-6 &&
-	    curve.columns[10].least <= curve.columns[10].mean);
-	CU_ASSERT_TRUE(curve.columns[10].most <= most + 1e-6 &&
-	    curve.columns[10].most >= curve.columns[10].mean);
+	CU_ASSERT_TRUE(curve.columns[10].min >= least - 1e-6 &&
+	    curve.columns[10].min <= curve.columns[10].mean);
+	CU_ASSERT_TRUE(curve.columns[10].max <= most + 1e-6 &&
+	    curve.columns[10].max >= curve.columns[10].mean);
 	history_free(&curve);
 	scratch_remove(directory);
 }

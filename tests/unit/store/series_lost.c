@@ -67,7 +67,7 @@ __wrap_send(int socket, const void *bytes, size_t length, int flags)
 	const struct rrd_request *request = bytes;
 	bool is_doomed = doom.when != NEVER && request->verb == doom.verb &&
 	    strstr((const char *)(request + 1), FILE_NAME) != NULL;
-	char answer[SERIES_COMPLAINT_BYTES];
+	char answer[SERIES_DIAGNOSTIC_BYTES];
 	ssize_t sent;
 
 	if (is_doomed && doom.when == UNHEARD)

@@ -56,7 +56,7 @@ columns_match_row_fields(void)
 			CU_ASSERT_STRING_EQUAL(sqlite3_column_text(statement,
 			    1), kind->fields[i].name);
 			CU_ASSERT_STRING_EQUAL(sqlite3_column_text(statement,
-			    2), kind->fields[i].room > 0 ? "TEXT" :
+			    2), kind->fields[i].capacity > 0 ? "TEXT" :
 			    "INTEGER");
 			CU_ASSERT_EQUAL(sqlite3_column_int(statement, 5) > 0,
 			    i < kind->keys);

@@ -111,7 +111,7 @@ on_closed(struct stream *stream)
 
 static const struct stream_events events = {
 	.ready = on_ready,
-	.came = on_came,
+	.received = on_came,
 	.ended = on_ended,
 	.sent = on_sent,
 	.failed = on_failed,

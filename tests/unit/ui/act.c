@@ -620,7 +620,7 @@ marked_events_do_not_prevent_drain(void)
 	ui_toggle(stage.ui.marks, &stage.ui.mark_count, 2);
 	stage_type(&stage, "jd");
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_PREVIEW_WAIT);
-	CU_ASSERT_PTR_NULL(strstr(stage.ui.flow.act.title, "more"));
+	CU_ASSERT_PTR_NULL(strstr(stage.ui.flow.action.title, "more"));
 	stage_close(&stage);
 }
 

@@ -43,7 +43,7 @@ take(void)
 void
 answer_to(uint32_t number, const char *text)
 {
-	flow_answered(&stage.ui, &(struct flow_answer){ .number = number,
+	flow_answered(&stage.ui, &(struct flow_response){ .number = number,
 	    .body = text, .length = strlen(text) });
 	stage_draw(&stage);
 }
@@ -57,7 +57,7 @@ answer(const char *text)
 void
 no_answer(const char *problem, bool sent)
 {
-	flow_answered(&stage.ui, &(struct flow_answer){
+	flow_answered(&stage.ui, &(struct flow_response){
 	    .number = request.number, .problem = problem, .sent = sent });
 	stage_draw(&stage);
 }

@@ -67,7 +67,7 @@ plan_of_cause_stays_after_it_ends(void)
 	fault->id = 900;
 	fault->cause = 401;
 	stage_type(&stage, ":fault 900\ra");
-	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, "501");
+	CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.name, "501");
 	fault->cause = 0;
 	plan = (struct drover_plan_row *)plan_find(&stage.model, 501);
 	plan->state = DROVER_PLAN_STATE_SUCCEEDED;
@@ -86,7 +86,7 @@ replaced_plan_warns(void)
 	stage_type(&stage, "a");
 	SEE("just moved to P600");
 	stage_type(&stage, "a");
-	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, "600");
+	CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.name, "600");
 	stage_close(&stage);
 }
 
@@ -102,7 +102,8 @@ fault_without_plan_offers_no_other(void)
 	stage_type(&stage, ":fault 77\r");
 	SEE("F77 is not among");
 	stage_type(&stage, "\r");
-	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.target, "/api/v1/faults/77");
+	CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.target,
+	    "/api/v1/faults/77");
 	stage_close(&stage);
 }
 

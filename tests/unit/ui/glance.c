@@ -56,7 +56,7 @@ new_plan_does_not_move_cursor(void)
 	propose(600);
 	CU_ASSERT(stage_shows(&stage, "\342\226\270 P501"));
 	stage_type(&stage, "a");
-	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, "501");
+	CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.name, "501");
 	stage_close(&stage);
 }
 
@@ -76,14 +76,14 @@ plan_that_just_appeared_cannot_be_approved(void)
 		CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
 		CU_ASSERT(stage_shows(&stage, "just moved to P600"));
 		stage_type(&stage, keys_to_act[i]);
-		CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, "600");
+		CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.name, "600");
 		/* Opening a plan's screen also counts as having seen it. */
 		stage_type(&stage, "\033");
 		leave_alone();
 		propose(601);
 		stage_type(&stage, "\r\033");
 		stage_type(&stage, keys_to_act[i]);
-		CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, "601");
+		CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.name, "601");
 		stage_close(&stage);
 	}
 }
@@ -101,7 +101,7 @@ node_that_moved_under_cursor_not_drained(void)
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
 	CU_ASSERT(stage_shows(&stage, "just moved to n05"));
 	stage_type(&stage, "kd");
-	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, "n02");
+	CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.name, "n02");
 	stage_close(&stage);
 }
 
@@ -123,7 +123,7 @@ marks_do_not_bypass_selection_check(void)
 	CU_ASSERT(stage_shows(&stage, "selection just moved"));
 	stage.ui.list[SCREEN_NODES].strange = 1;
 	stage_type(&stage, "d");
-	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, "n02");
+	CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.name, "n02");
 	stage_close(&stage);
 }
 
@@ -204,8 +204,8 @@ plan_can_be_approved_from_fault(void)
 	for (i = 0; i < sizeof(ways) / sizeof(ways[0]); i++) {
 		begin(120, 24);
 		stage_type(&stage, ways[i]);
-		CU_ASSERT_EQUAL(stage.ui.flow.act.verb, VERB_APPROVE);
-		CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, "500");
+		CU_ASSERT_EQUAL(stage.ui.flow.action.verb, VERB_APPROVE);
+		CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.name, "500");
 		stage_close(&stage);
 	}
 	begin(120, 24);
@@ -305,8 +305,8 @@ impossible_undo_not_offered(void)
 	/* A plan that is still active can be stopped, however. */
 	set_plan(500, DROVER_PLAN_STATE_VERIFYING);
 	stage_type(&stage, "R");
-	CU_ASSERT_EQUAL(stage.ui.flow.act.verb, VERB_ROLLBACK);
-	flow_answered(&stage.ui, &(struct flow_answer){
+	CU_ASSERT_EQUAL(stage.ui.flow.action.verb, VERB_ROLLBACK);
+	flow_answered(&stage.ui, &(struct flow_response){
 	    .number = stage.ui.flow.number, .body = preview,
 	    .length = sizeof(preview) - 1 });
 	stage_draw(&stage);
@@ -462,7 +462,7 @@ dialog_fits_on_shortest_screen(void)
 		CU_ASSERT_EQUAL(stage_row_of(&stage, "drain n03"), 2);
 		CU_ASSERT_EQUAL(stage_row_of(&stage, "requesting a"),
 		    3);
-		flow_answered(&stage.ui, &(struct flow_answer){
+		flow_answered(&stage.ui, &(struct flow_response){
 		    .number = stage.ui.flow.number, .body = ANSWER_LAST_COPY,
 		    .length = strlen(ANSWER_LAST_COPY) });
 		stage_draw(&stage);

@@ -315,8 +315,8 @@ fill_curve(struct graph *graph, int curve)
 		    i < graph->columns / 3 ? 2 : 6;
 		if (i >= graph->now || (curve == 1 && i % 40 > 30))
 			at->mean = NAN;
-		at->least = at->mean - (curve == 0 ? 8 : 0.5);
-		at->most = at->mean + (curve == 0 ? 15 : 0.5);
+		at->min = at->mean - (curve == 0 ? 8 : 0.5);
+		at->max = at->mean + (curve == 0 ? 15 : 0.5);
 	}
 }
 
@@ -444,7 +444,7 @@ to_preview(struct stage *stage)
 {
 	stage->ui.no_acts = NULL;
 	stage_type(stage, "jjd");
-	flow_answered(&stage->ui, &(struct flow_answer){
+	flow_answered(&stage->ui, &(struct flow_response){
 	    .number = stage->ui.flow.number, .body = ANSWER_LAST_COPY,
 	    .length = strlen(ANSWER_LAST_COPY) });
 }

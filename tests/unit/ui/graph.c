@@ -270,10 +270,10 @@ forecast_extends_line_up_to_limit(void)
 	CU_ASSERT_TRUE_FATAL(forecast.known);
 	at = forecast_at(&forecast, 105);
 	CU_ASSERT_DOUBLE_EQUAL(at.mean, 94.5, 1.5);
-	CU_ASSERT_TRUE(at.least <= at.mean && at.mean <= at.most);
+	CU_ASSERT_TRUE(at.min <= at.mean && at.mean <= at.max);
 	at = forecast_at(&forecast, 119);
 	CU_ASSERT_EQUAL(at.mean, 100);
-	CU_ASSERT_EQUAL(at.most, 100);
+	CU_ASSERT_EQUAL(at.max, 100);
 	/* Too few points give no forecast. */
 	forecast_make(&curve, 20, 100, &forecast);
 	CU_ASSERT_FALSE(forecast.known);

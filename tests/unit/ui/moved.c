@@ -80,7 +80,7 @@ check_warns(const char *typed, const char *plan)
 	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
 	CU_ASSERT(stage_shows(&stage, WARNING));
 	stage_type(&stage, "a");
-	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, plan);
+	CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.name, plan);
 	stage_close(&stage);
 }
 
@@ -92,11 +92,11 @@ order_is_held_while_cursor_moves(void)
 		stage_type(&stage, "k");
 		add_problem(25);
 		stage_type(&stage, "ja");
-		CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, "20");
+		CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.name, "20");
 		stage_type(&stage, "\033k");
 		wait_until_settled();
 		stage_type(&stage, "ja");
-		CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, "25");
+		CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.name, "25");
 		stage_close(&stage);
 	}
 }
@@ -166,7 +166,7 @@ row_found_by_name_needs_no_warning(void)
 	open_screen("1", 0);
 	remove_node("n03");
 	stage_type(&stage, "/n05\rd");
-	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, "n05");
+	CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.name, "n05");
 	stage_close(&stage);
 }
 

@@ -238,7 +238,7 @@ graph_leaves_space_for_prediction(void)
 		    value };
 	}
 	forecast_make(data, graph->now, INFINITY, &forecast);
-	most = forecast_at(&forecast, graph->columns - 1).most;
+	most = forecast_at(&forecast, graph->columns - 1).max;
 	CU_ASSERT(foreseen_scale(&stage.model, graph, 0).high >= most);
 	row = row_at(DROVER_TABLE_PREDICTION, 1);
 	row->outcome = DROVER_OUTCOME_MISS;

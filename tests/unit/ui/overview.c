@@ -351,10 +351,10 @@ CASE(drained_last_replica, 3)
 	SEE(" 0/1 ");
 	/* The key also works on the model's row in the grid. */
 	stage_type(&stage, "Oju");
-	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.title, "undrain n3");
+	CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.title, "undrain n3");
 	stage_type(&stage, "\033ku");
 	SEE("undrain n3");
-	CU_ASSERT_EQUAL(stage.ui.flow.act.verb, VERB_UNDRAIN);
+	CU_ASSERT_EQUAL(stage.ui.flow.action.verb, VERB_UNDRAIN);
 }
 
 CASE(full_disk, 3)
@@ -553,7 +553,7 @@ CASE(keys_and_clicks_act_on_the_row, 3)
 	view_selection(&stage.ui, &stage.model, &here);
 	CU_ASSERT_STRING_EQUAL(here.graph, "gpu/0");
 	stage_type(&stage, "d");
-	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.title, "drain n2");
+	CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.title, "drain n2");
 	stage_type(&stage, "\033");
 	act_key(&stage.ui, &stage.model, KEY_CODE_CLICK,
 	    stage_row_of(&stage, "6 Events"), 3);
@@ -606,8 +606,8 @@ CASE(approval_dialog, 3)
 	refresh();
 	SEE("kill its runner process");
 	stage_type(&stage, "x");
-	CU_ASSERT_EQUAL(stage.ui.flow.act.verb, VERB_REJECT);
-	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, "12");
+	CU_ASSERT_EQUAL(stage.ui.flow.action.verb, VERB_REJECT);
+	CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.name, "12");
 }
 
 CASE(reload_shows_a_new_setting, 3)

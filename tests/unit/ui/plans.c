@@ -109,7 +109,7 @@ plan_visible_during_approval(void)
 		    "           2. restart n02/ollama"));
 		CU_ASSERT(stage_shows(&stage,
 		    "Undo       R will resume sending requests to n02"));
-		flow_answered(&stage.ui, &(struct flow_answer){
+		flow_answered(&stage.ui, &(struct flow_response){
 		    .number = stage.ui.flow.number, .body = WOULD_BE_DONE,
 		    .length = strlen(WOULD_BE_DONE) });
 		stage_draw(&stage);
@@ -124,7 +124,7 @@ plan_visible_during_approval(void)
 static void
 answer(const char *body)
 {
-	flow_answered(&stage.ui, &(struct flow_answer){
+	flow_answered(&stage.ui, &(struct flow_response){
 	    .number = stage.ui.flow.number, .body = body,
 	    .length = strlen(body) });
 	stage_draw(&stage);
@@ -170,7 +170,7 @@ short_screen_shows_result_first(void)
 	open_stage(40, 10);
 	ui_show_plan(&stage.ui, 500);
 	stage_type(&stage, "a");
-	flow_answered(&stage.ui, &(struct flow_answer){
+	flow_answered(&stage.ui, &(struct flow_response){
 	    .number = stage.ui.flow.number, .body = WOULD_BE_DONE,
 	    .length = strlen(WOULD_BE_DONE) });
 	stage_draw(&stage);
@@ -225,7 +225,7 @@ id_must_match_verb_object_type(void)
 		CU_ASSERT(stage_shows(&stage, " does not accept "));
 	}
 	stage_type(&stage, ":acknowledge F401\r");
-	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.name, "401");
+	CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.name, "401");
 	/*
 	 * A request ID starts with a node name, which may look like a plan ID.
 	 */
@@ -241,12 +241,12 @@ pending_action_not_reported_as_done(void)
 	open_stage(120, 24);
 	ui_show_plan(&stage.ui, 500);
 	stage_type(&stage, "a");
-	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.done,
+	CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.done,
 	    "approval of P500 recorded");
 	((struct drover_plan_row *)plan_find(&stage.model, 500))->state =
 	    DROVER_PLAN_STATE_RUNNING;
 	stage_type(&stage, "\033R");
-	CU_ASSERT_STRING_EQUAL(stage.ui.flow.act.done,
+	CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.done,
 	    "P500 is being rolled back");
 	stage_close(&stage);
 }

@@ -81,12 +81,12 @@ rate_needs_two_samples(void)
 static void
 a_model_is_summed_over_its_backends(void)
 {
-	const struct served *served;
+	const struct model_summary *served;
 
 	begin();
 	served = serving_find(&stage.model.serving, "llama3:70b");
 	CU_ASSERT_PTR_NOT_NULL_FATAL(served);
-	CU_ASSERT_EQUAL(served->copies, 3);
+	CU_ASSERT_EQUAL(served->replica_count, 3);
 	CU_ASSERT_EQUAL(served->open, 2);
 	CU_ASSERT_EQUAL(served->in_flight, 5);
 	CU_ASSERT_EQUAL(served->limit, 6);
@@ -105,14 +105,14 @@ a_model_is_summed_over_its_backends(void)
 static void
 a_node_that_is_down_serves_nothing(void)
 {
-	const struct served *served;
+	const struct model_summary *served;
 
 	begin();
 	((struct drover_node_row *)model_node(&stage.model, "n02"))->state =
 	    DROVER_NODE_STATE_DOWN;
 	note();
 	served = serving_find(&stage.model.serving, "llama3:70b");
-	CU_ASSERT_EQUAL(served->copies, 2);
+	CU_ASSERT_EQUAL(served->replica_count, 2);
 	CU_ASSERT_EQUAL(served->limit, 2);
 	CU_ASSERT_EQUAL(served->waiting, 2);
 	command_run(&stage.ui, "model llama3:70b");

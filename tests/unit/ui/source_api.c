@@ -20,7 +20,7 @@ static void
 open_source(int port, const char *ca)
 {
 	struct client_place place = { .connect = where, .ca = ca };
-	char complaint[CLIENT_COMPLAINT_BYTES];
+	char complaint[CLIENT_DIAGNOSTIC_BYTES];
 
 	snprintf(where, sizeof(where), "localhost:%d", port);
 	CU_ASSERT_EQUAL_FATAL(model_init(&model), 0);
@@ -39,7 +39,8 @@ close_source(void)
 static void
 ask(void)
 {
-	struct pollfd wait = { .fd = asker_descriptor(source.asker),
+	struct pollfd wait =
+	    { .fd = async_client_descriptor(source.async_client),
 		.events = POLLIN };
 
 	source_ask(&source);
@@ -107,7 +108,7 @@ static void
 invalid_address_reported_at_once(void)
 {
 	struct client_place place = { .connect = "a b" };
-	char complaint[CLIENT_COMPLAINT_BYTES];
+	char complaint[CLIENT_DIAGNOSTIC_BYTES];
 
 	CU_ASSERT_EQUAL(source_open_api(&source, &place, complaint),
 	    CLIENT_MISUSED);

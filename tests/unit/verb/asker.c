@@ -1,7 +1,7 @@
 /*
  * Check asynchronous API requests against working, failing and silent servers.
  */
-#include "asker.h"
+#include "async_client.h"
 
 #include <arpa/inet.h>
 #include <sys/socket.h>
@@ -24,38 +24,39 @@ static const struct tls_server_settings usual = { .name = "localhost",
     .from_seconds = -60, .until_seconds = 86400 };
 static char where[64];
 
-static struct asker *
+static struct async_client *
 open_asker(int port, const char *ca, const char *token_file,
     uint32_t timeout_ms)
 {
 	struct client_place place = { .connect = where, .ca = ca,
 		.token_file = token_file };
-	struct asker *asker;
+	struct async_client *asker;
 
 	snprintf(where, sizeof(where), "localhost:%d", port);
-	CU_ASSERT_EQUAL_FATAL(asker_open(&asker, &place, timeout_ms), 0);
+	CU_ASSERT_EQUAL_FATAL(async_client_open(&asker, &place, timeout_ms), 0);
 	return asker;
 }
 
 static int
-ask(struct asker *asker, uint32_t number)
+ask(struct async_client *asker, uint32_t number)
 {
-	return asker_ask(asker, &(struct asker_request){ .number = number,
+	return async_client_send(asker,
+	    &(struct async_request){ .number = number,
 	    .method = "POST", .target = "/api/v1/hello", .body = "{}" });
 }
 
 /* Wait until the descriptor signals a response, and return the response. */
-static struct asker_answer
-await(struct asker *asker)
+static struct async_response
+await(struct async_client *asker)
 {
-	struct pollfd wait = { .fd = asker_descriptor(asker),
+	struct pollfd wait = { .fd = async_client_descriptor(asker),
 		.events = POLLIN };
-	struct asker_answer answer;
+	struct async_response answer;
 
 	memset(&answer, 0, sizeof(answer));
 	for (;;) {
 		CU_ASSERT_EQUAL_FATAL(poll(&wait, 1, 2 * TIMEOUT_MS), 1);
-		if (asker_receive(asker, &answer))
+		if (async_client_receive(asker, &answer))
 			return answer;
 	}
 }
@@ -80,14 +81,14 @@ listen_silently(int *port)
 static void
 responses_arrive_in_request_order(void)
 {
-	struct asker_answer answer;
+	struct async_response answer;
 	struct tls_server server;
-	struct asker *asker;
+	struct async_client *asker;
 	uint32_t i;
 
 	CU_ASSERT_TRUE_FATAL(tls_server_start(&server, &usual));
 	asker = open_asker(server.port, server.ca, NULL, TIMEOUT_MS);
-	CU_ASSERT_FALSE(asker_receive(asker, &answer));
+	CU_ASSERT_FALSE(async_client_receive(asker, &answer));
 	for (i = 1; i <= 3; i++)
 		CU_ASSERT_EQUAL(ask(asker, i), 0);
 	for (i = 1; i <= 3; i++) {
@@ -95,11 +96,11 @@ responses_arrive_in_request_order(void)
 		CU_ASSERT_EQUAL(answer.number, i);
 		CU_ASSERT_EQUAL(answer.fault, CLIENT_OK);
 		CU_ASSERT_TRUE(answer.sent);
-		CU_ASSERT_STRING_EQUAL(answer.answer.body, "{}");
-		answer_release(&answer.answer);
+		CU_ASSERT_STRING_EQUAL(answer.response.body, "{}");
+		response_release(&answer.response);
 	}
-	CU_ASSERT_FALSE(asker_receive(asker, &answer));
-	asker_close(asker);
+	CU_ASSERT_FALSE(async_client_receive(asker, &answer));
+	async_client_close(asker);
 	tls_server_stop(&server);
 }
 
@@ -107,9 +108,9 @@ static void
 unanswered_request_has_unknown_outcome(void)
 {
 	struct tls_server_settings mute = usual;
-	struct asker_answer answer;
+	struct async_response answer;
 	struct tls_server server;
-	struct asker *asker;
+	struct async_client *asker;
 
 	mute.mute = true;
 	CU_ASSERT_TRUE_FATAL(tls_server_start(&server, &mute));
@@ -119,18 +120,18 @@ unanswered_request_has_unknown_outcome(void)
 	CU_ASSERT_EQUAL(answer.number, 7);
 	CU_ASSERT_EQUAL(answer.fault, CLIENT_GARBLED);
 	CU_ASSERT_TRUE(answer.sent);
-	answer_release(&answer.answer);
-	asker_close(asker);
+	response_release(&answer.response);
+	async_client_close(asker);
 	tls_server_stop(&server);
 }
 
 static void
 token_reread_after_error(void)
 {
-	struct asker_answer answer;
+	struct async_response answer;
 	char token[] = "/tmp/drover-token-XXXXXX";
 	struct tls_server server;
-	struct asker *asker;
+	struct async_client *asker;
 	int file = mkstemp(token);
 
 	CU_ASSERT_TRUE_FATAL(file != -1 && write(file, "a\n", 2) == 2);
@@ -142,13 +143,13 @@ token_reread_after_error(void)
 	CU_ASSERT_EQUAL(answer.fault, CLIENT_MISUSED);
 	CU_ASSERT_FALSE(answer.sent);
 	CU_ASSERT_PTR_NOT_NULL(strstr(answer.problem, "chmod 600"));
-	answer_release(&answer.answer);
+	response_release(&answer.response);
 	fchmod(file, 0600);
 	ask(asker, 2);
 	answer = await(asker);
 	CU_ASSERT_EQUAL(answer.fault, CLIENT_OK);
-	answer_release(&answer.answer);
-	asker_close(asker);
+	response_release(&answer.response);
+	async_client_close(asker);
 	CU_ASSERT_PTR_NOT_NULL(strstr(server.head, "Bearer a\r\n"));
 	tls_server_stop(&server);
 	close(file);
@@ -156,7 +157,7 @@ token_reread_after_error(void)
 }
 
 /* Start a server only for its CA file, and point the asker at another port. */
-static struct asker *
+static struct async_client *
 open_trusting(struct tls_server *server, int port, uint32_t timeout_ms)
 {
 	CU_ASSERT_TRUE_FATAL(tls_server_start(server, &usual));
@@ -168,8 +169,8 @@ silent_server_reported_in_time(void)
 {
 	int port, listener = listen_silently(&port);
 	struct tls_server server;
-	struct asker *asker = open_trusting(&server, port, 200);
-	struct asker_answer answer;
+	struct async_client *asker = open_trusting(&server, port, 200);
+	struct async_response answer;
 
 	ask(asker, 1);
 	answer = await(asker);
@@ -179,8 +180,8 @@ silent_server_reported_in_time(void)
 	    "no complete response within 0.2 s"));
 	/* The console shows this text, and it has no -t option. */
 	CU_ASSERT_PTR_NULL(strstr(answer.problem, "-t"));
-	answer_release(&answer.answer);
-	asker_close(asker);
+	response_release(&answer.response);
+	async_client_close(asker);
 	close(listener);
 	tls_server_stop(&server);
 }
@@ -190,20 +191,20 @@ dropped_request_not_awaited(void)
 {
 	int port, listener = listen_silently(&port);
 	struct tls_server server;
-	struct asker *asker = open_trusting(&server, port, 200);
-	struct asker_answer answer;
+	struct async_client *asker = open_trusting(&server, port, 200);
+	struct async_response answer;
 	uint32_t i;
 
 	for (i = 1; i <= 4; i++)
 		CU_ASSERT_EQUAL(ask(asker, i), 0);
 	for (i = 1; i <= 3; i++)
-		asker_drop(asker, i);
-	asker_drop(asker, 99);
+		async_client_drop(asker, i);
+	async_client_drop(asker, 99);
 	answer = await(asker);
 	CU_ASSERT_EQUAL(answer.number, 4);
-	answer_release(&answer.answer);
-	CU_ASSERT_FALSE(asker_receive(asker, &answer));
-	asker_close(asker);
+	response_release(&answer.response);
+	CU_ASSERT_FALSE(async_client_receive(asker, &answer));
+	async_client_close(asker);
 	close(listener);
 	tls_server_stop(&server);
 }
@@ -213,21 +214,21 @@ shutdown_does_not_wait_for_silent_server(void)
 {
 	int port, listener = listen_silently(&port), i;
 	struct tls_server server;
-	struct asker *asker = open_trusting(&server, port, NEVER_MS);
+	struct async_client *asker = open_trusting(&server, port, NEVER_MS);
 	struct pollfd connection = { .fd = listener, .events = POLLIN };
 
-	for (i = 0; i < ASKER_REQUESTS_MAX; i++)
+	for (i = 0; i < ASYNC_REQUESTS_MAX; i++)
 		CU_ASSERT_EQUAL(ask(asker, 1), 0);
 	CU_ASSERT_EQUAL(ask(asker, 1), -EBUSY);
 	/*
 	 * The first request is in flight and can neither finish nor time
-	 * out, so asker_close() returns only if it cancels the request.
+	 * out, so async_client_close() returns only if it cancels the request.
 	 */
 	CU_ASSERT_EQUAL(poll(&connection, 1, TIMEOUT_MS), 1);
 	alarm(TIMEOUT_MS / 1000);
-	asker_close(asker);
+	async_client_close(asker);
 	alarm(0);
-	asker_close(NULL);
+	async_client_close(NULL);
 	close(listener);
 	tls_server_stop(&server);
 }

@@ -44,7 +44,7 @@ ask(struct api_client *client, const char *host, int port, const char *ca,
     const char *token_file)
 {
 	struct client_place place = { .ca = ca, .token_file = token_file };
-	struct answer answer = { 0 };
+	struct client_response answer = { 0 };
 	enum client_fault fault;
 	char where[300];
 
@@ -55,7 +55,7 @@ ask(struct api_client *client, const char *host, int port, const char *ca,
 		fault = client_ask(client, &hello, &answer);
 	if (fault == CLIENT_OK)
 		CU_ASSERT_STRING_EQUAL(answer.body, "{}");
-	answer_release(&answer);
+	response_release(&answer);
 	client_close(client);
 	return fault;
 }
@@ -71,9 +71,9 @@ expect(const struct tls_server_settings *settings, const char *host,
 	CU_ASSERT_TRUE_FATAL(tls_server_start(&server, settings));
 	CU_ASSERT_EQUAL(ask(&client, host, server.port, server.ca, NULL),
 	    fault);
-	if (strstr(client.complaint, complaint) == NULL)
-		printf("\"%s\"\n", client.complaint);
-	CU_ASSERT_PTR_NOT_NULL(strstr(client.complaint, complaint));
+	if (strstr(client.diagnostic, complaint) == NULL)
+		printf("\"%s\"\n", client.diagnostic);
+	CU_ASSERT_PTR_NOT_NULL(strstr(client.diagnostic, complaint));
 	tls_server_stop(&server);
 }
 
@@ -114,12 +114,12 @@ untrusted_server_gets_no_request(void)
 	CU_ASSERT_TRUE_FATAL(tls_server_start(&other, &usual));
 	CU_ASSERT_EQUAL(ask(&client, "localhost", server.port, NULL, NULL),
 	    CLIENT_UNTRUSTED);
-	CU_ASSERT_PTR_NOT_NULL(strstr(client.complaint, "is not trusted"));
-	CU_ASSERT_PTR_NOT_NULL(strstr(client.complaint, "with --ca"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(client.diagnostic, "is not trusted"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(client.diagnostic, "with --ca"));
 	CU_ASSERT_FALSE(client.sent);
 	CU_ASSERT_EQUAL(ask(&client, "localhost", server.port, other.ca,
 	    NULL), CLIENT_UNTRUSTED);
-	CU_ASSERT_PTR_NOT_NULL(strstr(client.complaint,
+	CU_ASSERT_PTR_NOT_NULL(strstr(client.diagnostic,
 	    "not signed by a CA"));
 	CU_ASSERT_STRING_EQUAL(server.head, "");
 	tls_server_stop(&other);
@@ -180,7 +180,7 @@ lost_response_has_unknown_outcome(void)
 	CU_ASSERT_EQUAL(ask(&client, "localhost", server.port, NULL, NULL),
 	    CLIENT_NOBODY);
 	CU_ASSERT_FALSE(client.sent);
-	CU_ASSERT_PTR_NOT_NULL(strstr(client.complaint,
+	CU_ASSERT_PTR_NOT_NULL(strstr(client.diagnostic,
 	    "connection refused"));
 }
 
@@ -191,7 +191,7 @@ request_can_run_without_blocking(void)
 	struct pollfd some[CLIENT_DESCRIPTORS_MAX];
 	struct tls_server server;
 	struct api_client client;
-	struct answer answer;
+	struct client_response answer;
 	char where[64];
 	int step, timeout_ms;
 	size_t count;
@@ -218,12 +218,12 @@ request_can_run_without_blocking(void)
 	}
 	CU_ASSERT_EQUAL(step, CLIENT_OK);
 	CU_ASSERT_EQUAL(answer.status, 200);
-	answer_release(&answer);
+	response_release(&answer);
 	/* Cancel a request that is in progress. */
 	CU_ASSERT_EQUAL(client_begin(&client, &hello, &answer), CLIENT_OK);
 	client_step(&client);
 	client_cancel(&client);
-	answer_release(&answer);
+	response_release(&answer);
 	client_close(&client);
 	tls_server_stop(&server);
 }
@@ -258,7 +258,7 @@ address_host_with_optional_port(void)
 		if (place_host(&client, bad[i]) == CLIENT_OK)
 			printf("\"%s\"\n", bad[i]);
 		CU_ASSERT_EQUAL(place_host(&client, bad[i]), CLIENT_MISUSED);
-		CU_ASSERT_PTR_NOT_NULL(strstr(client.complaint,
+		CU_ASSERT_PTR_NOT_NULL(strstr(client.diagnostic,
 		    "HOST:PORT"));
 	}
 }
@@ -272,7 +272,7 @@ expect_token(const char *text, mode_t mode, const char *complaint)
 	write_file(path, text, mode);
 	CU_ASSERT_EQUAL(place_token(&client, path), complaint[0] == '\0' ?
 	    CLIENT_OK : CLIENT_MISUSED);
-	CU_ASSERT_PTR_NOT_NULL(strstr(client.complaint, complaint));
+	CU_ASSERT_PTR_NOT_NULL(strstr(client.diagnostic, complaint));
 	CU_ASSERT_EQUAL(client.token[0] == '\0', complaint[0] != '\0');
 	unlink(path);
 }
@@ -295,7 +295,7 @@ token_file_must_be_one_line_and_private(void)
 	long_text[sizeof(long_text) - 1] = '\0';
 	expect_token(long_text, 0600, "one token on one line");
 	CU_ASSERT_EQUAL(place_token(&client, "/tmp"), CLIENT_MISUSED);
-	CU_ASSERT_PTR_NOT_NULL(strstr(client.complaint, "not a regular"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(client.diagnostic, "not a regular"));
 	CU_ASSERT_EQUAL(place_token(&client, "/tmp/no/such"),
 	    CLIENT_MISUSED);
 }
@@ -308,7 +308,7 @@ remote_options_rejected_for_local_socket(void)
 
 	CU_ASSERT_EQUAL(client_open(&client, &place, TIMEOUT_MS),
 	    CLIENT_MISUSED);
-	CU_ASSERT_PTR_NOT_NULL(strstr(client.complaint, "requires -c"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(client.diagnostic, "requires -c"));
 	client_close(&client);
 }
 
@@ -370,7 +370,7 @@ client_waits_for_restarting_core(void)
 	struct flock held = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
 	struct client_place place = { .directory = restarted.directory };
 	struct api_client client;
-	struct answer answer = { 0 };
+	struct client_response answer = { 0 };
 	int pid_file, listener;
 
 	CU_ASSERT_PTR_NOT_NULL_FATAL(mkdtemp(restarted.directory));
@@ -395,13 +395,13 @@ client_waits_for_restarting_core(void)
 	if (answer.status != 200)
 		pthread_cancel(restarted.thread);
 	pthread_join(restarted.thread, NULL);
-	answer_release(&answer);
+	response_release(&answer);
 
 	/* This time, droverd itself has exited. */
 	close(pid_file);
 	CU_ASSERT_EQUAL(client_ask(&client, &hello, &answer), CLIENT_NOBODY);
-	CU_ASSERT_PTR_NOT_NULL(strstr(client.complaint, "no longer running"));
-	answer_release(&answer);
+	CU_ASSERT_PTR_NOT_NULL(strstr(client.diagnostic, "no longer running"));
+	response_release(&answer);
 	client_close(&client);
 	close(restarted.watch);
 	unlink(restarted.address.sun_path);
@@ -418,7 +418,7 @@ unreadable_ca_file_reported(void)
 	CU_ASSERT_TRUE_FATAL(tls_server_start(&server, &usual));
 	CU_ASSERT_EQUAL(ask(&client, "localhost", server.port, "/tmp/no/ca",
 	    NULL), CLIENT_MISUSED);
-	CU_ASSERT_PTR_NOT_NULL(strstr(client.complaint,
+	CU_ASSERT_PTR_NOT_NULL(strstr(client.diagnostic,
 	    "/tmp/no/ca: cannot read PEM certificates"));
 	tls_server_stop(&server);
 }

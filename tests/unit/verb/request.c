@@ -12,7 +12,7 @@
 
 #define WORDS_MAX	40
 
-static char complaint[VERB_COMPLAINT_BYTES];
+static char complaint[VERB_DIAGNOSTIC_BYTES];
 
 /* A parsed command line.  Spaces separate words, and '_' is a literal space. */
 struct line {
@@ -344,12 +344,12 @@ static char own_taken[64];
 
 static int
 take_own(void *context, int code, const char *value,
-    char why[VERB_COMPLAINT_BYTES])
+    char why[VERB_DIAGNOSTIC_BYTES])
 {
 	char *taken = context;
 
 	if (code == 256 && strcmp(value, "bad") == 0) {
-		snprintf(why, VERB_COMPLAINT_BYTES, "colour bad");
+		snprintf(why, VERB_DIAGNOSTIC_BYTES, "colour bad");
 		return -EINVAL;
 	}
 	snprintf(taken, 64, "%d %s", code, value == NULL ? "" : value);

@@ -12,7 +12,7 @@
 
 #define WORDS_MAX	8
 
-static char complaint[VERB_COMPLAINT_BYTES];
+static char complaint[VERB_DIAGNOSTIC_BYTES];
 
 /* A line split into words, which point into its own copy of the line. */
 struct words {
