@@ -14,8 +14,8 @@
 #include "lib/vec.h"
 
 /*
- * For a fixed buffer, set "text" and "room".  For a growing buffer, set only
- * "grows", and free "text" afterwards.
+ * For a fixed buffer, set "text" and "capacity".  For a growing buffer, set
+ * only "grows", and free "text" afterwards.
  */
 struct buf {
 	char	*text;		/* not NUL-terminated */

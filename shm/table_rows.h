@@ -25,7 +25,7 @@ int	table_rows_bind(struct table_rows *rows,
 /*
  * Append the snapshot's rows, including those in continuation tables.  Row
  * headers are cleared, because they describe the slots.  The segment is
- * untrusted, so no more than "most" slots are read from each table.  Returns 0
+ * untrusted, so no more than "max" slots are read from each table.  Returns 0
  * or -ENOMEM.
  */
 int	table_rows_add(struct table_rows *rows,

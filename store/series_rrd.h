@@ -30,7 +30,7 @@ struct series_rrd_call {
 
 /*
  * Run an operation.  On failure, returns false and stores a one-line message
- * in complaint.  A failed operation may have been partly applied.
+ * in diagnostic.  A failed operation may have been partly applied.
  */
 bool	series_rrd(const struct series_rrd_call *call,
 	    char diagnostic[SERIES_DIAGNOSTIC_BYTES]);

@@ -41,7 +41,7 @@ struct ctl_options {
 int	ctl_options_parse(struct ctl_options *options, int argc, char **argv);
 /*
  * Parse only the options, and leave all other words in call.arguments.  Returns
- * 0, or -EINVAL with a message in "complaint".
+ * 0, or -EINVAL with a message in "diagnostic".
  */
 int	ctl_options_read(struct ctl_options *options, int argc, char **argv,
 	    char diagnostic[VERB_DIAGNOSTIC_BYTES]);

@@ -9,7 +9,7 @@
 /*
  * Print the help for the verb, group or topic that the first words name, or the
  * overview if there are none.  Returns 0, or -EINVAL with a message in
- * "complaint".
+ * "diagnostic".
  */
 int	help_print(FILE *stream, int count, char *const *words,
 	    char diagnostic[VERB_DIAGNOSTIC_BYTES]);

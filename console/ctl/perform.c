@@ -516,7 +516,7 @@ perform_once(struct verb_action *action)
 
 /*
  * Request one plan per node, asking for confirmation only until the first is
- * accepted, unless it is a removal. Append the accepted nodes to "begun" and
+ * accepted, unless it is a removal. Append the accepted nodes to "started" and
  * their plans to "plans", and update *count.
  */
 static int

@@ -53,7 +53,7 @@ int	async_client_send(struct async_client *async_client,
 void	async_client_drop(struct async_client *async_client, uint32_t number);
 /*
  * Take the next response, or return false if none is ready. The caller must
- * release answer->answer, even if the request failed.
+ * release its response, even if the request failed.
  */
 bool	async_client_receive(struct async_client *async_client,
     struct async_response *response);

@@ -32,7 +32,8 @@ struct verb_own {
 	 */
 	const struct option	*options;
 	/*
-	 * Apply an option. Returns 0, or -EINVAL with a message in "complaint".
+	 * Apply an option. Returns 0, or -EINVAL with a message in
+	 * "diagnostic".
 	 */
 	int			(*take)(void *context, int code,
 				    const char *value,
@@ -43,7 +44,7 @@ struct verb_own {
 /*
  * Parse the options in argv, skipping argv[0]. Options may appear anywhere
  * before "--", and argv is permuted. "own" may be NULL. Returns the index of
- * the first non-option word, or -EINVAL with a message in "complaint" and
+ * the first non-option word, or -EINVAL with a message in "diagnostic" and
  * with call->verb set if the verb is known.
  */
 int	verb_read_options(struct verb_call *call, int argc, char **argv,
@@ -52,7 +53,7 @@ int	verb_read_options(struct verb_call *call, int argc, char **argv,
 /*
  * Parse the verb and its arguments, and validate the options against the verb.
  * Letter prefixes are removed from IDs. Returns 0, or -EINVAL with a
- * message in "complaint"; call->verb is NULL if the verb is unknown.
+ * message in "diagnostic"; call->verb is NULL if the verb is unknown.
  */
 int	verb_read_words(struct verb_call *call, int count, char **words,
 	    char diagnostic[VERB_DIAGNOSTIC_BYTES]);
@@ -66,7 +67,7 @@ int	verb_read_words(struct verb_call *call, int count, char **words,
 /*
  * Convert the IDs in the first argument (*first) and in the options to the form
  * that the API expects. The argument may be modified in place. Returns 0, or
- * -EINVAL with a message in "complaint" if an ID is of the wrong kind.
+ * -EINVAL with a message in "diagnostic" if an ID is of the wrong kind.
  */
 int	verb_parse_ids(struct verb_call *call, char **first,
 	    char diagnostic[VERB_DIAGNOSTIC_BYTES]);

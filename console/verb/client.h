@@ -7,7 +7,7 @@
  * timeout expires, until the result is not -EINPROGRESS.
  *
  * On failure, the functions return an enum client_fault and store a one-line
- * message in client->complaint.
+ * message in client->diagnostic.
  */
 #ifndef DROVER_VERB_CLIENT_H
 #define DROVER_VERB_CLIENT_H
@@ -107,7 +107,7 @@ enum client_fault client_ask(struct api_client *client,
 void	response_release(struct client_response *response);
 
 /*
- * Start a request. "answer" must stay valid until the request completes; the
+ * Start a request. "response" must stay valid until the request completes; the
  * strings in "request" are copied.
  */
 enum client_fault client_begin(struct api_client *client,
@@ -129,7 +129,7 @@ void	client_cancel(struct api_client *client);
 
 /*
  * place.c: Resolve and validate the address and credentials of an API client.
- * On failure, the functions store a message in client->complaint.
+ * On failure, the functions store a message in client->diagnostic.
  */
 
 /* Find the Unix socket, which is in the same directory as the segment. */

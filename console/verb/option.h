@@ -42,7 +42,7 @@ bool	verb_takes(const struct verb *verb, enum verb_option option);
 /* Return the option as a user would type it, such as "-r" or "--for". */
 const char *verb_option_text(enum verb_option option, char text[32]);
 
-/* Validate an option's value. Returns 0, or -EINVAL and sets "complaint". */
+/* Validate an option's value. Returns 0, or -EINVAL and sets "diagnostic". */
 int	verb_option_check(const struct verb *verb, enum verb_option option,
 	    const char *value, char diagnostic[VERB_DIAGNOSTIC_BYTES]);
 

@@ -35,7 +35,7 @@ enum verb_option verb_missing(const struct verb_call *call);
 /*
  * Build the request for a call whose verb's method is not ANY or NONE. The body
  * contains a request ID only if --request was given. Returns 0, or -EINVAL or
- * -ENOMEM with a message in "complaint"; after a failure there is nothing to
+ * -ENOMEM with a message in "diagnostic"; after a failure there is nothing to
  * release.
  */
 int	verb_request(struct verb_request *request,

@@ -51,21 +51,21 @@ extern const struct verb_group verb_groups[VERB_GROUPS];
 /*
  * Find the verb that the first words name, in full or by a unique prefix, and
  * store the number of words consumed in *used. Returns NULL, with a message in
- * "complaint", if the verb is unknown or ambiguous.
+ * "diagnostic", if the verb is unknown or ambiguous.
  */
 const struct verb *verb_find(int count, char *const *words, int *used,
 	    char diagnostic[VERB_DIAGNOSTIC_BYTES]);
 
 /*
  * If the second word is a verb, as in "node drain n1", add that suggestion to
- * the message in "complaint" and return true.
+ * the message in "diagnostic" and return true.
  */
 bool	verb_suggest_second(int count, char *const *words,
 	    char diagnostic[VERB_DIAGNOSTIC_BYTES]);
 
 /*
  * Check the argument count. Returns 0, or -EINVAL with a message in
- * "complaint".
+ * "diagnostic".
  */
 int	verb_check(const struct verb *verb, int count,
 	    char diagnostic[VERB_DIAGNOSTIC_BYTES]);

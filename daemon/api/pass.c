@@ -174,7 +174,7 @@ should_retry(const struct pass_call *passing, int reply)
 	    (route->entry != 0 || route->method == REQUEST_GET));
 }
 
-/* Complete the request.  If "answer" is NULL, passing->reply says why. */
+/* Complete the request.  If "response" is NULL, passing->reply says why. */
 static void
 finish_call(struct pass_call *passing, const struct passed_response *response)
 {

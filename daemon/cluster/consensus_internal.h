@@ -43,7 +43,7 @@ struct contact {
 /* Record a message from another server, after the engine has processed it. */
 void	contact_note(struct contact *contact, struct raft *raft,
 	    const struct raft_message *message, int64_t now_ms);
-/* Return the time since heard_ms, or INT64_MAX if there was no contact. */
+/* Return the time since received_ms, or INT64_MAX if there was no contact. */
 int64_t	contact_age_ms(const struct contact *contact, int64_t now_ms);
 /* Return the time since a server last responded to us, or INT64_MAX. */
 int64_t	contact_reply_age_ms(const struct contact *contact, uint64_t id,

@@ -73,7 +73,7 @@ struct link_frame {
 	size_t			 length;
 };
 
-/* Splits a byte stream into frames.  Zero it and set "most" before use. */
+/* Splits a byte stream into frames.  Zero it and set "max" before use. */
 struct link_frames {
 	size_t			 max;		/* maximum payload size */
 	const unsigned char	*fed;

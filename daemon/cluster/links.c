@@ -535,7 +535,7 @@ links_is_up(const struct links *links, const char *node)
 	return link_with(links, node) != NULL;
 }
 
-/* Queue a frame, unless more than "most" bytes are already queued. */
+/* Queue a frame, unless more than "max" bytes are already queued. */
 static int
 queue_frame(struct link *link, uint16_t type, const void *bytes,
     size_t length, size_t max)

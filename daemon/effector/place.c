@@ -99,7 +99,7 @@ set_aside(int parent, const char *state, const char *name)
 }
 
 /*
- * Replace the directory.  "former" is the old directory's descriptor, or
+ * Replace the directory.  "previous" is the old directory's descriptor, or
  * negative if there is none.
  */
 static int

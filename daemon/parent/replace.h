@@ -15,7 +15,7 @@
 
 struct replace {
 	struct process	*process;	/* the router being replaced */
-	/* The new router; valid while under_way is set. */
+	/* The new router; valid while in_progress is set. */
 	struct process	 next;
 	bool		 in_progress;
 	bool		 again;		/* another one is pending */

@@ -407,16 +407,16 @@ is_better(const struct rank *one, const struct rank *other)
  */
 static struct rank
 rank_for_copy(const struct placement_work *work, size_t which,
-    const struct placement_copy *copy, bool unsupported)
+    const struct placement_copy *copy, bool required)
 {
 	const struct placement_site *site = &work->asked->sites[copy->site];
 	double alone = count_zone_replicas(work, which, site->node) == 0;
 
 	return (struct rank){ { !copy->avoided,
 		copy->proposed == PLACEMENT_ADD,
-		unsupported ? alone : copy->stored,
-		    unsupported ? copy->stored : alone,
-		unsupported ? -site->node->failure_risk : 0,
+		required ? alone : copy->stored,
+		    required ? copy->stored : alone,
+		required ? -site->node->failure_risk : 0,
 		!has_move(work, site->node),
 		-site->in_flight / site->slots,
 		fmax(site->node->memory_free, 0) } };
@@ -433,12 +433,12 @@ has_slot(const struct placement_site *site, double freed)
 }
 
 /*
- * Add a replica at the best site.  "lacks" is true if the model is below its
- * minimum.  On failure, *obstacle is the reason for rejecting the site that
+ * Add a replica at the best site.  "required" is true if the model is below
+ * its minimum.  On failure, *obstacle is the reason for rejecting the site that
  * passed the most checks.
  */
 static bool
-add_copy(struct placement_work *work, size_t which, bool unsupported,
+add_copy(struct placement_work *work, size_t which, bool required,
     enum obstacle *obstacle)
 {
 	const struct placement_case *asked = work->asked;
@@ -457,11 +457,11 @@ add_copy(struct placement_work *work, size_t which, bool unsupported,
 				*obstacle = own;
 			continue;
 		}
-		if ((!unsupported && copy.proposed != PLACEMENT_ADD &&
+		if ((!required && copy.proposed != PLACEMENT_ADD &&
 		    (copy.avoided || !has_slot(&asked->sites[site], 0))) ||
 		    find_move(work, which, site) >= 0)
 			continue;
-		rank = rank_for_copy(work, which, &copy, unsupported);
+		rank = rank_for_copy(work, which, &copy, required);
 		if (best.site == NO_SITE || is_better(&rank, &best_rank)) {
 			best = copy;
 			best_rank = rank;
@@ -485,7 +485,7 @@ can_unload(const struct placement_case *asked,
 /* Return whether the model can give up this replica for another model. */
 static bool
 can_spare(const struct placement_work *work, size_t which,
-    const struct placement_copy *copy, bool unsupported)
+    const struct placement_copy *copy, bool required)
 {
 	const struct placement_model *model = &work->asked->models[which];
 	const struct replica_count *tally = &work->tallies[which];
@@ -495,21 +495,21 @@ can_spare(const struct placement_work *work, size_t which,
 	if (move >= 0)
 		return !work->claimed[move];
 	return tally->ready >= tally->min + own &&
-	    (unsupported || tally->ready >= tally->recent + own);
+	    (required || tally->ready >= tally->recent + own);
 }
 
 /* Return whether removing the replica would let the model load at its site. */
 static bool
 is_in_the_way(const struct placement_case *asked,
     const struct placement_model *model, const struct placement_copy *copy,
-    bool unsupported)
+    bool required)
 {
 	struct placement_copy place = copy_at(model, copy->site);
 
 	return !place.avoided &&
 	    obstacle_of(asked, model, &place, 0) == OBSTACLE_MEMORY &&
 	    obstacle_of(asked, model, &place, copy->memory) == OBSTACLE_NONE &&
-	    (unsupported || copy->proposed == PLACEMENT_REMOVE ||
+	    (required || copy->proposed == PLACEMENT_REMOVE ||
 	    has_slot(&asked->sites[copy->site], copy->in_flight));
 }
 
@@ -527,7 +527,7 @@ rank_for_unload(const struct placement_work *work,
 
 /* Unload a replica of another model, so that a later pass can load this one. */
 static bool
-free_memory_for(struct placement_work *work, size_t which, bool unsupported)
+free_memory_for(struct placement_work *work, size_t which, bool required)
 {
 	const struct placement_case *asked = work->asked;
 	const struct placement_model *model = &asked->models[which];
@@ -540,8 +540,8 @@ free_memory_for(struct placement_work *work, size_t which, bool unsupported)
 		for (i = 0; i < asked->models[other].copy_count; i++) {
 			copy = &asked->models[other].replicas[i];
 			if (!can_unload(asked, copy) ||
-			    !is_in_the_way(asked, model, copy, unsupported) ||
-			    !can_spare(work, other, copy, unsupported))
+			    !is_in_the_way(asked, model, copy, required) ||
+			    !can_spare(work, other, copy, required))
 				continue;
 			rank = rank_for_unload(work, model, copy);
 			if (best == NULL || is_better(&rank, &best_rank)) {
@@ -564,7 +564,7 @@ free_memory_for(struct placement_work *work, size_t which, bool unsupported)
 /* Add replicas until their number, including those loading, reaches "goal". */
 static void
 grow_replicas(struct placement_work *work, size_t which, size_t goal,
-    bool unsupported)
+    bool required)
 {
 	struct replica_count *tally = &work->tallies[which];
 	enum obstacle obstacle;
@@ -572,12 +572,12 @@ grow_replicas(struct placement_work *work, size_t which, size_t goal,
 	for (; tally->ready + tally->coming < goal &&
 	    work->count < work->capacity && tally->coming < PLACEMENT_ADDS_MAX;
 	    tally->coming++) {
-		if (add_copy(work, which, unsupported, &obstacle) ||
+		if (add_copy(work, which, required, &obstacle) ||
 		    (obstacle == OBSTACLE_MEMORY &&
-		    (unsupported || tally->waits) &&
-		    free_memory_for(work, which, unsupported)))
+		    (required || tally->waits) &&
+		    free_memory_for(work, which, required)))
 			continue;
-		if (unsupported && work->unmet++ < PLACEMENT_UNMET_MAX)
+		if (required && work->unmet++ < PLACEMENT_UNMET_MAX)
 			add_move(work, PLACEMENT_UNMET, which, NO_SITE,
 			    "%zu of %zu replicas ready; %s",
 			    tally->ready, goal, obstacles[obstacle]);

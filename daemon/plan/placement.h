@@ -130,7 +130,7 @@ struct placement_case {
 };
 
 /*
- * Compute at most "room" moves, most urgent first.  Returns their count or
+ * Compute at most "capacity" moves, most urgent first.  Returns their count or
  * -ENOMEM.  Updates the models' histories and the nodes' free space.
  */
 int	placement_plan(const struct placement_case *asked,

@@ -498,19 +498,19 @@ suggest_setting(const struct planner_input *asked,
 {
 	const struct fault_kind *kind = fault_kind_find(
 	    (unsigned int)asked->fault->class);
-	const char *unsupported;
+	const char *missing;
 	size_t i;
 
 	for (i = 0; i < plan->arm_count; i++) {
-		unsupported = asked->bars[i] != NULL ? NULL :
+		missing = asked->bars[i] != NULL ? NULL :
 		    planner_lacks_setting(asked,
 		    plan->arms[i].strategy->number);
-		if (unsupported == NULL)
+		if (missing == NULL)
 			continue;
 		snprintf(reason, 513, "see %s(7); cannot use %s: %s",
 		    kind == NULL || kind->page[0] == '\0' ?
 		    "drover-faults" : kind->page,
-		    plan->arms[i].strategy->name, unsupported);
+		    plan->arms[i].strategy->name, missing);
 		return true;
 	}
 	return false;

@@ -13,7 +13,7 @@
  * segment that another user could replace cannot be trusted.
  *
  * All functions return 0, or a negative errno with a one-line message for the
- * operator in complaint.
+ * operator in diagnostic.
  */
 #ifndef DROVER_PROCESS_DIRECTORY_H
 #define DROVER_PROCESS_DIRECTORY_H
@@ -56,7 +56,7 @@ int	directory_check(const char *path, const struct directory_owner *owner,
 /*
  * Lock the directory against other droverd processes, until *lock is closed or
  * the process exits, and write our PID to droverd.pid.  Returns -EBUSY, with
- * the holder named in the complaint, if it is already locked.
+ * the holder named in the diagnostic, if it is already locked.
  */
 int	directory_lock(const char *path, int *lock,
 	    struct directory_diagnostic *diagnostic);

@@ -31,7 +31,7 @@ const struct row_node *drains_first(const struct cluster_state *model,
 	    const struct row_node *behind);
 /*
  * Collect the names of the nodes waiting to drain in the same zone as "first",
- * at most "room" of them.  Returns the count, or 0 if "first" is NULL.  The
+ * at most "capacity" of them.  Returns the count, or 0 if "first" is NULL.  The
  * names point into the state.
  */
 size_t	drains_next(const struct cluster_state *model,

@@ -160,7 +160,7 @@ const struct row_plan *model_plan_on(const struct cluster_state *model,
 	    const char *target);
 const struct row_step *model_step(const struct cluster_state *model,
 	    int64_t plan, int64_t n);
-/* Copy at most "room" steps of a plan, in order, and return their count. */
+/* Copy at most "capacity" steps of a plan, in order, and return their count. */
 size_t	model_steps(const struct cluster_state *model, int64_t plan,
 	    struct row_step *steps, size_t capacity);
 const struct row_approval *model_approval(const struct cluster_state *model,

@@ -174,9 +174,9 @@ void	limit_count_time(struct limit *limit, int64_t now_ms);
  */
 void	limit_given(struct limit *limit, unsigned int in_flight);
 /*
- * Record the first token of a request that was sent at given_ms.  The prompt
- * tokens include those that were ahead of it.  had_slot means that the server
- * has run more requests at once than it had then.
+ * Record the first token of a request that was sent at dispatched_ms.  The
+ * prompt tokens include those that were ahead of it.  had_slot means that the
+ * server has run more requests at once than it had then.
  */
 void	limit_first(struct limit *limit, const struct limit_wanted *wanted,
 	    double ttft_ms, unsigned int prompt_tokens, bool had_slot,
@@ -198,7 +198,7 @@ void	limit_skip(struct limit *limit, struct limit_mark *mark,
 void	limit_stops(struct limit *limit, struct limit_mark *mark,
 	    int64_t now_ms);
 /*
- * Record that the server refused a request sent at given_ms, while it had
+ * Record that the server refused a request sent at dispatched_ms, while it had
  * in_flight others.  This normally reveals its slot count.  If it then refuses
  * at a lower count too, it is refusing everything, and refusals are ignored
  * for a while.

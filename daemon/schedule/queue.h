@@ -80,7 +80,7 @@ void	queue_shed(struct queue *queue, const struct ticket *started,
 struct ticket *queue_late(struct queue *queue, int64_t now_ms);
 /*
  * Return whether a request of the class may join the queue, whose maximum
- * length is "most".  The request may displace the oldest ticket of the same or
+ * length is "max".  The request may displace the oldest ticket of the same or
  * a lower class, which queue_late() then returns with the refusal TICKET_FULL.
  */
 bool	queue_admits(struct queue *queue, enum schedule_class class,

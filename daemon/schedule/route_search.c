@@ -370,29 +370,29 @@ scan_for_trial(struct scan *scan, const struct sched_model *model)
 static struct route_search
 scan_abroad(struct scan *scan, const struct sched_model *model, uint64_t random)
 {
-	struct route_search in_remote_cluster = { .later_ms = INT64_MAX },
+	struct route_search remote = { .later_ms = INT64_MAX },
 	    *here = scan->search;
 
 	if (model->kinds_abroad == 0 || scan->count > 0 || scan->soon)
-		return in_remote_cluster;
-	scan->search = &in_remote_cluster;
+		return remote;
+	scan->search = &remote;
 	scan->in_remote_cluster = true;
 	scan_list(scan, model->routes, model->count, random);
 	scan->search = here;
 	scan->in_remote_cluster = false;
-	return in_remote_cluster;
+	return remote;
 }
 
 static void
 add_abroad(struct route_search *search,
-    const struct route_search *in_remote_cluster)
+    const struct route_search *remote)
 {
-	search->exists |= in_remote_cluster->exists;
-	search->in_service |= in_remote_cluster->in_service;
-	search->may_accept_soon |= in_remote_cluster->may_accept_soon;
+	search->exists |= remote->exists;
+	search->in_service |= remote->in_service;
+	search->may_accept_soon |= remote->may_accept_soon;
 	if (search->failing == NULL)
-		search->failing = in_remote_cluster->failing;
-	wake_by(search, in_remote_cluster->later_ms);
+		search->failing = remote->failing;
+	wake_by(search, remote->later_ms);
 }
 
 static void
@@ -415,7 +415,7 @@ route_search_run(struct schedule *schedule, const struct sched_model *model,
     const struct ticket *ticket, int64_t now_ms)
 {
 	struct route_search search = { .later_ms = INT64_MAX },
-	    in_remote_cluster;
+	    remote;
 	struct scan scan;
 	struct balance balance;
 	size_t chosen;
@@ -455,13 +455,13 @@ route_search_run(struct schedule *schedule, const struct sched_model *model,
 		search.may_accept_soon = search.has_healthy = true;
 		return search;
 	}
-	in_remote_cluster = scan_abroad(&scan, model, balance.random);
+	remote = scan_abroad(&scan, model, balance.random);
 	search.has_healthy = search.may_accept_soon || scan.count > 0;
 	if (!search.has_healthy && search.in_service)
 		scan_despite(&scan, model, AVOID_DEGRADED, balance.random);
 	if (!search.may_accept_soon && model->hangs && ticket->retry.tries == 0)
 		scan_despite(&scan, model, AVOID_HUNG, balance.random);
-	add_abroad(&search, &in_remote_cluster);
+	add_abroad(&search, &remote);
 	if (scan.count == 0)
 		return search;
 	search.all_usable = scan.considered == scan.count &&

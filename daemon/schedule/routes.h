@@ -236,7 +236,7 @@ struct sched_route {
 	/* The breaker is half-open in the router on the backend's own node. */
 	bool		half_open;
 	bool		crowded;	/* loading would evict other models */
-	bool		in_remote_cluster;	/* in another cluster */
+	bool		in_remote_cluster;
 	bool		asleep;
 	uint8_t		draws;		/* enum schedule_affinity */
 	float		tpot_ms;	/* moving average, or 0 if unknown */

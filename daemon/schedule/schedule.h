@@ -349,7 +349,7 @@ struct ticket_wait {
 /* The current attempt on a route. */
 struct ticket_attempt {
 	int64_t			 dispatched_ms, began_ms;
-	double			 share_ms;	/* of the route, at given_ms */
+	double			 share_ms;	/* of the route, at dispatch */
 	struct limit_mark	 mark;
 	/* Prompt tokens pending on the route, including this request's. */
 	uint64_t		 owed_tokens;
@@ -595,7 +595,7 @@ struct schedule_abroad {
 	uint64_t	requests, failures;
 };
 bool	schedule_abroad(const struct schedule *schedule, const char *node,
-	    const char *name, struct schedule_abroad *in_remote_cluster);
+	    const char *name, struct schedule_abroad *remote);
 
 /* Statistics of a model on a local backend, for the route table. */
 struct schedule_route {

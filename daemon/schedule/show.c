@@ -65,17 +65,17 @@ schedule_route_standing(const struct schedule *schedule, size_t index,
 
 bool
 schedule_abroad(const struct schedule *schedule, const char *node,
-    const char *name, struct schedule_abroad *in_remote_cluster)
+    const char *name, struct schedule_abroad *remote)
 {
 	const struct backend *backend = routes_backend(&schedule->routes, node,
 	    name);
 
 	if (backend == NULL)
 		return false;
-	in_remote_cluster->in_flight =
+	remote->in_flight =
 	    backend->server.in_flight + backend->previous;
-	in_remote_cluster->requests = backend->requests;
-	in_remote_cluster->failures = backend->failures;
+	remote->requests = backend->requests;
+	remote->failures = backend->failures;
 	return true;
 }
 

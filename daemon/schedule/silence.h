@@ -91,7 +91,7 @@ void	silence_left(struct silence *silence,
  */
 int64_t	silence_overdue_ms(const struct silence *silence,
 	    const struct silence_request *request, double factor);
-/* Record that the client of an overdue request, sent at given_ms, gave up.
+/* Record that the client of an overdue request, sent at dispatched_ms, gave up.
    Call this before silence_left(). */
 void	silence_abandoned(struct silence *silence, int64_t dispatched_ms,
 	    int64_t now_ms);
@@ -127,8 +127,8 @@ bool	silence_exceeds(const struct silence *silence, uint64_t tokens,
 	    int64_t waited_ms);
 /*
  * Return true if requests sent later have overtaken this one, which was sent
- * waited_ms ago.  "begun" is the value of silence->begun when it was sent, and
- * "limit" is the route's concurrency limit.
+ * waited_ms ago.  "started" is the value of silence->started when it was sent,
+ * and "limit" is the route's concurrency limit.
  */
 bool	silence_is_passed(const struct silence *silence,
 	    const struct silence_request *request, int64_t waited_ms,

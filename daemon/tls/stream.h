@@ -47,7 +47,7 @@ struct stream_events {
 struct stream_carrier {
 	/* length more bytes were queued.  Returns as stream_pass() does. */
 	int	(*pass)(struct stream *stream, size_t length);
-	/* stream->room has changed. */
+	/* stream->read_limit has changed. */
 	void	(*watch)(struct stream *stream);
 	size_t	(*capacity)(const struct stream *stream);
 	int	(*finish)(struct stream *stream);
@@ -79,7 +79,7 @@ struct stream {
 	struct stream_output		*output;	/* being written */
 	char				*behind; /* queued after output */
 	size_t				 behind_bytes, behind_room;
-	size_t				 read_limit; /* read limit; 0 pauses */
+	size_t				 read_limit; /* 0 pauses */
 	bool				 reading;
 	bool				 secure;	/* uses TLS */
 	bool				 ready;

@@ -31,7 +31,7 @@ struct lookup {
 };
 
 /*
- * Clear the table and size it for "most" entries. Returns 0, or -ENOMEM, in
+ * Clear the table and size it for "max" entries. Returns 0, or -ENOMEM, in
  * which case all lookups fail.
  */
 int	lookup_begin(struct lookup *lookup, uint32_t max);

@@ -57,7 +57,7 @@ int	source_open_bytes(struct ui_source *source, void *bytes, size_t length,
 /*
  * Use droverd's API as the source. The address in "place" is validated without
  * connecting, and its strings must stay valid until source_close(). On failure,
- * "complaint" receives a message.
+ * "diagnostic" receives a message.
  */
 enum client_fault source_open_api(struct ui_source *source,
 	    const struct client_place *place,

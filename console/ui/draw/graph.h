@@ -19,7 +19,7 @@ struct scale {
 };
 
 /*
- * Return a range with round limits that includes "least" and "most". It starts
+ * Return a range with round limits that includes "min" and "max". It starts
  * at zero if the values come close to zero, and ends at 100 for large
  * percentages.
  */
@@ -110,7 +110,7 @@ double	graph_ceiling(const struct graph_curve *curve);
  * "NODE:OBJECT:METRIC", optionally followed by "@SPAN" (such as 1d or 2h30m) to
  * show earlier data. An object without a metric adds its default curves. "node"
  * is the default node. Returns 0, or -EINVAL or -E2BIG (too many curves) with a
- * message in "complaint".
+ * message in "diagnostic".
  */
 int	graph_add(struct graph *graph, const char *spec, const char *node,
 	    char *diagnostic, size_t size);

@@ -32,7 +32,7 @@ const struct look *theme_style(enum theme theme, enum role role);
 /*
  * The theme "own" is the default theme, modified by lines from the user's theme
  * file, such as "trend green" or "critical white on red bold". theme_own_line()
- * returns 0, or -EINVAL with a message in "complaint".
+ * returns 0, or -EINVAL with a message in "diagnostic".
  */
 void	theme_own_reset(void);
 int	theme_own_line(const char *line, char *diagnostic, size_t size);

@@ -55,7 +55,7 @@ void	command_suggest(struct ui *ui, const struct model *model,
 /*
  * Split a line in place at blanks, honouring single quotes, double quotes and
  * backslash escapes. Returns the number of words, -EINVAL for an unterminated
- * quote, or -E2BIG if there are more than "most".
+ * quote, or -E2BIG if there are more than "max".
  */
 int	words_split(char *line, char **words, int max);
 

@@ -29,7 +29,7 @@ struct past {
 
 /*
  * Load the state at the Unix time wall_ns from the flight log. Returns 0, or a
- * negative errno with a message in "complaint".
+ * negative errno with a message in "diagnostic".
  */
 int	past_go(struct past *past, const struct ui_source *source,
 	    int64_t wall_ns, char *diagnostic, size_t size);
@@ -37,7 +37,7 @@ int	past_go(struct past *past, const struct ui_source *source,
  * The asynchronous equivalent for an API source. Call past_ask(), then call
  * past_apply() when the descriptor of its client becomes readable. It returns
  * 1 if the state at *wall_ns was loaded, 0 if it has not arrived, or a negative
- * errno with a message in "complaint".
+ * errno with a message in "diagnostic".
  */
 int	past_ask(struct past *past, const struct client_place *place,
 	    int64_t wall_ns, int64_t later_ns);

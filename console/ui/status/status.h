@@ -233,7 +233,7 @@ struct hurdle {
 	enum glyph	glyph;
 };
 
-/* Fill in up to "most" entries and return the total number found. */
+/* Fill in up to "max" entries and return the total number found. */
 int	hurdles_find(const struct model *model, int max,
 	    struct hurdle hurdles[HURDLES_MOST]);
 /* Explain a route's state, as in "open since 00:11, 1m05s: no connection". */

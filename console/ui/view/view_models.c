@@ -36,7 +36,7 @@ sorts_before(const struct drover_transfer_row *a,
 	return is_running(a) ? a->started < b->started : a->ended > b->ended;
 }
 
-/* Pick up to "most" running or recent transfers. Returns their number. */
+/* Pick up to "max" running or recent transfers. Returns their number. */
 static int
 pick_transfers(const struct model *model, int max,
     const struct drover_transfer_row *picked[TRANSFERS_MOST])

@@ -346,15 +346,15 @@ advise_names(struct cluster *cluster, const struct cluster_state *model)
 {
 	const struct config *config = cluster->config;
 	char object[80], advice[ROLE_ADVICE_BYTES];
-	bool unsupported = role_lacks_names(model, config->cluster.voters +
+	bool vacant = role_lacks_names(model, config->cluster.voters +
 	    config->cluster.standbys, shared_time_ms(cluster->shared), advice);
 
 	snprintf(object, sizeof(object), "cluster/%.64s",
 	    cluster->identity.cluster);
-	if (unsupported && !cluster->roles.vacancy_reported)
+	if (vacant && !cluster->roles.vacancy_reported)
 		event_emit(cluster->sink, EVENT_SEAT_FREE, object, "%s",
 		    advice);
-	cluster->roles.vacancy_reported = unsupported;
+	cluster->roles.vacancy_reported = vacant;
 }
 
 void

@@ -218,7 +218,7 @@ make_steps(struct healer *healer, const struct cluster_state *model,
 	struct planner_plan *made = &healer->planned;
 	struct row_fault place = { .id = 0 };
 	struct planner_input planned;
-	const char *unsupported;
+	const char *missing;
 
 	memcpy(place.target, asked->plan.target, sizeof(place.target));
 	memcpy(place.node, asked->plan.node, sizeof(place.node));
@@ -228,9 +228,9 @@ make_steps(struct healer *healer, const struct cluster_state *model,
 		planned.models[0] = place.device;
 		planned.model_count = 1;
 	}
-	unsupported = planner_lacks(&planned, strategy);
-	if (unsupported != NULL)
-		return REFUSE(asked, "%s", unsupported);
+	missing = planner_lacks(&planned, strategy);
+	if (missing != NULL)
+		return REFUSE(asked, "%s", missing);
 	planner_steps(&planned, strategy, made);
 	/* The target does not serve the model until it is loaded. */
 	if (strategy == STRATEGY_MODEL_LOAD)

@@ -87,7 +87,7 @@ void	table_image_end(struct table_image *image,
 	    void (*gone)(void *context, const void *row), void *context);
 
 /*
- * Write the slots below index "most" to the segment; the writer skips
+ * Write the slots below index "max" to the segment; the writer skips
  * unchanged rows.  Returns the result of segment_put(), or -ENOSPC if the rows
  * need the wide schema and the segment does not have it.  Unless "all" is set,
  * only the slots that changed since table_image_written() are written.

@@ -79,7 +79,7 @@ struct scrubber_input {
 	int64_t		 now_ms;	/* UNIX time */
 };
 
-/* Update "shown", and start the next step if it is due. */
+/* Update "published", and start the next step if it is due. */
 void	scrubber_poll(struct scrubber *scrubber, const struct config *config,
 	    const struct scrubber_input *input);
 

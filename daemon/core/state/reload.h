@@ -168,7 +168,7 @@ int	reload_text_keep(const char *directory,
 	    const struct reload_text *text,
 	    const struct reload_text *refused);
 /*
- * Set text->kept to the state of the saved text.  If it was saved for this
+ * Set text->retained to the state of the saved text.  If it was saved for this
  * file, replace the contents of text with it.  Returns 0 or -ENOMEM.
  */
 int	reload_text_restore(const char *directory, struct reload_text *text);

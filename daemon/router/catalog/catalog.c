@@ -165,7 +165,7 @@ struct cover {
 	uint32_t		*added;		/* new models per backend */
 	/*
 	 * A bucket queue of backends, keyed by their last known "added" count.
-	 * Links hold an index plus 1, and "most" is the highest bucket in use.
+	 * Links hold an index plus 1, and "max" is the highest bucket in use.
 	 */
 	uint32_t		*heads, *next;
 	uint32_t		 max;

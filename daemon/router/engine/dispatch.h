@@ -38,7 +38,7 @@ struct upstream {
 	/* When the host name was resolved. */
 	int64_t			resolved_ms;
 	bool			is_local;
-	bool			in_remote_cluster; /* in a remote cluster */
+	bool			in_remote_cluster;
 	bool			hosted;		/* run by a third party */
 	unsigned int		kind;	/* the API, such as SCHEDULE_OLLAMA */
 	enum drover_backend_kind server;	/* the server program */
