@@ -32,8 +32,7 @@ has_fault(const struct cluster_state *model, enum fault_class class,
  */
 static double
 count_requests(const struct healer *healer,
-    const struct drover_backend_row *backend, const char *model, bool hung,
-    bool leaking)
+    const struct drover_backend_row *backend, const char *model, bool hung)
 {
 	const struct drover_route_row *route;
 	double count = 0;
@@ -51,10 +50,7 @@ count_requests(const struct healer *healer,
 	}
 	if (hung)
 		return hung_model ? count : 0;
-	/* Leaked connections look like direct requests, but never end. */
-	if (model[0] != '\0' || leaking)
-		return count;
-	return fmax(count, backend->in_flight);
+	return model[0] != '\0' ? count : fmax(count, backend->in_flight);
 }
 
 /*
@@ -77,10 +73,7 @@ settle_check(const struct healer *healer, const struct row_step *step,
 	    healer_get_service(healer, model), step->target);
 	const struct row_node *node = model_node(model, step->node);
 	int64_t waited_ms = shared_time_ms(healer->shared) - step->begin_ms;
-	const struct row_plan *plan = model_plan(model, step->plan);
-	bool proceeds = must_proceed(plan, step);
-	bool leaking = plan != NULL &&
-	    plan->class == FAULT_PREDICTED_BACKEND_FILES;
+	bool proceeds = must_proceed(model_plan(model, step->plan), step);
 
 	if (node == NULL || node->state == NODE_DOWN || (backend != NULL &&
 	    backend->row->state == DROVER_BACKEND_STATE_DOWN) ||
@@ -92,8 +85,7 @@ settle_check(const struct healer *healer, const struct row_step *step,
 	if (backend != NULL && waited_ms >= SPREAD_MS +
 	    2 * (int64_t)healer->config->collect.interval_ms &&
 	    count_requests(healer, backend->row, step->operand, proceeds &&
-	    has_fault(model, FAULT_BACKEND_STUCK, step->target),
-	    leaking) == 0) {
+	    has_fault(model, FAULT_BACKEND_STUCK, step->target)) == 0) {
 		str_copy(text, 257, "no requests in flight");
 		return STEP_CODE_DONE;
 	}
