@@ -117,6 +117,7 @@ apply_entry(struct simulation *simulation, struct entry *entry, const char *who,
 		    VIA_SYSTEM : VIA_LOCAL };
 	simulation->error = entry_encode(downgrade_entry(simulation->model,
 	    entry, &buffer), bytes, sizeof(bytes), &length);
+	entry->request = NULL;
 	if (simulation->error == 0)
 		simulation->error = entry_decode(&decoded, bytes, length);
 	if (simulation->error == 0)

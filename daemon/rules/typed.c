@@ -100,8 +100,10 @@ static void
 upgrade_node(struct row_node *node)
 {
 	struct absence absence = legacy_parse_absence(node->state_reason);
+	char reason[sizeof(node->state_reason)];
 
-	typed_set_absence(node, node->state_reason, &absence);
+	memcpy(reason, node->state_reason, sizeof(reason));
+	typed_set_absence(node, reason, &absence);
 }
 
 /* Faults and predictions. */

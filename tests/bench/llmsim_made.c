@@ -81,9 +81,10 @@ make_levels(struct making *making, double *level, double low, double high,
 static void
 make_decay(struct making *making, double *part, double horizon_s)
 {
-	double rows = fmin(scale(making, 0.3, 4) * horizon_s / ROW_S, ROWS / 2);
+	const int half = ROWS / 2, eighth = ROWS / 8;
+	double rows = fmin(scale(making, 0.3, 4) * horizon_s / ROW_S, half);
 	double power = scale(making, 0.8, 2.2);
-	double begin = between(making, ROWS / 8, ROWS - 1.1 * rows);
+	double begin = between(making, eighth, ROWS - 1.1 * rows);
 	bool fails = !making->healthy && chance(making, 0.5);
 	int i;
 

@@ -30,6 +30,8 @@
 #define END_MS		180000
 
 static uint64_t seed;
+/* A signal handler may not format this itself. */
+static char abort_message[64];
 static uint32_t acknowledged, effects, changes, crashes;
 /* Whether a membership change is in progress. */
 static bool changing;
@@ -279,6 +281,8 @@ run(enum mutant mutant)
 	int i;
 
 	changing = false;
+	snprintf(abort_message, sizeof(abort_message), "aborted in seed %llu\n",
+	    (unsigned long long)seed);
 	world_begin(seed);
 	servers_begin(1 + (int)world_below(HOSTS));
 	for (i = 0; i < HOSTS; i++)
@@ -301,11 +305,7 @@ run(enum mutant mutant)
 static void
 aborted(int number)
 {
-	char text[64];
-	int length = snprintf(text, sizeof(text), "aborted in seed %llu\n",
-	    (unsigned long long)seed);
-
-	(void)!write(STDERR_FILENO, text, (size_t)length);
+	(void)!write(STDERR_FILENO, abort_message, strlen(abort_message));
 	signal(number, SIG_DFL);
 	raise(number);
 }

@@ -145,7 +145,7 @@ is_in_new_zone(const struct sites *sites, const struct site *site)
 
 	for (; other < sites->list + sites->count; other++)
 		if (other->has && (other->node == site->node ||
-		    (site->node->zone[0] != '\0' &&
+		    (other->node != NULL && site->node->zone[0] != '\0' &&
 		    strcmp(other->node->zone, site->node->zone) == 0)))
 			return false;
 	return true;

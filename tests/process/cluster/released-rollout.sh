@@ -31,8 +31,8 @@ mock bbbb "$b"
 configure n1 'healing:' "  hooks: $work/hooks" 'backends:' \
     "  - {name: a, url: \"http://127.0.0.1:$a\"}" \
     "  - {name: b, url: \"http://127.0.0.1:$b\"}"
-nodes=n1
-version[n1]=old
+# shellcheck disable=SC2034 # The libraries read these.
+nodes=n1 version[n1]=old
 old run_node n1
 await 60 "both replicas" has n1 models \
     '[.models[] | select(.state == "loaded")] | length == 2'

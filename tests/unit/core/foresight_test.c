@@ -434,10 +434,12 @@ struct old_image {
 static void
 seal(struct old_image *image)
 {
+	unsigned char bytes[offsetof(struct old_image, check)];
+
+	memcpy(bytes, image, sizeof(bytes));
 	image->check = HASH_START;
-	for (size_t i = 0; i < offsetof(struct old_image, check); i++)
-		image->check = hash_add(image->check,
-		    ((unsigned char *)image)[i]);
+	for (size_t i = 0; i < sizeof(bytes); i++)
+		image->check = hash_add(image->check, bytes[i]);
 }
 
 static void

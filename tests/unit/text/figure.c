@@ -73,7 +73,7 @@ digits_read_back_as_the_same_number(void)
 	for (i = 0; i < sizeof(values) / sizeof(values[0]); i++) {
 		figure_digits(text, values[i]);
 		CU_ASSERT(sscanf(text, "%lf", &back) == 1);
-		CU_ASSERT(memcmp(&back, &values[i], sizeof(back)) == 0);
+		CU_ASSERT(back == values[i] && !signbit(back));
 	}
 	figure_digits(text, 0.1);
 	CU_ASSERT_STRING_EQUAL(text, "0.1");
