@@ -21,6 +21,7 @@
 #define TOLERANCE_PERCENT	10
 /* Time for a new leader to receive the rows of the next backend. */
 #define ROWS_WAIT_MS		30000
+#define LONG_NAME	"the name of its model exceeds 64 bytes; choose another"
 #define VERSION_LETTERS		"abcdefghijklmnopqrstuvwxyz" \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._+:~-"
 
@@ -108,6 +109,12 @@ write_why(const struct plan_series *series, char *why, size_t size)
 }
 
 static bool
+has_long_name(const struct drover_model_row *replica)
+{
+	return replica != NULL && strlen(replica->name) > ENTRY_NAME_MAX;
+}
+
+static bool
 is_managed(const struct service_backend *backend)
 {
 	return !backend->row->hosted &&
@@ -162,6 +169,8 @@ plan_next_backend(struct healer *healer, const struct cluster_state *model,
 	backend = service_backend(service, place.target);
 	replica = backend == NULL ? NULL : healer_find_replica(healer,
 	    backend->row, wanted_model(series));
+	if (has_long_name(replica))
+		return REFUSE(asked, "%.48s: " LONG_NAME, place.target);
 	put_text(place.device, replica != NULL ? replica->name : series->model);
 	put_text(place.node, backend == NULL ? place.target :
 	    backend->row->node);
@@ -196,6 +205,8 @@ check_backend(const struct healer *healer,
     struct healer_request *asked)
 {
 	const char *name = wanted_model(series);
+	const struct drover_model_row *replica = healer_find_replica(healer,
+	    backend->row, name);
 	const char *why = planner_lacks(&(struct planner_input){
 	    .backend.repair = backend->row->repair }, STRATEGY_ROLLOUT);
 
@@ -203,8 +214,9 @@ check_backend(const struct healer *healer,
 	    backend->node == NULL ||
 	    backend->node->row->state == DROVER_NODE_STATE_DOWN))
 		why = "it is not up, so it cannot be measured";
-	if (why == NULL &&
-	    healer_find_replica(healer, backend->row, name) == NULL)
+	if (why == NULL && has_long_name(replica))
+		why = LONG_NAME;
+	if (why == NULL && replica == NULL)
 		why = name != NULL ? "it does not have that model" :
 		    "it has no model to measure";
 	if (why == NULL && series->version[0] != '\0' &&
