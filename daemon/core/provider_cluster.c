@@ -253,6 +253,8 @@ update_text(void *context, enum row_table table, void *row)
 	shown = table_image_row(PUBLISHED(core, PREDICTION), text);
 	if (shown != NULL && !str_has_prefix(prediction->text, shown->text))
 		COPY(prediction->text, shown->text);
+	if (shown != NULL)
+		prediction->unproven = shown->unproven;
 }
 
 static bool

@@ -163,7 +163,8 @@ add_move(struct placement_work *work, enum placement_kind kind, size_t model,
 		return;
 	work->count++;
 	*move = (struct placement_move){ .kind = kind, .model = model,
-		.site = site, .wanted = work->tallies[model].min };
+		.site = site, .wanted = work->tallies[model].min,
+		.ready = work->tallies[model].ready };
 	va_start(list, format);
 	(void)vsnprintf(move->text, sizeof(move->text), format, list);
 	va_end(list);

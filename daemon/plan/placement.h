@@ -118,6 +118,7 @@ struct placement_move {
 	size_t			model;
 	size_t			site;	/* unused for PLACEMENT_UNMET */
 	size_t			wanted;	/* minimum number of replicas */
+	size_t			ready;
 	char			text[PLACEMENT_TEXT_BYTES];	/* reason */
 };
 

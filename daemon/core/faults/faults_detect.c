@@ -44,6 +44,7 @@ copy_description(struct finding_standing *standing,
 
 	memcpy(standing->text, finding->text, sizeof(standing->text));
 	standing->author = finding->author;
+	standing->orphaned = false;
 	memset(set, 0, sizeof(*set));
 	if (!finding->has_forecast)
 		return;
@@ -151,6 +152,8 @@ faults_add_finding(void *context, const struct finding *finding)
 	    place.device);
 	if (standing != NULL && finding->standing == 0)
 		*standing = findings->standing[--findings->standing_count];
+	else if (standing != NULL && standing->author == finding->author)
+		standing->orphaned = true;
 }
 
 /*
@@ -171,7 +174,7 @@ update_text(void *context, const struct finding *finding)
 	if (standing == NULL ||
 	    faults->checked_ms - finding->at_ms > slack_ms ||
 	    strcmp(standing->text, finding->text) == 0 ||
-	    standing->author != finding->author)
+	    (standing->author != finding->author && !standing->orphaned))
 		return;
 	copy_description(standing, finding);
 	if (standing->probability_ppm > 0 && finding->probability_ppm > 0)

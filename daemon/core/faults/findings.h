@@ -54,6 +54,7 @@ struct finding_standing {
 	char			text[FINDINGS_TEXT_BYTES];
 	struct measurements	forecast;	/* the times in the text */
 	const void		*author;	/* see struct finding */
+	bool			orphaned;	/* the author has cleared */
 	bool			stale;	/* see faults_sweep() */
 };
 

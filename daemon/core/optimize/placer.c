@@ -153,7 +153,7 @@ fill_finding(const struct placer *placer, const struct service *service,
 
 	*standing = (struct finding_standing){ .class = classes[move->kind],
 		.since_ms = placer->checked_ms, .confidence_ppm = 1000000,
-		.value_milli = FINDING_NO_VALUE,
+		.value_milli = 1000 * (int64_t)move->ready,
 		.threshold_milli = 1000 * (int64_t)move->wanted };
 	COPY(finding->node, backend == NULL ? WHOLE_CLUSTER :
 	    backend->row->node);
