@@ -582,8 +582,8 @@ planner_make(const struct planner_input *asked, struct planner_plan *plan)
 		return error;
 	if (asked->wanted == STRATEGY_NONE && tried >= PLANNER_TRIES_MAX) {
 		snprintf(plan->reason, sizeof(plan->reason),
-		    "the fault persists after %lld plans within an hour",
-		    (long long)tried);
+		    "the fault persists or has recurred after %lld plans "
+		    "within an hour", (long long)tried);
 		plan->waits = false;
 		return -ENOENT;
 	}
