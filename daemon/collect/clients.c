@@ -53,6 +53,7 @@ struct counted_server {
 	size_t			connections;
 	size_t			waiting;
 	size_t			idle;
+	size_t			brief;
 	uint32_t		idle_ms;
 	size_t			answered;
 };
@@ -419,6 +420,14 @@ belongs_to_server(const struct counted_server *server,
 	return false;
 }
 
+static bool
+has_brief_response(const struct socket_seen *seen)
+{
+	/* A second request may have followed within the same clock tick. */
+	return seen->segments_out == 1 && !seen->waits && seen->unread == 0 &&
+	    (seen->segments_in == 1 || !seen->same_tick);
+}
+
 static void
 count_connection(void *context, const struct socket_seen *seen)
 {
@@ -438,6 +447,8 @@ count_connection(void *context, const struct socket_seen *seen)
 		server->waiting += seen->waits;
 		server->idle += !seen->waits &&
 		    seen->silent_ms >= server->idle_ms;
+		server->brief += has_brief_response(seen) &&
+		    seen->silent_ms < server->idle_ms;
 		server->answered += seen->sends && !seen->waits;
 	}
 }
@@ -510,6 +521,7 @@ store_counts(const struct clients *clients, const struct counted_server *server,
 	count->connections = (double)server->connections;
 	count->waiting = server->waiting;
 	count->idle = server->idle;
+	count->brief = server->brief;
 	count->answered = server->answered;
 	for (i = 0; i < server->address_count; i++) {
 		if (server->listener[i] == NO_LISTENER)
@@ -536,7 +548,7 @@ clients_count(struct clients *clients, struct client_count *counts,
 	for (i = 0; i < count; i++) {
 		counts[i].connections = NAN;
 		counts[i].waiting = counts[i].answered = 0;
-		counts[i].idle = 0;
+		counts[i].idle = counts[i].brief = 0;
 		counts[i].listener_inode = 0;
 		counts[i].listener_uid = 0;
 		counts[i].listener_port = 0;

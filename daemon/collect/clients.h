@@ -41,6 +41,11 @@ struct client_count {
 	size_t	 waiting;
 	/* Output: idle connections. */
 	size_t	 idle;
+	/*
+	 * Output: connections that are not idle yet, but have been sent a
+	 * single segment: a short response, or the very start of a stream.
+	 */
+	size_t	 brief;
 	/* Output: connections on which a response is being sent. */
 	size_t	 answered;
 	/* Output: the listening socket.  The inode is 0 if none was found. */

@@ -32,6 +32,10 @@ struct backend_model;
  */
 #define OWN_CPU		0.02
 #define OWN_WRITTEN	5e5
+/* Answering probes takes less than this share of a CPU. */
+#define IDLE_PERCENT	10
+/* A runner that is generating sends a token at least this often. */
+#define TOKEN_GAP_NS	INT64_C(10000000000)
 
 /*
  * GPU device paths.  Each is a device file or directory, and also a prefix of
@@ -588,6 +592,32 @@ sample_limits(struct work *work, const struct work_report *report,
 	if (report->resident_bytes >= memory.used_bytes / 2)
 		work->memory_limit_used = 100 * memory.used_bytes /
 		    memory.limit_bytes;
+}
+
+bool
+work_is_idle(struct work *work, const struct work_report *report,
+    double models_loaded)
+{
+	const struct hang_engine *engine;
+	double output_bytes = 0;
+	size_t i;
+
+	for (i = 0; i < report->engine_count; i++)
+		output_bytes += report->engines[i].output_bytes;
+	if (output_bytes != work->output_bytes)
+		work->output_ns = work->at_ns;
+	work->output_bytes = output_bytes;
+	for (i = 0; i < report->engine_count; i++) {
+		engine = &report->engines[i];
+		if (engine->requests > 0)
+			return false;
+		/* On pooled connections, only the output shows a response. */
+		if (!engine->requests_known && (!engine->traffic_known ||
+		    work->at_ns - work->output_ns < TOKEN_GAP_NS))
+			return false;
+	}
+	return report->identified && report->percent < IDLE_PERCENT &&
+	    (double)report->engine_count >= models_loaded;
 }
 
 void

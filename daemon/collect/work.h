@@ -93,6 +93,9 @@ struct work {
 	/* Use of the limits on memory and open files, in percent, or NaN. */
 	double		memory_limit_used, files_limit_used;
 	int64_t		limits_ns;
+	/* The runners' total output, and when work_is_idle() saw it change. */
+	double		output_bytes;
+	int64_t		output_ns;
 };
 
 /* Shared by all servers that are sampled together.  Zero it first. */
@@ -141,6 +144,12 @@ struct work_report {
  */
 void	work_sample(struct work *work, const struct work_question *question,
 	    struct work_report *report);
+/*
+ * Return true if the report proves that a server with runners is generating
+ * nothing.  Call this after each sample.  models_loaded is NaN if unknown.
+ */
+bool	work_is_idle(struct work *work, const struct work_report *report,
+	    double models_loaded);
 /*
  * Return the model that a process runs, "" if that is unknown, or NULL if the
  * process is not part of this server.  Only the models and the time of the

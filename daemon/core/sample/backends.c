@@ -540,6 +540,23 @@ show_long_request(const struct backend_entry *entry,
 		    entry->waiting.silent_s);
 }
 
+/*
+ * A connection counts as a request for a while after its last data, because a
+ * stream may pause.  A client that leaks connections would thus block every
+ * restart and drain.  If nothing is being generated, a brief response is over.
+ */
+static void
+discount_finished(struct backend_entry *entry, const struct client_count *count,
+    const struct router_reader *router, struct backend_status *status)
+{
+	if (backend_traits(status->kind)->has_engines &&
+	    work_is_idle(&entry->work, &entry->report,
+	    status->value[BACKEND_METRIC_models_loaded]))
+		backend_status_conclude(status, count->connections,
+		    (double)(count->idle + count->brief),
+		    router_reader_in_flight(router, status->name));
+}
+
 static void
 sample_work(struct backends *backends, size_t which,
     const struct router_reader *router)
@@ -552,6 +569,7 @@ sample_work(struct backends *backends, size_t which,
 	inode = entry->work.inode;
 	sample_processes(entry, &backends->round, count,
 	    find_ejected_model(router, status->name) != NULL, status);
+	discount_finished(entry, count, router, status);
 	check_engine_changes(entry, inode);
 	backend_watch_use(entry->watch, get_use(count,
 	    router_reader_in_flight(router, status->name) +
@@ -598,10 +616,10 @@ count_clients(struct backends *backends,
 		backend_status_conclude(status, counts[i].connections,
 		    (double)counts[i].idle,
 		    router_reader_in_flight(requests->router, status->name));
-		traffic_average_demand(&shown_entry(backends, i)->demand,
-		    clock_ms(CLOCK_BOOTTIME), status);
 		request_canary_if_suspect(backends, i, requests->router);
 		sample_work(backends, i, requests->router);
+		traffic_average_demand(&shown_entry(backends, i)->demand,
+		    clock_ms(CLOCK_BOOTTIME), status);
 	}
 	work_round_end(&backends->round);
 }

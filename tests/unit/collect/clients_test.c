@@ -416,9 +416,9 @@ connections_of_other_watches_do_not_count(void)
 	pair_of(server, "127.0.0.1", port_of(server), own[0]);
 	pair_of(server, "127.0.0.1", port_of(server), own[1]);
 	counts[0] = (struct client_count){ &address, 1,
-	    { own[0][0], -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
+	    { own[0][0], -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0, 0 };
 	counts[1] = (struct client_count){ &address, 1,
-	    { own[1][0], -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
+	    { own[1][0], -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0, 0 };
 	clients_count(clients, counts, 2, 0);
 	CU_ASSERT_EQUAL(counts[0].connections, 0);
 	CU_ASSERT_EQUAL(counts[1].connections, 0);
@@ -446,9 +446,9 @@ a_client_with_the_port_of_our_own_connection_counts(void)
 	addresses[0] = address_of("127.0.0.1", port_of(server));
 	addresses[1] = address_of("127.0.0.1", port_of(other));
 	counts[0] = (struct client_count){ &addresses[0], 1,
-	    { own, -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
+	    { own, -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0, 0 };
 	counts[1] = (struct client_count){ &addresses[1], 1,
-	    { -1, -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
+	    { -1, -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0, 0 };
 	clients_count(clients, counts, 2, 0);
 	CU_ASSERT_EQUAL(counts[0].connections, 0);
 	CU_ASSERT_EQUAL(counts[1].connections, 1);
@@ -487,7 +487,7 @@ count_unknown_for_remote_server(void)
 {
 	struct sockaddr_storage addresses[2];
 	struct client_count count = { addresses, 2, { -1, -1, -1 }, 0, 0,
-	    0, 0, 0, 0, 0, 0 };
+	    0, 0, 0, 0, 0, 0, 0 };
 
 	open_clients();
 	CU_ASSERT_TRUE(isnan(counted("192.0.2.1", 11434, -1)));
@@ -531,7 +531,7 @@ many_servers_counted_separately(void)
 		servers[i] = server_at("127.0.0.1", 0);
 		addresses[i] = address_of("127.0.0.1", port_of(servers[i]));
 		counts[i] = (struct client_count){ &addresses[i], 1,
-	    { -1, -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
+	    { -1, -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0, 0 };
 		for (j = 0; j < i % 4; j++)
 			pair_of(servers[i], "127.0.0.1", port_of(servers[i]),
 			    pairs[i][j]);
@@ -558,7 +558,7 @@ servers_beyond_query_limit_unknown(void)
 	for (i = 0; i <= SOCKET_DIAG_PORTS_MAX; i++) {
 		addresses[i] = address_of("127.0.0.1", 20000 + i);
 		counts[i] = (struct client_count){ &addresses[i], 1,
-	    { -1, -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0 };
+	    { -1, -1, -1 }, 0, 0, 0, 0, 0, 0, 0, 0, 0 };
 	}
 	clients_count(clients, counts, SOCKET_DIAG_PORTS_MAX + 1, 0);
 	for (i = 0; i < SOCKET_DIAG_PORTS_MAX; i++)
@@ -650,6 +650,53 @@ a_connection_without_a_request_is_idle(void)
 	clients_close(clients);
 }
 
+static size_t
+count_brief(int port, uint32_t idle_ms)
+{
+	struct sockaddr_storage address = address_of("127.0.0.1", port);
+	struct client_count count = { .addresses = &address,
+		.address_count = 1, .own = { -1, -1, -1 }, .idle_ms = idle_ms };
+
+	clients_count(clients, &count, 1, 0);
+	return count.brief;
+}
+
+static void
+pass_byte(int from, int to)
+{
+	char byte = 'x';
+
+	CU_ASSERT_EQUAL(write(from, &byte, 1), 1);
+	CU_ASSERT_EQUAL(read(to, &byte, 1), 1);
+}
+
+static void
+a_stream_or_a_second_request_is_not_brief(void)
+{
+	int server = server_at("127.0.0.1", 0), port = port_of(server);
+	int pair[2], tries;
+
+	open_clients();
+	for (int sender = 0; sender < 2; sender++) {
+		pair_of(server, "127.0.0.1", port, pair);
+		pass_byte(pair[0], pair[1]);
+		CU_ASSERT_EQUAL(count_brief(port, 60000), 0);
+		pass_byte(pair[1], pair[0]);
+		/* The client may delay its acknowledgement. */
+		for (tries = 0; tries < 500 && count_brief(port, 60000) == 0;
+		    tries++)
+			usleep(10000);
+		CU_ASSERT_EQUAL(count_brief(port, 60000), 1);
+		/* An idle connection must not be subtracted twice. */
+		CU_ASSERT_EQUAL(count_brief(port, 0), 0);
+		pass_byte(pair[sender], pair[1 - sender]);
+		CU_ASSERT_EQUAL(count_brief(port, 60000), 0);
+		pair_close(pair);
+	}
+	close(server);
+	clients_close(clients);
+}
+
 static const struct suite_test tests[] = {
 	{ "a connection without a request is idle",
 	    a_connection_without_a_request_is_idle },
@@ -688,6 +735,8 @@ static const struct suite_test tests[] = {
 	    two_thousand_connections_are_counted },
 	{ "the count recovers after a failed query",
 	    count_recovers_after_failed_query },
+	{ "a stream or a second request is not brief",
+	    a_stream_or_a_second_request_is_not_brief },
 };
 
 SUITE_MAIN("clients", tests)

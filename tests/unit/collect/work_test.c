@@ -267,6 +267,37 @@ a_round_reads_all_processes_once(void)
 		server_end(pids[i]);
 }
 
+static void
+a_server_is_idle_only_with_proof(void)
+{
+	struct work work = { .at_ns = GUARD_NS };
+	struct work_report report = { .identified = true, .engine_count = 1 };
+	struct hang_engine *runner = report.engines;
+
+	CU_ASSERT_FALSE(work_is_idle(&work, &report, 1));
+	runner->requests_known = true;
+	CU_ASSERT_TRUE(work_is_idle(&work, &report, 1));
+	CU_ASSERT_FALSE(work_is_idle(&work, &report, 2));
+	CU_ASSERT_FALSE(work_is_idle(&work, &report, NAN));
+	runner->requests = 1;
+	CU_ASSERT_FALSE(work_is_idle(&work, &report, 1));
+
+	/* A tool call is generated slowly on a pooled connection. */
+	*runner = (struct hang_engine){ .traffic_known = true };
+	for (int second = 0; second < 60; second++) {
+		runner->output_bytes += second % 5 == 0 ? 100 : 0;
+		work.at_ns += 1000000000;
+		CU_ASSERT_FALSE(work_is_idle(&work, &report, 1));
+	}
+	work.at_ns += GUARD_NS;
+	CU_ASSERT_TRUE(work_is_idle(&work, &report, 1));
+	report.percent = 50;
+	CU_ASSERT_FALSE(work_is_idle(&work, &report, 1));
+	report.percent = 0;
+	report.identified = false;
+	CU_ASSERT_FALSE(work_is_idle(&work, &report, 1));
+}
+
 static const struct suite_test tests[] = {
 	{ "CPU use of children counts for the server",
 	    cpu_use_of_children_counts_for_server },
@@ -279,6 +310,8 @@ static const struct suite_test tests[] = {
 	{ "a traced child is not listed", traced_child_not_listed },
 	{ "a round reads all processes once",
 	    a_round_reads_all_processes_once },
+	{ "a server is idle only with proof",
+	    a_server_is_idle_only_with_proof },
 };
 
 SUITE_MAIN("work", tests)
