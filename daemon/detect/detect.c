@@ -2,6 +2,7 @@
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "detect/detect.h"
 #include "detect/foresee.h"
@@ -60,6 +61,9 @@ struct detect {
 	struct latch			*conditions;	/* models only */
 	char				 object[FINDING_NAME_MAX];
 	char				 device[FINDING_NAME_MAX];
+	/* For a file system's predictions. */
+	char				 path[64];
+	double				 free_bytes;
 };
 
 static bool
@@ -304,6 +308,28 @@ count_active(const struct detect *detect, enum fault_class number)
 	return count + (predictor != NULL && predictor->dwell.active);
 }
 
+void
+detect_set_path(struct detect *detect, const char *path)
+{
+	str_copy(detect->path, sizeof(detect->path), path);
+}
+
+/* Append the free space and the path, unless they would be truncated. */
+static void
+append_space(const struct detect *detect, struct finding *finding)
+{
+	size_t used = strlen(finding->text);
+	size_t left = sizeof(finding->text) - used;
+	char space[32];
+
+	if (detect->path[0] == '\0' || isnan(detect->free_bytes))
+		return;
+	finding_text(space, sizeof(space), detect->free_bytes, "B");
+	if ((size_t)snprintf(finding->text + used, left, "; %s free on %s",
+	    space, detect->path) >= left)
+		finding->text[used] = '\0';
+}
+
 /* Wraps the caller's sink, adding the object's names to each finding. */
 struct detect_relay {
 	const struct detect		*detect;
@@ -323,6 +349,8 @@ relay_finding(void *user, const struct finding *finding)
 	named.device = relay->detect->device;
 	named.standing = count_active(relay->detect, finding->number);
 	named.shadow &= named.standing == 1;
+	if (named.number == FAULT_PREDICTED_DISK_FULL)
+		append_space(relay->detect, &named);
 	relay->sink->found(relay->sink->user, &named);
 }
 
@@ -498,7 +526,8 @@ emit_reached(const struct detect *detect, const struct watched_trend *one,
 	reached.at_ms = row->at_ms;
 	reached.dwell.since_ms = one->forecast.reached.since_ms;
 	finding_text(limit, sizeof(limit), reached.threshold, reached.unit);
-	snprintf(text, sizeof(text), "%s reached %s", reached.metric, limit);
+	snprintf(text, sizeof(text), "%s reached %s",
+	    latch_name_resource(&reached), limit);
 	emit(detect, &reached, FINDING_REACHED, text, sink);
 }
 
@@ -519,6 +548,15 @@ is_doubted(const struct detect *detect, const struct trend_rule *rule,
 	    predictor_doubts(model, detect->foresight, rule->horizon_ms);
 }
 
+/* Return true if the class is at its limit, but that is not reported yet. */
+static bool
+is_reaching(const struct watched_trend *one)
+{
+	while (!one->first)
+		one--;
+	return one->forecast.reached.pending;
+}
+
 static void
 trend_row(const struct detect *detect, struct watched_trend *one,
     const struct detect_row *row, const struct finding_sink *sink)
@@ -537,6 +575,9 @@ trend_row(const struct detect *detect, struct watched_trend *one,
 		emit_reached(detect, one, row, sink);
 	step.verdict = foresee_step(&one->forecast, &rule, row->value,
 	    row->at_ms);
+	/* A prediction that ended now would be shown as withdrawn. */
+	if (on && is_reaching(one))
+		return;
 	/* The model's averages are slow to notice that the growth is over. */
 	if (step.verdict != VERDICT_UNKNOWN && one->forecast.ended &&
 	    (rule.window_ms > 0 || one->latch.dwell.active) && model != NULL)
@@ -594,6 +635,8 @@ detect_step(struct detect *detect, const struct detect_row *row,
 		return;
 	detect->seen = true;
 	detect->at_ms = row->at_ms;
+	if (detect->kind == DROVER_DEVICE_KIND_FILESYSTEM)
+		detect->free_bytes = row->value[DETECT_DEVICE_free];
 	for (i = 0; i < detect->threshold_count; i++)
 		threshold_row(detect, &detect->thresholds[i], row, sink);
 	for (i = 0; i < detect->trend_count; i++)

@@ -55,6 +55,8 @@ struct foresight;
 /* Create detectors.  Returns 0, -ENOMEM, or -EINVAL if none applies. */
 int	detect_new(struct detect **detect,
 	    const struct detect_subject *subject);
+/* Set the path that a file system's predictions mention.  It is copied. */
+void	detect_set_path(struct detect *detect, const char *path);
 /*
  * Enable learned predictors, once and before the first row.  They use the
  * settings in foresight and train its models, so foresight must outlive

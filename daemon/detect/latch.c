@@ -20,13 +20,35 @@ latch_init(struct latch *latch, enum fault_class number, const char *metric,
 	latch->threshold = NAN;
 }
 
+const char *
+latch_name_resource(const struct latch *latch)
+{
+	switch (latch->kind->number) {
+	case FAULT_PREDICTED_DISK_FULL:
+		return "disk usage";
+	case FAULT_PREDICTED_NODE_MEM:
+		return "memory usage";
+	case FAULT_PREDICTED_GPU_MEM:
+		return "GPU memory usage";
+	case FAULT_PREDICTED_BACKEND_MEM:
+		return "use of the memory limit";
+	case FAULT_PREDICTED_BACKEND_FILES:
+		return "use of the open file limit";
+	case FAULT_PREDICTED_CAP_SATURATED:
+		return "demand for slots";
+	default:
+		return latch->metric;
+	}
+}
+
 static void
 prediction_text(const struct latch *latch, struct finding *finding)
 {
 	char limit[32], what[80];
 
 	finding_text(limit, sizeof(limit), latch->threshold, latch->unit);
-	snprintf(what, sizeof(what), "%s reaches %s", latch->metric, limit);
+	snprintf(what, sizeof(what), "%s reaches %s",
+	    latch_name_resource(latch), limit);
 	finding_foresee(finding, what, &latch->span);
 }
 
@@ -100,7 +122,8 @@ latch_describe(const struct latch *latch, enum finding_edge edge,
 	finding->latest_ms = span_ms(latch->span.latest_s);
 	if (edge == FINDING_CLEAR)
 		snprintf(finding->text, sizeof(finding->text),
-		    "%s is no longer approaching its limit", latch->metric);
+		    "%s is no longer approaching its limit",
+		    latch_name_resource(latch));
 	else
 		prediction_text(latch, finding);
 }

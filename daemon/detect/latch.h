@@ -27,6 +27,8 @@ struct latch {
 
 void	latch_init(struct latch *latch, enum fault_class number,
 	    const char *metric, const char *unit);
+/* Return what a prediction is about, in words, such as "disk usage". */
+const char *latch_name_resource(const struct latch *latch);
 /* Fill in a finding, except for object, device and standing. */
 void	latch_describe(const struct latch *latch, enum finding_edge edge,
 	    struct finding *finding);

@@ -280,8 +280,11 @@ step_device(struct faults *faults, const struct sample_device *device,
 	const struct detect_subject subject = { .object = faults->node,
 		.scope = DROVER_METRIC_SCOPE_DEVICE, .kind = device->kind,
 		.device = device->name };
+	const struct faults_object *looked = step_object(faults, &subject,
+	    device->value, unclaimed_bytes);
 
-	(void)step_object(faults, &subject, device->value, unclaimed_bytes);
+	if (looked != NULL && device->kind == DROVER_DEVICE_KIND_FILESYSTEM)
+		detect_set_path(looked->detect, device->label);
 }
 
 static void

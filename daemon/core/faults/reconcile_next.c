@@ -656,7 +656,11 @@ start_comparison(struct comparison *pass)
 			watch->nodes[i].met_ms = pass->cluster_ms;
 }
 
-/* Entries that clear or settle rows come first, to free space for new ones. */
+/*
+ * Entries that clear or settle rows come first, to free space for new ones.  A
+ * prediction is settled before its fault ends, so that the notification of the
+ * end can state the outcome.
+ */
 bool
 reconcile_build_entry(struct reconciler *watch,
     const struct cluster_state *model,
@@ -665,7 +669,7 @@ reconcile_build_entry(struct reconciler *watch,
 	struct comparison pass = { watch, model, cluster_ms, now_ms, entry };
 
 	start_comparison(&pass);
-	return next_ending(&pass) || next_reached(&pass) ||
+	return next_reached(&pass) || next_ending(&pass) ||
 	    next_due(&pass) || next_found_here(&pass) || next_finding(&pass) ||
 	    next_of_replicas(&pass, FAULT_MODEL_UNAVAILABLE) ||
 	    next_of_replicas(&pass, FAULT_PLACEMENT_SHORT) ||

@@ -37,6 +37,8 @@ notice_title(const struct fault_notice *notice, char title[NOTICE_TITLE_BYTES])
 	if (notice->kind == NOTICE_PLAN)
 		snprintf(prefix, sizeof(prefix), "approval needed for P%" PRId64
 		    ": %s", notice->plan, severity);
+	else if (notice->came_true)
+		str_copy(prefix, sizeof(prefix), "came true");
 	else
 		snprintf(prefix, sizeof(prefix), "%s%s", notice->kind ==
 		    NOTICE_AGAIN ? "still " : "", notice->kind == NOTICE_OVER ?
@@ -227,7 +229,7 @@ build_ntfy_headers(const struct fault_notice *notice, const char *title)
 {
 	static const int priorities[] = { 2, 3, 3, 4, 5 };
 	char subject[3 * NOTICE_TITLE_BYTES];
-	bool over = notice->kind == NOTICE_OVER;
+	bool over = notice->kind == NOTICE_OVER && !notice->came_true;
 
 	encode_header(title, " ", subject, sizeof(subject));
 	return json_pack("[s+, o, s, s+]", "Title: ", subject, json_sprintf(

@@ -46,6 +46,7 @@ struct fault_notice {
 	bool		 legacy;	/* see struct notices_told */
 	bool		 refresh;	/* periodic repetition; not audited */
 	bool		 drill;		/* a drill caused the fault */
+	bool		 came_true;	/* a prediction ended at its limit */
 	/* Wait this long between reaching the receiver and sending to it. */
 	int64_t		 pause_ms;
 };

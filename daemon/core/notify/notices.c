@@ -226,10 +226,28 @@ find_due(const struct notices_now *now, const struct row_fault *fault,
 	return due;
 }
 
+/* Return true if the fault's last occurrence predicted what then happened. */
+static bool
+has_come_true(const struct cluster_state *model, const struct row_fault *fault)
+{
+	const struct row_prediction *prediction;
+
+	MODEL_EACH(prediction, model, PREDICTION)
+		if (prediction->class == fault->class &&
+		    prediction->outcome == OUTCOME_HIT &&
+		    prediction->made_ms <= fault->end_ms &&
+		    prediction->settled_ms >= fault->since_ms &&
+		    strcmp(prediction->target, fault->target) == 0 &&
+		    strcmp(prediction->device, fault->device) == 0)
+			return true;
+	return false;
+}
+
 static const char *
 describe_fault(const struct notices_now *now, const struct row_fault *fault,
-    bool over, char text[FAULT_TEXT_BYTES])
+    const struct fault_notice *notice, char text[FAULT_TEXT_BYTES])
 {
+	bool over = notice->kind == NOTICE_OVER;
 	const struct row_plan *repair = over ?
 	    finished_repair(now->model, fault) :
 	    running_repair(now->model, fault);
@@ -239,6 +257,8 @@ describe_fault(const struct notices_now *now, const struct row_fault *fault,
 	if (fault->class == FAULT_BACKEND_STUCK && (over || repair != NULL))
 		str_copy(text, FAULT_TEXT_BYTES,
 		    over ? "the backend was hung" : "the backend is hung");
+	else if (notice->came_true)
+		str_copy(text, FAULT_TEXT_BYTES, "the prediction came true");
 	else if (fault->text[0] == '\0')
 		str_copy(text, FAULT_TEXT_BYTES,
 		    fault_kind_find((unsigned int)fault->class)->help);
@@ -270,8 +290,9 @@ fill_notice(const struct notices_now *now, const struct row_fault *fault,
 	notice->node = fault->node;
 	notice->target = fault->target;
 	notice->device = fault->device;
-	notice->text = describe_fault(now, fault, notice->kind == NOTICE_OVER,
-	    text);
+	notice->came_true = notice->kind == NOTICE_OVER &&
+	    has_come_true(now->model, fault);
+	notice->text = describe_fault(now, fault, notice, text);
 	notice->page = kind->page;
 	notice->drill = drill_explains(now->model, fault);
 	notice->since_ms = fault->first_wall_ms;

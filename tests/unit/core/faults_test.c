@@ -654,6 +654,35 @@ restart_drops_a_suspected_port(void)
 	end();
 }
 
+static void
+a_true_prediction_is_never_withdrawn(void)
+{
+	const struct row_prediction *one = NULL;
+
+	begin();
+	strcpy(disk.label, "/srv/models");
+	disk.value[DEVICE_METRIC_free] = 0x1p34;
+	run(200);
+	while (disk.value[DEVICE_METRIC_used_share] < 99) {
+		disk.value[DEVICE_METRIC_used_share] += 0.1;
+		run(1);
+		if (model_count(model, ROW_TABLE_PREDICTION) == 0)
+			continue;
+		one = model_at(model, ROW_TABLE_PREDICTION, 0);
+		CU_ASSERT_NOT_EQUAL(prediction_outcome(one), OUTCOME_WITHDRAWN);
+		/* The fault must not end before the outcome is known. */
+		CU_ASSERT_TRUE(one->outcome == OUTCOME_HIT ||
+		    model_fault_of(model, one->class, one->target,
+		    one->device)->end_ms == 0);
+	}
+	CU_ASSERT_PTR_NOT_NULL_FATAL(one);
+	CU_ASSERT_EQUAL(one->outcome, OUTCOME_HIT);
+	CU_ASSERT_EQUAL(model_count(model, ROW_TABLE_PREDICTION), 1);
+	CU_ASSERT_PTR_NOT_NULL(strstr(one->text, "disk usage reaches 95 %"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(one->text, "16 GiB free on /srv/models"));
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "a restart drops a suspected port", restart_drops_a_suspected_port },
 	{ "a GPU's own limit replaces the fixed temperature",
@@ -699,6 +728,8 @@ static const struct suite_test tests[] = {
 	{ "a prediction survives a restart", prediction_survives_restart },
 	{ "a limit already reached at startup is not scored",
 	    limit_already_reached_at_startup_not_scored },
+	{ "a true prediction is never withdrawn",
+	    a_true_prediction_is_never_withdrawn },
 };
 
 SUITE_MAIN("core-faults", tests)

@@ -586,6 +586,40 @@ a_slow_or_failed_repair_is_reported(void)
 	end();
 }
 
+static void
+check_prediction_end(enum outcome outcome, int64_t settled_ms,
+    const char *prefix)
+{
+	struct row_prediction *row = malloc(sizeof(*row));
+	char title[NOTICE_TITLE_BYTES];
+
+	if (row == NULL)
+		abort();
+	begin();
+	fault.class = FAULT_PREDICTED_BACKEND_FILES;
+	*row = (struct row_prediction){ .id = 8, .class = fault.class,
+		.target = "n1/ollama", .outcome = outcome,
+		.settled_ms = settled_ms };
+	CU_ASSERT_EQUAL(model_put(model, ROW_TABLE_PREDICTION, row), 0);
+	put(FAULT_STATE_PLANNED);
+	CU_ASSERT_TRUE(tells(10, NOTICE_OPEN));
+	fault.end_ms = now.now_ms;
+	put(FAULT_STATE_CLEARED);
+	CU_ASSERT_TRUE(tells(10, NOTICE_OVER));
+	notice_title(&notice, title);
+	CU_ASSERT_NSTRING_EQUAL(title, prefix, strlen(prefix));
+	end();
+}
+
+static void
+a_prediction_that_came_true_is_not_resolved(void)
+{
+	check_prediction_end(OUTCOME_HIT, 110000, "came true: ");
+	check_prediction_end(OUTCOME_OPEN, 0, "resolved: ");
+	/* This hit belongs to an earlier occurrence. */
+	check_prediction_end(OUTCOME_HIT, 50000, "resolved: ");
+}
+
 static const struct suite_test tests[] = {
 	{ "a recurrence excludes the healthy time",
 	    recurrence_excludes_the_healthy_time },
@@ -627,6 +661,8 @@ static const struct suite_test tests[] = {
 	    a_quick_repair_gives_one_message },
 	{ "a slow or failed repair is reported",
 	    a_slow_or_failed_repair_is_reported },
+	{ "a prediction that came true is not resolved",
+	    a_prediction_that_came_true_is_not_resolved },
 };
 
 SUITE_MAIN("core-notices", tests)
