@@ -15,6 +15,7 @@
 #define REMOVED		" was removed from the cluster"
 #define IN_EPOCH	" in epoch "
 #define CUT_OFF		"cut off"
+#define STOPPED		"droverd was stopped"
 #define ASLEEP		"suspended while idle; Wake-on-LAN address "
 
 /* Advance past a prefix.  Returns false, without moving, if it is absent. */
@@ -97,6 +98,8 @@ legacy_parse_absence(const char *reason)
 	find_silence(reason, &absence);
 	if (str_has_prefix(reason, CUT_OFF)) {
 		absence.kind = ABSENCE_CUT_OFF;
+	} else if (str_has_prefix(reason, STOPPED)) {
+		absence.kind = ABSENCE_STOPPED;
 	} else if (skip(&reason, ASLEEP)) {
 		absence.kind = ABSENCE_ASLEEP;
 		str_copy(absence.wake_address, sizeof(absence.wake_address),
@@ -115,6 +118,8 @@ legacy_format_absence(char *text, size_t size, enum absence_kind kind,
 		str_copy(text, size, reason);
 	else if (kind == ABSENCE_CUT_OFF)
 		snprintf(text, size, CUT_OFF ": %s", reason);
+	else if (kind == ABSENCE_STOPPED)
+		snprintf(text, size, STOPPED ": %s", reason);
 	else
 		snprintf(text, size, "reason: %s", reason);
 }

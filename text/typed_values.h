@@ -10,7 +10,8 @@
 enum absence_kind {
 	ABSENCE_NONE,		/* nothing is known beyond the node's state */
 	ABSENCE_CUT_OFF,	/* there is evidence that it still runs */
-	ABSENCE_ASLEEP		/* a plan has suspended it */
+	ABSENCE_ASLEEP,		/* a plan has suspended it */
+	ABSENCE_STOPPED		/* it announced its shutdown */
 };
 
 /* The facts behind the reason for a node's state. */

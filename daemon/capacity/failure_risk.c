@@ -9,6 +9,7 @@
 #include "detect/finding.h"
 #include "lib/json_writer.h"
 #include "lib/vec.h"
+#include "rules/absence.h"
 
 #define GRADE_STEP	0.05
 /* About half of the relapses within a week occur on its first day. */
@@ -85,6 +86,7 @@ failure_risks_compute(struct failure_risks *risks,
 	*risks = (struct failure_risks){ .list = NULL };
 	MODEL_EACH(fault, state, FAULT) {
 		if (!is_recent_failure(fault, now_ms) ||
+		    absence_was_planned(fault) ||
 		    model_node(state, fault->node) == NULL)
 			continue;
 		if (!add_failure(risks, fault, "", now_ms) ||

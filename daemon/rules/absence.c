@@ -31,6 +31,13 @@ classify_node(const struct row_node *node)
 }
 
 bool
+absence_was_planned(const struct row_fault *fault)
+{
+	return fault->class == FAULT_NODE_DOWN &&
+	    fault->measured_milli == ABSENCE_PLANNED_MILLI;
+}
+
+bool
 absence_is_class(int64_t class)
 {
 	return class == FAULT_NODE_DOWN || class == FAULT_NODE_ISOLATED;

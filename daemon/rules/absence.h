@@ -15,12 +15,16 @@
 
 /* Grace period in which a lost link can reconnect without raising a fault. */
 #define ABSENCE_PATH_MS	10000
+/* The measurement of a node.down fault is a flag: 1 for a planned shutdown. */
+#define ABSENCE_PLANNED_MILLI	1000
 
 /* Return whether the node is down because a plan has suspended it. */
 bool	absence_is_asleep(const struct row_node *node);
 /* Return the plan that is suspending the node, or NULL. */
 const struct row_plan *absence_suspension(const struct cluster_state *model,
 	    const char *node);
+/* Return whether every occurrence of the fault was an announced shutdown. */
+bool	absence_was_planned(const struct row_fault *fault);
 /* Return whether the class is node.down or node.isolated. */
 bool	absence_is_class(int64_t class);
 /* Return the class of fault to raise for the node, or FAULT_NONE. */

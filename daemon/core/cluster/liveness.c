@@ -129,6 +129,8 @@ apply_decision(struct cluster *cluster,
 	snprintf(node->reason, sizeof(node->reason), "%.190s",
 	    decision->reason);
 	node->absence = decision->absence;
+	if (decision->cause == SUSPICION_STOPPED)
+		node->absence.kind = ABSENCE_STOPPED;
 	log_info("%s: %s", node->name, node->reason);
 }
 

@@ -321,6 +321,17 @@ next_for_node(struct comparison *pass, const struct reconcile_node *one)
 	return false;
 }
 
+/* A shutdown soon after a crash reopens its fault, which remains a failure. */
+static bool
+is_planned_shutdown(const struct comparison *pass, const struct row_node *row)
+{
+	const struct row_fault *fault = model_fault_of(pass->model,
+	    FAULT_NODE_DOWN, row->name, "");
+
+	return row->absence == ABSENCE_STOPPED &&
+	    (fault == NULL || absence_was_planned(fault));
+}
+
 static void
 describe_node_finding(struct comparison *pass, enum fault_class class,
     const struct row_node *row)
@@ -333,6 +344,8 @@ describe_node_finding(struct comparison *pass, enum fault_class class,
 		.value_milli = FINDING_NO_VALUE,
 		.threshold_milli = FINDING_NO_VALUE };
 	findings_set_place(&found->place, row->name, "");
+	if (class == FAULT_NODE_DOWN && is_planned_shutdown(pass, row))
+		found->value_milli = ABSENCE_PLANNED_MILLI;
 	if (absence_is_class(class)) {
 		found->since_ms -= ago_ms;
 		wording_of_node(found->text, sizeof(found->text), row,

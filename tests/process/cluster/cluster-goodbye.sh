@@ -12,3 +12,11 @@ await 20 "n1 logs why the link closed" grep -q \
 await 30 "n2 is marked down with that reason" \
     has n1 'events?limit=1000' '.events |
     any(.kind == "node.down" and (tostring | contains("droverd was stopped")))'
+
+echo "a clean shutdown does not add to the node's risk, but a crash does"
+await 60 "the fault to be confirmed" fault_text n1 node.down
+has n1 risks '.risks == []' || fail "the shutdown counts as a failure"
+run_node n2
+await 60 "the fault to end" fault_is_over n1 node.down
+kill_node n2
+await 60 "the crash to count" has n1 risks '.risks | any(.node == "n2")'

@@ -152,6 +152,7 @@ check_absences(void)
 	check_absence(NODE_SUSPECT, "cut off power?", ABSENCE_NONE);
 	check_absence(NODE_SUSPECT, "isolated", ABSENCE_CUT_OFF);
 	check_absence(NODE_DOWN, "sleeping", ABSENCE_ASLEEP);
+	check_absence(NODE_DOWN, "halted", ABSENCE_STOPPED);
 }
 
 static void
