@@ -237,6 +237,7 @@ record_progress(struct sched_route *route, int64_t now_ms)
 {
 	silence_heard(&route->silence, now_ms);
 	route->answered_ms = route->backend->answered_ms = now_ms;
+	route->stats.refusals = 0;
 }
 
 /*
@@ -675,9 +676,11 @@ ticket_release(struct schedule *schedule, struct ticket *ticket,
 		learn_failure(route, ticket, now_ms);
 	else if (outcome == TICKET_ERROR)
 		throttle_route(route, ticket, now_ms);
-	else if (outcome == TICKET_BUSY)
+	else if (outcome == TICKET_BUSY) {
+		route->stats.refusals++;
 		route->busy_ms = now_ms + BUSY_MS + (int64_t)
 		    (random_draw(&schedule->seed) % BUSY_MORE_MS);
+	}
 	if (outcome == TICKET_DONE || outcome == TICKET_LEFT)
 		learn_tpot(route, ticket, tokens, now_ms);
 	sense_ended(&route->sense, ticket->caller,

@@ -17,6 +17,8 @@
 #define TPOT_HOLDS_MS	30000
 /* Wait for an open breaker only if it becomes half-open within this time. */
 #define SOON_MS		2500
+/* Busy responses in a row after which a route is not worth waiting for. */
+#define REFUSALS_MAX	16
 
 struct scan {
 	struct candidate	 choices[CHOICES_MAX];
@@ -34,6 +36,10 @@ struct scan {
 	bool			 loading;
 	/* A backend may start loading the model within a second. */
 	bool			 soon;
+	/* A healthy route refuses every request. */
+	bool			 refusing;
+	/* Another healthy route does not. */
+	bool			 accepting;
 	/* Scan only other clusters. */
 	bool			 in_remote_cluster;
 };
@@ -181,6 +187,33 @@ check_health(struct scan *scan, const struct sched_route *route)
 	return reasons == 0 || !avoid_is_quarantined(route, scan->now_ms);
 }
 
+/* Such a server is overloaded by clients that bypass the routers. */
+static bool
+refuses_everything(const struct sched_route *route)
+{
+	return route->in_flight + route->others == 0 &&
+	    route->stats.refusals >= REFUSALS_MAX;
+}
+
+/* Record whether a healthy route that has no free slot is worth waiting for. */
+static void
+note_full_route(struct scan *scan, const struct sched_route *route)
+{
+	if (route->in_remote_cluster)
+		return;
+	if (refuses_everything(route))
+		scan->refusing = true;
+	else
+		scan->accepting = true;
+}
+
+static bool
+all_refuse(const struct scan *scan)
+{
+	return scan->count == 0 && scan->refusing && !scan->accepting &&
+	    !scan->soon;
+}
+
 /* Return whether the route must pause, even if it has a free slot. */
 static bool
 check_pause(struct scan *scan, const struct sched_route *route)
@@ -211,8 +244,11 @@ consider_route(struct scan *scan, struct sched_route *route)
 	    (load > 0 || route->memory.loads_ms > scan->now_ms);
 	scan->loading |= loading;
 	limit = route_limit(route);
-	if (check_pause(scan, route) || load >= limit || is_full_abroad(route))
+	if (check_pause(scan, route) || load >= limit ||
+	    is_full_abroad(route)) {
+		note_full_route(scan, route);
 		return;
+	}
 	scan->choices[scan->count++] = (struct candidate){
 		.id = route->id,
 		.route = route,
@@ -358,7 +394,7 @@ scan_for_trial(struct scan *scan, const struct sched_model *model)
 		return true;
 	/* Reset the state for the normal scan. */
 	*scan->search = (struct route_search){ .later_ms = INT64_MAX };
-	scan->loading = false;
+	scan->loading = scan->refusing = scan->accepting = false;
 	return false;
 }
 
@@ -440,6 +476,7 @@ route_search_run(struct schedule *schedule, const struct sched_model *model,
 	scan.schedule = schedule;
 	scan.now_ms = now_ms;
 	scan.loading = scan.soon = scan.in_remote_cluster = false;
+	scan.refusing = scan.accepting = false;
 	scan.avoided = AVOID_UNUSABLE & ~AVOID_PER_REQUEST;
 	if (ticket_is_pinned(ticket))
 		scan.avoided &= ~AVOID_LAST_RESORT;
@@ -457,7 +494,7 @@ route_search_run(struct schedule *schedule, const struct sched_model *model,
 	}
 	remote = scan_abroad(&scan, model, balance.random);
 	search.has_healthy = search.may_accept_soon || scan.count > 0;
-	if (!search.has_healthy && search.in_service)
+	if (search.in_service && (!search.has_healthy || all_refuse(&scan)))
 		scan_despite(&scan, model, AVOID_DEGRADED, balance.random);
 	if (!search.may_accept_soon && model->hangs && ticket->retry.tries == 0)
 		scan_despite(&scan, model, AVOID_HUNG, balance.random);

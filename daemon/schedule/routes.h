@@ -203,6 +203,7 @@ struct route_stats {
 	float		mean_ms;	/* mean request duration */
 	float		whole_tpot_ms;	/* lowest of non-streaming responses */
 	uint32_t	good, bad;	/* decaying counts for outlier.h */
+	uint32_t	refusals;	/* busy responses since any output */
 	uint64_t	requests, failures, tokens;
 	struct histogram *ttft, *tpot;	/* NULL until the first sample */
 };

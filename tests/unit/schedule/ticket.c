@@ -330,6 +330,30 @@ busy_backend_paused_while_request_waits(void)
 	bed_free(&bed);
 }
 
+static void
+degraded_backend_replaces_one_that_refuses_everything(void)
+{
+	struct ticket ticket = bed_ticket();
+	int refusals = 0;
+
+	bed_make(&bed, 2);
+	bed.backends[1].unhealthy = true;
+	bed_take(&bed);
+	bed_ask(&bed, &ticket);
+	while (ticket.state == TICKET_RUNS &&
+	    strcmp(ticket.result.backend, "a") == 0) {
+		refusals++;
+		if (bed_end(&bed, &ticket, TICKET_BUSY, true) != TICKET_WAITS)
+			continue;
+		bed.now_ms = schedule_wake_ms(bed.schedule);
+		schedule_next(bed.schedule, bed.now_ms);
+	}
+	CU_ASSERT_TRUE(refusals > 3);
+	CU_ASSERT_EQUAL(ticket.state, TICKET_RUNS);
+	CU_ASSERT_STRING_EQUAL(ticket.result.backend, "b");
+	bed_free(&bed);
+}
+
 /* The backend reports no slots, and refuses requests beyond its capacity. */
 static void
 backend_gets_as_many_requests_as_it_accepts(void)
@@ -584,6 +608,8 @@ static const struct suite_test tests[] = {
 	    undelivered_request_tries_each_backend_once },
 	{ "a busy backend is paused while the request waits",
 	    busy_backend_paused_while_request_waits },
+	{ "a degraded backend replaces one that refuses everything",
+	    degraded_backend_replaces_one_that_refuses_everything },
 	{ "a backend gets as many requests as it accepts",
 	    backend_gets_as_many_requests_as_it_accepts },
 	{ "a pinned request goes to its backend, or waits for it",
