@@ -1,6 +1,10 @@
 #!/bin/bash
 # Backends fail one after another, each in a different way, under a constant
 # request rate.  Each request gets exactly one complete response or an error.
+#
+# The mocks log each request, so a busy disk would make all of them hang at once.
+TMPDIR=/dev/shm
+export TMPDIR
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/load-library.sh"
 
@@ -50,6 +54,7 @@ jq -sc 'reduce (.[] | to_entries[] | select(.key | test("rate|p[59]") | not))
     as $one ({}; .[$one.key] += $one.value)' "$work"/round*.json \
     >"$work/chaos.json"
 cat "$work/chaos.json"
+DROVER_RUNTIME_DIRECTORY=$work/run "$bin/droverctl" route mock >"$work/route.log"
 check_once chaos
 broke=$(cat "$work"/*.seen | grep -c ' broke ')
 expect chaos '.asked > 1000'
