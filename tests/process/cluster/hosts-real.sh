@@ -11,7 +11,8 @@ time_scale 4
 routers=yes
 add_hosts n1 n2 n3
 add_host mac 10.77.0.9/24
-real_command ollama 11434 OLLAMA_HOST=0.0.0.0:11434
+# Ollama 0.24 can lose a slot when a stream is cancelled, as a cut link does.
+real_command ollama 11434 OLLAMA_HOST=0.0.0.0:11434 OLLAMA_NUM_PARALLEL=4
 start_on mac ollama "$work/ollama-11434"
 await 60 "Ollama to respond" on_host n1 curl -sf 10.77.0.9:11434/v1/models
 printf 'FROM %s\nPARAMETER num_thread 1\nPARAMETER frequency_penalty 0.5\n' \
