@@ -27,7 +27,8 @@ set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
 	systemd-campaign systemd-operations systemd-podman systemd-tuning
 	router-litellm router-usage-mixed
 	chaos-network
-	reproducible-build router-campaign tuning-confined)
+	reproducible-build router-campaign router-size
+	tuning-affinity tuning-confined tuning-ollama tuning-undone)
 
 # Tests whose router keeps its default port.  If another test held that port,
 # they would see the fault listen.failed.
