@@ -212,6 +212,22 @@ borrow_schema(struct flight_map *map, const char *path,
 	    check_head(map) : -EBADMSG;
 }
 
+/*
+ * Reject a file without the magic before loading it.  The search for a schema
+ * opens every file in a run of corrupt ones several times.
+ */
+static int
+check_magic(int file)
+{
+	char magic[sizeof(FLIGHT_MAGIC) - 1];
+	ssize_t got = file_read_all(file, magic, sizeof(magic));
+
+	if (got < 0)
+		return (int)got;
+	return (size_t)got == sizeof(magic) &&
+	    memcmp(magic, FLIGHT_MAGIC, sizeof(magic)) == 0 ? 0 : -EBADMSG;
+}
+
 int
 flight_map_open(struct flight_map *map, const char *path,
     const struct flight_map *other)
@@ -223,7 +239,11 @@ flight_map_open(struct flight_map *map, const char *path,
 	if (map->file == -1)
 		return -errno;
 	map->path = strdup(path);
-	error = map->path == NULL ? -ENOMEM : read_bytes(map, 0);
+	error = map->path == NULL ? -ENOMEM : 0;
+	if (error == 0 && other == NULL)
+		error = check_magic(map->file);
+	if (error == 0)
+		error = read_bytes(map, 0);
 	if (error == 0)
 		error = other != NULL ? borrow_schema(map, path, other) :
 		    check_head(map);

@@ -13,6 +13,7 @@ drover_unit_test(store-usage SOURCES usage.c LIBS drover-store)
 add_library(store-moments STATIC moments.c)
 target_link_libraries(store-moments PUBLIC drover-flight)
 drover_unit_test(store-flight SOURCES flight.c LIBS store-moments)
+drover_unit_test(store-flight-cost SOURCES flight_cost.c LIBS store-moments)
 drover_unit_test(store-series SOURCES series.c LIBS store-moments
 	drover-series killing)
 target_compile_definitions(test-store-series PRIVATE
