@@ -367,18 +367,32 @@ link_new(struct link_common *common)
 	return link;
 }
 
+/* Set whether the kernel times out a peer that does not accept our data. */
+static void
+set_send_timeout(struct link *link, bool enabled)
+{
+	unsigned int timeout_ms = enabled ?
+	    LINKS_SILENCE * link->common->heartbeat_ms : 0;
+	int descriptor;
+
+	if (link->has_send_timeout == enabled ||
+	    uv_fileno(&link->stream.uv.handle, &descriptor) != 0)
+		return;
+	link->has_send_timeout = enabled;
+	(void)setsockopt(descriptor, IPPROTO_TCP, TCP_USER_TIMEOUT,
+	    &timeout_ms, sizeof(timeout_ms));
+}
+
 /* Send small frames immediately, and time out a peer that does not ACK them. */
 static void
 set_socket_options(struct link *link)
 {
-	unsigned int patience_ms = LINKS_SILENCE * link->common->heartbeat_ms;
 	int descriptor, unsent = UNSENT_BYTES;
 
 	uv_tcp_nodelay(&link->stream.uv.tcp, 1);
 	if (uv_fileno(&link->stream.uv.handle, &descriptor) != 0)
 		return;
-	(void)setsockopt(descriptor, IPPROTO_TCP, TCP_USER_TIMEOUT,
-	    &patience_ms, sizeof(patience_ms));
+	set_send_timeout(link, true);
 	(void)setsockopt(descriptor, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent,
 	    sizeof(unsent));
 }
@@ -461,6 +475,11 @@ link_dial(struct link_common *common, const struct sockaddr_storage *address)
  */
 #define SILENT			2
 #define ACKNOWLEDGE_MS		200
+/*
+ * Window probes that a live peer may leave unanswered: one because it limits
+ * the rate of its ACKs, and one that is in transit.
+ */
+#define PROBES_MAX		2
 
 static uint64_t
 now_us(void)
@@ -525,12 +544,19 @@ link_stands_still(const struct link *link)
 	socklen_t length = sizeof(info);
 	int descriptor;
 
-	return link->silent > SILENT &&
-	    uv_fileno(&link->stream.uv.handle, &descriptor) == 0 &&
-	    getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info,
-	    &length) == 0 &&
-	    info.tcpi_last_ack_recv <= SILENT * link->common->heartbeat_ms +
-	    ACKNOWLEDGE_MS;
+	if (link->silent <= SILENT ||
+	    uv_fileno(&link->stream.uv.handle, &descriptor) != 0 ||
+	    getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &length) != 0)
+		return false;
+	if (info.tcpi_last_ack_recv <= SILENT * link->common->heartbeat_ms +
+	    ACKNOWLEDGE_MS)
+		return true;
+	/*
+	 * Once the peer's receive buffer is full, our kernel sends only window
+	 * probes, at growing intervals, so the last ACK can be old.
+	 */
+	return info.tcpi_last_ack_recv <= info.tcpi_last_data_sent &&
+	    info.tcpi_probes <= PROBES_MAX;
 }
 
 /* Wait longer for a stalled process than for a machine that is unreachable. */
@@ -554,6 +580,12 @@ link_beat(struct link *link)
 		return;
 	if (!link->held && !link->moved)
 		link->silent++;
+	/*
+	 * Leave a silent peer to has_timed_out().  The kernel's timeout would
+	 * also end the link to a stalled process whose receive buffer is full.
+	 */
+	set_send_timeout(link, link->silent < SILENT || link->held ||
+	    link->moved);
 	if (has_timed_out(link))
 		link_end(link, false, "no data received for %u heartbeats",
 		    link->silent - 1);

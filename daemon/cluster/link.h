@@ -104,6 +104,7 @@ struct link {
 
 	unsigned int		 silent; /* heartbeat intervals without input */
 	unsigned int		 silent_most;
+	bool			 has_send_timeout;
 	uint64_t		 echo_us;	/* peer's last timestamp */
 	uint64_t		 echo_at_us;
 	/* Our last timestamp that the peer has echoed. */

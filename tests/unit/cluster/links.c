@@ -127,8 +127,8 @@ check_stands_still(struct two *two, struct end *still, struct end *other)
 
 	deafen(link_of(still, other->name));
 	uv_timer_stop(&still->links->heartbeat);
-	AWAIT(&two->loop, link_of(other, still->name)->silent >
-	    3 * LINKS_SILENCE);
+	AWAIT(&two->loop, other->downs > 0 ||
+	    link_of(other, still->name)->silent > 3 * LINKS_SILENCE);
 	CU_ASSERT_EQUAL(links_status(other->links, still->name, &status), 0);
 	CU_ASSERT_TRUE(status.up && status.stands_still);
 	AWAIT(&two->loop, other->downs == 1);
@@ -151,6 +151,25 @@ paused_node_keeps_link_for_while(void)
 	two_open(&two);
 	two_link(&two);
 	check_stands_still(&two, &two.b, &two.a);
+	two_close(&two);
+}
+
+/* With a closed receive window, the kernel acknowledges only rare probes. */
+static void
+paused_node_with_full_buffer_keeps_link(void)
+{
+	static char bytes[100000];
+	struct two two;
+
+	two_open(&two);
+	two_link(&two);
+	deafen(link_of(&two.a, "b"));
+	uv_timer_stop(&two.a.links->heartbeat);
+	AWAIT(&two.loop, link_of(&two.b, "a")->silent >= LINKS_SILENCE / 2);
+	while (links_waiting(two.b.links, "a") < LINKS_WAITING_BYTES_MAX / 4)
+		CU_ASSERT_EQUAL_FATAL(links_send(two.b.links, "a", LINK_FREE,
+		    bytes, sizeof(bytes)), 0);
+	check_stands_still(&two, &two.a, &two.b);
 	two_close(&two);
 }
 
@@ -375,6 +394,8 @@ static const struct suite_test tests[] = {
 	{ "a returning node is reconnected", returning_node_reconnected },
 	{ "a paused node keeps its link for a while",
 	    paused_node_keeps_link_for_while },
+	{ "a paused node with a full buffer keeps its link",
+	    paused_node_with_full_buffer_keeps_link },
 	{ "a link that one side lost is replaced",
 	    a_link_that_one_side_lost_is_replaced },
 	{ "a slow reader uses bounded memory",
