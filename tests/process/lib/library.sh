@@ -44,6 +44,18 @@ sanitizer_reported() {
 	printf 'FAIL: a sanitizer found an error\n%s\n' "$reports" >&2
 }
 
+# print_log FILE: print a log with its name before each line.  Ollama's progress
+# bars in create.log are omitted, but not an error message that follows them.
+print_log() {
+	LC_ALL=C awk -v name="${1##*/}" '
+	    name == "create.log" && /\033\[/ {
+		sub(/.*\033\[[?0-9]*[A-Za-z]/, "")
+		if ($0 == "")
+			next
+	    }
+	    { print name ": " $0 }' "$1"
+}
+
 cleanup() {
 	status=$? last_command=$BASH_COMMAND
 	# After Ctrl-C nobody reads the output, and a second signal may follow.
@@ -69,8 +81,7 @@ cleanup() {
 	fi
 	if [ "$status" -ne 0 ] && [ "$status" -ne 77 ]; then
 		for file in "$work"/*.log; do
-			[ -f "$file" ] && sed "s|^|$(basename "$file"): |" \
-			    "$file" >&2
+			[ -f "$file" ] && print_log "$file" >&2
 		done
 	fi
 	rm -rf "$work"

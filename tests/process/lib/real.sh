@@ -152,8 +152,7 @@ real_models() {
 		HOME="$work" OLLAMA_HOST="${real_url#http://}" \
 		    "$real/bin/ollama" create "$model" -f "$work/Modelfile" \
 		    >"$work/create.log" 2>&1 ||
-		    fail \
-		    "cannot create the model $model: $(cat "$work/create.log")"
+		    fail "cannot create the model $model"
 	done
 }
 

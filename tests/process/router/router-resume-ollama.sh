@@ -25,7 +25,7 @@ create() {
 {{ else }}$2{{ end }}{{ end }}" >"$work/Modelfile"
 	HOME="$work" OLLAMA_HOST="${real_url#http://}" "$real/bin/ollama" \
 	    create "$1" -f "$work/Modelfile" >"$work/create.log" 2>&1 ||
-	    fail "cannot create the model $1: $(cat "$work/create.log")"
+	    fail "cannot create the model $1"
 }
 create open ''
 create closed ' the end'
