@@ -17,6 +17,7 @@ target_sources(drover-collect PRIVATE
 	processor.c
 	program.c
 	protocol.c
+	run_queue.c
 	runner_traffic.c
 	sample.c
 	sensor.c

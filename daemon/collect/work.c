@@ -372,24 +372,19 @@ sum_pids(const char *text)
 	}
 }
 
-/* The second field of schedstat is the time spent on a run queue, in ns. */
-static uint64_t
-parse_run_delay(const char *text)
+static void
+sample_run_queue(struct work *work, struct work_member *member, int64_t now_ns,
+    struct hang_engine *engine)
 {
-	return strtoull(text + strcspn(text, " "), NULL, 10);
-}
-
-static double
-update_runnable(struct work_member *member)
-{
-	double delay_s = (double)sum_over_threads(member->pid, "schedstat",
-	    parse_run_delay) / 1e9;
+	struct run_queue_times times = run_queue_sample(&work->run_queue,
+	    member->pid, now_ns);
 
 	/* The sum drops when a thread exits. */
-	if (delay_s > member->delay_s)
-		member->runnable_s += delay_s - member->delay_s;
-	member->delay_s = delay_s;
-	return member->runnable_s;
+	if (times.total_s > member->delay_s)
+		member->runnable_s += times.total_s - member->delay_s;
+	member->delay_s = times.total_s;
+	engine->runnable_s = member->runnable_s;
+	engine->polling_s = times.polling_s;
 }
 
 /*
@@ -483,7 +478,7 @@ add_engine(struct work *work, struct work_member *member,
 	if (in_doubt) {
 		engine->read_bytes = read_io_counter(process->pid,
 		    "\nread_bytes");
-		engine->runnable_s = update_runnable(member);
+		sample_run_queue(work, member, question->now_ns, engine);
 	}
 	/*
 	 * Detecting the next request requires a sample taken after the previous

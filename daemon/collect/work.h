@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "collect/process_table.h"
+#include "collect/run_queue.h"
 #include "detect/hang.h"
 
 #define WORK_PROCESSES_MAX	32
@@ -82,6 +83,7 @@ struct work {
 		/* Time of the last model name lookup, or 0. */
 		int64_t			named_ns;
 	}		runners[HANG_ENGINES_MAX];
+	struct run_queue run_queue;
 	bool		may_use_gpu;
 	/* Sum of the pids of root's children, to detect changes. */
 	uint64_t	children;

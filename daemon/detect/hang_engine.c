@@ -70,13 +70,14 @@ compare_samples(struct hang_tracked *tracked, const struct hang_engine *engine,
 	bool loading = is_loading(tracked, engine);
 	bool output = tracked->traffic_known && engine->traffic_known &&
 	    engine->output_bytes > tracked->output_bytes;
-	bool computes = 1e5 * (ran_s + waited_s) / (double)passed_ms >=
-	    HANG_IDLE_PERCENT;
+	double idle_s = HANG_IDLE_PERCENT * (double)passed_ms / 1e5;
+	bool computes = ran_s + fmax(waited_s - engine->polling_s, 0) >= idle_s;
 
 	tracked->progressing = computes || engine->waits || loading || output;
 	if (output)
 		tracked->output_ms = at_ms;
-	if (computes)
+	/* Waiting also delays a thread that feeds a GPU in short bursts. */
+	if (ran_s + waited_s >= idle_s)
 		activity->cpu_share = fmin(activity->cpu_share,
 		    ran_s / (ran_s + waited_s));
 	activity->output |= output;

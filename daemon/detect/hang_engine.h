@@ -28,6 +28,8 @@ struct hang_engine {
 	bool		waits;		/* the engine is waiting for disk I/O */
 	/* The remaining fields are zero where they cannot be measured. */
 	double		runnable_s;	/* time spent waiting for a CPU */
+	/* The part of the latest growth of runnable_s caused by polling. */
+	double		polling_s;
 	bool		traffic_known;	/* output_bytes is measured */
 	/* Bytes of responses that the engine has sent to its front end. */
 	double		output_bytes;

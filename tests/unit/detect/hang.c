@@ -158,6 +158,24 @@ an_engine_that_waits_for_a_cpu_is_not_idle(void)
 	}
 }
 
+/* Go's runtime signals a deadlocked thread every 10 ms to preempt it. */
+static void
+an_engine_that_only_polls_on_a_busy_machine_is_idle(void)
+{
+	int seconds;
+
+	start(1, 1);
+	tasks[0].requests = 1;
+	engines[0].runnable_s = 1;
+	for (seconds = 0; seconds < 60 && second() == HANG_NONE; seconds++) {
+		engines[0].cpu_s += 0.006;
+		engines[0].runnable_s += 0.6;
+		engines[0].polling_s = 0.6;
+	}
+	CU_ASSERT_EQUAL(seconds, 14);
+	CU_ASSERT_EQUAL(verdict.kind, HANG_IDLE);
+}
+
 static void
 reclaimed_memory_is_not_work(void)
 {
@@ -399,6 +417,7 @@ static const struct suite_test tests[] = {
 	TEST(an_idle_engine_stays_hung_until_it_works),
 	TEST(an_idle_process_that_only_holds_the_port_proves_nothing),
 	TEST(an_engine_that_waits_for_a_cpu_is_not_idle),
+	TEST(an_engine_that_only_polls_on_a_busy_machine_is_idle),
 	TEST(reclaimed_memory_is_not_work),
 	TEST(abandoned_requests_accumulate),
 	TEST(a_model_stays_hung_while_others_respond),
