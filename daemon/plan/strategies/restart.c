@@ -110,13 +110,15 @@ strategy_name_models(const struct planner_input *asked, struct row_step *step)
 
 /*
  * Return whether the restart must wait for running requests to finish.  It does
- * not wait if the backend is dead or hung.
+ * not wait if the backend is dead, asleep or hung.
  */
 static bool
 must_settle(const struct planner_input *asked)
 {
-	return (asked->fault->class != 0 ||
-	    asked->backend.state != DROVER_BACKEND_STATE_DOWN) &&
+	bool stopped = asked->backend.state == DROVER_BACKEND_STATE_DOWN ||
+	    asked->backend.state == DROVER_BACKEND_STATE_ASLEEP;
+
+	return (asked->fault->class != 0 || !stopped) &&
 	    !precondition_needs_proof(asked->fault->class) &&
 	    strchr(asked->fault->target, '/') != NULL &&
 	    model_meta(asked->model)->feature_level >= MODEL_FEATURE_LEARNING;

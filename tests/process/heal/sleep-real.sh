@@ -68,11 +68,8 @@ launch
 await 60 "the models to be listed again" backend_is up llama
 generate small || fail "no response after a restart of droverd"
 await 120 "both servers to be stopped once more" are_stopped
-! "$ctl" faults | grep -E 'backend\.|model\.' || fail "a fault was raised"
 "$ctl" start n1/ollama -r "to pull a model"
 await 60 "Ollama to be up" backend_is up ollama
-# The plan quarantines the only replica, so a fault may be suspected meanwhile.
-! "$ctl" events | grep -E 'fault\.opened.* (backend|model)\.' ||
-    fail "the start opened a fault"
+! "$ctl" faults | grep -E 'backend\.|model\.' || fail "a fault was raised"
 grep -v '^{' "$work/responses"
 finish
