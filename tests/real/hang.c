@@ -147,7 +147,34 @@ write_code(int thread, unsigned long address, const unsigned char *code)
 	return true;
 }
 
-/* Redirect the thread to the code.  Fails if it is in a system call. */
+/*
+ * Return true if the address is in ggml's CPU library, or if the server has no
+ * such library.  A thread that hangs in Go's runtime can make other threads
+ * spin, which would turn "wait" into "loop".
+ */
+static bool
+is_compute_code(int pid, unsigned long long address)
+{
+	bool has_library = false, inside = false;
+	char path[64], line[1024], *rest;
+	FILE *maps;
+
+	snprintf(path, sizeof(path), "/proc/%d/maps", pid);
+	maps = fopen(path, "r");
+	if (maps == NULL)
+		return false;
+	while (!inside && fgets(line, sizeof(line), maps) != NULL) {
+		if (strstr(line, "/libggml-cpu") == NULL)
+			continue;
+		has_library = true;
+		inside = address >= strtoull(line, &rest, 16) &&
+		    address < strtoull(rest + 1, NULL, 16);
+	}
+	fclose(maps);
+	return inside || !has_library;
+}
+
+/* Redirect the thread to the code.  Fails unless it is computing. */
 static bool
 hang(int pid, int thread, const unsigned char *code)
 {
@@ -163,7 +190,8 @@ hang(int pid, int thread, const unsigned char *code)
 	/* If a signal stopped the thread first, deliver it on detach. */
 	signal = status >> 16 == 0 ? WSTOPSIG(status) : 0;
 	if (ptrace(PTRACE_GETREGS, thread, NULL, &registers) == 0 &&
-	    (long long)registers.orig_rax < 0) {
+	    (long long)registers.orig_rax < 0 &&
+	    is_compute_code(pid, registers.rip)) {
 		registers.rip = entry_of(pid);
 		hangs = write_code(thread, registers.rip, code) &&
 		    ptrace(PTRACE_SETREGS, thread, NULL, &registers) == 0;
