@@ -104,7 +104,7 @@ def describe(test: Test, timing: Timing | None, directory: Path) -> str:
     """Return the lines of CTestTestfile.cmake for one test."""
     command = [str(build_directory("test") / "tests" / "measure"),
                str(directory / "times" / test.name), *test.command]
-    if test.labels & {"process", "bench"}:
+    if test.labels & {"process", "bench", "isolated"}:
         command = isolation() + command
     properties = {
         "TIMEOUT": 300,
