@@ -196,6 +196,26 @@ has_idle_engine(const struct hang *hang, const struct hang_task *task,
 	    (!engine->progressing && !engine->unused);
 }
 
+/*
+ * The router's list of requests lags behind the engine's connections, so a hung
+ * engine appears unused whenever a client gives up.  Such a sample adds no idle
+ * time while another engine works, but it is no sign of recovery either.  Nor
+ * is the short burst in which a runner responds to Ollama's health check.
+ */
+static void
+count_idleness(const struct hang *hang, struct hang_history *history,
+    const struct hang_task *task, const struct sample_signs *signs)
+{
+	const struct hang_tracked *engine = engine_of(hang, signs->row, task);
+
+	if (has_idle_engine(hang, task, signs))
+		history->idle_ms += signs->passed_ms;
+	else if (engine == NULL || signs->row->swapping)
+		history->idle_ms = 0;
+	else if (engine->progressing)
+		history->idle_ms -= MIN(history->idle_ms, engine->credit_ms);
+}
+
 static double
 allowance_ms(const struct hang_row *row, double tokens)
 {
@@ -333,8 +353,7 @@ follow_task(const struct hang *hang, struct hang_history *history,
 		return;
 	}
 	if (task->requests > 0)
-		history->idle_ms = has_idle_engine(hang, task, signs) ?
-		    history->idle_ms + signs->passed_ms : 0;
+		count_idleness(hang, history, task, signs);
 	if (task->requests == 0 && !row->silent &&
 	    !has_failed_probe(history, row->at_ms))
 		return;

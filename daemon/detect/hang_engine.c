@@ -50,13 +50,21 @@ is_loading(struct hang_tracked *tracked, const struct hang_engine *engine)
 	return memory || read;
 }
 
+/* Record work that CPU demand does not measure. */
+static void
+mark_working(struct hang_tracked *tracked)
+{
+	tracked->progressing = true;
+	tracked->credit_ms = INT32_MAX;
+}
+
 /* Reset an engine's tracking state, initially assuming that it is active. */
 static void
 restart_tracking(struct hang_tracked *tracked, const struct hang_engine *engine)
 {
 	tracked->memory_bytes = engine->memory_bytes;
 	tracked->read_bytes = engine->read_bytes;
-	tracked->progressing = true;
+	mark_working(tracked);
 }
 
 static void
@@ -71,9 +79,13 @@ compare_samples(struct hang_tracked *tracked, const struct hang_engine *engine,
 	bool output = tracked->traffic_known && engine->traffic_known &&
 	    engine->output_bytes > tracked->output_bytes;
 	double idle_s = HANG_IDLE_PERCENT * (double)passed_ms / 1e5;
-	bool computes = ran_s + fmax(waited_s - engine->polling_s, 0) >= idle_s;
+	double demand_s = ran_s + fmax(waited_s - engine->polling_s, 0);
 
-	tracked->progressing = computes || engine->waits || loading || output;
+	tracked->progressing = demand_s >= idle_s;
+	tracked->credit_ms = (int32_t)fmin(1e5 * fmax(demand_s, 0) /
+	    HANG_IDLE_PERCENT, INT32_MAX);
+	if (engine->waits || loading || output)
+		mark_working(tracked);
 	if (output)
 		tracked->output_ms = at_ms;
 	/* Waiting also delays a thread that feeds a GPU in short bursts. */
@@ -140,8 +152,8 @@ hang_engines_step(struct hang_engines *engines,
 		if (tracked == NULL)
 			continue;
 		/* The load of a GPU cannot be attributed to one engine. */
-		tracked->progressing |= processes->on_gpu &&
-		    processes->gpu_works;
+		if (processes->on_gpu && processes->gpu_works)
+			mark_working(tracked);
 		activity.working += tracked->progressing;
 		activity.producing += tracked->produces;
 		blocked = !tracked->progressing && engine->requests_known &&

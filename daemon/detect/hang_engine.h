@@ -52,6 +52,11 @@ struct hang_processes {
 
 struct hang_tracked {
 	int		pid;
+	/*
+	 * The idle time that the last sample cancels: the period over which its
+	 * CPU demand averages HANG_IDLE_PERCENT, or INT32_MAX for other work.
+	 */
+	int32_t		credit_ms;
 	double		cpu_s, runnable_s;
 	double		memory_bytes, read_bytes, output_bytes;
 	/* When the engine last produced output. */

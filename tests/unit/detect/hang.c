@@ -304,6 +304,64 @@ short_requests_for_another_model_hide_no_idle_engine(void)
 	CU_ASSERT_FALSE(hang_affects(&hang, "embed"));
 }
 
+/* Start two engines.  The first has a known model and a long prompt. */
+static void
+start_named_engine(void)
+{
+	start(2, 2);
+	snprintf(engines[0].model, sizeof(engines[0].model), "%s", names[0]);
+	tasks[0].requests = 1;
+	tasks[0].prompt_s = 600;
+}
+
+static void
+a_client_that_gives_up_hides_no_idle_engine(void)
+{
+	int seconds;
+
+	start_named_engine();
+	engines[0].requests_known = computes[1] = streams[1] = true;
+	/* An engine that never receives the request is not blamed. */
+	CU_ASSERT_EQUAL(until_found(60), 60);
+	for (seconds = 0; seconds < 60 && second() == HANG_NONE; seconds++)
+		engines[0].requests = seconds % 5 < 4;
+	CU_ASSERT_TRUE(seconds < 20 && verdict.kind == HANG_IDLE);
+	CU_ASSERT_FALSE(hang_affects(&hang, "embed"));
+}
+
+/* Return the seconds until a verdict if the engine works every fifth second. */
+static int
+run_bursts(double cpu_s, bool uses_disk, bool uses_gpu)
+{
+	int seconds;
+
+	start_named_engine();
+	row.processes.on_gpu = uses_gpu;
+	for (seconds = 0; seconds < 600 && second() == HANG_NONE; seconds++) {
+		bool burst = seconds % 5 == 0;
+
+		engines[0].cpu_s += burst ? cpu_s : 0;
+		engines[0].waits = burst && uses_disk;
+		row.processes.gpu_works = burst;
+	}
+	return seconds;
+}
+
+static void
+health_checks_hide_no_idle_engine(void)
+{
+	CU_ASSERT_TRUE(run_bursts(0.06, false, false) < 30);
+	CU_ASSERT_EQUAL(verdict.kind, HANG_IDLE);
+}
+
+static void
+an_engine_that_works_in_bursts_is_not_idle(void)
+{
+	CU_ASSERT_EQUAL(run_bursts(0.25, false, false), 600);
+	CU_ASSERT_EQUAL(run_bursts(0, true, false), 600);
+	CU_ASSERT_EQUAL(run_bursts(0, false, true), 600);
+}
+
 static void
 a_probe_that_could_block_other_models_is_not_sent(void)
 {
@@ -425,6 +483,9 @@ static const struct suite_test tests[] = {
 	TEST(an_innocent_model_is_not_blamed),
 	TEST(named_engines_are_judged_separately),
 	TEST(short_requests_for_another_model_hide_no_idle_engine),
+	TEST(a_client_that_gives_up_hides_no_idle_engine),
+	TEST(health_checks_hide_no_idle_engine),
+	TEST(an_engine_that_works_in_bursts_is_not_idle),
 	TEST(a_probe_that_could_block_other_models_is_not_sent),
 	TEST(a_probe_that_failed_long_ago_is_no_proof),
 	TEST(a_verdict_that_no_probe_can_refute_expires),
