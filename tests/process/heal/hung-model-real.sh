@@ -148,10 +148,13 @@ ctl n1 approve "$(ask n1 plans |
     >"$work/approve.log"
 await_service "cancelled streams, approved repair"
 
+# Ollama can replace an unresponsive runner by itself unless a request is using
+# it.  The stream keeps the runner in use until the fault opens.
+start_stream n1 /api/chat held
 kill -STOP "$runner"
 hung_ms=$(now_ms)
 await_fault "stopped runner"
-kill -KILL "$runner"
+kill -KILL "$runner" || gone "$runner"
 await_service "stopped runner, killed by the operator"
 
 touch "$work/enough"
