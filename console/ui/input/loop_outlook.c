@@ -1,4 +1,4 @@
-/* Fetch the reports for the Capacity and Usage screens. */
+/* Fetch the reports for the Capacity, Usage and Node screens. */
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
@@ -10,13 +10,20 @@
  * that it does not delay actions.
  */
 #define TIMEOUT_MS	60000
+/* The Node screen is useful without the risks, so it is not held up long. */
+#define RISKS_WAIT_MS	2000
 
 /* Return the report that is being fetched, or else the current screen's. */
 static struct outlook_state *
 get_report(struct ui *ui)
 {
-	return ui->usage.waiting || (!ui->outlook.waiting &&
-	    ui->screen == SCREEN_USAGE) ? &ui->usage : &ui->outlook;
+	if (ui->outlook.waiting)
+		return &ui->outlook;
+	if (ui->usage.waiting)
+		return &ui->usage;
+	if (ui->risks.waiting || ui->screen == SCREEN_NODE)
+		return &ui->risks;
+	return ui->screen == SCREEN_USAGE ? &ui->usage : &ui->outlook;
 }
 
 void
@@ -27,6 +34,7 @@ loop_ask_outlook(struct loop *loop)
 	int error = 0;
 
 	if ((loop->ui->screen != SCREEN_CAPACITY &&
+	    loop->ui->screen != SCREEN_NODE &&
 	    loop->ui->screen != SCREEN_USAGE) || loop->ui->replay.active ||
 	    !outlook_ask(outlook, target))
 		return;
@@ -65,10 +73,15 @@ void
 loop_await_outlook(struct loop *loop)
 {
 	struct pollfd wait = { .events = POLLIN };
+	int timeout_ms = loop->ui->screen == SCREEN_NODE ? RISKS_WAIT_MS : -1;
 
 	loop_ask_outlook(loop);
 	wait.fd = async_client_descriptor(loop->outlook_client);
-	while (get_report(loop->ui)->waiting &&
-	    (poll(&wait, 1, -1) >= 0 || errno == EINTR))
+	while (get_report(loop->ui)->waiting) {
+		int ready = poll(&wait, 1, timeout_ms);
+
+		if (ready == 0 || (ready < 0 && errno != EINTR))
+			break;
 		loop_apply_outlook(loop);
+	}
 }

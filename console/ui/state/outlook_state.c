@@ -52,7 +52,9 @@ outlook_ask(struct outlook_state *outlook, char target[OUTLOOK_TARGET_BYTES])
 		return false;
 	outlook->asked_s = outlook->in_s;
 	outlook->waiting = true;
-	if (outlook->grouping > 0)
+	if (outlook->path != NULL)
+		snprintf(target, OUTLOOK_TARGET_BYTES, "%s", outlook->path);
+	else if (outlook->grouping > 0)
 		snprintf(target, OUTLOOK_TARGET_BYTES,
 		    "/api/v1/usage?since=%llds&by=%s", (long long)outlook->in_s,
 		    groupings[outlook->grouping - 1]);
@@ -100,6 +102,10 @@ outlook_answered(struct outlook_state *outlook, const char *problem,
 		return;
 	}
 	outlook->ticks = RETRY_TICKS;
+	if (json_is_array(json_object_get(response, "risks"))) {
+		outlook->response = response;
+		return;
+	}
 	if (json_is_array(json_object_get(response, "usage"))) {
 		outlook->response = format_usage(response);
 		return;

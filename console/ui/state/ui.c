@@ -39,6 +39,7 @@ ui_init(struct ui *ui)
 	ui->outlook.in_s = OUTLOOK_USUAL_S;
 	ui->usage.in_s = OUTLOOK_USAGE_S;
 	outlook_regroup(&ui->usage);
+	ui->risks.path = "/api/v1/risks";
 	ui->saved.theme = ui->saved.glyphs = -1;
 	ui->saved.mouse = ui->saved.local = -1;
 	ui->trend = NODE_METRIC_cpu_busy;
@@ -60,6 +61,7 @@ ui_release(struct ui *ui)
 	graph_release(&ui->graph);
 	outlook_release(&ui->outlook);
 	outlook_release(&ui->usage);
+	outlook_release(&ui->risks);
 }
 
 void
@@ -264,5 +266,6 @@ ui_tick(struct ui *ui)
 		ui->message.text[0] = '\0';
 	flow_tick(ui);
 	count_down(&ui->outlook.ticks);
+	count_down(&ui->risks.ticks);
 	count_down(&ui->usage.ticks);
 }

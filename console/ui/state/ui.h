@@ -55,20 +55,21 @@ void	roll_accepted(struct ui *ui);
 void	roll_advance(struct ui *ui, const struct model *model);
 
 /*
- * outlook_state.c: The reports that the event loop fetches for the Capacity and
- * Usage screens.
+ * outlook_state.c: The reports that the event loop fetches for the Capacity,
+ * Usage and Node screens.
  */
 #define OUTLOOK_USUAL_S		(INT64_C(7) * 86400)
 #define OUTLOOK_USAGE_S		(INT64_C(30) * 86400)
 #define OUTLOOK_TARGET_BYTES	80
 
 struct outlook_state {
+	const char *path;	/* URL of a report without parameters */
 	int64_t	 in_s;		/* forecast horizon, or period of usage */
 	int	 grouping;	/* usage grouping from 1, or 0 */
 	int64_t	 asked_s;	/* horizon of the last request, or 0 */
 	int	 ticks;		/* ticks until the next refresh */
 	bool	 waiting;	/* a request is in progress */
-	json_t	*response;	/* the forecast, lines of usage, or NULL */
+	json_t	*response;	/* forecast, risks, lines of usage, or NULL */
 	char	 problem[256];	/* error message, or "" */
 };
 
@@ -261,6 +262,7 @@ struct ui {
 	struct graph	 graph;			/* on the Graphs screen */
 	struct outlook_state outlook;		/* on the Capacity screen */
 	struct outlook_state usage;		/* on the Usage screen */
+	struct outlook_state risks;		/* on the Node screen */
 	bool		 audit_all;	/* list drover's own actions too */
 	/* number of events already viewed */
 	uint64_t	 seen;

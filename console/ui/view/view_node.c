@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "draw/sign.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "state/ui.h"
 #include "status/sections.h"
@@ -16,6 +17,7 @@
 #define VALUE_WIDTH	10
 #define RATE_WIDTH	9
 #define UNUSUAL_ROWS	3
+#define DAY_MS		86400000
 
 /* The kind of an item is the index of its section. */
 
@@ -87,7 +89,39 @@ unusual_label(const struct drover_fault_row *fault,
 	    "" : " on ", backend == NULL ? "" : backend + 1);
 }
 
-/* The header has extra rows for an outage, a drain and anomalies. */
+/*
+ * Return the failure risk of the node or one of its GPUs that has this rank,
+ * from 0, or NULL.  The report describes the present, so a replay has none.
+ */
+static const json_t *
+get_risk(const struct ui *ui, const struct drover_node_row *node, int rank)
+{
+	const json_t *risks = json_object_get(ui->risks.response, "risks");
+
+	if (ui->replay.active)
+		return NULL;
+	for (size_t i = 0; i < json_array_size(risks); i++) {
+		const json_t *risk = json_array_get(risks, i);
+
+		if (strcmp(json_get_text(risk, "node"), node->name) != 0)
+			continue;
+		if (rank-- == 0)
+			return risk;
+	}
+	return NULL;
+}
+
+static int
+risk_rows(const struct ui *ui, const struct drover_node_row *node)
+{
+	int rows = 0;
+
+	while (rows < frame_body(ui) / 5 && get_risk(ui, node, rows) != NULL)
+		rows++;
+	return rows;
+}
+
+/* The header has extra rows for an outage, a drain, anomalies and risks. */
 static int
 head_rows(const struct model *model, const struct ui *ui)
 {
@@ -97,7 +131,7 @@ head_rows(const struct model *model, const struct ui *ui)
 		return 1;
 	return 1 + !node_health_is_up(node) +
 	    (node->drain != DROVER_NODE_DRAIN_NONE) +
-	    unusual_rows(model, ui, node);
+	    unusual_rows(model, ui, node) + risk_rows(ui, node);
 }
 
 static void
@@ -233,6 +267,27 @@ draw_unusual(const struct model *model, const struct ui *ui,
 	}
 }
 
+/* Draw the failure risks in the rows just above "end". */
+static void
+draw_risks(const struct ui *ui, const struct drover_node_row *node,
+    struct grid *grid, int end)
+{
+	int rows = risk_rows(ui, node);
+
+	for (int i = 0; i < rows; i++) {
+		const json_t *risk = get_risk(ui, node, i);
+		const char *device = json_get_text(risk, "device");
+		int y = end - rows + i, x;
+
+		x = 2 + grid_print(grid, y, 1, ROLE_NOTICE,
+		    "%s failure risk %.0f%% in %lld d:",
+		    device[0] != '\0' ? device : "node",
+		    (double)json_get_integer(risk, "probability_ppm") / 1e4,
+		    (long long)json_get_integer(risk, "horizon_ms") / DAY_MS);
+		grid_rest(grid, y, x, ROLE_TEXT, json_get_text(risk, "text"));
+	}
+}
+
 static bool
 is_whole_in_head(const struct model *model, const struct ui *ui,
     const struct item *item)
@@ -275,7 +330,8 @@ node_draw(const struct model *model, const struct ui *ui, struct grid *grid)
 	}
 	draw_head(node, model->now_ns, grid, y);
 	y += head_rows(model, ui);
-	draw_unusual(model, ui, node, grid, y);
+	draw_unusual(model, ui, node, grid, y - risk_rows(ui, node));
+	draw_risks(ui, node, grid, y);
 	for (i = 0; i < list->page && list->top + i < list->count; i++) {
 		draw_item(model, ui, node, &list->items[list->top + i], grid,
 		    y + i);

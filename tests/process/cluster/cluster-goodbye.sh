@@ -20,3 +20,9 @@ run_node n2
 await 60 "the fault to end" fault_is_over n1 node.down
 kill_node n2
 await 60 "the crash to count" has n1 risks '.risks | any(.node == "n2")'
+
+console_shows_risk() {
+	output_has 'node failure risk [0-9]*% in 7 d: failed once' \
+	    "$bin/drover" -d "$work/n1/run" --once -s 'node n2'
+}
+await 30 "the console to show the risk" console_shows_risk

@@ -332,7 +332,40 @@ usage_is_shown_and_regrouped(void)
 	stage_close(&stage);
 }
 
+static void
+node_shows_its_failure_risks(void)
+{
+	static const char body[] = "{\"risks\":[7,"
+	    "{\"node\":\"n02\",\"text\":\"failed 5 times\"},"
+	    "{\"node\":\"n03\",\"device\":\"\",\"probability_ppm\":131000,"
+	    "\"horizon_ms\":604800000,\"text\":\"failed twice in 9 days\"},"
+	    "{\"node\":\"n03\",\"device\":\"gpu1\",\"probability_ppm\":69000,"
+	    "\"horizon_ms\":604800000,\"text\":\"failed once in 2 days\"}]}";
+	struct outlook_state *risks = &stage.ui.risks;
+
+	open_stage();
+	stage_type(&stage, ":node n03\r");
+	CU_ASSERT_TRUE(outlook_ask(risks, target));
+	CU_ASSERT_STRING_EQUAL(target, "/api/v1/risks");
+	outlook_answered(risks, NULL, body, strlen(body));
+	stage_draw(&stage);
+	CU_ASSERT_TRUE(stage_shows(&stage,
+	    "node failure risk 13% in 7 d: failed twice in 9 days"));
+	CU_ASSERT_TRUE(stage_shows(&stage,
+	    "gpu1 failure risk 7% in 7 d: failed once in 2 days"));
+	CU_ASSERT_FALSE(stage_shows(&stage, "failed 5 times"));
+	CU_ASSERT_FALSE(outlook_ask(risks, target));
+	for (int i = 0; i < 10; i++)
+		ui_tick(&stage.ui);
+	CU_ASSERT_TRUE(outlook_ask(risks, target));
+	outlook_answered(risks, "connection refused", NULL, 0);
+	stage_draw(&stage);
+	CU_ASSERT_FALSE(stage_shows(&stage, "failure risk"));
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
+	{"a node shows its failure risks", node_shows_its_failure_risks},
 	{"usage is shown and regrouped", usage_is_shown_and_regrouped},
 	{ "a graph shows the limit and the expected crossing",
 	    graph_shows_limit_and_crossing },
