@@ -330,6 +330,32 @@ append_space(const struct detect *detect, struct finding *finding)
 		finding->text[used] = '\0';
 }
 
+/*
+ * Return true if a memory prediction is in shadow mode.  The shortest trend can
+ * mistake a job or a model load for a leak, so it must earn trust first.
+ */
+static bool
+is_memory_unproven(const struct detect *detect, enum fault_class number)
+{
+	const struct learned_predictor *model = find_predictor(detect, number);
+	int64_t shortest_ms = INT64_MAX, longest_active_ms = 0;
+
+	if (model == NULL ||
+	    detect->foresight->settings.promoted[model->features.predictor])
+		return false;
+	for (size_t i = 0; i < detect->trend_count; i++) {
+		const struct watched_trend *one = &detect->trends[i];
+		int64_t window_ms = one->rule->window_ms;
+
+		if (one->rule->number != number)
+			continue;
+		shortest_ms = MIN(shortest_ms, window_ms);
+		if (one->latch.dwell.active)
+			longest_active_ms = MAX(longest_active_ms, window_ms);
+	}
+	return longest_active_ms <= shortest_ms;
+}
+
 /* Wraps the caller's sink, adding the object's names to each finding. */
 struct detect_relay {
 	const struct detect		*detect;
@@ -349,6 +375,9 @@ relay_finding(void *user, const struct finding *finding)
 	named.device = relay->detect->device;
 	named.standing = count_active(relay->detect, finding->number);
 	named.shadow &= named.standing == 1;
+	if (named.number == FAULT_PREDICTED_NODE_MEM ||
+	    named.number == FAULT_PREDICTED_GPU_MEM)
+		named.shadow = is_memory_unproven(relay->detect, named.number);
 	if (named.number == FAULT_PREDICTED_DISK_FULL)
 		append_space(relay->detect, &named);
 	relay->sink->found(relay->sink->user, &named);

@@ -225,6 +225,34 @@ models_start_in_shadow_mode(void)
 	    config->fault_tolerance.predictive_detection.promote.node_down);
 }
 
+/* Leak main memory up to 94 %, and return true if that is in shadow mode. */
+static bool
+is_leak_in_shadow(const char *settings, int duration_s)
+{
+	const struct finding_standing *standing;
+
+	begin(settings);
+	faults->tap.found = NULL;
+	while (now_s < duration_s) {
+		sample.node[NODE_METRIC_memory_used] =
+		    30 + 64.0 * now_s / duration_s;
+		run(STEP_S, false);
+	}
+	standing = findings_find(&faults->findings, FAULT_PREDICTED_NODE_MEM,
+	    "n1", "");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(standing);
+	return standing->shadow;
+}
+
+static void
+short_memory_trend_starts_in_shadow_mode(void)
+{
+	CU_ASSERT_TRUE(is_leak_in_shadow("", 3600));
+	CU_ASSERT_FALSE(is_leak_in_shadow("promote: {node_mem: yes}", 3600));
+	CU_ASSERT_FALSE(is_leak_in_shadow("enable_ml_detection: false",
+	    3 * 86400));
+}
+
 static void
 each_flag_promotes_its_own_model(void)
 {
@@ -491,6 +519,8 @@ an_anomaly_is_only_context_for_a_fault(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "the short memory trend starts in shadow mode",
+	    short_memory_trend_starts_in_shadow_mode },
 	{ "an anomaly is only context for a fault",
 	    an_anomaly_is_only_context_for_a_fault },
 	{ "version 1 of the file is loaded",
