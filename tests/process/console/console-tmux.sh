@@ -58,7 +58,7 @@ see '\[6 Events\]'
 keys : 'man drover(7)' Enter
 see '^ *DROVER(7)'
 keys l Enter
-see '^ *DROVER[D_-].*([0-9])\|^ *DROVER([0-9])\|^ *DROVERD(8)'
+see '^ *DROVERCTL(8)'
 keys Escape
 see '^ *DROVER(7)'
 
