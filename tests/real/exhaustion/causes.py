@@ -116,7 +116,8 @@ class Memory(Cause):
         self.is_v2 = os.path.exists(self.group + "/memory.max")
         self.start_server(f"echo 0 >{self.group}/cgroup.procs")
         self.headroom = self.choose_headroom(random)
-        self.limit = self.read_usage() + self.headroom
+        # The kernel reclaims the page cache before it kills a process.
+        self.limit = self.read_usage() - self.read_cache() + self.headroom
         self.consumed = 0
         for name, value in (("max", self.limit), ("swap.max", 0),
                             ("limit_in_bytes", self.limit), ("swappiness", 0)):
@@ -142,6 +143,11 @@ class Memory(Cause):
 
     def read_usage(self):
         return int(self.read_file("current", "usage_in_bytes"))
+
+    def read_cache(self):
+        lines = self.read_file("stat", "stat").splitlines()
+        counters = dict(line.split() for line in lines)
+        return int(counters["active_file"]) + int(counters["inactive_file"])
 
     def get_percent(self):
         return 100 * self.read_usage() / self.limit
