@@ -51,7 +51,7 @@ struct finding {
 	enum fault_class	foreseen;
 	int32_t			probability_ppm;
 	int64_t			horizon_ms;
-	/* The only evidence is from a model that has not been promoted. */
+	/* The only evidence is an unpromoted model or short memory trend. */
 	bool			shadow;
 	/*
 	 * The 90 % interval for the time to the fault, counted from at_ms.
