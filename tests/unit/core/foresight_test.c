@@ -253,6 +253,35 @@ short_memory_trend_starts_in_shadow_mode(void)
 	    3 * 86400));
 }
 
+/* Leak GPU memory from 60 to 90 %, and return true if that is unproven. */
+static bool
+is_gpu_leak_in_shadow(const char *settings, int duration_s)
+{
+	const struct faults_input seen = { .gpus = &gpu, .gpu_count = 1 };
+
+	begin(settings);
+	run(1200, false);
+	for (int leak_s = STEP_S; leak_s <= duration_s; leak_s += STEP_S) {
+		sample.boottime_ns += STEP_S * INT64_C(1000000000);
+		gpu.value[DEVICE_METRIC_used_share] =
+		    60 + 30.0 * leak_s / duration_s;
+		faults_sample(faults, &sample, &seen);
+	}
+	return in_shadow(FAULT_PREDICTED_GPU_MEM);
+}
+
+/* The model is disabled, so that only the trends can make the prediction. */
+static void
+short_gpu_trend_starts_in_shadow_mode(void)
+{
+	CU_ASSERT_TRUE(is_gpu_leak_in_shadow("enable_ml_detection: no", 200));
+	CU_ASSERT_FALSE(is_gpu_leak_in_shadow("enable_ml_detection: no", 600));
+	CU_ASSERT_FALSE(is_gpu_leak_in_shadow(
+	    "enable_ml_detection: no, promote: {gpu_mem: yes}", 200));
+	CU_ASSERT_TRUE(is_gpu_leak_in_shadow(
+	    "enable_ml_detection: no, promote: {node_mem: yes}", 200));
+}
+
 static void
 each_flag_promotes_its_own_model(void)
 {
@@ -519,6 +548,8 @@ an_anomaly_is_only_context_for_a_fault(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "the short GPU trend starts in shadow mode",
+	    short_gpu_trend_starts_in_shadow_mode },
 	{ "the short memory trend starts in shadow mode",
 	    short_memory_trend_starts_in_shadow_mode },
 	{ "an anomaly is only context for a fault",
