@@ -61,9 +61,7 @@ struct detect {
 	struct latch			*conditions;	/* models only */
 	char				 object[FINDING_NAME_MAX];
 	char				 device[FINDING_NAME_MAX];
-	/* For a file system's predictions. */
-	char				 path[64];
-	double				 free_bytes;
+	struct latch_disk		 disk;		/* file systems only */
 };
 
 static bool
@@ -311,23 +309,7 @@ count_active(const struct detect *detect, enum fault_class number)
 void
 detect_set_path(struct detect *detect, const char *path)
 {
-	str_copy(detect->path, sizeof(detect->path), path);
-}
-
-/* Append the free space and the path, unless they would be truncated. */
-static void
-append_space(const struct detect *detect, struct finding *finding)
-{
-	size_t used = strlen(finding->text);
-	size_t left = sizeof(finding->text) - used;
-	char space[32];
-
-	if (detect->path[0] == '\0' || isnan(detect->free_bytes))
-		return;
-	finding_text(space, sizeof(space), detect->free_bytes, "B");
-	if ((size_t)snprintf(finding->text + used, left, "; %s free on %s",
-	    space, detect->path) >= left)
-		finding->text[used] = '\0';
+	str_copy(detect->disk.path, sizeof(detect->disk.path), path);
 }
 
 /*
@@ -378,8 +360,9 @@ relay_finding(void *user, const struct finding *finding)
 	if (named.number == FAULT_PREDICTED_NODE_MEM ||
 	    named.number == FAULT_PREDICTED_GPU_MEM)
 		named.shadow = is_memory_unproven(relay->detect, named.number);
-	if (named.number == FAULT_PREDICTED_DISK_FULL)
-		append_space(relay->detect, &named);
+	if (named.number == FAULT_DISK_FULL ||
+	    named.number == FAULT_PREDICTED_DISK_FULL)
+		latch_describe_disk(&relay->detect->disk, &named);
 	relay->sink->found(relay->sink->user, &named);
 }
 
@@ -664,8 +647,10 @@ detect_step(struct detect *detect, const struct detect_row *row,
 		return;
 	detect->seen = true;
 	detect->at_ms = row->at_ms;
-	if (detect->kind == DROVER_DEVICE_KIND_FILESYSTEM)
-		detect->free_bytes = row->value[DETECT_DEVICE_free];
+	if (detect->kind == DROVER_DEVICE_KIND_FILESYSTEM) {
+		detect->disk.free_bytes = row->value[DETECT_DEVICE_free];
+		detect->disk.percent = row->value[DETECT_DEVICE_used_share];
+	}
 	for (i = 0; i < detect->threshold_count; i++)
 		threshold_row(detect, &detect->thresholds[i], row, sink);
 	for (i = 0; i < detect->trend_count; i++)

@@ -51,9 +51,9 @@ duration_text(char *text, size_t size, double seconds)
 {
 	if (!isfinite(seconds))
 		snprintf(text, size, "never");
-	else if (seconds < 120)
+	else if (seconds < 119.5)
 		snprintf(text, size, "%.0f s", seconds);
-	else if (seconds < 7200)
+	else if (seconds < 7170)
 		snprintf(text, size, "%.0f min", seconds / 60);
 	else
 		snprintf(text, size, "%.1f h", seconds / 3600);

@@ -127,3 +127,41 @@ latch_describe(const struct latch *latch, enum finding_edge edge,
 	else
 		prediction_text(latch, finding);
 }
+
+/* Append both strings to the text, unless they would be truncated. */
+static void
+append_text(struct finding *finding, const char *first, const char *second)
+{
+	size_t used = strlen(finding->text);
+	size_t left = sizeof(finding->text) - used;
+
+	if ((size_t)snprintf(finding->text + used, left, "%s%s", first,
+	    second) >= left)
+		finding->text[used] = '\0';
+}
+
+void
+latch_describe_disk(const struct latch_disk *disk, struct finding *finding)
+{
+	char value[32], space[48];
+
+	if (strcmp(finding->metric, "inodes_free") == 0) {
+		finding_text(value, sizeof(value),
+		    (double)finding->value_milli / 1000, "%");
+		snprintf(finding->text, sizeof(finding->text),
+		    "%s of the inodes are free", value);
+		if (disk->path[0] != '\0')
+			append_text(finding, " on ", disk->path);
+		return;
+	}
+	if (disk->path[0] == '\0' || isnan(disk->free_bytes))
+		return;
+	if (finding->number == FAULT_DISK_FULL && !isnan(disk->percent)) {
+		finding_text(value, sizeof(value), disk->percent, "%");
+		snprintf(finding->text, sizeof(finding->text),
+		    "disk usage is %s", value);
+	}
+	finding_text(value, sizeof(value), disk->free_bytes, "B");
+	snprintf(space, sizeof(space), "; %s free on ", value);
+	append_text(finding, space, disk->path);
+}

@@ -25,12 +25,22 @@ struct latch {
 	struct trend_span	 span;
 };
 
+/* The latest state of a file system, for the text of its findings. */
+struct latch_disk {
+	char	path[64];	/* "" if unknown */
+	double	free_bytes;
+	double	percent;	/* of the space in use */
+};
+
 void	latch_init(struct latch *latch, enum fault_class number,
 	    const char *metric, const char *unit);
 /* Return what a prediction is about, in words, such as "disk usage". */
 const char *latch_name_resource(const struct latch *latch);
 /* Fill in a finding, except for object, device and standing. */
 void	latch_describe(const struct latch *latch, enum finding_edge edge,
+	    struct finding *finding);
+/* Add the usage and the path to an actual or predicted disk.full finding. */
+void	latch_describe_disk(const struct latch_disk *disk,
 	    struct finding *finding);
 
 #endif

@@ -123,6 +123,37 @@ low_free_bytes_count_only_on_a_nearly_full_disk(void)
 }
 
 static void
+a_full_disk_is_described_with_its_path(void)
+{
+	struct detect *detect = begin(DROVER_METRIC_SCOPE_DEVICE,
+	    DROVER_DEVICE_KIND_FILESYSTEM);
+
+	detect_set_path(detect, "/srv");
+	values[DETECT_DEVICE_free] = GIB / 4;
+	values[DETECT_DEVICE_used_share] = 83;
+	values[DETECT_DEVICE_inodes_free] = 2;
+	for (int64_t at_ms = 0; at_ms <= 20000; at_ms += 1000)
+		row(detect, at_ms, NAN);
+	CU_ASSERT_EQUAL_FATAL(found.count, 2);
+	CU_ASSERT_STRING_EQUAL(found.list[0].text,
+	    "2 % of the inodes are free on /srv");
+	CU_ASSERT_STRING_EQUAL(found.list[1].text,
+	    "disk usage is 83 %; 256 MiB free on /srv");
+	detect_free(detect);
+}
+
+static void
+a_rounded_time_uses_the_larger_unit(void)
+{
+	struct finding finding = { .probability_ppm = 800000 };
+
+	finding_foresee(&finding, "full", &(struct trend_span){
+	    .expected_s = 119.6, .soonest_s = 119.4, .latest_s = 7190 });
+	CU_ASSERT_STRING_EQUAL(finding.text,
+	    "full in 2 min (119 s to 2.0 h): 80 % likely");
+}
+
+static void
 a_filling_disk_is_predicted_and_then_reached(void)
 {
 	struct detect *detect = begin(DROVER_METRIC_SCOPE_DEVICE,
@@ -594,6 +625,8 @@ static const struct suite_test tests[] = {
 	TEST(an_overload_queue_persists_across_a_pause),
 	TEST(removing_an_object_clears_its_findings),
 	TEST(an_object_without_metrics_is_rejected),
+	TEST(a_full_disk_is_described_with_its_path),
+	TEST(a_rounded_time_uses_the_larger_unit),
 	TEST(a_long_name_is_truncated),
 	TEST(forecast_is_in_the_finding_and_its_text),
 	TEST(any_value_is_reported_as_an_integer),
