@@ -53,6 +53,29 @@ a_drain_plan_waits_for_a_second_replica(void)
 }
 
 static void
+predicted_heat_gets_a_drain_plan(void)
+{
+	begin(MODEL_FEATURE_LEVEL);
+	add_replica("n2", "big", DROVER_MODEL_STATE_LOADED);
+	add_replica("n3", "big", DROVER_MODEL_STATE_LOADED);
+	find(FAULT_PREDICTED_GPU_THERMAL, "n2", "gpu/0");
+	run(5000);
+	CU_ASSERT_EQUAL(plan_at(0)->strategy, STRATEGY_DRAIN);
+	CU_ASSERT_EQUAL(plan_at(0)->mode, PLAN_MODE_TWO);
+	decide(ENTRY_PLAN_APPROVE, plan_at(0));
+	decide_as("bob", ENTRY_PLAN_APPROVE, plan_at(0));
+	run(20000);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_SUCCEEDED);
+	/* The idle GPU cools down, but its cooling has not been repaired. */
+	findings[1].standing_count = 0;
+	findings[1].revision++;
+	run(120000);
+	CU_ASSERT_EQUAL(model_node(door.model, "n2")->drain, DRAIN_DONE);
+	CU_ASSERT_EQUAL(count_plans(), 1);
+	end();
+}
+
+static void
 a_drain_plan_keeps_the_last_stored_replica(void)
 {
 	begin(MODEL_FEATURE_LEVEL);
@@ -556,6 +579,8 @@ static const struct suite_test tests[] = {
 	    a_node_that_an_operator_drained_gets_no_drain_plan },
 	{ "faults of two classes share one drain",
 	    faults_of_two_classes_share_one_drain },
+	{ "predicted heat gets a drain plan",
+	    predicted_heat_gets_a_drain_plan },
 	{ "each missing model has its own plan",
 	    each_missing_model_has_its_own_plan },
 	{ "an automatic restart replaces one that awaits approval",

@@ -198,12 +198,18 @@ check_reply(void *context, const struct rules_result *result)
 void
 decide(enum entry_kind kind, const struct row_plan *plan)
 {
+	decide_as("alice", kind, plan);
+}
+
+void
+decide_as(const char *user, enum entry_kind kind, const struct row_plan *plan)
+{
 	struct entry entry;
 	char request[32];
 
 	snprintf(request, sizeof(request), "decide.%u", door.applied);
 	begin_entry(&entry, kind, request);
-	entry.caller = (struct entry_caller){ .name = "alice", .origin = "",
+	entry.caller = (struct entry_caller){ .name = user, .origin = "",
 		.role = ROLE_OPERATOR, .via = VIA_LOCAL };
 	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
 	(void)entry_add_text(&entry, ARGUMENT_REASON, "a test");

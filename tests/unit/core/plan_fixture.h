@@ -35,5 +35,7 @@ size_t	count_plans(void);
 const struct row_plan *plan_at(size_t i);
 /* Approve, reject or roll back a plan as an operator. */
 void	decide(enum entry_kind kind, const struct row_plan *plan);
+void	decide_as(const char *user, enum entry_kind kind,
+	    const struct row_plan *plan);
 
 #endif

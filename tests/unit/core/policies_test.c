@@ -95,7 +95,7 @@ prediction_without_remedy_not_escalated(void)
 		enum fault_class	class;
 		bool			ignored;
 	} cases[] = {
-		{ FAULT_PREDICTED_GPU_THERMAL, true },
+		{ FAULT_PREDICTED_GPU_THERMAL, false },
 		{ FAULT_PREDICTED_BACKEND_SLOW, true },
 		{ FAULT_PREDICTED_NET_FLAP, true },
 		{ FAULT_PREDICTED_GPU_LOST, false },
