@@ -67,10 +67,16 @@ span_of(const struct learned_predictor *predictor,
 		    exp(fmin(lead + weights->later[number], 0)) };
 }
 
+/* What an operator can do about the predictions that get no plan. */
+static const char *const advice[PREDICTORS] = {
+	[PREDICTOR_BACKEND_SLOW] = "; reduce its load",
+	[PREDICTOR_NET_FLAP] = "; check the cable",
+};
+
 /* Append as many of the strongest features as fit, strongest first. */
 static void
 add_reasons(const struct learned_predictor *predictor,
-    const struct foresight *foresight, char *text)
+    const struct foresight *foresight, char *text, size_t size)
 {
 	enum predictor_number number = predictor->features.predictor;
 	const struct learner *learner = &foresight->learned.learner[number];
@@ -91,12 +97,31 @@ add_reasons(const struct learned_predictor *predictor,
 		words = feature_rule(first + best)->words;
 		used = strlen(text);
 		if (share[best] <= (told == 0 ? 0 : REASON_LEAST) ||
-		    used + 2 + strlen(words) >= PREDICTOR_TEXT_BYTES)
+		    used + 2 + strlen(words) >= size)
 			return;
-		snprintf(text + used, PREDICTOR_TEXT_BYTES - used, "%s %s",
+		snprintf(text + used, size - used, "%s %s",
 		    told == 0 ? ";" : ",", words);
 		share[best] = 0;
 	}
+}
+
+/* Append the reasons and the advice, which must never be cut off. */
+static void
+add_explanation(const struct learned_predictor *predictor,
+    const struct foresight *foresight, char *text)
+{
+	const char *action = advice[predictor->features.predictor];
+	size_t used;
+
+	if (action == NULL) {
+		add_reasons(predictor, foresight, text, PREDICTOR_TEXT_BYTES);
+		return;
+	}
+	/* The leader adds a prefix in shadow mode. */
+	add_reasons(predictor, foresight, text,
+	    PREDICTOR_TEXT_BYTES - strlen("unproven: ") - strlen(action));
+	used = strlen(text);
+	str_copy(text + used, PREDICTOR_TEXT_BYTES - used, action);
 }
 
 static void
@@ -137,7 +162,7 @@ report_finding(const struct learned_predictor *predictor,
 		    "no longer predicted: %s", rule->what);
 	} else {
 		finding_foresee(&finding, rule->what, &span);
-		add_reasons(predictor, foresight, finding.text);
+		add_explanation(predictor, foresight, finding.text);
 	}
 	sink->found(sink->user, &finding);
 }

@@ -9,6 +9,7 @@
 #include "core/publish/row_text.h"
 #include "diagnose/diagnose.h"
 #include "lib/protected.h"
+#include "lib/str.h"
 #include "lib/vec.h"
 #include "process/directory.h"
 
@@ -88,8 +89,9 @@ report_expiry(struct setup_inspection *setup, const char *setting,
 	if (gmtime_r(&expires, &fields) == NULL ||
 	    strftime(date, sizeof(date), "%F %T UTC", &fields) == 0)
 		return;
-	snprintf(text, sizeof(text), "the certificate %.90s expires at %s; "
-	    "renew it", path, date);
+	snprintf(text, sizeof(text), "the certificate %.79s expires at %s; %s",
+	    path, date, str_has_prefix(setting, "cluster/") ?
+	    "see drover-certificates(7)" : "renew it and reload droverd");
 	inspection_add(&setup->inspection, FAULT_CERTIFICATE_EXPIRING, "",
 	    setting, text);
 }

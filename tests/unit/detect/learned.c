@@ -129,13 +129,14 @@ static const struct {
 	course		*fill;
 	int		 fails_s;	/* approximate */
 	const char	*why;
+	const char	*advice;
 } failures[PREDICTORS] = {
-	[PREDICTOR_DISK_FULL] = { fills, 6000, "rising" },
-	[PREDICTOR_NODE_MEM] = { leaks, 1500, "rising" },
-	[PREDICTOR_GPU_MEM] = { gpu_leaks, 800, "rising" },
-	[PREDICTOR_GPU_THERMAL] = { heats, 800, "rising" },
-	[PREDICTOR_BACKEND_SLOW] = { slows, 450, "token" },
-	[PREDICTOR_NET_FLAP] = { frays, 600, "errors" },
+	[PREDICTOR_DISK_FULL] = { fills, 6000, "rising", "" },
+	[PREDICTOR_NODE_MEM] = { leaks, 1500, "rising", "" },
+	[PREDICTOR_GPU_MEM] = { gpu_leaks, 800, "rising", "" },
+	[PREDICTOR_GPU_THERMAL] = { heats, 800, "rising", "" },
+	[PREDICTOR_BACKEND_SLOW] = { slows, 450, "token", "; reduce its load" },
+	[PREDICTOR_NET_FLAP] = { frays, 600, "carrier", "; check the cable" },
 };
 
 static const struct finding *
@@ -168,6 +169,8 @@ each_failure_predicted_with_time_and_reason(void)
 		CU_ASSERT_PTR_NOT_NULL(strstr(raised->text, " % likely; "));
 		CU_ASSERT_PTR_NOT_NULL(strstr(strchr(raised->text, '%'),
 		    failures[i].why));
+		CU_ASSERT_PTR_NOT_NULL(strstr(raised->text,
+		    failures[i].advice));
 		CU_ASSERT_TRUE(strlen(raised->text) < PREDICTOR_TEXT_BYTES);
 		run(failures[i].fill, failures[i].fails_s + 120);
 		CU_ASSERT_EQUAL(found_count(&found, FINDING_REACHED,
