@@ -2,7 +2,7 @@
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 export DROVER_SOURCE=${here%/tests/bench/replay}
 export DROVER_BUILD=${DROVER_BUILD:-$DROVER_SOURCE/build/test}
-PATH=$PATH:/usr/sbin
+PATH=$PATH:/usr/sbin:$DROVER_BUILD/bin
 # The first proxy of a run listens on this port, and its servers on the next.
 first_port=10000
 

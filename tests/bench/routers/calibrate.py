@@ -14,6 +14,9 @@ from processes import Run, fetch
 from scenes import SCENES, WORDS
 from servers import PORTS, start_servers
 
+# The costs of the server for which the scenes were written.
+REFERENCE_MS = numpy.array([26, 24, 10.2])
+
 
 def measure(batch, prompt, output):
     """Return the steps, output tokens and prompt tokens per millisecond."""
@@ -40,6 +43,7 @@ def main():
               for i, sample in enumerate(samples)]
     print(json.dumps(dict(
         zip(("step_ms", "stream_ms", "prompt_token_ms"), fit(samples)),
+        stretch=1 / numpy.median(samples @ REFERENCE_MS),
         median_error=numpy.median(errors), worst_error=max(errors))))
 
 

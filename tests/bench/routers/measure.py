@@ -15,6 +15,9 @@ from routers import PROGRAMS, start_routers
 from scenes import SCENES
 from servers import CORE, PORTS, cpu_seconds, start_servers
 
+STRETCH = float(os.environ.get("BENCH_STRETCH", 1))
+LOGS = os.environ.get("BENCH_LOGS")
+
 
 def count_tokens(kind):
     return [int(re.search(rf"^llamacpp:{kind}_total (\d+)",
@@ -29,16 +32,28 @@ def count_offered(scene, responses, failures):
     return max(len(responses) + len(failures), planned - len(scene.models))
 
 
-def measure(scene, router, seed, store):
+def save_access_logs(run, key):
+    name = "{scene}-{seed}-{router}.log".format(**key).replace("/", "_")
+    text = "".join(path.read_text()
+                   for path in run.work.glob("state*/**/access*"))
+    if text:
+        pathlib.Path(LOGS, name).write_text(text)
+
+
+def measure(key, store):
+    scene = SCENES[key["scene"]].stretched(STRETCH)
     with Run() as run:
+        if LOGS:
+            # This runs after the routers have exited and flushed their logs.
+            run.callback(save_access_logs, run, key)
         servers = start_servers(run, scene, store)
-        start_routers(run, scene, router)
+        start_routers(run, scene, key["router"])
         if scene.fails:
             timer = threading.Timer(1 + scene.seconds / 2, kill, servers[:1])
             timer.start()
             run.callback(timer.cancel)
         before = sum(cpu_seconds(server.pid) for server in servers)
-        responses, failures = send_requests(run, scene, seed)
+        responses, failures = send_requests(run, scene, key["seed"])
         responses.sort(key=lambda response: response["request_start_time"])
         result = {
             "offered": count_offered(scene, responses, failures),
@@ -88,8 +103,7 @@ def main(path, seeds, *comparisons):
             if any(key.items() <= result.items() for result in done):
                 continue
             try:
-                result = measure(SCENES[key["scene"]], key["router"],
-                                 key["seed"], pathlib.Path(work, "store"))
+                result = measure(key, pathlib.Path(work, "store"))
                 print(json.dumps(key | result), file=results, flush=True)
             except RuntimeError as error:
                 print(f"cannot measure {key}: {error}", file=sys.stderr)

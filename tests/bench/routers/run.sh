@@ -8,6 +8,10 @@
 # run.sh calibrate
 #	Fit the costs of the simulated server to a real one.
 #
+# BENCH_STRETCH multiplies the times and targets of the scenes; "calibrate"
+# prints the value for this machine.  BENCH_LOGS names a directory that receives
+# drover's access logs.
+#
 # The servers get CPU quotas, so this script needs root.
 set -eu
 . "$(dirname "$0")/../replay/common.sh"
@@ -16,7 +20,7 @@ script=measure.py
 if [ "$*" = polling ] || [ "$*" = calibrate ]; then
 	script=$1.py
 elif [ $# -lt 3 ]; then
-	sed -n '2,9s/^# \?//p' "$0" >&2
+	sed -n '2,13s/^# \?//p' "$0" >&2
 	exit 64
 fi
 [ "$(id -u)" -eq 0 ] || { echo "SKIP: CPU quotas need root"; exit 77; }

@@ -35,6 +35,12 @@ class Scene:
     def ollama(self):
         return len(self.models) > 1
 
+    def stretched(self, factor):
+        """Return the same load for servers that need factor times as long."""
+        return dataclasses.replace(
+            self, seconds=factor * self.seconds, target=factor * self.target,
+            pause=factor * self.pause)
+
 
 AGENTS = Scene(6, 0, 4.5, turns=5, system_tokens=128, first_tokens=32,
                output_tokens=12, streams=False)
