@@ -191,6 +191,12 @@ bool	route_has_prefix(const struct schedule *schedule,
  */
 bool	pace_holds(const struct ticket *ticket, struct route_search *search,
 	    int64_t now_ms);
+/*
+ * Return whether a forwarded request has a slot on a compute-bound server, and
+ * may therefore wait here instead of returning to the other router.
+ */
+bool	pace_keeps_forwarded(const struct ticket *ticket,
+	    const struct sched_model *model);
 /* Call this before prompt_given(). */
 void	pace_given(struct ticket *ticket, int64_t now_ms);
 /* Record the first token of a stream. */

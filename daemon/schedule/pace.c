@@ -8,8 +8,10 @@
  * prompt delays the next.  The first overlap after that repeats the test.
  *
  * On a compute-bound server, such as a CPU, a prompt also stalls the running
- * responses, and batching saves little.  There, a stream also waits for those
- * responses if they need less time than its prompt would take from them.
+ * responses, and batching saves little.  There, a request also waits for those
+ * responses if they need less time than its prompt would take from them.  Only
+ * the router on the server's node sees all of them, so it also holds the
+ * requests that other routers forward.
  */
 #include "schedule/internal.h"
 
@@ -24,6 +26,8 @@
  * in the time of one output token.  A CPU manages about 5, and a GPU over 100.
  */
 #define COMPUTE_BOUND_TOKENS	32
+/* The speed of a shorter prompt is mostly fixed overhead, even on a GPU. */
+#define SLOW_PROMPT_MS	200
 /* A stream that did not run alone raises the token time by at most this. */
 #define SHARED_GROWTH	1.05f
 /* A larger batch is not worth draining, so no further responses are counted. */
@@ -42,13 +46,34 @@ pace_is_compute_bound(const struct sched_route *route)
 	    COMPUTE_BOUND_TOKENS * prompt_token_ms(route, false);
 }
 
-/* A non-streaming response does not show when its prompt is done. */
 static bool
 is_paced(const struct ticket *ticket, const struct sched_route *route)
 {
-	return route->pace.requests_left > 0 && !ticket->non_streaming &&
-	    route->silence.whole == 0 && !ticket_is_pinned(ticket) &&
-	    route->model->rule->policy == SCHEDULE_AUTO;
+	if (route->pace.requests_left == 0 ||
+	    route->model->rule->policy != SCHEDULE_AUTO ||
+	    (ticket_is_pinned(ticket) && !ticket->forwarded))
+		return false;
+	/* Only the server can time the prompt of a non-streaming response. */
+	if (ticket->non_streaming || route->silence.whole > 0)
+		return route->pace.slow_prompts && pace_is_compute_bound(route);
+	return !ticket->forwarded || pace_is_compute_bound(route);
+}
+
+bool
+pace_keeps_forwarded(const struct ticket *ticket,
+    const struct sched_model *model)
+{
+	const struct sched_route *route;
+	uint32_t i;
+
+	for (i = 0; i < model->loaded; i++) {
+		route = model->routes[i];
+		if (route->is_local && replica_check(route, ticket,
+		    &ticket->needs) == REPLICA_SUITS)
+			return is_paced(ticket, route) && route->in_flight +
+			    model->queue.count < route_limit(route);
+	}
+	return false;
 }
 
 static float
@@ -101,7 +126,7 @@ pace_wait_ms(const struct ticket *ticket, const struct sched_route *route,
 	if (!pace_is_compute_bound(route) || !is_paced(ticket, route))
 		return wait_ms;
 	/* An overdue prompt probably needs as long again. */
-	if (route->silence.owed > 0 && left_ms < 0)
+	if (route->silence.owed > route->silence.whole && left_ms < 0)
 		wait_ms = -left_ms;
 	/*
 	 * Count the delay to the other queued requests.  Otherwise all of them
@@ -119,12 +144,18 @@ pace_holds(const struct ticket *ticket, struct route_search *search,
     int64_t now_ms)
 {
 	const struct sched_route *route = search->route;
+	float own_ms = search->prompt_ms;
 	int64_t until_ms;
 
 	if (!is_paced(ticket, route))
 		return false;
-	until_ms = drain_deadline_ms(ticket, route, search->prompt_ms, now_ms);
-	until_ms = MAX(until_ms, route->prompts.end_ms - LEAD_MS);
+	/* The search has no prediction for a prompt that was not parsed. */
+	if (ticket->forwarded)
+		own_ms = prompt_ms(ticket, route, 0, now_ms);
+	until_ms = drain_deadline_ms(ticket, route, own_ms, now_ms);
+	/* A non-streaming response does not show when its prompt is done. */
+	if (route->silence.whole == 0)
+		until_ms = MAX(until_ms, route->prompts.end_ms - LEAD_MS);
 	/* A request must not time out while a slot is free. */
 	until_ms = MIN(until_ms,
 	    (ticket->wait.queued_ms + ticket->wait.due_ms) / 2);
@@ -199,25 +230,49 @@ learn_token_time(struct route_pace *pace, float ms, bool alone)
 		pace->token_ms = MIN(ms, SHARED_GROWTH * pace->token_ms);
 }
 
+/* Learn from the server's own timing of a response. */
+static void
+learn_from_report(struct route_pace *pace, const struct ticket *ticket,
+    float token_ms, bool alone)
+{
+	const struct ticket_report *report = &ticket->report;
+	bool starts = reports_slow_prompts(ticket, token_ms);
+	bool stalled = !alone && token_ms > DELAYED * pace->token_ms;
+
+	if (report->prompt_speed > 0)
+		pace->slow_prompts =
+		    reports_slow_prompts(ticket, pace->token_ms) &&
+		    1000 * (float)report->prompt_counted >=
+		    SLOW_PROMPT_MS * report->prompt_speed;
+	/*
+	 * Do not wait for a burst to show that prompts collide.  Without
+	 * streaming, a stalled response replaces the test of pace_began().
+	 */
+	if (ticket->non_streaming)
+		starts = pace->slow_prompts && (!pace->reported || stalled);
+	else if (pace->reported)
+		starts = false;
+	if (starts) {
+		pace->reported = true;
+		pace->requests_left = PACED_REQUESTS;
+	}
+}
+
 void
 pace_ended(const struct ticket *ticket, unsigned int tokens, bool alone,
     int64_t now_ms)
 {
 	struct sched_route *route = ticket->route;
-	struct route_pace *pace = &route->pace;
-	float ms;
+	float ms = ticket->report.generation_ms;
 
-	if (tokens < 2 || !ticket->attempt.began || ticket->non_streaming ||
-	    route->replica.cloud || route->in_remote_cluster)
+	if (tokens < 2 || route->replica.cloud || route->in_remote_cluster)
 		return;
-	ms = (float)(now_ms - ticket->attempt.began_ms) / (float)(tokens - 1);
+	if (ticket->attempt.began && !ticket->non_streaming)
+		ms = (float)(now_ms - ticket->attempt.began_ms);
+	ms /= (float)(tokens - 1);
 	/* Tokens that arrive in a burst do not show the server's speed. */
 	if (ms < 1)
 		return;
-	learn_token_time(pace, ms, alone);
-	/* Do not wait for a burst to show that prompts collide. */
-	if (!pace->reported && reports_slow_prompts(ticket, ms)) {
-		pace->reported = true;
-		pace->requests_left = PACED_REQUESTS;
-	}
+	learn_token_time(&route->pace, ms, alone);
+	learn_from_report(&route->pace, ticket, ms, alone);
 }

@@ -5,7 +5,7 @@
 #include "lib/util.h"
 
 /* The queue counts as growing for this many periods after a record length. */
-#define GROWS_PERIODS	4
+#define GROWS_PERIODS	8
 /* Requests are refused after this many records, since one may be a burst. */
 #define SHED_RISES	2
 /*

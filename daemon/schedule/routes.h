@@ -195,6 +195,8 @@ struct route_pace {
 	uint16_t	requests_left;	/* until pacing ends */
 	/* The server's own timing has started the pacing once. */
 	bool		reported;
+	/* Its latest timing showed a long and compute-bound prompt. */
+	bool		slow_prompts;
 };
 
 struct route_stats {

@@ -287,6 +287,7 @@ struct ticket_report {
 	/* Prompt length and tokens per second, as reported by the backend. */
 	uint32_t		 prompt_counted;
 	float			 prompt_speed;
+	float			 generation_ms;	/* also from the backend */
 	uint32_t		 repeated_tokens; /* see sense.h */
 	uint32_t		 stream_events;	/* so far */
 	/* The client has slowed the response down. */
@@ -397,6 +398,11 @@ struct ticket {
 	struct replica_needs	 needs;
 	bool			 local_only;	/* must stay in this cluster */
 	bool			 spreads;	/* part of a split request */
+	/*
+	 * Another router has chosen the backend.  deadline_ms then limits only
+	 * the wait for a slot, and not that for a compute-bound server.
+	 */
+	bool			 forwarded;
 	enum schedule_class	 class;
 	uint64_t		 affinity;	/* prompt prefix hash, or 0 */
 	const struct prompt_marks *marks;	/* or NULL */

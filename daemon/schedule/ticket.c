@@ -166,7 +166,9 @@ ticket_serve(struct schedule *schedule, struct sched_model *model,
 	    pace_holds(ticket, &search, now_ms));
 
 	*later_ms = search.later_ms;
-	ticket->wait.selective = search.selective || (held && home != NULL);
+	/* The next request may prefer a backend that this one has declined. */
+	ticket->wait.selective = search.selective ||
+	    (held && (home != NULL || pace_is_compute_bound(search.route)));
 	if (search.sleeper != NULL)
 		model->sleeper = search.sleeper;
 	if (search.route != NULL && !held) {
@@ -303,6 +305,9 @@ ticket_ask(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	if (model == NULL)
 		return ticket_refuse(NULL, ticket, TICKET_NO_MODEL,
 		    "no backend has the model", 0);
+	/* The other router needs some of the queue time to try elsewhere. */
+	if (ticket->forwarded && pace_keeps_forwarded(ticket, model))
+		ticket->wait.due_ms = now_ms + schedule->options.queue_ms / 2;
 	swap_asked(model, now_ms);
 	routes_asked(&schedule->routes, model, now_ms);
 	ticket->wait.turn = turns_next(&schedule->turns,

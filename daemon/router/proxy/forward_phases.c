@@ -406,6 +406,7 @@ forward_peer(struct request *request)
 		    "drover-streams")[0] == '\0';
 		ticket->pin_node = node;
 		ticket->pin_backend = backend;
+		ticket->forwarded = true;
 		ticket->deadline_ms = dispatch_now_ms() + FORWARD_PEER_WAIT_MS;
 		return PHASE_SCHEDULE;
 	}

@@ -435,6 +435,7 @@ parse_usage(struct forward *forward)
 		request->tokens = forward->earlier_tokens + reported.generated;
 	request->response.facts.report = reported.report;
 	forward->ticket->report.prompt_speed = reported.prompt_speed;
+	forward->ticket->report.generation_ms = reported.report.generation_ms;
 	forward->ticket->report.prompt_counted = reported.prompt;
 	if (!forward->streams && forward->ticket->report.repeated_tokens == 0)
 		forward->ticket->report.repeated_tokens =

@@ -23,6 +23,7 @@
 #define BLOCKS_MAX	256
 #define AGENT_WORKLOADS	4
 #define TABLE_MS	1000
+#define PEER_WAIT_MS	250		/* as in the router */
 #define START_MS	1000000		/* the scheduler reads 0 as "never" */
 
 enum balancer { DROVER, LEAST_CONN, STICKY, HASH, BALANCERS };
@@ -44,6 +45,7 @@ static const struct workload {
 	{ "long replies", 60, 1, 1, 1, 0, 16, 0.8, 0, 1, 1 },
 	{ "unequal servers", 50, 1, 1, 9, 0, 4, 1, 0, 0.33, 1 },
 	{ "three routers", 20, 4, 16, 16, 5, 3, 2.8, 1, 1, 3 },
+	{ "three routers, single turns", 50, 1, 1, 9, 0, 4, 1, 0, 0.5, 3 },
 };
 
 static const struct hardware {
@@ -55,6 +57,7 @@ static const struct hardware {
 } hardware[] = {
 	/* Fitted to the llama-servers of tests/bench/routers. */
 	{ "CPU", 26, 24, 10.2, 4, 8, 2, true },
+	{ "CPU with slow memory", 70, 15, 12, 4, 8, 2, true },
 	/* The standard server of scene.h. */
 	{ "GPU", 20, 0.5, 0.1, 16, 256, 16, false },
 };
@@ -63,13 +66,15 @@ struct conversation {
 	struct simulation	*simulation;
 	struct schedule		*router;
 	struct ticket		 ticket;
+	/* The request as the router of the server's node sees it. */
+	struct ticket		 forwarded;
 	struct prompt_marks	 marks;
 	struct engine_job	 job;
 	struct trace_request	 request;
 	uint32_t		 blocks[BLOCKS_MAX];
 	uint64_t		 id, seed;
 	unsigned int		 turn, server;
-	double			 next_ms, asked_ms;
+	double			 next_ms, asked_ms, first_ms;
 };
 
 struct simulation {
@@ -110,25 +115,42 @@ end_turn(struct conversation *chat, double latency_ms)
 }
 
 static void
+report_token(const struct conversation *chat, struct schedule *router,
+    struct ticket *ticket, double now_ms)
+{
+	const struct simulation *sim = chat->simulation;
+	const struct engine_job *job = &chat->job;
+
+	if (job->made == (sim->streams ? 1 : job->tokens))
+		ticket_began(router, ticket, (int64_t)now_ms);
+	if (job->made < job->tokens) {
+		if (sim->streams && job->made % 8 == 0)
+			ticket_goes_on(router, ticket, (int64_t)now_ms);
+		return;
+	}
+	ticket->report.prompt_speed = (float)(1000 /
+	    sim->hardware->prompt_token_ms *
+	    (chat->server == 0 ? 1 : sim->load->second_speed));
+	ticket->report.prompt_counted = ticket->prompt_tokens;
+	ticket->report.generation_ms = (float)(now_ms - chat->first_ms);
+	ticket_end(router, ticket, TICKET_DONE, false, job->made,
+	    (int64_t)now_ms);
+}
+
+static void
 on_token(struct engine_job *job, double now_ms)
 {
 	struct conversation *chat = job->context;
 	struct simulation *sim = chat->simulation;
 
-	if (job->made == (sim->streams ? 1 : job->tokens))
-		ticket_began(chat->router, &chat->ticket, (int64_t)now_ms);
-	if (job->made < job->tokens) {
-		if (sim->streams && job->made % 8 == 0)
-			ticket_goes_on(chat->router, &chat->ticket,
-			    (int64_t)now_ms);
+	if (job->made == 1)
+		chat->first_ms = now_ms;
+	if (chat->forwarded.state == TICKET_RUNS)
+		report_token(chat, sim->routers[chat->server], &chat->forwarded,
+		    now_ms);
+	report_token(chat, chat->router, &chat->ticket, now_ms);
+	if (job->made < job->tokens)
 		return;
-	}
-	chat->ticket.report.prompt_speed = (float)(1000 /
-	    sim->hardware->prompt_token_ms *
-	    (chat->server == 0 ? 1 : sim->load->second_speed));
-	chat->ticket.report.prompt_counted = chat->ticket.prompt_tokens;
-	ticket_end(chat->router, &chat->ticket, TICKET_DONE, false, job->made,
-	    (int64_t)now_ms);
 	sim->open[chat->server]--;
 	end_turn(chat, now_ms - chat->asked_ms);
 }
@@ -143,14 +165,61 @@ send_turn(struct conversation *chat, unsigned int server)
 	engine_submit(&sim->engines[server], &chat->job, sim->now_ms);
 }
 
-/* A refusal counts as a minute. */
+/* With several routers, server N is on the node of router N. */
+static struct schedule *
+owner_of(const struct simulation *sim, unsigned int server)
+{
+	return sim->routers[server % sim->load->routers];
+}
+
+static void
+forward_turn(struct conversation *chat, struct schedule *owner)
+{
+	int64_t now_ms = (int64_t)chat->simulation->now_ms;
+	const struct ticket *ticket = &chat->ticket;
+
+	chat->forwarded = (struct ticket){
+		.model = "model", .kinds = SCHEDULE_ANY, .context = chat,
+		.class = SCHEDULE_NORMAL, .deadline_ms = now_ms + PEER_WAIT_MS,
+		.forwarded = true, .pin_backend = ticket->result.backend,
+		.non_streaming = ticket->non_streaming,
+		.prompt_tokens = ticket->prompt_tokens
+	};
+	ticket_ask(owner, &chat->forwarded, now_ms);
+}
+
+/*
+ * Carry out a decision, and return the ticket that has the next one, or NULL.
+ * A refusal counts as a minute.
+ */
+static struct ticket *
+follow_decision(struct ticket *ticket)
+{
+	struct conversation *chat = ticket->context;
+	const struct simulation *sim = chat->simulation;
+	unsigned int server = ticket->result.backend[0] == '1';
+
+	if (ticket->state == TICKET_RUNS && !ticket->result.is_local) {
+		forward_turn(chat, owner_of(sim, server));
+		return &chat->forwarded;
+	}
+	if (ticket->state == TICKET_REFUSED && ticket->forwarded) {
+		ticket_end(chat->router, &chat->ticket, TICKET_BUSY, true, 0,
+		    (int64_t)sim->now_ms);
+		return &chat->ticket;
+	}
+	if (ticket->state == TICKET_RUNS)
+		send_turn(chat, server);
+	else if (ticket->state == TICKET_REFUSED)
+		end_turn(chat, 60000);
+	return NULL;
+}
+
 static void
 follow_ticket(struct ticket *ticket)
 {
-	if (ticket->state == TICKET_RUNS)
-		send_turn(ticket->context, ticket->result.backend[0] == '1');
-	else if (ticket->state == TICKET_REFUSED)
-		end_turn(ticket->context, 60000);
+	while (ticket != NULL)
+		ticket = follow_decision(ticket);
 }
 
 static void
@@ -211,30 +280,39 @@ begin_turn(struct conversation *chat)
 
 /* Several routers learn each other's requests from the previous table. */
 static void
-publish_tables(struct simulation *sim)
+publish_table(const struct simulation *sim, struct schedule *router)
 {
 	struct schedule_backend backends[SERVERS];
 	struct schedule_model models[SERVERS];
-	bool alone = sim->load->routers == 1;
 	unsigned int i;
+	bool local;
 
 	for (i = 0; i < SERVERS; i++) {
+		local = owner_of(sim, i) == router;
 		backends[i] = (struct schedule_backend){
 			.node = "server", .name = { (char)('0' + i) },
 			.kind = SCHEDULE_LLAMA_SERVER, .in_service = true,
-			.is_local = alone, .slots = sim->hardware->slots,
+			.is_local = local, .slots = sim->hardware->slots,
 			.memory_free = NAN, .canary_ms = INT64_MIN
 		};
 		models[i] = (struct schedule_model){
 			.name = "model", .backend = i, .loaded = true,
-			.size = NAN, .in_flight = alone ? 0 : sim->reported[i]
+			.size = NAN, .in_flight = local ? 0 : sim->reported[i]
 		};
-		sim->reported[i] = sim->open[i];
 	}
+	if (schedule_table(router, backends, SERVERS, models, SERVERS,
+	    (int64_t)sim->now_ms) != 0)
+		errx(EX_OSERR, "out of memory");
+}
+
+static void
+publish_tables(struct simulation *sim)
+{
+	unsigned int i;
+
 	for (i = 0; i < sim->load->routers; i++)
-		if (schedule_table(sim->routers[i], backends, SERVERS, models,
-		    SERVERS, (int64_t)sim->now_ms) != 0)
-			errx(EX_OSERR, "out of memory");
+		publish_table(sim, sim->routers[i]);
+	memcpy(sim->reported, sim->open, sizeof(sim->reported));
 }
 
 static void
@@ -258,13 +336,13 @@ run_events(struct simulation *sim, struct conversation *chats, size_t count)
 				begin_turn(&chats[i]);
 			next_ms = MIN(next_ms, chats[i].next_ms);
 		}
-		for (i = 0; i < sim->load->routers; i++) {
+		for (i = 0; i < sim->load->routers; i++)
 			while ((ticket = schedule_next(sim->routers[i],
 			    (int64_t)sim->now_ms)) != NULL)
 				follow_ticket(ticket);
+		for (i = 0; i < sim->load->routers; i++)
 			next_ms = fmin(next_ms, fmax(sim->now_ms + 1,
 			    (double)schedule_wake_ms(sim->routers[i])));
-		}
 		for (i = 0; i < SERVERS; i++)
 			next_ms = fmin(next_ms,
 			    engine_due_ms(&sim->engines[i]));

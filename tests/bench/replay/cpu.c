@@ -27,6 +27,10 @@
 static const struct engine_spec one_thread = {
 	.step_ms = 26, .stream_ms = 24, .prompt_token_ms = 10.2, .load_ms = 1200
 };
+/* The same servers on a machine whose memory is slower. */
+static const struct engine_spec slow_memory = {
+	.step_ms = 70, .stream_ms = 15, .prompt_token_ms = 12, .load_ms = 1800
+};
 /* These speeds are assumed.  Batching gains more here. */
 static const struct engine_spec many_threads = {
 	.step_ms = 60, .stream_ms = 8, .prompt_token_ms = 6, .load_ms = 4000
@@ -49,6 +53,14 @@ static const struct workload {
 	    &one_thread, 2, 100, 28, 39, 4, 2000, 500 },
 	{ { "swapping", { 1, 1 }, 3, 1, true, false },
 	    &one_thread, 2, 24, 22, 28, 8, 4000, 0 },
+	{ { "unequal, slow memory", { 1.5, 0.5 }, 1, 1, false, false },
+	    &slow_memory, 4, 28, 25, 70, 8, 4125, 0 },
+	{ { "failing, slow memory", { 1, 1 }, 1, 1, false, true },
+	    &slow_memory, 4, 16, 22.5, 42, 12, 3750, 0 },
+	{ { "overload, slow memory", { 1, 1 }, 1, 1, false, false },
+	    &slow_memory, 2, 100, 35, 42, 4, 2500, 625 },
+	{ { "swapping, slow memory", { 1, 1 }, 3, 1, true, false },
+	    &slow_memory, 2, 24, 27.5, 60, 8, 5000, 0 },
 	{ { "four unequal servers", { 3, 1, 1, 0.3 }, 1, 1, false, false },
 	    &one_thread, 4, 300, 200, 150, 20, 6000, 0 },
 	{ { "long replies", { 1, 1, 1 }, 1, 1, false, false },

@@ -10,6 +10,7 @@
 #include "lib/hash.h"
 #include "lib/util.h"
 #include "schedule/schedule.h"
+#include "schedule/silence.h"
 
 #define TICK_MS		250	/* the router checks its requests */
 #define TABLE_TICKS	4	/* the core polls the servers */
@@ -144,7 +145,8 @@ on_token(struct engine_job *job, double now_ms)
 		return;
 	flight->arrival->last_ms = now_ms;
 	flight->ticket.report.prompt_counted = job->request->prompt_tokens;
-	if (spec->reports_speed)
+	if (spec->reports_speed &&
+	    job->request->prompt_tokens >= PROMPT_SPEED_TOKENS_MIN)
 		flight->ticket.report.prompt_speed =
 		    (float)(1000 / spec->prompt_token_ms);
 	end_attempt(flight, TICKET_DONE);

@@ -8,6 +8,7 @@
 /* The prompt tokens that each kind of server processes in PROMPT_MS. */
 #define CPU_TOKENS	200
 #define GPU_TOKENS	20000
+#define PEER_WAIT_MS	250
 
 static struct bed bed;
 static struct ticket running, next;
@@ -93,6 +94,112 @@ latency_alone_causes_no_wait(void)
 	tear_down();
 }
 
+static enum ticket_state
+submit_non_streaming(struct ticket *ticket)
+{
+	*ticket = bed_ticket();
+	ticket->affinity = (uint64_t)bed.now_ms;
+	ticket->prompt_tokens = CPU_TOKENS;
+	ticket->non_streaming = true;
+	return bed_ask(&bed, ticket);
+}
+
+static void
+end_non_streaming(struct ticket *ticket, int prompt_ms, int token_ms)
+{
+	bed.now_ms += prompt_ms + (TOKENS - 1) * token_ms;
+	ticket->report.prompt_counted = CPU_TOKENS;
+	ticket->report.prompt_speed = 1000.0f * CPU_TOKENS / (float)prompt_ms;
+	ticket->report.generation_ms = (float)((TOKENS - 1) * token_ms);
+	(void)bed_end(&bed, ticket, TICKET_DONE, false);
+}
+
+static void
+serve_non_streaming(int prompt_ms, int token_ms)
+{
+	CU_ASSERT_EQUAL(submit_non_streaming(&running), TICKET_RUNS);
+	end_non_streaming(&running, prompt_ms, token_ms);
+}
+
+/* Return the state of the second of two concurrent requests. */
+static enum ticket_state
+submit_pair(void)
+{
+	CU_ASSERT_EQUAL(submit_non_streaming(&running), TICKET_RUNS);
+	bed.now_ms++;
+	return submit_non_streaming(&next);
+}
+
+static void
+non_streaming_requests_take_turns(void)
+{
+	bed_make(&bed, 1);
+	serve_non_streaming(PROMPT_MS, TOKEN_MS);
+	CU_ASSERT_EQUAL(submit_pair(), TICKET_WAITS);
+	end_non_streaming(&running, PROMPT_MS, TOKEN_MS);
+	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &next);
+	CU_ASSERT_EQUAL(next.state, TICKET_RUNS);
+	tear_down();
+}
+
+/* The first prompt of a GPU can be slow, and later ones have an overhead. */
+static void
+fast_report_ends_turns(void)
+{
+	bed_make(&bed, 1);
+	serve_non_streaming(PROMPT_MS, 10);
+	serve_non_streaming(100, 10);
+	CU_ASSERT_EQUAL(submit_pair(), TICKET_RUNS);
+	tear_down();
+}
+
+static void
+stalled_response_renews_turns(void)
+{
+	int i;
+
+	bed_make(&bed, 1);
+	for (i = 0; i < 100; i++)
+		serve_non_streaming(PROMPT_MS, TOKEN_MS);
+	CU_ASSERT_EQUAL(submit_pair(), TICKET_RUNS);
+	end_non_streaming(&running, PROMPT_MS, 3 * TOKEN_MS);
+	end_non_streaming(&next, PROMPT_MS, TOKEN_MS);
+	CU_ASSERT_EQUAL(submit_pair(), TICKET_WAITS);
+	tear_down();
+}
+
+static enum ticket_state
+submit_forwarded(struct ticket *ticket, uint32_t prompt_tokens)
+{
+	*ticket = bed_ticket();
+	ticket->prompt_tokens = prompt_tokens;
+	ticket->forwarded = true;
+	ticket->pin_backend = running.result.backend;
+	ticket->deadline_ms = bed.now_ms + PEER_WAIT_MS;
+	return bed_ask(&bed, ticket);
+}
+
+static void
+forwarded_request_waits_for_cpu(void)
+{
+	set_up(CPU_TOKENS, true);
+	CU_ASSERT_EQUAL(submit_forwarded(&next, CPU_TOKENS), TICKET_WAITS);
+	bed.now_ms += 2 * PEER_WAIT_MS;
+	CU_ASSERT_PTR_NULL(schedule_next(bed.schedule, bed.now_ms));
+	(void)bed_end(&bed, &running, TICKET_DONE, false);
+	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &next);
+	CU_ASSERT_EQUAL(next.state, TICKET_RUNS);
+	tear_down();
+}
+
+static void
+forwarded_request_joins_gpu(void)
+{
+	set_up(GPU_TOKENS, true);
+	CU_ASSERT_EQUAL(submit_forwarded(&next, GPU_TOKENS), TICKET_RUNS);
+	tear_down();
+}
+
 static const struct suite_test tests[] = {
 	{ "a long prompt waits for a short response",
 	    long_prompt_waits_for_short_response },
@@ -101,6 +208,16 @@ static const struct suite_test tests[] = {
 	{ "a short prompt joins the batch", short_prompt_joins_batch },
 	{ "a GPU keeps batching", gpu_keeps_batching },
 	{ "latency alone causes no wait", latency_alone_causes_no_wait },
+	{ "non-streaming requests take turns",
+	    non_streaming_requests_take_turns },
+	{ "the report of a fast prompt ends the turns",
+	    fast_report_ends_turns },
+	{ "a stalled response renews the turns",
+	    stalled_response_renews_turns },
+	{ "a forwarded request waits for a CPU",
+	    forwarded_request_waits_for_cpu },
+	{ "a forwarded request joins the batch of a GPU",
+	    forwarded_request_joins_gpu },
 };
 
 SUITE_MAIN("schedule pace", tests)

@@ -144,7 +144,9 @@ newest_go_first_only_while_queue_grows(void)
 	CU_ASSERT_PTR_EQUAL(head, &tickets[3]);
 	CU_ASSERT_PTR_EQUAL(queue_pick(&queue, queue_after(head), 600),
 	    &tickets[2]);
-	CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL, 1000),
+	CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL, 1399),
+	    &tickets[3]);
+	CU_ASSERT_PTR_EQUAL(queue_head(&queue, SCHEDULE_NORMAL, 1400),
 	    &tickets[0]);
 	/* The oldest request is not left to time out. */
 	put(4, SCHEDULE_NORMAL, 3000);
