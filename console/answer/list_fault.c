@@ -87,7 +87,10 @@ list_fault(FILE *stream, const json_t *response)
 			fprintf(stream, "  %-16s man 7 %s\n", "runbook",
 			    classes[i].page);
 	}
-	if (json_get_integer(fault, "open_ms") != 0 &&
+	if (json_get_integer(fault, "plan") != 0)
+		fprintf(stream, "  %-16s droverctl plan %" JSON_INTEGER_FORMAT
+		    "\n", "repair", json_get_integer(fault, "plan"));
+	else if (json_get_integer(fault, "open_ms") != 0 &&
 	    json_get_integer(fault, "end_ms") == 0)
 		fprintf(stream, "  %-16s droverctl why F%" JSON_INTEGER_FORMAT
 		    "\n", "repair options", id);

@@ -70,6 +70,19 @@ compare_faults(const void *one, const void *other, void *context)
 	    &answered->rows[*(const size_t *)other]);
 }
 
+/* Add what the state of a fault does not show. */
+static void
+explain_state(json_t *fault, const struct drover_fault_row *row)
+{
+	json_int_t plan = json_get_integer(fault, "plan");
+
+	/* A fault with a plan of its own is no longer in the state "open". */
+	if (row->state == DROVER_FAULT_STATE_OPEN && plan != 0)
+		(void)json_object_set_new(fault, "text", json_sprintf(
+		    "%s; covered by plan %" JSON_INTEGER_FORMAT,
+		    json_get_text(fault, "text"), plan));
+}
+
 /* Return sorted copies of the faults, adding "from" to those with a cause. */
 static json_t *
 sort_faults(const json_t *faults)
@@ -94,6 +107,7 @@ sort_faults(const json_t *faults)
 		if (fault_set_cause(&set, &rows[places[i]]) != NULL)
 			(void)json_object_set(copy, "from",
 			    json_object_get(copy, "cause"));
+		explain_state(copy, &rows[places[i]]);
 		(void)json_array_append_new(all, copy);
 	}
 out:

@@ -13,7 +13,7 @@
 #include "rules/correlate.h"
 #include "rules/expiry.h"
 #include "rules/fault.h"
-#include "rules/plan.h"
+#include "rules/plan_work.h"
 #include "rules/strategy.h"
 #include "text/fault_text.h"
 #include "text/measurements.h"
@@ -222,16 +222,36 @@ add_end(const struct api_exchange *exchange, struct json_writer *text,
 		shared_add_wall(text, "old_expires", old_ms);
 }
 
-static void
-add_priority(struct json_writer *text, const struct view_number *priorities,
-    int count, const struct row_fault *fault)
-{
-	int i = 0;
+/* One column of the published fault table. */
+struct fault_column {
+	struct view_number	*numbers;
+	int			 count;
+};
 
-	while (i < count && priorities[i].id != fault->id)
-		i++;
-	json_writer_text(text, ",\"priority\":");
-	json_writer_real(text, i < count ? priorities[i].value : NAN);
+static double
+find_number(const struct fault_column *column, int64_t id, double otherwise)
+{
+	for (int i = 0; i < column->count; i++)
+		if (column->numbers[i].id == id)
+			return column->numbers[i].value;
+	return otherwise;
+}
+
+static void
+add_relations(struct json_writer *text, const struct cluster_state *model,
+    const struct row_fault *fault, const struct fault_column *plans)
+{
+	const struct row_fault *cause = correlate_cause(model, fault);
+	const struct row_plan *plan = model_plan_of(model, fault->id);
+
+	if (plan == NULL)
+		plan = model_plan(model,
+		    (int64_t)find_number(plans, fault->id, 0));
+	json_writer_text(text, ",\"cause\":");
+	json_writer_integer(text, cause == NULL ? 0 : cause->id);
+	json_writer_text(text, ",\"plan\":");
+	json_writer_integer(text,
+	    plan != NULL && plan_is_live(plan->state) ? plan->id : 0);
 }
 
 bool
@@ -267,24 +287,27 @@ shared_add_table(struct api_exchange *exchange, struct json_writer *text,
     const struct cluster_state *model, const char *member, enum row_table table,
     bool (*fits)(const struct api_exchange *exchange, const void *row))
 {
-	struct view_number *priorities = NULL;
-	const struct row_fault *cause;
+	struct fault_column priorities = { NULL, 0 }, plans = { NULL, 0 };
+	struct api_view *view = &exchange->api->view;
 	struct row_fault local;
 	const void *row;
 	size_t i, count = 0;
-	int weighed = 0;
 
-	/* Only the segment has priorities, which depend on traffic. */
-	if (table == ROW_TABLE_FAULT && view_refresh(&exchange->api->view) == 0)
-		weighed = view_numbers(&exchange->api->view, "fault",
-		    "priority", &priorities);
+	/* Only the segment has priorities, and the plans that faults share. */
+	if (table == ROW_TABLE_FAULT && view_refresh(view) == 0) {
+		priorities.count = view_numbers(view, "fault", "priority",
+		    &priorities.numbers);
+		plans.count = view_numbers(view, "fault", "plan",
+		    &plans.numbers);
+	}
 	json_writer_text(text, ",");
 	json_writer_string(text, member);
 	json_writer_text(text, ":[");
 	if (table == ROW_TABLE_FAULT && shared_local_fault(exchange, &local) &&
 	    (fits == NULL || fits(exchange, &local))) {
 		shared_add_row(text, table, &local);
-		json_writer_text(text, ",\"cause\":0,\"priority\":null}");
+		json_writer_text(text, ",\"cause\":0,\"plan\":0,"
+		    "\"priority\":null}");
 		count++;
 	}
 	for (i = 0; model != NULL && i < model_count(model, table); i++) {
@@ -298,11 +321,10 @@ shared_add_table(struct api_exchange *exchange, struct json_writer *text,
 			shared_add_wall(text, "until", wall_of(exchange,
 			    ((const struct row_hold *)row)->until_ms));
 		if (table == ROW_TABLE_FAULT) {
-			cause = correlate_cause(model, row);
-			json_writer_text(text, ",\"cause\":");
-			json_writer_integer(text,
-			    cause == NULL ? 0 : cause->id);
-			add_priority(text, priorities, weighed, row);
+			add_relations(text, model, row, &plans);
+			json_writer_text(text, ",\"priority\":");
+			json_writer_real(text, find_number(&priorities,
+			    ((const struct row_fault *)row)->id, NAN));
 		}
 		if (table == ROW_TABLE_KEY)
 			add_end(exchange, text, row);
@@ -311,5 +333,6 @@ shared_add_table(struct api_exchange *exchange, struct json_writer *text,
 		json_writer_text(text, "}");
 	}
 	json_writer_text(text, "]");
-	free(priorities);
+	free(priorities.numbers);
+	free(plans.numbers);
 }

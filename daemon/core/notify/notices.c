@@ -14,6 +14,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
+#include "plan/planner.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/plan_work.h"
@@ -73,12 +74,14 @@ prune_records(struct notices *notices, const struct cluster_state *model)
 	notices->count = kept;
 }
 
-/* Return the fault's plan if it cannot start without manual approval. */
+/* Return the plan that treats or covers the fault, if it needs approval. */
 static const struct row_plan *
 waiting_plan(const struct cluster_state *model, const struct row_fault *fault)
 {
 	const struct row_plan *plan = model_plan_of(model, fault->id);
 
+	if (plan == NULL && fault->state == FAULT_STATE_OPEN)
+		plan = cover_find_shown(model, fault);
 	return plan != NULL && plan->state == PLAN_STATE_PROPOSED &&
 	    plan->mode >= PLAN_MODE_MANUAL ? plan : NULL;
 }
@@ -146,6 +149,17 @@ is_suppressed(const struct notices_now *now, const struct row_fault *fault)
 	    correlate_is_symptom(now->model, fault, now->now_ms);
 }
 
+/* Return true if the receiver learns of a shared plan through another fault. */
+static bool
+is_announced_elsewhere(const struct notices_now *now,
+    const struct row_fault *fault, const struct row_plan *plan)
+{
+	const struct row_fault *owner = model_fault(now->model, plan->fault);
+
+	return owner != NULL && owner->id != fault->id &&
+	    !is_suppressed(now, owner);
+}
+
 /* Return the notification due for an active fault, or NOTICE_KINDS if none. */
 static enum notice_kind
 due_for_active_fault(const struct notices_now *now,
@@ -161,7 +175,8 @@ due_for_active_fault(const struct notices_now *now,
 		return fault->state == FAULT_STATE_OPEN && now->now_ms -
 		    since_ms < (int64_t)now->entry->delay_ms + DECIDED_MS ?
 		    NOTICE_KINDS : NOTICE_OPEN;
-	if (plan != NULL && plan->id != told->plan)
+	if (plan != NULL && plan->id != told->plan &&
+	    !is_announced_elsewhere(now, fault, plan))
 		return NOTICE_PLAN;
 	return repeat_ms > 0 && fault->acknowledged_by[0] == '\0' &&
 	    now->now_ms - told->reported_ms >= repeat_ms ? NOTICE_AGAIN :

@@ -61,6 +61,7 @@ rm -r "$work/volume/many"
 head -c 1800000 /dev/zero >>"$work/models/other"
 await 60 "a plan for the store" json_is "$cleans | length == 1" plans
 id=$(ctl -j plans | jq "$cleans | .[0].id")
+json_is "any(.faults[]; .plan == $id)" faults || fail "$(ctl -j faults)"
 await 30 "the plan to name the file" output_has "^impact: removes $files" \
     ctl plan "$id"
 await 30 "the preview to name the file" output_has "^impact: removes $files" \

@@ -620,7 +620,40 @@ a_prediction_that_came_true_is_not_resolved(void)
 	check_prediction_end(OUTCOME_HIT, 50000, "resolved: ");
 }
 
+static void
+a_fault_names_the_plan_of_its_prediction(void)
+{
+	struct row_plan *plan = malloc(sizeof(*plan));
+
+	if (plan == NULL)
+		abort();
+	begin();
+	fault.class = FAULT_PREDICTED_DISK_FULL;
+	fault.severity = DROVER_SEVERITY_MINOR;
+	put(FAULT_STATE_PLANNED);
+	*plan = (struct row_plan){ .id = 9, .fault = 7, .class = fault.class,
+		.target = "n1/ollama", .strategy = STRATEGY_DISK_CLEAN,
+		.state = PLAN_STATE_PROPOSED, .mode = PLAN_MODE_MANUAL };
+	CU_ASSERT_EQUAL(model_put(model, ROW_TABLE_PLAN, plan), 0);
+	fault.id = 10;
+	fault.class = FAULT_DISK_FULL;
+	fault.severity = DROVER_SEVERITY_MAJOR;
+	put(FAULT_STATE_OPEN);
+	CU_ASSERT_TRUE(tells(20, NOTICE_OPEN));
+	CU_ASSERT_EQUAL(notice.plan, 9);
+	/* Each later plan is announced once, whichever faults are selected. */
+	plan->id = 11;
+	CU_ASSERT_TRUE(tells(1, NOTICE_PLAN));
+	entry.severity = CONFIG_NOTIFY_MINOR;
+	CU_ASSERT_TRUE(tells(1, NOTICE_OPEN));
+	plan->id = 12;
+	CU_ASSERT_TRUE(tells(1, NOTICE_PLAN));
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a fault names the plan of its prediction",
+	    a_fault_names_the_plan_of_its_prediction },
 	{ "a recurrence excludes the healthy time",
 	    recurrence_excludes_the_healthy_time },
 	{ "the longest fault text is sent whole",

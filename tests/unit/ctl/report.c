@@ -378,7 +378,17 @@ wait_option_accepts_every_name_form(void)
 	}
 }
 
+static void
+fault_names_a_shared_plan(void)
+{
+	shown = faults;
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(NULL, "{\"faults\":[{\"state\":"
+	    "\"open\",\"plan\":9,\"text\":\"x\"}]}"), "x; covered by plan 9"));
+}
+
 static const struct suite_test tests[] = {
+	{ "fault names a shared plan",
+	    fault_names_a_shared_plan },
 	{ "a cause is listed before its effects", cause_listed_before_effects },
 	{ "equal severities sort by urgency, then newest",
 	    equal_severities_sort_by_urgency_then_newest },
