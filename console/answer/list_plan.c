@@ -60,6 +60,9 @@ print_head(FILE *stream, const json_t *response, const json_t *plan,
 	    LIST_WORD(plan, "target"), LIST_WORD(plan, "state"));
 	if (list_word(plan, "end_reason", a)[0] != '\0')
 		fprintf(stream, ": %s", a);
+	if (json_get_integer(plan, "replaced_by") != 0)
+		fprintf(stream, "; replaced by plan %" JSON_INTEGER_FORMAT,
+		    json_get_integer(plan, "replaced_by"));
 	/* A plan requested by an operator has its own ID as its fault ID. */
 	if (json_get_integer(plan, "fault") == json_get_integer(plan, "id"))
 		fputs("\nno associated fault; requested by ", stream);

@@ -143,6 +143,7 @@ refusal_line(const struct ctl_options *options, const json_t *reply,
     const json_t *result, char line[REFUSAL_BYTES])
 {
 	json_int_t number = json_get_integer(reply, "number");
+	long long replacement = json_get_integer(result, "replaced_by");
 	char name[PART_BYTES], text[PART_BYTES], detail[PART_BYTES];
 	char advice[PART_BYTES];
 
@@ -164,6 +165,10 @@ refusal_line(const struct ctl_options *options, const json_t *reply,
 	    options->call.verb->id == VERB_ROLLBACK)
 		str_copy(advice, sizeof(advice),
 		    "it has not started, so cancel it with droverctl reject");
+	if (replacement != 0)
+		snprintf(advice, sizeof(advice), "plan %lld replaces it; "
+		    "review it with droverctl plan %lld", replacement,
+		    replacement);
 	snprintf(line, REFUSAL_BYTES, "%" JSON_INTEGER_FORMAT " %s%s%s%s%s"
 	    "%s%s", number, name, name[0] != '\0' ? ": " : "", text,
 	    text[0] != '\0' && detail[0] != '\0' ? ": " : "", detail,

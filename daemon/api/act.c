@@ -9,6 +9,7 @@
 #include "api/server.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "rules/correlate.h"
 #include "rules/kind.h"
 #include "text/reply_detail.h"
 
@@ -107,6 +108,23 @@ result_object(const struct rules_result *result)
 	    "need", (json_int_t)result->need);
 }
 
+/* If the action was refused because its plan is obsolete, name the new plan. */
+static json_t *
+add_replacement(json_t *body, const struct api_action *action, int reply)
+{
+	const struct cluster_state *model;
+	const struct row_plan *plan;
+
+	if (reply != REPLY_PLAN_STATE ||
+	    (model = exchange_model(action->exchange)) == NULL)
+		return body;
+	plan = model_plan(model, entry_number(&action->entry, ARGUMENT_ID, 0));
+	if (plan != NULL && (plan = correlate_replacement(model, plan)) != NULL)
+		json_object_set_new(body, "replaced_by",
+		    json_integer(plan->id));
+	return body;
+}
+
 static json_t *
 outcome_body(struct api_action *action, const struct api_outcome *outcome)
 {
@@ -122,7 +140,7 @@ outcome_body(struct api_action *action, const struct api_outcome *outcome)
 		json_object_set_new(body, "leader",
 		    json_string(outcome->leader));
 	if (!reply_is_done(result->reply))
-		return body;
+		return add_replacement(body, action, result->reply);
 	if (action->entry.kind == ENTRY_CLUSTER_INIT)
 		act_open_cluster(action, body);
 	if (action->entry.kind == ENTRY_ALIAS_PUT)
@@ -313,7 +331,8 @@ show_preview(struct api_action *action)
 		refuse(action, REPLY_INTERNAL, "out of memory");
 		return;
 	}
-	json_object_set_new(body, "would", result_object(&result));
+	json_object_set_new(body, "would",
+	    add_replacement(result_object(&result), action, result.reply));
 	exchange_reply(action->exchange, REPLY_PREVIEW, body);
 	act_free(action);
 }

@@ -254,6 +254,18 @@ add_relations(struct json_writer *text, const struct cluster_state *model,
 	    plan != NULL && plan_is_live(plan->state) ? plan->id : 0);
 }
 
+static void
+add_replacement(struct json_writer *text, const struct cluster_state *model,
+    const struct row_plan *plan)
+{
+	const struct row_plan *other = correlate_replacement(model, plan);
+
+	if (other == NULL)
+		return;
+	json_writer_text(text, ",\"replaced_by\":");
+	json_writer_integer(text, other->id);
+}
+
 bool
 shared_local_fault(const struct api_exchange *exchange, struct row_fault *fault)
 {
@@ -326,6 +338,8 @@ shared_add_table(struct api_exchange *exchange, struct json_writer *text,
 			json_writer_real(text, find_number(&priorities,
 			    ((const struct row_fault *)row)->id, NAN));
 		}
+		if (table == ROW_TABLE_PLAN)
+			add_replacement(text, model, row);
 		if (table == ROW_TABLE_KEY)
 			add_end(exchange, text, row);
 		if (table == ROW_TABLE_ACCURACY)

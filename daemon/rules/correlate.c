@@ -6,6 +6,8 @@
 #include "detect/fault.h"
 #include "rules/absence.h"
 #include "rules/fault.h"
+#include "rules/plan_work.h"
+#include "rules/strategy.h"
 
 /* Faults that start within two samples are considered simultaneous. */
 #define TOGETHER_MS	2000
@@ -147,4 +149,37 @@ correlate_waits(const struct cluster_state *model,
 	if (root->state == FAULT_STATE_ESCALATED)
 		return !stops_service(fault);
 	return root->state != FAULT_STATE_SILENCED;
+}
+
+/* The class "predicted.NAME" predicts the class "NAME". */
+static bool
+predicts_class(int64_t predicted, int64_t actual)
+{
+	const struct fault_kind *one = fault_kind_find((unsigned int)predicted);
+	const struct fault_kind *other = fault_kind_find((unsigned int)actual);
+
+	return one != NULL && other != NULL &&
+	    fault_kind_is_predicted(one->number) &&
+	    strcmp(one->name + strlen("predicted."), other->name) == 0;
+}
+
+const struct row_plan *
+correlate_replacement(const struct cluster_state *model,
+    const struct row_plan *plan)
+{
+	const struct row_plan *other;
+
+	if ((plan->state != PLAN_STATE_SUPERSEDED &&
+	    plan->state != PLAN_STATE_EXPIRED) || plan_is_asked(plan))
+		return NULL;
+	MODEL_EACH(other, model, PLAN)
+		if (other->end_ms == 0 && !plan_is_asked(other) &&
+		    strcmp(other->target, plan->target) == 0 &&
+		    strcmp(other->device, plan->device) == 0 &&
+		    (other->class == plan->class ||
+		    (other->strategy == plan->strategy &&
+		    plan->strategy != STRATEGY_WATCH) ||
+		    predicts_class(plan->class, other->class)))
+			return other;
+	return NULL;
 }

@@ -29,5 +29,11 @@ bool	correlate_is_symptom(const struct cluster_state *model,
 /* Return whether the fault must get no plan because its cause is open. */
 bool	correlate_waits(const struct cluster_state *model,
 	    const struct row_fault *fault);
+/*
+ * Return the live plan that has taken the place of a superseded or expired one,
+ * or NULL.  The result is only for display.
+ */
+const struct row_plan *correlate_replacement(const struct cluster_state *model,
+	    const struct row_plan *plan);
 
 #endif

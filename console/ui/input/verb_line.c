@@ -310,8 +310,9 @@ act_on_plan(struct ui *ui, const struct model *model,
 	}
 	if (!plan_takes(plan, event)) {
 		plan_decision(plan, model->now_ns, state, sizeof(state));
-		ui_say(ui, true, "cannot %s P%lld: it is %s",
-		    verbs[verb].name, (long long)plan->id, state);
+		ui_say(ui, true, "cannot %s P%lld: it is %s%s%s",
+		    verbs[verb].name, (long long)plan->id, state,
+		    plan->end_reason[0] != '\0' ? ": " : "", plan->end_reason);
 		return;
 	}
 	if (verb == VERB_ROLLBACK && !plan_goes_back(model, plan)) {

@@ -10,6 +10,7 @@
 #include "core/publish/row_text.h"
 #include "detect/fault.h"
 #include "plan/draw.h"
+#include "rules/correlate.h"
 #include "rules/plan.h"
 #include "rules/strategy.h"
 
@@ -73,6 +74,19 @@ count_approvals(const struct cluster_state *model, const struct row_plan *plan)
 }
 
 static void
+fill_end_reason(struct drover_plan_row *row, const struct cluster_state *model,
+    const struct row_plan *plan)
+{
+	const struct row_plan *other = correlate_replacement(model, plan);
+	char text[sizeof(plan->end_reason) + 40];
+
+	if (other != NULL)
+		snprintf(text, sizeof(text), "replaced by P%" PRId64 "; %s",
+		    other->id, plan->end_reason);
+	COPY(row->end_reason, other != NULL ? text : plan->end_reason);
+}
+
+static void
 fill_plan(struct drover_plan_row *row, const struct shared *shared,
     const struct healer *healer, const struct cluster_state *model,
     const struct row_plan *plan)
@@ -109,7 +123,7 @@ fill_plan(struct drover_plan_row *row, const struct shared *shared,
 	COPY(row->hash, plan->hash);
 	COPY(row->decided_by, plan->decided_by);
 	COPY(row->reason, plan->reason);
-	COPY(row->end_reason, plan->end_reason);
+	fill_end_reason(row, model, plan);
 	row->proposed = MS_TO_NS(plan->proposed_wall_ms);
 	row->decide_by = wall_of_deadline(shared, plan, plan->decide_by_ms);
 	row->veto_until = wall_of_deadline(shared, plan, plan->veto_until_ms);

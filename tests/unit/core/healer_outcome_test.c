@@ -7,6 +7,7 @@
 #include "core/heal/impact.h"
 #include "plan/planner.h"
 #include "plan/simulate.h"
+#include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/plan_work.h"
 #include "tests/unit/core/door.h"
@@ -486,7 +487,28 @@ a_rollback_preview_warns_of_its_limits(void)
 	end();
 }
 
+static void
+a_superseded_plan_has_a_replacement(void)
+{
+	begin(MODEL_FEATURE_LEVEL);
+	put(ROW_TABLE_PLAN, &(struct row_plan){ .id = -1, .end_ms = 1,
+	    .class = FAULT_PREDICTED_GPU_THERMAL, .target = "n2",
+	    .device = "gpu/0", .strategy = STRATEGY_WATCH,
+	    .state = PLAN_STATE_SUPERSEDED });
+	find(FAULT_GPU_THERMAL, "n3", "gpu/0");
+	run(5000);
+	CU_ASSERT_PTR_NULL(correlate_replacement(door.model, plan_at(0)));
+	find(FAULT_GPU_THERMAL, "n2", "gpu/0");
+	run(5000);
+	CU_ASSERT_PTR_EQUAL(correlate_replacement(door.model, plan_at(0)),
+	    plan_at(2));
+	CU_ASSERT_PTR_NULL(correlate_replacement(door.model, plan_at(2)));
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a superseded plan has a replacement",
+	    a_superseded_plan_has_a_replacement },
 	{ "an operator's pull succeeds once the replica is listed",
 	    an_operators_pull_succeeds_once_listed },
 	{ "a rollback preview warns of its limits",

@@ -386,7 +386,19 @@ fault_names_a_shared_plan(void)
 	    "\"open\",\"plan\":9,\"text\":\"x\"}]}"), "x; covered by plan 9"));
 }
 
+static void
+refusal_names_the_new_plan(void)
+{
+	struct ctl_options options = options_of(VERB_APPROVE, nodes, 1);
+
+	shown = report_would;
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(&options, "{\"would\":{"
+	    "\"number\":3021,\"replaced_by\":15}}"), "plan 15 replaces it"));
+}
+
 static const struct suite_test tests[] = {
+	{ "refusal names the new plan",
+	    refusal_names_the_new_plan },
 	{ "fault names a shared plan",
 	    fault_names_a_shared_plan },
 	{ "a cause is listed before its effects", cause_listed_before_effects },
