@@ -73,7 +73,8 @@ list_fault(FILE *stream, const json_t *response)
 	    LIST_WORD(fault, "class"), LIST_WORD(fault, "target"),
 	    LIST_WORD(fault, "text"));
 	print_line(stream, "device", LIST_WORD(fault, "device"));
-	print_line(stream, "state", LIST_WORD(fault, "state"));
+	print_line(stream, "state", json_get_flag(fault, "came_true") ?
+	    "came-true" : LIST_WORD(fault, "state"));
 	print_line(stream, "severity", LIST_WORD(fault, "severity"));
 	print_times(stream, fault);
 	print_evidence(stream, fault);

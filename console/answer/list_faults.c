@@ -81,6 +81,9 @@ explain_state(json_t *fault, const struct drover_fault_row *row)
 		(void)json_object_set_new(fault, "text", json_sprintf(
 		    "%s; covered by plan %" JSON_INTEGER_FORMAT,
 		    json_get_text(fault, "text"), plan));
+	if (json_get_flag(fault, "came_true"))
+		(void)json_object_set_new(fault, "state",
+		    json_string("came-true"));
 }
 
 /* Return sorted copies of the faults, adding "from" to those with a cause. */

@@ -252,6 +252,8 @@ add_relations(struct json_writer *text, const struct cluster_state *model,
 	json_writer_text(text, ",\"plan\":");
 	json_writer_integer(text,
 	    plan != NULL && plan_is_live(plan->state) ? plan->id : 0);
+	if (fault->end_ms != 0 && correlate_hit(model, fault) != NULL)
+		json_writer_text(text, ",\"came_true\":true");
 }
 
 static void

@@ -183,3 +183,20 @@ correlate_replacement(const struct cluster_state *model,
 			return other;
 	return NULL;
 }
+
+const struct row_prediction *
+correlate_hit(const struct cluster_state *model, const struct row_fault *fault)
+{
+	const struct row_prediction *one, *hit = NULL;
+
+	if (!fault_kind_is_predicted((unsigned int)fault->class))
+		return NULL;
+	MODEL_EACH(one, model, PREDICTION)
+		if (one->class == fault->class && one->outcome == OUTCOME_HIT &&
+		    (fault->end_ms == 0 || one->made_ms <= fault->end_ms) &&
+		    one->settled_ms >= fault->since_ms &&
+		    strcmp(one->target, fault->target) == 0 &&
+		    strcmp(one->device, fault->device) == 0)
+			hit = one;
+	return hit;
+}

@@ -35,5 +35,8 @@ bool	correlate_waits(const struct cluster_state *model,
  */
 const struct row_plan *correlate_replacement(const struct cluster_state *model,
 	    const struct row_plan *plan);
+/* Return the prediction of the fault's last occurrence, if it came true. */
+const struct row_prediction *correlate_hit(const struct cluster_state *model,
+	    const struct row_fault *fault);
 
 #endif

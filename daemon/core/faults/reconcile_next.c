@@ -9,6 +9,7 @@
 #include "lib/time_scale.h"
 #include "rules/absence.h"
 #include "rules/bar.h"
+#include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/kind.h"
 #include "rules/plan_work.h"
@@ -470,9 +471,31 @@ finder_of(const struct comparison *pass, const struct row_fault *fault)
 	return is_found_here(fault->class) ? pass->watch->node : fault->node;
 }
 
+/*
+ * Withdraw the waiting plan of a prediction that came true, before its fault
+ * ends.  Otherwise the rules would record that the fault cleared by itself, and
+ * count that as a success of waiting.
+ */
+static bool
+supersede_prevention(struct comparison *pass, const struct row_fault *fault)
+{
+	const struct row_plan *plan = model_plan_of(pass->model, fault->id);
+
+	if (plan == NULL || (plan->state != PLAN_STATE_PROPOSED &&
+	    plan->state != PLAN_STATE_APPROVED))
+		return false;
+	*pass->entry = (struct entry){ .kind = ENTRY_PLAN_SUPERSEDE };
+	(void)entry_add_number(pass->entry, ARGUMENT_ID, plan->id);
+	(void)entry_add_text(pass->entry, ARGUMENT_REASON,
+	    "the prediction came true before the plan started");
+	begin_entry(pass, fault->node, finder_of(pass, fault));
+	return true;
+}
+
 static bool
 next_ending(struct comparison *pass)
 {
+	const struct row_prediction *hit;
 	const struct row_fault *fault;
 	enum entry_kind kind;
 
@@ -480,12 +503,17 @@ next_ending(struct comparison *pass)
 		kind = get_ending_kind(pass, fault);
 		if (kind == 0)
 			continue;
+		hit = correlate_hit(pass->model, fault);
+		if (hit != NULL && supersede_prevention(pass, fault))
+			return true;
 		*pass->entry = (struct entry){ .kind = (uint16_t)kind };
 		(void)entry_add_number(pass->entry, ARGUMENT_ID, fault->id);
 		/* Log the last measurements for nodes that missed them. */
 		if (kind == ENTRY_FAULT_CLEAR && fault->text[0] != '\0') {
 			wording_get_symptom(pass->watch->text,
 			    pass->watch->calls.published, fault);
+			if (hit != NULL)
+				(void)wording_of_hit(pass->watch->text, hit);
 			typed_add_fault_text(pass->entry, pass->watch->text,
 			    fault->repair_note);
 		}

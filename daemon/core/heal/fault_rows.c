@@ -71,8 +71,15 @@ get_symptom(char symptom[FAULT_TEXT_BYTES], struct table_image *image,
 	const struct finding_standing *finding = current_finding(healer, fault);
 	const struct row_node *node = model == NULL ? NULL :
 	    model_node(model, fault->node);
+	const struct row_prediction *hit = model == NULL ? NULL :
+	    correlate_hit(model, fault);
 	char published[FAULT_TEXT_BYTES];
 
+	/* A finding with a probability is a new forecast. */
+	if (hit != NULL && (finding == NULL || finding->probability_ppm == 0)) {
+		(void)wording_of_hit(symptom, hit);
+		return;
+	}
 	/* The text of a hang has advice about processes that may be gone. */
 	if (fault->class == FAULT_BACKEND_STUCK && fault->end_ms != 0) {
 		str_copy(symptom, FAULT_TEXT_BYTES, "the backend was hung");

@@ -503,6 +503,15 @@ would_duplicate(struct healer *healer, struct planner_input *input)
 	return cover_find_duplicate(input->model, &plan) != NULL;
 }
 
+/* Return true if a predicted fault is about to end because it came true. */
+static bool
+is_too_late(const struct healer *healer, const struct cluster_state *model,
+    const struct row_fault *fault)
+{
+	return healer->watch != NULL && correlate_hit(model, fault) != NULL &&
+	    reconcile_is_cleared(healer->watch, model, fault, healer->now_ms);
+}
+
 /* Return the highest-priority fault that needs a plan, or NULL. */
 static const struct row_fault *
 next_fault(struct healer *healer, const struct cluster_state *model)
@@ -519,6 +528,7 @@ next_fault(struct healer *healer, const struct cluster_state *model)
 		    policies_is_early(healer->config, model, fault,
 		    shared_time_ms(healer->shared)) ||
 		    is_unmeasured(healer, fault->class, fault->target) ||
+		    is_too_late(healer, model, fault) ||
 		    is_put_off(healer, fault))
 			continue;
 		healer_build_case(healer, model, fault, &input);

@@ -98,7 +98,8 @@ format_body(const struct fault_notice *notice, char body[BODY_BYTES])
 	else if (notice->end_ms != 0)
 		add_duration(body, "Duration:",
 		    notice->end_ms - notice->since_ms);
-	if (notice->end_ms != 0 || notice->kind == NOTICE_TEST)
+	if ((notice->end_ms != 0 && !notice->came_true) ||
+	    notice->kind == NOTICE_TEST)
 		return;
 	ADD("\n%s %s", recurred ? "First seen at" : "Since",
 	    utc_text(since, notice->since_ms / 1000));

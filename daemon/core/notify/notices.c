@@ -241,23 +241,6 @@ find_due(const struct notices_now *now, const struct row_fault *fault,
 	return due;
 }
 
-/* Return true if the fault's last occurrence predicted what then happened. */
-static bool
-has_come_true(const struct cluster_state *model, const struct row_fault *fault)
-{
-	const struct row_prediction *prediction;
-
-	MODEL_EACH(prediction, model, PREDICTION)
-		if (prediction->class == fault->class &&
-		    prediction->outcome == OUTCOME_HIT &&
-		    prediction->made_ms <= fault->end_ms &&
-		    prediction->settled_ms >= fault->since_ms &&
-		    strcmp(prediction->target, fault->target) == 0 &&
-		    strcmp(prediction->device, fault->device) == 0)
-			return true;
-	return false;
-}
-
 static const char *
 describe_fault(const struct notices_now *now, const struct row_fault *fault,
     const struct fault_notice *notice, char text[FAULT_TEXT_BYTES])
@@ -273,7 +256,7 @@ describe_fault(const struct notices_now *now, const struct row_fault *fault,
 		str_copy(text, FAULT_TEXT_BYTES,
 		    over ? "the backend was hung" : "the backend is hung");
 	else if (notice->came_true)
-		str_copy(text, FAULT_TEXT_BYTES, "the prediction came true");
+		(void)wording_of_hit(text, correlate_hit(now->model, fault));
 	else if (fault->text[0] == '\0')
 		str_copy(text, FAULT_TEXT_BYTES,
 		    fault_kind_find((unsigned int)fault->class)->help);
@@ -282,7 +265,7 @@ describe_fault(const struct notices_now *now, const struct row_fault *fault,
 	else
 		(void)wording_of_fault(text, now->published, fault);
 	length = strlen(text);
-	if (repair != NULL)
+	if (repair != NULL && !notice->came_true)
 		snprintf(text + length, FAULT_TEXT_BYTES - length,
 		    "; %s by P%" PRId64 " (%s)",
 		    over ? "repaired" : "being repaired", repair->id,
@@ -306,7 +289,7 @@ fill_notice(const struct notices_now *now, const struct row_fault *fault,
 	notice->target = fault->target;
 	notice->device = fault->device;
 	notice->came_true = notice->kind == NOTICE_OVER &&
-	    has_come_true(now->model, fault);
+	    correlate_hit(now->model, fault) != NULL;
 	notice->text = describe_fault(now, fault, notice, text);
 	notice->page = kind->page;
 	notice->drill = drill_explains(now->model, fault);

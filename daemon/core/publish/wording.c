@@ -58,7 +58,7 @@ wording_is_same(const char *one, const char *other)
 
 /* Round coarsely, because the flight log records every change of the text. */
 static void
-format_silence(char *text, size_t size, int64_t seconds)
+format_duration(char *text, size_t size, int64_t seconds)
 {
 	if (seconds < 120)
 		snprintf(text, size, "%" PRId64 " s", seconds / 5 * 5);
@@ -82,7 +82,7 @@ wording_of_node(char *text, size_t size, const struct row_node *node,
 		copy_line(text, size, reason);
 		return;
 	}
-	format_silence(silence, sizeof(silence),
+	format_duration(silence, sizeof(silence),
 	    seconds + node->silent_ms / 1000);
 	snprintf(text, size, "%.*s%s%s", (int)node->silent_offset, reason,
 	    silence, reason + end);
@@ -97,5 +97,18 @@ wording_of_fault(char text[FAULT_TEXT_BYTES], struct table_image *shown,
 	wording_get_symptom(symptom, shown, fault);
 	(void)fault_text_format(text, FAULT_TEXT_BYTES, symptom,
 	    fault->repair_note);
+	return text;
+}
+
+const char *
+wording_of_hit(char text[FAULT_TEXT_BYTES], const struct row_prediction *hit)
+{
+	char lead[32];
+
+	format_duration(lead, sizeof(lead),
+	    (hit->settled_ms - hit->made_ms) / 1000);
+	snprintf(text, FAULT_TEXT_BYTES,
+	    "the prediction came true after %s%s%s", lead,
+	    hit->text[0] != '\0' ? "; the forecast was: " : "", hit->text);
 	return text;
 }

@@ -29,5 +29,8 @@ void	wording_of_node(char *text, size_t size,
 /* Format a fault's text for display, from its symptom and its repair note. */
 const char *wording_of_fault(char text[FAULT_TEXT_BYTES],
 	    struct table_image *shown, const struct row_fault *fault);
+/* Describe a prediction that came true.  Returns the buffer. */
+const char *wording_of_hit(char text[FAULT_TEXT_BYTES],
+	    const struct row_prediction *hit);
 
 #endif

@@ -16,6 +16,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "rules/absence.h"
+#include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/kind.h"
 #include "rules/plan.h"
@@ -288,7 +289,8 @@ report_fault(struct shared *shared, const struct entry *entry,
     const struct row_fault *fault)
 {
 	const struct row_fault *before = model_fault(shared->model, fault->id);
-	char object[32], text[1024], shown[FAULT_TEXT_BYTES];
+	char object[32], text[1024], shown[FAULT_TEXT_BYTES] = "";
+	const struct row_prediction *hit = NULL;
 	enum event_id id;
 
 	/* An idle node deserves no warning; its plan is reported instead. */
@@ -301,13 +303,16 @@ report_fault(struct shared *shared, const struct entry *entry,
 		id = EVENT_FAULT_ESCALATED;
 	else
 		return;
+	if (is_open(fault))
+		(void)wording_of_fault(shown, NULL, fault);
+	else if ((hit = correlate_hit(shared->model, fault)) != NULL)
+		(void)wording_of_hit(shown, hit);
 	snprintf(object, sizeof(object), "fault/%" PRId64, fault->id);
 	snprintf(text, sizeof(text), "%s: %s on %s%s%s%s%s",
-	    strchr(event_kind(id)->kind, '.') + 1,
+	    hit != NULL ? "came true" : strchr(event_kind(id)->kind, '.') + 1,
 	    fault_kind_find((unsigned int)fault->class)->name, fault->target,
 	    fault->device[0] != '\0' ? " " : "", fault->device,
-	    is_open(fault) ? ": " : "",
-	    is_open(fault) ? wording_of_fault(shown, NULL, fault) : "");
+	    shown[0] != '\0' ? ": " : "", shown);
 	emit_limited(shared, entry, id, object, text);
 }
 

@@ -506,7 +506,34 @@ a_superseded_plan_has_a_replacement(void)
 	end();
 }
 
+static void
+a_plan_says_that_its_prediction_came_true(void)
+{
+	const enum fault_class class = FAULT_PREDICTED_BACKEND_FILES;
+	const struct row_fault *fault;
+
+	begin(MODEL_FEATURE_LEVEL);
+	find(class, "n2/a", "");
+	run(5000);
+	put(ROW_TABLE_PREDICTION, &(struct row_prediction){ .id = 1,
+	    .class = class, .target = "n2/a", .outcome = OUTCOME_HIT,
+	    .settled_ms = plan_at(0)->proposed_ms });
+	/* The restart is still useful while the finding lasts. */
+	run(5000);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_PROPOSED);
+	findings[1].standing_count = 0;
+	run(5000);
+	CU_ASSERT_EQUAL(count_plans(), 1);
+	CU_ASSERT_PTR_NOT_NULL(strstr(plan_at(0)->end_reason, "came true"));
+	fault = model_fault(door.model, plan_at(0)->fault);
+	CU_ASSERT_EQUAL(fault->state, FAULT_STATE_CLEARED);
+	CU_ASSERT_PTR_NOT_NULL(strstr(fault->text, "came true"));
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a plan says that its prediction came true",
+	    a_plan_says_that_its_prediction_came_true },
 	{ "a superseded plan has a replacement",
 	    a_superseded_plan_has_a_replacement },
 	{ "an operator's pull succeeds once the replica is listed",

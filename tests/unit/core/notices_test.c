@@ -599,7 +599,7 @@ check_prediction_end(enum outcome outcome, int64_t settled_ms,
 	fault.class = FAULT_PREDICTED_BACKEND_FILES;
 	*row = (struct row_prediction){ .id = 8, .class = fault.class,
 		.target = "n1/ollama", .outcome = outcome,
-		.settled_ms = settled_ms };
+		.settled_ms = settled_ms, .text = "full in 2 min" };
 	CU_ASSERT_EQUAL(model_put(model, ROW_TABLE_PREDICTION, row), 0);
 	put(FAULT_STATE_PLANNED);
 	CU_ASSERT_TRUE(tells(10, NOTICE_OPEN));
@@ -608,6 +608,9 @@ check_prediction_end(enum outcome outcome, int64_t settled_ms,
 	CU_ASSERT_TRUE(tells(10, NOTICE_OVER));
 	notice_title(&notice, title);
 	CU_ASSERT_NSTRING_EQUAL(title, prefix, strlen(prefix));
+	if (notice.came_true)
+		CU_ASSERT_STRING_EQUAL(notice.text, "the prediction came true "
+		    "after 110 s; the forecast was: full in 2 min");
 	end();
 }
 

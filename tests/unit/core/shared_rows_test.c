@@ -338,7 +338,7 @@ new_audit_rows_replace_oldest(void)
 
 /* Report a fault as drover itself, which also writes an audit record. */
 static void
-see_fault(int number, const char *text)
+see_class(enum fault_class class, int number, const char *text)
 {
 	char device[24];
 	struct entry entry;
@@ -348,13 +348,19 @@ see_fault(int number, const char *text)
 	entry.caller = (struct entry_caller){ .name = "drover/n1", .origin = "",
 		.role = ROLE_SYSTEM, .via = VIA_SYSTEM };
 	(void)entry_add_target(&entry, "n1");
-	(void)entry_add_number(&entry, ARGUMENT_CLASS, FAULT_GPU_XID);
+	(void)entry_add_number(&entry, ARGUMENT_CLASS, class);
 	(void)entry_add_text(&entry, ARGUMENT_DEVICE, device);
 	(void)entry_add_text(&entry, ARGUMENT_NODE, "n1");
 	(void)entry_add_number(&entry, ARGUMENT_SEVERITY, 3);
 	(void)entry_add_number(&entry, ARGUMENT_CONFIDENCE_PPM, 990000);
 	(void)entry_add_text(&entry, ARGUMENT_TEXT, text);
 	(void)node_do(&node, &entry);
+}
+
+static void
+see_fault(int number, const char *text)
+{
+	see_class(FAULT_GPU_XID, number, text);
 }
 
 static void
@@ -656,7 +662,36 @@ drain_times_stable_across_pause(void)
 	end();
 }
 
+static void
+the_event_says_that_a_prediction_came_true(void)
+{
+	struct row_prediction *hit = malloc(sizeof(*hit));
+	struct entry entry;
+
+	if (hit == NULL)
+		abort();
+	begin();
+	see_class(FAULT_PREDICTED_GPU_MEM, 0, "full in 2 min");
+	*hit = (struct row_prediction){ .id = 1, .target = "n1",
+		.device = "gpu0", .class = FAULT_PREDICTED_GPU_MEM,
+		.outcome = OUTCOME_HIT,
+		.settled_ms = shared_time_ms(node.shared) + 1 };
+	CU_ASSERT_EQUAL(model_put(node.shared->model, ROW_TABLE_PREDICTION,
+	    hit), 0);
+	node_begin(&entry, ENTRY_FAULT_CLEAR, "clear");
+	entry.caller = (struct entry_caller){ .name = "drover/n1", .origin = "",
+		.role = ROLE_SYSTEM, .via = VIA_SYSTEM };
+	(void)entry_add_number(&entry, ARGUMENT_ID, node.result.index);
+	node.event_count = 0;
+	CU_ASSERT_EQUAL(node_do(&node, &entry), REPLY_OK);
+	CU_ASSERT_EQUAL(node.events[0].id, EVENT_FAULT_RESOLVED);
+	CU_ASSERT_PTR_NOT_NULL(strstr(node.events[0].text, "came true: "));
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "the event says that a prediction came true",
+	    the_event_says_that_a_prediction_came_true },
 	{ "a fault storm keeps people's records and limits events",
 	    fault_storm_keeps_peoples_records_and_limits_events },
 	{ "an open prediction follows its fault",

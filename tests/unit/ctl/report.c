@@ -396,7 +396,17 @@ refusal_names_the_new_plan(void)
 	    "\"number\":3021,\"replaced_by\":15}}"), "plan 15 replaces it"));
 }
 
+static void
+fault_that_came_true_is_not_cleared(void)
+{
+	shown = faults;
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(NULL, "{\"faults\":[{\"state\":"
+	    "\"cleared\",\"came_true\":true}]}"), "came-true"));
+}
+
 static const struct suite_test tests[] = {
+	{ "fault that came true is not cleared",
+	    fault_that_came_true_is_not_cleared },
 	{ "refusal names the new plan",
 	    refusal_names_the_new_plan },
 	{ "fault names a shared plan",
