@@ -269,6 +269,7 @@ fill_first_forecast(struct drover_prediction_row *row,
 
 	COPY(row->text, prediction->text);
 	row->unproven = prediction->unproven != 0;
+	row->expected = row->band_begin = row->band_end = 0;
 	fill_forecast(row, &span, row->made);
 }
 
@@ -306,8 +307,9 @@ set_prediction_row(struct table_image *image, const char *key,
 	const struct fault_kind *kind =
 	    fault_kind_find((unsigned int)prediction->class);
 	const struct drover_prediction_row *shown = table_image_row(image, key);
-	const struct row_fault *fault = prediction->outcome != OUTCOME_OPEN ?
-	    NULL : model_fault_of(shared->model, prediction->class,
+	bool pending = prediction_outcome(prediction) == OUTCOME_OPEN;
+	const struct row_fault *fault = !pending ? NULL :
+	    model_fault_of(shared->model, prediction->class,
 	    prediction->target, prediction->device);
 	struct drover_prediction_row row;
 
@@ -332,7 +334,7 @@ set_prediction_row(struct table_image *image, const char *key,
 		row.settled = MS_TO_NS(prediction->settled_wall_ms);
 	else if (row.settled == 0)
 		row.settled = shared_wall_ns(shared, shared_time_ms(shared));
-	if (shown == NULL)
+	if (shown == NULL || !pending)
 		fill_first_forecast(&row, prediction);
 	if (fault != NULL && fault->end_ms == 0)
 		follow_fault(&row, shared, fault);

@@ -573,6 +573,7 @@ an_open_prediction_follows_its_fault(void)
 	one = (void *)(uintptr_t)model_at(node.shared->model,
 	    ROW_TABLE_PREDICTION, 0);
 	one->outcome = OUTCOME_OPEN;
+	one->latest_ppm = 900000;
 	put_fault("n1", FAULT_STATE_OPEN);
 	(void)table_image_name(node.shared->published, "7", &fault);
 	name_rows();
@@ -583,7 +584,8 @@ an_open_prediction_follows_its_fault(void)
 	table_image_forget(node.shared->published, "7");
 	name_rows();
 	shown = row(DROVER_TABLE_PREDICTION, 0);
-	CU_ASSERT_STRING_EQUAL(shown->text, fault.text);
+	CU_ASSERT_STRING_EQUAL(shown->text, one->text);
+	CU_ASSERT_EQUAL(shown->expected, (60 + 360) * SECOND_NS);
 	end();
 }
 
