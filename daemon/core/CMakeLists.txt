@@ -28,7 +28,7 @@ add_library(drover-core-parts STATIC
 	faults/findings.c faults/predictions.c
 	faults/reconcile.c faults/reconcile_next.c
 	faults/inspect_models.c faults/inspect_setup.c faults/inspection.c
-	faults/router_faults.c faults/spawn.c
+	faults/router_faults.c faults/shortfall.c faults/spawn.c
 
 	heal/mismatch.c heal/stored.c
 	heal/availability.c heal/client_view.c heal/effector_link.c

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/core.h"
+#include "core/faults/shortfall.h"
 #include "core/heal/policies.h"
 #include "core/sample/rows.h"
 #include "core/serving/service.h"
@@ -39,6 +40,18 @@ worst_severity(struct core *core)
 	    core->backends.published, core->name, holds));
 }
 
+/* List the unused files, after a warning if removing them would not help. */
+static void
+describe_garbage(const struct core *core, struct drover_node_row *row,
+    const struct garbage *garbage)
+{
+	size_t length = shortfall_describe_store(row->cleanup,
+	    core->services.faults, &core->sample, (double)garbage->bytes);
+
+	garbage_format(garbage, "removes", row->cleanup + length,
+	    sizeof(row->cleanup) - length);
+}
+
 /* Publish what disk.clean would remove. */
 static void
 describe_cleanup(struct core *core, struct drover_node_row *row)
@@ -58,8 +71,7 @@ describe_cleanup(struct core *core, struct drover_node_row *row)
 	else if (report.known) {
 		row->garbage = (double)report.garbage.bytes;
 		if (report.garbage.files > 0)
-			garbage_format(&report.garbage, "removes", row->cleanup,
-			    sizeof(row->cleanup));
+			describe_garbage(core, row, &report.garbage);
 	}
 }
 

@@ -5,6 +5,7 @@
 
 #include <drover/rows.h>
 
+#include "core/faults/shortfall.h"
 #include "core/heal/healer.h"
 #include "rules/fault.h"
 #include "tests/unit/suite.h"
@@ -54,7 +55,43 @@ cleanup_offered_only_if_files_can_be_removed(void)
 	CU_ASSERT_TRUE(is_offered(&row, FAULT_DISK_FULL, MODELS));
 }
 
+/* Return the warning for a disk of 100 GB that also lacks inodes. */
+static const char *
+warn_about(double used_gb, double freed_gb,
+    const struct finding_standing *predicted)
+{
+	static char text[SHORTFALL_BYTES];
+	const struct sample_device disk = { .value = {
+		[DEVICE_METRIC_used] = used_gb * 1e9,
+		[DEVICE_METRIC_free] = (100 - used_gb) * 1e9,
+		[DEVICE_METRIC_used_share] = used_gb } };
+
+	(void)shortfall_describe(text, &disk, predicted, freed_gb * 1e9);
+	return text;
+}
+
+static void
+a_small_cleanup_has_a_warning(void)
+{
+	struct finding_standing predicted = { .threshold_milli = 95000,
+		.probability_ppm = 900000 };
+
+	CU_ASSERT_STRING_EQUAL(warn_about(100, 1, NULL),
+	    "frees too little: the disk stays 99 % full; ");
+	/* The fault clears only well below the threshold that raises it. */
+	CU_ASSERT_STRING_NOT_EQUAL(warn_about(96, 2, NULL), "");
+	CU_ASSERT_STRING_EQUAL(warn_about(100, 10, NULL), "");
+	CU_ASSERT_STRING_EQUAL(warn_about(NAN, 1, NULL), "");
+	CU_ASSERT_STRING_EQUAL(warn_about(75, 1, &predicted), "");
+	measurements_set(&predicted.forecast, MEASUREMENT_EXPECTED, 3000000);
+	CU_ASSERT_STRING_EQUAL(warn_about(75, 1, &predicted),
+	    "frees too little: the space refills within 3 min; ");
+	CU_ASSERT_STRING_EQUAL(warn_about(75, 30, &predicted), "");
+}
+
 static const struct suite_test tests[] = {
+	{ "a small cleanup has a warning",
+	    a_small_cleanup_has_a_warning },
 	{ "cleanup is offered only for the store's file system",
 	    cleanup_offered_only_for_store_file_system },
 	{ "cleanup is offered only if files can be removed",
