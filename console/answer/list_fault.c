@@ -45,14 +45,8 @@ print_times(FILE *stream, const json_t *fault)
 static void
 print_evidence(FILE *stream, const json_t *fault)
 {
-	json_int_t threshold = json_get_integer(fault, "threshold_milli");
 	json_int_t confidence = json_get_integer(fault, "confidence_ppm");
 
-	if (threshold != 0)
-		fprintf(stream, "  %-16s %g, with a threshold of %g\n",
-		    "measured",
-		    (double)json_get_integer(fault, "measured_milli") / 1000,
-		    (double)threshold / 1000);
 	if (confidence != 0)
 		fprintf(stream, "  %-16s %.0f %%\n", "confidence",
 		    (double)confidence / 10000);

@@ -130,12 +130,14 @@ fault_has_times_and_a_runbook(void)
 	const char *text = printed(list_fault, "{\"faults\":[{\"id\":7,"
 	    "\"class\":\"backend.crash\",\"target\":\"n1/a\",\"text\":\"x\","
 	    "\"first_ms\":4444,\"first_wall_ms\":1795219921000,"
+	    "\"measured_milli\":4444000,\"threshold_milli\":1,\"plan\":9,"
 	    "\"confidence_ppm\":900000}]}");
 
 	CU_ASSERT_PTR_EQUAL(strstr(text, "F7 backend.crash on n1/a: x"), text);
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "2026-11-21T00:12:01Z"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, " 90 %"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "man 7 drover-backend-down"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "droverctl plan 9"));
 	CU_ASSERT_PTR_NULL(strstr(text, "4444"));
 	CU_ASSERT_PTR_NULL(strstr(text, "ended"));
 }
