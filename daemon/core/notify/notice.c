@@ -121,7 +121,7 @@ notice_object(const struct fault_notice *notice)
 
 	notice_title(notice, title);
 	return json_pack("{s:s, s:s, s:s, s:I, s:s, s:s, s:s, s:s, s:s, s:s, "
-	    "s:s, s:s, s:s*, s:o*, s:s*, s:o*, s:s}", "what",
+	    "s:s, s:s, s:s*, s:o*, s:s*, s:o*, s:s, s:o*}", "what",
 	    notice_word(notice->kind),
 	    "title", title, "cluster", notice->cluster,
 	    "fault", (json_int_t)notice->fault, "class", notice->class,
@@ -133,7 +133,9 @@ notice_object(const struct fault_notice *notice)
 	    "plan", notice->plan == 0 ? NULL : json_integer(notice->plan),
 	    "strategy", notice->plan == 0 ? NULL : notice->strategy,
 	    "drill", notice->drill ? json_true() : NULL,
-	    "console", format_command(notice, command));
+	    "console", format_command(notice, command),
+	    "approve", notice->plan == 0 ? NULL :
+	    json_sprintf("droverctl approve %" PRId64, notice->plan));
 }
 
 /*

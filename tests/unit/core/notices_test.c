@@ -10,6 +10,7 @@
 #include "config/hours.h"
 #include "core/notify/notice.h"
 #include "detect/fault.h"
+#include "lib/json_get.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
 #include "rules/strategy.h"
@@ -654,7 +655,27 @@ a_fault_names_the_plan_of_its_prediction(void)
 	end();
 }
 
+static void
+json_has_the_approval_command(void)
+{
+	json_t *object;
+
+	begin();
+	CU_ASSERT_FATAL(tells(10, NOTICE_OPEN));
+	object = notice_object(&notice);
+	CU_ASSERT_PTR_NULL(json_object_get(object, "approve"));
+	json_decref(object);
+	notice.plan = 9;
+	object = notice_object(&notice);
+	CU_ASSERT_STRING_EQUAL(json_get_text(object, "approve"),
+	    "droverctl approve 9");
+	json_decref(object);
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "json has the approval command",
+	    json_has_the_approval_command },
 	{ "a fault names the plan of its prediction",
 	    a_fault_names_the_plan_of_its_prediction },
 	{ "a recurrence excludes the healthy time",
