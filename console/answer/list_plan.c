@@ -74,11 +74,12 @@ print_head(FILE *stream, const json_t *response, const json_t *plan,
 	fprintf(stream, "%s\n", list_word(plan, "proposer", a));
 	print_risk(stream, plan, why);
 	fprintf(stream, "estimated cost: %" JSON_INTEGER_FORMAT
-	    " slot-seconds (request slots out of service x seconds)\n"
+	    " slot-second%s (request slots out of service x seconds)\n"
 	    "estimated benefit: %" JSON_INTEGER_FORMAT
 	    " slot-seconds, if it prevents a 10-minute outage\n",
-	    json_get_integer(plan, "cost_slot_s"), json_get_integer(plan,
-	    "gain_slot_s"));
+	    json_get_integer(plan, "cost_slot_s"),
+	    json_get_integer(plan, "cost_slot_s") == 1 ? "" : "s",
+	    json_get_integer(plan, "gain_slot_s"));
 	list_impact(stream, response);
 	list_plan_guard(stream, plan);
 	fprintf(stream, "hash %s\n\n", list_word(plan, "hash", a));
@@ -88,6 +89,10 @@ void
 list_plan_arms(FILE *stream, const json_t *list)
 {
 	list_rows(stream, &columns_plan_arms, list, "");
+	if (json_array_size(list) > 0)
+		fputs("\nlow, high: likely range of the success rate, from 0 "
+		    "to 1\nscore: cost in slot-seconds divided by the success "
+		    "rate; lower is better\n", stream);
 }
 
 /*

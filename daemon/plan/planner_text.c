@@ -90,11 +90,12 @@ planner_explain(const struct planner_input *asked, struct planner_plan *plan)
 		    "container", asked->backend.owner);
 	snprintf(plan->reason, sizeof(plan->reason),
 	    "%s of %s%s%s: %s%s; estimated success rate %.0f%%, cost %lld "
-	    "slot-seconds%s%s", kind == NULL ? "?" : kind->name, fault->target,
+	    "slot-second%s%s%s", kind == NULL ? "?" : kind->name, fault->target,
 	    fault->device[0] != '\0' ? " " : "", fault->device,
 	    arm->strategy->help, owner, 100 * (double)arm->arm.a_milli /
 	    (double)(arm->arm.a_milli + arm->arm.b_milli),
-	    (long long)arm->arm.cost_slot_s, plan->explores ?
+	    (long long)arm->arm.cost_slot_s,
+	    arm->arm.cost_slot_s == 1 ? "" : "s", plan->explores ?
 	    "; chosen at random to measure its success rate" : "",
 	    planner_overrides_stop(asked, arm->strategy->number) ?
 	    "; it was stopped on purpose, so the plan needs approval" :

@@ -214,8 +214,9 @@ static void
 draw_service(const struct drover_plan_row *plan, struct grid *grid, int y)
 {
 	int x = 2 + grid_print(grid, y, 2, ROLE_TEXT, "costs %lld "
-	    "slot-seconds (slots x time), may save %lld",
-	    (long long)plan->cost, (long long)plan->gain);
+	    "slot-second%s (slots x time), may save %lld",
+	    (long long)plan->cost, plan->cost == 1 ? "" : "s",
+	    (long long)plan->gain);
 
 	if (plan->started == 0)
 		return;

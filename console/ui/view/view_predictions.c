@@ -176,8 +176,9 @@ draw_accuracy(const struct drover_accuracy_row *row, struct grid *grid, int y)
 	x += 2;
 	x += draw_share(grid, y, x, "recall", row->recall);
 	grid_print(grid, y, x + 2, ROLE_TEXT,
-	    "%lld hits  %lld misses  %lld averted  %lld void  "
-	    "%lld unforeseen", (long long)row->hits, (long long)row->misses,
+	    "%lld hit%s  %lld miss%s  %lld averted  %lld void  "
+	    "%lld unforeseen", (long long)row->hits, row->hits == 1 ? "" : "s",
+	    (long long)row->misses, row->misses == 1 ? "" : "es",
 	    (long long)row->averted, (long long)row->voids,
 	    (long long)row->unforeseen);
 	if (row->hits > 0)

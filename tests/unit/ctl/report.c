@@ -117,6 +117,10 @@ plan_explains_cost_and_undo_steps(void)
 	    "[{\"n\":3,\"state\":\"waiting\",\"undo_of\":1}]}");
 	CU_ASSERT_PTR_NOT_NULL(strstr(output, "benefit: 1800 slot-seconds"));
 	CU_ASSERT_PTR_NOT_NULL(strstr(output, "runs only on rollback"));
+	(void)printed(NULL, "{\"plans\":[{\"cost_slot_s\":1,"
+	    "\"why\":\"{\\\"arms\\\":[{}]}\"}]}");
+	CU_ASSERT_PTR_NOT_NULL(strstr(output, "cost: 1 slot-second ("));
+	CU_ASSERT_PTR_NOT_NULL(strstr(output, "low, high: "));
 }
 
 static void

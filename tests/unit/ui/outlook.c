@@ -364,7 +364,22 @@ node_shows_its_failure_risks(void)
 	stage_close(&stage);
 }
 
+static void
+one_hit_is_singular(void)
+{
+	struct drover_accuracy_row *row;
+
+	open_stage();
+	row = row_at(DROVER_TABLE_ACCURACY, 0);
+	row->hits = row->misses = 1;
+	stage_type(&stage, "3");
+	CU_ASSERT_TRUE(stage_shows(&stage, "1 hit  1 miss  "));
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
+	{ "one hit is singular",
+	    one_hit_is_singular },
 	{"a node shows its failure risks", node_shows_its_failure_risks},
 	{"usage is shown and regrouped", usage_is_shown_and_regrouped},
 	{ "a graph shows the limit and the expected crossing",
