@@ -11,6 +11,7 @@
 #include "data/foreseen.h"
 #include "draw/sign.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "state/ui.h"
 #include "status/status.h"
 #include "text/fault_text.h"
@@ -198,12 +199,28 @@ time_to_cell(const struct drover_prediction_row *row, int64_t end, int64_t time,
 	return (int)fmin(fmax(share, 0) * cells, cells - 1);
 }
 
+/*
+ * End the timeline shortly after the band, which could otherwise be narrower
+ * than one cell.  Extend it for a fault that is overdue or occurred late.
+ */
+static int64_t
+find_timeline_end(const struct drover_prediction_row *row, int64_t now_ns)
+{
+	int64_t last = MAX(row->band_end, row->made + NS_PER_S);
+
+	if (row->outcome == DROVER_OUTCOME_OPEN)
+		last = MAX(last, now_ns);
+	else if (row->outcome == DROVER_OUTCOME_HIT)
+		last = MAX(last, row->settled);
+	return MIN(last + (last - row->made) / 4, MAX(last, row->due));
+}
+
 /* Draw a timeline with the band, the expected time and the current time. */
 static void
 draw_timeline(const struct drover_prediction_row *row, int64_t now_ns,
     struct grid *grid, int y)
 {
-	int64_t end = row->band_end > row->due ? row->band_end : row->due;
+	int64_t end = find_timeline_end(row, now_ns);
 	int cells = grid->width < TIMELINE_MAX ? grid->width : TIMELINE_MAX;
 	int first = time_to_cell(row, end, row->band_begin, cells);
 	int last = time_to_cell(row, end, row->band_end, cells), x;

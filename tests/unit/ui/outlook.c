@@ -288,12 +288,12 @@ the_band_of_a_prediction_is_drawn(void)
 	open_stage();
 	row = row_at(DROVER_TABLE_PREDICTION, 1);
 	row->made = FIXTURE_NOW_NS - minute_ns * 21 / 2;
-	row->due = row->made + 80 * minute_ns;
+	row->due = row->made + 1440 * minute_ns;
 	row->band_begin = FIXTURE_NOW_NS + 2 * minute_ns;
 	row->expected = FIXTURE_NOW_NS + 4 * minute_ns;
 	row->band_end = FIXTURE_NOW_NS + 7 * minute_ns;
-	stage_type(&stage, "3");
-	CU_ASSERT_TRUE(stage_shows(&stage, "----------|-==~===---"));
+	stage_type(&stage, "3j");
+	CU_ASSERT_TRUE(stage_shows(&stage, "--|------========~=========="));
 	predict("predicted.disk.full", "n03", "filesystem/models");
 	(void)graph_settle(&stage.ui.graph, 71, now_s);
 	stage_draw(&stage);
