@@ -25,6 +25,7 @@ MIB = 1 << 20
 class Cause:
     fault_class = None
     strategy = None
+    approved_plan = None
     look_alikes = [shapes.job, shapes.rotation, shapes.warming]
 
     def add_spare(self):
@@ -36,11 +37,24 @@ class Cause:
     def get_band(self, fault):
         return self.node.get_band(self.fault_class)
 
+    def is_preventive(self, plan):
+        """Return whether the plan was proposed because of the prediction."""
+        return plan["class"] == self.fault_class
+
     def treat(self):
         """Do what an operator would do, and return whether that is done."""
-        return any(self.node.control("approve", str(plan["id"]), "-r", "test")
-                   for plan in self.node.get_list("plans")
-                   if plan["strategy"] == self.strategy)
+        for plan in self.node.get_list("plans"):
+            if (plan["strategy"] == self.strategy and
+                    self.is_preventive(plan) and self.node.control(
+                        "approve", str(plan["id"]), "-r", "test")):
+                self.approved_plan = plan["id"]
+                return True
+        return False
+
+    def has_plan_succeeded(self):
+        return any(plan["id"] == self.approved_plan and
+                   plan["state"] == "succeeded"
+                   for plan in self.node.get_list("plans", "?ended=yes"))
 
     def serves(self):
         return self.node.generates()
@@ -58,7 +72,14 @@ class Disk(Cause):
                                f"size={self.size}", "none", node.store])
         node.config["collect"] = {"model_store": node.store}
         node.start_ollama()
-        self.add_old_data(int(self.size * random.uniform(0.25, 0.5)))
+        old_share = random.uniform(0.25, 0.5)
+        if node.options.role == "treated":
+            # So small a disk raises disk.full at 80%.  Start far below that,
+            # and keep that fault's plan from displacing the prediction's.
+            old_share = 0.2
+            node.config["policies"] = [
+                {"name": "full", "class": "disk.full", "stage": "observe"}]
+        self.add_old_data(int(self.size * old_share))
         self.headroom = self.size * (1 - self.get_percent() / 100)
 
     def get_percent(self):
@@ -253,9 +274,27 @@ class Demand(Cause):
             node.start_llama([
                 "--models-dir", node.store, "-c", "8192", "-np",
                 str(self.slots)], variables=["DECODE_MS=700"])
+        # Load the model before droverd starts.  Until the router knows of the
+        # replica and its slots, a request can make it load a second one.
+        wait_for("the model", lambda: node.generates("tiny", SERVER_PORT))
+
+    def is_preventive(self, plan):
+        return any(fault["id"] == plan["fault"] and
+                   "predicted" in fault["text"]
+                   for fault in self.node.get_list("faults"))
+
+    def reveal_slots(self):
+        """Send a request, because drover counts the slots of a busy server."""
+        request(ROUTER_PORT, "/v1/completions", {
+            "model": "tiny", "prompt": "Hello", "max_tokens": 5,
+            "ignore_eos": True})
+        return any(row["slots_total"] == self.slots
+                   for row in self.node.get_list("backends"))
 
     def begin(self, seconds, healthy):
-        wait_for("the model", self.serves)
+        wait_for("the replica", lambda: any(
+            row["state"] == "loaded" for row in self.node.get_list("models")))
+        wait_for("the slots", self.reveal_slots)
         wait_for("the placement", lambda: self.node.control(
             "model", "want", "tiny", "1-2"))
 
@@ -331,6 +370,7 @@ class Certificate(Cause):
         return time.time() < self.end - 5 or self.serves()
 
     def get_band(self, fault):
+        assert fault["text"].endswith("renew it and reload droverd")
         date = re.search(r"expires at (.*) UTC", fault["text"])[1]
         moment = calendar.timegm(time.strptime(date, "%Y-%m-%d %H:%M:%S"))
         return [moment - 5, moment + 5]

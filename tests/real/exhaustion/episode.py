@@ -68,6 +68,8 @@ def main():
     node.control("plans", "--ended")
     if options.role == "treated" and "outage" not in result:
         wait_for("a response", cause.serves)
+        if cause.approved_plan is not None:
+            wait_for("the plan to succeed", cause.has_plan_succeeded)
     with open("result.json", "w") as file:
         json.dump(result, file)
 

@@ -139,6 +139,6 @@ class Node:
                 return [row["band_begin"] / 1e9, row["band_end"] / 1e9]
         return None
 
-    def generates(self, model="smol"):
-        return request(ROUTER_PORT, "/v1/completions", {
+    def generates(self, model="smol", port=ROUTER_PORT):
+        return request(port, "/v1/completions", {
             "model": model, "prompt": "Hello", "max_tokens": 1}) == 200
