@@ -13,6 +13,8 @@
 /* Time to wait for a loaded backend before loading the model on another. */
 #define COLD_WAIT_MS	1000
 #define SWAP_CHECK_MS	50	/* interval at which a swap is reconsidered */
+/* A load that only might evict a model pauses it for 1/3 of the queue time. */
+#define RISKY_DIVISOR	3
 /* Time for which a TPOT measurement stays valid. */
 #define TPOT_HOLDS_MS	30000
 /* Wait for an open breaker only if it becomes half-open within this time. */
@@ -117,12 +119,17 @@ is_full_abroad(const struct sched_route *route)
 
 /*
  * A request for a model that is being evicted would load it again, and evict
- * the next one.
+ * the next one.  If both models may fit, the request waits only briefly.
  */
 static bool
-may_be_evicted(const struct sched_route *route)
+may_be_evicted(const struct sched_route *route, const struct ticket *ticket,
+    int64_t now_ms)
 {
-	return route->backend->loading > 0 && route->backend->evicts &&
+	const struct backend *backend = route->backend;
+	bool suspected = backend->load_is_risky && now_ms - backend->loaded_ms <
+	    (ticket->wait.due_ms - ticket->wait.queued_ms) / RISKY_DIVISOR;
+
+	return backend->loading > 0 && (backend->evicts || suspected) &&
 	    route->loaded && route->model->count > 1 &&
 	    route->model->rule->policy == SCHEDULE_AUTO &&
 	    route->in_flight + route->others ==
@@ -222,7 +229,8 @@ check_pause(struct scan *scan, const struct sched_route *route)
 		wake_by(scan->search, route->busy_ms);
 		return true;
 	}
-	if (may_be_evicted(route) && !ticket_is_pinned(scan->ticket)) {
+	if (may_be_evicted(route, scan->ticket, scan->now_ms) &&
+	    !ticket_is_pinned(scan->ticket)) {
 		wake_by(scan->search, scan->now_ms + SWAP_CHECK_MS);
 		return true;
 	}

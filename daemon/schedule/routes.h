@@ -45,6 +45,8 @@ struct backend {
 	 */
 	double		most_bytes;
 	bool		evicts;
+	/* Its latest load exceeds most_bytes, and other backends evict. */
+	bool		load_is_risky;
 	uint16_t	loading;	/* routes that are pending */
 	int64_t		loaded_ms;	/* when a load last began or ended */
 	bool		listed;		/* in the latest table */

@@ -102,6 +102,17 @@ assume_loaded(struct sched_route *route, bool loaded, int64_t now_ms)
 	route->memory.assumed_ms = now_ms + SWAP_REPORT_MS;
 }
 
+static bool
+any_backend_evicts(const struct sched_model *model)
+{
+	uint32_t i;
+
+	for (i = 0; i < model->count; i++)
+		if (model->routes[i]->backend->evicts)
+			return true;
+	return false;
+}
+
 void
 swap_given(struct sched_route *route, int64_t now_ms)
 {
@@ -113,6 +124,8 @@ swap_given(struct sched_route *route, int64_t now_ms)
 	route->backend->loading++;
 	route->backend->loaded_ms = now_ms;
 	route->backend->evicts |= route->crowded;
+	route->backend->load_is_risky = would_overflow(route) &&
+	    any_backend_evicts(route->model);
 	route->memory.may_evict = route->backend->evicts;
 }
 

@@ -216,7 +216,34 @@ load_beside_busy_model_waits_briefly(void)
 	}
 }
 
+/* Only "b" is known to hold a single model when a load begins on "a". */
+static void
+risky_load_pauses_loaded_model_briefly(void)
+{
+	struct ticket one, two, rare;
+
+	make(0);
+	bed.backends[0].memory_free = 1e11;
+	bed_take(&bed);
+	(void)ask(&one, 0);
+	CU_ASSERT_EQUAL(ask(&rare, 2), 'b');
+	ticket_began(bed.schedule, &rare, bed.now_ms);
+	end(&one);
+	CU_ASSERT_EQUAL(ask(&two, 1), 'a');
+	(void)ask(&one, 0);
+	CU_ASSERT_EQUAL(one.state, TICKET_WAITS);
+	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms += 10000),
+	    &one);
+	CU_ASSERT_EQUAL(one.result.backend[0], 'a');
+	end(&one);
+	end(&two);
+	end(&rare);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
+	{ "a risky load pauses the loaded model briefly",
+	    risky_load_pauses_loaded_model_briefly },
 	{ "a load beside a busy model waits briefly",
 	    load_beside_busy_model_waits_briefly },
 	{ "the first load spares the popular model",
