@@ -9,6 +9,8 @@
 /* A cache hit also saves capacity, so its backend may cost this much more. */
 #define CACHED	1.6
 #define MOVE_GAIN_MS	100	/* a chat does not move to save less */
+/* An idle backend that is this much faster need only cost less. */
+#define FASTER	1.4f
 /* Replaces ALIKE if the next turn will go to the highest hash anyway. */
 #define ROAMING	4
 /*
@@ -152,24 +154,41 @@ predict_cost(const struct candidate *candidate, const struct balance *balance,
 	    fmax(1, balance->tokens) * token_ms;
 }
 
+/* Return the highest cost at which a request stays with its cached prompt. */
+static double
+tolerated_cost(const struct candidate *home, const struct candidate *cheapest,
+    double min, const struct balance *balance)
+{
+	if (balance->stays_at == 0)
+		return CACHED * min;
+	/* The chat's later turns gain too, and no other request is delayed. */
+	if (cheapest->load == 0 && FASTER * cheapest->token_ms < home->token_ms)
+		return min + MOVE_GAIN_MS;
+	return CACHED * min + MOVE_GAIN_MS;
+}
+
 /* Choose the highest hash among the candidates with nearly the lowest cost. */
 static size_t
 choose_soonest(const struct candidate *candidates, size_t count,
     const struct balance *balance)
 {
 	float fastest_ms = fastest_of(candidates, count);
+	const struct candidate *cheapest = candidates;
 	double cost, min = INFINITY;
 	uint64_t hash, highest = 0;
 	size_t i, best = 0;
 
-	for (i = 0; i < count; i++)
-		min = fmin(min, predict_cost(&candidates[i], balance,
-		    fastest_ms));
 	for (i = 0; i < count; i++) {
 		cost = predict_cost(&candidates[i], balance, fastest_ms);
-		if (candidates[i].id == balance->cached_at &&
-		    cost <= CACHED * min +
-		    (balance->stays_at != 0 ? MOVE_GAIN_MS : 0))
+		if (cost < min) {
+			min = cost;
+			cheapest = &candidates[i];
+		}
+	}
+	for (i = 0; i < count; i++) {
+		cost = predict_cost(&candidates[i], balance, fastest_ms);
+		if (candidates[i].id == balance->cached_at && cost <=
+		    tolerated_cost(&candidates[i], cheapest, min, balance))
 			return i;
 		hash = hash_mix(candidates[i].id ^ balance->affinity);
 		if (hash < highest ||

@@ -6,8 +6,10 @@
 
 /* The queue counts as growing for this many periods after a record length. */
 #define GROWS_PERIODS	8
-/* Requests are refused after this many records, since one may be a burst. */
+/* Overload is sustained after this many records, since one may be a burst. */
 #define SHED_RISES	2
+/* Until then, a request may fall this many times as far behind. */
+#define BURST_PATIENCE	3
 /*
  * A prompt delays all requests behind it, so its time counts this many times
  * as much as the time that it has waited.  Values from 4 to 64 work alike.
@@ -181,8 +183,10 @@ queue_shed(struct queue *queue, const struct ticket *started, int64_t lead_ms,
 	struct ticket *ticket;
 	int left = COMPARED_MAX;
 
-	if (!is_shedding(queue, now_ms) || started->class == SCHEDULE_BATCH)
+	if (now_ms >= queue->grows_ms || started->class == SCHEDULE_BATCH)
 		return;
+	if (!is_shedding(queue, now_ms))
+		lead_ms *= BURST_PATIENCE;
 	for (ticket = first_of_caller(queue, started, false);
 	    ticket != NULL &&
 	    ticket->requested_ms + lead_ms < started->requested_ms &&

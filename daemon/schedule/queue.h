@@ -73,6 +73,7 @@ int64_t	queue_due_ms(const struct queue *queue);
  * Call this when a queued ticket has started.  If the queue is growing, expire
  * the caller's tickets that arrived more than lead_ms earlier, since they would
  * starve.  queue_late() returns them with the refusal TICKET_OVERLOAD.
+ * Growth that may be a single burst needs a multiple of lead_ms.
  */
 void	queue_shed(struct queue *queue, const struct ticket *started,
 	    int64_t lead_ms, int64_t now_ms);

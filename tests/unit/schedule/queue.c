@@ -210,7 +210,29 @@ short_prompt_precedes_newest_in_overload(void)
 	    &tickets[1]);
 }
 
+/* The queue grows once, and then keeps its length. */
+static void
+request_left_far_behind_is_refused(void)
+{
+	int i;
+
+	queue_init(&queue);
+	for (i = 0; i < 3; i++) {
+		put(i, SCHEDULE_NORMAL, 30000);
+		queue_watch(&queue, 0, 100, 100 + 100 * i);
+	}
+	tickets[3] = tickets[2];
+	tickets[3].requested_ms = 250;
+	queue_shed(&queue, &tickets[3], 100, 300);
+	CU_ASSERT_PTR_NULL(queue_late(&queue, 300));
+	tickets[3].requested_ms = 400;
+	queue_shed(&queue, &tickets[3], 100, 400);
+	CU_ASSERT_PTR_EQUAL(queue_late(&queue, 400), &tickets[0]);
+}
+
 static const struct suite_test tests[] = {
+	{ "a request that is left far behind is refused",
+	    request_left_far_behind_is_refused },
 	{ "a long prompt yields for a limited time",
 	    long_prompt_yields_for_limited_time },
 	{ "a short prompt passes only its own caller's",
