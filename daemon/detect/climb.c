@@ -17,15 +17,53 @@
 #define JUMP_SHARE		0.12
 #define SHORTEST_S		180
 #define SMALLEST_PERCENT	6
-/* A drop of this many percent ends a climb. */
+/* A drop of this many percent ends a climb, unless it is a setback. */
 #define FALL_PERCENT		8
 /* So does a pause that is long compared with its earlier pauses. */
 #define PAUSE_TIMES		3
 #define PAUSE_MIN_S		60
+/* A setback is a smaller drop than this, which is refilled within this time. */
+#define SETBACK_PERCENT		15
+#define SETBACK_REFILL_S	3600
+/* A smaller drop is noise, so the rise that follows it is not growth. */
+#define DROP_MIN_PERCENT	2
 #define TURN_MEMORY_S		(8 * 86400)
 /* The range of the future rate, relative to the measured one. */
 #define FASTER			1.6
 #define SLOWER			0.6
+
+/* Return true if a drop to this level only postpones the exhaustion briefly. */
+static bool
+is_setback(const struct climb *climb, int level)
+{
+	int drop = climb->top_level - level;
+
+	return drop < SETBACK_PERCENT &&
+	    2 * drop < climb->top_level - climb->base_level &&
+	    drop < climb->rate * SETBACK_REFILL_S;
+}
+
+/*
+ * Return true if a reported climb continues.  Refilling the space that a
+ * cleanup has freed counts as growth, although it sets no new peak.
+ */
+static bool
+follow_reported(struct climb *climb)
+{
+	int level = climb->level;
+
+	/* A value that only oscillates below its top must end the climb. */
+	if (level > climb->refill_level) {
+		climb->refill_level = level;
+		climb->refill_s = climb->now_s;
+	} else if (level <= climb->low_level - DROP_MIN_PERCENT)
+		climb->refill_level = climb->low_level = level;
+	if (level > climb->top_level)
+		climb->top_level = climb->low_level = level;
+	return climb->now_s - climb->refill_s <= climb->pause_s &&
+	    (climb->top_level - level < FALL_PERCENT ||
+	    is_setback(climb, level));
+}
 
 static void
 record_level(struct climb *climb, int level)
@@ -86,6 +124,8 @@ measure_climb(struct climb *climb, double used_share, double slowdown_max)
 	    fmin(first_s, fmin(middle_s, last_s)) < JUMP_SHARE * total_s ||
 	    last_s > slowdown_max * first_s)
 		return;
+	if (!climb->active)
+		climb->base_level = climb->level - (int)lround(3 * third);
 	climb->active = true;
 	climb->pause_s = fmax(climb->pause_s, fmin(total_s / 2,
 	    PAUSE_TIMES * find_longest_pause(climb, low_s)));
@@ -98,9 +138,12 @@ climb_step(struct climb *climb, double value, int64_t at_ms, bool fluctuates)
 	if (!climb->started)
 		climb->start_ms = at_ms;
 	climb->started = true;
+	climb->reported = climb->reported && climb->active;
 	climb->now_s = (uint32_t)((at_ms - climb->start_ms) / 1000);
 	record_level(climb, (int)fmin(fmax(value, 0), 100));
-	if (climb->now_s - climb->peak_s > climb->pause_s)
+	if (climb->reported)
+		climb->active = climb->reported = follow_reported(climb);
+	else if (climb->now_s - climb->peak_s > climb->pause_s)
 		climb->active = false;
 	if (!climb->active)
 		climb->pause_s = PAUSE_MIN_S;
@@ -110,6 +153,17 @@ climb_step(struct climb *climb, double value, int64_t at_ms, bool fluctuates)
 		return;
 	measure_climb(climb, USED_SHARE_ACCELERATING, ACCELERATING);
 	measure_climb(climb, USED_SHARE, LEVELLING_OFF);
+}
+
+void
+climb_mark_reported(struct climb *climb)
+{
+	if (climb->reported)
+		return;
+	climb->reported = true;
+	climb->top_level = climb->peak_level;
+	climb->refill_level = climb->low_level = climb->peak_level;
+	climb->refill_s = climb->peak_s;
 }
 
 struct trend_span

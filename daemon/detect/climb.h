@@ -32,6 +32,14 @@ struct climb {
 	/* These describe the active climb. */
 	double		pause_s;	/* a longer pause ends it */
 	double		rate;		/* percent per second */
+	int		base_level;	/* where the measured growth started */
+	/* These are set by climb_mark_reported(). */
+	bool		reported;
+	int		top_level;	/* highest level of this climb */
+	int		low_level;	/* lowest level since the top */
+	/* The highest level since the last drop, and the time of that rise. */
+	int		refill_level;
+	uint32_t	refill_s;
 };
 
 /*
@@ -40,6 +48,8 @@ struct climb {
  */
 void	climb_step(struct climb *climb, double value, int64_t at_ms,
 	    bool fluctuates);
+/* Let an active climb, which has caused a warning, survive a small drop. */
+void	climb_mark_reported(struct climb *climb);
 /* Estimate when an active climb gets from the value to the limit. */
 struct trend_span climb_time_to(const struct climb *climb, double value,
 	    double limit);

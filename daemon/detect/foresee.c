@@ -105,10 +105,15 @@ step_climb(struct foresee *foresee, const struct trend_rule *rule,
 	foresee->probability = foresee->ended ? 0 : FORESEE_GOES_ON;
 	if (foresee->ended)
 		return VERDICT_GOOD;
-	return foresee->probability * 1e6 >= rule->raise_ppm &&
-	    1000 * foresee->value < (double)rule->limit_milli &&
-	    1000 * foresee_span(foresee, rule).expected_s * FORESEE_LATER <=
-	    (double)rule->horizon_ms ? VERDICT_BAD : VERDICT_BETWEEN;
+	if (foresee->probability * 1e6 < rule->raise_ppm ||
+	    1000 * foresee->value >= (double)rule->limit_milli ||
+	    1000 * foresee_span(foresee, rule).expected_s * FORESEE_LATER >
+	    (double)rule->horizon_ms)
+		return VERDICT_BETWEEN;
+	/* Demand falls by itself, so its drop is not the work of a cleanup. */
+	if (!rule->fluctuates)
+		climb_mark_reported(&foresee->climb);
+	return VERDICT_BAD;
 }
 
 enum verdict

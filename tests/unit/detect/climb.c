@@ -204,12 +204,58 @@ a_full_disk_ends_its_prediction(void)
 	CU_ASSERT_EQUAL(count(FINDING_CLEAR), 1);
 }
 
+static double freed_percent;
+
+static double
+cleaned(double elapsed)
+{
+	(void)elapsed;
+	return 0.7 - freed_percent / (100 - BASE_PERCENT);
+}
+
+static double
+refilling(double elapsed)
+{
+	return cleaned(0) + elapsed;
+}
+
+/* Open a prediction, free some space, and continue with the given course. */
+static bool
+is_withdrawn(int64_t course_s, double percent, course *used)
+{
+	begin(FAULT_PREDICTED_DISK_FULL, course_s);
+	run(steady, 0.7);
+	CU_ASSERT_TRUE(count(FINDING_RAISED) > 0);
+	freed_percent = percent;
+	run(used, 0.25);
+	return count(FINDING_CLEAR) > 0;
+}
+
+static void
+a_small_cleanup_leaves_the_prediction_open(void)
+{
+	CU_ASSERT_FALSE(is_withdrawn(400, 10, refilling));
+	/* Refilling takes longer than the pause that ends a climb. */
+	CU_ASSERT_FALSE(is_withdrawn(900, 6, refilling));
+	CU_ASSERT_FALSE(is_withdrawn(900, 13, refilling));
+}
+
+static void
+a_cleanup_that_helps_withdraws_the_prediction(void)
+{
+	CU_ASSERT_TRUE(is_withdrawn(400, 20, refilling));
+	CU_ASSERT_TRUE(is_withdrawn(400, 10, cleaned));
+	CU_ASSERT_TRUE(is_withdrawn(86400, 10, refilling));
+}
+
 static const struct suite_test tests[] = {
 	{ "a full disk ends its prediction",
 	    a_full_disk_ends_its_prediction },
 #define TEST(name)	{ #name, name }
 	TEST(a_warning_leaves_a_quarter_of_the_time),
 	TEST(harmless_growth_causes_no_warning),
+	TEST(a_small_cleanup_leaves_the_prediction_open),
+	TEST(a_cleanup_that_helps_withdraws_the_prediction),
 	TEST(a_model_load_is_no_leak),
 	TEST(a_leak_is_reported_again_after_each_restart),
 	TEST(a_recurring_peak_of_demand_is_reported_once),
