@@ -56,7 +56,9 @@ describe_garbage(const struct core *core, struct drover_node_row *row,
 static void
 describe_cleanup(struct core *core, struct drover_node_row *row)
 {
-	const struct reclaimable_disk disk = { row->store_free_share,
+	const struct reclaimable_disk disk = {
+		shortfall_expect_free(core->services.faults,
+		    row->store_free_share),
 		condition_is_seen(&core->conditions.store_full) };
 	const struct reclaimable_report report = reclaimable_poll(
 	    &core->reclaimable, core->config->collect.model_store,

@@ -9,6 +9,7 @@
 
 /* A cleanup is useful if it postpones a predicted fault by this long. */
 #define USEFUL_MINUTES	60
+#define STORE_DEVICE	"filesystem/models"
 
 static enum verdict
 apply_rule(const struct threshold_rule *rule, const double *values)
@@ -76,6 +77,20 @@ shortfall_describe(char text[SHORTFALL_BYTES], const struct sample_device *disk,
 	return strlen(text);
 }
 
+static const struct finding_standing *
+find_prediction(const struct faults *faults)
+{
+	return findings_find(&faults->findings, FAULT_PREDICTED_DISK_FULL,
+	    faults->node, STORE_DEVICE);
+}
+
+double
+shortfall_expect_free(const struct faults *faults, double free_percent)
+{
+	return faults != NULL && find_prediction(faults) != NULL ? 0 :
+	    free_percent;
+}
+
 size_t
 shortfall_describe_store(char text[SHORTFALL_BYTES],
     const struct faults *faults, const struct sample *sample, double bytes)
@@ -84,10 +99,9 @@ shortfall_describe_store(char text[SHORTFALL_BYTES],
 
 	for (size_t i = 0; i < sample->device_count; i++) {
 		disk = &sample->devices[i];
-		if (strcmp(disk->name, "filesystem/models") == 0)
-			return shortfall_describe(text, disk, findings_find(
-			    &faults->findings, FAULT_PREDICTED_DISK_FULL,
-			    faults->node, disk->name), bytes);
+		if (strcmp(disk->name, STORE_DEVICE) == 0)
+			return shortfall_describe(text, disk,
+			    find_prediction(faults), bytes);
 	}
 	text[0] = '\0';
 	return 0;

@@ -21,5 +21,10 @@ size_t	shortfall_describe(char text[SHORTFALL_BYTES],
 size_t	shortfall_describe_store(char text[SHORTFALL_BYTES],
 	    const struct faults *faults, const struct sample *sample,
 	    double bytes);
+/*
+ * Return the free share of the model store that decides how often it is
+ * scanned: 0 if the store is predicted to fill up, or else free_percent.
+ */
+double	shortfall_expect_free(const struct faults *faults, double free_percent);
 
 #endif

@@ -7,7 +7,8 @@ check_clean(const struct planner_input *asked)
 	if (asked->store[0] == '\0')
 		return "the model directory is unknown";
 	return asked->store_clean ?
-	    "that file system has no unused model files" : NULL;
+	    "no model files to remove there (partial downloads are kept for "
+	    "a day)" : NULL;
 }
 
 static void

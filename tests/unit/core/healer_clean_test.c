@@ -89,7 +89,24 @@ a_small_cleanup_has_a_warning(void)
 	CU_ASSERT_STRING_EQUAL(warn_about(75, 30, &predicted), "");
 }
 
+static void
+a_prediction_hastens_the_scan(void)
+{
+	struct faults *faults = faults_new("n1");
+	const struct finding finding = { .edge = FINDING_RAISED,
+		.number = FAULT_PREDICTED_DISK_FULL, .object = "n1",
+		.device = MODELS, .metric = "used_share", .unit = "%" };
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(faults);
+	CU_ASSERT_EQUAL(shortfall_expect_free(faults, 38), 38);
+	faults_add_finding(faults, &finding);
+	CU_ASSERT_EQUAL(shortfall_expect_free(faults, 38), 0);
+	faults_free(faults);
+}
+
 static const struct suite_test tests[] = {
+	{ "a prediction hastens the scan",
+	    a_prediction_hastens_the_scan },
 	{ "a small cleanup has a warning",
 	    a_small_cleanup_has_a_warning },
 	{ "cleanup is offered only for the store's file system",
