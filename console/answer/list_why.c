@@ -1,6 +1,7 @@
 #include "lib/json_get.h"
 #include "list.h"
 #include "text.h"
+#include "text/fault_text.h"
 
 static void
 print_input(FILE *stream, const json_t *input)
@@ -17,9 +18,9 @@ print_input(FILE *stream, const json_t *input)
 	if (list_word(fault, "device", text)[0] != '\0')
 		fprintf(stream, " %s", text);
 	fprintf(stream, ": %s\n", list_word(fault, "text", text));
-	fprintf(stream, "severity %" JSON_INTEGER_FORMAT
-	    ", confidence %.0f %%, recurred %" JSON_INTEGER_FORMAT " time%s\n",
-	    json_get_integer(fault, "severity"),
+	fprintf(stream, "severity %s, confidence %.0f %%, recurred %"
+	    JSON_INTEGER_FORMAT " time%s\n",
+	    severity_word(json_get_integer(fault, "severity")),
 	    (double)json_get_integer(fault, "confidence_ppm") / 10000,
 	    json_get_integer(fault, "flaps"),
 	    json_get_integer(fault, "flaps") == 1 ? "" : "s");
@@ -46,7 +47,12 @@ list_why(FILE *stream, const json_t *response)
 		fprintf(stream, "'%s'\n", list_word(response, "reason", text));
 		return;
 	}
-	fprintf(stream, "%s\n\n", list_word(response, "reason", text));
+	fprintf(stream, "%s\n", list_word(response, "reason", text));
+	if (json_get_integer(response, "last_plan") != 0)
+		fprintf(stream, "the fault's latest plan is P%"
+		    JSON_INTEGER_FORMAT "\n",
+		    json_get_integer(response, "last_plan"));
+	fputc('\n', stream);
 	print_input(stream, json_object_get(response, "input"));
 	if (json_array_size(list) > 0) {
 		fputc('\n', stream);

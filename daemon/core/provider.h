@@ -44,4 +44,12 @@ enum reply provide_policies(void *context, json_t **body);
 enum reply provide_simulation(void *context,
 	    const struct api_simulate *asked, json_t **body);
 
+/*
+ * Load the planner's decision that is saved under a name, or that of the plan
+ * last_plan (0 for none) if it is newer.  Returns JSON that the caller owns, or
+ * NULL.
+ */
+json_t	*provider_load_decision(const char *directory, const char *name,
+	    int64_t last_plan);
+
 #endif

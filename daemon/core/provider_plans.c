@@ -69,36 +69,54 @@ explain_requested_plan(struct core *core, const char *name, json_t **body)
 	return *body == NULL ? REPLY_INTERNAL : REPLY_OK;
 }
 
-/* Load the input of a fault's last plan ("f12"), or return NULL. */
-static json_t *
-load_last_plan(struct core *core, const char *name)
+/* Return the ID of the last plan of a fault ("f12"), or 0. */
+static int64_t
+find_last_plan(struct core *core, const char *name)
 {
 	const struct cluster_state *model = shared_current(&core->shared);
 	const struct row_plan *plan;
-	char number[24], *end;
 	int64_t fault;
+	char *end;
 
 	if (model == NULL || name[0] != 'f')
-		return NULL;
+		return 0;
 	fault = strtoll(name + 1, &end, 10);
 	if (fault <= 0 || *end != '\0')
-		return NULL;
+		return 0;
 	plan = model_last_plan_of(model, fault);
-	if (plan == NULL)
-		return NULL;
-	snprintf(number, sizeof(number), "%lld", (long long)plan->id);
-	return planner_inputs_load(core->options.state_directory, number);
+	return plan == NULL ? 0 : plan->id;
+}
+
+json_t *
+provider_load_decision(const char *directory, const char *name,
+    int64_t last_plan)
+{
+	json_t *kept = planner_inputs_load(directory, name), *planned;
+	char number[24];
+
+	if (last_plan == 0)
+		return kept;
+	snprintf(number, sizeof(number), "%lld", (long long)last_plan);
+	planned = planner_inputs_load(directory, number);
+	if (planned != NULL && json_get_integer(planned, "wall_ms") >=
+	    json_get_integer(kept, "wall_ms")) {
+		json_decref(kept);
+		kept = planned;
+	} else
+		json_decref(planned);
+	if (kept != NULL)
+		json_object_set_new(kept, "last_plan", json_integer(last_plan));
+	return kept;
 }
 
 enum reply
 provide_why(void *context, const char *name, json_t **body)
 {
 	struct core *core = context;
-	json_t *kept = planner_inputs_load(core->options.state_directory, name);
+	json_t *kept = provider_load_decision(core->options.state_directory,
+	    name, find_last_plan(core, name));
 	enum reply reply;
 
-	if (kept == NULL)
-		kept = load_last_plan(core, name);
 	if (kept == NULL)
 		return explain_requested_plan(core, name, body);
 	reply = replay_plan(kept, body);

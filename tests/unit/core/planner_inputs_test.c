@@ -6,6 +6,8 @@
 #include <unistd.h>
 
 #include "core/heal/healer.h"
+#include "core/provider.h"
+#include "lib/json_get.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 
@@ -86,7 +88,33 @@ oldest_files_pruned(void)
 	scratch_remove(place);
 }
 
+static void
+save_and_expect(const char *name, int wall_ms)
+{
+	json_t *value = json_pack("{s:i}", "wall_ms", wall_ms);
+
+	CU_ASSERT_EQUAL(planner_inputs_save(place, name, value), 0);
+	json_decref(value);
+	value = provider_load_decision(place, "f5", 11);
+	CU_ASSERT_EQUAL(json_get_integer(value, "wall_ms"), wall_ms);
+	CU_ASSERT_EQUAL(json_get_integer(value, "last_plan"), 11);
+	json_decref(value);
+}
+
+static void
+newest_decision_explains_fault(void)
+{
+	scratch_make(place, "core-planner_inputs");
+	save_and_expect("f5", 1000);
+	save_and_expect("11", 2000);
+	/* The plan has failed, and no strategy is left. */
+	save_and_expect("f5", 3000);
+	scratch_remove(place);
+}
+
 static const struct suite_test tests[] = {
+	{ "the newest decision explains a fault",
+	    newest_decision_explains_fault },
 	{ "saved inputs are found by name", saved_inputs_found_by_name },
 	{ "a name cannot escape the directory", name_cannot_escape_directory },
 	{ "the oldest files are pruned", oldest_files_pruned },

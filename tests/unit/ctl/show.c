@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "field.h"
+#include "list.h"
 #include "tests/unit/suite.h"
 
 #define REPLACEMENT	"\xef\xbf\xbd"
@@ -195,7 +196,19 @@ every_column_that_is_shown_is_known(void)
 #undef SHOWN
 }
 
+static void
+why_names_plan_and_severity(void)
+{
+	const char *text = printed(list_why, "{\"last_plan\":11,"
+	    "\"input\":{\"rows\":{\"fault\":[{\"severity\":2}]}}}");
+
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "latest plan is P11\n"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "severity minor,"));
+}
+
 static const struct suite_test tests[] = {
+	{ "why names the plan and the severity",
+	    why_names_plan_and_severity },
 	{ "rows are aligned and rounded", rows_are_aligned_and_rounded },
 	{ "absent columns are left out", absent_columns_are_left_out },
 	{ "an empty table has a heading", empty_table_has_heading },
