@@ -468,10 +468,13 @@ confirm_plan(struct verb_action *action, json_t *document)
 		return report_refusal(action, document);
 	str_copy(action->hash, sizeof(action->hash), hash);
 	action->options.call.options[VERB_OPTION_HASH] = action->hash;
+	if (!shows && !is_preview(action) && !action->options.json)
+		report_cleanup(stderr, document);
 	/* A plan that has ended cannot be approved; the refusal says why. */
 	if (!shows || json_get_integer(plan, "end_ms") != 0)
 		return 0;
 	list_plan(stderr, document);
+	report_cleanup(stderr, document);
 	return person_agrees("Approve this plan? [y/N]") ? 0 :
 	    report_error(CTL_EXIT_REFUSED, "nothing was done");
 }

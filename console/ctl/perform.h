@@ -115,4 +115,10 @@ void	report_reload(FILE *stream, const json_t *response);
 /* Print the errors in a rejected configuration file, one per line. */
 void	report_errors(FILE *stream, const json_t *response);
 
+/*
+ * Print the impact of the plan in a response if it is a cleanup, which cannot
+ * be undone and may free too little.
+ */
+void	report_cleanup(FILE *stream, const json_t *response);
+
 #endif

@@ -3,6 +3,8 @@
  * violated limits of a drain, or the steps of a requested plan.
  */
 
+#include <string.h>
+
 #include "act.h"
 #include "lib/json_get.h"
 #include "list.h"
@@ -164,6 +166,16 @@ report_moves(FILE *stream, const json_t *response)
 		print_capacity(stream, preview);
 		print_limits(stream, json_object_get(preview, "limits"));
 	}
+}
+
+void
+report_cleanup(FILE *stream, const json_t *response)
+{
+	const json_t *plan = json_array_get(json_object_get(response,
+	    "plans"), 0);
+
+	if (strcmp(json_get_text(plan, "strategy"), "disk.clean") == 0)
+		list_impact(stream, response);
 }
 
 void

@@ -9,6 +9,7 @@
 
 /* A cleanup is useful if it postpones a predicted fault by this long. */
 #define USEFUL_MINUTES	60
+#define ADVICE		"follow drover-disk-full(7); "
 #define STORE_DEVICE	"filesystem/models"
 
 static enum verdict
@@ -68,12 +69,12 @@ shortfall_describe(char text[SHORTFALL_BYTES], const struct sample_device *disk,
 	text[0] = '\0';
 	if (stays_full(before, after))
 		snprintf(text, SHORTFALL_BYTES,
-		    "frees too little: the disk stays %.0f %% full; ",
+		    "frees too little: the disk stays %.0f %% full; " ADVICE,
 		    after[DEVICE_METRIC_used_share]);
 	else if (minutes < USEFUL_MINUTES)
 		snprintf(text, SHORTFALL_BYTES,
-		    "frees too little: the space refills within %.0f min; ",
-		    floor(minutes) + 1);
+		    "frees too little: the space refills within %.0f min; "
+		    ADVICE, floor(minutes) + 1);
 	return strlen(text);
 }
 

@@ -7,7 +7,7 @@
 #include "collect/sample.h"
 #include "core/faults/faults.h"
 
-#define SHORTFALL_BYTES	80
+#define SHORTFALL_BYTES	96
 
 /*
  * Write a warning that ends in "; " if freeing this many bytes would not help,

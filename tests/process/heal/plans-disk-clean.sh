@@ -70,6 +70,9 @@ await 30 "the preview to name the file" output_has "^impact: removes $files" \
 await 30 "the plan table to name the file" output_has "removes $files" \
     "$bin/droverstat" -d "$work/run" -t plan -c impact
 
-ctl approve "$id" -r full >/dev/null || fail "cannot approve the plan"
+ctl approve "$id" -r full >"$work/approve.log" 2>&1 ||
+    fail "cannot approve the plan"
+grep -q "^impact: removes $files" "$work/approve.log" ||
+    fail "the approval does not show the impact"
 await 60 "the step to name the file" output_has "removed $files" ctl plan "$id"
 [ ! -e "$unused" ] || fail "the unused file was not removed"

@@ -77,7 +77,8 @@ a_small_cleanup_has_a_warning(void)
 		.probability_ppm = 900000 };
 
 	CU_ASSERT_STRING_EQUAL(warn_about(100, 1, NULL),
-	    "frees too little: the disk stays 99 % full; ");
+	    "frees too little: the disk stays 99 % full; "
+	    "follow drover-disk-full(7); ");
 	/* The fault clears only well below the threshold that raises it. */
 	CU_ASSERT_STRING_NOT_EQUAL(warn_about(96, 2, NULL), "");
 	CU_ASSERT_STRING_EQUAL(warn_about(100, 10, NULL), "");
@@ -85,7 +86,8 @@ a_small_cleanup_has_a_warning(void)
 	CU_ASSERT_STRING_EQUAL(warn_about(75, 1, &predicted), "");
 	measurements_set(&predicted.forecast, MEASUREMENT_EXPECTED, 3000000);
 	CU_ASSERT_STRING_EQUAL(warn_about(75, 1, &predicted),
-	    "frees too little: the space refills within 3 min; ");
+	    "frees too little: the space refills within 3 min; "
+	    "follow drover-disk-full(7); ");
 	CU_ASSERT_STRING_EQUAL(warn_about(75, 30, &predicted), "");
 }
 

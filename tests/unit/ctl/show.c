@@ -7,6 +7,7 @@
 
 #include "field.h"
 #include "list.h"
+#include "perform.h"
 #include "tests/unit/suite.h"
 
 #define REPLACEMENT	"\xef\xbf\xbd"
@@ -206,7 +207,21 @@ why_names_plan_and_severity(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "severity minor,"));
 }
 
+static void
+approval_shows_impact_of_cleanup(void)
+{
+	CU_ASSERT_STRING_EQUAL(printed(report_cleanup,
+	    "{\"plans\":[{\"strategy\":\"disk.clean\"}],"
+	    "\"impact\":{\"text\":\"frees too little\"}}"),
+	    "impact: frees too little\n");
+	CU_ASSERT_STRING_EQUAL(printed(report_cleanup,
+	    "{\"plans\":[{\"strategy\":\"watch\"}],"
+	    "\"impact\":{\"text\":\"none\"}}"), "");
+}
+
 static const struct suite_test tests[] = {
+	{ "an approval shows the impact of a cleanup",
+	    approval_shows_impact_of_cleanup },
 	{ "why names the plan and the severity",
 	    why_names_plan_and_severity },
 	{ "rows are aligned and rounded", rows_are_aligned_and_rounded },
