@@ -54,9 +54,11 @@ static const struct plain_list {
 	{ VERB_PREDICTIONS, "predictions", &columns_predictions,
 	    "no predictions" },
 	{ VERB_ACCURACY, "accuracy", &columns_accuracy,
-	    "no prediction has an outcome yet" },
+	    "no prediction has an outcome yet; see drover-predictions(7) for "
+	    "measured results" },
 	{ VERB_RISKS, "risks", &columns_risks,
-	    "no node or GPU has failed recently" },
+	    "no node or GPU has failed recently; the base risk of a failure "
+	    "is about 2 % per week" },
 	{ VERB_PLANS, "plans", &columns_plans, "no plans" },
 	{ VERB_BENCHMARKS, "benchmarks", &columns_benchmarks, "no benchmarks" },
 	{ VERB_ROLLOUTS, "rollouts", &columns_rollouts, "no rollouts" },

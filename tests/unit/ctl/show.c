@@ -219,7 +219,25 @@ approval_shows_impact_of_cleanup(void)
 	    "\"impact\":{\"text\":\"none\"}}"), "");
 }
 
+static void
+forecasts(FILE *stream, const json_t *response)
+{
+	(void)answer_print(VERB_RISKS, stream, response);
+	(void)answer_print(VERB_ACCURACY, stream, response);
+}
+
+static void
+empty_forecasts_say_what_to_expect(void)
+{
+	const char *text = printed(forecasts, "{}");
+
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "2 % per week"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "drover-predictions(7)"));
+}
+
 static const struct suite_test tests[] = {
+	{ "empty forecasts say what to expect",
+	    empty_forecasts_say_what_to_expect },
 	{ "an approval shows the impact of a cleanup",
 	    approval_shows_impact_of_cleanup },
 	{ "why names the plan and the severity",
