@@ -1,5 +1,6 @@
 #include "field.h"
 
+#include <stdio.h>
 #include <string.h>
 
 const struct segment_column *
@@ -80,5 +81,10 @@ field_exact(char text[FIGURE_BYTES], const struct segment_column *field,
 {
 	struct value typed = field_read(field, value);
 
-	value_format(text, FIGURE_BYTES, &typed, STYLE_EXACT);
+	if (typed.type == VALUE_REAL && typed.unit == UNIT_count)
+		snprintf(text, FIGURE_BYTES, "%.15g", typed.real);
+	else if (typed.type == VALUE_REAL && typed.unit == UNIT_percent)
+		snprintf(text, FIGURE_BYTES, "%.1f percent", typed.real);
+	else
+		value_format(text, FIGURE_BYTES, &typed, STYLE_EXACT);
 }

@@ -29,7 +29,7 @@ enum value_style field_style(const struct segment_column *field);
  */
 void	field_short(char text[FIGURE_BYTES], const struct segment_column *field,
 	    const json_t *value);
-/* Format a value with full precision and its unit. */
+/* Format a value without scaling it.  A percentage gets one decimal place. */
 void	field_exact(char text[FIGURE_BYTES], const struct segment_column *field,
 	    const json_t *value);
 

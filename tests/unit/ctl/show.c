@@ -117,14 +117,15 @@ empty_table_has_heading(void)
 }
 
 static void
-single_row_shows_all_digits_and_units(void)
+single_row_shows_values_and_units(void)
 {
 	CU_ASSERT_STRING_EQUAL(printed(node,
 	    "{\"name\":\"n1\",\"cpu_busy\":12.345678,\"load1\":null,"
-	    "\"unheard_of\":7}"),
+	    "\"cpus\":2,\"unheard_of\":7}"),
 	    "  name                     n1\n"
-	    "  cpu_busy                 12.345678 percent\n"
+	    "  cpu_busy                 12.3 percent\n"
 	    "  load1                    -\n"
+	    "  cpus                     2\n"
 	    "  unheard_of               7\n");
 }
 
@@ -245,8 +246,8 @@ static const struct suite_test tests[] = {
 	{ "rows are aligned and rounded", rows_are_aligned_and_rounded },
 	{ "absent columns are left out", absent_columns_are_left_out },
 	{ "an empty table has a heading", empty_table_has_heading },
-	{ "a single row shows all digits and units",
-	    single_row_shows_all_digits_and_units },
+	{ "a single row shows values and units",
+	    single_row_shows_values_and_units },
 	{ "nested members use dotted names", nested_members_use_dotted_names },
 	{ "hostile text is sanitized", hostile_text_sanitized },
 	{ "unexpected responses are handled safely",
