@@ -108,8 +108,9 @@ describe_choice(struct schedule *schedule, struct ticket *ticket,
 	at = put_number(at, limit > load ? limit - load : 0);
 	at = put_number(stpcpy(at, " of "), limit);
 	at = stpcpy(stpcpy(at, " slots free"), reason);
-	stpcpy(at,
-	    ticket->retry.tries > 0 ? ", after another backend failed" : "");
+	if (ticket->retry.tries > 0)
+		stpcpy(stpcpy(at, ticket->report.resumes ? ", resumed" : ","),
+		    " after another backend failed");
 }
 
 /* Divide the time since the last call among the requests in flight. */

@@ -123,7 +123,7 @@ disk_update(struct condition *condition, const char *what,
 	snprintf(object, sizeof(object), "filesystem/%s", what);
 	inodes[0] = '\0';
 	if (!isnan(space->inodes_percent))
-		snprintf(inodes, sizeof(inodes), ", inodes %.1f %%",
+		snprintf(inodes, sizeof(inodes), ", %.1f %% of the inodes",
 		    space->inodes_percent);
 	event_emit(sink, change > 0 ? EVENT_DISK_FULL : EVENT_DISK_RELIEVED,
 	    object, "free: %.0f MiB, %.1f %%%s", space->bytes / MIB,

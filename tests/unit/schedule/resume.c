@@ -110,7 +110,23 @@ nothing_resumed_when_retries_disabled(void)
 	bed_free(&bed);
 }
 
+static void
+reason_mentions_resumption(void)
+{
+	struct bed bed;
+	struct ticket ticket = bed_ticket();
+
+	bed_make(&bed, 2);
+	(void)bed_ask(&bed, &ticket);
+	CU_ASSERT_EQUAL(break_off(&bed, &ticket), TICKET_RUNS);
+	CU_ASSERT_PTR_NOT_NULL(strstr(ticket.result.why, ", resumed after "));
+	(void)bed_end(&bed, &ticket, TICKET_DONE, false);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
+	{ "the reason mentions that a response was resumed",
+	    reason_mentions_resumption },
 	{ "only the same weights continue", only_same_weights_continue },
 	{ "a response is resumed a limited number of times",
 	    response_resumed_limited_number_of_times },
