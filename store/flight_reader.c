@@ -324,7 +324,9 @@ flight_reader_seek(struct flight_reader *reader, int64_t wall_ns)
 	error = refresh_file_list(reader);
 	if (error != 0)
 		return error;
-	if (reader->sequence != 0 && flight_map_refresh(&reader->map, 0) != 0) {
+	/* A corrupt file that was skipped has a sequence number, but no map. */
+	if (reader->map.head == NULL ||
+	    flight_map_refresh(&reader->map, 0) != 0) {
 		flight_map_close(&reader->map);
 		reader->sequence = 0;
 	}

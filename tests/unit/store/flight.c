@@ -419,6 +419,12 @@ file_without_header_set_aside(void)
 	    directory);
 	close(open(path, O_WRONLY | O_CREAT, 0600));
 	CU_ASSERT_EQUAL(truncate(path, 10), 0);
+	/* Until then, a reader skips the file, and can still go back. */
+	CU_ASSERT_EQUAL_FATAL(flight_reader_open(&reader, directory), 0);
+	while (flight_reader_next(reader) == 1)
+		continue;
+	compare_at(reader, 30);
+	flight_reader_close(reader);
 	flight_log_close(open_log(&damage));
 	CU_ASSERT_EQUAL(damage.lost_bytes, 10);
 	snprintf(aside, sizeof(aside), "%s.damaged.1", path);
