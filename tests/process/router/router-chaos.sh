@@ -13,13 +13,18 @@ manners='fail busy limit garbage early broken hang slow load leak crash'
 # This test is about failover, so the queue time is one that lets a request wait
 # 30 s before it can be refused early.
 launch_router 13 'silence_time: 4s' 'queue_time: 10m'
+# Under ThreadSanitizer, the full rate can need more CPU time than the router
+# gets beside other tests.  Slower tokens keep the concurrency the same, so that
+# every backend still gets requests.
+rate=100
+[ "${DROVER_SANITIZE:-}" != thread ] || rate=30
 # Run for a minute, and continue until every backend has failed.
 loads() {
 	local round=0 seconds=62
 	until [ $round -gt 0 ] && [ -e "$work/enough" ]; do
 		round=$((round + 1))
-		load round$round -i $((round * 10000)) -r 100 -t $seconds \
-		    -k 5 -g 10 -T 60 $router_port
+		load round$round -i $((round * 10000)) -r $rate -t $seconds \
+		    -k 5 -g $((1000 / rate)) -T 60 $router_port
 		seconds=10
 	done
 }
