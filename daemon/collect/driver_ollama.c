@@ -9,6 +9,7 @@
 #include "collect/backend_driver.h"
 #include "collect/backend_watch.h"
 #include "config/backend_kind.h"
+#include "lib/hash.h"
 #include "lib/str.h"
 #include "lib/util.h"
 
@@ -20,11 +21,33 @@ take_ps(struct backend_watch *watch, const struct http_result *result)
 	return watch->loaded_known ? VERDICT_NEXT : VERDICT_FAILED;
 }
 
+/* Return a checksum of the names that does not depend on their order. */
+static uint64_t
+sum_names(const struct model_list *list)
+{
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < list->count; i++)
+		sum += hash_string(HASH_START, list->models[i].name);
+	return sum;
+}
+
 static enum verdict
 take_tags(struct backend_watch *watch, const struct http_result *result)
 {
+	uint64_t before = sum_names(&watch->stored);
+	bool was_known = watch->stored_known;
+
 	watch->stored_known = ollama_parse_tags(result->body,
 	    result->body_bytes, &watch->stored) == 0;
+	/*
+	 * Ollama omits a model while it rewrites the model's manifest, so the
+	 * next round must confirm a changed list.
+	 */
+	if (was_known && sum_names(&watch->stored) != before) {
+		watch->slow_round = false;
+		watch->slow_next_ms = 0;
+	}
 	return watch->stored_known ? VERDICT_NEXT : VERDICT_FAILED;
 }
 

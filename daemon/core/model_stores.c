@@ -124,7 +124,10 @@ static void
 report_damage(const struct core_services *core,
     const struct backend_status *status, const struct scrub_report *report)
 {
-	for (size_t i = 0; i < report->count; i++)
+	for (size_t i = 0; i < report->count; i++) {
+		/* Ollama may stop listing a model that is still damaged. */
+		faults_retain(core->faults, FAULT_MODEL_DAMAGED,
+		    status->name, report->damage[i].model);
 		for (size_t j = 0; j < status->model_count; j++)
 			if (model_name_same(status->models[j].name,
 			    report->damage[i].model))
@@ -132,6 +135,7 @@ report_damage(const struct core_services *core,
 				    FAULT_MODEL_DAMAGED, status->name,
 				    status->models[j].name,
 				    report->damage[i].text);
+	}
 }
 
 static void

@@ -92,6 +92,9 @@ void	faults_check_failing(struct faults *faults,
 /* Raise or keep a finding for a device of a backend, or of the node if NULL. */
 void	faults_confirm(struct faults *faults, enum fault_class class,
 	    const char *backend, const char *device, const char *text);
+/* Keep the backend's finding for a model, if it has one, through a sweep. */
+void	faults_retain(struct faults *faults, enum fault_class class,
+	    const char *backend, const char *model);
 /* Return true if the node's finding was confirmed since the last sweep. */
 bool	faults_is_confirmed(const struct faults *faults,
 	    enum fault_class class);

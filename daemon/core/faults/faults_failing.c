@@ -11,6 +11,7 @@
 #include "core/publish/row_text.h"
 #include "rules/line.h"
 #include "schedule/alias_list.h"
+#include "schedule/model_name.h"
 
 /* Confidence is high, because these conditions are observed directly. */
 #define CONFIDENCE_PPM	990000
@@ -56,6 +57,23 @@ faults_confirm(struct faults *faults, enum fault_class class,
 	    class != FAULT_MODEL_FAILING || count_findings(&faults->findings,
 	    place.object) < FAULTS_FAILING_MAX)
 		faults_add_finding(faults, &finding);
+}
+
+void
+faults_retain(struct faults *faults, enum fault_class class,
+    const char *backend, const char *model)
+{
+	struct finding_standing *standing;
+	char object[TARGET_BYTES];
+
+	target_of_backend(object, faults->node, backend);
+	for (size_t i = 0; i < faults->findings.standing_count; i++) {
+		standing = &faults->findings.standing[i];
+		if (standing->class == class &&
+		    strcmp(standing->place.object, object) == 0 &&
+		    model_name_same(standing->place.device, model))
+			standing->stale = false;
+	}
 }
 
 bool

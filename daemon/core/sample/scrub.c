@@ -46,9 +46,10 @@ struct scrub {
 
 /* The context of one manifest scan. */
 struct scrub_scan {
-	struct scrub	*scrub;
-	int		 blobs;
-	json_t		*records;
+	struct scrub		*scrub;
+	int			 blobs;
+	json_t			*records;
+	struct scrub_report	 previous;
 };
 
 struct scrub *
@@ -110,35 +111,57 @@ get_current_record(const struct scrub *scrub, const char *name,
 }
 
 static void
-add_damage(struct scrub_report *report, const struct manifest_blob *blob,
+add_damage(struct scrub_report *report, const char *model, const char *blob,
     const char *what)
 {
 	struct scrub_damage *damage = &report->damage[report->count];
 
 	if (report->count == SCRUB_DAMAGE_MAX ||
-	    strlen(blob->model) >= sizeof(damage->model) ||
-	    (report->count > 0 && strcmp(damage[-1].model, blob->model) == 0))
+	    strlen(model) >= sizeof(damage->model))
 		return;
-	str_copy(damage->model, sizeof(damage->model), blob->model);
-	snprintf(damage->text, sizeof(damage->text), "file %.19s %s",
-	    blob->name, what);
+	for (size_t i = 0; i < report->count; i++)
+		if (strcmp(report->damage[i].model, model) == 0)
+			return;
+	str_copy(damage->model, sizeof(damage->model), model);
+	str_copy(damage->blob, sizeof(damage->blob), blob);
+	snprintf(damage->text, sizeof(damage->text), "file %.19s %s", blob,
+	    what);
 	report->count++;
+}
+
+/*
+ * During a repair, only the backup of a manifest may name the damaged file.
+ * The damage then still belongs to the models that had it in the last scan.
+ */
+static void
+report_blob(const struct scrub_scan *scan, const struct manifest_blob *blob,
+    const char *what)
+{
+	const struct scrub_damage *known = scan->previous.damage;
+	struct scrub_report *found = &scan->scrub->found;
+
+	if (strstr(blob->model, "/" MANIFEST_KEPT) == NULL) {
+		add_damage(found, blob->model, blob->name, what);
+		return;
+	}
+	for (size_t i = 0; i < scan->previous.count; i++)
+		if (strcmp(known[i].blob, blob->name) == 0)
+			add_damage(found, known[i].model, blob->name, what);
 }
 
 static int
 scan_blob(void *context, const struct manifest_blob *blob)
 {
 	struct scrub_scan *scan = context;
-	struct scrub_report *found = &scan->scrub->found;
 	struct scrub_record record;
 	struct stat status;
 
-	if (blob->optional || strstr(blob->model, "/" MANIFEST_KEPT) != NULL)
+	if (blob->optional)
 		return 0;
 	if (fstatat(scan->blobs, blob->name, &status,
 	    AT_SYMLINK_NOFOLLOW) != 0) {
 		if (errno == ENOENT)
-			add_damage(found, blob, "is missing");
+			report_blob(scan, blob, "is missing");
 		/* Keep the record, as a failed repair restores the file. */
 		if (get_record(scan->scrub->records, blob->name, &record))
 			put_record(scan->records, blob->name, &record);
@@ -149,9 +172,9 @@ scan_blob(void *context, const struct manifest_blob *blob)
 	record = get_current_record(scan->scrub, blob->name, &status);
 	put_record(scan->records, blob->name, &record);
 	if (blob->size >= 0 && status.st_size != blob->size)
-		add_damage(found, blob, "has the wrong size");
+		report_blob(scan, blob, "has the wrong size");
 	else if (record.damaged)
-		add_damage(found, blob, "does not match its digest");
+		report_blob(scan, blob, "does not match its digest");
 	return 0;
 }
 
@@ -165,7 +188,8 @@ open_blobs(struct scrub *scrub, bool looks)
 {
 	int store = open(scrub->store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	struct scrub_scan scan = { scrub,
-		store < 0 ? -1 : manifests_open_blobs(store), NULL };
+		store < 0 ? -1 : manifests_open_blobs(store), NULL,
+		scrub->found };
 
 	if (looks || scan.blobs < 0)
 		scrub->found.count = 0;

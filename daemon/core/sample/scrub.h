@@ -13,6 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "backend/manifests.h"
 #include "config/config.h"
 
 #define SCRUB_DAMAGE_MAX	32
@@ -26,6 +27,7 @@
 /* A damaged model, with a description of its first damaged file. */
 struct scrub_damage {
 	char	model[160];	/* "HOST/NAMESPACE/MODEL:TAG" */
+	char	blob[BLOB_NAME_BYTES];
 	char	text[96];
 };
 

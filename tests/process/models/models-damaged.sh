@@ -59,3 +59,18 @@ await 180 'a person to be called' has n1 faults '.faults | any(.class ==
     "model.damaged" and .state == "escalated" and (.text | test("still")))'
 cmp "$system" "$work/system" || fail 'the damaged file was not restored'
 has_nothing_else
+
+# Ollama does not list a model whose configuration it cannot read.
+lists_tiny() {
+	has n1 models ".models | any(.name == \"tiny:latest\" and
+	    .node == \"n2\") == $1"
+}
+config=$store/blobs/$(jq -r '.config.digest | sub(":"; "-")' "$manifest")
+mv "$config" "$work/config"
+await 90 'the model to leave the list' lists_tiny false
+mv "$work/config" "$config"
+await 90 'the model to return' lists_tiny true
+[ "$(grep -c 'fault.resolved.*model.damaged' "$work/n1.log")" -eq 1 ] ||
+    fail 'the fault was resolved although the file is damaged'
+has n1 faults '.faults | all(.text | test("still.*still") | not)' ||
+    fail "the reason is repeated: $(ctl n1 faults)"

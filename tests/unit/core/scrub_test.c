@@ -171,6 +171,29 @@ corruption_remembered_until_file_replaced(void)
 }
 
 static void
+damage_reported_while_repair_replaces_manifest(void)
+{
+	begin();
+	rot(WRITTEN_S);
+	after(DAY_MS, MIB);
+	CU_ASSERT_EQUAL(mkdir(path_of("manifests/h/drover-repair", ""), 0755),
+	    0);
+	write_manifest("drover-repair/1");
+	CU_ASSERT_EQUAL(unlink(path_of("manifests/h/a", "")), 0);
+	CU_ASSERT_EQUAL(rename(blob(), path_of("aside", "")), 0);
+	after(SCRUB_DAMAGED_MS, MIB);
+	CU_ASSERT_TRUE(says("is missing"));
+	CU_ASSERT_STRING_EQUAL(report.damage[0].model, "h:a");
+
+	/* The verdict survives, so the file need not be read again. */
+	write_manifest("a");
+	CU_ASSERT_EQUAL(rename(path_of("aside", ""), blob()), 0);
+	CU_ASSERT_EQUAL(after(SCRUB_DAMAGED_MS, MIB), 1);
+	CU_ASSERT_TRUE(says("does not match"));
+	end();
+}
+
+static void
 modified_file_checked_next_for_each_model(void)
 {
 	begin();
@@ -204,6 +227,8 @@ static const struct suite_test tests[] = {
 	    scrubbing_respects_interval_and_rate_limit },
 	{ "corruption is remembered until the file is replaced",
 	    corruption_remembered_until_file_replaced },
+	{ "damage is reported while a repair replaces the manifest",
+	    damage_reported_while_repair_replaces_manifest },
 	{ "a modified file is checked next for each model",
 	    modified_file_checked_next_for_each_model },
 	{ "a size change is damage, but a removal is not",
