@@ -22,7 +22,10 @@
 /* So does a pause that is long compared with its earlier pauses. */
 #define PAUSE_TIMES		3
 #define PAUSE_MIN_S		60
-/* A setback is a smaller drop than this, which is refilled within this time. */
+/*
+ * A drop is only a setback, and does not end the growth, if it is smaller than
+ * SETBACK_PERCENT and the growth would make up for it within SETBACK_REFILL_S.
+ */
 #define SETBACK_PERCENT		15
 #define SETBACK_REFILL_S	3600
 /* A smaller drop is noise, so the rise that follows it is not growth. */

@@ -9,7 +9,10 @@
 /* A cache hit also saves capacity, so its backend may cost this much more. */
 #define CACHED	1.6
 #define MOVE_GAIN_MS	100	/* a chat does not move to save less */
-/* An idle backend that is this much faster need only cost less. */
+/*
+ * CACHED does not apply to a chat if an idle backend processes prompts this
+ * many times as fast as the chat's home.
+ */
 #define FASTER	1.4f
 /* Replaces ALIKE if the next turn will go to the highest hash anyway. */
 #define ROAMING	4

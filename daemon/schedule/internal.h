@@ -122,6 +122,9 @@ enum ticket_state ticket_refuse_hung(struct sched_model *model,
 enum ticket_state ticket_refuse_late(struct sched_model *model,
 	    struct ticket *ticket, int64_t now_ms);
 
+/* Write ticket->result.why.  Call this before the request is counted. */
+void	choice_describe(const struct schedule *schedule, struct ticket *ticket,
+	    const struct route_search *search);
 /* Assign the request to the chosen route, and record the reason. */
 void	ticket_give(struct schedule *schedule, struct ticket *ticket,
 	    const struct route_search *search, int64_t now_ms);

@@ -31,88 +31,6 @@ schedule_measure(struct histogram **histogram, double ms, int64_t now_ms)
 		histogram_add(*histogram, ms, now_ms);
 }
 
-/*
- * If the backend is not responding, it is unknown whether the model is loaded.
- */
-static const char *
-describe_residency(const struct sched_route *route, unsigned int load)
-{
-	if (route->in_remote_cluster)
-		return "another cluster, ";
-	if (route->loaded)
-		return "loaded, ";
-	if (route->backend->silent)
-		return "not responding, ";
-	return load > 0 ? "loading, " : "not loaded yet, ";
-}
-
-static char *
-put_number(char *at, unsigned int number)
-{
-	char digits[10];
-	size_t first = sizeof(digits);
-
-	do
-		digits[--first] = (char)('0' + number % 10);
-	while ((number /= 10) > 0);
-	memcpy(at, digits + first, sizeof(digits) - first);
-	return at + sizeof(digits) - first;
-}
-
-/*
- * Describe the routing decision.  This runs under the lock for every request,
- * so it avoids printf.  The longest text must fit in SCHEDULE_WHY_BYTES.
- */
-static void
-describe_choice(struct schedule *schedule, struct ticket *ticket,
-    const struct route_search *search)
-{
-	static const char *const reasons[] = {
-		[BALANCE_ONLY] = ", no other backend could take it",
-		[BALANCE_RANK] = "",
-		[BALANCE_AFFINITY] = ", chosen by affinity",
-		[BALANCE_LOAD] = ", chosen by load",
-		[BALANCE_TURN] = ", chosen by round robin",
-		[BALANCE_WEIGHT] = ", chosen by weight",
-		[BALANCE_LATENCY] = ", chosen by latency",
-		[BALANCE_TRIAL] = ", trial request after a failure"
-	};
-	const struct sched_route *route = search->route;
-	const char *reason = route->in_remote_cluster ?
-	    ", no local backend available" : reasons[search->reason];
-	unsigned int load = route->in_flight + route->others;
-	unsigned int limit = route_limit(route);
-	char *at;
-
-	if (route->in_remote_cluster)
-		;
-	else if (ticket->wait.held_ms != 0)
-		reason = ticket->cache.affinity_backend == route->id ||
-		    prompt_cached(schedule, ticket,
-		    route) > ticket->prompt_tokens / 2 ?
-		    ", waited for its prompt cache" :
-		    ", gave up waiting for its prompt cache";
-	else if (route_has_prefix(schedule, ticket, route) &&
-	    search->reason != BALANCE_TRIAL)
-		reason = ", same prompt as before";
-	else if (ticket_is_pinned(ticket))
-		reason = ", requested by name";
-	else if (route->model->count == 1)
-		reason = ", the only replica";
-	else if (search->reason == BALANCE_AFFINITY &&
-	    ticket->cache.affinity_backend != route->id &&
-	    route->model->rule->policy == SCHEDULE_AUTO)
-		reason = ", chosen by predicted delay";
-	ticket->result.outcome = DROVER_REQUEST_OUTCOME_NONE;
-	at = stpcpy(ticket->result.why, describe_residency(route, load));
-	at = put_number(at, limit > load ? limit - load : 0);
-	at = put_number(stpcpy(at, " of "), limit);
-	at = stpcpy(stpcpy(at, " slots free"), reason);
-	if (ticket->retry.tries > 0)
-		stpcpy(stpcpy(at, ticket->report.resumes ? ", resumed" : ","),
-		    " after another backend failed");
-}
-
 /* Divide the time since the last call among the requests in flight. */
 static void
 share_time(struct sched_route *route, int64_t now_ms)
@@ -152,7 +70,8 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	struct sched_model *model = route->model;
 	struct backend *backend = route->backend;
 
-	describe_choice(schedule, ticket, search);
+	ticket->result.outcome = DROVER_REQUEST_OUTCOME_NONE;
+	choice_describe(schedule, ticket, search);
 	affinity_begin(schedule, ticket, search, now_ms);
 	ticket->result.concurrent_requests = route->in_flight + route->others;
 	limit_count_time(&route->limits, now_ms);

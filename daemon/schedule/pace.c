@@ -236,8 +236,8 @@ learn_from_report(struct route_pace *pace, const struct ticket *ticket,
     float token_ms, bool alone)
 {
 	const struct ticket_report *report = &ticket->report;
-	bool starts = reports_slow_prompts(ticket, token_ms);
 	bool stalled = !alone && token_ms > DELAYED * pace->token_ms;
+	bool starts;
 
 	if (report->prompt_speed > 0)
 		pace->slow_prompts =
@@ -250,8 +250,9 @@ learn_from_report(struct route_pace *pace, const struct ticket *ticket,
 	 */
 	if (ticket->non_streaming)
 		starts = pace->slow_prompts && (!pace->reported || stalled);
-	else if (pace->reported)
-		starts = false;
+	else
+		starts = !pace->reported &&
+		    reports_slow_prompts(ticket, token_ms);
 	if (starts) {
 		pace->reported = true;
 		pace->requests_left = PACED_REQUESTS;

@@ -1,0 +1,85 @@
+/* Describe a routing decision for people. */
+#include <string.h>
+
+#include "schedule/internal.h"
+
+/*
+ * If the backend is not responding, it is unknown whether the model is loaded.
+ */
+static const char *
+describe_residency(const struct sched_route *route, unsigned int load)
+{
+	if (route->in_remote_cluster)
+		return "another cluster, ";
+	if (route->loaded)
+		return "loaded, ";
+	if (route->backend->silent)
+		return "not responding, ";
+	return load > 0 ? "loading, " : "not loaded yet, ";
+}
+
+static char *
+put_number(char *at, unsigned int number)
+{
+	char digits[10];
+	size_t first = sizeof(digits);
+
+	do
+		digits[--first] = (char)('0' + number % 10);
+	while ((number /= 10) > 0);
+	memcpy(at, digits + first, sizeof(digits) - first);
+	return at + sizeof(digits) - first;
+}
+
+/*
+ * This runs under the lock for every request, so it avoids printf.  The
+ * longest text must fit in SCHEDULE_WHY_BYTES.
+ */
+void
+choice_describe(const struct schedule *schedule, struct ticket *ticket,
+    const struct route_search *search)
+{
+	static const char *const reasons[] = {
+		[BALANCE_ONLY] = ", no other backend could take it",
+		[BALANCE_RANK] = "",
+		[BALANCE_AFFINITY] = ", chosen by affinity",
+		[BALANCE_LOAD] = ", chosen by load",
+		[BALANCE_TURN] = ", chosen by round robin",
+		[BALANCE_WEIGHT] = ", chosen by weight",
+		[BALANCE_LATENCY] = ", chosen by latency",
+		[BALANCE_TRIAL] = ", trial request after a failure"
+	};
+	const struct sched_route *route = search->route;
+	const char *reason = route->in_remote_cluster ?
+	    ", no local backend available" : reasons[search->reason];
+	unsigned int load = route->in_flight + route->others;
+	unsigned int limit = route_limit(route);
+	char *at;
+
+	if (route->in_remote_cluster)
+		;
+	else if (ticket->wait.held_ms != 0)
+		reason = ticket->cache.affinity_backend == route->id ||
+		    prompt_cached(schedule, ticket,
+		    route) > ticket->prompt_tokens / 2 ?
+		    ", waited for its prompt cache" :
+		    ", gave up waiting for its prompt cache";
+	else if (route_has_prefix(schedule, ticket, route) &&
+	    search->reason != BALANCE_TRIAL)
+		reason = ", same prompt as before";
+	else if (ticket_is_pinned(ticket))
+		reason = ", requested by name";
+	else if (route->model->count == 1)
+		reason = ", the only replica";
+	else if (search->reason == BALANCE_AFFINITY &&
+	    ticket->cache.affinity_backend != route->id &&
+	    route->model->rule->policy == SCHEDULE_AUTO)
+		reason = ", chosen by predicted delay";
+	at = stpcpy(ticket->result.why, describe_residency(route, load));
+	at = put_number(at, limit > load ? limit - load : 0);
+	at = put_number(stpcpy(at, " of "), limit);
+	at = stpcpy(stpcpy(at, " slots free"), reason);
+	if (ticket->retry.tries > 0)
+		stpcpy(stpcpy(at, ticket->report.resumes ? ", resumed" : ","),
+		    " after another backend failed");
+}
