@@ -32,8 +32,6 @@
 #define SHARED_GROWTH	1.05f
 /* A larger batch is not worth draining, so no further responses are counted. */
 #define STALLED_MAX	4
-/* The share of the generation time that batching is assumed to save. */
-#define BATCH_SAVING	0.5f
 /* Free slots are used once a request has waited 1/3 of the queue time. */
 #define WAIT_DIVISOR	3
 
@@ -101,13 +99,10 @@ drain_deadline_ms(const struct ticket *ticket, const struct sched_route *route,
 	int64_t allowed_ms = ticket->wait.due_ms - ticket->wait.queued_ms;
 	int64_t start_ms = route->prompts.finished_ms;
 	float stall_ms = own_ms * (float)MIN(route->in_flight, STALLED_MAX);
-	float backlog;
 
 	if (!pace_is_compute_bound(route) || ticket->class == SCHEDULE_URGENT)
 		return 0;
-	/* Forgoing a batch also delays the requests behind this one. */
-	backlog = others_queued(ticket, model) / (float)MAX(1, model->loaded);
-	if (generation_ms(route) * (1 + BATCH_SAVING * backlog) >= stall_ms)
+	if (generation_ms(route) >= stall_ms)
 		return 0;
 	if (queue_longest_ms(&model->queue, now_ms) > allowed_ms / WAIT_DIVISOR)
 		return 0;

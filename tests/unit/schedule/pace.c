@@ -70,6 +70,22 @@ wait_for_long_response_is_bounded(void)
 }
 
 static void
+backlog_starts_no_batch(void)
+{
+	static struct ticket queued[6];
+	const size_t count = sizeof(queued) / sizeof(queued[0]);
+
+	set_up(CPU_TOKENS, true);
+	(void)submit(&next, CPU_TOKENS);
+	for (size_t i = 0; i < count; i++)
+		CU_ASSERT_EQUAL(submit(&queued[i], CPU_TOKENS), TICKET_WAITS);
+	CU_ASSERT_PTR_NULL(schedule_next(bed.schedule, bed.now_ms));
+	for (size_t i = 0; i < count; i++)
+		(void)bed_end(&bed, &queued[i], TICKET_LEFT, false);
+	tear_down();
+}
+
+static void
 short_prompt_joins_batch(void)
 {
 	set_up(CPU_TOKENS, true);
@@ -205,6 +221,7 @@ static const struct suite_test tests[] = {
 	    long_prompt_waits_for_short_response },
 	{ "the wait for a long response is bounded",
 	    wait_for_long_response_is_bounded },
+	{ "a backlog starts no batch", backlog_starts_no_batch },
 	{ "a short prompt joins the batch", short_prompt_joins_batch },
 	{ "a GPU keeps batching", gpu_keeps_batching },
 	{ "latency alone causes no wait", latency_alone_causes_no_wait },
