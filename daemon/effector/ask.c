@@ -2,6 +2,7 @@
 #include "effector/builtin.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "config/key_file.h"
 #include "http/http_curl.h"
@@ -137,4 +138,16 @@ ask_error(const json_t *object)
 	    json_object_get(error, "message") : error);
 
 	return text == NULL ? "" : text;
+}
+
+void
+ask_shorten_error(char *text, size_t size, const char *error)
+{
+	size_t length = strlen(error);
+
+	if (length < size)
+		snprintf(text, size, "%s", error);
+	else
+		snprintf(text, size, "...%s",
+		    error + length - (size - sizeof("...")));
 }

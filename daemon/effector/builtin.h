@@ -180,6 +180,11 @@ long	ask_router(const struct config *config, const char *path,
 	    FILE *head);
 /* Return the error message in a response, or "". */
 const char *ask_error(const json_t *object);
+/*
+ * Copy an error message.  If it is too long, "..." replaces its start, because
+ * Ollama puts the cause at the end.  size must be at least 4.
+ */
+void	ask_shorten_error(char *text, size_t size, const char *error);
 
 /* log_rotate.c */
 

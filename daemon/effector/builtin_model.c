@@ -323,23 +323,21 @@ builtin_pull(const struct step_context *asked,
 	return ask_with(backend, "/api/pull", body, 0, object);
 }
 
-/* Ollama puts the cause at the end of its message, so keep that part. */
 static int
 report_pull_error(const char *model, long status, const char *error)
 {
-	size_t length = strlen(error);
+	char cause[ERROR_BYTES + sizeof("...")];
 
 	if (strstr(error, "manifest: file does not exist") != NULL)
 		return builtin_report(STEP_CODE_REFUSED,
 		    "cannot pull %s: the registry has no such model", model);
-	if (length == 0)
+	if (error[0] == '\0')
 		return builtin_report(STEP_CODE_UNKNOWN, "cannot pull %s: no "
 		    "reason given (HTTP %ld)", model, status);
+	ask_shorten_error(cause, sizeof(cause), error);
 	return builtin_report(status == 404 || status == 400 ||
 	    strstr(error, "no space left") != NULL ? STEP_CODE_REFUSED :
-	    STEP_CODE_UNKNOWN, "cannot pull %s: %s%s", model,
-	    length > ERROR_BYTES ? "..." : "",
-	    length > ERROR_BYTES ? error + length - ERROR_BYTES : error);
+	    STEP_CODE_UNKNOWN, "cannot pull %s: %s", model, cause);
 }
 
 /* An interrupted pull keeps its data, so the next attempt resumes it. */

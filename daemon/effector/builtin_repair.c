@@ -131,7 +131,7 @@ fetch(const struct step_context *asked,
 		return;
 	}
 	(void)builtin_pull(asked, backend, true, &object);
-	snprintf(why, 129, "%.128s", ask_error(object)[0] != '\0' ?
+	ask_shorten_error(why, 129, ask_error(object)[0] != '\0' ?
 	    ask_error(object) : "the downloaded model has different files");
 	json_decref(object);
 	restore(backend, repair);

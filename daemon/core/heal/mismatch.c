@@ -6,7 +6,9 @@
 
 #include <drover/rows.h>
 
+#include "backend/manifests.h"
 #include "core/heal/availability.h"
+#include "lib/str.h"
 #include "schedule/model_name.h"
 
 struct named_replica {
@@ -60,7 +62,8 @@ check_model(struct availability *availability,
 	for (i = 1; i < count; i++)
 		if (differ(replicas, &replicas[i]) && differing++ == 0)
 			odd = &replicas[i];
-	if (odd == NULL ||
+	/* The backup that a repair makes lacks the damaged file. */
+	if (odd == NULL || str_has_prefix(odd->row->name, MANIFEST_KEPT) ||
 	    is_being_pulled(availability->transfers, odd->row->name))
 		return;
 	if (2 * differing > count) {

@@ -234,15 +234,17 @@ test_causes(void)
 }
 
 static void
-set_weights(const char *node, const char *digest, const char *weights)
+set_weights(const char *name, const char *node, const char *digest,
+    const char *weights)
 {
-	struct drover_model_row row = { .name = "a:latest", .backend = "b",
+	struct drover_model_row row = { .backend = "b",
 		.state = DROVER_MODEL_STATE_STORED };
 
 	rows_name_node(&nodes, node, DROVER_NODE_STATE_UP, 0);
 	rows_name_backend(&backends, node, "b", DROVER_BACKEND_STATE_UP, 4, 0,
 	    0);
 	snprintf(row.node, sizeof(row.node), "%s", node);
+	snprintf(row.name, sizeof(row.name), "%s", name);
 	snprintf(row.digest, sizeof(row.digest), "%s", digest);
 	snprintf(row.weights, sizeof(row.weights), "%s", weights);
 	CU_ASSERT_EQUAL(table_image_name(&models, node, &row), 0);
@@ -256,13 +258,13 @@ test_mismatch(void)
 	struct table_image transfers;
 
 	begin();
-	set_weights("n1", "d1", "aaa");
+	set_weights("a:latest", "n1", "d1", "aaa");
 	/* Neither another manifest nor unknown weights are a mismatch. */
-	set_weights("n2", "d2", "aaa");
-	set_weights("n3", "d3", "");
+	set_weights("a:latest", "n2", "d2", "aaa");
+	set_weights("a:latest", "n3", "d3", "");
 	CU_ASSERT_STRING_EQUAL(finding(), "");
-	set_weights("n3", "d3", "aaa");
-	set_weights("n1", "d4", "bbb");
+	set_weights("a:latest", "n3", "d3", "aaa");
+	set_weights("a:latest", "n1", "d4", "bbb");
 	CU_ASSERT_STRING_EQUAL(finding(),
 	    "a:latest has the weights bbb here, but aaa on n2/b");
 	CU_ASSERT_STRING_EQUAL(availability.findings[0].node, "n1");
@@ -278,6 +280,16 @@ test_mismatch(void)
 	end();
 }
 
+static void
+test_repair_backups_differ(void)
+{
+	begin();
+	set_weights("drover-repair:1", "n1", "d1", "aaa");
+	set_weights("drover-repair:1", "n2", "d2", "bbb");
+	CU_ASSERT_STRING_EQUAL(finding(), "");
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "each reason is named", test_reasons },
 	{ "one usable replica is enough", test_other_replicas },
@@ -286,6 +298,7 @@ static const struct suite_test tests[] = {
 	{ "a restarted leader keeps the fault", test_restarted_leader },
 	{ "only the cause is notified", test_causes },
 	{ "different weights are a fault", test_mismatch },
+	{ "the backups of two repairs may differ", test_repair_backups_differ },
 };
 
 SUITE_MAIN("availability", tests)
