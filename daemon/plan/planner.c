@@ -549,7 +549,7 @@ list_excluded(const struct planner_plan *plan, size_t first, char *text,
 
 static void
 explain_no_plan(const struct planner_input *asked,
-    const struct planner_plan *plan, char reason[513])
+    struct planner_plan *plan, char reason[513])
 {
 	const char *refusal;
 	size_t length, i;
@@ -563,6 +563,7 @@ explain_no_plan(const struct planner_input *asked,
 		return;
 	/* Start with the effector's refusal, which an operator can fix. */
 	refusal = plan_refusal(asked->model, asked->fault);
+	plan->cites_refusal = refusal[0] != '\0';
 	length = (size_t)snprintf(reason, 513, "%s%s", refusal,
 	    refusal[0] == '\0' ? "" : "; ");
 	for (i = 0; i < plan->arm_count && length < 513; i++)

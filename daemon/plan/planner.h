@@ -139,6 +139,8 @@ struct planner_plan {
 	bool			 explores;	/* chosen at random */
 	/* If no plan is made, keep the fault open instead of escalating it. */
 	bool			 waits;
+	/* "reason" starts with what the effector refused. */
+	bool			 cites_refusal;
 	char			 text[PLAN_TEXT_MAX + 1];
 	char			 reason[513];
 	char			 why[PLANNER_WHY_MAX + 1];

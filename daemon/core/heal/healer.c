@@ -13,7 +13,6 @@
 #include "core/heal/policies.h"
 #include "core/heal/impact.h"
 #include "core/publish/wording.h"
-#include "lib/str.h"
 #include "lib/time_scale.h"
 #include "plan/planner.h"
 #include "plan/simulate.h"
@@ -551,13 +550,12 @@ escalate_fault(struct healer *healer, const struct row_fault *fault)
 {
 	struct entry entry = { .kind = ENTRY_FAULT_ESCALATE };
 	char symptom[FAULT_TEXT_BYTES], note[sizeof(fault->repair_note)];
-	const char *earlier = fault->repair_note;
+	/* The note of an open fault is the effector's refusal. */
+	const char *refusal = healer->planned.cites_refusal ? "" :
+	    fault->repair_note;
 
-	/* Both texts can start with what the effector refused. */
-	if (str_has_prefix(healer->planned.reason, earlier))
-		earlier = "";
 	wording_get_symptom(symptom, healer->shared->published, fault);
-	(void)fault_text_join(note, sizeof(note), earlier, "; ",
+	(void)fault_text_join(note, sizeof(note), refusal, "; ",
 	    healer->planned.reason);
 	(void)entry_add_number(&entry, ARGUMENT_ID, fault->id);
 	typed_add_fault_text(&entry, symptom, note);

@@ -562,29 +562,6 @@ test_model_names_sanitized(void)
 	bench_close(&bench);
 }
 
-/* Ollama omits a model while it rewrites the model's manifest. */
-static void
-test_changed_list_fetched_again(void)
-{
-	static const char complete[] = "{\"models\":[{\"name\":\"m\"}]}";
-	struct bench bench;
-	size_t rounds;
-
-	bench_open(&bench, "127.0.0.1");
-	script_ollama(&bench);
-	mock_json(bench.mock, "/api/tags", 200, complete);
-	bench_watch(&bench, DROVER_BACKEND_KIND_OLLAMA, 5000);
-	AWAIT(&bench.loop, model(&bench, "m") != NULL);
-	mock_json(bench.mock, "/api/tags", 200,
-	    "{\"models\":[{\"name\":\"copy\"}]}");
-	AWAIT(&bench.loop, model(&bench, "m") == NULL);
-	mock_json(bench.mock, "/api/tags", 200, complete);
-	rounds = mock_asked(bench.mock, "/api/ps");
-	AWAIT(&bench.loop, model(&bench, "m") != NULL);
-	CU_ASSERT_EQUAL(mock_asked(bench.mock, "/api/ps"), rounds + 1);
-	bench_close(&bench);
-}
-
 static void
 test_stopped_server_models_unknown(void)
 {
@@ -809,8 +786,6 @@ static const struct suite_test tests[] = {
 	    test_each_unanswered_probe_counts_once },
 	{ "a hung name server blocks nothing",
 	    test_hung_name_server_blocks_nothing },
-	{ "a changed model list is fetched again",
-	    test_changed_list_fetched_again },
 	{ "the polling interval can be changed",
 	    test_polling_interval_can_be_changed },
 };

@@ -566,6 +566,30 @@ test_version_alone_does_not_identify_ollama(void)
 	    DROVER_BACKEND_KIND_OPENAI);
 }
 
+/* Ollama omits a model while it rewrites the model's manifest. */
+static void
+test_changed_list_fetched_again(void)
+{
+	static const char complete[] = "{\"models\":[{\"name\":\"m\"}]}";
+	static const char empty[] = "{\"models\":[]}";
+	struct bench bench;
+	size_t rounds;
+
+	bench_open(&bench);
+	mock_json(bench.mock, "/api/version", 200, "{\"version\":\"0.24.0\"}");
+	mock_json(bench.mock, "/api/ps", 200, empty);
+	mock_json(bench.mock, "/api/tags", 200, complete);
+	bench_watch(&bench, false);
+	AWAIT(&bench.loop, VALUE(&bench, models_stored) == 1);
+	mock_json(bench.mock, "/api/tags", 200, empty);
+	AWAIT(&bench.loop, VALUE(&bench, models_stored) == 0);
+	mock_json(bench.mock, "/api/tags", 200, complete);
+	rounds = mock_asked(bench.mock, "/api/ps");
+	AWAIT(&bench.loop, VALUE(&bench, models_stored) == 1);
+	CU_ASSERT_EQUAL(mock_asked(bench.mock, "/api/ps"), rounds + 1);
+	bench_close(&bench);
+}
+
 static const struct suite_test tests[] = {
 	{ "SGLang's progress follows the live counters",
 	    test_sglang_progress_follows_the_live_counters },
@@ -595,6 +619,8 @@ static const struct suite_test tests[] = {
 	    test_generic_server_accepted_if_configured },
 	{ "a server is up before its models are known",
 	    test_server_up_before_models_known },
+	{ "a changed model list is fetched again",
+	    test_changed_list_fetched_again },
 };
 
 SUITE_MAIN("kinds of backends", tests)
