@@ -22,7 +22,7 @@ struct tuner;
 
 /* Tables needed in addition to the healer's rows.  The caller keeps them. */
 struct tuner_tables {
-	const struct table_image	*routes, *queues;
+	const struct table_image	*routes, *queues, *devices;
 	const struct table_image	*faults, *plans, *holds;
 };
 
