@@ -433,7 +433,8 @@ picture_make(const struct graph_options *options,
 		add_argument(&arguments, "COMMENT:%s\\l", warning);
 	add_marks(&arguments, place, graph, start_s, end_s);
 	if (!arguments.failed)
-		info = rrd_graph_v(arguments.count, arguments.text);
+		/* The vector is const char ** since rrdtool 1.9. */
+		info = rrd_graph_v(arguments.count, (void *)arguments.text);
 	if (info == NULL) {
 		fprintf(stderr, "drovergraph: %s\n", arguments.failed ?
 		    "out of memory" : rrd_get_error());
