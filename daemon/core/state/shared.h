@@ -133,6 +133,8 @@ struct shared {
 	struct shared		*staged;
 	/* Changes made by the last applied entry. */
 	struct changes		 changes;
+	/* This node's own entries that the rules have refused. */
+	struct refusals		*refusals;
 	bool			 replaying;
 	bool			 uncommitted;	/* a transaction is open */
 	bool			 mending;	/* the log must be set aside */
