@@ -242,6 +242,7 @@ start_healer(struct healing *healing)
 	healing->tuner = tuner_new(healer, &(struct tuner_tables){
 	    .routes = CORE_TABLE(core, ROUTE),
 	    .queues = CORE_TABLE(core, QUEUE),
+	    .devices = CORE_TABLE(core, DEVICE),
 	    .faults = CORE_TABLE(core, FAULT), .plans = CORE_TABLE(core, PLAN),
 	    .holds = CORE_TABLE(core, HOLD) }, core->sink);
 	healer_start(healer, core->loop);

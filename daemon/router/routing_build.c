@@ -266,6 +266,10 @@ make_backend(struct schedule_backend *built,
 		    SCHEDULE_WAKING : SCHEDULE_STOPPED;
 	built->in_service = built->sleep != SCHEDULE_AWAKE ?
 	    !row->quarantined : is_in_service(row, node, upstream);
+	if (row->restarting && !built->in_service) {
+		built->sleep = SCHEDULE_RESTARTING;
+		built->in_service = true;
+	}
 	built->slots = slots_of(row);
 	built->memory_free = node == NULL ? NAN : node->memory_available;
 	built->canary_ms = row->canary == DROVER_CANARY_GOOD ?

@@ -216,6 +216,9 @@ describe_exclusion(const struct sched_route *route, const struct ticket *ticket,
 
 		verdict = other != REPLICA_SUITS ? other : verdict;
 	}
+	if (verdict == REPLICA_SUITS &&
+	    route->backend->sleep == SCHEDULE_RESTARTING)
+		return "restarting";
 	if (verdict == REPLICA_SUITS)
 		return route->asleep ? "asleep" :
 		    replica_is_available(route, now_ms) ? NULL : "failing";

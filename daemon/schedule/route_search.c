@@ -495,7 +495,8 @@ route_search_run(struct schedule *schedule, const struct sched_model *model,
 	}
 	scan_all(&scan, model, balance.random);
 	/* Wake a backend only if no healthy one is awake, however busy. */
-	if (!search.may_accept_soon && scan.sleeper != NULL) {
+	if (!search.may_accept_soon && scan.sleeper != NULL &&
+	    scan.sleeper->sleep != SCHEDULE_RESTARTING) {
 		search.sleeper = scan.sleeper;
 		search.may_accept_soon = search.has_healthy = true;
 		return search;
@@ -507,6 +508,15 @@ route_search_run(struct schedule *schedule, const struct sched_model *model,
 	if (!search.may_accept_soon && model->hangs && ticket->retry.tries == 0)
 		scan_despite(&scan, model, AVOID_HUNG, balance.random);
 	add_abroad(&search, &remote);
+	/*
+	 * Wait for a restart instead of failing.  The router that forwarded a
+	 * request can choose another replica, if there is one.
+	 */
+	if (!search.may_accept_soon && scan.sleeper != NULL &&
+	    (!ticket->forwarded || model->kinds_in_service == 0)) {
+		search.sleeper = scan.sleeper;
+		search.may_accept_soon = true;
+	}
 	if (scan.count == 0)
 		return search;
 	search.all_usable = scan.considered == scan.count &&

@@ -109,7 +109,9 @@ enum schedule_sleep {
 	SCHEDULE_AWAKE,
 	SCHEDULE_WAKING,
 	SCHEDULE_STOPPED,
-	SCHEDULE_SUSPENDED	/* its whole node is asleep */
+	SCHEDULE_SUSPENDED,	/* its whole node is asleep */
+	/* A plan is restarting it.  Requests wait for it as a last resort. */
+	SCHEDULE_RESTARTING
 };
 
 /*

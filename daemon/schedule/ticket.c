@@ -117,7 +117,8 @@ ticket_refuse_late(struct sched_model *model, struct ticket *ticket,
 		    (double)ticket->result.waited_ms / 1000);
 	else if (model->sleeper != NULL)
 		snprintf(why, sizeof(why), "the backend that has the model did "
-		    "not wake within %.1f s",
+		    "not %s within %.1f s", model->sleeper->sleep ==
+		    SCHEDULE_RESTARTING ? "restart" : "wake",
 		    (double)ticket->result.waited_ms / 1000);
 	else if (ticket_meets_only(model, ticket, is_silent, now_ms)) {
 		no_backend = true;

@@ -17,7 +17,7 @@ set(label_tsan router-batch router-cache router-chaos router-http2
 set(label_long api-idle core-hung demo quickstart router-abandoned
 	chaos-backend chaos-node
 	router-host-lost router-progress)
-set(label_root avahi systemd-owners systemd-repair systemd-upgrade)
+set(label_root avahi systemd-offer systemd-owners systemd-repair systemd-upgrade)
 set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
 	drill-real exhaustion incident-long mishap-soak
 	containers containers-real hosts-real hung-model-real models-pull
@@ -28,7 +28,9 @@ set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
 	router-litellm router-usage-mixed
 	chaos-network
 	reproducible-build router-campaign router-size
-	tuning-affinity tuning-confined tuning-ollama tuning-undone)
+	systemd-offer-real
+	tuning-affinity tuning-confined tuning-gain-real tuning-ollama
+	tuning-undone)
 
 # Tests whose router keeps its default port.  If another test held that port,
 # they would see the fault listen.failed.
@@ -52,8 +54,8 @@ set(timeout_router-campaign 900)
 set(timeout_systemd-campaign 1800)
 set(timeout_router-litellm 1200)
 set(timeout_tuning-confined 1000)
-foreach(name demo-trained trained-real trained-resume-real vllm-real
-    vllm-speech-real)
+foreach(name demo-trained systemd-offer-real trained-real trained-resume-real
+    tuning-gain-real vllm-real vllm-speech-real)
 	set(timeout_${name} 5400)
 	list(APPEND label_cpu ${name})
 endforeach()

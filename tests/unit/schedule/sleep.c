@@ -114,7 +114,59 @@ test_pin_drain_and_deadline(void)
 	bed_free(&bed);
 }
 
+static void
+test_restart_holds_requests(void)
+{
+	struct ticket ticket = bed_ticket();
+	struct bed bed;
+
+	make(&bed, SCHEDULE_RESTARTING);
+	bed.backends[1].in_service = false;
+	bed_take(&bed);
+	ticket.forwarded = true;
+	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_WAITS);
+	bed.backends[0].sleep = SCHEDULE_AWAKE;
+	bed_take(&bed);
+	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &ticket);
+	CU_ASSERT_EQUAL(ticket.state, TICKET_RUNS);
+	bed_end(&bed, &ticket, TICKET_DONE, false);
+
+	/* The core ends the wait when the restart misses its deadline. */
+	bed.backends[0].sleep = SCHEDULE_RESTARTING;
+	bed_take(&bed);
+	ticket = bed_ticket();
+	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_WAITS);
+	bed.backends[0].sleep = SCHEDULE_AWAKE;
+	bed.backends[0].in_service = false;
+	bed_take(&bed);
+	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &ticket);
+	CU_ASSERT_EQUAL(ticket.state, TICKET_REFUSED);
+	bed_free(&bed);
+}
+
+static void
+test_restart_is_last_resort(void)
+{
+	struct ticket ticket = bed_ticket();
+	struct bed bed;
+
+	make(&bed, SCHEDULE_RESTARTING);
+	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_WAITS);
+	CU_ASSERT_STRING_EQUAL(awaited(&bed), "b");
+	bed_end(&bed, &ticket, TICKET_LEFT, false);
+
+	bed.backends[1].sleep = SCHEDULE_AWAKE;
+	bed_take(&bed);
+	ticket = bed_ticket();
+	ticket.pin_backend = "a";
+	ticket.forwarded = true;
+	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
+	{ "a restart holds requests", test_restart_holds_requests },
+	{ "a restart is the last resort", test_restart_is_last_resort },
 	{ "requests wait until the backend is awake", test_request_waits },
 	{ "a busy backend wakes no other", test_busy_backend_wakes_none },
 	{ "only one backend is woken", test_only_one_is_woken },
