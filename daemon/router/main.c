@@ -73,7 +73,6 @@ struct main_thread {
 	const char		*limit; /* the setting that limits draining */
 	int			 publish_error;	/* last error logged */
 	bool			 attended;
-	bool			 ends;		/* droverd is stopping */
 };
 
 static void
@@ -128,12 +127,6 @@ drain_journal(struct main_thread *thread)
 	}
 }
 
-static void
-on_drain_logs(uv_async_t *async)
-{
-	drain_journal(async->data);
-}
-
 /* Create router.seg. A failure is logged, but is not fatal. */
 static void
 open_publisher(struct main_thread *thread)
@@ -145,15 +138,23 @@ open_publisher(struct main_thread *thread)
 	thread->publish_error = error;
 }
 
-static bool
-workers_are_done(const struct router *router)
+static void
+exit_if_done(struct main_thread *thread)
 {
+	const struct router *router = &thread->router;
 	size_t i;
 
 	for (i = 0; i < router->worker_count; i++)
 		if (!atomic_load(&router->workers[i].done))
-			return false;
-	return true;
+			return;
+	uv_stop(&thread->loop);
+}
+
+static void
+on_drain_logs(uv_async_t *async)
+{
+	drain_journal(async->data);
+	exit_if_done(async->data);
 }
 
 static void
@@ -175,8 +176,6 @@ poll_state(struct main_thread *thread)
 	drain_journal(thread);
 	while (shared_state_pop_changed(thread->router.shared, backend))
 		publish_changed(&thread->publisher, backend);
-	if (leaving && workers_are_done(&thread->router))
-		uv_stop(&thread->loop);
 }
 
 static void
@@ -267,14 +266,24 @@ static void
 on_terminate(void *context)
 {
 	struct main_thread *thread = context;
-	const struct config *config = atomic_load(&thread->router.config);
+	struct router *router = &thread->router;
+	uint64_t stop_ms = atomic_load(&router->config)->router.stop_time_ms;
+	unsigned long long running = 0;
+	size_t i;
 
-	if (config->router.stop_time_ms == 0)
+	if (stop_ms == 0) {
 		uv_stop(&thread->loop);
-	else if (!thread->ends)
-		finish_requests(thread, "router.stop_time",
-		    config->router.stop_time_ms);
-	thread->ends = true;
+		return;
+	}
+	if (atomic_exchange(&router->ends, true))
+		return;
+	for (i = 0; i < router->worker_count; i++)
+		running += atomic_load(&router->workers[i].counters.in_flight);
+	if (running > 0)
+		log_info("waiting up to %g s for %llu request(s) to finish; "
+		    "signal droverd again to stop at once",
+		    (double)stop_ms / 1000, running);
+	finish_requests(thread, "router.stop_time", stop_ms);
 }
 
 static void

@@ -345,6 +345,24 @@ client_accept(struct listener *listener)
 		client_cut(client);
 }
 
+bool
+client_any_busy(const struct worker *worker)
+{
+	const struct httpd_connection *http;
+	const struct client *client;
+
+	for (http = worker->http.connections; http != NULL; http = http->next) {
+		client = (const struct client *)http;
+		/* A WebSocket has already been sent its closing frame. */
+		if (httpd_is_closing(http) || (http->raw && !client->peer))
+			continue;
+		/* An HTTP/2 stream is closed once its response is sent. */
+		if (client->request != NULL || client->http2 || http->slow)
+			return true;
+	}
+	return false;
+}
+
 void
 client_cut_all(struct worker *worker)
 {

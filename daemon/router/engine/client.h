@@ -46,6 +46,8 @@ void	client_read_body(struct client *client);
 void	client_cut(struct client *client);
 /* Check that a peer's node still belongs to the cluster. */
 bool	client_is_member(const struct client *client);
+/* Check whether any client has a request in progress, or unsent output. */
+bool	client_any_busy(const struct worker *worker);
 /* Abort all requests when the worker stops, and log them as failed. */
 void	client_cut_all(struct worker *worker);
 /* Enforce timeouts.  If "leaving" is set, also close idle connections. */

@@ -130,6 +130,7 @@ struct router {
 	size_t			 clients_max;	/* per worker */
 	atomic_size_t		 held_bytes;	/* up to ROUTER_HELD_BYTES */
 	atomic_bool		 leaving;	/* replaced or stopping */
+	atomic_bool		 ends;		/* droverd is stopping */
 	atomic_bool		 starting;	/* the core may still be busy */
 	atomic_bool		 listed;	/* models can be listed */
 	atomic_bool		 informed;	/* unknown models are missing */

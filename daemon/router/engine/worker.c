@@ -206,6 +206,21 @@ stop_accepting(struct worker *worker)
 }
 
 /*
+ * A replaced router also waits for its idle connections, because a request may
+ * be in transit.  When droverd stops, new requests are refused anyway.
+ */
+static void
+report_done(struct worker *worker)
+{
+	bool done = atomic_load(&worker->router->ends) ?
+	    !client_any_busy(worker) : worker->http.connections == NULL;
+
+	atomic_store(&worker->done, done);
+	if (done)
+		(void)uv_async_send(&worker->router->drain_logs);
+}
+
+/*
  * Sweep only after pending I/O has been handled, so that a connection or
  * request that arrived in time while the loop was busy does not time out.
  */
@@ -217,8 +232,8 @@ on_read(uv_check_t *check)
 	uv_check_stop(check);
 	client_sweep(worker, worker->left);
 	CALL_MODULES(worker, worker_tick);
-	if (worker->left && worker->http.connections == NULL)
-		atomic_store(&worker->done, true);
+	if (worker->left)
+		report_done(worker);
 	sleep_if_idle(worker);
 }
 
@@ -279,6 +294,9 @@ on_wake(uv_async_t *async)
 		waiter->wake(waiter);
 	if (atomic_load(&router->leaving))
 		stop_accepting(worker);
+	/* An idle router exits without waiting for the next sweep. */
+	if (atomic_load(&router->ends))
+		uv_check_start(&worker->read, on_read);
 	if (is_needed(worker))
 		leave_idle(worker, 0);
 	CALL_MODULES(worker, worker_wake);

@@ -41,5 +41,6 @@ kill -HUP "$droverd"
 await 10 'reloading' said RELOADING=1
 stop_parent
 await 10 'stopping' said STOPPING=1
-# The shutdown deadline is 1.9 s.  droverd asks for one second more than that.
-await 10 'the shutdown deadline' said 'EXTEND_TIMEOUT_USEC=2900000\b'
+# The shutdown deadline is 1.9 s after the default router.stop_time.  droverd
+# asks for one second more than that.
+await 10 'the shutdown deadline' said 'EXTEND_TIMEOUT_USEC=27900000\b'
