@@ -71,7 +71,7 @@ struct api_limits {
 	/* Time from a request's first byte to its last. */
 	uint64_t	request_ms;
 	uint64_t	idle_ms;	/* time between two requests */
-	uint64_t	reply_ms; /* time for the client to read a response */
+	uint64_t	reply_ms; /* send timeout; see struct httpd_limits */
 	uint64_t	linger_ms; /* time to close after the last response */
 	unsigned int	connections;	/* capped by the open file limit */
 	unsigned int	connections_uid; /* connections per user */

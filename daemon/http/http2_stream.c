@@ -163,6 +163,12 @@ on_capacity(const struct stream *output)
 	    stream->session->nghttp2, stream->id));
 }
 
+static size_t
+on_unsent(const struct stream *output)
+{
+	return unsent_bytes(output->carried);
+}
+
 static int
 on_finish(struct stream *output)
 {
@@ -230,6 +236,7 @@ static const struct stream_carrier carrier = {
 	.capacity = on_capacity,
 	.finish = on_finish,
 	.waits = on_waits,
+	.unsent = on_unsent,
 	.close = on_close,
 };
 

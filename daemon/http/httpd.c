@@ -102,6 +102,19 @@ has_unsent_output(const struct httpd_connection *connection)
 	    stream->carrier->waits(stream);
 }
 
+/* Restart the send timeout if the client is still reading a large response. */
+static void
+extend_sending(struct httpd_connection *connection)
+{
+	uint64_t take_ms = connection->server->limits.take_ms;
+	size_t unsent = stream_unsent(&connection->stream);
+
+	if (unsent + take_ms * HTTPD_BODY_BYTES_PER_S / 1000 <
+	    connection->unsent)
+		httpd_set_due(connection, take_ms);
+	connection->unsent = unsent;
+}
+
 bool
 httpd_expire(struct httpd_connection *connection, uint64_t now_ms)
 {
@@ -113,6 +126,8 @@ httpd_expire(struct httpd_connection *connection, uint64_t now_ms)
 	connection->due_ms = 0;
 	if (has_unsent_output(connection))
 		extend_lingering(connection);
+	else if (connection->slow)
+		extend_sending(connection);
 	if (connection->due_ms != 0)
 		return false;
 	if (connection->phase == HTTPD_HEAD || connection->phase == HTTPD_BODY)

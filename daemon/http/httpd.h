@@ -54,6 +54,7 @@ struct httpd_connection {
 	uint64_t		 begun_ms;	/* start of the request */
 	uint64_t		 linger_ms;	/* latest end of lingering */
 	size_t			 kept_output;	/* bytes of queued output */
+	size_t			 unsent;	/* at the last send check */
 	/* Per-request state.  The head() callback fills in framing. */
 	struct http_framing	 framing;
 	uint64_t		 received, sent;
@@ -132,7 +133,11 @@ struct httpd_limits {
 	 * head_ms.
 	 */
 	uint64_t		body_ms;
-	uint64_t		take_ms;	/* send timeout */
+	/*
+	 * Send timeout.  It restarts if the client has accepted an average of
+	 * HTTPD_BODY_BYTES_PER_S.
+	 */
+	uint64_t		take_ms;
 	/*
 	 * Lingering close: wait linger_ms after the final response or the
 	 * latest input, but stop extending that after linger_max_ms.

@@ -92,6 +92,7 @@ record_write(struct httpd_connection *connection, int result, uint64_t length)
 	if (!connection->slow)
 		httpd_set_due(connection, server->limits.take_ms);
 	connection->slow = true;
+	connection->unsent = stream_unsent(&connection->stream);
 	httpd_set_kept_output(connection, stream_kept(&connection->stream));
 	return -EAGAIN;
 }

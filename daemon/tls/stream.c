@@ -411,6 +411,19 @@ stream_kept(const struct stream *stream)
 }
 
 size_t
+stream_unsent(const struct stream *stream)
+{
+	const struct stream_output *output = stream->output;
+	size_t bytes = stream->behind_bytes;
+
+	if (stream->carrier != NULL)
+		return stream->carrier->unsent(stream);
+	if (stream->tls != NULL && output != NULL)
+		bytes += output->body_bytes - output->done;
+	return bytes + uv_stream_get_write_queue_size(&stream->uv.stream);
+}
+
+size_t
 stream_capacity(const struct stream *stream)
 {
 	int fd, unsent;

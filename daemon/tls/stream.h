@@ -50,6 +50,7 @@ struct stream_carrier {
 	/* stream->read_limit has changed. */
 	void	(*watch)(struct stream *stream);
 	size_t	(*capacity)(const struct stream *stream);
+	size_t	(*unsent)(const struct stream *stream);
 	int	(*finish)(struct stream *stream);
 	/* Returns true if data or the end of the stream is still unsent. */
 	bool	(*waits)(const struct stream *stream);
@@ -119,6 +120,8 @@ int	stream_pass(struct stream *stream, const uv_buf_t *parts,
 	    unsigned int count);
 /* Return the number of bytes of queued output. */
 size_t	stream_kept(const struct stream *stream);
+/* Return how much of that output the peer has yet to accept. */
+size_t	stream_unsent(const struct stream *stream);
 /*
  * Return how many bytes can be sent before the socket holds STREAM_READ_BYTES
  * of unsent data.  This costs a system call.

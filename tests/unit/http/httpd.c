@@ -2,6 +2,7 @@
  * Check the exact bytes of the HTTP server's responses, with requests that
  * arrive all at once or one byte at a time.
  */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +21,8 @@
 #define BAD	"HTTP/1.1 400 Bad Request\r\n" PLAIN
 #define CLOSE	"Connection: close\r\n\r\n"
 #define CHUNKS	"Transfer-Encoding: chunked\r\n"
+
+#define LARGE_BYTES	(16 << 20)
 
 struct served {
 	struct httpd_connection	http;		/* must be first */
@@ -125,6 +128,19 @@ let_go(void)
 }
 
 static void
+answer_large(struct httpd_connection *http)
+{
+	struct httpd_reply reply = { .status = 200, .length = LARGE_BYTES,
+		.part = calloc(1, LARGE_BYTES), .part_bytes = LARGE_BYTES,
+		.taken = true };
+	char bytes[512];
+	struct buf head = { .text = bytes, .capacity = sizeof(bytes) };
+
+	httpd_begin_head(&head, &reply);
+	CU_ASSERT_EQUAL(httpd_respond(http, &head, &reply), -EAGAIN);
+}
+
+static void
 on_request(struct httpd_connection *http)
 {
 	struct served *served = (struct served *)http;
@@ -136,6 +152,8 @@ on_request(struct httpd_connection *http)
 		httpd_end(http);
 	} else if (strcmp(served->path, "/none") == 0)
 		answer(http, 204, "", 0);
+	else if (strcmp(served->path, "/large") == 0)
+		answer_large(http);
 	else
 		answer(http, 200, served->body, (int64_t)served->length);
 	httpd_next(http);
@@ -301,7 +319,43 @@ body_waits_for_slow_handler(void)
 	server_close(&server);
 }
 
+/* Read all that has arrived, and return whether the total reaches "wanted". */
+static bool
+has_read(int descriptor, size_t *total, size_t wanted)
+{
+	char bytes[4096];
+	ssize_t got;
+
+	while ((got = recv(descriptor, bytes, sizeof(bytes), MSG_DONTWAIT)) > 0)
+		*total += (size_t)got;
+	return *total >= wanted;
+}
+
+static void
+send_timeout_spares_client_that_reads(void)
+{
+	static const char request[] = "GET /large HTTP/1.1\r\n" HOST "\r\n";
+	int descriptor = socket(AF_UNIX, SOCK_STREAM, 0);
+	struct httpd_connection *http;
+	struct server server;
+	size_t total = 0;
+
+	server_open(&server);
+	CU_ASSERT_EQUAL_FATAL(connect(descriptor,
+	    (struct sockaddr *)&server.address, sizeof(server.address)), 0);
+	CU_ASSERT(send(descriptor, request, strlen(request), 0) > 0);
+	AWAIT(&server.loop, has_read(descriptor, &total, 2 << 20));
+	http = server.http.connections;
+	CU_ASSERT_FALSE(httpd_expire(http, http->due_ms));
+	/* The client has read nothing during the second period. */
+	CU_ASSERT_TRUE(httpd_expire(http, http->due_ms));
+	close(descriptor);
+	server_close(&server);
+}
+
 static const struct suite_test tests[] = {
+	{ "the send timeout spares a client that reads",
+	    send_timeout_spares_client_that_reads },
 	{ "response framing follows the request",
 	    response_framing_follows_request },
 	{ "a body waits for a slow handler", body_waits_for_slow_handler },
