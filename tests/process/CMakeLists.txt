@@ -28,7 +28,7 @@ set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
 	router-litellm router-usage-mixed
 	chaos-network
 	reproducible-build router-campaign router-size
-	systemd-offer-real
+	systemd-offer-real systemd-upstream
 	tuning-affinity tuning-confined tuning-gain-real tuning-ollama
 	tuning-undone)
 
