@@ -30,7 +30,7 @@ target_link_libraries(drover-history PUBLIC drover-flight)
 
 # The time series, for programs that supply their own series_rrd().
 add_library(drover-series-files STATIC series.c series_file.c
-	series_clock.c series_metrics.c series_write.c)
+	series_clock.c series_expire.c series_metrics.c series_write.c)
 target_link_libraries(drover-series-files PUBLIC drover-flight)
 
 # The only library that links against librrd, and the time series that use it.

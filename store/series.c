@@ -159,8 +159,8 @@ free_metrics(struct series_set *set)
 	set->ready = false;
 }
 
-static void
-free_series(struct series *series)
+void
+series_free(struct series *series)
 {
 	size_t i;
 
@@ -180,7 +180,7 @@ free_all_series(struct series_set *set)
 	size_t i;
 
 	for (i = 0; i < set->count; i++)
-		free_series(set->series[i]);
+		series_free(set->series[i]);
 	free(set->series);
 	set->series = NULL;
 	set->count = set->capacity = set->next = 0;
@@ -292,7 +292,7 @@ make_series(struct series_set *set, const char *key, enum series_kind kind,
 		.count = metrics->count };
 	if (series->places == NULL || series->seen == NULL ||
 	    series->bin.cells == NULL) {
-		free_series(series);
+		series_free(series);
 		return NULL;
 	}
 	/* Hash the key, so that the files are not all due at once. */

@@ -93,8 +93,13 @@ struct series_set {
 	size_t			 next;	/* where the next lookup starts */
 	double			*scratch;
 	uint64_t		 rows;
+	int64_t			 expired_s;	/* last series_expire() check */
 };
 
+/* Free a series, which the caller removes from its set. */
+void	series_free(struct series *series);
+/* Delete the series of removed interfaces, if a check is due. */
+void	series_expire(struct series_set *set, int64_t wall_ns);
 int64_t	series_now_s(const struct series_set *set);
 /* Report an error once, and report recovery once when error is 0 again. */
 void	series_complain(const struct series_set *set, struct series *series,

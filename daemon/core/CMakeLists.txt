@@ -25,7 +25,7 @@ add_library(drover-core-parts STATIC
 	faults/anomalies.c faults/faults.c
 	faults/faults_detect.c faults/faults_failing.c
 	faults/faults_foresight.c faults/faults_gpu.c
-	faults/findings.c faults/predictions.c
+	faults/findings.c faults/oom_filter.c faults/predictions.c
 	faults/reconcile.c faults/reconcile_next.c
 	faults/inspect_models.c faults/inspect_setup.c faults/inspection.c
 	faults/router_faults.c faults/shortfall.c faults/spawn.c
