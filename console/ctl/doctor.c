@@ -510,6 +510,29 @@ check_daemon(struct doctor *doctor)
 	}
 }
 
+/* Half of the tokens that have overflowed a cache are likely to fit in it. */
+static void
+check_prompt_caches(struct doctor *doctor)
+{
+	char fix[160];
+	double tokens;
+	json_t *row;
+	size_t i;
+
+	EACH_ROW("routes") {
+		tokens = json_get_number(row, "cache_tokens");
+		if (!(tokens > 0))
+			continue;
+		snprintf(fix, sizeof(fix), "enlarge the cache, or give the "
+		    "model a route with active_tokens: %.0f; see "
+		    "drover-scheduling(7)", tokens / 2);
+		report(doctor, WARNING("cache"), "", fix, "conversations with "
+		    "%s overflow the prompt cache of %s/%s",
+		    json_get_text(row, "model"), json_get_text(row, "node"),
+		    json_get_text(row, "backend"));
+	}
+}
+
 /* The leader sends the alerts, and "droverctl notify test" uses its list. */
 static void
 check_receiver(struct doctor *doctor, const char *name)
@@ -554,6 +577,7 @@ check_node(struct doctor *doctor, const struct verb_call *call)
 		check_cluster(doctor, config);
 	}
 	check_limits(doctor);
+	check_prompt_caches(doctor);
 	check_listen(doctor, "router.listen", config->router.listen);
 	if (!doctor->running)
 		check_listen(doctor, "api.listen", config->api.listen);
@@ -575,7 +599,7 @@ query_daemon(struct doctor *doctor, const struct ctl_options *options)
 {
 	static const char *const targets[] = { "version", "config", "nodes",
 	    "devices", "backends", "models", "processes", "cluster/status",
-	    "faults", "notify" };
+	    "faults", "notify", "routes" };
 	struct session session = { .quiet = true };
 	enum client_fault fault = client_open(&session.client, &options->place,
 	    options->timeout_ms);

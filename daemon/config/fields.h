@@ -22,6 +22,9 @@
 #include <stdint.h>
 
 /* The member name for a parameter of each type. */
+/* The value "none" of a duration whose default is that word. */
+#define CONFIG_NONE	UINT64_MAX
+
 #define CONFIG_MEMBER_DURATION_MS(name)	name##_ms
 #define CONFIG_MEMBER_BYTES(name)	name##_bytes
 #define CONFIG_MEMBER_COUNT(name)	name

@@ -84,7 +84,8 @@ defaults_equal(const struct config_parameter *parameter, const void *field)
 	if (parameter->value == NULL)
 		return false;
 	if (value_is_text(parameter->type) || parameter->type == CONFIG_FLAG ||
-	    parameter->type == CONFIG_WORD) {
+	    parameter->type == CONFIG_WORD ||
+	    value_number(parameter, field) == CONFIG_NONE) {
 		value_write(parameter, field, text, sizeof(text));
 		return strcmp(text, parameter->value) == 0;
 	}

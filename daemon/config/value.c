@@ -13,6 +13,7 @@
 
 #define CREDENTIALS_BYTES_MAX	255
 #define QUOTED_BYTES	192
+#define NONE		"none"	/* the text of CONFIG_NONE */
 
 struct value_source {
 	const char	*text;
@@ -248,14 +249,27 @@ parse_limit(enum config_type type, const char *text, uint64_t *number)
 	    value_number_read(type, text, strlen(text), number) == NULL;
 }
 
+static bool
+accepts_none(const struct config_parameter *parameter)
+{
+	return parameter->type == CONFIG_DURATION_MS &&
+	    parameter->value != NULL && strcmp(parameter->value, NONE) == 0;
+}
+
 static const char *
 read_number(const struct config_parameter *parameter,
     const struct value_source *source, void *field)
 {
-	uint64_t number, limit;
-	const char *why = value_number_read(parameter->type, source->text,
-	    source->length, &number);
+	uint64_t number = CONFIG_NONE, limit;
+	const char *why;
 
+	if (accepts_none(parameter) && source->length == strlen(NONE) &&
+	    strncasecmp(source->text, NONE, source->length) == 0) {
+		memcpy(field, &number, sizeof(number));
+		return NULL;
+	}
+	why = value_number_read(parameter->type, source->text, source->length,
+	    &number);
 	if (why != NULL)
 		return why;
 	if (parse_limit(parameter->type, parameter->minimum, &limit) &&
@@ -476,6 +490,9 @@ value_write(const struct config_parameter *parameter, const void *field,
 		str_copy(text, size, flag ? "true" : "false");
 	} else if (parameter->type == CONFIG_WORD) {
 		write_word(parameter->minimum, field, text, size);
+	} else if (accepts_none(parameter) &&
+	    value_number(parameter, field) == CONFIG_NONE) {
+		str_copy(text, size, NONE);
 	} else {
 		value_number_write(parameter->type,
 		    value_number(parameter, field), text, size);
@@ -606,8 +623,8 @@ value_allowed(const struct config_parameter *parameter, char *text, size_t size)
 		    maximum[0] != '\0' ? ", at most " : "", maximum,
 		    maximum[0] != '\0' ? " bytes" : "");
 	} else if (minimum[0] != '\0' && maximum[0] != '\0') {
-		snprintf(text, size, "%s from %s to %s", kind, minimum,
-		    maximum);
+		snprintf(text, size, "%s from %s to %s%s", kind, minimum,
+		    maximum, accepts_none(parameter) ? ", or " NONE : "");
 	} else {
 		snprintf(text, size, "%s%s%s%s%s", kind,
 		    minimum[0] != '\0' ? " from " : "", minimum,

@@ -271,6 +271,12 @@ make_backend(struct schedule_backend *built,
 		built->in_service = true;
 	}
 	built->slots = slots_of(row);
+	if (is_reached(row) && row->slots_busy > 0 &&
+	    row->requests_deferred >= 0) {
+		built->running = (unsigned int)fmin(row->slots_busy, INT32_MAX);
+		built->waiting = (unsigned int)fmin(row->requests_deferred,
+		    INT32_MAX);
+	}
 	built->memory_free = node == NULL ? NAN : node->memory_available;
 	built->canary_ms = row->canary == DROVER_CANARY_GOOD ?
 	    monotonic_ms(row->canary_ended) : INT64_MIN;
@@ -390,6 +396,7 @@ add_route(struct schedule_model *built, const struct drover_route_row *route)
 	built->limit = route->limit > 0 ? (unsigned int)route->limit : 0;
 	built->in_flight = route->in_flight > 0 ?
 	    (unsigned int)route->in_flight : 0;
+	built->limited_by = (enum drover_limit)route->limited_by;
 	built->hung = route->health == DROVER_HEALTH_HUNG;
 	built->open = route->breaker == DROVER_BREAKER_OPEN;
 	built->half_open = route->breaker == DROVER_BREAKER_HALF_OPEN;

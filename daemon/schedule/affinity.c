@@ -8,7 +8,6 @@
 #define LOOK_AHEAD	64	/* queued requests examined */
 /* Chats are placed by hash if more than this share of the turns roam. */
 #define ROAMING_SHARE	0.08f
-#define CHAT(s, t)	(&(s)->chats[(t)->chat / 2 % SCHEDULE_CHATS])
 
 /* Find the route that has cached more of the prompt than any other. */
 static const struct sched_route *
@@ -60,7 +59,7 @@ const struct sched_route *
 affinity_find_home(const struct schedule *schedule,
     const struct sched_model *model, struct ticket *ticket, int64_t now_ms)
 {
-	const struct chat *chat = CHAT(schedule, ticket);
+	const struct chat *chat = SCHEDULE_CHAT(schedule, ticket);
 	bool known = chat->chat == ticket->chat;
 	/* If another router served the last turn, find the home by hashing. */
 	bool roams = is_roaming(chat, ticket);
@@ -94,8 +93,8 @@ affinity_find_home(const struct schedule *schedule,
 static bool
 is_only_full(const struct sched_route *home, int64_t now_ms)
 {
-	return home->in_flight + home->others >= route_limit(home) &&
-	    home->loaded &&
+	return (home->in_flight + home->others >= route_limit(home) ||
+	    route_would_queue(home)) && home->loaded &&
 	    (route_avoidance(home, now_ms) & AVOID_UNUSABLE) == 0;
 }
 
@@ -113,7 +112,7 @@ static float
 estimate_move_ms(const struct schedule *schedule, const struct ticket *ticket,
     const struct sched_route *home, const struct sched_route *other)
 {
-	const struct chat *chat = CHAT(schedule, ticket);
+	const struct chat *chat = SCHEDULE_CHAT(schedule, ticket);
 	bool measured = other->prompts.costs[false].tokens > 0;
 	float uncached_ms = prompt_token_ms(measured ? other : home, false);
 	/* The saving is near 0 if the home has not been keeping its prompts. */
@@ -147,20 +146,41 @@ estimate_wait_ms(const struct ticket *ticket, const struct sched_route *home)
 	return (float)position * home->stats.mean_ms / (float)route_limit(home);
 }
 
+/* Return whether another queued request can use the route without moving. */
+static bool
+has_other_taker(const struct ticket *ticket, const struct sched_route *route)
+{
+	const struct ticket *next;
+	unsigned int i;
+
+	next = queue_first(&route->model->queue, ticket->class);
+	for (i = 0; i < LOOK_AHEAD && next != NULL; i++) {
+		if (next != ticket && (next->cache.affinity_backend == 0 ||
+		    next->cache.affinity_backend == route->id))
+			return true;
+		next = queue_after(next);
+	}
+	return false;
+}
+
 bool
 affinity_holds(const struct schedule *schedule, struct ticket *ticket,
     const struct sched_route *home, struct route_search *search, int64_t now_ms)
 {
+	const struct sched_model *model = home->model;
 	int64_t since_ms, until_ms;
 	float move_ms, wait_ms;
 
 	if (!is_only_full(home, now_ms) || !uses_affinity(home) ||
-	    search->reason == BALANCE_TRIAL)
+	    search->reason == BALANCE_TRIAL || search->route == home)
 		return false;
 	since_ms = ticket->wait.held_ms != 0 ? ticket->wait.held_ms : now_ms;
 	/* Leave half of the allowed time for finding another slot. */
-	until_ms = (since_ms + ticket->wait.due_ms) / 2;
+	until_ms = since_ms + (ticket->wait.expires_ms - since_ms) / 2;
 	move_ms = estimate_move_ms(schedule, ticket, home, search->route);
+	/* Moving delays the whole queue, and waiting leaves no slot idle. */
+	if (!model_has_target(model) && has_other_taker(ticket, search->route))
+		move_ms *= 1 + (float)model->queue.count / (float)model->count;
 	wait_ms = estimate_wait_ms(ticket, home);
 	if (wait_ms > move_ms || wait_ms > (float)(until_ms - now_ms))
 		return false;
@@ -171,6 +191,7 @@ affinity_holds(const struct schedule *schedule, struct ticket *ticket,
 		return false;
 	ticket->wait.held_ms = since_ms;
 	search->later_ms = until_ms;
+	search->hold = HOLD_CACHE;
 	return true;
 }
 
@@ -178,7 +199,7 @@ void
 affinity_begin(struct schedule *schedule, struct ticket *ticket,
     const struct route_search *search, int64_t now_ms)
 {
-	struct chat *chat = CHAT(schedule, ticket);
+	struct chat *chat = SCHEDULE_CHAT(schedule, ticket);
 	struct sched_model *model = search->route->model;
 	bool stays = ticket->cache.affinity_backend == search->route->id;
 
@@ -202,6 +223,7 @@ affinity_begin(struct schedule *schedule, struct ticket *ticket,
 	chat->route = search->route->id;
 	chat->tokens = ticket->prompt_tokens;
 	chat->replies = ticket->replies;
+	chat->sent = search->route->active.sent;
 	chat->runs++;
 }
 
@@ -209,7 +231,7 @@ void
 affinity_end(struct schedule *schedule, const struct ticket *ticket,
     enum ticket_outcome outcome, int64_t now_ms)
 {
-	struct chat *chat = CHAT(schedule, ticket);
+	struct chat *chat = SCHEDULE_CHAT(schedule, ticket);
 	struct sched_route *route = ticket->route;
 	float ms = (float)(now_ms - ticket->attempt.dispatched_ms);
 

@@ -1,4 +1,5 @@
 /* Describe a routing decision for people. */
+#include <stdio.h>
 #include <string.h>
 
 #include "schedule/internal.h"
@@ -31,13 +32,28 @@ put_number(char *at, unsigned int number)
 	return at + sizeof(digits) - first;
 }
 
+/* Name the cause of a wait.  The text is cut if it does not fit. */
+static void
+describe_wait(struct ticket *ticket, enum hold hold)
+{
+	static const char *const texts[] = {
+#define HOLD(NAME, text)	[HOLD_##NAME] = (text),
+#include "schedule/holds.def"
+#undef HOLD
+	};
+	size_t length = strlen(ticket->result.why);
+
+	snprintf(ticket->result.why + length, SCHEDULE_WHY_BYTES - length,
+	    "; waited for %s", texts[hold]);
+}
+
 /*
  * This runs under the lock for every request, so it avoids printf.  The
  * longest text must fit in SCHEDULE_WHY_BYTES.
  */
 void
 choice_describe(const struct schedule *schedule, struct ticket *ticket,
-    const struct route_search *search)
+    const struct route_search *search, int64_t now_ms)
 {
 	static const char *const reasons[] = {
 		[BALANCE_ONLY] = ", no other backend could take it",
@@ -76,10 +92,17 @@ choice_describe(const struct schedule *schedule, struct ticket *ticket,
 	    route->model->rule->policy == SCHEDULE_AUTO)
 		reason = ", chosen by predicted delay";
 	at = stpcpy(ticket->result.why, describe_residency(route, load));
-	at = put_number(at, limit > load ? limit - load : 0);
-	at = put_number(stpcpy(at, " of "), limit);
-	at = stpcpy(stpcpy(at, " slots free"), reason);
+	if (route_is_open(route))
+		at = stpcpy(put_number(at, load), " running");
+	else {
+		at = put_number(at, limit > load ? limit - load : 0);
+		at = put_number(stpcpy(at, " of "), limit);
+		at = stpcpy(at, " slots free");
+	}
+	at = stpcpy(at, reason);
 	if (ticket->retry.tries > 0)
 		stpcpy(stpcpy(at, ticket->report.resumes ? ", resumed" : ","),
 		    " after another backend failed");
+	else if (ticket->wait.held_ms == 0 && now_ms > ticket->wait.queued_ms)
+		describe_wait(ticket, route->model->hold);
 }

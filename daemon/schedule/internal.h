@@ -52,11 +52,18 @@ struct schedule {
 	struct chat {
 		uint64_t	 chat;
 		uint64_t	 route;		/* route ID of the last turn */
+		/* The route's active.sent after that turn, and its end. */
+		uint64_t	 sent;
+		int64_t		 ended_ms;
 		uint32_t	 runs;		/* turns in progress */
 		uint32_t	 tokens, replies; /* of the last turn */
 		uint32_t	 held_ms;	/* waited for that route */
 	}			 chats[SCHEDULE_CHATS];
 };
+
+/* The entry for a ticket's chat, which may hold another chat. */
+#define SCHEDULE_CHAT(schedule, ticket) \
+	(&(schedule)->chats[(ticket)->chat / 2 % SCHEDULE_CHATS])
 
 /*
  * Threads read the clock before they acquire the lock, so times can arrive out
@@ -75,6 +82,7 @@ struct route_search {
 	const struct sched_route *failing; /* a route in back-off, or NULL */
 	const struct backend	*sleeper; /* the backend to wake, or NULL */
 	enum balance_reason reason;
+	enum hold	 hold;		/* why there is no route */
 	float		 prompt_ms;	/* predicted on that route, or 0 */
 	int64_t		 later_ms;	/* when a slot may become free */
 	bool		 exists;	/* some backend has the model */
@@ -122,9 +130,19 @@ enum ticket_state ticket_refuse_hung(struct sched_model *model,
 enum ticket_state ticket_refuse_late(struct sched_model *model,
 	    struct ticket *ticket, int64_t now_ms);
 
+/* Return the model's maximum time in the queue, or SCHEDULE_PATIENT. */
+int64_t	model_queue_ms(const struct schedule *schedule,
+	    const struct sched_model *model);
+/* Return whether a backend is working towards a slot for a queued request. */
+bool	ticket_advances(const struct schedule *schedule,
+	    const struct sched_model *model, const struct ticket *ticket,
+	    int64_t now_ms);
+/* Return why requests wait while the route is at its limit. */
+enum hold route_limit_hold(const struct sched_route *route);
+
 /* Write ticket->result.why.  Call this before the request is counted. */
 void	choice_describe(const struct schedule *schedule, struct ticket *ticket,
-	    const struct route_search *search);
+	    const struct route_search *search, int64_t now_ms);
 /* Assign the request to the chosen route, and record the reason. */
 void	ticket_give(struct schedule *schedule, struct ticket *ticket,
 	    const struct route_search *search, int64_t now_ms);
@@ -158,6 +176,23 @@ void	affinity_begin(struct schedule *schedule, struct ticket *ticket,
 	    const struct route_search *search, int64_t now_ms);
 void	affinity_end(struct schedule *schedule, const struct ticket *ticket,
 	    enum ticket_outcome outcome, int64_t now_ms);
+
+/* active.c */
+
+/*
+ * Return true, and lower *later_ms, if the request's conversation must wait
+ * because the route has reached its active_tokens.
+ */
+bool	active_holds(const struct schedule *schedule,
+	    const struct ticket *ticket, const struct sched_route *route,
+	    int64_t now_ms, int64_t *later_ms);
+/* Call this before affinity_begin(). */
+void	active_begin(struct schedule *schedule, struct ticket *ticket,
+	    struct sched_route *route, int64_t now_ms);
+void	active_end(struct schedule *schedule, const struct ticket *ticket,
+	    enum ticket_outcome outcome, int64_t now_ms);
+/* Return the value of the column cache_tokens in route.def. */
+double	active_cache_tokens(const struct sched_route *route, int64_t now_ms);
 
 /* prompt.c */
 

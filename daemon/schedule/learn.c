@@ -1,5 +1,6 @@
 /* Update route statistics as a request starts, progresses and ends. */
 #include <assert.h>
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -71,7 +72,8 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	struct backend *backend = route->backend;
 
 	ticket->result.outcome = DROVER_REQUEST_OUTCOME_NONE;
-	choice_describe(schedule, ticket, search);
+	choice_describe(schedule, ticket, search, now_ms);
+	active_begin(schedule, ticket, route, now_ms);
 	affinity_begin(schedule, ticket, search, now_ms);
 	ticket->result.concurrent_requests = route->in_flight + route->others;
 	limit_count_time(&route->limits, now_ms);
@@ -96,6 +98,7 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	    ticket->prompt_tokens, ticket->non_streaming }, now_ms);
 	ticket->attempt.owed_tokens = route->silence.tokens;
 	route_listen(route);
+	route_refresh(route, now_ms);
 	model->in_flight[ticket->class]++;
 	model->turn = route->id;
 	model->caller_turn = MAX(ticket->wait.turn, model->caller_turn);
@@ -135,8 +138,10 @@ latency_targets(const struct sched_route *route)
 {
 	const struct schedule_rule *rule = route->model->rule;
 
-	return (struct limit_wanted){ (double)rule->ttft_ms,
-	    (double)rule->tpot_ms };
+	return (struct limit_wanted){
+		.ttft_ms = rule->ttft_ms > 0 ? (double)rule->ttft_ms : INFINITY,
+		.tpot_ms = rule->tpot_ms > 0 ? (double)rule->tpot_ms : INFINITY
+	};
 }
 
 static void
@@ -146,10 +151,11 @@ record_breaker(struct schedule *schedule, struct ticket *ticket,
 	struct sched_route *route = ticket->route;
 
 	breaker_record(&route->breaker, &schedule->breaker, event,
-	    ticket->attempt.trial, route->limit, now_ms,
+	    ticket->attempt.trial, route_is_open(route) ? LIMIT_START :
+	    route->limit, now_ms,
 	    random_draw(&schedule->seed));
 	ticket->attempt.trial = false;
-	route_refresh(route);
+	route_refresh(route, now_ms);
 }
 
 static void
@@ -244,7 +250,8 @@ count_tokens(struct ticket *ticket, unsigned int tokens, int64_t now_ms)
 	struct sched_route *route = ticket->route;
 	struct limit_wanted times;
 
-	if (!ticket->attempt.mark.runs || (!is_non_streaming(ticket) &&
+	if (!ticket->attempt.mark.runs || !model_has_target(route->model) ||
+	    (!is_non_streaming(ticket) &&
 	    now_ms - ticket->attempt.mark.at_ms < TOKENS_MS))
 		return;
 	times = latency_targets(route);
@@ -254,7 +261,7 @@ count_tokens(struct ticket *ticket, unsigned int tokens, int64_t now_ms)
 	else
 		limit_tokens(&route->limits, &times, &ticket->attempt.mark,
 		    tokens, now_ms);
-	route_refresh(route);
+	route_refresh(route, now_ms);
 }
 
 void
@@ -270,6 +277,31 @@ ticket_goes_on(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	sense_goes_on(&route->sense, ticket->caller,
 	    ticket->report.repeated_tokens, now_ms);
 	count_tokens(ticket, ticket->report.stream_events, now_ms);
+}
+
+/* A wait behind the load of a model says nothing about slots. */
+static bool
+shows_slots(const struct sched_route *route, const struct ticket *ticket)
+{
+	return !ticket->attempt.cold &&
+	    route->backend->loaded_ms < ticket->attempt.dispatched_ms;
+}
+
+static void
+learn_stream_slots(struct sched_route *route, const struct ticket *ticket,
+    int64_t now_ms)
+{
+	const struct slots_stream stream = {
+		.load = ticket->result.concurrent_requests + 1,
+		.streams = route->in_flight - route->silence.owed,
+		.non_streaming = route->silence.whole + route->others,
+		.prompt_tokens = ticket->prompt_tokens,
+		.first_ms = (float)(now_ms - ticket->attempt.dispatched_ms)
+	};
+
+	if (!ticket->non_streaming && shows_slots(route, ticket) &&
+	    route->backend->slots == 0)
+		slots_stream_began(&route->slots, &stream, now_ms);
 }
 
 void
@@ -292,6 +324,7 @@ ticket_began(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 		prompt_ended(schedule, ticket, true, 0, now_ms);
 		pace_began(ticket, now_ms);
 	}
+	learn_stream_slots(route, ticket, now_ms);
 	route->replica.plain = ticket->report.default_context;
 	/* A trial request succeeds as soon as its first byte arrives. */
 	if (ticket->attempt.trial)
@@ -303,9 +336,8 @@ ticket_began(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	times = latency_targets(route);
 	if (!ticket->attempt.cold)
 		schedule_measure(&route->stats.ttft, ttft_ms, now_ms);
-	/* A wait behind the load of another model says nothing about slots. */
-	if (!ticket->attempt.cold && !ticket->non_streaming &&
-	    route->backend->loaded_ms < ticket->attempt.dispatched_ms)
+	if (!ticket->non_streaming && shows_slots(route, ticket) &&
+	    model_has_target(route->model))
 		limit_first(&route->limits, &times, ttft_ms,
 		    (unsigned int)ticket->attempt.owed_tokens,
 		    ticket->result.concurrent_requests < MAX(1,
@@ -315,7 +347,7 @@ ticket_began(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 		limit_runs(&route->limits, &ticket->attempt.mark, now_ms);
 		ticket->attempt.mark.tokens = ticket->report.stream_events;
 	}
-	route_refresh(route);
+	route_refresh(route, now_ms);
 }
 
 static void
@@ -358,6 +390,31 @@ work_of(const struct ticket *ticket, unsigned int tokens)
 		return tokens + ticket->prompt_tokens / READ_AT_ONCE;
 	return ticket->prompt_tokens > LIMIT_TOKENS_MIN ?
 	    ticket->prompt_tokens : LIMIT_TOKENS_MIN;
+}
+
+static void
+learn_response_slots(struct sched_route *route, const struct ticket *ticket,
+    unsigned int tokens, int64_t now_ms)
+{
+	const struct ticket_report *report = &ticket->report;
+	struct slots_response response = {
+		.load = ticket->result.concurrent_requests + 1,
+		.took_ms = (float)(now_ms - ticket->attempt.dispatched_ms + 1),
+		.share_ms = (float)(route->prompts.share_ms -
+		    ticket->attempt.share_ms),
+		.service_ms = report->generation_ms
+	};
+
+	if (!ticket->non_streaming || !shows_slots(route, ticket) ||
+	    route->backend->slots > 0)
+		return;
+	if (response.service_ms > 0 && report->prompt_speed > 0)
+		response.service_ms += 1000 * (float)report->prompt_counted /
+		    report->prompt_speed;
+	/* Other servers form batches that are too large for a guess. */
+	if (route->kind == SCHEDULE_OLLAMA && !route->replica.cloud)
+		response.work = (float)work_of(ticket, tokens);
+	slots_response_ended(&route->slots, &response, now_ms);
 }
 
 static void
@@ -413,7 +470,7 @@ count_failure(struct schedule *schedule, struct sched_route *route,
 	retry_record(&route->model->retry, false, now_ms);
 	breaker_record(&route->breaker, &schedule->breaker, BREAKER_BAD, false,
 	    route->limit, now_ms, random_draw(&schedule->seed));
-	route_refresh(route);
+	route_refresh(route, now_ms);
 }
 
 /* A pinned request comes from another router, which does its own retries. */
@@ -435,7 +492,8 @@ learn_failure(struct sched_route *route, const struct ticket *ticket,
 	route->backend->failures++;
 	route->stats.bad++;
 	record_retries(route->model, ticket, false, now_ms);
-	if (!ticket->attempt.began && !ticket->attempt.cold &&
+	if (patience_ms > 0 && !ticket->attempt.began &&
+	    !ticket->attempt.cold &&
 	    now_ms - ticket->attempt.dispatched_ms > patience_ms)
 		limit_timed_out(&route->limits, now_ms);
 }
@@ -589,6 +647,7 @@ ticket_release(struct schedule *schedule, struct ticket *ticket,
 		route->memory.loads_ms = now_ms + route_load_ms(route);
 	if (outcome == TICKET_DONE) {
 		learn_prompt(route, ticket, now_ms);
+		learn_response_slots(route, ticket, tokens, now_ms);
 		learn_answer(schedule, ticket, now_ms);
 		route->stats.good++;
 		record_retries(model, ticket, true, now_ms);
@@ -608,10 +667,10 @@ ticket_release(struct schedule *schedule, struct ticket *ticket,
 	record_breaker(schedule, ticket, fails_trial(ticket, outcome) ?
 	    BREAKER_BAD : events[outcome], now_ms);
 	learn_limit(route, ticket, outcome, tokens, now_ms);
-	route_refresh(route);
 	if (!ticket->attempt.began || ticket->non_streaming)
 		prompt_ended(schedule, ticket, outcome == TICKET_DONE, tokens,
 		    now_ms);
+	active_end(schedule, ticket, outcome, now_ms);
 	affinity_end(schedule, ticket, outcome, now_ms);
 	if (route->in_flight > 1)
 		route->stats.shared_ms = now_ms;
@@ -622,6 +681,8 @@ ticket_release(struct schedule *schedule, struct ticket *ticket,
 		swap_ended(&schedule->routes, route, outcome == TICKET_DONE,
 		    now_ms);
 	count_in_flight(route, -1);
+	route->prompts.freed_ms = now_ms;
+	route_refresh(route, now_ms);
 	model->in_flight[ticket->class]--;
 	wake_waiting(schedule, route);
 	ticket->route = NULL;

@@ -574,8 +574,7 @@ limit_refused(struct limit *limit, unsigned int in_flight,
 	 * If the server now refuses with even fewer requests in flight, its
 	 * slot count is not the cause.
 	 */
-	bool again = limit->refused && limit->found > 0 &&
-	    now_ms < limit->found_again_ms &&
+	bool again = limit_is_refusing(limit, now_ms) &&
 	    dispatched_ms > limit->refused_ms && in_flight < limit->found;
 
 	if (again) {
@@ -590,6 +589,13 @@ limit_refused(struct limit *limit, unsigned int in_flight,
 		limit->refused_ms = now_ms;
 		record_slots(limit, in_flight, &limit->found_wait_ms, now_ms);
 	}
+}
+
+bool
+limit_is_refusing(const struct limit *limit, int64_t now_ms)
+{
+	return limit->refused && limit->found > 0 &&
+	    now_ms < limit->found_again_ms;
 }
 
 void

@@ -1,5 +1,6 @@
 /*
- * Adaptive concurrency limit for a model on a backend.  No I/O is done here.
+ * Concurrency limit for a model that has a latency target, on one backend.  No
+ * I/O is done here.
  *
  * The limit is based on token flow, which shows capacity even while no
  * response completes.  The tokens of all streams of the model are collected in
@@ -58,7 +59,7 @@
 #define LIMIT_CLOSED_MS		5000
 
 struct limit_wanted {
-	/* Target time to first token, excluding prompt processing. */
+	/* The TTFT excludes prompt processing.  Either may be INFINITY. */
 	double	ttft_ms;
 	double	tpot_ms;
 };
@@ -205,6 +206,8 @@ void	limit_stops(struct limit *limit, struct limit_mark *mark,
  */
 void	limit_refused(struct limit *limit, unsigned int in_flight,
 	    int64_t dispatched_ms, int64_t now_ms);
+/* Return whether a refusal still limits the model to limit->found requests. */
+bool	limit_is_refusing(const struct limit *limit, int64_t now_ms);
 void	limit_timed_out(struct limit *limit, int64_t now_ms);
 
 #endif

@@ -17,6 +17,9 @@
 
 /* A prompt is sent this early, so that the server never has to wait for it. */
 #define LEAD_MS		100
+/* A long queue extends that time, since prompts are cheaper in batches. */
+#define LEAD_EACH_MS	20
+#define LEAD_MAX_MS	1000
 #define PACED_REQUESTS	64
 /* A first token counts as delayed after this multiple of the normal time. */
 #define DELAYED		1.5f
@@ -134,6 +137,17 @@ pace_wait_ms(const struct ticket *ticket, const struct sched_route *route,
 	return wait_ms;
 }
 
+static int64_t
+lead_ms(const struct sched_route *route)
+{
+	const struct sched_model *model = route->model;
+
+	if (model_has_target(model) || pace_is_compute_bound(route))
+		return LEAD_MS;
+	return MIN(LEAD_MS + LEAD_EACH_MS * (int64_t)model->queue.count,
+	    LEAD_MAX_MS);
+}
+
 bool
 pace_holds(const struct ticket *ticket, struct route_search *search,
     int64_t now_ms)
@@ -150,13 +164,15 @@ pace_holds(const struct ticket *ticket, struct route_search *search,
 	until_ms = drain_deadline_ms(ticket, route, own_ms, now_ms);
 	/* A non-streaming response does not show when its prompt is done. */
 	if (route->silence.whole == 0)
-		until_ms = MAX(until_ms, route->prompts.end_ms - LEAD_MS);
+		until_ms = MAX(until_ms,
+		    route->prompts.end_ms - lead_ms(route));
 	/* A request must not time out while a slot is free. */
 	until_ms = MIN(until_ms,
 	    (ticket->wait.queued_ms + ticket->wait.due_ms) / 2);
 	if (until_ms <= now_ms)
 		return false;
 	search->later_ms = MIN(until_ms, search->later_ms);
+	search->hold = HOLD_PROMPTS;
 	return true;
 }
 

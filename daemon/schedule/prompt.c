@@ -225,6 +225,19 @@ learn_cost(struct sched_route *route, const struct ticket *ticket, float ms,
 	route->model->streamed_ms = now_ms + STALE_MS;
 }
 
+/* Return when the server was free to begin the prompt of a stream. */
+static int64_t
+prompt_start_ms(const struct sched_route *route, const struct ticket *ticket)
+{
+	int64_t start_ms = MAX(ticket->attempt.dispatched_ms,
+	    route->prompts.finished_ms);
+
+	/* With one slot, the previous request shows when this one got it. */
+	if (route->slots.running == 1 && route->slots.most_streams <= 1)
+		return MAX(route->prompts.freed_ms, start_ms);
+	return start_ms;
+}
+
 void
 prompt_ended(struct schedule *schedule, const struct ticket *ticket,
     bool processed, unsigned int tokens, int64_t now_ms)
@@ -234,8 +247,7 @@ prompt_ended(struct schedule *schedule, const struct ticket *ticket,
 	float ms = (float)(route->prompts.share_ms - ticket->attempt.share_ms);
 
 	if (!ticket->non_streaming) {
-		ms = (float)(now_ms - MAX(ticket->attempt.dispatched_ms,
-		    route->prompts.finished_ms));
+		ms = (float)(now_ms - prompt_start_ms(route, ticket));
 		route->prompts.finished_ms = now_ms;
 	}
 	route->prompts.pending_ms -= ticket->prompt_ms;

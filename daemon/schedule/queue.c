@@ -152,18 +152,34 @@ queue_due_ms(const struct queue *queue)
 }
 
 struct ticket *
+queue_first_due(const struct queue *queue, int64_t now_ms)
+{
+	if (now_ms < queue_due_ms(queue))
+		return NULL;
+	return TICKET_OF(queue->by_due.first, wait.by_due);
+}
+
+struct ticket *
 queue_late(struct queue *queue, int64_t now_ms)
 {
-	struct ticket *ticket = TICKET_OF(queue->by_due.first, wait.by_due);
+	struct ticket *ticket = queue_first_due(queue, now_ms);
 
-	if (ticket == NULL || now_ms < ticket->wait.due_ms)
+	if (ticket == NULL)
 		return NULL;
 	queue_drop(queue, ticket);
 	/* The timeout of a pinned request does not imply overload. */
-	if (ticket->pin_backend == NULL &&
+	if (ticket->pin_backend == NULL && !ticket->wait.patient &&
 	    ticket->result.refusal == TICKET_LATE && queue->count > 0)
 		queue->overload = true;
 	return ticket;
+}
+
+void
+queue_postpone(struct queue *queue, struct ticket *ticket, int64_t until_ms)
+{
+	order_remove(&queue->by_due, &ticket->wait.by_due);
+	order_insert(&queue->by_due, &ticket->wait.by_due, 0,
+	    MIN(until_ms, ticket->wait.expires_ms));
 }
 
 static void
@@ -171,9 +187,8 @@ expire_ticket(struct queue *queue, struct ticket *ticket,
     enum ticket_refusal refusal, int64_t now_ms)
 {
 	ticket->result.refusal = refusal;
-	ticket->wait.due_ms = now_ms;
-	order_remove(&queue->by_due, &ticket->wait.by_due);
-	order_insert(&queue->by_due, &ticket->wait.by_due, 0, now_ms);
+	ticket->wait.due_ms = ticket->wait.expires_ms = now_ms;
+	queue_postpone(queue, ticket, now_ms);
 }
 
 void
@@ -230,6 +245,30 @@ queue_admits(struct queue *queue, enum schedule_class class, uint64_t max,
 	return displace_oldest(queue, class, now_ms);
 }
 
+bool
+queue_admits_fairly(struct queue *queue, const struct ticket *ticket,
+    uint64_t max, int64_t now_ms)
+{
+	struct ticket *last;
+	int lower;
+
+	if (queue->count < max)
+		return true;
+	for (lower = 0; lower <= (int)ticket->class; lower++) {
+		last = TICKET_OF(queue->classes[lower].by_turn.last,
+		    wait.by_turn);
+		while (last != NULL && last->result.refusal == TICKET_FULL)
+			last = TICKET_OF(last->wait.by_turn.previous,
+			    wait.by_turn);
+		if (last == NULL || (last->class == ticket->class &&
+		    last->wait.turn <= ticket->wait.turn))
+			continue;
+		expire_ticket(queue, last, TICKET_FULL, now_ms);
+		return true;
+	}
+	return false;
+}
+
 void
 queue_order(const struct queue *queue, const uint32_t *in_flight,
     unsigned int limit, enum schedule_class order[SCHEDULE_CLASSES])
@@ -273,8 +312,8 @@ queue_pick(struct queue *queue, struct ticket *ticket, int64_t now_ms)
 	if (ticket == NULL)
 		return NULL;
 	next = oldest_of(queue, ticket->class);
-	has_time = 3 * (now_ms - next->wait.queued_ms) <
-	    2 * (next->wait.due_ms - next->wait.queued_ms);
+	has_time = now_ms - next->wait.queued_ms <
+	    (next->wait.expires_ms - next->wait.queued_ms) / 3 * 2;
 	newest = newest_first(queue) || (has_time && now_ms < queue->grows_ms);
 	weight = newest || has_time ? PROMPT_WEIGHT : 0;
 	for (next = first_of_caller(queue, ticket, newest);

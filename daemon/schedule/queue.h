@@ -3,15 +3,15 @@
  *
  * Requests are ordered by class, and within a class by start-time fair queuing
  * (Goyal et al. 1996).  Callers that use many tokens come after those that use
- * few, and each caller's requests are served in order.  Once a request has
+ * few, and each caller's requests are served in order.
+ *
+ * A queue with a timeout changes that order in overload.  Once a request has
  * timed out or the queue has overflowed, each caller's newest request goes
  * first and the lowest class is refused, until the queue is empty.  This is
- * adaptive LIFO (Maurer 2015), after CoDel (Nichols and Jacobson 2012).
- *
- * The newest requests also go first while the queue keeps growing, until the
- * oldest has used two thirds of its time.  The requests that they pass are soon
- * refused.  A fixed number of clients does not keep the queue growing, so they
- * are normally served in order.
+ * adaptive LIFO (Maurer 2015), after CoDel (Nichols and Jacobson 2012).  The
+ * newest requests also go first while the queue keeps growing, until the oldest
+ * has used two thirds of its time.  The requests that they pass are soon
+ * refused.
  *
  * In either order, a request yields to its caller's requests with shorter
  * prompts, for a time in proportion to the difference.  Outside overload, that
@@ -59,7 +59,7 @@ struct queue {
 void	queue_init(struct queue *queue);
 /* Return whether the request is limited to some of the model's backends. */
 bool	ticket_is_restricted(const struct ticket *ticket);
-/* Insert a ticket.  Its asked_ms, turn, due_ms and prompt_ms must be set. */
+/* Insert a ticket.  Its times and its turn must be set. */
 void	queue_put(struct queue *queue, struct ticket *ticket);
 void	queue_drop(struct queue *queue, struct ticket *ticket);
 /* Return the ticket of a class that is first in turn, or NULL. */
@@ -77,14 +77,21 @@ int64_t	queue_due_ms(const struct queue *queue);
  */
 void	queue_shed(struct queue *queue, const struct ticket *started,
 	    int64_t lead_ms, int64_t now_ms);
-/* Remove and return an expired ticket, or return NULL. */
+/* Return a ticket that is due, or NULL.  queue_late() also removes it. */
+struct ticket *queue_first_due(const struct queue *queue, int64_t now_ms);
 struct ticket *queue_late(struct queue *queue, int64_t now_ms);
+/* Make the ticket due at until_ms, or when it expires if that is sooner. */
+void	queue_postpone(struct queue *queue, struct ticket *ticket,
+	    int64_t until_ms);
 /*
  * Return whether a request of the class may join the queue, whose maximum
  * length is "max".  The request may displace the oldest ticket of the same or
  * a lower class, which queue_late() then returns with the refusal TICKET_FULL.
  */
 bool	queue_admits(struct queue *queue, enum schedule_class class,
+	    uint64_t max, int64_t now_ms);
+/* Like queue_admits(), but displace only a ticket that would run later. */
+bool	queue_admits_fairly(struct queue *queue, const struct ticket *ticket,
 	    uint64_t max, int64_t now_ms);
 /* Order the classes for service, given their in-flight counts and the limit. */
 void	queue_order(const struct queue *queue, const uint32_t *in_flight,

@@ -21,6 +21,10 @@
 #define SOON_MS		2500
 /* Busy responses in a row after which a route is not worth waiting for. */
 #define REFUSALS_MAX	16
+/* An open route takes this multiple of an even share while others are full. */
+#define SHARE_FACTOR	1.25f
+/* After this wait, a request may join the queue of another node's router. */
+#define STARVED_MS	2000
 
 struct scan {
 	struct candidate	 choices[CHOICES_MAX];
@@ -44,6 +48,11 @@ struct scan {
 	bool			 accepting;
 	/* Scan only other clusters. */
 	bool			 in_remote_cluster;
+	/* The healthy routes, their load, and how many of them are full. */
+	unsigned int		 healthy, load, full;
+	bool			 has_local;	/* one of them is local */
+	/* Accept the full routes of other nodes. */
+	bool			 overbooks;
 };
 
 bool
@@ -227,14 +236,41 @@ check_pause(struct scan *scan, const struct sched_route *route)
 {
 	if (route->busy_ms > scan->now_ms) {
 		wake_by(scan->search, route->busy_ms);
+		scan->search->hold = HOLD_REFUSALS;
 		return true;
 	}
 	if (may_be_evicted(route, scan->ticket, scan->now_ms) &&
 	    !ticket_is_pinned(scan->ticket)) {
 		wake_by(scan->search, scan->now_ms + SWAP_CHECK_MS);
+		scan->search->hold = HOLD_SWAP;
+		return true;
+	}
+	if (active_holds(scan->schedule, scan->ticket, route, scan->now_ms,
+	    &scan->search->later_ms)) {
+		scan->search->hold = HOLD_ACTIVE;
+		scan->search->selective = true;
 		return true;
 	}
 	return false;
+}
+
+/* Return whether the route has reached its limit. */
+static bool
+check_limit(struct scan *scan, struct sched_route *route, unsigned int load)
+{
+	int64_t opens_ms = route->slots.opens_ms;
+
+	if (route->limited_by == DROVER_LIMIT_RAMP && route->is_local) {
+		if (opens_ms <= scan->now_ms)
+			route_refresh(route, scan->now_ms);
+		else
+			wake_by(scan->search, opens_ms);
+	}
+	if (load < route_limit(route) && !is_full_abroad(route))
+		return false;
+	scan->search->hold = route->loaded || route->in_remote_cluster ?
+	    route_limit_hold(route) : HOLD_SWAP;
+	return !scan->overbooks || 2 * route->in_flight >= route->limit;
 }
 
 /* Add the route to the candidates if it can start the request now. */
@@ -251,12 +287,16 @@ consider_route(struct scan *scan, struct sched_route *route)
 	loading = !route->loaded &&
 	    (load > 0 || route->memory.loads_ms > scan->now_ms);
 	scan->loading |= loading;
-	limit = route_limit(route);
-	if (check_pause(scan, route) || load >= limit ||
-	    is_full_abroad(route)) {
+	scan->has_local |= route->is_local && !route->in_remote_cluster;
+	scan->healthy++;
+	scan->load += load;
+	if (check_pause(scan, route) || check_limit(scan, route, load)) {
+		scan->full++;
 		note_full_route(scan, route);
 		return;
 	}
+	limit = route_is_open(route) ? LIMIT_MAX :
+	    MAX(load + 1, route_limit(route));
 	scan->choices[scan->count++] = (struct candidate){
 		.id = route->id,
 		.route = route,
@@ -286,6 +326,58 @@ scan_list(struct scan *scan, struct sched_route **first, uint32_t count,
 		consider_route(scan, first[i]);
 	for (i = 0; i < start && scan->count < CHOICES_MAX; i++)
 		consider_route(scan, first[i]);
+}
+
+/*
+ * Nothing shows that an open route can run more than its proven load.  Remove
+ * those that also have their share of all requests, so that a burst leaves work
+ * for the backends that are full now, or that could load the model.
+ */
+static void
+drop_over_share(struct scan *scan, const struct sched_model *model,
+    uint32_t unscanned)
+{
+	unsigned int others = scan->full, replicas = scan->healthy;
+	const struct sched_route *route;
+	size_t i, kept = 0;
+	float share;
+
+	for (i = model->count - unscanned; i < model->count; i++) {
+		route = model->routes[i];
+		if (route->fits && route->in_service && !route->draining) {
+			others++;
+			replicas++;
+		}
+	}
+	/* A candidate with a limit will be full before an open route is. */
+	for (i = 0; i < scan->count; i++)
+		others += !route_is_open(scan->choices[i].route);
+	if (others == 0 || model->rule->active_tokens > 0)
+		return;
+	share = SHARE_FACTOR * (float)(scan->load + model->queue.count + 1) /
+	    (float)replicas;
+	for (i = 0; i < scan->count; i++) {
+		route = scan->choices[i].route;
+		if (!route_is_open(route) || (float)scan->choices[i].load <
+		    MAX(share, (float)route->slots.value))
+			scan->choices[kept++] = scan->choices[i];
+	}
+	if (kept < scan->count)
+		scan->search->hold = HOLD_SHARE;
+	scan->count = kept;
+}
+
+/* Use the backlog of a server only if no other has a free slot. */
+static void
+drop_queueing(struct scan *scan)
+{
+	size_t i, kept = 0;
+
+	for (i = 0; i < scan->count; i++)
+		if (!route_would_queue(scan->choices[i].route))
+			scan->choices[kept++] = scan->choices[i];
+	if (kept > 0)
+		scan->count = kept;
 }
 
 /* Return the longest wait of this or any queued request for the model. */
@@ -323,6 +415,8 @@ scan_cold(struct scan *scan, const struct sched_model *model, uint64_t random)
 	/* A model on another backend may become idle at any time. */
 	if (scan->count < count)
 		wake_by(scan->search, scan->now_ms + SWAP_CHECK_MS);
+	if (!loaded)
+		scan->search->hold = HOLD_SWAP;
 	if (!loaded && !scan->loading)
 		return;
 	for (i = 0; i < scan->count; i++)
@@ -362,14 +456,40 @@ scan_all(struct scan *scan, const struct sched_model *model, uint64_t random)
 {
 	if (scan->ticket->spreads && scan_for_part(scan, model, random))
 		return;
+	scan->healthy = scan->load = scan->full = 0;
 	if (model->rule->policy != SCHEDULE_AUTO ||
 	    ticket_is_pinned(scan->ticket)) {
 		scan_list(scan, model->routes, model->count, random);
+		drop_over_share(scan, model, 0);
 		return;
 	}
 	scan_list(scan, model->routes, model->loaded, random);
+	drop_over_share(scan, model, model->count - model->loaded);
 	if (scan->count == 0 && model->loaded < model->count)
 		scan_cold(scan, model, random);
+}
+
+/*
+ * A node whose own clients keep its backends full never reports a free slot.
+ * A request that depends on such nodes is therefore sent anyway, and competes
+ * with their queued requests by its age.
+ */
+static void
+scan_overbooked(struct scan *scan, const struct sched_model *model,
+    uint64_t random)
+{
+	int64_t starved_ms = scan->now_ms - waited_ms(scan, model) + STARVED_MS;
+
+	if (scan->count > 0 || scan->has_local || scan->full == 0 ||
+	    scan->load <= model_in_flight(model))
+		return;
+	if (scan->now_ms < starved_ms) {
+		wake_by(scan->search, starved_ms);
+		return;
+	}
+	scan->overbooks = true;
+	scan_list(scan, model->routes, model->loaded, random);
+	scan->overbooks = false;
 }
 
 /* Repeat the scan, and accept the routes that these reasons have excluded. */
@@ -451,6 +571,8 @@ predict_prompts(struct scan *scan)
 		    scan->now_ms);
 		one->wait_ms = pace_wait_ms(scan->ticket, one->route,
 		    one->prompt_ms, scan->now_ms);
+		one->wait_ms = MAX(one->wait_ms,
+		    slots_wait_ms(&one->route->slots, one->load));
 	}
 }
 
@@ -485,6 +607,8 @@ route_search_run(struct schedule *schedule, const struct sched_model *model,
 	scan.now_ms = now_ms;
 	scan.loading = scan.soon = scan.in_remote_cluster = false;
 	scan.refusing = scan.accepting = false;
+	scan.has_local = scan.overbooks = false;
+	scan.healthy = scan.load = scan.full = 0;
 	scan.avoided = AVOID_UNUSABLE & ~AVOID_PER_REQUEST;
 	if (ticket_is_pinned(ticket))
 		scan.avoided &= ~AVOID_LAST_RESORT;
@@ -502,6 +626,7 @@ route_search_run(struct schedule *schedule, const struct sched_model *model,
 		return search;
 	}
 	remote = scan_abroad(&scan, model, balance.random);
+	scan_overbooked(&scan, model, balance.random);
 	search.has_healthy = search.may_accept_soon || scan.count > 0;
 	if (search.in_service && (!search.has_healthy || all_refuse(&scan)))
 		scan_despite(&scan, model, AVOID_DEGRADED, balance.random);
@@ -519,6 +644,7 @@ route_search_run(struct schedule *schedule, const struct sched_model *model,
 	}
 	if (scan.count == 0)
 		return search;
+	drop_queueing(&scan);
 	search.all_usable = scan.considered == scan.count &&
 	    scan.count == MIN(model->count, CHOICES_MAX);
 	if (balance.policy == SCHEDULE_AUTO && balance.affinity != 0) {

@@ -162,6 +162,7 @@ routes_add(struct routes *routes, struct backend *backend,
 	    INT64_MIN;
 	route->server_limit = UINT16_MAX;
 	limit_init(&route->limits, &backend->server, 0);
+	slots_init(&route->slots);
 	backend->used++;
 	model->used++;
 	return route;

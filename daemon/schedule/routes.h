@@ -18,6 +18,7 @@
 #include "schedule/retry.h"
 #include "schedule/sense.h"
 #include "schedule/silence.h"
+#include "schedule/slots.h"
 
 struct backend {
 	char		node[SCHEDULE_NAME_BYTES];
@@ -33,6 +34,7 @@ struct backend {
 	/* When schedule_table() last found one of its models overloaded. */
 	int64_t		overload_ms;
 	unsigned int	kind, slots;
+	unsigned int	running, waiting; /* copied from the cluster table */
 	uint32_t	used;		/* number of routes */
 	/* The loaded models, and their total size. */
 	struct sched_route *first_loaded;
@@ -71,6 +73,13 @@ struct backend {
 	bool		recovers;	/* just became healthy again */
 	/* When the backend became unhealthy, or 0. */
 	int64_t		ailing_ms;
+};
+
+/* Why requests wait in the router; holds.def has the texts. */
+enum hold {
+#define HOLD(NAME, text)	HOLD_##NAME,
+#include "schedule/holds.def"
+#undef HOLD
 };
 
 struct sched_model {
@@ -118,6 +127,7 @@ struct sched_model {
 	bool		compute_bound;
 	/* The sleeping backend that queued requests need, or NULL. */
 	const struct backend *sleeper;
+	enum hold	hold;		/* why a request last waited */
 	/* Kinds of backends that have no free slot until wake_ms. */
 	unsigned int	full;
 	uint64_t	turn;		/* round-robin position */
@@ -129,6 +139,7 @@ struct sched_model {
 	float		mean_ms;	/* mean request duration */
 	float		demand;		/* decaying count of requests */
 	float		mean_tokens;	/* mean response length */
+	float		token_scale;	/* see active.c */
 	/* The latest of any route, assumed for routes without their own. */
 	float		prompt_token_ms;
 	/* Until this time, only streams are sampled, which is more exact. */
@@ -186,6 +197,7 @@ struct route_prompts {
 	int64_t		explained_ms;
 	/* When the last prompt was finished, and when all will be. */
 	int64_t		finished_ms, end_ms;
+	int64_t		freed_ms;	/* when a request last left its slot */
 };
 
 /* See pace.c. */
@@ -199,6 +211,16 @@ struct route_pace {
 	bool		reported;
 	/* Its latest timing showed a long and compute-bound prompt. */
 	bool		slow_prompts;
+};
+
+/* The conversations on a route, in estimated prompt tokens; see active.c. */
+struct route_active {
+	uint64_t	running, sent;
+	float		paused;		/* decaying sum, as of paused_ms */
+	/* Share of the turns that missed the cache, and their mean distance. */
+	float		missed, distance;
+	bool		has_hit;	/* a cache hit was reported */
+	int64_t		paused_ms, overflow_ms;
 };
 
 struct route_stats {
@@ -244,6 +266,7 @@ struct sched_route {
 	bool		in_remote_cluster;
 	bool		asleep;
 	uint8_t		draws;		/* enum schedule_affinity */
+	uint8_t		limited_by;	/* enum drover_limit */
 	float		tpot_ms;	/* moving average, or 0 if unknown */
 	struct backend	*backend;
 	struct sched_model	*model;
@@ -257,8 +280,10 @@ struct sched_route {
 	struct route_memory memory;
 	struct route_prompts prompts;
 	struct route_pace pace;
+	struct route_active active;
 	struct route_stats stats;
 	struct limit	limits;
+	struct slots	slots;
 	struct prompt_speed prompt;
 
 	/* The state of the failure detectors. */
@@ -337,6 +362,27 @@ route_limit(const struct sched_route *route)
 	return left < route->limit ? left : route->limit;
 }
 
+/* Return whether the route accepts any load that is not above its share. */
+static inline bool
+route_is_open(const struct sched_route *route)
+{
+	return route->limited_by == DROVER_LIMIT_NONE;
+}
+
+/* Return whether a further request would wait long inside the server. */
+static inline bool
+route_would_queue(const struct sched_route *route)
+{
+	return slots_wait_ms(&route->slots, route->in_flight + route->others) >
+	    SLOTS_LONG_WAIT_MS && route->limited_by != DROVER_LIMIT_TARGET;
+}
+
+static inline bool
+model_has_target(const struct sched_model *model)
+{
+	return model->rule->ttft_ms > 0 || model->rule->tpot_ms > 0;
+}
+
 static inline uint32_t
 model_in_flight(const struct sched_model *model)
 {
@@ -359,8 +405,8 @@ void	swap_review(struct routes *routes);
 /* Update the order of the routes after a change of their "loaded" fields. */
 void	routes_rearrange(struct routes *routes);
 
-/* Update the cached fields after a change of the limit or the breaker. */
-void	route_refresh(struct sched_route *route);
+/* Update the cached fields after a change of the load, limit or breaker. */
+void	route_refresh(struct sched_route *route, int64_t now_ms);
 
 /* Update the cached fields after a change of route->silence. */
 void	route_listen(struct sched_route *route);

@@ -23,7 +23,7 @@
 #define LOAD_LEAST_MS		10000
 
 static const struct schedule_rule rule_auto = {
-	.model = "*", .policy = SCHEDULE_AUTO, .ttft_ms = 1000, .tpot_ms = 60
+	.model = "*", .policy = SCHEDULE_AUTO
 };
 
 static void
@@ -46,27 +46,6 @@ routes_rules(struct routes *routes, const struct schedule_options *options)
 
 	for (i = 0; i < routes->models.count; i++)
 		find_rule(routes->models.at[i], options);
-}
-
-void
-route_refresh(struct sched_route *route)
-{
-	const struct limit *limits = &route->limits;
-	unsigned int limit = limit_now(limits), shared = UINT16_MAX;
-
-	if (route->is_local && limits->slots == 0)
-		shared = limit_of_server(limits);
-	/* The limit has risen, so queued requests may now have a slot. */
-	if (route->is_local && (limit > route->limit ||
-	    shared > route->server_limit))
-		route->model->wake_ms = INT64_MIN;
-	if (route->is_local)
-		route->limit = (uint16_t)limit;
-	route->server_limit = (uint16_t)shared;
-	if (shared < UINT16_MAX && route->in_flight > 0 &&
-	    route->backend->max < shared)
-		route->backend->max = (uint16_t)shared;
-	avoid_refresh(route);
 }
 
 static void
@@ -108,6 +87,8 @@ update_backend(struct backend *backend, const struct schedule_backend *given,
 	    strcmp(given->zone, options->zone) == 0;
 	backend->kind = given->kind;
 	backend->slots = given->slots;
+	backend->running = given->running;
+	backend->waiting = given->waiting;
 	backend->memory_free = given->memory_free;
 	backend->canary_ms = given->canary_ms;
 }
@@ -143,6 +124,24 @@ update_limit(struct sched_route *route, const struct schedule_model *given)
 	if (backend->slots > 0 && limit > backend->slots)
 		limit = backend->slots;
 	route->limit = (uint16_t)(limit < LIMIT_MAX ? limit : LIMIT_MAX);
+	route->limited_by = (uint8_t)given->limited_by;
+	if (backend->slots > 0)
+		route->limited_by = DROVER_LIMIT_SLOTS;
+	/* That router may not have had a request for the model yet. */
+	else if (given->limit == 0 && backend->kind != SCHEDULE_OLLAMA)
+		route->limited_by = DROVER_LIMIT_NONE;
+}
+
+/* Continue with what the previous router process had learned. */
+static void
+adopt_limit(struct sched_route *route, const struct schedule_model *given,
+    int64_t now_ms)
+{
+	if (given->limited_by == DROVER_LIMIT_QUEUEING)
+		slots_adopt(&route->slots, given->limit, now_ms);
+	else if (given->limited_by != DROVER_LIMIT_NONE)
+		limit_known(&route->limits, given->limit +
+		    route->backend->previous - given->in_flight);
 }
 
 int64_t
@@ -260,8 +259,7 @@ update_route(struct sched_route *route, const struct schedule_model *given,
 		route->reported_ms = now_ms;
 		limit_slots(&route->limits, backend->slots);
 		if (!known && given->limit > 0)
-			limit_known(&route->limits, given->limit +
-			    backend->previous - given->in_flight);
+			adopt_limit(route, given, now_ms);
 		if (backend->returns && known)
 			limit_restarted(&route->limits);
 	} else {
@@ -275,6 +273,13 @@ update_route(struct sched_route *route, const struct schedule_model *given,
 		update_load(route, given, now_ms);
 		update_limit(route, given);
 	}
+	if (backend->returns && known)
+		slots_init(&route->slots);
+	/* Streams show more exactly, and sooner, whether they have queued. */
+	if (route->silence.whole > 0)
+		slots_reported(&route->slots, route->in_flight + route->others,
+		    backend->running, backend->waiting, route->stats.mean_ms,
+		    now_ms);
 	if (backend->recovers)
 		silence_heard(&route->silence, now_ms);
 	if (backend->canary_ms != INT64_MIN) {
@@ -285,7 +290,7 @@ update_route(struct sched_route *route, const struct schedule_model *given,
 	}
 	failure_review(route, now_ms);
 	route_listen(route);
-	route_refresh(route);
+	route_refresh(route, now_ms);
 }
 
 /* Reset the per-model route lists and totals before arrange_routes(). */
@@ -415,8 +420,7 @@ swap_items(struct sched_list *list, size_t one, size_t other)
 
 /* Move local routes and recently used models to the front, for reporting. */
 static void
-sort_for_report(struct routes *routes, const struct schedule_options *options,
-    int64_t now_ms)
+sort_for_report(struct routes *routes, int64_t now_ms)
 {
 	struct sched_model *model;
 	struct sched_route *route;
@@ -430,8 +434,6 @@ sort_for_report(struct routes *routes, const struct schedule_options *options,
 	}
 	for (i = 0; i < routes->models.count; i++) {
 		model = routes->models.at[i];
-		if (model->rule == NULL)
-			find_rule(model, options);
 		if (model->requests > 0 &&
 		    now_ms - model->requested_ms < ASKED_MS)
 			swap_items(&routes->models, i, routes->asked_count++);
@@ -551,10 +553,11 @@ routes_admit(struct routes *routes, const struct schedule_options *options,
 		free(order);
 		return 0;
 	}
+	find_rule(model, options);
 	update_route(route, &admitted, now_ms);
 	reset_order(routes);
 	arrange_routes(routes, order);
-	sort_for_report(routes, options, now_ms);
+	sort_for_report(routes, now_ms);
 	free(routes->order);
 	routes->order = order;
 	return 0;
@@ -566,6 +569,7 @@ routes_apply(struct routes *routes, const struct schedule_options *options,
     const struct schedule_model *models, size_t model_count, int64_t now_ms)
 {
 	struct backend **known;
+	struct sched_model *model;
 	struct sched_route **rows, **order;
 	size_t i;
 	int error = -ENOMEM;
@@ -580,6 +584,11 @@ routes_apply(struct routes *routes, const struct schedule_options *options,
 		goto out;
 	error = 0;
 	unlist_all(routes);
+	for (i = 0; i < routes->models.count; i++) {
+		model = routes->models.at[i];
+		if (model->rule == NULL)
+			find_rule(model, options);
+	}
 	for (i = 0; i < backend_count; i++)
 		update_backend(known[i], &backends[i], options, now_ms);
 	for (i = 0; i < model_count; i++)
@@ -601,7 +610,7 @@ routes_apply(struct routes *routes, const struct schedule_options *options,
 	keep_admitted(routes, now_ms);
 	routes_sweep(routes);
 	arrange_routes(routes, order);
-	sort_for_report(routes, options, now_ms);
+	sort_for_report(routes, now_ms);
 	free(routes->order);
 	free(routes->rows);
 	routes->order = order;

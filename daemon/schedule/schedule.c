@@ -7,6 +7,8 @@
 #include "schedule/internal.h"
 
 #define COMPARE_MS 5000	/* interval of outlier checks */
+/* Without a target, a backend with this time per token is never too slow. */
+#define FAST_TOKEN_MS 60
 
 int
 schedule_make(struct schedule **schedule,
@@ -99,8 +101,8 @@ check_outliers(const struct sched_model *model, int64_t now_ms)
 	struct sched_route *route;
 	bool panic;
 
-	panic = outlier_judge(peers, count, (double)model->rule->tpot_ms,
-	    now_ms);
+	panic = outlier_judge(peers, count, model->rule->tpot_ms > 0 ?
+	    (double)model->rule->tpot_ms : FAST_TOKEN_MS, now_ms);
 	for (i = 0; i < model->count; i++) {
 		route = model->routes[i];
 		route->ejected = !panic &&

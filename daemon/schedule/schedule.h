@@ -13,10 +13,11 @@
  * functions that read statistics.
  *
  * Its parts are independent and tested separately.  balance.h chooses among
- * backends.  limit.h adapts each route's concurrency to the time to first
- * token (TTFT) and the time per output token (TPOT).  queue.h holds waiting
- * requests.  avoid.h diverts requests from failing routes, and retry.h limits
- * retries.  drover-scheduling(7) and drover-failover(7) list the parameters.
+ * backends.  slots.h finds how many requests a server runs at once.  limit.h
+ * replaces it if there is a target for the time to first token (TTFT) or the
+ * time per output token (TPOT).  queue.h holds waiting requests.  avoid.h
+ * diverts requests from failing routes, and retry.h limits retries.
+ * drover-scheduling(7) and drover-failover(7) list the parameters.
  */
 #ifndef DROVER_SCHEDULE_SCHEDULE_H
 #define DROVER_SCHEDULE_SCHEDULE_H
@@ -37,6 +38,17 @@
 #define SCHEDULE_MODEL_BYTES	MODEL_ID_BYTES
 #define SCHEDULE_WHY_BYTES	128
 #define SCHEDULE_ERROR_BYTES	256
+
+/* As queue_ms, this lets requests wait for as long as their queue advances. */
+#define SCHEDULE_PATIENT	INT64_MAX
+/*
+ * If queue_ms is SCHEDULE_PATIENT, this is the queue time of a model with a
+ * latency target, and the time after which a queue that stands still is given
+ * up.
+ */
+#define SCHEDULE_QUEUE_MS	30000
+/* Maximum length of a model's queue if its requests have no queue time. */
+#define SCHEDULE_WAITING_MAX	16384
 
 /* Bit mask of backend kinds, which differ in the requests that they support. */
 #define SCHEDULE_OLLAMA		1u
@@ -65,9 +77,10 @@ struct schedule_rule {
 	char			model[SCHEDULE_MODEL_BYTES];
 	enum schedule_policy	policy;
 	bool			zone;		/* prefer the router's zone */
-	/* Target time to first token, excluding prompt processing. */
+	/* Targets, or 0.  The TTFT excludes prompt processing. */
 	int64_t			ttft_ms;
 	int64_t			tpot_ms;
+	uint32_t		active_tokens;	/* 0 if unlimited */
 };
 
 struct schedule_options {
@@ -75,8 +88,10 @@ struct schedule_options {
 	size_t				 rule_count;
 	const char			*node;	/* this router's node */
 	const char			*zone;	/* this router's zone, or "" */
-	/* Maximum time in the queue. */
+	/* Maximum time in the queue, or SCHEDULE_PATIENT. */
 	int64_t				 queue_ms;
+	/* A queue is given up if its backends send nothing for this long. */
+	int64_t				 silence_ms;
 	/* Additional time in the queue while a backend wakes. */
 	int64_t				 wake_ms;
 	/* See circuit_breaker in drover.conf(5). */
@@ -146,6 +161,8 @@ struct schedule_backend {
 	bool		unhealthy;
 	enum schedule_hang hang;
 	unsigned int	slots;		/* 0 if unknown */
+	/* The server's own counts of its requests, or 0. */
+	unsigned int	running, waiting;
 	double		memory_free;	/* bytes available for models, or NaN */
 	/* Time of the last successful canary, or INT64_MIN. */
 	int64_t		canary_ms;
@@ -201,6 +218,7 @@ struct schedule_model {
 	 * the values of previous router processes.
 	 */
 	unsigned int	limit;		/* 0 if unknown */
+	enum drover_limit limited_by;
 	unsigned int	in_flight;
 	bool		open;		/* the circuit breaker is open */
 	bool		half_open;
@@ -286,8 +304,8 @@ struct ticket_report {
 	/* The tokens or the capability that the request turned out to need. */
 	uint32_t		 demanded;
 	unsigned int		 limited;	/* number of 429 responses */
-	/* Prompt length and tokens per second, as reported by the backend. */
-	uint32_t		 prompt_counted;
+	/* The prompt's tokens and their rate, as reported by the backend. */
+	uint32_t		 prompt_counted, prompt_cached;
 	float			 prompt_speed;
 	float			 generation_ms;	/* also from the backend */
 	uint32_t		 repeated_tokens; /* see sense.h */
@@ -341,12 +359,17 @@ struct ticket_result {
 struct ticket_wait {
 	struct order_node	 by_arrival, by_turn, by_caller, by_due;
 	uint64_t		 turn;		/* see struct turns */
-	int64_t			 queued_ms, due_ms;
+	int64_t			 queued_ms;
+	/* When the request times out, or INT64_MAX. */
+	int64_t			 expires_ms;
+	/* When it should have started; no later than expires_ms. */
+	int64_t			 due_ms;
 	/* When it first declined a slot to wait for its prompt cache, or 0. */
 	int64_t			 held_ms;
 	uint32_t		 scanned;	/* see struct queue */
 	/* The request waits although some replica may be free. */
 	bool			 selective;
+	bool			 patient;	/* there is no queue time */
 };
 
 /* The current attempt on a route. */
@@ -356,6 +379,8 @@ struct ticket_attempt {
 	struct limit_mark	 mark;
 	/* Prompt tokens pending on the route, including this request's. */
 	uint64_t		 owed_tokens;
+	/* Tokens sent to the route since the chat's previous turn, or 0. */
+	uint64_t		 distance;
 	uint32_t		 hit_tokens;	/* predicted to be cached */
 	/* The value of silence.begun when the request was sent. */
 	uint32_t		 started;
@@ -405,6 +430,7 @@ struct ticket {
 	 * the wait for a slot, and not that for a compute-bound server.
 	 */
 	bool			 forwarded;
+	uint32_t		 age_ms;	/* waited in that router */
 	enum schedule_class	 class;
 	uint64_t		 affinity;	/* prompt prefix hash, or 0 */
 	const struct prompt_marks *marks;	/* or NULL */
@@ -620,6 +646,8 @@ struct schedule_route {
 	/* The error text if every request fails, otherwise "". */
 	char		error[160];
 	unsigned int	limit, in_flight;
+	enum drover_limit limited_by;
+	double		cache_tokens;	/* see route.def; or NaN */
 	/* Requests still running in previous router processes. */
 	unsigned int	previous;
 	uint64_t	requests, failures, tokens;

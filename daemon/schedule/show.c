@@ -27,6 +27,8 @@ schedule_route(const struct schedule *schedule, size_t index,
 	avoid_describe(route, row, now_ms);
 	row->in_remote_cluster = route->in_remote_cluster;
 	row->limit = route_limit(route);
+	row->limited_by = (enum drover_limit)route->limited_by;
+	row->cache_tokens = active_cache_tokens(route, now_ms);
 	row->in_flight = route->in_flight;
 	row->previous = route->others;
 	row->requests = route->stats.requests;

@@ -50,6 +50,15 @@ queue_ends_ms(const struct sched_model *model)
 	    (float)model->limit);
 }
 
+int64_t
+model_queue_ms(const struct schedule *schedule, const struct sched_model *model)
+{
+	if (schedule->options.queue_ms == SCHEDULE_PATIENT &&
+	    model_has_target(model))
+		return SCHEDULE_QUEUE_MS;
+	return schedule->options.queue_ms;
+}
+
 /*
  * Return the maximum queue length, which is the number of requests that can
  * finish within the queue timeout.  Many short requests arrive at once when a
@@ -58,11 +67,13 @@ queue_ends_ms(const struct sched_model *model)
 static uint64_t
 most_waiting(const struct schedule *schedule, const struct sched_model *model)
 {
+	int64_t queue_ms = model_queue_ms(schedule, model);
 	double each = WAITING_MAX;
 
+	if (queue_ms == SCHEDULE_PATIENT)
+		return SCHEDULE_WAITING_MAX;
 	if (model->mean_ms > 0)
-		each = (double)schedule->options.queue_ms /
-		    (double)model->mean_ms;
+		each = (double)queue_ms / (double)model->mean_ms;
 	each = MIN(WAITING_MAX, each);
 	return (uint64_t)((each < WAITING_MIN ? WAITING_MIN : each) *
 	    model->limit_alone);
@@ -100,6 +111,52 @@ is_down(const struct sched_route *route, const struct ticket *ticket,
 	return (route_avoidance(route, now_ms) & AVOID_ANY_BREAKER) != 0;
 }
 
+/*
+ * A long prompt, a non-streaming response or a load sends nothing for minutes.
+ * While a backend has such work, only a certain failure ends the wait.
+ */
+static bool
+may_free_slot(const struct schedule *schedule, const struct sched_route *route,
+    const struct ticket *ticket, int64_t now_ms)
+{
+	const struct backend *backend = route->backend;
+
+	/* The core ends this state at the deadline of the restart. */
+	if (backend->sleep == SCHEDULE_RESTARTING)
+		return true;
+	if (route->asleep || is_down(route, ticket, now_ms))
+		return false;
+	if (now_ms - route->answered_ms < SCHEDULE_QUEUE_MS &&
+	    route->answered_ms != 0)
+		return true;
+	if (backend->silent || (route_is_silent(route, now_ms) &&
+	    silence_is_sure(&route->silence, now_ms)))
+		return false;
+	if (backend->server.in_flight + route->others == 0)
+		return route->stats.refusals == 0 &&
+		    now_ms - backend->answered_ms < SCHEDULE_QUEUE_MS;
+	return now_ms - MAX(backend->answered_ms, ticket->requested_ms) <
+	    schedule->options.silence_ms;
+}
+
+bool
+ticket_advances(const struct schedule *schedule,
+    const struct sched_model *model, const struct ticket *ticket,
+    int64_t now_ms)
+{
+	struct replica_needs needs = replica_relax(model, ticket, now_ms);
+	const struct sched_route *route;
+	uint32_t i;
+
+	for (i = 0; i < model->count; i++) {
+		route = model->routes[i];
+		if (replica_check(route, ticket, &needs) == REPLICA_SUITS &&
+		    may_free_slot(schedule, route, ticket, now_ms))
+			return true;
+	}
+	return false;
+}
+
 enum ticket_state
 ticket_refuse_late(struct sched_model *model, struct ticket *ticket,
     int64_t now_ms)
@@ -110,7 +167,7 @@ ticket_refuse_late(struct sched_model *model, struct ticket *ticket,
 	ticket->result.waited_ms += now_ms - ticket->wait.queued_ms;
 	if (ticket->result.refusal == TICKET_FULL)
 		snprintf(why, sizeof(why), "the queue is full; "
-		    "newer requests and higher classes have priority");
+		    "other requests have priority");
 	else if (ticket->result.refusal == TICKET_OVERLOAD)
 		snprintf(why, sizeof(why), "no slot was free within %.1f s, "
 		    "and requests arrive faster than they are served",
@@ -178,8 +235,10 @@ ticket_serve(struct schedule *schedule, struct sched_model *model,
 		ticket_give(schedule, ticket, &search, now_ms);
 		return TICKET_RUNS;
 	}
-	if (search.may_accept_soon || held)
+	if (search.may_accept_soon || held) {
+		model->hold = search.hold;
 		return TICKET_WAITS;
+	}
 	if (!search.exists)
 		return ticket_refuse(model, ticket, TICKET_NO_MODEL,
 		    "no backend has the model", 0);
@@ -223,6 +282,7 @@ serve_or_wait(struct schedule *schedule, struct sched_model *model,
     struct ticket *ticket, int64_t now_ms)
 {
 	int64_t later_ms = model->wake_ms;
+	int64_t queue_ms = model_queue_ms(schedule, model);
 	const struct sched_route *home;
 	enum ticket_state state = TICKET_WAITS;
 
@@ -233,7 +293,10 @@ serve_or_wait(struct schedule *schedule, struct sched_model *model,
 		    &later_ms);
 	if (state != TICKET_WAITS)
 		return state;
-	if (!queue_admits(&model->queue, ticket->class,
+	if (queue_ms == SCHEDULE_PATIENT ?
+	    !queue_admits_fairly(&model->queue, ticket,
+	    most_waiting(schedule, model), now_ms) :
+	    !queue_admits(&model->queue, ticket->class,
 	    most_waiting(schedule, model), now_ms)) {
 		ticket->result.refusal = TICKET_FULL;
 		return ticket_refuse_late(model, ticket, now_ms);
@@ -243,14 +306,19 @@ serve_or_wait(struct schedule *schedule, struct sched_model *model,
 		model->full = 0;
 	} else if (model->wake_ms > later_ms)
 		model->wake_ms = later_ms;
-	if (model->sleeper != NULL)
+	if (model->sleeper != NULL) {
 		ticket->wait.due_ms = MIN(ticket->deadline_ms,
 		    ticket->wait.due_ms + schedule->options.wake_ms);
+		ticket->wait.expires_ms = MAX(ticket->wait.due_ms,
+		    ticket->wait.expires_ms);
+	}
 	home = affinity_find_home(schedule, model, ticket, now_ms);
 	ticket->prompt_ms = (int64_t)(model->prompt_token_ms *
 	    (float)(ticket->prompt_tokens - (home == NULL ? 0 :
 	    prompt_cached(schedule, ticket, home))));
 	enqueue_ticket(schedule, model, ticket);
+	if (queue_ms == SCHEDULE_PATIENT)
+		return ticket->state;
 	/* A queue also grows without overload while the model is loading. */
 	if (model->mean_ms > 0 && model->loaded > 0)
 		queue_watch(&model->queue, model_in_flight(model),
@@ -259,22 +327,40 @@ serve_or_wait(struct schedule *schedule, struct sched_model *model,
 	 * Some requests will time out, so switch to LIFO order, which lets the
 	 * newer ones succeed.
 	 */
-	if (queue_ends_ms(model) > schedule->options.queue_ms)
+	if (queue_ends_ms(model) > queue_ms)
 		model->queue.overload = true;
 	return ticket->state;
 }
 
 static void
-begin_wait(const struct schedule *schedule, struct ticket *ticket,
-    int64_t now_ms)
+begin_wait(const struct schedule *schedule, const struct sched_model *model,
+    struct ticket *ticket, int64_t now_ms)
 {
-	int64_t left_ms = schedule->options.queue_ms - ticket->result.waited_ms;
+	int64_t queue_ms = model_queue_ms(schedule, model);
+	bool patient = queue_ms == SCHEDULE_PATIENT;
+	int64_t left_ms = (patient ? SCHEDULE_QUEUE_MS : queue_ms) -
+	    ticket->result.waited_ms;
 
 	ticket->result.refusal = TICKET_LATE;
 	ticket->wait.queued_ms = now_ms;
 	ticket->wait.held_ms = 0;
+	ticket->wait.patient = patient;
 	ticket->wait.due_ms = now_ms + (left_ms > 0 ? left_ms : 0);
 	ticket->wait.due_ms = MIN(ticket->deadline_ms, ticket->wait.due_ms);
+	ticket->wait.expires_ms = patient ? ticket->deadline_ms :
+	    ticket->wait.due_ms;
+}
+
+/* Leave the other router half of the queue time to try elsewhere. */
+static void
+keep_forwarded(const struct schedule *schedule, const struct sched_model *model,
+    struct ticket *ticket, int64_t now_ms)
+{
+	int64_t queue_ms = model_queue_ms(schedule, model);
+
+	if (queue_ms == SCHEDULE_PATIENT)
+		queue_ms = SCHEDULE_QUEUE_MS;
+	ticket->wait.due_ms = ticket->wait.expires_ms = now_ms + queue_ms / 2;
 }
 
 enum ticket_state
@@ -301,14 +387,14 @@ ticket_ask(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	    ticket->result.why[0] = '\0';
 	ticket->result.outcome = DROVER_REQUEST_OUTCOME_NONE;
 	ticket->result.is_local = false;
-	ticket->requested_ms = now_ms;
-	begin_wait(schedule, ticket, now_ms);
+	ticket->requested_ms = now_ms - ticket->age_ms;
+	ticket->wait.queued_ms = now_ms;
 	if (model == NULL)
 		return ticket_refuse(NULL, ticket, TICKET_NO_MODEL,
 		    "no backend has the model", 0);
-	/* The other router needs some of the queue time to try elsewhere. */
+	begin_wait(schedule, model, ticket, now_ms);
 	if (ticket->forwarded && pace_keeps_forwarded(ticket, model))
-		ticket->wait.due_ms = now_ms + schedule->options.queue_ms / 2;
+		keep_forwarded(schedule, model, ticket, now_ms);
 	swap_asked(model, now_ms);
 	routes_asked(&schedule->routes, model, now_ms);
 	ticket->wait.turn = turns_next(&schedule->turns,
@@ -421,7 +507,7 @@ try_another(struct schedule *schedule, struct sched_model *model,
 	if (search.route == NULL && !search.may_accept_soon)
 		return TICKET_ENDED;
 	model->retries++;
-	begin_wait(schedule, ticket, now_ms);
+	begin_wait(schedule, model, ticket, now_ms);
 	return serve_or_wait(schedule, model, ticket, now_ms);
 }
 
@@ -488,7 +574,7 @@ end_run(struct schedule *schedule, struct ticket *ticket,
 	    ticket->report.declined == TICKET_DECLINED_NONE)) {
 		ticket->needs.verified |= ticket->result.load_only;
 		ticket->result.attempts--;
-		begin_wait(schedule, ticket, now_ms);
+		begin_wait(schedule, model, ticket, now_ms);
 		return serve_or_wait(schedule, model, ticket, now_ms);
 	}
 	if (outcome == TICKET_ERROR || outcome == TICKET_UNABLE)

@@ -10,6 +10,8 @@
 #define SWEEP_MS	250
 /* The queue time is divided by this in sustained overload. */
 #define SHED_DIVISOR	20
+/* Interval at which an overdue request checks that its queue advances. */
+#define REVIEW_MS	10000
 
 /* State of one scan of a model's queue. */
 struct queue_scan {
@@ -81,8 +83,10 @@ shed_passed(const struct schedule *schedule, const struct ticket *started,
 {
 	const struct sched_route *route = started->route;
 	struct sched_model *model = route->model;
-	int64_t queue_ms = schedule->options.queue_ms;
+	int64_t queue_ms = model_queue_ms(schedule, model);
 
+	if (queue_ms == SCHEDULE_PATIENT)
+		return;
 	/* Refuse nothing if all have a slot.  "started" is in both counts. */
 	if (model->queue.count + model_in_flight(model) - 1 <= model->limit)
 		return;
@@ -176,6 +180,21 @@ find_hung(struct sched_model *model, int64_t now_ms)
 	return NULL;
 }
 
+/* Dequeue a ticket that has timed out, or whose queue stands still. */
+static struct ticket *
+find_late(const struct schedule *schedule, struct sched_model *model,
+    int64_t now_ms)
+{
+	struct queue *queue = &model->queue;
+	struct ticket *ticket;
+
+	while ((ticket = queue_first_due(queue, now_ms)) != NULL &&
+	    now_ms < ticket->wait.expires_ms &&
+	    ticket_advances(schedule, model, ticket, now_ms))
+		queue_postpone(queue, ticket, now_ms + REVIEW_MS);
+	return queue_late(queue, now_ms);
+}
+
 struct ticket *
 schedule_next(struct schedule *schedule, int64_t now_ms)
 {
@@ -184,7 +203,7 @@ schedule_next(struct schedule *schedule, int64_t now_ms)
 
 	now_ms = schedule_now(schedule, now_ms);
 	while ((model = *link) != NULL) {
-		ticket = queue_late(&model->queue, now_ms);
+		ticket = find_late(schedule, model, now_ms);
 		if (ticket != NULL) {
 			ticket_refuse_late(model, ticket, now_ms);
 			return ticket;

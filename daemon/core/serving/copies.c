@@ -17,6 +17,8 @@
 #define ROOM_FACTOR	1.25
 /* The default interval is long, because each check examines all models. */
 #define LOOK_MS		5000
+/* Without a first-token target, a wait in the queue is long after this. */
+#define LONG_WAIT_MS	1000
 
 /* A backend, as a candidate for one model. */
 struct site {
@@ -221,7 +223,8 @@ get_aim(const struct config *config, const struct limits *limits,
 	if (limits->grows)
 		aim.copies_max =
 		    (unsigned int)MIN(entry->copies_max, limits->max);
-	aim.ttft_ms = (double)entry->ttft_ms;
+	aim.ttft_ms = entry->ttft_ms == CONFIG_NONE ? LONG_WAIT_MS :
+	    (double)entry->ttft_ms;
 	return aim;
 }
 

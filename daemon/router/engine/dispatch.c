@@ -24,14 +24,27 @@ dispatch_release(struct dispatch *dispatch, int64_t result)
 	return result;
 }
 
+static int64_t
+duration_or(uint64_t ms, int64_t none_ms)
+{
+	return ms == CONFIG_NONE ? none_ms : (int64_t)ms;
+}
+
+int64_t
+dispatch_queue_ms(const struct config *config, int64_t none_ms)
+{
+	return duration_or(config->router.queue_time_ms, none_ms);
+}
+
 static void
 make_rule(struct schedule_rule *rule, const struct config_route_entry *entry)
 {
 	str_copy(rule->model, sizeof(rule->model), entry->model);
 	rule->policy = (enum schedule_policy)entry->policy;
 	rule->zone = entry->zone;
-	rule->ttft_ms = (int64_t)entry->ttft_ms;
-	rule->tpot_ms = (int64_t)entry->tpot_ms;
+	rule->ttft_ms = duration_or(entry->ttft_ms, 0);
+	rule->tpot_ms = duration_or(entry->tpot_ms, 0);
+	rule->active_tokens = (uint32_t)entry->active_tokens;
 }
 
 int
@@ -45,7 +58,8 @@ dispatch_configure(struct dispatch *dispatch, const char *node,
 		.rule_count = config->route_count,
 		.node = node,
 		.zone = config->node.zone,
-		.queue_ms = (int64_t)config->router.queue_time_ms,
+		.queue_ms = dispatch_queue_ms(config, SCHEDULE_PATIENT),
+		.silence_ms = (int64_t)config->router.silence_time_ms,
 		.wake_ms = (int64_t)config->router.wake_time_ms,
 		.breaker_failures = config->fault_tolerance.enabled &&
 		    config->fault_tolerance.circuit_breaker_enabled ?

@@ -159,6 +159,8 @@ bool	dispatch_replica(struct dispatch *dispatch, const char *node,
 struct dispatch_waiter *dispatch_woken(struct worker *worker);
 /* Return the time on the scheduler's clock, in ms. */
 int64_t	dispatch_now_ms(void);
+/* Return router.queue_time, or none_ms if it is "none". */
+int64_t	dispatch_queue_ms(const struct config *config, int64_t none_ms);
 
 /* The next three functions require the mutex to be held. */
 

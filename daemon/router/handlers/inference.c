@@ -108,7 +108,8 @@ is_early(const struct request *request)
 
 	return !atomic_load(&router->informed) &&
 	    dispatch_kinds(&router->dispatch, request->model) == 0 &&
-	    waited_ms < (int64_t)request->worker->config->router.queue_time_ms;
+	    waited_ms < dispatch_queue_ms(request->worker->config,
+	    SCHEDULE_QUEUE_MS);
 }
 
 /*

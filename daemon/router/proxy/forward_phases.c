@@ -407,6 +407,8 @@ forward_peer(struct request *request)
 		ticket->pin_node = node;
 		ticket->pin_backend = backend;
 		ticket->forwarded = true;
+		ticket->age_ms = (uint32_t)strtoul(request_header(request,
+		    "drover-waited-ms"), NULL, 10);
 		ticket->deadline_ms = dispatch_now_ms() + FORWARD_PEER_WAIT_MS;
 		return PHASE_SCHEDULE;
 	}

@@ -198,6 +198,11 @@ add_peer_headers(const struct request *request, struct buf *lines,
 	buf_add(lines, "\r\n", 2);
 	if (!request->ticket.non_streaming)
 		buf_header(lines, "Drover-Streams", "1");
+	if (request->ticket.result.waited_ms > 0) {
+		buf_text(lines, "Drover-Waited-Ms: ");
+		buf_number(lines, (uint64_t)request->ticket.result.waited_ms);
+		buf_add(lines, "\r\n", 2);
+	}
 }
 
 static void

@@ -437,6 +437,8 @@ parse_usage(struct forward *forward)
 	forward->ticket->report.prompt_speed = reported.prompt_speed;
 	forward->ticket->report.generation_ms = reported.report.generation_ms;
 	forward->ticket->report.prompt_counted = reported.prompt;
+	forward->ticket->report.prompt_cached =
+	    (uint32_t)MIN(reported.report.cached, (float)INT32_MAX);
 	if (!forward->streams && forward->ticket->report.repeated_tokens == 0)
 		forward->ticket->report.repeated_tokens =
 		    token_repeat_in_tail(forward->tail, forward->tail_bytes);

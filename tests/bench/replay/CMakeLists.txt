@@ -18,3 +18,8 @@ drover_bench(replay-virtual SOURCES virtual.c virtual_main.c
 drover_bench(replay-chats SOURCES chats.c LIBS replay-scene drover-schedule)
 drover_bench(replay-cpu SOURCES cpu.c virtual.c
 	LIBS replay-scene drover-router-protocol)
+
+# Random servers and clients in virtual time, against least connections.
+add_library(replay-crowd STATIC crowd.c)
+target_link_libraries(replay-crowd PUBLIC replay-scene drover-schedule)
+drover_bench(replay-floor SOURCES floor.c LIBS replay-crowd)

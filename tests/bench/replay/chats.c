@@ -44,6 +44,7 @@ static const struct workload {
 	{ "documents", 20, 5, 1, 80, 3, 6, 3.5, 2, 1, 1 },
 	{ "long replies", 60, 1, 1, 1, 0, 16, 0.8, 0, 1, 1 },
 	{ "unequal servers", 50, 1, 1, 9, 0, 4, 1, 0, 0.33, 1 },
+	{ "the same through one router", 20, 4, 16, 16, 5, 3, 2.8, 1, 1, 1 },
 	{ "three routers", 20, 4, 16, 16, 5, 3, 2.8, 1, 1, 3 },
 	{ "three routers, single turns", 50, 1, 1, 9, 0, 4, 1, 0, 0.5, 3 },
 };
@@ -382,7 +383,8 @@ static double
 simulate(struct simulation sim, uint64_t seed)
 {
 	const struct schedule_options options = {
-		.node = "router", .zone = "", .queue_ms = 30000
+		.node = "router", .zone = "", .queue_ms = SCHEDULE_PATIENT,
+		.silence_ms = 3600000
 	};
 	uint32_t i, k, count = sim.load->chats * sim.hardware->slots / 4;
 	struct conversation *chats = checked(calloc(count, sizeof(*chats)));

@@ -360,8 +360,12 @@ struct score
 virtual_run(struct replay *replay, const struct request_fields *fields,
     enum virtual_proxy proxy, unsigned int maxconn)
 {
-	/* These are the defaults of drover.conf(5). */
+	/* Goodput is scored against targets, so drover is given them. */
+	const struct schedule_rule rule = {
+		.model = "*", .ttft_ms = 1000, .tpot_ms = SCENE_TOKEN_TARGET_MS
+	};
 	const struct schedule_options options = {
+		.rules = &rule, .rule_count = 1,
 		.node = "here", .zone = "", .queue_ms = 30000,
 		.breaker_failures = 10, .breaker_reset_ms = 30000,
 		.breaker_trials = 3

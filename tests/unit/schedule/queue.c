@@ -10,7 +10,7 @@ put(int i, enum schedule_class class, int64_t due_ms)
 {
 	tickets[i] = (struct ticket){
 		.class = class, .requested_ms = i, .wait.queued_ms = i,
-		.wait.due_ms = due_ms,
+		.wait.due_ms = due_ms, .wait.expires_ms = due_ms,
 		.wait.turn = (uint64_t)i,
 		.result.refusal = TICKET_LATE
 	};
@@ -72,6 +72,7 @@ requests_ordered_by_turn_then_arrival(void)
 	for (i = 0; i < 8; i++) {
 		tickets[i] = (struct ticket){ .class = SCHEDULE_NORMAL,
 			.requested_ms = i, .wait.due_ms = 100,
+			.wait.expires_ms = 100,
 			.wait.turn = turns[i],
 			.caller = (uint64_t)i };
 		queue_put(&queue, &tickets[i]);

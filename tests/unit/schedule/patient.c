@@ -1,0 +1,272 @@
+/* Tests of queues without a queue time, which is the default. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/util.h"
+#include "tests/unit/schedule/bed.h"
+#include "tests/unit/suite.h"
+
+#define SILENCE_MS	600000
+
+static struct bed bed;
+static struct ticket running[2], queued;
+
+static void
+make_patient(size_t backends)
+{
+	bed_make(&bed, backends);
+	bed.rule.ttft_ms = bed.rule.tpot_ms = 0;
+	bed.options.queue_ms = SCHEDULE_PATIENT;
+	bed.options.silence_ms = SILENCE_MS;
+	bed_take(&bed);
+}
+
+/* Fill the slots of one backend, and queue a further request. */
+static void
+fill(bool non_streaming)
+{
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(running); i++) {
+		running[i] = bed_ticket();
+		running[i].non_streaming = non_streaming;
+		CU_ASSERT_EQUAL(bed_ask(&bed, &running[i]), TICKET_RUNS);
+	}
+	queued = bed_ticket();
+	CU_ASSERT_EQUAL(bed_ask(&bed, &queued), TICKET_WAITS);
+}
+
+/* Let time pass until the queued request is decided.  Returns that time. */
+static int64_t
+wait_up_to(int64_t limit_ms)
+{
+	int64_t ms;
+
+	for (ms = 0; ms < limit_ms && queued.state == TICKET_WAITS;
+	    ms += 1000) {
+		bed.now_ms += 1000;
+		if (running[0].attempt.began)
+			ticket_goes_on(bed.schedule, &running[0], bed.now_ms);
+		(void)schedule_next(bed.schedule, bed.now_ms);
+	}
+	return ms;
+}
+
+static void
+finish(void)
+{
+	bed_end(&bed, &queued, TICKET_LEFT, false);
+	bed_end(&bed, &running[0], TICKET_LEFT, false);
+	bed_end(&bed, &running[1], TICKET_LEFT, false);
+	bed_free(&bed);
+}
+
+static void
+request_waits_while_backend_works(void)
+{
+	make_patient(1);
+	fill(false);
+	ticket_began(bed.schedule, &running[0], bed.now_ms);
+	wait_up_to(10 * SILENCE_MS);
+	bed_end(&bed, &running[0], TICKET_DONE, false);
+	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &queued);
+	CU_ASSERT_EQUAL(queued.state, TICKET_RUNS);
+	CU_ASSERT_PTR_NOT_NULL(strstr(queued.result.why,
+	    "waited for one of the backend's slots"));
+	finish();
+}
+
+static void
+silent_work_is_awaited_for_silence_time(void)
+{
+	make_patient(1);
+	fill(true);
+	CU_ASSERT_EQUAL(wait_up_to(2 * SILENCE_MS), SILENCE_MS);
+	CU_ASSERT_EQUAL(queued.state, TICKET_REFUSED);
+	finish();
+}
+
+static void
+unresponsive_backend_ends_wait(void)
+{
+	make_patient(1);
+	fill(true);
+	bed.backends[0].silent = true;
+	bed_take(&bed);
+	CU_ASSERT_EQUAL(wait_up_to(SILENCE_MS), SCHEDULE_QUEUE_MS);
+	CU_ASSERT_EQUAL(queued.result.outcome,
+	    DROVER_REQUEST_OUTCOME_NO_BACKEND);
+	finish();
+}
+
+static void
+lost_backend_ends_wait_at_once(void)
+{
+	make_patient(1);
+	fill(false);
+	bed.backends[0].in_service = false;
+	bed_take(&bed);
+	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &queued);
+	CU_ASSERT_EQUAL(queued.state, TICKET_REFUSED);
+	finish();
+}
+
+static void
+deadline_and_target_limit_wait(void)
+{
+	make_patient(1);
+	fill(true);
+	bed_end(&bed, &queued, TICKET_LEFT, false);
+	queued.deadline_ms = bed.now_ms + 95000;
+	bed_ask(&bed, &queued);
+	CU_ASSERT_EQUAL(wait_up_to(SILENCE_MS), 95000);
+
+	bed.rule.tpot_ms = 60;
+	bed_take(&bed);
+	queued = bed_ticket();
+	bed_ask(&bed, &queued);
+	CU_ASSERT_EQUAL(wait_up_to(SILENCE_MS), SCHEDULE_QUEUE_MS);
+	finish();
+}
+
+static void
+full_queue_still_admits_other_caller(void)
+{
+	struct ticket *flood = calloc(SCHEDULE_WAITING_MAX, sizeof(*flood));
+	struct ticket other = bed_ticket();
+	int i, last = SCHEDULE_WAITING_MAX - 1, waiting = 0;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(flood);
+	make_patient(1);
+	fill(false);
+	for (i = 0; i <= last; i++, bed.now_ms += i % 2) {
+		flood[i] = bed_ticket();
+		waiting += bed_ask(&bed, &flood[i]) == TICKET_WAITS;
+	}
+	CU_ASSERT_EQUAL(waiting, SCHEDULE_WAITING_MAX - 1);
+	CU_ASSERT_EQUAL(flood[last].result.refusal, TICKET_FULL);
+	other.caller = 7;
+	CU_ASSERT_EQUAL(bed_ask(&bed, &other), TICKET_WAITS);
+	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms),
+	    &flood[last - 1]);
+	bed_end(&bed, &other, TICKET_LEFT, false);
+	for (i = 0; i <= last; i++)
+		bed_end(&bed, &flood[i], TICKET_LEFT, false);
+	free(flood);
+	finish();
+}
+
+static void
+router_without_backend_is_not_starved(void)
+{
+	make_patient(1);
+	strcpy(bed.backends[0].node, "there");
+	bed.models[0].in_flight = 2;
+	bed_take(&bed);
+	queued = running[0] = running[1] = bed_ticket();
+	CU_ASSERT_EQUAL(bed_ask(&bed, &queued), TICKET_WAITS);
+	CU_ASSERT_EQUAL(wait_up_to(SILENCE_MS), 2000);
+	CU_ASSERT_EQUAL(queued.state, TICKET_RUNS);
+	finish();
+}
+
+static void
+forwarded_request_keeps_its_age(void)
+{
+	struct ticket older = bed_ticket();
+
+	make_patient(1);
+	fill(false);
+	bed.now_ms += 1000;
+	older.forwarded = true;
+	older.pin_backend = "a";
+	older.age_ms = 2000;
+	CU_ASSERT_EQUAL(bed_ask(&bed, &older), TICKET_WAITS);
+	bed_end(&bed, &running[0], TICKET_DONE, false);
+	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &older);
+	bed_end(&bed, &older, TICKET_DONE, false);
+	finish();
+}
+
+/* Send a burst of non-streaming requests, and count those on each backend. */
+static void
+send_burst(int64_t wait_ms, unsigned int counts[2])
+{
+	static struct ticket burst[200];
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(burst); i++) {
+		burst[i] = bed_ticket();
+		burst[i].non_streaming = true;
+		bed_ask(&bed, &burst[i]);
+	}
+	for (; wait_ms > 0; wait_ms -= 100) {
+		bed.now_ms += 100;
+		while (schedule_next(bed.schedule, bed.now_ms) != NULL)
+			continue;
+	}
+	counts[0] = counts[1] = 0;
+	for (i = ARRAY_SIZE(burst); i-- > 0;) {
+		if (burst[i].state == TICKET_RUNS)
+			counts[burst[i].result.backend[0] - 'a']++;
+		bed_end(&bed, &burst[i], TICKET_LEFT, false);
+	}
+	bed_free(&bed);
+}
+
+static void
+unknown_server_gets_burst_within_a_second(void)
+{
+	static const int64_t waits_ms[] = { 0, 1000 };
+	unsigned int counts[2];
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(waits_ms); i++) {
+		make_patient(1);
+		bed.backends[0].slots = 0;
+		bed.backends[0].kind = i == 0 ? SCHEDULE_LLAMA_SERVER :
+		    SCHEDULE_OLLAMA;
+		bed_take(&bed);
+		send_burst(waits_ms[i], counts);
+		CU_ASSERT_EQUAL(counts[0], 200);
+	}
+}
+
+static void
+unknown_server_leaves_work_for_full_one(void)
+{
+	unsigned int counts[2];
+
+	make_patient(2);
+	bed.backends[0].slots = 0;
+	bed.backends[0].kind = SCHEDULE_LLAMA_SERVER;
+	bed_take(&bed);
+	send_burst(1000, counts);
+	CU_ASSERT(counts[0] >= 100 && counts[0] <= 130);
+	CU_ASSERT_EQUAL(counts[1], 2);
+}
+
+static const struct suite_test tests[] = {
+	{ "a request waits while its backend works",
+	    request_waits_while_backend_works },
+	{ "silent work is awaited for the silence time",
+	    silent_work_is_awaited_for_silence_time },
+	{ "an unresponsive backend ends the wait",
+	    unresponsive_backend_ends_wait },
+	{ "a lost backend ends the wait at once",
+	    lost_backend_ends_wait_at_once },
+	{ "a deadline and a target limit the wait",
+	    deadline_and_target_limit_wait },
+	{ "a full queue still admits another caller",
+	    full_queue_still_admits_other_caller },
+	{ "a router without a backend is not starved",
+	    router_without_backend_is_not_starved },
+	{ "a forwarded request keeps its age",
+	    forwarded_request_keeps_its_age },
+	{ "an unknown server gets a burst within a second",
+	    unknown_server_gets_burst_within_a_second },
+	{ "an unknown server leaves work for a full one",
+	    unknown_server_leaves_work_for_full_one },
+};
+
+SUITE_MAIN("schedule patient", tests)
