@@ -160,7 +160,8 @@ pace_holds(const struct ticket *ticket, struct route_search *search,
 		return false;
 	/* The search has no prediction for a prompt that was not parsed. */
 	if (ticket->forwarded)
-		own_ms = prompt_ms(ticket, route, 0, now_ms);
+		own_ms = prompt_ms(ticket, route,
+		    MIN(ticket->cached_tokens, ticket->prompt_tokens), now_ms);
 	until_ms = drain_deadline_ms(ticket, route, own_ms, now_ms);
 	/* A non-streaming response does not show when its prompt is done. */
 	if (route->silence.whole == 0)

@@ -73,7 +73,7 @@ prompt_cached(const struct schedule *schedule, const struct ticket *ticket,
     const struct sched_route *route)
 {
 	uint32_t i = ticket->marks == NULL ? 0 : ticket->cache.seen_marks,
-	    tokens = 0;
+	    tokens = ticket->cached_tokens;
 
 	for (; i > 0 && tokens == 0; i--)
 		tokens = look_up(schedule, key_of(ticket->marks->hashes[i - 1],

@@ -431,6 +431,7 @@ struct ticket {
 	 */
 	bool			 forwarded;
 	uint32_t		 age_ms;	/* waited in that router */
+	uint32_t		 cached_tokens;	/* as that router predicts */
 	enum schedule_class	 class;
 	uint64_t		 affinity;	/* prompt prefix hash, or 0 */
 	const struct prompt_marks *marks;	/* or NULL */

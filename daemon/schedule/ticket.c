@@ -314,7 +314,8 @@ serve_or_wait(struct schedule *schedule, struct sched_model *model,
 	}
 	home = affinity_find_home(schedule, model, ticket, now_ms);
 	ticket->prompt_ms = (int64_t)(model->prompt_token_ms *
-	    (float)(ticket->prompt_tokens - (home == NULL ? 0 :
+	    (float)(ticket->prompt_tokens - (home == NULL ?
+	    MIN(ticket->cached_tokens, ticket->prompt_tokens) :
 	    prompt_cached(schedule, ticket, home))));
 	enqueue_ticket(schedule, model, ticket);
 	if (queue_ms == SCHEDULE_PATIENT)

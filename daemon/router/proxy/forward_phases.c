@@ -379,6 +379,13 @@ is_for_host(struct router *router, const char *node, const char *backend,
 	    upstream.watcher[0] != '\0' && (upstream.is_local || scheduled);
 }
 
+/* Return the number in a peer's header, or 0 if it is absent. */
+static uint32_t
+count_in(const struct request *request, const char *header)
+{
+	return (uint32_t)strtoul(request_header(request, header), NULL, 10);
+}
+
 enum request_phase
 forward_peer(struct request *request)
 {
@@ -400,15 +407,16 @@ forward_peer(struct request *request)
 		ticket->class = SCHEDULE_NORMAL;
 	if (model[0] != '\0') {
 		str_copy(request->model, sizeof(request->model), model);
-		ticket->prompt_tokens = (uint32_t)strtoul(request_header(
-		    request, "drover-prompt-tokens"), NULL, 10);
+		ticket->prompt_tokens = count_in(request,
+		    "drover-prompt-tokens");
+		ticket->cached_tokens = count_in(request,
+		    "drover-cached-tokens");
+		ticket->age_ms = count_in(request, "drover-waited-ms");
 		ticket->non_streaming = request_header(request,
 		    "drover-streams")[0] == '\0';
 		ticket->pin_node = node;
 		ticket->pin_backend = backend;
 		ticket->forwarded = true;
-		ticket->age_ms = (uint32_t)strtoul(request_header(request,
-		    "drover-waited-ms"), NULL, 10);
 		ticket->deadline_ms = dispatch_now_ms() + FORWARD_PEER_WAIT_MS;
 		return PHASE_SCHEDULE;
 	}

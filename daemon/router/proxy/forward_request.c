@@ -179,6 +179,17 @@ is_passed_on(const struct request *request, const struct header *header,
 	    is_end_to_end(request, header->name));
 }
 
+/* Add a header that begins with "start", unless its number is 0. */
+static void
+add_count(struct buf *lines, const char *start, uint64_t number)
+{
+	if (number == 0)
+		return;
+	buf_text(lines, start);
+	buf_number(lines, number);
+	buf_add(lines, "\r\n", 2);
+}
+
 /* Add the headers for the peer router; see forward_peer(). */
 static void
 add_peer_headers(const struct request *request, struct buf *lines,
@@ -193,16 +204,14 @@ add_peer_headers(const struct request *request, struct buf *lines,
 		return;
 	}
 	buf_header(lines, "Drover-Model", request->ticket.model);
-	buf_text(lines, "Drover-Prompt-Tokens: ");
-	buf_number(lines, request->ticket.prompt_tokens);
-	buf_add(lines, "\r\n", 2);
+	add_count(lines, "Drover-Prompt-Tokens: ",
+	    request->ticket.prompt_tokens);
+	add_count(lines, "Drover-Cached-Tokens: ",
+	    request->ticket.attempt.hit_tokens);
+	add_count(lines, "Drover-Waited-Ms: ",
+	    (uint64_t)request->ticket.result.waited_ms);
 	if (!request->ticket.non_streaming)
 		buf_header(lines, "Drover-Streams", "1");
-	if (request->ticket.result.waited_ms > 0) {
-		buf_text(lines, "Drover-Waited-Ms: ");
-		buf_number(lines, (uint64_t)request->ticket.result.waited_ms);
-		buf_add(lines, "\r\n", 2);
-	}
 }
 
 static void

@@ -184,7 +184,9 @@ forward_turn(struct conversation *chat, struct schedule *owner)
 		.class = SCHEDULE_NORMAL, .deadline_ms = now_ms + PEER_WAIT_MS,
 		.forwarded = true, .pin_backend = ticket->result.backend,
 		.non_streaming = ticket->non_streaming,
-		.prompt_tokens = ticket->prompt_tokens
+		.prompt_tokens = ticket->prompt_tokens,
+		.cached_tokens = ticket->attempt.hit_tokens,
+		.age_ms = (uint32_t)ticket->result.waited_ms
 	};
 	ticket_ask(owner, &chat->forwarded, now_ms);
 }

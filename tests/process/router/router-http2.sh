@@ -6,8 +6,7 @@
 command -v openssl >/dev/null || skip "openssl is not installed"
 curl --version | grep -q '^Features:.* HTTP2' || skip "curl has no HTTP/2"
 
-# The queue admits only requests that can run within queue_time, and some
-# responses are long.
+# With the latency target below, the default queue time would be 30 s.
 launch_router 2 "request_size: 4MiB" "idle_time: 3s" "queue_time: 1h"
 router=http://127.0.0.1:$router_port
 log=$work/state/access.log
@@ -164,7 +163,15 @@ curl "${options[@]}" || fail "curl exited with $?"
 lacks=$(grep -L '"done":true' "$work"/many.*) || true
 [ -z "$lacks" ] || fail "incomplete response: $lacks: $(tail -n 3 "$log")"
 
-# Check the limits on streams, header size and resets.
+# Check the limits on streams, header size and resets.  A latency target keeps
+# the concurrency low, so that most of the streams are queued.
+echo 'routes: [{model: mock, ttft: 1h}]' >>"$work/drover.conf"
+kill -HUP "$droverd"
+has_target() {
+	"$bin/droverstat" -d "$work/run" -j |
+	    jq -e '.tables.route | all(.limited_by == "ttft/tpot")'
+}
+await 20 "the target to apply" has_target
 must_say "answered 100 refused 20 told" crowd 120
 must_say "$(printf 'large 431\nsplit refused\nthen 200')" large 40000
 must_say "goaway 11" reset 2000
