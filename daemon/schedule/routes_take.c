@@ -139,6 +139,8 @@ adopt_limit(struct sched_route *route, const struct schedule_model *given,
 {
 	if (given->limited_by == DROVER_LIMIT_QUEUEING)
 		slots_adopt(&route->slots, given->limit, now_ms);
+	else if (given->limited_by == DROVER_LIMIT_RAMP)
+		route->slots.value = (uint16_t)MIN(given->limit, LIMIT_MAX);
 	else if (given->limited_by != DROVER_LIMIT_NONE)
 		limit_known(&route->limits, given->limit +
 		    route->backend->previous - given->in_flight);
