@@ -13,14 +13,14 @@
 #include "rules/line.h"
 
 /* The slots of the backends that report them. known is false if none does. */
-struct slots {
+struct slot_totals {
 	double	total;
 	double	busy;
 	bool	known;
 };
 
 struct capacity {
-	struct slots	slots;
+	struct slot_totals slots;
 	unsigned int	nodes;
 };
 
@@ -225,7 +225,7 @@ capacity_without(const struct service *service, const char *const *targets,
 }
 
 static json_t *
-slots_object(const struct slots *slots)
+slots_object(const struct slot_totals *slots)
 {
 	if (!slots->known)
 		return json_null();
