@@ -12,11 +12,11 @@
 #include <unistd.h>
 
 #include "act.h"
-#include "cluster/log_directory.h"
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/str.h"
 #include "perform.h"
+#include "raft/log_directory.h"
 #include "store/state.h"
 #include "text.h"
 #include "tls/authority.h"

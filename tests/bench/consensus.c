@@ -22,8 +22,8 @@
 
 #include <uv.h>
 
-#include "cluster/consensus.h"
 #include "etcd.h"
+#include "raft/consensus.h"
 #include "samples.h"
 
 #define COMMAND_BYTES	200

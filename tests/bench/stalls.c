@@ -17,9 +17,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "cluster/membership.h"
 #include "lib/clock.h"
 #include "lib/util.h"
+#include "raft/membership.h"
 #include "tests/unit/cluster/cable.h"
 #include "tests/unit/core/node.h"
 

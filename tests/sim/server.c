@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/consensus_internal.h"
+#include "raft/consensus_internal.h"
 #include "tests/sim/world.h"
 
 #define INDEXES		4096

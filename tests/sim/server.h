@@ -1,6 +1,6 @@
 /*
  * Servers of the simulated cluster.  Each runs drover's consensus code
- * (daemon/cluster) on a simulated host, with the rules as its state machine.
+ * (daemon/raft) on a simulated host, with the rules as its state machine.
  * The model represents the state database.
  *
  * The result of each applied entry is compared with that of other servers at
@@ -12,8 +12,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster/consensus.h"
-#include "cluster/membership.h"
+#include "raft/consensus.h"
+#include "raft/membership.h"
 #include "rules/apply.h"
 #include "tests/sim/host.h"
 

@@ -9,7 +9,7 @@
 #include <sys/random.h>
 
 #include "cluster/discovery.h"
-#include "cluster/transport.h"
+#include "raft/transport.h"
 #include "core/state/shared_marks.h"
 #include "core/heal/step_route.h"
 #include "process/child.h"

@@ -39,10 +39,10 @@
 
 #include "api/api.h"
 #include "cluster/links.h"
-#include "cluster/membership.h"
 #include "cluster/suspicion.h"
 #include "core/heal/healer.h"
 #include "core/publish/peers.h"
+#include "raft/membership.h"
 #include "rules/model.h"
 #include "tls/identity.h"
 

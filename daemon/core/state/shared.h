@@ -50,8 +50,8 @@
 
 #include <uv.h>
 
-#include "cluster/consensus.h"
 #include "core/publish/events.h"
+#include "raft/consensus.h"
 #include "rules/apply.h"
 #include "store/state.h"
 

@@ -19,11 +19,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster/log_directory.h"
 #include "core/state/shared_marks.h"
 #include "lib/str.h"
 #include "process/child.h"
 #include "process/log.h"
+#include "raft/log_directory.h"
 
 #define RETRY_MS	5000
 #define LOG_SHORT	"state.db is lost, and the log cannot rebuild it"

@@ -11,8 +11,8 @@
 
 #include <uv.h>
 
-#include "cluster/consensus.h"
-#include "cluster/membership.h"
+#include "raft/consensus.h"
+#include "raft/membership.h"
 #include "tests/unit/cluster/cable.h"
 #include "tests/unit/cluster/ledger.h"
 #include "tests/unit/scratch.h"

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster/consensus.h"
+#include "raft/consensus.h"
 
 struct ledger_state {
 	uint64_t	index;

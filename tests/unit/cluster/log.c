@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster/consensus_internal.h"
+#include "raft/consensus_internal.h"
 #include "tests/unit/suite.h"
 
 static struct server server;

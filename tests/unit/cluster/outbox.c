@@ -3,7 +3,7 @@
  */
 #include <string.h>
 
-#include "cluster/disk.h"
+#include "raft/disk.h"
 #include "tests/unit/suite.h"
 
 #define MESSAGES	200

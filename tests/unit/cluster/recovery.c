@@ -1,5 +1,5 @@
 /* Check disaster recovery after a majority of the servers is lost. */
-#include "cluster/log_directory.h"
+#include "raft/log_directory.h"
 
 #include <errno.h>
 #include <stdio.h>

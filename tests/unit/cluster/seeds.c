@@ -19,7 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/replica.h"
+#include "raft/replica.h"
 #include "tests/unit/cluster/ledger.h"
 #include "tests/unit/suite.h"
 

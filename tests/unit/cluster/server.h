@@ -10,7 +10,7 @@
 
 #include <uv.h>
 
-#include "cluster/consensus.h"
+#include "raft/consensus.h"
 #include "tests/unit/cluster/ledger.h"
 
 struct server {

@@ -10,8 +10,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster/consensus_internal.h"
-#include "cluster/log_directory.h"
+#include "raft/consensus_internal.h"
+#include "raft/log_directory.h"
 #include "tests/unit/loop_clock.h"
 #include "tests/unit/suite.h"
 

@@ -6,7 +6,7 @@
 #include <raft/uv.h>
 
 #include "cluster/links_internal.h"
-#include "cluster/transport.h"
+#include "raft/transport.h"
 #include "tests/unit/cluster/ends.h"
 #include "tests/unit/collect/loop_await.h"
 #include "tests/unit/loop_clock.h"

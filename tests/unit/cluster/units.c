@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/consensus_internal.h"
-#include "cluster/disk.h"
-#include "cluster/log_directory.h"
-#include "cluster/replica.h"
+#include "raft/consensus_internal.h"
+#include "raft/disk.h"
+#include "raft/log_directory.h"
+#include "raft/replica.h"
 #include "tests/unit/suite.h"
 
 static void

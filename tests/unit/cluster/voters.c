@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "cluster/links_internal.h"
-#include "cluster/transport.h"
+#include "raft/transport.h"
 #include "tests/unit/cluster/ends.h"
 #include "tests/unit/cluster/group.h"
 #include "tests/unit/loop_clock.h"

@@ -11,8 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster/membership.h"
 #include "core/state/shared_marks.h"
+#include "raft/membership.h"
 #include "store/state_sql.h"
 #include "tests/unit/cluster/cable.h"
 #include "tests/unit/core/damage.h"

@@ -9,10 +9,10 @@
  *
  * The wrapper also measures write latency, and checks the log against the
  * state machine before any entry is applied.  Messages to and from other
- * servers pass through cluster/messages.h.
+ * servers pass through raft/messages.h.
  */
-#ifndef DROVER_CLUSTER_DISK_H
-#define DROVER_CLUSTER_DISK_H
+#ifndef DROVER_RAFT_DISK_H
+#define DROVER_RAFT_DISK_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -21,8 +21,8 @@
 #include <raft/uv.h>
 #include <uv.h>
 
-#include "cluster/messages.h"
-#include "cluster/replica.h"
+#include "raft/messages.h"
+#include "raft/replica.h"
 
 struct log_directory;
 

@@ -7,14 +7,14 @@
  * Ongaro, "bug in single-server membership changes", raft-dev, 2015).  C-Raft
  * writes such an entry only if it has uncommitted entries.
  */
-#include "cluster/membership.h"
+#include "raft/membership.h"
 #include "lib/str.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/consensus_internal.h"
+#include "raft/consensus_internal.h"
 
 enum change_kind {
 	CHANGE_ADD,

@@ -4,7 +4,7 @@
  * leader continues where the old one stopped, regardless of its own wall clock
  * and of the age of the last entry.
  */
-#include "cluster/consensus_internal.h"
+#include "raft/consensus_internal.h"
 
 int64_t
 cluster_time_ms(struct cluster_time *time, int64_t applied_ms, int64_t boot_ms)

@@ -38,15 +38,15 @@
  * stale.  If only that candidate has the whole log, no leader can be elected.
  * We include the current term.
  */
-#ifndef DROVER_CLUSTER_MESSAGES_H
-#define DROVER_CLUSTER_MESSAGES_H
+#ifndef DROVER_RAFT_MESSAGES_H
+#define DROVER_RAFT_MESSAGES_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #include <raft.h>
 
-#include "cluster/consensus.h"
+#include "raft/consensus.h"
 
 /* A response that acknowledges entries that the leader has not stored yet. */
 struct held_response {

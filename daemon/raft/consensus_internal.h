@@ -1,6 +1,6 @@
 /* Internal definitions shared by the files that implement consensus.h. */
-#ifndef DROVER_CLUSTER_CONSENSUS_INTERNAL_H
-#define DROVER_CLUSTER_CONSENSUS_INTERNAL_H
+#ifndef DROVER_RAFT_CONSENSUS_INTERNAL_H
+#define DROVER_RAFT_CONSENSUS_INTERNAL_H
 
 #include <sys/queue.h>
 
@@ -9,11 +9,11 @@
 
 #include <raft.h>
 
-#include "cluster/consensus.h"
-#include "cluster/disk.h"
-#include "cluster/log_directory.h"
-#include "cluster/replica.h"
-#include "cluster/transport.h"
+#include "raft/consensus.h"
+#include "raft/disk.h"
+#include "raft/log_directory.h"
+#include "raft/replica.h"
+#include "raft/transport.h"
 
 enum phase {
 	PHASE_OPEN,

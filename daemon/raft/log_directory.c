@@ -1,4 +1,4 @@
-#include "cluster/log_directory.h"
+#include "raft/log_directory.h"
 
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -14,9 +14,9 @@
 #include <raft.h>
 #include <raft/uv.h>
 
-#include "cluster/transport.h"
 #include "lib/file.h"
 #include "lib/str.h"
+#include "raft/transport.h"
 
 /* The largest segment plus the largest header that the engine accepts. */
 #define LENGTHENED_BYTES	((16 + 8) * 1024 * 1024)

@@ -3,14 +3,14 @@
  * message.  The engine creates a message per entry, which the receiver would
  * read, write and acknowledge separately.  Message order is preserved.
  */
-#include "cluster/disk.h"
 #include "lib/str.h"
+#include "raft/disk.h"
 
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/consensus.h"
+#include "raft/consensus.h"
 
 #define BUNDLE_ENTRIES	64
 

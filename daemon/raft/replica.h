@@ -3,8 +3,8 @@
  * its index and time, skips entries that were already applied, and preserves
  * the last applied cluster time in snapshots.
  */
-#ifndef DROVER_CLUSTER_REPLICA_H
-#define DROVER_CLUSTER_REPLICA_H
+#ifndef DROVER_RAFT_REPLICA_H
+#define DROVER_RAFT_REPLICA_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -12,7 +12,7 @@
 
 #include <raft.h>
 
-#include "cluster/consensus.h"
+#include "raft/consensus.h"
 
 #define FRAME_BYTES	32
 

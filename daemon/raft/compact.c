@@ -11,8 +11,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "cluster/consensus_internal.h"
-#include "cluster/membership.h"
+#include "raft/consensus_internal.h"
+#include "raft/membership.h"
 
 struct compaction {
 	struct raft_barrier	 barrier;

@@ -1,5 +1,5 @@
 /* Open, start and close the replicated log, and run its periodic work. */
-#include "cluster/consensus.h"
+#include "raft/consensus.h"
 #include "lib/str.h"
 
 #include <sys/random.h>
@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/consensus_internal.h"
 #include "lib/clock.h"
+#include "raft/consensus_internal.h"
 
 #define ELECTION_TIMEOUT_MS	1000
 #define HEARTBEAT_MS		100

@@ -4,11 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/consensus_internal.h"
-#include "cluster/disk.h"
-#include "cluster/log_directory.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "raft/consensus_internal.h"
+#include "raft/disk.h"
+#include "raft/log_directory.h"
 
 /*
  * The lost servers may have reached later terms.  Skip far ahead, so that none

@@ -1,4 +1,4 @@
-#include "cluster/replica.h"
+#include "raft/replica.h"
 
 #include <assert.h>
 #include <endian.h>

@@ -34,15 +34,15 @@
  * Multiple servers: each server has an ID that is never reused, and an address
  * for the transport (see raft/uv.h; drover uses node names).  One server
  * bootstraps the cluster.  The others start with an empty log and are added by
- * the leader; see cluster/membership.h.  A server without a transport has no
+ * the leader; see raft/membership.h.  A server without a transport has no
  * peers and opens no port.
  *
  * A leader that does not hear from a majority for an election timeout steps
  * down, and its outstanding proposals fail with -ECONNABORTED.  Until then it
  * may not know that it was deposed; use consensus_barrier() to be sure.
  */
-#ifndef DROVER_CLUSTER_CONSENSUS_H
-#define DROVER_CLUSTER_CONSENSUS_H
+#ifndef DROVER_RAFT_CONSENSUS_H
+#define DROVER_RAFT_CONSENSUS_H
 
 #include <stdbool.h>
 #include <stddef.h>

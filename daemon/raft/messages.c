@@ -1,4 +1,4 @@
-#include "cluster/messages.h"
+#include "raft/messages.h"
 
 #include <stdbool.h>
 #include <string.h>

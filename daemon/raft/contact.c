@@ -4,7 +4,7 @@
  * also show each server's reserved disk space, and whether it has lost entries
  * that it had acknowledged.
  */
-#include "cluster/consensus_internal.h"
+#include "raft/consensus_internal.h"
 
 #include <stddef.h>
 

@@ -7,8 +7,8 @@
  *	reserve		64 KiB, freed to allow startup on a full disk
  *	taking		exists while a leader's snapshot is installed
  */
-#ifndef DROVER_CLUSTER_LOG_DIRECTORY_H
-#define DROVER_CLUSTER_LOG_DIRECTORY_H
+#ifndef DROVER_RAFT_LOG_DIRECTORY_H
+#define DROVER_RAFT_LOG_DIRECTORY_H
 
 #include <limits.h>
 #include <stdbool.h>
@@ -16,8 +16,8 @@
 
 #include <raft.h>
 
-#include "cluster/consensus.h"
-#include "cluster/membership.h"
+#include "raft/consensus.h"
+#include "raft/membership.h"
 
 struct log_directory {
 	char	path[PATH_MAX];		/* the log/ subdirectory */

@@ -16,10 +16,10 @@
  * it keeps waiting for a leader.  A server that has lost any part of its log
  * must never return with the same ID; remove it and add it with a new one.
  */
-#ifndef DROVER_CLUSTER_MEMBERSHIP_H
-#define DROVER_CLUSTER_MEMBERSHIP_H
+#ifndef DROVER_RAFT_MEMBERSHIP_H
+#define DROVER_RAFT_MEMBERSHIP_H
 
-#include "cluster/consensus.h"
+#include "raft/consensus.h"
 
 struct consensus_server {
 	uint64_t	 id;

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/consensus_internal.h"
-#include "cluster/replica.h"
+#include "raft/consensus_internal.h"
+#include "raft/replica.h"
 
 #define LOG_TIME_MS	60000
 /* A single server has no peer whose time could drift apart from its own. */

@@ -1,4 +1,4 @@
-#include "cluster/transport.h"
+#include "raft/transport.h"
 
 #include <errno.h>
 #include <stdbool.h>

@@ -1,4 +1,4 @@
-#include "cluster/disk.h"
+#include "raft/disk.h"
 
 #include <inttypes.h>
 #include <limits.h>
@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/log_directory.h"
 #include "lib/clock.h"
 #include "lib/util.h"
+#include "raft/log_directory.h"
 
 struct append {
 	struct raft_io_append	 inner;

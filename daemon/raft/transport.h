@@ -7,8 +7,8 @@
  * Only a small part of a long stream, such as a snapshot, is queued on a link
  * at any time, so that it does not delay other traffic.
  */
-#ifndef DROVER_CLUSTER_TRANSPORT_H
-#define DROVER_CLUSTER_TRANSPORT_H
+#ifndef DROVER_RAFT_TRANSPORT_H
+#define DROVER_RAFT_TRANSPORT_H
 
 #include <stdbool.h>
 #include <stdint.h>
