@@ -1,0 +1,131 @@
+# apt, for tools/install-packages.
+lock_wait_s=300
+backports_source=/etc/apt/sources.list.d/drover-backports
+lists_remedy='make "apt-get update" work'
+
+release_name()
+{
+	(. /etc/os-release && echo "${VERSION_CODENAME:-}")
+}
+
+installed_version()
+{
+	dpkg-query -W -f '${db:Status-Status} ${Version}\n' "$1" 2>/dev/null |
+	    sed -n 's/^installed //p'
+}
+
+# Only the candidate counts, because apt would install no other version.
+offered_versions()
+{
+	LC_ALL=C apt-cache policy "$1" 2>/dev/null |
+	    sed -n "/^$1:\$/,/Candidate/ s/^  Candidate: \([0-9]\)/\1/p"
+}
+
+# Run apt-get as root, waiting a limited time for another apt to finish.
+run_apt()
+{
+	local end=$((SECONDS + lock_wait_s)) mark
+
+	while :; do
+		mark=$(wc -c <"$log")
+		as_root env DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8 \
+		    RUNLEVEL=1 NEEDRESTART_SUSPEND=1 \
+		    apt-get -q -y -o DPkg::Lock::Timeout=$lock_wait_s \
+		    -o Dpkg::Options::=--force-confold "$@" \
+		    >>"$log" 2>&1 </dev/null && return 0
+		tail -c +"$((mark + 1))" "$log" |
+		    grep -q 'Could not get lock' || return 1
+		[ $SECONDS -lt $end ] || return 1
+		sleep 2
+	done
+}
+
+# A broken source makes apt fail, but it still updates the other lists.
+refresh_lists()
+{
+	say "Updating apt's package lists"
+	run_apt update ||
+	    say "Some lists cannot be updated (see $log); using the others"
+}
+
+# Servers that are installed only for comparison must not start, either now or
+# at the next boot.  Without systemd, RUNLEVEL above prevents the former.
+silence_services()
+{
+	local unit
+
+	[ -d /run/systemd/system ] || return 0
+	dpkg -L "$@" 2>/dev/null |
+	    sed -nE 's#^.*/systemd/system/([^/@]*\.(service|socket))$#\1#p' |
+	    while read -r unit; do
+		say "Disabling $unit, which was just installed"
+		as_root systemctl -q disable --now "$unit" </dev/null \
+		    >>"$log" 2>&1 || say "Cannot stop $unit"
+	done
+}
+
+install_packages()
+{
+	run_apt install --no-install-recommends --no-remove "$@" || return
+	silence_services "$@"
+}
+
+# Print the first configured entry for the suite, converted to
+# SUITE-backports, as a deb822 stanza or a single line.
+backports_entry()
+{
+	local suite=$1 file
+
+	for file in /etc/apt/sources.list.d/*.sources; do
+		[ -f "$file" ] || continue
+		awk -v suite="$suite" -f tools/backports-stanza.awk "$file" |
+		    grep . && return 0
+	done
+	for file in /etc/apt/sources.list /etc/apt/sources.list.d/*.list; do
+		[ -f "$file" ] || continue
+		awk -v suite="$suite" -f tools/backports-line.awk "$file" |
+		    grep . && return 0
+	done
+	return 1
+}
+
+any_suite_has()
+{
+	LC_ALL=C apt-cache madison "$1" | cut -d '|' -f 2 | has_accepted_version
+}
+
+# Copy the release's own entry, so that the same mirror and key are used.
+add_backports()
+{
+	local entry file
+
+	entry=$(backports_entry "$backports") ||
+	    fail "cannot find the backports for $1: no apt source serves" \
+	    "$backports"
+	case $entry in
+	deb\ *)	file=$backports_source.list ;;
+	*)	file=$backports_source.sources ;;
+	esac
+	say "Adding $backports-backports to apt's sources, in $file"
+	printf '# Made by drover from the entry of %s.\n%s\n' "$backports" \
+	    "$entry" | as_root tee "$file" >/dev/null ||
+	    fail "cannot write $file"
+	refresh_lists
+	any_suite_has "$1" && return
+	as_root rm -f "$file"
+	give_up "$backports-backports has no $1 >= $minimum; removed that source"
+}
+
+# Install the current row's package, and only those of its dependencies that are
+# too old in the release, from the backports.
+install_backport()
+{
+	local target=()
+
+	any_suite_has "$1" || add_backports "$1"
+	offered_versions "$1" | has_accepted_version ||
+	    target=(-t "$backports-backports")
+	say "Installing from $backports-backports: $1"
+	run_apt install --no-install-recommends --no-remove "${target[@]}" "$1" ||
+	    give_up "apt cannot install $1"
+}
