@@ -5,6 +5,7 @@ target_sources(drover-cluster PRIVATE
 	consensus.c
 	contact.c
 	disk.c
+	engine.c
 	log_directory.c
 	membership.c
 	messages.c

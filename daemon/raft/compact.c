@@ -62,8 +62,8 @@ consensus_compact_step(struct consensus *consensus)
 		finish_compaction(compaction, -ECANCELED);
 	else if (consensus->replica.snapshot_error != 0)
 		finish_compaction(compaction, -EIO);
-	else if (!raft->legacy.snapshot_taking &&
-	    raft->trail.snapshot.index >= compaction->barrier.index)
+	else if (!engine_is_taking_snapshot(raft) &&
+	    engine_snapshot_index(raft) >= compaction->barrier.index)
 		finish_compaction(compaction, 0);
 }
 
@@ -77,10 +77,10 @@ consensus_compact(struct consensus *consensus, consensus_finished *done,
 	error = consensus_refusal(consensus);
 	if (error != 0)
 		return error;
-	if (consensus->raft.configuration.n != 1)
+	if (engine_servers(&consensus->raft)->n != 1)
 		return -EPERM;
 	if (consensus->compaction != NULL || consensus->change != NULL ||
-	    consensus->raft.legacy.snapshot_taking)
+	    engine_is_taking_snapshot(&consensus->raft))
 		return -EBUSY;
 	compaction = calloc(1, sizeof(*compaction));
 	if (compaction == NULL)

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "lib/clock.h"
+#include "lib/util.h"
 #include "raft/consensus_internal.h"
 
 #define ELECTION_TIMEOUT_MS	1000
@@ -133,30 +134,23 @@ forget_silent_leader(struct consensus *consensus)
 {
 	struct raft *raft = &consensus->raft;
 
-	if (raft_state(raft) != RAFT_FOLLOWER ||
-	    raft_role(raft) == RAFT_VOTER ||
-	    raft->follower_state.current_leader.id == 0 ||
+	if (engine_followed_id(raft) == 0 || raft_role(raft) == RAFT_VOTER ||
 	    contact_age_ms(&consensus->contact,
-	    consensus_boot_ms(consensus)) < 2 * raft->election_timeout)
+	    consensus_boot_ms(consensus)) < 2 * engine_election_ms(raft))
 		return;
-	messages_forget_leader(raft);
+	engine_forget_leader(raft);
 }
 
 void
 consensus_lost(struct consensus *consensus, const char *address)
 {
 	struct raft *raft = &consensus->raft;
-	raft_time now = raft->io->time(raft->io);
-	raft_time half = raft->election_timeout / 2;
 
 	if (consensus->phase != PHASE_STARTED)
 		return;
 	disk_wake(&consensus->disk);
-	if (raft_state(raft) == RAFT_FOLLOWER &&
-	    raft->follower_state.current_leader.id != 0 &&
-	    strcmp(raft->follower_state.current_leader.address, address) == 0 &&
-	    now >= half && raft->election_timer_start > now - half)
-		raft->election_timer_start = now - half;
+	if (engine_follows(raft, address))
+		engine_advance_election(raft, engine_election_ms(raft) / 2);
 }
 
 void
@@ -184,9 +178,9 @@ rest_ms(struct consensus *consensus)
 	    consensus->disk.io.capacity < consensus->threshold_kib ||
 	    raft_commit_index(raft) < raft_last_index(raft))
 		return 0;
-	if (raft->configuration.n == 1)
+	if (engine_servers(raft)->n == 1)
 		return ALONE_TICK_MS;
-	return raft->election_timeout >= ELECTION_TIMEOUT_MS ?
+	return engine_election_ms(raft) >= ELECTION_TIMEOUT_MS ?
 	    IDLE_HEARTBEAT_MS : 0;
 }
 
@@ -215,9 +209,8 @@ on_message(void *context, const struct raft_message *message)
 	(void)consensus_time_ms(consensus);
 	/* A follower's only timer is the election timeout, so postpone it. */
 	if (message->type == RAFT_APPEND_ENTRIES &&
-	    raft_state(raft) == RAFT_FOLLOWER &&
-	    raft->follower_state.current_leader.id == message->server_id)
-		disk_put_off(&consensus->disk, raft->election_timeout / 2);
+	    engine_followed_id(raft) == message->server_id)
+		disk_put_off(&consensus->disk, engine_election_ms(raft) / 2);
 	else if (raft_state(raft) == RAFT_CANDIDATE)
 		disk_wake(&consensus->disk);
 }
@@ -302,7 +295,7 @@ set_options(struct consensus *consensus,
 	 * timeout suits slow links too, because the leader resends only to a
 	 * server that has answered a heartbeat sent after the snapshot.
 	 */
-	raft_set_install_snapshot_timeout(raft, 3 * raft->election_timeout);
+	raft_set_install_snapshot_timeout(raft, 3 * engine_election_ms(raft));
 	raft_set_pre_vote(raft, true);
 	raft_set_max_inflight_entries(raft, INFLIGHT_ENTRIES);
 }
@@ -378,7 +371,7 @@ consensus_make_engine(struct consensus *consensus,
 	    options->id, options->address);
 	log_directory_make_reserve(&consensus->directory);
 	if (error != 0) {
-		set_error(diagnostic, consensus->raft.errmsg, 0);
+		set_error(diagnostic, raft_errmsg(&consensus->raft), 0);
 		raft_uv_close(io);
 		return errno_of(error);
 	}
@@ -481,11 +474,12 @@ start_error(struct consensus *consensus, int raft_error,
 	if (consensus->failure[0] != '\0')
 		return set_error(diagnostic, consensus->failure,
 		    consensus->replica.damaged ? -EBADMSG : -EIO);
-	set_error(diagnostic, consensus->raft.errmsg, 0);
+	set_error(diagnostic, raft_errmsg(&consensus->raft), 0);
 	/* The engine sets no message if the transport cannot listen. */
 	if (diagnostic->text[0] == '\0')
 		snprintf(diagnostic->text, sizeof(diagnostic->text),
-		    "cannot listen as %.200s", consensus->raft.address);
+		    "cannot listen as %.200s",
+		    engine_address(&consensus->raft));
 	if (consensus->disk.behind)
 		return -ESTALE;
 	return errno_of(raft_error);
@@ -506,13 +500,13 @@ consensus_start(struct consensus *consensus, struct consensus_text *diagnostic)
 	/* raft_start() does not return every error that occurs. */
 	if (error != 0 || consensus->failure[0] != '\0')
 		return start_error(consensus, error, diagnostic);
-	if (raft->configuration.n > 0 && raft_role(raft) == -1 &&
+	if (engine_servers(raft)->n > 0 && raft_role(raft) == -1 &&
 	    !consensus->joins) {
 		consensus->phase = PHASE_FAILED;
 		snprintf(diagnostic->text, sizeof(diagnostic->text),
 		    "%.300s: this log belongs to server %llu, not %llu",
 		    consensus->directory.path,
-		    raft->configuration.servers[0].id, raft->id);
+		    engine_servers(raft)->servers[0].id, engine_id(raft));
 		return -EUCLEAN;
 	}
 	consensus->phase = PHASE_STARTED;
@@ -525,7 +519,8 @@ consensus_start(struct consensus *consensus, struct consensus_text *diagnostic)
 static void
 engine_closed(struct raft *raft)
 {
-	struct consensus *consensus = raft->data;
+	struct consensus *consensus = container_of(raft, struct consensus,
+	    raft);
 	consensus_closed *closed = consensus->closed;
 	void *context = consensus->closed_context;
 
@@ -546,7 +541,6 @@ consensus_close(struct consensus *consensus, consensus_closed *closed,
 	consensus->closed = closed;
 	consensus->closed_context = context;
 	consensus_compact_step(consensus);
-	consensus->raft.data = consensus;
 	raft_close(&consensus->raft, engine_closed);
 }
 
@@ -578,7 +572,7 @@ uint32_t
 consensus_voters(const struct consensus *consensus)
 {
 	const struct raft_configuration *configuration =
-	    &consensus->raft.configuration;
+	    engine_servers(&consensus->raft);
 	uint32_t voters = 0;
 	unsigned int i;
 
@@ -597,7 +591,7 @@ contact_ms(struct consensus *consensus)
 	if (!consensus_leads(consensus))
 		return age_ms;
 	return consensus_voters(consensus) == 1 ||
-	    age_ms <= raft->election_timeout ? 0 : age_ms;
+	    age_ms <= engine_election_ms(raft) ? 0 : age_ms;
 }
 
 void
@@ -618,7 +612,7 @@ consensus_status(struct consensus *consensus, struct consensus_status *status)
 	    CONSENSUS_STOPPED;
 	status->raft_role = consensus_seat_of(raft_role(raft));
 	status->voters = consensus_voters(consensus);
-	status->servers = raft->configuration.n;
+	status->servers = engine_servers(raft)->n;
 	status->term = raft_current_term(raft);
 	status->commit_index = raft_commit_index(raft);
 	status->leader_commit = consensus_leads(consensus) ?
@@ -626,7 +620,7 @@ consensus_status(struct consensus *consensus, struct consensus_status *status)
 	status->missed_index = disk->messages.missed_index;
 	status->applied_index = raft_last_applied(raft);
 	status->last_index = raft_last_index(raft);
-	status->first_index = raft->trail.offset + 1;
+	status->first_index = engine_first_index(raft);
 	status->snapshot_index = consensus->replica.snapshot_index;
 	status->snapshot_applied = consensus->replica.snapshot_applied;
 	status->leader_id = leader;

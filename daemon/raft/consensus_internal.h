@@ -11,6 +11,7 @@
 
 #include "raft/consensus.h"
 #include "raft/disk.h"
+#include "raft/engine.h"
 #include "raft/log_directory.h"
 #include "raft/replica.h"
 #include "raft/transport.h"

@@ -75,7 +75,7 @@ contact_lost_entries(const struct contact *contact, const struct raft *raft,
 
 	return i < CONSENSUS_SERVERS_MAX &&
 	    contact->servers[i].short_ms >= 0 &&
-	    now_ms - contact->servers[i].short_ms > raft->election_timeout;
+	    now_ms - contact->servers[i].short_ms > engine_election_ms(raft);
 }
 
 bool
@@ -91,14 +91,14 @@ bool
 contact_majority_has_room(const struct contact *contact,
     const struct raft *raft, uint16_t room_kib)
 {
-	const struct raft_configuration *all = &raft->configuration;
+	const struct raft_configuration *all = engine_servers(raft);
 	size_t i, voters = 0, full = 0;
 
 	for (i = 0; i < all->n; i++) {
 		if (all->servers[i].role != RAFT_VOTER)
 			continue;
 		voters++;
-		full += all->servers[i].id != raft->id &&
+		full += all->servers[i].id != engine_id(raft) &&
 		    !contact_has_room(contact, all->servers[i].id, room_kib);
 	}
 	return voters - full > voters / 2;
@@ -109,14 +109,14 @@ static int64_t
 majority_age_ms(const struct contact *contact, const struct raft *raft,
     int64_t now_ms)
 {
-	const struct raft_configuration *all = &raft->configuration;
+	const struct raft_configuration *all = engine_servers(raft);
 	int64_t ages[CONSENSUS_SERVERS_MAX], age;
 	size_t count = 0, i, j;
 
 	for (i = 0; i < all->n && count < CONSENSUS_SERVERS_MAX; i++) {
 		if (all->servers[i].role != RAFT_VOTER)
 			continue;
-		age = all->servers[i].id == raft->id ? 0 :
+		age = all->servers[i].id == engine_id(raft) ? 0 :
 		    contact_reply_age_ms(contact, all->servers[i].id,
 		    now_ms);
 		for (j = count++; j > 0 && ages[j - 1] > age; j--)
@@ -136,7 +136,8 @@ contact_note(struct contact *contact, struct raft *raft,
 
 	if (raft_state(raft) == RAFT_LEADER) {
 		if (message->type != RAFT_APPEND_ENTRIES_RESULT ||
-		    message->append_entries_result.term != raft->current_term)
+		    message->append_entries_result.term !=
+		    raft_current_term(raft))
 			return;
 		note_response(contact, raft, message, now_ms);
 		age = majority_age_ms(contact, raft, now_ms);

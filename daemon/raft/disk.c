@@ -9,6 +9,7 @@
 
 #include "lib/clock.h"
 #include "lib/util.h"
+#include "raft/engine.h"
 #include "raft/log_directory.h"
 
 struct append {
@@ -70,7 +71,7 @@ disk_tick(struct raft_io *io)
 {
 	struct log_disk *disk = disk_of(io);
 	struct raft *raft = disk->messages.raft;
-	unsigned int heartbeat_ms = raft->heartbeat_timeout;
+	unsigned int heartbeat_ms = engine_heartbeat_ms(raft);
 	uint32_t rest_ms = disk->tick(disk->context);
 
 	if (rest_ms <= disk->tick_ms)
@@ -200,7 +201,7 @@ on_put_work(uv_work_t *work, int status)
 	struct log_disk *disk = put->disk;
 
 	disk->working = disk->messages.silent = false;
-	if (disk->messages.raft->legacy.closing) {
+	if (engine_is_closing(disk->messages.raft)) {
 		end_put(put, RAFT_CANCELED);
 		disk->engine.close(&disk->io, disk->closed);
 	} else if (put->written) {
@@ -235,7 +236,7 @@ put_done(struct raft_io_snapshot_put *inner, int status)
 
 	put->written = status == 0;
 	if (put->written && put->trailing == 0 &&
-	    !put->disk->messages.raft->legacy.closing)
+	    !engine_is_closing(put->disk->messages.raft))
 		queue_put_work(put, stage_put);
 	else
 		end_put(put, status);
@@ -250,14 +251,14 @@ static int
 correct_servers(const struct raft *raft, struct put *put)
 {
 	struct raft_snapshot *snapshot = &put->snapshot;
+	raft_index index = engine_change_index(raft);
 	int error;
 
-	if (raft->configuration_uncommitted_index == 0 ||
-	    raft->configuration_uncommitted_index > snapshot->index)
+	if (index == 0 || index > snapshot->index)
 		return 0;
-	error = disk_copy_configuration(&raft->configuration, &put->all);
+	error = disk_copy_configuration(engine_servers(raft), &put->all);
 	snapshot->configuration = put->all;
-	snapshot->configuration_index = raft->configuration_uncommitted_index;
+	snapshot->configuration_index = index;
 	return error;
 }
 
@@ -301,7 +302,7 @@ on_snapshot_read(struct raft_io_snapshot_get *inner,
 	struct log_disk *disk = fetch->disk;
 
 	free(fetch);
-	if (status == 0 && !disk->messages.raft->legacy.closing) {
+	if (status == 0 && !engine_is_closing(disk->messages.raft)) {
 		disk->messages.snapshot_index = snapshot->index;
 		disk->messages.snapshot_term = snapshot->term;
 		outer->cb(outer, snapshot, status);
@@ -397,7 +398,7 @@ begin_term(struct raft_io *io, const struct raft_snapshot *snapshot,
 	int error = disk_last_configuration(snapshot, entries, count, &all);
 
 	if (error == 0 && all.n > 1 &&
-	    is_only_voter(&all, disk_of(io)->messages.raft->id)) {
+	    is_only_voter(&all, engine_id(disk_of(io)->messages.raft))) {
 		error = io->set_term(io, *term + 1);
 		*term += 1;
 		*voted_for = 0;
@@ -435,12 +436,14 @@ disk_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
 
 	error = disk->engine.load(io, term, voted_for, snapshot, start_index,
 	    entries, count);
-	if (error != 0 && strstr(io->errmsg, "behind last snapshot") != NULL &&
+	if (error != 0 &&
+	    engine_reports(io->errmsg, ENGINE_LOG_BEHIND_SNAPSHOT) &&
 	    log_directory_finish_taking(disk->directory))
 		error = disk->engine.load(io, term, voted_for, snapshot,
 		    start_index, entries, count);
 	/* A truncated file is corruption, not a transient I/O error. */
-	if (error == RAFT_IOERR && strstr(io->errmsg, "short read") != NULL)
+	if (error == RAFT_IOERR &&
+	    engine_reports(io->errmsg, ENGINE_FILE_TRUNCATED))
 		return RAFT_CORRUPT;
 	if (error != 0)
 		return error;
@@ -501,12 +504,12 @@ report_appends(struct log_disk *disk)
 	struct append *append;
 
 	while ((append = disk->held) != NULL && (!disk->messages.paused ||
-	    disk->messages.raft->state != RAFT_LEADER)) {
+	    !engine_is_leader(disk->messages.raft))) {
 		disk->held = append->next;
 		append->outer->cb(append->outer, append->status);
 		free(append);
 	}
-	if (!disk->messages.raft->legacy.closing)
+	if (!engine_is_closing(disk->messages.raft))
 		messages_stored(&disk->messages);
 }
 
@@ -625,27 +628,27 @@ handle_trace(struct log_disk *disk, const char *message)
 {
 	char text[RAFT_ERRMSG_BUF_SIZE + 64];
 
-	if (strstr(message, "retry failed write") != NULL) {
+	if (engine_reports(message, ENGINE_WRITE_FAILED)) {
 		snprintf(text, sizeof(text), "cannot write entries: %s",
 		    message);
 		disk->fail(disk->context, text);
-	} else if (strstr(message, "retry creating segment") != NULL) {
+	} else if (engine_reports(message, ENGINE_SEGMENT_FAILED)) {
 		if (!disk->starved)
 			disk->notice(disk->context,
 			    "no disk space for the replicated log; retrying");
 		disk->starved = true;
-	} else if (strstr(message, "completed creation of") != NULL) {
+	} else if (engine_reports(message, ENGINE_SEGMENT_CREATED)) {
 		if (disk->starved)
 			disk->notice(disk->context, "disk space for the "
 			    "replicated log is available again");
 		disk->starved = false;
-	} else if (strstr(message, "retry snapshot write") != NULL) {
+	} else if (engine_reports(message, ENGINE_SNAPSHOT_FAILED)) {
 		if (!disk->snapshot_starved)
 			disk->notice(disk->context,
 			    "cannot write a snapshot of the log; retrying");
 		disk->snapshot_starved = true;
-	} else if (strstr(message, "non-zero trail") != NULL ||
-	    strstr(message, "skip invalid snapshot") != NULL) {
+	} else if (engine_reports(message, ENGINE_SEGMENT_TORN) ||
+	    engine_reports(message, ENGINE_SNAPSHOT_SKIPPED)) {
 		snprintf(text, sizeof(text), "replicated log: %s", message);
 		disk->notice(disk->context, text);
 	}

@@ -16,6 +16,7 @@
 
 #include "lib/file.h"
 #include "lib/str.h"
+#include "raft/engine.h"
 #include "raft/transport.h"
 
 /* The largest segment plus the largest header that the engine accepts. */
@@ -186,6 +187,10 @@ log_directory_open(const char *path, struct log_directory *directory,
 	char lock[PATH_MAX];
 	int error;
 
+	if (!engine_matches_header())
+		return set_error(diagnostic, "libraft", "drover was compiled "
+		    "for another version of this library; rebuild drover",
+		    -ELIBBAD);
 	/* The engine builds file names in 1024-byte buffers. */
 	if (strlen(path) > 880)
 		return set_error(diagnostic, path, "the path is too long",

@@ -37,7 +37,7 @@ struct member_change {
 static const struct raft_server *
 find_server(const struct consensus *consensus, uint64_t id, const char *address)
 {
-	const struct raft_configuration *all = &consensus->raft.configuration;
+	const struct raft_configuration *all = engine_servers(&consensus->raft);
 	size_t i;
 
 	for (i = 0; i < all->n; i++)
@@ -63,20 +63,20 @@ describe_server(struct consensus *consensus, const struct raft_server *from,
 		return;
 	(void)raft_match_index(raft, from->id, &match);
 	server->match_index = match;
-	server->answered_ms = from->id == raft->id ? 0 :
+	server->answered_ms = from->id == engine_id(raft) ? 0 :
 	    contact_reply_age_ms(&consensus->contact, from->id,
 	    consensus_boot_ms(consensus));
 	server->lost_entries = contact_lost_entries(&consensus->contact, raft,
 	    from->id, consensus_boot_ms(consensus));
 	server->current = match >= raft_commit_index(raft) &&
-	    server->answered_ms < raft->election_timeout;
+	    server->answered_ms < engine_election_ms(raft);
 }
 
 size_t
 consensus_servers(struct consensus *consensus,
     struct consensus_server *servers, size_t size)
 {
-	const struct raft_configuration *all = &consensus->raft.configuration;
+	const struct raft_configuration *all = engine_servers(&consensus->raft);
 	size_t i;
 
 	if (consensus->phase != PHASE_STARTED)
@@ -97,14 +97,14 @@ check_change(const struct member_change *change)
 	if (change->kind == CHANGE_ADD && server != NULL)
 		return -EEXIST;
 	if (change->kind == CHANGE_ADD)
-		return consensus->raft.configuration.n >=
+		return engine_servers(&consensus->raft)->n >=
 		    CONSENSUS_SERVERS_MAX ? -E2BIG : 0;
 	if (server == NULL)
 		return -ENOENT;
 	if (change->kind == CHANGE_ASSIGN &&
 	    consensus_seat_of(server->role) == change->raft_role)
 		return -EALREADY;
-	return change->id == consensus->raft.id ? -EPERM : 0;
+	return change->id == engine_id(&consensus->raft) ? -EPERM : 0;
 }
 
 static void
@@ -167,9 +167,7 @@ on_term_confirmed(struct raft_barrier *barrier, int raft_status)
 	error = request_change(raft, change);
 	if (error == 0)
 		return;
-	/* C-Raft keeps a pointer to a request that it rejected. */
-	if (raft->legacy.change == &change->request)
-		raft->legacy.change = NULL;
+	engine_forget_change(raft, &change->request);
 	finish_change(change, error == RAFT_NOTLEADER ? -EREMOTE :
 	    error == RAFT_CANTCHANGE ? -EBUSY : -ENOMEM);
 }
@@ -181,7 +179,7 @@ is_busy(const struct consensus *consensus)
 
 	return consensus->change != NULL || consensus->compaction != NULL ||
 	    consensus->transferring ||
-	    raft->configuration_uncommitted_index != 0;
+	    engine_change_index(raft) != 0;
 }
 
 static int
@@ -283,9 +281,9 @@ can_lead(struct consensus *consensus, const struct raft_server *server)
 {
 	const struct raft *raft = &consensus->raft;
 
-	return server->role == RAFT_VOTER && server->id != raft->id &&
+	return server->role == RAFT_VOTER && server->id != engine_id(raft) &&
 	    contact_reply_age_ms(&consensus->contact, server->id,
-	    consensus_boot_ms(consensus)) <= raft->election_timeout &&
+	    consensus_boot_ms(consensus)) <= engine_election_ms(raft) &&
 	    contact_has_room(&consensus->contact, server->id,
 	    consensus->threshold_kib);
 }
@@ -298,8 +296,8 @@ static uint64_t
 choose_successor(struct consensus *consensus)
 {
 	const struct raft *raft = &consensus->raft;
-	const struct raft_server *server = raft->configuration.servers;
-	const struct raft_server *end = server + raft->configuration.n;
+	const struct raft_server *server = engine_servers(raft)->servers;
+	const struct raft_server *end = server + engine_servers(raft)->n;
 	raft_index match, max = 0;
 	uint64_t chosen = 0;
 

@@ -4,38 +4,27 @@
 #include <string.h>
 
 #include "lib/clock.h"
+#include "raft/engine.h"
 
 #define BACK_MS	1000
 #define APPLY_MS	10
 #define APPLY_ENTRIES	64
-
-static struct raft_server *
-find_server(const struct raft *raft, uint64_t id)
-{
-	const struct raft_configuration *all = &raft->configuration;
-	size_t i;
-
-	for (i = 0; i < all->n; i++)
-		if (all->servers[i].id == id)
-			return &all->servers[i];
-	return NULL;
-}
 
 /* Check whether a message comes from a deposed leader. */
 static bool
 is_stale(const struct raft *raft, const struct raft_message *message)
 {
 	return message->type == RAFT_APPEND_ENTRIES ?
-	    message->append_entries.term < raft->current_term :
+	    message->append_entries.term < raft_current_term(raft) :
 	    message->type == RAFT_INSTALL_SNAPSHOT &&
-	    message->install_snapshot.term < raft->current_term;
+	    message->install_snapshot.term < raft_current_term(raft);
 }
 
 static void
 pass_message(struct messages *messages, struct raft_message *message)
 {
 	messages->refuses = is_stale(messages->raft, message);
-	messages->receive(messages->raft->io, message);
+	messages->receive(engine_io(messages->raft), message);
 	messages->refuses = false;
 }
 
@@ -105,11 +94,12 @@ static bool
 may_apply(struct messages *messages, const struct raft_append_entries *append)
 {
 	const struct raft *raft = messages->raft;
-	raft_time now = raft->io->time(raft->io);
+	raft_time now = engine_now(raft);
 
 	if (messages->paused ||
 	    (append->n_entries > 0 && now - messages->applied_ms < APPLY_MS &&
-	    raft->last_stored < raft->commit_index + APPLY_ENTRIES))
+	    engine_stored_index(raft) <
+	    raft_commit_index(raft) + APPLY_ENTRIES))
 		return false;
 	messages->applied_ms = now;
 	return true;
@@ -120,14 +110,15 @@ static void
 pass_entries(struct messages *messages, struct raft_message *message)
 {
 	struct raft_append_entries *append = &message->append_entries;
-	uint64_t sure = messages->raft->last_stored;
+	uint64_t sure = engine_stored_index(messages->raft);
 
 	if (!is_stale(messages->raft, message))
 		note_commit(messages, append->leader_commit);
 	if (sure > append->prev_log_index)
 		sure = append->prev_log_index;
-	if (sure > messages->raft->commit_index && !may_apply(messages, append))
-		sure = messages->raft->commit_index;
+	if (sure > raft_commit_index(messages->raft) &&
+	    !may_apply(messages, append))
+		sure = raft_commit_index(messages->raft);
 	if (append->leader_commit > sure)
 		append->leader_commit = sure;
 	pass_message(messages, message);
@@ -185,11 +176,11 @@ receive_response(struct messages *messages, const struct raft_message *message)
 	struct raft_append_entries_result *result =
 	    &limited.append_entries_result;
 	const struct raft *raft = messages->raft;
-	raft_index limit = messages->paused ? raft->commit_index :
-	    raft->last_stored;
+	raft_index limit = messages->paused ? raft_commit_index(raft) :
+	    engine_stored_index(raft);
 
-	if (raft->state == RAFT_LEADER && result->rejected == 0 &&
-	    result->term == raft->current_term &&
+	if (engine_is_leader(raft) && result->rejected == 0 &&
+	    result->term == raft_current_term(raft) &&
 	    result->last_log_index > limit) {
 		hold_response(messages, message);
 		result->last_log_index = limit;
@@ -210,43 +201,33 @@ messages_stored(struct messages *messages)
 		held = &messages->held[i];
 		if (held->id == 0)
 			continue;
-		server = find_server(raft, held->id);
+		server = engine_find_server(raft, held->id);
 		message.server_id = held->id;
 		message.append_entries_result = held->result;
 		held->id = 0;
-		if (raft->state != RAFT_LEADER || server == NULL)
+		if (!engine_is_leader(raft) || server == NULL)
 			continue;
 		message.server_address = server->address;
 		receive_response(messages, &message);
 	}
 }
 
-void
-messages_forget_leader(struct raft *raft)
-{
-	raft->follower_state.current_leader.id = 0;
-	raft_free(raft->follower_state.current_leader.address);
-	raft->follower_state.current_leader.address = NULL;
-}
-
 static void
 receive_vote_request(struct messages *messages, struct raft_message *message)
 {
 	struct raft *raft = messages->raft;
-	struct raft_server *self = find_server(raft, raft->id);
-	int role;
+	const struct raft_server *self = engine_find_server(raft,
+	    engine_id(raft));
 
-	if (raft->state == RAFT_FOLLOWER && raft->io->time(raft->io) >=
-	    raft->election_timer_start + raft->election_timeout)
-		messages_forget_leader(raft);
+	if (raft_state(raft) == RAFT_FOLLOWER && engine_election_is_due(raft))
+		engine_forget_leader(raft);
 	if (self == NULL || self->role != RAFT_STANDBY) {
 		pass_message(messages, message);
 		return;
 	}
-	role = self->role;
-	self->role = RAFT_VOTER;
+	engine_set_own_role(raft, RAFT_VOTER);
 	pass_message(messages, message);
-	find_server(raft, raft->id)->role = role;
+	engine_set_own_role(raft, RAFT_STANDBY);
 }
 
 static void
@@ -255,7 +236,8 @@ receive_snapshot(struct messages *messages, struct raft_message *message)
 	struct raft_install_snapshot *install = &message->install_snapshot;
 	const struct raft *raft = messages->raft;
 
-	if (!raft->legacy.snapshot_taking && !raft->snapshot.installing) {
+	if (!engine_is_taking_snapshot(raft) &&
+	    !engine_is_installing_snapshot(raft)) {
 		pass_message(messages, message);
 		return;
 	}
@@ -267,7 +249,7 @@ void
 messages_receive(struct messages *messages, struct raft_message *message)
 {
 	/* While closing, the engine just frees incoming messages. */
-	if (messages->raft->legacy.closing) {
+	if (engine_is_closing(messages->raft)) {
 		pass_message(messages, message);
 		return;
 	}
@@ -293,7 +275,7 @@ messages_receive(struct messages *messages, struct raft_message *message)
 static bool
 correct_snapshot(const struct messages *messages, struct raft_message *message)
 {
-	const struct raft_server *server = find_server(messages->raft,
+	const struct raft_server *server = engine_find_server(messages->raft,
 	    message->server_id);
 
 	if (server == NULL)
@@ -310,18 +292,19 @@ messages_send(struct messages *messages, struct raft_io_send *request,
 {
 	struct raft_message copy = *message;
 	struct raft_request_vote_result *vote = &copy.request_vote_result;
+	raft_term term = raft_current_term(messages->raft);
 	int error = RAFT_NOCONNECTION;
 
 	if (copy.type == RAFT_REQUEST_VOTE_RESULT && vote->pre_vote &&
-	    !vote->vote_granted && vote->term < messages->raft->current_term)
-		vote->term = messages->raft->current_term;
+	    !vote->vote_granted && vote->term < term)
+		vote->term = term;
 	if (copy.type == RAFT_APPEND_ENTRIES_RESULT && messages->refuses)
 		copy.append_entries_result.rejected =
 		    copy.append_entries_result.last_log_index = 0;
 	if (!messages->silent && (copy.type != RAFT_INSTALL_SNAPSHOT ||
 	    correct_snapshot(messages, &copy)))
-		error = messages->send(messages->raft->io, request, &copy,
-		    done);
+		error = messages->send(engine_io(messages->raft), request,
+		    &copy, done);
 	/* The engine would abort the process if we returned an error. */
 	if (error != 0)
 		done(request, error);

@@ -86,8 +86,6 @@ void	messages_receive(struct messages *messages,
 	    struct raft_message *message);
 /* Replay held responses after entries have reached the local disk. */
 void	messages_stored(struct messages *messages);
-/* Make a follower forget its leader until it hears from one again. */
-void	messages_forget_leader(struct raft *raft);
 /* Like raft_io.send, but always returns 0 and reports errors through done. */
 int	messages_send(struct messages *messages,
 	    struct raft_io_send *request, const struct raft_message *message,

@@ -198,7 +198,7 @@ void
 consensus_record_time(struct consensus *consensus)
 {
 	int64_t boot_ms = consensus_boot_ms(consensus);
-	int64_t every_ms = consensus->raft.configuration.n == 1 ?
+	int64_t every_ms = engine_servers(&consensus->raft)->n == 1 ?
 	    ALONE_TIME_MS : LOG_TIME_MS;
 	struct raft_buffer buffer;
 

@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "raft/engine.h"
+
 /*
  * The header that precedes the payload of each log entry and snapshot.  Fields
  * are little-endian, at the byte offsets below.  There is no checksum, because
@@ -151,7 +153,7 @@ apply(struct raft_fsm *fsm, const struct raft_buffer *buffer, void **result)
 	*result = NULL;
 	error = frame_entry_read(buffer->base, buffer->len, &entry);
 	/* The engine advances last_applied only after this returns. */
-	entry.index = replica->raft->last_applied + 1;
+	entry.index = engine_applied_index(replica->raft) + 1;
 	if (error != 0)
 		return report_failure(replica, "cannot read entry", entry.index,
 		    error);
@@ -212,7 +214,7 @@ snapshot(struct raft_fsm *fsm, struct raft_buffer *buffers[],
 	}
 	*buffers = replica->buffers;
 	*count = machine->freeze != NULL || replica->taken.length > 0 ? 2 : 1;
-	replica->snapshot_index = replica->raft->last_applied;
+	replica->snapshot_index = engine_applied_index(replica->raft);
 	return 0;
 }
 
@@ -255,7 +257,7 @@ restore(struct raft_fsm *fsm, struct raft_buffer *buffer)
 	if (error != 0)
 		return report_failure(replica,
 		    "cannot read the snapshot after entry",
-		    replica->raft->last_applied, error);
+		    engine_applied_index(replica->raft), error);
 	if (frame.index > machine->applied(machine->context))
 		error = machine->restore(machine->context, frame.bytes,
 		    frame.length, frame.index);

@@ -294,9 +294,9 @@ open_out(struct transport *transport, const char *node, uv_stream_t **engine)
 }
 
 static int
-transport_init(struct raft_uv_transport *raft, raft_id id, const char *address)
+transport_init(struct raft_uv_transport *base, raft_id id, const char *address)
 {
-	struct transport *transport = raft->impl;
+	struct transport *transport = base->impl;
 
 	(void)address;
 	transport->id = id;
@@ -304,9 +304,9 @@ transport_init(struct raft_uv_transport *raft, raft_id id, const char *address)
 }
 
 static int
-transport_listen(struct raft_uv_transport *raft, raft_uv_accept_cb accept)
+transport_listen(struct raft_uv_transport *base, raft_uv_accept_cb accept)
 {
-	struct transport *transport = raft->impl;
+	struct transport *transport = base->impl;
 
 	transport->accept = accept;
 	return 0;
@@ -314,11 +314,11 @@ transport_listen(struct raft_uv_transport *raft, raft_uv_accept_cb accept)
 
 /* Fail at once if there is no link.  The engine retries shortly afterwards. */
 static int
-transport_connect(struct raft_uv_transport *raft,
+transport_connect(struct raft_uv_transport *base,
     struct raft_uv_connect *request, raft_id id, const char *address,
     raft_uv_connect_cb done)
 {
-	struct transport *transport = raft->impl;
+	struct transport *transport = base->impl;
 	const struct transport_options *options = &transport->options;
 	uv_stream_t *engine;
 	int error;
@@ -335,9 +335,9 @@ transport_connect(struct raft_uv_transport *raft,
 }
 
 static void
-transport_close(struct raft_uv_transport *raft, raft_uv_transport_close_cb done)
+transport_close(struct raft_uv_transport *base, raft_uv_transport_close_cb done)
 {
-	struct transport *transport = raft->impl;
+	struct transport *transport = base->impl;
 	struct server *server;
 
 	transport->accept = NULL;
@@ -351,7 +351,7 @@ transport_close(struct raft_uv_transport *raft, raft_uv_transport_close_cb done)
 	}
 	transport->closed = done;
 	if (transport->channels == 0)
-		done(raft);
+		done(base);
 }
 
 static void
@@ -455,9 +455,9 @@ transport_new(struct links *links, const struct transport_options *options)
 }
 
 void
-transport_free(struct raft_uv_transport *raft)
+transport_free(struct raft_uv_transport *base)
 {
-	struct transport *transport = raft->impl;
+	struct transport *transport = base->impl;
 
 	transport->links->carrier = (struct links_carrier) { 0 };
 	free(transport);

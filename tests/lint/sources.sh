@@ -102,5 +102,10 @@ while read -r tag; do
 	breach "struct $tag is defined more than once"
 done < <(tests/lint/files '*.c' '*.h' | grep -v '^tests/' |
     xargs grep -ohE 'struct [a-z0-9_]+ \{' | sort | uniq -d | cut -d' ' -f2)
+
+while read -r file; do
+	breach "$file: uses a member of struct raft; see daemon/raft/engine.h"
+done < <(tests/lint/files 'daemon/raft/*.[ch]' | grep -v /engine.c |
+    xargs grep -lP '\braft(->|\.(?!(h|md)\b))\w')
 echo "$failures violations"
 [ $failures -eq 0 ]

@@ -23,6 +23,9 @@ drover_unit_test(consensus-log SOURCES log.c LIBS consensus-test)
 drover_unit_test(consensus-several SOURCES several.c LIBS group-test)
 drover_unit_test(consensus-recovery SOURCES recovery.c LIBS group-test)
 drover_unit_test(consensus-units SOURCES units.c LIBS drover-cluster)
+drover_unit_test(consensus-engine SOURCES engine.c LIBS drover-cluster)
+target_compile_definitions(test-consensus-engine PRIVATE
+	RAFT_LIBRARY_FILE="${RAFT_LIBRARY_FILE}")
 drover_unit_test(consensus-seeds SOURCES seeds.c LIBS consensus-test)
 drover_unit_test(consensus-damage SOURCES damage.c LIBS consensus-test)
 drover_unit_test(consensus-killed SOURCES killed.c LIBS consensus-test
