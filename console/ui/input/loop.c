@@ -20,6 +20,7 @@
 
 #define EXIT_GONE	1
 #define ASK_TIMEOUT_MS	10000	/* timeout for the response to an action */
+#define FIRST_SAMPLE_WAIT_S 10
 
 static int
 open_signals(void)
@@ -488,6 +489,26 @@ loop_plain(struct ui *ui, struct ui_source *source,
 	return 0;
 }
 
+static bool
+has_nodes(const struct model *model)
+{
+	return model->attached &&
+	    model_next(model, DROVER_TABLE_NODE, NULL) != NULL;
+}
+
+/* droverd creates its segment shortly before it publishes the first sample. */
+static void
+await_first_sample(struct ui_source *source, struct model *model)
+{
+	int tries = FIRST_SAMPLE_WAIT_S * 20;
+
+	while (tries-- > 0 && model->attached && !model->remote &&
+	    model->liveness == DROVER_WRITER_ALIVE && !has_nodes(model)) {
+		usleep(50000);
+		source_refresh(source, model);
+	}
+}
+
 int
 loop_once(struct ui *ui, struct ui_source *source,
     const struct loop_options *options)
@@ -499,13 +520,13 @@ loop_once(struct ui *ui, struct ui_source *source,
 		return 1;
 	source_ask(source);
 	source_refresh(source, &loop.model);
-	while ((source->asking || tries-- > 0) && (!loop.model.attached ||
-	    loop.model.table[DROVER_TABLE_NODE].slots == 0)) {
+	while ((source->asking || tries-- > 0) && !has_nodes(&loop.model)) {
 		usleep(50000);
 		if (tries > 0)
 			source_ask(source);
 		source_refresh(source, &loop.model);
 	}
+	await_first_sample(source, &loop.model);
 	handle_wants(&loop);
 	ui->plain = true;
 	if (!loop.model.attached && !views[ui->screen]->offline) {

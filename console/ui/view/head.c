@@ -312,6 +312,12 @@ draw_first_line(const struct ui *ui, const struct model *model,
 	    2 * NARROW : NARROW))
 		x += 1 + grid_text(grid, 0, x + 1, CLUSTER_WIDTH,
 		    ROLE_STRONG, quorum->cluster);
+	/* Before the first sample, the absence of faults means nothing. */
+	if (sum->nodes == 0) {
+		grid_text(grid, 0, x + 2, end - x - 2, ROLE_NOTICE,
+		    "no data yet");
+		return;
+	}
 	x = draw_severity(health->severity, grid, x + 2, end);
 	/*
 	 * Plans that were waiting at a replayed time may have finished since.

@@ -609,6 +609,19 @@ the_voters_are_counted_before_one_is_removed(void)
 	stage_close(&stage);
 }
 
+static void
+status_not_healthy_before_first_sample(void)
+{
+	begin(120, 24);
+	for (int table = 0; table < DROVER_TABLES; table++)
+		stage.model.table[table].slots = 0;
+	stage_draw(&stage);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "no data yet"), 0);
+	CU_ASSERT_FALSE(stage_shows(&stage, " ok "));
+	CU_ASSERT_FALSE(stage_shows(&stage, "0 nodes"));
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
 	{ "the plan screen and the approval name the models",
 	    the_plan_screen_and_the_approval_name_the_models },
@@ -638,6 +651,8 @@ static const struct suite_test tests[] = {
 	    status_line_shows_worst_problem},
 	{"the status is not healthy without a leader",
 	    status_not_healthy_without_leader},
+	{"the status is not healthy before the first sample",
+	    status_not_healthy_before_first_sample},
 	{"Enter on an audit row unfolds its object",
 	    enter_on_audit_row_unfolds_object},
 	{"a dialog fits on the shortest screen",
