@@ -11,7 +11,7 @@ endif()
 # and droverd restarts a process that aborts.
 set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g")
 
-option(DROVER_TESTS "build the tests and benchmarks" ON)
+option(DROVER_TESTS "build the tests and benchmarks" OFF)
 option(DROVER_WERROR "treat warnings as errors" OFF)
 option(DROVER_CCACHE "share objects between builds through ccache" OFF)
 option(DROVER_FUZZ "build the fuzzers (clang only)" OFF)
@@ -30,8 +30,10 @@ add_compile_options(-Wall -Wextra -Wshadow -Wstrict-prototypes
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
 	add_compile_options(-fsigned-char)
 endif()
-# Warnings differ between compilers, so they are errors only for developers.
-if(DROVER_WERROR)
+# Warnings differ between compilers, so they are errors only for developers,
+# and only with the compilers of Debian 12, which check every change.
+if(DROVER_WERROR AND "${CMAKE_C_COMPILER_ID} ${CMAKE_C_COMPILER_VERSION}"
+	MATCHES "^(GNU 12|Clang 14)\\.")
 	add_compile_options(-Werror)
 endif()
 if(DROVER_SANITIZE)

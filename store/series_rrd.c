@@ -13,7 +13,8 @@ tune_rrd(const struct series_rrd_call *call)
 
 	for (i = 0; i < call->count && i < TUNE_WORDS_MAX; i++)
 		words[2 + i] = call->words[i];
-	return rrd_tune(2 + (int)i, (char **)words);
+	/* The vector is char ** before rrdtool 1.9, and const char ** since. */
+	return rrd_tune(2 + (int)i, (void *)words);
 }
 
 bool
