@@ -6,6 +6,11 @@ set(DROVER_SYSTEMD_DIR lib CACHE STRING
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/droverd.service
 	drover-mail.socket drover-mail@.service
 	DESTINATION ${DROVER_SYSTEMD_DIR}/systemd/system)
+# The packages are staged under another prefix than the one they run from.
+if(NOT DROVER_PACKAGE AND NOT DROVER_SYSROOT)
+	configure_file(install-unit.cmake.in install-unit.cmake @ONLY)
+	install(SCRIPT ${CMAKE_CURRENT_BINARY_DIR}/install-unit.cmake)
+endif()
 install(FILES drover.sysusers DESTINATION ${DROVER_SYSTEMD_DIR}/sysusers.d
 	RENAME drover.conf)
 install(FILES drover.tmpfiles DESTINATION ${DROVER_SYSTEMD_DIR}/tmpfiles.d

@@ -38,11 +38,19 @@ done
 named=$(grep -rlF -e "$DROVER_BUILD" -e "$DROVER_SOURCE/" "$prefix" || :)
 [ -z "$named" ] || fail "installed files contain the build path: $named"
 
+# The unit follows a prefix that is given only at installation.
+prefix="$work/other prefix"
+cmake --install "$DROVER_BUILD" --prefix "$prefix" >"$work/install.log" ||
+    fail "cmake --install --prefix: exit $?"
+grep -qxF "ExecStart=\"$prefix/sbin/droverd\" --service" \
+    "$prefix/lib/systemd/system/droverd.service" ||
+    fail "the unit does not start the installed droverd"
+
 export DROVER_RUNTIME_DIRECTORY=$work/runtime
-start droverd "$prefix/sbin/droverd" -r "$work/runtime" -s "$work/state" \
-    --libexec "$prefix/libexec/drover"
+start droverd "$prefix/sbin/droverd" -r "$work/runtime" -s "$work/state"
 daemon=$last
-await 30 "droverstat reads the node" "$prefix/bin/droverstat" -1
+await 30 "droverstat reads the node" output_has "$(hostname | cut -c1-8)" \
+    "$prefix/bin/droverstat" -j
 "$prefix/bin/drover" --once >"$work/screen" </dev/null ||
     fail "drover --once: exit $?"
 grep -q "$(hostname)" "$work/screen" ||

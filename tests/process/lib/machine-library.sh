@@ -20,8 +20,10 @@ cgroup=drover-test-${work##*.}
 
 # Arrange the build like the unpacked tarball, in $work/share/drover.
 stage_build() {
-	DESTDIR=$work/share cmake --install "$DROVER_BUILD" --prefix /drover \
-	    >"$work/stage.out" 2>&1 || fail "$(tail "$work/stage.out")"
+	DESTDIR=$work/share cmake --install "$DROVER_BUILD" \
+	    --prefix /opt/drover >"$work/stage.out" 2>&1 ||
+	    fail "$(tail "$work/stage.out")"
+	mv "$work/share/opt/drover" "$work/share"
 	cp "$DROVER_SOURCE"/packaging/portable/{install,uninstall} \
 	    "$work/share/drover"
 	cp "$DROVER_BUILD/tests/mock-backend" "$work/share"
