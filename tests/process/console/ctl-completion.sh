@@ -79,11 +79,11 @@ for shell in bash zsh fish; do
 	command -v $shell >/dev/null || skip "$shell is not installed"
 	case $shell in
 	bash)	flags=--norc
-		setup=". $scripts/droverctl; . $scripts/drovergraph" ;;
+		setup=". '$scripts/droverctl'; . '$scripts/drovergraph'" ;;
 	zsh)	flags=-f
-		setup="bindkey -e; fpath+=$scripts; autoload compinit; compinit -uD" ;;
+		setup="bindkey -e; fpath+='$scripts'; autoload compinit; compinit -uD" ;;
 	fish)	flags=
-		setup="set -p fish_complete_path $scripts"
+		setup="set -p fish_complete_path '$scripts'"
 		setup+="; set fish_autosuggestion_enabled 0" ;;
 	esac
 	if [ $shell = bash ]; then

@@ -14,7 +14,7 @@ export DROVER_TEST=$work
 # backend NAME PORT: print a backend that drover starts, with the model NAME.
 backend() {
 	printf '%s\n' "  - name: $1" "    url: http://127.0.0.1:$2" \
-	    "    command: $mock -k llama-server -m $1 $2"
+	    "    command: \"'$mock' -k llama-server -m $1 $2\""
 }
 backends() {
 	configure n1 'policies:' '  - name: none' '    class: "*"' \

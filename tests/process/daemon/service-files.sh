@@ -8,7 +8,7 @@ command -v systemd-analyze >/dev/null || skip 'systemd-analyze is not installed'
 # The verification needs the program to exist at the path in the unit.
 root=$work/root
 mkdir -p "$root/usr/sbin"
-sed "s|@droverd@|$bin/droverd|" "$packaging/droverd.service.in" \
+sed "s|@droverd@|\"$bin/droverd\"|" "$packaging/droverd.service.in" \
     >"$work/droverd.service"
 systemd-analyze verify --man=no "$work/droverd.service" \
     >"$work/verify.log" 2>&1 || fail 'systemd-analyze verify failed'

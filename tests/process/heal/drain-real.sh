@@ -102,7 +102,7 @@ await 20 "no requests in flight on the node" shows node n1 '.in_flight == 0'
 # Draining the last replica of a model requires typing the node's name.
 drain_at_terminal() {
 	printf '%s\n' "$1" | script -qec \
-	    "$bin/droverctl drain n1 -r 'new memory'" /dev/null \
+	    "'$bin/droverctl' drain n1 -r 'new memory'" /dev/null \
 	    >"$work/terminal.log" 2>&1
 }
 if have script; then

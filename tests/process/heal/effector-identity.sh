@@ -95,7 +95,7 @@ effect 0 "generates text with 1 model" backend.restart a:latest
 
 # LM Studio responds to any path with status 200, and loads models on demand.
 printf '%s\n' 'backends:' '  - name: one' '    url: http://127.0.0.1:11009' \
-    "    command: python3 $mock_program lm-studio 11009 a" \
+    "    command: python3 '$mock_program' lm-studio 11009 a" \
     >"$work/drover.conf"
 effect 0 "loads its models on demand" backend.restart
 read -r server _ <"$work/state/effector/children/one"

@@ -25,7 +25,7 @@ backends:
   - name: next
     url: http://127.0.0.1:$next
     user: $(id -un)
-    command: python3 $mock_program ollama $next b
+    command: python3 '$mock_program' ollama $next b
   - {name: manual, url: "http://127.0.0.1:$manual"}
   - {name: absent, url: "http://127.0.0.1:$absent"}
 END

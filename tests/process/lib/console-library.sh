@@ -36,7 +36,7 @@ open_console() {
 	# shellcheck disable=SC2086
 	mux new-session -d $size "env PS1='shell> ' bash --norc --noprofile"
 	await 30 "a shell" output_has '^shell>' screen
-	keys "$drover $place -s nodes $*; echo ended: \$?" Enter
+	keys "'$drover' $place -s nodes $*; echo ended: \$?" Enter
 }
 
 screen() {

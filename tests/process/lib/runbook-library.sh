@@ -23,7 +23,7 @@ open_runbook() {
 # the models and settings in $served.  The LINEs continue the backend's entry.
 add_node() {
 	local node=$1 lines
-	local mock="$mock_program ollama 11434 ${served:-llama3 loaded=1}"
+	local mock="'$mock_program' ollama 11434 ${served:-llama3 loaded=1}"
 	lines=('  election_timeout: 2s' backends: '  - name: ollama'
 	    '    url: http://127.0.0.1:11434'
 	    "    command: $(type -P python3) $mock" "${@:2}")

@@ -21,7 +21,7 @@ router_of() {
 }
 
 options="--offline -m $real/tiny.gguf -c 512 -np 1 -t 1"
-rpc_server="python3 $DROVER_SOURCE/tests/real/rpc.py"
+rpc_server="python3 '$DROVER_SOURCE/tests/real/rpc.py'"
 with_rpc="$rpc_server $real/bin/llama-server"
 if [ -n "${DROVER_RPC:-}" ]; then
 	rpc_server=$DROVER_RPC/rpc-server
