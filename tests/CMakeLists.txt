@@ -37,6 +37,15 @@ foreach(name bare-root bare-package)
 		TIMEOUT 3600 LABELS "root;cpu" SKIP_RETURN_CODE 77)
 endforeach()
 
+# The same on other releases.  Debian 11 has libraries that are too old.
+foreach(release bullseye trixie testing)
+	add_test(NAME bare-root-${release}
+		COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bare-root.sh)
+	set_tests_properties(bare-root-${release} PROPERTIES
+		TIMEOUT 7200 LABELS "nightly;cpu" SKIP_RETURN_CODE 77
+		ENVIRONMENT DROVER_BARE_RELEASE=${release})
+endforeach()
+
 # Each of these installs a portable package; see docs/packaging.md.
 foreach(name bare-tarball bare-cluster bare-arm64 bare-image)
 	set(script ${CMAKE_CURRENT_SOURCE_DIR}/${name}.sh)

@@ -5,8 +5,8 @@
 #
 # The script that sources this file defines inside(), which is the test, and
 # inputs(), which prints everything that its result depends on.  It may set
-# private_network to run inside() in a network namespace too, and old_release
-# to use another Debian release than this machine's.
+# private_network to run inside() in a network namespace too, and
+# other_release to use another Debian release than this machine's.
 # shellcheck shell=bash
 set -eu
 source_tree=$(cd "$(dirname "$0")/.." && pwd)
@@ -60,7 +60,7 @@ package_versions()
 # one for the same packages and apt sources that is less than a week old.
 find_archive()
 {
-	local codename files=() file key
+	local codename files=() file key mirror
 
 	codename=$(. /etc/os-release && echo "$VERSION_CODENAME")
 	for file in /etc/apt/sources.list.d/*.sources; do
@@ -77,12 +77,12 @@ find_archive()
 		fi
 	done
 	[ ${#files[@]} -gt 0 ] || skip "no apt source serves $codename"
-	if [ -n "${old_release-}" ]; then
-		file=$(apt-get indextargets --format '$(REPO_URI)' \
-		    "Codename: $codename" | sed -n 1p)
-		codename=$old_release files=("$work/sources.list")
-		echo "deb ${DROVER_DEBIAN11_MIRROR:-$file} $codename main" \
-		    >"$work/sources.list"
+	if [ -n "${other_release-}" ]; then
+		mirror=$(tools/debian-mirror)
+		[ "$other_release" != bullseye ] ||
+		    mirror=${DROVER_DEBIAN11_MIRROR:-$mirror}
+		codename=$other_release files=("$work/sources.list")
+		echo "deb $mirror $codename main" >"$work/sources.list"
 	fi
 	apt-config dump | grep -E '^Acquire::(https?::|Check-|Retries)' \
 	    >"$work/apt.conf" || :

@@ -23,7 +23,7 @@ inputs()
 use_debian_11()
 {
 	base_packages=(--variant=minbase "$@")
-	old_release=bullseye
+	other_release=bullseye
 }
 
 # package ARGUMENT...: run tools/package, which prints the files that it made.

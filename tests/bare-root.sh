@@ -1,13 +1,17 @@
 #!/bin/bash
 # Run quickstart and tests/run as an ordinary user in a Debian root that has
 # only apt and sudo.  Packages that were installed by hand on the development
-# machine then cannot hide a missing dependency.
+# machine then cannot hide a missing dependency.  DROVER_BARE_RELEASE selects
+# another release of Debian, where the tree also has a space in its path.
 . "$(dirname "$0")/bare-library.sh"
 user=newcomer
+other_release=${DROVER_BARE_RELEASE-}
+tree=${other_release:+my }drover
 
 as_user()
 {
-	in_root su -l "$user" -c "export LANG=C.UTF-8; cd drover && $*"
+	in_root su -l "$user" -c "export LANG=C.UTF-8 \
+	    DROVER_DEBIAN11_MIRROR='${DROVER_DEBIAN11_MIRROR-}'; cd '$tree' && $*"
 }
 
 # The tests in the root only configure the process tests, and do not run them.
@@ -42,11 +46,11 @@ make_user()
 	in_root useradd -m -s /bin/bash "$user"
 	in_root useradd -m -s /bin/bash visitor
 	echo "$user ALL=(ALL) NOPASSWD: ALL" >"$root/etc/sudoers.d/$user"
-	mkdir "$root/home/$user/drover"
+	mkdir "$root/home/$user/$tree"
 	git -C "$source_tree" archive HEAD |
-	    tar -x -C "$root/home/$user/drover"
-	cp -a "$root/home/$user/drover" "$root/home/visitor/drover"
-	in_root chown -R "$user:" "/home/$user/drover"
+	    tar -x -C "$root/home/$user/$tree"
+	cp -a "$root/home/$user/$tree" "$root/home/visitor/drover"
+	in_root chown -R "$user:" "/home/$user/$tree"
 	in_root chown -R visitor: /home/visitor/drover
 }
 
@@ -122,8 +126,12 @@ check_tests()
 
 inside()
 {
+	# tools/private-root needs a mount point as the root directory.
+	[ -z "$other_release" ] || mount --rbind "$root" "$root"
 	make_user
-	share_compiler_cache
+	[ -n "$other_release" ] || share_compiler_cache
+	echo 'deb file:/retired stable main' \
+	    >"$root/etc/apt/sources.list.d/broken.list"
 	check_without_sudo
 	check_quickstart
 	check_quickstart_again
