@@ -510,26 +510,46 @@ check_daemon(struct doctor *doctor)
 	}
 }
 
-/* Half of the tokens that have overflowed a cache are likely to fit in it. */
-static void
-check_prompt_caches(struct doctor *doctor)
+/* Return the first route with the model's lowest cache_tokens, or NULL. */
+static const json_t *
+find_smallest_cache(struct doctor *doctor, const char *model)
 {
-	char fix[160];
+	const json_t *smallest = NULL;
 	double tokens;
 	json_t *row;
 	size_t i;
 
 	EACH_ROW("routes") {
 		tokens = json_get_number(row, "cache_tokens");
-		if (!(tokens > 0))
+		if (tokens > 0 && is(row, "model", model) &&
+		    (smallest == NULL ||
+		    tokens < json_get_number(smallest, "cache_tokens")))
+			smallest = row;
+	}
+	return smallest;
+}
+
+/* The size of a cache is unknown, so suggest less than what overflows it. */
+static void
+check_prompt_caches(struct doctor *doctor)
+{
+	const char *model;
+	char fix[160];
+	json_t *row;
+	size_t i;
+
+	EACH_ROW("routes") {
+		model = json_get_text(row, "model");
+		if (!(json_get_number(row, "cache_tokens") > 0) ||
+		    row != find_smallest_cache(doctor, model))
 			continue;
 		snprintf(fix, sizeof(fix), "enlarge the cache, or give the "
 		    "model a route with active_tokens: %.0f; see "
-		    "drover-scheduling(7)", tokens / 2);
+		    "drover-scheduling(7)",
+		    json_get_number(row, "cache_tokens") * 2 / 3);
 		report(doctor, WARNING("cache"), "", fix, "conversations with "
-		    "%s overflow the prompt cache of %s/%s",
-		    json_get_text(row, "model"), json_get_text(row, "node"),
-		    json_get_text(row, "backend"));
+		    "%s overflow the prompt cache of %s/%s", model,
+		    json_get_text(row, "node"), json_get_text(row, "backend"));
 	}
 }
 

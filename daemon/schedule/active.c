@@ -20,8 +20,13 @@
 #define WAIT_MAX_MS	60000
 #define CHECK_MS	100
 #define WEIGHT		0.05f	/* of the newest sample */
-/* The cache overflows if this share of the turns miss it. */
+/* A turn misses if this share of its prompt is processed again. */
 #define MISSED_SHARE	0.5f
+/* The cache overflows if that is so for this share of the tokens. */
+#define OVERFLOW_SHARE	0.7f
+/* A miss shows in the time only if it costs this much. */
+#define TIMED_MS	300
+#define TIMED_MAX	1.5f	/* of one timed sample */
 #define REPORT_MS	3600000	/* how long an overflow is reported */
 
 static float
@@ -101,30 +106,61 @@ active_begin(struct schedule *schedule, struct ticket *ticket,
 		    now_ms);
 }
 
-/*
- * A cache that has lost a prompt holds fewer tokens than were sent since.  Some
- * servers always report no cached tokens, so count only after the first hit.
- */
+/* Record the share of a turn's repeated prompt that was processed again. */
 static void
-learn_overflow(struct route_active *active, const struct ticket *ticket,
-    int64_t now_ms)
+record_miss(struct route_active *active, const struct ticket *ticket,
+    float missed, int64_t now_ms)
 {
 	float distance = (float)ticket->attempt.distance;
-	float repeated = ticket->result.repeated *
-	    (float)ticket->report.prompt_counted;
-	bool missed = (float)ticket->report.prompt_cached < repeated / 2;
 
-	active->has_hit |= !missed && repeated > 0;
 	/* Without other traffic, a miss means that the chat was edited. */
-	if (!active->has_hit || repeated == 0 ||
-	    ticket->attempt.distance < 2 * (uint64_t)ticket->prompt_tokens)
+	if (ticket->attempt.distance < 2 * (uint64_t)ticket->prompt_tokens)
 		return;
-	active->missed += WEIGHT * ((float)missed - active->missed);
-	if (missed)
+	active->missed += WEIGHT * (missed - active->missed);
+	if (missed > MISSED_SHARE)
 		active->distance += (active->distance == 0 ? 1 : WEIGHT) *
 		    (distance - active->distance);
-	if (active->missed > MISSED_SHARE)
+	/* A server without any cache would not profit from a limit. */
+	if (active->missed > OVERFLOW_SHARE && active->has_hit)
 		active->overflow_ms = now_ms;
+}
+
+/*
+ * Prompts in one batch end together, so the first is charged with the time of
+ * the others.  Only the mean of many samples is meaningful.
+ */
+void
+active_prompt_ended(const struct ticket *ticket, float ms, int64_t now_ms)
+{
+	struct sched_route *route = ticket->route;
+	float uncached_ms = prompt_token_ms(route, false) *
+	    (float)ticket->prompt_tokens * ticket->result.repeated;
+
+	if (route->active.reports_hits || ticket->attempt.distance == 0 ||
+	    uncached_ms < TIMED_MS)
+		return;
+	route->active.has_hit |= (float)(now_ms -
+	    ticket->attempt.dispatched_ms) < MISSED_SHARE * uncached_ms;
+	record_miss(&route->active, ticket, fminf(ms / uncached_ms, TIMED_MAX),
+	    now_ms);
+}
+
+/* Some servers always report no cached tokens, so wait for the first hit. */
+static void
+learn_from_usage(struct route_active *active, const struct ticket *ticket,
+    int64_t now_ms)
+{
+	float repeated = ticket->result.repeated *
+	    (float)ticket->report.prompt_counted;
+	bool missed = (float)ticket->report.prompt_cached <
+	    MISSED_SHARE * repeated;
+
+	if (ticket->attempt.distance == 0 || repeated == 0)
+		return;
+	if (!missed)
+		active->has_hit = active->reports_hits = true;
+	if (active->reports_hits)
+		record_miss(active, ticket, missed, now_ms);
 }
 
 void
@@ -151,7 +187,7 @@ active_end(struct schedule *schedule, const struct ticket *ticket,
 	if (!ticket->continues_chat)
 		model->token_scale += (model->token_scale == 0 ? 1 : WEIGHT) *
 		    (scale - model->token_scale);
-	learn_overflow(&route->active, ticket, now_ms);
+	learn_from_usage(&route->active, ticket, now_ms);
 }
 
 double

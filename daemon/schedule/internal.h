@@ -189,6 +189,9 @@ bool	active_holds(const struct schedule *schedule,
 /* Call this before affinity_begin(). */
 void	active_begin(struct schedule *schedule, struct ticket *ticket,
 	    struct sched_route *route, int64_t now_ms);
+/* Record the time that the prompt of a stream has occupied the server. */
+void	active_prompt_ended(const struct ticket *ticket, float ms,
+	    int64_t now_ms);
 void	active_end(struct schedule *schedule, const struct ticket *ticket,
 	    enum ticket_outcome outcome, int64_t now_ms);
 /* Return the value of the column cache_tokens in route.def. */

@@ -263,5 +263,7 @@ prompt_ended(struct schedule *schedule, const struct ticket *ticket,
 	if (!processed)
 		return;
 	store(schedule, key_of(ticket->affinity, route->model, route), 1);
+	if (!ticket->non_streaming)
+		active_prompt_ended(ticket, ms, now_ms);
 	learn_cost(route, ticket, ms, tokens, now_ms);
 }

@@ -219,7 +219,8 @@ struct route_active {
 	float		paused;		/* decaying sum, as of paused_ms */
 	/* Share of the turns that missed the cache, and their mean distance. */
 	float		missed, distance;
-	bool		has_hit;	/* a cache hit was reported */
+	/* A cache hit has been seen, and the server has reported one. */
+	bool		has_hit, reports_hits;
 	int64_t		paused_ms, overflow_ms;
 };
 

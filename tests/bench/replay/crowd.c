@@ -165,9 +165,9 @@ on_token(struct engine_job *job, double now_ms)
 		ticket_began(run->schedule, &client->ticket, clock_of(run));
 	if (job->made < job->tokens)
 		return;
-	report->prompt_counted = client->request.prompt_tokens;
-	report->prompt_cached = job->cached_tokens;
 	if (server->reports_times) {
+		report->prompt_counted = client->request.prompt_tokens;
+		report->prompt_cached = job->cached_tokens;
 		report->generation_ms = (float)(now_ms - client->first_ms);
 		report->prompt_speed = (float)(1000.0 * report->prompt_counted /
 		    (client->first_ms - job->begun_ms));

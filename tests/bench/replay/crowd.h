@@ -15,7 +15,7 @@ struct crowd_server {
 	bool			ollama;
 	bool			reports_slots;	/* as llama-server does */
 	bool			reports_queue;	/* as vLLM does */
-	bool			reports_times;	/* in each response */
+	bool			reports_times;	/* and token counts */
 };
 
 struct crowd_range {

@@ -117,10 +117,13 @@ priority_works_on_saturated_server(void)
 }
 
 static struct crowd
-agents(unsigned int count)
+agents(unsigned int count, bool reported)
 {
-	struct crowd crowd = crowd_of(batching, 4, count);
+	struct crowd_server server = batching;
+	struct crowd crowd;
 
+	server.reports_times = reported;
+	crowd = crowd_of(server, 4, count);
 	crowd.turns = 5;
 	crowd.prompt = (struct crowd_range){ 1500, 5000 };
 	crowd.pause_ms = 1000;
@@ -130,9 +133,9 @@ agents(unsigned int count)
 }
 
 static void
-active_tokens_prevent_overflow(void)
+assert_overflow_is_cured(bool reported)
 {
-	struct crowd crowd = agents(160);
+	struct crowd crowd = agents(160, reported);
 	struct crowd_result overflowing, limited;
 
 	overflowing = keeps_up(&crowd);
@@ -145,11 +148,23 @@ active_tokens_prevent_overflow(void)
 }
 
 static void
+active_tokens_prevent_overflow(void)
+{
+	assert_overflow_is_cured(true);
+	assert_overflow_is_cured(false);
+}
+
+static void
 cache_that_fits_is_not_reported(void)
 {
-	struct crowd crowd = agents(48);
+	struct crowd crowd;
+	unsigned int i;
 
-	CU_ASSERT(isnan(keeps_up(&crowd).cache_tokens));
+	for (i = 0; i < 12; i++) {
+		crowd = agents(16 + 16 * (i % 3), i % 2 == 0);
+		crowd.seed = i;
+		CU_ASSERT(isnan(crowd_run(&crowd, true).cache_tokens));
+	}
 }
 
 static const struct suite_test tests[] = {
