@@ -16,7 +16,7 @@ set(label_tsan router-batch router-cache router-chaos router-http2
 
 set(label_long api-idle core-hung demo quickstart router-abandoned
 	chaos-backend chaos-node
-	router-host-lost router-progress)
+	router-host-lost router-progress router-memory)
 set(label_root avahi systemd-offer systemd-owners systemd-repair systemd-upgrade)
 set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
 	drill-real exhaustion incident-long mishap-soak
@@ -25,7 +25,7 @@ set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
 	router-delays router-delays-real router-provider-schemas
 	demo-trained trained-real trained-resume-real vllm-real vllm-speech-real
 	systemd-campaign systemd-operations systemd-podman systemd-tuning
-	router-litellm router-usage-mixed
+	router-litellm router-usage-mixed router-overload
 	chaos-network
 	reproducible-build router-campaign router-size
 	systemd-offer-real systemd-upstream
