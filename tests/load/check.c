@@ -67,3 +67,14 @@ check_is_whole(const struct check *check)
 {
 	return check->state == CHECK_GOOD && check->part_bytes == 0;
 }
+
+uint32_t
+check_tokens(const struct check *check)
+{
+	uint32_t parts = check->next - 1;
+
+	if (!check->answer.stream)
+		return parts > 0 ? check->answer.tokens : 0;
+	/* The last part of a stream has no token. */
+	return parts < check->answer.tokens ? parts : check->answer.tokens;
+}

@@ -28,5 +28,7 @@ void	check_begin(struct check *check);
 void	check_take(struct check *check, const char *bytes, size_t length);
 /* Return true if the complete response has been received. */
 bool	check_is_whole(const struct check *check);
+/* Return the number of tokens that have been received intact. */
+uint32_t check_tokens(const struct check *check);
 
 #endif

@@ -21,8 +21,9 @@
  *	-T SECONDS	inactivity timeout (default 10)
  *	-L		apply -T to the whole request
  *	-i ID		id of the first request (default 1)
- *	-o FILE		log ID, OUTCOME, STATUS, BACKEND and the times of the
- *			start, first byte and end, in us, for each request
+ *	-o FILE		write a ledger: ID, OUTCOME, STATUS, BACKEND, the times
+ *			of the start, first byte and end, in us, and TOKENS for
+ *			each request; see ledger.py
  */
 #include "load/load.h"
 
@@ -117,10 +118,11 @@ load_done(struct load *load, const struct line *line, enum outcome outcome)
 		keep(&run->first, line->first_us - line->began_us);
 	}
 	if (run->log != NULL)
-		fprintf(run->log, "%" PRIu64 " %s %d %s %.0f %.0f %.0f\n",
-		    line->check.answer.id, outcome_names[outcome],
+		fprintf(run->log, "%" PRIu64 " %s %d %s %.0f %.0f %.0f %"
+		    PRIu32 "\n", line->check.answer.id, outcome_names[outcome],
 		    line->parser.status_code, line->check.answer.backend,
-		    line->began_us, line->first_us, now);
+		    line->began_us, line->first_us, now,
+		    check_tokens(&line->check));
 }
 
 static bool

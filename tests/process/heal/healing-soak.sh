@@ -5,6 +5,7 @@
 # plan.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/healing-library.sh"
+. "$tests/lib/ledger-library.sh"
 real_install
 cleanup_test() {
 	real_end
@@ -53,8 +54,7 @@ collect_faults() {
 start faults collect_faults
 status=0
 python3 "$tests/helpers/soak-clients.py" "${DROVER_SOAK_S:-7200}" \
-    "127.0.0.1:$router" "127.0.0.1:$ollama_port" "127.0.0.1:$llama_port" \
-    "DROVER_TEST=$work" || status=$?
+    "$router" "$ollama_port" "$llama_port" "DROVER_TEST=$work" || status=$?
 echo "Faults:"
 awk -F '\t' '!seen[$1]++' "$work/faults.log"
 echo "Plans:"

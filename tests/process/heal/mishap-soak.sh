@@ -5,6 +5,7 @@
 # See docs/testing.md for the settings.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/network-library.sh"
+. "$tests/lib/ledger-library.sh"
 
 duration=${DROVER_SOAK_S:-7200}
 seed=${DROVER_SOAK_SEED:-$((SRANDOM % 32768))}
@@ -95,15 +96,9 @@ is_calm() {
 
 # usage_matches NODE: compare the usage report with the ledger of its clients.
 usage_matches() {
-	ask n1 "usage?by=node" | command jq -c --arg node "$1" \
-	    --slurpfile ledger "$work/$1/ledger" '
-	    {usage: (.usage[] | select(.node == $node) |
-		{requests, errors, output_tokens}),
-	    ledger: ($ledger | {requests: length,
-		errors: map(select(.complete | not)) | length,
-		output_tokens: map(.tokens) | add})}' >"$work/compared"
-	cat "$work/compared"
-	jq -e '.usage == .ledger' "$work/compared"
+	ask n1 "usage?by=node" |
+	    jq -r --arg node "$1" '.usage[] | select(.node == $node)' |
+	    ledger usage "$work/$1/ledger"
 }
 
 # Print "NODE/PROCESS/PID KIB" for the nodes that are never restarted.
@@ -257,11 +252,12 @@ done
 for node in $nodes; do
 	expect 900 "calm on $node" is_calm "$node"
 	expect 120 "the usage of $node" usage_matches "$node"
-	say "$node: $(<"$work/compared")"
+	say "$node: $(<"$work/last")"
 done
-cat "$work"/n?/ledger | jq -se \
-    'length > 0 and (map(select(.complete)) | length) >= 0.99 * length' \
-    >/dev/null || problem "more than 1% of the requests failed"
+summary=$(ledger summary "$work"/n?/ledger)
+say "clients: $summary"
+jq -e '.failed <= 0.01 * .requests' <<<"$summary" >/dev/null ||
+    problem "more than 1% of the requests failed"
 
 anonymous_memory >"$work/memory-end"
 while read -r process before; do

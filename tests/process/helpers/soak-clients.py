@@ -1,15 +1,16 @@
 #!/usr/bin/env python3
 """soak-clients.py SECONDS ROUTER OLLAMA LLAMA MARK: the load of healing-soak.
 
+ROUTER, OLLAMA and LLAMA are ports.
+
 Sends a seeded mix of short, long and cancelled requests, through the router
 and past it, with bursts of CPU load.  Meanwhile it watches the processes whose
 environment contains MARK, without drover's help.  It fails if one of them
 exits just after it was computing, or if a response breaks off mid-stream.
 """
 
+import asyncio
 import collections
-import http.client
-import json
 import os
 import random
 import subprocess
@@ -18,10 +19,14 @@ import threading
 import time
 from pathlib import Path
 
+import chat
+
 # A process that used this much CPU time in its last seconds was working.
 WINDOW_S, WORKING_S = 12, 0.6
 TOOLS = [{"type": "function", "function": {"name": "f", "parameters": {
     "type": "object", "properties": {}}}}]
+# Outcomes that a server which is killed or faulty can cause.
+BROKEN = ("broken", "cut", "lost", "unreached", "less", "wrong")
 
 seconds, router, ollama, llama, mark = sys.argv[1:]
 deadline = time.monotonic() + int(seconds)
@@ -65,28 +70,14 @@ def watch_servers():
         time.sleep(1)
 
 
-def send(kind, address, path, body, patience=900, cancel_after=None):
-    connection = http.client.HTTPConnection(address, timeout=patience)
-    begun, received = time.monotonic(), 0
-    try:
-        connection.request("POST", path, json.dumps(body))
-        response = connection.getresponse()
-        outcome = str(response.status)
-        while chunk := response.read1():
-            received += 1
-            if b'{"error"' in chunk and outcome == "200":
-                outcome = "broken"
-            if received == cancel_after:
-                outcome = "cancelled"
-                break
-    except TimeoutError:
-        outcome = "gave up"
-    except (OSError, http.client.HTTPException):
-        outcome = "broken"
-    connection.close()
-    took = time.monotonic() - begun
-    outcomes[kind, outcome] += 1
-    log(f"{kind} {body['model']}: {outcome} after {took:.1f} s")
+def send(kind, port, path, body, timeout=900, leave_after=None):
+    entry, _ = asyncio.run(chat.send(
+        outcomes.total(), int(port), body, path=path, timeout=timeout,
+        leave_after=leave_after))
+    took = (entry.end_us - entry.start_us) / 1e6
+    outcomes[kind, entry.outcome] += 1
+    log(f"{kind} {body['model']}: {entry.outcome} with status {entry.status} "
+        f"after {took:.1f} s")
     return took
 
 
@@ -110,8 +101,8 @@ def send_one(rng):
         body["stream"] = rng.random() < 0.5
     return send(kind, direct if kind == "direct" else router,
                 "/v1/chat/completions", body,
-                patience=4 if kind == "impatient" else 900,
-                cancel_after=3 if kind == "cancelled" else None)
+                timeout=4 if kind == "impatient" else 900,
+                leave_after=3 if kind == "cancelled" else None)
 
 
 def main():
@@ -131,7 +122,7 @@ def main():
         time.sleep(max(0, min(took * rest, 60, deadline - time.monotonic())))
     for (kind, outcome), count in sorted(outcomes.items()):
         print(f"{kind}: {count} {outcome}")
-        if outcome == "broken":
+        if outcome in BROKEN:
             problems.append(f"{count} responses of kind {kind} broke off")
     sys.exit("\n".join(f"FAIL: {text}" for text in problems) or 0)
 
