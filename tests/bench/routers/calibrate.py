@@ -11,8 +11,9 @@ import time
 import numpy
 
 from processes import Run, fetch
-from scenes import SCENES, WORDS
-from servers import PORTS, start_servers
+from scenes import SCENES
+from servers import FIRST_PORT, start_servers
+from workloads import WORDS
 
 # The costs of the server for which the scenes were written.
 REFERENCE_MS = numpy.array([26, 24, 10.2])
@@ -21,7 +22,7 @@ REFERENCE_MS = numpy.array([26, 24, 10.2])
 def measure(batch, prompt, output):
     """Return the steps, output tokens and prompt tokens per millisecond."""
     started = time.monotonic()
-    fetch(PORTS[0], "/completion", {
+    fetch(FIRST_PORT, "/completion", {
         "n_predict": output + 1, "ignore_eos": True, "temperature": 0,
         "prompt": [" ".join(random.choices(WORDS, k=prompt))
                    for _ in range(batch)]})

@@ -1,82 +1,73 @@
-"""Send a scene's requests with guidellm, and read its measurements."""
-import gc
-import importlib
-import json
-import multiprocessing
-import os
+"""Send a scene's requests, and keep the clients' ledger."""
+import asyncio
+import math
+import random
+import time
+from collections.abc import Sequence
 
-from guidellm.cli import cli
-from guidellm.settings import settings
+import chat
+from ledger import Entry
+from scenes import Scene
+from workloads import Conversation
 
-from processes import installed
-from routers import ENTRY_PORT
-from scenes import make_conversations
-
-# Importing guidellm takes about as long as a run, so all its processes are
-# forked from this one.
-importlib.import_module("guidellm.benchmark.entrypoints")
-settings.mp_context_type = "fork"
-settings.max_worker_processes = 1
-settings.max_concurrency = 512
-gc.freeze()
+# A client gives up after this many seconds, and its request has failed.
+TIMEOUT = 90
 
 
-def run_guidellm(run, scene, model, rows):
-    data = run.write(f"data{model}.jsonl", "\n".join(map(json.dumps, rows)))
-    body = {"temperature": 0}
-    if scene.ollama:
-        # Ollama ignores max_completion_tokens, which guidellm sends.
-        body["max_tokens"] = scene.output_tokens
-    options = {
-        "backend": {
-            "kind": "openai_http", "target": f"http://127.0.0.1:{ENTRY_PORT}",
-            "model": f"model{model}", "stream": scene.streams, "timeout": 60,
-            "validate_backend": False, "api_key": run.key,
-            "extras": {"body": body}},
-        "profile": {"kind": "replay"},
-        "data": {"kind": "json_file", "path": str(data), "load_kwargs": {
-            "split": "train", "cache_dir": str(run.work / "datasets")}},
-        "tokenizer": {"kind": "huggingface_auto",
-                      "model": str(installed("trained") / "smol")},
-        "output": {"kind": "json",
-                   "path": str(run.work / f"report{model}.json")},
-    }
-    for descriptor in (1, 2):
-        os.dup2(run.log.fileno(), descriptor)
-    cli(["run", "--disable-console"] +
-        [f"--{name}={json.dumps(value)}" for name, value in options.items()])
+class Clients:
+    """The clients of one run.  They start no request after "seconds"."""
+
+    def __init__(self, scene: Scene, seed: int, ports: Sequence[int],
+                 key: str | None, seconds: float | None) -> None:
+        self.scene = scene
+        self.ports = ports
+        self.key = key
+        self.seconds = seconds or math.inf
+        # Simulated servers are reused.  With new text, no run benefits from
+        # what an earlier one left in their caches.
+        words = random.Random(None if scene.simulated else f"text {seed}")
+        self.conversations = scene.workload.draw(random.Random(seed), words)
+        self.entries: list[Entry] = []
+
+    def make_body(self, model: int, messages: list[dict], tokens: int) -> dict:
+        body = {"model": f"model{model}", "messages": messages,
+                "max_tokens": tokens, "ignore_eos": True, "temperature": 0,
+                "stream": self.scene.workload.streams}
+        if body["stream"]:
+            body["stream_options"] = {"include_usage": True}
+        return body
+
+    async def converse(self, number: int, conversation: Conversation,
+                       start: float) -> None:
+        port = self.ports[number % len(self.ports)]
+        stretch = self.scene.stretch
+        messages = []
+        for turn in conversation.turns:
+            now = time.monotonic() - start
+            due = max(stretch * turn.due, now + stretch * turn.pause)
+            if due > self.seconds:
+                return
+            await asyncio.sleep(due - now)
+            if turn.system:
+                messages = [{"role": "system", "content": turn.system}]
+            messages.append({"role": "user", "content": turn.prompt})
+            body = self.make_body(conversation.model, messages,
+                                  turn.output_tokens)
+            entry, text = await chat.send(number, port, body, key=self.key,
+                                          timeout=stretch * TIMEOUT)
+            self.entries.append(entry)
+            messages.append({"role": "assistant",
+                             "content": turn.reply or text or "No response."})
+
+    async def run(self) -> None:
+        start = time.monotonic()
+        await asyncio.gather(*(
+            self.converse(number, conversation, start)
+            for number, conversation in enumerate(self.conversations)))
 
 
-def is_truncated(request):
-    """Return whether a stream lacks both tokens and its final usage."""
-    body = json.loads(request["request_args"])["body"]
-    events = request["info"]["timings"]["token_iterations"]
-    return (events < body["max_completion_tokens"] and
-            not request["input_metrics"]["text_tokens"])
-
-
-def send_requests(run, scene, seed):
-    """Return guidellm's records of the complete responses, and the errors."""
-    children = [
-        multiprocessing.get_context("fork").Process(
-            target=run_guidellm, args=(run, scene, model, rows))
-        for model, rows in enumerate(make_conversations(scene, seed))]
-    for child in children:
-        child.start()
-        run.callback(child.kill)
-    for child in children:
-        child.join()
-        if child.exitcode != 0:
-            run.fail("guidellm failed")
-    reports = [json.loads(path.read_text())["benchmarks"][0]["requests"]
-               for path in run.work.glob("report*.json")]
-    responses, errors = [], []
-    for report in reports:
-        errors += [request["info"]["error"] for request in report["errored"]]
-        for request in report["successful"]:
-            # Some routers end a broken stream as if it were complete.
-            if scene.fails and is_truncated(request):
-                errors.append("truncated stream")
-            else:
-                responses.append(request)
-    return responses, errors
+def send_requests(runs: Sequence[Clients]) -> None:
+    """Send the requests of all the runs at the same time."""
+    async def run_all() -> None:
+        await asyncio.gather(*(clients.run() for clients in runs))
+    asyncio.run(run_all())

@@ -12,7 +12,7 @@ import urllib.error
 
 from processes import Run, fetch
 from scenes import SCENES
-from servers import PORTS, cpu_seconds, start_servers
+from servers import FIRST_PORT, cpu_seconds, start_servers
 
 TAP_PORT, ROUTER_PORT = 10003, 10004
 SECONDS = 300
@@ -23,7 +23,7 @@ CHAT = {"model": "model0", "max_tokens": 1,
 
 def forward(path, body):
     try:
-        return 200, fetch(PORTS[0], path, body).encode()
+        return 200, fetch(FIRST_PORT, path, body).encode()
     except urllib.error.HTTPError as error:
         return error.code, error.read()
 
@@ -66,7 +66,7 @@ def record_requests():
 def measure(name, scene):
     costs = collections.Counter()
     with Run() as run:
-        server = start_servers(run, scene, run.work / "store")[0]
+        server = start_servers(run, scene, run.work / "store").processes[0]
         requests = record_requests()
         for path, body in requests:
             before = cpu_seconds(server.pid)

@@ -1,28 +1,32 @@
 #!/bin/bash
-# run.sh RESULTS SEED,... SCENE=ROUTER,... ...
-#	Compare routers in front of two real model servers.  Each run appends a
-#	JSON line to RESULTS for report.py, unless that file already has it.
-#	scenes.py lists the scenes, and routers.py the routers.
+# run.sh RESULTS [OPTION...] [SCENE[=ROUTER,...]...]
+#	Compare routers in front of real and simulated model servers, and print
+#	the tables.  --help lists the options, scenes.py the scenes, and
+#	routers.py the routers.
 # run.sh polling
 #	Measure the CPU time that drover's monitoring costs a server.
 # run.sh calibrate
 #	Fit the costs of the simulated server to a real one.
 #
-# BENCH_STRETCH multiplies the times and targets of the scenes; "calibrate"
-# prints the value for this machine.  BENCH_LOGS names a directory that receives
-# drover's access logs.
+# BENCH_STRETCH multiplies the times and targets of the real scenes;
+# "calibrate" prints the value for this machine.  BENCH_LOGS names a directory
+# that receives drover's access logs.
 #
 # The servers get CPU quotas, so this script needs root.
 set -eu
 . "$(dirname "$0")/../replay/common.sh"
 here=$DROVER_SOURCE/tests/bench/routers
-script=measure.py
-if [ "$*" = polling ] || [ "$*" = calibrate ]; then
-	script=$1.py
-elif [ $# -lt 3 ]; then
+export PYTHONPATH=$DROVER_SOURCE/tests/load
+script=measure.py python=python3
+case " $* " in
+"  ")
 	sed -n '2,13s/^# \?//p' "$0" >&2
-	exit 64
-fi
+	exit 64 ;;
+*" --help "*|*" -h "*|*" --report "*)
+	exec python3 -B "$here/$script" "$@" ;;
+" polling "|" calibrate ")
+	script=$1.py ;;
+esac
 [ "$(id -u)" -eq 0 ] || { echo "SKIP: CPU quotas need root"; exit 77; }
 require droverd droverctl haproxy nginx taskset ip
 
@@ -34,12 +38,18 @@ provide() {
 }
 provide "$DROVER_SOURCE/tests/real/install" servers
 provide "$DROVER_SOURCE/tests/real/install" trained
-provide "$here/install" guidellm
 provide "$here/install" ggml
-for peer in litellm smg vllm-router; do
+if [ "$script" = measure.py ]; then
+	provide "$here/install" dynamo
+	provide "$here/install" vllm-router
+elif [ "$script" = calibrate.py ]; then
+	provide "$here/install" numpy
+	python=$BENCH_NUMPY/bin/python
+fi
+for peer in litellm smg; do
 	[[ $* != *$peer* ]] || provide "$here/install" $peer
 done
-export GUIDELLM__LOGGING__CONSOLE_LOG_LEVEL=ERROR
-export HF_HUB_OFFLINE=1 PYTHONPYCACHEPREFIX=$BENCH_GUIDELLM/bytecode
+# Cached bytecode lets the simulators and routers start sooner.
+export PYTHONPYCACHEPREFIX=$BENCH_GGML/bytecode
 unset PYTHONDONTWRITEBYTECODE
-exec "${isolate[@]}" "$BENCH_GUIDELLM/bin/python" "$here/$script" "$@"
+exec "${isolate[@]}" "$python" "$here/$script" "$@"

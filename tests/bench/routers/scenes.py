@@ -1,93 +1,85 @@
-"""The scenes of the benchmark, and their requests in guidellm's format."""
+"""The scenes of the benchmark: a workload, its servers, and drover's peers."""
 import dataclasses
-import random
-import statistics
+import os
+from dataclasses import replace
 
-# Each of these words is one token of the model.
-WORDS = """the of and to in is for with on that by this from at as are was be
-have not they one all can more when time will about many then them some would
-make like into has look two write see number way could people than first water
-been call who its now find long down day did get come made may part over new
-sound take only little work know place year live back give most very after
-thing our just name good man think say great where help through much""".split()
+from workloads import Arrivals, Workers
+
+STRETCH = float(os.environ.get("BENCH_STRETCH", 1))
 
 
 @dataclasses.dataclass(frozen=True)
 class Scene:
-    conversations: int
-    seconds: float              # during which the conversations start
-    target: float               # seconds within which a good response ends
-    turns: int = 1
-    pause: float = 0            # mean seconds between turns
-    system_prompts: int = 1
-    system_tokens: int = 4
-    first_tokens: int = 60      # median of a conversation's first message
-    later_tokens: int = 32
-    output_tokens: int = 8
-    streams: bool = True
-    speeds: tuple = (1, 1)      # relative CPU quotas of the servers
-    slots: int = 4
-    models: tuple = (1,)        # relative popularity; several need Ollama
-    fails: bool = False         # the first server is killed midway
+    workload: Arrivals | Workers
+    peers: tuple[str, ...]      # the short form may use only the first two
+    server: str = "llama-server"        # or "ollama" or "simulated"
+    speeds: tuple[float, ...] = (1, 1)  # of each server; see servers.py
+    slots: int = 4              # of a real server
+    fails_at: float | None = None       # when the first server is killed
     routers: int = 1
+    target: float | None = None         # latency that the routers are given
+    lanes: int = 1              # runs that two cores can carry at once
 
     @property
-    def ollama(self):
-        return len(self.models) > 1
+    def simulated(self) -> bool:
+        return self.server == "simulated"
 
-    def stretched(self, factor):
-        """Return the same load for servers that need factor times as long."""
-        return dataclasses.replace(
-            self, seconds=factor * self.seconds, target=factor * self.target,
-            pause=factor * self.pause)
+    @property
+    def stretch(self) -> float:
+        """A simulated server has the same speed on every machine."""
+        return 1 if self.simulated else STRETCH
 
 
-AGENTS = Scene(6, 0, 4.5, turns=5, system_tokens=128, first_tokens=32,
-               output_tokens=12, streams=False)
-CHATS = Scene(7, 16, 4.5, turns=4, pause=1, system_prompts=2,
-              system_tokens=128, first_tokens=128, output_tokens=6)
-SCENES = {
-    "agents": AGENTS,
-    "unequal-agents": dataclasses.replace(AGENTS, speeds=(1.4, 0.6)),
-    "chats": CHATS,
-    "unequal": Scene(28, 20, 3.3, speeds=(1.5, 0.5)),
-    "swapping": Scene(24, 22, 4, first_tokens=24, models=(4, 1, 1), slots=2),
-    "failing": Scene(16, 18, 3, first_tokens=32, output_tokens=12, fails=True),
-    "overload": Scene(100, 28, 2, first_tokens=32, output_tokens=4, slots=2),
-    "routers": dataclasses.replace(CHATS, routers=3),
+AGENTS = Arrivals(6, 0, turns=5, system_tokens=128, first_tokens=32,
+                  output_tokens=12, streams=False)
+CHATS = Arrivals(7, 16, turns=4, pause=1, system_prompts=2, system_tokens=128,
+                 first_tokens=128, output_tokens=6)
+OVERLOAD = Arrivals(100, 28, first_tokens=32, output_tokens=4)
+REAL = {
+    "workers": Scene(
+        Workers(16, 4, (2, 4), (6, 18), prompt_tokens=(4, 12), pause=0.5),
+        ("direct", "haproxy"), "ollama", speeds=(2,), slots=1),
+    "agents": Scene(AGENTS, ("direct", "vllm-router", "haproxy:4:hash")),
+    "unequal-agents": Scene(AGENTS, ("direct", "vllm-router:2", "haproxy:4"),
+                            speeds=(1.4, 0.6)),
+    "chats": Scene(CHATS, ("direct", "vllm-router:2", "haproxy:4:hash")),
+    "routers": Scene(CHATS, ("direct", "haproxy:4:hash", "vllm-router:2"),
+                     routers=3),
+    "unequal": Scene(Arrivals(28, 20), ("direct", "haproxy:1", "vllm-router:2"),
+                     speeds=(1.5, 0.5)),
+    "swapping": Scene(Arrivals(24, 22, first_tokens=24, models=(4, 1, 1)),
+                      ("direct", "haproxy:2:hash"), "ollama", slots=2),
+    "failing": Scene(Arrivals(16, 18, first_tokens=32, output_tokens=12),
+                     ("direct", "haproxy:2", "vllm-router:2"), fails_at=9),
+    "overload": Scene(OVERLOAD, ("direct", "haproxy:1", "vllm-router:2"),
+                      slots=2),
+    "overload-target": Scene(OVERLOAD, ("haproxy:1",), slots=2, target=2),
+}
+
+BATCH = Workers(256, 3, (100, 500), (20, 60))
+CODING = Workers(48, 6, (1500, 5000), (20, 80), pause=1, keeps_context=True)
+# Each workload with its lanes at the lower speed.  The simulators, the router
+# and the clients together need about one core for 5,000 tokens per second.
+SIMULATED_WORKLOADS = {
+    "batch": (BATCH, 3),
+    "batch-whole": (replace(BATCH, streams=False), 3),
+    "crowd": (Workers(900, 2, (50, 200), (20, 60)), 1),
+    "light": (replace(CODING, clients=12, system_tokens=(500, 3000)), 5),
+    "agents": (CODING, 5),
+    "overflow": (replace(CODING, clients=112, turns=5), 5),
 }
 
 
-def draw_lengths(rng, median, count):
-    """Shuffle log-normal quantiles, so that all seeds offer the same work."""
-    normal = statistics.NormalDist(0, 0.7)
-    lengths = [max(2, round(median * 2 ** normal.inv_cdf((i + 0.5) / count)))
-               for i in range(count)]
-    rng.shuffle(lengths)
-    return lengths
+def simulate(workload: Workers, speed: float, lanes: int) -> Scene:
+    routers = ("haproxy", "vllm-router")
+    if workload.keeps_context:
+        routers = ("vllm-router", "haproxy")
+    return Scene(workload, ("direct", *routers, "dynamo"), "simulated",
+                 speeds=(speed,) * 4, lanes=lanes if speed < 1 else 1)
 
 
-def make_conversations(scene, seed):
-    """Return a list of data set rows for each model."""
-    rng = random.Random(seed)
-    count = scene.conversations
-
-    def text(tokens):
-        return " ".join(rng.choices(WORDS, k=tokens))
-
-    systems = [text(scene.system_tokens) for _ in range(scene.system_prompts)]
-    rows = [{"prefix_0": rng.choice(systems)} for _ in range(count)]
-    times = [0] + sorted(rng.uniform(0, scene.seconds) for _ in rows[1:])
-    for turn in range(scene.turns):
-        prompts = draw_lengths(
-            rng, scene.later_tokens if turn else scene.first_tokens, count)
-        outputs = draw_lengths(rng, scene.output_tokens, count)
-        for i, row in enumerate(rows):
-            row[f"prompt_{turn}"] = text(prompts[i])
-            row[f"output_tokens_count_{turn}"] = outputs[i]
-            row[f"relative_timestamp_{turn}"] = float(times[i])
-            times[i] += rng.uniform(0, 2 * scene.pause)
-    owners = rng.sample(range(len(scene.models)), count, counts=[
-        share * count // sum(scene.models) for share in scene.models])
-    return [[row for row, owner in zip(rows, owners) if owner == model]
-            for model in range(len(scene.models))]
+SIMULATED = {f"sim-{name}{suffix}": simulate(workload, speed, lanes)
+             for suffix, speed in (("", 0.25), ("-fast", 1))
+             for name, (workload, lanes) in SIMULATED_WORKLOADS.items()}
+SCENES = REAL | SIMULATED
+GROUPS = {"real": REAL, "simulated": SIMULATED}

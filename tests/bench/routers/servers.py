@@ -1,16 +1,26 @@
-"""Run two real model servers, each with one thread and its own CPU quota."""
+"""Run real model servers, each with one thread and its own CPU quota."""
 import os
 import pathlib
 import subprocess
+from typing import NamedTuple
 
 from processes import Run, fetch, installed
 
-PORTS = (10001, 10002)
+FIRST_PORT = 10001
 CORE = max(os.sched_getaffinity(0))
 SHARE = 0.48                    # of the core, for a server of speed 1
 PERIOD_US = 20000
 CGROUPS = pathlib.Path("/sys/fs/cgroup")
 UNIFIED = (CGROUPS / "cgroup.controllers").exists()
+
+
+class Servers(NamedTuple):
+    ports: list[int]
+    processes: list[subprocess.Popen]
+
+    @property
+    def urls(self) -> list[str]:
+        return [f"http://127.0.0.1:{port}" for port in self.ports]
 
 
 def make_cgroup(run, name, share):
@@ -43,8 +53,8 @@ def fill_store(store, count):
     recipe = (installed("trained") / "smol.Modelfile").read_text()
     store.mkdir()
     with Run() as run:
-        start_ollama(run, [], PORTS[0], store, 1)
-        run.wait_for("Ollama", lambda: fetch(PORTS[0], "/"))
+        start_ollama(run, [], FIRST_PORT, store, 1)
+        run.wait_for("Ollama", lambda: fetch(FIRST_PORT, "/"))
         path = run.write("Modelfile", recipe + "PARAMETER num_thread 1\n")
         for model in range(count):
             weights[-4 * (model + 1)] ^= 1
@@ -52,7 +62,7 @@ def fill_store(store, count):
             subprocess.run(
                 [installed("servers") / "bin/ollama", "create",
                  f"model{model}", "-f", path], check=True, capture_output=True,
-                env={"HOME": store, "OLLAMA_HOST": f"127.0.0.1:{PORTS[0]}"})
+                env={"HOME": store, "OLLAMA_HOST": f"127.0.0.1:{FIRST_PORT}"})
 
 
 def start_llama(run, prefix, port, slots):
@@ -67,21 +77,24 @@ def start_llama(run, prefix, port, slots):
 
 
 def start_servers(run, scene, store):
-    """Return the processes once each has loaded a model."""
-    processes = []
-    if scene.ollama and not store.exists():
-        fill_store(store, len(scene.models))
-    for port, speed in zip(PORTS, scene.speeds):
+    """Return the servers once each has loaded a model."""
+    servers = Servers([FIRST_PORT + i for i in range(len(scene.speeds))], [])
+    models = len(scene.workload.models)
+    ollama = scene.server == "ollama"
+    if ollama:
+        store = store.with_name(f"{store.name}{models}")
+        if not store.exists():
+            fill_store(store, models)
+    for port, speed in zip(servers.ports, scene.speeds):
         prefix = ["sh", "-c", 'echo $$ >"$0" && exec "$@"',
                   make_cgroup(run, port, SHARE * speed), "taskset", "-c", CORE]
-        processes.append(
+        servers.processes.append(
             start_ollama(run, prefix, port, store, scene.slots)
-            if scene.ollama else start_llama(run, prefix, port, scene.slots))
-    for i, port in enumerate(PORTS):
+            if ollama else start_llama(run, prefix, port, scene.slots))
+    for i, port in enumerate(servers.ports):
         run.wait_for("a server", lambda: fetch(port, "/v1/completions", {
-            "model": f"model{i % len(scene.models)}", "prompt": "Hi",
-            "max_tokens": 1}))
-    return processes
+            "model": f"model{i % models}", "prompt": "Hi", "max_tokens": 1}))
+    return servers
 
 
 def cpu_seconds(pid):
