@@ -14,7 +14,7 @@ add_library(drover-core-parts STATIC
 	sample/router_trouble.c
 	sample/startup.c sample/traffic.c sample/waiting.c
 
-	state/leader_tasks.c state/reload.c
+	state/leader_tasks.c state/refusals.c state/reload.c
 	state/reload_text.c state/replicas.c state/shared.c
 	state/shared_commit.c state/shared_machine.c state/shared_marks.c
 	state/shared_open.c state/shared_own.c state/shared_rows.c

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "core/state/refusals.h"
 #include "detect/alarm.h"
 #include "lib/clock.h"
 #include "rules/kind.h"
@@ -20,6 +21,9 @@ struct shared_proposal {
 	struct shared	*shared;
 	shared_done	*done;
 	void		*context;
+	/* The entry is drover's own, and "subject" identifies it. */
+	bool		 own;
+	uint64_t	 subject;
 };
 
 int
@@ -30,7 +34,8 @@ shared_start(struct shared *shared)
 	shared->why = REPLY_STARTING;
 	shared->news_ms = SHARED_NEWS_MS;
 	shared->staged = calloc(1, sizeof(*shared->staged));
-	if (shared->staged == NULL)
+	shared->refusals = calloc(1, sizeof(*shared->refusals));
+	if (shared->staged == NULL || shared->refusals == NULL)
 		return -ENOMEM;
 	shared->audit = calloc(2, SHARED_AUDIT_ROWS * sizeof(*shared->audit));
 	if (shared->audit == NULL)
@@ -77,6 +82,7 @@ shared_free(struct shared *shared)
 	if (shared->staged != NULL)
 		model_free(shared->staged->model);
 	free(shared->staged);
+	free(shared->refusals);
 	changes_free(&shared->changes);
 	free(shared->audit);
 	memset(shared, 0, sizeof(*shared));
@@ -325,6 +331,10 @@ proposal_done(void *context, const struct consensus_outcome *outcome)
 		/* Commit first, so the change survives a lost log. */
 		shared_commit(proposal->shared);
 		memcpy(&result, outcome->result->bytes, sizeof(result));
+		if (proposal->own)
+			refusals_record(proposal->shared->refusals,
+			    proposal->subject, result.reply,
+			    clock_ms(CLOCK_MONOTONIC));
 		proposal->done(proposal->context, &result);
 	}
 	free(proposal);
@@ -341,13 +351,40 @@ is_too_new(const struct shared *shared, const struct entry *entry)
 	    rules_level(entry) > model_meta(shared->model)->feature_level;
 }
 
+/*
+ * Return true, with the refusal in *result, if drover's own entry would only be
+ * refused again.  It is proposed as soon as the rules would accept it.
+ */
+static bool
+repeats_refusal(struct shared *shared, struct entry *entry,
+    struct rules_result *result)
+{
+	int64_t now_ms = clock_ms(CLOCK_MONOTONIC);
+	uint64_t subject = refusals_subject(entry);
+	struct changes changes = { 0 };
+	bool repeats;
+
+	if (!refusals_suspect(shared->refusals, subject, now_ms) ||
+	    !shared_leads(shared))
+		return false;
+	repeats = shared_preview(shared, entry, &changes) == 0 &&
+	    refusals_suppress(shared->refusals, subject, changes.result.reply,
+	    now_ms);
+	*result = changes.result;
+	result->index = 0;
+	changes_free(&changes);
+	return repeats;
+}
+
 void
 shared_propose(struct shared *shared, struct entry *entry,
     shared_done *done, void *context)
 {
 	_Alignas(8) unsigned char bytes[ENTRY_BYTES_MAX];
+	bool own = entry->caller.via == VIA_SYSTEM;
 	struct shared_proposal *proposal;
 	struct downgraded_entry buffer;
+	struct rules_result refusal;
 	const struct entry *logged;
 	size_t length = 0;
 	int error;
@@ -363,12 +400,17 @@ shared_propose(struct shared *shared, struct entry *entry,
 		    kind_find(entry->kind)->name);
 		return;
 	}
+	if (own && repeats_refusal(shared, entry, &refusal)) {
+		done(context, &refusal);
+		return;
+	}
 	proposal = malloc(sizeof(*proposal));
 	if (proposal == NULL) {
 		send_reply(done, context, REPLY_BUSY, "out of memory");
 		return;
 	}
-	*proposal = (struct shared_proposal){ shared, done, context };
+	*proposal = (struct shared_proposal){ shared, done, context, own,
+		refusals_subject(entry) };
 	error = entry_encode(logged, bytes, sizeof(bytes), &length);
 	if (error == 0)
 		error = consensus_propose(shared->consensus, bytes, length,

@@ -15,7 +15,7 @@ drover_unit_test(core-reclaimable SOURCES reclaimable_test.c
 add_library(core-node STATIC node.c damage.c rows.c)
 target_link_libraries(core-node PUBLIC drover-core-parts PkgConfig::CUNIT)
 foreach(subject cluster leader_tasks members provider publish report serving shared_open shared_rows
-	shared_together)
+	refusals shared_together)
 	drover_unit_test(core-${subject} SOURCES ${subject}_test.c
 		LIBS core-node)
 endforeach()
