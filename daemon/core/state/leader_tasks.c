@@ -14,6 +14,8 @@
 #include "rules/typed.h"
 
 #define SEEN_ZERO_NEEDED	2
+#define OWN_INVITATION		"restore"
+#define OWN_INVITATION_MS	60000
 
 void
 leader_tasks_init(struct leader_tasks *tasks, struct shared *shared,
@@ -123,6 +125,46 @@ register_node(struct leader_tasks *tasks, const struct leader_tasks_node *node)
 	if (node->zone[0] != '\0')
 		(void)entry_add_text(&entry, ARGUMENT_ZONE, node->zone);
 	propose_on_node(tasks, &entry, node->name);
+}
+
+/*
+ * A cluster's backup was restored on a node whose name it does not contain.
+ * The rules add a node to a cluster only by invitation, so invite this node
+ * and then let it join.  No secret has the hash of that invitation.
+ */
+static void
+admit_self(struct leader_tasks *tasks, const struct cluster_state *model,
+    const struct leader_tasks_node *node)
+{
+	const struct row_invitation *invitation = model_invitation(model,
+	    OWN_INVITATION);
+	int64_t now_ms = shared_time_ms(tasks->shared);
+	struct entry entry = { .kind = ENTRY_INVITATION_REVOKE };
+	char hash[DIGEST_TEXT];
+
+	snprintf(hash, sizeof(hash), "%064d", 0);
+	if (invitation == NULL) {
+		entry.kind = ENTRY_INVITATION_PUT;
+		(void)entry_add_text(&entry, ARGUMENT_HASH, hash);
+		(void)entry_add_number(&entry, ARGUMENT_EXPIRES_MS,
+		    now_ms + OWN_INVITATION_MS);
+		(void)entry_add_number(&entry, ARGUMENT_EXPIRES_WALL_MS, 0);
+		(void)entry_add_text(&entry, ARGUMENT_REASON,
+		    "a backup was restored under a new node name");
+	} else if (expiry_invitation_is_open(invitation, now_ms, 0)) {
+		entry.kind = ENTRY_NODE_JOIN;
+		(void)entry_add_text(&entry, ARGUMENT_INVITATION,
+		    OWN_INVITATION);
+		(void)entry_add_text(&entry, ARGUMENT_HASH, hash);
+		(void)entry_add_text(&entry, ARGUMENT_ADDRESS, node->address);
+		(void)entry_add_text(&entry, ARGUMENT_VERSION, node->version);
+		propose_on_node(tasks, &entry, node->name);
+		return;
+	}
+	/* The invitation of an earlier restore is revoked to free its ID. */
+	str_copy(tasks->about, sizeof(tasks->about), node->name);
+	(void)entry_add_target(&entry, OWN_INVITATION);
+	propose_entry(tasks, &entry);
 }
 
 static void
@@ -337,7 +379,12 @@ check_node(struct leader_tasks *tasks, const struct cluster_state *model,
 	if ((row == NULL && strcmp(node->name, tasks->node) != 0) ||
 	    is_paused(tasks, node->name))
 		return false;
-	if (row == NULL || !matches_registration(&said, row))
+	if (row == NULL && model_cluster(model) != NULL) {
+		/* A node that has the cluster's certificate was removed. */
+		if (tasks->shared->transport != NULL)
+			return false;
+		admit_self(tasks, model, node);
+	} else if (row == NULL || !matches_registration(&said, row))
 		register_node(tasks, &said);
 	else if (node->found != NODE_UNKNOWN &&
 	    absence_is_news(model, row, node->found, node->absence.kind))

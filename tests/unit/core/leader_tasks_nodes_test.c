@@ -182,6 +182,62 @@ connected_node_does_not_join_implicitly(void)
 	door_close();
 }
 
+/* Start under another name, with the state of a cluster that has only n1. */
+static void
+restore_as(const char *name)
+{
+	struct row_cluster *row = calloc(1, sizeof(*row));
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(row);
+	strcpy(row->name, "farm");
+	CU_ASSERT_EQUAL(model_put(door.model, ROW_TABLE_CLUSTER, row), 0);
+	known[0].name = name;
+	leader_tasks_init(&tasks, &door.members[0], name, look_soon, NULL);
+}
+
+static void
+restored_node_with_new_name_is_added(void)
+{
+	static const char *const names[] = { "spare", "second" };
+	const struct row_node *row;
+	int64_t index;
+
+	begin(MODEL_FEATURE_LEVEL);
+	tick();
+	for (size_t i = 0; i < 2; i++) {
+		restore_as(names[i]);
+		tick();
+		row = model_node(door.model, names[i]);
+		CU_ASSERT_PTR_NOT_NULL_FATAL(row);
+		CU_ASSERT_EQUAL(row->member, MEMBER_VOTER);
+		CU_ASSERT_EQUAL(row->state, NODE_UP);
+		CU_ASSERT_NOT_EQUAL(row->number, 0);
+		CU_ASSERT_EQUAL(model_invitation(door.model, "restore")->uses,
+		    0);
+		index = model_meta(door.model)->applied_index;
+		tick();
+		CU_ASSERT_EQUAL(model_meta(door.model)->applied_index, index);
+	}
+	door_close();
+}
+
+static void
+removed_leader_does_not_add_itself(void)
+{
+	int64_t index;
+
+	begin(MODEL_FEATURE_LEVEL);
+	tick();
+	restore_as("removed");
+	/* Only the presence of a transport matters. */
+	door.members[0].transport = (void *)&door;
+	index = model_meta(door.model)->applied_index;
+	tick();
+	CU_ASSERT_EQUAL(model_meta(door.model)->applied_index, index);
+	door.members[0].transport = NULL;
+	door_close();
+}
+
 static void
 rejected_entry_does_not_block_others(void)
 {
@@ -284,6 +340,10 @@ static const struct suite_test tests[] = {
 	    feature_level_follows_oldest_voter },
 	{ "a connected node does not join implicitly",
 	    connected_node_does_not_join_implicitly },
+	{ "a restored node with a new name is added",
+	    restored_node_with_new_name_is_added },
+	{ "a removed leader does not add itself",
+	    removed_leader_does_not_add_itself },
 	{ "a rejected entry does not block others",
 	    rejected_entry_does_not_block_others },
 	{ "the drain of another node ends", the_drain_of_another_node_ends },
