@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/cluster/cluster.h"
 #include "core/heal/settle.h"
 #include "core/notify/notify.h"
 #include "core/self_check.h"
@@ -138,6 +139,19 @@ has_diverged(void *context, const char *node)
 	    strcmp(node, core->name) == 0 : differs;
 }
 
+static bool
+is_too_old(void *context, const char *name)
+{
+	const struct healing *healing = context;
+	const struct cluster *cluster = healing->core->cluster;
+	const struct cluster_state *model = cluster_model(cluster);
+	const struct peers_node *node = peers_find(&cluster->peers, name);
+
+	return model != NULL && node != NULL && node->linked &&
+	    node->about.has_log &&
+	    node->about.level < model_meta(model)->feature_level;
+}
+
 static const struct reconcile_finding *
 get_placement_findings(void *context, size_t *count)
 {
@@ -162,7 +176,7 @@ start_reconciler(struct healing *healing)
 		.soon = poll_soon, .diverged = has_diverged,
 		.unavailable = get_availability_findings,
 		.placed = get_placement_findings, .disproves = is_disproved,
-		.published = CORE_TABLE(core, FAULT),
+		.published = CORE_TABLE(core, FAULT), .too_old = is_too_old,
 		.context = healing };
 
 	healing->placer = placer_new(CORE_TABLE(core, DEVICE));

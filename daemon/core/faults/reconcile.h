@@ -10,8 +10,8 @@
  * backend disproves it.  A fault is also kept while its node is down or not
  * reporting.  The leader itself derives node.down from the node's row in the
  * shared state, and detects state.diverged, which takes more than one node to
- * see.  It also checks placement (placer.h) and whether each model has a
- * usable replica (availability.h).
+ * see.  It also finds members whose version is too old, and checks placement
+ * (placer.h) and whether each model has a usable replica (availability.h).
  */
 #ifndef DROVER_CORE_RECONCILE_H
 #define DROVER_CORE_RECONCILE_H
@@ -74,6 +74,11 @@ struct reconcile_calls {
 		    size_t *count);
 	/* The published fault table, or NULL; see wording.h. */
 	struct table_image *published;
+	/*
+	 * Return true if the node keeps a log that its version is too old to
+	 * apply.  May be NULL.
+	 */
+	bool	(*too_old)(void *context, const char *node);
 };
 
 /*

@@ -18,6 +18,9 @@
 /* Confidence of the findings that the leader makes itself. */
 #define FOUND_HERE_PPM	990000
 
+/* The device of a setup.invalid fault about a version that is too old. */
+#define VERSION_DEVICE	"version"
+
 /* The context of one comparison. */
 struct comparison {
 	struct reconciler	*watch;
@@ -79,12 +82,20 @@ is_found(const struct reconcile_node *one, const struct cluster_state *model,
 	return standing != NULL && !is_barred(model, standing, now_ms);
 }
 
-/* Return true for the classes that the leader detects itself. */
 static bool
-is_found_here(int64_t class)
+is_version_fault(int64_t class, const char *device)
+{
+	return class == FAULT_SETUP_INVALID &&
+	    strcmp(device, VERSION_DEVICE) == 0;
+}
+
+/* Return true for the faults that the leader detects itself. */
+static bool
+is_found_here(int64_t class, const char *device)
 {
 	return absence_is_class(class) || class == FAULT_STATE_DIVERGED ||
-	    reconcile_is_replica_class(class);
+	    reconcile_is_replica_class(class) ||
+	    is_version_fault(class, device);
 }
 
 /* Return true if the leader detects this fault.  Removed nodes have none. */
@@ -103,6 +114,9 @@ leader_sees(const struct reconciler *watch, const struct cluster_state *model,
 	}
 	if (absence_is_class(class))
 		return absence_stands(row, class);
+	if (is_version_fault(class, device))
+		return row != NULL && watch->calls.too_old != NULL &&
+		    watch->calls.too_old(watch->calls.context, target);
 	return row != NULL && watch->calls.diverged != NULL &&
 	    watch->calls.diverged(watch->calls.context, target);
 }
@@ -115,7 +129,7 @@ reconcile_is_detected(const struct reconciler *watch,
 	const struct reconcile_node *one = reconcile_find_node(watch,
 	    fault->node);
 
-	if (is_found_here(fault->class))
+	if (is_found_here(fault->class, fault->device))
 		return leader_sees(watch, model, fault->class, fault->target,
 		    fault->device);
 	return reconcile_is_reporting(one, now_ms) &&
@@ -131,7 +145,7 @@ reconcile_is_cleared(const struct reconciler *watch,
 	const struct reconcile_node *one = reconcile_find_node(watch,
 	    fault->node);
 
-	if (is_found_here(fault->class))
+	if (is_found_here(fault->class, fault->device))
 		return !leader_sees(watch, model, fault->class, fault->target,
 		    fault->device);
 	if (!reconcile_is_reporting(one, now_ms) ||
@@ -159,7 +173,7 @@ reconcile_fault_persists(const struct reconciler *watch,
 	const struct reconcile_node *one = reconcile_find_node(watch,
 	    plan->node);
 
-	if (is_found_here(plan->class))
+	if (is_found_here(plan->class, plan->device))
 		return leader_sees(watch, model, plan->class, plan->target,
 		    plan->device);
 	return !reconcile_is_reporting(one, now_ms) ||
@@ -174,7 +188,7 @@ reconcile_last_check_ms(const struct reconciler *watch, int64_t class,
 {
 	const struct reconcile_node *one = reconcile_find_node(watch, node);
 
-	if (is_found_here(class))
+	if (is_found_here(class, ""))
 		return now_ms;
 	return one == NULL ? -1 : one->taken_ms;
 }
@@ -344,7 +358,13 @@ describe_node_finding(struct comparison *pass, enum fault_class class,
 		.since_ms = pass->now_ms, .confidence_ppm = FOUND_HERE_PPM,
 		.value_milli = FINDING_NO_VALUE,
 		.threshold_milli = FINDING_NO_VALUE };
-	findings_set_place(&found->place, row->name, "");
+	findings_set_place(&found->place, row->name,
+	    class == FAULT_SETUP_INVALID ? VERSION_DEVICE : "");
+	if (class == FAULT_SETUP_INVALID)
+		snprintf(found->text, sizeof(found->text), "%.40s cannot apply "
+		    "the replicated log: version %.16s does not support "
+		    "feature level %d; upgrade it", row->name, row->version,
+		    (int)model_meta(pass->model)->feature_level);
 	if (class == FAULT_NODE_DOWN && is_planned_shutdown(pass, row))
 		found->value_milli = ABSENCE_PLANNED_MILLI;
 	if (absence_is_class(class)) {
@@ -362,6 +382,9 @@ get_node_class(const struct comparison *pass, const struct row_node *row)
 
 	if (class != FAULT_NONE)
 		return class;
+	if (leader_sees(pass->watch, pass->model, FAULT_SETUP_INVALID,
+	    row->name, VERSION_DEVICE))
+		return FAULT_SETUP_INVALID;
 	return row->member != MEMBER_PLAIN && leader_sees(pass->watch,
 	    pass->model, FAULT_STATE_DIVERGED, row->name, "") ?
 	    FAULT_STATE_DIVERGED : FAULT_NONE;
@@ -468,7 +491,8 @@ get_ending_kind(const struct comparison *pass, const struct row_fault *fault)
 static const char *
 finder_of(const struct comparison *pass, const struct row_fault *fault)
 {
-	return is_found_here(fault->class) ? pass->watch->node : fault->node;
+	return is_found_here(fault->class, fault->device) ? pass->watch->node :
+	    fault->node;
 }
 
 /*

@@ -52,10 +52,20 @@ has_diverged(void *context, const char *node)
 	return other < node_count && strcmp(node, name_of(other)) == 0;
 }
 
+static bool downgraded;
+
+static bool
+is_too_old(void *context, const char *node)
+{
+	(void)context;
+	return downgraded && strcmp(node, "n1") == 0;
+}
+
 static void
 begin(size_t count)
 {
-	const struct reconcile_calls calls = { .diverged = has_diverged };
+	const struct reconcile_calls calls = { .diverged = has_diverged,
+		.too_old = is_too_old };
 	size_t i;
 
 	other = SIZE_MAX;
@@ -347,6 +357,31 @@ member_with_diverged_state_fault(void)
 }
 
 static void
+downgraded_member_is_a_fault(void)
+{
+	const struct row_fault *fault;
+
+	begin(3);
+	put_node(0, NODE_UP);
+	put_node(1, NODE_UP);
+	downgraded = true;
+	CU_ASSERT_EQUAL(lead(0), 1);
+	pass(fault_kind_find(FAULT_SETUP_INVALID)->confirm_ms);
+	CU_ASSERT_EQUAL(lead(0), 1);
+	fault = model_fault_of(model, FAULT_SETUP_INVALID, "n1", "version");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(fault);
+	CU_ASSERT_EQUAL(fault->state, FAULT_STATE_OPEN);
+	/* The node's own reports do not mention the fault. */
+	report_all(true);
+	CU_ASSERT_EQUAL(lead(0), 0);
+	downgraded = false;
+	CU_ASSERT_EQUAL(lead(0), 1);
+	fault = model_fault_of(model, FAULT_SETUP_INVALID, "n1", "version");
+	CU_ASSERT_EQUAL(fault->state, FAULT_STATE_CLEARED);
+	end();
+}
+
+static void
 node_failure_resolves_prediction_once(void)
 {
 	const struct row_accuracy *accuracy;
@@ -580,6 +615,7 @@ static const struct suite_test tests[] = {
 	{ "a node that is down is a fault", a_node_that_is_down_is_a_fault },
 	{ "a member with diverged state is a fault",
 	    member_with_diverged_state_fault },
+	{ "a downgraded member is a fault", downgraded_member_is_a_fault },
 	{ "other faults of a node that is down stay",
 	    other_faults_of_a_node_that_is_down_stay },
 	{ "restarted detectors get a grace period",
