@@ -82,12 +82,9 @@ int	act(const struct ctl_options *options);
  */
 int	act_status(const struct ctl_options *options,
 	    const struct client_response *response, json_t **document);
-/*
- * Download "target" into a new file, which gets the name PATH.XXXXXX and the
- * given mode.  The file is removed on failure (image.c).
- */
+/* Download "target" into a stream (image.c). */
 int	act_download(struct session *session, const struct ctl_options *options,
-	    const char *target, const char *path, mode_t mode, char *temporary);
+	    const char *target, FILE *sink);
 /* Print a warning if the response may be out of date. */
 void	act_warn_stale(const json_t *document);
 /* Return true if an exit status means that droverd may be back soon. */

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "act.h"
-#include "lib/file.h"
+#include "lib/output.h"
 #include "lib/util.h"
 #include "store/state.h"
 #include "text.h"
@@ -54,43 +54,38 @@ remove_side_files(const char *path)
 			unlink(name);
 }
 
-/* Unlike rename(2), link(2) fails if the file was created in the meantime. */
-static int
-install_file(const char *temporary, const char *path, bool overwrite)
-{
-	int error;
-
-	if ((overwrite ? rename(temporary, path) : link(temporary, path)) != 0)
-		return offline_complain(path, errno);
-	error = file_sync_name(path);
-	return error == 0 ? 0 : offline_complain(path, -error);
-}
-
 int
 act_backup(struct session *session, const struct ctl_options *options)
 {
 	bool overwrite = options->call.options[VERB_OPTION_OVERWRITE] != NULL;
 	const char *path = options->call.arguments[0];
-	char temporary[PATH_MAX], clean[PATH_MAX];
 	int64_t index = 0, rows = 0;
-	int status;
+	struct output output;
+	char clean[PATH_MAX];
+	int status, error = output_open(&output, path, 0600,
+	    OUTPUT_SYNC | (overwrite ? 0 : OUTPUT_NEW));
 
-	if (access(path, F_OK) == 0 && !overwrite) {
+	if (error == -EEXIST) {
 		fprintf(stderr, "droverctl: \"%s\" already exists; use "
 		    "--overwrite to replace it\n", path);
 		return CTL_EXIT_OUTPUT;
 	}
+	if (error != 0)
+		return offline_complain(path, -error);
 	status = act_download(session, options, options->call.verb->pattern,
-	    path, 0600, temporary);
-	if (status != 0)
-		return status;
-	status = verify_backup(temporary, &index, &rows);
-	remove_side_files(temporary);
+	    output.file);
+	if (status == 0 && fflush(output.file) != 0)
+		status = offline_complain(path, errno);
 	if (status == 0)
-		status = install_file(temporary, path, overwrite);
-	unlink(temporary);
-	if (status != 0)
+		status = verify_backup(output.temporary, &index, &rows);
+	remove_side_files(output.temporary);
+	if (status != 0) {
+		output_abort(&output);
 		return status;
+	}
+	error = output_commit(&output);
+	if (error != 0)
+		return offline_complain(path, -error);
 	text_clean(clean, sizeof(clean), path);
 	if (options->json)
 		act_print_json(json_pack("{s:s, s:I, s:I}", "file", clean,

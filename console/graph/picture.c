@@ -10,6 +10,7 @@
 
 #include "data/foreseen.h"
 #include "drovergraph.h"
+#include "lib/output.h"
 #include "lib/util.h"
 
 #define ARGUMENTS_MAX	512
@@ -381,16 +382,12 @@ add_frame(struct rrd_arguments *arguments, const struct graph_options *options,
 static int
 write_file(const char *path, const unsigned char *bytes, size_t length)
 {
-	FILE *file = strcmp(path, "-") == 0 ? stdout : fopen(path, "w");
-	bool written;
+	int error = output_save(path, 0666, OUTPUT_KEEP_MODE, bytes, length);
 
-	written = file != NULL && fwrite(bytes, 1, length, file) == length;
-	if (file != NULL && (file == stdout ? fflush(file) : fclose(file)) != 0)
-		written = false;
-	if (written)
+	if (error == 0)
 		return 0;
 	fprintf(stderr, "drovergraph: cannot write \"%s\": %s\n",
-	    path, strerror(errno));
+	    path, strerror(-error));
 	return GRAPH_EXIT_OUTPUT;
 }
 

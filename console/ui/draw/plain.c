@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "draw/grid.h"
+#include "lib/output.h"
 #include "text.h"
 
 int
@@ -76,13 +77,14 @@ plain_release(struct plain *plain)
 int
 plain_dump(const struct grid *grid, const char *path)
 {
-	FILE *file = fopen(path, "we");
-	int error;
+	struct output output;
+	int error = output_open(&output, path, 0666, OUTPUT_KEEP_MODE);
 
-	if (file == NULL)
-		return -errno;
-	error = plain_write(grid, file);
-	if (fclose(file) != 0 && error == 0)
-		error = -errno;
+	if (error != 0)
+		return error;
+	error = plain_write(grid, output.file);
+	if (error == 0)
+		return output_commit(&output);
+	output_abort(&output);
 	return error;
 }

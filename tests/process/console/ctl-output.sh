@@ -1,0 +1,25 @@
+#!/bin/bash
+# droverctl writes through a FIFO or a symbolic link instead of replacing it.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+
+configure n1
+run_node n1
+await 60 "n1 to start" has n1 cluster/status '.state.nodes == 1'
+mkfifo "$work/fifo"
+ln -s file "$work/link"
+for verb in image 'backup --overwrite'; do
+	read -ra words <<<"$verb"
+	: >"$work/file"
+	ctl n1 "${words[@]}" "$work/link" >"$work/out"
+	[ -L "$work/link" ] && [ -s "$work/file" ] ||
+	    fail "$verb replaced a symbolic link"
+	start reader cp "$work/fifo" "$work/copy"
+	ctl n1 "${words[@]}" "$work/fifo" >"$work/out"
+	[ -p "$work/fifo" ] || fail "$verb replaced a FIFO"
+	wait "$last"
+	cmp -n 8 "$work/copy" "$work/file" || fail "$verb wrote other data"
+done
+mkdir "$work/try"
+ctl n1 restore "$work/copy" --state-directory "$work/try" -y >"$work/out" ||
+    fail "the backup from the FIFO is invalid"
