@@ -40,7 +40,7 @@ add_library(drover-series INTERFACE)
 target_link_libraries(drover-series INTERFACE drover-series-files
 	drover-series-rrd)
 
-add_library(drover-store STATIC state.c state_backup.c
+add_library(drover-store STATIC releases.c state.c state_backup.c
 	state_check.c
 	state_prune.c state_sql.c usage_db.c)
 target_include_directories(drover-store PRIVATE ${CMAKE_CURRENT_BINARY_DIR})

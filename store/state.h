@@ -110,6 +110,14 @@ int	state_rebase(struct state *state);
  */
 int	state_log_base(const char *path, int64_t *base);
 
+/*
+ * Read a state file or a backup without modifying or verifying it, even if it
+ * is in use.  *format receives its version.  The caller frees *model, which is
+ * NULL on failure.  Returns -ENOTSUP if a newer release wrote the file.
+ */
+int	state_peek(const char *path, struct cluster_state **model,
+	    int64_t *format);
+
 /* Return the index and term of the last stored entry, or 0 for both. */
 int	state_applied(struct state *state, int64_t *index, int64_t *term);
 

@@ -61,6 +61,50 @@ state_log_base(const char *path, int64_t *base)
 	return error;
 }
 
+/* An older file must be migrated, so read it through a temporary database. */
+static int
+load_migrated(sqlite3 *from, struct cluster_state *model)
+{
+	sqlite3 *copy = NULL;
+	int error = sql_error(NULL, sqlite3_open_v2("", &copy,
+	    SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_EXRESCODE,
+	    NULL));
+
+	if (error == 0)
+		error = copy_database(copy, from);
+	if (error == 0)
+		error = state_migrate(copy);
+	if (error == 0)
+		error = state_load_from(copy, model);
+	sqlite3_close(copy);
+	return error;
+}
+
+int
+state_peek(const char *path, struct cluster_state **model, int64_t *format)
+{
+	struct state_report report;
+	sqlite3 *db;
+	int error = open_copy(path, &db);
+
+	*model = NULL;
+	*format = 0;
+	if (error == 0)
+		error = sql_number(db, "PRAGMA user_version", format);
+	if (error == 0)
+		error = state_check_version(db, report.why, sizeof(report.why));
+	if (error == 0) {
+		*model = model_new();
+		error = *model == NULL ? -ENOMEM : load_migrated(db, *model);
+	}
+	sqlite3_close(db);
+	if (error != 0) {
+		model_free(*model);
+		*model = NULL;
+	}
+	return error;
+}
+
 /* Copy a database into a single file without a WAL, and verify it. */
 static int
 write_copy(const char *path, sqlite3 *from, char *why, size_t size)

@@ -125,6 +125,12 @@ int	act_audit(struct session *session, const struct ctl_options *options);
 int	act_backup(struct session *session, const struct ctl_options *options);
 /* Replace the state of a stopped droverd with a backup (restore.c). */
 int	act_restore(const struct ctl_options *options);
+/*
+ * Check for the installation scripts whether drover may be removed or replaced
+ * (precheck.c).  "words" are the arguments after --precheck, followed by NULL.
+ * Returns CTL_EXIT_REFUSED if it may not.
+ */
+int	act_precheck(int count, char **words);
 /* Recover a stopped node's Raft log after a loss of quorum (recover.c). */
 int	act_recover(const struct ctl_options *options);
 /* Check the installation, even if droverd is not running (doctor.c). */
@@ -142,6 +148,16 @@ int	act_store_flush(const struct ctl_options *options);
 /* Download a segment image and save it atomically (image.c). */
 int	act_image(struct session *session, const struct ctl_options *options,
 	    const char *target);
+
+/*
+ * revived.c: Return a new array of the keys, accounts, tokens and invitations
+ * that grant more in the backup than in the present state.
+ */
+struct cluster_state;
+json_t	*revived_find(const struct cluster_state *backup,
+	    const struct cluster_state *present);
+/* Print the command that revokes each of them. */
+void	revived_print(FILE *stream, const json_t *list);
 
 /* setting.c: Extract one parameter from a configuration in normalized form. */
 

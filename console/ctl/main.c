@@ -19,6 +19,8 @@ main(int argc, char **argv)
 		complete_line(stdout, argc - 2, argv + 2);
 		return act_flush();
 	}
+	if (argc > 2 && strcmp(argv[1], "--precheck") == 0)
+		return act_precheck(argc - 2, argv + 2);
 	if (ctl_options_parse(&options, argc, argv) != 0)
 		return CTL_EXIT_USAGE;
 	if (options.help || !options.version)

@@ -10,10 +10,12 @@
 #include <unistd.h>
 
 #include "act.h"
+#include "config/config.h"
 #include "lib/file.h"
 #include "perform.h"
 #include "store/state.h"
 #include "store/usage_db.h"
+#include "tls/certified_name.h"
 
 struct restoring {
 	struct offline	 offline;
@@ -21,7 +23,72 @@ struct restoring {
 	char		 path[PATH_MAX];	/* path of the state database */
 	/* new path of the old log, or "" */
 	char		 aside[PATH_MAX];
+	json_t		*revived;	/* see revived_find() */
+	/* The backup is of a cluster that does not know this node's name. */
+	char		 new_name[64];
 };
+
+/* Such a node would discard the restored state, and wait for the others. */
+static int
+check_standalone(const struct restoring *restoring)
+{
+	char name[64];
+
+	if (!certified_name_read(restoring->offline.directory, name))
+		return 0;
+	fprintf(stderr, "droverctl: cannot restore while %s belongs to a "
+	    "cluster; run \"droverd leave\" first, and see drover-backup(7)\n",
+	    name);
+	return CTL_EXIT_REFUSED;
+}
+
+/* droverd may be started with another file, so the result is only advice. */
+static void
+find_new_name(struct restoring *restoring, const struct cluster_state *backup)
+{
+	struct config_errors errors = { 0 };
+	char file[CONFIG_PATH_BYTES], name[64];
+	struct config *config;
+
+	if (model_cluster(backup) != NULL && config_load(&config,
+	    config_find(file, geteuid() == 0) == 0 ? file : NULL,
+	    &errors) == 0) {
+		config_node_name(config, name);
+		if (model_node(backup, name) == NULL)
+			memcpy(restoring->new_name, name, sizeof(name));
+		config_free(config);
+	}
+	config_errors_free(&errors);
+}
+
+/* An invalid backup is reported later, by the restore itself. */
+static void
+inspect_backup(struct restoring *restoring)
+{
+	struct cluster_state *backup, *present;
+	int64_t format;
+
+	if (state_peek(restoring->from, &backup, &format) != 0)
+		return;
+	if (state_peek(restoring->path, &present, &format) != 0)
+		present = model_new();
+	if (present != NULL)
+		restoring->revived = revived_find(backup, present);
+	find_new_name(restoring, backup);
+	model_free(present);
+	model_free(backup);
+}
+
+static void
+print_consequences(FILE *stream, const struct restoring *restoring)
+{
+	if (restoring->new_name[0] != '\0')
+		fprintf(stream, "The backup has no node named %s, so droverd "
+		    "will add it as a new node.\n"
+		    "To replace a former node instead, set node.name before "
+		    "you start droverd.\n", restoring->new_name);
+	revived_print(stream, restoring->revived);
+}
 
 static bool
 confirm_restore(const struct restoring *restoring,
@@ -39,6 +106,7 @@ confirm_restore(const struct restoring *restoring,
 	    "state and\n"
 	    "log will be kept under different names.\n",
 	    restoring->from, restoring->offline.directory);
+	print_consequences(stderr, restoring);
 	return person_agrees("Proceed? [y/N]");
 }
 
@@ -91,7 +159,8 @@ install_state(struct restoring *restoring, struct state_report *report)
 		return CTL_EXIT_WRONG;
 	}
 	fprintf(stderr, "droverctl: cannot restore %s into %s: %s\n",
-	    restoring->from, restoring->offline.directory, strerror(-error));
+	    restoring->from, restoring->offline.directory, error == -ENOTSUP ?
+	    "it was written by a newer version of drover" : strerror(-error));
 	return CTL_EXIT_OUTPUT;
 }
 
@@ -139,6 +208,10 @@ act_restore(const struct ctl_options *options)
 
 	snprintf(restoring.path, sizeof(restoring.path), "%s/state.db",
 	    restoring.offline.directory);
+	if (status == 0)
+		status = check_standalone(&restoring);
+	if (status == 0)
+		inspect_backup(&restoring);
 	if (status == 0 && !confirm_restore(&restoring, options))
 		status = CTL_EXIT_REFUSED;
 	if (status == 0)
@@ -148,9 +221,10 @@ act_restore(const struct ctl_options *options)
 	if (status == 0)
 		status = restore_usage(&restoring);
 	if (status == 0 && options->json) {
-		act_print_json(json_pack("{s:s, s:s, s:s, s:s}", "restored",
-		    restoring.path, "from", restoring.from, "kept_state",
-		    report.aside, "kept_log", restoring.aside));
+		act_print_json(json_pack("{s:s, s:s, s:s, s:s, s:O?}",
+		    "restored", restoring.path, "from", restoring.from,
+		    "kept_state", report.aside, "kept_log", restoring.aside,
+		    "credentials", restoring.revived));
 	} else if (status == 0) {
 		printf("restored %s from %s\n", restoring.path, restoring.from);
 		if (report.aside[0] != '\0')
@@ -159,7 +233,9 @@ act_restore(const struct ctl_options *options)
 		if (restoring.aside[0] != '\0')
 			printf("the previous log is kept as %s\n",
 			    restoring.aside);
+		print_consequences(stdout, &restoring);
 	}
+	json_decref(restoring.revived);
 	offline_close(&restoring.offline);
 	return status != 0 ? status : act_flush();
 }

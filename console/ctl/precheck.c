@@ -1,0 +1,120 @@
+/*
+ * droverctl --precheck: decide for the installation scripts whether the service
+ * may be removed, or replaced with another version.  The decision uses only the
+ * files of the node, because droverd may be stopped.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "act.h"
+#include "config/config.h"
+#include "process/directory.h"
+#include "store/releases.h"
+#include "store/state.h"
+#include "tls/certified_name.h"
+
+static int
+find_service_directory(char directory[DIRECTORY_PATH_BYTES], const char *given)
+{
+	struct directory_diagnostic diagnostic;
+	struct config_errors errors = { 0 };
+	struct config *config = NULL;
+	char file[CONFIG_PATH_BYTES];
+	int error;
+
+	if (given == NULL && config_find(file, true) == 0 &&
+	    config_load(&config, file, &errors) == 0)
+		given = config->node.state_directory;
+	error = directory_state(given, true, directory, &diagnostic);
+	if (error != 0)
+		fprintf(stderr, "droverctl: %s\n", diagnostic.text);
+	config_errors_free(&errors);
+	config_free(config);
+	return error;
+}
+
+/* "model" is NULL if the state is too new for this program to read. */
+static int
+check_version(const char *version, const struct cluster_state *model,
+    int64_t format)
+{
+	const char *needed = model == NULL ? NULL :
+	    release_needed(model_meta(model)->feature_level, format);
+
+	if (needed != NULL ? release_compare(version, needed) >= 0 :
+	    release_compare(version, DROVER_VERSION) > 0)
+		return CTL_EXIT_DONE;
+	fprintf(stderr, "drover %s cannot open this node's state, which needs "
+	    "%s %s; see Downgrading in drover-deployment(7)\n", version,
+	    needed != NULL ? "at least version" : "a later version than",
+	    needed != NULL ? needed : DROVER_VERSION);
+	return CTL_EXIT_REFUSED;
+}
+
+/*
+ * A voter that stops counts towards the quorum until the others replace it,
+ * which they can do only if they are a majority.
+ */
+static int
+check_removal(const char *directory, const struct cluster_state *model)
+{
+	size_t voters = 0, voters_left = 0, nodes_left = 0;
+	const struct row_node *node;
+	bool votes = false;
+	char name[64];
+
+	if (!certified_name_read(directory, name))
+		return CTL_EXIT_DONE;
+	MODEL_EACH(node, model, NODE) {
+		bool is_voter = node->member == MEMBER_VOTER;
+
+		voters += is_voter;
+		if (strcmp(node->name, name) == 0) {
+			votes = is_voter;
+		} else if (!node->agentless && node->state != NODE_DOWN) {
+			nodes_left++;
+			voters_left += is_voter;
+		}
+	}
+	if (!votes || nodes_left == 0 || voters_left > voters / 2)
+		return CTL_EXIT_DONE;
+	fprintf(stderr, "The cluster would lose its quorum without %s, which "
+	    "is %s.\n"
+	    "Hand over its vote while droverd is running, and wait until "
+	    "\"droverctl cluster\"\n"
+	    "no longer lists it:\n"
+	    "    droverctl cluster role %s plain\n", name, voters == 1 ?
+	    "its only voter" : "needed for a majority", name);
+	return CTL_EXIT_REFUSED;
+}
+
+int
+act_precheck(int count, char **words)
+{
+	bool installs = count >= 2 && strcmp(words[0], "install") == 0 &&
+	    release_is_valid(words[1]);
+	char directory[DIRECTORY_PATH_BYTES], path[DIRECTORY_PATH_BYTES + 16];
+	int error, status = CTL_EXIT_DONE, used = installs ? 2 : 1;
+	struct cluster_state *model;
+	int64_t format;
+
+	if ((!installs && strcmp(words[0], "remove") != 0) ||
+	    count > used + 1) {
+		fputs("usage: droverctl --precheck {install VERSION | remove} "
+		    "[STATE-DIRECTORY]\n", stderr);
+		return CTL_EXIT_USAGE;
+	}
+	if (find_service_directory(directory, words[used]) != 0)
+		return CTL_EXIT_FAILED;
+	snprintf(path, sizeof(path), "%s/state.db", directory);
+	error = state_peek(path, &model, &format);
+	if (installs && (error == 0 || error == -ENOTSUP))
+		status = check_version(words[1], model, format);
+	else if (error == 0)
+		status = check_removal(directory, model);
+	/* A new installation and a non-member node have no state. */
+	else if (error != -ENOENT)
+		status = offline_complain(path, -error);
+	model_free(model);
+	return status;
+}
