@@ -77,10 +77,11 @@ step()
 {
 	local commands
 
-	commands=$(sed -n '/^## Install on two/,/^##/p' docs/getting-started.md |
-	    awk -v n="$1" '/^\*\*[0-9]/ { step++ }
+	commands=$(sed -n '/^## Install on two/,/^## /p' docs/getting-started.md |
+	    awk -v n="$1" '/^#/ { step = 0 } /^\*\*[0-9]/ { step = substr($1, 3) + 0 }
 	    step == n && sub(/^    /, "")' |
-	    sed "s|https://ntfy.example.org|$receiver|; s|TOKEN|${token-}|")
+	    sed "s|https://ntfy.example.org|$receiver|; s|TOKEN|${token-}|
+	    s|drover-VERSION-linux-ARCH|$release|")
 	[ -n "$commands" ] || fail "docs/getting-started.md has no step $1"
 	say "step $1 on $2"
 	on "$2" "$commands" >"$root/step.log" 2>&1 ||
@@ -88,7 +89,7 @@ step()
 	head -n 12 "$root/step.log" | cut -c 1-160
 }
 
-# Only n2 has a model server, so the request of step 5 crosses the cluster.
+# Only n2 has a model server, so the request of step 4 crosses the cluster.
 start_hosts()
 {
 	mount -t proc proc /proc
@@ -117,7 +118,7 @@ check_upgrade()
 	local pid
 
 	pid=$(on n1 'systemctl show -p MainPID --value droverd')
-	on n1 './drover-*/install'
+	on n1 "$release/install"
 	[ "$(on n1 "readlink /proc/$pid/exe")" = /opt/drover/sbin/droverd ] ||
 	    fail "the supervisor did not switch to the new program"
 	await "a response after the upgrade" n1_routes
@@ -125,28 +126,24 @@ check_upgrade()
 
 inside()
 {
-	local node
-
+	release=$(cd "$root/root" && basename drover-*.tar.gz .tar.gz)
 	start_hosts
-	for node in n1 n2; do
-		step 1 $node
-		step 2 $node
-	done
-	step 3 n1
+	step 1 n1
 	token=$(grep -o 'drover1\.[^ ]*' "$root/step.log")
-	step 4 n2
+	step 2 n2
 	# The routers need a moment after the join, which a person gives them.
 	await "n1 to reach the model of n2" n1_routes
-	step 5 n1
-	grep -q '"done":true' "$root/step.log" || fail "no response in step 5"
+	step 3 n1
+	step 4 n1
+	grep -q '"done":true' "$root/step.log" || fail "no response in step 4"
 	grep -qi test "$root/alerts.log" || fail "no test alert"
 	: >"$root/alerts.log"
-	step 6 n2
+	step 5 n2
 	await "an alert about n2" grep drover-node-down "$root/alerts.log"
 	say "$(cat "$root/alerts.log")"
 	on n2 'systemctl start droverd'
 	check_upgrade
-	on n1 '/opt/drover/uninstall --purge'
+	on n1 '/opt/drover/uninstall --purge --force'
 	root=$root.n1 assert_nothing_is_left
 	! pgrep -x droverd --ns "${init[n1]}" --nslist pid ||
 	    fail "droverd still runs after its removal"

@@ -26,7 +26,7 @@ set(label_nightly cluster-fifteen hang-nightly healing-soak repair-real
 	demo-trained trained-real trained-resume-real vllm-real vllm-speech-real
 	systemd-campaign systemd-operations systemd-podman systemd-tuning
 	router-litellm router-usage-mixed router-overload
-	chaos-network
+	chaos-network downgraded-voter systemd-guide
 	reproducible-build router-campaign router-size
 	systemd-offer-real systemd-upstream
 	tuning-affinity tuning-confined tuning-gain-real tuning-ollama
