@@ -199,8 +199,10 @@ check_permissions(struct doctor *doctor)
 	if (doctor->config->collect.gpu != CONFIG_GPU_OFF)
 		check_access(doctor, ERROR(GPU), "/dev/nvidiactl", R_OK | W_OK,
 		    "add the user to the device's group and restart droverd");
-	check_access(doctor, ERROR(STORE), store, R_OK | X_OK, "grant access "
-	    "to it and its parents, for example with setfacl -m u:drover:rX");
+	/* The service reads a closed store through the effector. */
+	if (!doctor->service)
+		check_access(doctor, ERROR(STORE), store, R_OK | X_OK,
+		    "run droverd as a service; see drover-model-stores(7)");
 	if (doctor->service)
 		identity_return();
 	identity_free(&user);

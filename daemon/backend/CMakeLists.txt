@@ -10,6 +10,9 @@ add_library(drover-backend STATIC
 	garbage.c
 	manifest_file.c
 	manifests.c
+	store_file.c
+	store_protocol.c
+	store_reader.c
 	temporary_name.c)
 target_link_libraries(drover-backend PUBLIC drover-backend-kind drover-rules
 	drover-schedule drover-text PkgConfig::JANSSON m)

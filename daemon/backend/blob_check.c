@@ -33,17 +33,19 @@ struct blob_check {
 };
 
 struct blob_check *
-blob_check_begin(int blobs, const char *name)
+blob_check_begin(int file, const char *name)
 {
 	struct blob_check *check = calloc(1, sizeof(*check));
 	struct stat status;
 
-	if (check == NULL)
+	if (check == NULL) {
+		if (file >= 0)
+			close(file);
 		return NULL;
+	}
 	str_copy(check->name, sizeof(check->name), name);
-	check->fd = openat(blobs, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW |
-	    O_NONBLOCK);
-	check->error = check->fd == -1 || fstat(check->fd, &status) != 0 ?
+	check->fd = file < 0 ? -1 : file;
+	check->error = file < 0 ? -file : fstat(file, &status) != 0 ?
 	    errno : S_ISREG(status.st_mode) ? 0 : EINVAL;
 	if (check->error == 0)
 		(void)fcntl(check->fd, F_SETFL, O_DIRECT);
@@ -126,7 +128,10 @@ blob_check_read(struct blob_check *check, int64_t *budget)
 enum blob_verdict
 blob_check_whole(int blobs, const char *name)
 {
-	struct blob_check *check = blob_check_begin(blobs, name);
+	int file = openat(blobs, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW |
+	    O_NONBLOCK);
+	struct blob_check *check = blob_check_begin(file == -1 ? -errno : file,
+	    name);
 	int64_t budget = INT64_MAX;
 	enum blob_verdict verdict = check == NULL ? BLOB_UNKNOWN :
 	    blob_check_read(check, &budget);

@@ -8,14 +8,13 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "backend/store_file.h"
 #include "lib/file.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "rules/digest.h"
 
-/* A model with one layer for each tensor has a manifest of about 1 MiB. */
-#define FILE_BYTES_MAX	((size_t)16 << 20)
 #define ENCODED_COLON	"%3A"
 #define LIST_TYPE	"application/vnd.ollama.manifest.list.v2+json"
 #define DOCKER_TYPE	"application/vnd.docker.distribution.manifest.v2+json"
@@ -32,6 +31,14 @@ static const struct {
 
 /* Ollama's order of preference on Linux. */
 static const char *const runners[] = { "llamacpp", "ggml", "mlx" };
+
+static bool refuses_links;
+
+void
+manifest_refuse_links(void)
+{
+	refuses_links = true;
+}
 
 const char *
 manifest_tree_name(enum manifest_tree tree)
@@ -150,17 +157,44 @@ is_known_type(const json_t *manifest)
 }
 
 static int
+open_file(int directory, const char *path)
+{
+	int fd;
+
+	if (refuses_links)
+		return store_file_open(directory, path);
+	fd = openat(directory, path,
+	    O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	return fd == -1 ? -errno : fd;
+}
+
+static ssize_t
+read_link(int directory, const char *path, char target[PATH_MAX])
+{
+	ssize_t length;
+	int link;
+
+	if (!refuses_links)
+		return readlinkat(directory, path, target, PATH_MAX - 1);
+	link = store_file_find(directory, path);
+	if (link < 0)
+		return -1;
+	length = readlinkat(link, "", target, PATH_MAX - 1);
+	close(link);
+	return length;
+}
+
+static int
 load_file(struct manifest_file *file, int directory, const char *path)
 {
-	int fd = openat(directory, path,
-	    O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	int fd = open_file(directory, path);
 	unsigned char sum[DIGEST_BYTES];
 	char blob[BLOB_NAME_BYTES] = BLOB_PREFIX;
 	ssize_t length;
 
-	if (fd == -1)
-		return -errno;
-	length = file_load(fd, FILE_BYTES_MAX, &file->bytes);
+	if (fd < 0)
+		return fd;
+	length = file_load(fd, MANIFEST_BYTES_MAX, &file->bytes);
 	close(fd);
 	if (length < 0)
 		return (int)length;
@@ -192,7 +226,7 @@ manifest_read(struct manifest_file *file, int store, int directory,
     const char *path)
 {
 	char target[PATH_MAX];
-	ssize_t length = readlinkat(directory, path, target, PATH_MAX - 1);
+	ssize_t length = read_link(directory, path, target);
 	const char *slash;
 
 	*file = (struct manifest_file){ .bytes = NULL };
@@ -276,16 +310,12 @@ resolve_list(struct manifest_file *file, int store)
 }
 
 int
-manifest_read_model(struct manifest_file *file, const char *store_path,
-    const char *model)
+manifest_read_model_at(struct manifest_file *file, int store, const char *model)
 {
-	int store = open(store_path, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	char path[PATH_MAX];
 	int error = -ENOENT;
 
 	*file = (struct manifest_file){ .bytes = NULL };
-	if (store == -1)
-		return -errno;
 	for (int tree = 0; tree < MANIFEST_TREES && error == -ENOENT; tree++) {
 		manifest_free(file);
 		error = manifest_name_path(path, tree, model);
@@ -294,6 +324,19 @@ manifest_read_model(struct manifest_file *file, const char *store_path,
 	}
 	if (error == 0 && manifest_variants(file->json) != NULL)
 		error = resolve_list(file, store);
+	return error;
+}
+
+int
+manifest_read_model(struct manifest_file *file, const char *store_path,
+    const char *model)
+{
+	int error, store = open(store_path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+
+	*file = (struct manifest_file){ .bytes = NULL };
+	if (store == -1)
+		return -errno;
+	error = manifest_read_model_at(file, store, model);
 	close(store);
 	return error;
 }

@@ -19,6 +19,9 @@
 
 #include "backend/manifests.h"
 
+/* A model with one layer for each tensor has a manifest of about 1 MiB. */
+#define MANIFEST_BYTES_MAX	((size_t)16 << 20)
+
 /* If a name is in both trees, Ollama uses the first. */
 enum manifest_tree {
 	MANIFEST_TREE_V2,
@@ -61,7 +64,14 @@ int	manifest_read_variant(struct manifest_file *file, int store,
 /* Read the manifest that Ollama runs for a model.  It is never a list. */
 int	manifest_read_model(struct manifest_file *file, const char *store_path,
 	    const char *model);
+int	manifest_read_model_at(struct manifest_file *file, int store,
+	    const char *model);
 void	manifest_free(struct manifest_file *file);
+/*
+ * From now on, follow no directory that is a symbolic link.  This is for a
+ * process that reads a store on behalf of others.
+ */
+void	manifest_refuse_links(void);
 
 /* Return the entries of a list, or NULL for a plain manifest. */
 json_t	*manifest_variants(const json_t *manifest);

@@ -109,10 +109,11 @@ static bool
 is_superseded(const struct manifest_walk *walk)
 {
 	char path[PATH_MAX];
+	struct stat status;
 
 	return walk->tree == MANIFEST_TREE_V1 &&
 	    manifest_name_path(path, MANIFEST_TREE_V2, walk->model) == 0 &&
-	    faccessat(walk->store, path, F_OK, 0) == 0;
+	    fstatat(walk->store, path, &status, 0) == 0;
 }
 
 static int

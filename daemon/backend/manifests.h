@@ -62,12 +62,15 @@ enum blob_verdict {
 
 struct blob_check;
 
-/* Start checking a blob in the directory "blobs".  Returns NULL on ENOMEM. */
-struct blob_check *blob_check_begin(int blobs, const char *name);
+/*
+ * Start checking a blob.  "file" is its descriptor, which the check closes, or
+ * the negative errno from opening it.  Returns NULL on ENOMEM.
+ */
+struct blob_check *blob_check_begin(int file, const char *name);
 /* Read about *budget more bytes, and subtract the amount read from *budget. */
 enum blob_verdict blob_check_read(struct blob_check *check, int64_t *budget);
 void	blob_check_end(struct blob_check *check);
-/* Check a whole blob in one call. */
+/* Check a whole blob in the directory "blobs" in one call. */
 enum blob_verdict blob_check_whole(int blobs, const char *name);
 
 /* garbage.c */

@@ -15,12 +15,16 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backend/store_reader.h"
 #include "collect/background.h"
 #include "lib/clock.h"
+#include "lib/util.h"
 
 #define PACE_NS		(INT64_C(1) * 1000000000)
 /* If the result is older than this, statvfs is assumed to hang. */
 #define STALE_NS	(INT64_C(5) * 1000000000)
+/* The longest pause after a refusal, because each attempt starts a process. */
+#define RETRY_MAX_NS	(INT64_C(60) * 1000000000)
 
 struct filesystem_space {
 	/* Time of the statvfs call in CLOCK_BOOTTIME, or 0 before the first. */
@@ -35,7 +39,8 @@ struct filesystem_space {
 struct filesystem_context {
 	/* Latest result, protected by the lock. */
 	struct filesystem_space	space;
-	char			path[PATH_MAX];
+	struct store_reader	reader;
+	int64_t			retry_ns, pause_ns;
 };
 
 /* Truncate a path on the left, because its end is more informative. */
@@ -50,28 +55,49 @@ shorten(char *label, size_t size, const char *path)
 		snprintf(label, size, "...%s", path + length - (size - 4));
 }
 
+/* Return 0 or an errno.  Even after an error, *status may be valid. */
+static int
+measure(struct filesystem_context *context, struct statvfs *status,
+    int64_t now_ns)
+{
+	struct store_reader *reader = &context->reader;
+	int error;
+
+	if (now_ns < context->retry_ns &&
+	    access(reader->store.path, R_OK | X_OK) != 0)
+		error = errno;
+	else {
+		error = -store_reader_space(reader, status);
+		context->pause_ns = error == 0 ? 0 :
+		    MIN(2 * context->pause_ns + PACE_NS / 2, RETRY_MAX_NS);
+		context->retry_ns = now_ns + context->pause_ns;
+	}
+	if (error != 0 && statvfs(reader->store.path, status) != 0)
+		*status = (struct statvfs){ 0 };
+	return error;
+}
+
 static void
 filesystem_round(struct background *background, void *argument)
 {
 	struct filesystem_context *context = argument;
 	struct filesystem_space space = {.known = false};
-	struct statvfs status;
-	const char *path = context->path;
+	struct statvfs status = { 0 };
 	double unit;
 
 	space.asked_ns = clock_ns(CLOCK_BOOTTIME);
-	space.error = access(path, R_OK | X_OK) == 0 ? 0 : errno;
-	if (statvfs(path, &status) == 0) {
+	space.error = measure(context, &status, space.asked_ns);
+	if (status.f_blocks > 0) {
 		unit = (double)status.f_frsize;
 		space.size = (double)status.f_blocks * unit;
 		space.used = (double)(status.f_blocks - status.f_bfree) * unit;
 		space.free = (double)status.f_bavail * unit;
 		space.inodes_free = status.f_files == 0 ? NAN :
 		    (double)status.f_favail / (double)status.f_files * 100;
-		space.known = status.f_blocks > 0 &&
-		    status.f_bfree <= status.f_blocks &&
+		space.known = status.f_bfree <= status.f_blocks &&
 		    status.f_bavail <= status.f_blocks;
-		shorten(space.directory, sizeof(space.directory), path);
+		shorten(space.directory, sizeof(space.directory),
+		    context->reader.store.path);
 	}
 	background_lock(background);
 	context->space = space;
@@ -79,43 +105,67 @@ filesystem_round(struct background *background, void *argument)
 }
 
 static void
-start(struct filesystem *filesystem, const char *root, const char *directory)
+free_context(void *argument)
+{
+	struct filesystem_context *context = argument;
+
+	store_reader_close(&context->reader);
+	free(context);
+}
+
+static void
+start(struct filesystem *filesystem, const struct store_reader *reader)
 {
 	static const struct background_work work = { .round = filesystem_round,
-		.release = free, .pace_ns = PACE_NS };
+		.release = free_context, .pace_ns = PACE_NS };
 	struct filesystem_context *context = calloc(1, sizeof(*context));
 
 	if (context == NULL)
 		return;
-	snprintf(context->path, sizeof(context->path), "%s%s", root, directory);
+	context->reader = *reader;
 	filesystem->context = context;
 	if (background_start(&filesystem->background, &work, context) != 0)
 		free(context);
 }
 
 void
-filesystem_open_store(struct filesystem *filesystem, const char *root,
-    const char *directory)
+filesystem_open_reader(struct filesystem *filesystem,
+    const struct store_reader *reader)
 {
 	*filesystem = (struct filesystem){ .name = "filesystem/models",
 		.free = NODE_METRIC_store_free,
 		.free_share = NODE_METRIC_store_free_share,
 		.inodes_free = NODE_METRIC_store_inodes_free };
-	if (directory != NULL && directory[0] != '\0')
-		start(filesystem, "", directory);
-	else
-		start(filesystem, root, "/usr/share/ollama/.ollama/models");
+	start(filesystem, reader);
+}
+
+void
+filesystem_open_store(struct filesystem *filesystem, const char *root,
+    const char *directory)
+{
+	struct store_reader reader;
+	char usual[PATH_MAX];
+
+	snprintf(usual, sizeof(usual), "%s/usr/share/ollama/.ollama/models",
+	    root);
+	store_reader_init(&reader, NULL, "",
+	    directory != NULL && directory[0] != '\0' ? directory : usual);
+	filesystem_open_reader(filesystem, &reader);
 }
 
 void
 filesystem_open_state(struct filesystem *filesystem, const char *directory)
 {
+	struct store_reader reader;
+
 	*filesystem = (struct filesystem){ .name = "filesystem/state",
 		.free = NODE_METRIC_state_free,
 		.free_share = NODE_METRIC_state_free_share,
 		.inodes_free = NODE_METRIC_state_inodes_free };
-	if (directory != NULL && directory[0] != '\0')
-		start(filesystem, "", directory);
+	if (directory == NULL || directory[0] == '\0')
+		return;
+	store_reader_init(&reader, NULL, "", directory);
+	start(filesystem, &reader);
 }
 
 void

@@ -316,6 +316,10 @@ struct filesystem {
  */
 void	filesystem_open_store(struct filesystem *filesystem,
 	    const char *root, const char *directory);
+/* Monitor the store of a reader that is not connected. */
+struct store_reader;
+void	filesystem_open_reader(struct filesystem *filesystem,
+	    const struct store_reader *reader);
 void	filesystem_open_state(struct filesystem *filesystem,
 	    const char *directory);
 void	filesystem_close(struct filesystem *filesystem);

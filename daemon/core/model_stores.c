@@ -2,10 +2,13 @@
 
 #include <errno.h>
 #include <pwd.h>
+#include <stdlib.h>
 
 #include "config/backend_kind.h"
 #include "core/faults/spawn.h"
+#include "lib/protected.h"
 #include "lib/str.h"
+#include "process/log.h"
 #include "schedule/model_name.h"
 
 #define VARIABLE	"OLLAMA_MODELS=/"
@@ -89,35 +92,67 @@ locate_store(const struct core_services *core, struct model_store *store,
 }
 
 /*
+ * The effector reads a closed store only while its server runs, and only in
+ * service mode.  In other cases, a denial does not show that anything is wrong.
+ */
+static void
+report_unreadable(const struct core_services *core, struct model_store *store,
+    const struct filesystem *filesystem)
+{
+	const char *path = store->monitored.store.path;
+	bool denied = filesystem->error == EACCES;
+	char text[256];
+
+	if (denied && core->config->collect.model_store[0] == '\0' &&
+	    getenv(PROTECTED_ENVIRONMENT) == NULL) {
+		if (!store->denial_logged)
+			log_warnx("model store %s is closed to this user; run "
+			    "droverd as a service to monitor it and to copy "
+			    "its models", path);
+		store->denial_logged = true;
+		return;
+	}
+	if (denied && !store->up)
+		return;
+	snprintf(text, sizeof(text), "cannot read model store %.80s: %s; "
+	    "see drover-model-stores(7)", path, strerror(filesystem->error));
+	faults_confirm(core->faults, FAULT_MODEL_UNREADABLE, NULL,
+	    filesystem->name, text);
+}
+
+/*
  * Monitor a directory, or none if path is "".  The first store takes over the
  * host collector's device, for which "" selects the default location.
  */
 static void
 monitor_store(struct model_stores *stores, struct model_store *store,
-    const char *path)
+    const char *path, bool up)
 {
 	const struct core_services *core = stores->core;
 	struct filesystem *filesystem = store == stores->list ?
 	    host_collector_store(core->collector) : &store->filesystem;
-	char text[256];
+	const struct store_selection *old = &store->monitored.store;
+	/* Do not wait for the next attempt once the server is back. */
+	bool retries = up && !store->up && filesystem->error != 0;
 
+	store->up = up;
 	filesystem_sample(&store->filesystem, &(struct collect_round){
 	    .sample = core->sample });
-	if (strncmp(store->monitored, path, MANIFEST_STORE_BYTES - 1) != 0) {
-		str_copy(store->monitored, sizeof(store->monitored), path);
-		filesystem_close(filesystem);
-		if (store == stores->list || path[0] != '\0')
-			filesystem_open_store(filesystem, "", path);
-		snprintf(store->filesystem.name, sizeof(filesystem->name),
-		    "filesystem/models-%.45s", store->backend);
-	} else if (path[0] != '\0' && filesystem->error != 0) {
-		snprintf(text, sizeof(text), "cannot read model store %.80s: "
-		    "%s; %s", path, strerror(filesystem->error),
-		    filesystem->error != EACCES ? "see drover-model-stores(7)" :
-		    "add users drover and drover-router to its group");
-		faults_confirm(core->faults, FAULT_MODEL_UNREADABLE, NULL,
-		    filesystem->name, text);
+	if (strcmp(old->path, path) == 0 && (path[0] == '\0' ||
+	    (strcmp(old->backend, store->backend) == 0 && !retries))) {
+		if (path[0] != '\0' && filesystem->error != 0)
+			report_unreadable(core, store, filesystem);
+		return;
 	}
+	store_reader_init(&store->monitored, core->options->runtime_directory,
+	    store->backend, path);
+	filesystem_close(filesystem);
+	if (path[0] != '\0')
+		filesystem_open_reader(filesystem, &store->monitored);
+	else if (store == stores->list)
+		filesystem_open_store(filesystem, "", "");
+	snprintf(store->filesystem.name, sizeof(filesystem->name),
+	    "filesystem/models-%.45s", store->backend);
 }
 
 static void
@@ -159,24 +194,25 @@ model_stores_sample(void *state)
 		path = configured[0] != '\0' ? configured : store->linked;
 		/* The first user of a shared store is in charge of it. */
 		for (owner = stores->list; owner < store && (path[0] == '\0' ||
-		    strcmp(owner->monitored, path) != 0);)
+		    strcmp(owner->monitored.store.path, path) != 0);)
 			owner++;
-		monitor_store(stores, store, owner == store ? path : "");
+		monitor_store(stores, store, owner == store ? path : "",
+		    status->state == DROVER_BACKEND_STATE_UP);
 		snprintf(file, sizeof(file), "%s/scrub%s%s.json",
 		    core->options->state_directory,
 		    store == stores->list ? "" : "-",
 		    store == stores->list ? "" : store->backend);
 		if (owner == store && path[0] != '\0')
 			scrubber_poll(&store->scrubber, core->config,
-			    &(struct scrubber_input){ path, file, busy,
-			    core->sample->wall_ns / 1000000 });
+			    &(struct scrubber_input){ &store->monitored, file,
+			    busy, core->sample->wall_ns / 1000000 });
 		if (path[0] != '\0')
 			report_damage(core, status, &owner->scrubber.published);
 		store++;
 	}
 	for (; store < stores->list + MODEL_STORES_MAX; store++)
 		monitor_store(stores, store,
-		    store == stores->list ? configured : "");
+		    store == stores->list ? configured : "", false);
 	faults_sweep(core->faults, FAULT_MODEL_UNREADABLE);
 	faults_sweep(core->faults, FAULT_MODEL_DAMAGED);
 }

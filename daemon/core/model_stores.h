@@ -5,7 +5,7 @@
 #ifndef DROVER_CORE_MODEL_STORES_H
 #define DROVER_CORE_MODEL_STORES_H
 
-#include "backend/manifests.h"
+#include "backend/store_reader.h"
 #include "collect/host_parts.h"
 #include "core/module.h"
 #include "core/sample/scrub.h"
@@ -18,7 +18,9 @@ struct model_store {
 	/* The store that the server's environment selects, or "". */
 	char		 expected[MANIFEST_STORE_BYTES];
 	char		 linked[MANIFEST_STORE_BYTES];
-	char		 monitored[MANIFEST_STORE_BYTES];
+	struct store_reader monitored;	/* never connected */
+	bool		 up;		/* the backend is up */
+	bool		 denial_logged;
 	struct spawn	*query;		/* running systemctl, or NULL */
 	struct filesystem filesystem;
 	struct scrubber	 scrubber;

@@ -187,7 +187,7 @@ self_check_sample(void *state)
 
 	inspect_setup(&self->setup, core->faults, core->config, core->options);
 	inspect_models(&self->models, core->faults,
-	    core->options->state_directory,
+	    core->options->state_directory, core->options->runtime_directory,
 	    core->backends->statuses, core->backends->published);
 	refresh_models(self);
 	check_router(self);

@@ -33,7 +33,7 @@
 struct effector {
 	uv_loop_t			 loop;
 	struct effector_socket		 server;
-	struct log_server		 logs;
+	struct reader_server		 logs, stores;
 	/* Connection to the core, or NULL. */
 	uv_pipe_t			*core;
 	uv_timer_t			 repeat;
@@ -519,7 +519,8 @@ effector_run(const struct child_options *options, bool attended)
 	if (socket_open(&effector.server, &effector.loop,
 	    options->runtime_directory, EFFECTOR_SOCKET, on_core_connect,
 	    &effector) != 0 ||
-	    log_server_open(&effector.logs, &effector.loop, options) != 0)
+	    log_server_open(&effector.logs, &effector.loop, options) != 0 ||
+	    store_server_open(&effector.stores, &effector.loop, options) != 0)
 		return CHILD_EXIT_OUTPUT;
 	/* setfsuid() has cleared the parent-death signal. */
 	if (attended)
@@ -560,6 +561,8 @@ main(int argc, char **argv)
 		act_main(argc, argv);
 	if (argc > 1 && strcmp(argv[1], "--log") == 0)
 		log_main(argc, argv);
+	if (argc > 1 && strcmp(argv[1], "--store") == 0)
+		store_main(argc, argv);
 	if (argc == 3 && strcmp(argv[1], "--serve") == 0)
 		transient_main(argv[2]);
 	config = child_begin("effector", "parent", argc, argv, &options,

@@ -10,7 +10,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backend/store_protocol.h"
 #include "effector/log_request.h"
+#include "process/grant.h"
 #include "process/log.h"
 
 static void
@@ -32,6 +34,9 @@ is_allowed(const struct effector_socket *socket, uv_pipe_t *pipe)
 	socklen_t size = sizeof(peer);
 	uv_os_fd_t fd;
 
+	/* The access control list of a shared socket names the router. */
+	if (socket->shared)
+		return true;
 	return uv_fileno((uv_handle_t *)pipe, &fd) == 0 &&
 	    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 &&
 	    (peer.uid == 0 || peer.uid == geteuid() ||
@@ -72,6 +77,9 @@ bind_server(struct effector_socket *socket, const char *path, gid_t group)
 	}
 	(void)unlink(path);
 	error = uv_pipe_bind(&socket->server, path);
+	if (error == 0 && socket->shared &&
+	    grant_router(path, GRANT_READ | GRANT_WRITE) != 0)
+		log_warnx("cannot give the router access to %s", path);
 	if (gives) {
 		(void)setfsuid(0);
 		(void)setfsgid(getegid());
@@ -104,17 +112,20 @@ socket_open(struct effector_socket *socket, uv_loop_t *loop,
 }
 
 /*
- * The effector's side of log_request.h.  Each request is served by a separate
- * process, which may block and has the connection as standard input and output:
- *	drover-effector --log STATE CONFIGURATION|-
+ * The effector's side of log_request.h and backend/store_protocol.h.  Each
+ * connection is served by a separate process, which may block and has the
+ * connection as standard input and output:
+ *	drover-effector --log|--store STATE CONFIGURATION|-
  */
 
-#define READERS_MAX	16
+#define LOG_READERS_MAX		16
+/* The core keeps a connection for each of up to 16 stores. */
+#define STORE_READERS_LIMIT	48
 
 static void
 reader_ended(uv_process_t *process, int64_t status, int number)
 {
-	struct log_server *server = process->data;
+	struct reader_server *server = process->data;
 
 	(void)status;
 	(void)number;
@@ -126,10 +137,11 @@ reader_ended(uv_process_t *process, int64_t status, int number)
  * Start a reader on the connection.  Its standard error goes to droverd's log.
  */
 static int
-spawn_reader(struct log_server *server, uv_process_t *process, int connection)
+spawn_reader(struct reader_server *server, uv_process_t *process,
+    int connection)
 {
 	const struct child_options *options = server->options;
-	char *words[] = { (char *)"drover-effector", (char *)"--log",
+	char *words[] = { (char *)"drover-effector", (char *)server->mode,
 		(char *)options->state_directory,
 		(char *)(options->configuration == NULL ? "-" :
 		options->configuration), NULL };
@@ -146,7 +158,7 @@ spawn_reader(struct log_server *server, uv_process_t *process, int connection)
 }
 
 static void
-start_reader(struct log_server *server, uv_pipe_t *pipe)
+start_reader(struct reader_server *server, uv_pipe_t *pipe)
 {
 	uv_process_t *process = calloc(1, sizeof(*process));
 	uv_os_fd_t connection;
@@ -161,29 +173,42 @@ start_reader(struct log_server *server, uv_pipe_t *pipe)
 		error = spawn_reader(server, process, connection);
 	if (error == 0)
 		return;
-	log_warnx("cannot start a log reader: %s", uv_strerror(error));
+	log_warnx("cannot start a reader process: %s", uv_strerror(error));
 	reader_ended(process, 0, 0);
 }
 
 static void
 on_connect(uv_stream_t *stream, int status)
 {
-	struct log_server *server = stream->data;
+	struct reader_server *server = stream->data;
 	uv_pipe_t *pipe = status == 0 ? socket_accept(&server->socket) : NULL;
 
 	if (pipe == NULL)
 		return;
-	if (server->readers < READERS_MAX)
+	if (server->readers < server->readers_max)
 		start_reader(server, pipe);
 	socket_close(pipe);
 }
 
 int
-log_server_open(struct log_server *server, uv_loop_t *loop,
+log_server_open(struct reader_server *server, uv_loop_t *loop,
     const struct child_options *options)
 {
-	server->options = options;
-	server->readers = 0;
+	*server = (struct reader_server){ .options = options, .mode = "--log",
+		.readers_max = LOG_READERS_MAX };
 	return socket_open(&server->socket, loop, options->runtime_directory,
 	    LOG_SOCKET, on_connect, server);
+}
+
+int
+store_server_open(struct reader_server *server, uv_loop_t *loop,
+    const struct child_options *options)
+{
+	*server = (struct reader_server){ .options = options, .mode = "--store",
+		.readers_max = STORE_READERS_LIMIT, .socket.shared = true };
+	/* An ordinary user can read no more than the clients can. */
+	if (geteuid() != 0)
+		return 0;
+	return socket_open(&server->socket, loop, options->runtime_directory,
+	    STORE_SOCKET, on_connect, server);
 }

@@ -1,10 +1,11 @@
 /*
  * The effector's sockets in the runtime directory, which accept only the
- * core's user and root.
+ * core's user and root, unless they are shared with the router.
  */
 #ifndef DROVER_EFFECTOR_SOCKET_H
 #define DROVER_EFFECTOR_SOCKET_H
 
+#include <stdbool.h>
 #include <sys/types.h>
 
 #include <uv.h>
@@ -14,6 +15,7 @@
 struct effector_socket {
 	uv_pipe_t	server;
 	uid_t		owner;		/* owner of the runtime directory */
+	bool		shared;		/* set before socket_open() */
 };
 
 /*
@@ -31,17 +33,22 @@ int	socket_open(struct effector_socket *socket, uv_loop_t *loop,
 uv_pipe_t *socket_accept(const struct effector_socket *socket);
 void	socket_close(uv_pipe_t *connection);
 
-struct log_server {
+/* A socket whose connections are each served by a process of their own. */
+struct reader_server {
 	struct effector_socket		 socket;
 	const struct child_options	*options;
-	/* Number of running reader processes. */
-	unsigned int			 readers;
+	const char			*mode;	/* the process's first option */
+	/* The number of running processes, and its limit. */
+	unsigned int			 readers, readers_max;
 };
 
-/* Start listening.  Returns as socket_open() does. */
-int	log_server_open(struct log_server *server, uv_loop_t *loop,
+/* Start listening.  These return as socket_open() does. */
+int	log_server_open(struct reader_server *server, uv_loop_t *loop,
 	    const struct child_options *options);
-/* Entry point for --log.  Does not return. */
+int	store_server_open(struct reader_server *server, uv_loop_t *loop,
+	    const struct child_options *options);
+/* Entry points for --log and --store.  They do not return. */
 void	log_main(int argc, char **argv) __attribute__((noreturn));
+void	store_main(int argc, char **argv) __attribute__((noreturn));
 
 #endif

@@ -13,6 +13,7 @@
 
 #include <jansson.h>
 
+#include "backend/store_reader.h"
 #include "core/faults/inspection.h"
 #include "core/publish/row_text.h"
 #include "lib/file.h"
@@ -27,15 +28,20 @@ struct inspected_backend {
 	char	name[64];
 	char	store[512];	/* "" if unknown */
 	int64_t	models;		/* -1 if unknown */
+	const char *runtime;
 };
 
 static bool
-stat_blobs(const char *store, struct stat *status)
+stat_blobs(const struct inspected_backend *backend, const char *store,
+    struct stat *status)
 {
-	char path[PATH_MAX];
+	struct store_reader reader;
+	bool found;
 
-	snprintf(path, sizeof(path), "%.512s/blobs", store);
-	return store[0] != '\0' && stat(path, status) == 0;
+	store_reader_init(&reader, backend->runtime, backend->name, store);
+	found = store[0] != '\0' && store_reader_stat(&reader, "", status) == 0;
+	store_reader_close(&reader);
+	return found;
 }
 
 static void
@@ -63,7 +69,7 @@ record_models(const struct inspected_backend *backend, const char *path,
 	    json_get_integer(before, "lost") == 0 &&
 	    strcmp(json_get_text(before, "store"), store) == 0)
 		return;
-	(void)stat_blobs(store, &blobs);
+	(void)stat_blobs(backend, store, &blobs);
 	record = json_pack("{sI ss sI sI}", "models",
 	    (json_int_t)backend->models, "store", store, "device",
 	    (json_int_t)blobs.st_dev, "inode", (json_int_t)blobs.st_ino);
@@ -77,13 +83,14 @@ record_models(const struct inspected_backend *backend, const char *path,
  * examined, assume so only for a single model.
  */
 static bool
-were_deleted(const char *path, const json_t *record)
+were_deleted(const struct inspected_backend *backend, const char *path,
+    const json_t *record)
 {
 	struct stat blobs, recorded;
 
 	if (json_get_integer(record, "inode") == 0)
 		return json_get_integer(record, "models") == 1;
-	return stat_blobs(json_get_text(record, "store"), &blobs) &&
+	return stat_blobs(backend, json_get_text(record, "store"), &blobs) &&
 	    (json_int_t)blobs.st_dev == json_get_integer(record, "device") &&
 	    (json_int_t)blobs.st_ino == json_get_integer(record, "inode") &&
 	    stat(path, &recorded) == 0 &&
@@ -99,7 +106,7 @@ report_loss(struct model_inspection *stock,
 	char text[256];
 
 	if (lost != 0 ? time(NULL) - lost >= ACCEPT_S :
-	    were_deleted(path, record)) {
+	    were_deleted(backend, path, record)) {
 		(void)unlink(path);
 		return;
 	}
@@ -139,7 +146,8 @@ run_checks(void *context)
 }
 
 static void
-add_backend(struct model_inspection *stock, const struct backend_status *status)
+add_backend(struct model_inspection *stock, const struct backend_status *status,
+    const char *runtime_directory)
 {
 	double models = status->value[BACKEND_METRIC_models_stored];
 	struct inspected_backend *backend = vec_append(&stock->backends,
@@ -147,6 +155,7 @@ add_backend(struct model_inspection *stock, const struct backend_status *status)
 
 	if (backend == NULL)
 		return;
+	backend->runtime = runtime_directory;
 	COPY(backend->name, status->name);
 	COPY(backend->store, status->store != NULL ? status->store : "");
 	backend->models = status->state != DROVER_BACKEND_STATE_UP ||
@@ -155,7 +164,7 @@ add_backend(struct model_inspection *stock, const struct backend_status *status)
 
 void
 inspect_models(struct model_inspection *stock, struct faults *faults,
-    const char *state_directory,
+    const char *state_directory, const char *runtime_directory,
     const struct backend_status *backends, size_t count)
 {
 	double total = 0;
@@ -173,6 +182,6 @@ inspect_models(struct model_inspection *stock, struct faults *faults,
 	stock->count = 0;
 	for (i = 0; i < count; i++)
 		if (!backends[i].hosted)
-			add_backend(stock, &backends[i]);
+			add_backend(stock, &backends[i], runtime_directory);
 	inspection_start(&stock->inspection, INTERVAL_MS, run_checks, stock);
 }

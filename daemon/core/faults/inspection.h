@@ -68,7 +68,7 @@ struct model_inspection {
 
 /* inspect_models.c: find the backends that have lost all their models. */
 void	inspect_models(struct model_inspection *stock, struct faults *faults,
-	    const char *state_directory,
+	    const char *state_directory, const char *runtime_directory,
 	    const struct backend_status *backends, size_t count);
 
 #endif

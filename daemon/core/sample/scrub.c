@@ -2,7 +2,6 @@
 #include "lib/str.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -29,7 +28,9 @@ struct scrub_record {
 };
 
 struct scrub {
-	char			 store[PATH_MAX], file[PATH_MAX];
+	struct store_reader	 store;
+	char			 file[PATH_MAX];
+	bool			 readable;	/* at the last attempt */
 	json_t			*records; /* records of the blobs in use */
 	bool			 unsaved;
 	/* Time of the last manifest scan; 0 if none. */
@@ -47,19 +48,18 @@ struct scrub {
 /* The context of one manifest scan. */
 struct scrub_scan {
 	struct scrub		*scrub;
-	int			 blobs;
 	json_t			*records;
 	struct scrub_report	 previous;
 };
 
 struct scrub *
-scrub_new(const char *store, const char *file)
+scrub_new(const struct store_reader *store, const char *file)
 {
 	struct scrub *scrub = calloc(1, sizeof(*scrub));
 
 	if (scrub == NULL)
 		return NULL;
-	str_copy(scrub->store, sizeof(scrub->store), store);
+	scrub->store = *store;
 	str_copy(scrub->file, sizeof(scrub->file), file);
 	return scrub;
 }
@@ -155,12 +155,13 @@ scan_blob(void *context, const struct manifest_blob *blob)
 	struct scrub_scan *scan = context;
 	struct scrub_record record;
 	struct stat status;
+	int error;
 
 	if (blob->optional)
 		return 0;
-	if (fstatat(scan->blobs, blob->name, &status,
-	    AT_SYMLINK_NOFOLLOW) != 0) {
-		if (errno == ENOENT)
+	error = store_reader_stat(&scan->scrub->store, blob->name, &status);
+	if (error != 0) {
+		if (error == -ENOENT)
 			report_blob(scan, blob, "is missing");
 		/* Keep the record, as a failed repair restores the file. */
 		if (get_record(scan->scrub->records, blob->name, &record))
@@ -179,30 +180,25 @@ scan_blob(void *context, const struct manifest_blob *blob)
 }
 
 /*
- * Open the blob directory, and scan the manifests if "looks" is true.  Returns
- * -1 if there is no such directory, in which case nothing is reported as
- * damaged.
+ * Without a blob directory, nothing is reported as damaged.  A closed store is
+ * readable only while its server runs, so a denial keeps the last result.
  */
-static int
-open_blobs(struct scrub *scrub, bool looks)
+static void
+scan_manifests(struct scrub *scrub)
 {
-	int store = open(scrub->store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	struct scrub_scan scan = { scrub,
-		store < 0 ? -1 : manifests_open_blobs(store), NULL,
-		scrub->found };
+	struct scrub_scan scan = { scrub, NULL, scrub->found };
+	struct stat blobs;
+	int error = store_reader_stat(&scrub->store, "", &blobs);
 
-	if (looks || scan.blobs < 0)
+	scrub->readable = error == 0;
+	if (error != -EACCES)
 		scrub->found.count = 0;
-	if (looks && scan.blobs >= 0 &&
-	    (scan.records = json_object()) != NULL) {
-		(void)manifests_walk(store, scan_blob, &scan);
-		scrub->unsaved |= !json_equal(scrub->records, scan.records);
-		json_decref(scrub->records);
-		scrub->records = scan.records;
-	}
-	if (store >= 0)
-		close(store);
-	return scan.blobs < 0 ? -1 : scan.blobs;
+	if (error != 0 || (scan.records = json_object()) == NULL)
+		return;
+	(void)store_reader_walk(&scrub->store, scan_blob, &scan);
+	scrub->unsaved |= !json_equal(scrub->records, scan.records);
+	json_decref(scrub->records);
+	scrub->records = scan.records;
 }
 
 /*
@@ -232,15 +228,21 @@ next_due(const struct scrub *scrub, const struct scrub_order *order,
 }
 
 static bool
-begin_check(struct scrub *scrub, int blobs, const struct scrub_order *order)
+begin_check(struct scrub *scrub, const struct scrub_order *order)
 {
 	const char *name = NULL;
+	struct stat blobs;
 
 	if (next_due(scrub, order, &name) > order->now_ms || name == NULL ||
 	    !get_record(scrub->records, name, &scrub->before))
 		return false;
+	/* The blobs of a store that has been unmounted are not damaged. */
+	scrub->readable = store_reader_stat(&scrub->store, "", &blobs) == 0;
+	if (!scrub->readable)
+		return false;
 	str_copy(scrub->checked, sizeof(scrub->checked), name);
-	scrub->check = blob_check_begin(blobs, name);
+	scrub->check = blob_check_begin(store_reader_open(&scrub->store, name),
+	    name);
 	return scrub->check != NULL;
 }
 
@@ -269,14 +271,14 @@ end_check(struct scrub *scrub, enum blob_verdict verdict, int64_t now_ms)
 
 /* Check blobs within the budget.  Returns true if any verdict changed. */
 static bool
-check_blobs(struct scrub *scrub, int blobs, const struct scrub_order *order)
+check_blobs(struct scrub *scrub, const struct scrub_order *order)
 {
 	enum blob_verdict verdict;
 	bool news = false;
 
 	scrub->credit = MIN(scrub->credit, 0) + order->bytes;
 	while (scrub->credit > 0 &&
-	    (scrub->check != NULL || begin_check(scrub, blobs, order))) {
+	    (scrub->check != NULL || begin_check(scrub, order))) {
 		verdict = blob_check_read(scrub->check, &scrub->credit);
 		if (verdict != BLOB_UNFINISHED)
 			news |= end_check(scrub, verdict, order->now_ms);
@@ -299,8 +301,8 @@ save_records(struct scrub *scrub)
 static int64_t
 next_scan_ms(const struct scrub *scrub, const struct scrub_order *order)
 {
-	int64_t every_ms = scrub->found.count > 0 ? SCRUB_DAMAGED_MS :
-	    SCRUB_LOOK_MS;
+	int64_t every_ms = !scrub->readable ? SCRUB_UNREADABLE_MS :
+	    scrub->found.count > 0 ? SCRUB_DAMAGED_MS : SCRUB_LOOK_MS;
 
 	return scrub->checked_ms > order->now_ms ? 0 : scrub->checked_ms +
 	    MIN(order->interval_ms, every_ms);
@@ -310,23 +312,21 @@ void
 scrub_step(struct scrub *scrub, const struct scrub_order *order,
     struct scrub_report *report)
 {
-	bool looks = next_scan_ms(scrub, order) <= order->now_ms;
 	int64_t due_ms = INT64_MAX;
 	const char *name;
-	int blobs;
 
 	if (scrub->records == NULL)
 		scrub->records = json_load_file(scrub->file, 0, NULL);
-	blobs = open_blobs(scrub, looks);
-	if (looks)
+	if (next_scan_ms(scrub, order) <= order->now_ms) {
+		scan_manifests(scrub);
 		scrub->checked_ms = order->now_ms;
-	if (blobs >= 0) {
-		if (check_blobs(scrub, blobs, order))
-			scrub->checked_ms = 0;
-		close(blobs);
+	}
+	if (scrub->readable && check_blobs(scrub, order))
+		scrub->checked_ms = 0;
+	if (scrub->readable)
 		due_ms = scrub->check != NULL ? 0 :
 		    next_due(scrub, order, &name);
-	}
+	store_reader_close(&scrub->store);
 	if (scrub->unsaved)
 		save_records(scrub);
 	*report = scrub->found;
@@ -350,7 +350,8 @@ void
 scrubber_poll(struct scrubber *scrubber, const struct config *config,
     const struct scrubber_input *input)
 {
-	uint64_t hash = hash_string(HASH_START, input->store);
+	uint64_t hash = hash_string(hash_string(HASH_START,
+	    input->store->store.backend), input->store->store.path);
 	int64_t interval_ms = (int64_t)config->scrub.interval_ms;
 	pthread_t thread;
 

@@ -13,16 +13,17 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "backend/manifests.h"
+#include "backend/store_reader.h"
 #include "config/config.h"
 
 #define SCRUB_DAMAGE_MAX	32
 /*
- * Intervals between manifest scans.  The short one applies while a file is
+ * Intervals between manifest scans.  The shortest applies while a file is
  * damaged, so that a repair is noticed quickly.
  */
 #define SCRUB_LOOK_MS		600000
 #define SCRUB_DAMAGED_MS	2000
+#define SCRUB_UNREADABLE_MS	30000
 
 /* A damaged model, with a description of its first damaged file. */
 struct scrub_damage {
@@ -47,7 +48,7 @@ struct scrub_order {
 struct scrub;
 
 /* Create a scrub whose results are saved in file.  Returns NULL on ENOMEM. */
-struct scrub *scrub_new(const char *store, const char *file);
+struct scrub *scrub_new(const struct store_reader *store, const char *file);
 void	scrub_free(struct scrub *scrub);
 /* Run one step.  Bytes over the budget are charged to the next step. */
 void	scrub_step(struct scrub *scrub, const struct scrub_order *order,
@@ -76,7 +77,8 @@ struct scrubber {
 };
 
 struct scrubber_input {
-	const char	*store, *file;	/* see scrub_new() */
+	const struct store_reader *store;	/* must not be connected */
+	const char	*file;		/* see scrub_new() */
 	bool		 busy;
 	int64_t		 now_ms;	/* UNIX time */
 };

@@ -59,10 +59,11 @@ struct store_reading {
 	const char	*type;		/* content type of the response */
 	bool		 busy;		/* a read is in progress */
 	bool		 gguf;		/* path is a llama-server's file */
-	/* Reads the manifest from the store, whose directory is in "path". */
+	/* Reads the manifest or opens the blob in Ollama's store. */
 	uv_work_t	 lookup;
+	struct store_reader store;
 	struct manifest_file manifest;
-	int		 lookup_error;
+	int		 lookup_result;	/* descriptor, 0 or negative errno */
 	char		 bytes[READ_BYTES];
 };
 
@@ -293,14 +294,12 @@ begin_gguf(struct store_reading *reading, int64_t size)
 		begin_file(reading, 0, size);
 }
 
+/* Continue with a descriptor or a negative errno. */
 static void
-on_open(uv_fs_t *fs)
+begin_opened(struct store_reading *reading, int result)
 {
-	struct store_reading *reading = (struct store_reading *)fs;
-	int result = (int)fs->result;
 	struct stat status;
 
-	uv_fs_req_cleanup(fs);
 	reading->busy = false;
 	if (result >= 0)
 		reading->file = result;
@@ -320,6 +319,15 @@ on_open(uv_fs_t *fs)
 }
 
 static void
+on_open(uv_fs_t *fs)
+{
+	int result = (int)fs->result;
+
+	uv_fs_req_cleanup(fs);
+	begin_opened((struct store_reading *)fs, result);
+}
+
+static void
 open_file(struct store_reading *reading)
 {
 	reading->busy = true;
@@ -329,24 +337,42 @@ open_file(struct store_reading *reading)
 
 /* This runs in the thread pool. */
 static void
-read_manifest(uv_work_t *work)
+read_store(uv_work_t *work)
 {
 	struct store_reading *reading = work->data;
+	struct store_readers *readers =
+	    &reading->worker->router->transfer->store_readers;
+	char name[BLOB_NAME_BYTES];
 
-	reading->lookup_error = manifest_read_model(&reading->manifest,
-	    reading->path, reading->model);
+	store_readers_acquire(readers, &reading->store);
+	if (reading->digest[0] == '\0')
+		reading->lookup_result = store_reader_manifest(&reading->store,
+		    reading->model, &reading->manifest);
+	else if (store_is_digest(reading->digest) &&
+	    manifest_blob_name(name, reading->digest))
+		reading->lookup_result = store_reader_open(&reading->store,
+		    name);
+	else
+		reading->lookup_result = -ENOENT;
+	store_readers_release(readers, &reading->store);
 }
 
 static void
-on_manifest_read(uv_work_t *work, int status)
+on_store_read(uv_work_t *work, int status)
 {
 	struct store_reading *reading = work->data;
 	struct request *request = reading->request;
-	int error = status != 0 ? status : reading->lookup_error;
+	int error = status != 0 ? status : reading->lookup_result;
 
+	if (error == -EINVAL)
+		error = -ENOENT;
+	if (reading->digest[0] != '\0') {
+		begin_opened(reading, error);
+		return;
+	}
 	reading->busy = false;
 	if (request != NULL && error != 0) {
-		refuse_file(reading, error == -EINVAL ? -ENOENT : error);
+		refuse_file(reading, error);
 		return;
 	}
 	if (request != NULL) {
@@ -362,16 +388,14 @@ on_manifest_read(uv_work_t *work, int status)
 static void
 open_in_store(struct store_reading *reading, const char *store)
 {
-	if (reading->digest[0] == '\0') {
-		str_copy(reading->path, sizeof(reading->path), store);
-		reading->busy = true;
-		reading->lookup.data = reading;
-		(void)uv_queue_work(&reading->worker->loop, &reading->lookup,
-		    read_manifest, on_manifest_read);
-	} else if (store_path(reading->path, store, reading->digest) == 0)
-		open_file(reading);
-	else
-		refuse_file(reading, -ENOENT);
+	str_copy(reading->path, sizeof(reading->path), store);
+	store_reader_init(&reading->store,
+	    reading->worker->router->options.runtime_directory,
+	    request_header(reading->request, "drover-backend"), store);
+	reading->busy = true;
+	reading->lookup.data = reading;
+	(void)uv_queue_work(&reading->worker->loop, &reading->lookup,
+	    read_store, on_store_read);
 }
 
 static struct backend_ref

@@ -18,6 +18,7 @@
 #include "router/protocol/json_output.h"
 #include "router/transfer/sources.h"
 #include "router/transfer/store_path.h"
+#include "router/transfer/store_survey.h"
 #include "router/upstream/subrequest.h"
 #include "rules/line.h"
 
@@ -56,7 +57,10 @@ struct model_fetch {
 	void			*blob;		/* the next one to upload */
 	const char		*digest;	/* the one being uploaded */
 	uint64_t		 upload_ms;	/* when its upload started */
-	char			 store[MANIFEST_STORE_BYTES];	/* or "" */
+	char			 store[MANIFEST_STORE_BYTES];
+	double			 free_bytes;	/* in that store */
+	struct store_survey	*survey;	/* NULL unless it is running */
+	json_t			*absent;	/* its result, or NULL */
 	bool			 corrupt;	/* see on_uploaded() */
 	bool			 upload_broke;
 	unsigned int		 waited_s;
@@ -73,6 +77,8 @@ pull_stop(struct model_fetch *fetch)
 	if (fetch->subrequest != NULL)
 		subrequest_stop(fetch->subrequest);
 	registry_stop(fetch->registry);
+	store_survey_stop(fetch->survey);
+	json_decref(fetch->absent);
 	free((char *)fetch->query.body);
 	free(fetch->manifest);
 	json_decref(fetch->blobs);
@@ -378,13 +384,8 @@ pull_from_origin(struct model_fetch *fetch)
 static bool
 should_upload(const struct model_fetch *fetch, const char *digest)
 {
-	char path[PATH_MAX + 16];
-
 	return json_get_integer(fetch->blobs, digest) <= SMALL_BYTES ||
-	    (fetch->store[0] != '\0' &&
-	    store_path(path, fetch->store, digest) == 0 &&
-	    access(path, F_OK) != 0 &&
-	    access(strcat(path, "-partial"), F_OK) != 0 && errno == ENOENT);
+	    json_object_get(fetch->absent, digest) != NULL;
 }
 
 static void	upload_next(struct model_fetch *fetch);
@@ -541,59 +542,51 @@ parse_blob_sizes(const char *text, size_t length)
 	return sizes;
 }
 
-/* Return the bytes that the blobs need, besides what a store already has. */
-static double
-count_missing_bytes(json_t *blobs, const char *store)
+/* End the pull if the model does not fit. */
+static void
+on_surveyed(void *context, json_t *absent, double needed)
 {
-	char path[PATH_MAX + 16];
-	const char *digest;
-	struct stat status;
-	double bytes = 0;
-	json_t *size;
+	struct model_fetch *fetch = context;
+	char text[160];
 
-	json_object_foreach(blobs, digest, size) {
-		bytes += json_number_value(size);
-		if (store_path(path, store, digest) != 0)
-			continue;
-		if (stat(path, &status) == 0)
-			bytes -= json_number_value(size);
-		else if (stat(strcat(path, "-partial"), &status) == 0)
-			bytes -= (double)status.st_blocks * 512;
-		else if (errno != ENOENT)
-			return 0;
+	fetch->survey = NULL;
+	fetch->absent = absent;
+	if (needed <= fetch->free_bytes) {
+		try_next_source(fetch);
+		return;
 	}
-	return bytes;
+	snprintf(text, sizeof(text), "%.1f MB needed, %.1f MB free in %.80s",
+	    needed / 1e6, fetch->free_bytes / 1e6, fetch->store);
+	finish_pull(fetch, "error", "no space left for the model: ", text);
 }
 
 /*
- * End the pull if the model does not fit.  The store is examined only if the
- * core has just measured it, because a dead file system would block.
+ * The store is examined only if the core has just measured it, because a dead
+ * file system would block.  Returns true if the survey has started.
  */
 static bool
-refuse_if_full(struct model_fetch *fetch)
+begin_survey(struct model_fetch *fetch)
 {
 	const struct backend_ref *target = &fetch->query.target;
 	const struct router *router = fetch->worker->router;
-	char text[160];
+	const char *runtime = router->options.runtime_directory;
 	const struct catalog_backend *backend;
 	struct catalog catalog = { 0 };
-	double needed, available;
+	struct store_reader reader;
 
 	(void)shared_state_catalog(router->shared, &catalog);
 	backend = catalog_find_target(&catalog, target);
-	available = backend != NULL ? backend->free_bytes : NAN;
+	fetch->free_bytes = backend != NULL ? backend->free_bytes : NAN;
 	catalog_free(&catalog);
-	fetch->store[0] = '\0';
-	if (isnan(available) ||
-	    !manifests_find_store(router->options.runtime_directory,
-	    target->backend, fetch->store) ||
-	    (needed = count_missing_bytes(fetch->blobs, fetch->store)) <=
-	    available)
+	json_decref(fetch->absent);
+	fetch->absent = NULL;
+	if (isnan(fetch->free_bytes) || json_object_size(fetch->blobs) == 0 ||
+	    !manifests_find_store(runtime, target->backend, fetch->store))
 		return false;
-	snprintf(text, sizeof(text), "%.1f MB needed, %.1f MB free in %.80s",
-	    needed / 1e6, available / 1e6, fetch->store);
-	finish_pull(fetch, "error", "no space left for the model: ", text);
-	return true;
+	store_reader_init(&reader, runtime, target->backend, fetch->store);
+	fetch->survey = store_survey_start(&fetch->worker->loop, &reader,
+	    fetch->blobs, on_surveyed, fetch);
+	return fetch->survey != NULL;
 }
 
 static void
@@ -613,7 +606,7 @@ on_found(void *context, const struct sources *found)
 		report_line(fetch, "status", PEER_FAILURE, found->why);
 	}
 	fetch->blob = json_object_iter(fetch->blobs);
-	if (!refuse_if_full(fetch))
+	if (!begin_survey(fetch))
 		try_next_source(fetch);
 }
 

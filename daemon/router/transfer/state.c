@@ -109,6 +109,7 @@ init_state(struct router *router)
 	    uv_mutex_init(&state->upload_slots.mutex) != 0 ||
 	    uv_mutex_init(&state->bandwidth.mutex) != 0 ||
 	    uv_mutex_init(&state->digests.mutex) != 0 ||
+	    uv_mutex_init(&state->store_readers.mutex) != 0 ||
 	    uv_mutex_init(&state->spools.mutex) != 0 ? -ENOMEM : 0;
 }
 

@@ -12,6 +12,7 @@
 
 #include <drover/rows.h>
 
+#include "backend/store_reader.h"
 #include "router/transfer/spool.h"
 #include "router/transfer/store_path.h"
 #include "schedule/schedule.h"
@@ -162,6 +163,26 @@ struct digests {
 int	digests_find(struct digests *digests, uv_loop_t *loop, int file,
 	    char digest[STORE_DIGEST_BYTES]);
 
+/*
+ * store_readers.c: keeps connections to the effector, which would otherwise
+ * start a process for each range of a blob in a closed store.  Thread-safe.
+ */
+
+#define STORE_READERS_MAX	4
+
+struct store_readers {
+	uv_mutex_t		mutex;
+	struct store_reader	idle[STORE_READERS_MAX];
+	size_t			count;
+};
+
+/* Give a new reader an idle connection to its store, if there is one. */
+void	store_readers_acquire(struct store_readers *readers,
+	    struct store_reader *reader);
+/* Take over the reader's connection, if it has one. */
+void	store_readers_release(struct store_readers *readers,
+	    struct store_reader *reader);
+
 struct transfer_state {
 	/* Each of these starts zeroed, and has its own lock. */
 	struct transfers	 transfers;
@@ -169,6 +190,7 @@ struct transfer_state {
 	struct bandwidth	 bandwidth;
 	struct digests		 digests;
 	struct spools		 spools;
+	struct store_readers	 store_readers;
 
 	/* First worker only. */
 	uint64_t		 cleanup_ms;	/* last temporary name check */

@@ -1,4 +1,4 @@
-/* Builds the paths of blobs in Ollama's model store.  Does no I/O. */
+/* Validates the digests of blobs in Ollama's model store.  Does no I/O. */
 #ifndef DROVER_ROUTER_TRANSFER_STORE_PATH_H
 #define DROVER_ROUTER_TRANSFER_STORE_PATH_H
 
@@ -11,8 +11,6 @@
 #define STORE_DIGEST_BYTES	72
 
 bool	store_is_digest(const char *digest);
-/* Build the path of a blob.  Returns -EINVAL for an invalid digest. */
-int	store_path(char path[PATH_MAX], const char *store, const char *digest);
 
 /*
  * gguf.c: locates the model file of a llama-server from its responses, and

@@ -75,8 +75,11 @@ write_manifest(const char *tag)
 static void
 restart(void)
 {
+	struct store_reader reader;
+
 	scrub_free(scrub);
-	scrub = scrub_new(store, path_of("scrub.json", ""));
+	store_reader_init(&reader, NULL, "", store);
+	scrub = scrub_new(&reader, path_of("scrub.json", ""));
 	CU_ASSERT_PTR_NOT_NULL_FATAL(scrub);
 }
 

@@ -1,6 +1,8 @@
 drover_unit_test(effector SOURCES effector.c LIBS drover-effector-room)
 drover_unit_test(effector-store-layouts SOURCES store_layouts.c
 	LIBS drover-backend)
+drover_unit_test(effector-store-session SOURCES store_session.c
+	LIBS drover-effector-room)
 drover_unit_test(effector-logs SOURCES logs.c LIBS drover-effector-room)
 drover_unit_test(effector-container SOURCES container.c
 	LIBS drover-effector-room)

@@ -41,8 +41,8 @@ finds_the_files_of_a_model(void)
 		    names[i][0]), 0);
 		CU_ASSERT_STRING_EQUAL(path, wanted);
 	}
-	CU_ASSERT_EQUAL(store_path(path, store, "sha256:" HEX64), 0);
-	CU_ASSERT_STRING_EQUAL(path, "/srv/models/blobs/sha256-" HEX64);
+	CU_ASSERT_STRING_EQUAL(store, "/srv/models");
+	CU_ASSERT(store_is_digest("sha256:" HEX64));
 }
 
 static void
@@ -60,7 +60,7 @@ files_outside_store_not_found(void)
 		CU_ASSERT_EQUAL(manifest_name_path(path, MANIFEST_TREE_V2,
 		    names[i]), -EINVAL);
 	for (i = 0; i < sizeof(digests) / sizeof(digests[0]); i++)
-		CU_ASSERT_EQUAL(store_path(path, store, digests[i]), -EINVAL);
+		CU_ASSERT_FALSE(store_is_digest(digests[i]));
 	CU_ASSERT_FALSE(manifests_parse_store("FROM tiny\n", store));
 	CU_ASSERT_FALSE(manifests_parse_store("\nFROM /a\nb/blobs/sha256-0\n",
 	    store));

@@ -1,0 +1,92 @@
+#!/bin/bash
+# The real Ollama, installed as its documentation says, gives no fault: first
+# with a closed home directory, and then in real Docker with a named volume.
+# The Docker engine runs only inside the test's machine.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/machine-library.sh"
+time_scale 4
+
+# Unpack Debian's packages in the machine, so that the host gets no Docker.
+install_docker() {
+	local cache=$work/packages package
+	mkdir -p "$cache/partial"
+	apt-get install -qy --download-only --reinstall \
+	    --no-install-recommends -o Dir::Cache::archives="$cache" \
+	    -o Debug::NoLocking=1 "${packages[@]}" >"$work/apt.log" 2>&1 ||
+	    skip 'cannot download docker.io'
+	for package in "$cache"/*.deb; do
+		dpkg-deb --fsys-tarfile "$package" |
+		    on n1 tar -x --keep-directory-symlink -C /
+	done
+	on n1 sh -ec 'groupadd -r docker; ldconfig
+	    ln -sf iptables-nft /usr/sbin/iptables'
+	put n1 /etc/docker/daemon.json '{"storage-driver": "vfs"}'
+	on n1 systemctl daemon-reload
+	on n1 systemctl start docker || fail 'Docker does not start'
+}
+
+# The image has the settings of the official one.
+# shellcheck disable=SC2016
+build_image() {
+	on n1 bash -ec 'mkdir -p /image/{bin,root,tmp}
+	    cp -L /srv/real/ollama/bin/ollama /image/bin
+	    cp -L --parents $(ldd /image/bin/ollama | grep -o "/[^ ]*") /image
+	    tar -c -C /image . | docker import -c "ENTRYPOINT [\"/bin/ollama\"]" \
+	    -c "ENV OLLAMA_HOST=0.0.0.0:11434 OLLAMA_NO_CLOUD=1" \
+	    -c "CMD [\"serve\"]" - ollama' >"$work/image.log" 2>&1
+}
+
+# check_store DIRECTORY: the store is monitored and verified without a fault.
+check_store() {
+	local weights
+	! on n1 runuser -u drover -- ls "$1" 2>/dev/null || fail "$1 is open"
+	await 60 "the free space of $1" output_has "${1: -20} .*[0-9]" \
+	    on n1 droverstat -1 -t device -c label,free
+	on n1 droverctl doctor >"$work/doctor.log" || fail 'the doctor objects'
+	weights=$(on n1 find "$1/blobs" -size +100k)
+	on n1 truncate -s +1 "$weights"
+	await 120 'the damage to be found' has n1 faults \
+	    '.faults | any(.class == "model.damaged" and .state == "open")'
+	has n1 faults '.faults | all(.class == "model.damaged")' ||
+	    fail 'there is another fault'
+	on n1 truncate -s -1 "$weights"
+	await 120 'the fault to end' has n1 faults \
+	    '.faults | all(.state == "resolved" or .state == "cleared")'
+}
+
+# Debian 13 has moved the client to a package of its own.
+packages=(docker.io)
+! apt-cache show docker-cli 2>/dev/null | finds ^Filename ||
+    packages+=(docker-cli)
+# runc needs these calls, and Docker configures the machine's own network.
+export SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 SYSTEMD_NSPAWN_API_VFS_WRITABLE=network
+# shellcheck disable=SC2034 # machine-library.sh reads it.
+nspawn_options=(--capability=CAP_NET_ADMIN --system-call-filter='bpf @keyring')
+add_machine n1
+install_ollama n1
+on n1 chmod 0700 /usr/share/ollama
+put n1 /etc/drover/drover.conf 'scrub: {interval: 2s}'
+install_drover n1
+check_store /usr/share/ollama/.ollama/models
+
+on n1 sh -ec 'systemctl -q disable --now ollama droverd; rm -r /var/lib/drover/*'
+install_docker
+build_image
+on n1 docker run -d -v ollama:/root/.ollama -p 11434:11434 --name ollama \
+    ollama >"$work/run.log" 2>&1
+await 120 'Ollama in Docker' on n1 curl -sf 127.0.0.1:11434/api/version
+on n1 ollama create tiny -f /srv/Modelfile >"$work/create.log" 2>&1
+on n1 systemctl start droverd
+await 60 'the container' backend_is n1 ollama '.repair == "container"'
+check_store /var/lib/docker/volumes/ollama/_data/models
+
+# Each restart changes the carrier of Docker's bridge twice.
+for _ in 1 2 3; do
+	on n1 docker restart -t 1 ollama >"$work/run.log"
+	await 60 'the restart' on n1 curl -sf 127.0.0.1:11434/api/version
+done
+on n1 kill -STOP "$(on n1 docker inspect -f '{{.State.Pid}}' ollama)"
+await_proposal n1 'through the container ollama'
+approve n1
+has n1 faults '.faults | all(.class | test("flap|unreadable") | not)' ||
+    fail 'a restart raised a false fault'
