@@ -189,6 +189,7 @@ check_permissions(struct doctor *doctor)
 	struct process_identity user = { 0 };
 
 	if (doctor->service && (identity_find(&user, "drover") != 0 ||
+	    identity_join_devices(&user, IDENTITY_NVIDIA_DEVICES) != 0 ||
 	    identity_borrow(&user) != 0)) {
 		report(doctor, ERROR(PERMISSIONS), "", "run systemd-sysusers",
 		    "cannot act as the user drover");
@@ -198,7 +199,8 @@ check_permissions(struct doctor *doctor)
 	owner.uid = geteuid();
 	if (doctor->config->collect.gpu != CONFIG_GPU_OFF)
 		check_access(doctor, ERROR(GPU), "/dev/nvidiactl", R_OK | W_OK,
-		    "add the user to the device's group and restart droverd");
+		    "add the user to the device's group, usually video, and "
+		    "restart droverd");
 	/* The service reads a closed store through the effector. */
 	if (!doctor->service)
 		check_access(doctor, ERROR(STORE), store, R_OK | X_OK,

@@ -6,7 +6,6 @@
 #include "effector/builtin.h"
 
 #include <errno.h>
-#include <glob.h>
 #include <linux/capability.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -76,18 +75,8 @@ set_configured_user(struct runner *runner, const char *user)
 static int
 join_gpus(struct process_identity *identity)
 {
-	struct stat status;
-	glob_t found;
-	int error = 0;
-	size_t i;
-
-	(void)glob("/dev/kfd", 0, NULL, &found);
-	(void)glob("/dev/dri/render*", GLOB_APPEND, NULL, &found);
-	for (i = 0; error == 0 && i < found.gl_pathc; i++)
-		if (stat(found.gl_pathv[i], &status) == 0 && status.st_gid != 0)
-			error = identity_join(identity, status.st_gid);
-	globfree(&found);
-	return error;
+	return identity_join_devices(identity,
+	    "{/dev/kfd,/dev/dri/render*," IDENTITY_NVIDIA_DEVICES "}");
 }
 
 static int

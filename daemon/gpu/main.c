@@ -10,6 +10,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include "gpu/release.h"
 #include "gpu/worker.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -24,7 +25,8 @@ struct gpu_process {
 	struct config		*config;
 	struct gpu_publisher	 publisher;
 	struct gpu_worker	 worker;
-	bool			 attended, ready;
+	char			 node[64];
+	bool			 attended, ready, released;
 	int			 signals;
 };
 
@@ -53,13 +55,12 @@ static void
 begin_publishing(struct gpu_process *process)
 {
 	const char *log = process->config->collect.kernel_log;
-	char node[64], path[1280], why[SAMPLER_WHY_BYTES];
+	char path[1280], why[SAMPLER_WHY_BYTES];
 	int error;
 
-	config_node_name(process->config, node);
 	snprintf(path, sizeof(path), "%s/gpu.seg",
 	    process->options.runtime_directory);
-	error = gpu_publisher_open(&process->publisher, path, node);
+	error = gpu_publisher_open(&process->publisher, path, process->node);
 	snprintf(why, sizeof(why), "cannot create gpu.seg: %s",
 	    strerror(-error));
 	if (error != 0)
@@ -129,9 +130,35 @@ check_worker(struct gpu_process *process, bool idle)
 		exit_process(process, CHILD_EXIT_HUNG, text);
 	}
 	/* A heartbeat would vouch for the values of a stuck sampler. */
-	if (idle && process->publisher.writer != NULL && !gpu_worker_stuck(
-	    &process->worker, HEARTBEAT_MS * NS_PER_MS, text, sizeof(text)))
+	if (idle && process->publisher.writer != NULL &&
+	    !gpu_worker_is_busy(&process->worker, HEARTBEAT_MS * NS_PER_MS))
 		segment_heartbeat(process->publisher.writer);
+}
+
+/*
+ * Start the worker unless the GPUs are released.  To release them, exit, since
+ * NVML may keep a device open after nvmlShutdown().  The next process waits.
+ */
+static void
+check_release(struct gpu_process *process)
+{
+	bool running = process->worker.news != -1;
+	int error;
+
+	if (release_is_requested(process->options.runtime_directory,
+	    process->node)) {
+		if (running)
+			exit_process(process, CHILD_EXIT_ORDERLY,
+			    "releasing the GPUs");
+		if (!process->released) {
+			log_info("the GPUs are released until the drain ends");
+			(void)child_ready();
+		}
+		process->released = true;
+	} else if (!running &&
+	    (error = gpu_worker_start(&process->worker)) != 0)
+		fatal(1, "cannot start the sampling thread: %s",
+		    strerror(-error));
 }
 
 static _Noreturn void
@@ -139,11 +166,13 @@ run_loop(struct gpu_process *process)
 {
 	struct pollfd slots[] = { { process->signals, POLLIN, 0 },
 	    { process->attended ? CHILD_CONTROL_FD : -1, POLLIN, 0 },
-	    { process->worker.news, POLLIN, 0 } };
+	    { -1, POLLIN, 0 } };
 	struct child_status status;
 	int count;
 
 	for (;;) {
+		check_release(process);
+		slots[2].fd = process->worker.news;
 		count = poll(slots, ARRAY_SIZE(slots), HEARTBEAT_MS);
 		if (count > 0 && slots[0].revents != 0)
 			handle_signal(process);
@@ -173,6 +202,7 @@ configure_worker(struct gpu_process *process)
 		str_copy(options->sysfs, sizeof(options->sysfs),
 		    config->collect.sysfs_root);
 	process->worker.interval_ns = config->collect.interval_ms * NS_PER_MS;
+	process->worker.news = -1;
 }
 
 int
@@ -180,7 +210,6 @@ main(int argc, char **argv)
 {
 	static struct gpu_process process;
 	sigset_t set;
-	int error;
 
 	process.config = child_begin("gpu", "parent", argc, argv,
 	    &process.options, &process.attended);
@@ -193,9 +222,6 @@ main(int argc, char **argv)
 	    signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK)) == -1)
 		fatal(1, "cannot set up signal handling: %s", strerror(errno));
 	configure_worker(&process);
-	error = gpu_worker_start(&process.worker);
-	if (error != 0)
-		fatal(1, "cannot start the sampling thread: %s",
-		    strerror(-error));
+	config_node_name(process.config, process.node);
 	run_loop(&process);
 }

@@ -10,6 +10,9 @@
 /* Maximum Xid events per sample.  The rest are read with the next one. */
 #define EVENTS_MAX	64
 #define PROCESSES_MAX	1024
+/* A temperature limit outside this range is not believed. */
+#define LIMIT_MIN_CELSIUS 60
+#define LIMIT_MAX_CELSIUS 150
 
 enum { KEPT_SIZE, KEPT_USED };
 
@@ -18,6 +21,7 @@ find_gpu(struct sampler *sampler, struct sampler_gpu *gpu)
 {
 	int index = (int)(gpu - sampler->gpus);
 	struct nvml_pci pci;
+	unsigned int limit;
 	char uuid[96] = "";
 
 	snprintf(gpu->label, sizeof(gpu->label), "NVIDIA GPU");
@@ -50,6 +54,10 @@ find_gpu(struct sampler *sampler, struct sampler_gpu *gpu)
 	if (NVML_CALL(&sampler->nvml, index, uuid, gpu->device, uuid,
 	    sizeof(uuid) - 1) == NVML_SUCCESS)
 		(void)sscanf(uuid, "%47[-0-9A-Za-z]", gpu->id);
+	if (NVML_CALL(&sampler->nvml, index, threshold, gpu->device,
+	    NVML_THRESHOLD_SLOWDOWN, &limit) == NVML_SUCCESS &&
+	    limit >= LIMIT_MIN_CELSIUS && limit <= LIMIT_MAX_CELSIUS)
+		gpu->slowdown_celsius = limit;
 	if (sampler->events != NULL && NVML_CALL(&sampler->nvml, index,
 	    register_events, gpu->device, NVML_EVENT_XID,
 	    sampler->events) == NVML_SUCCESS)
@@ -151,6 +159,21 @@ find_recovery(struct sampler *sampler, size_t index)
 	return unusable ? RECOVERY_INSPECT : RECOVERY_NONE;
 }
 
+/* Newer GPUs may report only their distance from the limit. */
+static double
+read_margin(struct sampler *sampler, size_t index, double celsius)
+{
+	struct nvml_margin margin = { .version = NVML_MARGIN_VERSION };
+
+	if (sampler->gpus[index].slowdown_celsius != 0)
+		return sampler->gpus[index].slowdown_celsius - celsius;
+	if (!ASK(sampler, index, margin, &margin) ||
+	    celsius + margin.celsius < LIMIT_MIN_CELSIUS ||
+	    celsius + margin.celsius > LIMIT_MAX_CELSIUS)
+		return NAN;
+	return margin.celsius;
+}
+
 static void
 sample_usage(struct sampler *sampler, size_t index, double *value)
 {
@@ -166,8 +189,11 @@ sample_usage(struct sampler *sampler, size_t index, double *value)
 		value[DEVICE_METRIC_used] = (double)memory.used;
 		value[DEVICE_METRIC_free] = (double)memory.free;
 	}
-	if (ASK(sampler, index, temperature, NVML_TEMPERATURE_GPU, &number))
+	if (ASK(sampler, index, temperature, NVML_TEMPERATURE_GPU, &number)) {
 		value[DEVICE_METRIC_temperature] = number;
+		value[DEVICE_METRIC_temperature_margin] = read_margin(sampler,
+		    index, number);
+	}
 	if (ASK(sampler, index, power, &number))
 		value[DEVICE_METRIC_power] = number / 1000.0;
 	if (ASK(sampler, index, power_limit, &number))

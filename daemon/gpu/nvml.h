@@ -31,6 +31,8 @@ enum nvml_result {
 };
 
 #define NVML_TEMPERATURE_GPU		0	/* nvmlTemperatureSensors_t */
+#define NVML_THRESHOLD_SLOWDOWN		1
+#define NVML_MARGIN_VERSION		0x1000008
 #define NVML_CLOCK_SM			1	/* nvmlClockType_t */
 #define NVML_ECC_CORRECTED		0	/* nvmlMemoryErrorType_t */
 #define NVML_ECC_UNCORRECTED		1
@@ -53,6 +55,11 @@ struct nvml_memory {		/* nvmlMemory_t */
 	unsigned long long	total;	/* bytes */
 	unsigned long long	free;
 	unsigned long long	used;
+};
+
+struct nvml_margin {		/* nvmlMarginTemperature_v1_t */
+	unsigned int	version;
+	int		celsius;
 };
 
 struct nvml_pci {		/* nvmlPciInfo_t */

@@ -74,6 +74,7 @@ struct sampler_gpu {
 	char			 path[1280];	/* sysfs directory, or "" */
 	char			 hwmon[64];	/* relative to path */
 	double			 memory_kind;
+	unsigned int		 slowdown_celsius;	/* 0 if unknown */
 	/* The number of Xids since the last sample, and the worst of them. */
 	unsigned int		 xid_count;
 	struct gpu_error	 xid;

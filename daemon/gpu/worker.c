@@ -19,6 +19,11 @@
 /* NVIDIA's driver may load late.  Search more often if a GPU is missing. */
 #define SEARCH_NS	(600 * NS_PER_S)
 #define RETRY_NS	(10 * NS_PER_S)
+/*
+ * Without persistence mode, the driver needs up to 3 s to start or stop each
+ * idle GPU.  The calls that do so get this much more time.
+ */
+#define START_NS	(60 * NS_PER_S)
 /* The lifetimes of the files gpu.hung.N and gpu.pause. */
 #define HUNG_S		600
 #define PAUSE_S		120
@@ -148,6 +153,14 @@ gpu_worker_start(struct gpu_worker *worker)
 }
 
 bool
+gpu_worker_is_busy(struct gpu_worker *worker, int64_t age_ns)
+{
+	return atomic_load(&worker->call.symbol) != NULL &&
+	    clock_ns(CLOCK_MONOTONIC) - atomic_load(&worker->call.since_ns) >
+	    age_ns;
+}
+
+bool
 gpu_worker_stuck(struct gpu_worker *worker, int64_t timeout_ns, char *text,
     size_t size)
 {
@@ -158,6 +171,9 @@ gpu_worker_stuck(struct gpu_worker *worker, int64_t timeout_ns, char *text,
 	int gpu = atomic_load(&worker->call.gpu);
 	char where[32] = "";
 
+	if (symbol == nvml_symbol_init || symbol == nvml_symbol_handle ||
+	    symbol == nvml_symbol_shutdown)
+		timeout_ns += START_NS;
 	if (symbol == NULL || age_ns <= timeout_ns)
 		return false;
 	if (gpu >= 0)

@@ -36,10 +36,12 @@ struct gpu_worker {
 int	gpu_worker_start(struct gpu_worker *worker);
 /*
  * Return true if a driver call has been running for longer than timeout_ns, and
- * describe the call in text.
+ * describe the call in text.  A call that starts or stops a GPU has more time.
  */
 bool	gpu_worker_stuck(struct gpu_worker *worker, int64_t timeout_ns,
 	    char *text, size_t size);
+/* Return true if any driver call has been running for longer than age_ns. */
+bool	gpu_worker_is_busy(struct gpu_worker *worker, int64_t age_ns);
 /*
  * Make the next process skip the GPU of the stuck call for a while, so that
  * one faulty GPU does not prevent monitoring of the others.

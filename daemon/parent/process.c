@@ -110,6 +110,27 @@ add_common_arguments(const struct process *process, char **arguments)
 	return count;
 }
 
+/*
+ * Only the GPU process gets the kernel log, which has the GPU errors, and the
+ * devices' group.  The devices may appear late, so check at each start.
+ */
+static int
+launch_gpu(struct process *process, struct launch_plan plan)
+{
+	struct process_identity identity;
+	int error = identity_copy(&identity, plan.identity);
+
+	if (error == 0)
+		error = identity_join_devices(&identity,
+		    IDENTITY_NVIDIA_DEVICES);
+	plan.identity = &identity;
+	plan.input = "/dev/kmsg";
+	if (error == 0)
+		error = launch(&plan, &process->pid, &process->control);
+	identity_free(&identity);
+	return error;
+}
+
 static int
 process_launch(struct process *process, char *path)
 {
@@ -132,10 +153,9 @@ process_launch(struct process *process, char *path)
 	plan.path = path;
 	plan.arguments = arguments;
 	plan.identity = setup->identities[process->user];
-	/* Opening the kernel log, which has the GPU errors, needs root. */
-	if (plan.identity != NULL && strcmp(process->name, "gpu") == 0)
-		plan.input = "/dev/kmsg";
 	plan.descriptors = process->descriptors;
+	if (plan.identity != NULL && strcmp(process->name, "gpu") == 0)
+		return launch_gpu(process, plan);
 	return launch(&plan, &process->pid, &process->control);
 }
 

@@ -1,11 +1,13 @@
 #include "process/identity.h"
 
 #include <errno.h>
+#include <glob.h>
 #include <grp.h>
 #include <pwd.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "lib/str.h"
@@ -123,6 +125,35 @@ identity_join(struct process_identity *identity, gid_t group)
 	identity->groups = more;
 	more[identity->group_count++] = group;
 	return 0;
+}
+
+int
+identity_join_devices(struct process_identity *identity, const char *pattern)
+{
+	struct stat status;
+	glob_t found = { 0 };
+	int error = 0;
+
+	(void)glob(pattern, GLOB_BRACE, NULL, &found);
+	for (size_t i = 0; error == 0 && i < found.gl_pathc; i++)
+		if (stat(found.gl_pathv[i], &status) == 0 &&
+		    status.st_gid != 0 && (status.st_mode & 006) != 006)
+			error = identity_join(identity, status.st_gid);
+	globfree(&found);
+	return error;
+}
+
+int
+identity_copy(struct process_identity *copy,
+    const struct process_identity *identity)
+{
+	int error = 0;
+
+	*copy = (struct process_identity){ .uid = identity->uid,
+		.gid = identity->gid };
+	for (int i = 0; error == 0 && i < identity->group_count; i++)
+		error = identity_join(copy, identity->groups[i]);
+	return error;
 }
 
 /* Root's groups, saved while another identity is borrowed. */

@@ -4,6 +4,9 @@
 
 #include <sys/types.h>
 
+/* On some distributions, only the group video may open these. */
+#define IDENTITY_NVIDIA_DEVICES	"/dev/nvidia{ctl,[0-9]*}"
+
 struct process_identity {
 	uid_t	uid;
 	gid_t	gid;
@@ -18,6 +21,15 @@ int	identity_of_process(struct process_identity *identity, pid_t pid);
 void	identity_free(struct process_identity *identity);
 /* Add a supplementary group. */
 int	identity_join(struct process_identity *identity, gid_t group);
+/*
+ * Add the groups that give access to the devices whose paths match a glob(3)
+ * pattern.  The group root is never added.
+ */
+int	identity_join_devices(struct process_identity *identity,
+	    const char *pattern);
+/* Make a copy.  Release it with identity_free(), even after an error. */
+int	identity_copy(struct process_identity *copy,
+	    const struct process_identity *identity);
 /*
  * Permanently switch from root to this identity.  This is async-signal-safe.
  * It clears the parent-death signal, which the caller must then set again.

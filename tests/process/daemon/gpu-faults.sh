@@ -58,6 +58,25 @@ await 20 'the rows of the processes' json '[.tables.gpu_process[] |
     any(.pid == '"$server"' and .backend == "b001") and
     any(.pid == '$$' and .program != "" and .memory == 300 * 1048576)'
 
+# Only a drained node releases its GPUs, and only until the drain ends.
+has_library() {
+	grep -qs nvml.so "/proc/$(pgrep -P "$droverd" -x drover-gpu)/maps"
+}
+ctl() {
+	"$bin/droverctl" -d "$work/run" "$@" >"$work/ctl.log" 2>&1
+}
+touch "$work/run/gpu.release"
+await 20 'the request to be refused' test ! -e "$work/run/gpu.release"
+await 20 'the drain' ctl drain n1 --force n1 -r 'driver upgrade'
+await 20 'the drained node' json '.tables.node[0].drain != "in service"'
+touch "$work/run/gpu.release"
+await 20 'the release' grep -q 'GPUs are released' "$work/droverd.log"
+! has_library || fail 'NVML is still loaded'
+ctl undrain n1
+await 20 'NVML to be loaded again' has_library
+await 20 'the next sample' json '.tables.device | any(.temperature == 61)'
+[ ! -e "$work/run/gpu.release" ] || fail 'gpu.release has remained'
+
 # A harmless Xid is only an event, and does not hide the error before it.
 script 'count 3' 'set reasons 0' 'xid 0 43' 'xid 1 31' 'xid 1 45'
 await 20 gpu.program has_fault gpu.program gpu/1 'Xid 31; restart'

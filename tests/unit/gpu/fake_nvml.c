@@ -11,6 +11,7 @@
  *	xid GPU NUMBER		nvmlEventSetWait_v2 reports this Xid once
  *	skip N			card N is absent, and later ones move up
  *	set remap|reasons N	a pending row remap, or the clock reasons
+ *	set slowdown|margin N	the temperature limit, or the distance from it
  *	set action N		the recovery action that the driver calls for
  *	process GPU PID MIB	a compute process; -1 MiB is unknown
  *
@@ -371,7 +372,27 @@ nvmlDeviceRegisterEvents(struct device *device, unsigned long long types,
 	    NOT_SUPPORTED;
 }
 
+int nvmlDeviceGetTemperatureThreshold(struct device *, int, unsigned int *);
+int nvmlDeviceGetMarginTemperature(struct device *, unsigned int *);
 int nvmlDeviceGetFieldValues(struct device *, int, unsigned int *);
+
+int
+nvmlDeviceGetTemperatureThreshold(struct device *device, int threshold,
+    unsigned int *celsius)
+{
+	*celsius = setting("set slowdown ", 0);
+	return threshold != 1 || *celsius == 0 ? NOT_SUPPORTED :
+	    result_of(__func__, device->index);
+}
+
+/* The structure has its version and then the margin. */
+int
+nvmlDeviceGetMarginTemperature(struct device *device, unsigned int *margin)
+{
+	margin[1] = setting("set margin ", 0);
+	return margin[0] != (1 << 24 | 8) || margin[1] == 0 ? NOT_SUPPORTED :
+	    result_of(__func__, device->index);
+}
 
 /* A field has its ID at byte 0, its result at 28 and its value at 32. */
 int

@@ -337,6 +337,49 @@ hung_call_detected_and_named(void)
 }
 
 static void
+slow_start_is_no_hang(void)
+{
+	static struct gpu_worker worker;
+	const int64_t second_ns = 1000000000;
+	const char *const symbols[] = { nvml_symbol_init, nvml_symbol_handle };
+	char text[SAMPLER_WHY_BYTES];
+
+	for (size_t i = 0; i < 2; i++) {
+		nvml_call_begin(&worker.call, symbols[i], -1);
+		worker.call.since_ns -= 24 * second_ns;
+		CU_ASSERT_FALSE(gpu_worker_stuck(&worker, 5 * second_ns, text,
+		    sizeof(text)));
+		CU_ASSERT(gpu_worker_is_busy(&worker, second_ns));
+		worker.call.since_ns -= 42 * second_ns;
+		CU_ASSERT(gpu_worker_stuck(&worker, 5 * second_ns, text,
+		    sizeof(text)));
+	}
+}
+
+static double
+margin_with(const char *text)
+{
+	struct sampler sampler;
+	char why[SAMPLER_WHY_BYTES];
+
+	script(text);
+	CU_ASSERT_EQUAL_FATAL(open_nvml(&sampler, FAKE_NVML_NEW, 0, why), 0);
+	CU_ASSERT_EQUAL(sampler_read(&sampler, devices), 2);
+	sampler_close(&sampler);
+	return value(0, DEVICE_METRIC_temperature_margin);
+}
+
+static void
+temperature_limit_read(void)
+{
+	CU_ASSERT_EQUAL(margin_with("set slowdown 97\nset margin 9\n"), 36);
+	CU_ASSERT_EQUAL(margin_with("set margin 26\n"), 26);
+	CU_ASSERT_EQUAL(margin_with("set slowdown -2\nset margin 26\n"), 26);
+	CU_ASSERT(isnan(margin_with("set margin 4000\n")));
+	CU_ASSERT(isnan(margin_with("")));
+}
+
+static void
 worker_reports_missing_library(void)
 {
 	static struct gpu_worker worker;
@@ -506,6 +549,8 @@ driver_errors_call_for_the_right_recovery(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a slow start is no hang", slow_start_is_no_hang },
+	{ "the temperature limit is read", temperature_limit_read },
 	{ "an excluded GPU is not queried", excluded_gpu_not_queried },
 	{ "a mark skips a hung GPU or pauses sampling", marks_expire },
 	{ "every GPU metric is read in its unit",
