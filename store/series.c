@@ -405,8 +405,10 @@ add_object_samples(struct series_set *set, const struct flight_image *image,
 		snprintf(key, sizeof(key), "%.63s/%s%.60s", node, prefix,
 		    (const char *)row + metrics->name_offset);
 		series = series_find(set, key, SERIES_DEVICE, metrics);
-		if (series != NULL)
-			series_add_row(set, series, metrics, row, wall_ns);
+		if (series == NULL)
+			continue;
+		series->sampled_ns = wall_ns;
+		series_add_row(set, series, metrics, row, wall_ns);
 	}
 }
 
@@ -441,6 +443,7 @@ add_node_samples(struct series_set *set, const struct flight_image *image,
 	add_object_samples(set, image, OF_DEVICE, "", node, wall_ns);
 	add_object_samples(set, image, OF_BACKEND, "backend/", node, wall_ns);
 	series_models_add(set, image, wall_ns);
+	series_expire(set, wall_ns);
 }
 
 static void

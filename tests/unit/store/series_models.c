@@ -1,10 +1,11 @@
-/* Check the cluster-wide series of models. */
+/* Check the series that come and go: those of models and of interfaces. */
 #include <glob.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 #include <utime.h>
 
 #include <drover/rows.h>
@@ -121,7 +122,79 @@ files_are_separate_and_bounded(void)
 	scratch_remove(directory);
 }
 
+static int64_t
+read_far_future(void *context)
+{
+	(void)context;
+	return INT64_MAX / 2;
+}
+
+/* Record the first "count" devices from one time to another, every step_s. */
+static void
+record_devices(struct series_set *set, struct moments *moments, uint32_t count,
+    int64_t from_s, int64_t to_s, int64_t step_s)
+{
+	static const char *const names[] = { "nic/eth0", "nic/br-1",
+		"disk/sdb" };
+	struct drover_device_row devices[ARRAY_SIZE(names)] = { 0 };
+	struct drover_node_row node = { .header.generation = 1, .name = "n00" };
+
+	for (size_t i = 0; i < count; i++) {
+		devices[i].header.generation = 1;
+		snprintf(devices[i].name, sizeof(devices[i].name), "%s",
+		    names[i]);
+		strcpy(devices[i].node, "n00");
+	}
+	set_rows(&moments->now.tables[DROVER_TABLE_DEVICE], devices, count);
+	for (int64_t at_s = from_s; at_s <= to_s; at_s += step_s) {
+		node.sampled = (FIRST_S + at_s) * NS_PER_S;
+		set_rows(&moments->now.tables[DROVER_TABLE_NODE], &node, 1);
+		series_add_image(set, &moments->now);
+	}
+	CU_ASSERT_EQUAL(series_flush(set, NULL), 0);
+}
+
+static bool
+has_file(const char *directory, const char *name)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/n00/%s.rrd", directory, name);
+	return access(path, F_OK) == 0;
+}
+
+static void
+removed_interface_expires(void)
+{
+	const int64_t hour_s = 3600, day_s = 86400;
+	char directory[SCRATCH_BYTES];
+	struct series_options options = { .directory = directory,
+		.node = "n00", .devices = true, .now_ns = read_far_future };
+	struct series_set *set;
+	struct moments moments;
+
+	scratch_make(directory, "interfaces");
+	CU_ASSERT_EQUAL_FATAL(series_open(&set, &options), 0);
+	moments_begin(&moments, 9, 1, NS_PER_S);
+	free(moments_next(&moments));
+	record_devices(set, &moments, 3, 0, 300, 10);
+	record_devices(set, &moments, 1, 6 * day_s, 6 * day_s + hour_s, hour_s);
+	CU_ASSERT(has_file(directory, "nic-br-1"));
+	/* After a long pause, an interface has an hour to appear. */
+	record_devices(set, &moments, 0, 20 * day_s, 20 * day_s + 60, 60);
+	CU_ASSERT(has_file(directory, "nic-br-1"));
+	record_devices(set, &moments, 1, 20 * day_s + hour_s,
+	    20 * day_s + hour_s, 1);
+	CU_ASSERT_FALSE(has_file(directory, "nic-br-1"));
+	CU_ASSERT(has_file(directory, "nic-eth0"));
+	CU_ASSERT(has_file(directory, "disk-sdb"));
+	series_close(set);
+	moments_end(&moments);
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
+	{ "a removed interface expires", removed_interface_expires },
 	{ "the routers are combined", routers_are_combined },
 	{ "files are separate and bounded", files_are_separate_and_bounded },
 };
