@@ -9,6 +9,7 @@
 #include "config/config.h"
 #include "core/faults/faults_parts.h"
 #include "core/publish/summary.h"
+#include "core/sample/conditions.h"
 #include "lib/str.h"
 #include "lib/time_scale.h"
 #include "process/log.h"
@@ -294,13 +295,12 @@ step_devices(struct faults *faults, const struct sample *sample,
 	size_t i;
 
 	for (i = 0; i < sample->device_count; i++)
-		step_device(faults, &sample->devices[i], NAN);
+		if (!device_is_bridge(&sample->devices[i]))
+			step_device(faults, &sample->devices[i], NAN);
 	for (i = 0; i < seen->gpu_count; i++) {
 		struct sample_device gpu = seen->gpus[i];
 
-		/* The node's own detectors already watch unified memory. */
-		if (gpu.value[DEVICE_METRIC_memory_kind] == GPU_MEMORY_UNIFIED)
-			gpu.value[DEVICE_METRIC_used_share] = NAN;
+		faults_filter_gpu(&gpu);
 		step_device(faults, &gpu, faults_count_unclaimed(seen, i));
 		faults_explain_gpu(faults, &gpu);
 	}
@@ -658,6 +658,7 @@ faults_sample(struct faults *faults, const struct sample *sample,
 {
 	const struct detect_subject node = { .object = faults->node,
 		.device = "", .scope = DROVER_METRIC_SCOPE_NODE };
+	double value[NODE_METRICS];
 	size_t i;
 
 	faults->checked_ms = sample->boottime_ns / 1000000;
@@ -669,7 +670,10 @@ faults_sample(struct faults *faults, const struct sample *sample,
 	forget_reached(faults, FINDINGS_REACHED_MAX);
 	for (i = 0; i < faults->looked_count; i++)
 		faults->looked[i].seen = faults->looked[i].wanted = false;
-	(void)step_object(faults, &node, sample->node, NAN);
+	memcpy(value, sample->node, sizeof(value));
+	value[NODE_METRIC_oom_kills] = oom_filter_step(&faults->oom_filter,
+	    sample->node, seen, faults->checked_ms);
+	(void)step_object(faults, &node, value, NAN);
 	step_devices(faults, sample, seen);
 	for (i = 0; i < seen->backend_count; i++) {
 		if (seen->backends[i].hosted)

@@ -8,6 +8,12 @@
 
 /* A drop of this much in a model's share in GPU memory is a fault. */
 #define FELL_SHARE	0.2
+/* NVML's SW_THERMAL_SLOWDOWN and HW_THERMAL_SLOWDOWN. */
+#define THERMAL_REASONS	UINT64_C(0x60)
+#define IDLE_PERCENT	10
+/* A GPU is cool this far below its limit or, without one, up to this heat. */
+#define COOL_MARGIN	20
+#define COOL_CELSIUS	65
 
 static double
 get_gpu_share(const struct backend_model *model)
@@ -81,6 +87,33 @@ faults_count_unclaimed(const struct faults_input *seen, size_t gpu)
 	    seen->gpus[gpu].value[DEVICE_METRIC_memory_kind] > 0)
 		return NAN;
 	return claimed < all ? used * (all - claimed) / all : 0;
+}
+
+static bool
+is_cool_and_idle(const double *value)
+{
+	double margin = value[DEVICE_METRIC_temperature_margin];
+
+	if (value[DEVICE_METRIC_busy] >= IDLE_PERCENT)
+		return false;
+	return isnan(margin) ? value[DEVICE_METRIC_temperature] <=
+	    COOL_CELSIUS : margin >= COOL_MARGIN;
+}
+
+void
+faults_filter_gpu(struct sample_device *gpu)
+{
+	double *reasons = &gpu->value[DEVICE_METRIC_clock_reasons];
+
+	/* The node's own detectors already watch unified memory. */
+	if (gpu->value[DEVICE_METRIC_memory_kind] == GPU_MEMORY_UNIFIED)
+		gpu->value[DEVICE_METRIC_used_share] = NAN;
+	/*
+	 * Some GPUs report a thermal slowdown while they idle.  Under load the
+	 * flag counts even if the core is cool, because the memory may be hot.
+	 */
+	if (*reasons >= 0 && *reasons < 0x1p63 && is_cool_and_idle(gpu->value))
+		*reasons = (double)((uint64_t)*reasons & ~THERMAL_REASONS);
 }
 
 static void

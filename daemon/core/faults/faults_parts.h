@@ -8,6 +8,7 @@
 #include <limits.h>
 
 #include "core/faults/faults.h"
+#include "core/faults/oom_filter.h"
 #include "detect/foresight.h"
 
 /* A monitored object: the node, a device, a backend or a model. */
@@ -48,6 +49,7 @@ struct faults {
 	const struct copy_wanted *replicas;
 	size_t		 copy_count;
 	struct foresight foresight;
+	struct oom_filter oom_filter;
 	size_t		 loaded;	/* checksum of the loaded models */
 	/* File with the predictors' state, or "". */
 	char		 file[PATH_MAX];
@@ -82,6 +84,8 @@ void	faults_set_condition(struct faults *faults,
 /* Check whether the models of a backend are still in GPU memory. */
 void	faults_check_gpus(struct faults *faults,
 	    const struct backend_status *status);
+/* Remove the readings of a GPU that the detectors must ignore. */
+void	faults_filter_gpu(struct sample_device *gpu);
 /* Replace the generic texts of a GPU's findings with specific ones. */
 void	faults_explain_gpu(struct faults *faults,
 	    const struct sample_device *gpu);

@@ -1,5 +1,6 @@
 #include <math.h>
 #include <stdio.h>
+#include <string.h>
 
 #include <drover/rows.h>
 
@@ -181,12 +182,21 @@ machine_conditions_severity(const struct machine_conditions *conditions)
 	return DROVER_SEVERITY_INFO;
 }
 
+bool
+device_is_bridge(const struct sample_device *device)
+{
+	return device->kind == DROVER_DEVICE_KIND_NIC &&
+	    strcmp(device->label, "bridge") == 0;
+}
+
 void
 device_changes(const struct sample_device *before,
     const struct sample_device *after, const struct event_sink *sink)
 {
 	double was, is;
 
+	if (device_is_bridge(after))
+		return;
 	was = before->value[DEVICE_METRIC_carrier];
 	is = after->value[DEVICE_METRIC_carrier];
 	if (after->kind == DROVER_DEVICE_KIND_NIC && was > 0.5 && is < 0.5)

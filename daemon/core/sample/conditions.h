@@ -76,5 +76,10 @@ enum drover_severity backends_severity(const struct backend_status *backends,
  */
 bool	is_silenced(const struct table_image *holds, const char *node,
 	    const char *target);
+/*
+ * A bridge loses its carrier whenever its last container stops, which is no
+ * fault.  A bad cable shows on the bridge's port, which is a device too.
+ */
+bool	device_is_bridge(const struct sample_device *device);
 
 #endif
