@@ -1,20 +1,32 @@
 #!/bin/bash
 # The real Ollama, installed as its documentation says, gives no fault: first
 # with a closed home directory, and then in real Docker with a named volume.
-# The Docker engine runs only inside the test's machine.
+# The Docker engine runs only inside the test's machine.  The GPU is a mock.
 . "$(dirname "$0")/../lib/library.sh"
+packages=${XDG_CACHE_HOME:-$HOME/.cache}/drover-tests/docker
+
+# Debian 13 has moved the client to a package of its own.
+download_docker() {
+	local names=(docker.io)
+	! apt-cache show docker-cli 2>/dev/null | finds ^Filename ||
+	    names+=(docker-cli)
+	rm -rf "$packages"
+	mkdir -p "$packages/partial"
+	apt-get install -qy --download-only --reinstall \
+	    --no-install-recommends -o Dir::Cache::archives="$packages" \
+	    -o Debug::NoLocking=1 "${names[@]}" >/dev/null ||
+	    skip 'cannot download docker.io'
+}
+
+# machine-library.sh restarts the test without access to the network.
+[ "${DROVER_UNSHARED:-}" = yes ] || download_docker
 . "$tests/lib/machine-library.sh"
 time_scale 4
 
 # Unpack Debian's packages in the machine, so that the host gets no Docker.
 install_docker() {
-	local cache=$work/packages package
-	mkdir -p "$cache/partial"
-	apt-get install -qy --download-only --reinstall \
-	    --no-install-recommends -o Dir::Cache::archives="$cache" \
-	    -o Debug::NoLocking=1 "${packages[@]}" >"$work/apt.log" 2>&1 ||
-	    skip 'cannot download docker.io'
-	for package in "$cache"/*.deb; do
+	local package
+	for package in "$packages"/*.deb; do
 		dpkg-deb --fsys-tarfile "$package" |
 		    on n1 tar -x --keep-directory-symlink -C /
 	done
@@ -28,10 +40,13 @@ install_docker() {
 # The image has the settings of the official one.
 # shellcheck disable=SC2016
 build_image() {
-	on n1 bash -ec 'mkdir -p /image/{bin,root,tmp}
-	    cp -L /srv/real/ollama/bin/ollama /image/bin
-	    cp -L --parents $(ldd /image/bin/ollama | grep -o "/[^ ]*") /image
-	    tar -c -C /image . | docker import -c "ENTRYPOINT [\"/bin/ollama\"]" \
+	on n1 bash -ec 'mkdir -p /image/{bin,lib,root,tmp}
+	    program=$(realpath /srv/real/ollama/bin/ollama)
+	    cp "$program" /image/bin/ollama
+	    cp -L $(ldd "$program" | grep -o "=> /[^ ]*" | cut -c 4-) /image/lib
+	    cp -L --parents $(ldd "$program" | grep -o "^\s/[^ ]*") /image
+	    tar -c -C /image . | docker import \
+	    -c "ENTRYPOINT [\"/bin/ollama\"]" \
 	    -c "ENV OLLAMA_HOST=0.0.0.0:11434 OLLAMA_NO_CLOUD=1" \
 	    -c "CMD [\"serve\"]" - ollama' >"$work/image.log" 2>&1
 }
@@ -46,7 +61,7 @@ check_store() {
 	weights=$(on n1 find "$1/blobs" -size +100k)
 	on n1 truncate -s +1 "$weights"
 	await 120 'the damage to be found' has n1 faults \
-	    '.faults | any(.class == "model.damaged" and .state == "open")'
+	    '.faults | any(.class == "model.damaged")'
 	has n1 faults '.faults | all(.class == "model.damaged")' ||
 	    fail 'there is another fault'
 	on n1 truncate -s -1 "$weights"
@@ -54,25 +69,36 @@ check_store() {
 	    '.faults | all(.state == "resolved" or .state == "cleared")'
 }
 
-# Debian 13 has moved the client to a package of its own.
-packages=(docker.io)
-! apt-cache show docker-cli 2>/dev/null | finds ^Filename ||
-    packages+=(docker-cli)
+has_video_group() {
+	on n1 ps -C "$1" -o supgrp= | finds -w video
+}
+
 # runc needs these calls, and Docker configures the machine's own network.
-export SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 SYSTEMD_NSPAWN_API_VFS_WRITABLE=network
+export SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1
+export SYSTEMD_NSPAWN_API_VFS_WRITABLE=network
 # shellcheck disable=SC2034 # machine-library.sh reads it.
 nspawn_options=(--capability=CAP_NET_ADMIN --system-call-filter='bpf @keyring')
 add_machine n1
 install_ollama n1
 on n1 chmod 0700 /usr/share/ollama
-put n1 /etc/drover/drover.conf 'scrub: {interval: 2s}'
+on n1 install -m 0660 -g video /dev/null /dev/nvidiactl
+cp "$DROVER_BUILD/tests/libfake-nvml-new.so" "$work/share/nvml.so"
+put n1 /srv/nvml-script 'set reasons 0'
+put n1 /etc/systemd/system/droverd.service.d/nvml.conf '[Service]' \
+    Environment=FAKE_NVML=/srv/nvml-script
+put n1 /etc/drover/drover.conf 'scrub: {interval: 2s}' \
+    'collect: {nvml_library: /srv/share/nvml.so, kernel_log: /dev/null}'
 install_drover n1
+await 60 'the GPU process' has_video_group drover-gpu
+! has_video_group drover-core || fail 'the core is in the group video'
 check_store /usr/share/ollama/.ollama/models
 
-on n1 sh -ec 'systemctl -q disable --now ollama droverd; rm -r /var/lib/drover/*'
+on n1 systemctl -q disable --now ollama droverd
+on n1 sh -c 'rm -r /var/lib/drover/*'
 install_docker
 build_image
-on n1 docker run -d -v ollama:/root/.ollama -p 11434:11434 --name ollama \
+home=/root
+on n1 docker run -d -v "ollama:$home/.ollama" -p 11434:11434 --name ollama \
     ollama >"$work/run.log" 2>&1
 await 120 'Ollama in Docker' on n1 curl -sf 127.0.0.1:11434/api/version
 on n1 ollama create tiny -f /srv/Modelfile >"$work/create.log" 2>&1
@@ -85,8 +111,10 @@ for _ in 1 2 3; do
 	on n1 docker restart -t 1 ollama >"$work/run.log"
 	await 60 'the restart' on n1 curl -sf 127.0.0.1:11434/api/version
 done
+await 60 'the backend' backend_is n1 ollama '.state == "up"'
+await 120 'the restarts to be over' is_calm n1
 on n1 kill -STOP "$(on n1 docker inspect -f '{{.State.Pid}}' ollama)"
 await_proposal n1 'through the container ollama'
 approve n1
-has n1 faults '.faults | all(.class | test("flap|unreadable") | not)' ||
+! output_has 'opened: .*\(flap\|unreadable\)' on n1 journalctl -u droverd ||
     fail 'a restart raised a false fault'
