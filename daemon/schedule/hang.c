@@ -1,12 +1,13 @@
 /*
- * Refuse requests for a model whose backends are all hung.  A request is
- * refused only if the hang is certain.  In a doubtful case it keeps waiting,
- * because it may still get a response.
+ * Move requests away from a backend that hangs, or refuse them if all do.  A
+ * request is refused only if the hang is certain.  In a doubtful case it keeps
+ * waiting, because it may still get a response.
  */
 #include <stdio.h>
 
 #include "schedule/internal.h"
 
+#define AILING_MS	2000	/* wait before leaving an unhealthy backend */
 /* Grace period, because the process may have been stopped only briefly. */
 #define HUNG_MS		5000
 /* Retry-After time, which allows for a repair by an operator or a plan. */
@@ -103,6 +104,70 @@ ticket_is_in_vain(const struct sched_model *model,
 {
 	return model->hangs && now_ms - ticket->requested_ms >= HUNG_MS &&
 	    ticket_meets_only(model, ticket, hangs_for, now_ms);
+}
+
+/* Return whether the route serves later requests while ignoring this one. */
+static bool
+is_overtaken(const struct sched_route *route, const struct ticket *ticket,
+    int64_t now_ms)
+{
+	const struct silence_request request = { ticket->prompt_tokens,
+		ticket->non_streaming };
+
+	return silence_is_passed(&route->silence, &request, now_ms -
+	    ticket->attempt.dispatched_ms, ticket->attempt.started,
+	    route->limit);
+}
+
+/* Look for a route other than the one that the request is running on. */
+static struct route_search
+search_elsewhere(struct schedule *schedule, const struct ticket *ticket,
+    int64_t now_ms)
+{
+	const struct sched_route *route = ticket->route;
+	struct ticket other = *ticket;
+
+	other.retry.tried[other.retry.tries++] = route->id;
+	return route_search_run(schedule, route->model, &other, now_ms);
+}
+
+bool
+ticket_is_lost(struct schedule *schedule, const struct ticket *ticket,
+    int64_t now_ms)
+{
+	const struct sched_route *route = ticket->route;
+	const struct backend *backend;
+	struct route_search search;
+	int64_t since_ms;
+
+	if (ticket->state != TICKET_RUNS || ticket->attempt.began ||
+	    ticket_is_pinned(ticket) ||
+	    ticket->retry.tries == ARRAY_SIZE(ticket->retry.tried))
+		return false;
+	now_ms = schedule_now(schedule, now_ms);
+	if (route_is_hung(route))
+		return search_elsewhere(schedule, ticket,
+		    now_ms).may_accept_soon;
+	if (is_overtaken(route, ticket, now_ms)) {
+		search = search_elsewhere(schedule, ticket, now_ms);
+		if (search.has_healthy && search.route != NULL)
+			return true;
+	}
+	backend = route->backend;
+	since_ms = backend->ailing_ms > ticket->attempt.dispatched_ms ?
+	    backend->ailing_ms : ticket->attempt.dispatched_ms;
+	if ((backend->ailing_ms == 0 || now_ms - since_ms < AILING_MS) &&
+	    ((!route->loaded && !ticket->retry.is_free) ||
+	    !silence_is_lost(&route->silence, now_ms)))
+		return false;
+	search = search_elsewhere(schedule, ticket, now_ms);
+	/*
+	 * A silent route may recover by itself, so move the request only if
+	 * another route has a free slot.
+	 */
+	return search.has_healthy && (search.route != NULL ||
+	    (backend->ailing_ms != 0 && route->model->queue.count <
+	    model_queue_max(schedule, route->model)));
 }
 
 /*

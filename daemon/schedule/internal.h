@@ -116,6 +116,11 @@ bool	ticket_meets_only(const struct sched_model *model,
 enum ticket_state ticket_serve(struct schedule *schedule,
 	    struct sched_model *model, struct ticket *ticket, int64_t now_ms,
 	    int64_t *later_ms);
+/* Start, queue or refuse a request again after an attempt has ended. */
+enum ticket_state ticket_resubmit(struct schedule *schedule,
+	    struct sched_model *model, struct ticket *ticket, int64_t now_ms);
+/* Estimate the tokens of the prompt and the response together. */
+unsigned int ticket_tokens(const struct ticket *ticket);
 /* Refuse a request.  model may be NULL; after_ms is 0 if a retry is useless. */
 enum ticket_state ticket_refuse(struct sched_model *model,
 	    struct ticket *ticket, enum ticket_refusal refusal,
@@ -132,6 +137,9 @@ enum ticket_state ticket_refuse_late(struct sched_model *model,
 
 /* Return the model's maximum time in the queue, or SCHEDULE_PATIENT. */
 int64_t	model_queue_ms(const struct schedule *schedule,
+	    const struct sched_model *model);
+/* Return the maximum length of the model's queue. */
+uint64_t model_queue_max(const struct schedule *schedule,
 	    const struct sched_model *model);
 /* Return whether a backend is working towards a slot for a queued request. */
 bool	ticket_advances(const struct schedule *schedule,
@@ -151,6 +159,12 @@ void	ticket_release(struct schedule *schedule, struct ticket *ticket,
 	    enum ticket_outcome outcome, unsigned int tokens,
 	    int64_t now_ms);
 
+/* Update the route's counts of successes and failures, and its pauses. */
+void	outcome_record(struct schedule *schedule, struct ticket *ticket,
+	    enum ticket_outcome outcome, int64_t now_ms);
+/* Return whether a trial failed on a request that the route should support. */
+bool	outcome_fails_trial(const struct ticket *ticket,
+	    enum ticket_outcome outcome);
 /*
  * Handle an error response that will not be retried, and decide whether it
  * counts as a failure of the route; see blame.h.

@@ -10,18 +10,11 @@
 
 #define TPOT_TOKENS_MIN	4	/* tokens needed to measure the TPOT */
 #define TPOT_WEIGHT	0.2f	/* weight of the newest sample */
-#define BUSY_MS		50	/* pause after a busy response, plus jitter */
-#define BUSY_MORE_MS	200
 #define TOKENS_MS	100
 /* Number of prompt tokens that take as long as one output token. */
 #define READ_AT_ONCE	64
 /* A request is overdue after this multiple of the normal wait. */
 #define OVERDUE_FACTOR	3
-/*
- * A wait of this multiple of the target time to first token counts as a
- * timeout.
- */
-#define SILENT_FACTOR	4
 
 void
 schedule_measure(struct histogram **histogram, double ms, int64_t now_ms)
@@ -460,138 +453,6 @@ learn_prompt(struct sched_route *route, const struct ticket *ticket,
 	prompt_speed_add(&route->prompt, speed, now_ms);
 }
 
-/* Count a failure that was attributed after the request left the route. */
-static void
-count_failure(struct schedule *schedule, struct sched_route *route,
-    int64_t now_ms)
-{
-	route->stats.failures++;
-	route->stats.bad++;
-	retry_record(&route->model->retry, false, now_ms);
-	breaker_record(&route->breaker, &schedule->breaker, BREAKER_BAD, false,
-	    route->limit, now_ms, random_draw(&schedule->seed));
-	route_refresh(route, now_ms);
-}
-
-/* A pinned request comes from another router, which does its own retries. */
-static void
-record_retries(struct sched_model *model, const struct ticket *ticket,
-    bool good, int64_t now_ms)
-{
-	if (!ticket_is_pinned(ticket))
-		retry_record(&model->retry, good, now_ms);
-}
-
-static void
-learn_failure(struct sched_route *route, const struct ticket *ticket,
-    int64_t now_ms)
-{
-	int64_t patience_ms = SILENT_FACTOR * route->model->rule->ttft_ms;
-
-	route->stats.failures++;
-	route->backend->failures++;
-	route->stats.bad++;
-	record_retries(route->model, ticket, false, now_ms);
-	if (patience_ms > 0 && !ticket->attempt.began &&
-	    !ticket->attempt.cold &&
-	    now_ms - ticket->attempt.dispatched_ms > patience_ms)
-		limit_timed_out(&route->limits, now_ms);
-}
-
-static struct blame *
-blame_of(struct sched_route *route)
-{
-	if (route->blame == NULL)
-		route->blame = calloc(1, sizeof(*route->blame));
-	return route->blame;
-}
-
-/* Blame the route that failed this request, now that another has served it. */
-static void
-blame_previous_route(struct schedule *schedule, struct ticket *ticket,
-    int64_t now_ms)
-{
-	const struct sched_route *other = ticket->route;
-	const struct sched_model *model = other->model;
-	struct sched_route *route = NULL;
-	uint32_t i;
-
-	for (i = 0; i < model->count && route == NULL; i++)
-		if (model->routes[i]->id == ticket->retry.refused_by)
-			route = model->routes[i];
-	ticket->retry.refused_by = 0;
-	if (route == NULL || blame_of(route) == NULL ||
-	    !blame_is_able(route->blame, ticket->report.shape,
-	    ticket->prompt_tokens))
-		return;
-	route->blame->proven = true;
-	count_failure(schedule, route, now_ms);
-}
-
-static void
-learn_answer(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
-{
-	struct sched_route *route = ticket->route;
-
-	route->replica.plain = ticket->report.default_context;
-	if (ticket->retry.refused_by != 0)
-		blame_previous_route(schedule, ticket, now_ms);
-	if (route->model->faulty == ticket->report.shape)
-		route->model->faulty = 0;
-	if (blame_of(route) != NULL)
-		blame_answered(route->blame, ticket->report.shape,
-		    ticket->prompt_tokens);
-}
-
-void
-ticket_blame(struct schedule *schedule, struct ticket *ticket,
-    struct sched_route *route, int64_t now_ms)
-{
-	/*
-	 * If two backends failed the request, mark its shape as invalid.  If
-	 * the shape has succeeded before, all backends may be unhealthy
-	 * instead.
-	 */
-	if (ticket->retry.refused_by != 0 &&
-	    (route->blame == NULL || !blame_knows(route->blame,
-	    ticket->report.shape, ticket->prompt_tokens)))
-		route->model->faulty = ticket->report.shape;
-	else if (route->blame != NULL && blame_error(route->blame,
-	    ticket->report.shape, ticket->prompt_tokens, ticket->caller))
-		count_failure(schedule, route, now_ms);
-	ticket->retry.refused_by = 0;
-}
-
-/*
- * Slow down dispatch to a failing backend until a request succeeds. Otherwise a
- * backend that fails instantly would consume the whole queue.
- */
-static void
-throttle_route(struct sched_route *route, const struct ticket *ticket,
-    int64_t now_ms)
-{
-	int64_t until_ms;
-
-	if (route->model->queue.count == 0 || route->blame == NULL)
-		return;
-	until_ms = now_ms + blame_pause_ms(route->blame, ticket->report.shape,
-	    ticket->prompt_tokens);
-	route->busy_ms = MAX(until_ms, route->busy_ms);
-}
-
-/*
- * Return whether a trial failed on a request that the backend should support.
- */
-static bool
-fails_trial(const struct ticket *ticket, enum ticket_outcome outcome)
-{
-	const struct sched_route *route = ticket->route;
-
-	return outcome == TICKET_ERROR && ticket->attempt.trial &&
-	    route->blame != NULL && blame_is_able(route->blame,
-	    ticket->report.shape, ticket->prompt_tokens);
-}
-
 /*
  * A request has ended, so wake its model's queue, and the queues of models
  * that share the server's limit.  Wake every model that could use the slot,
@@ -648,23 +509,13 @@ ticket_release(struct schedule *schedule, struct ticket *ticket,
 	if (outcome == TICKET_DONE) {
 		learn_prompt(route, ticket, now_ms);
 		learn_response_slots(route, ticket, tokens, now_ms);
-		learn_answer(schedule, ticket, now_ms);
-		route->stats.good++;
-		record_retries(model, ticket, true, now_ms);
-	} else if (outcome == TICKET_UNREACHED || outcome == TICKET_FAILED)
-		learn_failure(route, ticket, now_ms);
-	else if (outcome == TICKET_ERROR)
-		throttle_route(route, ticket, now_ms);
-	else if (outcome == TICKET_BUSY) {
-		route->stats.refusals++;
-		route->busy_ms = now_ms + BUSY_MS + (int64_t)
-		    (random_draw(&schedule->seed) % BUSY_MORE_MS);
 	}
+	outcome_record(schedule, ticket, outcome, now_ms);
 	if (outcome == TICKET_DONE || outcome == TICKET_LEFT)
 		learn_tpot(route, ticket, tokens, now_ms);
 	sense_ended(&route->sense, ticket->caller,
 	    ticket->report.repeated_tokens, tokens, now_ms);
-	record_breaker(schedule, ticket, fails_trial(ticket, outcome) ?
+	record_breaker(schedule, ticket, outcome_fails_trial(ticket, outcome) ?
 	    BREAKER_BAD : events[outcome], now_ms);
 	learn_limit(route, ticket, outcome, tokens, now_ms);
 	if (!ticket->attempt.began || ticket->non_streaming)

@@ -1,4 +1,4 @@
-/* The life cycle of a request, from ticket_ask() to its end. */
+/* Start, queue or refuse a request. */
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
@@ -7,12 +7,9 @@
 #include "lib/util.h"
 #include "schedule/internal.h"
 
-#define AILING_MS	2000	/* wait before leaving an unhealthy backend */
-#define AT_ONCE_MS	100
 #define RETRY_TOKENS	128	/* assumed output tokens per request */
 #define AFTER_MIN_MS	1000	/* range of the Retry-After time */
 #define AFTER_MAX_MS	60000
-#define MEAN_WEIGHT	0.1f	/* weight of the newest sample */
 /* Range of the queue length per slot.  Short requests allow a longer queue. */
 #define WAITING_MIN	4
 #define WAITING_MAX	64
@@ -34,8 +31,8 @@ turns_next(struct turns *turns, uint64_t caller, uint64_t tokens, uint64_t now)
 	return turn;
 }
 
-static unsigned int
-estimate_tokens(const struct ticket *ticket)
+unsigned int
+ticket_tokens(const struct ticket *ticket)
 {
 	return ticket->prompt_tokens + RETRY_TOKENS;
 }
@@ -64,8 +61,8 @@ model_queue_ms(const struct schedule *schedule, const struct sched_model *model)
  * finish within the queue timeout.  Many short requests arrive at once when a
  * router restarts, and they need not be refused.
  */
-static uint64_t
-most_waiting(const struct schedule *schedule, const struct sched_model *model)
+uint64_t
+model_queue_max(const struct schedule *schedule, const struct sched_model *model)
 {
 	int64_t queue_ms = model_queue_ms(schedule, model);
 	double each = WAITING_MAX;
@@ -218,7 +215,7 @@ ticket_serve(struct schedule *schedule, struct sched_model *model,
 	bool may_wait = search.route != NULL &&
 	    (ticket->state == TICKET_WAITS || (!model->queue.overload &&
 	    !model->queue.beside &&
-	    model->queue.count < most_waiting(schedule, model)));
+	    model->queue.count < model_queue_max(schedule, model)));
 	bool held = may_wait && ((home != NULL &&
 	    affinity_holds(schedule, ticket, home, &search, now_ms)) ||
 	    pace_holds(ticket, &search, now_ms));
@@ -295,9 +292,9 @@ serve_or_wait(struct schedule *schedule, struct sched_model *model,
 		return state;
 	if (queue_ms == SCHEDULE_PATIENT ?
 	    !queue_admits_fairly(&model->queue, ticket,
-	    most_waiting(schedule, model), now_ms) :
+	    model_queue_max(schedule, model), now_ms) :
 	    !queue_admits(&model->queue, ticket->class,
-	    most_waiting(schedule, model), now_ms)) {
+	    model_queue_max(schedule, model), now_ms)) {
 		ticket->result.refusal = TICKET_FULL;
 		return ticket_refuse_late(model, ticket, now_ms);
 	}
@@ -365,6 +362,14 @@ keep_forwarded(const struct schedule *schedule, const struct sched_model *model,
 }
 
 enum ticket_state
+ticket_resubmit(struct schedule *schedule, struct sched_model *model,
+    struct ticket *ticket, int64_t now_ms)
+{
+	begin_wait(schedule, model, ticket, now_ms);
+	return serve_or_wait(schedule, model, ticket, now_ms);
+}
+
+enum ticket_state
 ticket_ask(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 {
 	struct sched_model *model = routes_model(&schedule->routes,
@@ -399,215 +404,11 @@ ticket_ask(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	swap_asked(model, now_ms);
 	routes_asked(&schedule->routes, model, now_ms);
 	ticket->wait.turn = turns_next(&schedule->turns,
-	    hash_mix(ticket->caller + model->id), estimate_tokens(ticket),
+	    hash_mix(ticket->caller + model->id), ticket_tokens(ticket),
 	    model->caller_turn);
-	retry_earn(&model->retry, estimate_tokens(ticket), now_ms);
+	retry_earn(&model->retry, ticket_tokens(ticket), now_ms);
 	hedge_earn(model);
 	return serve_or_wait(schedule, model, ticket, now_ms);
-}
-
-/*
- * Return whether another backend has a free slot that no queued request needs,
- * or is using less than half of its limit.
- */
-static bool
-has_idle_route(struct schedule *schedule, const struct sched_model *model,
-    const struct ticket *ticket, int64_t now_ms)
-{
-	const struct sched_route *route =
-	    route_search_run(schedule, model, ticket, now_ms).route;
-
-	return route != NULL && (model->queue.count == 0 ||
-	    2 * (route->in_flight + route->others) < route_limit(route));
-}
-
-/*
- * Return whether the backend immediately rejected a request that it should
- * support. Such an attempt has caused no load.
- */
-static bool
-was_refused_at_once(const struct ticket *ticket,
-    const struct sched_route *route, enum ticket_outcome outcome,
-    int64_t now_ms)
-{
-	return outcome == TICKET_ERROR &&
-	    now_ms - ticket->attempt.dispatched_ms <= AT_ONCE_MS &&
-	    (route->blame == NULL || blame_is_able(route->blame,
-	    ticket->report.shape, ticket->prompt_tokens));
-}
-
-/*
- * Return whether a partial response may continue on another backend.  That
- * costs little more than finishing it would have, so it needs no retry budget.
- * If the next backend fails before its first byte, the response itself may be
- * the cause, so it is not sent to a third.
- */
-static bool
-may_resume(const struct schedule *schedule, struct ticket *ticket,
-    const struct sched_route *failed)
-{
-	if (ticket_is_pinned(ticket) || schedule->options.once ||
-	    ticket->result.resumed == TICKET_RESUMED_MAX)
-		return false;
-	/*
-	 * Resuming requires the same weights, but not the same server version.
-	 */
-	if (failed->replica.identity.digest != 0)
-		ticket->needs.like = failed->replica.identity;
-	ticket->needs.like.server = 0;
-	ticket->retry.tried[0] = failed->id;
-	ticket->retry.tries = 1;
-	ticket->retry.refused_by = 0;
-	ticket->retry.used = true;
-	return true;
-}
-
-/* Return whether another backend may be tried, and exclude the failed one. */
-static bool
-may_retry(struct schedule *schedule, struct sched_model *model,
-    struct ticket *ticket, const struct sched_route *failed,
-    enum ticket_outcome outcome, int64_t now_ms)
-{
-	if (ticket->report.resumes && ticket->attempt.began)
-		return may_resume(schedule, ticket, failed);
-	if (ticket_is_pinned(ticket) ||
-	    ticket->retry.tries == ARRAY_SIZE(ticket->retry.tried))
-		return false;
-	/* Every backend is expected to reject requests of this shape. */
-	if (outcome == TICKET_ERROR && ticket->report.shape != 0 &&
-	    ticket->report.shape == model->faulty)
-		return false;
-	ticket->retry.tried[ticket->retry.tries++] = failed->id;
-	/*
-	 * These retries need no budget.  An unreached backend did no work, a
-	 * moved request has a better route, and trials are rare.
-	 */
-	if (outcome == TICKET_UNREACHED || outcome == TICKET_MOVED ||
-	    ticket->retry.is_free)
-		return true;
-	if (ticket->report.declined > TICKET_DECLINED_QUOTA)
-		return !schedule->options.once;
-	if (ticket->retry.used || schedule->options.once)
-		return false;
-	if (!was_refused_at_once(ticket, failed, outcome, now_ms) &&
-	    !retry_spend(&model->retry, estimate_tokens(ticket),
-	    has_idle_route(schedule, model, ticket, now_ms), now_ms))
-		return false;
-	ticket->retry.used = true;
-	return true;
-}
-
-/* Retry after a failure.  Returns TICKET_ENDED if there is no other backend. */
-static enum ticket_state
-try_another(struct schedule *schedule, struct sched_model *model,
-    struct ticket *ticket, int64_t now_ms)
-{
-	struct route_search search = route_search_run(schedule, model, ticket,
-	    now_ms);
-
-	if (search.route == NULL && !search.may_accept_soon)
-		return TICKET_ENDED;
-	model->retries++;
-	begin_wait(schedule, model, ticket, now_ms);
-	return serve_or_wait(schedule, model, ticket, now_ms);
-}
-
-/* Replace the routing reason with a description of the failure. */
-static void
-describe_failure(struct ticket *ticket, enum ticket_outcome outcome)
-{
-	snprintf(ticket->result.why, sizeof(ticket->result.why),
-	    "%.38s on %.38s %s%s", ticket->result.backend, ticket->result.node,
-	    outcome == TICKET_UNREACHED ? "could not be reached" : "failed",
-	    ticket->result.attempts > 1 ? ", after another had failed" : "");
-	ticket->result.outcome = DROVER_REQUEST_OUTCOME_BACKEND_FAILED;
-}
-
-/*
- * Retry an error response elsewhere, which shows whether the first backend is
- * at fault.  A backend that does not support the request is not blamed.
- */
-static enum ticket_state
-end_error(struct schedule *schedule, struct ticket *ticket,
-    struct sched_route *route, enum ticket_outcome outcome, bool again,
-    int64_t now_ms)
-{
-	struct sched_model *model = route->model;
-	enum ticket_state state = TICKET_ENDED;
-
-	if (again && ticket->retry.refused_by == 0 &&
-	    may_retry(schedule, model, ticket, route, outcome, now_ms))
-		state = try_another(schedule, model, ticket, now_ms);
-	if (outcome == TICKET_UNABLE)
-		return state;
-	if (state == TICKET_RUNS || state == TICKET_WAITS)
-		ticket->retry.refused_by = route->id;
-	else
-		ticket_blame(schedule, ticket, route, now_ms);
-	return state;
-}
-
-static enum ticket_state
-end_run(struct schedule *schedule, struct ticket *ticket,
-    enum ticket_outcome outcome, bool again, unsigned int tokens,
-    int64_t now_ms)
-{
-	struct sched_route *route = ticket->route;
-	struct sched_model *model = route->model;
-	enum ticket_state state = TICKET_ENDED;
-	bool failed = outcome == TICKET_UNREACHED ||
-	    outcome == TICKET_MOVED || outcome == TICKET_FAILED;
-	float weight;
-
-	replica_learn(ticket);
-	ticket_release(schedule, ticket, outcome, tokens, now_ms);
-	if (outcome == TICKET_HUNG && again)
-		return ticket_refuse_hung(model, ticket, now_ms);
-	if (outcome == TICKET_DONE) {
-		weight = model->mean_ms == 0 ? 1 : MEAN_WEIGHT;
-		model->mean_ms += weight * ((float)(now_ms -
-		    ticket->attempt.dispatched_ms) - model->mean_ms);
-		model->mean_tokens += weight *
-		    ((float)tokens - model->mean_tokens);
-	}
-	if (again && (outcome == TICKET_LEFT ? ticket->result.load_only :
-	    outcome == TICKET_BUSY &&
-	    ticket->report.declined == TICKET_DECLINED_NONE)) {
-		ticket->needs.verified |= ticket->result.load_only;
-		ticket->result.attempts--;
-		begin_wait(schedule, model, ticket, now_ms);
-		return serve_or_wait(schedule, model, ticket, now_ms);
-	}
-	if (outcome == TICKET_ERROR || outcome == TICKET_UNABLE)
-		return end_error(schedule, ticket, route, outcome, again,
-		    now_ms);
-	if (again && failed &&
-	    may_retry(schedule, model, ticket, route, outcome, now_ms))
-		state = try_another(schedule, model, ticket, now_ms);
-	if (failed && state == TICKET_ENDED) {
-		model->failures++;
-		describe_failure(ticket, outcome);
-	}
-	return state;
-}
-
-enum ticket_state
-ticket_end(struct schedule *schedule, struct ticket *ticket,
-    enum ticket_outcome outcome, bool again, unsigned int tokens,
-    int64_t now_ms)
-{
-	struct sched_model *model;
-
-	now_ms = schedule_now(schedule, now_ms);
-	if (ticket->state == TICKET_WAITS) {
-		model = routes_model(&schedule->routes, ticket->model);
-		assert(model != NULL);
-		queue_drop(&model->queue, ticket);
-		ticket->result.waited_ms += now_ms - ticket->wait.queued_ms;
-	}
-	ticket->state = ticket->state != TICKET_RUNS ? TICKET_ENDED :
-	    end_run(schedule, ticket, outcome, again, tokens, now_ms);
-	return ticket->state;
 }
 
 int64_t
@@ -625,68 +426,4 @@ ticket_load_ms(const struct ticket *ticket)
 
 	return ticket->state != TICKET_RUNS || !ticket->attempt.cold ||
 	    ticket->attempt.began || route->loaded ? 0 : route_load_ms(route);
-}
-
-/* Return whether the route serves later requests while ignoring this one. */
-static bool
-is_overtaken(const struct sched_route *route, const struct ticket *ticket,
-    int64_t now_ms)
-{
-	const struct silence_request request = { ticket->prompt_tokens,
-		ticket->non_streaming };
-
-	return silence_is_passed(&route->silence, &request, now_ms -
-	    ticket->attempt.dispatched_ms, ticket->attempt.started,
-	    route->limit);
-}
-
-/* Look for a route other than the one that the request is running on. */
-static struct route_search
-search_elsewhere(struct schedule *schedule, const struct ticket *ticket,
-    int64_t now_ms)
-{
-	const struct sched_route *route = ticket->route;
-	struct ticket other = *ticket;
-
-	other.retry.tried[other.retry.tries++] = route->id;
-	return route_search_run(schedule, route->model, &other, now_ms);
-}
-
-bool
-ticket_is_lost(struct schedule *schedule, const struct ticket *ticket,
-    int64_t now_ms)
-{
-	const struct sched_route *route = ticket->route;
-	const struct backend *backend;
-	struct route_search search;
-	int64_t since_ms;
-
-	if (ticket->state != TICKET_RUNS || ticket->attempt.began ||
-	    ticket_is_pinned(ticket) ||
-	    ticket->retry.tries == ARRAY_SIZE(ticket->retry.tried))
-		return false;
-	now_ms = schedule_now(schedule, now_ms);
-	if (route_is_hung(route))
-		return search_elsewhere(schedule, ticket,
-		    now_ms).may_accept_soon;
-	if (is_overtaken(route, ticket, now_ms)) {
-		search = search_elsewhere(schedule, ticket, now_ms);
-		if (search.has_healthy && search.route != NULL)
-			return true;
-	}
-	backend = route->backend;
-	since_ms = backend->ailing_ms > ticket->attempt.dispatched_ms ?
-	    backend->ailing_ms : ticket->attempt.dispatched_ms;
-	if ((backend->ailing_ms == 0 || now_ms - since_ms < AILING_MS) &&
-	    ((!route->loaded && !ticket->retry.is_free) ||
-	    !silence_is_lost(&route->silence, now_ms)))
-		return false;
-	search = search_elsewhere(schedule, ticket, now_ms);
-	/*
-	 * A silent route may recover by itself, so move the request only if
-	 * another route has a free slot.
-	 */
-	return search.has_healthy && (search.route != NULL ||
-	    (backend->ailing_ms != 0 && route->model->queue.count <
-	    most_waiting(schedule, route->model)));
 }

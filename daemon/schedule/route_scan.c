@@ -1,0 +1,246 @@
+/* Check whether a route can start a request now. */
+#include "schedule/route_scan.h"
+
+#include "lib/hash.h"
+#include "lib/util.h"
+
+/* A load that only might evict a model pauses it for 1/3 of the queue time. */
+#define RISKY_DIVISOR	3
+/* Time for which a TPOT measurement stays valid. */
+#define TPOT_HOLDS_MS	30000
+/* Wait for an open breaker only if it becomes half-open within this time. */
+#define SOON_MS		2500
+/* Busy responses in a row after which a route is not worth waiting for. */
+#define REFUSALS_MAX	16
+
+static bool
+breaker_holds(struct scan *scan, const struct sched_route *route)
+{
+	int64_t until_ms = route->breaker.until_ms;
+
+	if (!route->guarded || breaker_allows(&route->breaker,
+	    &scan->schedule->breaker, route->in_flight, scan->now_ms))
+		return false;
+	if (breaker_state(&route->breaker, scan->now_ms) == DROVER_BREAKER_OPEN)
+		wake_by(scan->search, until_ms);
+	/*
+	 * The request may wait for this route, unless the breaker stays open
+	 * for a long time.
+	 */
+	scan->search->may_accept_soon |= until_ms - scan->now_ms < SOON_MS;
+	return true;
+}
+
+/*
+ * Return 0 for a stale TPOT, so that a slow backend is eventually tried again.
+ */
+static float
+tpot_ms(const struct sched_route *route, int64_t now_ms)
+{
+	return now_ms - route->stats.tpot_at_ms < TPOT_HOLDS_MS ?
+	    route->tpot_ms : 0;
+}
+
+/* The slots of another cluster are shared by all its models. */
+static bool
+is_full_abroad(const struct sched_route *route)
+{
+	const struct backend *backend = route->backend;
+
+	return route->in_remote_cluster &&
+	    backend->server.in_flight + backend->previous >=
+	    (int)backend->slots;
+}
+
+/*
+ * A request for a model that is being evicted would load it again, and evict
+ * the next one.  If both models may fit, the request waits only briefly.
+ */
+static bool
+may_be_evicted(const struct sched_route *route, const struct ticket *ticket,
+    int64_t now_ms)
+{
+	const struct backend *backend = route->backend;
+	bool suspected = backend->load_is_risky && now_ms - backend->loaded_ms <
+	    (ticket->wait.due_ms - ticket->wait.queued_ms) / RISKY_DIVISOR;
+
+	return backend->loading > 0 && (backend->evicts || suspected) &&
+	    route->loaded && route->model->count > 1 &&
+	    route->model->rule->policy == SCHEDULE_AUTO &&
+	    route->in_flight + route->others ==
+	    route->silence.owed - route->silence.whole;
+}
+
+/* Prompts and non-streaming responses explain a silence for their duration. */
+static bool
+is_lagging(const struct sched_route *route, int64_t now_ms)
+{
+	const struct silence *silence = &route->silence;
+
+	return route->in_flight > 0 &&
+	    silence_lags(silence, now_ms - route->prompts.explained_ms) &&
+	    (silence->whole < route->in_flight ||
+	    (float)(now_ms - silence->received_ms) > route->stats.mean_ms);
+}
+
+/* Return whether the replica is awake, and meets the needs of the request. */
+static bool
+check_suitability(struct scan *scan, const struct sched_route *route)
+{
+	struct route_search *search = scan->search;
+	enum replica_verdict verdict;
+
+	verdict = replica_check(route, scan->ticket, &scan->needs);
+	search->exists |= verdict > REPLICA_TRIED;
+	if (verdict != REPLICA_SUITS) {
+		search->selective |= verdict >= REPLICA_UNLIKE;
+		return false;
+	}
+	search->in_service = true;
+	if (!route->asleep)
+		return true;
+	if (scan->sleeper == NULL ||
+	    route->backend->sleep < scan->sleeper->sleep)
+		scan->sleeper = route->backend;
+	return false;
+}
+
+/* Return whether the route is healthy enough for this scan. */
+static bool
+check_health(struct scan *scan, const struct sched_route *route)
+{
+	unsigned int reasons = route_avoidance(route, scan->now_ms);
+	unsigned int avoided = reasons & scan->avoided;
+
+	if (route->guarded &&
+	    failure_holds(route, scan->ticket, scan->now_ms)) {
+		scan->search->failing = route;
+		wake_by(scan->search, route->failure->until_ms);
+		return false;
+	}
+	/* A degraded route's breaker is worth waiting for; others' are not. */
+	if ((avoided & ~AVOID_DEGRADED) != 0)
+		return false;
+	if (breaker_holds(scan, route))
+		return false;
+	if (avoided != 0)
+		return false;
+	scan->search->may_accept_soon = true;
+	return reasons == 0 || !avoid_is_quarantined(route, scan->now_ms);
+}
+
+/* Such a server is overloaded by clients that bypass the routers. */
+static bool
+refuses_everything(const struct sched_route *route)
+{
+	return route->in_flight + route->others == 0 &&
+	    route->stats.refusals >= REFUSALS_MAX;
+}
+
+/* Record whether a healthy route that has no free slot is worth waiting for. */
+static void
+note_full_route(struct scan *scan, const struct sched_route *route)
+{
+	if (route->in_remote_cluster)
+		return;
+	if (refuses_everything(route))
+		scan->refusing = true;
+	else
+		scan->accepting = true;
+}
+
+/* Return whether the route must pause, even if it has a free slot. */
+static bool
+check_pause(struct scan *scan, const struct sched_route *route)
+{
+	if (route->busy_ms > scan->now_ms) {
+		wake_by(scan->search, route->busy_ms);
+		scan->search->hold = HOLD_REFUSALS;
+		return true;
+	}
+	if (may_be_evicted(route, scan->ticket, scan->now_ms) &&
+	    !ticket_is_pinned(scan->ticket)) {
+		wake_by(scan->search, scan->now_ms + SWAP_CHECK_MS);
+		scan->search->hold = HOLD_SWAP;
+		return true;
+	}
+	if (active_holds(scan->schedule, scan->ticket, route, scan->now_ms,
+	    &scan->search->later_ms)) {
+		scan->search->hold = HOLD_ACTIVE;
+		scan->search->selective = true;
+		return true;
+	}
+	return false;
+}
+
+/* Return whether the route has reached its limit. */
+static bool
+check_limit(struct scan *scan, struct sched_route *route, unsigned int load)
+{
+	int64_t opens_ms = route->slots.opens_ms;
+
+	if (route->limited_by == DROVER_LIMIT_RAMP && route->is_local) {
+		if (opens_ms <= scan->now_ms)
+			route_refresh(route, scan->now_ms);
+		else
+			wake_by(scan->search, opens_ms);
+	}
+	if (load < route_limit(route) && !is_full_abroad(route))
+		return false;
+	scan->search->hold = route->loaded || route->in_remote_cluster ?
+	    route_limit_hold(route) : HOLD_SWAP;
+	return !scan->overbooks || 2 * route->in_flight >= route->limit;
+}
+
+void
+scan_route(struct scan *scan, struct sched_route *route)
+{
+	unsigned int load = route->in_flight + route->others, limit;
+	bool loading;
+
+	scan->considered++;
+	if (route->in_remote_cluster != scan->in_remote_cluster ||
+	    !check_suitability(scan, route) || !check_health(scan, route))
+		return;
+	loading = !route->loaded &&
+	    (load > 0 || route->memory.loads_ms > scan->now_ms);
+	scan->loading |= loading;
+	scan->has_local |= route->is_local && !route->in_remote_cluster;
+	scan->healthy++;
+	scan->load += load;
+	if (check_pause(scan, route) || check_limit(scan, route, load)) {
+		scan->full++;
+		note_full_route(scan, route);
+		return;
+	}
+	limit = route_is_open(route) ? LIMIT_MAX :
+	    MAX(load + 1, route_limit(route));
+	scan->choices[scan->count++] = (struct candidate){
+		.id = route->id,
+		.route = route,
+		.limit = limit,
+		.load = load,
+		.tpot_ms = tpot_ms(route, scan->now_ms),
+		.loaded = route->loaded,
+		.loading = loading,
+		.lags = is_lagging(route, scan->now_ms),
+		.draws = route->draws,
+		.fits = route->fits,
+		.same_zone = route->same_zone
+	};
+}
+
+void
+scan_list(struct scan *scan, struct sched_route **first, uint32_t count,
+    uint64_t random)
+{
+	uint32_t i, start = 0;
+
+	if (count > CHOICES_MAX)
+		start = (uint32_t)((scan->ticket->affinity != 0 ?
+		    hash_mix(scan->ticket->affinity) : random) % count);
+	for (i = start; i < count && scan->count < CHOICES_MAX; i++)
+		scan_route(scan, first[i]);
+	for (i = 0; i < start && scan->count < CHOICES_MAX; i++)
+		scan_route(scan, first[i]);
+}
