@@ -92,6 +92,8 @@ struct route_search {
 	bool		 may_accept_soon;
 	/* A backend that may accept the request is healthy. */
 	bool		 has_healthy;
+	/* A route without a limit has reached its share of the requests. */
+	bool		 over_share;
 	/* A replica was excluded as unsuitable. */
 	bool		 selective;
 	/* The scan found as many candidates as possible, and excluded none. */

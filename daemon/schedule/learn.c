@@ -292,9 +292,12 @@ learn_stream_slots(struct sched_route *route, const struct ticket *ticket,
 		.first_ms = (float)(now_ms - ticket->attempt.dispatched_ms)
 	};
 
-	if (!ticket->non_streaming && shows_slots(route, ticket) &&
-	    route->backend->slots == 0)
+	if (ticket->non_streaming || route->backend->slots > 0)
+		return;
+	if (shows_slots(route, ticket))
 		slots_stream_began(&route->slots, &stream, now_ms);
+	else
+		slots_streams_run(&route->slots, stream.streams);
 }
 
 void
@@ -308,6 +311,8 @@ ticket_began(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 		return;
 	now_ms = schedule_now(schedule, now_ms);
 	ttft_ms = (double)(now_ms - ticket->attempt.dispatched_ms);
+	/* This may end a load, a silence or the wait for earlier prompts. */
+	route->model->wake_ms = INT64_MIN;
 	learn_silence(route, ticket, TICKET_DONE, now_ms);
 	ticket->attempt.began = true;
 	swap_ended(&schedule->routes, route, true, now_ms);

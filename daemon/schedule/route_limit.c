@@ -11,7 +11,7 @@
 static void
 consider_opening(struct sched_route *route, int64_t now_ms)
 {
-	if (route->kind != SCHEDULE_OLLAMA)
+	if (route->kind != SCHEDULE_OLLAMA || route->replica.cloud)
 		slots_open_at(&route->slots, now_ms);
 	else if (route->loaded && route->silence.whole > 0 &&
 	    route->in_flight >= route->slots.value)

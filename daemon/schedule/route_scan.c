@@ -10,8 +10,6 @@
 #define TPOT_HOLDS_MS	30000
 /* Wait for an open breaker only if it becomes half-open within this time. */
 #define SOON_MS		2500
-/* Busy responses in a row after which a route is not worth waiting for. */
-#define REFUSALS_MAX	16
 
 static bool
 breaker_holds(struct scan *scan, const struct sched_route *route)
@@ -129,21 +127,13 @@ check_health(struct scan *scan, const struct sched_route *route)
 	return reasons == 0 || !avoid_is_quarantined(route, scan->now_ms);
 }
 
-/* Such a server is overloaded by clients that bypass the routers. */
-static bool
-refuses_everything(const struct sched_route *route)
-{
-	return route->in_flight + route->others == 0 &&
-	    route->stats.refusals >= REFUSALS_MAX;
-}
-
 /* Record whether a healthy route that has no free slot is worth waiting for. */
 static void
 note_full_route(struct scan *scan, const struct sched_route *route)
 {
 	if (route->in_remote_cluster)
 		return;
-	if (refuses_everything(route))
+	if (route_refuses_everything(route))
 		scan->refusing = true;
 	else
 		scan->accepting = true;

@@ -45,6 +45,15 @@ all_refuse(const struct scan *scan)
 	    !scan->soon;
 }
 
+/* Return whether scan_cold() would use the route once requests have waited. */
+static bool
+could_load(const struct scan *scan, const struct sched_route *route)
+{
+	return route->fits && !route->asleep && !route->in_remote_cluster &&
+	    route_avoidance(route, scan->now_ms) == 0 &&
+	    replica_check(route, scan->ticket, &scan->needs) == REPLICA_SUITS;
+}
+
 /*
  * Nothing shows that an open route can run more than its proven load.  Remove
  * those that also have their share of all requests, so that a burst leaves work
@@ -61,7 +70,7 @@ drop_over_share(struct scan *scan, const struct sched_model *model,
 
 	for (i = model->count - unscanned; i < model->count; i++) {
 		route = model->routes[i];
-		if (route->fits && route->in_service && !route->draining) {
+		if (could_load(scan, route)) {
 			others++;
 			replicas++;
 		}
@@ -71,16 +80,18 @@ drop_over_share(struct scan *scan, const struct sched_model *model,
 		others += !route_is_open(scan->choices[i].route);
 	if (others == 0 || model->rule->active_tokens > 0)
 		return;
-	share = SHARE_FACTOR * (float)(scan->load + model->queue.count + 1) /
-	    (float)replicas;
+	share = SHARE_FACTOR * (float)(scan->load + model->queue.count +
+	    (scan->ticket->state != TICKET_WAITS)) / (float)replicas;
 	for (i = 0; i < scan->count; i++) {
 		route = scan->choices[i].route;
 		if (!route_is_open(route) || (float)scan->choices[i].load <
 		    MAX(share, (float)route->slots.value))
 			scan->choices[kept++] = scan->choices[i];
 	}
-	if (kept < scan->count)
+	if (kept < scan->count) {
 		scan->search->hold = HOLD_SHARE;
+		scan->search->over_share = true;
+	}
 	scan->count = kept;
 }
 

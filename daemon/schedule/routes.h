@@ -128,6 +128,8 @@ struct sched_model {
 	/* The sleeping backend that queued requests need, or NULL. */
 	const struct backend *sleeper;
 	enum hold	hold;		/* why a request last waited */
+	/* A request waits for a route's share, which each arrival raises. */
+	bool		over_share;
 	/* Kinds of backends that have no free slot until wake_ms. */
 	unsigned int	full;
 	uint64_t	turn;		/* round-robin position */
@@ -376,6 +378,17 @@ route_would_queue(const struct sched_route *route)
 {
 	return slots_wait_ms(&route->slots, route->in_flight + route->others) >
 	    SLOTS_LONG_WAIT_MS && route->limited_by != DROVER_LIMIT_TARGET;
+}
+
+/* Busy responses in a row after which a route is not worth waiting for. */
+#define REFUSALS_MAX	16
+
+/* Such a server is overloaded by clients that bypass the routers. */
+static inline bool
+route_refuses_everything(const struct sched_route *route)
+{
+	return route->in_flight + route->others == 0 &&
+	    route->stats.refusals >= REFUSALS_MAX;
 }
 
 static inline bool

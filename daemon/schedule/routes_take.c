@@ -128,7 +128,8 @@ update_limit(struct sched_route *route, const struct schedule_model *given)
 	if (backend->slots > 0)
 		route->limited_by = DROVER_LIMIT_SLOTS;
 	/* That router may not have had a request for the model yet. */
-	else if (given->limit == 0 && backend->kind != SCHEDULE_OLLAMA)
+	else if (given->limit == 0 &&
+	    (backend->kind != SCHEDULE_OLLAMA || given->cloud))
 		route->limited_by = DROVER_LIMIT_NONE;
 }
 

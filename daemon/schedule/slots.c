@@ -129,6 +129,14 @@ record_wait(struct slots *slots, unsigned int load, float running,
 }
 
 void
+slots_streams_run(struct slots *slots, unsigned int streams)
+{
+	slots->most_streams = (uint16_t)MAX(streams, slots->most_streams);
+	if (streams >= slots->value)
+		record_prompt_start(slots, streams, GROWTH);
+}
+
+void
 slots_stream_began(struct slots *slots, const struct slots_stream *stream,
     int64_t now_ms)
 {

@@ -71,6 +71,8 @@ bool	slots_is_open(const struct slots *slots, int64_t now_ms);
 /* Return the expected wait inside the server, behind "load" other requests. */
 float	slots_wait_ms(const struct slots *slots, unsigned int load);
 
+/* Record the number of running streams, if their waits show nothing. */
+void	slots_streams_run(struct slots *slots, unsigned int streams);
 /* Each load below includes the request itself. */
 void	slots_stream_began(struct slots *slots,
 	    const struct slots_stream *stream, int64_t now_ms);

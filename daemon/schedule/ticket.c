@@ -126,7 +126,8 @@ may_free_slot(const struct schedule *schedule, const struct sched_route *route,
 	if (now_ms - route->answered_ms < SCHEDULE_QUEUE_MS &&
 	    route->answered_ms != 0)
 		return true;
-	if (backend->silent || (route_is_silent(route, now_ms) &&
+	if (backend->silent || route_refuses_everything(route) ||
+	    (route_is_silent(route, now_ms) &&
 	    silence_is_sure(&route->silence, now_ms)))
 		return false;
 	if (backend->server.in_flight + route->others == 0)
@@ -234,6 +235,7 @@ ticket_serve(struct schedule *schedule, struct sched_model *model,
 	}
 	if (search.may_accept_soon || held) {
 		model->hold = search.hold;
+		model->over_share |= search.over_share;
 		return TICKET_WAITS;
 	}
 	if (!search.exists)
@@ -283,11 +285,18 @@ serve_or_wait(struct schedule *schedule, struct sched_model *model,
 	const struct sched_route *home;
 	enum ticket_state state = TICKET_WAITS;
 
+	if (model->queue.count == 0)
+		model->over_share = false;
+	if (model->over_share)
+		model->wake_ms = INT64_MIN;
 	if (model->queue.count == 0 || (now_ms < model->wake_ms &&
 	    (ticket_is_restricted(ticket) ||
 	    (ticket->kinds & ~model->full) != 0)))
 		state = ticket_serve(schedule, model, ticket, now_ms,
 		    &later_ms);
+	/* A request that has passed the queue may start a load, for example. */
+	if (state == TICKET_RUNS)
+		model->wake_ms = INT64_MIN;
 	if (state != TICKET_WAITS)
 		return state;
 	if (queue_ms == SCHEDULE_PATIENT ?

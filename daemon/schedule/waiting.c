@@ -111,6 +111,7 @@ scan_queue(struct schedule *schedule, struct sched_model *model, int64_t now_ms)
 	/* Any change since the last scan has moved wake_ms. */
 	if (model->wake_ms != model->resume_ms || now_ms >= model->rescan_ms) {
 		found.wake_ms = INT64_MAX;
+		model->over_share = false;
 		for (i = 0; i < SCHEDULE_CLASSES; i++)
 			queue->classes[i].unscanned = queue->count;
 	}

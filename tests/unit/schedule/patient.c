@@ -246,6 +246,93 @@ unknown_server_leaves_work_for_full_one(void)
 	CU_ASSERT_EQUAL(counts[1], 2);
 }
 
+static void
+unusable_replica_gets_no_share(void)
+{
+	unsigned int counts[2];
+	int i;
+
+	for (i = 0; i < 2; i++) {
+		make_patient(2);
+		bed.backends[0].slots = 0;
+		bed.backends[0].kind = SCHEDULE_LLAMA_SERVER;
+		bed.backends[1].memory_free = 8e9;
+		bed.backends[1].unhealthy = i == 0;
+		bed.backends[1].sleep = i == 0 ? SCHEDULE_AWAKE :
+		    SCHEDULE_STOPPED;
+		bed.models[1].loaded = false;
+		bed.models[1].size = 1e9;
+		bed_take(&bed);
+		send_burst(2000, counts);
+		CU_ASSERT_EQUAL(counts[0], 200);
+	}
+}
+
+/* Ollama never lists such a model as loaded. */
+static void
+cloud_model_has_no_limit(void)
+{
+	unsigned int counts[2];
+
+	make_patient(1);
+	bed.backends[0].slots = 0;
+	bed.models[0].loaded = false;
+	bed.models[0].cloud = true;
+	bed_take(&bed);
+	send_burst(0, counts);
+	CU_ASSERT_EQUAL(counts[0], 200);
+}
+
+static void
+streams_that_loaded_model_raise_limit(void)
+{
+	struct ticket streams[LIMIT_START + 1];
+	size_t i;
+
+	make_patient(1);
+	bed.backends[0].slots = 0;
+	bed.models[0].loaded = false;
+	bed_take(&bed);
+	for (i = 0; i < ARRAY_SIZE(streams); i++) {
+		streams[i] = bed_ticket();
+		bed_ask(&bed, &streams[i]);
+	}
+	bed.now_ms += 5000;
+	CU_ASSERT_PTR_NULL(schedule_next(bed.schedule, bed.now_ms));
+	for (i = 0; i < LIMIT_START; i++)
+		ticket_began(bed.schedule, &streams[i], bed.now_ms);
+	(void)schedule_next(bed.schedule, bed.now_ms);
+	CU_ASSERT_EQUAL(streams[LIMIT_START].state, TICKET_RUNS);
+	for (i = 0; i < ARRAY_SIZE(streams); i++)
+		bed_end(&bed, &streams[i], TICKET_LEFT, false);
+	bed_free(&bed);
+}
+
+/* The server works for another model, and refuses every request for ours. */
+static void
+endless_refusals_end_wait(void)
+{
+	int64_t start_ms;
+
+	make_patient(1);
+	bed.models[bed.model_count++] = bed.models[0];
+	strcpy(bed.models[1].name, "other:latest");
+	bed_take(&bed);
+	queued = running[0] = running[1] = bed_ticket();
+	running[0].model = "other";
+	bed_ask(&bed, &running[0]);
+	ticket_began(bed.schedule, &running[0], bed.now_ms);
+	start_ms = bed.now_ms;
+	bed_ask(&bed, &queued);
+	while (queued.state == TICKET_RUNS &&
+	    bed.now_ms - start_ms < 2 * SCHEDULE_QUEUE_MS) {
+		bed_end(&bed, &queued, TICKET_BUSY, true);
+		wait_up_to(SCHEDULE_QUEUE_MS);
+	}
+	CU_ASSERT_EQUAL(queued.state, TICKET_REFUSED);
+	finish();
+}
+
 static const struct suite_test tests[] = {
 	{ "a request waits while its backend works",
 	    request_waits_while_backend_works },
@@ -267,6 +354,11 @@ static const struct suite_test tests[] = {
 	    unknown_server_gets_burst_within_a_second },
 	{ "an unknown server leaves work for a full one",
 	    unknown_server_leaves_work_for_full_one },
+	{ "an unusable replica gets no share", unusable_replica_gets_no_share },
+	{ "a cloud model has no limit", cloud_model_has_no_limit },
+	{ "streams that loaded the model raise the limit",
+	    streams_that_loaded_model_raise_limit },
+	{ "endless refusals end the wait", endless_refusals_end_wait },
 };
 
 SUITE_MAIN("schedule patient", tests)

@@ -1,7 +1,8 @@
 /*
  * Property tests with random events.  No ticket is lost or completed twice, no
  * local backend exceeds its slots, no request waits past its deadline, and no
- * request waits while it could run.
+ * request waits while it could run.  The seeds vary the policy, whether there
+ * are latency targets and a queue time, and whether the slots are known.
  */
 #include <math.h>
 #include <stdio.h>
@@ -9,16 +10,19 @@
 
 #include "lib/hash.h"
 #include "schedule/model_name.h"
+#include "schedule/route_scan.h"
 #include "tests/unit/schedule/bed.h"
 #include "tests/unit/suite.h"
 
 #define SEEDS	300
 #define STEPS	1500
 #define TICKETS	64
+#define SILENCE_MS	120000
 
 static struct bed bed;
 static struct ticket tickets[TICKETS];
 static uint64_t state;
+static bool knows_slots;
 
 static uint64_t
 draw(uint64_t below)
@@ -47,7 +51,8 @@ another_table(void)
 		    SCHEDULE_LLAMA_SERVER;
 		backend->in_service = draw(8) != 0;
 		backend->draining = draw(8) == 0;
-		backend->slots = 1 + (unsigned int)(i % 4);
+		if (knows_slots || i % 4 == 2)
+			backend->slots = 1 + (unsigned int)(i % 4);
 		backend->memory_free = draw(2) == 0 ? NAN : 1e9;
 		backend->canary_ms = draw(4) == 0 ? bed.now_ms : INT64_MIN;
 		for (k = 0; k < 3; k++) {
@@ -61,11 +66,30 @@ another_table(void)
 			model->loaded = draw(2) == 0;
 			model->size = 5e8;
 			model->limit = (unsigned int)draw(5);
+			model->limited_by = draw(2) == 0 ?
+			    DROVER_LIMIT_QUEUEING : DROVER_LIMIT_NONE;
 			model->in_flight = (unsigned int)draw(4);
 			model->open = draw(10) == 0;
 		}
 	}
 	bed_take(&bed);
+}
+
+static void
+begin(uint64_t seed)
+{
+	state = seed;
+	memset(tickets, 0, sizeof(tickets));
+	bed_make(&bed, 3);
+	bed.rule.policy = draw(2) == 0 ? SCHEDULE_AUTO :
+	    (enum schedule_policy)draw(6);
+	if (draw(2) == 0)
+		bed.rule.ttft_ms = bed.rule.tpot_ms = 0;
+	bed.options.queue_ms = draw(2) == 0 ? SCHEDULE_PATIENT :
+	    1 + (int64_t)draw(20000);
+	bed.options.silence_ms = SILENCE_MS;
+	knows_slots = draw(2) == 0;
+	another_table();
 }
 
 static void
@@ -78,6 +102,7 @@ ask(struct ticket *ticket)
 	ticket->model = names[draw(draw(10) == 0 ? 4 : 3)];
 	ticket->class = (enum schedule_class)draw(SCHEDULE_CLASSES);
 	ticket->affinity = draw(3);
+	ticket->non_streaming = draw(3) == 0;
 	if (draw(6) == 0)
 		ticket->kinds = SCHEDULE_OLLAMA;
 	if (draw(8) == 0)
@@ -132,7 +157,7 @@ check_given(const struct ticket *ticket)
 	for (i = 0; i < bed.backend_count; i++)
 		if (strcmp(bed.backends[i].name, ticket->result.backend) == 0)
 			slots = bed.backends[i].slots;
-	CU_ASSERT_TRUE_FATAL(beside <= slots);
+	CU_ASSERT_TRUE_FATAL(slots == 0 || beside <= slots);
 	CU_ASSERT_TRUE_FATAL(ticket->result.why[0] != '\0');
 	CU_ASSERT_TRUE_FATAL(ticket->pin_backend == NULL ||
 	    strcmp(ticket->pin_backend, ticket->result.backend) == 0);
@@ -153,6 +178,32 @@ all_that_is_due(void)
 	CU_ASSERT_TRUE_FATAL(schedule_wake_ms(bed.schedule) > bed.now_ms);
 }
 
+/*
+ * Scan the queues although the scheduler has not asked for it.  If that starts
+ * a request on a free slot, an event has failed to wake its queue.  The choices
+ * to load a model, to overbook a node, or to hold a request back from a free
+ * slot are only reviewed periodically.
+ */
+static void
+check_nothing_can_start(void)
+{
+	const struct sched_route *route;
+	struct sched_model *model;
+	const struct ticket *ticket;
+
+	for (model = bed.schedule->waiting; model != NULL;
+	    model = model->next_waiting)
+		if (!model->over_share && model->hold != HOLD_PROMPTS &&
+		    model->wake_ms > bed.now_ms + SWAP_CHECK_MS)
+			model->wake_ms = INT64_MIN;
+	ticket = schedule_next(bed.schedule, bed.now_ms);
+	route = ticket == NULL ? NULL : ticket->route;
+	CU_ASSERT_FALSE_FATAL(route != NULL && route->loaded &&
+	    route->backend->loading == 0 &&
+	    ticket->result.concurrent_requests < route_limit(route));
+	all_that_is_due();
+}
+
 static void
 step(void)
 {
@@ -161,14 +212,20 @@ step(void)
 	switch (draw(12)) {
 	case 0:
 		bed.now_ms += (int64_t)draw(3000);
+		/* The router reloads its table at least once a second. */
+		bed_take(&bed);
 		break;
 	case 1:
 		if (draw(10) == 0)
 			another_table();
 		break;
 	case 2:
-		if (ticket->state == TICKET_RUNS)
-			ticket_began(bed.schedule, ticket, bed.now_ms);
+		if (ticket->state != TICKET_RUNS)
+			break;
+		ticket_began(bed.schedule, ticket, bed.now_ms);
+		/* Other models learn of a finished load from the table. */
+		if (ticket->attempt.cold)
+			bed_take(&bed);
 		break;
 	case 3:
 	case 4:
@@ -194,27 +251,13 @@ no_ticket_is_lost_and_no_slot_given_twice(void)
 	size_t i;
 
 	for (seed = 1; seed <= SEEDS; seed++) {
-		state = seed;
-		memset(tickets, 0, sizeof(tickets));
-		bed_make(&bed, 3);
-		bed.rule.policy = (enum schedule_policy)(seed % 6);
-		bed.options.queue_ms = 1 + (int64_t)draw(20000);
-		another_table();
+		begin(seed);
 		for (i = 0; i < STEPS; i++) {
 			step();
 			all_that_is_due();
-			if (i % 16 != 0)
-				continue;
-			check_routes();
-			/*
-			 * Reloading the same table rechecks every queued
-			 * request.
-			 */
-			bed_take(&bed);
-			all_that_is_due();
-			bed_take(&bed);
-			CU_ASSERT_PTR_NULL_FATAL(schedule_next(bed.schedule,
-			    bed.now_ms));
+			check_nothing_can_start();
+			if (i % 16 == 0)
+				check_routes();
 		}
 		for (i = 0; i < TICKETS; i++)
 			bed_end(&bed, &tickets[i], TICKET_LEFT, false);
@@ -223,7 +266,10 @@ no_ticket_is_lost_and_no_slot_given_twice(void)
 	}
 }
 
-/* Without other events, every queued request starts or is refused in time. */
+/*
+ * Without other events, every queued request starts or is refused in time.
+ * That includes those without a queue time, as their queue stands still.
+ */
 static void
 queued_request_resolved_in_time(void)
 {
@@ -232,17 +278,15 @@ queued_request_resolved_in_time(void)
 	size_t i;
 
 	for (seed = 1; seed <= SEEDS; seed++) {
-		state = seed;
-		memset(tickets, 0, sizeof(tickets));
-		bed_make(&bed, 3);
-		another_table();
+		begin(seed);
 		for (i = 0; i < TICKETS; i++)
 			ask(&tickets[i]);
 		for (i = 0; i < 10000; i++) {
 			while ((ticket = schedule_next(bed.schedule,
 			    bed.now_ms)) != NULL)
 				CU_ASSERT_TRUE_FATAL(bed.now_ms <=
-				    ticket->wait.due_ms);
+				    MIN(ticket->wait.expires_ms,
+				    ticket->requested_ms + 2 * SILENCE_MS));
 			if (schedule_wake_ms(bed.schedule) == INT64_MAX)
 				break;
 			CU_ASSERT_TRUE_FATAL(schedule_wake_ms(bed.schedule) >
