@@ -5,6 +5,13 @@ add_library(drover-schedule STATIC active.c affinity.c alias_list.c
 	hedge.c histogram.c learn.c limit.c map.c model_name.c name.c order.c
 	outcome.c outlier.c pace.c prompt.c queue.c replica.c retry.c
 	route_limit.c route_scan.c route_search.c routes.c routes_take.c
-	schedule.c sense.c show.c silence.c slots.c swap.c ticket.c
+	schedule.c sense.c show.c silence.c slots.c speed.c swap.c ticket.c
 	ticket_end.c waiting.c)
-target_link_libraries(drover-schedule PUBLIC drover-lib m)
+target_link_libraries(drover-schedule PUBLIC drover-lib drover-schedule-rules m)
+
+# The switches of rules.def.  Only this object differs in a build with tests.
+add_library(drover-schedule-rules STATIC rules.c)
+if(DROVER_TESTS)
+	target_compile_definitions(drover-schedule-rules
+		PRIVATE DROVER_RULE_SWITCH)
+endif()

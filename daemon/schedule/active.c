@@ -133,7 +133,7 @@ void
 active_prompt_ended(const struct ticket *ticket, float ms, int64_t now_ms)
 {
 	struct sched_route *route = ticket->route;
-	float uncached_ms = prompt_token_ms(route, false) *
+	float uncached_ms = speed_prompt_token_ms(&route->speed, false) *
 	    (float)ticket->prompt_tokens * ticket->result.repeated;
 
 	if (route->active.reports_hits || ticket->attempt.distance == 0 ||

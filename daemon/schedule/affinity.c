@@ -39,7 +39,7 @@ find_by_prefix(const struct schedule *schedule, const struct sched_model *model,
 static bool
 is_roaming(const struct chat *chat, const struct ticket *ticket)
 {
-	return ticket->replies >
+	return rule_is_on(RULE_ROAMING) && ticket->replies >
 	    (chat->chat == ticket->chat ? chat->replies + 1 : 0);
 }
 
@@ -113,10 +113,12 @@ estimate_move_ms(const struct schedule *schedule, const struct ticket *ticket,
     const struct sched_route *home, const struct sched_route *other)
 {
 	const struct chat *chat = SCHEDULE_CHAT(schedule, ticket);
-	bool measured = other->prompts.costs[false].tokens > 0;
-	float uncached_ms = prompt_token_ms(measured ? other : home, false);
+	bool measured = other->speed.costs[false].tokens > 0;
+	float uncached_ms = speed_prompt_token_ms(measured ? &other->speed :
+	    &home->speed, false);
 	/* The saving is near 0 if the home has not been keeping its prompts. */
-	float saved_ms = uncached_ms - prompt_token_ms(home, true);
+	float saved_ms = uncached_ms -
+	    speed_prompt_token_ms(&home->speed, true);
 	float lost_tokens = (float)ticket->cache.tokens -
 	    (float)prompt_cached(schedule, ticket, other);
 	float move_ms = saved_ms * fmaxf(0, lost_tokens);
@@ -125,7 +127,8 @@ estimate_move_ms(const struct schedule *schedule, const struct ticket *ticket,
 	if (ticket->class != SCHEDULE_URGENT)
 		move_ms *= (float)(1 + other->in_flight + other->others);
 	/* Moving costs time once; a busy home backend delays every turn. */
-	if (!ticket->cache.by_prefix && chat->chat == ticket->chat)
+	if (!ticket->cache.by_prefix && chat->chat == ticket->chat &&
+	    rule_is_on(RULE_WAITS_ADD_UP))
 		move_ms -= (float)chat->held_ms;
 	return move_ms;
 }
@@ -172,7 +175,8 @@ affinity_holds(const struct schedule *schedule, struct ticket *ticket,
 	float move_ms, wait_ms;
 
 	if (!is_only_full(home, now_ms) || !uses_affinity(home) ||
-	    search->reason == BALANCE_TRIAL || search->route == home)
+	    search->reason == BALANCE_TRIAL || search->route == home ||
+	    !rule_is_on(RULE_CACHE_WAIT))
 		return false;
 	since_ms = ticket->wait.held_ms != 0 ? ticket->wait.held_ms : now_ms;
 	/* Leave half of the allowed time for finding another slot. */

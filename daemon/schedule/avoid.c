@@ -25,7 +25,14 @@ bool
 route_is_silent(const struct sched_route *route, int64_t now_ms)
 {
 	return now_ms > route->healthy_until_ms && route->loaded &&
-	    silence_lasts(&route->silence, now_ms);
+	    silence_lasts(&route->silence, &route->speed, SPEED_AVOID, now_ms);
+}
+
+bool
+route_is_surely_silent(const struct sched_route *route, int64_t now_ms)
+{
+	return route_is_silent(route, now_ms) &&
+	    silence_lasts(&route->silence, &route->speed, SPEED_REFUSE, now_ms);
 }
 
 /*
@@ -85,7 +92,7 @@ avoid_refresh(struct sched_route *route)
 	unsigned int mask = avoid_evaluate(route, 0);
 
 	route->healthy_until_ms = mask != 0 ? INT64_MIN :
-	    silence_begins_ms(&route->silence);
+	    silence_begins_ms(&route->silence, &route->speed);
 	route->guarded = !breaker_plain(&route->breaker) ||
 	    (mask & AVOID_FAILING) != 0;
 	if ((mask & (~AVOID_UNUSABLE | AVOID_BREAKER_OPEN)) != 0)

@@ -55,6 +55,8 @@ route_avoidance(const struct sched_route *route, int64_t now_ms)
 
 /* Return whether the route accepts requests but sends no responses. */
 bool	route_is_silent(const struct sched_route *route, int64_t now_ms);
+/* Like that, unless a non-streaming response or a reload could explain it. */
+bool	route_is_surely_silent(const struct sched_route *route, int64_t now_ms);
 /* Return whether the route was judged hung, and has not responded since. */
 bool	route_is_hung(const struct sched_route *route);
 

@@ -3,6 +3,7 @@
 
 #include "lib/hash.h"
 #include "schedule/balance.h"
+#include "schedule/rules.h"
 #include "lib/util.h"
 
 #define ALIKE	1.1	/* costs within this factor count as equal */
@@ -162,12 +163,16 @@ static double
 tolerated_cost(const struct candidate *home, const struct candidate *cheapest,
     double min, const struct balance *balance)
 {
+	double cached = rule_is_on(RULE_CACHED) ? CACHED : 1;
+
 	if (balance->stays_at == 0)
-		return CACHED * min;
+		return cached * min;
 	/* The chat's later turns gain too, and no other request is delayed. */
-	if (cheapest->load == 0 && FASTER * cheapest->token_ms < home->token_ms)
-		return min + MOVE_GAIN_MS;
-	return CACHED * min + MOVE_GAIN_MS;
+	if (cheapest->load == 0 &&
+	    FASTER * cheapest->token_ms < home->token_ms &&
+	    rule_is_on(RULE_FASTER))
+		cached = 1;
+	return cached * min + (rule_is_on(RULE_MOVE_GAIN) ? MOVE_GAIN_MS : 0);
 }
 
 /* Choose the highest hash among the candidates with nearly the lowest cost. */

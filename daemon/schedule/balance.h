@@ -53,7 +53,7 @@ struct candidate {
 	bool		loaded;
 	/* The model has been requested, but is not yet loaded. */
 	bool		loading;
-	bool		lags;		/* see silence_lags() */
+	bool		lags;		/* see SPEED_PREFER_OTHERS */
 	/* There is enough free memory to load the model. */
 	bool		fits;
 	bool		same_zone;	/* in the router's zone */

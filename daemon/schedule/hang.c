@@ -39,17 +39,15 @@ is_kept_waiting(const struct sched_route *route, const struct ticket *ticket,
 	    ticket->attempt.dispatched_ms : silence->received_ms;
 
 	if (ticket->route != route)
-		return route_is_silent(route, now_ms) &&
-		    silence_is_sure(silence, now_ms);
+		return route_is_surely_silent(route, now_ms);
 	if (ticket->non_streaming || ticket->attempt.behind)
 		return false;
-	/*
-	 * Add the load time, since Ollama reloads a model whose options change.
-	 */
-	since_ms += ticket->attempt.cold ? route_load_ms(route) :
-	    (int64_t)silence->load_ms;
-	return silence_exceeds(silence, ticket->attempt.owed_tokens,
-	    now_ms - since_ms);
+	/* The wait allows for a reload, but a first load may take longer. */
+	if (ticket->attempt.cold)
+		since_ms += route_load_ms(route) -
+		    (int64_t)route->speed.load_ms;
+	return now_ms - since_ms > speed_wait_ms(&route->speed, SPEED_REFUSE,
+	    false, ticket->attempt.owed_tokens);
 }
 
 static bool
@@ -111,12 +109,11 @@ static bool
 is_overtaken(const struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)
 {
-	const struct silence_request request = { ticket->prompt_tokens,
-		ticket->non_streaming };
-
-	return silence_is_passed(&route->silence, &request, now_ms -
-	    ticket->attempt.dispatched_ms, ticket->attempt.started,
-	    route->limit);
+	return route->silence.started - ticket->attempt.started >
+	    2u * route->limit && speed_has_bound(&route->speed, false) &&
+	    now_ms - ticket->attempt.dispatched_ms >
+	    speed_wait_ms(&route->speed, SPEED_MOVE_OVERTAKEN,
+	    ticket->non_streaming, ticket->prompt_tokens);
 }
 
 /* Look for a route other than the one that the request is running on. */
@@ -131,8 +128,8 @@ search_elsewhere(struct schedule *schedule, const struct ticket *ticket,
 	return route_search_run(schedule, route->model, &other, now_ms);
 }
 
-bool
-ticket_is_lost(struct schedule *schedule, const struct ticket *ticket,
+static bool
+should_move(struct schedule *schedule, const struct ticket *ticket,
     int64_t now_ms)
 {
 	const struct sched_route *route = ticket->route;
@@ -140,11 +137,9 @@ ticket_is_lost(struct schedule *schedule, const struct ticket *ticket,
 	struct route_search search;
 	int64_t since_ms;
 
-	if (ticket->state != TICKET_RUNS || ticket->attempt.began ||
-	    ticket_is_pinned(ticket) ||
+	if (ticket_is_pinned(ticket) ||
 	    ticket->retry.tries == ARRAY_SIZE(ticket->retry.tried))
 		return false;
-	now_ms = schedule_now(schedule, now_ms);
 	if (route_is_hung(route))
 		return search_elsewhere(schedule, ticket,
 		    now_ms).may_accept_soon;
@@ -158,7 +153,7 @@ ticket_is_lost(struct schedule *schedule, const struct ticket *ticket,
 	    backend->ailing_ms : ticket->attempt.dispatched_ms;
 	if ((backend->ailing_ms == 0 || now_ms - since_ms < AILING_MS) &&
 	    ((!route->loaded && !ticket->retry.is_free) ||
-	    !silence_is_lost(&route->silence, now_ms)))
+	    !silence_lasts(&route->silence, &route->speed, SPEED_MOVE, now_ms)))
 		return false;
 	search = search_elsewhere(schedule, ticket, now_ms);
 	/*
@@ -175,32 +170,34 @@ ticket_is_lost(struct schedule *schedule, const struct ticket *ticket,
  * model it is ended here too, because Ollama cannot unload a model while a
  * request for it is open.
  */
-bool
-ticket_hangs(struct schedule *schedule, const struct ticket *ticket,
-    int64_t now_ms)
+static bool
+should_refuse(const struct ticket *ticket, int64_t now_ms)
 {
 	const struct sched_route *route = ticket->route;
 
-	if (ticket->state != TICKET_RUNS || ticket->attempt.began)
-		return false;
-	now_ms = schedule_now(schedule, now_ms);
 	if (model_hangs(route, ticket, now_ms))
 		return now_ms - ticket->requested_ms >= HUNG_MS;
 	return !ticket_is_pinned(ticket) &&
 	    ticket_is_in_vain(route->model, ticket, now_ms);
 }
 
-bool
-ticket_is_stalled(struct schedule *schedule, const struct ticket *ticket,
-    int64_t now_ms)
+enum ticket_action
+ticket_check(struct schedule *schedule, const struct ticket *ticket,
+    bool responded, int64_t now_ms)
 {
 	const struct sched_route *route = ticket->route;
 
 	if (ticket->state != TICKET_RUNS)
-		return false;
+		return TICKET_KEEP;
 	now_ms = schedule_now(schedule, now_ms);
-	return model_hangs(route, ticket, now_ms) ||
-	    backend_is_hung(route->backend, now_ms);
+	if (responded && (model_hangs(route, ticket, now_ms) ||
+	    backend_is_hung(route->backend, now_ms)))
+		return TICKET_INTERRUPT;
+	if (responded || ticket->attempt.began)
+		return TICKET_KEEP;
+	if (should_move(schedule, ticket, now_ms))
+		return TICKET_MOVE;
+	return should_refuse(ticket, now_ms) ? TICKET_REFUSE : TICKET_KEEP;
 }
 
 enum ticket_state

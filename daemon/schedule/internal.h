@@ -8,6 +8,7 @@
 #include "schedule/avoid.h"
 #include "schedule/balance.h"
 #include "schedule/routes.h"
+#include "schedule/rules.h"
 
 /*
  * Start-time fair queuing among the callers of a model.  A request's start
@@ -127,7 +128,7 @@ unsigned int ticket_tokens(const struct ticket *ticket);
 enum ticket_state ticket_refuse(struct sched_model *model,
 	    struct ticket *ticket, enum ticket_refusal refusal,
 	    const char *why, int64_t after_ms);
-/* Like ticket_hangs(), but also works for a queued request. */
+/* Return whether a running or queued request has only hung backends left. */
 bool	ticket_is_in_vain(const struct sched_model *model,
 	    const struct ticket *ticket, int64_t now_ms);
 /* Refuse a request because its backends are hung. */
@@ -221,8 +222,6 @@ void	prompt_find(const struct schedule *schedule,
 /* Return how many of the prompt's tokens the route has probably cached. */
 uint32_t prompt_cached(const struct schedule *schedule,
 	    const struct ticket *ticket, const struct sched_route *route);
-/* Return the time per uncached or cached token, or 0 if it is unknown. */
-float	prompt_token_ms(const struct sched_route *route, bool cached);
 /* Return the time per uncached token to assume, or 0 if no route has one. */
 float	prompt_assumed_ms(const struct sched_route *route, int64_t now_ms);
 /* Predict the time for a prompt, of which "cached" tokens are cached. */
@@ -258,16 +257,13 @@ bool	pace_keeps_forwarded(const struct ticket *ticket,
 void	pace_given(struct ticket *ticket, int64_t now_ms);
 /* Record the first token of a stream. */
 void	pace_began(const struct ticket *ticket, int64_t now_ms);
-/* Record the end of a response.  "alone" means that no other one overlapped. */
-void	pace_ended(const struct ticket *ticket, unsigned int tokens, bool alone,
-	    int64_t now_ms);
+/* Record a response's time per token.  "alone" means that none overlapped. */
+void	pace_ended(const struct ticket *ticket, float token_ms, bool alone);
 /* Return whether prompts stall the route, and batching gains little there. */
 bool	pace_is_compute_bound(const struct sched_route *route);
 /* Predict the wait before the route starts a prompt that takes own_ms. */
 float	pace_wait_ms(const struct ticket *ticket,
 	    const struct sched_route *route, float own_ms, int64_t now_ms);
-/* Return the duration of a request, as the period for detecting overload. */
-int64_t	pace_duration_ms(const struct sched_model *model);
 
 /* swap.c */
 

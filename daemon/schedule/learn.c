@@ -8,8 +8,6 @@
 #include "lib/util.h"
 #include "schedule/internal.h"
 
-#define TPOT_TOKENS_MIN	4	/* tokens needed to measure the TPOT */
-#define TPOT_WEIGHT	0.2f	/* weight of the newest sample */
 #define TOKENS_MS	100
 /* Number of prompt tokens that take as long as one output token. */
 #define READ_AT_ONCE	64
@@ -90,7 +88,6 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	silence_given(&route->silence, &(struct silence_request){
 	    ticket->prompt_tokens, ticket->non_streaming }, now_ms);
 	ticket->attempt.owed_tokens = route->silence.tokens;
-	route_listen(route);
 	route_refresh(route, now_ms);
 	model->in_flight[ticket->class]++;
 	model->turn = route->id;
@@ -168,15 +165,15 @@ overdue_ms(const struct sched_route *route,
     const struct silence_request *request, double factor)
 {
 	const struct sched_model *model = route->model;
-	int64_t other_ms, most_ms = silence_overdue_ms(&route->silence,
-	    request, factor);
+	int64_t other_ms, most_ms = speed_overdue_ms(&route->speed,
+	    request->whole, request->prompt_tokens, factor);
 	uint32_t i;
 
 	if (most_ms > 0)
 		return most_ms;
 	for (i = 0; i < model->count; i++) {
-		other_ms = silence_overdue_ms(&model->routes[i]->silence,
-		    request, factor);
+		other_ms = speed_overdue_ms(&model->routes[i]->speed,
+		    request->whole, request->prompt_tokens, factor);
 		most_ms = MAX(other_ms, most_ms);
 	}
 	return most_ms;
@@ -196,7 +193,7 @@ is_overdue(const struct sched_route *route, const struct ticket *ticket,
 	    route->answered_ms ? ticket->attempt.dispatched_ms :
 	    route->answered_ms);
 
-	if (ticket->attempt.cold || waited_ms <= SILENCE_MIN_MS)
+	if (ticket->attempt.cold || waited_ms <= SPEED_WAIT_MIN_MS)
 		return false;
 	limit_ms = overdue_ms(route, request,
 	    ticket->attempt.dispatched_ms >= route->silence.abandoned_ms ? 1 :
@@ -220,17 +217,19 @@ learn_silence(struct sched_route *route, const struct ticket *ticket,
 	    is_overdue(route, ticket, &request, now_ms))
 		silence_abandoned(&route->silence,
 		    ticket->attempt.dispatched_ms, now_ms);
-	if (outcome == TICKET_DONE && !ticket->attempt.cold)
-		silence_answered(&route->silence, &request,
-		    now_ms - ticket->attempt.dispatched_ms, now_ms);
-	else
-		silence_left(&route->silence, &request, now_ms);
+	if (outcome == TICKET_DONE && !ticket->attempt.cold) {
+		silence_answered(&route->silence, &request, now_ms);
+		speed_add_first_byte(&route->speed, request.whole,
+		    request.prompt_tokens,
+		    (float)(now_ms - ticket->attempt.dispatched_ms));
+	} else
+		silence_left(&route->silence, &route->speed, &request, now_ms);
 	if (outcome == TICKET_DONE)
 		record_progress(route, now_ms);
 	else if (outcome == TICKET_NEUTRAL || outcome == TICKET_ERROR ||
 	    outcome == TICKET_UNABLE || outcome == TICKET_BUSY)
 		silence_heard(&route->silence, now_ms);
-	route_listen(route);
+	avoid_refresh(route);
 }
 
 /*
@@ -266,7 +265,7 @@ ticket_goes_on(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 		return;
 	now_ms = schedule_now(schedule, now_ms);
 	record_progress(route, now_ms);
-	route_listen(route);
+	avoid_refresh(route);
 	sense_goes_on(&route->sense, ticket->caller,
 	    ticket->report.repeated_tokens, now_ms);
 	count_tokens(ticket, ticket->report.stream_events, now_ms);
@@ -280,31 +279,53 @@ shows_slots(const struct sched_route *route, const struct ticket *ticket)
 	    route->backend->loaded_ms < ticket->attempt.dispatched_ms;
 }
 
+/* Return whether the server has run as many streams as it had at dispatch. */
+static bool
+had_slot(const struct sched_route *route, const struct ticket *ticket)
+{
+	return route->backend->slots > 0 ||
+	    ticket->result.concurrent_requests <
+	    MAX(1u, route->slots.most_streams);
+}
+
+/* Learn from the first token of a stream. */
 static void
-learn_stream_slots(struct sched_route *route, const struct ticket *ticket,
+learn_first_token(struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)
 {
-	const struct slots_stream stream = {
+	const struct limit_wanted times = latency_targets(route);
+	bool undelayed = had_slot(route, ticket);
+	struct slots_stream stream = {
 		.load = ticket->result.concurrent_requests + 1,
 		.streams = route->in_flight - route->silence.owed,
 		.non_streaming = route->silence.whole + route->others,
-		.prompt_tokens = ticket->prompt_tokens,
 		.first_ms = (float)(now_ms - ticket->attempt.dispatched_ms)
 	};
 
-	if (ticket->non_streaming || route->backend->slots > 0)
-		return;
-	if (shows_slots(route, ticket))
-		slots_stream_began(&route->slots, &stream, now_ms);
-	else
+	/* The first sample is an upper bound, even if it has queued. */
+	if (!ticket->attempt.cold && (route->speed.first.ms == 0 ||
+	    (undelayed && !ticket->attempt.overlaps)))
+		speed_add_first_token(&route->speed, ticket->prompt_tokens,
+		    stream.first_ms);
+	if (!shows_slots(route, ticket)) {
 		slots_streams_run(&route->slots, stream.streams);
+		return;
+	}
+	stream.normal_ms = speed_first_token_ms(&route->speed,
+	    ticket->prompt_tokens);
+	if (route->backend->slots == 0)
+		slots_stream_began(&route->slots, &stream, now_ms);
+	if (route->is_local && model_has_target(route->model))
+		limit_first(&route->limits, &times, (double)stream.first_ms,
+		    (double)speed_first_token_ms(&route->speed,
+		    ticket->attempt.owed_tokens), undelayed,
+		    ticket->attempt.dispatched_ms, now_ms);
 }
 
 void
 ticket_began(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 {
 	struct sched_route *route = ticket->route;
-	struct limit_wanted times;
 	double ttft_ms;
 
 	if (ticket->state != TICKET_RUNS || ticket->attempt.began)
@@ -321,8 +342,8 @@ ticket_began(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	if (!ticket->non_streaming) {
 		prompt_ended(schedule, ticket, true, 0, now_ms);
 		pace_began(ticket, now_ms);
+		learn_first_token(route, ticket, now_ms);
 	}
-	learn_stream_slots(route, ticket, now_ms);
 	route->replica.plain = ticket->report.default_context;
 	/* A trial request succeeds as soon as its first byte arrives. */
 	if (ticket->attempt.trial)
@@ -331,49 +352,13 @@ ticket_began(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 		schedule_measure(&route->model->firsts, ttft_ms, now_ms);
 	if (!route->is_local)
 		return;
-	times = latency_targets(route);
 	if (!ticket->attempt.cold)
 		schedule_measure(&route->stats.ttft, ttft_ms, now_ms);
-	if (!ticket->non_streaming && shows_slots(route, ticket) &&
-	    model_has_target(route->model))
-		limit_first(&route->limits, &times, ttft_ms,
-		    (unsigned int)ticket->attempt.owed_tokens,
-		    ticket->result.concurrent_requests < MAX(1,
-		    route->limits.most_running), ticket->attempt.dispatched_ms,
-		    now_ms);
 	if (!ticket->attempt.mark.runs) {
 		limit_runs(&route->limits, &ticket->attempt.mark, now_ms);
 		ticket->attempt.mark.tokens = ticket->report.stream_events;
 	}
 	route_refresh(route, now_ms);
-}
-
-static void
-learn_tpot(struct sched_route *route, const struct ticket *ticket,
-    unsigned int tokens, int64_t now_ms)
-{
-	double tpot_ms;
-
-	pace_ended(ticket, tokens, ran_alone(route, ticket), now_ms);
-	if (tokens < TPOT_TOKENS_MIN)
-		return;
-	if (!ticket->attempt.began || ticket->non_streaming) {
-		/* This includes the prompt, so the lowest value is the best. */
-		tpot_ms =
-		    (double)(now_ms - ticket->attempt.dispatched_ms) / tokens;
-		if (route->stats.whole_tpot_ms == 0 ||
-		    tpot_ms < route->stats.whole_tpot_ms)
-			route->stats.whole_tpot_ms = (float)tpot_ms;
-		return;
-	}
-	tpot_ms = (double)(now_ms - ticket->attempt.began_ms) / (tokens - 1);
-	route->tpot_ms = route->tpot_ms == 0 ? (float)tpot_ms :
-	    route->tpot_ms + TPOT_WEIGHT * ((float)tpot_ms - route->tpot_ms);
-	route->stats.tpot_at_ms = now_ms;
-	route->outlier.later +=
-	    ticket->attempt.began_ms > route->outlier.suspected_ms;
-	if (route->is_local)
-		schedule_measure(&route->stats.tpot, tpot_ms, now_ms);
 }
 
 /*
@@ -388,6 +373,38 @@ work_of(const struct ticket *ticket, unsigned int tokens)
 		return tokens + ticket->prompt_tokens / READ_AT_ONCE;
 	return ticket->prompt_tokens > LIMIT_TOKENS_MIN ?
 	    ticket->prompt_tokens : LIMIT_TOKENS_MIN;
+}
+
+/* Learn the time per token from a response that is complete or abandoned. */
+static void
+learn_token_time(struct sched_route *route, const struct ticket *ticket,
+    enum ticket_outcome outcome, unsigned int tokens, int64_t now_ms)
+{
+	struct speed_response response = {
+		.tokens = tokens,
+		.took_ms = (float)(now_ms - ticket->attempt.dispatched_ms + 1),
+		.generation_ms = ticket->report.generation_ms,
+		.streaming = ticket->attempt.began && !ticket->non_streaming,
+		.alone = ran_alone(route, ticket)
+	};
+	float token_ms;
+
+	if (response.streaming)
+		response.generation_ms =
+		    (float)(now_ms - ticket->attempt.began_ms);
+	else if (outcome == TICKET_DONE && (route->speed.alone_token_ms == 0 ||
+	    !ticket->attempt.cold))
+		response.work = (float)work_of(ticket, tokens);
+	token_ms = speed_add_response(&route->speed, &response, now_ms);
+	if (token_ms > 0)
+		pace_ended(ticket, token_ms, response.alone);
+	if (!response.streaming || tokens < SPEED_TOKENS_MIN)
+		return;
+	route->outlier.later +=
+	    ticket->attempt.began_ms > route->outlier.suspected_ms;
+	if (route->is_local)
+		schedule_measure(&route->stats.tpot,
+		    (double)response.generation_ms / (tokens - 1), now_ms);
 }
 
 static void
@@ -410,8 +427,10 @@ learn_response_slots(struct sched_route *route, const struct ticket *ticket,
 		response.service_ms += 1000 * (float)report->prompt_counted /
 		    report->prompt_speed;
 	/* Other servers form batches that are too large for a guess. */
-	if (route->kind == SCHEDULE_OLLAMA && !route->replica.cloud)
-		response.work = (float)work_of(ticket, tokens);
+	if (route->kind == SCHEDULE_OLLAMA && !route->replica.cloud &&
+	    rule_is_on(RULE_GUESS_SERVICE))
+		response.alone_ms = route->speed.alone_token_ms *
+		    (float)work_of(ticket, tokens);
 	slots_response_ended(&route->slots, &response, now_ms);
 }
 
@@ -455,7 +474,7 @@ learn_prompt(struct sched_route *route, const struct ticket *ticket,
 	    ran_alone(route, ticket))
 		speed = 1000.0f * (float)ticket->report.prompt_counted /
 		    (float)took_ms;
-	prompt_speed_add(&route->prompt, speed, now_ms);
+	speed_add_prompt_rate(&route->speed, speed, now_ms);
 }
 
 /*
@@ -511,13 +530,13 @@ ticket_release(struct schedule *schedule, struct ticket *ticket,
 	if (outcome == TICKET_LEFT && ticket->attempt.cold &&
 	    !ticket->attempt.began)
 		route->memory.loads_ms = now_ms + route_load_ms(route);
+	if (outcome == TICKET_DONE || outcome == TICKET_LEFT)
+		learn_token_time(route, ticket, outcome, tokens, now_ms);
 	if (outcome == TICKET_DONE) {
 		learn_prompt(route, ticket, now_ms);
 		learn_response_slots(route, ticket, tokens, now_ms);
 	}
 	outcome_record(schedule, ticket, outcome, now_ms);
-	if (outcome == TICKET_DONE || outcome == TICKET_LEFT)
-		learn_tpot(route, ticket, tokens, now_ms);
 	sense_ended(&route->sense, ticket->caller,
 	    ticket->report.repeated_tokens, tokens, now_ms);
 	record_breaker(schedule, ticket, outcome_fails_trial(ticket, outcome) ?

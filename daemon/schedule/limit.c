@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "schedule/limit.h"
+#include "schedule/rules.h"
 #include "lib/util.h"
 
 #define GROW		1.25f
@@ -21,8 +22,6 @@
 #define WORSE_WINDOWS	2
 /* Below this share, a single bad window is enough to lower the limit. */
 #define FAR_WORSE	0.8f
-/* Cap on a measured speed, relative to the expected speed. */
-#define TOO_FAST	1.05f
 /* A window longer than this gives delayed feedback. */
 #define LATE_MS		2000
 /* Maximum growth above the last good limit while feedback is delayed. */
@@ -42,16 +41,12 @@
 #define SLOWDOWN_KEPT	0.99f	/* decay factor per window */
 /* Regularization of the regression; scaled by the squared stream count. */
 #define FLAT		0.001f
-#define ALONE_WEIGHT	0.2f
-/* Weight of a time to first token that is worse than the best one. */
-#define FIRST_WEIGHT	0.01f
 /*
  * A request is assumed to have queued for a slot if its TTFT exceeds WAITED_MS
  * plus WAITED times the normal value.
  */
 #define WAITED_MS	200
 #define WAITED		3
-#define PROMPT_MIN	32	/* minimum tokens to measure prompt speed */
 
 void
 limit_init(struct limit *limit, struct limit_server *server, unsigned int slots)
@@ -353,7 +348,8 @@ grow_limit(struct limit *limit, float right, int64_t now_ms)
 		value++;
 	else
 		value *= GROW;
-	if (late && value > limit->good + LATE_MORE)
+	if (late && value > limit->good + LATE_MORE &&
+	    rule_is_on(RULE_LATE_MORE))
 		value = limit->good + LATE_MORE;
 	if (limit->back > 0 && value > limit->back) {
 		value = limit->value + 1 > limit->back ? limit->value + 1 :
@@ -415,6 +411,7 @@ follow_others(struct limit *limit, const struct limit_wanted *wanted,
 	float value = limit->value + 1;
 
 	if (limit->peak <= limit_of_server(limit) &&
+	    rule_is_on(RULE_FOLLOW_OTHERS) &&
 	    now_ms - limit->changed_ms >= BESIDE_MS &&
 	    (double)tpot_ms <= wanted->tpot_ms && limit->value + 0.5f < max)
 		set_limit(limit, value < max ? value : max);
@@ -439,23 +436,21 @@ judge_window(struct limit *limit, const struct limit_wanted *wanted,
 	/* Prompts stall the streams at any limit, so discount their time. */
 	if (is_worse(limit, n, tpot_ms * fmaxf(1 - prompting, 0.01f))) {
 		if (++limit->worse >= WORSE_WINDOWS || is_late(limit, now_ms) ||
-		    n / tpot_ms < FAR_WORSE * limit->best_speed)
+		    (n / tpot_ms < FAR_WORSE * limit->best_speed &&
+		    rule_is_on(RULE_FAR_WORSE)))
 			fall_back(limit, (double)tpot_ms > wanted->tpot_ms ?
 			    &limit->wait_ms : &limit->brief_wait_ms, now_ms);
 		return;
 	}
 	limit->worse = 0;
-	/* A few short non-streaming responses can look impossibly fast. */
-	if (is_late(limit, now_ms) && limit->mean_n > 0 &&
-	    TOO_FAST * tpot_ms < expected_tpot_ms(limit, n))
-		tpot_ms = expected_tpot_ms(limit, n) / TOO_FAST;
 	learn_best(limit, n, tpot_ms);
 	learn_slowdown(limit, n, tpot_ms);
 	right = ideal_limit(limit, wanted, n, tpot_ms);
-	if (has_waited(limit))
+	if (has_waited(limit) && rule_is_on(RULE_WAITED))
 		record_slots(limit, limit->running_peak, &limit->brief_wait_ms,
 		    now_ms);
-	else if (prompting > ALWAYS && limit->value >= enough)
+	else if (prompting > ALWAYS && limit->value >= enough &&
+	    rule_is_on(RULE_ALWAYS_PROMPTING))
 		/* Further requests would only wait inside the server. */
 		set_limit(limit, MIN(enough, MAX(right, FALL * limit->value)));
 	else if (limit->value > right)
@@ -525,25 +520,14 @@ lower_limit(struct limit *limit, int64_t now_ms)
 
 void
 limit_first(struct limit *limit, const struct limit_wanted *wanted,
-    double ttft_ms, unsigned int prompt_tokens, bool had_slot,
+    double ttft_ms, double prompt_ms, bool had_slot,
     int64_t dispatched_ms, int64_t now_ms)
 {
-	double prompt_ms, rest_ms;
 	bool late;
 
-	if (had_slot && prompt_tokens >= PROMPT_MIN)
-		limit->prompt_ms += (limit->prompt_ms == 0 ? 1 :
-		    ALONE_WEIGHT) * ((float)ttft_ms / (float)prompt_tokens -
-		    limit->prompt_ms);
-	prompt_ms = (double)limit->prompt_ms * prompt_tokens;
-	rest_ms = ttft_ms > prompt_ms ? ttft_ms - prompt_ms : 0;
-	limit->first_ms += ((float)rest_ms - limit->first_ms) *
-	    (limit->first_ms == 0 || (float)rest_ms < limit->first_ms ? 1 :
-	    FIRST_WEIGHT);
 	limit->firsts++;
 	limit->waited += !had_slot && limit->stopped_ms > dispatched_ms &&
-	    ttft_ms > WAITED_MS +
-	    WAITED * (prompt_ms + (double)limit->first_ms);
+	    ttft_ms > WAITED_MS + WAITED * prompt_ms;
 	late = ttft_ms > wanted->ttft_ms + 2 * prompt_ms;
 	limit->late += late;
 	if (dispatched_ms < limit->fell_ms)

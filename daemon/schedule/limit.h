@@ -147,10 +147,6 @@ struct limit {
 	/* First-token statistics since first_from_ms. */
 	int64_t		first_from_ms, fell_ms;
 	uint16_t	first_count, first_late;
-	/* Time per prompt token of requests that had a slot. */
-	float		prompt_ms;
-	/* Best time to first token, excluding prompt processing. */
-	float		first_ms;
 	int64_t		stopped_ms;	/* when a request last ended */
 };
 
@@ -175,12 +171,12 @@ void	limit_count_time(struct limit *limit, int64_t now_ms);
  */
 void	limit_given(struct limit *limit, unsigned int in_flight);
 /*
- * Record the first token of a request that was sent at dispatched_ms.  The
- * prompt tokens include those that were ahead of it.  had_slot means that the
- * server has run more requests at once than it had then.
+ * Record the first token of a request that was sent at dispatched_ms.
+ * prompt_ms is the typical time for its prompt and those ahead of it.  had_slot
+ * means that the server has run more requests at once than it had then.
  */
 void	limit_first(struct limit *limit, const struct limit_wanted *wanted,
-	    double ttft_ms, unsigned int prompt_tokens, bool had_slot,
+	    double ttft_ms, double prompt_ms, bool had_slot,
 	    int64_t dispatched_ms, int64_t now_ms);
 /*
  * Start counting a request as running.  A stream runs from its first token,

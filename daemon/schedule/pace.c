@@ -23,7 +23,6 @@
 #define PACED_REQUESTS	64
 /* A first token counts as delayed after this multiple of the normal time. */
 #define DELAYED		1.5f
-#define WEIGHT		0.2f	/* of the newest sample */
 /*
  * A server is compute-bound if it processes fewer than this many prompt tokens
  * in the time of one output token.  A CPU manages about 5, and a GPU over 100.
@@ -31,8 +30,6 @@
 #define COMPUTE_BOUND_TOKENS	32
 /* The speed of a shorter prompt is mostly fixed overhead, even on a GPU. */
 #define SLOW_PROMPT_MS	200
-/* A stream that did not run alone raises the token time by at most this. */
-#define SHARED_GROWTH	1.05f
 /* A larger batch is not worth draining, so no further responses are counted. */
 #define STALLED_MAX	4
 /* Free slots are used once a request has waited 1/3 of the queue time. */
@@ -41,16 +38,18 @@
 bool
 pace_is_compute_bound(const struct sched_route *route)
 {
-	const struct route_pace *pace = &route->pace;
+	float token_ms = route->speed.alone_token_ms;
 
-	return pace->requests_left > 0 && pace->token_ms > 0 && pace->token_ms <
-	    COMPUTE_BOUND_TOKENS * prompt_token_ms(route, false);
+	return route->pace.requests_left > 0 && token_ms > 0 &&
+	    token_ms < COMPUTE_BOUND_TOKENS *
+	    speed_prompt_token_ms(&route->speed, false) &&
+	    rule_is_on(RULE_COMPUTE_BOUND);
 }
 
 static bool
 is_paced(const struct ticket *ticket, const struct sched_route *route)
 {
-	if (route->pace.requests_left == 0 ||
+	if (route->pace.requests_left == 0 || !rule_is_on(RULE_PACING) ||
 	    route->model->rule->policy != SCHEDULE_AUTO ||
 	    (ticket_is_pinned(ticket) && !ticket->forwarded))
 		return false;
@@ -80,7 +79,7 @@ pace_keeps_forwarded(const struct ticket *ticket,
 static float
 generation_ms(const struct sched_route *route)
 {
-	return route->model->mean_tokens * route->pace.token_ms;
+	return route->model->mean_tokens * route->speed.alone_token_ms;
 }
 
 static float
@@ -118,19 +117,16 @@ float
 pace_wait_ms(const struct ticket *ticket, const struct sched_route *route,
     float own_ms, int64_t now_ms)
 {
-	float left_ms = (float)(route->prompts.end_ms - now_ms);
-	float wait_ms = MAX(0, left_ms);
+	float wait_ms = (float)MAX(0, route->prompts.end_ms - now_ms);
 
 	if (!pace_is_compute_bound(route) || !is_paced(ticket, route))
 		return wait_ms;
-	/* An overdue prompt probably needs as long again. */
-	if (route->silence.owed > route->silence.whole && left_ms < 0)
-		wait_ms = -left_ms;
 	/*
 	 * Count the delay to the other queued requests.  Otherwise all of them
 	 * would wait for the fastest server while the slower ones are idle.
 	 */
 	if (ticket->cache.affinity_backend != route->id &&
+	    rule_is_on(RULE_OTHERS_QUEUED) &&
 	    drain_deadline_ms(ticket, route, own_ms, now_ms) > now_ms)
 		wait_ms += others_queued(ticket, route->model) *
 		    (own_ms + generation_ms(route));
@@ -142,7 +138,8 @@ lead_ms(const struct sched_route *route)
 {
 	const struct sched_model *model = route->model;
 
-	if (model_has_target(model) || pace_is_compute_bound(route))
+	if (model_has_target(model) || pace_is_compute_bound(route) ||
+	    !rule_is_on(RULE_PROMPT_BATCHES))
 		return LEAD_MS;
 	return MIN(LEAD_MS + LEAD_EACH_MS * (int64_t)model->queue.count,
 	    LEAD_MAX_MS);
@@ -177,29 +174,12 @@ pace_holds(const struct ticket *ticket, struct route_search *search,
 	return true;
 }
 
-/*
- * Running requests one at a time shortens them, which must not make a brief
- * burst look like overload.  While the queued requests would fit in the slots,
- * use the duration that they would have there.
- */
-int64_t
-pace_duration_ms(const struct sched_model *model)
-{
-	uint32_t running = MAX(1, model_in_flight(model));
-
-	if (!model->compute_bound || running >= model->limit ||
-	    model->queue.count > model->limit)
-		return (int64_t)model->mean_ms;
-	return (int64_t)model->mean_ms * model->limit / running;
-}
-
 void
 pace_given(struct ticket *ticket, int64_t now_ms)
 {
 	struct sched_route *route = ticket->route;
 
 	ticket->attempt.overlaps = route->prompts.end_ms - LEAD_MS > now_ms;
-	route->model->compute_bound = pace_is_compute_bound(route);
 	if (route->pace.requests_left > 0)
 		route->pace.requests_left--;
 }
@@ -209,15 +189,13 @@ pace_began(const struct ticket *ticket, int64_t now_ms)
 {
 	struct sched_route *route = ticket->route;
 	float ms = (float)(now_ms - ticket->attempt.dispatched_ms);
+	float normal_ms = route->speed.first.ms;
 
 	if (ticket->attempt.cold || route->replica.cloud ||
 	    route->in_remote_cluster)
 		return;
-	if (!ticket->attempt.overlaps)
-		route->pace.first_ms += (route->pace.first_ms == 0 ? 1 :
-		    WEIGHT) * (ms - route->pace.first_ms);
-	else if (route->pace.first_ms > 0 &&
-	    ms > DELAYED * route->pace.first_ms)
+	if (ticket->attempt.overlaps && normal_ms > 0 &&
+	    ms > DELAYED * normal_ms)
 		route->pace.requests_left = PACED_REQUESTS;
 }
 
@@ -230,30 +208,21 @@ reports_slow_prompts(const struct ticket *ticket, float token_ms)
 	return tokens > 0 && tokens < COMPUTE_BOUND_TOKENS;
 }
 
-/* Other requests can only slow a stream down, so trust its faster samples. */
-static void
-learn_token_time(struct route_pace *pace, float ms, bool alone)
+void
+pace_ended(const struct ticket *ticket, float token_ms, bool alone)
 {
-	if (pace->token_ms == 0)
-		pace->token_ms = ms;
-	else if (alone)
-		pace->token_ms = (pace->token_ms + ms) / 2;
-	else
-		pace->token_ms = MIN(ms, SHARED_GROWTH * pace->token_ms);
-}
-
-/* Learn from the server's own timing of a response. */
-static void
-learn_from_report(struct route_pace *pace, const struct ticket *ticket,
-    float token_ms, bool alone)
-{
+	struct sched_route *route = ticket->route;
+	struct route_pace *pace = &route->pace;
 	const struct ticket_report *report = &ticket->report;
-	bool stalled = !alone && token_ms > DELAYED * pace->token_ms;
+	float alone_ms = route->speed.alone_token_ms;
+	bool stalled = !alone && token_ms > DELAYED * alone_ms;
 	bool starts;
 
+	if (route->replica.cloud || route->in_remote_cluster)
+		return;
 	if (report->prompt_speed > 0)
 		pace->slow_prompts =
-		    reports_slow_prompts(ticket, pace->token_ms) &&
+		    reports_slow_prompts(ticket, alone_ms) &&
 		    1000 * (float)report->prompt_counted >=
 		    SLOW_PROMPT_MS * report->prompt_speed;
 	/*
@@ -269,23 +238,4 @@ learn_from_report(struct route_pace *pace, const struct ticket *ticket,
 		pace->reported = true;
 		pace->requests_left = PACED_REQUESTS;
 	}
-}
-
-void
-pace_ended(const struct ticket *ticket, unsigned int tokens, bool alone,
-    int64_t now_ms)
-{
-	struct sched_route *route = ticket->route;
-	float ms = ticket->report.generation_ms;
-
-	if (tokens < 2 || route->replica.cloud || route->in_remote_cluster)
-		return;
-	if (ticket->attempt.began && !ticket->non_streaming)
-		ms = (float)(now_ms - ticket->attempt.began_ms);
-	ms /= (float)(tokens - 1);
-	/* Tokens that arrive in a burst do not show the server's speed. */
-	if (ms < 1)
-		return;
-	learn_token_time(&route->pace, ms, alone);
-	learn_from_report(&route->pace, ticket, ms, alone);
 }

@@ -17,11 +17,8 @@
 #define SAMPLE_MIN	256
 #define SLOW_SAMPLE_MIN	16
 #define SLOW_MS		200
-#define STALL_FACTOR	10
-#define STALE_MS	30000	/* age at which a measurement is in doubt */
-#define STALE_REQUESTS	10	/* the same, in durations of a request */
-#define STALE_DECAY	0.25f
-#define DECAY		0.95f	/* of earlier samples */
+/* On a CPU, a cost is in doubt only after this many durations of a request. */
+#define STALE_REQUESTS	10
 
 /* Return the key of a prefix on a route, or on any route if that is NULL. */
 static uint64_t
@@ -87,28 +84,21 @@ prompt_cached(const struct schedule *schedule, const struct ticket *ticket,
 }
 
 float
-prompt_token_ms(const struct sched_route *route, bool cached)
-{
-	const struct prompt_cost *cost = &route->prompts.costs[cached];
-
-	return cost->ms > 0 ? cost->ms / cost->tokens : 0;
-}
-
-float
 prompt_assumed_ms(const struct sched_route *route, int64_t now_ms)
 {
-	float own_ms = prompt_token_ms(route, false);
+	float own_ms = speed_prompt_token_ms(&route->speed, false);
 	float other_ms = route->model->prompt_token_ms;
-	int64_t age_ms = now_ms - route->prompts.sampled_ms;
+	int64_t age_ms = now_ms - route->speed.cost_at_ms;
 
 	if (own_ms == 0)
 		return other_ms;
 	/* The slower a server is, the more it costs to test its speed again. */
 	if (pace_is_compute_bound(route) &&
-	    (float)age_ms <= STALE_REQUESTS * route->stats.mean_ms)
+	    (float)age_ms <= STALE_REQUESTS * route->stats.mean_ms &&
+	    rule_is_on(RULE_SLOW_RETEST))
 		return own_ms;
 	/* A route that was slow once must get requests to show otherwise. */
-	return age_ms > STALE_MS ? MIN(own_ms, other_ms) : own_ms;
+	return age_ms > SPEED_STALE_MS ? MIN(own_ms, other_ms) : own_ms;
 }
 
 float
@@ -116,9 +106,10 @@ prompt_ms(const struct ticket *ticket, const struct sched_route *route,
     uint32_t cached, int64_t now_ms)
 {
 	float token_ms = prompt_assumed_ms(route, now_ms);
+	float cached_ms = speed_prompt_token_ms(&route->speed, true);
 
 	return token_ms * (float)(ticket->prompt_tokens - cached) +
-	    fminf(token_ms, prompt_token_ms(route, true)) * (float)cached;
+	    fminf(token_ms, cached_ms) * (float)cached;
 }
 
 void
@@ -147,31 +138,31 @@ prompt_given(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 }
 
 static void
-add_sample(struct sched_route *route, bool cached, float ms, float tokens)
+add_sample(struct sched_route *route, bool cached, float ms, float tokens,
+    int64_t now_ms)
 {
-	struct prompt_cost *cost = &route->prompts.costs[cached];
-
-	cost->ms = DECAY * cost->ms + ms;
-	cost->tokens = DECAY * cost->tokens + tokens;
+	speed_add_prompt(&route->speed, cached, tokens, ms, now_ms);
 	if (!cached)
-		route->model->prompt_token_ms = prompt_token_ms(route, false);
+		route->model->prompt_token_ms =
+		    speed_prompt_token_ms(&route->speed, false);
 }
 
 /* Learn from the time that a stream's first token took. */
 static void
 learn_from_stream(struct sched_route *route, const struct ticket *ticket,
-    float ms)
+    float ms, int64_t now_ms)
 {
 	uint32_t missed = ticket->prompt_tokens - ticket->attempt.hit_tokens;
+	uint32_t tokens = MAX(missed, ticket->attempt.hit_tokens);
 	bool cached = ticket->attempt.hit_tokens > missed;
 
 	/* Prompts in one batch end together, which would hide the saving. */
 	if (cached && (ticket->attempt.overlaps || route->silence.owed > 0))
-		return;
+		tokens = 0;
 	if (cached)
-		ms -= (float)missed * prompt_token_ms(route, false);
-	add_sample(route, cached, ms,
-	    (float)MAX(missed, ticket->attempt.hit_tokens));
+		ms -= (float)missed *
+		    speed_prompt_token_ms(&route->speed, false);
+	add_sample(route, cached, ms, (float)tokens, now_ms);
 }
 
 /* On a fast route, the time for a short prompt is mostly fixed overhead. */
@@ -180,24 +171,12 @@ is_too_short(const struct sched_route *route, const struct ticket *ticket,
     float ms)
 {
 	float normal_ms = ticket->non_streaming ? route->stats.mean_ms :
-	    route->pace.first_ms;
+	    route->speed.first.ms;
 
 	if (normal_ms == 0)
 		normal_ms = ms;
 	return ticket->prompt_tokens <
 	    (normal_ms < SLOW_MS ? SAMPLE_MIN : SLOW_SAMPLE_MIN);
-}
-
-/* Return true for a single sample that even a cache miss cannot explain. */
-static bool
-is_stall(struct sched_route *route, float ms, float tokens)
-{
-	float expected_ms = prompt_token_ms(route, false) * tokens;
-	bool repeated = route->prompts.stalled;
-
-	route->prompts.stalled = expected_ms > 0 &&
-	    ms > STALL_FACTOR * expected_ms;
-	return route->prompts.stalled && !repeated;
 }
 
 static void
@@ -208,21 +187,15 @@ learn_cost(struct sched_route *route, const struct ticket *ticket, float ms,
 	    OUTPUT_TOKEN_COST * (float)MAX(1, output_tokens);
 
 	if (ticket->attempt.cold || is_too_short(route, ticket, ms) ||
-	    (ticket->non_streaming && now_ms < route->model->streamed_ms) ||
-	    is_stall(route, ms, tokens))
+	    (ticket->non_streaming && now_ms < route->model->streamed_ms))
 		return;
-	if (now_ms - route->prompts.sampled_ms > STALE_MS) {
-		route->prompts.costs[false].ms *= STALE_DECAY;
-		route->prompts.costs[false].tokens *= STALE_DECAY;
-	}
-	route->prompts.sampled_ms = now_ms;
 	if (ticket->non_streaming) {
 		add_sample(route, false, ms,
-		    tokens - (float)ticket->attempt.hit_tokens);
+		    tokens - (float)ticket->attempt.hit_tokens, now_ms);
 		return;
 	}
-	learn_from_stream(route, ticket, ms);
-	route->model->streamed_ms = now_ms + STALE_MS;
+	learn_from_stream(route, ticket, ms, now_ms);
+	route->model->streamed_ms = now_ms + SPEED_STALE_MS;
 }
 
 /* Return when the server was free to begin the prompt of a stream. */
@@ -233,7 +206,8 @@ prompt_start_ms(const struct sched_route *route, const struct ticket *ticket)
 	    route->prompts.finished_ms);
 
 	/* With one slot, the previous request shows when this one got it. */
-	if (route->slots.running == 1 && route->slots.most_streams <= 1)
+	if (route->slots.running == 1 && route->slots.most_streams <= 1 &&
+	    rule_is_on(RULE_SINGLE_SLOT))
 		return MAX(route->prompts.freed_ms, start_ms);
 	return start_ms;
 }

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "schedule/queue.h"
+#include "schedule/rules.h"
 #include "lib/util.h"
 
 /* The queue counts as growing for this many periods after a record length. */
@@ -315,7 +316,8 @@ queue_pick(struct queue *queue, struct ticket *ticket, int64_t now_ms)
 	has_time = now_ms - next->wait.queued_ms <
 	    (next->wait.expires_ms - next->wait.queued_ms) / 3 * 2;
 	newest = newest_first(queue) || (has_time && now_ms < queue->grows_ms);
-	weight = newest || has_time ? PROMPT_WEIGHT : 0;
+	weight = (newest || has_time) && rule_is_on(RULE_SHORT_FIRST) ?
+	    PROMPT_WEIGHT : 0;
 	for (next = first_of_caller(queue, ticket, newest);
 	    next != NULL && left-- > 0; next = next_of_caller(next, newest)) {
 		rank = newest ? -next->requested_ms : next->requested_ms;

@@ -14,7 +14,8 @@ consider_opening(struct sched_route *route, int64_t now_ms)
 	if (route->kind != SCHEDULE_OLLAMA || route->replica.cloud)
 		slots_open_at(&route->slots, now_ms);
 	else if (route->loaded && route->silence.whole > 0 &&
-	    route->in_flight >= route->slots.value)
+	    route->in_flight >= route->slots.value &&
+	    rule_is_on(RULE_OPEN_OLLAMA))
 		slots_open_at(&route->slots, now_ms + EVIDENCE_MS);
 }
 

@@ -35,8 +35,8 @@ breaker_holds(struct scan *scan, const struct sched_route *route)
 static float
 tpot_ms(const struct sched_route *route, int64_t now_ms)
 {
-	return now_ms - route->stats.tpot_at_ms < TPOT_HOLDS_MS ?
-	    route->tpot_ms : 0;
+	return now_ms - route->speed.token_at_ms < TPOT_HOLDS_MS ?
+	    route->speed.token_ms : 0;
 }
 
 /* The slots of another cluster are shared by all its models. */
@@ -62,7 +62,9 @@ may_be_evicted(const struct sched_route *route, const struct ticket *ticket,
 	bool suspected = backend->load_is_risky && now_ms - backend->loaded_ms <
 	    (ticket->wait.due_ms - ticket->wait.queued_ms) / RISKY_DIVISOR;
 
-	return backend->loading > 0 && (backend->evicts || suspected) &&
+	return backend->loading > 0 && (backend->evicts ||
+	    (suspected && rule_is_on(RULE_RISKY_LOAD))) &&
+	    rule_is_on(RULE_EVICTION_PAUSE) &&
 	    route->loaded && route->model->count > 1 &&
 	    route->model->rule->policy == SCHEDULE_AUTO &&
 	    route->in_flight + route->others ==
@@ -75,8 +77,9 @@ is_lagging(const struct sched_route *route, int64_t now_ms)
 {
 	const struct silence *silence = &route->silence;
 
-	return route->in_flight > 0 &&
-	    silence_lags(silence, now_ms - route->prompts.explained_ms) &&
+	return route->in_flight > 0 && rule_is_on(RULE_LAGGING) &&
+	    now_ms - silence->received_ms > route->prompts.explained_ms +
+	    speed_wait_ms(&route->speed, SPEED_PREFER_OTHERS, false, 0) &&
 	    (silence->whole < route->in_flight ||
 	    (float)(now_ms - silence->received_ms) > route->stats.mean_ms);
 }

@@ -78,7 +78,8 @@ drop_over_share(struct scan *scan, const struct sched_model *model,
 	/* A candidate with a limit will be full before an open route is. */
 	for (i = 0; i < scan->count; i++)
 		others += !route_is_open(scan->choices[i].route);
-	if (others == 0 || model->rule->active_tokens > 0)
+	if (others == 0 || model->rule->active_tokens > 0 ||
+	    !rule_is_on(RULE_SHARE))
 		return;
 	share = SHARE_FACTOR * (float)(scan->load + model->queue.count +
 	    (scan->ticket->state != TICKET_WAITS)) / (float)replicas;
@@ -104,7 +105,7 @@ drop_queueing(struct scan *scan)
 	for (i = 0; i < scan->count; i++)
 		if (!route_would_queue(scan->choices[i].route))
 			scan->choices[kept++] = scan->choices[i];
-	if (kept > 0)
+	if (kept > 0 && rule_is_on(RULE_FREE_SLOT_FIRST))
 		scan->count = kept;
 }
 
@@ -209,7 +210,7 @@ scan_overbooked(struct scan *scan, const struct sched_model *model,
 	int64_t starved_ms = scan->now_ms - waited_ms(scan, model) + STARVED_MS;
 
 	if (scan->count > 0 || scan->has_local || scan->full == 0 ||
-	    scan->load <= model_in_flight(model))
+	    scan->load <= model_in_flight(model) || !rule_is_on(RULE_OVERBOOK))
 		return;
 	if (scan->now_ms < starved_ms) {
 		wake_by(scan->search, starved_ms);
@@ -299,8 +300,6 @@ predict_prompts(struct scan *scan)
 		    scan->now_ms);
 		one->wait_ms = pace_wait_ms(scan->ticket, one->route,
 		    one->prompt_ms, scan->now_ms);
-		one->wait_ms = MAX(one->wait_ms,
-		    slots_wait_ms(&one->route->slots, one->load));
 	}
 }
 

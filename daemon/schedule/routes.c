@@ -168,13 +168,6 @@ routes_add(struct routes *routes, struct backend *backend,
 	return route;
 }
 
-void
-route_listen(struct sched_route *route)
-{
-	route->silence.speed = (float)prompt_speed_slowest(&route->prompt);
-	avoid_refresh(route);
-}
-
 static void
 free_route(struct sched_route *route)
 {

@@ -19,6 +19,7 @@
 #include "schedule/sense.h"
 #include "schedule/silence.h"
 #include "schedule/slots.h"
+#include "schedule/speed.h"
 
 struct backend {
 	char		node[SCHEDULE_NAME_BYTES];
@@ -123,8 +124,6 @@ struct sched_model {
 	int64_t		swept_ms;	/* last vain search for hung requests */
 	/* Share of recent chat turns that followed one on another router. */
 	float		roaming;
-	/* The last request went to a compute-bound route; see pace.c. */
-	bool		compute_bound;
 	/* The sleeping backend that queued requests need, or NULL. */
 	const struct backend *sleeper;
 	enum hold	hold;		/* why a request last waited */
@@ -184,12 +183,8 @@ struct route_memory {
 	bool		leaving;	/* see struct schedule_model */
 };
 
-/* The cost of a route's prompts; see prompt.c. */
+/* The prompts that a route is processing; see prompt.c. */
 struct route_prompts {
-	/* Decaying sums of time and tokens, for uncached and cached prompts. */
-	struct prompt_cost { float ms, tokens; } costs[2];
-	int64_t		sampled_ms;	/* when they last got a sample */
-	bool		stalled;	/* the last sample was far too slow */
 	/* A clock that runs at 1/in_flight of real time; its last update. */
 	double		share_ms;
 	int64_t		share_at_ms;
@@ -204,10 +199,6 @@ struct route_prompts {
 
 /* See pace.c. */
 struct route_pace {
-	/* Mean time to the first token if no other prompt is ahead. */
-	float		first_ms;
-	/* Time per output token of a stream that runs alone, or 0. */
-	float		token_ms;
 	uint16_t	requests_left;	/* until pacing ends */
 	/* The server's own timing has started the pacing once. */
 	bool		reported;
@@ -227,10 +218,8 @@ struct route_active {
 };
 
 struct route_stats {
-	int64_t		tpot_at_ms;	/* last update of the route's tpot_ms */
 	int64_t		shared_ms;	/* last time with concurrent requests */
 	float		mean_ms;	/* mean request duration */
-	float		whole_tpot_ms;	/* lowest of non-streaming responses */
 	uint32_t	good, bad;	/* decaying counts for outlier.h */
 	uint32_t	refusals;	/* busy responses since any output */
 	uint64_t	requests, failures, tokens;
@@ -270,7 +259,6 @@ struct sched_route {
 	bool		asleep;
 	uint8_t		draws;		/* enum schedule_affinity */
 	uint8_t		limited_by;	/* enum drover_limit */
-	float		tpot_ms;	/* moving average, or 0 if unknown */
 	struct backend	*backend;
 	struct sched_model	*model;
 
@@ -287,7 +275,7 @@ struct sched_route {
 	struct route_stats stats;
 	struct limit	limits;
 	struct slots	slots;
-	struct prompt_speed prompt;
+	struct route_speed speed;
 
 	/* The state of the failure detectors. */
 	struct breaker	breaker;
@@ -422,8 +410,6 @@ void	routes_rearrange(struct routes *routes);
 /* Update the cached fields after a change of the load, limit or breaker. */
 void	route_refresh(struct sched_route *route, int64_t now_ms);
 
-/* Update the cached fields after a change of route->silence. */
-void	route_listen(struct sched_route *route);
 /* Return the time allowed for loading the model from a slow disk. */
 int64_t	route_load_ms(const struct sched_route *route);
 

@@ -18,8 +18,6 @@
 /* A model is omitted from the statistics after this long without a request. */
 #define ASKED_MS	3600000
 
-/* Assume a slow disk, at 100 MB/s. */
-#define LOAD_BYTES_PER_MS	1e5
 #define LOAD_LEAST_MS		10000
 
 static const struct schedule_rule rule_auto = {
@@ -150,7 +148,7 @@ adopt_limit(struct sched_route *route, const struct schedule_model *given,
 int64_t
 route_load_ms(const struct sched_route *route)
 {
-	return LOAD_LEAST_MS + 2 * (int64_t)route->silence.load_ms;
+	return LOAD_LEAST_MS + 2 * (int64_t)route->speed.load_ms;
 }
 
 /*
@@ -253,8 +251,7 @@ update_route(struct sched_route *route, const struct schedule_model *given,
 	if (route->replica.plain && route->replica.context > 0)
 		route->replica.plain_context = route->replica.context;
 	route->draws = (uint8_t)given->draws;
-	route->silence.load_ms = given->size > 0 ?
-	    (float)(given->size / LOAD_BYTES_PER_MS) : 0;
+	speed_set_size(&route->speed, given->size);
 	if (backend->is_local) {
 		route->open = route->half_open = false;
 		route->others = given->in_flight < UINT16_MAX ?
@@ -292,7 +289,6 @@ update_route(struct sched_route *route, const struct schedule_model *given,
 			silence_heard(&route->silence, backend->canary_ms);
 	}
 	failure_review(route, now_ms);
-	route_listen(route);
 	route_refresh(route, now_ms);
 }
 

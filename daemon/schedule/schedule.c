@@ -78,8 +78,8 @@ list_peers(const struct sched_model *model, struct outlier_peer *peers,
 			break;
 		peers[count++] = (struct outlier_peer){
 			.outlier = &route->outlier,
-			.tpot_ms = route->tpot_ms > 0 ?
-			    (double)route->tpot_ms : NAN,
+			.tpot_ms = route->speed.token_ms > 0 ?
+			    (double)route->speed.token_ms : NAN,
 			.failures = route->stats.bad == 0 ? 0 :
 			    (double)route->stats.bad /
 			    (route->stats.good + route->stats.bad),
@@ -234,8 +234,8 @@ schedule_replica(const struct schedule *schedule, const char *node,
 	str_copy(replica->id, sizeof(replica->id), route_model_id(route));
 	replica->supports = route->replica.supports;
 	replica->unsupported = route->replica.unsupported;
-	replica->token_ms = route->tpot_ms > 0 ? route->tpot_ms :
-	    route->stats.whole_tpot_ms;
+	replica->token_ms = route->speed.token_ms > 0 ? route->speed.token_ms :
+	    route->speed.alone_token_ms;
 	replica->context = route->replica.context_limit;
 	return true;
 }

@@ -149,9 +149,26 @@ enum ticket_outcome {
 	TICKET_LEFT,		/* the client disconnected */
 	TICKET_BUSY,		/* 429, or 503 from another router */
 	TICKET_UNREACHED,	/* cannot connect */
-	TICKET_MOVED,		/* see ticket_is_lost() */
-	TICKET_HUNG,		/* see ticket_hangs() */
+	TICKET_MOVED,		/* see TICKET_MOVE */
+	TICKET_HUNG,		/* see TICKET_REFUSE */
 	TICKET_FAILED		/* invalid, truncated or no response */
+};
+
+/* What to do with a running request; see ticket_check(). */
+enum ticket_action {
+	TICKET_KEEP,
+	/*
+	 * End it with TICKET_MOVED.  Its backend is unhealthy or has been
+	 * silent for longer than any prompt could take, and there is another.
+	 */
+	TICKET_MOVE,
+	/*
+	 * End it with TICKET_HUNG.  It has waited long enough, and all backends
+	 * that could serve it are hung, or its model is and it cannot move.
+	 */
+	TICKET_REFUSE,
+	/* Its response cannot continue, as the backend or the model is hung. */
+	TICKET_INTERRUPT
 };
 
 /* Why a backend rejected a request without doing any work. */
@@ -445,23 +462,21 @@ void	ticket_began(struct schedule *schedule, struct ticket *ticket,
 void	ticket_goes_on(struct schedule *schedule, struct ticket *ticket,
 	    int64_t now_ms);
 /*
- * Return whether the request should move to another backend, because its
- * current backend is unhealthy or has been silent for longer than any prompt
- * could take.  If so, end it with TICKET_MOVED.
+ * Check whether a request should keep waiting for its backend.  If "responded"
+ * is set, because the client has received part of a response, the result is
+ * TICKET_KEEP or TICKET_INTERRUPT.  Otherwise it is never TICKET_INTERRUPT.
  */
-bool	ticket_is_lost(struct schedule *schedule, const struct ticket *ticket,
-	    int64_t now_ms);
+enum ticket_action ticket_check(struct schedule *schedule,
+	    const struct ticket *ticket, bool responded, int64_t now_ms);
+#define ticket_is_lost(schedule, ticket, now_ms) \
+	(ticket_check(schedule, ticket, false, now_ms) == TICKET_MOVE)
+#define ticket_hangs(schedule, ticket, now_ms) \
+	(ticket_check(schedule, ticket, false, now_ms) == TICKET_REFUSE)
+#define ticket_is_stalled(schedule, ticket, now_ms) \
+	(ticket_check(schedule, ticket, true, now_ms) == TICKET_INTERRUPT)
 /* Return whether the whole backend has been hung for the grace period. */
 bool	schedule_hangs(struct schedule *schedule, const char *node,
 	    const char *backend, int64_t now_ms);
-/*
- * Return whether every backend that could serve the request is hung, and the
- * request has waited long enough.  If so, end it with TICKET_HUNG, which
- * refuses it.  This also applies to a request on a hung model that cannot
- * move, so call ticket_is_lost() first.
- */
-bool	ticket_hangs(struct schedule *schedule, const struct ticket *ticket,
-	    int64_t now_ms);
 /*
  * Copy the server's error for a ticket that was refused as TICKET_FAILING.
  * Returns false if the back-off has ended in the meantime.
@@ -469,12 +484,6 @@ bool	ticket_hangs(struct schedule *schedule, const struct ticket *ticket,
 bool	schedule_load_error(struct schedule *schedule,
 	    const struct ticket *ticket, struct ticket_error *error,
 	    int64_t now_ms);
-/*
- * Check whether a response that has begun cannot continue, because the
- * backend, or the model on that backend, is known to be hung.
- */
-bool	ticket_is_stalled(struct schedule *schedule,
-	    const struct ticket *ticket, int64_t now_ms);
 /*
  * Return when the ticket's backend last sent a response byte for this model to
  * any client.  Returns 0 if it never has, or if the ticket is not running.

@@ -38,7 +38,7 @@ schedule_route(const struct schedule *schedule, size_t index,
 	row->ttft_p90 = quantile(route->stats.ttft, 0.9, now_ms);
 	row->tpot_p50 = quantile(route->stats.tpot, 0.5, now_ms);
 	row->tpot_p90 = quantile(route->stats.tpot, 0.9, now_ms);
-	row->prompt_speed = prompt_speed_slowest(&route->prompt);
+	row->prompt_speed = speed_slowest_prompt_rate(&route->speed);
 	if (row->prompt_speed == 0)
 		row->prompt_speed = NAN;
 	row->progress_ms = route->answered_ms;

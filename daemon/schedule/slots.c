@@ -4,6 +4,7 @@
 
 #include "lib/util.h"
 #include "schedule/limit.h"
+#include "schedule/rules.h"
 
 /* Growth after a prompt start, before and after queueing was first seen. */
 #define GROWTH_FIRST	4
@@ -140,18 +141,11 @@ void
 slots_stream_began(struct slots *slots, const struct slots_stream *stream,
     int64_t now_ms)
 {
-	float first_ms = fmaxf(1, stream->first_ms), normal_ms;
-	float tokens = (float)MAX(1, stream->prompt_tokens);
+	float first_ms = fmaxf(1, stream->first_ms);
+	float normal_ms = stream->normal_ms;
 
-	/* The first sample is an upper bound, even if it has queued. */
-	if (stream->load <= MAX(1, slots->most_streams) ||
-	    slots->first_ms == 0) {
-		average(&slots->first_ms, first_ms, WEIGHT);
-		average(&slots->first_tokens, tokens, WEIGHT);
-	}
 	slots->most_streams = (uint16_t)MAX(stream->streams,
 	    slots->most_streams);
-	normal_ms = slots->first_ms * fmaxf(1, tokens / slots->first_tokens);
 	/* A stream that runs beside all earlier requests needed no slot. */
 	if (stream->load <= stream->streams)
 		normal_ms = fmaxf(first_ms, normal_ms);
@@ -161,19 +155,6 @@ slots_stream_began(struct slots *slots, const struct slots_stream *stream,
 	    now_ms);
 }
 
-/* Return the longest time for which the response can have been running. */
-static float
-guess_service_ms(struct slots *slots, const struct slots_response *response)
-{
-	float work_ms = response->took_ms / response->work;
-
-	if (response->load == 1)
-		average(&slots->work_ms, work_ms, WEIGHT);
-	else if (slots->work_ms == 0 || work_ms < slots->work_ms)
-		slots->work_ms = work_ms;
-	return BATCH_FACTOR * slots->work_ms * response->work;
-}
-
 void
 slots_response_ended(struct slots *slots, const struct slots_response *response,
     int64_t now_ms)
@@ -181,14 +162,15 @@ slots_response_ended(struct slots *slots, const struct slots_response *response,
 	float service_ms = response->service_ms, least = 1;
 	float weight = fminf(WEIGHT, 1 / (float)response->load);
 
-	if (service_ms == 0 && response->work == 0) {
+	if (service_ms == 0 && response->alone_ms == 0) {
 		if (slots->saturated && response->load >= slots->value &&
-		    now_ms - slots->queued_ms > UNCONFIRMED_MS)
+		    now_ms - slots->queued_ms > UNCONFIRMED_MS &&
+		    rule_is_on(RULE_UNCONFIRMED))
 			slots->saturated = false;
 		return;
 	}
 	if (service_ms == 0) {
-		service_ms = guess_service_ms(slots, response);
+		service_ms = BATCH_FACTOR * response->alone_ms;
 		least = BATCH_FACTOR - 1;
 	}
 	service_ms = fminf(service_ms, response->took_ms);
@@ -206,7 +188,8 @@ slots_reported(struct slots *slots, unsigned int load, unsigned int running,
 {
 	float backlog = mean_ms > 0 ? (float)load * BACKLOG_MS / mean_ms : 0;
 
-	if (now_ms - slots->reported_ms < REPORT_MS)
+	if (now_ms - slots->reported_ms < REPORT_MS ||
+	    !rule_is_on(RULE_REPORTED_QUEUE))
 		return;
 	slots->reported_ms = now_ms;
 	/* Requests that the server has not counted may be in other stages. */

@@ -33,10 +33,6 @@ struct slots {
 	int64_t		queued_ms;	/* time of the last such sample */
 	int64_t		opens_ms;	/* or INT64_MAX */
 	int64_t		reported_ms;	/* see slots_reported() */
-	/* Mean first-token time and prompt of the streams that had a slot. */
-	float		first_ms, first_tokens;
-	/* Time per unit of work of a response that did not queue, or 0. */
-	float		work_ms;
 	/* Means of the fields of struct slots_response. */
 	float		service_ms, share_ms;
 };
@@ -46,8 +42,8 @@ struct slots_stream {
 	unsigned int	load;	/* requests in flight when it was sent */
 	/* Streams that are running now, and non-streaming requests. */
 	unsigned int	streams, non_streaming;
-	uint32_t	prompt_tokens;
 	float		first_ms;
+	float		normal_ms;	/* typical for its prompt */
 };
 
 /* The end of a non-streaming response. */
@@ -57,8 +53,8 @@ struct slots_response {
 	/* Its part of that time, if divided among the requests in flight. */
 	float		share_ms;
 	float		service_ms;	/* reported by the server, or 0 */
-	/* Its size in output tokens, or 0 if its time must not be guessed. */
-	float		work;
+	/* Its time without other requests, or 0 if that must not be guessed. */
+	float		alone_ms;
 };
 
 /* Forget everything, as after a restart of the server. */

@@ -267,7 +267,7 @@ swap_choose(struct candidate *candidates, size_t count, bool first,
 		best.fits = !first;
 	}
 	can_swap = best.route != NULL || (kept < count && waited < RISK_AFTER);
-	if (first)
+	if (first && rule_is_on(RULE_SPARE_BUSY_MODEL))
 		kept = drop_risky(candidates, kept, can_swap, now_ms);
 	if (best.route != NULL)
 		candidates[kept++] = best;

@@ -62,7 +62,8 @@ model_queue_ms(const struct schedule *schedule, const struct sched_model *model)
  * router restarts, and they need not be refused.
  */
 uint64_t
-model_queue_max(const struct schedule *schedule, const struct sched_model *model)
+model_queue_max(const struct schedule *schedule,
+    const struct sched_model *model)
 {
 	int64_t queue_ms = model_queue_ms(schedule, model);
 	double each = WAITING_MAX;
@@ -127,8 +128,7 @@ may_free_slot(const struct schedule *schedule, const struct sched_route *route,
 	    route->answered_ms != 0)
 		return true;
 	if (backend->silent || route_refuses_everything(route) ||
-	    (route_is_silent(route, now_ms) &&
-	    silence_is_sure(&route->silence, now_ms)))
+	    route_is_surely_silent(route, now_ms))
 		return false;
 	if (backend->server.in_flight + route->others == 0)
 		return route->stats.refusals == 0 &&
@@ -329,7 +329,7 @@ serve_or_wait(struct schedule *schedule, struct sched_model *model,
 	/* A queue also grows without overload while the model is loading. */
 	if (model->mean_ms > 0 && model->loaded > 0)
 		queue_watch(&model->queue, model_in_flight(model),
-		    pace_duration_ms(model), now_ms);
+		    (int64_t)model->mean_ms, now_ms);
 	/*
 	 * Some requests will time out, so switch to LIFO order, which lets the
 	 * newer ones succeed.

@@ -85,7 +85,7 @@ shed_passed(const struct schedule *schedule, const struct ticket *started,
 	struct sched_model *model = route->model;
 	int64_t queue_ms = model_queue_ms(schedule, model);
 
-	if (queue_ms == SCHEDULE_PATIENT)
+	if (queue_ms == SCHEDULE_PATIENT || !rule_is_on(RULE_SHED))
 		return;
 	/* Refuse nothing if all have a slot.  "started" is in both counts. */
 	if (model->queue.count + model_in_flight(model) - 1 <= model->limit)
@@ -95,7 +95,7 @@ shed_passed(const struct schedule *schedule, const struct ticket *started,
 	    now_ms - route->backend->loaded_ms < queue_ms)
 		return;
 	queue_shed(&model->queue, started,
-	    MAX(pace_duration_ms(model), queue_ms / SHED_DIVISOR), now_ms);
+	    MAX((int64_t)model->mean_ms, queue_ms / SHED_DIVISOR), now_ms);
 }
 
 /* Dequeue a ticket that starts or is refused, if any. */

@@ -332,8 +332,8 @@ check_clients(struct run *run)
 		else if (client->ticket.attempt.began)
 			ticket_goes_on(run->schedule, &client->ticket,
 			    clock_of(run));
-		else if (ticket_is_lost(run->schedule, &client->ticket,
-		    clock_of(run)))
+		else if (ticket_check(run->schedule, &client->ticket, false,
+		    clock_of(run)) == TICKET_MOVE)
 			end_attempt(client, TICKET_MOVED);
 	}
 }

@@ -10,7 +10,7 @@
 #include "lib/hash.h"
 #include "lib/util.h"
 #include "schedule/schedule.h"
-#include "schedule/silence.h"
+#include "schedule/speed.h"
 
 #define TICK_MS		250	/* the router checks its requests */
 #define TABLE_TICKS	4	/* the core polls the servers */
@@ -300,8 +300,8 @@ check_flights(struct cluster *cluster)
 		else if (flight->job.made > 0)
 			ticket_goes_on(cluster->schedule, &flight->ticket,
 			    clock_of(cluster));
-		else if (ticket_is_lost(cluster->schedule, &flight->ticket,
-		    clock_of(cluster)))
+		else if (ticket_check(cluster->schedule, &flight->ticket, false,
+		    clock_of(cluster)) == TICKET_MOVE)
 			end_attempt(flight, TICKET_MOVED);
 	}
 }

@@ -80,10 +80,10 @@ advance(struct ticket *ticket, const struct workload *work)
 	} else if (work->timeout_ms > 0 &&
 	    bed.now_ms - ticket->requested_ms >= work->timeout_ms) {
 		bed_end(&bed, ticket, TICKET_LEFT, false);
-	} else if (ticket_is_lost(bed.schedule, ticket, bed.now_ms)) {
+	} else if (bed_moves(&bed, ticket)) {
 		bed_end(&bed, ticket, TICKET_MOVED, true);
-	} else if (ticket_hangs(bed.schedule, ticket, bed.now_ms) ||
-	    ticket_is_stalled(bed.schedule, ticket, bed.now_ms)) {
+	} else if (bed_refuses(&bed, ticket) ||
+	    bed_interrupts(&bed, ticket)) {
 		bed_end(&bed, ticket, TICKET_HUNG, false);
 		failed++;
 	}

@@ -171,6 +171,22 @@ chat_moves_to_idle_backend_only_if_faster(void)
 	}
 }
 
+/* On fast backends, a large ratio of the costs may be a few milliseconds. */
+static void
+chat_does_not_move_for_negligible_gain(void)
+{
+	struct balance balance = { .policy = SCHEDULE_AUTO, .affinity = 5,
+		.stays_at = hash_mix(1), .cached_at = hash_mix(1) };
+
+	begin(2);
+	candidates[0].token_ms = candidates[1].token_ms = 0.01f;
+	candidates[0].wait_ms = 50;
+	candidates[1].prompt_ms = 10;
+	CU_ASSERT_EQUAL(choose(2, &balance), hash_mix(1));
+	candidates[0].wait_ms = 500;
+	CU_ASSERT_EQUAL(choose(2, &balance), hash_mix(2));
+}
+
 /* Count how many of 100 requests with affinity for backend 1 of 2 go there. */
 static int
 drawn(enum schedule_affinity draws, bool chat)
@@ -249,6 +265,8 @@ a_popular_prompt_does_not_pile_up(void)
 static const struct suite_test tests[] = {
 	{ "a chat moves to an idle backend only if that is faster",
 	    chat_moves_to_idle_backend_only_if_faster },
+	{ "a chat does not move for a negligible gain",
+	    chat_does_not_move_for_negligible_gain },
 	{ "auto goes where the model is loaded",
 	    auto_goes_where_the_model_is_loaded },
 	{ "round robin uses each backend in turn",

@@ -83,6 +83,27 @@ bed_end(struct bed *bed, struct ticket *ticket, enum ticket_outcome outcome,
 	    bed->now_ms);
 }
 
+bool
+bed_moves(struct bed *bed, const struct ticket *ticket)
+{
+	return ticket_check(bed->schedule, ticket, false, bed->now_ms) ==
+	    TICKET_MOVE;
+}
+
+bool
+bed_refuses(struct bed *bed, const struct ticket *ticket)
+{
+	return ticket_check(bed->schedule, ticket, false, bed->now_ms) ==
+	    TICKET_REFUSE;
+}
+
+bool
+bed_interrupts(struct bed *bed, const struct ticket *ticket)
+{
+	return ticket_check(bed->schedule, ticket, true, bed->now_ms) ==
+	    TICKET_INTERRUPT;
+}
+
 size_t
 bed_takers(struct bed *bed, const char *model, unsigned int kinds)
 {

@@ -34,6 +34,10 @@ struct ticket bed_ticket(void);
 enum ticket_state bed_ask(struct bed *bed, struct ticket *ticket);
 enum ticket_state bed_end(struct bed *bed, struct ticket *ticket,
 	    enum ticket_outcome outcome, bool again);
+/* Return whether ticket_check() gives that action. */
+bool	bed_moves(struct bed *bed, const struct ticket *ticket);
+bool	bed_refuses(struct bed *bed, const struct ticket *ticket);
+bool	bed_interrupts(struct bed *bed, const struct ticket *ticket);
 /* Query the scheduler for a request without any needs. */
 size_t	bed_takers(struct bed *bed, const char *model, unsigned int kinds);
 unsigned int bed_usable_kinds(struct bed *bed);

@@ -167,6 +167,41 @@ cache_that_fits_is_not_reported(void)
 	}
 }
 
+/*
+ * Run five chats on four Ollamas with one slot, two of which have the given
+ * step time.  Returns the ratio of the mean time to that of least connections.
+ */
+static double
+chats_on_single_slots(bool streams, double step_ms)
+{
+	struct crowd crowd = crowd_of(ollama_with(1), 4, 5);
+	double ratio = 0;
+
+	crowd.servers[1].spec.step_ms = crowd.servers[3].spec.step_ms = step_ms;
+	crowd.turns = 12;
+	crowd.output = (struct crowd_range){ 20, 400 };
+	crowd.pause_ms = 1000;
+	crowd.start_ms = 8000;
+	crowd.chats = true;
+	crowd.streams = streams;
+	for (crowd.seed = 1; crowd.seed <= 4; crowd.seed++)
+		ratio += crowd_run(&crowd, true).mean_ms /
+		    crowd_run(&crowd, false).mean_ms / 4;
+	return ratio;
+}
+
+static void
+chat_prefers_free_slot(void)
+{
+	CU_ASSERT(chats_on_single_slots(false, 90) < 0.94);
+}
+
+static void
+wait_for_slot_is_not_prompt_time(void)
+{
+	CU_ASSERT(chats_on_single_slots(true, 30) < 1.05);
+}
+
 static const struct suite_test tests[] = {
 	{ "a long queue is served", long_queue_is_served },
 	{ "a batching server gets its load", batching_server_gets_its_load },
@@ -178,6 +213,9 @@ static const struct suite_test tests[] = {
 	    active_tokens_prevent_overflow },
 	{ "a cache that fits is not reported",
 	    cache_that_fits_is_not_reported },
+	{ "a chat prefers a free slot", chat_prefers_free_slot },
+	{ "a wait for the slot is not prompt time",
+	    wait_for_slot_is_not_prompt_time },
 };
 
 SUITE_MAIN("schedule crowd", tests)

@@ -31,7 +31,7 @@ hang(size_t backend, enum schedule_hang how)
 static bool
 is_hung(const struct ticket *ticket)
 {
-	return ticket_hangs(bed.schedule, ticket, bed.now_ms);
+	return bed_refuses(&bed, ticket);
 }
 
 static struct ticket
@@ -315,7 +315,7 @@ no_request_refused_while_backend_works(void)
 	CU_ASSERT_FALSE(is_hung(&runs));
 	runs.pin_backend = NULL;
 	CU_ASSERT_FALSE(is_hung(&runs));
-	CU_ASSERT_TRUE(ticket_is_lost(bed.schedule, &runs, bed.now_ms));
+	CU_ASSERT_TRUE(bed_moves(&bed, &runs));
 	hang(1, SCHEDULE_HANGS);
 	CU_ASSERT_FALSE(is_hung(&runs));
 	bed.now_ms += 5000;

@@ -220,37 +220,19 @@ limit_climbs_back_to_below_overload(void)
 	CU_ASSERT_EQUAL(limit_now(&server.limit), 12);
 }
 
-/*
- * Report one window of non-streaming responses, with the speed multiplied by
- * "faster".
- */
+/* Report one window of non-streaming responses. */
 static void
-whole_answers(double faster)
+whole_answers(void)
 {
 	unsigned int i;
 
 	follow();
 	server.now_ms += 3000;
 	for (i = 0; i < server.running; i++) {
-		server.tokens[i] += 3000 * faster / pace_ms();
+		server.tokens[i] += 3000 / pace_ms();
 		limit_tokens(&server.limit, &wanted, &server.marks[i],
 		    (uint32_t)server.tokens[i], server.now_ms);
 	}
-}
-
-static void
-implausibly_fast_window_ignored(void)
-{
-	unsigned int i, before;
-
-	begin(18, 2);
-	while (limit_now(&server.limit) < 8)
-		whole_answers(1);
-	whole_answers(1.3);
-	before = limit_now(&server.limit);
-	for (i = 0; i < 5; i++)
-		whole_answers(1);
-	CU_ASSERT_TRUE(limit_now(&server.limit) >= before + 3);
 }
 
 /* The effect of an increase shows only when the responses end. */
@@ -262,7 +244,7 @@ limit_grows_by_one_for_non_streaming_responses(void)
 	begin(18, 2);
 	for (step = 0; step < 20; step++) {
 		before = limit_now(&server.limit);
-		whole_answers(1);
+		whole_answers();
 		CU_ASSERT_TRUE(before < 11 ||
 		    limit_now(&server.limit) <= before + 1);
 	}
@@ -270,10 +252,10 @@ limit_grows_by_one_for_non_streaming_responses(void)
 }
 
 static void
-first_token(double ttft_ms, unsigned int prompt_tokens, bool alone)
+first_token(double ttft_ms, double prompt_ms, bool alone)
 {
 	server.now_ms += 2000;
-	limit_first(&server.limit, &wanted, ttft_ms, prompt_tokens, alone,
+	limit_first(&server.limit, &wanted, ttft_ms, prompt_ms, alone,
 	    server.now_ms - 1, server.now_ms);
 }
 
@@ -283,13 +265,12 @@ late_first_tokens_lower_limit(void)
 	int i;
 
 	begin(20, 1);
-	/* Unloaded, the server reads 200 prompt tokens per second. */
-	first_token(5000, 1000, true);
+	first_token(5000, 5000, true);
 	for (i = 0; i < 6; i++)
-		first_token(20500, 2000, false);
+		first_token(20500, 10000, false);
 	CU_ASSERT_EQUAL(limit_now(&server.limit), 4);
 	for (i = 0; i < 6; i++)
-		first_token(21500, 2000, false);
+		first_token(21500, 10000, false);
 	CU_ASSERT_EQUAL(limit_now(&server.limit), 3);
 }
 
@@ -472,8 +453,6 @@ static const struct suite_test tests[] = {
 	    limit_falls_when_throughput_drops },
 	{ "the limit climbs back to below the overload",
 	    limit_climbs_back_to_below_overload },
-	{ "an implausibly fast window is ignored",
-	    implausibly_fast_window_ignored },
 	{ "the limit grows by one for non-streaming responses",
 	    limit_grows_by_one_for_non_streaming_responses },
 	{ "late first tokens lower the limit", late_first_tokens_lower_limit },

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/util.h"
+#include "schedule/slots.h"
 #include "tests/unit/schedule/bed.h"
 #include "tests/unit/suite.h"
 
@@ -333,6 +334,23 @@ endless_refusals_end_wait(void)
 	finish();
 }
 
+/* Streams have set the limit, and untimed responses cannot raise it. */
+static void
+unconfirmed_limit_expires(void)
+{
+	const struct slots_response untimed = { .load = 2, .took_ms = 1000 };
+	struct slots slots;
+
+	slots_init(&slots);
+	slots_adopt(&slots, 2, 1000);
+	slots_response_ended(&slots, &untimed, 2000);
+	slots_open_at(&slots, 2000);
+	CU_ASSERT_FALSE(slots_is_open(&slots, 2000));
+	slots_response_ended(&slots, &untimed, 90000);
+	slots_open_at(&slots, 90000);
+	CU_ASSERT_TRUE(slots_is_open(&slots, 90000));
+}
+
 static const struct suite_test tests[] = {
 	{ "a request waits while its backend works",
 	    request_waits_while_backend_works },
@@ -358,6 +376,7 @@ static const struct suite_test tests[] = {
 	{ "a cloud model has no limit", cloud_model_has_no_limit },
 	{ "streams that loaded the model raise the limit",
 	    streams_that_loaded_model_raise_limit },
+	{ "an unconfirmed limit expires", unconfirmed_limit_expires },
 	{ "endless refusals end the wait", endless_refusals_end_wait },
 };
 

@@ -89,12 +89,12 @@ silent_backend_gets_no_requests(void)
 	CU_ASSERT_TRUE(given("a") > 0);
 	bed.now_ms += 1500;
 	CU_ASSERT_EQUAL(given("a"), 0);
-	CU_ASSERT_FALSE(ticket_is_lost(bed.schedule, &held, bed.now_ms));
+	CU_ASSERT_FALSE(bed_moves(&bed, &held));
 	/* A prompt of this length cannot explain the wait. */
 	bed.now_ms += 14000;
-	CU_ASSERT_TRUE(ticket_is_lost(bed.schedule, &held, bed.now_ms));
+	CU_ASSERT_TRUE(bed_moves(&bed, &held));
 	ticket_began(bed.schedule, &held, bed.now_ms);
-	CU_ASSERT_FALSE(ticket_is_lost(bed.schedule, &held, bed.now_ms));
+	CU_ASSERT_FALSE(bed_moves(&bed, &held));
 	CU_ASSERT_TRUE(given("a") > 0);
 	bed_end(&bed, &held, TICKET_DONE, false);
 	bed_free(&bed);
@@ -111,15 +111,14 @@ overtaken_request_moves_to_another_backend(void)
 	for (i = 0; i < 40; i++) {
 		other = at("a", 100);
 		bed.now_ms += 100;
-		CU_ASSERT_FALSE(ticket_is_lost(bed.schedule, &held,
-		    bed.now_ms));
+		CU_ASSERT_FALSE(bed_moves(&bed, &held));
 		ticket_began(bed.schedule, &other, bed.now_ms);
 		bed_end(&bed, &other, TICKET_DONE, false);
 	}
 	bed.now_ms += 9000;
 	other = at("a", 100);
 	ticket_began(bed.schedule, &other, bed.now_ms);
-	CU_ASSERT_TRUE(ticket_is_lost(bed.schedule, &held, bed.now_ms));
+	CU_ASSERT_TRUE(bed_moves(&bed, &held));
 	bed_end(&bed, &other, TICKET_DONE, false);
 	/* A long prompt does explain the wait. */
 	bed_end(&bed, &held, TICKET_LEFT, false);
@@ -128,8 +127,7 @@ overtaken_request_moves_to_another_backend(void)
 		other = at("a", 100);
 		bed.now_ms += 400;
 		ticket_began(bed.schedule, &other, bed.now_ms);
-		CU_ASSERT_FALSE(ticket_is_lost(bed.schedule, &held,
-		    bed.now_ms));
+		CU_ASSERT_FALSE(bed_moves(&bed, &held));
 		bed_end(&bed, &other, TICKET_DONE, false);
 	}
 	bed_end(&bed, &held, TICKET_LEFT, false);
@@ -147,9 +145,9 @@ request_stays_while_other_backends_full(void)
 	others[0] = at("b", 60000);
 	others[1] = at("b", 60000);
 	bed.now_ms += 17000;
-	CU_ASSERT_FALSE(ticket_is_lost(bed.schedule, &held, bed.now_ms));
+	CU_ASSERT_FALSE(bed_moves(&bed, &held));
 	bed_end(&bed, &others[0], TICKET_DONE, false);
-	CU_ASSERT_TRUE(ticket_is_lost(bed.schedule, &held, bed.now_ms));
+	CU_ASSERT_TRUE(bed_moves(&bed, &held));
 	bed_end(&bed, &others[1], TICKET_DONE, false);
 	bed_end(&bed, &held, TICKET_DONE, false);
 	bed_free(&bed);
@@ -164,10 +162,10 @@ processing_long_prompt_not_silence(void)
 	held = at("a", 60000);
 	bed.now_ms += 110000;
 	CU_ASSERT_FALSE(is_silent("a"));
-	CU_ASSERT_FALSE(ticket_is_lost(bed.schedule, &held, bed.now_ms));
+	CU_ASSERT_FALSE(bed_moves(&bed, &held));
 	bed.now_ms += 12000;
 	CU_ASSERT_TRUE(is_silent("a"));
-	CU_ASSERT_FALSE(ticket_is_lost(bed.schedule, &held, bed.now_ms));
+	CU_ASSERT_FALSE(bed_moves(&bed, &held));
 	bed_end(&bed, &held, TICKET_DONE, false);
 	bed_free(&bed);
 }
@@ -184,9 +182,9 @@ a_large_model_may_be_loaded_again(void)
 	held = at("a", 100);
 	bed.now_ms += 80000;
 	CU_ASSERT_EQUAL(given("a"), 0);
-	CU_ASSERT_FALSE(ticket_is_lost(bed.schedule, &held, bed.now_ms));
+	CU_ASSERT_FALSE(bed_moves(&bed, &held));
 	bed.now_ms += 20000;
-	CU_ASSERT_TRUE(ticket_is_lost(bed.schedule, &held, bed.now_ms));
+	CU_ASSERT_TRUE(bed_moves(&bed, &held));
 	bed_end(&bed, &held, TICKET_DONE, false);
 	bed_free(&bed);
 }
@@ -226,7 +224,7 @@ non_streaming_responses_may_take_longer(void)
 	bed.now_ms += 2000;
 	CU_ASSERT_TRUE(is_silent("a"));
 	bed.now_ms += 200000;
-	CU_ASSERT_FALSE(ticket_is_lost(bed.schedule, &held, bed.now_ms));
+	CU_ASSERT_FALSE(bed_moves(&bed, &held));
 	bed_end(&bed, &held, TICKET_DONE, false);
 	CU_ASSERT_FALSE(is_silent("a"));
 	bed_free(&bed);
@@ -262,14 +260,14 @@ unhealthy_backend_avoided_if_another_exists(void)
 	bed.backends[0].unhealthy = true;
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(given("a"), 0);
-	CU_ASSERT_FALSE(ticket_is_lost(bed.schedule, &held, bed.now_ms));
+	CU_ASSERT_FALSE(bed_moves(&bed, &held));
 	bed.now_ms += 2000;
-	CU_ASSERT_TRUE(ticket_is_lost(bed.schedule, &held, bed.now_ms));
+	CU_ASSERT_TRUE(bed_moves(&bed, &held));
 	CU_ASSERT_EQUAL(bed_end(&bed, &held, TICKET_MOVED, true),
 	    TICKET_RUNS);
 	CU_ASSERT_STRING_EQUAL(held.result.backend, "b");
-	CU_ASSERT_FALSE(ticket_is_lost(bed.schedule, &held,
-	    bed.now_ms + 5000));
+	CU_ASSERT_EQUAL(ticket_check(bed.schedule, &held, false,
+	    bed.now_ms + 5000), TICKET_KEEP);
 	bed_end(&bed, &held, TICKET_DONE, false);
 	/*
 	 * As the only backend, it still gets requests and keeps those that it
@@ -280,7 +278,7 @@ unhealthy_backend_avoided_if_another_exists(void)
 	CU_ASSERT_EQUAL(given("a"), 10);
 	pinned = at("a", 100);
 	bed.now_ms += 9000;
-	CU_ASSERT_FALSE(ticket_is_lost(bed.schedule, &pinned, bed.now_ms));
+	CU_ASSERT_FALSE(bed_moves(&bed, &pinned));
 	bed_end(&bed, &pinned, TICKET_DONE, false);
 	bed_free(&bed);
 }
@@ -297,7 +295,7 @@ suspect_backend_keeps_requests(void)
 	bed_take(&bed);
 	CU_ASSERT_EQUAL(given("a"), 0);
 	bed.now_ms += 20000;
-	CU_ASSERT_FALSE(ticket_is_lost(bed.schedule, &held, bed.now_ms));
+	CU_ASSERT_FALSE(bed_moves(&bed, &held));
 	bed_end(&bed, &held, TICKET_DONE, false);
 	bed_free(&bed);
 }

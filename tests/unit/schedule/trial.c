@@ -150,9 +150,9 @@ hung_trial_moves_to_another_backend(void)
 	trial = ask();
 	CU_ASSERT_STRING_EQUAL(trial.result.backend, "a");
 	bed.now_ms += 5000;
-	CU_ASSERT_FALSE(ticket_is_lost(bed.schedule, &trial, bed.now_ms));
+	CU_ASSERT_FALSE(bed_moves(&bed, &trial));
 	bed.now_ms += 60000;
-	CU_ASSERT_TRUE(ticket_is_lost(bed.schedule, &trial, bed.now_ms));
+	CU_ASSERT_TRUE(bed_moves(&bed, &trial));
 	CU_ASSERT_EQUAL(bed_end(&bed, &trial, TICKET_MOVED, true),
 	    TICKET_RUNS);
 	CU_ASSERT_STRING_EQUAL(trial.result.backend, "b");

@@ -62,11 +62,11 @@ only_the_hung_model_is_affected(void)
 	hung = send_to_a("tiny");
 	healthy = send_to_a("vectors");
 	bed.now_ms += 60000;
-	CU_ASSERT_FALSE(ticket_hangs(bed.schedule, &hung, bed.now_ms));
+	CU_ASSERT_FALSE(bed_refuses(&bed, &hung));
 	judge(0, true);
-	CU_ASSERT_TRUE(ticket_hangs(bed.schedule, &hung, bed.now_ms));
-	CU_ASSERT_FALSE(ticket_hangs(bed.schedule, &healthy, bed.now_ms));
-	CU_ASSERT_FALSE(ticket_is_stalled(bed.schedule, &healthy, bed.now_ms));
+	CU_ASSERT_TRUE(bed_refuses(&bed, &hung));
+	CU_ASSERT_FALSE(bed_refuses(&bed, &healthy));
+	CU_ASSERT_FALSE(bed_interrupts(&bed, &healthy));
 	CU_ASSERT_EQUAL(bed_takers(&bed, "tiny", SCHEDULE_ANY), 0);
 	CU_ASSERT_EQUAL(bed_takers(&bed, "vectors", SCHEDULE_ANY),
 	    1);
@@ -86,11 +86,11 @@ requests_move_at_the_verdict(void)
 	ticket_began(bed.schedule, &stream, bed.now_ms);
 	waiting = send_to_a("tiny");
 	bed.now_ms += 5000;
-	CU_ASSERT_FALSE(ticket_is_stalled(bed.schedule, &stream, bed.now_ms));
-	CU_ASSERT_FALSE(ticket_is_lost(bed.schedule, &waiting, bed.now_ms));
+	CU_ASSERT_FALSE(bed_interrupts(&bed, &stream));
+	CU_ASSERT_FALSE(bed_moves(&bed, &waiting));
 	judge(0, true);
-	CU_ASSERT_TRUE(ticket_is_stalled(bed.schedule, &stream, bed.now_ms));
-	CU_ASSERT_TRUE(ticket_is_lost(bed.schedule, &waiting, bed.now_ms));
+	CU_ASSERT_TRUE(bed_interrupts(&bed, &stream));
+	CU_ASSERT_TRUE(bed_moves(&bed, &waiting));
 	CU_ASSERT_EQUAL(bed_end(&bed, &waiting, TICKET_MOVED, true),
 	    TICKET_RUNS);
 	CU_ASSERT_STRING_EQUAL(waiting.result.backend, "b");
@@ -183,7 +183,7 @@ a_response_outweighs_the_verdict(void)
 	ticket_goes_on(bed.schedule, &stream, bed.now_ms += 100);
 	bed.now_ms += 10000;
 	bed_take(&bed);
-	CU_ASSERT_FALSE(ticket_is_stalled(bed.schedule, &stream, bed.now_ms));
+	CU_ASSERT_FALSE(bed_interrupts(&bed, &stream));
 	CU_ASSERT_EQUAL(count_sent_to_a(), 20);
 	bed_end(&bed, &stream, TICKET_DONE, false);
 	bed_free(&bed);
