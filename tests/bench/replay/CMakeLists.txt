@@ -23,3 +23,13 @@ drover_bench(replay-cpu SOURCES cpu.c virtual.c
 add_library(replay-crowd STATIC crowd.c)
 target_link_libraries(replay-crowd PUBLIC replay-scene drover-schedule)
 drover_bench(replay-floor SOURCES floor.c LIBS replay-crowd)
+
+# Each rule of daemon/schedule/rules.def is needed by a test or a workload.
+foreach(kind tests workloads)
+	add_test(NAME schedule-rule-${kind} COMMAND python3 -B
+		${CMAKE_CURRENT_SOURCE_DIR}/rules.py ${kind})
+	set_tests_properties(schedule-rule-${kind} PROPERTIES TIMEOUT 1800
+		ENVIRONMENT DROVER_BUILD=${CMAKE_BINARY_DIR})
+endforeach()
+set_tests_properties(schedule-rule-tests PROPERTIES LABELS unit)
+set_tests_properties(schedule-rule-workloads PROPERTIES LABELS "nightly;cpu")

@@ -47,6 +47,7 @@ static const struct workload {
 	{ "the same through one router", 20, 4, 16, 16, 5, 3, 2.8, 1, 1, 1 },
 	{ "three routers", 20, 4, 16, 16, 5, 3, 2.8, 1, 1, 3 },
 	{ "three routers, single turns", 50, 1, 1, 9, 0, 4, 1, 0, 0.5, 3 },
+	{ "three chats on unequal servers", 3, 10, 16, 5, 5, 6, 0, 0, 0.6, 1 },
 };
 
 static const struct hardware {

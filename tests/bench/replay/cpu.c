@@ -71,6 +71,8 @@ static const struct workload {
 	    &many_threads, 8, 300, 600, 300, 40, 14000, 0 },
 	{ { "many threads, short replies", { 2, 1 }, 1, 1, false, false },
 	    &many_threads, 8, 300, 450, 500, 10, 8000, 0 },
+	{ { "swapping, slow loads", { 1, 1 }, 3, 1, true, false },
+	    &many_threads, 2, 24, 40, 28, 8, 8000, 0 },
 };
 
 struct summary {

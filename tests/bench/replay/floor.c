@@ -165,9 +165,12 @@ describe(uint64_t seed, const struct family *family, const struct crowd *crowd)
 	    crowd->patience_ms);
 }
 
-/* Returns the ratio of the throughputs, and counts a miss of the floor. */
+/*
+ * Returns the ratio of the throughputs, counts a miss of the floor, and adds
+ * the logarithm of the ratio of the mean times to *delays.
+ */
 static double
-compare(uint64_t number, unsigned int *misses)
+compare(uint64_t number, unsigned int *misses, double *delays)
 {
 	struct crowd crowd = { .seed = number * REPEATS };
 	uint64_t seed = hash_mix(number);
@@ -184,6 +187,8 @@ compare(uint64_t number, unsigned int *misses)
 		    (uintmax_t)number, ours.failed);
 	ratio = plain.tokens_per_s > 0 ?
 	    ours.tokens_per_s / plain.tokens_per_s : 1;
+	if (ours.mean_ms > 0 && plain.mean_ms > 0)
+		*delays += log(ours.mean_ms / plain.mean_ms);
 	if (ratio >= FLOOR && ours.failed <= plain.failed)
 		return ratio;
 	describe(number, family, &crowd);
@@ -194,11 +199,19 @@ compare(uint64_t number, unsigned int *misses)
 	return ratio;
 }
 
+static void
+print_ratio(const char *name, double ratio)
+{
+	printf("{\"name\": \"%s\", \"value\": %.3f, \"unit\": \"ratio\", "
+	    "\"peer\": \"least connections\", \"ratio\": %.2f}\n", name, ratio,
+	    ratio);
+}
+
 int
 main(int argc, char **argv)
 {
 	uint64_t seed, first = 1, last = SEEDS;
-	double ratio, logarithms = 0, least = INFINITY, count;
+	double ratio, logarithms = 0, delays = 0, least = INFINITY, count;
 	unsigned int misses = 0;
 
 	if (argc == 2 && strcmp(argv[1], "--smoke") == 0)
@@ -211,16 +224,16 @@ main(int argc, char **argv)
 	    last < first)
 		errx(EX_USAGE, "usage: bench-replay-floor [FIRST LAST]");
 	for (seed = first; seed <= last; seed++) {
-		ratio = compare(seed, &misses);
+		ratio = compare(seed, &misses, &delays);
 		logarithms += log(ratio);
 		least = fmin(ratio, least);
 	}
 	count = (double)(last - first + 1);
 	printf("{\"name\": \"workloads below the floor\", \"value\": %.3f, "
-	    "\"unit\": \"share\"}\n", misses / count);
-	printf("{\"name\": \"throughput, geometric mean\", \"value\": %.3f, "
-	    "\"unit\": \"of least connections\"}\n", exp(logarithms / count));
-	printf("{\"name\": \"throughput, lowest\", \"value\": %.3f, "
-	    "\"unit\": \"of least connections\"}\n", least);
+	    "\"unit\": \"share\", \"peer\": null, \"ratio\": null}\n",
+	    misses / count);
+	print_ratio("throughput, geometric mean", exp(logarithms / count));
+	print_ratio("throughput, lowest", least);
+	print_ratio("mean time, geometric mean", exp(delays / count));
 	return misses > MISSES_MAX * count || exp(logarithms / count) < FLOOR;
 }
