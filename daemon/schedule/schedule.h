@@ -468,12 +468,6 @@ void	ticket_goes_on(struct schedule *schedule, struct ticket *ticket,
  */
 enum ticket_action ticket_check(struct schedule *schedule,
 	    const struct ticket *ticket, bool responded, int64_t now_ms);
-#define ticket_is_lost(schedule, ticket, now_ms) \
-	(ticket_check(schedule, ticket, false, now_ms) == TICKET_MOVE)
-#define ticket_hangs(schedule, ticket, now_ms) \
-	(ticket_check(schedule, ticket, false, now_ms) == TICKET_REFUSE)
-#define ticket_is_stalled(schedule, ticket, now_ms) \
-	(ticket_check(schedule, ticket, true, now_ms) == TICKET_INTERRUPT)
 /* Return whether the whole backend has been hung for the grace period. */
 bool	schedule_hangs(struct schedule *schedule, const char *node,
 	    const char *backend, int64_t now_ms);

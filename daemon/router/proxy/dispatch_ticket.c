@@ -178,24 +178,19 @@ dispatch_is_lost(struct forward *forward, bool began,
 {
 	struct dispatch *dispatch = &forward->worker->router->dispatch;
 	int64_t now_ms = dispatch_now_ms();
-	bool lost = false;
+	enum ticket_action action = TICKET_KEEP;
 
 	uv_mutex_lock(&dispatch->mutex);
 	if (began) {
 		update_ticket(forward);
 		forward->held = forward->paused;
 		ticket_goes_on(dispatch->schedule, forward->ticket, now_ms);
-	} else if (ticket_is_lost(dispatch->schedule, forward->ticket,
-	    now_ms)) {
-		*outcome = TICKET_MOVED;
-		lost = true;
-	} else {
-		*outcome = TICKET_HUNG;
-		lost = ticket_hangs(dispatch->schedule, forward->ticket,
-		    now_ms);
-	}
+	} else
+		action = ticket_check(dispatch->schedule, forward->ticket,
+		    false, now_ms);
 	uv_mutex_unlock(&dispatch->mutex);
-	return lost;
+	*outcome = action == TICKET_MOVE ? TICKET_MOVED : TICKET_HUNG;
+	return action != TICKET_KEEP;
 }
 
 bool

@@ -333,8 +333,8 @@ is_stalled(struct forward *forward, uint64_t stalled_ms)
 	return stalled_ms >= HANG_CHECK_MS && !forward->direct &&
 	    !forward->paused && (forward->request->started ||
 	    forward->tail_bytes > 0) && DISPATCH_LOCKED(dispatch,
-	    ticket_is_stalled(dispatch->schedule, forward->ticket,
-	    dispatch_now_ms()));
+	    ticket_check(dispatch->schedule, forward->ticket, true,
+	    dispatch_now_ms()) == TICKET_INTERRUPT);
 }
 
 static void

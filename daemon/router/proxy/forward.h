@@ -233,9 +233,9 @@ void	forward_adapt_end(struct forward *forward);
 enum ticket_state dispatch_submit(struct forward *forward);
 void	dispatch_began(struct forward *forward);
 /*
- * Check whether to abandon the backend, using ticket_is_lost() and
- * ticket_hangs(), and store the outcome to report.  If the response has begun,
- * only report its progress with ticket_goes_on(), and return false.
+ * Check whether to abandon the backend, using ticket_check(), and store the
+ * outcome to report.  If the response has begun, only report its progress with
+ * ticket_goes_on(), and return false.
  */
 bool	dispatch_is_lost(struct forward *forward, bool began,
 	    enum ticket_outcome *outcome);
