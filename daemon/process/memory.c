@@ -45,3 +45,13 @@ memory_settle(void)
 	(void)mallopt(M_TOP_PAD, 128 << 10);
 #endif
 }
+
+void
+memory_map_from(int bytes)
+{
+#ifdef __GLIBC__
+	(void)mallopt(M_MMAP_THRESHOLD, bytes);
+#else
+	(void)bytes;
+#endif
+}

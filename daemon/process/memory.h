@@ -14,6 +14,11 @@ void	memory_one_arena(void);
  * from the heap from now on.
  */
 void	memory_settle(void);
+/*
+ * After memory_settle(), map each buffer of at least this size separately, so
+ * that freeing it returns it to the kernel instead of to one thread's arena.
+ */
+void	memory_map_from(int bytes);
 /* Return free pages to the kernel, including those inside the heap. */
 void	memory_give_back(void);
 

@@ -26,6 +26,7 @@
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
 #include "router/handlers/websocket_feed.h"
+#include "router/memory_watch.h"
 #include "router/outages.h"
 #include "router/proxy/forward.h"
 #include "router/publish.h"
@@ -62,6 +63,7 @@ struct main_thread {
 	struct old_router	 old_router;
 	struct access_log	 access;
 	struct config_files	 files;
+	struct memory_watch	 memory;
 	struct outages		 outages;
 	struct trouble_watch	 trouble;
 	struct usage_spool	 usage;
@@ -211,6 +213,7 @@ on_publish(uv_timer_t *timer)
 	usage_spool_flush(&thread->usage, &thread->router, &thread->loop);
 	cache_sweep(thread->router.cache, dispatch_now_ms());
 	config_files_poll(&thread->files);
+	memory_watch_poll(&thread->memory, &thread->router, dispatch_now_ms());
 	collect_trouble(thread);
 	/* This must precede publish_now(), which wakes the workers. */
 	(void)feed_poll(thread->router.feed);
@@ -393,6 +396,7 @@ init_router(struct main_thread *thread)
 		error = shared_state_make(&router->shared);
 	if (error != 0)
 		return error;
+	memory_watch_init(&thread->memory, router, dispatch_now_ms());
 	router->endpoints = router_endpoints;
 	router->phases = pipeline_phases;
 	init_modules(router);
@@ -441,6 +445,7 @@ main(int argc, char **argv)
 		fatal(1, "cannot start: %s", strerror(-error));
 	open_publisher(&thread);
 	memory_settle();
+	memory_map_from(BODY_MEDIUM_BYTES);
 	start_timers(&thread);
 	child_loop_start(&thread.child, &thread.loop, thread.attended,
 	    on_hangup, &thread);

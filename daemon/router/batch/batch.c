@@ -41,7 +41,7 @@ struct batch {
 	unsigned int		 kinds;
 	struct replica_needs	 needs;		/* what each part requires */
 	size_t			 started, running, running_max, count;
-	/* Counted against ROUTER_HELD_BYTES. */
+	/* Counted in router->batch_bytes. */
 	size_t			 held_bytes;
 	struct token_charge	 charge;	/* of all parts */
 	uint64_t		 begun_ns;
@@ -84,7 +84,7 @@ free_batch(struct batch *batch)
 		json_writer_free(&batch->parts[i].response);
 		json_writer_free(&batch->parts[i].vectors);
 	}
-	atomic_fetch_sub(&router->held_bytes, batch->held_bytes);
+	atomic_fetch_sub(&router->batch_bytes, batch->held_bytes);
 	uv_close((uv_handle_t *)&batch->timer, worker_free_handle);
 }
 
@@ -111,8 +111,8 @@ on_part_write(struct request *request, const char *bytes, size_t length)
 	if (batch->failed != NULL || length == 0)
 		return;
 	batch->held_bytes += length;
-	if (atomic_fetch_add(&router->held_bytes, length) + length >
-	    ROUTER_HELD_BYTES)
+	if (atomic_fetch_add(&router->batch_bytes, length) + length >
+	    atomic_load(&router->batch_bytes_max))
 		fail_part(part, 503,
 		    "not enough buffer space for the response");
 	else

@@ -7,7 +7,7 @@
 
 #include <openssl/ssl.h>
 
-#include "api/limits.h"
+#include "router/engine/body.h"
 #include "router/engine/endpoint.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
@@ -15,7 +15,6 @@
 
 #define LINE_BYTES_MAX	((size_t)8 << 10)
 #define HEAD_BYTES_MAX	((size_t)32 << 10)
-#define BODY_FIRST	((size_t)16 << 10)
 /* The idle timeout once another router has taken over. */
 #define LEAVE_MS	2000
 /* Interval between checks for dead peers, each of which is a system call. */
@@ -47,24 +46,6 @@ client_is_member(const struct client *client)
 	    &client->worker->router->dispatch, client->node);
 }
 
-/*
- * Check whether the core's smaller body limit applies to the request. It does
- * for endpoints that the router serves without checking a key.
- */
-static bool
-has_small_limit(const struct client *client)
-{
-	return !client->peer &&
-	    client->request->endpoint->access <= ACCESS_TOKEN;
-}
-
-static size_t
-body_bytes_max(const struct client *client)
-{
-	return has_small_limit(client) ? API_BODY_BYTES_MAX :
-	    client->worker->config->router.request_size_bytes;
-}
-
 static void
 on_refuse(struct httpd_connection *http, const struct http_refusal *refusal)
 {
@@ -83,9 +64,10 @@ on_refuse(struct httpd_connection *http, const struct http_refusal *refusal)
 	if (refusal->status == 413 && request->endpoint != NULL) {
 		snprintf(limit, sizeof(limit), "the request is too large: "
 		    "the limit is %zu bytes (%.4g MiB), %s",
-		    body_bytes_max(client),
-		    (double)body_bytes_max(client) / (1 << 20),
-		    has_small_limit(client) ? "which is fixed for this path" :
+		    body_bytes_max(request),
+		    (double)body_bytes_max(request) / (1 << 20),
+		    body_has_fixed_limit(request) ?
+		    "which is fixed for this path" :
 		    "set by router.request_size");
 		why = limit;
 	}
@@ -95,18 +77,12 @@ on_refuse(struct httpd_connection *http, const struct http_refusal *refusal)
 static void
 on_request(struct httpd_connection *http)
 {
-	struct client *client = (struct client *)http;
+	struct request *request = ((struct client *)http)->request;
 
-	if (client->request->body.streamed)
-		client->request->forward_ops->body_end(client->request);
+	if (request->body.streamed)
+		request->forward_ops->body_end(request);
 	else
-		phase_run(client->request, PHASE_CONTENT);
-}
-
-void
-client_read_body(struct client *client)
-{
-	httpd_read_body(&client->http, body_bytes_max(client));
+		body_complete(request);
 }
 
 static void
@@ -134,53 +110,14 @@ on_head(struct httpd_connection *http, const char *bytes, size_t length)
 	}
 }
 
-/*
- * Make room for count more bytes and a NUL.  The total size of all bodies is
- * limited.
- */
-static int
-grow_body(struct request *request, size_t count)
-{
-	atomic_size_t *held = &request->client->worker->router->held_bytes;
-	size_t capacity = request->body.capacity == 0 ? BODY_FIRST :
-	    request->body.capacity;
-	size_t needed = request->body.bytes + count + 1, more;
-	size_t whole = request->client->http.framing.body_bytes + 1;
-	char *grown = request->body.capacity == 0 ? NULL :
-	    (char *)request->body.data;
-
-	while (capacity < needed)
-		capacity *= 2;
-	if (capacity > whole && whole >= needed)
-		capacity = whole;
-	more = capacity - request->body.capacity;
-	if (more == 0)
-		return 0;
-	if (atomic_fetch_add(held, more) + more > ROUTER_HELD_BYTES ||
-	    (grown = realloc(grown, capacity)) == NULL) {
-		atomic_fetch_sub(held, more);
-		return -ENOMEM;
-	}
-	request->body.data = grown;
-	request->body.capacity = capacity;
-	return 0;
-}
-
 static bool
 on_body(struct httpd_connection *http, const char *bytes, size_t length)
 {
 	struct request *request = ((struct client *)http)->request;
-	char *place;
 
 	if (request->body.streamed)
 		return request->forward_ops->body_part(request, bytes, length);
-	if (grow_body(request, length) != 0)
-		return false;
-	place = (char *)request->body.data + request->body.bytes;
-	memcpy(place, bytes, length);
-	place[length] = '\0';
-	request->body.bytes += length;
-	return true;
+	return body_append(request, bytes, length);
 }
 
 static void
@@ -295,6 +232,7 @@ clients_init(struct worker *worker)
 		},
 	};
 	http2_init(&worker->http2, &worker->loop, open_stream);
+	body_init(worker);
 }
 
 static int
@@ -417,6 +355,8 @@ poll_request(struct request *request)
 		    (int64_t)uv_now(&request->worker->loop) -
 		    request->arrived_ms;
 		phase_run(request, request->phase);
+	} else if (request->body.claim.inbox != NULL) {
+		body_poll(request);
 	} else if (request->forward != NULL) {
 		request->forward_ops->poll(request->forward);
 	}

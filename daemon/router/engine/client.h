@@ -37,8 +37,6 @@ struct client {
 /* Set up the worker's HTTP server.  Call this before accepting connections. */
 void	clients_init(struct worker *worker);
 void	client_accept(struct listener *listener);
-/* Buffer the request body, then continue at PHASE_CONTENT. */
-void	client_read_body(struct client *client);
 /*
  * Abort the connection, so that a partial response does not look complete and
  * neither side keeps waiting.

@@ -10,6 +10,7 @@
 #include "lib/util.h"
 #include "process/log.h"
 #include "router/auth/origin.h"
+#include "router/engine/body.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
@@ -399,14 +400,11 @@ end_state(const struct request *request, bool client_left)
 	    DROVER_REQUEST_STATE_DONE;
 }
 
-void
-request_free_body(struct request *request)
+static void
+free_buffer(struct request *request)
 {
-	struct router *router = request->client->worker->router;
-
 	if (request->body.capacity == 0)
 		return;
-	atomic_fetch_sub(&router->held_bytes, request->body.capacity);
 	free((char *)request->body.data);
 	(void)json_index_build(&request->fields.index, (struct json_part){ 0 });
 	request->body.data = "";
@@ -414,13 +412,22 @@ request_free_body(struct request *request)
 }
 
 void
+request_free_body(struct request *request)
+{
+	struct router *router = request->client->worker->router;
+
+	free_buffer(request);
+	body_claim_release(&router->bodies, &request->body.claim);
+}
+
+void
 request_set_body(struct request *request, char *body, size_t size)
 {
-	request_free_body(request);
+	free_buffer(request);
 	request->body.data = body;
 	request->body.bytes = size - 1;
 	request->body.capacity = size;
-	atomic_fetch_add(&request->worker->router->held_bytes, size);
+	body_account(request);
 }
 
 static void
@@ -534,8 +541,11 @@ request_row(const struct request *request, struct drover_request_row *row)
 	row->status = request->response.status;
 	row->started = request->arrived_ns;
 	row->attempts = ticket->result.attempts;
-	row->wait =
-	    (double)(ticket->result.waited_ms + request->routing.lookup_ms);
+	row->wait = (double)(ticket->result.waited_ms +
+	    request->routing.lookup_ms + body_waited_ms(request));
+	if (request->body.claim.inbox != NULL)
+		str_copy(row->why, sizeof(row->why),
+		    "waiting for the router's memory for request bodies");
 	row->ahead = NAN;
 	row->ttft = request->response.started_ms == 0 ? NAN :
 	    (double)((int64_t)request->response.started_ms -
@@ -566,7 +576,8 @@ phase_enter(struct request *request, enum request_phase phase)
 		    phase_names[request->phase], phase_names[phase]);
 	if (request->phase == PHASE_READ_BODY)
 		request->response.facts.upload_ms = (float)((int64_t)
-		    uv_now(&request->worker->loop) - request->arrived_ms);
+		    uv_now(&request->worker->loop) - request->arrived_ms -
+		    body_waited_ms(request));
 	request->phase = phase;
 }
 

@@ -22,6 +22,7 @@
 #include "http/request.h"
 #include "router/auth/caller.h"
 #include "router/catalog/alias_table.h"
+#include "router/engine/body_budget.h"
 #include "router/engine/dispatch.h"
 #include "router/protocol/cache_result.h"
 #include "router/protocol/request_fields.h"
@@ -164,6 +165,10 @@ struct request_body {
 	const char		*data;		/* NUL-terminated */
 	size_t			 bytes;
 	size_t			 capacity;
+	size_t			 bytes_max;
+	struct body_claim	 claim;
+	/* The start of the last wait for memory, and the total of past ones. */
+	uint64_t		 waits_since_ms, waited_ms;
 	bool			 streamed;	/* not buffered */
 };
 

@@ -23,6 +23,7 @@
 #include "router/auth/caller.h"
 #include "router/auth/tls_contexts.h"
 #include "router/catalog/alias_table.h"
+#include "router/engine/body_budget.h"
 #include "router/engine/dispatch.h"
 #include "router/engine/request.h"
 
@@ -85,8 +86,6 @@ struct router_module {
 };
 
 #define ROUTER_NODE_BYTES	SCHEDULE_NAME_BYTES
-/* The limit for all buffered request bodies together. */
-#define ROUTER_HELD_BYTES	((size_t)1 << 30)
 
 struct cache;
 struct clusters;
@@ -128,7 +127,9 @@ struct router {
 	struct worker		*workers;
 	size_t			 worker_count;
 	size_t			 clients_max;	/* per worker */
-	atomic_size_t		 held_bytes;	/* up to ROUTER_HELD_BYTES */
+	struct body_budget	 bodies;
+	/* The buffered responses to all split requests, and their limit. */
+	atomic_size_t		 batch_bytes, batch_bytes_max;
 	atomic_bool		 leaving;	/* replaced or stopping */
 	atomic_bool		 ends;		/* droverd is stopping */
 	atomic_bool		 starting;	/* the core may still be busy */

@@ -117,7 +117,8 @@ publish_running(struct worker *worker)
 		request = ((const struct client *)http)->request;
 		if (request != NULL && request->batch != NULL)
 			publish_parts(worker, request);
-		else if (request != NULL && http->phase == HTTPD_ANSWER)
+		else if (request != NULL && (http->phase == HTTPD_ANSWER ||
+		    request->body.claim.inbox != NULL))
 			publish_request(worker, request, &running->rows[
 			    running->count++]);
 	}

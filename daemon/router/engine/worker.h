@@ -68,6 +68,7 @@ struct worker {
 	size_t			 listener_count;
 	struct httpd		 http;		/* see client.h */
 	struct http2		 http2;
+	struct body_inbox	 bodies;	/* shared; see body.c */
 	/* Idle connections, hashed by address. */
 	struct connection	*idle_connections[WORKER_IDLE_BUCKETS];
 	size_t			 kept_count;

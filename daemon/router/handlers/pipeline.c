@@ -3,6 +3,7 @@
 
 #include "router/batch/batch.h"
 #include "router/cache/filter.h"
+#include "router/engine/body.h"
 #include "router/engine/client.h"
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
@@ -86,7 +87,7 @@ pipeline_read_body(struct request *request)
 	    http_has_body(&request->client->http.framing);
 	if (request->body.streamed)
 		return PHASE_NEXT;
-	client_read_body(request->client);
+	body_read(request);
 	return PHASE_AGAIN;
 }
 

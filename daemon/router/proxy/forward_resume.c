@@ -39,8 +39,8 @@ forward_resume_begin(struct forward *forward)
 	    request->translation != NULL || forward->body != NULL ||
 	    request->body.bytes == 0 ||
 	    request->body.bytes > RESUME_BODY_BYTES_MAX ||
-	    atomic_load(&forward->worker->router->held_bytes) >
-	    ROUTER_HELD_BYTES / 2)
+	    body_claim_is_crowded(&forward->worker->router->bodies,
+	    &request->body.claim))
 		return;
 	forward->resume = resume_make(request->head.path);
 }

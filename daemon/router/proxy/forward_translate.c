@@ -10,7 +10,6 @@
 
 #include "lib/json_scan.h"
 #include "lib/str.h"
-#include "process/memory.h"
 #include "router/engine/request.h"
 #include "router/engine/response.h"
 #include "router/engine/shared_state.h"
@@ -22,7 +21,6 @@
 
 /* Bodies up to this size take only milliseconds to translate on the loop. */
 #define SHORT_BYTES	((size_t)64 << 10)
-#define LARGE_BYTES	((size_t)1 << 20)
 
 struct translate_job {
 	uv_work_t		 work;		/* must be first */
@@ -31,7 +29,8 @@ struct translate_job {
 	struct router		*router;
 	char			*body;		/* the original body */
 	size_t			 body_bytes;
-	size_t			 held_bytes; /* counted in router->held_bytes */
+	size_t			 body_capacity;
+	struct body_claim	 claim;
 	char			 path[32];
 	char			 model[SCHEDULE_MODEL_BYTES];
 	struct json_index	 index;
@@ -68,9 +67,6 @@ on_work(uv_work_t *work)
 {
 	struct translate_job *job = (struct translate_job *)work;
 
-	/* Release the memory that was freed as the body buffer grew. */
-	if (job->body_bytes > LARGE_BYTES)
-		memory_give_back();
 	job->text = translator_make(&job->translation,
 	    &job->input, &job->target, &job->why);
 }
@@ -79,7 +75,7 @@ on_work(uv_work_t *work)
 static void
 discard_job(struct translate_job *job)
 {
-	atomic_fetch_sub(&job->router->held_bytes, job->held_bytes);
+	body_claim_release(&job->router->bodies, &job->claim);
 	free(job->body);
 	free(job->text);
 	translator_free(job->translation);
@@ -92,7 +88,8 @@ finish_job(struct request *request, const struct translate_job *job)
 	request->context = NULL;
 	request->body.data = job->body;
 	request->body.bytes = job->body_bytes;
-	request->body.capacity = job->held_bytes;
+	request->body.capacity = job->body_capacity;
+	request->body.claim = job->claim;
 	request->translation = job->translation;
 	if (job->text != NULL)
 		request->head.target = job->target;
@@ -156,7 +153,9 @@ start_job(struct request *request)
 	/* The job takes the body, because the client may leave meanwhile. */
 	job->body = (char *)request->body.data;
 	job->body_bytes = request->body.bytes;
-	job->held_bytes = request->body.capacity;
+	job->body_capacity = request->body.capacity;
+	job->claim = request->body.claim;
+	request->body.claim = (struct body_claim){ 0 };
 	request->body.data = "";
 	request->body.bytes = request->body.capacity = 0;
 	request->context = job;
