@@ -16,6 +16,8 @@
 /* The device of a finding about another node is this prefix and its name. */
 #define TROUBLE_PEER		"peer/"
 #define TROUBLE_ROUTER		"process/router"
+/* The device of requests.failing if the router is short of CPU time. */
+#define TROUBLE_OVERLOAD	"router/cpu"
 
 /* The core reads rows in place, so new columns must be appended. */
 struct trouble_row {

@@ -86,6 +86,11 @@ record_results(struct main_thread *thread, const struct journal_ended *ended)
 
 	for (i = 0; i < ended->count; i++) {
 		entry = &ended->entries[i];
+		/* These failures would point to the model's backends. */
+		if (thread->trouble.overloaded &&
+		    (entry->result == RESULT_ABANDONED ||
+		    entry->result == RESULT_ROUTER_ERROR))
+			continue;
 		outages_record(&thread->outages, entry, now_ms);
 		if (entry->row.state != DROVER_REQUEST_STATE_DONE)
 			peer_watch_suspect(&thread->table.peers,

@@ -11,6 +11,7 @@
 #include "router/engine/worker.h"
 
 #define FILES_QUIET_MS	policy_time(60000)
+#define OVERLOAD_QUIET_MS policy_time(15000)
 /* A worker is blocked if it ignores this many updates, one per second. */
 #define IGNORED_MAX	20
 
@@ -57,6 +58,31 @@ check_port(struct trouble_list *list, const char *setting, const char *address,
 		    "for the reason", address);
 }
 
+static void
+check_overload(struct trouble_watch *watch, const struct router *router,
+    struct trouble_list *list, int64_t now_ms)
+{
+	struct trouble_row *row;
+	uint64_t shed = 0;
+	size_t i;
+
+	for (i = 0; i < router->worker_count; i++)
+		shed += router->workers[i].counters.shed;
+	if (shed > watch->shed)
+		watch->shed_ms = now_ms;
+	watch->shed = shed;
+	watch->overloaded = shed > 0 &&
+	    now_ms - watch->shed_ms < OVERLOAD_QUIET_MS;
+	if (!watch->overloaded)
+		return;
+	row = trouble_add(list, FAULT_REQUESTS_FAILING, TROUBLE_OVERLOAD,
+	    "router %.24s is short of CPU time and refuses some requests; "
+	    "give it more CPU time, or spread the clients over more nodes",
+	    router->node);
+	if (row != NULL)
+		row->last = watch->shed_ms;
+}
+
 void
 trouble_check_router(struct trouble_watch *watch, struct router *router,
     struct trouble_list *list, int64_t now_ms)
@@ -77,6 +103,7 @@ trouble_check_router(struct trouble_watch *watch, struct router *router,
 		(void)trouble_add(list, FAULT_FILES_LIMIT, TROUBLE_ROUTER, "%s",
 		    text);
 	}
+	check_overload(watch, router, list, now_ms);
 	if (has_blocked_worker(watch, router))
 		(void)trouble_add(list, FAULT_PROCESS_DOWN, TROUBLE_ROUTER,
 		    "a thread of the router is blocked, and its clients get "

@@ -15,14 +15,18 @@ struct trouble_row *trouble_add(struct trouble_list *list,
 /* The state of the router's checks of itself.  Zero it before use. */
 struct trouble_watch {
 	int64_t		files_until_ms;	/* end of the files.limit finding */
+	uint64_t	shed;		/* see struct worker_counters */
+	int64_t		shed_ms;	/* when that number last rose */
+	bool		overloaded;	/* it has risen recently */
 	size_t		worker;		/* the worker that is being watched */
 	unsigned int	ignored;	/* its unanswered requests for rows */
 };
 
 /*
  * Report the failures that leave no trace in any request: a port that is not
- * open, connections that are turned away, and a worker that is blocked.  The
- * main thread calls this just before each publish_now().
+ * open, connections that are turned away, and a worker that is blocked.  Also
+ * report a lack of CPU time.  The main thread calls this just before each
+ * publish_now().
  */
 void	trouble_check_router(struct trouble_watch *watch, struct router *router,
 	    struct trouble_list *list, int64_t now_ms);

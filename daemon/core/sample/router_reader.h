@@ -109,6 +109,8 @@ int	router_progress_failing(const struct router_reader *reader,
  */
 void	router_trouble_read(const struct router_reader *reader,
 	    struct trouble_list *list);
+/* Check whether the router reports that it is short of CPU time. */
+bool	router_is_overloaded(const struct router_reader *reader);
 
 /*
  * router_rows.c: adds the router's rows to this node's rows, which are sent to

@@ -62,3 +62,17 @@ router_trouble_read(const struct router_reader *reader,
 		copy_rows(&snapshot, (uint32_t)table, list);
 	sigbus_endure(false);
 }
+
+bool
+router_is_overloaded(const struct router_reader *reader)
+{
+	struct trouble_list list;
+	size_t i;
+
+	list.count = 0;
+	router_trouble_read(reader, &list);
+	for (i = 0; i < list.count; i++)
+		if (strcmp(list.rows[i].device, TROUBLE_OVERLOAD) == 0)
+			return true;
+	return false;
+}

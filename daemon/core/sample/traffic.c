@@ -299,6 +299,11 @@ traffic_step(struct traffic *traffic, const struct router_reader *router,
 	value[BACKEND_METRIC_queued] = sums.waiting;
 	value[BACKEND_METRIC_failing] = failing_percent(traffic, &sums, status,
 	    now_ms);
+	/* These would show the router's delays, not those of the backend. */
+	if (sums.sum.requests > 0 && router_is_overloaded(router)) {
+		value[BACKEND_METRIC_tpot] = value[BACKEND_METRIC_queued] = NAN;
+		traffic->speed.count = 0;
+	}
 }
 
 void

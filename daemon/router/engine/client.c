@@ -338,16 +338,19 @@ can_close_idle(const struct httpd_connection *http, uint64_t now_ms)
 	    now_ms + http->server->limits.idle_ms;
 }
 
-static void
-poll_request(struct request *request)
+/* Return how many of the request and its parts are running. */
+static unsigned int
+poll_request(struct request *request, bool checks_backends)
 {
+	unsigned int running =
+	    request->response.state == DROVER_REQUEST_STATE_RUNNING;
 	struct request *part;
 	size_t i = 0;
 
 	if (request->batch != NULL) {
 		while ((part = request->batch_ops->next(request->batch, &i)) !=
 		    NULL)
-			poll_request(part);
+			running += poll_request(part, checks_backends);
 	} else if (request->phase == PHASE_STARTUP ||
 	    request->phase == PHASE_RESOLVE) {
 		/* The request is waiting for the first routing table. */
@@ -357,18 +360,20 @@ poll_request(struct request *request)
 		phase_run(request, request->phase);
 	} else if (request->body.claim.inbox != NULL) {
 		body_poll(request);
-	} else if (request->forward != NULL) {
+	} else if (request->forward != NULL && checks_backends) {
 		request->forward_ops->poll(request->forward);
 	}
+	return running;
 }
 
-void
-client_sweep(struct worker *worker, bool leaving)
+unsigned int
+client_sweep(struct worker *worker, bool checks_backends)
 {
 	uint64_t now_ms = uv_now(&worker->loop);
 	bool checks_peers = now_ms % PEER_CHECK_MS < WORKER_SWEEP_MS;
 	struct httpd_connection *http, *next;
 	struct request *request;
+	unsigned int running = 0;
 
 	for (http = worker->http.connections; http != NULL; http = next) {
 		/* Closed connections are freed when the loop runs. */
@@ -381,10 +386,11 @@ client_sweep(struct worker *worker, bool leaving)
 		    peer_socket_is_dead(&http->stream.uv.tcp))
 			abort_connection(http);
 		else if (request != NULL)
-			poll_request(request);
+			running += poll_request(request, checks_backends);
 		else if (http->phase == HTTPD_SESSION)
-			http2_poll(http, leaving);
-		else if (leaving && can_close_idle(http, now_ms))
+			http2_poll(http, worker->left);
+		else if (worker->left && can_close_idle(http, now_ms))
 			abort_connection(http);
 	}
+	return running;
 }

@@ -48,8 +48,12 @@ bool	client_is_member(const struct client *client);
 bool	client_any_busy(const struct worker *worker);
 /* Abort all requests when the worker stops, and log them as failed. */
 void	client_cut_all(struct worker *worker);
-/* Enforce timeouts.  If "leaving" is set, also close idle connections. */
-void	client_sweep(struct worker *worker, bool leaving);
+/*
+ * Enforce timeouts, but those of backends only if checks_backends is set.  A
+ * worker that has stopped accepting also closes idle connections.  Returns the
+ * number of requests that are running on a backend.
+ */
+unsigned int client_sweep(struct worker *worker, bool checks_backends);
 
 /*
  * Detect that the host at the other end of a connection between routers is

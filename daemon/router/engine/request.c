@@ -18,6 +18,9 @@
 #include "schedule/name.h"
 #include "text/utc.h"
 
+/* A client that leaves sooner has not waited for a slow response. */
+#define GIVE_UP_MS	500
+
 static const char *const phase_names[PHASES] = {
 #define PHASE(NAME, name, handler)	name,
 #include "router/engine/phases.def"
@@ -444,6 +447,20 @@ free_request(struct request *request)
 	recycle_request(worker, request);
 }
 
+/* Check whether a request has waited in vain; see overload_count(). */
+static bool
+is_lost(const struct request *request, bool client_left)
+{
+	const struct worker *worker = request->worker;
+
+	if (!client_left)
+		return request->response.status == 503 &&
+		    request->ticket.result.refusal >= TICKET_FULL;
+	/* A late loop reads a request when its client has already given up. */
+	return worker->lag_ms > OVERLOAD_LAG_MS || (!request->started &&
+	    (int64_t)uv_now(&worker->loop) - request->arrived_ms >= GIVE_UP_MS);
+}
+
 static void
 finish_request(struct request *request, bool client_left)
 {
@@ -462,6 +479,9 @@ finish_request(struct request *request, bool client_left)
 		free_request(request);
 		return;
 	}
+	if (request->kind != KIND_OTHER && !request->response.shed)
+		overload_count(&worker->overload,
+		    is_lost(request, client_left));
 	if (request->batch != NULL)
 		request->batch_ops->free(request->batch);
 	if (request->filter != NULL)

@@ -209,6 +209,7 @@ struct request_response {
 	int64_t			 failed_ms;	/* start of a failed attempt */
 	char			*added;		/* from response_add_header() */
 	size_t			 added_bytes;
+	bool			 shed;		/* see overload.h */
 };
 
 struct request {

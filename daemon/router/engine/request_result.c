@@ -40,7 +40,9 @@ classify_error(const struct request *request)
 static enum request_result
 classify_request(const struct request *request)
 {
-	if (request->caller.peer || request->cache.result == CACHE_HIT)
+	/* trouble.c reports the requests that the router has shed. */
+	if (request->caller.peer || request->cache.result == CACHE_HIT ||
+	    request->response.shed)
 		return RESULT_NEUTRAL;
 	if (request->kind == KIND_OTHER)
 		return request->response.status == 200 &&

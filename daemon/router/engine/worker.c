@@ -4,6 +4,7 @@
 #include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/timerfd.h>
 #include <time.h>
 #include <unistd.h>
@@ -16,6 +17,8 @@
 #include "router/engine/router.h"
 
 #define BACKLOG		4096
+/* In a longer backlog, an overloaded worker's clients would give up. */
+#define BACKLOG_SHORT	32
 /* A worker becomes idle after this many sweeps without work. */
 #define IDLE_SWEEPS	8
 /* The first worker still runs non-urgent housekeeping while idle. */
@@ -25,6 +28,8 @@
  * table, which is at most a second old, is used after that.
  */
 #define REFRESH_MS	150
+/* A loop that is this late cannot judge whether a backend is silent. */
+#define BLIND_LAG_MS	1000
 
 /* Call a hook in every module that has it. */
 #define CALL_MODULES(worker, hook) do {					\
@@ -134,6 +139,7 @@ sweep_every(struct worker *worker, uint64_t ms)
 	const struct itimerspec times = { period, period };
 	int timer;
 
+	worker->sweep_ms = clock_ms(CLOCK_MONOTONIC) + (int64_t)ms;
 	if (uv_fileno((uv_handle_t *)&worker->sweep, &timer) == 0)
 		(void)timerfd_settime(timer, 0, &times, NULL);
 }
@@ -157,7 +163,8 @@ is_needed(const struct worker *worker)
 {
 	const struct router_module *const *module;
 
-	if (worker->http.connections != NULL || worker->left)
+	if (worker->http.connections != NULL || worker->left ||
+	    worker->overload.limit > 0)
 		return true;
 	for (module = worker->router->modules; *module != NULL; module++)
 		if ((*module)->worker_is_busy != NULL &&
@@ -182,6 +189,64 @@ sleep_if_idle(struct worker *worker)
 }
 
 static void
+shorten_backlog(struct listener *listener, bool shortened)
+{
+	int socket;
+
+	if (listener->shortened != shortened &&
+	    uv_fileno((uv_handle_t *)&listener->handle, &socket) == 0)
+		(void)listen(socket, shortened ? BACKLOG_SHORT : BACKLOG);
+	listener->shortened = shortened;
+}
+
+static bool
+can_accept(struct worker *worker)
+{
+	return overload_accept(&worker->overload,
+	    (unsigned int)worker->counters.in_flight);
+}
+
+/* Resume the listeners that can be afforded, or all if "all" is set. */
+static void
+resume_listeners(struct worker *worker, bool all)
+{
+	struct listener *listener;
+	bool finished = true;
+	size_t i;
+
+	for (i = 0; i < worker->listener_count; i++) {
+		listener = &worker->listeners[i];
+		if (listener->paused && (all || can_accept(worker))) {
+			listener->paused = false;
+			client_accept(listener);
+		}
+		if (all)
+			shorten_backlog(listener, false);
+		finished = finished && !listener->shortened;
+	}
+	if (finished)
+		uv_prepare_stop(&worker->resume);
+}
+
+static void
+on_resume(uv_prepare_t *prepare)
+{
+	struct worker *worker = prepare->data;
+
+	resume_listeners(worker, worker->overload.limit == 0);
+}
+
+/* libuv stops watching a listener until its connection has been accepted. */
+static void
+pause_listener(struct listener *listener)
+{
+	listener->paused = true;
+	atomic_fetch_add(&listener->worker->counters.shed, 1);
+	shorten_backlog(listener, true);
+	uv_prepare_start(&listener->worker->resume, on_resume);
+}
+
+static void
 on_connection(uv_stream_t *handle, int status)
 {
 	struct listener *listener = handle->data;
@@ -189,7 +254,10 @@ on_connection(uv_stream_t *handle, int status)
 	if (status != 0)
 		return;
 	leave_idle(listener->worker, REFRESH_MS);
-	client_accept(listener);
+	if (listener->peers || can_accept(listener->worker))
+		client_accept(listener);
+	else
+		pause_listener(listener);
 }
 
 /* Stop accepting connections, because another router has taken over. */
@@ -201,9 +269,47 @@ stop_accepting(struct worker *worker)
 	if (worker->left)
 		return;
 	worker->left = true;
+	resume_listeners(worker, true);
 	for (i = 0; i < worker->listener_count; i++)
 		uv_close((uv_handle_t *)&worker->listeners[i].handle, NULL);
 	CALL_MODULES(worker, worker_leave);
+}
+
+/* Measure how late this sweep is, and note when the next one is due. */
+static void
+measure_lag(struct worker *worker, int64_t now_ms)
+{
+	struct itimerspec left = { 0 };
+	int timer;
+
+	if (uv_fileno((uv_handle_t *)&worker->sweep, &timer) == 0)
+		(void)timerfd_gettime(timer, &left);
+	worker->lag_ms = MAX(now_ms - worker->sweep_ms, 0);
+	worker->sweep_ms = now_ms + 1000 * (int64_t)left.it_value.tv_sec +
+	    left.it_value.tv_nsec / NS_PER_MS;
+}
+
+/*
+ * Run the clients' timeouts, and adjust the limit on requests.  A late loop
+ * has not read the backends for a while, and must not take that for their
+ * silence.  It needs one more iteration to catch up.
+ */
+static void
+sweep_clients(struct worker *worker)
+{
+	struct overload_sample sample = { .now_ms = clock_ms(CLOCK_MONOTONIC) };
+	int64_t earlier_lag_ms = worker->lag_ms;
+
+	measure_lag(worker, sample.now_ms);
+	sample.lag_ms = worker->lag_ms;
+	sample.running = client_sweep(worker,
+	    MAX(earlier_lag_ms, worker->lag_ms) < BLIND_LAG_MS);
+	sample.in_flight = (unsigned int)worker->counters.in_flight;
+	if (overload_is_suspected(&worker->overload, sample.in_flight)) {
+		sample.now_ms = clock_ms(CLOCK_MONOTONIC);
+		sample.busy_ms = overload_read_busy_ms();
+	}
+	overload_update(&worker->overload, &sample);
 }
 
 /*
@@ -231,7 +337,7 @@ on_read(uv_check_t *check)
 	struct worker *worker = check->data;
 
 	uv_check_stop(check);
-	client_sweep(worker, worker->left);
+	sweep_clients(worker);
 	CALL_MODULES(worker, worker_tick);
 	if (worker->left)
 		report_done(worker);
@@ -368,6 +474,8 @@ worker_start(struct worker *worker)
 	worker->due.data = worker;
 	uv_check_init(&worker->loop, &worker->read);
 	worker->read.data = worker;
+	uv_prepare_init(&worker->loop, &worker->resume);
+	worker->resume.data = worker;
 	error = start_sweeps(worker);
 	return error != 0 ? error :
 	    uv_thread_create(&worker->thread, run_worker, worker);

@@ -17,6 +17,7 @@
 
 #include "http/http2.h"
 #include "http/httpd.h"
+#include "router/engine/overload.h"
 #include "router/engine/request_log.h"
 #include "router/engine/router.h"
 
@@ -44,12 +45,16 @@ struct listener {
 	struct worker	*worker;
 	bool		 peers;
 	bool		 open;
+	bool		 paused;	/* a connection is not accepted yet */
+	bool		 shortened;	/* its backlog is short */
 };
 
 /* Totals since startup, which the main thread reads. */
 struct worker_counters {
 	atomic_ullong	in_flight;		/* a gauge, not a total */
 	atomic_ullong	requests;
+	/* Requests refused and connections delayed for lack of CPU time. */
+	atomic_ullong	shed;
 };
 
 struct worker {
@@ -60,6 +65,10 @@ struct worker {
 	uv_async_t		 wake;
 	uv_poll_t		 sweep;		/* a timerfd */
 	uv_check_t		 read;		/* runs the sweep after I/O */
+	int64_t			 sweep_ms;	/* when the next sweep is due */
+	int64_t			 lag_ms;	/* how late the last one was */
+	struct overload		 overload;
+	uv_prepare_t		 resume;	/* while listeners are paused */
 	uv_timer_t		 due;		/* the scheduler's timer */
 	struct stream_scratch	 scratch;
 	/* May be replaced whenever control returns to the loop. */

@@ -79,9 +79,43 @@ pipeline_route(struct request *request)
 	    "Content-Encoding is not supported; send the body uncompressed");
 }
 
+/*
+ * Refuse the request and return true if the worker has no CPU time for it.  A
+ * peer's request has been admitted by that peer, and the other endpoints must
+ * keep working so that an operator can intervene.
+ */
+static bool
+shed_request(struct request *request)
+{
+	struct worker *worker = request->worker;
+	struct client *client = request->client;
+	enum overload_verdict verdict;
+
+	if (worker->overload.limit == 0 || request->kind == KIND_OTHER ||
+	    client->peer)
+		return false;
+	verdict = overload_judge(&worker->overload, &(struct overload_request){
+		.now_ms = (int64_t)uv_now(&worker->loop),
+		.in_flight = (unsigned int)worker->counters.in_flight,
+		.urgent = request->caller.class == SCHEDULE_URGENT,
+	});
+	if (verdict == OVERLOAD_ADMIT)
+		return false;
+	if (verdict == OVERLOAD_CLOSE)
+		client->http.framing.keep = false;
+	request->response.shed = true;
+	atomic_fetch_add(&worker->counters.shed, 1);
+	response_add_header(request, "Retry-After", "1");
+	response_error(request, 503,
+	    "the router is short of CPU time; try again later");
+	return true;
+}
+
 static enum request_phase
 pipeline_read_body(struct request *request)
 {
+	if (shed_request(request))
+		return PHASE_DONE;
 	/* A blob is read only as the backend accepts it; see proxy/upload.c. */
 	request->body.streamed = request->endpoint->handler == handle_blob &&
 	    http_has_body(&request->client->http.framing);
