@@ -13,12 +13,13 @@
 #include "router/engine/response.h"
 #include "router/engine/worker.h"
 #include "router/protocol/resume.h"
+#include "router/proxy/alias.h"
 #include "router/upstream/upstream.h"
 #include "schedule/alias_list.h"
 
 #define HANG_CHECK_MS	2000	/* minimum silence before checking for a hang */
-/* A hosted API is far away, perhaps behind a proxy, and has no fallback. */
-#define HOSTED_CONNECT_MS	15000
+/* The connect timeout if there is no fallback; see connect_limit_ms(). */
+#define LONG_CONNECT_MS	15000
 
 _Static_assert(sizeof(struct forward) <= WORKER_BLOCK_BYTES,
     "a forward must fit in a worker's block");
@@ -337,16 +338,37 @@ is_stalled(struct forward *forward, uint64_t stalled_ms)
 	    dispatch_now_ms()) == TICKET_INTERRUPT);
 }
 
+/*
+ * Giving up early helps only if another replica can serve the request.  A busy
+ * server whose listen queue is full accepts a connection after 1, 3 or 7 s, and
+ * a hosted API is far away, perhaps behind a proxy.
+ */
+static uint64_t
+connect_limit_ms(const struct forward *forward)
+{
+	struct dispatch *dispatch = &forward->worker->router->dispatch;
+	const struct ticket *ticket = forward->ticket;
+	const char *model = forward->request->model;
+	struct replica_needs needs = ticket->needs;
+
+	if (!ticket->result.is_local || forward->in_remote_cluster)
+		return UPSTREAM_CONNECT_MS;
+	if (alias_hosted_part(model) != NULL)
+		return LONG_CONNECT_MS;
+	if (alias_has_fallback(forward->request))
+		return UPSTREAM_CONNECT_MS;
+	return DISPATCH_LOCKED(dispatch, schedule_takers(dispatch->schedule,
+	    model, ticket->kinds, &needs, dispatch_now_ms())) > 1 ?
+	    UPSTREAM_CONNECT_MS : LONG_CONNECT_MS;
+}
+
 static void
 check_silence(struct forward *forward, uint64_t stalled_ms, bool connected)
 {
 	uint64_t limit_ms = connected ?
 	    forward->worker->config->router.silence_time_ms :
-	    UPSTREAM_CONNECT_MS;
+	    connect_limit_ms(forward);
 
-	if (!connected && forward->ticket->result.is_local &&
-	    alias_hosted_part(forward->request->model) != NULL)
-		limit_ms = HOSTED_CONNECT_MS;
 	if (stalled_ms < limit_ms ||
 	    (connected && is_progressing(forward, limit_ms)))
 		return;

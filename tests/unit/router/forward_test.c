@@ -1,11 +1,13 @@
 /*
  * Test which responses are kept for resumption on another backend, and what
- * happens when a backend rejects drover's key.
+ * happens when a backend rejects drover's key or is slow to accept.
  */
+#include <arpa/inet.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "../scratch.h"
 #include "../suite.h"
@@ -17,7 +19,7 @@
 #include "router/proxy/forward_phases.h"
 #include "router/upstream/upstream.h"
 
-#define ROUTERS	8
+#define ROUTERS	10
 
 static const struct phase_handler phases[PHASES] = {
 	[PHASE_SCHEDULE] = { forward_schedule_phase },
@@ -55,6 +57,7 @@ response_of_known_length_not_kept_for_resuming(void)
 static bool from_peer;
 /* The error sent to the client, captured in place of response.c. */
 static int refused;
+static enum drover_request_outcome refused_outcome;
 static char refusal[SCHEDULE_WHY_BYTES];
 
 void	__wrap_response_fail(struct request *request, int status,
@@ -65,14 +68,15 @@ __wrap_response_fail(struct request *request, int status,
     enum drover_request_outcome outcome, const char *why)
 {
 	(void)request;
-	CU_ASSERT_EQUAL(outcome, DROVER_REQUEST_OUTCOME_BACKEND_FAILED);
+	refused_outcome = outcome;
 	refused = status;
 	snprintf(refusal, sizeof(refusal), "%s", why);
 }
 
-/* Register count backends for one model.  They have no real addresses. */
+/* Register count backends for one model, at an address that may be NULL. */
 static void
-make_backends(struct dispatch *dispatch, unsigned int count)
+make_backends(struct dispatch *dispatch, unsigned int count,
+    const struct sockaddr_in *address)
 {
 	struct schedule_backend backends[2] = { 0 };
 	struct schedule_model models[2] = { 0 };
@@ -86,7 +90,11 @@ make_backends(struct dispatch *dispatch, unsigned int count)
 	for (i = 0; i < count; i++) {
 		table.upstreams[i] = (struct upstream){ .node = "n1",
 			.backend = { (char)('a' + i) }, .is_local = true,
-			.kind = SCHEDULE_LLAMA_SERVER };
+			.kind = SCHEDULE_LLAMA_SERVER,
+			.address_count = address != NULL };
+		if (address != NULL)
+			memcpy(table.upstreams[i].addresses, address,
+			    sizeof(*address));
 		backends[i] = (struct schedule_backend){ .node = "n1",
 			.name = { (char)('a' + i) }, .in_service = true,
 			.kind = SCHEDULE_LLAMA_SERVER, .slots = 4,
@@ -144,20 +152,21 @@ ask(struct worker *worker, int status)
 		forward_events.response.part(&forward, "{}", 2);
 		forward_events.done(&forward);
 	}
+	CU_ASSERT(refused == 0 ||
+	    refused_outcome == DROVER_REQUEST_OUTCOME_BACKEND_FAILED);
 	forward_reset(&forward);
 	return request.ticket.result.attempts;
 }
 
-static unsigned int
-ask_with_key(const char *key_file, unsigned int backends, int status)
+static struct worker *
+open_worker(const struct config *config, unsigned int backends,
+    const struct sockaddr_in *address)
 {
 	/* A router's memory is never freed, so keep it reachable. */
 	static struct router routers[ROUTERS];
 	static size_t count;
 	static struct worker worker;
 	struct router *router = &routers[count++];
-	struct config *config = make_config(key_file);
-	unsigned int tried;
 
 	CU_ASSERT_FATAL(count <= ROUTERS);
 	router->phases = phases;
@@ -166,16 +175,33 @@ ask_with_key(const char *key_file, unsigned int backends, int status)
 	CU_ASSERT_EQUAL(backend_keys_change(&router->backend_keys, config), 0);
 	CU_ASSERT_EQUAL_FATAL(dispatch_make(&router->dispatch, "n1", config),
 	    0);
-	make_backends(&router->dispatch, backends);
+	make_backends(&router->dispatch, backends, address);
 	memset(&worker, 0, sizeof(worker));
 	worker.router = router;
 	worker.config = config;
 	CU_ASSERT_EQUAL_FATAL(uv_loop_init(&worker.loop), 0);
 	CU_ASSERT_EQUAL(uv_timer_init(&worker.loop, &worker.due), 0);
-	tried = ask(&worker, status);
-	uv_close((uv_handle_t *)&worker.due, NULL);
-	(void)uv_run(&worker.loop, UV_RUN_DEFAULT);
-	CU_ASSERT_EQUAL(uv_loop_close(&worker.loop), 0);
+	return &worker;
+}
+
+static void
+close_worker(struct worker *worker)
+{
+	uv_close((uv_handle_t *)&worker->due, NULL);
+	(void)uv_run(&worker->loop, UV_RUN_DEFAULT);
+	CU_ASSERT_EQUAL(uv_loop_close(&worker->loop), 0);
+	while (worker->block_count > 0)
+		free(worker->blocks[--worker->block_count]);
+}
+
+static unsigned int
+ask_with_key(const char *key_file, unsigned int backends, int status)
+{
+	struct config *config = make_config(key_file);
+	struct worker *worker = open_worker(config, backends, NULL);
+	unsigned int tried = ask(worker, status);
+
+	close_worker(worker);
 	config_free(config);
 	return tried;
 }
@@ -214,7 +240,54 @@ rejected_backend_key_not_blamed_on_client(void)
 	scratch_remove(directory);
 }
 
+/*
+ * Return whether a request is still on its first backend after this wait.  The
+ * loop does not run meanwhile, so the connection is never established.
+ */
+static bool
+keeps_connecting(unsigned int backends, uint64_t waited_ms)
+{
+	static struct request request;
+	struct sockaddr_in address = { .sin_family = AF_INET,
+		.sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+	socklen_t length = sizeof(address);
+	int listener = socket(AF_INET, SOCK_STREAM, 0);
+	struct config *config = make_config("");
+	struct worker *worker;
+	bool keeps;
+
+	CU_ASSERT_FATAL(bind(listener, (void *)&address, length) == 0 &&
+	    listen(listener, 8) == 0 &&
+	    getsockname(listener, (void *)&address, &length) == 0);
+	worker = open_worker(config, backends, &address);
+	request = (struct request){ .worker = worker, .model = "m",
+		.head = { .method = "POST", .target = "/", .path = "/" },
+		.body.data = "", .dialect = DIALECT_OPENAI,
+		.ticket.class = SCHEDULE_NORMAL };
+	phase_run(&request, PHASE_SCHEDULE);
+	CU_ASSERT_PTR_NOT_NULL_FATAL(request.forward->outgoing);
+	worker->loop.time += waited_ms;
+	request.forward_ops->poll(request.forward);
+	keeps = request.forward->outgoing != NULL &&
+	    request.ticket.result.attempts == 1;
+	forward_free(request.forward);
+	close_worker(worker);
+	config_free(config);
+	close(listener);
+	return keeps;
+}
+
+static void
+only_replica_gets_longer_to_accept(void)
+{
+	CU_ASSERT_FALSE(keeps_connecting(2, 3000));
+	CU_ASSERT_TRUE(keeps_connecting(1, 8000));
+	CU_ASSERT_FALSE(keeps_connecting(1, 15000));
+}
+
 static const struct suite_test tests[] = {
+	{ "the only replica gets longer to accept a connection",
+	    only_replica_gets_longer_to_accept },
 	{ "a rejected backend key is not blamed on the client",
 	    rejected_backend_key_not_blamed_on_client },
 	{ "a response of known length is not kept for resuming",
