@@ -64,6 +64,10 @@ json_writer_integer(struct json_writer *text, int64_t value)
 	char digits[DIGITS_BYTES];
 	size_t at = sizeof(digits);
 
+	if (value >= 0 && value < 10 && make_room(text, 1)) {
+		text->bytes[text->length++] = (char)('0' + value);
+		return;
+	}
 	do {
 		digits[--at] = (char)('0' + left % 10);
 		left /= 10;
@@ -103,30 +107,18 @@ json_writer_real(struct json_writer *text, double value)
 	json_writer_text(text, digits);
 }
 
-/* ANY_BELOW is nonzero if any of a word's eight bytes is below a value. */
-#define EACH(byte)		(UINT64_C(0x0101010101010101) * (byte))
-#define ANY_BELOW(word, byte)	(((word) - EACH(byte)) & ~(word) & EACH(0x80))
-
-/* Return true if no escapes are needed, testing eight bytes at a time. */
-static bool
-is_plain(const char *value, size_t length)
+/* Return the length of the prefix that needs no escapes. */
+static size_t
+plain_length(const char *value)
 {
-	uint64_t word;
-	size_t i;
+	static const bool plain[256] = {
+		[' ' ... '!'] = true, ['#' ... '['] = true, [']' ... '~'] = true
+	};
+	size_t length = 0;
 
-	for (i = 0; i + sizeof(word) <= length; i += sizeof(word)) {
-		memcpy(&word, value + i, sizeof(word));
-		if ((((word + EACH(1)) | word) & EACH(0x80)) != 0 ||
-		    ANY_BELOW(word, ' ') != 0 ||
-		    ANY_BELOW(word ^ EACH('"'), 1) != 0 ||
-		    ANY_BELOW(word ^ EACH('\\'), 1) != 0)
-			return false;
-	}
-	for (; i < length; i++)
-		if (value[i] < ' ' || value[i] > '~' || value[i] == '"' ||
-		    value[i] == '\\')
-			return false;
-	return true;
+	while (plain[(unsigned char)value[length]])
+		length++;
+	return length;
 }
 
 /* Return the length of the UTF-8 character at value, or 0 if it is invalid. */
@@ -192,10 +184,10 @@ add_escaped(struct json_writer *text, const char *value)
 void
 json_writer_string(struct json_writer *text, const char *value)
 {
-	size_t length = strlen(value);
+	size_t length = plain_length(value);
 	char *place;
 
-	if (!is_plain(value, length)) {
+	if (value[length] != '\0') {
 		add_escaped(text, value);
 		return;
 	}

@@ -1,5 +1,7 @@
 #include "process/line_queue.h"
 
+#include <stdbool.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/vec.h"
@@ -26,6 +28,26 @@ line_queue_add(struct line_queue *queue, const char *text, size_t length,
 		batch->length += length;
 	}
 	pthread_mutex_unlock(&queue->mutex);
+}
+
+void
+line_queue_give(struct line_queue *queue, char *text, size_t length,
+    size_t lines)
+{
+	struct line_batch *batch = &queue->batch;
+	bool adopted;
+
+	pthread_mutex_lock(&queue->mutex);
+	adopted = batch->text == NULL && length > 0;
+	if (adopted) {
+		batch->text = text;
+		batch->length = batch->capacity = length;
+	}
+	pthread_mutex_unlock(&queue->mutex);
+	if (adopted)
+		return;
+	line_queue_add(queue, text, length, lines);
+	free(text);
 }
 
 struct line_batch

@@ -25,6 +25,9 @@ void	line_queue_init(struct line_queue *queue, size_t limit);
 /* Append a text that consists of the given number of complete lines. */
 void	line_queue_add(struct line_queue *queue, const char *text,
 	    size_t length, size_t lines);
+/* Likewise, but take ownership of the text, which often avoids a copy. */
+void	line_queue_give(struct line_queue *queue, char *text, size_t length,
+	    size_t lines);
 /* Empty the queue and return its contents.  The caller frees the text. */
 struct line_batch line_queue_drain(struct line_queue *queue);
 

@@ -12,11 +12,13 @@
 
 #include "lib/file.h"
 #include "lib/json_writer.h"
+#include "lib/vec.h"
 #include "process/child.h"
 #include "process/log.h"
 #include "router/upstream/remote_clusters.h"
 
 #define QUEUE_BYTES	(8 << 20)
+#define LINE_BYTES	640	/* a little more than a typical line */
 #define FLUSH_MS	1000
 #define POLL_MS		3000
 
@@ -115,27 +117,54 @@ access_flush(struct access_log *log)
 	(void)io_thread_finish(&log->writer, FLUSH_MS);
 }
 
-/*
- * Expands to a member name with its JSON punctuation, and the length of that
- * text.
- */
-#define MEMBER(name)	",\"" name "\":", sizeof(",\"" name "\":") - 1
+/* Like json_writer_text(), but a constant is copied without any call. */
+static inline void
+append(struct json_writer *text, const char *word)
+{
+	size_t length = strlen(word);
 
-static void
-add_text(struct json_writer *text, const char *name, size_t length,
-    const char *value)
+	if (text->capacity - text->length <= length) {
+		json_writer_add(text, word, length);
+		return;
+	}
+	memcpy(text->bytes + text->length, word, length);
+	text->length += length;
+}
+
+/* Expands to a member name with its JSON punctuation. */
+#define MEMBER(name)	",\"" name "\":"
+
+static inline void
+add_text(struct json_writer *text, const char *member, const char *value)
 {
 	if (value[0] == '\0')
 		return;
-	json_writer_add(text, name, length);
+	append(text, member);
 	json_writer_string(text, value);
 }
 
 static void
-add_number(struct json_writer *text, const char *name, size_t length,
-    double value)
+add_quoted(struct json_writer *text, const char *word)
 {
-	json_writer_add(text, name, length);
+	append(text, "\"");
+	append(text, word);
+	append(text, "\"");
+}
+
+/* Add a text that cannot contain any character that needs an escape. */
+static inline void
+add_word(struct json_writer *text, const char *member, const char *word)
+{
+	if (word[0] == '\0')
+		return;
+	append(text, member);
+	add_quoted(text, word);
+}
+
+static inline void
+add_number(struct json_writer *text, const char *member, double value)
+{
+	append(text, member);
 	json_writer_integer(text, (int64_t)value);
 }
 
@@ -145,7 +174,7 @@ add_time(struct access_log *log, struct json_writer *text, int64_t time_ns)
 	time_t second = time_ns / 1000000000;
 	int ms = (int)(time_ns / 1000000 % 1000);
 	char end[] = { '.', (char)('0' + ms / 100), (char)('0' + ms / 10 % 10),
-	    (char)('0' + ms % 10), 'Z', '"', '\0' };
+	    (char)('0' + ms % 10), 'Z', '"' };
 	struct tm tm;
 
 	if (second != log->second) {
@@ -154,9 +183,9 @@ add_time(struct access_log *log, struct json_writer *text, int64_t time_ns)
 		    &tm);
 		log->second = second;
 	}
-	json_writer_text(text, "{\"time\":\"");
-	json_writer_text(text, log->when);
-	json_writer_text(text, end);
+	append(text, "{\"time\":\"");
+	append(text, log->when);
+	json_writer_add(text, end, sizeof(end));
 }
 
 static void
@@ -169,42 +198,42 @@ add_entry(struct access_log *log, struct json_writer *text,
 
 	add_time(log, text, row->started);
 	add_text(text, MEMBER("id"), row->id);
-	add_text(text, MEMBER("trace"), entry->trace);
-	add_text(text, MEMBER("parent"), entry->parent);
-	add_text(text, MEMBER("address"), entry->address);
+	add_word(text, MEMBER("trace"), entry->trace);
+	add_word(text, MEMBER("parent"), entry->parent);
+	add_word(text, MEMBER("address"), entry->address);
 	add_text(text, MEMBER("key"), forwarded ? "" : row->key);
 	add_text(text, MEMBER("passed_by"), row->passed_by);
 	if (entry->http2)
-		json_writer_text(text, ",\"http\":\"2\"");
+		append(text, ",\"http\":\"2\"");
 	add_text(text, MEMBER("method"), entry->method);
 	add_text(text, MEMBER("path"), row->endpoint);
 	add_text(text, MEMBER("model"), row->model);
 	add_text(text, MEMBER("alias"), row->alias);
 	add_text(text, MEMBER("passed_over"), row->passed_over);
 	add_number(text, MEMBER("status"), (double)row->status);
-	add_text(text, MEMBER("state"), states[row->state]);
+	add_word(text, MEMBER("state"), states[row->state]);
 	add_text(text, MEMBER("node"), row->backend_node);
 	add_text(text, MEMBER("backend"), row->backend);
 	/* A node running a newer version may report other kinds. */
-	add_text(text, MEMBER("server"), row->backend[0] == CLUSTERS_MARK ?
+	add_word(text, MEMBER("server"), row->backend[0] == CLUSTERS_MARK ?
 	    "drover" : entry->server == DROVER_BACKEND_KIND_UNKNOWN ||
 	    entry->server >= ARRAY_SIZE(servers) ? "" : servers[entry->server]);
 	add_text(text, MEMBER("why"), row->why);
 	if (row->outcome > DROVER_REQUEST_OUTCOME_NONE)
-		add_text(text, MEMBER("outcome"), outcome_words[row->outcome]);
+		add_word(text, MEMBER("outcome"), outcome_words[row->outcome]);
 	add_text(text, MEMBER("excluded"), row->excluded);
-	add_text(text, MEMBER("cache"), cache_words[entry->cache]);
+	add_word(text, MEMBER("cache"), cache_words[entry->cache]);
 	add_number(text, MEMBER("attempts"), row->attempts);
 	if (entry->resumed > 0)
 		add_number(text, MEMBER("resumed"), entry->resumed);
 	add_number(text, MEMBER("wait_ms"), row->wait);
 	if (entry->streams)
-		json_writer_text(text, ",\"stream\":true");
+		append(text, ",\"stream\":true");
 	if (row->ttft >= 0)
 		add_number(text, MEMBER("ttft_ms"), row->ttft);
 	add_number(text, MEMBER("duration_ms"), row->duration);
 	if (row->cause != DROVER_DELAY_UNRECORDED)
-		add_text(text, MEMBER("cause"), delay_words[row->cause]);
+		add_word(text, MEMBER("cause"), delay_words[row->cause]);
 	if (row->cause > DROVER_DELAY_NONE)
 		add_number(text, MEMBER("cause_ms"), row->cause_time);
 	add_text(text, MEMBER("cause_detail"), row->cause_detail);
@@ -214,7 +243,7 @@ add_entry(struct access_log *log, struct json_writer *text,
 	}
 	add_number(text, MEMBER("received_bytes"), (double)entry->received);
 	add_number(text, MEMBER("sent_bytes"), (double)entry->sent);
-	json_writer_text(text, "}\n");
+	append(text, "}\n");
 }
 
 void
@@ -225,9 +254,10 @@ access_write(struct access_log *log, const struct journal_ended *ended)
 
 	if (ended->count == 0)
 		return;
+	(void)vec_reserve(&text.bytes, &text.capacity,
+	    ended->count * LINE_BYTES);
 	for (i = 0; i < ended->count; i++)
 		add_entry(log, &text, &ended->entries[i]);
-	line_queue_add(&log->queue, text.bytes, text.length, ended->count);
+	line_queue_give(&log->queue, text.bytes, text.length, ended->count);
 	(void)io_thread_wake(&log->writer);
-	json_writer_free(&text);
 }
