@@ -60,10 +60,9 @@ part_of(struct json_part key)
 {
 	size_t i;
 
+#pragma GCC unroll 16
 	for (i = 0; i < ARRAY_SIZE(parts); i++)
-		if (parts[i].name[1] == key.at[1] &&
-		    strlen(parts[i].name) == key.length &&
-		    memcmp(parts[i].name, key.at, key.length) == 0)
+		if (json_part_reads(key, parts[i].name))
 			return parts[i].part;
 	return PART_AS_IT_IS;
 }
@@ -168,18 +167,34 @@ hash_members(struct json_part object, bool options)
 	return hash;
 }
 
+/* Like hash_members(), but without a second scan if the index has them all. */
+static uint64_t
+hash_body(struct json_part body, const struct json_index *index)
+{
+	uint64_t hash = 1;
+	size_t i;
+
+	if (index->json.at != body.at || index->json.length != body.length ||
+	    !index->valid || index->count == JSON_INDEX_MEMBERS)
+		return hash_members(body, false);
+	for (i = 0; i < index->count; i++)
+		hash += hash_member(index->keys[i], index->values[i], false);
+	return hash;
+}
+
 uint64_t
-fingerprint_of(const char *path, const char *body, size_t length)
+fingerprint_of(const char *path, struct json_part body,
+    const struct json_index *index)
 {
 	uint64_t hash = hash_bytes(0, (struct json_part){ path, strlen(path) });
 
-	if (length > SCAN_BYTES_MAX) {
-		const struct json_part head = { body, END_BYTES };
-		const struct json_part tail = { body + length - END_BYTES,
-			END_BYTES };
+	if (body.length > SCAN_BYTES_MAX) {
+		const struct json_part head = { body.at, END_BYTES };
+		const struct json_part tail = {
+			body.at + body.length - END_BYTES, END_BYTES };
 
-		return hash_bytes(hash_bytes(hash ^ length, head), tail) | 1;
+		return hash_bytes(hash_bytes(hash ^ body.length, head),
+		    tail) | 1;
 	}
-	return hash_mix(hash ^ hash_members((struct json_part){ body,
-	    length }, false)) | 1;
+	return hash_mix(hash ^ hash_body(body, index)) | 1;
 }

@@ -8,6 +8,13 @@
 
 #define WORD_BYTES	32
 
+/* Return the letters that a name may start with, as a set without case. */
+static uint32_t
+initial_of(char first)
+{
+	return first == '\\' ? UINT32_MAX : UINT32_C(1) << (first & 31);
+}
+
 const struct json_index *
 json_index_build(struct json_index *index, struct json_part json)
 {
@@ -17,12 +24,13 @@ json_index_build(struct json_index *index, struct json_part json)
 
 	index->json = json;
 	index->valid = false;
-	index->count = index->text_bytes = 0;
+	index->count = index->text_bytes = index->initials = 0;
 	if (json.at == NULL || json_scan_begin(&scan, json, '{') != 0)
 		return index;
 	while ((more = json_scan_next(&scan, &key, &value)) > 0) {
 		if (index->count == JSON_INDEX_MEMBERS)
 			continue;
+		index->initials |= initial_of(key.at[1]);
 		index->keys[index->count] = key;
 		index->values[index->count++] = value;
 		index->rest = scan;
@@ -41,51 +49,91 @@ json_index_reuse(const struct json_index *known, struct json_part json,
 	    json_index_build(spare, json);
 }
 
-/* Store a member if it has one of the names.  Returns true for a duplicate. */
 static bool
-match_member(struct json_part key, struct json_part value,
-    const char *const *names, struct json_part *values, size_t count)
+is_same_letter(char one, char other)
 {
-	char name[WORD_BYTES];
-	bool duplicate;
+	return one == other || ((one ^ other) == 'a' - 'A' &&
+	    (one | ' ') >= 'a' && (one | ' ') <= 'z');
+}
+
+static bool
+escaped_key_is(struct json_part key, const char *name)
+{
+	char text[WORD_BYTES];
+
+	return json_part_text(key, text, sizeof(text)) >= 0 &&
+	    strcasecmp(text, name) == 0;
+}
+
+/* Compare a key with a name in any case.  Few keys need to be decoded. */
+static inline bool
+key_is(struct json_part key, const char *name)
+{
+	const char *text = key.at + 1;
 	size_t i = 0;
 
-	/* Most keys can be rejected by their first letter, without decoding. */
-	if (key.at[1] != '\\')
-		while (i < count && (key.at[1] | ' ') != names[i][0])
-			i++;
-	if (i == count || json_part_text(key, name, sizeof(name)) < 0)
-		return false;
-	for (; i < count; i++)
-		if ((name[0] | ' ') == names[i][0] &&
-		    strcasecmp(name, names[i]) == 0) {
-			duplicate = values[i].at != NULL;
-			values[i] = value;
-			return duplicate;
+	/* The closing quote ends the loop, since no name contains one. */
+	while (is_same_letter(text[i], name[i]) && name[i] != '\0')
+		i++;
+	return text[i] == '\\' ? escaped_key_is(key, name) :
+	    text[i] == '"' && name[i] == '\0';
+}
+
+/* Store the last recorded member with a name.  Returns true for a duplicate. */
+static bool
+find_recorded(const struct json_index *index, const char *name,
+    struct json_part *value)
+{
+	size_t i, found = 0;
+	char first;
+
+	for (i = 0; i < index->count; i++) {
+		first = index->keys[i].at[1];
+		if (((first | ' ') == name[0] || first == '\\') &&
+		    key_is(index->keys[i], name)) {
+			*value = index->values[i];
+			found++;
 		}
-	return false;
+	}
+	return found > 1;
+}
+
+/* Likewise, for several names and the members that did not fit the index. */
+static bool
+find_in_rest(const struct json_index *index, const char *const *names,
+    struct json_part *values, size_t count)
+{
+	struct json_scan scan = index->rest;
+	struct json_part key, value;
+	bool duplicate = false;
+	size_t i;
+
+	while (json_scan_next(&scan, &key, &value) > 0)
+		for (i = 0; i < count; i++)
+			if (key_is(key, names[i])) {
+				duplicate |= values[i].at != NULL;
+				values[i] = value;
+			}
+	return duplicate;
 }
 
 int
 json_index_members(const struct json_index *index, const char *const *names,
     struct json_part *values, size_t count)
 {
-	struct json_part key, value;
-	struct json_scan scan;
+	const uint32_t initials = index->valid ? index->initials : 0;
 	bool duplicate = false;
 	size_t i;
 
-	memset(values, 0, count * sizeof(*values));
+	for (i = 0; i < count; i++) {
+		values[i] = (struct json_part){ 0 };
+		if ((initials >> (names[i][0] & 31) & 1) != 0)
+			duplicate |= find_recorded(index, names[i], &values[i]);
+	}
 	if (!index->valid)
 		return -EBADMSG;
-	for (i = 0; i < index->count; i++)
-		duplicate |= match_member(index->keys[i], index->values[i],
-		    names, values, count);
 	if (index->count == JSON_INDEX_MEMBERS)
-		for (scan = index->rest;
-		    json_scan_next(&scan, &key, &value) > 0;)
-			duplicate |= match_member(key, value, names, values,
-			    count);
+		duplicate |= find_in_rest(index, names, values, count);
 	return duplicate ? -EEXIST : 0;
 }
 

@@ -1,4 +1,5 @@
 #include <errno.h>
+#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -278,7 +279,7 @@ fields_read(struct request_fields *fields, const char *body, size_t length,
 	uint64_t text_bytes;
 	int status;
 
-	memset(fields, 0, sizeof(*fields));
+	memset(fields, 0, offsetof(struct request_fields, index));
 	text_bytes = json_index_build(&fields->index, json)->text_bytes;
 	status = refuse_members(json_index_members(index, member_names, values,
 	    MEMBERS), json, why);

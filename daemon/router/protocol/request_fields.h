@@ -46,7 +46,10 @@ struct request_fields {
 	/* The prompt is empty and keep_alive is 0, which unloads the model. */
 	bool		unloads;
 	struct json_part form_model;	/* the model in a multipart body */
-	/* The members of a JSON body, which are valid until it is freed. */
+	/*
+	 * The members of a JSON body, which are valid until it is freed.  This
+	 * must be the last field, because fields_read() does not clear it.
+	 */
 	struct json_index index;
 };
 
@@ -87,8 +90,9 @@ int	multipart_read(struct request_fields *fields, const char *type,
  * fingerprint.  Does no I/O.
  */
 
-/* Never returns 0. */
-uint64_t fingerprint_of(const char *path, const char *body, size_t length);
+/* Never returns 0.  The index is ignored unless it is that of the body. */
+uint64_t fingerprint_of(const char *path, struct json_part body,
+	    const struct json_index *index);
 
 /*
  * Chooses the context size (num_ctx) for a request to Ollama.  Ollama reloads

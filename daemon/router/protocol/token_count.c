@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "lib/byte_search.h"
 #include "lib/util.h"
 #include "schedule/silence.h"
 
@@ -162,60 +163,46 @@ byte_weight(unsigned char byte)
 	    1 : 4;
 }
 
-/* Read on to the end of a string or of the data, and return that position. */
-static const char *
-scan_string(struct token_meter *meter, const char *at, const char *end)
+/*
+ * Return the position of the quote that ends a string, or else the end of the
+ * data.  A newline ends it too, as a comment may have an unpaired quote.
+ */
+static inline const char *
+find_string_end(struct token_meter *meter, const char *at, const char *end)
 {
-	/* A newline ends it too, as a comment may have an unpaired quote. */
-	static const bool stops[256] = {
-		['"'] = true, ['\\'] = true, ['\n'] = true
-	};
-	const char *start = at;
-	size_t length;
-
 	at += meter->escaped;
 	meter->escaped = false;
 	for (;;) {
-		while (at < end && !stops[(unsigned char)*at])
-			at++;
-		if (at == end || *at != '\\')
-			break;
-		meter->escaped = at + 1 == end;
-		at += meter->escaped ? 1 : 2;
+		at = byte_search_control(at, end, '"', '\\');
+		if (at == end || *at == '"' || *at == '\n')
+			return at;
+		if (*at++ != '\\')
+			continue;
+		meter->escaped = at == end;
+		at += !meter->escaped;
 	}
-	length = MIN((size_t)(at - start),
-	    sizeof(meter->name) - meter->name_length);
-	memcpy(meter->name + meter->name_length, start, length);
-	meter->name_length += (uint8_t)length;
-	for (; meter->state == METER_TEXT && start < at; start++)
-		meter->quarters += byte_weight((unsigned char)*start);
-	if (at == end)
-		return end;
-	meter->state = METER_AFTER_STRING;
-	return at + 1;
 }
 
-/* Return the index of the member's name in a list, or count. */
-static size_t
-find_name(const struct token_meter *meter, const struct token_name *list,
-    size_t count)
+/* Return the index of a member's name in a list, or count. */
+static inline size_t
+find_name(struct json_part name, const struct token_name *list, size_t count)
 {
-	size_t i, length = meter->name_length;
+	size_t i;
 
+#pragma GCC unroll 32
 	for (i = 0; i < count; i++)
-		if (list[i].length == length + 2 &&
-		    list[i].text[1] == meter->name[0] &&
-		    memcmp(list[i].text + 1, meter->name, length) == 0)
+		if (list[i].length == name.length + 2 &&
+		    memcmp(list[i].text + 1, name.at, list[i].length - 2) == 0)
 			break;
 	return i;
 }
 
 static const char *
-start_value(struct token_meter *meter, const char *at)
+start_value(struct token_meter *meter, struct json_part name, const char *at)
 {
 	meter->state = METER_BETWEEN;
 	if (*at == '"') {
-		meter->state = find_name(meter, texts, ARRAY_SIZE(texts)) <
+		meter->state = find_name(name, texts, ARRAY_SIZE(texts)) <
 		    ARRAY_SIZE(texts) ? METER_TEXT : METER_STRING;
 		meter->name_length = 0;
 		return at + 1;
@@ -223,19 +210,49 @@ start_value(struct token_meter *meter, const char *at)
 	/* A count of 0 is a placeholder, and does not replace another. */
 	if (*at < '1' || *at > '9')
 		return at;
-	meter->which = (uint8_t)find_name(meter, names, TOKEN_METER_COUNTS);
+	meter->which = (uint8_t)find_name(name, names, TOKEN_METER_COUNTS);
 	meter->number = 0;
 	if (meter->which < TOKEN_METER_COUNTS)
 		meter->state = METER_NUMBER;
 	return at;
 }
 
+/* Read on to the end of a string or of the data, and return that position. */
+static const char *
+scan_string(struct token_meter *meter, const char *start, const char *end)
+{
+	const char *at = find_string_end(meter, start, end);
+	struct json_part name = { start, (size_t)(at - start) };
+	size_t length;
+
+	for (; meter->state == METER_TEXT && start < at; start++)
+		meter->quarters += byte_weight((unsigned char)*start);
+	/* A name needs no copy if it is whole and its value follows at once. */
+	if (meter->name_length == 0 && end - at > 2 && at[1] == ':' &&
+	    (unsigned char)at[2] > ' ')
+		return start_value(meter, name, at + 2);
+	/* Neither does a string that is followed by a comma: it is a value. */
+	if (end - at > 1 && at[1] == ',') {
+		meter->state = METER_BETWEEN;
+		return at + 1;
+	}
+	length = MIN(name.length, sizeof(meter->name) - meter->name_length);
+	memcpy(meter->name + meter->name_length, name.at, length);
+	meter->name_length += (uint8_t)length;
+	if (at == end)
+		return end;
+	meter->state = METER_AFTER_STRING;
+	return at + 1;
+}
+
 static const char *
 scan_number(struct token_meter *meter, const char *at, const char *end)
 {
+	uint64_t number = meter->number;
+
 	for (; at < end && *at >= '0' && *at <= '9'; at++)
-		meter->number = MIN(meter->number * 10 + (uint64_t)(*at - '0'),
-		    NUMBER_MAX);
+		number = MIN(number * 10 + (uint64_t)(*at - '0'), NUMBER_MAX);
+	meter->number = number;
 	if (at == end)
 		return end;
 	meter->counts[meter->which] = meter->number;
@@ -256,7 +273,9 @@ token_meter_scan(struct token_meter *meter, const char *bytes, size_t length)
 
 	while (at < end) {
 		if (meter->state == METER_BETWEEN) {
-			at = memchr(at, '"', (size_t)(end - at));
+			at += *at == ',' && end - at > 1;
+			if (*at != '"')
+				at = memchr(at, '"', (size_t)(end - at));
 			if (at == NULL)
 				return;
 			at++;
@@ -270,7 +289,8 @@ token_meter_scan(struct token_meter *meter, const char *bytes, size_t length)
 		} else if ((unsigned char)*at <= ' ') {
 			at++;
 		} else if (meter->state == METER_VALUE) {
-			at = start_value(meter, at);
+			at = start_value(meter, (struct json_part){ meter->name,
+			    meter->name_length }, at);
 		} else if (*at == ':') {
 			at++;
 			meter->state = METER_VALUE;

@@ -1,6 +1,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "lib/byte_search.h"
 #include "lib/util.h"
 #include "router/protocol/json_member.h"
 #include "router/protocol/token_count.h"
@@ -38,6 +39,20 @@ hash_value(const char *at, const char *end, uint32_t *hash)
 			*hash = (*hash ^ (unsigned char)*at) * 16777619u;
 	}
 	return at < end ? at : NULL;
+}
+
+/* Return the length of a string value, or 0 if it is incomplete. */
+static size_t
+value_length(const char *value, const char *end)
+{
+	const char *at = value;
+
+	while ((at = byte_search_control(at, end, '"', '\\')) < end) {
+		if (*at == '"')
+			return (size_t)(at - value);
+		at += *at == '\\' && end - at > 1 ? 2 : 1;
+	}
+	return 0;
 }
 
 /* Check for a complete, non-empty string after a name, which may be NULL. */
@@ -199,20 +214,18 @@ count_repeats(const char *text, size_t length, size_t period)
 static const char *
 find_text(const char *tail, size_t length, size_t *text_length)
 {
-	const char *end = tail + length, *text = tail, *at, *after;
-	uint32_t hash;
+	const char *end = tail + length, *text;
 	size_t i;
 
 	for (i = 0; i < NAMES; i++) {
-		at = member_find(tail, end, names[i].text, ":\"");
-		if (is_token(at, end, &hash)) {
-			text = member_string(at, end);
-			break;
-		}
+		text = member_string(member_find(tail, end, names[i].text,
+		    ":\""), end);
+		*text_length = text == NULL ? 0 : value_length(text, end);
+		if (*text_length > 0)
+			return text;
 	}
-	after = hash_value(text, end, &hash);
-	*text_length = after == NULL ? 0 : (size_t)(after - text);
-	return text;
+	*text_length = value_length(tail, end);
+	return tail;
 }
 
 uint32_t

@@ -55,11 +55,12 @@ forward_reset(struct forward *forward)
 	memset(&forward->activity, 0, sizeof(forward->activity));
 }
 
-static void
+static inline void
 prefetch(const void *memory, size_t bytes)
 {
 	size_t at;
 
+#pragma GCC unroll 64
 	for (at = 0; at < bytes; at += CACHE_LINE_BYTES)
 		__builtin_prefetch((const char *)memory + at);
 }
@@ -185,7 +186,7 @@ record_fingerprint(struct forward *forward)
 	    request->body.bytes == 0)
 		return;
 	ticket->report.shape = fingerprint_of(request->head.path,
-	    request->body.data, request->body.bytes);
+	    request_body(request), &request->fields.index);
 }
 
 static int
@@ -292,19 +293,19 @@ check_start(struct forward *forward, const char *bytes, size_t length)
 {
 	enum ticket_outcome outcome;
 
-	if (forward->tail_bytes == 0 && forward->status == 200 &&
-	    outcome_is_unknown_path(bytes, length)) {
+	if (forward->tail_bytes > 0 || forward->status != 200)
+		return true;
+	outcome = outcome_of_start(forward->json, bytes, length);
+	if (outcome == TICKET_ERROR && outcome_is_unknown_path(bytes, length)) {
 		forward->status = 404;
 		forward->is_error = true;
 	}
-	if (forward->tail_bytes > 0 || forward->is_error || forward->direct ||
-	    forward->status != 200)
+	if (forward->is_error || forward->direct)
 		return true;
 	/* Some providers send white space until they know the result. */
 	if (forward->json && !forward->streams && forward->length < 0 &&
 	    member_skip_space(bytes, bytes + length) == bytes + length)
 		return false;
-	outcome = outcome_of_start(forward->json, bytes, length);
 	forward->is_error = outcome == TICKET_ERROR;
 	if (outcome != TICKET_FAILED)
 		return true;
@@ -547,6 +548,14 @@ classify_error(const struct forward *forward)
 	    TICKET_NEUTRAL ? TICKET_NEUTRAL : TICKET_ERROR;
 }
 
+/* Check whether the backend's API has "finish_reason", as Ollama's does not. */
+static bool
+has_finish_reasons(const struct request *request)
+{
+	return request->dialect != DIALECT_OLLAMA ||
+	    request->translation != NULL;
+}
+
 /* Report the outcome of a response that was relayed to its end. */
 static void
 report_outcome(struct forward *forward)
@@ -559,7 +568,7 @@ report_outcome(struct forward *forward)
 		outcome = TICKET_NEUTRAL;
 	else if (forward->framed && request->kind != KIND_PASS)
 		outcome = outcome_of_stream(forward->tail, forward->tail_bytes);
-	else if (request->kind != KIND_PASS &&
+	else if (request->kind != KIND_PASS && has_finish_reasons(request) &&
 	    outcome_was_aborted(forward->tail, forward->tail_bytes))
 		outcome = TICKET_FAILED;
 	(void)dispatch_end(forward, outcome, false);

@@ -1,4 +1,5 @@
 /* Test the string, hash and JSON member helpers. */
+#include "lib/byte_search.h"
 #include "lib/hash.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
@@ -48,7 +49,27 @@ wrong_types_count_as_missing(void)
 	json_decref(object);
 }
 
+/* Try every byte at every position of two words and a remainder. */
+static void
+search_finds_first_control_byte(void)
+{
+	char text[19];
+	const char *end = text + sizeof(text);
+	bool stops;
+
+	for (int byte = 0; byte < 256; byte++)
+		for (size_t at = 0; at < sizeof(text); at++) {
+			memset(text, ' ', sizeof(text));
+			text[at] = (char)byte;
+			stops = byte < ' ' || byte == '"' || byte == 0x7f;
+			CU_ASSERT_PTR_EQUAL(byte_search_control(text, end, '"',
+			    0x7f), stops ? text + at : end);
+		}
+}
+
 static const struct suite_test tests[] = {
+	{ "a search finds the first control byte",
+	    search_finds_first_control_byte },
 	{ "strings are copied and compared", strings_are_copied_and_compared },
 	{ "hashes never change", hashes_never_change },
 	{ "wrong types count as missing", wrong_types_count_as_missing },

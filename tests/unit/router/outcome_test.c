@@ -178,7 +178,13 @@ server_message_reduced_to_one_line(void)
 static uint64_t
 shape(const char *body)
 {
-	return fingerprint_of("/api/chat", body, strlen(body));
+	const struct json_part json = { body, strlen(body) };
+	struct json_index index = { 0 };
+	uint64_t scanned = fingerprint_of("/api/chat", json, &index);
+
+	CU_ASSERT_EQUAL(fingerprint_of("/api/chat", json,
+	    json_index_build(&index, json)), scanned);
+	return scanned;
 }
 
 static void
