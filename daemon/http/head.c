@@ -3,6 +3,10 @@
 #include <string.h>
 #include <strings.h>
 
+#include "lib/byte_search.h"
+
+#define DEL	0x7f
+
 const unsigned char head_kinds[256] = {
 	['\r'] = HEAD_LINE_END, ['\n'] = HEAD_LINE_END,
 	['\t'] = HEAD_TEXT, [' '] = HEAD_TEXT, ['"'] = HEAD_TEXT,
@@ -48,8 +52,13 @@ scan_text(struct head_scan *scan, const struct head_limits *limits,
 	size_t at = scan->at, end = length < allowed + 1 ? length : allowed + 1;
 	bool ends;
 
-	while (at < end && head_kinds[(unsigned char)bytes[at]] >= HEAD_TEXT)
-		at++;
+	/* A tab is the only control character that a line may contain. */
+	for (; at < end; at++) {
+		at = (size_t)(byte_search_control(bytes + at, bytes + end, DEL,
+		    DEL) - bytes);
+		if (at == end || bytes[at] != '\t')
+			break;
+	}
 	scan->at = at;
 	ends = at < end && bytes[at] == '\r';
 	/* We need the byte after a CR to validate it. */

@@ -73,6 +73,7 @@ is_for_client(const char *name, size_t length)
 	};
 	size_t i;
 
+#pragma GCC unroll 16
 	for (i = 0; i < ARRAY_SIZE(dropped); i++)
 		if (is_name(name, length, dropped[i].name, dropped[i].length))
 			return false;

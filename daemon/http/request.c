@@ -114,6 +114,7 @@ parse_known_header(struct reading *reading, const char *name, const char *value)
 	};
 	size_t i;
 
+#pragma GCC unroll 8
 	for (i = 0; i < ARRAY_SIZE(known); i++)
 		if (name[0] == known[i].name[0] &&
 		    strcmp(name, known[i].name) == 0)
@@ -129,9 +130,14 @@ read_line(struct reading *reading, char *line, char *end)
 	struct header *header = &request->headers[request->header_count++];
 	char *name = line;
 
-	for (; head_is_token(*line); line++)
+	for (;; line++) {
+		while (*line >= 'a' && *line <= 'z')
+			line++;
 		if (*line >= 'A' && *line <= 'Z')
 			*line += 'a' - 'A';
+		else if (!head_is_token(*line))
+			break;
+	}
 	if (line == name || *line != ':')
 		return http_refuse(reading->refusal, 400,
 		    "invalid header line: expected NAME: VALUE");
@@ -230,6 +236,10 @@ has_dots(const char *path)
 int
 http_request_path(const char *target, char *path, const char **query)
 {
+	static const bool plain[256] = {
+		['-'] = true, ['/' ... '9'] = true, ['A' ... 'Z'] = true,
+		['_'] = true, ['a' ... 'z'] = true
+	};
 	const char *begin = path;
 	int high, low;
 	char byte;
@@ -237,6 +247,10 @@ http_request_path(const char *target, char *path, const char **query)
 	*path = '\0';
 	if (target[0] != '/')
 		return -EINVAL;
+	/* Most paths have nothing to decode or to check. */
+	while (plain[(unsigned char)*target])
+		*path++ = *target++;
+	*path = '\0';
 	for (; *target != '\0' && *target != '?'; target++) {
 		byte = *target;
 		if (byte == '%') {

@@ -47,7 +47,7 @@ struct auth_settings {
 struct callers {
 	uv_mutex_t		 mutex;
 	struct grants		 grants;
-	bool			 keys_loaded;	/* the key table has arrived */
+	atomic_bool		 keys_loaded;	/* the key table has arrived */
 	struct auth_settings	*settings;
 	struct origin_addresses	 local_addresses;
 	int			 watch;		/* reports address changes */
@@ -261,7 +261,8 @@ callers_load(struct callers *callers, const struct drover_key_row *rows,
 		memcpy(copy, rows, bytes);
 	uv_mutex_lock(&callers->mutex);
 	error = quota_load_keys(&callers->grants, copy, count, now_ms);
-	callers->keys_loaded |= error == 0;
+	if (error == 0)
+		callers->keys_loaded = true;
 	uv_mutex_unlock(&callers->mutex);
 	if (error != 0) {
 		free(copy);
@@ -305,17 +306,23 @@ why_not_direct(const struct caller_claim *claim)
 {
 	static const struct {
 		const char	*name, *why;
+		size_t		 length;
 	} signs[] = {
 #define SIGN(name, Name)						\
 	{ name, KEY_NEEDED ": " Name " shows that a proxy sent this" \
-	    KEY_PAGE },
+	    KEY_PAGE, sizeof(name) - 1 },
 #include "router/auth/proxies.def"
 #undef SIGN
 	};
+	uint64_t lengths = 0;	/* a bit for the length of each name */
 	size_t i;
 
+	for (i = 0; i < claim->header_count; i++)
+		lengths |= UINT64_C(1) << strlen(claim->headers[i].name) % 64;
+#pragma GCC unroll 16
 	for (i = 0; i < ARRAY_SIZE(signs); i++)
-		if (claim_header(claim, signs[i].name)[0] != '\0')
+		if ((lengths >> signs[i].length & 1) != 0 &&
+		    claim_header(claim, signs[i].name)[0] != '\0')
 			return signs[i].why;
 	return origin_host_is_own(claim_header(claim, "host"),
 	    ORIGIN_HOSTS) ? NULL :
@@ -522,13 +529,15 @@ callers_admit(struct callers *callers, const struct caller_claim *claim,
 bool
 callers_await_keys(struct callers *callers, const struct caller_claim *claim)
 {
-	const struct credential credential = find_credential(claim);
+	struct credential credential;
 	bool waits;
 
+	if (callers->keys_loaded)
+		return false;
+	credential = find_credential(claim);
 	uv_mutex_lock(&callers->mutex);
-	waits = !callers->keys_loaded &&
-	    (str_has_prefix(credential.text, CALLER_KEY_PREFIX) ||
-	    (callers->settings->tokens != NULL && is_token(&credential)));
+	waits = str_has_prefix(credential.text, CALLER_KEY_PREFIX) ||
+	    (callers->settings->tokens != NULL && is_token(&credential));
 	uv_mutex_unlock(&callers->mutex);
 	return waits;
 }

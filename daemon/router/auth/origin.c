@@ -13,8 +13,6 @@
 
 #include <linux/rtnetlink.h>
 
-#include "lib/buf.h"
-
 /* Convert an address to IPv6 form. Returns false if it is not IPv4 or IPv6. */
 static bool
 address_of(const struct sockaddr *address, struct in6_addr *found)
@@ -96,17 +94,19 @@ origin_is_here(const struct origin_addresses *addresses,
 
 /* Every request logs an address, so avoid the printf in inet_ntop(). */
 static void
-format_ipv4(const unsigned char *address, char *text, size_t size)
+format_ipv4(const unsigned char *address, char text[INET_ADDRSTRLEN])
 {
-	struct buf lines = { .text = text, .capacity = size - 1 };
 	int i;
 
 	for (i = 0; i < 4; i++) {
-		if (i > 0)
-			buf_add(&lines, ".", 1);
-		buf_number(&lines, address[i]);
+		if (address[i] >= 100)
+			*text++ = (char)('0' + address[i] / 100);
+		if (address[i] >= 10)
+			*text++ = (char)('0' + address[i] / 10 % 10);
+		*text++ = (char)('0' + address[i] % 10);
+		*text++ = '.';
 	}
-	text[lines.length] = '\0';
+	text[-1] = '\0';
 }
 
 void
@@ -117,10 +117,10 @@ origin_text(const struct sockaddr *address, char *text, size_t size)
 	text[0] = '\0';
 	if (!address_of(address, &found))
 		return;
-	if (IN6_IS_ADDR_V4MAPPED(&found))
-		format_ipv4(found.s6_addr + 12, text, size);
-	else
+	if (!IN6_IS_ADDR_V4MAPPED(&found))
 		(void)inet_ntop(AF_INET6, &found, text, (socklen_t)size);
+	else if (size >= INET_ADDRSTRLEN)
+		format_ipv4(found.s6_addr + 12, text);
 }
 
 static bool

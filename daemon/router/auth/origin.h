@@ -24,7 +24,10 @@ bool	origin_has_changed(int watch);
 void	origin_refresh(struct origin_addresses *addresses);
 bool	origin_is_here(const struct origin_addresses *addresses,
 	    const struct sockaddr *address);
-/* Format an address.  "::ffff:192.0.2.7" is written as "192.0.2.7". */
+/*
+ * Format an address, or store "" if it might not fit.  "::ffff:192.0.2.7" is
+ * written as "192.0.2.7".
+ */
 void	origin_text(const struct sockaddr *address, char *text, size_t size);
 
 /*

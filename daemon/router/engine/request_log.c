@@ -60,6 +60,14 @@ request_log_drain(struct access_journal *journal, struct journal_ended *ended)
 	uv_mutex_unlock(&journal->mutex);
 }
 
+static bool
+is_same_record(const struct usage_record *one, const struct usage_record *other)
+{
+	return one->day == other->day && one->keyed == other->keyed &&
+	    strcmp(one->key, other->key) == 0 &&
+	    strcmp(one->model, other->model) == 0;
+}
+
 static struct usage_record *
 find_record(const struct map *usage, const struct usage_record *wanted,
     uint64_t *hash)
@@ -70,10 +78,7 @@ find_record(const struct map *usage, const struct usage_record *wanted,
 	*hash = hash_mix(hash_string(hash_string(HASH_START, wanted->key),
 	    wanted->model));
 	while ((record = map_next(usage, *hash, &cursor)) != NULL)
-		if (record->day == wanted->day &&
-		    record->keyed == wanted->keyed &&
-		    strcmp(record->key, wanted->key) == 0 &&
-		    strcmp(record->model, wanted->model) == 0)
+		if (is_same_record(record, wanted))
 			break;
 	return record;
 }
@@ -81,9 +86,12 @@ find_record(const struct map *usage, const struct usage_record *wanted,
 void
 request_log_count(struct access_journal *journal, struct usage_record *record)
 {
-	uint64_t hash;
-	struct usage_record *sum = find_record(&journal->usage, record, &hash);
+	struct usage_record *sum = journal->last;
+	uint64_t hash = 0;
 
+	if (sum == NULL || !is_same_record(sum, record))
+		sum = journal->last = find_record(&journal->usage, record,
+		    &hash);
 	if (sum == NULL && (journal->usage.used >= RECORDS_MAX ||
 	    (!record->completed && ++journal->failures > FAILURES_MAX))) {
 		str_copy(record->model, sizeof(record->model), "(other)");
@@ -112,6 +120,7 @@ request_log_take_usage(struct access_journal *journal)
 	uv_mutex_lock(&journal->mutex);
 	usage = journal->usage;
 	journal->usage = (struct map){ 0 };
+	journal->last = NULL;
 	journal->failures = 0;
 	uv_mutex_unlock(&journal->mutex);
 	return usage;

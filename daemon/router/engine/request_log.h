@@ -94,6 +94,7 @@ struct access_journal {
 	struct journal_ended	 ended;
 	struct journal_running	 running;
 	struct map		 usage;		/* holds struct usage_record */
+	struct usage_record	*last;		/* the last one used, or NULL */
 	/* Records created for failed requests. */
 	size_t			 failures;
 };

@@ -135,10 +135,12 @@ is_for_backend(const char *name)
 		"transfer-encoding", "upgrade", "x-api-key", "x-goog-api-key",
 		"x-request-id"
 	};
-	size_t i;
+	size_t i, length = strlen(name);
 
+#pragma GCC unroll 32
 	for (i = 0; i < ARRAY_SIZE(dropped); i++)
-		if (name[0] == dropped[i][0] && strcmp(name, dropped[i]) == 0)
+		if (length == strlen(dropped[i]) &&
+		    memcmp(name, dropped[i], length) == 0)
 			return false;
 	return !str_has_prefix(name, "drover-") && !str_has_prefix(name,
 	    "proxy-") && !str_has_prefix(name, "access-control-");
