@@ -35,8 +35,9 @@ static struct history *
 find_history(struct table *table, const char *node, const char *backend,
     const char *model, bool create)
 {
-	uint64_t key = hash_mix(hash_mix(name_hash(node, strlen(node))) ^
-	    name_hash(backend, strlen(backend))) ^ name_hash_model(model);
+	uint64_t place = hash_string(hash_add(hash_string(HASH_START, node),
+	    '/'), backend);
+	uint64_t key = hash_mix(place) ^ name_hash_model(model);
 	size_t cursor = 0;
 	struct history *found = map_next(&table->histories, key, &cursor);
 
@@ -57,6 +58,7 @@ set_condition(struct table *table, const char *node, const char *backend,
 	if (of == NULL)
 		return;
 	of->seen_ms[i] = table->seen_ms;
+	table->condition_ms = MAX(table->condition_ms, table->seen_ms);
 	snprintf(of->details[i], DETAIL_BYTES, "%.26s on %.16s", detail, node);
 }
 
@@ -249,6 +251,8 @@ collect_conditions(struct table *table, struct journal_entry *entry,
 	const struct history *backend, *node;
 	int64_t since_ms = MIN(sent_ms, table->seen_ms);
 
+	if (table->condition_ms < since_ms)
+		return;
 	backend = find_history(table, row->backend_node, row->backend, "",
 	    false);
 	node = find_history(table, row->backend_node, "", processor, false);

@@ -28,6 +28,7 @@ struct table {
 	struct core_image	 image;		/* valid during an update */
 	struct map		 histories;	/* see explain.c */
 	int64_t			 seen_ms;	/* of the image, in UNIX time */
+	int64_t			 condition_ms;	/* likewise, of a condition */
 	uint64_t		 version;	/* last version applied */
 	/*
 	 * The numbers of usable models and known nodes, and the time until

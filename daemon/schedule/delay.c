@@ -135,8 +135,10 @@ learn_baseline(struct delay_baseline *baseline, const struct delay_facts *facts,
 static enum drover_delay
 find_condition(const struct delay_facts *facts, unsigned int usual, float slow)
 {
-	for (unsigned int i = 0; i < DELAY_CAUSES; i++)
-		if ((facts->conditions & ~usual & 1u << i) != 0 &&
+	unsigned int added = facts->conditions & ~usual;
+
+	for (unsigned int i = 0; added >> i != 0; i++)
+		if ((added & 1u << i) != 0 &&
 		    (evidence[i] == HARMFUL || slow - 1 > (float)facts->ahead))
 			return (enum drover_delay)i;
 	return DROVER_DELAY_UNKNOWN;

@@ -178,9 +178,12 @@ dispatch_table(struct dispatch *dispatch, const struct dispatch_table *table)
 {
 	struct upstream *upstreams = table->upstreams;
 	struct router_node *nodes = table->nodes;
+	unsigned int kinds = 0;
 	int64_t now_ms;
 	int error;
 
+	for (size_t i = 0; i < table->backend_count; i++)
+		kinds |= table->backends[i].kind;
 	/* Sort for the binary search that every request makes. */
 	qsort(upstreams, table->backend_count, sizeof(upstreams[0]),
 	    compare_upstreams);
@@ -195,6 +198,7 @@ dispatch_table(struct dispatch *dispatch, const struct dispatch_table *table)
 		dispatch->upstream_count = table->backend_count;
 		dispatch->nodes = table->nodes;
 		dispatch->node_count = table->node_count;
+		atomic_store(&dispatch->kinds, kinds);
 		dispatch_wake_waiters(dispatch, now_ms);
 	}
 	uv_mutex_unlock(&dispatch->mutex);

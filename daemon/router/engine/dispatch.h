@@ -6,6 +6,7 @@
 #ifndef DROVER_ROUTER_ENGINE_DISPATCH_H
 #define DROVER_ROUTER_ENGINE_DISPATCH_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -74,6 +75,8 @@ struct dispatch {
 	size_t		 upstream_count;
 	struct router_node *nodes;
 	size_t		 node_count;
+	/* The kinds of all backends together, readable without the mutex. */
+	atomic_uint	 kinds;
 	/* When a model last failed to load, or 0 if none has. */
 	_Atomic int64_t	 load_error_ms;
 };

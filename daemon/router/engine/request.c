@@ -27,13 +27,6 @@ static const char *const phase_names[PHASES] = {
 #undef PHASE
 };
 
-const char *
-request_header(const struct request *request, const char *name)
-{
-	return header_value(request->head.headers, request->head.header_count,
-	    name);
-}
-
 /*
  * Generate an ID from the node name, the worker number and a time-based
  * counter.
@@ -368,7 +361,7 @@ log_request(const struct request *request)
 		request_row(request, &entry->row);
 		str_copy(entry->method, sizeof(entry->method),
 		    request->head.method);
-		str_copy(entry->trace, sizeof(entry->trace), request->trace);
+		memcpy(entry->trace, request->trace, TRACEPARENT_BYTES);
 		str_copy(entry->parent, sizeof(entry->parent), request->parent);
 		complete_facts(request, &entry->row, &entry->facts);
 		request_result_fill(request, entry);

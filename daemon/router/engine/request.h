@@ -290,7 +290,12 @@ request_body(const struct request *request)
 }
 
 /* Return a request header, or "" if it is absent.  Use a lower-case name. */
-const char *request_header(const struct request *request, const char *name);
+static inline const char *
+request_header(const struct request *request, const char *name)
+{
+	return header_value(request->head.headers, request->head.header_count,
+	    name);
+}
 
 /*
  * Create a request, and copy its head to request->text for http_request_read().

@@ -123,7 +123,9 @@ available_kinds(const struct request *request, const char *model)
 	struct dispatch *dispatch = &request->worker->router->dispatch;
 	const struct ticket *ticket = &request->ticket;
 
-	if (ticket->kinds == SCHEDULE_ANY || ticket->spreads)
+	/* The lookup is needed only if there are backends of another kind. */
+	if ((atomic_load(&dispatch->kinds) & ~ticket->kinds) == 0 ||
+	    ticket->spreads)
 		return ticket->kinds;
 	return request->dialect == DIALECT_OLLAMA ?
 	    dispatch_usable_kinds(dispatch, model, &ticket->needs) :

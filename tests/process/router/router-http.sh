@@ -75,6 +75,14 @@ head_has '^Accept-Encoding: identity'
 grep -q 'Content-Encoding' "$work/answer" || fail "$(<"$work/answer")"
 must_give 200 /api/generate -H 'Content-Encoding: identity' -d "$generates"
 
+# By default, a chat may have as many photos as fit in 100 MiB.
+exec 3<>"/dev/tcp/127.0.0.1/$router_port"
+printf '%s\r\n' 'POST /api/chat HTTP/1.1' 'Host: localhost' \
+    'Content-Length: 100000000' 'Expect: 100-continue' '' >&3
+read -r -t 20 line <&3
+[[ $line = 'HTTP/1.1 100 '* ]] || fail "a large request was refused: $line"
+exec 3<&-
+
 kill -TERM "$droverd"
 wait "$droverd" || fail "droverd exited with status $?"
 run always
