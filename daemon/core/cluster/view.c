@@ -431,6 +431,7 @@ adjust_own_backend(const struct cluster *cluster,
 		return;
 	row->quarantined = shown->quarantined;
 	row->allowed = shown->allowed;
+	row->restarting = shown->restarting;
 }
 
 /*

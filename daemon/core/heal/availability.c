@@ -133,6 +133,9 @@ backend_outage(const struct service *service,
 		return outage;
 	outage.node = row->node;
 	outage.target = backend->target;
+	/* Requests wait for a planned restart, so its models are not lost. */
+	if (row->restarting)
+		return outage;
 	if (row->state == DROVER_BACKEND_STATE_DOWN ||
 	    row->state == DROVER_BACKEND_STATE_ERROR)
 		outage.reason = REASON_CRASHED;

@@ -13,6 +13,7 @@
 #include "core/publish/wording.h"
 #include "detect/finding.h"
 #include "lib/clock.h"
+#include "plan/restarting.h"
 #include "rules/absence.h"
 #include "rules/drains.h"
 #include "rules/expiry.h"
@@ -109,6 +110,9 @@ row_of_curb(struct drover_backend_row *row, const struct shared *shared)
 	curb = model == NULL ? NULL : model_curb(model, target);
 	row->quarantined = curb != NULL && curb->quarantined != 0;
 	row->allowed = curb == NULL ? 100 : (double)curb->limit_ppm / 1e4;
+	row->restarting = model != NULL && restarting_holds_requests(model,
+	    row->node, target, row->state == DROVER_BACKEND_STATE_UP,
+	    shared_time_ms(shared));
 }
 
 void

@@ -18,7 +18,7 @@ struct drover_node_row;
  * faults, and its drain.  The state of a drained node is changed to DRAIN.
  */
 void	row_of_drain(struct drover_node_row *row, const struct shared *shared);
-/* Fill in the quarantine and the limit that plans have imposed on a backend. */
+/* Fill in the quarantine, limit and restart that plans impose on a backend. */
 void	row_of_curb(struct drover_backend_row *row,
 	    const struct shared *shared);
 /* Fill in the fields that change with each entry.  The state must be open. */

@@ -36,10 +36,13 @@ add_backend(struct catalog *catalog, const struct replica_backend *indexed)
 		    catalog_kind(source->kind),
 		.server = source->kind,
 		.agentless = source->repair == DROVER_REPAIR_AGENTLESS,
-		.responsive = source->state == DROVER_BACKEND_STATE_UP,
+		.responsive = source->state == DROVER_BACKEND_STATE_UP &&
+		    !source->restarting,
 		.silent = source->state == DROVER_BACKEND_STATE_SILENT ||
 		    source->state == DROVER_BACKEND_STATE_LOADING,
-		.asleep = backend_state_sleeps(source->state),
+		/* A restarting backend may stop at any moment. */
+		.asleep = backend_state_sleeps(source->state) ||
+		    source->restarting,
 		.free_bytes = NAN,
 	};
 	char kind[sizeof(source->version)];

@@ -1,0 +1,18 @@
+/* Decides when requests wait for a backend that a plan is restarting. */
+#ifndef DROVER_PLAN_RESTARTING_H
+#define DROVER_PLAN_RESTARTING_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "rules/model.h"
+
+/*
+ * Return true if requests that no other replica can serve should wait for the
+ * target.  This ends at the deadline of the plan's current step at the latest.
+ * is_up is the result of the last poll, and now_ms the cluster time.
+ */
+bool	restarting_holds_requests(const struct cluster_state *model,
+	    const char *node, const char *target, bool is_up, int64_t now_ms);
+
+#endif
