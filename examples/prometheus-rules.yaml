@@ -86,7 +86,7 @@ groups:
           max by (id, strategy, target) (
           drover_plan_state{drover_plan_state="proposed"}
           * on (job, instance, id) group_left (strategy, target)
-          drover_plan_info) == 1
+          drover_plan_info{strategy!="tune"}) == 1
         for: 2m
         labels:
           severity: warning

@@ -67,6 +67,18 @@ knob_is_tuned(enum knob_number knob, const struct config_backend_entry *backend)
 	    group_has(backend->tune, knobs[knob].name);
 }
 
+struct config_backend_entry
+knob_tune_discovered(struct config_backend_entry backend)
+{
+	enum drover_backend_kind kind;
+
+	for (kind = 0; kind < BACKEND_KINDS; kind++)
+		if (backend_traits(kind)->tuned_by_variables)
+			backend.kind = (enum config_backends_kind)kind;
+	backend.tune = (char *)knobs[KNOB_SLOTS].name;
+	return backend;
+}
+
 bool
 knob_read(struct knob_setting *setting, const char *text)
 {

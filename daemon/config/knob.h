@@ -69,6 +69,13 @@ bool	knob_is_of(enum knob_number knob,
 bool	knob_is_tuned(enum knob_number knob,
 	    const struct config_backend_entry *backend);
 
+/*
+ * Return the entry of a discovered backend as tuning sees it: a server that is
+ * tuned by variables, and whose "tune" setting lists the slots.
+ */
+struct config_backend_entry knob_tune_discovered(
+	    struct config_backend_entry backend);
+
 /* Parse "NAME=VALUE".  Returns false if the name or the value is invalid. */
 bool	knob_read(struct knob_setting *setting, const char *text);
 void	knob_write(const struct knob_setting *setting,

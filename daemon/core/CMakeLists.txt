@@ -40,7 +40,7 @@ add_library(drover-core-parts STATIC
 	heal/settle.c heal/step_route.c heal/verify.c
 
 	optimize/placer.c optimize/tuner.c optimize/tuner_offer.c
-	optimize/tuner_models.c optimize/tuner_pool.c
+	optimize/tuner_models.c optimize/tuner_once.c optimize/tuner_pool.c
 
 	notify/notice.c notify/notices.c notify/notify.c
 

@@ -40,8 +40,11 @@ must_stay_awake(const struct core_services *core, const char *backend)
 	TABLE_IMAGE_EACH(hold, CORE_TABLE(core, HOLD))
 		stays |= hold->kind != DROVER_HOLD_KIND_SILENCE &&
 		    target_is_held(hold->scope, core->name, target);
+	/* The offer of a tuning trial can wait for days. */
 	TABLE_IMAGE_EACH(fault, CORE_TABLE(core, FAULT))
 		stays |= fault->ended == 0 &&
+		    (core->config->backend_count > 0 ||
+		    strcmp(fault->class, "tune.trial") != 0) &&
 		    (strcmp(fault->target, target) == 0 ||
 		    (strcmp(fault->node, core->name) == 0 &&
 		    strcmp(fault->class, "gpu.driver") == 0));

@@ -24,6 +24,22 @@ struct tune_step {
 	char					 directory[PLACE_BYTES];
 };
 
+/*
+ * Return the backend's entry, valid until the next call.  A discovered backend
+ * has no "tune" setting, but may run the trial that the core offers to it.
+ */
+static const struct config_backend_entry *
+get_tuned_entry(const struct step_context *asked,
+    const struct config_backend_entry *backend)
+{
+	static struct config_backend_entry discovered;
+
+	if (backend == NULL || asked->config->backend_count > 0)
+		return backend;
+	discovered = knob_tune_discovered(*backend);
+	return &discovered;
+}
+
 /* Record the values with which the backend is about to be started. */
 static struct tuned
 record_start(const struct step_context *asked,
@@ -62,12 +78,14 @@ bool
 tune_unit(const struct step_context *asked,
     const struct config_backend_entry *backend, const struct owner *owner)
 {
-	struct tuned tuned = record_start(asked, backend);
+	const struct config_backend_entry *entry = get_tuned_entry(asked,
+	    backend);
+	struct tuned tuned = record_start(asked, entry);
 	struct knob_values kept = { 0 }, trial = { 0 };
 	struct owner_record record = { .variables = "" };
 	char directory[PLACE_BYTES];
 
-	tuned_values(&tuned, backend, &kept);
+	tuned_values(&tuned, entry, &kept);
 	if (asked->trial != NULL)
 		knob_set(&trial, asked->trial);
 	if (owner_open_directory(asked->state_directory, directory) == 0)
@@ -103,7 +121,7 @@ prepare_step(const struct step_context *asked, struct tune_step *step)
 {
 	int error;
 
-	step->backend = builtin_backend(asked);
+	step->backend = get_tuned_entry(asked, builtin_backend(asked));
 	if (step->backend == NULL)
 		return STEP_CODE_REFUSED;
 	if (!knob_read(&step->setting, asked->argument))

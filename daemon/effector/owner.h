@@ -6,6 +6,7 @@
 #define DROVER_EFFECTOR_OWNER_H
 
 #include <stdbool.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 #include <jansson.h>
@@ -41,6 +42,10 @@ struct owner_record {
 	struct owner	owner;		/* empty if it is configured */
 	/* The server's tunable environment, as "NAME=VALUE NAME=VALUE". */
 	char		variables[OWNER_VARIABLES_BYTES];
+	/* For a discovered unit: a drop-in file can set the server's slots. */
+	bool		tunable;
+	/* For a discovered unit: the limit of its control group, or 0. */
+	int64_t		memory_limit_bytes;
 };
 
 typedef bool	owner_record_test(const struct owner_record *record,

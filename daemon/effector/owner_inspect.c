@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "collect/process_limits.h"
 #include "config/backend_kind.h"
 #include "effector/builtin.h"
 #include "effector/container.h"
@@ -31,6 +32,19 @@ is_discoverable(const char *url)
 	return strcmp(url, usual) == 0;
 }
 
+/* Record what the core must know before it offers a tuning trial. */
+static void
+inspect_for_tuning(struct owner_record *record, pid_t server)
+{
+	double limit = process_limits_memory("", server).limit_bytes;
+
+	record->memory_limit_bytes = limit > 0 && limit < 0x1p62 ?
+	    (int64_t)limit : 0;
+	record->tunable = unit_can_store_values(&record->owner) &&
+	    unit_controls_variable(&record->owner, server,
+	    knobs[KNOB_SLOTS].variable);
+}
+
 static void
 remember(const char *state, const struct config_backend_entry *backend,
     bool discovered, const struct owner_search *search)
@@ -44,6 +58,8 @@ remember(const char *state, const struct config_backend_entry *backend,
 	if (owner_configured(backend).kind == DROVER_REPAIR_UNKNOWN)
 		record.owner = search->owner;
 	owner_read_variables(search->server, record.variables);
+	if (discovered && record.owner.kind == DROVER_REPAIR_UNIT)
+		inspect_for_tuning(&record, search->server);
 	/* Another kind of server may have had this port before. */
 	if (error == 0 && owner_record_find(&old, directory,
 	    owner_record_has_url, backend->url) &&

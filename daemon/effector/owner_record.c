@@ -40,6 +40,8 @@ owner_record_read(struct owner_record *record, const char *directory,
 	record->discovered = json_get_flag(object, "discovered");
 	str_copy(record->variables, sizeof(record->variables),
 	    json_get_text(object, "variables"));
+	record->tunable = json_get_flag(object, "tunable");
+	record->memory_limit_bytes = json_get_integer(object, "memory_limit");
 	owner->kind = (enum drover_repair)json_get_integer(object, "kind");
 	str_copy(owner->name, sizeof(owner->name),
 	    json_get_text(object, "name"));
@@ -86,11 +88,13 @@ owner_record_write(const struct owner_record *record, const char *directory)
 {
 	const struct owner *owner = &record->owner;
 	json_t *object = json_pack("{s:s, s:b, s:s, s:i, s:s, s:b, s:I, s:s, "
-	    "s:b}", "url", record->url, "discovered", record->discovered,
+	    "s:b, s:b, s:I}", "url", record->url,
+	    "discovered", record->discovered,
 	    "variables", record->variables, "kind", (int)owner->kind,
 	    "name", owner->name, "of_user", owner->of_user,
 	    "user", (json_int_t)owner->user, "socket", owner->socket,
-	    "podman", owner->podman);
+	    "podman", owner->podman, "tunable", record->tunable,
+	    "memory_limit", (json_int_t)record->memory_limit_bytes);
 	char path[PATH_MAX], old[1024], *text = json_dumps(object, 0);
 	int error = 0;
 

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "collect/process_table.h"
 #include "effector/builtin.h"
 #include "lib/clock.h"
 #include "lib/file.h"
@@ -197,6 +198,45 @@ unit_read(struct unit_status *status, const struct owner *owner)
 	    supervised_is_stopped(&server))
 		status->state = DROVER_OWNER_STATE_RUNNING;
 	return status->state != DROVER_OWNER_STATE_UNKNOWN;
+}
+
+/* Return "NAME=VALUE" from the contents of /proc/PID/environ, or NULL. */
+static const char *
+find_variable(const char *words, size_t length, const char *name)
+{
+	const char *word;
+
+	for (word = words; word < words + length; word += strlen(word) + 1)
+		if (str_has_prefix(word, name) && word[strlen(name)] == '=')
+			return word;
+	return NULL;
+}
+
+bool
+unit_controls_variable(const struct owner *owner, pid_t server,
+    const char *variable)
+{
+	char words[FAMILY_WORDS_BYTES], text[8192], settings[sizeof(text)];
+	size_t length = process_read_file(server, "environ", words,
+	    sizeof(words));
+	const char *id = find_variable(words, length, "INVOCATION_ID");
+	const char *assignment = find_variable(words, length, variable);
+
+	(void)unit_run_tool(owner, (const char *[]){ "systemctl", "show",
+	    "--property=Environment,InvocationID,RefuseManualStart,"
+	    "RefuseManualStop", "--", owner->name, NULL }, text, sizeof(text));
+	if (!is_one_of(text, "RefuseManualStart", "no") ||
+	    !is_one_of(text, "RefuseManualStop", "no"))
+		return false;
+	/* A container or sudo passes on nothing of the unit's environment. */
+	if (id == NULL || !is_one_of(text, "InvocationID", strchr(id, '=') + 1))
+		return false;
+	/* An EnvironmentFile or a script would override a drop-in file too. */
+	str_copy(settings, sizeof(settings), find_property(text,
+	    "Environment"));
+	settings[strcspn(settings, "\n")] = '\0';
+	return assignment == NULL ||
+	    str_lists_word(settings, assignment, strlen(assignment));
 }
 
 void

@@ -44,11 +44,20 @@ bool	unit_read(struct unit_status *status, const struct owner *owner);
 /* Interpret the output of "systemctl show" at a time in CLOCK_MONOTONIC. */
 void	unit_parse(struct unit_status *status, const char *text,
 	    int64_t now_ms);
+/*
+ * Return true if the unit may be restarted, and its Environment setting decides
+ * the value that the variable has in the server.
+ */
+bool	unit_controls_variable(const struct owner *owner, pid_t server,
+	    const char *variable);
 /* Write a sentence about the state, or "" if the unit is running. */
 void	unit_describe(const struct unit_status *status,
 	    const struct owner *owner, char text[OWNER_PROBLEM_BYTES]);
 
 /* unit_drop_in.c */
+
+/* Return false if a value could not be kept, as on a read-only /etc. */
+bool	unit_can_store_values(const struct owner *owner);
 
 /*
  * Make the unit's drop-in files set these values at its next start.  The trial

@@ -8,6 +8,7 @@
 #include <pwd.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #include "effector/builtin.h"
 #include "lib/str.h"
@@ -96,6 +97,17 @@ update_file(const struct owner *owner, bool lasting, const char *text,
 	    file, text, NULL }, NULL, 0) == 0)
 		return true;
 	return builtin_report(false, "cannot update %s; see the journal", path);
+}
+
+bool
+unit_can_store_values(const struct owner *owner)
+{
+	struct statvfs status;
+
+	/* Check systemd's view, because our own /etc is always read-only. */
+	return owner->of_user ||
+	    statvfs("/proc/1/root/etc/systemd/system", &status) != 0 ||
+	    (status.f_flag & ST_RDONLY) == 0;
 }
 
 bool

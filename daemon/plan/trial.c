@@ -27,6 +27,13 @@ trial_add(struct trial_windows *windows, const struct trial_window *window)
 	windows->at[windows->count++] = *window;
 }
 
+void
+trial_note_slots(struct trial_window *window, double slots)
+{
+	if (slots > 0 && window->own.busy_s > (slots + 0.5) * window->seconds)
+		window->queued = true;
+}
+
 bool
 trial_is_queued(const struct trial_windows *windows)
 {
@@ -81,6 +88,13 @@ log_ratio(const struct trial_window *window, double capacity)
 		    peers->tokens);
 	return log(own->tokens / fmax(peers->tokens,
 	    window->queued ? 0 : capacity * window->seconds));
+}
+
+static double
+log_throughput(const struct trial_window *window, double capacity)
+{
+	(void)capacity;
+	return log(window->own.tokens / window->seconds);
 }
 
 /* Return the log of the generation speed of the whole pool. */
@@ -227,7 +241,8 @@ struct trial_result
 trial_judge(const struct trial_windows *before,
     const struct trial_windows *after)
 {
-	return judge_measure(before, after, log_ratio);
+	return judge_measure(before, after, before->count > 0 &&
+	    before->at[0].alone ? log_throughput : log_ratio);
 }
 
 struct trial_result

@@ -8,6 +8,9 @@
  * tokens per second.  Otherwise throughput only reflects how many requests a
  * backend was given, so the measure is tokens per second of request time.
  *
+ * A backend without peers can be compared only with its own throughput at
+ * saturation.  Less load can then hide a gain, but more cannot create one.
+ *
  * The confidence bounds come from Welch's test on the logarithms.  They are
  * widened for repeated testing (Pocock) and for autocorrelation.
  */
@@ -40,6 +43,8 @@ struct trial_window {
 	double			seconds;
 	/* Requests were queued most of the time. */
 	bool			queued;
+	/* The backend has no peers, and "peers" is zero. */
+	bool			alone;
 };
 
 /* The most recent windows, oldest first.  Zero it before first use. */
@@ -66,6 +71,11 @@ struct trial_result {
 
 void	trial_add(struct trial_windows *windows,
 	    const struct trial_window *window);
+/*
+ * Mark the window as queued if the backend had more requests than slots.
+ * Routers do not see that queue unless they know the slots.
+ */
+void	trial_note_slots(struct trial_window *window, double slots);
 /* Return whether requests were queued in most of the windows. */
 bool	trial_is_queued(const struct trial_windows *windows);
 /* Return the backend's mean requests in flight over one or more windows. */
@@ -86,6 +96,20 @@ struct trial_result trial_judge_pool(const struct trial_windows *before,
 	    const struct trial_windows *after);
 
 /* tuning.c */
+
+/*
+ * The confidence that marks a tune.trial fault as an offer: a trial that the
+ * configuration did not request.  Every version requires an operator's approval
+ * at this confidence, whatever the policy; see mode_of().
+ */
+#define TUNING_OFFER_PPM	800000
+/* An offer is not notified, so its plan waits longer than others. */
+#define TUNING_OFFER_MS		INT64_C(259200000)
+
+/* Return whether the fault, which may be NULL, is an offer. */
+bool	tuning_is_offer(const struct row_fault *fault);
+bool	tuning_plan_is_offer(const struct cluster_state *model,
+	    const struct row_plan *plan);
 
 /* A finished trial on this backend or on a peer. */
 struct tuning_past {

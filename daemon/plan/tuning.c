@@ -9,6 +9,23 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "detect/fault.h"
+
+bool
+tuning_is_offer(const struct row_fault *fault)
+{
+	return fault != NULL && fault->class == FAULT_TUNE_TRIAL &&
+	    fault->confidence_ppm == TUNING_OFFER_PPM;
+}
+
+bool
+tuning_plan_is_offer(const struct cluster_state *model,
+    const struct row_plan *plan)
+{
+	return plan->class == FAULT_TUNE_TRIAL &&
+	    tuning_is_offer(model_fault(model, plan->fault));
+}
+
 static bool
 has_failed(const struct tuning_case *asked, const struct knob_setting *setting)
 {

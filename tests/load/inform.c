@@ -53,9 +53,9 @@ put_ps(const struct mock *mock, char *body, size_t size)
 		return;
 	}
 	strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", gmtime(&expires));
-	snprintf(body, size, "{\"models\":[" MODEL ",\"size_vram\":1048576,"
+	snprintf(body, size, "{\"models\":[" MODEL ",\"size_vram\":%d,"
 	    "\"context_length\":%d,\"expires_at\":\"%s\"}]}", mock->model,
-	    mock->model, CONTEXT, text);
+	    mock->model, mock->on_cpu ? 0 : 1048576, CONTEXT, text);
 }
 
 static void

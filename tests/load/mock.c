@@ -1,12 +1,13 @@
 /*
- * mock-backend [-al] [-k ollama|llama-server] [-n NAME] [-m MODEL] [-s SLOTS]
+ * mock-backend [-acl] [-k ollama|llama-server] [-n NAME] [-m MODEL] [-s SLOTS]
  * [-u USEFUL] [-p PORTS] PORT
  *
  * See mock.h.  NAME must have four characters.  -u slows all requests down
  * when more than USEFUL run at once.  -p listens on that many ports, starting
  * at PORT, to imitate several backends.  -l logs the progress of each request
  * to standard output, unbuffered, so that the log is complete if the process
- * is killed.  -a listens on all addresses instead of loopback.
+ * is killed.  -a listens on all addresses instead of loopback.  -c reports
+ * that the model uses no GPU memory.
  */
 #include "load/mock.h"
 
@@ -307,10 +308,13 @@ read_options(struct mock *mock, int argc, char **argv)
 {
 	int option;
 
-	while ((option = getopt(argc, argv, "alk:n:m:s:u:p:")) != -1)
+	while ((option = getopt(argc, argv, "aclk:n:m:s:u:p:")) != -1)
 		switch (option) {
 		case 'l':
 			mock->logs = true;
+			break;
+		case 'c':
+			mock->on_cpu = true;
 			break;
 		case 'k':
 			mock->llama_server = strcmp(optarg, "ollama") != 0;
@@ -350,7 +354,7 @@ main(int argc, char **argv)
 	int error = 0, i;
 
 	if (read_options(&mock, argc, argv) != 0) {
-		fputs("usage: mock-backend [-al] [-k ollama|llama-server] "
+		fputs("usage: mock-backend [-acl] [-k ollama|llama-server] "
 		    "[-n NAME] [-m MODEL] [-s SLOTS] [-u USEFUL] [-p PORTS] "
 		    "PORT\n", stderr);
 		return 2;

@@ -58,6 +58,7 @@ struct mock {
 	int		 ports;
 	bool		 llama_server;
 	bool		 logs;
+	bool		 on_cpu;	/* the model uses no GPU memory */
 	enum manner	 manner;
 	uint64_t	 ready_ms;	/* when the model is loaded */
 	unsigned int	 slots;

@@ -230,7 +230,8 @@ reconcile_get_severity(const struct reconciler *watch,
 	    standing->class != FAULT_BACKEND_UNUSUAL &&
 	    standing->class != FAULT_MODEL_FAILING &&
 	    standing->class != FAULT_MODEL_MISMATCH &&
-	    standing->class != FAULT_MODEL_UNAVAILABLE)
+	    standing->class != FAULT_MODEL_UNAVAILABLE &&
+	    standing->class != FAULT_TUNE_TRIAL)
 		room_milli = watch->calls.room_milli(watch->calls.context,
 		    standing->class, standing->place.object);
 	return severity_of(kind->severity, room_milli,

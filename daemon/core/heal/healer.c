@@ -16,6 +16,7 @@
 #include "lib/time_scale.h"
 #include "plan/planner.h"
 #include "plan/simulate.h"
+#include "plan/trial.h"
 #include "process/log.h"
 #include "rules/absence.h"
 #include "rules/correlate.h"
@@ -238,8 +239,12 @@ check_verdict(struct healer *healer, const struct cluster_state *model,
 }
 
 static bool
-is_due(const struct row_plan *plan, int64_t now_ms)
+is_due(const struct cluster_state *model, const struct row_plan *plan,
+    int64_t now_ms)
 {
+	if (tuning_plan_is_offer(model, plan) &&
+	    now_ms < plan->proposed_ms + TUNING_OFFER_MS)
+		return false;
 	if (plan->state == PLAN_STATE_PROPOSED)
 		return now_ms >= plan->decide_by_ms ||
 		    (plan->veto_until_ms != 0 &&
@@ -412,7 +417,7 @@ advance_plan(struct healer *healer, const struct cluster_state *model,
 	if (withdraw_if_unwanted(healer, model, plan) ||
 	    drill_undo_response(healer, model, plan))
 		return true;
-	if (is_due(plan, shared_time_ms(healer->shared))) {
+	if (is_due(model, plan, shared_time_ms(healer->shared))) {
 		propose_plan_entry(healer, ENTRY_PLAN_DUE, plan);
 		return true;
 	}

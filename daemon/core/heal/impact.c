@@ -14,7 +14,7 @@
 #include "detect/fault.h"
 #include "lib/util.h"
 #include "plan/precondition.h"
-#include "plan/precondition.h"
+#include "plan/trial.h"
 #include "rules/line.h"
 #include "rules/plan_work.h"
 #include "schedule/model_name.h"
@@ -78,7 +78,8 @@ find_scope(const struct healer *healer, const struct cluster_state *model,
 		scope.backend = service_backend(scope.service, plan->target);
 		scope.model = unloaded_model(model, plan);
 		scope.approved_restart = scope.backend != NULL &&
-		    plan->strategy == STRATEGY_BACKEND_RESTART &&
+		    (plan->strategy == STRATEGY_BACKEND_RESTART ||
+		    tuning_plan_is_offer(model, plan)) &&
 		    plan->mode >= PLAN_MODE_MANUAL && !plan_is_asked(plan) &&
 		    !precondition_needs_proof(plan->class);
 	}

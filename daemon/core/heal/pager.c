@@ -6,6 +6,7 @@
 #include "core/heal/hook_env.h"
 #include "core/publish/wording.h"
 #include "detect/fault.h"
+#include "plan/trial.h"
 #include "process/command_line.h"
 #include "process/log.h"
 #include "rules/correlate.h"
@@ -77,7 +78,8 @@ check_plan(struct pager *pager, const char *command,
 
 	if (plan->kept != 0)
 		page.text = plan->end_reason;
-	else if (plan->state != PLAN_STATE_PROPOSED)
+	else if (plan->state != PLAN_STATE_PROPOSED ||
+	    tuning_plan_is_offer(model, plan))
 		return;
 	if (is_new(pager, plan->kept != 0 ? -plan->id : plan->id, 0))
 		run_command(pager, command, &page);

@@ -10,6 +10,7 @@
 #include "core/publish/row_text.h"
 #include "detect/fault.h"
 #include "plan/draw.h"
+#include "plan/trial.h"
 #include "rules/correlate.h"
 #include "rules/plan.h"
 #include "rules/strategy.h"
@@ -125,7 +126,9 @@ fill_plan(struct drover_plan_row *row, const struct shared *shared,
 	COPY(row->reason, plan->reason);
 	fill_end_reason(row, model, plan);
 	row->proposed = MS_TO_NS(plan->proposed_wall_ms);
-	row->decide_by = wall_of_deadline(shared, plan, plan->decide_by_ms);
+	row->decide_by = wall_of_deadline(shared, plan,
+	    tuning_plan_is_offer(model, plan) ?
+	    plan->proposed_ms + TUNING_OFFER_MS : plan->decide_by_ms);
 	row->veto_until = wall_of_deadline(shared, plan, plan->veto_until_ms);
 	row->decided = wall_of(plan, plan->decided_ms);
 	row->started = wall_of(plan, plan->start_ms);

@@ -15,6 +15,7 @@
 #include "lib/util.h"
 #include "lib/vec.h"
 #include "plan/planner.h"
+#include "plan/trial.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
 #include "rules/plan_work.h"
@@ -314,7 +315,7 @@ notices_next(struct notices *notices, const struct notices_now *now,
 
 	prune_records(notices, now->model);
 	MODEL_EACH(fault, now->model, FAULT) {
-		if (fault->open_ms == 0 ||
+		if (fault->open_ms == 0 || tuning_is_offer(fault) ||
 		    fault_kind_find((unsigned int)fault->class) == NULL ||
 		    (told = get_record(notices, now, fault->id)) == NULL)
 			continue;

@@ -31,6 +31,11 @@
 #define WINDOW_STRETCH		8
 /* Time allowed for the rows to show that the backend is serving again. */
 #define SERVE_MS		60000
+/*
+ * An offer's baseline must show the backend's capacity, so requests must wait
+ * for this share of every window.
+ */
+#define SATURATED_SHARE		0.8
 
 struct tuner *
 tuner_new(const struct healer *healer, const struct tuner_tables *tables,
@@ -79,8 +84,8 @@ tuner_find_track(const struct tuner *tuner, const char *target)
 	return track;
 }
 
-static void
-want_track(struct tuner *tuner, const char *target)
+struct tuner_track *
+tuner_want_track(struct tuner *tuner, const char *target)
 {
 	struct tuner_track *track = tuner_find_track(tuner, target);
 
@@ -92,6 +97,29 @@ want_track(struct tuner *tuner, const char *target)
 	}
 	if (track != NULL)
 		track->wanted = true;
+	return track;
+}
+
+/* Return the slot count one step below the setting, or 0 if there is none. */
+static double
+get_fewer_slots(const struct knob_setting *setting)
+{
+	struct knob_setting lower;
+
+	return setting->knob == KNOB_SLOTS && knob_step(KNOB_SLOTS,
+	    setting->value, false, &lower) ? strtod(lower.value, NULL) : 0;
+}
+
+/* Track the target of a trial.  An offer raises the slots by one step. */
+static void
+want_trial(struct tuner *tuner, const struct row_fault *fault)
+{
+	struct tuner_track *track = tuner_want_track(tuner, fault->target);
+	struct knob_setting offered;
+
+	if (track != NULL && track->offer_slots == 0 &&
+	    tuning_is_offer(fault) && knob_read(&offered, fault->device))
+		track->offer_slots = get_fewer_slots(&offered);
 }
 
 /* Track the tuned local backends and, on the leader, the targets of trials. */
@@ -107,7 +135,7 @@ update_tracks(struct tuner *tuner)
 	for (i = 0; i < healer->config->backend_count; i++, backend++)
 		if (backend->tune[0] != '\0') {
 			target_of_backend(target, healer->node, backend->name);
-			want_track(tuner, target);
+			(void)tuner_want_track(tuner, target);
 			if (tuner->cores < 0)
 				tuner->cores = processor_cores("");
 		}
@@ -116,8 +144,9 @@ update_tracks(struct tuner *tuner)
 		fault = model_at(tuner->shared, ROW_TABLE_FAULT, i);
 		if (fault->class == FAULT_TUNE_TRIAL &&
 		    fault_is_live(fault->state) && fault->end_ms == 0)
-			want_track(tuner, fault->target);
+			want_trial(tuner, fault);
 	}
+	tuner_want_discovered(tuner);
 	sweep_tracks(tuner);
 }
 
@@ -148,6 +177,13 @@ has_requests(const struct trial_side *side)
 	return side->requests >= WINDOW_REQUESTS_MIN && side->tokens > 0;
 }
 
+static bool
+has_enough_requests(const struct trial_window *window)
+{
+	return has_requests(&window->own) &&
+	    (window->alone || has_requests(&window->peers));
+}
+
 static void
 open_window(struct tuner_track *track, const struct tuner_pool *pool,
     int64_t now_ms)
@@ -171,7 +207,7 @@ measure_window(const struct tuner *tuner, struct tuner_track *track,
 	    (int64_t)config->collect.interval_ms / 2;
 	double step_s = (double)(now_ms - tuner->checked_ms) / 1000;
 
-	*window = (struct trial_window){ .seconds = 0 };
+	*window = (struct trial_window){ .alone = pool->peer_count == 0 };
 	if (pool->frozen != NULL || !pool->serves)
 		return pool->serves ? pool->frozen :
 		    "the backend is out of service";
@@ -192,15 +228,15 @@ measure_window(const struct tuner *tuner, struct tuner_track *track,
 	if (window->own.requests < 0 || window->peers.requests < 0)
 		return "a router has restarted";
 	if (now_ms - track->begin_ms > WINDOW_STRETCH * window_ms)
-		return has_requests(&window->own) &&
-		    has_requests(&window->peers) ?
+		return has_enough_requests(window) ?
 		    "requests are too short to be measured" :
 		    "too few requests";
 	if (now_ms - track->begin_ms >= window_ms &&
-	    has_requests(&window->own) && window->own.busy_s > 0 &&
-	    has_requests(&window->peers) && window->peers.busy_s > 0) {
+	    has_enough_requests(window) && window->own.busy_s > 0 &&
+	    (window->alone || window->peers.busy_s > 0)) {
 		window->seconds = (double)(now_ms - track->begin_ms) / 1000;
-		window->queued = 2 * track->queued_s > window->seconds;
+		window->queued = track->queued_s > window->seconds *
+		    (track->offer_slots > 0 ? SATURATED_SHARE : 0.5);
 		open_window(track, pool, now_ms);
 	}
 	return NULL;
@@ -218,6 +254,8 @@ measure_baseline(const struct tuner *tuner, struct tuner_track *track,
 		tuner_choose_model(tuner, track->target, track->model);
 	pool = tuner_measure_pool(tuner, track);
 	why = measure_window(tuner, track, &pool, now_ms, &window);
+	if (track->offer_slots > 0 && window.seconds > 0 && !window.queued)
+		why = "requests do not keep queueing";
 	if (why != NULL) {
 		track->discarded = track->model[0] != '\0' ? why :
 		    "no loaded model has had requests through the router";
@@ -257,6 +295,12 @@ judge_trial(struct tuner_track *track)
 	    "more requests fail; " : "", 100 * result.gain, result.queued ?
 	    "tokens per second" : "response speed", 100 * result.lower,
 	    100 * result.upper, track->after.count);
+	/* Without peers, a drop in load would pass for a slower backend. */
+	if (track->after.at[0].alone && !trial_is_queued(&track->after) &&
+	    (result.outcome == TRIAL_NO_BETTER ||
+	    result.outcome == TRIAL_SLOWER))
+		set_verdict(track, PLAN_VERDICT_UNKNOWN,
+		    "the load has dropped, so no gain could be measured");
 	if (track->after.count >= TRIAL_AFTER_MIN)
 		log_debug("trial of %s: %s", track->target, track->why);
 }
@@ -282,6 +326,9 @@ measure_trial(const struct tuner *tuner, struct tuner_track *track,
 		/* Skip the first window, in which caches are cold. */
 		track->warm = true;
 	} else if (window.seconds > 0) {
+		if (track->tried.knob == KNOB_SLOTS)
+			trial_note_slots(&window,
+			    strtod(track->tried.value, NULL));
 		trial_add(&track->after, &window);
 		judge_trial(track);
 	}
@@ -304,6 +351,10 @@ update_track(const struct tuner *tuner, struct tuner_track *track,
 		track->plan = id;
 		if (id == 0 || !knob_read(&track->tried, plan->device))
 			track->tried = (struct knob_setting){ 0 };
+		/* Judge slots by throughput if requests wait in the server. */
+		for (size_t i = 0; i < track->before.count; i++)
+			trial_note_slots(&track->before.at[i],
+			    get_fewer_slots(&track->tried));
 		track->after.count = 0;
 		track->begin_ms = -1;
 		track->served = track->warm = false;
@@ -312,6 +363,9 @@ update_track(const struct tuner *tuner, struct tuner_track *track,
 	if (id == 0) {
 		tuner_sample_models(tuner, track, step_s);
 		measure_baseline(tuner, track, now_ms);
+		track->danger = track->offer_slots > 0 &&
+		    track->before.count >= TRIAL_BEFORE_MIN ?
+		    tuner_find_danger(tuner, track) : NULL;
 	} else if (plan->state == PLAN_STATE_VERIFYING &&
 	    track->verdict == PLAN_VERDICT_NONE) {
 		tuner_sample_models(tuner, track, step_s);
@@ -368,6 +422,7 @@ tuner_update(struct tuner *tuner, struct faults *faults)
 		update_track(tuner, track, faults->checked_ms);
 	tuner->checked_ms = faults->checked_ms;
 	tuner_offer_trials(tuner, &faults->findings);
+	tuner_offer_once(tuner, &faults->findings);
 	model_free(shown);
 }
 
@@ -376,7 +431,7 @@ tuner_is_ready(const struct tuner *tuner, const char *target)
 {
 	const struct tuner_track *track = tuner_find_track(tuner, target);
 
-	return track != NULL && track->plan == 0 &&
+	return track != NULL && track->plan == 0 && track->danger == NULL &&
 	    track->before.count >= TRIAL_BEFORE_MIN;
 }
 
@@ -424,7 +479,8 @@ put_fault(struct cluster_state *state, const void *shown)
 {
 	const struct drover_fault_row *row = shown;
 	struct row_fault fault = { .id = row->id, .class = class_of(row->class),
-		.state = row->state, .severity = row->severity };
+		.state = row->state, .severity = row->severity,
+		.confidence_ppm = (int64_t)(row->confidence * 10000) };
 
 	COPY(fault.target, row->target);
 	return row->ended != 0 ? 0 : put_row(state, ROW_TABLE_FAULT, &fault);

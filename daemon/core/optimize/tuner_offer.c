@@ -26,7 +26,10 @@
 #define IN_VAIN_MS	INT64_C(86400000)
 #define PAST_MAX	256
 
-/* Return false if another backend with this model has an older trial. */
+/*
+ * Return false if another backend with this model has an older trial.  An offer
+ * does not count, because it can wait for days.
+ */
 static bool
 has_turn(const struct tuner *tuner, const struct tuner_track *track)
 {
@@ -34,7 +37,7 @@ has_turn(const struct tuner *tuner, const struct tuner_track *track)
 
 	MODEL_EACH(fault, tuner->shared, FAULT)
 		if (fault->class == FAULT_TUNE_TRIAL && fault->end_ms == 0 &&
-		    fault_is_live(fault->state) &&
+		    fault_is_live(fault->state) && !tuning_is_offer(fault) &&
 		    tuner_find_replica(tuner, fault->target,
 		    track->model) != NULL)
 			return strcmp(fault->target, track->target) == 0;
@@ -162,38 +165,39 @@ apply_routing(const struct tuner *tuner,
 
 /* Show why no trial starts, unless the router has something to report. */
 static void
-show_obstacle(const struct tuner *tuner, const char *backend,
+show_obstacle(const struct tuner *tuner, const struct tuner_track *track,
     struct table_image *routes)
 {
-	const struct tuner_track *track;
 	struct drover_route_row *row;
 	char target[TARGET_BYTES];
 
-	target_of_backend(target, tuner->healer->node, backend);
-	track = tuner_find_track(tuner, target);
-	if (track == NULL || track->obstacle == NULL)
-		return;
-	TABLE_IMAGE_EACH(row, routes)
-		if (strcmp(row->backend, backend) == 0 &&
+	TABLE_IMAGE_EACH(row, routes) {
+		target_of_backend(target, tuner->healer->node, row->backend);
+		if (strcmp(target, track->target) == 0 &&
 		    row->message[0] == '\0')
 			snprintf(row->message, sizeof(row->message),
 			    "no tuning trial: %s", track->obstacle);
+	}
 }
 
 void
 tuner_apply_routing(const struct tuner *tuner, struct table_image *routes)
 {
 	const struct config_backend_entry *entry;
+	const struct tuner_track *track;
 	size_t i;
 
-	for (i = 0; tuner != NULL && i < tuner->healer->config->backend_count;
-	    i++) {
+	if (tuner == NULL)
+		return;
+	for (i = 0; i < tuner->healer->config->backend_count; i++) {
 		entry = &tuner->healer->config->backends[i];
 		if (knob_is_tuned(KNOB_LIMIT, entry) ||
 		    knob_is_tuned(KNOB_AFFINITY, entry))
 			apply_routing(tuner, entry, routes);
-		show_obstacle(tuner, entry->name, routes);
 	}
+	for (track = tuner->tracks; track != NULL; track = track->next)
+		if (track->obstacle != NULL)
+			show_obstacle(tuner, track, routes);
 }
 
 static void
@@ -289,9 +293,8 @@ find_trial(const struct tuner *tuner, const struct config_backend_entry *entry,
 	return NULL;
 }
 
-/* Replace or remove the target's tune.trial finding. */
-static void
-set_trial_finding(struct findings *findings, const char *target,
+void
+tuner_set_finding(struct findings *findings, const char *target,
     const struct finding_standing *new)
 {
 	struct finding_standing *old, *more;
@@ -316,26 +319,50 @@ set_trial_finding(struct findings *findings, const char *target,
 	findings->revision++;
 }
 
-/* Withdraw the offers for backends that are no longer tuned. */
+void
+tuner_set_obstacle(struct tuner_track *track, const char *why)
+{
+	if (why != NULL && why != track->obstacle)
+		log_info("no tuning trial on %s: %s", track->target, why);
+	track->obstacle = why;
+}
+
+/* Return true if this node may propose a trial for the target. */
+static bool
+is_tuned(const struct tuner *tuner, const char *wanted)
+{
+	const struct config *config = tuner->healer->config;
+	const struct drover_backend_row *row;
+	char target[TARGET_BYTES];
+	size_t i;
+
+	for (i = 0; i < config->backend_count; i++) {
+		target_of_backend(target, tuner->healer->node,
+		    config->backends[i].name);
+		if (strcmp(target, wanted) == 0)
+			return config->backends[i].tune[0] != '\0';
+	}
+	if (config->backend_count > 0)
+		return false;
+	TABLE_IMAGE_EACH(row, tuner->healer->rows.backends) {
+		target_of_backend(target, row->node, row->name);
+		if (strcmp(target, wanted) == 0)
+			return tuner_is_discovered(tuner, row);
+	}
+	return false;
+}
+
+/* Withdraw the findings of backends that are no longer tuned. */
 static void
 withdraw_untuned(const struct tuner *tuner, struct findings *findings)
 {
-	const struct config *config = tuner->healer->config;
 	struct finding_standing *old;
-	char target[TARGET_BYTES];
-	bool keep;
-	size_t i, j;
+	size_t i;
 
 	for (i = findings->standing_count; i-- > 0;) {
 		old = &findings->standing[i];
-		keep = old->class != FAULT_TUNE_TRIAL;
-		for (j = 0; !keep && j < config->backend_count; j++) {
-			target_of_backend(target, tuner->healer->node,
-			    config->backends[j].name);
-			keep = config->backends[j].tune[0] != '\0' &&
-			    strcmp(old->place.object, target) == 0;
-		}
-		if (keep)
+		if (old->class != FAULT_TUNE_TRIAL ||
+		    is_tuned(tuner, old->place.object))
 			continue;
 		*old = findings->standing[--findings->standing_count];
 		findings->revision++;
@@ -359,12 +386,12 @@ tuner_offer_trials(const struct tuner *tuner, struct findings *findings)
 		target_of_backend(target, tuner->healer->node, entry->name);
 		if ((track = tuner_find_track(tuner, target)) == NULL)
 			continue;
+		/* The backend may have been a discovered one until a reload. */
+		track->offer_slots = 0;
 		why = track->plan != 0 ? NULL :
 		    find_trial(tuner, entry, track, &standing);
-		if (why != NULL && why != track->obstacle)
-			log_info("no tuning trial on %s: %s", target, why);
-		track->obstacle = why;
-		set_trial_finding(findings, target,
+		tuner_set_obstacle(track, why);
+		tuner_set_finding(findings, target,
 		    track->plan == 0 && why == NULL ? &standing : NULL);
 	}
 }

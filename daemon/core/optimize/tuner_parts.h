@@ -1,6 +1,7 @@
 /*
  * Declarations shared within the tuner. tuner_pool.c reads the rows, tuner.c
  * turns them into windows and verdicts, and tuner_offer.c proposes trials.
+ * tuner_once.c adds the one trial that is offered to a discovered Ollama.
  */
 #ifndef DROVER_CORE_TUNER_PARTS_H
 #define DROVER_CORE_TUNER_PARTS_H
@@ -72,6 +73,10 @@ struct tuner_track {
 	const char		*discarded;
 	/* Why this node offers no trial, or NULL. */
 	const char		*obstacle;
+	/* For an offer, the slots before the trial.  0 for other trials. */
+	double			 offer_slots;
+	/* Why an offer's restart would be unsafe at present, or NULL. */
+	const char		*danger;
 };
 
 struct tuner {
@@ -87,11 +92,15 @@ struct tuner {
 	int64_t				 cluster_ms;
 	struct tuner_track		*tracks;
 	int64_t				 checked_ms;
+	/* The newest plan whose offer has been recorded on disk. */
+	int64_t				 recorded_plan;
 };
 
 /* tuner.c: return the target's track, or NULL if it is not being measured. */
 struct tuner_track *tuner_find_track(const struct tuner *tuner,
 	    const char *target);
+/* Keep measuring the target until the next check.  May return NULL. */
+struct tuner_track *tuner_want_track(struct tuner *tuner, const char *target);
 int64_t	tuner_window_ms(const struct config *config);
 
 /* tuner_pool.c: get the target's most requested model, or "". */
@@ -122,5 +131,21 @@ double	tuner_largest_context(const struct tuner *tuner,
 /* tuner_offer.c: update the tune.trial findings of this node. */
 void	tuner_offer_trials(const struct tuner *tuner,
 	    struct findings *findings);
+/* Replace the target's tune.trial finding, or remove it if "new" is NULL. */
+void	tuner_set_finding(struct findings *findings, const char *target,
+	    const struct finding_standing *new);
+/* Set why the track has no trial, and log each new reason. */
+void	tuner_set_obstacle(struct tuner_track *track, const char *why);
+
+/* tuner_once.c: return true for an Ollama that this node has discovered. */
+bool	tuner_is_discovered(const struct tuner *tuner,
+	    const struct drover_backend_row *row);
+/* Measure the discovered backends that are busy and have had no offer. */
+void	tuner_want_discovered(struct tuner *tuner);
+/* Return why a restart with more slots would be unsafe, or NULL. */
+const char *tuner_find_danger(const struct tuner *tuner,
+	    const struct tuner_track *track);
+/* Update the tune.trial findings of the discovered backends. */
+void	tuner_offer_once(struct tuner *tuner, struct findings *findings);
 
 #endif

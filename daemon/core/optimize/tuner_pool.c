@@ -201,7 +201,11 @@ tuner_measure_pool(const struct tuner *tuner, const struct tuner_track *track)
 		if (model_name_same(route->model, track->model))
 			add_route(tuner, track, route, target, &pool);
 	}
-	if (pool.frozen == NULL && pool.peer_count == 0)
+	/* Requests that exceed the slots wait inside the server. */
+	if (track->offer_slots > 0 && pool.own.in_flight > track->offer_slots)
+		pool.queued = true;
+	if (pool.frozen == NULL && pool.peer_count == 0 &&
+	    track->offer_slots == 0)
 		pool.frozen = "the backend has no peer to compare with";
 	if (pool.frozen == NULL && blocks_other_plan(tuner->shared))
 		pool.frozen = "another plan is waiting for the trial to end";

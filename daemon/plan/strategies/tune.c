@@ -5,11 +5,26 @@
 #include "detect/fault.h"
 #include "lib/str.h"
 #include "plan/strategies/common.h"
+#include "plan/trial.h"
 
 static bool
 is_router_knob(const struct planner_input *asked)
 {
 	return knob_sets_router(asked->fault->device);
+}
+
+/* An offer needs no peer, because requests wait during its restart. */
+static const char *
+check_trial(const struct planner_input *asked)
+{
+	const struct row_plan *plan;
+
+	if (!tuning_is_offer(asked->fault))
+		return strategy_check_redundancy(asked);
+	MODEL_EACH(plan, asked->model, PLAN)
+		if (plan->fault == asked->fault->id && plan->end_ms != 0)
+			return "the trial is offered only once";
+	return NULL;
 }
 
 /*
@@ -80,6 +95,13 @@ describe_trial(const struct planner_input *asked, char *text, size_t size)
 	const struct fault_kind *kind = fault_kind_find(
 	    (unsigned int)fault->class);
 
+	if (tuning_is_offer(fault)) {
+		snprintf(text, size, "%s %.128s.  Running requests finish, and "
+		    "new ones wait for the restart.  The value is kept only if "
+		    "it helps.  This is offered only once", fault->target,
+		    fault->text);
+		return;
+	}
 	snprintf(text, size, "%s of %s %s: %.256s; "
 	    "%s, and the value is kept only if performance improves",
 	    kind == NULL ? "?" : kind->name, fault->target, fault->device,
@@ -89,7 +111,7 @@ describe_trial(const struct planner_input *asked, char *text, size_t size)
 }
 
 const struct strategy_ops strategy_ops_TUNE = {
-	.check = strategy_check_redundancy,
+	.check = check_trial,
 	.build_steps = build_trial,
 	.describe = describe_trial,
 	.avoids_restart = is_router_knob,

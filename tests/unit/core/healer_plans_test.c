@@ -10,6 +10,8 @@
 
 #include "core/heal/healer.h"
 #include "core/heal/impact.h"
+#include "plan/restarting.h"
+#include "plan/trial.h"
 #include "rules/fault.h"
 #include "rules/guard.h"
 #include "rules/kind.h"
@@ -546,7 +548,112 @@ a_working_backend_is_cleared_soon_after_a_restart(void)
 	}
 }
 
+static bool
+has_baseline(void *context, const char *target)
+{
+	(void)context;
+	(void)target;
+	return true;
+}
+
+/* Offer a trial to a model's only replica, under the most permissive policy. */
+static void
+begin_offer(void)
+{
+	static const char text[] = "policies: [{name: all, class: \"*\", "
+	    "stage: auto, auto_below: 98, veto_below: 99, two_from: 100}]\n";
+	struct config_errors errors = { 0 };
+
+	begin(MODEL_FEATURE_LEVEL);
+	config_free(config);
+	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", text,
+	    sizeof(text) - 1, &errors), 0);
+	healer.config = config;
+	healer.calls.trial_is_ready = has_baseline;
+	add_replica("n2", "big", DROVER_MODEL_STATE_LOADED);
+	find(FAULT_TUNE_TRIAL, "n2/a", "slots=6");
+	standing[1][0].confidence_ppm = TUNING_OFFER_PPM;
+	run(5000);
+}
+
+static void
+a_tuning_offer_waits_silently_and_is_not_repeated(void)
+{
+	struct pager pager = { .loop = NULL };
+
+	begin_offer();
+	run(PLAN_DECIDE_MS + 5000);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_PROPOSED);
+	CU_ASSERT_EQUAL(plan_at(0)->mode, PLAN_MODE_MANUAL);
+	pager_notify(&pager, "/bin/true", door.model);
+	CU_ASSERT_EQUAL(pager.at, 0);
+	door.now_ms += TUNING_OFFER_MS;
+	run(5000);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_EXPIRED);
+	CU_ASSERT_EQUAL(count_plans(), 1);
+	end();
+
+	begin_offer();
+	decide(ENTRY_PLAN_REJECT, plan_at(0));
+	run(PLANNER_REJECTED_MS + 5000);
+	CU_ASSERT_EQUAL(count_plans(), 1);
+	end();
+}
+
+static bool
+requests_wait(enum drover_backend_state state, int64_t later_ms)
+{
+	return restarting_holds_requests(door.model, "n2", "n2/a",
+	    state == DROVER_BACKEND_STATE_UP, door.now_ms + later_ms);
+}
+
+static int
+keep_settling(void *context, const struct row_step *step, char text[257])
+{
+	(void)context;
+	(void)step;
+	text[0] = '\0';
+	return -1;
+}
+
+static void
+requests_wait_for_a_restart_until_the_steps_deadline(void)
+{
+	int64_t timeout_ms =
+	    operation_find(OPERATION_BACKEND_SETTLE)->timeout_ms;
+	struct row_step restart;
+
+	begin_offer();
+	healer.calls.carry_out = keep_settling;
+	CU_ASSERT_FALSE(requests_wait(DROVER_BACKEND_STATE_DOWN, 0));
+	decide(ENTRY_PLAN_APPROVE, plan_at(0));
+	run(5000);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_RUNNING);
+	CU_ASSERT_TRUE(requests_wait(DROVER_BACKEND_STATE_UP, 0));
+	CU_ASSERT_TRUE(requests_wait(DROVER_BACKEND_STATE_UP, timeout_ms));
+	CU_ASSERT_FALSE(requests_wait(DROVER_BACKEND_STATE_UP,
+	    timeout_ms + STEP_CLAIM_MS));
+
+	/* After the release, requests wait only briefly for the next poll. */
+	decide(ENTRY_PLAN_ROLLBACK, plan_at(0));
+	run(5000);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_ROLLED_BACK);
+	CU_ASSERT_FALSE(requests_wait(DROVER_BACKEND_STATE_DOWN, 0));
+	restart = *model_step(door.model, plan_at(0)->id, 2);
+	restart.state = STEP_STATE_DONE;
+	restart.end_ms = door.now_ms;
+	put(ROW_TABLE_STEP, &restart);
+	CU_ASSERT_TRUE(requests_wait(DROVER_BACKEND_STATE_DOWN, 0));
+	CU_ASSERT_FALSE(requests_wait(DROVER_BACKEND_STATE_UP, 0));
+	CU_ASSERT_FALSE(requests_wait(DROVER_BACKEND_STATE_DOWN, 60000));
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a tuning offer waits silently and is not repeated",
+	    a_tuning_offer_waits_silently_and_is_not_repeated },
+	{ "requests wait for a restart until the step's deadline",
+	    requests_wait_for_a_restart_until_the_steps_deadline },
 	{ "no restart while the GPU driver is mismatched",
 	    no_restart_while_the_gpu_driver_is_mismatched },
 	{ "a drain plan waits for a second replica",

@@ -11,6 +11,7 @@
 #include "core/notify/notice.h"
 #include "detect/fault.h"
 #include "lib/json_get.h"
+#include "plan/trial.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
 #include "rules/strategy.h"
@@ -96,6 +97,20 @@ fault_and_end_each_notified_once(void)
 	CU_ASSERT_TRUE(tells(1, NOTICE_OVER));
 	put(FAULT_STATE_CLOSED);
 	CU_ASSERT_TRUE(tells(3600, NOTICE_KINDS));
+	end();
+}
+
+static void
+tuning_offer_is_not_notified(void)
+{
+	begin();
+	fault.class = FAULT_TUNE_TRIAL;
+	fault.confidence_ppm = TUNING_OFFER_PPM;
+	put(FAULT_STATE_PLANNED);
+	CU_ASSERT_TRUE(tells(3600, NOTICE_KINDS));
+	fault.confidence_ppm = 1000000;
+	put(FAULT_STATE_PLANNED);
+	CU_ASSERT_TRUE(tells(1, NOTICE_OPEN));
 	end();
 }
 
@@ -674,6 +689,7 @@ json_has_the_approval_command(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a tuning offer is not notified", tuning_offer_is_not_notified },
 	{ "json has the approval command",
 	    json_has_the_approval_command },
 	{ "a fault names the plan of its prediction",

@@ -1,5 +1,6 @@
 /*
- * Test the limits and affinities that the tuner publishes for local backends.
+ * Test the limits and affinities that the tuner publishes for local backends,
+ * and the trial that it offers to a discovered Ollama.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +12,7 @@
 #include "core/faults/faults_parts.h"
 #include "core/heal/healer.h"
 #include "core/optimize/tuner_parts.h"
+#include "effector/owner.h"
 #include "effector/tuned.h"
 #include "rules/fault.h"
 #include "tests/unit/core/door.h"
@@ -263,7 +265,205 @@ the_context_of_ollama_is_read_from_its_command(void)
 	config_free(config);
 }
 
+#define GIB	1073741824.0
+
+/* What is known about a discovered Ollama that has no peer. */
+static struct scene {
+	struct drover_node_row		node;
+	struct drover_backend_row	backend;
+	struct drover_model_row		model;
+	struct drover_route_row		route;
+	struct drover_device_row	gpu;
+	struct drover_plan_row		plan;	/* published if it has an ID */
+	struct owner_record		record;
+} scene;
+static struct table_image nodes, backends, models, devices, plans;
+
+static void
+init_image(struct table_image *image, unsigned int table)
+{
+	table_image_init(image, table, &segment_core_schema.tables[table]);
+}
+
+static void
+start_tuner(void)
+{
+	tuner = tuner_new(&healer, &(struct tuner_tables){ .routes = &routes,
+	    .queues = &queues, .devices = &devices, .plans = &plans }, NULL);
+	CU_ASSERT_PTR_NOT_NULL_FATAL(tuner);
+}
+
+static void
+begin_scene(void)
+{
+	static const char text[] = "log: {level: info}\n";
+	struct config_errors errors = { 0 };
+
+	begin();
+	tuner_free(tuner);
+	config_free(config);
+	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", text,
+	    sizeof(text) - 1, &errors), 0);
+	init_image(&nodes, DROVER_TABLE_NODE);
+	init_image(&backends, DROVER_TABLE_BACKEND);
+	init_image(&models, DROVER_TABLE_MODEL);
+	init_image(&devices, DROVER_TABLE_DEVICE);
+	init_image(&plans, DROVER_TABLE_PLAN);
+	healer.config = config;
+	healer.rows = (struct serving){ .nodes = &nodes, .backends = &backends,
+		.models = &models, .routes = &routes };
+	healer_start(&healer, NULL);
+	start_tuner();
+	scene = (struct scene){
+		.node = { .name = "n1", .state = DROVER_NODE_STATE_UP,
+		    .memory_available = 8 * GIB },
+		.backend = { .name = "a", .node = "n1", .version = "0.24.0",
+		    .kind = DROVER_BACKEND_KIND_OLLAMA, .memory = 6 * GIB,
+		    .state = DROVER_BACKEND_STATE_UP,
+		    .repair = DROVER_REPAIR_UNIT },
+		.model = { .name = "m", .backend = "a", .node = "n1",
+		    .state = DROVER_MODEL_STATE_LOADED, .size = 4 * GIB,
+		    .memory = 6 * GIB },
+		.route = { .model = "m", .backend = "a", .node = "n1",
+		    .in_flight = 3 },
+		.gpu = { .name = "gpu/0", .node = "n1",
+		    .kind = DROVER_DEVICE_KIND_GPU },
+		.record = { .backend = "a", .discovered = true,
+		    .tunable = true } };
+}
+
+static void
+end_scene(void)
+{
+	free(faults.findings.standing);
+	faults.findings = (struct findings){ .standing = NULL };
+	healer_stop(&healer);
+	table_image_free(&nodes);
+	table_image_free(&backends);
+	table_image_free(&models);
+	table_image_free(&devices);
+	table_image_free(&plans);
+	end();
+}
+
+static void
+publish_row(struct table_image *image, const void *row)
+{
+	table_image_begin(image);
+	if (row != NULL)
+		CU_ASSERT_EQUAL_FATAL(table_image_name(image, "only", row), 0);
+	table_image_end(image, NULL, NULL);
+}
+
+/* Serve requests for five minutes, and return the offered setting or "". */
+static const char *
+get_offer(void)
+{
+	char owners[SCRATCH_BYTES + 8];
+
+	snprintf(owners, sizeof(owners), "%s/" OWNER_DIRECTORY, directory);
+	(void)mkdir(owners, 0700);
+	CU_ASSERT_EQUAL(owner_record_write(&scene.record, owners), 0);
+	for (int second = 0; second < 300; second++) {
+		scene.route.requests += scene.route.in_flight > 0;
+		scene.route.tokens = 30 * scene.route.requests;
+		healer_forget_rows(&healer);
+		publish_row(&nodes, &scene.node);
+		publish_row(&backends, &scene.backend);
+		publish_row(&models, &scene.model);
+		publish_row(&routes, &scene.route);
+		publish_row(&devices, &scene.gpu);
+		publish_row(&plans, scene.plan.id != 0 ? &scene.plan : NULL);
+		faults.checked_ms += 1000;
+		tuner_update(tuner, &faults);
+	}
+	return faults.findings.standing_count == 0 ? "" :
+	    faults.findings.standing[0].place.device;
+}
+
+#define ASSERT_OFFER(setting)	CU_ASSERT_STRING_EQUAL(get_offer(), setting)
+
+static void
+an_offer_needs_a_queue_and_a_unit_that_can_be_tuned(void)
+{
+	begin_scene();
+	ASSERT_OFFER("slots=2");
+	scene.route.in_flight = 1;
+	ASSERT_OFFER("");
+	scene.route.in_flight = 3;
+	scene.backend.repair = DROVER_REPAIR_CONTAINER;
+	ASSERT_OFFER("");
+	scene.backend.repair = DROVER_REPAIR_UNIT;
+	scene.record.tunable = false;
+	ASSERT_OFFER("");
+	scene.record.tunable = true;
+	scene.backend.connections = 1;
+	ASSERT_OFFER("");
+	scene.backend.connections = 0;
+	strcpy(scene.backend.version, "0.9.6");
+	ASSERT_OFFER("");
+	strcpy(scene.record.variables, "OLLAMA_NUM_PARALLEL=2");
+	ASSERT_OFFER("slots=3");
+	config->fault_tolerance.config_adaptation.enabled = false;
+	ASSERT_OFFER("");
+	end_scene();
+}
+
+static void
+an_offer_needs_free_memory(void)
+{
+	begin_scene();
+	scene.node.memory_available = 2.5 * GIB;
+	ASSERT_OFFER("");
+	CU_ASSERT_FALSE(tuner_is_ready(tuner, "n1/a"));
+	tuner_apply_routing(tuner, &routes);
+	CU_ASSERT_STRING_EQUAL(((const struct drover_route_row *)
+	    table_image_row(&routes, "only"))->message,
+	    "no tuning trial: too little memory is free for more slots");
+	scene.node.memory_available = 4 * GIB;
+	ASSERT_OFFER("slots=2");
+	CU_ASSERT_TRUE(tuner_is_ready(tuner, "n1/a"));
+	scene.record.memory_limit_bytes = (int64_t)(8 * GIB);
+	ASSERT_OFFER("");
+
+	scene.model.memory_gpu = scene.backend.memory_gpu = 6 * GIB;
+	scene.gpu.free = 2.5 * GIB;
+	ASSERT_OFFER("");
+	scene.gpu.free = 4 * GIB;
+	ASSERT_OFFER("slots=2");
+	scene.model.memory_gpu = 5 * GIB;
+	ASSERT_OFFER("");
+	end_scene();
+}
+
+static void
+an_offer_lasts_until_it_is_decided_and_never_returns(void)
+{
+	begin_scene();
+	ASSERT_OFFER("slots=2");
+	scene.plan = (struct drover_plan_row){ .id = 9, .class = "tune.trial",
+		.target = "n1/a", .device = "slots=2",
+		.state = DROVER_PLAN_STATE_PROPOSED };
+	scene.route.in_flight = 0;
+	ASSERT_OFFER("slots=2");
+	scene.plan.state = DROVER_PLAN_STATE_REJECTED;
+	scene.route.in_flight = 3;
+	ASSERT_OFFER("");
+
+	/* The core restarts, and the plan has been removed meanwhile. */
+	scene.plan.id = 0;
+	tuner_free(tuner);
+	start_tuner();
+	ASSERT_OFFER("");
+	end_scene();
+}
+
 static const struct suite_test tests[] = {
+	{ "an offer needs a queue and a unit that can be tuned",
+	    an_offer_needs_a_queue_and_a_unit_that_can_be_tuned },
+	{ "an offer needs free memory", an_offer_needs_free_memory },
+	{ "an offer lasts until it is decided and never returns",
+	    an_offer_lasts_until_it_is_decided_and_never_returns },
 	{ "a file is read once for all routes of its backend",
 	    a_file_is_read_once_for_all_routes_of_its_backend },
 	{ "an old trial value is not reused by the next",

@@ -108,9 +108,9 @@ static void
 affinity_at_expense_of_peers_not_gain(void)
 {
 	struct trial_window old = { { 1000, 10, 50, 0 }, { 1000, 10, 50, 0 },
-		10, false };
+		10, false, false };
 	struct trial_window new = { { 500, 4, 25, 0 }, { 1500, 18, 75, 0 },
-		10, false };
+		10, false, false };
 
 	CU_ASSERT(judge(old, new).outcome == TRIAL_BETTER);
 	CU_ASSERT(judge_by(trial_judge_pool, old, new).outcome ==
@@ -130,9 +130,9 @@ static void
 shifted_requests_not_gain(void)
 {
 	struct trial_window old = { { 1000, 10, 50, 0 }, { 1000, 10, 50, 0 },
-		10, false };
+		10, false, false };
 	struct trial_window new = { { 1500, 15, 75, 0 }, { 500, 5, 25, 0 },
-		10, false };
+		10, false, false };
 
 	CU_ASSERT(judge(old, new).outcome == TRIAL_NO_BETTER);
 	new.own.busy_s = 10;
@@ -149,10 +149,45 @@ shifted_requests_not_gain(void)
 }
 
 static void
+backend_without_peers_compared_with_itself(void)
+{
+	struct trial_window old = { .own = { 1000, 10, 50, 0 }, .seconds = 10,
+		.queued = true, .alone = true }, new = old;
+
+	CU_ASSERT(judge(old, new).outcome == TRIAL_NO_BETTER);
+	/* A longer window with twice the concurrency serves no more. */
+	new.own = (struct trial_side){ 2000, 40, 100, 0 };
+	new.seconds = 20;
+	CU_ASSERT(judge(old, new).outcome == TRIAL_NO_BETTER);
+	new.own.tokens = 2500;
+	CU_ASSERT(judge(old, new).outcome == TRIAL_BETTER);
+	CU_ASSERT_DOUBLE_EQUAL(judge(old, new).gain, 0.25, 1e-9);
+	new.own.failures = 1;
+	CU_ASSERT(judge(old, new).outcome == TRIAL_FAILS);
+}
+
+/* A second slot serves more, although each of four requests takes longer. */
+static void
+queue_in_server_judged_by_throughput(void)
+{
+	struct trial_window old = { .own = { 1000, 30, 50, 0 },
+		.peers = { 1000, 50, 50, 0 }, .seconds = 10 }, new = old;
+
+	new.own = (struct trial_side){ 1250, 50, 62, 0 };
+	new.peers.busy_s = 30;
+	trial_note_slots(&old, 3);
+	CU_ASSERT(judge(old, new).outcome == TRIAL_SLOWER);
+	trial_note_slots(&old, 1);
+	trial_note_slots(&new, 2);
+	CU_ASSERT(judge(old, new).outcome == TRIAL_BETTER);
+	CU_ASSERT_DOUBLE_EQUAL(judge(old, new).gain, 0.25, 1e-9);
+}
+
+static void
 no_gain_makes_up_for_failures(void)
 {
 	struct trial_window old = { { 1000, 10, 50, 0 }, { 1000, 10, 50, 0 },
-		10, true }, new = old;
+		10, true, false }, new = old;
 
 	new.own.tokens = 2000;
 	new.own.failures = 1;
@@ -360,6 +395,10 @@ untunable_parameters_rejected(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a queue in the server is judged by throughput",
+	    queue_in_server_judged_by_throughput },
+	{ "a backend without peers is compared with itself",
+	    backend_without_peers_compared_with_itself },
 	{ "untunable parameters are rejected", untunable_parameters_rejected },
 	{ "a worthless change is rarely kept", worthless_change_rarely_kept },
 	{ "a clear gain is kept", clear_gain_kept },
