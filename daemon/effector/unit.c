@@ -216,6 +216,8 @@ bool
 unit_controls_variable(const struct owner *owner, pid_t server,
     const char *variable)
 {
+	static const char properties[] = "--property=Environment,InvocationID,"
+	    "RefuseManualStart,RefuseManualStop";
 	char words[FAMILY_WORDS_BYTES], text[8192], settings[sizeof(text)];
 	size_t length = process_read_file(server, "environ", words,
 	    sizeof(words));
@@ -223,8 +225,7 @@ unit_controls_variable(const struct owner *owner, pid_t server,
 	const char *assignment = find_variable(words, length, variable);
 
 	(void)unit_run_tool(owner, (const char *[]){ "systemctl", "show",
-	    "--property=Environment,InvocationID,RefuseManualStart,"
-	    "RefuseManualStop", "--", owner->name, NULL }, text, sizeof(text));
+	    properties, "--", owner->name, NULL }, text, sizeof(text));
 	if (!is_one_of(text, "RefuseManualStart", "no") ||
 	    !is_one_of(text, "RefuseManualStop", "no"))
 		return false;

@@ -7,6 +7,7 @@
 . "$tests/lib/offer-library.sh"
 
 trained=$("$DROVER_SOURCE/tests/real/install" trained) || skip "$trained"
+# shellcheck disable=SC2034 # for machine-library.sh
 nspawn_options=(--bind-ro="$trained:/srv/trained")
 cp "$tests/helpers/busy-clients.py" "$work/share"
 add_machine n1

@@ -22,7 +22,7 @@ run_mock() {
 start_load() {
 	on n1 rm -f /srv/stop
 	start load on n1 /srv/share/open-load -c 4 -e /srv/stop -T 120 -k 4 \
-	    -g 25 -p /v1/completions 11435
+	    -g 25 11435
 	load=$last
 }
 
