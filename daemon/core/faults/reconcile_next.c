@@ -362,8 +362,8 @@ describe_node_finding(struct comparison *pass, enum fault_class class,
 	    class == FAULT_SETUP_INVALID ? VERSION_DEVICE : "");
 	if (class == FAULT_SETUP_INVALID)
 		snprintf(found->text, sizeof(found->text), "%.40s cannot apply "
-		    "the replicated log: version %.16s does not support "
-		    "feature level %d; upgrade it", row->name, row->version,
+		    "the replicated log: its version does not support "
+		    "feature level %d; upgrade it", row->name,
 		    (int)model_meta(pass->model)->feature_level);
 	if (class == FAULT_NODE_DOWN && is_planned_shutdown(pass, row))
 		found->value_milli = ABSENCE_PLANNED_MILLI;

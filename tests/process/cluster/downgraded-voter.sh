@@ -11,7 +11,7 @@ release=$("$tests/helpers/build-release" 9b523067) ||
 three_voters
 stop_node n3
 bin=$release/bin run_node n3
-await 60 "a fault for n3" output_has 'n3 cannot apply.*0\.5\.1' \
+await 60 "a fault for n3" output_has 'n3 cannot apply' \
     fault_text n1 setup.invalid
 await 60 "n3 to lose its vote" members n1 voter 1
 fault_text n1 setup.invalid || fail "the fault ended with the vote"
