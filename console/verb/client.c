@@ -271,6 +271,55 @@ set_transfer_error(struct api_client *client, CURLcode code)
 	}
 }
 
+/*
+ * Recent versions of libcurl report a pretransfer time even if the connection
+ * failed, so prefer the callback that precedes the request.
+ */
+#if CURL_AT_LEAST_VERSION(7, 80, 0)
+static int
+note_connected(void *context, char *peer, char *local, int peer_port,
+    int local_port)
+{
+	struct api_client *client = context;
+
+	(void)peer;
+	(void)local;
+	(void)peer_port;
+	(void)local_port;
+	client->sent = true;
+	return CURL_PREREQFUNC_OK;
+}
+
+static void
+watch_connection(struct api_client *client)
+{
+	curl_easy_setopt(client->handle, CURLOPT_PREREQFUNCTION,
+	    note_connected);
+	curl_easy_setopt(client->handle, CURLOPT_PREREQDATA, client);
+}
+
+static bool
+was_connected(const struct api_client *client)
+{
+	return client->sent;
+}
+#else
+static void
+watch_connection(struct api_client *client)
+{
+	(void)client;
+}
+
+static bool
+was_connected(const struct api_client *client)
+{
+	curl_off_t us = 0;
+
+	curl_easy_getinfo(client->handle, CURLINFO_PRETRANSFER_TIME_T, &us);
+	return us > 0;
+}
+#endif
+
 static void
 set_options(struct api_client *client, const struct client_request *request)
 {
@@ -317,6 +366,7 @@ set_request(struct api_client *client, const struct client_request *request)
 	http_curl_prepare(http, client->handle);
 	http->url = NULL;
 	set_options(client, request);
+	watch_connection(client);
 	return http->no_memory ? -ENOMEM : 0;
 }
 
@@ -349,14 +399,12 @@ finish_request(struct api_client *client, CURLcode code)
 	struct buf *body = &client->request.response;
 	struct client_response *response = client->response;
 	const char *type = NULL;
-	curl_off_t us = 0;
 
 	/*
 	 * Once the handshake is done, assume that the server got the request.
-	 * libcurl reports no such time if the connection closes at once.
+	 * libcurl reports no handshake if the connection closes at once.
 	 */
-	curl_easy_getinfo(client->handle, CURLINFO_PRETRANSFER_TIME_T, &us);
-	client->sent = us > 0 || code == CURLE_GOT_NOTHING ||
+	client->sent = was_connected(client) || code == CURLE_GOT_NOTHING ||
 	    code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR;
 	if (code != CURLE_OK)
 		return set_transfer_error(client, code);
