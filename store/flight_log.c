@@ -412,13 +412,14 @@ static int
 write_head(struct flight_log *log, int64_t first_ns)
 {
 	const struct flight_image *image = &log->image;
-	struct flight_head head = { .magic = FLIGHT_MAGIC,
-		.byte_order = FLIGHT_BYTE_ORDER, .version = FLIGHT_VERSION,
+	struct flight_head head = { .byte_order = FLIGHT_BYTE_ORDER,
+		.version = FLIGHT_VERSION,
 		.schema_bytes = (uint32_t)image->schema_bytes,
 		.sequence = log->self.sequence, .first_ns = first_ns };
 	static const char zeros[8];
 	int error;
 
+	memcpy(head.magic, FLIGHT_MAGIC, sizeof(head.magic));
 	head.check = flight_head_check(&head, image->schema);
 	error = write_at(log, &head, sizeof(head));
 	if (error == 0)

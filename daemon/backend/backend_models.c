@@ -101,7 +101,9 @@ struct backend_model *
 backend_model_find(const struct backend_model *models, size_t count,
     const char *name)
 {
-	return count == 0 ? NULL : bsearch(name, models, count,
+	if (count == 0)
+		return NULL;
+	return (struct backend_model *)bsearch(name, models, count,
 	    sizeof(*models), compare_to_name);
 }
 

@@ -14,10 +14,8 @@
 static void
 spin(void)
 {
-	volatile unsigned int turns = 0;
-
 	for (;;)
-		turns++;
+		continue;
 }
 
 static void

@@ -28,10 +28,8 @@ now_ns(void)
 static void
 spin(void)
 {
-	volatile unsigned int turns = 0;
-
 	for (;;)
-		turns++;
+		continue;
 }
 
 /*
