@@ -17,7 +17,7 @@ run_example(char *output, size_t size)
 	size_t length;
 	FILE *pipe;
 
-	snprintf(command, sizeof(command), "%s %.*s 2>&1", EXAMPLE,
+	snprintf(command, sizeof(command), "'%s' %.*s 2>&1", EXAMPLE,
 	    (int)(strrchr(toy_path(), '/') - toy_path()), toy_path());
 	pipe = popen(command, "r");
 	if (pipe == NULL)

@@ -140,7 +140,7 @@ static int
 compare(int archive, size_t span, size_t end)
 {
 	static bool seen[BINS_MAX][3];
-	char command[256], name[32], word[32];
+	char command[sizeof(DROVER_SOURCE) + 256], name[32], word[32];
 	int wrong = 0, samples, i;
 	double wanted, value;
 	long long time;
@@ -148,7 +148,7 @@ compare(int archive, size_t span, size_t end)
 	FILE *rows;
 
 	memset(seen, 0, sizeof(seen));
-	snprintf(command, sizeof(command), "%s/tests/check/rrdrows "
+	snprintf(command, sizeof(command), "'%s/tests/check/rrdrows' "
 	    "%s/rrd/n00/disk-sda.rrd %d", DROVER_SOURCE, directory, archive);
 	rows = popen(command, "r");
 	CU_ASSERT_PTR_NOT_NULL_FATAL(rows);
@@ -326,7 +326,7 @@ a_new_metric_keeps_the_history_of_the_others(void)
 	struct drover_device_row *row;
 	struct series_set *set;
 	struct moments moments;
-	char command[200];
+	char command[sizeof(DROVER_SOURCE) + 200];
 
 	begin();
 	set = open_set(6);
@@ -340,7 +340,7 @@ a_new_metric_keeps_the_history_of_the_others(void)
 		series_add_image(set, &moments.now);
 	}
 	series_close(set);
-	snprintf(command, sizeof(command), "[ $(%s/tests/check/rrdrows "
+	snprintf(command, sizeof(command), "[ $('%s/tests/check/rrdrows' "
 	    "%s/rrd/n00/disk-sda.rrd | grep -c 'queue 4045000000000000$') "
 	    "-ge 8 ]", DROVER_SOURCE, directory);
 	CU_ASSERT_EQUAL(system(command), 0);

@@ -106,7 +106,7 @@ read_rows(const char *directory, char rows[ROWS_BYTES])
 	char command[sizeof(DROVER_SOURCE) + SCRATCH_BYTES + 64];
 	FILE *stream;
 
-	snprintf(command, sizeof(command), "%s/tests/check/rrdrows %s"
+	snprintf(command, sizeof(command), "'%s/tests/check/rrdrows' %s"
 	    FILE_NAME " | sort", DROVER_SOURCE, directory);
 	stream = popen(command, "r");
 	CU_ASSERT_PTR_NOT_NULL_FATAL(stream);
