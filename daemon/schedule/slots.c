@@ -146,6 +146,9 @@ slots_stream_began(struct slots *slots, const struct slots_stream *stream,
 
 	slots->most_streams = (uint16_t)MAX(stream->streams,
 	    slots->most_streams);
+	/* Nothing shows how many of the non-streaming requests run. */
+	if (stream->non_streaming > stream->streams + LIMIT_START)
+		return;
 	/* A stream that runs beside all earlier requests needed no slot. */
 	if (stream->load <= stream->streams)
 		normal_ms = fmaxf(first_ms, normal_ms);
@@ -186,7 +189,9 @@ void
 slots_reported(struct slots *slots, unsigned int load, unsigned int running,
     unsigned int waiting, float mean_ms, int64_t now_ms)
 {
-	float backlog = mean_ms > 0 ? (float)load * BACKLOG_MS / mean_ms : 0;
+	/* After a burst, mean_ms does not yet include the wait for a slot. */
+	float served = (float)MIN(load, 2 * running);
+	float backlog = mean_ms > 0 ? served * BACKLOG_MS / mean_ms : 0;
 
 	if (now_ms - slots->reported_ms < REPORT_MS ||
 	    !rule_is_on(RULE_REPORTED_QUEUE))
