@@ -153,6 +153,7 @@ record_progress(struct sched_route *route, int64_t now_ms)
 {
 	silence_heard(&route->silence, now_ms);
 	route->answered_ms = route->backend->answered_ms = now_ms;
+	route->memory.served_ms = route->loaded ? 0 : now_ms;
 	route->stats.refusals = 0;
 }
 

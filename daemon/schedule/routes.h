@@ -177,6 +177,8 @@ struct route_memory {
 	 */
 	int64_t		loads_ms;
 	int64_t		assumed_ms;	/* "loaded" overrides the table */
+	/* When it last responded, if the table has yet to show it loaded. */
+	int64_t		served_ms;
 	uint32_t	unloads;	/* times that its cache was lost */
 	/* Requests wait for the model to load, and it may evict another. */
 	bool		pending, may_evict;

@@ -216,7 +216,7 @@ update_residency(struct sched_route *route, const struct schedule_model *given,
 	    now_ms - backend->loaded_ms < SWAP_REPORT_MS);
 	route->loaded = loaded;
 	if (given->loaded)
-		route->memory.loads_ms = 0;
+		route->memory.loads_ms = route->memory.served_ms = 0;
 	route->memory.pending &= route->in_flight > 0 ||
 	    route->memory.loads_ms > now_ms;
 	route->memory.leaving = given->leaving;

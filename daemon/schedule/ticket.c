@@ -433,6 +433,12 @@ ticket_load_ms(const struct ticket *ticket)
 {
 	const struct sched_route *route = ticket->route;
 
-	return ticket->state != TICKET_RUNS || !ticket->attempt.cold ||
-	    ticket->attempt.began || route->loaded ? 0 : route_load_ms(route);
+	if (ticket->state != TICKET_RUNS || !ticket->attempt.cold ||
+	    ticket->attempt.began || route->loaded)
+		return 0;
+	/* A recent response shows the end of a load before the table does. */
+	if (route->memory.served_ms != 0 && ticket->attempt.dispatched_ms <
+	    route->memory.served_ms + SWAP_REPORT_MS)
+		return 0;
+	return route_load_ms(route);
 }

@@ -351,7 +351,26 @@ unconfirmed_limit_expires(void)
 	CU_ASSERT_TRUE(slots_is_open(&slots, 90000));
 }
 
+/* The router keeps an abandoned request running while this time is not 0. */
+static void
+response_shows_that_load_has_ended(void)
+{
+	make_patient(1);
+	bed.models[0].loaded = false;
+	bed_take(&bed);
+	queued = running[0] = running[1] = bed_ticket();
+	bed_ask(&bed, &running[0]);
+	CU_ASSERT(ticket_load_ms(&running[0]) > 0);
+	bed_end(&bed, &running[0], TICKET_DONE, false);
+	bed_ask(&bed, &running[1]);
+	CU_ASSERT_EQUAL(running[1].state, TICKET_RUNS);
+	CU_ASSERT_EQUAL(ticket_load_ms(&running[1]), 0);
+	finish();
+}
+
 static const struct suite_test tests[] = {
+	{ "a response shows that a load has ended",
+	    response_shows_that_load_has_ended },
 	{ "a request waits while its backend works",
 	    request_waits_while_backend_works },
 	{ "silent work is awaited for the silence time",
