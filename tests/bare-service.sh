@@ -144,13 +144,13 @@ check_doctor()
 
 	booted droverctl doctor || fail "doctor finds an error"
 	booted systemctl stop droverd
+	# The effector reads a closed store, so doctor must not report it.
 	mkdir -m 0700 "$root/srv/models"
 	echo 'collect: {model_store: /srv/models}' >>"$conf"
 	booted chown root /var/lib/drover/state.db
 	output=$(booted droverctl doctor) && fail "doctor finds no error"
 	grep -q 'state.db belongs to another user' <<<"$output" &&
-	    grep -q 'cannot access /srv/models' <<<"$output" ||
-	    fail "doctor says: $output"
+	    ! grep -q /srv/models <<<"$output" || fail "doctor says: $output"
 	booted chown drover /var/lib/drover/state.db
 }
 

@@ -173,7 +173,8 @@ python3 - "$work/all" "$(id -u $other)" "$(id -g $other)" >"$work/open" <<-'END'
 	    attempt("writes", os.open, path, os.O_WRONLY)
 	END
 sed "s|$work/||" "$work/open" | sort -u >"$work/reached"
-printf '%s\n' 'connects run/inner.sock' 'reads run/core.seg' \
+printf '%s\n' 'connects run/inner.sock' 'connects run/stores.sock' \
+    'reads run/core.seg' \
     'reads run/lent/backend-0.key' 'reads run/lent/cluster/ca.crt' \
     'reads run/lent/cluster/node.pem' 'reads run/lent/drover.conf' \
     'reads run/lent/router.crt' 'reads run/lent/router.key' \
