@@ -1,5 +1,6 @@
 #include "tests/bench/replay/crowd.h"
 
+#include <assert.h>
 #include <err.h>
 #include <math.h>
 #include <stdlib.h>
@@ -212,8 +213,10 @@ static int
 fewest_connections(struct run *run)
 {
 	unsigned int i, server, count = run->crowd->server_count;
-	unsigned int best = run->rotation++ % count;
+	unsigned int best;
 
+	assert(count > 0);
+	best = run->rotation++ % count;
 	for (i = 0; i < count; i++) {
 		server = (run->rotation + i) % count;
 		if (run->open[server] < run->open[best])
