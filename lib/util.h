@@ -21,5 +21,9 @@
 #define NS_PER_MS		INT64_C(1000000)
 #define NS_PER_S		INT64_C(1000000000)
 #define MS_PER_S		1000
+#define MINUTE_MS		INT64_C(60000)
+#define HOUR_MS			(60 * MINUTE_MS)
+#define DAY_MS			(24 * HOUR_MS)
+#define WEEK_MS			(7 * DAY_MS)
 
 #endif

@@ -20,7 +20,6 @@
 #include "store/counts_file.h"
 #include "store/series_header.h"
 
-#define DAY_MS		INT64_C(86400000)
 #define ARGUMENT_BYTES	48
 #define SOURCE_FORMAT	":ABSOLUTE:2000000000:0:U"
 #define VALUE_BYTES	24

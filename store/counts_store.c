@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "lib/util.h"
 #include "lib/vec.h"
 #include "replica/name.h"
 #include "store/counts_batch.h"
@@ -16,7 +17,6 @@
 #include "store/series_header.h"
 #include "store/series_parts.h"
 
-#define DAY_MS		INT64_C(86400000)
 /* A larger distance between two images suggests that the clock was set. */
 #define JUMP_MS		3600000
 /* While a file cannot be written, keep at most this many of its pieces. */

@@ -14,7 +14,6 @@
 
 #define DIGITS		"0123456789"
 #define DAY_S		86400
-#define DAY_MS		INT64_C(86400000)
 /* A larger number of seconds would overflow in nanoseconds. */
 #define SECONDS_MAX	INT64_C(9000000000)
 #define DURATION_MS_MAX	9e15

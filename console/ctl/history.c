@@ -9,12 +9,12 @@
 #include <unistd.h>
 
 #include "act.h"
+#include "lib/util.h"
 #include "option.h"
 #include "parent/program.h"
 #include "shm/place.h"
 #include "store/recorder_message.h"
 
-#define DAY_MS		INT64_C(86400000)
 #define FLUSH_MS	30000
 
 int

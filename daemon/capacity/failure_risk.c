@@ -8,13 +8,13 @@
 
 #include "detect/finding.h"
 #include "lib/json_writer.h"
+#include "lib/util.h"
 #include "lib/vec.h"
 #include "rules/absence.h"
 
 #define GRADE_STEP	0.05
 /* About half of the relapses within a week occur on its first day. */
-#define PROBATION_MS	HAZARD_DAY_MS
-#define HOUR_MS		3600000
+#define PROBATION_MS	DAY_MS
 
 static bool
 is_recent_failure(const struct row_fault *fault, int64_t now_ms)
@@ -123,7 +123,7 @@ get_probation_ms(const struct failure_risk *risk, int64_t now_ms)
 static json_t *
 describe_risk(const struct failure_risk *risk, int64_t now_ms)
 {
-	int64_t days = (now_ms - risk->hazard.first_ms) / HAZARD_DAY_MS + 1;
+	int64_t days = (now_ms - risk->hazard.first_ms) / DAY_MS + 1;
 	int64_t probation_ms = get_probation_ms(risk, now_ms);
 	int failures = risk->hazard.failures;
 	char times[24], advice[80] = "";

@@ -202,7 +202,7 @@ int	state_put(struct cluster_state *state, enum row_table table, void *row);
 void	state_delete(struct cluster_state *state, enum row_table table,
 	    const void *key);
 
-/* Recompute the sum from the rows, for comparison with model_meta.sum. */
+/* Recompute the sum from the rows, for comparison with state_meta.sum. */
 int	state_sum(const struct cluster_state *state, uint64_t sum[4]);
 /* Add a row's digest to a sum, or subtract it. */
 int	state_sum_add(uint64_t sum[4], enum row_table table, const void *row);

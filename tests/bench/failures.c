@@ -23,7 +23,7 @@
 static int64_t
 read_days(char **text)
 {
-	return llround(strtod(*text, text) * HAZARD_DAY_MS);
+	return llround(strtod(*text, text) * DAY_MS);
 }
 
 static double

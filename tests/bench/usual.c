@@ -59,9 +59,9 @@ main(int argc, char **argv)
 
 	made_begin(&node, NODE_METRICS, 1);
 	node.idle = true;
-	made_run(&node, NODE_DAY_MS, NODE_MINUTE_MS);
+	made_run(&node, DAY_MS, MINUTE_MS);
 	print("a metric, a row each minute",
-	    step_ns(&node, NODE_MINUTE_MS, rounds), "ns", GOAL_NS);
+	    step_ns(&node, MINUTE_MS, rounds), "ns", GOAL_NS);
 	print("a metric, a row each second", step_ns(&node, 1000, rounds), "ns",
 	    GOAL_NS);
 	print("a metric in memory", (double)usual_bytes(node.usual) /

@@ -7,6 +7,7 @@
 #include "draw/sign.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "state/ui.h"
 #include "status/sections.h"
 #include "status/status.h"
@@ -17,7 +18,6 @@
 #define VALUE_WIDTH	10
 #define RATE_WIDTH	9
 #define UNUSUAL_ROWS	3
-#define DAY_MS		86400000
 
 /* The kind of an item is the index of its section. */
 

@@ -9,10 +9,7 @@
 #include <string.h>
 
 #include "detect/anomaly/usual.h"
-
-#define HOUR_MS		INT64_C(3600000)
-#define DAY_MS		(24 * HOUR_MS)
-#define WEEK_MS		(7 * DAY_MS)
+#include "lib/util.h"
 
 /* Values are limited to this, so that derived floats cannot overflow. */
 #define VALUE_MAX	1e24f

@@ -14,7 +14,7 @@
 static double
 decay(int64_t age_ms, double days)
 {
-	return exp(-fmax((double)age_ms, 0) / (days * HAZARD_DAY_MS));
+	return exp(-fmax((double)age_ms, 0) / (days * DAY_MS));
 }
 
 void

@@ -11,10 +11,11 @@
 
 #include <stdint.h>
 
-#define HAZARD_DAY_MS		INT64_C(86400000)
-#define HAZARD_HORIZON_MS	(7 * HAZARD_DAY_MS)
+#include "lib/util.h"
+
+#define HAZARD_HORIZON_MS	(7 * DAY_MS)
 /* A failure that ended longer ago than this has no effect worth counting. */
-#define HAZARD_MEMORY_MS	(60 * HAZARD_DAY_MS)
+#define HAZARD_MEMORY_MS	(60 * DAY_MS)
 /* A failure that follows a recovery within this time is the same failure. */
 #define HAZARD_MERGE_MS		3600000
 

@@ -6,7 +6,6 @@
 
 #include "lib/util.h"
 
-#define MINUTE_MS	60000.0
 #define RENEW_MS	200
 /* A router stops using a lease well before the owner reclaims it. */
 #define VALID_MS	2000

@@ -12,8 +12,6 @@
 #include "lib/util.h"
 #include "text/utc.h"
 
-#define MINUTE_MS	60000.0
-
 static const char *const limit_messages[LEASE_LIMITS] = {
 	[LEASE_REQUESTS] = "your key has reached its request rate limit",
 	[LEASE_TOKENS] = "your key has reached its token rate limit",

@@ -7,7 +7,7 @@
 #include "lib/str.h"
 #include "tests/unit/suite.h"
 
-#define DAYS(count)	((int64_t)((count) * (double)HAZARD_DAY_MS))
+#define DAYS(count)	((int64_t)((count) * (double)DAY_MS))
 
 static struct cluster_state *state;
 

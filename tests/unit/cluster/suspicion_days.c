@@ -23,7 +23,6 @@
 #define NODES		400
 #define MEMBERS		4		/* not counting the observer */
 #define TICK_MS		500
-#define DAY_MS		INT64_C(86400000)
 #define LOSS		0.01
 #define TIMES_MAX	4096
 

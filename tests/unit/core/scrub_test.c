@@ -14,7 +14,6 @@
 
 #define MIB		(1 << 20)
 #define BYTES		(3 * MIB + 5)
-#define DAY_MS		INT64_C(86400000)
 #define WRITTEN_S	1000000000
 
 static char store[SCRATCH_BYTES], digits[DIGEST_TEXT];

@@ -22,7 +22,6 @@
 #include "tests/unit/loop_clock.h"
 #include "tests/unit/suite.h"
 
-#define MINUTE_MS	60000
 #define SECOND_NS	INT64_C(1000000000)
 
 static struct node node;

@@ -5,8 +5,6 @@
 #include "tests/unit/detect/predictor.h"
 #include "tests/unit/suite.h"
 
-#define HOUR_MS		INT64_C(3600000)
-
 static struct predictor predictor;
 
 static struct finding

@@ -10,7 +10,6 @@
 #include "tests/unit/detect/usual_node.h"
 #include "tests/unit/suite.h"
 
-#define MINUTE_MS	NODE_MINUTE_MS
 #define METRICS		(3 * MADE_KINDS)
 #define SEEDS		3
 

@@ -29,11 +29,11 @@ burst(struct random *random, double minutes, double every)
 void
 made_row(struct made_node *node, int64_t step_ms)
 {
-	double minutes = (double)step_ms / NODE_MINUTE_MS, daily, job = 0;
+	double minutes = (double)step_ms / MINUTE_MS, daily, job = 0;
 
 	node->time_ms += step_ms;
 	daily = 50 - 30 * cos(2 * M_PI * (double)(node->time_ms %
-	    NODE_DAY_MS) / NODE_DAY_MS);
+	    DAY_MS) / DAY_MS);
 	/* Occasionally a job runs, which affects many metrics at once. */
 	if (node->idle)
 		job = burst(&node->random, minutes, 180);

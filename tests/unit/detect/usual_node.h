@@ -6,12 +6,10 @@
 #define DROVER_TESTS_USUAL_NODE_H
 
 #include "detect/anomaly/usual.h"
+#include "lib/util.h"
 #include "tests/unit/detect/virtual.h"
 
 #define NODE_METRICS	70
-#define NODE_MINUTE_MS	INT64_C(60000)
-#define NODE_HOUR_MS	(60 * NODE_MINUTE_MS)
-#define NODE_DAY_MS	(24 * NODE_HOUR_MS)
 /* Midnight on a Monday. */
 #define NODE_START_MS	INT64_C(1767571200000)
 

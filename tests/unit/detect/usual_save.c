@@ -18,7 +18,7 @@ learn_and_save(void)
 {
 	usual_free(node.usual);
 	made_begin(&node, METRICS, 1);
-	made_run(&node, 3 * NODE_DAY_MS, NODE_MINUTE_MS);
+	made_run(&node, 3 * DAY_MS, MINUTE_MS);
 	length = usual_save(node.usual, saved, sizeof(saved));
 	CU_ASSERT_FATAL(length <= sizeof(saved));
 }
@@ -74,10 +74,10 @@ a_restart_resumes_from_the_saved_state(void)
 	CU_ASSERT(holds_what_was_saved());
 	CU_ASSERT_EQUAL(usual_learned(node.usual).periods, before.periods);
 	CU_ASSERT_EQUAL(usual_learned(node.usual).last_ms, before.last_ms);
-	made_row(&node, 5 * NODE_HOUR_MS);
-	CU_ASSERT_EQUAL(made_run(&node, NODE_HOUR_MS, NODE_MINUTE_MS), 0);
+	made_row(&node, 5 * HOUR_MS);
+	CU_ASSERT_EQUAL(made_run(&node, HOUR_MS, MINUTE_MS), 0);
 	node.added[MADE_FLAT] = 60;
-	CU_ASSERT_EQUAL(made_run(&node, 3 * NODE_MINUTE_MS, NODE_MINUTE_MS), 1);
+	CU_ASSERT_EQUAL(made_run(&node, 3 * MINUTE_MS, MINUTE_MS), 1);
 }
 
 static void
@@ -106,7 +106,7 @@ metrics_are_matched_by_name_and_kind(void)
 	for (int i = 1; i <= 60; i++) {
 		CU_ASSERT_EQUAL(verdict.alarm, USUAL_QUIET);
 		row[1] = i < 60 ? 100 : 200;
-		usual_step(usual, node.time_ms + i * NODE_MINUTE_MS, row,
+		usual_step(usual, node.time_ms + i * MINUTE_MS, row,
 		    &verdict);
 	}
 	CU_ASSERT_EQUAL(verdict.alarm, USUAL_RAISED);
@@ -175,7 +175,7 @@ forged_bytes_are_refused_or_harmless(void)
 		}
 		taken++;
 		for (int i = 0; i < 80; i++) {
-			made_run(&node, NODE_MINUTE_MS, NODE_MINUTE_MS);
+			made_run(&node, MINUTE_MS, MINUTE_MS);
 			CU_ASSERT_FATAL(isfinite(node.verdict.score +
 			    node.verdict.threshold) && node.verdict.score >= 0);
 		}

@@ -7,8 +7,6 @@
 #include "router/engine/router.h"
 #include "tests/unit/suite.h"
 
-#define HOUR_MS	3600000
-
 static struct router_idle rest;
 static uv_loop_t loop;
 static atomic_int looks;

@@ -14,7 +14,6 @@
 
 #define HASH	"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa" \
 	"aaaa"
-#define DAY_MS	86400000
 #define MINOR	DROVER_SEVERITY_MINOR
 #define MAJOR	DROVER_SEVERITY_MAJOR
 
