@@ -5,6 +5,7 @@
 #include "detect/fault.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "tests/unit/suite.h"
 
 #define DAYS(count)	((int64_t)((count) * (double)DAY_MS))

@@ -17,6 +17,7 @@
 
 #include "cluster/phi_accrual.h"
 #include "cluster/suspicion.h"
+#include "lib/util.h"
 #include "tests/unit/detect/virtual.h"
 #include "tests/unit/suite.h"
 

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "core/sample/scrub.h"
+#include "lib/util.h"
 #include "rules/digest.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"

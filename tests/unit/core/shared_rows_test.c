@@ -15,6 +15,7 @@
 #include "core/publish/wording.h"
 #include "core/state/shared_rows.h"
 #include "lib/clock.h"
+#include "lib/util.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
 #include "rules/typed.h"

@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "lib/util.h"
 #include "tests/unit/detect/predictor.h"
 #include "tests/unit/suite.h"
 

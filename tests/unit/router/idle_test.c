@@ -4,6 +4,7 @@
  */
 #include <stdatomic.h>
 
+#include "lib/util.h"
 #include "router/engine/router.h"
 #include "tests/unit/suite.h"
 

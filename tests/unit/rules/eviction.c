@@ -5,6 +5,7 @@
 
 #include <drover/enums.h>
 
+#include "lib/util.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
 #include "rules/strategy.h"
