@@ -110,6 +110,10 @@ half_failed(const struct breaker *breaker)
 	return good + bad >= BREAKER_SAMPLES_MIN && bad >= good;
 }
 
+/*
+ * After the breaker has closed, allow 1, 2, 4 and more concurrent requests up
+ * to the limit, so that the full load does not hit a recovering backend.
+ */
 static void
 record_success(struct breaker *breaker, unsigned int limit, int64_t now_ms)
 {

@@ -19,7 +19,12 @@
 /* Assume a slow disk, at 100 MB/s. */
 #define LOAD_BYTES_PER_MS 1e5
 
-/* The waits are multiples of expected_ms(); see drover-failover(7). */
+/*
+ * The waits are multiples of expected_ms().  Moving a request discards the work
+ * on its prompt, so it needs a longer wait than avoiding the route does.  A
+ * non-streaming response sends nothing until it is complete, so its silence
+ * never moves or refuses a request.
+ */
 static const struct wait_rule {
 	double	multiple;
 	double	least_ms, non_streaming_least_ms;
