@@ -207,6 +207,10 @@ arm_of(const struct planner_input *asked, const struct strategy *strategy)
 		    strategy_stats_new(asked->fault->class, strategy) };
 }
 
+/*
+ * The score is the expected cost of a successful repair: the slot-seconds that
+ * one attempt takes from service, divided by the success rate.
+ */
 static void
 score_strategy(struct planner_arm *arm, struct draw *draw, bool steady)
 {

@@ -17,7 +17,10 @@
 
 #define ELECTION_TIMEOUT_MS	1000
 #define HEARTBEAT_MS		100
-/* Heartbeat interval of an idle leader. Heartbeats dominate its CPU use. */
+/*
+ * Heartbeat interval of an idle leader.  Heartbeats dominate its CPU use.
+ * A voter needs an election timeout of at least twice this interval.
+ */
 #define IDLE_HEARTBEAT_MS	300
 #define ALONE_TICK_MS		2000
 /*

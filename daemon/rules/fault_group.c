@@ -140,6 +140,10 @@ have_similar_device(const struct row_fault *a, const struct row_fault *b)
 	    strncmp(b->device, "gpu/", 4) == 0);
 }
 
+/*
+ * Check whether two faults probably have one cause.  The more they have in
+ * common, such as a zone or a backend's name, the further apart they may begin.
+ */
 static bool
 are_peers(struct fault_group_entry *left, struct fault_group_entry *right)
 {

@@ -11,7 +11,10 @@
 /* NVML's SW_THERMAL_SLOWDOWN and HW_THERMAL_SLOWDOWN. */
 #define THERMAL_REASONS	UINT64_C(0x60)
 #define IDLE_PERCENT	10
-/* A GPU is cool this far below its limit or, without one, up to this heat. */
+/*
+ * A GPU is cool this far below its limit or, without one, up to this heat.
+ * The driver's report of throttling is ignored while a GPU is idle and cool.
+ */
 #define COOL_MARGIN	20
 #define COOL_CELSIUS	65
 
