@@ -19,7 +19,11 @@ cross=false check=false python=
 
 skip() { echo "SKIP: $*"; exit 77; }
 # The data sets are not part of the repository.
-no_data() { echo "NOT RUN: $*"; exit 77; }
+no_data() {
+	echo "NOT RUN: anomaly detection on real series: $1 is missing;" \
+	    "see docs/test-data.md"
+	exit 77
+}
 refuse() { echo "detect-data.sh: $*" >&2; exit 64; }
 
 case ${1:-} in
@@ -30,9 +34,9 @@ read -ra sets <<<"${*:-$known}"
 for set in "${sets[@]}"; do
 	[[ " $known " = *" $set "* ]] || refuse "$set: not one of $known"
 	[ -f "$data/detect/$set.tar.xz" ] ||
-	    no_data "no $set.tar.xz in $data/detect; DROVER_DATA names the place"
+	    no_data "$data/detect/$set.tar.xz"
 done
-[ -f "$data/score.py" ] || no_data "no score.py in $data"
+[ -f "$data/score.py" ] || no_data "$data/score.py"
 for tried in python3 /usr/bin/python3; do
 	"$tried" -c 'import numpy' 2>/dev/null && python=$tried && break
 done

@@ -32,7 +32,8 @@ leave()
 [[ $what =~ ^(unseen|shipped|shadow|models|trends|baseline)$ ]] ||
     leave 2 "-w $what: a mode of bench-llmsim, or baseline"
 if [ ! -f "$data/score.py" ] || [ ! -f "$data/llmsim/manifest.csv" ]; then
-	echo "NOT RUN: no score.py and llmsim in '$data'; set DROVER_DATA" >&2
+	echo "NOT RUN: prediction of simulated failures: $data lacks" \
+	    "score.py or llmsim; see docs/test-data.md" >&2
 	exit 77
 fi
 for python in python3 /usr/bin/python3 ''; do

@@ -4,7 +4,8 @@
 . "$(dirname "$0")/../lib/library.sh"
 
 archive=${DROVER_DATA:-$DROVER_SOURCE/../shared/data}/gpu/sysfs-amd-intel.tar.gz
-[ -f "$archive" ] || not_applicable "no $archive; set DROVER_DATA"
+[ -f "$archive" ] || not_applicable "readings of real AMD and Intel GPUs:" \
+    "$archive is missing; see docs/test-data.md"
 tar -xzf "$archive" -C "$work"
 mkdir -p "$work/sys/class/drm"
 number=0
