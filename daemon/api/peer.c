@@ -3,33 +3,35 @@
 #include <pwd.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "api/peer.h"
 
-#define GROUPS_MAX	256
-
 /* Check the groups that the peer had when it connected, without a lookup. */
 static bool
 is_member(int descriptor, const struct peer *peer, gid_t group)
 {
-	gid_t groups[GROUPS_MAX];
-	socklen_t length = sizeof(groups);
-	size_t i;
+	socklen_t length = 0;
+	bool found = false;
+	gid_t *groups;
 
 	if (group == (gid_t)-1)
 		return false;
 	if (peer->gid == group)
 		return true;
-	if (getsockopt(descriptor, SOL_SOCKET, SO_PEERGROUPS, groups,
-	    &length) != 0)
+	/* The first call fails with ERANGE, and stores the required size. */
+	(void)getsockopt(descriptor, SOL_SOCKET, SO_PEERGROUPS, NULL, &length);
+	if (length == 0 || (groups = malloc(length)) == NULL)
 		return false;
-	for (i = 0; i < length / sizeof(groups[0]); i++)
-		if (groups[i] == group)
-			return true;
-	return false;
+	if (getsockopt(descriptor, SOL_SOCKET, SO_PEERGROUPS, groups,
+	    &length) == 0)
+		for (size_t i = 0; i < length / sizeof(groups[0]); i++)
+			found |= groups[i] == group;
+	free(groups);
+	return found;
 }
 
 /* Read only /etc/passwd, because a directory service could block the loop. */

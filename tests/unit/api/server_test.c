@@ -21,7 +21,9 @@
 #include "../suite.h"
 #include "api/peer.h"
 #include "api/route.h"
+#include "api/server.h"
 #include "fixture.h"
+#include "lib/util.h"
 
 #define TAIL	" HTTP/1.1\r\nHost: x\r\n\r\n"
 #define HEALTH	"GET /api/v1/health" TAIL
@@ -522,13 +524,19 @@ role_of(uid_t uid, gid_t gid, gid_t other, gid_t group)
 {
 	struct peer peer = { .role = ROLE_SYSTEM };
 	int status = 0, pair[2];
+	gid_t groups[1000];
 	pid_t child = fork();
 
+	/* A directory service may put a user in this many groups. */
+	groups[0] = other;
+	for (gid_t i = 1; i < ARRAY_SIZE(groups); i++)
+		groups[i] = 50000 + i;
 	/* The kernel records the credentials of the socket pair's creator. */
 	if (child == 0) {
-		if (setgroups(1, &other) != 0 || setgid(gid) != 0 ||
-		    seteuid(uid) != 0 || socketpair(AF_UNIX, SOCK_STREAM, 0,
-		    pair) != 0 || seteuid(0) != 0 ||
+		if (setgroups(ARRAY_SIZE(groups), groups) != 0 ||
+		    setgid(gid) != 0 || seteuid(uid) != 0 ||
+		    socketpair(AF_UNIX, SOCK_STREAM, 0, pair) != 0 ||
+		    seteuid(0) != 0 ||
 		    peer_identify(&peer, pair[0], group) != 0)
 			_exit(99);
 		_exit((int)peer.role);
