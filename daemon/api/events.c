@@ -111,7 +111,9 @@ wait_for_event(struct api_exchange *exchange, const struct waiter *wanted)
 	exchange->context = waiter;
 	exchange->hurry = hurry;
 	api->waiters = exchange;
-	uv_timer_start(&api->poll, on_poll, POLL_MS, POLL_MS);
+	/* Restarting a running timer would postpone the other requests. */
+	if (waiter->next == NULL)
+		uv_timer_start(&api->poll, on_poll, POLL_MS, POLL_MS);
 }
 
 void

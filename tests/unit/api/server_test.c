@@ -472,6 +472,34 @@ long_poll_ends_on_timeout_or_close(void)
 	client_close(&client);
 }
 
+/* Replace a client with a new one that waits for a later event. */
+static void
+renew_poller(struct client *client, const struct fixture *fixture)
+{
+	client_close(client);
+	client_open(client, fixture);
+	client_say(client, "GET /api/v1/events?since=5&wait=60" TAIL);
+}
+
+static void
+new_long_polls_do_not_delay_others(void)
+{
+	struct client waits, other;
+	struct fixture fixture;
+
+	fixture_open(&fixture, NULL);
+	client_open(&waits, &fixture);
+	client_open(&other, &fixture);
+	client_say(&waits, "GET /api/v1/events?since=4&wait=60" TAIL);
+	AWAIT(&fixture.loop, fixture.api->waiters != NULL);
+	fixture_event(&fixture, "fourth");
+	AWAIT(&fixture.loop, (renew_poller(&other, &fixture),
+	    client_heard(&waits, "fourth") == 1));
+	client_close(&waits);
+	client_close(&other);
+	fixture_close(&fixture);
+}
+
 static void
 replaced_segment_served(void)
 {
@@ -594,6 +622,8 @@ static const struct suite_test tests[] = {
 	{ "a long poll returns the next event", long_poll_returns_next_event },
 	{ "a long poll ends on timeout or close",
 	    long_poll_ends_on_timeout_or_close },
+	{ "new long polls do not delay others",
+	    new_long_polls_do_not_delay_others },
 	{ "a replaced segment is served", replaced_segment_served },
 	{ "socket permissions follow the directory",
 	    socket_permissions_follow_directory },
