@@ -9,6 +9,9 @@
 
 #include <drover/segment.h>
 
+/* The size of a buffer that holds the text of the widest column. */
+#define SEGMENT_JSON_TEXT_BYTES	1025
+
 struct segment_json {
 	const char	*path;
 	struct drover_segment_info info;

@@ -32,8 +32,7 @@ static json_t *
 encode_value(const struct drover_segment *segment,
     const struct drover_column *column, const void *row)
 {
-	char text[VALUE_BYTES];
-
+	char text[SEGMENT_JSON_TEXT_BYTES];
 	double number;
 
 	switch (column->type) {

@@ -8,7 +8,6 @@
 #include "lib/clock.h"
 #include "text/segment_json.h"
 
-#define TEXT_BYTES		512
 #define ATTEMPTS		8
 
 int
@@ -164,7 +163,7 @@ static void
 add_value(struct json_writer *text, const struct drover_segment *segment,
     const struct drover_column *column, const void *row)
 {
-	char value[TEXT_BYTES];
+	char value[SEGMENT_JSON_TEXT_BYTES];
 
 	switch (column->type) {
 	case DROVER_TYPE_F64:
@@ -211,7 +210,7 @@ static bool
 row_fits(const struct copy *copy, const struct filter *filter, const void *row)
 {
 	const struct drover_row_header *header = row;
-	char text[TEXT_BYTES];
+	char text[SEGMENT_JSON_TEXT_BYTES];
 
 	if (header->generation == 0)
 		return false;

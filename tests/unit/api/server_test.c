@@ -501,6 +501,29 @@ new_long_polls_do_not_delay_others(void)
 }
 
 static void
+long_text_served_whole(void)
+{
+	struct drover_key_models_row row = { .key = "team", .part = 1 };
+	struct table_image *image;
+	struct fixture fixture;
+	struct client client;
+
+	fixture_open(&fixture, NULL);
+	memset(row.models, 'm', sizeof(row.models) - 1);
+	image = publisher_table(&fixture.publisher, DROVER_TABLE_KEY_MODELS);
+	table_image_begin(image);
+	CU_ASSERT_EQUAL_FATAL(table_image_name(image, "team", &row), 0);
+	table_image_end(image, NULL, NULL);
+	CU_ASSERT_EQUAL_FATAL(publisher_commit(&fixture.publisher), 0);
+	client_open(&client, &fixture);
+	client_say(&client, "GET /api/v1/status" TAIL);
+	AWAIT(&fixture.loop, client_heard(&client, "}}\n") == 1);
+	CU_ASSERT_EQUAL(client_heard(&client, row.models), 1);
+	client_close(&client);
+	fixture_close(&fixture);
+}
+
+static void
 replaced_segment_served(void)
 {
 	struct fixture fixture;
@@ -624,6 +647,7 @@ static const struct suite_test tests[] = {
 	    long_poll_ends_on_timeout_or_close },
 	{ "new long polls do not delay others",
 	    new_long_polls_do_not_delay_others },
+	{ "a long text is served whole", long_text_served_whole },
 	{ "a replaced segment is served", replaced_segment_served },
 	{ "socket permissions follow the directory",
 	    socket_permissions_follow_directory },
