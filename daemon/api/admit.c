@@ -48,11 +48,11 @@ prune_origins(struct api *api)
 	struct api_origin *oldest = NULL;
 	size_t i, idle = 0;
 
-	for (i = api->origin_count; i-- > 0;) {
-		if (!is_of_use(api, &api->origins[i])) {
+	for (i = api->origin_count; i-- > 0;)
+		if (!is_of_use(api, &api->origins[i]))
 			remove_origin(api, &api->origins[i]);
-			continue;
-		}
+	/* A removal moves an entry, so search only after the last one. */
+	for (i = 0; i < api->origin_count; i++) {
 		if (api->origins[i].connections > 0)
 			continue;
 		idle++;

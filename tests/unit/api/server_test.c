@@ -523,6 +523,40 @@ long_text_served_whole(void)
 	fixture_close(&fixture);
 }
 
+/* Closing a connection needs the entry of its address. */
+static void
+full_address_table_keeps_connected_address(void)
+{
+	const size_t count = API_GUESSERS + 2;
+	struct api *api = calloc(1, sizeof(*api));
+	unsigned int connections = 0;
+	struct peer peer;
+	uv_loop_t loop;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(api);
+	uv_loop_init(&loop);
+	api->loop = &loop;
+	api->origins = calloc(count, sizeof(*api->origins));
+	CU_ASSERT_PTR_NOT_NULL_FATAL(api->origins);
+	api->origin_count = api->origin_room = count;
+	/* The first entry has expired, and the last one is the oldest. */
+	for (size_t i = 1; i < count; i++)
+		api->origins[i] = (struct api_origin){ .uid = (uid_t)i,
+			.guesses = 1, .guess_ms = uv_now(&loop) };
+	api->origins[count - 2].connections = 1;
+	api->origins[count - 1].guess_ms--;
+	peer_of_text(&peer, "192.0.2.7");
+	(void)admit_guess(api, &peer);
+	for (size_t i = 0; i < api->origin_count; i++) {
+		connections += api->origins[i].connections;
+		CU_ASSERT_NOT_EQUAL(api->origins[i].uid, count - 1);
+	}
+	CU_ASSERT_EQUAL(connections, 1);
+	free(api->origins);
+	free(api);
+	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
+}
+
 static void
 replaced_segment_served(void)
 {
@@ -648,6 +682,8 @@ static const struct suite_test tests[] = {
 	{ "new long polls do not delay others",
 	    new_long_polls_do_not_delay_others },
 	{ "a long text is served whole", long_text_served_whole },
+	{ "a full address table keeps a connected address",
+	    full_address_table_keeps_connected_address },
 	{ "a replaced segment is served", replaced_segment_served },
 	{ "socket permissions follow the directory",
 	    socket_permissions_follow_directory },
