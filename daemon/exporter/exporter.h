@@ -146,6 +146,8 @@ struct tail {
 	char			*bytes;
 	size_t			begin, end;	/* buffered, unreturned bytes */
 	unsigned int		quiet;		/* idle checks since rotation */
+	/* tail_line() has reached the end of the file since the last check. */
+	bool			exhausted;
 };
 
 /*

@@ -110,6 +110,7 @@ tail_line(struct tail *tail, size_t *length)
 		line = tail->bytes + tail->begin;
 		end = memchr(line, '\n', tail->end - tail->begin);
 	} while (end == NULL && read_more(tail));
+	tail->exhausted = end == NULL;
 	if (end == NULL)
 		return NULL;
 	*length = (size_t)(end - line);
@@ -132,7 +133,9 @@ tail_poll(struct tail *tail)
 		if (fstat(tail->fd, &status) == 0 &&
 		    (uint64_t)status.st_size < tail->place.offset)
 			(void)open_file(tail, "", false);
-	} else if (now != 0 && ++tail->quiet >= QUIET_LOOKS) {
+	} else if (now != 0 && tail->exhausted &&
+	    ++tail->quiet >= QUIET_LOOKS) {
 		(void)open_file(tail, "", false);
 	}
+	tail->exhausted = false;
 }

@@ -96,6 +96,32 @@ reading_continues_in_next_log(void)
 	end();
 }
 
+/* The exporter stops reading while its queue is full. */
+static void
+rotated_log_finished_after_pause(void)
+{
+	int i;
+
+	begin();
+	CU_ASSERT_EQUAL_FATAL(tail_open(&tail, directory, NULL), 0);
+	add(path, "one\ntwo\n");
+	tail_poll(&tail);
+	CU_ASSERT_STRING_EQUAL(next(), "one");
+	add(path, "three\nunfinished");
+	CU_ASSERT_EQUAL(rename(path, former), 0);
+	add(path, "four\n");
+	for (i = 0; i < 10; i++)
+		tail_poll(&tail);
+	CU_ASSERT_STRING_EQUAL(next(), "two");
+	CU_ASSERT_STRING_EQUAL(next(), "three");
+	for (i = 0; i < 3; i++) {
+		CU_ASSERT_STRING_EQUAL(next(), "");
+		tail_poll(&tail);
+	}
+	CU_ASSERT_STRING_EQUAL(next(), "four");
+	end();
+}
+
 static void
 new_reader_resumes_at_last_position(void)
 {
@@ -141,6 +167,8 @@ unterminated_line_skipped(void)
 static const struct suite_test tests[] = {
 	{ "only complete lines are returned", only_complete_lines_returned },
 	{ "reading continues in the next log", reading_continues_in_next_log },
+	{ "a rotated log is finished after a pause",
+	    rotated_log_finished_after_pause },
 	{ "a new reader resumes at the last position",
 	    new_reader_resumes_at_last_position },
 	{ "an unterminated line is skipped", unterminated_line_skipped },
