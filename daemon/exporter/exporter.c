@@ -83,6 +83,7 @@ struct exporter {
 	struct post			 post;
 	struct telemetry_flow		*posting;	/* NULL if idle */
 	size_t				 batch; /* records in that batch */
+	int				 turn; /* signal to try first */
 	int				 place; /* position file, or -1 */
 	char				 placed[PLACE_BYTES]; /* its content */
 	bool				 attended;
@@ -219,6 +220,13 @@ queue_events(struct exporter *exporter)
 	exporter->events.lost = 0;
 }
 
+static void
+fill_queues(struct exporter *exporter)
+{
+	queue_requests(exporter);
+	queue_events(exporter);
+}
+
 /* Save the position from which a restarted exporter should resume. */
 static void
 save_position(struct exporter *exporter)
@@ -278,6 +286,9 @@ on_posted(uv_work_t *work, int status)
 		}
 	}
 	save_position(exporter);
+	/* Unless there is a backlog, new records wait for the next tick. */
+	if (exporter->batch == QUEUE_BATCH_MAX || exporter->ends)
+		fill_queues(exporter);
 	send_next(exporter);
 }
 
@@ -310,22 +321,25 @@ start_post(struct exporter *exporter, enum telemetry_signal signal)
 	return exporter->posting != NULL;
 }
 
-/* Send the next batch, unless one is already in flight. */
+/*
+ * Send the next batch, unless one is already in flight.  The signals take
+ * turns, so that a steady flow of spans cannot hold back the events.
+ */
 static void
 send_next(struct exporter *exporter)
 {
 	uint64_t now_ms = uv_now(&exporter->loop);
 	struct telemetry_flow *flow;
-	int i;
+	int i, signal;
 
 	if (exporter->posting != NULL)
 		return;
-	queue_requests(exporter);
-	queue_events(exporter);
 	for (i = 0; i < TELEMETRY_SIGNALS; i++) {
-		flow = &exporter->flows[i];
+		signal = exporter->turn;
+		exporter->turn = (signal + 1) % TELEMETRY_SIGNALS;
+		flow = &exporter->flows[signal];
 		if (flow->queue.count > 0 && now_ms >= flow->next_ms &&
-		    start_post(exporter, (enum telemetry_signal)i))
+		    start_post(exporter, (enum telemetry_signal)signal))
 			return;
 	}
 	if (exporter->ends)
@@ -345,6 +359,7 @@ on_tick(uv_timer_t *timer)
 	for (i = 0; i < TELEMETRY_SIGNALS; i++)
 		if (exporter->posting != &exporter->flows[i])
 			queue_drop_late(&exporter->flows[i].queue, now_ns);
+	fill_queues(exporter);
 	send_next(exporter);
 	save_position(exporter);
 }
@@ -362,6 +377,7 @@ on_terminate(void *context)
 
 	exporter->ends = true;
 	uv_timer_start(&exporter->last, on_flush_timeout, LAST_MS, 0);
+	fill_queues(exporter);
 	send_next(exporter);
 }
 

@@ -5,7 +5,9 @@ Usage: serve otlp PORT_FILE SEEN [HEADER]
 Each span and log record is appended to SEEN as one line, with its resource.  A
 request that violates opentelemetry-proto is recorded as {"wrong": ...}.
 HEADER, such as "x-token: a", is required on every request.  While the file
-SEEN.status exists, its content is used as the response status.
+SEEN.status exists, its content is used as the response status.  While SEEN.busy
+is a link to an access log, each batch of spans appends the line of the request
+"busy" to that log again, as if another request had finished in the meantime.
 """
 import json
 import os
@@ -91,4 +93,15 @@ class Server(Service):
         with open(self.seen, "a", encoding="utf-8") as seen:
             for line in lines:
                 seen.write(json.dumps(line) + "\n")
+        if request.path == "/v1/traces":
+            self.repeat_request()
         request.reply({})
+
+    def repeat_request(self) -> None:
+        try:
+            path = os.readlink(self.seen + ".busy")
+        except FileNotFoundError:
+            return
+        with open(path, "a+b") as log:
+            log.seek(0)
+            log.write(next((line for line in log if b':"busy"' in line), b""))

@@ -110,6 +110,24 @@ span_of root | jq -e '.spans.parentSpanId == null' >/dev/null ||
     fail "the root span has a parent"
 ! span_of unwanted || fail "an unsampled span was exported"
 
+# Events are exported even if spans are waiting after every batch.
+ln -s "$work/state/access.log" "$work/seen.busy"
+ask busy >/dev/null
+is_busy() {
+	[ "$(span_of busy | wc -l)" -gt 1 ]
+}
+await 20 "a steady flow of spans" is_busy
+reloads() {
+	grep -c '"eventName": "config.reload"' "$work/seen" || true
+}
+reload_exported() {
+	[ "$(reloads)" -gt "$1" ]
+}
+before=$(reloads)
+kill -HUP "$droverd"
+await 20 "an event among the spans" reload_exported "$before"
+rm "$work/seen.busy"
+
 # A collector outage raises one event and loses nothing, even if the exporter
 # restarts.
 echo 503 >"$work/seen.status"
