@@ -208,6 +208,9 @@ write_record(struct http2_session *session, size_t length)
 		connection->slow = true;
 		httpd_set_due(connection, connection->server->limits.take_ms);
 	}
+	/* httpd_expire() measures the client's progress against this. */
+	if (result == 0)
+		connection->unsent = stream_unsent(&connection->stream);
 	return result < 0 ? result : 0;
 }
 

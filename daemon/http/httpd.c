@@ -102,7 +102,11 @@ has_unsent_output(const struct httpd_connection *connection)
 	    stream->carrier->waits(stream);
 }
 
-/* Restart the send timeout if the client is still reading a large response. */
+/*
+ * Restart the send timeout if the client is still reading a large response.
+ * Once an HTTP/2 stream has passed all of its output to its session, the
+ * session's timeout applies instead.
+ */
 static void
 extend_sending(struct httpd_connection *connection)
 {
@@ -110,7 +114,8 @@ extend_sending(struct httpd_connection *connection)
 	size_t unsent = stream_unsent(&connection->stream);
 
 	if (unsent + take_ms * HTTPD_BODY_BYTES_PER_S / 1000 <
-	    connection->unsent)
+	    connection->unsent ||
+	    (connection->stream.carrier != NULL && unsent == 0))
 		httpd_set_due(connection, take_ms);
 	connection->unsent = unsent;
 }

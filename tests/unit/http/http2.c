@@ -16,6 +16,8 @@
 /* Two responses exceed the connection's initial flow-control window. */
 #define ANSWER_BYTES	40000
 #define REQUESTS	2
+/* This response is many times the size of the socket's buffer. */
+#define LARGE_BYTES	(8 << 20)
 
 static struct server {
 	struct httpd		http;
@@ -23,6 +25,7 @@ static struct server {
 	uv_loop_t		loop;
 	uv_pipe_t		listener;
 	struct stream_scratch	scratch;
+	size_t			answer_bytes;
 	unsigned int		answered;
 } server;
 
@@ -36,10 +39,10 @@ struct client {
 static void
 on_head(struct httpd_connection *http, const char *bytes, size_t length)
 {
-	static char body[ANSWER_BYTES];
+	static char body[LARGE_BYTES];
 	const struct httpd_reply whole = { .status = 200,
-		.length = sizeof(body), .part = body,
-		.part_bytes = sizeof(body) };
+		.length = (int64_t)server.answer_bytes, .part = body,
+		.part_bytes = server.answer_bytes };
 	char text[512];
 	struct buf head = { .text = text, .capacity = sizeof(text) };
 
@@ -81,15 +84,18 @@ on_connection(uv_stream_t *listener, int status)
 }
 
 static void
-server_open(struct sockaddr_un *address)
+server_open(struct sockaddr_un *address, size_t answer_bytes)
 {
 	static const struct httpd_events events = {
 		.preface = on_preface,
 		.head = on_head,
+		.hurry = httpd_close,
 		.failed = httpd_close,
 		.closed = on_closed,
 	};
 
+	memset(&server, 0, sizeof(server));
+	server.answer_bytes = answer_bytes;
 	uv_loop_init(&server.loop);
 	server.http.loop = &server.loop;
 	server.http.scratch = &server.scratch;
@@ -224,7 +230,7 @@ response_queued_behind_another_complete(void)
 	scratch_make(directory, "http2");
 	snprintf(address.sun_path, sizeof(address.sun_path), "%s/socket",
 	    directory);
-	server_open(&address);
+	server_open(&address, ANSWER_BYTES);
 	client_open(&client, &address);
 	for (i = 0; i < REQUESTS; i++)
 		client_ask(&client);
@@ -244,7 +250,71 @@ response_queued_behind_another_complete(void)
 	scratch_remove(directory);
 }
 
+/* Read once.  Returns true if "wanted" bytes have arrived, or no more will. */
+static bool
+has_read(struct client *client, size_t wanted)
+{
+	uint8_t bytes[65536];
+	ssize_t got = recv(client->socket, bytes, sizeof(bytes), MSG_DONTWAIT);
+
+	if (got > 0)
+		CU_ASSERT_EQUAL(nghttp2_session_mem_recv(client->session,
+		    bytes, (size_t)got), got);
+	return got == 0 || client->bytes >= wanted || client->closed > 0;
+}
+
+static void
+on_tick(uv_timer_t *timer)
+{
+	(void)timer;
+}
+
+static void
+steady_reader_outlasts_send_timeout(void)
+{
+	const nghttp2_settings_entry window = {
+		NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, 2 * LARGE_BYTES
+	};
+	struct sockaddr_un address = { .sun_family = AF_UNIX };
+	struct client client = { 0 };
+	struct httpd_connection *http;
+	char directory[SCRATCH_BYTES];
+	uv_timer_t tick;
+
+	scratch_make(directory, "http2");
+	snprintf(address.sun_path, sizeof(address.sun_path), "%s/socket",
+	    directory);
+	server_open(&address, LARGE_BYTES);
+	/* The client reads between turns, so the loop must not block. */
+	uv_timer_init(&server.loop, &tick);
+	uv_timer_start(&tick, on_tick, 1, 1);
+	client_open(&client, &address);
+	nghttp2_submit_settings(client.session, NGHTTP2_FLAG_NONE, &window, 1);
+	nghttp2_session_set_local_window_size(client.session, NGHTTP2_FLAG_NONE,
+	    0, 2 * LARGE_BYTES);
+	client_ask(&client);
+	client_send(&client);
+	/* The send timeout expires after each quarter of the response. */
+	for (size_t quarter = 1; quarter < 4; quarter++) {
+		AWAIT(&server.loop,
+		    has_read(&client, quarter * LARGE_BYTES / 4));
+		for (http = server.http.connections; http != NULL;
+		    http = http->next)
+			CU_ASSERT_FALSE(httpd_expire(http, http->due_ms));
+	}
+	AWAIT(&server.loop, has_read(&client, LARGE_BYTES + 1));
+	CU_ASSERT_EQUAL(client.whole, 1);
+	CU_ASSERT_EQUAL(client.bytes, LARGE_BYTES);
+	nghttp2_session_del(client.session);
+	close(client.socket);
+	uv_close((uv_handle_t *)&tick, NULL);
+	server_close();
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
+	{ "a steady reader outlasts the send timeout",
+	    steady_reader_outlasts_send_timeout },
 	{ "a response queued behind another is complete",
 	    response_queued_behind_another_complete },
 };
