@@ -21,6 +21,7 @@
 #include "rules/correlate.h"
 #include "rules/drains.h"
 #include "rules/fault.h"
+#include "rules/line.h"
 #include "rules/plan_work.h"
 #include "rules/strategy.h"
 #include "text/fault_text.h"
@@ -370,6 +371,8 @@ describe_fault(const struct notices_now *now, const struct row_fault *fault,
 		    strategy_find((unsigned int)failed->strategy)->name,
 		    plan_has_failed(failed) ? "failed" : "was withdrawn",
 		    failed->end_reason);
+	/* A character that was cut in two would be invalid in JSON. */
+	line_make(text);
 	return text;
 }
 

@@ -715,6 +715,7 @@ static void
 failed_plan_notified_once(void)
 {
 	struct row_plan *plan = malloc(sizeof(*plan));
+	json_t *encoded;
 
 	begin();
 	CU_ASSERT_TRUE(tells(10, NOTICE_OPEN));
@@ -723,11 +724,16 @@ failed_plan_notified_once(void)
 		.state = PLAN_STATE_FAILED, .strategy = STRATEGY_MODEL_REPAIR,
 		.proposed_ms = now.now_ms, .end_ms = now.now_ms + 500,
 		.end_reason = "no other node has the file" };
+	/* The text must remain valid if it is cut inside a character. */
+	for (size_t i = 0; i < 100; i++)
+		memcpy(strchr(plan->end_reason, '\0'), "\u20ac", 4);
 	CU_ASSERT_EQUAL_FATAL(state_put(rows, ROW_TABLE_PLAN, plan), 0);
 	put(FAULT_STATE_ESCALATED);
 	CU_ASSERT_TRUE(tells(1, NOTICE_AGAIN));
-	CU_ASSERT_PTR_NOT_NULL(strstr(notice.text,
+	encoded = notice_encode(&notice);
+	CU_ASSERT_PTR_NOT_NULL(strstr(json_get_text(encoded, "text"),
 	    "P9 (model.repair) failed: no other node has the file"));
+	json_decref(encoded);
 	CU_ASSERT_TRUE(tells(600, NOTICE_KINDS));
 	end();
 }
