@@ -8,12 +8,14 @@
 
 #include <drover/enums.h>
 
+#include "config/value.h"
 #include "core/notify/notifier.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 
 /* The removal of the last receiver is a fault for this long. */
 #define REMOVED_MS	policy_time(86400000)
+#define FORM_BYTES	32
 
 /* The order in which holders are tried.  Members are more trusted. */
 enum holder_rank {
@@ -23,10 +25,6 @@ enum holder_rank {
 	HOLDER_ABSENT,
 	HOLDER_NONE	/* the node's outlets do not serve the cluster */
 };
-
-/* These are in the order of enum config_notify_form. */
-static const char *const forms[] = { "webhook", "slack", "ntfy",
-	"alertmanager", "pagerduty", "heartbeat" };
 
 struct receiver *
 receivers_find(const struct notifier *notify, const char *name)
@@ -164,18 +162,34 @@ receivers_sync(struct notifier *notify)
 	notify->receiver_count = kept;
 }
 
+/* Return the form's word in drover.conf, or "webhook" for the default. */
+static const char *
+format_form(const struct config_notify_entry *entry, char form[FORM_BYTES])
+{
+	const struct config_parameter *member = config_members;
+
+	if (entry->form == CONFIG_NOTIFY_JSON)
+		return "webhook";
+	while (strcmp(member->section, "notify") != 0 ||
+	    strcmp(member->name, "form") != 0)
+		member++;
+	(void)value_write(member, &entry->form, form, FORM_BYTES);
+	return form;
+}
+
 /* Describe the destination, omitting any parts that may be secret. */
 static void
 describe_destination(const struct config_notify_entry *entry, char to[288])
 {
 	const char *host = strstr(entry->webhook, "://");
+	char form[FORM_BYTES];
 	const char *at;
 
 	if (host != NULL) {
 		host += 3;
 		at = memrchr(host, '@', strcspn(host, "/?#"));
 		host = at != NULL ? at + 1 : host;
-		snprintf(to, 288, "%s %.*s", forms[entry->form],
+		snprintf(to, 288, "%s %.*s", format_form(entry, form),
 		    (int)strcspn(host, "/?#"), host);
 	} else if (entry->mail[0] != '\0') {
 		snprintf(to, 288, "mail %s", entry->mail);
@@ -194,7 +208,7 @@ receivers_describe(const struct receiver *receiver, bool testing)
 	bool reachable = json_array_size(receiver->holders) > 0;
 	const char *holder = json_string_value(json_array_get(reachable ?
 	    receiver->holders : receiver->absent, 0));
-	char to[288], problem[SPAWN_SAID_BYTES];
+	char to[288], problem[SPAWN_SAID_BYTES], form[FORM_BYTES];
 
 	if (outlet != NULL)
 		describe_destination(outlet->entry, to);
@@ -202,7 +216,7 @@ receivers_describe(const struct receiver *receiver, bool testing)
 		snprintf(to, sizeof(to), "%s on %.64s",
 		    json_get_flag(receiver->offer, "command") ? "command" :
 		    json_get_flag(receiver->offer, "mail") ? "mail" :
-		    forms[entry->form], holder);
+		    format_form(entry, form), holder);
 	if (reachable)
 		str_copy(problem, sizeof(problem), receiver->retry.problem);
 	else

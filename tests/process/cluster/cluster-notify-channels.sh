@@ -129,6 +129,8 @@ await 60 "the alert to be sent again" firing 1
 touch "$work/seen.closed"
 fails beat '503: Cannot serve'
 { ctl n1 notify; ctl n1 config; ctl n1 audit; } >"$work/shown"
+grep -q 'pagerduty 127\.0\.0\.1' "$work/shown" ||
+    fail "the list of receivers does not show the form"
 ! grep SECRET "$work/shown" "$work/n1.log" || fail "a secret is shown"
 
 # The fault ends while the receiver is down, and after a restart.
