@@ -1,6 +1,7 @@
 # Number parsing and the list of unused parameters, for programs that do not
 # load a configuration.
 add_library(drover-number STATIC idle.c number.c)
+target_link_libraries(drover-number PRIVATE drover-text)
 
 # Traits of model servers, also usable without a configuration.
 add_library(drover-backend-kind STATIC backend_kind.c knob.c)

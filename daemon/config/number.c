@@ -2,12 +2,16 @@
 #include <inttypes.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "config/value.h"
 #include "lib/str.h"
+#include "lib/util.h"
+#include "text/when.h"
 
 #define MILLION		UINT64_C(1000000)
 #define DIGITS_MAX	15	/* digits before the point */
+#define DURATION_BYTES	128
 
 struct unit {
 	const char	*name;		/* canonical spelling */
@@ -15,13 +19,12 @@ struct unit {
 	const char	*others;	/* accepted aliases */
 };
 
-/* In descending order, as required in "1h30m". */
+/* The units in which durations are written.  text/when.c parses them. */
 static const struct unit duration_units[] = {
-	{ "d", UINT64_C(86400000), " day days " },
-	{ "h", UINT64_C(3600000), " hr hrs hour hours " },
-	{ "m", UINT64_C(60000), " min mins minute minutes " },
-	{ "s", UINT64_C(1000), " sec secs second seconds " },
-	{ "ms", UINT64_C(1), " msec msecs millisecond milliseconds " },
+	{ "h", HOUR_MS, "" },
+	{ "m", MINUTE_MS, "" },
+	{ "s", 1000, "" },
+	{ "ms", 1, "" },
 	{ NULL, 0, "" }
 };
 
@@ -121,7 +124,7 @@ skip_blanks(const char *text, size_t length)
 	return i;
 }
 
-/* Parse one part such as "30m", and advance *units past its unit. */
+/* Parse one part such as "512MiB", and advance *units past its unit. */
 static const char *
 read_part(const struct unit **units, const char **text, size_t *length,
     uint64_t *amount)
@@ -154,9 +157,9 @@ read_part(const struct unit **units, const char **text, size_t *length,
 }
 
 static const char *
-read_parts(const struct unit *units, const char *text, size_t length,
-    uint64_t *number)
+read_size(const char *text, size_t length, uint64_t *number)
 {
+	const struct unit *units = byte_units;
 	uint64_t amount;
 	const char *why;
 
@@ -169,6 +172,24 @@ read_parts(const struct unit *units, const char *text, size_t length,
 			return "is too large";
 	} while (length > 0);
 	return NULL;
+}
+
+static const char *
+read_duration(const char *text, size_t length, uint64_t *number)
+{
+	char copy[DURATION_BYTES];
+	const char *why;
+	int64_t ms;
+
+	if (length >= sizeof(copy))
+		return "is too long";
+	if (memchr(text, '\0', length) != NULL)
+		return "is not a number";
+	memcpy(copy, text, length);
+	copy[length] = '\0';
+	why = when_parse_duration(copy, &ms);
+	*number = (uint64_t)ms;
+	return why;
 }
 
 static const char *
@@ -205,9 +226,9 @@ value_number_read(enum config_type type, const char *text, size_t length,
 {
 	switch (type) {
 	case CONFIG_DURATION_MS:
-		return read_parts(duration_units, text, length, number);
+		return read_duration(text, length, number);
 	case CONFIG_BYTES:
-		return read_parts(byte_units, text, length, number);
+		return read_size(text, length, number);
 	case CONFIG_SHARE:
 		return read_share(text, length, number);
 	default:
@@ -215,7 +236,7 @@ value_number_read(enum config_type type, const char *text, size_t length,
 	}
 }
 
-/* Format as "1h30m".  Days are accepted on input but written as hours. */
+/* Format as "1h30m".  Days and weeks are written as hours. */
 static void
 write_duration(uint64_t number, char *text, size_t size)
 {
@@ -224,7 +245,7 @@ write_duration(uint64_t number, char *text, size_t size)
 
 	if (number == 0)
 		snprintf(text, size, "0s");
-	for (unit = duration_units + 1; unit->factor > 0; unit++) {
+	for (unit = duration_units; unit->factor > 0; unit++) {
 		if (number < unit->factor)
 			continue;
 		if (used < size)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "config/schema.h"
+#include "lib/util.h"
 #include "tests/unit/suite.h"
 #include "tests/unit/config/text_of.h"
 
@@ -378,8 +379,25 @@ every_shared_parameter_can_be_set(void)
 	config_free(defaults);
 }
 
+/* Older nodes do not know the unit, so the value is replicated in hours. */
+static void
+setting_accepts_weeks(void)
+{
+	struct config *config = load("scrub: {interval: 1d}\n");
+	struct config_setting setting = { .path = "scrub.interval",
+		.value = "1w", .who = "a" };
+	char text[32] = "";
+
+	CU_ASSERT_EQUAL(override(config, &setting, 1, ""), 0);
+	CU_ASSERT_EQUAL(config->scrub.interval_ms, WEEK_MS);
+	CU_ASSERT_TRUE(config_normal(setting.path, "1w", text, sizeof(text)));
+	CU_ASSERT_STRING_EQUAL(text, "168h");
+	config_free(config);
+}
+
 static const struct suite_test tests[] = {
 	{ "a setting overrides the file", setting_overrides_file },
+	{ "a setting accepts weeks", setting_accepts_weeks },
 	{ "an empty settings list changes nothing",
 	    empty_settings_list_changes_nothing },
 	{ "unknown settings get a suggestion",
