@@ -453,10 +453,11 @@ read_item(struct document *document, size_t list)
 		return;
 	}
 	if (number >= schema->maximum) {
-		if (number == schema->maximum)
+		if (!document->origin->lists[list].refused)
 			complain(document->diagnostics, &mark,
 			    "%s must not have more than %zu items",
 			    schema->name, schema->maximum);
+		document->origin->lists[list].refused = true;
 		skip_node(document);
 		return;
 	}

@@ -633,6 +633,17 @@ unreadable_files_reported(void)
 	config_errors_free(&errors);
 }
 
+static void
+long_list_reported_once(void)
+{
+	char text[1024] = "certificates:\n";
+
+	for (int i = 0; i < 19; i++)
+		strcat(text, "- {certificate: /c, key: /k}\n");
+	expect(text,
+	    "test:18:3: certificates must not have more than 16 items\n");
+}
+
 static const struct suite_test tests[] = {
 	{ "an empty file gives the defaults", empty_file_gives_defaults },
 	{ "every type reaches its field", every_type_reaches_its_field },
@@ -647,6 +658,7 @@ static const struct suite_test tests[] = {
 	    syntax_error_does_not_hide_earlier_errors },
 	{ "depth is limited", depth_is_limited },
 	{ "errors are limited", errors_are_limited },
+	{ "a list that is too long is reported once", long_list_reported_once },
 	{ "backends must be complete and unique",
 	    backends_must_be_complete_and_unique },
 	{ "backend URLs are checked", backend_urls_are_checked },
