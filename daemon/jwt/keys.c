@@ -14,6 +14,7 @@
 #include <openssl/param_build.h>
 
 #include "lib/json_get.h"
+#include "lib/protected.h"
 #include "lib/words.h"
 #include "tls/base64url.h"
 
@@ -241,7 +242,8 @@ int
 jwt_keys_load(const char *path, struct jwt_keys **keys,
     char detail[JWT_DETAIL_BYTES])
 {
-	FILE *file = fopen(path, "re");
+	char copy[PATH_MAX];
+	FILE *file = fopen(protected_path(path, copy), "re");
 	char *text = malloc(FILE_BYTES_MAX);
 	size_t length = 0;
 	int error = file == NULL ? -errno : text == NULL ? -ENOMEM : 0;

@@ -116,3 +116,13 @@ await 30 'the old routers to exit' one_router
     fail 'the model server was restarted'
 kill -TERM "$droverd"
 wait "$droverd" || fail "droverd exited with status $?"
+
+# A router without a user of its own gets no copies in advance, and must request
+# the key set.  The error about the content shows that it has read the file.
+echo '{"keys": []}' >"$etc/jwks"
+printf '%s\n' 'cluster: {listen: ""}' 'backend: {discover: false}' \
+    "router: {listen: \"127.0.0.1:$port\", jwks: $etc/jwks}" >"$etc/drover.conf"
+start shared "${service[@]}" --router-user nobody -r "$work/run2" \
+    -s "$work/state2"
+await 30 'the router to load the key set' grep -q router.jwks "$work/shared.log"
+grep -q 'no usable key' "$work/shared.log" || fail 'the key set was not read'
