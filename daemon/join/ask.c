@@ -93,9 +93,11 @@ connect_to_host(struct conversation *with, const char *address,
 		error = connect_to(with, each);
 	}
 	freeaddrinfo(found);
-	if (error != 0)
-		str_copy(detail, TLS_DETAIL_BYTES, strerror(-error));
-	return error;
+	if (error == 0)
+		return 0;
+	str_copy(detail, TLS_DETAIL_BYTES, strerror(-error));
+	/* A firewall can cause EACCES, which means a refusal to our callers. */
+	return -EHOSTUNREACH;
 }
 
 static int

@@ -1,5 +1,6 @@
 /* Check the parsing of a cluster's response to a join request. */
 #include <errno.h>
+#include <sys/socket.h>
 
 #include "../suite.h"
 #include "join/join.h"
@@ -63,10 +64,35 @@ incomplete_response_rejected(void)
 		    -EBADMSG);
 }
 
+int	__wrap_connect(int fd, const struct sockaddr *to, socklen_t length);
+
+/* Linux reports this error for an ICMPv6 "administratively prohibited". */
+int
+__wrap_connect(int fd, const struct sockaddr *to, socklen_t length)
+{
+	(void)fd;
+	(void)to;
+	(void)length;
+	errno = EACCES;
+	return -1;
+}
+
+static void
+firewall_is_not_a_refusal(void)
+{
+	char *response;
+
+	CU_ASSERT_EQUAL(join_request("127.0.0.1:7433", NULL, "{}", &response,
+	    detail), -EHOSTUNREACH);
+	CU_ASSERT_STRING_EQUAL(detail, strerror(EACCES));
+}
+
 static const struct suite_test tests[] = {
 	{ "an admission is read", an_admission_is_read },
 	{ "a refusal is final if all members would refuse",
 	    refusal_final_if_all_members_would_refuse },
+	{ "a firewall is not a refusal by the cluster",
+	    firewall_is_not_a_refusal },
 	{ "an incomplete response is rejected", incomplete_response_rejected },
 };
 
