@@ -19,7 +19,8 @@
 
 struct mdns;
 
-#define MDNS_SERVICES_MAX	64
+/* Each node is listed once for every interface and protocol. */
+#define MDNS_SERVICES_MAX	1024
 #define MDNS_NAME_BYTES		64
 
 struct mdns_service {

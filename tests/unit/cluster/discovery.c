@@ -346,6 +346,22 @@ a_service_that_leaves_is_forgotten(void)
 	CU_ASSERT_EQUAL(services.count, 0);
 }
 
+/* Every node is announced once for each interface and protocol. */
+static void
+large_cluster_is_listed_in_full(void)
+{
+	static struct mdns_services services = { .cluster = "prod" };
+	char line[128];
+
+	for (int i = 0; i < 4 * 256; i++) {
+		snprintf(line, sizeof(line), "=;eth%d;IPv4;n%d;_drover._tcp;"
+		    "local;n.local;192.0.2.%d;7433;\"node=n%d\" "
+		    "\"cluster=prod\"", i % 4, i / 4, i / 4, i / 4);
+		mdns_services_line(&services, line);
+	}
+	CU_ASSERT_EQUAL(services.count, 4 * 256);
+}
+
 static const struct suite_test tests[] = {
 	{ "SRV records are sorted by preference",
 	    srv_records_are_sorted_by_preference },
@@ -355,6 +371,8 @@ static const struct suite_test tests[] = {
 	{ "a failure is reported once", failure_reported_once },
 	{ "nodes on the LAN are found by name",
 	    nodes_on_the_lan_are_found_by_name },
+	{ "a large cluster is listed in full",
+	    large_cluster_is_listed_in_full },
 	{ "missing Avahi is reported", missing_avahi_reported },
 	{ "a service that leaves is forgotten",
 	    a_service_that_leaves_is_forgotten },
