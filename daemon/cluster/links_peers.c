@@ -458,8 +458,10 @@ detach_link(struct link_peer *peer, struct link *link, enum link_state state)
 		if (!link->moved)
 			link_end(next, true, "%s", link->why);
 	} else if (state < LINK_TAKEN && link->anew) {
-		/* A renewal failed, but the current link continues. */
 		str_copy(peer->why, sizeof(peer->why), link->why);
+		/* The failed renewal has held up the redial of a lost link. */
+		if (next == NULL)
+			dialer_lost(peer);
 	} else if (state < LINK_TAKEN && next == NULL) {
 		if (link->dialed)
 			fail_to_dial(peer, link->why);

@@ -7,7 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/discovery.h"
 #include "cluster/links_internal.h"
+#include "lib/util.h"
 #include "tests/unit/cluster/ends.h"
 #include "tests/unit/collect/loop_await.h"
 #include "tests/unit/loop_clock.h"
@@ -386,6 +388,22 @@ renewed_certificates_interrupt_nothing(void)
 	check_renewals(true);
 }
 
+static void
+link_lost_during_renewal_is_redialed(void)
+{
+	struct link_peer *peer;
+	struct two two;
+
+	two_open(&two);
+	two_link(&two);
+	peer = peer_find(two.b.links, "a");
+	dialer_renew(peer);
+	link_end(peer->link, false, "cut");
+	link_end(peer->dialing, false, "cut");
+	AWAIT(&two.loop, two.b.ups == 2);
+	two_close(&two);
+}
+
 static const struct suite_test tests[] = {
 	{ "one link carries both directions",
 	    one_link_carries_both_directions },
@@ -401,6 +419,8 @@ static const struct suite_test tests[] = {
 	{ "a slow reader uses bounded memory",
 	    slow_reader_uses_bounded_memory },
 	{ "an unread link can be renewed", unread_link_can_be_renewed },
+	{ "a link that is lost during its renewal is redialed",
+	    link_lost_during_renewal_is_redialed },
 	{ "links work over IPv6", links_work_over_ipv6 },
 	{ "renewed certificates interrupt nothing",
 	    renewed_certificates_interrupt_nothing },
