@@ -12,6 +12,7 @@
 #include <openssl/ssl.h>
 
 #include "cluster/links_internal.h"
+#include "lib/util.h"
 #include "tls/authority.h"
 #include "tls/context.h"
 #include "tls/stream.h"
@@ -118,7 +119,7 @@ dialer_failed(struct link_peer *peer, const char *why)
 		return;
 	for (rounds = peer->failures++ / peer->count;
 	    rounds > 0 && pause_ms < PAUSE_MS_MAX; rounds--)
-		pause_ms *= 2;
+		pause_ms = MIN(2 * pause_ms, PAUSE_MS_MAX);
 	dial_in(peer, pause_ms / 2 + random_below(pause_ms));
 }
 

@@ -404,6 +404,25 @@ link_lost_during_renewal_is_redialed(void)
 	two_close(&two);
 }
 
+/* The pause is at most 5 s, and a random part adds up to half of that. */
+static void
+pause_between_dials_is_limited(void)
+{
+	uint64_t longest_ms = 0;
+	struct link_peer *peer;
+	struct two two;
+
+	two_open(&two);
+	end_want(&two.b, &two.a);
+	peer = peer_find(two.b.links, "a");
+	for (int i = 0; i < 100; i++) {
+		dialer_failed(peer, "down");
+		longest_ms = MAX(longest_ms, peer->dial_ms - uv_now(&two.loop));
+	}
+	CU_ASSERT_TRUE(longest_ms > 5000 && longest_ms < 7500);
+	two_close(&two);
+}
+
 static const struct suite_test tests[] = {
 	{ "one link carries both directions",
 	    one_link_carries_both_directions },
@@ -421,6 +440,8 @@ static const struct suite_test tests[] = {
 	{ "an unread link can be renewed", unread_link_can_be_renewed },
 	{ "a link that is lost during its renewal is redialed",
 	    link_lost_during_renewal_is_redialed },
+	{ "the pause between dials is limited",
+	    pause_between_dials_is_limited },
 	{ "links work over IPv6", links_work_over_ipv6 },
 	{ "renewed certificates interrupt nothing",
 	    renewed_certificates_interrupt_nothing },
