@@ -166,9 +166,9 @@ int
 links_want(struct links *links, const char *node,
     const char *const *addresses, size_t count)
 {
-	struct sockaddr_storage parsed[LINKS_ADDRESSES_MAX] = { 0 };
+	struct sockaddr_storage parsed[LINKS_ADDRESSES_MAX] = { 0 }, *copy;
+	size_t i, bytes = count * sizeof(parsed[0]);
 	struct link_peer *peer;
-	size_t i;
 
 	if (count == 0 || count > LINKS_ADDRESSES_MAX)
 		return -EINVAL;
@@ -178,10 +178,14 @@ links_want(struct links *links, const char *node,
 	peer = peer_get(links, node);
 	if (peer == NULL)
 		return -ENOMEM;
-	if (peer->count == count &&
-	    memcmp(peer->addresses, parsed, sizeof(parsed)) == 0)
+	if (peer->count == count && memcmp(peer->addresses, parsed, bytes) == 0)
 		return 0;
-	memcpy(peer->addresses, parsed, sizeof(parsed));
+	copy = realloc(peer->addresses, bytes);
+	if (copy == NULL) {
+		peer_forget(peer);
+		return -ENOMEM;
+	}
+	peer->addresses = memcpy(copy, parsed, bytes);
 	peer->count = count;
 	peer->next = 0;
 	peer->failures = 0;
@@ -505,7 +509,7 @@ links_stop(struct links *links)
 		TAILQ_REMOVE(&links->all, link, of_all);
 		link_close(link);
 	}
-	tdestroy(links->by_name, free);
+	tdestroy(links->by_name, peer_free);
 	listener_end(&links->listener);
 	uv_close((uv_handle_t *)&links->dialer, on_timer_closed);
 	uv_close((uv_handle_t *)&links->heartbeat, on_timer_closed);

@@ -27,7 +27,7 @@
 #include "cluster/link_frame.h"
 
 #define LINKS_DETAIL_BYTES	256
-#define LINKS_ADDRESSES_MAX	8	/* maximum addresses per node */
+#define LINKS_ADDRESSES_MAX	40	/* maximum addresses per node */
 
 #define LINKS_HEARTBEAT_MS	500
 /*

@@ -22,7 +22,7 @@ struct link_peer {
 	bool			 awaited; /* links_await() has been called */
 	uint64_t		 server;	/* Raft server ID, or 0 */
 	/* Addresses to dial.  If there are none, the peer is not dialed. */
-	struct sockaddr_storage	 addresses[LINKS_ADDRESSES_MAX];
+	struct sockaddr_storage	*addresses;
 	size_t			 count;
 	size_t			 next;
 	uint64_t		 dial_ms;	/* loop time of next attempt */
@@ -75,6 +75,8 @@ extern const struct link_events links_peer_events;
 struct link_peer *peer_find(const struct links *links, const char *node);
 /* Find or create a peer.  Returns NULL on failure. */
 struct link_peer *peer_get(struct links *links, const char *node);
+/* Free a peer that is no longer listed.  The type suits tdestroy(3). */
+void	peer_free(void *peer);
 /* Free a peer, unless it still has links or addresses to dial. */
 void	peer_forget(struct link_peer *peer);
 /* Register a link.  peer is NULL if it is not known yet. */

@@ -45,13 +45,20 @@ peer_get(struct links *links, const char *node)
 }
 
 void
+peer_free(void *peer)
+{
+	free(((struct link_peer *)peer)->addresses);
+	free(peer);
+}
+
+void
 peer_forget(struct link_peer *peer)
 {
 	if (peer->uses > 0 || peer->count > 0)
 		return;
 	tdelete(peer, &peer->links->by_name, compare_names);
 	LIST_REMOVE(peer, others);
-	free(peer);
+	peer_free(peer);
 }
 
 void

@@ -34,6 +34,9 @@
 /* For this long, an unconfirmed roster is shown, but its leader is ignored. */
 #define UNSURE_MS	600000
 
+_Static_assert(LINKS_ADDRESSES_MAX >= 2 + FINDER_ADDRESSES_MAX,
+    "every seed must be dialed, after a member's two known addresses");
+
 void
 cluster_discover(struct cluster *cluster)
 {

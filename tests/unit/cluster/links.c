@@ -423,6 +423,26 @@ pause_between_dials_is_limited(void)
 	two_close(&two);
 }
 
+/* The seeds follow a member's current and saved addresses. */
+static void
+last_seed_is_dialed(void)
+{
+	const char *addresses[2 + FINDER_ADDRESSES_MAX];
+	size_t last = ARRAY_SIZE(addresses) - 1;
+	struct two two;
+
+	two_open(&two);
+	for (size_t i = 0; i < last; i++)
+		addresses[i] = "127.0.0.1:0";
+	addresses[last] = two.a.address;
+	CU_ASSERT_EQUAL_FATAL(links_want(two.b.links, "a", addresses,
+	    last + 1), 0);
+	/* Skip the pauses after the addresses that refuse. */
+	peer_find(two.b.links, "a")->next = last;
+	AWAIT(&two.loop, two.b.ups == 1);
+	two_close(&two);
+}
+
 static const struct suite_test tests[] = {
 	{ "one link carries both directions",
 	    one_link_carries_both_directions },
@@ -442,6 +462,7 @@ static const struct suite_test tests[] = {
 	    link_lost_during_renewal_is_redialed },
 	{ "the pause between dials is limited",
 	    pause_between_dials_is_limited },
+	{ "the last seed is dialed", last_seed_is_dialed },
 	{ "links work over IPv6", links_work_over_ipv6 },
 	{ "renewed certificates interrupt nothing",
 	    renewed_certificates_interrupt_nothing },
