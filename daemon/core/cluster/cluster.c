@@ -150,6 +150,8 @@ static void
 unlink_node(struct cluster *cluster, struct peers_node *node, bool stopped)
 {
 	node->linked = node->reported = false;
+	/* The node may return with another member as the source of its view. */
+	node->views = node->viewed = false;
 	json_decref(node->roster);
 	node->roster = NULL;
 	report_stream_clear(&node->telling);
