@@ -1,5 +1,3 @@
-#include <sys/stat.h>
-
 #include <errno.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -10,14 +8,14 @@
 #include "lib/str.h"
 #include "process/log.h"
 #include "router/auth/backend_keys.h"
+#include "router/auth/file_stamp.h"
 #include "router/catalog/catalog.h"
 #include "schedule/schedule.h"
 
 struct backend_key {
 	char		 backend[SCHEDULE_NAME_BYTES];
 	char		*path;
-	struct timespec	 changed;	/* mtime when last read */
-	ino_t		 inode;
+	uint64_t	 stamp;		/* when it was last read */
 	int		 error;		/* last error logged */
 	char		 key[KEY_FILE_BYTES];
 };
@@ -28,27 +26,13 @@ backend_keys_init(struct backend_keys *keys)
 	uv_mutex_init(&keys->mutex);
 }
 
-static bool
-has_changed(struct backend_key *key)
-{
-	struct stat status;
-
-	if (stat(key->path, &status) != 0)
-		memset(&status, 0, sizeof(status));
-	if (key->inode == status.st_ino &&
-	    key->changed.tv_sec == status.st_mtim.tv_sec &&
-	    key->changed.tv_nsec == status.st_mtim.tv_nsec)
-		return false;
-	key->inode = status.st_ino;
-	key->changed = status.st_mtim;
-	return true;
-}
-
 static void
 read_key(struct backend_key *key, char text[KEY_FILE_BYTES])
 {
-	int error = key_file_read(key->path, text);
+	int error;
 
+	key->stamp = file_stamp(key->path);
+	error = key_file_read(key->path, text);
 	if (error != 0 && error != key->error)
 		log_warnx("cannot read the key of backend %s from %s: %s",
 		    key->backend, key->path, strerror(-error));
@@ -63,7 +47,9 @@ backend_keys_poll(struct backend_keys *keys)
 	size_t i;
 
 	for (i = 0; i < atomic_load(&keys->count); i++) {
-		if (!has_changed(&keys->keys[i]))
+		/* The cause of an error may lie outside the file. */
+		if (keys->keys[i].error == 0 &&
+		    keys->keys[i].stamp == file_stamp(keys->keys[i].path))
 			continue;
 		read_key(&keys->keys[i], text);
 		uv_mutex_lock(&keys->mutex);
@@ -99,7 +85,6 @@ add_key(struct backend_key *keys, size_t *count, const char *backend,
 	if (key->path == NULL)
 		return -ENOMEM;
 	(*count)++;
-	(void)has_changed(key);
 	read_key(key, key->key);
 	http_url_credentials(url, key->key, sizeof(key->key));
 	return 0;

@@ -14,7 +14,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <uv.h>
@@ -23,6 +22,7 @@
 #include "lib/clock.h"
 #include "replica/alias_list.h"
 #include "replica/name.h"
+#include "router/auth/file_stamp.h"
 #include "router/auth/origin.h"
 #include "router/auth/quota.h"
 #include "rules/digest.h"
@@ -60,7 +60,7 @@ struct callers {
 	size_t			 row_count;
 	/* The key set file, for the one thread that reloads it. */
 	char			 path[1024];
-	struct stat		 file;
+	uint64_t		 stamp;
 };
 
 struct credential {
@@ -113,10 +113,9 @@ load_tokens(struct callers *callers, struct auth_settings *settings,
 	char detail[JWT_DETAIL_BYTES];
 	int error;
 
-	memset(&callers->file, 0, sizeof(callers->file));
 	if (callers->path[0] == '\0')
 		return 0;
-	(void)stat(callers->path, &callers->file);
+	callers->stamp = file_stamp(callers->path);
 	error = jwt_keys_load(callers->path, &settings->tokens, detail);
 	if (error != 0)
 		snprintf(why, 256, "router.jwks: %.80s: %s", callers->path,
@@ -162,14 +161,9 @@ callers_change(struct callers *callers, const struct config *config,
 static bool
 has_changed(const struct callers *callers)
 {
-	struct stat now = { 0 };
+	uint64_t stamp = file_stamp(callers->path);
 
-	if (callers->path[0] == '\0' || stat(callers->path, &now) != 0)
-		return false;
-	return now.st_mtim.tv_sec != callers->file.st_mtim.tv_sec ||
-	    now.st_mtim.tv_nsec != callers->file.st_mtim.tv_nsec ||
-	    now.st_size != callers->file.st_size ||
-	    now.st_ino != callers->file.st_ino;
+	return stamp != FILE_STAMP_MISSING && stamp != callers->stamp;
 }
 
 /* Local addresses change as interfaces come and go. */

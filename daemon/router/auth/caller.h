@@ -53,7 +53,10 @@ struct caller_claim {
 int	callers_make(struct callers **callers, const struct config *config,
 	    char why[256]);
 void	callers_free(struct callers *callers);
-/* The next four functions are for the main thread only. */
+/*
+ * One thread at a time may call the next two functions, and only the main
+ * thread the two after them.
+ */
 /*
  * Apply a new configuration.  On error, "why" holds a one-line message; the
  * configuration still applies, but tokens are rejected.

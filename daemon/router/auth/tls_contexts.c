@@ -1,5 +1,3 @@
-#include <sys/stat.h>
-
 #include <limits.h>
 #include <stdio.h>
 
@@ -7,10 +5,10 @@
 
 #include "config/config.h"
 #include "process/log.h"
+#include "router/auth/file_stamp.h"
 #include "router/auth/tls_contexts.h"
 #include "tls/context.h"
 
-#define MISSING	0
 /* An impossible fingerprint, which forces a reload. */
 #define FORCE_RELOAD	UINT64_MAX
 
@@ -20,27 +18,15 @@ mix(uint64_t hash, uint64_t more)
 	return (hash ^ more) * UINT64_C(0x100000001b3) + 1;
 }
 
-/*
- * Return a fingerprint that changes when either file is replaced or written.
- * The modification time is not enough: a renewed pair may have equal or old
- * times, and its files are replaced one by one.
- */
+/* Return a fingerprint of a pair of files, which are renewed one by one. */
 static uint64_t
 fingerprint_files(const char *one, const char *other)
 {
-	const char *paths[] = { one, other };
-	struct stat status;
-	uint64_t hash = 0;
-	size_t i;
+	uint64_t first = file_stamp(one), second = file_stamp(other);
 
-	for (i = 0; i < 2; i++) {
-		if (stat(paths[i], &status) != 0)
-			return MISSING;
-		hash = mix(mix(mix(hash, status.st_ino),
-		    (uint64_t)status.st_ctim.tv_sec),
-		    (uint64_t)status.st_ctim.tv_nsec);
-	}
-	return hash;
+	if (first == FILE_STAMP_MISSING || second == FILE_STAMP_MISSING)
+		return FILE_STAMP_MISSING;
+	return mix(mix(0, first), second);
 }
 
 /* Return a combined fingerprint of all client-facing certificates. */
@@ -168,7 +154,7 @@ reload_peer_context(struct router_contexts *contexts)
 	if (now == contexts->peers_fingerprint)
 		return;
 	contexts->peers_fingerprint = now;
-	if (now == MISSING)
+	if (now == FILE_STAMP_MISSING)
 		return;
 	context = tls_link_context(directory, detail);
 	if (context == NULL) {

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <drover/rows.h>
@@ -259,6 +260,20 @@ admit_token(const char *subject, int ends_s, unsigned char first)
 	return admit(0);
 }
 
+/* The change time has the resolution of the kernel's tick. */
+static void
+change_permissions(const char *path)
+{
+	struct stat before = { 0 }, after = { 0 };
+
+	CU_ASSERT_EQUAL_FATAL(stat(path, &before), 0);
+	do {
+		CU_ASSERT_FATAL(chmod(path, 0640) == 0 &&
+		    stat(path, &after) == 0);
+	} while (after.st_ctim.tv_sec == before.st_ctim.tv_sec &&
+	    after.st_ctim.tv_nsec == before.st_ctim.tv_nsec);
+}
+
 static void
 token_subjects_treated_as_callers(void)
 {
@@ -289,6 +304,9 @@ token_subjects_treated_as_callers(void)
 	write_secret(path, "short");
 	CU_ASSERT_NOT_EQUAL(callers_poll(callers, why), 0);
 	CU_ASSERT_EQUAL(callers_poll(callers, why), 0);
+	/* New permissions may have made the file readable, so it is retried. */
+	change_permissions(path);
+	CU_ASSERT_NOT_EQUAL(callers_poll(callers, why), 0);
 	CU_ASSERT_EQUAL(admit_token("ann", 60, 1), 0);
 	release();
 	(void)remove(path);

@@ -3,10 +3,13 @@
  * happens when a backend rejects drover's key or is slow to accept.
  */
 #include <arpa/inet.h>
+#include <fcntl.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "../scratch.h"
@@ -19,7 +22,7 @@
 #include "router/proxy/forward_phases.h"
 #include "router/upstream/upstream.h"
 
-#define ROUTERS	10
+#define ROUTERS	16
 
 static const struct phase_handler phases[PHASES] = {
 	[PHASE_SCHEDULE] = { forward_schedule_phase },
@@ -207,18 +210,29 @@ ask_with_key(const char *key_file, unsigned int backends, int status)
 }
 
 static void
+write_key(const char *path, const char *key)
+{
+	FILE *file = fopen(path, "w");
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(file);
+	fprintf(file, "%s\n", key);
+	fclose(file);
+}
+
+static void
+make_key_file(char directory[SCRATCH_BYTES], char path[SCRATCH_BYTES + 8])
+{
+	scratch_make(directory, "drover-forward");
+	snprintf(path, SCRATCH_BYTES + 8, "%s/key", directory);
+	write_key(path, "sesame");
+}
+
+static void
 rejected_backend_key_not_blamed_on_client(void)
 {
 	char directory[SCRATCH_BYTES], path[SCRATCH_BYTES + 8];
-	FILE *file;
 
-	scratch_make(directory, "drover-forward");
-	snprintf(path, sizeof(path), "%s/key", directory);
-	file = fopen(path, "w");
-	CU_ASSERT_PTR_NOT_NULL_FATAL(file);
-	fputs("sesame\n", file);
-	fclose(file);
-
+	make_key_file(directory, path);
 	CU_ASSERT_EQUAL(ask_with_key(path, 1, 401), 1);
 	CU_ASSERT_EQUAL(refused, 503);
 	CU_ASSERT_STRING_EQUAL(refusal, "a on n1 refuses the key that drover "
@@ -285,7 +299,52 @@ only_replica_gets_longer_to_accept(void)
 	CU_ASSERT_FALSE(keeps_connecting(1, 15000));
 }
 
+static bool
+polls_key(struct backend_keys *keys, const char *wanted)
+{
+	char key[KEY_FILE_BYTES];
+
+	backend_keys_poll(keys);
+	backend_keys_get(keys, "a", key);
+	return strcmp(key, wanted) == 0;
+}
+
+static void
+changed_key_file_is_reread(void)
+{
+	static struct backend_keys keys;
+	char directory[SCRATCH_BYTES], path[SCRATCH_BYTES + 8];
+	struct config *config;
+	struct rlimit files;
+	struct stat before;
+
+	make_key_file(directory, path);
+	config = make_config(path);
+	backend_keys_init(&keys);
+	CU_ASSERT_EQUAL(backend_keys_change(&keys, config), 0);
+
+	/* "cp -p" can leave the modification time as it was. */
+	CU_ASSERT_EQUAL(stat(path, &before), 0);
+	write_key(path, "barley-corn");
+	CU_ASSERT_EQUAL(utimensat(AT_FDCWD, path,
+	    (struct timespec[]){ before.st_atim, before.st_mtim }, 0), 0);
+	CU_ASSERT_TRUE(polls_key(&keys, "barley-corn"));
+
+	/* The file changes while the router has no descriptor to read it. */
+	write_key(path, "rye");
+	CU_ASSERT_EQUAL_FATAL(getrlimit(RLIMIT_NOFILE, &files), 0);
+	CU_ASSERT_EQUAL(setrlimit(RLIMIT_NOFILE,
+	    &(struct rlimit){ 0, files.rlim_max }), 0);
+	backend_keys_poll(&keys);
+	CU_ASSERT_EQUAL(setrlimit(RLIMIT_NOFILE, &files), 0);
+	CU_ASSERT_TRUE(polls_key(&keys, "rye"));
+	config_free(config);
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
+	{ "a changed key file is reread",
+	    changed_key_file_is_reread },
 	{ "the only replica gets longer to accept a connection",
 	    only_replica_gets_longer_to_accept },
 	{ "a rejected backend key is not blamed on the client",

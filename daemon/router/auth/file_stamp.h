@@ -1,0 +1,15 @@
+/* Detects changes to the files that hold keys and certificates. */
+#ifndef DROVER_ROUTER_AUTH_FILE_STAMP_H
+#define DROVER_ROUTER_AUTH_FILE_STAMP_H
+
+#include <stdint.h>
+
+#define FILE_STAMP_MISSING	0
+
+/*
+ * Return a hash that changes when a file is replaced or written, or gets a new
+ * owner or new permissions.  Returns FILE_STAMP_MISSING if stat() fails.
+ */
+uint64_t file_stamp(const char *path);
+
+#endif
