@@ -330,11 +330,9 @@ get_backend_key(const struct forward *forward, char key[KEY_FILE_BYTES])
 	struct upstream upstream;
 
 	key[0] = '\0';
-	/* A peer adds the key for its own backends. */
 	if (dispatch_upstream(&router->dispatch, ticket->result.node,
-	    ticket->result.backend, &upstream) && upstream.is_local)
-		backend_keys_get(&router->backend_keys, ticket->result.backend,
-		    key);
+	    ticket->result.backend, &upstream))
+		credentials_get_key(router, &upstream, key);
 }
 
 bool

@@ -32,11 +32,7 @@ connect_state_make(struct worker *worker,
 	unsigned int i;
 	size_t bytes;
 
-	/* A peer adds the key for its own backends. */
-	key[0] = '\0';
-	if (upstream->is_local && upstream->watcher[0] == '\0')
-		backend_keys_get(&worker->router->backend_keys,
-		    upstream->backend, key);
+	credentials_get_key(worker->router, upstream, key);
 	lines.capacity = strlen(head.method) + strlen(head.target) +
 	    strlen(head.url->authority) + strlen(head.url->prefix) +
 	    head.headers_bytes + strlen(key) + HTTP_HEAD_EXTRA_BYTES;

@@ -7,6 +7,19 @@
 #include "router/engine/worker.h"
 #include "router/upstream/upstream.h"
 
+/*
+ * A peer adds the keys for its own backends.  A host without droverd has no
+ * key, even if its backend has the name of a local one.
+ */
+void
+credentials_get_key(struct router *router, const struct upstream *upstream,
+    char key[KEY_FILE_BYTES])
+{
+	key[0] = '\0';
+	if (upstream->is_local && upstream->watcher[0] == '\0')
+		backend_keys_get(&router->backend_keys, upstream->backend, key);
+}
+
 /* Check for a session token, which is valid only on the node that issued it. */
 static bool
 is_session(const char *value)

@@ -14,12 +14,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "config/key_file.h"
 #include "http/http_connection.h"
 #include "lib/json_scan.h"
 #include "router/engine/dispatch.h"
 
 struct buf;
 struct request;
+struct router;
 struct upstream;
 
 /* The timeout for connecting and for the TLS handshake. */
@@ -110,8 +112,11 @@ bool	upstream_is_dead(const struct upstream_request *outgoing);
 /* Close the idle connections that have expired, or all of them. */
 void	upstream_sweep(struct worker *worker, bool all);
 
-/* Decides when a client's key is passed on to another node. */
+/* credentials.c: decides which keys are sent with a request. */
 
+/* Store the key that this router sends to a next hop, or "". */
+void	credentials_get_key(struct router *router,
+	    const struct upstream *upstream, char key[KEY_FILE_BYTES]);
 /*
  * Add credentials to a request that manages models on another node.  Other
  * nodes do not trust a node that is not a Raft member.  Such a node therefore

@@ -342,7 +342,28 @@ changed_key_file_is_reread(void)
 	scratch_remove(directory);
 }
 
+static void
+host_does_not_share_key_of_local_namesake(void)
+{
+	char directory[SCRATCH_BYTES], path[SCRATCH_BYTES + 8];
+	struct config *config;
+	struct worker *worker;
+
+	make_key_file(directory, path);
+	config = make_config(path);
+	worker = open_worker(config, 1, NULL);
+	strcpy(worker->router->dispatch.upstreams[0].watcher, "n1");
+	/* No key was sent, so the client gets the server's own response. */
+	CU_ASSERT_EQUAL(ask(worker, 401), 1);
+	CU_ASSERT_EQUAL(refused, 0);
+	close_worker(worker);
+	config_free(config);
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
+	{ "a host does not share the key of a local backend of its name",
+	    host_does_not_share_key_of_local_namesake },
 	{ "a changed key file is reread",
 	    changed_key_file_is_reread },
 	{ "the only replica gets longer to accept a connection",
