@@ -455,10 +455,9 @@ connection_new(struct upstream_request *outgoing)
 }
 
 static struct connection *
-find_kept(struct upstream_request *outgoing)
+find_kept_at(struct upstream_request *outgoing, const void *address)
 {
 	const struct connect_state *pending = outgoing->pending;
-	const void *address = &pending->addresses[pending->address];
 	struct connection **link = idle_bucket(outgoing->worker, address),
 			  *connection;
 
@@ -475,6 +474,19 @@ find_kept(struct upstream_request *outgoing)
 		return connection;
 	}
 	return NULL;
+}
+
+/* If the connection is stale, a new one starts again at the first address. */
+static struct connection *
+find_kept(struct upstream_request *outgoing)
+{
+	const struct connect_state *pending = outgoing->pending;
+	struct connection *connection = NULL;
+	unsigned int i;
+
+	for (i = 0; connection == NULL && i < pending->address_count; i++)
+		connection = find_kept_at(outgoing, &pending->addresses[i]);
+	return connection;
 }
 
 static int

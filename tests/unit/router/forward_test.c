@@ -20,6 +20,7 @@
 #include "router/protocol/resume.h"
 #include "router/proxy/forward.h"
 #include "router/proxy/forward_phases.h"
+#include "router/upstream/subrequest.h"
 #include "router/upstream/upstream.h"
 
 #define ROUTERS	16
@@ -254,6 +255,21 @@ rejected_backend_key_not_blamed_on_client(void)
 	scratch_remove(directory);
 }
 
+/* Bind a socket to a free port on the loopback interface. */
+static int
+bind_loopback(struct sockaddr_in *address, bool listens)
+{
+	socklen_t length = sizeof(*address);
+	int bound = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
+
+	*address = (struct sockaddr_in){ .sin_family = AF_INET,
+		.sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+	CU_ASSERT_FATAL(bind(bound, (void *)address, length) == 0 &&
+	    (!listens || listen(bound, 8) == 0) &&
+	    getsockname(bound, (void *)address, &length) == 0);
+	return bound;
+}
+
 /*
  * Return whether a request is still on its first backend after this wait.  The
  * loop does not run meanwhile, so the connection is never established.
@@ -262,17 +278,12 @@ static bool
 keeps_connecting(unsigned int backends, uint64_t waited_ms)
 {
 	static struct request request;
-	struct sockaddr_in address = { .sin_family = AF_INET,
-		.sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
-	socklen_t length = sizeof(address);
-	int listener = socket(AF_INET, SOCK_STREAM, 0);
+	struct sockaddr_in address;
+	int listener = bind_loopback(&address, true);
 	struct config *config = make_config("");
 	struct worker *worker;
 	bool keeps;
 
-	CU_ASSERT_FATAL(bind(listener, (void *)&address, length) == 0 &&
-	    listen(listener, 8) == 0 &&
-	    getsockname(listener, (void *)&address, &length) == 0);
 	worker = open_worker(config, backends, &address);
 	request = (struct request){ .worker = worker, .model = "m",
 		.head = { .method = "POST", .target = "/", .path = "/" },
@@ -361,7 +372,74 @@ host_does_not_share_key_of_local_namesake(void)
 	scratch_remove(directory);
 }
 
+/* Run the loop until a request arrives, and return the server's socket. */
+static int
+await_request(struct worker *worker, int listener)
+{
+	char request[1024];
+	int server = -1;
+
+	do {
+		(void)uv_run(&worker->loop, UV_RUN_NOWAIT);
+		if (server == -1)
+			server = accept(listener, NULL, NULL);
+	} while (server == -1 ||
+	    recv(server, request, sizeof(request), MSG_DONTWAIT) <= 0);
+	return server;
+}
+
+static void
+send_text(int server, const char *text)
+{
+	CU_ASSERT_EQUAL_FATAL(write(server, text, strlen(text)),
+	    (ssize_t)strlen(text));
+}
+
+static void
+on_response(void *status, const struct subrequest_response *response)
+{
+	*(int *)status = response->error != 0 ? response->error :
+	    response->status;
+}
+
+/* An example is "localhost" with a server that listens only on ::1. */
+static void
+connection_to_second_address_is_reused(void)
+{
+	const struct subrequest_options query = { .target = { "n1", "a" },
+		.method = "GET", .path = "/" };
+	struct sockaddr_in first, second;
+	int refuser = bind_loopback(&first, false);
+	int listener = bind_loopback(&second, true), server, status = 0;
+	const struct subrequest_events events = { .done = on_response,
+		.context = &status };
+	struct config *config = make_config("");
+	struct worker *worker = open_worker(config, 1, &first);
+	struct upstream *upstream = worker->router->dispatch.upstreams;
+	struct subrequest *next;
+
+	memcpy(&upstream->addresses[upstream->address_count++], &second,
+	    sizeof(second));
+	(void)subrequest_start(worker, &query, UINT64_MAX, &events);
+	server = await_request(worker, listener);
+	send_text(server, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
+	while (status == 0)
+		(void)uv_run(&worker->loop, UV_RUN_ONCE);
+	CU_ASSERT_EQUAL(worker->kept_count, 1);
+	next = subrequest_start(worker, &query, UINT64_MAX, &events);
+	CU_ASSERT_EQUAL(worker->kept_count, 0);
+	subrequest_stop(next);
+	upstream_sweep(worker, true);
+	close_worker(worker);
+	config_free(config);
+	close(server);
+	close(listener);
+	close(refuser);
+}
+
 static const struct suite_test tests[] = {
+	{ "a connection to the second address is reused",
+	    connection_to_second_address_is_reused },
 	{ "a host does not share the key of a local backend of its name",
 	    host_does_not_share_key_of_local_namesake },
 	{ "a changed key file is reread",
