@@ -360,6 +360,28 @@ learn_first_token(struct sched_route *route, const struct ticket *ticket,
 		    ticket->attempt.dispatched_ms, now_ms);
 }
 
+static void
+record_token_time(struct ticket *ticket, int64_t token_ms, int64_t now_ms)
+{
+	struct sched_route *route = ticket->route;
+
+	ticket->attempt.token_ms = token_ms;
+	if (route->is_local && !ticket->attempt.cold)
+		schedule_measure(&route->stats.ttft,
+		    (double)(token_ms - ticket->attempt.dispatched_ms), now_ms);
+}
+
+void
+ticket_first_token(struct schedule *schedule, struct ticket *ticket,
+    int64_t now_ms)
+{
+	if (ticket->state != TICKET_RUNS || !ticket->report.awaits_token)
+		return;
+	now_ms = schedule_now(schedule, now_ms);
+	ticket->report.awaits_token = false;
+	record_token_time(ticket, now_ms, now_ms);
+}
+
 void
 ticket_began(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 {
@@ -376,7 +398,7 @@ ticket_began(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 	ticket->attempt.began = true;
 	swap_ended(&schedule->routes, route, true, now_ms);
 	ticket->result.resumed += ticket->report.resumes;
-	ticket->attempt.began_ms = now_ms;
+	ticket->attempt.began_ms = ticket->attempt.token_ms = now_ms;
 	if (!ticket->non_streaming) {
 		prompt_ended(schedule, ticket, true, 0, now_ms);
 		pace_began(ticket, now_ms);
@@ -390,8 +412,8 @@ ticket_began(struct schedule *schedule, struct ticket *ticket, int64_t now_ms)
 		schedule_measure(&route->model->firsts, ttft_ms, now_ms);
 	if (!route->is_local)
 		return;
-	if (!ticket->attempt.cold)
-		schedule_measure(&route->stats.ttft, ttft_ms, now_ms);
+	if (!ticket->report.awaits_token)
+		record_token_time(ticket, now_ms, now_ms);
 	if (!ticket->attempt.mark.runs) {
 		limit_runs(&route->limits, &ticket->attempt.mark, now_ms);
 		ticket->attempt.mark.tokens = ticket->report.stream_events;
@@ -442,7 +464,8 @@ learn_token_time(struct sched_route *route, const struct ticket *ticket,
 	    ticket->attempt.began_ms > route->outlier.suspected_ms;
 	if (route->is_local)
 		schedule_measure(&route->stats.tpot,
-		    (double)response.generation_ms / (tokens - 1), now_ms);
+		    (double)(now_ms - ticket->attempt.token_ms) / (tokens - 1),
+		    now_ms);
 }
 
 static void
@@ -559,6 +582,10 @@ ticket_release(struct schedule *schedule, struct ticket *ticket,
 	struct sched_route *route = ticket->route;
 	struct sched_model *model = route->model;
 
+	/* A stream in an unknown format has only the time of its start. */
+	if (ticket->report.awaits_token && outcome == TICKET_DONE)
+		record_token_time(ticket, ticket->attempt.began_ms, now_ms);
+	ticket->report.awaits_token = false;
 	share_time(route, now_ms);
 	learn_evidence(route, ticket, outcome, tokens, now_ms);
 	if (!ticket->attempt.began)

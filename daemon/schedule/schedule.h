@@ -219,6 +219,8 @@ struct ticket_report {
 	float			 generation_ms;	/* also from the backend */
 	uint32_t		 repeated_tokens; /* see sense.h */
 	uint32_t		 stream_events;	/* so far */
+	/* The first output has no token; see ticket_first_token(). */
+	bool			 awaits_token;
 	/* The client has slowed the response down. */
 	bool			 client_paused;
 	/* The request does not specify a context size. */
@@ -283,7 +285,7 @@ struct ticket_wait {
 
 /* The current attempt on a route. */
 struct ticket_attempt {
-	int64_t			 dispatched_ms, began_ms;
+	int64_t			 dispatched_ms, began_ms, token_ms;
 	double			 share_ms;	/* of the route, at dispatch */
 	struct limit_mark	 mark;
 	/* Prompt tokens pending on the route, including this request's. */
@@ -468,6 +470,12 @@ enum ticket_state ticket_ask(struct schedule *schedule,
  * not show the time to first token.
  */
 void	ticket_began(struct schedule *schedule, struct ticket *ticket,
+	    int64_t now_ms);
+/*
+ * Record the first token of a stream that began with report.awaits_token set.
+ * This affects only the latencies that are published for the route.
+ */
+void	ticket_first_token(struct schedule *schedule, struct ticket *ticket,
 	    int64_t now_ms);
 /*
  * Record progress of a response that has begun, or that only the client is

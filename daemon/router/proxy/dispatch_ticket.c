@@ -194,10 +194,22 @@ dispatch_began(struct forward *forward)
 
 	uv_mutex_lock(&dispatch->mutex);
 	forward->ticket->report.stream_events = forward->activity.events;
+	forward->ticket->report.awaits_token = forward->repeats.tokens == 0;
 	ticket_began(dispatch->schedule, forward->ticket, now_ms);
 	/* A queued request may have been waiting for this prompt. */
 	dispatch_wake_waiters(dispatch, now_ms);
 	dispatch_unlock(dispatch, forward->worker, now_ms);
+}
+
+void
+dispatch_first_token(struct forward *forward)
+{
+	struct dispatch *dispatch = &forward->worker->router->dispatch;
+
+	uv_mutex_lock(&dispatch->mutex);
+	ticket_first_token(dispatch->schedule, forward->ticket,
+	    dispatch_now_ms());
+	uv_mutex_unlock(&dispatch->mutex);
 }
 
 bool

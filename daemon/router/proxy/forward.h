@@ -237,6 +237,7 @@ void	forward_adapt_end(struct forward *forward);
 /* Each of these calls the ticket_*() function of the same name. */
 enum ticket_state dispatch_submit(struct forward *forward);
 void	dispatch_began(struct forward *forward);
+void	dispatch_first_token(struct forward *forward);
 /*
  * Check whether to abandon the backend, using ticket_check(), and store the
  * outcome to report.  If the response has begun, only report its progress with

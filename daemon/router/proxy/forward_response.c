@@ -355,16 +355,22 @@ start_meter(struct forward *forward)
 static void
 scan_stream(struct forward *forward, const char *bytes, size_t length)
 {
+	bool had_token = forward->repeats.tokens > 0;
+
 	if (activity_scan(&forward->activity, bytes, length) ||
 	    forward->tail_bytes == 0)
 		forward->progress_ms = uv_now(&forward->worker->loop);
 	token_repeat_in_lines(&forward->repeats, bytes, length);
 	forward->request->tokens = forward->earlier_tokens +
 	    forward->repeats.tokens;
-	if (forward->repeats.tokens > 0 &&
-	    forward->request->response.token_ms == 0)
+	if (had_token || forward->repeats.tokens == 0)
+		return;
+	if (forward->request->response.token_ms == 0)
 		forward->request->response.token_ms =
 		    uv_now(&forward->worker->loop);
+	/* The stream has begun with an event that had only a role. */
+	if (forward->began && !forward->direct)
+		dispatch_first_token(forward);
 }
 
 static void

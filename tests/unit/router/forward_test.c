@@ -15,6 +15,7 @@
 #include "../scratch.h"
 #include "../suite.h"
 #include "config/config.h"
+#include "router/engine/client.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
 #include "router/protocol/resume.h"
@@ -437,7 +438,74 @@ connection_to_second_address_is_reused(void)
 	close(refuser);
 }
 
+static void
+ignore_head(struct request *request, const struct httpd_reply *reply)
+{
+	(void)request;
+	(void)reply;
+}
+
+static void
+ignore_part(struct request *request, const char *bytes, size_t length)
+{
+	(void)request;
+	(void)bytes;
+	(void)length;
+}
+
+/* Send an event, and return whether the route has a time to first token. */
+static bool
+is_timed_after(struct request *request, int server, const char *event)
+{
+	uint32_t events = request->forward->activity.events;
+	struct worker *worker = request->worker;
+	struct schedule_route route;
+
+	send_text(server, event);
+	while (request->forward->activity.events == events)
+		(void)uv_run(&worker->loop, UV_RUN_ONCE);
+	CU_ASSERT_TRUE_FATAL(schedule_route(worker->router->dispatch.schedule,
+	    0, &route, dispatch_now_ms()));
+	return !isnan(route.ttft_p50);
+}
+
+static void
+route_does_not_take_role_for_first_token(void)
+{
+	static const struct response_filter sink = { .begin = ignore_head,
+		.write = ignore_part };
+	static struct request request;
+	static struct client client;
+	struct sockaddr_in address;
+	int listener = bind_loopback(&address, true), server;
+	struct config *config = make_config("");
+	struct worker *worker = open_worker(config, 1, &address);
+
+	client.worker = worker;
+	/* The response to a part goes only to its filter. */
+	request = (struct request){ .worker = worker, .client = &client,
+		.part = (void *)&client, .filter = &sink, .model = "m",
+		.head = { .method = "POST", .target = "/", .path = "/" },
+		.body.data = "", .dialect = DIALECT_OPENAI,
+		.ticket.class = SCHEDULE_NORMAL };
+	phase_run(&request, PHASE_SCHEDULE);
+	server = await_request(worker, listener);
+	send_text(server,
+	    "HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n");
+	CU_ASSERT_FALSE(is_timed_after(&request, server, "data: {\"choices\":"
+	    "[{\"delta\":{\"role\":\"assistant\",\"content\":\"\"}}]}\n\n"));
+	CU_ASSERT_TRUE(is_timed_after(&request, server, "data: {\"choices\":"
+	    "[{\"delta\":{\"content\":\"Hello\"}}]}\n\n"));
+	forward_free(request.forward);
+	close_worker(worker);
+	config_free(config);
+	close(server);
+	close(listener);
+}
+
 static const struct suite_test tests[] = {
+	{ "a route does not take a role for the first token",
+	    route_does_not_take_role_for_first_token },
 	{ "a connection to the second address is reused",
 	    connection_to_second_address_is_reused },
 	{ "a host does not share the key of a local backend of its name",
