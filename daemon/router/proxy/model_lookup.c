@@ -116,23 +116,19 @@ may_query_peers(const struct request *request)
 	return true;
 }
 
+/* Append queries for the local or the other backends, and return the count. */
 static size_t
-build_queries(const struct request *request, const char *body,
-    struct subrequest_options queries[QUERIES_MAX])
+add_queries(struct subrequest_options queries[QUERIES_MAX], size_t count,
+    const struct catalog *catalog, const char *node, bool local,
+    const char *body)
 {
-	const struct worker *worker = request->worker;
 	const struct catalog_backend *backend;
-	bool query_peers = may_query_peers(request);
-	struct catalog catalog = { 0 };
-	size_t i, count = 0;
+	size_t i;
 
-	if (shared_state_catalog(worker->router->shared, &catalog) != 0)
-		return 0;
-	for (i = 0; i < catalog.backend_count && count < QUERIES_MAX; i++) {
-		backend = &catalog.backends[i];
+	for (i = 0; i < catalog->backend_count && count < QUERIES_MAX; i++) {
+		backend = &catalog->backends[i];
 		if (backend->responsive && backend->kind == SCHEDULE_OLLAMA &&
-		    (query_peers || strcmp(backend->target.node,
-		    worker->router->node) == 0))
+		    (strcmp(backend->target.node, node) == 0) == local)
 			queries[count++] = (struct subrequest_options){
 				.target = backend->target,
 				.method = "POST",
@@ -141,6 +137,24 @@ build_queries(const struct request *request, const char *body,
 				.length = strlen(body),
 			};
 	}
+	return count;
+}
+
+/* A client's new model is most likely on its own node, so that comes first. */
+static size_t
+build_queries(const struct request *request, const char *body,
+    struct subrequest_options queries[QUERIES_MAX])
+{
+	const struct router *router = request->worker->router;
+	struct catalog catalog = { 0 };
+	size_t count;
+
+	if (shared_state_catalog(router->shared, &catalog) != 0)
+		return 0;
+	count = add_queries(queries, 0, &catalog, router->node, true, body);
+	if (may_query_peers(request))
+		count = add_queries(queries, count, &catalog, router->node,
+		    false, body);
 	catalog_free(&catalog);
 	return count;
 }

@@ -5,6 +5,7 @@
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <math.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +18,7 @@
 #include "config/config.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
+#include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/protocol/resume.h"
 #include "router/proxy/forward.h"
@@ -503,7 +505,38 @@ route_does_not_take_role_for_first_token(void)
 	close(listener);
 }
 
+static void
+model_lookup_includes_local_backend_of_large_cluster(void)
+{
+	static struct request request;
+	struct catalog_backend backend = { .kind = SCHEDULE_OLLAMA,
+		.responsive = true, .target.backend = "a" };
+	struct sockaddr_in address;
+	struct pollfd listener = { bind_loopback(&address, true), POLLIN, 0 };
+	struct config *config = make_config("");
+	struct worker *worker = open_worker(config, 1, &address);
+	struct catalog catalog = { 0 };
+
+	/* The catalog is sorted by node, so this node, n1, is the last. */
+	for (int i = 0; i <= 100; i++) {
+		snprintf(backend.target.node, sizeof(backend.target.node),
+		    i < 100 ? "m%d" : "n1", i);
+		CU_ASSERT_EQUAL(catalog_add_backend(&catalog, &backend), 0);
+	}
+	CU_ASSERT_EQUAL_FATAL(shared_state_make(&worker->router->shared), 0);
+	shared_state_set_catalog(worker->router->shared, &catalog);
+	request = (struct request){ .worker = worker, .model = "new" };
+	CU_ASSERT_TRUE_FATAL(model_lookup_start(&request, NULL, NULL));
+	CU_ASSERT_EQUAL(poll(&listener, 1, 10000), 1);
+	request.gone(&request);
+	close_worker(worker);
+	config_free(config);
+	close(listener.fd);
+}
+
 static const struct suite_test tests[] = {
+	{ "a model lookup includes the local backend of a large cluster",
+	    model_lookup_includes_local_backend_of_large_cluster },
 	{ "a route does not take a role for the first token",
 	    route_does_not_take_role_for_first_token },
 	{ "a connection to the second address is reused",
