@@ -179,13 +179,14 @@ dispatch_table(struct dispatch *dispatch, const struct dispatch_table *table)
 	struct upstream *upstreams = table->upstreams;
 	struct router_node *nodes = table->nodes;
 	unsigned int kinds = 0;
-	bool has_stopped = false;
+	bool has_stopped = false, has_peers = false;
 	int64_t now_ms;
 	int error;
 
 	for (size_t i = 0; i < table->backend_count; i++) {
 		kinds |= table->backends[i].kind;
 		has_stopped |= upstreams[i].revival.until_ms != 0;
+		has_peers |= !upstreams[i].is_local;
 	}
 	/* Sort for the binary search that every request makes. */
 	qsort(upstreams, table->backend_count, sizeof(upstreams[0]),
@@ -203,6 +204,7 @@ dispatch_table(struct dispatch *dispatch, const struct dispatch_table *table)
 		dispatch->nodes = table->nodes;
 		dispatch->node_count = table->node_count;
 		atomic_store(&dispatch->kinds, kinds);
+		atomic_store(&dispatch->has_peers, has_peers);
 		dispatch_wake_waiters(dispatch, now_ms);
 	}
 	uv_mutex_unlock(&dispatch->mutex);

@@ -87,6 +87,8 @@ struct dispatch {
 	size_t		 node_count;
 	/* The kinds of all backends together, readable without the mutex. */
 	atomic_uint	 kinds;
+	/* Some backend is behind the router of another node; likewise. */
+	atomic_bool	 has_peers;
 	/* When a model last failed to load, or 0 if none has. */
 	_Atomic int64_t	 load_error_ms;
 };

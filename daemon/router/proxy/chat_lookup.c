@@ -91,7 +91,8 @@ chat_lookup_phase(struct request *request)
 	struct fanout *fanout;
 	size_t count;
 
-	if (request->ticket.replies == 0 || request->translation != NULL)
+	if (request->ticket.replies == 0 || request->translation != NULL ||
+	    !atomic_load_explicit(&dispatch->has_peers, memory_order_relaxed))
 		return PHASE_NEXT;
 	count = (size_t)DISPATCH_LOCKED(dispatch, chat_home_sources(
 	    dispatch->schedule, &request->ticket, sources, dispatch_now_ms()));

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <math.h>
 #include <poll.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,6 +22,7 @@
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/protocol/resume.h"
+#include "router/proxy/chat_lookup.h"
 #include "router/proxy/forward.h"
 #include "router/proxy/forward_phases.h"
 #include "router/upstream/subrequest.h"
@@ -534,7 +536,33 @@ model_lookup_includes_local_backend_of_large_cluster(void)
 	close(listener.fd);
 }
 
+static void
+chat_lookup_takes_no_lock_on_single_node(void)
+{
+	static struct request request;
+	struct config *config = make_config("");
+	struct worker *worker = open_worker(config, 2, NULL);
+	uv_mutex_t *mutex = &worker->router->dispatch.mutex;
+	pthread_mutexattr_t checked;
+
+	/* libuv aborts if a mutex of this type is locked twice. */
+	pthread_mutexattr_init(&checked);
+	pthread_mutexattr_settype(&checked, PTHREAD_MUTEX_ERRORCHECK);
+	pthread_mutex_destroy(mutex);
+	pthread_mutex_init(mutex, &checked);
+	pthread_mutexattr_destroy(&checked);
+	request = (struct request){ .worker = worker, .ticket = { .model = "m",
+		.chat = 7, .continues_chat = true, .replies = 1 } };
+	uv_mutex_lock(mutex);
+	CU_ASSERT_EQUAL(chat_lookup_phase(&request), PHASE_NEXT);
+	uv_mutex_unlock(mutex);
+	close_worker(worker);
+	config_free(config);
+}
+
 static const struct suite_test tests[] = {
+	{ "a chat lookup takes no lock on a single node",
+	    chat_lookup_takes_no_lock_on_single_node },
 	{ "a model lookup includes the local backend of a large cluster",
 	    model_lookup_includes_local_backend_of_large_cluster },
 	{ "a route does not take a role for the first token",
