@@ -12,6 +12,9 @@
 #include "lib/util.h"
 #include "text/utc.h"
 
+/* A request may be checked this long after the time at which it arrived. */
+#define LATE_NS	(3600 * NS_PER_S)
+
 static const char *const limit_messages[LEASE_LIMITS] = {
 	[LEASE_REQUESTS] = "your key has reached its request rate limit",
 	[LEASE_TOKENS] = "your key has reached its token rate limit",
@@ -456,14 +459,20 @@ period_end(enum budget_period period, int64_t time_ns)
 	    utc_month_end(time_ns);
 }
 
-/* Reset the counts of the periods that have ended. */
+/*
+ * Reset the counts of the periods that have ended, and of those that are far in
+ * the future because the clock has been set back.
+ */
 static void
 advance_periods(struct grant *grant, int64_t now_ns)
 {
 	enum budget_period period;
+	int64_t end_ns;
 
 	for (period = 0; period < BUDGET_PERIODS; period++) {
-		if (now_ns < grant->spent[period].end_ns)
+		end_ns = grant->spent[period].end_ns;
+		if (now_ns < end_ns &&
+		    end_ns <= period_end(period, now_ns + LATE_NS))
 			continue;
 		grant->spent[period] = (struct budget_use){ 0,
 			period_end(period, now_ns) };

@@ -250,7 +250,30 @@ budgets_reset_with_utc_days_and_months(void)
 	CU_ASSERT_EQUAL(shop()->usage.refused, 2);
 }
 
+static void
+budgets_recover_after_clock_is_set_back(void)
+{
+	const int64_t wrong = utc_read("2037-06-01T12:00:00Z");
+	const int64_t today = utc_read("2027-12-30T12:00:00Z");
+	const int64_t midnight = utc_read("2027-12-31T00:00:00Z");
+	char why[128];
+
+	begin(0, 0, 0);
+	rows[0].day_limit = 100;
+	take(2);
+	grant_charge(shop(), 1, wrong);
+	grant_charge(shop(), 100, today);
+	CU_ASSERT_EQUAL(grant_check_budgets(shop(), today, why), 43200);
+	CU_ASSERT_EQUAL(grant_check_budgets(shop(), midnight, why), 0);
+	/* A request that arrived just before midnight resets nothing. */
+	grant_charge(shop(), 100, midnight);
+	(void)grant_check_budgets(shop(), midnight - 1, why);
+	CU_ASSERT_EQUAL(grant_check_budgets(shop(), midnight, why), 86400);
+}
+
 static const struct suite_test tests[] = {
+	{ "budgets recover after the clock is set back",
+	    budgets_recover_after_clock_is_set_back },
 	{ "an old secret is accepted until the overlap ends",
 	    old_secret_is_accepted_until_the_overlap_ends },
 	{ "budgets reset with UTC days and months",
