@@ -19,6 +19,7 @@
 #include "router/report/publish.h"
 #include "router/transfer/state.h"
 #include "router/upstream/remote_clusters.h"
+#include "rules/apply.h"
 #include "shm/progress_table.h"
 
 #define REQUESTS_MAX	2000
@@ -33,8 +34,8 @@ static const uint32_t rows_max[DROVER_TABLES] = {
 	[DROVER_TABLE_ROUTE] = 1000,
 	[DROVER_TABLE_QUEUE] = 500,
 	[DROVER_TABLE_REQUEST] = REQUESTS_MAX,
-	[DROVER_TABLE_USAGE] = 1000,
-	[DROVER_TABLE_TRANSFER] = 100,
+	[DROVER_TABLE_USAGE] = RULES_KEYS_MAX,
+	[DROVER_TABLE_TRANSFER] = TRANSFERS_MAX,
 	[DROVER_TABLE_WORKER] = 64,
 	[DROVER_TABLE_LATENCY] = 2000,
 	[DROVER_TABLE_TRAFFIC] = TALLY_MODELS_MAX,
