@@ -94,35 +94,15 @@ find_node(struct counts_tracker *tracker, const char name[64])
 	return node;
 }
 
-/* Columns never move, so a row of any version will do if it is long enough. */
-static const struct flight_table *
-find_table(const struct flight_image *image, const char *name, size_t row_bytes)
-{
-	int number = flight_table_find(image, name);
-
-	return number < 0 || image->tables[number].row_bytes < row_bytes ?
-	    NULL : &image->tables[number];
-}
-
-/* Return the next row that is in use, or NULL.  The table may be NULL. */
-static const void *
-next_row(const struct flight_table *table, uint32_t *slot)
-{
-	for (; table != NULL && *slot < table->used; ++*slot)
-		if (flight_generation(flight_row(table, *slot)) != 0)
-			return flight_row(table, (*slot)++);
-	return NULL;
-}
-
 static void
 track_nodes(struct counts_tracker *tracker, const struct flight_image *image)
 {
-	const struct flight_table *table = find_table(image, "node",
-	    offsetof(struct drover_node_row, sampled) + sizeof(int64_t));
+	const struct flight_table *table = flight_table_get(image, "node",
+	    FLIGHT_ROW_THROUGH(struct drover_node_row, sampled));
 	const struct drover_node_row *row;
 	struct tracked_node *node;
 
-	for (uint32_t slot = 0; (row = next_row(table, &slot)) != NULL;) {
+	FLIGHT_EACH(row, table) {
 		node = find_node(tracker, row->name);
 		if (node == NULL || node->sampled_ns == row->sampled)
 			continue;
@@ -206,10 +186,10 @@ static void
 track_counters(struct counts_tracker *tracker, const struct flight_image *image)
 {
 	const struct drover_traffic_row *row;
-	const struct flight_table *table = find_table(image, "traffic",
-	    offsetof(struct drover_traffic_row, tokens) + sizeof(double));
+	const struct flight_table *table = flight_table_get(image, "traffic",
+	    FLIGHT_ROW_THROUGH(struct drover_traffic_row, tokens));
 
-	for (uint32_t slot = 0; (row = next_row(table, &slot)) != NULL;)
+	FLIGHT_EACH(row, table)
 		track_row(tracker, &(struct counted_row){ row->model, row->node,
 		    row->since, row->updated, COUNTS_COUNTERS, {
 		    [COUNTER_REQUESTS] = row->requests,
@@ -223,11 +203,11 @@ track_histograms(struct counts_tracker *tracker,
     const struct flight_image *image)
 {
 	const struct drover_response_time_row *row;
-	const struct flight_table *table = find_table(image, "response_time",
-	    sizeof(*row));
+	const struct flight_table *table = flight_table_get(image,
+	    "response_time", sizeof(*row));
 	struct counted_row counted;
 
-	for (uint32_t slot = 0; (row = next_row(table, &slot)) != NULL;) {
+	FLIGHT_EACH(row, table) {
 		counted.model = row->model;
 		counted.node = row->node;
 		counted.since_ns = row->since;
@@ -274,7 +254,7 @@ track_older_routers(struct counts_tracker *tracker,
 	const struct drover_queue_row *row;
 	struct tracked_node *node;
 
-	for (uint32_t slot = 0; (row = next_row(table, &slot)) != NULL;) {
+	FLIGHT_EACH(row, table) {
 		if (!(row->request_rate > 0 || row->token_rate > 0))
 			continue;
 		node = find_node(tracker, row->node);

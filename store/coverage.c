@@ -151,32 +151,16 @@ record_change(struct coverage *coverage, int64_t from_s, double share)
 		coverage->newest = change;
 }
 
-/* Return a row, or NULL.  The rows of an older release may lack "last". */
-#define NODE_ROW(table, slot, last)					\
-	node_row((table), (slot), offsetof(struct drover_node_row, last))
-
-static const struct drover_node_row *
-node_row(const struct flight_table *table, uint32_t slot, size_t offset)
-{
-	const unsigned char *row = flight_row(table, slot);
-
-	return table->row_bytes <= offset || flight_generation(row) == 0 ?
-	    NULL : (const void *)row;
-}
-
 bool
 coverage_is_member(const struct flight_image *image, const char *node)
 {
-	int number = flight_table_find(image, "node");
+	const struct flight_table *table = flight_table_get(image, "node",
+	    FLIGHT_ROW_THROUGH(struct drover_node_row, role));
 	const struct drover_node_row *row;
 
-	for (uint32_t i = 0; number >= 0 && i < image->tables[number].used;
-	    i++) {
-		row = NODE_ROW(&image->tables[number], i, role);
-		if (row != NULL &&
-		    strncmp(row->name, node, sizeof(row->name)) == 0)
+	FLIGHT_EACH(row, table)
+		if (strncmp(row->name, node, sizeof(row->name)) == 0)
 			return row->role != DROVER_MEMBER_KIND_PLAIN;
-	}
 	return true;
 }
 
@@ -203,21 +187,23 @@ is_heard(struct coverage_node *node, const struct drover_node_row *row,
 /* Return the image's coverage.  If a node fell silent, lower *from_ns. */
 static double
 measure_image(struct coverage *coverage, const struct flight_image *image,
-    const struct flight_table *table, int64_t interval_ns, int64_t *from_ns)
+    int64_t interval_ns, int64_t *from_ns)
 {
+	const struct flight_table *table = flight_table_get(image, "node",
+	    FLIGHT_ROW_THROUGH(struct drover_node_row, agentless));
 	unsigned int nodes = 0, awake = 0, heard = 0;
 	const struct drover_node_row *row;
 	struct coverage_node *node;
 	bool was_heard;
 
-	for (uint32_t slot = 0; slot < table->used; slot++) {
-		row = NODE_ROW(table, slot, agentless);
-		if (row == NULL || row->agentless)
+	for (uint32_t next = 0;
+	    (row = flight_table_next(table, &next)) != NULL;) {
+		if (row->agentless)
 			continue;
 		nodes++;
 		if (row->state == DROVER_NODE_STATE_ASLEEP)
 			continue;
-		node = &coverage->nodes[slot];
+		node = &coverage->nodes[next - 1];
 		was_heard = node->heard;
 		node->heard = is_heard(node, row, image->moment.wall_ns,
 		    interval_ns);
@@ -251,8 +237,7 @@ coverage_add(struct coverage *coverage, const struct flight_image *image,
 	    now_ns - coverage->last_ns > 2 * interval_ns + LATE_NS)
 		record_change(coverage, coverage->last_ns / NS_PER_S, 0);
 	coverage->last_ns = now_ns;
-	share = measure_image(coverage, image, &image->tables[number],
-	    interval_ns, &from_ns);
+	share = measure_image(coverage, image, interval_ns, &from_ns);
 	newest_s = MIN(coverage->newest.from_s, now_ns / NS_PER_S);
 	/* Count the second of a change as part of the worse period. */
 	record_change(coverage, share < coverage->newest.share ?

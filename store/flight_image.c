@@ -196,6 +196,25 @@ flight_table_find(const struct flight_image *image, const char *name)
 	return -ENOENT;
 }
 
+const struct flight_table *
+flight_table_get(const struct flight_image *image, const char *name,
+    size_t row_bytes)
+{
+	int number = flight_table_find(image, name);
+
+	return number < 0 || image->tables[number].row_bytes < row_bytes ?
+	    NULL : &image->tables[number];
+}
+
+const void *
+flight_table_next(const struct flight_table *table, uint32_t *slot)
+{
+	for (; table != NULL && *slot < table->used; ++*slot)
+		if (flight_generation(flight_row(table, *slot)) != 0)
+			return flight_row(table, (*slot)++);
+	return NULL;
+}
+
 /* Zero the empty slots, which may contain stale data. */
 static void
 zero_empty_slots(struct flight_table *table, uint32_t used)

@@ -95,6 +95,26 @@ flight_generation(const unsigned char *row)
 }
 /* Return the index of the named table, or -ENOENT. */
 int	flight_table_find(const struct flight_image *image, const char *name);
+/*
+ * Return the named table, or NULL if it is missing or its rows are shorter than
+ * row_bytes.  Columns never move, so the rows of any version can be read up to
+ * that length.
+ */
+const struct flight_table *flight_table_get(const struct flight_image *image,
+	    const char *name, size_t row_bytes);
+/*
+ * Return the first row at or after *slot and advance past it, or NULL at the
+ * end.  The table may be NULL.
+ */
+const void *flight_table_next(const struct flight_table *table, uint32_t *slot);
+
+/* Return the length of a row up to and including a column. */
+#define FLIGHT_ROW_THROUGH(type, column)				\
+	(offsetof(type, column) + sizeof(((type *)NULL)->column))
+/* Run the following statement with "row" pointing to each row in turn. */
+#define FLIGHT_EACH(row, table)						\
+	for (uint32_t row##_slot = 0;					\
+	    ((row) = flight_table_next(table, &row##_slot)) != NULL;)
 
 /* Copy the current rows of a segment, which must have the image's schema. */
 int	flight_image_capture(struct flight_image *image,

@@ -181,7 +181,6 @@ read_metric(const struct history_query *query, const struct flight_image *image,
 	const char *wanted, *ignored;
 	const unsigned char *row;
 	double value = NAN;
-	uint32_t slot;
 
 	if (series_traffic_model(query->object) != NULL)
 		return read_traffic(query, image, there);
@@ -189,11 +188,8 @@ read_metric(const struct history_query *query, const struct flight_image *image,
 		return NAN;
 	table = &image->tables[place->table];
 	wanted = name_in_table(query, &ignored);
-	for (slot = 0; slot < table->used; slot++) {
-		row = flight_row(table, slot);
-		if (flight_generation(row) == 0 ||
-		    strncmp((const char *)row + place->name, wanted,
-		    64) != 0 ||
+	FLIGHT_EACH(row, table) {
+		if (strncmp((const char *)row + place->name, wanted, 64) != 0 ||
 		    strncmp((const char *)row + place->node, query->node,
 		    64) != 0)
 			continue;
@@ -208,15 +204,12 @@ read_metric(const struct history_query *query, const struct flight_image *image,
 static int64_t
 find_sampled_ns(struct sampling *sampling, const struct flight_image *image)
 {
-	int number = flight_table_find(image, "node");
+	const struct flight_table *table = flight_table_get(image, "node", 0);
 	const struct drover_node_row *row;
 
-	for (uint32_t i = 0; number >= 0 && i < image->tables[number].used;
-	    i++) {
-		row = (const void *)flight_row(&image->tables[number], i);
-		if (row->header.generation == 0 || (sampling->node == NULL ?
-		    !row->here : strncmp(row->name, sampling->node,
-		    sizeof(row->name)) != 0))
+	FLIGHT_EACH(row, table) {
+		if (sampling->node == NULL ? !row->here :
+		    strncmp(row->name, sampling->node, sizeof(row->name)) != 0)
 			continue;
 		sampling->remote = !row->here;
 		return row->sampled;

@@ -467,15 +467,13 @@ add_object_samples(struct series_set *set, const struct flight_image *image,
 	const unsigned char *row;
 	struct series *series;
 	char key[SERIES_KEY_BYTES];
-	uint32_t slot;
 
 	if (metrics->table < 0)
 		return;
 	table = &image->tables[metrics->table];
-	for (slot = 0; slot < table->used; slot++) {
-		row = flight_row(table, slot);
-		if (flight_generation(row) == 0 || strncmp((const char *)
-		    row + metrics->node_offset, node, 63) != 0 ||
+	FLIGHT_EACH(row, table) {
+		if (strncmp((const char *)row + metrics->node_offset, node,
+		    63) != 0 ||
 		    !(own || is_stored_remotely(metrics, prefix, row)))
 			continue;
 		snprintf(key, sizeof(key), "%.63s/%s%.60s", node, prefix,
@@ -577,15 +575,13 @@ series_add_image(struct series_set *set, const struct flight_image *image)
 	const struct flight_table *table;
 	bool member = coverage_is_member(image, set->node);
 	uint64_t rows = set->rows;
-	uint32_t slot;
+	const unsigned char *row;
 
 	if (adopt_schema(set, image) != 0 || set->metrics[OF_NODE].table < 0)
 		return;
 	table = &image->tables[set->metrics[OF_NODE].table];
-	for (slot = 0; slot < table->used; slot++)
-		if (flight_generation(flight_row(table, slot)) != 0)
-			add_node_samples(set, image, flight_row(table, slot),
-			    member);
+	FLIGHT_EACH(row, table)
+		add_node_samples(set, image, row, member);
 	write_silent(set, image->moment.wall_ns / NS_PER_S);
 	if (set->rows != rows)
 		write_nearly_due(set);

@@ -30,20 +30,14 @@ is_key(const struct flight_image *image, const char *table_name,
 	enum drover_metric_scope scope = strcmp(table_name, "node") == 0 ?
 	    DROVER_METRIC_SCOPE_NODE : strcmp(table_name, "device") == 0 ?
 	    DROVER_METRIC_SCOPE_DEVICE : DROVER_METRIC_SCOPE_BACKEND;
-	int number = flight_table_find(image, "metric");
+	const struct flight_table *table = flight_table_get(image, "metric", 0);
 	const struct drover_metric_row *row;
-	const struct flight_table *table;
-	uint32_t slot;
 
-	if (number < 0 || image->tables[number].row_bytes != sizeof(*row))
+	if (table == NULL || table->row_bytes != sizeof(*row))
 		return true;
-	table = &image->tables[number];
-	for (slot = 0; slot < table->used; slot++) {
-		row = (const void *)flight_row(table, slot);
-		if (row->header.generation != 0 && row->scope == scope &&
-		    strcmp(row->name, name) == 0)
+	FLIGHT_EACH(row, table)
+		if (row->scope == scope && strcmp(row->name, name) == 0)
 			return row->key != 0;
-	}
 	return false;
 }
 
@@ -169,10 +163,9 @@ series_models_add(struct series_set *set, const struct flight_image *image,
 	uint32_t i;
 
 	counts_store_add(set, image);
-	for (i = 0; queues != NULL && i < queues->used; i++) {
-		row = (const void *)flight_row(queues, i);
-		if (row->header.generation != 0 && (row->request_rate > 0 ||
-		    row->token_rate > 0 || row->waiting > 0)) {
+	FLIGHT_EACH(row, queues) {
+		if (row->request_rate > 0 || row->token_rate > 0 ||
+		    row->waiting > 0) {
 			mark_used(set, TRAFFIC_TOTAL, wall_ns);
 			mark_used(set, row->model, wall_ns);
 		}

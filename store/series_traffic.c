@@ -81,13 +81,10 @@ static bool
 has_router(const struct flight_table *workers)
 {
 	const struct drover_worker_row *row;
-	uint32_t slot;
 
-	for (slot = 0; workers != NULL && slot < workers->used; slot++) {
-		row = (const void *)flight_row(workers, slot);
-		if (row->header.generation != 0 && !isnan(row->in_flight))
+	FLIGHT_EACH(row, workers)
+		if (!isnan(row->in_flight))
 			return true;
-	}
 	return false;
 }
 
@@ -105,10 +102,8 @@ series_traffic_sum(const struct flight_table *queues,
 
 	for (i = 0; i < TRAFFIC_METRICS; i++)
 		values[i] = known ? 0 : NAN;
-	for (i = 0; known && i < queues->used; i++) {
-		row = (const void *)flight_row(queues, i);
-		if (row->header.generation == 0 ||
-		    !(all || model_name_same(row->model, model)))
+	FLIGHT_EACH(row, known ? queues : NULL) {
+		if (!all && !model_name_same(row->model, model))
 			continue;
 		/* fmax() turns the NaN of a dead or older router into 0. */
 		values[TRAFFIC_requests] += fmax(row->request_rate, 0);
@@ -124,32 +119,25 @@ series_traffic_sum(const struct flight_table *queues,
 	free(spreads);
 }
 
-/* Columns never move, so a row of any version will do if it is long enough. */
 const struct flight_table *
 series_traffic_queues(const struct flight_image *image)
 {
-	int number = flight_table_find(image, "queue");
-
-	return number < 0 || image->tables[number].row_bytes <= offsetof(
-	    struct drover_queue_row, ttft_max) ? NULL : &image->tables[number];
+	return flight_table_get(image, "queue",
+	    FLIGHT_ROW_THROUGH(struct drover_queue_row, ttft_max));
 }
 
 void
 series_traffic_read(const struct flight_image *image, const char *model,
     double values[TRAFFIC_METRICS])
 {
-	int workers = flight_table_find(image, "worker");
-
-	series_traffic_sum(series_traffic_queues(image), workers < 0 ? NULL :
-	    &image->tables[workers], model, values);
+	series_traffic_sum(series_traffic_queues(image),
+	    flight_table_get(image, "worker", 0), model, values);
 }
 
 bool
 series_traffic_has_router(const struct flight_image *image)
 {
-	int workers = flight_table_find(image, "worker");
-
-	return workers >= 0 && has_router(&image->tables[workers]);
+	return has_router(flight_table_get(image, "worker", 0));
 }
 
 /* The tables model, queue and traffic all start with a model's name. */
@@ -157,17 +145,13 @@ static bool
 lists_model(const struct flight_image *image, const char *table_name,
     const char *model)
 {
-	int number = flight_table_find(image, table_name);
+	const struct flight_table *table = flight_table_get(image, table_name,
+	    0);
 	const struct drover_model_row *row;
-	uint32_t slot;
 
-	for (slot = 0; number >= 0 && slot < image->tables[number].used;
-	    slot++) {
-		row = (const void *)flight_row(&image->tables[number], slot);
-		if (row->header.generation != 0 &&
-		    model_name_same(row->name, model))
+	FLIGHT_EACH(row, table)
+		if (model_name_same(row->name, model))
 			return true;
-	}
 	return false;
 }
 
