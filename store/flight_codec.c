@@ -410,13 +410,9 @@ get_table(struct bits_reader *bits, struct flight_table *table)
 
 	if (used > table->rows_max)
 		return -EBADMSG;
-	error = flight_table_reserve(table, (uint32_t)used);
+	error = flight_table_resize(table, (uint32_t)used);
 	if (error != 0)
 		return error;
-	if (used < table->used)
-		memset(flight_row(table, (uint32_t)used), 0,
-		    (size_t)(table->used - used) * table->row_bytes);
-	table->used = (uint32_t)used;
 	while (!bits->failed && (gap = flight_get_number(bits)) != 0) {
 		slot += gap;
 		if (slot > used || gap > used)

@@ -149,16 +149,8 @@ flight_image_free(struct flight_image *image)
 void
 flight_image_clear(struct flight_image *image)
 {
-	struct flight_table *table;
-	uint32_t i;
-
-	for (i = 0; i < image->table_count; i++) {
-		table = &image->tables[i];
-		if (table->used > 0)
-			memset(table->rows, 0,
-			    (size_t)table->used * table->row_bytes);
-		table->used = 0;
-	}
+	for (uint32_t i = 0; i < image->table_count; i++)
+		(void)flight_table_resize(&image->tables[i], 0);
 	memset(&image->moment, 0, sizeof(image->moment));
 	image->event_count = 0;
 }
@@ -182,6 +174,20 @@ flight_table_reserve(struct flight_table *table, uint32_t slots)
 	    (size_t)(capacity - table->capacity) * table->row_bytes);
 	table->rows = rows;
 	table->capacity = capacity;
+	return 0;
+}
+
+int
+flight_table_resize(struct flight_table *table, uint32_t used)
+{
+	int error = flight_table_reserve(table, used);
+
+	if (error != 0)
+		return error;
+	if (table->used > used)
+		memset(flight_row(table, used), 0,
+		    (size_t)(table->used - used) * table->row_bytes);
+	table->used = used;
 	return 0;
 }
 
@@ -224,10 +230,7 @@ zero_empty_slots(struct flight_table *table, uint32_t used)
 	for (slot = 0; slot < used; slot++)
 		if (flight_generation(flight_row(table, slot)) == 0)
 			memset(flight_row(table, slot), 0, table->row_bytes);
-	if (table->used > used)
-		memset(flight_row(table, used), 0,
-		    (size_t)(table->used - used) * table->row_bytes);
-	table->used = used;
+	(void)flight_table_resize(table, used);
 }
 
 static int

@@ -82,6 +82,8 @@ void	flight_image_clear(struct flight_image *image);
 
 /* Allocate at least the given number of slots.  New slots are empty. */
 int	flight_table_reserve(struct flight_table *table, uint32_t slots);
+/* Set the number of slots in use.  Added and removed slots become empty. */
+int	flight_table_resize(struct flight_table *table, uint32_t used);
 static inline unsigned char *
 flight_row(const struct flight_table *table, uint32_t slot)
 {

@@ -68,16 +68,6 @@ copy_row(struct flight_table *table, uint32_t slot,
 	memcpy(row, &header, sizeof(header));
 }
 
-/* Set the number of slots in use, and clear any slots that this frees. */
-static void
-set_used_slots(struct flight_table *table, uint32_t used)
-{
-	if (table->used > used)
-		memset(flight_row(table, used), 0,
-		    (size_t)(table->used - used) * table->row_bytes);
-	table->used = used;
-}
-
 /* Copy as many rows as one segment table holds, starting at slot first. */
 static int
 copy_table(struct flight_table *table, const struct table_image *from,
@@ -90,12 +80,11 @@ copy_table(struct flight_table *table, const struct table_image *from,
 		used = (uint32_t)MIN(from->slots - first, from->rows_max);
 	while (used > 0 && from->rows[first + used - 1].row == NULL)
 		used--;
-	error = flight_table_reserve(table, used);
+	error = flight_table_resize(table, used);
 	if (error != 0)
 		return error;
 	for (slot = 0; slot < used; slot++)
 		copy_row(table, slot, &from->rows[first + slot]);
-	set_used_slots(table, used);
 	return 0;
 }
 
@@ -133,7 +122,7 @@ mark_sent(struct report *report)
 	if (error != 0)
 		return error;
 	for (i = 0; i < report->now.table_count; i++) {
-		set_used_slots(&sent[i], now[i].used);
+		(void)flight_table_resize(&sent[i], now[i].used);
 		if (now[i].used > 0)
 			memcpy(sent[i].rows, now[i].rows,
 			    (size_t)now[i].used * now[i].row_bytes);

@@ -129,23 +129,17 @@ translate_table(const struct schema_compat *compat, uint32_t number,
 	uint32_t slot, used;
 	int error;
 
-	if (compat->tables[number] < 0) {
-		/* Clear any rows left by a previous sender. */
-		if (own->used > 0)
-			memset(flight_row(own, 0), 0,
-			    (size_t)own->used * own->row_bytes);
-		own->used = 0;
-		return 0;
-	}
+	/* Clear any rows left by a previous sender. */
+	if (compat->tables[number] < 0)
+		return flight_table_resize(own, 0);
 	other = &compat->image.tables[compat->tables[number]];
 	used = other->used < own->rows_max ? other->used : own->rows_max;
-	error = flight_table_reserve(own, used);
+	error = flight_table_resize(own, used);
 	if (error != 0)
 		return error;
 	for (slot = 0; slot < used; slot++)
 		translate_row(own, compat->sources[number],
 		    flight_row(other, slot), flight_row(own, slot));
-	own->used = used;
 	return 0;
 }
 

@@ -335,6 +335,25 @@ farewell_message_resets_schema(void)
 	hear_another_version(take_farewell);
 }
 
+static void
+upgrade_leaves_no_stale_rows(void)
+{
+	begin();
+	name_node("n9", 5);
+	(void)take_step();
+	take_other(&report.now, FLIGHT_SCHEMA);
+	CU_ASSERT_EQUAL(take_key(), 0);
+	table_image_forget(&tables[DROVER_TABLE_NODE], "n9");
+	CU_ASSERT_EQUAL(take_step(), 0);
+	/* The node now has our schema, so its rows are decoded in place. */
+	reported_begin(&reported);
+	name_node("n9", 3);
+	(void)take_step();
+	CU_ASSERT_EQUAL(take_key(), 0);
+	CU_ASSERT_EQUAL(node()->in_flight, 3);
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "rows arrive as deltas", rows_arrive_as_deltas },
 	{ "an out-of-sequence delta is rejected",
@@ -347,6 +366,7 @@ static const struct suite_test tests[] = {
 	    rows_of_another_version_are_translated_by_name },
 	{ "a farewell message resets the schema",
 	    farewell_message_resets_schema },
+	{ "an upgrade leaves no stale rows", upgrade_leaves_no_stale_rows },
 };
 
 SUITE_MAIN("what nodes say of themselves", tests)
