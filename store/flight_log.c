@@ -11,6 +11,7 @@
 
 #include "lib/file.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "lib/vec.h"
 #include "store/flight_files.h"
 #include "store/flight_reader.h"
@@ -381,6 +382,19 @@ flight_log_close(struct flight_log *log)
 	free(log);
 }
 
+/*
+ * Return the time from which ages are measured.  The clock may be wrong after
+ * it has jumped ahead, so the jump counts only from the second file after it.
+ */
+static int64_t
+trusted_time_ns(const struct flight_log *log, const struct flight_files *files)
+{
+	const struct flight_file *newest = &files->files[files->count - 1];
+
+	return MIN(newest->first_ms * NS_PER_MS,
+	    (newest - 1)->first_ms * NS_PER_MS + log->limits.file_ns);
+}
+
 /* Apply the limits, and delete up to "gradual" files to approach the target. */
 static void
 prune_files(struct flight_log *log, size_t gradual)
@@ -408,7 +422,7 @@ prune_files(struct flight_log *log, size_t gradual)
 		    (limits->target_bytes == 0 || i >= gradual ||
 		    bytes + limits->file_bytes <= limits->target_bytes) &&
 		    (limits->age_ns == 0 ||
-		    end_ns >= log->last_ns - limits->age_ns))
+		    end_ns >= trusted_time_ns(log, &files) - limits->age_ns))
 			break;
 		path_of(log, &files.files[i], path);
 		if (unlink(path) == 0)

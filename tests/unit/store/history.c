@@ -1,6 +1,6 @@
 /*
  * Check that history queries read short ranges from the flight log and longer
- * ones from the RRD files.
+ * ones from the RRD files, and that the history survives disturbances.
  */
 #include <errno.h>
 #include <math.h>
@@ -199,6 +199,44 @@ long_interval_leaves_no_gaps(void)
 	scratch_remove(directory);
 }
 
+static struct flight_log *
+open_log(const struct flight_limits *limits, char path[SCRATCH_BYTES + 8])
+{
+	struct flight_damage damage;
+	struct flight_log *log;
+
+	scratch_make(directory, "history");
+	snprintf(path, SCRATCH_BYTES + 8, "%s/flight", directory);
+	CU_ASSERT_EQUAL_FATAL(flight_log_open(&log, path, limits, &damage), 0);
+	return log;
+}
+
+static void
+fast_clock_deletes_no_history(void)
+{
+	const int64_t year_ns = 365 * 86400 * SECOND_NS;
+	char path[SCRATCH_BYTES + 8];
+	struct flight_log *log = open_log(&(struct flight_limits){
+	    .age_ns = 7 * 86400 * SECOND_NS, .file_ns = 10 * SECOND_NS }, path);
+	struct history_curve curve;
+	struct moments moments;
+
+	moments_begin(&moments, 9, 1, SECOND_NS);
+	while (moments.step < 50) {
+		if (moments.step == 30)
+			moments.now.moment.wall_ns += year_ns;
+		if (moments.step == 35)
+			moments.now.moment.wall_ns -= year_ns;
+		CU_ASSERT_EQUAL(moments_append(&moments, log), 0);
+		flight_log_prune(log);
+	}
+	flight_log_close(log);
+	moments_end(&moments);
+	CU_ASSERT_EQUAL(read_curve("disk/sda", "busy", 1, 1, 5, &curve), 0);
+	history_free(&curve);
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
 	{ "short ranges come from the flight log",
 	    short_ranges_come_from_flight_log },
@@ -206,6 +244,7 @@ static const struct suite_test tests[] = {
 	    long_ranges_come_from_rrd_files },
 	{ "a long interval leaves no gaps", long_interval_leaves_no_gaps },
 	{ "missing data is reported", missing_data_reported },
+	{ "a fast clock deletes no history", fast_clock_deletes_no_history },
 };
 
 SUITE_MAIN("history", tests)
