@@ -237,9 +237,9 @@ flight_reader_next(struct flight_reader *reader)
 		result = open_file(reader, file);
 		if (result == -EBADMSG)
 			reader->damaged++;
-		else if (result != 0)
+		else if (result != 0 && result != -ENOENT)
 			return result;
-		/* Advance even if the header was corrupt, to skip that file. */
+		/* Skip a file that is corrupt, or has just been pruned. */
 		reader->sequence = file->sequence;
 	}
 }

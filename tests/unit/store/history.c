@@ -11,6 +11,7 @@
 #include <drover/rows.h>
 
 #include "store/flight_log.h"
+#include "store/flight_reader.h"
 #include "store/history.h"
 #include "store/series.h"
 #include "tests/unit/scratch.h"
@@ -237,6 +238,33 @@ fast_clock_deletes_no_history(void)
 	scratch_remove(directory);
 }
 
+static void
+replay_skips_pruned_files(void)
+{
+	struct flight_limits limits = { .file_ns = 10 * SECOND_NS };
+	char path[SCRATCH_BYTES + 8];
+	struct flight_log *log = open_log(&limits, path);
+	struct flight_reader *reader;
+	struct moments moments;
+
+	moments_begin(&moments, 9, 1, SECOND_NS);
+	while (moments.step < 35)
+		CU_ASSERT_EQUAL(moments_append(&moments, log), 0);
+	CU_ASSERT_EQUAL_FATAL(flight_reader_open(&reader, path), 0);
+	CU_ASSERT_EQUAL(flight_reader_next(reader), 1);
+	limits.bytes = 1;
+	flight_log_limit(log, &limits);
+	flight_log_prune(log);
+	while (flight_reader_next(reader) == 1)
+		continue;
+	CU_ASSERT_EQUAL(flight_reader_step(reader), 35);
+	CU_ASSERT_EQUAL(flight_reader_damaged(reader), 0);
+	flight_reader_close(reader);
+	flight_log_close(log);
+	moments_end(&moments);
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
 	{ "short ranges come from the flight log",
 	    short_ranges_come_from_flight_log },
@@ -245,6 +273,7 @@ static const struct suite_test tests[] = {
 	{ "a long interval leaves no gaps", long_interval_leaves_no_gaps },
 	{ "missing data is reported", missing_data_reported },
 	{ "a fast clock deletes no history", fast_clock_deletes_no_history },
+	{ "a replay skips pruned files", replay_skips_pruned_files },
 };
 
 SUITE_MAIN("history", tests)
