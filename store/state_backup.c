@@ -145,6 +145,17 @@ make_part(const char *path, char part[PATH_MAX])
 	return 0;
 }
 
+/* SQLite would apply the WAL of a deleted database to its replacement. */
+static int
+set_wal_aside(const char *path)
+{
+	char wal[PATH_MAX + 8], aside[PATH_MAX];
+
+	snprintf(wal, sizeof(wal), "%s-wal", path);
+	return access(wal, F_OK) != 0 ? 0 :
+	    file_set_aside(wal, "replaced", aside);
+}
+
 static int
 restore_locked(const char *path, sqlite3 *from,
     int (*before)(void *context), void *context, struct state_report *report)
@@ -160,6 +171,8 @@ restore_locked(const char *path, sqlite3 *from,
 	if (error == 0 && access(path, F_OK) == 0)
 		error = file_set_aside_database(path, "replaced",
 		    report->aside);
+	if (error == 0)
+		error = set_wal_aside(path);
 	if (error == 0)
 		error = rename(part, path) == 0 ? file_sync_name(path) : -errno;
 	unlink(part);

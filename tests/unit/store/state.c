@@ -713,6 +713,20 @@ old_audit_records_expire(void)
 	run_end(&run);
 }
 
+static void
+restore_ignores_orphaned_wal(void)
+{
+	begin(51);
+	steps(20);
+	CU_ASSERT_EQUAL_FATAL(back_up(run.state, place_of("backup")), 0);
+	steps(10);
+	copy_file(place_of("state-wal"), place_of("deleted-wal"), -1);
+	run_end(&run);
+	CU_ASSERT_EQUAL(state_restore(place_of("deleted"), place_of("backup"),
+	    NULL, NULL, &report), 0);
+	CU_ASSERT_EQUAL(check_file(place_of("deleted"), 51), 20);
+}
+
 static const struct suite_test tests[] = {
 	{ "the columns match the row fields", columns_match_row_fields },
 	{ "the loaded state equals the model", loaded_state_equals_model },
@@ -748,6 +762,7 @@ static const struct suite_test tests[] = {
 	{ "a full disk loses nothing", a_full_disk_loses_nothing },
 	{ "old audit records expire",
 	    old_audit_records_expire },
+	{ "a restore ignores an orphaned WAL", restore_ignores_orphaned_wal },
 };
 
 SUITE_MAIN("store-state", tests)
