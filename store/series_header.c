@@ -299,7 +299,8 @@ series_header_undo(const char *path)
 		error = restore_header(path, bytes + sizeof(head),
 		    length - sizeof(head));
 	free(bytes);
-	if (error == 0)
+	/* If the file has been deleted, there is nothing to roll back. */
+	if (error == 0 || error == -ENOENT)
 		error = series_header_disarm(path);
 	return error == 0 ? 1 : error;
 }

@@ -19,6 +19,7 @@
 #include "store/flight_log.h"
 #include "store/flight_reader.h"
 #include "store/series.h"
+#include "store/series_header.h"
 #include "store/series_parts.h"
 #include "tests/unit/killing.h"
 #include "tests/unit/scratch.h"
@@ -245,6 +246,13 @@ removed_or_damaged_files_recreated(void)
 	begin_moments(&moments);
 	take_rows(set, &moments);
 	CU_ASSERT_EQUAL(unlink(path), 0);
+	take_rows(set, &moments);
+	CU_ASSERT_EQUAL(access(path, F_OK), 0);
+	/* The file is removed after a crash has left its undo file. */
+	series_close(set);
+	CU_ASSERT_EQUAL(series_header_arm(path, 128), 0);
+	CU_ASSERT_EQUAL(unlink(path), 0);
+	set = open_set(6);
 	take_rows(set, &moments);
 	CU_ASSERT_EQUAL(access(path, F_OK), 0);
 	CU_ASSERT_EQUAL(complaints, 0);
