@@ -476,7 +476,7 @@ add_object_samples(struct series_set *set, const struct flight_image *image,
 		    63) != 0 ||
 		    !(own || is_stored_remotely(metrics, prefix, row)))
 			continue;
-		snprintf(key, sizeof(key), "%.63s/%s%.60s", node, prefix,
+		snprintf(key, sizeof(key), "%.63s/%s%.63s", node, prefix,
 		    (const char *)row + metrics->name_offset);
 		series = series_find(set, key, own ? SERIES_DEVICE :
 		    SERIES_REMOTE, metrics);

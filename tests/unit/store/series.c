@@ -680,6 +680,46 @@ files_flushed_together(void)
 	CU_ASSERT_TRUE(steps_that_write(16) <= 6);
 }
 
+/* Record two minutes in which change() modifies the device of each image. */
+static void
+record_device(void (*change)(struct drover_device_row *row))
+{
+	struct series_set *set;
+	struct moments moments;
+
+	begin();
+	set = open_set(6);
+	begin_moments(&moments);
+	while (moments.step < 120) {
+		free(moments_next(&moments));
+		change((void *)flight_row(
+		    &moments.now.tables[DROVER_TABLE_DEVICE], 0));
+		series_add_image(set, &moments.now);
+	}
+	CU_ASSERT_EQUAL(series_flush(set, NULL), 0);
+	CU_ASSERT_EQUAL(complaints, 0);
+	series_close(set);
+	moments_end(&moments);
+}
+
+static void
+lengthen_name(struct drover_device_row *row)
+{
+	snprintf(row->name, sizeof(row->name), "filesystem/%052d", 1);
+}
+
+static void
+long_device_name_kept_whole(void)
+{
+	char path[SCRATCH_BYTES + 80];
+
+	record_device(lengthen_name);
+	snprintf(path, sizeof(path), "%s/rrd/n00/filesystem-%052d.rrd",
+	    directory, 1);
+	CU_ASSERT_EQUAL(access(path, F_OK), 0);
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
 	{ "files are flushed together with one that is due",
 	    files_flushed_together },
@@ -697,6 +737,7 @@ static const struct suite_test tests[] = {
 	    start_with_slow_clock_loses_nothing },
 	{ "kills and torn pages corrupt no row",
 	    kills_and_torn_pages_corrupt_no_row },
+	{ "a long device name is kept whole", long_device_name_kept_whole },
 };
 
 SUITE_MAIN("series", tests)
