@@ -194,6 +194,15 @@ forget_lost_file(struct series_set *set, struct series *series)
 	return true;
 }
 
+static bool
+has_sources(const struct series *series)
+{
+	for (size_t i = 0; i < series->metrics->count; i++)
+		if (series->seen[i])
+			return true;
+	return false;
+}
+
 static int
 write_waiting(struct series_set *set, struct series *series, size_t count)
 {
@@ -201,6 +210,9 @@ write_waiting(struct series_set *set, struct series *series, size_t count)
 	int error = 0;
 
 	if (series->file == NULL) {
+		/* A file needs a data source, and these rows have no values. */
+		if (!has_sources(series))
+			return 0;
 		error = create_file(set, series, metrics);
 		if (error == 0)
 			series_metrics_place(series, metrics);

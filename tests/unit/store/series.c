@@ -720,6 +720,19 @@ long_device_name_kept_whole(void)
 	scratch_remove(directory);
 }
 
+static void
+clear_values(struct drover_device_row *row)
+{
+	row->busy = row->in = row->in_errors = NAN;
+}
+
+static void
+device_without_values_is_no_error(void)
+{
+	record_device(clear_values);
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
 	{ "files are flushed together with one that is due",
 	    files_flushed_together },
@@ -738,6 +751,8 @@ static const struct suite_test tests[] = {
 	{ "kills and torn pages corrupt no row",
 	    kills_and_torn_pages_corrupt_no_row },
 	{ "a long device name is kept whole", long_device_name_kept_whole },
+	{ "a device without values is no error",
+	    device_without_values_is_no_error },
 };
 
 SUITE_MAIN("series", tests)
