@@ -22,12 +22,13 @@ open_socket(const char *directory)
 	    "%s/%s", directory, RECORDER_SOCKET) >=
 	    sizeof(address.sun_path))
 		return -ENAMETOOLONG;
-	made = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	made = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (made == -1)
 		return -errno;
 	if (connect(made, (struct sockaddr *)&address, sizeof(address)) == 0)
 		return made;
-	error = -errno;
+	/* The backlog is full if the recorder has stalled. */
+	error = errno == EAGAIN ? -ETIMEDOUT : -errno;
 	close(made);
 	return error;
 }
@@ -48,6 +49,9 @@ read_answer(int made, struct recorder_response *response, int64_t until_ns)
 			return -ETIMEDOUT;
 		some = read(made, (char *)response + got,
 		    sizeof(*response) - got);
+		/* A signal has interrupted poll(). */
+		if (some == -1 && errno == EAGAIN)
+			continue;
 		if (some <= 0)
 			return some == 0 ? -ECONNRESET : -errno;
 		got += (size_t)some;

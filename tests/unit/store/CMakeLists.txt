@@ -25,7 +25,7 @@ drover_unit_test(store-merge SOURCES merge.c LIBS drover-api)
 drover_unit_test(store-counts SOURCES counts.c LIBS store-moments
 	drover-history drover-series)
 drover_unit_test(store-history SOURCES history.c LIBS store-moments
-	drover-history drover-series)
+	drover-history drover-recorder-client drover-series)
 drover_unit_test(store-series_lost SOURCES series_lost.c
 	${CMAKE_SOURCE_DIR}/daemon/recorder/rrd_process.c
 	LIBS store-moments drover-series-files)

@@ -4,15 +4,21 @@
  */
 #include <errno.h>
 #include <math.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <sys/un.h>
+#include <unistd.h>
 
 #include <drover/rows.h>
 
 #include "store/flight_log.h"
 #include "store/flight_reader.h"
 #include "store/history.h"
+#include "store/recorder_message.h"
 #include "store/series.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/store/moments.h"
@@ -265,6 +271,35 @@ replay_skips_pruned_files(void)
 	scratch_remove(directory);
 }
 
+static void
+on_alarm(int number)
+{
+	(void)number;
+}
+
+/* The signals would end a call that blocks, and must not affect the others. */
+static void
+flush_by_stalled_recorder_times_out(void)
+{
+	struct sockaddr_un address = { .sun_family = AF_UNIX };
+	int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+	scratch_make(directory, "history");
+	snprintf(address.sun_path, sizeof(address.sun_path),
+	    "%.90s/" RECORDER_SOCKET, directory);
+	CU_ASSERT_EQUAL_FATAL(bind(listener, (struct sockaddr *)&address,
+	    sizeof(address)), 0);
+	CU_ASSERT_EQUAL(listen(listener, 1), 0);
+	sigaction(SIGALRM, &(struct sigaction){ .sa_handler = on_alarm }, NULL);
+	setitimer(ITIMER_REAL, &(struct itimerval){ { 0, 5000 }, { 0, 5000 } },
+	    NULL);
+	for (int i = 0; i < 4; i++)
+		CU_ASSERT_EQUAL(recorder_flush(directory, 30), -ETIMEDOUT);
+	setitimer(ITIMER_REAL, &(struct itimerval){ { 0, 0 }, { 0, 0 } }, NULL);
+	close(listener);
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
 	{ "short ranges come from the flight log",
 	    short_ranges_come_from_flight_log },
@@ -274,6 +309,8 @@ static const struct suite_test tests[] = {
 	{ "missing data is reported", missing_data_reported },
 	{ "a fast clock deletes no history", fast_clock_deletes_no_history },
 	{ "a replay skips pruned files", replay_skips_pruned_files },
+	{ "a flush by a stalled recorder times out",
+	    flush_by_stalled_recorder_times_out },
 };
 
 SUITE_MAIN("history", tests)
