@@ -16,21 +16,25 @@ replicas_note(struct replicas *replicas, int64_t index, const char *chain)
 	str_copy(last->chain, sizeof(last->chain), chain);
 }
 
-/* Find or allocate the member's slot.  Returns NULL if all are in use. */
+/*
+ * Find or allocate the member's slot.  If all are in use, reuse the one that is
+ * furthest behind, which belongs to a former member.
+ */
 static struct replica_state *
 get_member(struct replicas *replicas, const char *node)
 {
-	struct replica_state *member;
-	size_t i;
+	struct replica_state *member, *spare = replicas->members;
 
-	for (i = 0; i < REPLICAS_MEMBERS_MAX; i++) {
+	for (size_t i = 0; i < REPLICAS_MEMBERS_MAX; i++) {
 		member = &replicas->members[i];
-		if (member->node[0] == '\0')
-			str_copy(member->node, sizeof(member->node), node);
 		if (strcmp(member->node, node) == 0)
 			return member;
+		if (member->node[0] == '\0' || member->index < spare->index)
+			spare = member;
 	}
-	return NULL;
+	memset(spare, 0, sizeof(*spare));
+	str_copy(spare->node, sizeof(spare->node), node);
+	return spare;
 }
 
 /* Return this node's hash at a log index, or NULL if it is not kept. */
@@ -52,8 +56,6 @@ replicas_differ(struct replicas *replicas, const char *node, int64_t index,
 	struct replica_state *member = get_member(replicas, node);
 	const struct replica_point *here;
 
-	if (member == NULL)
-		return false;
 	/* The member has restarted with an empty state. */
 	if (index < member->index)
 		member->odd = 0;

@@ -70,6 +70,21 @@ old_entries_forgotten(void)
 	CU_ASSERT_TRUE(replicas_differ(&replicas, "n2", 12, "y"));
 }
 
+static void
+former_members_give_up_their_slots(void)
+{
+	char name[16];
+
+	apply_until(100);
+	for (int i = 0; i < REPLICAS_MEMBERS_MAX; i++) {
+		snprintf(name, sizeof(name), "former%d", i);
+		CU_ASSERT_FALSE(replicas_differ(&replicas, name, 30, "30"));
+	}
+	CU_ASSERT_FALSE(replicas_differ(&replicas, "n2", 40, "x"));
+	CU_ASSERT_FALSE(replicas_differ(&replicas, "n3", 40, "40"));
+	CU_ASSERT_TRUE(replicas_differ(&replicas, "n2", 41, "y"));
+}
+
 static const struct suite_test tests[] = {
 	{ "a lagging member has not diverged",
 	    lagging_member_has_not_diverged },
@@ -78,6 +93,8 @@ static const struct suite_test tests[] = {
 	{ "a reinitialized member is compared afresh",
 	    reinitialized_member_compared_afresh },
 	{ "old entries are forgotten", old_entries_forgotten },
+	{ "former members give up their slots",
+	    former_members_give_up_their_slots },
 };
 
 SUITE_MAIN("core-replicas", tests)
