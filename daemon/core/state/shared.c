@@ -210,11 +210,10 @@ watch_others(struct shared *shared, const struct consensus_status *status)
 	/* A node that has not been added yet knows of no voters. */
 	if (others == shared->others || status->voters == 0)
 		return;
-	shared->others = others;
-	if (others)
-		(void)mark_set(shared, MARK_OTHERS);
-	else
+	if (!others)
 		mark_clear(shared, MARK_OTHERS);
+	/* If the marker cannot be written, the next tick tries again. */
+	shared->others = others && mark_set(shared, MARK_OTHERS) == 0;
 }
 
 static void
