@@ -6,12 +6,10 @@
 #include "store/counts_batch.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "lib/file.h"
@@ -110,7 +108,6 @@ create_file(struct counts_batch *batch, char *diagnostic)
 	char text[COUNTS_COUNTER_COUNT + ARRAY_SIZE(archives)][ARGUMENT_BYTES];
 	const char *words[COUNTS_BUCKETS + ARRAY_SIZE(archives)];
 	size_t count = 0, texts = 0;
-	int file;
 
 	for (; count < counts_width(batch->part); count++) {
 		words[count] = bucket_sources[count];
@@ -133,14 +130,7 @@ create_file(struct counts_batch *batch, char *diagnostic)
 	    batch->path, words, count, COUNTS_STEP_MS / MS_PER_S,
 	    (batch->last_ms - 1) / DAY_MS * DAY_MS / MS_PER_S }, diagnostic))
 		return -EREMOTEIO;
-	(void)chmod(batch->path, 0640);
-	/* Large cached folios would make each update write more. */
-	if ((file = open(batch->path, O_RDWR | O_CLOEXEC)) != -1) {
-		(void)fsync(file);
-		(void)posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED);
-		close(file);
-	}
-	return file_sync_name(batch->path);
+	return series_file_finish(batch->path);
 }
 
 /* Move a piece into the period that can still be written. */

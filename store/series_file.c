@@ -86,19 +86,21 @@ archive_arguments(char (*text)[ARGUMENT_BYTES], enum series_kind kind)
 }
 
 /*
- * Sync a new file and drop it from the page cache.  Later accesses then load
- * single pages, instead of large folios that a one-row update would dirty.
+ * Once the file has left the page cache, accesses load single pages, instead of
+ * large folios that a one-row update would dirty.
  */
-static void
-drop_from_cache(const char *path)
+int
+series_file_finish(const char *path)
 {
-	int file = open(path, O_RDWR | O_CLOEXEC);
+	int file;
 
-	if (file == -1)
-		return;
-	(void)fsync(file);
-	(void)posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED);
-	close(file);
+	(void)chmod(path, 0640);
+	if ((file = open(path, O_RDWR | O_CLOEXEC)) != -1) {
+		(void)fsync(file);
+		(void)posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED);
+		close(file);
+	}
+	return file_sync_name(path);
 }
 
 static int
@@ -124,11 +126,7 @@ create_rrd(const char *path, enum series_kind kind, const char *const *names,
 		arguments[i] = text[i];
 	error = call_librrd(&(struct series_rrd_call){ SERIES_RRD_CREATE, path,
 	    arguments, n, series_step_s(kind), start });
-	if (error != 0)
-		return error;
-	(void)chmod(path, 0640);
-	drop_from_cache(path);
-	return file_sync_name(path);
+	return error != 0 ? error : series_file_finish(path);
 }
 
 static int

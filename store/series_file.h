@@ -60,6 +60,8 @@ uint64_t series_file_bytes(enum series_kind kind, size_t count);
 int	series_file_open(struct series_file *file, const char *path,
 	    enum series_kind kind, const char *const *names, size_t count,
 	    time_t start, bool *undone);
+/* Set the mode of a new RRD file, sync it and drop it from the page cache. */
+int	series_file_finish(const char *path);
 /* Return the index of a data source, or -ENOENT. */
 int	series_file_find(const struct series_file *file, const char *name);
 /*

@@ -284,8 +284,8 @@ static void
 follow_fault(struct drover_prediction_row *row, const struct shared *shared,
     const struct row_fault *fault)
 {
-	char symptom[FAULT_TEXT_BYTES], text[sizeof(row->text)], key[24];
-	const struct drover_fault_row *published = NULL;
+	char symptom[FAULT_TEXT_BYTES], text[sizeof(row->text)];
+	const struct drover_fault_row *published;
 
 	wording_get_symptom(symptom, shared->published, fault);
 	COPY(text, symptom);
@@ -294,9 +294,7 @@ follow_fault(struct drover_prediction_row *row, const struct shared *shared,
 	COPY(row->text, text);
 	/* Only a predictor that has proven itself opens a fault. */
 	row->unproven = false;
-	snprintf(key, sizeof(key), "%" PRId64, fault->id);
-	if (shared->published != NULL)
-		published = table_image_row(shared->published, key);
+	published = wording_find_row(shared->published, fault->id);
 	if (published != NULL)
 		fill_forecast(row, &(struct trend_span){
 		    .expected_s = published->expected_in,
