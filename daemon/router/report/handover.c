@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "lib/str.h"
@@ -113,19 +114,39 @@ collect_file(struct tally *tally, const char *path)
 	drover_segment_detach(segment);
 }
 
-void
-handover_collect(struct tally *tally, const char *directory)
+/* Returns false if the directory was read and had no saved counts. */
+static bool
+collect_files(struct tally *tally, const char *directory)
 {
 	DIR *opened = opendir(directory);
 	const struct dirent *entry;
 	char path[PATH_MAX];
+	bool found = false;
 
-	while (opened != NULL && (entry = readdir(opened)) != NULL)
-		if (str_has_prefix(entry->d_name, PREFIX) &&
-		    str_has_suffix(entry->d_name, SUFFIX) &&
+	if (opened == NULL)
+		return true;
+	while ((entry = readdir(opened)) != NULL) {
+		if (!str_has_prefix(entry->d_name, PREFIX) ||
+		    !str_has_suffix(entry->d_name, SUFFIX) ||
 		    (size_t)snprintf(path, sizeof(path), "%s/%s", directory,
-		    entry->d_name) < sizeof(path))
-			collect_file(tally, path);
-	if (opened != NULL)
-		closedir(opened);
+		    entry->d_name) >= sizeof(path))
+			continue;
+		collect_file(tally, path);
+		found = true;
+	}
+	closedir(opened);
+	return found;
+}
+
+void
+handover_collect(struct tally *tally, const char *directory, time_t *checked_s)
+{
+	time_t now_s = time(NULL);
+	struct stat status;
+
+	if (stat(directory, &status) != 0 || status.st_mtime == *checked_s)
+		return;
+	/* A further change within the same second would keep the time. */
+	if (!collect_files(tally, directory) && status.st_mtime < now_s - 1)
+		*checked_s = status.st_mtime;
 }

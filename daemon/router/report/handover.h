@@ -8,6 +8,7 @@
 #define DROVER_ROUTER_HANDOVER_H
 
 #include <stdbool.h>
+#include <time.h>
 
 #include <drover/segment.h>
 
@@ -21,7 +22,12 @@ void	handover_adopt(struct tally *tally,
  * this is the last call, wait until the previous file has been collected.
  */
 void	handover_save(struct tally *tally, const char *directory, bool last);
-/* Add the counts that other routers have saved, and delete their files. */
-void	handover_collect(struct tally *tally, const char *directory);
+/*
+ * Add the counts that other routers have saved, and delete their files.
+ * *checked_s, which starts at 0, keeps the modification time at which the
+ * directory had no such files, so that it is not listed again until it changes.
+ */
+void	handover_collect(struct tally *tally, const char *directory,
+	    time_t *checked_s);
 
 #endif

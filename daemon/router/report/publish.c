@@ -665,7 +665,8 @@ publish_now(struct seg_publisher *publisher)
 	put_all_routes(publisher);
 	put_requests(publisher);
 	tally_step(&publisher->tally, read_clock(publisher));
-	handover_collect(&publisher->tally, find_directory(publisher, path));
+	handover_collect(&publisher->tally, find_directory(publisher, path),
+	    &publisher->handover_s);
 	put_counts(publisher, true);
 	put_counts(publisher, false);
 	finish_table(publisher, DROVER_TABLE_TRAFFIC);

@@ -104,6 +104,7 @@ struct seg_publisher {
 	bool				 left;	/* see publish_leave() */
 	int				 error;		/* last error logged */
 	struct tally			 tally;
+	time_t				 handover_s; /* see handover.h */
 	struct trouble_list		 trouble;	/* for publish_now() */
 };
 

@@ -2,6 +2,7 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <utime.h>
 
 #include "router/report/handover.h"
 #include "tests/unit/scratch.h"
@@ -170,16 +171,20 @@ successor_collects_each_count_once(void)
 {
 	static struct tally successor;
 	char directory[SCRATCH_BYTES];
+	time_t checked_s = 0;
 
 	scratch_make(directory, "handover");
+	CU_ASSERT_EQUAL(utime(directory, &(struct utimbuf){ 1000, 1000 }), 0);
+	handover_collect(&successor, directory, &checked_s);
+	CU_ASSERT_EQUAL(checked_s, 1000);
 	reset();
 	for (int i = 0; i < 3; i++) {
 		end_stream(&served);
 		step();
 		handover_save(&tally, directory, i == 2);
 	}
-	handover_collect(&successor, directory);
-	handover_collect(&successor, directory);
+	handover_collect(&successor, directory, &checked_s);
+	handover_collect(&successor, directory, &checked_s);
 	CU_ASSERT_EQUAL_FATAL(successor.count, 1);
 	CU_ASSERT_EQUAL(successor.models[0].counters.requests, 3);
 	CU_ASSERT_EQUAL(successor.models[0].counters.tokens, 33);
