@@ -125,7 +125,10 @@ model_list_parse(enum merge_list list, unsigned int kind, const char *body,
 
 	entries = json_object_get(root, kind == SCHEDULE_OLLAMA ?
 	    lists[list].entries : "data");
-	if (!json_is_array(entries))
+	/* Ollama writes null for an empty list. */
+	if (json_is_null(entries))
+		entries = json_array();
+	else if (!json_is_array(entries))
 		entries = NULL;
 	else if (kind == SCHEDULE_OLLAMA)
 		json_incref(entries);

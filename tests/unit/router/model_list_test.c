@@ -182,6 +182,18 @@ list_empty_if_no_backend_responds(void)
 	free(text);
 }
 
+/* This is the response of an Ollama that has no models. */
+static void
+null_is_empty_list(void)
+{
+	json_t *given = read_list(MERGE_MODELS, SCHEDULE_OLLAMA,
+	    "{\"object\":\"list\",\"data\":null}");
+	char *text = merge(MERGE_MODELS, &given, 1);
+
+	CU_ASSERT_STRING_EQUAL(text, "{\"object\":\"list\",\"data\":[]}");
+	free(text);
+}
+
 static const struct suite_test tests[] = {
 	{ "a backend's entries are preserved verbatim",
 	    backend_entries_preserved_verbatim },
@@ -197,6 +209,7 @@ static const struct suite_test tests[] = {
 	{ "invalid responses are rejected", invalid_responses_rejected },
 	{ "the list is empty if no backend responds",
 	    list_empty_if_no_backend_responds },
+	{ "null is an empty list", null_is_empty_list },
 };
 
 SUITE_MAIN("merge", tests)
