@@ -17,15 +17,19 @@
  * Some servers give every call index 0, so a new name and ID also start one.
  */
 static json_t *
-find_call(const json_t *calls, size_t index, const json_t *id,
+find_call(const json_t *calls, json_int_t index, const json_t *id,
     const json_t *name)
 {
 	size_t count = json_array_size(calls);
-	json_t *call = json_array_get(calls, count - 1);
 	const json_t *known;
+	json_t *call;
 
-	if (json_get_integer(call, "index") != (json_int_t)index)
-		call = json_array_get(calls, index);
+	while (count > 0 && json_get_integer(json_array_get(calls, count - 1),
+	    "index") != index)
+		count--;
+	if (count == 0)
+		return NULL;
+	call = json_array_get(calls, count - 1);
 	known = json_object_get(call, "id");
 	return json_string_length(name) > 0 && json_string_length(id) > 0 &&
 	    known != NULL && !json_equal(known, id) ? NULL : call;
@@ -34,25 +38,23 @@ find_call(const json_t *calls, size_t index, const json_t *id,
 void
 translate_call_part(json_t *calls, const json_t *part)
 {
-	size_t index = (size_t)json_get_integer(part, "index"),
-	    count = json_array_size(calls);
+	json_int_t index = json_get_integer(part, "index");
+	size_t count = json_array_size(calls);
 	const json_t *function = json_object_get(part, "function");
 	json_t *id = json_object_get(part, "id");
 	json_t *name = json_object_get(function, "name");
 	const char *more = json_get_string(function, "arguments");
-	json_t *call;
+	json_t *call = find_call(calls, index, id, name);
 
-	if (index > count)
-		return;
-	call = find_call(calls, index, id, name);
 	if (call == NULL) {
 		json_array_append_new(calls, json_pack("{s:I, s:s, s:s}",
-		    "index", (json_int_t)index, "name", "", "arguments", ""));
+		    "index", index, "name", "", "arguments", ""));
 		call = json_array_get(calls, count);
 	}
 	if (json_string_length(id) > 0)
 		json_object_set(call, "id", id);
-	if (json_is_string(name))
+	/* Some servers send an empty name with every later fragment. */
+	if (json_string_length(name) > 0)
 		json_object_set(call, "name", name);
 	if (more != NULL)
 		json_object_set_new(call, "arguments", json_sprintf("%s%s",
@@ -72,7 +74,8 @@ translate_calls(const json_t *calls)
 	list = json_array();
 	json_array_foreach(calls, i, call) {
 		text = json_get_string(call, "arguments");
-		arguments = text == NULL ? NULL : json_loads(text, 0, NULL);
+		arguments = text == NULL ? NULL :
+		    json_loads(text, JSON_ALLOW_NUL, NULL);
 		json_array_append_new(list, json_pack(
 		    "{s:O*, s:{s:I, s:O, s:o}}", "id",
 		    json_object_get(call, "id"), "function", "index",

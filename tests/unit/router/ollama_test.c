@@ -93,6 +93,32 @@ calls_with_equal_indexes_kept_apart(void)
 	translation_free(translation);
 }
 
+#define CALL(json)	EVENT("{\"choices\":[{\"delta\":{\"tool_calls\":[" \
+	json "]}}]}")
+
+/* Check the member of the message that a non-streaming client gets. */
+static bool
+message_has(const char *events, const char *member, const char *expected)
+{
+	char *said;
+	json_t *whole;
+	bool same;
+
+	begin("/api/chat", "{\"stream\":false,\"messages\":["
+	    "{\"role\":\"user\",\"content\":\"a\"}]}",
+	    "/v1/chat/completions");
+	said = answer(200, events, 7);
+	whole = json_loads(said, JSON_ALLOW_NUL, NULL);
+	free(said);
+	said = json_dumps(json_object_get(json_object_get(whole, "message"),
+	    member), JSON_COMPACT | JSON_ENCODE_ANY);
+	same = said != NULL && strcmp(said, expected) == 0;
+	free(said);
+	json_decref(whole);
+	translation_free(translation);
+	return same;
+}
+
 /* The output must not depend on the piece size, and reasoning is separate. */
 static void
 each_part_becomes_one_line(void)
@@ -341,6 +367,29 @@ raw_logprobs_converted(void)
 	translation_free(translation);
 }
 
+static void
+unusual_fragments_merged(void)
+{
+	CU_ASSERT_TRUE(message_has(
+	    CALL("{\"index\":0,\"function\":{\"name\":\"f\"}}")
+	    CALL("{\"index\":0,\"function\":{\"name\":\"\","
+	    "\"arguments\":\"{}\"}}") "data: [DONE]\n\n", "tool_calls",
+	    "[{\"function\":{\"index\":0,\"name\":\"f\",\"arguments\":{}}}]"));
+	CU_ASSERT_TRUE(message_has(
+	    CALL("{\"index\":1,\"function\":{\"name\":\"f\"}}")
+	    CALL("{\"index\":2,\"function\":{\"name\":\"g\"}}")
+	    CALL("{\"index\":1,\"function\":{\"arguments\":\"{\\\"a\\\":1}\"}}")
+	    "data: [DONE]\n\n", "tool_calls",
+	    "[{\"function\":{\"index\":0,\"name\":\"f\","
+	    "\"arguments\":{\"a\":1}}},"
+	    "{\"function\":{\"index\":1,\"name\":\"g\",\"arguments\":{}}}]"));
+	CU_ASSERT_TRUE(message_has(
+	    CALL("{\"index\":0,\"function\":{\"name\":\"f\","
+	    "\"arguments\":\"{\\\"a\\\":\\\"\\\\u0000\\\"}\"}}")
+	    "data: [DONE]\n\n", "tool_calls", "[{\"function\":{\"index\":0,"
+	    "\"name\":\"f\",\"arguments\":{\"a\":\"\\u0000\"}}}]"));
+}
+
 static const struct suite_test tests[] = {
 	{ "the log probabilities of a raw prompt are converted",
 	    raw_logprobs_converted },
@@ -358,6 +407,7 @@ static const struct suite_test tests[] = {
 	{ "errors use Ollama's format", errors_use_ollama_format },
 	{ "an error ends the response", error_ends_response },
 	{ "an incomplete response is an error", incomplete_response_error },
+	{ "unusual fragments of calls are merged", unusual_fragments_merged },
 };
 
 SUITE_MAIN("router translate", tests)
