@@ -224,6 +224,8 @@ const char *chat_response_part(void *state, const char *bytes, size_t length,
 	    size_t *output_bytes);
 const char *chat_response_type(const void *state);
 int	chat_response_status(const void *state, int status);
+/* Return a delta's reasoning text, for which servers use two member names. */
+json_t	*chat_response_reasoning(const json_t *delta);
 /* Append to the open block's text, or return that text as a JSON string. */
 void	chat_response_add_text(struct chat_response *response,
 	    const json_t *text);

@@ -128,11 +128,10 @@ parse_usage(struct chat_response *response, const json_t *usage)
 	response->tokens = json_get_integer(usage, "completion_tokens");
 }
 
-/* Return a delta's reasoning text, for which servers use two member names. */
-static const json_t *
-thinking_of(const json_t *delta)
+json_t *
+chat_response_reasoning(const json_t *delta)
 {
-	const json_t *thinking = json_object_get(delta, "reasoning_content");
+	json_t *thinking = json_object_get(delta, "reasoning_content");
 
 	return json_string_length(thinking) > 0 ? thinking :
 	    json_object_get(delta, "reasoning");
@@ -166,7 +165,8 @@ parse_event(struct chat_response *response, const json_t *event)
 		parse_error(response, error);
 		return;
 	}
-	emit_string(response, thinking_of(delta), response->events->thinking);
+	emit_string(response, chat_response_reasoning(delta),
+	    response->events->thinking);
 	emit_text(response, json_object_get(delta, "content"),
 	    reason != NULL || json_array_size(calls) > 0);
 	json_array_foreach(calls, i, call)

@@ -291,10 +291,7 @@ handle_choice(struct translation *translation, const json_t *choice)
 		    translation->top_count);
 	handle_text(translation, delta != NULL ?
 	    json_object_get(delta, "content") :
-	    json_object_get(choice, "text"),
-	    json_is_string(json_object_get(delta, "reasoning")) ?
-	    json_object_get(delta, "reasoning") :
-	    json_object_get(delta, "reasoning_content"));
+	    json_object_get(choice, "text"), chat_response_reasoning(delta));
 	json_array_foreach(json_object_get(delta, "tool_calls"), i, call)
 		translate_call_part(translation->calls, call);
 	if (reason == NULL)

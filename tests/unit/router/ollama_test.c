@@ -390,6 +390,14 @@ unusual_fragments_merged(void)
 	    "\"name\":\"f\",\"arguments\":{\"a\":\"\\u0000\"}}}]"));
 }
 
+static void
+empty_member_hides_no_reasoning(void)
+{
+	CU_ASSERT_TRUE(message_has(EVENT("{\"choices\":[{\"delta\":"
+	    "{\"reasoning\":\"\",\"reasoning_content\":\"hm\"}}]}")
+	    "data: [DONE]\n\n", "thinking", "\"hm\""));
+}
+
 static const struct suite_test tests[] = {
 	{ "the log probabilities of a raw prompt are converted",
 	    raw_logprobs_converted },
@@ -408,6 +416,8 @@ static const struct suite_test tests[] = {
 	{ "an error ends the response", error_ends_response },
 	{ "an incomplete response is an error", incomplete_response_error },
 	{ "unusual fragments of calls are merged", unusual_fragments_merged },
+	{ "an empty member hides no reasoning",
+	    empty_member_hides_no_reasoning },
 };
 
 SUITE_MAIN("router translate", tests)
