@@ -18,6 +18,7 @@ struct open_calls {
 		int			number;
 	}	all[OPEN_CALLS_MAX];
 	size_t	count;
+	int	next_number;	/* unique within the request */
 };
 
 /* llama-server uses 32-bit integers. */
@@ -199,7 +200,7 @@ static void
 add_calls(struct chat_request *request, struct json_part calls,
     struct open_calls *open)
 {
-	struct open_call call = { .number = 0 };
+	struct open_call call;
 	struct json_part element, function, arguments;
 
 	open->count = 0;
@@ -207,6 +208,7 @@ add_calls(struct chat_request *request, struct json_part calls,
 	JSON_EACH(element, calls) {
 		function = json_part_get(element, "function");
 		arguments = json_part_get(function, "arguments");
+		call.number = open->next_number++;
 		call.id = json_part_get(element, "id");
 		call.name = json_part_get(function, "name");
 		chat_put(request, "%,{'id':");
@@ -216,7 +218,6 @@ add_calls(struct chat_request *request, struct json_part calls,
 		    (struct json_part){ "{}", 2 } : arguments);
 		if (open->count < OPEN_CALLS_MAX)
 			open->all[open->count++] = call;
-		call.number++;
 	}
 	chat_put(request, "]");
 }

@@ -229,6 +229,27 @@ each_option_translated(void)
 	translation_free(translation);
 }
 
+static void
+generated_call_ids_unique(void)
+{
+#define TURN(name)							\
+	"{\"role\":\"assistant\",\"tool_calls\":[{\"function\":"	\
+	"{\"name\":\"" name "\"}}]},{\"role\":\"tool\",\"content\":\"1\"}"
+	json_t *request = ask("/api/chat", "{\"messages\":[" TURN("f") ","
+	    TURN("g") "]}", "/v1/chat/completions");
+	json_t *messages = json_object_get(request, "messages");
+
+	CU_ASSERT_TRUE(is(json_object_get(json_array_get(messages, 1),
+	    "tool_call_id"), "\"call_0\""));
+	CU_ASSERT_TRUE(is(json_object_get(json_array_get(json_object_get(
+	    json_array_get(messages, 2), "tool_calls"), 0), "id"),
+	    "\"call_1\""));
+	CU_ASSERT_TRUE(is(json_object_get(json_array_get(messages, 3),
+	    "tool_call_id"), "\"call_1\""));
+	json_decref(request);
+	translation_free(translation);
+}
+
 static const struct suite_test tests[] = {
 	{ "options are renamed", options_renamed },
 	{ "untranslatable requests are rejected",
@@ -238,6 +259,7 @@ static const struct suite_test tests[] = {
 	    requests_that_ollama_accepts_accepted },
 	{ "tool results are matched to calls", tool_results_matched_to_calls },
 	{ "each option is translated", each_option_translated },
+	{ "generated call IDs are unique", generated_call_ids_unique },
 };
 
 SUITE_MAIN("router translate request", tests)
