@@ -1,5 +1,6 @@
 /* Translates Ollama requests to OpenAI requests; see ollama.h. */
 #include <ctype.h>
+#include <math.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -26,6 +27,7 @@ struct open_calls {
 
 enum type {
 	INTEGER,
+	SEED,
 	REAL,
 	SWITCH,
 	WORDS
@@ -47,7 +49,7 @@ static const struct {
 } options[] = {
 	OPTION("num_predict", "max_tokens", INTEGER, "integer"),
 	OPTION("num_keep", "n_keep", INTEGER, "integer"),
-	OPTION("seed", "seed", INTEGER, "integer"),
+	OPTION("seed", "seed", SEED, "integer"),
 	OPTION("top_k", "top_k", INTEGER, "integer"),
 	OPTION("repeat_last_n", "repeat_last_n", INTEGER, "integer"),
 	OPTION("temperature", "temperature", REAL, "float32"),
@@ -95,11 +97,22 @@ translate_integer(struct json_part value)
 	return number > MOST ? MOST : number < -MOST ? -MOST : (int)number;
 }
 
+/* Wrap a large seed around, because clamping would make all of them equal. */
+static int
+wrap_seed(struct json_part value)
+{
+	double number = strtod(value.at, NULL);
+
+	return isfinite(number) ? (int)fmod(number, MOST + 1.0) : 0;
+}
+
 static void
 add_option(struct chat_request *request, const char *name, enum type type,
     struct json_part value)
 {
-	if (type != INTEGER)
+	if (type == SEED)
+		chat_put(request, ",%s:%d", name, wrap_seed(value));
+	else if (type != INTEGER)
 		chat_put(request, ",%s:%v", name, value);
 	/* Both 0 and -1 mean no token limit. */
 	else if (translate_integer(value) > 0 ||

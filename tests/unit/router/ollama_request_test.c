@@ -186,6 +186,9 @@ each_option_translated(void)
 		{ "\"options\":{\"num_predict\":0}", "max_tokens", NULL },
 		{ "\"options\":{\"num_predict\":1e300}", "max_tokens",
 		    "2147483647" },
+		{ "\"options\":{\"seed\":-1}", "seed", "-1" },
+		{ "\"options\":{\"seed\":3000000000}", "seed", "852516352" },
+		{ "\"options\":{\"seed\":3000000001}", "seed", "852516353" },
 		{ "\"tools\":[{\"function\":{\"name\":\"b\"}}],"
 		    "\"logprobs\":true", "tools", "[{\"type\":\"function\","
 		    "\"function\":{\"name\":\"b\"}}]" },
