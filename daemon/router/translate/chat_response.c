@@ -109,9 +109,8 @@ parse_tool_call(struct chat_response *response, const json_t *part)
 	if (is_new_call(response, index, id, name)) {
 		response->calls = true;
 		response->call = index;
-		str_copy(response->call_id, sizeof(response->call_id),
-		    id != NULL ? id : "");
-		response->events->call(response, response->call_id, name);
+		str_copy(response->call_id, sizeof(response->call_id), id);
+		response->events->call(response, id != NULL ? id : "", name);
 	}
 	if (response->calls)
 		emit_string(response, arguments, response->events->arguments);

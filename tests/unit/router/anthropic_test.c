@@ -299,6 +299,21 @@ newer_members_translated(void)
 	translator_free(translator);
 }
 
+static void
+long_call_id_kept(void)
+{
+#define LONG_ID	"call_0123456789012345678901234567890123456789"		\
+	"0123456789012345678901234567890123456789"
+	char *said;
+
+	json_decref(request_of(plain, false));
+	said = answer(200, DELTA("{\"tool_calls\":[{\"id\":\"" LONG_ID "\","
+	    "\"function\":{\"name\":\"sum\"}}]}") END("tool_calls"), 100);
+	CU_ASSERT_PTR_NOT_NULL(strstr(said, "\"" LONG_ID "\""));
+	free(said);
+	translator_free(translator);
+}
+
 static const struct suite_test tests[] = {
 	{ "newer members are translated", newer_members_translated },
 	{ "blocks become messages", blocks_become_messages },
@@ -310,6 +325,7 @@ static const struct suite_test tests[] = {
 	{ "errors are translated", errors_translated },
 	{ "tokens are counted by processing the prompt",
 	    tokens_counted_by_processing_prompt },
+	{ "a long call ID is kept", long_call_id_kept },
 };
 
 SUITE_MAIN("router translate messages", tests)
