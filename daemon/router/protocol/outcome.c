@@ -341,7 +341,7 @@ outcome_message(const char *body, size_t length, char *message, size_t size)
 	static const char *const names[] = { "message" };
 	struct json_part error, text;
 	const char *begin = memchr(body, '{', length);
-	char whole[1024], *at;
+	char *whole, *at;
 
 	message[0] = '\0';
 	if (begin == NULL)
@@ -350,9 +350,11 @@ outcome_message(const char *body, size_t length, char *message, size_t size)
 		return;
 	if (json_members(error, names, &text, 1, NULL) != 0)
 		text = error;
-	if (json_part_text(text, whole, sizeof(whole)) < 0)
-		return;
-	str_copy(message, size, whole);
+	/* Decoding never makes a string longer. */
+	whole = malloc(text.length + 1);
+	if (whole != NULL && json_part_text(text, whole, text.length + 1) >= 0)
+		str_copy(message, size, whole);
+	free(whole);
 	for (at = message; *at != '\0'; at++)
 		if ((unsigned char)*at < ' ')
 			*at = ' ';

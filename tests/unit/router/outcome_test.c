@@ -238,6 +238,20 @@ failure_inside_event(void)
 	    "\"error\":null}\n\ndata: [DONE]\n\n"), TICKET_DONE);
 }
 
+static void
+long_message_truncated(void)
+{
+	char body[4096], message[8];
+	size_t length = (size_t)snprintf(body, sizeof(body),
+	    "{\"error\":\"tiny does not support tools: %03000d\"}", 0);
+	uint32_t demanded;
+
+	outcome_message(body, length, message, sizeof(message));
+	CU_ASSERT_STRING_EQUAL(message, "tiny do");
+	CU_ASSERT_EQUAL(decline_parse(400, body, length, &demanded),
+	    TICKET_DECLINED_CAPABILITY);
+}
+
 static const struct suite_test tests[] = {
 	{ "a failure is found inside an ordinary event",
 	    failure_inside_event },
@@ -262,6 +276,7 @@ static const struct suite_test tests[] = {
 	    server_message_reduced_to_one_line },
 	{ "similar requests have the same shape",
 	    similar_requests_have_same_shape },
+	{ "a long message is truncated", long_message_truncated },
 };
 
 SUITE_MAIN("router-outcome", tests)
