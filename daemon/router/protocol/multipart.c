@@ -118,6 +118,16 @@ parse_disposition(struct part *part, struct span rest)
 	return part->name.at == NULL ? -EINVAL : 0;
 }
 
+/* Check whether a header of a part leaves the value as it is. */
+static bool
+is_plain_header(struct span name, struct span value)
+{
+	if (span_is(name, "content-transfer-encoding"))
+		return span_is(value, "7bit") || span_is(value, "8bit") ||
+		    span_is(value, "binary");
+	return span_is(name, "content-type") || span_is(name, "content-length");
+}
+
 /* Parse the header lines of a part, each with its line ending. */
 static int
 parse_part_head(struct part *part, struct span head)
@@ -138,8 +148,7 @@ parse_part_head(struct part *part, struct span head)
 		if (span_is(name, "content-disposition")) {
 			if (parse_disposition(part, line) != 0)
 				return -EINVAL;
-		} else if (!span_is(name, "content-type") &&
-		    !span_is(name, "content-length"))
+		} else if (!is_plain_header(name, line))
 			part->plain = false;
 	}
 	return head.length == 0 && part->name.at != NULL ? 0 : -EINVAL;
@@ -208,17 +217,32 @@ read_parts(struct span rest, const char *mark, struct span *fields)
 	return error;
 }
 
+/* In another character set, a server could read other names from the form. */
+static bool
+extends_ascii(struct span charset)
+{
+	return span_is(charset, "utf-8") || span_is(charset, "iso-8859-1") ||
+	    span_is(charset, "us-ascii");
+}
+
 static int
 parse_boundary(char mark[BOUNDARY_BYTES + 5], const char *type)
 {
 	struct span rest = { type + strlen(TYPE), strlen(type) - strlen(TYPE) };
-	struct span name, value;
+	struct span name, value, boundary = { 0 };
 
-	if (parse_parameter(&rest, &name, &value) != 0 || rest.length > 0 ||
-	    !span_is(name, "boundary") || value.length > BOUNDARY_BYTES)
+	while (rest.length > 0) {
+		if (parse_parameter(&rest, &name, &value) != 0)
+			return -EINVAL;
+		if (span_is(name, "boundary") && boundary.at == NULL)
+			boundary = value;
+		else if (!span_is(name, "charset") || !extends_ascii(value))
+			return -EINVAL;
+	}
+	if (boundary.at == NULL || boundary.length > BOUNDARY_BYTES)
 		return -EINVAL;
 	snprintf(mark, BOUNDARY_BYTES + 5, LINE_END "--%.*s",
-	    (int)value.length, value.at);
+	    (int)boundary.length, boundary.at);
 	return 0;
 }
 

@@ -131,12 +131,33 @@ ambiguous_form_rejected(void)
 	    MODEL("a") END), 400);
 }
 
+static void
+harmless_encodings_accepted(void)
+{
+	struct request_fields fields;
+
+	CU_ASSERT_EQUAL(read_form(&fields, TYPE "; charset=UTF-8",
+	    MODEL("a") END), 0);
+	CU_ASSERT_EQUAL(read_form(&fields,
+	    "multipart/form-data; charset=ISO-8859-1; boundary=xyz",
+	    MODEL("a") END), 0);
+	CU_ASSERT_EQUAL(read_form(&fields, TYPE,
+	    "--xyz\r\nContent-Disposition: form-data; name=\"model\"\r\n"
+	    "Content-Transfer-Encoding: 8bit\r\n\r\na\r\n" END), 0);
+	CU_ASSERT_STRING_EQUAL(fields.model, "a");
+	CU_ASSERT_EQUAL(read_form(&fields, TYPE "; charset=utf-16",
+	    MODEL("a") END), 400);
+	CU_ASSERT_EQUAL(read_form(&fields,
+	    "multipart/form-data; charset=utf-8", MODEL("a") END), 400);
+}
+
 static const struct suite_test tests[] = {
 	{ "a multipart form is recognized", multipart_form_recognized },
 	{ "reads the model", reads_the_model },
 	{ "a form without a model is accepted", form_without_model_accepted },
 	{ "an invalid model field is rejected", invalid_model_field_rejected },
 	{ "an ambiguous form is rejected", ambiguous_form_rejected },
+	{ "harmless encodings are accepted", harmless_encodings_accepted },
 };
 
 SUITE_MAIN("form", tests)
