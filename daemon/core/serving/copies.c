@@ -11,6 +11,7 @@
 #include "config/backend_kind.h"
 #include "core/serving/service.h"
 #include "lib/util.h"
+#include "replica/model_name.h"
 #include "replica/name.h"
 
 /* Free space required, as a multiple of the model size. */
@@ -66,7 +67,7 @@ is_hung(const struct table_image *routes,
 		if (row->health == DROVER_HEALTH_HUNG &&
 		    strcmp(row->backend, backend->name) == 0 &&
 		    strcmp(row->node, backend->node) == 0 &&
-		    (model == NULL || strcmp(row->model, model) == 0))
+		    (model == NULL || model_name_same(row->model, model)))
 			return true;
 	return false;
 }
@@ -111,8 +112,6 @@ mark_replicas(const struct sites *sites, const char *name, double *size)
 	for (i = 0; i < sites->count; i++)
 		sites->list[i].has = false;
 	REPLICA_EACH_OF_MODEL(replica, &sites->index, name) {
-		if (strcmp(replica->row->name, name) != 0)
-			continue;
 		*size = fmax(*size, replica->row->size);
 		if (replica->backend == NULL)
 			continue;
@@ -236,7 +235,8 @@ has_long_queue(const struct table_image *queues, const char *model,
 	const struct drover_queue_row *row;
 
 	TABLE_IMAGE_EACH(row, queues)
-		if (strcmp(row->model, model) == 0 && row->wait_p90 > ttft_ms)
+		if (row->wait_p90 > ttft_ms &&
+		    model_name_same(row->model, model))
 			return true;
 	return false;
 }
@@ -249,7 +249,8 @@ is_full(const struct table_image *routes, const char *model)
 	double limit = 0, in_flight = 0;
 
 	TABLE_IMAGE_EACH(row, routes) {
-		if (strcmp(row->model, model) != 0 || isnan(row->in_flight))
+		if (isnan(row->in_flight) ||
+		    !model_name_same(row->model, model))
 			continue;
 		limit += row->limit;
 		in_flight += row->in_flight;
@@ -290,14 +291,19 @@ add_model(const struct table_image *tables, const struct sites *sites,
 	return count;
 }
 
-/* Return true if no earlier replica has exactly the same name. */
-static bool
-is_first(const struct replica_index *index, const struct drover_model_row *row)
+/*
+ * Return the spelling of a model's name that sorts last, so that all nodes use
+ * the same one.  This prefers Ollama's, which ends in a tag.
+ */
+static const char *
+choose_name(const struct replica_list *model)
 {
-	REPLICA_EACH_OF_MODEL(replica, index, row->name)
-		if (strcmp(replica->row->name, row->name) == 0)
-			return replica->row == row;
-	return false;
+	const char *name = model->first->row->name;
+
+	REPLICA_EACH_FROM(replica, model->first)
+		if (strcmp(replica->row->name, name) > 0)
+			name = replica->row->name;
+	return name;
 }
 
 int64_t
@@ -328,7 +334,7 @@ size_t
 copies_wanted(const struct table_image *tables, const struct config *config,
     const char *node, struct copy_wanted copies[COPIES_MAX])
 {
-	const struct drover_model_row *row;
+	const char *name;
 	size_t i, count = 0;
 	struct limits limits;
 	struct sites sites = { .node = node };
@@ -339,13 +345,11 @@ copies_wanted(const struct table_image *tables, const struct config *config,
 		return 0;
 	list_sites(tables, &sites);
 	for (i = 0; sites.list != NULL && count < COPIES_MAX &&
-	    i < sites.index.entry_count; i++) {
-		row = sites.index.entries[i].row;
-		if (!is_first(&sites.index, row))
-			continue;
-		aim = get_aim(config, &limits, row->name);
+	    i < sites.index.model_count; i++) {
+		name = choose_name(&sites.index.models[i]);
+		aim = get_aim(config, &limits, name);
 		if (aim.replicas > 0 || aim.copies_max > 0)
-			count += add_model(tables, &sites, &aim, row->name,
+			count += add_model(tables, &sites, &aim, name,
 			    copies + count, COPIES_MAX - count);
 	}
 	free(sites.list);

@@ -277,6 +277,30 @@ replicas_checked_at_configured_interval(void)
 	end();
 }
 
+static void
+all_spellings_count(void)
+{
+	struct copy_wanted copies[COPIES_MAX];
+
+	begin();
+	add_node("n1", "", 100 * GIB);
+	add_node("n2", "", 100 * GIB);
+	add_node("n3", "", 100 * GIB);
+	add_model("n1", "llama3");
+	add_model("n2", "llama3:latest");
+	CU_ASSERT_EQUAL(wanted_at("n1", copies) + wanted_at("n2", copies) +
+	    wanted_at("n3", copies), 0);
+	routes[0].copies = 3;
+	CU_ASSERT_EQUAL(wanted_at("n3", copies), 1);
+	CU_ASSERT_STRING_EQUAL(copies[0].model, "llama3:latest");
+	routes[0].copies = 0;
+	routes[0].copies_max = 3;
+	routes[0].ttft_ms = 1000;
+	serve("llama3", 4, 1500);
+	CU_ASSERT_EQUAL(wanted_at("n3", copies), 1);
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "exactly one node takes the new replica",
 	    exactly_one_node_takes_new_replica },
@@ -290,6 +314,7 @@ static const struct suite_test tests[] = {
 	    default_factor_applies_unless_route_sets_one },
 	{ "replicas are checked at the configured interval",
 	    replicas_checked_at_configured_interval },
+	{ "all spellings of a name count", all_spellings_count },
 };
 
 SUITE_MAIN("copies", tests)
