@@ -22,7 +22,7 @@ apply_node_row(struct catalog_backend *backend,
 {
 	if (row->state == DROVER_NODE_STATE_DOWN)
 		backend->responsive = backend->silent = false;
-	backend->draining = row->drain != DROVER_NODE_DRAIN_NONE ||
+	backend->draining |= row->drain != DROVER_NODE_DRAIN_NONE ||
 	    row->state == DROVER_NODE_STATE_DRAIN ||
 	    row->state == DROVER_NODE_STATE_QUARANTINE;
 }
@@ -43,6 +43,7 @@ add_backend(struct catalog *catalog, const struct replica_backend *indexed)
 		/* A restarting backend may stop at any moment. */
 		.asleep = backend_state_sleeps(source->state) ||
 		    source->restarting,
+		.draining = source->quarantined,
 		.free_bytes = NAN,
 	};
 	char kind[sizeof(source->version)];

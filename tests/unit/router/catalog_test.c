@@ -239,6 +239,36 @@ lowest_backend_version_reported(void)
 	CU_ASSERT_STRING_EQUAL(catalog_version(&catalog), "");
 }
 
+static void
+quarantined_backend_gets_no_models(void)
+{
+	struct drover_backend_row backends[2] = {
+		{ .name = "a", .quarantined = DROVER_FLAG_YES },
+		{ .name = "b" } };
+	struct drover_node_row node = { .name = "n1",
+		.state = DROVER_NODE_STATE_UP };
+	const struct replica_source source = {
+		.nodes = { &node, 1, sizeof(node) },
+		.backends = { backends, 2, sizeof(backends[0]) } };
+	struct replica_index index = { 0 };
+	const struct catalog_rows rows = { .replicas = &index };
+	struct catalog catalog = { 0 };
+
+	for (size_t i = 0; i < 2; i++) {
+		strcpy(backends[i].node, "n1");
+		backends[i].kind = DROVER_BACKEND_KIND_OLLAMA;
+		backends[i].state = DROVER_BACKEND_STATE_UP;
+	}
+	CU_ASSERT_EQUAL_FATAL(replica_index_build(&index, &source), 0);
+	CU_ASSERT_EQUAL_FATAL(catalog_build(&catalog, &rows), 0);
+	CU_ASSERT_PTR_EQUAL(catalog_pull_target(&catalog, "z"),
+	    &catalog.backends[1]);
+	CU_ASSERT_PTR_EQUAL(catalog_blob_target(&catalog),
+	    &catalog.backends[1]);
+	catalog_free(&catalog);
+	replica_index_free(&index);
+}
+
 static const struct suite_test tests[] = {
 	{ "a sole model is identified", sole_model_identified },
 	{ "the fewest backends are queried", fewest_backends_queried },
@@ -250,6 +280,8 @@ static const struct suite_test tests[] = {
 	    pulls_go_to_backends_with_space_that_lack_model },
 	{ "the lowest backend version is reported",
 	    lowest_backend_version_reported },
+	{ "a quarantined backend gets no models",
+	    quarantined_backend_gets_no_models },
 };
 
 SUITE_MAIN("catalog", tests)
