@@ -208,14 +208,30 @@ build_topic(struct router_feed *feed, int topic,
 		    scan.all->length);
 }
 
+static void
+replace_newest(struct router_feed *feed, struct feed_update *update)
+{
+	struct feed_update *old;
+
+	uv_mutex_lock(&feed->mutex);
+	old = feed->newest;
+	feed->newest = update;
+	uv_mutex_unlock(&feed->mutex);
+	feed_release(old);
+}
+
 bool
 feed_poll(struct router_feed *feed)
 {
-	struct feed_update *made, *old;
+	struct feed_update *made;
 	int i;
 
-	if (atomic_load(&feed->listeners) == 0 ||
-	    view_refresh(&feed->view) != 0)
+	/* The last update would be outdated when the next client subscribes. */
+	if (atomic_load(&feed->listeners) == 0) {
+		replace_newest(feed, NULL);
+		return false;
+	}
+	if (view_refresh(&feed->view) != 0)
 		return false;
 	made = calloc(1, sizeof(*made));
 	if (made == NULL)
@@ -224,10 +240,6 @@ feed_poll(struct router_feed *feed)
 	made->number = ++feed->number;
 	for (i = 0; i < TOPICS; i++)
 		build_topic(feed, i, made);
-	uv_mutex_lock(&feed->mutex);
-	old = feed->newest;
-	feed->newest = made;
-	uv_mutex_unlock(&feed->mutex);
-	feed_release(old);
+	replace_newest(feed, made);
 	return true;
 }
