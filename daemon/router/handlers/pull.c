@@ -25,6 +25,7 @@
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
+#include "router/protocol/json_index.h"
 #include "router/protocol/json_output.h"
 #include "router/proxy/forward_phases.h"
 #include "router/transfer/pull.h"
@@ -437,17 +438,31 @@ parse_from(struct request *request, char from[SCHEDULE_MODEL_BYTES])
 	return false;
 }
 
-/* A model is created on the backend that has its base model or its blobs. */
+static bool
+lists_blobs(const struct request *request, const char *member)
+{
+	const struct json_part blobs = json_part_get(request_body(request),
+	    member);
+
+	return json_part_starts(blobs, '{') && !json_part_empty(blobs, '{');
+}
+
+/*
+ * A model is created on the backend that has its blobs, or else its base model.
+ * Ollama can pull a missing base model, but not a missing blob.
+ */
 void
 handle_create(struct request *request)
 {
 	char from[SCHEDULE_MODEL_BYTES];
 	struct backend_ref target;
+	bool has_blobs = lists_blobs(request, "files") ||
+	    lists_blobs(request, "adapters");
 
 	if (parse_from(request, from) &&
 	    (from[0] == '\0' || handle_allowed(request, from)) &&
 	    handle_accepts_model(request) &&
-	    find_target(request, from, &target))
+	    find_target(request, has_blobs ? "" : from, &target))
 		begin_watched(request, &target);
 }
 

@@ -113,6 +113,19 @@ post /api/pull '{"model": "new", "stream": false}' | grep -q success ||
     fail 'the second pull failed'
 [ "$(names "$first")" = 'new:latest tiny:latest' ] || fail 'wrong models on n1'
 
+# A model is created where its blobs were uploaded, even if its base model is
+# elsewhere.
+post /api/copy '{"source": "new", "destination": "base"}' -f \
+    -H 'Drover-Backend: n2/two' || fail 'the copy on n2 failed'
+blob=sha256:$(printf weights | sha256sum | cut -d ' ' -f 1)
+post "/api/blobs/$blob" weights -f || fail 'the upload failed'
+post /api/create '{"model": "tuned", "from": "base", "stream": false,
+    "files": {"a.gguf": "'"$blob"'"}}' -f -o "$work/created.log" ||
+    fail 'the model was not created from its blob'
+for name in base tuned; do
+	post /api/delete "{\"model\": \"$name\"}" -f -X DELETE
+done
+
 # Copy and delete apply to every backend that has the model.
 post /api/copy '{"source": "new", "destination": "other"}' -f ||
     fail 'the copy failed'
