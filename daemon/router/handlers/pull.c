@@ -487,6 +487,24 @@ reply(struct request *request, enum reply number, json_t *detail)
 		    strlen(text));
 }
 
+/*
+ * Reject the request and return false if the body would still name another
+ * model after streamed_body().  Ollama ignores the case of a member's name.
+ */
+static bool
+check_download_body(struct request *request)
+{
+	static const char *const names[] = { "model" };
+	struct json_part model;
+
+	if (request->body.bytes == 0 ||
+	    json_members(request_body(request), names, &model, 1, NULL) == 0)
+		return true;
+	response_error(request, 400, "invalid request body: expected a JSON "
+	    "object that has the member model at most once");
+	return false;
+}
+
 /* POST /api/v1/models/NAME/download: start a pull in the background. */
 void
 handle_download(struct request *request)
@@ -498,7 +516,7 @@ handle_download(struct request *request)
 	const char *name = endpoint_part(request, 0, &length);
 
 	snprintf(model, sizeof(model), "%.*s", (int)length, name);
-	if (!handle_allowed(request, model) ||
+	if (!handle_allowed(request, model) || !check_download_body(request) ||
 	    !find_target(request, NULL, &target))
 		return;
 	if (strcmp(target.node, request->worker->router->node) != 0) {

@@ -115,6 +115,12 @@ await 30 "the router to accept the key" is_held
 [ "$(creates '{"model": "small-2", "from": "small", "FROM": "large"}')" = \
     400 ] ||
     fail "an ambiguous source model was accepted: $(cat "$work/answer")"
+# The unknown backend keeps Ollama from contacting a registry if this fails.
+curl -sS --max-time 10 -o "$work/answer" -H "Authorization: Bearer $secret" \
+    -H 'Drover-Backend: none' "$router/api/v1/models/small/download" \
+    -d '{"model": "small", "Model": "large"}'
+grep -q 'at most once' "$work/answer" ||
+    fail "an ambiguous download was accepted: $(cat "$work/answer")"
 await 30 "a model outside the key to be refused" \
     output_has 'error' generates tiny
 
