@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "lib/file.h"
+#include "lib/hash.h"
 #include "lib/spawn.h"
 #include "parent/run.h"
 #include "process/child.h"
@@ -398,6 +399,18 @@ redirect_setting(struct lend *lend, struct told_copy *told, char **parameter,
 	*parameter = told->path;
 }
 
+/*
+ * Name a copy after its source.  With numbered copies, a reload that reorders
+ * the servers would make the router send one server the key of another.
+ */
+static void
+format_name(char name[32], const char *kind, const char *source,
+    const char *ending)
+{
+	snprintf(name, 32, "%.7s-%016llx.%.3s", kind,
+	    (unsigned long long)hash_string(HASH_START, source), ending);
+}
+
 static size_t
 redirect_settings(struct lend *lend, struct config *config,
     struct told_copy told[LEND_FILES_MAX])
@@ -426,12 +439,12 @@ redirect_settings(struct lend *lend, struct config *config,
 		    &config->backends[i / 2].ca;
 		if ((*file)[0] == '\0')
 			continue;
-		snprintf(name, sizeof(name), "backend-%zu.%s", keys++,
-		    i % 2 == 0 ? "key" : "crt");
+		keys++;
+		format_name(name, "backend", *file, i % 2 == 0 ? "key" : "crt");
 		redirect_setting(lend, &told[count++], file, name);
 	}
 	for (i = 0; i < config->peer_count && i < LEND_PEERS_MAX; i++) {
-		snprintf(name, sizeof(name), "peer-%zu.key", i);
+		format_name(name, "peer", config->peers[i].key_file, "key");
 		redirect_setting(lend, &told[count++],
 		    &config->peers[i].key_file, name);
 	}

@@ -5,8 +5,8 @@
  *
  *	drover.conf		the configuration, pointing to the copies
  *	router.crt, ...		server certificates, keys and router.jwks
- *	backend-0.key, ...	API keys and CA files (.crt) for backends
- *	peer-0.key, ...		API keys for other clusters
+ *	backend-HASH.key, ...	API keys and CA files (.crt) for backends
+ *	peer-HASH.key, ...	API keys for other clusters
  *	cluster/ca.crt		the cluster's CA certificate
  *	cluster/node.pem	this node's certificate and key
  *	access.log		link to STATE/access.log, which is writable

@@ -172,10 +172,11 @@ python3 - "$work/all" "$(id -u $other)" "$(id -g $other)" >"$work/open" <<-'END'
 	    attempt("reads", os.open, path, os.O_RDONLY)
 	    attempt("writes", os.open, path, os.O_WRONLY)
 	END
-sed "s|$work/||" "$work/open" | sort -u >"$work/reached"
+sed "s|$work/||; s|backend-[0-9a-f]*|backend-HASH|" "$work/open" |
+    sort -u >"$work/reached"
 printf '%s\n' 'connects run/inner.sock' 'connects run/stores.sock' \
     'reads run/core.seg' \
-    'reads run/lent/backend-0.key' 'reads run/lent/cluster/ca.crt' \
+    'reads run/lent/backend-HASH.key' 'reads run/lent/cluster/ca.crt' \
     'reads run/lent/cluster/node.pem' 'reads run/lent/drover.conf' \
     'reads run/lent/router.crt' 'reads run/lent/router.key' \
     'reads run/router/router.seg' 'writes run/router/router.seg' \

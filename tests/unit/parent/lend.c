@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "config/key_file.h"
+#include "lib/file.h"
 #include "parent/lend.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
@@ -75,9 +76,69 @@ router_gets_copies_of_server_keys(void)
 	scratch_remove(directory);
 }
 
+static void
+write_text(const char *path, const char *text)
+{
+	const struct file_piece piece = { text, strlen(text) };
+
+	CU_ASSERT_EQUAL(file_replace(path, 0600, &piece, 1, FILE_UNSYNCED), 0);
+}
+
+/* Lend one key for a backend and a peer.  Returns the router's settings. */
+static struct config *
+lend_key(struct lend *lend, const char *directory, const char *name)
+{
+	struct config_errors errors = { 0 };
+	char path[128], text[512];
+	struct config *config;
+
+	snprintf(path, sizeof(path), "%s/%s", directory, name);
+	write_text(path, name);
+	snprintf(text, sizeof(text), "backends: [{name: %s, key_file: %s, "
+	    "url: 'http://127.0.0.1:1'}]\npeers: [{name: %s, key_file: %s, "
+	    "url: 'https://127.0.0.1:2'}]\n", name, path, name, path);
+	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", text,
+	    strlen(text), &errors), 0);
+	lend_configuration(lend, config);
+	config_free(config);
+	CU_ASSERT_EQUAL_FATAL(config_load(&config, lend->configuration,
+	    &errors), 0);
+	config_errors_free(&errors);
+	return config;
+}
+
+static void
+reload_gives_no_server_another_key(void)
+{
+	static const struct process_identity root = { .uid = 0 };
+	static struct lend lend;
+	char directory[SCRATCH_BYTES], run[96], key[KEY_FILE_BYTES];
+	struct config *before;
+
+	if (geteuid() != 0) {
+		suite_skip("acting as another user requires root");
+		return;
+	}
+	scratch_make(directory, "drover-lend");
+	snprintf(run, sizeof(run), "%s/run", directory);
+	CU_ASSERT_EQUAL_FATAL(mkdir(run, 0700), 0);
+	CU_ASSERT_EQUAL_FATAL(lend_begin(&lend, run, directory, &root, &root),
+	    0);
+	before = lend_key(&lend, directory, "first");
+	config_free(lend_key(&lend, directory, "second"));
+	CU_ASSERT_EQUAL(key_file_read(before->backends[0].key_file, key), 0);
+	CU_ASSERT_STRING_EQUAL(key, "first");
+	CU_ASSERT_EQUAL(key_file_read(before->peers[0].key_file, key), 0);
+	CU_ASSERT_STRING_EQUAL(key, "first");
+	config_free(before);
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
 	{ "the router gets copies of server keys",
 	    router_gets_copies_of_server_keys },
+	{ "a reload gives no server the key of another",
+	    reload_gives_no_server_another_key },
 };
 
 SUITE_MAIN("lend", tests)
