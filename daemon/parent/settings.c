@@ -4,10 +4,32 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "config/idle.h"
 #include "parent/run.h"
 #include "process/log.h"
+
+/*
+ * Keep the symbolic links in the path, because they may lead to another file at
+ * the next reload.  Only a name such as /dev/stdin must be resolved, since it
+ * means something else in a child.
+ */
+static void
+make_absolute(char absolute[PATH_MAX], const char *path)
+{
+	size_t length = 0;
+
+	if (str_has_prefix(path, "/dev/") && realpath(path, absolute) != NULL)
+		return;
+	if (path[0] != '/' && getcwd(absolute, PATH_MAX - 1) != NULL) {
+		length = strlen(absolute);
+		if (length > 1)
+			absolute[length++] = '/';
+	}
+	str_copy(absolute + length, PATH_MAX - length,
+	    str_has_prefix(path, "./") ? path + 2 : path);
+}
 
 int
 settings_find(struct settings *settings, const char *wanted)
@@ -21,8 +43,7 @@ settings_find(struct settings *settings, const char *wanted)
 		return 0;
 	}
 	/* Use an absolute path, for messages and for the children. */
-	if (realpath(wanted, absolute) == NULL)
-		str_copy(absolute, sizeof(absolute), wanted);
+	make_absolute(absolute, wanted);
 	if (strlen(absolute) >= sizeof(settings->path))
 		return -ENAMETOOLONG;
 	strcpy(settings->path, absolute);

@@ -1,6 +1,6 @@
 /*
  * Check that a service's router gets copies of key files that its user cannot
- * read.
+ * read, and that a reload finds the right files.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +10,7 @@
 
 #include "config/key_file.h"
 #include "lib/file.h"
-#include "parent/lend.h"
+#include "parent/run.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 
@@ -134,11 +134,34 @@ reload_gives_no_server_another_key(void)
 	scratch_remove(directory);
 }
 
+static void
+reload_follows_a_changed_link(void)
+{
+	struct settings settings = { 0 };
+	char directory[SCRATCH_BYTES];
+
+	scratch_make(directory, "drover-settings");
+	CU_ASSERT_EQUAL_FATAL(chdir(directory), 0);
+	write_text("old", "router: {queue_time: 7s}\n");
+	write_text("new", "router: {queue_time: 8s}\n");
+	CU_ASSERT_EQUAL(symlink("old", "link"), 0);
+	CU_ASSERT_EQUAL(settings_find(&settings, "./link"), 0);
+	CU_ASSERT_EQUAL_FATAL(settings_load(&settings), 0);
+	CU_ASSERT_EQUAL(unlink("link"), 0);
+	CU_ASSERT_EQUAL(symlink("new", "link"), 0);
+	CU_ASSERT_EQUAL(chdir("/"), 0);
+	CU_ASSERT_EQUAL(settings_load(&settings), 0);
+	CU_ASSERT_EQUAL(settings.config->router.queue_time_ms, 8000);
+	config_free(settings.config);
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
 	{ "the router gets copies of server keys",
 	    router_gets_copies_of_server_keys },
 	{ "a reload gives no server the key of another",
 	    reload_gives_no_server_another_key },
+	{ "a reload follows a changed link", reload_follows_a_changed_link },
 };
 
 SUITE_MAIN("lend", tests)
