@@ -70,8 +70,9 @@ void
 replace_listen(struct replace *replace, int64_t now_ns)
 {
 	struct process *process = replace->process;
+	bool stopping = process->supervised.stopping;
 
-	if (!replace->in_progress &&
+	if (!replace->in_progress && !stopping &&
 	    process->supervised.state == DROVER_PROCESS_STATE_UP) {
 		if (replace->adopted)
 			replace_end(replace, CHILD_LEAVE_SIGNAL);
@@ -82,7 +83,8 @@ replace_listen(struct replace *replace, int64_t now_ns)
 	if (!replace->in_progress)
 		return;
 	process_listen(&replace->next);
-	if (replace->next.supervised.state != DROVER_PROCESS_STATE_UP)
+	if (stopping ||
+	    replace->next.supervised.state != DROVER_PROCESS_STATE_UP)
 		return;
 	replace->in_progress = false;
 	if (process->pid != 0)

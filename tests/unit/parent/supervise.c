@@ -2,8 +2,11 @@
  * Check process supervision in virtual time: backoff, hang detection and
  * stopping.
  */
+#include <signal.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "parent/replace.h"
 #include "parent/supervise.h"
 #include "process/child.h"
 #include "tests/unit/suite.h"
@@ -268,6 +271,37 @@ failed_fork_also_backs_off(void)
 	CU_ASSERT_STRING_EQUAL(process.message, "cannot fork");
 }
 
+/* Describe a router that is up.  It has no pid, so nothing is signalled. */
+static void
+make_router(struct process *router)
+{
+	static const struct process_setup setup = { .directory = "/nonexistent",
+		.runtime_directory = "", .state_directory = "" };
+
+	process_init(router, PROCESS_router, &setup);
+	supervise_started(&router->supervised, 0);
+	supervise_said(&router->supervised, DROVER_PROCESS_STATE_UP, "");
+}
+
+static void
+stopping_router_is_not_replaced(void)
+{
+	struct process router;
+	struct replace replace = { .process = &router, .in_progress = true };
+
+	make_router(&router);
+	make_router(&replace.next);
+	supervise_stop(&router.supervised, 0, "");
+	replace_listen(&replace, 0);
+	CU_ASSERT_TRUE(router.supervised.stopping);
+
+	make_router(&router);
+	supervise_stop(&router.supervised, 0, "");
+	replace = (struct replace){ .process = &router, .again = true };
+	replace_listen(&replace, 0);
+	CU_ASSERT_TRUE(replace_is_over(&replace));
+}
+
 static const struct suite_test tests[] = {
 	{ "a process is up once it reports ready",
 	    process_up_once_it_reports_ready },
@@ -295,6 +329,8 @@ static const struct suite_test tests[] = {
 	    stopping_graceful_before_it_kills },
 	{ "a stopped process is not restarted", stopped_process_not_restarted },
 	{ "a failed fork also backs off", failed_fork_also_backs_off },
+	{ "a stopping router is not replaced",
+	    stopping_router_is_not_replaced },
 };
 
 SUITE_MAIN("supervise", tests)
