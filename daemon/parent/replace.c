@@ -36,6 +36,7 @@ replace_begin(struct replace *replace, int64_t now_ns)
 	log_info("%s: starting a replacement for process %ld",
 	    process->name, (long)process->pid);
 	replace->in_progress = true;
+	replace->missed_reload = false;
 	process_renew(&replace->next, process);
 	process_act(&replace->next, supervise_start(&replace->next.supervised),
 	    now_ns);
@@ -93,6 +94,14 @@ replace_listen(struct replace *replace, int64_t now_ns)
 	replace->next.supervised.restarts = process->supervised.restarts;
 	*process = replace->next;
 	process->changed = true;
+	if (replace->missed_reload)
+		process_act(process, SUPERVISE_RELOAD, now_ns);
+}
+
+void
+replace_reload(struct replace *replace)
+{
+	replace->missed_reload = true;
 }
 
 bool

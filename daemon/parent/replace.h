@@ -19,6 +19,8 @@ struct replace {
 	struct process	 next;
 	bool		 in_progress;
 	bool		 again;		/* another one is pending */
+	/* The configuration was reloaded after "next" had started. */
+	bool		 missed_reload;
 	/* A router from before an upgrade still accepts connections. */
 	bool		 adopted;
 	struct {
@@ -35,6 +37,8 @@ void	replace_init(struct replace *replace, struct process *router,
 void	replace_begin(struct replace *replace, int64_t now_ns);
 /* Read the new router's messages, and switch over once it is ready. */
 void	replace_listen(struct replace *replace, int64_t now_ns);
+/* Have a new router reload the configuration as soon as it is ready. */
+void	replace_reload(struct replace *replace);
 /* Handle an exit.  Returns true if pid was the new router or an old one. */
 bool	replace_reaped(struct replace *replace, pid_t pid, int status,
 	    int64_t now_ns);

@@ -280,6 +280,8 @@ reload_all(struct parent *parent, const struct process *who)
 		    (taken || i == PROCESS_core))
 			process_act(&parent->processes[i], supervise_reload(
 			    &parent->processes[i].supervised), 0);
+	if (taken)
+		replace_reload(&parent->replace);
 	parent->ports_ns = INT64_MIN;
 	if (parent->ready)
 		notify_send(parent->plan->notify, "READY=1\n");

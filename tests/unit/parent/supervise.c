@@ -302,6 +302,25 @@ stopping_router_is_not_replaced(void)
 	CU_ASSERT_TRUE(replace_is_over(&replace));
 }
 
+static void
+new_router_gets_the_reload_that_it_missed(void)
+{
+	struct process router;
+	struct replace replace = { .process = &router, .in_progress = true };
+	sigset_t hangup;
+
+	sigemptyset(&hangup);
+	sigaddset(&hangup, SIGHUP);
+	sigprocmask(SIG_BLOCK, &hangup, NULL);
+	make_router(&router);
+	make_router(&replace.next);
+	replace.next.pid = getpid();
+	replace_reload(&replace);
+	replace_listen(&replace, 0);
+	CU_ASSERT_EQUAL(sigtimedwait(&hangup, NULL, &(struct timespec){ 0 }),
+	    SIGHUP);
+}
+
 static const struct suite_test tests[] = {
 	{ "a process is up once it reports ready",
 	    process_up_once_it_reports_ready },
@@ -331,6 +350,8 @@ static const struct suite_test tests[] = {
 	{ "a failed fork also backs off", failed_fork_also_backs_off },
 	{ "a stopping router is not replaced",
 	    stopping_router_is_not_replaced },
+	{ "a new router gets the reload that it missed",
+	    new_router_gets_the_reload_that_it_missed },
 };
 
 SUITE_MAIN("supervise", tests)
