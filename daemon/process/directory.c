@@ -39,6 +39,9 @@ path_set(char *path, struct directory_diagnostic *diagnostic,
 	if (path[0] != '/')
 		return set_error(diagnostic, EINVAL,
 		    "the directory %.900s must be an absolute path", path);
+	/* A final slash would make the directory count as its own parent. */
+	while (length > 1 && path[length - 1] == '/')
+		path[--length] = '\0';
 	return 0;
 }
 
@@ -225,10 +228,15 @@ int
 directory_make(const char *path, const struct directory_owner *owner,
     struct directory_diagnostic *diagnostic)
 {
+	mode_t mask = umask(022);
 	bool made;
 	int error;
 
+	/* Another user must be able to enter the parents that root creates. */
+	if (owner->uid == geteuid())
+		umask(mask);
 	error = make_parents(path, diagnostic);
+	umask(mask);
 	if (error != 0)
 		return error;
 	made = mkdir(path, owner->mode) == 0;

@@ -229,6 +229,43 @@ unsafe_lock_file_rejected(void)
 	base_remove();
 }
 
+static void
+trailing_slashes_ignored(void)
+{
+	char path[DIRECTORY_PATH_BYTES];
+	struct stat status;
+
+	base_make();
+	CU_ASSERT_EQUAL(directory_state(below("a//"), true, path, &complaint),
+	    0);
+	CU_ASSERT_EQUAL(directory_make(path, &owner, &complaint), 0);
+	CU_ASSERT_EQUAL_FATAL(stat(path, &status), 0);
+	CU_ASSERT_EQUAL(status.st_mode & 0777, owner.mode);
+	CU_ASSERT_EQUAL(directory_state("/", true, path, &complaint), 0);
+	CU_ASSERT_STRING_EQUAL(path, "/");
+	base_remove();
+}
+
+static void
+service_user_can_enter_new_parents(void)
+{
+	struct stat status;
+	mode_t mask;
+
+	if (geteuid() != 0) {
+		suite_skip("giving a directory away requires root");
+		return;
+	}
+	base_make();
+	owner.uid = 65534;
+	mask = umask(027);
+	CU_ASSERT_EQUAL(directory_make(below("a/b"), &owner, &complaint), 0);
+	CU_ASSERT_EQUAL(umask(mask), 027);
+	CU_ASSERT_EQUAL_FATAL(stat(below("a"), &status), 0);
+	CU_ASSERT_EQUAL(status.st_mode & 0777, 0755);
+	base_remove();
+}
+
 static const struct suite_test tests[] = {
 	{ "the first specified runtime directory is used",
 	    first_specified_runtime_directory_used },
@@ -247,6 +284,9 @@ static const struct suite_test tests[] = {
 	{ "a second process learns who holds the lock",
 	    second_process_learns_who_holds_lock },
 	{ "an unsafe lock file is rejected", unsafe_lock_file_rejected },
+	{ "trailing slashes are ignored", trailing_slashes_ignored },
+	{ "the service's user can enter new parents",
+	    service_user_can_enter_new_parents },
 };
 
 SUITE_MAIN("directory", tests)
