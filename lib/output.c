@@ -129,9 +129,12 @@ replace_target(const struct output *output)
 
 	if (syncs && fsync(fileno(output->file)) != 0)
 		return -errno;
-	/* Unlike rename(2), link(2) fails if the name was created meanwhile. */
 	if (output->flags & OUTPUT_NEW) {
-		if (link(output->temporary, output->target) != 0)
+		/* NFS lacks this flag, and FAT lacks hard links. */
+		if (renameat2(AT_FDCWD, output->temporary, AT_FDCWD,
+		    output->target, RENAME_NOREPLACE) != 0 &&
+		    (errno == EEXIST ||
+		    link(output->temporary, output->target) != 0))
 			return -errno;
 	} else if (rename(output->temporary, output->target) != 0) {
 		/* A container may have the file as a mount point. */

@@ -129,12 +129,54 @@ fifo_is_written_or_refused(void)
 	end();
 }
 
+static bool lacks_links, lacks_rename_flags;
+
+int	__real_link(const char *from, const char *to);
+int	__wrap_link(const char *from, const char *to);
+int	__real_renameat2(int at, const char *from, int to_at, const char *to,
+	    unsigned int flags);
+int	__wrap_renameat2(int at, const char *from, int to_at, const char *to,
+	    unsigned int flags);
+
+int
+__wrap_link(const char *from, const char *to)
+{
+	errno = EPERM;
+	return lacks_links ? -1 : __real_link(from, to);
+}
+
+int
+__wrap_renameat2(int at, const char *from, int to_at, const char *to,
+    unsigned int flags)
+{
+	errno = EINVAL;
+	return lacks_rename_flags ? -1 :
+	    __real_renameat2(at, from, to_at, to, flags);
+}
+
+/* FAT has no hard links, and NFS has no flags for renaming. */
+static void
+new_file_is_created_on_any_file_system(void)
+{
+	for (int i = 0; i < 2; i++) {
+		lacks_links = i == 0;
+		lacks_rename_flags = i == 1;
+		begin();
+		CU_ASSERT_EQUAL(save("file", OUTPUT_NEW, "one"), 0);
+		CU_ASSERT_TRUE(file_holds("one"));
+		end();
+	}
+	lacks_rename_flags = false;
+}
+
 static const struct suite_test tests[] = {
 	{ "a regular file is replaced", regular_file_is_replaced },
 	{ "a new file does not replace a later one",
 	    new_file_does_not_replace_a_later_one },
 	{ "a symbolic link is kept", symbolic_link_is_kept },
 	{ "a FIFO is written or refused", fifo_is_written_or_refused },
+	{ "a new file is created on any file system",
+	    new_file_is_created_on_any_file_system },
 };
 
 SUITE_MAIN("lib-output", tests)
