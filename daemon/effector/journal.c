@@ -15,6 +15,8 @@ static const char *const words[] = {
 	"accepted", "started", "finished", "forgotten", "fence"
 };
 #define WORD_FENCE	4
+/* The size above which a running effector compacts the journal. */
+#define COMPACT_BYTES	(1024L * 1024)
 
 struct job *
 journal_job(struct journal *journal, const struct effector_message *message)
@@ -157,35 +159,36 @@ replay_line(struct journal *journal, const char *line, size_t length)
 }
 
 static int
-replay(struct journal *journal, const char *bytes, size_t length)
+replay(struct journal *journal, FILE *stream)
 {
-	const char *end;
+	size_t capacity = 0;
+	char *line = NULL;
+	ssize_t length;
 	int error = 0;
 
 	/* A last line without a newline is incomplete and is ignored. */
-	while (error == 0 && length > 0 &&
-	    (end = memchr(bytes, '\n', length)) != NULL) {
-		error = replay_line(journal, bytes, (size_t)(end - bytes));
-		length -= (size_t)(end + 1 - bytes);
-		bytes = end + 1;
-	}
-	return error;
+	while (error == 0 && (length = getline(&line, &capacity, stream)) > 0 &&
+	    line[length - 1] == '\n')
+		error = replay_line(journal, line, (size_t)length - 1);
+	free(line);
+	return error == 0 && !feof(stream) ? -EIO : error;
 }
 
 static int
 load(struct journal *journal)
 {
-	void *bytes;
-	ssize_t length;
 	int fd = open(journal->path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC), error;
+	FILE *stream;
 
 	if (fd == -1)
 		return errno == ENOENT ? 0 : -errno;
-	length = file_load(fd, JOURNAL_BYTES_MAX, &bytes);
-	error = length < 0 ? (int)length :
-	    replay(journal, bytes, (size_t)length);
-	free(bytes);
-	close(fd);
+	stream = fdopen(fd, "r");
+	if (stream == NULL) {
+		close(fd);
+		return -ENOMEM;
+	}
+	error = replay(journal, stream);
+	fclose(stream);
 	return error;
 }
 
@@ -231,14 +234,13 @@ rewrite(struct journal *journal)
 	error = write_all(journal, fd);
 	if (error == 0 && rename(path, journal->path) != 0)
 		error = -errno;
-	if (error == 0)
-		error = file_sync_name(journal->path);
 	if (error != 0) {
 		close(fd);
 		return error;
 	}
+	journal_close(journal);
 	journal->fd = fd;
-	return 0;
+	return file_sync_name(journal->path);
 }
 
 int
@@ -325,7 +327,9 @@ journal_forget(struct journal *journal, struct job *job)
 {
 	int error = append(journal, words[JOB_FORGOTTEN], &job->message);
 
-	if (error == 0)
-		remove_job(journal, job);
-	return error;
+	if (error != 0)
+		return error;
+	remove_job(journal, job);
+	return lseek(journal->fd, 0, SEEK_END) > COMPACT_BYTES ?
+	    rewrite(journal) : 0;
 }

@@ -16,6 +16,7 @@
 
 #include "effector/message.h"
 
+/* A larger journal is not copied from an untrusted directory. */
 #define JOURNAL_BYTES_MAX	(16 * 1024 * 1024)
 #define JOURNAL_JOBS_MAX	64
 #define JOURNAL_FENCES_MAX	256
@@ -73,7 +74,7 @@ int	journal_finish(struct journal *journal, struct job *job,
 	    int64_t code, const char *text);
 /* Prevent steps with this token or a lower one from acting on the target. */
 int	journal_bar(struct journal *journal, const char *target, int64_t token);
-/* Remove the job.  The pointer is invalid afterwards. */
+/* Remove the job, and compact a large file.  The pointer becomes invalid. */
 int	journal_forget(struct journal *journal, struct job *job);
 
 #endif

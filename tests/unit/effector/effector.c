@@ -396,6 +396,48 @@ unreadable_manifest_prevents_cleanup(void)
 	end();
 }
 
+/* Add the lines that a long run of steps would leave. */
+static void
+grow_journal(off_t bytes)
+{
+	struct effector_message message = message_of(12);
+	char line[EFFECTOR_LINE_MAX];
+	FILE *stream = fopen(path_of("journal"), "a");
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(stream);
+	memset(message.text, 'x', sizeof(message.text) - 1);
+	CU_ASSERT_TRUE_FATAL(effector_message_write(&message, line,
+	    sizeof(line)) > 0);
+	while (bytes >= 0)
+		bytes -= fprintf(stream, "fence %s", line);
+	fclose(stream);
+}
+
+static void
+journal_survives_a_long_run(void)
+{
+	struct effector_message one = message_of(12);
+	struct stat status;
+
+	begin();
+	fill_journal();
+	CU_ASSERT_EQUAL_FATAL(journal_open(&journal, place), 0);
+	grow_journal(2 << 20);
+	CU_ASSERT_EQUAL(journal_forget(&journal, journal_job(&journal, &one)),
+	    0);
+	CU_ASSERT_EQUAL_FATAL(stat(path_of("journal"), &status), 0);
+	CU_ASSERT_TRUE(status.st_size < 4096);
+	CU_ASSERT_EQUAL(journal_bar(&journal, "n1/c", 20), 0);
+	journal_close(&journal);
+	/* An earlier version may have left a journal of any size. */
+	grow_journal(JOURNAL_BYTES_MAX);
+	CU_ASSERT_EQUAL(journal_open(&journal, place), 0);
+	CU_ASSERT_EQUAL(journal.job_count, 1);
+	CU_ASSERT_EQUAL(journal_fence(&journal, "n1/c"), 20);
+	journal_close(&journal);
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "a message survives a round trip", message_round_trip },
 	{ "lines may arrive in any pieces", lines_may_arrive_in_any_pieces },
@@ -412,6 +454,7 @@ static const struct suite_test tests[] = {
 	    the_largest_unused_files_are_named },
 	{ "an unreadable manifest prevents cleanup",
 	    unreadable_manifest_prevents_cleanup },
+	{ "the journal survives a long run", journal_survives_a_long_run },
 };
 
 SUITE_MAIN("effector", tests)
