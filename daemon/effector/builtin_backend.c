@@ -132,7 +132,10 @@ wait_listening(const struct step_context *asked,
 	    supervised_read(asked->directory, backend->name, &child) == 0 &&
 	    supervised_lives(&child)) {
 		blocked += is_blocked(asked, backend, why);
-		listens = accepts_connection(address);
+		/* "localhost" may resolve to ::1, where nothing listens. */
+		for (const struct addrinfo *one = address;
+		    one != NULL && !listens; one = one->ai_next)
+			listens = accepts_connection(one);
 		if (!listens)
 			(void)poll(NULL, 0, POLL_MS);
 	}

@@ -1,9 +1,10 @@
 /*
- * Test the effector's messages, journal, command parsing, hook checks and
- * model store cleanup, with real files.
+ * Test the effector's messages, journal, command parsing, hook checks, model
+ * store cleanup and start of servers, with real files.
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -438,6 +439,65 @@ journal_survives_a_long_run(void)
 	end();
 }
 
+int	__real_getaddrinfo(const char *host, const char *port,
+	    const struct addrinfo *hints, struct addrinfo **list);
+int	__wrap_getaddrinfo(const char *host, const char *port,
+	    const struct addrinfo *hints, struct addrinfo **list);
+
+/* Give localhost a first address at which nothing listens. */
+int
+__wrap_getaddrinfo(const char *host, const char *port,
+    const struct addrinfo *hints, struct addrinfo **list)
+{
+	int error;
+
+	if (strcmp(host, "localhost") != 0)
+		return __real_getaddrinfo(host, port, hints, list);
+	error = __real_getaddrinfo("127.0.0.2", port, hints, list);
+	return error != 0 ? error :
+	    __real_getaddrinfo("127.0.0.1", port, hints, &(*list)->ai_next);
+}
+
+/* Listen on an ephemeral port of 127.0.0.1. */
+static int
+open_listener(unsigned int *port)
+{
+	struct sockaddr_in address = { .sin_family = AF_INET,
+		.sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	socklen_t length = sizeof(address);
+
+	CU_ASSERT_EQUAL(bind(fd, (struct sockaddr *)&address, length), 0);
+	CU_ASSERT_EQUAL(listen(fd, 1), 0);
+	CU_ASSERT_EQUAL(getsockname(fd, (struct sockaddr *)&address, &length),
+	    0);
+	*port = ntohs(address.sin_port);
+	return fd;
+}
+
+static void
+server_is_found_at_any_address_of_its_host(void)
+{
+	struct step_context asked = { .directory = place, .logs = place,
+		.state_directory = place };
+	struct config_backend_entry backend;
+	struct supervised_child child;
+	unsigned int port;
+	int listener = open_listener(&port);
+	char url[64];
+
+	begin();
+	snprintf(url, sizeof(url), "http://localhost:%u", port);
+	backend = *owner_make_backend("a", url);
+	backend.command = "sleep 20";
+	CU_ASSERT_EQUAL(backend_start_command(&asked, &backend),
+	    STEP_CODE_DONE);
+	CU_ASSERT_EQUAL_FATAL(supervised_read(place, "a", &child), 0);
+	CU_ASSERT_EQUAL(supervised_stop(&child, 0), 0);
+	close(listener);
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "a message survives a round trip", message_round_trip },
 	{ "lines may arrive in any pieces", lines_may_arrive_in_any_pieces },
@@ -455,6 +515,8 @@ static const struct suite_test tests[] = {
 	{ "an unreadable manifest prevents cleanup",
 	    unreadable_manifest_prevents_cleanup },
 	{ "the journal survives a long run", journal_survives_a_long_run },
+	{ "a server is found at any address of its host",
+	    server_is_found_at_any_address_of_its_host },
 };
 
 SUITE_MAIN("effector", tests)
