@@ -130,8 +130,8 @@ check_port(void *context, const struct socket_seen *seen)
 		search->found = true;
 }
 
-bool
-owner_has_other_port(pid_t pid, uint16_t except, uint16_t highest)
+static bool
+has_other_port(pid_t pid, uint16_t except, uint16_t highest)
 {
 	struct port_search search = { .pid = pid, .except = except,
 		.highest = highest };
@@ -149,7 +149,7 @@ choose_server(const struct occupant *occupant)
 	if (occupant->server != 0)
 		return occupant->server;
 	return occupant->forwards || holder_is_proxy(occupant->holder) ||
-	    owner_has_other_port(occupant->holder, occupant->port,
+	    has_other_port(occupant->holder, occupant->port,
 	    UINT16_MAX) ? 0 :
 	    occupant->holder;
 }
@@ -235,12 +235,11 @@ identify(struct owner_search *search, const struct occupant *occupant,
 }
 
 /*
- * Return true if the main process of an owner, which may be a wrapper, or one
- * of its descendants listens on another port.  The workers of a starting server
- * such as vLLM listen on ephemeral ports long before the server opens its own.
+ * The workers of a starting server such as vLLM listen on ephemeral ports long
+ * before the server opens its own.
  */
-static bool
-has_moved(pid_t first, enum drover_owner_state state, uint16_t port)
+bool
+owner_has_moved(pid_t first, enum drover_owner_state state, uint16_t port)
 {
 	uint16_t highest = state == DROVER_OWNER_STATE_STARTING ?
 	    EPHEMERAL_PORT_MIN - 1 : UINT16_MAX;
@@ -249,11 +248,11 @@ has_moved(pid_t first, enum drover_owner_state state, uint16_t port)
 
 	if (first <= 1)
 		return false;
-	found = owner_has_other_port(first, port, highest);
+	found = has_other_port(first, port, highest);
 	process_table_fill(&table);
 	for (size_t i = 0; !found && i < table.count; i++)
 		found = process_table_descends(&table, &table.list[i], first) &&
-		    owner_has_other_port(table.list[i].pid, port, highest);
+		    has_other_port(table.list[i].pid, port, highest);
 	process_table_clear(&table);
 	return found;
 }
@@ -273,7 +272,7 @@ get_unit_claim(const struct owner *owner, uint16_t port)
 	if (!unit_read(&status, owner) ||
 	    status.state == DROVER_OWNER_STATE_STOPPED)
 		return CLAIM_NONE;
-	return has_moved(status.pid, status.state, port) ? CLAIM_MOVED :
+	return owner_has_moved(status.pid, status.state, port) ? CLAIM_MOVED :
 	    CLAIM_ACTIVE;
 }
 
@@ -286,7 +285,7 @@ get_container_claim(const struct owner *owner, uint16_t port)
 	if (!container_find(&container, owner))
 		return container.missing ? CLAIM_NONE : CLAIM_ACTIVE;
 	if (container.host_network) {
-		if (has_moved(container.pid, container.owner_state, port))
+		if (owner_has_moved(container.pid, container.owner_state, port))
 			return CLAIM_MOVED;
 	} else if (!container_publishes(&container, port)) {
 		/* The ports of a pod are published by another container. */

@@ -110,8 +110,12 @@ struct owner owner_configured(const struct config_backend_entry *backend);
  */
 bool	owner_find(struct owner_search *search, const char *state,
 	    const struct config_backend_entry *backend);
-/* Return true if the process listens on another port, up to "highest". */
-bool	owner_has_other_port(pid_t pid, uint16_t except, uint16_t highest);
+/*
+ * Return true if a main process, which may be a wrapper, or one of its
+ * descendants listens on another port than the given one.
+ */
+bool	owner_has_moved(pid_t first, enum drover_owner_state state,
+	    uint16_t port);
 /* Open the records as place_open() does, but only once in each process. */
 int	owner_open_directory(const char *state, char *path);
 /* Write the owner's name, and its user if it has one. */

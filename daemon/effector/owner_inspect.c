@@ -152,20 +152,10 @@ report_container(const struct owner *owner, bool configured, bool *missing)
 static bool
 listens_elsewhere(const struct config_backend_entry *backend, pid_t pid)
 {
-	struct family family;
 	struct http_url url;
-	uint16_t port;
-	bool found;
 
-	if (http_url_parse(&url, backend->url) != 0)
-		return false;
-	port = program_parse_port(url.port);
-	found = owner_has_other_port(pid, port, UINT16_MAX);
-	family_of(&family, pid);
-	for (size_t i = 0; !found && i < family.count; i++)
-		found = owner_has_other_port(family.members[i].pid, port,
-		    UINT16_MAX);
-	return found;
+	return http_url_parse(&url, backend->url) == 0 && owner_has_moved(pid,
+	    DROVER_OWNER_STATE_STARTING, program_parse_port(url.port));
 }
 
 /* A command has as much time to open its port as a unit. */

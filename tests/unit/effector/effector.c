@@ -16,6 +16,7 @@
 #include "effector/builtin.h"
 #include "effector/hook.h"
 #include "effector/journal.h"
+#include "lib/json_get.h"
 #include "process/command_line.h"
 #include "rules/plan.h"
 #include "tests/unit/scratch.h"
@@ -498,6 +499,33 @@ server_is_found_at_any_address_of_its_host(void)
 	end();
 }
 
+static void
+command_with_ephemeral_port_is_still_starting(void)
+{
+	struct config_backend_entry backend = *owner_make_backend("a",
+	    "http://127.0.0.1:1");
+	const struct config config = { .backends = &backend,
+		.backend_count = 1 };
+	char directory[PLACE_BYTES];
+	unsigned int port;
+	int listener = open_listener(&port);
+	json_t *response;
+
+	begin();
+	backend.command = "vllm serve";
+	CU_ASSERT_EQUAL_FATAL(place_open(place, "effector", directory), 0);
+	CU_ASSERT_EQUAL(supervised_record(directory, "a", getpid()), 0);
+	response = owner_inspect(&config, place, "a", "");
+	if (port < 32768)
+		suite_skip("this machine has unusual ephemeral ports");
+	else
+		CU_ASSERT_EQUAL(json_get_integer(response, "owner_state"),
+		    DROVER_OWNER_STATE_STARTING);
+	json_decref(response);
+	close(listener);
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "a message survives a round trip", message_round_trip },
 	{ "lines may arrive in any pieces", lines_may_arrive_in_any_pieces },
@@ -517,6 +545,8 @@ static const struct suite_test tests[] = {
 	{ "the journal survives a long run", journal_survives_a_long_run },
 	{ "a server is found at any address of its host",
 	    server_is_found_at_any_address_of_its_host },
+	{ "a command with an ephemeral port is still starting",
+	    command_with_ephemeral_port_is_still_starting },
 };
 
 SUITE_MAIN("effector", tests)
