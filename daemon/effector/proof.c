@@ -14,6 +14,8 @@
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "lib/util.h"
+#include "replica/model_name.h"
 #include "rules/plan.h"
 
 #define POLL_MS		100
@@ -101,12 +103,14 @@ wait_for_server(const struct config_backend_entry *backend,
 static bool
 is_listed(const char *list, const char *model)
 {
-	size_t length = strlen(model), word;
+	char name[MODEL_ID_BYTES];
+	size_t word;
 
 	for (; *list != '\0'; list += word) {
 		list += strspn(list, ", \t");
 		word = strcspn(list, ", \t");
-		if (word == length && strncmp(list, model, word) == 0)
+		str_copy(name, MIN(word + 1, sizeof(name)), list);
+		if (model_name_same(name, model))
 			return true;
 	}
 	return false;

@@ -1,5 +1,6 @@
 drover_unit_test(effector SOURCES effector.c LIBS drover-effector-room)
-target_link_options(test-effector PRIVATE -Wl,--wrap=getaddrinfo)
+target_link_options(test-effector PRIVATE
+	-Wl,--wrap=ask_with -Wl,--wrap=getaddrinfo)
 drover_unit_test(effector-store-layouts SOURCES store_layouts.c
 	LIBS drover-backend)
 drover_unit_test(effector-store-session SOURCES store_session.c

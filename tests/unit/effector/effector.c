@@ -526,6 +526,36 @@ command_with_ephemeral_port_is_still_starting(void)
 	end();
 }
 
+static json_int_t keep_alive;
+
+long	__wrap_ask_with(const struct config_backend_entry *backend,
+	    const char *path, json_t *body, long wait_ms, json_t **object);
+
+long
+__wrap_ask_with(const struct config_backend_entry *backend, const char *path,
+    json_t *body, long wait_ms, json_t **object)
+{
+	(void)backend;
+	(void)path;
+	(void)wait_ms;
+	keep_alive = json_get_integer(body, "keep_alive");
+	json_decref(body);
+	*object = NULL;
+	return 200;
+}
+
+static void
+required_model_stays_loaded(void)
+{
+	const struct config_backend_entry backend = { .models = "a:1, tiny" };
+	char error[129];
+
+	(void)proof_of_model(&backend, "tiny:latest", false, error);
+	CU_ASSERT_EQUAL(keep_alive, -1);
+	(void)proof_of_model(&backend, "tiny:1", false, error);
+	CU_ASSERT_EQUAL(keep_alive, 0);
+}
+
 static const struct suite_test tests[] = {
 	{ "a message survives a round trip", message_round_trip },
 	{ "lines may arrive in any pieces", lines_may_arrive_in_any_pieces },
@@ -547,6 +577,7 @@ static const struct suite_test tests[] = {
 	    server_is_found_at_any_address_of_its_host },
 	{ "a command with an ephemeral port is still starting",
 	    command_with_ephemeral_port_is_still_starting },
+	{ "a required model stays loaded", required_model_stays_loaded },
 };
 
 SUITE_MAIN("effector", tests)
