@@ -33,6 +33,9 @@ struct effect {
 	bool				 probe;
 	bool				 late;
 	bool				 exited;
+	bool				 killed;
+	/* Its process group has outlived it, and still awaits SIGKILL. */
+	bool				 lingers;
 	/* The output pipe has closed. */
 	bool				 closed;
 };
@@ -86,7 +89,7 @@ finish(struct effect *effect)
 {
 	struct effector_message message = effect->message;
 
-	if (!effect->exited || !effect->closed)
+	if (!effect->exited || !effect->closed || effect->lingers)
 		return;
 	message.code = code_of(effect);
 	describe(effect, message.text);
@@ -180,7 +183,10 @@ exited(uv_process_t *process, int64_t status, int number)
 	effect->status = status;
 	effect->signal = number;
 	effect->exited = true;
-	uv_timer_stop(&effect->limit);
+	effect->lingers = effect->late && !effect->killed &&
+	    kill(-uv_process_get_pid(process), 0) == 0;
+	if (!effect->lingers)
+		uv_timer_stop(&effect->limit);
 	uv_close((uv_handle_t *)process, handle_closed);
 	if (effect->closed)
 		finish(effect);
@@ -195,8 +201,13 @@ limit_passed(uv_timer_t *timer)
 	int pid = uv_process_get_pid(&effect->process);
 
 	(void)kill(-pid, effect->late ? SIGKILL : SIGTERM);
+	effect->killed = effect->late;
 	effect->late = true;
-	uv_timer_start(timer, limit_passed, EFFECT_GRACE_MS, 0);
+	if (effect->lingers) {
+		effect->lingers = false;
+		finish(effect);
+	} else
+		uv_timer_start(timer, limit_passed, EFFECT_GRACE_MS, 0);
 }
 
 static int

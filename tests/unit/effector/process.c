@@ -447,6 +447,29 @@ result_resent_after_kill(void)
 	end();
 }
 
+static void
+children_of_late_hook_killed(void)
+{
+	struct pollfd slot = { .events = POLLIN };
+	char path[96], script[256];
+
+	begin();
+	snprintf(path, sizeof(path), "%s/fifo", place);
+	CU_ASSERT_EQUAL_FATAL(mkfifo(path, 0600), 0);
+	slot.fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	snprintf(script, sizeof(script), "(trap '' TERM; exec sleep 30 >%s) & "
+	    "wait", path);
+	timeout_ms = 800;
+	carry_out(script);
+	timeout_ms = WAIT_MS;
+	CU_ASSERT_PTR_NOT_NULL(strstr(heard.text, "timed out"));
+	/* The FIFO is at its end once the child no longer has it open. */
+	if (read(slot.fd, script, 1) != 0)
+		CU_ASSERT_EQUAL(poll(&slot, 1, WAIT_MS), 1);
+	close(slot.fd);
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "a hook's result is reported", hook_result_reported },
 	{ "a hook gets the documented input", hook_gets_documented_input },
@@ -460,6 +483,8 @@ static const struct suite_test tests[] = {
 	{ "a kill during a step gives an unknown result",
 	    kill_during_step_gives_unknown_result },
 	{ "the result is resent after a kill", result_resent_after_kill },
+	{ "the children of a late hook are killed",
+	    children_of_late_hook_killed },
 };
 
 SUITE_MAIN("effector-process", tests)
