@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "effector/builtin.h"
+#include "lib/utf8.h"
 #include "lib/util.h"
 #include "process/read_room.h"
 #include "rules/line.h"
@@ -97,26 +98,31 @@ finish(struct effect *effect)
 	effect->setup->done(effect->setup->context, &message, effect->probe);
 }
 
-/* Copy as much of a line as fits, unless that part is empty or invalid. */
+/* Copy as much of a line as fits, in printable form, unless it is empty. */
 static void
-keep_line(char *to, size_t size, const char *line, size_t length)
+keep_line(char *to, size_t size, const char *line)
 {
-	length = MIN(length, size - 1);
-	if (length > 0 && line_is_valid(line, length))
-		str_copy(to, length + 1, line);
+	size_t length = strlen(line);
+
+	while (length > 0 && line[length - 1] == '\r')
+		length--;
+	if (length == 0)
+		return;
+	str_copy(to, utf8_boundary(line, MIN(length, size - 1)) + 1, line);
+	for (char *tab = to; (tab = strchr(tab, '\t')) != NULL;)
+		*tab = ' ';
+	line_make(to);
 }
 
 static void
 end_line(struct effect *effect)
 {
-	size_t length = effect->last_length;
-
-	if (length > 0 && effect->last[0] == BUILTIN_MEASUREMENTS_MARK)
+	effect->last[effect->last_length] = '\0';
+	if (effect->last[0] == BUILTIN_MEASUREMENTS_MARK)
 		keep_line(effect->message.measurements, MEASUREMENTS_BYTES,
-		    effect->last + 1, length - 1);
+		    effect->last + 1);
 	else
-		keep_line(effect->text, sizeof(effect->text), effect->last,
-		    length);
+		keep_line(effect->text, sizeof(effect->text), effect->last);
 	effect->last_length = 0;
 }
 

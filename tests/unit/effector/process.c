@@ -246,6 +246,10 @@ hook_result_reported(void)
 	carry_out("echo no; exit 20");
 	CU_ASSERT_EQUAL(heard.code, STEP_CODE_REFUSED);
 	CU_ASSERT_STRING_EQUAL(heard.text, "no");
+	carry_out("echo fine; printf 'error:\\tbusy\\a\\r\\n'");
+	CU_ASSERT_STRING_EQUAL(heard.text, "error: busy?");
+	carry_out("echo fine; printf '%0255d\\303\\251\\n' 0");
+	CU_ASSERT_EQUAL(strlen(heard.text), 255);
 	carry_out("exit 30");
 	CU_ASSERT_EQUAL(heard.code, STEP_CODE_UNKNOWN);
 	/* An exit status outside the contract gives an unknown result. */
