@@ -62,8 +62,8 @@ is_record_of_target(const struct owner_record *record, const void *asked)
 	return is_named(asked, record->backend);
 }
 
-const struct config_backend_entry *
-builtin_backend(const struct step_context *asked)
+static const struct config_backend_entry *
+find_backend(const struct step_context *asked)
 {
 	char directory[PLACE_BYTES];
 	struct owner_record record;
@@ -76,9 +76,18 @@ builtin_backend(const struct step_context *asked)
 	    owner_open_directory(asked->state_directory, directory) == 0 &&
 	    owner_record_find(&record, directory, is_record_of_target, asked))
 		return owner_make_backend(record.backend, record.url);
-	(void)builtin_report(0, "%s is not a configured backend",
-	    asked->target);
 	return NULL;
+}
+
+const struct config_backend_entry *
+builtin_backend(const struct step_context *asked)
+{
+	const struct config_backend_entry *backend = find_backend(asked);
+
+	if (backend == NULL)
+		(void)builtin_report(0, "%s is not a configured backend",
+		    asked->target);
+	return backend;
 }
 
 int
@@ -467,7 +476,7 @@ backend_restart(const struct step_context *asked)
 int
 backend_restarted(const struct step_context *asked)
 {
-	const struct config_backend_entry *backend = builtin_backend(asked);
+	const struct config_backend_entry *backend = find_backend(asked);
 
 	/* The URL of a discovered backend without an owner is not known. */
 	return backend == NULL ? STEP_CODE_DONE :

@@ -474,6 +474,20 @@ children_of_late_hook_killed(void)
 	end();
 }
 
+static void
+restart_hook_needs_no_configured_backend(void)
+{
+	begin();
+	write_file("hooks/backend.restart", "#!/bin/sh\necho restarted\n",
+	    0700);
+	op = "backend.restart";
+	carry_out("");
+	op = "gpu.reset";
+	CU_ASSERT_EQUAL(heard.code, STEP_CODE_DONE);
+	CU_ASSERT_STRING_EQUAL(heard.text, "restarted");
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "a hook's result is reported", hook_result_reported },
 	{ "a hook gets the documented input", hook_gets_documented_input },
@@ -489,6 +503,8 @@ static const struct suite_test tests[] = {
 	{ "the result is resent after a kill", result_resent_after_kill },
 	{ "the children of a late hook are killed",
 	    children_of_late_hook_killed },
+	{ "a restart hook needs no configured backend",
+	    restart_hook_needs_no_configured_backend },
 };
 
 SUITE_MAIN("effector-process", tests)
