@@ -51,15 +51,15 @@ next_property(const char **text, const char *name)
 
 /*
  * Remove the quotes and escapes from the word at *text, in place, and advance
- * *text.  The word ends at an unquoted separator.
+ * *text.  The word ends at an unquoted space or tab.
  */
 static char *
-unquote_word(char **text, const char *separators)
+unquote_word(char **text)
 {
 	char *word = *text, *from = word, *to = word, quote = '\0';
 
 	for (; *from != '\0' && (quote != '\0' ||
-	    strchr(separators, *from) == NULL); from++) {
+	    !isblank((unsigned char)*from)); from++) {
 		if (*from == '\\' && quote != '\'' && from[1] != '\0')
 			*to++ = *++from;
 		else if (*from == quote)
@@ -79,7 +79,7 @@ static void
 split_words(json_t *words, char *text)
 {
 	while (text != NULL && *(text += strspn(text, " \t")) != '\0')
-		server_state_add_word(words, unquote_word(&text, " \t"));
+		server_state_add_word(words, unquote_word(&text));
 }
 
 static json_t *
@@ -214,12 +214,57 @@ add_variable(json_t *state, json_t *values, const char *assignment)
 	    assignment);
 }
 
+/* Copy the quoted text at "from" to *to.  Returns the rest of the input. */
+static char *
+copy_quoted(char *from, char **to)
+{
+	const char quote = *from++;
+
+	for (; *from != '\0' && *from != quote; from++) {
+		if (quote != '"' || *from != '\\' || from[1] == '\0' ||
+		    strchr("\"\\`$\n", from[1]) == NULL)
+			*(*to)++ = *from;
+		else if (*++from != '\n')
+			*(*to)++ = *from;
+	}
+	return from + (*from != '\0');
+}
+
+/*
+ * Reduce the assignment at *text to "NAME=VALUE", in place, and advance *text.
+ * Unlike in a shell, quotes count only at the start of the value.
+ */
+static char *
+parse_assignment(char **text)
+{
+	char *line = *text, *from = line + strcspn(line, "=\r\n");
+	char *to = from, *end;
+
+	while (to > line && isblank((unsigned char)to[-1]))
+		to--;
+	if (*from == '=')
+		*to++ = *from++;
+	while (*(from += strspn(from, " \t")) == '"' || *from == '\'')
+		from = copy_quoted(from, &to);
+	for (end = to; strchr("\r\n", *from) == NULL; from++) {
+		if (*from != '\\' || from[1] == '\0')
+			*to++ = *from;
+		else if (*++from != '\n')
+			*to++ = *from;
+		if (!isblank((unsigned char)*from))
+			end = to;
+	}
+	*text = from + (*from != '\0');
+	*end = '\0';
+	return line;
+}
+
 static void
 read_environment_file(json_t *state, json_t *values, const char *path)
 {
 	static char text[TEXT_BYTES];
 	int64_t changed_ms = read_unit_file(state, path, text);
-	char *at = text, *line;
+	char *at = text;
 	json_t *item;
 
 	while (*(at += strspn(at, " \t\r\n")) != '\0') {
@@ -227,10 +272,7 @@ read_environment_file(json_t *state, json_t *values, const char *path)
 			at += strcspn(at, "\n");
 			continue;
 		}
-		line = unquote_word(&at, "\r\n");
-		while (str_has_suffix(line, " "))
-			line[strlen(line) - 1] = '\0';
-		item = add_variable(state, values, line);
+		item = add_variable(state, values, parse_assignment(&at));
 		set_place(item, path, changed_ms);
 		/* The unit's own files cannot override this one. */
 		(void)json_object_set_new(item, "overrides", json_true());

@@ -299,6 +299,32 @@ upgrade_is_reported_once_it_matters(void)
 	CU_ASSERT_STRING_EQUAL(changes[0].text, "/lib/a.so was removed");
 }
 
+static void
+environment_files_have_the_syntax_of_systemd(void)
+{
+	static const char *const texts[] = {
+		"NOTE=Ann's server\nOLLAMA_NUM_PARALLEL=64\n",
+		"a stray \" line\nOLLAMA_NUM_PARALLEL=64",
+		"OLLAMA_NUM_PARALLEL = 64\t\r\n",
+		"OLLAMA_NUM_PARALLEL=6\\\n4\n",
+		"A=\"\\\"\nB='\"\nOLLAMA_NUM_PARALLEL='6' \"4\"\n",
+	};
+	char path[32], properties[128];
+	json_t *state;
+
+	for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
+		write_file(path, texts[i]);
+		snprintf(properties, sizeof(properties),
+		    "EnvironmentFiles=%s (ignore_errors=no)\n", path);
+		state = unit_state(properties);
+		CU_ASSERT_STRING_EQUAL(json_get_text(json_object_get(
+		    json_object_get(state, STATE_DEFINITION),
+		    "v:OLLAMA_NUM_PARALLEL"), "value"), "64");
+		json_decref(state);
+		unlink(path);
+	}
+}
+
 static const struct suite_test tests[] = {
 	{ "changes of units are described", changes_of_units_are_described },
 	{ "noise is no change", noise_is_no_change },
@@ -318,6 +344,8 @@ static const struct suite_test tests[] = {
 	{ "containers get advice only", containers_get_advice_only },
 	{ "an upgrade is reported once it matters",
 	    upgrade_is_reported_once_it_matters },
+	{ "environment files have the syntax of systemd",
+	    environment_files_have_the_syntax_of_systemd },
 };
 
 SUITE_MAIN("effector-server-change", tests)
