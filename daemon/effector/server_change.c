@@ -56,6 +56,14 @@ is_nearly_equal(const char *text, const char *other)
 }
 
 static bool
+is_unit_limit(const struct server_setting *setting)
+{
+	return setting != NULL && setting->kind == SETTING_UNIT &&
+	    (setting->form == SETTING_FORM_LIMIT ||
+	    setting->form == SETTING_FORM_QUOTA);
+}
+
+static bool
 has_changed(const struct setting_pair *pair)
 {
 	/* These are missing if they could not be observed. */
@@ -63,7 +71,7 @@ has_changed(const struct setting_pair *pair)
 	    pair->key[0] == SETTING_PROPERTY) &&
 	    (pair->former == NULL || pair->present == NULL))
 		return false;
-	if (pair->key[0] == SETTING_UNIT && is_shown(pair->former) &&
+	if (is_unit_limit(pair->setting) && is_shown(pair->former) &&
 	    is_shown(pair->present) &&
 	    is_nearly_equal(json_get_text(pair->former, "value"),
 	    json_get_text(pair->present, "value")))

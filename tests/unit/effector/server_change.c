@@ -96,6 +96,8 @@ changes_of_units_are_described(void)
 		    "GOMAXPROCS changed from 2 to 1", NULL },
 		{ "User=ollama\n", "User=ann\n",
 		    "User changed from ollama to ann", NULL },
+		{ "User=1000\n", "User=1001\n",
+		    "User changed from 1000 to 1001", NULL },
 		{ "ProtectHome=yes\n", "ProtectHome=no\n",
 		    "ProtectHome changed from yes to no", NULL },
 		{ "Environment=OLLAMA_HOST=::\n",
