@@ -14,6 +14,8 @@
 #include "lib/str.h"
 #include "rules/plan.h"
 
+#define ADVICE_BYTES	64
+
 static json_t *
 get_restored(const struct working_record *record)
 {
@@ -29,16 +31,19 @@ restore_refresh(struct working_record *record)
 		(void)json_object_del(record->object, "restored");
 }
 
+/* List as many settings as leave room for the advice. */
 static void
 describe_restored(const json_t *restored, char *text, size_t size)
 {
-	struct buf out = { .text = text, .capacity = size - 1 };
+	struct buf out = { .text = text, .capacity = size - ADVICE_BYTES };
 	const char *key, *value, *separator = ": ";
+	size_t length;
 	json_int_t plan = 0;
 	json_t *entry;
 
 	buf_text(&out, "restored settings override those of ");
 	buf_text(&out, server_state_get_owner(restored).name);
+	length = out.length;
 	json_object_foreach(json_object_get(restored, "settings"), key, entry) {
 		value = json_get_string(json_object_get(entry, "former"),
 		    "value");
@@ -48,10 +53,11 @@ describe_restored(const json_t *restored, char *text, size_t size)
 		buf_text(&out, value != NULL ? value : "");
 		separator = ", ";
 		plan = json_get_integer(entry, "plan");
+		if (!out.failed)
+			length = out.length;
 	}
-	buf_text(&out, "; correct the unit, or roll back plan ");
-	buf_number(&out, (uint64_t)plan);
-	text[out.length] = '\0';
+	snprintf(text + length, size - length, "%s; correct the unit, or roll "
+	    "back plan %lld", out.failed ? ", ..." : "", (long long)plan);
 }
 
 void

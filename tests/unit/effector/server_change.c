@@ -4,6 +4,7 @@
 
 #include "effector/server_state.h"
 #include "effector/unit.h"
+#include "effector/working_state.h"
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/json_get.h"
@@ -327,6 +328,26 @@ environment_files_have_the_syntax_of_systemd(void)
 	}
 }
 
+static void
+long_list_of_restored_settings_keeps_its_advice(void)
+{
+	struct working_record record = { .object = json_object() };
+	json_t *settings = server_state_set(server_state_set(record.object,
+	    "restored"), "settings");
+	char key[SETTING_KEY_BYTES], text[256];
+
+	for (size_t i = 0; i < SERVER_CHANGES_MAX; i++) {
+		settings_make_key(key, SETTING_VARIABLE,
+		    server_settings[i].name);
+		(void)json_object_set_new(settings, key, json_pack(
+		    "{s:{s:s}, s:i}", "former", "value", "1", "plan", 42));
+	}
+	restore_review(&record, 0, text, sizeof(text));
+	CU_ASSERT_TRUE(str_has_suffix(text,
+	    "=1, ...; correct the unit, or roll back plan 42"));
+	json_decref(record.object);
+}
+
 static const struct suite_test tests[] = {
 	{ "changes of units are described", changes_of_units_are_described },
 	{ "noise is no change", noise_is_no_change },
@@ -348,6 +369,8 @@ static const struct suite_test tests[] = {
 	    upgrade_is_reported_once_it_matters },
 	{ "environment files have the syntax of systemd",
 	    environment_files_have_the_syntax_of_systemd },
+	{ "a long list of restored settings keeps its advice",
+	    long_list_of_restored_settings_keeps_its_advice },
 };
 
 SUITE_MAIN("effector-server-change", tests)
