@@ -207,6 +207,7 @@ remove_secrets(char text[WORK_BYTES])
 		length = strcspn(at, TOKEN_ENDS);
 		snprintf(token, sizeof(token), "%.*s", (int)length, at);
 		if (is_secret && (strcmp(token, ":") == 0 ||
+		    strcasecmp(token, "basic") == 0 ||
 		    strcasecmp(token, "bearer") == 0))
 			APPEND(out, "%s", token);
 		else

@@ -244,6 +244,7 @@ secrets_removed(void)
 		"proxy http://ann:swordfish@proxy:3128 failed",
 		"GET https://host/path?signature=swordfish failed",
 		"rejected Authorization: Bearer swordfish",
+		"rejected Authorization: Basic swordfish",
 		"failed: {\"password\": \"swordfish\"}",
 		"stray word sk-swordfish", "stray word 4f9swordfish77a01b",
 		"stray word swordfish-one", "stray word swordfish-two",
