@@ -37,10 +37,10 @@ is_due(const struct cluster_state *state, const struct row_plan *plan,
 	if (tuning_plan_is_offer(state, plan) &&
 	    now_ms < plan->proposed_ms + TUNING_OFFER_MS)
 		return false;
+	/* A veto period can outlast the time that is allowed for approval. */
 	if (plan->state == PLAN_STATE_PROPOSED)
-		return now_ms >= plan->decide_by_ms ||
-		    (plan->veto_until_ms != 0 &&
-		    now_ms >= plan->veto_until_ms);
+		return now_ms >= (plan->veto_until_ms != 0 ?
+		    plan->veto_until_ms : plan->decide_by_ms);
 	return plan->state == PLAN_STATE_APPROVED &&
 	    now_ms >= plan->decided_ms + PLAN_DECIDE_MS &&
 	    !is_queue_moving(state, plan, now_ms);

@@ -9,6 +9,7 @@
 #include "core/heal/impact.h"
 #include "core/publish/row_text.h"
 #include "detect/fault.h"
+#include "lib/util.h"
 #include "plan/draw.h"
 #include "plan/trial.h"
 #include "replica/model_name.h"
@@ -129,7 +130,8 @@ fill_plan(struct drover_plan_row *row, const struct shared *shared,
 	row->proposed = MS_TO_NS(plan->proposed_wall_ms);
 	row->decide_by = wall_of_deadline(shared, plan,
 	    tuning_plan_is_offer(state, plan) ?
-	    plan->proposed_ms + TUNING_OFFER_MS : plan->decide_by_ms);
+	    plan->proposed_ms + TUNING_OFFER_MS :
+	    MAX(plan->decide_by_ms, plan->veto_until_ms));
 	row->veto_until = wall_of_deadline(shared, plan, plan->veto_until_ms);
 	row->decided = wall_of(plan, plan->decided_ms);
 	row->started = wall_of(plan, plan->start_ms);

@@ -531,7 +531,28 @@ a_plan_says_that_its_prediction_came_true(void)
 	end();
 }
 
+static void
+a_long_veto_period_ends_in_a_start(void)
+{
+	struct row_plan plan;
+
+	begin(FEATURE_NEWEST);
+	find(FAULT_GPU_THERMAL, "n2", "gpu/0");
+	run(5000);
+	plan = *plan_at(0);
+	plan.mode = PLAN_MODE_VETO;
+	plan.veto_until_ms = plan.decide_by_ms + 60000;
+	put(ROW_TABLE_PLAN, &plan);
+	run(PLAN_DECIDE_MS + 30000);
+	CU_ASSERT_EQUAL(plan_at(0)->state, PLAN_STATE_PROPOSED);
+	run(40000);
+	CU_ASSERT_TRUE(plan_at(0)->start_ms >= plan.veto_until_ms);
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a long veto period ends in a start",
+	    a_long_veto_period_ends_in_a_start },
 	{ "a plan says that its prediction came true",
 	    a_plan_says_that_its_prediction_came_true },
 	{ "a superseded plan has a replacement",
