@@ -10,6 +10,7 @@
 #include "plan/simulate.h"
 #include "rules/absence.h"
 #include "rules/kind.h"
+#include "rules/strategy.h"
 
 #define STRANGE_MS	2000
 /* Time for the routers to avoid a node, and for it to report a last request. */
@@ -448,6 +449,23 @@ skip_lost_peer(struct healer *healer, const struct cluster_state *state,
 	return true;
 }
 
+/*
+ * Return whether the step belongs to a rollback without a time limit, and its
+ * node is down.  Each dispatch uses an attempt number, and a week of them would
+ * exceed the limit of ARGUMENT_ATTEMPT, so that the step could never begin.
+ */
+static bool
+awaits_node(const struct cluster_state *state, const struct row_plan *plan,
+    const struct row_step *step)
+{
+	const struct row_node *node = state_node(state, step->node);
+
+	return plan->state == PLAN_STATE_ROLLING_BACK &&
+	    strategy_has(plan->strategy, TRAIT_MUST_UNDO) &&
+	    operation_find(step->operation)->by == BY_EFFECTOR &&
+	    node != NULL && node->state == NODE_DOWN;
+}
+
 /* Advance one step.  Returns true if an entry was proposed. */
 static bool
 advance_step(struct healer *healer, const struct cluster_state *state,
@@ -465,6 +483,8 @@ advance_step(struct healer *healer, const struct cluster_state *state,
 	}
 	if (step->state == STEP_STATE_READY) {
 		if (suspends && now_ms - plan->start_ms < SUSPEND_DELAY_MS)
+			return false;
+		if (awaits_node(state, plan, step))
 			return false;
 		/* A guard may block the dispatch, so limit the retry rate. */
 		if (is_backing_off(healer, plan, step) || !healer_claim_attempt(

@@ -550,9 +550,42 @@ a_long_veto_period_ends_in_a_start(void)
 	end();
 }
 
+static void
+an_undo_step_uses_no_attempts_while_its_node_is_down(void)
+{
+	struct row_plan plan = { .id = 900, .fault = 900, .node = "n2",
+		.target = "n2/a", .strategy = STRATEGY_ROLLOUT,
+		.state = PLAN_STATE_ROLLING_BACK };
+	struct row_step step = { .plan = 900, .node = "n2", .target = "n2/a",
+		.operation = OPERATION_BACKEND_UPGRADE, .timeout_ms = 60000,
+		.tries = 1, .state = STEP_STATE_DONE };
+	struct row_node node;
+
+	begin(FEATURE_NEWEST);
+	put(ROW_TABLE_PLAN, &plan);
+	put(ROW_TABLE_STEP, &step);
+	step.n = step.undo_of = 1;
+	step.operation = OPERATION_BACKEND_DOWNGRADE;
+	step.state = STEP_STATE_READY;
+	put(ROW_TABLE_STEP, &step);
+	node = *state_node(door.state, "n2");
+	node.state = NODE_DOWN;
+	put(ROW_TABLE_NODE, &node);
+	run(60000);
+	CU_ASSERT_EQUAL(state_step(door.state, 900, 1)->attempt, 0);
+	node.state = NODE_UP;
+	put(ROW_TABLE_NODE, &node);
+	run(3000);
+	CU_ASSERT_EQUAL(state_step(door.state, 900, 1)->state,
+	    STEP_STATE_DISPATCHED);
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "a long veto period ends in a start",
 	    a_long_veto_period_ends_in_a_start },
+	{ "an undo step uses no attempts while its node is down",
+	    an_undo_step_uses_no_attempts_while_its_node_is_down },
 	{ "a plan says that its prediction came true",
 	    a_plan_says_that_its_prediction_came_true },
 	{ "a superseded plan has a replacement",
