@@ -304,7 +304,10 @@ when_parse_end(const char *text, int64_t now_ns, int64_t start_ns,
 	    start_ns + UTC_DAY_NS - 1 : now_ns, end_ns);
 }
 
-/* Return true if two valid times form one, as a date and a time of day do. */
+/*
+ * Return true if the first of two valid times continues in the second, as a
+ * date does in a time of day.
+ */
 static bool
 is_one_time(const char *first, const char *second)
 {
@@ -312,9 +315,22 @@ is_one_time(const char *first, const char *second)
 
 	return strcmp(first, "now") == 0 ||
 	    (is_consumed(parse_date(first, &time)) &&
-	    when_is_time_of_day(second)) ||
+	    parse_clock(second, &time) != NULL) ||
 	    (when_is_time_of_day(first) &&
 	    is_consumed(parse_date(second, &time)));
+}
+
+/* Return true if "rest" starts with the offset of an RFC 3339 timestamp. */
+static bool
+has_negative_offset(const char *first, const char *rest)
+{
+	struct tm time = { .tm_year = 70, .tm_mday = 1 };
+	const char *clock = parse_date(first, &time);
+
+	return clock != NULL && *clock == 'T' &&
+	    strlen(clock) >= strlen("THH:MM:SS") &&
+	    is_consumed(clock + 1 + strspn(clock + 1, DIGITS ":.")) &&
+	    *rest == '-' && strspn(rest + 1, DIGITS ":") == strlen("HH:MM");
 }
 
 int
@@ -332,7 +348,8 @@ when_parse_period(const char *text, int64_t now_ns, int64_t *start_ns,
 		str_copy(start, (size_t)(end - text), text);
 		if (when_parse(start, now_ns, start_ns) == 0 &&
 		    when_parse_end(end, now_ns, *start_ns, end_ns) == 0 &&
-		    !is_one_time(start, end))
+		    !is_one_time(start, end) &&
+		    !has_negative_offset(start, end - 1))
 			break;
 	}
 	if (end == NULL) {
