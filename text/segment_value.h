@@ -11,7 +11,8 @@
 #include "figure.h"
 #include "text/value.h"
 
-#define VALUE_BYTES	FIGURE_BYTES
+/* Any column fits, and so does any figure. */
+#define VALUE_BYTES	DROVER_ROW_BYTES_MAX
 
 /* Read a value from a row.  The result points into "buffer" and "column". */
 struct value segment_value_read(const struct drover_segment *segment,

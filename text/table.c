@@ -10,6 +10,8 @@
 
 /* A screen is laid out for every frame, so it measures only the first rows. */
 #define FIT_ROWS_MAX	200
+/* The longest text in any table is the list of models of an API key. */
+#define CELL_BYTES	8192
 
 static const struct {
 	const char	*table;
@@ -49,11 +51,11 @@ table_format_title(char title[TABLE_TITLE_BYTES], const char *table,
 
 static const char *
 read_cell(const struct text_table *table, size_t row, int column,
-    char text[FIGURE_BYTES])
+    char text[CELL_BYTES])
 {
 	struct value value = table->get(table->source, row, column);
 
-	return value_format(text, FIGURE_BYTES, &value,
+	return value_format(text, CELL_BYTES, &value,
 	    table->columns.column[column].style);
 }
 
@@ -66,7 +68,7 @@ column_at(const struct text_table *table, int place)
 void
 table_measure(struct text_table *table)
 {
-	char text[FIGURE_BYTES];
+	char text[CELL_BYTES];
 
 	table->placed_count = 0;
 	for (int i = 0; i < table->columns.count; i++) {
@@ -138,7 +140,7 @@ wanted_growth(const struct text_table *table, int place)
 {
 	const struct column *column = column_at(table, place);
 	size_t rows = MIN(table->row_count, FIT_ROWS_MAX);
-	char text[FIGURE_BYTES];
+	char text[CELL_BYTES];
 	int longest = column->width, width;
 
 	if (column->max_width <= column->width)
@@ -200,7 +202,7 @@ table_print_titles(FILE *stream, const struct text_table *table)
 void
 table_print_row(FILE *stream, const struct text_table *table, size_t row)
 {
-	char text[FIGURE_BYTES];
+	char text[CELL_BYTES];
 
 	for (int i = 0; i < table->placed_count; i++)
 		print_cell(stream, table, i,

@@ -324,8 +324,10 @@ value_format(char *text, size_t size, const struct value *value,
 			print_integer(result, 0, style);
 		break;
 	case VALUE_TEXT:
-		text_clean(result, MIN(size, sizeof(result)), value->text);
-		break;
+		if (value->text[0] == '\0')
+			break;
+		text_clean(text, size, value->text);
+		return text;
 	case VALUE_BOOLEAN:
 		print_integer(result, value->boolean, STYLE_YES_NO);
 		break;

@@ -2,6 +2,7 @@
 #include "text/table.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "lib/util.h"
 #include "tests/unit/suite.h"
@@ -106,7 +107,36 @@ styles_decode_values(void)
 	}
 }
 
+static struct value
+get_text(void *source, size_t row, int column)
+{
+	(void)row;
+	(void)column;
+	return (struct value){ VALUE_TEXT, .text = source };
+}
+
+/* The longest text of the shared state is the list of models of an API key. */
+static void
+long_text_is_printed_in_full(void)
+{
+	static char list[8192];
+	struct text_table table = make_table(1);
+	char *text = NULL;
+	size_t length;
+	FILE *stream = open_memstream(&text, &length);
+
+	memset(list, 'm', sizeof(list) - 1);
+	table.columns.count = 1;
+	table.get = get_text;
+	table.source = list;
+	table_print(stream, &table);
+	fclose(stream);
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, list));
+	free(text);
+}
+
 static const struct suite_test tests[] = {
+	{ "a long text is printed in full", long_text_is_printed_in_full },
 	{ "an optional column needs a value", optional_column_needs_a_value },
 	{ "a screen drops and widens columns",
 	    screen_drops_and_widens_columns },
