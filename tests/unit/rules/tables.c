@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "detect/fault.h"
+#include "lib/util.h"
 #include "rules/cluster_state.h"
 #include "rules/kind.h"
 #include "rules/strategy.h"
@@ -136,7 +137,44 @@ accounts_have_three_roles_but_not_internal_one(void)
 	CU_ASSERT_STRING_EQUAL(role_name(99), "none");
 }
 
+static bool
+is_refusal_listed(const char *entry, const char *reply)
+{
+	static const char *const listed[][2] = {
+#define REFUSAL(ENTRY, NAME)	{ #ENTRY, #NAME },
+#include <drover/tables/refusals.def>
+#undef REFUSAL
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(listed); i++)
+		if (strcmp(listed[i][0], entry) == 0 &&
+		    strcmp(listed[i][1], reply) == 0)
+			return true;
+	return false;
+}
+
+static void
+required_reason_is_a_listed_refusal(void)
+{
+	static const struct {
+		const char	*entry, *name, *need;
+	} fields[] = {
+#define FIELD(ENTRY, name, TYPE, ARGUMENT, NEED, help)	\
+	{ #ENTRY, #name, #NEED },
+#include <drover/tables/fields.def>
+#undef FIELD
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
+		if (strcmp(fields[i].name, "reason") == 0 &&
+		    strcmp(fields[i].need, "MUST") == 0)
+			CU_ASSERT_TRUE(is_refusal_listed(fields[i].entry,
+			    "NO_REASON"));
+}
+
 static const struct suite_test tests[] = {
+	{ "a required reason is a listed refusal",
+	    required_reason_is_a_listed_refusal },
 	{ "reply codes ascend and have four digits",
 	    reply_codes_ascend_and_have_four_digits },
 	{ "a reply has the HTTP status of its class",
