@@ -285,6 +285,16 @@ fill_placement_case(const struct service *service,
 			input->backend.bytes = bytes_of(replica->row);
 }
 
+/* After a mismatch, gpu/0 stands for all of NVIDIA's GPUs. */
+static bool
+has_driver_mismatch(const struct planner_input *input)
+{
+	const struct row_fault *fault = state_fault_of(input->state,
+	    FAULT_GPU_DRIVER, input->fault->node, "gpu/0");
+
+	return fault != NULL && fault->end_ms == 0;
+}
+
 static void
 add_bars(const struct healer *healer, struct planner_input *input)
 {
@@ -303,10 +313,8 @@ add_bars(const struct healer *healer, struct planner_input *input)
 		hooks = hooks_get(strategy->number);
 		if (input->bars[i] == NULL && hooks->check != NULL)
 			input->bars[i] = hooks->check(input);
-		/* After a mismatch, gpu/0 stands for all of NVIDIA's GPUs. */
 		if (strategy_effect(strategy->number)->needs ==
-		    STRATEGY_NEEDS_RESTART && state_fault_of(input->state,
-		    FAULT_GPU_DRIVER, input->fault->node, "gpu/0") != NULL)
+		    STRATEGY_NEEDS_RESTART && has_driver_mismatch(input))
 			input->bars[i] = "the GPU driver needs a reboot first";
 	}
 }

@@ -466,6 +466,23 @@ the_last_resort_needs_no_proof_but_spares_a_recovered_server(void)
 	CU_ASSERT_STRING_EQUAL(why, "the server is already being started");
 }
 
+static void
+a_repaired_driver_bars_no_restart(void)
+{
+	set_up(FEATURE_NEWEST, AUTOMATIC);
+	find(FAULT_GPU_DRIVER, "n2", "gpu/0");
+	advance(15000);
+	clear_findings();
+	advance(5000);
+	CU_ASSERT_NOT_EQUAL(only_fault()->end_ms, 0);
+	publish_backend("n2", DROVER_BACKEND_STATE_DOWN, 0);
+	cure = "backend.restart";
+	find(FAULT_BACKEND_CRASH, "n2/a", "");
+	advance(60000);
+	CU_ASSERT_STRING_EQUAL(effects, "backend.restart ");
+	tear_down();
+}
+
 static const struct suite_test tests[] = {
 	{ "one approval leads to the mildest cure",
 	    one_approval_leads_to_the_mildest_cure },
@@ -494,6 +511,8 @@ static const struct suite_test tests[] = {
 	    a_failed_restart_is_proposed_when_its_cause_is_gone },
 	{ "the last resort needs no proof but spares a recovered server",
 	    the_last_resort_needs_no_proof_but_spares_a_recovered_server },
+	{ "a repaired driver bars no restart",
+	    a_repaired_driver_bars_no_restart },
 };
 
 SUITE_MAIN("core-healer_recover", tests)
