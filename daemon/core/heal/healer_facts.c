@@ -19,7 +19,6 @@
 #include "rules/drains.h"
 #include "rules/plan_work.h"
 #include "rules/priority.h"
-#include "replica/model_name.h"
 
 /* The state may be a simulated one rather than the current one. */
 const struct service *
@@ -243,6 +242,8 @@ static void
 fill_backend_case(const struct service *service,
     const struct service_backend *backend, struct planner_input *input)
 {
+	const struct replica_entry *named = replica_find(backend->indexed,
+	    input->fault->device);
 	const struct drover_model_row *copy;
 	struct service_slots slots;
 	size_t i;
@@ -252,9 +253,10 @@ fill_backend_case(const struct service *service,
 		if (serves(backend, copy)) {
 			input->models[input->model_count++] = copy->name;
 			input->backend.bytes += bytes_of(copy);
-		} else if (model_name_same(copy->name, input->fault->device))
-			/* Include the model that the plan would load. */
-			input->backend.bytes += bytes_of(copy);
+		}
+	/* Include the model that the plan would load. */
+	if (named != NULL && !serves(backend, named->row))
+		input->backend.bytes += bytes_of(named->row);
 	input->backend.kind = backend->row->kind;
 	input->backend.state = backend->row->state;
 	input->backend.repair = backend->row->repair;

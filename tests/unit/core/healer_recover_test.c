@@ -483,6 +483,27 @@ a_repaired_driver_bars_no_restart(void)
 	tear_down();
 }
 
+static void
+a_load_has_time_for_the_stored_model(void)
+{
+	struct drover_model_row row = { .name = "small", .node = "n2",
+		.backend = "a", .state = DROVER_MODEL_STATE_LOADED,
+		.size = 5e8 };
+
+	set_up(FEATURE_NEWEST, DEFAULTS);
+	CU_ASSERT_EQUAL(table_image_name(&models, row.name, &row), 0);
+	strcpy(row.name, "huge");
+	row.state = DROVER_MODEL_STATE_STORED;
+	row.size = 1e11;
+	CU_ASSERT_EQUAL(table_image_name(&models, row.name, &row), 0);
+	find(FAULT_MODEL_MISSING, "n2/a", "huge");
+	advance(15000);
+	CU_ASSERT_EQUAL_FATAL(plan_at(0)->strategy, STRATEGY_MODEL_LOAD);
+	CU_ASSERT_TRUE(state_step(door.state, plan_at(0)->id, 0)->timeout_ms >
+	    1000 * (int64_t)row.size / PLANNER_LOAD_BYTES);
+	tear_down();
+}
+
 static const struct suite_test tests[] = {
 	{ "one approval leads to the mildest cure",
 	    one_approval_leads_to_the_mildest_cure },
@@ -513,6 +534,8 @@ static const struct suite_test tests[] = {
 	    the_last_resort_needs_no_proof_but_spares_a_recovered_server },
 	{ "a repaired driver bars no restart",
 	    a_repaired_driver_bars_no_restart },
+	{ "a load has time for the stored model",
+	    a_load_has_time_for_the_stored_model },
 };
 
 SUITE_MAIN("core-healer_recover", tests)
