@@ -407,6 +407,9 @@ healer_build_case(const struct healer *healer,
 		fill_backend_case(service, backend, input);
 	else if (node != NULL && absence_is_class(fault->class))
 		fill_node_case(service, node, input);
+	else if (node != NULL && node->backends != NULL &&
+	    node->backends->row->repair == DROVER_REPAIR_HOOK)
+		input->backend.repair = DROVER_REPAIR_HOOK;
 	if (backend != NULL && fault->class == FAULT_PLACEMENT_SHORT)
 		fill_placement_case(service, backend, input);
 }

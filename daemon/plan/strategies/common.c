@@ -18,10 +18,19 @@ strategy_has_fixed_models(const struct planner_input *asked)
 }
 
 const char *
+strategy_check_backend(const struct planner_input *asked)
+{
+	return strchr(asked->fault->target, '/') == NULL ?
+	    "no backend is known to be at fault" : NULL;
+}
+
+const char *
 strategy_check_unload(const struct planner_input *asked, bool stuck)
 {
 	enum drover_backend_state state = asked->backend.state;
 
+	if (strategy_check_backend(asked) != NULL)
+		return strategy_check_backend(asked);
 	if (strategy_has_fixed_models(asked))
 		return "the backend cannot unload models";
 	if (asked->model_count == 0)

@@ -6,6 +6,8 @@
 
 /* Return true if the backend's models are fixed at startup. */
 bool	strategy_has_fixed_models(const struct planner_input *asked);
+/* Return NULL if the fault's target is a backend, or else a reason. */
+const char *strategy_check_backend(const struct planner_input *asked);
 /*
  * Return why the backend's models cannot be unloaded, or NULL if they can.
  * "stuck" means that a hung runner may have to be killed, which older effectors

@@ -4,7 +4,6 @@
  * blocking request, reloads the model, and restarts the server.
  */
 #include <stdio.h>
-#include <string.h>
 
 #include "detect/fault.h"
 #include "lib/util.h"
@@ -72,8 +71,8 @@ check_recover(const struct planner_input *asked)
 	const struct row_fault *fault = asked->fault;
 	const char *why = precondition_check_owner(asked->backend.owner_state);
 
-	if (strchr(fault->target, '/') == NULL)
-		return "no backend is known to be at fault";
+	if (strategy_check_backend(asked) != NULL)
+		return strategy_check_backend(asked);
 	if (why == NULL)
 		why = planner_check_cause(asked);
 	if (why == NULL)

@@ -51,6 +51,10 @@ check_restart(const struct planner_input *asked)
 	const char *conflict = precondition_check_owner(
 	    asked->backend.owner_state);
 
+	/* Only a hook can decide what to restart on a node. */
+	if (asked->backend.repair != DROVER_REPAIR_HOOK &&
+	    strategy_check_backend(asked) != NULL)
+		return strategy_check_backend(asked);
 	/* An operator's request has no fault class. */
 	if (conflict != NULL && asked->fault->class != 0)
 		return conflict;

@@ -504,6 +504,40 @@ a_load_has_time_for_the_stored_model(void)
 	tear_down();
 }
 
+static void
+set_repair(const char *node, enum drover_repair repair)
+{
+	struct drover_backend_row *row;
+
+	healer_forget_rows(&healer);
+	TABLE_IMAGE_EACH(row, &backends)
+		if (strcmp(row->node, node) == 0)
+			row->repair = (uint8_t)repair;
+}
+
+/* Only a hook can restart "the backend" of a fault that names a node. */
+static void
+a_fault_of_a_node_names_no_backend(void)
+{
+	set_up(FEATURE_NEWEST, DEFAULTS);
+	find(FAULT_GPU_VRAMLEAK, "n2", "gpu/0");
+	advance(90000);
+	CU_ASSERT_EQUAL(count_plans(), 0);
+	CU_ASSERT_STRING_EQUAL(only_fault()->repair_note,
+	    "backend.restart: no backend is known to be at fault");
+	set_repair("n2", DROVER_REPAIR_HOOK);
+	advance(15000);
+	CU_ASSERT_EQUAL(count_plans(), 1);
+	tear_down();
+
+	set_up(FEATURE_NEWEST, DEFAULTS);
+	find(FAULT_NODE_MEM, "n2", "");
+	advance(90000);
+	CU_ASSERT_PTR_NOT_NULL(strstr(only_fault()->repair_note,
+	    "model.unload: no backend is known to be at fault"));
+	tear_down();
+}
+
 static const struct suite_test tests[] = {
 	{ "one approval leads to the mildest cure",
 	    one_approval_leads_to_the_mildest_cure },
@@ -536,6 +570,8 @@ static const struct suite_test tests[] = {
 	    a_repaired_driver_bars_no_restart },
 	{ "a load has time for the stored model",
 	    a_load_has_time_for_the_stored_model },
+	{ "a fault of a node names no backend",
+	    a_fault_of_a_node_names_no_backend },
 };
 
 SUITE_MAIN("core-healer_recover", tests)
