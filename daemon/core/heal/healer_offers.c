@@ -7,6 +7,7 @@
 #include <drover/rows.h>
 
 #include "core/heal/healer.h"
+#include "replica/model_name.h"
 #include "rules/fault.h"
 
 /* Prefer a backend that has the model loaded, then one with more free slots. */
@@ -15,6 +16,15 @@ is_better(const struct planner_offer *offer, const struct planner_offer *best)
 {
 	return best->node == NULL || (offer->ready != best->ready ?
 	    offer->ready : offer->free_slots > best->free_slots);
+}
+
+/* The effector must know the backend, and the model's full name. */
+static bool
+can_load(const struct service_backend *backend, const char *model)
+{
+	return backend->row->repair != DROVER_REPAIR_AGENTLESS &&
+	    backend->row->repair != DROVER_REPAIR_UNLISTED &&
+	    !model_name_is_shortened(model);
 }
 
 /* Find the best replica on another node.  The result's node is NULL if none. */
@@ -33,8 +43,8 @@ find_offer(const struct service *service, const char *node, const char *model)
 		backend = service_backend_of(service, replica);
 		if (backend == NULL || !backend->healthy ||
 		    backend->node == NULL || !backend->node->in_service ||
-		    (backend->row->repair == DROVER_REPAIR_AGENTLESS &&
-		    copy->state != DROVER_MODEL_STATE_LOADED))
+		    (copy->state != DROVER_MODEL_STATE_LOADED &&
+		    !can_load(backend, model)))
 			continue;
 		offer = (struct planner_offer){ .node = backend->row->node,
 			.target = backend->target, .model = copy->name,

@@ -11,6 +11,7 @@
 #include "lib/util.h"
 #include "plan/precondition.h"
 #include "plan/restarting.h"
+#include "replica/model_name.h"
 #include "rules/fault.h"
 #include "rules/plan_work.h"
 #include "tests/unit/core/door.h"
@@ -538,6 +539,39 @@ a_fault_of_a_node_names_no_backend(void)
 	tear_down();
 }
 
+static size_t
+count_offers(void)
+{
+	const struct row_fault fault = { .class = FAULT_NODE_DOWN,
+		.node = "n2", .target = "n2" };
+	struct planner_input input;
+
+	healer_forget_rows(&healer);
+	healer_build_case(&healer, door.state, &fault, &input);
+	healer_add_offers(&healer, &input);
+	return input.offer_count;
+}
+
+/* One step that fails would undo the failover of all models. */
+static void
+a_failover_skips_impossible_loads(void)
+{
+	char name[2 * MODEL_NAME_BYTES] = "", shortened[MODEL_NAME_BYTES];
+
+	set_up(FEATURE_NEWEST, DEFAULTS);
+	publish_backend("n3", DROVER_BACKEND_STATE_UP, 0);
+	add_replica("n3", "big", DROVER_MODEL_STATE_STORED);
+	CU_ASSERT_EQUAL(count_offers(), 1);
+	memset(name, 'm', sizeof(name) - 1);
+	model_name_shorten(shortened, name);
+	add_replica("n2", shortened, DROVER_MODEL_STATE_LOADED);
+	add_replica("n3", shortened, DROVER_MODEL_STATE_STORED);
+	CU_ASSERT_EQUAL(count_offers(), 1);
+	set_repair("n3", DROVER_REPAIR_UNLISTED);
+	CU_ASSERT_EQUAL(count_offers(), 0);
+	tear_down();
+}
+
 static const struct suite_test tests[] = {
 	{ "one approval leads to the mildest cure",
 	    one_approval_leads_to_the_mildest_cure },
@@ -572,6 +606,8 @@ static const struct suite_test tests[] = {
 	    a_load_has_time_for_the_stored_model },
 	{ "a fault of a node names no backend",
 	    a_fault_of_a_node_names_no_backend },
+	{ "a failover skips impossible loads",
+	    a_failover_skips_impossible_loads },
 };
 
 SUITE_MAIN("core-healer_recover", tests)
