@@ -76,9 +76,10 @@ count_request(struct request_view *traffic,
 	}
 }
 
-struct request_view
-request_view_of(const struct healer *healer,
-    const struct service_backend *backend)
+/* Count the requests for one model, or for all if "model" is NULL. */
+static struct request_view
+count_requests(const struct healer *healer,
+    const struct service_backend *backend, const char *model)
 {
 	struct request_view traffic = { .oldest = NULL };
 	const struct drover_request_row *request;
@@ -86,9 +87,17 @@ request_view_of(const struct healer *healer,
 	if (healer->requests == NULL)
 		return traffic;
 	TABLE_IMAGE_EACH(request, healer->requests)
-		if (is_on_backend(request, backend))
+		if (is_on_backend(request, backend) &&
+		    (model == NULL || model_name_same(request->model, model)))
 			count_request(&traffic, backend, request);
 	return traffic;
+}
+
+struct request_view
+request_view_of(const struct healer *healer,
+    const struct service_backend *backend)
+{
+	return count_requests(healer, backend, NULL);
 }
 
 static bool
@@ -190,7 +199,9 @@ request_view_blame(const struct healer *healer, const struct service *service,
 			continue;
 		count++;
 		traffic = request_view_of(healer, backend);
-		score = traffic.lost + has_blocker(&traffic);
+		/* A request for any model can block the server. */
+		score = count_requests(healer, backend, fault->device).lost +
+		    has_blocker(&traffic);
 		if (worst == NULL || score > worst_score) {
 			worst = backend;
 			worst_score = score;

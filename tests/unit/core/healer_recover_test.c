@@ -572,6 +572,34 @@ a_failover_skips_impossible_loads(void)
 	tear_down();
 }
 
+static void
+publish_failure(const char *id, const char *node, const char *model)
+{
+	struct drover_request_row row = { .backend = "a", .status = 500,
+		.state = DROVER_REQUEST_STATE_FAILED,
+		.outcome = DROVER_REQUEST_OUTCOME_BACKEND_ERROR };
+
+	str_copy(row.id, sizeof(row.id), id);
+	str_copy(row.backend_node, sizeof(row.backend_node), node);
+	str_copy(row.model, sizeof(row.model), model);
+	CU_ASSERT_EQUAL(table_image_name(&requests, row.id, &row), 0);
+}
+
+static void
+failures_of_other_models_blame_no_backend(void)
+{
+	set_up(FEATURE_NEWEST, DEFAULTS);
+	publish_backend("n3", DROVER_BACKEND_STATE_UP, 0);
+	add_replica("n3", "big", DROVER_MODEL_STATE_STORED);
+	publish_failure("r1", "n2", "big");
+	publish_failure("r2", "n3", "other");
+	publish_failure("r3", "n3", "other");
+	find(FAULT_REQUESTS_FAILING, "n1", "big");
+	advance(25000);
+	CU_ASSERT_STRING_EQUAL(last_plan()->target, "n2/a");
+	tear_down();
+}
+
 static const struct suite_test tests[] = {
 	{ "one approval leads to the mildest cure",
 	    one_approval_leads_to_the_mildest_cure },
@@ -608,6 +636,8 @@ static const struct suite_test tests[] = {
 	    a_fault_of_a_node_names_no_backend },
 	{ "a failover skips impossible loads",
 	    a_failover_skips_impossible_loads },
+	{ "failures of other models blame no backend",
+	    failures_of_other_models_blame_no_backend },
 };
 
 SUITE_MAIN("core-healer_recover", tests)
