@@ -8,6 +8,7 @@
 
 #include "core/faults/faults_parts.h"
 #include "lib/file.h"
+#include "lib/hash.h"
 #include "process/log.h"
 
 /* The suffix of FAULTS_FILE for the file that holds the routines. */
@@ -90,11 +91,14 @@ faults_watch_loads(struct faults *faults, const struct faults_input *seen)
 
 	for (i = 0; i < seen->backend_count; i++)
 		for (j = 0; j < seen->backends[i].model_count; j++) {
-			unsigned int state = seen->backends[i].models[j].state;
+			const struct backend_status *one = &seen->backends[i];
+			const struct backend_model *model = &one->models[j];
 
-			if (state == DROVER_MODEL_STATE_LOADED)
-				loaded += j + 1;
-			loading |= state == DROVER_MODEL_STATE_LOADING;
+			if (model->state == DROVER_MODEL_STATE_LOADED)
+				loaded += (size_t)hash_mix(hash_string(
+				    hash_string(HASH_START, one->name),
+				    model->name));
+			loading |= model->state == DROVER_MODEL_STATE_LOADING;
 		}
 	changed = loaded > 0 && loaded != faults->loaded;
 	if (loading || changed)

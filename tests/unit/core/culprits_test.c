@@ -292,6 +292,31 @@ the_cache_of_zfs_is_read(void)
 	scratch_remove(directory);
 }
 
+static void
+one_model_that_evicts_two_is_a_load(void)
+{
+	struct backend_model listed[] = {
+		{ .name = "a", .state = DROVER_MODEL_STATE_LOADED },
+		{ .name = "b", .state = DROVER_MODEL_STATE_LOADED },
+		{ .name = "c", .state = DROVER_MODEL_STATE_STORED } };
+	const struct backend_status status = { .name = "ollama",
+		.models = listed, .model_count = ARRAY_SIZE(listed) };
+	const struct faults_input seen = { NULL, 0, &status, 1, false };
+	struct faults *own = faults_new("n1");
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(own);
+	own->findings.run = 1;
+	own->checked_ms = 3600000;
+	faults_watch_loads(own, &seen);
+	faults_watch_loads(own, &seen);
+	CU_ASSERT_FALSE(own->foresight.loads);
+	listed[0].state = listed[1].state = DROVER_MODEL_STATE_STORED;
+	listed[2].state = DROVER_MODEL_STATE_LOADED;
+	faults_watch_loads(own, &seen);
+	CU_ASSERT_TRUE(own->foresight.loads);
+	faults_free(own);
+}
+
 static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
 	TEST(a_leaking_server_gets_its_own_fault),
@@ -303,6 +328,7 @@ static const struct suite_test tests[] = {
 	TEST(harmless_growth_is_remembered_across_a_reboot),
 	TEST(the_processes_of_a_server_are_measured),
 	TEST(the_cache_of_zfs_is_read),
+	TEST(one_model_that_evicts_two_is_a_load),
 };
 
 SUITE_MAIN("core-culprits", tests)
