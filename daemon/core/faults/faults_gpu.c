@@ -72,7 +72,7 @@ faults_check_gpus(struct faults *faults, const struct backend_status *status)
 /*
  * A backend reports only its total over all GPUs, so the unclaimed memory is
  * divided among the GPUs in proportion to their use.  The result is unknown if
- * any backend does not report, and for memory that is shared with the host.
+ * a local backend does not report, and for memory that is shared with the host.
  */
 double
 faults_count_unclaimed(const struct faults_input *seen, size_t gpu)
@@ -84,7 +84,9 @@ faults_count_unclaimed(const struct faults_input *seen, size_t gpu)
 		if (!summary_gpu_is_spare(seen->gpus, seen->gpu_count, i))
 			all += seen->gpus[i].value[DEVICE_METRIC_used];
 	for (i = 0; i < seen->backend_count; i++)
-		claimed += seen->backends[i].value[BACKEND_METRIC_memory_gpu];
+		if (!seen->backends[i].hosted)
+			claimed +=
+			    seen->backends[i].value[BACKEND_METRIC_memory_gpu];
 	used = seen->gpus[gpu].value[DEVICE_METRIC_used];
 	if (isnan(claimed) || !(all > 0) ||
 	    seen->gpus[gpu].value[DEVICE_METRIC_memory_kind] > 0)

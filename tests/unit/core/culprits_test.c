@@ -317,6 +317,19 @@ one_model_that_evicts_two_is_a_load(void)
 	faults_free(own);
 }
 
+static void
+a_hosted_api_does_not_hide_unclaimed_memory(void)
+{
+	struct sample_device card = { .kind = DROVER_DEVICE_KIND_GPU };
+	struct backend_status all[2] = { [1].hosted = true };
+	const struct faults_input seen = { &card, 1, all, 2, false };
+
+	card.value[DEVICE_METRIC_used] = 10 * GIB;
+	all[0].value[BACKEND_METRIC_memory_gpu] = 8 * GIB;
+	all[1].value[BACKEND_METRIC_memory_gpu] = NAN;
+	CU_ASSERT_TRUE(fabs(faults_count_unclaimed(&seen, 0) - 2 * GIB) < 1);
+}
+
 static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
 	TEST(a_leaking_server_gets_its_own_fault),
@@ -329,6 +342,7 @@ static const struct suite_test tests[] = {
 	TEST(the_processes_of_a_server_are_measured),
 	TEST(the_cache_of_zfs_is_read),
 	TEST(one_model_that_evicts_two_is_a_load),
+	TEST(a_hosted_api_does_not_hide_unclaimed_memory),
 };
 
 SUITE_MAIN("core-culprits", tests)
