@@ -152,10 +152,12 @@ tuner_largest_context(const struct tuner *tuner,
 	    track->target);
 	const struct drover_model_row *replica;
 	double largest = 0, context;
-	size_t i, j;
+	size_t j;
 
-	for (i = 0; backend != NULL &&
-	    (replica = service_copy(service, backend, i)) != NULL; i++) {
+	if (backend == NULL)
+		return NAN;
+	REPLICA_EACH_ON_BACKEND(entry, backend->indexed) {
+		replica = entry->row;
 		context = replica->state == DROVER_MODEL_STATE_LOADED ?
 		    replica->context : NAN;
 		for (j = 0; j < track->model_count; j++)

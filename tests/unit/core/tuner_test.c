@@ -458,6 +458,27 @@ an_offer_lasts_until_it_is_decided_and_never_returns(void)
 	end_scene();
 }
 
+/* The loaded model may set a smaller context than the server's. */
+static void
+the_context_is_unknown_until_each_model_was_loaded(void)
+{
+	static struct tuner_track track = { .target = "n1/a" };
+	const struct drover_model_row stored = { .name = "docs", .backend = "a",
+		.node = "n1", .state = DROVER_MODEL_STATE_STORED };
+
+	begin_scene();
+	scene.model.context = 2048;
+	(void)get_offer();
+	CU_ASSERT_TRUE(tuner_largest_context(tuner, &track) == 2048);
+	healer_forget_rows(&healer);
+	CU_ASSERT_EQUAL(table_image_name(&models, stored.name, &stored), 0);
+	CU_ASSERT_FALSE(tuner_largest_context(tuner, &track) > 0);
+	track.models[track.model_count++] = (struct tuner_model){
+		.name = "docs", .before.context = 32768 };
+	CU_ASSERT_TRUE(tuner_largest_context(tuner, &track) == 32768);
+	end_scene();
+}
+
 static const struct suite_test tests[] = {
 	{ "an offer needs a queue and a unit that can be tuned",
 	    an_offer_needs_a_queue_and_a_unit_that_can_be_tuned },
@@ -476,6 +497,8 @@ static const struct suite_test tests[] = {
 	    harm_to_another_model_undoes_a_gain },
 	{ "the context of ollama is read from its command",
 	    the_context_of_ollama_is_read_from_its_command },
+	{ "the context is unknown until each model was loaded",
+	    the_context_is_unknown_until_each_model_was_loaded },
 };
 
 SUITE_MAIN("core-tuner", tests)
