@@ -82,6 +82,9 @@ detection_sample(void *state)
 	if (shared != NULL)
 		faults_set_level(core->faults,
 		    state_meta(shared)->feature_level);
+	else
+		faults_adopt_level(core->faults,
+		    &core->published[DROVER_TABLE_MEMBER]);
 	find_wanted_replicas(detection);
 }
 

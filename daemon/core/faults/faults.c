@@ -1,9 +1,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include <drover/rows.h>
+
 #include "core/faults/faults.h"
 #include "core/faults/faults_parts.h"
 #include "lib/str.h"
+#include "lib/util.h"
 
 /* Number of missed samples that make a gap. */
 #define GAP_INTERVALS	5
@@ -51,6 +54,19 @@ faults_set_level(struct faults *faults, int64_t level)
 		return;
 	faults->findings.level = level;
 	faults->findings.revision++;
+}
+
+void
+faults_adopt_level(struct faults *faults, const struct table_image *members)
+{
+	const struct drover_member_row *member;
+	int64_t level = 0;
+
+	/* The level never falls, so the other members are only behind. */
+	TABLE_IMAGE_EACH(member, members)
+		level = MAX(level, member->feature_level);
+	if (level > 0)
+		faults_set_level(faults, level);
 }
 
 void

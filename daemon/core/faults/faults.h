@@ -63,6 +63,9 @@ void	faults_set_config(struct faults *faults, const struct config *config);
 
 /* Set the cluster's feature level.  Newer fault classes are not reported. */
 void	faults_set_level(struct faults *faults, int64_t level);
+/* On a node without the log, set the level that the members publish. */
+void	faults_adopt_level(struct faults *faults,
+	    const struct table_image *members);
 
 /*
  * Set the replicas that this node's backends should receive.  The array must

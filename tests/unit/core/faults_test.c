@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <drover/rows.h>
+
 #include "core/faults/faults_parts.h"
 #include "core/faults/reconcile.h"
 #include "tests/unit/detect/predictor.h"
@@ -686,6 +688,29 @@ a_true_prediction_is_never_withdrawn(void)
 	end();
 }
 
+static void
+a_non_member_reports_long_model_names(void)
+{
+	static const char model[] = "hf.co/bartowski/mistralai_Mistral-Small-"
+	    "3.2-24B-Instruct-2506-GGUF:Q4_K_M";
+	const struct drover_member_row row = { .name = "n2",
+		.feature_level = FEATURE_NEWEST };
+	struct table_image members;
+
+	begin();
+	table_image_init(&members, DROVER_TABLE_MEMBER,
+	    &segment_core_schema.tables[DROVER_TABLE_MEMBER]);
+	table_image_begin(&members);
+	CU_ASSERT_EQUAL(table_image_name(&members, row.name, &row), 0);
+	run(1);
+	faults_confirm(faults, FAULT_MODEL_DAMAGED, "b", model, "damaged");
+	CU_ASSERT_PTR_NULL(strstr(faults_build_full_report(faults), model));
+	faults_adopt_level(faults, &members);
+	CU_ASSERT_PTR_NOT_NULL(strstr(faults_build_full_report(faults), model));
+	table_image_free(&members);
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "a restart drops a suspected port", restart_drops_a_suspected_port },
 	{ "a GPU's own limit replaces the fixed temperature",
@@ -733,6 +758,8 @@ static const struct suite_test tests[] = {
 	    limit_already_reached_at_startup_not_scored },
 	{ "a true prediction is never withdrawn",
 	    a_true_prediction_is_never_withdrawn },
+	{ "a non-member reports long model names",
+	    a_non_member_reports_long_model_names },
 };
 
 SUITE_MAIN("core-faults", tests)
