@@ -67,7 +67,8 @@ describe_cleanup(struct core *core, struct drover_node_row *row)
 	const struct reclaimable_disk disk = {
 		shortfall_expect_free(core->services.faults,
 		    row->store_free_share),
-		condition_is_seen(&core->conditions.store_full) };
+		machine_conditions_is_full(&core->conditions,
+		    "filesystem/models") };
 	const struct reclaimable_report report = reclaimable_poll(
 	    &core->reclaimable, store, core->options.state_directory, &disk,
 	    core->sample.boottime_ns / 1000000);

@@ -1,5 +1,6 @@
 #include "core/tick.h"
 
+#include <assert.h>
 #include <libgen.h>
 #include <limits.h>
 #include <math.h>
@@ -24,6 +25,9 @@
 #define EVENTS_MAX		1000
 /* The least time between two samples, as for collect.interval. */
 #define TICK_MS_MIN		100
+
+static_assert(CONDITION_DISKS_MAX > MODEL_STORES_MAX,
+    "each monitored file system needs a condition");
 
 static void
 sampler_fired(uv_timer_t *timer)
@@ -132,7 +136,6 @@ take_sample(struct core *core)
 		processes_measure(&core->processes, sample->boottime_ns);
 		core->processes_measured_ns = sample->boottime_ns;
 	}
-	machine_conditions_update(&core->conditions, sample, &core->sink);
 }
 
 static double
@@ -201,6 +204,9 @@ core_tick(struct core *core)
 	take_sample(core);
 	modules_sample(&core->modules);
 	modules_detect(&core->modules);
+	/* The modules have added the remaining model stores to the sample. */
+	machine_conditions_update(&core->conditions, &core->sample,
+	    &core->sink);
 	core->show.enabled = true;
 	error = show_name_nodes(core);
 	measure_stores(core);

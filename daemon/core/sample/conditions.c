@@ -1,3 +1,4 @@
+#include <assert.h>
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,125 +11,121 @@
 #include "rules/target.h"
 
 #define MIB			(1024.0 * 1024.0)
-
-/*
- * The thresholds for a full disk; see drover-disk-full(7).  Recovery needs 1.5
- * times as much free space. 512 MiB is a lot for a small file system, so that
- * threshold applies only if less than a fifth is free.
- */
-#define FULL_PERCENT		5.0
-#define FULL_BYTES		(512.0 * MIB)
-#define FULL_BYTES_PERCENT	20.0
-#define RELIEF			1.5
-
-#define PRESSURE_PERCENT	20.0
-#define PRESSURE_OVER_PERCENT	5.0
-#define PRESSURE_MEAN_S		10.0
-
 #define CLOCK_JUMP_NS		(2 * NS_PER_S)
 
-int
-condition_update(struct condition *condition, bool bad, bool good,
-    int64_t now_ns)
-{
-	bool differs;
-
-	differs = condition->active ? good : bad;
-	if (!differs) {
-		condition->pending = false;
-		return 0;
-	}
-	if (!condition->pending) {
-		condition->pending = true;
-		condition->since_ns = now_ns;
-	}
-	if (now_ns - condition->since_ns < CONDITION_DWELL_NS)
-		return 0;
-	condition->pending = false;
-	condition->active = !condition->active;
-	return condition->active ? 1 : -1;
-}
-
-bool
-condition_is_seen(const struct condition *condition)
-{
-	return condition->active != condition->pending;
-}
-
-/*
- * Thrashing comes in bursts, so use an exponential mean over about ten
- * seconds.  The mean is preserved across gaps in the samples.
- */
-static double
-mean_pressure(struct machine_conditions *conditions,
+/* A condition ends after the same time that it needs to start. */
+static int
+step_condition(struct dwell *dwell, enum verdict verdict, int64_t dwell_ms,
     const struct sample *sample)
 {
-	double seconds, share, waiting;
+	const struct dwell_times times = { .raise_ms = dwell_ms,
+		.clear_ms = dwell_ms, .gap_ms = INT64_MAX };
 
-	waiting = sample->node[NODE_METRIC_psi_memory_some];
-	seconds = (double)(sample->boottime_ns - conditions->pressure_ns) /
-	    NS_PER_S;
-	if (isnan(waiting))
-		return NAN;
-	share = 1 - exp(-fmax(seconds, 0) / PRESSURE_MEAN_S);
-	conditions->pressure += share * (waiting - conditions->pressure);
-	conditions->pressure_ns = sample->boottime_ns;
-	return conditions->pressure;
+	return dwell_step(dwell, verdict, sample->boottime_ns / NS_PER_MS,
+	    &times);
 }
 
-/* Both comparisons are false for NaN, so an unknown value changes nothing. */
+/* The other rule of node.mem concerns OOM kills, which have their own event. */
+static const struct threshold_rule *
+find_pressure_rule(void)
+{
+	const struct threshold_rule *rule;
+
+	for (size_t i = 0; (rule = threshold_rule_at(i)) != NULL; i++)
+		if (rule->number == FAULT_NODE_MEM &&
+		    rule->limit.metric == NODE_METRIC_psi_memory_some)
+			break;
+	assert(rule != NULL);
+	return rule;
+}
+
 static void
-memory_update(struct machine_conditions *conditions,
+update_memory(struct machine_conditions *conditions,
     const struct sample *sample, const struct event_sink *sink)
 {
-	double stalled = mean_pressure(conditions, sample);
+	const struct threshold_rule *rule = find_pressure_rule();
+	enum verdict verdict;
 	int change;
 
-	change = condition_update(&conditions->memory_pressure,
-	    stalled >= PRESSURE_PERCENT, stalled < PRESSURE_OVER_PERCENT,
-	    sample->boottime_ns);
+	if (!conditions->sampled)
+		threshold_init(&conditions->stalled, rule);
+	verdict = threshold_step(&conditions->stalled, rule, sample->node,
+	    sample->boottime_ns / NS_PER_MS);
+	change = step_condition(&conditions->memory_pressure, verdict,
+	    rule->dwell_ms, sample);
 	if (change != 0)
 		event_emit(sink, change > 0 ? EVENT_MEMORY_PRESSURE :
 		    EVENT_MEMORY_RELIEVED, "node/memory",
-		    "tasks are stalled on memory %.0f %% of the time", stalled);
+		    "tasks are stalled on memory %.0f %% of the time",
+		    conditions->stalled.value);
 }
 
-struct space {
-	double	bytes;
-	double	percent;
-	double	inodes_percent;	/* NaN if inodes are not limited */
-};
-
-static bool
-is_low_on_space(const struct space *space, double factor)
-{
-	return space->percent < FULL_PERCENT * factor ||
-	    space->inodes_percent < FULL_PERCENT * factor ||
-	    (space->bytes < FULL_BYTES * factor &&
-	    space->percent < FULL_BYTES_PERCENT * factor);
-}
-
+/* Apply the worst verdict of the disk.full rules, which keep no history. */
 static void
-disk_update(struct condition *condition, const char *what,
-    const struct space *space, const struct sample *sample,
-    const struct event_sink *sink)
+update_disk(struct dwell *full, const struct sample_device *device,
+    const struct sample *sample, const struct event_sink *sink)
 {
-	char object[48], inodes[32];
+	enum verdict verdict, worst = VERDICT_UNKNOWN;
+	const double *value = device->value;
+	const struct threshold_rule *rule;
+	struct threshold threshold;
+	int64_t dwell_ms = 0;
+	char inodes[32] = "";
 	int change;
 
-	change = condition_update(condition, is_low_on_space(space, 1),
-	    !isnan(space->percent) && !is_low_on_space(space, RELIEF),
-	    sample->boottime_ns);
+	for (size_t i = 0; (rule = threshold_rule_at(i)) != NULL; i++) {
+		if (rule->number != FAULT_DISK_FULL)
+			continue;
+		threshold_init(&threshold, rule);
+		verdict = threshold_step(&threshold, rule, value, 0);
+		if (verdict > worst) {
+			worst = verdict;
+			dwell_ms = rule->dwell_ms;
+		}
+	}
+	change = step_condition(full, worst, dwell_ms, sample);
 	if (change == 0)
 		return;
-	snprintf(object, sizeof(object), "filesystem/%s", what);
-	inodes[0] = '\0';
-	if (!isnan(space->inodes_percent))
+	if (!isnan(value[DEVICE_METRIC_inodes_free]))
 		snprintf(inodes, sizeof(inodes), ", %.1f %% of the inodes",
-		    space->inodes_percent);
+		    value[DEVICE_METRIC_inodes_free]);
 	event_emit(sink, change > 0 ? EVENT_DISK_FULL : EVENT_DISK_RELIEVED,
-	    object, "free: %.0f MiB, %.1f %%%s", space->bytes / MIB,
-	    space->percent, inodes);
+	    device->name, "free: %.0f MiB, %.1f %%%s",
+	    value[DEVICE_METRIC_free] / MIB,
+	    100 - value[DEVICE_METRIC_used_share], inodes);
+}
+
+static struct dwell
+get_disk_state(const struct machine_conditions *conditions, const char *device)
+{
+	for (size_t i = 0; i < conditions->disk_count; i++)
+		if (strcmp(conditions->disks[i].name, device) == 0)
+			return conditions->disks[i].full;
+	return (struct dwell){ .active = false };
+}
+
+/* A file system that is no longer monitored loses its condition. */
+static void
+update_disks(struct machine_conditions *conditions, const struct sample *sample,
+    const struct event_sink *sink)
+{
+	struct disk_condition disks[CONDITION_DISKS_MAX], *disk;
+	const struct sample_device *device;
+	size_t i, count = 0;
+
+	for (i = 0; i < sample->device_count && count < ARRAY_SIZE(disks);
+	    i++) {
+		device = &sample->devices[i];
+		if (device->kind != DROVER_DEVICE_KIND_FILESYSTEM)
+			continue;
+		disk = &disks[count++];
+		str_copy(disk->name, sizeof(disk->name), device->name);
+		disk->full = get_disk_state(conditions, device->name);
+		update_disk(&disk->full, device, sample, sink);
+	}
+	for (i = 0; i < count; i++)
+		conditions->disks[i] = disks[i];
+	conditions->disk_count = count;
 }
 
 /* Emit events for OOM kills and clock jumps since the previous sample. */
@@ -158,28 +155,29 @@ void
 machine_conditions_update(struct machine_conditions *conditions,
     const struct sample *sample, const struct event_sink *sink)
 {
-	const double *node = sample->node;
-	const struct space store = { node[NODE_METRIC_store_free],
-	    node[NODE_METRIC_store_free_share],
-	    node[NODE_METRIC_store_inodes_free] };
-	const struct space state = { node[NODE_METRIC_state_free],
-	    node[NODE_METRIC_state_free_share],
-	    node[NODE_METRIC_state_inodes_free] };
-
-	memory_update(conditions, sample, sink);
-	disk_update(&conditions->store_full, "models", &store, sample, sink);
-	disk_update(&conditions->state_full, "state", &state, sample, sink);
+	update_memory(conditions, sample, sink);
+	update_disks(conditions, sample, sink);
 	report_changes(conditions, sample, sink);
 }
 
 enum drover_severity
 machine_conditions_severity(const struct machine_conditions *conditions)
 {
-	if (conditions->store_full.active || conditions->state_full.active)
-		return event_kind(EVENT_DISK_FULL)->severity;
+	for (size_t i = 0; i < conditions->disk_count; i++)
+		if (conditions->disks[i].full.active)
+			return event_kind(EVENT_DISK_FULL)->severity;
 	if (conditions->memory_pressure.active)
 		return event_kind(EVENT_MEMORY_PRESSURE)->severity;
 	return DROVER_SEVERITY_INFO;
+}
+
+bool
+machine_conditions_is_full(const struct machine_conditions *conditions,
+    const char *device)
+{
+	struct dwell full = get_disk_state(conditions, device);
+
+	return full.active ? !full.leaving : full.pending;
 }
 
 bool

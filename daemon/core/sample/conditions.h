@@ -1,6 +1,6 @@
 /*
  * Derives events and the current severity from samples, using changes between
- * samples and thresholds with a dwell time and hysteresis.  Does no I/O.
+ * samples and the detectors' rules in thresholds.def.  Does no I/O.
  *
  * These conditions only describe one machine for the console.  Faults, which
  * have evidence, confirmation and plans, are handled separately by the rules.
@@ -15,46 +15,36 @@
 #include "collect/sample.h"
 #include "core/publish/events.h"
 #include "core/publish/table_image.h"
-#include "lib/time_scale.h"
+#include "detect/threshold.h"
 
-/* A condition starts or ends once its cause has lasted for the dwell time. */
-struct condition {
-	int64_t	since_ns;	/* start of the pending change */
-	bool	pending;
-	bool	active;
+/* Enough for the state directory and all model stores. */
+#define CONDITION_DISKS_MAX	17
+
+struct disk_condition {
+	char		name[64];	/* of the device */
+	struct dwell	full;
 };
 
-#define CONDITION_DWELL_NS	policy_time(INT64_C(10000000000))
-
-/*
- * Update a condition.  It starts if "bad" and ends if "good" stays true for the
- * dwell time.  Returns 1 if it has just started, -1 if it has just ended, and
- * otherwise 0.
- */
-int	condition_update(struct condition *condition, bool bad, bool good,
-	    int64_t now_ns);
-
-/* Return true if the cause is present, regardless of the dwell time. */
-bool	condition_is_seen(const struct condition *condition);
-
+/* Zero this before its first use. */
 struct machine_conditions {
-	struct condition	memory_pressure;
-	struct condition	store_full;
-	struct condition	state_full;
-	double			pressure;	/* mean memory pressure, in
-						   percent */
-	/* Time of that mean, in CLOCK_BOOTTIME. */
-	int64_t			pressure_ns;
+	struct threshold	stalled;	/* mean memory pressure */
+	struct dwell		memory_pressure;
+	/* The file systems of the last sample. */
+	struct disk_condition	disks[CONDITION_DISKS_MAX];
+	size_t			disk_count;
 	double			oom_kills;	/* count at the last sample */
 	int64_t			wall_offset_ns;
 	bool			sampled;
 };
 
-/* Update the conditions of the machine as a whole. */
+/* Update the conditions of the machine, once the sample has all its devices. */
 void	machine_conditions_update(struct machine_conditions *conditions,
 	    const struct sample *sample, const struct event_sink *sink);
 enum drover_severity machine_conditions_severity(
 	    const struct machine_conditions *conditions);
+/* Return true if a file system is full now, regardless of the dwell time. */
+bool	machine_conditions_is_full(const struct machine_conditions *conditions,
+	    const char *device);
 
 /* Emit events for the changes between two samples of a device. */
 void	device_changes(const struct sample_device *before,

@@ -65,55 +65,120 @@ feed(struct machine_conditions *conditions, int64_t from, int64_t to,
 	}
 }
 
+/* Add a file system with this free space, of which 5% is reserved for root. */
+static double *
+add_disk(struct sample *sample, const char *name, double bytes, double percent)
+{
+	static struct sample_device devices[2];
+	struct sample_device *device = &devices[sample->device_count++];
+
+	sample->devices = devices;
+	device->kind = DROVER_DEVICE_KIND_FILESYSTEM;
+	snprintf(device->name, sizeof(device->name), "filesystem/%s", name);
+	for (size_t i = 0; i < DEVICE_METRICS; i++)
+		device->value[i] = NAN;
+	device->value[DEVICE_METRIC_free] = bytes;
+	device->value[DEVICE_METRIC_used_share] = 100 - percent;
+	if (strcmp(name, "models") == 0) {
+		sample->node[NODE_METRIC_store_free] = bytes;
+		sample->node[NODE_METRIC_store_free_share] = 0.95 * percent;
+	}
+	return device->value;
+}
+
+/* The free space of the first model store, in percent. */
+static double free_percent;
+
+static void
+fill_store(struct sample *sample, int64_t second)
+{
+	(void)second;
+	add_disk(sample, "models", free_percent * 1000 * MIB, free_percent);
+}
+
+/* Feed the samples in [from, to), and return the number of events. */
+static int
+count_events(struct machine_conditions *conditions, int64_t from, int64_t to,
+    double percent)
+{
+	last.count = 0;
+	free_percent = percent;
+	feed(conditions, from, to, fill_store);
+	return last.count;
+}
+
 static void
 condition_starts_only_after_dwell_time(void)
 {
-	struct condition condition = { 0 };
+	struct machine_conditions conditions = { 0 };
 
-	CU_ASSERT_EQUAL(condition_update(&condition, true, false, 0), 0);
-	CU_ASSERT_EQUAL(condition_update(&condition, true, false,
-	    9 * SECOND), 0);
-	CU_ASSERT_EQUAL(condition_update(&condition, true, false,
-	    10 * SECOND), 1);
-	CU_ASSERT_TRUE(condition.active);
-	CU_ASSERT_EQUAL(condition_update(&condition, true, false,
-	    30 * SECOND), 0);
+	CU_ASSERT_EQUAL(count_events(&conditions, 0, 10, 1), 0);
+	CU_ASSERT_EQUAL(count_events(&conditions, 10, 11, 1), 1);
+	CU_ASSERT_EQUAL(count_events(&conditions, 11, 30, 1), 0);
 }
 
 static void
 interruption_restarts_dwell_time(void)
 {
-	struct condition condition = { 0 };
+	struct machine_conditions conditions = { 0 };
 
-	condition_update(&condition, true, false, 0);
-	condition_update(&condition, false, false, 5 * SECOND);
-	condition_update(&condition, true, false, 6 * SECOND);
-	CU_ASSERT_EQUAL(condition_update(&condition, true, false,
-	    15 * SECOND), 0);
-	CU_ASSERT_EQUAL(condition_update(&condition, true, false,
-	    16 * SECOND), 1);
+	CU_ASSERT_EQUAL(count_events(&conditions, 0, 5, 1), 0);
+	CU_ASSERT_TRUE(machine_conditions_is_full(&conditions,
+	    "filesystem/models"));
+	CU_ASSERT_EQUAL(count_events(&conditions, 5, 6, 6), 0);
+	CU_ASSERT_FALSE(machine_conditions_is_full(&conditions,
+	    "filesystem/models"));
+	CU_ASSERT_EQUAL(count_events(&conditions, 6, 16, 1), 0);
+	CU_ASSERT_EQUAL(count_events(&conditions, 16, 17, 1), 1);
 }
 
 static void
 condition_persists_within_hysteresis(void)
 {
-	struct condition condition = { .active = true };
+	struct machine_conditions conditions = { 0 };
 
-	CU_ASSERT_EQUAL(condition_update(&condition, false, false, 0), 0);
-	CU_ASSERT_EQUAL(condition_update(&condition, false, false,
-	    60 * SECOND), 0);
-	condition_update(&condition, false, true, 61 * SECOND);
-	CU_ASSERT_EQUAL(condition_update(&condition, false, true,
-	    71 * SECOND), -1);
-	CU_ASSERT_FALSE(condition.active);
+	CU_ASSERT_EQUAL(count_events(&conditions, 0, 20, 1), 1);
+	CU_ASSERT_EQUAL(count_events(&conditions, 20, 80, 6), 0);
+	CU_ASSERT_EQUAL(count_events(&conditions, 80, 90, 50), 0);
+	CU_ASSERT_EQUAL(count_events(&conditions, 90, 91, 50), 1);
+	CU_ASSERT_EQUAL(last.id, EVENT_DISK_RELIEVED);
+}
+
+static void
+reserved_space_counts_as_for_the_fault(void)
+{
+	struct machine_conditions conditions = { 0 };
+
+	CU_ASSERT_EQUAL(count_events(&conditions, 0, 60, 5.2), 0);
+}
+
+static void
+fill_second_store(struct sample *sample, int64_t second)
+{
+	add_disk(sample, "models", 9000 * MIB, 50);
+	if (second < 30)
+		add_disk(sample, "models-b", 9000 * MIB, 1);
+}
+
+static void
+every_store_reported_until_removed(void)
+{
+	struct machine_conditions conditions = { 0 };
+
+	last.count = 0;
+	feed(&conditions, 0, 30, fill_second_store);
+	CU_ASSERT_EQUAL(last.count, 1);
+	CU_ASSERT_STRING_EQUAL(last.object, "filesystem/models-b");
+	feed(&conditions, 30, 31, fill_second_store);
+	CU_ASSERT_EQUAL(machine_conditions_severity(&conditions),
+	    DROVER_SEVERITY_INFO);
 }
 
 static void
 fill_little_space(struct sample *sample, int64_t second)
 {
 	(void)second;
-	sample->node[NODE_METRIC_store_free] = 300 * MIB;
-	sample->node[NODE_METRIC_store_free_share] = 12;
+	add_disk(sample, "models", 300 * MIB, 12);
 }
 
 static void
@@ -133,8 +198,7 @@ filling_disk_reported_once_and_raises_severity(void)
 static void
 fill_small_space(struct sample *sample, int64_t second)
 {
-	sample->node[NODE_METRIC_state_free] = 20 * MIB;
-	sample->node[NODE_METRIC_state_free_share] = second < 30 ? 100 : 4;
+	add_disk(sample, "state", 20 * MIB, second < 30 ? 100 : 4);
 }
 
 static void
@@ -153,9 +217,8 @@ small_file_system_judged_by_percentage_only(void)
 static void
 fill_few_inodes(struct sample *sample, int64_t second)
 {
-	sample->node[NODE_METRIC_store_free] = 90000 * MIB;
-	sample->node[NODE_METRIC_store_free_share] = 80;
-	sample->node[NODE_METRIC_store_inodes_free] = second < 30 ? 1 : 50;
+	add_disk(sample, "models", 90000 * MIB, 80)[DEVICE_METRIC_inodes_free] =
+	    second < 30 ? 1 : 50;
 }
 
 static void
@@ -217,7 +280,8 @@ unknown_values_do_not_change_condition(void)
 	feed(&conditions, 0, 60, NULL);
 	CU_ASSERT_EQUAL(last.count, 0);
 	CU_ASSERT_TRUE(conditions.memory_pressure.active);
-	CU_ASSERT_FALSE(conditions.state_full.active);
+	CU_ASSERT_EQUAL(count_events(&conditions, 60, 80, 1), 1);
+	CU_ASSERT_EQUAL(count_events(&conditions, 80, 140, NAN), 0);
 }
 
 static void
@@ -357,6 +421,10 @@ static const struct suite_test tests[] = {
 	    interruption_restarts_dwell_time },
 	{ "a condition persists within the hysteresis",
 	    condition_persists_within_hysteresis },
+	{ "reserved space counts as it does for the fault",
+	    reserved_space_counts_as_for_the_fault },
+	{ "every store is reported until it is removed",
+	    every_store_reported_until_removed },
 	{ "a filling disk is reported once and raises severity",
 	    filling_disk_reported_once_and_raises_severity },
 	{ "a small file system is judged by percentage only",
