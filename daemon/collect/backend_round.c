@@ -430,6 +430,8 @@ round_end_with_warning(struct backend_watch *watch,
 	/* The model of the last round may have been swapped out. */
 	if (backend_traits(watch->status.kind)->swaps_models)
 		watch->canary.question.model[0] = '\0';
+	else
+		backend_canary_question(watch);
 	round_end(watch);
 }
 

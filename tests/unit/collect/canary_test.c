@@ -373,6 +373,33 @@ test_slow_canary_extends_interval(void)
 	CU_ASSERT_EQUAL(canary_extra_ms(10000, 9000), 0);
 }
 
+static void
+canary_follows_models_while_tags_fail(void)
+{
+	struct bench bench;
+	size_t asked;
+
+	bench_open(&bench, DROVER_BACKEND_KIND_OLLAMA, 3600000);
+	mock_json(bench.mock, "/api/version", 200, VERSION);
+	mock_json(bench.mock, "/api/ps", 200,
+	    "{\"models\":[{\"name\":\"a\"}]}");
+	AWAIT(&bench.loop, mock_asked(bench.mock, "/api/ps") > 2);
+	/* A canary for the evicted model would load it again. */
+	mock_json(bench.mock, "/api/tags", 500, "{}");
+	backend_watch_refresh(bench.watch, NULL);
+	asked = mock_asked(bench.mock, "/api/tags");
+	AWAIT(&bench.loop, mock_asked(bench.mock, "/api/tags") > asked);
+	mock_json(bench.mock, "/api/ps", 200,
+	    "{\"models\":[{\"name\":\"b\"}]}");
+	asked = mock_asked(bench.mock, "/api/ps");
+	AWAIT(&bench.loop, mock_asked(bench.mock, "/api/ps") > asked + 2);
+	backend_watch_want_canary(bench.watch);
+	AWAIT(&bench.loop, mock_asked(bench.mock, "/api/generate") == 1);
+	CU_ASSERT_PTR_NOT_NULL(strstr(mock_posted(bench.mock),
+	    "\"model\":\"b\""));
+	bench_close(&bench);
+}
+
 static const struct suite_test tests[] = {
 	{ "a slow canary extends the interval",
 	    test_slow_canary_extends_interval },
@@ -402,6 +429,8 @@ static const struct suite_test tests[] = {
 	    canary_keeps_ollama_context_and_keep_alive },
 	{ "an older Ollama gets no context size",
 	    older_ollama_gets_no_context_size },
+	{ "a canary follows the loaded models while /api/tags fails",
+	    canary_follows_models_while_tags_fail },
 };
 
 SUITE_MAIN("canary", tests)
