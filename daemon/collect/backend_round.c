@@ -420,6 +420,13 @@ is_foreign_response(const struct http_result *result)
 	    (result->status == 200 || is_absent(result));
 }
 
+/* Return true if the failure concerns the server and not just one endpoint. */
+static bool
+is_unreachable(const struct http_result *result)
+{
+	return result->error == -ECONNREFUSED || result->error == -EHOSTUNREACH;
+}
+
 /* End a round with a warning, because an optional endpoint has failed. */
 static void
 round_end_with_warning(struct backend_watch *watch,
@@ -508,7 +515,7 @@ backend_round_handle(struct backend_watch *watch,
 	case VERDICT_FAILED:
 		if (!watch->kind_sure && is_foreign_response(result))
 			round_unrecognized(watch);
-		else if (watch->endpoint->essential)
+		else if (watch->endpoint->essential || is_unreachable(result))
 			round_fail(watch, result);
 		else
 			round_end_with_warning(watch, result);

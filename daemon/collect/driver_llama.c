@@ -187,7 +187,7 @@ static const struct backend_endpoint llama_endpoints[] = {
 	{ .path = "/props", .essential = true, .wanted = props_wanted,
 	    .take = take_props, .rest_turns = 2 },
 	{ .path = "/v1/models", .wanted = models_wanted,
-	    .take = take_models },
+	    .take = take_models, .rest_turns = 3 },
 	/* The order matters; see backend_progress.h. */
 	{ .path = "/metrics", .question = metrics_path,
 	    .wanted = metrics_wanted, .take = take_metrics },

@@ -1,4 +1,8 @@
-/* Test that a backend's status stays valid while polling continues. */
+/* Test that a backend's status stays valid and current while it is polled. */
+#include <stdio.h>
+#include <string.h>
+
+#include "../loop_clock.h"
 #include "../suite.h"
 #include "collect/backend.h"
 #include "loop_await.h"
@@ -39,8 +43,116 @@ test_status_keeps_its_models(void)
 	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
 }
 
+/* Start polling a server on another host that gets no routed requests. */
+static struct backend_watch *
+watch_idle(uv_loop_t *loop, struct mock_server *mock,
+    enum drover_backend_kind kind)
+{
+	struct backend_options options = { .name = "tested", .interval_ms = 10,
+		.url = mock_url(mock), .timeout_ms = 600000, .kind = kind };
+	struct backend_watch *watch;
+
+	CU_ASSERT_EQUAL_FATAL(backend_watch_start(&watch, loop, &options), 0);
+	backend_watch_use(watch, BACKEND_RESTS_PERHAPS);
+	return watch;
+}
+
+static void
+skip_to_next_poll(void)
+{
+	loop_clock_now_ns += BACKEND_REST_MS * INT64_C(1000000);
+}
+
+static bool
+lists_only(struct backend_watch *watch, const char *model)
+{
+	struct backend_status status;
+
+	return count_models(watch, &status) == 1 &&
+	    strcmp(status.models[0].name, model) == 0;
+}
+
+static bool
+has_message(struct backend_watch *watch, struct backend_status *status)
+{
+	backend_watch_status(watch, status);
+	return status->message[0] != '\0';
+}
+
+static void
+test_idle_server_is_down_at_first_refusal(void)
+{
+	static const char *const names[] = { "a", "b", "c" };
+	struct backend_status status;
+	struct backend_watch *watch;
+	struct mock_server *mock;
+	uv_loop_t loop;
+	char body[64];
+
+	uv_loop_init(&loop);
+	mock = mock_open(&loop, "127.0.0.1", 0);
+	mock_json(mock, "/api/version", 200, "{\"version\":\"0.9.6\"}");
+	watch = watch_idle(&loop, mock, DROVER_BACKEND_KIND_OLLAMA);
+	for (size_t i = 0; i < 3; i++) {
+		snprintf(body, sizeof(body), "{\"models\":[{\"name\":\"%s\"}]}",
+		    names[i]);
+		mock_json(mock, "/api/ps", 200, body);
+		skip_to_next_poll();
+		AWAIT(&loop, lists_only(watch, names[i]));
+	}
+	/* The next poll is for /api/tags, which is optional. */
+	mock_close(mock);
+	uv_run(&loop, UV_RUN_NOWAIT);
+	skip_to_next_poll();
+	AWAIT(&loop, has_message(watch, &status));
+	CU_ASSERT_EQUAL(status.state, DROVER_BACKEND_STATE_DOWN);
+	backend_watch_stop(watch);
+	uv_run(&loop, UV_RUN_DEFAULT);
+	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
+}
+
+static size_t
+count_llama_polls(const struct mock_server *mock)
+{
+	return mock_asked(mock, "/health") + mock_asked(mock, "/props") +
+	    mock_asked(mock, "/v1/models");
+}
+
+static void
+test_idle_llama_server_changes_its_model(void)
+{
+	struct backend_watch *watch;
+	struct mock_server *mock;
+	uv_loop_t loop;
+	size_t asked;
+
+	uv_loop_init(&loop);
+	mock = mock_open(&loop, "127.0.0.1", 0);
+	mock_json(mock, "/health", 200, "{\"status\":\"ok\"}");
+	mock_json(mock, "/props", 200, "{\"total_slots\":1}");
+	mock_json(mock, "/v1/models", 200, "{\"data\":[{\"id\":\"a\"}]}");
+	watch = watch_idle(&loop, mock, DROVER_BACKEND_KIND_LLAMA_SERVER);
+	AWAIT(&loop, lists_only(watch, "a"));
+	/* The server is restarted between two polls. */
+	mock_json(mock, "/v1/models", 200, "{\"data\":[{\"id\":\"b\"}]}");
+	for (int i = 0; i < 6; i++) {
+		asked = count_llama_polls(mock);
+		skip_to_next_poll();
+		AWAIT(&loop, count_llama_polls(mock) > asked);
+	}
+	CU_ASSERT_TRUE(lists_only(watch, "b"));
+	backend_watch_stop(watch);
+	mock_close(mock);
+	uv_run(&loop, UV_RUN_DEFAULT);
+	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
+}
+
 static const struct suite_test tests[] = {
 	{ "a status keeps its models", test_status_keeps_its_models },
+	{ "an idle server is down at the first refused connection",
+	    test_idle_server_is_down_at_first_refusal },
+	{ "an idle llama-server can change its model",
+	    test_idle_llama_server_changes_its_model },
 };
 
 SUITE_MAIN("backend status", tests)
