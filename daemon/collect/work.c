@@ -561,6 +561,9 @@ sample_members(struct work *work, const struct work_question *question,
 	}
 	/* A distributed server is idle while it waits for its workers. */
 	report->identified = report->seen && work->server != 0 && !distributed;
+	/* Runners are independent, so one that is left out may be working. */
+	if (question->has_runners && work->count > HANG_ENGINES_MAX + 1)
+		report->identified = false;
 	report->may_use_gpu = !report->identified || work->may_use_gpu;
 	return all;
 }

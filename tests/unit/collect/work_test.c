@@ -296,6 +296,45 @@ a_server_is_idle_only_with_proof(void)
 	CU_ASSERT_FALSE(work_is_idle(&work, &report, 1));
 }
 
+/* Return whether the report on a server with idle runners is conclusive. */
+static bool
+is_identified_with_runners(int count)
+{
+	struct process_stat server = { 0 };
+	struct work_report report;
+	struct work work;
+	uint64_t inode;
+	int fd = listener(&inode);
+	pid_t pid = fork();
+
+	CU_ASSERT_TRUE_FATAL(pid >= 0);
+	if (pid == 0) {
+		setpgid(0, 0);
+		while (count-- > 0 && fork() != 0)
+			continue;
+		if (count < 0)
+			raise(SIGSTOP);
+		for (;;)
+			pause();
+	}
+	CU_ASSERT_EQUAL(waitpid(pid, NULL, WUNTRACED), pid);
+	close(fd);
+	/* This program is not a model server, so name the server here. */
+	CU_ASSERT_TRUE(process_read(pid, &server));
+	work = (struct work){ .inode = inode, .server = pid,
+		.server_start_ticks = server.start_ticks };
+	report = look(&work, inode, getuid());
+	server_end(pid);
+	return report.identified;
+}
+
+static void
+unmeasured_runners_may_be_working(void)
+{
+	CU_ASSERT_TRUE(is_identified_with_runners(HANG_ENGINES_MAX));
+	CU_ASSERT_FALSE(is_identified_with_runners(HANG_ENGINES_MAX + 1));
+}
+
 static const struct suite_test tests[] = {
 	{ "CPU use of children counts for the server",
 	    cpu_use_of_children_counts_for_server },
@@ -310,6 +349,8 @@ static const struct suite_test tests[] = {
 	    a_round_reads_all_processes_once },
 	{ "a server is idle only with proof",
 	    a_server_is_idle_only_with_proof },
+	{ "runners that are not measured may be working",
+	    unmeasured_runners_may_be_working },
 };
 
 SUITE_MAIN("work", tests)
