@@ -76,6 +76,12 @@ read_number(const char *root, const char *name, const char *file,
 	return text_number(&text);
 }
 
+static double
+read_size(const char *root, const char *name, struct source_buffer *buffer)
+{
+	return read_number(root, name, "size", buffer) * SECTOR_BYTES;
+}
+
 /* Read the model, such as "Samsung SSD 980".  Unprintable bytes become "?". */
 static void
 read_label(struct disk *disk, const char *root, const char *name,
@@ -106,7 +112,7 @@ disk_open(struct disk *disk, const char *root, const char *name,
 	if (is_other_drive(name) || !is_hardware(root, name) ||
 	    read_number(root, name, "hidden", buffer) > 0)
 		return false;
-	disk->size = read_number(root, name, "size", buffer) * SECTOR_BYTES;
+	disk->size = read_size(root, name, buffer);
 	if (disk->size == 0)
 		return false;
 	if (snprintf(disk->name, sizeof(disk->name), PREFIX "%s", name) >=
@@ -155,8 +161,11 @@ disks_rescan(struct disks *disks, struct source_buffer *buffer)
 	found = calloc(directory.count + 1, sizeof(*found));
 	for (i = 0; found != NULL && i < directory.count; i++) {
 		name = directory.entries[i]->d_name;
-		if (disk_reuse(&found[count], name, disks) ||
-		    disk_open(&found[count], disks->root, name, buffer))
+		/* A virtual disk can be resized while it is in use. */
+		if (disk_reuse(&found[count], name, disks))
+			found[count++].size = read_size(disks->root, name,
+			    buffer);
+		else if (disk_open(&found[count], disks->root, name, buffer))
 			count++;
 	}
 	directory_free(&directory);

@@ -140,11 +140,23 @@ nic_open(struct nic *nic, const char *root, const char *name,
 	snprintf(nic->name, sizeof(nic->name), PREFIX "%s", name);
 	nic->physical = is_hardware(root, name);
 	read_type(nic, root, name, buffer);
+	nic->operstate.fd = nic->carrier_changes.fd = -1;
+	nic->before = unknown;
+}
+
+/* There may be hundreds of unlisted interfaces, so they get no descriptors. */
+static void
+open_link_files(struct nic *nic, const char *root)
+{
+	const char *name = nic->name + PREFIX_LENGTH;
+
+	if (!nic->listed || nic->operstate.path != NULL)
+		return;
 	source_file_open(&nic->operstate, "%s/sys/class/net/%s/operstate", root,
 	    name);
+	source_file_close(&nic->carrier_changes);
 	source_file_open(&nic->carrier_changes,
 	    "%s/sys/class/net/%s/carrier_changes", root, name);
-	nic->before = unknown;
 }
 
 static int
@@ -254,6 +266,8 @@ nics_rescan(struct nics *nics, struct source_buffer *buffer)
 	nics->order = order;
 	qsort(found, count, sizeof(*found), compare_nics);
 	decide_listed(found, count);
+	for (i = 0; i < count; i++)
+		open_link_files(&found[i], nics->root);
 	nics->nics = found;
 	nics->count = count;
 }

@@ -296,6 +296,52 @@ test_cores(void)
 	CU_ASSERT_EQUAL(processor_cores("/nonexistent"), 0);
 }
 
+static void
+test_resized_disk(void)
+{
+	struct source_buffer buffer;
+	struct disks disks;
+
+	CU_ASSERT_EQUAL_FATAL(tree_open(&tree, "linux-5.10"), 0);
+	CU_ASSERT_EQUAL_FATAL(source_buffer_open(&buffer), 0);
+	put("sys/block/aaa/device/model", "A disk\n");
+	put("sys/block/aaa/size", "2048\n");
+	disks_open(&disks, tree.root);
+	disks_rescan(&disks, &buffer);
+	put("sys/block/aaa/size", "4096\n");
+	disks_rescan(&disks, &buffer);
+	CU_ASSERT_EQUAL(disks.disks[0].size, 4096 * 512);
+	disks_close(&disks);
+	source_buffer_close(&buffer);
+	tree_close(&tree);
+}
+
+/* A host can have a veth interface for each of hundreds of containers. */
+static void
+test_unlisted_interface(void)
+{
+	struct source_buffer buffer;
+	struct nics nics;
+
+	CU_ASSERT_EQUAL_FATAL(tree_open(&tree, "linux-5.10"), 0);
+	CU_ASSERT_EQUAL_FATAL(source_buffer_open(&buffer), 0);
+	put("sys/class/net/veth1/operstate", "up\n");
+	put("proc/net/dev", "eno1: 1 1 0 0 0 0 0 0 1 1 0 0 0 0 0 0\n"
+	    "veth1: 1 1 0 0 0 0 0 0 1 1 0 0 0 0 0 0\n");
+	nics_open(&nics, tree.root);
+	nics_rescan(&nics, &buffer);
+	CU_ASSERT_EQUAL_FATAL(nics.count, 2);
+	CU_ASSERT(nics.nics[0].operstate.fd >= 0);
+	CU_ASSERT(nics.nics[1].operstate.fd < 0);
+	/* Without a physical interface, it is listed. */
+	put("proc/net/dev", "veth1: 1 1 0 0 0 0 0 0 1 1 0 0 0 0 0 0\n");
+	nics_rescan(&nics, &buffer);
+	CU_ASSERT(nics.nics[0].operstate.fd >= 0);
+	nics_close(&nics);
+	source_buffer_close(&buffer);
+	tree_close(&tree);
+}
+
 static const struct suite_test tests[] = {
 	{"a disk and an interface that appear are found",
 	    test_new_devices},
@@ -308,6 +354,8 @@ static const struct suite_test tests[] = {
 	{"droverd's own OLLAMA_MODELS is ignored", test_store_variable},
 	{"only the configured model store is used", test_store_option},
 	{"a core counts once regardless of its threads", test_cores},
+	{"a resized disk has its new size", test_resized_disk},
+	{"an unlisted interface uses no descriptors", test_unlisted_interface},
 };
 
 SUITE_MAIN("collect devices", tests)
