@@ -22,10 +22,21 @@ gpu_reader_close(struct gpu_reader *reader)
 }
 
 static bool
-is_alive(const struct gpu_reader *reader)
+is_stalled(const struct gpu_reader *reader)
 {
 	return drover_segment_liveness(reader->segment, 0) ==
-	    DROVER_WRITER_ALIVE;
+	    DROVER_WRITER_HUNG;
+}
+
+/* Stay attached to a stalled writer, or its events would be read again. */
+static bool
+is_alive(const struct gpu_reader *reader)
+{
+	enum drover_liveness liveness =
+	    drover_segment_liveness(reader->segment, 0);
+
+	return liveness == DROVER_WRITER_ALIVE ||
+	    liveness == DROVER_WRITER_HUNG;
 }
 
 static bool
@@ -65,21 +76,30 @@ read_rows(const struct gpu_reader *reader,
 	return count;
 }
 
-static void
-clear_values(struct gpu_reader *reader)
+static bool
+is_missing(const struct sample_device *gpu)
 {
-	size_t gpu, metric;
+	return gpu->value[DEVICE_METRIC_missing] == 1;
+}
+
+static void
+clear_values(struct gpu_reader *reader, bool stalled)
+{
+	struct sample_device *gpu;
+	size_t metric;
 
 	reader->processes.count = 0;
 	/* The process exits when the removal of the last GPU is accepted. */
-	while (reader->count > 0 &&
-	    reader->gpus[reader->count - 1].value[DEVICE_METRIC_missing] == 1)
+	while (!stalled && reader->count > 0 &&
+	    is_missing(&reader->gpus[reader->count - 1]))
 		reader->count--;
-	for (gpu = 0; gpu < reader->count; gpu++) {
-		reader->gpus[gpu].processes[0] = '\0';
+	for (gpu = reader->gpus; gpu < reader->gpus + reader->count; gpu++) {
+		gpu->processes[0] = '\0';
 		for (metric = 0; metric < DEVICE_METRICS; metric++)
-			if (metric != DEVICE_METRIC_memory_kind)
-				reader->gpus[gpu].value[metric] = NAN;
+			if (metric != DEVICE_METRIC_memory_kind &&
+			    (metric != DEVICE_METRIC_missing ||
+			    !is_missing(gpu)))
+				gpu->value[metric] = NAN;
 	}
 }
 
@@ -88,11 +108,15 @@ gpu_reader_sample(struct gpu_reader *reader)
 {
 	struct sample_device gpus[GPUS_MAX];
 	struct drover_snapshot snapshot;
+	bool stalled = false;
 	size_t count;
 	int attempt;
 
 	for (attempt = 0; ensure_attached(reader) && attempt < ATTEMPTS;
 	    attempt++) {
+		stalled = is_stalled(reader);
+		if (stalled)
+			break;
 		if (drover_snapshot_begin(reader->segment, &snapshot) != 0)
 			continue;
 		count = read_rows(reader, &snapshot, gpus);
@@ -108,7 +132,7 @@ gpu_reader_sample(struct gpu_reader *reader)
 		reader->count = count;
 		return;
 	}
-	clear_values(reader);
+	clear_values(reader, stalled);
 }
 
 /*

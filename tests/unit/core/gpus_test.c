@@ -1,10 +1,18 @@
-/* Check how the kinds of GPU memory affect placement and node metrics. */
+/*
+ * Check how the core reads gpu.seg, and how the kinds of GPU memory affect
+ * placement and node metrics.
+ */
 #include <math.h>
+#include <stdio.h>
 
 #include <drover/rows.h>
 
 #include "core/publish/summary.h"
+#include "core/sample/gpu_reader.h"
 #include "core/serving/serving.h"
+#include "shm/writer.h"
+#include "tests/unit/loop_clock.h"
+#include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 
 static struct drover_device_row card = { .node = "n1", .size = 24, .used = 4,
@@ -76,9 +84,53 @@ spare_gpu(void)
 	CU_ASSERT_FALSE(summary_gpu_is_spare(gpus, 2, 0));
 }
 
+/* Without persistence mode, each reopening of NVML takes several seconds. */
+static void
+stalled_sampler(void)
+{
+	static struct gpu_reader reader;
+	struct drover_device_row row = { .name = "gpu/0", .missing = 1,
+		.busy = 7 };
+	struct drover_event event = { .kind = "gpu.xid" };
+	uint32_t rows[DROVER_TABLES] = { [DROVER_TABLE_DEVICE] = 1 };
+	struct segment_options options = { .pool_bytes =
+		segment_pool_bytes(&segment_core_schema, rows) };
+	struct segment_writer *writer;
+	char directory[SCRATCH_BYTES];
+
+	scratch_make(directory, "gpus");
+	snprintf(reader.path, sizeof(reader.path), "%s/gpu.seg", directory);
+	CU_ASSERT_EQUAL_FATAL(segment_create(&writer, reader.path,
+	    &segment_core_schema, &options), 0);
+	CU_ASSERT_EQUAL(segment_put(writer, DROVER_TABLE_DEVICE, 0, &row), 0);
+	CU_ASSERT_EQUAL(segment_publish(writer), 0);
+	segment_event(writer, &event);
+	gpu_reader_sample(&reader);
+	CU_ASSERT_TRUE(gpu_reader_event(&reader, &event));
+
+	loop_clock_now_ns += 10 * LOOP_CLOCK_SECOND_NS;
+	gpu_reader_sample(&reader);
+	CU_ASSERT_EQUAL(reader.count, 1);
+	CU_ASSERT_TRUE(isnan(reader.gpus[0].value[DEVICE_METRIC_busy]));
+	segment_heartbeat(writer);
+	gpu_reader_sample(&reader);
+	CU_ASSERT_EQUAL(reader.gpus[0].value[DEVICE_METRIC_busy], 7);
+	CU_ASSERT_FALSE(gpu_reader_event(&reader, &event));
+
+	loop_clock_now_ns += 10 * LOOP_CLOCK_SECOND_NS;
+	gpu_reader_sample(&reader);
+	segment_close(writer);
+	gpu_reader_sample(&reader);
+	CU_ASSERT_EQUAL(reader.count, 0);
+	gpu_reader_close(&reader);
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
 	{ "placement counts shared memory once", placement },
 	{ "an unused integrated GPU is not counted as load", spare_gpu },
+	{ "a stalled sampler repeats no event and keeps its missing GPUs",
+	    stalled_sampler },
 };
 
 SUITE_MAIN("core-gpus", tests)
