@@ -82,7 +82,10 @@ read_client(struct sampler *sampler, struct drm_clients *clients,
 	if (readlink(link, text, 16) < 0 || !str_has_prefix(text, "/dev/dri/"))
 		return;
 	snprintf(path, sizeof(path), "%.*sinfo%s", (int)(fd - link), link, fd);
+	/* The driver writes this file, and can block if its GPU hangs. */
+	nvml_call_begin(sampler->call, "a read of fdinfo", -1);
 	(void)file_read_text(path, 0, text, sizeof(text));
+	(void)nvml_call_end(sampler->call, 0);
 	if ((line = strstr(text, "drm-pdev:")) == NULL ||
 	    sscanf(line, "drm-pdev: %15s", address) != 1 ||
 	    (gpu = find_gpu(sampler, address)) == NULL)

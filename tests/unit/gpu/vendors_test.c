@@ -1,7 +1,9 @@
 /* Check the GPU drivers against small sysfs trees and the mock NVML. */
 #include <errno.h>
+#include <fcntl.h>
 #include <ftw.h>
 #include <math.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <sys/inotify.h>
 #include <sys/stat.h>
@@ -458,6 +460,36 @@ pcie_link(void)
 	end();
 }
 
+static void *
+scan_holders(void *context)
+{
+	holders_scan(context);
+	return NULL;
+}
+
+/* A FIFO stands in for a driver that does not respond. */
+static void
+blocked_fdinfo(void)
+{
+	pthread_t thread;
+	int fd;
+
+	begin("libnone.so");
+	put_radeon();
+	CU_ASSERT_EQUAL(find(), 1);
+	put_client("7", 3, RENDER, "");
+	CU_ASSERT_EQUAL(unlink(path_of("proc/7/fdinfo/3")), 0);
+	CU_ASSERT_EQUAL_FATAL(mkfifo(path_of("proc/7/fdinfo/3"), 0600), 0);
+	CU_ASSERT_EQUAL_FATAL(pthread_create(&thread, NULL, scan_holders,
+	    &sampler), 0);
+	fd = open(path_of("proc/7/fdinfo/3"), O_WRONLY | O_CLOEXEC);
+	CU_ASSERT_PTR_NOT_NULL(atomic_load(&call.symbol));
+	close(fd);
+	CU_ASSERT_EQUAL(pthread_join(thread, NULL), 0);
+	CU_ASSERT_PTR_NULL(atomic_load(&call.symbol));
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "processes are found through fdinfo and ROCm", processes },
 	{ "GPUs are remembered, and missed when absent", inventory },
@@ -469,6 +501,7 @@ static const struct suite_test tests[] = {
 	{ "NVIDIA GPUs keep their numbers among others", vendor_order },
 	{ "a suspended GPU is not read", suspended_gpus },
 	{ "odd values never give impossible metrics", odd_values },
+	{ "the watchdog sees a blocked read of fdinfo", blocked_fdinfo },
 };
 
 SUITE_MAIN("gpu-vendors", tests)
