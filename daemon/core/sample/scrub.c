@@ -213,7 +213,10 @@ scan_manifests(struct scrub *scrub, const struct scrub_order *order)
 		scrub->found.count = 0;
 	if (error != 0 || (scan.records = json_object()) == NULL)
 		return;
-	(void)store_reader_walk(&scrub->store, scan_blob, &scan);
+	error = store_reader_walk(&scrub->store, scan_blob, &scan);
+	/* The blobs that an incomplete walk has missed may still be in use. */
+	if (error != 0 && error != -ENOENT)
+		(void)json_object_update_missing(scan.records, scrub->records);
 	scrub->unsaved |= !json_equal(scrub->records, scan.records);
 	json_decref(scrub->records);
 	scrub->records = scan.records;

@@ -258,6 +258,23 @@ size_change_damage_but_removal_not(void)
 	end();
 }
 
+static void
+failed_scan_keeps_records(void)
+{
+	begin();
+	CU_ASSERT_EQUAL(after(DAY_MS, MIB), 4);
+	CU_ASSERT_EQUAL(rename(path_of("manifests", ""), path_of("kept", "")),
+	    0);
+	write_blob(path_of("manifests", ""), 0, WRITTEN_S);
+	CU_ASSERT_EQUAL(after(SCRUB_LOOK_MS, MIB), 1);
+	CU_ASSERT_EQUAL(unlink(path_of("manifests", "")), 0);
+	CU_ASSERT_EQUAL(rename(path_of("kept", ""), path_of("manifests", "")),
+	    0);
+	/* The blob is not read again. */
+	CU_ASSERT_EQUAL(after(SCRUB_LOOK_MS, MIB), 1);
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "scrubbing respects its interval and rate limit",
 	    scrubbing_respects_interval_and_rate_limit },
@@ -270,6 +287,7 @@ static const struct suite_test tests[] = {
 	{ "a failing model is checked at once", failing_model_checked_at_once },
 	{ "a size change is damage, but a removal is not",
 	    size_change_damage_but_removal_not },
+	{ "a failed scan keeps the records", failed_scan_keeps_records },
 };
 
 SUITE_MAIN("core-scrub", tests)
