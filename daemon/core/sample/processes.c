@@ -1,30 +1,11 @@
 #include <errno.h>
-#include <inttypes.h>
 #include <math.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "collect/process_table.h"
 #include "core/sample/processes.h"
-#include "lib/file.h"
 #include "process/memory.h"
-
-/* Read utime, stime and rss, which are fields 14, 15 and 24 in proc(5). */
-int
-process_stat_parse(const char *text, int64_t *ticks, int64_t *pages)
-{
-	/* The name is in parentheses and may contain any character. */
-	const char *fields = strrchr(text, ')');
-	int64_t user, system;
-
-	if (fields == NULL || sscanf(fields,
-	    ") %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %" SCNd64 " %" SCNd64
-	    " %*s %*s %*s %*s %*s %*s %*s %*s %" SCNd64,
-	    &user, &system, pages) != 3)
-		return -EINVAL;
-	*ticks = user + system;
-	return 0;
-}
 
 int
 processes_update(struct processes *processes,
@@ -70,26 +51,25 @@ processes_status(const struct processes *processes, const char *name)
 static void
 measure_process(struct process_cost *process, int64_t boottime_ns)
 {
-	int64_t pages, ticks;
-	char path[32], text[1024];
+	struct process_stat now;
+	int64_t ticks;
 	double seconds;
 
-	snprintf(path, sizeof(path), "/proc/%d/stat", (int)process->status.pid);
-	if (process->status.pid <= 0 ||
-	    file_read_text(path, 0, text, sizeof(text)) <= 0 ||
-	    process_stat_parse(text, &ticks, &pages) != 0) {
+	if (!process_read(process->status.pid, &now)) {
 		process->ticks = -1;
 		process->cpu_percent = NAN;
 		process->memory_bytes = NAN;
 		return;
 	}
+	ticks = (int64_t)now.ticks;
 	seconds = (double)(boottime_ns - process->at_ns) / 1e9;
 	if (process->ticks >= 0 && seconds > 0)
 		process->cpu_percent = (double)(ticks - process->ticks) *
 		    100.0 / (double)sysconf(_SC_CLK_TCK) / seconds;
 	process->ticks = ticks;
 	process->at_ns = boottime_ns;
-	process->memory_bytes = (double)pages * (double)sysconf(_SC_PAGESIZE);
+	process->memory_bytes = (double)now.pages *
+	    (double)sysconf(_SC_PAGESIZE);
 }
 
 void

@@ -37,10 +37,4 @@ struct child_status processes_status(const struct processes *processes,
 /* Read the CPU time and memory use of each process. */
 void	processes_measure(struct processes *processes, int64_t boottime_ns);
 
-/*
- * Parse the CPU ticks and resident pages from the contents of /proc/PID/stat.
- * Returns 0, or -EINVAL if the text is malformed.
- */
-int	process_stat_parse(const char *text, int64_t *ticks, int64_t *pages);
-
 #endif

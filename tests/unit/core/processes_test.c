@@ -2,38 +2,28 @@
  * Test parsing /proc/PID/stat and measuring the resource use of droverd's
  * processes.
  */
-#include <errno.h>
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
+#include "collect/process_table.h"
 #include "core/sample/processes.h"
 #include "tests/unit/suite.h"
 
 static void
 name_with_parentheses_and_spaces_parsed(void)
 {
-	int64_t pages, ticks;
+	struct process_stat process = { 0 };
+	char name[16];
 
-	CU_ASSERT_EQUAL(process_stat_parse("17 (a ) b (c) S 1 2 3 4 5 6 7 8 "
-	    "9 10 40 2 13 14 15 16 17 18 19 20 99 21\n", &ticks, &pages), 0);
-	CU_ASSERT_EQUAL(ticks, 42);
-	CU_ASSERT_EQUAL(pages, 99);
-}
-
-static void
-malformed_stat_file_rejected(void)
-{
-	static const char *const texts[] = { "", "1", "1 (x)", "1 (x) ",
-	    "1 (x) S 1 2 3", "1 (x) S 1 2 3 4 5 6 7 8 9 10 x 2 3 4 5 6 7 8",
-	    ")))))" };
-	int64_t pages, ticks;
-	size_t i;
-
-	for (i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
-		CU_ASSERT_EQUAL(process_stat_parse(texts[i], &ticks, &pages),
-		    -EINVAL);
+	CU_ASSERT_EQUAL(prctl(PR_GET_NAME, name), 0);
+	CU_ASSERT_EQUAL(prctl(PR_SET_NAME, "a ) b (c"), 0);
+	CU_ASSERT_TRUE(process_read(getpid(), &process));
+	CU_ASSERT_EQUAL(process.parent, getppid());
+	CU_ASSERT_TRUE(process.pages > 0);
+	CU_ASSERT_EQUAL(prctl(PR_SET_NAME, name), 0);
 }
 
 static void
@@ -78,7 +68,6 @@ exited_process_uses_no_resources(void)
 static const struct suite_test tests[] = {
 	{ "a name with parentheses and spaces is parsed",
 	    name_with_parentheses_and_spaces_parsed },
-	{ "a malformed stat file is rejected", malformed_stat_file_rejected },
 	{ "resource use of a real process is measured",
 	    resource_use_of_real_process_measured },
 	{ "an exited process uses no resources",
