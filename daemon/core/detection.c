@@ -28,13 +28,6 @@ list_consumers(void *state, const char *device, struct consumers *consumers)
 		    core->backends->published);
 }
 
-static double
-read_cache(void *state)
-{
-	(void)state;
-	return consumers_read_zfs_cache("");
-}
-
 static int
 detection_start(void *state)
 {
@@ -44,7 +37,7 @@ detection_start(void *state)
 	detection_reload(detection);
 	faults_load_state(core->faults, core->options->state_directory);
 	culprits_set_source(core->faults, &(struct culprit_source){
-	    list_consumers, read_cache, detection });
+	    list_consumers, detection });
 	anomalies_start(&detection->anomalies, core->loop, core->name,
 	    core->options->state_directory,
 	    &(struct finding_sink){ faults_add_finding, core->faults });

@@ -9,7 +9,7 @@
 #include "lib/str.h"
 #include "lib/vec.h"
 
-/* The least interval between two reads of the processes, or of the cache. */
+/* The least interval between two reads of the processes. */
 #define READ_MS		10000
 /* This exceeds the interval at which active findings are updated. */
 #define BLAMED_MS	120000
@@ -94,24 +94,8 @@ watch_memory(struct faults *faults, const char *device, double percent,
 	watch->due_ms = faults->checked_ms + READ_MS;
 }
 
-static void
-deduct_cache(struct faults *faults, double *node)
-{
-	struct culprits *culprits = &faults->culprits;
-	double percent;
-
-	if (faults->checked_ms >= culprits->cache_due_ms) {
-		culprits->cache_bytes = culprits->source.read_cache(
-		    culprits->source.context);
-		culprits->cache_due_ms = faults->checked_ms + READ_MS;
-	}
-	percent = 100 * culprits->cache_bytes / node[NODE_METRIC_memory_total];
-	if (percent < node[NODE_METRIC_memory_used])
-		node[NODE_METRIC_memory_used] -= percent;
-}
-
 void
-culprits_watch(struct faults *faults, double *node,
+culprits_watch(struct faults *faults, const double *node,
     const struct faults_input *seen)
 {
 	struct culprits *culprits = &faults->culprits;
@@ -119,7 +103,6 @@ culprits_watch(struct faults *faults, double *node,
 
 	if (culprits->source.list == NULL)
 		return;
-	deduct_cache(faults, node);
 	for (size_t i = 0; i < seen->backend_count; i++)
 		servers = hash_add(servers, (uint64_t)seen->backends[i].server);
 	/* A new server or model must not look like a server that has grown. */

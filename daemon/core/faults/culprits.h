@@ -9,13 +9,11 @@
 #include "core/faults/faults.h"
 #include "core/sample/consumers.h"
 
-/* The functions that read the machine.  Without them, nothing is named. */
+/* The function that reads the machine.  Without it, nothing is named. */
 struct culprit_source {
 	/* List the consumers of a GPU, or of main memory if device is "". */
 	void	(*list)(void *context, const char *device,
 		    struct consumers *consumers);
-	/* Return the bytes of cache that Linux does not count as available. */
-	double	(*read_cache)(void *context);
 	void	*context;
 };
 
@@ -24,18 +22,13 @@ struct culprits {
 	struct culprit_watch	*watches;	/* one for each memory */
 	size_t			 count, capacity;
 	uint64_t		 servers;	/* checksum of their pids */
-	double			 cache_bytes;
-	int64_t			 cache_due_ms;
 	bool			 cleared;	/* see culprits_restore() */
 };
 
 void	culprits_set_source(struct faults *faults,
 	    const struct culprit_source *source);
-/*
- * Call before the detectors get a sample.  "node" is a copy of its metrics, and
- * reclaimable cache is deducted from its memory usage.
- */
-void	culprits_watch(struct faults *faults, double *node,
+/* Call before the detectors get a sample, whose metrics are in "node". */
+void	culprits_watch(struct faults *faults, const double *node,
 	    const struct faults_input *seen);
 /*
  * Return the finding as it should be stored, which may use "copy", or NULL to

@@ -1,15 +1,11 @@
 #include "core/sample/consumers.h"
 
-#include <limits.h>
-#include <math.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include <drover/rows.h>
 
 #include "collect/process_table.h"
-#include "lib/file.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
@@ -143,29 +139,4 @@ consumers_of_gpu(struct consumers *consumers,
 			    row->memory);
 	}
 	keep_largest(consumers, &totals);
-}
-
-/* Each line of a kstat file has a name, a type code and a value. */
-static double
-find_kstat(const char *text, const char *label)
-{
-	const char *at = strstr(text, label);
-	char *value;
-
-	if (at == NULL)
-		return NAN;
-	(void)strtol(at + strlen(label), &value, 10);
-	return strtod(value, NULL);
-}
-
-double
-consumers_read_zfs_cache(const char *root)
-{
-	char path[PATH_MAX], text[16384];
-
-	snprintf(path, sizeof(path), "%s/proc/spl/kstat/zfs/arcstats", root);
-	if (file_read_text(path, 0, text, sizeof(text)) <= 0)
-		return 0;
-	return fmax(find_kstat(text, "\nsize ") - find_kstat(text, "\nc_min "),
-	    0);
 }

@@ -31,10 +31,5 @@ void	consumers_of_host(struct consumers *consumers,
 /* Sum up the rows of the gpu_process table that belong to one GPU. */
 void	consumers_of_gpu(struct consumers *consumers,
 	    const struct table_rows *processes, const char *gpu);
-/*
- * Return the bytes that the cache of ZFS would release on demand, or 0.  Linux
- * does not count them as available.  "root" is "" outside tests.
- */
-double	consumers_read_zfs_cache(const char *root);
 
 #endif

@@ -2,14 +2,12 @@
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <drover/rows.h>
 
 #include "core/faults/faults_parts.h"
 #include "core/faults/reconcile_parts.h"
-#include "lib/file.h"
 #include "lib/util.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
@@ -26,7 +24,7 @@ static struct sample_device gpu;
 static struct backend_model replica = { .name = "large" };
 static struct backend_status backend;
 /* Each memory has 100 GiB. */
-static double used_gib[MEMORIES][USERS], cache_gib;
+static double used_gib[MEMORIES][USERS];
 
 static void
 list_consumers(void *context, const char *device, struct consumers *consumers)
@@ -39,13 +37,6 @@ list_consumers(void *context, const char *device, struct consumers *consumers)
 		{ "backup", false, 42, .bytes = gib[OTHER] * GIB } } };
 }
 
-static double
-read_cache(void *context)
-{
-	(void)context;
-	return cache_gib * GIB;
-}
-
 static void
 begin(void)
 {
@@ -53,7 +44,7 @@ begin(void)
 	faults = faults_new("n1");
 	CU_ASSERT_PTR_NOT_NULL_FATAL(faults);
 	culprits_set_source(faults, &(struct culprit_source){ list_consumers,
-	    read_cache, NULL });
+	    NULL });
 	gpu = (struct sample_device){ .name = "gpu/0",
 		.kind = DROVER_DEVICE_KIND_GPU };
 	backend = (struct backend_status){ .name = "ollama", .server = 41,
@@ -71,7 +62,6 @@ begin(void)
 		used_gib[i][SERVER] = 25;
 		used_gib[i][OTHER] = 5;
 	}
-	cache_gib = 0;
 }
 
 /* Add this many GiB to a quantity, evenly over the given time. */
@@ -85,7 +75,7 @@ grow(double *quantity, double gib, int seconds)
 		*quantity += gib * STEP_S / seconds;
 		sample.boottime_ns += STEP_S * NS_PER_S;
 		sample.node[NODE_METRIC_memory_used] = used_gib[HOST][SERVER] +
-		    used_gib[HOST][OTHER] + cache_gib;
+		    used_gib[HOST][OTHER];
 		gpu.value[DEVICE_METRIC_used_share] = used_gib[GPU][SERVER] +
 		    used_gib[GPU][OTHER];
 		gpu.value[DEVICE_METRIC_used] =
@@ -97,7 +87,7 @@ grow(double *quantity, double gib, int seconds)
 static void
 rest(int seconds)
 {
-	grow(&cache_gib, 0, seconds);
+	grow(&used_gib[HOST][OTHER], 0, seconds);
 }
 
 /* Assert that there is one finding, and return it. */
@@ -169,11 +159,6 @@ static void
 deliberate_use_is_no_fault(void)
 {
 	begin();
-	rest(600);
-	grow(&cache_gib, 67, 7200);
-	rest(600);
-	CU_ASSERT_EQUAL(faults->findings.standing_count, 0);
-	cache_gib = 0;
 	rest(600);
 	grow(&used_gib[HOST][SERVER], 66, 20);
 	replica.state = DROVER_MODEL_STATE_LOADED;
@@ -268,31 +253,6 @@ the_processes_of_a_server_are_measured(void)
 }
 
 static void
-the_cache_of_zfs_is_read(void)
-{
-	static const char *const parts[] = { "/proc", "/spl", "/kstat",
-		"/zfs" };
-	static const char text[] = "name type data\nc_min  4  1000\n"
-	    "c_max  4  9000\nsize  4  7000\ndata_size  4  5000\n";
-	char directory[SCRATCH_BYTES], path[2 * SCRATCH_BYTES];
-	int length;
-
-	scratch_make(directory, "culprits");
-	CU_ASSERT_EQUAL(consumers_read_zfs_cache(directory), 0);
-	length = snprintf(path, sizeof(path), "%s", directory);
-	for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
-		length += snprintf(path + length, sizeof(path) - (size_t)length,
-		    "%s", parts[i]);
-		CU_ASSERT_EQUAL(mkdir(path, 0700), 0);
-	}
-	snprintf(path + length, sizeof(path) - (size_t)length, "/arcstats");
-	CU_ASSERT_EQUAL(file_save(path, 0600,
-	    &(struct file_piece){ text, strlen(text) }, 1), 0);
-	CU_ASSERT_EQUAL(consumers_read_zfs_cache(directory), 6000);
-	scratch_remove(directory);
-}
-
-static void
 one_model_that_evicts_two_is_a_load(void)
 {
 	struct backend_model listed[] = {
@@ -340,7 +300,6 @@ static const struct suite_test tests[] = {
 	TEST(a_close_exhaustion_is_major),
 	TEST(harmless_growth_is_remembered_across_a_reboot),
 	TEST(the_processes_of_a_server_are_measured),
-	TEST(the_cache_of_zfs_is_read),
 	TEST(one_model_that_evicts_two_is_a_load),
 	TEST(a_hosted_api_does_not_hide_unclaimed_memory),
 };
