@@ -132,7 +132,9 @@ on_ready(struct httpd_connection *http)
 		client->node = malloc(sizeof(*client->node));
 	if (client->node != NULL)
 		*client->node = peer.identity;
-	if (!client_is_member(client))
+	/* Until the nodes are listed, startup_wait() makes this check. */
+	if (client->node == NULL || (!client_is_member(client) &&
+	    atomic_load(&client->worker->router->listed)))
 		client_cut(client);
 }
 

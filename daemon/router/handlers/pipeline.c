@@ -131,14 +131,9 @@ pipeline_content(struct request *request)
 {
 	const struct endpoint *endpoint = request->endpoint;
 
-	if (request->caller.peer) {
-		if (!client_is_member(request->client)) {
-			client_cut(request->client);
-			return PHASE_DONE;
-		}
-		if (!request->caller.counted && endpoint->access < ACCESS_NODE)
-			return forward_peer(request);
-	}
+	if (request->caller.peer && !request->caller.counted &&
+	    endpoint->access < ACCESS_NODE)
+		return forward_peer(request);
 	if (request->kind == KIND_OTHER) {
 		endpoint->handler(request);
 		return PHASE_DONE;

@@ -1,7 +1,8 @@
 /*
- * Delays the requests that arrive before a new router has read the keys and
- * models from the core, because it would refuse them for the wrong reason.
+ * Delays the requests that arrive before a new router has read the keys, nodes
+ * and models from the core, because it would refuse them for the wrong reason.
  */
+#include "router/engine/client.h"
 #include "router/engine/endpoint.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
@@ -19,6 +20,8 @@ must_wait(struct request *request)
 		.header_count = request->head.header_count };
 	bool peer = request->caller.peer;
 
+	if (peer && !client_is_member(request->client))
+		return !atomic_load(&router->listed);
 	if (request->endpoint->access == ACCESS_OPEN ||
 	    request->endpoint->access == ACCESS_TOKEN)
 		return false;
@@ -38,5 +41,10 @@ startup_wait(struct request *request)
 	    (int64_t)uv_now(&worker->loop) - request->arrived_ms < WAIT_MS &&
 	    must_wait(request))
 		return PHASE_AGAIN;
+	/* A node can also be removed while its connection is open. */
+	if (request->caller.peer && !client_is_member(request->client)) {
+		client_cut(request->client);
+		return PHASE_DONE;
+	}
 	return PHASE_NEXT;
 }
