@@ -133,7 +133,8 @@ peer_watch_update(struct peer_watch *watch, struct core_image *image,
 		update_peer(&peers[count], find_peer(watch, node->name, count),
 		    node, now_ms);
 		if (peers[count].outlives_core &&
-		    node->state == DROVER_NODE_STATE_DOWN)
+		    (node->state == DROVER_NODE_STATE_DOWN ||
+		    node->state == DROVER_NODE_STATE_UNKNOWN))
 			keep_last_replicas(image, node);
 		count++;
 	}

@@ -26,7 +26,8 @@ struct peer_watch {
 void	peer_watch_init(struct peer_watch *watch);
 /*
  * Read the nodes from a new image.  If a model would otherwise be unavailable,
- * change the image to keep using a down node whose router still responds.
+ * change the image to keep using a node that is down or unknown, if its router
+ * still responds.
  */
 void	peer_watch_update(struct peer_watch *watch, struct core_image *image,
 	    int64_t now_ms);

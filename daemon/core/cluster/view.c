@@ -16,11 +16,14 @@
 #include "core/state/shared_rows.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "process/log.h"
 #include "rules/absence.h"
 #include "rules/typed.h"
 
 /* Switch to another member if the current one sends nothing for this long. */
 #define SILENT_MS	30000
+/* Without a source, a view stays valid for as long as a restart takes. */
+#define STALE_MS	4000
 /* Maximum expected delay between two parts of a view. */
 #define PART_MS		5000
 /*
@@ -374,6 +377,14 @@ merge_reported(struct cluster *cluster)
 	return error;
 }
 
+static bool
+is_view_stale(const struct cluster *cluster)
+{
+	return cluster->views.supplier[0] == '\0' &&
+	    (int64_t)uv_now(cluster->loop) - cluster->leadership.seen_ms >=
+	    STALE_MS;
+}
+
 /* Mark a row's state as unknown, after the loss of the view's source. */
 static void
 mark_stale(enum drover_core_table table, void *row)
@@ -399,7 +410,7 @@ filter_view_row(void *context, enum drover_core_table table, void *row)
 {
 	const struct cluster *cluster = context;
 
-	if (cluster->views.supplier[0] == '\0') {
+	if (is_view_stale(cluster)) {
 		mark_stale(table, row);
 		if (is_router_table(table))
 			return false;
@@ -607,12 +618,21 @@ void
 cluster_hear_view(struct cluster *cluster, struct peers_node *node,
     const void *bytes, size_t length)
 {
+	int error;
+
 	if (strcmp(node->name, cluster->views.supplier) != 0)
 		return;
-	/* After an invalid record, the whole view is requested again. */
 	cluster->views.active_ms = (int64_t)uv_now(cluster->loop);
-	if (reported_apply(&cluster->views.member_view, bytes, length) != 0)
-		cluster->views.supplier[0] = '\0';
+	error = reported_apply(&cluster->views.member_view, bytes, length);
+	if (error == 0)
+		return;
+	/*
+	 * The next poll requests the whole view again.  A member of another
+	 * version causes this deliberately when it stops.
+	 */
+	log_debug("cannot apply the view from %s: %s", node->name,
+	    strerror(-error));
+	cluster->views.supplier[0] = '\0';
 }
 
 int64_t
