@@ -216,6 +216,8 @@ open_log(struct run *run, const char *path)
 		perror(path);
 		exit(1);
 	}
+	/* A test may follow the ledger while the load runs. */
+	setlinebuf(run->log);
 }
 
 /* Apply an option that describes the request.  Returns false for others. */
