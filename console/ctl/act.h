@@ -201,6 +201,11 @@ struct offline {
 };
 
 /*
+ * Store the directory that droverd would use: the given one unless it is NULL,
+ * else the configured one, else the default.  Needs DIRECTORY_PATH_BYTES.
+ */
+int	offline_locate(const char *given, bool service, char *directory);
+/*
  * Find and lock the directory, so that droverd cannot start there. Call
  * offline_close() even if this fails.
  */

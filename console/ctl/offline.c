@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "config/config.h"
 #include "lib/file.h"
 #include "process/directory.h"
 
@@ -18,23 +19,37 @@ offline_complain(const char *what, int error)
 	return CTL_EXIT_OUTPUT;
 }
 
-/*
- * Use --state-directory if given, the system service's directory for root, and
- * otherwise the user's XDG state directory.
- */
+int
+offline_locate(const char *given, bool service, char *directory)
+{
+	struct directory_diagnostic diagnostic;
+	struct config_errors errors = { 0 };
+	struct config *config = NULL;
+	char file[CONFIG_PATH_BYTES];
+	int error;
+
+	if (given == NULL && config_find(file, service) == 0 &&
+	    config_load(&config, file, &errors) == 0)
+		given = config->node.state_directory;
+	error = directory_state(given, service, directory, &diagnostic);
+	if (error != 0)
+		fprintf(stderr, "droverctl: %s\n", diagnostic.text);
+	config_errors_free(&errors);
+	config_free(config);
+	return error == 0 ? 0 : CTL_EXIT_USAGE;
+}
+
+/* Root means the system service, if that is installed. */
 static int
 find_directory(struct offline *offline, const struct ctl_options *options)
 {
 	const char *given = options->call.options[VERB_OPTION_STATE_DIRECTORY];
 	bool service = geteuid() == 0 && access("/var/lib/drover", F_OK) == 0;
-	struct directory_diagnostic diagnostic;
 	char *directory = offline->directory;
 	struct stat status;
 
-	if (directory_state(given, service, directory, &diagnostic) != 0) {
-		fprintf(stderr, "droverctl: %s\n", diagnostic.text);
+	if (offline_locate(given, service, directory) != 0)
 		return CTL_EXIT_USAGE;
-	}
 	if (stat(directory, &status) != 0) {
 		fprintf(stderr, "droverctl: cannot access \"%s\": %s; use "
 		    "--state-directory to select another directory\n",

@@ -7,31 +7,10 @@
 #include <string.h>
 
 #include "act.h"
-#include "config/config.h"
 #include "process/directory.h"
 #include "store/releases.h"
 #include "store/state.h"
 #include "tls/certified_name.h"
-
-static int
-find_service_directory(char directory[DIRECTORY_PATH_BYTES], const char *given)
-{
-	struct directory_diagnostic diagnostic;
-	struct config_errors errors = { 0 };
-	struct config *config = NULL;
-	char file[CONFIG_PATH_BYTES];
-	int error;
-
-	if (given == NULL && config_find(file, true) == 0 &&
-	    config_load(&config, file, &errors) == 0)
-		given = config->node.state_directory;
-	error = directory_state(given, true, directory, &diagnostic);
-	if (error != 0)
-		fprintf(stderr, "droverctl: %s\n", diagnostic.text);
-	config_errors_free(&errors);
-	config_free(config);
-	return error;
-}
 
 /* "model" is NULL if the state is too new for this program to read. */
 static int
@@ -104,7 +83,7 @@ act_precheck(int count, char **words)
 		    "[STATE-DIRECTORY]\n", stderr);
 		return CTL_EXIT_USAGE;
 	}
-	if (find_service_directory(directory, words[used]) != 0)
+	if (offline_locate(words[used], true, directory) != 0)
 		return CTL_EXIT_FAILED;
 	snprintf(path, sizeof(path), "%s/state.db", directory);
 	error = state_peek(path, &state, &format);

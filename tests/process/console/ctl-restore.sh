@@ -41,6 +41,17 @@ stop_node n1
 restore n1 -j || fail "$(cat "$work/out")"
 expect_revived 'key:revoked key:rotated account:bob token:alice'
 
+# The default is droverd's configured directory.  Root would select the service.
+if [ ! -e /var/lib/drover ]; then
+	mkdir -p "$work/xdg/drover" "$work/elsewhere"
+	echo "node: {state_directory: $work/elsewhere}" \
+	    >"$work/xdg/drover/drover.conf"
+	XDG_CONFIG_HOME=$work/xdg XDG_STATE_HOME=$work/xdg \
+	    "$bin/droverctl" restore "$work/backup" -y >"$work/out"
+	[ -s "$work/elsewhere/state.db" ] ||
+	    fail "node.state_directory was ignored: $(cat "$work/out")"
+fi
+
 run_node n1
 await 60 "the restored state" has n1 keys '.keys | length == 3'
 run n1 cluster init test
