@@ -130,11 +130,13 @@ offline_give(const struct offline *offline, const char *path)
 {
 	struct stat status;
 
-	if (stat(path, &status) != 0)
+	if (lstat(path, &status) != 0)
 		return errno == ENOENT ? 0 : offline_complain(path, errno);
-	if (status.st_uid == offline->owner)
+	/* The owner could have linked the name to any file of the system. */
+	if (status.st_uid == offline->owner || !S_ISREG(status.st_mode) ||
+	    status.st_nlink > 1)
 		return 0;
-	return chown(path, offline->owner, offline->group) == 0 ? 0 :
+	return lchown(path, offline->owner, offline->group) == 0 ? 0 :
 	    offline_complain(path, errno);
 }
 

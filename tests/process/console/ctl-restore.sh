@@ -52,6 +52,15 @@ if [ ! -e /var/lib/drover ]; then
 	    fail "node.state_directory was ignored: $(cat "$work/out")"
 fi
 
+if have_root; then
+	install -d -o nobody "$work/linked"
+	: >"$work/unrelated"
+	ln -s "$work/unrelated" "$work/linked/state.db-lock"
+	"$bin/droverctl" restore "$work/backup" -y --state-directory \
+	    "$work/linked" >"$work/out" 2>&1 || :
+	[ -O "$work/unrelated" ] || fail "the restore gave away a linked file"
+fi
+
 run_node n1
 await 60 "the restored state" has n1 keys '.keys | length == 3'
 run n1 cluster init test
