@@ -62,9 +62,15 @@ act_backup(struct session *session, const struct ctl_options *options)
 	int64_t index = 0, rows = 0;
 	struct output output;
 	char clean[PATH_MAX];
-	int status, error = output_open(&output, path, 0600,
-	    OUTPUT_SYNC | (overwrite ? 0 : OUTPUT_NEW));
+	int status, error;
 
+	if (strcmp(path, "-") == 0) {
+		fputs("droverctl: cannot write a backup to standard output; "
+		    "give a file name\n", stderr);
+		return CTL_EXIT_USAGE;
+	}
+	error = output_open(&output, path, 0600,
+	    OUTPUT_SYNC | (overwrite ? 0 : OUTPUT_NEW));
 	if (error == -EEXIST) {
 		fprintf(stderr, "droverctl: \"%s\" already exists; use "
 		    "--overwrite to replace it\n", path);

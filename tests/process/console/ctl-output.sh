@@ -23,3 +23,7 @@ done
 mkdir "$work/try"
 ctl n1 restore "$work/copy" --state-directory "$work/try" -y >"$work/out" ||
     fail "the backup from the FIFO is invalid"
+status=0
+(cd "$work" && ctl n1 backup - >out 2>&1) || status=$?
+[ "$status" -eq 64 ] && [ ! -e "$work/-" ] ||
+    fail "a backup to standard output: $(cat "$work/out")"
