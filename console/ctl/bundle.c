@@ -9,6 +9,7 @@
 
 #include "act.h"
 #include "config/config.h"
+#include "lib/util.h"
 
 #define BLOCK	512
 
@@ -18,14 +19,14 @@ static const char zeros[2 * BLOCK];
 static void
 remove_free_text(json_t *value)
 {
+	static const char *const names[] = { "advice", "detail", "evidence",
+	    "explanation", "message", "problem", "text" };
 	const char *name;
 	json_t *member;
 	size_t i;
 
-	json_object_del(value, "detail");
-	json_object_del(value, "message");
-	json_object_del(value, "problem");
-	json_object_del(value, "text");
+	for (i = 0; i < ARRAY_SIZE(names); i++)
+		json_object_del(value, names[i]);
 	json_object_foreach(value, name, member)
 		remove_free_text(member);
 	json_array_foreach(value, i, member)

@@ -5,6 +5,9 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
+
+#include <zlib.h>
 
 #include "list.h"
 #include "act.h"
@@ -435,6 +438,30 @@ plans_say_why_they_wait(void)
 	    "blocked by guard batch: waiting to see whether plan 4 works; x"));
 }
 
+static void
+bundle_omits_diagnoses(void)
+{
+	json_t *documents = json_pack("{s:[{s:s, s:s, s:s, s:s}]}", "faults",
+	    "class", "backend.crash", "explanation", "sesame",
+	    "evidence", "sesame", "advice", "sesame");
+	char directory[] = "/tmp/drover-bundle.XXXXXX", path[64], tar[4096];
+	gzFile file;
+	int length;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(mkdtemp(directory));
+	snprintf(path, sizeof(path), "%s/bundle", directory);
+	CU_ASSERT_EQUAL(act_bundle(path, documents, NULL), 0);
+	file = gzopen(path, "r");
+	length = gzread(file, tar, sizeof(tar));
+	gzclose(file);
+	unlink(path);
+	rmdir(directory);
+	json_decref(documents);
+	CU_ASSERT_FATAL(length > 0);
+	CU_ASSERT_PTR_NOT_NULL(memmem(tar, (size_t)length, "crash", 5));
+	CU_ASSERT_PTR_NULL(memmem(tar, (size_t)length, "sesame", 6));
+}
+
 static const struct suite_test tests[] = {
 	{ "fault that came true is not cleared",
 	    fault_that_came_true_is_not_cleared },
@@ -462,6 +489,7 @@ static const struct suite_test tests[] = {
 	    single_parameter_found_in_configuration },
 	{ "piped lists end with their text", piped_lists_end_with_their_text },
 	{ "plans say why they wait", plans_say_why_they_wait },
+	{ "a bundle omits diagnoses", bundle_omits_diagnoses },
 };
 
 int
