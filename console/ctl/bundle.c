@@ -9,6 +9,7 @@
 
 #include "act.h"
 #include "config/config.h"
+#include "lib/output.h"
 #include "lib/util.h"
 
 #define BLOCK	512
@@ -54,19 +55,20 @@ add_file(gzFile archive, const char *name, const char *suffix, char *text)
 	free(text);
 }
 
-int
-act_bundle(const char *path, json_t *documents, const struct config *config)
+/* Returns 0 or a negative errno. */
+static int
+write_archive(int file, json_t *documents, const struct config *config)
 {
-	gzFile archive = gzdopen(open(path, O_WRONLY | O_CREAT | O_EXCL |
-	    O_CLOEXEC, 0600), "w");
+	gzFile archive = gzdopen(fcntl(file, F_DUPFD_CLOEXEC, 0), "w");
 	json_t *document;
 	const char *name;
 	char *text = NULL;
 	size_t length;
 	FILE *stream;
+	bool written;
 
 	if (archive == NULL)
-		return offline_complain(path, errno);
+		return -errno;
 	remove_free_text(documents);
 	json_object_foreach(documents, name, document)
 		add_file(archive, name, ".json", json_dumps(document,
@@ -76,6 +78,24 @@ act_bundle(const char *path, json_t *documents, const struct config *config)
 		fclose(stream);
 		add_file(archive, "drover", ".conf", text);
 	}
-	return gzwrite(archive, zeros, sizeof(zeros)) > 0 &&
-	    gzclose(archive) == Z_OK ? 0 : offline_complain(path, errno);
+	written = gzwrite(archive, zeros, sizeof(zeros)) > 0;
+	if (gzclose(archive) == Z_OK && written)
+		return 0;
+	return errno != 0 ? -errno : -EIO;
+}
+
+int
+act_bundle(const char *path, json_t *documents, const struct config *config)
+{
+	struct output output;
+	int error = output_open(&output, path, 0600, OUTPUT_NEW);
+
+	if (error != 0)
+		return offline_complain(path, -error);
+	error = write_archive(fileno(output.file), documents, config);
+	if (error == 0)
+		error = output_commit(&output);
+	else
+		output_abort(&output);
+	return error == 0 ? 0 : offline_complain(path, -error);
 }

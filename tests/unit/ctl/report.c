@@ -3,8 +3,10 @@
  */
 #include "perform.h"
 
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <zlib.h>
@@ -462,6 +464,27 @@ bundle_omits_diagnoses(void)
 	CU_ASSERT_PTR_NULL(memmem(tar, (size_t)length, "sesame", 6));
 }
 
+static void
+failed_bundle_leaves_no_file(void)
+{
+	char directory[] = "/tmp/drover-bundle.XXXXXX", path[64];
+	json_t *documents = json_pack("{s:{}}", "nodes");
+	struct rlimit limit;
+	int status;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(mkdtemp(directory));
+	CU_ASSERT_FATAL(getrlimit(RLIMIT_FSIZE, &limit) == 0);
+	snprintf(path, sizeof(path), "%s/bundle", directory);
+	signal(SIGXFSZ, SIG_IGN);
+	setrlimit(RLIMIT_FSIZE, &(struct rlimit){ 16, limit.rlim_max });
+	status = act_bundle(path, documents, NULL);
+	setrlimit(RLIMIT_FSIZE, &limit);
+	CU_ASSERT_EQUAL(status, CTL_EXIT_OUTPUT);
+	CU_ASSERT(unlink(path) != 0);
+	CU_ASSERT_EQUAL(rmdir(directory), 0);
+	json_decref(documents);
+}
+
 static const struct suite_test tests[] = {
 	{ "fault that came true is not cleared",
 	    fault_that_came_true_is_not_cleared },
@@ -490,6 +513,7 @@ static const struct suite_test tests[] = {
 	{ "piped lists end with their text", piped_lists_end_with_their_text },
 	{ "plans say why they wait", plans_say_why_they_wait },
 	{ "a bundle omits diagnoses", bundle_omits_diagnoses },
+	{ "a failed bundle leaves no file", failed_bundle_leaves_no_file },
 };
 
 int
