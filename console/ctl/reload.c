@@ -1,12 +1,13 @@
 /* Print the changes made by a configuration reload, or its errors. */
 
 #include <string.h>
-#include <time.h>
 
 #include "config/idle.h"
 #include "lib/json_get.h"
+#include "lib/util.h"
 #include "perform.h"
 #include "text.h"
+#include "utc.h"
 
 #define TEXT_BYTES	512
 
@@ -22,14 +23,11 @@ get_text(const json_t *object, const char *name, char text[TEXT_BYTES])
 static void
 print_confirm_by(FILE *stream, json_int_t confirm_by_ns)
 {
-	time_t at = (time_t)(confirm_by_ns / 1000000000);
-	char text[32];
-	struct tm when;
+	char text[UTC_BYTES];
 
-	localtime_r(&at, &when);
-	strftime(text, sizeof(text), "%H:%M:%S", &when);
 	fprintf(stream, "the change will be rolled back at %s unless you run "
-	    "droverctl config confirm\n", text);
+	    "droverctl config confirm\n",
+	    utc_text(text, confirm_by_ns / NS_PER_S));
 }
 
 void

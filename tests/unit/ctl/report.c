@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <time.h>
 #include <unistd.h>
 
 #include <zlib.h>
@@ -485,6 +486,17 @@ failed_bundle_leaves_no_file(void)
 	json_decref(documents);
 }
 
+static void
+reload_deadline_is_in_utc(void)
+{
+	setenv("TZ", "EET-2", 1);
+	tzset();
+	shown = reload;
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(NULL, "{\"reply\":{\"number\":"
+	    "1002},\"confirm_by\":1790000000000000000}"),
+	    "rolled back at 2026-09-21T14:13:20Z unless"));
+}
+
 static const struct suite_test tests[] = {
 	{ "fault that came true is not cleared",
 	    fault_that_came_true_is_not_cleared },
@@ -514,6 +526,7 @@ static const struct suite_test tests[] = {
 	{ "plans say why they wait", plans_say_why_they_wait },
 	{ "a bundle omits diagnoses", bundle_omits_diagnoses },
 	{ "a failed bundle leaves no file", failed_bundle_leaves_no_file },
+	{ "the deadline of a reload is in UTC", reload_deadline_is_in_utc },
 };
 
 int
