@@ -1,4 +1,5 @@
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "act.h"
@@ -82,12 +83,15 @@ first_argument(const struct ctl_options *options)
 static void
 advise_token(const struct ctl_options *options, char advice[PART_BYTES])
 {
+	const char *file = options->place.token_file != NULL ?
+	    options->place.token_file : getenv("DROVER_TOKEN_FILE");
+
 	if (options->place.connect == NULL)
 		return;
-	if (options->place.token_file != NULL)
+	if (file != NULL && file[0] != '\0')
 		snprintf(advice, PART_BYTES, "the token was read from %.100s; "
 		    "an admin can create a new one with droverctl account "
-		    "token", options->place.token_file);
+		    "token", file);
 	else
 		snprintf(advice, PART_BYTES,
 		    "give a token file with --token-file");

@@ -497,6 +497,21 @@ reload_deadline_is_in_utc(void)
 	    "rolled back at 2026-09-21T14:13:20Z unless"));
 }
 
+static void
+refusal_names_token_file_from_environment(void)
+{
+	struct ctl_options options = options_of(VERB_NODES, NULL, 0);
+	json_t *reply = json_pack("{s:i}", "number", NUMBER_EXPIRED);
+	char line[REFUSAL_BYTES];
+
+	options.place.connect = "n2";
+	setenv("DROVER_TOKEN_FILE", "/etc/n2-token", 1);
+	CU_ASSERT_PTR_NOT_NULL(strstr(refusal_line(&options, reply, NULL, line),
+	    "read from /etc/n2-token"));
+	unsetenv("DROVER_TOKEN_FILE");
+	json_decref(reply);
+}
+
 static const struct suite_test tests[] = {
 	{ "fault that came true is not cleared",
 	    fault_that_came_true_is_not_cleared },
@@ -527,6 +542,8 @@ static const struct suite_test tests[] = {
 	{ "a bundle omits diagnoses", bundle_omits_diagnoses },
 	{ "a failed bundle leaves no file", failed_bundle_leaves_no_file },
 	{ "the deadline of a reload is in UTC", reload_deadline_is_in_utc },
+	{ "a refusal names the token file from the environment",
+	    refusal_names_token_file_from_environment },
 };
 
 int
