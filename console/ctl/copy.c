@@ -124,26 +124,33 @@ update_receiver(struct copy_receiver *receiver, const char *model,
 	}
 }
 
-/* Poll once for all receivers. Returns true if all of them have finished. */
+/*
+ * Poll once for all receivers. Returns true if all of them have finished, or if
+ * the wait has failed with the exit status in *failure.
+ */
 static bool
-poll_receivers(struct session *session, const char *model,
-    struct copy_receiver *receivers, size_t count)
+poll_receivers(struct session *session, const struct ctl_options *options,
+    struct copy_receiver *receivers, size_t count, int *failure)
 {
-	json_t *plans = fetch_rows(session, "/api/v1/plans?ended=yes", "plans");
-	json_t *transfers = fetch_rows(session, "/api/v1/transfers",
-	    "transfers");
+	json_t *document, *transfers;
+	int status = perform_fetch(session, options, "/api/v1/plans?ended=yes",
+	    NULL, &document);
+	const json_t *plans = json_object_get(document, "plans");
 	bool ended = true;
 	size_t i;
 
+	transfers = fetch_rows(session, "/api/v1/transfers", "transfers");
 	for (i = 0; i < count; i++) {
 		/* The plans continue while droverd is unreachable. */
 		if (plans != NULL && !receivers[i].ended)
-			update_receiver(&receivers[i], model, transfers, plans);
+			update_receiver(&receivers[i],
+			    options->call.arguments[0], transfers, plans);
 		ended = ended && receivers[i].ended;
 	}
-	json_decref(plans);
+	json_decref(document);
 	json_decref(transfers);
-	return ended;
+	*failure = act_is_gone(status) ? 0 : status;
+	return ended || *failure != 0;
 }
 
 int
@@ -163,8 +170,7 @@ perform_wait_copies(struct session *session, const struct ctl_options *options,
 			.ended = plans[i + 1] == 0 };
 	session->quiet = true;
 	while (status == 0 &&
-	    !poll_receivers(session, options->call.arguments[0],
-	    receivers, count)) {
+	    !poll_receivers(session, options, receivers, count, &status)) {
 		spent_ms = clock_ms(CLOCK_MONOTONIC) - begun_ms;
 		if (options->timeout &&
 		    spent_ms >= (int64_t)options->timeout_ms)
@@ -174,7 +180,7 @@ perform_wait_copies(struct session *session, const struct ctl_options *options,
 			    POLL_MS_MIN + spent_ms / 100));
 	}
 	session->quiet = false;
-	if (status != 0)
+	if (status == CTL_EXIT_TIMEOUT)
 		fputs("droverctl: timed out waiting; the plans continue, see "
 		    "droverctl plans\n", stderr);
 	for (i = 0; i < count && status == 0; i++)

@@ -36,6 +36,15 @@ int	perform_decision(struct session *session,
 /* Call poll() until it returns true, or limit_ms passes unless that is 0. */
 bool	perform_poll(int64_t limit_ms, long every_ms,
 	    bool (*poll)(void *context), void *context);
+/*
+ * Fetch a URL during a wait, and return an exit status.  The wait should go on
+ * if act_is_gone() accepts it; any other error has been printed.  Unless
+ * "not_found" is NULL, it counts the responses with status 404, and only a long
+ * run of them is an error.  The caller releases *document.
+ */
+int	perform_fetch(struct session *session,
+	    const struct ctl_options *options, const char *target,
+	    unsigned int *not_found, json_t **document);
 /* Wait until the named nodes are drained or the timeout expires (wait.c). */
 int	perform_wait(struct session *session,
 	    const struct ctl_options *options);

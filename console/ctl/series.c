@@ -19,6 +19,8 @@
 
 struct series_progress {
 	struct session	*session;
+	const struct ctl_options *options;
+	unsigned int	not_found;	/* see perform_fetch() */
 	json_int_t	plan, proposal;
 	/* The state last printed for each step; the last entry is the plan. */
 	char		seen[PLAN_STEPS_MAX + 1][LIST_WORD_BYTES];
@@ -150,10 +152,17 @@ poll_series(void *context)
 	json_t *document, *plan;
 	char target[64];
 	bool ended;
+	int status;
 
 	snprintf(target, sizeof(target), "/api/v1/plans/%" JSON_INTEGER_FORMAT,
 	    progress->plan);
-	document = session_read(progress->session, target);
+	status = perform_fetch(progress->session, progress->options, target,
+	    &progress->not_found, &document);
+	if (status != 0) {
+		json_decref(document);
+		progress->status = act_is_gone(status) ? 0 : status;
+		return progress->status != 0;
+	}
 	plan = json_array_get(json_object_get(document, "plans"), 0);
 	print_progress(progress, plan, json_object_get(document, "steps"));
 	if (strcmp(json_get_text(plan, "strategy"), "drill.observe") == 0)
@@ -210,6 +219,7 @@ perform_wait_series(struct session *session, const struct ctl_options *options,
     json_int_t first, json_t *response)
 {
 	struct series_progress progress = { .session = session, .plan = first,
+		.options = options,
 		.figures = response != NULL ? json_object() : NULL };
 	bool bench = options->call.verb->id == VERB_BENCH;
 

@@ -21,10 +21,15 @@
 #define READY_MS	50
 #define NAME_BYTES	128
 #define SEEN_BYTES	256
+/* A droverd that has just started, or lags, may not know an object yet. */
+#define NODE_MISSING_MAX	10
+#define NOT_FOUND_MAX		240
+#define HTTP_NOT_FOUND		404
 
 struct watched {
 	const char	*name;
 	bool		 back;	/* seen in service with the state loaded */
+	unsigned int	 missing;	/* successive polls without it */
 	bool		 ended;
 	int		 status;	/* exit status, once ended */
 	char		 seen[SEEN_BYTES];	/* last progress line printed */
@@ -165,8 +170,12 @@ update_node(const struct waiting *waiting, struct watched *watched,
 {
 	const char *drain = json_get_string(node, "drain");
 
-	/* A droverd that has just started may not know the node yet. */
-	if (node == NULL || drain == NULL)
+	watched->missing = node == NULL && state_is_known(waiting) ?
+	    watched->missing + 1 : 0;
+	if (watched->missing == NODE_MISSING_MAX)
+		finish_node(watched, CTL_EXIT_WRONG,
+		    "the node is no longer in the cluster");
+	if (drain == NULL)
 		return;
 	if (strcmp(drain, "in service") == 0 && !watched->back) {
 		watched->back = state_is_known(waiting);
@@ -223,18 +232,25 @@ find_node(const json_t *nodes, const char *name)
 	return like;
 }
 
-static int
-fetch_nodes(struct waiting *waiting, json_t **document)
+int
+perform_fetch(struct session *session, const struct ctl_options *options,
+    const char *target, unsigned int *not_found, json_t **document)
 {
-	struct client_request request = { .method = "GET",
-		.target = verbs[VERB_NODES].pattern };
+	struct client_request request = { .method = "GET", .target = target };
 	struct client_response response;
-	int status = session_ask(waiting->session, &request, &response);
+	int status = session_ask(session, &request, &response);
 
-	if (status == 0 && response.status >= 500)
+	*document = NULL;
+	if (status != 0 && session->quiet && !act_is_gone(status))
+		fprintf(stderr, "droverctl: %s\n", session->client.diagnostic);
+	if (status == 0 && (response.status >= 500 ||
+	    (response.status == HTTP_NOT_FOUND && not_found != NULL &&
+	    ++*not_found < NOT_FOUND_MAX)))
 		status = CTL_EXIT_UNABLE;
 	else if (status == 0)
-		status = act_status(waiting->options, &response, document);
+		status = act_status(options, &response, document);
+	if (status == 0 && not_found != NULL)
+		*not_found = 0;
 	response_release(&response);
 	return status;
 }
@@ -257,7 +273,8 @@ poll_nodes(void *context)
 {
 	struct waiting *waiting = context;
 	json_t *document = NULL;
-	int i, status = fetch_nodes(waiting, &document);
+	int i, status = perform_fetch(waiting->session, waiting->options,
+	    verbs[VERB_NODES].pattern, NULL, &document);
 	bool gone = act_is_gone(status), ended = true;
 	struct watched *watched;
 

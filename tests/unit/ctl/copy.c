@@ -1,21 +1,37 @@
 /*
- * Check "droverctl model copy" with several nodes.  This file replaces
- * session.c with a mock droverd that knows nodes n2 and n3, but not n9.
+ * Check "droverctl model copy" with several nodes, and the end of waits.  This
+ * file replaces session.c with a mock droverd that knows nodes n2 and n3, but
+ * not n9.
  */
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "perform.h"
 #include "tests/unit/suite.h"
 
 #define ASKED_MAX	4
+#define LOOKS_MAX	1000
 
 /* The copy requests received, and the number of progress polls. */
 static char ids[ASKED_MAX][80], nodes[ASKED_MAX][16];
 static size_t asked;
 static unsigned int looks;
 static const char *copy_reply = "{\"reply\":{\"number\":1000}}";
+
+/* If set, the response to the first LOOKS_MAX polls. */
+static const char *look_reply;
+static long look_status = 200;
+
+/* Skip the pauses between polls. */
+int
+nanosleep(const struct timespec *requested_time, struct timespec *remaining)
+{
+	(void)requested_time;
+	(void)remaining;
+	return 0;
+}
 
 static const char *
 answer_copy(const char *text)
@@ -39,6 +55,15 @@ static const char *
 answer_look(const char *target)
 {
 	looks++;
+	if (look_reply != NULL && looks < LOOKS_MAX)
+		return look_reply;
+	/* End any wait that has not given up by now. */
+	if (look_reply != NULL) {
+		look_status = 200;
+		return "{\"nodes\":[{\"name\":\"n2\",\"drain\":\"drained\"}],"
+		    "\"plans\":[{\"id\":7,\"end_ms\":1,"
+		    "\"state\":\"succeeded\"}]}";
+	}
 	return strcmp(target, "/api/v1/models") == 0 ? "{\"models\":["
 	    "{\"name\":\"m\",\"node\":\"n2\",\"backend\":\"ollama\"},"
 	    "{\"name\":\"m\",\"node\":\"n3\",\"backend\":\"ollama\"}]}" :
@@ -58,6 +83,7 @@ session_ask(struct session *session, const struct client_request *request,
 		    answer_copy(request->body) :
 		    answer_look(request->target)) };
 	CU_ASSERT_PTR_NOT_NULL_FATAL(answer->body);
+	answer->status = look_status;
 	answer->length = strlen(answer->body);
 	return 0;
 }
@@ -65,8 +91,10 @@ session_ask(struct session *session, const struct client_request *request,
 json_t *
 session_read(struct session *session, const char *target)
 {
+	const char *text = answer_look(target);
+
 	(void)session;
-	return json_loads(answer_look(target), 0, NULL);
+	return look_status == 200 ? json_loads(text, 0, NULL) : NULL;
 }
 
 int
@@ -154,12 +182,64 @@ timeout_is_reported(void)
 	close(ends[0]);
 }
 
+/* Wait for plan 7 on n2, while droverd keeps giving this response. */
+static int
+wait_despite(enum verb_id verb, long http_status, const char *reply)
+{
+	char *arguments[] = { "n2", "n2" };
+	struct ctl_options options = { .call = { .verb = &verbs[verb],
+		.arguments = arguments, .count = 2 } };
+	struct session session = { .quiet = false };
+	int status;
+
+	looks = 0;
+	look_reply = reply;
+	look_status = http_status;
+	if (verb == VERB_DRAIN)
+		status = perform_wait(&session, &options);
+	else if (verb == VERB_ROLLOUT)
+		status = perform_wait_series(&session, &options, 7, NULL);
+	else
+		status = perform_wait_copies(&session, &options,
+		    (const json_int_t[]){ 0, 7 });
+	look_reply = NULL;
+	look_status = 200;
+	return status;
+}
+
+static void
+refusal_ends_wait(void)
+{
+	static const char refusal[] = "{\"reply\":{\"number\":4002}}";
+
+	CU_ASSERT_EQUAL(wait_despite(VERB_ROLLOUT, 401, refusal),
+	    CTL_EXIT_WRONG);
+	CU_ASSERT_EQUAL(wait_despite(VERB_MODEL_PULL, 401, refusal),
+	    CTL_EXIT_WRONG);
+	CU_ASSERT_EQUAL(wait_despite(VERB_ROLLOUT, 503, "{}"), CTL_EXIT_DONE);
+}
+
+static void
+missing_object_ends_wait(void)
+{
+	CU_ASSERT_EQUAL(wait_despite(VERB_ROLLOUT, 404,
+	    "{\"reply\":{\"number\":4021}}"), CTL_EXIT_WRONG);
+	CU_ASSERT(looks > 1);
+	CU_ASSERT_EQUAL(wait_despite(VERB_DRAIN, 200,
+	    "{\"nodes\":[],\"state\":{}}"), CTL_EXIT_WRONG);
+	/* A droverd that has not loaded its state knows no nodes yet. */
+	CU_ASSERT_EQUAL(wait_despite(VERB_DRAIN, 200, "{\"nodes\":[]}"),
+	    CTL_EXIT_DONE);
+}
+
 static const struct suite_test tests[] = {
 	{ "each node keeps its own request ID",
 	    each_node_keeps_own_request_id },
 	{ "an invalid node does not stop the wait for others",
 	    invalid_node_does_not_stop_wait_for_others },
 	{ "a timeout is reported", timeout_is_reported },
+	{ "a refusal ends a wait", refusal_ends_wait },
+	{ "a missing object ends a wait", missing_object_ends_wait },
 };
 
 SUITE_MAIN("ctl-copy", tests)
