@@ -52,7 +52,8 @@ create_log(struct incident *incident)
 	int error;
 
 	snprintf(incident->directory, sizeof(incident->directory), "%s"
-	    HISTORY_INCIDENT "XXXXXX", parent != NULL ? parent : "/tmp");
+	    HISTORY_INCIDENT "XXXXXX",
+	    parent != NULL && parent[0] != '\0' ? parent : "/tmp");
 	if (mkdtemp(incident->directory) == NULL)
 		return -ENOTEMPTY;
 	sprintf(incident->flight, "%s/flight", incident->directory);

@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <math.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <drover/rows.h>
@@ -181,7 +182,9 @@ other_schemas_are_converted(void)
 	image.moment.wall_ns = NS_PER_S;
 	image.tables[0].used = 1;
 	memcpy(image.tables[0].rows, "\1\0\0\0\0\0\0\0n\033", 11);
+	setenv("TMPDIR", "", 1);
 	CU_ASSERT_EQUAL(incident_add(&incident, &image), 0);
+	CU_ASSERT_NSTRING_EQUAL(incident.directory, "/tmp/", 5);
 	node = incident_next(flight_log_image(incident.log), "node", NULL);
 	CU_ASSERT_STRING_EQUAL(node->name, "n\xef\xbf\xbd");
 	CU_ASSERT(isnan(node->cpu_busy));
