@@ -41,12 +41,18 @@ graph_options_usage(FILE *stream)
 	    stream);
 }
 
+static bool
+is_about_program(enum graph_output output)
+{
+	return output == OUTPUT_HELP || output == OUTPUT_VERSION;
+}
+
 static int
 set_output(struct graph_options *options, enum graph_output output)
 {
-	if (options->output == OUTPUT_HELP)
+	if (is_about_program(options->output))
 		return 0;
-	if (options->output != OUTPUT_TERMINAL && output != OUTPUT_HELP &&
+	if (options->output != OUTPUT_TERMINAL && !is_about_program(output) &&
 	    options->output != output) {
 		fputs("drovergraph: only one of --csv, -j, -l, -o and -r "
 		    "can be given\n", stderr);
@@ -202,5 +208,5 @@ graph_options_parse(struct graph_options *options, int argc, char **argv)
 			return -EINVAL;
 	options->count = argc - optind;
 	options->metrics = argv + optind;
-	return check_options(options);
+	return is_about_program(options->output) ? 0 : check_options(options);
 }

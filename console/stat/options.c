@@ -120,6 +120,8 @@ check_options(const struct stat_options *options)
 {
 	const char *wrong = NULL;
 
+	if (options->output == OUTPUT_HELP || options->output == OUTPUT_VERSION)
+		return 0;
 	if (options->image != NULL &&
 	    (options->directory != NULL || options->segment != NULL))
 		wrong = "-i cannot be combined with -d or -S";
@@ -133,8 +135,7 @@ check_options(const struct stat_options *options)
 	    options->output != OUTPUT_JSON)
 		wrong = "-f can only be used with table output, -j or -e";
 	else if (options->events && options->output != OUTPUT_TABLE &&
-	    options->output != OUTPUT_JSON &&
-	    options->output != OUTPUT_HELP)
+	    options->output != OUTPUT_JSON)
 		wrong = "-e can only be used with text output or -j";
 	else if (options->events && (options->columns != NULL ||
 	    options->tables != NULL || options->sort != NULL))

@@ -28,3 +28,8 @@ refuses '-e cannot be combined with' -e -t node
 ends 0 "$stat" -h
 has '^usage: droverstat'
 ends 0 "$stat" -V
+ends 0 "$stat" -f -h
+ends 0 "$stat" -e -V
+ends 0 "$bin/drovergraph" --csv --step 1m -h
+has '^usage: drovergraph'
+ends 0 "$bin/drovergraph" --csv -V
