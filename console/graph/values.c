@@ -7,10 +7,15 @@
 #include "store/counts.h"
 #include "utc.h"
 
-/* Unit names for JSON output, indexed by enum unit. */
-static const char *const units[] = { "", "percent", "bytes", "bytes_per_s",
-	"per_s", "count", "ms", "us", "ns", "seconds", "celsius", "tasks",
-	"watts", "mhz", "flag", "bits", "bits_per_s", "code", "tokens" };
+static const char *
+get_unit_name(enum unit unit)
+{
+#define UNIT(name)	#name,
+	static const char *const names[] = { VALUE_UNITS(UNIT) };
+#undef UNIT
+
+	return unit == UNIT_none || unit == UNIT_other ? "" : names[unit];
+}
 
 /* Quote the heading, because a device name may contain a comma or a quote. */
 static void
@@ -126,7 +131,7 @@ values_json(const struct graph *graph, FILE *stream)
 		    "s:o}", "spec", spec,
 		    "node", curve->is_rest ? "" : curve->node,
 		    "object", curve->is_rest ? "" : curve->object, "metric",
-		    curve->metric, "unit", units[graph_unit(curve)],
+		    curve->metric, "unit", get_unit_name(graph_unit(curve)),
 		    "source_step_s", (json_int_t)curve->data.step_s,
 		    "source", curve->data.flight ? "flight" :
 		    graph_is_from_usage(graph) ? "usage" : "series",
