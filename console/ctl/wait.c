@@ -135,7 +135,8 @@ report_progress(const struct waiting *waiting, struct watched *watched,
 		    "in_flight_bound") ? "at most " : "",
 		    json_number_value(flight));
 	if (json_number_value(flight) > 0)
-		add_backends(waiting, watched->name, text, sizeof(text));
+		add_backends(waiting, json_get_text(node, "name"), text,
+		    sizeof(text));
 	if (strcmp(text, watched->seen) == 0)
 		return;
 	strcpy(watched->seen, text);
@@ -187,7 +188,7 @@ update_node(const struct waiting *waiting, struct watched *watched,
 	else if (strcmp(drain, "late") == 0) {
 		finish_node(watched, CTL_EXIT_REFUSED, "requests were still in "
 		    "flight at the deadline and continue to run");
-		list_running_requests(waiting, watched->name);
+		list_running_requests(waiting, json_get_text(node, "name"));
 	} else if (strcmp(drain, "in service") == 0)
 		finish_node(watched, CTL_EXIT_REFUSED,
 		    "the node was returned to service while waiting");
