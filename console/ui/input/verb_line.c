@@ -562,7 +562,9 @@ warn_if_moved(struct ui *ui, const struct ui_data *data,
 		return false;
 	if (key == KEY_APPROVE && is_expected_plan(ui, data, here))
 		return false;
-	if (here->plan != NULL)
+	if (here->group != 0)
+		(void)group_format(here->group, name);
+	else if (here->plan != NULL)
 		snprintf(name, sizeof(name), "P%lld",
 		    (long long)here->plan->id);
 	else if (about_plan && here->waits != NULL)

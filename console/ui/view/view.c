@@ -242,6 +242,8 @@ view_is_of_row(const struct ui *ui, const struct ui_data *data, bool plan)
 
 	view_selection(ui, data, &here);
 	get_selection(ui, data, NULL, &whole);
+	if (here.group != whole.group)
+		return true;
 	return plan ? here.plan != whole.plan || here.waits != whole.waits :
 	    here.node != whole.node || here.hold != whole.hold ||
 	    here.backend != whole.backend || here.copy != whole.copy ||

@@ -170,7 +170,23 @@ row_found_by_name_needs_no_warning(void)
 	stage_close(&stage);
 }
 
+static void
+new_group_warns(void)
+{
+	open_screen("O", 2);
+	ROW_EACH(fault, &stage.data, fault)
+		((struct drover_fault_row *)fault)->group = 110;
+	stage_draw(&stage);
+	stage_type(&stage, "a");
+	CU_ASSERT_EQUAL(stage.ui.flow.state, FLOW_NONE);
+	CU_ASSERT(stage_shows(&stage, WARNING " to G110"));
+	stage_type(&stage, "a");
+	CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.name, "G110");
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
+	{"a new group warns", new_group_warns},
 	{"the order is held while the cursor moves",
 	    order_is_held_while_cursor_moves},
 	{"a move onto a new row warns", move_onto_new_row_warns},
