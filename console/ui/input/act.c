@@ -348,9 +348,9 @@ dispatch_key(struct ui *ui, const struct ui_data *data, enum key key,
 {
 	const struct view *view = views[ui->screen];
 
-	if ((view->key == NULL || !view->key(ui, key)) &&
-	    !handle_replay_key(ui, data, key) &&
-	    !verb_line_key(ui, data, key))
+	if (!verb_line_key(ui, data, key) &&
+	    (view->key == NULL || !view->key(ui, key)) &&
+	    !handle_replay_key(ui, data, key))
 		handle_common_key(ui, data, key, code);
 }
 

@@ -558,7 +558,7 @@ warn_if_moved(struct ui *ui, const struct ui_data *data,
 
 	if (list->strange == 0 || acts_on_marked(ui, data, key) ||
 	    (about_plan && count_marked_plans(ui) > 0) ||
-	    !view_is_of_row(ui, data, about_plan))
+	    !view_is_of_row(ui, data, about_plan || key == KEY_MARK_PLAN))
 		return false;
 	if (key == KEY_APPROVE && is_expected_plan(ui, data, here))
 		return false;
@@ -589,11 +589,12 @@ warn_if_moved(struct ui *ui, const struct ui_data *data,
 bool
 verb_line_key(struct ui *ui, const struct ui_data *data, enum key key)
 {
-	/* Marks on nodes are the targets of later actions. */
-	bool marks_node = key == KEY_MARK && ui->screen == SCREEN_NODES;
+	/* Marks on nodes and plans are the targets of later actions. */
+	bool marks = key == KEY_MARK_PLAN ||
+	    (key == KEY_MARK && ui->screen == SCREEN_NODES);
 	struct selection here;
 
-	if (!key_acts(key) && !marks_node)
+	if (!key_acts(key) && !marks)
 		return false;
 	view_selection(ui, data, &here);
 	if (warn_if_moved(ui, data, &here, key))

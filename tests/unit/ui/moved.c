@@ -185,7 +185,25 @@ new_group_warns(void)
 	stage_close(&stage);
 }
 
+static void
+moved_plan_is_not_marked(void)
+{
+	open_screen("4", 3);
+	stage_type(&stage, "jj");
+	wait_until_settled();
+	stage_type(&stage, " ");
+	wait_until_settled();
+	add_problem(15);
+	stage_type(&stage, "k ");
+	CU_ASSERT(stage_shows(&stage, WARNING " to P15"));
+	CU_ASSERT_EQUAL(stage.ui.plan_marks.count, 1);
+	stage_type(&stage, " ");
+	CU_ASSERT_EQUAL(stage.ui.plan_marks.count, 2);
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
+	{"a moved plan is not marked", moved_plan_is_not_marked},
 	{"a new group warns", new_group_warns},
 	{"the order is held while the cursor moves",
 	    order_is_held_while_cursor_moves},
