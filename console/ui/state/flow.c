@@ -228,6 +228,9 @@ flow_next(struct ui *ui)
 	str_copy(action->done, sizeof(action->done), action->title);
 	json_object_set(action->body, "node", node);
 	json_object_del(action->body, "request");
+	/* A name typed in the dialog overrides only the limits it showed. */
+	if (!action->forced)
+		json_object_del(action->body, "typed");
 	json_array_remove(action->rest, 0);
 	/* One confirmation covers all nodes, unless something is deleted. */
 	action->confirmed |= ui->flow.state == FLOW_SUBMIT;

@@ -79,6 +79,7 @@ struct flow_action {
 	bool		 deadline;	/* a deadline may be set */
 	/* typing the name may override limits */
 	bool		 guarded;
+	bool		 forced;	/* --force was given for all nodes */
 	char		 name[FLOW_NAME_BYTES];	/* name of the first target */
 	int		 count;		/* number of targets */
 	enum flow_thing	 thing;		/* the kind of the target */

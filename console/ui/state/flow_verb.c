@@ -191,6 +191,7 @@ flow_begin_verb(struct ui *ui, struct verb_call *call)
 		str_copy(action.id, sizeof(action.id), id);
 	action.deadline = verb_takes(call->verb, VERB_OPTION_DEADLINE);
 	action.guarded = verb_takes(call->verb, VERB_OPTION_FORCE);
+	action.forced = call->options[VERB_OPTION_FORCE] != NULL;
 	if (call->count > 0)
 		str_copy(action.name, sizeof(action.name), call->arguments[0]);
 	action.thing = call->verb->id == VERB_RELEASE ? FLOW_HOLD :

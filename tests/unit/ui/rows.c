@@ -361,7 +361,39 @@ action_without_effect_does_not_prompt(void)
 	close_stage();
 }
 
+static void
+typed_name_covers_one_node(void)
+{
+	static const char refused[] = DONE ",\"would\":{\"number\":3001}}";
+
+	open_stage(120, 24);
+	stage_type(&stage, ":model remove tiny n1 n2 -r obsolete\r");
+	CU_ASSERT_FATAL(take());
+	answer(refused);
+	stage_type(&stage, "\rtiny\r");
+	CU_ASSERT_FATAL(take());
+	CU_ASSERT_STRING_EQUAL(text_of("typed"), "tiny");
+	answer(DONE "}");
+	CU_ASSERT_FATAL(take());
+	CU_ASSERT_STRING_EQUAL(text_of("node"), "n2");
+	CU_ASSERT_FALSE(has("typed"));
+
+	/* The option applies to the whole command. */
+	stage_key(&stage, 27);
+	stage_type(&stage, ":model remove tiny n1 n2 -r old --force tiny\r");
+	CU_ASSERT_FATAL(take());
+	answer(DONE ",\"would\":{\"number\":1002}}");
+	stage_type(&stage, "\r");
+	CU_ASSERT_FATAL(take());
+	answer(DONE "}");
+	CU_ASSERT_FATAL(take());
+	CU_ASSERT_STRING_EQUAL(text_of("node"), "n2");
+	CU_ASSERT_STRING_EQUAL(text_of("typed"), "tiny");
+	close_stage();
+}
+
 static const struct suite_test tests[] = {
+	{"a typed name covers one node", typed_name_covers_one_node},
 	{"node actions do not apply to peer clusters",
 	    node_actions_do_not_apply_to_peer_clusters},
 	{"a restart shows its plan first", restart_shows_plan_first},
