@@ -408,18 +408,35 @@ verb_line_reject(struct ui *ui)
 	decide_on_plans(ui, &ids, VERB_REJECT);
 }
 
+/* Escape the characters that words_split() would interpret. */
+static void
+escape_word(const char *word, char *text, size_t size)
+{
+	size_t length = 0;
+
+	for (; *word != '\0' && length + 2 < size; word++) {
+		if (strchr(" \t'\"\\", *word) != NULL)
+			text[length++] = '\\';
+		text[length++] = *word;
+	}
+	text[length] = '\0';
+}
+
 /* Open the ':' line with a command filled in, for the user to edit and run. */
 static void
 open_line(struct ui *ui, const char *verb, const char *name,
     const char *options)
 {
+	char word[2 * sizeof(ui->subject.model)];
+
 	if (ui->no_acts != NULL) {
 		ui_say(ui, true, "%s", ui->no_acts);
 		return;
 	}
 	prompt_open(ui, PROMPT_COMMAND);
-	snprintf(ui->prompt.text, sizeof(ui->prompt.text), "%s %.64s%s",
-	    verb, name, options);
+	escape_word(name, word, sizeof(word));
+	snprintf(ui->prompt.text, sizeof(ui->prompt.text), "%s %s%s",
+	    verb, word, options);
 	ui->prompt.cursor = (int)strlen(ui->prompt.text);
 }
 

@@ -223,7 +223,7 @@ flow_next(struct ui *ui)
 		flow_end(ui);
 		return;
 	}
-	snprintf(action->title, sizeof(action->title), "%s %s %.96s",
+	snprintf(action->title, sizeof(action->title), "%s %.96s %.80s",
 	    verbs[action->verb].name, action->name, json_string_value(node));
 	str_copy(action->done, sizeof(action->done), action->title);
 	json_object_set(action->body, "node", node);

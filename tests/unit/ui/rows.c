@@ -7,6 +7,8 @@
 
 #include "asked.h"
 #include "draw/key_code.h"
+#include "lib/str.h"
+#include "lib/util.h"
 #include "tests/unit/suite.h"
 
 #define DONE	"{\"reply\":{\"number\":1000,\"text\":\"done\"}"
@@ -392,7 +394,35 @@ typed_name_covers_one_node(void)
 	close_stage();
 }
 
+static void
+prepared_command_names_whole_model(void)
+{
+	static const char *const names[] = {"D:\\models\\my 'best' model",
+		"hf.co/example/Llama-3.1-Nemotron-70B-Instruct-HF-abliterated-"
+		"long-context-GGUF:Q4_K_M"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+		struct drover_model_row model = {.node = "n02",
+			.backend = "ollama",
+			.state = DROVER_MODEL_STATE_LOADED};
+
+		open_stage(120, 24);
+		str_copy(model.name, sizeof(model.name), names[i]);
+		model_add(&stage.data, DROVER_TABLE_MODEL, &model);
+		data_note(&stage.data);
+		ui_show_model(&stage.ui, names[i]);
+		stage_draw(&stage);
+		stage_type(&stage, "Xn02\r");
+		CU_ASSERT(take());
+		CU_ASSERT_STRING_EQUAL(text_of("model"), names[i]);
+		CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.name, names[i]);
+		close_stage();
+	}
+}
+
 static const struct suite_test tests[] = {
+	{"a prepared command names the whole model",
+	    prepared_command_names_whole_model},
 	{"a typed name covers one node", typed_name_covers_one_node},
 	{"node actions do not apply to peer clusters",
 	    node_actions_do_not_apply_to_peer_clusters},
