@@ -239,13 +239,14 @@ note_replicas(struct ui_serving *serving, const struct ui_data *data)
 }
 
 /* Add a value with the weight "more" to a weighted mean. */
-static double
-add_to_mean(double mean, double weight, double value, double more)
+static void
+add_to_mean(double *mean, double *weight, double value, double more)
 {
 	if (isnan(value))
-		return mean;
-	return isnan(mean) ? value : (mean * weight + value * more) /
-	    (weight + more);
+		return;
+	*mean = isnan(*mean) ? value : (*mean * *weight + value * more) /
+	    (*weight + more);
+	*weight += more;
 }
 
 static void
@@ -262,13 +263,12 @@ add_route(struct model_summary *served, const struct drover_route_row *row)
 	served->limit = metric_plus(served->limit, row->limit);
 	served->peered |= row->backend[0] == '@' &&
 	    row->breaker == DROVER_BREAKER_CLOSED;
-	served->ttft_p50 = add_to_mean(served->ttft_p50, served->weight,
-	    row->ttft_p50, more);
-	served->tpot_p50 = add_to_mean(served->tpot_p50, served->weight,
-	    row->tpot_p50, more);
+	add_to_mean(&served->ttft_p50, &served->ttft_weight, row->ttft_p50,
+	    more);
+	add_to_mean(&served->tpot_p50, &served->tpot_weight, row->tpot_p50,
+	    more);
 	served->ttft_p90 = fmax(served->ttft_p90, row->ttft_p90);
 	served->tpot_p90 = fmax(served->tpot_p90, row->tpot_p90);
-	served->weight += more;
 }
 
 static void

@@ -118,7 +118,8 @@ struct model_summary {
 	double		tpot_p90;
 	double		ttft_p95;	/* ms; of the requests at all routers */
 	int		timed;		/* routers that contribute to it */
-	double		weight;		/* total weight of the means */
+	double		ttft_weight;	/* total weights of the two means */
+	double		tpot_weight;
 };
 
 /* The usage of an API key across all routers. The rates are per minute. */

@@ -306,7 +306,35 @@ nothing_shown_without_router(void)
 	stage_close(&stage);
 }
 
+static void
+idle_routes_do_not_weigh_on_medians(void)
+{
+	static const struct drover_route_row routes[] = {
+		{.model = "even", .node = "n02", .backend = "a",
+		    .requests = 9000, .ttft_p50 = NAN, .tpot_p50 = NAN},
+		{.model = "even", .node = "n02", .backend = "b",
+		    .requests = 9, .ttft_p50 = 100, .tpot_p50 = NAN},
+		{.model = "even", .node = "n02", .backend = "c",
+		    .requests = 9, .ttft_p50 = 500, .tpot_p50 = 20},
+		{.model = "even", .node = "n02", .backend = "d",
+		    .requests = 9, .ttft_p50 = 600, .tpot_p50 = 40},
+	};
+	const struct model_summary *served;
+
+	begin();
+	for (size_t i = 0; i < sizeof(routes) / sizeof(routes[0]); i++)
+		model_add(&stage.data, DROVER_TABLE_ROUTE, &routes[i]);
+	note();
+	served = serving_find(&stage.data.serving, "even");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(served);
+	CU_ASSERT_DOUBLE_EQUAL(served->ttft_p50, 400, 0.01);
+	CU_ASSERT_DOUBLE_EQUAL(served->tpot_p50, 30, 0.01);
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
+	{"idle routes do not weigh on the medians",
+	    idle_routes_do_not_weigh_on_medians},
 	{"names are found in large tables", names_found_in_large_tables},
 	{"a rate needs two samples", rate_needs_two_samples},
 	{"a model is summed over its backends",
