@@ -338,8 +338,11 @@ describe_affected(const struct ui_data *data, const struct selection *about,
 	/* The device of a fault may be a model. */
 	const struct model_summary *only = about->fault == NULL ? NULL :
 	    serving_find(&data->serving, about->fault->device);
+	struct lookup counted = {0};
 	int count = 0, length = 0, pass, i;
 
+	if (lookup_begin(&counted, data->serving.count) != 0)
+		return;
 	for (pass = 0; pass < 2; pass++)
 		ROW_EACH(row, data, model) {
 			if (strcmp(row->node, about->node->name) != 0 ||
@@ -347,17 +350,17 @@ describe_affected(const struct ui_data *data, const struct selection *about,
 			    strcmp(row->backend, about->backend->name) != 0))
 				continue;
 			served = serving_find(&data->serving, row->name);
-			if (only != NULL && served != only)
+			if (served == NULL ||
+			    (only != NULL && served != only) ||
+			    served_is_unavailable(served) != (pass == 0) ||
+			    lookup_find(&counted, served->key) != LOOKUP_NONE)
 				continue;
-			for (i = 0; i < MIN(count, MODELS_NAMED) &&
-			    named[i] != served; i++)
-				;
-			if (served == NULL || i < MIN(count, MODELS_NAMED) ||
-			    served_is_unavailable(served) != (pass == 0))
-				continue;
-			if (count++ < MODELS_NAMED)
-				named[i] = served;
+			lookup_put(&counted, served->key, 0);
+			if (count < MODELS_NAMED)
+				named[count] = served;
+			count++;
 		}
+	lookup_release(&counted);
 	for (i = 0; i < MIN(count, MODELS_NAMED); i++)
 		length += snprintf(text + length, TEXT_BYTES - (size_t)length,
 		    "%s %s (%d/%d up)", i == 0 ? "affects" : ",",

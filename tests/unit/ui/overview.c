@@ -668,7 +668,26 @@ every_size_shows_the_cursor(void)
 	close_stage();
 }
 
+static void
+affected_models_are_counted_once(void)
+{
+	struct drover_model_row replica = {.node = "n3",
+		.state = DROVER_MODEL_STATE_LOADED};
+
+	open_cluster(3, true);
+	for (int i = 0; i < 8; i++) {
+		TEXT(replica.name, "m%d", i / 4);
+		TEXT(replica.backend, "gpu%d", i % 4);
+		model_add(&stage.data, DROVER_TABLE_MODEL, &replica);
+	}
+	add_fault("node.hot", "n3", "hot", NULL);
+	refresh();
+	SEE("up) and 1 more");
+	close_stage();
+}
+
 static const struct suite_test tests[] = {
+	{"affected models are counted once", affected_models_are_counted_once},
 	{"one node", one_node},
 	{"500 nodes", many_nodes},
 	{"a killed server", killed_server},
