@@ -195,6 +195,10 @@ draw_axis(const struct graph *graph, struct grid *grid,
 		y = row_of(layout, grid, curve, value);
 		if (y <= last || y >= layout->marks)
 			continue;
+		/* Of the ticks in the bottom row, label the lowest. */
+		if (y == layout->marks - 1 &&
+		    !isnan(scale_tick(&scale, unit, i + 1)))
+			continue;
 		last = y;
 		graph_format(text, value, unit);
 		if (curve == 0)

@@ -473,7 +473,24 @@ empty_graph_has_a_warning(void)
 	CU_ASSERT_FALSE(graph_warning(&graph, text));
 }
 
+static void
+low_graph_labels_zero(void)
+{
+	struct stage stage;
+	struct graph *graph = &stage.ui.graph;
+
+	setlocale(LC_CTYPE, "C.UTF-8");
+	stage_open(&stage, 80, 9, GLYPH_MODE_BRAILLE);
+	stage_type(&stage, ":graph n02:load1\r");
+	graph_settle(graph, 100, NOW_S);
+	stage_draw(&stage);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, "0.2"), -1);
+	CU_ASSERT_EQUAL(stage_row_of(&stage, " 0│"), 5);
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
+	{ "a low graph labels zero", low_graph_labels_zero },
 	{ "errors do not share the scale of tokens",
 	    errors_do_not_share_the_scale_of_tokens },
 	{ "a logarithmic scale separates small values from zero",
