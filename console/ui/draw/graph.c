@@ -350,7 +350,10 @@ graph_step_metric(struct graph *graph, int step)
 	str_copy(previous, sizeof(previous), graph->curves[0].metric);
 	for (i = 0; i < graph->count; i++)
 		if (i == 0 || (graph->curves[i].before_s != 0 &&
-		    strcmp(graph->curves[i].metric, previous) == 0))
+		    strcmp(graph->curves[i].metric, previous) == 0 &&
+		    strcmp(graph->curves[i].node, graph->curves[0].node) == 0 &&
+		    strcmp(graph->curves[i].object,
+		    graph->curves[0].object) == 0))
 			str_copy(graph->curves[i].metric,
 			    sizeof(graph->curves[i].metric),
 			    next->name);

@@ -489,7 +489,24 @@ low_graph_labels_zero(void)
 	stage_close(&stage);
 }
 
+static void
+stepping_keeps_metrics_valid(void)
+{
+	struct graph graph = { .count = 0 };
+
+	CU_ASSERT_EQUAL(add(&graph, "tokens"), 0);
+	CU_ASSERT_EQUAL(add(&graph, "model/tiny:tokens"), 0);
+	graph_compare(&graph);
+	graph_step_metric(&graph, 1);
+	CU_ASSERT_EQUAL_FATAL(graph.count, 4);
+	CU_ASSERT_STRING_NOT_EQUAL(graph.curves[0].metric, "tokens");
+	CU_ASSERT_STRING_EQUAL(graph.curves[2].metric, graph.curves[0].metric);
+	CU_ASSERT_STRING_EQUAL(graph.curves[3].metric, "tokens");
+	graph_release(&graph);
+}
+
 static const struct suite_test tests[] = {
+	{ "stepping keeps the metrics valid", stepping_keeps_metrics_valid },
 	{ "a low graph labels zero", low_graph_labels_zero },
 	{ "errors do not share the scale of tokens",
 	    errors_do_not_share_the_scale_of_tokens },
