@@ -60,8 +60,10 @@ graph_settle(struct graph *graph, int columns, int64_t now_s)
 	int64_t lead_s = (graph->until_s - now_s) * 9 / 8;
 	int64_t column_s, end_s, start_s;
 
-	if (columns <= ahead)
+	if (columns <= ahead) {
+		graph->columns = 0;
 		return false;
+	}
 	/* Use up to 3/4 of the width for the time until a predicted limit. */
 	if (lead_s * AHEAD > window_s && !graph->chosen) {
 		window_s = window_s < lead_s / 3 ? lead_s / 3 : window_s;

@@ -383,7 +383,8 @@ graph_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 	    graph_warning(graph, warning));
 	if (graph->count == 0 || graph->columns == 0 || layout.rows < 3) {
 		grid_rest(grid, layout.top + 1, 0, ROLE_DIM,
-		    layout.rows < 3 ? "too small for a graph" :
+		    layout.rows < 3 || graph_columns(graph, ui->width,
+		    ui->glyphs) == 0 ? "too small for a graph" :
 		    "choose curves with :graph [node:][object:]metric ...");
 		return;
 	}

@@ -505,7 +505,21 @@ stepping_keeps_metrics_valid(void)
 	graph_release(&graph);
 }
 
+static void
+narrow_screen_has_no_columns(void)
+{
+	struct graph graph = { .count = 0 };
+
+	CU_ASSERT_EQUAL(add(&graph, "model/tiny"), 0);
+	graph_settle(&graph, 400, NOW_S);
+	graph_settle(&graph, graph_columns(&graph, UI_LEAST_WIDTH,
+	    GLYPH_MODE_BRAILLE), NOW_S);
+	CU_ASSERT_EQUAL(graph.columns, 0);
+	graph_release(&graph);
+}
+
 static const struct suite_test tests[] = {
+	{ "a narrow screen has no columns", narrow_screen_has_no_columns },
 	{ "stepping keeps the metrics valid", stepping_keeps_metrics_valid },
 	{ "a low graph labels zero", low_graph_labels_zero },
 	{ "errors do not share the scale of tokens",
