@@ -194,6 +194,25 @@ set_bracketed_paste(struct term *term, bool on)
 	fflush(term->output);
 }
 
+/* Terminals often send other sequences for these keys than TERM describes. */
+static void
+define_key_variants(void)
+{
+	static const struct {
+		const char	*sequence;
+		int		 key;
+	} variants[] = {
+		{"\033[H", KEY_HOME}, {"\033[F", KEY_END},
+		{"\033OH", KEY_HOME}, {"\033OF", KEY_END},
+		{"\033[1~", KEY_HOME}, {"\033[4~", KEY_END},
+		{"\033[7~", KEY_HOME}, {"\033[8~", KEY_END},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(variants); i++)
+		if (key_defined(variants[i].sequence) == 0)
+			define_key(variants[i].sequence, variants[i].key);
+}
+
 static int
 start_curses(struct term *term, const char *type)
 {
@@ -213,6 +232,7 @@ start_curses(struct term *term, const char *type)
 	if (term->keys == NULL)
 		return -ENOMEM;
 	keypad(term->keys, TRUE);
+	define_key_variants();
 	nodelay(term->keys, TRUE);
 	if (has_colors()) {
 		start_color();
@@ -551,6 +571,8 @@ map_key(wint_t key)
 		{KEY_NPAGE, KEY_CODE_PAGE_DOWN},
 		{KEY_HOME, KEY_CODE_HOME},
 		{KEY_END, KEY_CODE_END},
+		{KEY_FIND, KEY_CODE_HOME},	/* their names on a VT220 */
+		{KEY_SELECT, KEY_CODE_END},
 		{KEY_BACKSPACE, KEY_CODE_BACKSPACE},
 		{KEY_DC, KEY_CODE_DELETE},
 		{KEY_F(1), KEY_CODE_F1},

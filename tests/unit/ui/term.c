@@ -16,6 +16,7 @@
 #include <vterm.h>
 
 #include "draw/key_code.h"
+#include "lib/util.h"
 #include "stage.h"
 #include "tests/unit/suite.h"
 #include "text.h"
@@ -429,7 +430,31 @@ terminal_restored_on_exit(void)
 	wire_close(&wire);
 }
 
+static void
+home_and_end_variants_decoded(void)
+{
+	static const char *const types[] = {"xterm-256color", "vt220"};
+	static const char *const pairs[] = {"\033[H\033[F", "\033OH\033OF",
+		"\033[1~\033[4~", "\033[7~\033[8~"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
+		struct wire wire = {0};
+		struct term_key key = {0};
+
+		wire_open(&wire, 80, 24, types[i]);
+		for (size_t k = 0; k < ARRAY_SIZE(pairs); k++) {
+			send_keys(&wire, pairs[k]);
+			CU_ASSERT_EQUAL(term_key(wire.term, &key), 1);
+			CU_ASSERT_EQUAL(key.code, KEY_CODE_HOME);
+			CU_ASSERT_EQUAL(term_key(wire.term, &key), 1);
+			CU_ASSERT_EQUAL(key.code, KEY_CODE_END);
+		}
+		wire_close(&wire);
+	}
+}
+
 static const struct suite_test tests[] = {
+	{"variants of Home and End are decoded", home_and_end_variants_decoded},
 	{"the terminal shows the grid", the_terminal_shows_the_grid},
 	{"a second draw sends no bytes", a_second_draw_sends_no_bytes},
 	{"an update a second later sends few bytes",
