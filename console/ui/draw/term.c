@@ -28,6 +28,7 @@ struct term {
 	bool		 own_fd;
 	bool		 tty;
 	bool		 mouse;
+	bool		 suspended;
 	struct termios	 before;
 	SCREEN		*screen;
 	FILE		*output;
@@ -307,13 +308,16 @@ term_suspend(struct term *term)
 	set_bracketed_paste(term, false);
 	flush_output(term);
 	restore_mode(term);
+	term->suspended = true;
 }
 
 void
 term_resume(struct term *term)
 {
-	if (term->tty)
+	/* After a SIGCONT without a suspension, the modes may be our own. */
+	if (term->tty && term->suspended)
 		tcgetattr(term->fd, &term->before);
+	term->suspended = false;
 	/* Switch screens first, so that the shell's cursor is not moved. */
 	set_term(term->screen);
 	doupdate();

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <termios.h>
 #include <unistd.h>
 #include <vterm.h>
 
@@ -453,7 +454,32 @@ home_and_end_variants_decoded(void)
 	}
 }
 
+static void
+modes_restored_after_continuation(void)
+{
+	int far = posix_openpt(O_RDWR | O_NOCTTY), near;
+	struct termios before, after;
+	struct term *term;
+
+	CU_ASSERT_FATAL(far >= 0 && grantpt(far) == 0 && unlockpt(far) == 0);
+	near = open(ptsname(far), O_RDWR | O_NOCTTY);
+	CU_ASSERT_FATAL(near >= 0 && tcgetattr(near, &before) == 0);
+	CU_ASSERT_FATAL(term_open(&term, near, "xterm-256color") == 0);
+	term_suspend(term);
+	term_resume(term);
+	/* The event loop resumes again when it reads SIGCONT. */
+	term_resume(term);
+	term_close(term);
+	CU_ASSERT_FATAL(tcgetattr(near, &after) == 0);
+	CU_ASSERT_EQUAL(after.c_lflag, before.c_lflag);
+	CU_ASSERT_EQUAL(after.c_oflag, before.c_oflag);
+	close(near);
+	close(far);
+}
+
 static const struct suite_test tests[] = {
+	{"the modes are restored after a continuation",
+	    modes_restored_after_continuation},
 	{"variants of Home and End are decoded", home_and_end_variants_decoded},
 	{"the terminal shows the grid", the_terminal_shows_the_grid},
 	{"a second draw sends no bytes", a_second_draw_sends_no_bytes},
