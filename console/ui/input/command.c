@@ -352,7 +352,7 @@ takes_rest(int command)
 static int
 run_words(struct ui *ui, const char *line)
 {
-	char copy[UI_LINE_BYTES], *words[WORDS_MOST] = { copy };
+	char copy[COMMAND_LINE_BYTES], *words[WORDS_MOST] = { copy };
 	int command, count;
 
 	str_copy(copy, sizeof(copy), line);

@@ -27,6 +27,9 @@ void	chooser_key(struct ui *ui, const struct ui_data *data, uint32_t code);
 
 /* command.c: Parse, run and complete commands on the ':' line. */
 
+/* A saved list of columns can be longer than a typed line. */
+#define COMMAND_LINE_BYTES	2048
+
 /*
  * Find the command that words[0] names or abbreviates. Returns its index,
  * COMMANDS if it is a verb (see verb_line.c), -ENOENT if nothing matches, or

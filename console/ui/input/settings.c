@@ -73,7 +73,7 @@ settings_load_theme(struct ui *ui)
 void
 ui_settings_load(struct ui *ui)
 {
-	char path[PATH_MAX], line[UI_LINE_BYTES], problem[UI_LINE_BYTES];
+	char path[PATH_MAX], line[COMMAND_LINE_BYTES], problem[UI_LINE_BYTES];
 	int number = 0;
 	FILE *file;
 

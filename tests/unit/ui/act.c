@@ -605,6 +605,16 @@ preferences_persist_across_sessions(void)
 	ui_settings_load(&stage.ui);
 	CU_ASSERT_EQUAL(stage.ui.theme, THEME_SAFE);
 	CU_ASSERT_EQUAL(stage.ui.glyphs, GLYPH_MODE_BLOCK);
+	/* The chooser can select more columns than fit in the prompt. */
+	for (int i = 0; i < UI_COLUMNS; i++)
+		stage.ui.columns[i] = NODE_COLUMN_COUNT - 1 - i;
+	stage.ui.column_count = UI_COLUMNS;
+	CU_ASSERT_EQUAL(settings_save(&stage.ui), 0);
+	ui_release(&stage.ui);
+	view_init(&stage.ui);
+	ui_settings_load(&stage.ui);
+	CU_ASSERT_EQUAL(stage.ui.column_count, UI_COLUMNS);
+	CU_ASSERT_STRING_EQUAL(stage.ui.message.text, "");
 	stage_close(&stage);
 	snprintf(command, sizeof(command), "rm -r %s", directory);
 	CU_ASSERT_EQUAL(system(command), 0);
