@@ -184,10 +184,22 @@ cell_id(struct table_cell *cell, char prefix, int64_t id)
 	cell->role = ROLE_DIM;
 }
 
-void
-cell_clock(struct table_cell *cell, int64_t time_ns)
+/* Return the number of the day in the displayed time zone. */
+static int64_t
+count_days(int64_t time_ns)
 {
-	format_clock(cell->made, time_ns);
+	int64_t second = time_ns / NS_PER_S;
+
+	return (second + format_offset_s(second)) / 86400;
+}
+
+void
+cell_clock(struct table_cell *cell, int64_t time_ns, int64_t now_ns)
+{
+	if (time_ns == 0 || count_days(time_ns) == count_days(now_ns))
+		format_clock(cell->made, time_ns);
+	else
+		format_moment(cell->made, time_ns, now_ns);
 	cell->role = ROLE_DIM;
 }
 

@@ -65,7 +65,6 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 {
 	const struct drover_fault_row *row = of;
 
-	(void)data;
 	cell->role = fault_is_over(row) ? ROLE_DIM : ROLE_TEXT;
 	switch ((enum faults_column)column) {
 	case FAULTS_ID:
@@ -83,7 +82,7 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 			cell->role = sign_severity(row->severity).role;
 		break;
 	case FAULTS_SINCE:
-		cell_clock(cell, row->since);
+		cell_clock(cell, row->since, data->now_ns);
 		break;
 	case FAULTS_TARGET:
 		cell_target(cell, row->target, row->device);

@@ -103,7 +103,6 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 	const struct drover_prediction_row *row = of;
 	bool open = row->outcome == DROVER_OUTCOME_OPEN;
 
-	(void)data;
 	cell->role = open ? ROLE_TEXT : ROLE_DIM;
 	switch ((enum predictions_column)column) {
 	case PREDICTED_ID:
@@ -117,7 +116,7 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 		    UNIT_percent);
 		break;
 	case PREDICTED_TIME:
-		cell_clock(cell, open ? row->due : row->settled);
+		cell_clock(cell, open ? row->due : row->settled, data->now_ns);
 		break;
 	case PREDICTED_TARGET:
 		cell_target(cell, row->target, row->device);

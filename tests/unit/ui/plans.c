@@ -5,6 +5,7 @@
 
 #include "answers.h"
 #include "fixture.h"
+#include "lib/util.h"
 #include "stage.h"
 #include "state/flow.h"
 #include "status/status.h"
@@ -305,7 +306,33 @@ blocked_plan_shows_current_guard_values(void)
 	CU_ASSERT_STRING_EQUAL(text, "blocked: G3 pace");
 }
 
+static void
+times_on_other_days_have_a_date(void)
+{
+	const int64_t day_ns = 86400 * NS_PER_S;
+	struct drover_prediction_row prediction;
+	struct drover_fault_row fault;
+	struct stage dated;
+
+	stage_open(&dated, 120, 12, GLYPH_MODE_ASCII);
+	fixture_fault(&fault, 0, FIXTURE_NOW_NS);
+	fault.id = 900;
+	fault.since = FIXTURE_NOW_NS - 3 * day_ns;
+	model_add(&dated.data, DROVER_TABLE_FAULT, &fault);
+	fixture_prediction(&prediction, 0, FIXTURE_NOW_NS);
+	prediction.id = 901;
+	prediction.outcome = DROVER_OUTCOME_OPEN;
+	prediction.due = FIXTURE_NOW_NS + 7 * day_ns;
+	model_add(&dated.data, DROVER_TABLE_PREDICTION, &prediction);
+	stage_type(&dated, "2");
+	CU_ASSERT(stage_shows(&dated, " 11-18 00:12 "));
+	stage_type(&dated, "3");
+	CU_ASSERT(stage_shows(&dated, " 11-28 00:12 "));
+	stage_close(&dated);
+}
+
 static const struct suite_test tests[] = {
+	{"times on other days have a date", times_on_other_days_have_a_date},
 	{"an ID must match the verb's object type",
 	    id_must_match_verb_object_type},
 	{"a pending action is not reported as done",
