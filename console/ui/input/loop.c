@@ -24,8 +24,9 @@
 #define FIRST_SAMPLE_WAIT_S 10
 #define BURST_KEYS	1024
 
-static int
-open_signals(void)
+/* Block or unblock the signals that the loop handles, and return their set. */
+static sigset_t
+mask_signals(int how)
 {
 	static const int wanted[] = {SIGWINCH, SIGTSTP, SIGCONT, SIGINT,
 		SIGTERM, SIGHUP, SIGQUIT};
@@ -35,7 +36,15 @@ open_signals(void)
 	sigemptyset(&set);
 	for (i = 0; i < ARRAY_SIZE(wanted); i++)
 		sigaddset(&set, wanted[i]);
-	sigprocmask(SIG_BLOCK, &set, NULL);
+	sigprocmask(how, &set, NULL);
+	return set;
+}
+
+static int
+open_signals(void)
+{
+	sigset_t set = mask_signals(SIG_BLOCK);
+
 	signal(SIGPIPE, SIG_IGN);
 	return signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 }
@@ -544,6 +553,9 @@ loop_once(struct ui *ui, struct ui_source *source,
 
 	if (loop_open(&loop, ui, source, options) != 0)
 		return 1;
+	/* An incident needs no waiting, and its files must be removed. */
+	if (source->end_ns == 0)
+		(void)mask_signals(SIG_UNBLOCK);
 	source_ask(source);
 	source_refresh(source, &loop.data);
 	while ((source->asking || tries-- > 0) && !has_nodes(&loop.data)) {

@@ -18,6 +18,12 @@ grep -q "core.seg: no segment found.* -d .* -c " "$work/err" ||
     fail "the error gives no reason"
 [ "$(wc -l <"$work/err")" -eq 1 ] || fail "more than one line"
 
+# A signal ends the wait for droverd.
+start waiting "$drover" -d "$segments" --once --wait 3600
+await 30 "the console to start" output_has timerfd ls -l "/proc/$last/fd"
+kill -TERM "$last"
+await 30 "the waiting console to exit" gone "$last"
+
 start_writer
 ends 0 "$drover" -d "$segments" --once --wait 30
 grep -q '^\[O Overview\]' "$work/out" || fail "the Overview is not shown"
