@@ -324,8 +324,11 @@ handle_tick(struct loop *loop)
 	/* The dialog shows the elapsed time. */
 	if (flow_is_waiting(&loop->ui->flow))
 		loop->stale = true;
-	if (loop->ui->frozen)
+	/* A log in a dialog is followed even if the screen is frozen. */
+	if (loop->ui->frozen) {
+		handle_wants(loop);
 		return;
+	}
 	source_ask(loop->source);
 	if (source_refresh(loop->source, data) && !loop->ui->replay.active)
 		loop->stale = true;

@@ -35,6 +35,8 @@ enter_past(struct loop *loop, int64_t wall_ns)
 		if (!loop->source->image && loop->place != NULL)
 			(void)past_ask_start(&loop->past, loop->place);
 	}
+	/* During replay, the key that would unfreeze plays and pauses. */
+	ui->frozen = false;
 	ui->replay.active = true;
 	ui->replay.time_ns = wall_ns;
 	loop->stale = true;

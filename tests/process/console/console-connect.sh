@@ -104,8 +104,13 @@ keys .
 see 'LIVE [0-9-]* [0-9:]*Z$'
 await 20 "the drain is in the flight log" output_has 'node.drain' \
     "$bin/droverstat" -d "$work/run" --at 3s -t audit
+keys p
+see 'FROZEN'
 keys b 1s Enter
 see 'REPLAY .*by 10s'
+if output_has 'FROZEN' screen; then
+	fail "the replay is frozen, so it cannot be played"
+fi
 see 'alice .*node.drain .*node/far'
 keys 1 d
 see 'not available during replay'
