@@ -134,7 +134,8 @@ move_link(struct ui *ui, int step)
 	 * If the current link is off screen, continue from the first visible
 	 * one.
 	 */
-	line = ui->browser.link < 0 ? -1 : manual->links[ui->browser.link].line;
+	line = ui->browser.link < 0 || ui->browser.link >= manual->link_count ?
+	    -1 : manual->links[ui->browser.link].line;
 	if (line < list->top || line >= list->top + list->page)
 		for (link = 0; link < manual->link_count - 1 &&
 		    manual->links[link].line < list->top; link++)
