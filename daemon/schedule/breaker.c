@@ -76,7 +76,8 @@ close_breaker(struct breaker *breaker, int64_t now_ms)
 {
 	reset_counters(breaker);
 	breaker->open = false;
-	breaker->since_ms = now_ms;
+	/* A canary can end the open period early. */
+	breaker->since_ms = breaker->until_ms = now_ms;
 	breaker->ramp = 1;
 }
 

@@ -174,6 +174,29 @@ only_valid_output_is_evidence_of_health(void)
 	bed_free(&bed);
 }
 
+/* A canary closes the breaker long before its open time would have ended. */
+static void
+requests_wait_for_the_ramp_after_a_canary(void)
+{
+	struct ticket first = bed_ticket(), second = bed_ticket();
+
+	bed_make(&bed, 1);
+	for (int i = 0; i < 8; i++) {
+		bed.now_ms += i < 3 ? 0 : 60000;
+		CU_ASSERT_EQUAL(request(TICKET_UNREACHED, NULL, 0), 'a');
+	}
+	CU_ASSERT_EQUAL(first_route().breaker, DROVER_BREAKER_OPEN);
+	bed.backends[0].canary_ms = ++bed.now_ms;
+	bed_take(&bed);
+	CU_ASSERT_EQUAL(bed_ask(&bed, &first), TICKET_RUNS);
+	CU_ASSERT_EQUAL(bed_ask(&bed, &second), TICKET_WAITS);
+	(void)bed_end(&bed, &first, TICKET_DONE, false);
+	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), &second);
+	CU_ASSERT_EQUAL(second.state, TICKET_RUNS);
+	(void)bed_end(&bed, &second, TICKET_DONE, false);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
 	TEST(damaged_replica_is_the_last_resort),
@@ -181,6 +204,7 @@ static const struct suite_test tests[] = {
 	TEST(good_canary_ends_the_back_off),
 	TEST(restarted_server_needs_no_ramp),
 	TEST(only_valid_output_is_evidence_of_health),
+	TEST(requests_wait_for_the_ramp_after_a_canary),
 };
 
 SUITE_MAIN("schedule recovery", tests)
