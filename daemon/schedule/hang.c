@@ -177,6 +177,9 @@ should_refuse(const struct ticket *ticket, int64_t now_ms)
 
 	if (model_hangs(route, ticket, now_ms))
 		return now_ms - ticket->requested_ms >= HUNG_MS;
+	/* A draining route suits no request, but still finishes its own. */
+	if (route->in_service && !hangs_for(route, ticket, now_ms))
+		return false;
 	return !ticket_is_pinned(ticket) &&
 	    ticket_is_in_vain(route->model, ticket, now_ms);
 }

@@ -189,6 +189,26 @@ a_response_outweighs_the_verdict(void)
 	bed_free(&bed);
 }
 
+static void
+a_draining_backend_finishes_its_requests(void)
+{
+	struct ticket ticket;
+
+	setup(2);
+	ticket = send_to_a("tiny");
+	bed.backends[0].draining = true;
+	judge(1, true);
+	bed.now_ms += 10000;
+	CU_ASSERT_EQUAL(ticket_check(bed.schedule, &ticket, false, bed.now_ms),
+	    TICKET_KEEP);
+	/* A backend that is down will not respond either. */
+	bed.backends[0].in_service = false;
+	bed_take(&bed);
+	CU_ASSERT_TRUE(bed_refuses(&bed, &ticket));
+	bed_end(&bed, &ticket, TICKET_LEFT, false);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
 	{ "only the hung model is affected", only_the_hung_model_is_affected },
 	{ "requests move at the verdict", requests_move_at_the_verdict },
@@ -198,6 +218,8 @@ static const struct suite_test tests[] = {
 	{ "any other replica is preferred", any_other_replica_is_preferred },
 	{ "a response outweighs the verdict",
 	    a_response_outweighs_the_verdict },
+	{ "a draining backend finishes its requests",
+	    a_draining_backend_finishes_its_requests },
 };
 
 SUITE_MAIN("schedule verdict", tests)
