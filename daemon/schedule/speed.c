@@ -102,7 +102,9 @@ speed_add_prompt(struct route_speed *speed, bool cached, float tokens, float ms,
 {
 	struct speed_cost *cost = &speed->costs[cached];
 
-	if (now_ms - speed->cost_at_ms > SPEED_STALE_MS) {
+	/* Without a floor, cached samples would let the sums underflow. */
+	if (now_ms - speed->cost_at_ms > SPEED_STALE_MS &&
+	    speed->costs[false].tokens >= 1) {
 		speed->costs[false].ms *= STALE_DECAY;
 		speed->costs[false].tokens *= STALE_DECAY;
 	}

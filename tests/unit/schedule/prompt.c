@@ -3,6 +3,7 @@
 
 #include "../suite.h"
 #include "bed.h"
+#include "schedule/speed.h"
 
 #define SHARED_MARKS	3	/* all prompts begin with the same 2 KiB */
 
@@ -216,6 +217,25 @@ slow_backend_is_tried_again(void)
 	bed_free(&bed);
 }
 
+/* Each turn of a long chat is cached, and comes a minute after the last. */
+static void
+cached_turns_keep_the_uncached_cost(void)
+{
+	struct route_speed speed = { 0 };
+	int64_t turn;
+
+	speed_add_prompt(&speed, false, 1000, 20000, 0);
+	for (turn = 1; turn <= 200; turn++) {
+		speed_add_prompt(&speed, true, 1000, 100, turn * 60000);
+		CU_ASSERT_DOUBLE_EQUAL_FATAL(
+		    (double)speed_prompt_token_ms(&speed, false), 20, 0.01);
+	}
+	/* The stale cost has no weight against a new sample. */
+	speed_add_prompt(&speed, false, 1000, 5000, turn * 60000);
+	CU_ASSERT_DOUBLE_EQUAL((double)speed_prompt_token_ms(&speed, false), 5,
+	    0.1);
+}
+
 static const struct suite_test tests[] = {
 	{ "only a sequential backend is paced",
 	    only_sequential_backend_is_paced },
@@ -229,6 +249,8 @@ static const struct suite_test tests[] = {
 	    cancelled_prompt_leaves_no_backlog },
 	{ "a prompt waits only while it is cached",
 	    prompt_waits_only_while_cached },
+	{ "cached turns keep the uncached cost",
+	    cached_turns_keep_the_uncached_cost },
 };
 
 SUITE_MAIN("schedule prompt", tests)
