@@ -226,7 +226,8 @@ static void
 scan_despite(struct scan *scan, const struct sched_model *model,
     unsigned int reasons, uint64_t random)
 {
-	if ((scan->avoided & reasons) == 0)
+	/* Another cluster may already have supplied a healthy candidate. */
+	if (scan->count > 0 || (scan->avoided & reasons) == 0)
 		return;
 	scan->avoided &= ~reasons;
 	scan_all(scan, model, random);

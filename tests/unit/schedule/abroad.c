@@ -179,6 +179,27 @@ test_local_backends_determine_server_kinds(void)
 	bed_free(&bed);
 }
 
+static void
+test_damaged_replica(void)
+{
+	struct ticket tickets[3];
+	struct bed bed;
+	size_t i;
+
+	make(&bed);
+	bed.models[0].damaged = true;
+	bed_take(&bed);
+	for (i = 0; i < 3; i++) {
+		tickets[i] = bed_ticket();
+		CU_ASSERT_EQUAL(bed_ask(&bed, &tickets[i]), TICKET_RUNS);
+		CU_ASSERT_STRING_EQUAL(tickets[i].result.backend,
+		    i < 2 ? "b" : "a");
+	}
+	for (i = 0; i < 3; i++)
+		bed_end(&bed, &tickets[i], TICKET_DONE, false);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
 	{ "only overflow goes to another cluster", test_overflow },
 	{ "one limit covers all models", test_one_limit_covers_all_models },
@@ -190,6 +211,8 @@ static const struct suite_test tests[] = {
 	    test_unreachable_cluster_avoided },
 	{ "local backends determine the server kinds",
 	    test_local_backends_determine_server_kinds },
+	{ "another cluster is preferred to a damaged replica",
+	    test_damaged_replica },
 };
 
 SUITE_MAIN("schedule abroad", tests)
