@@ -85,6 +85,13 @@ schedule_now(struct schedule *schedule, int64_t now_ms)
 	return schedule->now_ms;
 }
 
+/* Add the wait that has just ended to the request's time in the queue. */
+static inline void
+ticket_count_wait(struct ticket *ticket, int64_t now_ms)
+{
+	ticket->result.waited_ms += now_ms - ticket->wait.queued_ms;
+}
+
 /* The result of looking for a route for a request. */
 struct route_search {
 	struct sched_route	*route;	/* chosen route, or NULL */

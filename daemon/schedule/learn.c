@@ -108,7 +108,7 @@ ticket_give(struct schedule *schedule, struct ticket *ticket,
 	ticket->attempt.began = false;
 	ticket->attempt.started = route->silence.started;
 	ticket->attempt.dispatched_ms = now_ms;
-	ticket->result.waited_ms += now_ms - ticket->wait.queued_ms;
+	ticket_count_wait(ticket, now_ms);
 	ticket->result.attempts++;
 	memcpy(ticket->result.node, backend->node, sizeof(ticket->result.node));
 	memcpy(ticket->result.backend, backend->name,

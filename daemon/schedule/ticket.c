@@ -162,7 +162,7 @@ ticket_refuse_late(struct sched_model *model, struct ticket *ticket,
 	char why[SCHEDULE_WHY_BYTES];
 	bool no_backend = false;
 
-	ticket->result.waited_ms += now_ms - ticket->wait.queued_ms;
+	ticket_count_wait(ticket, now_ms);
 	if (ticket->result.refusal == TICKET_FULL)
 		snprintf(why, sizeof(why), "the queue is full; "
 		    "other requests have priority");

@@ -204,7 +204,7 @@ ticket_end(struct schedule *schedule, struct ticket *ticket,
 		model = routes_model(&schedule->routes, ticket->model);
 		assert(model != NULL);
 		queue_drop(&model->queue, ticket);
-		ticket->result.waited_ms += now_ms - ticket->wait.queued_ms;
+		ticket_count_wait(ticket, now_ms);
 	}
 	ticket->state = ticket->state != TICKET_RUNS ? TICKET_ENDED :
 	    end_run(schedule, ticket, outcome, again, tokens, now_ms);

@@ -122,6 +122,8 @@ scan_queue(struct schedule *schedule, struct sched_model *model, int64_t now_ms)
 			continue;
 		if (ticket->state == TICKET_RUNS)
 			shed_passed(schedule, ticket, now_ms);
+		else
+			ticket_count_wait(ticket, now_ms);
 		queue_drop(queue, ticket);
 		return ticket;
 	}
@@ -211,6 +213,7 @@ schedule_next(struct schedule *schedule, int64_t now_ms)
 		}
 		ticket = find_hung(model, now_ms);
 		if (ticket != NULL) {
+			ticket_count_wait(ticket, now_ms);
 			ticket_refuse_hung(model, ticket, now_ms);
 			return ticket;
 		}

@@ -312,6 +312,32 @@ unknown_names_have_no_replica(void)
 	bed_free(&bed);
 }
 
+/* The model is judged hung, or its backend goes down, during the wait. */
+static void
+refused_request_keeps_its_queue_time(void)
+{
+	struct ticket tickets[3];
+	size_t i;
+
+	for (int hung = 0; hung <= 1; hung++) {
+		bed_make(&bed, 1);
+		for (i = 0; i < 3; i++) {
+			tickets[i] = bed_ticket();
+			(void)bed_ask(&bed, &tickets[i]);
+		}
+		bed.now_ms += 7000;
+		bed.models[0].hung = bed.backends[0].in_service = hung;
+		bed_take(&bed);
+		CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms),
+		    &tickets[2]);
+		CU_ASSERT_EQUAL(tickets[2].state, TICKET_REFUSED);
+		CU_ASSERT_EQUAL(tickets[2].result.waited_ms, 7000);
+		for (i = 0; i < 3; i++)
+			(void)bed_end(&bed, &tickets[i], TICKET_LEFT, false);
+		bed_free(&bed);
+	}
+}
+
 static const struct suite_test tests[] = {
 	{ "unknown names have no replica", unknown_names_have_no_replica },
 	{ "a model that a backend reports is usable at once",
@@ -329,6 +355,8 @@ static const struct suite_test tests[] = {
 	{ "counters and times are shown", counters_and_times_are_shown },
 	{ "the slowest prompt of the last hour is shown",
 	    the_slowest_prompt_of_the_last_hour_is_shown },
+	{ "a refused request keeps its queue time",
+	    refused_request_keeps_its_queue_time },
 };
 
 SUITE_MAIN("schedule table", tests)
