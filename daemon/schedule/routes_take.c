@@ -472,10 +472,25 @@ routes_asked(struct routes *routes, struct sched_model *model, int64_t now_ms)
 	model->at = routes->asked_count++;
 }
 
+/*
+ * Find or create a model.  Requests can find it at once, so it needs its rule
+ * even if a later allocation fails.  Returns NULL if out of memory.
+ */
+static struct sched_model *
+resolve_model(struct routes *routes, const struct schedule_options *options,
+    const char *name)
+{
+	struct sched_model *model = routes_add_model(routes, name);
+
+	if (model != NULL && model->rule == NULL)
+		find_rule(model, options);
+	return model;
+}
+
 /* Find or create the route for a table row.  Returns NULL if out of memory. */
 static struct sched_route *
-resolve_row(struct routes *routes, size_t row,
-    const struct schedule_model *given, struct backend *backend)
+resolve_row(struct routes *routes, const struct schedule_options *options,
+    size_t row, const struct schedule_model *given, struct backend *backend)
 {
 	struct sched_route *route = row < routes->row_count ?
 	    routes->rows[row] :
@@ -485,7 +500,7 @@ resolve_row(struct routes *routes, size_t row,
 	if (route != NULL && route->backend == backend &&
 	    strcmp(route->model->name, given->name) == 0)
 		return route;
-	model = routes_add_model(routes, given->name);
+	model = resolve_model(routes, options, given->name);
 	return model == NULL ? NULL : routes_add(routes, backend, model);
 }
 
@@ -494,9 +509,10 @@ resolve_row(struct routes *routes, size_t row,
  * "known" and the routes in "rows". Returns 0 or -ENOMEM.
  */
 static int
-resolve_rows(struct routes *routes, const struct schedule_backend *backends,
-    size_t backend_count, const struct schedule_model *models,
-    size_t model_count, struct backend **known, struct sched_route **rows)
+resolve_rows(struct routes *routes, const struct schedule_options *options,
+    const struct schedule_backend *backends, size_t backend_count,
+    const struct schedule_model *models, size_t model_count,
+    struct backend **known, struct sched_route **rows)
 {
 	size_t i;
 
@@ -510,7 +526,7 @@ resolve_rows(struct routes *routes, const struct schedule_backend *backends,
 		rows[i] = NULL;
 		if (models[i].backend >= backend_count)
 			continue;
-		rows[i] = resolve_row(routes, i, &models[i],
+		rows[i] = resolve_row(routes, options, i, &models[i],
 		    known[models[i].backend]);
 		if (rows[i] == NULL)
 			return -ENOMEM;
@@ -554,7 +570,7 @@ routes_admit(struct routes *routes, const struct schedule_options *options,
 		return -ENOMEM;
 	order = malloc((routes->routes.count + 1) *
 	    sizeof(struct sched_route *));
-	model = routes_add_model(routes, model_name);
+	model = resolve_model(routes, options, model_name);
 	route = order == NULL || model == NULL ? NULL :
 	    routes_add(routes, backend, model);
 	if (route == NULL) {
@@ -566,7 +582,6 @@ routes_admit(struct routes *routes, const struct schedule_options *options,
 		free(order);
 		return 0;
 	}
-	find_rule(model, options);
 	update_route(route, &admitted, now_ms);
 	reset_order(routes);
 	arrange_routes(routes, order);
@@ -582,7 +597,6 @@ routes_apply(struct routes *routes, const struct schedule_options *options,
     const struct schedule_model *models, size_t model_count, int64_t now_ms)
 {
 	struct backend **known;
-	struct sched_model *model;
 	struct sched_route **rows, **order;
 	size_t i;
 	int error = -ENOMEM;
@@ -592,16 +606,11 @@ routes_apply(struct routes *routes, const struct schedule_options *options,
 	order = malloc((model_count + routes->routes.count + 1) *
 	    sizeof(struct sched_route *));
 	if (known == NULL || rows == NULL || order == NULL ||
-	    resolve_rows(routes, backends, backend_count, models, model_count,
-	    known, rows) != 0)
+	    resolve_rows(routes, options, backends, backend_count, models,
+	    model_count, known, rows) != 0)
 		goto out;
 	error = 0;
 	unlist_all(routes);
-	for (i = 0; i < routes->models.count; i++) {
-		model = routes->models.at[i];
-		if (model->rule == NULL)
-			find_rule(model, options);
-	}
 	for (i = 0; i < backend_count; i++)
 		update_backend(known[i], &backends[i], options, now_ms);
 	for (i = 0; i < model_count; i++)

@@ -338,6 +338,45 @@ refused_request_keeps_its_queue_time(void)
 	}
 }
 
+/* If this is positive, it counts down to the call of calloc() that fails. */
+static int calls_to_failure;
+
+void	*__real_calloc(size_t count, size_t size);
+void	*__wrap_calloc(size_t count, size_t size);
+
+void *
+__wrap_calloc(size_t count, size_t size)
+{
+	if (calls_to_failure > 0 && --calls_to_failure == 0)
+		return NULL;
+	return __real_calloc(count, size);
+}
+
+/* The second allocation is that of the route, after that of its model. */
+static void
+model_without_memory_for_a_route_is_unknown(void)
+{
+	struct ticket ticket = bed_ticket();
+
+	bed_make(&bed, 1);
+	bed.options.queue_ms = SCHEDULE_PATIENT;
+	bed_take(&bed);
+	calls_to_failure = 2;
+	CU_ASSERT_EQUAL(schedule_admit(bed.schedule, "here", "a", "admitted",
+	    bed.now_ms), -ENOMEM);
+	ticket.model = "admitted";
+	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);
+	CU_ASSERT_EQUAL(ticket.result.refusal, TICKET_NO_MODEL);
+	snprintf(bed.models[0].name, sizeof(bed.models[0].name), "listed");
+	calls_to_failure = 2;
+	CU_ASSERT_EQUAL(schedule_table(bed.schedule, bed.backends, 1,
+	    bed.models, 1, bed.now_ms), -ENOMEM);
+	ticket.model = "listed";
+	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);
+	CU_ASSERT_EQUAL(ticket.result.refusal, TICKET_NO_MODEL);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
 	{ "unknown names have no replica", unknown_names_have_no_replica },
 	{ "a model that a backend reports is usable at once",
@@ -357,6 +396,8 @@ static const struct suite_test tests[] = {
 	    the_slowest_prompt_of_the_last_hour_is_shown },
 	{ "a refused request keeps its queue time",
 	    refused_request_keeps_its_queue_time },
+	{ "a model without memory for a route is unknown",
+	    model_without_memory_for_a_route_is_unknown },
 };
 
 SUITE_MAIN("schedule table", tests)
