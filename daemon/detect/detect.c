@@ -428,13 +428,13 @@ threshold_row(const struct detect *detect, struct watched_threshold *one,
 	struct detect_step step = { VERDICT_UNKNOWN, row->at_ms, -1,
 	    threshold_times(one->rule, detect->gap_ms), NULL };
 
+	step.verdict = threshold_step(&one->threshold, one->rule, row->value,
+	    row->at_ms);
 	/* A GPU's own temperature limits replace the fixed one. */
 	if (one->rule->number == FAULT_GPU_THERMAL &&
 	    one->rule->limit.metric == DETECT_DEVICE_temperature &&
 	    !isnan(row->value[DETECT_DEVICE_temperature_margin]))
-		return;
-	step.verdict = threshold_step(&one->threshold, one->rule, row->value,
-	    row->at_ms);
+		step.verdict = VERDICT_GOOD;
 	if (step.verdict != VERDICT_UNKNOWN) {
 		one->latch.value = one->threshold.value;
 		one->latch.confidence_ppm = threshold_confidence(one->rule,

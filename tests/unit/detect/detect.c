@@ -601,6 +601,27 @@ stale_readings_show_a_lost_gpu(void)
 	    0);
 }
 
+static void
+a_hot_gpu_recovers_once_it_reports_its_margin(void)
+{
+	struct detect *detect = begin(DROVER_METRIC_SCOPE_DEVICE,
+	    DROVER_DEVICE_KIND_GPU);
+	int64_t second;
+
+	values[DETECT_DEVICE_temperature] = 90;
+	for (second = 0; second < 60; second++)
+		row(detect, 1000 * second, NAN);
+	CU_ASSERT_EQUAL(found_count(&found, FINDING_RAISED, FAULT_GPU_THERMAL),
+	    1);
+	values[DETECT_DEVICE_temperature] = 50;
+	values[DETECT_DEVICE_temperature_margin] = 40;
+	for (; second < 900; second++)
+		row(detect, 1000 * second, NAN);
+	CU_ASSERT_EQUAL(found_count(&found, FINDING_CLEAR, FAULT_GPU_THERMAL),
+	    1);
+	detect_free(detect);
+}
+
 static const struct suite_test tests[] = {
 	{ "stale readings show a lost gpu",
 	    stale_readings_show_a_lost_gpu },
@@ -627,6 +648,7 @@ static const struct suite_test tests[] = {
 	TEST(a_long_name_is_truncated),
 	TEST(forecast_is_in_the_finding_and_its_text),
 	TEST(any_value_is_reported_as_an_integer),
+	TEST(a_hot_gpu_recovers_once_it_reports_its_margin),
 };
 
 SUITE_MAIN("detect-detect", tests)
