@@ -232,8 +232,9 @@ describe_reason(const struct sched_route *route,
 		    reason->message, route->breaker.trials);
 		break;
 	case AVOID_OUTLIER:
+		/* An ejection that is over lasts until the next comparison. */
 		snprintf(text, size, "%s; ejected for %.0f s", reason->message,
-		    (double)(route->outlier.until_ms - now_ms) / 1000);
+		    (double)MAX(0, route->outlier.until_ms - now_ms) / 1000);
 		break;
 	default:
 		snprintf(text, size, "%s", reason->message);

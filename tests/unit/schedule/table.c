@@ -377,6 +377,42 @@ model_without_memory_for_a_route_is_unknown(void)
 	bed_free(&bed);
 }
 
+static bool
+shows_message(const char *part)
+{
+	struct schedule_route route;
+
+	for (size_t i = 0; schedule_route(bed.schedule, i, &route, bed.now_ms);
+	    i++)
+		if (strstr(route.message, part) != NULL)
+			return true;
+	return false;
+}
+
+static void
+time_left_of_an_ejection_is_never_negative(void)
+{
+	struct ticket ticket;
+
+	bed_make(&bed, 3);
+	bed.options.breaker_failures = 0;
+	bed_take(&bed);
+	for (int i = 0; i < 90; i++) {
+		ticket = bed_ticket();
+		ticket.pin_backend = bed.backends[i % 3].name;
+		(void)bed_ask(&bed, &ticket);
+		(void)bed_end(&bed, &ticket, i % 3 == 0 ? TICKET_FAILED :
+		    TICKET_DONE, false);
+	}
+	bed.now_ms += 5000;
+	bed_take(&bed);
+	CU_ASSERT_TRUE(shows_message("ejected for 15 s"));
+	bed.backends[0].canary_ms = bed.now_ms += 1000;
+	bed_take(&bed);
+	CU_ASSERT_FALSE(shows_message("ejected for -"));
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
 	{ "unknown names have no replica", unknown_names_have_no_replica },
 	{ "a model that a backend reports is usable at once",
@@ -398,6 +434,8 @@ static const struct suite_test tests[] = {
 	    refused_request_keeps_its_queue_time },
 	{ "a model without memory for a route is unknown",
 	    model_without_memory_for_a_route_is_unknown },
+	{ "the time left of an ejection is never negative",
+	    time_left_of_an_ejection_is_never_negative },
 };
 
 SUITE_MAIN("schedule table", tests)
