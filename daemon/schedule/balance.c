@@ -126,33 +126,48 @@ choose_of_two(const struct candidate *candidates, size_t count, bool by_latency,
 }
 
 /*
- * Return the lowest time per token, which is assumed for unmeasured backends.
+ * Return the candidate with the lowest time per token, which is assumed for
+ * unmeasured backends, or NULL if none is measured.
  */
-static float
-fastest_of(const struct candidate *candidates, size_t count)
+static const struct candidate *
+find_fastest(const struct candidate *candidates, size_t count)
 {
-	float fastest_ms = 0;
+	const struct candidate *fastest = NULL;
 	size_t i;
 
 	for (i = 0; i < count; i++)
-		if (candidates[i].tpot_ms > 0 && (fastest_ms == 0 ||
-		    candidates[i].tpot_ms < fastest_ms))
-			fastest_ms = candidates[i].tpot_ms;
-	return fastest_ms == 0 ? 1 : fastest_ms;
+		if (candidates[i].tpot_ms > 0 && (fastest == NULL ||
+		    candidates[i].tpot_ms < fastest->tpot_ms))
+			fastest = &candidates[i];
+	return fastest;
+}
+
+static float
+assumed_tpot_ms(const struct candidate *fastest)
+{
+	return fastest == NULL ? 1 : fastest->tpot_ms;
 }
 
 /* Return the delay that a request would suffer and cause, in milliseconds. */
 static double
 predict_cost(const struct candidate *candidate, const struct balance *balance,
-    float unknown_ms)
+    const struct candidate *fastest)
 {
-	double step_ms = estimate_cost(candidate, true, unknown_ms);
+	double step_ms = estimate_cost(candidate, true,
+	    assumed_tpot_ms(fastest));
 	/* Batching is nearly free on a GPU, but not on a CPU. */
 	double token_ms = fmax(STREAM_SHARE * step_ms, OUTPUT_TOKEN_COST *
 	    (double)candidate->token_ms * (candidate->load + 1));
 
+	/*
+	 * An unmeasured backend needs this cap too, scaled by its prompt cost.
+	 * Otherwise it would lose to equal backends, and never be measured.
+	 */
 	if (candidate->tpot_ms > 0)
 		token_ms = fmin(token_ms, step_ms);
+	else if (fastest != NULL && fastest->token_ms > 0)
+		token_ms = fmin(token_ms, step_ms *
+		    fmax(1, (double)(candidate->token_ms / fastest->token_ms)));
 	return (double)candidate->wait_ms + (double)candidate->prompt_ms *
 	    (1 + PROMPT_SHARE * candidate->load) +
 	    fmax(1, balance->tokens) * token_ms;
@@ -180,21 +195,21 @@ static size_t
 choose_soonest(const struct candidate *candidates, size_t count,
     const struct balance *balance)
 {
-	float fastest_ms = fastest_of(candidates, count);
+	const struct candidate *fastest = find_fastest(candidates, count);
 	const struct candidate *cheapest = candidates;
 	double cost, min = INFINITY;
 	uint64_t hash, highest = 0;
 	size_t i, best = 0;
 
 	for (i = 0; i < count; i++) {
-		cost = predict_cost(&candidates[i], balance, fastest_ms);
+		cost = predict_cost(&candidates[i], balance, fastest);
 		if (cost < min) {
 			min = cost;
 			cheapest = &candidates[i];
 		}
 	}
 	for (i = 0; i < count; i++) {
-		cost = predict_cost(&candidates[i], balance, fastest_ms);
+		cost = predict_cost(&candidates[i], balance, fastest);
 		if (candidates[i].id == balance->cached_at && cost <=
 		    tolerated_cost(&candidates[i], cheapest, min, balance))
 			return i;
@@ -214,7 +229,7 @@ choose_cheapest(const struct candidate *candidates, size_t count,
     bool by_latency, uint64_t random)
 {
 	size_t i, at, best = random % count;
-	float fastest_ms = fastest_of(candidates, count);
+	float fastest_ms = assumed_tpot_ms(find_fastest(candidates, count));
 
 	for (i = 1; i < count; i++) {
 		at = (random + i) % count;

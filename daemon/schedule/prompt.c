@@ -185,10 +185,17 @@ learn_cost(struct sched_route *route, const struct ticket *ticket, float ms,
 {
 	float tokens = (float)ticket->prompt_tokens +
 	    OUTPUT_TOKEN_COST * (float)MAX(1, output_tokens);
+	float known_ms = speed_prompt_token_ms(&route->speed, false);
 
-	if (ticket->attempt.cold || is_too_short(route, ticket, ms) ||
+	if (ticket->attempt.cold ||
 	    (ticket->non_streaming && now_ms < route->model->streamed_ms))
 		return;
+	if (is_too_short(route, ticket, ms)) {
+		/* Otherwise only a slow route would update the model's cost. */
+		if (known_ms > 0 && known_ms < route->model->prompt_token_ms)
+			route->model->prompt_token_ms = known_ms;
+		return;
+	}
 	if (ticket->non_streaming) {
 		add_sample(route, false, ms,
 		    tokens - (float)ticket->attempt.hit_tokens, now_ms);

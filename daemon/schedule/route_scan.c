@@ -6,8 +6,6 @@
 
 /* A load that only might evict a model pauses it for 1/3 of the queue time. */
 #define RISKY_DIVISOR	3
-/* Time for which a TPOT measurement stays valid. */
-#define TPOT_HOLDS_MS	30000
 /* Wait for an open breaker only if it becomes half-open within this time. */
 #define SOON_MS		2500
 
@@ -35,7 +33,7 @@ breaker_holds(struct scan *scan, const struct sched_route *route)
 static float
 tpot_ms(const struct sched_route *route, int64_t now_ms)
 {
-	return now_ms - route->speed.token_at_ms < TPOT_HOLDS_MS ?
+	return now_ms - route->speed.token_at_ms < SPEED_STALE_MS ?
 	    route->speed.token_ms : 0;
 }
 

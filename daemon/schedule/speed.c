@@ -152,6 +152,9 @@ speed_add_response(struct route_speed *speed,
 	    response->generation_ms / (float)(response->tokens - 1);
 
 	if (response->streaming && response->tokens >= SPEED_TOKENS_MIN) {
+		/* A route that was slow gets too few samples to average. */
+		if (now_ms - speed->token_at_ms >= SPEED_STALE_MS)
+			speed->token_ms = 0;
 		update_mean(&speed->token_ms, ms);
 		speed->token_at_ms = now_ms;
 	}

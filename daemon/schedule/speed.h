@@ -13,7 +13,7 @@
 #define PROMPT_SPEED_TOKENS_MIN	32
 /* Output tokens that a stream needs to show its time per token. */
 #define SPEED_TOKENS_MIN	4
-/* A prompt cost of this age is in doubt. */
+/* A prompt cost or a time per token of this age is in doubt. */
 #define SPEED_STALE_MS		30000
 /* No shorter wait counts against a route. */
 #define SPEED_WAIT_MIN_MS	2000

@@ -236,6 +236,62 @@ cached_turns_keep_the_uncached_cost(void)
 	    0.1);
 }
 
+/*
+ * Stream short prompts, one at a time, and return how many "a" has served.
+ * It needs a_token_ms for each token, and the other backends need 50 ms.
+ */
+static int
+stream_short_prompts(struct bed *bed, int seconds, int64_t a_token_ms)
+{
+	int64_t end_ms = bed->now_ms + 1000 * seconds, token_ms;
+	struct ticket ticket;
+	int served = 0;
+
+	while (bed->now_ms < end_ms) {
+		ticket = bed_ticket();
+		ticket.prompt_tokens = 20;
+		ticket.affinity = (uint64_t)bed->now_ms;
+		CU_ASSERT_EQUAL_FATAL(bed_ask(bed, &ticket), TICKET_RUNS);
+		served += ticket.result.backend[0] == 'a';
+		token_ms = ticket.result.backend[0] == 'a' ? a_token_ms : 50;
+		ticket_began(bed->schedule, &ticket, bed->now_ms += token_ms);
+		bed->now_ms += 19 * token_ms;
+		(void)bed_end(bed, &ticket, TICKET_DONE, false);
+	}
+	return served;
+}
+
+/*
+ * Only the slow backend takes long enough to time such prompts.  The node needs
+ * its later responses to confirm backend.slow, and to see the recovery.
+ */
+static void
+check_slow_spell(struct bed *bed)
+{
+	int served;
+
+	CU_ASSERT(stream_short_prompts(bed, 120, 50) > 15);
+	(void)stream_short_prompts(bed, 300, 1000);
+	served = stream_short_prompts(bed, 600, 1000);
+	CU_ASSERT(served >= 5 && served <= 13);
+	/* The mean time to first token needs nine retests to fall. */
+	(void)stream_short_prompts(bed, 420, 50);
+	CU_ASSERT(stream_short_prompts(bed, 120, 50) > 15);
+	bed_free(bed);
+}
+
+static void
+backend_recovers_from_slow_spell(void)
+{
+	struct bed bed;
+
+	bed_make(&bed, 4);
+	check_slow_spell(&bed);
+	/* The other backends have a cost of their own, from long prompts. */
+	make(&bed);
+	check_slow_spell(&bed);
+}
+
 static const struct suite_test tests[] = {
 	{ "only a sequential backend is paced",
 	    only_sequential_backend_is_paced },
@@ -251,6 +307,8 @@ static const struct suite_test tests[] = {
 	    prompt_waits_only_while_cached },
 	{ "cached turns keep the uncached cost",
 	    cached_turns_keep_the_uncached_cost },
+	{ "a backend recovers from a slow spell",
+	    backend_recovers_from_slow_spell },
 };
 
 SUITE_MAIN("schedule prompt", tests)
