@@ -9,6 +9,7 @@
 
 #include "config/node_name.h"
 #include "parent/program.h"
+#include "parent/replace.h"
 #include "parent/run.h"
 #include "parent/runtime.h"
 #include "process/directory.h"
@@ -252,6 +253,11 @@ main(int argc, char **argv)
 	settings.verbose = options.verbose;
 	if (settings_find(&settings, options.configuration) != 0)
 		fatal(DROVERD_EXIT_USAGE, "the path given with -f is too long");
+	if (options.check && getenv(REPLACE_CHECK_ENVIRONMENT) != NULL) {
+		error = settings_load(&settings);
+		config_free(settings.config);
+		return error == 0 ? DROVERD_EXIT_OK : DROVERD_EXIT_FAILED;
+	}
 	if (options.check && options.service &&
 	    broker_check(settings.file, options.user, options.router_user) > 0)
 		return DROVERD_EXIT_FAILED;

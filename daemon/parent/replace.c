@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/spawn.h"
 #include "lib/str.h"
 #include "process/log.h"
 
@@ -156,6 +157,41 @@ replace_find_upgrade(char path[PROGRAM_PATH_BYTES])
 		return false;
 	path[strlen(path) - strlen(DELETED)] = '\0';
 	return access(path, X_OK) == 0;
+}
+
+/* Copy a NULL-terminated list with one more word.  Returns NULL on failure. */
+static char **
+insert_word(char **list, size_t index, char *word)
+{
+	size_t count = 0;
+	char **copy;
+
+	while (list[count] != NULL)
+		count++;
+	copy = calloc(count + 2, sizeof(*copy));
+	if (copy == NULL)
+		return NULL;
+	for (size_t i = 0; i < count; i++)
+		copy[i < index ? i : i + 1] = list[i];
+	copy[index] = word;
+	return copy;
+}
+
+pid_t
+replace_check_upgrade(const char *path, char **argv)
+{
+	char **arguments = insert_word(argv, 1, "-n");
+	char **environment = insert_word(environ, 0,
+	    REPLACE_CHECK_ENVIRONMENT "=yes");
+	const struct spawn_options options = { .file = path, .argv = arguments,
+		.environment = environment, .unblock_signals = true,
+		.dies_with_parent = true };
+	pid_t pid = arguments == NULL || environment == NULL ? -ENOMEM :
+	    spawn_program(&options, SPAWN_NULL, SPAWN_NULL, SPAWN_INHERIT);
+
+	free(environment);
+	free(arguments);
+	return pid;
 }
 
 /* Keep a descriptor open across exec, and return it. */

@@ -12,6 +12,12 @@
 
 /* Maximum number of draining routers.  Beyond that, one is killed. */
 #define REPLACE_FORMERS_MAX	4
+/*
+ * With this variable, "droverd -n" rejects only a configuration with which it
+ * cannot start.  Versions that ignore the variable make the stricter check.
+ * packaging/upgrade-service sets it too.
+ */
+#define REPLACE_CHECK_ENVIRONMENT	"DROVER_UPGRADE_CHECK"
 
 struct replace {
 	struct process	*process;	/* the router being replaced */
@@ -47,6 +53,11 @@ void	replace_end(struct replace *replace, int number);
 bool	replace_is_over(const struct replace *replace);
 /* Return true, and its path, if another file has replaced this program. */
 bool	replace_find_upgrade(char path[PROGRAM_PATH_BYTES]);
+/*
+ * Start that program to find out whether it accepts the configuration; it exits
+ * with status 0 if so.  Returns its process ID, or a negative errno.
+ */
+pid_t	replace_check_upgrade(const char *path, char **argv);
 /* Execute that program, or exit.  The other children must have exited. */
 _Noreturn void replace_execute(const struct replace *replace, const char *path,
 	    char **argv);

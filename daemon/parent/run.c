@@ -49,6 +49,8 @@ struct parent {
 	/* Stop all but the router, and then execute new_program. */
 	bool			 upgrading;
 	char			 new_program[PROGRAM_PATH_BYTES];
+	/* The process in which new_program checks the configuration, or 0. */
+	pid_t			 upgrade_check;
 	/* The shutdown timeout has passed; see LAST_WAIT_NS. */
 	bool			 overdue;
 	/* The router, if its main thread was dead at the last check. */
@@ -208,18 +210,43 @@ stop_others(struct parent *parent, int64_t now_ns)
 	}
 }
 
-/* Switch to a newly installed droverd, or else replace only the router. */
+/*
+ * Switch to a newly installed droverd, or else replace only the router.  There
+ * is no way back after exec, and the router would exit with the new droverd, so
+ * first make sure that it can start.
+ */
 static void
 upgrade_or_replace(struct parent *parent)
 {
-	int64_t now_ns = clock_ns(CLOCK_MONOTONIC);
+	pid_t pid;
 
-	parent->upgrading = replace_find_upgrade(parent->new_program);
-	if (!parent->upgrading) {
-		replace_begin(&parent->replace, now_ns);
+	parent->upgrade_check = 0;
+	if (!replace_find_upgrade(parent->new_program)) {
+		replace_begin(&parent->replace, clock_ns(CLOCK_MONOTONIC));
+		return;
+	}
+	pid = replace_check_upgrade(parent->new_program, parent->plan->argv);
+	if (pid < 0)
+		log_warnx("cannot upgrade to the new %s: %s; keeping the "
+		    "running version", parent->new_program, strerror(-pid));
+	else
+		parent->upgrade_check = pid;
+}
+
+static void
+finish_upgrade_check(struct parent *parent, int status, int64_t now_ns)
+{
+	parent->upgrade_check = 0;
+	if (parent->stopping)
+		return;
+	if (status != 0) {
+		log_warnx("cannot upgrade to the new %s: its check of the "
+		    "configuration failed; keeping the running version",
+		    parent->new_program);
 		return;
 	}
 	log_info("upgrading to the new %s", parent->new_program);
+	parent->upgrading = true;
 	parent->give_up_ns = now_ns + GIVE_UP_NS;
 	parent->replace.again = false;
 	stop_others(parent, now_ns);
@@ -322,6 +349,8 @@ reap_children(struct parent *parent)
 		now_ns = clock_ns(CLOCK_MONOTONIC);
 		if (process != NULL)
 			process_reaped(process, now_ns, status);
+		else if (pid == parent->upgrade_check)
+			finish_upgrade_check(parent, status, now_ns);
 		else if (!replace_reaped(&parent->replace, pid, status,
 		    now_ns) && status != 0)
 			log_debug("reaped orphaned process %ld", (long)pid);

@@ -92,6 +92,18 @@ await 30 'the first key again' sends_key first
 start stream generate hold
 stream=$last
 await 30 'the response to start' grep -q response "$work/stream.log"
+# An upgrade is declined if the new program would exit at once.
+echo 'notfy: []' >>"$etc/drover.conf"
+install -m 0755 "$bin/droverd" "$work/bin"
+kill -USR2 "$droverd"
+await 30 'the declined upgrade' logged 'cannot upgrade.*configuration'
+logged 'drover.conf.*notfy' || fail 'the error is not named'
+output_has '"done":true' generate hello || fail 'the router has stopped'
+ctl nodes >/dev/null || fail 'the core has stopped'
+# Only "droverd -n" rejects this file.
+configure "$etc/first"
+echo '  - {name: two, url: "http://127.0.0.1:'"$(free_port)"'",' \
+    "key_file: $etc/missing}" >>"$etc/drover.conf"
 upgrades() {
 	[ "$(grep -c 'router: up' "$work/droverd.log")" -gt "$1" ]
 }
