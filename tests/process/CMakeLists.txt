@@ -28,7 +28,7 @@ set(label_nightly systemd-diagnosis
 	demo-trained trained-real trained-resume-real vllm-real vllm-speech-real
 	systemd-campaign systemd-operations systemd-podman systemd-tuning
 	router-litellm router-usage-mixed router-overload
-	chaos-network downgraded-voter systemd-guide
+	chaos-network downgraded-voter systemd-guide systemd-install
 	reproducible-build router-campaign router-size
 	systemd-offer-real systemd-upstream
 	demo-change systemd-restore systemd-restore-user
