@@ -70,23 +70,16 @@ install_packages()
 	silence_services "$@"
 }
 
-# Print the first configured entry for the suite, converted to
-# SUITE-backports, as a deb822 stanza or a single line.
+# backports_entry FILE: print the file's first entry for the release, converted
+# to its backports, as a deb822 stanza or a single line.
 backports_entry()
 {
-	local suite=$1 file
+	local format=line
 
-	for file in /etc/apt/sources.list.d/*.sources; do
-		[ -f "$file" ] || continue
-		awk -v suite="$suite" -f tools/backports-stanza.awk "$file" |
-		    grep . && return 0
-	done
-	for file in /etc/apt/sources.list /etc/apt/sources.list.d/*.list; do
-		[ -f "$file" ] || continue
-		awk -v suite="$suite" -f tools/backports-line.awk "$file" |
-		    grep . && return 0
-	done
-	return 1
+	[[ $1 != *.sources ]] || format=stanza
+	[ -f "$1" ] &&
+	    awk -v suite="$backports" -f "tools/backports-$format.awk" "$1" |
+	    grep .
 }
 
 any_suite_has()
@@ -94,26 +87,34 @@ any_suite_has()
 	LC_ALL=C apt-cache madison "$1" | cut -d '|' -f 2 | has_accepted_version
 }
 
-# Copy the release's own entry, so that the same mirror and key are used.
+# Copy the release's own entry, so that the same mirror and key are used.  Other
+# repositories use the same suite names, so try Debian's usual files first, and
+# keep an entry only if it has the package.
 add_backports()
 {
-	local entry file
+	local entry file source tried=()
 
-	entry=$(backports_entry "$backports") ||
+	for source in /etc/apt/sources.list.d/debian.sources \
+	    /etc/apt/sources.list /etc/apt/sources.list.d/*.{sources,list}; do
+		[[ " ${tried[*]} " != *" $source "* ]] &&
+		    entry=$(backports_entry "$source") || continue
+		tried+=("$source")
+		file=$backports_source.${source##*.}
+		say "Adding $backports-backports to apt's sources, in $file"
+		# apt-cache reads the file without root.
+		printf '# Made by drover from the entry of %s.\n%s\n' \
+		    "$backports" "$entry" |
+		    (umask 022; as_root tee "$file") >/dev/null ||
+		    fail "cannot write $file"
+		refresh_lists
+		any_suite_has "$1" && return
+		say "That source has no $1 >= $minimum; removing it"
+		as_root rm -f "$file"
+	done
+	[ ${#tried[@]} -gt 0 ] ||
 	    fail "cannot find the backports for $1: no apt source serves" \
 	    "$backports"
-	case $entry in
-	deb\ *)	file=$backports_source.list ;;
-	*)	file=$backports_source.sources ;;
-	esac
-	say "Adding $backports-backports to apt's sources, in $file"
-	printf '# Made by drover from the entry of %s.\n%s\n' "$backports" \
-	    "$entry" | as_root tee "$file" >/dev/null ||
-	    fail "cannot write $file"
-	refresh_lists
-	any_suite_has "$1" && return
-	as_root rm -f "$file"
-	give_up "$backports-backports has no $1 >= $minimum; removed that source"
+	give_up "cannot find $1 >= $minimum in $backports-backports"
 }
 
 # Install the current row's package, and only those of its dependencies that are

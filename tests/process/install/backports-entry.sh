@@ -96,3 +96,30 @@ deb http://mirror.example/debian oldstable main
 TEXT
 deb http://mirror.example/debian bookworm-backports main
 WANTED
+
+# Other repositories also have suites named "bookworm" or "stable".  In this
+# copy of apt's configuration, only mirror.example has the package.
+apt=$work/apt
+mkdir -p "$apt/sources.list.d"
+printf '%s\n' 'Types: deb' 'URIs: http://editor.example' 'Suites: stable' \
+    'Components: main' >"$apt/sources.list.d/editor.sources"
+echo 'deb http://engine.example bookworm stable' >"$apt/sources.list"
+# shellcheck disable=SC1090,SC2034,SC2317
+add_backports_to_copy() (
+	cd "$tools/.." || exit
+	. <(sed "s|/etc/apt|$apt|g" tools/managers/apt.sh)
+	say() { echo "$*"; }
+	give_up() { exit 1; }
+	as_root() { "$@"; }
+	refresh_lists() { :; }
+	any_suite_has() { grep -rq 'mirror.example.*backports' "$apt"; }
+	backports=bookworm minimum=1
+	umask 077
+	add_backports libraft-dev
+)
+! add_backports_to_copy || fail "a source without the package was accepted"
+! grep -r backports "$apt" || fail "a useless source was kept"
+echo 'deb http://mirror.example bookworm main' >"$apt/sources.list.d/own.list"
+add_backports_to_copy || fail "another repository hid the mirror"
+[ "$(stat -c %a "$apt"/sources.list.d/drover-backports.*)" = 644 ] ||
+    fail "expected one source that every user can read"
