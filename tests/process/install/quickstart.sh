@@ -124,6 +124,8 @@ open one
 open two
 grep -q 'another console' "$work/two.log" ||
     fail "a second quickstart does not say that one runs"
+grep -aq 'droverd .* on ' "$tree/build/droverd.log" ||
+    fail "a second quickstart erased the log of the first"
 tmux -S "$socket" send-keys -t two q
 one_is_left() {
 	[ "$(tmux -S "$socket" list-sessions -F '#{session_name}')" = one ]
