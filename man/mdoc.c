@@ -71,6 +71,10 @@ mdoc_sentence(const char *text)
 {
 	if (*text == '\0')
 		return;
+	if (strncmp(text, "drover", strlen("drover")) == 0) {
+		mdoc_paragraph(text);
+		return;
+	}
 	putchar(toupper((unsigned char)*text));
 	/* mdoc_paragraph() would drop the space after a one-letter word. */
 	if (text[1] == ' ')

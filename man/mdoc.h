@@ -12,7 +12,7 @@ void	mdoc_argument(const char *text);
 void	mdoc_escaped(const char *word, size_t length);
 /* Print wrapped text, escaping any line that would be parsed as a macro. */
 void	mdoc_paragraph(const char *text);
-/* Like mdoc_paragraph(), but capitalize the first letter. */
+/* Like mdoc_paragraph(), but capitalize a first word other than drover*. */
 void	mdoc_sentence(const char *text);
 /* Print ".It MACRO name" without a newline. */
 void	mdoc_item(const char *macro, const char *name);
