@@ -6,6 +6,7 @@
 
 #include <ctype.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
@@ -221,10 +222,10 @@ copy_quoted(char *from, char **to)
 	const char quote = *from++;
 
 	for (; *from != '\0' && *from != quote; from++) {
-		if (quote != '"' || *from != '\\' || from[1] == '\0' ||
+		if (quote != '"' || *from != '\\' ||
 		    strchr("\"\\`$\n", from[1]) == NULL)
 			*(*to)++ = *from;
-		else if (*++from != '\n')
+		else if (from[1] != '\0' && *++from != '\n')
 			*(*to)++ = *from;
 	}
 	return from + (*from != '\0');
@@ -232,26 +233,35 @@ copy_quoted(char *from, char **to)
 
 /*
  * Reduce the assignment at *text to "NAME=VALUE", in place, and advance *text.
- * Unlike in a shell, quotes count only at the start of the value.
+ * Unlike in a shell, quotes count only at the start of the value.  Returns NULL
+ * if the line is not an assignment.
  */
 static char *
 parse_assignment(char **text)
 {
-	char *line = *text, *from = line + strcspn(line, "=\r\n");
+	char *line = *text, *from = line + 1 + strcspn(line + 1, "=\r\n");
 	char *to = from, *end;
+	bool escaped;
 
-	while (to > line && isblank((unsigned char)to[-1]))
+	*text = from;
+	if (*from++ != '=')
+		return NULL;
+	while (isblank((unsigned char)to[-1]))
 		to--;
-	if (*from == '=')
-		*to++ = *from++;
+	*to++ = '=';
 	while (*(from += strspn(from, " \t")) == '"' || *from == '\'')
 		from = copy_quoted(from, &to);
 	for (end = to; strchr("\r\n", *from) == NULL; from++) {
-		if (*from != '\\' || from[1] == '\0')
+		escaped = *from == '\\';
+		if (escaped && from[1] != '\0')
+			from++;
+		else if (escaped) {
+			end = to;
+			continue;
+		}
+		if (*from != '\r' && *from != '\n')
 			*to++ = *from;
-		else if (*++from != '\n')
-			*to++ = *from;
-		if (!isblank((unsigned char)*from))
+		if (escaped || !isblank((unsigned char)*from))
 			end = to;
 	}
 	*text = from + (*from != '\0');
@@ -259,24 +269,75 @@ parse_assignment(char **text)
 	return line;
 }
 
+static bool
+has_valid_name(const char *assignment)
+{
+	const char *at = assignment;
+
+	while (isalnum((unsigned char)*at) || *at == '_')
+		at++;
+	return *at == '=' && at > assignment &&
+	    !isdigit((unsigned char)*assignment);
+}
+
+/*
+ * Return a new array of the assignments that systemd accepts.  It skips a line
+ * such as "export NAME=VALUE", and rejects the whole file if an assignment is
+ * not UTF-8.  As in systemd 254 and later, a comment cannot be continued.
+ */
+static json_t *
+parse_environment_file(char *text)
+{
+	json_t *assignments = json_array(), *assignment;
+	const char *line;
+
+	while (*(text += strspn(text, " \t\r\n")) != '\0') {
+		if (*text == '#' || *text == ';') {
+			text += strcspn(text, "\r\n");
+			continue;
+		}
+		line = parse_assignment(&text);
+		if (line == NULL)
+			continue;
+		assignment = json_string(line);
+		if (assignment == NULL) {
+			(void)json_array_clear(assignments);
+			break;
+		}
+		if (has_valid_name(line))
+			(void)json_array_append(assignments, assignment);
+		json_decref(assignment);
+	}
+	return assignments;
+}
+
 static void
 read_environment_file(json_t *state, json_t *values, const char *path)
 {
 	static char text[TEXT_BYTES];
 	int64_t changed_ms = read_unit_file(state, path, text);
-	char *at = text;
-	json_t *item;
+	json_t *assignments = parse_environment_file(text), *assignment, *item;
+	size_t i;
 
-	while (*(at += strspn(at, " \t\r\n")) != '\0') {
-		if (*at == '#' || *at == ';') {
-			at += strcspn(at, "\n");
-			continue;
-		}
-		item = add_variable(state, values, parse_assignment(&at));
+	json_array_foreach(assignments, i, assignment) {
+		item = add_variable(state, values,
+		    json_string_value(assignment));
 		set_place(item, path, changed_ms);
 		/* The unit's own files cannot override this one. */
 		(void)json_object_set_new(item, "overrides", json_true());
 	}
+	json_decref(assignments);
+}
+
+static void
+read_environment_files(json_t *state, json_t *values, const char *pattern)
+{
+	glob_t found = { 0 };
+
+	if (glob(pattern, 0, NULL, &found) == 0)
+		for (size_t i = 0; i < found.gl_pathc; i++)
+			read_environment_file(state, values, found.gl_pathv[i]);
+	globfree(&found);
 }
 
 /* Apply the unit's settings in the order that systemd.exec(5) gives. */
@@ -295,7 +356,7 @@ read_environment(json_t *state, json_t *values, const char *text)
 		end = strstr(path, " (ignore_errors=");
 		if (end != NULL) {
 			*end = '\0';
-			read_environment_file(state, values, path);
+			read_environment_files(state, values, path);
 			(void)json_object_set_new(state, "environment_files",
 			    json_true());
 		}

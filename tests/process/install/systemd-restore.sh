@@ -89,7 +89,7 @@ await 60 "the operator's repair" generate n1
 
 # An environment file overrides every Environment line.
 put n1 /etc/ollama.env "$bad"
-edit Environment=OLLAMA_NUM_PARALLEL=1 EnvironmentFile=/etc/ollama.env
+edit Environment=OLLAMA_NUM_PARALLEL=1 'EnvironmentFile=/etc/ollama*.env'
 restore "OLLAMA_NUM_PARALLEL=1 (now 300)"
 put n1 /etc/ollama.env "$bad" OLLAMA_KEEP_ALIVE=9m
 reboot_machine n1

@@ -302,6 +302,21 @@ upgrade_is_reported_once_it_matters(void)
 	CU_ASSERT_STRING_EQUAL(changes[0].text, "/lib/a.so was removed");
 }
 
+/* Build the state of a unit whose environment file has this text. */
+static json_t *
+environment_state(const char *text)
+{
+	char path[32], properties[128];
+	json_t *state;
+
+	write_file(path, text);
+	snprintf(properties, sizeof(properties),
+	    "EnvironmentFiles=%s (ignore_errors=yes)\n", path);
+	state = unit_state(properties);
+	unlink(path);
+	return state;
+}
+
 static void
 environment_files_have_the_syntax_of_systemd(void)
 {
@@ -310,21 +325,21 @@ environment_files_have_the_syntax_of_systemd(void)
 		"a stray \" line\nOLLAMA_NUM_PARALLEL=64",
 		"OLLAMA_NUM_PARALLEL = 64\t\r\n",
 		"OLLAMA_NUM_PARALLEL=6\\\n4\n",
+		"OLLAMA_NUM_PARALLEL=64\\\r\nA=1\n",
+		"OLLAMA_NUM_PARALLEL=64\\",
+		"OLLAMA_NUM_PARALLEL=\"64\\",
+		"# a comment\rOLLAMA_NUM_PARALLEL=64\r",
+		"=\"\nOLLAMA_NUM_PARALLEL=64\n",
 		"A=\"\\\"\nB='\"\nOLLAMA_NUM_PARALLEL='6' \"4\"\n",
 	};
-	char path[32], properties[128];
 	json_t *state;
 
 	for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
-		write_file(path, texts[i]);
-		snprintf(properties, sizeof(properties),
-		    "EnvironmentFiles=%s (ignore_errors=no)\n", path);
-		state = unit_state(properties);
+		state = environment_state(texts[i]);
 		CU_ASSERT_STRING_EQUAL(json_get_text(json_object_get(
 		    json_object_get(state, STATE_DEFINITION),
 		    "v:OLLAMA_NUM_PARALLEL"), "value"), "64");
 		json_decref(state);
-		unlink(path);
 	}
 }
 
@@ -348,6 +363,40 @@ long_list_of_restored_settings_keeps_its_advice(void)
 	json_decref(record.object);
 }
 
+static void
+only_assignments_that_systemd_accepts_count(void)
+{
+	static const struct {
+		const char	*former, *present;
+		size_t		 count;
+	} cases[] = {
+		{ "A=1\n", "A=1\nexport OLLAMA_NUM_PARALLEL=64\n2B=1\n", 0 },
+		{ "A=1\n", "A=1\n# caf\xe9\n", 0 },
+		{ "", "GOMAXPROCS=1\nA=caf\xe9\n", 0 },
+		{ "A=\"b \"\n", "A=b\\  \n", 0 },
+		{ "A=1\n", "A=1\n_b2=1\n", 1 },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
+		CU_ASSERT_EQUAL(compare(environment_state(cases[i].former),
+		    environment_state(cases[i].present)), cases[i].count);
+}
+
+static void
+environment_files_may_be_patterns(void)
+{
+	char path[32], properties[128];
+
+	write_file(path, "OLLAMA_NUM_PARALLEL=64\n");
+	snprintf(properties, sizeof(properties),
+	    "EnvironmentFiles=%s* (ignore_errors=no)\n", path);
+	CU_ASSERT_EQUAL(compare_units("Environment=OLLAMA_NUM_PARALLEL=1\n",
+	    properties), 1);
+	CU_ASSERT(str_has_prefix(changes[0].text,
+	    "OLLAMA_NUM_PARALLEL changed from 1 to 64"));
+	unlink(path);
+}
+
 static const struct suite_test tests[] = {
 	{ "changes of units are described", changes_of_units_are_described },
 	{ "noise is no change", noise_is_no_change },
@@ -369,6 +418,10 @@ static const struct suite_test tests[] = {
 	    upgrade_is_reported_once_it_matters },
 	{ "environment files have the syntax of systemd",
 	    environment_files_have_the_syntax_of_systemd },
+	{ "only assignments that systemd accepts count",
+	    only_assignments_that_systemd_accepts_count },
+	{ "environment files may be patterns",
+	    environment_files_may_be_patterns },
 	{ "a long list of restored settings keeps its advice",
 	    long_list_of_restored_settings_keeps_its_advice },
 };
