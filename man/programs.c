@@ -297,19 +297,18 @@ is_command(const char *name)
 
 /* Print a verb if the console accepts it and has no command of that name. */
 static void
-verb_console(const char *name, const char *arguments, const char *method,
-    const char *help)
+verb_console(const struct verb *verb)
 {
-	/*
-	 * The console omits file, offline and raw API verbs; see verb_line.c.
-	 */
-	if (is_command(name) || strncmp(arguments, "file", 4) == 0 ||
-	    strcmp(method, "ANY") == 0 || strcmp(method, "NONE") == 0)
+	/* These conditions match console/ui/state/command_table.c. */
+	if (is_command(verb->name) || verb->id == VERB_CONFIG_GET ||
+	    strncmp(verb->arguments, "file", 4) == 0 ||
+	    strcmp(verb->method, "ANY") == 0 ||
+	    strcmp(verb->method, "NONE") == 0)
 		return;
-	mdoc_item("Cm", name);
-	verb_arguments(arguments);
+	mdoc_item("Cm", verb->name);
+	verb_arguments(verb->arguments);
 	putchar('\n');
-	mdoc_sentence(help);
+	mdoc_sentence(verb->help);
 }
 
 static void
@@ -317,8 +316,7 @@ verbs_console(void)
 {
 	puts(".Bl -tag -width Ds");
 	for (size_t i = 0; i < VERBS; i++)
-		verb_console(verbs[i].name, verbs[i].arguments, verbs[i].method,
-		    verbs[i].help);
+		verb_console(&verbs[i]);
 	puts(".El");
 }
 
