@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,6 +22,7 @@
 #include "effector/journal.h"
 #include "effector/socket.h"
 #include "lib/clock.h"
+#include "lib/file.h"
 #include "lib/str.h"
 #include "process/child_configuration.h"
 #include "process/child_loop.h"
@@ -345,11 +347,31 @@ handle_probe(struct effector *effector, const struct effector_message *message)
 		log_warnx("cannot start the probe for %s", message->op);
 }
 
+/* Remove the marker first, so that it never applies to the new log's tokens. */
+static void
+rewind_if_log_replaced(struct effector *effector)
+{
+	char path[PATH_MAX], text[32];
+	int error;
+
+	snprintf(path, sizeof(path), "%s/" JOURNAL_REWIND,
+	    effector->options->state_directory);
+	if (file_read_text(path, O_NOFOLLOW | O_NONBLOCK, text,
+	    sizeof(text)) <= 0 || unlink(path) != 0)
+		return;
+	(void)file_sync_name(path);
+	error = journal_rewind(&effector->journal, strtoll(text, NULL, 10));
+	if (error != 0)
+		log_journal_error("cannot forget the tokens of the old log",
+		    error);
+}
+
 static void
 handle_message(void *context, const struct effector_message *message)
 {
 	struct effector *effector = context;
 
+	rewind_if_log_replaced(effector);
 	switch (message->type) {
 	case EFFECTOR_DISPATCH:
 		handle_dispatch(effector, message);

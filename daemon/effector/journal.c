@@ -333,3 +333,16 @@ journal_forget(struct journal *journal, struct job *job)
 	return lseek(journal->fd, 0, SEEK_END) > COMPACT_BYTES ?
 	    rewrite(journal) : 0;
 }
+
+int
+journal_rewind(struct journal *journal, int64_t index)
+{
+	size_t i;
+
+	for (i = 0; i < journal->fence_count; i++)
+		journal->fences[i].token = MIN(journal->fences[i].token, index);
+	for (i = journal->job_count; i-- > 0;)
+		if (journal->jobs[i].message.token > index)
+			remove_job(journal, &journal->jobs[i]);
+	return rewrite(journal);
+}

@@ -20,6 +20,11 @@
 #define JOURNAL_BYTES_MAX	(16 * 1024 * 1024)
 #define JOURNAL_JOBS_MAX	64
 #define JOURNAL_FENCES_MAX	256
+/*
+ * Whoever replaces the node's log writes this file in the state directory.  It
+ * holds the last index that the two logs have in common; see journal_rewind().
+ */
+#define JOURNAL_REWIND		"effector.rewind"
 
 enum job_state {
 	JOB_ACCEPTED,
@@ -76,5 +81,10 @@ int	journal_finish(struct journal *journal, struct job *job,
 int	journal_bar(struct journal *journal, const char *target, int64_t token);
 /* Remove the job, and compact a large file.  The pointer becomes invalid. */
 int	journal_forget(struct journal *journal, struct job *job);
+/*
+ * Forget all tokens above a log index, because a new log will use them again.
+ * This invalidates pointers to jobs, and takes effect even after a write error.
+ */
+int	journal_rewind(struct journal *journal, int64_t index);
 
 #endif

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "effector/journal.h"
 #include "join/settle.h"
 #include "lib/file.h"
 #include "lib/util.h"
@@ -60,9 +61,11 @@ static int
 set_log_aside(const char *directory, const char *ending, char log[PATH_MAX])
 {
 	char path[PATH_MAX], aside[PATH_MAX];
-	int error = 0;
+	int error;
 	size_t i;
 
+	path_of(directory, JOURNAL_REWIND, path);
+	error = file_save(path, 0600, &(struct file_piece){ "0\n", 2 }, 1);
 	for (i = 0; error == 0 && i < ARRAY_SIZE(kept); i++) {
 		path_of(directory, kept[i], path);
 		error = ignore_missing(file_set_aside(path, ending,

@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "core/state/shared_marks.h"
+#include "effector/journal.h"
 #include "lib/str.h"
 #include "process/child.h"
 #include "process/log.h"
@@ -289,13 +290,19 @@ report_log_set_aside(struct shared *shared, const char *why, const char *aside)
 static int
 set_log_aside(struct shared *shared, const char *why)
 {
-	char directory[PATH_MAX], aside[PATH_MAX];
+	char directory[PATH_MAX], aside[PATH_MAX], index[32];
 	struct consensus_text diagnostic = { "" };
 	uint64_t id;
 	int error;
 
+	/* After a restore, the effector has seen tokens of later entries. */
+	snprintf(index, sizeof(index), "%" PRId64 "\n",
+	    state_meta(shared->current)->applied_index);
+	error = mark_write(shared, JOURNAL_REWIND, index);
 	mark_path(shared, "cluster", directory);
-	error = consensus_set_aside(directory, "damaged", aside, &diagnostic);
+	if (error == 0)
+		error = consensus_set_aside(directory, "damaged", aside,
+		    &diagnostic);
 	if (error == 0)
 		error = mark_set(shared, MARK_INCOMPLETE);
 	if (error == 0)

@@ -138,6 +138,7 @@ is_in_the_cluster(void)
 	CU_ASSERT_FALSE(is_there("cluster/log"));
 	CU_ASSERT_FALSE(is_there("cluster/log.incomplete"));
 	CU_ASSERT_FALSE(is_there("cluster/joining"));
+	CU_ASSERT_TRUE(holds("effector.rewind", "0"));
 	/* Files that belong to the machine stay in place. */
 	CU_ASSERT_TRUE(holds("config.confirmed", "config.confirmed"));
 }
