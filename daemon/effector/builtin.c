@@ -160,6 +160,9 @@ run_hook(char **argv, char *path)
 	char *words[] = { path, argv[ACT_NODE], argv[ACT_ID], argv[ACT_TOKEN],
 		argv[ACT_TARGET], argument_of(argv, &input), NULL };
 	const struct rlimit none = { 0, 0 };
+	/* From a probe, a refusal means that the operation had no effect. */
+	int failure = strcmp(argv[ACT_HOW], "--probe") == 0 ?
+	    STEP_CODE_UNKNOWN : STEP_CODE_REFUSED;
 
 	(void)umask(077);
 	(void)setrlimit(RLIMIT_CORE, &none);
@@ -171,10 +174,9 @@ run_hook(char **argv, char *path)
 	    setenv("DROVER_TARGET", argv[ACT_TARGET], 1) != 0 ||
 	    setenv("DROVER_ARGUMENT", words[5], 1) != 0 ||
 	    chdir("/") != 0)
-		exit(builtin_report(STEP_CODE_REFUSED, "%s", strerror(errno)));
+		exit(builtin_report(failure, "%s", strerror(errno)));
 	execv(path, words);
-	exit(builtin_report(STEP_CODE_REFUSED, "%s: %s", path,
-	    strerror(errno)));
+	exit(builtin_report(failure, "%s: %s", path, strerror(errno)));
 }
 
 /* Run the restart hook, then verify that the server works. */

@@ -16,6 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "effector/log_request.h"
 #include "effector/message.h"
 #include "rules/plan.h"
 #include "tests/unit/scratch.h"
@@ -488,6 +489,18 @@ restart_hook_needs_no_configured_backend(void)
 	end();
 }
 
+static void
+broken_probe_gives_unknown_result(void)
+{
+	begin();
+	write_file("hooks/gpu.reset.probe", "#!/nonexistent\n", 0700);
+	carry_out("exit 30");
+	say(EFFECTOR_PROBE);
+	hear(EFFECTOR_PROBED);
+	CU_ASSERT_EQUAL(heard.code, STEP_CODE_UNKNOWN);
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "a hook's result is reported", hook_result_reported },
 	{ "a hook gets the documented input", hook_gets_documented_input },
@@ -505,6 +518,8 @@ static const struct suite_test tests[] = {
 	    children_of_late_hook_killed },
 	{ "a restart hook needs no configured backend",
 	    restart_hook_needs_no_configured_backend },
+	{ "a broken probe gives an unknown result",
+	    broken_probe_gives_unknown_result },
 };
 
 SUITE_MAIN("effector-process", tests)
