@@ -105,7 +105,8 @@ socket_open(struct effector_socket *socket, uv_loop_t *loop,
 	socket->server.data = context;
 	error = bind_server(socket, path, status.st_gid);
 	if (error == 0)
-		error = uv_listen((uv_stream_t *)&socket->server, 4, connects);
+		error = uv_listen((uv_stream_t *)&socket->server, SOMAXCONN,
+		    connects);
 	if (error != 0)
 		log_warnx("%s: %s", path, uv_strerror(error));
 	return error;

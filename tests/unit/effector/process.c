@@ -501,6 +501,28 @@ broken_probe_gives_unknown_result(void)
 	end();
 }
 
+/* In one tick, the core makes two queries for each of eight backends. */
+static void
+burst_of_queries_is_queued(void)
+{
+	struct sockaddr_un address = { .sun_family = AF_UNIX };
+
+	begin();
+	carry_out("exit 0");
+	snprintf(address.sun_path, sizeof(address.sun_path), "%s/run/%s",
+	    place, LOG_SOCKET);
+	kill(effector, SIGSTOP);
+	CU_ASSERT_EQUAL(waitpid(effector, NULL, WUNTRACED), effector);
+	for (int i = 0; i < 16; i++) {
+		int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0);
+
+		CU_ASSERT_EQUAL(connect(fd, (struct sockaddr *)&address,
+		    sizeof(address)), 0);
+		close(fd);
+	}
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "a hook's result is reported", hook_result_reported },
 	{ "a hook gets the documented input", hook_gets_documented_input },
@@ -520,6 +542,7 @@ static const struct suite_test tests[] = {
 	    restart_hook_needs_no_configured_backend },
 	{ "a broken probe gives an unknown result",
 	    broken_probe_gives_unknown_result },
+	{ "a burst of queries is queued", burst_of_queries_is_queued },
 };
 
 SUITE_MAIN("effector-process", tests)
