@@ -17,6 +17,8 @@
 #include "collect/process_table.h"
 #include "collect/socket_diag.h"
 #include "config/backend_kind.h"
+#include "lib/clock.h"
+#include "lib/util.h"
 #include "process/child.h"
 #include "replica/model_name.h"
 
@@ -257,11 +259,17 @@ family_runner(struct supervised_child *runner, pid_t server, const char *model)
 size_t
 family_end(const struct family *family)
 {
+	int64_t end_ms = clock_ms(CLOCK_MONOTONIC) + SUPERVISED_KILL_MS;
 	size_t count = 0, i;
 
 	for (i = 0; i < family->count; i++)
 		if (supervised_lives(&family->members[i]) &&
 		    kill(family->members[i].pid, SIGKILL) == 0)
 			count++;
+	for (i = 0; i < family->count; i++) {
+		int64_t left_ms = end_ms - clock_ms(CLOCK_MONOTONIC);
+
+		(void)supervised_ends(&family->members[i], MAX(left_ms, 0));
+	}
 	return count;
 }

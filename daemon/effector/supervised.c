@@ -21,7 +21,6 @@
 #include "process/log.h"
 
 #define BOOT_ID		"/proc/sys/kernel/random/boot_id"
-#define KILL_WAIT_MS	5000
 
 static int
 read_boot(char boot[40])
@@ -128,7 +127,8 @@ supervised_ends(const struct supervised_child *child, int64_t wait_ms)
 	slot.fd = (int)syscall(SYS_pidfd_open, child->pid, 0);
 	if (slot.fd == -1)
 		return !supervised_lives(child);
-	if (supervised_lives(child))
+	/* A process is a zombie while its other threads free its resources. */
+	if (supervised_lives(child) || read_start(child->pid) == 0)
 		(void)poll(&slot, 1, (int)wait_ms);
 	close(slot.fd);
 	return !supervised_lives(child);
@@ -152,7 +152,7 @@ supervised_stop(const struct supervised_child *child, int64_t grace_ms)
 	if (supervised_ends(child, grace_ms))
 		return 0;
 	(void)kill(whom, SIGKILL);
-	return supervised_ends(child, KILL_WAIT_MS) ? 0 : -ETIMEDOUT;
+	return supervised_ends(child, SUPERVISED_KILL_MS) ? 0 : -ETIMEDOUT;
 }
 
 int

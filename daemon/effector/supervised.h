@@ -14,6 +14,8 @@
 
 /* Size above which the log of a server is rotated. */
 #define SUPERVISED_LOG_BYTES	(16L * 1024 * 1024)
+/* Time to wait for a process to exit after SIGKILL. */
+#define SUPERVISED_KILL_MS	5000
 
 struct supervised_child {
 	pid_t		pid;
@@ -95,7 +97,10 @@ void	family_orphans(struct family *family, pid_t server);
  */
 int	family_runner(struct supervised_child *runner, pid_t server,
 	    const char *model);
-/* Send SIGKILL to the members that are still alive.  Returns their number. */
+/*
+ * Kill the members that are still alive, and return their number.  This waits
+ * up to SUPERVISED_KILL_MS for all members to release their ports and memory.
+ */
 size_t	family_end(const struct family *family);
 
 #endif

@@ -5,10 +5,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
+#include <poll.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -556,6 +560,61 @@ required_model_stays_loaded(void)
 	CU_ASSERT_EQUAL(keep_alive, 0);
 }
 
+static void *
+exit_later(void *unused)
+{
+	(void)unused;
+	(void)poll(NULL, 0, 200);
+	_exit(0);
+}
+
+static void
+server_exits_with_its_last_thread(void)
+{
+	struct supervised_child child;
+	pthread_t thread;
+	int gate[2];
+	char byte;
+	pid_t pid;
+
+	CU_ASSERT_EQUAL_FATAL(pipe(gate), 0);
+	pid = fork();
+	CU_ASSERT_TRUE_FATAL(pid >= 0);
+	if (pid == 0) {
+		close(gate[1]);
+		if (read(gate[0], &byte, 1) == 0 &&
+		    pthread_create(&thread, NULL, exit_later, NULL) == 0)
+			(void)syscall(SYS_exit, 0);
+		_exit(1);
+	}
+	CU_ASSERT_EQUAL(supervised_of_pid(&child, pid), 0);
+	close(gate[0]);
+	close(gate[1]);
+	while (supervised_lives(&child))
+		(void)poll(NULL, 0, 1);
+	CU_ASSERT_TRUE(supervised_ends(&child, 60000));
+	CU_ASSERT_EQUAL(waitpid(pid, NULL, WNOHANG), pid);
+}
+
+static void
+killed_leftovers_have_exited(void)
+{
+	struct family family = { .count = 4 };
+
+	for (size_t i = 0; i < family.count; i++) {
+		pid_t pid = fork();
+
+		CU_ASSERT_TRUE_FATAL(pid >= 0);
+		if (pid == 0)
+			_exit(poll(NULL, 0, 60000));
+		CU_ASSERT_EQUAL(supervised_of_pid(&family.members[i], pid), 0);
+	}
+	CU_ASSERT_EQUAL(family_end(&family), family.count);
+	for (size_t i = family.count; i-- > 0;)
+		CU_ASSERT_TRUE(waitpid(family.members[i].pid, NULL,
+		    WNOHANG) > 0);
+}
+
 static const struct suite_test tests[] = {
 	{ "a message survives a round trip", message_round_trip },
 	{ "lines may arrive in any pieces", lines_may_arrive_in_any_pieces },
@@ -578,6 +637,9 @@ static const struct suite_test tests[] = {
 	{ "a command with an ephemeral port is still starting",
 	    command_with_ephemeral_port_is_still_starting },
 	{ "a required model stays loaded", required_model_stays_loaded },
+	{ "a server exits with its last thread",
+	    server_exits_with_its_last_thread },
+	{ "killed leftovers have exited", killed_leftovers_have_exited },
 };
 
 SUITE_MAIN("effector", tests)
