@@ -472,6 +472,7 @@ runbook_certificates() {
 }
 
 runbook_backup() {
+	local restore
 	add_node n1
 	seat=--plain add_node n2
 	ctl n1 note n1 'before the backup'
@@ -483,7 +484,12 @@ runbook_backup() {
 	mkdir -m 700 try
 	follow_to audit state.mended
 	stop_node n1
-	confirmation=yes follow_to restore
+	# The command for a single node is refused until n1 leaves its cluster.
+	restore=${commands[0]}
+	expected_status=3 confirmation=yes step 'belongs to a cluster'
+	follow_to 'droverd leave'
+	commands=("$restore" "${commands[@]}")
+	confirmation=yes step 'restored .*state.db from'
 	follow_to --yes
 	run_node n1
 	await_leader n1
