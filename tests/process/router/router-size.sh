@@ -15,6 +15,10 @@ for i in 1 2 3 4; do
 done
 # shellcheck disable=SC2034 # for cluster-library.sh
 routers=yes
+# Five samples a second of this many models would leave the core no time to
+# respond on a busy machine, so use the default interval.
+# shellcheck disable=SC2034 # for cluster-library.sh
+collect_interval=1s
 found_cluster "${backends[@]}"
 # shellcheck disable=SC2034 # for cluster-library.sh
 seat=--plain
