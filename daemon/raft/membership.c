@@ -312,6 +312,12 @@ choose_successor(struct consensus *consensus)
 	return chosen;
 }
 
+bool
+consensus_is_transferring(const struct consensus *consensus)
+{
+	return consensus->transferring;
+}
+
 int
 consensus_transfer(struct consensus *consensus, uint64_t id,
     consensus_finished *done, void *context)

@@ -65,6 +65,9 @@ int	consensus_assign(struct consensus *consensus, uint64_t id,
 int	consensus_remove(struct consensus *consensus, uint64_t id,
 	    consensus_finished *done, void *context);
 
+/* Return true from consensus_transfer() until its callback runs. */
+bool	consensus_is_transferring(const struct consensus *consensus);
+
 /*
  * Take a snapshot and discard the entries before it, so that a new server
  * receives the snapshot instead.  Returns -EPERM unless this is a cluster of

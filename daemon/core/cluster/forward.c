@@ -48,8 +48,11 @@ cluster_forward_is_local(const struct cluster *cluster, enum api_scope scope)
 		return false;
 	if (!cluster_is_joined(cluster))
 		return true;
-	return scope == API_SCOPE_LEADER ? shared_leads(cluster->shared) :
-	    cluster->hello.has_log;
+	if (scope != API_SCOPE_LEADER)
+		return cluster->hello.has_log;
+	/* A transfer blocks the log, so commands wait for its outcome. */
+	return shared_leads(cluster->shared) &&
+	    !consensus_is_transferring(cluster->shared->consensus);
 }
 
 /*

@@ -59,6 +59,23 @@ for path in authority join certificate caller; do
 	    >/dev/null || fail "cluster/$path is not protected"
 done
 
+# Commands wait while the leader tries to transfer its leadership.  The attempt
+# lasts for one election timeout, because n2 is frozen.
+await 30 "n1 is the leader" \
+    output_has '^n1 is the leader$' ctl n3 cluster transfer n1
+core=$(pgrep -P "$(pid_of_node n2)" -x drover-core)
+kill -STOP "$core"
+start transfer ctl n1 cluster transfer n2
+transfer=$last
+await 30 "the transfer to start" has n1 audit \
+    'any(.audit[]; .verb == "cluster.transfer" and .object == "node/n2")'
+start forwarded ctl n3 note n3 "forwarded during a transfer"
+ctl n1 note n1 "during a transfer" >/dev/null ||
+    fail "the leader refused an action during a transfer"
+wait "$last" || fail "a forwarded action failed during a transfer"
+wait "$transfer" || true
+kill -CONT "$core"
+
 # No request fails when leadership is transferred or the leader is killed.  A
 # transfer is abandoned if n2 stalls for one election timeout.  With a longer
 # timeout, cluster-audit.sh checks that the first attempt succeeds.
