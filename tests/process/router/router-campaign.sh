@@ -43,9 +43,11 @@ for i in 1 2 3; do
 done
 started="$started $under"
 
+# pick VARIABLE WORD...: assign a random word.  A subshell would lose the seed.
 pick() {
-	shift $((RANDOM % $#))
-	echo "$1"
+	local variable=$1
+	shift $((1 + RANDOM % ($# - 1)))
+	printf -v "$variable" %s "$1"
 }
 # kill_process NODE NAME: kill a child of droverd, which restarts it.
 kill_process() {
@@ -58,9 +60,9 @@ RANDOM=$seed
 kills=0
 end=$((SECONDS + seconds - 10))
 while [ "$SECONDS" -lt "$end" ]; do
-	i=$(pick 1 2 3)
+	pick i 1 2 3
 	# shellcheck disable=SC2086
-	act=$(pick $acts)
+	pick act $acts
 	echo "$(cut -d' ' -f1 /proc/uptime) $act at n$i" >>"$work/acts"
 	case $act in
 	core)	kill_process n$i drover-core ;;
