@@ -131,15 +131,33 @@ recheck_home(struct api_exchange *exchange, const struct cluster_state *state)
 	}
 }
 
+/*
+ * Without the state, a user of an untrusted node can only be a viewer.  An
+ * account might grant more, so the refusal is one that invites a retry.
+ */
+static enum reply
+identify_without_accounts(struct api_exchange *exchange)
+{
+	struct peer *peer = &exchange->peer;
+
+	peer->home[0] = '\0';
+	if (peer->role > ROLE_VIEWER)
+		peer->role = ROLE_VIEWER;
+	if (exchange->match.route->role <= ROLE_VIEWER)
+		return REPLY_OK;
+	return pass_is_due(exchange) ? REPLY_NOT_LEADER : REPLY_STARTING;
+}
+
 enum reply
 rights_identify(struct api_exchange *exchange,
     const struct cluster_state *state)
 {
 	bool believed = rights_believe(exchange);
 
-	/* A node without the shared state has links only to members. */
-	if (state == NULL || exchange->peer.via == VIA_SYSTEM)
+	if (exchange->peer.via == VIA_SYSTEM || (state == NULL && believed))
 		return REPLY_OK;
+	if (state == NULL)
+		return identify_without_accounts(exchange);
 	if (!believed)
 		exchange->peer.home[0] = '\0';
 	if (exchange->request.token[0] != '\0')

@@ -69,7 +69,10 @@ const struct row_account *rights_account(const struct cluster_state *state,
 enum role rights_beyond(const struct api_exchange *exchange,
 	    const struct cluster_state *state, const char *user,
 	    enum role home);
-/* Identify the caller in exchange->peer.  Returns as caller_of_token() does. */
+/*
+ * Identify the caller in exchange->peer.  Returns as caller_of_token() does, or
+ * a temporary refusal if the result depends on a state that is NULL.
+ */
 enum reply rights_identify(struct api_exchange *exchange,
 	    const struct cluster_state *state);
 /*

@@ -37,8 +37,12 @@ identify(struct api_exchange *exchange, const char **detail)
 	if (provider->shared != NULL)
 		state = provider->shared(provider->context, &why, detail);
 	if (exchange->performed != NULL) {
+		enum reply reply = rights_identify(exchange, state);
+
+		if (reply == REPLY_STARTING)
+			return why;
 		*detail = "";
-		return rights_identify(exchange, state);
+		return reply;
 	}
 	if (exchange->peer.via == VIA_LOCAL && token[0] == '\0') {
 		*detail = "";

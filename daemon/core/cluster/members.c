@@ -173,6 +173,10 @@ cluster_trusts(struct cluster *cluster, const char *name)
 	size_t i, count = cluster_servers(cluster, servers);
 	const struct row_node *node;
 
+	/* Unlike other nodes, a member also has links to non-members. */
+	if (state == NULL && cluster->hello.has_log &&
+	    cluster->rosters.current == NULL)
+		return roster_address(cluster->rosters.saved, name) != NULL;
 	if (state == NULL)
 		return known != NULL && cluster_is_member(cluster, known);
 	node = state_node(state, name);

@@ -296,7 +296,31 @@ only_member_may_forward_for_non_member(void)
 	fixture_close(&fixture);
 }
 
+static void
+member_without_state_believes_no_role(void)
+{
+	static const char logs[] = "/api/v1/logs/ollama";
+	struct cluster_state *state;
+	struct fixture fixture;
+
+	open_to_n3(&fixture);
+	state = fixture.shared;
+	fixture.shared = NULL;
+	CU_ASSERT_EQUAL(ask(&fixture, REQUEST_GET, logs, &root, "", ""),
+	    REPLY_STARTING);
+	/* A viewer's request still reaches its handler, which wants a query. */
+	CU_ASSERT_EQUAL(ask(&fixture, REQUEST_GET, "/api/v1/history", &root,
+	    "", ""), REPLY_BAD_FIELD);
+	fixture.stranger = "";
+	CU_ASSERT_NOT_EQUAL(ask(&fixture, REQUEST_GET, logs, &root, "", ""),
+	    REPLY_STARTING);
+	fixture.shared = state;
+	fixture_close(&fixture);
+}
+
 static const struct suite_test tests[] = {
+	{ "a member without its state believes no role",
+	    member_without_state_believes_no_role },
 	{ "users can act on their own backends",
 	    users_can_act_on_own_backends },
 	{ "users can read unrestricted resources",

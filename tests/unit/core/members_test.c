@@ -305,7 +305,27 @@ vacant_raft_role_reported_once(void)
 	end();
 }
 
+static void
+member_without_state_trusts_only_roster(void)
+{
+	begin();
+	CU_ASSERT_PTR_NOT_NULL(peers_add(&cluster.peers, "n2"));
+	CU_ASSERT_PTR_NOT_NULL(peers_add(&cluster.peers, "n3"));
+	cluster.rosters.saved = json_pack("{s:[{s:s, s:s}]}", "members",
+	    "name", "n2", "address", "192.0.2.2:7433");
+	cluster.hello.has_log = true;
+	node.shared->catching_up = true;
+	CU_ASSERT_TRUE(cluster_trusts(&cluster, "n2"));
+	CU_ASSERT_FALSE(cluster_trusts(&cluster, "n3"));
+	node.shared->catching_up = false;
+	json_decref(cluster.rosters.saved);
+	peers_free(&cluster.peers);
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a member without its state trusts only the roster",
+	    member_without_state_trusts_only_roster },
 	{ "holding the CA key does not confer membership",
 	    holding_ca_key_does_not_confer_membership },
 	{ "candidates are not trusted if roles are scarce",
