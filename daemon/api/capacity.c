@@ -16,13 +16,11 @@
 #include "lib/str.h"
 #include "store/series_header.h"
 
-#define JOBS_MAX	16
 #define USUAL_S		(7ULL * 86400)
 #define AHEAD_MAX_S	(SEASON_AHEAD_MAX * (unsigned long long)SERIES_HOUR_S)
 
 struct capacity_job {
-	uv_work_t		 work;
-	struct capacity_job	*next;
+	struct api_job		 queued;
 	struct api_exchange	*exchange;
 	struct api_view		 view; /* used only by the worker thread */
 	/* Node name, or "" for all nodes. */
@@ -133,9 +131,9 @@ read_nodes(struct capacity_job *job)
  * link that the recorder creates next to the segments.
  */
 static void
-on_work(uv_work_t *work)
+on_work(void *context)
 {
-	struct capacity_job *job = work->data;
+	struct capacity_job *job = context;
 	const char *path = job->view.path;
 	char directory[sizeof(job->view.path) + 8];
 	struct outlook *outlook = NULL;
@@ -155,35 +153,13 @@ on_work(uv_work_t *work)
 	free(job->query.nodes);
 }
 
-static void	on_done(uv_work_t *work, int status);
-
 static void
-on_no_work(uv_work_t *work)
+on_done(void *context, bool ran)
 {
-	((struct capacity_job *)work->data)->error = -ECANCELED;
-}
+	struct capacity_job *job = context;
 
-static void
-start_next(struct api *api)
-{
-	struct capacity_job *job = api->capacity_jobs;
-	bool awaited = !api->stopping && (job->exchange->connection != NULL ||
-	    job->exchange->performed != NULL);
-
-	(void)uv_queue_work(api->loop, &job->work, awaited ? on_work :
-	    on_no_work, on_done);
-}
-
-static void
-on_done(uv_work_t *work, int status)
-{
-	struct capacity_job *job = work->data;
-	struct api *api = job->exchange->api;
-
-	(void)status;
-	api->capacity_jobs = job->next;
-	if (job->next != NULL)
-		start_next(api);
+	if (!ran)
+		job->error = -ECANCELED;
 	if (job->body != NULL)
 		exchange_reply(job->exchange, REPLY_OK, job->body);
 	else if (job->error == 0 && !job->query.whole)
@@ -194,7 +170,6 @@ on_done(uv_work_t *work, int status)
 		exchange_refuse(job->exchange, REPLY_INTERNAL,
 		    strerror(-job->error));
 	free(job);
-	api_handle_closed(api);
 }
 
 /* Parse the query.  Returns false after refusing the request. */
@@ -226,25 +201,20 @@ void
 resource_capacity(struct api_exchange *exchange)
 {
 	struct api *api = exchange->api;
-	struct capacity_job asked = { .exchange = exchange }, *job = NULL;
-	struct capacity_job **end = &api->capacity_jobs;
-	int waiting = 0;
+	struct capacity_job asked = { .exchange = exchange }, *job;
 
 	if (!parse_query(exchange, &asked))
 		return;
-	for (; *end != NULL; end = &(*end)->next)
-		waiting++;
-	if (waiting >= JOBS_MAX || (job = malloc(sizeof(*job))) == NULL) {
-		exchange_refuse(exchange, REPLY_BUSY, "");
-		return;
+	job = malloc(sizeof(*job));
+	if (job != NULL) {
+		*job = asked;
+		job->queued = (struct api_job){ .context = job, .run = on_work,
+			.done = on_done, .exchange = exchange };
+		job->query.whole = job->node[0] == '\0';
+		memcpy(job->view.path, api->view.path, sizeof(job->view.path));
+		if (api_job_add(api, API_QUEUE_CAPACITY, &job->queued))
+			return;
 	}
-	*job = asked;
-	job->work.data = job;
-	job->query.whole = job->node[0] == '\0';
-	memcpy(job->view.path, api->view.path, sizeof(job->view.path));
-	*end = job;
-	/* Keep the API alive until the job completes. */
-	api->handles++;
-	if (waiting == 0)
-		start_next(api);
+	free(job);
+	exchange_refuse(exchange, REPLY_BUSY, "");
 }

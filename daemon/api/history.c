@@ -22,14 +22,11 @@
 #include "store/recorder_message.h"
 #include "store/series_traffic.h"
 
-/* One member reads for the consoles of all nodes. */
-#define JOBS_MAX	128
 /* Latest accepted time, chosen so that it fits in 64 bits as nanoseconds. */
 #define TIME_MAX	9000000000ULL
 
 struct history_job {
-	uv_work_t		 work;
-	struct history_job	*next;
+	struct api_job		 queued;
 	struct gather_source	*source;
 	char			 directory[API_PATH_BYTES];
 	char			 node[ENTRY_NAME_MAX + 1], object[128];
@@ -129,9 +126,9 @@ add_coverage(const struct history_query *query, json_t *body)
 }
 
 static void
-on_work(uv_work_t *work)
+on_work(void *context)
 {
-	struct history_job *job = work->data;
+	struct history_job *job = context;
 	bool shared = history_merge_is_shared(&job->query);
 
 	if (history_needs_flush(&job->query))
@@ -147,16 +144,11 @@ on_work(uv_work_t *work)
 }
 
 static void
-on_done(uv_work_t *work, int status)
+on_done(void *context, bool ran)
 {
-	struct history_job *job = work->data;
-	struct api *api = job->source->gather->api;
+	struct history_job *job = context;
 
-	(void)status;
-	api->history_jobs = job->next;
-	if (job->next != NULL)
-		(void)uv_queue_work(api->loop, &job->next->work, on_work,
-		    on_done);
+	(void)ran;
 	if (job->error == -ENOENT || job->error == -EINVAL)
 		job->error = 0;
 	if (job->error != 0)
@@ -168,21 +160,14 @@ static void
 read_local(struct gather_source *source)
 {
 	struct history_job *job = source->gather->context;
-	struct api *api = source->gather->api;
-	struct history_job **end = &api->history_jobs;
-	int waiting = 0;
 
-	for (; *end != NULL; end = &(*end)->next)
-		waiting++;
-	if (waiting >= JOBS_MAX) {
-		job->error = -EBUSY;
-		gather_deliver(source, NULL);
-		return;
-	}
 	job->source = source;
-	job->work.data = *end = job;
-	if (waiting == 0)
-		(void)uv_queue_work(api->loop, &job->work, on_work, on_done);
+	job->queued = (struct api_job){ .context = job, .run = on_work,
+		.done = on_done };
+	if (api_job_add(source->gather->api, API_QUEUE_HISTORY, &job->queued))
+		return;
+	job->error = -EBUSY;
+	gather_deliver(source, NULL);
 }
 
 /* Return true if the source is the first one that could have responded. */

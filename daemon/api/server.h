@@ -12,6 +12,7 @@
 
 #include "api/api.h"
 #include "api/exchange.h"
+#include "api/jobs.h"
 #include "api/peer.h"
 #include "api/request.h"
 #include "api/view.h"
@@ -66,9 +67,8 @@ struct api {
 	struct api_view		 view;
 	/* Requests waiting for events. */
 	struct api_exchange		*waiters;
-	/* Queued forecasts; only the first is running. */
-	struct capacity_job	*capacity_jobs;
-	struct history_job	*history_jobs;	/* queued history requests */
+	/* Only the first job of each queue is running. */
+	struct api_job		*jobs[API_QUEUES];
 	struct api_origin	*origins;
 	size_t			 origin_count;
 	size_t			 origin_room;

@@ -18,7 +18,7 @@
 #define KEY_BYTES	(ROUTE_NAME_BYTES + 8)
 
 struct trace_search {
-	uv_work_t	 work;
+	struct api_job	 queued;
 	struct api_exchange	*exchange;
 	char		 path[API_PATH_BYTES + 16];
 	char		 id[ROUTE_NAME_BYTES];
@@ -75,9 +75,9 @@ out:
 }
 
 static void
-on_work(uv_work_t *work)
+on_work(void *context)
 {
-	struct trace_search *search = work->data;
+	struct trace_search *search = context;
 	char previous[sizeof(search->path) + 4];
 
 	search->line = trace_line(search->path, search->id);
@@ -125,18 +125,20 @@ trace_own_node(struct api_exchange *exchange, char node[ENTRY_NAME_MAX + 1])
 }
 
 static void
-on_done(uv_work_t *work, int status)
+on_done(void *context, bool ran)
 {
-	struct trace_search *search = work->data;
+	struct trace_search *search = context;
 	struct api_exchange *exchange = search->exchange;
 	char node[ENTRY_NAME_MAX + 1];
-	json_t *entry = status != 0 || search->line == NULL ? NULL :
+	json_t *entry = search->line == NULL ? NULL :
 	    json_loads(search->line, 0, NULL);
 
 	/* The client may have disconnected, and the server may have stopped. */
 	if (exchange->connection == NULL && exchange->performed == NULL) {
 		json_decref(entry);
 		exchange_free(exchange);
+	} else if (!ran) {
+		exchange_refuse(exchange, REPLY_STARTING, "");
 	} else if (entry == NULL) {
 		exchange_refuse(exchange, REPLY_NO_REQUEST,
 		    "not found in the tables or in this node's access log; try "
@@ -162,12 +164,13 @@ trace_find(struct api_exchange *exchange)
 		    exchange->match.name);
 		return;
 	}
-	search->work.data = search;
+	search->queued = (struct api_job){ .context = search, .run = on_work,
+		.done = on_done, .exchange = exchange };
 	search->exchange = exchange;
 	str_copy(search->path, sizeof(search->path), api->access_log);
 	str_copy(search->id, sizeof(search->id), exchange->match.name);
-	if (uv_queue_work(api->loop, &search->work, on_work, on_done) == 0)
+	if (api_job_add(api, API_QUEUE_REPORTS, &search->queued))
 		return;
 	free(search);
-	exchange_refuse(exchange, REPLY_INTERNAL, "");
+	exchange_refuse(exchange, REPLY_BUSY, "");
 }

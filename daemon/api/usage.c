@@ -36,7 +36,7 @@ static const char *const counters[] = {
 };
 
 struct usage_query {
-	uv_work_t		 work;
+	struct api_job		 queued;
 	struct api_exchange	*exchange;
 	struct usage_db		 db;
 	struct usage_range	 range;
@@ -48,14 +48,14 @@ struct usage_query {
 	char			*rows, *total;	/* JSON arrays */
 	void			*image;		/* a backup, or NULL */
 	size_t			 image_bytes;
-	uv_work_cb		 read;
+	void			(*read)(void *query);
 	void			(*respond)(struct usage_query *query);
 };
 
 static void
-read_rows(uv_work_t *work)
+read_rows(void *context)
 {
-	struct usage_query *query = work->data;
+	struct usage_query *query = context;
 
 	query->rows = usage_report_rows(&query->db, &query->range, query->by);
 	if (query->rows != NULL)
@@ -66,9 +66,9 @@ read_rows(uv_work_t *work)
 }
 
 static void
-read_curves(uv_work_t *work)
+read_curves(void *context)
 {
-	struct usage_query *query = work->data;
+	struct usage_query *query = context;
 
 	query->graph.model = query->model;
 	query->curves = usage_report_curves(&query->db, &query->graph);
@@ -79,9 +79,9 @@ read_curves(uv_work_t *work)
 
 /* The state is worth saving even if the counters cannot be read. */
 static void
-export_rows(uv_work_t *work)
+export_rows(void *context)
 {
-	struct usage_query *query = work->data;
+	struct usage_query *query = context;
 
 	if (!usage_db_export(&query->db, &query->image, &query->image_bytes))
 		log_warnx("cannot add usage.db to the backup: %s",
@@ -89,20 +89,22 @@ export_rows(uv_work_t *work)
 }
 
 static void
-on_rows(uv_work_t *work, int status)
+on_rows(void *context, bool ran)
 {
-	struct usage_query *query = work->data;
-	struct api *api = query->exchange->api;
+	struct usage_query *query = context;
 
-	(void)status;
-	query->respond(query);
+	if (ran) {
+		query->respond(query);
+	} else {
+		free(query->image);
+		exchange_refuse(query->exchange, REPLY_STARTING, "");
+	}
 	json_decref(query->body);
 	json_decref(query->curves);
 	json_decref(query->daily_nodes);
 	free(query->rows);
 	free(query->total);
 	free(query);
-	api_handle_closed(api);
 }
 
 static void
@@ -110,20 +112,21 @@ start_query(struct api_exchange *exchange, const struct usage_query *asked)
 {
 	struct usage_query *query = malloc(sizeof(*query));
 
-	if (query == NULL) {
-		json_decref(asked->body);
-		free(asked->image);
-		exchange_refuse(exchange, REPLY_INTERNAL, "out of memory");
-		return;
+	if (query != NULL) {
+		*query = *asked;
+		query->queued = (struct api_job){ .context = query,
+			.run = query->read, .done = on_rows,
+			.exchange = exchange };
+		query->exchange = exchange;
+		query->db.directory = exchange->api->state_directory;
+		if (api_job_add(exchange->api, API_QUEUE_REPORTS,
+		    &query->queued))
+			return;
 	}
-	*query = *asked;
-	query->work.data = query;
-	query->exchange = exchange;
-	query->db.directory = exchange->api->state_directory;
-	/* Keep the API alive until the callback runs. */
-	exchange->api->handles++;
-	(void)uv_queue_work(exchange->api->loop, &query->work, query->read,
-	    on_rows);
+	free(query);
+	json_decref(asked->body);
+	free(asked->image);
+	exchange_refuse(exchange, REPLY_BUSY, "");
 }
 
 static void

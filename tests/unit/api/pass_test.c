@@ -11,6 +11,7 @@
 #include "../loop_clock.h"
 #include "../suite.h"
 #include "api/passed.h"
+#include "api/server.h"
 #include "fixture.h"
 
 #define DRAIN	"/api/v1/nodes/n1/drain"
@@ -300,7 +301,7 @@ version_reports_cluster_and_local_roles(void)
 }
 
 static int
-perform(struct fixture *fixture, enum request_method method,
+perform_as(struct fixture *fixture, enum request_method method,
     const char *target, const struct peer *caller)
 {
 	struct api_request request = { .method = method };
@@ -350,7 +351,7 @@ large_response_needs_multipart_support(void)
 	}
 	CU_ASSERT_EQUAL(perform_for_older(&fixture, &root),
 	    REPLY_BODY_TOO_LARGE);
-	CU_ASSERT_EQUAL(perform(&fixture, REQUEST_GET, "/api/v1/notes",
+	CU_ASSERT_EQUAL(perform_as(&fixture, REQUEST_GET, "/api/v1/notes",
 	    &root), REPLY_OK);
 	fixture_close(&fixture);
 }
@@ -363,10 +364,10 @@ account_restricts_user_on_any_node(void)
 	struct fixture fixture;
 
 	fixture_open(&fixture, NULL);
-	CU_ASSERT_EQUAL(perform(&fixture, REQUEST_POST,
+	CU_ASSERT_EQUAL(perform_as(&fixture, REQUEST_POST,
 	    "/api/v1/nodes/n1/undrain", &ann), REPLY_STALE_FACTS);
 	fixture_account(&fixture, "ann", ROLE_VIEWER, 1);
-	CU_ASSERT_EQUAL(perform(&fixture, REQUEST_POST,
+	CU_ASSERT_EQUAL(perform_as(&fixture, REQUEST_POST,
 	    "/api/v1/nodes/n1/undrain", &ann), REPLY_ROLE);
 	fixture_close(&fixture);
 }
@@ -379,11 +380,11 @@ node_sends_internal_requests_as_itself(void)
 	struct fixture fixture;
 
 	fixture_open(&fixture, NULL);
-	CU_ASSERT_EQUAL(perform(&fixture, REQUEST_POST,
+	CU_ASSERT_EQUAL(perform_as(&fixture, REQUEST_POST,
 	    "/api/v1/nodes/n1/undrain", &node), REPLY_ROLE);
-	CU_ASSERT_EQUAL(perform(&fixture, REQUEST_GET, "/api/v1/accounts",
+	CU_ASSERT_EQUAL(perform_as(&fixture, REQUEST_GET, "/api/v1/accounts",
 	    &node), REPLY_ROLE);
-	CU_ASSERT_EQUAL(perform(&fixture, REQUEST_POST,
+	CU_ASSERT_EQUAL(perform_as(&fixture, REQUEST_POST,
 	    "/api/v1/cluster/caller", &node), REPLY_OK);
 	fixture_close(&fixture);
 }
@@ -413,10 +414,10 @@ forwarded_request_names_original_node(void)
 	struct pair pair;
 
 	open_with_plain(&pair);
-	CU_ASSERT_EQUAL(perform(&pair.here, REQUEST_POST,
+	CU_ASSERT_EQUAL(perform_as(&pair.here, REQUEST_POST,
 	    "/api/v1/nodes/n1/undrain", &root), REPLY_STALE_FACTS);
 	pair.there.stranger = "n3";
-	CU_ASSERT_EQUAL(perform(&pair.here, REQUEST_POST,
+	CU_ASSERT_EQUAL(perform_as(&pair.here, REQUEST_POST,
 	    "/api/v1/nodes/n1/undrain", &root), REPLY_ROLE);
 	CU_ASSERT_EQUAL(pair.here.passed, 2);
 	pair_close(&pair);
@@ -433,7 +434,7 @@ node_cannot_impersonate_another_node(void)
 
 	open_with_plain(&pair);
 	pair.there.stranger = "n3";
-	CU_ASSERT_EQUAL(perform(&pair.here, REQUEST_POST,
+	CU_ASSERT_EQUAL(perform_as(&pair.here, REQUEST_POST,
 	    "/api/v1/nodes/n1/undrain", &root), REPLY_ROLE);
 	CU_ASSERT_EQUAL(pair.here.passed, 1);
 	pair_close(&pair);
@@ -451,7 +452,7 @@ node_local_resources_not_forwarded(void)
 
 	fixture_open(&fixture, NULL);
 	for (i = 0; i < sizeof(targets) / sizeof(targets[0]); i++)
-		CU_ASSERT_EQUAL(perform(&fixture, REQUEST_GET, targets[i],
+		CU_ASSERT_EQUAL(perform_as(&fixture, REQUEST_GET, targets[i],
 		    &root), REPLY_NO_RESOURCE);
 	fixture_close(&fixture);
 }
@@ -466,12 +467,58 @@ users_cannot_send_internal_requests(void)
 	fixture_open(&fixture, NULL);
 	CU_ASSERT_EQUAL(ask(&fixture, "POST", "/api/v1/cluster/caller", "",
 	    "{}", "system"), REPLY_ROLE);
-	CU_ASSERT_EQUAL(perform(&fixture, REQUEST_POST,
+	CU_ASSERT_EQUAL(perform_as(&fixture, REQUEST_POST,
 	    "/api/v1/cluster/caller", &root), REPLY_ROLE);
 	fixture_close(&fixture);
 }
 
+static void
+count_response(void *count, const void *bytes, size_t length)
+{
+	(void)bytes;
+	(void)length;
+	++*(int *)count;
+}
+
+static void
+searches_and_reports_share_one_thread(void)
+{
+	static const char *const targets[] = { "/api/v1/requests/x",
+		"/api/v1/usage" };
+	const struct peer root = { .role = ROLE_ADMIN, .via = VIA_LOCAL,
+		.name = "root" };
+	struct api_request request = { .method = REQUEST_GET };
+	struct fixture fixture;
+	int responses = 0;
+	const char *why;
+	size_t length;
+	void *bytes;
+
+	fixture_open(&fixture, NULL);
+	snprintf(fixture.api->access_log, sizeof(fixture.api->access_log),
+	    "%s/access.log", fixture.directory);
+	snprintf(fixture.api->state_directory,
+	    sizeof(fixture.api->state_directory), "%s/none", fixture.directory);
+	for (int i = 0; i < 8; i++) {
+		CU_ASSERT_EQUAL(request_set_target(&request, targets[i % 2],
+		    strlen(targets[i % 2]), &why), 0);
+		CU_ASSERT_EQUAL_FATAL(passed_request_encode(&request, &root,
+		    "r1", &bytes, &length), 0);
+		CU_ASSERT_EQUAL(api_perform(fixture.api, "n3", bytes, length,
+		    count_response, &responses), 0);
+		free(bytes);
+	}
+	CU_ASSERT_EQUAL(responses, 0);
+	while (responses < 8) {
+		CU_ASSERT(fixture.loop.active_reqs.count <= 1);
+		(void)uv_run(&fixture.loop, UV_RUN_ONCE);
+	}
+	fixture_close(&fixture);
+}
+
 static const struct suite_test tests[] = {
+	{ "searches and reports share one thread",
+	    searches_and_reports_share_one_thread },
 	{ "a reason that is too short is explained", short_reason_explained },
 	{ "the leader runs a forwarded command",
 	    leader_runs_forwarded_command },
