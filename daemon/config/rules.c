@@ -606,6 +606,7 @@ rules_promote(struct config *config, const struct origin *origin)
 {
 	const struct config_parameter *one;
 	bool enabled = false;
+	uint32_t bit = 1;
 	size_t i;
 
 	/* The switches precede the "promote" section in the table. */
@@ -615,9 +616,14 @@ rules_promote(struct config *config, const struct origin *origin)
 		    one->type == CONFIG_FLAG && is_given(config, origin, i) &&
 		    strcmp(one->name, "enable_statistical") != 0)
 			enabled |= *(bool *)config_field(config, one);
-		if (str_has_suffix(one->section, ".promote") &&
+		if (!str_has_suffix(one->section, ".promote"))
+			continue;
+		if (origin != NULL && is_given(config, origin, i))
+			config->promote_in_file |= bit;
+		if ((config->promote_in_file & bit) == 0 &&
 		    !is_given(config, origin, i))
 			*(bool *)config_field(config, one) |= enabled;
+		bit <<= 1;
 	}
 }
 

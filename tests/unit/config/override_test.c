@@ -395,7 +395,26 @@ setting_accepts_weeks(void)
 	config_free(config);
 }
 
+static void
+enabling_prediction_keeps_flags_of_file(void)
+{
+	struct config *config = load("fault_tolerance: {predictive_detection: "
+	    "{promote: {gpu_mem: false}}}\n");
+	struct config_setting setting = { .value = "true", .who = "a",
+		.path = "fault_tolerance.predictive_detection.enabled" };
+	const struct config_promote *promote;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(config);
+	CU_ASSERT_EQUAL(override(config, &setting, 1, ""), 0);
+	promote = &config->fault_tolerance.predictive_detection.promote;
+	CU_ASSERT_FALSE(promote->gpu_mem);
+	CU_ASSERT_TRUE(promote->node_mem && promote->gpu_thermal);
+	config_free(config);
+}
+
 static const struct suite_test tests[] = {
+	{ "enabling prediction keeps the flags of the file",
+	    enabling_prediction_keeps_flags_of_file },
 	{ "a setting overrides the file", setting_overrides_file },
 	{ "a setting accepts weeks", setting_accepts_weeks },
 	{ "an empty settings list changes nothing",
