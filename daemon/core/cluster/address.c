@@ -225,6 +225,16 @@ has_moved(struct cluster *cluster, const char *address)
 	    ++cluster->address.sightings >= POLLS;
 }
 
+/* Links do not resolve names, so other nodes ignore such an address. */
+static void
+warn_unless_numeric(const char *address)
+{
+	if (address[0] != '\0' && !address_is_valid(address))
+		log_warnx("other nodes cannot dial \"%s\"; set node.address to "
+		    "a numeric address, or list this host in their "
+		    "cluster.seeds", address);
+}
+
 void
 external_address_check(struct cluster *cluster)
 {
@@ -233,6 +243,8 @@ external_address_check(struct cluster *cluster)
 
 	if (now_ms - cluster->address.checked_ms < POLL_MS)
 		return;
+	if (cluster->address.checked_ms == 0)
+		warn_unless_numeric(cluster->hello.address);
 	cluster->address.checked_ms = now_ms;
 	if (cluster->address.listen_error[0] != '\0')
 		cluster_open_port(cluster);
@@ -243,6 +255,7 @@ external_address_check(struct cluster *cluster)
 	if (!has_moved(cluster, address))
 		return;
 	log_info("address of this node changed to %s", address);
+	warn_unless_numeric(address);
 	str_copy(cluster->hello.address, sizeof(cluster->hello.address),
 	    address);
 	listen_again(cluster);

@@ -3,12 +3,15 @@
  * possession of the CA key, and the roles that an administrator assigned.  The
  * log, rules and certificate authority are real.
  */
+#include <fcntl.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "core/core.h"
+#include "lib/file.h"
 #include "rules/raft_role.h"
 #include "tests/unit/core/node.h"
 #include "tests/unit/suite.h"
@@ -308,9 +311,11 @@ vacant_raft_role_reported_once(void)
 static void
 member_without_state_trusts_only_roster(void)
 {
+	static struct peers_node n2 = { .name = "n2" }, n3 = { .name = "n3" };
+	static struct peers_node *linked[] = { &n2, &n3 };
+
 	begin();
-	CU_ASSERT_PTR_NOT_NULL(peers_add(&cluster.peers, "n2"));
-	CU_ASSERT_PTR_NOT_NULL(peers_add(&cluster.peers, "n3"));
+	cluster.peers = (struct peers){ .nodes = linked, .count = 2 };
 	cluster.rosters.saved = json_pack("{s:[{s:s, s:s}]}", "members",
 	    "name", "n2", "address", "192.0.2.2:7433");
 	cluster.hello.has_log = true;
@@ -319,11 +324,47 @@ member_without_state_trusts_only_roster(void)
 	CU_ASSERT_FALSE(cluster_trusts(&cluster, "n3"));
 	node.shared->catching_up = false;
 	json_decref(cluster.rosters.saved);
-	peers_free(&cluster.peers);
+	end();
+}
+
+/* Return whether the first check of this address logs a warning. */
+static bool
+warns_of(const char *address)
+{
+	const char *path = node_file(&node, "stderr");
+	int saved = dup(STDERR_FILENO);
+	int file = open(path, O_WRONLY | O_CREAT | O_TRUNC, 0600);
+	char text[256];
+
+	CU_ASSERT_FATAL(saved != -1 && file != -1);
+	snprintf(cluster.hello.address, sizeof(cluster.hello.address), "%s",
+	    address);
+	cluster.address = (struct cluster_addressing){ 0 };
+	dup2(file, STDERR_FILENO);
+	external_address_check(&cluster);
+	dup2(saved, STDERR_FILENO);
+	close(saved);
+	close(file);
+	return file_read_text(path, 0, text, sizeof(text)) > 0 &&
+	    strstr(text, "node.address") != NULL;
+}
+
+static void
+host_name_as_address_reported(void)
+{
+	begin();
+	/* With a configured address, the check does not query any route. */
+	free(config->node.address);
+	config->node.address = strdup("192.0.2.1");
+	CU_ASSERT_TRUE(warns_of("gpu1.example.org:7433"));
+	CU_ASSERT_FALSE(warns_of("192.0.2.1:7433"));
+	CU_ASSERT_FALSE(warns_of("[2001:db8::1]:7433"));
+	CU_ASSERT_FALSE(warns_of(""));
 	end();
 }
 
 static const struct suite_test tests[] = {
+	{ "a host name as address is reported", host_name_as_address_reported },
 	{ "a member without its state trusts only the roster",
 	    member_without_state_trusts_only_roster },
 	{ "holding the CA key does not confer membership",
