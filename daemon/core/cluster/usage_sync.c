@@ -70,25 +70,43 @@ spool_path(const struct usage_sync *sync, const struct dirent *file,
 	snprintf(path, PATH_MAX, "%.3800s/%s", sync->spool, file->d_name);
 }
 
-/* The router may be another user, so links are not followed. */
-static void
+static bool
+is_shortage(int error)
+{
+	return error == EMFILE || error == ENFILE || error == ENOMEM;
+}
+
+/*
+ * Returns false if the file must be kept for another attempt.  The router may
+ * be another user, so links are not followed.
+ */
+static bool
 add_file(struct usage_sync *sync, const struct dirent *file)
 {
 	char path[PATH_MAX];
-	json_t *records;
+	json_t *records = NULL;
 	FILE *stream;
-	int fd;
+	int fd, error;
 
 	spool_path(sync, file, path);
 	fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 	stream = fd == -1 ? NULL : fdopen(fd, "r");
-	records = stream == NULL ? NULL : json_loadf(stream, 0, NULL);
+	if (stream != NULL) {
+		errno = 0;
+		records = json_loadf(stream, 0, NULL);
+	}
+	error = errno;
+	if (stream != NULL)
+		fclose(stream);
+	else if (fd != -1)
+		close(fd);
+	if (records == NULL && is_shortage(error))
+		return false;
 	if (records == NULL)
 		log_warnx("discarding unreadable usage counters in %s", path);
 	usage_db_add(&sync->db, file->d_name, records);
 	json_decref(records);
-	if (stream != NULL)
-		fclose(stream);
+	return true;
 }
 
 static void
@@ -98,6 +116,8 @@ run_job(uv_work_t *work)
 	struct usage_job *job = &sync->job;
 	struct dirent **files = NULL;
 	int i, count = scandir(sync->spool, &files, is_spool_file, alphasort);
+	bool unlisted = count == -1 && is_shortage(errno);
+	int added = 0;
 	char path[PATH_MAX];
 	const char *node;
 	json_t *value;
@@ -105,9 +125,10 @@ run_job(uv_work_t *work)
 	usage_db_begin(&sync->db, job->day);
 	if (count == 0)
 		usage_db_forget_files(&sync->db);
-	job->behind = count > job->files;
-	for (i = 0; i < MIN(count, job->files) && sync->db.status == 0; i++)
-		add_file(sync, files[i]);
+	while (added < MIN(count, job->files) && sync->db.status == 0 &&
+	    add_file(sync, files[added]))
+		added++;
+	job->behind = unlisted || added < count;
 	json_object_foreach(job->received, node, value)
 		json_object_set_new(job->asks, node, usage_db_merge(&sync->db,
 		    node, json_is_true(json_array_get(value, 0)),
@@ -119,7 +140,7 @@ run_job(uv_work_t *work)
 	job->failed = !usage_db_commit(&sync->db);
 	for (i = 0; i < count; i++) {
 		spool_path(sync, files[i], path);
-		if (!job->failed && i < job->files)
+		if (!job->failed && i < added)
 			(void)unlink(path);
 		free(files[i]);
 	}

@@ -21,6 +21,7 @@ foreach(subject cluster leader_tasks members provider publish report serving sha
 	drover_unit_test(core-${subject} SOURCES ${subject}_test.c
 		LIBS core-node)
 endforeach()
+target_link_options(test-core-cluster PRIVATE -Wl,--wrap=fdopen)
 
 drover_unit_test(core-shared_several SOURCES shared_several_test.c
 	LIBS core-node group-test)

@@ -3,17 +3,22 @@
  * log, rules and certificate authority are real; the requests are submitted as
  * if another node had forwarded them.
  */
+#include <errno.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "api/passed.h"
 #include "core/core.h"
 #include "core/provider.h"
+#include "lib/file.h"
+#include "process/grant.h"
 #include "tests/unit/core/node.h"
 #include "tests/unit/rules/level.h"
+#include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 #include "tls/authority.h"
 #include "tls/token.h"
@@ -538,7 +543,58 @@ member_without_ca_key_admits_no_node(void)
 	end();
 }
 
+static int fdopen_error;
+
+FILE	*__real_fdopen(int fd, const char *mode);
+FILE	*__wrap_fdopen(int fd, const char *mode);
+
+FILE *
+__wrap_fdopen(int fd, const char *mode)
+{
+	if (fdopen_error == 0)
+		return __real_fdopen(fd, mode);
+	errno = fdopen_error;
+	return NULL;
+}
+
+/* Run the first job of a starting core, which reads the spool. */
+static void
+read_spool(const char *directory)
+{
+	static struct cluster cluster;
+	uv_loop_t loop;
+
+	CU_ASSERT_EQUAL_FATAL(uv_loop_init(&loop), 0);
+	cluster = (struct cluster){ .name = "n1", .loop = &loop };
+	usage_sync_start(&cluster, directory);
+	usage_sync_stop(cluster.usage);
+	(void)uv_run(&loop, UV_RUN_DEFAULT);
+	usage_sync_free(cluster.usage);
+	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
+}
+
+static void
+usage_counters_survive_shortage(void)
+{
+	char directory[SCRATCH_BYTES], path[SCRATCH_BYTES + 32];
+
+	scratch_make(directory, "drover-spool");
+	read_spool(directory);
+	snprintf(path, sizeof(path), "%s/" GRANT_USAGE "/1.json", directory);
+	CU_ASSERT_EQUAL(file_replace(path, 0600,
+	    &(struct file_piece){ "[]", 2 }, 1, FILE_UNSYNCED), 0);
+	fdopen_error = ENOMEM;
+	read_spool(directory);
+	fdopen_error = 0;
+	CU_ASSERT_EQUAL(access(path, F_OK), 0);
+	read_spool(directory);
+	CU_ASSERT_NOT_EQUAL(access(path, F_OK), 0);
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
+	{ "usage counters survive a shortage",
+	    usage_counters_survive_shortage },
 	{ "a node joins with an invitation token",
 	    node_joins_with_invitation_token },
 	{ "a lost join response is repeated", lost_join_response_repeated },
