@@ -420,12 +420,21 @@ log_directory_replace(const struct log_directory *directory,
 		error = file_sync(new);
 	if (error != 0)
 		return error;
-	/* Swap atomically if the file system supports it. */
-	if (renameat2(AT_FDCWD, new, AT_FDCWD, path, RENAME_EXCHANGE) == 0)
-		error = rename(new, aside) == 0 ? 0 : -errno;
-	else if (rename(path, aside) != 0 || rename(new, path) != 0)
-		error = -errno;
-	return error == 0 ? file_sync_name(path) : error;
+	/*
+	 * Swap atomically if the file system supports it.  The old log must
+	 * never get the name "new", which the caller deletes.
+	 */
+	if (rename(new, aside) != 0)
+		return -errno;
+	if (renameat2(AT_FDCWD, aside, AT_FDCWD, path, RENAME_EXCHANGE) == 0)
+		return file_sync_name(path);
+	if (rename(aside, new) != 0 || rename(path, aside) != 0)
+		return -errno;
+	if (rename(new, path) == 0)
+		return file_sync_name(path);
+	error = -errno;
+	(void)rename(aside, path);
+	return error;
 }
 
 int

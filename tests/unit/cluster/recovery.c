@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "tests/unit/cluster/group.h"
 #include "tests/unit/loop_clock.h"
@@ -160,7 +161,29 @@ open_or_empty_log_not_modified(void)
 	group_remove();
 }
 
+static void
+failed_recovery_keeps_old_log(void)
+{
+	struct consensus_report report;
+	struct log_directory log;
+	char aside[PATH_MAX + 16];
+
+	lose_most();
+	CU_ASSERT_EQUAL_FATAL(log_directory_open(group[1].directory, &log,
+	    &complaint), 0);
+	snprintf(aside, sizeof(aside), "%s.forsaken.1", log.path);
+	log_directory_close(&log);
+	/* The name looks free, but no directory can be renamed to it. */
+	CU_ASSERT_EQUAL(symlink("missing", aside), 0);
+	CU_ASSERT_EQUAL(recover(1, &report), -ENOTDIR);
+	CU_ASSERT_EQUAL_FATAL(inspect(1, &report), 0);
+	CU_ASSERT_EQUAL(report.count, 3);
+	group_remove();
+}
+
 static const struct suite_test tests[] = {
+	{ "a failed recovery keeps the old log",
+	    failed_recovery_keeps_old_log },
 	{ "the best surviving server is found", best_surviving_server_found },
 	{ "one survivor continues alone", one_survivor_continues_alone },
 	{ "recovery also restores a lost state",
