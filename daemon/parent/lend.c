@@ -5,10 +5,12 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -138,7 +140,7 @@ int
 lend_begin(struct lend *lend, const char *runtime, const char *state,
     const struct process_identity *owner, const struct process_identity *router)
 {
-	memset(lend, 0, sizeof(*lend));
+	memset(lend, 0, offsetof(struct lend, files));
 	lend->copier = -1;
 	lend->owner = owner;
 	lend->router = router;
@@ -267,7 +269,8 @@ start_copier(struct lend *lend)
 	pid_t pid, parent = getpid();
 	int ends[2];
 
-	if (pipe2(ends, O_CLOEXEC) != 0)
+	/* A pipe might deliver the results in parts. */
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
 		return;
 	pid = fork();
 	if (pid == 0)
@@ -509,7 +512,7 @@ check_files(const struct lend *lend, const char *directory)
 void
 lend_configuration(struct lend *lend, struct config *config)
 {
-	struct told_copy told[LEND_FILES_MAX];
+	static struct told_copy told[LEND_FILES_MAX];
 	char source[PATH_ROOM];
 	size_t i, count;
 	int error;

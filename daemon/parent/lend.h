@@ -27,11 +27,8 @@
 #define LEND_OWN		2
 /* Maximum number of entries in the certificates list that are copied. */
 #define LEND_CERTIFICATES_MAX	16
-/*
- * Maximum number of key and CA files of backends.  The status of all files must
- * fit in a pipe.
- */
-#define LEND_KEYS_MAX		64
+/* A key file and a CA file for the maximum number of backends. */
+#define LEND_KEYS_MAX		512
 /* Equal to the maximum number of peers in the configuration. */
 #define LEND_PEERS_MAX		16
 #define LEND_FILES_MAX		(6 + 2 * LEND_CERTIFICATES_MAX +	\
@@ -60,13 +57,14 @@ struct lend {
 	/* The inode of the access log that the router may write to. */
 	ino_t			 log_inode;
 	uint64_t		 store_bytes;	/* store.size */
-	struct lent		 files[LEND_FILES_MAX];
-	size_t			 count;
-	/* Pipe for the results of the copying process, or -1. */
+	/* Socket for the results of the copying process, or -1. */
 	int			 copier;
 	pid_t			 copying;	/* PID of the copier */
 	/* Last error logged for writing the configuration, or 0. */
 	int			 error;
+	size_t			 count;
+	/* This is last, so that unused entries are never touched. */
+	struct lent		 files[LEND_FILES_MAX];
 };
 
 /*

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "config/key_file.h"
@@ -156,7 +157,54 @@ reload_follows_a_changed_link(void)
 	scratch_remove(directory);
 }
 
+static void
+files_of_all_backends_copied(void)
+{
+	static const struct process_identity root = { .uid = 0 };
+	static struct lend lend;
+	char directory[SCRATCH_BYTES], run[96], path[128], *text;
+	struct config_errors errors = { 0 };
+	struct config *config;
+	size_t length;
+	FILE *stream;
+
+	if (geteuid() != 0) {
+		suite_skip("acting as another user requires root");
+		return;
+	}
+	scratch_make(directory, "drover-lend");
+	snprintf(run, sizeof(run), "%s/run", directory);
+	CU_ASSERT_EQUAL_FATAL(mkdir(run, 0700), 0);
+	stream = open_memstream(&text, &length);
+	fputs("backends:\n", stream);
+	for (int i = 0; i < 256; i++) {
+		snprintf(path, sizeof(path), "%s/%d", directory, i);
+		write_text(path, "sesame");
+		fprintf(stream, "- {name: b%d, url: 'https://127.0.0.1:%d', "
+		    "key_file: %s, ca: %s}\n", i, i + 1, path, path);
+	}
+	fclose(stream);
+	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", text, length,
+	    &errors), 0);
+	free(text);
+	CU_ASSERT_EQUAL_FATAL(lend_begin(&lend, run, directory, &root, &root),
+	    0);
+	lend_configuration(&lend, config);
+	config_free(config);
+	/* On a loaded machine, the copier may still be running. */
+	(void)waitpid(lend.copying, NULL, 0);
+	CU_ASSERT_EQUAL_FATAL(config_load(&config, lend.configuration,
+	    &errors), 0);
+	CU_ASSERT_PTR_NOT_NULL(strstr(config->backends[255].ca, "/lent/"));
+	CU_ASSERT_EQUAL(access(config->backends[255].ca, R_OK), 0);
+	config_free(config);
+	config_errors_free(&errors);
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
+	{ "the files of all backends are copied",
+	    files_of_all_backends_copied },
 	{ "the router gets copies of server keys",
 	    router_gets_copies_of_server_keys },
 	{ "a reload gives no server the key of another",
