@@ -372,6 +372,8 @@ check_silence(struct forward *forward, uint64_t stalled_ms, bool connected)
 	if (stalled_ms < limit_ms ||
 	    (connected && is_progressing(forward, limit_ms)))
 		return;
+	if (!connected && upstream_try_next_address(forward->outgoing))
+		return;
 	upstream_stop(forward->outgoing);
 	forward_failed(forward, !connected, connected ? "the backend was "
 	    "silent for too long" : "the backend is not responding");

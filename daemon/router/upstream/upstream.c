@@ -614,6 +614,13 @@ upstream_silent_ms(const struct upstream_request *outgoing, bool *connected)
 }
 
 bool
+upstream_try_next_address(struct upstream_request *outgoing)
+{
+	return outgoing->connection != NULL &&
+	    try_again(outgoing, outgoing->connection);
+}
+
+bool
 upstream_is_dead(const struct upstream_request *outgoing)
 {
 	const struct connection *connection = outgoing->connection;

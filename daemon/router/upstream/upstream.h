@@ -107,6 +107,11 @@ void	upstream_watch(struct upstream_request *outgoing, size_t capacity);
  */
 uint64_t upstream_silent_ms(const struct upstream_request *outgoing,
 	    bool *connected);
+/*
+ * Give up a connection that is not established yet, and try the next address.
+ * Returns false if there is none.  May call failed() before it returns true.
+ */
+bool	upstream_try_next_address(struct upstream_request *outgoing);
 /* Check whether another node has stopped acknowledging the request's data. */
 bool	upstream_is_dead(const struct upstream_request *outgoing);
 /* Close the idle connections that have expired, or all of them. */

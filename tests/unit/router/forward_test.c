@@ -560,7 +560,40 @@ chat_lookup_takes_no_lock_on_single_node(void)
 	config_free(config);
 }
 
+static void
+connect_timeout_tries_second_address(void)
+{
+	static struct request request;
+	struct sockaddr_in first, second;
+	int silent = bind_loopback(&first, true);
+	int listener = bind_loopback(&second, true);
+	struct config *config = make_config("");
+	struct worker *worker = open_worker(config, 1, &first);
+	struct upstream *upstream = worker->router->dispatch.upstreams;
+
+	memcpy(&upstream->addresses[upstream->address_count++], &second,
+	    sizeof(second));
+	request = (struct request){ .worker = worker, .model = "m",
+		.head = { .method = "POST", .target = "/", .path = "/" },
+		.body.data = "", .dialect = DIALECT_OPENAI,
+		.ticket.class = SCHEDULE_NORMAL };
+	phase_run(&request, PHASE_SCHEDULE);
+	/* The loop does not run, so the first attempt stays pending. */
+	worker->loop.time += 15000;
+	request.forward_ops->poll(request.forward);
+	CU_ASSERT_FATAL(request.forward->outgoing != NULL &&
+	    request.ticket.result.attempts == 1);
+	close(await_request(worker, listener));
+	forward_free(request.forward);
+	close_worker(worker);
+	config_free(config);
+	close(listener);
+	close(silent);
+}
+
 static const struct suite_test tests[] = {
+	{ "a connect timeout tries the second address",
+	    connect_timeout_tries_second_address },
 	{ "a chat lookup takes no lock on a single node",
 	    chat_lookup_takes_no_lock_on_single_node },
 	{ "a model lookup includes the local backend of a large cluster",
