@@ -61,6 +61,7 @@ struct callers {
 	/* The key set file, for the one thread that reloads it. */
 	char			 path[1024];
 	uint64_t		 stamp;
+	bool			 failed;	/* the last load failed */
 };
 
 struct credential {
@@ -113,10 +114,12 @@ load_tokens(struct callers *callers, struct auth_settings *settings,
 	char detail[JWT_DETAIL_BYTES];
 	int error;
 
+	callers->failed = false;
 	if (callers->path[0] == '\0')
 		return 0;
 	callers->stamp = file_stamp(callers->path);
 	error = jwt_keys_load(callers->path, &settings->tokens, detail);
+	callers->failed = error != 0;
 	if (error != 0)
 		snprintf(why, 256, "router.jwks: %.80s: %s", callers->path,
 		    detail);
@@ -183,13 +186,15 @@ callers_poll(struct callers *callers, char why[256])
 {
 	const struct auth_settings *old = callers->settings;
 	struct auth_settings *settings;
+	bool changed = has_changed(callers);
 	int error;
 
 	/* An empty list means that the last query failed. */
 	if (origin_has_changed(callers->watch) ||
 	    callers->local_addresses.count == 0)
 		refresh_addresses(callers);
-	if (!has_changed(callers))
+	/* A failure may be transient.  It is retried, but reported once. */
+	if (!changed && !callers->failed)
 		return 0;
 	settings = new_settings();
 	if (settings == NULL)
@@ -202,7 +207,7 @@ callers_poll(struct callers *callers, char why[256])
 		install_settings(callers, settings);
 	else
 		release_settings(settings);
-	return error;
+	return changed ? error : 0;
 }
 
 int

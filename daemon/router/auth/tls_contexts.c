@@ -110,8 +110,8 @@ make_for_clients(const struct config *config, char detail[TLS_DETAIL_BYTES])
 }
 
 /*
- * If a certificate cannot be loaded, log the error and keep the previous
- * context.
+ * If a certificate cannot be loaded, log the error once, keep the previous
+ * context and try again at each poll.
  */
 static void
 reload_client_context(struct router_contexts *contexts,
@@ -128,14 +128,15 @@ reload_client_context(struct router_contexts *contexts,
 		return;
 	}
 	now = fingerprint_certificates(config);
-	if (now == contexts->clients_fingerprint)
+	if (now == contexts->clients_fingerprint && !contexts->clients_failed)
 		return;
-	contexts->clients_fingerprint = now;
 	context = make_for_clients(config, detail);
 	if (context != NULL)
 		install_context(contexts, &contexts->clients, context);
-	else
+	else if (now != contexts->clients_fingerprint)
 		log_warnx("%s", detail);
+	contexts->clients_fingerprint = now;
+	contexts->clients_failed = context == NULL;
 }
 
 static void
@@ -151,16 +152,16 @@ reload_peer_context(struct router_contexts *contexts)
 	snprintf(node, sizeof(node), "%.4050s/node.pem", directory);
 	snprintf(authority, sizeof(authority), "%.4050s/ca.crt", directory);
 	now = fingerprint_files(node, authority);
-	if (now == contexts->peers_fingerprint)
-		return;
-	contexts->peers_fingerprint = now;
-	if (now == FILE_STAMP_MISSING)
+	if (now == FILE_STAMP_MISSING ||
+	    (now == contexts->peers_fingerprint && !contexts->peers_failed))
 		return;
 	context = tls_link_context(directory, detail);
-	if (context == NULL) {
+	if (context == NULL && now != contexts->peers_fingerprint)
 		log_warnx("%s", detail);
+	contexts->peers_fingerprint = now;
+	contexts->peers_failed = context == NULL;
+	if (context == NULL)
 		return;
-	}
 	(void)tls_context_know(context, &contexts->known);
 	install_context(contexts, &contexts->peers, context);
 }

@@ -6,6 +6,7 @@
 #ifndef DROVER_ROUTER_AUTH_TLS_CONTEXTS_H
 #define DROVER_ROUTER_AUTH_TLS_CONTEXTS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include <openssl/types.h>
@@ -21,6 +22,8 @@ struct router_contexts {
 	SSL_CTX *_Atomic peers;		/* NULL if not in a cluster */
 	/* Fingerprints of the files from which the contexts were built. */
 	uint64_t	 clients_fingerprint, peers_fingerprint;
+	/* The last load failed, perhaps for a transient reason. */
+	bool		 clients_failed, peers_failed;
 	struct tls_known known;		/* recognizes peers */
 	const char	*state_directory;
 };
@@ -29,7 +32,7 @@ struct router_contexts {
 void	contexts_init(struct router_contexts *contexts,
 	    const struct config *config, const char *state_directory,
 	    struct tls_known known);
-/* Rebuild the contexts whose files have changed. */
+/* Rebuild the contexts whose files have changed or failed to load. */
 void	tls_contexts_poll(struct router_contexts *contexts,
 	    const struct config *config);
 /* Apply a new configuration, which may name different files. */

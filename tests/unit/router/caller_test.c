@@ -4,19 +4,24 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <drover/rows.h>
+#include <openssl/ssl.h>
 
 #include "http/request.h"
 #include "router/auth/caller.h"
 #include "router/auth/origin.h"
+#include "router/auth/tls_contexts.h"
 #include "rules/digest.h"
 #include "rules/entry.h"
 #include "rules/key_rows.h"
 #include "tests/unit/jwt/sign.h"
+#include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
+#include "tls/authority.h"
 
 #define SECRET	"drover-key-1-secret"
 #define NOW_S	INT64_C(1800000000)
@@ -529,7 +534,52 @@ long_subject_gets_its_key_and_long_list(void)
 	callers = NULL;
 }
 
+static void
+keys_loaded_after_transient_failure(void)
+{
+	static struct router_contexts contexts;
+	char directory[SCRATCH_BYTES], path[SCRATCH_BYTES + 16];
+	char detail[TLS_DETAIL_BYTES];
+	struct rlimit files;
+
+	scratch_make(directory, "drover-caller");
+	snprintf(path, sizeof(path), "%s/jwks", directory);
+	write_secret(path, "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA");
+	configure("always", path);
+	write_secret(path, "AQAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA");
+	change_permissions(path);
+	take_keys();
+	CU_ASSERT_EQUAL_FATAL(authority_make(directory, "farm", detail), 0);
+	free(config->router.certificate);
+	free(config->router.key);
+	CU_ASSERT_FATAL(asprintf(&config->router.certificate, "%s/ca.crt",
+	    directory) > 0 && asprintf(&config->router.key, "%s/ca.key",
+	    directory) > 0);
+
+	CU_ASSERT_EQUAL_FATAL(getrlimit(RLIMIT_NOFILE, &files), 0);
+	CU_ASSERT_EQUAL(setrlimit(RLIMIT_NOFILE,
+	    &(struct rlimit){ 0, files.rlim_max }), 0);
+	CU_ASSERT_NOT_EQUAL(callers_poll(callers, why), 0);
+	contexts_init(&contexts, config, directory, (struct tls_known){ 0 });
+	CU_ASSERT_EQUAL(setrlimit(RLIMIT_NOFILE, &files), 0);
+	CU_ASSERT_PTR_NULL(contexts.clients);
+
+	CU_ASSERT_EQUAL(callers_poll(callers, why), 0);
+	CU_ASSERT_EQUAL(admit_token("ann", 60, 1), 0);
+	release();
+	tls_contexts_poll(&contexts, config);
+	CU_ASSERT_PTR_NOT_NULL(contexts.clients);
+	SSL_CTX_free(contexts.clients);
+	callers_free(callers);
+	config_free(config);
+	callers = NULL;
+	config = NULL;
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
+	{ "keys are loaded after a transient failure",
+	    keys_loaded_after_transient_failure },
 	{ "a long subject gets its key, with all of its models",
 	    long_subject_gets_its_key_and_long_list },
 	{ "remote clients need a key", remote_clients_need_key },
