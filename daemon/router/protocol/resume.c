@@ -256,6 +256,46 @@ stop_recording(struct resume *resume)
 	json_writer_free(&resume->text);
 }
 
+/* Check whether the line of a token also ends the response, as in vLLM. */
+static bool
+is_final(struct json_part line)
+{
+	const char *end = line.at + line.length, *reason;
+
+	if (line.at[0] == '{')
+		return has_member(line, "\"done\"", ":true");
+	reason = member_string(member_find(line.at, end, "\"finish_reason\"",
+	    ":\""), end);
+	return reason != NULL && reason < end && *reason != '"';
+}
+
+static void	handle_other_line(struct resume *resume, struct json_part line);
+
+/*
+ * Treat the line as a closing line and do not record its token.  After a
+ * failure, the next backend then generates both again.
+ */
+static void
+handle_final_token(struct resume *resume, struct json_part line,
+    struct json_part token)
+{
+	const char *rest = token.at + token.length;
+	struct json_writer muted = { 0 };
+
+	if (!resume->mute) {
+		handle_other_line(resume, line);
+		return;
+	}
+	json_writer_add(&muted, line.at, (size_t)(token.at - line.at));
+	json_writer_add(&muted, rest, (size_t)(line.at + line.length - rest));
+	if (muted.failed)
+		resume->output.failed = true;
+	else
+		handle_other_line(resume, (struct json_part){ muted.bytes,
+		    muted.length });
+	json_writer_free(&muted);
+}
+
 static void
 handle_token(struct resume *resume, struct json_part line,
     struct json_part token)
@@ -276,6 +316,10 @@ handle_token(struct resume *resume, struct json_part line,
 	    token.length >= sizeof(thought) - 1 &&
 	    memcmp(token.at, thought, sizeof(thought) - 1) == 0) {
 		resume->failed = resume->over = true;
+		return;
+	}
+	if (!resume->over && is_final(line)) {
+		handle_final_token(resume, line, token);
 		return;
 	}
 	resume->dropped = resume->mute;
@@ -396,7 +440,7 @@ pass_tokens(struct resume *resume, const char *bytes, size_t length)
 		if (!is_at_last_offset(resume, line))
 			break;
 		token = value_at(line, resume->at);
-		if (token.length == 0)
+		if (token.length == 0 || is_final(line))
 			break;
 		keep_token(resume, token);
 		resume->open = bytes[0] != '{';

@@ -413,7 +413,41 @@ dropping_the_text_loses_no_output(void)
 	resume_free(resume);
 }
 
+#define PIECE(text, reason)	"data: {\"choices\":[{\"delta\":{\"content\":" \
+	"\"" text "\"},\"finish_reason\":" reason "}]}\n\n"
+
+static void
+finish_reason_beside_token_noticed(void)
+{
+	struct client client = { .length = 0 };
+	struct resume *resume = resume_make(CHAT);
+
+	say(&client, resume, PIECE("one", "null"), 1000);
+	say(&client, resume, PIECE(" two", "\"stop\""), 1000);
+	CU_ASSERT_TRUE(resume_is_complete(resume));
+	free(ask(resume, ASKED));
+	say(&client, resume, PIECE(" too", "\"stop\"") "data: [DONE]\n\n",
+	    1000);
+	CU_ASSERT_STRING_EQUAL(client.text, PIECE("one", "null")
+	    PIECE(" too", "\"stop\"") "data: [DONE]\n\n");
+	resume_free(resume);
+
+	/* A token beyond the limit is dropped, but its finish reason is not. */
+	client.length = 0;
+	resume = resume_make(CHAT);
+	say(&client, resume, PIECE("one", "null"), 1000);
+	free(ask(resume, "{\"messages\":[{\"role\":\"user\"}],"
+	    "\"max_tokens\":1}"));
+	say(&client, resume, PIECE(" two", "\"length\"") "data: [DONE]\n\n",
+	    1000);
+	CU_ASSERT_STRING_EQUAL(client.text, PIECE("one", "null")
+	    PIECE("", "\"length\"") "data: [DONE]\n\n");
+	resume_free(resume);
+}
+
 static const struct suite_test tests[] = {
+	{ "a finish reason beside a token is noticed",
+	    finish_reason_beside_token_noticed },
 	{ "dropping the text loses no output",
 	    dropping_the_text_loses_no_output },
 	{ "two responses are joined into one", two_responses_joined_into_one },
