@@ -64,19 +64,15 @@ begin_events(struct message_state *messages)
 	    "message_start", "message", message));
 }
 
-/* Return the open block's text, or its tool arguments as a JSON object. */
+/*
+ * Return the open block's text.  A streamed call starts with empty arguments,
+ * and end_whole() converts the text of any other.
+ */
 static json_t *
 value_of(const struct message_state *messages)
 {
-	json_t *value;
-
-	if (messages->block != BLOCK_CALL)
-		return chat_response_text(&messages->parser);
-	value = chat_response_arguments(&messages->parser);
-	if (json_is_object(value))
-		return value;
-	json_decref(value);
-	return json_object();
+	return messages->block == BLOCK_CALL && messages->streams ?
+	    json_object() : chat_response_text(&messages->parser);
 }
 
 /* Return the open block with its text so far. */
@@ -315,6 +311,7 @@ end_events(struct message_state *messages)
 static void
 end_whole(struct message_state *messages)
 {
+	static const char *const path[] = { "content", "", "input", NULL };
 	json_t *message = json_copy(messages->base);
 
 	end_block(messages);
@@ -322,7 +319,7 @@ end_whole(struct message_state *messages)
 	json_object_set_new(message, "stop_reason",
 	    json_string(stop_reason(&messages->parser)));
 	json_object_set_new(message, "usage", usage_of(&messages->parser));
-	sse_add_whole(&messages->parser.output, message);
+	chat_add_with_arguments(&messages->parser.output, message, path);
 }
 
 /* Use the estimate if Ollama has truncated the prompt to its context size. */

@@ -201,7 +201,7 @@ struct chat_response {
 	bool		 ended;		/* ended normally */
 	bool		 calls;		/* a tool was called */
 	json_int_t	 call;		/* index of the current call */
-	char		 call_id[64];
+	json_t		*call_id;	/* its ID, or NULL */
 	char		 reason[24];	/* finish reason, such as "stop" */
 	json_int_t	 prompt_tokens, cached_tokens, tokens;
 	char		 error[512];	/* empty if none */
@@ -226,6 +226,20 @@ const char *chat_response_type(const void *state);
 int	chat_response_status(const void *state, int status);
 /* Return a delta's reasoning text, for which servers use two member names. */
 json_t	*chat_response_reasoning(const json_t *delta);
+/*
+ * Check whether a fragment with the index of an earlier tool call starts
+ * another.  Some servers give every call index 0, and others repeat the name in
+ * each fragment.  known_id is the earlier call's ID, or NULL.
+ */
+bool	chat_is_other_call(const json_t *fragment, const json_t *known_id);
+/*
+ * Like sse_add_whole(), but replace the strings at "path" with the tool
+ * arguments that they contain, or with {} if those are invalid.  Copying the
+ * text preserves numbers that jansson cannot represent.  The path is a list of
+ * member names that ends with NULL; "" stands for each element of an array.
+ */
+void	chat_add_with_arguments(struct json_writer *to, json_t *object,
+	    const char *const *path);
 /* Append to the open block's text, or return that text as a JSON string. */
 void	chat_response_add_text(struct chat_response *response,
 	    const json_t *text);

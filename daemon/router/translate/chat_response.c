@@ -1,13 +1,17 @@
+#include <stdlib.h>
 #include <string.h>
 
 #include "backend/backend_llama.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "router/protocol/json_output.h"
 #include "router/protocol/outcome.h"
 #include "router/translate/chat.h"
 
 #define FAILED	"the model server failed"
+/* Tool arguments may have NUL characters, and integers beyond 64 bits. */
+#define ANY_ARGUMENTS	(JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL)
 
 void
 chat_response_free(struct chat_response *response)
@@ -18,6 +22,7 @@ chat_response_free(struct chat_response *response)
 	json_writer_free(&response->text);
 	json_decref(response->items);
 	json_decref(response->open_call);
+	json_decref(response->call_id);
 }
 
 void
@@ -49,19 +54,14 @@ parse_error(struct chat_response *response, const json_t *error)
 	    500, message != NULL && message[0] != '\0' ? message : FAILED);
 }
 
-/*
- * Check whether a fragment starts a new tool call. Some servers give every call
- * index 0; others repeat the name in each fragment.
- */
-static bool
-is_new_call(const struct chat_response *response, json_int_t index,
-    const char *id, const char *name)
+bool
+chat_is_other_call(const json_t *fragment, const json_t *known_id)
 {
-	if (name == NULL || name[0] == '\0')
-		return false;
-	return !response->calls || index != response->call || (id != NULL &&
-	    id[0] != '\0' && strncmp(id, response->call_id,
-	    sizeof(response->call_id) - 1) != 0);
+	const json_t *id = json_object_get(fragment, "id");
+
+	return json_string_length(json_object_get(json_object_get(fragment,
+	    "function"), "name")) > 0 && json_string_length(id) > 0 &&
+	    json_string_length(known_id) > 0 && !json_equal(known_id, id);
 }
 
 /* Empty text is skipped.  NUL counts as a character. */
@@ -106,10 +106,13 @@ parse_tool_call(struct chat_response *response, const json_t *part)
 	const char *id = json_get_string(part, "id");
 	json_int_t index = json_get_integer(part, "index");
 
-	if (is_new_call(response, index, id, name)) {
+	if (name != NULL && name[0] != '\0' && (!response->calls ||
+	    index != response->call ||
+	    chat_is_other_call(part, response->call_id))) {
 		response->calls = true;
 		response->call = index;
-		str_copy(response->call_id, sizeof(response->call_id), id);
+		json_decref(response->call_id);
+		response->call_id = json_incref(json_object_get(part, "id"));
 		response->events->call(response, id != NULL ? id : "", name);
 	}
 	if (response->calls)
@@ -240,7 +243,66 @@ json_t *
 chat_response_arguments(const struct chat_response *response)
 {
 	return response->text.length == 0 ? NULL : json_loadb(
-	    response->text.bytes, response->text.length, JSON_ALLOW_NUL, NULL);
+	    response->text.bytes, response->text.length, ANY_ARGUMENTS, NULL);
+}
+
+static void
+add_arguments(struct json_writer *to, struct json_part string)
+{
+	json_t *decoded = json_loadb(string.at, string.length,
+	    JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
+	const char *text = decoded == NULL ? "" : json_string_value(decoded);
+	json_t *arguments = json_loads(text, ANY_ARGUMENTS, NULL);
+	size_t length;
+
+	if (!json_is_object(arguments))
+		text = "{}";
+	/* A line break would end the line of a stream, and is only spacing. */
+	for (; *text != '\0'; text += length + (text[length] != '\0')) {
+		length = strcspn(text, "\r\n");
+		json_writer_add(to, text, length);
+	}
+	json_decref(arguments);
+	json_decref(decoded);
+}
+
+/* *copied points to the first byte of the text that has not been appended. */
+static void
+splice_arguments(struct json_writer *to, const char **copied,
+    struct json_part value, const char *const *path)
+{
+	struct json_part element;
+
+	if (json_part_none(value))
+		return;
+	if (*path == NULL) {
+		json_writer_add(to, *copied, (size_t)(value.at - *copied));
+		add_arguments(to, value);
+		*copied = value.at + value.length;
+	} else if (**path != '\0') {
+		splice_arguments(to, copied, json_part_get(value, *path),
+		    path + 1);
+	} else {
+		JSON_EACH(element, value)
+			splice_arguments(to, copied, element, path + 1);
+	}
+}
+
+void
+chat_add_with_arguments(struct json_writer *to, json_t *object,
+    const char *const *path)
+{
+	char *text = json_output_text(object);
+	const char *copied = text;
+
+	if (text == NULL) {
+		to->failed = true;
+		return;
+	}
+	splice_arguments(to, &copied, (struct json_part){ text, strlen(text) },
+	    path);
+	json_writer_text(to, copied);
+	free(text);
 }
 
 const char *

@@ -197,7 +197,13 @@ translation_begin(void *state, int status)
 static void
 emit_object(struct translation *translation, json_t *object)
 {
-	sse_add_whole(&translation->output, object);
+	static const char *const path[] = { "message", "tool_calls", "",
+		"function", "arguments", NULL };
+
+	if (json_object_get(json_object_get(object, path[0]), path[1]) != NULL)
+		chat_add_with_arguments(&translation->output, object, path);
+	else
+		sse_add_whole(&translation->output, object);
 	if (!is_object(translation))
 		json_writer_add(&translation->output, "\n", 1);
 }

@@ -99,7 +99,10 @@ int	translate_integer(struct json_part value);
 
 /* Merge a fragment of a streamed tool call into the list of calls. */
 void	translate_call_part(json_t *calls, const json_t *part);
-/* Return the calls in Ollama's format, or NULL if there are none. */
+/*
+ * Return the calls in Ollama's format, or NULL if there are none.  Their
+ * arguments are strings, for chat_add_with_arguments().
+ */
 json_t	*translate_calls(const json_t *calls);
 
 /*

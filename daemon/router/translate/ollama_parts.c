@@ -10,18 +10,14 @@
 
 #include "lib/json_get.h"
 #include "router/protocol/json_index.h"
+#include "router/translate/chat.h"
 #include "router/translate/ollama.h"
 
-/*
- * Return the call that a fragment continues, or NULL if it starts a new one.
- * Some servers give every call index 0, so a new name and ID also start one.
- */
+/* Return the call that a fragment continues, or NULL if it starts a new one. */
 static json_t *
-find_call(const json_t *calls, json_int_t index, const json_t *id,
-    const json_t *name)
+find_call(const json_t *calls, json_int_t index, const json_t *part)
 {
 	size_t count = json_array_size(calls);
-	const json_t *known;
 	json_t *call;
 
 	while (count > 0 && json_get_integer(json_array_get(calls, count - 1),
@@ -30,9 +26,8 @@ find_call(const json_t *calls, json_int_t index, const json_t *id,
 	if (count == 0)
 		return NULL;
 	call = json_array_get(calls, count - 1);
-	known = json_object_get(call, "id");
-	return json_string_length(name) > 0 && json_string_length(id) > 0 &&
-	    known != NULL && !json_equal(known, id) ? NULL : call;
+	return chat_is_other_call(part, json_object_get(call, "id")) ? NULL :
+	    call;
 }
 
 void
@@ -43,12 +38,12 @@ translate_call_part(json_t *calls, const json_t *part)
 	const json_t *function = json_object_get(part, "function");
 	json_t *id = json_object_get(part, "id");
 	json_t *name = json_object_get(function, "name");
-	const char *more = json_get_string(function, "arguments");
-	json_t *call = find_call(calls, index, id, name);
+	json_t *more = json_object_get(function, "arguments");
+	json_t *call = find_call(calls, index, part);
 
 	if (call == NULL) {
-		json_array_append_new(calls, json_pack("{s:I, s:s, s:s}",
-		    "index", index, "name", "", "arguments", ""));
+		json_array_append_new(calls, json_pack("{s:I, s:s, s:[]}",
+		    "index", index, "name", "", "pieces"));
 		call = json_array_get(calls, count);
 	}
 	if (json_string_length(id) > 0)
@@ -56,33 +51,40 @@ translate_call_part(json_t *calls, const json_t *part)
 	/* Some servers send an empty name with every later fragment. */
 	if (json_string_length(name) > 0)
 		json_object_set(call, "name", name);
-	if (more != NULL)
-		json_object_set_new(call, "arguments", json_sprintf("%s%s",
-		    json_get_string(call, "arguments"), more));
+	if (json_string_length(more) > 0)
+		json_array_append(json_object_get(call, "pieces"), more);
 }
 
-/* In Ollama's API, the arguments are an object. */
+static json_t *
+join_pieces(const json_t *pieces)
+{
+	struct json_writer text = { 0 };
+	json_t *piece, *joined;
+	size_t i;
+
+	json_array_foreach(pieces, i, piece)
+		json_writer_add(&text, json_string_value(piece),
+		    json_string_length(piece));
+	joined = json_stringn(text.length == 0 ? "" : text.bytes, text.length);
+	json_writer_free(&text);
+	return joined;
+}
+
 json_t *
 translate_calls(const json_t *calls)
 {
-	json_t *list, *call, *arguments;
-	const char *text;
+	json_t *list, *call;
 	size_t i;
 
 	if (json_array_size(calls) == 0)
 		return NULL;
 	list = json_array();
-	json_array_foreach(calls, i, call) {
-		text = json_get_string(call, "arguments");
-		arguments = text == NULL ? NULL :
-		    json_loads(text, JSON_ALLOW_NUL, NULL);
+	json_array_foreach(calls, i, call)
 		json_array_append_new(list, json_pack(
 		    "{s:O*, s:{s:I, s:O, s:o}}", "id",
 		    json_object_get(call, "id"), "function", "index",
 		    (json_int_t)i, "name", json_object_get(call, "name"),
-		    "arguments", arguments != NULL ? arguments :
-		    json_object()));
-	}
+		    "arguments", join_pieces(json_object_get(call, "pieces"))));
 	return list;
 }
 

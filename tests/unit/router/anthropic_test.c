@@ -314,7 +314,28 @@ long_call_id_kept(void)
 	translator_free(translator);
 }
 
+/* The second fragment repeats the name, and is the first to have an ID. */
+static void
+call_keeps_large_integer(void)
+{
+	char *said;
+
+	json_decref(request_of("{\"max_tokens\":9,\"messages\":["
+	    "{\"role\":\"user\",\"content\":\"a\"}]}", false));
+	said = answer(200, DELTA("{\"tool_calls\":[{\"function\":{\"name\":"
+	    "\"f\",\"arguments\":\"{\\\"a\\\":\"}}]}")
+	    DELTA("{\"tool_calls\":[{\"id\":\"c\",\"function\":{\"name\":\"f\","
+	    "\"arguments\":\"123456789012345678901}\"}}]}") END("tool_calls"),
+	    11);
+	CU_ASSERT_PTR_NOT_NULL(strstr(said,
+	    "\"input\":{\"a\":123456789012345678901}}]"));
+	free(said);
+	translator_free(translator);
+}
+
 static const struct suite_test tests[] = {
+	{ "a call keeps its large integer and is not split",
+	    call_keeps_large_integer },
 	{ "newer members are translated", newer_members_translated },
 	{ "blocks become messages", blocks_become_messages },
 	{ "members are renamed", members_renamed },

@@ -398,7 +398,27 @@ empty_member_hides_no_reasoning(void)
 	    "data: [DONE]\n\n", "thinking", "\"hm\""));
 }
 
+static void
+large_integer_in_arguments_kept(void)
+{
+	char *said;
+
+	begin("/api/chat", "{\"messages\":[{\"role\":\"user\","
+	    "\"content\":\"a\"}]}", "/v1/chat/completions");
+	said = answer(200, CALL("{\"index\":0,\"function\":{\"name\":\"f\","
+	    "\"arguments\":\"{\\\"a\\\":\\n123456789012345678901}\"}}")
+	    CALL("{\"index\":1,\"function\":{\"name\":\"g\","
+	    "\"arguments\":\"{\\\"a\\\":\"}}") "data: [DONE]\n\n", 7);
+	CU_ASSERT_PTR_NOT_NULL(strstr(said,
+	    "\"f\",\"arguments\":{\"a\":123456789012345678901}}}"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(said, "\"g\",\"arguments\":{}}}"));
+	free(said);
+	translation_free(translation);
+}
+
 static const struct suite_test tests[] = {
+	{ "a large integer in arguments is kept",
+	    large_integer_in_arguments_kept },
 	{ "the log probabilities of a raw prompt are converted",
 	    raw_logprobs_converted },
 	{ "tool calls are emitted complete", tool_calls_emitted_complete },
