@@ -3,10 +3,15 @@
 
 #include "router/protocol/request_fields.h"
 
-/*
- * Returns 0 if num_ctx is absent, or -1 if it is invalid, which is left for
- * the server to report.
- */
+/* Ollama ignores an option whose name is in another case. */
+static struct json_part
+find_num_ctx(struct json_part options)
+{
+	struct json_index index;
+
+	return json_index_exact(json_index_build(&index, options), "num_ctx");
+}
+
 static long
 parse_num_ctx(struct json_part number)
 {
@@ -18,6 +23,12 @@ parse_num_ctx(struct json_part number)
 		return -1;
 	snprintf(text, sizeof(text), "%.*s", (int)number.length, number.at);
 	return text[0] >= '1' && text[0] <= '9' ? strtol(text, NULL, 10) : -1;
+}
+
+long
+num_ctx_get(const struct json_index *body)
+{
+	return parse_num_ctx(find_num_ctx(json_index_get(body, "options")));
 }
 
 /* Return the size to set, or 0 to leave the request unchanged. */
@@ -37,7 +48,6 @@ num_ctx_set(struct context *context, const struct json_index *body,
 {
 	static const char *const names[] = { "options", "num_ctx" };
 	struct json_part options, number = { 0 }, old;
-	struct json_index index;
 	unsigned int tokens;
 	long wanted;
 
@@ -45,8 +55,7 @@ num_ctx_set(struct context *context, const struct json_index *body,
 	    (!json_part_none(options) &&
 	    json_members(options, names + 1, &number, 1, NULL) != 0))
 		return false;
-	/* Ollama ignores an option whose name is in another case. */
-	number = json_index_exact(json_index_build(&index, options), names[1]);
+	number = find_num_ctx(options);
 	wanted = parse_num_ctx(number);
 	context->unspecified = wanted == 0;
 	tokens = choose_size(context, wanted);

@@ -111,6 +111,11 @@ struct context {
 };
 
 /*
+ * Return options.num_ctx of a native Ollama request, 0 if it is absent, or -1
+ * if it is invalid, which is left for the server to report.
+ */
+long	num_ctx_get(const struct json_index *body);
+/*
  * Build the smallest patch that gives a native Ollama request the right context
  * size.  The text buffer must stay valid while the patch is in use.  Returns
  * false if no change is needed.

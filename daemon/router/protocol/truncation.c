@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/util.h"
+#include "router/protocol/request_fields.h"
 
 /* Scripts without spaces have at most this many characters in a token. */
 #define IDEOGRAPHS_PER_TOKEN	4
@@ -106,25 +107,12 @@ count_messages(struct json_part messages)
 	return pieces;
 }
 
-static uint32_t
-parse_num_ctx(const struct json_index *body)
-{
-	struct json_index options;
-	struct json_part number = json_index_exact(json_index_build(&options,
-	    json_index_get(body, "options")), "num_ctx");
-	uint32_t tokens = 0;
-
-	for (size_t i = 0; i < number.length && tokens < CONTEXT_MAX &&
-	    number.at[i] >= '0' && number.at[i] <= '9'; i++)
-		tokens = 10 * tokens + (uint32_t)(number.at[i] - '0');
-	return tokens;
-}
-
 struct truncation
 truncation_measure(const struct json_index *body, bool native, uint32_t context,
     uint32_t loaded)
 {
-	uint32_t requested = native ? parse_num_ctx(body) : 0;
+	long given = native ? num_ctx_get(body) : 0;
+	uint32_t requested = given > 0 ? (uint32_t)MIN(given, CONTEXT_MAX) : 0;
 	struct truncation truncation = { .requested = requested > 0,
 		.context = MAX(requested > 0 ? requested : context, loaded) };
 	uint64_t pieces;

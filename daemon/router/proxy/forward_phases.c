@@ -66,7 +66,6 @@ forward_set_needs(const struct request *request, struct replica_needs *needs)
 {
 	const struct request_fields *fields = &request->fields;
 	const struct config_route_entry *entry = request_route(request);
-	struct json_index options;
 	/*
 	 * Add a third, since code and most languages need more tokens than
 	 * English.
@@ -82,9 +81,8 @@ forward_set_needs(const struct request *request, struct replica_needs *needs)
 		.context = tokens < UINT32_MAX ? (uint32_t)tokens : UINT32_MAX,
 		.ollama_api = ollama_api,
 		.sets_context = ollama_api &&
-		    ((entry != NULL && entry->context > 0) || !json_part_none(
-		    json_index_exact(json_index_build(&options,
-		    json_index_get(&fields->index, "options")), "num_ctx"))),
+		    ((entry != NULL && entry->context > 0) ||
+		    num_ctx_get(&fields->index) != 0),
 	};
 }
 
