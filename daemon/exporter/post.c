@@ -4,6 +4,7 @@
  * configuration can be reloaded in the meantime.
  */
 #include "exporter/exporter.h"
+#include "lib/file.h"
 #include "lib/json_get.h"
 #include "lib/protected.h"
 #include "lib/util.h"
@@ -18,8 +19,7 @@
 #include "http/http_curl.h"
 
 #define ANSWER_BYTES	4096
-#define HEADER_BYTES	8192
-#define HEADERS_MAX	32
+#define HEADERS_BYTES	65536
 #define WAIT_MAX_S	300
 
 void
@@ -88,20 +88,19 @@ post_judge(struct post *post, long status, const char *body)
 static int
 read_headers(const char *path, struct http_curl *request)
 {
-	FILE *file = path[0] == '\0' ? NULL : fopen(path, "re");
-	char line[HEADER_BYTES];
-	int left = HEADERS_MAX;
+	char text[HEADERS_BYTES + 2], *rest = text, *line;
+	ssize_t length;
 
-	if (file == NULL)
-		return path[0] == '\0' ? 0 : -errno;
-	while (left-- > 0 && fgets(line, sizeof(line), file) != NULL) {
-		line[strcspn(line, "\r\n")] = '\0';
+	if (path[0] == '\0')
+		return 0;
+	length = file_read_text(path, 0, text, sizeof(text));
+	if (length > HEADERS_BYTES)
+		length = -EFBIG;
+	while (length > 0 && (line = strsep(&rest, "\r\n")) != NULL)
 		if (line[0] != '#' && strchr(line, ':') != NULL)
 			http_curl_header(request, "%s", line);
-	}
-	explicit_bzero(line, sizeof(line));
-	fclose(file);
-	return 0;
+	explicit_bzero(text, sizeof(text));
+	return length < 0 ? (int)length : 0;
 }
 
 static void

@@ -3,8 +3,10 @@
  */
 #include <stdio.h>
 
+#include "../scratch.h"
 #include "../suite.h"
 #include "exporter/exporter.h"
+#include "http/http_curl.h"
 
 static void
 one_signal_url_yields_urls_of_both(void)
@@ -56,7 +58,44 @@ response_decides_fate_of_records(void)
 	}
 }
 
+static char last_header[32];
+
+const char *__wrap_http_curl_perform(struct http_curl *request);
+
+const char *
+__wrap_http_curl_perform(struct http_curl *request)
+{
+	for (struct curl_slist *at = request->headers; at != NULL;
+	    at = at->next)
+		snprintf(last_header, sizeof(last_header), "%s", at->data);
+	return "not sent";
+}
+
+static void
+all_headers_of_file_sent(void)
+{
+	static struct post post;
+	char directory[SCRATCH_BYTES];
+	FILE *file;
+
+	scratch_make(directory, "drover-post");
+	snprintf(post.headers, sizeof(post.headers), "%s/headers", directory);
+	file = fopen(post.headers, "w");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(file);
+	for (int i = 1; i <= 40; i++)
+		fprintf(file, "X-%d: a\r\n# Note: b\n", i);
+	fflush(file);
+	post_send(&post);
+	CU_ASSERT_STRING_EQUAL(last_header, "X-40: a");
+	fprintf(file, "#%65536s\n", "");
+	fclose(file);
+	post_send(&post);
+	CU_ASSERT_PTR_NOT_NULL(strstr(post.why, "too large"));
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
+	{ "all headers of the file are sent", all_headers_of_file_sent },
 	{ "one signal's URL yields the URLs of both",
 	    one_signal_url_yields_urls_of_both },
 	{ "the response decides the fate of the records",
