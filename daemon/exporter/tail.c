@@ -120,6 +120,19 @@ tail_line(struct tail *tail, size_t *length)
 	return line;
 }
 
+/* Check whether the log was rotated again while an old file was being read. */
+static bool
+has_missed_file(const struct tail *tail)
+{
+	char name[PATH_MAX + 4];
+	struct stat current, previous;
+
+	snprintf(name, sizeof(name), "%s.1", tail->path);
+	return fstat(tail->fd, &current) == 0 && stat(name, &previous) == 0 &&
+	    previous.st_ino != current.st_ino &&
+	    previous.st_mtime >= current.st_mtime;
+}
+
 void
 tail_poll(struct tail *tail)
 {
@@ -135,7 +148,7 @@ tail_poll(struct tail *tail)
 			(void)open_file(tail, "", false);
 	} else if (now != 0 && tail->exhausted &&
 	    ++tail->quiet >= QUIET_LOOKS) {
-		(void)open_file(tail, "", false);
+		(void)open_file(tail, has_missed_file(tail) ? ".1" : "", false);
 	}
 	tail->exhausted = false;
 }

@@ -164,7 +164,31 @@ unterminated_line_skipped(void)
 	end();
 }
 
+static void
+two_rotations_lose_no_file(void)
+{
+	static const char *const lines[] = { "one", "two", "three" };
+
+	begin();
+	CU_ASSERT_EQUAL_FATAL(tail_open(&tail, directory, NULL), 0);
+	add(path, "one\n");
+	tail_poll(&tail);
+	CU_ASSERT_EQUAL(rename(path, former), 0);
+	add(path, "two\n");
+	CU_ASSERT_EQUAL(rename(path, former), 0);
+	add(path, "three\n");
+	for (int line = 0; line < 3; line++) {
+		CU_ASSERT_STRING_EQUAL(next(), lines[line]);
+		for (int i = 0; i < 3; i++) {
+			CU_ASSERT_STRING_EQUAL(next(), "");
+			tail_poll(&tail);
+		}
+	}
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "two rotations lose no file", two_rotations_lose_no_file },
 	{ "only complete lines are returned", only_complete_lines_returned },
 	{ "reading continues in the next log", reading_continues_in_next_log },
 	{ "a rotated log is finished after a pause",
