@@ -576,6 +576,8 @@ notices_went(struct notices *notices, const struct fault_notice *notice,
 {
 	struct notices_told *told = notices_find(notices, notice->fault);
 
+	if (arrived && notices->failed == notice->fault)
+		notices->failed = 0;
 	if (told == NULL)
 		return;
 	if (!arrived) {

@@ -266,6 +266,8 @@ retried_notice_has_current_state(void)
 	fault.end_ms = now.now_ms;
 	put(FAULT_STATE_CLOSED);
 	CU_ASSERT_TRUE(tells(60, NOTICE_OVER));
+	/* Newer faults no longer go ahead of more severe ones. */
+	CU_ASSERT_EQUAL(notices.failed, 0);
 	end();
 }
 
