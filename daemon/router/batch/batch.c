@@ -189,6 +189,8 @@ copy_to_parent(struct batch_part *part)
 	logged->result.outcome = ticket->result.outcome;
 	logged->result.retry_after_ms = ticket->result.retry_after_ms;
 	logged->result.waited_ms = ticket->result.waited_ms;
+	parent->routing.own_error = part->request->routing.own_error;
+	parent->routing.searched = part->request->routing.searched;
 	parent->server = part->request->server;
 }
 
