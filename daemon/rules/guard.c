@@ -280,19 +280,28 @@ check_leader(const struct guard_case *input)
 	    denied(GUARD_LEADER, 1, 0) : passed;
 }
 
-static struct guard_result
-check_drains(const struct guard_case *input)
+int64_t
+guard_count_drains(const struct cluster_state *state, int64_t now_ms)
 {
 	const struct row_step *step;
 	int64_t count = 0;
 
-	if (!has_operation(input, OPERATION_DRAIN))
-		return passed;
-	STATE_EACH(step, input->state, STEP)
+	STATE_EACH(step, state, STEP)
 		if (step->operation == OPERATION_DRAIN &&
 		    step->begin_ms > 0 &&
-		    input->now_ms - step->begin_ms < GUARD_DRAINS_MS)
+		    now_ms - step->begin_ms < GUARD_DRAINS_MS)
 			count++;
+	return count;
+}
+
+static struct guard_result
+check_drains(const struct guard_case *input)
+{
+	int64_t count;
+
+	if (!has_operation(input, OPERATION_DRAIN))
+		return passed;
+	count = guard_count_drains(input->state, input->now_ms);
 	return count >= GUARD_DRAINS_MAX ?
 	    denied(GUARD_DRAINS, count, GUARD_DRAINS_MAX) : passed;
 }

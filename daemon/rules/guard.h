@@ -57,6 +57,8 @@ struct guard_result guard_ask(const struct guard_case *input);
 /* Evaluate a single guard, for callers that report each result. */
 struct guard_result guard_ask_one(const struct guard_case *input,
 	    enum guard_number guard);
+/* Return the number of drains that count towards G7. */
+int64_t	guard_count_drains(const struct cluster_state *state, int64_t now_ms);
 /* Return a model that would lose its last ready replica, or NULL. */
 const char *guard_last_copy(const struct entry *entry);
 

@@ -149,6 +149,8 @@ struct healer {
 	size_t			 observed_next;
 	/* Faults for which no plan can be made yet. */
 	struct healer_try	 put_off[HEALER_STARTS_MAX];
+	/* The newest plan whose wait for earlier drains has been logged. */
+	int64_t			 drain_wait_logged;
 	/* The strategy statistics as of the last learning round. */
 	struct row_arm		*learned;
 	size_t			 learned_count;

@@ -1,10 +1,14 @@
 /* Starts approved plans, and decides when a waiting plan has expired. */
+#include <inttypes.h>
+
 #include <drover/rows.h>
 
 #include "core/heal/healer_parts.h"
 #include "plan/simulate.h"
 #include "plan/trial.h"
+#include "process/log.h"
 #include "rules/batch.h"
+#include "rules/guard.h"
 #include "rules/plan_work.h"
 
 /*
@@ -89,6 +93,63 @@ is_pilot_down(const struct healer *healer, const struct cluster_state *state,
 	    backend->row->state == DROVER_BACKEND_STATE_DOWN;
 }
 
+/* The parts of a plan that have not begun and that G7 affects. */
+struct drain_outlook {
+	int64_t	drains;
+	bool	acts_after;	/* it has a drain, and a later guarded step */
+};
+
+static struct drain_outlook
+get_drain_outlook(const struct cluster_state *state,
+    const struct row_plan *plan)
+{
+	struct drain_outlook outlook = { 0 };
+	const struct operation *operation;
+	const struct row_step *step;
+	bool drained = false;
+
+	for (int64_t n = 0; (step = state_step(state, plan->id, n)) != NULL;
+	    n++) {
+		operation = operation_find(step->operation);
+		if (step->operation == OPERATION_DRAIN) {
+			drained = true;
+			outlook.drains += step->begin_ms == 0;
+		} else if (drained && step->begin_ms == 0 &&
+		    operation != NULL && operation->disruptive) {
+			outlook.acts_after = true;
+		}
+	}
+	return outlook;
+}
+
+/*
+ * Return whether starting the plan would make G7 block it, or a running plan,
+ * between a drain and a reset or reboot.  The guard is checked again before
+ * that step, and then counts the plan's own drain.
+ */
+static bool
+would_block_halfway(const struct cluster_state *state,
+    const struct row_plan *plan, int64_t now_ms)
+{
+	struct drain_outlook all = get_drain_outlook(state, plan), one;
+	const struct row_plan *other;
+	int64_t begun;
+
+	if (all.drains == 0 || plan_is_lost(state, plan))
+		return false;
+	STATE_EACH(other, state, PLAN) {
+		if (other->state != PLAN_STATE_RUNNING)
+			continue;
+		one = get_drain_outlook(state, other);
+		all.drains += one.drains;
+		all.acts_after |= one.acts_after;
+	}
+	/* At the limit, the rules refuse the start and record the reason. */
+	begun = guard_count_drains(state, now_ms);
+	return all.acts_after && begun < GUARD_DRAINS_MAX &&
+	    begun + all.drains >= GUARD_DRAINS_MAX;
+}
+
 bool
 plan_queue_propose_start(struct healer *healer,
     const struct cluster_state *state, const struct row_plan *plan)
@@ -99,6 +160,15 @@ plan_queue_propose_start(struct healer *healer,
 	if (!healer_claim_attempt(healer->tries, -plan->id, healer->now_ms,
 	    HEALER_START_MS))
 		return false;
+	if (would_block_halfway(state, plan, now_ms)) {
+		if (plan->id > healer->drain_wait_logged) {
+			log_info("plan %" PRId64 " waits, because guard G7 "
+			    "would block a reset or reboot after its drain",
+			    plan->id);
+			healer->drain_wait_logged = plan->id;
+		}
+		return false;
+	}
 	entry = (struct entry){ .kind = ENTRY_PLAN_START };
 	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
 	healer_add_facts(healer, state, plan, &entry);

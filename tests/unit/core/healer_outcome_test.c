@@ -9,6 +9,7 @@
 #include "plan/simulate.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
+#include "rules/guard.h"
 #include "rules/plan_work.h"
 #include "tests/unit/core/door.h"
 #include "tests/unit/core/plan_fixture.h"
@@ -581,7 +582,46 @@ an_undo_step_uses_no_attempts_while_its_node_is_down(void)
 	end();
 }
 
+/* Return whether a plan starts after this many drains in the last hour. */
+static bool
+starts_after_drains(int64_t count, bool resets)
+{
+	struct row_step step;
+	bool started;
+
+	approve_drain(FEATURE_NEWEST);
+	step = *state_step(door.state, plan_at(0)->id, 0);
+	if (resets) {
+		while (state_step(door.state, step.plan, step.n) != NULL)
+			step.n++;
+		step.operation = OPERATION_GPU_RESET;
+		put(ROW_TABLE_STEP, &step);
+	}
+	step.plan += 1000;
+	step.operation = OPERATION_DRAIN;
+	step.begin_ms = plan_at(0)->proposed_ms;
+	for (step.n = 0; step.n < count; step.n++)
+		put(ROW_TABLE_STEP, &step);
+	run(5000);
+	started = plan_at(0)->start_ms != 0;
+	CU_ASSERT_EQUAL(plan_at(0)->blocked_by == GUARD_DRAINS,
+	    count == GUARD_DRAINS_MAX);
+	end();
+	return started;
+}
+
+static void
+no_plan_starts_that_g7_would_block(void)
+{
+	CU_ASSERT_TRUE(starts_after_drains(GUARD_DRAINS_MAX - 2, true));
+	CU_ASSERT_FALSE(starts_after_drains(GUARD_DRAINS_MAX - 1, true));
+	CU_ASSERT_FALSE(starts_after_drains(GUARD_DRAINS_MAX, true));
+	CU_ASSERT_TRUE(starts_after_drains(GUARD_DRAINS_MAX - 1, false));
+}
+
 static const struct suite_test tests[] = {
+	{ "no plan starts that G7 would block halfway",
+	    no_plan_starts_that_g7_would_block },
 	{ "a long veto period ends in a start",
 	    a_long_veto_period_ends_in_a_start },
 	{ "an undo step uses no attempts while its node is down",
