@@ -12,6 +12,7 @@ add_library(drover-backend STATIC
 	manifest_file.c
 	manifests.c
 	store_file.c
+	store_path.c
 	store_protocol.c
 	store_reader.c
 	temporary_name.c)

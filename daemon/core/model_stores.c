@@ -4,6 +4,7 @@
 #include <pwd.h>
 #include <stdlib.h>
 
+#include "backend/store_path.h"
 #include "config/backend_kind.h"
 #include "core/faults/shortfall.h"
 #include "core/faults/spawn.h"
@@ -40,20 +41,14 @@ read_environment(struct model_store *store, uv_loop_t *loop)
 	size_t length = process_read_file(store->server, "environ", text,
 	    sizeof(text));
 	struct process_stat server;
-	const struct passwd *user;
+	const struct passwd *user = NULL;
 	int error;
 
-	if (length == 0 && process_read(store->server, &server) &&
-	    (user = getpwuid(server.uid)) != NULL)
-		snprintf(store->expected, sizeof(store->expected),
-		    "%.490s/.ollama/models", user->pw_dir);
-	for (at = text; at < text + length; at += strlen(at) + 1)
-		if (str_has_prefix(at, VARIABLE))
-			str_copy(store->expected, sizeof(store->expected),
-			    strchr(at, '/'));
-		else if (str_has_prefix(at, "HOME=/") && !store->expected[0])
-			snprintf(store->expected, sizeof(store->expected),
-			    "%.490s/.ollama/models", strchr(at, '/'));
+	if (length == 0 && process_read(store->server, &server))
+		user = getpwuid(server.uid);
+	(void)store_path_of_environment(store->expected,
+	    sizeof(store->expected), text, length,
+	    user != NULL ? user->pw_dir : NULL);
 	if (length == 0 && process_read_file(store->server, "cgroup", text,
 	    sizeof(text)) > 0 && (at = strstr(text, ".service\n")) != NULL &&
 	    (at = memrchr(text, '/', (size_t)(at - text))) != NULL &&

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "backend/backend_ollama.h"
+#include "backend/store_path.h"
 #include "collect/process_table.h"
 #include "effector/builtin.h"
 #include "effector/log_request.h"
@@ -124,7 +125,7 @@ get_variable(const json_t *object, const char *prefix, const char *fallback)
 
 	for (i = 0; (text = json_string_value(json_array_get(list, i))) != NULL;
 	    i++)
-		if (str_has_prefix(text, prefix) && text[strlen(prefix)] == '/')
+		if (str_has_prefix(text, prefix) && strcmp(text, prefix) != 0)
 			return text + strlen(prefix);
 	return fallback;
 }
@@ -133,38 +134,32 @@ get_variable(const json_t *object, const char *prefix, const char *fallback)
  * Unless HOME is configured, the engine takes it from the image's user database
  * and does not report it.  A user's engine could report any pid.
  */
-static void
-format_default_store(char *path, size_t size,
+static bool
+format_inner_store(char *path, size_t size,
     const struct container *container, const json_t *object)
 {
 	char text[32768];
 	size_t length = container->pid <= 1 || container->owner.of_user ? 0 :
 	    process_read_file(container->pid, "environ", text, sizeof(text));
-	const char *home = "/root";
+	const char *home = store_path_variable(text, length, "HOME", "/root");
 
-	for (char *at = text; at < text + length; at += strlen(at) + 1)
-		if (str_has_prefix(at, "HOME=/"))
-			home = strchr(at, '/');
-	home = get_variable(object, "HOME=", home);
-	snprintf(path, size, "%.400s/.ollama/models",
-	    strcmp(home, "/") == 0 ? "" : home);
+	return store_path_format(path, size,
+	    get_variable(object, "OLLAMA_MODELS=", NULL),
+	    get_variable(object, "HOME=", home));
 }
 
 /* Translate the path of the model store through the innermost mount. */
 static void
 find_store(struct container *container, const json_t *object)
 {
-	const char *configured = get_variable(object, "OLLAMA_MODELS=", NULL);
 	char path[sizeof(container->store)];
 	size_t i, length, longest = 0;
 	const char *inside, *outside;
 	json_t *mount;
 
-	if (configured != NULL)
-		str_copy(path, sizeof(path), configured);
-	else
-		format_default_store(path, sizeof(path), container, object);
 	container->store[0] = '\0';
+	if (!format_inner_store(path, sizeof(path), container, object))
+		return;
 	json_array_foreach(json_object_get(object, "Mounts"), i, mount) {
 		inside = json_get_text(mount, "Destination");
 		length = strlen(inside) - str_has_suffix(inside, "/");

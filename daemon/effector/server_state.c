@@ -14,6 +14,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "backend/store_path.h"
 #include "collect/process_table.h"
 #include "config/backend_kind.h"
 #include "effector/supervised.h"
@@ -324,15 +325,15 @@ static void
 find_store(json_t *state, pid_t server)
 {
 	const json_t *set = json_object_get(state, STATE_PROCESS);
-	const json_t *item = json_object_get(set, "v:OLLAMA_MODELS");
-	const char *suffix = item != NULL ? "" : "/.ollama/models";
+	const json_t *models = json_object_get(set, "v:OLLAMA_MODELS");
+	const json_t *home = json_object_get(set, "v:HOME");
+	char path[PATH_MAX];
 
-	if (item == NULL)
-		item = json_object_get(set, "v:HOME");
-	if (is_visible(json_get_text(item, "value")) &&
+	if (store_path_format(path, sizeof(path),
+	    json_get_text(models, "value"), json_get_text(home, "value")) &&
+	    is_visible(path) &&
 	    backend_traits(program_of_process(server).kind)->manages_models)
-		(void)json_object_set_new(state, "store", json_sprintf("%s%s",
-		    json_get_text(item, "value"), suffix));
+		(void)json_object_set_new(state, "store", json_string(path));
 }
 
 /* Return when a file last changed.  A removal changes its directory. */

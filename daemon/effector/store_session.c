@@ -11,6 +11,7 @@
 #include "backend/downloads.h"
 #include "backend/manifest_file.h"
 #include "backend/store_file.h"
+#include "backend/store_path.h"
 #include "collect/process_table.h"
 #include "lib/file.h"
 #include "lib/str.h"
@@ -26,22 +27,15 @@ is_same_file(const struct stat *one, const struct stat *other)
 }
 
 /* Derive the store's path from the server's environment, as Ollama does. */
-static void
+static bool
 read_inner_path(struct store_session *session, pid_t server)
 {
 	char text[32768];
 	size_t length = process_read_file(server, "environ", text,
 	    sizeof(text));
-	const char *home = "/root", *models = NULL;
 
-	for (char *at = text; at < text + length; at += strlen(at) + 1)
-		if (str_has_prefix(at, "OLLAMA_MODELS=/"))
-			models = strchr(at, '/');
-		else if (str_has_prefix(at, "HOME=/"))
-			home = strchr(at, '/');
-	snprintf(session->inner_path, sizeof(session->inner_path), "%.1000s%s",
-	    models != NULL ? models : home,
-	    models != NULL ? "" : "/.ollama/models");
+	return store_path_of_environment(session->inner_path,
+	    sizeof(session->inner_path), text, length, "/root");
 }
 
 int
@@ -66,8 +60,8 @@ store_session_open(struct store_session *session, pid_t server,
 	error = stat(path, &session->directory) == 0 ? 0 : -errno;
 	if (is_same_file(&own_root, &root))
 		return 0;
-	read_inner_path(session, server);
-	return error;
+	/* An empty inner path would open the store on the host. */
+	return read_inner_path(session, server) ? error : -EACCES;
 }
 
 void

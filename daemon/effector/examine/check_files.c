@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "backend/store_path.h"
 #include "config/backend_kind.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
@@ -301,19 +302,9 @@ find_store(const struct examination *exam, char path[EXAMINE_PATH_BYTES])
 	char words[FAMILY_WORDS_BYTES];
 	size_t length = process_read_file(exam->server, "environ", words,
 	    sizeof(words));
-	const char *word;
 
-	path[0] = '\0';
-	for (word = words; word < words + length; word += strlen(word) + 1) {
-		if (str_has_prefix(word, "OLLAMA_MODELS=/")) {
-			str_copy(path, EXAMINE_PATH_BYTES, strchr(word, '/'));
-			break;
-		}
-		if (str_has_prefix(word, "HOME=/"))
-			snprintf(path, EXAMINE_PATH_BYTES,
-			    "%.400s/.ollama/models", word + strlen("HOME="));
-	}
-	return path[0] != '\0';
+	return store_path_of_environment(path, EXAMINE_PATH_BYTES, words,
+	    length, NULL);
 }
 
 bool

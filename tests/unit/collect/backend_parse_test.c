@@ -9,6 +9,7 @@
 #include "backend/backend_json.h"
 #include "backend/backend_llama.h"
 #include "backend/backend_ollama.h"
+#include "backend/store_path.h"
 #include "collect/backend_driver.h"
 #include "collect/backend_progress.h"
 
@@ -465,7 +466,30 @@ test_model_details_parsed(void)
 	CU_ASSERT_EQUAL(model.context_limit, 512);
 }
 
+#define HAS_STORE(text, home, expected) do {				\
+	char path[32];							\
+									\
+	CU_ASSERT_EQUAL(store_path_of_environment(path, sizeof(path),	\
+	    text, sizeof(text), home), (expected)[0] != '\0');		\
+	CU_ASSERT_STRING_EQUAL(path, expected);				\
+} while (0)
+
+static void
+store_path_follows_environment(void)
+{
+	HAS_STORE("HOME=/h\0OLLAMA_MODELS=/m", NULL, "/m");
+	HAS_STORE("OLLAMA_MODELS=\0HOME=/h", "/root", "/h/.ollama/models");
+	HAS_STORE("HOME=/", NULL, "/.ollama/models");
+	HAS_STORE("HOMES=/h", "/d", "/d/.ollama/models");
+	HAS_STORE("", NULL, "");
+	/* Ollama does not fall back to the home directory here. */
+	HAS_STORE("HOME=/h\0OLLAMA_MODELS=models", NULL, "");
+	HAS_STORE("HOME=/a/path/that/is/too/long", NULL, "");
+}
+
 static const struct suite_test tests[] = {
+	{ "the store's path follows the environment",
+	    store_path_follows_environment },
 	{ "the details of a model are parsed", test_model_details_parsed },
 	{ "control characters are removed from text",
 	    test_control_characters_removed_from_text },

@@ -1,0 +1,43 @@
+#include "backend/store_path.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/str.h"
+
+bool
+store_path_format(char *path, size_t size, const char *models, const char *home)
+{
+	int length = -1;
+
+	if (models != NULL && models[0] != '\0')
+		length = snprintf(path, size, "%s", models);
+	else if (home != NULL && home[0] != '\0')
+		length = snprintf(path, size, "%s%s.ollama/models", home,
+		    str_has_suffix(home, "/") ? "" : "/");
+	if (length > 0 && (size_t)length < size && path[0] == '/')
+		return true;
+	path[0] = '\0';
+	return false;
+}
+
+const char *
+store_path_variable(const char *text, size_t length, const char *name,
+    const char *fallback)
+{
+	size_t skip = strlen(name);
+
+	for (const char *at = text; at < text + length; at += strlen(at) + 1)
+		if (str_has_prefix(at, name) && at[skip] == '=')
+			return at[skip + 1] != '\0' ? at + skip + 1 : fallback;
+	return fallback;
+}
+
+bool
+store_path_of_environment(char *path, size_t size, const char *text,
+    size_t length, const char *home)
+{
+	return store_path_format(path, size,
+	    store_path_variable(text, length, "OLLAMA_MODELS", NULL),
+	    store_path_variable(text, length, "HOME", home));
+}
