@@ -1,7 +1,6 @@
 #include "store/counts_store.h"
 
 #include <errno.h>
-#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -160,35 +159,14 @@ delete_model(const char *counters)
 	(void)unlink(counters);
 }
 
-/*
- * Return whether another model may get files.  At the limit, it replaces the
- * model that was written least recently, unless that one is still in use.
- */
+/* At the limit, a new model replaces one that has been idle for a day. */
 static bool
-admit_model(const struct counts_store *store, const char *directory)
+admit_model(const struct counts_store *store, const char *directory,
+    char victim[PATH_MAX])
 {
-	char pattern[PATH_MAX + 32];
-	const char *oldest = NULL;
-	int64_t oldest_ms = store->tracker.now_ms - DAY_MS;
-	struct stat status;
-	glob_t files;
-	bool admitted;
-
-	snprintf(pattern, sizeof(pattern), "%s/model-*-????????.rrd",
-	    directory);
-	if (glob(pattern, GLOB_NOESCAPE, NULL, &files) != 0)
-		return true;
-	admitted = files.gl_pathc < COUNTS_MODELS_MAX;
-	for (size_t i = 0; !admitted && i < files.gl_pathc; i++)
-		if (stat(files.gl_pathv[i], &status) == 0 &&
-		    status.st_mtime * MS_PER_S < oldest_ms) {
-			oldest = files.gl_pathv[i];
-			oldest_ms = status.st_mtime * MS_PER_S;
-		}
-	if (oldest != NULL)
-		delete_model(oldest);
-	globfree(&files);
-	return admitted || oldest != NULL;
+	return series_models_admit(directory, "model-*-????????.rrd",
+	    COUNTS_MODELS_MAX, (store->tracker.now_ms - DAY_MS) / MS_PER_S,
+	    victim);
 }
 
 static bool
@@ -208,7 +186,7 @@ prepare_file(const struct counts_store *store, const struct counts_entry *entry)
 {
 	const struct series_options *options = &store->set->options;
 	enum counts_part part = entry->batch.part;
-	char directory[PATH_MAX];
+	char directory[PATH_MAX], victim[PATH_MAX] = "";
 
 	snprintf(directory, sizeof(directory), "%s/" TRAFFIC_NODE,
 	    store->set->directory);
@@ -218,11 +196,15 @@ prepare_file(const struct counts_store *store, const struct counts_entry *entry)
 	if (mkdir(directory, 0750) != 0 && errno != EEXIST)
 		return -errno;
 	if (entry->key != name_hash_model(TRAFFIC_TOTAL) &&
-	    !(part == COUNTS_COUNTERS ? admit_model(store, directory) :
+	    !(part == COUNTS_COUNTERS ? admit_model(store, directory, victim) :
 	    has_counters(&entry->batch)))
 		return -EMFILE;
-	return options->reserve == NULL || options->reserve(options->context,
-	    counts_batch_file_bytes(part)) ? 0 : -EFBIG;
+	if (options->reserve != NULL &&
+	    !options->reserve(options->context, counts_batch_file_bytes(part)))
+		return -EFBIG;
+	if (victim[0] != '\0')
+		delete_model(victim);
+	return 0;
 }
 
 static int

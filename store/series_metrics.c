@@ -182,26 +182,26 @@ series_models_add(struct series_set *set, const struct flight_image *image,
 	}
 }
 
-void
-series_models_prune(const char *directory)
+bool
+series_models_admit(const char *directory, const char *pattern, size_t limit,
+    int64_t before_s, char victim[PATH_MAX])
 {
-	char pattern[PATH_MAX + 16];
-	const char *oldest = NULL;
+	char whole[PATH_MAX + 32];
 	struct stat status;
-	time_t oldest_s = 0;
 	glob_t files;
-	size_t i;
+	bool full;
 
-	snprintf(pattern, sizeof(pattern), "%s/model-*.rrd", directory);
-	if (glob(pattern, GLOB_NOESCAPE, NULL, &files) != 0)
-		return;
-	for (i = 0; i < files.gl_pathc; i++)
+	victim[0] = '\0';
+	snprintf(whole, sizeof(whole), "%s/%s", directory, pattern);
+	if (glob(whole, GLOB_NOESCAPE, NULL, &files) != 0)
+		return true;
+	full = files.gl_pathc >= limit;
+	for (size_t i = 0; full && i < files.gl_pathc; i++)
 		if (stat(files.gl_pathv[i], &status) == 0 &&
-		    (oldest == NULL || status.st_mtime < oldest_s)) {
-			oldest = files.gl_pathv[i];
-			oldest_s = status.st_mtime;
+		    status.st_mtime < before_s) {
+			str_copy(victim, PATH_MAX, files.gl_pathv[i]);
+			before_s = status.st_mtime;
 		}
-	if (oldest != NULL && files.gl_pathc >= SERIES_MODELS_MAX)
-		(void)unlink(oldest);
 	globfree(&files);
+	return !full || victim[0] != '\0';
 }

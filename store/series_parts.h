@@ -138,8 +138,14 @@ void	series_add_row(struct series_set *set, struct series *series,
 
 void	series_models_add(struct series_set *set,
 	    const struct flight_image *image, int64_t wall_ns);
-/* If no more model files are allowed, delete the least recently written. */
-void	series_models_prune(const char *directory);
+/*
+ * Check whether another file may match "pattern" in a directory that holds at
+ * most "limit" of them.  If one must be deleted first, its path is stored in
+ * "victim", which is otherwise empty.  That is the least recently written file,
+ * provided that it was written before before_s.
+ */
+bool	series_models_admit(const char *directory, const char *pattern,
+	    size_t limit, int64_t before_s, char victim[PATH_MAX]);
 
 /*
  * Call before buffering the row that ends at row_s.  Parks a file that stays

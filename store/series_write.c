@@ -19,7 +19,7 @@ create_file(struct series_set *set, struct series *series,
     const struct series_metrics *metrics)
 {
 	const char *names[SERIES_SOURCES_MAX];
-	char path[PATH_MAX], parent[PATH_MAX];
+	char path[PATH_MAX], parent[PATH_MAX], victim[PATH_MAX] = "";
 	size_t count = 0, i;
 	int error = series_path_of(set, series, path);
 
@@ -29,8 +29,9 @@ create_file(struct series_set *set, struct series *series,
 	    (int)(strrchr(path, '/') - path), path);
 	if (mkdir(parent, 0750) != 0 && errno != EEXIST)
 		return -errno;
-	if (metrics == &set->metrics[OF_MODEL])
-		series_models_prune(parent);
+	if (metrics == &set->metrics[OF_MODEL] && access(path, F_OK) != 0)
+		(void)series_models_admit(parent, "model-*.rrd",
+		    SERIES_MODELS_MAX, INT64_MAX, victim);
 	for (i = 0; i < metrics->count; i++)
 		if (series->seen[i])
 			names[count++] = metrics->columns[i].name;
@@ -43,6 +44,8 @@ create_file(struct series_set *set, struct series *series,
 	    !set->options.reserve(set->options.context,
 	    series_file_bytes(series->kind, count)))
 		return -EFBIG;
+	if (victim[0] != '\0')
+		(void)unlink(victim);
 	series->file = calloc(1, sizeof(*series->file));
 	if (series->file == NULL)
 		return -ENOMEM;

@@ -193,7 +193,54 @@ removed_interface_expires(void)
 	scratch_remove(directory);
 }
 
+static bool
+refuse_space(void *context, uint64_t bytes)
+{
+	(void)context;
+	(void)bytes;
+	return false;
+}
+
+static void
+refused_file_replaces_no_other(void)
+{
+	char directory[SCRATCH_BYTES], path[PATH_MAX];
+	struct series_options options = { .directory = directory,
+		.node = "n00", .devices = true, .reserve = refuse_space };
+	struct series_set *set;
+	struct moments moments;
+	glob_t files;
+
+	scratch_make(directory, "models");
+	CU_ASSERT_EQUAL_FATAL(series_open(&set, &options), 0);
+	snprintf(path, sizeof(path), "%s/" TRAFFIC_NODE, directory);
+	CU_ASSERT_EQUAL(mkdir(path, 0700), 0);
+	for (int i = 0; i < 64; i++) {
+		snprintf(path, sizeof(path), "%s/" TRAFFIC_NODE "/model-%d.rrd",
+		    directory, i);
+		CU_ASSERT_EQUAL(mknod(path, S_IFREG | 0600, 0), 0);
+	}
+	moments_begin(&moments, 9, 1, NS_PER_S);
+	moments.mild = true;
+	while (moments.step < 180) {
+		free(moments_next(&moments));
+		set_rows(&moments.now.tables[DROVER_TABLE_QUEUE], queues,
+		    ARRAY_SIZE(queues));
+		set_rows(&moments.now.tables[DROVER_TABLE_WORKER], &worker, 1);
+		series_add_image(set, &moments.now);
+	}
+	(void)series_flush(set, NULL);
+	series_close(set);
+	moments_end(&moments);
+	snprintf(path, sizeof(path), "%s/" TRAFFIC_NODE "/*.rrd", directory);
+	CU_ASSERT_EQUAL_FATAL(glob(path, 0, NULL, &files), 0);
+	CU_ASSERT_EQUAL(files.gl_pathc, 64);
+	globfree(&files);
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
+	{ "a refused file replaces no other", refused_file_replaces_no_other },
 	{ "a removed interface expires", removed_interface_expires },
 	{ "the routers are combined", routers_are_combined },
 	{ "files are separate and bounded", files_are_separate_and_bounded },
