@@ -44,9 +44,11 @@ static const int64_t limits[] = {
 #undef ARGUMENT
 };
 
-static const char *const holds[] = { [HOLD_PAUSE] = "pause",
-	[HOLD_MAINTENANCE] = "maintenance", [HOLD_SILENCE] = "silence",
-	[HOLD_VETO] = "veto" };
+static const char *const holds[] = {
+#define WORD(DICTIONARY, NAME, number, text)	[number] = text,
+	DROVER_DICTIONARY_HOLD_KIND(WORD)
+#undef WORD
+};
 static const char *const seats[] = { [SEAT_AUTO] = "auto",
 	[SEAT_PLAIN] = "plain", [SEAT_MEMBER] = "member" };
 static const char *const classes[] = {

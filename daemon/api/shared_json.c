@@ -48,10 +48,13 @@ word_of(const char *table, const char *field, int64_t value)
 {
 	static const char *const drains[] = { "in service", "draining",
 		"drained", "late" };
-	static const char *const kinds[] = { "pause", "maintenance",
-		"silence", "veto" };
 	static const char *const doors[] = { "", "local", "token", "system" };
-	static const char *const classes[] = { "batch", "normal", "urgent" };
+#define WORD(DICTIONARY, NAME, number, text)	[number] = text,
+	static const char *const kinds[] = {
+		DROVER_DICTIONARY_HOLD_KIND(WORD) };
+	static const char *const classes[] = {
+		DROVER_DICTIONARY_REQUEST_CLASS(WORD) };
+#undef WORD
 
 	if (strcmp(field, "role") == 0)
 		return role_name((int)value);
