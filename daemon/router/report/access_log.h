@@ -1,6 +1,6 @@
 /*
  * The access log, STATE/access.log, has one line of JSON for each finished
- * request; see drover-router(7).  The main thread formats the lines, and
+ * request; see drover-access-log(7).  The main thread formats the lines, and
  * another thread writes them.  When the file grows too large it is renamed to
  * access.log.1, replacing the previous file.
  */
