@@ -1,8 +1,8 @@
-# Alerts of a cluster of drover, for Prometheus: see drover-prometheus(7).
+# Prometheus alerts for a drover cluster; see drover-prometheus(7).
 #
-# They take what /metrics of the routers has, scraped by a job of the name
-# drover, and what droverstat -p writes for node_exporter.  Several nodes may
-# tell of the same thing: each expression makes one alert of it.
+# They use the routers' /metrics, scraped by a job named drover, and the file
+# that droverstat -p writes for node_exporter.  If several nodes report the same
+# problem, each expression raises only one alert.
 groups:
   - name: drover
     rules:
@@ -15,9 +15,9 @@ groups:
         annotations:
           summary: "{{ $labels.node }} is down"
           description: >-
-            The cluster does not hear it any more. man drover-node-down
+            The cluster has lost contact with the node. man drover-node-down
 
-      # A router that does not answer, or one whose core is gone.
+      # The router does not respond, or its core is not running.
       - alert: DroverSilent
         expr: >-
           up{job="drover"} unless on (job, instance) drover_node_info
@@ -27,10 +27,10 @@ groups:
         annotations:
           summary: "droverd at {{ $labels.instance }} is silent"
           description: >-
-            It gives no metrics, or none of its node. Look at its log:
+            It serves no metrics, or none for its node. Check its log:
             journalctl -u droverd
 
-      # Of droverstat -p: the file is old, or tells of a droverd that ended.
+      # The file of droverstat -p is stale, or shows that droverd exited.
       - alert: DroverFileOld
         expr: >-
           time() - node_textfile_mtime_seconds{file=~"(.*/)?drover[.]prom"} > 300
@@ -40,9 +40,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "What {{ $labels.instance }} tells of drover is old"
+          summary: "The drover metrics of {{ $labels.instance }} are stale"
           description: >-
-            droverd does not run there, or nobody runs droverstat -p.
+            droverd or droverstat -p is not running there.
 
       - alert: DroverNoLeader
         expr: >-
@@ -54,7 +54,7 @@ groups:
         annotations:
           summary: "The cluster has no leader"
           description: >-
-            Requests are answered, but no act is taken and no plan runs.
+            Requests are served, but no operator action or plan can run.
             man drover-quorum-lost
 
       - alert: DroverBackendDown
@@ -66,7 +66,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.backend }} on {{ $labels.node }} is down"
-          description: "It does not answer probes. man drover-backend-down"
+          description: "It does not respond to probes. man drover-backend-down"
 
       - alert: DroverDiskFull
         expr: >-
@@ -124,7 +124,7 @@ groups:
             {{ $labels.model }} at {{ $labels.node }} fail
           description: "man drover-router, drover-backend-down"
 
-      # The time is that of the last requests, however long ago they were.
+      # The percentile covers the latest requests, however old they are.
       - alert: DroverFirstTokenSlow
         expr: >-
           max by (node, backend, model) (drover_route_ttft_p90_seconds

@@ -70,7 +70,7 @@ tests:
             exp_annotations:
               summary: n3 is down
               description: >-
-                The cluster does not hear it any more. man drover-node-down
+                The cluster has lost contact with the node. man drover-node-down
 
   - name: a router that does not answer, and one without a core
     interval: 1m
@@ -167,7 +167,7 @@ tests:
               backend: ollama
             exp_annotations:
               summary: ollama on n1 is down
-              description: It does not answer probes. man drover-backend-down
+              description: It does not respond to probes. man drover-backend-down
       - alertname: DroverDiskFull
         eval_time: 10m
         exp_alerts:
