@@ -9,18 +9,32 @@
 
 #define SHOW_DEPTH_MAX		8
 #define SHOW_KEY_BYTES		256
+/* The longest stored texts have 1,024 bytes, which cleaning can triple. */
+#define SHOW_TEXT_BYTES		4096
+
+static void
+format_text(char text[SHOW_TEXT_BYTES], const struct segment_column *field,
+    const json_t *string)
+{
+	struct value typed = field_read(field, string);
+
+	value_format(text, SHOW_TEXT_BYTES, &typed, STYLE_EXACT);
+}
 
 void
 show_row(FILE *stream, const char *table, const json_t *row)
 {
-	char text[FIGURE_BYTES];
+	char text[SHOW_TEXT_BYTES];
 	const char *key;
 	json_t *value;
 
 	json_object_foreach((json_t *)row, key, value) {
 		if (json_is_object(value) || json_is_array(value))
 			continue;
-		field_exact(text, field_find(table, key), value);
+		if (json_is_string(value))
+			format_text(text, field_find(table, key), value);
+		else
+			field_exact(text, field_find(table, key), value);
 		fputs("  ", stream);
 		table_print_pair(stream, 24, key, text);
 	}
@@ -30,7 +44,7 @@ static void
 show_members(FILE *stream, const json_t *object, const char *before, int depth)
 {
 	char key[SHOW_KEY_BYTES];
-	char text[FIGURE_BYTES];
+	char text[SHOW_TEXT_BYTES];
 	const char *name;
 	json_t *value;
 
@@ -44,6 +58,8 @@ show_members(FILE *stream, const json_t *object, const char *before, int depth)
 		if (json_is_array(value))
 			snprintf(text, sizeof(text), "%zu entries",
 			    json_array_size(value));
+		else if (json_is_string(value))
+			format_text(text, NULL, value);
 		else
 			field_short(text, NULL, value);
 		table_print_pair(stream, 26, key, text);

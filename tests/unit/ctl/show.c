@@ -236,7 +236,17 @@ empty_forecasts_say_what_to_expect(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(text, "drover-predictions(7)"));
 }
 
+static void
+long_text_shown_in_full(void)
+{
+	char object[1100];
+
+	snprintf(object, sizeof(object), "{\"a\":\"%01021dend\"}", 0);
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(show_object, object), "0end\n"));
+}
+
 static const struct suite_test tests[] = {
+	{ "a long text is shown in full", long_text_shown_in_full },
 	{ "empty forecasts say what to expect",
 	    empty_forecasts_say_what_to_expect },
 	{ "an approval shows the impact of a cleanup",
