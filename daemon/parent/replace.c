@@ -10,6 +10,7 @@
 
 #include "lib/spawn.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "process/log.h"
 
 /*
@@ -68,6 +69,22 @@ keep_former(struct replace *replace, pid_t pid, int control)
 	replace->formers[replace->former_count++].control = control;
 }
 
+/* Do not wait for the exit, because a hung file system may prevent it. */
+static void
+abandon_next(struct replace *replace)
+{
+	const struct process *next = &replace->next;
+
+	log_warnx("%s: the replacement was not ready within %d s, killing "
+	    "process %ld; keeping the old process", next->name,
+	    REPLACE_READY_S, (long)next->pid);
+	if (next->pid != 0)
+		(void)kill(next->pid, SIGKILL);
+	if (next->control != -1)
+		close(next->control);
+	replace->in_progress = false;
+}
+
 void
 replace_listen(struct replace *replace, int64_t now_ns)
 {
@@ -85,8 +102,13 @@ replace_listen(struct replace *replace, int64_t now_ns)
 	if (!replace->in_progress)
 		return;
 	process_listen(&replace->next);
-	if (stopping ||
-	    replace->next.supervised.state != DROVER_PROCESS_STATE_UP)
+	if (replace->next.supervised.state != DROVER_PROCESS_STATE_UP) {
+		if (now_ns - replace->next.supervised.started_ns >=
+		    REPLACE_READY_S * NS_PER_S)
+			abandon_next(replace);
+		return;
+	}
+	if (stopping)
 		return;
 	replace->in_progress = false;
 	if (process->pid != 0)

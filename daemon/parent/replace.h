@@ -12,6 +12,8 @@
 
 /* Maximum number of draining routers.  Beyond that, one is killed. */
 #define REPLACE_FORMERS_MAX	4
+/* A new router that is not ready after this long is killed. */
+#define REPLACE_READY_S		60
 /*
  * With this variable, "droverd -n" rejects only a configuration with which it
  * cannot start.  Versions that ignore the variable make the stricter check.

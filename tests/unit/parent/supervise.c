@@ -4,6 +4,7 @@
  */
 #include <signal.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "parent/replace.h"
@@ -321,7 +322,35 @@ new_router_gets_the_reload_that_it_missed(void)
 	    SIGHUP);
 }
 
+static void
+hung_replacement_is_killed(void)
+{
+	struct process router;
+	struct replace replace = { .process = &router, .in_progress = true };
+	pid_t child = fork();
+	int status;
+
+	CU_ASSERT_FATAL(child != -1);
+	if (child == 0) {
+		pause();
+		_exit(0);
+	}
+	make_router(&router);
+	process_renew(&replace.next, &router);
+	supervise_started(&replace.next.supervised, SECOND);
+	replace.next.pid = child;
+	replace_listen(&replace, REPLACE_READY_S * SECOND);
+	CU_ASSERT_FALSE(replace_is_over(&replace));
+	replace_listen(&replace, (REPLACE_READY_S + 1) * SECOND);
+	CU_ASSERT_TRUE(replace_is_over(&replace));
+	CU_ASSERT_EQUAL(router.supervised.state, DROVER_PROCESS_STATE_UP);
+	(void)kill(child, SIGTERM);
+	CU_ASSERT_EQUAL(waitpid(child, &status, 0), child);
+	CU_ASSERT_EQUAL(status, KILLED(SIGKILL));
+}
+
 static const struct suite_test tests[] = {
+	{ "a hung replacement is killed", hung_replacement_is_killed },
 	{ "a process is up once it reports ready",
 	    process_up_once_it_reports_ready },
 	{ "back-off doubles up to its limit",
