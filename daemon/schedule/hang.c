@@ -12,6 +12,8 @@
 #define HUNG_MS		5000
 /* Retry-After time, which allows for a repair by an operator or a plan. */
 #define HUNG_AFTER_MS	10000
+/* This many later responses show that a request is ignored, on any server. */
+#define OVERTAKERS_MAX	32u
 
 /*
  * Return whether the whole backend is hung.  A later response overrides the
@@ -110,7 +112,8 @@ is_overtaken(const struct sched_route *route, const struct ticket *ticket,
     int64_t now_ms)
 {
 	return route->silence.started - ticket->attempt.started >
-	    2u * route->limit && speed_has_bound(&route->speed, false) &&
+	    MIN(2u * route->limit, OVERTAKERS_MAX) &&
+	    speed_has_bound(&route->speed, false) &&
 	    now_ms - ticket->attempt.dispatched_ms >
 	    speed_wait_ms(&route->speed, SPEED_MOVE_OVERTAKEN,
 	    ticket->non_streaming, ticket->prompt_tokens);

@@ -101,12 +101,14 @@ silent_backend_gets_no_requests(void)
 }
 
 static void
-overtaken_request_moves_to_another_backend(void)
+check_overtaken_request(uint16_t slots)
 {
 	struct ticket held, other;
 	int i;
 
 	begin();
+	bed.backends[0].slots = slots;
+	bed_take(&bed);
 	held = at("a", 100);
 	for (i = 0; i < 40; i++) {
 		other = at("a", 100);
@@ -132,6 +134,13 @@ overtaken_request_moves_to_another_backend(void)
 	}
 	bed_end(&bed, &held, TICKET_LEFT, false);
 	bed_free(&bed);
+}
+
+static void
+overtaken_request_moves_to_another_backend(void)
+{
+	check_overtaken_request(2);
+	check_overtaken_request(256);
 }
 
 /* Moving would only queue the request, and its backend may still respond. */
