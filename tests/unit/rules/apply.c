@@ -318,6 +318,7 @@ tokens_removed_with_account(void)
 	new_entry(&entry, ENTRY_ACCOUNT_REMOVE);
 	entry_add_target(&entry, "carol");
 	CU_ASSERT_EQUAL(apply(&entry), REPLY_OK);
+	CU_ASSERT_PTR_NULL(state_account(rows, "carol"));
 	CU_ASSERT_EQUAL(state_count(rows, ROW_TABLE_TOKEN), 0);
 }
 

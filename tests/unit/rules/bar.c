@@ -164,6 +164,27 @@ fault_without_detector_has_no_threshold(void)
 	CU_ASSERT_EQUAL(state_count(rows, ROW_TABLE_BAR), 0);
 }
 
+static bool
+needs_longer_duration(int64_t measured_milli, int64_t threshold_milli)
+{
+	const struct row_fault fault = { .class = FAULT_BACKEND_CRASH,
+		.measured_milli = measured_milli,
+		.threshold_milli = threshold_milli };
+	struct row_bar bar;
+
+	CU_ASSERT_TRUE_FATAL(bar_make(&bar, &fault, 1000));
+	return bar.kind == BAR_LASTING;
+}
+
+static void
+value_is_raised_only_with_usable_measurement(void)
+{
+	CU_ASSERT_FALSE(needs_longer_duration(2000, 1000));
+	CU_ASSERT_TRUE(needs_longer_duration(2000, 0));
+	CU_ASSERT_TRUE(needs_longer_duration(0, 1000));
+	CU_ASSERT_TRUE(needs_longer_duration(1000, 1000));
+}
+
 static const struct suite_test tests[] = {
 	{ "a false alarm raises the threshold for its target",
 	    false_alarm_raises_threshold_for_target },
@@ -176,6 +197,8 @@ static const struct suite_test tests[] = {
 	    fault_without_value_must_last_longer },
 	{ "a fault without a detector has no threshold",
 	    fault_without_detector_has_no_threshold },
+	{ "a value is raised only with a usable measurement",
+	    value_is_raised_only_with_usable_measurement },
 };
 
 SUITE_MAIN("rules-bar", tests)

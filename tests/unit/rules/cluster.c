@@ -1,9 +1,12 @@
 /* Tests of cluster membership: invitations, joining and removal. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "rules/absence.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
+#include "rules/typed.h"
 #include "tests/unit/detect/predictor.h"
 #include "tests/unit/rules/applied.h"
 #include "tests/unit/rules/level.h"
@@ -534,6 +537,51 @@ node_identified_by_key(void)
 	CU_ASSERT_EQUAL(pin("n2", number, HASH_A), REPLY_NO_NODE);
 }
 
+static void
+only_cluster_can_be_rekeyed(void)
+{
+	begin();
+	new_entry(&entry, ENTRY_CLUSTER_REKEY);
+	CU_ASSERT_EQUAL(apply(&entry), REPLY_NO_CLUSTER);
+	CU_ASSERT_EQUAL(init("n1"), REPLY_OK);
+	new_entry(&entry, ENTRY_CLUSTER_REKEY);
+	CU_ASSERT_EQUAL(apply(&entry), REPLY_OK);
+}
+
+static void
+removing_node_removes_only_its_thresholds(void)
+{
+	const struct row_bar *kept;
+	struct row_bar *bar;
+
+	begin_two();
+	for (int i = 1; i <= 2; i++) {
+		bar = calloc(1, sizeof(*bar));
+		CU_ASSERT_PTR_NOT_NULL_FATAL(bar);
+		*bar = (struct row_bar){ .id = i, .made_ms = now_ms,
+			.class = FAULT_BACKEND_CRASH };
+		snprintf(bar->target, sizeof(bar->target), "n%d/a", i);
+		CU_ASSERT_EQUAL_FATAL(state_put(rows, ROW_TABLE_BAR, bar), 0);
+	}
+	CU_ASSERT_EQUAL(remove_node("n2", "n2"), REPLY_OK);
+	CU_ASSERT_EQUAL_FATAL(state_count(rows, ROW_TABLE_BAR), 1);
+	kept = state_at(rows, ROW_TABLE_BAR, 0);
+	CU_ASSERT_STRING_EQUAL(kept->target, "n1/a");
+}
+
+static void
+entry_carries_whole_absence(void)
+{
+	const struct absence absence = { .silent_ms = 2, .silent_offset = 3,
+		.silent_bytes = 4 };
+
+	begin_entry(&entry, ENTRY_NODE_STATE, "q");
+	typed_add_absence(&entry, &absence);
+	CU_ASSERT_EQUAL(entry_number(&entry, ARGUMENT_SILENT_MS, -1), 2);
+	CU_ASSERT_EQUAL(entry_number(&entry, ARGUMENT_SILENT_OFFSET, -1), 3);
+	CU_ASSERT_EQUAL(entry_number(&entry, ARGUMENT_SILENT_BYTES, -1), 4);
+}
+
 static const struct suite_test tests[] = {
 	{ "a cluster is created once and numbers its leader",
 	    cluster_created_once_and_numbers_leader },
@@ -561,6 +609,10 @@ static const struct suite_test tests[] = {
 	{ "an administrator can transfer leadership",
 	    administrator_can_transfer_leadership },
 	{ "a node is identified by its key", node_identified_by_key },
+	{ "only a cluster can be rekeyed", only_cluster_can_be_rekeyed },
+	{ "removing a node removes only its thresholds",
+	    removing_node_removes_only_its_thresholds },
+	{ "an entry carries the whole absence", entry_carries_whole_absence },
 };
 
 SUITE_MAIN("rules-cluster", tests)

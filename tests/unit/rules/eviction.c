@@ -6,6 +6,7 @@
 #include <drover/enums.h>
 
 #include "lib/util.h"
+#include "rules/eviction.h"
 #include "rules/fault.h"
 #include "rules/plan.h"
 #include "rules/strategy.h"
@@ -323,6 +324,18 @@ expired_keys_make_way(void)
 	CU_ASSERT_EQUAL(apply(&entry), REPLY_LIMIT);
 }
 
+static void
+lowered_severity_keeps_rank_of_class(void)
+{
+	const struct row_fault weakest = { .class = FAULT_BACKEND_SLOW };
+	const struct fault_space space = { .weakest = &weakest };
+
+	CU_ASSERT_PTR_EQUAL(eviction_choose_fault(&space, FAULT_BACKEND_CRASH,
+	    0), &weakest);
+	CU_ASSERT_PTR_NULL(eviction_choose_fault(&space, FAULT_BACKEND_SLOW,
+	    0));
+}
+
 static const struct suite_test tests[] = {
 	{ "recent faults make way", recent_faults_make_way },
 	{ "worse faults win", worse_faults_win },
@@ -335,6 +348,8 @@ static const struct suite_test tests[] = {
 	{ "used invitations make way", used_invitations_make_way },
 	{ "expired tokens do not count", expired_tokens_do_not_count },
 	{ "expired keys make way", expired_keys_make_way },
+	{ "a lowered severity keeps the rank of its class",
+	    lowered_severity_keeps_rank_of_class },
 };
 
 SUITE_MAIN("rules-eviction", tests)

@@ -6,6 +6,7 @@
 #include "detect/fault.h"
 #include "rules/plan.h"
 #include "rules/plan_rate.h"
+#include "rules/plan_work.h"
 #include "rules/risk.h"
 #include "rules/strategy.h"
 #include "tests/unit/rules/generate.h"
@@ -192,6 +193,40 @@ newer_remedy_gets_statistics_only_once_tried(void)
 	CU_ASSERT_EQUAL(strategy->number, STRATEGY_MODEL_UNLOAD);
 }
 
+/* Roll back a plan that has helped, and return its verdict afterwards. */
+static int64_t
+roll_back(int64_t strategy, const struct row_fault *fault)
+{
+	struct cluster_state *state = state_new();
+	struct applying applying = { .state = state };
+	struct plan_work work = { .applying = &applying, .fault_before = fault,
+		.plan = { .id = 2, .fault = 1, .class = FAULT_BACKEND_CRASH,
+			.strategy = strategy,
+			.verdict = PLAN_VERDICT_HELPED } };
+
+	if (fault != NULL)
+		work.fault = *fault;
+	plan_learn_rollback(&work);
+	state_drop(state);
+	return work.plan.verdict;
+}
+
+static void
+quarantine_may_end_after_its_fault(void)
+{
+	const struct row_fault open = { .id = 1 };
+	const struct row_fault cleared = { .id = 1, .end_ms = 9 };
+
+	CU_ASSERT_EQUAL(roll_back(STRATEGY_QUARANTINE, &cleared),
+	    PLAN_VERDICT_HELPED);
+	CU_ASSERT_EQUAL(roll_back(STRATEGY_QUARANTINE, NULL),
+	    PLAN_VERDICT_HELPED);
+	CU_ASSERT_EQUAL(roll_back(STRATEGY_QUARANTINE, &open),
+	    PLAN_VERDICT_NO_EFFECT);
+	CU_ASSERT_EQUAL(roll_back(STRATEGY_BACKEND_RESTART, &cleared),
+	    PLAN_VERDICT_NO_EFFECT);
+}
+
 static const struct suite_test tests[] = {
 	{ "a newer remedy gets statistics only once tried",
 	    newer_remedy_gets_statistics_only_once_tried },
@@ -207,6 +242,8 @@ static const struct suite_test tests[] = {
 	    risk_grows_with_capacity_removed },
 	{ "a stage decides who must approve",
 	    a_stage_decides_who_must_approve },
+	{ "a quarantine may end after its fault",
+	    quarantine_may_end_after_its_fault },
 };
 
 SUITE_MAIN("rules-learn", tests)

@@ -1,4 +1,4 @@
-/* Tests of model placements, and of drains that wait for a model to move. */
+/* Tests of placements, aliases, and drains that wait for a model to move. */
 #include <string.h>
 
 #include "tests/unit/rules/applied.h"
@@ -109,11 +109,58 @@ unforced_drain_waits_for_moving_model(void)
 	CU_ASSERT_EQUAL(drain(NULL), DRAIN_RUNNING);
 }
 
+/* Apply an entry for the alias "chat", and copy its audit record. */
+static int
+change_alias(const char *models, struct row_audit *audit)
+{
+	static struct made made;
+	int reply;
+
+	new_entry(&entry, models != NULL ? ENTRY_ALIAS_PUT :
+	    ENTRY_ALIAS_REMOVE);
+	entry_add_target(&entry, "chat");
+	if (models != NULL)
+		entry_add_text(&entry, ARGUMENT_TEXT, models);
+	make_entry(&entry, &made);
+	CU_ASSERT_EQUAL_FATAL(rules_apply(rows,
+	    state_meta(rows)->applied_index + 1, 1, &made.entry, &changes), 0);
+	reply = changes.result.reply;
+	*audit = (struct row_audit){ 0 };
+	for (size_t i = 0; i < changes.count; i++)
+		if (changes.list[i].table == ROW_TABLE_AUDIT)
+			memcpy(audit, changes.list[i].row, sizeof(*audit));
+	CU_ASSERT_EQUAL_FATAL(rules_commit(rows, &changes), 0);
+	return reply;
+}
+
+static void
+alias_changes_and_refusals_are_audited(void)
+{
+	struct row_audit audit;
+
+	begin(FEATURE_NEWEST);
+	CU_ASSERT_EQUAL(change_alias("a", &audit), REPLY_OK);
+	CU_ASSERT_STRING_EQUAL(audit.old, "");
+	CU_ASSERT_STRING_EQUAL(audit.new, "a");
+	CU_ASSERT_EQUAL(change_alias("b", &audit), REPLY_OK);
+	CU_ASSERT_STRING_EQUAL(audit.old, "a");
+	CU_ASSERT_STRING_EQUAL(audit.new, "b");
+	CU_ASSERT_EQUAL(change_alias(NULL, &audit), REPLY_OK);
+	CU_ASSERT_STRING_EQUAL(audit.object, "alias/chat");
+	CU_ASSERT_STRING_EQUAL(audit.old, "b");
+	CU_ASSERT_STRING_EQUAL(audit.new, "");
+	CU_ASSERT_EQUAL(change_alias(NULL, &audit), REPLY_NO_ALIAS);
+	CU_ASSERT_EQUAL(audit.reply, REPLY_NO_ALIAS);
+	CU_ASSERT_STRING_EQUAL(audit.note, "chat");
+}
+
 static const struct suite_test tests[] = {
 	{ "an update keeps omitted fields", update_keeps_omitted_fields },
 	{ "an invalid placement is rejected", invalid_placement_rejected },
 	{ "an unforced drain waits for a moving model",
 	    unforced_drain_waits_for_moving_model },
+	{ "alias changes and refusals are audited",
+	    alias_changes_and_refusals_are_audited },
 };
 
 SUITE_MAIN("rules-placement", tests)

@@ -7,6 +7,7 @@
 #include "rules/fault.h"
 #include "rules/guard.h"
 #include "rules/plan.h"
+#include "rules/plan_work.h"
 #include "rules/strategy.h"
 #include "tests/unit/rules/generate.h"
 #include "tests/unit/rules/level.h"
@@ -665,6 +666,52 @@ requested_plan_needs_no_fault(void)
 	CU_ASSERT_EQUAL(ask(2, NULL), REPLY_ACCEPTED);
 }
 
+static void
+probe_decides_step_of_unknown_result(void)
+{
+	struct entry entry;
+
+	for (int done = 0; done < 2; done++) {
+		begin();
+		CU_ASSERT_EQUAL(propose(PLAN_MODE_AUTO), REPLY_OK);
+		run_to_result(STEP_CODE_UNKNOWN);
+		new_entry(&entry, ENTRY_STEP_RESULT);
+		as_system(&entry);
+		entry_add_number(&entry, ARGUMENT_ID, id);
+		entry_add_number(&entry, ARGUMENT_STEP, 1);
+		entry_add_number(&entry, ARGUMENT_ATTEMPT,
+		    state_step(state, id, 1)->attempt);
+		entry_add_number(&entry, ARGUMENT_TOKEN,
+		    state_step(state, id, 1)->token);
+		entry_add_number(&entry, ARGUMENT_CODE, done ? STEP_CODE_DONE :
+		    STEP_CODE_REFUSED);
+		entry_add_number(&entry, ARGUMENT_PROBED, 1);
+		CU_ASSERT_EQUAL(apply(&entry), REPLY_OK);
+		CU_ASSERT_EQUAL(state_step(state, id, 1)->state ==
+		    STEP_STATE_DONE, done);
+	}
+}
+
+static void
+passed_check_skips_all_later_steps(void)
+{
+	struct entry entry;
+	struct applying applying = { .entry = &entry };
+	struct plan_work work = { .applying = &applying, .count = 3 };
+
+	begin();
+	applying.state = state;
+	new_entry(&entry, ENTRY_STEP_RESULT);
+	for (int i = 0; i < 3; i++)
+		work.steps[i] = (struct row_step){ .n = i,
+			.state = STEP_STATE_WAITING };
+	work.steps[0].operation = OPERATION_REPAIR_CHECK;
+	work.steps[0].state = STEP_STATE_DONE;
+	stage_skip_steps(&work);
+	CU_ASSERT_EQUAL(work.steps[1].code, STEP_CODE_SKIPPED);
+	CU_ASSERT_EQUAL(work.steps[2].code, STEP_CODE_SKIPPED);
+}
+
 static const struct suite_test tests[] = {
 	{ "a requested plan needs no fault", requested_plan_needs_no_fault },
 	{ "an approval applies to the reviewed plan",
@@ -698,6 +745,10 @@ static const struct suite_test tests[] = {
 	{ "steps have one canonical encoding",
 	    steps_have_one_canonical_encoding },
 	{ "every transition is reached", every_transition_reached },
+	{ "a probe decides a step of unknown result",
+	    probe_decides_step_of_unknown_result },
+	{ "a passed check skips all later steps",
+	    passed_check_skips_all_later_steps },
 };
 
 SUITE_MAIN("rules-plan", tests)

@@ -5,7 +5,9 @@
 #include "detect/fault.h"
 #include "rules/correlate.h"
 #include "rules/fault.h"
+#include "rules/plan.h"
 #include "rules/priority.h"
+#include "rules/strategy.h"
 #include "tests/unit/suite.h"
 
 static void
@@ -244,6 +246,68 @@ faults_on_isolated_node_get_no_plan(void)
 	state_drop(rows);
 }
 
+static void
+only_device_causes_need_same_device(void)
+{
+	struct row_fault root = { .class = FAULT_GPU_LOST, .node = "n1",
+		.target = "n1", .device = "gpu0" };
+	struct row_fault fault = root;
+
+	fault.class = FAULT_GPU_XID;
+	CU_ASSERT_TRUE(correlate_can_cause(&root, &fault));
+	strcpy(fault.device, "gpu1");
+	CU_ASSERT_FALSE(correlate_can_cause(&root, &fault));
+	root.class = FAULT_BACKEND_CRASH;
+	fault.class = FAULT_MODEL_MISSING;
+	CU_ASSERT_TRUE(correlate_can_cause(&root, &fault));
+	strcpy(fault.target, "n1/b");
+	CU_ASSERT_FALSE(correlate_can_cause(&root, &fault));
+}
+
+/* Return whether a plan replaces an expired restart of n1/a. */
+static bool
+replaces(struct row_plan other)
+{
+	const struct row_plan expired = { .id = 2, .fault = 1, .end_ms = 1,
+		.state = PLAN_STATE_EXPIRED, .class = FAULT_BACKEND_CRASH,
+		.strategy = STRATEGY_BACKEND_RESTART, .target = "n1/a" };
+	struct row_plan *stored = malloc(sizeof(*stored));
+	bool found;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(stored);
+	*stored = other;
+	rows = state_new();
+	CU_ASSERT_EQUAL_FATAL(state_put(rows, ROW_TABLE_PLAN, stored), 0);
+	found = correlate_replacement(rows, &expired) != NULL;
+	state_drop(rows);
+	return found;
+}
+
+static void
+replacement_is_live_plan_for_same_problem(void)
+{
+	const struct row_plan same = { .id = 4, .fault = 3,
+		.state = PLAN_STATE_PROPOSED, .class = FAULT_BACKEND_CRASH,
+		.strategy = STRATEGY_BACKEND_RESTART, .target = "n1/a" };
+	struct row_plan other = same;
+
+	CU_ASSERT_TRUE(replaces(other));
+	other.class = FAULT_GPU_XID;
+	CU_ASSERT_TRUE(replaces(other));
+	other.strategy = STRATEGY_QUARANTINE;
+	CU_ASSERT_FALSE(replaces(other));
+	other.class = same.class;
+	CU_ASSERT_TRUE(replaces(other));
+	other.end_ms = 5;
+	CU_ASSERT_FALSE(replaces(other));
+	other = same;
+	strcpy(other.target, "n1/b");
+	CU_ASSERT_FALSE(replaces(other));
+	other = same;
+	strcpy(other.device, "gpu0");
+	CU_ASSERT_FALSE(replaces(other));
+}
+
 static const struct suite_test tests[] = {
 	{ "the earlier of queue and cache faults is the cause",
 	    earlier_of_queue_and_cache_faults_cause },
@@ -266,6 +330,10 @@ static const struct suite_test tests[] = {
 	    a_crash_waits_until_its_cause_is_escalated },
 	{ "faults on a down node wait until it is up",
 	    faults_on_down_node_wait },
+	{ "only device causes need the same device",
+	    only_device_causes_need_same_device },
+	{ "a replacement is a live plan for the same problem",
+	    replacement_is_live_plan_for_same_problem },
 };
 
 SUITE_MAIN("rules-priority", tests)
