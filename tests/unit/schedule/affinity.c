@@ -6,6 +6,8 @@
 #include "../suite.h"
 #include "bed.h"
 #include "lib/hash.h"
+#include "lib/util.h"
+#include "schedule/routes.h"
 
 #define AGENTS	12
 #define TURNS	30
@@ -329,6 +331,40 @@ agents_stay_and_spread(void)
 	}
 }
 
+static void
+only_repeated_prompt_shows_cache_hits(void)
+{
+	static const struct {
+		uint32_t	tokens, cached;
+		float		repeated;
+		bool		is_hit;
+	} cases[] = {
+		{ 8000, 4000, 0.5f, true },
+		{ 4000, 4000, 1, true },
+		{ 8000, 0, 0.5f, false },
+		/* A shorter prompt means that the chat was edited. */
+		{ 3999, 0, 0, false },
+	};
+	const struct sched_route *route;
+	struct ticket turn;
+	struct bed bed;
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		bed_make(&bed, 2);
+		serve_on(&bed, turn_of(0, 0, 4000), "a", 1000);
+		turn = turn_of(0, 1, cases[i].tokens);
+		run_on(&bed, &turn, "a");
+		route = turn.route;
+		CU_ASSERT_DOUBLE_EQUAL(turn.result.repeated, cases[i].repeated,
+		    0.01);
+		turn.report.prompt_counted = cases[i].tokens;
+		turn.report.prompt_cached = cases[i].cached;
+		(void)bed_end(&bed, &turn, TICKET_DONE, false);
+		CU_ASSERT_EQUAL(route->active.reports_hits, cases[i].is_hit);
+		bed_free(&bed);
+	}
+}
+
 static const struct suite_test tests[] = {
 	{ "a waiting turn blocks nobody", waiting_turn_blocks_nobody },
 	{ "the wait ends at the cost of moving", wait_ends_at_cost_of_moving },
@@ -340,6 +376,8 @@ static const struct suite_test tests[] = {
 	    chat_stays_during_normal_silence },
 	{ "routers agree on the home", routers_agree_on_home },
 	{ "agents stay on their backends and spread", agents_stay_and_spread },
+	{ "only a repeated prompt shows cache hits",
+	    only_repeated_prompt_shows_cache_hits },
 };
 
 SUITE_MAIN("affinity", tests)

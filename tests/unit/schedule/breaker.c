@@ -213,6 +213,26 @@ breaker_never_opens_without_failure_limit(void)
 	CU_ASSERT_TRUE(breaker_plain(&breaker));
 }
 
+static void
+late_results_do_not_change_open_breaker(void)
+{
+	int64_t until_ms;
+
+	open_at(0);
+	until_ms = breaker.until_ms;
+	/* These requests were sent before the breaker opened. */
+	tell(BREAKER_GOOD, until_ms);
+	tell(BREAKER_BAD, until_ms);
+	CU_ASSERT_EQUAL(breaker_state(&breaker, until_ms),
+	    DROVER_BREAKER_HALF_OPEN);
+	/* The second trial ends after the first has reopened the breaker. */
+	CU_ASSERT_TRUE_FATAL(breaker_admit(&breaker));
+	CU_ASSERT_TRUE_FATAL(breaker_admit(&breaker));
+	breaker_record(&breaker, &rules, BREAKER_BAD, true, 8, until_ms, 0);
+	breaker_record(&breaker, &rules, BREAKER_GOOD, true, 8, until_ms, 0);
+	CU_ASSERT_EQUAL(breaker_state(&breaker, until_ms), DROVER_BREAKER_OPEN);
+}
+
 static const struct suite_test tests[] = {
 	{ "the breaker opens when half of eight requests fail",
 	    breaker_opens_when_half_of_eight_requests_fail },
@@ -234,6 +254,8 @@ static const struct suite_test tests[] = {
 	    trials_conserved_for_any_input },
 	{ "the breaker never opens without a failure limit",
 	    breaker_never_opens_without_failure_limit },
+	{ "late results do not change an open breaker",
+	    late_results_do_not_change_open_breaker },
 };
 
 SUITE_MAIN("schedule breaker", tests)

@@ -76,11 +76,27 @@ lasting_condition_is_not_learned(void)
 	CU_ASSERT_DOUBLE_EQUAL(verdict.ms[DROVER_DELAY_THERMAL], 4000, 50);
 }
 
+/* Without a stream, only a short or normal generation time can be deducted. */
+static void
+non_streaming_response_is_split_if_possible(void)
+{
+	EXPECT(LOAD, none, .backend_ms = 3000, .complete = true, .cold = true,
+	    .tokens = 7);
+	EXPECT(UNKNOWN, none, .backend_ms = 3000, .complete = true,
+	    .cold = true, .tokens = 8);
+	EXPECT(LOAD, known, .backend_ms = 3000, .complete = true, .cold = true,
+	    .tokens = 8);
+	EXPECT(LOAD, none, .backend_ms = 3000, .complete = true, .cold = true,
+	    .tokens = 8, .report.generation_ms = 200);
+}
+
 static const struct suite_test tests[] = {
 	{ "each cause is named", each_cause_is_named },
 	{ "coincidences are not blamed", coincidences_are_not_blamed },
 	{ "a lasting condition is not learned",
 	    lasting_condition_is_not_learned },
+	{ "a non-streaming response is split if possible",
+	    non_streaming_response_is_split_if_possible },
 };
 
 SUITE_MAIN("schedule-delay", tests)

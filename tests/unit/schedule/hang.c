@@ -324,6 +324,23 @@ no_request_refused_while_backend_works(void)
 	bed_free(&bed);
 }
 
+static void
+request_with_response_is_never_moved(void)
+{
+	struct ticket ticket;
+
+	begin(2);
+	ticket = asked(100);
+	bed.backends[ticket.result.backend[0] - 'a'].unhealthy = true;
+	bed_take(&bed);
+	bed.now_ms += 600000;
+	CU_ASSERT_TRUE(bed_moves(&bed, &ticket));
+	CU_ASSERT_NOT_EQUAL(ticket_check(bed.schedule, &ticket, true,
+	    bed.now_ms), TICKET_MOVE);
+	bed_end(&bed, &ticket, TICKET_DONE, false);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
 	{ "requests fail quickly if all backends hang",
 	    requests_fail_quickly_if_all_backends_hang },
@@ -345,6 +362,8 @@ static const struct suite_test tests[] = {
 	{ "an untried backend may still work", untried_backend_may_still_work },
 	{ "no request is refused while a backend works",
 	    no_request_refused_while_backend_works },
+	{ "a request with a response is never moved",
+	    request_with_response_is_never_moved },
 };
 
 SUITE_MAIN("schedule hang", tests)

@@ -1,4 +1,5 @@
 /* Tests of waiting for the running responses of a compute-bound server. */
+#include "schedule/routes.h"
 #include "tests/unit/schedule/bed.h"
 #include "tests/unit/suite.h"
 
@@ -216,6 +217,45 @@ forwarded_request_joins_gpu(void)
 	tear_down();
 }
 
+static void
+late_prompt_postpones_the_next(void)
+{
+	struct ticket first = bed_ticket(), second = bed_ticket();
+	const struct sched_route *route;
+
+	bed_make(&bed, 1);
+	CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &first), TICKET_RUNS);
+	CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &second), TICKET_RUNS);
+	ticket_began(bed.schedule, &first, bed.now_ms += 5000);
+	route = second.route;
+	CU_ASSERT_EQUAL(route->prompts.end_ms, bed.now_ms + second.prompt_ms);
+	(void)bed_end(&bed, &first, TICKET_DONE, false);
+	(void)bed_end(&bed, &second, TICKET_DONE, false);
+	bed_free(&bed);
+}
+
+static void
+first_tokens_affect_limit_only_with_target(void)
+{
+	struct ticket ticket;
+	const struct sched_route *route;
+
+	for (unsigned int has_target = 0; has_target < 2; has_target++) {
+		bed_make(&bed, 1);
+		bed.rule.ttft_ms = has_target ? 1000 : 0;
+		bed.rule.tpot_ms = 0;
+		bed_take(&bed);
+		bed.now_ms += 1000;
+		ticket = bed_ticket();
+		CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &ticket), TICKET_RUNS);
+		ticket_began(bed.schedule, &ticket, bed.now_ms += 5000);
+		route = ticket.route;
+		CU_ASSERT_EQUAL(route->limits.firsts, has_target);
+		(void)bed_end(&bed, &ticket, TICKET_DONE, false);
+		bed_free(&bed);
+	}
+}
+
 static const struct suite_test tests[] = {
 	{ "a long prompt waits for a short response",
 	    long_prompt_waits_for_short_response },
@@ -235,6 +275,9 @@ static const struct suite_test tests[] = {
 	    forwarded_request_waits_for_cpu },
 	{ "a forwarded request joins the batch of a GPU",
 	    forwarded_request_joins_gpu },
+	{ "a late prompt postpones the next", late_prompt_postpones_the_next },
+	{ "first tokens affect the limit only with a target",
+	    first_tokens_affect_limit_only_with_target },
 };
 
 SUITE_MAIN("schedule pace", tests)

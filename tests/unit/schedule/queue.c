@@ -231,6 +231,25 @@ request_left_far_behind_is_refused(void)
 	CU_ASSERT_PTR_EQUAL(queue_late(&queue, 400), &tickets[0]);
 }
 
+static void
+only_growing_queue_sheds(void)
+{
+	int64_t end_ms;
+
+	queue_init(&queue);
+	for (int i = 0; i < 3; i++) {
+		put(i, SCHEDULE_NORMAL, 30000);
+		queue_watch(&queue, 0, 100, 100 + 100 * i);
+	}
+	end_ms = queue.grows_ms;
+	tickets[3] = tickets[2];
+	tickets[3].requested_ms = 300;
+	queue_shed(&queue, &tickets[3], 10, end_ms);
+	CU_ASSERT_PTR_NULL(queue_late(&queue, end_ms));
+	queue_shed(&queue, &tickets[3], 10, end_ms - 1);
+	CU_ASSERT_PTR_NOT_NULL(queue_late(&queue, end_ms));
+}
+
 static const struct suite_test tests[] = {
 	{ "a request that is left far behind is refused",
 	    request_left_far_behind_is_refused },
@@ -254,6 +273,7 @@ static const struct suite_test tests[] = {
 	    full_queue_drops_oldest_of_lowest_class },
 	{ "each class has a share before priority applies",
 	    each_class_has_share_before_priority_applies },
+	{ "only a growing queue sheds", only_growing_queue_sheds },
 };
 
 SUITE_MAIN("schedule queue", tests)

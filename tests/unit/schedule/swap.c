@@ -1,8 +1,10 @@
 /* Tests of loading a model on backends that have room for only one. */
+#include <errno.h>
 #include <string.h>
 
 #include "../suite.h"
 #include "bed.h"
+#include "schedule/internal.h"
 
 static const char *const names[] = { "one", "two", "rare" };
 static struct bed bed;
@@ -241,6 +243,48 @@ risky_load_pauses_loaded_model_briefly(void)
 	bed_free(&bed);
 }
 
+/* A request that ends without a stream must end its load too. */
+static void
+load_ends_with_its_request(void)
+{
+	const struct sched_route *route;
+	struct ticket rare;
+
+	for (int done = 0; done < 2; done++) {
+		make(0);
+		(void)ask(&rare, 2);
+		CU_ASSERT_EQUAL_FATAL(rare.state, TICKET_RUNS);
+		route = rare.route;
+		CU_ASSERT_EQUAL(route->backend->loading, 1);
+		(void)bed_end(&bed, &rare, done ? TICKET_DONE : TICKET_LEFT,
+		    false);
+		CU_ASSERT_EQUAL(route->backend->loading, 0);
+		CU_ASSERT_EQUAL(route->loaded, done);
+		bed_free(&bed);
+	}
+}
+
+static void
+reported_model_has_route_before_next_table(void)
+{
+	const struct routes *routes;
+
+	make(0);
+	routes = &bed.schedule->routes;
+	CU_ASSERT_EQUAL(schedule_admit(bed.schedule, "here", "z", "new",
+	    bed.now_ms), -ENOENT);
+	CU_ASSERT_PTR_NULL(routes_named(routes, "here", "a", "new"));
+	for (int i = 0; i < 2; i++) {
+		CU_ASSERT_EQUAL(schedule_admit(bed.schedule, "here", "a", "new",
+		    bed.now_ms), 0);
+		CU_ASSERT_PTR_NOT_NULL(routes_named(routes, "here", "a",
+		    "new"));
+	}
+	CU_ASSERT_EQUAL(schedule_admit(bed.schedule, "here", "a", "one",
+	    bed.now_ms), 0);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
 	{ "a risky load pauses the loaded model briefly",
 	    risky_load_pauses_loaded_model_briefly },
@@ -260,6 +304,9 @@ static const struct suite_test tests[] = {
 	    finished_load_no_longer_attracts_requests },
 	{ "an eviction shows that nothing more fits",
 	    eviction_shows_that_nothing_more_fits },
+	{ "a load ends with its request", load_ends_with_its_request },
+	{ "a reported model has a route before the next table",
+	    reported_model_has_route_before_next_table },
 };
 
 SUITE_MAIN("schedule swap", tests)
