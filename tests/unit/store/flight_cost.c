@@ -1,12 +1,17 @@
-/* Check how much the flight log reader has to read to skip corrupt files. */
+/* Check what the flight log reader loads, and how it skips corrupt files. */
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "store/counts_file.h"
+#include "store/flight_files.h"
 #include "store/flight_reader.h"
+#include "store/flight_tail.h"
 #include "tests/unit/scratch.h"
+#include "tests/unit/store/moments.h"
 #include "tests/unit/suite.h"
 
 /* Return the number of bytes that this process has read. */
@@ -47,8 +52,114 @@ zeroed_files_are_not_loaded(void)
 	scratch_remove(directory);
 }
 
+static void
+tail_loads_only_its_records(void)
+{
+	const struct flight_head head = { .first_ns = 7 };
+	char directory[SCRATCH_BYTES], path[SCRATCH_BYTES + 8];
+	FILE *log = tmpfile(), *other = tmpfile();
+	struct flight_tail *tail;
+	size_t length = 0;
+	int file;
+
+	CU_ASSERT_FATAL(log != NULL && other != NULL);
+	CU_ASSERT_EQUAL(write(fileno(log), &head, sizeof(head)), sizeof(head));
+	CU_ASSERT_EQUAL(write(fileno(other), &head, sizeof(head)),
+	    sizeof(head));
+	scratch_make(directory, "flight");
+	snprintf(path, sizeof(path), "%s/tail", directory);
+	file = flight_tail_create(path, fileno(log), sizeof(head));
+	CU_ASSERT_EQUAL(write(file, "records", 7), 7);
+	tail = flight_tail_load(file, fileno(log), &length);
+	CU_ASSERT_PTR_NOT_NULL_FATAL(tail);
+	CU_ASSERT_EQUAL(length, 7);
+	CU_ASSERT_NSTRING_EQUAL((const char *)(tail + 1), "records", 7);
+	free(tail);
+	CU_ASSERT_PTR_NULL(flight_tail_load(file, fileno(other), &length));
+	close(file);
+	fclose(log);
+	fclose(other);
+	scratch_remove(directory);
+}
+
+static void
+replay_finds_image_or_start_of_log(void)
+{
+	const struct flight_limits limits = { 0 };
+	char directory[SCRATCH_BYTES];
+	struct flight_damage damage;
+	struct replay_found found;
+	struct flight_log *log;
+	struct moments moments;
+	int64_t first_ns;
+	void *bytes = NULL;
+	size_t length = 0;
+
+	scratch_make(directory, "flight");
+	CU_ASSERT_EQUAL_FATAL(flight_log_open(&log, directory, &limits,
+	    &damage), 0);
+	moments_begin(&moments, 1, 2, 1000000000);
+	CU_ASSERT_EQUAL(moments_append(&moments, log), 0);
+	first_ns = moments.now.moment.wall_ns;
+	CU_ASSERT_EQUAL(moments_append(&moments, log), 0);
+	moments_end(&moments);
+	flight_log_close(log);
+	CU_ASSERT_EQUAL(replay_image(directory, first_ns - 1, &bytes, &length,
+	    &found), -ENOENT);
+	CU_ASSERT_EQUAL(found.first_ns, first_ns);
+	CU_ASSERT_EQUAL(replay_image(directory, first_ns + 1, &bytes, &length,
+	    &found), 0);
+	CU_ASSERT_EQUAL(found.wall_ns, first_ns);
+	CU_ASSERT_TRUE(length > 0);
+	free(bytes);
+	scratch_remove(directory);
+}
+
+static void
+check_never_truncates_path(void)
+{
+	static const char file[] = "/00000001-1790000100000.flight";
+	char directory[SCRATCH_BYTES], path[PATH_MAX], name[FLIGHT_NAME_BYTES];
+	const size_t longest = PATH_MAX - sizeof(file);
+	struct flight_check check = { 0 };
+
+	scratch_make(directory, "flight");
+	snprintf(path, sizeof(path), "%s%s", directory, file);
+	close(open(path, O_WRONLY | O_CREAT, 0600));
+	snprintf(path, sizeof(path), "%s/00000002-1790000200000.flight",
+	    directory);
+	close(open(path, O_WRONLY | O_CREAT, 0600));
+	memset(path, '/', sizeof(path));
+	memcpy(path, directory, strlen(directory));
+	path[longest + 1] = '\0';
+	CU_ASSERT_EQUAL(flight_check_next(&check, path, name), -ENAMETOOLONG);
+	scratch_remove(directory);
+}
+
+static void
+counts_path_is_never_truncated(void)
+{
+	char directory[PATH_MAX] = "", path[PATH_MAX];
+	size_t longest;
+
+	CU_ASSERT_EQUAL(counts_file_path("", "m", COUNTS_COUNTERS, path), 0);
+	longest = PATH_MAX - 1 - strlen(path);
+	memset(directory, '/', longest);
+	CU_ASSERT_EQUAL(counts_file_path(directory, "m", COUNTS_COUNTERS, path),
+	    0);
+	directory[longest] = '/';
+	CU_ASSERT_EQUAL(counts_file_path(directory, "m", COUNTS_COUNTERS, path),
+	    -ENAMETOOLONG);
+}
+
 static const struct suite_test tests[] = {
 	{ "zeroed files are not loaded", zeroed_files_are_not_loaded },
+	{ "a tail loads only its records", tail_loads_only_its_records },
+	{ "a replay finds an image or the start of the log",
+	    replay_finds_image_or_start_of_log },
+	{ "the check never truncates a path", check_never_truncates_path },
+	{ "a path of counts is never truncated",
+	    counts_path_is_never_truncated },
 };
 
 SUITE_MAIN("flight log cost", tests)

@@ -2,11 +2,13 @@
  * Check the migration of older state databases, and that the schema version is
  * raised only when a newer feature is used.
  */
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "detect/fault.h"
 #include "rules/reply.h"
+#include "store/releases.h"
 #include "store/state_sql.h"
 #include "tests/unit/store/backup.h"
 #include "tests/unit/store/place.h"
@@ -378,6 +380,61 @@ migrated_node_can_be_designated_member(void)
 	state_drop(state);
 }
 
+static void
+releases_compare_by_number(void)
+{
+	CU_ASSERT_EQUAL(release_compare("0.10.1", "0.10.1-2"), 0);
+	CU_ASSERT_TRUE(release_compare("0.9.9", "0.10.0") < 0);
+	CU_ASSERT_TRUE(release_compare("0.10.1", "0.10.0") > 0);
+	CU_ASSERT_TRUE(release_compare("1.0.0", "0.10.1") > 0);
+	CU_ASSERT_TRUE(release_is_valid("0.7.1"));
+	CU_ASSERT_FALSE(release_is_valid("0.7"));
+}
+
+static int
+return_context(void *context)
+{
+	return *(int *)context;
+}
+
+static void
+callback_can_cancel_restore(void)
+{
+	int result = -ECANCELED;
+
+	begin(55);
+	CU_ASSERT_EQUAL(back_up(run.state, place_of("backup")), 0);
+	CU_ASSERT_EQUAL(run_step(&run), 0);
+	run_end(&run);
+	CU_ASSERT_EQUAL(state_restore(place_of("state"), place_of("backup"),
+	    return_context, &result, &report), -ECANCELED);
+	CU_ASSERT_EQUAL(check_file(place_of("state"), 55), 1);
+	result = 0;
+	CU_ASSERT_EQUAL(state_restore(place_of("state"), place_of("backup"),
+	    return_context, &result, &report), 0);
+	CU_ASSERT_EQUAL(check_file(place_of("state"), 55), 0);
+}
+
+static void
+format_stays_while_no_audit_record_expires(void)
+{
+	const struct state_meta meta = { .feature_level = FEATURE_NEWEST,
+		.applied_index = 64 * (int64_t)STATE_AUDIT_ENTRIES };
+	int64_t has_gaps = 1;
+	sqlite3 *db = NULL;
+	bool pruned = true;
+
+	begin(56);
+	CU_ASSERT_EQUAL(run_step(&run), 0);
+	run_end(&run);
+	CU_ASSERT_EQUAL_FATAL(sqlite3_open(place_of("state"), &db), SQLITE_OK);
+	CU_ASSERT_EQUAL(state_prune(db, &meta, &pruned), 0);
+	CU_ASSERT_FALSE(pruned);
+	CU_ASSERT_EQUAL(state_has_gaps(db, &has_gaps), 0);
+	CU_ASSERT_EQUAL(has_gaps, 0);
+	sqlite3_close(db);
+}
+
 static const struct suite_test tests[] = {
 	{ "an older state is migrated from any source",
 	    older_state_migrated_from_any_source },
@@ -393,6 +450,10 @@ static const struct suite_test tests[] = {
 	    alias_budget_or_overlap_upgrades_to_version_10 },
 	{ "a migrated node can be designated a member",
 	    migrated_node_can_be_designated_member },
+	{ "releases compare by number", releases_compare_by_number },
+	{ "a callback can cancel a restore", callback_can_cancel_restore },
+	{ "the format stays while no audit record expires",
+	    format_stays_while_no_audit_record_expires },
 };
 
 SUITE_MAIN("store-versions", tests)
