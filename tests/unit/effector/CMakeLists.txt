@@ -23,3 +23,6 @@ drover_unit_test(effector-dead-server SOURCES dead_server.c
 	LIBS drover-effector-room)
 target_link_options(test-effector-dead-server PRIVATE
 	-Wl,--wrap=socket_diag_is_here)
+drover_unit_test(effector-model SOURCES model.c LIBS drover-effector-room)
+target_link_options(test-effector-model PRIVATE
+	-Wl,--wrap=ask -Wl,--wrap=ask_with -Wl,--wrap=nanosleep)

@@ -187,6 +187,18 @@ damaged_logs_stay_in_bounds(void)
 	json_decref(tail.lines);
 }
 
+static void
+log_without_frames_is_unchanged(void)
+{
+	char text[] = "0001-01-01T00:00:00.000000000Z line\n";
+
+	for (; text[0] <= '9'; text[0]++) {
+		CU_ASSERT_EQUAL(container_strip_frames(text, sizeof(text) - 1),
+		    sizeof(text) - 1);
+		CU_ASSERT_NSTRING_EQUAL(text + 1, "001-01-01T", 10);
+	}
+}
+
 static const struct suite_test tests[] = {
 	{ "the state is described", state_is_described },
 	{ "the published ports are listed", published_ports_are_listed },
@@ -195,6 +207,8 @@ static const struct suite_test tests[] = {
 	{ "following a log returns each line once",
 	    following_returns_each_line_once },
 	{ "damaged logs stay in bounds", damaged_logs_stay_in_bounds },
+	{ "a log without frames is unchanged",
+	    log_without_frames_is_unchanged },
 };
 
 SUITE_MAIN("effector-container", tests)

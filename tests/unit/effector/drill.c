@@ -1,5 +1,8 @@
-/* Tests of the report on a drill's requests. */
+/* Tests of a drill's choice of a process, and the report on its requests. */
 #include "effector/builtin_drill.c"	/* NOLINT: the record is private */
+
+#include <sys/prctl.h>
+#include <sys/wait.h>
 
 #include "tests/unit/suite.h"
 #include "text/stored/legacy_text.h"
@@ -59,11 +62,40 @@ avoidance_needs_a_run_of_normal_requests(void)
 	expect("...d........d........", "avoided after 0.7 s");
 }
 
+static void
+victim_is_router_beside_effector(void)
+{
+	static struct drill_record record = { .fault = "router" };
+	const struct step_context context = { .target = "n1" };
+	char name[16];
+	pid_t router;
+
+	drill = &record;
+	CU_ASSERT_FALSE(find_victim(&context));
+	CU_ASSERT_EQUAL(prctl(PR_GET_NAME, name), 0);
+	CU_ASSERT_EQUAL(prctl(PR_SET_NAME, "drover-router"), 0);
+	router = fork();
+	if (router == 0) {
+		(void)sleep(300);
+		_exit(0);
+	}
+	CU_ASSERT_EQUAL(prctl(PR_SET_NAME, name), 0);
+	CU_ASSERT_FATAL(router > 0);
+	/* Any child of the router's parent can stand in for the effector. */
+	record.effector.pid = router;
+	CU_ASSERT_TRUE(find_victim(&context));
+	CU_ASSERT_EQUAL(record.victim.pid, router);
+	(void)kill(router, SIGKILL);
+	(void)waitpid(router, NULL, 0);
+}
+
 static const struct suite_test tests[] = {
 	{ "lost and delayed requests are counted",
 	    counts_lost_and_delayed_requests },
 	{ "avoidance needs a run of normal requests",
 	    avoidance_needs_a_run_of_normal_requests },
+	{ "the victim is the router beside the effector",
+	    victim_is_router_beside_effector },
 };
 
 SUITE_MAIN("effector-drill", tests)

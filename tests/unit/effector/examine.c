@@ -1,12 +1,15 @@
 /* Test the choice of a cause, and that secrets and prompts are removed. */
+#include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "effector/diagnosis_json.h"
 #include "effector/examine/examine.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "tests/unit/effector/stopped.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 
@@ -320,6 +323,122 @@ paths_resolved_through_links(void)
 	scratch_remove(place);
 }
 
+static void
+diagnosis_survives_round_trip(void)
+{
+	const struct diagnosis sent = { .cause = DIAGNOSIS_MEMORY,
+		.restart_is_useless = true, .blames_settings = true,
+		.is_dead = true, .explanation = "a", .advice = "b",
+		.evidence = "c", .restores = "d" };
+	json_t *object = diagnosis_to_json(&sent);
+
+	diagnosis_from_json(&result, object);
+	json_decref(object);
+	CU_ASSERT_EQUAL(result.cause, sent.cause);
+	CU_ASSERT_TRUE(result.restart_is_useless && result.blames_settings &&
+	    result.is_dead);
+	CU_ASSERT_STRING_EQUAL(result.explanation, "a");
+	CU_ASSERT_STRING_EQUAL(result.advice, "b");
+	CU_ASSERT_STRING_EQUAL(result.evidence, "c");
+	CU_ASSERT_STRING_EQUAL(result.restores, "d");
+}
+
+static bool
+blames_program(pid_t server, const char *error)
+{
+	exam = (struct examination){ .server = server,
+		.complaint.error = error };
+	CU_ASSERT_TRUE(check_program(&exam));
+	return clue_find_best(&exam) != NULL;
+}
+
+static void
+replaced_program_is_blamed_only_for_failed_start(void)
+{
+	char place[SCRATCH_BYTES], text[SCRATCH_BYTES + 32];
+	pid_t server;
+
+	scratch_make(place, "examine");
+	snprintf(text, sizeof(text), "cp /bin/sh %s/sh", place);
+	CU_ASSERT_EQUAL(system(text), 0);
+	snprintf(text, sizeof(text), "%s/sh", place);
+	server = stopped_start(text, (const char *[]){ NULL });
+	CU_ASSERT_FALSE(blames_program(server, "error starting runner"));
+	scratch_remove(place);
+	CU_ASSERT_TRUE(blames_program(server, "error starting runner"));
+	CU_ASSERT_TRUE(blames_program(server, "fork/exec failed"));
+	CU_ASSERT_TRUE(blames_program(server, text));
+	HAS(exam.clues[0].text, text);
+	HAS(exam.clues[0].advice, "restart");
+	CU_ASSERT_FALSE(blames_program(server, "error starting /blobs/a"));
+	CU_ASSERT_FALSE(blames_program(server, "out of memory"));
+	stopped_kill(server);
+}
+
+static bool
+explain_busy_port(int listener, struct clue *clue)
+{
+	struct sockaddr_in address = { 0 };
+	socklen_t length = sizeof(address);
+
+	CU_ASSERT_EQUAL(getsockname(listener, (void *)&address, &length), 0);
+	begin();
+	json_decref(journal);
+	APPEND(exam.message, "listen tcp 127.0.0.1:%u: bind: address already "
+	    "in use", ntohs(address.sin_port));
+	exam.message_kind = message_classify(exam.message);
+	*clue = (struct clue){ 0 };
+	return network_explain_message(&exam, clue);
+}
+
+static void
+holder_of_busy_port_is_named(void)
+{
+	const struct sockaddr_in address = { .sin_family = AF_INET,
+		.sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+	struct clue clue;
+	int listeners[2];
+
+	for (int i = 0; i < 2; i++) {
+		listeners[i] = socket(AF_INET, SOCK_STREAM, 0);
+		CU_ASSERT_EQUAL_FATAL(bind(listeners[i], (const void *)&address,
+		    sizeof(address)), 0);
+		CU_ASSERT_EQUAL(listen(listeners[i], 1), 0);
+	}
+	for (int i = 0; i < 2; i++) {
+		CU_ASSERT_TRUE(explain_busy_port(listeners[i], &clue));
+		HAS(clue.text, PROCESS_NAME(getpid()));
+	}
+	close(listeners[0]);
+	close(listeners[1]);
+}
+
+static void
+threads_are_not_sampled_without_need(void)
+{
+	exam = (struct examination){ 0 };
+	CU_ASSERT_FALSE(check_threads(&exam));
+	exam.processes[exam.process_count++] = getpid();
+	exam.exit.count = 1;
+	CU_ASSERT_FALSE(check_threads(&exam));
+	exam.exit.count = 0;
+	(void)clue_add(&exam, DIAGNOSIS_PORT, CLUE_CERTAIN, 0);
+	CU_ASSERT_FALSE(check_threads(&exam));
+}
+
+static void
+error_response_is_quoted_without_log(void)
+{
+	begin();
+	exam.server = getpid();
+	exam.complaint.class = FAULT_MODEL_FAILING;
+	exam.complaint.error = "tensor 3 has a wrong shape";
+	CU_ASSERT_TRUE(check_failure(&exam));
+	CU_ASSERT_STRING_EQUAL(exam.message, exam.complaint.error);
+	HAS(exam.clues[0].text, "requests fail with \"tensor 3 has a wrong");
+	json_decref(journal);
+}
+
 static const struct suite_test tests[] = {
 	{ "the first error of the last failed run is quoted",
 	    first_error_of_last_run_quoted },
@@ -339,6 +458,14 @@ static const struct suite_test tests[] = {
 	{ "prompts are removed", prompts_removed },
 	{ "a long message keeps its end", long_message_keeps_its_end },
 	{ "paths are resolved through links", paths_resolved_through_links },
+	{ "a diagnosis survives a round trip", diagnosis_survives_round_trip },
+	{ "a replaced program is blamed only for a failed start",
+	    replaced_program_is_blamed_only_for_failed_start },
+	{ "the holder of a busy port is named", holder_of_busy_port_is_named },
+	{ "threads are not sampled without need",
+	    threads_are_not_sampled_without_need },
+	{ "an error response is quoted without a log",
+	    error_response_is_quoted_without_log },
 };
 
 SUITE_MAIN("effector-examine", tests)

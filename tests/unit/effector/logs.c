@@ -2,14 +2,19 @@
  * Test finding the systemd unit of a process, the arguments of journalctl, and
  * the filter for polls.
  */
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "effector/builtin.h"
 #include "effector/log_tail.h"
+#include "effector/owner.h"
+#include "effector/supervised.h"
 #include "lib/util.h"
+#include "rules/plan.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 
@@ -173,12 +178,86 @@ limit_counts_only_other_lines(void)
 	fclose(file);
 }
 
+/* Return the name of the log that is found for a backend, or "". */
+static const char *
+find_log(struct config_backend_entry backend)
+{
+	static struct log_source source;
+	const struct config config = { .backends = &backend,
+		.backend_count = 1 };
+	const struct log_backend wanted = { backend.name, "", place, place };
+	char problem[512];
+
+	if (!log_source_find(&source, &config, &wanted, problem))
+		return "";
+	if (source.file != -1)
+		close(source.file);
+	return source.name;
+}
+
+static void
+configured_logs_are_tried_in_order(void)
+{
+	struct config_backend_entry backend = *owner_make_backend("one", "");
+	char path[256];
+
+	begin();
+	snprintf(path, sizeof(path), "%s/one.log", place);
+	close(open(path, O_WRONLY | O_CREAT, 0600));
+	CU_ASSERT_STRING_EQUAL(find_log(backend), "");
+	backend.unit = "one.service";
+	CU_ASSERT_STRING_EQUAL(find_log(backend), "one.service");
+	backend.command = "server";
+	CU_ASSERT_PTR_NOT_NULL(strstr(find_log(backend), "/backends/one.log"));
+	backend.log = path;
+	CU_ASSERT_STRING_EQUAL(find_log(backend), path);
+	end();
+}
+
+static void
+discovered_backend_may_have_no_log(void)
+{
+	const struct log_backend wanted = { "one", "none", place, place };
+	const struct config config = { .backend_count = 0 };
+	struct log_source source;
+	char problem[512];
+
+	begin();
+	CU_ASSERT_FALSE(log_source_find(&source, &config, &wanted, problem));
+	CU_ASSERT_PTR_NOT_NULL(strstr(problem, "cannot find the log of one"));
+	end();
+}
+
+static void
+full_log_is_rotated(void)
+{
+	const struct step_context context = { .logs = place };
+	struct stat status;
+	char path[256];
+
+	begin();
+	snprintf(path, sizeof(path), "%s/one.log", place);
+	close(open(path, O_WRONLY | O_CREAT, 0600));
+	CU_ASSERT_EQUAL(truncate(path, SUPERVISED_LOG_BYTES + 1), 0);
+	CU_ASSERT_EQUAL(log_rotate(&context), STEP_CODE_DONE);
+	CU_ASSERT_TRUE(stat(path, &status) == 0 && status.st_size == 0);
+	snprintf(path, sizeof(path), "%s/one.log.1", place);
+	CU_ASSERT_TRUE(stat(path, &status) == 0 &&
+	    status.st_size == SUPERVISED_LOG_BYTES);
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "only successful reads are polls", only_successful_reads_are_polls },
 	{ "the limit counts only other lines", limit_counts_only_other_lines },
 	{ "a process is mapped to its systemd unit",
 	    process_mapped_to_systemd_unit },
 	{ "a user unit is queried for its user", user_unit_queried_for_user },
+	{ "configured logs are tried in order",
+	    configured_logs_are_tried_in_order },
+	{ "a discovered backend may have no log",
+	    discovered_backend_may_have_no_log },
+	{ "a full log is rotated", full_log_is_rotated },
 };
 
 SUITE_MAIN("effector-logs", tests)

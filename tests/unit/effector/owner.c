@@ -1,6 +1,11 @@
 /* Test how control groups and the properties of units are interpreted. */
+#include <unistd.h>
+
+#include "effector/builtin.h"
 #include "effector/unit.h"
+#include "lib/file.h"
 #include "lib/util.h"
+#include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 
 #define HALF	"0123456789abcdef0123456789abcdef"
@@ -101,10 +106,29 @@ unit_states_are_distinguished(void)
 	}
 }
 
+static void
+user_of_running_server_is_recorded(void)
+{
+	const uid_t own = geteuid(), user = own != 0 ? own : 4001;
+	char place[SCRATCH_BYTES], path[SCRATCH_BYTES + 16], line[32] = "";
+	const struct step_context context = { .directory = place };
+
+	CU_ASSERT_EQUAL_FATAL(seteuid(user), 0);
+	scratch_make(place, "effector-owner");
+	runner_seen(&context, owner_make_backend("one", ""), getpid());
+	CU_ASSERT_EQUAL_FATAL(seteuid(own), 0);
+	snprintf(path, sizeof(path), "%s/users/one", place);
+	(void)file_read_line(path, line, sizeof(line));
+	CU_ASSERT_EQUAL(strtoul(line, NULL, 10), user);
+	scratch_remove(place);
+}
+
 static const struct suite_test tests[] = {
 	{ "groups name their owner", groups_name_their_owner },
 	{ "other groups have no owner", other_groups_have_no_owner },
 	{ "unit states are distinguished", unit_states_are_distinguished },
+	{ "the user of a running server is recorded",
+	    user_of_running_server_is_recorded },
 };
 
 SUITE_MAIN("effector-owner", tests)

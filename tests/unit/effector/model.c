@@ -1,0 +1,132 @@
+/* Test loading and unloading a model, with scripted responses. */
+#include <string.h>
+#include <time.h>
+
+#include "effector/builtin.h"
+#include "lib/util.h"
+#include "rules/plan.h"
+#include "tests/unit/suite.h"
+
+long	__wrap_ask(const struct config_backend_entry *backend, const char *path,
+	    const json_t *body, long wait_ms, json_t **object);
+long	__wrap_ask_with(const struct config_backend_entry *backend,
+	    const char *path, json_t *body, long wait_ms, json_t **object);
+int	__wrap_nanosleep(const struct timespec *time, struct timespec *left);
+
+/* What llama-server reports about the model, and returns for a completion. */
+static const char *model_state, *completion_error;
+static long completion_status;
+static time_t slept_s;
+static bool is_ollama;
+
+long
+__wrap_ask(const struct config_backend_entry *backend, const char *path,
+    const json_t *body, long wait_ms, json_t **object)
+{
+	(void)backend;
+	(void)body;
+	(void)wait_ms;
+	*object = NULL;
+	if (is_ollama && strcmp(path, "/api/ps") == 0) {
+		*object = json_pack("{s:[{s:s}, {s:s}, {}, {s:s}]}", "models",
+		    "name", "a:1", "name", "two words", "name", "b:2");
+		return 200;
+	}
+	if (strcmp(path, "/v1/models") == 0) {
+		*object = json_pack("{s:[{s:s, s:{s:s}}]}", "data", "id",
+		    "tiny", "status", "value", model_state);
+		return 200;
+	}
+	if (strcmp(path, "/v1/completions?autoload=false") != 0)
+		return 404;
+	*object = json_pack("{s:{s:s}}", "error", "message", completion_error);
+	return completion_status;
+}
+
+long
+__wrap_ask_with(const struct config_backend_entry *backend, const char *path,
+    json_t *body, long wait_ms, json_t **object)
+{
+	json_decref(body);
+	return __wrap_ask(backend, path, NULL, wait_ms, object);
+}
+
+int
+__wrap_nanosleep(const struct timespec *time, struct timespec *left)
+{
+	(void)left;
+	slept_s += time->tv_sec;
+	return 0;
+}
+
+static int
+run_step(int (*operation)(const struct step_context *), int64_t flags)
+{
+	struct config_backend_entry backend = *owner_make_backend("one", "");
+	const struct config config = { .backends = &backend,
+		.backend_count = 1 };
+	const struct step_context context = { .config = &config,
+		.target = "n1/one", .argument = "tiny", .flags = flags };
+
+	return operation(&context);
+}
+
+static void
+loaded_model_must_respond(void)
+{
+	static const struct {
+		long		 status;
+		const char	*error;
+		int		 code;
+	} cases[] = {
+		{ 200, "", STEP_CODE_DONE },
+		/* An embedding model cannot generate. */
+		{ 501, "", STEP_CODE_DONE },
+		{ 500, "no logits are computed", STEP_CODE_DONE },
+		{ 500, "out of memory", STEP_CODE_REFUSED },
+	};
+
+	model_state = "loaded";
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		completion_status = cases[i].status;
+		completion_error = cases[i].error;
+		CU_ASSERT_EQUAL(run_step(model_load, 0), cases[i].code);
+	}
+	model_state = "unloaded";
+	completion_status = 200;
+	CU_ASSERT_EQUAL(run_step(model_load, 0), STEP_CODE_REFUSED);
+}
+
+static void
+only_unhurried_unload_waits_for_routers(void)
+{
+	model_state = "unloaded";
+	slept_s = 0;
+	CU_ASSERT_EQUAL(run_step(model_unload, 0), STEP_CODE_DONE);
+	CU_ASSERT_EQUAL(slept_s, 0);
+	CU_ASSERT_EQUAL(run_step(model_unload, STEP_UNHURRIED), STEP_CODE_DONE);
+	CU_ASSERT_TRUE(slept_s > 0);
+}
+
+static void
+loaded_models_are_listed_as_words(void)
+{
+	char models[PROOF_MODELS];
+
+	is_ollama = true;
+	proof_models(owner_make_backend("one", ""), models);
+	CU_ASSERT_STRING_EQUAL(models, "a:1 b:2");
+	is_ollama = false;
+	proof_models(owner_make_backend("one", ""), models);
+	CU_ASSERT_STRING_EQUAL(models, "");
+}
+
+static const struct suite_test tests[] = {
+	{ "a loaded model must respond", loaded_model_must_respond },
+	{ "only an unhurried unload waits for the routers",
+	    only_unhurried_unload_waits_for_routers },
+	{ "the loaded models are listed as words",
+	    loaded_models_are_listed_as_words },
+};
+
+SUITE_MAIN("effector-model", tests)
