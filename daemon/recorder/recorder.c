@@ -63,6 +63,8 @@ struct recorder_connection {
 #define CHECK_MS	60000
 /* A power cut loses at most this much history; see drover-store(7). */
 #define SYNC_MS		120000
+/* Beyond this many queued reports, each one replaces the newest. */
+#define REPORTS_MAX	16
 
 struct recorder {
 	uv_loop_t			 loop;
@@ -84,7 +86,8 @@ struct recorder {
 	bool				 oversized; /* see check_size() */
 	int				 reported; /* last error reported */
 	/* TOLD and TELEMETRY reports, queued until the core connects. */
-	struct recorder_response	 news, telemetry;
+	struct recorder_response	 reports[REPORTS_MAX];
+	size_t				 report_count;
 	/* records lost during that error */
 	uint64_t			 missed;
 };
@@ -132,37 +135,40 @@ recorder_conn_reply(struct recorder_connection *connection,
 #define ALONG	16
 
 static void
-send_report(struct recorder *recorder, struct recorder_response *news)
+send_reports(struct recorder *recorder)
 {
-	if (recorder->core == NULL || news->kind == 0)
+	if (recorder->core == NULL)
 		return;
-	recorder_conn_reply(recorder->core, news);
-	news->kind = 0;
+	for (size_t i = 0; i < recorder->report_count; i++)
+		recorder_conn_reply(recorder->core, &recorder->reports[i]);
+	recorder->report_count = 0;
 }
 
 /* Send a report to the core, or queue it until the core connects. */
 static void
-queue_report(struct recorder *recorder, struct recorder_response *news,
-    enum recorder_response_kind kind, int error, const char *text)
+queue_report(struct recorder *recorder, enum recorder_response_kind kind,
+    int error, const char *text)
 {
-	*news = (struct recorder_response){ .kind = kind, .error = error };
-	snprintf(news->text, sizeof(news->text), "%.95s", text);
-	send_report(recorder, news);
+	struct recorder_response *report;
+
+	if (recorder->report_count < REPORTS_MAX)
+		recorder->report_count++;
+	report = &recorder->reports[recorder->report_count - 1];
+	*report = (struct recorder_response){ .kind = kind, .error = error };
+	str_copy(report->text, sizeof(report->text), text);
+	send_reports(recorder);
 }
 
 static void
 report_to_core(struct recorder *recorder, int error, const char *text)
 {
-	queue_report(recorder, &recorder->news, RECORDER_TOLD, error, text);
+	queue_report(recorder, RECORDER_TOLD, error, text);
 }
 
 static void
 on_telemetry_report(void *context, int error, const char *text)
 {
-	struct recorder *recorder = context;
-
-	queue_report(recorder, &recorder->telemetry, RECORDER_TELEMETRY, error,
-	    text);
+	queue_report(context, RECORDER_TELEMETRY, error, text);
 }
 
 static void
@@ -278,8 +284,7 @@ on_drained(struct recorder_connection *connection)
 	response.step = flight_log_step(recorder->flight);
 	recorder_conn_reply(connection, &response);
 	/* Only now do we know that this connection is the core. */
-	send_report(recorder, &recorder->news);
-	send_report(recorder, &recorder->telemetry);
+	send_reports(recorder);
 }
 
 static void

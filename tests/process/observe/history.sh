@@ -181,16 +181,16 @@ await 10 "droverd to exit" gone "$droverd"
 "$bin/droverstat" -d "$run" --at 1s -t process | grep -q '^core ' ||
     fail "replay fails without a running droverd"
 
-# A truncated file is reported, and recording continues.
+# Each truncated file is reported, and recording continues.
 newest=$(find "$state/flight" -name '*.flight' | sort | tail -n 1)
-truncate -s -5 "$newest"
+truncate -s -5 "$newest" "$state/rrd/here/node.rrd"
 before=$(steps | wc -l)
 start again "$bin/droverd" -f "$work/drover.conf"
-torn_is_told() {
-	"$bin/droverstat" -d "$run" -e | grep store.trouble |
-	    grep -q 'corrupt bytes after'
+is_reported() {
+	"$bin/droverstat" -d "$run" -e | grep store.trouble | grep -q "$1"
 }
-await 20 "the truncated record is reported" torn_is_told
+await 20 "the truncated series is reported" is_reported 'not a valid RRD file'
+await 20 "the truncated record is reported" is_reported 'corrupt bytes after'
 await 20 "recording continues" has_steps $((before + 10))
 kill -TERM "$last"
 await 10 "droverd to exit" gone "$last"
