@@ -1,4 +1,6 @@
 /* Create and restore snapshots of the state. */
+#include "store/state_backup.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -180,24 +182,42 @@ restore_locked(const char *path, sqlite3 *from,
 }
 
 int
+state_open_backup(const char *from, sqlite3 **backup,
+    struct state_report *report)
+{
+	int error = open_copy(from, backup);
+
+	memset(report, 0, sizeof(*report));
+	/* This first read also opens the WAL, if the file has one. */
+	return error != 0 ? error :
+	    state_check_version(*backup, report->why, sizeof(report->why));
+}
+
+int
+state_install_backup(const char *path, sqlite3 *backup,
+    int (*before)(void *context), void *context, struct state_report *report)
+{
+	int lock = -1, error = state_acquire_lock(path, &lock);
+
+	memset(report, 0, sizeof(*report));
+	if (error == 0)
+		error = restore_locked(path, backup, before, context, report);
+	if (lock >= 0)
+		close(lock);
+	return error;
+}
+
+int
 state_restore(const char *path, const char *from,
     int (*before)(void *context), void *context, struct state_report *report)
 {
-	sqlite3 *db = NULL;
-	int lock = -1, error;
+	sqlite3 *backup;
+	int error = state_open_backup(from, &backup, report);
 
-	memset(report, 0, sizeof(*report));
-	error = state_acquire_lock(path, &lock);
 	if (error == 0)
-		error = open_copy(from, &db);
-	if (error == 0)
-		error = state_check_version(db, report->why,
-		    sizeof(report->why));
-	if (error == 0)
-		error = restore_locked(path, db, before, context, report);
-	sqlite3_close(db);
-	if (lock >= 0)
-		close(lock);
+		error = state_install_backup(path, backup, before, context,
+		    report);
+	sqlite3_close(backup);
 	return error;
 }
 

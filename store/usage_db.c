@@ -514,10 +514,8 @@ usage_db_export(struct usage_db *db, void **image, size_t *size)
  * all columns of this version.  Returns false if there are none.
  */
 static bool
-open_backup(struct usage_db *db, const char *path)
+open_backup(struct usage_db *db)
 {
-	db->status = sqlite3_open_v2(path, &db->handle, SQLITE_OPEN_READONLY,
-	    NULL);
 	if (usage_sql_run(db, NULL, "SELECT count(*) FROM sqlite_master "
 	    "WHERE name = %Q", USAGE_BACKUP_TABLE) == 0)
 		return false;
@@ -530,10 +528,10 @@ open_backup(struct usage_db *db, const char *path)
 }
 
 bool
-usage_db_import(struct usage_db *db, const char *backup)
+usage_db_import(struct usage_db *db, sqlite3 *backup)
 {
-	struct usage_db source = { 0 };
-	bool more = open_backup(&source, backup), merged = true;
+	struct usage_db source = { .handle = backup };
+	bool more = open_backup(&source), merged = true;
 	json_t *request = NULL, *changes;
 
 	while (more && merged) {
@@ -550,7 +548,6 @@ usage_db_import(struct usage_db *db, const char *backup)
 	if (source.status != SQLITE_OK)
 		str_copy(db->error, sizeof(db->error),
 		    sqlite3_errstr(source.status));
-	usage_db_close(&source);
 	usage_db_close(db);
 	return merged && source.status == SQLITE_OK;
 }

@@ -87,7 +87,7 @@ json_t	*usage_db_totals(struct usage_db *db, int64_t day);
  * replaced.  db must not be open.  On error, returns false and sets db->error.
  */
 bool	usage_db_export(struct usage_db *db, void **image, size_t *size);
-/* Merge the counters of a backup file, if it has any.  Returns likewise. */
-bool	usage_db_import(struct usage_db *db, const char *backup);
+/* Merge the counters of an open backup, if it has any.  Returns likewise. */
+bool	usage_db_import(struct usage_db *db, struct sqlite3 *backup);
 
 #endif

@@ -215,6 +215,12 @@ void	offline_close(struct offline *offline);
 
 /* Switch the effective user and group IDs to those of the directory's owner. */
 int	offline_become_owner(const struct offline *offline);
+/*
+ * Until offline_unlimit_writes(), let root write only where the directory's
+ * owner can.  This does nothing for other users.
+ */
+int	offline_limit_writes(const struct offline *offline);
+void	offline_unlimit_writes(const struct offline *offline);
 /* Give a file to the directory's owner, since droverd may run as that user. */
 int	offline_give(const struct offline *offline, const char *path);
 

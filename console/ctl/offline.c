@@ -1,6 +1,8 @@
 #include "act.h"
 
+#include <linux/capability.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,6 +13,7 @@
 #include "config/config.h"
 #include "lib/file.h"
 #include "process/directory.h"
+#include "process/identity.h"
 
 int
 offline_complain(const char *what, int error)
@@ -123,6 +126,48 @@ offline_become_owner(const struct offline *offline)
 	return setegid(offline->group) == 0 &&
 	    seteuid(offline->owner) == 0 ? 0 :
 	    offline_complain(offline->directory, errno);
+}
+
+/*
+ * The owner may be unable to reach its own directory, for example a container's
+ * volume on the host.  Root in a container lacks this capability, which is not
+ * an error.
+ */
+static void
+keep_right_to_search(void)
+{
+	struct __user_cap_header_struct header = {
+		.version = _LINUX_CAPABILITY_VERSION_3 };
+	struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = { 0 };
+
+	if (syscall(SYS_capget, &header, sets) != 0)
+		return;
+	sets[0].effective |= CAP_TO_MASK(CAP_DAC_READ_SEARCH);
+	(void)syscall(SYS_capset, &header, sets);
+}
+
+int
+offline_limit_writes(const struct offline *offline)
+{
+	gid_t group = offline->group;
+	const struct process_identity owner = { .uid = offline->owner,
+		.gid = group, .group_count = 1, .groups = &group };
+	int error;
+
+	if (getuid() != 0 || offline->owner == 0)
+		return 0;
+	error = identity_borrow(&owner);
+	if (error != 0)
+		return offline_complain(offline->directory, -error);
+	keep_right_to_search();
+	return 0;
+}
+
+void
+offline_unlimit_writes(const struct offline *offline)
+{
+	if (getuid() == 0 && offline->owner != 0)
+		identity_return();
 }
 
 int

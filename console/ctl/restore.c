@@ -12,14 +12,16 @@
 #include "act.h"
 #include "config/config.h"
 #include "lib/file.h"
+#include "lib/util.h"
 #include "perform.h"
-#include "store/state.h"
+#include "store/state_backup.h"
 #include "store/usage_db.h"
 #include "tls/certified_name.h"
 
 struct restoring {
 	struct offline	 offline;
 	const char	*from;
+	sqlite3		*backup;
 	char		 path[PATH_MAX];	/* path of the state database */
 	/* new path of the old log, or "" */
 	char		 aside[PATH_MAX];
@@ -137,19 +139,13 @@ set_log_aside(void *context)
 	return file_sync_name(log);
 }
 
+/* Print the reason for an error, if there is one, and return an exit status. */
 static int
-install_state(struct restoring *restoring, struct state_report *report)
+report_result(const struct restoring *restoring, int error,
+    const struct state_report *report)
 {
-	char lock[PATH_MAX + 8];
-	int error = state_restore(restoring->path, restoring->from,
-	    set_log_aside, restoring, report);
-	int status;
-
-	snprintf(lock, sizeof(lock), "%s-lock", restoring->path);
-	status = offline_give(&restoring->offline, lock);
 	if (error == 0)
-		return status != 0 ? status :
-		    offline_give(&restoring->offline, restoring->path);
+		return 0;
 	if (error == -EBUSY)
 		return offline_complain_runs(&restoring->offline, 0);
 	if (error == -EUCLEAN) {
@@ -185,18 +181,51 @@ static int
 restore_usage(const struct restoring *restoring)
 {
 	struct usage_db db = { .directory = restoring->offline.directory };
-	bool merged = usage_db_import(&db, restoring->from);
-	char path[PATH_MAX];
-	int status;
 
-	snprintf(path, sizeof(path), "%s/usage.db",
-	    restoring->offline.directory);
-	status = offline_give(&restoring->offline, path);
-	if (merged)
-		return status;
+	if (usage_db_import(&db, restoring->backup))
+		return 0;
 	fprintf(stderr, "droverctl: restored the state, but cannot restore "
-	    "%s: %s; run the command again\n", path, db.error);
+	    "%s/usage.db: %s; run the command again\n", db.directory, db.error);
 	return CTL_EXIT_OUTPUT;
+}
+
+/* Root may have created these files, which are modified in place. */
+static int
+give_files(const struct offline *offline)
+{
+	static const char *const names[] = { "state.db-lock", "usage.db" };
+	char path[PATH_MAX];
+	int status = 0;
+
+	for (size_t i = 0; status == 0 && i < ARRAY_SIZE(names); i++) {
+		snprintf(path, sizeof(path), "%s/%.32s", offline->directory,
+		    names[i]);
+		status = offline_give(offline, path);
+	}
+	return status;
+}
+
+/*
+ * Write with the rights of the directory's owner, who can turn any name in it
+ * into a link.  The backup is already open, since that user may not read it.
+ */
+static int
+install_backup(struct restoring *restoring, struct state_report *report)
+{
+	int status = give_files(&restoring->offline);
+
+	if (status == 0)
+		status = offline_limit_writes(&restoring->offline);
+	if (status != 0)
+		return status;
+	status = report_result(restoring, state_install_backup(restoring->path,
+	    restoring->backup, set_log_aside, restoring, report), report);
+	if (status == 0)
+		status = write_audit_note(restoring);
+	if (status == 0)
+		status = restore_usage(restoring);
+	offline_unlimit_writes(&restoring->offline);
+	return status;
 }
 
 int
@@ -215,11 +244,11 @@ act_restore(const struct ctl_options *options)
 	if (status == 0 && !confirm_restore(&restoring, options))
 		status = CTL_EXIT_REFUSED;
 	if (status == 0)
-		status = install_state(&restoring, &report);
+		status = report_result(&restoring, state_open_backup(
+		    restoring.from, &restoring.backup, &report), &report);
 	if (status == 0)
-		status = write_audit_note(&restoring);
-	if (status == 0)
-		status = restore_usage(&restoring);
+		status = install_backup(&restoring, &report);
+	sqlite3_close(restoring.backup);
 	if (status == 0 && options->json) {
 		act_print_json(json_pack("{s:s, s:s, s:s, s:s, s:O?}",
 		    "restored", restoring.path, "from", restoring.from,

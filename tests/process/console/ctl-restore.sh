@@ -59,6 +59,27 @@ if have_root; then
 	"$bin/droverctl" restore "$work/backup" -y --state-directory \
 	    "$work/linked" >"$work/out" 2>&1 || :
 	[ -O "$work/unrelated" ] || fail "the restore gave away a linked file"
+
+	# Links that the directory's owner made must not lead root to write.
+	mkdir -p "$work/foreign/log"
+	for name in state.db-lock usage.db cluster; do
+		install -d -o nobody "$work/link-$name"
+		target=$work/foreign/$name
+		[ $name != cluster ] || target=$work/foreign
+		ln -s "$target" "$work/link-$name/$name"
+		"$bin/droverctl" restore "$work/backup" -y --state-directory \
+		    "$work/link-$name" >"$work/out" 2>&1 || :
+	done
+	[ "$(ls "$work/foreign")" = log ] ||
+	    fail "the restore wrote through links: $(ls "$work/foreign")"
+
+	# By default, root in a container lacks this capability.
+	chmod 711 "$work"
+	chmod 600 "$work/backup"
+	install -d -o nobody "$work/contained"
+	setpriv --bounding-set -dac_read_search "$bin/droverctl" restore \
+	    "$work/backup" -y --state-directory "$work/contained" \
+	    >"$work/out" 2>&1 || fail "in a container: $(cat "$work/out")"
 fi
 
 run_node n1

@@ -209,7 +209,7 @@ only_one_process_can_write(void)
 	begin(1);
 	CU_ASSERT_EQUAL(state_open(&other, place_of("state"), &report),
 	    -EBUSY);
-	CU_ASSERT_EQUAL(state_restore(place_of("state"), place_of("none"),
+	CU_ASSERT_EQUAL(state_restore(place_of("state"), place_of("state"),
 	    NULL, NULL, &report), -EBUSY);
 	run_end(&run);
 }
