@@ -81,8 +81,8 @@ limit_flight(const struct retention *retention, const struct config *config,
 	    .bytes = bytes, .file_bytes = MIN(bytes / 16, UINT64_C(16) << 20),
 	    .target_bytes = small ? FLIGHT_NON_MEMBER_BYTES : 0,
 	    .age_ns = (int64_t)config->store.flight_age_ms * NS_PER_MS });
-	if (config->store.size_bytes > 0)
-		flight_log_prune(retention->flight);
+	/* Do not wait for the next file, which a full disk would prevent. */
+	flight_log_prune(retention->flight);
 }
 
 bool

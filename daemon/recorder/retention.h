@@ -17,7 +17,7 @@ struct retention {
 	int64_t			 other_bytes;
 };
 
-/* Set the flight log's limits.  Returns false if store.size cannot be met. */
+/* Enforce the flight log's limits.  Returns false if store.size is not met. */
 bool	retention_apply(struct retention *retention,
 	    const struct config *config);
 /* Free space for a new series, and return false if that is not allowed. */

@@ -24,7 +24,8 @@ drover_unit_test(store-cluster SOURCES cluster.c LIBS store-moments
 drover_unit_test(store-merge SOURCES merge.c LIBS drover-api)
 drover_unit_test(store-counts SOURCES counts.c LIBS store-moments
 	drover-history drover-series)
-drover_unit_test(store-history SOURCES history.c LIBS store-moments
+drover_unit_test(store-history SOURCES history.c
+	${CMAKE_SOURCE_DIR}/daemon/recorder/retention.c LIBS store-moments
 	drover-history drover-recorder-client drover-series)
 drover_unit_test(store-series_lost SOURCES series_lost.c
 	${CMAKE_SOURCE_DIR}/daemon/recorder/rrd_process.c

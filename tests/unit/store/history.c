@@ -15,6 +15,8 @@
 
 #include <drover/rows.h>
 
+#include "recorder/retention.h"
+#include "store/flight_files.h"
 #include "store/flight_log.h"
 #include "store/flight_reader.h"
 #include "store/history.h"
@@ -271,6 +273,37 @@ replay_skips_pruned_files(void)
 	scratch_remove(directory);
 }
 
+/* On a full disk, no new file can be started that would trigger the pruning. */
+static void
+lower_limit_frees_space_at_once(void)
+{
+	static struct config config = { .store.flight_size_bytes = 16 << 20 };
+	char path[SCRATCH_BYTES + 8], name[FLIGHT_NAME_BYTES], oldest[PATH_MAX];
+	struct retention retention = { .state_directory = directory,
+		.flight = open_log(&(struct flight_limits){
+		    .file_ns = 10 * SECOND_NS }, path) };
+	struct flight_files files;
+	struct moments moments;
+
+	moments_begin(&moments, 9, 1, SECOND_NS);
+	while (moments.step < 25)
+		CU_ASSERT_EQUAL(moments_append(&moments, retention.flight), 0);
+	CU_ASSERT_EQUAL_FATAL(flight_files_list(&files, path), 0);
+	CU_ASSERT_EQUAL_FATAL(files.count, 3);
+	flight_file_name(&files.files[0], name);
+	flight_files_free(&files);
+	snprintf(oldest, sizeof(oldest), "%s/%s", path, name);
+	CU_ASSERT_EQUAL(truncate(oldest, 20 << 20), 0);
+
+	CU_ASSERT_TRUE(retention_apply(&retention, &config));
+	CU_ASSERT_EQUAL(flight_files_list(&files, path), 0);
+	CU_ASSERT_EQUAL(files.count, 2);
+	flight_files_free(&files);
+	flight_log_close(retention.flight);
+	moments_end(&moments);
+	scratch_remove(directory);
+}
+
 static void
 on_alarm(int number)
 {
@@ -309,6 +342,8 @@ static const struct suite_test tests[] = {
 	{ "missing data is reported", missing_data_reported },
 	{ "a fast clock deletes no history", fast_clock_deletes_no_history },
 	{ "a replay skips pruned files", replay_skips_pruned_files },
+	{ "a lower limit frees space at once",
+	    lower_limit_frees_space_at_once },
 	{ "a flush by a stalled recorder times out",
 	    flush_by_stalled_recorder_times_out },
 };
