@@ -181,10 +181,10 @@ report_result(struct recorder *recorder, const char *what, int error)
 	if (error != 0) {
 		snprintf(text, sizeof(text), "%.30s: write failed: %.40s",
 		    what, strerror(-error));
-		recorder->missed = 0;
 	} else {
 		snprintf(text, sizeof(text), "recording resumed; %" PRIu64
 		    " records were lost", recorder->missed);
+		recorder->missed = 0;
 	}
 	log_warnx("%s", text);
 	recorder->reported = error;
