@@ -38,7 +38,7 @@ replace_begin(struct replace *replace, int64_t now_ns)
 	log_info("%s: starting a replacement for process %ld",
 	    process->name, (long)process->pid);
 	replace->in_progress = true;
-	replace->missed_reload = false;
+	replace->missed_reload = replace->failed = false;
 	process_renew(&replace->next, process);
 	process_act(&replace->next, supervise_start(&replace->next.supervised),
 	    now_ns);
@@ -83,6 +83,7 @@ abandon_next(struct replace *replace)
 	if (next->control != -1)
 		close(next->control);
 	replace->in_progress = false;
+	replace->failed = true;
 }
 
 void
@@ -125,6 +126,7 @@ void
 replace_reload(struct replace *replace)
 {
 	replace->missed_reload = true;
+	replace->again |= replace->failed;
 }
 
 bool
@@ -134,6 +136,7 @@ replace_reaped(struct replace *replace, pid_t pid, int status, int64_t now_ns)
 
 	if (replace->in_progress && replace->next.pid == pid) {
 		replace->in_progress = false;
+		replace->failed = true;
 		/* Prevent a restart of the failed replacement. */
 		replace->next.supervised.stopping = true;
 		process_reaped(&replace->next, now_ns, status);

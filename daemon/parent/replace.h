@@ -29,6 +29,8 @@ struct replace {
 	bool		 again;		/* another one is pending */
 	/* The configuration was reloaded after "next" had started. */
 	bool		 missed_reload;
+	/* The last new router never became ready. */
+	bool		 failed;
 	/* A router from before an upgrade still accepts connections. */
 	bool		 adopted;
 	struct {
@@ -45,7 +47,10 @@ void	replace_init(struct replace *replace, struct process *router,
 void	replace_begin(struct replace *replace, int64_t now_ns);
 /* Read the new router's messages, and switch over once it is ready. */
 void	replace_listen(struct replace *replace, int64_t now_ns);
-/* Have a new router reload the configuration as soon as it is ready. */
+/*
+ * Have a new router reload the configuration as soon as it is ready.  If the
+ * last replacement has failed, start another.
+ */
 void	replace_reload(struct replace *replace);
 /* Handle an exit.  Returns true if pid was the new router or an old one. */
 bool	replace_reaped(struct replace *replace, pid_t pid, int status,

@@ -349,6 +349,27 @@ hung_replacement_is_killed(void)
 	CU_ASSERT_EQUAL(status, KILLED(SIGKILL));
 }
 
+/* The old router does not have the sockets that the new one was to serve. */
+static void
+reload_repeats_failed_replacement(void)
+{
+	struct process router;
+	struct replace replace = { .process = &router, .in_progress = true };
+
+	make_router(&router);
+	make_router(&replace.next);
+	CU_ASSERT_TRUE(replace_reaped(&replace, 0, EXITED(1), 0));
+	replace_listen(&replace, 0);
+	CU_ASSERT_TRUE(replace_is_over(&replace));
+
+	replace_reload(&replace);
+	replace_listen(&replace, 0);
+	CU_ASSERT_TRUE_FATAL(replace.in_progress);
+	CU_ASSERT_EQUAL(waitpid(replace.next.pid, NULL, 0), replace.next.pid);
+	CU_ASSERT_TRUE(replace_reaped(&replace, replace.next.pid, EXITED(1),
+	    0));
+}
+
 static const struct suite_test tests[] = {
 	{ "a hung replacement is killed", hung_replacement_is_killed },
 	{ "a process is up once it reports ready",
@@ -381,6 +402,8 @@ static const struct suite_test tests[] = {
 	    stopping_router_is_not_replaced },
 	{ "a new router gets the reload that it missed",
 	    new_router_gets_the_reload_that_it_missed },
+	{ "a reload repeats a failed replacement",
+	    reload_repeats_failed_replacement },
 };
 
 SUITE_MAIN("supervise", tests)
