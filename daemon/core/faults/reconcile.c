@@ -204,6 +204,15 @@ reconcile_has_finding(const struct reconciler *watch, int64_t class,
 	    findings_find(&one->findings, class, target, "") != NULL;
 }
 
+bool
+reconcile_has_restarted(const struct reconciler *watch, const char *node,
+    int64_t since_ms)
+{
+	const struct reconcile_node *one = reconcile_find_node(watch, node);
+
+	return one != NULL && one->findings.begun_ms > since_ms;
+}
+
 /*
  * Only changes to the wording of a major fault are logged at once; the rest
  * waits for the periodic refresh.  Members read new measurements from the

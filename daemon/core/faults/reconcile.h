@@ -126,6 +126,9 @@ bool	reconcile_is_unverified(const struct reconciler *watch,
 /* Return true if the node reports this class for the target as a whole. */
 bool	reconcile_has_finding(const struct reconciler *watch, int64_t class,
 	    const char *node, const char *target);
+/* Return true if the node's detectors have started since the given time. */
+bool	reconcile_has_restarted(const struct reconciler *watch,
+	    const char *node, int64_t since_ms);
 /* Return true for the classes that the leader detects from the model rows. */
 bool	reconcile_is_replica_class(int64_t class);
 /* Return the finding that the fault's node now reports for it, or NULL. */

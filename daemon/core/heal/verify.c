@@ -145,14 +145,15 @@ get_time_limit(const struct row_plan *plan)
 	return VERIFY_LIMIT_MS + (strategy == NULL ? 0 : strategy->duration_ms);
 }
 
-/* The start of the time limit is deferred while a model loads. */
+/* The time limit starts when models are loaded and detectors are ready. */
 static bool
 is_overdue(struct verify *verify, const struct row_plan *plan,
     const struct verify_facts *facts)
 {
-	if (facts->loads && facts->cluster_ms - plan->acted_ms < VERIFY_LOAD_MS)
-		verify->loads_ms = facts->cluster_ms;
-	return facts->cluster_ms - MAX(verify->loads_ms, plan->acted_ms) >
+	if ((facts->loads || facts->unchecked) &&
+	    facts->cluster_ms - plan->acted_ms < VERIFY_LOAD_MS)
+		verify->deferred_ms = facts->cluster_ms;
+	return facts->cluster_ms - MAX(verify->deferred_ms, plan->acted_ms) >
 	    get_time_limit(plan);
 }
 
@@ -178,6 +179,8 @@ no_effect(const struct row_plan *plan, const struct verify_facts *facts,
 
 	if (facts->stands)
 		str_copy(why, 257, persists);
+	else if (facts->unchecked)
+		str_copy(why, 257, "the node's detectors keep restarting");
 	else if (!facts->answers)
 		str_copy(why, 257, "the backend does not respond");
 	else
@@ -290,7 +293,8 @@ target_is_as_planned(const struct row_plan *plan,
 	if (strategy_isolates(plan->strategy) ||
 	    strategy_relieves(plan->strategy))
 		return true;
-	return !facts->stands && facts->answers && facts->canaries;
+	return !facts->stands && !facts->unchecked && facts->answers &&
+	    facts->canaries;
 }
 
 static bool

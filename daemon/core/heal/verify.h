@@ -58,8 +58,8 @@ struct verify {
 	int64_t	gone_ms; /* when the backend exited; -1 if it is running */
 	bool	answered; /* the backend has responded since the plan acted */
 	int64_t	checked_ms;
-	/* Cluster time when the backend was last seen loading a model. */
-	int64_t	loads_ms;
+	/* Cluster time to which the start of the time limit was deferred. */
+	int64_t	deferred_ms;
 	struct refill refill;	/* for disk.clean */
 };
 
@@ -75,6 +75,7 @@ struct verify_facts {
 	int64_t	gap_ms;
 	int64_t	watch_ms;	/* minimum wait for any verdict but "worse" */
 	bool	stands;		/* the finding is still active */
+	bool	unchecked;	/* new detectors may yet find it again */
 	bool	unverified;	/* it has ended without a valid response */
 	bool	answers;	/* the target responds, or is not a backend */
 	bool	gone;		/* nothing listens at the backend's address */

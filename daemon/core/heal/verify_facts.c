@@ -69,6 +69,21 @@ restart_is_incomplete(const struct healer *healer, const struct row_plan *plan)
 	    plan->node, plan->target);
 }
 
+/*
+ * Return true if the detectors have restarted since they last saw the fault, as
+ * after a reboot, and may not have had the time to find it again.
+ */
+static bool
+awaits_detectors(const struct healer *healer, const struct cluster_state *state,
+    const struct row_fault *fault)
+{
+	int64_t age_ms = shared_time_ms(healer->shared) - fault->last_ms;
+
+	return reconcile_has_restarted(healer->watch, fault->node,
+	    healer->now_ms - age_ms) &&
+	    !reconcile_is_cleared(healer->watch, state, fault, healer->now_ms);
+}
+
 void
 healer_get_verify_facts(const struct healer *healer,
     const struct cluster_state *state,
@@ -88,6 +103,8 @@ healer_get_verify_facts(const struct healer *healer,
 	facts->stands = healer->watch == NULL ||
 	    reconcile_fault_persists(healer->watch,
 	    state, plan, healer->now_ms);
+	facts->unchecked = !facts->stands && fault != NULL &&
+	    awaits_detectors(healer, state, fault);
 	facts->unverified = healer->watch != NULL && fault != NULL &&
 	    reconcile_is_unverified(healer->watch, fault);
 	facts->answers = strchr(plan->target, '/') == NULL ||
