@@ -26,8 +26,12 @@ step_can_cause(const struct row_step *step, const struct row_fault *fault)
 	if (step->state == STEP_STATE_WAITING ||
 	    step->state == STEP_STATE_CANCELLED)
 		return false;
+	/* A retried step has only the start of its latest attempt. */
+	if (step->attempt <= 1 && fault->since_ms < step->begin_ms)
+		return false;
 	switch (step->operation) {
 	case OPERATION_WATCH:
+	case OPERATION_DRILL_OBSERVE:
 	case OPERATION_MODEL_BENCH:
 	case OPERATION_LEADER_TRANSFER:
 		return false;
@@ -51,8 +55,10 @@ step_can_cause(const struct row_step *step, const struct row_fault *fault)
 	default:
 		break;
 	}
-	return strcmp(step->target, fault->target) == 0 ||
-	    strcmp(step->target, fault->node) == 0;
+	/* A reboot or a GPU reset is expected to unload the models. */
+	if (strcmp(step->target, fault->node) == 0)
+		return fault->class != FAULT_MODEL_MISSING;
+	return strcmp(step->target, fault->target) == 0;
 }
 
 /* Return the replica in a slot if it is on the node or backend, or NULL. */
@@ -114,6 +120,15 @@ plan_can_cause(const struct cluster_state *state, const struct row_plan *plan,
 	return is_shifted_load(facts->replicas, plan, fault);
 }
 
+/* A fault can get a plan or be escalated while the steps that caused it run. */
+static bool
+is_confirmed(const struct row_fault *fault)
+{
+	return fault_is_live(fault->state) && fault->end_ms == 0 &&
+	    fault->state != FAULT_STATE_SUSPECTED &&
+	    fault->state != FAULT_STATE_SILENCED;
+}
+
 /*
  * Find a new major fault that the plan may have caused.  Detection takes time,
  * so a fault that was recorded after the start may have begun before it.
@@ -126,8 +141,7 @@ find_new_fault(const struct cluster_state *state, const struct row_plan *plan,
 
 	STATE_EACH(fault, state, FAULT)
 		if (fault->id != plan->fault && fault->severity >= MAJOR &&
-		    fault->state == FAULT_STATE_OPEN &&
-		    fault->first_ms > plan->start_ms &&
+		    is_confirmed(fault) && fault->first_ms > plan->start_ms &&
 		    fault->since_ms > plan->start_ms &&
 		    plan_can_cause(state, plan, facts, fault))
 			return fault;
