@@ -14,6 +14,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "lib/words.h"
+#include "replica/model_name.h"
 #include "rules/absence.h"
 #include "rules/batch.h"
 #include "rules/drains.h"
@@ -191,7 +192,7 @@ fill_node_case(const struct service *service, const struct service_node *node,
 		    NULL && input->model_count < PLANNER_MODELS_MAX; i++) {
 			if (!serves(backend, copy) ||
 			    words_find(input->models, input->model_count,
-			    copy->name, strcmp) >= 0)
+			    copy->name, model_name_compare) >= 0)
 				continue;
 			input->models[input->model_count++] = copy->name;
 			slots = service_slots(service, backend, copy->name);

@@ -37,14 +37,13 @@ find_offer(const struct service *service, const char *node, const char *model)
 
 	REPLICA_EACH_OF_MODEL(replica, &service->replicas, model) {
 		copy = replica->row;
-		if (strcmp(copy->name, model) != 0 ||
-		    strcmp(copy->node, node) == 0)
+		if (strcmp(copy->node, node) == 0)
 			continue;
 		backend = service_backend_of(service, replica);
 		if (backend == NULL || !backend->healthy ||
 		    backend->node == NULL || !backend->node->in_service ||
 		    (copy->state != DROVER_MODEL_STATE_LOADED &&
-		    !can_load(backend, model)))
+		    !can_load(backend, copy->name)))
 			continue;
 		offer = (struct planner_offer){ .node = backend->row->node,
 			.target = backend->target, .model = copy->name,

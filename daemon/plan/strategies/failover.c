@@ -1,8 +1,6 @@
 /* The failover strategy: load the target's models on other nodes. */
-#include <string.h>
-
-#include "lib/str.h"
 #include "plan/strategies/common.h"
+#include "replica/model_name.h"
 
 /*
  * Return the backend with the most free slots that could load the model.
@@ -16,7 +14,7 @@ find_offer(const struct planner_input *asked, const char *model)
 
 	for (i = 0; i < asked->offer_count; i++) {
 		offer = &asked->offers[i];
-		if (strcmp(offer->model, model) != 0)
+		if (!model_name_same(offer->model, model))
 			continue;
 		if (offer->ready)
 			return NULL;

@@ -600,7 +600,24 @@ failures_of_other_models_blame_no_backend(void)
 	tear_down();
 }
 
+static void
+a_failover_knows_every_spelling(void)
+{
+	set_up(FEATURE_NEWEST, "policies:\n  - {name: all, allow: failover}\n");
+	publish_backend("n3", DROVER_BACKEND_STATE_UP, 0);
+	add_replica("n3", "big:latest", DROVER_MODEL_STATE_STORED);
+	find(FAULT_BACKEND_KEY, "n2/a", "");
+	advance(5000);
+	CU_ASSERT_EQUAL(count_plans(), 1);
+	if (count_plans() == 1)
+		CU_ASSERT_STRING_EQUAL(state_step(door.state, plan_at(0)->id,
+		    0)->operand, "big:latest");
+	tear_down();
+}
+
 static const struct suite_test tests[] = {
+	{ "a failover knows every spelling",
+	    a_failover_knows_every_spelling },
 	{ "one approval leads to the mildest cure",
 	    one_approval_leads_to_the_mildest_cure },
 	{ "every outage of a running server gets the last resort",
