@@ -176,10 +176,13 @@ healer_disproves(const struct healer *healer, const struct row_fault *fault)
 	    (row->canary == DROVER_CANARY_GOOD || row->tokens > 0);
 }
 
-/* Add all models of the node, and the slots of the worst affected one. */
+/*
+ * Add the models of the node, and the slots of the worst affected one.  With
+ * "only_lost", add only those that no other backend has ready.
+ */
 static void
-fill_node_case(const struct service *service, const struct service_node *node,
-    struct planner_input *input)
+add_node_models(const struct service *service, const struct service_node *node,
+    bool only_lost, struct planner_input *input)
 {
 	const struct service_backend *backend;
 	const struct drover_model_row *copy;
@@ -194,8 +197,10 @@ fill_node_case(const struct service *service, const struct service_node *node,
 			    words_find(input->models, input->model_count,
 			    copy->name, model_name_compare) >= 0)
 				continue;
-			input->models[input->model_count++] = copy->name;
 			slots = service_slots(service, backend, copy->name);
+			if (only_lost && slots.ready > slots.target)
+				continue;
+			input->models[input->model_count++] = copy->name;
 			if (input->needed_slots != 0 && slots.ready *
 			    input->needed_slots >= input->ready_slots *
 			    impact_slots_needed(slots.desired))
@@ -205,6 +210,15 @@ fill_node_case(const struct service *service, const struct service_node *node,
 			input->needed_slots =
 			    impact_slots_needed(slots.desired);
 		}
+}
+
+/* Not all models may fit, so start with those that need a failover. */
+static void
+fill_node_case(const struct service *service, const struct service_node *node,
+    struct planner_input *input)
+{
+	add_node_models(service, node, true, input);
+	add_node_models(service, node, false, input);
 }
 
 /* Return the node's model store directory, or "" if it has none. */

@@ -615,7 +615,39 @@ a_failover_knows_every_spelling(void)
 	tear_down();
 }
 
+static void
+a_failover_finds_the_lost_model_among_many(void)
+{
+	const struct row_fault fault = { .class = FAULT_NODE_DOWN,
+		.node = "n2", .target = "n2" };
+	struct planner_input input;
+	size_t loads = 0;
+	char name[16];
+
+	/* The last replica may be anywhere in the list. */
+	for (int last = 0; last <= PLANNER_MODELS_MAX; last++) {
+		set_up(FEATURE_NEWEST, DEFAULTS);
+		publish_backend("n3", DROVER_BACKEND_STATE_UP, 0);
+		add_replica("n3", "big", DROVER_MODEL_STATE_LOADED);
+		for (int i = 0; i <= PLANNER_MODELS_MAX; i++) {
+			snprintf(name, sizeof(name), "m%d", i);
+			add_replica("n2", name, DROVER_MODEL_STATE_LOADED);
+			add_replica("n3", name, i == last ?
+			    DROVER_MODEL_STATE_STORED :
+			    DROVER_MODEL_STATE_LOADED);
+		}
+		healer_build_case(&healer, door.state, &fault, &input);
+		healer_add_offers(&healer, &input);
+		for (size_t i = 0; i < input.offer_count; i++)
+			loads += !input.offers[i].ready;
+		tear_down();
+	}
+	CU_ASSERT_EQUAL(loads, PLANNER_MODELS_MAX + 1);
+}
+
 static const struct suite_test tests[] = {
+	{ "a failover finds the lost model among many",
+	    a_failover_finds_the_lost_model_among_many },
 	{ "a failover knows every spelling",
 	    a_failover_knows_every_spelling },
 	{ "one approval leads to the mildest cure",
