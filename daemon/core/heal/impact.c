@@ -98,7 +98,8 @@ static bool
 is_affected(const struct impact_scope *scope,
     const struct drover_model_row *replica)
 {
-	if (scope->model != NULL && strcmp(replica->name, scope->model) != 0)
+	if (scope->model != NULL &&
+	    !model_name_same(replica->name, scope->model))
 		return false;
 	return replica->state == DROVER_MODEL_STATE_LOADED ||
 	    replica->state == DROVER_MODEL_STATE_LOADING ||

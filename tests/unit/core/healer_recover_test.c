@@ -645,7 +645,25 @@ a_failover_finds_the_lost_model_among_many(void)
 	CU_ASSERT_EQUAL(loads, PLANNER_MODELS_MAX + 1);
 }
 
+/* A placement uses Ollama's name for the model on every backend. */
+static void
+an_unload_is_measured_under_any_spelling(void)
+{
+	const struct row_plan plan = { .id = 9, .fault = 8, .node = "n2",
+		.target = "n2/a", .class = FAULT_PLACEMENT_IDLE,
+		.strategy = STRATEGY_MODEL_UNLOAD, .device = "big:latest" };
+	struct impact impact;
+
+	set_up(FEATURE_NEWEST, DEFAULTS);
+	CU_ASSERT_EQUAL(impact_measure(&impact, &healer, door.state, &plan), 0);
+	CU_ASSERT_EQUAL(impact.count, 1);
+	impact_free(&impact);
+	tear_down();
+}
+
 static const struct suite_test tests[] = {
+	{ "an unload is measured under any spelling",
+	    an_unload_is_measured_under_any_spelling },
 	{ "a failover finds the lost model among many",
 	    a_failover_finds_the_lost_model_among_many },
 	{ "a failover knows every spelling",
