@@ -162,26 +162,37 @@ rank_site(const struct site *site, const char *model)
 	return name_hash(text, (size_t)length);
 }
 
+/*
+ * drover cannot pull a model to an unlisted backend.  Choose one only if there
+ * is no other, so that its fault tells the operator which setting is missing.
+ */
+static int
+grade_site(const struct sites *sites, const struct site *site)
+{
+	return 2 * (site->backend->repair != DROVER_REPAIR_UNLISTED) +
+	    is_in_new_zone(sites, site);
+}
+
 /* Choose the best site for a new replica.  Returns NULL if none is eligible. */
 static struct site *
 choose_site(const struct sites *sites, const char *model, double size)
 {
 	struct site *site, *best = NULL;
 	uint64_t rank, best_rank = 0;
-	bool alone, best_alone = false;
+	int grade, best_grade = 0;
 	size_t i;
 
 	for (i = 0; i < sites->count; i++) {
 		site = &sites->list[i];
 		if (!can_take(site, size))
 			continue;
-		alone = is_in_new_zone(sites, site);
+		grade = grade_site(sites, site);
 		rank = rank_site(site, model);
-		if (best != NULL && (alone != best_alone ? best_alone :
+		if (best != NULL && (grade != best_grade ? grade < best_grade :
 		    rank <= best_rank))
 			continue;
 		best = site;
-		best_alone = alone;
+		best_grade = grade;
 		best_rank = rank;
 	}
 	return best;

@@ -6,9 +6,10 @@
  * assignment from the published rows, and acts only for its own backends.
  * Does no I/O.
  *
- * A backend is eligible if it has enough disk space.  Zones without a replica
- * are preferred.  Ties are broken by a hash of the backend and model names,
- * which keeps the choice stable and spreads models evenly.
+ * A backend is eligible if it has enough disk space.  Backends that drover may
+ * control are preferred, and then zones without a replica.  Ties are broken by
+ * a hash of the backend and model names, which keeps the choice stable and
+ * spreads models evenly.
  */
 #ifndef DROVER_CORE_COPIES_H
 #define DROVER_CORE_COPIES_H

@@ -301,7 +301,31 @@ all_spellings_count(void)
 	end();
 }
 
+static void
+listed_backends_preferred(void)
+{
+	struct copy_wanted copies[COPIES_MAX];
+	struct drover_backend_row *row;
+
+	for (int i = 0; i < 2; i++) {
+		const char *listed = i == 0 ? "n2" : "n3";
+
+		begin();
+		add_node("n1", "", 100 * GIB);
+		add_node("n2", "", 100 * GIB);
+		add_node("n3", "", 100 * GIB);
+		add_model("n1", "llama3:8b");
+		TABLE_IMAGE_EACH(row, &images[DROVER_TABLE_BACKEND])
+			if (strcmp(row->node, listed) != 0)
+				row->repair = DROVER_REPAIR_UNLISTED;
+		CU_ASSERT_EQUAL(wanted_at(listed, copies), 1);
+		end();
+	}
+}
+
 static const struct suite_test tests[] = {
+	{ "backends in the configuration are preferred",
+	    listed_backends_preferred },
 	{ "exactly one node takes the new replica",
 	    exactly_one_node_takes_new_replica },
 	{ "other zones and free space are preferred",
