@@ -8,6 +8,7 @@
 
 #include <drover/rows.h>
 
+#include "backend/manifests.h"
 #include "config/backend_kind.h"
 #include "core/serving/service.h"
 #include "lib/util.h"
@@ -317,6 +318,22 @@ choose_name(const struct replica_list *model)
 	return name;
 }
 
+/*
+ * No server knows a shortened name, the backup that a repair makes is
+ * incomplete, and a hosted API has no files to copy.
+ */
+static bool
+can_be_copied(const struct replica_list *model, const char *name)
+{
+	if (model_name_is_shortened(name) ||
+	    str_has_prefix(name, MANIFEST_KEPT))
+		return false;
+	REPLICA_EACH_FROM(replica, model->first)
+		if (replica->backend == NULL || !replica->backend->row->hosted)
+			return true;
+	return false;
+}
+
 int64_t
 copies_poll_ms(const struct config *config)
 {
@@ -359,7 +376,8 @@ copies_wanted(const struct table_image *tables, const struct config *config,
 	    i < sites.index.model_count; i++) {
 		name = choose_name(&sites.index.models[i]);
 		aim = get_aim(config, &limits, name);
-		if (aim.replicas > 0 || aim.copies_max > 0)
+		if ((aim.replicas > 0 || aim.copies_max > 0) &&
+		    can_be_copied(&sites.index.models[i], name))
 			count += add_model(tables, &sites, &aim, name,
 			    copies + count, COPIES_MAX - count);
 	}

@@ -10,9 +10,11 @@
 
 #include <drover/rows.h>
 
+#include "backend/manifests.h"
 #include "config/loader.h"
 #include "config/value.h"
 #include "core/serving/copies.h"
+#include "replica/model_name.h"
 #include "tests/unit/suite.h"
 
 #define GIB	(1024.0 * 1024 * 1024)
@@ -323,7 +325,32 @@ listed_backends_preferred(void)
 	}
 }
 
+static void
+impossible_replicas_not_wanted(void)
+{
+	char name[2 * MODEL_NAME_BYTES] = "", shortened[MODEL_NAME_BYTES];
+	struct copy_wanted copies[COPIES_MAX];
+	struct drover_backend_row *row;
+
+	begin();
+	config.fault_tolerance.redundancy.default_factor = 3;
+	add_node("n1", "", 100 * GIB);
+	add_node("n2", "", 100 * GIB);
+	memset(name, 'm', sizeof(name) - 1);
+	model_name_shorten(shortened, name);
+	add_model("n1", shortened);
+	add_model("n1", MANIFEST_KEPT "0123456789abcdef");
+	add_model("n1", "gpt-4o");
+	CU_ASSERT_EQUAL(wanted_at("n2", copies), 1);
+	TABLE_IMAGE_EACH(row, &images[DROVER_TABLE_BACKEND])
+		row->hosted = strcmp(row->node, "n1") == 0;
+	CU_ASSERT_EQUAL(wanted_at("n2", copies), 0);
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "impossible replicas are not wanted",
+	    impossible_replicas_not_wanted },
 	{ "backends in the configuration are preferred",
 	    listed_backends_preferred },
 	{ "exactly one node takes the new replica",
