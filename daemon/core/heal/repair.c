@@ -56,31 +56,41 @@ repair_get_method(const struct config *config, const char *backend)
 	    DROVER_REPAIR_UNLISTED;
 }
 
+enum secret_state {
+	SECRET_NONE,
+	SECRET_FIRST,	/* the next word is the value of a secret option */
+	SECRET_MORE	/* it may be another value, as for vLLM's --api-key */
+};
+
 /* Copy a word of a command, with its secret part replaced by "***". */
 static void
-mask_word(char *word, bool *is_value, char *text, size_t size)
+mask_word(char *word, enum secret_state *state, char *text, size_t size)
 {
 	/* "-hft" is llama-server's short option for a Hugging Face token. */
 	static const char *const names[] = { "key", "token", "secret", "pass",
 	    "auth", "credential", "-hft" };
 	char *equals = strchr(word, '='), *url = strstr(word, "://");
 	char *at = url == NULL ? NULL : strrchr(url, '@'), *from = NULL;
-	bool secret = false;
+	bool secret = false, is_value = *state == SECRET_FIRST ||
+	    (*state == SECRET_MORE && word[0] != '-');
 	size_t i;
 
 	for (i = 0; i < ARRAY_SIZE(names); i++)
 		secret |= strcasestr(word, names[i]) != NULL;
 	if (at != NULL)
 		from = url + 3;
-	if (*is_value || (secret && equals != NULL)) {
-		from = *is_value ? word :
+	if (is_value || (secret && equals != NULL)) {
+		from = is_value ? word :
 		    from != NULL && from < equals ? from : equals + 1;
 		at = NULL;
 	}
 	snprintf(text, size, "%.*s%s%s", from == NULL ? (int)size :
 	    (int)(from - word), word, from == NULL ? "" : "***",
 	    at == NULL ? "" : at);
-	*is_value = secret && equals == NULL && word[0] == '-';
+	if (secret && equals == NULL && word[0] == '-')
+		*state = SECRET_FIRST;
+	else
+		*state = is_value ? SECRET_MORE : SECRET_NONE;
 }
 
 void
@@ -89,7 +99,7 @@ repair_list_launchers(const struct config *config, char *text, size_t size)
 	const struct config_backend_entry *entry = config->backends;
 	char line[512], shown[128], *word, *rest;
 	size_t i, end, words, used = 0;
-	bool is_value;
+	enum secret_state state;
 
 	for (i = 0; i < config->backend_count; i++, entry++) {
 		snprintf(line, sizeof(line), "%s", entry->command[0] != '\0' ?
@@ -97,12 +107,12 @@ repair_list_launchers(const struct config *config, char *text, size_t size)
 		    entry->container);
 		/* Each backend gets an equal share of the remaining space. */
 		end = used + (size - used) / (config->backend_count - i);
-		is_value = false;
+		state = SECRET_NONE;
 		word = strtok_r(line, " \t\n", &rest);
 		for (words = 0; word != NULL; words++) {
 			if (words == 0 && strpbrk(word, "=\"'\\;`(") == NULL)
 				word = basename(word);
-			mask_word(word, &is_value, shown, sizeof(shown));
+			mask_word(word, &state, shown, sizeof(shown));
 			/* A quoted secret could span several words. */
 			if (strpbrk(word, "\"'\\;`(") != NULL || used +
 			    strlen(shown) + sizeof("  ...") + (words == 0 ?

@@ -206,9 +206,10 @@ restart_commands_are_listed_without_secrets(void)
 	static const char *const cases[][2] = {
 		{ "/bin/ollama serve", "ollama serve" },
 		{ "s --api-key abc -p 1", "s --api-key *** -p 1" },
+		{ "s --api-key a b -p 1", "s --api-key *** *** -p 1" },
 		{ "HF_TOKEN=abc s --Password=x",
 		    "HF_TOKEN=*** s --Password=***" },
-		{ "s -hft abc http://u:p@h/x", "s -hft *** http://***@h/x" },
+		{ "s http://u:p@h/x -hft abc", "s http://***@h/x -hft ***" },
 		{ "s http://u:p@h/?key=abc", "s http://***" },
 		{ "s --secret 'a b' -v", "s --secret ..." },
 		{ "s -m /a/very/long/path/to/the/weights/of/a/model.gguf -v",
