@@ -359,7 +359,7 @@ is_blamed(enum strategy_number strategy, enum operation_number operation,
 	struct row_plan plan = { .id = 6, .fault = 4, .strategy = strategy,
 		.start_ms = 10000, .acted_ms = 12000, .node = "n2" };
 	struct row_step step = { .plan = 6, .operation = operation,
-		.state = STEP_STATE_DONE, .node = "n2" };
+		.state = STEP_STATE_DONE, .node = "n2", .begin_ms = 10500 };
 	struct row_fault fault = { .id = 9, .class = class, .severity = 3,
 		.state = FAULT_STATE_OPEN, .first_ms = 13000, .open_ms = 13000,
 		.since_ms = since_ms };
@@ -404,6 +404,61 @@ a_plan_is_blamed_only_for_what_it_can_cause(void)
 	CU_ASSERT_FALSE(BLAMED(WATCH, "n2", BACKEND_CRASH, "n2/a", 11000));
 	CU_ASSERT_TRUE(BLAMED(DRAIN, "n2", CAP_SATURATED, "n3/a", 11000));
 	CU_ASSERT_FALSE(BLAMED(DRAIN, "n2", CAP_SATURATED, "n1/a", 11000));
+}
+
+/* After a reboot, the detectors need time to find a fault again. */
+static void
+new_detectors_prove_no_repair(void)
+{
+	for (int recurs = 0; recurs < 2; recurs++) {
+		lower_limit();
+		findings[1].run++;
+		findings[1].begun_ms = door.now_ms;
+		run(RECONCILE_GRACE_MS - 5000);
+		CU_ASSERT_EQUAL(plan_at(0)->verdict, PLAN_VERDICT_NONE);
+		findings[1].standing_count = (size_t)recurs;
+		run(120000);
+		CU_ASSERT_EQUAL(plan_at(0)->verdict, recurs ?
+		    PLAN_VERDICT_NO_EFFECT : PLAN_VERDICT_HELPED);
+		end();
+	}
+}
+
+/* Drain n2, while a fault of its backend opens and is escalated. */
+static enum plan_verdict
+judge_slow_drain(enum fault_class class, const char *device, int64_t age_ms)
+{
+	enum plan_verdict verdict;
+
+	approve_drain(FEATURE_NEWEST);
+	drain_end = DRAIN_RUNNING;
+	run(5000);
+	find(class, "n2/a", device);
+	standing[1][1].since_ms = door.now_ms - age_ms;
+	run(40000);
+	CU_ASSERT_TRUE(state_fault_of(door.state, class, "n2/a",
+	    device)->state > FAULT_STATE_OPEN);
+	drain_end = DRAIN_DONE;
+	run(20000);
+	verdict = plan_at(0)->verdict;
+	end();
+	return verdict;
+}
+
+static void
+a_fault_that_was_handled_meanwhile_counts(void)
+{
+	CU_ASSERT_EQUAL(judge_slow_drain(FAULT_MODEL_FAILING, "big", 0),
+	    PLAN_VERDICT_WORSE);
+	CU_ASSERT_EQUAL(judge_slow_drain(FAULT_MODEL_FAILING, "big", 60000),
+	    PLAN_VERDICT_HELPED);
+	/* A node that is out of service need not keep its models loaded. */
+	CU_ASSERT_EQUAL(judge_slow_drain(FAULT_MODEL_MISSING, "big", 0),
+	    PLAN_VERDICT_HELPED);
+	CU_ASSERT_FALSE(BLAMED(DRILL_OBSERVE, "n2/a", BACKEND_STUCK, "n2/a",
+	    11000));
+	/* The plan had started, but the step had not. */
+	CU_ASSERT_FALSE(BLAMED(BACKEND_RESTART, "n2/a", NODE_MEM, "n2", 10200));
 }
 
 /* Return the first verdict on a pull to n2 that has just acted. */
@@ -638,6 +693,10 @@ static const struct suite_test tests[] = {
 	    a_fault_text_follows_the_finding },
 	{ "a plan is blamed only for what it can cause",
 	    a_plan_is_blamed_only_for_what_it_can_cause },
+	{ "new detectors prove no repair",
+	    new_detectors_prove_no_repair },
+	{ "a fault that was handled meanwhile counts",
+	    a_fault_that_was_handled_meanwhile_counts },
 	{ "a rollback revokes the success credit",
 	    rollback_revokes_success_credit },
 	{ "a rollback before the verdict counts too",
