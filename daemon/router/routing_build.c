@@ -40,7 +40,8 @@
  * An unresponsive name server blocks the main thread.  If that happened for
  * every backend at every poll, the parent would consider the router hung.
  * Results are therefore cached, names of backends that the core cannot reach
- * are not resolved, and lookups pause after a slow one.
+ * are not resolved, and lookups pause after a slow one.  After the pause, the
+ * remaining names get their turn before any is looked up again.
  */
 
 /* How long a resolved address is cached. */
@@ -81,13 +82,12 @@ resolve_url(struct upstream *upstream, int flags)
 
 /*
  * Fill in upstream->addresses.  "reached" says whether the core can reach the
- * backend.  No lookup is made before the time in *names_ms, which a slow lookup
- * advances.
+ * backend.
  */
 static void
-resolve_upstream(struct dispatch *dispatch, struct upstream *upstream,
-    bool reached, int64_t *names_ms)
+resolve_upstream(struct table *table, struct upstream *upstream, bool reached)
 {
+	struct dispatch *dispatch = &table->router->dispatch;
 	int64_t now_ms = clock_ms(CLOCK_MONOTONIC), took_ms;
 	struct upstream cached;
 
@@ -104,15 +104,20 @@ resolve_upstream(struct dispatch *dispatch, struct upstream *upstream,
 	/* A backend may come back with a different address. */
 	if (!reached)
 		upstream->resolved_ms = -RESOLVED_MS;
-	if (!reached || now_ms < *names_ms ||
+	if (!reached || now_ms < table->names_ms ||
+	    (table->round_ms != 0 &&
+	    upstream->resolved_ms >= table->round_ms) ||
 	    (upstream->address_count > 0 &&
 	    now_ms < upstream->resolved_ms + RESOLVED_MS))
 		return;
 	(void)resolve_url(upstream, 0);
 	upstream->resolved_ms = clock_ms(CLOCK_MONOTONIC);
 	took_ms = upstream->resolved_ms - now_ms;
-	if (took_ms > NAMES_SLOW_MS)
-		*names_ms = upstream->resolved_ms + NAMES_PAUSE_MS;
+	if (took_ms <= NAMES_SLOW_MS)
+		return;
+	table->names_ms = upstream->resolved_ms + NAMES_PAUSE_MS;
+	if (table->round_ms == 0)
+		table->round_ms = now_ms;
 }
 
 /* Check whether the backend responds to the core. */
@@ -173,8 +178,7 @@ make_upstream(struct table *table, struct upstream *upstream,
 				    config->backends[i].ca);
 		if (backend->hosted)
 			upstream->url.proxy = http_proxy_for(&upstream->url);
-		resolve_upstream(&router->dispatch, upstream,
-		    is_reached(backend), &table->names_ms);
+		resolve_upstream(table, upstream, is_reached(backend));
 	} else if (!upstream->is_local && node != NULL && listener_address(
 	    node->router, &upstream->addresses[0]) == 0) {
 		upstream->address_count = 1;
@@ -587,7 +591,7 @@ make_cluster(struct table *table, struct dispatch_table *built,
 	upstream->url = cluster->address;
 	upstream->is_local = upstream->in_remote_cluster = true;
 	upstream->kind = SCHEDULE_ANY;
-	resolve_upstream(&router->dispatch, upstream, true, &table->names_ms);
+	resolve_upstream(table, upstream, true);
 	memcpy(backend->node, upstream->node, sizeof(backend->node));
 	memcpy(backend->name, upstream->backend, sizeof(backend->name));
 	backend->kind = upstream->kind;
@@ -671,12 +675,16 @@ int
 routing_build(struct table *table, const struct core_image *image,
     struct dispatch_table *built)
 {
+	int64_t began_ms = clock_ms(CLOCK_MONOTONIC);
 	struct clusters_view view;
 	int error = clusters_view(table->router->clusters, &view);
 
 	*built = (struct dispatch_table){ 0 };
 	if (error == 0)
 		error = make_rows(table, image, &view, built);
+	/* Without a pause, every name has had its turn. */
+	if (began_ms >= table->names_ms)
+		table->round_ms = 0;
 	free(view.models);
 	return error;
 }

@@ -38,6 +38,8 @@ struct table {
 	int64_t			 settled_ms;
 	int64_t			 began_ms;	/* when the router started */
 	int64_t			 names_ms;	/* no DNS lookups before this */
+	/* The start of a round of lookups that a pause has cut short, or 0. */
+	int64_t			 round_ms;
 	struct table_rows	 old_routers;	/* their routes */
 	struct peer_watch	 peers;
 	bool			 applied;	/* a table has been applied */

@@ -32,4 +32,6 @@ drover_unit_test(router-caller SOURCES caller_test.c ../jwt/sign.c
 
 target_link_libraries(test-router-ollama_show PRIVATE drover-router-catalog)
 target_link_options(test-router-forward PRIVATE -Wl,--wrap=response_fail)
+target_link_options(test-router-hang PRIVATE
+	-Wl,--wrap=clock_gettime,--wrap=getaddrinfo)
 set_property(TEST router-caller router-idle APPEND PROPERTY LABELS tsan)

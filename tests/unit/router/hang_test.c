@@ -1,6 +1,111 @@
-/* Test how the router interprets a backend.stuck fault. */
+/*
+ * Test how the routing table treats a hung backend, a slow name server and a
+ * busy remote cluster.
+ */
+#include <arpa/inet.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "router/engine/worker.h"
 #include "router/routing_table.h"
+#include "router/upstream/remote_clusters.h"
+#include "router/upstream/upstream.h"
 #include "tests/unit/suite.h"
+
+/* How far the tests have advanced the clocks. */
+static time_t skipped_s;
+static unsigned int slow_lookups;
+
+int	__real_clock_gettime(clockid_t clock, struct timespec *now);
+int	__wrap_clock_gettime(clockid_t clock, struct timespec *now);
+int	__real_getaddrinfo(const char *host, const char *port,
+	    const struct addrinfo *hints, struct addrinfo **found);
+int	__wrap_getaddrinfo(const char *host, const char *port,
+	    const struct addrinfo *hints, struct addrinfo **found);
+
+int
+__wrap_clock_gettime(clockid_t clock, struct timespec *now)
+{
+	int result = __real_clock_gettime(clock, now);
+
+	now->tv_sec += skipped_s;
+	return result;
+}
+
+/* Resolve every name to the loopback address, which takes 5 s for "slow". */
+int
+__wrap_getaddrinfo(const char *host, const char *port,
+    const struct addrinfo *hints, struct addrinfo **found)
+{
+	if ((hints->ai_flags & AI_NUMERICHOST) != 0)
+		return __real_getaddrinfo(host, port, hints, found);
+	if (strcmp(host, "slow") == 0) {
+		skipped_s += 5;
+		slow_lookups++;
+	}
+	return __real_getaddrinfo("127.0.0.1", port, hints, found);
+}
+
+static void
+open_table(struct table *table, struct router *router, const char *text)
+{
+	struct config_errors errors = { 0 };
+	struct config *config = NULL;
+
+	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", text,
+	    strlen(text), &errors), 0);
+	config_errors_free(&errors);
+	strcpy(router->node, "n1");
+	atomic_store(&router->config, config);
+	CU_ASSERT_EQUAL_FATAL(dispatch_make(&router->dispatch, "n1", config),
+	    0);
+	CU_ASSERT_EQUAL_FATAL(upstream_module.init(router), 0);
+	table->router = router;
+}
+
+/* Install a new table, and return whether its first backend is in service. */
+static bool
+rebuild_table(struct table *table)
+{
+	struct dispatch_table built;
+	bool in_service;
+
+	CU_ASSERT_EQUAL_FATAL(routing_build(table, &table->image, &built), 0);
+	in_service = built.backends[0].in_service;
+	CU_ASSERT_EQUAL(dispatch_table(&table->router->dispatch, &built), 0);
+	free(built.backends);
+	free(built.models);
+	return in_service;
+}
+
+static void
+slow_name_does_not_starve_others(void)
+{
+	/* A router's memory is never freed, so keep it reachable. */
+	static struct router router;
+	static struct table table;
+	struct upstream upstream;
+
+	open_table(&table, &router, "peers:\n"
+	    "  - name: a\n    url: http://slow\n"
+	    "  - name: b\n    url: http://quick\n");
+	(void)rebuild_table(&table);
+	skipped_s += 30;
+	(void)rebuild_table(&table);
+	CU_ASSERT_EQUAL(slow_lookups, 1);
+	skipped_s += 31;
+	(void)rebuild_table(&table);
+	CU_ASSERT_TRUE_FATAL(dispatch_upstream(&router.dispatch, "n1", "@b",
+	    &upstream));
+	CU_ASSERT_EQUAL(upstream.address_count, 1);
+	/* The slow name is still refreshed. */
+	(void)rebuild_table(&table);
+	CU_ASSERT_EQUAL(slow_lookups, 2);
+}
 
 static void
 only_certain_hang_counts_as_full_hang(void)
@@ -25,6 +130,8 @@ only_certain_hang_counts_as_full_hang(void)
 static const struct suite_test tests[] = {
 	{ "only a certain hang counts as a full hang",
 	    only_certain_hang_counts_as_full_hang },
+	{ "a slow name does not keep the others from being resolved",
+	    slow_name_does_not_starve_others },
 };
 
 SUITE_MAIN("router hang", tests)
