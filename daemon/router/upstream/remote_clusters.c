@@ -249,6 +249,9 @@ handle_response(struct clusters *clusters, struct member *member,
 		    DROVER_BACKEND_STATE_DOWN, silent ?
 		    "the router is not responding" :
 		    "the router is unreachable");
+	} else if (response->status == 429 && member->models != NULL) {
+		/* The polls share the key's limits with the requests. */
+		set_state(clusters, member, DROVER_BACKEND_STATE_UP, "");
 	} else if (response->status != 200) {
 		snprintf(message, sizeof(message), response->status == 401 ?
 		    "the router refuses the key (status %d)" :

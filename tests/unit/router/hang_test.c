@@ -107,6 +107,63 @@ slow_name_does_not_starve_others(void)
 	CU_ASSERT_EQUAL(slow_lookups, 2);
 }
 
+/* Let the worker poll its remote cluster, and send this response. */
+static void
+serve_poll(struct worker *worker, int listener, const char *response)
+{
+	char request[1024];
+	int server = -1;
+
+	skipped_s += 5;
+	upstream_module.worker_tick(worker);
+	do {
+		(void)uv_run(&worker->loop, UV_RUN_NOWAIT);
+		if (server == -1)
+			server = accept(listener, NULL, NULL);
+	} while (server == -1 ||
+	    recv(server, request, sizeof(request), MSG_DONTWAIT) <= 0);
+	CU_ASSERT_EQUAL(write(server, response, strlen(response)),
+	    (ssize_t)strlen(response));
+	close(server);
+	(void)uv_run(&worker->loop, UV_RUN_DEFAULT);
+}
+
+static void
+cluster_stays_in_service_at_key_limit(void)
+{
+	static const char limited[] = "HTTP/1.0 429 Too Many Requests\r\n\r\n";
+	static struct router router;
+	static struct table table;
+	static struct worker worker = { .router = &router };
+	struct sockaddr_in address = { .sin_family = AF_INET,
+		.sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+	socklen_t length = sizeof(address);
+	int listener = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
+	char text[128];
+
+	CU_ASSERT_FATAL(bind(listener, (void *)&address, length) == 0 &&
+	    listen(listener, 8) == 0 &&
+	    getsockname(listener, (void *)&address, &length) == 0);
+	snprintf(text, sizeof(text), "peers:\n  - name: a\n    limit: 8\n"
+	    "    url: http://127.0.0.1:%u\n", ntohs(address.sin_port));
+	open_table(&table, &router, text);
+	CU_ASSERT_EQUAL_FATAL(uv_loop_init(&worker.loop), 0);
+	(void)rebuild_table(&table);
+
+	/* The models are not known yet. */
+	serve_poll(&worker, listener, limited);
+	CU_ASSERT_FALSE(rebuild_table(&table));
+	serve_poll(&worker, listener, "HTTP/1.0 200 OK\r\n\r\n"
+	    "{\"models\":[{\"name\":\"m\"}]}");
+	CU_ASSERT_TRUE(rebuild_table(&table));
+	serve_poll(&worker, listener, limited);
+	CU_ASSERT_TRUE(rebuild_table(&table));
+	serve_poll(&worker, listener, "HTTP/1.0 401 Unauthorized\r\n\r\n");
+	CU_ASSERT_FALSE(rebuild_table(&table));
+	CU_ASSERT_EQUAL(uv_loop_close(&worker.loop), 0);
+	close(listener);
+}
+
 static void
 only_certain_hang_counts_as_full_hang(void)
 {
@@ -132,6 +189,8 @@ static const struct suite_test tests[] = {
 	    only_certain_hang_counts_as_full_hang },
 	{ "a slow name does not keep the others from being resolved",
 	    slow_name_does_not_starve_others },
+	{ "a remote cluster stays in service at the limit of its key",
+	    cluster_stays_in_service_at_key_limit },
 };
 
 SUITE_MAIN("router hang", tests)
