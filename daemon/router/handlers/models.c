@@ -167,6 +167,17 @@ find_owners(const struct request *request, const struct catalog *catalog,
 	return count;
 }
 
+/* A router that has just started does not know the remote models yet. */
+static bool
+may_be_remote(const struct worker *worker, const char *model)
+{
+	struct router *router = worker->router;
+
+	return worker->config->peer_count > 0 &&
+	    (!atomic_load(&router->informed) ||
+	    dispatch_kinds(&router->dispatch, model) == SCHEDULE_ANY);
+}
+
 void
 handle_accepts_any(struct request *request, char model[SCHEDULE_MODEL_BYTES])
 {
@@ -178,7 +189,8 @@ handle_accepts_any(struct request *request, char model[SCHEDULE_MODEL_BYTES])
 	 * yet.
 	 */
 	if (worker->config->backend_count <= 1 &&
-	    shared_state_accepts_any_name(shared))
+	    shared_state_accepts_any_name(shared) &&
+	    !may_be_remote(worker, model))
 		(void)shared_state_only_model(shared, SCHEDULE_ANY, model);
 }
 

@@ -1,7 +1,12 @@
-/* Test the access level that an endpoint requires. */
+/* Test how endpoints are found, and the helpers of their handlers. */
+#include <math.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "../suite.h"
+#include "lib/str.h"
+#include "router/engine/shared_state.h"
+#include "router/engine/worker.h"
 #include "router/handlers/common.h"
 #include "router/handlers/websocket_feed.h"
 
@@ -30,7 +35,54 @@ no_update_kept_without_subscribers(void)
 	uv_mutex_destroy(&feed.mutex);
 }
 
+static const char *
+resolve_name(struct worker *worker, const char *name)
+{
+	static struct request request;
+	static char model[SCHEDULE_MODEL_BYTES];
+
+	request.worker = worker;
+	str_copy(model, sizeof(model), name);
+	handle_accepts_any(&request, model);
+	return model;
+}
+
+/* The only local server accepts any name, and a remote cluster has "large". */
+static void
+model_of_remote_cluster_is_not_replaced(void)
+{
+	/* A router's memory is never freed, so keep it reachable. */
+	static struct config config = { .peer_count = 1 };
+	static struct router router;
+	static struct worker worker = { .router = &router, .config = &config };
+	struct schedule_backend backend = { .node = "n1", .name = "@eu",
+		.kind = SCHEDULE_ANY, .in_remote_cluster = true,
+		.in_service = true, .slots = 4, .memory_free = NAN };
+	struct schedule_model model = { .name = "large", .size = NAN };
+	const struct dispatch_table table = { .backends = &backend,
+		.backend_count = 1, .models = &model, .model_count = 1,
+		.upstreams = calloc(1, sizeof(*table.upstreams)) };
+	struct catalog catalog = { 0 };
+
+	CU_ASSERT_FATAL(catalog_add_backend(&catalog, &(struct catalog_backend){
+	    .kind = SCHEDULE_LLAMA_SERVER, .responsive = true }) == 0 &&
+	    catalog_add_model(&catalog,
+	    &(struct catalog_model){ .name = "tiny" }) == 0 &&
+	    catalog_order(&catalog) == 0 &&
+	    shared_state_make(&router.shared) == 0 &&
+	    dispatch_make(&router.dispatch, "n1", &config) == 0);
+	shared_state_set_catalog(router.shared, &catalog);
+	/* A new router has not polled the remote cluster yet. */
+	CU_ASSERT_STRING_EQUAL(resolve_name(&worker, "large"), "large");
+	CU_ASSERT_EQUAL(dispatch_table(&router.dispatch, &table), 0);
+	atomic_store(&router.informed, true);
+	CU_ASSERT_STRING_EQUAL(resolve_name(&worker, "large"), "large");
+	CU_ASSERT_STRING_EQUAL(resolve_name(&worker, "gpt-4o"), "tiny");
+}
+
 static const struct suite_test tests[] = {
+	{ "the model of a remote cluster is not replaced with the local one",
+	    model_of_remote_cluster_is_not_replaced },
 	{ "the slots endpoint needs management access",
 	    slots_endpoint_needs_management_access },
 	{ "/ws keeps no update without subscribers",
