@@ -3,12 +3,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/str.h"
+
 static bool
 path_matches(const char *pattern, const char *path)
 {
 	while (*pattern != '\0') {
 		if (*pattern == '*')
-			return true;
+			return str_has_suffix(path, pattern + 1);
 		if (*pattern == ':') {
 			if (*path == '/' || *path == '\0')
 				return false;
@@ -88,7 +90,7 @@ endpoint_part(const struct request *request, unsigned int i, size_t *length)
 	for (; *pattern != '\0' && *path != '\0'; pattern++, path++) {
 		if (*pattern != ':' && *pattern != '*')
 			continue;
-		*length = *pattern == '*' ? strlen(path) :
+		*length = *pattern == '*' ? strlen(path) - strlen(pattern + 1) :
 		    strcspn(path, "/");
 		if (i-- == 0)
 			return path;

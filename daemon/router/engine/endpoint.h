@@ -1,7 +1,7 @@
 /*
  * Looks up a request in the endpoint table (endpoints.def).  In a path pattern,
- * ":name" matches any one segment and a final "*" matches the rest of the
- * path.  The first matching row is used.
+ * ":name" matches any one segment.  A "*" matches any text, and only literal
+ * text may follow it.  The first matching row is used.
  */
 #ifndef DROVER_ROUTER_ENGINE_ENDPOINT_H
 #define DROVER_ROUTER_ENGINE_ENDPOINT_H

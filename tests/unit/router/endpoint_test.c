@@ -35,6 +35,40 @@ no_update_kept_without_subscribers(void)
 	uv_mutex_destroy(&feed.mutex);
 }
 
+/* Return the model in the path of a download, or "" for another endpoint. */
+static const char *
+get_download_model(const char *path)
+{
+	static struct request request;
+	static char model[64];
+	char others[ENDPOINT_METHODS_BYTES];
+	const char *part;
+	size_t length;
+
+	request.head.path = path;
+	request.endpoint = endpoint_find(router_endpoints, "POST", path,
+	    others);
+	if (request.endpoint->handler != handle_download)
+		return "";
+	part = endpoint_part(&request, 0, &length);
+	str_copy(model, length + 1, part);
+	return model;
+}
+
+static void
+download_accepts_namespace(void)
+{
+	CU_ASSERT_STRING_EQUAL(get_download_model(
+	    "/api/v1/models/llama3/download"), "llama3");
+	CU_ASSERT_STRING_EQUAL(get_download_model(
+	    "/api/v1/models/hf.co/acme/download:q4/download"),
+	    "hf.co/acme/download:q4");
+	CU_ASSERT_STRING_EQUAL(get_download_model("/api/v1/models/download"),
+	    "");
+	CU_ASSERT_STRING_EQUAL(get_download_model(
+	    "/api/v1/models/llama3/download/x"), "");
+}
+
 static const char *
 resolve_name(struct worker *worker, const char *name)
 {
@@ -81,6 +115,8 @@ model_of_remote_cluster_is_not_replaced(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a download accepts a model with a namespace",
+	    download_accepts_namespace },
 	{ "the model of a remote cluster is not replaced with the local one",
 	    model_of_remote_cluster_is_not_replaced },
 	{ "the slots endpoint needs management access",
