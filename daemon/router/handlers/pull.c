@@ -31,6 +31,7 @@
 #include "router/transfer/pull.h"
 #include "router/transfer/state.h"
 #include "router/upstream/subrequest.h"
+#include "rules/line.h"
 #include "rules/reply.h"
 
 /* Hundreds of GiB may have to cross a slow link. */
@@ -515,6 +516,11 @@ handle_download(struct request *request)
 	size_t length;
 	const char *name = endpoint_part(request, 0, &length);
 
+	if (length == 0 || length >= sizeof(model) ||
+	    !line_is_valid(name, length)) {
+		response_error(request, 400, "invalid model name");
+		return;
+	}
 	snprintf(model, sizeof(model), "%.*s", (int)length, name);
 	if (!handle_allowed(request, model) || !check_download_body(request) ||
 	    !find_target(request, NULL, &target))

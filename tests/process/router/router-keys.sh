@@ -121,6 +121,12 @@ curl -sS --max-time 10 -o "$work/answer" -H "Authorization: Bearer $secret" \
     -d '{"model": "small", "Model": "large"}'
 grep -q 'at most once' "$work/answer" ||
     fail "an ambiguous download was accepted: $(cat "$work/answer")"
+# A name that is not UTF-8 could not replace the one in the body.
+curl -sS --max-time 10 -o "$work/answer" -H "Authorization: Bearer $secret" \
+    -H 'Drover-Backend: none' "$router/api/v1/models/small%ff/download" \
+    -d '{"model": "large"}'
+grep -q 'invalid model name' "$work/answer" ||
+    fail "a download with an invalid name was accepted: $(<"$work/answer")"
 await 30 "a model outside the key to be refused" \
     output_has 'error' generates tiny
 
