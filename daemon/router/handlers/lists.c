@@ -227,8 +227,7 @@ select_models(struct request *request, enum merge_list list, char *text)
 {
 	char *selected;
 
-	/* Only an unrestricted key, the common case, matches the empty name. */
-	if (text == NULL || is_for_caller(request, ""))
+	if (text == NULL || !request->caller.restricted)
 		return text;
 	selected = model_list_select(list, text, is_for_caller, request);
 	free(text);

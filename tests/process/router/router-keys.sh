@@ -130,6 +130,17 @@ grep -q 'invalid model name' "$work/answer" ||
 await 30 "a model outside the key to be refused" \
     output_has 'error' generates tiny
 
+# A list has only the models of the key, even if its pattern has no letters.
+curl -sSf --max-time 30 -H "Authorization: Bearer $(token ann operator)" \
+    "$router/api/copy" -d '{"source": "tiny", "destination": "tiny:draft"}' ||
+    fail "cannot copy the model"
+put_key released --models '*:latest' ||
+    fail "cannot create a key: $(<"$work/advice")"
+await 30 "the router to accept the key" gives 200 -H "X-Api-Key: $secret"
+jq -e '[.models[].name] | index("tiny:latest") and
+    (index("tiny:draft") | not)' "$work/answer" >/dev/null ||
+    fail "the list does not match the key: $(<"$work/answer")"
+
 # A revocation takes effect at once.
 ctl key revoke shop >"$work/shown" || fail "cannot revoke the key"
 # The router must know of the revocation by the time it knows a later key.
