@@ -60,7 +60,8 @@ on_refuse(struct httpd_connection *http, const struct http_refusal *refusal)
 		client_cut(client);
 		return;
 	}
-	request->dialect = endpoint_dialect(request->head.path);
+	if (request->endpoint == NULL || endpoint_is_default(request->endpoint))
+		request->dialect = endpoint_dialect(request->head.path);
 	if (refusal->status == 413 && request->endpoint != NULL) {
 		snprintf(limit, sizeof(limit), "the request is too large: "
 		    "the limit is %zu bytes (%.4g MiB), %s",

@@ -122,6 +122,11 @@ must_give 417 /api/chat -i -H 'Expect: nothing' -d '{}'
 must_say '417 Expectation Failed'
 must_give 413 /api/chat -H 'Content-Length: 17000000' -d ''
 must_say '16777216 bytes (16 MiB), set by router.request_size'
+# The format of the error depends on the endpoint, not on the path's prefix.
+must_give 413 /chat/completions -H 'Content-Length: 17000000' -d ''
+must_say '{"error":{"message":'
+must_give 413 /api/v1/chat -H 'Content-Length: 17000000' -d ''
+must_say '{"error":"'
 must_give 200 /api/embed -d '{"model": "p", "input": "a"}'
 must_say '"load_duration":0'
 
