@@ -51,14 +51,18 @@ struct scrape {
 };
 
 /*
- * Selects the rows for a node's GET /metrics: its own, and those that belong
- * to no node.  A node that is down cannot report, so the leader adds that
- * node's state, faults and plans, but none of its stale measurements.
+ * Selects the rows for a node's GET /metrics: its own, those of the hosts that
+ * it watches, and those that belong to no node.  A node that is down cannot
+ * report, so the leader adds that node's state, faults and plans, but none of
+ * its stale measurements.
  */
 struct scope {
 	const char	*node;		/* the local node */
-	char		(*down)[ROUTER_NODE_BYTES];
-	size_t		 down_count;	/* 0 unless this node is the leader */
+	struct scope_node {
+		char	name[ROUTER_NODE_BYTES];
+		bool	down;
+	}		*others;
+	size_t		 other_count;
 };
 
 /* Iterates over a table and its continuation tables. */
@@ -136,7 +140,7 @@ is_leader(const struct drover_snapshot *snapshot, const char *node)
 }
 
 /*
- * Both return 0 or -ENOMEM.  On success, the caller frees scope->down or
+ * Both return 0 or -ENOMEM.  On success, the caller frees scope->others or
  * table->rows.
  */
 static int
@@ -147,21 +151,28 @@ scope_find(struct scope *scope, const char *node,
 	struct row_cursor rows = rows_of(snapshot, "node");
 	struct drover_column name;
 	size_t slots = count_slots(rows);
+	bool leads = is_leader(snapshot, node), down;
+	struct scope_node *other;
 	const void *row;
 
 	*scope = (struct scope){ .node = node };
-	if (!is_leader(snapshot, node) || rows.table < 0 ||
-	    drover_column_find(segment, (uint32_t)rows.table, "name",
-	    &name) != 0)
+	if (rows.table < 0 || drover_column_find(segment, (uint32_t)rows.table,
+	    "name", &name) != 0)
 		return 0;
-	scope->down = calloc(slots + 1, sizeof(*scope->down));
-	if (scope->down == NULL)
+	scope->others = calloc(slots + 1, sizeof(*scope->others));
+	if (scope->others == NULL)
 		return -ENOMEM;
-	while ((row = next_row(&rows)) != NULL && scope->down_count < slots)
-		if (is_word(segment, rows.table, "state", row, "down"))
-			drover_get_str(segment, &name, row,
-			    scope->down[scope->down_count++],
-			    sizeof(*scope->down));
+	while ((row = next_row(&rows)) != NULL && scope->other_count < slots) {
+		down = is_word(segment, rows.table, "state", row, "down");
+		/* The router of a host is the name of its watcher. */
+		if (down ? !leads :
+		    !is_word(segment, rows.table, "router", row, node))
+			continue;
+		other = &scope->others[scope->other_count++];
+		drover_get_str(segment, &name, row, other->name,
+		    sizeof(other->name));
+		other->down = down;
+	}
 	return 0;
 }
 
@@ -185,13 +196,13 @@ is_of_cluster(const char *table)
 }
 
 static bool
-is_down(const struct scope *scope, const char *node)
+reports_other(const struct scope *scope, const char *node, bool of_cluster)
 {
 	size_t i;
 
-	for (i = 0; i < scope->down_count; i++)
-		if (strcmp(scope->down[i], node) == 0)
-			return true;
+	for (i = 0; i < scope->other_count; i++)
+		if (strcmp(scope->others[i].name, node) == 0)
+			return of_cluster || !scope->others[i].down;
 	return false;
 }
 
@@ -217,7 +228,7 @@ scope_rows(const struct scope *scope, const struct drover_snapshot *snapshot,
 			drover_get_str(segment, &column, row, name,
 			    sizeof(name));
 		if (name[0] == '\0' || strcmp(name, scope->node) == 0 ||
-		    (of_cluster && is_down(scope, name)))
+		    reports_other(scope, name, of_cluster))
 			table->rows[table->row_count++] = row;
 	}
 	return 0;
@@ -292,7 +303,7 @@ print_segment(FILE *stream, struct drover_segment *segment,
 		info.tables = 0;
 	for (i = 0; error == 0 && i < info.tables; i++)
 		error = print_table(stream, &snapshot, scrape, &scope, i);
-	free(scope.down);
+	free(scope.others);
 	return error != 0 ? error :
 	    drover_snapshot_valid(&snapshot) ? 0 : -EAGAIN;
 }

@@ -20,6 +20,10 @@ serves() {
 	curl -sf --max-time 20 "$(router_of "$1")/v1/chat/completions" -d \
 	    '{"model": "qwen", "messages": [{"role": "user", "content": "x"}]}'
 }
+# exports NODE PATTERN
+exports() {
+	output_has "$2" curl -sS --max-time 10 "$(router_of "$1")/metrics"
+}
 # refused TEXT VERB...
 refused() {
 	local said
@@ -35,6 +39,10 @@ await 30 "n1 to be ready" has n1 cluster/status '.state.feature_level >= 17'
 ctl n1 host add pc "http://127.0.0.1:$port/v1"
 host_is n1 ".address == \"http://127.0.0.1:$port\"" || fail "pc is not listed"
 await 30 "pc to serve" serves n1
+for table in node backend route; do
+	await 30 "the $table metrics of pc" \
+	    exports n1 "^drover_${table}_.*node=\"pc\""
+done
 ! output_has 'connect to pc' ctl n1 doctor || fail "doctor probes pc"
 refused 'invalid address "pc:99999"' host add other pc:99999
 refused 'invalid host name' host add 10.0.0.1:11434 mac
@@ -70,6 +78,7 @@ await 60 "n2 to route through n1" serves n2
 await 60 "n3 to route through n1" serves n3
 await 60 "n2 to become a member" has n2 cluster/status '.state.nodes == 4'
 await 30 "n1 to be the watcher" host_is n2 '.router == "n1"'
+! exports n2 'node="pc"' || fail "two routers export the metrics of pc"
 has n2 backends '.backends | length == 1' || fail "the host is listed twice"
 # A node without a seat can only turn to a member that it has heard of.
 await 60 "n3 to link with n2" grep -q "linked with n2" "$work/n3.log"
