@@ -572,6 +572,9 @@ perform_each(struct verb_action *action, char **started, json_int_t *plans,
 		perform_copy_id(action->whole, pair[1], own);
 		call->options[VERB_OPTION_REQUEST] = all.count > 2 ? own :
 		    action->whole;
+		/* A name typed at a prompt overrides only one node's limits. */
+		call->options[VERB_OPTION_FORCE] =
+		    all.options[VERB_OPTION_FORCE];
 		status = perform_once(action);
 		if (first == 0)
 			first = status;

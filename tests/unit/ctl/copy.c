@@ -33,6 +33,49 @@ nanosleep(const struct timespec *requested_time, struct timespec *remaining)
 	return 0;
 }
 
+/* If set, an operator types the model's name and agrees to everything. */
+static bool attended;
+static unsigned int names_typed;
+
+bool
+person_is_there(void)
+{
+	return attended;
+}
+
+bool
+person_line(const char *question, char *line, size_t size)
+{
+	(void)question;
+	snprintf(line, size, "m");
+	names_typed++;
+	return true;
+}
+
+bool
+person_agrees(const char *question)
+{
+	(void)question;
+	return true;
+}
+
+const char *
+person_name(void)
+{
+	return "alice";
+}
+
+/* Predict the loss of a last replica, unless the request overrides it. */
+static const char *
+answer_preview(const char *text)
+{
+	return strstr(text, "\"typed\"") != NULL ?
+	    "{\"reply\":{\"number\":1003},\"version\":1,"
+	    "\"would\":{\"number\":1002}}" :
+	    "{\"reply\":{\"number\":1003},\"version\":1,"
+	    "\"would\":{\"number\":3001}}";
+}
+
 static const char *
 answer_copy(const char *text)
 {
@@ -79,9 +122,11 @@ session_ask(struct session *session, const struct client_request *request,
 	(void)session;
 	*answer = (struct client_response){ .status = 200,
 		.type = "application/json",
-		.body = strdup(request->body != NULL ?
-		    answer_copy(request->body) :
-		    answer_look(request->target)) };
+		.body = strdup(request->body == NULL ?
+		    answer_look(request->target) :
+		    strstr(request->body, "\"preview\"") != NULL ?
+		    answer_preview(request->body) :
+		    answer_copy(request->body)) };
 	CU_ASSERT_PTR_NOT_NULL_FATAL(answer->body);
 	answer->status = look_status;
 	answer->length = strlen(answer->body);
@@ -232,6 +277,29 @@ missing_object_ends_wait(void)
 	    CTL_EXIT_DONE);
 }
 
+static void
+typed_name_covers_one_node(void)
+{
+	char *arguments[] = { "m", "n2", "n3" };
+	struct ctl_options options = { .call = {
+		.verb = &verbs[VERB_MODEL_REMOVE], .arguments = arguments,
+		.count = 3, .options[VERB_OPTION_REASON] = "a test" } };
+	struct session session = { .quiet = false };
+
+	copy_reply = "{\"reply\":{\"number\":1000}}";
+	attended = true;
+	asked = names_typed = 0;
+	CU_ASSERT_EQUAL(perform_verb(&session, &options), 0);
+	CU_ASSERT_EQUAL(names_typed, 2);
+
+	/* The option applies to the whole command. */
+	options.call.options[VERB_OPTION_FORCE] = "m";
+	asked = names_typed = 0;
+	CU_ASSERT_EQUAL(perform_verb(&session, &options), 0);
+	CU_ASSERT_EQUAL(names_typed, 0);
+	attended = false;
+}
+
 static const struct suite_test tests[] = {
 	{ "each node keeps its own request ID",
 	    each_node_keeps_own_request_id },
@@ -240,6 +308,7 @@ static const struct suite_test tests[] = {
 	{ "a timeout is reported", timeout_is_reported },
 	{ "a refusal ends a wait", refusal_ends_wait },
 	{ "a missing object ends a wait", missing_object_ends_wait },
+	{ "a typed name covers one node", typed_name_covers_one_node },
 };
 
 SUITE_MAIN("ctl-copy", tests)
