@@ -160,8 +160,11 @@ poll_series(void *context)
 	    &progress->not_found, &document);
 	if (status != 0) {
 		json_decref(document);
-		progress->status = act_is_gone(status) ? 0 : status;
-		return progress->status != 0;
+		/* Keep the failure of an earlier plan in the series. */
+		if (act_is_gone(status))
+			return false;
+		progress->status = status;
+		return true;
 	}
 	plan = json_array_get(json_object_get(document, "plans"), 0);
 	print_progress(progress, plan, json_object_get(document, "steps"));

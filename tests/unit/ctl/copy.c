@@ -23,6 +23,8 @@ static const char *copy_reply = "{\"reply\":{\"number\":1000}}";
 /* If set, the response to the first LOOKS_MAX polls. */
 static const char *look_reply;
 static long look_status = 200;
+/* If set, the response to the next poll only. */
+static const char *first_reply;
 
 /* Skip the pauses between polls. */
 int
@@ -120,6 +122,13 @@ session_ask(struct session *session, const struct client_request *request,
     struct client_response *answer)
 {
 	(void)session;
+	if (first_reply != NULL) {
+		*answer = (struct client_response){ .status = 200,
+			.type = "application/json", .body = strdup(first_reply),
+			.length = strlen(first_reply) };
+		first_reply = NULL;
+		return 0;
+	}
 	*answer = (struct client_response){ .status = 200,
 		.type = "application/json",
 		.body = strdup(request->body == NULL ?
@@ -300,6 +309,16 @@ typed_name_covers_one_node(void)
 	attended = false;
 }
 
+/* A benchmark continues with the next backend after a failure. */
+static void
+failure_is_remembered_across_outage(void)
+{
+	first_reply = "{\"plans\":[{\"id\":7,\"end_ms\":1,"
+	    "\"state\":\"failed\",\"successor\":8}]}";
+	CU_ASSERT_EQUAL(wait_despite(VERB_ROLLOUT, 503, "{}"),
+	    CTL_EXIT_REFUSED);
+}
+
 static const struct suite_test tests[] = {
 	{ "each node keeps its own request ID",
 	    each_node_keeps_own_request_id },
@@ -309,6 +328,8 @@ static const struct suite_test tests[] = {
 	{ "a refusal ends a wait", refusal_ends_wait },
 	{ "a missing object ends a wait", missing_object_ends_wait },
 	{ "a typed name covers one node", typed_name_covers_one_node },
+	{ "a failure is remembered across an outage",
+	    failure_is_remembered_across_outage },
 };
 
 SUITE_MAIN("ctl-copy", tests)
