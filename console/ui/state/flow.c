@@ -108,6 +108,7 @@ abandon_flow(struct ui *ui)
 
 	if (flow->state == FLOW_SUBMIT) {
 		flow->left_number = flow->number;
+		flow->left_in_doubt = flow->in_doubt;
 		memcpy(flow->left_title, flow->action.title,
 		    sizeof(flow->left_title));
 		memcpy(flow->left_done, flow->action.done,
@@ -190,7 +191,7 @@ start_action(struct ui *ui)
 	flow->version = -1;
 	flow->predicted_reply = 0;
 	flow->why[0] = flow->note[0] = '\0';
-	flow->limited = false;
+	flow->limited = flow->in_doubt = false;
 	flow->again = FLOW_ONCE;
 	flow->cursor[0] = '\0';
 	flow->following = false;

@@ -121,6 +121,7 @@ struct flow {
 	char		 why[256];	/* reason for a predicted refusal */
 	bool		 limited;	/* a limit would be violated */
 	enum flow_again	 again;
+	bool		 in_doubt;	/* an earlier attempt may have worked */
 	int		 looks;		/* number of previews requested */
 	char		 note[160];	/* error message for the last input */
 	/*
@@ -136,6 +137,7 @@ struct flow {
 	uint32_t	 dropped;	/* request to cancel on WANT_DROP */
 	/* A request whose dialog was closed. Its result is still reported. */
 	uint32_t	 left_number;
+	bool		 left_in_doubt;
 	char		 left_title[FLOW_TITLE_BYTES];
 	char		 left_done[FLOW_TITLE_BYTES];
 };

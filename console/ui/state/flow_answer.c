@@ -109,9 +109,11 @@ show_unknown(struct ui *ui, const char *why, bool sent)
 {
 	bool same = ui->flow.action.id[0] != '\0';
 
+	ui->flow.in_doubt |= sent;
 	enter_result(ui, same ? FLOW_SEND_AGAIN : FLOW_ONCE);
 	flow_add(ui, ROLE_MAJOR, "error", "! %s", why);
-	flow_add(ui, ROLE_TEXT, "", sent ? "The outcome is unknown." :
+	flow_add(ui, ROLE_TEXT, "", ui->flow.in_doubt ?
+	    "The outcome is unknown." :
 	    "The request was not sent; nothing was done.");
 	if (same)
 		flow_add(ui, ROLE_TEXT, "",
@@ -188,7 +190,7 @@ handle_abandoned(struct ui *ui, const struct flow_response *response,
 	flow->left_number = 0;
 	if (response->problem != NULL)
 		ui_say(ui, true, "%.80s: %s: %.120s", flow->left_title,
-		    response->sent ? "outcome unknown" :
+		    response->sent || flow->left_in_doubt ? "outcome unknown" :
 		    "not done", response->problem);
 	else
 		report_result(ui, flow->left_title, flow->left_done, object);

@@ -420,6 +420,31 @@ prepared_command_names_whole_model(void)
 	}
 }
 
+static void
+unsent_retry_leaves_outcome_unknown(void)
+{
+	open_stage(120, 24);
+	stage_type(&stage, ":account token alice --expires 1d\r");
+	CU_ASSERT_FATAL(take());
+	no_answer("connection closed", true);
+	stage_type(&stage, "\r");
+	CU_ASSERT_FATAL(take());
+	no_answer("connection refused", false);
+	CU_ASSERT(stage_shows(&stage, "The outcome is unknown"));
+
+	stage_type(&stage, "\r");
+	CU_ASSERT_FATAL(take());
+	stage_key(&stage, 27);
+	no_answer("connection refused", false);
+	CU_ASSERT(stage_shows(&stage, "outcome unknown"));
+
+	stage_type(&stage, ":account token bob --expires 1d\r");
+	CU_ASSERT_FATAL(take());
+	no_answer("connection refused", false);
+	CU_ASSERT(stage_shows(&stage, "nothing was done"));
+	close_stage();
+}
+
 static const struct suite_test tests[] = {
 	{"a prepared command names the whole model",
 	    prepared_command_names_whole_model},
@@ -441,6 +466,8 @@ static const struct suite_test tests[] = {
 	{"the end of a log stays visible", end_of_log_stays_visible},
 	{"a fault can be marked as a false alarm",
 	    fault_can_be_marked_as_false_alarm},
+	{"an unsent retry leaves the outcome unknown",
+	    unsent_retry_leaves_outcome_unknown},
 };
 
 SUITE_MAIN("ui-rows", tests)
