@@ -56,7 +56,11 @@ report_result(struct ui *ui, const char *title, const char *done,
 
 	format_reply(response, text);
 	format_entry(response, entry);
-	if (number == FLOW_ACCEPTED)
+	if (number == FLOW_ACCEPTED &&
+	    json_get_integer(response, "confirm_by") != 0)
+		ui_say(ui, false, "%.160s: run :config confirm to keep the "
+		    "change", title);
+	else if (number == FLOW_ACCEPTED)
 		ui_say(ui, false, "%.160s: created plan P%lld", done,
 		    (long long)json_get_integer(response, "index"));
 	else if (number == FLOW_DONE &&

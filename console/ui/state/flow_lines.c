@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "answer.h"
+#include "draw/format.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/vec.h"
@@ -414,16 +415,21 @@ static bool
 is_common_member(const char *name)
 {
 	return str_lists_word("reply token changes errors request index "
-	    "repeated subject have need", name, strlen(name));
+	    "repeated subject have need confirm_by", name, strlen(name));
 }
 
 void
 flow_add_object(struct ui *ui, const json_t *object)
 {
 	const char *token = json_string_value(json_object_get(object, "token"));
+	int64_t confirm_by_ns = json_get_integer(object, "confirm_by");
 	const char *name;
 	json_t *value;
 
+	if (confirm_by_ns != 0)
+		flow_add(ui, ROLE_WARNING, "warning", "the change will be "
+		    "rolled back at %s unless you run :config confirm",
+		    FORMAT_DATE(confirm_by_ns));
 	flow_add_changes(ui, object);
 	if (token != NULL) {
 		flow_add(ui, ROLE_STRONG, "token", "%s", token);

@@ -445,6 +445,23 @@ unsent_retry_leaves_outcome_unknown(void)
 	close_stage();
 }
 
+static void
+reload_shows_deadline(void)
+{
+	open_stage(120, 24);
+	stage_type(&stage, ":config reload --confirm-within 60s\r");
+	CU_ASSERT_FATAL(take());
+	answer("{\"reply\":{\"number\":1003}}");
+	stage_type(&stage, "\r");
+	CU_ASSERT_FATAL(take());
+	answer("{\"reply\":{\"number\":1002},\"changes\":[{\"path\":"
+	    "\"log.level\"}],\"confirm_by\":1795219200000000000}");
+	CU_ASSERT(stage_shows(&stage, "will be rolled back at 11-21 00:00:00Z "
+	    "unless you run :config confirm"));
+	CU_ASSERT_PTR_NULL(strstr(stage.ui.message.text, "plan"));
+	close_stage();
+}
+
 static const struct suite_test tests[] = {
 	{"a prepared command names the whole model",
 	    prepared_command_names_whole_model},
@@ -468,6 +485,7 @@ static const struct suite_test tests[] = {
 	    fault_can_be_marked_as_false_alarm},
 	{"an unsent retry leaves the outcome unknown",
 	    unsent_retry_leaves_outcome_unknown},
+	{"a reload shows its deadline", reload_shows_deadline},
 };
 
 SUITE_MAIN("ui-rows", tests)
