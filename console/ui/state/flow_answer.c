@@ -75,11 +75,15 @@ report_result(struct ui *ui, const char *title, const char *done,
 		    "%.160s: %s%s", title, text, entry);
 }
 
-/* Keep the dialog open for output that cannot be retrieved again. */
+/*
+ * Keep the dialog open for output that cannot be retrieved again, or that may
+ * show a failure despite a successful reply.
+ */
 static bool
 must_be_read(const json_t *response)
 {
 	return json_object_get(response, "token") != NULL ||
+	    json_object_get(response, "notify") != NULL ||
 	    json_array_size(json_object_get(response, "changes")) > 0 ||
 	    json_array_size(json_object_get(response, "errors")) > 0;
 }
@@ -180,7 +184,8 @@ handle_result(struct ui *ui, json_t *response)
 			return;
 		}
 		enter_result(ui, FLOW_ONCE);
-		flow_add_object(ui, response);
+		if (!flow_add_printed(ui, response))
+			flow_add_object(ui, response);
 	}
 }
 

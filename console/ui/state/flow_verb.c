@@ -79,6 +79,9 @@ format_success(const struct verb_call *call, const char *title,
 		snprintf(done, FLOW_TITLE_BYTES, "%.140s started; see :%s",
 		    title, call->verb->id == VERB_BENCH ? "benchmarks" :
 		    "rollouts");
+	else if (call->verb->id == VERB_NOTIFY_TEST)
+		snprintf(done, FLOW_TITLE_BYTES,
+		    "%.140s: see :notify for the result", title);
 	else if (call->verb->id == VERB_REJECT)
 		snprintf(done, FLOW_TITLE_BYTES, "%.160s rejected",
 		    title + name);

@@ -462,6 +462,19 @@ reload_shows_deadline(void)
 	close_stage();
 }
 
+static void
+failed_test_notification_shown(void)
+{
+	open_stage(120, 24);
+	stage_type(&stage, ":notify test\r");
+	CU_ASSERT_FATAL(take());
+	answer(DONE ",\"notify\":[{\"name\":\"pager\","
+	    "\"problem\":\"HTTP 403\"}]}");
+	CU_ASSERT(stage_shows(&stage, "HTTP 403"));
+	CU_ASSERT_PTR_NULL(strstr(stage.ui.message.text, "done"));
+	close_stage();
+}
+
 static const struct suite_test tests[] = {
 	{"a prepared command names the whole model",
 	    prepared_command_names_whole_model},
@@ -486,6 +499,7 @@ static const struct suite_test tests[] = {
 	{"an unsent retry leaves the outcome unknown",
 	    unsent_retry_leaves_outcome_unknown},
 	{"a reload shows its deadline", reload_shows_deadline},
+	{"a failed test notification is shown", failed_test_notification_shown},
 };
 
 SUITE_MAIN("ui-rows", tests)
