@@ -418,6 +418,18 @@ is_common_member(const char *name)
 	    "repeated subject have need confirm_by", name, strlen(name));
 }
 
+/* An invitation with several addresses can be longer than a line. */
+static void
+add_token(struct ui *ui, const char *token)
+{
+	const size_t capacity = sizeof(ui->flow.lines->text) - 1;
+
+	for (size_t at = 0; at < strlen(token); at += capacity)
+		flow_add(ui, ROLE_STRONG, label_at("token", at), "%.*s",
+		    (int)capacity, token + at);
+	flow_add(ui, ROLE_WARNING, "", "It will not be shown again.");
+}
+
 void
 flow_add_object(struct ui *ui, const json_t *object)
 {
@@ -431,10 +443,8 @@ flow_add_object(struct ui *ui, const json_t *object)
 		    "rolled back at %s unless you run :config confirm",
 		    FORMAT_DATE(confirm_by_ns));
 	flow_add_changes(ui, object);
-	if (token != NULL) {
-		flow_add(ui, ROLE_STRONG, "token", "%s", token);
-		flow_add(ui, ROLE_WARNING, "", "It will not be shown again.");
-	}
+	if (token != NULL)
+		add_token(ui, token);
 	json_object_foreach((json_t *)object, name, value)
 		if (!is_common_member(name))
 			add_member(ui, name, value, 0);

@@ -475,6 +475,23 @@ failed_test_notification_shown(void)
 	close_stage();
 }
 
+static void
+long_invitation_shown_in_full(void)
+{
+	char reply[1024];
+	size_t length = 0;
+
+	open_stage(120, 24);
+	stage_type(&stage, ":cluster token\r");
+	CU_ASSERT_FATAL(take());
+	snprintf(reply, sizeof(reply), DONE ",\"token\":\"%0700d\"}", 0);
+	answer(reply);
+	for (int i = 0; i < stage.ui.flow.line_count; i++)
+		length += strspn(stage.ui.flow.lines[i].text, "0");
+	CU_ASSERT_EQUAL(length, 700);
+	close_stage();
+}
+
 static const struct suite_test tests[] = {
 	{"a prepared command names the whole model",
 	    prepared_command_names_whole_model},
@@ -500,6 +517,7 @@ static const struct suite_test tests[] = {
 	    unsent_retry_leaves_outcome_unknown},
 	{"a reload shows its deadline", reload_shows_deadline},
 	{"a failed test notification is shown", failed_test_notification_shown},
+	{"a long invitation is shown in full", long_invitation_shown_in_full},
 };
 
 SUITE_MAIN("ui-rows", tests)
