@@ -162,7 +162,8 @@ verb_line_expand_all(struct ui *ui, const struct ui_data *data)
 		return;
 	action->rest = json_array();
 	ROW_EACH(row, data, backend)
-		if (backend_traits(row->kind)->manages_models)
+		if (backend_traits(row->kind)->manages_models &&
+		    row->repair != DROVER_REPAIR_AGENTLESS)
 			json_array_append_new(action->rest,
 			    json_sprintf("%s/%s", row->node, row->name));
 	if (json_array_size(action->rest) > 0)

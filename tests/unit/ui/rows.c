@@ -492,6 +492,27 @@ long_invitation_shown_in_full(void)
 	close_stage();
 }
 
+static void
+all_omits_agentless_backends(void)
+{
+	struct drover_backend_row backend = {.node = "laptop", .name = "ollama",
+		.kind = DROVER_BACKEND_KIND_OLLAMA,
+		.repair = DROVER_REPAIR_AGENTLESS};
+	const json_t *name;
+	size_t i;
+
+	open_stage(120, 24);
+	model_add(&stage.data, DROVER_TABLE_BACKEND, &backend);
+	stage_type(&stage, ":model pull tiny all\r");
+	CU_ASSERT_FATAL(take());
+	CU_ASSERT_STRING_NOT_EQUAL(text_of("node"), "all");
+	CU_ASSERT_STRING_NOT_EQUAL(text_of("node"), "laptop/ollama");
+	json_array_foreach(stage.ui.flow.action.rest, i, name)
+		CU_ASSERT_STRING_NOT_EQUAL(json_string_value(name),
+		    "laptop/ollama");
+	close_stage();
+}
+
 static const struct suite_test tests[] = {
 	{"a prepared command names the whole model",
 	    prepared_command_names_whole_model},
@@ -518,6 +539,7 @@ static const struct suite_test tests[] = {
 	{"a reload shows its deadline", reload_shows_deadline},
 	{"a failed test notification is shown", failed_test_notification_shown},
 	{"a long invitation is shown in full", long_invitation_shown_in_full},
+	{"\"all\" omits agentless backends", all_omits_agentless_backends},
 };
 
 SUITE_MAIN("ui-rows", tests)
