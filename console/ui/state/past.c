@@ -313,12 +313,23 @@ past_change(const struct ui_data *live, const struct ui_data *past,
 	return found;
 }
 
+/* Return true for a Unix time, or a time of day followed by a zone. */
+static bool
+has_zone(const char *text)
+{
+	const char *rest = strchr(text, ':');
+
+	if (rest == NULL)
+		return text[strspn(text, "@0123456789")] == '\0';
+	rest += strspn(rest, ":.0123456789");
+	rest += strspn(rest, " ");
+	return strspn(rest, "Z+-") > 0 || str_has_prefix(rest, "UTC");
+}
+
 int
 past_parse(const char *text, int64_t now_ns, int64_t *wall_ns)
 {
-	size_t length = strlen(text);
-	bool universal = *text == '@' || (length > 0 &&
-	    text[length - 1] == 'Z');
+	bool universal = has_zone(text);
 	int64_t offset_ns = universal ? 0 : format_offset_s(now_ns /
 	    NS_PER_S) * NS_PER_S;
 	int error = when_parse(text, now_ns + offset_ns, wall_ns);

@@ -67,7 +67,7 @@ int64_t	past_change(const struct ui_data *live, const struct ui_data *past,
 
 /*
  * Parse a time entered by the user. It is in the displayed time zone unless it
- * is explicitly UTC. Returns 0 or -EINVAL.
+ * names its own zone. Returns 0 or -EINVAL.
  */
 int	past_parse(const char *text, int64_t now_ns, int64_t *wall_ns);
 
