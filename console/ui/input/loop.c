@@ -205,6 +205,11 @@ handle_responses(struct loop *loop)
 		response_release(&response.response);
 		loop->stale = true;
 	}
+	/* A response may lead to the next request, which counts as sent. */
+	if (loop->ui->want & WANT_ASK) {
+		loop->ui->want &= ~WANT_ASK;
+		send_request(loop);
+	}
 }
 
 static void
