@@ -31,9 +31,13 @@ offline_locate(const char *given, bool service, char *directory)
 	char file[CONFIG_PATH_BYTES];
 	int error;
 
-	if (given == NULL && config_find(file, service) == 0 &&
-	    config_load(&config, file, &errors) == 0)
-		given = config->node.state_directory;
+	if (given == NULL && config_find(file, service) == 0) {
+		if (config_load(&config, file, &errors) == 0)
+			given = config->node.state_directory;
+		else
+			fprintf(stderr, "droverctl: warning: cannot load %s, "
+			    "so the default state directory is used\n", file);
+	}
 	error = directory_state(given, service, directory, &diagnostic);
 	if (error != 0)
 		fprintf(stderr, "droverctl: %s\n", diagnostic.text);

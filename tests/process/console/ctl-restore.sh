@@ -50,6 +50,11 @@ if [ ! -e /var/lib/drover ]; then
 	    "$bin/droverctl" restore "$work/backup" -y >"$work/out"
 	[ -s "$work/elsewhere/state.db" ] ||
 	    fail "node.state_directory was ignored: $(cat "$work/out")"
+	echo "mistyped: 1" >>"$work/xdg/drover/drover.conf"
+	XDG_CONFIG_HOME=$work/xdg XDG_STATE_HOME=$work/xdg \
+	    "$bin/droverctl" restore "$work/backup" -y >"$work/out" 2>&1
+	grep -q 'warning: cannot load .*/drover.conf' "$work/out" ||
+	    fail "an invalid file was silently ignored: $(cat "$work/out")"
 fi
 
 if have_root; then
