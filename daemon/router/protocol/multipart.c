@@ -62,6 +62,18 @@ skip_spaces(struct span *rest)
 		skip_bytes(rest, 1);
 }
 
+/*
+ * Servers disagree on whether a backslash starts an escape.  That is harmless
+ * in a file name, such as a Windows path, unless it precedes the closing quote.
+ */
+static bool
+is_ambiguous(struct span name, struct span value)
+{
+	if (span_is(name, "filename"))
+		return value.length > 0 && value.at[value.length - 1] == '\\';
+	return memchr(value.at, '\\', value.length) != NULL;
+}
+
 /* Parse "; NAME=VALUE", where the value may be quoted. */
 static int
 parse_parameter(struct span *rest, struct span *name, struct span *value)
@@ -85,8 +97,7 @@ parse_parameter(struct span *rest, struct span *name, struct span *value)
 	if (rest->length > 0 && *rest->at == '"') {
 		skip_bytes(rest, 1);
 		return split_at(rest, "\"", 1, value) &&
-		    memchr(value->at, '\\', value->length) == NULL ? 0 :
-		    -EINVAL;
+		    !is_ambiguous(*name, *value) ? 0 : -EINVAL;
 	}
 	for (length = 0; length < rest->length && rest->at[length] != ';' &&
 	    rest->at[length] != ' ' && rest->at[length] != '"'; length++)

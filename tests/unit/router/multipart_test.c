@@ -151,6 +151,22 @@ harmless_encodings_accepted(void)
 	    "multipart/form-data; charset=utf-8", MODEL("a") END), 400);
 }
 
+#define FILE_PART(parameters)						\
+	"--xyz\r\nContent-Disposition: form-data; " parameters "\r\n\r\nb\r\n"
+
+static void
+windows_file_name_accepted(void)
+{
+	CU_ASSERT_EQUAL(refusal(FILE_PART(
+	    "name=\"file\"; filename=\"C:\\\\talks\\\\a.wav\"") MODEL("a") END),
+	    0);
+	/* Servers would disagree about the end of this file name. */
+	CU_ASSERT_EQUAL(refusal(FILE_PART(
+	    "filename=\"a\\\"; name=\"file\"") MODEL("a") END), 400);
+	CU_ASSERT_EQUAL(refusal(FILE_PART("name=\"mo\\del\"") MODEL("a") END),
+	    400);
+}
+
 static const struct suite_test tests[] = {
 	{ "a multipart form is recognized", multipart_form_recognized },
 	{ "reads the model", reads_the_model },
@@ -158,6 +174,7 @@ static const struct suite_test tests[] = {
 	{ "an invalid model field is rejected", invalid_model_field_rejected },
 	{ "an ambiguous form is rejected", ambiguous_form_rejected },
 	{ "harmless encodings are accepted", harmless_encodings_accepted },
+	{ "a Windows file name is accepted", windows_file_name_accepted },
 };
 
 SUITE_MAIN("form", tests)
