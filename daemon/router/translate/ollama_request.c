@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "lib/util.h"
 #include "router/translate/ollama.h"
@@ -162,6 +163,41 @@ translate_format(struct chat_request *request)
 		    "valid JSON Schema object");
 }
 
+/* Return the length of an escaped line break at a backslash, or 0. */
+static size_t
+measure_line_break(const char *at)
+{
+	if (at[1] == 'n' || at[1] == 'r')
+		return 2;
+	return strncasecmp(at, "\\u000a", 6) == 0 ||
+	    strncasecmp(at, "\\u000d", 6) == 0 ? 6 : 0;
+}
+
+/*
+ * Add validated base64 without its line breaks.  Ollama ignores them, but
+ * llama-server stops decoding at the first one.
+ */
+static void
+add_base64(struct chat_request *request, struct json_part text)
+{
+	const char *start = text.at + 1, *end = text.at + text.length - 1;
+	const char *at = start;
+
+	while ((at = memchr(at, '\\', (size_t)(end - at))) != NULL) {
+		size_t skipped = measure_line_break(at);
+
+		if (skipped == 0) {
+			at += 2;
+			continue;
+		}
+		chat_put(request, "%v",
+		    (struct json_part){ start, (size_t)(at - start) });
+		start = at += skipped;
+	}
+	chat_put(request, "%v",
+	    (struct json_part){ start, (size_t)(end - start) });
+}
+
 /* Add an image, converting Ollama's plain base64 to a data URL. */
 static void
 add_image(struct chat_request *request, struct json_part image)
@@ -173,7 +209,9 @@ add_image(struct chat_request *request, struct json_part image)
 	else
 		chat_put(request, strncmp(image.at, "\"UklG", 5) == 0 ?
 		    "image/webp" : "image/png");
-	chat_put(request, ";base64,%c'}}", image);
+	chat_put(request, ";base64,");
+	add_base64(request, image);
+	chat_put(request, "'}}");
 }
 
 /* Add the named text, or a list of that text and the images. */

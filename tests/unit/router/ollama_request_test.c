@@ -202,6 +202,11 @@ each_option_translated(void)
 		    "\"content\":[{\"type\":\"text\",\"text\":\"a\"},"
 		    "{\"type\":\"image_url\",\"image_url\":{\"url\":"
 		    "\"data:image/jpeg;base64,/9j/\"}}]}]" },
+		/* Ollama ignores line breaks; llama-server stops at one. */
+		{ "\"images\":[\"/9j/\\r\\nn\\/rA\\u000aAAAA\\n\"]", "messages",
+		    "[{\"role\":\"user\",\"content\":[{\"type\":\"text\","
+		    "\"text\":\"a\"},{\"type\":\"image_url\",\"image_url\":"
+		    "{\"url\":\"data:image/jpeg;base64,/9j/n/rAAAAA\"}}]}]" },
 	};
 	char body[256];
 	json_t *request;
