@@ -66,6 +66,9 @@ estimate_keep_alive_s(const struct canary_question *before,
 	int64_t left_s = model->expires_ns / 1000000000 - time(NULL);
 
 	left_s = (left_s + 9) / 10 * 10;
+	/* An earlier expiry means that a client has set a shorter time. */
+	if (model->expires_ns < before->expires_ns)
+		return left_s;
 	return strcmp(before->model, model->name) == 0 &&
 	    before->stay_s > left_s ? before->stay_s : left_s;
 }

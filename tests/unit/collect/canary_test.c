@@ -288,10 +288,10 @@ no_canary_sent_when_disabled(void)
 }
 
 static void
-script_ollama(struct bench *bench, const char *context)
+script_ollama_expiry(struct bench *bench, const char *context, time_t left_s)
 {
 	char body[512], when[40];
-	time_t expires = time(NULL) + 100;
+	time_t expires = time(NULL) + left_s;
 	struct tm parts;
 
 	gmtime_r(&expires, &parts);
@@ -303,6 +303,12 @@ script_ollama(struct bench *bench, const char *context)
 	mock_json(bench->mock, "/api/ps", 200, body);
 	mock_json(bench->mock, "/api/tags", 200, "{\"models\":[]}");
 	mock_script(bench->mock, "/api/generate", MOCK_SILENT, "", 0);
+}
+
+static void
+script_ollama(struct bench *bench, const char *context)
+{
+	script_ollama_expiry(bench, context, 100);
 }
 
 static void
@@ -400,6 +406,29 @@ canary_follows_models_while_tags_fail(void)
 	bench_close(&bench);
 }
 
+static void
+canary_follows_shorter_keep_alive(void)
+{
+	struct bench bench;
+	const char *text;
+	size_t asked;
+	int left_s;
+
+	bench_open(&bench, DROVER_BACKEND_KIND_OLLAMA, 3600000);
+	script_ollama_expiry(&bench, "", 86400);
+	AWAIT(&bench.loop, mock_asked(bench.mock, "/api/ps") > 2);
+	script_ollama_expiry(&bench, "", 300);
+	asked = mock_asked(bench.mock, "/api/ps");
+	AWAIT(&bench.loop, mock_asked(bench.mock, "/api/ps") > asked + 2);
+	backend_watch_want_canary(bench.watch);
+	AWAIT(&bench.loop, mock_asked(bench.mock, "/api/generate") == 1);
+	text = strstr(mock_posted(bench.mock), "\"keep_alive\":");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(text);
+	CU_ASSERT_EQUAL(sscanf(text, "\"keep_alive\":%d", &left_s), 1);
+	CU_ASSERT_TRUE(left_s > 0 && left_s <= 300);
+	bench_close(&bench);
+}
+
 static const struct suite_test tests[] = {
 	{ "a slow canary extends the interval",
 	    test_slow_canary_extends_interval },
@@ -431,6 +460,8 @@ static const struct suite_test tests[] = {
 	    older_ollama_gets_no_context_size },
 	{ "a canary follows the loaded models while /api/tags fails",
 	    canary_follows_models_while_tags_fail },
+	{ "a canary follows a shorter keep-alive",
+	    canary_follows_shorter_keep_alive },
 };
 
 SUITE_MAIN("canary", tests)
