@@ -546,10 +546,11 @@ backend_round_begin(struct backend_watch *watch,
 	watch->refused = 0;
 	watch->round_ms = uv_now(watch->loop);
 	watch->rest_round = endpoint != NULL;
+	watch->slow_round = !watch->rest_round &&
+	    watch->round_ms >= watch->slow_next_ms;
 	if (endpoint == NULL) {
 		watch->metrics_known = false;
 		watch->slots_known = false;
-		watch->slow_round = watch->round_ms >= watch->slow_next_ms;
 		if (watch->slow_round)
 			watch->absent = 0;
 		if (watch->models_known == MODELS_CHANGED)

@@ -147,12 +147,54 @@ test_idle_llama_server_changes_its_model(void)
 	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
 }
 
+static bool
+serves(struct backend_watch *watch, const char *model)
+{
+	struct backend_status status;
+
+	backend_watch_status(watch, &status);
+	return backend_status_serves(&status, model);
+}
+
+static void
+test_idle_server_is_polled_fully_after_late_response(void)
+{
+	struct backend_watch *watch;
+	struct mock_server *mock;
+	uv_loop_t loop;
+
+	uv_loop_init(&loop);
+	mock = mock_open(&loop, "127.0.0.1", 0);
+	mock_json(mock, "/health", 200, "{\"status\":\"ok\"}");
+	mock_json(mock, "/props", 200, "{\"total_slots\":1}");
+	mock_json(mock, "/v1/models", 200, "{\"data\":[{\"id\":\"a\"}]}");
+	watch = watch_idle(&loop, mock, DROVER_BACKEND_KIND_LLAMA_SERVER);
+	AWAIT(&loop, serves(watch, "a"));
+	mock_script(mock, "/health", MOCK_SILENT, "", 0);
+	skip_to_next_poll();
+	AWAIT(&loop, mock_asked(mock, "/health") == 2);
+	/* The timeout passes, and the state of the models is forgotten. */
+	loop_clock_now_ns += 600 * LOOP_CLOCK_SECOND_NS;
+	uv_update_time(&loop);
+	AWAIT(&loop, !serves(watch, "a"));
+	mock_json(mock, "/health", 200, "{\"status\":\"ok\"}");
+	AWAIT(&loop, serves(watch, "a"));
+	/* Unlike the later idle polls, a full round starts with the probe. */
+	CU_ASSERT_EQUAL(mock_asked(mock, "/health"), 3);
+	backend_watch_stop(watch);
+	mock_close(mock);
+	uv_run(&loop, UV_RUN_DEFAULT);
+	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
+}
+
 static const struct suite_test tests[] = {
 	{ "a status keeps its models", test_status_keeps_its_models },
 	{ "an idle server is down at the first refused connection",
 	    test_idle_server_is_down_at_first_refusal },
 	{ "an idle llama-server can change its model",
 	    test_idle_llama_server_changes_its_model },
+	{ "an idle server is polled fully after a late response",
+	    test_idle_server_is_polled_fully_after_late_response },
 };
 
 SUITE_MAIN("backend status", tests)
