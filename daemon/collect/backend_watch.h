@@ -64,6 +64,8 @@ struct model_details {
 	char			 name[MODEL_NAME_BYTES], digest[24];
 	unsigned int		 left;		/* queries in this poll */
 	uint64_t		 next_ms;	/* earliest time to poll */
+	/* When to repeat the queries that got an error response, or 0. */
+	uint64_t		 repeat_ms;
 	/* The model store, and the pid of the server that reported it. */
 	char			 store[MANIFEST_STORE_BYTES];
 	int			 server;

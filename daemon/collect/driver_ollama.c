@@ -136,6 +136,8 @@ const struct backend_driver ollama_driver = {
 #define QUERIES_PER_POLL	4
 #define TIMEOUT_MS		15000
 #define RETRY_MS		60000
+/* A damaged model fails every query, and Ollama logs each failure. */
+#define REPEAT_MS		300000
 
 void
 model_details_stop(struct model_details *details)
@@ -161,7 +163,10 @@ on_done(void *context, const struct http_result *result)
 	} else if (model != NULL &&
 	    strcmp(model->digest, details->digest) == 0) {
 		model->described = true;
-		if (result->error == 0)
+		/* Ollama sends 404 while one of the files is missing. */
+		if (result->status == 404 || result->status >= 500)
+			details->repeat_ms = uv_now(watch->loop) + REPEAT_MS;
+		else if (result->error == 0)
 			ollama_parse_show(result->body, result->body_bytes,
 			    model, details->store);
 	}
@@ -217,6 +222,19 @@ backend_watch_store(struct backend_watch *watch, int server)
 	return server != 0 ? watch->details.store : "";
 }
 
+/* A model whose query has failed has no weights. */
+static void
+repeat_failed_queries(struct backend_watch *watch)
+{
+	if (watch->details.repeat_ms == 0 ||
+	    uv_now(watch->loop) < watch->details.repeat_ms)
+		return;
+	watch->details.repeat_ms = 0;
+	for (size_t i = 0; i < watch->models.count; i++)
+		if (watch->models.models[i].weights[0] == '\0')
+			watch->models.models[i].described = false;
+}
+
 void
 model_details_poll(struct backend_watch *watch)
 {
@@ -225,6 +243,7 @@ model_details_poll(struct backend_watch *watch)
 	    !backend_traits(watch->status.kind)->ollama_api ||
 	    uv_now(watch->loop) < watch->details.next_ms)
 		return;
+	repeat_failed_queries(watch);
 	watch->details.left = QUERIES_PER_POLL;
 	query_next(watch);
 }

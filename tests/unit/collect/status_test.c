@@ -187,6 +187,50 @@ test_idle_server_is_polled_fully_after_late_response(void)
 	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
 }
 
+static bool
+is_described(struct backend_watch *watch, struct backend_status *status)
+{
+	return count_models(watch, status) == 1 && status->models[0].described;
+}
+
+static void
+test_failed_details_are_requested_again(void)
+{
+	struct backend_options options = { .name = "tested", .interval_ms = 10,
+		.timeout_ms = 3600000, .kind = DROVER_BACKEND_KIND_OLLAMA,
+		.describes = true };
+	struct backend_status status;
+	struct backend_watch *watch;
+	struct mock_server *mock;
+	uv_loop_t loop;
+	size_t asked;
+
+	uv_loop_init(&loop);
+	mock = mock_open(&loop, "127.0.0.1", 0);
+	options.url = mock_url(mock);
+	mock_json(mock, "/api/version", 200, "{\"version\":\"0.9.6\"}");
+	mock_json(mock, "/api/ps", 200,
+	    "{\"models\":[{\"name\":\"a\",\"digest\":\"1234567\"}]}");
+	mock_json(mock, "/api/show", 500, "{\"error\":\"input/output error\"}");
+	CU_ASSERT_EQUAL_FATAL(backend_watch_start(&watch, &loop, &options), 0);
+	AWAIT(&loop, is_described(watch, &status));
+	/* A guess would differ from the weights of every other replica. */
+	CU_ASSERT_STRING_EQUAL(status.models[0].weights, "");
+	mock_json(mock, "/api/show", 200,
+	    "{\"modelfile\":\"FROM /m/sha256-00000a1ff\"}");
+	asked = mock_asked(mock, "/api/ps");
+	AWAIT(&loop, mock_asked(mock, "/api/ps") > asked + 3);
+	CU_ASSERT_EQUAL(mock_asked(mock, "/api/show"), 1);
+	loop_clock_now_ns += 600 * LOOP_CLOCK_SECOND_NS;
+	uv_update_time(&loop);
+	AWAIT(&loop, is_described(watch, &status) &&
+	    strcmp(status.models[0].weights, "00000a1") == 0);
+	backend_watch_stop(watch);
+	mock_close(mock);
+	uv_run(&loop, UV_RUN_DEFAULT);
+	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
+}
+
 static const struct suite_test tests[] = {
 	{ "a status keeps its models", test_status_keeps_its_models },
 	{ "an idle server is down at the first refused connection",
@@ -195,6 +239,8 @@ static const struct suite_test tests[] = {
 	    test_idle_llama_server_changes_its_model },
 	{ "an idle server is polled fully after a late response",
 	    test_idle_server_is_polled_fully_after_late_response },
+	{ "details are requested again after an error",
+	    test_failed_details_are_requested_again },
 };
 
 SUITE_MAIN("backend status", tests)
