@@ -13,7 +13,9 @@
 static const char *const unfit[] = { "tools", "functions", "format",
 	"response_format", "grammar", "json_schema", "think",
 	"chat_template_kwargs", "stop", "logprobs", "top_logprobs", "n_probs",
-	"suffix", "images", "echo", "n", "best_of", "continue_final_message" };
+	"suffix", "images", "echo", "n", "n_cmpl", "best_of",
+	"continue_final_message", "structured_outputs", "guided_json",
+	"guided_regex", "guided_choice", "guided_grammar" };
 #define UNFIT	ARRAY_SIZE(unfit)
 
 /* The names of the token limit in the various APIs. */
@@ -28,8 +30,8 @@ is_default(const char *name, struct json_part part)
 	return json_part_none(part) || json_part_reads(part, "false") ||
 	    json_part_reads(part, "0") || json_part_reads(part, "\"\"") ||
 	    json_part_empty(part, '[') || json_part_empty(part, '{') ||
-	    (json_part_reads(part, "1") &&
-	    (strcmp(name, "n") == 0 || strcmp(name, "best_of") == 0));
+	    (json_part_reads(part, "1") && (strcmp(name, "n") == 0 ||
+	    strcmp(name, "n_cmpl") == 0 || strcmp(name, "best_of") == 0));
 }
 
 static bool
