@@ -334,13 +334,18 @@ handle_token(struct resume *resume, struct json_part line,
 		stop_recording(resume);
 }
 
+static bool
+is_error(struct json_part line)
+{
+	return outcome_of_start(false, line.at, line.length) == TICKET_ERROR;
+}
+
 /* Check for an error that is the backend's fault. */
 static bool
 is_failure(struct json_part line)
 {
-	return outcome_of_start(false, line.at, line.length) ==
-	    TICKET_ERROR && outcome_of_stream(line.at, line.length) ==
-	    TICKET_FAILED;
+	return is_error(line) &&
+	    outcome_of_stream(line.at, line.length) == TICKET_FAILED;
 }
 
 static bool
@@ -372,7 +377,7 @@ handle_other_line(struct resume *resume, struct json_part line)
 	    has_member(line, "\"finish_reason\"", ":\"")) {
 		resume->ends = true;
 		put_line(resume, line, &resume->last);
-	} else if (resume->again) {
+	} else if (resume->again && !is_error(line)) {
 		resume->dropped = true;
 	} else {
 		keep_id(resume, line);

@@ -263,6 +263,12 @@ only_plain_text_resumed(void)
 		{ CHAT, TEXT("a", "b"), "{" USER ",\"tools\":[{}]}", false },
 		{ CHAT, TEXT("a", "b"), "{" USER ",\"stop\":\"c\"}", false },
 		{ CHAT, TEXT("a", "b"), "{" USER ",\"n\":2}", false },
+		{ CHAT, TEXT("a", "b"), "{" USER ",\"n_cmpl\":1}", true },
+		{ CHAT, TEXT("a", "b"), "{" USER ",\"n_cmpl\":2}", false },
+		{ CHAT, TEXT("a", "b"), "{" USER ",\"guided_regex\":\"b+\"}",
+		    false },
+		{ CHAT, TEXT("a", "b"), "{" USER ",\"structured_outputs\":"
+		    "{\"regex\":\"b+\"}}", false },
 		{ CHAT, TEXT("a", "b"), "{" USER ",\"response_format\":"
 		    "{\"type\":\"json_object\"}}", false },
 		{ CHAT, TEXT("a", "b"), "{\"messages\":[{\"role\":\"user\","
@@ -445,6 +451,24 @@ finish_reason_beside_token_noticed(void)
 	resume_free(resume);
 }
 
+#define REFUSAL	"data: {\"error\":{\"code\":400,\"message\":\"too long\"}}\n\n"
+
+/* Without the error, the client would take the truncated text as complete. */
+static void
+refusal_after_resuming_reaches_client(void)
+{
+	struct client client = { .length = 0 };
+	struct resume *resume = resume_make(CHAT);
+
+	say(&client, resume, TEXT("a", "one"), 1000);
+	free(ask(resume, ASKED));
+	say(&client, resume, FIRST("b") TEXT("b", " two") REFUSAL
+	    "data: [DONE]\n\n", 1000);
+	CU_ASSERT_STRING_EQUAL(client.text, TEXT("a", "one") TEXT("a", " two")
+	    REFUSAL "data: [DONE]\n\n");
+	resume_free(resume);
+}
+
 static const struct suite_test tests[] = {
 	{ "a finish reason beside a token is noticed",
 	    finish_reason_beside_token_noticed },
@@ -469,6 +493,8 @@ static const struct suite_test tests[] = {
 	    template_that_closes_message_detected },
 	{ "tokens are forwarded without copying",
 	    tokens_forwarded_without_copying },
+	{ "a refusal after resuming reaches the client",
+	    refusal_after_resuming_reaches_client },
 };
 
 SUITE_MAIN("router-resume", tests)
