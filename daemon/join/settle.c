@@ -24,7 +24,8 @@ static const char *const kept[] = { "cluster/log", "cluster/id",
 static const char *const marks[] = { "state.lost", "state.mended",
 	"state.restored", "cluster/log.incomplete", "cluster/others",
 	"cluster/seat", "cluster/dismissed", "cluster/epoch",
-	"cluster/yielded", "cluster/ca.next", "cluster/clone" };
+	"cluster/yielded", "cluster/ca.next", "cluster/clone",
+	"cluster/receivers.json" };
 
 /* Files to install.  The last one marks the node as joined. */
 static const char *const staged[] = { "name", "roster.json", "ca.crt",

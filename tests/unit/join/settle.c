@@ -34,8 +34,8 @@ make_alone(void)
 	snprintf(command, sizeof(command), "mkdir -p '%s'/cluster/log && "
 	    "cd '%s' && for file in state.db state.db-wal state.restored "
 	    "config.confirmed cluster/id cluster/log/open-1 cluster/reserve "
-	    "cluster/log.incomplete; do echo $file >$file; done", state,
-	    state);
+	    "cluster/log.incomplete cluster/receivers.json; "
+	    "do echo $file >$file; done", state, state);
 	CU_ASSERT_EQUAL_FATAL(system(command), 0);
 }
 
@@ -137,6 +137,7 @@ is_in_the_cluster(void)
 	CU_ASSERT_FALSE(is_there("cluster/id"));
 	CU_ASSERT_FALSE(is_there("cluster/log"));
 	CU_ASSERT_FALSE(is_there("cluster/log.incomplete"));
+	CU_ASSERT_FALSE(is_there("cluster/receivers.json"));
 	CU_ASSERT_FALSE(is_there("cluster/joining"));
 	CU_ASSERT_TRUE(holds("effector.rewind", "0"));
 	/* Files that belong to the machine stay in place. */
