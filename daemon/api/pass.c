@@ -341,15 +341,22 @@ pass_to(struct api_exchange *exchange, const char *node, enum reply refusal,
 bool
 pass_must_identify(const struct api_exchange *exchange)
 {
+	const struct route *route = exchange->match.route;
 	const struct peer *peer = &exchange->peer;
 
 	if (exchange->node[0] != '\0' ||
 	    !pass_is_elsewhere(exchange, API_SCOPE_MEMBER))
 		return false;
-	/* A socket group member may have an account with a higher role. */
-	return exchange->request.token[0] != '\0' ||
-	    (peer->via == VIA_LOCAL && peer->role == ROLE_OPERATOR &&
-	    exchange->match.route->role > ROLE_OPERATOR);
+	if (exchange->request.token[0] != '\0')
+		return true;
+	if (peer->via != VIA_LOCAL || peer->role != ROLE_OPERATOR)
+		return false;
+	/*
+	 * A socket group member may have an account with another role.  If that
+	 * role is lower, a member notices it only in forwarded requests.
+	 */
+	return route->role > ROLE_OPERATOR ||
+	    (route->role == ROLE_OPERATOR && route->scope < API_SCOPE_MEMBER);
 }
 
 /* Parse a caller lookup response into "peer".  Returns REPLY_OK on success. */
@@ -392,6 +399,10 @@ on_caller(void *context, enum reply reply, const void *bytes, size_t length)
 		reply = read_caller(bytes, length, &exchange->peer);
 	if (reply == REPLY_OK && exchange->request.token[0] != '\0')
 		exchange->peer.via = VIA_TOKEN;
+	/* Let the socket's group read the logs of a node that is cut off. */
+	if (reply >= REPLY_INTERNAL && exchange->request.token[0] == '\0' &&
+	    exchange->match.route->role <= ROLE_OPERATOR)
+		reply = REPLY_OK;
 	if (exchange->connection == NULL)
 		exchange_free(exchange);
 	else

@@ -3,8 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../collect/loop_await.h"
 #include "../rules/level.h"
 #include "../suite.h"
+#include "api/server.h"
 #include "fixture.h"
 
 static const struct peer root = { .role = ROLE_ADMIN, .via = VIA_LOCAL,
@@ -156,6 +158,49 @@ account_also_restricts_local_actions(void)
 	fixture_account(&fixture, "bob", ROLE_VIEWER, 1);
 	CU_ASSERT_EQUAL(drain(&fixture, "n3", &bob, ""), REPLY_ROLE);
 	fixture_close(&fixture);
+}
+
+/*
+ * Request a log as "ann", a member of the socket's group.  The node does not
+ * exist, so an authorized request is refused with NO_NODE.
+ */
+static void
+check_log_reply(struct fixture *fixture, const char *reply)
+{
+	struct api_connection *connection;
+	struct client client;
+
+	AWAIT(&fixture->loop, fixture->api->http.connections == NULL);
+	client_open(&client, fixture);
+	AWAIT(&fixture->loop, fixture->api->http.connections != NULL);
+	connection = (struct api_connection *)fixture->api->http.connections;
+	connection->peer.role = ROLE_OPERATOR;
+	strcpy(connection->peer.name, "ann");
+	client_say(&client, "GET /api/v1/logs/n9 HTTP/1.1\r\nHost: x\r\n"
+	    "Connection: close\r\n\r\n");
+	AWAIT(&fixture->loop, client_ended(&client));
+	CU_ASSERT_EQUAL(client_heard(&client, reply), 1);
+	client_close(&client);
+}
+
+static void
+account_also_restricts_local_logs(void)
+{
+	struct fixture member, n3;
+
+	fixture_open(&member, NULL);
+	fixture_open(&n3, NULL);
+	n3.leader = &member;
+	n3.plain = true;
+	check_log_reply(&n3, "\"NO_NODE\"");
+	fixture_account(&member, "ann", ROLE_VIEWER, 1);
+	check_log_reply(&member, "\"ROLE\"");
+	check_log_reply(&n3, "\"ROLE\"");
+	/* Operators need the log of a node that is cut off. */
+	n3.unreachable = REPLY_NO_LEADER;
+	check_log_reply(&n3, "\"NO_NODE\"");
+	fixture_close(&n3);
+	fixture_close(&member);
 }
 
 static void
@@ -331,6 +376,8 @@ static const struct suite_test tests[] = {
 	    per_node_account_grants_more_rights },
 	{ "an account also restricts local actions",
 	    account_also_restricts_local_actions },
+	{ "an account also restricts local logs",
+	    account_also_restricts_local_logs },
 	{ "a token is verified locally", token_verified_locally },
 	{ "a member forwards the user's home node",
 	    member_forwards_user_home_node },
