@@ -128,7 +128,8 @@ handle_refusal(struct cluster *cluster, enum reply reply, const void *bytes,
 	}
 	if (reply == REPLY_OK &&
 	    passed_reply_decode(bytes, length, &response) == 0)
-		reply = (enum reply)response.reply;
+		reply = reply_find(response.reply) == NULL ? REPLY_INTERNAL :
+		    (enum reply)response.reply;
 	report_failure(cluster, "cannot renew the certificate",
 	    reply_find(reply)->text);
 }
