@@ -25,7 +25,7 @@ static const char *const marks[] = { "state.lost", "state.mended",
 	"state.restored", "cluster/log.incomplete", "cluster/others",
 	"cluster/seat", "cluster/dismissed", "cluster/epoch",
 	"cluster/yielded", "cluster/ca.next", "cluster/clone",
-	"cluster/receivers.json" };
+	"cluster/receivers.json", "cluster/leader.epoch" };
 
 /* Files to install.  The last one marks the node as joined. */
 static const char *const staged[] = { "name", "roster.json", "ca.crt",

@@ -295,6 +295,7 @@ handle_frame(void *context, const char *name, uint16_t type, const void *bytes,
 		cluster_report_receive_findings(cluster, node, bytes, length);
 		break;
 	case MESSAGE_EFFECT:
+		cluster_epoch_check_leader(cluster);
 		(void)step_route_receive(cluster->route, name,
 		    strcmp(name, cluster->leader) == 0 &&
 		    cluster_obeys(cluster), bytes, length);

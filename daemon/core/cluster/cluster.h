@@ -146,6 +146,12 @@ struct cluster_settling {
 	bool		done;
 };
 
+/* The epoch of the leader whose steps this node runs; see epoch.c. */
+struct cluster_obeyed {
+	uint64_t	epoch;
+	bool		known;
+};
+
 /* The state of forward.c. */
 struct cluster_forwarding {
 	struct cluster_request	*requests;
@@ -255,6 +261,7 @@ struct cluster {
 	struct cluster_clones		 clones;
 	struct cluster_renewal		 renewal;
 	struct cluster_settling		 settling;
+	struct cluster_obeyed		 obeyed;
 	struct cluster_forwarding	 forward;
 	struct cluster_roles		 roles;
 	struct cluster_leadership	 leadership;
@@ -522,6 +529,12 @@ bool	cluster_epoch_follow(struct cluster *cluster,
 	    const struct peers_node *node);
 /* Tell the nodes of an earlier epoch whether to keep or abandon their log. */
 void	cluster_epoch_poll(struct cluster *cluster);
+/*
+ * If the leader has another epoch than the previous one, make the effector
+ * forget the tokens that the leader's log has not reached.  Call before passing
+ * on the leader's steps.
+ */
+void	cluster_epoch_check_leader(struct cluster *cluster);
 /* Handle a MESSAGE_SEAT text.  Returns false if the caller should do so. */
 bool	cluster_epoch_hear(struct cluster *cluster,
 	    struct peers_node *node, const char *word);

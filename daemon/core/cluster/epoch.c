@@ -21,8 +21,10 @@
 
 #include <jansson.h>
 
+#include "cluster/link_frame.h"
 #include "core/cluster/cluster.h"
 #include "core/state/shared_marks.h"
+#include "effector/journal.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "process/log.h"
@@ -37,6 +39,8 @@
 /* The MESSAGE_SEAT prefix that announces an epoch; older versions skip it. */
 #define EPOCH		"epoch "
 #define EPOCH_BYTES	(HELLO_RECOVERIES_BYTES + 24)
+/* The file that holds the epoch of the last leader, even on a non-member. */
+#define LEADER_EPOCH	"cluster/leader.epoch"
 
 /* Parse "EPOCH NUMBER ...", which droverctl also writes. */
 static void
@@ -64,6 +68,10 @@ cluster_epoch_load(struct cluster *cluster)
 
 	if (mark_read(cluster->shared, MARK_EPOCH, text, sizeof(text)) == 0)
 		read_epoch(text, &cluster->hello);
+	cluster->obeyed.known = mark_read(cluster->shared, LEADER_EPOCH, text,
+	    sizeof(text)) == 0;
+	if (cluster->obeyed.known)
+		cluster->obeyed.epoch = strtoull(text, NULL, 16);
 }
 
 static bool
@@ -273,11 +281,60 @@ learn_recoveries(struct cluster *cluster, const struct peers_node *node)
 	(void)save_epoch(cluster, own);
 }
 
+/* Return the roster that the leader built in office, and its epoch, or NULL. */
+static const json_t *
+find_leader_roster(const struct cluster *cluster, uint64_t *epoch)
+{
+	const struct peers_node *node = peers_find(&cluster->peers,
+	    cluster->leader);
+
+	if (cluster->rosters.from_log &&
+	    strcmp(cluster->leader, cluster->name) == 0) {
+		*epoch = cluster->hello.epoch;
+		return cluster->rosters.current;
+	}
+	if (node == NULL || !node->linked || !node->about.tells_epoch ||
+	    strcmp(roster_leader(node->roster), node->name) != 0)
+		return NULL;
+	*epoch = node->about.epoch;
+	return node->roster;
+}
+
+/*
+ * Fencing tokens are log indexes, so a log that was recovered while it lagged
+ * uses some of them again.  The index of the leader's roster is no lower than
+ * the entries that the two logs share, so their steps are still remembered.
+ */
+void
+cluster_epoch_check_leader(struct cluster *cluster)
+{
+	struct cluster_obeyed before = cluster->obeyed;
+	uint64_t epoch = 0;
+	const json_t *roster = find_leader_roster(cluster, &epoch);
+	char text[32];
+	int error;
+
+	if (roster == NULL || (before.known && before.epoch == epoch) ||
+	    !cluster_roster_is_sure(cluster))
+		return;
+	cluster->obeyed = (struct cluster_obeyed){ epoch, true };
+	/* Save the epoch first, as a second rewind would forget valid steps. */
+	snprintf(text, sizeof(text), "%016" PRIx64 "\n", epoch);
+	error = mark_write(cluster->shared, LEADER_EPOCH, text);
+	snprintf(text, sizeof(text), "%" PRId64 "\n", roster_index(roster));
+	if (error == 0 && before.known)
+		error = mark_write(cluster->shared, JOURNAL_REWIND, text);
+	if (error != 0)
+		log_warnx("cannot record the epoch of the leader: %s",
+		    strerror(-error));
+}
+
 void
 cluster_epoch_poll(struct cluster *cluster)
 {
 	struct peers_node *node;
 
+	cluster_epoch_check_leader(cluster);
 	if (cluster->settling.started_ms == 0)
 		cluster->settling.started_ms = uv_now(cluster->loop);
 	PEERS_EACH(node, &cluster->peers) {

@@ -250,13 +250,13 @@ cluster_hear_roster(struct cluster *cluster, struct peers_node *node,
 {
 	json_t *roster = roster_read(text);
 
-	/* A member derives the roster from its own log. */
-	if (roster == NULL || cluster_shared(cluster) != NULL) {
-		json_decref(roster);
+	if (roster == NULL)
 		return;
-	}
 	json_decref(node->roster);
 	node->roster = roster;
+	/* A member derives the roster from its own log. */
+	if (cluster_shared(cluster) != NULL)
+		return;
 	if (is_better_roster(cluster, node))
 		use_roster(cluster, json_dumps(roster, JSON_COMPACT));
 	if (is_majority(cluster,
