@@ -10,7 +10,6 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "cluster/address.h"
@@ -40,34 +39,48 @@ read_target(const ns_msg *message, const ns_rr *record,
 	    strcmp(target->host.name, ".") != 0;
 }
 
-/* Order by priority, then by weight. All targets are tried anyway. */
+/* Order by priority, then by weight. */
 static int
-compare_targets(const void *left, const void *right)
+compare_targets(const struct srv_target *a, const struct srv_target *b)
 {
-	const struct srv_target *a = left, *b = right;
-
 	if (a->priority != b->priority)
 		return a->priority < b->priority ? -1 : 1;
 	return (a->weight < b->weight) - (a->weight > b->weight);
+}
+
+/* Insert a target in order.  A full list drops its least preferred target. */
+static int
+insert_target(struct srv_target targets[SRV_TARGETS_MAX], int count,
+    const struct srv_target *target)
+{
+	int i;
+
+	for (i = count; i > 0 && compare_targets(target, &targets[i - 1]) < 0;
+	    i--)
+		if (i < SRV_TARGETS_MAX)
+			targets[i] = targets[i - 1];
+	if (i < SRV_TARGETS_MAX)
+		targets[i] = *target;
+	return count < SRV_TARGETS_MAX ? count + 1 : count;
 }
 
 int
 srv_read(const unsigned char *response, size_t length,
     struct srv_target targets[SRV_TARGETS_MAX])
 {
+	struct srv_target target;
 	ns_msg message;
 	ns_rr record;
 	int i, count = 0;
 
 	if (ns_initparse(response, (int)length, &message) != 0)
 		return -EBADMSG;
-	for (i = 0; i < ns_msg_count(message, ns_s_an) &&
-	    count < SRV_TARGETS_MAX; i++) {
+	for (i = 0; i < ns_msg_count(message, ns_s_an); i++) {
 		if (ns_parserr(&message, ns_s_an, i, &record) != 0)
 			return -EBADMSG;
-		count += read_target(&message, &record, &targets[count]);
+		if (read_target(&message, &record, &target))
+			count = insert_target(targets, count, &target);
 	}
-	qsort(targets, (size_t)count, sizeof(targets[0]), compare_targets);
 	return count;
 }
 

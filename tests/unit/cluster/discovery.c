@@ -44,6 +44,27 @@ srv_records_are_sorted_by_preference(void)
 }
 
 static void
+long_srv_response_keeps_preferred_records(void)
+{
+	const unsigned char query[64] = { 0, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0,
+	    1, 'a', 0, 0, 33, 0, 1 };
+	struct name_server_record many[SRV_TARGETS_MAX + 2];
+	struct srv_target targets[SRV_TARGETS_MAX];
+	unsigned char answer[4096];
+	size_t length, i;
+
+	for (i = 0; i < SRV_TARGETS_MAX; i++)
+		many[i] = (struct name_server_record){ 20, 0, 7001, "spare" };
+	many[i++] = (struct name_server_record){ 10, 0, 7002, "first" };
+	many[i++] = (struct name_server_record){ 30, 0, 7003, "last" };
+	length = name_server_answer(query, 19, many, i, answer);
+	CU_ASSERT_EQUAL_FATAL(srv_read(answer, length, targets),
+	    SRV_TARGETS_MAX);
+	CU_ASSERT_STRING_EQUAL(targets[0].host.name, "first");
+	CU_ASSERT_STRING_EQUAL(targets[SRV_TARGETS_MAX - 1].host.name, "spare");
+}
+
+static void
 damaged_dns_response_yields_no_target(void)
 {
 	unsigned char query[64] = { 0, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0,
@@ -365,6 +386,8 @@ large_cluster_is_listed_in_full(void)
 static const struct suite_test tests[] = {
 	{ "SRV records are sorted by preference",
 	    srv_records_are_sorted_by_preference },
+	{ "a long SRV response keeps the preferred records",
+	    long_srv_response_keeps_preferred_records },
 	{ "a damaged DNS response yields no target",
 	    damaged_dns_response_yields_no_target },
 	{ "every form of seed is resolved", every_form_of_seed_resolved },
