@@ -203,6 +203,13 @@ handle_closed(uv_handle_t *handle)
 }
 
 static void
+helper_close(struct helper *helper)
+{
+	uv_close((uv_handle_t *)&helper->process, handle_closed);
+	uv_close((uv_handle_t *)&helper->output, handle_closed);
+}
+
+static void
 on_helper_exit(uv_process_t *process, int64_t status, int number)
 {
 	struct helper *helper = process->data;
@@ -219,8 +226,7 @@ on_helper_exit(uv_process_t *process, int64_t status, int number)
 		snprintf(helper->problem, sizeof(helper->problem), "mDNS: "
 		    "%s exited with status %d, signal %d", helper->words[3],
 		    (int)status, number);
-	uv_close((uv_handle_t *)process, handle_closed);
-	uv_close((uv_handle_t *)&helper->output, handle_closed);
+	helper_close(helper);
 }
 
 /* Split the output into lines.  Overlong lines are truncated. */
@@ -258,13 +264,22 @@ helper_start(struct helper *helper)
 		.file = helper->words[0], .args = (char **)helper->words,
 		.stdio_count = 2, .stdio = streams };
 	uv_loop_t *loop = helper->mdns->loop;
+	int error;
 
 	helper->length = 0;
 	helper->process.data = helper->output.data = helper;
 	uv_pipe_init(loop, &helper->output, 0);
 	helper->open += 2;
-	if (uv_spawn(loop, &helper->process, &options) != 0) {
+	error = uv_spawn(loop, &helper->process, &options);
+	if (error == UV_ENOENT) {
 		on_helper_exit(&helper->process, STATUS_ABSENT, 0);
+		return;
+	}
+	if (error != 0) {
+		snprintf(helper->problem, sizeof(helper->problem),
+		    "mDNS: cannot start %s: %s", helper->words[3],
+		    uv_strerror(error));
+		helper_close(helper);
 		return;
 	}
 	/* The helper must not keep the core's loop alive. */

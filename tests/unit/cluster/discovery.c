@@ -1,4 +1,5 @@
 /* Check node discovery through seeds, SRV records and multicast DNS. */
+#include <sys/resource.h>
 #include <sys/stat.h>
 
 #include <errno.h>
@@ -344,6 +345,28 @@ missing_avahi_reported(void)
 }
 
 static void
+failed_start_is_not_missing_avahi(void)
+{
+	struct rlimit limit, none;
+	struct mdns *mdns;
+	uv_timer_t beat;
+	uv_loop_t loop;
+	int error;
+
+	loop_begin(&loop, &beat);
+	CU_ASSERT_EQUAL_FATAL(getrlimit(RLIMIT_NOFILE, &limit), 0);
+	none = (struct rlimit){ .rlim_max = limit.rlim_max };
+	CU_ASSERT_EQUAL_FATAL(setrlimit(RLIMIT_NOFILE, &none), 0);
+	error = mdns_start(&mdns, &loop, "prod", "n1", 0);
+	CU_ASSERT_EQUAL(setrlimit(RLIMIT_NOFILE, &limit), 0);
+	CU_ASSERT_EQUAL_FATAL(error, 0);
+	CU_ASSERT_STRING_EQUAL(mdns_problem(mdns),
+	    "mDNS: cannot start avahi-browse: too many open files");
+	mdns_stop(mdns);
+	loop_end(&loop, &beat);
+}
+
+static void
 a_service_that_leaves_is_forgotten(void)
 {
 	static struct mdns_services services = { .cluster = "prod" };
@@ -397,6 +420,8 @@ static const struct suite_test tests[] = {
 	{ "a large cluster is listed in full",
 	    large_cluster_is_listed_in_full },
 	{ "missing Avahi is reported", missing_avahi_reported },
+	{ "a failed start is not taken for missing Avahi",
+	    failed_start_is_not_missing_avahi },
 	{ "a service that leaves is forgotten",
 	    a_service_that_leaves_is_forgotten },
 };
