@@ -56,13 +56,19 @@ read_environment(void)
 	    http_proxy_parse(&configured, text);
 }
 
-/* Match an address against ADDRESS[/BITS].  The entry is modified. */
+/*
+ * Match an address against ADDRESS[/BITS], or against an address as a URL has
+ * it, whatever the port.  The entry is modified.
+ */
 static bool
 is_in_network(char *entry, int family, const unsigned char *address)
 {
 	unsigned long bits = family == AF_INET ? 32 : 128, given;
 	unsigned char network[sizeof(struct in6_addr)];
 
+	if (entry[0] == '[')
+		entry++;
+	entry[strcspn(entry, family == AF_INET ? ":" : "]")] = '\0';
 	if (inet_pton(family, strsep(&entry, "/"), network) != 1)
 		return false;
 	given = entry != NULL ? strtoul(entry, NULL, 10) : bits;

@@ -27,6 +27,10 @@ exclusions_are_matched(void)
 	CU_ASSERT_TRUE(http_proxy_excludes(list, "a.home"));
 	CU_ASSERT_TRUE(http_proxy_excludes(list, "10.15.2.3"));
 	CU_ASSERT_TRUE(http_proxy_excludes(list, "fd00:0::1"));
+	CU_ASSERT_TRUE(http_proxy_excludes("10.1.2.3:8443", "10.1.2.3"));
+	CU_ASSERT_TRUE(http_proxy_excludes("[fd00::2]", "fd00::2"));
+	CU_ASSERT_TRUE(http_proxy_excludes("[fd00::2]:8443", "fd00::2"));
+	CU_ASSERT_FALSE(http_proxy_excludes("10.1.2.3:8", "10.1.2.4"));
 	CU_ASSERT_TRUE(http_proxy_excludes("*", "api.test"));
 	CU_ASSERT_FALSE(http_proxy_excludes(list, "megacorp.test"));
 	CU_ASSERT_FALSE(http_proxy_excludes(list, "10.16.0.1"));
