@@ -59,7 +59,7 @@ skip_label(const char *text)
 	if (str_has_prefix(text, "Bearer ") || str_has_prefix(text, "export "))
 		text += strcspn(text, " ");
 	text += strspn(text, BLANKS);
-	name = strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_");
+	name = strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
 	if (name > 4 && str_has_prefix(text + name - 4, "_KEY="))
 		text += name + 1;
 	return text;

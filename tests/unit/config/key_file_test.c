@@ -70,6 +70,7 @@ encodings_and_labels_are_understood(void)
 		FORM("\xef\xbb\xbfsk\r\n"), FORM("\xff\xfes\0k\0\r\0\n\0"),
 		FORM("\xfe\xff\0s\0k"), FORM("Bearer sk\n"), FORM("\"sk\" \n"),
 		FORM("export OPENAI_API_KEY='sk'\n"),
+		FORM("AI21_API_KEY=sk\n"),
 	};
 	char key[KEY_FILE_BYTES];
 
