@@ -188,12 +188,15 @@ bool
 config_is_own_router(const struct config *config, const char *url)
 {
 	const char *listen = config->router.listen;
-	const char *port = strrchr(listen, ':'), *asked;
-	char own[96], host[96], authority[128];
+	const char *port = strrchr(listen, ':');
+	char own[96], host[96], authority[128 + sizeof(":443")];
 
-	if (sscanf(url, "%*[htps]://%127[^/]", authority) != 1 ||
-	    (asked = strrchr(authority, ':')) == NULL || port == NULL ||
-	    strcmp(port, asked) != 0)
+	if (port == NULL || sscanf(url, "%*[htps]://%127[^/]", authority) != 1)
+		return false;
+	if (strchr(authority, ':') == NULL || str_has_suffix(authority, "]"))
+		str_copy(authority + strlen(authority), sizeof(":443"),
+		    str_has_prefix(url, "https:") ? ":443" : ":80");
+	if (!str_has_suffix(authority, port))
 		return false;
 	host_of(listen, own);
 	host_of(authority, host);

@@ -503,6 +503,13 @@ router_cannot_be_own_backend(void)
 	    "test:3:20: backends[0].url: \"http://localhost:11434\" is where "
 	    "drover's own router listens; allowed: another port, or another "
 	    "router.listen\n");
+	expect_warning("router: {listen: \"[::]:443\"}\n"
+	    "backends:\n"
+	    "  - {name: o, url: \"https://[::1]/v1\"}\n"
+	    "  - {name: p, url: \"http://localhost\"}\n",
+	    "test:3:20: backends[0].url: \"https://[::1]/v1\" is where "
+	    "drover's own router listens; allowed: another port, or another "
+	    "router.listen\n");
 }
 
 static void
