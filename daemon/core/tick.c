@@ -21,8 +21,11 @@
  */
 #define PROCESSES_INTERVAL_NS	INT64_C(10000000000)
 #define STORES_INTERVAL_NS	INT64_C(10000000000)
-/* Limit per call, in case a faulty writer never stops adding events. */
-#define EVENTS_MAX		1000
+/*
+ * Limit per call, in case a faulty writer never stops adding events.  It must
+ * exceed the size of a ring, so that the first sample reads all old events.
+ */
+#define EVENTS_MAX		2000
 /* The least time between two samples, as for collect.interval. */
 #define TICK_MS_MIN		100
 

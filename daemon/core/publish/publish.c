@@ -98,7 +98,9 @@ carry_events(struct publisher *publisher, const struct drover_segment *previous)
 	struct drover_event event;
 
 	while (drover_event_next(previous, &cursor, &event) == 1) {
-		if (event.time_ns > publisher->carried_ns)
+		/* Another node's clock may be ahead. */
+		if (event.time_ns > publisher->carried_ns &&
+		    strcmp(event.node, publisher->node) == 0)
 			publisher->carried_ns = event.time_ns;
 		segment_event(publisher->writer, &event);
 	}
@@ -225,6 +227,11 @@ write_tables(struct publisher *publisher, bool all)
 	uint32_t table;
 	int error;
 
+	/*
+	 * The first sample has relayed the old events of the other processes.
+	 * Further ones are new, even if the clock is set back.
+	 */
+	publisher->carried_ns = 0;
 	for (table = 0; table < DROVER_TABLES; table++) {
 		error = table_image_write(&publisher->tables[table],
 		    publisher->writer, publisher->max, all);

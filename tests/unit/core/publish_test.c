@@ -217,6 +217,36 @@ full_disk_still_publishes_rows_that_fit(void)
 	end();
 }
 
+static bool
+relay(int64_t time_ns)
+{
+	return publisher_relay(&publisher,
+	    &(struct drover_event){ .time_ns = time_ns, .kind = "gpu.xid" });
+}
+
+static void
+only_published_events_are_not_relayed(void)
+{
+	struct drover_event ahead = { .time_ns = 9000, .node = "n2" };
+
+	begin();
+	CU_ASSERT_TRUE(relay(100));
+	publisher_foreign(&publisher, &ahead);
+	/* The core restarts, and reads the other processes' events again. */
+	publisher_close(&publisher);
+	begin();
+	CU_ASSERT_FALSE(relay(100));
+	CU_ASSERT_TRUE(relay(200));
+	CU_ASSERT_EQUAL(publisher_commit(&publisher), 0);
+	/* The clock is set back. */
+	CU_ASSERT_TRUE(relay(50));
+	/* The segment is replaced by a larger one. */
+	name_nodes(NODES);
+	CU_ASSERT_EQUAL(publisher_commit(&publisher), 0);
+	CU_ASSERT_TRUE(relay(60));
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "a segment grows with any table", segment_grows_with_any_table },
 	{ "a large cluster has all of its models",
@@ -224,6 +254,8 @@ static const struct suite_test tests[] = {
 	{ "rows that do not fit are counted", rows_that_do_not_fit_counted },
 	{ "a full disk still publishes the rows that fit",
 	    full_disk_still_publishes_rows_that_fit },
+	{ "only published events are not relayed",
+	    only_published_events_are_not_relayed },
 };
 
 SUITE_MAIN("publishing", tests)
