@@ -234,6 +234,21 @@ read_events(struct feed *feed, struct drover_event *events)
 	return count;
 }
 
+/*
+ * Read all events for a KEY, which keeps the newest.  A new segment starts with
+ * old events, and a STEP would record them as if they had just occurred.
+ */
+static void
+read_backlog(struct feed *feed)
+{
+	struct drover_event event;
+
+	while (drover_event_next(feed->segment, &feed->cursor, &event) == 1) {
+		flight_image_event(&feed->now, &event);
+		flight_image_event(&feed->before, &event);
+	}
+}
+
 /* Swap the two images, after adding the new events to the older one too. */
 static void
 swap_images(struct feed *feed, const struct drover_event *events, size_t count)
@@ -287,12 +302,14 @@ feed_published(struct feed *feed)
 	    flight_image_capture(&feed->now, feed->segment,
 	    clock_ns(CLOCK_REALTIME)) != 0)
 		return;
-	count = read_events(feed, events);
 	if (!feed->known) {
+		read_backlog(feed);
 		queue_key(feed);
-		swap_images(feed, events, count);
-	} else if (queue_step(feed, events, count)) {
-		swap_images(feed, events, count);
+		swap_images(feed, NULL, 0);
+	} else {
+		count = read_events(feed, events);
+		if (queue_step(feed, events, count))
+			swap_images(feed, events, count);
 	}
 	send_waiting(feed);
 }

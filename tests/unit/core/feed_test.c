@@ -288,6 +288,27 @@ killed_recorder_receives_what_it_missed(void)
 	end();
 }
 
+/* A new core inherits more events than one record can hold. */
+static void
+old_events_are_not_recorded_again(void)
+{
+	const struct flight_image *image = &feed.before;
+	struct drover_event event;
+	uint64_t next;
+
+	begin();
+	for (int i = 1; i <= 3 * FLIGHT_EVENTS; i++)
+		publisher_event(&publisher, EVENT_NIC_UP, "nic/eth0", "up", i,
+		    &event);
+	publish();
+	CU_ASSERT_EQUAL(image->events[(image->event_count - 1) %
+	    FLIGHT_EVENTS].time_ns, event.time_ns);
+	next = feed.next;
+	feed_published(&feed);
+	CU_ASSERT_EQUAL(feed.next, next);
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "buffering without a recorder is bounded",
 	    buffering_without_recorder_bounded },
@@ -296,6 +317,8 @@ static const struct suite_test tests[] = {
 	    new_recorder_receives_everything },
 	{ "a killed recorder receives what it missed",
 	    killed_recorder_receives_what_it_missed },
+	{ "old events are not recorded again",
+	    old_events_are_not_recorded_again },
 };
 
 SUITE_MAIN("feed", tests)
