@@ -197,6 +197,14 @@ failing_percent(struct traffic *traffic, const struct backend_traffic *sums,
 	    100;
 }
 
+/* Check whether the router has restarted, or has dropped a model's route. */
+static bool
+has_lost_counts(const struct traffic *traffic,
+    const struct backend_traffic *sums)
+{
+	return sums->node[0] != '\0' && sums->sum.requests < traffic->given;
+}
+
 /*
  * Track garbled output.  The router's timestamp is used only to detect a new
  * occurrence.  A restarted router has no timestamp, which does not count as a
@@ -206,7 +214,7 @@ static void
 track_garbled_output(struct traffic *traffic,
     const struct backend_traffic *sums, int64_t now_ms)
 {
-	bool anew = sums->sum.requests < traffic->given;
+	bool anew = has_lost_counts(traffic, sums);
 
 	if (sums->node[0] == '\0')
 		return;
@@ -331,6 +339,10 @@ traffic_step(struct traffic *traffic, const struct router_reader *router,
 			.requests = { .high = NAN }, .before = sums.sum,
 			.begin = sums.sum, .begin_ms = now_ms,
 			.tried_ms = now_ms, .seen = true };
+	if (has_lost_counts(traffic, &sums)) {
+		traffic->tokens.high = traffic->requests.high = NAN;
+		traffic->before = traffic->begin = sums.sum;
+	}
 	/* Forget the failures from before the breaker closed or a restart. */
 	if ((traffic->open && sums.open_ns == 0) || excused ||
 	    status->state == DROVER_BACKEND_STATE_DOWN ||

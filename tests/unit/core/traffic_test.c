@@ -282,6 +282,25 @@ speed_excludes_waiting_and_stalls(void)
 	CU_ASSERT_EQUAL(measure(), 0);
 }
 
+/* The counters also fall when a model is deleted. */
+static void
+rates_continue_after_a_router_restart(void)
+{
+	begin();
+	strcpy(routes[1].node, "n1");
+	(void)look(1000, BACKEND_METRIC_tokens);
+	routes[0].requests = 20;
+	routes[0].tokens = 9000;
+	(void)look(1000, BACKEND_METRIC_tokens);
+	routes[0].requests = routes[0].tokens = 0;
+	(void)look(1000, BACKEND_METRIC_tokens);
+	routes[0].requests = 2;
+	routes[0].tokens = 50;
+	CU_ASSERT_EQUAL(look(1000, BACKEND_METRIC_tokens), 50);
+	CU_ASSERT_EQUAL(status.value[BACKEND_METRIC_requests], 2);
+	CU_ASSERT_EQUAL(traffic.ended, 2);
+}
+
 static const struct suite_test tests[] = {
 	{ "a long response counts as continuous progress",
 	    long_response_counts_as_continuous_progress },
@@ -303,6 +322,8 @@ static const struct suite_test tests[] = {
 	    a_restart_voids_earlier_failures },
 	{ "speed excludes waiting and stalls",
 	    speed_excludes_waiting_and_stalls },
+	{ "rates continue after a router restart",
+	    rates_continue_after_a_router_restart },
 };
 
 SUITE_MAIN("traffic", tests)
