@@ -42,6 +42,7 @@ struct scrub {
 	char			 checked[BLOB_NAME_BYTES];
 	/* That blob's record when the check began. */
 	struct scrub_record	 before;
+	bool			 absent;	/* that blob does not exist */
 	/* Remaining read budget in bytes; negative if overspent. */
 	int64_t			 credit;
 };
@@ -253,6 +254,7 @@ begin_check(struct scrub *scrub, const struct scrub_order *order)
 {
 	const char *name = NULL;
 	struct stat blobs;
+	int file;
 
 	if (next_due(scrub, order, &name) > order->now_ms || name == NULL ||
 	    !get_record(scrub->records, name, &scrub->before))
@@ -262,14 +264,15 @@ begin_check(struct scrub *scrub, const struct scrub_order *order)
 	if (!scrub->readable)
 		return false;
 	str_copy(scrub->checked, sizeof(scrub->checked), name);
-	scrub->check = blob_check_begin(store_reader_open(&scrub->store, name),
-	    name);
+	file = store_reader_open(&scrub->store, name);
+	scrub->absent = file == -ENOENT;
+	scrub->check = blob_check_begin(file, name);
 	return scrub->check != NULL;
 }
 
 /*
  * Record the verdict, unless the file changed during the check.  Returns true
- * if the blob's damaged flag has changed.
+ * if a scan is needed, because the blob is missing or its verdict has changed.
  */
 static bool
 end_check(struct scrub *scrub, enum blob_verdict verdict, int64_t now_ms)
@@ -283,14 +286,15 @@ end_check(struct scrub *scrub, enum blob_verdict verdict, int64_t now_ms)
 	    record.written_ms != scrub->before.written_ms)
 		return false;
 	record.checked_ms = now_ms;
-	if (verdict != BLOB_UNKNOWN)
+	/* A scan reports a missing file, which may return intact. */
+	if (verdict != BLOB_UNKNOWN && !scrub->absent)
 		record.damaged = verdict == BLOB_DAMAGED;
 	put_record(scrub->records, scrub->checked, &record);
 	scrub->unsaved = true;
-	return record.damaged != scrub->before.damaged;
+	return scrub->absent || record.damaged != scrub->before.damaged;
 }
 
-/* Check blobs within the budget.  Returns true if any verdict changed. */
+/* Check blobs within the budget.  Returns true if a scan is needed. */
 static bool
 check_blobs(struct scrub *scrub, const struct scrub_order *order)
 {

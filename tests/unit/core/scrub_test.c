@@ -275,6 +275,20 @@ failed_scan_keeps_records(void)
 	end();
 }
 
+static void
+file_that_returns_is_not_damaged(void)
+{
+	begin();
+	after(0, MIB);
+	CU_ASSERT_EQUAL(rename(blob(), path_of("kept", "")), 0);
+	after(DAY_MS, MIB);
+	CU_ASSERT_TRUE(says("is missing"));
+	CU_ASSERT_EQUAL(rename(path_of("kept", ""), blob()), 0);
+	after(SCRUB_DAMAGED_MS, MIB);
+	CU_ASSERT_EQUAL(report.count, 0);
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "scrubbing respects its interval and rate limit",
 	    scrubbing_respects_interval_and_rate_limit },
@@ -288,6 +302,8 @@ static const struct suite_test tests[] = {
 	{ "a size change is damage, but a removal is not",
 	    size_change_damage_but_removal_not },
 	{ "a failed scan keeps the records", failed_scan_keeps_records },
+	{ "a file that returns is not damaged",
+	    file_that_returns_is_not_damaged },
 };
 
 SUITE_MAIN("core-scrub", tests)
