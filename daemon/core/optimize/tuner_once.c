@@ -221,6 +221,7 @@ measure_free_memory(const struct tuner *tuner,
 	/* The kernel counts mapped model files as available. */
 	struct tuner_memory left = { .host = node->memory_available -
 	    fmin(get_host_bytes(backend->row), node->memory_cached) };
+	double cards = NAN;
 
 	TABLE_IMAGE_EACH(device, tuner->tables.devices) {
 		if (device->kind != DROVER_DEVICE_KIND_GPU ||
@@ -228,9 +229,14 @@ measure_free_memory(const struct tuner *tuner,
 			continue;
 		if (device->memory_kind == GPU_MEMORY_UNIFIED)
 			left.gpu = fmax(left.gpu, left.host);
+		else if (device->memory_kind == GPU_MEMORY_BORROWED)
+			left.gpu = fmax(left.gpu, device->free);
 		else
-			left.gpu += fmax(device->free, 0);
+			cards = fmax(cards, 0) + fmax(device->free, 0);
 	}
+	/* Models run on the cards, so an integrated GPU adds nothing. */
+	if (!isnan(cards))
+		left.gpu = cards;
 	return left;
 }
 

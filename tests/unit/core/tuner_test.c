@@ -479,6 +479,26 @@ the_context_is_unknown_until_each_model_was_loaded(void)
 	end_scene();
 }
 
+static void
+an_integrated_gpu_adds_no_memory_to_a_card(void)
+{
+	static struct tuner_track track = { .target = "n1/a",
+		.offer_slots = 1 };
+	const struct drover_device_row apu = { .name = "gpu/1", .node = "n1",
+		.kind = DROVER_DEVICE_KIND_GPU, .free = 8 * GIB,
+		.memory_kind = GPU_MEMORY_BORROWED };
+
+	begin_scene();
+	scene.model.memory_gpu = scene.backend.memory_gpu = 6 * GIB;
+	scene.gpu.free = GIB;
+	ASSERT_OFFER("");
+	CU_ASSERT_EQUAL(table_image_name(&devices, apu.name, &apu), 0);
+	CU_ASSERT_PTR_NOT_NULL(tuner_find_danger(tuner, &track));
+	table_image_forget(&devices, "only");
+	CU_ASSERT_PTR_NULL(tuner_find_danger(tuner, &track));
+	end_scene();
+}
+
 static const struct suite_test tests[] = {
 	{ "an offer needs a queue and a unit that can be tuned",
 	    an_offer_needs_a_queue_and_a_unit_that_can_be_tuned },
@@ -499,6 +519,8 @@ static const struct suite_test tests[] = {
 	    the_context_of_ollama_is_read_from_its_command },
 	{ "the context is unknown until each model was loaded",
 	    the_context_is_unknown_until_each_model_was_loaded },
+	{ "an integrated GPU adds no memory to a card",
+	    an_integrated_gpu_adds_no_memory_to_a_card },
 };
 
 SUITE_MAIN("core-tuner", tests)
