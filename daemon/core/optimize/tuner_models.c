@@ -158,6 +158,9 @@ tuner_largest_context(const struct tuner *tuner,
 		return NAN;
 	REPLICA_EACH_ON_BACKEND(entry, backend->indexed) {
 		replica = entry->row;
+		/* A cloud model is never loaded, and has its own context. */
+		if (replica->cloud == DROVER_FLAG_YES)
+			continue;
 		context = replica->state == DROVER_MODEL_STATE_LOADED ?
 		    replica->context : NAN;
 		for (j = 0; j < track->model_count; j++)

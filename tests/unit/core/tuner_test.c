@@ -499,6 +499,23 @@ an_integrated_gpu_adds_no_memory_to_a_card(void)
 	end_scene();
 }
 
+static void
+a_cloud_model_does_not_hide_the_context(void)
+{
+	static struct tuner_track track = { .target = "n1/a" };
+	const struct drover_model_row cloud = { .name = "big:cloud",
+		.backend = "a", .node = "n1", .cloud = DROVER_FLAG_YES,
+		.state = DROVER_MODEL_STATE_STORED };
+
+	begin_scene();
+	scene.model.context = 2048;
+	(void)get_offer();
+	healer_forget_rows(&healer);
+	CU_ASSERT_EQUAL(table_image_name(&models, cloud.name, &cloud), 0);
+	CU_ASSERT_TRUE(tuner_largest_context(tuner, &track) == 2048);
+	end_scene();
+}
+
 static const struct suite_test tests[] = {
 	{ "an offer needs a queue and a unit that can be tuned",
 	    an_offer_needs_a_queue_and_a_unit_that_can_be_tuned },
@@ -521,6 +538,8 @@ static const struct suite_test tests[] = {
 	    the_context_is_unknown_until_each_model_was_loaded },
 	{ "an integrated GPU adds no memory to a card",
 	    an_integrated_gpu_adds_no_memory_to_a_card },
+	{ "a cloud model does not hide the context",
+	    a_cloud_model_does_not_hide_the_context },
 };
 
 SUITE_MAIN("core-tuner", tests)
