@@ -19,5 +19,9 @@ void	new_entry(struct entry *entry, enum entry_kind kind);
 void	new_system_entry(struct entry *entry, enum entry_kind kind);
 /* Apply and commit the entry, and return its reply code. */
 int	apply(const struct entry *entry);
+/* Return the last entry's audit record for an object, or an empty record. */
+const struct row_audit *find_audit(const char *object);
+/* Store a copy of a row directly, without an entry. */
+void	put_row(enum row_table table, const void *row);
 
 #endif
