@@ -1,9 +1,11 @@
 /* Check what members and non-members store about the other nodes. */
+#include <errno.h>
 #include <glob.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <drover/rows.h>
@@ -13,6 +15,9 @@
 #include "store/flight_files.h"
 #include "store/history.h"
 #include "store/series.h"
+#include "store/series_header.h"
+#include "store/series_rrd.h"
+#include "tests/unit/expect.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/store/moments.h"
 #include "tests/unit/suite.h"
@@ -260,6 +265,175 @@ flight_log_shrinks_gradually(void)
 	scratch_remove(scene.directory);
 }
 
+#define HOUR_S	INT64_C(3600)
+#define EPOCH_S	(480000 * HOUR_S)	/* in 2024 */
+
+/* Create a small file with the metrics a and b, and four rows of hours. */
+static void
+create_file(const char *node, const char *object, int64_t start_s,
+    char path[PATH_MAX])
+{
+	const char *words[] = { "DS:a:GAUGE:7200:U:U", "DS:b:GAUGE:7200:U:U",
+		"RRA:AVERAGE:0.5:1:3", "RRA:AVERAGE:0.5:2:4",
+		"RRA:MAX:0.5:2:4" };
+	char diagnostic[SERIES_DIAGNOSTIC_BYTES];
+
+	snprintf(path, PATH_MAX, "%s/%s", scene.rrd, node);
+	(void)mkdir(path, 0700);
+	CU_ASSERT_EQUAL(series_path(scene.rrd, node, object, path, PATH_MAX),
+	    0);
+	CU_ASSERT_TRUE(series_rrd(&(struct series_rrd_call){ SERIES_RRD_CREATE,
+	    path, words, ARRAY_SIZE(words), HOUR_S / 2, start_s }, diagnostic));
+}
+
+/* In this hour, a has the mean "hour" and the maximum 1 more.  b is -a. */
+static void
+write_hour(const char *path, int64_t hour)
+{
+	char diagnostic[SERIES_DIAGNOSTIC_BYTES], texts[2][80];
+	const char *words[] = { texts[0], texts[1] };
+
+	for (int64_t half = 0; half < 2; half++)
+		snprintf(texts[half], sizeof(texts[half]),
+		    "%" PRId64 ":%" PRId64 ":%" PRId64,
+		    EPOCH_S + hour * HOUR_S - (1 - half) * HOUR_S / 2,
+		    hour - 1 + 2 * half, 1 - hour - 2 * half);
+	CU_ASSERT_TRUE(series_rrd(&(struct series_rrd_call){
+	    .verb = SERIES_RRD_UPDATE, .path = path, .words = words,
+	    .count = 2 }, diagnostic));
+}
+
+/* Read three hours up to "end", from a file whose newest hour is "last". */
+static void
+expect_hours(const char *path, int64_t last, int64_t end)
+{
+	double mean[3], other[3], most[3], least[3], unknown[3];
+	const struct series_hours wanted[] = { { "a", "AVERAGE", mean },
+		{ "b", "AVERAGE", other }, { "a", "MAX", most },
+		{ "a", "MIN", least }, { "c", "AVERAGE", unknown } };
+	int64_t hour = end - 2;
+
+	CU_ASSERT_EQUAL(series_hours_read(path, EPOCH_S + end * HOUR_S, 3,
+	    wanted, ARRAY_SIZE(wanted)), 0);
+	for (size_t i = 0; i < 3; i++, hour++) {
+		CU_ASSERT_TRUE(isnan(least[i]) && isnan(unknown[i]));
+		if (hour < 1 || hour > last || hour <= last - 4) {
+			CU_ASSERT_TRUE(isnan(mean[i]) && isnan(most[i]));
+			continue;
+		}
+		CU_ASSERT_DOUBLE_EQUAL(mean[i], hour, 1e-9);
+		CU_ASSERT_DOUBLE_EQUAL(other[i], -hour, 1e-9);
+		CU_ASSERT_DOUBLE_EQUAL(most[i], hour + 1, 1e-9);
+	}
+}
+
+static void
+hours_are_read_from_every_ring_position(void)
+{
+	char path[PATH_MAX];
+	struct stat status;
+	double value = 0;
+	const struct series_hours wanted = { "a", "AVERAGE", &value };
+
+	begin_scene(1, DROVER_MEMBER_KIND_VOTER);
+	create_file("n0", "node", EPOCH_S, path);
+	for (int64_t last = 1; last <= 7; last++) {
+		write_hour(path, last);
+		for (int64_t end = last - 5; end <= last + 4; end++)
+			expect_hours(path, last, end);
+	}
+	CU_ASSERT_EQUAL_FATAL(stat(path, &status), 0);
+	CU_ASSERT_EQUAL(truncate(path, status.st_size - 1), 0);
+	CU_ASSERT_EQUAL(series_hours_read(path, EPOCH_S + 7 * HOUR_S, 1,
+	    &wanted, 1), -EUCLEAN);
+	CU_ASSERT_TRUE(isnan(value));
+	CU_ASSERT_EQUAL(unlink(path), 0);
+	CU_ASSERT_EQUAL(series_hours_read(path, EPOCH_S, 1, &wanted, 1),
+	    -ENOENT);
+	end_scene();
+}
+
+static int64_t
+read_late_clock(void *context)
+{
+	(void)context;
+	return (EPOCH_S + 1000 * HOUR_S) * NS_PER_S;
+}
+
+/* The node stopped at EPOCH_S, and one other file is age_s older than that. */
+static void
+replay_starts_before_the_oldest_live_file(void)
+{
+	static const struct {
+		const char	*node;
+		int64_t		 age_s;
+		bool		 is_live;
+	} cases[] = {
+		{ "n0", -600, false },
+		{ "n0", 86399, true }, { "n0", 86400, false },
+		{ "@cluster", 86399, true }, { "@cluster", 86400, false },
+		{ "n1", 2 * SERIES_BUFFERED_S - 1, true },
+		{ "n1", 2 * SERIES_BUFFERED_S, false },
+		{ ".hidden", 600, false },
+	};
+	struct series_set *set;
+	char path[PATH_MAX];
+	int64_t since_ns;
+
+	begin_scene(1, DROVER_MEMBER_KIND_VOTER);
+	CU_ASSERT_EQUAL_FATAL(series_open(&set, &(struct series_options){
+	    .directory = scene.rrd, .node = "n0",
+	    .now_ns = read_late_clock }), 0);
+	CU_ASSERT_EQUAL(series_since(set), 0);
+	create_file("n0", "node", EPOCH_S, path);
+	since_ns = series_since(set);
+	CU_ASSERT_TRUE(since_ns < EPOCH_S * NS_PER_S &&
+	    since_ns > (EPOCH_S - HOUR_S) * NS_PER_S);
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		create_file(cases[i].node, "disk/sda", EPOCH_S - cases[i].age_s,
+		    path);
+		EXPECT(i, since_ns - series_since(set),
+		    cases[i].is_live ? cases[i].age_s * NS_PER_S : 0);
+		CU_ASSERT_EQUAL(unlink(path), 0);
+	}
+	series_close(set);
+	end_scene();
+}
+
+static void
+replay_includes_an_unfinished_batch(void)
+{
+	struct series_header header;
+	char path[PATH_MAX];
+	int64_t since_ns;
+
+	begin_scene(1, DROVER_MEMBER_KIND_VOTER);
+	create_file("n0", "node", EPOCH_S, path);
+	create_file("n0", "disk/sda", EPOCH_S - 2 * HOUR_S, path);
+	since_ns = series_since(scene.set);
+	CU_ASSERT_EQUAL_FATAL(series_header_read(path, &header), 0);
+	CU_ASSERT_EQUAL(series_header_arm(path, header.bytes_used), 0);
+	series_header_free(&header);
+	write_hour(path, -1);
+	CU_ASSERT_EQUAL(series_since(scene.set), since_ns);
+	CU_ASSERT_EQUAL(series_header_undo(path), 0);
+	write_hour(path, -1);
+	CU_ASSERT_EQUAL(series_since(scene.set), since_ns + HOUR_S * NS_PER_S);
+	end_scene();
+}
+
+static void
+automatic_log_size_is_bounded(void)
+{
+	static const uint64_t gib[][2] = {
+		{ 0, 2 }, { 8, 2 }, { 12, 3 }, { 64, 16 }, { 1024, 16 },
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(gib); i++)
+		EXPECT(i, flight_log_automatic_bytes(gib[i][0] << 30),
+		    gib[i][1] << 30);
+}
+
 static const struct suite_test tests[] = {
 	{ "a member keeps the last minute of a dead node",
 	    member_keeps_last_minute_of_dead_node },
@@ -268,6 +442,14 @@ static const struct suite_test tests[] = {
 	{ "coverage follows reports and restarts",
 	    coverage_follows_reports_and_restarts },
 	{ "the flight log shrinks gradually", flight_log_shrinks_gradually },
+	{ "hours are read from every position of the ring",
+	    hours_are_read_from_every_ring_position },
+	{ "a replay starts before the oldest live file",
+	    replay_starts_before_the_oldest_live_file },
+	{ "a replay includes an unfinished batch",
+	    replay_includes_an_unfinished_batch },
+	{ "the automatic size of the log is bounded",
+	    automatic_log_size_is_bounded },
 };
 
 SUITE_MAIN("cluster", tests)

@@ -1,4 +1,5 @@
 /* Check the series that come and go: those of models and of interfaces. */
+#include <errno.h>
 #include <glob.h>
 #include <math.h>
 #include <stdio.h>
@@ -10,7 +11,10 @@
 
 #include <drover/rows.h>
 
+#include "lib/str.h"
 #include "lib/util.h"
+#include "store/counts_file.h"
+#include "store/counts_store.h"
 #include "store/history.h"
 #include "store/series.h"
 #include "store/series_traffic.h"
@@ -239,11 +243,102 @@ refused_file_replaces_no_other(void)
 	scratch_remove(directory);
 }
 
+static void
+count_damage(void *context, int error, const char *file, const char *what)
+{
+	(void)what;
+	if (error == -EUCLEAN && str_has_prefix(file, COUNTS_DIRECTORY "/"))
+		++*(int *)context;
+}
+
+static void
+make_file(const char *path, time_t changed_s)
+{
+	CU_ASSERT_EQUAL(mknod(path, S_IFREG | 0600, 0), 0);
+	CU_ASSERT_EQUAL(utime(path, &(struct utimbuf){ changed_s, changed_s }),
+	    0);
+}
+
+/* The path is valid until the next call. */
+static const char *
+format_model_path(const char *directory, int number, enum counts_part part)
+{
+	static char path[PATH_MAX];
+	char model[16];
+
+	snprintf(model, sizeof(model), "m%d", number);
+	CU_ASSERT_EQUAL(counts_file_path(directory, model, part, path), 0);
+	return path;
+}
+
+static bool
+has_counts(const char *directory, int number, enum counts_part part)
+{
+	return access(format_model_path(directory, number, part), F_OK) == 0;
+}
+
+static void
+counts_replace_an_idle_model_and_a_damaged_file(void)
+{
+	char directory[SCRATCH_BYTES], total[PATH_MAX], path[PATH_MAX + 16];
+	struct drover_queue_row busy[] = {
+		{ .header.generation = 1, .model = "m1000", .request_rate = 2 },
+		{ .header.generation = 1, .model = "m1001", .request_rate = 2 },
+	};
+	struct series_set *set;
+	struct moments moments;
+	int64_t last_ms;
+	int damaged = 0;
+
+	scratch_make(directory, "counts");
+	snprintf(path, sizeof(path), "%s/" TRAFFIC_NODE, directory);
+	CU_ASSERT_EQUAL(mkdir(path, 0700), 0);
+	snprintf(path, sizeof(path), "%s/" COUNTS_DIRECTORY, directory);
+	CU_ASSERT_EQUAL(mkdir(path, 0700), 0);
+	CU_ASSERT_EQUAL(counts_file_path(directory, TRAFFIC_TOTAL,
+	    COUNTS_COUNTERS, total), 0);
+	make_file(total, FIRST_S);
+	/* Only m1 has been idle for a day, so only one new model fits. */
+	for (int i = 1; i <= COUNTS_MODELS_MAX; i++)
+		make_file(format_model_path(directory, i, COUNTS_COUNTERS),
+		    FIRST_S - (i == 1 ? 86400 : 86000));
+	for (int i = 0; i < COUNTS_HISTOGRAMS; i++)
+		make_file(format_model_path(directory, 1, (enum counts_part)i),
+		    FIRST_S);
+	CU_ASSERT_EQUAL_FATAL(series_open(&set, &(struct series_options){
+	    .directory = directory, .node = "n00", .devices = true,
+	    .complain = count_damage, .context = &damaged }), 0);
+	moments_begin(&moments, 9, 1, NS_PER_S);
+	moments.mild = true;
+	while (moments.step < 30) {
+		free(moments_next(&moments));
+		set_rows(&moments.now.tables[DROVER_TABLE_QUEUE], busy, 2);
+		set_rows(&moments.now.tables[DROVER_TABLE_WORKER], &worker, 1);
+		series_add_image(set, &moments.now);
+	}
+	CU_ASSERT_EQUAL(counts_store_flush(set), 0);
+	series_close(set);
+	moments_end(&moments);
+
+	CU_ASSERT_EQUAL(damaged, 1);
+	CU_ASSERT_EQUAL(counts_file_last(total, COUNTS_COUNTERS, &last_ms), 0);
+	for (int i = 0; i < COUNTS_HISTOGRAMS; i++)
+		CU_ASSERT_FALSE(has_counts(directory, 1, (enum counts_part)i));
+	for (int i = 1; i <= COUNTS_MODELS_MAX; i++)
+		CU_ASSERT_EQUAL(has_counts(directory, i, COUNTS_COUNTERS),
+		    i != 1);
+	CU_ASSERT_NOT_EQUAL(has_counts(directory, 1000, COUNTS_COUNTERS),
+	    has_counts(directory, 1001, COUNTS_COUNTERS));
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
 	{ "a refused file replaces no other", refused_file_replaces_no_other },
 	{ "a removed interface expires", removed_interface_expires },
 	{ "the routers are combined", routers_are_combined },
 	{ "files are separate and bounded", files_are_separate_and_bounded },
+	{ "counts replace an idle model and a damaged file",
+	    counts_replace_an_idle_model_and_a_damaged_file },
 };
 
 SUITE_MAIN("series_models", tests)

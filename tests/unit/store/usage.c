@@ -531,6 +531,122 @@ graph_of_errors_can_omit_those_of_clients(void)
 	stop(&a);
 }
 
+/* Return an open backup that has the node's counters. */
+static sqlite3 *
+export_counters(struct node *node)
+{
+	struct usage_db reader = { .directory = node->directory };
+	sqlite3_int64 length = 0;
+	unsigned char *bytes;
+	sqlite3 *backup;
+	void *image;
+	size_t size;
+
+	CU_ASSERT_EQUAL_FATAL(sqlite3_open(":memory:", &backup), SQLITE_OK);
+	/* The export must replace a table that an earlier restore has left. */
+	CU_ASSERT_EQUAL(sqlite3_exec(backup, "CREATE TABLE meta (a); "
+	    "CREATE TABLE " USAGE_BACKUP_TABLE " (a)", NULL, NULL, NULL), 0);
+	bytes = sqlite3_serialize(backup, "main", &length, 0);
+	size = (size_t)length;
+	image = malloc(size);
+	if (bytes == NULL || image == NULL)
+		abort();
+	memcpy(image, bytes, size);
+	sqlite3_free(bytes);
+	CU_ASSERT_TRUE(usage_db_export(&reader, &image, &size));
+	CU_ASSERT_PTR_NULL(reader.handle);
+	bytes = memcpy(sqlite3_malloc64(size), image, size);
+	free(image);
+	CU_ASSERT_EQUAL(sqlite3_deserialize(backup, "main", bytes,
+	    (sqlite3_int64)size, (sqlite3_int64)size,
+	    SQLITE_DESERIALIZE_FREEONCLOSE), SQLITE_OK);
+	CU_ASSERT_EQUAL(sqlite3_exec(backup, "SELECT a FROM meta", NULL, NULL,
+	    NULL), SQLITE_OK);
+	return backup;
+}
+
+static void
+import_counters(struct node *node, sqlite3 *backup)
+{
+	CU_ASSERT_TRUE(usage_db_commit(&node->db));
+	CU_ASSERT_TRUE(usage_db_import(&node->db, backup));
+	sqlite3_close(backup);
+	usage_db_begin(&node->db, DAY);
+}
+
+static void
+backup_restores_daily_counters_once(void)
+{
+	json_t *changes = json_pack("{s:[]}", "rows");
+	struct node a, b;
+	sqlite3 *empty;
+	char key[16];
+
+	start(&a, "a");
+	start(&b, "b");
+	/* This is more than one batch of changes. */
+	for (int i = 0; i < 1000; i++) {
+		snprintf(key, sizeof(key), "k%d", i);
+		json_array_append_new(json_object_get(changes, "rows"),
+		    json_pack("{s:i, s:s, s:i, s:s, s:i, s:s, s:i, s:i}", "day",
+		    DAY + 1, "node", "a", "run", 1, "key", key, "keyed", 1,
+		    "model", "m", "requests", 1, "output_tokens", 10));
+	}
+	json_decref(usage_db_merge(&a.db, "a", true, changes));
+	json_decref(changes);
+	add_at(&a, 5, "klast", "m", 3);
+	add(&b, DAY + 1, "k0", "m", 0);
+	CU_ASSERT_TRUE(usage_db_commit(&a.db));
+	CU_ASSERT_EQUAL_FATAL(sqlite3_open(":memory:", &empty), SQLITE_OK);
+	import_counters(&b, empty);
+	expect(&b, "node", 1, 1);
+	for (int i = 0; i < 2; i++) {
+		import_counters(&b, export_counters(&a));
+		expect(&b, "node", 2, 1004);
+		expect_tokens(&b, "k0", 20, 20);
+	}
+	/* The only minute is that of the node's own request. */
+	expect(&b, "minute", 1, 1);
+	stop(&a);
+	stop(&b);
+}
+
+static size_t
+count_changes(struct node *node, int64_t after)
+{
+	json_t *request = json_pack("{s:I, s:{}, s:{}}", "after",
+	    (json_int_t)after, "hours", "minutes");
+	json_t *changes = usage_db_changes(&node->db, request);
+	size_t count = usage_db_count_changes(changes);
+
+	json_decref(changes);
+	json_decref(request);
+	return count;
+}
+
+static void
+unknown_cursor_starts_from_the_beginning(void)
+{
+	json_t *records = json_pack("[{s:i, s:s, s:s, s:i}]", "day", DAY, "key",
+	    "k1", "model", "m", "requests", 1);
+	struct node a;
+
+	start(&a, "a");
+	add_at(&a, 5, "k1", "m", 1);
+	/* The counts include one hour and one minute. */
+	CU_ASSERT_EQUAL(count_changes(&a, 0), 3);
+	CU_ASSERT_EQUAL(count_changes(&a, a.db.sequence), 2);
+	CU_ASSERT_EQUAL(count_changes(&a, a.db.sequence + 1), 3);
+
+	/* The name of a spool file can be reused once it is forgotten. */
+	usage_db_add(&a.db, "file", records);
+	usage_db_forget_files(&a.db);
+	usage_db_add(&a.db, "file", records);
+	expect(&a, "node", 1, 3);
+	json_decref(records);
+	stop(&a);
+}
+
 static const struct suite_test tests[] = {
 	{ "a graph of errors can omit those of clients",
 	    graph_of_errors_can_omit_those_of_clients },
@@ -551,6 +667,10 @@ static const struct suite_test tests[] = {
 	{ "old days expire", old_days_expire },
 	{ "counters can be added, and damage is set aside",
 	    counters_can_be_added_and_damage_is_set_aside },
+	{ "a backup restores the daily counters once",
+	    backup_restores_daily_counters_once },
+	{ "an unknown cursor starts from the beginning",
+	    unknown_cursor_starts_from_the_beginning },
 };
 
 SUITE_MAIN("store-usage", tests)

@@ -7,9 +7,11 @@
 #include <string.h>
 
 #include "detect/fault.h"
+#include "lib/util.h"
 #include "rules/reply.h"
 #include "store/releases.h"
 #include "store/state_sql.h"
+#include "tests/unit/expect.h"
 #include "tests/unit/store/backup.h"
 #include "tests/unit/store/place.h"
 #include "tests/unit/suite.h"
@@ -435,6 +437,96 @@ format_stays_while_no_audit_record_expires(void)
 	sqlite3_close(db);
 }
 
+/* The levels and formats are those that CHANGELOG.md gives. */
+static void
+needed_release_supports_level_and_format(void)
+{
+	static const struct {
+		int64_t		 level, format;
+		const char	*release;
+	} cases[] = {
+		{ 4, 6, "0.1.0" }, { 8, 7, "0.4.0" }, { 14, 9, "0.4.0" },
+		{ 15, 7, "0.4.1" }, { 16, 9, "0.4.2" }, { 17, 7, "0.5.0" },
+		{ 16, 10, "0.5.0" }, { 18, 10, "0.6.0" }, { 17, 11, "0.6.0" },
+		{ 19, 12, "0.7.0" }, { 20, 12, "0.9.0" }, { 21, 12, "0.10.0" },
+		{ 20, 13, "0.10.0" }, { FEATURE_NEWEST + 1, 6, "none" },
+		{ 4, STATE_VERSION_NEWEST + 1, "none" },
+	};
+	const char *release;
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		release = release_needed(cases[i].level, cases[i].format);
+		EXPECT_TEXT(i, release == NULL ? "none" : release,
+		    cases[i].release);
+	}
+}
+
+static void
+expect_peek_error(const char *name, int error, int64_t expected_format)
+{
+	struct cluster_state *state = run.shared;
+	int64_t format = -1;
+
+	CU_ASSERT_EQUAL(state_peek(place_of(name), &state, &format), error);
+	CU_ASSERT_PTR_NULL(state);
+	CU_ASSERT_EQUAL(format, expected_format);
+}
+
+static void
+peek_reads_a_file_without_changing_it(void)
+{
+	struct cluster_state *state;
+	sqlite3 *db = NULL;
+	int64_t format;
+
+	begin(71);
+	register_node("n1");
+	CU_ASSERT_EQUAL(back_up(run.state, place_of("backup")), 0);
+	CU_ASSERT_EQUAL_FATAL(sqlite3_open(place_of("backup"), &db), SQLITE_OK);
+	make_old(db);
+	CU_ASSERT_EQUAL_FATAL(state_peek(place_of("backup"), &state, &format),
+	    0);
+	CU_ASSERT_EQUAL(format, 4);
+	CU_ASSERT_TRUE(state_equal(state, run.shared));
+	state_drop(state);
+	CU_ASSERT_EQUAL(sql_number(db, "PRAGMA user_version", &format), 0);
+	CU_ASSERT_EQUAL(format, 4);
+
+	CU_ASSERT_EQUAL_FATAL(state_peek(place_of("state"), &state, &format),
+	    0);
+	CU_ASSERT_EQUAL(format, STATE_VERSION);
+	CU_ASSERT_TRUE(state_equal(state, run.shared));
+	state_drop(state);
+
+	CU_ASSERT_EQUAL(sql_run(db, "PRAGMA user_version = 99"), 0);
+	sqlite3_close(db);
+	expect_peek_error("backup", -ENOTSUP, 99);
+	expect_peek_error("missing", -ENOENT, 0);
+	run_end(&run);
+}
+
+static void
+log_base_is_known_after_the_first_entry(void)
+{
+	int64_t base = -1;
+
+	begin(72);
+	run_end(&run);
+	CU_ASSERT_EQUAL(state_log_base(place_of("missing"), &base), -ENOENT);
+	CU_ASSERT_EQUAL(base, 0);
+	CU_ASSERT_EQUAL(state_log_base(place_of("state"), &base), -ENODATA);
+	CU_ASSERT_EQUAL_FATAL(run_begin(&run, place_of("state"), 72), 0);
+	register_node("n1");
+	register_node("n2");
+	CU_ASSERT_EQUAL(back_up(run.state, place_of("backup")), 0);
+	CU_ASSERT_EQUAL(state_rebase(run.state), 0);
+	run_end(&run);
+	CU_ASSERT_EQUAL(state_log_base(place_of("state"), &base), 0);
+	CU_ASSERT_EQUAL(base, 2);
+	CU_ASSERT_EQUAL(state_log_base(place_of("backup"), &base), 0);
+	CU_ASSERT_EQUAL(base, 0);
+}
+
 static const struct suite_test tests[] = {
 	{ "an older state is migrated from any source",
 	    older_state_migrated_from_any_source },
@@ -454,6 +546,12 @@ static const struct suite_test tests[] = {
 	{ "a callback can cancel a restore", callback_can_cancel_restore },
 	{ "the format stays while no audit record expires",
 	    format_stays_while_no_audit_record_expires },
+	{ "the needed release supports the level and the format",
+	    needed_release_supports_level_and_format },
+	{ "a peek reads a file without changing it",
+	    peek_reads_a_file_without_changing_it },
+	{ "the log base is known after the first entry",
+	    log_base_is_known_after_the_first_entry },
 };
 
 SUITE_MAIN("store-versions", tests)
