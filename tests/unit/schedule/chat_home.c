@@ -1,10 +1,15 @@
-/* Tests that routers agree on the backend that has cached a chat. */
+/*
+ * Tests that routers agree on the backend that has cached a chat, and that
+ * active_tokens keeps its chats within the cache.
+ */
 #include <string.h>
 
+#include "../expect.h"
 #include "../suite.h"
 #include "bed.h"
 #include "lib/hash.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "schedule/chat_home.h"
 
 #define CHATS	20
@@ -146,6 +151,101 @@ invented_histories_cause_few_lookups(void)
 	bed_free(&bed);
 }
 
+/* Submit a turn with this many prompt tokens. */
+static enum ticket_state
+ask_turn(struct bed *bed, struct ticket *ticket, uint64_t chat,
+    uint32_t replies, uint32_t tokens)
+{
+	*ticket = turn_of(chat, replies);
+	ticket->prompt_tokens = tokens;
+	return bed_ask(bed, ticket);
+}
+
+/* Start a conversation of 600 tokens, on a backend that allows 1,000. */
+static void
+make_busy(struct bed *bed, struct ticket *running)
+{
+	bed_make(bed, 1);
+	bed->backends[0].slots = 8;
+	bed->rule.policy = SCHEDULE_LEAST_LOADED;
+	bed->rule.active_tokens = 1000;
+	bed_take(bed);
+	CU_ASSERT_EQUAL(ask_turn(bed, running, 0, 0, 600), TICKET_RUNS);
+}
+
+static void
+a_conversation_waits_until_it_fits(void)
+{
+	static const struct {
+		/* An earlier turn of chat 1 ended pause_ms ago. */
+		uint32_t		earlier_tokens;
+		int64_t			pause_ms;
+		uint32_t		chat, tokens;
+		enum ticket_state	state;
+	} cases[] = {
+		{ 0, 0, 2, 400, TICKET_RUNS },
+		{ 0, 0, 2, 401, TICKET_WAITS },
+		/* A paused conversation counts, but its weight decays. */
+		{ 300, 0, 2, 100, TICKET_RUNS },
+		{ 300, 0, 2, 101, TICKET_WAITS },
+		{ 300, 4000, 2, 289, TICKET_RUNS },
+		{ 300, 4000, 2, 290, TICKET_WAITS },
+		/* An active one may exceed the limit by a fifth. */
+		{ 300, 0, 1, 599, TICKET_RUNS },
+		{ 300, 0, 1, 601, TICKET_WAITS },
+		{ 300, 29999, 1, 599, TICKET_RUNS },
+		{ 300, 30000, 1, 599, TICKET_WAITS },
+	};
+	struct ticket running, turn;
+	struct bed bed;
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		make_busy(&bed, &running);
+		if (cases[i].earlier_tokens != 0) {
+			EXPECT(i, ask_turn(&bed, &turn, 1, 0,
+			    cases[i].earlier_tokens), TICKET_RUNS);
+			(void)bed_end(&bed, &turn, TICKET_DONE, false);
+		}
+		bed.now_ms += cases[i].pause_ms;
+		ticket_goes_on(bed.schedule, &running, bed.now_ms);
+		EXPECT(i, ask_turn(&bed, &turn, cases[i].chat,
+		    cases[i].chat == 1, cases[i].tokens), cases[i].state);
+		bed_free(&bed);
+	}
+}
+
+static void
+the_wait_of_a_conversation_is_limited(void)
+{
+	static const int64_t queue_and_wait_ms[][2] = {
+		{ 30000, 15000 }, { 600000, 60000 },
+	};
+	struct ticket running, turn;
+	struct bed bed;
+	int64_t due_ms;
+
+	for (size_t i = 0; i < ARRAY_SIZE(queue_and_wait_ms); i++) {
+		make_busy(&bed, &running);
+		bed.options.queue_ms = queue_and_wait_ms[i][0];
+		bed_take(&bed);
+		EXPECT(i, ask_turn(&bed, &turn, 1, 0, 500), TICKET_WAITS);
+		due_ms = bed.now_ms + queue_and_wait_ms[i][1];
+		do {
+			bed.now_ms += 100;
+			ticket_goes_on(bed.schedule, &running, bed.now_ms);
+		} while (schedule_next(bed.schedule, bed.now_ms) == NULL &&
+		    bed.now_ms <= due_ms);
+		EXPECT(i, bed.now_ms, due_ms);
+		EXPECT(i, turn.state, TICKET_RUNS);
+		bed_free(&bed);
+	}
+	make_busy(&bed, &running);
+	turn = turn_of(1, 0);
+	turn.class = SCHEDULE_URGENT;
+	CU_ASSERT_EQUAL(bed_ask(&bed, &turn), TICKET_RUNS);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
 	{ "a missed turn follows the record",
 	    a_missed_turn_follows_the_record },
@@ -154,6 +254,10 @@ static const struct suite_test tests[] = {
 	    a_lookup_needs_a_missed_turn_and_a_choice },
 	{ "invented histories cause few lookups",
 	    invented_histories_cause_few_lookups },
+	{ "a conversation waits until it fits",
+	    a_conversation_waits_until_it_fits },
+	{ "the wait of a conversation is limited",
+	    the_wait_of_a_conversation_is_limited },
 };
 
 SUITE_MAIN("chat_home", tests)

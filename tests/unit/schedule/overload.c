@@ -112,6 +112,80 @@ request_behind_blocked_ones_starts(void)
 	bed_free(&bed);
 }
 
+static void
+expect_prospect(struct bed *bed, bool is_free, unsigned int waiting)
+{
+	struct ticket ticket = bed_ticket();
+	struct prospect prospect = prospect_of(bed->schedule, &ticket,
+	    bed->now_ms);
+
+	CU_ASSERT_TRUE(prospect.known && prospect.available);
+	CU_ASSERT_TRUE(prospect.healthy && prospect.suits);
+	CU_ASSERT_EQUAL(prospect.free, is_free);
+	CU_ASSERT_EQUAL(prospect.waiting, waiting);
+	CU_ASSERT_EQUAL(prospect.slots, 2);
+}
+
+static void
+queue_is_ranked_and_predicted(void)
+{
+	struct prospect prospect;
+	struct bed bed;
+
+	bed_make(&bed, 1);
+	bed.rule.policy = SCHEDULE_LEAST_LOADED;
+	bed_take(&bed);
+	for (unsigned int i = 0; i < 5; i++) {
+		tickets[i] = bed_ticket();
+		if (i == 4)
+			tickets[i].class = SCHEDULE_URGENT;
+		(void)bed_ask(&bed, &tickets[i]);
+		expect_prospect(&bed, i == 0, i < 2 ? 0 : i - 1);
+	}
+	schedule_rank(bed.schedule);
+	CU_ASSERT_EQUAL(tickets[4].result.ahead, 0);
+	CU_ASSERT_EQUAL(tickets[2].result.ahead, 1);
+	CU_ASSERT_EQUAL(tickets[3].result.ahead, 2);
+	tickets[5] = bed_ticket();
+	tickets[5].model = "unknown";
+	prospect = prospect_of(bed.schedule, &tickets[5], bed.now_ms);
+	CU_ASSERT_FALSE(prospect.known || prospect.available || prospect.free);
+	CU_ASSERT_EQUAL(prospect.slots, 1);
+	bed_free(&bed);
+}
+
+static void
+latency_rows_list_routes_and_then_queues(void)
+{
+	static const struct {
+		const char	*backend, *measure;
+	} rows[] = { { "a", "ttft" }, { "a", "tpot" }, { "", "wait" } };
+	struct schedule_latency latency;
+	struct ticket ticket = bed_ticket();
+	struct bed bed;
+
+	bed_make(&bed, 1);
+	CU_ASSERT_EQUAL(ticket_progress_ms(&ticket), 0);
+	CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &ticket), TICKET_RUNS);
+	ticket.report.awaits_token = true;
+	ticket_began(bed.schedule, &ticket, bed.now_ms + 10);
+	CU_ASSERT_EQUAL(ticket_progress_ms(&ticket), bed.now_ms + 10);
+	ticket_first_token(bed.schedule, &ticket, bed.now_ms + 250);
+	ticket_first_token(bed.schedule, &ticket, bed.now_ms + 300);
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		CU_ASSERT_FATAL(schedule_latency(bed.schedule, i, &latency));
+		CU_ASSERT_STRING_EQUAL(latency.model, "tiny:latest");
+		CU_ASSERT_STRING_EQUAL(latency.backend, rows[i].backend);
+		CU_ASSERT_STRING_EQUAL(latency.measure, rows[i].measure);
+		CU_ASSERT_EQUAL(latency.histogram.all, i != 1);
+		if (i == 0)
+			CU_ASSERT_DOUBLE_EQUAL(latency.histogram.sum_ms, 250,
+			    0);
+	}
+	CU_ASSERT_FALSE(schedule_latency(bed.schedule, 3, &latency));
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
 	{ "only the excess is refused, and early", excess_is_refused_early },
 	{ "a fixed number of clients is not refused",
@@ -120,6 +194,9 @@ static const struct suite_test tests[] = {
 	    batch_class_keeps_its_queue_time },
 	{ "a request behind many blocked ones starts",
 	    request_behind_blocked_ones_starts },
+	{ "a queue is ranked and predicted", queue_is_ranked_and_predicted },
+	{ "the latency rows list routes and then queues",
+	    latency_rows_list_routes_and_then_queues },
 };
 
 SUITE_MAIN("schedule overload", tests)
