@@ -116,6 +116,22 @@ add_address(struct examination *exam)
 	return clue;
 }
 
+/* Return true if a port that is published at an address serves the URL. */
+static bool
+serves_url(const char *address, const char *text)
+{
+	struct http_url url;
+
+	if (address[0] == '\0' || strcmp(address, "0.0.0.0") == 0)
+		return true;
+	if (http_url_parse(&url, text) != 0)
+		return false;
+	if (strcmp(url.host, "localhost") == 0)
+		return strcmp(address, "127.0.0.1") == 0 ||
+		    strcmp(address, "::1") == 0;
+	return strcmp(address, url.host) == 0;
+}
+
 /* Return the port in the container that a host port leads to, or 0. */
 static uint16_t
 find_published_port(const struct examination *exam, uint16_t port, char *others,
@@ -130,8 +146,7 @@ find_published_port(const struct examination *exam, uint16_t port, char *others,
 		json_array_foreach(bindings, i, binding) {
 			host = json_get_text(binding, "HostIp");
 			if (atoi(json_get_text(binding, "HostPort")) == port &&
-			    (host[0] == '\0' || strcmp(host, "0.0.0.0") == 0 ||
-			    strstr(exam->backend->url, host) != NULL))
+			    serves_url(host, exam->backend->url))
 				return (uint16_t)atoi(inside);
 			if (others[0] == '\0')
 				clue_append(others, size, "%s:%s", host,
