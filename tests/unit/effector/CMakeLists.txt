@@ -26,3 +26,16 @@ target_link_options(test-effector-dead-server PRIVATE
 drover_unit_test(effector-model SOURCES model.c LIBS drover-effector-room)
 target_link_options(test-effector-model PRIVATE
 	-Wl,--wrap=ask -Wl,--wrap=ask_with -Wl,--wrap=nanosleep)
+# These files share one program, which simulates the host; see host/host.h.
+drover_unit_test(effector-host SOURCES host/failure.c host/family.c
+	host/files.c host/history.c host/host.c host/network.c host/owners.c
+	host/records.c host/resources.c host/stores.c host/tuning.c
+	host/units.c LIBS drover-effector-room)
+foreach(function ask ask_delete ask_unload ask_with backend_restart
+	builtin_copy_table builtin_pull builtin_report clock_gettime connect
+	container_describe container_find container_read_log file_read_line
+	file_read_text fstatvfs getpwuid netns_of_process occupant_find
+	occupant_find_holder path_examine poll sched_getaffinity setmntent
+	spawn_program spawn_wait usleep)
+	target_link_options(test-effector-host PRIVATE -Wl,--wrap=${function})
+endforeach()

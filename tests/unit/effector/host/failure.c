@@ -1,0 +1,297 @@
+/* Test the clues from the owner, the last exit, errors and requests. */
+#include <signal.h>
+
+#include "tests/unit/effector/host/host.h"
+
+#define RUNNING		DROVER_OWNER_STATE_RUNNING
+#define STARTING	DROVER_OWNER_STATE_STARTING
+#define STOPPED		DROVER_OWNER_STATE_STOPPED
+#define MEMORY_ADVICE	"reduce the context size or the number of slots, " \
+	"or give the server more memory"
+#define MEMORY_TOPICS	(TOPIC(MEMORY_LIMIT) | TOPIC(SIZE) | TOPIC(STORE))
+#define FILES_ADVICE	"raise the server's limit on open files"
+
+struct failure_case {
+	const char		*unit, *container, *message, *error, *problem;
+	enum drover_owner_state	 state;
+	struct exit_record	 exit;
+	bool			 runs, down, at_startup, missing;
+	struct clue		 clue;
+};
+
+static void
+prepare(const struct failure_case *row)
+{
+	host_reset();
+	if (row->runs)
+		(void)host_spawn_server(NULL);
+	exam.unit = host_json(row->unit);
+	exam.container = host_json(row->container);
+	exam.owner_state = row->state;
+	exam.owner_is_missing = row->missing;
+	exam.exit = row->exit;
+	exam.log_is_from_startup = row->at_startup;
+	if (row->down)
+		exam.complaint.state = DROVER_BACKEND_STATE_DOWN;
+	if (row->error != NULL)
+		exam.complaint.error = row->error;
+	if (row->problem != NULL)
+		APPEND(exam.owner_problem, "%s", row->problem);
+	if (row->message != NULL)
+		APPEND(exam.message, "%s", row->message);
+	exam.message_kind = message_classify(exam.message);
+}
+
+static void
+owner_explains_absent_server(void)
+{
+	static const struct failure_case cases[] = {
+		{ .missing = true, .clue = CLUE(MISSING, CERTAIN, false, 0,
+		    "s.service does not exist", "create it again") },
+		{ .missing = true, .runs = true },
+		{ .problem = "no response", .clue = CLUE(STOPPED, LIKELY, false,
+		    0, "the container engine is unavailable: no response",
+		    "start the container engine") },
+		{ .unit = "{'LoadState':'masked'}", .clue = CLUE(START, CERTAIN,
+		    true, 0, "systemd cannot start s.service, whose unit file "
+		    "is masked", "run systemctl unmask s.service") },
+		{ .unit = "{'LoadState':'bad-setting'}", .clue = CLUE(START,
+		    CERTAIN, true, 0, "systemd cannot start s.service, whose "
+		    "unit file is invalid", "run systemctl status s.service") },
+		{ .unit = "{'LoadState':'loaded'}", .state = STOPPED,
+		    .clue = CLUE(STOPPED, LIKELY, false, 0, "s.service was "
+		    "stopped through systemd, and has not been started again",
+		    "run systemctl start s.service") },
+		{ .unit = "{}", .state = STARTING },
+		{ .unit = "{}", .state = STOPPED, .exit.count = 1 },
+		{ .unit = "{}", .state = STOPPED, .message = "failed" },
+		{ .container = "{}", .state = STOPPED },
+	};
+	static const struct clue unknown = CLUE(UNKNOWN, CONTEXT, false, 0,
+	    "no unit, container or log of the server is known", "");
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		prepare(&cases[i]);
+		CU_ASSERT_TRUE(check_owner(&exam));
+		EXPECT_CLUE(&cases[i].clue);
+	}
+	exam.owner.kind = DROVER_REPAIR_UNKNOWN;
+	CU_ASSERT_FALSE(check_owner(&exam));
+	EXPECT_CLUE(&unknown);
+	exam.has_log = true;
+	CU_ASSERT_FALSE(check_owner(&exam));
+	CU_ASSERT_EQUAL(exam.clue_count, 0);
+}
+
+static void
+run_failures(const struct failure_case *cases, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		prepare(&cases[i]);
+		exam.has_log = cases[i].message != NULL;
+		CU_ASSERT_EQUAL(check_failure(&exam), exam.has_log ||
+		    cases[i].error != NULL);
+		EXPECT_CLUE(&cases[i].clue);
+	}
+}
+
+static void
+exit_is_described(void)
+{
+	static const struct failure_case cases[] = {
+		{ .down = true },
+		{ .exit = { .count = 1 }, .at_startup = true,
+		    .clue = CLUE(EXIT, LIKELY, false, TOPICS_ANY,
+		    "s.service exited with status 0", "") },
+		{ .exit = { .count = 1, .status = -1 }, .clue = CLUE(EXIT,
+		    LIKELY, false, TOPICS_ANY, "s.service exited", "") },
+		{ .exit = { .count = 1, .status = 1 }, .at_startup = true,
+		    .state = STARTING, .clue = CLUE(START, LIKELY, false,
+		    TOPICS_ANY, "s.service exited with status 1", "") },
+		{ .exit = { .count = 2 }, .at_startup = true, .state = STARTING,
+		    .clue = CLUE(START, LIKELY, true, TOPICS_ANY,
+		    "s.service keeps exiting with status 0", "") },
+		{ .exit = { .count = 2 }, .at_startup = true, .state = RUNNING,
+		    .clue = CLUE(START, LIKELY, false, TOPICS_ANY,
+		    "s.service keeps exiting with status 0", "") },
+		{ .exit = { .count = 2, .status = 203 }, .state = STARTING,
+		    .clue = CLUE(EXIT, LIKELY, false, TOPICS_ANY,
+		    "s.service keeps exiting with status 203", "") },
+		{ .unit = "{}", .exit = { .count = 1, .status = 217 },
+		    .clue = CLUE(EXIT, LIKELY, false, TOPIC(USER), "s.service "
+		    "exited with status 217, because systemd cannot find its "
+		    "user", "check User in its unit") },
+		{ .exit = { .count = 1, .signal = SIGABRT,
+		    .result = "watchdog" }, .clue = CLUE(EXIT, LIKELY, false,
+		    TOPICS_ANY, "s.service was terminated by systemd's "
+		    "watchdog", "remove WatchdogSec from its unit") },
+		{ .exit = { .count = 2, .signal = SIGILL }, .clue = CLUE(EXIT,
+		    LIKELY, false, TOPIC(PROGRAM), "s.service keeps being "
+		    "killed by signal 4 (Illegal instruction)",
+		    "install a build that suits this CPU") },
+		{ .exit = { .count = 1, .signal = SIGILL },
+		    .message = "too many open files",
+		    .unit = "{'LimitNOFILESoft':'64'}", .clue = CLUE(FILES,
+		    STRONG, false, TOPIC(FILE_LIMIT), "s.service was killed by "
+		    "signal 4 (Illegal instruction): \"too many open files\"; "
+		    "it may open 64 files", FILES_ADVICE) },
+		{ .down = true, .message = "input/output error",
+		    .clue = CLUE(EXIT, STRONG, false, TOPIC(STORE), "s.service "
+		    "is not running; its last error was \"input/output error\"",
+		    "check the disk and the kernel log") },
+		{ .container = "{}", .state = STOPPED, .exit = { .count = 1,
+		    .signal = SIGTERM }, .clue = CLUE(STOPPED, LIKELY, false, 0,
+		    "s.service was killed by signal 15 (Terminated), which "
+		    "suggests a requested stop", "start the container") },
+		{ .container = "{}", .state = STOPPED, .exit = { .count = 2 },
+		    .clue = CLUE(EXIT, LIKELY, false, TOPICS_ANY,
+		    "s.service keeps exiting with status 0", "") },
+		{ .container = "{}", .state = STOPPED, .exit = { .count = 1 },
+		    .message = "oops", .clue = CLUE(EXIT, LIKELY, false,
+		    TOPICS_ANY, "s.service exited with status 0: \"oops\"",
+		    "") },
+		{ .exit = { .count = 1, .result = "oom-kill" },
+		    .unit = "{'MemoryMax':'1610612736'}", .clue = CLUE(MEMORY,
+		    CERTAIN, false, MEMORY_TOPICS, "s.service ran out of "
+		    "memory, and the kernel killed it; its memory is limited "
+		    "to 1.5 GiB", MEMORY_ADVICE) },
+		{ .exit.result = "oom-kill", .clue = CLUE(MEMORY, CERTAIN,
+		    false, MEMORY_TOPICS, "s.service ran out of memory, and "
+		    "the kernel killed one of its processes", MEMORY_ADVICE) },
+	};
+
+	run_failures(cases, ARRAY_SIZE(cases));
+}
+
+static void
+errors_of_running_server_are_quoted(void)
+{
+	static const struct failure_case cases[] = {
+		{ .error = "oops", .message = "runner: oops, twice",
+		    .clue = CLUE(ERROR, LIKELY, false, TOPICS_ANY,
+		    "requests fail with \"oops, twice\"", "") },
+		{ .error = "oops", .message = "out of memory",
+		    .unit = "{'LimitAS':'2684354560'}", .clue = CLUE(MEMORY,
+		    STRONG, false, MEMORY_TOPICS | TOPIC(GPU), "requests fail "
+		    "with \"oops\", and the log says \"out of memory\"; its "
+		    "address space is limited to 2.5 GiB", MEMORY_ADVICE) },
+		{ .error = "too many open files", .message = "out of memory",
+		    .clue = CLUE(FILES, STRONG, false, TOPIC(FILE_LIMIT),
+		    "requests fail with \"too many open files\"",
+		    FILES_ADVICE) },
+		{ .message = "sha256-0123456789abc or sha256-0123456789ab!",
+		    .clue = CLUE(ERROR, CONTEXT, false, 0, "the log says "
+		    "\"sha256-0123456789ab... or sha256-0123456789ab!\"", "") },
+		{ .message = "permission denied", .clue = CLUE(ERROR, CONTEXT,
+		    false, 0, "the log says \"permission denied\"", "") },
+		{ .message = "no space left", .clue = CLUE(SPACE, LIKELY, false,
+		    TOPIC(STORE), "the log says \"no space left\"",
+		    "free some disk space") },
+		{ .message = "too many open files",
+		    .unit = "{'LimitNOFILESoft':'4096'}", .clue = CLUE(FILES,
+		    LIKELY, false, TOPIC(FILE_LIMIT),
+		    "the log says \"too many open files\"", FILES_ADVICE) },
+		{ .message = "bad_alloc", .clue = CLUE(MEMORY, LIKELY, false,
+		    MEMORY_TOPICS | TOPIC(GPU), "the log says \"bad_alloc\"",
+		    MEMORY_ADVICE) },
+		{ .message = "thread creation failed",
+		    .unit = "{'TasksMax':'20','LimitNPROC':'30'}",
+		    .clue = CLUE(TASKS, LIKELY, false, TOPIC(TASK_LIMIT) |
+		    TOPIC(MEMORY_LIMIT), "the log says \"thread creation "
+		    "failed\"; it may have 20 processes and threads",
+		    "raise the server's limit on processes and threads") },
+	};
+
+	run_failures(cases, ARRAY_SIZE(cases));
+}
+
+static void
+stall_differs_from_rejection(void)
+{
+	static const struct {
+		enum fault_class class;
+		const char	*error;
+		int		 exits;
+		bool		 stalled;
+	} cases[] = {
+		{ FAULT_BACKEND_STUCK, "", 0, true },
+		{ FAULT_BACKEND_STUCK, "", 1, false },
+		{ FAULT_BACKEND_EMPTY, "", 0, false },
+		{ FAULT_BACKEND_BADOUTPUT, "", 0, false },
+		{ FAULT_MODEL_MISSING, "", 0, false },
+		{ FAULT_MODEL_OFFGPU, "", 0, false },
+		{ FAULT_MODEL_FAILING, "oops", 0, false },
+		{ FAULT_MODEL_FAILING, "load Timed out", 0, true },
+		{ FAULT_MODEL_FAILING, "Gateway Timeout", 0, true },
+		{ FAULT_MODEL_FAILING, "context deadline exceeded", 0, true },
+	};
+
+	host_reset();
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		exam.complaint.class = cases[i].class;
+		exam.complaint.error = cases[i].error;
+		exam.exit.count = cases[i].exits;
+		CU_ASSERT_EQUAL(examine_is_stalled(&exam), cases[i].stalled);
+	}
+}
+
+#define OLDEST(WEIGHT, text)						\
+	CLUE(REQUEST, WEIGHT, false, 0, text, "stop that client and limit " \
+	    "the length of its responses, or give the server more slots")
+#define OCCUPIES	"a long request occupies the server: the oldest, " \
+	"r1 from bob, has run for 15 s"
+
+static void
+long_request_is_blamed_only_if_server_works(void)
+{
+	static const struct {
+		enum fault_class class;
+		int		 seconds, tokens, waiting;
+		double		 cpus;
+		struct clue	 clue;
+	} cases[] = {
+		{ FAULT_CAP_SATURATED, 14, 1, 3, 1, NO_CLUE },
+		{ FAULT_CAP_SATURATED, 14, 0, 4, 0.24, NO_CLUE },
+		{ FAULT_CAP_SATURATED, 14, 1, 4, 0, CLUE(OVERLOAD, LIKELY,
+		    false, 0, "the server is working, but more requests are "
+		    "waiting than it can serve",
+		    "add slots or replicas, or limit the clients") },
+		{ FAULT_CAP_SATURATED, 15, 0, 0, 0.25,
+		    OLDEST(LIKELY, OCCUPIES) },
+		{ FAULT_REQUESTS_FAILING, 15, 1, 0, 0.24,
+		    OLDEST(LIKELY, OCCUPIES " and generated 1 tokens") },
+		{ FAULT_REQUESTS_FAILING, 15, 9, 0, 0.25,
+		    OLDEST(STRONG, OCCUPIES " and generated 9 tokens") },
+		{ FAULT_BACKEND_SLOW, 15, 9, 4, 1, OLDEST(CONTEXT, "the oldest "
+		    "request, r1 from bob, has run for 15 s and generated 9 "
+		    "tokens") },
+	};
+
+	host_reset();
+	CU_ASSERT_FALSE(check_requests(&exam));
+	(void)host_spawn_server(NULL);
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		exam.complaint = (struct complaint){ .class = cases[i].class,
+			.error = "", .request = "r1", .caller = "bob",
+			.request_s = cases[i].seconds,
+			.request_tokens = cases[i].tokens,
+			.waiting = cases[i].waiting };
+		exam.cpus_used = cases[i].cpus;
+		CU_ASSERT_TRUE(check_requests(&exam));
+		EXPECT_CLUE(&cases[i].clue);
+	}
+	exam.complaint.error = "oops";
+	CU_ASSERT_FALSE(check_requests(&exam));
+}
+
+const struct suite_test failure_tests[] = {
+	{ "the owner explains an absent server", owner_explains_absent_server },
+	{ "an exit is described", exit_is_described },
+	{ "the errors of a running server are quoted",
+	    errors_of_running_server_are_quoted },
+	{ "a stall is distinguished from a rejection",
+	    stall_differs_from_rejection },
+	{ "a long request is blamed only if the server works",
+	    long_request_is_blamed_only_if_server_works },
+	{ NULL, NULL }
+};
