@@ -16,6 +16,8 @@ struct pass_call {
 	size_t		 length;
 	uint64_t	 until_ms;	/* retry deadline, in loop time */
 	enum reply	 reply;		/* why the last attempt failed */
+	/* An attempt may have performed the action. */
+	bool		 unconfirmed;
 	/* For pass_to(): the refusal to send if there is no response. */
 	enum reply	 refusal;
 	/* Detail of the refusal; if NULL, "reply" is used. */
@@ -156,6 +158,12 @@ passing_free(struct pass_call *passing)
 	free(passing);
 }
 
+static bool
+lacks_leader(int reply)
+{
+	return reply == REPLY_NOT_LEADER || reply == REPLY_NO_LEADER;
+}
+
 /*
  * Return true if the request should be retried: a leader may appear soon, and
  * the request either was not performed or is idempotent.
@@ -170,8 +178,7 @@ should_retry(const struct pass_call *passing, int reply)
 	if (connection == NULL || connection->http.ended ||
 	    uv_now(exchange->api->loop) >= passing->until_ms)
 		return false;
-	return reply == REPLY_NOT_LEADER || reply == REPLY_NO_LEADER ||
-	    (reply == REPLY_UNCONFIRMED &&
+	return lacks_leader(reply) || (reply == REPLY_UNCONFIRMED &&
 	    (route_entry(route) != 0 || route->method == REQUEST_GET));
 }
 
@@ -184,6 +191,12 @@ finish_call(struct pass_call *passing, const struct passed_response *response)
 	    passing->reply;
 	const char *why = passing->why != NULL ? passing->why : "";
 
+	/* These replies would tell the client that nothing was done. */
+	if (passing->unconfirmed &&
+	    lacks_leader(response != NULL ? response->reply : (int)reply)) {
+		response = NULL;
+		reply = REPLY_UNCONFIRMED;
+	}
 	passing_free(passing);
 	if (response != NULL)
 		relay(exchange, response);
@@ -204,6 +217,9 @@ on_answer(void *context, enum reply reply, const void *bytes, size_t length)
 		passing->reply = REPLY_INTERNAL;
 		answered = false;
 	}
+	if (response.reply == REPLY_UNCONFIRMED &&
+	    route_entry(passing->exchange->match.route) != 0)
+		passing->unconfirmed = true;
 	if (should_retry(passing, response.reply)) {
 		if (answered)
 			passing->reply = (enum reply)response.reply;

@@ -516,7 +516,30 @@ searches_and_reports_share_one_thread(void)
 	fixture_close(&fixture);
 }
 
+static void
+unconfirmed_action_not_reported_as_unsent(void)
+{
+	struct api_limits limits = api_limits_usual;
+	struct fixture here;
+	struct client client;
+
+	limits.pass_ms = 10 * API_PASS_SOON_MS;
+	fixture_open(&here, &limits);
+	here.leader = &here;
+	here.unreachable = REPLY_UNCONFIRMED;
+	say(&client, &here, "POST", DRAIN, "", "{\"reason\":\"fans\"}");
+	AWAIT(&here.loop, here.passed >= 1);
+	here.unreachable = REPLY_NO_LEADER;
+	AWAIT(&here.loop, client_ended(&client));
+	CU_ASSERT(here.passed > 1);
+	CU_ASSERT(client_heard(&client, "UNCONFIRMED") > 0);
+	client_close(&client);
+	fixture_close(&here);
+}
+
 static const struct suite_test tests[] = {
+	{ "an unconfirmed action is not reported as unsent",
+	    unconfirmed_action_not_reported_as_unsent },
 	{ "searches and reports share one thread",
 	    searches_and_reports_share_one_thread },
 	{ "a reason that is too short is explained", short_reason_explained },
