@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/str.h"
+#include "lib/util.h"
 #include "schedule/internal.h"
 
 #define COMPARE_MS 5000	/* interval of outlier checks */
@@ -109,7 +110,9 @@ check_outliers(const struct sched_model *model, int64_t now_ms)
 		    outlier_is_ejected(&route->outlier, now_ms);
 		avoid_refresh(route);
 		route->stats.good -= route->stats.good / 8;
-		route->stats.bad -= route->stats.bad / 8;
+		/* Rounding down would keep the last seven failures forever. */
+		if (route->stats.bad > 0)
+			route->stats.bad -= MAX(route->stats.bad / 8, 1);
 	}
 }
 

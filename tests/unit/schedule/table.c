@@ -413,7 +413,42 @@ time_left_of_an_ejection_is_never_negative(void)
 	bed_free(&bed);
 }
 
+static void
+serve(size_t backend, int count, enum ticket_outcome outcome)
+{
+	struct ticket ticket;
+
+	while (count-- > 0) {
+		ticket = bed_ticket();
+		ticket.pin_backend = bed.backends[backend].name;
+		CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_RUNS);
+		(void)bed_end(&bed, &ticket, outcome, false);
+	}
+}
+
+static void
+old_failures_do_not_eject_backend(void)
+{
+	bed_make(&bed, 3);
+	bed.options.breaker_failures = 0;
+	bed_take(&bed);
+	serve(0, 7, TICKET_FAILED);
+	for (int i = 0; i < 720; i++) {
+		bed.now_ms += 5000;
+		bed_take(&bed);
+	}
+	serve(0, 15, TICKET_DONE);
+	serve(1, 20, TICKET_DONE);
+	serve(2, 20, TICKET_DONE);
+	bed.now_ms += 5000;
+	bed_take(&bed);
+	CU_ASSERT_FALSE(route_of("a").ejected);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
+	{ "old failures do not eject a backend",
+	    old_failures_do_not_eject_backend },
 	{ "unknown names have no replica", unknown_names_have_no_replica },
 	{ "a model that a backend reports is usable at once",
 	    model_that_backend_reports_usable_at_once },
