@@ -119,6 +119,7 @@ make_parents(const char *path, struct directory_diagnostic *diagnostic)
 {
 	char part[DIRECTORY_PATH_BYTES];
 	char *slash;
+	int error;
 
 	if (strlen(path) >= sizeof(part))
 		return set_error(diagnostic, ENAMETOOLONG,
@@ -127,11 +128,12 @@ make_parents(const char *path, struct directory_diagnostic *diagnostic)
 	for (slash = strchr(part + 1, '/'); slash != NULL;
 	    slash = strchr(slash + 1, '/')) {
 		*slash = '\0';
-		if (mkdir(part, 0755) == -1 && errno != EEXIST &&
-		    errno != EROFS && errno != EACCES)
-			return set_error(diagnostic, errno,
+		/* Some file systems check permissions before existence. */
+		error = mkdir(part, 0755) == -1 ? errno : 0;
+		if (error != 0 && error != EEXIST && access(part, F_OK) == -1)
+			return set_error(diagnostic, error,
 			    "cannot create directory %.900s: %s", part,
-			    strerror(errno));
+			    strerror(error));
 		*slash = '/';
 	}
 	return 0;

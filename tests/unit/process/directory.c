@@ -266,7 +266,28 @@ service_user_can_enter_new_parents(void)
 	base_remove();
 }
 
+static void
+parent_that_cannot_be_created_reported(void)
+{
+	int status = -1;
+	pid_t child;
+
+	base_make();
+	CU_ASSERT_EQUAL(chmod(base, 0555), 0);
+	if ((child = fork()) == 0) {
+		/* Permissions do not apply to root. */
+		if (geteuid() == 0 && setuid(65534) != 0)
+			_exit(0);
+		_exit(-directory_make(below("a/b"), &owner, &complaint));
+	}
+	CU_ASSERT_EQUAL(waitpid(child, &status, 0), child);
+	CU_ASSERT_EQUAL(WEXITSTATUS(status), EACCES);
+	base_remove();
+}
+
 static const struct suite_test tests[] = {
+	{ "a parent that cannot be created is reported",
+	    parent_that_cannot_be_created_reported },
 	{ "the first specified runtime directory is used",
 	    first_specified_runtime_directory_used },
 	{ "the first specified state directory is used",
