@@ -118,7 +118,8 @@ spawn_wait(pid_t pid)
 {
 	int status;
 
-	if (pid == -EAGAIN || pid == -ENOMEM)
+	if (pid == -EAGAIN || pid == -ENOMEM || pid == -EMFILE ||
+	    pid == -ENFILE)
 		return -1;
 	if (pid <= 0)
 		return EXIT_NOT_RUN;

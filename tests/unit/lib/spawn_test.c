@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -216,7 +217,24 @@ ranges_are_closed_on_any_kernel(void)
 	CU_ASSERT_EQUAL(spawn_wait(pid), 0);
 }
 
+static void
+lack_of_descriptors_is_not_a_missing_program(void)
+{
+	struct rlimit before;
+	pid_t pid;
+
+	CU_ASSERT_EQUAL_FATAL(getrlimit(RLIMIT_NOFILE, &before), 0);
+	CU_ASSERT_EQUAL(setrlimit(RLIMIT_NOFILE,
+	    &(struct rlimit){ 0, before.rlim_max }), 0);
+	pid = start((struct spawn_options){ .argv = WORDS("true") });
+	CU_ASSERT_EQUAL(setrlimit(RLIMIT_NOFILE, &before), 0);
+	CU_ASSERT_EQUAL(pid, -EMFILE);
+	CU_ASSERT_EQUAL(spawn_wait(pid), -1);
+}
+
 static const struct suite_test tests[] = {
+	{ "a lack of descriptors is not a missing program",
+	    lack_of_descriptors_is_not_a_missing_program },
 	{ "failures are reported", failures_are_reported },
 	{ "the environment is passed", environment_is_passed },
 	{ "signals are reset on request", signals_are_reset_on_request },
