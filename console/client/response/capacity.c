@@ -295,14 +295,18 @@ note_history(const json_t *response, char text[CAPACITY_LINE_BYTES])
 static long long
 count_unlisted(const json_t *response)
 {
-	const json_t *row;
+	const json_t *row, *total = NULL;
 	long long count = 0;
 	size_t i;
 
 	json_array_foreach(json_object_get(response, "resources"), i, row) {
 		count += (int)json_get_integer(row, "nodes_reaching");
-		if (count > 0 && json_is_string(json_object_get(row, "node")) &&
-		    !isnan(json_get_number(row, "reached")))
+		/* A resource that only one node has comes without a total. */
+		if (!json_is_string(json_object_get(row, "node")))
+			total = row;
+		else if (count > 0 && !isnan(json_get_number(row, "reached")) &&
+		    member_equals(total, "resource",
+		    json_get_text(row, "resource")))
 			count--;
 	}
 	return count;

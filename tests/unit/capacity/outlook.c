@@ -212,7 +212,27 @@ hours_with_most_nodes_missing_unknown(void)
 	CU_ASSERT(isnan(total[SEASON_HISTORY - 1]));
 }
 
+static void
+unlisted_limits_counted_for_each_resource(void)
+{
+	/* Only one node has a GPU, so GPU memory has no cluster total. */
+	json_t *response = json_loads("{\"resources\":["
+	    "{\"resource\":\"memory\",\"nodes_reaching\":3},"
+	    "{\"resource\":\"memory\",\"node\":\"n1\",\"reached\":1},"
+	    "{\"resource\":\"gpu_memory\",\"node\":\"n1\",\"reached\":1}]}",
+	    0, NULL);
+	char notes[CAPACITY_NOTES][CAPACITY_LINE_BYTES];
+	int last = capacity_notes(response, notes) - 1;
+
+	CU_ASSERT_FATAL(last >= 0);
+	CU_ASSERT_STRING_EQUAL(notes[last],
+	    "limits reached later and not listed: 2");
+	json_decref(response);
+}
+
 static const struct suite_test tests[] = {
+	{ "unlisted limits are counted for each resource",
+	    unlisted_limits_counted_for_each_resource },
 	{"hourly values match librrd", hourly_values_match_librrd},
 	{"one node's disk fills before the cluster's",
 	    one_node_disk_fills_before_cluster},
