@@ -26,7 +26,7 @@ struct history {
 	int64_t		loaded_ms, evicted_ms, expires_ms, served_ms;
 	/* A backend's last loaded model, or the one that evicted a replica. */
 	char		other[DETAIL_BYTES - sizeof(" 999 min earlier") + 1];
-	bool		resident, loaded, used_gpu;
+	bool		resident, loaded, used_gpu, has_throttles;
 	double		throttles;	/* a node's CPU throttling events */
 };
 
@@ -48,6 +48,21 @@ find_history(struct table *table, const char *node, const char *backend,
 	return NULL;
 }
 
+/* Join two names.  If they do not fit, the longer one is shortened first. */
+static void
+join_detail(char *detail, const char *first, const char *link,
+    const char *second)
+{
+	size_t space = DETAIL_BYTES - 1 - strlen(link);
+	size_t reserved = MIN(strlen(second), space / 2), length;
+
+	str_copy(detail, space - reserved + 1, first);
+	length = strlen(detail);
+	str_copy(detail + length, DETAIL_BYTES - length, link);
+	length += strlen(link);
+	str_copy(detail + length, DETAIL_BYTES - length, second);
+}
+
 static void
 set_condition(struct table *table, const char *node, const char *backend,
     const char *model, enum drover_delay cause, const char *detail)
@@ -59,7 +74,7 @@ set_condition(struct table *table, const char *node, const char *backend,
 		return;
 	of->seen_ms[i] = table->seen_ms;
 	table->condition_ms = MAX(table->condition_ms, table->seen_ms);
-	snprintf(of->details[i], DETAIL_BYTES, "%.26s on %.16s", detail, node);
+	join_detail(of->details[i], detail, " on ", node);
 }
 
 static void
@@ -218,13 +233,15 @@ explain_observe(struct table *table)
 				observe_model(table, model, resident);
 	observe_gpus(table);
 	for (i = 0; (node = table_rows_at(&image->nodes, i)); i++) {
-		if (!(node->core_throttles > 0) || (past = find_history(
+		if (!(node->core_throttles >= 0) || (past = find_history(
 		    table, node->name, "", "cpu", true)) == NULL)
 			continue;
-		if (node->core_throttles > past->throttles && past->throttles)
+		if (past->has_throttles &&
+		    node->core_throttles > past->throttles)
 			set_condition(table, node->name, "", "cpu",
 			    DROVER_DELAY_THERMAL, "the CPU");
 		past->throttles = node->core_throttles;
+		past->has_throttles = true;
 	}
 }
 
@@ -285,8 +302,7 @@ describe_eviction(char *detail, const struct history *replica, int64_t sent_ms)
 static void
 describe_backend(struct drover_request_row *row)
 {
-	snprintf(row->cause_detail, DETAIL_BYTES, "%.22s/%.23s",
-	    row->backend_node, row->backend);
+	join_detail(row->cause_detail, row->backend_node, "/", row->backend);
 }
 
 /* Fill in the detail of a cause that is not a condition of the node. */

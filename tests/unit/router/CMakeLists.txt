@@ -22,7 +22,7 @@ router_tests(cache cache)
 router_tests(batch split)
 router_tests(transfer pieces store transfers)
 router_tests(handlers endpoint)
-router_tests(main tally hang outages)
+router_tests(main tally hang outages explain)
 # A router with a sanitizer installs no seccomp filter.
 if(NOT DROVER_SANITIZE)
 	router_tests(main seccomp)
