@@ -135,21 +135,55 @@ print_lost(const struct stat_options *options, uint64_t lost)
 		    "before they could be read\n", (unsigned long long)lost);
 }
 
+struct event_position {
+	struct drover_event_cursor	cursor;
+	struct drover_event		last;	/* the last event printed */
+};
+
+static bool
+is_same_event(const struct drover_event *one, const struct drover_event *other)
+{
+	return one->time_ns == other->time_ns &&
+	    strcmp(one->node, other->node) == 0 &&
+	    strcmp(one->kind, other->kind) == 0 &&
+	    strcmp(one->object, other->object) == 0 &&
+	    strcmp(one->text, other->text) == 0;
+}
+
+/*
+ * Continue in a new segment.  The core copies the old events into it, with new
+ * sequence numbers, so skip those that were already printed.
+ */
+static void
+resume_events(const struct drover_segment *segment,
+    struct event_position *position)
+{
+	struct drover_event_cursor cursor = { 0 };
+	struct drover_event event;
+
+	position->cursor = cursor;
+	while (drover_event_next(segment, &cursor, &event) == 1)
+		if (is_same_event(&event, &position->last))
+			position->cursor = cursor;
+}
+
 static int
 print_events(const struct drover_segment *segment,
-    struct drover_event_cursor *cursor, const struct stat_options *options,
-    bool *first)
+    struct event_position *position, const struct stat_options *options)
 {
+	struct drover_event_cursor *cursor = &position->cursor;
 	struct drover_event event;
 	uint64_t lost = cursor->lost;
+	bool first = cursor->next == 0;
 	int result;
 
 	while ((result = drover_event_next(segment, cursor, &event)) == 1) {
 		/* Do not report events that were lost before the first read. */
-		if (cursor->lost != lost && !*first)
+		if (cursor->lost != lost && !first)
 			print_lost(options, cursor->lost - lost);
 		lost = cursor->lost;
-		*first = false;
+		first = false;
+		position->last = event;
 		if (options->output == OUTPUT_JSON)
 			output_event_json(stdout, &event);
 		else
@@ -161,10 +195,9 @@ print_events(const struct drover_segment *segment,
 int
 follow_events(struct stat_source *source, const struct stat_options *options)
 {
-	struct drover_event_cursor cursor = { 0 };
+	struct event_position position = { 0 };
 	enum drover_liveness told = DROVER_WRITER_ALIVE;
 	uint64_t printed = 0;
-	bool first = true;
 	int status, error;
 
 	for (;;) {
@@ -172,7 +205,7 @@ follow_events(struct stat_source *source, const struct stat_options *options)
 		if (status != 0)
 			return status;
 		error = print_events(source->live != NULL ? source->live :
-		    source->image, &cursor, options, &first);
+		    source->image, &position, options);
 		if (source->liveness != told && options->output != OUTPUT_JSON)
 			output_state(stdout, source);
 		told = source->liveness;
@@ -192,9 +225,7 @@ follow_events(struct stat_source *source, const struct stat_options *options)
 		if (!wait_until(clock_ms(CLOCK_MONOTONIC) +
 		    options->interval_ms))
 			return source_status(source);
-		if (source_renew(source)) {
-			cursor = (struct drover_event_cursor){ 0 };
-			first = true;
-		}
+		if (source_renew(source))
+			resume_events(source->live, &position);
 	}
 }

@@ -58,6 +58,38 @@ start_writer
 await 10 "ALIVE twice" \
     sh -c "[ \$(grep -c '^ALIVE again' '$work/follow.log') -eq 2 ]"
 
+is_waiting() {
+	grep -qF "$segment" "/proc/$1/maps" &&
+	    grep -q '^State:.S' "/proc/$1/status"
+}
+
+# Lost events are reported even if there were no events at first.
+tell close
+rm "$segment"
+carry=yes start_writer
+start carried "$stat" -e -f 0.1
+carried=$last
+await 10 "the first read" is_waiting "$carried"
+kill -STOP "$carried"
+tell flood 200
+tell event before
+kill -CONT "$carried"
+await 10 "an event" grep -q ' before$' "$work/carried.log"
+grep -q '^[0-9]* events were lost' "$work/carried.log" ||
+    fail "the lost events were not reported"
+
+# The events that a new writer keeps are not printed again.
+kill -STOP "$carried"
+tell event unread
+tell close
+carry=yes start_writer
+tell event after
+kill -CONT "$carried"
+await 10 "the newest event" grep -q ' after$' "$work/carried.log"
+[ "$(grep -Eo ' (before|unread|after)$' "$work/carried.log" | xargs)" = \
+    "before unread after" ] ||
+    fail "events are missing or repeated: $(cat "$work/carried.log")"
+
 # droverstat exits at once and quietly when its output pipe is closed.
 (set +o pipefail; "$stat" 0.1 2>"$work/err" | head -n 2 >"$work/out")
 [ ! -s "$work/err" ] || fail "unexpected error output: $(cat "$work/err")"

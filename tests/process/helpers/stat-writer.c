@@ -1,7 +1,8 @@
 /*
- * stat-writer FILE: write a core.seg with known values for the droverstat
- * tests.  It reads one command per line from standard input and prints "ok"
- * when the command is done:
+ * stat-writer FILE [carry]: write a core.seg with known values for the
+ * droverstat tests.  With "carry", it starts with the events of the previous
+ * segment, if any, as the core does.  It reads one command per line from
+ * standard input and prints "ok" when the command is done:
  *
  *	event TEXT	append an event
  *	flood COUNT	append COUNT events
@@ -118,6 +119,18 @@ append(struct segment_writer *writer, const char *text)
 }
 
 static void
+carry_events(struct segment_writer *writer, struct drover_segment *previous)
+{
+	struct drover_event_cursor cursor = { 0 };
+	struct drover_event event;
+
+	while (previous != NULL &&
+	    drover_event_next(previous, &cursor, &event) == 1)
+		segment_event(writer, &event);
+	drover_segment_detach(previous);
+}
+
+static void
 publish(struct segment_writer *writer)
 {
 	int error = segment_publish(writer);
@@ -178,12 +191,15 @@ main(int argc, char **argv)
 	static const uint32_t rows[] = { 4, 8, 8, 8, 8, 8 };
 	struct pollfd input = { .fd = 0, .events = POLLIN };
 	struct segment_options options = { .event_slots = 64 };
+	struct drover_segment *previous = NULL;
 	struct segment_writer *writer;
 	char command[256];
 	int done = 0, error;
 
-	if (argc != 2)
+	if (argc != 2 && argc != 3)
 		return 2;
+	if (argc == 3)
+		(void)drover_segment_attach(&previous, argv[1]);
 	setvbuf(stdin, NULL, _IONBF, 0);
 	options.pool_bytes = segment_pool_bytes(&segment_core_schema, rows);
 	error = segment_create(&writer, argv[1], &segment_core_schema,
@@ -195,7 +211,10 @@ main(int argc, char **argv)
 	put_device(writer, 1, "disk/sda", "plain", NAN);
 	put_device(writer, 3, "disk/sdc", "plain", 99);
 	put_model(writer);
-	append(writer, "first");
+	if (argc == 3)
+		carry_events(writer, previous);
+	else
+		append(writer, "first");
 	publish(writer);
 	puts("ready");
 	fflush(stdout);

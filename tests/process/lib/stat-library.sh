@@ -9,13 +9,14 @@ unset XDG_RUNTIME_DIR || true
 export LC_ALL=C.UTF-8
 
 # start_writer: start a writer, which replaces the segment.  Sets $writer to its
-# process id.
+# process id.  If $carry is set, the writer keeps the previous segment's events.
 start_writer() {
 	rm -f "$work/commands"
 	mkfifo "$work/commands"
 	exec 3<>"$work/commands"
-	start writer bash -c 'exec "$0" "$1" <"$2" 3<&-' \
-	    "$DROVER_BUILD/tests/stat-writer" "$segment" "$work/commands"
+	start writer bash -c 'exec "$0" "$1" ${3:+carry} <"$2" 3<&-' \
+	    "$DROVER_BUILD/tests/stat-writer" "$segment" "$work/commands" \
+	    "${carry:-}"
 	writer=$last
 	answers=0
 	await 30 "the writer to be ready" grep -q '^ready' "$work/writer.log"
