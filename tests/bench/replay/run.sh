@@ -1,7 +1,7 @@
 #!/bin/bash
 # Replay request traces through drover, nginx and HAProxy to mock servers.
 # The proxies are taken from PATH.
-# docs/benchmarks.md describes the method.
+# README.md describes the method.
 set -eu
 . "$(dirname "$0")/common.sh"
 replay=$DROVER_BUILD/bench/bench-replay
