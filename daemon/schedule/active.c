@@ -99,7 +99,12 @@ active_begin(struct schedule *schedule, struct ticket *ticket,
 	active->running += ticket->prompt_tokens;
 	if (!continues_on(chat, ticket, route))
 		return;
-	ticket->attempt.distance = active->sent - chat->sent;
+	/*
+	 * The distance is unknown if another router scheduled the previous
+	 * turn, or if the route has been removed and added since.
+	 */
+	if (chat->sent != 0 && chat->sent <= active->sent)
+		ticket->attempt.distance = active->sent - chat->sent;
 	if (route->model->rule->active_tokens > 0)
 		add_paused(active,
 		    -decayed((float)chat->tokens, chat->ended_ms, now_ms),

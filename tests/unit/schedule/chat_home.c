@@ -246,6 +246,49 @@ the_wait_of_a_conversation_is_limited(void)
 	bed_free(&bed);
 }
 
+/* Serve a turn on backend "a", which reports this many cached tokens. */
+static void
+serve_turn(struct bed *bed, struct ticket turn, uint32_t cached)
+{
+	CU_ASSERT_EQUAL_FATAL(bed_ask(bed, &turn), TICKET_RUNS);
+	turn.report.prompt_counted = turn.prompt_tokens;
+	turn.report.prompt_cached = cached;
+	(void)bed_end(bed, &turn, TICKET_DONE, false);
+}
+
+/* Four chats take turns and evict each other, about 20,000 tokens apart. */
+static void
+a_forwarded_turn_does_not_inflate_cache_tokens(void)
+{
+	struct schedule_route before, after;
+	struct bed bed;
+
+	bed_make(&bed, 1);
+	serve_turn(&bed, turn_of(9, 0), 0);
+	serve_turn(&bed, turn_of(9, 1), 4000);
+	for (uint32_t i = 0; i < 60; i++)
+		serve_turn(&bed, turn_of(i % 4, i / 4), 0);
+	CU_ASSERT_FATAL(schedule_route(bed.schedule, 0, &before, bed.now_ms));
+	CU_ASSERT(before.cache_tokens > 16000 && before.cache_tokens < 22000);
+	(void)serve_forwarded(&bed, "a", turn_of(0, 15));
+	serve_turn(&bed, turn_of(0, 16), 0);
+	CU_ASSERT_FATAL(schedule_route(bed.schedule, 0, &after, bed.now_ms));
+	CU_ASSERT(after.cache_tokens < 22000);
+
+	/* The count of sent tokens restarts if the model is removed. */
+	bed.model_count = 0;
+	bed_take(&bed);
+	bed.model_count = 1;
+	bed_take(&bed);
+	serve_turn(&bed, turn_of(9, 0), 0);
+	serve_turn(&bed, turn_of(9, 1), 4000);
+	for (uint32_t i = 60; i < 100; i++)
+		serve_turn(&bed, turn_of(1 + i % 3, i / 3), 0);
+	CU_ASSERT_FATAL(schedule_route(bed.schedule, 0, &after, bed.now_ms));
+	CU_ASSERT(after.cache_tokens < 22000);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
 	{ "a missed turn follows the record",
 	    a_missed_turn_follows_the_record },
@@ -258,6 +301,8 @@ static const struct suite_test tests[] = {
 	    a_conversation_waits_until_it_fits },
 	{ "the wait of a conversation is limited",
 	    the_wait_of_a_conversation_is_limited },
+	{ "a forwarded turn does not inflate cache_tokens",
+	    a_forwarded_turn_does_not_inflate_cache_tokens },
 };
 
 SUITE_MAIN("chat_home", tests)
