@@ -210,6 +210,22 @@ affinity_holds(const struct schedule *schedule, struct ticket *ticket,
 	return true;
 }
 
+static void
+compare_with_last_turn(const struct chat *chat, struct ticket *ticket,
+    const struct sched_route *route)
+{
+	struct ticket_result *result = &ticket->result;
+
+	/* In a retry, the entry describes this request's previous attempt. */
+	if (result->backend[0] != '\0' && !ticket->attempt.began) {
+		result->moved |= chat->route != route->id;
+		return;
+	}
+	result->repeated = chat->tokens > ticket->prompt_tokens ? 0 :
+	    (float)chat->tokens / (float)(ticket->prompt_tokens + 1);
+	result->moved = chat->route != route->id;
+}
+
 void
 affinity_begin(struct schedule *schedule, struct ticket *ticket,
     const struct route_search *search, int64_t now_ms)
@@ -232,9 +248,7 @@ affinity_begin(struct schedule *schedule, struct ticket *ticket,
 		chat->held_ms = 0;
 	else if (ticket->wait.held_ms != 0)
 		chat->held_ms += (uint32_t)(now_ms - ticket->wait.held_ms);
-	ticket->result.repeated = chat->tokens > ticket->prompt_tokens ? 0 :
-	    (float)chat->tokens / (float)(ticket->prompt_tokens + 1);
-	ticket->result.moved = chat->route != search->route->id;
+	compare_with_last_turn(chat, ticket, search->route);
 	chat->route = search->route->id;
 	chat->tokens = ticket->prompt_tokens;
 	chat->replies = ticket->replies;

@@ -365,6 +365,30 @@ only_repeated_prompt_shows_cache_hits(void)
 	}
 }
 
+static void
+retry_is_not_a_repeated_prompt(void)
+{
+	struct ticket turn = turn_of(0, 0, 4000);
+	struct bed bed;
+
+	bed_make(&bed, 2);
+	CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &turn), TICKET_RUNS);
+	CU_ASSERT_EQUAL_FATAL(bed_end(&bed, &turn, TICKET_UNREACHED, true),
+	    TICKET_RUNS);
+	CU_ASSERT_DOUBLE_EQUAL(turn.result.repeated, 0, 0.01);
+	(void)bed_end(&bed, &turn, TICKET_DONE, false);
+
+	turn = turn_of(0, 1, 8000);
+	CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &turn), TICKET_RUNS);
+	CU_ASSERT_FALSE(turn.result.moved);
+	CU_ASSERT_EQUAL_FATAL(bed_end(&bed, &turn, TICKET_BUSY, true),
+	    TICKET_RUNS);
+	CU_ASSERT_DOUBLE_EQUAL(turn.result.repeated, 0.5, 0.01);
+	CU_ASSERT_TRUE(turn.result.moved);
+	(void)bed_end(&bed, &turn, TICKET_DONE, false);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
 	{ "a waiting turn blocks nobody", waiting_turn_blocks_nobody },
 	{ "the wait ends at the cost of moving", wait_ends_at_cost_of_moving },
@@ -378,6 +402,7 @@ static const struct suite_test tests[] = {
 	{ "agents stay on their backends and spread", agents_stay_and_spread },
 	{ "only a repeated prompt shows cache hits",
 	    only_repeated_prompt_shows_cache_hits },
+	{ "a retry is not a repeated prompt", retry_is_not_a_repeated_prompt },
 };
 
 SUITE_MAIN("affinity", tests)
