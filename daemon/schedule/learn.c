@@ -449,6 +449,9 @@ learn_token_time(struct sched_route *route, const struct ticket *ticket,
 	};
 	float token_ms;
 
+	/* Such a stream shows the speed of the client, not of the server. */
+	if (response.streaming && ticket->report.client_paused)
+		return;
 	if (response.streaming)
 		response.generation_ms =
 		    (float)(now_ms - ticket->attempt.began_ms);

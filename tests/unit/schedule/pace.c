@@ -256,6 +256,29 @@ first_tokens_affect_limit_only_with_target(void)
 	}
 }
 
+static void
+slow_client_is_no_speed_sample(void)
+{
+	struct schedule_replica replica;
+	struct schedule_route row;
+
+	bed_make(&bed, 1);
+	for (int paused = 0; paused < 2; paused++) {
+		running = bed_ticket();
+		CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &running), TICKET_RUNS);
+		ticket_began(bed.schedule, &running, bed.now_ms += 100);
+		bed.now_ms += paused ? 20000 : TOKEN_MS * (TOKENS - 1);
+		running.report.client_paused = paused;
+		(void)bed_end(&bed, &running, TICKET_DONE, false);
+	}
+	CU_ASSERT_FATAL(schedule_route(bed.schedule, 0, &row, bed.now_ms));
+	CU_ASSERT_DOUBLE_EQUAL(row.tpot_p90, TOKEN_MS, 3);
+	CU_ASSERT_FATAL(schedule_replica(bed.schedule, "here", "a", "tiny",
+	    &replica));
+	CU_ASSERT_DOUBLE_EQUAL(replica.token_ms, TOKEN_MS, 1);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
 	{ "a long prompt waits for a short response",
 	    long_prompt_waits_for_short_response },
@@ -278,6 +301,7 @@ static const struct suite_test tests[] = {
 	{ "a late prompt postpones the next", late_prompt_postpones_the_next },
 	{ "first tokens affect the limit only with a target",
 	    first_tokens_affect_limit_only_with_target },
+	{ "a slow client is no speed sample", slow_client_is_no_speed_sample },
 };
 
 SUITE_MAIN("schedule pace", tests)
