@@ -19,8 +19,9 @@ outlier_is_ejected(const struct outlier *outlier, int64_t now_ms)
 void
 outlier_proved(struct outlier *outlier, int64_t proved_ms)
 {
-	if (outlier->until_ms != 0 && proved_ms > outlier->since_ms)
-		outlier->until_ms = 0;
+	/* Keep the time of the end, on which the next ejection depends. */
+	if (proved_ms > outlier->since_ms && proved_ms < outlier->until_ms)
+		outlier->until_ms = proved_ms;
 }
 
 /* Sorts values in place.  Insertion sort is enough for these short lists. */

@@ -150,6 +150,22 @@ most_backends_always_stay_in_service(void)
 	}
 }
 
+/* The monotonic clock is far from 0 on a real machine. */
+static void
+canary_keeps_the_back_off(void)
+{
+	const int64_t start_ms = 86400000, again_ms = start_ms + 30000;
+
+	begin(4);
+	peers[2].tpot_ms = 200;
+	judge_twice(4, start_ms);
+	outlier_proved(&outliers[2], start_ms + 20000);
+	CU_ASSERT_FALSE(outlier_is_ejected(&outliers[2], start_ms + 16000));
+	judge_twice(4, again_ms);
+	CU_ASSERT_TRUE(outlier_is_ejected(&outliers[2],
+	    again_ms + OUTLIER_EJECT_MS));
+}
+
 static const struct suite_test tests[] = {
 	{ "a brief stall ejects nothing", brief_stall_ejects_nothing },
 	{ "a slow backend is ejected and later returns",
@@ -162,6 +178,7 @@ static const struct suite_test tests[] = {
 	    all_backends_used_when_few_remain },
 	{ "most backends always stay in service",
 	    most_backends_always_stay_in_service },
+	{ "a canary keeps the back-off", canary_keeps_the_back_off },
 };
 
 SUITE_MAIN("schedule outlier", tests)
