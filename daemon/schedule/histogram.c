@@ -58,6 +58,17 @@ rotate_periods(struct histogram *histogram, int64_t now_ms)
 	histogram->turned_ms = now_ms;
 }
 
+/* Make room in a full counter without changing the period's proportions. */
+static void
+halve_counts(struct histogram *histogram)
+{
+	histogram->total[0] = 0;
+	for (unsigned int step = 0; step < HISTOGRAM_STEPS; step++) {
+		histogram->count[0][step] /= 2;
+		histogram->total[0] += histogram->count[0][step];
+	}
+}
+
 void
 histogram_add(struct histogram *histogram, double ms, int64_t now_ms)
 {
@@ -71,7 +82,7 @@ histogram_add(struct histogram *histogram, double ms, int64_t now_ms)
 	rotate_periods(histogram, now_ms);
 	count = &histogram->count[0][step_of(ms)];
 	if (*count == UINT16_MAX)
-		return;
+		halve_counts(histogram);
 	(*count)++;
 	histogram->total[0]++;
 }

@@ -85,6 +85,18 @@ buckets_cumulative_over_all_time(void)
 	CU_ASSERT_DOUBLE_EQUAL(histogram.sum_ms, 3600104, 0.01);
 }
 
+/* At 10,000 requests per second, 2% of them wait. */
+static void
+quantiles_are_right_at_high_rates(void)
+{
+	memset(&histogram, 0, sizeof(histogram));
+	for (int i = 0; i < 590000; i++)
+		histogram_add(&histogram, i % 50 == 0 ? 100 : 0, i / 10);
+	CU_ASSERT_TRUE(histogram_quantile(&histogram, 0.9, 59000) < 0.1);
+	CU_ASSERT_DOUBLE_EQUAL(histogram_quantile(&histogram, 0.99, 59000),
+	    100, 7);
+}
+
 static const struct suite_test tests[] = {
 	{ "quantiles are right to a few percent",
 	    quantiles_are_right_to_a_few_percent },
@@ -93,6 +105,8 @@ static const struct suite_test tests[] = {
 	{ "any value fits in the histogram", any_value_fits_in_histogram },
 	{ "buckets are cumulative over all time",
 	    buckets_cumulative_over_all_time },
+	{ "quantiles are right at high rates",
+	    quantiles_are_right_at_high_rates },
 };
 
 SUITE_MAIN("schedule histogram", tests)
