@@ -309,7 +309,7 @@ parse_choice(const struct api_request *request, const char *name,
 static const char *
 parse_graph(const struct api_request *request, struct usage_query *query)
 {
-	char typed[VALUE_BYTES] = "", shortened[MODEL_NAME_BYTES];
+	char typed[MODEL_ID_BYTES] = "", shortened[MODEL_NAME_BYTES];
 	struct usage_graph *graph = &query->graph;
 	unsigned long long start, step, columns;
 	const char *model = typed;

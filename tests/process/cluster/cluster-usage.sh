@@ -53,6 +53,8 @@ done
 has n2 "usage/history?by=node&model=mock:latest&start=$(($(date +%s) - 1800))" \
     '[.curves[] | [.name, .total]] | sort == [["n1", 2], ["n2", 1]]' ||
     fail 'wrong curves'
+has n2 "usage/history?model=$(printf 'm%.0s' {1..200})&start=$(date +%s)" \
+    '.curves == []' || fail 'a long model name is refused'
 [ "$(cat "$work"/n?/state/access.log | jq -s \
     'map(select(.path == "/api/generate" and .status == 200) |
     .prompt_tokens + .tokens) | add')" = $((3 * tokens)) ] ||
