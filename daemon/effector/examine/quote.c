@@ -169,14 +169,16 @@ append_token(char out[WORK_BYTES], const char *token, const char *rest,
     bool is_secret)
 {
 	size_t name = strcspn(token, "="), length = strlen(token);
-	bool is_setting = name > 0 && name < length && (token[0] == '-' ||
+	const char *url = strstr(token, "://");
+	bool is_setting = name > 0 && name < length &&
+	    (url == NULL || url > token + name) && (token[0] == '-' ||
 	    strspn(token, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") == name ||
 	    is_secret_name(token, name));
 
 	if (is_setting)
 		clue_append(out, WORK_BYTES, "%.*s=" OMISSION, (int)name,
 		    token);
-	else if (!is_secret && strstr(token, "://") != NULL)
+	else if (!is_secret && url != NULL)
 		append_url(out, token);
 	else if (is_secret || (token[0] != '/' && (looks_random(token) ||
 	    strchr(token, '@') != NULL)))

@@ -246,6 +246,8 @@ secrets_removed(void)
 		"bad value ANY=\"swordfish\"",
 		"proxy http://ann:swordfish@proxy:3128 failed",
 		"GET https://host/path?signature=swordfish failed",
+		"GET https://ann:swordfish@host/a?token=1 failed",
+		"GET https://auth.example.org/swordfish?page=1 failed",
 		"rejected Authorization: Bearer swordfish",
 		"rejected Authorization: Basic swordfish",
 		"failed: {\"password\": \"swordfish\"}",
