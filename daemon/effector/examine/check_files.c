@@ -158,7 +158,24 @@ describe_path(const struct examination *exam, struct clue *clue,
 	return true;
 }
 
-/* Copy the first absolute path in a text.  Returns false if there is none. */
+/*
+ * Return the length of a path without quotes.  It ends at a space, unless more
+ * components and a colon follow, as in "open /mnt/New Volume/a: REASON".
+ */
+static size_t
+measure_bare_path(const char *path)
+{
+	size_t word = strcspn(path, " :,;)'\""), all = strcspn(path, ":,;)'\"");
+
+	return str_has_prefix(path + all, ": ") &&
+	    memchr(path + word, '/', all - word) != NULL &&
+	    memmem(path, all, " /", 2) == NULL ? all : word;
+}
+
+/*
+ * Copy the first absolute path in a text.  Returns false if there is none, or
+ * if a part of it may have been omitted.
+ */
 static bool
 find_path(const char *text, char path[EXAMINE_PATH_BYTES])
 {
@@ -167,13 +184,14 @@ find_path(const char *text, char path[EXAMINE_PATH_BYTES])
 	for (const char *at = text; (at = strchr(at, '/')) != NULL; at++) {
 		if (at > text && strchr(" '\"=(", at[-1]) == NULL)
 			continue;
-		length = strcspn(at, at > text &&
-		    strchr("'\"", at[-1]) != NULL ? "'\"" : " :,;)'\"");
+		length = at > text && strchr("'\"", at[-1]) != NULL ?
+		    strcspn(at, "'\"") : measure_bare_path(at);
 		/* A number after the path marks a line of source code. */
 		if (at[length] == ':' && at[length + 1] != ' ')
 			continue;
 		snprintf(path, EXAMINE_PATH_BYTES, "%.*s", (int)length, at);
-		return length > 1;
+		return length > 1 && strstr(path, OMISSION) == NULL &&
+		    !str_has_prefix(at + length, " " OMISSION);
 	}
 	return false;
 }

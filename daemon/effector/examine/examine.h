@@ -23,6 +23,8 @@
 #define EXAMINE_PROCESSES_MAX	64
 #define EXAMINE_PATH_BYTES	512
 #define QUOTE_BYTES		384
+/* This replaces each part that is removed from a quote. */
+#define OMISSION		"[...]"
 
 /* A set of change topics. */
 #define TOPIC(NAME)	(1U << CHANGE_##NAME)

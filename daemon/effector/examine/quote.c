@@ -14,7 +14,6 @@
 #include "lib/utf8.h"
 #include "lib/util.h"
 
-#define OMISSION	"[...]"
 #define WORK_BYTES	(2 * LOG_LINE_BYTES)
 #define TOKEN_ENDS	" \t\"'`,;()[]{}<>"
 /* A word of this length that mixes letters and digits may be a key. */
