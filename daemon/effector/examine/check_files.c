@@ -1,6 +1,7 @@
 /* Checks the server's program, its model store, and the paths in its errors. */
 #include "effector/examine/examine.h"
 
+#include <ctype.h>
 #include <mntent.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -250,6 +251,19 @@ explain_unit_file(struct examination *exam, struct clue *clue)
 	    describe_path(exam, clue, &report, path);
 }
 
+/* Match whole words, because names such as "executor" mean something else. */
+static bool
+mentions_execution(const char *message)
+{
+	for (const char *at = message; (at = strstr(at, "exec")) != NULL; at++)
+		if ((at == message || !isalpha((unsigned char)at[-1])) &&
+		    str_lists_word("exec execv execve execvp execute "
+		    "executable", at,
+		    strspn(at, "abcdefghijklmnopqrstuvwxyz_")))
+			return true;
+	return false;
+}
+
 bool
 files_explain_message(struct examination *exam, struct clue *clue)
 {
@@ -267,7 +281,7 @@ files_explain_message(struct examination *exam, struct clue *clue)
 	    cause != DIAGNOSIS_SPACE && (is_startup_program(exam, path) ||
 	    strstr(json_get_text(exam->unit, "ExecStart"), path) == NULL))
 		return false;
-	if (exam->exit.status == STATUS_EXEC || strstr(message, "exec") != NULL)
+	if (exam->exit.status == STATUS_EXEC || mentions_execution(message))
 		use = PATH_EXECUTE;
 	report = path_examine(exam, path, use);
 	if (use == PATH_READ && (cause == DIAGNOSIS_PERMISSION ||

@@ -241,6 +241,9 @@ path_in_message_is_explained(void)
 		{ "fork/exec /m: permission denied", "/m",
 		    { [PATH_EXECUTE] = PATH_NOT_EXECUTABLE }, .clue = DENIED(
 		    TOPIC(USER) | TOPIC(PROGRAM), "execute /m") },
+		{ "[executor.py:5] Permission denied: '/m'", "/m",
+		    { PATH_UNREADABLE, [PATH_EXECUTE] = PATH_NOT_EXECUTABLE },
+		    .clue = DENIED(STORE_TOPICS, "read /m") },
 		{ "exec /m: permission denied", "/m",
 		    { [PATH_EXECUTE] = PATH_NOEXEC },
 		    .clue = MOUNT("/m is on a noexec mount") },
