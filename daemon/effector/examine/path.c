@@ -74,7 +74,7 @@ resolve(struct path_walk *walk, const char *path)
 		length = strcspn(at, "/");
 		if (length == 2 && str_has_prefix(at, ".."))
 			remove_last_component(done);
-		else
+		else if (length != 1 || at[0] != '.')
 			clue_append(done, EXAMINE_PATH_BYTES, "/%.*s",
 			    (int)length, at);
 		at += length;

@@ -137,6 +137,7 @@ path_is_tested_as_server_user(void)
 		{ "far/a/b", PATH_READ, PATH_CLOSED, "closed" },
 		{ "near//file", PATH_WRITE, PATH_FINE, "open/file" },
 		{ "near/../secret", PATH_READ, PATH_UNREADABLE, "secret" },
+		{ "open/./../file", PATH_READ, PATH_FINE, "file" },
 		{ "loop", PATH_READ, PATH_UNKNOWN, "loop" },
 		{ "good", PATH_STORE, PATH_FINE, "good" },
 		{ "empty", PATH_STORE, PATH_EMPTY, "empty" },
