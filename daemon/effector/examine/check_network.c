@@ -300,7 +300,10 @@ describe_holder(struct clue *clue, pid_t holder, uint16_t port)
 	APPEND(clue->advice, "stop process %d", holder);
 }
 
-/* Return the last number in a message that follows a colon, if it is a port. */
+/*
+ * Return the last number in a message that follows a colon, if it is a port.
+ * In Docker's "HOST:PORT:CONTAINER:PORT/tcp", only the first port is local.
+ */
 static uint16_t
 find_port(const char *text)
 {
@@ -310,7 +313,8 @@ find_port(const char *text)
 
 	while ((text = strchr(text, ':')) != NULL) {
 		number = strtol(++text, &end, 10);
-		if (number > 0 && number <= UINT16_MAX && *end != '.')
+		if (number > 0 && number <= UINT16_MAX && *end != '.' &&
+		    (*end != '/' || port == 0))
 			port = (uint16_t)number;
 	}
 	return port;

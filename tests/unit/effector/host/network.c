@@ -243,6 +243,9 @@ busy_port_comes_from_message_or_url(void)
 	CU_ASSERT_TRUE(explains("address already in use"));
 	CU_ASSERT_TRUE(explains("tcp:127.0.0.1:65536: address already in use"));
 	CU_ASSERT_FALSE(explains("tcp 127.0.0.1:1: address already in use"));
+	CU_ASSERT_FALSE(explains(host_format("0.0.0.0:1:172.17.0.2:%u/tcp: "
+	    "address already in use", port)));
+	CU_ASSERT_FALSE(explains("0.0.0.0:1/tcp: address already in use"));
 	CU_ASSERT_FALSE(explains("out of memory"));
 	CU_ASSERT_FALSE(explains("oops"));
 }
