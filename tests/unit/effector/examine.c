@@ -123,6 +123,19 @@ fatal_line_found_before_stack_trace(void)
 }
 
 static void
+model_name_is_no_error(void)
+{
+	begin();
+	log_line("print_info: general.name = Magicoder");
+	log_line("0.00.120 E reader: tensor 3 has a wrong shape");
+	log_exit("exited", "1", "exit-code");
+	conclude();
+	HAS(result.explanation, "wrong shape");
+	CU_ASSERT_PTR_NOT_NULL(message_classify("invalid file magic"));
+	CU_ASSERT_PTR_NOT_NULL(message_classify("invalid magic characters"));
+}
+
+static void
 log_not_blamed_for_kill(void)
 {
 	begin();
@@ -448,6 +461,7 @@ static const struct suite_test tests[] = {
 	    fatal_line_found_before_stack_trace },
 	{ "neither the log nor a change is blamed for a kill",
 	    log_not_blamed_for_kill },
+	{ "the name of a model is no error", model_name_is_no_error },
 	{ "a requested stop is no failure", requested_stop_is_no_failure },
 	{ "a hang is not blamed on an old exit or a warning",
 	    hang_not_blamed_on_old_exit_or_warning },
