@@ -186,15 +186,22 @@ get_level(const struct log_record *record, bool *is_classified)
 	return record->of_manager ? LINE_OTHER : parsed.level;
 }
 
+/* The status must be a whole word, because a duration can start with 200. */
+static bool
+is_successful_request(const char *line)
+{
+	return (strstr(line, " 200 ") != NULL ||
+	    str_has_suffix(line, " 200")) && strstr(line, " POST ") != NULL &&
+	    strstr(line, "/api/show") == NULL;
+}
+
 /* Return the index of the first record after the last successful request. */
 static size_t
 find_start(const struct examination *exam)
 {
 	size_t start = exam->log_count;
 
-	while (start > 0 && (strstr(exam->log[start - 1].text, " 200") ==
-	    NULL || strstr(exam->log[start - 1].text, " POST ") == NULL ||
-	    strstr(exam->log[start - 1].text, "/api/show") != NULL))
+	while (start > 0 && !is_successful_request(exam->log[start - 1].text))
 		start--;
 	return start;
 }

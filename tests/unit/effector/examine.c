@@ -150,6 +150,17 @@ log_not_blamed_for_kill(void)
 }
 
 static void
+duration_is_no_status(void)
+{
+	begin();
+	exam.server = getpid();
+	log_line("time=1 level=ERROR msg=x error=\"too many open files\"");
+	log_line("[GIN] 12:00 | 500 | 200.4ms | ::1 | POST  \"/api/chat\"");
+	conclude();
+	CU_ASSERT_EQUAL(result.cause, DIAGNOSIS_FILES);
+}
+
+static void
 requested_stop_is_no_failure(void)
 {
 	begin();
@@ -463,6 +474,7 @@ static const struct suite_test tests[] = {
 	    log_not_blamed_for_kill },
 	{ "the name of a model is no error", model_name_is_no_error },
 	{ "a requested stop is no failure", requested_stop_is_no_failure },
+	{ "a duration is not taken for a status", duration_is_no_status },
 	{ "a hang is not blamed on an old exit or a warning",
 	    hang_not_blamed_on_old_exit_or_warning },
 	{ "a change is blamed only if it fits the evidence",
