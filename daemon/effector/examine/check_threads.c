@@ -364,7 +364,7 @@ check_cpu(struct examination *exam, const struct thread_survey *survey)
 		clue = clue_add(exam, DIAGNOSIS_THROTTLED, weight,
 		    TOPIC(CPU_LIMIT));
 		clue->survives_restart = quota < 1;
-		APPEND(clue->text, "%s is throttled by a CPU quota of %.3g %% "
+		APPEND(clue->text, "%s is throttled by a CPU quota of %.5g %% "
 		    "of one CPU", exam->subject, 100 * quota);
 		APPEND(clue->advice, "raise or remove the CPU quota");
 	} else if (survey->busiest != 0 && sched_getaffinity(survey->busiest,

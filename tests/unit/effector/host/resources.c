@@ -366,6 +366,24 @@ run_threads(const struct thread_script *threads)
 	    "the machine")
 
 static void
+large_quota_has_no_exponent(void)
+{
+	static const struct clue clue = THROTTLED(1000, false);
+	struct thread_script threads[32];
+
+	host_reset();
+	(void)host_spawn_server(NULL);
+	exam.process_count = ARRAY_SIZE(threads);
+	for (size_t i = 0; i < ARRAY_SIZE(threads); i++) {
+		exam.processes[i] = exam.server;
+		threads[i] = (struct thread_script)BUSY(300);
+	}
+	host_put("/sys/fs/cgroup/cpu.max", "1000 100\n");
+	run_threads(threads);
+	EXPECT_CLUE(&clue);
+}
+
+static void
 lack_of_cpu_time_is_explained(void)
 {
 	static const struct {
@@ -527,5 +545,6 @@ const struct suite_test resources_tests[] = {
 	{ "a suspension is recognized", suspension_is_recognized },
 	{ "a lack of CPU time is explained", lack_of_cpu_time_is_explained },
 	{ "a blocked thread is described", blocked_thread_is_described },
+	{ "a large quota has no exponent", large_quota_has_no_exponent },
 	{ NULL, NULL }
 };
