@@ -71,11 +71,20 @@ is_container_stopped(const struct examination *exam)
 	    exam->exit.count <= 1;
 }
 
+static void
+advise_systemctl(struct clue *clue, const struct owner *owner, const char *verb)
+{
+	if (owner->of_user)
+		APPEND(clue->advice, "run systemctl --user %s %s as user %u",
+		    verb, owner->name, owner->user);
+	else
+		APPEND(clue->advice, "run systemctl %s %s", verb, owner->name);
+}
+
 bool
 check_owner(struct examination *exam)
 {
 	const char *load = json_get_text(exam->unit, "LoadState");
-	const char *name = exam->owner.name;
 	struct clue *clue;
 
 	if (exam->owner.kind == DROVER_REPAIR_UNKNOWN && !exam->has_log)
@@ -98,15 +107,15 @@ check_owner(struct examination *exam)
 		APPEND(clue->text, "systemd cannot start %s, whose unit file "
 		    "is %s", exam->subject, strcmp(load, "masked") == 0 ?
 		    "masked" : "invalid");
-		APPEND(clue->advice, "run systemctl %s %s", strcmp(load,
-		    "masked") == 0 ? "unmask" : "status", name);
+		advise_systemctl(clue, &exam->owner,
+		    strcmp(load, "masked") == 0 ? "unmask" : "status");
 	} else if (exam->unit != NULL && exam->exit.count == 0 &&
 	    exam->owner_state == DROVER_OWNER_STATE_STOPPED &&
 	    exam->message[0] == '\0') {
 		clue = clue_add(exam, DIAGNOSIS_STOPPED, CLUE_LIKELY, 0);
 		APPEND(clue->text, "%s was stopped through systemd, and has "
 		    "not been started again", exam->subject);
-		APPEND(clue->advice, "run systemctl start %s", name);
+		advise_systemctl(clue, &exam->owner, "start");
 	}
 	return true;
 }

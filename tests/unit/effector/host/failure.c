@@ -84,6 +84,17 @@ owner_explains_absent_server(void)
 }
 
 static void
+advice_addresses_manager_of_user(void)
+{
+	prepare(&(struct failure_case){ .unit = "{}", .state = STOPPED });
+	exam.owner.of_user = true;
+	exam.owner.user = 1000;
+	CU_ASSERT_TRUE(check_owner(&exam));
+	EXPECT_TEXT(exam.clues[0].advice,
+	    "run systemctl --user start s.service as user 1000");
+}
+
+static void
 run_failures(const struct failure_case *cases, size_t count)
 {
 	for (size_t i = 0; i < count; i++) {
@@ -286,6 +297,8 @@ long_request_is_blamed_only_if_server_works(void)
 
 const struct suite_test failure_tests[] = {
 	{ "the owner explains an absent server", owner_explains_absent_server },
+	{ "the advice addresses the service manager of a user",
+	    advice_addresses_manager_of_user },
 	{ "an exit is described", exit_is_described },
 	{ "the errors of a running server are quoted",
 	    errors_of_running_server_are_quoted },
