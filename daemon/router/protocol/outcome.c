@@ -171,6 +171,19 @@ is_error_line(const char *line, size_t length)
 	    is_failed_event(line, end);
 }
 
+/* Recognize an error event that starts with its name, as in the agent APIs. */
+static bool
+is_named_error(const char *bytes, size_t length)
+{
+	const char *end = bytes + length, *newline;
+
+	if (member_match(bytes, end, "event:") == NULL)
+		return false;
+	newline = memchr(bytes, '\n', length);
+	return newline != NULL &&
+	    is_error_line(newline + 1, (size_t)(end - newline - 1));
+}
+
 enum ticket_outcome
 outcome_of_start(bool json, const char *bytes, size_t length)
 {
@@ -178,7 +191,7 @@ outcome_of_start(bool json, const char *bytes, size_t length)
 		bytes++;
 		length--;
 	}
-	if (is_error_line(bytes, length))
+	if (is_error_line(bytes, length) || is_named_error(bytes, length))
 		return TICKET_ERROR;
 	return json && length > 0 && bytes[0] != '{' && bytes[0] != '[' ?
 	    TICKET_FAILED : TICKET_DONE;
@@ -335,6 +348,30 @@ outcome_last_message(const char *tail, size_t length, char *message,
 	outcome_message(line.at, line.length, message, size);
 }
 
+/*
+ * Find the error in the first event of a stream, whose data starts at "begin".
+ * Other events, such as "[DONE]", may follow it.
+ */
+static bool
+find_event_error(const char *stream, const char *begin, const char *end,
+    struct json_part *error)
+{
+	const char *newline = memchr(begin, '\n', (size_t)(end - begin));
+	const struct json_part data = { begin,
+		(size_t)((newline != NULL ? newline : end) - begin) };
+
+	if (find_error(data.at, data.length, error))
+		return true;
+	/* These are the formats of older llama-servers and of /v1/responses. */
+	if (member_match(stream, end, "error:{") != NULL ||
+	    json_part_is(json_part_get(data, "type"), "error"))
+		*error = data;
+	else
+		*error = json_part_get(json_part_get(data, "response"),
+		    "error");
+	return !json_part_none(*error);
+}
+
 void
 outcome_message(const char *body, size_t length, char *message, size_t size)
 {
@@ -346,7 +383,8 @@ outcome_message(const char *body, size_t length, char *message, size_t size)
 	message[0] = '\0';
 	if (begin == NULL)
 		return;
-	if (!find_error(begin, length - (size_t)(begin - body), &error))
+	if (!find_error(begin, length - (size_t)(begin - body), &error) &&
+	    !find_event_error(body, begin, body + length, &error))
 		return;
 	if (json_members(error, names, &text, 1, NULL) != 0)
 		text = error;

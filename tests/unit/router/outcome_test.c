@@ -252,7 +252,51 @@ long_message_truncated(void)
 	    TICKET_DECLINED_CAPABILITY);
 }
 
+#define TOO_LONG	"\"message\":\"the request exceeds the context size\""
+
+static void
+error_in_stream_understood(void)
+{
+	static const char *const streams[] = {
+		"data: {\"error\":{" TOO_LONG "}}\n\ndata: [DONE]\n\n",
+		"error: {\"code\":400," TOO_LONG "}\n\ndata: [DONE]\n\n",
+		"event: error\ndata: {\"type\":\"error\"," TOO_LONG "}\n\n",
+		"event: response.failed\ndata: {\"type\":\"response.failed\","
+		"\"response\":{\"error\":{" TOO_LONG "}}}\n\n",
+	};
+	char message[64];
+	uint32_t demanded;
+	size_t i, length;
+
+	for (i = 0; i < sizeof(streams) / sizeof(streams[0]); i++) {
+		length = strlen(streams[i]);
+		CU_ASSERT_EQUAL(outcome_of_start(false, streams[i], length),
+		    TICKET_ERROR);
+		CU_ASSERT_EQUAL(decline_parse(200, streams[i], length,
+		    &demanded), TICKET_DECLINED_CONTEXT);
+		outcome_last_message(streams[i], length, message,
+		    sizeof(message));
+		CU_ASSERT_STRING_EQUAL(message,
+		    "the request exceeds the context size");
+	}
+}
+
+static void
+ordinary_event_is_no_error(void)
+{
+	static const char stream[] = "event: message_start\ndata: {\"type\":"
+	    "\"message_start\"," TOO_LONG ",\"response\":{\"error\":null}}\n\n";
+	char message[64];
+
+	CU_ASSERT_EQUAL(outcome_of_start(false, stream, strlen(stream)),
+	    TICKET_DONE);
+	outcome_message(stream, strlen(stream), message, sizeof(message));
+	CU_ASSERT_STRING_EQUAL(message, "");
+}
+
 static const struct suite_test tests[] = {
+	{ "an error in a stream is understood", error_in_stream_understood },
+	{ "an ordinary event is no error", ordinary_event_is_no_error },
 	{ "a failure is found inside an ordinary event",
 	    failure_inside_event },
 	{ "structured errors are classified by their content",
