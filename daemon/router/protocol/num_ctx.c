@@ -1,3 +1,4 @@
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -16,13 +17,16 @@ static long
 parse_num_ctx(struct json_part number)
 {
 	char text[16];
+	double tokens;
 
 	if (json_part_none(number))
 		return 0;
 	if (number.length >= sizeof(text))
 		return -1;
 	snprintf(text, sizeof(text), "%.*s", (int)number.length, number.at);
-	return text[0] >= '1' && text[0] <= '9' ? strtol(text, NULL, 10) : -1;
+	/* Ollama accepts any notation, such as 1e+05. */
+	tokens = strtod(text, NULL);
+	return tokens >= 1 && tokens < (double)LONG_MAX ? (long)tokens : -1;
 }
 
 long

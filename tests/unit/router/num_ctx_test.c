@@ -40,6 +40,8 @@ smaller_context_raised_to_loaded_one(void)
 	    8192, 0), "{\"options\":{\"num_ctx\":9000}}");
 	CU_ASSERT_STRING_EQUAL(asked("{\"options\":{\"num_ctx\":9000}}",
 	    0, 0), "{\"options\":{\"num_ctx\":9000}}");
+	CU_ASSERT_STRING_EQUAL(asked("{\"options\":{\"num_ctx\":1e+05}}",
+	    8192, 0), "{\"options\":{\"num_ctx\":1e+05}}");
 	CU_ASSERT_STRING_EQUAL(asked("{\"options\":{}}", 8192, 0),
 	    "{\"options\":{}}");
 	CU_ASSERT_STRING_EQUAL(asked("{\"prompt\":\"a\"}", 8192, 0),
