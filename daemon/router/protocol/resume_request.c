@@ -4,6 +4,7 @@
 
 #include "lib/util.h"
 #include "router/protocol/json_index.h"
+#include "router/protocol/json_member.h"
 #include "router/protocol/resume.h"
 
 /*
@@ -60,11 +61,24 @@ is_resumable(struct json_part body)
 	return true;
 }
 
+/* Some clients send an empty "images" member with every message. */
+static bool
+has_images(struct json_part messages)
+{
+	const char *at = messages.at, *end = at + messages.length;
+
+	while ((at = member_find(at, end, "\"images\"", ":")) != NULL)
+		if (member_match(at, end, ":[]") == NULL &&
+		    member_match(at, end, ":null") == NULL)
+			return true;
+	return false;
+}
+
 /* Check whether any message has content other than text. */
 static bool
 has_media(struct json_part messages)
 {
-	static const char *const names[] = { "\"images\"", "\"image_url\"",
+	static const char *const names[] = { "\"image_url\"",
 		"\"input_audio\"", "\"video_url\"" };
 	size_t i;
 
@@ -72,7 +86,7 @@ has_media(struct json_part messages)
 		if (memmem(messages.at, messages.length, names[i],
 		    strlen(names[i])) != NULL)
 			return true;
-	return false;
+	return has_images(messages);
 }
 
 /*

@@ -278,6 +278,11 @@ only_plain_text_resumed(void)
 		{ CHAT, "data: {\"choices\":[{\"delta\":{"
 		    "\"reasoning_content\":\"b\"}}]}\n\n", "{" USER "}",
 		    false },
+		{ "/api/chat", LINE("b"), "{\"messages\":[{\"role\":\"user\","
+		    "\"images\":[ ]},{\"role\":\"user\",\"images\":null,"
+		    "\"content\":\"images\"}]}", true },
+		{ "/api/chat", LINE("b"), "{\"messages\":[{\"images\":[]},"
+		    "{\"role\":\"user\",\"images\": [ \"AAAA\"]}]}", false },
 		{ "/api/chat", LINE("b"), "{" USER ",\"think\":true}", false },
 		{ "/api/chat", LINE("b"), "{" USER ",\"options\":"
 		    "{\"stop\":[\"c\"]}}", false },
