@@ -129,13 +129,17 @@ copy_body(const struct fanout_response *response)
 	    response->body != NULL ? response->body : "");
 }
 
+/*
+ * A server with several models rejects the probe with 400 in any case, because
+ * it names no model.  Naming one would load it.
+ */
 static bool
-is_awake(const char *text)
+can_probe_embeddings(const char *text)
 {
 	struct llama_props props;
 
 	return llama_parse_props(text, strlen(text), &props) == 0 &&
-	    !props.sleeping;
+	    !props.sleeping && !props.several;
 }
 
 static void
@@ -156,7 +160,7 @@ on_properties(void *context, const struct fanout_response *responses,
 		free_show(show);
 		return;
 	}
-	if (is_awake(show->props))
+	if (can_probe_embeddings(show->props))
 		show->fanout = fanout_start(show->request->worker, &query, 1,
 		    TIMEOUT_MS, on_embeds, show);
 	else

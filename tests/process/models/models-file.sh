@@ -38,6 +38,11 @@ knows() {
 for model in own relative cut local tiny; do
 	await 60 "n2 to list $model" knows $model
 done
+# A server with several models rejects any request that names none, which does
+# not mean that it supports embeddings.
+curl -sS "http://$(router_of n2)/api/show" -d '{"model": "local"}' |
+    jq -e '.capabilities | any(. == "completion") and all(. != "embedding")' \
+    >/dev/null || fail 'a chat model is shown as an embedding model'
 pull() {
 	curl -sSN --max-time 100 "http://$(router_of n2)/api/pull" \
 	    -d "{\"model\": \"$1\"}" >"$work/pull.log"
