@@ -15,7 +15,7 @@
 #define ADMITTED_MS	10000
 /* Maximum routes added by schedule_admit(); clients choose their names. */
 #define ADMITTED_MAX	256
-/* A model is omitted from the statistics after this long without a request. */
+/* An idle model leaves the statistics after this long without a request. */
 #define ASKED_MS	3600000
 
 #define LOAD_LEAST_MS		10000
@@ -447,8 +447,9 @@ sort_for_report(struct routes *routes, int64_t now_ms)
 	}
 	for (i = 0; i < routes->models.count; i++) {
 		model = routes->models.at[i];
-		if (model->was_requested &&
-		    now_ms - model->requested_ms < ASKED_MS)
+		if (model->queue.count + model_in_flight(model) > 0 ||
+		    (model->was_requested &&
+		    now_ms - model->requested_ms < ASKED_MS))
 			swap_items(&routes->models, i, routes->asked_count++);
 	}
 	for (i = 0; i < routes->models.count; i++) {

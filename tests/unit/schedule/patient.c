@@ -393,6 +393,21 @@ busy_router_is_not_a_refusing_server(void)
 	check_wait_after_busy("there", "one of the backend's slots");
 }
 
+static void
+queue_is_listed_until_empty(void)
+{
+	struct schedule_queue queue = { .waiting = 0 };
+
+	make_patient(1);
+	fill(false);
+	ticket_began(bed.schedule, &running[0], bed.now_ms);
+	wait_up_to(7 * SILENCE_MS);
+	bed_take(&bed);
+	CU_ASSERT_TRUE(schedule_queue(bed.schedule, 0, &queue, bed.now_ms));
+	CU_ASSERT_EQUAL(queue.waiting, 1);
+	finish();
+}
+
 static const struct suite_test tests[] = {
 	{ "a busy router is not reported as a refusing server",
 	    busy_router_is_not_a_refusing_server },
@@ -424,6 +439,8 @@ static const struct suite_test tests[] = {
 	    streams_that_loaded_model_raise_limit },
 	{ "an unconfirmed limit expires", unconfirmed_limit_expires },
 	{ "endless refusals end the wait", endless_refusals_end_wait },
+	{ "a queue is listed until it is empty",
+	    queue_is_listed_until_empty },
 };
 
 SUITE_MAIN("schedule patient", tests)
