@@ -316,7 +316,6 @@ reset_order(struct routes *routes)
 	for (i = 0; i < routes->models.count; i++) {
 		model = routes->models.at[i];
 		model->routes = NULL;
-		model->sleeper = NULL;
 		model->count = model->loaded = 0;
 		model->limit = model->limit_alone = 0;
 		model->hangs = false;
@@ -345,6 +344,8 @@ unlist_all(struct routes *routes)
 	for (i = 0; i < routes->models.count; i++) {
 		model = routes->models.at[i];
 		model->in_doubt = false;
+		/* The scan that follows each table sets this again. */
+		model->sleeper = NULL;
 	}
 	reset_order(routes);
 	for (i = 0; i < routes->routes.count; i++) {

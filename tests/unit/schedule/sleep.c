@@ -164,6 +164,27 @@ test_restart_is_last_resort(void)
 	bed_free(&bed);
 }
 
+static void
+test_other_model_keeps_wait(void)
+{
+	struct ticket first = bed_ticket(), second = bed_ticket();
+	struct bed bed;
+
+	make(&bed, SCHEDULE_STOPPED);
+	CU_ASSERT_EQUAL(bed_ask(&bed, &first), TICKET_WAITS);
+	bed_take(&bed);
+	CU_ASSERT_PTR_NULL(schedule_next(bed.schedule, bed.now_ms));
+	CU_ASSERT_EQUAL(schedule_admit(bed.schedule, "here", "b", "other",
+	    bed.now_ms), 0);
+	CU_ASSERT_STRING_EQUAL(awaited(&bed), "a");
+	CU_ASSERT_EQUAL(bed_ask(&bed, &second), TICKET_WAITS);
+	bed.now_ms += bed.options.queue_ms + WAKE_MS - 1;
+	CU_ASSERT_PTR_NULL(schedule_next(bed.schedule, bed.now_ms));
+	bed_end(&bed, &first, TICKET_LEFT, false);
+	bed_end(&bed, &second, TICKET_LEFT, false);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
 	{ "a restart holds requests", test_restart_holds_requests },
 	{ "a restart is the last resort", test_restart_is_last_resort },
@@ -171,6 +192,8 @@ static const struct suite_test tests[] = {
 	{ "a busy backend wakes no other", test_busy_backend_wakes_none },
 	{ "only one backend is woken", test_only_one_is_woken },
 	{ "pins, drains and deadlines apply", test_pin_drain_and_deadline },
+	{ "another model does not shorten the wait",
+	    test_other_model_keeps_wait },
 };
 
 SUITE_MAIN("schedule sleep", tests)
