@@ -201,9 +201,12 @@ measure_image(struct coverage *coverage, const struct flight_image *image,
 		if (row->agentless)
 			continue;
 		nodes++;
-		if (row->state == DROVER_NODE_STATE_ASLEEP)
-			continue;
 		node = &coverage->nodes[next - 1];
+		if (row->state == DROVER_NODE_STATE_ASLEEP) {
+			/* A later silence must not include the sleep. */
+			node->heard = false;
+			continue;
+		}
 		was_heard = node->heard;
 		node->heard = is_heard(node, row, image->moment.wall_ns,
 		    interval_ns);

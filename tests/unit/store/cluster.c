@@ -434,6 +434,20 @@ automatic_log_size_is_bounded(void)
 		    gib[i][1] << 30);
 }
 
+static void
+sleep_stays_covered_after_failed_wake(void)
+{
+	begin_scene(2, DROVER_MEMBER_KIND_VOTER);
+	record(20, 2, 1);
+	scene.nodes[1].state = DROVER_NODE_STATE_ASLEEP;
+	record(100, 1, 1);
+	scene.nodes[1].state = DROVER_NODE_STATE_DOWN;
+	record(110, 1, 1);
+	CU_ASSERT_EQUAL(read_coverage(20, 100, 1), 1);
+	CU_ASSERT_EQUAL(coverage_silent_since(scene.rrd), FIRST_S + 101);
+	end_scene();
+}
+
 static const struct suite_test tests[] = {
 	{ "a member keeps the last minute of a dead node",
 	    member_keeps_last_minute_of_dead_node },
@@ -450,6 +464,8 @@ static const struct suite_test tests[] = {
 	    replay_includes_an_unfinished_batch },
 	{ "the automatic size of the log is bounded",
 	    automatic_log_size_is_bounded },
+	{ "the sleep of a node that fails to wake stays covered",
+	    sleep_stays_covered_after_failed_wake },
 };
 
 SUITE_MAIN("cluster", tests)
