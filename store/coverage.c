@@ -128,8 +128,10 @@ record_change(struct coverage *coverage, int64_t from_s, double share)
 	bool written = false;
 	int file;
 
-	if (share == coverage->newest.share ||
-	    (isnan(share) && isnan(coverage->newest.share)))
+	/* A change that lies in the future does not describe this time. */
+	if (from_s >= coverage->newest.from_s &&
+	    (share == coverage->newest.share ||
+	    (isnan(share) && isnan(coverage->newest.share))))
 		return;
 	str_copy(directory, sizeof(directory), coverage->path);
 	*strrchr(directory, '/') = '\0';

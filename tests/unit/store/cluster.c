@@ -106,6 +106,20 @@ record(int64_t until_s, uint32_t heard, int64_t interval_s)
 	}
 }
 
+/* Record only the coverage of two nodes, with a sample every ten seconds. */
+static void
+record_coverage(int64_t from_s, int64_t until_s)
+{
+	struct flight_image *image = &scene.moments.now;
+
+	for (int64_t at_s = from_s; at_s <= until_s; at_s += 10) {
+		image->moment.wall_ns = (FIRST_S + at_s) * NS_PER_S;
+		scene.nodes[0].sampled = image->moment.wall_ns;
+		scene.nodes[1].sampled = image->moment.wall_ns;
+		coverage_add(scene.coverage, image, 10 * NS_PER_S);
+	}
+}
+
 static double
 read_minute(const char *node, const char *object, const char *metric,
     int64_t from_s)
@@ -448,6 +462,18 @@ sleep_stays_covered_after_failed_wake(void)
 	end_scene();
 }
 
+static void
+coverage_recovers_from_fast_clock(void)
+{
+	begin_scene(2, DROVER_MEMBER_KIND_VOTER);
+	record_coverage(0, 100);
+	record_coverage(1000 * HOUR_S, 1000 * HOUR_S + 30);
+	record_coverage(140, 1000);
+	CU_ASSERT_EQUAL(read_coverage(10, 100, 1), 1);
+	CU_ASSERT_EQUAL(read_coverage(800, 1000, 1), 1);
+	end_scene();
+}
+
 static const struct suite_test tests[] = {
 	{ "a member keeps the last minute of a dead node",
 	    member_keeps_last_minute_of_dead_node },
@@ -466,6 +492,8 @@ static const struct suite_test tests[] = {
 	    automatic_log_size_is_bounded },
 	{ "the sleep of a node that fails to wake stays covered",
 	    sleep_stays_covered_after_failed_wake },
+	{ "coverage recovers from a fast clock",
+	    coverage_recovers_from_fast_clock },
 };
 
 SUITE_MAIN("cluster", tests)
