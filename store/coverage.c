@@ -23,6 +23,8 @@
 #define LATE_NS		(3 * NS_PER_S)
 /* The largest collect.interval, which another node may be using. */
 #define INTERVAL_MAX_NS	(60 * NS_PER_S)
+/* The time that NTP gets to correct a clock that has gone back further. */
+#define CORRECTION_NS	(600 * NS_PER_S)
 
 /* The file is an array of these, in order of time and in host byte order. */
 struct coverage_change {
@@ -42,6 +44,7 @@ struct coverage {
 	char			 path[PATH_MAX];
 	char			 node[64];
 	int64_t			 last_ns;
+	int64_t			 setback_ns;	/* see awaits_clock() */
 	struct coverage_change	 newest;
 	struct coverage_node	*nodes;
 	size_t			 count, capacity;
@@ -223,6 +226,23 @@ measure_image(struct coverage *coverage, const struct flight_image *image,
 	return fmin((double)heard / MAX(awake, 2), COVERAGE_NON_MEMBER);
 }
 
+/*
+ * Return whether to ignore an image because the clock has just gone far back.
+ * Accepting its time would erase all later changes, although the clock may be
+ * wrong only briefly, as it is after some boots.
+ */
+static bool
+awaits_clock(struct coverage *coverage, int64_t now_ns)
+{
+	if (now_ns >= coverage->last_ns - CORRECTION_NS) {
+		coverage->setback_ns = 0;
+		return false;
+	}
+	if (coverage->setback_ns == 0 || now_ns < coverage->setback_ns)
+		coverage->setback_ns = now_ns;
+	return now_ns - coverage->setback_ns < CORRECTION_NS;
+}
+
 void
 coverage_add(struct coverage *coverage, const struct flight_image *image,
     int64_t interval_ns)
@@ -232,7 +252,7 @@ coverage_add(struct coverage *coverage, const struct flight_image *image,
 	int64_t newest_s;
 	double share;
 
-	if (number < 0)
+	if (number < 0 || awaits_clock(coverage, now_ns))
 		return;
 	while (coverage->count < image->tables[number].used)
 		if (vec_append(&coverage->nodes, &coverage->count,

@@ -474,6 +474,19 @@ coverage_recovers_from_fast_clock(void)
 	end_scene();
 }
 
+static void
+coverage_survives_briefly_slow_clock(void)
+{
+	begin_scene(2, DROVER_MEMBER_KIND_VOTER);
+	record_coverage(0, 100);
+	record_coverage(-1000 * HOUR_S, -1000 * HOUR_S + 30);
+	record_coverage(200, 300);
+	CU_ASSERT_EQUAL(read_coverage(10, 100, 1), 1);
+	CU_ASSERT_EQUAL(read_coverage(100, 200, 1), 0);
+	CU_ASSERT_EQUAL(read_coverage(210, 300, 1), 1);
+	end_scene();
+}
+
 static const struct suite_test tests[] = {
 	{ "a member keeps the last minute of a dead node",
 	    member_keeps_last_minute_of_dead_node },
@@ -494,6 +507,8 @@ static const struct suite_test tests[] = {
 	    sleep_stays_covered_after_failed_wake },
 	{ "coverage recovers from a fast clock",
 	    coverage_recovers_from_fast_clock },
+	{ "coverage survives a briefly slow clock",
+	    coverage_survives_briefly_slow_clock },
 };
 
 SUITE_MAIN("cluster", tests)
