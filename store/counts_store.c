@@ -207,6 +207,22 @@ prepare_file(const struct counts_store *store, const struct counts_entry *entry)
 	return 0;
 }
 
+/* Return whether the counters of the entry's model await another attempt. */
+static bool
+has_unwritten_counters(const struct counts_store *store,
+    const struct counts_entry *entry)
+{
+	const struct counts_entry *other;
+
+	for (size_t i = 0; i < store->count; i++) {
+		other = &store->entries[i];
+		if (other != entry && other->key == entry->key &&
+		    other->batch.part == COUNTS_COUNTERS)
+			return other->batch.count > 0;
+	}
+	return false;
+}
+
 static int
 write_entry(struct counts_store *store, struct counts_entry *entry,
     bool is_total)
@@ -226,7 +242,8 @@ write_entry(struct counts_store *store, struct counts_entry *entry,
 	if (error == 0)
 		error = counts_batch_write(batch, store->tracker.now_ms,
 		    is_total, diagnostic);
-	if (error == -EMFILE || batch->count > PIECES_MAX)
+	if ((error == -EMFILE && !has_unwritten_counters(store, entry)) ||
+	    batch->count > PIECES_MAX)
 		batch->count = 0;
 	if (error == 0 || error == -EMFILE)
 		return 0;
