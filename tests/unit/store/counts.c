@@ -608,6 +608,32 @@ librrd_reads_the_same_counts(void)
 	finish();
 }
 
+static bool
+refuse_file(void *context, uint64_t bytes)
+{
+	(void)context;
+	(void)bytes;
+	return false;
+}
+
+static void
+failed_first_write_keeps_latencies(void)
+{
+	int64_t start_s;
+
+	start(false);
+	advance(40);
+	start_s = now_s;
+	serve_randomly(60, 20);
+	set->options.reserve = refuse_file;
+	CU_ASSERT_NOT_EQUAL(counts_store_flush(set), 0);
+	set->options.reserve = NULL;
+	advance(60);
+	CU_ASSERT_EQUAL(counts_store_flush(set), 0);
+	check_period(start_s, 60, 2, false);
+	finish();
+}
+
 static const struct suite_test tests[] = {
 	{ "every latency is within a tenth", every_latency_is_within_a_tenth },
 	{ "periods from a minute to a year agree with the ledger",
@@ -623,6 +649,8 @@ static const struct suite_test tests[] = {
 	{ "a short burst keeps its peak", short_burst_keeps_its_peak },
 	{ "a stopped node leaves a gap", stopped_node_leaves_a_gap },
 	{ "librrd reads the same counts", librrd_reads_the_same_counts },
+	{ "a failed first write keeps the latencies",
+	    failed_first_write_keeps_latencies },
 };
 
 SUITE_MAIN("counts", tests)
