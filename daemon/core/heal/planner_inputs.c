@@ -19,7 +19,8 @@
 
 /* Prune once per this many saves, to limit directory scans. */
 #define REMOVED_AT_ONCE	64
-#define BYTES_MAX	(256 * 1024)
+/* An input can have RULES_PLANS_MAX plans, and must fit in an API response. */
+#define BYTES_MAX	(3 * 1024 * 1024)
 
 bool
 planner_inputs_is_name(const char *name)

@@ -2,6 +2,8 @@
 #include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -112,7 +114,40 @@ newest_decision_explains_fault(void)
 	scratch_remove(place);
 }
 
+/* An input includes every plan on its target that the state still has. */
+static void
+the_largest_input_is_loaded(void)
+{
+	const struct row_fault fault = { .id = 1, .target = "n1/a" };
+	struct cluster_state *state = state_new();
+	struct row_plan *plan;
+	json_t *saved, *loaded;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(state);
+	for (int64_t i = 0; i < RULES_PLANS_MAX; i++) {
+		plan = calloc(1, sizeof(*plan));
+		CU_ASSERT_PTR_NOT_NULL_FATAL(plan);
+		plan->id = i + 2;
+		strcpy(plan->target, fault.target);
+		memset(plan->end_reason, 'x', sizeof(plan->end_reason) - 1);
+		CU_ASSERT_EQUAL(state_put(state, ROW_TABLE_PLAN, plan), 0);
+	}
+	saved = snapshot_write(&(struct planner_input){ .state = state,
+	    .fault = &fault, .seed = "n1", .store = "",
+	    .policy = { .name = "default", .allow = "" } });
+	CU_ASSERT_PTR_NOT_NULL_FATAL(saved);
+	scratch_make(place, "core-planner_inputs");
+	CU_ASSERT_EQUAL(planner_inputs_save(place, "41", saved), 0);
+	loaded = planner_inputs_load(place, "41");
+	CU_ASSERT_TRUE(json_equal(loaded, saved));
+	json_decref(loaded);
+	json_decref(saved);
+	state_drop(state);
+	scratch_remove(place);
+}
+
 static const struct suite_test tests[] = {
+	{ "the largest input is loaded", the_largest_input_is_loaded },
 	{ "the newest decision explains a fault",
 	    newest_decision_explains_fault },
 	{ "saved inputs are found by name", saved_inputs_found_by_name },
