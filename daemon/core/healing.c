@@ -78,34 +78,43 @@ send_step(void *context, const char *node,
 	step_route_send(&healing->route, node, message);
 }
 
-static void
-on_models_changed(void *context, const char *target)
+/* Return the position of a target's backend, or -1 if it is not local. */
+static ssize_t
+find_backend(const struct core_services *core, const char *wanted)
 {
-	struct healing *healing = context;
-	const char *name = strchr(target, '/');
-
-	if (name != NULL)
-		backends_models(healing->core->backends, name + 1, NULL);
-}
-
-/* Request a canary and a model list from a backend that was just repaired. */
-static void
-want_canary(void *context, const char *wanted)
-{
-	struct healing *healing = context;
-	const struct core_services *core = healing->core;
 	char target[TARGET_BYTES];
 	size_t i;
 
 	for (i = 0; i < core->backends->published; i++) {
 		target_of_backend(target, core->name,
 		    core->backends->statuses[i].name);
-		if (strcmp(target, wanted) != 0)
-			continue;
-		backends_want_canary(core->backends, i);
-		backends_models(core->backends,
-		    core->backends->statuses[i].name, NULL);
+		if (strcmp(target, wanted) == 0)
+			return (ssize_t)i;
 	}
+	return -1;
+}
+
+static void
+on_models_changed(void *context, const char *target)
+{
+	struct healing *healing = context;
+	struct backends *backends = healing->core->backends;
+	ssize_t i = find_backend(healing->core, target);
+
+	if (i >= 0)
+		backends_models(backends, backends->statuses[i].name, NULL);
+}
+
+/* Request a canary and a model list from a backend that was just repaired. */
+static void
+want_canary(void *context, const char *target)
+{
+	struct healing *healing = context;
+	ssize_t i = find_backend(healing->core, target);
+
+	if (i >= 0)
+		backends_want_canary(healing->core->backends, (size_t)i);
+	on_models_changed(context, target);
 }
 
 static void

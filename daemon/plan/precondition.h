@@ -59,6 +59,7 @@ struct precondition_evidence {
 	double	in_flight;	/* requests that could finish; NaN if unknown */
 	enum drover_owner_state owner_state;
 	bool	owner_is_stale;	/* see struct backend_status */
+	const char *backend;	/* its full name; NULL if it is unknown */
 	const char *url;	/* of the backend; NULL if it is unknown */
 };
 

@@ -115,7 +115,6 @@ dispatch_if_dead(struct step_route *route,
     const struct effector_message *message,
     const struct precondition_evidence *evidence)
 {
-	const char *slash = strchr(message->target, '/');
 	struct step_route_query *query, *unused = NULL;
 	json_t *request;
 
@@ -131,7 +130,7 @@ dispatch_if_dead(struct step_route *route,
 		evidence->owner_state == DROVER_OWNER_STATE_STARTING ||
 		evidence->owner_state == DROVER_OWNER_STATE_LOOPING };
 	request = json_pack("{s:s, s:s, s:b}", "backend",
-	    slash != NULL ? slash + 1 : "",
+	    evidence->backend != NULL ? evidence->backend : "",
 	    "url", evidence->url != NULL ? evidence->url : "",
 	    "confirm_dead", 1);
 	log_reader_ask(&route->reader, request, on_dead_response, unused);

@@ -17,6 +17,7 @@
 #include "rules/absence.h"
 #include "rules/fault.h"
 #include "rules/plan_work.h"
+#include "rules/target.h"
 #include "rules/typed.h"
 #include "tests/unit/core/door.h"
 #include "tests/unit/core/plan_fixture.h"
@@ -76,7 +77,7 @@ __wrap_faults_prove_hang(const struct faults *faults, const char *backend,
 {
 	(void)faults;
 	(void)model;
-	CU_ASSERT_STRING_EQUAL(backend, "a");
+	CU_ASSERT_STRING_EQUAL(backend, status.name);
 	snprintf(reason, size, DOUBT);
 	return hung;
 }
@@ -538,7 +539,28 @@ every_reported_fault_ends_with_its_finding(void)
 	}
 }
 
+static void
+a_shortened_target_has_evidence(void)
+{
+	struct precondition_evidence evidence;
+	char target[TARGET_BYTES];
+
+	set_up(FEATURE_NEWEST);
+	memset(status.name, 'b', 63);
+	target_of_backend(target, "n2", status.name);
+	status.value[BACKEND_METRIC_in_flight] = 2;
+	observe(NULL, target, "", &evidence);
+	CU_ASSERT_EQUAL(evidence.in_flight, 2);
+	hung = true;
+	observe(NULL, target, "", &evidence);
+	CU_ASSERT_TRUE(evidence.proven);
+	CU_ASSERT_PTR_EQUAL(evidence.backend, status.name);
+	strcpy(status.name, "a");
+	tear_down();
+}
+
 static const struct suite_test tests[] = {
+	{ "a shortened target has evidence", a_shortened_target_has_evidence },
 	{ "a recovery after the last sample withdraws the plan",
 	    a_recovery_after_the_last_sample_withdraws_the_plan },
 	{ "an approved restart needs proof",

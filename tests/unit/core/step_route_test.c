@@ -66,7 +66,7 @@ set_up(enum drover_owner_state owner_state)
 	route = (struct step_route){ .node = "n2", .healer = &healer,
 		.calls = { .observe = observe, .pass = pass_to_leader } };
 	observed = (struct precondition_evidence){ .proven = true,
-		.owner_state = owner_state };
+		.backend = "a", .owner_state = owner_state };
 	queries = dispatches = refusals = 0;
 }
 
