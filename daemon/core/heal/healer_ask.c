@@ -184,7 +184,8 @@ check_request(const struct healer *healer, const struct service *service,
 		    "use the server's own tools");
 	switch (entry->kind) {
 	case ENTRY_BACKEND_START:
-		return backend->state == DROVER_BACKEND_STATE_UP ?
+		return backend->state == DROVER_BACKEND_STATE_UP ||
+		    backend->state == DROVER_BACKEND_STATE_WAKING ?
 		    REPLY_UNCHANGED : REPLY_OK;
 	case ENTRY_MODEL_LOAD:
 	case ENTRY_MODEL_UNLOAD:

@@ -229,7 +229,29 @@ state_of_down_node_treated_as_unknown(void)
 	end();
 }
 
+/* Change the state of n1/a, and that of its replica of "big". */
+static void
+set_states(enum drover_backend_state backend, enum drover_model_state model)
+{
+	healer_forget_rows(&healer);
+	rows_name_backend(&backends, "n1", "a", backend, 4, 0, 0);
+	rows_name_model(&models, "n1", "a", "big:latest", model);
+}
+
+static void
+a_start_does_not_restart_a_waking_backend(void)
+{
+	begin();
+	set_states(DROVER_BACKEND_STATE_WAKING, DROVER_MODEL_STATE_STORED);
+	CU_ASSERT_EQUAL(ask(ENTRY_BACKEND_START, ""), REPLY_UNCHANGED);
+	set_states(DROVER_BACKEND_STATE_ASLEEP, DROVER_MODEL_STATE_STORED);
+	CU_ASSERT_EQUAL(ask(ENTRY_BACKEND_START, ""), REPLY_OK);
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a start does not restart a waking backend",
+	    a_start_does_not_restart_a_waking_backend },
 	{ "the impact names the models", the_impact_names_the_models },
 	{ "a long impact counts the models that do not fit",
 	    a_long_impact_counts_the_models_that_do_not_fit },
