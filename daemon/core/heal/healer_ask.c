@@ -130,17 +130,30 @@ refuse_unknown_model(const struct entry *entry, struct healer_request *asked)
 	return REPLY_NO_MODEL;
 }
 
-static enum reply
-check_load_or_unload(const struct drover_model_row *replica,
-    struct entry *entry, struct healer_request *asked)
+/* A server that does not respond properly may still hold its models. */
+static bool
+may_use_memory(const struct drover_backend_row *backend,
+    const struct drover_model_row *replica)
 {
-	bool wants_loaded = entry->kind == ENTRY_MODEL_LOAD, is_loaded;
+	if (replica->state == DROVER_MODEL_STATE_UNKNOWN)
+		return backend->state == DROVER_BACKEND_STATE_SILENT ||
+		    backend->state == DROVER_BACKEND_STATE_ERROR;
+	return replica->state == DROVER_MODEL_STATE_LOADED ||
+	    replica->state == DROVER_MODEL_STATE_LOADING;
+}
 
+static enum reply
+check_load_or_unload(const struct drover_backend_row *backend,
+    const struct drover_model_row *replica, struct entry *entry,
+    struct healer_request *asked)
+{
 	if (replica == NULL)
 		return refuse_unknown_model(entry, asked);
 	adopt_name(replica, entry, asked);
-	is_loaded = replica->state == DROVER_MODEL_STATE_LOADED;
-	return is_loaded == wants_loaded ? REPLY_UNCHANGED : REPLY_OK;
+	if (entry->kind == ENTRY_MODEL_LOAD)
+		return replica->state == DROVER_MODEL_STATE_LOADED ?
+		    REPLY_UNCHANGED : REPLY_OK;
+	return may_use_memory(backend, replica) ? REPLY_OK : REPLY_UNCHANGED;
 }
 
 static enum reply
@@ -189,7 +202,7 @@ check_request(const struct healer *healer, const struct service *service,
 		    REPLY_UNCHANGED : REPLY_OK;
 	case ENTRY_MODEL_LOAD:
 	case ENTRY_MODEL_UNLOAD:
-		return check_load_or_unload(replica, entry, asked);
+		return check_load_or_unload(backend, replica, entry, asked);
 	case ENTRY_MODEL_PULL:
 	case ENTRY_MODEL_COPY:
 		if (replica != NULL)

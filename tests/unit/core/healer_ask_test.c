@@ -249,9 +249,26 @@ a_start_does_not_restart_a_waking_backend(void)
 	end();
 }
 
+static void
+a_model_in_memory_is_not_reported_as_unloaded(void)
+{
+	begin();
+	set_states(DROVER_BACKEND_STATE_UP, DROVER_MODEL_STATE_LOADING);
+	CU_ASSERT_EQUAL(ask(ENTRY_MODEL_UNLOAD, "big"), REPLY_OK);
+	set_states(DROVER_BACKEND_STATE_SILENT, DROVER_MODEL_STATE_UNKNOWN);
+	CU_ASSERT_EQUAL(ask(ENTRY_MODEL_UNLOAD, "big"), REPLY_NOT_ABLE);
+	CU_ASSERT_STRING_EQUAL(asked.subject, "the backend is not responding");
+	CU_ASSERT_EQUAL(ask(ENTRY_MODEL_UNLOAD, "new"), REPLY_UNCHANGED);
+	set_states(DROVER_BACKEND_STATE_DOWN, DROVER_MODEL_STATE_UNKNOWN);
+	CU_ASSERT_EQUAL(ask(ENTRY_MODEL_UNLOAD, "big"), REPLY_UNCHANGED);
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "a start does not restart a waking backend",
 	    a_start_does_not_restart_a_waking_backend },
+	{ "a model in memory is not reported as unloaded",
+	    a_model_in_memory_is_not_reported_as_unloaded },
 	{ "the impact names the models", the_impact_names_the_models },
 	{ "a long impact counts the models that do not fit",
 	    a_long_impact_counts_the_models_that_do_not_fit },
