@@ -244,6 +244,28 @@ flight_reader_next(struct flight_reader *reader)
 	}
 }
 
+/* The writer starts a new file whenever the clock is set back. */
+int
+flight_reader_next_until(struct flight_reader *reader, int64_t until_ms)
+{
+	int64_t last_ms = reader->image.moment.wall_ns / 1000000;
+	int result = flight_reader_next(reader);
+	const struct flight_file *file;
+
+	if (result != 1 || reader->image.moment.wall_ns / 1000000 < until_ms)
+		return result;
+	for (size_t i = 0; i < reader->files.count; i++) {
+		file = &reader->files.files[i];
+		if (file->sequence <= reader->sequence ||
+		    file->first_ms < last_ms || file->first_ms >= until_ms)
+			continue;
+		flight_map_close(&reader->map);
+		reader->sequence = file->sequence - 1;
+		return flight_reader_next(reader);
+	}
+	return 1;
+}
+
 /*
  * Find the newest file that starts at or before wall_ns, and return its index
  * plus one.  If the clock was set back, a time can occur twice; we use the

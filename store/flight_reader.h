@@ -38,6 +38,12 @@ int	flight_reader_seek(struct flight_reader *reader, int64_t wall_ns);
  * picks up records that have been written since.
  */
 int	flight_reader_next(struct flight_reader *reader);
+/*
+ * Like flight_reader_next(), for a caller that stops at the UNIX time until_ms.
+ * Skips records beyond that time if the clock was later set back to before it.
+ */
+int	flight_reader_next_until(struct flight_reader *reader,
+	    int64_t until_ms);
 /* Return the step number of the last record applied. */
 uint64_t flight_reader_step(const struct flight_reader *reader);
 /* Return the current image.  The next seek or step modifies it. */

@@ -352,7 +352,7 @@ history_read_flight(const struct history_query *query,
 		value = read_metric(query, image, &place, &there);
 		add_sample(curve, sums, &sampling, place.counter ? &counting :
 		    NULL, image, value);
-		error = flight_reader_next(reader);
+		error = flight_reader_next_until(reader, end_s * MS_PER_S);
 		if (error == 0)
 			break;
 	}

@@ -186,7 +186,7 @@ read_flight(struct counts_reading *reading, struct flight_reader *reader,
 	/* Connect the log to files that end before it starts. */
 	if (flight_reader_first(reader) > from_ms * NS_PER_MS)
 		reading->tracker.now_ms = reading->total_ms;
-	for (; more == 1; more = flight_reader_next(reader)) {
+	while (more == 1) {
 		image = flight_reader_image(reader);
 		now_ms = counts_image_ms(image);
 		if (!reading->found)
@@ -196,6 +196,7 @@ read_flight(struct counts_reading *reading, struct flight_reader *reader,
 		/* Requests in the range can be reported after its end. */
 		if (now_ms >= reading->end_ms + COUNTS_SILENCE_MS)
 			break;
+		more = flight_reader_next_until(reader, reading->end_ms);
 	}
 	counts_tracker_free(&reading->tracker);
 }

@@ -634,6 +634,22 @@ failed_first_write_keeps_latencies(void)
 	finish();
 }
 
+static void
+requests_after_a_fast_clock_are_counted(void)
+{
+	int64_t start_s;
+
+	start(true);
+	advance(0);
+	start_s = now_s;
+	serve_randomly(60, 100);
+	advance(2 * HOUR_S);
+	advance(10 - 2 * HOUR_S);
+	serve_randomly(50, 100);
+	check_period(start_s, 60, 2, false);
+	finish();
+}
+
 static const struct suite_test tests[] = {
 	{ "every latency is within a tenth", every_latency_is_within_a_tenth },
 	{ "periods from a minute to a year agree with the ledger",
@@ -651,6 +667,8 @@ static const struct suite_test tests[] = {
 	{ "librrd reads the same counts", librrd_reads_the_same_counts },
 	{ "a failed first write keeps the latencies",
 	    failed_first_write_keeps_latencies },
+	{ "requests after a fast clock are counted",
+	    requests_after_a_fast_clock_are_counted },
 };
 
 SUITE_MAIN("counts", tests)

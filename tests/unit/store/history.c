@@ -333,6 +333,33 @@ flush_by_stalled_recorder_times_out(void)
 	scratch_remove(directory);
 }
 
+static void
+curve_continues_after_fast_clock(void)
+{
+	char path[SCRATCH_BYTES + 8];
+	struct flight_log *log = open_log(&(struct flight_limits){ 0 }, path);
+	struct history_curve curve;
+	struct moments moments;
+
+	moments_begin(&moments, 9, 1, SECOND_NS);
+	moments.mild = true;
+	while (moments.step < 60) {
+		if (moments.step == 20)
+			moments.now.moment.wall_ns += 7200 * SECOND_NS;
+		if (moments.step == 30)
+			moments.now.moment.wall_ns -= 7200 * SECOND_NS;
+		CU_ASSERT_EQUAL(moments_append(&moments, log), 0);
+	}
+	flight_log_close(log);
+	moments_end(&moments);
+	CU_ASSERT_EQUAL_FATAL(read_curve("disk/sda", "busy", 1, 10, 6, &curve),
+	    0);
+	for (int i = 0; i < curve.count; i++)
+		CU_ASSERT_EQUAL(isnan(curve.columns[i].mean) != 0, i == 2);
+	history_free(&curve);
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
 	{ "short ranges come from the flight log",
 	    short_ranges_come_from_flight_log },
@@ -346,6 +373,8 @@ static const struct suite_test tests[] = {
 	    lower_limit_frees_space_at_once },
 	{ "a flush by a stalled recorder times out",
 	    flush_by_stalled_recorder_times_out },
+	{ "a curve continues after a fast clock",
+	    curve_continues_after_fast_clock },
 };
 
 SUITE_MAIN("history", tests)
