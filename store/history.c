@@ -566,6 +566,29 @@ history_read_series(const struct history_query *query, int64_t until_s,
 	return error;
 }
 
+/*
+ * Replace an empty curve from the flight log, which may have lost a file, with
+ * that from the series.  Their rows can extend into a real gap from either
+ * side, so require a value in the middle, beyond the reach of such rows.
+ */
+static void
+replace_empty_curve(const struct history_query *query,
+    struct history_curve *curve)
+{
+	int middle = (query->columns - 1) / 2;
+	struct history_curve stored;
+
+	if (history_read_series(query, INT64_MAX, &stored) != 0)
+		return;
+	if (middle * query->column_s < stored.step_s ||
+	    isnan(stored.columns[middle].mean)) {
+		history_free(&stored);
+		return;
+	}
+	history_free(curve);
+	*curve = stored;
+}
+
 static int
 read_sampled(const struct history_query *query, struct history_curve *curve)
 {
@@ -573,9 +596,14 @@ read_sampled(const struct history_query *query, struct history_curve *curve)
 	struct history_curve flight = { .count = 0 };
 	int error = history_init(query, curve);
 
-	if (error != 0 || (span_s <= HISTORY_FLIGHT_S &&
-	    history_read_flight(query, curve, true) == 0))
+	if (error != 0)
 		return error;
+	if (span_s <= HISTORY_FLIGHT_S &&
+	    history_read_flight(query, curve, true) == 0) {
+		if (leading_gap_s(curve) == span_s)
+			replace_empty_curve(query, curve);
+		return 0;
+	}
 	error = history_read_rrd(query, INT64_MAX, curve);
 	/* The flight log is finer, and has all metrics of all nodes. */
 	if ((span_s <= HISTORY_FLIGHT_S || leading_gap_s(curve) == span_s) &&

@@ -57,7 +57,7 @@ open_series(void)
 static void
 record(void)
 {
-	struct flight_limits limits = { .bytes = 0 };
+	struct flight_limits limits = { .file_ns = 600 * SECOND_NS };
 	struct flight_damage damage;
 	const struct drover_device_row *device;
 	struct series_set *set;
@@ -360,6 +360,28 @@ curve_continues_after_fast_clock(void)
 	scratch_remove(directory);
 }
 
+static void
+series_replace_a_corrupt_flight_file(void)
+{
+	char path[PATH_MAX], name[FLIGHT_NAME_BYTES];
+	struct history_curve curve;
+	struct flight_files files;
+
+	record();
+	snprintf(path, sizeof(path), "%s/flight", directory);
+	CU_ASSERT_EQUAL_FATAL(flight_files_list(&files, path), 0);
+	flight_file_name(&files.files[1], name);
+	flight_files_free(&files);
+	snprintf(path, sizeof(path), "%s/flight/%s", directory, name);
+	CU_ASSERT_EQUAL(truncate(path, 0), 0);
+	CU_ASSERT_EQUAL_FATAL(read_curve("disk/sda", "busy", 720, 10, 30,
+	    &curve), 0);
+	CU_ASSERT_FALSE(curve.flight);
+	CU_ASSERT_FALSE(isnan(curve.columns[0].mean));
+	history_free(&curve);
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
 	{ "short ranges come from the flight log",
 	    short_ranges_come_from_flight_log },
@@ -375,6 +397,8 @@ static const struct suite_test tests[] = {
 	    flush_by_stalled_recorder_times_out },
 	{ "a curve continues after a fast clock",
 	    curve_continues_after_fast_clock },
+	{ "the series replace a corrupt flight log file",
+	    series_replace_a_corrupt_flight_file },
 };
 
 SUITE_MAIN("history", tests)
