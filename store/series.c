@@ -672,7 +672,11 @@ series_since(struct series_set *set)
 	}
 	if (opened != NULL)
 		closedir(opened);
+	if (oldest == 0)
+		return 0;
+	/* A new device has no file until its first batch; see make_series(). */
+	oldest -= (int64_t)set->options.batch * 3 / 2 *
+	    series_step_s(SERIES_DEVICE);
 	/* Start earlier, because computing a rate needs the previous step. */
-	return oldest == 0 ? 0 : counts_store_since(set,
-	    (oldest - 120) * NS_PER_S);
+	return counts_store_since(set, (oldest - 120) * NS_PER_S);
 }

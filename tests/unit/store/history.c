@@ -382,6 +382,68 @@ series_replace_a_corrupt_flight_file(void)
 	scratch_remove(directory);
 }
 
+/* Without requests, the replay goes further back for the sake of the counts. */
+static void
+count_request(struct moments *moments)
+{
+	struct flight_table *table = &moments->now.tables[DROVER_TABLE_TRAFFIC];
+
+	CU_ASSERT_EQUAL_FATAL(flight_table_resize(table, 1), 0);
+	*(struct drover_traffic_row *)(void *)flight_row(table, 0) =
+	    (struct drover_traffic_row){ .header.generation = 1, .model = "m",
+	    .node = "n00", .since = MOMENTS_START_NS,
+	    .updated = moments->now.moment.wall_ns, .requests = moments->step };
+}
+
+/* Add the images from from_s on, in which the disk appears after 400 s. */
+static void
+add_late_device(struct series_set *set, int64_t from_s)
+{
+	struct moments moments;
+	struct drover_device_row *row;
+
+	moments_begin(&moments, 9, 1, SECOND_NS);
+	moments.mild = true;
+	while (moments.step < 700) {
+		free(moments_next(&moments));
+		row = (void *)flight_row(
+		    &moments.now.tables[DROVER_TABLE_DEVICE], 0);
+		row->header.generation = moments.step >= 400;
+		count_request(&moments);
+		if (moments.now.moment.wall_ns >= from_s * SECOND_NS)
+			series_add_image(set, &moments.now);
+		if (moments.step == 100)
+			CU_ASSERT_EQUAL(series_flush(set, "n00"), 0);
+	}
+	moments_end(&moments);
+}
+
+static void
+new_device_keeps_its_rows_across_a_restart(void)
+{
+	char path[SCRATCH_BYTES + 8];
+	const struct series_options options = { .directory = path,
+		.node = "n00", .devices = true, .now_ns = far_ahead };
+	struct history_curve curve;
+	struct series_set *set;
+
+	scratch_make(directory, "history");
+	snprintf(path, sizeof(path), "%s/rrd", directory);
+	CU_ASSERT_EQUAL_FATAL(series_open(&set, &options), 0);
+	add_late_device(set, 0);
+	series_close(set);
+	CU_ASSERT_EQUAL_FATAL(series_open(&set, &options), 0);
+	add_late_device(set, series_since(set) / SECOND_NS);
+	CU_ASSERT_EQUAL(series_flush(set, NULL), 0);
+	series_close(set);
+	CU_ASSERT_EQUAL_FATAL(read_curve("disk/sda", "busy", 420, 60, 4,
+	    &curve), 0);
+	for (int i = 0; i < curve.count; i++)
+		CU_ASSERT_FALSE(isnan(curve.columns[i].mean));
+	history_free(&curve);
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
 	{ "short ranges come from the flight log",
 	    short_ranges_come_from_flight_log },
@@ -399,6 +461,8 @@ static const struct suite_test tests[] = {
 	    curve_continues_after_fast_clock },
 	{ "the series replace a corrupt flight log file",
 	    series_replace_a_corrupt_flight_file },
+	{ "a new device keeps its rows across a restart",
+	    new_device_keeps_its_rows_across_a_restart },
 };
 
 SUITE_MAIN("history", tests)
