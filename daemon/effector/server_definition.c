@@ -687,7 +687,7 @@ read_container_option(json_t *set, const struct server_setting *setting,
 		(void)settings_put(set, SETTING_CONTAINER, setting->name,
 		    json_string_value(value));
 	else if (json_array_size(value) + json_object_size(value) > 0 &&
-	    (encoded = json_dumps(value, JSON_SORT_KEYS)) != NULL) {
+	    (encoded = settings_encode_sorted(value)) != NULL) {
 		(void)settings_put(set, SETTING_CONTAINER, setting->name,
 		    encoded);
 		free(encoded);

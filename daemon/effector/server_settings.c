@@ -252,6 +252,30 @@ settings_put_options(json_t *set, const json_t *words)
 	}
 }
 
+char *
+settings_encode_sorted(const json_t *value)
+{
+	json_t *sorted, *member;
+	char *encoded;
+	size_t at, i;
+
+	if (!json_is_array(value))
+		return json_dumps(value, JSON_SORT_KEYS);
+	sorted = json_array();
+	json_array_foreach(value, i, member) {
+		at = json_array_size(sorted);
+		while (at > 0 && json_is_string(member) &&
+		    json_is_string(json_array_get(sorted, at - 1)) &&
+		    strcmp(json_string_value(json_array_get(sorted, at - 1)),
+		    json_string_value(member)) > 0)
+			at--;
+		(void)json_array_insert(sorted, at, member);
+	}
+	encoded = json_dumps(sorted, JSON_SORT_KEYS);
+	json_decref(sorted);
+	return encoded;
+}
+
 bool
 settings_are_equal(const json_t *item, const json_t *other)
 {

@@ -70,6 +70,11 @@ json_t	*settings_put(json_t *set, enum setting_kind kind, const char *name,
 	    const char *value);
 /* Write a number, or a size as systemd accepts it, such as 100M. */
 void	settings_format_limit(char text[32], uint64_t number, bool bytes);
+/*
+ * Encode an array or object, for the caller to free.  The strings of an array
+ * are sorted, because Docker lists volumes in a random order.
+ */
+char	*settings_encode_sorted(const json_t *value);
 /* Add "NAME=VALUE".  Returns NULL for a variable that differs at each start. */
 json_t	*settings_put_variable(json_t *set, const char *assignment);
 /* Add the options in an array of strings, which omits the program. */

@@ -397,6 +397,30 @@ environment_files_may_be_patterns(void)
 	unlink(path);
 }
 
+static json_t *
+parse_container(const char *text)
+{
+	json_t *state = json_object(), *object = json_loads(text, 0, NULL);
+
+	CU_ASSERT_PTR_NOT_NULL(object);
+	server_definition_parse_container(state, object);
+	json_decref(object);
+	return state;
+}
+
+#define VOLUMES(list)	\
+	parse_container("{\"HostConfig\": {\"Binds\": [" list "]}}")
+
+static void
+order_of_volumes_is_no_change(void)
+{
+	CU_ASSERT_EQUAL(compare(VOLUMES("\"/a:/a\", \"/b:/b\", \"/c:/c\""),
+	    VOLUMES("\"/c:/c\", \"/a:/a\", \"/b:/b\"")), 0);
+	CU_ASSERT_EQUAL(compare(VOLUMES("\"/a:/a\", \"/b:/b\""),
+	    VOLUMES("\"/c:/b\", \"/a:/a\"")), 1);
+	CU_ASSERT_STRING_EQUAL(changes[0].text, "--volume changed");
+}
+
 static const struct suite_test tests[] = {
 	{ "changes of units are described", changes_of_units_are_described },
 	{ "noise is no change", noise_is_no_change },
@@ -424,6 +448,8 @@ static const struct suite_test tests[] = {
 	    environment_files_may_be_patterns },
 	{ "a long list of restored settings keeps its advice",
 	    long_list_of_restored_settings_keeps_its_advice },
+	{ "the order of volumes is no change",
+	    order_of_volumes_is_no_change },
 };
 
 SUITE_MAIN("effector-server-change", tests)
