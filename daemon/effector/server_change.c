@@ -289,6 +289,25 @@ report_change(struct state_comparison *comparison,
 	insert_change(comparison, &change);
 }
 
+static bool
+runs_shell(const json_t *set)
+{
+	const char *name = basename(json_get_text(json_object_get(set,
+	    "p:the program"), "value"));
+
+	return str_lists_word("ash bash dash sh zsh", name, strlen(name));
+}
+
+/* The script of "sh -c" is recorded as llama-server's option of that name. */
+static bool
+is_script(const struct setting_pair *pair, const json_t *former,
+    const json_t *present)
+{
+	return strcmp(pair->key, "o:--ctx-size") == 0 &&
+	    !is_shown(pair->former) && !is_shown(pair->present) &&
+	    (runs_shell(former) || runs_shell(present));
+}
+
 static void
 compare_sets(struct state_comparison *comparison, const char *former_name,
     const char *name)
@@ -299,15 +318,19 @@ compare_sets(struct state_comparison *comparison, const char *former_name,
 		strcmp(name, STATE_DEFINITION) == 0 ||
 		strcmp(name, STATE_QUOTAS) == 0 };
 	json_t *all, *unused;
+	const char *key;
 
 	if (former == NULL || present == NULL)
 		return;
 	all = json_copy(present);
 	(void)json_object_update_missing(all, former);
-	json_object_foreach(all, pair.key, unused) {
+	json_object_foreach(all, key, unused) {
+		pair.key = key;
+		pair.former = json_object_get(former, key);
+		pair.present = json_object_get(present, key);
+		if (is_script(&pair, former, present))
+			pair.key = "o:";
 		pair.setting = settings_lookup(pair.key);
-		pair.former = json_object_get(former, pair.key);
-		pair.present = json_object_get(present, pair.key);
 		if (!has_changed(&pair) ||
 		    json_object_get(comparison->reported, pair.key) != NULL ||
 		    (pair.key[0] == SETTING_FILE &&

@@ -421,6 +421,35 @@ order_of_volumes_is_no_change(void)
 	CU_ASSERT_STRING_EQUAL(changes[0].text, "--volume changed");
 }
 
+/* Build the state of a container whose shell script starts llama-server. */
+static json_t *
+script_state(const char *context)
+{
+	char text[128];
+	json_t *state;
+
+	snprintf(text, sizeof(text), "{\"Path\": \"/bin/sh\", "
+	    "\"Args\": [\"-c\", \"llama-server -c %s\"]}", context);
+	state = parse_container(text);
+	(void)settings_put(server_state_set(state, STATE_PROCESS),
+	    SETTING_OPTION, "--ctx-size", context);
+	return state;
+}
+
+static void
+shell_script_is_no_context_size(void)
+{
+	CU_ASSERT_EQUAL(compare_units(COMMAND("/bin/bash -c /a/ollama serve"),
+	    COMMAND("/bin/bash -c /b/ollama serve")), 1);
+	CU_ASSERT_STRING_EQUAL(changes[0].text, "an argument changed");
+	CU_ASSERT_EQUAL(changes[0].topic, CHANGE_OTHER);
+	CU_ASSERT_EQUAL(compare(script_state("1"), script_state("2")), 2);
+	CU_ASSERT_STRING_EQUAL(changes[0].text,
+	    "--ctx-size changed from 1 to 2");
+	CU_ASSERT_EQUAL(compare_units(START(""), START("-c many")), 1);
+	CU_ASSERT_STRING_EQUAL(changes[0].text, "--ctx-size was added");
+}
+
 static const struct suite_test tests[] = {
 	{ "changes of units are described", changes_of_units_are_described },
 	{ "noise is no change", noise_is_no_change },
@@ -450,6 +479,8 @@ static const struct suite_test tests[] = {
 	    long_list_of_restored_settings_keeps_its_advice },
 	{ "the order of volumes is no change",
 	    order_of_volumes_is_no_change },
+	{ "a shell script is no context size",
+	    shell_script_is_no_context_size },
 };
 
 SUITE_MAIN("effector-server-change", tests)
