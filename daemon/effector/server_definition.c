@@ -537,6 +537,13 @@ read_limit(json_t *state, const struct server_setting *setting,
 		free(value);
 		return;
 	}
+	/* Only a list of CPUs can be this long, and it needs no conversion. */
+	if (strlen(value) >= sizeof(hard)) {
+		(void)settings_put(server_state_set(state, STATE_QUOTAS),
+		    SETTING_UNIT, setting->name, value);
+		free(value);
+		return;
+	}
 	format_limit(hard, setting, value);
 	free(value);
 	snprintf(name, sizeof(name), "%.40sSoft", setting->name);

@@ -450,6 +450,16 @@ shell_script_is_no_context_size(void)
 	CU_ASSERT_STRING_EQUAL(changes[0].text, "--ctx-size was added");
 }
 
+static void
+long_list_of_cpus_is_not_truncated(void)
+{
+	CU_ASSERT_EQUAL(compare_units(
+	    "AllowedCPUs=0 2 4 6 8 10 12 14 16 18 20 22 24 26\n",
+	    "AllowedCPUs=0 2 4 6 8 10 12 14 16 18 20 22 24\n"), 1);
+	CU_ASSERT_STRING_EQUAL(changes[0].remedy, "change AllowedCPUs back to "
+	    "0 2 4 6 8 10 12 14 16 18 20 22 24 26 in llm.service");
+}
+
 static const struct suite_test tests[] = {
 	{ "changes of units are described", changes_of_units_are_described },
 	{ "noise is no change", noise_is_no_change },
@@ -481,6 +491,8 @@ static const struct suite_test tests[] = {
 	    order_of_volumes_is_no_change },
 	{ "a shell script is no context size",
 	    shell_script_is_no_context_size },
+	{ "a long list of CPUs is not truncated",
+	    long_list_of_cpus_is_not_truncated },
 };
 
 SUITE_MAIN("effector-server-change", tests)
