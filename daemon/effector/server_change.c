@@ -44,12 +44,26 @@ is_shown(const json_t *item)
 	return item != NULL && !json_get_flag(item, "hidden");
 }
 
+/* Parse a number that may have a unit, and set *end to the rest of the text. */
+static double
+parse_limit(const char *text, char **end)
+{
+	static const char units[] = "KMGT";
+	double number = strtod(text, end);
+	const char *unit = **end != '\0' ? strchr(units, **end) : NULL;
+
+	if (unit == NULL)
+		return number;
+	(*end)++;
+	return ldexp(number, 10 * (int)(unit - units + 1));
+}
+
 static bool
 is_nearly_equal(const char *text, const char *other)
 {
 	char *end, *other_end;
-	double number = strtod(text, &end);
-	double other_number = strtod(other, &other_end);
+	double number = parse_limit(text, &end);
+	double other_number = parse_limit(other, &other_end);
 
 	return isfinite(number) && number > 0 && strcmp(end, other_end) == 0 &&
 	    fabs(number - other_number) < LIMIT_TOLERANCE * number;

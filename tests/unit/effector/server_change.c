@@ -460,6 +460,15 @@ long_list_of_cpus_is_not_truncated(void)
 	    "0 2 4 6 8 10 12 14 16 18 20 22 24 26 in llm.service");
 }
 
+static void
+limits_are_compared_across_units(void)
+{
+	CU_ASSERT_EQUAL(compare_units("LimitMEMLOCK=4185915392\n",
+	    "LimitMEMLOCK=4185911296\n"), 0);
+	CU_ASSERT_EQUAL(compare_units("MemoryMax=1073741824\n",
+	    "MemoryMax=1048576\n"), 1);
+}
+
 static const struct suite_test tests[] = {
 	{ "changes of units are described", changes_of_units_are_described },
 	{ "noise is no change", noise_is_no_change },
@@ -493,6 +502,8 @@ static const struct suite_test tests[] = {
 	    shell_script_is_no_context_size },
 	{ "a long list of CPUs is not truncated",
 	    long_list_of_cpus_is_not_truncated },
+	{ "limits are compared across units",
+	    limits_are_compared_across_units },
 };
 
 SUITE_MAIN("effector-server-change", tests)
