@@ -478,9 +478,22 @@ read_files(json_t *state, json_t *paths, const json_t *former)
 		identity_return();
 }
 
+static bool
+runs_other_program(const json_t *state, const json_t *former)
+{
+	const json_t *program = json_object_get(json_object_get(state,
+	    STATE_PROCESS), "p:the program");
+	const json_t *other = json_object_get(json_object_get(former,
+	    STATE_PROCESS), "p:the program");
+
+	return program != NULL && other != NULL &&
+	    !settings_are_equal(program, other);
+}
+
 static void
 read_installation(json_t *state, const struct state_source *source, bool runs)
 {
+	bool replaced = runs_other_program(state, source->working);
 	json_t *paths = json_object();
 	struct family runners;
 
@@ -492,14 +505,21 @@ read_installation(json_t *state, const struct state_source *source, bool runs)
 		for (size_t i = 0; i < runners.count; i++)
 			add_mapped_paths(paths, runners.members[i].pid);
 	}
-	add_recorded_paths(paths, source->working);
+	if (!replaced)
+		add_recorded_paths(paths, source->working);
 	if (server_state_same_process(state, source->seen))
 		add_recorded_paths(paths, source->seen);
 	read_drivers(server_state_set(state, STATE_FILES));
 	read_files(state, paths, source->working);
-	json_decref(paths);
 	(void)json_object_set_new(state, STATE_FILES_AT_START,
 	    json_copy(json_object_get(state, STATE_FILES)));
+	/* The files of a former program matter only until this one serves. */
+	if (replaced) {
+		(void)json_object_clear(paths);
+		add_recorded_paths(paths, source->working);
+		read_files(state, paths, source->working);
+	}
+	json_decref(paths);
 }
 
 /* A running server has not seen the edits and upgrades since its start. */

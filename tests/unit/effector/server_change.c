@@ -469,6 +469,50 @@ limits_are_compared_across_units(void)
 	    "MemoryMax=1048576\n"), 1);
 }
 
+/*
+ * Let this process succeed a server that ran a program, then remove a library
+ * that only the former server used.  Returns the number of reported changes.
+ */
+static size_t
+remove_former_library(const char *program)
+{
+	const struct owner owner = { .kind = DROVER_REPAIR_UNKNOWN };
+	struct state_source source = { .owner = &owner, .server = getpid(),
+		.backend = owner_make_backend("llm", "") };
+	char path[32], key[SETTING_KEY_BYTES];
+	json_t *former, *working, *stopped;
+
+	write_file(path, "");
+	settings_make_key(key, SETTING_FILE, path);
+	former = json_pack("{s:{s:{s:s}}}", STATE_FILES_AT_START, key, "value",
+	    "1");
+	(void)settings_put(server_state_set(former, STATE_PROCESS),
+	    SETTING_PROPERTY, "the program", program);
+	source.working = former;
+	working = server_state_read(&source);
+	json_decref(former);
+	/* The new server can still be compared with the former one. */
+	CU_ASSERT_PTR_NOT_NULL(json_object_get(json_object_get(working,
+	    STATE_FILES), key));
+	unlink(path);
+	source.working = working;
+	source.server = 0;
+	stopped = server_state_read(&source);
+	return compare(working, stopped);
+}
+
+static void
+files_of_a_former_program_are_forgotten(void)
+{
+	char *program = realpath("/proc/self/exe", NULL);
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(program);
+	CU_ASSERT_EQUAL(remove_former_library("/opt/former/server"), 0);
+	/* The same program may load the library again later. */
+	CU_ASSERT_EQUAL(remove_former_library(program), 1);
+	free(program);
+}
+
 static const struct suite_test tests[] = {
 	{ "changes of units are described", changes_of_units_are_described },
 	{ "noise is no change", noise_is_no_change },
@@ -504,6 +548,8 @@ static const struct suite_test tests[] = {
 	    long_list_of_cpus_is_not_truncated },
 	{ "limits are compared across units",
 	    limits_are_compared_across_units },
+	{ "the files of a former program are forgotten",
+	    files_of_a_former_program_are_forgotten },
 };
 
 SUITE_MAIN("effector-server-change", tests)
