@@ -505,7 +505,8 @@ read_journal(struct log_tail *tail, const struct log_source *source,
 	bool dropped = false;
 	int status;
 
-	if (str_has_prefix(after, "file-"))
+	if (str_has_prefix(after, "file-") ||
+	    str_has_prefix(after, "container-"))
 		after = "";
 	status = run_journalctl(tail, source, limit, after, &dropped);
 	/* When following the log, read fewer lines so that none are lost. */

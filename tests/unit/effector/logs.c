@@ -247,6 +247,21 @@ full_log_is_rotated(void)
 	end();
 }
 
+static void
+container_cursor_is_not_sent_to_journal(void)
+{
+	struct log_source source = { .file = -1, .name = "llama.service" };
+	struct log_tail tail = { .lines = NULL };
+	char problem[512];
+
+	begin();
+	CU_ASSERT_TRUE(log_tail_read(&tail, &source, 5, "container-17-2",
+	    problem));
+	CU_ASSERT_STRING_EQUAL(tail.cursor, "");
+	json_decref(tail.lines);
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "only successful reads are polls", only_successful_reads_are_polls },
 	{ "the limit counts only other lines", limit_counts_only_other_lines },
@@ -258,6 +273,8 @@ static const struct suite_test tests[] = {
 	{ "a discovered backend may have no log",
 	    discovered_backend_may_have_no_log },
 	{ "a full log is rotated", full_log_is_rotated },
+	{ "a container's cursor is not sent to the journal",
+	    container_cursor_is_not_sent_to_journal },
 };
 
 SUITE_MAIN("effector-logs", tests)
