@@ -160,7 +160,8 @@ parse_event(struct chat_response *response, const json_t *event)
 	    "choices"), 0), *delta = json_object_get(choice, "delta");
 	const json_t *calls = json_object_get(delta, "tool_calls"), *call;
 	const json_t *error = json_object_get(event, "error");
-	const char *reason = json_get_string(choice, "finish_reason");
+	/* Some servers send an empty reason instead of null. */
+	const char *reason = json_get_text(choice, "finish_reason");
 	size_t i;
 
 	if (error != NULL && !json_is_null(error)) {
@@ -170,10 +171,10 @@ parse_event(struct chat_response *response, const json_t *event)
 	emit_string(response, chat_response_reasoning(delta),
 	    response->events->thinking);
 	emit_text(response, json_object_get(delta, "content"),
-	    reason != NULL || json_array_size(calls) > 0);
+	    reason[0] != '\0' || json_array_size(calls) > 0);
 	json_array_foreach(calls, i, call)
 		parse_tool_call(response, call);
-	if (reason != NULL)
+	if (reason[0] != '\0')
 		parse_reason(response, reason);
 	parse_usage(response, json_object_get(event, "usage"));
 }
@@ -185,10 +186,18 @@ parse_event(struct chat_response *response, const json_t *event)
 static void
 parse_line(struct chat_response *response, const char *line, size_t length)
 {
+	static const char end[] = "data: [DONE]";
 	const char *at = memchr(line, '{', length);
 	json_t *event;
 
-	if (at == NULL || response->error[0] != '\0' || line[0] == ':')
+	if (response->error[0] != '\0')
+		return;
+	if (length >= sizeof(end) - 1 &&
+	    memcmp(line, end, sizeof(end) - 1) == 0) {
+		emit_text(response, NULL, true);
+		response->ended = true;
+	}
+	if (at == NULL || line[0] == ':')
 		return;
 	event = json_loadb(at, length - (size_t)(at - line), JSON_ALLOW_NUL,
 	    NULL);

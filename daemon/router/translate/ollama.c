@@ -288,7 +288,7 @@ static void
 handle_choice(struct translation *translation, const json_t *choice)
 {
 	const json_t *delta = json_object_get(choice, "delta"), *call;
-	const char *reason = json_get_string(choice, "finish_reason");
+	const char *reason = json_get_text(choice, "finish_reason");
 	size_t i;
 
 	if (translation->wants_logprobs)
@@ -300,7 +300,8 @@ handle_choice(struct translation *translation, const json_t *choice)
 	    json_object_get(choice, "text"), chat_response_reasoning(delta));
 	json_array_foreach(json_object_get(delta, "tool_calls"), i, call)
 		translate_call_part(translation->calls, call);
-	if (reason == NULL)
+	/* Some servers send an empty reason instead of null. */
+	if (reason[0] == '\0')
 		return;
 	translation->ends = true;
 	translation->reason = outcome_finish_reason(reason);

@@ -416,7 +416,23 @@ large_integer_in_arguments_kept(void)
 	translation_free(translation);
 }
 
+static void
+empty_finish_reason_is_no_end(void)
+{
+	char *said;
+
+	begin("/api/generate", "{\"prompt\":\"a\",\"stream\":false}",
+	    "/v1/chat/completions");
+	said = answer(200, EVENT("{\"choices\":[{\"delta\":{\"content\":\"a\"},"
+	    "\"finish_reason\":\"\"}]}"), 7);
+	CU_ASSERT_EQUAL(translation_status(translation, 200), 502);
+	free(said);
+	translation_free(translation);
+}
+
 static const struct suite_test tests[] = {
+	{ "an empty finish reason is not the end",
+	    empty_finish_reason_is_no_end },
 	{ "a large integer in arguments is kept",
 	    large_integer_in_arguments_kept },
 	{ "the log probabilities of a raw prompt are converted",

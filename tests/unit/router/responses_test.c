@@ -369,7 +369,32 @@ truncated_response_is_incomplete(void)
 	translator_free(translator);
 }
 
+static void
+empty_finish_reason_is_no_end(void)
+{
+#define TEXT(text)	EVENT("{\"choices\":[{\"delta\":{\"content\":\"" \
+	text "\"},\"finish_reason\":\"\"}]}")
+	json_t *response;
+	char *said;
+
+	json_decref(request_of("{\"input\":\"a\"}", false));
+	free(answer(200, TEXT("a"), 9));
+	CU_ASSERT_EQUAL(translator_status(translator), 502);
+	said = answer(200, TEXT("<th") TEXT("ink>a</think>") TEXT("b")
+	    "data: [DONE]\n\n", 9);
+	response = json_loads(said, 0, NULL);
+	CU_ASSERT(is(GET(response, "status"), "\"completed\""));
+	CU_ASSERT(is(GET(response, "output", "1", "content", "0", "text"),
+	    "\"b\""));
+	json_decref(response);
+	free(said);
+	translator_free(translator);
+#undef TEXT
+}
+
 static const struct suite_test tests[] = {
+	{ "an empty finish reason is not the end",
+	    empty_finish_reason_is_no_end },
 	{ "namespace and custom tools are translated",
 	    namespace_and_custom_tools_translated },
 	{ "a truncated response is incomplete",
