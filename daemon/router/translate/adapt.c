@@ -259,6 +259,15 @@ put_format(struct rewrite *rewrite, struct json_part format)
 	}
 }
 
+/* A translated raw prompt repeats its format in llama-server's own option. */
+static void
+put_raw_schema(struct rewrite *rewrite, struct json_part schema)
+{
+	if (!rewrite->adaptation->translated ||
+	    rewrite->profile->json == JSON_MODE_LLAMA)
+		put_option(rewrite, "json_schema", schema);
+}
+
 /* A call and its result get the same ID, because it is a hash. */
 static void
 put_short_id(struct json_writer *to, struct json_part id)
@@ -364,6 +373,8 @@ adapt_member(struct rewrite *rewrite, struct json_part key,
 		put_stops(rewrite, value);
 	else if (strcmp(name, "response_format") == 0)
 		put_format(rewrite, value);
+	else if (strcmp(name, "json_schema") == 0)
+		put_raw_schema(rewrite, value);
 	else if (strcmp(name, "max_tokens") != 0 &&
 	    strcmp(name, "max_completion_tokens") != 0)
 		put_option(rewrite, name, value);

@@ -144,13 +144,17 @@ translate_options(struct chat_request *request, bool copy)
 
 /*
  * The format is "json" or a schema.  llama-server treats json_object without a
- * schema as free text.
+ * schema as free text, and reads response_format only in a chat.
  */
 static void
-translate_format(struct chat_request *request)
+translate_format(struct chat_request *request, enum translated kind)
 {
 	const struct json_part format = chat_get(request, "format");
 
+	if (kind == TRANSLATED_TEXT && json_part_starts(format, '{'))
+		chat_put(request, ",'json_schema':%v", format);
+	else if (kind == TRANSLATED_TEXT && json_part_is(format, "json"))
+		chat_put(request, ",'json_schema':{'type':'object'}");
 	if (json_part_starts(format, '{'))
 		chat_put(request, ",'response_format':{'type':'json_schema',"
 		    "'json_schema':{'name':'answer','strict':true,"
@@ -418,7 +422,7 @@ add_generation(struct chat_request *request, enum translated kind)
 	const struct json_part tools = chat_get(request, "tools");
 
 	translate_options(request, true);
-	translate_format(request);
+	translate_format(request, kind);
 	/* llama-server does not support logprobs in a stream with tools. */
 	if (json_part_has_elements(tools))
 		add_tools(request, tools);

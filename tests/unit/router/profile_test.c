@@ -224,7 +224,28 @@ test_call_ids(void)
 	CU_ASSERT_PTR_NULL(memmem(sent.bytes, sent.length, "reasoning", 9));
 }
 
+static void
+test_raw_format(void)
+{
+	static const char body[] = "{'prompt':'a','raw':true,"
+	    "'format':{'type':'array'}}";
+
+	send_to("llama-swap", "/api/generate", body);
+	CU_ASSERT_TRUE(has("{'json_schema':{'type':'array'}}"));
+	send_to("llama-swap", "/api/generate",
+	    "{'prompt':'a','raw':true,'format':'json'}");
+	CU_ASSERT_TRUE(has("{'json_schema':{'type':'object'}}"));
+	send_to("llama-swap", "/api/generate",
+	    "{'prompt':'a','format':'json'}");
+	CU_ASSERT_TRUE(has("{'json_schema':null}"));
+	send_to("sglang", "/api/generate", body);
+	CU_ASSERT_TRUE(has("{'json_schema':null}"));
+	send_to("sglang", NULL, "{'prompt':'a','json_schema':'{}'}");
+	CU_ASSERT_TRUE(has("{'json_schema':'{}'}"));
+}
+
 static const struct suite_test tests[] = {
+	{ "the format of a raw prompt is enforced", test_raw_format },
 	{ "options get the server's names and ranges", test_options },
 	{ "JSON is requested in the server's form", test_formats },
 	{ "a chat's token limit is an upper bound", test_chat_limit },
