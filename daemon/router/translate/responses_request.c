@@ -197,8 +197,12 @@ convert_tool(struct chat_request *request, struct json_part from,
 		add_custom_tool(request, &tool, group);
 	else if (json_part_is(type, "function"))
 		chat_add_tool(request, &tool, group, "parameters");
-	/* Clients offer web search to every model, so ignore it. */
-	else if (type.at != NULL && strncmp(type.at, "\"web_search", 11) == 0)
+	/*
+	 * Clients offer web search to every model, so ignore it.  Tool search
+	 * is unnecessary, because the model is given all listed tools.
+	 */
+	else if (json_part_is(type, "tool_search") ||
+	    (type.at != NULL && strncmp(type.at, "\"web_search", 11) == 0))
 		return;
 	else
 		chat_fail(request, "tools.type: the servers for this model "

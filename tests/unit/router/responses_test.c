@@ -392,7 +392,23 @@ empty_finish_reason_is_no_end(void)
 #undef TEXT
 }
 
+static void
+tool_search_omitted(void)
+{
+	const char *why;
+	json_t *request = ask(path, "{\"input\":\"a\",\"tools\":["
+	    "{\"type\":\"tool_search\"},{\"type\":\"function\",\"name\":\"f\","
+	    "\"defer_loading\":true}]}", false, &why);
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(request);
+	CU_ASSERT(is(GET(request, "tools"),
+	    "[{\"type\":\"function\",\"function\":{\"name\":\"f\"}}]"));
+	json_decref(request);
+	translator_free(translator);
+}
+
 static const struct suite_test tests[] = {
+	{ "tool search is omitted", tool_search_omitted },
 	{ "an empty finish reason is not the end",
 	    empty_finish_reason_is_no_end },
 	{ "namespace and custom tools are translated",
