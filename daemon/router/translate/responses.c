@@ -211,6 +211,20 @@ emit_item_end(struct responses *responses, json_t *item)
 	    json_pack("{s:O}", "item", item));
 }
 
+/*
+ * Some servers send no arguments for a function without parameters, but clients
+ * parse them as JSON.
+ */
+static void
+add_empty_arguments(struct responses *responses)
+{
+	json_writer_text(&responses->parser.text, "{}");
+	if (responses->streams)
+		emit_item_event(responses,
+		    "response.function_call_arguments.delta",
+		    json_pack("{s:s}", "delta", "{}"));
+}
+
 static void
 end_item(struct responses *responses)
 {
@@ -218,6 +232,9 @@ end_item(struct responses *responses)
 
 	if (responses->item == ITEM_NONE)
 		return;
+	if (responses->item == ITEM_CALL && !responses->cut &&
+	    responses->parser.text.length == 0)
+		add_empty_arguments(responses);
 	item = item_of(responses, true);
 	if (responses->streams)
 		emit_item_end(responses, item);

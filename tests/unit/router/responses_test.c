@@ -407,7 +407,26 @@ tool_search_omitted(void)
 	translator_free(translator);
 }
 
+static void
+missing_arguments_are_object(void)
+{
+	json_t *events;
+	char *said;
+
+	json_decref(request_of("{\"input\":\"a\",\"stream\":true}", false));
+	said = answer(200, DELTA("{\"tool_calls\":[{\"index\":0,\"function\":"
+	    "{\"name\":\"f\",\"arguments\":\"\"}}]}") END("tool_calls"), 9);
+	events = events_of(said);
+	CU_ASSERT(is(GET(events, "3", "delta"), "\"{}\""));
+	CU_ASSERT(is(GET(events, "5", "item", "arguments"), "\"{}\""));
+	json_decref(events);
+	free(said);
+	translator_free(translator);
+}
+
 static const struct suite_test tests[] = {
+	{ "missing arguments become an empty object",
+	    missing_arguments_are_object },
 	{ "tool search is omitted", tool_search_omitted },
 	{ "an empty finish reason is not the end",
 	    empty_finish_reason_is_no_end },
