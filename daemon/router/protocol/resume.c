@@ -373,8 +373,7 @@ handle_other_line(struct resume *resume, struct json_part line)
 	    has_member(line, "\"done\"", ":true") || is_more_than_text(line)) {
 		put_line(resume, line, &resume->last);
 		stop_recording(resume);
-	} else if (resume->ends ||
-	    has_member(line, "\"finish_reason\"", ":\"")) {
+	} else if (resume->ends || is_final(line)) {
 		resume->ends = true;
 		put_line(resume, line, &resume->last);
 	} else if (resume->again && !is_error(line)) {

@@ -474,7 +474,22 @@ refusal_after_resuming_reaches_client(void)
 	resume_free(resume);
 }
 
+static void
+empty_finish_reason_is_no_end(void)
+{
+	struct client client = { .length = 0 };
+	struct resume *resume = resume_make(CHAT);
+
+	say(&client, resume, "data: {\"choices\":[{\"finish_reason\":\"\","
+	    "\"delta\":{\"role\":\"assistant\",\"content\":\"\"}}]}\n\n"
+	    TEXT("a", "one"), 1000);
+	CU_ASSERT_FALSE(resume_is_complete(resume));
+	resume_free(resume);
+}
+
 static const struct suite_test tests[] = {
+	{ "an empty finish reason is not the end",
+	    empty_finish_reason_is_no_end },
 	{ "a finish reason beside a token is noticed",
 	    finish_reason_beside_token_noticed },
 	{ "dropping the text loses no output",
