@@ -116,7 +116,8 @@ read_records(struct group_survey *survey)
 		told = notices_find(survey->notices, fault->id);
 		if (told == NULL)
 			continue;
-		tried |= told->tried;
+		/* The group's end does not clear an active member's flag. */
+		tried |= told->tried && fault->end_ms != 0;
 		has_firing |= notices_is_firing(told);
 		if (notices_is_firing(told) && told->plan != 0)
 			plan = told->plan;

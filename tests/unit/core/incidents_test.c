@@ -603,7 +603,33 @@ the_end_of_one_member_does_not_hide_the_others(void)
 	end("open open over over");
 }
 
+/* The first fault is never delivered, and then falls below the threshold. */
+static void
+an_undelivered_member_does_not_repeat_the_end(void)
+{
+	struct notices_now now = { .entry = &entry };
+	struct row_fault *slow, *down[2];
+	struct fault_notice notice;
+
+	begin();
+	slow = open_major(FAULT_BACKEND_SLOW, 3);
+	now.state = state;
+	now.now_ms = now_ms += 10000;
+	CU_ASSERT_FATAL(notices_next(&notices, &now, &notice));
+	notices_went(&notices, &notice, false, now_ms);
+	slow->severity = DROVER_SEVERITY_MINOR;
+	for (int i = 0; i < 2; i++)
+		down[i] = open_major(FAULT_NODE_DOWN, i + 1);
+	run(60);
+	for (int i = 0; i < 2; i++)
+		end_fault(down[i]);
+	run(60);
+	end("open over");
+}
+
 static const struct suite_test tests[] = {
+	{ "an undelivered member does not repeat the end",
+	    an_undelivered_member_does_not_repeat_the_end },
 	{ "a zone is lost and returns gradually",
 	    a_zone_is_lost_and_returns_gradually },
 	{ "a bad change rolls over all nodes",
