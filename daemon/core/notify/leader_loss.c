@@ -225,7 +225,8 @@ leader_loss_poll(struct outlet *outlet)
 		notice.kind = NOTICE_OVER;
 		snprintf(text, sizeof(text), "%.64s can reach a leader again",
 		    notice.node);
-		notice.end_ms = told->over ? told->reported_ms : notice.sent_ms;
+		notice.end_ms = nobody->led ? notify->changed_ms :
+		    told->reported_ms;
 	}
 	notice.refresh = nobody->led ? told->over :
 	    told->reported_ms != 0 || nobody->since_ms == 0;

@@ -12,6 +12,7 @@
 
 #include "core/faults/group_shared.h"
 #include "core/notify/notice.h"
+#include "core/notify/notifier.h"
 #include "detect/fault.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
@@ -627,7 +628,28 @@ an_undelivered_member_does_not_repeat_the_end(void)
 	end("open over");
 }
 
+/* The delivery fails before it starts a program, as the key cannot be read. */
+static void
+a_late_report_has_the_time_of_the_leaders_return(void)
+{
+	static char none[] = "", key_file[] = "/dev/null/key";
+	static const struct config_notify_entry receiver = { .command = none,
+		.login = none, .key_file = key_file };
+	static uv_loop_t loop;
+	static struct notifier notifier = { .changed_ms = 5000,
+		.options = { .loop = &loop, .node = "n1" },
+		.nobody.led = true };
+	struct outlet outlet = { .notify = &notifier, .entry = &receiver,
+		.lost_ms = 1000, .retry.problem = "connection refused" };
+
+	leader_loss_poll(&outlet);
+	CU_ASSERT_EQUAL(outlet.sent.kind, NOTICE_OVER);
+	CU_ASSERT_EQUAL(outlet.sent.end_ms, 5000);
+}
+
 static const struct suite_test tests[] = {
+	{ "a late report has the time of the leader's return",
+	    a_late_report_has_the_time_of_the_leaders_return },
 	{ "an undelivered member does not repeat the end",
 	    an_undelivered_member_does_not_repeat_the_end },
 	{ "a zone is lost and returns gradually",
