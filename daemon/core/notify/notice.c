@@ -382,13 +382,15 @@ build_alertmanager_payload(const struct fault_notice *notice, const char *title,
     const char *body)
 {
 	char since[UTC_BYTES], end[UTC_BYTES], fault[24];
+	int64_t end_ms = notice->end_ms != 0 ? notice->end_ms :
+	    notice->sent_ms + (notice->kind == NOTICE_TEST ? 60000 : 0);
 	json_t *alerts = json_array();
 	unsigned int i;
 	bool current;
 
 	utc_text(since, notice->since_ms / 1000);
-	utc_text(end, (notice->end_ms != 0 ? notice->end_ms : notice->sent_ms +
-	    (notice->kind == NOTICE_TEST ? 60000 : 0)) / 1000);
+	/* Alertmanager rejects an alert that ends before it starts. */
+	utc_text(end, MAX(end_ms, notice->since_ms) / 1000);
 	snprintf(fault, sizeof(fault), "%" PRId64, notice->fault);
 	for (i = 0; i <= DROVER_SEVERITY_CRITICAL; i++) {
 		current = i == notice->severity;

@@ -517,6 +517,9 @@ alertmanager_is_kept_current(void)
 	now.context = old;
 	CU_ASSERT_TRUE_FATAL(notices_next(&notices, &now, &notice));
 	CU_ASSERT_STRING_EQUAL(alerts(), "-info-warning-minor+major-critical");
+	notice.end_ms = notice.since_ms - 1000;
+	CU_ASSERT_STRING_EQUAL(member(json_array_get(payload(), 0), "endsAt"),
+	    "1970-01-01T00:00:01Z");
 	end();
 }
 
