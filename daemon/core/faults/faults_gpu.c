@@ -128,8 +128,12 @@ set_text(struct faults *faults, const struct sample_device *gpu,
 	struct finding_standing *standing = findings_find(&faults->findings,
 	    class, faults->node, gpu->name);
 
-	if (standing == NULL || text[0] == '\0' ||
-	    strcmp(standing->text, text) == 0)
+	if (standing == NULL || text[0] == '\0')
+		return;
+	/* Keep the detector from restoring its generic text. */
+	standing->author = NULL;
+	standing->orphaned = false;
+	if (strcmp(standing->text, text) == 0)
 		return;
 	str_copy(standing->text, sizeof(standing->text), text);
 	faults->findings.revision++;

@@ -642,6 +642,28 @@ gpu_limit_replaces_fixed_temperature(void)
 }
 
 static void
+gpu_error_text_survives_text_updates(void)
+{
+	struct sample_device gpu = { .name = "gpu/0",
+		.kind = DROVER_DEVICE_KIND_GPU, .message = "Xid 48" };
+	const struct faults_input seen = { &gpu, 1, &backend, 1, false };
+
+	begin();
+	set_level(state, FEATURE_NEWEST);
+	for (size_t i = 0; i < DEVICE_METRICS; i++)
+		gpu.value[i] = NAN;
+	gpu.value[DEVICE_METRIC_recovery] = 4;
+	for (int i = 0; i < 60; i++) {
+		look(&seen);
+		CU_ASSERT_EQUAL_FATAL(faults->findings.standing_count, 1);
+		CU_ASSERT_STRING_EQUAL(faults->findings.standing->text,
+		    gpu.message);
+	}
+	CU_ASSERT_EQUAL(only()->class, FAULT_GPU_XID);
+	end();
+}
+
+static void
 restart_drops_a_suspected_port(void)
 {
 	begin();
@@ -715,6 +737,8 @@ static const struct suite_test tests[] = {
 	{ "a restart drops a suspected port", restart_drops_a_suspected_port },
 	{ "a GPU's own limit replaces the fixed temperature",
 	    gpu_limit_replaces_fixed_temperature },
+	{ "a GPU error's text survives text updates",
+	    gpu_error_text_survives_text_updates },
 	{ "figures change without log entries",
 	    figures_change_without_log_entries },
 	{ "a prediction counts down", prediction_counts_down },
