@@ -41,6 +41,16 @@ has_twin(const struct cluster_state *state, const struct row_plan *plan,
 	return false;
 }
 
+static bool
+is_damaged(const struct cluster_state *state, const char *target,
+    const struct drover_model_row *replica)
+{
+	const struct row_fault *damage = state_fault_of(state,
+	    FAULT_MODEL_DAMAGED, target, replica->name);
+
+	return damage != NULL && damage->end_ms == 0;
+}
+
 struct stored_loss
 stored_measure(const struct healer *healer, const struct cluster_state *state,
     const struct row_plan *plan)
@@ -65,6 +75,7 @@ stored_measure(const struct healer *healer, const struct cluster_state *state,
 		if (strcmp(target, plan->target) == 0)
 			loss.bytes = row->size;
 		else if (backend != NULL && backend->healthy &&
+		    !is_damaged(state, target, row) &&
 		    !has_twin(state, plan, target))
 			loss.remaining++;
 	}
@@ -111,7 +122,6 @@ lacks_source(const struct healer *healer, const struct cluster_state *state,
 	const struct service *service = healer_get_service(healer, state);
 	const struct service_backend *backend = service_backend(service,
 	    plan->target);
-	const struct row_fault *damage;
 
 	if (backend == NULL || backend->row->state != DROVER_BACKEND_STATE_UP)
 		return true;
@@ -122,9 +132,7 @@ lacks_source(const struct healer *healer, const struct cluster_state *state,
 		    backend->node->row->state != DROVER_NODE_STATE_UP ||
 		    backend->row->state != DROVER_BACKEND_STATE_UP)
 			continue;
-		damage = state_fault_of(state, FAULT_MODEL_DAMAGED,
-		    backend->target, plan->device);
-		if (damage == NULL || damage->end_ms != 0)
+		if (!is_damaged(state, backend->target, replica->row))
 			return false;
 	}
 	return true;

@@ -653,7 +653,28 @@ requests_wait_for_a_restart_until_the_steps_deadline(void)
 	end();
 }
 
+static void
+a_damaged_replica_does_not_allow_a_removal(void)
+{
+	const struct row_plan plan = { .strategy = STRATEGY_MODEL_REMOVE,
+		.node = "n2", .target = "n2/a", .device = "big" };
+
+	begin(FEATURE_NEWEST);
+	add_replica("n2", "big", DROVER_MODEL_STATE_LOADED);
+	add_replica("n3", "big:latest", DROVER_MODEL_STATE_STORED);
+	run(5000);
+	CU_ASSERT_EQUAL(stored_measure(&healer, door.state, &plan).remaining,
+	    1);
+	find(FAULT_MODEL_DAMAGED, "n3/a", "big:latest");
+	run(5000);
+	CU_ASSERT_EQUAL(stored_measure(&healer, door.state, &plan).remaining,
+	    0);
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a damaged replica does not allow a removal",
+	    a_damaged_replica_does_not_allow_a_removal },
 	{ "a tuning offer waits silently and is not repeated",
 	    a_tuning_offer_waits_silently_and_is_not_repeated },
 	{ "requests wait for a restart until the step's deadline",
