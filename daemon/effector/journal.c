@@ -159,7 +159,7 @@ replay_line(struct journal *journal, const char *line, size_t length)
 }
 
 static int
-replay(struct journal *journal, FILE *stream)
+replay(struct journal *journal, FILE *stream, off_t *valid_bytes)
 {
 	size_t capacity = 0;
 	char *line = NULL;
@@ -168,14 +168,16 @@ replay(struct journal *journal, FILE *stream)
 
 	/* A last line without a newline is incomplete and is ignored. */
 	while (error == 0 && (length = getline(&line, &capacity, stream)) > 0 &&
-	    line[length - 1] == '\n')
+	    line[length - 1] == '\n') {
 		error = replay_line(journal, line, (size_t)length - 1);
+		*valid_bytes += length;
+	}
 	free(line);
 	return error == 0 && !feof(stream) ? -EIO : error;
 }
 
 static int
-load(struct journal *journal)
+load(struct journal *journal, off_t *valid_bytes)
 {
 	int fd = open(journal->path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC), error;
 	FILE *stream;
@@ -187,7 +189,7 @@ load(struct journal *journal)
 		close(fd);
 		return -ENOMEM;
 	}
-	error = replay(journal, stream);
+	error = replay(journal, stream, valid_bytes);
 	fclose(stream);
 	return error;
 }
@@ -236,6 +238,7 @@ rewrite(struct journal *journal)
 		error = -errno;
 	if (error != 0) {
 		close(fd);
+		(void)unlink(path);
 		return error;
 	}
 	journal_close(journal);
@@ -243,9 +246,25 @@ rewrite(struct journal *journal)
 	return file_sync_name(journal->path);
 }
 
+/* Continue the existing file, without its torn last line. */
+static int
+reopen(struct journal *journal, off_t valid_bytes)
+{
+	int error = 0;
+
+	journal->fd = open(journal->path, O_WRONLY | O_APPEND | O_NOFOLLOW |
+	    O_CLOEXEC);
+	if (journal->fd == -1 || ftruncate(journal->fd, valid_bytes) != 0) {
+		error = -errno;
+		journal_close(journal);
+	}
+	return error;
+}
+
 int
 journal_open(struct journal *journal, const char *directory)
 {
+	off_t valid_bytes = 0;
 	int error;
 
 	/* Initialize entries on first use, since most are never needed. */
@@ -254,8 +273,15 @@ journal_open(struct journal *journal, const char *directory)
 	if ((size_t)snprintf(journal->path, sizeof(journal->path),
 	    "%s/journal", directory) >= sizeof(journal->path))
 		return -ENAMETOOLONG;
-	error = load(journal);
-	return error == 0 ? rewrite(journal) : error;
+	error = load(journal, &valid_bytes);
+	if (error != 0)
+		return error;
+	error = rewrite(journal);
+	/* The effector is also needed on a full disk, so compact later. */
+	if ((error == -ENOSPC || error == -EDQUOT) && journal->fd == -1 &&
+	    reopen(journal, valid_bytes) == 0)
+		return 0;
+	return error;
 }
 
 void

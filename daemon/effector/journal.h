@@ -57,8 +57,9 @@ struct journal {
 };
 
 /*
- * Replay and compact the journal, ignoring a torn last line.  Returns 0 or a
- * negative errno, which is -EUCLEAN if the file is corrupt.
+ * Replay the journal, ignoring a torn last line, and compact it unless the disk
+ * is full.  Returns 0 or a negative errno, which is -EUCLEAN if the file is
+ * corrupt.
  */
 int	journal_open(struct journal *journal, const char *directory);
 void	journal_close(struct journal *journal);

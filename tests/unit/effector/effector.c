@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -444,6 +445,33 @@ journal_survives_a_long_run(void)
 	end();
 }
 
+/* A limit on the size of files causes a short write, as a full disk does. */
+static void
+journal_opens_on_a_full_disk(void)
+{
+	struct rlimit limit;
+	int error, fd;
+
+	begin();
+	fill_journal();
+	fd = open(path_of("journal"), O_WRONLY | O_APPEND);
+	CU_ASSERT_EQUAL(write(fd, "torn", 4), 4);
+	close(fd);
+	CU_ASSERT_EQUAL_FATAL(getrlimit(RLIMIT_FSIZE, &limit), 0);
+	(void)setrlimit(RLIMIT_FSIZE, &(struct rlimit){ 1, limit.rlim_max });
+	error = journal_open(&journal, place);
+	(void)setrlimit(RLIMIT_FSIZE, &limit);
+	CU_ASSERT_EQUAL(error, 0);
+	CU_ASSERT_FALSE(is_there("journal.new"));
+	CU_ASSERT_EQUAL(journal_bar(&journal, "n1/c", 20), 0);
+	journal_close(&journal);
+	CU_ASSERT_EQUAL(journal_open(&journal, place), 0);
+	CU_ASSERT_EQUAL(journal.job_count, 2);
+	CU_ASSERT_EQUAL(journal_fence(&journal, "n1/c"), 20);
+	journal_close(&journal);
+	end();
+}
+
 int	__real_getaddrinfo(const char *host, const char *port,
 	    const struct addrinfo *hints, struct addrinfo **list);
 int	__wrap_getaddrinfo(const char *host, const char *port,
@@ -632,6 +660,7 @@ static const struct suite_test tests[] = {
 	{ "an unreadable manifest prevents cleanup",
 	    unreadable_manifest_prevents_cleanup },
 	{ "the journal survives a long run", journal_survives_a_long_run },
+	{ "the journal opens on a full disk", journal_opens_on_a_full_disk },
 	{ "a server is found at any address of its host",
 	    server_is_found_at_any_address_of_its_host },
 	{ "a command with an ephemeral port is still starting",
