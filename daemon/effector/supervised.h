@@ -64,7 +64,8 @@ int	supervised_record(const char *directory, const char *name, pid_t pid);
 
 /* family.c */
 
-#define FAMILY_MAX	64
+/* vLLM can have a worker and 32 compiler processes for each of 16 GPUs. */
+#define FAMILY_MAX	1024
 /* Size of a buffer for a command line or an environment. */
 #define FAMILY_WORDS_BYTES	65536
 

@@ -7,6 +7,7 @@
 #include <netdb.h>
 #include <poll.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,6 +23,7 @@
 #include "effector/hook.h"
 #include "effector/journal.h"
 #include "lib/json_get.h"
+#include "lib/util.h"
 #include "process/command_line.h"
 #include "rules/plan.h"
 #include "tests/unit/scratch.h"
@@ -643,6 +645,29 @@ killed_leftovers_have_exited(void)
 		    WNOHANG) > 0);
 }
 
+/* Each worker of vLLM can have a pool of 32 compiler processes. */
+static void
+large_family_is_found(void)
+{
+	struct family family;
+	pid_t children[100];
+	size_t count;
+
+	for (count = 0; count < ARRAY_SIZE(children); count++) {
+		children[count] = fork();
+		if (children[count] == 0)
+			_exit(poll(NULL, 0, 60000));
+		if (children[count] == -1)
+			break;
+	}
+	family_of(&family, getpid());
+	CU_ASSERT_TRUE(family.count >= ARRAY_SIZE(children));
+	while (count-- > 0) {
+		(void)kill(children[count], SIGKILL);
+		(void)waitpid(children[count], NULL, 0);
+	}
+}
+
 static const struct suite_test tests[] = {
 	{ "a message survives a round trip", message_round_trip },
 	{ "lines may arrive in any pieces", lines_may_arrive_in_any_pieces },
@@ -669,6 +694,7 @@ static const struct suite_test tests[] = {
 	{ "a server exits with its last thread",
 	    server_exits_with_its_last_thread },
 	{ "killed leftovers have exited", killed_leftovers_have_exited },
+	{ "a large family is found", large_family_is_found },
 };
 
 SUITE_MAIN("effector", tests)
