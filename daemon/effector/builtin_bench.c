@@ -6,6 +6,7 @@
 
 #include <drover/rows.h>
 
+#include "backend/backend_json.h"
 #include "backend/bench.h"
 #include "effector/builtin.h"
 #include "lib/clock.h"
@@ -160,8 +161,7 @@ warm_up(struct bench_run *run)
 
 	if (add_sample(run, unused))
 		return true;
-	run->embeds = run->status == 400 || run->status == 404 ||
-	    run->status == 501;
+	run->embeds = backend_cannot_generate(run->status, run->error);
 	return run->embeds && add_sample(run, unused);
 }
 

@@ -18,6 +18,7 @@ static const char *model_state, *completion_error;
 static long completion_status;
 static time_t slept_s;
 static bool is_ollama;
+static int embedding_requests;
 
 long
 __wrap_ask(const struct config_backend_entry *backend, const char *path,
@@ -37,7 +38,13 @@ __wrap_ask(const struct config_backend_entry *backend, const char *path,
 		    "tiny", "status", "value", model_state);
 		return 200;
 	}
-	if (strcmp(path, "/v1/completions?autoload=false") != 0)
+	/* The second request fails, which ends a benchmark early. */
+	if (strcmp(path, "/v1/embeddings") == 0) {
+		*object = json_object();
+		return ++embedding_requests == 1 ? 200 : 503;
+	}
+	if (strcmp(path, "/v1/completions") != 0 &&
+	    strcmp(path, "/v1/completions?autoload=false") != 0)
 		return 404;
 	*object = json_pack("{s:{s:s}}", "error", "message", completion_error);
 	return completion_status;
@@ -66,6 +73,7 @@ run_step(int (*operation)(const struct step_context *), int64_t flags)
 	const struct config config = { .backends = &backend,
 		.backend_count = 1 };
 	const struct step_context context = { .config = &config,
+		.runtime_directory = "/nonexistent",
 		.target = "n1/one", .argument = "tiny", .flags = flags };
 
 	return operation(&context);
@@ -121,12 +129,26 @@ loaded_models_are_listed_as_words(void)
 	CU_ASSERT_STRING_EQUAL(models, "");
 }
 
+static void
+benchmark_recognizes_embedding_model(void)
+{
+	completion_status = 500;
+	completion_error = "out of memory";
+	CU_ASSERT_EQUAL(run_step(model_bench, 0), STEP_CODE_REFUSED);
+	CU_ASSERT_EQUAL(embedding_requests, 0);
+	completion_error = "no logits are computed";
+	(void)run_step(model_bench, 0);
+	CU_ASSERT_EQUAL(embedding_requests, 2);
+}
+
 static const struct suite_test tests[] = {
 	{ "a loaded model must respond", loaded_model_must_respond },
 	{ "only an unhurried unload waits for the routers",
 	    only_unhurried_unload_waits_for_routers },
 	{ "the loaded models are listed as words",
 	    loaded_models_are_listed_as_words },
+	{ "a benchmark recognizes an embedding model",
+	    benchmark_recognizes_embedding_model },
 };
 
 SUITE_MAIN("effector-model", tests)
