@@ -170,9 +170,9 @@ llama_unload(const struct config_backend_entry *backend, const char *model)
 }
 
 /*
- * Return the total size of the models that the API path lists, and set *listed
- * if the given model is among them. Returns -ENOTSUP if the server is not
- * Ollama, or -EIO on other errors.
+ * Return the size of a model and set *listed if the API path lists it, or else
+ * return 0.  Returns -ENOTSUP if the server is not Ollama, or -EIO on other
+ * errors.
  */
 static json_int_t
 query_models(const struct config_backend_entry *backend, const char *path,
@@ -191,9 +191,10 @@ query_models(const struct config_backend_entry *backend, const char *path,
 	}
 	json_array_foreach(json_object_get(object, "models"), i, one) {
 		name = json_get_string(one, "name");
-		if (name != NULL && model_name_same(name, model))
+		if (name != NULL && model_name_same(name, model)) {
 			*listed = true;
-		bytes += json_get_integer(one, "size");
+			bytes = json_get_integer(one, "size");
+		}
 	}
 	json_decref(object);
 	return bytes;
@@ -385,15 +386,14 @@ model_remove(const struct step_context *asked)
 /* Wait until the model is no longer listed.  Returns false if it stays. */
 static bool
 wait_unloaded(const struct config_backend_entry *backend, const char *model,
-    int polls, json_int_t *bytes)
+    int polls)
 {
 	const struct timespec pause = { .tv_nsec = POLL_MS * 1000000L };
 	bool listed = true;
 	int i;
 
 	for (i = 0; i < polls && listed; i++) {
-		*bytes = query_models(backend, "/api/ps", model, &listed);
-		if (*bytes < 0)
+		if (query_models(backend, "/api/ps", model, &listed) < 0)
 			return false;
 		if (listed)
 			(void)nanosleep(&pause, NULL);
@@ -463,7 +463,7 @@ int
 model_unload(const struct step_context *asked)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
-	json_int_t before, after = -1;
+	json_int_t bytes;
 	const char *model = asked->argument;
 	bool by_force = (asked->flags & STEP_FORCE) != 0, listed;
 	long status;
@@ -472,11 +472,11 @@ model_unload(const struct step_context *asked)
 		return STEP_CODE_REFUSED;
 	if ((asked->flags & STEP_UNHURRIED) != 0)
 		(void)nanosleep(&(struct timespec){ UNHURRIED_S, 0 }, NULL);
-	before = query_models(backend, "/api/ps", model, &listed);
-	if (before == -ENOTSUP && llama_get_state(backend, model) !=
+	bytes = query_models(backend, "/api/ps", model, &listed);
+	if (bytes == -ENOTSUP && llama_get_state(backend, model) !=
 	    LLAMA_UNKNOWN)
 		return llama_unload(backend, model);
-	if (before < 0)
+	if (bytes < 0)
 		return builtin_report(STEP_CODE_REFUSED,
 		    "cannot list the loaded "
 		    "models; the backend may not be Ollama");
@@ -484,11 +484,9 @@ model_unload(const struct step_context *asked)
 		return builtin_report(STEP_CODE_DONE, "%s was not in memory",
 		    model);
 	status = ask_unload(backend, model, by_force ? UNLOAD_MS : 0);
-	if (wait_unloaded(backend, model, by_force ? POLLS_BY_FORCE :
-	    POLLS, &after))
+	if (wait_unloaded(backend, model, by_force ? POLLS_BY_FORCE : POLLS))
 		return builtin_report(STEP_CODE_DONE, "unloading %s freed %lld "
-		    "MiB",
-		    model, (long long)(before - after) / 1048576);
+		    "MiB", model, (long long)bytes / 1048576);
 	return by_force ? kill_runner(backend, model) :
 	    builtin_report(STEP_CODE_UNKNOWN, "HTTP %ld: %s is still in memory",
 	    status, model);

@@ -1,4 +1,5 @@
 /* Test loading and unloading a model, with scripted responses. */
+#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -18,6 +19,8 @@ static const char *model_state, *completion_error;
 static long completion_status;
 static time_t slept_s;
 static bool is_ollama;
+/* The next responses to /api/ps, or NULL. */
+static const char *const *listings;
 static int embedding_requests;
 
 long
@@ -28,6 +31,10 @@ __wrap_ask(const struct config_backend_entry *backend, const char *path,
 	(void)body;
 	(void)wait_ms;
 	*object = NULL;
+	if (listings != NULL && strcmp(path, "/api/ps") == 0) {
+		*object = json_loads(*listings++, 0, NULL);
+		return 200;
+	}
 	if (is_ollama && strcmp(path, "/api/ps") == 0) {
 		*object = json_pack("{s:[{s:s}, {s:s}, {}, {s:s}]}", "models",
 		    "name", "a:1", "name", "two words", "name", "b:2");
@@ -141,6 +148,26 @@ benchmark_recognizes_embedding_model(void)
 	CU_ASSERT_EQUAL(embedding_requests, 2);
 }
 
+/* A waiting request loads another model as soon as there is room for it. */
+static void
+unload_reports_size_of_its_model(void)
+{
+	static const char *const responses[] = {
+		"{\"models\":[{\"name\":\"tiny:latest\",\"size\":2097152}]}",
+		"{\"models\":[{\"name\":\"big:latest\",\"size\":9437184}]}"
+	};
+	char text[128] = "";
+	FILE *output = stdout;
+
+	listings = responses;
+	stdout = fmemopen(text, sizeof(text), "w");
+	(void)run_step(model_unload, 0);
+	fclose(stdout);
+	stdout = output;
+	listings = NULL;
+	CU_ASSERT_STRING_EQUAL(text, "unloading tiny freed 2 MiB\n");
+}
+
 static const struct suite_test tests[] = {
 	{ "a loaded model must respond", loaded_model_must_respond },
 	{ "only an unhurried unload waits for the routers",
@@ -149,6 +176,8 @@ static const struct suite_test tests[] = {
 	    loaded_models_are_listed_as_words },
 	{ "a benchmark recognizes an embedding model",
 	    benchmark_recognizes_embedding_model },
+	{ "an unload reports the size of its model",
+	    unload_reports_size_of_its_model },
 };
 
 SUITE_MAIN("effector-model", tests)
