@@ -106,6 +106,9 @@ read_inodes(struct held *held, int pid)
 	while (error == 0 && (entry = readdir(directory)) != NULL) {
 		length = readlinkat(dirfd(directory), entry->d_name, target,
 		    sizeof(target) - 1);
+		/* Reading a link needs more rights than listing it. */
+		if (length < 0 && (errno == EACCES || errno == EPERM))
+			error = -EACCES;
 		if (length <= 0)
 			continue;
 		target[length] = '\0';

@@ -402,6 +402,40 @@ router_under_own_user_does_not_count(void)
 	clients_close(clients);
 }
 
+/* With another group, /proc/PID/fd can be listed but its links not read. */
+static void
+router_with_unreadable_links_does_not_count(void)
+{
+	struct sockaddr_storage address;
+	struct client_count count = { .addresses = &address,
+		.address_count = 1, .own = { -1, -1, -1 } };
+	int server, port, client;
+	gid_t group = getegid();
+	pid_t router;
+
+	if (geteuid() != 0) {
+		suite_skip("acting as another user requires root");
+		return;
+	}
+	open_clients();
+	server = server_at("127.0.0.1", 0);
+	port = port_of(server);
+	address = address_of("127.0.0.1", port);
+	router = router_of(port, 4321);
+	client = client_of("127.0.0.1", port);
+	CU_ASSERT_EQUAL_FATAL(setegid(4322), 0);
+	CU_ASSERT_EQUAL_FATAL(seteuid(4321), 0);
+	clients_count(clients, &count, 1, router);
+	CU_ASSERT_EQUAL(count.connections, 1);
+	CU_ASSERT_EQUAL_FATAL(seteuid(0), 0);
+	CU_ASSERT_EQUAL_FATAL(setegid(group), 0);
+	kill(router, SIGKILL);
+	CU_ASSERT_EQUAL(waitpid(router, NULL, 0), router);
+	close(client);
+	close(server);
+	clients_close(clients);
+}
+
 /* Two watches monitor one server, and neither counts the other's connection. */
 static void
 connections_of_other_watches_do_not_count(void)
@@ -718,6 +752,8 @@ static const struct suite_test tests[] = {
 	    the_connections_of_the_router_do_not_count },
 	{ "a router under its own user does not count",
 	    router_under_own_user_does_not_count },
+	{ "a router with unreadable links does not count",
+	    router_with_unreadable_links_does_not_count },
 	{ "connections of other watches do not count",
 	    connections_of_other_watches_do_not_count },
 	{ "a client with the port of our own connection counts",
