@@ -265,15 +265,16 @@ parse_socket(const struct dump *dump, const struct nlmsghdr *header)
 	dump->take(dump->context, &seen);
 }
 
+/* Return the errno in the message that ends a dump, or else "otherwise". */
 static int
-error_of(const struct nlmsghdr *header)
+error_of(const struct nlmsghdr *header, int otherwise)
 {
 	struct nlmsgerr error;
 
 	if (header->nlmsg_len < NLMSG_LENGTH(sizeof(error.error)))
-		return -EBADMSG;
+		return otherwise;
 	memcpy(&error.error, NLMSG_DATA(header), sizeof(error.error));
-	return error.error < 0 ? error.error : -EBADMSG;
+	return error.error < 0 ? error.error : otherwise;
 }
 
 /* Like NLMSG_OK(), but without the signed comparison that clang warns about. */
@@ -298,9 +299,9 @@ parse_response(const struct dump *dump, ssize_t length)
 		if (header->nlmsg_seq != dump->diag->sequence)
 			continue;
 		if (header->nlmsg_type == NLMSG_DONE)
-			return 0;
+			return error_of(header, 0);
 		if (header->nlmsg_type == NLMSG_ERROR)
-			return error_of(header);
+			return error_of(header, -EBADMSG);
 		parse_socket(dump, header);
 	}
 	return 1;

@@ -3,6 +3,7 @@
  */
 #include <arpa/inet.h>
 #include <errno.h>
+#include <linux/netlink.h>
 #include <math.h>
 #include <netinet/in.h>
 #include <signal.h>
@@ -731,7 +732,32 @@ a_stream_or_a_second_request_is_not_brief(void)
 	clients_close(clients);
 }
 
+/* The kernel reports the failure of a dump in the message that ends it. */
+static void
+failed_dump_is_an_error(void)
+{
+	const struct {
+		struct nlmsghdr	header;
+		int		error;
+	} done = { { .nlmsg_len = sizeof(done), .nlmsg_type = NLMSG_DONE,
+		.nlmsg_seq = 1 }, -ENOENT };
+	const uint16_t port = 1;
+	struct socket_diag diag;
+	int pair[2];
+
+	CU_ASSERT_EQUAL_FATAL(socket_diag_open(&diag), 0);
+	CU_ASSERT_EQUAL_FATAL(socketpair(AF_UNIX, SOCK_DGRAM, 0, pair), 0);
+	diag.fd = pair[0];
+	CU_ASSERT_EQUAL(write(pair[1], &done, sizeof(done)),
+	    (ssize_t)sizeof(done));
+	CU_ASSERT_EQUAL(socket_diag_dump(&diag, ~0U, SOCKET_DIAG_LOCAL, &port,
+	    1, NULL, NULL), -ENOENT);
+	socket_diag_close(&diag);
+	close(pair[1]);
+}
+
 static const struct suite_test tests[] = {
+	{ "a failed dump is an error", failed_dump_is_an_error },
 	{ "a connection without a request is idle",
 	    a_connection_without_a_request_is_idle },
 	{ "each client counts until it disconnects",
