@@ -255,7 +255,7 @@ apply_container_limit(struct cgroup *cgroup, struct collect_round *round)
 {
 	struct collect_text text, line, name;
 	double *node = round->sample->node;
-	double limit, used = NAN, cached = NAN;
+	double limit, used = NAN, anonymous = 0, cached = NAN;
 
 	text = source_read(&cgroup->top_limit, round->buffer);
 	limit = text_number(&text);
@@ -268,8 +268,11 @@ apply_container_limit(struct cgroup *cgroup, struct collect_round *round)
 		/* In v1, only the names with "total_" include lower groups. */
 		if (cgroup->failures.fd >= 0 && !TEXT_STARTS(name, "total_"))
 			continue;
-		if (TEXT_IS(name, "anon") || TEXT_IS(name, "shmem") ||
-		    TEXT_IS(name, "total_rss") || TEXT_IS(name, "total_shmem"))
+		if (TEXT_IS(name, "anon") || TEXT_IS(name, "total_rss")) {
+			anonymous = text_number(&line);
+			round_add(&used, anonymous);
+		} else if (TEXT_IS(name, "shmem") ||
+		    TEXT_IS(name, "total_shmem"))
 			round_add(&used, text_number(&line));
 		else if (TEXT_IS(name, "file") || TEXT_IS(name, "total_cache"))
 			cached = text_number(&line);
@@ -279,8 +282,9 @@ apply_container_limit(struct cgroup *cgroup, struct collect_round *round)
 	memory_set(node, limit, fmin(fmax(limit - used, 0),
 	    node[NODE_METRIC_memory_available]));
 	node[NODE_METRIC_memory_cached] = cached;
+	/* The cache includes the shared memory. */
 	node[NODE_METRIC_memory_free] = fmin(node[NODE_METRIC_memory_free],
-	    fmax(limit - used - fmax(cached, 0), 0));
+	    fmax(limit - anonymous - fmax(cached, 0), 0));
 }
 
 void

@@ -29,7 +29,8 @@ make_machine(void)
 	    "MemTotal: 67108864 kB\nMemAvailable: 16777216 kB");
 }
 
-static void
+/* Return the free memory in GiB, after checking the other amounts. */
+static double
 check_memory(double total_gib, double available_gib)
 {
 	struct host_collector *collector;
@@ -46,6 +47,7 @@ check_memory(double total_gib, double available_gib)
 	    100 - 100 * available_gib / total_gib, 1e-6);
 	sample_free(&sample);
 	host_collector_close(collector);
+	return sample.node[NODE_METRIC_memory_free] / GIB;
 }
 
 static void
@@ -74,7 +76,8 @@ only_the_limit_of_a_container_counts(void)
 	write_file("sys/fs/cgroup/memory.max", "max");
 	check_memory(64, 16);
 	write_file("sys/fs/cgroup/memory.max", "8589934592");
-	check_memory(8, 5);
+	/* "file" includes the shared memory. */
+	CU_ASSERT_EQUAL(check_memory(8, 5), 2);
 	/* The host may have less to give than the limit allows. */
 	write_file("sys/fs/cgroup/memory.max", "34359738368");
 	check_memory(32, 16);
