@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "collect/host_parts.h"
 #include "lib/file.h"
@@ -82,6 +83,33 @@ process_limits_files(const char *root, int pid)
 	return limit > 0 ? 100 * count_files(root, pid) / limit : NAN;
 }
 
+/*
+ * In a container, only the container's group is mounted, and its limit does not
+ * apply to other processes.  With a cgroup namespace, their paths start with
+ * "/..".  Without one, all paths are the host's and have no directory, so they
+ * are compared with our own.
+ */
+static bool
+is_outside_mount(const char *root, const struct memory_controller *controller,
+    struct collect_text group, const char *directory)
+{
+	char path[PATH_MAX], text[4096];
+	struct collect_text own;
+	size_t length;
+
+	if (TEXT_IS(group, "/..") || TEXT_STARTS(group, "/../"))
+		return true;
+	snprintf(path, sizeof(path), "%s/proc/self/cgroup", root);
+	if (access(directory, F_OK) == 0 ||
+	    file_read_text(path, 0, text, sizeof(text)) <= 0)
+		return false;
+	own = cgroup_path((struct collect_text){ text, text + strlen(text) },
+	    controller->name);
+	length = text_length(own);
+	return !text_starts(group, own.at, length) ||
+	    (text_length(group) > length && group.at[length] != '/');
+}
+
 struct memory_limit
 process_limits_memory(const char *root, int pid)
 {
@@ -101,7 +129,8 @@ process_limits_memory(const char *root, int pid)
 	group = cgroup_path(membership, controller->name);
 	length = snprintf(path, sizeof(path), "%s/sys/fs/cgroup%s%.*s", root,
 	    controller->mount, (int)text_length(group), group.at);
-	if (length >= PATH_MAX)
+	if (length >= PATH_MAX ||
+	    is_outside_mount(root, controller, group, path))
 		return none;
 	for (;;) {
 		limit = read_number(path, controller->limit_file, "");

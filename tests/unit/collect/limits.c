@@ -51,6 +51,29 @@ version_1_takes_precedence_in_a_hybrid_setup(void)
 	scratch_remove(root);
 }
 
+/* Inside a container, the top of the hierarchy is the container's group. */
+static void
+limit_of_a_container_does_not_apply_outside_it(void)
+{
+	scratch_make(root, "limits");
+	write_file("proc/self/cgroup", "0::/");
+	write_file("proc/7/cgroup", "0::/../ollama.service");
+	write_file("sys/fs/cgroup/memory.max", "1000");
+	CU_ASSERT_TRUE(isnan(process_limits_memory(root, 7).limit_bytes));
+	write_file("proc/7/cgroup", "0::/");
+	CU_ASSERT_EQUAL(process_limits_memory(root, 7).limit_bytes, 1000);
+	/* Without a cgroup namespace, the paths are those of the host. */
+	write_file("proc/self/cgroup", "4:memory:/docker/1");
+	write_file("proc/7/cgroup", "4:memory:/docker/12");
+	write_file("sys/fs/cgroup/memory/memory.limit_in_bytes", "2000");
+	CU_ASSERT_TRUE(isnan(process_limits_memory(root, 7).limit_bytes));
+	write_file("proc/7/cgroup", "4:memory:/docker/1");
+	CU_ASSERT_EQUAL(process_limits_memory(root, 7).limit_bytes, 2000);
+	write_file("proc/7/cgroup", "4:memory:/docker/1/server");
+	CU_ASSERT_EQUAL(process_limits_memory(root, 7).limit_bytes, 2000);
+	scratch_remove(root);
+}
+
 static void
 open_files_are_compared_with_the_soft_limit(void)
 {
@@ -71,6 +94,7 @@ static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
 	TEST(version_2_uses_the_innermost_limit_without_the_cache),
 	TEST(version_1_takes_precedence_in_a_hybrid_setup),
+	TEST(limit_of_a_container_does_not_apply_outside_it),
 	TEST(open_files_are_compared_with_the_soft_limit),
 };
 
