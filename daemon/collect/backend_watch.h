@@ -133,6 +133,8 @@ struct backend_watch {
 	bool			 slots_known;
 	/* Responses to /metrics and /slots so far; see backend_progress.h. */
 	double			 answers;
+	/* Checksums of the models summed in the metrics, and in the rates. */
+	uint64_t		 metrics_models, rates_models;
 
 	/* State that determines the polling rate. */
 

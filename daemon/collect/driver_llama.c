@@ -5,6 +5,7 @@
 
 #include "backend/backend_llama.h"
 #include "collect/backend_driver.h"
+#include "lib/hash.h"
 #include "lib/str.h"
 #include "lib/util.h"
 
@@ -31,20 +32,6 @@ add_metrics(struct backend_watch *watch, const struct server_metrics *more)
 	sum->requests_processing += more->requests_processing;
 	sum->requests_deferred += more->requests_deferred;
 	sum->steps += more->steps;
-}
-
-static enum verdict
-take_metrics(struct backend_watch *watch, const struct http_result *result)
-{
-	struct server_metrics metrics;
-
-	watch->answers++;
-	if (llama_parse_metrics(result->body, result->body_bytes,
-	    &metrics) != 0)
-		return VERDICT_FAILED;
-	add_metrics(watch, &metrics);
-	watch->metrics_known = true;
-	return VERDICT_NEXT;
 }
 
 /* Return true if c needs no escaping in a URL query. */
@@ -96,6 +83,25 @@ metrics_path(const struct backend_watch *watch, size_t nth,
     char path[HTTP_PATH_BYTES])
 {
 	return nth_model_path(watch, "/metrics", nth, path);
+}
+
+static enum verdict
+take_metrics(struct backend_watch *watch, const struct http_result *result)
+{
+	struct server_metrics metrics;
+	char path[HTTP_PATH_BYTES];
+
+	watch->answers++;
+	if (llama_parse_metrics(result->body, result->body_bytes,
+	    &metrics) != 0)
+		return VERDICT_FAILED;
+	if (!watch->metrics_known)
+		watch->metrics_models = 0;
+	if (metrics_path(watch, watch->asked, path))
+		watch->metrics_models += hash_string(HASH_START, path);
+	add_metrics(watch, &metrics);
+	watch->metrics_known = true;
+	return VERDICT_NEXT;
 }
 
 static bool
@@ -277,6 +283,11 @@ conclude_llama_rates(struct backend_watch *watch)
 	double *value = watch->status.value;
 	struct backend_rates rates;
 
+	/* Sums over different sets of models cannot be compared. */
+	if (metrics != NULL && watch->metrics_models != watch->rates_models) {
+		watch->rates_models = watch->metrics_models;
+		watch->progress.tokens.high = watch->progress.prompt.high = NAN;
+	}
 	backend_progress_step(&watch->progress, uv_hrtime(), metrics, slots,
 	    &rates);
 	value[BACKEND_METRIC_tokens] = rates.tokens_per_s;

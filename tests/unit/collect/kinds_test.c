@@ -590,7 +590,52 @@ test_changed_list_fetched_again(void)
 	bench_close(&bench);
 }
 
+/* Conclude a round in which the first few models report these counters. */
+static void
+poll_models(struct backend_watch *watch, size_t count)
+{
+	static const char body[] = "llamacpp:tokens_predicted_total 5000\n"
+	    "llamacpp:prompt_tokens_total 9000\n";
+	const struct backend_driver *driver =
+	    backend_driver(DROVER_BACKEND_KIND_LLAMA_SERVER);
+	const struct backend_endpoint *endpoint = driver->endpoints;
+	const struct http_result result = { .status = 200, .body = body,
+		.body_bytes = sizeof(body) - 1 };
+
+	while (strcmp(endpoint->path, "/metrics") != 0)
+		endpoint++;
+	watch->metrics_known = false;
+	for (watch->asked = 0; watch->asked < count; watch->asked++)
+		CU_ASSERT_EQUAL(endpoint->take(watch, &result), VERDICT_NEXT);
+	driver->conclude(watch);
+}
+
+/* A model is left out of a round while it sleeps or if its request fails. */
+static void
+test_returning_model_causes_no_rate_spike(void)
+{
+	static const char list[] = "{\"data\":[{\"id\":\"a\"},{\"id\":\"b\"}]}";
+	static struct backend_watch watch;
+	const double *value = watch.status.value;
+
+	watch.props.several = true;
+	backend_progress_reset(&watch.progress);
+	CU_ASSERT_EQUAL_FATAL(openai_parse_models(list, sizeof(list) - 1,
+	    &watch.loaded), 0);
+	poll_models(&watch, 2);
+	poll_models(&watch, 1);
+	poll_models(&watch, 2);
+	CU_ASSERT_FALSE(value[BACKEND_METRIC_tokens] > 0);
+	CU_ASSERT_FALSE(value[BACKEND_METRIC_prompt_tokens] > 0);
+	CU_ASSERT_EQUAL(watch.progress.tokens.high, 10000);
+	poll_models(&watch, 2);
+	CU_ASSERT_EQUAL(value[BACKEND_METRIC_tokens], 0);
+	model_list_clear(&watch.loaded);
+}
+
 static const struct suite_test tests[] = {
+	{ "a model that is polled again causes no spike in the rates",
+	    test_returning_model_causes_no_rate_spike },
 	{ "SGLang's progress follows the live counters",
 	    test_sglang_progress_follows_the_live_counters },
 	{ "vLLM's progress follows a chunked prompt",
