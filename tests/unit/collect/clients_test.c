@@ -372,40 +372,9 @@ the_connections_of_the_router_do_not_count(void)
 	clients_close(clients);
 }
 
-/* The service runs as a user that is neither root nor the router's user. */
+/* Count as this user and another group, while the router runs as 4321. */
 static void
-router_under_own_user_does_not_count(void)
-{
-	struct sockaddr_storage address;
-	struct client_count count = { .addresses = &address,
-		.address_count = 1, .own = { -1, -1, -1 } };
-	int server, port, client;
-	pid_t router;
-
-	if (geteuid() != 0) {
-		suite_skip("acting as another user requires root");
-		return;
-	}
-	open_clients();
-	server = server_at("127.0.0.1", 0);
-	port = port_of(server);
-	address = address_of("127.0.0.1", port);
-	router = router_of(port, 4321);
-	CU_ASSERT_EQUAL_FATAL(seteuid(4322), 0);
-	client = client_of("127.0.0.1", port);
-	clients_count(clients, &count, 1, router);
-	CU_ASSERT_EQUAL(count.connections, 1);
-	CU_ASSERT_EQUAL_FATAL(seteuid(0), 0);
-	kill(router, SIGKILL);
-	CU_ASSERT_EQUAL(waitpid(router, NULL, 0), router);
-	close(client);
-	close(server);
-	clients_close(clients);
-}
-
-/* With another group, /proc/PID/fd can be listed but its links not read. */
-static void
-router_with_unreadable_links_does_not_count(void)
+check_router_as(uid_t user)
 {
 	struct sockaddr_storage address;
 	struct client_count count = { .addresses = &address,
@@ -425,7 +394,7 @@ router_with_unreadable_links_does_not_count(void)
 	router = router_of(port, 4321);
 	client = client_of("127.0.0.1", port);
 	CU_ASSERT_EQUAL_FATAL(setegid(4322), 0);
-	CU_ASSERT_EQUAL_FATAL(seteuid(4321), 0);
+	CU_ASSERT_EQUAL_FATAL(seteuid(user), 0);
 	clients_count(clients, &count, 1, router);
 	CU_ASSERT_EQUAL(count.connections, 1);
 	CU_ASSERT_EQUAL_FATAL(seteuid(0), 0);
@@ -435,6 +404,20 @@ router_with_unreadable_links_does_not_count(void)
 	close(client);
 	close(server);
 	clients_close(clients);
+}
+
+/* The service runs as a user that is neither root nor the router's user. */
+static void
+router_under_own_user_does_not_count(void)
+{
+	check_router_as(4322);
+}
+
+/* With another group, /proc/PID/fd can be listed but its links not read. */
+static void
+router_with_unreadable_links_does_not_count(void)
+{
+	check_router_as(4321);
 }
 
 /* Two watches monitor one server, and neither counts the other's connection. */
