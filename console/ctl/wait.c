@@ -28,7 +28,7 @@
 
 struct watched {
 	const char	*name;
-	bool		 back;	/* seen in service with the state loaded */
+	bool		 back;	/* the last poll showed it undrained */
 	unsigned int	 missing;	/* successive polls without it */
 	bool		 ended;
 	int		 status;	/* exit status, once ended */
@@ -170,6 +170,7 @@ update_node(const struct waiting *waiting, struct watched *watched,
     const json_t *node)
 {
 	const char *drain = json_get_string(node, "drain");
+	bool was_back = watched->back;
 
 	watched->missing = node == NULL && state_is_known(waiting) ?
 	    watched->missing + 1 : 0;
@@ -178,10 +179,11 @@ update_node(const struct waiting *waiting, struct watched *watched,
 		    "the node is no longer in the cluster");
 	if (drain == NULL)
 		return;
-	if (strcmp(drain, "in service") == 0 && !watched->back) {
-		watched->back = state_is_known(waiting);
+	/* One poll is no proof, because droverd may lag or be restarting. */
+	watched->back = strcmp(drain, "in service") == 0 &&
+	    state_is_known(waiting);
+	if (strcmp(drain, "in service") == 0 && !(was_back && watched->back))
 		return;
-	}
 	report_progress(waiting, watched, drain, node);
 	if (strcmp(drain, "drained") == 0)
 		finish_node(watched, CTL_EXIT_DONE, NULL);

@@ -25,6 +25,8 @@ static const char *look_reply;
 static long look_status = 200;
 /* If set, the response to the next poll only. */
 static const char *first_reply;
+/* If set, the responses to successive polls, terminated by NULL. */
+static const char *const *script;
 
 /* Skip the pauses between polls. */
 int
@@ -122,6 +124,8 @@ session_ask(struct session *session, const struct client_request *request,
     struct client_response *answer)
 {
 	(void)session;
+	if (script != NULL && *script != NULL)
+		look_reply = *script++;
 	if (first_reply != NULL) {
 		*answer = (struct client_response){ .status = 200,
 			.type = "application/json", .body = strdup(first_reply),
@@ -319,6 +323,38 @@ failure_is_remembered_across_outage(void)
 	    CTL_EXIT_REFUSED);
 }
 
+#define N2(drain)	"\"nodes\":[{\"name\":\"n2\",\"drain\":\"" drain "\"}]"
+#define LOADED(drain)	"{\"state\":{}," N2(drain) "}"
+#define STARTING	"{" N2("in service") "}"
+
+static int
+wait_for_drain(const char *const *replies)
+{
+	int status;
+
+	script = replies;
+	status = wait_despite(VERB_DRAIN, 200, NULL);
+	script = NULL;
+	return status;
+}
+
+/* A poll may reach a droverd that has not replayed the drain yet. */
+static void
+restart_is_not_mistaken_for_undrain(void)
+{
+	static const char *const restarted[] = { LOADED("in service"),
+		LOADED("draining"), STARTING, STARTING, LOADED("in service"),
+		LOADED("drained"), NULL };
+	static const char *const early[] = { LOADED("in service"), STARTING,
+		LOADED("drained"), NULL };
+	static const char *const undrained[] = { LOADED("draining"),
+		LOADED("in service"), NULL };
+
+	CU_ASSERT_EQUAL(wait_for_drain(restarted), CTL_EXIT_DONE);
+	CU_ASSERT_EQUAL(wait_for_drain(early), CTL_EXIT_DONE);
+	CU_ASSERT_EQUAL(wait_for_drain(undrained), CTL_EXIT_REFUSED);
+}
+
 static const struct suite_test tests[] = {
 	{ "each node keeps its own request ID",
 	    each_node_keeps_own_request_id },
@@ -330,6 +366,8 @@ static const struct suite_test tests[] = {
 	{ "a typed name covers one node", typed_name_covers_one_node },
 	{ "a failure is remembered across an outage",
 	    failure_is_remembered_across_outage },
+	{ "a restart is not mistaken for an undrain",
+	    restart_is_not_mistaken_for_undrain },
 };
 
 SUITE_MAIN("ctl-copy", tests)
