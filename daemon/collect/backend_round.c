@@ -536,6 +536,13 @@ backend_round_late(void *context)
 	round_fail(watch, &result);
 	watch->late_counted = true;
 	watch->endpoint = endpoint;
+	/*
+	 * If the response still arrives, the round must fetch everything that
+	 * was just discarded, and may have to detect the kind again.
+	 */
+	watch->rest_round = false;
+	watch->slow_round = true;
+	watch->absent = 0;
 }
 
 void

@@ -156,6 +156,15 @@ serves(struct backend_watch *watch, const char *model)
 	return backend_status_serves(&status, model);
 }
 
+static bool
+has_ended_good_round(struct backend_watch *watch)
+{
+	struct backend_status status;
+
+	backend_watch_status(watch, &status);
+	return status.value[BACKEND_METRIC_probe_time] >= 0;
+}
+
 static void
 test_idle_server_is_polled_fully_after_late_response(void)
 {
@@ -178,9 +187,9 @@ test_idle_server_is_polled_fully_after_late_response(void)
 	uv_update_time(&loop);
 	AWAIT(&loop, !serves(watch, "a"));
 	mock_json(mock, "/health", 200, "{\"status\":\"ok\"}");
-	AWAIT(&loop, serves(watch, "a"));
-	/* Unlike the later idle polls, a full round starts with the probe. */
-	CU_ASSERT_EQUAL(mock_asked(mock, "/health"), 3);
+	/* The late round itself must fetch the models again. */
+	AWAIT(&loop, has_ended_good_round(watch));
+	CU_ASSERT_TRUE(serves(watch, "a"));
 	backend_watch_stop(watch);
 	mock_close(mock);
 	uv_run(&loop, UV_RUN_DEFAULT);
@@ -231,6 +240,44 @@ test_failed_details_are_requested_again(void)
 	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
 }
 
+static enum drover_backend_state
+get_state(struct backend_watch *watch)
+{
+	struct backend_status status;
+
+	backend_watch_status(watch, &status);
+	return status.state;
+}
+
+static void
+test_kind_is_detected_after_late_response(void)
+{
+	struct backend_options options = { .name = "tested", .interval_ms = 10,
+		.timeout_ms = 50 };
+	struct backend_watch *watch;
+	struct mock_server *mock;
+	uv_loop_t loop;
+
+	uv_loop_init(&loop);
+	mock = mock_open(&loop, "127.0.0.1", 0);
+	options.url = mock_url(mock);
+	mock_json(mock, "/health", 200, "{\"status\":\"ok\"}");
+	mock_json(mock, "/v1/models", 200,
+	    "{\"data\":[{\"id\":\"a\",\"owned_by\":\"llamacpp\"}]}");
+	CU_ASSERT_EQUAL_FATAL(backend_watch_start(&watch, &loop, &options), 0);
+	/* By then, /metrics and /slots are known to be absent. */
+	AWAIT(&loop, mock_asked(mock, "/health") > 3);
+	mock_script(mock, "/health", MOCK_SILENT, "", 0);
+	AWAIT(&loop, get_state(watch) == DROVER_BACKEND_STATE_SILENT);
+	mock_json(mock, "/health", 200, "{\"status\":\"ok\"}");
+	AWAIT(&loop, get_state(watch) != DROVER_BACKEND_STATE_SILENT);
+	CU_ASSERT_EQUAL(get_state(watch), DROVER_BACKEND_STATE_UP);
+	backend_watch_stop(watch);
+	mock_close(mock);
+	uv_run(&loop, UV_RUN_DEFAULT);
+	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
+}
+
 static const struct suite_test tests[] = {
 	{ "a status keeps its models", test_status_keeps_its_models },
 	{ "an idle server is down at the first refused connection",
@@ -241,6 +288,8 @@ static const struct suite_test tests[] = {
 	    test_idle_server_is_polled_fully_after_late_response },
 	{ "details are requested again after an error",
 	    test_failed_details_are_requested_again },
+	{ "the kind is detected after a late response",
+	    test_kind_is_detected_after_late_response },
 };
 
 SUITE_MAIN("backend status", tests)
