@@ -316,6 +316,7 @@ canary_ask(struct canary *canary, const struct canary_question *question,
 	if (strcmp(canary->question.model, question->model) != 0) {
 		canary->embeds = false;
 		canary->errors = 0;
+		canary->wrong = 0;
 	}
 	canary->question = *question;
 	canary->timeout_ms = timeout_ms;

@@ -11,6 +11,7 @@
 #include "../loop_clock.h"
 #include "../suite.h"
 #include "collect/backend.h"
+#include "collect/canary.h"
 #include "loop_await.h"
 #include "mock_server.h"
 
@@ -429,6 +430,33 @@ canary_follows_shorter_keep_alive(void)
 	bench_close(&bench);
 }
 
+static void
+garbage_is_counted_per_model(void)
+{
+	struct canary_question question = { .model = "a", .id = "a",
+		.kind = DROVER_BACKEND_KIND_LLAMA_SERVER };
+	struct canary *canary;
+	struct http_url url;
+	struct bench bench;
+	int64_t at_ms;
+
+	bench_open(&bench, DROVER_BACKEND_KIND_LLAMA_SERVER, 0);
+	mock_json(bench.mock, POST, 200, NONSENSE);
+	CU_ASSERT_EQUAL_FATAL(http_url_parse(&url, mock_url(bench.mock)), 0);
+	CU_ASSERT_EQUAL_FATAL(canary_open(&canary, &bench.loop, &url), 0);
+	CU_ASSERT_EQUAL(canary_ask(canary, &question, 2000), 0);
+	AWAIT(&bench.loop, !canary_is_pending(canary));
+	loop_clock_now_ns += CANARY_PAUSE_MS * INT64_C(1000000);
+	uv_update_time(&bench.loop);
+	question.model[0] = question.id[0] = 'b';
+	CU_ASSERT_EQUAL(canary_ask(canary, &question, 2000), 0);
+	AWAIT(&bench.loop, !canary_is_pending(canary));
+	CU_ASSERT_EQUAL(canary_outcome(canary, &at_ms), CANARY_OUTCOME_NONE);
+	CU_ASSERT_TRUE(canary_is_in_doubt(canary));
+	canary_close(canary);
+	bench_close(&bench);
+}
+
 static const struct suite_test tests[] = {
 	{ "a slow canary extends the interval",
 	    test_slow_canary_extends_interval },
@@ -462,6 +490,7 @@ static const struct suite_test tests[] = {
 	    canary_follows_models_while_tags_fail },
 	{ "a canary follows a shorter keep-alive",
 	    canary_follows_shorter_keep_alive },
+	{ "garbage is counted per model", garbage_is_counted_per_model },
 };
 
 SUITE_MAIN("canary", tests)
