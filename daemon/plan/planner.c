@@ -86,7 +86,7 @@ extend_timeouts(const struct planner_input *asked, struct planner_plan *plan)
 			    PLANNER_LOAD_MS;
 }
 
-/* Apply the configured tries, except to operations that cannot be repeated. */
+/* Apply the configured tries, except to steps that are tried only once. */
 static void
 set_tries(const struct planner_input *asked, struct planner_plan *plan)
 {
@@ -94,7 +94,7 @@ set_tries(const struct planner_input *asked, struct planner_plan *plan)
 
 	for (; asked->tries > 0 && step < plan->steps + plan->step_count;
 	    step++)
-		if (operation_find(step->operation)->idempotence < 3)
+		if (step->tries > 1)
 			step->tries = asked->tries;
 }
 

@@ -1,4 +1,4 @@
-/* Test that restarts defer to the unit or container of a server. */
+/* Test restart plans: the owners of servers, and retries. */
 #include <errno.h>
 #include <string.h>
 
@@ -65,9 +65,34 @@ node_checks_owner_again(void)
 	CU_ASSERT(may_run(PRECONDITION_NONE, DROVER_OWNER_STATE_LOOPING, 0));
 }
 
+static void
+mild_stages_are_not_retried(void)
+{
+	struct cluster_state *shared = state_of_level(FEATURE_NEWEST);
+	const struct row_fault fault = { .id = 4, .class = FAULT_MODEL_FAILING,
+		.target = "n1/a", .node = "n1", .device = "m" };
+	const struct planner_input asked = { .state = shared, .fault = &fault,
+		.models = { "m" }, .model_count = 1, .tries = 4,
+		.seed = "s", .store = "", .wanted = STRATEGY_BACKEND_RECOVER,
+		.backend = { .kind = DROVER_BACKEND_KIND_OLLAMA,
+		    .state = DROVER_BACKEND_STATE_UP,
+		    .repair = DROVER_REPAIR_UNIT },
+		.policy = { .name = "p", .allow = "" } };
+
+	CU_ASSERT_EQUAL_FATAL(planner_make(&asked, &made), 0);
+	CU_ASSERT_EQUAL(made.steps[0].operation, OPERATION_MODEL_UNLOAD);
+	for (size_t i = 0; i < 3; i++)
+		CU_ASSERT_EQUAL(made.steps[i].tries, 1);
+	CU_ASSERT_EQUAL(made.steps[4].operation, OPERATION_BACKEND_RESTART);
+	CU_ASSERT_EQUAL(made.steps[4].tries, 4);
+	state_drop(shared);
+}
+
 static const struct suite_test tests[] = {
 	{ "the plan depends on the owner", plan_depends_on_owner },
 	{ "the node checks the owner again", node_checks_owner_again },
+	{ "the mild stages of a recovery are not retried",
+	    mild_stages_are_not_retried },
 };
 
 SUITE_MAIN("plan-owner", tests)
