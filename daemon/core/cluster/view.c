@@ -620,7 +620,9 @@ cluster_hear_view(struct cluster *cluster, struct peers_node *node,
 {
 	int error;
 
-	if (strcmp(node->name, cluster->views.supplier) != 0)
+	if (strcmp(node->name, cluster->views.supplier) != 0 ||
+	    reported_is_leftover(&cluster->views.member_view, bytes, length,
+	    node->about.schema != cluster->hello.schema))
 		return;
 	cluster->views.active_ms = (int64_t)uv_now(cluster->loop);
 	error = reported_apply(&cluster->views.member_view, bytes, length);

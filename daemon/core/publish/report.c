@@ -285,6 +285,20 @@ reported_free(struct reported *reported)
 	flight_image_free(&reported->rows);
 }
 
+bool
+reported_is_leftover(const struct reported *reported, const void *bytes,
+    size_t length, bool foreign)
+{
+	const struct flight_record *record = bytes;
+
+	if (length < sizeof(*record) || record->kind == FLIGHT_SCHEMA)
+		return false;
+	/* Decoding it with the local schema would destroy the rows. */
+	if (foreign && reported->foreign == NULL)
+		return true;
+	return record->kind == FLIGHT_STEP && reported->step == 0;
+}
+
 int
 reported_apply(struct reported *reported, const void *bytes, size_t length)
 {

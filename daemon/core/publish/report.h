@@ -112,6 +112,12 @@ void	reported_free(struct reported *reported);
  */
 void	reported_begin(struct reported *reported);
 /*
+ * Return true if a record belongs to a stream from before reported_begin(), and
+ * must be skipped.  "foreign" says that the sender has another schema.
+ */
+bool	reported_is_leftover(const struct reported *reported, const void *bytes,
+	    size_t length, bool foreign);
+/*
  * Apply one record.  Returns 0, -ENOMEM, or -EBADMSG if the record is corrupt
  * or out of sequence, in which case the node must resend all rows.
  */

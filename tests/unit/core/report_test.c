@@ -126,6 +126,36 @@ out_of_sequence_delta_rejected(void)
 }
 
 static bool
+is_leftover(struct flight_record *record, bool foreign)
+{
+	bool leftover;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(record);
+	leftover = reported_is_leftover(&reported, record, record->bytes,
+	    foreign);
+	free(record);
+	return leftover;
+}
+
+static void
+leftovers_of_a_stream_are_skipped(void)
+{
+	begin();
+	name_node("n1", 3);
+	CU_ASSERT_EQUAL_FATAL(report_capture(&report, tables, 1), 0);
+	CU_ASSERT(is_leftover(report_step(&report), false));
+	CU_ASSERT(is_leftover(report_part(&report, 0), true));
+	CU_ASSERT_FALSE(is_leftover(report_part(&report, 0), false));
+	CU_ASSERT_FALSE(is_leftover(report_schema(&report), true));
+
+	CU_ASSERT_EQUAL(take_key(), 0);
+	name_node("n1", 4);
+	CU_ASSERT_EQUAL_FATAL(report_capture(&report, tables, 1), 0);
+	CU_ASSERT_FALSE(is_leftover(report_step(&report), false));
+	end();
+}
+
+static bool
 hide_idle(void *context, enum drover_core_table table, void *row)
 {
 	struct drover_node_row *it = row;
@@ -358,6 +388,8 @@ static const struct suite_test tests[] = {
 	{ "rows arrive as deltas", rows_arrive_as_deltas },
 	{ "an out-of-sequence delta is rejected",
 	    out_of_sequence_delta_rejected },
+	{ "the leftovers of a stream are skipped",
+	    leftovers_of_a_stream_are_skipped },
 	{ "reports of several nodes are merged",
 	    reports_of_several_nodes_merged },
 	{ "all models of a large cluster arrive",
