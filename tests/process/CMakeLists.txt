@@ -5,7 +5,7 @@ file(GLOB scripts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */*.sh)
 list(FILTER scripts EXCLUDE REGEX "^(lib|helpers)/")
 
 # Tests that compute or compile, and get a core each.  All others mostly wait.
-set(label_cpu quickstart released-leaders reproducible-build
+set(label_cpu quickstart released-leaders released-load reproducible-build
 	router-size tuning-confined tuning-ollama tuning-refused tuning-undone)
 
 # Tests that also run against the builds with sanitizers.

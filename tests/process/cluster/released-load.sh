@@ -17,11 +17,12 @@ install_programs() {
 	cp --remove-destination "$2"/drover* "$work/$1-bin"
 }
 
-# Give each node its own programs.
+# Give each node its own programs.  Debug messages would overload the routers.
 restart_installed() {
 	local bin=$work/$1-bin
 	stop_node "$1"
 	install_programs "$1" "$released/bin"
+	sed -i 's/level: debug/level: info/' "$work/$1/drover.conf"
 	run_node "$1"
 }
 
