@@ -21,6 +21,8 @@
 #define PAUSE_MS	250
 #define PAUSE_MS_MAX	5000
 #define HURRY_MS	20
+/* The first address is dialed at least once in this many attempts. */
+#define FIRST_EVERY	8
 /* Delay between renewals of different links, and between retries for one. */
 #define RENEW_PAUSE_MS	50
 #define RENEW_AGAIN_MS	10000
@@ -58,6 +60,20 @@ dial_peer(struct link_peer *peer, const struct sockaddr_storage *address,
 	peer->dialing = link;
 }
 
+/* A long list must not delay the first address, which is the likeliest. */
+static const struct sockaddr_storage *
+next_address(struct link_peer *peer)
+{
+	size_t attempt = peer->next++, others;
+
+	if (peer->count <= FIRST_EVERY)
+		return &peer->addresses[attempt % peer->count];
+	if (attempt % FIRST_EVERY == 0)
+		return &peer->addresses[0];
+	others = attempt - attempt / FIRST_EVERY - 1;
+	return &peer->addresses[1 + others % (peer->count - 1)];
+}
+
 /* Dial all peers that are due, and set the timer for the next one. */
 static void
 on_due(uv_timer_t *timer)
@@ -70,8 +86,7 @@ on_due(uv_timer_t *timer)
 		if (!is_to_be_dialed(peer))
 			continue;
 		if (peer->dial_ms <= now)
-			dial_peer(peer, &peer->addresses[peer->next++ %
-			    peer->count], false);
+			dial_peer(peer, next_address(peer), false);
 		else if (peer->dial_ms < first)
 			first = peer->dial_ms;
 	}

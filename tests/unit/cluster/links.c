@@ -443,6 +443,27 @@ last_seed_is_dialed(void)
 	two_close(&two);
 }
 
+static void
+known_address_is_dialed_between_seeds(void)
+{
+	const char *addresses[2 + FINDER_ADDRESSES_MAX];
+	struct link_peer *peer;
+	struct two two;
+
+	two_open(&two);
+	addresses[0] = two.a.address;
+	for (size_t i = 1; i < ARRAY_SIZE(addresses); i++)
+		addresses[i] = "127.0.0.1:0";
+	CU_ASSERT_EQUAL_FATAL(links_want(two.b.links, "a", addresses,
+	    ARRAY_SIZE(addresses)), 0);
+	/* Skip the pauses after most of the seeds. */
+	peer = peer_find(two.b.links, "a");
+	peer->next = 31;
+	AWAIT(&two.loop, two.b.ups == 1);
+	CU_ASSERT_EQUAL(peer->next, 33);
+	two_close(&two);
+}
+
 static const struct suite_test tests[] = {
 	{ "one link carries both directions",
 	    one_link_carries_both_directions },
@@ -463,6 +484,8 @@ static const struct suite_test tests[] = {
 	{ "the pause between dials is limited",
 	    pause_between_dials_is_limited },
 	{ "the last seed is dialed", last_seed_is_dialed },
+	{ "the known address is dialed between the seeds",
+	    known_address_is_dialed_between_seeds },
 	{ "links work over IPv6", links_work_over_ipv6 },
 	{ "renewed certificates interrupt nothing",
 	    renewed_certificates_interrupt_nothing },
