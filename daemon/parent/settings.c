@@ -20,7 +20,8 @@ make_absolute(char absolute[PATH_MAX], const char *path)
 {
 	size_t length = 0;
 
-	if (str_has_prefix(path, "/dev/") && realpath(path, absolute) != NULL)
+	if ((str_has_prefix(path, "/dev/") || str_has_prefix(path, "/proc/")) &&
+	    realpath(path, absolute) != NULL)
 		return;
 	if (path[0] != '/' && getcwd(absolute, PATH_MAX - 1) != NULL) {
 		length = strlen(absolute);

@@ -157,6 +157,25 @@ reload_follows_a_changed_link(void)
 	scratch_remove(directory);
 }
 
+/* The descriptor has another meaning in the processes that read the path. */
+static void
+descriptor_path_is_resolved(void)
+{
+	struct settings settings = { 0 };
+	char directory[SCRATCH_BYTES], path[96];
+	FILE *file;
+
+	scratch_make(directory, "drover-settings");
+	snprintf(path, sizeof(path), "%s/drover.conf", directory);
+	file = fopen(path, "w");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(file);
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", fileno(file));
+	CU_ASSERT_EQUAL_FATAL(settings_find(&settings, path), 0);
+	CU_ASSERT_PTR_NOT_NULL(strstr(settings.file, "/drover.conf"));
+	fclose(file);
+	scratch_remove(directory);
+}
+
 static void
 files_of_all_backends_copied(void)
 {
@@ -210,6 +229,7 @@ static const struct suite_test tests[] = {
 	{ "a reload gives no server the key of another",
 	    reload_gives_no_server_another_key },
 	{ "a reload follows a changed link", reload_follows_a_changed_link },
+	{ "the path of a descriptor is resolved", descriptor_path_is_resolved },
 };
 
 SUITE_MAIN("lend", tests)
