@@ -202,6 +202,8 @@ emit_object(struct translation *translation, json_t *object)
 
 	if (json_object_get(json_object_get(object, path[0]), path[1]) != NULL)
 		chat_add_with_arguments(&translation->output, object, path);
+	else if (json_object_get(object, path[1]) != NULL)
+		chat_add_with_arguments(&translation->output, object, path + 1);
 	else
 		sse_add_whole(&translation->output, object);
 	if (!is_object(translation))

@@ -399,6 +399,19 @@ empty_member_hides_no_reasoning(void)
 }
 
 static void
+generated_call_has_object_arguments(void)
+{
+	char *said;
+
+	begin("/api/generate", "{\"prompt\":\"a\"}", "/v1/chat/completions");
+	said = answer(200, CALL("{\"index\":0,\"function\":{\"name\":\"f\","
+	    "\"arguments\":\"{\\\"a\\\":1}\"}}") "data: [DONE]\n\n", 7);
+	CU_ASSERT_PTR_NOT_NULL(strstr(said, "\"arguments\":{\"a\":1}"));
+	free(said);
+	translation_free(translation);
+}
+
+static void
 large_integer_in_arguments_kept(void)
 {
 	char *said;
@@ -431,6 +444,8 @@ empty_finish_reason_is_no_end(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a call from /api/generate has an object as its arguments",
+	    generated_call_has_object_arguments },
 	{ "an empty finish reason is not the end",
 	    empty_finish_reason_is_no_end },
 	{ "a large integer in arguments is kept",
