@@ -62,6 +62,8 @@ host_reset(void)
 		.complaint = { .error = "", .onset_ms = ONSET_MS },
 		.owner = { .kind = DROVER_REPAIR_UNIT, .name = "s.service" },
 		.subject = "s.service" };
+	/* The test's own control group is not part of the simulated host. */
+	host_put("/proc/self/cgroup", "");
 }
 
 static pid_t
