@@ -49,6 +49,9 @@ await 30 "the Events screen" shows_events
 kill -STOP "$pid"
 see 'Stopped'
 kill -CONT "$pid"
+# In the background, it stops again when it sets the terminal's modes.  If that
+# coincided with "fg", the shell would not continue it.
+await 30 "the console to stop again" output_has '^T' ps -o state= -p "$pid"
 keys fg Enter
 see '\[6 Events\]'
 keys 1
