@@ -458,7 +458,7 @@ static void
 modes_restored_after_continuation(void)
 {
 	int far = posix_openpt(O_RDWR | O_NOCTTY), near;
-	struct termios before, after;
+	struct termios before = { 0 }, after = { 0 };
 	struct term *term;
 
 	CU_ASSERT_FATAL(far >= 0 && grantpt(far) == 0 && unlockpt(far) == 0);
