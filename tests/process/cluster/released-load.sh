@@ -19,6 +19,7 @@ install_programs() {
 
 # Give each node its own programs.  Debug messages would overload the routers.
 restart_installed() {
+	# shellcheck disable=SC2034 # for cluster-library.sh
 	local bin=$work/$1-bin
 	stop_node "$1"
 	install_programs "$1" "$released/bin"
@@ -81,6 +82,7 @@ for node in n4 n3 n2 n1; do
 	install_programs "$node" "$present"
 	kill -USR2 "$(pid_of_node "$node")"
 	await 60 "$node to run the new programs" runs_installed "$node"
+	# shellcheck disable=SC2034 # for released-library.sh
 	version[$node]=new
 	say "$node is upgraded"
 	show_everywhere
