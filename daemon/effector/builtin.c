@@ -1,6 +1,5 @@
 #include "effector/builtin.h"
 #include "effector/hook.h"
-#include "lib/file.h"
 #include "lib/util.h"
 #include "process/child.h"
 #include "rules/plan.h"
@@ -16,9 +15,6 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
-/* The last valid configuration, in the effector's directory. */
-#define CONFIG_COPY	"/configuration"
 
 static const struct builtin builtins[] = {
 	{ "backend.restart", backend_restart, backend_restart_probe },
@@ -116,50 +112,16 @@ enum {
 	ACT_STARTED
 };
 
-/* droverd keeps running if an edit makes the file invalid; so must repairs. */
 struct config *
-act_configuration(const char *state, const char *path)
+act_configuration(const char *path)
 {
-	/* Each place_open() keeps a descriptor, so call it only once. */
-	static char directory[PLACE_BYTES];
-	char copy[PLACE_BYTES + sizeof(CONFIG_COPY)];
 	struct config_errors errors = { 0 };
 	struct config *config = NULL;
 
 	(void)config_load(&config, strcmp(path, "-") == 0 ? NULL : path,
 	    &errors);
-	if (config == NULL && (directory[0] != '\0' ||
-	    place_open(state, "effector", directory) == 0)) {
-		config_errors_free(&errors);
-		errors = (struct config_errors){ 0 };
-		snprintf(copy, sizeof(copy), "%s" CONFIG_COPY, directory);
-		(void)config_load(&config, copy, &errors);
-	}
 	config_errors_free(&errors);
 	return config;
-}
-
-void
-act_save_configuration(const char *directory, const char *path)
-{
-	char copy[PLACE_BYTES + sizeof(CONFIG_COPY)], *text;
-	struct config_errors errors = { 0 };
-	struct config *config = NULL;
-	size_t length;
-
-	snprintf(copy, sizeof(copy), "%s" CONFIG_COPY, directory);
-	/* An outdated copy could start a server that has been removed. */
-	if (path == NULL)
-		(void)unlink(copy);
-	else if (config_read(path, &text, &length, &errors) == 0) {
-		if (config_load_text(&config, path, text, length,
-		    &errors) == 0 && file_save(copy, 0600,
-		    &(struct file_piece){ text, length }, 1) != 0)
-			(void)unlink(copy);
-		free(text);
-	}
-	config_free(config);
-	config_errors_free(&errors);
 }
 
 static int
@@ -286,7 +248,7 @@ act_main(int argc, char **argv)
 	if (argc != ACT_ARGUMENTS)
 		exit(CHILD_EXIT_USAGE);
 	probe = strcmp(argv[ACT_HOW], "--probe") == 0;
-	config = act_configuration(argv[ACT_STATE], argv[ACT_CONFIGURATION]);
+	config = act_configuration(argv[ACT_CONFIGURATION]);
 	if (config == NULL)
 		exit(builtin_report(STEP_CODE_NOT_NOW,
 		    "the configuration cannot be read"));

@@ -151,16 +151,8 @@ void	drill_await_cleanup(void);
 #define ACT_ARGUMENTS	11
 #define ACT_RUNTIME_ENVIRONMENT	"DROVER_RUNTIME_DIRECTORY"
 
-/*
- * Load the configuration, or the defaults for "-".  If the file is invalid or
- * missing, load the copy in the state directory.  Returns NULL on error.
- */
-struct config *act_configuration(const char *state, const char *path);
-/*
- * Save that copy in the effector's directory, unless the file is invalid.
- * "path" is NULL for the defaults.
- */
-void	act_save_configuration(const char *directory, const char *path);
+/* Load the configuration, or the defaults for "-".  Returns NULL on error. */
+struct config *act_configuration(const char *path);
 /* Entry point for --act and --probe.  Does not return. */
 void	act_main(int argc, char **argv) __attribute__((noreturn));
 

@@ -86,8 +86,7 @@ static bool
 is_obsolete(const struct step_context *asked, const char *name,
     const char *path)
 {
-	struct config *config = act_configuration(asked->state_directory,
-	    asked->configuration);
+	struct config *config = act_configuration(asked->configuration);
 	char url[256];
 	bool obsolete = config != NULL &&
 	    file_read_line(path, url, sizeof(url)) == 0;
@@ -148,8 +147,7 @@ backend_reload(const struct step_context *asked)
 	while ((entry = readdir(urls)) != NULL)
 		stop_if_obsolete(asked, entry->d_name);
 	closedir(urls);
-	latest.config = act_configuration(asked->state_directory,
-	    asked->configuration);
+	latest.config = act_configuration(asked->configuration);
 	if (latest.config != NULL)
 		(void)backend_start(&latest);
 	config_free((struct config *)latest.config);

@@ -515,11 +515,7 @@ on_rotation_timer(uv_timer_t *timer)
 static void
 reload_backends(void *context)
 {
-	struct effector *effector = context;
-
-	act_save_configuration(effector->place,
-	    effector->options->configuration);
-	start_task(effector, "backend.reload", 3600000);
+	start_task(context, "backend.reload", 3600000);
 }
 
 /* Run until SIGTERM or the parent's exit.  Returns an exit status. */
@@ -542,7 +538,6 @@ effector_run(const struct child_options *options, bool attended)
 	if (open_journal(&effector) != 0)
 		return CHILD_EXIT_OUTPUT;
 	recover_jobs(&effector);
-	act_save_configuration(effector.place, options->configuration);
 	if (socket_open(&effector.server, &effector.loop,
 	    options->runtime_directory, EFFECTOR_SOCKET, on_core_connect,
 	    &effector) != 0 ||

@@ -501,18 +501,6 @@ broken_probe_gives_unknown_result(void)
 	end();
 }
 
-/* droverd refuses such a file at a reload, and keeps its configuration. */
-static void
-steps_run_despite_invalid_configuration(void)
-{
-	begin();
-	write_file("conf", "healing:\n  hoks: [\n", 0600);
-	carry_out("echo reset");
-	CU_ASSERT_EQUAL(heard.code, STEP_CODE_DONE);
-	CU_ASSERT_STRING_EQUAL(heard.text, "reset");
-	end();
-}
-
 /* In one tick, the core makes two queries for each of eight backends. */
 static void
 burst_of_queries_is_queued(void)
@@ -554,8 +542,6 @@ static const struct suite_test tests[] = {
 	    restart_hook_needs_no_configured_backend },
 	{ "a broken probe gives an unknown result",
 	    broken_probe_gives_unknown_result },
-	{ "steps run despite an invalid configuration file",
-	    steps_run_despite_invalid_configuration },
 	{ "a burst of queries is queued", burst_of_queries_is_queued },
 };
 
