@@ -93,6 +93,12 @@ struct canary_schedule {
 	bool			 counted;
 };
 
+/* Checksums of the models summed in the metrics, and in the rates. */
+struct summed_models {
+	uint64_t	metrics;
+	uint64_t	rates;
+};
+
 struct backend_watch {
 	uv_loop_t		*loop;
 	uv_timer_t		 timer;
@@ -133,8 +139,7 @@ struct backend_watch {
 	bool			 slots_known;
 	/* Responses to /metrics and /slots so far; see backend_progress.h. */
 	double			 answers;
-	/* Checksums of the models summed in the metrics, and in the rates. */
-	uint64_t		 metrics_models, rates_models;
+	struct summed_models	 summed;
 
 	/* State that determines the polling rate. */
 

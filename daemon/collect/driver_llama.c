@@ -96,9 +96,9 @@ take_metrics(struct backend_watch *watch, const struct http_result *result)
 	    &metrics) != 0)
 		return VERDICT_FAILED;
 	if (!watch->metrics_known)
-		watch->metrics_models = 0;
+		watch->summed.metrics = 0;
 	if (metrics_path(watch, watch->asked, path))
-		watch->metrics_models += hash_string(HASH_START, path);
+		watch->summed.metrics += hash_string(HASH_START, path);
 	add_metrics(watch, &metrics);
 	watch->metrics_known = true;
 	return VERDICT_NEXT;
@@ -284,8 +284,8 @@ conclude_llama_rates(struct backend_watch *watch)
 	struct backend_rates rates;
 
 	/* Sums over different sets of models cannot be compared. */
-	if (metrics != NULL && watch->metrics_models != watch->rates_models) {
-		watch->rates_models = watch->metrics_models;
+	if (metrics != NULL && watch->summed.metrics != watch->summed.rates) {
+		watch->summed.rates = watch->summed.metrics;
 		watch->progress.tokens.high = watch->progress.prompt.high = NAN;
 	}
 	backend_progress_step(&watch->progress, uv_hrtime(), metrics, slots,
