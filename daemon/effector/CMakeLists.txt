@@ -13,7 +13,7 @@ add_library(drover-effector-room STATIC ask.c builtin.c builtin_backend.c
 	place.c proof.c runner.c socket.c store_main.c store_session.c
 	supervised.c transient.c unit.c unit_drop_in.c
 	builtin_restore.c server_change.c server_definition.c server_settings.c
-	server_state.c working_state.c)
+	environment_file.c server_state.c working_state.c)
 target_link_libraries(drover-effector-room PUBLIC drover-effector-message
 	drover-child-loop drover-collect drover-config drover-process
 	drover-http-curl drover-plan drover-rules drover-replica
