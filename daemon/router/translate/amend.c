@@ -50,13 +50,21 @@ is_name_character(char c)
 	return isalnum((unsigned char)c) || c == '_';
 }
 
+/* The error is usually JSON, in which a line break ends with a letter. */
+static bool
+is_name_start(const char *error, const char *at)
+{
+	return at == error || !is_name_character(at[-1]) ||
+	    (at - error >= 2 && at[-2] == '\\' && at[-1] == 'n');
+}
+
 static bool
 mentions(const char *error, const char *name)
 {
 	const char *at;
 
 	for (at = error; (at = strstr(at, name)) != NULL; at++)
-		if ((at == error || !is_name_character(at[-1])) &&
+		if (is_name_start(error, at) &&
 		    !is_name_character(at[strlen(name)]))
 			return true;
 	return false;

@@ -207,6 +207,17 @@ test_refusals(void)
 	CU_ASSERT_FALSE(refuse(500, "{'error':'unknown temperature'}"));
 }
 
+/* Pydantic puts the name of each refused member on a line of its own. */
+static void
+test_name_on_own_line(void)
+{
+	send_to("api.example", NULL, "{" HI ",'min_p':0.5,'seed':1}");
+	CU_ASSERT_FALSE(refuse(400, "{'error':'unknown name nmin_p'}"));
+	CU_ASSERT_TRUE(refuse(400, "{'error':'1 validation error for Request"
+	    "\\nmin_p\\n  Extra inputs are not permitted'}"));
+	CU_ASSERT(has("{'min_p':null,'seed':1}"));
+}
+
 static void
 test_call_ids(void)
 {
@@ -251,6 +262,7 @@ static const struct suite_test tests[] = {
 	{ "a chat's token limit is an upper bound", test_chat_limit },
 	{ "a raw prompt gets a limit that fits", test_raw_limit },
 	{ "only refused options are given up", test_refusals },
+	{ "a name is found after a line break", test_name_on_own_line },
 	{ "tool calls get IDs that the provider accepts", test_call_ids },
 };
 
