@@ -183,13 +183,15 @@ amend_request(struct adaptation *adaptation, struct json_part sent, int status,
 	    strstr(text, "length of 9") != NULL);
 	if (!matches_any(unsupported, text))
 		return changed;
+	/* The error may quote the reasoning, whose words are not options. */
+	if (set_once(&amendments->plain_messages,
+	    mentions(text, "reasoning_content")))
+		return true;
 	if (limit.at != NULL && amendments->limit_name == NULL &&
 	    mentions(text, limits[newer])) {
 		amendments->limit_name = limits[!newer];
 		changed = true;
 	}
-	changed |= set_once(&amendments->plain_messages,
-	    mentions(text, "reasoning_content"));
 	changed |= drop_mentioned(amendments, sent, text);
 	return changed;
 }

@@ -219,6 +219,19 @@ test_name_on_own_line(void)
 }
 
 static void
+test_quoted_reasoning(void)
+{
+	send_to("api.example", NULL, "{'messages':[{'role':'assistant',"
+	    "'reasoning_content':'Get the temperature, then stop.'}],"
+	    "'temperature':0,'stop':['a']}");
+	CU_ASSERT_TRUE(refuse(422, "{'detail':[{'type':'extra_forbidden',"
+	    "'loc':['body','messages',0,'reasoning_content'],"
+	    "'input':'Get the temperature, then stop.'}]}"));
+	CU_ASSERT(has("{'messages':[{'role':'assistant'}],'temperature':0,"
+	    "'stop':['a']}"));
+}
+
+static void
 test_call_ids(void)
 {
 	const json_t *messages, *call;
@@ -262,6 +275,7 @@ static const struct suite_test tests[] = {
 	{ "a chat's token limit is an upper bound", test_chat_limit },
 	{ "a raw prompt gets a limit that fits", test_raw_limit },
 	{ "only refused options are given up", test_refusals },
+	{ "quoted reasoning does not refuse options", test_quoted_reasoning },
 	{ "a name is found after a line break", test_name_on_own_line },
 	{ "tool calls get IDs that the provider accepts", test_call_ids },
 };
