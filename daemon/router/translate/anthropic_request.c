@@ -26,15 +26,17 @@ convert_image(struct chat_request *request, const struct json_index *source,
 		    "messages.content.source must be base64 with data, or url");
 }
 
-/* A plain text document becomes part of the message text. */
+/* A plain text document becomes separate lines of the message text. */
 static void
 convert_document(struct chat_request *request, const struct json_index *source,
     struct chat_content *content)
 {
+	chat_end_line(content);
 	if (!json_part_is(json_index_get(source, "type"), "text") ||
 	    !chat_add_text(content, json_index_get(source, "data")))
 		chat_fail(request, "messages.content.source: "
 		    "the servers for this model support only text documents");
+	chat_end_line(content);
 }
 
 /* Returns false for any other type of block. */

@@ -70,6 +70,24 @@ blocks_become_messages(void)
 }
 
 static void
+document_has_own_lines(void)
+{
+	json_t *request = request_of("{\"max_tokens\":9,\"messages\":["
+	    "{\"role\":\"user\",\"content\":["
+	    "{\"type\":\"text\",\"text\":\"Add\"},"
+	    "{\"type\":\"document\",\"source\":"
+	    "{\"type\":\"text\",\"data\":\"12\"}},"
+	    "{\"type\":\"document\",\"source\":"
+	    "{\"type\":\"text\",\"data\":\"34\"}},"
+	    "{\"type\":\"text\",\"text\":\"Be brief.\"}]}]}", false);
+
+	CU_ASSERT_TRUE(is(json_object_get(request, "messages"),
+	    "[{\"role\":\"user\",\"content\":\"Add\\n12\\n34\\nBe brief.\"}]"));
+	json_decref(request);
+	translator_free(translator);
+}
+
+static void
 members_renamed(void)
 {
 	json_t *request = request_of("{\"max_tokens\":9,\"messages\":["
@@ -339,6 +357,7 @@ static const struct suite_test tests[] = {
 	{ "newer members are translated", newer_members_translated },
 	{ "blocks become messages", blocks_become_messages },
 	{ "members are renamed", members_renamed },
+	{ "a document is on lines of its own", document_has_own_lines },
 	{ "errors name the rejected input", errors_name_rejected_input },
 	{ "events are in order", events_are_in_order },
 	{ "a non-streaming client gets one response",
