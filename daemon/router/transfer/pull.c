@@ -375,6 +375,7 @@ pull_from_origin(struct model_fetch *fetch)
 		.part = fetch->why[0] != '\0' ? on_peer_pull_part : on_part };
 
 	memset(&fetch->progress, 0, sizeof(fetch->progress));
+	fetch->corrupt = false;
 	fetch->subrequest = subrequest_start(fetch->worker, &fetch->query,
 	    fetch->timeout_ms, &events);
 	return fetch->subrequest != NULL;
