@@ -24,6 +24,16 @@ struct pass_call {
 	const char	*why;
 };
 
+/* A lookup of a caller on a member, which may outlive its exchange. */
+struct caller_query {
+	uv_timer_t		 timer;
+	struct api		*api;
+	struct api_exchange	*exchange;
+	api_passed		*done;
+	/* Held by the timer and by the forwarded request. */
+	unsigned int		 references;
+};
+
 static void	send_again(struct api_exchange *exchange);
 
 bool
@@ -405,6 +415,14 @@ read_caller(const void *bytes, size_t length, struct peer *peer)
 	return reply;
 }
 
+/* Return true if the request can be served although no member responds. */
+static bool
+is_lookup_optional(const struct api_exchange *exchange)
+{
+	return exchange->request.token[0] == '\0' &&
+	    exchange->match.route->role <= ROLE_OPERATOR;
+}
+
 static void
 on_caller(void *context, enum reply reply, const void *bytes, size_t length)
 {
@@ -416,8 +434,7 @@ on_caller(void *context, enum reply reply, const void *bytes, size_t length)
 	if (reply == REPLY_OK && exchange->request.token[0] != '\0')
 		exchange->peer.via = VIA_TOKEN;
 	/* Let the socket's group read the logs of a node that is cut off. */
-	if (reply >= REPLY_INTERNAL && exchange->request.token[0] == '\0' &&
-	    exchange->match.route->role <= ROLE_OPERATOR)
+	if (reply >= REPLY_INTERNAL && is_lookup_optional(exchange))
 		reply = REPLY_OK;
 	if (exchange->connection == NULL)
 		exchange_free(exchange);
@@ -426,22 +443,77 @@ on_caller(void *context, enum reply reply, const void *bytes, size_t length)
 	api_handle_closed(api);
 }
 
+static void
+release_query(struct caller_query *query)
+{
+	struct api *api = query->api;
+
+	if (--query->references > 0)
+		return;
+	free(query);
+	api_handle_closed(api);
+}
+
+static void
+on_query_closed(uv_handle_t *timer)
+{
+	release_query(timer->data);
+}
+
+/* Deliver the response or the timeout, whichever comes first. */
+static void
+finish_query(struct caller_query *query, enum reply reply, const void *bytes,
+    size_t length)
+{
+	if (uv_is_closing((uv_handle_t *)&query->timer))
+		return;
+	uv_close((uv_handle_t *)&query->timer, on_query_closed);
+	query->done(query->exchange, reply, bytes, length);
+}
+
+static void
+on_query_timeout(uv_timer_t *timer)
+{
+	finish_query(timer->data, REPLY_UNCONFIRMED, NULL, 0);
+}
+
+static void
+on_query_response(void *context, enum reply reply, const void *bytes,
+    size_t length)
+{
+	finish_query(context, reply, bytes, length);
+	release_query(context);
+}
+
 bool
 pass_query_caller(struct api_exchange *exchange, json_t *body,
     void (*done)(void *, enum reply, const void *, size_t))
 {
 	struct api *api = exchange->api;
+	struct caller_query *query = malloc(sizeof(*query));
 	size_t length = 0;
 	void *bytes = NULL;
-	bool encoded = body != NULL && passed_request_make(REQUEST_POST,
-	    CALLER_PATH, body, &bytes, &length) == 0;
+	bool encoded = query != NULL && body != NULL &&
+	    passed_request_make(REQUEST_POST, CALLER_PATH, body, &bytes,
+	    &length) == 0;
 
 	json_decref(body);
-	if (!encoded)
+	if (!encoded) {
+		free(query);
 		return false;
-	api->handles++;
+	}
+	*query = (struct caller_query){ .api = api, .exchange = exchange,
+		.done = done, .references = 2 };
+	uv_timer_init(api->loop, &query->timer);
+	query->timer.data = query;
+	/* Waiting for a hung member would outlast the client's timeout. */
+	if (is_lookup_optional(exchange))
+		uv_timer_start(&query->timer, on_query_timeout,
+		    api->limits.pass_ms, 0);
+	/* One reference is for the query, and "done" drops the other. */
+	api->handles += 2;
 	api->provider.pass(api->provider.context, API_SCOPE_MEMBER, bytes,
-	    length, done, exchange);
+	    length, on_query_response, query);
 	explicit_bzero(bytes, length);
 	free(bytes);
 	return true;

@@ -203,6 +203,49 @@ account_also_restricts_local_logs(void)
 	fixture_close(&member);
 }
 
+static api_passed *held_done;
+static void *held_context;
+
+/* Act as a member that is still linked, but hangs. */
+static void
+hold_request(void *context, enum api_scope scope, const void *bytes,
+    size_t length, api_passed *done, void *done_context)
+{
+	(void)context;
+	(void)scope;
+	(void)bytes;
+	(void)length;
+	held_done = done;
+	held_context = done_context;
+}
+
+static void
+hung_member_does_not_block_local_requests(void)
+{
+	struct api_limits limits = api_limits_usual;
+	struct client client;
+	struct fixture n3;
+
+	limits.pass_ms = 1;
+	fixture_open(&n3, &limits);
+	n3.leader = &n3;
+	n3.plain = true;
+	n3.api->provider.pass = hold_request;
+	check_log_reply(&n3, "\"NO_NODE\"");
+	CU_ASSERT_FATAL(held_done != NULL);
+	held_done(held_context, REPLY_UNCONFIRMED, NULL, 0);
+	held_done = NULL;
+
+	client_open(&client, &n3);
+	client_say(&client, "GET /api/v1/version HTTP/1.1\r\nHost: x\r\n\r\n");
+	AWAIT(&n3.loop, client_heard(&client, "\"role\":\"viewer\"") == 1);
+	CU_ASSERT_FATAL(held_done != NULL);
+	held_done(held_context, REPLY_UNCONFIRMED, NULL, 0);
+	CU_ASSERT_EQUAL(client_heard(&client, "HTTP/1.1"), 1);
+	client_close(&client);
+	fixture_close(&n3);
+}
+
 static void
 token_verified_locally(void)
 {
@@ -378,6 +421,8 @@ static const struct suite_test tests[] = {
 	    account_also_restricts_local_actions },
 	{ "an account also restricts local logs",
 	    account_also_restricts_local_logs },
+	{ "a hung member does not block local requests",
+	    hung_member_does_not_block_local_requests },
 	{ "a token is verified locally", token_verified_locally },
 	{ "a member forwards the user's home node",
 	    member_forwards_user_home_node },
