@@ -93,9 +93,11 @@ is_about(const struct api_exchange *exchange, const void *row)
 {
 	const struct row_note *note = row;
 	char object[ROUTE_NAME_BYTES];
+	int error = route_query(&exchange->request, "object", object,
+	    sizeof(object));
 
-	return route_query(&exchange->request, "object", object,
-	    sizeof(object)) != 0 || strcmp(note->object, object) == 0;
+	return error == -ENOENT ||
+	    (error == 0 && strcmp(note->object, object) == 0);
 }
 
 /* closed=yes includes closed faults. */

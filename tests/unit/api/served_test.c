@@ -158,7 +158,25 @@ lookup_may_outlive_client(void)
 	fixture_close(&fixture);
 }
 
+static void
+invalid_note_filter_matches_nothing(void)
+{
+	struct row_note *note = calloc(1, sizeof(*note));
+	struct fixture fixture;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(note);
+	*note = (struct row_note){ .id = 1, .object = "n1", .text = "loud" };
+	fixture_open(&fixture, NULL);
+	CU_ASSERT_EQUAL(state_put(fixture.shared, ROW_TABLE_NOTE, note), 0);
+	ask(&fixture, "notes", "200 OK", "loud");
+	ask(&fixture, "notes?object=n1", "200 OK", "loud");
+	ask(&fixture, "notes?object=n2%0D", "200 OK", "\"notes\":[]");
+	fixture_close(&fixture);
+}
+
 static const struct suite_test tests[] = {
+	{ "an invalid note filter matches nothing",
+	    invalid_note_filter_matches_nothing },
 	{ "a model is found by any of its names", model_found_by_any_of_names },
 	{ "a request is found while its log exists",
 	    request_found_while_log_exists },
