@@ -158,6 +158,23 @@ is_candidate(const struct catalog *catalog, const struct catalog_model *model,
 	    model->transfer[0] == '\0';
 }
 
+/* Only Ollama always reports a size, so only there does its absence count. */
+static bool
+is_deleted(const struct catalog *catalog, const struct catalog_model *model)
+{
+	return model->memory_only && catalog->backends[model->backend].server ==
+	    DROVER_BACKEND_KIND_OLLAMA;
+}
+
+/* Check whether a backend would include the model in its list. */
+static bool
+is_listed(const struct catalog *catalog, const struct catalog_model *model,
+    unsigned int kinds)
+{
+	return is_candidate(catalog, model, kinds) &&
+	    !is_deleted(catalog, model);
+}
+
 struct cover {
 	const struct catalog	*catalog;
 	unsigned int		 kinds;		/* kinds in the current pass */
@@ -232,7 +249,7 @@ count_added(struct cover *cover)
 	for (i = 0; i < cover->catalog->model_count; i++, model++)
 		cover->added[model->backend] +=
 		    !cover->covered[model->number] &&
-		    is_candidate(cover->catalog, model, cover->kinds);
+		    is_listed(cover->catalog, model, cover->kinds);
 	memset(cover->heads, 0, (cover->catalog->model_count + 1) *
 	    sizeof(*cover->heads));
 	cover->max = 0;
@@ -242,7 +259,7 @@ count_added(struct cover *cover)
 	}
 }
 
-/* Mark a model as covered, if it is a candidate and is not covered yet. */
+/* Mark a model as covered, if it is listed and is not covered yet. */
 static void
 cover_model(struct cover *cover, size_t i)
 {
@@ -250,7 +267,7 @@ cover_model(struct cover *cover, size_t i)
 	uint32_t number = models[i].number;
 
 	if (cover->covered[number] ||
-	    !is_candidate(cover->catalog, &models[i], cover->kinds))
+	    !is_listed(cover->catalog, &models[i], cover->kinds))
 		return;
 	cover->covered[number] = true;
 	/* Models with the same name are adjacent. */
@@ -258,7 +275,7 @@ cover_model(struct cover *cover, size_t i)
 		i--;
 	for (; i < cover->catalog->model_count &&
 	    models[i].number == number; i++)
-		cover->added[models[i].backend] -= is_candidate(cover->catalog,
+		cover->added[models[i].backend] -= is_listed(cover->catalog,
 		    &models[i], cover->kinds);
 }
 
@@ -512,6 +529,7 @@ catalog_create_target(const struct catalog *catalog, const char *from)
 	for (i = 0; i < catalog->model_count; i++) {
 		model = &catalog->models[i];
 		if (model->transfer[0] == '\0' &&
+		    !is_deleted(catalog, model) &&
 		    model_name_same(model->name, from) &&
 		    takes_models(&catalog->backends[model->backend]))
 			return &catalog->backends[model->backend];

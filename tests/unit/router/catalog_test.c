@@ -269,6 +269,34 @@ quarantined_backend_gets_no_models(void)
 	replica_index_free(&index);
 }
 
+/* Ollama keeps a deleted model loaded, but cannot list it or build on it. */
+static void
+deleted_replica_does_not_hide_stored_one(void)
+{
+	struct catalog catalog = { 0 };
+	bool chosen[2];
+
+	add_backend(&catalog, "a", SCHEDULE_OLLAMA, 3e9);
+	add_backend(&catalog, "b", SCHEDULE_OLLAMA, 3e9);
+	add_model(&catalog, 0, "x");
+	add_model(&catalog, 1, "x");
+	CU_ASSERT_EQUAL_FATAL(catalog_order(&catalog), 0);
+	catalog.backends[0].server = DROVER_BACKEND_KIND_OLLAMA;
+	catalog.models[0].memory_only = true;
+	CU_ASSERT_EQUAL(catalog_cover(&catalog, SCHEDULE_ANY, chosen), 1);
+	CU_ASSERT(!chosen[0] && chosen[1]);
+	CU_ASSERT_PTR_EQUAL(catalog_create_target(&catalog, "x"),
+	    &catalog.backends[1]);
+	/* It can still be unloaded. */
+	CU_ASSERT_EQUAL(catalog_owners(&catalog, "x", SCHEDULE_ANY, chosen), 2);
+	/* Other servers may report no size for a model that they do list. */
+	catalog.backends[0].server = DROVER_BACKEND_KIND_LLAMA_SERVER;
+	catalog.backends[0].kind = SCHEDULE_LLAMA_SERVER;
+	catalog.backends[1].responsive = false;
+	CU_ASSERT_EQUAL(catalog_cover(&catalog, SCHEDULE_ANY, chosen), 1);
+	catalog_free(&catalog);
+}
+
 static const struct suite_test tests[] = {
 	{ "a sole model is identified", sole_model_identified },
 	{ "the fewest backends are queried", fewest_backends_queried },
@@ -282,6 +310,8 @@ static const struct suite_test tests[] = {
 	    lowest_backend_version_reported },
 	{ "a quarantined backend gets no models",
 	    quarantined_backend_gets_no_models },
+	{ "a deleted replica does not hide a stored one",
+	    deleted_replica_does_not_hide_stored_one },
 };
 
 SUITE_MAIN("catalog", tests)
