@@ -150,7 +150,8 @@ model_list_sleeping(enum merge_list list, const struct catalog *catalog)
 
 	for (i = 0; list != MERGE_PS && i < catalog->model_count; i++) {
 		model.size_bytes = one[i].size_bytes;
-		if (catalog->backends[one[i].backend].asleep)
+		if (catalog->backends[one[i].backend].asleep &&
+		    one[i].transfer[0] == '\0')
 			add_entry(entries, list, one[i].name, &model, source);
 	}
 	json_decref(source);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "../suite.h"
+#include "router/catalog/catalog.h"
 #include "router/catalog/model_list.h"
 #include "schedule/schedule.h"
 
@@ -194,6 +195,21 @@ null_is_empty_list(void)
 	free(text);
 }
 
+static void
+unfinished_pull_not_listed(void)
+{
+	struct catalog_backend backend = { .asleep = true };
+	struct catalog_model models[] = { { .name = "stored" },
+		{ .name = "pulled", .transfer = "id" } };
+	const struct catalog catalog = { .backends = &backend,
+		.backend_count = 1, .models = models, .model_count = 2 };
+	json_t *entries = model_list_sleeping(MERGE_TAGS, &catalog);
+
+	CU_ASSERT_PTR_NOT_NULL(model_list_find(MERGE_TAGS, entries, "stored"));
+	CU_ASSERT_PTR_NULL(model_list_find(MERGE_TAGS, entries, "pulled"));
+	json_decref(entries);
+}
+
 static const struct suite_test tests[] = {
 	{ "a backend's entries are preserved verbatim",
 	    backend_entries_preserved_verbatim },
@@ -210,6 +226,7 @@ static const struct suite_test tests[] = {
 	{ "the list is empty if no backend responds",
 	    list_empty_if_no_backend_responds },
 	{ "null is an empty list", null_is_empty_list },
+	{ "an unfinished pull is not listed", unfinished_pull_not_listed },
 };
 
 SUITE_MAIN("merge", tests)
