@@ -31,6 +31,16 @@ address_of(const struct sockaddr *address, struct in6_addr *found)
 	return true;
 }
 
+/* A link-local address is unique only on its link.  Returns 0 for others. */
+static uint32_t
+scope_of(const struct sockaddr *address)
+{
+	const struct sockaddr_in6 *six = (const struct sockaddr_in6 *)address;
+
+	return address->sa_family == AF_INET6 &&
+	    IN6_IS_ADDR_LINKLOCAL(&six->sin6_addr) ? six->sin6_scope_id : 0;
+}
+
 int
 origin_watch(void)
 {
@@ -70,7 +80,8 @@ origin_refresh(struct origin_addresses *addresses)
 		if (addresses->count < ORIGIN_ADDRESSES_MAX &&
 		    address_of(one->ifa_addr,
 		    &addresses->list[addresses->count]))
-			addresses->count++;
+			addresses->scopes[addresses->count++] =
+			    scope_of(one->ifa_addr);
 	freeifaddrs(all);
 }
 
@@ -87,7 +98,8 @@ origin_is_here(const struct origin_addresses *addresses,
 	    (IN6_IS_ADDR_V4MAPPED(&wanted) && wanted.s6_addr[12] == 127))
 		return true;
 	for (i = 0; i < addresses->count; i++)
-		if (memcmp(&addresses->list[i], &wanted, sizeof(wanted)) == 0)
+		if (memcmp(&addresses->list[i], &wanted, sizeof(wanted)) == 0 &&
+		    addresses->scopes[i] == scope_of(address))
 			return true;
 	return false;
 }

@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <netinet/in.h>
 
 #define ORIGIN_ADDRESSES_MAX	64
@@ -14,6 +15,8 @@
 /* The addresses of this machine. */
 struct origin_addresses {
 	struct in6_addr	list[ORIGIN_ADDRESSES_MAX];	/* IPv4 is mapped */
+	/* The interface of a link-local address, or 0. */
+	uint32_t	scopes[ORIGIN_ADDRESSES_MAX];
 	size_t		count;
 };
 

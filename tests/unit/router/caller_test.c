@@ -577,6 +577,24 @@ keys_loaded_after_transient_failure(void)
 	scratch_remove(directory);
 }
 
+/* Docker gives its bridge fe80::1, which many gateways use as well. */
+static void
+link_local_address_belongs_to_one_link(void)
+{
+	struct origin_addresses own = { .scopes = { 3, 0 }, .count = 2 };
+	struct sockaddr_in6 from = { .sin6_family = AF_INET6,
+		.sin6_scope_id = 3 };
+
+	CU_ASSERT_EQUAL(inet_pton(AF_INET6, "fe80::1", &own.list[0]), 1);
+	CU_ASSERT_EQUAL(inet_pton(AF_INET6, "2001:db8::1", &own.list[1]), 1);
+	from.sin6_addr = own.list[0];
+	CU_ASSERT_TRUE(origin_is_here(&own, (struct sockaddr *)&from));
+	from.sin6_scope_id = 2;
+	CU_ASSERT_FALSE(origin_is_here(&own, (struct sockaddr *)&from));
+	from.sin6_addr = own.list[1];
+	CU_ASSERT_TRUE(origin_is_here(&own, (struct sockaddr *)&from));
+}
+
 static const struct suite_test tests[] = {
 	{ "keys are loaded after a transient failure",
 	    keys_loaded_after_transient_failure },
@@ -599,6 +617,8 @@ static const struct suite_test tests[] = {
 	    local_pages_and_apps_need_no_setting },
 	{ "only this machine's names count as local",
 	    only_this_machine_names_count_as_local },
+	{ "a link-local address belongs to one link",
+	    link_local_address_belongs_to_one_link },
 };
 
 SUITE_MAIN("router-caller", tests)
