@@ -8,7 +8,9 @@
 
 /*
  * Return a hash that changes when a file is replaced or written, or gets a new
- * owner or new permissions.  Returns FILE_STAMP_MISSING if stat() fails.
+ * owner or new permissions.  If only the supervisor can reach the file (see
+ * lib/protected.h), the hash changes once a minute.  Returns FILE_STAMP_MISSING
+ * if stat() fails for another reason.
  */
 uint64_t file_stamp(const char *path);
 

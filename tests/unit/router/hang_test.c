@@ -1,19 +1,23 @@
 /*
  * Test how the routing table treats a hung backend, a slow name server and a
- * busy remote cluster.
+ * busy remote cluster, and when a protected key file is reread.
  */
 #include <arpa/inet.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/protected.h"
+#include "router/auth/file_stamp.h"
 #include "router/engine/worker.h"
 #include "router/routing_table.h"
 #include "router/upstream/remote_clusters.h"
 #include "router/upstream/upstream.h"
+#include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 
 /* How far the tests have advanced the clocks. */
@@ -184,6 +188,32 @@ only_certain_hang_counts_as_full_hang(void)
 	CU_ASSERT_EQUAL(routing_hang(&fault, &backend), SCHEDULE_HANGS_PARTLY);
 }
 
+static void
+file_in_closed_directory_is_reread(void)
+{
+	char directory[SCRATCH_BYTES], path[SCRATCH_BYTES + 8];
+	uid_t user = geteuid();
+	uint64_t before;
+
+	scratch_make(directory, "drover-stamp");
+	snprintf(path, sizeof(path), "%s/key", directory);
+	CU_ASSERT_EQUAL(chmod(directory, 0), 0);
+	/* Root ignores permissions, and has no other user in some sandboxes. */
+	if (user != 0 || seteuid(65534) == 0) {
+		unsetenv(PROTECTED_ENVIRONMENT);
+		CU_ASSERT_EQUAL(file_stamp(path), FILE_STAMP_MISSING);
+		setenv(PROTECTED_ENVIRONMENT, path, 1);
+		before = file_stamp(path);
+		skipped_s += 60;
+		CU_ASSERT_NOT_EQUAL(file_stamp(path), before);
+		CU_ASSERT_EQUAL(seteuid(user), 0);
+	}
+	CU_ASSERT_EQUAL(chmod(directory, 0700), 0);
+	CU_ASSERT_EQUAL(file_stamp(path), FILE_STAMP_MISSING);
+	unsetenv(PROTECTED_ENVIRONMENT);
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
 	{ "only a certain hang counts as a full hang",
 	    only_certain_hang_counts_as_full_hang },
@@ -191,6 +221,8 @@ static const struct suite_test tests[] = {
 	    slow_name_does_not_starve_others },
 	{ "a remote cluster stays in service at the limit of its key",
 	    cluster_stays_in_service_at_key_limit },
+	{ "a file in a closed directory is reread",
+	    file_in_closed_directory_is_reread },
 };
 
 SUITE_MAIN("router hang", tests)
