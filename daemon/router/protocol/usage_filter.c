@@ -44,7 +44,7 @@ usage_request(const struct json_index *body, struct json_patch *patch)
 
 /*
  * Find the usage member, including its comma.  Sets *alone if the event
- * carries nothing else.
+ * carries nothing else.  With a null usage, it was sent for another purpose.
  */
 static struct json_part
 find_usage(struct json_part event, bool *alone)
@@ -52,14 +52,16 @@ find_usage(struct json_part event, bool *alone)
 	struct json_part key, value, usage = { 0 };
 	struct json_scan scan;
 	const char *before = NULL;
+	bool no_choices = false, has_counts = false;
 
 	*alone = false;
 	if (json_scan_begin(&scan, event, '{') != 0)
 		return usage;
 	while (json_scan_next(&scan, &key, &value) > 0) {
 		if (json_part_reads(key, "\"choices\""))
-			*alone = json_part_empty(value, '[');
+			no_choices = json_part_empty(value, '[');
 		if (json_part_reads(key, "\"usage\"")) {
+			has_counts = !json_part_none(value);
 			usage.at = before != NULL ? before : key.at;
 			usage.length = (size_t)(scan.at - usage.at) +
 			    (before == NULL && scan.at < scan.end &&
@@ -67,6 +69,7 @@ find_usage(struct json_part event, bool *alone)
 		}
 		before = scan.at;
 	}
+	*alone = no_choices && has_counts;
 	return usage;
 }
 

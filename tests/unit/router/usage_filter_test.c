@@ -117,6 +117,18 @@ client_gets_usage_only_if_it_asked(void)
 		CU_ASSERT_STRING_EQUAL(given(answer, piece), wanted);
 }
 
+/* SGLang sends its extensions in an event without choices. */
+static void
+event_with_null_usage_kept(void)
+{
+	static const char response[] =
+	    EVENT("{\"choices\":[],\"usage\":null,\"sglext\":{\"a\":1}}")
+	    EVENT(LAST) EVENT("[DONE]");
+
+	CU_ASSERT_STRING_EQUAL(given(response, sizeof(response)),
+	    EVENT("{\"choices\":[],\"sglext\":{\"a\":1}}") EVENT("[DONE]"));
+}
+
 /* An event without usage data is passed on without copying. */
 static void
 tokens_forwarded_without_copying(void)
@@ -160,6 +172,7 @@ static const struct suite_test tests[] = {
 	{ "other requests are unchanged", other_requests_unchanged },
 	{ "the client gets usage only if it asked",
 	    client_gets_usage_only_if_it_asked },
+	{ "an event with null usage is kept", event_with_null_usage_kept },
 	{ "tokens are forwarded without copying",
 	    tokens_forwarded_without_copying },
 	{ "an unterminated line is not buffered",
