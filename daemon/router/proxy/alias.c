@@ -294,13 +294,22 @@ alias_select(struct request *request)
 	return false;
 }
 
+/* A request is pinned to the only backend that has its stored conversation. */
+static bool
+may_change_model(const struct request *request)
+{
+	return request->alias != NULL && request->ticket.pin_backend == NULL;
+}
+
 bool
 alias_has_fallback(const struct request *request)
 {
 	const struct request_alias *state = request->alias;
 	size_t i;
 
-	for (i = 0; state != NULL && i < state->alias.models.count; i++)
+	if (!may_change_model(request))
+		return false;
+	for (i = 0; i < state->alias.models.count; i++)
 		if (i != state->chosen &&
 		    check_permission(request, i) == FIT_READY)
 			return true;
@@ -331,7 +340,8 @@ alias_fall_back(struct request *request)
 	struct rating ratings[ALIAS_NAMES_MAX];
 	struct forward *forward = request->forward;
 
-	if (state == NULL || request->started || !is_generating(request))
+	if (!may_change_model(request) || request->started ||
+	    !is_generating(request))
 		return false;
 	state->failures[state->chosen] = describe_failure(request);
 	/*

@@ -90,6 +90,20 @@ done
 [ "$(grep -l /v1/responses "$work"/{one,two}.log | wc -l)" = 1 ] ||
     fail 'a conversation left the backend that stores it'
 
+# The next model of an alias does not have the conversation.
+"$bin/droverctl" -d "$work/run" alias set talk s own >"$work/alias.log" 2>&1 ||
+    fail "$(cat "$work/alias.log")"
+await 30 'the alias' gives 200 /v1/responses \
+    -d '{"model": "talk", "input": "a"}'
+id=$(jq -r .id "$work/response")
+for name in one two; do
+	mock_set "$name" '{"replies": [{"match": "previous_response_id",
+	    "status": 500, "body": {"error": {"message": "engine error"}}}]}'
+done
+must_give 500 /v1/responses -d '{"model": "talk", "input": "b",
+    "previous_response_id": "'"$id"'"}'
+must_say 'engine error'
+
 # llama-server reports the prompt only in the first event.  With some of these
 # lengths, the router's tail cuts that event in two.
 for length in 1 {540..680..20} 5000; do
