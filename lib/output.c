@@ -122,20 +122,44 @@ copy_to_target(const struct output *output)
 	return error;
 }
 
+/* Give the temporary file the target's name, unless that name exists. */
+static int
+create_target(const struct output *output)
+{
+	int fd, error;
+
+	/* NFS lacks this flag, and FAT lacks hard links. */
+	if (renameat2(AT_FDCWD, output->temporary, AT_FDCWD, output->target,
+	    RENAME_NOREPLACE) == 0 ||
+	    (errno != EEXIST && link(output->temporary, output->target) == 0))
+		return 0;
+	if (errno == EEXIST)
+		return -EEXIST;
+	/* Without either, reserve the name with an empty file. */
+	fd = open(output->target, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+	    output->mode);
+	if (fd == -1)
+		return -errno;
+	close(fd);
+	if (rename(output->temporary, output->target) == 0)
+		return 0;
+	error = -errno;
+	unlink(output->target);
+	return error;
+}
+
 static int
 replace_target(const struct output *output)
 {
 	bool syncs = (output->flags & OUTPUT_SYNC) != 0;
+	int error;
 
 	if (syncs && fsync(fileno(output->file)) != 0)
 		return -errno;
 	if (output->flags & OUTPUT_NEW) {
-		/* NFS lacks this flag, and FAT lacks hard links. */
-		if (renameat2(AT_FDCWD, output->temporary, AT_FDCWD,
-		    output->target, RENAME_NOREPLACE) != 0 &&
-		    (errno == EEXIST ||
-		    link(output->temporary, output->target) != 0))
-			return -errno;
+		error = create_target(output);
+		if (error != 0)
+			return error;
 	} else if (rename(output->temporary, output->target) != 0) {
 		/* A container may have the file as a mount point. */
 		return errno == EBUSY ? copy_to_target(output) : -errno;

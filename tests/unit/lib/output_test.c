@@ -154,19 +154,24 @@ __wrap_renameat2(int at, const char *from, int to_at, const char *to,
 	    __real_renameat2(at, from, to_at, to, flags);
 }
 
-/* FAT has no hard links, and NFS has no flags for renaming. */
+/*
+ * FAT has no hard links, NFS has no flags for renaming, and many FUSE file
+ * systems have neither.
+ */
 static void
 new_file_is_created_on_any_file_system(void)
 {
-	for (int i = 0; i < 2; i++) {
-		lacks_links = i == 0;
-		lacks_rename_flags = i == 1;
+	for (int i = 0; i < 3; i++) {
+		lacks_links = i != 1;
+		lacks_rename_flags = i != 0;
 		begin();
 		CU_ASSERT_EQUAL(save("file", OUTPUT_NEW, "one"), 0);
 		CU_ASSERT_TRUE(file_holds("one"));
+		CU_ASSERT_EQUAL(mode_of("file"), S_IFREG | 0644);
 		end();
+		new_file_does_not_replace_a_later_one();
 	}
-	lacks_rename_flags = false;
+	lacks_links = lacks_rename_flags = false;
 }
 
 static const struct suite_test tests[] = {
