@@ -51,7 +51,10 @@ static void
 remove_former(struct replace *replace, size_t index)
 {
 	close(replace->formers[index].control);
-	replace->formers[index] = replace->formers[--replace->former_count];
+	replace->former_count--;
+	/* Keep the order, because keep_former() kills the first. */
+	for (size_t i = index; i < replace->former_count; i++)
+		replace->formers[i] = replace->formers[i + 1];
 }
 
 /* Track an old router.  It would exit at once if "control" were closed. */

@@ -370,7 +370,24 @@ reload_repeats_failed_replacement(void)
 	    0));
 }
 
+/* The first in the list is killed when there are too many. */
+static void
+old_routers_stay_in_order_of_age(void)
+{
+	struct process router;
+	struct replace replace = { .process = &router, .former_count = 3,
+		.formers = { { 101, -1 }, { 102, -1 }, { 103, -1 } } };
+
+	make_router(&router);
+	CU_ASSERT_TRUE(replace_reaped(&replace, 101, EXITED(0), 0));
+	CU_ASSERT_EQUAL(replace.former_count, 2);
+	CU_ASSERT_EQUAL(replace.formers[0].pid, 102);
+	CU_ASSERT_EQUAL(replace.formers[1].pid, 103);
+}
+
 static const struct suite_test tests[] = {
+	{ "old routers stay in order of age",
+	    old_routers_stay_in_order_of_age },
 	{ "a hung replacement is killed", hung_replacement_is_killed },
 	{ "a process is up once it reports ready",
 	    process_up_once_it_reports_ready },
