@@ -1,6 +1,7 @@
 #include "lib/str.h"
 #include "parent/lend.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -535,6 +536,7 @@ lend_configuration(struct lend *lend, struct config *config)
 	if (error != 0 && error != lend->error)
 		log_warnx("%s: %s", lend->configuration, strerror(-error));
 	lend->error = error;
+	lend->prune_countdown = error == 0 ? LEND_PRUNE_CALLS : 0;
 	/* The caller retries later. */
 	if (error != 0)
 		return;
@@ -542,4 +544,48 @@ lend_configuration(struct lend *lend, struct config *config)
 	lend_poll(lend);
 	/* Wait for the copies, because the router is about to read them. */
 	(void)collect_copier(lend, COPY_MS);
+}
+
+/* Match by prefix, because the copier may be writing NAME.new. */
+static bool
+is_in_use(const struct lend *lend, const char *name)
+{
+	for (size_t i = 0; i < lend->count; i++)
+		if (str_has_prefix(name, lend->files[i].name))
+			return true;
+	return str_has_prefix(name, NAME_CONFIGURATION);
+}
+
+static void
+remove_unused(const struct lend *lend, DIR *directory)
+{
+	const struct dirent *entry;
+	int fd = dirfd(directory);
+	struct stat status;
+
+	while ((entry = readdir(directory)) != NULL) {
+		if (is_in_use(lend, entry->d_name) || fstatat(fd, entry->d_name,
+		    &status, AT_SYMLINK_NOFOLLOW) != 0)
+			continue;
+		if (S_ISREG(status.st_mode) &&
+		    unlinkat(fd, entry->d_name, 0) != 0)
+			log_warn("cannot remove %s/%s", lend->directory,
+			    entry->d_name);
+	}
+}
+
+void
+lend_prune(struct lend *lend)
+{
+	DIR *directory;
+
+	if (lend->prune_countdown == 0 || --lend->prune_countdown > 0 ||
+	    identity_borrow(lend->owner) != 0)
+		return;
+	directory = opendir(lend->directory);
+	if (directory != NULL) {
+		remove_unused(lend, directory);
+		closedir(directory);
+	}
+	identity_return();
 }

@@ -33,6 +33,8 @@
 #define LEND_PEERS_MAX		16
 #define LEND_FILES_MAX		(6 + 2 * LEND_CERTIFICATES_MAX +	\
 	LEND_KEYS_MAX + LEND_PEERS_MAX)
+/* Unused copies are kept for this many calls of lend_prune(). */
+#define LEND_PRUNE_CALLS	4
 
 /* The state of a source file when it was last copied. */
 struct lent_seen {
@@ -62,6 +64,8 @@ struct lend {
 	pid_t			 copying;	/* PID of the copier */
 	/* Last error logged for writing the configuration, or 0. */
 	int			 error;
+	/* Calls of lend_prune() until it removes the unused copies, or 0. */
+	unsigned int		 prune_countdown;
 	size_t			 count;
 	/* This is last, so that unused entries are never touched. */
 	struct lent		 files[LEND_FILES_MAX];
@@ -86,5 +90,12 @@ void	lend_nothing(const char *runtime, const struct process_identity *owner);
 void	lend_configuration(struct lend *lend, struct config *config);
 /* Copy the files that have changed, and rotate the access log. */
 void	lend_poll(struct lend *lend);
+/*
+ * Remove the copies that the configuration no longer names.  Call this
+ * periodically, but not while an old router is finishing its requests.  The
+ * first calls after lend_configuration() remove nothing, so that the router has
+ * time to reload.
+ */
+void	lend_prune(struct lend *lend);
 
 #endif

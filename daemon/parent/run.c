@@ -145,6 +145,9 @@ update_ports(struct parent *parent, int64_t now_ns)
 			    supervise_reload(&router->supervised), 0);
 	} else if (settings->lend != NULL) {
 		lend_poll(settings->lend);
+		/* An old router still reads the files that it started with. */
+		if (replace_is_over(&parent->replace))
+			lend_prune(settings->lend);
 	}
 	snprintf(certificate, sizeof(certificate), "%s/cluster/node.pem",
 	    parent->plan->setup->state_directory);

@@ -136,6 +136,45 @@ reload_gives_no_server_another_key(void)
 }
 
 static void
+unused_copies_are_removed(void)
+{
+	static const struct process_identity root = { .uid = 0 };
+	static struct lend lend;
+	char directory[SCRATCH_BYTES], run[96], path[128];
+	struct config *before, *after;
+
+	if (geteuid() != 0) {
+		suite_skip("acting as another user requires root");
+		return;
+	}
+	scratch_make(directory, "drover-lend");
+	snprintf(run, sizeof(run), "%s/run", directory);
+	CU_ASSERT_EQUAL_FATAL(mkdir(run, 0700), 0);
+	CU_ASSERT_EQUAL_FATAL(lend_begin(&lend, run, directory, &root, &root),
+	    0);
+	before = lend_key(&lend, directory, "first");
+	(void)waitpid(lend.copying, NULL, 0);
+	after = lend_key(&lend, directory, "second");
+	(void)waitpid(lend.copying, NULL, 0);
+
+	/* The router may not have reloaded its configuration yet. */
+	for (int i = 1; i < LEND_PRUNE_CALLS; i++)
+		lend_prune(&lend);
+	CU_ASSERT_EQUAL(access(before->backends[0].key_file, F_OK), 0);
+	lend_prune(&lend);
+	CU_ASSERT_EQUAL(access(before->backends[0].key_file, F_OK), -1);
+	CU_ASSERT_EQUAL(access(before->peers[0].key_file, F_OK), -1);
+	CU_ASSERT_EQUAL(access(after->backends[0].key_file, F_OK), 0);
+	CU_ASSERT_EQUAL(access(after->peers[0].key_file, F_OK), 0);
+	CU_ASSERT_EQUAL(access(lend.configuration, F_OK), 0);
+	snprintf(path, sizeof(path), "%s/lent/access.log", run);
+	CU_ASSERT_EQUAL(access(path, F_OK), 0);
+	config_free(before);
+	config_free(after);
+	scratch_remove(directory);
+}
+
+static void
 reload_follows_a_changed_link(void)
 {
 	struct settings settings = { 0 };
@@ -228,6 +267,7 @@ static const struct suite_test tests[] = {
 	    router_gets_copies_of_server_keys },
 	{ "a reload gives no server the key of another",
 	    reload_gives_no_server_another_key },
+	{ "unused copies are removed", unused_copies_are_removed },
 	{ "a reload follows a changed link", reload_follows_a_changed_link },
 	{ "the path of a descriptor is resolved", descriptor_path_is_resolved },
 };
