@@ -164,7 +164,9 @@ replace_target(const struct output *output)
 		/* A container may have the file as a mount point. */
 		return errno == EBUSY ? copy_to_target(output) : -errno;
 	}
-	return syncs ? file_sync_name(output->target) : 0;
+	error = syncs ? file_sync_name(output->target) : 0;
+	/* The directory may be unreadable, or may not support fsync(2). */
+	return error == -EACCES || error == -EINVAL ? 0 : error;
 }
 
 int

@@ -18,7 +18,7 @@ drover_unit_test(lib-json_scan SOURCES json_scan_test.c LIBS drover-lib)
 drover_unit_test(lib-json_writer SOURCES json_writer_test.c LIBS drover-json)
 drover_unit_test(lib-output SOURCES output_test.c LIBS drover-lib)
 target_link_options(test-lib-output PRIVATE
-	-Wl,--wrap=link -Wl,--wrap=renameat2)
+	-Wl,--wrap=link -Wl,--wrap=renameat2 -Wl,--wrap=fsync)
 drover_unit_test(lib-spawn SOURCES spawn_test.c LIBS drover-lib)
 drover_unit_test(lib-str SOURCES str_test.c LIBS drover-json)
 drover_unit_test(lib-vec SOURCES vec_test.c LIBS drover-lib)

@@ -174,7 +174,39 @@ new_file_is_created_on_any_file_system(void)
 	lacks_links = lacks_rename_flags = false;
 }
 
+static int directory_sync_error;
+
+int	__real_fsync(int fd);
+int	__wrap_fsync(int fd);
+
+int
+__wrap_fsync(int fd)
+{
+	struct stat status;
+
+	if (directory_sync_error == 0 || fstat(fd, &status) != 0 ||
+	    !S_ISDIR(status.st_mode))
+		return __real_fsync(fd);
+	errno = directory_sync_error;
+	return -1;
+}
+
+static void
+directory_sync_may_be_unsupported(void)
+{
+	begin();
+	directory_sync_error = EINVAL;
+	CU_ASSERT_EQUAL(save("file", OUTPUT_NEW | OUTPUT_SYNC, "one"), 0);
+	CU_ASSERT_TRUE(file_holds("one"));
+	directory_sync_error = EIO;
+	CU_ASSERT_EQUAL(save("file", OUTPUT_SYNC, "two"), -EIO);
+	directory_sync_error = 0;
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "syncing a directory may be unsupported",
+	    directory_sync_may_be_unsupported },
 	{ "a regular file is replaced", regular_file_is_replaced },
 	{ "a new file does not replace a later one",
 	    new_file_does_not_replace_a_later_one },
