@@ -1,6 +1,7 @@
 #include "core/faults/spawn.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -125,30 +126,61 @@ on_written(uv_write_t *write, int status)
 	close_handle((uv_handle_t *)&spawn->input);
 }
 
+/*
+ * libuv would create socket pairs, which a script cannot open by a name such as
+ * /dev/stdin or /dev/stderr.  Returns 0 or a negative errno.
+ */
+static int
+create_pipes(int input[2], int output[2])
+{
+	int error;
+
+	if (pipe2(input, O_CLOEXEC) != 0)
+		return -errno;
+	if (pipe2(output, O_CLOEXEC) == 0)
+		return 0;
+	error = -errno;
+	close(input[0]);
+	close(input[1]);
+	return error;
+}
+
+/* Takes ownership of fd. */
+static void
+open_pipe(uv_loop_t *loop, uv_pipe_t *handle, int fd)
+{
+	uv_pipe_init(loop, handle, 0);
+	if (uv_pipe_open(handle, fd) != 0)
+		close(fd);
+}
+
+/* Takes ownership of both pipes. */
 static int
 start_process(struct spawn *spawn, uv_loop_t *loop, char *const words[],
-    char *const variables[])
+    char *const variables[], const int input[2], const int output[2])
 {
 	uv_stdio_container_t streams[3] = {
-		{ .flags = spawn->text == NULL ? UV_IGNORE :
-		    UV_CREATE_PIPE | UV_READABLE_PIPE,
-		    .data.stream = (uv_stream_t *)&spawn->input },
+		{ .flags = spawn->text == NULL ? UV_IGNORE : UV_INHERIT_FD,
+		    .data.fd = input[0] },
 		{ .flags = UV_IGNORE }, { .flags = UV_IGNORE } };
 	uv_process_options_t options = { .exit_cb = handle_exit,
 		.file = words[0], .args = (char **)(uintptr_t)words,
 		.env = (char **)(uintptr_t)variables, .stdio = streams,
 		.stdio_count = 3, .flags = UV_PROCESS_DETACHED };
+	int error;
 
 	streams[spawn->captures ? 1 : 2] = (uv_stdio_container_t){
-		.flags = UV_CREATE_PIPE | UV_WRITABLE_PIPE,
-		.data.stream = (uv_stream_t *)&spawn->diagnostics };
+		.flags = UV_INHERIT_FD, .data.fd = output[1] };
 	uv_timer_init(loop, &spawn->limit);
-	uv_pipe_init(loop, &spawn->input, 0);
-	uv_pipe_init(loop, &spawn->diagnostics, 0);
+	open_pipe(loop, &spawn->input, input[1]);
+	open_pipe(loop, &spawn->diagnostics, output[0]);
 	spawn->handles = 4;
 	spawn->process.data = spawn->limit.data = spawn->input.data =
 	    spawn->diagnostics.data = spawn->write.data = spawn;
-	return uv_spawn(loop, &spawn->process, &options);
+	error = uv_spawn(loop, &spawn->process, &options);
+	close(input[0]);
+	close(output[1]);
+	return error;
 }
 
 static void
@@ -171,6 +203,7 @@ spawn_run(uv_loop_t *loop, char *const words[], char *const variables[],
     const char *input, spawn_done *done, void *context, int *error)
 {
 	struct spawn *spawn = calloc(1, sizeof(*spawn));
+	int in[2] = { -1, -1 }, out[2] = { -1, -1 };
 
 	if (spawn == NULL || (input != NULL && (spawn->text =
 	    strdup(input)) == NULL)) {
@@ -178,8 +211,14 @@ spawn_run(uv_loop_t *loop, char *const words[], char *const variables[],
 		*error = -ENOMEM;
 		return NULL;
 	}
+	*error = create_pipes(in, out);
+	if (*error != 0) {
+		free(spawn->text);
+		free(spawn);
+		return NULL;
+	}
 	spawn->captures = variables == plain_environment;
-	*error = start_process(spawn, loop, words, variables);
+	*error = start_process(spawn, loop, words, variables, in, out);
 	if (*error != 0) {
 		close_all(spawn);
 		return NULL;
