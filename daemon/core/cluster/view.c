@@ -578,6 +578,9 @@ cluster_view_send(struct cluster *cluster)
 	struct peers_node *node;
 	bool taken = false;
 
+	/* Do not relay another member's view.  Subscribers wait for ours. */
+	if (uses_remote_view(cluster))
+		return;
 	send_queued_parts(cluster);
 	if (cluster->views.versions++ % (1 +
 	    cluster->peers.count / VIEW_NODES) != 0)
@@ -608,8 +611,8 @@ void
 cluster_hear_view_want(struct cluster *cluster, struct peers_node *node,
     const char *word)
 {
-	/* A node that receives its own view from a member does not relay it. */
-	node->views = strcmp(word, "1") == 0 && !uses_remote_view(cluster);
+	(void)cluster;
+	node->views = strcmp(word, "1") == 0;
 	node->viewed = false;
 	report_stream_clear(&node->viewing);
 }

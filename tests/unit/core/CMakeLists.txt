@@ -9,6 +9,9 @@ drover_unit_test(core-notices-removed SOURCES notices_removed_test.c
 	LIBS drover-core-parts)
 drover_unit_test(core-gpus SOURCES gpus_test.c LIBS drover-core-parts)
 drover_unit_test(core-hello SOURCES hello_test.c LIBS drover-core-parts)
+drover_unit_test(core-peers SOURCES peers_test.c LIBS drover-core-parts)
+target_link_options(test-core-peers PRIVATE
+	-Wl,--wrap=report_stream_start)
 drover_unit_test(core-anomalies SOURCES anomalies_test.c LIBS drover-core-parts)
 drover_unit_test(core-reclaimable SOURCES reclaimable_test.c
 	LIBS drover-core-parts)

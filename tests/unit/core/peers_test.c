@@ -1,0 +1,101 @@
+/* Test what a node records about its peers and asks of them, without links. */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <jansson.h>
+
+#include "collect/sample.h"
+#include "config/config.h"
+#include "core/cluster/cluster.h"
+#include "core/publish/publish.h"
+#include "core/state/shared.h"
+#include "tests/unit/suite.h"
+
+static uv_loop_t loop;
+static struct cluster cluster;
+static struct shared shared;
+static struct report report;
+static struct peers_node *n2;
+/* The last call that would have used a link. */
+static char called[128];
+
+int	__wrap_report_stream_start(struct report_stream *stream,
+	    const struct report_stream_link *link, struct report *rows,
+	    struct report_stream_full *all);
+
+int
+__wrap_report_stream_start(struct report_stream *stream,
+    const struct report_stream_link *link, struct report *rows,
+    struct report_stream_full *all)
+{
+	(void)stream;
+	(void)link;
+	(void)rows;
+	(void)all;
+	strcpy(called, "send view");
+	return 0;
+}
+
+/* Set up n1, whose log is still opening, and its link to n2. */
+static void
+begin(void)
+{
+	static max_align_t links;
+
+	CU_ASSERT_EQUAL_FATAL(uv_loop_init(&loop), 0);
+	CU_ASSERT_EQUAL_FATAL(report_init(&report), 0);
+	shared = (struct shared){ .phase = SHARED_OPENING,
+		.current = state_new() };
+	CU_ASSERT_PTR_NOT_NULL_FATAL(shared.current);
+	cluster = (struct cluster){ .loop = &loop, .name = "n1",
+		.shared = &shared, .links = (struct links *)&links,
+		.peers.schema = &report.now };
+	CU_ASSERT_EQUAL_FATAL(report_init(&cluster.views.sent), 0);
+	reported_init(&cluster.views.member_view, &report.now);
+	n2 = peers_add(&cluster.peers, "n2");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(n2);
+	n2->linked = true;
+	called[0] = '\0';
+}
+
+static void
+end(void)
+{
+	cluster_free(&cluster);
+	report_free(&report);
+	state_drop(shared.current);
+	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
+}
+
+static void
+subscription_waits_for_log(void)
+{
+	static struct publisher publisher;
+	static struct sample sample;
+	uint32_t i;
+
+	begin();
+	for (i = 0; i < DROVER_TABLES; i++)
+		table_image_init(&publisher.tables[i], i,
+		    &segment_core_schema.tables[i]);
+	cluster.publisher = &publisher;
+	cluster.sample = &sample;
+	cluster_hear_view_want(&cluster, n2, "1");
+	cluster_view_send(&cluster);
+	CU_ASSERT_STRING_EQUAL(called, "");
+	shared.phase = SHARED_READY;
+	cluster_view_send(&cluster);
+	CU_ASSERT_STRING_EQUAL(called, "send view");
+	for (i = 0; i < DROVER_TABLES; i++)
+		table_image_free(&publisher.tables[i]);
+	end();
+}
+
+static const struct suite_test tests[] = {
+	{ "a subscription waits until the log is open",
+	    subscription_waits_for_log },
+};
+
+SUITE_MAIN("core-peers", tests)
