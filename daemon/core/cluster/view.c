@@ -617,6 +617,13 @@ cluster_hear_view_want(struct cluster *cluster, struct peers_node *node,
 	report_stream_clear(&node->viewing);
 }
 
+static void
+want_view(struct cluster *cluster, const char *node, const char *word)
+{
+	(void)links_offer(cluster->links, node, MESSAGE_VIEW_WANT, word,
+	    strlen(word));
+}
+
 void
 cluster_hear_view(struct cluster *cluster, struct peers_node *node,
     const void *bytes, size_t length)
@@ -632,11 +639,13 @@ cluster_hear_view(struct cluster *cluster, struct peers_node *node,
 	if (error == 0)
 		return;
 	/*
-	 * The next poll requests the whole view again.  A member of another
-	 * version causes this deliberately when it stops.
+	 * The next poll requests the whole view again, possibly from another
+	 * member.  A member of another version causes this deliberately when it
+	 * stops.
 	 */
 	log_debug("cannot apply the view from %s: %s", node->name,
 	    strerror(-error));
+	want_view(cluster, node->name, "0");
 	cluster->views.supplier[0] = '\0';
 }
 
@@ -645,13 +654,6 @@ cluster_view_age_ms(const struct cluster *cluster)
 {
 	return cluster->views.supplier[0] == '\0' ? -1 :
 	    (int64_t)uv_now(cluster->loop) - cluster->views.active_ms;
-}
-
-static void
-want_view(struct cluster *cluster, const char *node, const char *word)
-{
-	(void)links_offer(cluster->links, node, MESSAGE_VIEW_WANT, word,
-	    strlen(word));
 }
 
 /* A member that reconnected between two checks has lost the subscription. */

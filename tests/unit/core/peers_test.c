@@ -24,6 +24,8 @@ static char called[128];
 int	__wrap_report_stream_start(struct report_stream *stream,
 	    const struct report_stream_link *link, struct report *rows,
 	    struct report_stream_full *all);
+int	__wrap_links_offer(struct links *links, const char *node, uint16_t type,
+	    const void *bytes, size_t length);
 
 int
 __wrap_report_stream_start(struct report_stream *stream,
@@ -35,6 +37,17 @@ __wrap_report_stream_start(struct report_stream *stream,
 	(void)rows;
 	(void)all;
 	strcpy(called, "send view");
+	return 0;
+}
+
+int
+__wrap_links_offer(struct links *links, const char *node, uint16_t type,
+    const void *bytes, size_t length)
+{
+	(void)links;
+	if (type == MESSAGE_VIEW_WANT)
+		snprintf(called, sizeof(called), "want %s %.*s", node,
+		    (int)length, (const char *)bytes);
 	return 0;
 }
 
@@ -93,9 +106,27 @@ subscription_waits_for_log(void)
 	end();
 }
 
+static void
+invalid_view_cancels_subscription(void)
+{
+	const uint64_t truncated = 0;
+
+	begin();
+	n2->about.has_log = true;
+	cluster_view_poll(&cluster);
+	CU_ASSERT_STRING_EQUAL(called, "want n2 1");
+	cluster_hear_view(&cluster, n2, &truncated, sizeof(truncated));
+	CU_ASSERT_STRING_EQUAL(called, "want n2 0");
+	cluster_view_poll(&cluster);
+	CU_ASSERT_STRING_EQUAL(called, "want n2 1");
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "a subscription waits until the log is open",
 	    subscription_waits_for_log },
+	{ "an invalid view cancels the subscription",
+	    invalid_view_cancels_subscription },
 };
 
 SUITE_MAIN("core-peers", tests)
