@@ -125,6 +125,9 @@ apply_decision(struct cluster *cluster,
 		return;
 	}
 	node->found = decision->state;
+	/* Leadership may have moved since the node was asked to wake. */
+	if (node->found == DROVER_NODE_STATE_UP)
+		node->woken_ms = 0;
 	node->found_ms = (int64_t)uv_now(cluster->loop);
 	snprintf(node->reason, sizeof(node->reason), "%.190s",
 	    decision->reason);

@@ -26,6 +26,9 @@ int	__wrap_report_stream_start(struct report_stream *stream,
 	    struct report_stream_full *all);
 int	__wrap_links_offer(struct links *links, const char *node, uint16_t type,
 	    const void *bytes, size_t length);
+int	__wrap_links_status(const struct links *links, const char *node,
+	    struct link_status *status);
+int64_t	__wrap_shared_time_ms(const struct shared *unused);
 
 int
 __wrap_report_stream_start(struct report_stream *stream,
@@ -48,6 +51,23 @@ __wrap_links_offer(struct links *links, const char *node, uint16_t type,
 	if (type == MESSAGE_VIEW_WANT)
 		snprintf(called, sizeof(called), "want %s %.*s", node,
 		    (int)length, (const char *)bytes);
+	return 0;
+}
+
+int
+__wrap_links_status(const struct links *links, const char *node,
+    struct link_status *status)
+{
+	(void)links;
+	(void)node;
+	(void)status;
+	return -ENOENT;
+}
+
+int64_t
+__wrap_shared_time_ms(const struct shared *unused)
+{
+	(void)unused;
 	return 0;
 }
 
@@ -122,11 +142,44 @@ invalid_view_cancels_subscription(void)
 	end();
 }
 
+static void
+former_leader_notices_waking(void)
+{
+	struct config_errors errors = { 0 };
+	struct config *config = NULL;
+	struct row_node *row;
+
+	begin();
+	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", "", 0,
+	    &errors), 0);
+	cluster.config = config;
+	shared.phase = SHARED_READY;
+	row = calloc(1, sizeof(*row));
+	if (row == NULL)
+		abort();
+	strcpy(row->name, "n2");
+	row->state = NODE_DOWN;
+	CU_ASSERT_EQUAL_FATAL(state_put(shared.current, ROW_TABLE_NODE, row),
+	    0);
+	n2->woken_ms = 1;
+	liveness_check_nodes(&cluster, 0);
+	CU_ASSERT_EQUAL(n2->woken_ms, 1);
+	suspicion_heard(&cluster.suspicions, n2->suspicion,
+	    (int64_t)uv_now(&loop));
+	liveness_check_nodes(&cluster, 0);
+	CU_ASSERT_EQUAL(n2->found, DROVER_NODE_STATE_UP);
+	CU_ASSERT_EQUAL(n2->woken_ms, 0);
+	config_free(config);
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "a subscription waits until the log is open",
 	    subscription_waits_for_log },
 	{ "an invalid view cancels the subscription",
 	    invalid_view_cancels_subscription },
+	{ "a former leader notices that a node woke",
+	    former_leader_notices_waking },
 };
 
 SUITE_MAIN("core-peers", tests)
