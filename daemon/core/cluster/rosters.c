@@ -296,10 +296,13 @@ review_roster(struct cluster *cluster)
 		use_roster(cluster, json_dumps(news->roster, JSON_COMPACT));
 		update_links(cluster);
 	}
-	if (!told || opposed)
+	if (!told || opposed) {
 		cluster->rosters.unopposed_ms = uv_now(cluster->loop);
-	else if (is_unopposed(cluster, UNOPPOSED_MS))
+	} else if (is_unopposed(cluster, UNOPPOSED_MS) &&
+	    !json_equal(cluster->rosters.saved, cluster->rosters.current)) {
 		save_roster(cluster);
+		update_links(cluster);
+	}
 }
 
 bool

@@ -29,6 +29,9 @@ int	__wrap_links_offer(struct links *links, const char *node, uint16_t type,
 int	__wrap_links_status(const struct links *links, const char *node,
 	    struct link_status *status);
 int64_t	__wrap_shared_time_ms(const struct shared *unused);
+void	__wrap_links_unwant(struct links *links, const char *node);
+int	__wrap_mark_write(const struct shared *unused, const char *name,
+	    const char *text);
 
 int
 __wrap_report_stream_start(struct report_stream *stream,
@@ -68,6 +71,23 @@ int64_t
 __wrap_shared_time_ms(const struct shared *unused)
 {
 	(void)unused;
+	return 0;
+}
+
+void
+__wrap_links_unwant(struct links *links, const char *node)
+{
+	(void)links;
+	snprintf(called, sizeof(called), "unwant %s", node);
+}
+
+int
+__wrap_mark_write(const struct shared *unused, const char *name,
+    const char *text)
+{
+	(void)unused;
+	(void)name;
+	(void)text;
 	return 0;
 }
 
@@ -173,6 +193,26 @@ former_leader_notices_waking(void)
 	end();
 }
 
+static void
+undisputed_roster_ends_dialing(void)
+{
+	begin();
+	CU_ASSERT_PTR_NOT_NULL_FATAL(peers_add(&cluster.peers, "n3"));
+	cluster.rosters.saved = json_pack("{s:[{s:s, s:s}, {s:s, s:s}]}",
+	    "members", "name", "n2", "address", "", "name", "n3", "address",
+	    "");
+	cluster.rosters.current = json_pack("{s:[{s:s, s:s}]}", "members",
+	    "name", "n2", "address", "");
+	n2->roster = json_incref(cluster.rosters.current);
+	cluster.rosters.unopposed_ms = uv_now(&loop);
+	cluster_roster_poll(&cluster);
+	CU_ASSERT_STRING_EQUAL(called, "");
+	cluster.rosters.unopposed_ms -= 3600000;
+	cluster_roster_poll(&cluster);
+	CU_ASSERT_STRING_EQUAL(called, "unwant n3");
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "a subscription waits until the log is open",
 	    subscription_waits_for_log },
@@ -180,6 +220,8 @@ static const struct suite_test tests[] = {
 	    invalid_view_cancels_subscription },
 	{ "a former leader notices that a node woke",
 	    former_leader_notices_waking },
+	{ "an undisputed roster ends the dialing of former members",
+	    undisputed_roster_ends_dialing },
 };
 
 SUITE_MAIN("core-peers", tests)
