@@ -50,7 +50,7 @@ add_library(drover-core-parts STATIC
 	cluster/leader.c cluster/liveness.c cluster/members.c
 	cluster/repair_audit.c cluster/report.c
 	cluster/roles.c cluster/rosters.c cluster/steps.c cluster/tasks.c
-	cluster/usage_sync.c cluster/view.c
+	cluster/subscription.c cluster/usage_sync.c cluster/view.c
 
 	api_endpoint.c audit.c checks.c detection.c diagnoser.c
 	drain_next.c energy.c

@@ -14,8 +14,9 @@ for round in 1 2 3 4 5 6; do
 	await 20 "n1 is the leader again" \
 	    has n1 policies '.reply.number == 1000'
 	index=$(index_of "$(ctl n1 -j note n1 "round $round")")
-	# Keep this deadline below SILENT_MS in view.c.  After that time, n2
-	# subscribes again in any case, and the test could not tell why it did.
+	# Keep this deadline below SILENT_MS in subscription.c.  After that
+	# time, n2 subscribes again in any case, and the test could not tell why
+	# it did.
 	await 20 "n2 shows entry $index" has n2 cluster/status \
 	    ".members[0].applied_index >= $index"
 done
