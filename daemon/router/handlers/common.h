@@ -34,13 +34,16 @@ bool	handle_accepts_only(struct request *request,
 	    char model[SCHEDULE_MODEL_BYTES]);
 /*
  * If the cluster consists of one llama-server with one model, replace the
- * requested name with the name of that model.
+ * requested name with the name of that model.  Returns PHASE_NEXT, or
+ * PHASE_AGAIN if the request waits in PHASE_RESOLVE for the models of remote
+ * clusters, or PHASE_DONE if it has waited too long and was refused.
  */
-void	handle_accepts_any(struct request *request,
+enum request_phase handle_accepts_any(struct request *request,
 	    char model[SCHEDULE_MODEL_BYTES]);
 /*
  * Call next() with the backends of these kinds that have the request's model.
- * If there are none, respond with an error.
+ * If there are none, respond with an error.  If the request must wait, the
+ * endpoint's handler runs again instead.
  */
 void	handle_owners(struct request *request, unsigned int kinds,
 	    void (*next)(struct request *request,

@@ -207,7 +207,11 @@ enum request_phase
 inference_resolve(struct request *request)
 {
 	char model[SCHEDULE_MODEL_BYTES];
+	enum request_phase next;
 
+	/* The request is waiting in handle_owners(). */
+	if (request->kind == KIND_OTHER && !request->translates)
+		return PHASE_CONTENT;
 	if (parse_priority(request) != 0)
 		return response_refuse(request, 400, "invalid Drover-Priority: "
 		    "expected batch, normal or urgent");
@@ -217,8 +221,10 @@ inference_resolve(struct request *request)
 		    "expected a number of milliseconds");
 	/* Work on a copy, since this phase can run again with a new catalog. */
 	memcpy(model, request->fields.model, sizeof(model));
-	if (!alias_attach(request, model))
-		handle_accepts_any(request, model);
+	next = alias_attach(request, model) ? PHASE_NEXT :
+	    handle_accepts_any(request, model);
+	if (next != PHASE_NEXT)
+		return next;
 	if (model[0] == '\0')
 		(void)handle_accepts_only(request, model);
 	if (!handle_allowed(request, model))

@@ -167,36 +167,56 @@ find_owners(const struct request *request, const struct catalog *catalog,
 	return count;
 }
 
-/* A router that has just started does not know the remote models yet. */
-static bool
-may_be_remote(const struct worker *worker, const char *model)
-{
-	struct router *router = worker->router;
-
-	return worker->config->peer_count > 0 &&
-	    (!atomic_load(&router->informed) ||
-	    dispatch_kinds(&router->dispatch, model) == SCHEDULE_ANY);
-}
-
-void
-handle_accepts_any(struct request *request, char model[SCHEDULE_MODEL_BYTES])
+/*
+ * A router that has just started does not know the remote models yet, so it
+ * can neither replace the name nor report it missing.
+ */
+static enum request_phase
+await_remote_models(struct request *request)
 {
 	struct worker *worker = request->worker;
-	struct shared_state *shared = worker->router->shared;
+
+	if ((int64_t)uv_now(&worker->loop) - request->arrived_ms >=
+	    dispatch_queue_ms(worker->config, SCHEDULE_QUEUE_MS)) {
+		response_add_header(request, "Retry-After", "1");
+		response_fail(request, 503, DROVER_REQUEST_OUTCOME_NO_BACKEND,
+		    "the models of the peer clusters are not known yet");
+		return PHASE_DONE;
+	}
+	request->response.state = DROVER_REQUEST_STATE_WAITING;
+	phase_enter(request, PHASE_RESOLVE);
+	return PHASE_AGAIN;
+}
+
+enum request_phase
+handle_accepts_any(struct request *request, char model[SCHEDULE_MODEL_BYTES])
+{
+	const struct config *config = request->worker->config;
+	struct router *router = request->worker->router;
 
 	/*
 	 * A configured backend that is still starting is not in the catalog
 	 * yet.
 	 */
-	if (worker->config->backend_count <= 1 &&
-	    shared_state_accepts_any_name(shared) &&
-	    !may_be_remote(worker, model))
-		(void)shared_state_only_model(shared, SCHEDULE_ANY, model);
+	if (config->backend_count > 1 ||
+	    !shared_state_accepts_any_name(router->shared))
+		return PHASE_NEXT;
+	if (config->peer_count > 0 && !atomic_load(&router->informed))
+		return model[0] != '\0' &&
+		    dispatch_kinds(&router->dispatch, model) == 0 ?
+		    await_remote_models(request) : PHASE_NEXT;
+	/* Only a remote cluster serves a model as every kind of backend. */
+	if (config->peer_count == 0 ||
+	    dispatch_kinds(&router->dispatch, model) != SCHEDULE_ANY)
+		(void)shared_state_only_model(router->shared, SCHEDULE_ANY,
+		    model);
+	return PHASE_NEXT;
 }
 
 /*
  * Apply handle_accepts_any(), except to Ollama-only requests, which modify
- * models and need the real name. Returns false if the request was rejected.
+ * models and need the real name. Returns false if the request was rejected or
+ * must wait.
  */
 static bool
 resolve_any_name(struct request *request, unsigned int kinds)
@@ -206,8 +226,8 @@ resolve_any_name(struct request *request, unsigned int kinds)
 	if (kinds != SCHEDULE_ANY)
 		return true;
 	memcpy(model, request->model, sizeof(model));
-	handle_accepts_any(request, model);
-	return handle_allowed(request, model);
+	return handle_accepts_any(request, model) == PHASE_NEXT &&
+	    handle_allowed(request, model);
 }
 
 /* Run the handler again; it either finds the model or reports it missing. */

@@ -5,6 +5,8 @@
 
 #include "../suite.h"
 #include "lib/str.h"
+#include "router/engine/client.h"
+#include "router/engine/response.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
@@ -69,49 +71,172 @@ download_accepts_namespace(void)
 	    "/api/v1/models/llama3/download/x"), "");
 }
 
-static const char *
-resolve_name(struct worker *worker, const char *name)
-{
-	static struct request request;
-	static char model[SCHEDULE_MODEL_BYTES];
+/* A router's memory is never freed, so keep it reachable. */
+static struct config *config;
+static struct router router;
+static struct worker worker = { .router = &router };
+static struct client client = { .worker = &worker };
+/* The status of the last response, or 0. */
+static int sent_status;
 
-	request.worker = worker;
-	str_copy(model, sizeof(model), name);
-	handle_accepts_any(&request, model);
-	return model;
+static void
+record_status(struct request *request, const struct httpd_reply *reply)
+{
+	(void)request;
+	sent_status = reply->status;
+	free((char *)reply->part);
 }
 
-/* The only local server accepts any name, and a remote cluster has "large". */
 static void
-model_of_remote_cluster_is_not_replaced(void)
+ignore_end(struct request *request)
 {
-	/* A router's memory is never freed, so keep it reachable. */
-	static struct config config = { .peer_count = 1 };
-	static struct router router;
-	static struct worker worker = { .router = &router, .config = &config };
+	(void)request;
+}
+
+static void
+send_success(struct request *request, const struct catalog *catalog,
+    const bool *chosen, size_t count)
+{
+	(void)catalog;
+	(void)chosen;
+	(void)count;
+	response_send(request, 200, "", NULL, 0);
+}
+
+/* Find the servers of the model, as /api/show and /tokenize do. */
+static void
+handle_query(struct request *request)
+{
+	if (handle_allowed(request, request->fields.model))
+		handle_owners(request, SCHEDULE_ANY, send_success);
+}
+
+/* A part of a batch has no connection, and its filter gets the response. */
+static struct request *
+make_request(enum request_kind kind, const char *model)
+{
+	static const struct endpoint endpoint = { .handler = handle_query };
+	static const struct response_filter filter = { .begin = record_status,
+		.end = ignore_end };
+	struct request *request = request_new(&client, "", 0, 0);
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(request);
+	request->endpoint = &endpoint;
+	request->kind = kind;
+	request->filter = &filter;
+	request->part = (struct batch_part *)request;
+	str_copy(request->fields.model, sizeof(request->fields.model), model);
+	sent_status = 0;
+	return request;
+}
+
+/*
+ * The only local server has "tiny" and accepts any name.  A remote cluster has
+ * "large".
+ */
+static void
+make_router(void)
+{
+	static struct phase_handler phases[PHASES];
 	struct schedule_backend backend = { .node = "n1", .name = "@eu",
 		.kind = SCHEDULE_ANY, .in_remote_cluster = true,
 		.in_service = true, .slots = 4, .memory_free = NAN };
 	struct schedule_model model = { .name = "large", .size = NAN };
-	const struct dispatch_table table = { .backends = &backend,
-		.backend_count = 1, .models = &model, .model_count = 1,
-		.upstreams = calloc(1, sizeof(*table.upstreams)) };
+	struct dispatch_table table = { .backends = &backend,
+		.backend_count = 1, .models = &model, .model_count = 1 };
+	struct config_errors errors = { 0 };
 	struct catalog catalog = { 0 };
+	char why[256];
 
+	if (config != NULL)
+		return;
+	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "", "", 0, &errors), 0);
 	CU_ASSERT_FATAL(catalog_add_backend(&catalog, &(struct catalog_backend){
 	    .kind = SCHEDULE_LLAMA_SERVER, .responsive = true }) == 0 &&
 	    catalog_add_model(&catalog,
 	    &(struct catalog_model){ .name = "tiny" }) == 0 &&
 	    catalog_order(&catalog) == 0 &&
 	    shared_state_make(&router.shared) == 0 &&
-	    dispatch_make(&router.dispatch, "n1", &config) == 0);
+	    callers_make(&router.callers, config, why) == 0 &&
+	    dispatch_make(&router.dispatch, "n1", config) == 0);
 	shared_state_set_catalog(router.shared, &catalog);
-	/* A new router has not polled the remote cluster yet. */
-	CU_ASSERT_STRING_EQUAL(resolve_name(&worker, "large"), "large");
+	table.upstreams = calloc(1, sizeof(*table.upstreams));
 	CU_ASSERT_EQUAL(dispatch_table(&router.dispatch, &table), 0);
+	config->peer_count = 1;
+	worker.config = config;
+	phases[PHASE_CONTENT] = pipeline_phases[PHASE_CONTENT];
+	phases[PHASE_RESOLVE] = pipeline_phases[PHASE_RESOLVE];
+	router.phases = phases;
+}
+
+static void
+check_resolved(struct request *request, const char *model)
+{
+	phase_run(request, PHASE_RESOLVE);
+	CU_ASSERT_EQUAL_FATAL(sent_status, 0);
+	CU_ASSERT_EQUAL(request->phase, PHASE_RESOLVE + 1);
+	CU_ASSERT_STRING_EQUAL(request->model, model);
+	request_end(request);
+}
+
+static void
+model_of_remote_cluster_is_not_replaced(void)
+{
+	make_router();
+	atomic_store(&router.informed, false);
+	check_resolved(make_request(KIND_GENERATE, "large"), "large");
 	atomic_store(&router.informed, true);
-	CU_ASSERT_STRING_EQUAL(resolve_name(&worker, "large"), "large");
-	CU_ASSERT_STRING_EQUAL(resolve_name(&worker, "gpt-4o"), "tiny");
+	check_resolved(make_request(KIND_GENERATE, "large"), "large");
+	check_resolved(make_request(KIND_GENERATE, "gpt-4o"), "tiny");
+}
+
+/* Return a request for an arbitrary name that is waiting for a new router. */
+static struct request *
+start_early(enum request_kind kind, enum request_phase phase, struct grant *key)
+{
+	struct request *request;
+
+	make_router();
+	atomic_store(&router.informed, false);
+	request = make_request(kind, "gpt-4o");
+	request->caller.key = key;
+	phase_run(request, phase);
+	CU_ASSERT_EQUAL_FATAL(sent_status, 0);
+	/* client_sweep() repeats this phase. */
+	CU_ASSERT_EQUAL(request->phase, PHASE_RESOLVE);
+	return request;
+}
+
+static void
+early_name_is_resolved_before_key_is_checked(void)
+{
+	static struct grant key = { .row.models = "tiny" };
+	struct request *request = start_early(KIND_GENERATE, PHASE_RESOLVE,
+	    &key);
+
+	atomic_store(&router.informed, true);
+	check_resolved(request, "tiny");
+}
+
+static void
+early_query_waits_for_remote_clusters(void)
+{
+	struct request *request = start_early(KIND_OTHER, PHASE_CONTENT, NULL);
+
+	atomic_store(&router.informed, true);
+	phase_run(request, PHASE_RESOLVE);
+	CU_ASSERT_EQUAL(sent_status, 200);
+}
+
+static void
+early_name_is_not_reported_missing(void)
+{
+	struct request *request = start_early(KIND_GENERATE, PHASE_RESOLVE,
+	    NULL);
+
+	request->arrived_ms -= dispatch_queue_ms(config, SCHEDULE_QUEUE_MS);
+	phase_run(request, PHASE_RESOLVE);
+	CU_ASSERT_EQUAL(sent_status, 503);
 }
 
 static const struct suite_test tests[] = {
@@ -119,6 +244,12 @@ static const struct suite_test tests[] = {
 	    download_accepts_namespace },
 	{ "the model of a remote cluster is not replaced with the local one",
 	    model_of_remote_cluster_is_not_replaced },
+	{ "a new router resolves an arbitrary name before it checks the key",
+	    early_name_is_resolved_before_key_is_checked },
+	{ "a query about an arbitrary name waits for the remote clusters",
+	    early_query_waits_for_remote_clusters },
+	{ "an arbitrary name gets status 503 if it cannot wait any longer",
+	    early_name_is_not_reported_missing },
 	{ "the slots endpoint needs management access",
 	    slots_endpoint_needs_management_access },
 	{ "/ws keeps no update without subscribers",
