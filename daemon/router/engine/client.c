@@ -134,8 +134,9 @@ on_ready(struct httpd_connection *http)
 	if (client->node != NULL)
 		*client->node = peer.identity;
 	/* Until the nodes are listed, startup_wait() makes this check. */
-	if (client->node == NULL || (!client_is_member(client) &&
-	    atomic_load(&client->worker->router->listed)))
+	if (client->node == NULL ||
+	    (atomic_load(&client->worker->router->listed) &&
+	    !client_is_member(client)))
 		client_cut(client);
 }
 
