@@ -19,6 +19,7 @@
 #include "lib/clock.h"
 #include "lib/json_scan.h"
 #include "lib/str.h"
+#include "lib/util.h"
 #include "router/cache/store.h"
 #include "router/engine/response.h"
 #include "router/engine/router.h"
@@ -30,12 +31,16 @@
 #include "router/proxy/forward_phases.h"
 #include "router/transfer/pull.h"
 #include "router/transfer/state.h"
+#include "router/transfer/store_path.h"
 #include "router/upstream/subrequest.h"
 #include "rules/line.h"
 #include "rules/reply.h"
 
 /* Hundreds of GiB may have to cross a slow link. */
 #define TIMEOUT_MS	(UINT64_C(30) * 86400 * 1000)
+/* The timeout of a check for blobs, and how many of them it samples. */
+#define PROBE_MS	5000
+#define PROBES_MAX	32
 
 struct pull {
 	uv_async_t			 cancel;	/* must be first */
@@ -439,32 +444,98 @@ parse_from(struct request *request, char from[SCHEDULE_MODEL_BYTES])
 	return false;
 }
 
-static bool
-lists_blobs(const struct request *request, const char *member)
+/* Append the path of each blob in a member of the body to an array. */
+static void
+add_blob_paths(json_t *paths, const struct request *request, const char *member)
 {
-	const struct json_part blobs = json_part_get(request_body(request),
+	const struct json_part part = json_part_get(request_body(request),
 	    member);
+	json_t *blobs = json_loadb(part.at, part.length, 0, NULL), *digest;
+	const char *name;
 
-	return json_part_starts(blobs, '{') && !json_part_empty(blobs, '{');
+	json_object_foreach(blobs, name, digest)
+		if (json_is_string(digest) &&
+		    store_is_digest(json_string_value(digest)))
+			json_array_append_new(paths, json_sprintf(
+			    "/api/blobs/%s", json_string_value(digest)));
+	json_decref(blobs);
+}
+
+/* Create the model on the backend that receives uploads. */
+static void
+create_from_uploads(struct request *request)
+{
+	struct backend_ref target;
+
+	if (find_target(request, "", &target))
+		begin_watched(request, &target);
+}
+
+static void
+on_probed(void *context, const struct fanout_response *responses, size_t count)
+{
+	struct request *request = context;
+
+	request->gone = NULL;
+	for (size_t i = 0; i < count; i++)
+		if (responses[i].error != 0 || responses[i].status != 200) {
+			create_from_uploads(request);
+			return;
+		}
+	begin_watched(request, &responses[0].target);
+}
+
+static void
+stop_probes(struct request *request)
+{
+	fanout_stop(request->context);
+}
+
+/* Check whether the backend has the blobs, and then create the model. */
+static void
+probe_blobs(struct request *request, const struct backend_ref *target,
+    const json_t *paths)
+{
+	struct subrequest_options queries[PROBES_MAX];
+	size_t count = MIN(json_array_size(paths), PROBES_MAX);
+
+	for (size_t i = 0; i < count; i++)
+		queries[i] = (struct subrequest_options){ .target = *target,
+			.method = "HEAD", .request = request,
+			.path = json_string_value(json_array_get(paths, i)) };
+	request->context = fanout_start(request->worker, queries, count,
+	    PROBE_MS, on_probed, request);
+	if (request->context == NULL)
+		create_from_uploads(request);
+	else
+		request->gone = stop_probes;
 }
 
 /*
- * A model is created on the backend that has its blobs, or else its base model.
- * Ollama can pull a missing base model, but not a missing blob.
+ * A model is created on the backend that has its base model, unless that lacks
+ * one of its blobs.  Ollama can pull a public base model, but not a blob.
  */
 void
 handle_create(struct request *request)
 {
 	char from[SCHEDULE_MODEL_BYTES];
 	struct backend_ref target;
-	bool has_blobs = lists_blobs(request, "files") ||
-	    lists_blobs(request, "adapters");
+	json_t *paths;
 
-	if (parse_from(request, from) &&
-	    (from[0] == '\0' || handle_allowed(request, from)) &&
-	    handle_accepts_model(request) &&
-	    find_target(request, has_blobs ? "" : from, &target))
+	if (!parse_from(request, from) ||
+	    (from[0] != '\0' && !handle_allowed(request, from)) ||
+	    !handle_accepts_model(request) ||
+	    !find_target(request, from, &target))
+		return;
+	paths = json_array();
+	add_blob_paths(paths, request, "files");
+	add_blob_paths(paths, request, "adapters");
+	if (json_array_size(paths) == 0 || from[0] == '\0' ||
+	    request_header(request, "drover-backend")[0] != '\0')
 		begin_watched(request, &target);
+	else
+		probe_blobs(request, &target, paths);
+	json_decref(paths);
 }
 
 /* Send a management API reply, consuming the detail, which may be NULL. */

@@ -122,7 +122,16 @@ post "/api/blobs/$blob" weights -f || fail 'the upload failed'
 post /api/create '{"model": "tuned", "from": "base", "stream": false,
     "files": {"a.gguf": "'"$blob"'"}}' -f -o "$work/created.log" ||
     fail 'the model was not created from its blob'
-for name in base tuned; do
+
+# If the backend with the base model has the blobs from an earlier upload, the
+# model is created there, because no registry has that base model.
+blob=sha256:$(printf adapter | sha256sum | cut -d ' ' -f 1)
+post "/api/blobs/$blob" adapter -f -H 'Drover-Backend: n2/two' ||
+    fail 'the upload to n2 failed'
+post /api/create '{"model": "adapted", "from": "base", "stream": false,
+    "adapters": {"a.gguf": "'"$blob"'"}}' -f -o "$work/created.log" ||
+    fail 'the model was not created where its base model is'
+for name in adapted base tuned; do
 	post /api/delete "{\"model\": \"$name\"}" -f -X DELETE
 done
 
