@@ -61,8 +61,8 @@ struct placement_work {
 	const struct placement_case	*asked;
 	struct replica_count			*tallies;
 	struct placement_move		*moves;
-	/* For each move, whether the memory it frees is already reserved. */
-	bool				*claimed;
+	/* For each move, the model that gets the memory it frees, or NULL. */
+	const struct placement_model	**claimed;
 	size_t				 count;
 	size_t				 capacity;
 	size_t				 unmet;
@@ -494,7 +494,7 @@ can_spare(const struct placement_work *work, size_t which,
 	int move = find_move(work, which, copy->site);
 
 	if (move >= 0)
-		return !work->claimed[move];
+		return work->claimed[move] == NULL;
 	return tally->ready >= tally->min + own &&
 	    (required || tally->ready >= tally->recent + own);
 }
@@ -526,6 +526,17 @@ rank_for_unload(const struct placement_work *work,
 		-site->in_flight / site->slots } };
 }
 
+/* Return whether this pass has already given the site to the model. */
+static bool
+is_reserved(const struct placement_work *work, size_t which, size_t site)
+{
+	for (size_t i = 0; i < work->count; i++)
+		if (work->moves[i].site == site &&
+		    work->claimed[i] == &work->asked->models[which])
+			return true;
+	return find_move(work, which, site) >= 0;
+}
+
 /* Unload a replica of another model, so that a later pass can load this one. */
 static bool
 free_memory_for(struct placement_work *work, size_t which, bool required)
@@ -542,7 +553,8 @@ free_memory_for(struct placement_work *work, size_t which, bool required)
 			copy = &asked->models[other].replicas[i];
 			if (!can_unload(asked, copy) ||
 			    !is_in_the_way(asked, model, copy, required) ||
-			    !can_spare(work, other, copy, required))
+			    !can_spare(work, other, copy, required) ||
+			    is_reserved(work, which, copy->site))
 				continue;
 			rank = rank_for_unload(work, model, copy);
 			if (best == NULL || is_better(&rank, &best_rank)) {
@@ -558,7 +570,7 @@ free_memory_for(struct placement_work *work, size_t which, bool required)
 		    model->name);
 	move = find_move(work, owner, best->site);
 	if (move >= 0)
-		work->claimed[move] = true;
+		work->claimed[move] = model;
 	return true;
 }
 

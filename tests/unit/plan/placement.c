@@ -331,6 +331,32 @@ two_busy_models_do_not_evict_each_other(void)
 	CU_ASSERT_EQUAL(moves[0].kind, PLACEMENT_REMOVE);
 }
 
+/* Two replicas are needed, and a backend can hold only one of them. */
+static void
+memory_freed_once_per_backend(void)
+{
+	struct placement_history history = { .started = false };
+	struct placement_model three[3];
+	size_t i;
+
+	begin();
+	for (i = 0; i < SITES; i++)
+		nodes[i].memory_free = i == 0 ? 15 : 5;
+	models[0].min = 2;
+	load(1, 0);
+	CU_ASSERT_EQUAL_FATAL(look(0), 2);
+	CU_ASSERT_EQUAL(moves[0].kind, PLACEMENT_ADD);
+	CU_ASSERT_EQUAL(moves[1].kind, PLACEMENT_UNMET);
+	nodes[0].memory_free = 5;
+	three[0] = models[0];
+	three[1] = three[2] = models[1];
+	three[2].history = &history;
+	CU_ASSERT_EQUAL_FATAL(placement_plan(&(struct placement_case){ sites,
+	    SITES, three, 3, now_ms }, moves, 8), 2);
+	CU_ASSERT_EQUAL(moves[0].kind, PLACEMENT_REMOVE);
+	CU_ASSERT_EQUAL(moves[1].kind, PLACEMENT_UNMET);
+}
+
 static void
 unplaceable_models_do_not_block_others(void)
 {
@@ -428,6 +454,7 @@ static const struct suite_test tests[] = {
 	    mislabelled_replica_removed_once_replaced },
 	{ "a model yields capacity down to its minimum",
 	    model_yields_capacity_down_to_minimum },
+	{ "memory is freed once per backend", memory_freed_once_per_backend },
 	{ "two busy models do not evict each other",
 	    two_busy_models_do_not_evict_each_other },
 	{ "unplaceable models do not block others",
