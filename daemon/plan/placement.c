@@ -251,7 +251,8 @@ copies_needed(const struct placement_model *model,
 		needed = ready + 1;
 	else
 		needed = fmin(needed, ready);
-	if (model->in_flight > 0 || model->requests != history->requests)
+	/* The request count falls when a router restarts. */
+	if (model->in_flight > 0 || model->requests > history->requests)
 		needed = fmax(needed, 1);
 	return (size_t)fmin(fmax(needed, 0), (double)model->max);
 }

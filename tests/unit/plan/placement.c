@@ -270,6 +270,17 @@ requests_between_checks_prevent_scaling_to_zero(void)
 }
 
 static void
+router_restart_loads_no_idle_model(void)
+{
+	begin();
+	models[0].min = 0;
+	models[0].requests = 40;
+	CU_ASSERT_EQUAL(look(0), 0);
+	models[0].requests = 0;
+	CU_ASSERT_EQUAL(look(0), 0);
+}
+
+static void
 mislabelled_replica_removed_once_replaced(void)
 {
 	begin();
@@ -311,26 +322,6 @@ model_yields_capacity_down_to_minimum(void)
 	CU_ASSERT_TRUE(does(PLACEMENT_ADD, 0, 2));
 }
 
-static void
-two_busy_models_do_not_evict_each_other(void)
-{
-	size_t i;
-
-	begin();
-	for (i = 0; i < SITES; i++)
-		nodes[i].memory_free = 5;
-	load(0, 0);
-	load(1, 1);
-	load(1, 2);
-	models[0].waiting = 10;
-	models[1].in_flight = 3;
-	CU_ASSERT_EQUAL(look(IDLE_MS), 0);
-	models[1].in_flight = 1;
-	CU_ASSERT_EQUAL(look(30000), 0);
-	CU_ASSERT_EQUAL(look(60000), 1);
-	CU_ASSERT_EQUAL(moves[0].kind, PLACEMENT_REMOVE);
-}
-
 /* Two replicas are needed, and a backend can hold only one of them. */
 static void
 memory_freed_once_per_backend(void)
@@ -355,6 +346,26 @@ memory_freed_once_per_backend(void)
 	    SITES, three, 3, now_ms }, moves, 8), 2);
 	CU_ASSERT_EQUAL(moves[0].kind, PLACEMENT_REMOVE);
 	CU_ASSERT_EQUAL(moves[1].kind, PLACEMENT_UNMET);
+}
+
+static void
+two_busy_models_do_not_evict_each_other(void)
+{
+	size_t i;
+
+	begin();
+	for (i = 0; i < SITES; i++)
+		nodes[i].memory_free = 5;
+	load(0, 0);
+	load(1, 1);
+	load(1, 2);
+	models[0].waiting = 10;
+	models[1].in_flight = 3;
+	CU_ASSERT_EQUAL(look(IDLE_MS), 0);
+	models[1].in_flight = 1;
+	CU_ASSERT_EQUAL(look(30000), 0);
+	CU_ASSERT_EQUAL(look(60000), 1);
+	CU_ASSERT_EQUAL(moves[0].kind, PLACEMENT_REMOVE);
 }
 
 static void
@@ -450,6 +461,8 @@ static const struct suite_test tests[] = {
 	    surplus_replica_removed_after_idle_time },
 	{ "requests between checks prevent scaling to zero",
 	    requests_between_checks_prevent_scaling_to_zero },
+	{ "a router restart loads no idle model",
+	    router_restart_loads_no_idle_model },
 	{ "a mislabelled replica is removed once replaced",
 	    mislabelled_replica_removed_once_replaced },
 	{ "a model yields capacity down to its minimum",
