@@ -36,6 +36,22 @@ serving_is_taken(const char *const *targets, size_t count,
 	return words_find(targets, count, backend->node, strcmp) >= 0;
 }
 
+bool
+serving_awaits_drain(const struct service *service,
+    const struct service_backend *backend)
+{
+	const char *members = backend->row->spread;
+	const struct service_node *node;
+	char name[GROUP_NAME_BYTES];
+
+	while (members[0] != '\0' && group_next(&members, name)) {
+		node = service_node(service, name);
+		if (node != NULL && node->draining)
+			return true;
+	}
+	return backend->node != NULL && backend->node->draining;
+}
+
 /* Return the backend that can serve this replica, or NULL. */
 static const struct service_backend *
 find_server(const struct service *service, const struct replica_entry *replica)
@@ -64,8 +80,8 @@ serving_lasting_backend(const struct service *service,
 	    backend->node;
 
 	/* Replicas on a node that is waiting to be drained do not count. */
-	return node != NULL && node->in_service && !node->draining ?
-	    backend : NULL;
+	return node != NULL && node->in_service &&
+	    !serving_awaits_drain(service, backend) ? backend : NULL;
 }
 
 static int

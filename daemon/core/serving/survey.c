@@ -132,11 +132,13 @@ add_risks(struct survey *survey, const struct survey_source *source)
 
 /* A suspect node usually returns before a new replica would be ready. */
 static bool
-is_going_to_serve(const struct service_backend *backend)
+is_going_to_serve(const struct service *service,
+    const struct service_backend *backend)
 {
 	const struct service_node *node = backend->node;
 
-	return backend->healthy && node != NULL && !node->draining &&
+	return backend->healthy && node != NULL &&
+	    !serving_awaits_drain(service, backend) &&
 	    (node->in_service || (!node->drained &&
 	    node->row->state == DROVER_NODE_STATE_SUSPECT));
 }
@@ -175,7 +177,7 @@ add_sites(struct survey *survey, const struct service *service,
 			    (size_t)(backend->node - service->nodes)],
 			.slots = (double)backend->slots,
 			.in_flight = or_zero(backend->row->in_flight),
-			.serves = is_going_to_serve(backend),
+			.serves = is_going_to_serve(service, backend),
 			.saturating = is_saturating(shared, backend->target),
 			.manages = loads_on_request(backend->row),
 			.fetches = backend_traits(
@@ -330,7 +332,10 @@ note_routes(struct survey_work *work)
 	}
 }
 
-/* Ignore the last queues reported by a node that is down. */
+/*
+ * Ignore the last queues reported by a node that is down.  Its request count
+ * stays in the sum, so that its return is not mistaken for new requests.
+ */
 static void
 note_queues(struct survey_work *work)
 {
@@ -343,11 +348,13 @@ note_queues(struct survey_work *work)
 		model = find_model(work, row->model);
 		node = model == NULL ? NULL :
 		    service_node(work->source->service, row->node);
-		if (node == NULL || node->row->state == DROVER_NODE_STATE_DOWN)
+		if (node == NULL)
+			continue;
+		model->requests += or_zero(row->requests);
+		if (node->row->state == DROVER_NODE_STATE_DOWN)
 			continue;
 		model->waiting += or_zero(row->waiting);
 		model->in_flight += or_zero(row->in_flight);
-		model->requests += or_zero(row->requests);
 	}
 }
 

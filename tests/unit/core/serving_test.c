@@ -312,7 +312,72 @@ preview_marks_upper_bounds(void)
 	end();
 }
 
+/* Return what placement is told about the first backend and the first model. */
+static bool
+survey_first(const struct table_image *queues, struct placement_model *model)
+{
+	struct service service = { .made = false };
+	struct table_image none = { 0 };
+	struct survey survey;
+	bool serves;
+
+	CU_ASSERT_EQUAL_FATAL(service_make(&service, &serving), 0);
+	CU_ASSERT_EQUAL_FATAL(survey_make(&survey, &(struct survey_source){
+	    .service = &service, .shared = shared, .devices = &none,
+	    .routes = &none, .queues = queues == NULL ? &none : queues }), 0);
+	serves = survey.sites[0].serves;
+	if (model != NULL)
+		*model = survey.models[0];
+	survey_free(&survey);
+	service_free(&service);
+	return serves;
+}
+
+static void
+waiting_drain_of_member_affects_group(void)
+{
+	struct drover_backend_row *row;
+
+	begin();
+	add_node("n1", "llama", DROVER_MODEL_STATE_LOADED);
+	TABLE_IMAGE_EACH(row, &backends)
+		snprintf(row->spread, sizeof(row->spread), "n2");
+	add_node("n2", NULL, DROVER_MODEL_STATE_UNKNOWN);
+	add_node("n3", "llama", DROVER_MODEL_STATE_LOADED);
+	CU_ASSERT_TRUE(survey_first(NULL, NULL));
+	put_drain("n2", DRAIN_WAITING);
+	CU_ASSERT_FALSE(survey_first(NULL, NULL));
+	CU_ASSERT_EQUAL_FATAL(look("n3"), 1);
+	CU_ASSERT_EQUAL(found[0].elsewhere, 0);
+	end();
+}
+
+static void
+down_node_keeps_its_request_count(void)
+{
+	struct drover_queue_row queue = { .node = "n2", .model = "llama",
+		.waiting = 3, .requests = 40 };
+	struct table_image_row row = { .row = (void *)&queue };
+	struct row_placement *placement = calloc(1, sizeof(*placement));
+	struct placement_model model;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(placement);
+	begin();
+	snprintf(placement->model, sizeof(placement->model), "llama");
+	CU_ASSERT_EQUAL(state_put(shared, ROW_TABLE_PLACEMENT, placement), 0);
+	rows_name_node(&nodes, "n2", DROVER_NODE_STATE_DOWN, 0);
+	(void)survey_first(&(struct table_image){ .rows = &row, .slots = 1 },
+	    &model);
+	CU_ASSERT_EQUAL(model.waiting, 0);
+	CU_ASSERT_EQUAL(model.requests, 40);
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a waiting drain of a member affects its group",
+	    waiting_drain_of_member_affects_group },
+	{ "a down node keeps its request count",
+	    down_node_keeps_its_request_count },
 	{ "only replicas on remaining nodes count",
 	    only_replicas_on_remaining_nodes_count },
 	{ "other spellings count as replicas",
