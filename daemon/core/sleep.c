@@ -116,7 +116,8 @@ next_when_closing(const struct core_services *core,
 {
 	bool used_meanwhile = input->idle_ms < input->phase_ms;
 
-	if (!input->up || used_meanwhile || is_awaited(core, input))
+	if (!input->up || used_meanwhile || is_awaited(core, input) ||
+	    input->idle_stop_ms == 0 || must_stay_awake(core, input->backend))
 		return SLEEP_AWAKE;
 	return input->phase_ms < CLOSING_MS ? SLEEP_CLOSING : SLEEP_STOPPING;
 }

@@ -1,6 +1,7 @@
 /*
- * Test that backend discovery lists each address only once, and that a server
- * is given time to start.  No server is contacted.
+ * Test that backend discovery lists each address only once, that a server is
+ * given time to start, and when an idle one is stopped.  No server is
+ * contacted.
  */
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -8,7 +9,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "core/healing.h"
 #include "core/sample/backends.h"
+#include "core/sleep.h"
 #include "tests/unit/suite.h"
 
 /* Return the number of addresses to probe with the given OLLAMA_HOST. */
@@ -97,7 +100,57 @@ starting_server_not_reported_down(void)
 	close(fd);
 }
 
+/* Return the next phase of a backend that has been closing for a minute. */
+static enum sleep_phase
+finish_closing(struct config *config, struct table_image *tables)
+{
+	static struct healing healing;
+	static struct backend_entry entry;
+	struct backend_status status = { .name = "a",
+		.state = DROVER_BACKEND_STATE_UP };
+	struct backends backends = { .entries = &entry };
+	uv_loop_t loop;
+	const struct core_services core = { .loop = &loop, .config = config,
+		.name = "n1", .backends = &backends, .published = tables,
+		.healing = &healing };
+	int64_t since_ms;
+
+	CU_ASSERT_EQUAL_FATAL(uv_loop_init(&loop), 0);
+	since_ms = (int64_t)uv_now(&loop) - 60000;
+	entry.sleep = (struct backend_sleep){ .phase = SLEEP_CLOSING,
+		.since_ms = since_ms, .used_ms = since_ms };
+	sleep_update_backend(&(struct sleep){ .core = &core }, &entry, &status);
+	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
+	return entry.sleep.phase;
+}
+
+static void
+late_hold_keeps_backend_awake(void)
+{
+	static const char text[] = "backends:\n  - {name: a, "
+	    "url: \"http://a:1\", unit: a.service, idle_stop: 15m}\n";
+	static struct table_image tables[DROVER_TABLES];
+	const struct drover_hold_row hold = { .scope = "n1/a" };
+	struct table_image *holds = &tables[DROVER_TABLE_HOLD];
+	struct config_errors errors = { 0 };
+	struct config *config;
+
+	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", text,
+	    sizeof(text) - 1, &errors), 0);
+	table_image_init(holds, DROVER_TABLE_HOLD,
+	    &segment_core_schema.tables[DROVER_TABLE_HOLD]);
+	CU_ASSERT_EQUAL(finish_closing(config, tables), SLEEP_STOPPING);
+	CU_ASSERT_EQUAL(table_image_name(holds, "1", &hold), 0);
+	CU_ASSERT_EQUAL(finish_closing(config, tables), SLEEP_AWAKE);
+	table_image_free(holds);
+	/* A reload removes idle_stop. */
+	config->backends[0].idle_stop_ms = 0;
+	CU_ASSERT_EQUAL(finish_closing(config, tables), SLEEP_AWAKE);
+	config_free(config);
+}
+
 static const struct suite_test tests[] = {
+	{ "a late hold keeps a backend awake", late_hold_keeps_backend_awake },
 	{ "a starting server is not reported as down",
 	    starting_server_not_reported_down },
 	{ "no address is probed twice", no_address_probed_twice },
