@@ -111,6 +111,19 @@ split_at(char *text, char by)
 	return at + 1;
 }
 
+/* Parse an exit code, which may be absent (NULL).  Returns -1 if invalid. */
+static int64_t
+parse_exit_code(const char *text)
+{
+	long long code;
+	char *end;
+
+	if (text == NULL)
+		return STEP_CODE_UNKNOWN;
+	code = strtoll(text, &end, 10);
+	return end == text || *end != '\0' || code > 255 ? -1 : code;
+}
+
 /* Return the node that an injected fault is on; by default, this one. */
 static const char *
 find_target_node(const struct core *core, const char *target)
@@ -155,8 +168,7 @@ provide_simulation(void *context, const struct api_simulate *asked,
 		.target = target == NULL ? "" : target,
 		.node = find_target_node(core, target),
 		.verdict = parse_verdict(asked->outcome), .fail_op = copy.fail,
-		.fail_code = code == NULL ? STEP_CODE_UNKNOWN :
-		    strtoll(code, NULL, 10), .measure = build_case,
+		.fail_code = parse_exit_code(code), .measure = build_case,
 		.facts = add_facts, .context = &collecting };
 	struct simulate_sink sink = { add_action, add_guard, add_plan,
 		&collecting };
@@ -164,8 +176,8 @@ provide_simulation(void *context, const struct api_simulate *asked,
 
 	if (options.verdict != PLAN_VERDICT_NONE &&
 	    (copy.inject[0] == '\0') == (target == NULL) &&
-	    (copy.fail[0] == '\0' || (operation_by_name(copy.fail) != NULL &&
-	    options.fail_code >= 0 && options.fail_code <= 255)))
+	    (asked->fail[0] == '\0' ||
+	    (operation_by_name(copy.fail) != NULL && options.fail_code >= 0)))
 		reply = build_reply(simulate(core->shared.current,
 		    shared_time_ms(&core->shared), &options, &sink),
 		    &collecting, body);

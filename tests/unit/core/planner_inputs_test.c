@@ -1,4 +1,7 @@
-/* Test saving, loading and pruning the files that hold planner inputs. */
+/*
+ * Test saving, loading and pruning the files that hold planner inputs, and the
+ * validation of a simulation's input.
+ */
 #include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
@@ -7,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "core/core.h"
 #include "core/heal/healer.h"
 #include "core/provider.h"
 #include "lib/json_get.h"
@@ -146,7 +150,39 @@ the_largest_input_is_loaded(void)
 	scratch_remove(place);
 }
 
+static enum reply
+simulate_failure(const char *fail)
+{
+	static struct core core;
+	struct api_simulate asked = { .plan = 0 };
+	struct cluster_state *state = state_new();
+	json_t *body = NULL;
+	enum reply reply;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(state);
+	core.shared.current = state;
+	snprintf(asked.fail, sizeof(asked.fail), "%s", fail);
+	reply = provide_simulation(&core, &asked, &body);
+	json_decref(body);
+	state_drop(state);
+	return reply;
+}
+
+static void
+simulated_exit_code_must_be_number(void)
+{
+	CU_ASSERT_EQUAL(simulate_failure(""), REPLY_OK);
+	CU_ASSERT_EQUAL(simulate_failure("backend.restart"), REPLY_OK);
+	CU_ASSERT_EQUAL(simulate_failure("backend.restart=20"), REPLY_OK);
+	CU_ASSERT_EQUAL(simulate_failure("backend.restart=refused"),
+	    REPLY_BAD_FIELD);
+	CU_ASSERT_EQUAL(simulate_failure("backend.restart="), REPLY_BAD_FIELD);
+	CU_ASSERT_EQUAL(simulate_failure("=20"), REPLY_BAD_FIELD);
+}
+
 static const struct suite_test tests[] = {
+	{ "a simulated exit code must be a number",
+	    simulated_exit_code_must_be_number },
 	{ "the largest input is loaded", the_largest_input_is_loaded },
 	{ "the newest decision explains a fault",
 	    newest_decision_explains_fault },
