@@ -66,9 +66,8 @@ record_offer(struct tuner *tuner, const char *backend, int64_t plan)
 	char path[PATH_MAX];
 	int error;
 
-	if (plan <= tuner->recorded_plan)
-		return;
-	tuner->recorded_plan = plan;
+	if (plan > tuner->recorded_plan)
+		tuner->recorded_plan = plan;
 	get_marker_path(tuner, backend, path);
 	error = was_offered(tuner, backend) ? 0 :
 	    file_save(path, 0644, NULL, 0);
@@ -350,6 +349,8 @@ keep_offer(const struct drover_plan_row *plan, struct tuner_track *track,
 void
 tuner_offer_once(struct tuner *tuner, struct findings *findings)
 {
+	/* New plans are not visited in the order of their IDs. */
+	const int64_t recorded = tuner->recorded_plan;
 	const struct drover_backend_row *row;
 	const struct drover_plan_row *plan;
 	struct knob_setting setting;
@@ -364,7 +365,7 @@ tuner_offer_once(struct tuner *tuner, struct findings *findings)
 		target_of_backend(target, row->node, row->name);
 		track = tuner_find_track(tuner, target);
 		plan = find_trial(tuner, target);
-		if (plan != NULL)
+		if (plan != NULL && plan->id > recorded)
 			record_offer(tuner, row->name, plan->id);
 		if (plan != NULL ? keep_offer(plan, track, &setting) :
 		    make_offer(tuner, track, row, &setting))

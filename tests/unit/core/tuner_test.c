@@ -516,7 +516,31 @@ a_cloud_model_does_not_hide_the_context(void)
 	end_scene();
 }
 
+static void
+simultaneous_offers_are_all_recorded(void)
+{
+	char marker[SCRATCH_BYTES + 24];
+	struct stat status;
+
+	begin_scene();
+	scene.plan = (struct drover_plan_row){ .id = 9, .class = "tune.trial",
+		.target = "n1/a", .state = DROVER_PLAN_STATE_REJECTED };
+	CU_ASSERT_EQUAL(table_image_name(&backends, "a", &scene.backend), 0);
+	CU_ASSERT_EQUAL(table_image_name(&plans, "9", &scene.plan), 0);
+	strcpy(scene.backend.name, "b");
+	strcpy(scene.plan.target, "n1/b");
+	scene.plan.id = 8;
+	CU_ASSERT_EQUAL(table_image_name(&backends, "b", &scene.backend), 0);
+	CU_ASSERT_EQUAL(table_image_name(&plans, "8", &scene.plan), 0);
+	tuner_offer_once(tuner, &faults.findings);
+	snprintf(marker, sizeof(marker), "%s/tuning-offered.b", directory);
+	CU_ASSERT_EQUAL(stat(marker, &status), 0);
+	end_scene();
+}
+
 static const struct suite_test tests[] = {
+	{ "simultaneous offers are all recorded",
+	    simultaneous_offers_are_all_recorded },
 	{ "an offer needs a queue and a unit that can be tuned",
 	    an_offer_needs_a_queue_and_a_unit_that_can_be_tuned },
 	{ "an offer needs free memory", an_offer_needs_free_memory },
