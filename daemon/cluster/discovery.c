@@ -365,9 +365,12 @@ discovery_problem(struct discovery *discovery, char text[FINDER_TEXT_BYTES])
 		problems[SOURCE_LAN] = mdns_problem(discovery->mdns);
 	for (i = 0; i < SOURCES; i++) {
 		told = discovery->reported[i];
-		if (problems[i][0] == '\0' || strcmp(problems[i], told) == 0)
+		if (strcmp(problems[i], told) == 0)
 			continue;
+		/* Record a recovery too, so that a recurrence is reported. */
 		str_copy(told, FINDER_TEXT_BYTES, problems[i]);
+		if (told[0] == '\0')
+			continue;
 		memcpy(text, told, FINDER_TEXT_BYTES);
 		return true;
 	}

@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -299,6 +300,68 @@ nodes_on_the_lan_are_found_by_name(void)
 	scratch_remove(directory);
 }
 
+static void
+kill_process(uv_handle_t *handle, void *context)
+{
+	(void)context;
+	if (handle->type == UV_PROCESS && uv_is_active(handle))
+		uv_process_kill((uv_process_t *)handle, SIGKILL);
+}
+
+/* Skip the minute that passes before an Avahi program is restarted. */
+static void
+skip_restart_delay(uv_handle_t *handle, void *context)
+{
+	uv_timer_t *timer = (uv_timer_t *)handle;
+
+	(void)context;
+	if (handle->type == UV_TIMER && uv_is_active(handle) &&
+	    uv_timer_get_repeat(timer) == 0)
+		uv_timer_start(timer, timer->timer_cb, 0, 0);
+}
+
+static bool
+browser_is_running(uv_loop_t *loop, struct discovery *discovery)
+{
+	char addresses[8][ADDRESS_BYTES];
+
+	uv_walk(loop, skip_restart_delay, NULL);
+	return discovery_addresses(discovery, "n2", addresses, 8) == 2;
+}
+
+static void
+recurring_failure_reported_again(void)
+{
+	struct discovery_options options = {
+		.finder = { .seeds = "", .port = "7433", .stun = "" },
+		.lan = true, .cluster = "prod", .node = "n1",
+	};
+	char directory[SCRATCH_BYTES], path[4096], text[FINDER_TEXT_BYTES];
+	const char *before = getenv("PATH");
+	struct discovery *discovery;
+	uv_timer_t beat;
+	uv_loop_t loop;
+
+	scratch_make(directory, "discovery");
+	write_program(directory, "avahi-browse", browse);
+	snprintf(path, sizeof(path), "%s:%s", directory, before);
+	loop_begin(&loop, &beat);
+	setenv("PATH", path, 1);
+	CU_ASSERT_EQUAL_FATAL(discovery_start(&discovery, &loop, &options),
+	    0);
+	for (int i = 0; i < 2; i++) {
+		AWAIT(&loop, browser_is_running(&loop, discovery));
+		CU_ASSERT_FALSE(discovery_problem(discovery, text));
+		uv_walk(&loop, kill_process, NULL);
+		check_problem(&loop, discovery,
+		    "mDNS: avahi-browse exited with status 0, signal 9");
+	}
+	setenv("PATH", before, 1);
+	discovery_stop(discovery);
+	loop_end(&loop, &beat);
+	scratch_remove(directory);
+}
+
 /* The node announces itself through the real Avahi and must find itself. */
 static void
 discovery_works_with_real_avahi(void)
@@ -415,6 +478,8 @@ static const struct suite_test tests[] = {
 	    damaged_dns_response_yields_no_target },
 	{ "every form of seed is resolved", every_form_of_seed_resolved },
 	{ "a failure is reported once", failure_reported_once },
+	{ "a recurring failure is reported again",
+	    recurring_failure_reported_again },
 	{ "nodes on the LAN are found by name",
 	    nodes_on_the_lan_are_found_by_name },
 	{ "a large cluster is listed in full",
