@@ -106,10 +106,13 @@ read_whole(int fd, struct source_buffer *buffer)
 		if (count <= 0)
 			break;
 		length += (size_t)count;
-		if (length == buffer->size && !buffer_grow(buffer))
+		/* A read that fills the buffer may be short for that reason. */
+		if (length == buffer->size) {
+			if (!buffer_grow(buffer))
+				break;
+		} else if ((size_t)count + RECORD_BYTES <= buffer->page_size) {
 			break;
-		if ((size_t)count + RECORD_BYTES <= buffer->page_size)
-			break;
+		}
 	}
 	return count < 0 && length == 0 ? -errno : (ssize_t)length;
 }

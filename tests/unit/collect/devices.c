@@ -342,6 +342,24 @@ test_unlisted_interface(void)
 	tree_close(&tree);
 }
 
+/* With hundreds of interfaces, a short read can fill the rest of the buffer. */
+static void
+test_read_fills_buffer(void)
+{
+	static const char line[] = "eth0: 1 1 0 0 0 0 0 0 1 1 0 0 0 0 0 0\n";
+	struct source_buffer buffer;
+	struct collect_text text;
+
+	begin("linux-6.1", NULL);
+	put("proc/net/dev", line);
+	CU_ASSERT_EQUAL_FATAL(source_buffer_open(&buffer), 0);
+	buffer.size = 16;
+	text = source_read_once(&buffer, "%s/proc/net/dev", tree.root);
+	CU_ASSERT_EQUAL(text_length(text), strlen(line));
+	source_buffer_close(&buffer);
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{"a disk and an interface that appear are found",
 	    test_new_devices},
@@ -356,6 +374,7 @@ static const struct suite_test tests[] = {
 	{"a core counts once regardless of its threads", test_cores},
 	{"a resized disk has its new size", test_resized_disk},
 	{"an unlisted interface uses no descriptors", test_unlisted_interface},
+	{"a read that fills the buffer is continued", test_read_fills_buffer},
 };
 
 SUITE_MAIN("collect devices", tests)
