@@ -27,6 +27,8 @@
  * processing speed.
  */
 #define SLOWDOWN_TOKENS		16384.0
+/* The router may record output just after the sample's time was read. */
+#define SAMPLE_LAG_NS		INT64_C(1000000000)
 
 /* The requests on one route. */
 struct requests {
@@ -48,16 +50,25 @@ is_on_route(const struct drover_request_row *request,
 	    model_name_same(request->model, route->model);
 }
 
+/* Ignore times from before the clock was set back, as they always seem new. */
 static void
-add_request(const struct drover_request_row *request, struct requests *requests)
+add_output(struct requests *requests, int64_t output_ns, int64_t now_ns)
+{
+	if (output_ns <= now_ns + SAMPLE_LAG_NS)
+		requests->output_ns = MAX(requests->output_ns, output_ns);
+}
+
+static void
+add_request(const struct drover_request_row *request, int64_t now_ns,
+    struct requests *requests)
 {
 	int64_t ended_ns = request->started +
 	    (int64_t)(request->duration * 1e6);
 	double age_ms = request->duration - fmax(request->wait, 0);
 
 	if (request->state == DROVER_REQUEST_STATE_DONE &&
-	    request->status == 200 && ended_ns > requests->output_ns)
-		requests->output_ns = ended_ns;
+	    request->status == 200)
+		add_output(requests, ended_ns, now_ns);
 	if (request->state != DROVER_REQUEST_STATE_RUNNING)
 		return;
 	if (request->tokens > 0)
@@ -76,15 +87,15 @@ add_request(const struct drover_request_row *request, struct requests *requests)
 
 static struct requests
 sum_requests(const struct router_reader *router,
-    const struct drover_route_row *route)
+    const struct drover_route_row *route, int64_t now_ns)
 {
-	struct requests requests = {
-		.output_ns = router_progress_ns(router, route) };
+	struct requests requests = { .count = 0 };
 	const struct drover_request_row *request;
 
+	add_output(&requests, router_progress_ns(router, route), now_ns);
 	ROUTER_READER_EACH(request, router, REQUEST)
 		if (is_on_route(request, route))
-			add_request(request, &requests);
+			add_request(request, now_ns, &requests);
 	return requests;
 }
 
@@ -174,7 +185,7 @@ sample_route(struct backend_waiting *waiting,
 		model = add_model(waiting, route->model, now_ns);
 	if (model == NULL)
 		return;
-	requests = sum_requests(router, route);
+	requests = sum_requests(router, route, now_ns);
 	if (route->in_flight >= 1)
 		model->asked_ns = now_ns;
 	record_output(waiting, model, &requests, now_ns);
