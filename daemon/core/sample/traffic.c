@@ -6,6 +6,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "replica/avoid_mask.h"
+#include "replica/model_name.h"
 
 #include <math.h>
 #include <string.h>
@@ -48,7 +49,7 @@ count_queued(const struct table_image *queues, const char *model)
 	if (queues == NULL)
 		return 0;
 	TABLE_IMAGE_EACH(queue, queues)
-		if (queue->waiting > 0 && strcmp(queue->model, model) == 0)
+		if (queue->waiting > 0 && model_name_same(queue->model, model))
 			count += queue->waiting;
 	return count;
 }

@@ -188,6 +188,10 @@ queued_requests_count_only_at_full_backends(void)
 	routes[1].in_flight = 4;
 	traffic_step(&traffic, &router, &queues, now_ms, &status);
 	CU_ASSERT_EQUAL(status.value[BACKEND_METRIC_queued], 3);
+	snprintf(queue.model, sizeof(queue.model), "m1:latest");
+	status.value[BACKEND_METRIC_queued] = NAN;
+	traffic_step(&traffic, &router, &queues, now_ms, &status);
+	CU_ASSERT_EQUAL(status.value[BACKEND_METRIC_queued], 3);
 }
 
 /* Several clients get garbage output, twice; then one gets a valid response. */
@@ -301,7 +305,41 @@ rates_continue_after_a_router_restart(void)
 	CU_ASSERT_EQUAL(traffic.ended, 2);
 }
 
+/* Return the count of outputs that the hang detector sees at a UNIX time. */
+static double
+count_output(struct backend_waiting *waiting, int64_t seconds)
+{
+	static const struct work_report processes;
+	static const struct client_count clients;
+	struct hang_row row;
+
+	waiting_sample(waiting, &(struct waiting_input){ .router = &router,
+	    .status = &status, .processes = &processes, .clients = &clients,
+	    .now_ns = seconds * SECOND_NS }, &row);
+	return row.tasks[0].output;
+}
+
+static void
+clock_step_is_not_output(void)
+{
+	static struct backend_waiting waiting;
+
+	begin();
+	routes[0].in_flight = 1;
+	snprintf(request.model, sizeof(request.model), "m0");
+	request.state = DROVER_REQUEST_STATE_DONE;
+	request.status = 200;
+	request.started = 9000 * SECOND_NS;
+	CU_ASSERT_EQUAL(count_output(&waiting, 9001), 1);
+	/* The clock is set back by an hour. */
+	CU_ASSERT_EQUAL(count_output(&waiting, 5402), 1);
+	CU_ASSERT_EQUAL(count_output(&waiting, 5403), 1);
+	request.started = 5403 * SECOND_NS;
+	CU_ASSERT_EQUAL(count_output(&waiting, 5404), 2);
+}
+
 static const struct suite_test tests[] = {
+	{ "a clock step is not output", clock_step_is_not_output },
 	{ "a long response counts as continuous progress",
 	    long_response_counts_as_continuous_progress },
 	{ "a server's own metrics take precedence",
