@@ -38,16 +38,27 @@ wording_get_symptom(char what[FAULT_TEXT_BYTES], struct table_image *shown,
 		(void)fault_text_symptom(what, fault->text, fault->note_bytes);
 }
 
+/* Check whether the text lies within a name, such as "n2" or "qwen3:8b". */
+static bool
+is_in_name(const char *start, const char *text)
+{
+	while (text > start && (isalnum((unsigned char)text[-1]) ||
+	    strchr(".:-_", text[-1]) != NULL))
+		text--;
+	return isalpha((unsigned char)*text) != 0;
+}
+
 /*
  * Return the length of the number and unit at the start of the text, or 0.  A
  * number at the very end is a limit or a process ID, and does not count.
  */
 static size_t
-figure_length(const char *text)
+figure_length(const char *start, const char *text)
 {
 	size_t length = strspn(text, DIGITS ".");
 
-	if (!isdigit((unsigned char)*text) || text[length] == '\0')
+	if (!isdigit((unsigned char)*text) || text[length] == '\0' ||
+	    is_in_name(start, text))
 		return 0;
 	return text[length] != ' ' ? length :
 	    length + 1 + strcspn(text + length + 1, " ,;:)");
@@ -56,9 +67,11 @@ figure_length(const char *text)
 bool
 wording_is_same(const char *one, const char *other)
 {
+	const char *one_start = one, *other_start = other;
+
 	do {
-		one += figure_length(one);
-		other += figure_length(other);
+		one += figure_length(one_start, one);
+		other += figure_length(other_start, other);
 	} while (*one++ == *other++ && one[-1] != '\0');
 	return one[-1] == other[-1];
 }

@@ -439,6 +439,9 @@ silence_of_a_node_is_counted_until_now(void)
 		CU_ASSERT_TRUE(wording_is_same(text, cases[i].stored));
 	}
 	CU_ASSERT_FALSE(wording_is_same(cases[0].stored, cases[1].stored));
+	CU_ASSERT_FALSE(wording_is_same("qwen3:8b hangs", "qwen3:32b hangs"));
+	CU_ASSERT_FALSE(wording_is_same("n1 hangs", "n2 fails"));
+	CU_ASSERT_TRUE(wording_is_same("n1: 1h5m idle", "n1: 2h10m idle"));
 }
 
 static void
