@@ -253,6 +253,10 @@ fill_entries(struct backends *backends, struct backends *previous)
 				set_hosted(entry);
 		}
 		read_key(backends, config, i);
+		/* A new command may never be queried, so forget the owner. */
+		if (listed->command[0] != '\0' && (!entry->has_command ||
+		    (entry->has_container && listed->container[0] == '\0')))
+			entry->owner = (struct owner_watch){ .pid = 0 };
 		entry->has_container = listed->container[0] != '\0';
 		entry->has_command = listed->command[0] != '\0';
 		entry->owner.observed = 0;
