@@ -149,7 +149,51 @@ late_hold_keeps_backend_awake(void)
 	config_free(config);
 }
 
+static struct config *
+load_backend(const char *setting)
+{
+	struct config_errors errors = { 0 };
+	struct config *config;
+	char yaml[200];
+
+	snprintf(yaml, sizeof(yaml), "{backends: [{name: a, kind: ollama, "
+	    "url: 'http://127.0.0.1:1', %s}]}", setting);
+	CU_ASSERT_EQUAL_FATAL(config_load_text(&config, "test", yaml,
+	    strlen(yaml), &errors), 0);
+	return config;
+}
+
+static void
+reload_forgets_container(void)
+{
+	static struct router_reader router;
+	struct backends_requests requests = { .router = &router };
+	struct config *before = load_backend("container: box");
+	struct config *after = load_backend("command: server");
+	struct backends backends;
+	uv_loop_t loop;
+
+	CU_ASSERT_EQUAL_FATAL(uv_loop_init(&loop), 0);
+	CU_ASSERT_EQUAL_FATAL(backends_start(&backends, &loop, before), 0);
+	backends.entries[0].owner = (struct owner_watch){ .is_container = true,
+		.store = "/volume" };
+	backends_pace(&backends, before);
+	backends_update(&backends, &requests, NULL);
+	CU_ASSERT_STRING_EQUAL(backends.statuses[0].store, "/volume");
+	backends_pace(&backends, after);
+	backends_update(&backends, &requests, NULL);
+	CU_ASSERT_PTR_NOT_EQUAL(backends.statuses[0].store,
+	    backends.entries[0].owner.store);
+	/* Stop before the loop runs, so that no probe is sent. */
+	backends_stop(&backends);
+	uv_run(&loop, UV_RUN_DEFAULT);
+	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
+	config_free(before);
+	config_free(after);
+}
+
 static const struct suite_test tests[] = {
+	{ "a reload forgets a container", reload_forgets_container },
 	{ "a late hold keeps a backend awake", late_hold_keeps_backend_awake },
 	{ "a starting server is not reported as down",
 	    starting_server_not_reported_down },
