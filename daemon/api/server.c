@@ -266,16 +266,23 @@ int
 api_listen(struct api *api, const struct api_remote *remote,
     char detail[TLS_DETAIL_BYTES])
 {
-	int error = api_certificate(api, remote, detail);
+	SSL_CTX *previous = api->tls;
+	int error;
 
-	if (error != 0)
-		return error;
-	error = listener_move(&api->remote, api->loop, remote->listen,
-	    on_connection, api);
-	if (error != 0)
+	api->tls = NULL;
+	error = api_certificate(api, remote, detail);
+	if (error == 0 && (error = listener_move(&api->remote, api->loop,
+	    remote->listen, on_connection, api)) != 0)
 		snprintf(detail, TLS_DETAIL_BYTES, "api.listen: %.100s: %s",
 		    remote->listen, strerror(-error));
-	return error;
+	if (error != 0) {
+		/* The previous listener stays, and keeps its certificate. */
+		SSL_CTX_free(api->tls);
+		api->tls = previous;
+		return error;
+	}
+	SSL_CTX_free(previous);
+	return 0;
 }
 
 /* Existing connections keep the certificate that they were established with. */

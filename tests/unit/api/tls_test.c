@@ -390,7 +390,7 @@ listener_moves_to_another_address(void)
 static void
 listener_stays_if_new_address_fails(void)
 {
-	char detail[TLS_DETAIL_BYTES] = "", listen[32];
+	char detail[TLS_DETAIL_BYTES] = "", listen[32], path[96];
 	struct api_remote remote = { .listen = listen, .certificate = "",
 		.key = "", .names = "one" };
 	struct fixture fixture, other;
@@ -401,12 +401,14 @@ listener_stays_if_new_address_fails(void)
 	taken = tls_listen(&other);
 	fixture_open(&fixture, NULL);
 	port = tls_listen(&fixture);
-	remote.directory = fixture.directory;
+	/* The certificate of the refused settings must not be used either. */
+	remote.directory = other.directory;
 	snprintf(listen, sizeof(listen), "127.0.0.1:%d", taken);
 	CU_ASSERT_EQUAL(api_listen(fixture.api, &remote, detail),
 	    -EADDRINUSE);
 	CU_ASSERT_PTR_NOT_NULL(strstr(detail, listen));
-	tls_open(&client, port, NULL);
+	ca_of(&fixture, path);
+	tls_open(&client, port, path);
 	AWAIT(&fixture.loop, tls_ready(&client));
 	tls_close(&client);
 	tls_forget(&fixture);
