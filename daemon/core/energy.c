@@ -24,6 +24,9 @@ add_energy(struct energy *energy, const char *key, const char *model,
 	size_t length = model_name_key(&model, shortened);
 	json_int_t millijoules = llround(joules * 1000);
 	int64_t day = utc_day(energy->previous.to_ns);
+	/* Like a router's record, so that both are added to the same row. */
+	bool keyed = table_image_row(CORE_TABLE(energy->core, KEY),
+	    key) != NULL;
 
 	if (energy->records == NULL) {
 		energy->records = json_object();
@@ -33,8 +36,8 @@ add_energy(struct energy *energy, const char *key, const char *model,
 	millijoules += json_get_integer(json_object_get(energy->records, id),
 	    "energy_mj");
 	json_object_set_new(energy->records, id, json_pack(
-	    "{s:I, s:s, s:s%, s:I}", "day", (json_int_t)day, "key", key,
-	    "model", model, length, "energy_mj", millijoules));
+	    "{s:I, s:s, s:b, s:s%, s:I}", "day", (json_int_t)day, "key", key,
+	    "keyed", keyed, "model", model, length, "energy_mj", millijoules));
 	energy->due_ns = MIN(energy->due_ns,
 	    energy->previous.to_ns + delay_s * NS_PER_S);
 }

@@ -21,10 +21,12 @@ static json_t *report;
 static struct sample sample;
 static struct gpu_reader gpus;
 static struct router_reader router;
+static struct table_image published[DROVER_TABLES];
 static const struct core_services services = { .name = "n1", .config = &config,
 	.options = &(struct child_options){ .state_directory = directory },
 	.backends = &(struct backends){ .statuses = backends, .published = 2 },
-	.sample = &sample, .gpus = &gpus, .router = &router };
+	.sample = &sample, .gpus = &gpus, .router = &router,
+	.published = published };
 static struct energy energy;
 
 static void
@@ -155,12 +157,48 @@ recent_requests_replace_lost_ones(void)
 	json_decref(report);
 }
 
+/* A key may have 200 models, so these fit only if each needs a single row. */
+static void
+energy_shares_rows_with_requests(void)
+{
+	struct table_image *keys = &published[DROVER_TABLE_KEY];
+	json_t *records = json_array();
+	struct drover_request_row *row;
+	char file[160];
+
+	begin();
+	table_image_init(keys, DROVER_TABLE_KEY,
+	    &segment_core_schema.tables[DROVER_TABLE_KEY]);
+	CU_ASSERT_EQUAL(table_image_name(keys, "ann",
+	    &(struct drover_key_row){ .name = "ann" }), 0);
+	for (int i = 0; i < 150; i++) {
+		row = add_request("ann", 0, 4);
+		snprintf(row->model, sizeof(row->model), "m%d", i);
+		json_array_append_new(records, json_pack(
+		    "{s:I, s:s, s:b, s:s, s:i}", "day",
+		    (json_int_t)utc_day(sample.wall_ns), "key", "ann",
+		    "keyed", true, "model", row->model, "requests", 1));
+	}
+	snprintf(file, sizeof(file), "%s/0.json", path);
+	CU_ASSERT_EQUAL(json_dump_file(records, file, 0), 0);
+	for (int64_t second = 1; second <= 4; second++)
+		sample_at(second);
+	make_report(0);
+	CU_ASSERT_EQUAL(json_array_size(report), 150);
+	expect(149, "ann", "estimated_wh", 0.027);
+	json_decref(report);
+	json_decref(records);
+	table_image_free(keys);
+}
+
 static const struct suite_test tests[] = {
 	{ "energy is divided by running time", energy_follows_running_time },
 	{ "a suspend or a step of the clock adds no energy",
 	    gaps_add_no_energy },
 	{ "recent requests stand in for those that are no longer listed",
 	    recent_requests_replace_lost_ones },
+	{ "an API key's energy is added to the rows of its requests",
+	    energy_shares_rows_with_requests },
 };
 
 SUITE_MAIN("energy", tests)
