@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "core/faults/spawn.h"
 #include "effector/hook.h"
@@ -49,19 +50,28 @@ find_check(struct checks *checks, const char *device)
 	return NULL;
 }
 
+/* Ignore a README, but report a script that lacks its execute bit. */
+static bool
+may_be_script(const char *path)
+{
+	struct stat status;
+	char start[3];
+
+	return stat(path, &status) == 0 && S_ISREG(status.st_mode) &&
+	    (file_read_text(path, O_NONBLOCK, start, sizeof(start)) ==
+	    -EACCES || strcmp(start, "#!") == 0);
+}
+
 static void
 start_check(struct checks *checks, const char *name)
 {
 	const struct core_services *core = checks->core;
-	char path[PATH_MAX], device[TARGET_BYTES], why[257] = "", start[3];
+	char path[PATH_MAX], device[TARGET_BYTES], why[257] = "";
 	int error = hook_find(core->config->checks.directory, name, false, path,
 	    sizeof(path), why);
 	struct check *check;
 
-	/* Ignore a README, but report a script that lacks its execute bit. */
-	if (error == -ENOEXEC && file_read_text(path,
-	    O_NONBLOCK, start, sizeof(start)) != -EACCES &&
-	    strcmp(start, "#!") != 0)
+	if (error == -ENOEXEC && !may_be_script(path))
 		return;
 	snprintf(device, sizeof(device), "check/%.58s", name);
 	if ((check = find_check(checks, device)) == NULL &&

@@ -37,6 +37,7 @@ done
 echo 'Site checks' >"$checks/README"
 printf '#!/bin/sh\r\nexit 0\r\n' | install /dev/stdin "$checks/crlf"
 mkdir "$checks/lib"
+mkdir -m 0 "$checks/lib-closed"
 ln -s gone "$checks/dangling"
 if have_root; then
 	check foreign "touch $work/ran"
