@@ -109,6 +109,8 @@ dial_in(struct link_peer *peer, uint64_t wait_ms)
 void
 dialer_lost(struct link_peer *peer)
 {
+	/* Start over with the likeliest address, rather than with the seeds. */
+	peer->next = 0;
 	dial_in(peer, random_below(peer->hurried ? HURRY_MS :
 	    peer->links->common.heartbeat_ms));
 	peer->hurried = false;

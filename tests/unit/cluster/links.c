@@ -464,6 +464,25 @@ known_address_is_dialed_between_seeds(void)
 	two_close(&two);
 }
 
+/* The seeds usually lead to other nodes, or to machines that are off. */
+static void
+lost_link_is_redialed_before_seeds(void)
+{
+	const char *addresses[2];
+	struct two two;
+
+	two_open(&two);
+	addresses[0] = two.a.address;
+	addresses[1] = "127.0.0.1:0";
+	CU_ASSERT_EQUAL_FATAL(links_want(two.b.links, "a", addresses, 2), 0);
+	AWAIT(&two.loop, two.a.ups == 1 && two.b.ups == 1);
+	links_drop(two.a.links, "b", "test");
+	AWAIT(&two.loop, two.b.ups == 2);
+	/* The first attempt has succeeded. */
+	CU_ASSERT_EQUAL(peer_find(two.b.links, "a")->next, 1);
+	two_close(&two);
+}
+
 static const struct suite_test tests[] = {
 	{ "one link carries both directions",
 	    one_link_carries_both_directions },
@@ -486,6 +505,8 @@ static const struct suite_test tests[] = {
 	{ "the last seed is dialed", last_seed_is_dialed },
 	{ "the known address is dialed between the seeds",
 	    known_address_is_dialed_between_seeds },
+	{ "a lost link is redialed before the seeds",
+	    lost_link_is_redialed_before_seeds },
 	{ "links work over IPv6", links_work_over_ipv6 },
 	{ "renewed certificates interrupt nothing",
 	    renewed_certificates_interrupt_nothing },
