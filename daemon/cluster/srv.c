@@ -14,8 +14,6 @@
 
 #include "cluster/address.h"
 
-/* Large enough for any realistic response, even over TCP. */
-#define ANSWER_BYTES	16384
 /* Size of the priority, weight and port, which precede the target name. */
 #define HEAD_BYTES	6
 
@@ -88,7 +86,7 @@ static int
 send_query(struct __res_state *state, const char *name,
     struct srv_target targets[SRV_TARGETS_MAX], const char **why)
 {
-	unsigned char response[ANSWER_BYTES];
+	unsigned char response[NS_MAXMSG];
 	int length, count;
 
 	length = res_nquery(state, name, ns_c_in, ns_t_srv, response,

@@ -83,7 +83,8 @@ name_server_answer(const unsigned char *query, size_t length,
 static void *
 serve(void *context)
 {
-	unsigned char query[512], answer[4096];
+	/* Over loopback, one datagram holds what would otherwise need TCP. */
+	unsigned char query[512], answer[32768];
 	struct sockaddr_in from;
 	socklen_t size = sizeof(from);
 	ssize_t length;
