@@ -66,6 +66,24 @@ long_srv_response_keeps_preferred_records(void)
 	CU_ASSERT_STRING_EQUAL(targets[SRV_TARGETS_MAX - 1].host.name, "spare");
 }
 
+/* A headless service in Kubernetes has a record for each of its pods. */
+static void
+srv_response_of_large_cluster_is_read(void)
+{
+	struct name_server_record pods[256];
+	struct srv_target targets[SRV_TARGETS_MAX];
+	struct sockaddr_in address;
+	const char *why;
+
+	for (size_t i = 0; i < sizeof(pods) / sizeof(pods[0]); i++)
+		pods[i] = (struct name_server_record){ 0, 1, 7433,
+		    "10-244-100-100.drover-peers.inference.svc.cluster.local" };
+	name_server_start(&address, pods, sizeof(pods) / sizeof(pods[0]));
+	CU_ASSERT_EQUAL(srv_ask(SERVICE, &address, targets, &why),
+	    SRV_TARGETS_MAX);
+	name_server_stop();
+}
+
 static void
 damaged_dns_response_yields_no_target(void)
 {
@@ -474,6 +492,8 @@ static const struct suite_test tests[] = {
 	    srv_records_are_sorted_by_preference },
 	{ "a long SRV response keeps the preferred records",
 	    long_srv_response_keeps_preferred_records },
+	{ "the SRV response of a large cluster is read",
+	    srv_response_of_large_cluster_is_read },
 	{ "a damaged DNS response yields no target",
 	    damaged_dns_response_yields_no_target },
 	{ "every form of seed is resolved", every_form_of_seed_resolved },
