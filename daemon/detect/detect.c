@@ -378,14 +378,16 @@ detect_step_latch(const struct detect *detect, struct latch *latch,
 
 /*
  * Return the confidence in a finding.  It is 80 % at the limit, and rises to
- * 99 % when the value is past the limit by the width of the hysteresis.
+ * 99 % when the value is past the limit by the width of the hysteresis.  It
+ * stays at 80 % while a recovering value is within the limit.
  */
 static int32_t
 threshold_confidence(const struct threshold_rule *rule, double value)
 {
 	double raise = (double)rule->limit.raise_milli / 1000;
 	double width = fabs(raise - (double)rule->limit.clear_milli / 1000);
-	double past = fabs(value - raise);
+	double past = fmax(rule->limit.comparison == COMPARISON_BELOW ?
+	    raise - value : value - raise, 0);
 
 	if (rule->limit.comparison == COMPARISON_RISES ||
 	    rule->limit.comparison == COMPARISON_BITS)

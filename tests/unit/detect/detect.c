@@ -68,6 +68,30 @@ a_full_disk_is_reported_with_all_details(void)
 }
 
 static void
+recovery_does_not_raise_the_confidence(void)
+{
+	/* The limit is 95 %, and the finding clears at 92.5 %. */
+	static const double shares[] = { 97.5, 95, 93, 50 };
+	struct detect *detect = begin(DROVER_METRIC_SCOPE_DEVICE,
+	    DROVER_DEVICE_KIND_FILESYSTEM);
+
+	values[DETECT_DEVICE_used_share] = 96;
+	for (int64_t at_ms = 0; at_ms <= 10000; at_ms += 1000)
+		row(detect, at_ms, NAN);
+	for (int i = 0; i < 4; i++) {
+		values[DETECT_DEVICE_used_share] = shares[i];
+		row(detect, 11000 + 1000 * i, NAN);
+		found.count = 0;
+		detect_standing(detect, &sink);
+		CU_ASSERT_EQUAL(found_count(&found, FINDING_STANDS,
+		    FAULT_DISK_FULL), 1);
+		CU_ASSERT_EQUAL(found.list[0].confidence_ppm,
+		    i == 0 ? 990000 : 800000);
+	}
+	detect_free(detect);
+}
+
+static void
 two_detectors_of_one_class_are_counted(void)
 {
 	struct detect *detect = begin(DROVER_METRIC_SCOPE_DEVICE,
@@ -629,6 +653,7 @@ static const struct suite_test tests[] = {
 	    stopped_process_reported_with_remedy },
 #define TEST(name)	{ #name, name }
 	TEST(a_full_disk_is_reported_with_all_details),
+	TEST(recovery_does_not_raise_the_confidence),
 	TEST(two_detectors_of_one_class_are_counted),
 	TEST(low_free_bytes_count_only_on_a_nearly_full_disk),
 	TEST(a_filling_disk_is_predicted_and_then_reached),
