@@ -405,9 +405,14 @@ get_state(const struct summary *summary, const json_t *row)
 	/* The last report of an unreachable node is out of date. */
 	if (is_absent(summary, row))
 		return "on unreachable nodes";
-	if (is_one_of(row, "state", "up drain") &&
-	    is_one_of(row, "drain", "draining drained late waiting"))
-		return "drained";
+	if (is_one_of(row, "state", "up drain")) {
+		if (is_one_of(row, "drain", "drained"))
+			return "drained";
+		if (is_one_of(row, "drain", "draining late"))
+			return "draining";
+		if (is_one_of(row, "drain", "waiting"))
+			return "to be drained";
+	}
 	if (is_one_of(row, "state", "up absent"))
 		return NULL;
 	return json_get_text(row, "state");
@@ -428,7 +433,9 @@ print_totals(const struct summary *summary, const char *table,
 		state = get_state(summary, row);
 		node = json_get_text(row, "node");
 		total += !is_one_of(row, "state", "absent");
-		up += state == NULL && is_one_of(row, "state", "up");
+		/* A node serves requests until its drain starts. */
+		up += is_one_of(row, "state", "up") &&
+		    (state == NULL || is_one_of(row, "drain", "waiting"));
 		snprintf(name, sizeof(name), "%.64s%s%.64s", node,
 		    node[0] != '\0' ? "/" : "", json_get_text(row, "name"));
 		if (state != NULL && !is_one_of(row, "state", "absent"))

@@ -123,7 +123,34 @@ missing_leader_is_reported_first(void)
 	json_decref(response);
 }
 
+static void
+unfinished_drains_are_not_called_drained(void)
+{
+	static const char *const drains[] = { "drained", "draining", "late",
+	    "waiting", "waiting" };
+	json_t *response = make_cluster(6, 0);
+	json_t *nodes = json_object_get(json_object_get(response, "tables"),
+	    "node");
+	char *text;
+
+	for (size_t i = 0; i < 5; i++) {
+		json_object_set_new(json_array_get(nodes, i), "drain",
+		    json_string(drains[i]));
+		json_object_set_new(json_array_get(nodes, i), "state",
+		    json_string(i < 3 ? "drain" : "up"));
+	}
+	text = summarize(response, false);
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "nodes     3 of 6 up\n"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, " 1 drained: n1\n"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, " 2 draining: n2, n3\n"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, " 2 to be drained: n4, n5\n"));
+	free(text);
+	json_decref(response);
+}
+
 static const struct suite_test tests[] = {
+	{ "unfinished drains are not called drained",
+	    unfinished_drains_are_not_called_drained },
 	{ "forty nodes fit on a screen", forty_nodes_fit_on_a_screen },
 	{ "a healthy single node keeps its tables",
 	    healthy_single_node_keeps_its_tables },
