@@ -272,6 +272,14 @@ list_moved(FILE *stream, const json_t *rows)
 	list_rows(stream, &columns_moved, rows, "no models are affected");
 }
 
+/* Return true if the new value already ends with the words of the note. */
+static bool
+includes_note(const char *new, const char *note)
+{
+	return str_has_suffix(new, note) && (strlen(new) == strlen(note) ||
+	    new[strlen(new) - strlen(note) - 1] == ' ');
+}
+
 void
 list_act(FILE *stream, const json_t *row)
 {
@@ -293,7 +301,7 @@ list_act(FILE *stream, const json_t *row)
 	if (reply >= 2000)
 		fprintf(stream, "  refused: %" JSON_INTEGER_FORMAT " %s%s%s",
 		    reply, reply_text(reply), *note != '\0' ? ": " : "", note);
-	else if (!str_has_suffix(new, note))
+	else if (note[0] != '\0' && !includes_note(new, note))
 		fprintf(stream, "  '%s'", note);
 	fputc('\n', stream);
 }

@@ -242,6 +242,8 @@ command_prints_reason_once(void)
 	    "\"new\":\"\",\"note\":\"done\"}"),
 	    "9 2026-11-26T19:02:28Z  ann hold.release hold/7  refused: 4022"
 	    " there is no such hold: done\n");
+	CU_ASSERT_PTR_NOT_NULL(strstr(printed(NULL, "{\"reply\":1000,"
+	    "\"new\":\"llama3:latest\",\"note\":\"test\"}"), "  'test'\n"));
 }
 
 static void
