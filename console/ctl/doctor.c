@@ -380,6 +380,8 @@ static void
 check_clocks(struct doctor *doctor)
 {
 	double offset, now_ns = (double)clock_ns(CLOCK_REALTIME);
+	double behind_s = CLOCK_BEHIND_S +
+	    (double)doctor->config->collect.interval_ms / 1000;
 	json_t *row, *later = NULL;
 	size_t i;
 
@@ -387,7 +389,7 @@ check_clocks(struct doctor *doctor)
 		offset = (json_get_number(row, "sampled") - now_ns) / NS_PER_S;
 		if (!is_live_peer(row) ||
 		    !(json_get_number(row, "sampled") > 0) ||
-		    (offset <= CLOCK_AHEAD_S && offset >= -CLOCK_BEHIND_S))
+		    (offset <= CLOCK_AHEAD_S && offset >= -behind_s))
 			continue;
 		if (offset < 0 && later == NULL)
 			later = read_nodes_later(doctor);

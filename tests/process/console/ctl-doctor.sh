@@ -80,6 +80,23 @@ says '^warning: notify: this node cannot send alerts'
     fail 'a valid certificate or an open port was reported'
 rm -r "$state"
 
+# With a long sampling interval, an old sample does not mean a slow clock.
+mkdir -p "$work/canned/api/v1"
+nodes=$(jq -cn '{nodes: [{name: "n2", state: "up",
+    sampled: ((now - 31) * 1e9)}]}')
+for target in version config nodes; do
+	printf 'HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s' "${#nodes}" \
+	    "$nodes" >"$work/canned/api/v1/$target"
+done
+start canned "$DROVER_BUILD/tests/answer-server" "$work/canned/core.sock" \
+    "$work/canned"
+await 30 'the canned responses' grep -q '^ready' "$work/canned.log"
+configure 'collect: {interval: 1m}'
+"$bin/droverctl" -d "$work/canned" doctor --state-directory "$state" \
+    --file "$conf" >"$work/doctor.log" 2>&1 || :
+says '^warning: notify: this node cannot send alerts'
+! grep -w n2 "$work/doctor.log" || fail 'a timely sample was reported'
+
 # With a daemon, warnings alone do not fail.
 echo sesame-key >"$work/key"
 running=("router: {listen: \"127.0.0.1:$port\"}" 'backends:' '  - name: one'
