@@ -125,13 +125,16 @@ complete_verb(struct candidates *candidates, int count, char *const *words)
 static const char *
 find_directory(const struct completed_program *program, int count, char **words)
 {
-	for (int i = 1; i + 1 < count; i++) {
+	for (int i = 1; i < count; i++) {
 		const struct verb_option_row *option = find_option(program,
 		    words[i]);
 
-		if (option != NULL && strcmp(option->name, "directory") == 0)
-			return strchr(words[i], '=') != NULL ?
-			    strchr(words[i], '=') + 1 : words[i + 1];
+		if (option == NULL || strcmp(option->name, "directory") != 0)
+			continue;
+		if (strchr(words[i], '=') != NULL)
+			return strchr(words[i], '=') + 1;
+		if (i + 1 < count)
+			return words[i + 1];
 	}
 	return NULL;
 }

@@ -58,6 +58,7 @@ offers 'P49 release' droverctl plan ''
 offers '49' droverctl approve 4
 offers 'n1 n2' drovergraph -n ''
 offers '' drovergraph -d "$work" -n ''
+offers '' drovergraph --directory="$work" --node=
 
 # expands TYPED RESULT: press Tab, and have the shell print the last word.
 expands() {
