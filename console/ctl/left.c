@@ -31,7 +31,7 @@ is_from(const char *user, const struct verb_call *call)
 	int i;
 
 	for (i = 0; node != NULL && i < call->count; i++)
-		if (strcmp(node + 1, call->arguments[i]) == 0)
+		if (perform_names(call->arguments[i], node + 1, NULL))
 			return true;
 	return false;
 }

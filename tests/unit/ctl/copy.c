@@ -355,6 +355,53 @@ restart_is_not_mistaken_for_undrain(void)
 	CU_ASSERT_EQUAL(wait_for_drain(undrained), CTL_EXIT_REFUSED);
 }
 
+static int capture_ends[2], capture_saved;
+
+/* Collect what is written to a descriptor, until capture_end(). */
+static void
+capture_begin(int fd)
+{
+	fflush(NULL);
+	capture_saved = dup(fd);
+	CU_ASSERT_FATAL(capture_saved != -1 && pipe(capture_ends) == 0);
+	dup2(capture_ends[1], fd);
+	close(capture_ends[1]);
+}
+
+static const char *
+capture_end(int fd)
+{
+	static char text[512];
+	ssize_t length;
+
+	fflush(NULL);
+	dup2(capture_saved, fd);
+	close(capture_saved);
+	length = read(capture_ends[0], text, sizeof(text) - 1);
+	close(capture_ends[0]);
+	text[length > 0 ? length : 0] = '\0';
+	return text;
+}
+
+static void
+removal_lists_credentials_for_any_spelling(void)
+{
+	char *names[] = { "n4", "N4", "node/n4" };
+	struct ctl_options options = { .call.count = 1 };
+	struct session session = { .quiet = false };
+
+	look_reply = "{\"keys\":[{\"name\":\"shop\",\"who\":\"root@n4\"}]}";
+	looks = 0;
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+		options.call.arguments = &names[i];
+		capture_begin(STDERR_FILENO);
+		left_report(&session, &options);
+		CU_ASSERT_PTR_NOT_NULL(strstr(capture_end(STDERR_FILENO),
+		    "key revoke shop"));
+	}
+	look_reply = NULL;
+}
+
 static const struct suite_test tests[] = {
 	{ "each node keeps its own request ID",
 	    each_node_keeps_own_request_id },
@@ -368,6 +415,8 @@ static const struct suite_test tests[] = {
 	    failure_is_remembered_across_outage },
 	{ "a restart is not mistaken for an undrain",
 	    restart_is_not_mistaken_for_undrain },
+	{ "a removal lists credentials for any spelling",
+	    removal_lists_credentials_for_any_spelling },
 };
 
 SUITE_MAIN("ctl-copy", tests)
