@@ -20,6 +20,8 @@ await_droverd(struct session *session, const struct ctl_options *options,
 	session->quiet = false;
 	if (status == 0)
 		fputs("droverctl: reconnected to droverd\n", stderr);
+	else if (session->client.diagnostic[0] != '\0')
+		fprintf(stderr, "droverctl: %s\n", session->client.diagnostic);
 	return status;
 }
 

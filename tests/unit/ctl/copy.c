@@ -37,6 +37,13 @@ nanosleep(const struct timespec *requested_time, struct timespec *remaining)
 	return 0;
 }
 
+unsigned int
+sleep(unsigned int seconds)
+{
+	(void)seconds;
+	return 0;
+}
+
 /* If set, an operator types the model's name and agrees to everything. */
 static bool attended;
 static unsigned int names_typed;
@@ -402,6 +409,35 @@ removal_lists_credentials_for_any_spelling(void)
 	look_reply = NULL;
 }
 
+/* droverd stops, and returns with a certificate that is not trusted. */
+static int
+fail_page(struct session *session, const struct ctl_options *options,
+    void *place, bool waiting, size_t *count)
+{
+	(void)options;
+	(void)place;
+	*count = 0;
+	if (waiting)
+		return CTL_EXIT_UNAVAILABLE;
+	snprintf(session->client.diagnostic,
+	    sizeof(session->client.diagnostic), "bad certificate");
+	return CTL_EXIT_UNTRUSTED;
+}
+
+static void
+failed_reconnection_is_explained(void)
+{
+	struct ctl_options options = { .json = false };
+	struct session session = { .quiet = false };
+	int status;
+
+	capture_begin(STDERR_FILENO);
+	status = follow(&session, &options, fail_page, NULL);
+	CU_ASSERT_PTR_NOT_NULL(strstr(capture_end(STDERR_FILENO),
+	    "bad certificate"));
+	CU_ASSERT_EQUAL(status, CTL_EXIT_UNTRUSTED);
+}
+
 static const struct suite_test tests[] = {
 	{ "each node keeps its own request ID",
 	    each_node_keeps_own_request_id },
@@ -417,6 +453,8 @@ static const struct suite_test tests[] = {
 	    restart_is_not_mistaken_for_undrain },
 	{ "a removal lists credentials for any spelling",
 	    removal_lists_credentials_for_any_spelling },
+	{ "a failed reconnection is explained",
+	    failed_reconnection_is_explained },
 };
 
 SUITE_MAIN("ctl-copy", tests)
