@@ -486,6 +486,8 @@ confirm_plan(struct verb_action *action, json_t *document)
 	bool retries = strcmp(state, "failed") == 0 ||
 	    strcmp(state, "rolled-back") == 0;
 
+	if (hash == NULL && action->options.json)
+		act_print_json(json_incref(document));
 	if (hash == NULL)
 		return report_refusal(action, document);
 	str_copy(action->hash, sizeof(action->hash), hash);

@@ -438,6 +438,23 @@ failed_reconnection_is_explained(void)
 	CU_ASSERT_EQUAL(status, CTL_EXIT_UNTRUSTED);
 }
 
+static void
+unknown_plan_is_refused_in_json(void)
+{
+	char *id = "999";
+	struct ctl_options options = { .json = true, .call = {
+		.verb = &verbs[VERB_APPROVE], .arguments = &id, .count = 1 } };
+	struct session session = { .quiet = false };
+	int status;
+
+	first_reply = "{\"reply\":{\"number\":4021}}";
+	capture_begin(STDOUT_FILENO);
+	status = perform_verb(&session, &options);
+	CU_ASSERT_PTR_NOT_NULL(strstr(capture_end(STDOUT_FILENO),
+	    "{\"reply\":{\"number\":4021}}\n"));
+	CU_ASSERT_EQUAL(status, CTL_EXIT_WRONG);
+}
+
 static const struct suite_test tests[] = {
 	{ "each node keeps its own request ID",
 	    each_node_keeps_own_request_id },
@@ -455,6 +472,8 @@ static const struct suite_test tests[] = {
 	    removal_lists_credentials_for_any_spelling },
 	{ "a failed reconnection is explained",
 	    failed_reconnection_is_explained },
+	{ "an unknown plan is refused in JSON",
+	    unknown_plan_is_refused_in_json },
 };
 
 SUITE_MAIN("ctl-copy", tests)
