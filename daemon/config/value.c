@@ -184,6 +184,21 @@ is_loopback(const char *host)
 	    "127.") || strcmp(host, "::1") == 0;
 }
 
+/* Check whether a connection to "host" reaches a socket bound to "own". */
+static bool
+reaches_listener(const char *host, const char *own)
+{
+	/* Linux connects to the loopback address instead of the wildcard. */
+	if (strcmp(host, "0.0.0.0") == 0)
+		host = "127.0.0.1";
+	if (strcasecmp(own, host) == 0)
+		return true;
+	if (strcmp(own, "0.0.0.0") == 0 || strcmp(own, "::") == 0)
+		return is_loopback(host);
+	return strcasecmp(host, "localhost") == 0 &&
+	    (strcmp(own, "127.0.0.1") == 0 || strcmp(own, "::1") == 0);
+}
+
 bool
 config_is_own_router(const struct config *config, const char *url)
 {
@@ -200,9 +215,7 @@ config_is_own_router(const struct config *config, const char *url)
 		return false;
 	host_of(listen, own);
 	host_of(authority, host);
-	return strcasecmp(own, host) == 0 || (is_loopback(host) &&
-	    (is_loopback(own) || strcmp(own, "0.0.0.0") == 0 ||
-	    strcmp(own, "::") == 0));
+	return reaches_listener(host, own);
 }
 
 bool

@@ -503,6 +503,17 @@ router_cannot_be_own_backend(void)
 	    "test:3:20: backends[0].url: \"http://localhost:11434\" is where "
 	    "drover's own router listens; allowed: another port, or another "
 	    "router.listen\n");
+	expect_warning("router: {listen: \"127.0.0.1:11434\"}\n"
+	    "backends:\n"
+	    "  - {name: o, url: \"http://0.0.0.0:11434\"}\n"
+	    "  - {name: p, url: \"http://127.0.0.2:11434\"}\n"
+	    "  - {name: q, url: \"http://[::1]:11434\"}\n",
+	    "test:3:20: backends[0].url: \"http://0.0.0.0:11434\" is where "
+	    "drover's own router listens; allowed: another port, or another "
+	    "router.listen\n");
+	expect_of("router: {listen: \"127.0.0.2:11434\"}\n"
+	    "backends: [{name: o, url: \"http://localhost:11434\"}]\n", true,
+	    "");
 	expect_warning("router: {listen: \"[::]:443\"}\n"
 	    "backends:\n"
 	    "  - {name: o, url: \"https://[::1]/v1\"}\n"
