@@ -448,6 +448,11 @@ value_read(const struct config_parameter *parameter, const char *text,
 	char **secret = (char **)field + 1, *shown;
 	int error;
 
+	if (parameter->type == CONFIG_ENDPOINT && end != NULL) {
+		str_copy(message, VALUE_MESSAGE_BYTES,
+		    "the URL must not contain credentials or \"@\"");
+		return -EINVAL;
+	}
 	if (parameter->type != CONFIG_URL || end == NULL)
 		return read_value(parameter, text, length, field, message);
 	user = memmem(text, (size_t)(end - text), "://", 3);

@@ -375,10 +375,6 @@ collector_must_be_http_url(void)
 		{ "http://h:0", "needs a port from 1 to 65535" },
 		{ "http://h:1a", "has something other than a port after its "
 		    "host" },
-		{ "https://u:p@h", "has something other than a port after its "
-		    "host" },
-		{ "https://u@h", "contains more than a host, a port and a "
-		    "path" },
 		{ "https://h/?a=b",
 		    "contains more than a host, a port and a path" },
 	}, sound[] = {
@@ -402,6 +398,10 @@ collector_must_be_http_url(void)
 		    sound[i].endpoint);
 		expect(text, "");
 	}
+	expect("telemetry: {endpoint: \"https://u:p@h\"}\n", "test:1:23: "
+	    "telemetry.endpoint: the URL must not contain credentials or "
+	    "\"@\"; allowed: http[s]://HOST[:PORT][/PATH], at most 255 "
+	    "bytes\n");
 }
 
 static void
