@@ -10,6 +10,7 @@
 #include "config/backend_kind.h"
 
 #define BETWEEN_WORDS	" \t'\""
+#define LLAMA_PROGRAM	"llama-server"
 /* Larger than any slot or token count that a server accepts. */
 #define NUMBER_MAX	100000000
 
@@ -173,11 +174,34 @@ find_value(const char *command, const char *name)
 	return found == NULL ? NULL : found + strspn(found, BETWEEN_WORDS "=");
 }
 
+/*
+ * Skip a wrapper such as "taskset -c 4", whose options are not the server's.
+ * A word that follows an option is its value, so it is not the program.
+ */
+static const char *
+skip_wrapper(const char *command)
+{
+	const size_t name = strlen(LLAMA_PROGRAM);
+	bool is_value = false;
+	size_t length;
+
+	for (const char *at = command; *at != '\0'; at += length) {
+		at += strspn(at, BETWEEN_WORDS);
+		length = strcspn(at, BETWEEN_WORDS);
+		if (!is_value && *at != '-' && length >= name &&
+		    str_has_prefix(at + length - name, LLAMA_PROGRAM))
+			return at;
+		is_value = *at == '-';
+	}
+	return command;
+}
+
 static const char *
 find_option_value(const char *command, const char *option, const char *brief)
 {
-	const char *one = find_value(command, option);
-	const char *other = find_value(command, brief);
+	const char *server = skip_wrapper(command);
+	const char *one = find_value(server, option);
+	const char *other = find_value(server, brief);
 
 	return one == NULL || (other != NULL && other > one) ? other : one;
 }

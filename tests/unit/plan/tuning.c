@@ -236,6 +236,12 @@ more_slots_do_not_shrink_context(void)
 	LLAMA("s -c 8192 -np 2", "threads=2", "kv=q8_0",
 	    " --threads 2 --cache-type-k q8_0");
 	LLAMA("s -np 2", "limit=1", "affinity=none", "");
+	LLAMA("taskset -c 4 /opt/llama-server -np 2", "slots=3", "",
+	    " --parallel 3 --kv-unified");
+	LLAMA("ionice -c 2 llama-server -c 8192 -np 2", "slots=3", "",
+	    " --parallel 3 --ctx-size 12288");
+	LLAMA("s -c 8192 -np 2 --alias llama-server", "slots=3", "",
+	    " --parallel 3 --ctx-size 12288");
 }
 
 static void
