@@ -174,6 +174,21 @@ find_value(const char *command, const char *name)
 	return found == NULL ? NULL : found + strspn(found, BETWEEN_WORDS "=");
 }
 
+/* Return the value, possibly empty, of the last "variable=", or NULL. */
+static const char *
+find_assignment(const char *command, const char *variable)
+{
+	size_t length = strlen(variable);
+	const char *at, *found = NULL;
+
+	for (at = command; length > 0 && (at = strstr(at, variable)) != NULL;
+	    at += length)
+		if ((at == command || strchr(BETWEEN_WORDS, at[-1]) != NULL) &&
+		    at[length] == '=')
+			found = at + length + 1;
+	return found == NULL ? NULL : found + (*found == '"' || *found == '\'');
+}
+
 /*
  * Skip a wrapper such as "taskset -c 4", whose options are not the server's.
  * A word that follows an option is its value, so it is not the program.
@@ -213,7 +228,7 @@ read_given(const struct config_backend_entry *backend, enum knob_number knob,
 {
 	const char *at =
 	    backend_traits_configured(backend)->tuned_by_variables ?
-	    find_value(backend->command, knobs[knob].variable) :
+	    find_assignment(backend->command, knobs[knob].variable) :
 	    find_option_value(backend->command, knobs[knob].option,
 	    knobs[knob].brief);
 
@@ -299,7 +314,7 @@ set_variable(char command[KNOB_COMMAND_BYTES], const char *variable,
 	const char *at;
 
 	memcpy(before, command, strlen(command) + 1);
-	at = find_value(before, variable);
+	at = find_assignment(before, variable);
 	command[0] = '\0';
 	if (at == NULL)
 		append(command, "env %s=%s %s", variable, value, before);
@@ -315,7 +330,7 @@ add_flash_attention(const struct knob_values *values,
 {
 	if (knob_compare(KNOB_KV, values->of[KNOB_KV],
 	    knobs[KNOB_KV].default_value) != 0 &&
-	    find_value(command, KNOB_FLASH_VARIABLE) == NULL)
+	    find_assignment(command, KNOB_FLASH_VARIABLE) == NULL)
 		set_variable(command, KNOB_FLASH_VARIABLE, "1");
 }
 

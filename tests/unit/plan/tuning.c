@@ -253,6 +253,15 @@ slots_set_in_ollama_environment(void)
 	    "env OLLAMA_NUM_PARALLEL=8 ollama serve");
 	CU_ASSERT_STRING_EQUAL(command_of(CONFIG_BACKEND_OLLAMA, "o", "kv=f16",
 	    ""), "env OLLAMA_KV_CACHE_TYPE=f16 o");
+	CU_ASSERT_STRING_EQUAL(command_of(CONFIG_BACKEND_OLLAMA,
+	    "env OLLAMA_NUM_PARALLEL= o", "slots=8", ""),
+	    "env OLLAMA_NUM_PARALLEL=8 o");
+	CU_ASSERT_STRING_EQUAL(command_of(CONFIG_BACKEND_OLLAMA,
+	    "env OLLAMA_NUM_PARALLEL='' o", "slots=8", ""),
+	    "env OLLAMA_NUM_PARALLEL='8' o");
+	CU_ASSERT_STRING_EQUAL(command_of(CONFIG_BACKEND_OLLAMA,
+	    "docker run -e OLLAMA_NUM_PARALLEL o", "slots=8", ""),
+	    "env OLLAMA_NUM_PARALLEL=8 docker run -e OLLAMA_NUM_PARALLEL o");
 }
 
 static void
