@@ -5,13 +5,29 @@
 
 #include "lib/str.h"
 
+#define SPACES	" \t\n\v\f\r"
+#define QUOTES	"\"'"
+
+static void
+trim_text(const char **text, size_t *length, const char *unwanted)
+{
+	while (*length > 0 && strchr(unwanted, (*text)[*length - 1]) != NULL)
+		(*length)--;
+	for (; *length > 0 && strchr(unwanted, **text) != NULL; (*length)--)
+		(*text)++;
+}
+
 bool
 store_path_format(char *path, size_t size, const char *models, const char *home)
 {
+	size_t given = models != NULL ? strlen(models) : 0;
 	int length = -1;
 
-	if (models != NULL && models[0] != '\0')
-		length = snprintf(path, size, "%s", models);
+	/* Ollama strips spaces and then quotes from its own variables. */
+	trim_text(&models, &given, SPACES);
+	trim_text(&models, &given, QUOTES);
+	if (given > 0)
+		length = snprintf(path, size, "%.*s", (int)given, models);
 	else if (home != NULL && home[0] != '\0')
 		length = snprintf(path, size, "%s%s.ollama/models", home,
 		    str_has_suffix(home, "/") ? "" : "/");

@@ -479,6 +479,9 @@ store_path_follows_environment(void)
 {
 	HAS_STORE("HOME=/h\0OLLAMA_MODELS=/m", NULL, "/m");
 	HAS_STORE("OLLAMA_MODELS=\0HOME=/h", "/root", "/h/.ollama/models");
+	HAS_STORE("OLLAMA_MODELS=\"/m n\"", NULL, "/m n");
+	HAS_STORE("OLLAMA_MODELS= '/m'\r", NULL, "/m");
+	HAS_STORE("OLLAMA_MODELS=\"\"\0HOME=/h", NULL, "/h/.ollama/models");
 	HAS_STORE("HOME=/", NULL, "/.ollama/models");
 	HAS_STORE("HOMES=/h", "/d", "/d/.ollama/models");
 	HAS_STORE("", NULL, "");
