@@ -19,6 +19,20 @@ is_utf16(const char *bytes, size_t length)
 	    memcmp(bytes, "\xfe\xff", 2) == 0);
 }
 
+/* Remove byte order marks.  Concatenated files have one for each part. */
+static void
+remove_marks(char *text)
+{
+	char *to = text;
+
+	while (*text != '\0')
+		if (*text == MARK[0] && str_has_prefix(text, MARK))
+			text += strlen(MARK);
+		else
+			*to++ = *text++;
+	*to = '\0';
+}
+
 /* Convert UTF-16 to a newly allocated UTF-8 string. Always frees the input. */
 static char *
 convert_utf16(char *bytes, size_t length)
@@ -37,6 +51,8 @@ convert_utf16(char *bytes, size_t length)
 		}
 		iconv_close(converter);
 	}
+	if (text != NULL)
+		remove_marks(text);
 	free(bytes);
 	return text;
 }
@@ -63,8 +79,7 @@ csv_read(FILE *stream)
 	if (is_utf16(text, length))
 		return convert_utf16(text, length);
 	text[length] = '\0';
-	if (str_has_prefix(text, MARK))
-		memmove(text, text + strlen(MARK), length + 1 - strlen(MARK));
+	remove_marks(text);
 	return text;
 failed:
 	free(text);

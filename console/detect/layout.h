@@ -58,8 +58,8 @@ struct csv_record {
 };
 
 /*
- * Read a whole stream into a string, which the caller frees. A byte order mark
- * is removed, and UTF-16 is converted to UTF-8. On failure, returns NULL and
+ * Read a whole stream into a string, which the caller frees. Byte order marks
+ * are removed, and UTF-16 is converted to UTF-8. On failure, returns NULL and
  * sets errno; EILSEQ means that the input is not text.
  */
 char	*csv_read(FILE *stream);

@@ -67,6 +67,8 @@ sed '1s/^/Report,,\n\n# a, b, c, d, e\n/; $a Sum,1,2,3' plain.csv |
     same "title and sums"
 sed '1s/$/,host/; 2,$s/$/,"n1, rack 2"/' plain.csv | same "a column of text"
 sed '400i time,load,bytes,sent_total' plain.csv | same "joined files"
+sed '400i time,load,bytes,sent_total' plain.csv |
+    sed 's/^time/\xef\xbb\xbf&/' | same "joined files with a BOM each"
 (head -n 1 plain.csv; tail -n +2 plain.csv | tac) | same "newest first"
 tail -n +2 plain.csv | same "no header" -c '#4'
 sed '1s/_total//' plain.csv | same "--counter" -c sent
