@@ -20,7 +20,8 @@
 char
 cell_mark(const char *text)
 {
-	const char *digits = text + strspn(text, "+-");
+	const char *digits = text +
+	    (str_has_prefix(text, MINUS) ? strlen(MINUS) : strspn(text, "+-"));
 	const char *first = strpbrk(digits, ".,"), *last = first, *next;
 
 	if (first == NULL)

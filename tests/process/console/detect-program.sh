@@ -116,6 +116,10 @@ two 'timestamp, power' '%d.12%d, %.2f%.0s' | detect 2>&1 |
 awk -F, '{ print $1 "," (NR > 1 ? int($2) : "cpu") }' plain.csv | detect |
     finds '%  cpu: 8' || fail "a metric named cpu is taken for a label"
 
+sed -E '2,$s/,([^,]*),/,\1,-/' plain.csv | detect -s >scores
+sed -E '2,$s/,([^,]*),/,\1,\xe2\x88\x92/; s/1([0-9]{3}),([0-9]*)$/1.\1,\2/' \
+    plain.csv | sed 's/,/;/g; s/\./,/' | same "minus signs and thousands"
+
 sed '5s/,[^,]*,/,,/' plain.csv | detect -s >scores
 sed '5s/,[^,]*,/,oops,/' plain.csv | same "text for a number"
 finds -F -e '-:5: "oops" is not a number' <said ||
