@@ -141,6 +141,7 @@ read_record(struct csv_place *place, struct csv_record *record)
 	record->count = record->filled = 0;
 	for (size_t column = 0;; column += column < CSV_CELLS_MAX) {
 		record->unclosed = !read_cell(place, record->cells[column]);
+		record->total = column + 1;
 		if (record->cells[column][0] != '\0') {
 			record->count = column + 1;
 			record->filled++;

@@ -238,6 +238,21 @@ detect_decimal_mark(const struct table_layout *layout,
 	return comma && place.separator == ';' ? ',' : '.';
 }
 
+/*
+ * Count the columns of a table without a header.  Empty cells at the end of the
+ * first row are columns only if another row has a value there.
+ */
+static size_t
+count_columns(const struct table_layout *layout, struct csv_record *record)
+{
+	struct csv_place place = layout->rows;
+	size_t count = 0, total = record->total;
+
+	while (count < total && csv_next(&place, record))
+		count = MAX(count, record->count);
+	return MIN(count, total);
+}
+
 /* Recognize output that is not a table, and return how to obtain one. */
 static const char *
 foreign_format(const char *text)
@@ -297,14 +312,14 @@ layout_find(struct table_layout *layout, const char *name, const char *text,
 			    "time column");
 		return false;
 	}
-	layout->columns = layout->header.count > 0 ? layout->header.count :
-	    record->count;
 	layout->dated = is_date(record->cells[layout->time]);
 	/* Check whether the next cell holds the time of day. */
 	layout->split = true;
 	layout->split = layout->dated &&
 	    strchr(csv_cell(record, layout->time + 1), ':') != NULL &&
 	    layout_time(layout, record, &time_ms) != -EINVAL;
+	layout->columns = layout->header.count > 0 ? layout->header.count :
+	    count_columns(layout, record);
 	layout->serial = is_serial(layout, record);
 	layout->order = options->dates != DATES_UNKNOWN ? options->dates :
 	    detect_date_order(layout, record);

@@ -52,6 +52,7 @@ struct csv_place {
 struct csv_record {
 	size_t	line;
 	size_t	count;		/* cells up to the last non-empty one */
+	size_t	total;		/* cells including empty ones at the end */
 	size_t	filled;		/* number of non-empty cells */
 	bool	unclosed;	/* the text ended inside quotes */
 	char	cells[CSV_CELLS_MAX + 1][CSV_CELL_BYTES];

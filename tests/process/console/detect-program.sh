@@ -71,6 +71,8 @@ sed '400i time,load,bytes,sent_total' plain.csv |
     sed 's/^time/\xef\xbb\xbf&/' | same "joined files with a BOM each"
 (head -n 1 plain.csv; tail -n +2 plain.csv | tac) | same "newest first"
 tail -n +2 plain.csv | same "no header" -c '#4'
+sed '1d; 2s/[0-9]*$//' plain.csv | detect 2>&1 | finds '3 metrics, 864 rows' ||
+    fail "a missing value in the first row hides a column"
 sed '1s/_total//' plain.csv | same "--counter" -c sent
 sed -E 's/([^,]*),(.*)/\2,\1/; 1s/time/at/' plain.csv | same "--time" -t at
 dated '%FT%T.000Z' | same "ISO"
