@@ -268,6 +268,19 @@ report_bad_time(struct table_reader *reader, struct csv_place place, int error)
 	return DETECT_EXIT_DATA;
 }
 
+/*
+ * Return true if the text ends within the record's time cell.  Part of a
+ * timestamp is often a valid but much earlier time.
+ */
+static bool
+is_cut_short(const struct table_layout *layout,
+    const struct csv_record *record, const struct csv_place *place)
+{
+	return *place->at == '\0' && strchr("\r\n", place->at[-1]) == NULL &&
+	    record->total == layout->time + 1 &&
+	    record->total < layout->columns;
+}
+
 static int
 read_rows(struct table_reader *reader)
 {
@@ -293,6 +306,11 @@ read_rows(struct table_reader *reader)
 			continue;
 		if ((error = layout_time(layout, record, &time_ms)) != 0)
 			return report_bad_time(reader, place, error);
+		if (is_cut_short(layout, record, &place)) {
+			input_error(name, record->line,
+			    "ignoring the incomplete last line");
+			break;
+		}
 		if (record->count > layout->columns) {
 			input_error(name, record->line, "row has %zu cells but "
 			    "the table has %zu columns; quote cells that "

@@ -70,6 +70,7 @@ sed '400i time,load,bytes,sent_total' plain.csv | same "joined files"
 sed '400i time,load,bytes,sent_total' plain.csv |
     sed 's/^time/\xef\xbb\xbf&/' | same "joined files with a BOM each"
 (head -n 1 plain.csv; tail -n +2 plain.csv | tac) | same "newest first"
+(cat plain.csv; printf 176843) | same "a last line that is cut short"
 tail -n +2 plain.csv | same "no header" -c '#4'
 sed '1d; 2s/[0-9]*$//' plain.csv | detect 2>&1 | finds '3 metrics, 864 rows' ||
     fail "a missing value in the first row hides a column"
