@@ -177,8 +177,12 @@ replay_rows(struct exhaustion_replay *replay, const struct readings *readings,
 		double percent = get_value(readings, i, metric);
 		int64_t end_ms = MIN(time_ms, replay->time_ms + REPEAT_MAX_MS);
 
-		if (isnan(percent) || (started && time_ms <= replay->time_ms))
+		if (isnan(percent) || (started && time_ms == replay->time_ms))
 			continue;
+		/* If the clock was set back, keep the detectors' time going. */
+		if (started && time_ms < replay->time_ms)
+			replay->start_ms -= replay->time_ms + SAMPLE_MS -
+			    time_ms;
 		while (started && replay->time_ms + SAMPLE_MS < end_ms)
 			take_sample(replay, replay->time_ms + SAMPLE_MS);
 		if (!started)

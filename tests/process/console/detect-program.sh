@@ -167,6 +167,10 @@ detect --predict memory leak.csv >events
 [ "$(sed 1d events | cut -d, -f2,4 | xargs)" = \
     "leak,fault leak,notify leak,alarm leak,full" ] ||
     fail "wrong events for a leak: $(cat events)"
+awk -F, -v OFS=, 'NR > 20 { $1 -= 86400 } 1' leak.csv |
+    detect --predict memory >events
+[ "$(sed 1d events | cut -d, -f4 | xargs)" = "fault notify alarm full" ] ||
+    fail "wrong events after a clock jump: $(cat events)"
 # Growth in large steps is notified before its last step.
 awk 'BEGIN {
 	print "time,used"
