@@ -17,6 +17,7 @@
 
 #include "backend/manifest_file.h"
 #include "backend/manifests.h"
+#include "backend/store_protocol.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "text/figure.h"
@@ -103,9 +104,26 @@ refer(void *context, const struct manifest_blob *blob)
 	    json_true()) == 0 ? 0 : -ENOMEM;
 }
 
+/*
+ * Return true if the download that a partial file belongs to is recent.  Ollama
+ * keeps the progress of each part in BLOB-partial-N, which stops changing when
+ * that part is complete.  The download cannot finish without all such files.
+ */
+static bool
+is_downloading(const struct clean *clean, int directory, const char *name)
+{
+	char data[BLOB_NAME_BYTES + sizeof(STORE_PARTIAL)];
+	struct stat status;
+
+	str_copy(data, strlen(BLOB_PREFIX STORE_PARTIAL) + BLOB_DIGITS + 1,
+	    name);
+	return fstatat(directory, data, &status, AT_SYMLINK_NOFOLLOW) == 0 &&
+	    clean->now - status.st_mtime < PARTIAL_S;
+}
+
 /* Match an unreferenced blob, a partial download or a partial upload. */
 static bool
-is_garbage(const struct clean *clean, const char *name,
+is_garbage(const struct clean *clean, int directory, const char *name,
     const struct stat *status)
 {
 	size_t prefix = strlen(BLOB_PREFIX), digits;
@@ -124,11 +142,10 @@ is_garbage(const struct clean *clean, const char *name,
 	if (digits != BLOB_DIGITS)
 		return digits > 0 && digits <= 10 &&
 		    name[prefix + strspn(name + prefix, "0123456789")] == '\0';
-	name += prefix + digits;
-	if (str_has_prefix(name, "-partial"))
-		return true;
-	return name[0] == '\0' && json_object_get(clean->referred,
-	    name - prefix - digits) == NULL;
+	if (str_has_prefix(name + prefix + digits, STORE_PARTIAL))
+		return !is_downloading(clean, directory, name);
+	return name[prefix + digits] == '\0' &&
+	    json_object_get(clean->referred, name) == NULL;
 }
 
 /*
@@ -191,7 +208,7 @@ scan_blobs(struct clean *clean, int store)
 	while ((found = readdir(stream)) != NULL) {
 		if (fstatat(fd, found->d_name, &status,
 		    AT_SYMLINK_NOFOLLOW) != 0 ||
-		    !is_garbage(clean, found->d_name, &status))
+		    !is_garbage(clean, fd, found->d_name, &status))
 			continue;
 		error = clean->remove ?
 		    remove_file(fd, found->d_name, &status) : 0;

@@ -355,6 +355,24 @@ only_unreferenced_files_removed(void)
 	end();
 }
 
+/* Ollama does not touch the progress file of a part that it has finished. */
+static void
+resumed_download_keeps_its_parts(void)
+{
+	begin();
+	make_store();
+	write_file("blobs/" B "-partial", "x", 0644);
+	write_old("blobs/" B "-partial-0");
+	CU_ASSERT_EQUAL(clean(), STEP_CODE_DONE);
+	CU_ASSERT_TRUE(is_there("blobs/" B "-partial-0"));
+	CU_ASSERT_FALSE(is_there("blobs/" A "-partial-3"));
+	write_old("blobs/" B "-partial");
+	CU_ASSERT_EQUAL(clean(), STEP_CODE_DONE);
+	CU_ASSERT_FALSE(is_there("blobs/" B "-partial"));
+	CU_ASSERT_FALSE(is_there("blobs/" B "-partial-0"));
+	end();
+}
+
 static void
 the_largest_unused_files_are_named(void)
 {
@@ -680,6 +698,8 @@ static const struct suite_test tests[] = {
 	    a_hook_that_others_could_have_written_is_not_run },
 	{ "only unreferenced files are removed",
 	    only_unreferenced_files_removed },
+	{ "a resumed download keeps its parts",
+	    resumed_download_keeps_its_parts },
 	{ "the largest unused files are named",
 	    the_largest_unused_files_are_named },
 	{ "an unreadable manifest prevents cleanup",
