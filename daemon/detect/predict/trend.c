@@ -214,16 +214,15 @@ trend_has_ended(const struct trend *trend)
 
 /*
  * Return the lesser of the overall and the recent slope, or 0 unless both lead
- * towards the limit.
+ * up towards the limit.
  */
 static double
 pace(const struct trend_line *line, double left)
 {
-	if (!line->known || !line->trend || !(line->slope * left > 0) ||
-	    !(line->slope_late * left > 0))
+	if (!line->known || !line->trend || !(left > 0) ||
+	    !(line->slope > 0) || !(line->slope_late > 0))
 		return 0;
-	return fabs(line->slope) < fabs(line->slope_late) ? line->slope :
-	    line->slope_late;
+	return fmin(line->slope, line->slope_late);
 }
 
 struct trend_span
@@ -231,15 +230,13 @@ trend_time_to(const struct trend_line *line, double limit)
 {
 	struct trend_span span = { NAN, NAN, NAN };
 	double left = limit - line->level;
-	double slope = pace(line, left), fast, slow;
+	double slope = pace(line, left);
 
-	if (!(fabs(slope) > 0))
+	if (!(slope > 0))
 		return span;
-	fast = left > 0 ? line->slope_high : line->slope_low;
-	slow = left > 0 ? line->slope_low : line->slope_high;
 	span.expected_s = left / slope;
-	span.soonest_s = fmin(left / fast, span.expected_s);
-	span.latest_s = fmax(left / slow, span.expected_s);
+	span.soonest_s = fmin(left / line->slope_high, span.expected_s);
+	span.latest_s = fmax(left / line->slope_low, span.expected_s);
 	return span;
 }
 
@@ -251,14 +248,14 @@ trend_probability(const struct trend_line *line, double limit, double horizon_s)
 
 	if (!line->known)
 		return NAN;
-	if (!(fabs(slope) > 0))
+	if (!(slope > 0))
 		return 0;
 	slope_error = (line->slope_high - line->slope_low) / (2 * Z90);
 	if (!isfinite(slope_error))
 		return 0.5;
 	error = sqrt(line->spread * line->spread +
 	    slope_error * slope_error * horizon_s * horizon_s);
-	ahead = (slope * horizon_s - left) * (left > 0 ? 1 : -1);
+	ahead = slope * horizon_s - left;
 	if (!(error > 0))
 		return ahead >= 0 ? 1 : 0;
 	return 0.5 * erfc(-ahead / error / sqrt(2));

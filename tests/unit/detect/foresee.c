@@ -170,6 +170,23 @@ a_wandering_value_loses_confidence(void)
 	CU_ASSERT_TRUE(later * 4 < first);
 }
 
+static void
+falling_through_the_limit_predicts_nothing(void)
+{
+	struct random random = { 3 };
+	struct foresee foresee;
+	int predictions = 0;
+
+	for (int round = 0; round < 20; round++) {
+		begin(&foresee);
+		for (int64_t second = 0; second < 14400; second += 150)
+			predictions += feed(&foresee, second,
+			    97 - (double)second / 3600 +
+			    0.2 * random_normal(&random));
+	}
+	CU_ASSERT_EQUAL(predictions, 0);
+}
+
 static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
 	TEST(the_default_probability_applies_without_history),
@@ -180,6 +197,7 @@ static const struct suite_test tests[] = {
 	TEST(reaching_the_limit_early_confirms_the_trend),
 	TEST(a_prediction_due_in_a_gap_is_not_scored),
 	TEST(a_wandering_value_loses_confidence),
+	TEST(falling_through_the_limit_predicts_nothing),
 };
 
 SUITE_MAIN("detect-foresee", tests)
