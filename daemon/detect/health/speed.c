@@ -26,6 +26,11 @@ struct speed_model {
 	int64_t		last_slow_ms;
 	double		tpot_ms;
 	double		limit_ms;
+	/*
+	 * When a slowdown was confirmed, or 0.  Unlike the series, it outlasts
+	 * a period without requests.
+	 */
+	int64_t		confirmed_ms;
 };
 
 static struct speed_model *
@@ -104,10 +109,11 @@ add_sample(struct speed_model *model, const struct speed_sample *sample,
 		model->limit_ms = limit;
 	} else if (has_baseline || sample->tpot_ms < model->limit_ms) {
 		model->slow_count = 0;
+		model->confirmed_ms = 0;
 	}
 	/* Keep slowdowns and the effect of power saving out of the baseline. */
-	if (model->slow_count > 0 ?
-	    at_ms - model->first_slow_ms < JUDGE_RELEARN_MS :
+	if (model->slow_count > 0 ? model->confirmed_ms == 0 ||
+	    at_ms - model->confirmed_ms < JUDGE_RELEARN_MS :
 	    sample->tpot_ms >= limit)
 		return;
 	if (has_baseline && at_ms - model->learned_ms[sample->kind] < LEARN_MS)
@@ -143,11 +149,14 @@ speed_step(struct speed *speed, const struct speed_row *row,
 		verdict.measured |= model->measured_ms > stale_ms;
 		if (model->last_slow_ms <= stale_ms)
 			model->slow_count = 0;
-		if (is_slow(model))
-			verdict = (struct speed_verdict){ .measured = true,
-				.slow = true, .tpot_ms = model->tpot_ms,
-				.limit_ms = model->limit_ms,
-				.since_ms = model->first_slow_ms };
+		if (!is_slow(model))
+			continue;
+		if (model->confirmed_ms == 0)
+			model->confirmed_ms = at_ms;
+		verdict = (struct speed_verdict){ .measured = true,
+			.slow = true, .tpot_ms = model->tpot_ms,
+			.limit_ms = model->limit_ms,
+			.since_ms = model->first_slow_ms };
 	}
 	return verdict;
 }
@@ -157,8 +166,10 @@ speed_restart(struct speed *speed)
 {
 	size_t i;
 
-	for (i = 0; i < SPEED_MODELS && speed->models[i] != NULL; i++)
+	for (i = 0; i < SPEED_MODELS && speed->models[i] != NULL; i++) {
 		speed->models[i]->slow_count = 0;
+		speed->models[i]->confirmed_ms = 0;
+	}
 }
 
 void

@@ -148,6 +148,33 @@ slowness_ends_with_a_restart(void)
 }
 
 static void
+skip_night(void)
+{
+	advance(425, true);
+	row.at_ms += 14 * INT64_C(3600000);
+}
+
+static void
+a_lasting_slowdown_is_learned_despite_idle_nights(void)
+{
+	begin_with_baseline(50);
+	for (int day = 0; day < 3; day++) {
+		respond(1, 500, 70, 10);
+		CU_ASSERT_EQUAL(is_active(FAULT_BACKEND_SLOW), day < 2);
+		skip_night();
+	}
+
+	/* A response at the usual speed separates two slowdowns. */
+	begin_with_baseline(50);
+	for (int day = 0; day < 3; day++) {
+		respond(1, 50, 1, 10);
+		respond(1, 500, 70, 10);
+		CU_ASSERT_TRUE(is_active(FAULT_BACKEND_SLOW));
+		skip_night();
+	}
+}
+
+static void
 faults_of_a_model_end_when_it_is_unloaded(void)
 {
 	begin_with_baseline(50);
@@ -216,6 +243,8 @@ static const struct suite_test tests[] = {
 	    slowness_ends_without_traffic },
 	{ "slowness ends with a restart",
 	    slowness_ends_with_a_restart },
+	{ "a lasting slowdown is learned despite idle nights",
+	    a_lasting_slowdown_is_learned_despite_idle_nights },
 	{ "faults of a model end when it is unloaded",
 	    faults_of_a_model_end_when_it_is_unloaded },
 	{ "every threshold ends",
