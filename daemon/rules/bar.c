@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "detect/fault.h"
+#include "detect/threshold.h"
+#include "lib/util.h"
 
 #define WHOLE_PPM	INT64_C(1000000)
 /*
@@ -138,9 +140,35 @@ bar_find(const struct cluster_state *state, int64_t class, const char *target,
 	return NULL;
 }
 
+/* Return how the finding's detector compares its value, if it has a rule. */
+static enum comparison
+find_comparison(const struct bar_finding *finding)
+{
+	static const struct {
+		int64_t		class;
+		enum comparison	comparison;
+		int64_t		raise_milli;
+	} limits[] = {
+#define THRESHOLD(FAULT, SCOPE, KIND, metric, COMPARISON, raise_milli, ...) \
+		{ FAULT_##FAULT, COMPARISON_##COMPARISON, raise_milli },
+#define THRESHOLD_WITH	THRESHOLD
+#include <drover/tables/thresholds.def>
+#undef THRESHOLD_WITH
+#undef THRESHOLD
+	};
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(limits); i++)
+		if (limits[i].class == finding->class &&
+		    limits[i].raise_milli == finding->threshold_milli)
+			return limits[i].comparison;
+	return COMPARISON_NONE;
+}
+
 static bool
 passes_bar(const struct row_bar *bar, const struct bar_finding *finding)
 {
+	enum comparison comparison;
 	int64_t share;
 
 	if (bar->kind == BAR_LASTING)
@@ -150,6 +178,17 @@ passes_bar(const struct row_bar *bar, const struct bar_finding *finding)
 	if (finding->value_milli < 0 || finding->threshold_milli <= 0)
 		return true;
 	share = share_ppm(finding->value_milli, finding->threshold_milli);
+	/*
+	 * Hysteresis keeps a fault open on the good side of its threshold.  A
+	 * bar made from such a value points the wrong way, and would hide all
+	 * worse values.  Require the smallest step past the threshold instead.
+	 */
+	comparison = find_comparison(finding);
+	if (bar->kind == BAR_BELOW && (comparison == COMPARISON_ABOVE ||
+	    comparison == COMPARISON_RISES))
+		return share >= WHOLE_PPM + STEP_PPM;
+	if (bar->kind == BAR_ABOVE && comparison == COMPARISON_BELOW)
+		return share <= WHOLE_PPM - STEP_PPM;
 	return bar->kind == BAR_ABOVE ? share >= bar->least :
 	    share <= bar->least;
 }

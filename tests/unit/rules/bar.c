@@ -133,6 +133,23 @@ lower_limit_lowered_further(void)
 	CU_ASSERT_FALSE(stops_at(180000 * mib_milli));
 }
 
+/* A fault stays open while its value is just on the good side of the limit. */
+static void
+receding_false_alarm_hides_no_worse_value(void)
+{
+	begin(FAULT_DISK_FULL, 94000, 95000);
+	CU_ASSERT_EQUAL(call(ENTRY_FAULT_WRONG, see()), REPLY_OK);
+	CU_ASSERT_TRUE(stops_at(92600));
+	CU_ASSERT_TRUE(stops_at(95000));
+	CU_ASSERT_FALSE(stops_at(100000));
+	/* The share of free inodes has a lower limit. */
+	begin(FAULT_DISK_FULL, 6000, 5000);
+	CU_ASSERT_EQUAL(call(ENTRY_FAULT_WRONG, see()), REPLY_OK);
+	CU_ASSERT_TRUE(stops_at(7000));
+	CU_ASSERT_TRUE(stops_at(5000));
+	CU_ASSERT_FALSE(stops_at(0));
+}
+
 static void
 prediction_needs_higher_probability(void)
 {
@@ -191,6 +208,8 @@ static const struct suite_test tests[] = {
 	{ "a raised threshold can be raised again",
 	    raised_threshold_can_be_raised_again },
 	{ "a lower limit is lowered further", lower_limit_lowered_further },
+	{ "a receding false alarm hides no worse value",
+	    receding_false_alarm_hides_no_worse_value },
 	{ "a prediction needs a higher probability",
 	    prediction_needs_higher_probability },
 	{ "a fault without a value must last longer",
