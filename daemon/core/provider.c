@@ -7,7 +7,9 @@
 #include "core/notify/notify.h"
 #include "core/provider.h"
 #include "core/serving/serving.h"
+#include "lib/str.h"
 #include "process/log.h"
+#include "rules/drains.h"
 #include "rules/raft_role.h"
 
 static const struct config *
@@ -134,6 +136,21 @@ build_requested_plan(struct core *core, struct entry *entry,
 	return false;
 }
 
+/* Returns false if a waiting drain must not start, and sets the result. */
+static bool
+check_waiting_drain(const struct core *core, const struct entry *entry,
+    struct rules_result *result)
+{
+	const char *model = core->shared.current == NULL ? NULL :
+	    drain_unchecked_last_copy(core->shared.current, entry);
+
+	if (model == NULL)
+		return true;
+	*result = (struct rules_result){ .reply = REPLY_LAST_COPY, .need = 1 };
+	str_copy(result->subject, sizeof(result->subject), model);
+	return false;
+}
+
 static void
 propose_entry(void *context, struct entry *entry, api_done *done,
     void *done_context)
@@ -153,6 +170,12 @@ propose_entry(void *context, struct entry *entry, api_done *done,
 		free(asked);
 		done(done_context,
 		    &(struct api_outcome){ .result.reply = REPLY_BUSY });
+		return;
+	}
+	if (!check_waiting_drain(core, entry, &outcome.result)) {
+		free(asked);
+		free(models);
+		done(done_context, &outcome);
 		return;
 	}
 	*asked = (struct provider_call){ core, done, done_context };
@@ -254,6 +277,8 @@ preview_entry(void *context, struct entry *entry, struct rules_result *result)
 		body = json_pack("{s:I}", "version",
 		    (json_int_t)shared_applied(&core->shared));
 	*result = changes.result;
+	if (body != NULL)
+		(void)check_waiting_drain(core, entry, result);
 	if (body != NULL && needs_effects(entry))
 		json_object_set_new(body, "effects", list_effects(&changes));
 	if (body != NULL && entry->kind == ENTRY_PLAN_ROLLBACK)

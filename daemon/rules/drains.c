@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "rules/kind.h"
+
 bool
 drain_takes(const struct row_node *node)
 {
@@ -67,4 +69,44 @@ drains_next(const struct cluster_state *state, const struct row_node *first,
 			names[count++] = node->name;
 	}
 	return count;
+}
+
+/* Return whether the entry starts a waiting drain, and adds no new one. */
+static bool
+starts_only_waiting(const struct cluster_state *state,
+    const struct entry *entry)
+{
+	const struct row_node *first = NULL, *node;
+	bool starts = false;
+	size_t i;
+
+	for (i = 0; i < entry->target_count; i++) {
+		node = state_node(state, entry->targets[i]);
+		if (node == NULL || node->drain == DRAIN_NONE)
+			return false;
+		if (first == NULL)
+			first = node;
+		starts |= node->drain == DRAIN_WAITING &&
+		    drain_is_of_zone(first, node);
+	}
+	return starts && entry_fact(entry, FACT_MOVES_FIRST, NULL) == NULL;
+}
+
+const char *
+drain_unchecked_last_copy(const struct cluster_state *state,
+    const struct entry *entry)
+{
+	size_t i;
+
+	/* A repeated request changes nothing, and gets its stored result. */
+	if (entry->kind != ENTRY_NODE_DRAIN ||
+	    entry_argument(entry, ARGUMENT_TYPED) != NULL ||
+	    state_request(state, entry->caller.name, entry->request) != NULL ||
+	    !starts_only_waiting(state, entry))
+		return NULL;
+	for (i = 0; i < entry->fact_count; i++)
+		if (entry->facts[i].number == FACT_COPIES_ELSEWHERE &&
+		    entry->facts[i].value == 0)
+			return entry->facts[i].subject;
+	return NULL;
 }

@@ -11,6 +11,7 @@
 #include <stddef.h>
 
 #include "rules/cluster_state.h"
+#include "rules/entry.h"
 
 /*
  * Return whether the node is draining or drained.  A node that is waiting for
@@ -36,5 +37,12 @@ const struct row_node *drains_first(const struct cluster_state *state,
  */
 size_t	drains_next(const struct cluster_state *state,
 	    const struct row_node *first, const char **names, size_t capacity);
+/*
+ * Return the model whose last replica the entry would remove by starting a
+ * waiting drain without confirmation, or NULL.  The rule for node.drain checks
+ * only nodes that have no drain yet, so the leader must not propose the entry.
+ */
+const char *drain_unchecked_last_copy(const struct cluster_state *state,
+	    const struct entry *entry);
 
 #endif

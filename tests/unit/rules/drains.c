@@ -135,6 +135,37 @@ waiting_node_can_be_drained_now_or_undrained(void)
 	CU_ASSERT_FALSE(go_on(1));
 }
 
+/* Build a drain of a node with the last replica, and return the objection. */
+static const char *
+check_last(const char *node)
+{
+	new_entry(&entry, ENTRY_NODE_DRAIN);
+	entry_add_target(&entry, node);
+	entry_add_text(&entry, ARGUMENT_REASON, "new kernel");
+	entry_add_fact(&entry, FACT_COPIES_ELSEWHERE, "llama3:8b", 0);
+	return drain_unchecked_last_copy(rows, &entry);
+}
+
+static void
+waiting_node_with_last_replica_needs_confirmation(void)
+{
+	const char *model;
+
+	begin();
+	drain(0x15);
+	CU_ASSERT_PTR_NULL(check_last("n0"));
+	CU_ASSERT_PTR_NULL(check_last("nowhere"));
+	CU_ASSERT_PTR_NOT_NULL(check_last("n4"));
+	entry_add_text(&entry, ARGUMENT_TYPED, "n4");
+	CU_ASSERT_PTR_NULL(drain_unchecked_last_copy(rows, &entry));
+	model = check_last("n2");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(model);
+	CU_ASSERT_STRING_EQUAL(model, "llama3:8b");
+	/* The rule itself accepts the entry, as it must for existing logs. */
+	CU_ASSERT_EQUAL(apply(&entry), REPLY_OK);
+	CU_ASSERT_EQUAL(state(2), DRAIN_RUNNING);
+}
+
 static void
 down_node_does_not_block_other_drains(void)
 {
@@ -225,6 +256,8 @@ static const struct suite_test tests[] = {
 	    zones_drained_one_after_another },
 	{ "a waiting node can be drained now or undrained",
 	    waiting_node_can_be_drained_now_or_undrained },
+	{ "a waiting node with a last replica needs confirmation",
+	    waiting_node_with_last_replica_needs_confirmation },
 	{ "a down node does not block other drains",
 	    down_node_does_not_block_other_drains },
 	{ "all waiting nodes drain, one zone at a time",
