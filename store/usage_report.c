@@ -120,15 +120,18 @@ usage_report_daily_nodes(struct usage_db *db, const struct usage_range *range)
 
 /*
  * Among the tables that reach back far enough, choose the coarsest one whose
- * periods are not wider than a column, or else the finest one.
+ * periods are not wider than a column, or else the finest one.  Energy is not
+ * recorded by minute.
  */
 struct usage_range
 usage_report_range(const struct usage_graph *graph)
 {
 	int64_t end_s = graph->start_s + graph->columns * graph->column_s;
+	int finest = strcmp(graph->counter, "energy_mj") == 0 ? USAGE_HOUR :
+	    USAGE_MINUTE;
 	int period = USAGE_DAY, seconds;
 
-	while (period + 1 < USAGE_PERIODS &&
+	while (period < finest &&
 	    usage_tables[period].seconds > graph->column_s &&
 	    graph->now_s - graph->start_s <=
 	    (int64_t)usage_tables[period + 1].days * DAY_S)

@@ -512,6 +512,28 @@ graph_names_the_key_of_a_short_spike(void)
 }
 
 static void
+graph_of_energy_is_drawn_from_hours(void)
+{
+	struct usage_graph graph = { "energy_mj", "key", "", MINUTE * 60, 60,
+		(MINUTE + 10) * 60, 10 };
+	json_t *curves, *records = json_pack("[{s:i, s:I, s:s, s:s, s:i}]",
+	    "day", DAY, "minute", (json_int_t)MINUTE + 5, "key", "k", "model",
+	    "m", "energy_mj", 6000);
+	struct node a;
+
+	start(&a, "a");
+	add_at(&a, 0, "k", "m", 1);
+	usage_db_add(&a.db, "energy", records);
+	curves = usage_report_curves(&a.db, &graph);
+	CU_ASSERT_EQUAL(json_get_integer(json_array_get(curves, 0), "total"),
+	    6000);
+	CU_ASSERT_EQUAL(rate_at(curves, 0, 9), 10);
+	json_decref(curves);
+	json_decref(records);
+	stop(&a);
+}
+
+static void
 graph_of_errors_can_omit_those_of_clients(void)
 {
 	struct usage_graph graph = { USAGE_SERVER_ERRORS, "key", "",
@@ -658,6 +680,8 @@ static const struct suite_test tests[] = {
 	    released_file_opens_and_its_hours_are_reported_missing },
 	{ "a graph names the key of a short spike",
 	    graph_names_the_key_of_a_short_spike },
+	{ "a graph of energy is drawn from hours",
+	    graph_of_energy_is_drawn_from_hours },
 	{ "a file of version 0.5 opens whole",
 	    file_without_estimates_opens_whole },
 	{ "requests are counted once and grouped", requests_are_grouped },
