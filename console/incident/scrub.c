@@ -15,7 +15,8 @@
 /* The shortest start of a name that is recognized at the end of a text. */
 #define TRUNCATED_MIN	3
 
-#define SECRET_FLAG	"(bearer|basic|password( is)?|-key|-token) +"
+#define AUTH_SCHEME	"bearer|basic"
+#define SECRET_FLAG	"(" AUTH_SCHEME "|password( is)?|-key|-token) +"
 #define SECRET_LABEL	"(key|token|secret|passw[a-z]*)[\"']? ?[=:] *[\"']?"
 #define PREFIXED_TOKEN	"\\<(sk-|hf_|drover-key-)[a-z0-9_-]+"
 #define RANDOM_TOKEN	"[a-z0-9_+-]*[a-z0-9]{20}[a-z0-9_+-]*|[a-z0-9_+-]{32,}"
@@ -38,7 +39,8 @@ static const struct {
 	{ QUOTATION, "(^| |=|\\()[\"'`{].*" },
 	{ CREDENTIAL, "(://)[^ ]*@" },		/* user information of a URL */
 	{ CREDENTIAL, "(://[^/? ]*[/?])[^ ]+" }, /* path and query of a URL */
-	{ CREDENTIAL, "(" SECRET_FLAG "|" SECRET_LABEL ")[^ ]+" },
+	{ CREDENTIAL, "((" SECRET_FLAG "|" SECRET_LABEL ")"
+	    "((" AUTH_SCHEME ") +)?)[^ ]+" },
 	{ CREDENTIAL, "()(" PREFIXED_TOKEN "|" RANDOM_TOKEN ")" },
 	{ ADDRESS, "(://)[^/ ]+" },		/* host of a URL */
 	{ ADDRESS, "(^|[ =(\"])/[^ ]+" },	/* absolute file name */
@@ -253,13 +255,15 @@ reduce_to_symptom(const char *text)
 	return symptom != NULL ? symptom : REMOVED;
 }
 
+/* "found" is the end of "match", after the part that the rule keeps. */
 static const char *
-choose_replacement(enum scrub_target target, const char *found)
+choose_replacement(enum scrub_target target, const char *match,
+    const char *found)
 {
 	if (target == ADDRESS)
 		return get_pseudonym(values, "address", found);
 	/* A long name can look like a token, but rows are joined by name. */
-	if (target == CREDENTIAL && !anonymous && is_part_of_name(found))
+	if (target == CREDENTIAL && !anonymous && is_part_of_name(match))
 		return found;
 	return reduce_to_symptom(found);
 }
@@ -267,17 +271,19 @@ choose_replacement(enum scrub_target target, const char *found)
 static void
 apply_rule(size_t rule, char *text)
 {
-	char found[INCIDENT_TEXT_BYTES];
+	char matched[INCIDENT_TEXT_BYTES];
+	const char *found;
 	regmatch_t match[2];
-	size_t offset = 0, length;
+	size_t offset = 0;
 
 	while (regexec(&compiled_rules[rule], text + offset, ARRAY_SIZE(match),
 	    match, offset > 0 ? REG_NOTBOL : 0) == 0) {
-		offset += (size_t)match[1].rm_eo;
-		length = (size_t)(match[0].rm_eo - match[1].rm_eo);
-		str_copy(found, length + 1, text + offset);
-		offset = replace_span(text, offset, length,
-		    choose_replacement(rules[rule].target, found));
+		str_copy(matched, (size_t)(match[0].rm_eo - match[0].rm_so) + 1,
+		    text + offset + match[0].rm_so);
+		found = matched + (match[1].rm_eo - match[0].rm_so);
+		offset = replace_span(text, offset + (size_t)match[1].rm_eo,
+		    strlen(found),
+		    choose_replacement(rules[rule].target, matched, found));
 	}
 }
 

@@ -56,10 +56,17 @@ secrets_are_removed(void)
 		{ "every request fails: diary is out of memory",
 		    "every request fails: out of memory" },
 		{ LONG_NODE "/llama is down", LONG_NODE "/llama is down" },
+		/* A label marks a secret, even one that resembles a name. */
+		{ "run --api-key ollama", "run --api-key [removed]" },
+		{ "password=slot3", "password=[removed]" },
+		{ "monkey:7b is slow", "monkey:7b is slow" },
+		{ "X-Api-Key: Bearer abc", "X-Api-Key: Bearer [removed]" },
 	};
 
 	scrub_begin(false);
 	collect("node", "name", LONG_NODE);
+	collect("backend", "name", "ollama");
+	collect("model", "name", "monkey:7b");
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
 		becomes("fault", "text", cases[i][0], cases[i][1]);
 	becomes("key", "old_digest", "abc", "");
