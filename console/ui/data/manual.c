@@ -88,15 +88,24 @@ run_man(char *path, int width, bool ascii, int *length)
 	char columns[32];
 	char *arguments[] = {"man", ascii ? "-Tascii" : "-Tutf8", "-l", path,
 		NULL};
-	char *environment[64] = {"MAN_KEEP_FORMATTING=1",
-		"GROFF_NO_SGR=1", columns, "MANPAGER=cat"};
-	int i, kept = 4;
+	char *own[] = {"MAN_KEEP_FORMATTING=1", "GROFF_NO_SGR=1", columns,
+		"MANPAGER=cat"};
+	char **environment, *text;
+	size_t count = 0, kept = ARRAY_SIZE(own);
 
+	while (environ[count] != NULL)
+		count++;
+	environment = calloc(kept + count + 1, sizeof(*environment));
+	if (environment == NULL)
+		return NULL;
+	memcpy(environment, own, sizeof(own));
 	snprintf(columns, sizeof(columns), "MANWIDTH=%d", width);
-	for (i = 0; environ[i] != NULL && kept < 63; i++)
+	for (size_t i = 0; i < count; i++)
 		if (strncmp(environ[i], "MAN", 3) != 0)
 			environment[kept++] = environ[i];
-	return capture_output(arguments, environment, length);
+	text = capture_output(arguments, environment, length);
+	free(environment);
+	return text;
 }
 
 /*

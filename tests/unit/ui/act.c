@@ -5,12 +5,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "draw/theme.h"
 #include "fixture.h"
 #include "stage.h"
 #include "state/ui.h"
+#include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 #include "view/view.h"
 #include "view/nodes.h"
@@ -321,6 +323,35 @@ links_of_a_page_are_followed_and_left(void)
 	CU_ASSERT(stage.ui.want & WANT_PAGE);
 	CU_ASSERT_STRING_EQUAL(stage.ui.want_page, "drover-sample(7)");
 	stage_close(&stage);
+}
+
+static void
+man_gets_the_whole_environment(void)
+{
+	char directory[SCRATCH_BYTES], path[PATH_MAX], filler[] = "FILLER=1";
+	char *variables[102] = { NULL }, **original = environ;
+	struct manual manual = {0};
+	FILE *script;
+
+	scratch_make(directory, "drover-man");
+	snprintf(path, sizeof(path), "%s/man", directory);
+	script = fopen(path, "w");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(script);
+	fputs("#!/bin/sh\necho \"$PATH\"\n", script);
+	fclose(script);
+	CU_ASSERT_EQUAL(chmod(path, 0700), 0);
+	for (int i = 0; i < 100; i++)
+		variables[i] = filler;
+	snprintf(path, sizeof(path), "PATH=%s", directory);
+	variables[100] = path;
+	manual_set_path(MAN_DIRECTORY);
+	environ = variables;
+	CU_ASSERT_EQUAL(manual_load(&manual, "drover-sample(7)", 80, false), 0);
+	environ = original;
+	CU_ASSERT(manual.line_count == 1 &&
+	    strcmp(manual.lines[0].text, directory) == 0);
+	manual_release(&manual);
+	scratch_remove(directory);
 }
 
 static void
@@ -660,6 +691,7 @@ static const struct suite_test tests[] = {
 	{"m opens the runbook of an event", m_opens_runbook_of_event},
 	{"links of a page are followed and left",
 	    links_of_a_page_are_followed_and_left},
+	{"man gets the whole environment", man_gets_the_whole_environment},
 	{"a page with a path in its name is refused",
 	    a_page_with_a_path_in_its_name_is_refused},
 	{"commands may be shortened", commands_may_be_shortened},
