@@ -50,8 +50,13 @@ expiry_is_unrecorded(const struct cluster_state *state, int64_t now_ms)
 {
 	const struct row_invitation *invitation;
 	const struct row_token *token;
+	const struct row_hold *hold;
 	const struct row_key *key;
 
+	/* state_hold_on() knows only the time of the last entry. */
+	STATE_EACH(hold, state, HOLD)
+		if (has_just_passed(state, hold->until_ms, now_ms))
+			return true;
 	STATE_EACH(invitation, state, INVITATION)
 		if (has_just_passed(state, invitation->expires_ms, now_ms))
 			return true;

@@ -30,7 +30,7 @@ int64_t	expiry_key_wall_ms(const struct cluster_state *state,
 	    const struct row_key *key, int64_t deadline_ms, int64_t now_ms,
 	    int64_t wall_ms);
 
-/* Return true if a credential has expired since the last applied entry. */
+/* Return true if a credential or a hold has expired since the last entry. */
 bool	expiry_is_unrecorded(const struct cluster_state *state, int64_t now_ms);
 
 #endif

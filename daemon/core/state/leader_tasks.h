@@ -103,7 +103,7 @@ void	leader_tasks_tick(struct leader_tasks *tasks,
  * Return true if an entry should be proposed only to record the time.  After a
  * restart, cluster time resumes from the last entry.  This matters if that
  * entry is old and a hold or drain deadline has yet to expire, or if a
- * credential has expired since.  Does no I/O.
+ * credential or a hold has expired since.  Does no I/O.
  */
 bool	leader_tasks_time_is_due(const struct cluster_state *state,
 	    int64_t cluster_ms);

@@ -344,9 +344,16 @@ time_recorded_while_deadline_pending(void)
 	    999 + LEADER_TASKS_TIME_MS));
 	CU_ASSERT_TRUE(leader_tasks_time_is_due(state,
 	    1000 + LEADER_TASKS_TIME_MS));
-	/* The hold has expired, so nothing depends on the time any more. */
-	CU_ASSERT_FALSE(leader_tasks_time_is_due(state,
+	/* An expired hold still has an effect until the time is recorded. */
+	meta.cluster_ms = 4 * LEADER_TASKS_TIME_MS - 1;
+	state_set_meta(state, &meta);
+	CU_ASSERT_TRUE(leader_tasks_time_is_due(state,
 	    4 * LEADER_TASKS_TIME_MS));
+	/* After that, nothing depends on the time any more. */
+	meta.cluster_ms++;
+	state_set_meta(state, &meta);
+	CU_ASSERT_FALSE(leader_tasks_time_is_due(state,
+	    9 * LEADER_TASKS_TIME_MS));
 	state_drop(state);
 }
 
