@@ -30,6 +30,31 @@ inventory_has(const struct sampler *sampler, const char *id)
 }
 
 static void
+set_identity(struct sampler_gpu *gpu, const char *id, const char *address,
+    const char *label)
+{
+	str_copy(gpu->id, sizeof(gpu->id), id);
+	str_copy(gpu->address, sizeof(gpu->address), address);
+	str_copy(gpu->label, sizeof(gpu->label), label);
+}
+
+/* NVML lists GPUs by address, so keep the unopened ones in that order too. */
+static void
+sort_identity(struct sampler *sampler, struct sampler_gpu *gpu)
+{
+	struct sampler_gpu *other, saved;
+
+	for (other = sampler->gpus; other < gpu; other++) {
+		if ((!other->left && other->open_result == NVML_SUCCESS) ||
+		    strcmp(other->address, gpu->address) <= 0)
+			continue;
+		saved = *other;
+		set_identity(other, gpu->id, gpu->address, gpu->label);
+		set_identity(gpu, saved.id, saved.address, saved.label);
+	}
+}
+
+static void
 match_record(struct sampler *sampler, const char *id)
 {
 	char address[16] = "", label[64] = "GPU", line[128], path[PATH_MAX];
@@ -59,9 +84,9 @@ match_record(struct sampler *sampler, const char *id)
 	if (gpu == end && (gpu = sampler_add(sampler, &no_driver)) == NULL)
 		return;
 	gpu->missing = gpu == end;
-	str_copy(gpu->id, sizeof(gpu->id), id);
-	str_copy(gpu->address, sizeof(gpu->address), address);
-	str_copy(gpu->label, sizeof(gpu->label), label);
+	set_identity(gpu, id, address, label);
+	if (!gpu->missing)
+		sort_identity(sampler, gpu);
 }
 
 void

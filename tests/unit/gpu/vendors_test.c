@@ -412,6 +412,14 @@ inventory(void)
 	put("script", "result nvmlDeviceGetHandleByIndex_v2/1 15");
 	CU_ASSERT_EQUAL_FATAL(find(), 3);
 	CU_ASSERT_STRING_EQUAL(devices[1].address, "0000:1b:00.0");
+	/* So do several, although their IDs are not in the order of the bus. */
+	put("gpus/GPU-fake-0", "0000:1b:00.0 Fake Tesla F0");
+	put("gpus/GPU-fake-1", "0000:1a:00.0 Fake Tesla F1");
+	put("script", "result nvmlDeviceGetHandleByIndex_v2 15");
+	CU_ASSERT_EQUAL_FATAL(find(), 3);
+	CU_ASSERT_STRING_EQUAL(devices[0].id, "GPU-fake-1");
+	CU_ASSERT_STRING_EQUAL(devices[0].address, "0000:1a:00.0");
+	CU_ASSERT_STRING_EQUAL(devices[1].label, "Fake Tesla F0 (lost)");
 	put("script", "count 1\nskip 0");
 	CU_ASSERT_EQUAL_FATAL(find(), 3);
 	CHECK(0, missing, 0);
