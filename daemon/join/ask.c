@@ -69,6 +69,17 @@ connect_to(struct conversation *with, const struct addrinfo *to)
 	    &length) == 0 ? -error : -errno;
 }
 
+/* Divide the remaining time, so that a silent address cannot use it all. */
+static int64_t
+share_deadline(int64_t until_ns, const struct addrinfo *addresses)
+{
+	int64_t now_ns = clock_ns(CLOCK_MONOTONIC), count = 1;
+
+	while ((addresses = addresses->ai_next) != NULL)
+		count++;
+	return now_ns + (until_ns - now_ns) / count;
+}
+
 /* Resolve the host and connect to the first address that accepts. */
 static int
 connect_to_host(struct conversation *with, const char *address,
@@ -76,6 +87,7 @@ connect_to_host(struct conversation *with, const char *address,
 {
 	const struct addrinfo wanted = { .ai_socktype = SOCK_STREAM };
 	char host[TOKEN_TEXT_BYTES], port[TOKEN_PORT_BYTES];
+	const int64_t until_ns = with->until_ns;
 	struct addrinfo *found, *each;
 	int error = token_address(address, host, port);
 
@@ -90,8 +102,10 @@ connect_to_host(struct conversation *with, const char *address,
 	    each = each->ai_next) {
 		if (with->socket != -1)
 			close(with->socket);
+		with->until_ns = share_deadline(until_ns, each);
 		error = connect_to(with, each);
 	}
+	with->until_ns = until_ns;
 	freeaddrinfo(found);
 	if (error == 0)
 		return 0;

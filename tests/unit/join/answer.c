@@ -1,5 +1,7 @@
 /* Check the parsing of a cluster's response to a join request. */
 #include <errno.h>
+#include <netdb.h>
+#include <poll.h>
 #include <sys/socket.h>
 
 #include "../suite.h"
@@ -64,16 +66,54 @@ incomplete_response_rejected(void)
 		    -EBADMSG);
 }
 
-int	__wrap_connect(int fd, const struct sockaddr *to, socklen_t length);
+static int connect_error, polls, timeouts_ms[2];
 
-/* Linux reports this error for an ICMPv6 "administratively prohibited". */
+int	__wrap_connect(int fd, const struct sockaddr *to, socklen_t length);
+int	__wrap_poll(struct pollfd *slots, nfds_t count, int timeout_ms);
+int	__wrap_getaddrinfo(const char *host, const char *port,
+	    const struct addrinfo *wanted, struct addrinfo **found);
+void	__wrap_freeaddrinfo(struct addrinfo *found);
+
+/* Every host has two addresses. */
+int
+__wrap_getaddrinfo(const char *host, const char *port,
+    const struct addrinfo *wanted, struct addrinfo **found)
+{
+	static struct addrinfo second = { .ai_family = AF_INET };
+	static struct addrinfo first = { .ai_family = AF_INET,
+		.ai_next = &second };
+
+	(void)host;
+	(void)port;
+	(void)wanted;
+	*found = &first;
+	return 0;
+}
+
+void
+__wrap_freeaddrinfo(struct addrinfo *found)
+{
+	(void)found;
+}
+
+/* Record the timeout, and fail without waiting for it. */
+int
+__wrap_poll(struct pollfd *slots, nfds_t count, int timeout_ms)
+{
+	(void)slots;
+	(void)count;
+	timeouts_ms[polls++ % 2] = timeout_ms;
+	errno = ETIMEDOUT;
+	return -1;
+}
+
 int
 __wrap_connect(int fd, const struct sockaddr *to, socklen_t length)
 {
 	(void)fd;
 	(void)to;
 	(void)length;
-	errno = EACCES;
+	errno = connect_error;
 	return -1;
 }
 
@@ -82,12 +122,28 @@ firewall_is_not_a_refusal(void)
 {
 	char *response;
 
+	/* Linux reports this for an ICMPv6 "administratively prohibited". */
+	connect_error = EACCES;
 	CU_ASSERT_EQUAL(join_request("127.0.0.1:7433", NULL, "{}", &response,
 	    detail), -EHOSTUNREACH);
 	CU_ASSERT_STRING_EQUAL(detail, strerror(EACCES));
 }
 
+static void
+silent_address_leaves_time_for_next(void)
+{
+	char *response;
+
+	connect_error = EINPROGRESS;
+	CU_ASSERT_EQUAL(join_request("localhost:7433", NULL, "{}", &response,
+	    detail), -EHOSTUNREACH);
+	CU_ASSERT_EQUAL(polls, 2);
+	CU_ASSERT(timeouts_ms[0] <= ASK_SECONDS * 1000 / 2 + 1);
+}
+
 static const struct suite_test tests[] = {
+	{ "a silent address leaves time for the next",
+	    silent_address_leaves_time_for_next },
 	{ "an admission is read", an_admission_is_read },
 	{ "a refusal is final if all members would refuse",
 	    refusal_final_if_all_members_would_refuse },
