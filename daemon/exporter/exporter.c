@@ -275,9 +275,15 @@ on_posted(uv_work_t *work, int status)
 		report_recovery(exporter, flow);
 	} else {
 		log_debug("%s: %s", post->url, post->why);
-		flow->next_ms = uv_now(&exporter->loop) +
-		    MAX(flow->wait_ms, post->wait_s * UINT64_C(1000));
-		flow->wait_ms = MIN(2 * flow->wait_ms, RETRY_MAX_MS);
+		/* A pause after each partial success would lose far more. */
+		if (post->outcome == POST_REFUSED &&
+		    post->lost < post->records) {
+			flow->wait_ms = RETRY_FIRST_MS;
+		} else {
+			flow->next_ms = uv_now(&exporter->loop) +
+			    MAX(flow->wait_ms, post->wait_s * UINT64_C(1000));
+			flow->wait_ms = MIN(2 * flow->wait_ms, RETRY_MAX_MS);
+		}
 		flow->failures++;
 		if (!flow->troubled && (post->outcome == POST_REFUSED ||
 		    flow->failures >= FAILURES_TOLD)) {

@@ -8,6 +8,7 @@ HEADER, such as "x-token: a", is required on every request.  While the file
 SEEN.status exists, its content is used as the response status.  While SEEN.busy
 is a link to an access log, each batch of spans appends the line of the request
 "busy" to that log again, as if another request had finished in the meantime.
+While SEEN.partial exists, each response reports one rejected span.
 """
 import json
 import os
@@ -95,7 +96,9 @@ class Server(Service):
                 seen.write(json.dumps(line) + "\n")
         if request.path == "/v1/traces":
             self.repeat_request()
-        request.reply({})
+        partial = os.path.exists(self.seen + ".partial")
+        request.reply({"partialSuccess": {"rejectedSpans": "1"}}
+                      if partial and request.path == "/v1/traces" else {})
 
     def repeat_request(self) -> None:
         try:

@@ -160,6 +160,15 @@ is_well() {
 await 20 "the export to recover" is_well
 ! span_of refused || fail "a refused span was sent again"
 
+# A partial rejection does not delay the remaining batches of a backlog.
+touch "$work/seen.partial"
+awk '/:"root"/ { for (i = 0; i < 4000; i++) print; exit }' \
+    "$work/state/access.log" >"$work/backlog"
+cat "$work/backlog" >>"$work/state/access.log"
+ask behind >/dev/null
+await 30 "the span behind a backlog" grep -q '"behind"' "$work/seen"
+rm "$work/seen.partial"
+
 ! grep '"wrong"' "$work/seen" || fail "the export violates the protocol"
 ! grep -E 'whisper|secret-of' "$work/seen" "$work/droverd.log" ||
     fail "a prompt or a token was disclosed"
