@@ -226,6 +226,17 @@ append_record(struct recorder *recorder, const struct flight_record *record)
 	rrd_process_rest();
 }
 
+/* This writes nothing, so its success does not mean that recording resumed. */
+static void
+set_schema(struct recorder *recorder, const struct flight_record *record)
+{
+	int error = flight_log_schema(recorder->flight, flight_payload(record),
+	    record->payload_bytes);
+
+	if (error != 0)
+		report_result(recorder, "schema", error);
+}
+
 static int
 sync_flight(struct recorder *recorder)
 {
@@ -265,9 +276,7 @@ on_record(struct recorder_connection *connection,
 	/* The connection that last sent a record is the running core's. */
 	recorder->core = connection;
 	if (record->kind == FLIGHT_SCHEMA)
-		report_result(recorder, "schema",
-		    flight_log_schema(recorder->flight,
-		    flight_payload(record), record->payload_bytes));
+		set_schema(recorder, record);
 	else
 		append_record(recorder, record);
 }
