@@ -187,7 +187,8 @@ plan_cuts(const struct ui_data *data,
 		if (strcmp(steps[i]->operation, "drain") == 0 ||
 		    strcmp(steps[i]->operation, "backend.settle") == 0)
 			break;
-		if (!stops_servers(steps[i]))
+		if (!stops_servers(steps[i]) ||
+		    steps[i]->state == DROVER_STEP_STATE_DONE)
 			continue;
 		running = count_running(data, steps[i]);
 		if (isnan(running))

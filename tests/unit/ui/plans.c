@@ -331,7 +331,29 @@ times_on_other_days_have_a_date(void)
 	stage_close(&dated);
 }
 
+static void
+finished_restart_interrupts_nothing(void)
+{
+	const struct drover_step_row *steps[PLAN_STEPS_MOST];
+	struct drover_plan_row *plan;
+
+	open_stage(120, 24);
+	plan = (struct drover_plan_row *)plan_find(&stage.data, 500);
+	CU_ASSERT_PTR_NOT_NULL_FATAL(plan);
+	CU_ASSERT_FATAL(plan_steps(&stage.data, plan, steps) > 1);
+	ui_show_plan(&stage.ui, 500);
+	stage_draw(&stage);
+	CU_ASSERT(stage_shows(&stage, "will be interrupted"));
+	plan->state = DROVER_PLAN_STATE_VERIFYING;
+	((struct drover_step_row *)steps[1])->state = DROVER_STEP_STATE_DONE;
+	stage_draw(&stage);
+	CU_ASSERT_FALSE(stage_shows(&stage, "will be interrupted"));
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
+	{"a finished restart interrupts no more requests",
+	    finished_restart_interrupts_nothing},
 	{"times on other days have a date", times_on_other_days_have_a_date},
 	{"an ID must match the verb's object type",
 	    id_must_match_verb_object_type},
