@@ -150,6 +150,7 @@ static bool
 stops_servers(const struct drover_step_row *step)
 {
 	return strcmp(step->operation, "backend.restart") == 0 ||
+	    strcmp(step->operation, "settings.restore") == 0 ||
 	    strcmp(step->operation, "node.fence") == 0;
 }
 

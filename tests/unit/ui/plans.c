@@ -351,7 +351,24 @@ finished_restart_interrupts_nothing(void)
 	stage_close(&stage);
 }
 
+static void
+restoring_settings_shows_interrupted_requests(void)
+{
+	struct drover_step_row step = {.plan = 501,
+		.operation = "settings.restore", .target = "n02/ollama"};
+
+	open_stage(120, 24);
+	model_add(&stage.data, DROVER_TABLE_STEP, &step);
+	ui_show_plan(&stage.ui, 501);
+	stage_type(&stage, "a");
+	CU_ASSERT(stage_shows(&stage,
+	    "requests running on n02/ollama will be interrupted: 3 now"));
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
+	{"restoring settings shows the interrupted requests",
+	    restoring_settings_shows_interrupted_requests},
 	{"a finished restart interrupts no more requests",
 	    finished_restart_interrupts_nothing},
 	{"times on other days have a date", times_on_other_days_have_a_date},
