@@ -139,7 +139,7 @@ overview_group_is_open(const struct ui *ui, const struct item *item)
 	    ui_has(ui->turned, ui->turned_count, item->key);
 }
 
-/* Sort the unavailable models last, and the others by target. */
+/* Sort the unavailable models last, and the others by node and target. */
 static int
 compare_members(const void *one, const void *other, void *data)
 {
@@ -147,6 +147,8 @@ compare_members(const void *one, const void *other, void *data)
 	const struct drover_fault_row *b = get_fault(data, other);
 	int order = is_outage(a) - is_outage(b);
 
+	if (order == 0)
+		order = strverscmp(a->node, b->node);
 	if (order == 0)
 		order = strverscmp(a->target, b->target);
 	return order != 0 ? order : (a->id > b->id) - (a->id < b->id);

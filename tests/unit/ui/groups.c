@@ -151,7 +151,33 @@ fault_screen_offers_its_group(void)
 	close_stage();
 }
 
+/* As plain text, "gpu-2" sorts between "gpu" and "gpu/llm". */
+static void
+group_names_each_node_once(void)
+{
+	static const char *const targets[][2] = {{"gpu", "gpu"},
+		{"gpu-2", "gpu-2"}, {"gpu", "gpu/llm"}};
+
+	open_incident();
+	for (int i = 0; i < 3; i++) {
+		struct drover_fault_row fault = {.header.generation = 1,
+			.id = 8000 + i, .group = 8000, .class = "memory.oom",
+			.state = DROVER_FAULT_STATE_OPEN,
+			.severity = DROVER_SEVERITY_CRITICAL};
+
+		snprintf(fault.node, sizeof(fault.node), "%s", targets[i][0]);
+		snprintf(fault.target, sizeof(fault.target), "%s",
+		    targets[i][1]);
+		model_add(&stage.data, DROVER_TABLE_FAULT, &fault);
+	}
+	stage_draw(&stage);
+	CU_ASSERT(stage_shows(&stage, "on gpu, gpu-2 "));
+	close_stage();
+}
+
 static const struct suite_test tests[] = {
+	{"a group names each node once",
+	    group_names_each_node_once},
 	{"a group is one row that opens", group_is_one_row_that_opens},
 	{"a group includes its outages", group_includes_its_outages},
 	{"the request covers only the plans that were shown",
