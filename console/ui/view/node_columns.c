@@ -273,6 +273,8 @@ node_column_compare(int column, const struct drover_node_row *a,
 	switch (column) {
 	case NODE_COLUMN_FLAG:
 		return -node_health_compare(a, b);
+	case NODE_COLUMN_VERSION:
+		return strverscmp(a->version, b->version);
 	case NODE_COLUMN_DRAIN_SINCE:
 		return compare_time(a->drain_since, b->drain_since);
 	case NODE_COLUMN_DRAIN_UNTIL:

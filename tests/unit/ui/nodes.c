@@ -10,6 +10,7 @@
 #include "input/input.h"
 #include "status/status.h"
 #include "tests/unit/suite.h"
+#include "view/nodes.h"
 
 #define SECOND_NS	INT64_C(1000000000)
 
@@ -307,7 +308,18 @@ anomaly_shown_once(void)
 	}
 }
 
+static void
+versions_sorted_by_number(void)
+{
+	struct drover_node_row older = {.version = "1.9.0"};
+	struct drover_node_row newer = {.version = "1.10.0"};
+
+	CU_ASSERT(node_column_compare(NODE_COLUMN_VERSION, &older, &newer) < 0);
+}
+
 static const struct suite_test tests[] = {
+	{"versions are sorted by their numbers",
+	    versions_sorted_by_number},
 	{"an anomaly is shown once", anomaly_shown_once},
 	{ "a fault follows its cause", a_fault_follows_its_cause },
 	{"a long fault text is shown in full", long_fault_text_shown_in_full},
