@@ -255,8 +255,13 @@ static int
 prompt_skip(const struct ui *ui)
 {
 	int capacity = ui->width - 1 - (int)strlen(prompt_sign(ui));
+	int skip = MAX(ui->prompt.cursor - MAX(capacity, 0), 0);
 
-	return ui->prompt.cursor > capacity ? ui->prompt.cursor - capacity : 0;
+	/* Do not start in the middle of a UTF-8 sequence. */
+	while (skip < ui->prompt.cursor &&
+	    ((unsigned char)ui->prompt.text[skip] & 0xc0) == 0x80)
+		skip++;
+	return skip;
 }
 
 int

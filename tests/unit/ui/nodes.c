@@ -317,7 +317,25 @@ versions_sorted_by_number(void)
 	CU_ASSERT(node_column_compare(NODE_COLUMN_VERSION, &older, &newer) < 0);
 }
 
+static void
+prompt_scrolls_by_whole_characters(void)
+{
+	const struct grid *grid = &stage.grid;
+
+	begin();
+	stage_type(&stage, ":");
+	for (int i = 0; i < 50; i++)
+		stage_key(&stage, 0x44f);
+	for (int i = 0; i < 2; i++) {
+		stage_type(&stage, "x");
+		CU_ASSERT_EQUAL(grid->cells[23 * grid->width + 1].code, 0x44f);
+	}
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
+	{"a long prompt scrolls by whole characters",
+	    prompt_scrolls_by_whole_characters},
 	{"versions are sorted by their numbers",
 	    versions_sorted_by_number},
 	{"an anomaly is shown once", anomaly_shown_once},
