@@ -6,6 +6,7 @@
 #include "lib/str.h"
 #include "state/flow.h"
 #include "state/ui.h"
+#include "status/status.h"
 
 const struct drover_node_row *
 roll_next(const struct ui *ui, const struct ui_data *data,
@@ -132,7 +133,15 @@ roll_advance(struct ui *ui, const struct ui_data *data)
 		return;
 	node = data_node(data, ui->roll.node);
 	if (node == NULL || roll_marked(ui, data) == 0) {
-		ui->roll.node[0] = '\0';
+		struct quorum quorum = quorum_of(data);
+
+		/*
+		 * A droverd that has just restarted does not list all nodes and
+		 * drains yet, so wait until it shows this drain again.
+		 */
+		ui->roll.drained = false;
+		if (ui->mark_count == 0 || quorum_decides(&quorum))
+			ui->roll.node[0] = '\0';
 		return;
 	}
 	if (node->drain != DROVER_NODE_DRAIN_NONE) {

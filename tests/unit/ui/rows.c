@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "answers.h"
 #include "asked.h"
 #include "draw/key_code.h"
 #include "lib/str.h"
@@ -513,7 +514,46 @@ all_omits_agentless_backends(void)
 	close_stage();
 }
 
+static void
+set_drain(const char *name, uint8_t drain)
+{
+	struct drover_node_row *node = (struct drover_node_row *)
+	    data_node(&stage.data, name);
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(node);
+	node->drain = drain;
+	roll_advance(&stage.ui, &stage.data);
+}
+
+static void
+rolling_drain_survives_restart(void)
+{
+	struct ui_data starting;
+
+	open_stage(80, 24);
+	stage_type(&stage, "j  d");
+	CU_ASSERT_TRUE_FATAL(take());
+	answer(ANSWER_FREE);
+	stage_type(&stage, "\rnew kernel\r");
+	CU_ASSERT_TRUE_FATAL(take());
+	answer("{\"reply\":{\"number\":1000}}");
+	set_drain("n02", DROVER_NODE_DRAIN_DONE);
+	CU_ASSERT_EQUAL_FATAL(data_init(&starting), 0);
+	roll_advance(&stage.ui, &starting);
+	data_release(&starting);
+	/* The node may be listed again before its drain is. */
+	set_drain("n02", DROVER_NODE_DRAIN_NONE);
+	CU_ASSERT_FALSE(take());
+	set_drain("n02", DROVER_NODE_DRAIN_DONE);
+	set_drain("n02", DROVER_NODE_DRAIN_NONE);
+	CU_ASSERT_TRUE(take());
+	CU_ASSERT_STRING_EQUAL(stage.ui.flow.action.name, "n03");
+	close_stage();
+}
+
 static const struct suite_test tests[] = {
+	{ "a rolling drain survives a restart of droverd",
+	    rolling_drain_survives_restart },
 	{"a prepared command names the whole model",
 	    prepared_command_names_whole_model},
 	{"a typed name covers one node", typed_name_covers_one_node},
