@@ -107,7 +107,8 @@ show_refusal(struct ui *ui, const json_t *response)
 	    (flow->state == FLOW_SUBMIT && flow->action.previews) ?
 	    FLOW_LOOK_AGAIN : FLOW_ONCE);
 	flow_add(ui, ROLE_MAJOR, "refused", "! %s", text);
-	flow_add(ui, ROLE_TEXT, "", "Nothing was done.");
+	flow_add(ui, ROLE_TEXT, "", flow->in_doubt ?
+	    "An earlier attempt may have taken effect." : "Nothing was done.");
 	flow_add_changes(ui, response);
 }
 

@@ -551,7 +551,27 @@ rolling_drain_survives_restart(void)
 	close_stage();
 }
 
+static void
+refused_retry_leaves_outcome_unknown(void)
+{
+	open_stage(80, 24);
+	stage_type(&stage, ":drain n02 -r fans\r");
+	CU_ASSERT_TRUE_FATAL(take());
+	answer(ANSWER_FREE);
+	stage_type(&stage, "\r");
+	CU_ASSERT_TRUE_FATAL(take());
+	no_answer("timed out", true);
+	stage_type(&stage, "\r");
+	CU_ASSERT_TRUE_FATAL(take());
+	answer("{\"reply\":{\"number\":4041,\"text\":\"expired\"}}");
+	CU_ASSERT_FALSE(stage_shows(&stage, "Nothing was done"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "may have taken effect"));
+	close_stage();
+}
+
 static const struct suite_test tests[] = {
+	{ "a refused retry leaves the outcome unknown",
+	    refused_retry_leaves_outcome_unknown },
 	{ "a rolling drain survives a restart of droverd",
 	    rolling_drain_survives_restart },
 	{"a prepared command names the whole model",
