@@ -153,16 +153,20 @@ static void
 show_audit(struct ui *ui, json_t *response)
 {
 	const json_t *before = json_object_get(response, "next_before");
+	const char *target = ui->flow.action.target;
+	bool filtered = strstr(target, "actor=") != NULL ||
+	    strstr(target, "object=") != NULL ||
+	    strstr(target, "after=") != NULL;
 	const json_t *action;
 	size_t i;
 
 	json_array_foreach(json_object_get(response, "audit"), i, action)
 		show_record(ui, action);
 	if (i > 0 && json_is_integer(before))
-		flow_add(ui, ROLE_DIM, "",
-		    "older records: :audit --before %lld%s",
+		flow_add(ui, ROLE_DIM, "", "older records: %s --before %lld%s",
+		    filtered ? "repeat the command with" : ":audit",
 		    (long long)json_integer_value(before),
-		    strstr(ui->flow.action.target, "people=") != NULL ?
+		    !filtered && strstr(target, "people=") != NULL ?
 		    " --people" : "");
 }
 

@@ -569,7 +569,22 @@ refused_retry_leaves_outcome_unknown(void)
 	close_stage();
 }
 
+static void
+older_audit_records_keep_filter(void)
+{
+	open_stage(80, 24);
+	stage_type(&stage, ":audit --actor alice --limit 1\r");
+	CU_ASSERT_TRUE_FATAL(take());
+	answer("{\"reply\":{\"number\":1000},\"next_before\":3,"
+	    "\"audit\":[{\"id\":3,\"actor\":\"alice\"}]}");
+	CU_ASSERT_TRUE(stage_shows(&stage,
+	    "repeat the command with --before 3"));
+	close_stage();
+}
+
 static const struct suite_test tests[] = {
+	{ "the hint for older audit records keeps the filter",
+	    older_audit_records_keep_filter },
 	{ "a refused retry leaves the outcome unknown",
 	    refused_retry_leaves_outcome_unknown },
 	{ "a rolling drain survives a restart of droverd",
