@@ -333,12 +333,13 @@ past_parse(const char *text, int64_t now_ns, int64_t *wall_ns)
 	int64_t offset_ns = universal ? 0 : format_offset_s(now_ns /
 	    NS_PER_S) * NS_PER_S;
 	int error = when_parse(text, now_ns + offset_ns, wall_ns);
+	int64_t ago_ms;
 
 	if (error != 0)
 		return error;
 	*wall_ns -= offset_ns;
 	/* Correct for a daylight saving change between then and now. */
-	if (!universal && strchr(text, ':') != NULL)
+	if (!universal && when_parse_ago(text, &ago_ms) != 0)
 		*wall_ns += offset_ns - format_offset_s(*wall_ns / NS_PER_S) *
 		    NS_PER_S;
 	return 0;
