@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
+#include <strings.h>
 
 #include "draw/format.h"
 #include "input/loop_parts.h"
@@ -156,6 +157,17 @@ seek_change(struct loop *loop, bool before)
 		    before ? "before" : "after");
 }
 
+/* "10m" counts back from the displayed time, but "today" and "now" do not. */
+static int64_t
+get_origin(struct loop *loop, const char *text)
+{
+	int64_t ago_ms;
+
+	return when_parse_ago(text, &ago_ms) == 0 &&
+	    strncasecmp(text, "now", strlen("now")) != 0 ? shown(loop)->now_ns :
+	    loop->data.now_ns;
+}
+
 void
 loop_travel(struct loop *loop, unsigned int want)
 {
@@ -163,10 +175,8 @@ loop_travel(struct loop *loop, unsigned int want)
 
 	if (want & WANT_PAST)
 		seek_to(loop, ui->want_ns, 0);
-	/* "10m" counts back from the displayed time, but "07:50" may follow. */
 	if ((want & WANT_TIME) && past_parse(ui->want_path,
-	    strchr(ui->want_path, ':') != NULL ? loop->data.now_ns :
-	    shown(loop)->now_ns, &ui->want_ns) != 0)
+	    get_origin(loop, ui->want_path), &ui->want_ns) != 0)
 		ui_say(ui, true, "at: invalid time \"%.40s\": expected "
 		    WHEN_ALLOWED, ui->want_path);
 	else if (want & WANT_TIME)

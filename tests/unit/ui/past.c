@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "input/loop_parts.h"
 #include "state/past.h"
 #include "store/flight_log.h"
 #include "tests/unit/scratch.h"
@@ -237,7 +238,39 @@ times_entered_in_displayed_zone(void)
 	CU_ASSERT_STRING_EQUAL(text, "11-21 00:12:07Z");
 }
 
+static void
+go_to(struct loop *loop, const char *time)
+{
+	snprintf(loop->ui->want_path, sizeof(loop->ui->want_path), "%s", time);
+	loop_travel(loop, WANT_TIME);
+}
+
+static void
+only_distances_count_from_displayed_time(void)
+{
+	static struct loop loop;
+	static struct ui ui;
+
+	record(0);
+	ui_init(&ui);
+	loop.ui = &ui;
+	loop.source = &source;
+	loop.data.now_ns = MOMENTS_START_NS + STEPS * SECOND_NS;
+	go_to(&loop, "5m");
+	go_to(&loop, "1m");
+	CU_ASSERT_EQUAL(ui.replay.time_ns, loop.data.now_ns - 360 * SECOND_NS);
+	go_to(&loop, "now-1m");
+	CU_ASSERT_EQUAL(ui.replay.time_ns, loop.data.now_ns - 60 * SECOND_NS);
+	go_to(&loop, "now");
+	CU_ASSERT_FALSE(ui.replay.active);
+	past_release(&loop.past);
+	ui_release(&ui);
+	scratch_remove(directory);
+}
+
 static const struct suite_test tests[] = {
+	{ "only distances count from the displayed time",
+	    only_distances_count_from_displayed_time },
 	{ "times are entered in the displayed zone",
 	    times_entered_in_displayed_zone },
 	{ "a moment is shown row for row", a_moment_is_shown_row_for_row },
