@@ -17,7 +17,9 @@
 #include "draw/term.h"
 #include "input/input.h"
 #include "input/loop_parts.h"
+#include "lib/clock.h"
 #include "lib/spawn.h"
+#include "lib/str.h"
 #include "view/nodes.h"
 
 #define SELF	"/proc/self/exe"
@@ -110,8 +112,9 @@ void
 loop_export(struct loop *loop, char *what)
 {
 	char self[PATH_MAX], file[PATH_MAX + 10], run[PATH_MAX];
+	char subject[UI_LINE_BYTES];
 	char *arguments[] = { "droverctl", "-d", run, "incident", "export",
-		"--", what, NULL };
+		"--", subject, NULL };
 
 	if (loop->term == NULL || loop->source->image ||
 	    loop->source->async_client != NULL ||
@@ -120,6 +123,8 @@ loop_export(struct loop *loop, char *what)
 		    "node of the cluster");
 		return;
 	}
+	str_copy(subject, sizeof(subject), what);
+	past_convert_period(subject, sizeof(subject), clock_ns(CLOCK_REALTIME));
 	snprintf(file, sizeof(file), "%s/droverctl", dirname(self));
 	(void)dirname(strcpy(run, loop->source->path));
 	run_program(loop, file, arguments);

@@ -345,6 +345,40 @@ past_parse(const char *text, int64_t now_ns, int64_t *wall_ns)
 	return 0;
 }
 
+/* A hyphen is a UTC offset only after a date; "01:30-03:00" has none. */
+static bool
+period_has_zone(const char *text)
+{
+	return strpbrk(text, "Z@+") != NULL || strstr(text, "UTC") != NULL ||
+	    strspn(text, "0123456789") > strlen("YYYY") ||
+	    (has_zone(text) && text[strcspn(text, "-/:")] != ':');
+}
+
+void
+past_convert_period(char *text, size_t size, int64_t now_ns)
+{
+	int64_t offset_ns = format_offset_s(now_ns / NS_PER_S) * NS_PER_S;
+	int64_t local_ns = now_ns / NS_PER_S * NS_PER_S + offset_ns + 1;
+	int64_t ends[2], shift_s;
+	bool shifted = false;
+
+	if (period_has_zone(text) ||
+	    when_parse_period(text, local_ns, &ends[0], &ends[1]) != 0)
+		return;
+	for (size_t i = 0; i < ARRAY_SIZE(ends); i++) {
+		/* Only a relative time keeps the nanosecond added above. */
+		bool relative = ends[i] % NS_PER_S != 0;
+
+		shift_s = format_offset_s((relative ? now_ns :
+		    ends[i] - offset_ns) / NS_PER_S);
+		shifted |= !relative && shift_s != 0;
+		ends[i] = ends[i] / NS_PER_S - shift_s;
+	}
+	if (shifted)
+		snprintf(text, size, "@%lld @%lld", (long long)ends[0],
+		    (long long)ends[1]);
+}
+
 void
 past_step(struct ui *ui, const struct ui_data *data, int steps)
 {

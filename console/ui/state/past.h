@@ -70,6 +70,11 @@ int64_t	past_change(const struct ui_data *live, const struct ui_data *past,
  * names its own zone. Returns 0 or -EINVAL.
  */
 int	past_parse(const char *text, int64_t now_ns, int64_t *wall_ns);
+/*
+ * Rewrite a period that was entered in local time as two Unix times, because
+ * droverctl assumes UTC.  Any other text is left unchanged.
+ */
+void	past_convert_period(char *text, size_t size, int64_t now_ns);
 
 /* Ask the event loop to move the replay by this many steps. */
 void	past_step(struct ui *ui, const struct ui_data *data, int steps);

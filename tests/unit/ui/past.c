@@ -268,7 +268,39 @@ only_distances_count_from_displayed_time(void)
 	scratch_remove(directory);
 }
 
+static void
+periods_entered_in_displayed_zone(void)
+{
+	static const char *const periods[][2] = {
+		{ "00:30 01:00", "@1795217400 @1795219200" },
+		{ "00:30-01:00", "@1795217400 @1795219200" },
+		{ "01:00", "@1795219200 @1795219927" },
+		{ "2026-07-01 02:00 03:00", "@1782864000 @1782867600" },
+		{ "00:00Z", "00:00Z" },
+		{ "2026-11-20 19:00-0500", "2026-11-20 19:00-0500" },
+		{ "1795219200", "1795219200" },
+		{ "10m", "10m" },
+		{ "F8", "F8" },
+		{ "8", "8" },
+	};
+	char text[UI_LINE_BYTES];
+
+	setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1);
+	format_set_local(true);
+	for (size_t i = 0; i < sizeof(periods) / sizeof(periods[0]); i++) {
+		snprintf(text, sizeof(text), "%s", periods[i][0]);
+		past_convert_period(text, sizeof(text), FIXTURE_NOW_NS);
+		CU_ASSERT_STRING_EQUAL(text, periods[i][1]);
+	}
+	format_set_local(false);
+	snprintf(text, sizeof(text), "00:00 00:10");
+	past_convert_period(text, sizeof(text), FIXTURE_NOW_NS);
+	CU_ASSERT_STRING_EQUAL(text, "00:00 00:10");
+}
+
 static const struct suite_test tests[] = {
+	{ "periods are entered in the displayed zone",
+	    periods_entered_in_displayed_zone },
 	{ "only distances count from the displayed time",
 	    only_distances_count_from_displayed_time },
 	{ "times are entered in the displayed zone",
