@@ -92,8 +92,12 @@ loop_visit(struct loop *loop, const char *cluster)
 		    cluster);
 		return;
 	}
-	if (settings_token_path(token, sizeof(token), cluster) != 0 ||
-	    access(token, R_OK) != 0) {
+	if (settings_token_path(token, sizeof(token), cluster) != 0) {
+		ui_say(loop->ui, true, "%s: cannot look for a token: HOME is "
+		    "not set", cluster);
+		return;
+	}
+	if (access(token, R_OK) != 0) {
 		ui_say(loop->ui, true, "%s: no token; store it in %.160s",
 		    cluster, token);
 		return;
