@@ -557,7 +557,9 @@ loop_once(struct ui *ui, struct ui_source *source,
     const struct loop_options *options)
 {
 	struct loop loop;
-	int status = 0, tries = options->wait_s * 20;
+	int64_t end_ms = clock_ms(CLOCK_MONOTONIC) +
+	    (int64_t)options->wait_s * 1000;
+	int status = 0;
 
 	if (loop_open(&loop, ui, source, options) != 0)
 		return 1;
@@ -566,9 +568,10 @@ loop_once(struct ui *ui, struct ui_source *source,
 		(void)mask_signals(SIG_UNBLOCK);
 	source_ask(source);
 	source_refresh(source, &loop.data);
-	while ((source->asking || tries-- > 0) && !has_nodes(&loop.data)) {
+	while ((source->asking || clock_ms(CLOCK_MONOTONIC) < end_ms) &&
+	    !has_nodes(&loop.data)) {
 		usleep(50000);
-		if (tries > 0)
+		if (clock_ms(CLOCK_MONOTONIC) < end_ms)
 			source_ask(source);
 		source_refresh(source, &loop.data);
 	}
