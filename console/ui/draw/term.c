@@ -560,6 +560,20 @@ term_draw(struct term *term, const struct grid *grid, int column)
 	return send_frame(term);
 }
 
+bool
+term_has_output(const struct term *term)
+{
+	return term->pending_bytes > 0;
+}
+
+int
+term_flush(struct term *term)
+{
+	int error = send_pending(term);
+
+	return error == -EAGAIN ? 0 : error;
+}
+
 static uint32_t
 map_key(wint_t key)
 {

@@ -46,6 +46,12 @@ void	term_redraw(struct term *term);
  * was dropped, or another negative errno.
  */
 long	term_draw(struct term *term, const struct grid *grid, int column);
+/*
+ * Return true if the terminal has accepted only a part of the last frame. Call
+ * term_flush() when it is writable; that returns 0 or a negative errno.
+ */
+bool	term_has_output(const struct term *term);
+int	term_flush(struct term *term);
 /* Read a key. Returns 1, 0 if none is pending, or -EIO after a hangup. */
 int	term_key(struct term *term, struct term_key *key);
 

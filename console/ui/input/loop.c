@@ -439,9 +439,12 @@ wait_for_work(struct loop *loop, int tty)
 		{async_client_descriptor(loop->totals.async_client), POLLIN,
 		    0}};
 
+	if (loop->term != NULL && term_has_output(loop->term))
+		wait[2].events |= POLLOUT;
 	if (poll(wait, ARRAY_SIZE(wait), -1) < 0)
 		return;
-	if (wait[2].revents & (POLLHUP | POLLERR | POLLNVAL)) {
+	if ((wait[2].revents & (POLLHUP | POLLERR | POLLNVAL)) ||
+	    ((wait[2].revents & POLLOUT) && term_flush(loop->term) != 0)) {
 		loop->stop = true;
 		loop->status = EXIT_GONE;
 		return;
@@ -450,7 +453,7 @@ wait_for_work(struct loop *loop, int tty)
 		handle_signals(loop);
 	if (wait[1].revents != 0)
 		handle_tick(loop);
-	if (wait[2].revents != 0 && loop->term != NULL)
+	if ((wait[2].revents & POLLIN) && loop->term != NULL)
 		handle_keys(loop);
 	if (wait[3].revents != 0)
 		handle_responses(loop);

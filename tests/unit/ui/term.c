@@ -275,6 +275,30 @@ blocked_terminal_drops_frames_and_recovers(void)
 }
 
 static void
+large_frame_is_completed_without_redraw(void)
+{
+	struct wire wire = {0};
+	int small = 1;
+
+	wire_open(&wire, 200, 50, "xterm-256color");
+	setsockopt(wire.near, SOL_SOCKET, SO_SNDBUF, &small, sizeof(small));
+	stage_draw(&wire.stage);
+	for (int i = 0; i < 200 * 49; i++)
+		grid_put(&wire.stage.grid, i / 200, i % 200, ROLE_TEXT,
+		    (uint32_t)('a' + i % 26));
+	CU_ASSERT(term_draw(wire.term, &wire.stage.grid, -1) > 0);
+	CU_ASSERT(term_has_output(wire.term));
+	for (int i = 0; i < 100 && term_has_output(wire.term); i++) {
+		deliver(&wire);
+		CU_ASSERT_EQUAL(term_flush(wire.term), 0);
+	}
+	deliver(&wire);
+	CU_ASSERT_FALSE(term_has_output(wire.term));
+	CU_ASSERT_EQUAL(differences(&wire), 0);
+	wire_close(&wire);
+}
+
+static void
 closed_terminal_error(void)
 {
 	struct term_key key;
@@ -491,6 +515,8 @@ static const struct suite_test tests[] = {
 	    mouse_clicks_and_wheel_decoded},
 	{"a blocked terminal drops frames and recovers",
 	    blocked_terminal_drops_frames_and_recovers},
+	{"a large frame is completed without a redraw",
+	    large_frame_is_completed_without_redraw},
 	{"a closed terminal is an error", closed_terminal_error},
 	{"the mono theme sends no colour", the_mono_theme_sends_no_colour},
 	{"the selected row has one background",
