@@ -213,8 +213,12 @@ match_text(const struct grid *grid, int y, int x, const char *text)
 
 		if (cell == NULL)
 			return 0;
-		if (cell->code == code)
+		if (cell->code == code) {
+			/* Include the right half of a wide character. */
+			cell = cell_at(grid, y, x + length);
+			length += cell != NULL && cell->code == 0;
 			continue;
+		}
 		if (code > 0x7f || cell->code > 0x7f ||
 		    tolower((int)cell->code) != tolower((int)code))
 			return 0;

@@ -149,6 +149,20 @@ note(struct trends *trends, int seconds, int without, int until)
 }
 
 static void
+wide_match_is_highlighted(void)
+{
+	struct grid grid = {.mode = GLYPH_MODE_BLOCK};
+
+	CU_ASSERT_EQUAL_FATAL(grid_resize(&grid, 8, 1), 0);
+	grid_text(&grid, 0, 0, 8, ROLE_TEXT, "a\346\235\261\344\272\254xy");
+	grid_find(&grid, 0, "\346\235\261\344\272\254X", ROLE_FOUND);
+	for (int x = 0; x < 8; x++)
+		CU_ASSERT_EQUAL(grid.cells[x].role == ROLE_FOUND,
+		    x >= 1 && x <= 5);
+	grid_release(&grid);
+}
+
+static void
 a_curve_rises_in_every_glyph_mode(void)
 {
 	struct trends trends = {0};
@@ -266,6 +280,8 @@ static const struct suite_test tests[] = {
 	{"extreme values fit their column", extreme_values_fit_column},
 	{"every state has a symbol and a word",
 	    every_state_has_a_symbol_and_a_word},
+	{"a match with wide characters is highlighted",
+	    wide_match_is_highlighted},
 	{"a curve rises in every glyph mode",
 	    a_curve_rises_in_every_glyph_mode},
 	{"a gap is blank and not zero", a_gap_is_blank_and_not_zero},
