@@ -68,11 +68,15 @@ trend_new(struct trends *trends, uint64_t node)
 	return *find_slot(trends, node) = trend;
 }
 
-/* Start a new step, and mark any skipped steps as gaps. */
+/*
+ * Start a new step, and mark any skipped steps as gaps.  If the clock was set
+ * back, discard the later steps, whose slots now stand for earlier times.
+ */
 static void
 next_step(struct ui_trend *trend, int64_t step)
 {
-	int64_t gap = step - trend->step;
+	int64_t last = MAX(step, trend->step);
+	int64_t gap = last - MIN(step - 1, trend->step);
 	int i;
 
 	if (gap > TREND_STEPS)
@@ -81,7 +85,7 @@ next_step(struct ui_trend *trend, int64_t step)
 		int64_t n;
 
 		for (n = 0; n < gap; n++)
-			trend->value[i][(step - n) % TREND_STEPS] = NAN;
+			trend->value[i][(last - n) % TREND_STEPS] = NAN;
 		trend->sum[i] = 0;
 		trend->samples[i] = 0;
 	}

@@ -241,6 +241,23 @@ a_clock_that_jumps_does_no_harm(void)
 }
 
 static void
+clock_set_back_drops_later_samples(void)
+{
+	struct trends trends = {0};
+	struct drover_node_row row;
+	char line[64];
+
+	note(&trends, TREND_STEPS * TREND_STEP_S, 0, 0);
+	fixture_node(&row, 0, FIXTURE_NOW_NS - 3600 * 1000000000LL);
+	row.cpu_busy = 100;
+	CU_ASSERT(trend_note(&trends, 7, &row));
+	draw_curve(&trends, line, sizeof(line), GLYPH_MODE_ASCII,
+	    NODE_METRIC_cpu_busy);
+	CU_ASSERT_STRING_EQUAL(line, "       @");
+	trends_release(&trends);
+}
+
+static void
 hostile_pages_are_parsed_within_bounds(void)
 {
 	static const char *const pages[] = {"\b\b\b", "a\b", "\ba\n", "_\b",
@@ -287,6 +304,8 @@ static const struct suite_test tests[] = {
 	{"a gap is blank and not zero", a_gap_is_blank_and_not_zero},
 	{"a counter is kept as its rate", a_counter_is_kept_as_its_rate},
 	{"a clock that jumps does no harm", a_clock_that_jumps_does_no_harm},
+	{"a clock that is set back drops the later samples",
+	    clock_set_back_drops_later_samples},
 	{"hostile pages are parsed within bounds",
 	    hostile_pages_are_parsed_within_bounds},
 	{"overstrikes become styles", overstrikes_become_styles},
