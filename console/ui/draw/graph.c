@@ -335,27 +335,35 @@ graph_compare(struct graph *graph)
 	graph->stale = true;
 }
 
+static bool
+is_same_series(const struct graph_curve *a, const struct graph_curve *b)
+{
+	return strcmp(a->metric, b->metric) == 0 &&
+	    strcmp(a->node, b->node) == 0 && strcmp(a->object, b->object) == 0;
+}
+
 /* Change the metric of the first curve and of its time-shifted copies. */
 void
 graph_step_metric(struct graph *graph, int step)
 {
+	struct graph_curve *curves = graph->curves;
 	const struct graph_metric *next;
-	char previous[32];
-	int i;
+	int i, twins = 0;
 
 	if (graph->count == 0)
 		return;
-	next = graph_metric_step(graph->curves[0].object,
-	    graph->curves[0].metric, step);
-	str_copy(previous, sizeof(previous), graph->curves[0].metric);
-	for (i = 0; i < graph->count; i++)
-		if (i == 0 || (graph->curves[i].before_s != 0 &&
-		    strcmp(graph->curves[i].metric, previous) == 0 &&
-		    strcmp(graph->curves[i].node, graph->curves[0].node) == 0 &&
-		    strcmp(graph->curves[i].object,
-		    graph->curves[0].object) == 0))
-			str_copy(graph->curves[i].metric,
-			    sizeof(graph->curves[i].metric),
+	next = graph_metric_step(curves[0].object, curves[0].metric, step);
+	for (i = 1; i < graph->count; i++)
+		twins += curves[i].before_s == 0 && curves[0].before_s == 0 &&
+		    is_same_series(&curves[i], &curves[0]);
+	for (i = graph->count - 1; i >= 0; i--) {
+		if (i > 0 && (curves[i].before_s == 0 ||
+		    !is_same_series(&curves[i], &curves[0])))
+			continue;
+		/* Each other curve with the same series keeps its own copy. */
+		if (i == 0 || twins-- <= 0)
+			str_copy(curves[i].metric, sizeof(curves[i].metric),
 			    next->name);
+	}
 	graph->stale = true;
 }

@@ -506,6 +506,22 @@ stepping_keeps_metrics_valid(void)
 }
 
 static void
+stepping_leaves_overlays_of_other_curves(void)
+{
+	struct graph graph = { .window = GRAPH_WINDOW };
+
+	CU_ASSERT_EQUAL(add(&graph, "load1"), 0);
+	CU_ASSERT_EQUAL(add(&graph, "load5"), 0);
+	graph_compare(&graph);
+	graph_step_metric(&graph, 1);
+	graph_step_metric(&graph, -1);
+	CU_ASSERT_EQUAL_FATAL(graph.count, 4);
+	CU_ASSERT_STRING_EQUAL(graph.curves[2].metric, "load1");
+	CU_ASSERT_STRING_EQUAL(graph.curves[3].metric, "load5");
+	graph_release(&graph);
+}
+
+static void
 narrow_screen_has_no_columns(void)
 {
 	struct graph graph = { .count = 0 };
@@ -519,6 +535,8 @@ narrow_screen_has_no_columns(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "stepping leaves the overlays of other curves alone",
+	    stepping_leaves_overlays_of_other_curves },
 	{ "a narrow screen has no columns", narrow_screen_has_no_columns },
 	{ "stepping keeps the metrics valid", stepping_keeps_metrics_valid },
 	{ "a low graph labels zero", low_graph_labels_zero },
