@@ -315,6 +315,11 @@ graph_compare(struct graph *graph)
 	int i, count = 0;
 
 	(void)graph_set_mode(graph, GRAPH_PLAIN);
+	/* A graph that has only time-shifted curves would become empty. */
+	for (i = 0; i < graph->count && graph->curves[i].before_s != 0; i++)
+		;
+	if (i == graph->count)
+		return;
 	graph->compare = !graph->compare;
 	/* Remove all time-shifted curves, and make space for new ones. */
 	for (i = 0; i < graph->count; i++)

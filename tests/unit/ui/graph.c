@@ -522,6 +522,18 @@ stepping_leaves_overlays_of_other_curves(void)
 }
 
 static void
+comparison_keeps_graph_of_earlier_data(void)
+{
+	struct graph graph = { .window = GRAPH_WINDOW };
+
+	CU_ASSERT_EQUAL(add(&graph, "load1@1w"), 0);
+	graph_compare(&graph);
+	CU_ASSERT_EQUAL(graph.count, 1);
+	CU_ASSERT_FALSE(graph.compare);
+	graph_release(&graph);
+}
+
+static void
 narrow_screen_has_no_columns(void)
 {
 	struct graph graph = { .count = 0 };
@@ -537,6 +549,8 @@ narrow_screen_has_no_columns(void)
 static const struct suite_test tests[] = {
 	{ "stepping leaves the overlays of other curves alone",
 	    stepping_leaves_overlays_of_other_curves },
+	{ "a comparison keeps a graph that has only earlier data",
+	    comparison_keeps_graph_of_earlier_data },
 	{ "a narrow screen has no columns", narrow_screen_has_no_columns },
 	{ "stepping keeps the metrics valid", stepping_keeps_metrics_valid },
 	{ "a low graph labels zero", low_graph_labels_zero },
