@@ -28,6 +28,9 @@ act_find(struct ui *ui, const struct ui_data *data, bool from_here)
 	int at = is_scrolling(ui) ? list->top : MAX(list->cursor, 0), i, line;
 	char text[512];
 
+	/* The last page cannot scroll, so its matches are visible already. */
+	if (is_scrolling(ui) && !from_here && at >= list->count - list->page)
+		at = list->count - 1;
 	for (i = from_here ? 0 : 1; i <= list->count; i++) {
 		if (list->count == 0)
 			break;
