@@ -187,7 +187,8 @@ check_value(const struct option *option, const char *word,
 		    option->name, clean);
 	/* "-reason" would otherwise mean "-r eason". */
 	for (; word != optarg && options->name != NULL; options++)
-		if (strcmp(word + 1, options->name) == 0)
+		if (str_lists_word(options->name, word + 1,
+		    strcspn(word + 1, "=")))
 			snprintf(error->message, sizeof(error->message),
 			    "%s: no such option; did you mean -%s?", clean,
 			    clean);

@@ -222,6 +222,8 @@ errors_reported_in_one_line(void)
 		    "--req: no such option; did you mean --request?" },
 		{ "drain n1 -reason x",
 		    "-reason: no such option; did you mean --reason?" },
+		{ "drain n1 -reason=x",
+		    "-reason=x: no such option; did you mean --reason=x?" },
 		{ "drain n1 -xy", "-x: no such option" },
 		{ "drain n1 --yes=no", "--yes: option takes no argument" },
 		{ "rollout all --model a", "--models cannot be used with "
