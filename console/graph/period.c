@@ -47,13 +47,14 @@ spell_minutes(char spelled[TEXT_BYTES], const char *text)
 static bool
 is_zoneless(const char *text)
 {
-	const char *colon = strchr(text, ':');
+	const char *rest = strchr(text, ':');
 	int64_t ago_ms;
 
-	if (colon != NULL)
-		return strpbrk(colon, "+Z") != NULL ||
-		    str_has_suffix(text, "UTC") ||
-		    colon[strcspn(colon, "- ")] == '-';
+	if (rest != NULL) {
+		rest += strspn(rest, ":.0123456789");
+		rest += strspn(rest, " ");
+		return strspn(rest, "Z+-") > 0 || str_has_prefix(rest, "UTC");
+	}
 	return when_parse_ago(text, &ago_ms) == 0 ||
 	    text[strspn(text, "@0123456789")] == '\0';
 }
