@@ -247,6 +247,24 @@ search_advances_and_wraps_around(void)
 }
 
 static void
+search_wraps_from_last_page(void)
+{
+	const struct ui_list *list = &stage.ui.list[SCREEN_HELP];
+	bool wrapped = false;
+
+	open_stage();
+	stage_type(&stage, "?/e\r");
+	CU_ASSERT(list->count > 2 * list->page);
+	for (int i = 0; i < list->count && !wrapped; i++) {
+		stage_type(&stage, "n");
+		wrapped = stage_shows(&stage, "search wrapped to the top");
+	}
+	CU_ASSERT(wrapped);
+	CU_ASSERT(list->top < list->page);
+	stage_close(&stage);
+}
+
+static void
 e_goes_from_error_to_error(void)
 {
 	open_stage();
@@ -684,6 +702,8 @@ static const struct suite_test tests[] = {
 	    filter_narrows_list_and_esc_clears_it},
 	{"a search advances and wraps around",
 	    search_advances_and_wraps_around},
+	{"a search wraps around from the last page",
+	    search_wraps_from_last_page},
 	{"e goes from error to error", e_goes_from_error_to_error},
 	{"Space marks a row and advances", space_marks_row_and_advances},
 	{"t unfolds a node and folds a section",
