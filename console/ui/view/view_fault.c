@@ -206,9 +206,13 @@ fault_items(const struct ui_data *data, const struct ui *ui,
 static int
 fault_page(const struct ui_data *data, const struct ui *ui)
 {
-	int height = compute_layout(data, ui).runbook.height;
+	const struct ui_list *list = &ui->list[SCREEN_FAULT];
+	int rows = compute_layout(data, ui).runbook.height - 2;
 
-	return MAX(height - 2, 1);
+	/* Returning to the top would shrink the panel and hide the end. */
+	if (list->top > 0 && ui->width < TWO_COLUMNS)
+		rows = MIN(rows, list->count - 1);
+	return MAX(rows, 1);
 }
 
 static void

@@ -168,6 +168,25 @@ every_size_shows_fault(void)
 	stage_close(&stage);
 }
 
+static void
+runbook_of_any_length_scrolls_to_end(void)
+{
+	char text[1024] = "PROCEDURE\n", last[16];
+
+	for (int i = 10; i < 50; i++) {
+		open_fault(100, 40);
+		snprintf(last, sizeof(last), "line %d", i);
+		snprintf(text + strlen(text), 20, "  %s\n", last);
+		manual_parse(&stage.ui.fault.runbook, text, (int)strlen(text));
+		stage_draw(&stage);
+		stage_key(&stage, KEY_CODE_END);
+		SEE(last);
+		stage_key(&stage, KEY_CODE_HOME);
+		SEE("Affected");
+		stage_close(&stage);
+	}
+}
+
 static const struct suite_test tests[] = {
 	{"only affected clients are listed", only_affected_clients_are_listed},
 	{"the plan of a cause stays after it ends",
@@ -179,6 +198,8 @@ static const struct suite_test tests[] = {
 	    graph_includes_start_at_any_age},
 	{"the runbook scrolls beside the plan", runbook_scrolls_beside_plan},
 	{"every size shows the fault", every_size_shows_fault},
+	{"a runbook of any length scrolls to its end",
+	    runbook_of_any_length_scrolls_to_end},
 };
 
 SUITE_MAIN("ui-fault", tests)
