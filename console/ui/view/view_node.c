@@ -126,10 +126,12 @@ static int
 head_rows(const struct ui_data *data, const struct ui *ui)
 {
 	const struct drover_node_row *node = ui_node(ui, data);
+	char line[STANDING_LINE_BYTES];
 
 	if (node == NULL)
 		return 1;
-	return 1 + !node_health_is_up(node) +
+	node_health_line(node, data->now_ns, line);
+	return 1 + (line[0] != '\0') +
 	    (node->drain != DROVER_NODE_DRAIN_NONE) +
 	    unusual_rows(data, ui, node) + risk_rows(ui, node);
 }

@@ -332,6 +332,21 @@ idle_routes_do_not_weigh_on_medians(void)
 	stage_close(&stage);
 }
 
+static void
+away_node_shows_reason(void)
+{
+	struct drover_node_row *node;
+
+	begin();
+	node = row_of(DROVER_TABLE_NODE, 1);
+	node->state = DROVER_NODE_STATE_AWAY;
+	strcpy(node->state_reason, "lid closed");
+	ui_show_node(&stage.ui, node->name);
+	note();
+	CU_ASSERT(stage_shows(&stage, "away: lid closed"));
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
 	{"idle routes do not weigh on the medians",
 	    idle_routes_do_not_weigh_on_medians},
@@ -355,6 +370,7 @@ static const struct suite_test tests[] = {
 	    request_can_be_filtered_and_opened},
 	{"bottlenecks are listed worst first", bottlenecks_listed_worst_first},
 	{"nothing is shown without a router", nothing_shown_without_router},
+	{"a node that is away shows the reason", away_node_shows_reason},
 };
 
 SUITE_MAIN("ui-served", tests)
