@@ -94,11 +94,14 @@ transfer_draw(const struct ui_data *data,
 	double share = row->size > 0 ? row->done / row->size : NAN;
 	int x = 2, wide = grid->width / 5;
 	struct sign sign = sign_of(SIGN_TRANSFER_STATE, row->state);
+	bool pulling = serving_is_pulling(&data->serving, row);
 	char text[3 * FORMAT_BYTES + 16];
 
+	if (is_running(row) && !pulling)
+		sign = (struct sign){"node down", GLYPH_BAD, ROLE_MAJOR};
 	wide = wide < BAR_MOST ? wide : BAR_MOST;
 	grid_glyph(grid, y, 0, sign.role, sign.glyph);
-	if (is_running(row) && !plain)
+	if (pulling && !plain)
 		draw_bar(share, wide, grid, y, x);
 	else
 		grid_text(grid, y, x, wide, sign.role, sign.word);
@@ -111,7 +114,7 @@ transfer_draw(const struct ui_data *data,
 	x += 4 + grid_print(grid, y, x + 2, ROLE_TEXT, "%s/%s", row->node,
 	    row->backend);
 	progress_text(data, row, text, sizeof(text));
-	if (is_running(row) && *text != '\0')
+	if (pulling && *text != '\0')
 		x += 2 + grid_rest(grid, y, x, ROLE_TEXT, text);
 	if (x < grid->width)
 		grid_rest(grid, y, x, ROLE_DIM, row->message);

@@ -347,6 +347,26 @@ away_node_shows_reason(void)
 	stage_close(&stage);
 }
 
+static void
+transfer_on_down_node_has_no_estimate(void)
+{
+	struct drover_transfer_row *transfer;
+	struct drover_node_row *node;
+
+	begin();
+	transfer = row_of(DROVER_TABLE_TRANSFER, 0);
+	node = row_of(DROVER_TABLE_NODE, 1);
+	strcpy(transfer->node, node->name);
+	stage.ui.width = 120;
+	ui_show(&stage.ui, SCREEN_MODELS);
+	note();
+	CU_ASSERT(stage_shows(&stage, "s left"));
+	node->state = DROVER_NODE_STATE_DOWN;
+	note();
+	CU_ASSERT_FALSE(stage_shows(&stage, "s left"));
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
 	{"idle routes do not weigh on the medians",
 	    idle_routes_do_not_weigh_on_medians},
@@ -371,6 +391,8 @@ static const struct suite_test tests[] = {
 	{"bottlenecks are listed worst first", bottlenecks_listed_worst_first},
 	{"nothing is shown without a router", nothing_shown_without_router},
 	{"a node that is away shows the reason", away_node_shows_reason},
+	{"a transfer on a down node has no estimate",
+	    transfer_on_down_node_has_no_estimate},
 };
 
 SUITE_MAIN("ui-served", tests)
