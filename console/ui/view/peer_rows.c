@@ -31,11 +31,17 @@ peer_next(const struct ui_data *data, const struct drover_peer_row *row)
 const struct drover_peer_row *
 peer_worst(const struct ui_data *data, const struct drover_peer_row *peer)
 {
-	ROW_EACH(row, data, peer)
-		if (strcmp(row->name, peer->name) == 0 &&
-		    row->state != DROVER_BACKEND_STATE_UP)
-			return row;
-	return peer;
+	const struct drover_peer_row *worst = peer;
+
+	ROW_EACH(row, data, peer) {
+		if (strcmp(row->name, peer->name) != 0 ||
+		    serving_is_away(&data->serving, row->node))
+			continue;
+		worst = row;
+		if (row->state != DROVER_BACKEND_STATE_UP)
+			break;
+	}
+	return worst;
 }
 
 static struct total
@@ -46,13 +52,15 @@ compute_totals(const struct ui_data *data, const char *name)
 	ROW_EACH(row, data, peer) {
 		if (strcmp(row->name, name) != 0)
 			continue;
+		total.requests += row->requests;
+		total.failures += row->failures;
+		if (serving_is_away(&data->serving, row->node))
+			continue;
 		if (row->models > total.models)
 			total.models = row->models;
 		/* These values are NaN if the router has exited. */
 		total.in_flight += row->in_flight > 0 ? row->in_flight : 0;
 		total.limit += row->limit > 0 ? row->limit : 0;
-		total.requests += row->requests;
-		total.failures += row->failures;
 	}
 	return total;
 }
@@ -97,6 +105,8 @@ peer_detail_draw(const struct ui_data *data,
 	    row)) != NULL)
 		if (strcmp(row->name, peer->name) == 0)
 			grid_print(grid, y++, 0, ROLE_TEXT, "%s: %s", row->node,
+			    serving_is_away(&data->serving, row->node) ?
+			    "this node is down" :
 			    row->state == DROVER_BACKEND_STATE_UP ?
 			    "its router is responding" : row->message);
 }

@@ -367,6 +367,32 @@ transfer_on_down_node_has_no_estimate(void)
 	stage_close(&stage);
 }
 
+static void
+down_node_does_not_speak_for_peer(void)
+{
+	struct drover_peer_row peer = {.name = "europe",
+		.state = DROVER_BACKEND_STATE_DOWN, .message = "timed out",
+		.in_flight = 3, .limit = 4};
+	struct drover_node_row *node;
+
+	begin();
+	node = row_of(DROVER_TABLE_NODE, 1);
+	strcpy(peer.node, node->name);
+	model_add(&stage.data, DROVER_TABLE_PEER, &peer);
+	strcpy(peer.node, "n05");
+	peer.state = DROVER_BACKEND_STATE_UP;
+	peer.in_flight = 1;
+	model_add(&stage.data, DROVER_TABLE_PEER, &peer);
+	note();
+	stage_key(&stage, KEY_CODE_END);
+	CU_ASSERT(stage_shows(&stage, "timed out"));
+	node->state = DROVER_NODE_STATE_DOWN;
+	note();
+	CU_ASSERT_FALSE(stage_shows(&stage, "timed out"));
+	CU_ASSERT(stage_shows(&stage, "busy 1 of 4"));
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
 	{"idle routes do not weigh on the medians",
 	    idle_routes_do_not_weigh_on_medians},
@@ -393,6 +419,8 @@ static const struct suite_test tests[] = {
 	{"a node that is away shows the reason", away_node_shows_reason},
 	{"a transfer on a down node has no estimate",
 	    transfer_on_down_node_has_no_estimate},
+	{"the peer row of a down node is ignored",
+	    down_node_does_not_speak_for_peer},
 };
 
 SUITE_MAIN("ui-served", tests)
