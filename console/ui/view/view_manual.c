@@ -99,6 +99,17 @@ manual_draw(const struct ui_data *data, const struct ui *ui, struct grid *grid)
 		grid_find(grid, y + i, ui->search, ROLE_FOUND);
 }
 
+static void
+drop_oldest_page(struct ui_browser *browser)
+{
+	size_t kept = (size_t)--browser->back_count;
+
+	memmove(browser->back, browser->back + 1,
+	    kept * sizeof(browser->back[0]));
+	memmove(browser->back_top, browser->back_top + 1,
+	    kept * sizeof(browser->back_top[0]));
+}
+
 void
 manual_loaded(struct ui *ui, const char *previous, int top)
 {
@@ -113,7 +124,7 @@ manual_loaded(struct ui *ui, const char *previous, int top)
 	} else if (*previous != '\0' && ui->screen == SCREEN_MANUAL &&
 	    strcmp(previous, ui->manual.name) != 0) {
 		if (ui->browser.back_count == UI_BACK)
-			ui->browser.back_count = 0;
+			drop_oldest_page(&ui->browser);
 		str_copy(ui->browser.back[ui->browser.back_count],
 		    MANUAL_NAME_BYTES, previous);
 		ui->browser.back_top[ui->browser.back_count++] = top;

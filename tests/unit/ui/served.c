@@ -393,6 +393,22 @@ down_node_does_not_speak_for_peer(void)
 	stage_close(&stage);
 }
 
+static void
+full_manual_history_drops_oldest_page(void)
+{
+	struct ui_browser *browser = &stage.ui.browser;
+
+	begin();
+	ui_show(&stage.ui, SCREEN_MANUAL);
+	for (int i = 0; i <= UI_BACK; i++)
+		manual_loaded(&stage.ui, i == 0 ? "first(7)" : "later(7)", i);
+	CU_ASSERT_EQUAL(browser->back_count, UI_BACK);
+	CU_ASSERT_STRING_EQUAL(browser->back[0], "later(7)");
+	CU_ASSERT_EQUAL(browser->back_top[0], 1);
+	CU_ASSERT_EQUAL(browser->back_top[UI_BACK - 1], UI_BACK);
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
 	{"idle routes do not weigh on the medians",
 	    idle_routes_do_not_weigh_on_medians},
@@ -421,6 +437,8 @@ static const struct suite_test tests[] = {
 	    transfer_on_down_node_has_no_estimate},
 	{"the peer row of a down node is ignored",
 	    down_node_does_not_speak_for_peer},
+	{"a full manual history drops its oldest page",
+	    full_manual_history_drops_oldest_page},
 };
 
 SUITE_MAIN("ui-served", tests)
