@@ -55,6 +55,7 @@ static bool
 is_healing(const struct drover_event *event)
 {
 	return str_has_prefix(event->object, "fault/") ||
+	    str_has_prefix(event->object, "hold/") ||
 	    str_has_prefix(event->object, "plan/");
 }
 

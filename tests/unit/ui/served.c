@@ -409,6 +409,22 @@ full_manual_history_drops_oldest_page(void)
 	stage_close(&stage);
 }
 
+static void
+hold_event_opens_hold(void)
+{
+	const struct drover_event event = {.node = "n01", .kind = "hold.end",
+		.object = "hold/18", .time_ns = INT64_MAX / 2};
+
+	begin();
+	data_add_event(&stage.data, &event);
+	ui_show(&stage.ui, SCREEN_EVENTS);
+	note();
+	CU_ASSERT(stage_shows(&stage, "hold/18 on cluster"));
+	stage_type(&stage, "\r");
+	CU_ASSERT(stage_shows(&stage, "hold 18, pause of n05"));
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
 	{"idle routes do not weigh on the medians",
 	    idle_routes_do_not_weigh_on_medians},
@@ -439,6 +455,7 @@ static const struct suite_test tests[] = {
 	    down_node_does_not_speak_for_peer},
 	{"a full manual history drops its oldest page",
 	    full_manual_history_drops_oldest_page},
+	{"a hold event opens the hold", hold_event_opens_hold},
 };
 
 SUITE_MAIN("ui-served", tests)
