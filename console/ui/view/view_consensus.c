@@ -4,6 +4,7 @@
  */
 
 #include <stdio.h>
+#include <string.h>
 
 #include "lib/str.h"
 #include "state/ui.h"
@@ -125,8 +126,17 @@ static void
 consensus_enter(struct ui *ui, const struct ui_data *data,
     const struct item *item)
 {
-	view_enter_node(ui, data, section_row_name(
-	    &consensus_sections[item->kind], data, item->index));
+	const char *name = section_row_name(&consensus_sections[item->kind],
+	    data, item->index);
+	char node[sizeof(ui->subject.node)];
+
+	/* A hold or a note may name an object on a node, or no node at all. */
+	str_copy(node, sizeof(node), name);
+	node[strcspn(node, "/")] = '\0';
+	if (data_node(data, node) != NULL)
+		ui_show_node(ui, node);
+	else
+		ui_say(ui, false, "there is no screen for %s", name);
 }
 
 const struct view view_CONSENSUS = {

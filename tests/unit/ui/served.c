@@ -425,6 +425,22 @@ hold_event_opens_hold(void)
 	stage_close(&stage);
 }
 
+static void
+hold_on_backend_opens_node(void)
+{
+	struct drover_hold_row *hold;
+
+	begin();
+	hold = row_of(DROVER_TABLE_HOLD, 1);
+	strcpy(hold->scope, "n05/ollama");
+	view_enter_object(&stage.ui, &stage.data, "hold/18");
+	note();
+	stage_type(&stage, "\r");
+	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_NODE);
+	CU_ASSERT_STRING_EQUAL(stage.ui.subject.node, "n05");
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
 	{"idle routes do not weigh on the medians",
 	    idle_routes_do_not_weigh_on_medians},
@@ -456,6 +472,7 @@ static const struct suite_test tests[] = {
 	{"a full manual history drops its oldest page",
 	    full_manual_history_drops_oldest_page},
 	{"a hold event opens the hold", hold_event_opens_hold},
+	{"a hold on a backend opens its node", hold_on_backend_opens_node},
 };
 
 SUITE_MAIN("ui-served", tests)
