@@ -213,7 +213,7 @@ cell_target(struct table_cell *cell, const char *target, const char *device)
 
 /* Sort the rows of a table view. */
 
-#define TEXT_BYTES	48	/* text prefix used for sorting */
+#define TEXT_BYTES	128	/* enough for a model name or NODE/BACKEND */
 
 /* An item with its sort keys. */
 struct sorted {

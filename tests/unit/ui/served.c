@@ -1,6 +1,7 @@
 /* Check how the console aggregates and shows models, requests and API keys. */
 #include <locale.h>
 #include <math.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "data/serving.h"
@@ -441,6 +442,29 @@ hold_on_backend_opens_node(void)
 	stage_close(&stage);
 }
 
+static void
+long_names_are_sorted_in_full(void)
+{
+	struct drover_model_row row = {.node = "n01", .backend = "ollama"};
+	const struct ui_list *list = &stage.ui.list[SCREEN_MODELS];
+	const struct model_summary *models;
+
+	begin();
+	for (int i = 2; i <= 8; i++) {
+		snprintf(row.name, sizeof(row.name), "hf.co/bartowski/"
+		    "Meta-Llama-3.1-70B-Instruct-GGUF:Q%d_K", i);
+		model_add(&stage.data, DROVER_TABLE_MODEL, &row);
+	}
+	ui_show(&stage.ui, SCREEN_MODELS);
+	stage.ui.order[SCREEN_MODELS].column = 0;
+	note();
+	models = stage.data.serving.models;
+	for (int i = 1; i < list->count; i++)
+		CU_ASSERT(strcmp(models[list->items[i - 1].index].name,
+		    models[list->items[i].index].name) < 0);
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
 	{"idle routes do not weigh on the medians",
 	    idle_routes_do_not_weigh_on_medians},
@@ -473,6 +497,7 @@ static const struct suite_test tests[] = {
 	    full_manual_history_drops_oldest_page},
 	{"a hold event opens the hold", hold_event_opens_hold},
 	{"a hold on a backend opens its node", hold_on_backend_opens_node},
+	{"long names are sorted in full", long_names_are_sorted_in_full},
 };
 
 SUITE_MAIN("ui-served", tests)
