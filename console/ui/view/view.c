@@ -281,7 +281,7 @@ view_graph_selection(struct ui *ui, const struct ui_data *data)
 		view_fault_about(data, plan_fault(data, selection.plan),
 		    &selection);
 	node = selection.node != NULL ? selection.node : ui_node(ui, data);
-	if (node == NULL) {
+	if (node == NULL && !str_has_prefix(selection.graph, "model/")) {
 		ui_say(ui, true, "no node to graph");
 		return;
 	}
@@ -295,8 +295,8 @@ view_graph_selection(struct ui *ui, const struct ui_data *data)
 	else
 		str_copy(spec, sizeof(spec), node_metrics[ui->trend].name);
 	graph_clear(&ui->graph);
-	if (graph_add(&ui->graph, spec, node->name, diagnostic,
-	    sizeof(diagnostic)) != 0)
+	if (graph_add(&ui->graph, spec, node != NULL ? node->name : "",
+	    diagnostic, sizeof(diagnostic)) != 0)
 		ui_say(ui, true, "%s", diagnostic);
 	ui_show(ui, SCREEN_GRAPH);
 }

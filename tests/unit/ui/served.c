@@ -465,6 +465,19 @@ long_names_are_sorted_in_full(void)
 	stage_close(&stage);
 }
 
+static void
+model_graph_needs_no_node(void)
+{
+	begin();
+	ui_show_node(&stage.ui, "removed");
+	ui_show(&stage.ui, SCREEN_MODELS);
+	note();
+	stage_type(&stage, "g");
+	CU_ASSERT_EQUAL(stage.ui.screen, SCREEN_GRAPH);
+	CU_ASSERT(stage.ui.graph.count > 0);
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
 	{"idle routes do not weigh on the medians",
 	    idle_routes_do_not_weigh_on_medians},
@@ -498,6 +511,7 @@ static const struct suite_test tests[] = {
 	{"a hold event opens the hold", hold_event_opens_hold},
 	{"a hold on a backend opens its node", hold_on_backend_opens_node},
 	{"long names are sorted in full", long_names_are_sorted_in_full},
+	{"the graph of a model needs no node", model_graph_needs_no_node},
 };
 
 SUITE_MAIN("ui-served", tests)
