@@ -222,16 +222,15 @@ cell_at(const struct graph *graph, const struct grid *grid, int64_t second)
 
 /* Format a time label with the precision that the window needs. */
 static void
-format_tick(const struct graph *graph, int64_t second, char text[24])
+format_tick(const struct graph *graph, time_t wall, char text[24])
 {
 	int64_t span_s = graph->columns * graph->column_s;
-	time_t wall = (time_t)(second + format_offset_s(second));
 	struct tm time;
 
 	gmtime_r(&wall, &time);
 	(void)strftime(text, 24, span_s <= 1800 ? "%H:%M:%S" :
-	    span_s <= 2 * 86400 ? "%H:%M" : span_s <= 120 * 86400 ?
-	    "%m-%d" : "%Y-%m", &time);
+	    span_s <= 2 * 86400 || wall % 86400 != 0 ? "%H:%M" :
+	    span_s <= 120 * 86400 ? "%m-%d" : "%Y-%m-%d", &time);
 }
 
 static int64_t
@@ -253,15 +252,18 @@ static void
 draw_times(const struct graph *graph, struct grid *grid,
     const struct graph_layout *layout)
 {
-	int64_t step_s = tick_step(graph, layout), second;
+	int64_t step_s = tick_step(graph, layout), wall;
+	int64_t offset_s = format_offset_s(graph->start_s);
 	int64_t end_s = graph->start_s + graph->columns * graph->column_s;
 	int free = GRAPH_AXIS, x;
 	char text[24];
 
-	second = (graph->start_s + step_s - 1) / step_s * step_s;
-	for (; second < end_s; second += step_s) {
-		x = cell_at(graph, grid, second);
-		format_tick(graph, second, text);
+	/* The ticks are at round times of the displayed zone. */
+	wall = (graph->start_s + offset_s + step_s - 1) / step_s * step_s;
+	for (; wall - offset_s < end_s; wall += step_s) {
+		offset_s = format_offset_s(wall - offset_s);
+		x = cell_at(graph, grid, wall - offset_s);
+		format_tick(graph, (time_t)wall, text);
 		if (x < free || x + (int)strlen(text) > grid->width)
 			continue;
 		free = x + 2 + grid_rest(grid, layout->axis, x, ROLE_DIM, text);

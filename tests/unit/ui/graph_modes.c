@@ -3,6 +3,7 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "data/fetch.h"
 #include "draw/graph_heat.h"
@@ -335,6 +336,24 @@ usage_is_shown_in_whole_rows_or_marked_as_estimated(void)
 	stage_close(&stage);
 }
 
+static void
+dates_are_labelled_at_midnight(void)
+{
+	struct graph *graph = open_graph("cpu_busy", GLYPH_MODE_ASCII);
+	/* START_S is midnight in UTC, so this is midnight in the zone. */
+	int64_t start_s = START_S + INT64_C(8) * 3600;
+	int64_t end_s = start_s + INT64_C(60) * 3600;
+
+	setenv("TZ", "PST8", 1);
+	tzset();
+	format_set_local(true);
+	graph_span(graph, 60, start_s, end_s, end_s);
+	stage_draw(&stage);
+	CU_ASSERT(stage_shows(&stage, "11-21       12:00       11-22"));
+	format_set_local(false);
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
 #define TEST(name)	{ #name, name }
 	TEST(one_key_cycles_through_the_splits_that_apply),
@@ -349,6 +368,7 @@ static const struct suite_test tests[] = {
 	TEST(last_rate_waits_for_the_reports_of_other_nodes),
 	TEST(split_includes_idle_models_and_prints_them_safely),
 	TEST(heat_map_shows_a_single_slow_request),
+	TEST(dates_are_labelled_at_midnight),
 };
 
 SUITE_MAIN("ui-graph-modes", tests)
