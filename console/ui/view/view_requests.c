@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "lib/util.h"
 #include "state/ui.h"
 #include "status/status.h"
 #include "text.h"
@@ -18,7 +19,7 @@ static int
 hurdle_rows(const struct ui_data *data, const struct ui *ui)
 {
 	struct hurdle hurdles[HURDLES_MOST];
-	int max = frame_body(ui) / 4, count;
+	int max = MIN(frame_body(ui) / 4, HURDLES_MOST), count;
 
 	if (frame_body(ui) < 12)
 		return 0;
