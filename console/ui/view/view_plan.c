@@ -17,12 +17,12 @@
 #include "text/plan_row.h"
 #include "view/view.h"
 
+#define REASON_INDENT	2
 #define RESULT_BYTES	sizeof(((struct drover_step_row *)NULL)->result)
 #define RESULT_INDENT	8
 
 enum line {
-	LINE_REASON,
-	LINE_REASON_MORE,
+	LINE_REASON,		/* index is the offset in the reason */
 	LINE_STATE,
 	LINE_RISK,
 	LINE_SERVICE,
@@ -87,18 +87,17 @@ add_acts(const struct ui_data *data, const struct drover_plan_row *plan,
 	    sizeof(*list->items), compare_records, (void *)data);
 }
 
-/* Return the length of the reason's first line, wrapped at a space. */
-static size_t
-reason_cut(const struct drover_plan_row *plan, int columns)
+static void
+add_reason(const struct drover_plan_row *plan, int width, struct ui_list *list)
 {
-	size_t length = strlen(plan->reason), cut;
+	const char *at = plan->reason;
 
-	if (columns < 20 || length <= (size_t)columns)
-		return length;
-	for (cut = (size_t)columns; cut > 0; cut--)
-		if (plan->reason[cut] == ' ')
-			return cut;
-	return (size_t)columns;
+	do {
+		add_line(list, LINE_REASON, (uint32_t)(at - plan->reason));
+		if (*at != '\0')
+			at += MAX(1, grid_fit(at, width - REASON_INDENT,
+			    false));
+	} while (*(at += strspn(at, " ")) != '\0');
 }
 
 /* Repeat the result of a step below it, wrapped, if the step's row cuts it. */
@@ -133,9 +132,7 @@ plan_items(const struct ui_data *data, const struct ui *ui,
 
 	if (plan == NULL)
 		return;
-	add_line(list, LINE_REASON, 0);
-	if (reason_cut(plan, ui->width - 2) < strlen(plan->reason))
-		add_line(list, LINE_REASON_MORE, 0);
+	add_reason(plan, ui->width, list);
 	add_line(list, LINE_STATE, 0);
 	add_line(list, LINE_RISK, 0);
 	add_line(list, LINE_SERVICE, 0);
@@ -171,7 +168,7 @@ plan_text(const struct ui_data *data, const struct ui *ui,
 	const struct drover_audit_row *action;
 
 	*text = '\0';
-	if (item->kind == LINE_REASON && plan != NULL) {
+	if (item->kind == LINE_REASON && item->index == 0 && plan != NULL) {
 		str_copy(text, size, plan->reason);
 	} else if (item->kind == LINE_STEP) {
 		step_text(data_row(data, DROVER_TABLE_STEP, item->index),
@@ -196,6 +193,13 @@ mode_help(unsigned int mode)
 	default:
 		return "manual: needs one approval";
 	}
+}
+
+static void
+draw_reason(const char *rest, struct grid *grid, int y)
+{
+	grid_print(grid, y, REASON_INDENT, ROLE_STRONG, "%.*s",
+	    grid_fit(rest, grid->width - REASON_INDENT, false), rest);
 }
 
 static void
@@ -365,12 +369,7 @@ draw_line(const struct ui_data *data, const struct drover_plan_row *plan,
 {
 	switch ((enum line)item->kind) {
 	case LINE_REASON:
-		grid_print(grid, y, 2, ROLE_STRONG, "%.*s",
-		    (int)reason_cut(plan, grid->width - 2), plan->reason);
-		break;
-	case LINE_REASON_MORE:
-		grid_rest(grid, y, 2, ROLE_STRONG,
-		    plan->reason + reason_cut(plan, grid->width - 2) + 1);
+		draw_reason(plan->reason + item->index, grid, y);
 		break;
 	case LINE_STATE:
 		draw_state(data, plan, grid, y);
