@@ -80,7 +80,8 @@ line_text(const struct ui_data *data, const struct drover_request_row *row,
 			    row->backend, row->attempts > 1 ?
 			    ", after another failed" : "");
 		else
-			snprintf(text, size, "none yet");
+			str_copy(text, size,
+			    request_is_over(row) ? "none" : "none yet");
 		break;
 	case LINE_WHY:
 		str_copy(text, size, row->why);
