@@ -84,6 +84,9 @@ predictions_text(const struct ui_data *data, const struct ui *ui,
 	snprintf(text, size, "%s %s %s %s %s %s",
 	    sign_of(SIGN_OUTCOME, row->outcome).word, row->class, row->target,
 	    row->device, row->node, row->text);
+	if (row->outcome == DROVER_OUTCOME_OPEN && row->unproven)
+		snprintf(text + strlen(text), size - strlen(text), " %s",
+		    sign_prediction(row).word);
 }
 
 static void

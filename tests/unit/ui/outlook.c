@@ -377,7 +377,25 @@ one_hit_is_singular(void)
 	stage_close(&stage);
 }
 
+static void
+filter_finds_unproven_prediction(void)
+{
+	struct drover_prediction_row row;
+
+	open_stage();
+	fixture_prediction(&row, 0, FIXTURE_NOW_NS);
+	row.id = 901;
+	row.outcome = DROVER_OUTCOME_OPEN;
+	row.typed = row.unproven = true;
+	model_add(&stage.data, DROVER_TABLE_PREDICTION, &row);
+	stage_type(&stage, "3\\unproven\r");
+	CU_ASSERT_EQUAL(stage.ui.list[SCREEN_PREDICTIONS].count, 1);
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
+	{"the filter finds an unproven prediction",
+	    filter_finds_unproven_prediction},
 	{ "one hit is singular",
 	    one_hit_is_singular },
 	{"a node shows its failure risks", node_shows_its_failure_risks},
