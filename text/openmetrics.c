@@ -9,6 +9,8 @@
 
 #include "text.h"
 #include "segment_value.h"
+#include "shm/progress_table.h"
+#include "shm/trouble_table.h"
 
 /*
  * The name of each metric type in both formats, and the suffix of its samples.
@@ -563,5 +565,7 @@ openmetrics_lasts(const char *table)
 	return strcmp(table, "metric") != 0 &&
 	    strcmp(table, "request") != 0 && strcmp(table, "audit") != 0 &&
 	    strcmp(table, "note") != 0 && strcmp(table, "gpu_process") != 0 &&
-	    strcmp(table, "key_models") != 0;
+	    strcmp(table, "key_models") != 0 &&
+	    strcmp(table, PROGRESS_TABLE_NAME) != 0 &&
+	    strcmp(table, TROUBLE_TABLE_NAME) != 0;
 }

@@ -60,7 +60,8 @@ bool	openmetrics_is_current(enum drover_liveness state);
 
 /*
  * Return false for tables that should not be exported: those that never change,
- * and those whose short-lived rows would each create a new series.
+ * those whose short-lived rows would each create a new series, and those that
+ * are private to droverd.
  */
 bool	openmetrics_lasts(const char *table);
 

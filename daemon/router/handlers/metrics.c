@@ -20,7 +20,6 @@
 #include "router/engine/router.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
-#include "shm/progress_table.h"
 #include "text/openmetrics.h"
 
 /* A snapshot can be overwritten while it is being read. */
@@ -259,7 +258,6 @@ print_table(FILE *stream, const struct drover_snapshot *snapshot,
 
 	if (drover_table_describe(snapshot->segment, index, &described) != 0 ||
 	    !openmetrics_lasts(described.name) ||
-	    strcmp(described.name, PROGRESS_TABLE_NAME) == 0 ||
 	    is_continuation(snapshot->segment, index) ||
 	    scrape->tables == (str_lists_word(ROUTER_TABLES, described.name,
 	    strlen(described.name)) ? SCRAPE_CORE : SCRAPE_ROUTER))

@@ -147,7 +147,17 @@ schema_option_overrides_json_in_any_order(void)
 	CU_ASSERT_EQUAL(options.output, OUTPUT_SCHEMA);
 }
 
+static void
+private_tables_not_exported(void)
+{
+	CU_ASSERT_TRUE(openmetrics_lasts("route"));
+	CU_ASSERT_FALSE(openmetrics_lasts("progress"));
+	CU_ASSERT_FALSE(openmetrics_lasts("trouble"));
+}
+
 static const struct suite_test tests[] = {
+	{"private tables are not exported",
+	    private_tables_not_exported},
 	{ "an absent value is shown as a dash", absent_value_shown_as_dash },
 	{ "values are rounded according to their unit",
 	    values_rounded_according_to_unit },
