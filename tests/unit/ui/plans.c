@@ -366,7 +366,27 @@ restoring_settings_shows_interrupted_requests(void)
 	stage_close(&stage);
 }
 
+static void
+long_reason_shown_whole(void)
+{
+	struct drover_plan_row *plan;
+
+	open_stage(80, 40);
+	plan = (struct drover_plan_row *)plan_find(&stage.data, 500);
+	CU_ASSERT_PTR_NOT_NULL_FATAL(plan);
+	/* The first word is one line wide, plus the letters "ab". */
+	snprintf(plan->reason, sizeof(plan->reason), "%078dab %070d last words",
+	    0, 0);
+	ui_show_plan(&stage.ui, 500);
+	stage_draw(&stage);
+	CU_ASSERT_TRUE(stage_shows(&stage, "ab 000"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "words"));
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
+	{"a long reason is shown whole",
+	    long_reason_shown_whole},
 	{"restoring settings shows the interrupted requests",
 	    restoring_settings_shows_interrupted_requests},
 	{"a finished restart interrupts no more requests",

@@ -478,7 +478,41 @@ model_graph_needs_no_node(void)
 	stage_close(&stage);
 }
 
+static void
+tall_screen_counts_excess_bottlenecks(void)
+{
+	const struct drover_route_row route = {.model = "m", .node = "n02",
+		.backend = "b", .breaker = DROVER_BREAKER_OPEN};
+
+	stage_open(&stage, 120, 100, GLYPH_MODE_ASCII);
+	for (int i = 0; i < HURDLES_MOST; i++)
+		model_add(&stage.data, DROVER_TABLE_ROUTE, &route);
+	note();
+	stage_type(&stage, "0");
+	CU_ASSERT(stage_shows(&stage, "and 8 more"));
+	stage_close(&stage);
+}
+
+static void
+refused_request_awaits_no_backend(void)
+{
+	const struct drover_request_row row = {.id = "n02-refused",
+		.state = DROVER_REQUEST_STATE_REFUSED, .status = 429};
+
+	begin();
+	model_add(&stage.data, DROVER_TABLE_REQUEST, &row);
+	ui_show_request(&stage.ui, row.id);
+	stage_draw(&stage);
+	CU_ASSERT(stage_shows(&stage, "backend     none"));
+	CU_ASSERT_FALSE(stage_shows(&stage, "none yet"));
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
+	{"a refused request awaits no backend",
+	    refused_request_awaits_no_backend},
+	{"a tall screen counts excess bottlenecks",
+	    tall_screen_counts_excess_bottlenecks},
 	{"idle routes do not weigh on the medians",
 	    idle_routes_do_not_weigh_on_medians},
 	{"names are found in large tables", names_found_in_large_tables},
