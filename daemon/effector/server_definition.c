@@ -443,9 +443,10 @@ read_limit(json_t *state, const struct server_setting *setting,
 		return;
 	}
 	/* Only a list of CPUs can be this long, and it needs no conversion. */
-	if (strlen(value) >= sizeof(hard)) {
-		(void)settings_put(server_state_set(state, STATE_QUOTAS),
-		    SETTING_UNIT, setting->name, value);
+	if (strlen(value) >= sizeof(hard) - 1) {
+		str_copy(hard, sizeof(hard), value);
+		settings_put_with_legacy(server_state_set(state, STATE_QUOTAS),
+		    SETTING_UNIT, setting->name, value, hard);
 		free(value);
 		return;
 	}
@@ -585,7 +586,7 @@ read_container_option(json_t *set, const struct server_setting *setting,
     const json_t *value)
 {
 	json_int_t number = json_integer_value(value);
-	char text[32], *encoded;
+	char text[32];
 
 	if (number > 0) {
 		if (strcmp(setting->name, "--cpus") == 0)
@@ -598,12 +599,8 @@ read_container_option(json_t *set, const struct server_setting *setting,
 	} else if (json_string_length(value) > 0)
 		(void)settings_put(set, SETTING_CONTAINER, setting->name,
 		    json_string_value(value));
-	else if (json_array_size(value) + json_object_size(value) > 0 &&
-	    (encoded = settings_encode_sorted(value)) != NULL) {
-		(void)settings_put(set, SETTING_CONTAINER, setting->name,
-		    encoded);
-		free(encoded);
-	}
+	else if (json_array_size(value) + json_object_size(value) > 0)
+		settings_put_collection(set, setting->name, value);
 }
 
 void

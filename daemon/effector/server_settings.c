@@ -252,8 +252,8 @@ settings_put_options(json_t *set, const json_t *words)
 	}
 }
 
-char *
-settings_encode_sorted(const json_t *value)
+static char *
+encode_sorted(const json_t *value)
 {
 	json_t *sorted, *member;
 	char *encoded;
@@ -276,9 +276,44 @@ settings_encode_sorted(const json_t *value)
 	return encoded;
 }
 
+void
+settings_put_with_legacy(json_t *set, enum setting_kind kind, const char *name,
+    const char *value, const char *legacy)
+{
+	json_t *encoded = json_incref(json_object_get(settings_put(set, kind,
+	    name, legacy), "value"));
+
+	(void)json_object_set_new(settings_put(set, kind, name, value),
+	    "legacy", encoded);
+}
+
+void
+settings_put_collection(json_t *set, const char *name, const json_t *value)
+{
+	char *sorted = encode_sorted(value);
+	char *legacy = json_dumps(value, JSON_SORT_KEYS);
+
+	if (sorted != NULL && legacy != NULL)
+		settings_put_with_legacy(set, SETTING_CONTAINER, name, sorted,
+		    legacy);
+	free(legacy);
+	free(sorted);
+}
+
+/* Return true if "stored" is an earlier version's record of the same value. */
+static bool
+is_legacy_of(const json_t *stored, const json_t *item)
+{
+	return json_object_get(stored, "legacy") == NULL &&
+	    json_equal(json_object_get(stored, "value"),
+	    json_object_get(item, "legacy"));
+}
+
 bool
 settings_are_equal(const json_t *item, const json_t *other)
 {
+	if (is_legacy_of(item, other) || is_legacy_of(other, item))
+		return true;
 	return (item == NULL) == (other == NULL) && strcmp(json_get_text(item,
 	    "value"), json_get_text(other, "value")) == 0;
 }

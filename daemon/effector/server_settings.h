@@ -3,6 +3,8 @@
  * keys combine the kind and the name of a setting.  Each item has the members:
  *	"value"		the value or, if it may not be shown, its hash
  *	"hidden"	true if the value is a hash
+ *	"legacy"	the value as 0.10.0 recorded it, for settings whose
+ *			encoding has changed since
  *	"place"		the file that sets it, if known
  *	"changed_ms"	the UNIX time when that file last changed, if known
  *	"overrides"	true if that is an environment file
@@ -70,11 +72,15 @@ json_t	*settings_put(json_t *set, enum setting_kind kind, const char *name,
 	    const char *value);
 /* Write a number, or a size as systemd accepts it, such as 100M. */
 void	settings_format_limit(char text[32], uint64_t number, bool bytes);
+/* Like settings_put(), but also record the value in its earlier encoding. */
+void	settings_put_with_legacy(json_t *set, enum setting_kind kind,
+	    const char *name, const char *value, const char *legacy);
 /*
- * Encode an array or object, for the caller to free.  The strings of an array
- * are sorted, because Docker lists volumes in a random order.
+ * Add a container's option that is an array or object.  The order of an array's
+ * strings is ignored, because Docker lists volumes in a random order.
  */
-char	*settings_encode_sorted(const json_t *value);
+void	settings_put_collection(json_t *set, const char *name,
+	    const json_t *value);
 /* Add "NAME=VALUE".  Returns NULL for a variable that differs at each start. */
 json_t	*settings_put_variable(json_t *set, const char *assignment);
 /* Add the options in an array of strings, which omits the program. */

@@ -513,6 +513,30 @@ files_of_a_former_program_are_forgotten(void)
 	free(program);
 }
 
+#define CPUS	"0 2 4 6 8 10 12 14 16 18 20 22 "
+#define BINDS	"\"/b:/b\", \"/a:/a\""
+
+/* 0.10.0 truncated the list of CPUs, and did not sort the volumes. */
+static void
+upgrade_of_drover_is_no_change(void)
+{
+	json_t *unit = unit_state(""), *container = VOLUMES("");
+
+	(void)settings_put(server_state_set(unit, STATE_QUOTAS), SETTING_UNIT,
+	    "AllowedCPUs", CPUS);
+	CU_ASSERT_EQUAL(compare(json_incref(unit),
+	    unit_state("AllowedCPUs=" CPUS "24 26 28 30 32 34\n")), 0);
+	CU_ASSERT_EQUAL(compare(unit,
+	    unit_state("AllowedCPUs=1 3 5 7 9 11 13 15 17 19 21 23 25\n")), 1);
+	CU_ASSERT_EQUAL(compare_units(
+	    "AllowedCPUs=0 2 4 6 8 10 12 14 16 18 20 100\n",
+	    "AllowedCPUs=0 2 4 6 8 10 12 14 16 18 20 100 102\n"), 1);
+	(void)settings_put(server_state_set(container, STATE_DEFINITION),
+	    SETTING_CONTAINER, "--volume", "[" BINDS "]");
+	CU_ASSERT_EQUAL(compare(json_incref(container), VOLUMES(BINDS)), 0);
+	CU_ASSERT_EQUAL(compare(container, VOLUMES(BINDS ", \"/c:/c\"")), 1);
+}
+
 static const struct suite_test tests[] = {
 	{ "changes of units are described", changes_of_units_are_described },
 	{ "noise is no change", noise_is_no_change },
@@ -550,6 +574,7 @@ static const struct suite_test tests[] = {
 	    limits_are_compared_across_units },
 	{ "the files of a former program are forgotten",
 	    files_of_a_former_program_are_forgotten },
+	{ "an upgrade of drover is no change", upgrade_of_drover_is_no_change },
 };
 
 SUITE_MAIN("effector-server-change", tests)
