@@ -1,20 +1,28 @@
 #include "effector/builtin.h"
 #include "effector/hook.h"
+#include "lib/file.h"
 #include "lib/util.h"
 #include "process/child.h"
 #include "rules/plan.h"
 #include "text/stored/legacy_text.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#define COPY_SEALS	(F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE)
+
+/* The last valid configuration.  It can hold passwords, so it has no file. */
+static int config_copy = -1;
 
 static const struct builtin builtins[] = {
 	{ "backend.restart", backend_restart, backend_restart_probe },
@@ -124,6 +132,88 @@ act_configuration(const char *path)
 	return config;
 }
 
+static struct config *
+load_text(const char *path, const char *text, size_t length)
+{
+	struct config_errors errors = { 0 };
+	struct config *config = NULL;
+
+	(void)config_load_text(&config, path, text, length, &errors);
+	config_errors_free(&errors);
+	return config;
+}
+
+void
+act_save_configuration(const char *path)
+{
+	struct config_errors errors = { 0 };
+	struct config *config = NULL;
+	char *text = NULL;
+	size_t length = 0;
+
+	if (path != NULL && config_read(path, &text, &length, &errors) == 0)
+		config = load_text(path, text, length);
+	if (config != NULL) {
+		/* An outdated copy could start a server that was removed. */
+		if (config_copy != -1)
+			close(config_copy);
+		config_copy = memfd_create("configuration",
+		    MFD_CLOEXEC | MFD_ALLOW_SEALING);
+		if (config_copy != -1 &&
+		    (file_write_all(config_copy, text, length) != 0 ||
+		    fcntl(config_copy, F_ADD_SEALS, COPY_SEALS) != 0)) {
+			close(config_copy);
+			config_copy = -1;
+		}
+	}
+	config_free(config);
+	config_errors_free(&errors);
+	free(text);
+}
+
+int
+act_saved_configuration(void)
+{
+	return config_copy;
+}
+
+static struct config *
+load_copy(const char *path)
+{
+	char *text = calloc(1, CONFIG_FILE_BYTES_MAX + 1);
+	/* All children share the offset of the descriptor. */
+	ssize_t length = text == NULL ? -1 :
+	    pread(ACT_COPY_FD, text, CONFIG_FILE_BYTES_MAX, 0);
+	struct config *config = length < 0 ? NULL :
+	    load_text(path, text, (size_t)length);
+
+	free(text);
+	return config;
+}
+
+struct config *
+act_inherit_configuration(const char *path, bool *uses_copy)
+{
+	int seals = fcntl(ACT_COPY_FD, F_GET_SEALS);
+	struct config *config = act_configuration(path);
+
+	if (uses_copy != NULL)
+		*uses_copy = config == NULL;
+	if (seals == -1 || (seals & COPY_SEALS) != COPY_SEALS)
+		return config;
+	if (config == NULL)
+		config = load_copy(path);
+	close(ACT_COPY_FD);
+	return config;
+}
+
+/* Return true for an operation that starts an experiment on a server. */
+static bool
+is_experiment(const char *op)
+{
+	return strcmp(op, "drill.begin") == 0 || strcmp(op, "tune.try") == 0;
+}
+
 static int
 find_hook(const char *op, const struct config *config, bool probe, char *path,
     size_t size, char why[257])
@@ -204,7 +294,8 @@ restart_by_hook(char **argv, const struct config *config, char *path)
 }
 
 static int
-run_builtin(char **argv, const struct config *config, bool probe)
+run_builtin(char **argv, const struct config *config, bool probe,
+    bool uses_copy)
 {
 	const struct builtin *builtin = builtin_find(argv[ACT_OP]);
 	builtin_function *function = builtin == NULL ? NULL :
@@ -217,6 +308,7 @@ run_builtin(char **argv, const struct config *config, bool probe)
 		.state_directory = argv[ACT_STATE],
 		.runtime_directory = getenv(ACT_RUNTIME_ENVIRONMENT),
 		.configuration = argv[ACT_CONFIGURATION],
+		.uses_copy = uses_copy,
 		.target = argv[ACT_TARGET], .argument = input.operand,
 		.flags = input.flags, .number = input.number,
 		.plan = strtoll(argv[ACT_ID], NULL, 10),
@@ -242,14 +334,15 @@ act_main(int argc, char **argv)
 {
 	struct config *config;
 	char path[4096], why[257] = "";
-	bool probe;
+	bool probe, uses_copy;
 	int error;
 
 	if (argc != ACT_ARGUMENTS)
 		exit(CHILD_EXIT_USAGE);
 	probe = strcmp(argv[ACT_HOW], "--probe") == 0;
-	config = act_configuration(argv[ACT_CONFIGURATION]);
-	if (config == NULL)
+	config = act_inherit_configuration(argv[ACT_CONFIGURATION], &uses_copy);
+	if (config == NULL ||
+	    (uses_copy && !probe && is_experiment(argv[ACT_OP])))
 		exit(builtin_report(STEP_CODE_NOT_NOW,
 		    "the configuration cannot be read"));
 	/* Never begin an upgrade that could not be undone. */
@@ -268,7 +361,7 @@ act_main(int argc, char **argv)
 		restart_by_hook(argv, config, path);
 	if (error == 0)
 		run_hook(argv, path);
-	error = run_builtin(argv, config, probe);
+	error = run_builtin(argv, config, probe, uses_copy);
 	config_free(config);
 	exit(error);
 }

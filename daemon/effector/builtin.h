@@ -42,6 +42,8 @@ struct step_context {
 	const struct knob_setting *trial;
 	/* The restart exists to change the tuned values. */
 	bool			 tuning;
+	/* The file cannot be loaded, and "config" is the last valid one. */
+	bool			 uses_copy;
 };
 
 typedef int	builtin_function(const struct step_context *asked);
@@ -149,10 +151,21 @@ void	drill_await_cleanup(void);
 
 /* See act_main() in builtin.c. */
 #define ACT_ARGUMENTS	11
+#define ACT_COPY_FD	3
 #define ACT_RUNTIME_ENVIRONMENT	"DROVER_RUNTIME_DIRECTORY"
 
 /* Load the configuration, or the defaults for "-".  Returns NULL on error. */
 struct config *act_configuration(const char *path);
+/*
+ * Like act_configuration(), but fall back on the copy that this process has
+ * inherited.  Call it once, before starting a program, because it closes the
+ * copy.  "uses_copy" may be NULL.
+ */
+struct config *act_inherit_configuration(const char *path, bool *uses_copy);
+/* In the effector, replace the copy if the file is valid.  NULL is ignored. */
+void	act_save_configuration(const char *path);
+/* Return the descriptor to pass to a child as ACT_COPY_FD, or -1. */
+int	act_saved_configuration(void);
 /* Entry point for --act and --probe.  Does not return. */
 void	act_main(int argc, char **argv) __attribute__((noreturn));
 

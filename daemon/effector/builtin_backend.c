@@ -459,6 +459,10 @@ backend_restart(const struct step_context *asked)
 
 	if (backend == NULL)
 		return STEP_CODE_REFUSED;
+	/* drover-spread loads the file itself, and would not start a server. */
+	if (asked->uses_copy && backend->spread[0] != '\0')
+		return builtin_report(STEP_CODE_NOT_NOW,
+		    "the configuration cannot be read");
 	find_models(asked, backend, models);
 	if (backend->command[0] != '\0')
 		return restart_command(asked, backend, models);

@@ -227,15 +227,18 @@ spawn(struct effect *effect, int64_t started_ms)
 		child->configuration == NULL ? "-" : child->configuration,
 		message->op, message->node, id, token, message->target,
 		message->argument, started };
-	uv_stdio_container_t streams[3] = {
+	int copy = act_saved_configuration();
+	uv_stdio_container_t streams[] = {
 		{ .flags = UV_IGNORE },
 		{ .flags = UV_CREATE_PIPE | UV_WRITABLE_PIPE,
 		    .data.stream = (uv_stream_t *)&effect->output },
 		{ .flags = UV_INHERIT_FD, .data.fd = STDERR_FILENO },
+		[ACT_COPY_FD] = { .flags = copy != -1 ? UV_INHERIT_FD :
+		    UV_IGNORE, .data.fd = copy },
 	};
 	uv_process_options_t options = { .exit_cb = exited,
 		.file = "/proc/self/exe", .args = (char **)words,
-		.flags = UV_PROCESS_DETACHED, .stdio_count = 3,
+		.flags = UV_PROCESS_DETACHED, .stdio_count = ACT_COPY_FD + 1,
 		.stdio = streams };
 
 	snprintf(id, sizeof(id), "%" PRId64 ".%" PRId64 ".%" PRId64,

@@ -515,7 +515,10 @@ on_rotation_timer(uv_timer_t *timer)
 static void
 reload_backends(void *context)
 {
-	start_task(context, "backend.reload", 3600000);
+	struct effector *effector = context;
+
+	act_save_configuration(effector->options->configuration);
+	start_task(effector, "backend.reload", 3600000);
 }
 
 /* Run until SIGTERM or the parent's exit.  Returns an exit status. */
@@ -538,6 +541,7 @@ effector_run(const struct child_options *options, bool attended)
 	if (open_journal(&effector) != 0)
 		return CHILD_EXIT_OUTPUT;
 	recover_jobs(&effector);
+	act_save_configuration(options->configuration);
 	if (socket_open(&effector.server, &effector.loop,
 	    options->runtime_directory, EFFECTOR_SOCKET, on_core_connect,
 	    &effector) != 0 ||

@@ -93,7 +93,7 @@ log_main(int argc, char **argv)
 	if (request == NULL)
 		exit(CHILD_EXIT_USAGE);
 	tail.hides_polls = json_get_flag(request, "hides_polls");
-	config = act_configuration(argv[LOG_CONFIGURATION]);
+	config = act_inherit_configuration(argv[LOG_CONFIGURATION], NULL);
 	if (json_get_flag(request, "inspect")) {
 		if (config != NULL)
 			response = owner_inspect(config, argv[LOG_STATE],

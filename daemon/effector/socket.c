@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "backend/store_protocol.h"
+#include "effector/builtin.h"
 #include "effector/log_request.h"
 #include "process/grant.h"
 #include "process/log.h"
@@ -146,14 +147,17 @@ spawn_reader(struct reader_server *server, uv_process_t *process,
 		(char *)options->state_directory,
 		(char *)(options->configuration == NULL ? "-" :
 		options->configuration), NULL };
-	uv_stdio_container_t streams[3] = {
+	int copy = act_saved_configuration();
+	uv_stdio_container_t streams[] = {
 		{ .flags = UV_INHERIT_FD, .data.fd = connection },
 		{ .flags = UV_INHERIT_FD, .data.fd = connection },
 		{ .flags = UV_INHERIT_FD, .data.fd = STDERR_FILENO },
+		[ACT_COPY_FD] = { .flags = copy != -1 ? UV_INHERIT_FD :
+		    UV_IGNORE, .data.fd = copy },
 	};
 	const uv_process_options_t how = { .exit_cb = reader_ended,
-		.file = "/proc/self/exe", .args = words, .stdio_count = 3,
-		.stdio = streams };
+		.file = "/proc/self/exe", .args = words,
+		.stdio_count = ACT_COPY_FD + 1, .stdio = streams };
 
 	return uv_spawn(server->socket.server.loop, process, &how);
 }

@@ -96,7 +96,7 @@ store_main(int argc, char **argv)
 	if (argc != STORE_ARGUMENTS || runtime == NULL ||
 	    !read_selection(&store))
 		exit(CHILD_EXIT_USAGE);
-	config = act_configuration(argv[STORE_CONFIGURATION]);
+	config = act_inherit_configuration(argv[STORE_CONFIGURATION], NULL);
 	if (config != NULL && is_known_store(config, runtime, &store))
 		backend = find_backend(config, runtime, store.backend);
 	accepted = backend != NULL && open_session(&session, backend,

@@ -523,6 +523,32 @@ burst_of_queries_is_queued(void)
 	end();
 }
 
+/* droverd refuses such a file at a reload, and keeps its configuration. */
+static void
+steps_run_despite_invalid_configuration(void)
+{
+	char command[160];
+
+	begin();
+	carry_out("exit 0");
+	write_file("conf", "healing:\n  hoks: [\n", 0600);
+	kill(effector, SIGHUP);
+	/* The copy can hold passwords, so a hook must not inherit it. */
+	for (int i = 0; i < 2; i++) {
+		carry_out("ls -l /proc/$$/fd | grep memfd: || echo reset");
+		CU_ASSERT_EQUAL(heard.code, STEP_CODE_DONE);
+		CU_ASSERT_STRING_EQUAL(heard.text, "reset");
+	}
+	op = "drill.begin";
+	carry_out("");
+	op = "gpu.reset";
+	CU_ASSERT_EQUAL(heard.code, STEP_CODE_NOT_NOW);
+	snprintf(command, sizeof(command), "! grep -rq healing: %s/state",
+	    place);
+	CU_ASSERT_EQUAL(system(command), 0);
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "a hook's result is reported", hook_result_reported },
 	{ "a hook gets the documented input", hook_gets_documented_input },
@@ -543,6 +569,8 @@ static const struct suite_test tests[] = {
 	{ "a broken probe gives an unknown result",
 	    broken_probe_gives_unknown_result },
 	{ "a burst of queries is queued", burst_of_queries_is_queued },
+	{ "steps run despite an invalid configuration file",
+	    steps_run_despite_invalid_configuration },
 };
 
 SUITE_MAIN("effector-process", tests)
