@@ -50,7 +50,9 @@ hook_find(const char *directory, const char *op, bool probe, char *path,
 	    (size_t)snprintf(path, size, "%s/%s%s", directory, op,
 	    probe ? ".probe" : "") >= size)
 		return -ENOENT;
-	if (stat(path, &status) != 0)
+	/* A dangling link must not select the operation that it replaces. */
+	if (stat(path, &status) != 0 &&
+	    (errno != ENOENT || lstat(path, &status) != 0))
 		return -ENOENT;
 	if (!S_ISREG(status.st_mode) || access(path, X_OK) != 0) {
 		snprintf(why, 257, "hook %.150s: not an executable file", path);

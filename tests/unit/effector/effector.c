@@ -248,6 +248,9 @@ a_hook_that_others_could_have_written_is_not_run(void)
 	begin();
 	CU_ASSERT_EQUAL(hook_find(place, "gpu.reset", false, path,
 	    sizeof(path), why), -ENOENT);
+	CU_ASSERT_EQUAL(symlink("missing", path_of("node.reboot")), 0);
+	CU_ASSERT_EQUAL(hook_find(place, "node.reboot", false, path,
+	    sizeof(path), why), -ENOEXEC);
 	write_file("gpu.reset", "#!/bin/sh\n", 0755);
 	CU_ASSERT_EQUAL(hook_find(place, "gpu.reset", false, path,
 	    sizeof(path), why), 0);
