@@ -20,6 +20,8 @@
 #include "process/child.h"
 #include "process/log.h"
 
+#define EXIT_POLL_MS	20
+
 #define BOOT_ID		"/proc/sys/kernel/random/boot_id"
 
 static int
@@ -118,6 +120,15 @@ supervised_is_stopped(const struct supervised_child *child)
 	    (process.state == 'T' || process.state == 't');
 }
 
+/* pidfd_open(2) needs Linux 5.3, and a container's filter can refuse it. */
+static bool
+poll_for_exit(const struct supervised_child *child, int64_t wait_ms)
+{
+	for (; wait_ms > 0 && supervised_lives(child); wait_ms -= EXIT_POLL_MS)
+		(void)poll(NULL, 0, EXIT_POLL_MS);
+	return !supervised_lives(child);
+}
+
 /* Use a pidfd to wait without polling. */
 bool
 supervised_ends(const struct supervised_child *child, int64_t wait_ms)
@@ -126,7 +137,7 @@ supervised_ends(const struct supervised_child *child, int64_t wait_ms)
 
 	slot.fd = (int)syscall(SYS_pidfd_open, child->pid, 0);
 	if (slot.fd == -1)
-		return !supervised_lives(child);
+		return poll_for_exit(child, wait_ms);
 	/* A process is a zombie while its other threads free its resources. */
 	if (supervised_lives(child) || read_start(child->pid) == 0)
 		(void)poll(&slot, 1, (int)wait_ms);

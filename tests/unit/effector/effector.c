@@ -689,6 +689,42 @@ large_family_is_found(void)
 	}
 }
 
+static bool lacks_pidfd;
+
+long	__real_syscall(long number, long a, long b, long c, long d, long e);
+long	__wrap_syscall(long number, long a, long b, long c, long d, long e);
+
+long
+__wrap_syscall(long number, long a, long b, long c, long d, long e)
+{
+	if (!lacks_pidfd || (int)number != SYS_pidfd_open)
+		return __real_syscall(number, a, b, c, d, e);
+	errno = ENOSYS;
+	return -1;
+}
+
+static void
+exit_is_awaited_without_pidfd(void)
+{
+	struct supervised_child child;
+	pid_t pid = fork();
+
+	CU_ASSERT_TRUE_FATAL(pid >= 0);
+	if (pid == 0) {
+		(void)raise(SIGSTOP);
+		/* A server needs some time to exit. */
+		_exit(poll(NULL, 0, 100));
+	}
+	CU_ASSERT_EQUAL(waitpid(pid, NULL, WUNTRACED), pid);
+	CU_ASSERT_EQUAL(supervised_of_pid(&child, pid), 0);
+	lacks_pidfd = true;
+	CU_ASSERT_FALSE(supervised_ends(&child, 1));
+	(void)kill(pid, SIGCONT);
+	CU_ASSERT_TRUE(supervised_ends(&child, 60000));
+	lacks_pidfd = false;
+	CU_ASSERT_EQUAL(waitpid(pid, NULL, 0), pid);
+}
+
 static const struct suite_test tests[] = {
 	{ "a message survives a round trip", message_round_trip },
 	{ "lines may arrive in any pieces", lines_may_arrive_in_any_pieces },
@@ -718,6 +754,7 @@ static const struct suite_test tests[] = {
 	    server_exits_with_its_last_thread },
 	{ "killed leftovers have exited", killed_leftovers_have_exited },
 	{ "a large family is found", large_family_is_found },
+	{ "an exit is awaited without a pidfd", exit_is_awaited_without_pidfd },
 };
 
 SUITE_MAIN("effector", tests)
