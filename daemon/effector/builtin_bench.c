@@ -16,6 +16,7 @@
 #include "plan/trial.h"
 #include "replica/model_name.h"
 #include "rules/plan.h"
+#include "rules/target.h"
 #include "text/stored/legacy_text.h"
 
 /*
@@ -218,7 +219,7 @@ read_gpu_share(struct bench_run *run)
 static const struct config_backend_entry *
 find_backend(const struct step_context *asked)
 {
-	static char url[128], target[130];
+	static char url[128], target[TARGET_BYTES];
 	static const struct config_backend_entry backend = { .url = url,
 		.kind = CONFIG_BACKEND_AUTO, .key_file = "", .ca = "" };
 	int64_t i;
@@ -226,8 +227,7 @@ find_backend(const struct step_context *asked)
 	    sizeof(*rows), &i);
 
 	while (asked->config->backend_count == 0 && i-- > 0) {
-		snprintf(target, sizeof(target), "%.63s/%.63s", rows[i].node,
-		    rows[i].name);
+		target_of_backend(target, rows[i].node, rows[i].name);
 		if (strcmp(target, asked->target) == 0)
 			snprintf(url, sizeof(url), "%.127s", rows[i].url);
 	}

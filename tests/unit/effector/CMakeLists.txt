@@ -25,7 +25,8 @@ target_link_options(test-effector-dead-server PRIVATE
 	-Wl,--wrap=socket_diag_is_here)
 drover_unit_test(effector-model SOURCES model.c LIBS drover-effector-room)
 target_link_options(test-effector-model PRIVATE
-	-Wl,--wrap=ask -Wl,--wrap=ask_with -Wl,--wrap=nanosleep)
+	-Wl,--wrap=ask -Wl,--wrap=ask_with -Wl,--wrap=builtin_copy_table
+	-Wl,--wrap=nanosleep)
 # These files share one program, which simulates the host; see host/host.h.
 drover_unit_test(effector-host SOURCES host/failure.c host/family.c
 	host/files.c host/history.c host/host.c host/network.c host/owners.c

@@ -1,11 +1,15 @@
 /* Test loading and unloading a model, with scripted responses. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
+
+#include <drover/rows.h>
 
 #include "effector/builtin.h"
 #include "lib/util.h"
 #include "rules/plan.h"
+#include "rules/target.h"
 #include "tests/unit/suite.h"
 
 long	__wrap_ask(const struct config_backend_entry *backend, const char *path,
@@ -168,6 +172,42 @@ unload_reports_size_of_its_model(void)
 	CU_ASSERT_STRING_EQUAL(text, "unloading tiny freed 2 MiB\n");
 }
 
+static const struct drover_backend_row discovered = { .name = "llama-server",
+	.node = "a-node-with-a-name-that-leaves-no-room-for-that-of-a-backend",
+	.url = "http://127.0.0.1:1" };
+
+void	*__wrap_builtin_copy_table(const struct step_context *asked,
+	    const char *name, size_t row_bytes, int64_t *count);
+
+void *
+__wrap_builtin_copy_table(const struct step_context *asked, const char *name,
+    size_t row_bytes, int64_t *count)
+{
+	void *row = asked->config->backend_count == 0 &&
+	    strcmp(name, "backend") == 0 ? malloc(row_bytes) : NULL;
+
+	*count = row != NULL;
+	return row != NULL ? memcpy(row, &discovered, row_bytes) : NULL;
+}
+
+static void
+benchmark_finds_shortened_target(void)
+{
+	static const struct config config;
+	char target[TARGET_BYTES];
+	const struct step_context context = { .config = &config,
+		.state_directory = "/nonexistent",
+		.runtime_directory = "/nonexistent",
+		.target = target, .argument = "tiny" };
+
+	target_of_backend(target, discovered.node, discovered.name);
+	completion_status = 500;
+	completion_error = "no logits are computed";
+	embedding_requests = 0;
+	(void)model_bench(&context);
+	CU_ASSERT_EQUAL(embedding_requests, 2);
+}
+
 static const struct suite_test tests[] = {
 	{ "a loaded model must respond", loaded_model_must_respond },
 	{ "only an unhurried unload waits for the routers",
@@ -178,6 +218,8 @@ static const struct suite_test tests[] = {
 	    benchmark_recognizes_embedding_model },
 	{ "an unload reports the size of its model",
 	    unload_reports_size_of_its_model },
+	{ "a benchmark finds a shortened target",
+	    benchmark_finds_shortened_target },
 };
 
 SUITE_MAIN("effector-model", tests)
