@@ -160,6 +160,11 @@ on_done(void *context, const struct http_result *result)
 	if (result->error != 0 && result->error != -EMSGSIZE) {
 		details->next_ms = uv_now(watch->loop) + RETRY_MS;
 		details->left = 0;
+		/* A model that always times out must not block the others. */
+		if (result->error == -ETIMEDOUT && model != NULL) {
+			model->described = true;
+			details->repeat_ms = details->next_ms + RETRY_MS;
+		}
 	} else if (model != NULL &&
 	    strcmp(model->digest, details->digest) == 0) {
 		model->described = true;

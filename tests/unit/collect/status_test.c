@@ -278,7 +278,68 @@ test_kind_is_detected_after_late_response(void)
 	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
 }
 
+static size_t
+count_known_weights(struct backend_watch *watch)
+{
+	struct backend_status status;
+	size_t count = 0;
+
+	backend_watch_status(watch, &status);
+	for (size_t i = 0; i < status.model_count; i++)
+		count += status.models[i].weights[0] != '\0';
+	return count;
+}
+
+/* Advance the clock, and wait for a few polls. */
+static void
+skip_seconds(uv_loop_t *loop, struct mock_server *mock, int seconds)
+{
+	size_t asked = mock_asked(mock, "/api/ps");
+
+	loop_clock_now_ns += seconds * LOOP_CLOCK_SECOND_NS;
+	uv_update_time(loop);
+	AWAIT(loop, mock_asked(mock, "/api/ps") > asked + 3);
+}
+
+static void
+test_slow_details_do_not_block_other_models(void)
+{
+	struct backend_options options = { .name = "tested", .interval_ms = 10,
+		.timeout_ms = 3600000, .kind = DROVER_BACKEND_KIND_OLLAMA,
+		.describes = true };
+	struct backend_watch *watch;
+	struct mock_server *mock;
+	uv_loop_t loop;
+
+	uv_loop_init(&loop);
+	mock = mock_open(&loop, "127.0.0.1", 0);
+	options.url = mock_url(mock);
+	mock_json(mock, "/api/version", 200, "{\"version\":\"0.9.6\"}");
+	mock_json(mock, "/api/ps", 200,
+	    "{\"models\":[{\"name\":\"a\",\"digest\":\"1234567\"},"
+	    "{\"name\":\"b\",\"digest\":\"7654321\"}]}");
+	mock_script(mock, "/api/show", MOCK_SILENT, "", 0);
+	CU_ASSERT_EQUAL_FATAL(backend_watch_start(&watch, &loop, &options), 0);
+	AWAIT(&loop, mock_asked(mock, "/api/show") == 1);
+	skip_seconds(&loop, mock, 20);
+	mock_json(mock, "/api/show", 200,
+	    "{\"modelfile\":\"FROM /m/sha256-00000a1ff\"}");
+	skip_seconds(&loop, mock, 60);
+	AWAIT(&loop, count_known_weights(watch) > 0);
+	skip_seconds(&loop, mock, 0);
+	/* The model that timed out has yielded its turn. */
+	CU_ASSERT_EQUAL(count_known_weights(watch), 1);
+	skip_seconds(&loop, mock, 60);
+	AWAIT(&loop, count_known_weights(watch) == 2);
+	backend_watch_stop(watch);
+	mock_close(mock);
+	uv_run(&loop, UV_RUN_DEFAULT);
+	CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
+}
+
 static const struct suite_test tests[] = {
+	{ "slow details do not block other models",
+	    test_slow_details_do_not_block_other_models },
 	{ "a status keeps its models", test_status_keeps_its_models },
 	{ "an idle server is down at the first refused connection",
 	    test_idle_server_is_down_at_first_refusal },
