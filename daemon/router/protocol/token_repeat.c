@@ -121,9 +121,12 @@ has_tool_call(const char *line, const char *end)
 static void
 count_other_line(struct repeats *repeats, const char *line, const char *end)
 {
+	uint32_t hash;
+
 	if (has_tool_call(line, end))
 		repeats->tokens++;
-	else if (member_find(line, end, "\"finish_reason\"", ":\"") != NULL)
+	else if (is_token(member_find(line, end, "\"finish_reason\"", ":\""),
+	    end, &hash))
 		repeats->ends++;
 }
 

@@ -123,6 +123,7 @@ tool_calls_are_counted_with_any_spacing(void)
 	    "data: {\"delta\": {\"partial_json\": \"{\"}}\n\n"
 	    "data: {\"delta\": {\"partial_json\": \"\"}}\n\n"
 	    "data: {\"delta\": {\"tool_calls\": []}}\n\n"
+	    "data: {\"finish_reason\": \"\"}\n\n"
 	    "data: {\"finish_reason\": \"tool_calls\"}\n\n";
 
 	memset(&alike, 0, sizeof(alike));
