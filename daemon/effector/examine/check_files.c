@@ -229,26 +229,43 @@ explain_sandbox(const struct examination *exam, struct clue *clue,
 	return true;
 }
 
+/* systemd itself, and not the server's user, reads the environment. */
+static bool
+explain_environment_file(struct examination *exam, struct clue *clue)
+{
+	const char *at = json_get_text(exam->unit, "EnvironmentFiles");
+	char line[EXAMINE_PATH_BYTES + 32], path[EXAMINE_PATH_BYTES];
+	struct path_report report;
+	size_t length;
+
+	for (; *at != '\0'; at += length + (at[length] != '\0')) {
+		length = strcspn(at, "\n");
+		snprintf(line, sizeof(line), "%.*s", (int)length, at);
+		/* A pattern is not the name of a file. */
+		if (strstr(line, "ignore_errors=no") == NULL ||
+		    strpbrk(line, "*?[") != NULL || !find_path(line, path))
+			continue;
+		report = path_examine(exam, path, PATH_EXECUTE);
+		if (report.problem == PATH_MISSING)
+			return describe_path(exam, clue, &report, path);
+	}
+	return false;
+}
+
 /* systemd does not always name the file that it could not use. */
 static bool
 explain_unit_file(struct examination *exam, struct clue *clue)
 {
-	const char *file = json_get_text(exam->unit, "EnvironmentFiles");
 	char path[EXAMINE_PATH_BYTES];
 	struct path_report report;
 
-	if (exam->exit.status == STATUS_EXEC)
-		file = json_get_text(exam->unit, "ExecStart");
-	else if (strcmp(exam->exit.result, "resources") != 0 ||
-	    strstr(file, "ignore_errors=no") == NULL)
-		return false;
-	if (!find_path(file, path))
+	if (exam->exit.status != STATUS_EXEC)
+		return strcmp(exam->exit.result, "resources") == 0 &&
+		    explain_environment_file(exam, clue);
+	if (!find_path(json_get_text(exam->unit, "ExecStart"), path))
 		return false;
 	report = path_examine(exam, path, PATH_EXECUTE);
-	/* systemd itself, and not the server's user, reads the environment. */
-	return (exam->exit.status == STATUS_EXEC ||
-	    report.problem == PATH_MISSING) &&
-	    describe_path(exam, clue, &report, path);
+	return describe_path(exam, clue, &report, path);
 }
 
 /* Match whole words, because names such as "executor" mean something else. */

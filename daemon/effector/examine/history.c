@@ -271,13 +271,19 @@ read_properties(const struct owner *owner)
 	static const char properties[] = PROPERTIES;
 	char text[32768], *rest = text, *line, *name;
 	json_t *object = json_object();
+	const char *earlier;
 
 	(void)unit_run_tool(owner, (const char *[]){ "systemctl", "show",
 	    properties, "--", owner->name, NULL }, text, sizeof(text));
 	while ((line = strsep(&rest, "\n")) != NULL) {
 		name = strsep(&line, "=");
-		if (line != NULL)
-			json_object_set_new(object, name, json_string(line));
+		if (line == NULL)
+			continue;
+		/* systemctl prints one line for each environment file. */
+		earlier = strcmp(name, "EnvironmentFiles") == 0 ?
+		    json_get_string(object, name) : NULL;
+		json_object_set_new(object, name, earlier == NULL ?
+		    json_string(line) : json_pack("s++", earlier, "\n", line));
 	}
 	return object;
 }

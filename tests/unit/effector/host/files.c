@@ -299,6 +299,13 @@ unit_settings_explain_paths(void)
 	static const struct message_case cases[] = {
 		{ "", "/e", ALL(PATH_MISSING), ENVIRONMENT("no"),
 		    .exit.result = "resources", .clue = MISSING("/e", true) },
+		{ "", "/e", ALL(PATH_MISSING), "{'EnvironmentFiles':"
+		    "'/d (ignore_errors=yes)\\n/e (ignore_errors=no)\\n"
+		    "/f (ignore_errors=yes)'}",
+		    .exit.result = "resources", .clue = MISSING("/e", true) },
+		{ "", "/e*", ALL(PATH_MISSING),
+		    "{'EnvironmentFiles':'/e* (ignore_errors=no)'}",
+		    .exit.result = "resources", .clue = NO_CLUE },
 		{ "", "/e", ALL(PATH_CLOSED), ENVIRONMENT("no"),
 		    .exit.result = "resources", .clue = NO_CLUE },
 		{ "", "/e", ALL(PATH_MISSING), ENVIRONMENT("yes"),

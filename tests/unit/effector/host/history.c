@@ -300,7 +300,19 @@ examination_covers_server_family(void)
 	CU_ASSERT_EQUAL(diagnose().cause, DIAGNOSIS_UNKNOWN);
 }
 
+static void
+all_environment_files_are_kept(void)
+{
+	host_reset();
+	host.properties = ACTIVE "EnvironmentFiles=/a\nEnvironmentFiles=/b\n";
+	(void)history_read_owner(&exam);
+	EXPECT_TEXT(json_string_value(json_object_get(exam.unit,
+	    "EnvironmentFiles")), "/a\n/b");
+}
+
 const struct suite_test history_tests[] = {
+	{ "all environment files are kept",
+	    all_environment_files_are_kept },
 	{ "the failed run is taken from the journal",
 	    failed_run_is_taken_from_journal },
 	{ "colours are removed from the log", colours_are_removed },
