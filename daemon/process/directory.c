@@ -294,7 +294,7 @@ directory_lock(const char *path, int *lock,
 {
 	char file[DIRECTORY_PATH_BYTES + 16];
 	struct flock request = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
-	int error, fd;
+	int error, fd, length;
 
 	snprintf(file, sizeof(file), "%s/droverd.pid", path);
 	error = lock_open(file, &fd, diagnostic);
@@ -308,8 +308,9 @@ directory_lock(const char *path, int *lock,
 			    "cannot lock %.900s: %s", file, strerror(errno));
 		goto out;
 	}
-	if (ftruncate(fd, 0) == -1 ||
-	    dprintf(fd, "%ld\n", (long)getpid()) < 0) {
+	/* Overwrite first, because a full disk may not return a freed block. */
+	length = dprintf(fd, "%ld\n", (long)getpid());
+	if (length < 0 || ftruncate(fd, length) == -1) {
 		error = set_error(diagnostic, errno, "cannot write %.900s: %s",
 		    file, strerror(errno));
 		goto out;

@@ -285,7 +285,27 @@ parent_that_cannot_be_created_reported(void)
 	base_remove();
 }
 
+static void
+longer_pid_is_replaced(void)
+{
+	char text[32] = "", expected[32];
+	int lock;
+
+	base_make();
+	CU_ASSERT_EQUAL_FATAL(directory_lock(base, &lock, &complaint), 0);
+	CU_ASSERT_EQUAL(pwrite(lock, "1234567890\n", 11, 0), 11);
+	close(lock);
+	CU_ASSERT_EQUAL_FATAL(directory_lock(base, &lock, &complaint), 0);
+	CU_ASSERT(pread(lock, text, sizeof(text) - 1, 0) > 0);
+	snprintf(expected, sizeof(expected), "%d\n", getpid());
+	CU_ASSERT_STRING_EQUAL(text, expected);
+	close(lock);
+	base_remove();
+}
+
 static const struct suite_test tests[] = {
+	{ "a longer PID is replaced",
+	    longer_pid_is_replaced },
 	{ "a parent that cannot be created is reported",
 	    parent_that_cannot_be_created_reported },
 	{ "the first specified runtime directory is used",
