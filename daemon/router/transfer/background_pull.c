@@ -25,7 +25,7 @@
 #define IDLE_MS		30000
 /* The time that a new router needs to learn which models other nodes have. */
 #define SETTLE_MS	60000
-/* Give up on a pull whose Ollama has been unavailable for this long. */
+/* Give up on a pull of this age if its Ollama is unavailable. */
 #define OLD_S		((time_t)7 * 86400)
 /* An empty file that is younger than this may be about to be written. */
 #define NEW_S		60

@@ -5,7 +5,7 @@
  *
  * POST /v1/messages/count_tokens is sent as a request for one token.  The
  * server reports the size of the prompt, and has it cached when the real
- * request arrives.  The count is estimated if the prompt exceeds the context.
+ * request arrives.  The count is estimated if the server truncates the prompt.
  *
  * Sources: docs.anthropic.com/en/api/messages, and docs/api in Ollama 0.24.
  */
