@@ -296,6 +296,21 @@ when_is_time_of_day(const char *text)
 	return is_consumed(parse_clock(text, &time));
 }
 
+bool
+when_is_zoneless(const char *text)
+{
+	const char *rest = strchr(text, ':');
+	int64_t ago_ms;
+
+	if (rest != NULL) {
+		rest += strspn(rest, ":." DIGITS);
+		rest += strspn(rest, " ");
+		return strspn(rest, "Z+-") > 0 || str_has_prefix(rest, "UTC");
+	}
+	return when_parse_ago(text, &ago_ms) == 0 ||
+	    text[strspn(text, "@" DIGITS)] == '\0';
+}
+
 int
 when_parse_end(const char *text, int64_t now_ns, int64_t start_ns,
     int64_t *end_ns)

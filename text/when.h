@@ -37,6 +37,11 @@ int	when_parse(const char *text, int64_t now_ns, int64_t *time_ns);
 /* Return true if the text is a time of day without a date. */
 bool	when_is_time_of_day(const char *text);
 /*
+ * Return true if a time means the same in every time zone: it is a distance
+ * from now, a Unix time, or a time of day followed by a zone.
+ */
+bool	when_is_zoneless(const char *text);
+/*
  * Parse the end of a period like when_parse(), except that a time of day means
  * its first occurrence from start_ns on.
  */

@@ -9,7 +9,6 @@
 
 #include <rrd.h>
 
-#include "lib/str.h"
 #include "lib/util.h"
 #include "utc.h"
 #include "when.h"
@@ -43,22 +42,6 @@ spell_minutes(char spelled[TEXT_BYTES], const char *text)
 	return true;
 }
 
-/* Return true if a time does not depend on the local time zone. */
-static bool
-is_zoneless(const char *text)
-{
-	const char *rest = strchr(text, ':');
-	int64_t ago_ms;
-
-	if (rest != NULL) {
-		rest += strspn(rest, ":.0123456789");
-		rest += strspn(rest, " ");
-		return strspn(rest, "Z+-") > 0 || str_has_prefix(rest, "UTC");
-	}
-	return when_parse_ago(text, &ago_ms) == 0 ||
-	    text[strspn(text, "@0123456789")] == '\0';
-}
-
 /*
  * "wall_ns" is the local time from which drover's syntax counts back, and
  * "offset_ns" is how far that is ahead of UTC.
@@ -67,7 +50,7 @@ static int
 parse_time(const char *name, const char *text, int64_t wall_ns,
     int64_t offset_ns, rrd_time_value_t *value)
 {
-	bool zoneless = is_zoneless(text);
+	bool zoneless = when_is_zoneless(text);
 	char spelled[TEXT_BYTES];
 	int64_t time_ns;
 

@@ -313,33 +313,19 @@ past_change(const struct ui_data *live, const struct ui_data *past,
 	return found;
 }
 
-/* Return true for a Unix time, or a time of day followed by a zone. */
-static bool
-has_zone(const char *text)
-{
-	const char *rest = strchr(text, ':');
-
-	if (rest == NULL)
-		return text[strspn(text, "@0123456789")] == '\0';
-	rest += strspn(rest, ":.0123456789");
-	rest += strspn(rest, " ");
-	return strspn(rest, "Z+-") > 0 || str_has_prefix(rest, "UTC");
-}
-
 int
 past_parse(const char *text, int64_t now_ns, int64_t *wall_ns)
 {
-	bool universal = has_zone(text);
+	bool universal = when_is_zoneless(text);
 	int64_t offset_ns = universal ? 0 : format_offset_s(now_ns /
 	    NS_PER_S) * NS_PER_S;
 	int error = when_parse(text, now_ns + offset_ns, wall_ns);
-	int64_t ago_ms;
 
 	if (error != 0)
 		return error;
 	*wall_ns -= offset_ns;
 	/* Correct for a daylight saving change between then and now. */
-	if (!universal && when_parse_ago(text, &ago_ms) != 0)
+	if (!universal)
 		*wall_ns += offset_ns - format_offset_s(*wall_ns / NS_PER_S) *
 		    NS_PER_S;
 	return 0;
@@ -351,7 +337,7 @@ period_has_zone(const char *text)
 {
 	return strpbrk(text, "Z@+") != NULL || strstr(text, "UTC") != NULL ||
 	    strspn(text, "0123456789") > strlen("YYYY") ||
-	    (has_zone(text) && text[strcspn(text, "-/:")] != ':');
+	    (when_is_zoneless(text) && text[strcspn(text, "-/:")] != ':');
 }
 
 void
