@@ -213,13 +213,13 @@ static bool
 parse_period(const char *text, int64_t now_ns, int seconds, bool last,
     int64_t *period)
 {
-	int64_t day, ago_ms, time_ns;
+	int64_t day, time_ns;
 
 	if (when_parse_day(text, now_ns, last, &day) != 0)
 		return false;
 	*period = (day + last) * (DAY_S / seconds) - last;
-	if (seconds < DAY_S && (strpbrk(text, ":@") != NULL ||
-	    when_parse_ago(text, &ago_ms) == 0) &&
+	if (seconds < DAY_S && (strchr(text, ':') != NULL ||
+	    when_is_zoneless(text)) &&
 	    when_parse(text, now_ns, &time_ns) == 0)
 		*period = time_ns / NS_PER_S / seconds;
 	return true;

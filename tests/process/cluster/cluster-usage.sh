@@ -50,6 +50,9 @@ for period in hour minute; do
 	    END { exit sum != 4 }' "$work/csv.log" ||
 	    fail "wrong CSV by $period: $(<"$work/csv.log")"
 done
+at=$(($(date +%s) / 60 * 60 - 600))
+[ "$(ctl n2 -j usage --by minute --since "$at" | jq -r .since)" = \
+    "$(date -ud "@$at" +%FT%TZ)" ] || fail 'a Unix time is rounded to its day'
 has n2 "usage/history?by=node&model=mock:latest&start=$(($(date +%s) - 1800))" \
     '[.curves[] | [.name, .total]] | sort == [["n1", 2], ["n2", 1]]' ||
     fail 'wrong curves'
