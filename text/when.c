@@ -20,6 +20,8 @@
 /* A shorter number could be an ID, or a date such as 20261121. */
 #define UNIX_DIGITS	10
 #define TEXT_BYTES	128
+/* The most years between two leap days. */
+#define LEAP_GAP_MAX	8
 
 static const struct {
 	const char	*names;
@@ -240,6 +242,25 @@ parse_after_date(const char *rest, struct tm *time)
 	return is_consumed(rest);
 }
 
+/* Parse "MM-DD TIME" as its most recent occurrence. */
+static bool
+parse_without_year(const char *text, time_t now, struct tm *time)
+{
+	const struct tm today = *time;
+
+	for (int years = 0; years <= LEAP_GAP_MAX; years++) {
+		const char *rest;
+
+		*time = today;
+		time->tm_year -= years;
+		rest = parse_form(text, "%m-%d", time);
+		if (rest != NULL && parse_after_date(rest, time) &&
+		    timegm(time) <= now)
+			return true;
+	}
+	return false;
+}
+
 /* A time without a date, or without a year, is its most recent occurrence. */
 static bool
 parse_calendar(const char *text, time_t now, struct tm *time)
@@ -259,13 +280,7 @@ parse_calendar(const char *text, time_t now, struct tm *time)
 			time->tm_mday--;
 		return *rest == '\0';
 	}
-	if ((rest = parse_form(text, "%m-%d", time)) == NULL)
-		return parse_month(text, time);
-	if (!parse_after_date(rest, time))
-		return false;
-	if (timegm(time) > now)
-		time->tm_year--;
-	return true;
+	return parse_without_year(text, now, time) || parse_month(text, time);
 }
 
 int

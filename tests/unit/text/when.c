@@ -60,6 +60,8 @@ date_parsed(void)
 	is("11-20T00:12:07", NOW_S - 86400);
 	/* A date that is still ahead this year refers to last year. */
 	is("12-21 00:12:07", NOW_S + 30 * 86400 - 365 * 86400);
+	/* The last leap day was in 2024. */
+	is("02-29 00:00", 1709164800);
 	is("@1790000000", 1790000000);
 	is("1790000000", 1790000000);
 	is("2026-11-21", NOW_S - 727);
