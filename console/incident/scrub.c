@@ -17,7 +17,8 @@
 
 #define AUTH_SCHEME	"bearer|basic"
 #define SECRET_FLAG	"(" AUTH_SCHEME "|password( is)?|-key|-token) +"
-#define SECRET_LABEL	"(key|token|secret|passw[a-z]*)[\"']? ?[=:] *[\"']?"
+#define SECRET_LABEL	"(key|token|secret|passw[a-z]*)[\"']? ?[=:] *"
+#define BEFORE_SECRET	"(" SECRET_FLAG "|" SECRET_LABEL ")"
 #define PREFIXED_TOKEN	"\\<(sk-|hf_|drover-key-)[a-z0-9_-]+"
 #define RANDOM_TOKEN	"[a-z0-9_+-]*[a-z0-9]{20}[a-z0-9_+-]*|[a-z0-9_+-]{32,}"
 #define IPV4		"[0-9]+(\\.[0-9]+){3}"
@@ -39,7 +40,10 @@ static const struct {
 	{ QUOTATION, "(^| |=|\\()[\"'`{].*" },
 	{ CREDENTIAL, "(://)[^ ]*@" },		/* user information of a URL */
 	{ CREDENTIAL, "(://[^/? ]*[/?])[^ ]+" }, /* path and query of a URL */
-	{ CREDENTIAL, "((" SECRET_FLAG "|" SECRET_LABEL ")"
+	/* A quoted secret can contain spaces. */
+	{ CREDENTIAL, "(" BEFORE_SECRET "\")[^\"]+" },
+	{ CREDENTIAL, "(" BEFORE_SECRET "')[^']+" },
+	{ CREDENTIAL, "((" SECRET_FLAG "|" SECRET_LABEL "[\"']?)"
 	    "((" AUTH_SCHEME ") +)?)[^ ]+" },
 	{ CREDENTIAL, "()(" PREFIXED_TOKEN "|" RANDOM_TOKEN ")" },
 	{ ADDRESS, "(://)[^/ ]+" },		/* host of a URL */

@@ -62,6 +62,12 @@ secrets_are_removed(void)
 		{ "monkey:7b is slow", "monkey:7b is slow" },
 		{ "X-Api-Key: Bearer abc", "X-Api-Key: Bearer [removed]" },
 	};
+	static const char *const raw[][2] = {
+		{ "password=\"it's my dog\" ok", "password=\"[removed] ok" },
+		{ "run --api-key 'a b' now", "run --api-key [removed] now" },
+		{ "{\"token\": \"a b\", \"n\": 1}",
+		    "{\"token\": \"[removed] \"n\": 1}" },
+	};
 
 	scrub_begin(false);
 	collect("node", "name", LONG_NODE);
@@ -69,6 +75,8 @@ secrets_are_removed(void)
 	collect("model", "name", "monkey:7b");
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
 		becomes("fault", "text", cases[i][0], cases[i][1]);
+	for (size_t i = 0; i < ARRAY_SIZE(raw); i++)
+		becomes("log", "raw", raw[i][0], raw[i][1]);
 	becomes("key", "old_digest", "abc", "");
 	request.status = 200;
 	becomes("request", "why", "interrupted: diary", "interrupted");
