@@ -202,6 +202,9 @@ handle_abandoned(struct ui *ui, const struct flow_response *response,
 		ui_say(ui, true, "%.80s: %s: %.120s", flow->left_title,
 		    response->sent || flow->left_in_doubt ? "outcome unknown" :
 		    "not done", response->problem);
+	else if (json_object_get(object, "token") != NULL)
+		ui_say(ui, true, "%.80s: the new secret was discarded with "
+		    "the dialog; replace it", flow->left_title);
 	else
 		report_result(ui, flow->left_title, flow->left_done, object);
 }

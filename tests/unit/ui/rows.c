@@ -477,6 +477,19 @@ failed_test_notification_shown(void)
 }
 
 static void
+discarded_secret_reported(void)
+{
+	open_stage(120, 24);
+	stage_type(&stage, ":cluster token\r");
+	CU_ASSERT_FATAL(take());
+	stage_key(&stage, 27);
+	answer(DONE ",\"token\":\"abc\"}");
+	CU_ASSERT_TRUE(stage_shows(&stage, "the new secret was discarded"));
+	CU_ASSERT_TRUE(stage.ui.message.is_error);
+	close_stage();
+}
+
+static void
 long_invitation_shown_in_full(void)
 {
 	char reply[1024];
@@ -613,6 +626,7 @@ static const struct suite_test tests[] = {
 	    unsent_retry_leaves_outcome_unknown},
 	{"a reload shows its deadline", reload_shows_deadline},
 	{"a failed test notification is shown", failed_test_notification_shown},
+	{"a discarded secret is reported", discarded_secret_reported},
 	{"a long invitation is shown in full", long_invitation_shown_in_full},
 	{"\"all\" omits agentless backends", all_omits_agentless_backends},
 };
