@@ -192,7 +192,8 @@ loop_travel(struct loop *loop, unsigned int want)
 void
 loop_play(struct loop *loop)
 {
-	if (!loop->ui->replay.playing)
+	/* Another step would cancel the request for a slow image. */
+	if (!loop->ui->replay.playing || loop->past.asking)
 		return;
 	past_step(loop->ui, &loop->past.data, 1);
 	loop->ui->want &= ~WANT_PAST;

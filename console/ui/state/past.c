@@ -172,6 +172,7 @@ open_client(struct past *past, const struct client_place *place)
 void
 past_cancel(struct past *past)
 {
+	past->asking = false;
 	if (past->async_client != NULL)
 		async_client_drop(past->async_client, past->asked);
 }
@@ -215,7 +216,9 @@ past_ask(struct past *past, const struct client_place *place,
 	request.number = ++past->asked;
 	request.target = target;
 	past->asked_ns = wall_ns;
-	return async_client_send(past->async_client, &request);
+	error = async_client_send(past->async_client, &request);
+	past->asking = error == 0;
+	return error;
 }
 
 static int
@@ -224,6 +227,7 @@ handle_response(struct past *past, const struct ui_source *source,
 {
 	int error;
 
+	past->asking = false;
 	if (response->fault != CLIENT_OK) {
 		str_copy(diagnostic, size, response->problem);
 		return -EIO;

@@ -24,6 +24,7 @@ struct past {
 	/* Remote replay: the API client and its latest request. */
 	struct async_client	*async_client;
 	uint32_t		 asked;
+	bool			 asking;	/* no response yet */
 	int64_t			 asked_ns;
 	/* The earliest time that can be replayed; 0 unless newly received. */
 	int64_t			 start_ns;

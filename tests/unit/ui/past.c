@@ -1,6 +1,7 @@
 /* Check the console's replay of the flight log, and navigation in time. */
 #include <errno.h>
 #include <math.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -269,6 +270,39 @@ only_distances_count_from_displayed_time(void)
 }
 
 static void
+playback_waits_for_remote_image(void)
+{
+	static struct loop loop;
+	static struct ui ui;
+	struct client_place place = { .directory = directory };
+	struct pollfd ready = { .events = POLLIN };
+
+	/* The directory has no socket, so every request fails. */
+	scratch_make(directory, "past");
+	memset(&source, 0, sizeof(source));
+	CU_ASSERT_EQUAL_FATAL(async_client_open(&source.async_client, &place,
+	    1000), 0);
+	ui_init(&ui);
+	ui.replay.active = ui.replay.playing = true;
+	loop.ui = &ui;
+	loop.source = &source;
+	loop.place = &place;
+	loop.data.now_ns = MOMENTS_START_NS;
+	CU_ASSERT_EQUAL_FATAL(past_ask(&loop.past, &place, 0, 0), 0);
+	loop_play(&loop);
+	CU_ASSERT_EQUAL(loop.past.asked, 1);
+	ready.fd = async_client_descriptor(loop.past.async_client);
+	while (!ui.message.is_error && poll(&ready, 1, -1) > 0)
+		loop_apply_past(&loop);
+	loop_play(&loop);
+	CU_ASSERT_EQUAL(loop.past.asked, 2);
+	past_release(&loop.past);
+	async_client_close(source.async_client);
+	ui_release(&ui);
+	scratch_remove(directory);
+}
+
+static void
 periods_entered_in_displayed_zone(void)
 {
 	static const char *const periods[][2] = {
@@ -299,6 +333,8 @@ periods_entered_in_displayed_zone(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "playback waits for a remote image",
+	    playback_waits_for_remote_image },
 	{ "periods are entered in the displayed zone",
 	    periods_entered_in_displayed_zone },
 	{ "only distances count from the displayed time",
