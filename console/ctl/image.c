@@ -23,7 +23,8 @@ save_image(struct session *session, const struct ctl_options *options,
     const char *target, const char *path)
 {
 	struct output output;
-	int status, error = output_open(&output, path, 0666, OUTPUT_SYNC);
+	int status, error = output_open(&output, path, 0666,
+	    OUTPUT_SYNC | OUTPUT_KEEP_MODE);
 
 	if (error != 0)
 		return offline_complain(path, -error);

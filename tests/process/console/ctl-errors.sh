@@ -155,11 +155,13 @@ complains 'invalid method'
 # An image is saved completely or not at all.
 printf 'HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nab' | raw api/v1/image
 echo old >"$work/image"
+chmod 600 "$work/image"
 ends 76 "$ctl" image "$work/image"
 grep -qx old "$work/image" || fail "a partial download replaced the image"
 printf 'HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nabcd' | raw api/v1/image
 ends 0 "$ctl" image "$work/image"
 [ "$(cat "$work/image")" = abcd ] || fail "the image has the wrong contents"
+[ "$(stat -c %a "$work/image")" = 600 ] || fail "the image lost its mode"
 ends 0 "$ctl" image -
 [ "$(cat "$work/out")" = abcd ] || fail "the image has the wrong contents"
 ends 74 "$ctl" image "$work/nowhere/image"
