@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "act.h"
@@ -54,6 +55,15 @@ remove_side_files(const char *path)
 			unlink(name);
 }
 
+static bool
+is_standard_output(const char *path)
+{
+	struct stat file, output;
+
+	return stat(path, &file) == 0 && fstat(STDOUT_FILENO, &output) == 0 &&
+	    file.st_dev == output.st_dev && file.st_ino == output.st_ino;
+}
+
 int
 act_backup(struct session *session, const struct ctl_options *options)
 {
@@ -92,6 +102,9 @@ act_backup(struct session *session, const struct ctl_options *options)
 	error = output_commit(&output);
 	if (error != 0)
 		return offline_complain(path, -error);
+	/* The summary would become part of the backup. */
+	if (is_standard_output(path))
+		return 0;
 	text_clean(clean, sizeof(clean), path);
 	if (options->json)
 		act_print_json(json_pack("{s:s, s:I, s:I}", "file", clean,

@@ -253,6 +253,10 @@ jq -e ".file == \"$work/backup\" and .acts > 12" "$work/out" >/dev/null ||
     fail "wrong JSON output for a backup: $(cat "$work/out")"
 [ "$(ls "$work"/backup* | wc -l)" = 1 ] ||
     fail "files were left behind $(ls "$work")"
+"$ctl" backup --overwrite /dev/stdout | cat >"$work/piped"
+[ "$(head -c 6 "$work/piped")" = SQLite ] || fail "no backup in the pipe"
+! grep -qa 'verified backup' "$work/piped" ||
+    fail "the summary was appended to the backup"
 ends 0 "$ctl" note n1 "after the backup"
 
 # Restore is refused while droverd runs, even if it cannot open or has lost its
