@@ -14,6 +14,7 @@
 
 /* Length-prefixed ALPN protocol names. */
 #define HTTP	"\x08http/1.1"
+#define HTTP1_0	"\x08http/1.0"
 #define HTTP2	"\x02h2"
 #define LINK	"\x08" "drover/1"
 #define JOIN	"\x0d" TLS_PROTOCOL_JOIN
@@ -74,7 +75,7 @@ tls_context(const char *certificate, const char *key,
 
 	if (context == NULL)
 		return fail_context(context, "TLS", detail);
-	SSL_CTX_set_alpn_select_cb(context, select_protocol, HTTP);
+	SSL_CTX_set_alpn_select_cb(context, select_protocol, HTTP HTTP1_0);
 	if (SSL_CTX_use_certificate_chain_file(context,
 	    protected_path(certificate, copy)) != 1)
 		return fail_context(context, certificate, detail);
@@ -95,7 +96,8 @@ tls_context_allow_1_2(SSL_CTX *context)
 void
 tls_context_offer_http2(SSL_CTX *context)
 {
-	SSL_CTX_set_alpn_select_cb(context, select_protocol, HTTP2 HTTP);
+	SSL_CTX_set_alpn_select_cb(context, select_protocol,
+	    HTTP2 HTTP HTTP1_0);
 }
 
 SSL_CTX *

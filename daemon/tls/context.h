@@ -24,7 +24,7 @@
 
 /*
  * Create a server context from a PEM certificate and its key.  The only ALPN
- * protocol offered is http/1.1.
+ * protocols offered are http/1.1 and http/1.0.
  */
 SSL_CTX	*tls_context(const char *certificate, const char *key,
 	    char detail[TLS_DETAIL_BYTES]);

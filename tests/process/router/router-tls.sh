@@ -62,6 +62,7 @@ chooses() {
 	shake -alpn "$1" && grep -q "ALPN protocol: $2" "$work/shake.out"
 }
 chooses http/1.1,h2 h2 || fail "not h2: $(grep ALPN "$work/shake.out")"
+chooses http/1.0 http/1.0 || fail "a client of HTTP/1.0 is refused"
 chooses http/1.1 http/1.1 || fail "not http/1.1"
 chooses spdy/3 spdy && fail "the router selects SPDY"
 curl -s --max-time 5 "http://127.0.0.1:$router_port/api/version" |
