@@ -29,6 +29,7 @@ struct export {
 	struct flight_reader	*reader;
 	int64_t			 from_ns, to_ns, focus_ns, fault;
 	bool			 thin;
+	int64_t			 tail_ns;	/* thinning stops here */
 	json_t			*logs;	/* the keys are the logs to read */
 };
 
@@ -118,7 +119,7 @@ copy_period(struct export *export, struct incident *incident)
 		if (!export->thin && incident->bytes > WHOLE_BYTES)
 			return -EFBIG;
 		if (!export->thin ||
-		    image->moment.wall_ns > export->to_ns - THIN_NS ||
+		    image->moment.wall_ns > export->tail_ns ||
 		    image->moment.wall_ns / THIN_NS !=
 		    incident->to_ns / THIN_NS)
 			error = incident_add(incident, image);
@@ -299,6 +300,8 @@ act_export(const struct ctl_options *options)
 		    "whole; saving one state every 10 s\n", stderr);
 		incident_close(&incident);
 		export.thin = true;
+		/* Both passes must select the same states. */
+		export.tail_ns = export.to_ns - THIN_NS;
 		error = copy_filtered(&export, &incident);
 	}
 	if (error == 0) {
