@@ -42,7 +42,7 @@ who_may(const char *path, char text[WHO_MAY_BYTES])
 	if (group != NULL) {
 		user = getpwuid(getuid());
 		snprintf(text, WHO_MAY_BYTES, "only group %.32s has access; "
-		    "run usermod -aG %.32s %.32s, then log in again",
+		    "run usermod -aG %.32s %.128s, then log in again",
 		    group->gr_name, group->gr_name,
 		    user == NULL ? "USER" : user->pw_name);
 	} else if ((user = getpwuid(status.st_uid)) != NULL) {
