@@ -38,9 +38,9 @@ static const struct {
 	[NODE_COLUMN_DRAIN_WHY] = {"drain_why", "WHY", "reason for the drain",
 	    3, 32},
 	[NODE_COLUMN_DRAIN_SINCE] = {"drain_since", "SINCE",
-	    "start of the drain, UTC", 5, 11},
+	    "start of the drain", 5, 11},
 	[NODE_COLUMN_DRAIN_UNTIL] = {"drain_until", "UNTIL",
-	    "deadline of the drain, UTC", 5, 11},
+	    "deadline of the drain", 5, 11},
 	[NODE_COLUMN_TREND] = {"trend", "TREND",
 	    "sparkline of one metric (:trend)", TREND_LEAST, TREND_LEAST},
 };
