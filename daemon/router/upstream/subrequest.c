@@ -172,6 +172,21 @@ on_timeout(uv_timer_t *timer)
 	    subrequest->error : -ETIMEDOUT);
 }
 
+/* An address that drops packets must leave time for the next one. */
+static void
+on_half_timeout(uv_timer_t *timer)
+{
+	struct subrequest *subrequest = (struct subrequest *)timer;
+	uint64_t timeout_ms = uv_timer_get_repeat(timer);
+	bool connected;
+
+	uv_timer_start(timer, on_timeout, timeout_ms - timeout_ms / 2,
+	    timeout_ms);
+	(void)upstream_silent_ms(subrequest->outgoing, &connected);
+	if (!connected)
+		(void)upstream_try_next_address(subrequest->outgoing);
+}
+
 static int
 send_subrequest(struct subrequest *subrequest,
     const struct subrequest_options *query)
@@ -235,8 +250,13 @@ subrequest_start(struct worker *worker,
 	subrequest->events = *events;
 	uv_timer_init(&worker->loop, &subrequest->timer);
 	subrequest->error = send_subrequest(subrequest, query);
-	uv_timer_start(&subrequest->timer, on_timeout, subrequest->error != 0 ?
-	    0 : timeout_ms, timeout_ms);
+	/* Each part of a streamed body restarts the whole timeout. */
+	if (subrequest->error == 0 && events->more == NULL)
+		uv_timer_start(&subrequest->timer, on_half_timeout,
+		    timeout_ms / 2, timeout_ms);
+	else
+		uv_timer_start(&subrequest->timer, on_timeout,
+		    subrequest->error != 0 ? 0 : timeout_ms, timeout_ms);
 	return subrequest;
 }
 
