@@ -591,7 +591,41 @@ connect_timeout_tries_second_address(void)
 	close(silent);
 }
 
+static void
+subrequest_tries_second_address(void)
+{
+	const struct subrequest_options query = { .target = { "n1", "a" },
+		.method = "GET", .path = "/" };
+	struct sockaddr_in first, second;
+	int silent = bind_loopback(&first, true), status = 0;
+	int listener = bind_loopback(&second, true);
+	int filler = socket(AF_INET, SOCK_STREAM, 0);
+	const struct subrequest_events events = { .done = on_response,
+		.context = &status };
+	struct config *config = make_config("");
+	struct worker *worker = open_worker(config, 1, &first);
+	struct upstream *upstream = worker->router->dispatch.upstreams;
+
+	memcpy(&upstream->addresses[upstream->address_count++], &second,
+	    sizeof(second));
+	/* A listener with a full backlog drops packets. */
+	CU_ASSERT_FATAL(filler >= 0 && listen(silent, 0) == 0 &&
+	    connect(filler, (struct sockaddr *)&first, sizeof(first)) == 0);
+	(void)subrequest_start(worker, &query, 200, &events);
+	while (status == 0)
+		(void)uv_run(&worker->loop, UV_RUN_ONCE);
+	CU_ASSERT_EQUAL(poll(&(struct pollfd){ .fd = listener,
+	    .events = POLLIN }, 1, 10000), 1);
+	close_worker(worker);
+	config_free(config);
+	close(filler);
+	close(listener);
+	close(silent);
+}
+
 static const struct suite_test tests[] = {
+	{ "a subrequest tries the second address",
+	    subrequest_tries_second_address },
 	{ "a connect timeout tries the second address",
 	    connect_timeout_tries_second_address },
 	{ "a chat lookup takes no lock on a single node",
