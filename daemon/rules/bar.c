@@ -140,9 +140,9 @@ bar_find(const struct cluster_state *state, int64_t class, const char *target,
 	return NULL;
 }
 
-/* Return how the finding's detector compares its value, if it has a rule. */
+/* Return how a detector compares its value, if that is known. */
 static enum comparison
-find_comparison(const struct bar_finding *finding)
+find_comparison(int64_t class, int64_t threshold_milli)
 {
 	static const struct {
 		int64_t		class;
@@ -158,11 +158,19 @@ find_comparison(const struct bar_finding *finding)
 	};
 	size_t i;
 
+	if (class == FAULT_GPU_VRAMLEAK)
+		return COMPARISON_ABOVE;
 	for (i = 0; i < ARRAY_SIZE(limits); i++)
-		if (limits[i].class == finding->class &&
-		    limits[i].raise_milli == finding->threshold_milli)
+		if (limits[i].class == class &&
+		    limits[i].raise_milli == threshold_milli)
 			return limits[i].comparison;
 	return COMPARISON_NONE;
+}
+
+static bool
+is_bit_mask(int64_t class, int64_t threshold_milli)
+{
+	return find_comparison(class, threshold_milli) == COMPARISON_BITS;
 }
 
 static bool
@@ -171,6 +179,10 @@ passes_bar(const struct row_bar *bar, const struct bar_finding *finding)
 	enum comparison comparison;
 	int64_t share;
 
+	/* matches_detector() confuses a mask with a limit that is near it. */
+	if (is_bit_mask(bar->class, bar->threshold_milli) !=
+	    is_bit_mask(finding->class, finding->threshold_milli))
+		return true;
 	if (bar->kind == BAR_LASTING)
 		return finding->age_ms >= bar->least;
 	if (bar->kind == BAR_LIKELY)
@@ -183,7 +195,7 @@ passes_bar(const struct row_bar *bar, const struct bar_finding *finding)
 	 * bar made from such a value points the wrong way, and would hide all
 	 * worse values.  Require the smallest step past the threshold instead.
 	 */
-	comparison = find_comparison(finding);
+	comparison = find_comparison(finding->class, finding->threshold_milli);
 	if (bar->kind == BAR_BELOW && (comparison == COMPARISON_ABOVE ||
 	    comparison == COMPARISON_RISES))
 		return share >= WHOLE_PPM + STEP_PPM;

@@ -148,6 +148,11 @@ receding_false_alarm_hides_no_worse_value(void)
 	CU_ASSERT_TRUE(stops_at(7000));
 	CU_ASSERT_TRUE(stops_at(5000));
 	CU_ASSERT_FALSE(stops_at(0));
+	/* The leak detector is not in thresholds.def. */
+	begin(FAULT_GPU_VRAMLEAK, 900000, 1000000);
+	CU_ASSERT_EQUAL(call(ENTRY_FAULT_WRONG, see()), REPLY_OK);
+	CU_ASSERT_TRUE(stops_at(1000000));
+	CU_ASSERT_FALSE(stops_at(8000000));
 }
 
 static void
@@ -202,7 +207,24 @@ value_is_raised_only_with_usable_measurement(void)
 	CU_ASSERT_TRUE(needs_longer_duration(1000, 1000));
 }
 
+static void
+false_temperature_hides_no_throttling(void)
+{
+	begin(FAULT_GPU_THERMAL, 90000, 88000);
+	CU_ASSERT_EQUAL(call(ENTRY_FAULT_WRONG, see()), REPLY_OK);
+	CU_ASSERT_TRUE(stops_at(90000));
+	found.threshold_milli = 96000;
+	CU_ASSERT_FALSE(stops_at(64000));
+	begin(FAULT_GPU_THERMAL, 96000, 96000);
+	CU_ASSERT_EQUAL(call(ENTRY_FAULT_WRONG, see()), REPLY_OK);
+	CU_ASSERT_TRUE(stops_at(96000));
+	found.threshold_milli = 88000;
+	CU_ASSERT_FALSE(stops_at(90000));
+}
+
 static const struct suite_test tests[] = {
+	{ "a false temperature hides no throttling",
+	    false_temperature_hides_no_throttling },
 	{ "a false alarm raises the threshold for its target",
 	    false_alarm_raises_threshold_for_target },
 	{ "a raised threshold can be raised again",
