@@ -2,7 +2,6 @@
 
 /* Priority rises by one point every 12 s, or 50 points in ten minutes. */
 #define AGE_POINT_MS	12000
-#define FAILURE_MILLI	10000
 #define SEVERITY_MAX	4
 #define PREDICTED_MAX	3
 
@@ -26,8 +25,7 @@ priority_of(const struct priority_case *input)
 	    350 * (input->impact_ppm / 1000) +
 	    200 * urgency_milli(input->room_milli)) / 10000;
 
-	return points + 1000 * input->age_ms / AGE_POINT_MS -
-	    FAILURE_MILLI * input->failures;
+	return points + 1000 * input->age_ms / AGE_POINT_MS;
 }
 
 int64_t

@@ -18,7 +18,6 @@ struct priority_case {
 	int64_t	room_milli;	/* ready slots / required slots */
 	int64_t	confidence_ppm;
 	int64_t	age_ms;		/* since the fault opened */
-	int64_t	failures;	/* consecutive failed plans */
 };
 
 int64_t	priority_of(const struct priority_case *input);

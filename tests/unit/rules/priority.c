@@ -37,8 +37,6 @@ ten_minutes_of_waiting_add_fifty_points(void)
 	CU_ASSERT_TRUE(priority_of(&small) < priority_of(&bad));
 	small.age_ms = 541000;
 	CU_ASSERT_TRUE(priority_of(&small) > priority_of(&bad));
-	bad.failures = 1;
-	CU_ASSERT_EQUAL(priority_of(&bad), 35000);
 }
 
 static void
@@ -52,8 +50,6 @@ waiting_fault_eventually_ranks_first(void)
 	CU_ASSERT_TRUE(priority_of(&bad) > priority_of(&small));
 	small.age_ms = 12000 * (priority_of(&bad) / 1000 + 1);
 	CU_ASSERT_TRUE(priority_of(&bad) < priority_of(&small));
-	small.failures = 9;
-	CU_ASSERT_TRUE(priority_of(&bad) > priority_of(&small));
 }
 
 /* Get the classes in row i of causes.def.  Returns false past the last row. */
