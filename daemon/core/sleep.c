@@ -37,6 +37,8 @@ must_stay_awake(const struct core_services *core, const char *backend)
 	bool stays = false;
 
 	target_of_backend(target, core->name, backend);
+	/* The published rows lack the last byte of the longest targets. */
+	target[sizeof(hold->scope) - 1] = '\0';
 	TABLE_IMAGE_EACH(hold, CORE_TABLE(core, HOLD))
 		stays |= hold->kind != DROVER_HOLD_KIND_SILENCE &&
 		    target_is_held(hold->scope, core->name, target);

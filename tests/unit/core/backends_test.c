@@ -102,7 +102,8 @@ starting_server_not_reported_down(void)
 
 /* Return the next phase of a backend that has been closing for a minute. */
 static enum sleep_phase
-finish_closing(struct config *config, struct table_image *tables)
+finish_closing(struct config *config, struct table_image *tables,
+    const char *node)
 {
 	static struct healing healing;
 	static struct backend_entry entry;
@@ -111,7 +112,7 @@ finish_closing(struct config *config, struct table_image *tables)
 	struct backends backends = { .entries = &entry };
 	uv_loop_t loop;
 	const struct core_services core = { .loop = &loop, .config = config,
-		.name = "n1", .backends = &backends, .published = tables,
+		.name = node, .backends = &backends, .published = tables,
 		.healing = &healing };
 	int64_t since_ms;
 
@@ -130,7 +131,8 @@ late_hold_keeps_backend_awake(void)
 	static const char text[] = "backends:\n  - {name: a, "
 	    "url: \"http://a:1\", unit: a.service, idle_stop: 15m}\n";
 	static struct table_image tables[DROVER_TABLES];
-	const struct drover_hold_row hold = { .scope = "n1/a" };
+	struct drover_hold_row hold = { .scope = "n1/a" };
+	char node[63] = "";
 	struct table_image *holds = &tables[DROVER_TABLE_HOLD];
 	struct config_errors errors = { 0 };
 	struct config *config;
@@ -139,13 +141,19 @@ late_hold_keeps_backend_awake(void)
 	    sizeof(text) - 1, &errors), 0);
 	table_image_init(holds, DROVER_TABLE_HOLD,
 	    &segment_core_schema.tables[DROVER_TABLE_HOLD]);
-	CU_ASSERT_EQUAL(finish_closing(config, tables), SLEEP_STOPPING);
+	CU_ASSERT_EQUAL(finish_closing(config, tables, "n1"), SLEEP_STOPPING);
 	CU_ASSERT_EQUAL(table_image_name(holds, "1", &hold), 0);
-	CU_ASSERT_EQUAL(finish_closing(config, tables), SLEEP_AWAKE);
+	CU_ASSERT_EQUAL(finish_closing(config, tables, "n1"), SLEEP_AWAKE);
+	/* The row has only 63 of the 64 bytes of the longest target. */
+	memset(node, 'n', sizeof(node) - 1);
+	CU_ASSERT_EQUAL(finish_closing(config, tables, node), SLEEP_STOPPING);
+	snprintf(hold.scope, sizeof(hold.scope), "%s/", node);
+	CU_ASSERT_EQUAL(table_image_name(holds, "2", &hold), 0);
+	CU_ASSERT_EQUAL(finish_closing(config, tables, node), SLEEP_AWAKE);
 	table_image_free(holds);
 	/* A reload removes idle_stop. */
 	config->backends[0].idle_stop_ms = 0;
-	CU_ASSERT_EQUAL(finish_closing(config, tables), SLEEP_AWAKE);
+	CU_ASSERT_EQUAL(finish_closing(config, tables, "n1"), SLEEP_AWAKE);
 	config_free(config);
 }
 

@@ -1,4 +1,7 @@
 /* Which open faults explain the requests that fail at a router. */
+#include <stdio.h>
+#include <string.h>
+
 #include "core/faults/faults_parts.h"
 #include "core/faults/router_faults.h"
 #include "core/publish/row_text.h"
@@ -136,7 +139,25 @@ other_classes_are_ignored(void)
 	CU_ASSERT(!raises_fault(true));
 }
 
+static void
+the_longest_target_has_its_fault(void)
+{
+	static const char node[] =
+	    "a-node-whose-name-has-57-bytes-so-that-its-target-has-64b";
+	char target[80];
+
+	start_outage();
+	open_fault("peer.unreachable", "n1", "peer/n2");
+	add_replica(node);
+	snprintf(target, sizeof(target), "%s/ollama", node);
+	CU_ASSERT_EQUAL(strlen(target), 64);
+	open_fault("backend.crash", target, "");
+	CU_ASSERT(!raises_fault(true));
+}
+
 static const struct suite_test tests[] = {
+	{ "a fault of the longest target",
+	    the_longest_target_has_its_fault },
 	{ "unrelated faults", unrelated_faults_explain_nothing },
 	{ "each replica needs a fault", each_replica_needs_a_fault },
 	{ "a repair leaves no new fault", a_repair_leaves_no_new_fault },
