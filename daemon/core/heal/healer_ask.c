@@ -182,6 +182,21 @@ check_copy(const struct service *service, const char *node, struct entry *entry,
 	return REPLY_OK;
 }
 
+/* A server that has been down since droverd started has listed no models. */
+static enum reply
+check_absence(const struct service *service,
+    const struct drover_backend_row *row, struct healer_request *asked)
+{
+	const struct replica_backend *backend = replica_index_backend(
+	    &service->replicas, row->node, row->name);
+
+	if (row->state == DROVER_BACKEND_STATE_UP ||
+	    (backend != NULL && backend->replicas.first != NULL))
+		return REPLY_UNCHANGED;
+	return REFUSE(asked, "the backend is not up, and its models are "
+	    "unknown");
+}
+
 /* Check that the request would change something, and that the model exists. */
 static enum reply
 check_request(const struct healer *healer, const struct service *service,
@@ -216,7 +231,7 @@ check_request(const struct healer *healer, const struct service *service,
 		if (check_manages_models(backend, asked) != REPLY_OK)
 			return REPLY_NOT_ABLE;
 		if (replica == NULL)
-			return REPLY_UNCHANGED;
+			return check_absence(service, backend, asked);
 		adopt_name(replica, entry, asked);
 		return REPLY_OK;
 	default:

@@ -264,7 +264,27 @@ a_model_in_memory_is_not_reported_as_unloaded(void)
 	end();
 }
 
+static void
+a_removal_needs_the_list_of_models(void)
+{
+	begin();
+	set_states(DROVER_BACKEND_STATE_DOWN, DROVER_MODEL_STATE_UNKNOWN);
+	CU_ASSERT_EQUAL(ask(ENTRY_MODEL_REMOVE, "other"), REPLY_UNCHANGED);
+	/* The server has been down since droverd started. */
+	healer_forget_rows(&healer);
+	table_image_begin(&models);
+	table_image_end(&models, NULL, NULL);
+	CU_ASSERT_EQUAL(ask(ENTRY_MODEL_REMOVE, "big"), REPLY_NOT_ABLE);
+	healer_forget_rows(&healer);
+	rows_name_backend(&backends, "n1", "a", DROVER_BACKEND_STATE_UP, 4, 0,
+	    0);
+	CU_ASSERT_EQUAL(ask(ENTRY_MODEL_REMOVE, "big"), REPLY_UNCHANGED);
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a removal needs the list of models",
+	    a_removal_needs_the_list_of_models },
 	{ "a start does not restart a waking backend",
 	    a_start_does_not_restart_a_waking_backend },
 	{ "a model in memory is not reported as unloaded",
