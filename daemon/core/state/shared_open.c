@@ -49,7 +49,8 @@ static void	retry_open(uv_timer_t *timer);
 static void
 report_unavailable(struct shared *shared, enum reply why, const char *detail)
 {
-	bool news = shared->why != why || strcmp(shared->detail, detail) != 0;
+	bool news = shared->why != why ||
+	    strncmp(shared->detail, detail, sizeof(shared->detail) - 1) != 0;
 
 	shared->why = why;
 	str_copy(shared->detail, sizeof(shared->detail), detail);

@@ -429,7 +429,35 @@ a_database_of_a_newer_drover_is_left_alone(void)
 	end();
 }
 
+static void
+long_reason_is_reported_once(void)
+{
+	char directory[256];
+	size_t events;
+
+	begin();
+	node_write(&node, "cluster/id", "zebra");
+	/* The log cannot be set aside without its lock. */
+	(void)unlink(node_file(&node, "cluster/lock"));
+	CU_ASSERT_EQUAL(mkdir(node_file(&node, "cluster/lock"), 0700), 0);
+	node_start(&node);
+	CU_ASSERT_EQUAL(node.shared->phase, SHARED_WAITING);
+	/* The reason has the path, which these slashes lengthen. */
+	memset(directory, '/', 160);
+	snprintf(directory + 160, sizeof(directory) - 160, "%s",
+	    node.directory);
+	node.shared->directory = directory;
+	shared_open(node.shared);
+	events = node.event_count;
+	shared_open(node.shared);
+	CU_ASSERT_EQUAL(node.event_count, events);
+	node.shared->directory = node.directory;
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a long reason is reported once",
+	    long_reason_is_reported_once },
 	{ "a node gets an id once", a_node_gets_an_id_once },
 	{ "an invalid ID counts as damage", invalid_id_counts_as_damage },
 	{ "a corrupt database is rebuilt from the log",
