@@ -82,7 +82,8 @@ show_text(FILE *stream, const char *text)
 		length = strcspn(text, "\n");
 		/* Wrap a line that does not fit in the buffer. */
 		if (length >= sizeof(line))
-			length = sizeof(line) - 1;
+			length = MAX(utf8_boundary(text, sizeof(line) - 1),
+			    sizeof(line) - 4);
 		snprintf(line, sizeof(line), "%.*s", (int)length, text);
 		text_clean(clean, sizeof(clean), line);
 		fprintf(stream, "%s\n", clean);

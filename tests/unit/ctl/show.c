@@ -187,6 +187,15 @@ text_keeps_its_lines(void)
 	    "a" REPLACEMENT "b" REPLACEMENT "\n");
 }
 
+static void
+long_line_wraps_between_characters(void)
+{
+	char json[4200];
+
+	snprintf(json, sizeof(json), "\"%4094s\\u00e9\"", "");
+	CU_ASSERT_STRING_EQUAL(printed(text, json) + 4094, "\n\xc3\xa9\n");
+}
+
 /* Every column in shown.def must exist. */
 static void
 every_column_that_is_shown_is_known(void)
@@ -246,6 +255,8 @@ long_text_shown_in_full(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a long line wraps between characters",
+	    long_line_wraps_between_characters },
 	{ "a long text is shown in full", long_text_shown_in_full },
 	{ "empty forecasts say what to expect",
 	    empty_forecasts_say_what_to_expect },
