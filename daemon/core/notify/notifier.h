@@ -81,6 +81,7 @@ struct receiver {
 	int64_t			 order;		/* in progress, or 0 */
 	char			 holder[65];	/* that has the order */
 	uint64_t		 ordered_ms;	/* loop time */
+	int64_t			 composed_ms;	/* the same, in cluster time */
 	struct notifier_retry	 retry;
 	int64_t			 last_ms;	/* UNIX time of last delivery */
 	bool			 test;		/* a test was requested */

@@ -262,8 +262,9 @@ finish_order(struct receiver *receiver, const char *problem)
 	/* Alertmanager is now known to have only the current severity. */
 	receiver->sent.legacy &=
 	    receiver->entry.form == CONFIG_NOTIFY_PAGERDUTY;
+	/* The notice does not cover what has happened during its delivery. */
 	notices_went(&receiver->notices, &receiver->sent, problem[0] == '\0',
-	    shared_time_ms(notify->options.shared));
+	    receiver->composed_ms);
 	if (problem[0] != '\0' &&
 	    strcmp(receiver->holder, notify->options.node) != 0) {
 		snprintf(located, sizeof(located), "%.64s: %.180s",
@@ -368,6 +369,7 @@ order_delivery(struct receiver *receiver, const struct fault_notice *notice)
 	receiver->sent = *notice;
 	receiver->order = ++notify->orders;
 	receiver->ordered_ms = uv_now(notify->options.loop);
+	receiver->composed_ms = shared_time_ms(notify->options.shared);
 	str_copy(receiver->holder, sizeof(receiver->holder),
 	    get_holder(receiver));
 	notifier_send(notify, receiver->holder,

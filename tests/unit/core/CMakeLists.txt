@@ -71,6 +71,10 @@ endforeach()
 target_link_options(test-core-healer_withdraw PRIVATE
 	-Wl,--wrap=effector_link_send,--wrap=faults_prove_hang
 	-Wl,--wrap=faults_model_is_hung)
+drover_unit_test(core-notify SOURCES notify_test.c door.c
+	LIBS drover-core-parts rules-generate)
+target_link_options(test-core-notify PRIVATE
+	-Wl,--wrap=outlets_handle_order,--wrap=state_audit_read)
 drover_unit_test(core-step_route SOURCES step_route_test.c door.c
 	LIBS drover-core-parts rules-generate)
 target_link_options(test-core-step_route PRIVATE
