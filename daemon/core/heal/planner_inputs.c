@@ -21,6 +21,8 @@
 #define REMOVED_AT_ONCE	64
 /* An input can have RULES_PLANS_MAX plans, and must fit in an API response. */
 #define BYTES_MAX	(3 * 1024 * 1024)
+/* Inputs that large would take gigabytes if only their number were limited. */
+#define TOTAL_BYTES_MAX	(INT64_C(256) << 20)
 
 bool
 planner_inputs_is_name(const char *name)
@@ -35,6 +37,7 @@ planner_inputs_is_name(const char *name)
 struct aged {
 	char		name[PLANNER_INPUTS_NAME_MAX + 6];
 	struct timespec	at;
+	int64_t		bytes;
 };
 
 static int
@@ -67,6 +70,7 @@ list_files(int directory, size_t *count)
 			break;
 		memcpy(all[*count].name, entry->d_name,
 		    strlen(entry->d_name) + 1);
+		all[*count].bytes = status.st_size;
 		all[(*count)++].at = status.st_mtim;
 	}
 	if (stream != NULL)
@@ -79,6 +83,7 @@ remove_old(const char *directory)
 {
 	static unsigned int saved;
 	struct aged *all;
+	int64_t bytes = 0;
 	size_t count, i;
 	DIR *stream;
 
@@ -90,8 +95,11 @@ remove_old(const char *directory)
 	all = list_files(dirfd(stream), &count);
 	if (count > 0)
 		qsort(all, count, sizeof(*all), compare_ages);
-	for (i = 0; count - i > PLANNER_INPUTS_MAX; i++)
-		(void)unlinkat(dirfd(stream), all[i].name, 0);
+	for (i = count; i-- > 0;) {
+		bytes += all[i].bytes;
+		if (count - i > PLANNER_INPUTS_MAX || bytes > TOTAL_BYTES_MAX)
+			(void)unlinkat(dirfd(stream), all[i].name, 0);
+	}
 	free(all);
 	closedir(stream);
 }

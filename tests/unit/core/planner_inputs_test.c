@@ -4,6 +4,7 @@
  */
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -180,7 +181,38 @@ simulated_exit_code_must_be_number(void)
 	CU_ASSERT_EQUAL(simulate_failure("=20"), REPLY_BAD_FIELD);
 }
 
+static void
+total_size_is_limited(void)
+{
+	json_t *value = json_object();
+	char path[SCRATCH_BYTES + 32];
+
+	scratch_make(place, "core-planner_inputs");
+	CU_ASSERT_EQUAL(planner_inputs_save(place, "1000", value), 0);
+	/* Make 200 old, sparse files of 2 MiB each. */
+	for (int i = 1; i <= 200; i++) {
+		const struct timespec times[2] = { { i, 0 }, { i, 0 } };
+		int fd;
+
+		snprintf(path, sizeof(path), "%s/inputs/%d.json", place, i);
+		fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+		if (fd == -1)
+			abort();
+		CU_ASSERT_EQUAL(ftruncate(fd, 2 << 20), 0);
+		CU_ASSERT_EQUAL(futimens(fd, times), 0);
+		close(fd);
+	}
+	for (int i = 0; i < 64; i++)
+		CU_ASSERT_EQUAL(planner_inputs_save(place, "1000", value), 0);
+	CU_ASSERT_EQUAL(count(), 128);
+	CU_ASSERT_EQUAL(access(path, F_OK), 0);
+	json_decref(value);
+	scratch_remove(place);
+}
+
 static const struct suite_test tests[] = {
+	{ "the total size is limited",
+	    total_size_is_limited },
 	{ "a simulated exit code must be a number",
 	    simulated_exit_code_must_be_number },
 	{ "the largest input is loaded", the_largest_input_is_loaded },
