@@ -3,10 +3,12 @@
 #include "lib/util.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "config/loader.h"
 #include "lib/clock.h"
@@ -403,12 +405,23 @@ on_deadline(uv_timer_t *timer)
 	reload_report_free(&report);
 }
 
+static bool
+has_saved_text(const struct reload *reload)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/" RELOAD_KEPT_NAME,
+	    reload->options.directory);
+	return access(path, F_OK) == 0;
+}
+
 /* Save the active text first, because the process may crash at any time. */
 static enum reload_end
 await_confirmation(struct reload *reload, const struct reload_text *text,
     const struct config *config, int64_t confirm_ms,
     struct reload_report *report)
 {
+	bool was_rolled_back = has_saved_text(reload);
 	int error = reload_text_keep(reload->options.directory,
 	    &reload->taken, text);
 
@@ -418,7 +431,9 @@ await_confirmation(struct reload *reload, const struct reload_text *text,
 		return RELOAD_FAILED;
 	}
 	if (!prepare_config(reload, text, config, report)) {
-		(void)reload_text_settle(reload->options.directory);
+		/* An earlier rollback must still apply after a restart. */
+		if (!was_rolled_back)
+			(void)reload_text_settle(reload->options.directory);
 		return RELOAD_REFUSED;
 	}
 	reload->previous = reload->taken;

@@ -486,6 +486,21 @@ unusable_configuration_changes_nothing(void)
 	end();
 }
 
+static void
+refused_reload_keeps_earlier_rollback(void)
+{
+	begin(SECOND HERE);
+	write_file(MINUTE THERE);
+	CU_ASSERT_EQUAL(run(20), RELOAD_WAITS);
+	AWAIT(&loop, undone == 1);
+	unusable = "127.0.0.1:2";
+	CU_ASSERT_EQUAL(run(60000), RELOAD_REFUSED);
+	unusable = NULL;
+	restart();
+	CU_ASSERT_STRING_EQUAL(config->api.listen, "127.0.0.1:1");
+	end();
+}
+
 /* Otherwise one unavailable address would block the whole rollback. */
 static void
 rollback_proceeds_despite_partial_failure(void)
@@ -605,6 +620,8 @@ static const struct suite_test tests[] = {
 	    change_rejected_if_rollback_impossible },
 	{ "an unusable configuration changes nothing",
 	    unusable_configuration_changes_nothing },
+	{ "a refused reload keeps an earlier rollback",
+	    refused_reload_keeps_earlier_rollback },
 	{ "a rollback proceeds despite partial failure",
 	    rollback_proceeds_despite_partial_failure },
 	{ "a change is undone if it cannot be recorded",
