@@ -131,6 +131,15 @@ raise_error(struct gpu_publisher *publisher, const char *object,
 	    error->text);
 }
 
+/* Record the first Xid at once, since an error without one may outrank it. */
+static void
+record_error(struct gpu_error_state *state, struct gpu_error error)
+{
+	if (state->xid == 0)
+		state->xid = error.xid;
+	gpu_error_merge(&state->worst, error);
+}
+
 static void
 read_log(struct gpu_publisher *publisher, const struct worker_report *report)
 {
@@ -150,7 +159,7 @@ read_log(struct gpu_publisher *publisher, const struct worker_report *report)
 			gpu_error_merge(&stray, error);
 		else {
 			publisher->errors[gpu].logged += error.xid != 0;
-			gpu_error_merge(&publisher->errors[gpu].worst, error);
+			record_error(&publisher->errors[gpu], error);
 		}
 	}
 	if (stray.text[0] != '\0')
@@ -210,7 +219,7 @@ add_errors(struct gpu_publisher *publisher, struct worker_report *report)
 		if (!(value[DEVICE_METRIC_xid_errors] > 0))
 			continue;
 		state->reported += value[DEVICE_METRIC_xid_errors];
-		gpu_error_merge(&state->worst, gpu_error_of_xid(
+		record_error(state, gpu_error_of_xid(
 		    (unsigned int)value[DEVICE_METRIC_xid_last]));
 	}
 	read_log(publisher, report);

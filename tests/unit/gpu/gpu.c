@@ -509,6 +509,33 @@ segment_shows_every_gpu_and_events(void)
 }
 
 static void
+outranked_xid_is_counted(void)
+{
+	char directory[] = "/tmp/drover-gpu-XXXXXX", path[64];
+	static struct gpu_publisher publisher;
+	static struct worker_report report;
+	char lines[] = "NVRM: Xid (PCI:0000:9b:00): 13, pid=1\n"
+	    "NVRM: GPU 0000:9b:00.0: GPU has fallen off the bus.\n";
+	struct drover_device_row row;
+
+	CU_ASSERT_FATAL(mkdtemp(directory) != NULL);
+	snprintf(path, sizeof(path), "%s/gpu.seg", directory);
+	CU_ASSERT_EQUAL_FATAL(gpu_publisher_open(&publisher, path, "n1"), 0);
+	report_make(&report, 1);
+	strcpy(report.devices[0].address, "0000:9b:00.0");
+	publisher.log.stream = fmemopen(lines, strlen(lines), "r");
+	CU_ASSERT_EQUAL(gpu_publisher_show(&publisher, &report), 0);
+	row_read(path, 0, &row);
+	CU_ASSERT_EQUAL(row.recovery, RECOVERY_REBOOT);
+	CU_ASSERT_EQUAL(row.xid_errors, 1);
+	CU_ASSERT_EQUAL(row.xid_last, 13);
+	fclose(publisher.log.stream);
+	segment_close(publisher.writer);
+	unlink(path);
+	rmdir(directory);
+}
+
+static void
 driver_errors_call_for_the_right_recovery(void)
 {
 #define HANDLE	"result nvmlDeviceGetHandleByIndex_v2/1 "
@@ -549,6 +576,7 @@ driver_errors_call_for_the_right_recovery(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "an outranked Xid is counted", outranked_xid_is_counted },
 	{ "a slow start is no hang", slow_start_is_no_hang },
 	{ "the temperature limit is read", temperature_limit_read },
 	{ "an excluded GPU is not queried", excluded_gpu_not_queried },
