@@ -210,6 +210,7 @@ struct nic {
 	struct nic_counts	before;
 	struct nic_counts	now;
 	bool			physical;
+	bool			counted_by_master;
 	bool			listed;
 	bool			seen;
 	bool			gone;

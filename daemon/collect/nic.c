@@ -132,6 +132,20 @@ is_hardware(const char *root, const char *name)
 	    root, name) < (int)sizeof(path) && access(path, F_OK) == 0;
 }
 
+/*
+ * On Hyper-V, the counters of a synthetic interface include those of its
+ * virtual function.  Unlike a bond or a bridge, such a master has a device.
+ */
+static bool
+has_physical_master(const struct nic *nic, const char *root)
+{
+	char master[sizeof(nic->name) + sizeof("/master")];
+
+	snprintf(master, sizeof(master), "%s/master",
+	    nic->name + PREFIX_LENGTH);
+	return nic->physical && is_hardware(root, master);
+}
+
 static void
 nic_open(struct nic *nic, const char *root, const char *name,
     struct source_buffer *buffer)
@@ -266,8 +280,11 @@ nics_rescan(struct nics *nics, struct source_buffer *buffer)
 	nics->order = order;
 	qsort(found, count, sizeof(*found), compare_nics);
 	decide_listed(found, count);
-	for (i = 0; i < count; i++)
+	for (i = 0; i < count; i++) {
 		open_link_files(&found[i], nics->root);
+		found[i].counted_by_master = has_physical_master(&found[i],
+		    nics->root);
+	}
 	nics->nics = found;
 	nics->count = count;
 }
@@ -355,7 +372,7 @@ nic_sample(struct nic *nic, struct collect_round *round, bool some_physical)
 		return;
 	fill(nic, round->seconds, device->value);
 	fill_link(nic, round, device->value);
-	if (some_physical && !nic->physical)
+	if ((some_physical && !nic->physical) || nic->counted_by_master)
 		return;
 	round_add(&node[NODE_METRIC_net_receive],
 	    device->value[DEVICE_METRIC_in]);

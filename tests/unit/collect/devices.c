@@ -360,7 +360,33 @@ test_read_fills_buffer(void)
 	end();
 }
 
+/* On Hyper-V, the synthetic eno1 also counts its virtual function eno2. */
+static void
+test_virtual_function(void)
+{
+	const struct sample_device *master, *function;
+
+	begin("linux-5.10", NULL);
+	put("sys/class/net/eno2/device/vendor", "0x15b3\n");
+	put("sys/class/net/eno2/master/device/class_id", "{f8615163}\n");
+	put("proc/net/dev", two_nics);
+	CU_ASSERT(wait_device("nic/eno2", true));
+	put("proc/net/dev", "  eno2: 400 2 0 0 0 0 0 0 200 2 0 0 0 0 0 0\n"
+	    "  eno1: 900 7 0 0 0 0 0 0 600 6 0 0 0 0 0 0\n");
+	wait_since(&sample, 1000000);
+	host_collector_sample(collector, &sample);
+	master = find_device(&sample, "nic/eno1");
+	function = find_device(&sample, "nic/eno2");
+	CU_ASSERT_PTR_NOT_NULL_FATAL(master);
+	CU_ASSERT_PTR_NOT_NULL_FATAL(function);
+	CU_ASSERT(function->value[DEVICE_METRIC_in] > 0);
+	CU_ASSERT_EQUAL(sample.node[NODE_METRIC_net_receive],
+	    master->value[DEVICE_METRIC_in]);
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{"a virtual function's traffic counts once", test_virtual_function},
 	{"a disk and an interface that appear are found",
 	    test_new_devices},
 	{"removing an interface does not affect others", test_gone_device},
