@@ -178,19 +178,20 @@ static bool
 forget_lost_file(struct series_set *set, struct series *series)
 {
 	struct series_header header;
+	char path[PATH_MAX];
 	int error;
 
-	if (series->file == NULL)
+	if (series_path_of(set, series, path) != 0)
 		return false;
-	error = series_header_read(series->file->path, &header);
+	error = series_header_read(path, &header);
 	if (error == 0)
 		series_header_free(&header);
-	if (error != -ENOENT && error != -EUCLEAN)
+	if (error != -EUCLEAN && (error != -ENOENT || series->file == NULL))
 		return false;
 	/* The undo file no longer applies. */
-	(void)series_header_disarm(series->file->path);
+	(void)series_header_disarm(path);
 	if (error == -EUCLEAN)
-		series_set_aside(set, series, series->file->path,
+		series_set_aside(set, series, path,
 		    "not a valid RRD file; renamed with suffix .damaged");
 	free(series->file);
 	series->file = NULL;

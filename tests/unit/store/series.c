@@ -264,6 +264,15 @@ removed_or_damaged_files_recreated(void)
 	CU_ASSERT_EQUAL(access(path, F_OK), 0);
 	CU_ASSERT_EQUAL(access(aside, F_OK), 0);
 	CU_ASSERT_EQUAL(complaints, 1);
+	/* A damaged file is found while the series has no open file. */
+	series_close(set);
+	CU_ASSERT_EQUAL(unlink(path), 0);
+	set = open_set(6);
+	free(moments_next(&moments));
+	series_add_image(set, &moments.now);
+	CU_ASSERT_EQUAL(rename(aside, path), 0);
+	take_rows(set, &moments);
+	CU_ASSERT_EQUAL(access(aside, F_OK), 0);
 	series_close(set);
 	moments_end(&moments);
 	scratch_remove(directory);
