@@ -433,9 +433,15 @@ begin_simulation(struct simulation *simulation)
 	const struct simulate_options *options = simulation->options;
 	const struct row_plan *plan;
 
-	if (options->class[0] != '\0')
-		return inject_fault(simulation);
-	if (options->plan != 0) {
+	if (options->class[0] != '\0') {
+		int error = inject_fault(simulation);
+
+		if (error != 0 || simulation->fault == 0)
+			return error;
+		/* The fault may really exist, and have a plan already. */
+		plan = state_plan_of(simulation->state, simulation->fault);
+		simulation->plan = plan == NULL ? 0 : plan->id;
+	} else if (options->plan != 0) {
 		plan = state_plan(simulation->state, options->plan);
 		if (plan == NULL)
 			return -ENOENT;

@@ -82,6 +82,8 @@ grep -q 3022 "$work/hash.log" || fail "$(cat "$work/hash.log")"
     fail "$("$ctl" simulate --plan "$id" --approve --outcome worse)"
 "$ctl" simulate --plan "$id" | finds '^outcome: waits' ||
     fail "$("$ctl" simulate --plan "$id")"
+"$ctl" simulate --inject backend.crash@n1/llama | finds '^outcome: waits' ||
+    fail "$("$ctl" simulate --inject backend.crash@n1/llama)"
 crash_plan '.state == "proposed"' || fail "$("$ctl" plans)"
 
 "$ctl" approve "$id" -r "seen the log" >/dev/null || fail approve
