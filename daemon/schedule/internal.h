@@ -159,6 +159,12 @@ int64_t	model_queue_ms(const struct schedule *schedule,
 /* Return the maximum length of the model's queue. */
 uint64_t model_queue_max(const struct schedule *schedule,
 	    const struct sched_model *model);
+/*
+ * Give the wake time to an overdue request that has come to need a sleeping
+ * backend since it was queued.  Returns true if wait.due_ms has been postponed.
+ */
+bool	ticket_extend_wait(struct schedule *schedule, struct sched_model *model,
+	    struct ticket *ticket, int64_t now_ms);
 /* Return whether a backend is working towards a slot for a queued request. */
 bool	ticket_advances(const struct schedule *schedule,
 	    const struct sched_model *model, const struct ticket *ticket,

@@ -272,6 +272,52 @@ enqueue_ticket(struct schedule *schedule, struct sched_model *model,
 	schedule->waiting = model;
 }
 
+/* Return how long a request may wait, unless a backend has to be woken. */
+static int64_t
+allowed_wait_ms(const struct schedule *schedule,
+    const struct sched_model *model, const struct ticket *ticket)
+{
+	int64_t queue_ms = model_queue_ms(schedule, model);
+
+	if (queue_ms == SCHEDULE_PATIENT)
+		queue_ms = SCHEDULE_QUEUE_MS;
+	return MAX(queue_ms - ticket->result.waited_ms, 0);
+}
+
+static void
+add_wake_time(const struct schedule *schedule, struct ticket *ticket,
+    int64_t from_ms)
+{
+	ticket->wait.due_ms = MIN(ticket->deadline_ms,
+	    from_ms + schedule->options.wake_ms);
+	ticket->wait.expires_ms = MAX(ticket->wait.due_ms,
+	    ticket->wait.expires_ms);
+}
+
+static bool
+has_sleeping_route(const struct sched_model *model)
+{
+	for (uint32_t i = 0; i < model->count; i++)
+		if (model->routes[i]->asleep)
+			return true;
+	return false;
+}
+
+bool
+ticket_extend_wait(struct schedule *schedule, struct sched_model *model,
+    struct ticket *ticket, int64_t now_ms)
+{
+	bool is_extended = ticket->wait.due_ms - ticket->wait.queued_ms >
+	    allowed_wait_ms(schedule, model, ticket);
+
+	if (is_extended || ticket->result.refusal != TICKET_LATE ||
+	    !has_sleeping_route(model) ||
+	    route_search_run(schedule, model, ticket, now_ms).sleeper == NULL)
+		return false;
+	add_wake_time(schedule, ticket, now_ms);
+	return now_ms < ticket->wait.due_ms;
+}
+
 /*
  * A new request may bypass the queue only if the queued requests have been
  * checked since the last change, and could not use the free slots.
@@ -312,12 +358,8 @@ serve_or_wait(struct schedule *schedule, struct sched_model *model,
 		model->full = 0;
 	} else if (model->wake_ms > later_ms)
 		model->wake_ms = later_ms;
-	if (model->sleeper != NULL) {
-		ticket->wait.due_ms = MIN(ticket->deadline_ms,
-		    ticket->wait.due_ms + schedule->options.wake_ms);
-		ticket->wait.expires_ms = MAX(ticket->wait.due_ms,
-		    ticket->wait.expires_ms);
-	}
+	if (model->sleeper != NULL)
+		add_wake_time(schedule, ticket, ticket->wait.due_ms);
 	home = affinity_find_home(schedule, model, ticket, now_ms);
 	ticket->prompt_ms = (int64_t)(model->prompt_token_ms *
 	    (float)(ticket->prompt_tokens - (home == NULL ?
@@ -343,16 +385,13 @@ static void
 begin_wait(const struct schedule *schedule, const struct sched_model *model,
     struct ticket *ticket, int64_t now_ms)
 {
-	int64_t queue_ms = model_queue_ms(schedule, model);
-	bool patient = queue_ms == SCHEDULE_PATIENT;
-	int64_t left_ms = (patient ? SCHEDULE_QUEUE_MS : queue_ms) -
-	    ticket->result.waited_ms;
+	bool patient = model_queue_ms(schedule, model) == SCHEDULE_PATIENT;
 
 	ticket->result.refusal = TICKET_LATE;
 	ticket->wait.queued_ms = now_ms;
 	ticket->wait.held_ms = 0;
 	ticket->wait.patient = patient;
-	ticket->wait.due_ms = now_ms + (left_ms > 0 ? left_ms : 0);
+	ticket->wait.due_ms = now_ms + allowed_wait_ms(schedule, model, ticket);
 	ticket->wait.due_ms = MIN(ticket->deadline_ms, ticket->wait.due_ms);
 	ticket->wait.expires_ms = patient ? ticket->deadline_ms :
 	    ticket->wait.due_ms;

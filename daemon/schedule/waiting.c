@@ -185,16 +185,20 @@ find_hung(struct sched_model *model, int64_t now_ms)
 
 /* Dequeue a ticket that has timed out, or whose queue stands still. */
 static struct ticket *
-find_late(const struct schedule *schedule, struct sched_model *model,
-    int64_t now_ms)
+find_late(struct schedule *schedule, struct sched_model *model, int64_t now_ms)
 {
 	struct queue *queue = &model->queue;
 	struct ticket *ticket;
 
-	while ((ticket = queue_first_due(queue, now_ms)) != NULL &&
-	    now_ms < ticket->wait.expires_ms &&
-	    ticket_advances(schedule, model, ticket, now_ms))
-		queue_postpone(queue, ticket, now_ms + REVIEW_MS);
+	while ((ticket = queue_first_due(queue, now_ms)) != NULL) {
+		if (now_ms < ticket->wait.expires_ms &&
+		    ticket_advances(schedule, model, ticket, now_ms))
+			queue_postpone(queue, ticket, now_ms + REVIEW_MS);
+		else if (ticket_extend_wait(schedule, model, ticket, now_ms))
+			queue_postpone(queue, ticket, ticket->wait.due_ms);
+		else
+			break;
+	}
 	return queue_late(queue, now_ms);
 }
 

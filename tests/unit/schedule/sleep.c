@@ -185,7 +185,49 @@ test_other_model_keeps_wait(void)
 	bed_free(&bed);
 }
 
+/* The busy backend fails, so a queued request has the other one woken. */
+static void
+check_queued_request(int64_t queue_ms)
+{
+	const int64_t failed_ms = 10000, limit_ms = 30000 + WAKE_MS;
+	struct ticket tickets[3], *queued = &tickets[2];
+	struct bed bed;
+	int64_t start_ms;
+
+	make(&bed, SCHEDULE_AWAKE);
+	bed.options.queue_ms = queue_ms;
+	bed_take(&bed);
+	start_ms = bed.now_ms;
+	for (size_t i = 0; i < 3; i++) {
+		tickets[i] = bed_ticket();
+		(void)bed_ask(&bed, &tickets[i]);
+	}
+	for (; bed.now_ms < start_ms + limit_ms; bed.now_ms += 1000) {
+		if (bed.now_ms == start_ms + failed_ms) {
+			bed.backends[0].in_service = false;
+			bed_take(&bed);
+		}
+		CU_ASSERT_PTR_NULL_FATAL(schedule_next(bed.schedule,
+		    bed.now_ms));
+	}
+	CU_ASSERT_STRING_EQUAL(awaited(&bed), "b");
+	CU_ASSERT_PTR_EQUAL(schedule_next(bed.schedule, bed.now_ms), queued);
+	CU_ASSERT_EQUAL(queued->state, TICKET_REFUSED);
+	bed_end(&bed, &tickets[0], TICKET_LEFT, false);
+	bed_end(&bed, &tickets[1], TICKET_LEFT, false);
+	bed_free(&bed);
+}
+
+static void
+test_queued_request_waits(void)
+{
+	check_queued_request(30000);
+	check_queued_request(SCHEDULE_PATIENT);
+}
+
 static const struct suite_test tests[] = {
+	{ "a request that is already queued gets the wake time once",
+	    test_queued_request_waits },
 	{ "a restart holds requests", test_restart_holds_requests },
 	{ "a restart is the last resort", test_restart_is_last_resort },
 	{ "requests wait until the backend is awake", test_request_waits },
