@@ -73,8 +73,9 @@ model_queue_max(const struct schedule *schedule,
 	if (model->mean_ms > 0)
 		each = (double)queue_ms / (double)model->mean_ms;
 	each = MIN(WAITING_MAX, each);
+	/* Draining replicas add no slots, but they serve pinned requests. */
 	return (uint64_t)((each < WAITING_MIN ? WAITING_MIN : each) *
-	    model->limit_alone);
+	    MAX(model->limit_alone, 1));
 }
 
 enum ticket_state

@@ -225,7 +225,31 @@ test_queued_request_waits(void)
 	check_queued_request(SCHEDULE_PATIENT);
 }
 
+static void
+test_pinned_request_waits_in_drain(void)
+{
+	struct ticket tickets[3];
+	struct bed bed;
+
+	bed_make(&bed, 1);
+	bed.backends[0].draining = true;
+	bed_take(&bed);
+	for (size_t i = 0; i < 3; i++) {
+		tickets[i] = bed_ticket();
+		tickets[i].pin_node = "here";
+		tickets[i].pin_backend = "a";
+		CU_ASSERT_EQUAL(bed_ask(&bed, &tickets[i]),
+		    i < 2 ? TICKET_RUNS : TICKET_WAITS);
+	}
+	for (size_t i = 3; i-- > 0;)
+		if (tickets[i].state != TICKET_REFUSED)
+			bed_end(&bed, &tickets[i], TICKET_LEFT, false);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
+	{ "a pinned request waits for a draining backend",
+	    test_pinned_request_waits_in_drain },
 	{ "a request that is already queued gets the wake time once",
 	    test_queued_request_waits },
 	{ "a restart holds requests", test_restart_holds_requests },
