@@ -210,6 +210,22 @@ add_error(json_t *request, const struct diagnosis_job *job,
 			set_text(request, "error", failing[count].error);
 }
 
+/* Return whether a request is queued for a model that the backend has. */
+static bool
+is_queued_for(const struct drover_request_row *row,
+    const struct drover_request_row *running,
+    const struct backend_status *status)
+{
+	if (row->state != DROVER_REQUEST_STATE_WAITING)
+		return false;
+	for (size_t i = 0; i < status->model_count; i++)
+		if (model_name_same(status->models[i].name, row->model))
+			return true;
+	/* The name may be an alias, or shortened. */
+	return model_name_same(row->model, running->model) ||
+	    backend_status_serves(status, row->model);
+}
+
 static void
 add_oldest_request(json_t *request, const struct core_services *core,
     const struct backend_status *status)
@@ -226,7 +242,7 @@ add_oldest_request(json_t *request, const struct core_services *core,
 		return;
 	ROUTER_READER_EACH(row, core->router, REQUEST)
 		waiting += row != oldest && !(row->tokens > 0) &&
-		    (row->state == DROVER_REQUEST_STATE_WAITING ||
+		    (is_queued_for(row, oldest, status) ||
 		    (row->state == DROVER_REQUEST_STATE_RUNNING &&
 		    is_for(row, core->name, status)));
 	set_text(request, "request", oldest->id);

@@ -15,6 +15,9 @@ target_link_options(test-core-peers PRIVATE
 	-Wl,--wrap=links_offer
 	-Wl,--wrap=links_status -Wl,--wrap=shared_time_ms
 	-Wl,--wrap=links_unwant -Wl,--wrap=mark_write)
+drover_unit_test(core-diagnoser SOURCES diagnoser_test.c
+	LIBS drover-core-parts)
+target_link_options(test-core-diagnoser PRIVATE -Wl,--wrap=log_reader_ask)
 drover_unit_test(core-anomalies SOURCES anomalies_test.c LIBS drover-core-parts)
 drover_unit_test(core-reclaimable SOURCES reclaimable_test.c
 	LIBS drover-core-parts)
