@@ -190,6 +190,8 @@ struct cluster_rosters {
 	char			*text;		/* the same, encoded */
 	bool			 from_log;	/* derived from the local log */
 	struct json_t		*saved;		/* the roster on disk */
+	/* When to repeat a failed write of the saved roster, or 0. */
+	uint64_t		 rewrite_ms;
 	/* The wait for a trusted roster has been logged. */
 	bool			 wait_logged;
 	/* Time since which the roster has been undisputed. */

@@ -10,6 +10,7 @@
  * used, and it is saved once a majority of them report it.  Until then, the
  * saved members are dialed and accepted too.
  */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,6 +27,8 @@
 #define DEFAULT_PORT	"7433"
 /* Interval at which discovered addresses are refreshed. */
 #define DISCOVER_MS	5000
+/* Delay before a failed write of the roster is repeated. */
+#define REWRITE_MS	30000
 /*
  * Most saved members may be gone permanently.  A roster is therefore also
  * saved after none of them has disputed it for this long.
@@ -153,14 +156,28 @@ use_roster(struct cluster *cluster, char *text)
 }
 
 static void
+write_saved_roster(struct cluster *cluster)
+{
+	char *text = json_dumps(cluster->rosters.saved, JSON_COMPACT);
+	int error = text == NULL ? -ENOMEM :
+	    mark_write(cluster->shared, ROSTER, text);
+
+	free(text);
+	if (error != 0 && cluster->rosters.rewrite_ms == 0)
+		log_warnx("cannot write %s: %s", ROSTER, strerror(-error));
+	cluster->rosters.rewrite_ms = error == 0 ? 0 :
+	    uv_now(cluster->loop) + REWRITE_MS;
+}
+
+/* The roster counts as saved at once, so a full disk does not affect trust. */
+static void
 save_roster(struct cluster *cluster)
 {
 	if (json_equal(cluster->rosters.saved, cluster->rosters.current))
 		return;
-	if (mark_write(cluster->shared, ROSTER, cluster->rosters.text) != 0)
-		log_warnx("cannot write %s", ROSTER);
 	json_decref(cluster->rosters.saved);
 	cluster->rosters.saved = json_incref(cluster->rosters.current);
+	write_saved_roster(cluster);
 }
 
 void
@@ -405,6 +422,9 @@ cluster_roster_poll(struct cluster *cluster)
 	char *text;
 
 	refresh_discovery(cluster);
+	if (cluster->rosters.rewrite_ms != 0 &&
+	    uv_now(cluster->loop) >= cluster->rosters.rewrite_ms)
+		write_saved_roster(cluster);
 	if (state == NULL)
 		review_roster(cluster);
 	if (state == NULL || state_count(state, ROW_TABLE_NODE) == 0)

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "core/core.h"
@@ -363,7 +364,32 @@ host_name_as_address_reported(void)
 	end();
 }
 
+static void
+failed_roster_write_retried(void)
+{
+	const char *name = "cluster/roster.json";
+
+	begin();
+	/* A directory in the file's place makes the write fail. */
+	CU_ASSERT_EQUAL_FATAL(mkdir(node_file(&node, name), 0700), 0);
+	cluster_roster_poll(&cluster);
+	CU_ASSERT_EQUAL_FATAL(rmdir(node_file(&node, name)), 0);
+	cluster_roster_poll(&cluster);
+	CU_ASSERT_FALSE(node_has(&node, name));
+	node.loop.time += 60000;
+	cluster_roster_poll(&cluster);
+	uv_update_time(&node.loop);
+	cluster_roster_free(&cluster);
+	cluster.rosters = (struct cluster_rosters){ 0 };
+	cluster_roster_load(&cluster);
+	CU_ASSERT_PTR_NOT_NULL(roster_address(cluster.rosters.saved, "n1"));
+	cluster_roster_free(&cluster);
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "a failed write of the roster is retried",
+	    failed_roster_write_retried },
 	{ "a host name as address is reported", host_name_as_address_reported },
 	{ "a member without its state trusts only the roster",
 	    member_without_state_trusts_only_roster },
