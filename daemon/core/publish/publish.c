@@ -10,6 +10,7 @@
 #include "core/publish/row_text.h"
 #include "lib/clock.h"
 #include "lib/str.h"
+#include "lib/utf8.h"
 #include "lib/util.h"
 #include "process/grant.h"
 
@@ -325,6 +326,22 @@ publisher_heartbeat(struct publisher *publisher)
 		segment_heartbeat(publisher->writer);
 }
 
+/* A caller may have cut a character in two, which JSON cannot represent. */
+static void
+replace_invalid_utf8(char *text)
+{
+	size_t bytes, left = strlen(text);
+	uint32_t code;
+
+	for (; left > 0; text += bytes, left -= bytes) {
+		bytes = utf8_decode(text, left, &code);
+		if (bytes == 0) {
+			*text = '?';
+			bytes = 1;
+		}
+	}
+}
+
 void
 publisher_event(struct publisher *publisher, enum event_id id,
     const char *object, const char *text, int64_t wall_ns,
@@ -339,6 +356,8 @@ publisher_event(struct publisher *publisher, enum event_id id,
 	str_copy(event->kind, sizeof(event->kind), kind->kind);
 	str_copy(event->object, sizeof(event->object), object);
 	COPY(event->text, text);
+	replace_invalid_utf8(event->object);
+	replace_invalid_utf8(event->text);
 	publisher_foreign(publisher, event);
 }
 

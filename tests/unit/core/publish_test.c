@@ -247,7 +247,22 @@ only_published_events_are_not_relayed(void)
 	end();
 }
 
+/* Events are sent to other nodes as JSON, which must be valid UTF-8. */
+static void
+events_are_valid_utf8(void)
+{
+	struct drover_event event;
+
+	begin();
+	publisher_event(&publisher, EVENT_NIC_UP, "nic/\xc3",
+	    "caf\xc3\xa9\t\xe2\x82 is up", 1, &event);
+	CU_ASSERT_STRING_EQUAL(event.object, "nic/?");
+	CU_ASSERT_STRING_EQUAL(event.text, "caf\xc3\xa9\t?? is up");
+	end();
+}
+
 static const struct suite_test tests[] = {
+	{ "events are valid UTF-8", events_are_valid_utf8 },
 	{ "a segment grows with any table", segment_grows_with_any_table },
 	{ "a large cluster has all of its models",
 	    a_large_cluster_has_all_of_its_models },
