@@ -38,8 +38,7 @@ is_member(int descriptor, const struct peer *peer, gid_t group)
 void
 peer_name(struct peer *peer)
 {
-	struct passwd entry, *found;
-	char buffer[1024];
+	const struct passwd *found;
 	FILE *file;
 
 	if (peer->via != VIA_LOCAL || peer->name[0] != '\0')
@@ -49,7 +48,7 @@ peer_name(struct peer *peer)
 	    (unsigned long)peer->uid);
 	if (file == NULL)
 		return;
-	while (fgetpwent_r(file, &entry, buffer, sizeof(buffer), &found) == 0) {
+	while ((found = fgetpwent(file)) != NULL) {
 		if (found->pw_uid != peer->uid)
 			continue;
 		snprintf(peer->name, sizeof(peer->name), "%.63s",

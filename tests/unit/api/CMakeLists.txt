@@ -1,6 +1,7 @@
 drover_unit_test(api-request SOURCES request_test.c LIBS drover-api)
 drover_unit_test(api-server SOURCES server_test.c fixture.c
 	LIBS drover-core-parts)
+target_link_options(test-api-server PRIVATE -Wl,--wrap=fopen)
 drover_unit_test(api-passed SOURCES passed_test.c LIBS drover-api)
 drover_unit_test(api-pass SOURCES pass_test.c fixture.c
 	LIBS drover-core-parts)

@@ -655,7 +655,37 @@ roles_follow_the_credentials(void)
 	CU_ASSERT_EQUAL(role_of(0, 40002, 40003, 40004), ROLE_ADMIN);
 }
 
+/* If set, this text replaces the contents of /etc/passwd. */
+static char *passwd;
+
+FILE	*__real_fopen(const char *path, const char *mode);
+FILE	*__wrap_fopen(const char *path, const char *mode);
+
+FILE *
+__wrap_fopen(const char *path, const char *mode)
+{
+	if (passwd != NULL && strcmp(path, "/etc/passwd") == 0)
+		return fmemopen(passwd, strlen(passwd), "r");
+	return __real_fopen(path, mode);
+}
+
+static void
+user_found_after_long_passwd_line(void)
+{
+	struct peer peer = { .via = VIA_LOCAL, .uid = 40002 };
+	char text[4096];
+
+	snprintf(text, sizeof(text), "alice:x:40001:1:%2000s:/:/bin/sh\n"
+	    "bob:x:40002:1::/:/bin/sh\n", "Alice");
+	passwd = text;
+	peer_name(&peer);
+	passwd = NULL;
+	CU_ASSERT_STRING_EQUAL(peer.name, "bob");
+}
+
 static const struct suite_test tests[] = {
+	{ "a user is found after a long line in passwd",
+	    user_found_after_long_passwd_line },
 	{ "every resource responds", every_resource_responds },
 	{ "error responses give the reason", error_responses_give_reason },
 	{ "pipelined requests are answered in order",
