@@ -299,6 +299,8 @@ static void
 interrupted_snapshot_transfer_completes(void)
 {
 	char path[SCRATCH_BYTES + 16], former[SCRATCH_BYTES + 16];
+	struct consensus_report report = { 0 };
+	struct consensus_text diagnostic;
 	FILE *mark;
 	int i;
 
@@ -328,6 +330,9 @@ interrupted_snapshot_transfer_completes(void)
 	mark = fopen(path, "w");
 	CU_ASSERT_PTR_NOT_NULL_FATAL(mark);
 	fclose(mark);
+	CU_ASSERT_EQUAL(consensus_inspect(group[1].directory, &report,
+	    &diagnostic), 0);
+	CU_ASSERT_TRUE(report.last_index > 100);
 	CU_ASSERT_EQUAL_FATAL(group_start(1), 0);
 	CU_ASSERT_TRUE(group[1].ledger.state.index > 100);
 	CU_ASSERT_EQUAL(access(path, F_OK), -1);
