@@ -13,6 +13,20 @@
 #include "router/upstream/core_client.h"
 #include "rules/reply.h"
 
+enum request_phase
+admission_check_budgets(struct request *request)
+{
+	char why[128] = "";
+	unsigned int retry_after_s = callers_check_budgets(
+	    request->worker->router->callers, &request->caller,
+	    request->arrived_ns, why);
+
+	if (retry_after_s == 0)
+		return PHASE_NEXT;
+	response_retry_after(request, retry_after_s * INT64_C(1000));
+	return response_refuse(request, 429, why);
+}
+
 static enum request_phase
 admit(struct request *request)
 {
@@ -32,14 +46,9 @@ admit(struct request *request)
 	 * Budgets apply only to inference, so that a client can still list the
 	 * models.
 	 */
-	if (status == 0 && request->kind != KIND_OTHER) {
-		retry_after_s = callers_check_budgets(
-		    request->worker->router->callers, &request->caller,
-		    request->arrived_ns, why);
-		status = retry_after_s > 0 ? 429 : 0;
-	}
 	if (status == 0)
-		return PHASE_NEXT;
+		return request->kind == KIND_OTHER ? PHASE_NEXT :
+		    admission_check_budgets(request);
 	if (status == 401)
 		response_add_header(request, "WWW-Authenticate", "Bearer");
 	response_retry_after(request, retry_after_s * INT64_C(1000));

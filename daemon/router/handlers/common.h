@@ -99,6 +99,8 @@ bool	cors_pass(struct request *request, const char *origins);
  * token, or if the key's owner must be asked.
  */
 enum request_phase admission_check(struct request *request);
+/* Refuse a request that runs a model if its key has used up a budget. */
+enum request_phase admission_check_budgets(struct request *request);
 /* Run PHASE_ACCESS again when the lease of the key may have changed. */
 void	leases_wait(struct request *request);
 /* Renews this router's leases on the limits of keys. */

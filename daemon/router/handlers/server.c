@@ -76,7 +76,8 @@ count_tokens(struct request *request, const struct catalog *catalog,
     const bool *chosen, size_t count)
 {
 	(void)count;
-	if (pass_to_server(request, catalog, chosen))
+	if (pass_to_server(request, catalog, chosen) ||
+	    admission_check_budgets(request) != PHASE_NEXT)
 		return;
 	request->translates = true;
 	/* read_model() has parsed the body, but only as JSON. */
