@@ -64,7 +64,7 @@ on_account(struct request *request, int status, const char *body, size_t length)
 	request->context = NULL;
 	request->caller.class = SCHEDULE_NORMAL;
 	if (role < ROLE_VIEWER)
-		response_error(request, 401, "the token is not valid");
+		core_refuse_caller(request, status);
 	else if (role < ROLE_OPERATOR)
 		response_error(request, 403, "managing models requires an "
 		    "account with the operator role");

@@ -340,7 +340,7 @@ on_caller(struct request *request, int status, const char *body, size_t length)
 	struct websocket *socket;
 
 	if (role < ROLE_VIEWER) {
-		response_error(request, 401, "the token is not valid");
+		core_refuse_caller(request, status);
 		return;
 	}
 	socket = new_socket(request);

@@ -291,3 +291,13 @@ core_caller(int status, const char *body, size_t length,
 	json_decref(reply);
 	return role;
 }
+
+void
+core_refuse_caller(struct request *request, int status)
+{
+	if (status >= 500 || status == 429)
+		response_error(request, 503,
+		    "the core cannot check the token now; try again later");
+	else
+		response_error(request, 401, "the token is not valid");
+}

@@ -30,6 +30,8 @@ void	core_token(const struct request *request, const char *other,
  */
 int	core_caller(int status, const char *body, size_t length,
 	    char name[CALLER_NAME_BYTES]);
+/* Reject a request for which the core's response had no role. */
+void	core_refuse_caller(struct request *request, int status);
 
 /* The handler for the management API. */
 void	core_client_forward(struct request *request);

@@ -11,6 +11,7 @@
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
 #include "router/handlers/websocket_feed.h"
+#include "router/upstream/core_client.h"
 
 /* A server's slots may reveal the prompts of other clients. */
 static void
@@ -239,7 +240,65 @@ early_name_is_not_reported_missing(void)
 	CU_ASSERT_EQUAL(sent_status, 503);
 }
 
+static int core_status;
+
+void	__wrap_core_get(struct request *request, const char *path,
+	    const char *token, core_callback *callback);
+
+void
+__wrap_core_get(struct request *request, const char *path, const char *token,
+    core_callback *callback)
+{
+	(void)path;
+	(void)token;
+	callback(request, core_status, "{}", 2);
+}
+
+static void
+check_account(struct request *request)
+{
+	(void)admission_check(request);
+}
+
+/* Return the client's status if the core responds with this one. */
+static int
+present_token(void (*handler)(struct request *request), int status)
+{
+	static const struct endpoint endpoint = { .access = ACCESS_MODELS };
+	static struct header headers[] = {
+		{ .name = "authorization", .value = "Bearer drover-1-1" },
+		{ .name = "upgrade", .value = "websocket" },
+		{ .name = "sec-websocket-version", .value = "13" },
+		{ .name = "sec-websocket-key",
+		    .value = "AAAAAAAAAAAAAAAAAAAAAA==" },
+	};
+	struct request *request;
+
+	make_router();
+	request = make_request(KIND_OTHER, "");
+	request->endpoint = &endpoint;
+	request->head.query = "";
+	request->head.headers = headers;
+	request->head.header_count = sizeof(headers) / sizeof(headers[0]);
+	core_status = status;
+	client.http.stream.secure = true;
+	handler(request);
+	client.http.stream.secure = false;
+	return sent_status;
+}
+
+static void
+error_of_core_is_not_blamed_on_token(void)
+{
+	CU_ASSERT_EQUAL(present_token(check_account, 401), 401);
+	CU_ASSERT_EQUAL(present_token(check_account, 503), 503);
+	CU_ASSERT_EQUAL(present_token(handle_websocket, 401), 401);
+	CU_ASSERT_EQUAL(present_token(handle_websocket, 503), 503);
+}
+
 static const struct suite_test tests[] = {
+	{ "an error of the core is not blamed on the token",
+	    error_of_core_is_not_blamed_on_token },
 	{ "a download accepts a model with a namespace",
 	    download_accepts_namespace },
 	{ "the model of a remote cluster is not replaced with the local one",
