@@ -41,6 +41,12 @@ bool	handle_accepts_only(struct request *request,
 enum request_phase handle_accepts_any(struct request *request,
 	    char model[SCHEDULE_MODEL_BYTES]);
 /*
+ * Apply handle_accepts_any() unless the name is an alias, and then
+ * handle_allowed().  Returns false if the request was rejected or must wait.
+ */
+bool	handle_allowed_any(struct request *request,
+	    char model[SCHEDULE_MODEL_BYTES]);
+/*
  * Call next() with the backends of these kinds that have the request's model.
  * If there are none, respond with an error.  If the request must wait, the
  * endpoint's handler runs again instead.

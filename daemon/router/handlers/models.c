@@ -213,6 +213,14 @@ handle_accepts_any(struct request *request, char model[SCHEDULE_MODEL_BYTES])
 	return PHASE_NEXT;
 }
 
+bool
+handle_allowed_any(struct request *request, char model[SCHEDULE_MODEL_BYTES])
+{
+	return (alias_attach(request, model) ||
+	    handle_accepts_any(request, model) == PHASE_NEXT) &&
+	    handle_allowed(request, model);
+}
+
 /*
  * Apply handle_accepts_any(), except to Ollama-only requests, which modify
  * models and need the real name. Returns false if the request was rejected or

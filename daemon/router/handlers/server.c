@@ -122,7 +122,7 @@ dispatch_to_owner(struct request *request, void (*next)(
 		response_error(request, status, why);
 	else if (model[0] == '\0' && !handle_accepts_only(request, model))
 		response_error(request, 400, "model is required");
-	else if (!handle_allowed(request, model))
+	else if (!handle_allowed_any(request, model))
 		return;
 	else if (alias_hosted_part(request->model) == NULL)
 		handle_owners(request, SCHEDULE_ANY, next);

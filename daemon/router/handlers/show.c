@@ -18,6 +18,7 @@
 #include "router/handlers/common.h"
 #include "router/protocol/json_index.h"
 #include "router/protocol/outcome.h"
+#include "router/protocol/request_fields.h"
 #include "router/proxy/forward_phases.h"
 #include "router/translate/ollama.h"
 #include "router/upstream/subrequest.h"
@@ -255,8 +256,16 @@ void
 handle_show(struct request *request)
 {
 	struct show_facts facts = { .props = "" };
+	char model[SCHEDULE_MODEL_BYTES];
+	const char *why;
+	int status = fields_model(model, request->body.data,
+	    request->body.bytes, &why);
 
-	if (!handle_accepts_model(request))
+	if (status != 0) {
+		response_error(request, status, why);
+		return;
+	}
+	if (!handle_allowed_any(request, model))
 		return;
 	if (alias_hosted_part(request->model) == NULL &&
 	    !describe_sleeping(request, &facts))

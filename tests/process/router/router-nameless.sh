@@ -39,6 +39,13 @@ must_give 200 /api/chat "{\"model\": \"llama3\", $talk, \"stream\": false,
     \"options\": {\"num_predict\": 2}}"
 must_give 200 /api/show '{"model": "llama3"}'
 must_give 400 /v1/chat/completions 'no JSON'
+# A key that is limited to the model can use any name too.
+await 60 "the shared state" "$bin/droverctl" -d "$work/run" keys
+key=$("$bin/droverctl" -d "$work/run" key put ann --models 'tiny*' 2>/dev/null)
+for path in /api/show /tokenize; do
+	await 30 "$path to accept the key" curl -sSf -H "X-Api-Key: $key" \
+	    "$router$path" -d '{"model": "gpt-4o", "content": "a"}'
+done
 
 real_start llama-server 0 --alias other
 kill "$droverd"
