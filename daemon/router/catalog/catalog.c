@@ -344,9 +344,9 @@ catalog_cover(const struct catalog *catalog, unsigned int kinds, bool *chosen)
 	return count;
 }
 
-size_t
-catalog_owners(const struct catalog *catalog, const char *model,
-    unsigned int kinds, bool *chosen)
+static size_t
+select_owners(const struct catalog *catalog, const char *model,
+    unsigned int kinds, bool stored, bool *chosen)
 {
 	const struct catalog_model *one;
 	size_t i, count = 0;
@@ -356,12 +356,30 @@ catalog_owners(const struct catalog *catalog, const char *model,
 		one = &catalog->models[i];
 		if (chosen[one->backend] ||
 		    !is_candidate(catalog, one, kinds) ||
+		    (stored && is_deleted(catalog, one)) ||
 		    !model_name_same(one->name, model))
 			continue;
 		chosen[one->backend] = true;
 		count++;
 	}
 	return count;
+}
+
+size_t
+catalog_owners(const struct catalog *catalog, const char *model,
+    unsigned int kinds, bool *chosen)
+{
+	return select_owners(catalog, model, kinds, false, chosen);
+}
+
+size_t
+catalog_stored_owners(const struct catalog *catalog, const char *model,
+    unsigned int kinds, bool *chosen)
+{
+	size_t count = select_owners(catalog, model, kinds, true, chosen);
+
+	return count > 0 ? count : catalog_owners(catalog, model, kinds,
+	    chosen);
 }
 
 bool

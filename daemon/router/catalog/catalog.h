@@ -110,6 +110,13 @@ size_t	catalog_cover(const struct catalog *catalog, unsigned int kinds,
 size_t	catalog_owners(const struct catalog *catalog, const char *model,
 	    unsigned int kinds, bool *chosen);
 /*
+ * Like catalog_owners(), but omit the backends that have the model only in
+ * memory, unless there are no others: a new model can be loaded before its
+ * size is known.
+ */
+size_t	catalog_stored_owners(const struct catalog *catalog, const char *model,
+	    unsigned int kinds, bool *chosen);
+/*
  * Check whether an unresponsive backend of these kinds has the model.  A
  * non-NULL "backend" restricts the check to that backend.
  */

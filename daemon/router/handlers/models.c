@@ -156,8 +156,12 @@ static size_t
 find_owners(const struct request *request, const struct catalog *catalog,
     const struct catalog_backend *named, unsigned int kinds, bool *chosen)
 {
-	size_t i, count = catalog_owners(catalog, request->model, kinds,
-	    chosen);
+	/* Only an unload or a deletion can do without the model's files. */
+	bool needs_files = named == NULL && request->kind == KIND_OTHER &&
+	    strcmp(request->head.method, "DELETE") != 0;
+	size_t i, count = needs_files ?
+	    catalog_stored_owners(catalog, request->model, kinds, chosen) :
+	    catalog_owners(catalog, request->model, kinds, chosen);
 
 	for (i = 0; named != NULL && i < catalog->backend_count; i++)
 		if (chosen[i] && named != &catalog->backends[i]) {

@@ -124,6 +124,7 @@ make_request(enum request_kind kind, const char *model)
 	CU_ASSERT_PTR_NOT_NULL_FATAL(request);
 	request->endpoint = &endpoint;
 	request->kind = kind;
+	request->head.method = "POST";
 	request->filter = &filter;
 	request->part = (struct batch_part *)request;
 	str_copy(request->fields.model, sizeof(request->fields.model), model);
@@ -296,7 +297,60 @@ error_of_core_is_not_blamed_on_token(void)
 	CU_ASSERT_EQUAL(present_token(handle_websocket, 503), 503);
 }
 
+static size_t owner_count;
+static bool first_is_owner;
+
+static void
+record_owners(struct request *request, const struct catalog *catalog,
+    const bool *chosen, size_t count)
+{
+	owner_count = count;
+	first_is_owner = chosen[0];
+	send_success(request, catalog, chosen, count);
+}
+
+/* Two Ollamas have the model, of which this many have it only in memory. */
+static size_t
+count_owners(enum request_kind kind, const char *method, uint32_t deleted)
+{
+	struct catalog catalog = { 0 }, saved = { 0 };
+	struct request *request;
+
+	make_router();
+	for (uint32_t i = 0; i < 2; i++) {
+		CU_ASSERT_EQUAL(catalog_add_backend(&catalog,
+		    &(struct catalog_backend){ .kind = SCHEDULE_OLLAMA,
+		    .server = DROVER_BACKEND_KIND_OLLAMA, .responsive = true,
+		    .target.backend = { (char)('a' + i) } }), 0);
+		CU_ASSERT_EQUAL(catalog_add_model(&catalog,
+		    &(struct catalog_model){ .name = "x", .backend = i,
+		    .memory_only = i < deleted }), 0);
+	}
+	CU_ASSERT_EQUAL(catalog_order(&catalog), 0);
+	CU_ASSERT_EQUAL(shared_state_catalog(router.shared, &saved), 0);
+	shared_state_set_catalog(router.shared, &catalog);
+	request = make_request(kind, "x");
+	request->head.method = method;
+	strcpy(request->model, "x");
+	handle_owners(request, SCHEDULE_OLLAMA, record_owners);
+	shared_state_set_catalog(router.shared, &saved);
+	return owner_count;
+}
+
+static void
+stored_replica_is_preferred(void)
+{
+	CU_ASSERT_EQUAL(count_owners(KIND_OTHER, "POST", 1), 1);
+	CU_ASSERT_FALSE(first_is_owner);
+	CU_ASSERT_EQUAL(count_owners(KIND_OTHER, "POST", 2), 2);
+	/* A deletion and an unload apply to every replica. */
+	CU_ASSERT_EQUAL(count_owners(KIND_OTHER, "DELETE", 1), 2);
+	CU_ASSERT_EQUAL(count_owners(KIND_GENERATE, "POST", 1), 2);
+}
+
 static const struct suite_test tests[] = {
+	{ "a stored replica is preferred to one that is only in memory",
+	    stored_replica_is_preferred },
 	{ "an error of the core is not blamed on the token",
 	    error_of_core_is_not_blamed_on_token },
 	{ "a download accepts a model with a namespace",
