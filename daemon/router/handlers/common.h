@@ -32,6 +32,8 @@ void	handle_no_model(struct request *request,
  */
 bool	handle_accepts_only(struct request *request,
 	    char model[SCHEDULE_MODEL_BYTES]);
+/* Check whether a request may still wait for a new router's list of models. */
+bool	handle_may_wait(const struct request *request);
 /*
  * If the cluster consists of one llama-server with one model, replace the
  * requested name with the name of that model.  Returns PHASE_NEXT, or

@@ -103,13 +103,10 @@ static bool
 is_early(const struct request *request)
 {
 	struct router *router = request->worker->router;
-	int64_t waited_ms = (int64_t)uv_now(&request->worker->loop) -
-	    request->arrived_ms;
 
 	return !atomic_load(&router->informed) &&
 	    dispatch_kinds(&router->dispatch, request->model) == 0 &&
-	    waited_ms < dispatch_queue_ms(request->worker->config,
-	    SCHEDULE_QUEUE_MS);
+	    handle_may_wait(request);
 }
 
 /*

@@ -171,6 +171,18 @@ find_owners(const struct request *request, const struct catalog *catalog,
 	return count;
 }
 
+bool
+handle_may_wait(const struct request *request)
+{
+	int64_t now_ms = (int64_t)uv_now(&request->worker->loop);
+	int64_t deadline_ms = request->ticket.deadline_ms;
+
+	/* Only an inference request has a deadline. */
+	return (deadline_ms == 0 || now_ms < deadline_ms) &&
+	    now_ms - request->arrived_ms <
+	    dispatch_queue_ms(request->worker->config, SCHEDULE_QUEUE_MS);
+}
+
 /*
  * A router that has just started does not know the remote models yet, so it
  * can neither replace the name nor report it missing.
@@ -178,10 +190,7 @@ find_owners(const struct request *request, const struct catalog *catalog,
 static enum request_phase
 await_remote_models(struct request *request)
 {
-	struct worker *worker = request->worker;
-
-	if ((int64_t)uv_now(&worker->loop) - request->arrived_ms >=
-	    dispatch_queue_ms(worker->config, SCHEDULE_QUEUE_MS)) {
+	if (!handle_may_wait(request)) {
 		response_add_header(request, "Retry-After", "1");
 		response_fail(request, 503, DROVER_REQUEST_OUTCOME_NO_BACKEND,
 		    "the models of the peer clusters are not known yet");

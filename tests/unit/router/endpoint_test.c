@@ -348,7 +348,35 @@ stored_replica_is_preferred(void)
 	CU_ASSERT_EQUAL(count_owners(KIND_GENERATE, "POST", 1), 2);
 }
 
+static struct request *
+make_late_request(void)
+{
+	static struct header deadline = { .name = "drover-deadline-ms",
+		.value = "50" };
+	struct request *request = make_request(KIND_GENERATE, "gpt-4o");
+
+	request->head.headers = &deadline;
+	request->head.header_count = 1;
+	request->arrived_ms = (int64_t)uv_now(&worker.loop) - 100;
+	return request;
+}
+
+static void
+early_request_observes_deadline(void)
+{
+	make_router();
+	atomic_store(&router.informed, false);
+	phase_run(make_late_request(), PHASE_RESOLVE);
+	CU_ASSERT_EQUAL(sent_status, 503);
+	/* With several backends, the scheduler refuses the request. */
+	config->backend_count = 2;
+	check_resolved(make_late_request(), "gpt-4o");
+	config->backend_count = 0;
+}
+
 static const struct suite_test tests[] = {
+	{ "a request to a new router does not wait beyond its deadline",
+	    early_request_observes_deadline },
 	{ "a stored replica is preferred to one that is only in memory",
 	    stored_replica_is_preferred },
 	{ "an error of the core is not blamed on the token",
