@@ -179,7 +179,8 @@ begin_message(struct json_writer *text, const char *type, const char *complete)
 	json_writer_text(text, ",\"rows\":[");
 }
 
-static void
+/* Returns false if the table cannot be read at the moment. */
+static bool
 build_topic(struct router_feed *feed, int topic,
     struct feed_update *feed_update)
 {
@@ -190,22 +191,26 @@ build_topic(struct router_feed *feed, int topic,
 		.all = &feed_update->all[topic],
 		.changed = &feed_update->changed[topic],
 		.before = feed->tables[topic].slots };
+	int error;
 
 	begin_message(scan.all, topics[topic].type, "true");
 	begin_message(scan.changed, topics[topic].type, "false");
-	(void)view_each(&feed->view, topics[topic].table,
+	error = view_each(&feed->view, topics[topic].table,
 	    wanted[topics[topic].part], compare_row, &scan);
+	if (error == -EAGAIN || error == -ENOMEM)
+		return false;
 	skip_to(&scan, scan.before);
 	json_writer_text(scan.all, "]}}");
 	json_writer_text(scan.changed, "]}}");
 	if (scan.changes > 0 && !scan.removed)
-		return;
+		return true;
 	/* A removal is reported by sending the complete list. */
 	json_writer_free(scan.changed);
 	memset(scan.changed, 0, sizeof(*scan.changed));
 	if (scan.removed)
 		json_writer_add(scan.changed, scan.all->bytes,
 		    scan.all->length);
+	return true;
 }
 
 static void
@@ -239,7 +244,11 @@ feed_poll(struct router_feed *feed)
 	atomic_store(&made->holders, 1);
 	made->number = ++feed->number;
 	for (i = 0; i < TOPICS; i++)
-		build_topic(feed, i, made);
+		if (!build_topic(feed, i, made)) {
+			/* After a skipped number, clients get all rows. */
+			feed_release(made);
+			return false;
+		}
 	replace_newest(feed, made);
 	return true;
 }

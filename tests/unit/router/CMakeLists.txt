@@ -31,7 +31,8 @@ drover_unit_test(router-caller SOURCES caller_test.c ../jwt/sign.c
 	LIBS drover-router-auth)
 
 target_link_libraries(test-router-ollama_show PRIVATE drover-router-catalog)
-target_link_options(test-router-endpoint PRIVATE -Wl,--wrap=core_get)
+target_link_options(test-router-endpoint PRIVATE
+	-Wl,--wrap=core_get,--wrap=view_each,--wrap=view_refresh)
 target_link_options(test-router-forward PRIVATE -Wl,--wrap=response_fail)
 target_link_options(test-router-hang PRIVATE
 	-Wl,--wrap=clock_gettime,--wrap=getaddrinfo)

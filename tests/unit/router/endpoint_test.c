@@ -1,4 +1,5 @@
 /* Test how endpoints are found, and the helpers of their handlers. */
+#include <errno.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -374,7 +375,52 @@ early_request_observes_deadline(void)
 	config->backend_count = 0;
 }
 
+static int view_error;
+
+int	__wrap_view_refresh(struct api_view *view);
+__typeof__(view_each) __wrap_view_each;
+
+int
+__wrap_view_refresh(struct api_view *view)
+{
+	(void)view;
+	return 0;
+}
+
+int
+__wrap_view_each(const struct api_view *view, const char *table,
+    bool (*wanted)(const struct drover_column *column),
+    void (*take)(void *context, uint32_t slot, uint32_t generation,
+    const struct json_writer *row), void *context)
+{
+	(void)view;
+	(void)table;
+	(void)wanted;
+	(void)take;
+	(void)context;
+	return view_error;
+}
+
+static void
+unreadable_table_is_not_published(void)
+{
+	struct router_feed feed = { .listeners = 1 };
+
+	uv_mutex_init(&feed.mutex);
+	view_error = -EAGAIN;
+	CU_ASSERT_FALSE(feed_poll(&feed));
+	view_error = 0;
+	CU_ASSERT_TRUE(feed_poll(&feed));
+	CU_ASSERT_PTR_NOT_NULL_FATAL(feed.newest);
+	/* The gap in the numbers makes the workers send complete lists. */
+	CU_ASSERT_EQUAL(feed.newest->number, 2);
+	feed_release(feed.newest);
+	uv_mutex_destroy(&feed.mutex);
+}
+
 static const struct suite_test tests[] = {
+	{ "/ws does not publish an unreadable table as empty",
+	    unreadable_table_is_not_published },
 	{ "a request to a new router does not wait beyond its deadline",
 	    early_request_observes_deadline },
 	{ "a stored replica is preferred to one that is only in memory",
