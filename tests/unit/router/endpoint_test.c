@@ -418,7 +418,26 @@ unreadable_table_is_not_published(void)
 	uv_mutex_destroy(&feed.mutex);
 }
 
+static void
+transfer_id_may_contain_slash(void)
+{
+	static struct request request = {
+		.head.path = "/api/v1/transfers/ab/c=/cancel" };
+	char others[ENDPOINT_METHODS_BYTES];
+	size_t length;
+
+	request.endpoint = endpoint_find(router_endpoints, "POST",
+	    request.head.path, others);
+	CU_ASSERT_PTR_NOT_NULL_FATAL(request.endpoint);
+	CU_ASSERT(request.endpoint->handler == handle_cancel);
+	CU_ASSERT_STRING_EQUAL(endpoint_part(&request, 0, &length),
+	    "ab/c=/cancel");
+	CU_ASSERT_EQUAL(length, strlen("ab/c="));
+}
+
 static const struct suite_test tests[] = {
+	{ "the ID of a transfer may contain a slash",
+	    transfer_id_may_contain_slash },
 	{ "/ws does not publish an unreadable table as empty",
 	    unreadable_table_is_not_published },
 	{ "a request to a new router does not wait beyond its deadline",
