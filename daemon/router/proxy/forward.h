@@ -124,6 +124,9 @@ void	forward_free(struct forward *forward);
  * if it is unreachable.
  */
 bool	forward_send(struct forward *forward);
+/* Store the model name to send to a backend whose replica has this ID. */
+void	forward_choose_name(char name[MODEL_ID_BYTES], const char *requested,
+	    const char *id, bool ollama);
 /*
  * Check whether drover sends its own key to the backend.  The client's key is
  * never sent.

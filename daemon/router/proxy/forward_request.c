@@ -27,12 +27,12 @@
 #define HOSTED_PATH_BYTES	1024
 
 /*
- * Store the model name to send.  Ollama accepts every spelling of a name and
- * repeats it in the response, so it gets the client's spelling.
+ * Ollama accepts every spelling of a name and repeats it in the response, so it
+ * gets the client's spelling.
  */
-static void
-choose_name(char name[MODEL_ID_BYTES], const char *requested, const char *id,
-    bool ollama)
+void
+forward_choose_name(char name[MODEL_ID_BYTES], const char *requested,
+    const char *id, bool ollama)
 {
 	size_t length;
 
@@ -87,7 +87,8 @@ forward_set_model(struct forward *forward, const struct upstream *upstream,
 	/* A peer has already replaced the name. */
 	if (forward->ticket->result.id[0] == '\0' || request->caller.peer)
 		return;
-	choose_name(name, request->model, forward->ticket->result.id, ollama);
+	forward_choose_name(name, request->model, forward->ticket->result.id,
+	    ollama);
 	if (alias_hosted_part(name) != NULL && strchr(name, '/') != NULL)
 		str_copy(name, sizeof(name), strchr(name, '/') + 1);
 	if (forward->body == NULL && strcmp(name, request->fields.model) == 0)

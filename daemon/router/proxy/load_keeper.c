@@ -139,11 +139,14 @@ load_start(const struct forward *forward)
 {
 	struct load *load = add_load(forward);
 	struct json_writer body = { 0 };
+	char name[MODEL_ID_BYTES];
 
 	if (load == NULL)
 		return;
+	forward_choose_name(name, load->model, forward->ticket->result.id,
+	    true);
 	json_writer_text(&body, "{\"model\":");
-	json_writer_string(&body, forward->ticket->result.id);
+	json_writer_string(&body, name);
 	json_writer_text(&body, "}");
 	if (!body.failed)
 		load->subrequest = subrequest_start(load->worker,

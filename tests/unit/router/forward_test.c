@@ -17,6 +17,7 @@
 #include "../scratch.h"
 #include "../suite.h"
 #include "config/config.h"
+#include "replica/name.h"
 #include "router/engine/client.h"
 #include "router/engine/request.h"
 #include "router/engine/shared_state.h"
@@ -28,7 +29,7 @@
 #include "router/upstream/subrequest.h"
 #include "router/upstream/upstream.h"
 
-#define ROUTERS	16
+#define ROUTERS	24
 
 static const struct phase_handler phases[PHASES] = {
 	[PHASE_SCHEDULE] = { forward_schedule_phase },
@@ -377,19 +378,22 @@ host_does_not_share_key_of_local_namesake(void)
 	scratch_remove(directory);
 }
 
+/* The start of the request that await_request() last received. */
+static char received[1024];
+
 /* Run the loop until a request arrives, and return the server's socket. */
 static int
 await_request(struct worker *worker, int listener)
 {
-	char request[1024];
 	int server = -1;
 
+	memset(received, 0, sizeof(received));
 	do {
 		(void)uv_run(&worker->loop, UV_RUN_NOWAIT);
 		if (server == -1)
 			server = accept(listener, NULL, NULL);
 	} while (server == -1 ||
-	    recv(server, request, sizeof(request), MSG_DONTWAIT) <= 0);
+	    recv(server, received, sizeof(received) - 1, MSG_DONTWAIT) <= 0);
 	return server;
 }
 
@@ -623,7 +627,36 @@ subrequest_tries_second_address(void)
 	close(silent);
 }
 
+static void
+background_load_sends_full_name(void)
+{
+	static struct request request;
+	static struct forward forward = { .request = &request,
+		.ticket = &request.ticket };
+	struct sockaddr_in address;
+	int listener = bind_loopback(&address, true), server;
+	struct config *config = make_config("");
+
+	forward.worker = open_worker(config, 1, &address);
+	config->router.silence_time_ms = 3600000;
+	memset(request.model, 'x', sizeof(request.model) - 1);
+	model_name_shorten(request.ticket.result.id, request.model);
+	CU_ASSERT_TRUE(model_name_is_shortened(request.ticket.result.id));
+	strcpy(request.ticket.result.node, "n1");
+	strcpy(request.ticket.result.backend, "a");
+	load_start(&forward);
+	server = await_request(forward.worker, listener);
+	CU_ASSERT_PTR_NOT_NULL(strstr(received, request.model));
+	load_keeper_module.worker_stop(forward.worker);
+	close_worker(forward.worker);
+	config_free(config);
+	close(server);
+	close(listener);
+}
+
 static const struct suite_test tests[] = {
+	{ "a background load sends the full name of the model",
+	    background_load_sends_full_name },
 	{ "a subrequest tries the second address",
 	    subrequest_tries_second_address },
 	{ "a connect timeout tries the second address",
