@@ -10,7 +10,7 @@
 #define METHODS	"GET,POST,PUT,PATCH,DELETE,HEAD,OPTIONS"
 #define HEADERS	"Authorization,Content-Type,User-Agent,Accept,"		\
 	"X-Requested-With"
-#define EXPOSED	"X-Request-Id, Request-Id, Retry-After, "		\
+#define EXPOSED	"X-Request-Id, Request-Id, Retry-After, X-Should-Retry, " \
 	"Drover-Backend, Drover-Model, Drover-Reply, Drover-Cache, Drover-Parts"
 
 /*
