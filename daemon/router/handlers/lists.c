@@ -172,7 +172,7 @@ void
 handle_root(struct request *request)
 {
 	response_text(request, "text/plain; charset=utf-8",
-	    strdup("Ollama is running"));
+	    strdup(HANDLE_GREETING));
 }
 
 void

@@ -119,6 +119,20 @@ load_file(struct thread_job *job)
 	close(file);
 }
 
+static void
+load_front(struct thread_job *job)
+{
+	load_file(job);
+	if (job->status != 404)
+		return;
+	job->body = strdup(HANDLE_GREETING);
+	if (job->body == NULL)
+		return;
+	job->length = strlen(job->body);
+	job->type = "text/plain; charset=utf-8";
+	job->status = 200;
+}
+
 void
 handle_file(struct request *request)
 {
@@ -134,7 +148,7 @@ handle_file(struct request *request)
 	}
 	wanted = calloc(1, sizeof(*wanted));
 	if (wanted != NULL) {
-		wanted->job.run = load_file;
+		wanted->job.run = length == 1 ? load_front : load_file;
 		str_copy(wanted->directory, sizeof(wanted->directory),
 		    directory);
 		snprintf(wanted->path, sizeof(wanted->path), "%s%s",

@@ -52,6 +52,10 @@ for path in /none /ui /ui/ /.env /ui/.git/config /link /outer/secret /pipe \
 	    fail "$path was disclosed"
 done
 [ "$(status /none -X POST)" = 404 ] || fail "a POST to a file was not refused"
+rm "$work/site/index.html"
+must_give 404 /index.html
+must_give 200 / -H 'Accept: text/html,*/*'
+grep -q 'Ollama is running' "$work/answer" || fail "no greeting"
 
 # The metrics match droverstat -o, except for short-lived rows.
 scrape() {
