@@ -19,6 +19,7 @@ count_failure(struct schedule *schedule, struct sched_route *route,
     int64_t now_ms)
 {
 	route->stats.failures++;
+	route->backend->failures++;
 	route->stats.bad++;
 	retry_record(&route->model->retry, false, now_ms);
 	breaker_record(&route->breaker, &schedule->breaker, BREAKER_BAD, false,

@@ -200,7 +200,30 @@ test_damaged_replica(void)
 	bed_free(&bed);
 }
 
+static void
+test_confirmed_error_counted(void)
+{
+	struct ticket first = bed_ticket(), second = bed_ticket();
+	struct ticket third = bed_ticket();
+	struct bed bed;
+
+	make(&bed);
+	bed_ask(&bed, &first);
+	bed_ask(&bed, &second);
+	bed_ask(&bed, &third);
+	CU_ASSERT_STRING_EQUAL(third.result.backend, "b");
+	bed_end(&bed, &first, TICKET_DONE, false);
+	CU_ASSERT_EQUAL(bed_end(&bed, &third, TICKET_ERROR, true), TICKET_RUNS);
+	CU_ASSERT_EQUAL(look(&bed).failures, 0);
+	bed_end(&bed, &third, TICKET_DONE, false);
+	CU_ASSERT_EQUAL(look(&bed).failures, 1);
+	bed_end(&bed, &second, TICKET_DONE, false);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
+	{ "a confirmed error counts as a failure of the other cluster",
+	    test_confirmed_error_counted },
 	{ "only overflow goes to another cluster", test_overflow },
 	{ "one limit covers all models", test_one_limit_covers_all_models },
 	{ "a request from another cluster is not forwarded",
