@@ -299,9 +299,7 @@ leak_step(struct leak *leak, double unclaimed_bytes, int64_t at_ms)
 		return VERDICT_UNKNOWN;
 	if (line->slope_low * window_s >= LEAK_BYTES &&
 	    isnan(leak->start_bytes))
-		for (size_t i = 0; i < leak->trend.count; i++)
-			leak->start_bytes = fmin(leak->start_bytes,
-			    leak->trend.value[i]);
+		leak->start_bytes = trend_minimum(&leak->trend);
 	if (isnan(leak->start_bytes))
 		return VERDICT_GOOD;
 	leak->grown_bytes = unclaimed_bytes - leak->start_bytes;

@@ -196,6 +196,19 @@ trend_step(struct trend *trend, double value, int64_t at_ms)
 	return full;
 }
 
+double
+trend_minimum(const struct trend *trend)
+{
+	struct points points;
+	double lowest = NAN;
+	size_t i;
+
+	points_of(trend, &points);
+	for (i = 0; i < points.count; i++)
+		lowest = fmin(lowest, points.y[i]);
+	return lowest;
+}
+
 bool
 trend_has_ended(const struct trend *trend)
 {

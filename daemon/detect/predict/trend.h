@@ -61,6 +61,8 @@ bool	trend_step(struct trend *trend, double value, int64_t at_ms);
  * therefore ignores such a change until it covers a quarter of the window.
  */
 bool	trend_has_ended(const struct trend *trend);
+/* Return the lowest point in the window, or NaN if there is none. */
+double	trend_minimum(const struct trend *trend);
 
 /* Seconds after line->at_ms.  INFINITY means never. */
 struct trend_span {

@@ -324,6 +324,21 @@ a_gpu_memory_leak_lasts_until_memory_is_freed(void)
 }
 
 static void
+a_leak_is_not_measured_across_a_gap(void)
+{
+	struct leak leak;
+	int64_t second;
+
+	leak_init(&leak);
+	for (second = 0; second < 1800; second += 5)
+		(void)leak_step(&leak, GIB, second * 1000);
+	for (second = 0; second < 1200; second += 5)
+		(void)leak_step(&leak, 5.0 * GIB + (double)second * 300 * 1024,
+		    (second + 86400) * 1000);
+	CU_ASSERT_TRUE(leak.start_bytes >= 5.0 * GIB);
+}
+
+static void
 external_conditions_have_a_dwell_time(void)
 {
 	struct detect *detect = begin(DROVER_METRIC_SCOPE_MODEL,
@@ -662,6 +677,7 @@ static const struct suite_test tests[] = {
 	TEST(an_out_of_order_row_is_ignored),
 	TEST(a_throttled_gpu_is_described_in_words),
 	TEST(a_gpu_memory_leak_lasts_until_memory_is_freed),
+	TEST(a_leak_is_not_measured_across_a_gap),
 	TEST(external_conditions_have_a_dwell_time),
 	TEST(a_hung_backend_is_probed_and_then_reported),
 	TEST(an_outage_backlog_clears_when_processed),
