@@ -63,7 +63,8 @@ add_sample(struct server_metrics *metrics, const struct metric_name *name,
 	char *end;
 
 	if (text != labels && ((name->label != NULL &&
-	    strstr(labels, name->label) == NULL) || is_priority_series(labels)))
+	    strstr(labels, name->label) == NULL) ||
+	    (name->has_total && is_priority_series(labels))))
 		return;
 	/* droverd stays in the C locale. */
 	value = strtod(text, &end);

@@ -33,6 +33,8 @@ struct metric_name {
 	size_t		 offset;
 	/* Combine several series by their maximum, not their sum. */
 	bool		 highest;
+	/* One series is the total, so ignore those of each priority. */
+	bool		 has_total;
 };
 
 #define METRIC_NAME(called, field, ...)					\

@@ -177,7 +177,9 @@ test_sglang_detected_and_polled(void)
 	    "sglang_num_queue_reqs{tp_rank=\"0\"} 7.0\n"
 	    "sglang:token_usage{tp_rank=\"0\"} 0.75\n"
 	    "sglang:num_retracted_requests_total 3.0\n"
-	    "sglang:generation_tokens_total 50.0\n"
+	    /* Unlike the gauges, the counters have no series for the total. */
+	    "sglang:generation_tokens_total{priority=\"\"} 20.0\n"
+	    "sglang:generation_tokens_total{priority=\"1\"} 30.0\n"
 	    "sglang:prompt_tokens_total 20.0\n");
 	bench_watch(&bench, true);
 	AWAIT(&bench.loop, VALUE(&bench, requests_deferred) == 7);
