@@ -102,6 +102,14 @@ is_tunable(const char *variable)
 	return strcmp(variable, KNOB_FLASH_VARIABLE) == 0;
 }
 
+/* Parse NAME=VALUE.  Like Ollama, skip spaces and quotes around the value. */
+static bool
+parse_variable(const char *word, char name[32], char value[KNOB_VALUE_BYTES])
+{
+	return sscanf(word, "%31[A-Z_]=%11[a-zA-Z0-9_]", name, value) == 2 ||
+	    sscanf(word, "%31[A-Z_]=%*[ \"']%11[a-zA-Z0-9_]", name, value) == 2;
+}
+
 void
 owner_read_variables(pid_t pid, char text[OWNER_VARIABLES_BYTES])
 {
@@ -112,8 +120,7 @@ owner_read_variables(pid_t pid, char text[OWNER_VARIABLES_BYTES])
 	text[0] = '\0';
 	for (at = 0; at < length && used < OWNER_VARIABLES_BYTES;
 	    at += strlen(words + at) + 1)
-		if (sscanf(words + at, "%31[A-Z_]=%11[a-zA-Z0-9_]", name,
-		    value) == 2 && is_tunable(name))
+		if (parse_variable(words + at, name, value) && is_tunable(name))
 			used += (size_t)snprintf(text + used,
 			    OWNER_VARIABLES_BYTES - used, "%s%s=%s",
 			    used > 0 ? " " : "", name, value);

@@ -249,6 +249,13 @@ discovered_server_is_recorded_for_tuning(void)
 	    "OLLAMA_NUM_PARALLEL=4 OLLAMA_FLASH_ATTENTION=0");
 	CU_ASSERT(record.tunable && record.memory_limit_bytes == 4096);
 	owner_record_remove(directory, "new");
+
+	/* Ollama ignores quotes that are part of a value. */
+	host_put_proc(server, "environ", "OLLAMA_NUM_PARALLEL='4' "
+	    "OLLAMA_FLASH_ATTENTION=\"1\"");
+	owner_read_variables(server, record.variables);
+	EXPECT_TEXT(record.variables,
+	    "OLLAMA_NUM_PARALLEL=4 OLLAMA_FLASH_ATTENTION=1");
 }
 
 const struct suite_test owners_tests[] = {
