@@ -50,14 +50,16 @@ find_check(struct checks *checks, const char *device)
 	return NULL;
 }
 
-/* Ignore a README, but report a script that lacks its execute bit. */
+/* Ignore a README, but report a dangling link or a non-executable script. */
 static bool
 may_be_script(const char *path)
 {
 	struct stat status;
 	char start[3];
 
-	return stat(path, &status) == 0 && S_ISREG(status.st_mode) &&
+	if (stat(path, &status) != 0)
+		return true;
+	return S_ISREG(status.st_mode) &&
 	    (file_read_text(path, O_NONBLOCK, start, sizeof(start)) ==
 	    -EACCES || strcmp(start, "#!") == 0);
 }

@@ -50,10 +50,14 @@ hook_find(const char *directory, const char *op, bool probe, char *path,
 	    (size_t)snprintf(path, size, "%s/%s%s", directory, op,
 	    probe ? ".probe" : "") >= size)
 		return -ENOENT;
-	/* A dangling link must not select the operation that it replaces. */
-	if (stat(path, &status) != 0 &&
-	    (errno != ENOENT || lstat(path, &status) != 0))
-		return -ENOENT;
+	if (stat(path, &status) != 0) {
+		if (errno != ENOENT || lstat(path, &status) != 0)
+			return -ENOENT;
+		/* A dangling link must not select the built-in operation. */
+		snprintf(why, 257, "hook %.150s: %.60s", path,
+		    strerror(ENOENT));
+		return -ENOEXEC;
+	}
 	if (!S_ISREG(status.st_mode) || access(path, X_OK) != 0) {
 		snprintf(why, 257, "hook %.150s: not an executable file", path);
 		return -ENOEXEC;
