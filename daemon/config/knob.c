@@ -174,7 +174,18 @@ find_value(const char *command, const char *name)
 	return found == NULL ? NULL : found + strspn(found, BETWEEN_WORDS "=");
 }
 
-/* Return the value, possibly empty, of the last "variable=", or NULL. */
+/* Match the NAME of "bwrap --setenv NAME VALUE", which has no "=". */
+static bool
+is_bwrap_variable(const char *command, const char *name)
+{
+	static const char option[] = " --setenv ";
+	size_t before = (size_t)(name - command), length = sizeof(option) - 1;
+
+	return before >= length && str_has_prefix(name - length, option) &&
+	    memmem(command, before, "bwrap", strlen("bwrap")) != NULL;
+}
+
+/* Return the value, possibly empty, of the last assignment, or NULL. */
 static const char *
 find_assignment(const char *command, const char *variable)
 {
@@ -184,7 +195,8 @@ find_assignment(const char *command, const char *variable)
 	for (at = command; length > 0 && (at = strstr(at, variable)) != NULL;
 	    at += length)
 		if ((at == command || strchr(BETWEEN_WORDS, at[-1]) != NULL) &&
-		    at[length] == '=')
+		    (at[length] == '=' ||
+		    (at[length] == ' ' && is_bwrap_variable(command, at))))
 			found = at + length + 1;
 	return found == NULL ? NULL : found + (*found == '"' || *found == '\'');
 }

@@ -262,6 +262,9 @@ slots_set_in_ollama_environment(void)
 	CU_ASSERT_STRING_EQUAL(command_of(CONFIG_BACKEND_OLLAMA,
 	    "docker run -e OLLAMA_NUM_PARALLEL o", "slots=8", ""),
 	    "env OLLAMA_NUM_PARALLEL=8 docker run -e OLLAMA_NUM_PARALLEL o");
+	CU_ASSERT_STRING_EQUAL(command_of(CONFIG_BACKEND_OLLAMA,
+	    "bwrap --setenv OLLAMA_NUM_PARALLEL 2 o", "slots=8", ""),
+	    "bwrap --setenv OLLAMA_NUM_PARALLEL 8 o");
 }
 
 static void
