@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "http/http_url.h"
 #include "lib/str.h"
@@ -39,6 +40,18 @@ read_key(struct backend_key *key, char text[KEY_FILE_BYTES])
 	key->error = error;
 }
 
+/*
+ * Such a file is reread although it may not have changed, so a failure to get
+ * a copy from the supervisor does not mean that the key was withdrawn.
+ */
+static bool
+is_in_closed_directory(const char *path)
+{
+	struct stat status;
+
+	return stat(path, &status) != 0 && errno == EACCES;
+}
+
 /* Read the files without holding the mutex, since that can block. */
 void
 backend_keys_poll(struct backend_keys *keys)
@@ -52,6 +65,9 @@ backend_keys_poll(struct backend_keys *keys)
 		    keys->keys[i].stamp == file_stamp(keys->keys[i].path))
 			continue;
 		read_key(&keys->keys[i], text);
+		if (keys->keys[i].error != 0 &&
+		    is_in_closed_directory(keys->keys[i].path))
+			continue;
 		uv_mutex_lock(&keys->mutex);
 		memcpy(keys->keys[i].key, text, sizeof(text));
 		uv_mutex_unlock(&keys->mutex);

@@ -359,6 +359,33 @@ changed_key_file_is_reread(void)
 	scratch_remove(directory);
 }
 
+/* No supervisor runs here, so the periodic request for a copy fails. */
+static void
+hidden_key_survives_failed_reread(void)
+{
+	static struct backend_keys keys;
+	char directory[SCRATCH_BYTES], path[SCRATCH_BYTES + 8];
+	uid_t user = geteuid();
+	struct config *config;
+
+	make_key_file(directory, path);
+	config = make_config(path);
+	backend_keys_init(&keys);
+	CU_ASSERT_EQUAL(backend_keys_change(&keys, config), 0);
+	CU_ASSERT_EQUAL(chmod(directory, 0), 0);
+	/* Root ignores permissions, and has no other user in some sandboxes. */
+	if (user != 0 || seteuid(65534) == 0) {
+		CU_ASSERT_TRUE(polls_key(&keys, "sesame"));
+		CU_ASSERT_EQUAL(seteuid(user), 0);
+	}
+	/* A file that is known to be missing still withdraws the key. */
+	CU_ASSERT_EQUAL(chmod(directory, 0700), 0);
+	CU_ASSERT_EQUAL(unlink(path), 0);
+	CU_ASSERT_TRUE(polls_key(&keys, ""));
+	config_free(config);
+	scratch_remove(directory);
+}
+
 static void
 host_does_not_share_key_of_local_namesake(void)
 {
@@ -673,6 +700,8 @@ static const struct suite_test tests[] = {
 	    host_does_not_share_key_of_local_namesake },
 	{ "a changed key file is reread",
 	    changed_key_file_is_reread },
+	{ "a key in a closed directory survives a failed reread",
+	    hidden_key_survives_failed_reread },
 	{ "the only replica gets longer to accept a connection",
 	    only_replica_gets_longer_to_accept },
 	{ "a rejected backend key is not blamed on the client",
