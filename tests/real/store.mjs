@@ -73,7 +73,7 @@ export class Store {
 	}
 	async *create({ model, name, from, files }) {
 		for (const digest of Object.values(files ?? {}))
-			if (!this.blobs.has(digest))
+			if (!this.blobs.has(digest.replace("-", ":")))
 				throw fail(400, `blob "${digest}" not found`);
 		if (!files && !this.has(from))
 			throw fail(404, `model '${from}' not found`);

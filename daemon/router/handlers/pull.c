@@ -444,21 +444,28 @@ parse_from(struct request *request, char from[SCHEDULE_MODEL_BYTES])
 	return false;
 }
 
-/* Append the path of each blob in a member of the body to an array. */
-static void
+/*
+ * Append the path of each blob in a member of the body to an array.  Returns
+ * false if a digest is not in the usual form; Ollama accepts others too.
+ */
+static bool
 add_blob_paths(json_t *paths, const struct request *request, const char *member)
 {
 	const struct json_part part = json_part_get(request_body(request),
 	    member);
 	json_t *blobs = json_loadb(part.at, part.length, 0, NULL), *digest;
 	const char *name;
+	bool complete = true;
 
 	json_object_foreach(blobs, name, digest)
 		if (json_is_string(digest) &&
 		    store_is_digest(json_string_value(digest)))
 			json_array_append_new(paths, json_sprintf(
 			    "/api/blobs/%s", json_string_value(digest)));
+		else
+			complete = false;
 	json_decref(blobs);
+	return complete;
 }
 
 /* Create the model on the backend that receives uploads. */
@@ -528,9 +535,10 @@ handle_create(struct request *request)
 	    !find_target(request, from, &target))
 		return;
 	paths = json_array();
-	add_blob_paths(paths, request, "files");
-	add_blob_paths(paths, request, "adapters");
-	if (json_array_size(paths) == 0 || from[0] == '\0' ||
+	if (!add_blob_paths(paths, request, "files") ||
+	    !add_blob_paths(paths, request, "adapters"))
+		create_from_uploads(request);
+	else if (json_array_size(paths) == 0 || from[0] == '\0' ||
 	    request_header(request, "drover-backend")[0] != '\0')
 		begin_watched(request, &target);
 	else

@@ -122,6 +122,10 @@ post "/api/blobs/$blob" weights -f || fail 'the upload failed'
 post /api/create '{"model": "tuned", "from": "base", "stream": false,
     "files": {"a.gguf": "'"$blob"'"}}' -f -o "$work/created.log" ||
     fail 'the model was not created from its blob'
+# Ollama also accepts a digest in the form of the blob's file name.
+post /api/create '{"model": "tuned", "from": "base", "stream": false,
+    "files": {"a.gguf": "'"${blob/:/-}"'"}}' -f -o "$work/created.log" ||
+    fail 'a digest with a hyphen was not recognized as a blob'
 
 # If the backend with the base model has the blobs from an earlier upload, the
 # model is created there, because no registry has that base model.
