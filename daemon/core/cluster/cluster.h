@@ -15,7 +15,8 @@
  *   members.c           which nodes have the authority of a Raft member
  *   roles.c             assignment of voters and standbys by the leader
  *   steps.c             plan steps that the leader runs itself
- *   view.c              the cluster view, also for non-member nodes
+ *   view.c              the cluster view
+ *   subscription.c      sending the view to nodes without the log
  *   tasks.c             input for the leader's housekeeping tasks
  *   certificate.c       renewal of this node's certificate
  *   authority.c         replacement of the certificate authority
@@ -200,7 +201,7 @@ struct cluster_rosters {
 	uint64_t		 new_until_ms;
 };
 
-/* The state of view.c. */
+/* The state of subscription.c. */
 struct cluster_views {
 	struct report	sent;		/* what this node sends as a member */
 	unsigned int	versions;
@@ -559,7 +560,7 @@ void	repair_audit_send(struct cluster *cluster);
 bool	repair_audit_receive(struct cluster *cluster,
 	    const struct peers_node *node, const char *word);
 
-/* Functions in view.c. */
+/* Functions in subscription.c, except for cluster_merge() in view.c. */
 void	cluster_view_poll(struct cluster *cluster);
 void	cluster_view_meet(struct cluster *cluster, const char *name);
 void	cluster_hear_view_want(struct cluster *cluster,
