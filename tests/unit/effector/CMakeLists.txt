@@ -1,6 +1,7 @@
 drover_unit_test(effector SOURCES effector.c LIBS drover-effector-room)
 target_link_options(test-effector PRIVATE
-	-Wl,--wrap=ask_with -Wl,--wrap=getaddrinfo -Wl,--wrap=syscall)
+	-Wl,--wrap=ask_with -Wl,--wrap=fork -Wl,--wrap=getaddrinfo
+	-Wl,--wrap=syscall)
 drover_unit_test(effector-store-layouts SOURCES store_layouts.c
 	LIBS drover-backend)
 drover_unit_test(effector-store-session SOURCES store_session.c

@@ -2,9 +2,12 @@
  * Test the parsing of a container engine's responses.  The formats follow the
  * documentation of the Docker Engine API.
  */
+#include <grp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "effector/container.h"
 #include "effector/log_tail.h"
@@ -14,6 +17,8 @@
 #include "tests/unit/suite.h"
 
 #define LINES	60
+#define OTHER_USER	4001
+#define OTHER_GROUP	1
 
 static struct container container;
 
@@ -199,6 +204,32 @@ log_without_frames_is_unchanged(void)
 	}
 }
 
+/* A file stands in for the socket.  Its mode denies access to its owner. */
+static void
+group_suggested_only_with_access(void)
+{
+	struct owner owner = { .kind = DROVER_REPAIR_CONTAINER, .name = "ai",
+		.socket = "/tmp/drover-engine-XXXXXX" };
+	uid_t self = geteuid(), user = self == 0 ? OTHER_USER : self;
+	gid_t group = self == 0 ? OTHER_GROUP : getegid();
+	bool has_name = group != 0 && getgrgid(group) != NULL;
+	int file = mkstemp(owner.socket);
+
+	CU_ASSERT_FATAL(file != -1);
+	CU_ASSERT_EQUAL(fchown(file, user, group), 0);
+	CU_ASSERT_EQUAL(seteuid(user), 0);
+	for (int writable = 0; writable < 2; writable++) {
+		CU_ASSERT_EQUAL(fchmod(file, writable ? 0060 : 0040), 0);
+		CU_ASSERT_FALSE(container_find(&container, &owner));
+		CU_ASSERT_PTR_NOT_NULL(strstr(container.problem,
+		    writable && has_name ? "add droverd's user to the group" :
+		    "run droverd as its owner"));
+	}
+	CU_ASSERT_EQUAL(seteuid(self), 0);
+	close(file);
+	unlink(owner.socket);
+}
+
 static const struct suite_test tests[] = {
 	{ "the state is described", state_is_described },
 	{ "the published ports are listed", published_ports_are_listed },
@@ -209,6 +240,8 @@ static const struct suite_test tests[] = {
 	{ "damaged logs stay in bounds", damaged_logs_stay_in_bounds },
 	{ "a log without frames is unchanged",
 	    log_without_frames_is_unchanged },
+	{ "a group is suggested only if it has access",
+	    group_suggested_only_with_access },
 };
 
 SUITE_MAIN("effector-container", tests)

@@ -725,6 +725,44 @@ exit_is_awaited_without_pidfd(void)
 	CU_ASSERT_EQUAL(waitpid(pid, NULL, 0), pid);
 }
 
+pid_t	__real_fork(void);
+pid_t	__wrap_fork(void);
+
+static bool fork_fails;
+
+pid_t
+__wrap_fork(void)
+{
+	if (fork_fails)
+		errno = EAGAIN;
+	return fork_fails ? -1 : __real_fork();
+}
+
+/* The hook has not run, so the step has had no effect. */
+static void
+restart_hook_retried_if_fork_fails(void)
+{
+	char configuration[512], text[600];
+	char *argv[] = { "drover-effector", "--act", place, configuration,
+		"backend.restart", "n1", "7.1", "12", "n1/a", "", "0", NULL };
+	int status = 0;
+	pid_t pid;
+
+	begin();
+	write_file("backend.restart", "#!/bin/sh\n", 0755);
+	snprintf(text, sizeof(text), "healing:\n  hooks: %s\n", place);
+	write_file("conf", text, 0600);
+	snprintf(configuration, sizeof(configuration), "%s/conf", place);
+	pid = fork();
+	if (pid == 0) {
+		fork_fails = true;
+		act_main(ACT_ARGUMENTS, argv);
+	}
+	CU_ASSERT_FATAL(pid > 0 && waitpid(pid, &status, 0) == pid);
+	CU_ASSERT_EQUAL(status, W_EXITCODE(STEP_CODE_NOT_NOW, 0));
+	end();
+}
+
 static const struct suite_test tests[] = {
 	{ "a message survives a round trip", message_round_trip },
 	{ "lines may arrive in any pieces", lines_may_arrive_in_any_pieces },
@@ -755,6 +793,8 @@ static const struct suite_test tests[] = {
 	{ "killed leftovers have exited", killed_leftovers_have_exited },
 	{ "a large family is found", large_family_is_found },
 	{ "an exit is awaited without a pidfd", exit_is_awaited_without_pidfd },
+	{ "a restart hook is retried if fork fails",
+	    restart_hook_retried_if_fork_fails },
 };
 
 SUITE_MAIN("effector", tests)

@@ -175,6 +175,15 @@ limit_counts_only_other_lines(void)
 	fflush(file);
 	CU_ASSERT_TRUE(log_tail_read(&tail, &source, 9, after, problem));
 	expect_lines(&tail, "[\"four\"]", 2);
+	/* The lines beyond the limit are left for the next read. */
+	memcpy(after, tail.cursor, sizeof(after));
+	fputs("five\nsix\nseven\n", file);
+	fflush(file);
+	CU_ASSERT_TRUE(log_tail_read(&tail, &source, 2, after, problem));
+	expect_lines(&tail, "[\"five\",\"six\"]", 0);
+	memcpy(after, tail.cursor, sizeof(after));
+	CU_ASSERT_TRUE(log_tail_read(&tail, &source, 2, after, problem));
+	expect_lines(&tail, "[\"seven\"]", 0);
 	fclose(file);
 }
 

@@ -21,6 +21,8 @@ int	__wrap_nanosleep(const struct timespec *time, struct timespec *left);
 /* What llama-server reports about the model, and returns for a completion. */
 static const char *model_state, *completion_error;
 static long completion_status;
+/* The number of responses that report "loading" before model_state applies. */
+static int loading_responses;
 static time_t slept_s;
 static bool is_ollama;
 /* The next responses to /api/ps, or NULL. */
@@ -46,7 +48,10 @@ __wrap_ask(const struct config_backend_entry *backend, const char *path,
 	}
 	if (strcmp(path, "/v1/models") == 0) {
 		*object = json_pack("{s:[{s:s, s:{s:s}}]}", "data", "id",
-		    "tiny", "status", "value", model_state);
+		    "tiny", "status", "value",
+		    loading_responses > 0 ? "loading" : model_state);
+		if (loading_responses > 0)
+			loading_responses--;
 		return 200;
 	}
 	/* The second request fails, which ends a benchmark early. */
@@ -208,6 +213,16 @@ benchmark_finds_shortened_target(void)
 	CU_ASSERT_EQUAL(embedding_requests, 2);
 }
 
+static void
+unload_waits_for_loading_model(void)
+{
+	model_state = "unloaded";
+	/* Two of these are read before the unload is requested. */
+	loading_responses = 4;
+	CU_ASSERT_EQUAL(run_step(model_unload, 0), STEP_CODE_DONE);
+	CU_ASSERT_EQUAL(loading_responses, 0);
+}
+
 static const struct suite_test tests[] = {
 	{ "a loaded model must respond", loaded_model_must_respond },
 	{ "only an unhurried unload waits for the routers",
@@ -220,6 +235,8 @@ static const struct suite_test tests[] = {
 	    unload_reports_size_of_its_model },
 	{ "a benchmark finds a shortened target",
 	    benchmark_finds_shortened_target },
+	{ "an unload waits for a loading model",
+	    unload_waits_for_loading_model },
 };
 
 SUITE_MAIN("effector-model", tests)

@@ -14,9 +14,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "effector/builtin.h"
+#include "effector/socket.h"
 #include "effector/store_session.h"
 #include "lib/file.h"
 #include "lib/str.h"
+#include "process/child.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 
@@ -392,6 +395,47 @@ root_in_container_cannot_select_hosts_files(void)
 	finish();
 }
 
+/* Return the exit status of a helper that has no configuration. */
+static int
+select_store(const struct store_selection *selection, size_t length)
+{
+	char *argv[] = { "drover-effector", "--store", "/nonexistent",
+		"/nonexistent", NULL };
+	int ends[2], status = 0;
+	pid_t pid;
+
+	CU_ASSERT_EQUAL_FATAL(pipe(ends), 0);
+	CU_ASSERT_EQUAL(write(ends[1], selection, length), (ssize_t)length);
+	close(ends[1]);
+	fflush(NULL);
+	pid = fork();
+	if (pid == 0) {
+		(void)dup2(ends[0], STDIN_FILENO);
+		(void)setenv(ACT_RUNTIME_ENVIRONMENT, "/nonexistent", 1);
+		store_main(4, argv);
+	}
+	close(ends[0]);
+	CU_ASSERT_FATAL(pid > 0 && waitpid(pid, &status, 0) == pid);
+	return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+}
+
+static void
+malformed_selection_refused(void)
+{
+	struct store_selection selection = { "one", "/models" };
+
+	CU_ASSERT_EQUAL(select_store(&selection, sizeof(selection)),
+	    CHILD_EXIT_ORDERLY);
+	CU_ASSERT_EQUAL(select_store(&selection, sizeof(selection) - 1),
+	    CHILD_EXIT_USAGE);
+	selection = (struct store_selection){ "one", "models" };
+	CU_ASSERT_EQUAL(select_store(&selection, sizeof(selection)),
+	    CHILD_EXIT_USAGE);
+	memset(selection.path, '/', sizeof(selection.path));
+	CU_ASSERT_EQUAL(select_store(&selection, sizeof(selection)),
+	    CHILD_EXIT_USAGE);
+}
+
 static const struct suite_test tests[] = {
 	{ "the store is read without any change",
 	    store_read_without_any_change },
@@ -409,6 +453,7 @@ static const struct suite_test tests[] = {
 	    store_read_through_servers_mounts },
 	{ "root in a container cannot select the host's files",
 	    root_in_container_cannot_select_hosts_files },
+	{ "a malformed selection is refused", malformed_selection_refused },
 };
 
 SUITE_MAIN("store session", tests)

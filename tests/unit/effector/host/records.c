@@ -422,6 +422,27 @@ each_edit_is_checked_once(void)
 	json_decref(record.object);
 }
 
+static void
+unchanged_server_is_recorded_once(void)
+{
+	struct working_record record;
+	pid_t server;
+
+	host_reset();
+	host_remove("working");
+	server = host_spawn_as(1, "ollama serve");
+	host.occupant = (struct occupant){ .holder = server, .server = server,
+		.port = 1, .user = geteuid() };
+	for (int i = 0; i < 3; i++)
+		EXPECT_TEXT(observe(0, 0), "");
+	CU_ASSERT_EQUAL_FATAL(working_record_open(&record, host_scratch, "one"),
+	    0);
+	CU_ASSERT_EQUAL(json_array_size(json_object_get(record.object, "seen")),
+	    1);
+	working_record_close(&record);
+	host_remove("working");
+}
+
 const struct suite_test records_tests[] = {
 	{ "a state describes the process", state_describes_process },
 	{ "settings are traced to their files", settings_are_traced_to_files },
@@ -431,5 +452,7 @@ const struct suite_test records_tests[] = {
 	    settings_are_restored_and_undone },
 	{ "an outdated offer is refused", outdated_offer_is_refused },
 	{ "each edit is checked once", each_edit_is_checked_once },
+	{ "an unchanged server is recorded once",
+	    unchanged_server_is_recorded_once },
 	{ NULL, NULL }
 };

@@ -177,6 +177,10 @@ only_low_limits_are_mentioned(void)
 	EXPECT_TEXT(describe_limits(DIAGNOSIS_TASKS), "");
 	EXPECT_TEXT(describe_limits(DIAGNOSIS_FILES),
 	    "; it may open 4095 files");
+	/* A limit of 4 EiB or more counts as no limit. */
+	json_object_set_new(exam.unit, "LimitAS",
+	    json_string("4611686018427387904"));
+	EXPECT_TEXT(describe_limits(DIAGNOSIS_MEMORY), "");
 	json_decref(exam.container);
 	exam.container = host_json("{'HostConfig':{'Memory':1610612736,"
 	    "'PidsLimit':1023}}");
