@@ -470,6 +470,20 @@ an_entry_is_applied_once(void)
 	changes_free(&changes);
 }
 
+static void
+update_assigns_account_to_current_node(void)
+{
+	begin();
+	CU_ASSERT_EQUAL(put_account("root@n4", ROLE_ADMIN), REPLY_OK);
+	now_ms += 1000;
+	CU_ASSERT_EQUAL(register_node("n4"), REPLY_OK);
+	set_level(rows, FEATURE_PINS - 1);
+	CU_ASSERT_EQUAL(put_account("root@n4", ROLE_ADMIN), REPLY_UNCHANGED);
+	set_level(rows, FEATURE_PINS);
+	CU_ASSERT_EQUAL(put_account("root@n4", ROLE_ADMIN), REPLY_OK);
+	CU_ASSERT_EQUAL(put_account("root@n4", ROLE_ADMIN), REPLY_UNCHANGED);
+}
+
 static const struct suite_test tests[] = {
 	{ "a drain records actor, time and reason",
 	    drain_records_actor_time_and_reason },
@@ -499,6 +513,8 @@ static const struct suite_test tests[] = {
 	{ "requests are forgotten by age and by number",
 	    requests_are_forgotten_by_age_and_by_number },
 	{ "an entry is applied once", an_entry_is_applied_once },
+	{ "an update assigns an account to the current node",
+	    update_assigns_account_to_current_node },
 };
 
 SUITE_MAIN("rules-apply", tests)

@@ -254,6 +254,13 @@ upgrade_keeps_expiry_dates(void)
 	key = state_key(rows, "shop");
 	CU_ASSERT_EQUAL(expiry_key_wall_ms(rows, key, key->expires_ms, now_ms,
 	    wall_ms + 7 * day_ms), wall_ms + day_ms);
+	/* That holds from the level that introduced the rule, and not below. */
+	set_level(rows, FEATURE_MISHAPS);
+	CU_ASSERT_EQUAL(expiry_key_wall_ms(rows, key, key->expires_ms, now_ms,
+	    wall_ms + 7 * day_ms), wall_ms + day_ms);
+	set_level(rows, FEATURE_MISHAPS - 1);
+	CU_ASSERT_EQUAL(expiry_key_wall_ms(rows, key, key->expires_ms, now_ms,
+	    wall_ms + 7 * day_ms), wall_ms + 8 * day_ms);
 }
 
 static int

@@ -265,6 +265,7 @@ unpredicted_event_counts_against_class(void)
 
 	begin();
 	CU_ASSERT_EQUAL(reach(0), REPLY_OK);
+	CU_ASSERT_EQUAL(acts, 1);
 	CU_ASSERT_EQUAL(state_count(state, ROW_TABLE_PREDICTION), 0);
 	CU_ASSERT_EQUAL(accuracy()->unforeseen, 1);
 	claim(CLASS, 800000, HORIZON_MS);
