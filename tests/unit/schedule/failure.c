@@ -273,6 +273,32 @@ a_failure_is_not_reported_forever_without_requests(void)
 	bed_free(&bed);
 }
 
+/* Complete error responses to a single client prove nothing about the load. */
+static void
+test_broken_responses(void)
+{
+	struct ticket ticket;
+
+	for (int broken = 0; broken < 2; broken++) {
+		begin(1);
+		bed.models[1] = bed.models[0];
+		strcpy(bed.models[1].name, "good");
+		bed.model_count = 2;
+		bed_take(&bed);
+		for (int i = 0; i < FAILURE_LOADS; i++) {
+			ticket = bed_ticket();
+			CU_ASSERT_EQUAL_FATAL(bed_ask(&bed, &ticket),
+			    TICKET_RUNS);
+			bed.now_ms += 100;
+			ticket.report.error = &other;
+			bed_end(&bed, &ticket,
+			    broken ? TICKET_FAILED : TICKET_ERROR, false);
+		}
+		CU_ASSERT_EQUAL(is_failing(), broken);
+		bed_free(&bed);
+	}
+}
+
 static const struct suite_test tests[] = {
 	{ "load errors cause a back-off until a trial succeeds",
 	    test_back_off },
@@ -289,6 +315,8 @@ static const struct suite_test tests[] = {
 	    test_repair_without_requests },
 	{ "a failure is not reported forever without requests",
 	    a_failure_is_not_reported_forever_without_requests },
+	{ "broken responses of a cold model are failed loads",
+	    test_broken_responses },
 };
 
 SUITE_MAIN("schedule failure", tests)

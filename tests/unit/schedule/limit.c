@@ -429,6 +429,33 @@ one_slow_stream_is_no_overload(void)
 	}
 }
 
+static void
+first_tokens_judged_at_minimum_count(void)
+{
+	begin(20, 1);
+	server.now_ms += LIMIT_FIRSTS_MS;
+	for (int i = 0; i < LIMIT_FIRSTS_MIN; i++) {
+		CU_ASSERT_EQUAL(limit_now(&server.limit), LIMIT_START);
+		first_token(5000, 100, false);
+	}
+	CU_ASSERT(limit_now(&server.limit) < LIMIT_START);
+}
+
+/* These responses end at their first token, so they never fill a window. */
+static void
+short_responses_raise_fully_used_limit(void)
+{
+	begin(20, 0.3);
+	pass(3);
+	/* The limit is now well below the load that the server has handled. */
+	limit_known(&server.limit, LIMIT_START);
+	follow();
+	CU_ASSERT_EQUAL(limit_now(&server.limit), LIMIT_START);
+	for (int i = 0; i < 2 * LIMIT_FIRSTS_MIN; i++)
+		first_token(100, 100, true);
+	CU_ASSERT(limit_now(&server.limit) > LIMIT_START);
+}
+
 static const struct suite_test tests[] = {
 	{ "one slow stream is no overload", one_slow_stream_is_no_overload },
 	{ "the limit starts at four or the slot count",
@@ -469,6 +496,10 @@ static const struct suite_test tests[] = {
 	{ "a known limit is kept, and halved after a restart",
 	    known_limit_kept_and_halved_after_restart },
 	{ "a reported slot count is trusted", reported_slot_count_trusted },
+	{ "first tokens are judged at the minimum count",
+	    first_tokens_judged_at_minimum_count },
+	{ "short responses raise a fully used limit",
+	    short_responses_raise_fully_used_limit },
 };
 
 SUITE_MAIN("schedule limit", tests)

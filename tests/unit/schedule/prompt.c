@@ -292,6 +292,22 @@ backend_recovers_from_slow_spell(void)
 	check_slow_spell(&bed);
 }
 
+static void
+longest_known_prefix_is_found(void)
+{
+	struct prompt prompt = { 0 };
+	struct bed bed;
+
+	make(&bed);
+	(void)ask(&bed, &prompt, 1, 10000, NULL);
+	CU_ASSERT_EQUAL(prompt.ticket.cache.seen_marks, prompt.marks.count);
+	finish(&bed, &prompt, 0);
+	(void)ask(&bed, &prompt, 20, 10000, NULL);
+	CU_ASSERT_EQUAL(prompt.ticket.cache.seen_marks, SHARED_MARKS);
+	finish(&bed, &prompt, 0);
+	bed_free(&bed);
+}
+
 static const struct suite_test tests[] = {
 	{ "only a sequential backend is paced",
 	    only_sequential_backend_is_paced },
@@ -309,6 +325,7 @@ static const struct suite_test tests[] = {
 	    cached_turns_keep_the_uncached_cost },
 	{ "a backend recovers from a slow spell",
 	    backend_recovers_from_slow_spell },
+	{ "the longest known prefix is found", longest_known_prefix_is_found },
 };
 
 SUITE_MAIN("schedule prompt", tests)

@@ -147,6 +147,8 @@ refusal_names_what_is_missing(void)
 	ticket.model = "huge";
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);
 	CU_ASSERT_EQUAL(ticket.result.refusal, TICKET_NO_MODEL);
+	/* A retry would not help, so none is suggested. */
+	CU_ASSERT_EQUAL(ticket.result.retry_after_ms, 0);
 	ticket = bed_ticket();
 	ticket.kinds = SCHEDULE_LLAMA_SERVER;
 	CU_ASSERT_EQUAL(bed_ask(&bed, &ticket), TICKET_REFUSED);
