@@ -487,6 +487,19 @@ coverage_survives_briefly_slow_clock(void)
 	end_scene();
 }
 
+static void
+time_outside_cluster_has_unknown_coverage(void)
+{
+	begin_scene(2, DROVER_MEMBER_KIND_VOTER);
+	record(100, 2, 1);
+	scene.moments.now.tables[DROVER_TABLE_NODE].used = 1;
+	record(200, 1, 1);
+	CU_ASSERT(isnan(read_coverage(150, 200, 1)));
+	CU_ASSERT(fabs(read_coverage(50, 150, 1) -
+	    (1 + COVERAGE_UNKNOWN) / 2) < 0.02);
+	end_scene();
+}
+
 static const struct suite_test tests[] = {
 	{ "a member keeps the last minute of a dead node",
 	    member_keeps_last_minute_of_dead_node },
@@ -509,6 +522,8 @@ static const struct suite_test tests[] = {
 	    coverage_recovers_from_fast_clock },
 	{ "coverage survives a briefly slow clock",
 	    coverage_survives_briefly_slow_clock },
+	{ "time outside a cluster has unknown coverage",
+	    time_outside_cluster_has_unknown_coverage },
 };
 
 SUITE_MAIN("cluster", tests)

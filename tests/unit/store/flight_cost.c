@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/util.h"
 #include "store/counts_file.h"
 #include "store/flight_files.h"
 #include "store/flight_reader.h"
@@ -152,6 +153,50 @@ counts_path_is_never_truncated(void)
 	    -ENAMETOOLONG);
 }
 
+/* Encode a number below 8, as its width class and its value. */
+static void
+put_small_number(struct bits_writer *bits, uint32_t value)
+{
+	bits_put(bits, 1, 3);
+	bits_put(bits, value, 3);
+}
+
+/* Decode a record that clears three rows of a node table with "used" rows. */
+static int
+decode_three_rows(uint32_t used)
+{
+	const unsigned int table_bits = 5;
+	struct bits_writer bits = { 0 };
+	struct moments moments;
+	int error;
+
+	bits_put(&bits, DROVER_TABLE_NODE + 1, table_bits);
+	put_small_number(&bits, used);
+	for (int i = 0; i < 3; i++) {
+		/* Advance by one slot, and change its generation to 0. */
+		put_small_number(&bits, 1);
+		bits_put(&bits, 1, 1);
+		put_small_number(&bits, 0);
+	}
+	/* End the lists of rows and of tables.  There are no events. */
+	put_small_number(&bits, 0);
+	bits_put(&bits, 0, table_bits);
+	put_small_number(&bits, 0);
+	bits_end(&bits);
+	moments_begin(&moments, 1, 5, NS_PER_S);
+	error = flight_decode(&moments.now, bits.bytes, bits.used);
+	moments_end(&moments);
+	free(bits.bytes);
+	return error;
+}
+
+static void
+row_beyond_table_rejected(void)
+{
+	CU_ASSERT_EQUAL(decode_three_rows(3), 0);
+	CU_ASSERT_EQUAL(decode_three_rows(2), -EBADMSG);
+}
+
 static const struct suite_test tests[] = {
 	{ "zeroed files are not loaded", zeroed_files_are_not_loaded },
 	{ "a tail loads only its records", tail_loads_only_its_records },
@@ -160,6 +205,7 @@ static const struct suite_test tests[] = {
 	{ "the check never truncates a path", check_never_truncates_path },
 	{ "a path of counts is never truncated",
 	    counts_path_is_never_truncated },
+	{ "a row beyond its table is rejected", row_beyond_table_rejected },
 };
 
 SUITE_MAIN("flight log cost", tests)

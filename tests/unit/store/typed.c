@@ -288,6 +288,35 @@ long_list_raises_format_12(void)
 	check_and_close(STATE_VERSION_LONG_NAMES);
 }
 
+/* An entry without typed values may be applied after the level has risen. */
+static void
+old_entry_of_leader_is_a_withdrawal(void)
+{
+	const struct entry entry = { .kind = ENTRY_PLAN_ROLLBACK,
+		.caller.via = VIA_SYSTEM };
+	struct row_plan plan = { 0 };
+
+	open_format_11();
+	raise_level();
+	CU_ASSERT_TRUE(typed_is_enabled(rows));
+	typed_set_end_reason(&plan, rows, &entry, "withdrawn: it is busy");
+	CU_ASSERT_EQUAL(plan.end_code, PLAN_END_WITHDRAWN);
+	CU_ASSERT_STRING_EQUAL(typed_get_end_detail(&plan), "it is busy");
+	state_close(state);
+	state_drop(rows);
+}
+
+static void
+failed_migration_is_rolled_back(void)
+{
+	open_format_11();
+	CU_ASSERT_EQUAL(sql_run(state->db, "DROP TABLE plan"), 0);
+	CU_ASSERT_NOT_EQUAL(state_migrate(state->db), 0);
+	CU_ASSERT_TRUE(sqlite3_get_autocommit(state->db));
+	state_close(state);
+	state_drop(rows);
+}
+
 static const struct suite_test tests[] = {
 	{ "format 11 opens with its values", format_11_opens_with_values },
 	{ "a replay matches release 0.6.0", replay_matches_the_release },
@@ -298,6 +327,10 @@ static const struct suite_test tests[] = {
 	{ "typed fields are checksummed", typed_fields_are_checksummed },
 	{ "format 12 opens with its values", format_12_opens_with_values },
 	{ "a long list raises format 12", long_list_raises_format_12 },
+	{ "the leader's old entry is a withdrawal",
+	    old_entry_of_leader_is_a_withdrawal },
+	{ "a failed migration is rolled back",
+	    failed_migration_is_rolled_back },
 };
 
 SUITE_MAIN("store-typed", tests)

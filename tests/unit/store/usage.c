@@ -669,6 +669,18 @@ unknown_cursor_starts_from_the_beginning(void)
 	stop(&a);
 }
 
+static void
+failed_export_reports_error(void)
+{
+	struct usage_db reader = { .directory = "/nonexistent" };
+	size_t size = 512;
+	void *image = calloc(1, size);
+
+	CU_ASSERT_FALSE(usage_db_export(&reader, &image, &size));
+	CU_ASSERT_STRING_EQUAL(reader.error, sqlite3_errstr(SQLITE_CANTOPEN));
+	free(image);
+}
+
 static const struct suite_test tests[] = {
 	{ "a graph of errors can omit those of clients",
 	    graph_of_errors_can_omit_those_of_clients },
@@ -695,6 +707,7 @@ static const struct suite_test tests[] = {
 	    backup_restores_daily_counters_once },
 	{ "an unknown cursor starts from the beginning",
 	    unknown_cursor_starts_from_the_beginning },
+	{ "a failed export reports its error", failed_export_reports_error },
 };
 
 SUITE_MAIN("store-usage", tests)
