@@ -85,8 +85,9 @@ static void
 print_consequences(FILE *stream, const struct restoring *restoring)
 {
 	if (restoring->new_name[0] != '\0')
-		fprintf(stream, "The backup has no node named %s, so droverd "
-		    "will add it as a new node.\n"
+		fprintf(stream, "The backup has no node named %s, which is the "
+		    "name in the default configuration,\n"
+		    "so droverd will add it as a new node.\n"
 		    "To replace a former node instead, set node.name before "
 		    "you start droverd.\n", restoring->new_name);
 	revived_print(stream, restoring->revived);
