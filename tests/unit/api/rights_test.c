@@ -220,6 +220,15 @@ hold_request(void *context, enum api_scope scope, const void *bytes,
 }
 
 static void
+release_request(void)
+{
+	CU_ASSERT(held_done != NULL);
+	if (held_done != NULL)
+		held_done(held_context, REPLY_UNCONFIRMED, NULL, 0);
+	held_done = NULL;
+}
+
+static void
 hung_member_does_not_block_local_requests(void)
 {
 	struct api_limits limits = api_limits_usual;
@@ -232,15 +241,12 @@ hung_member_does_not_block_local_requests(void)
 	n3.plain = true;
 	n3.api->provider.pass = hold_request;
 	check_log_reply(&n3, "\"NO_NODE\"");
-	CU_ASSERT_FATAL(held_done != NULL);
-	held_done(held_context, REPLY_UNCONFIRMED, NULL, 0);
-	held_done = NULL;
+	release_request();
 
 	client_open(&client, &n3);
 	client_say(&client, "GET /api/v1/version HTTP/1.1\r\nHost: x\r\n\r\n");
 	AWAIT(&n3.loop, client_heard(&client, "\"role\":\"viewer\"") == 1);
-	CU_ASSERT_FATAL(held_done != NULL);
-	held_done(held_context, REPLY_UNCONFIRMED, NULL, 0);
+	release_request();
 	CU_ASSERT_EQUAL(client_heard(&client, "HTTP/1.1"), 1);
 	client_close(&client);
 	fixture_close(&n3);
