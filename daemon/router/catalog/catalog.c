@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/backend_kind.h"
 #include "lib/map.h"
 #include "lib/util.h"
 #include "lib/vec.h"
@@ -158,12 +159,15 @@ is_candidate(const struct catalog *catalog, const struct catalog_model *model,
 	    model->transfer[0] == '\0';
 }
 
-/* Only Ollama always reports a size, so only there does its absence count. */
+/* Only a server that manages its models reports the size of every file. */
 static bool
 is_deleted(const struct catalog *catalog, const struct catalog_model *model)
 {
-	return model->memory_only && catalog->backends[model->backend].server ==
-	    DROVER_BACKEND_KIND_OLLAMA;
+	const struct catalog_backend *backend =
+	    &catalog->backends[model->backend];
+
+	return model->memory_only &&
+	    backend_traits(backend->server)->manages_models;
 }
 
 /* Check whether a backend would include the model in its list. */
