@@ -32,6 +32,14 @@ loads &
 under=$!
 started="$started $under"
 
+# Once a canary has failed too, the router rightly sends no further requests.
+is_exercised() {
+	has_had "$1" 3 || { has_had "$1" 1 &&
+	    grep -q "fault.opened .* on [^ ]*/$1[ :]" "$work/droverd.log"; }
+}
+
+# Otherwise, the first canary could exclude b001 before its first request.
+await_load b001
 # A backend that was slow or silent for 2 s, on purpose or because the machine
 # is busy, may get no requests for 30 s.
 i=0
@@ -43,7 +51,7 @@ for manner in $manners; do
 	crash)	;;
 	# The router soon avoids a backend that hangs or is slow.
 	hang | slow) await 50 "a request at $name" has_had "$name" 1 ;;
-	*)	await 50 "requests at $name" has_had "$name" 3 ;;
+	*)	await 50 "requests at $name" is_exercised "$name" ;;
 	esac
 done
 # Count the streams that the crash interrupted; a stall makes them pile up.
