@@ -21,8 +21,7 @@ set(DROVER_SANITIZE "" CACHE STRING "sanitizers, e.g. address,undefined")
 include(GNUInstallDirs)
 set(DROVER_LIBEXEC_DIR ${CMAKE_INSTALL_LIBEXECDIR}/drover)
 
-add_compile_definitions(_GNU_SOURCE DROVER_OWN_SOURCE
-	DROVER_VERSION="${PROJECT_VERSION}")
+add_compile_definitions(_GNU_SOURCE DROVER_OWN_SOURCE)
 add_compile_options(-Wall -Wextra -Wshadow -Wstrict-prototypes
 	-Wmissing-prototypes -Wpointer-arith -Wformat=2 -Wundef
 	-fno-strict-aliasing -fstack-protector-strong)
@@ -103,8 +102,9 @@ elseif(NOT CMAKE_INSTALL_PREFIX STREQUAL "/usr")
 		"$ORIGIN/../../${CMAKE_INSTALL_LIBDIR}")
 endif()
 
+configure_file(lib/version.h.in generated/lib/version.h @ONLY)
 include_directories(${CMAKE_SOURCE_DIR}/include ${CMAKE_SOURCE_DIR}
-	${CMAKE_SOURCE_DIR}/daemon)
+	${CMAKE_SOURCE_DIR}/daemon ${CMAKE_BINARY_DIR}/generated)
 # Put all executables in bin, so that they run from the build tree as they do
 # when installed.
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)

@@ -8,6 +8,7 @@
 #include "answer.h"
 #include "help.h"
 #include "lib/json_get.h"
+#include "lib/version.h"
 #include "list.h"
 #include "perform.h"
 #include "request.h"

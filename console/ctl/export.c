@@ -12,6 +12,7 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "lib/version.h"
 #include "shm/place.h"
 #include "store/flight_reader.h"
 #include "text.h"

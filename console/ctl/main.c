@@ -6,6 +6,7 @@
 
 #include "act.h"
 #include "complete.h"
+#include "lib/version.h"
 
 int
 main(int argc, char **argv)

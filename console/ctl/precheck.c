@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "act.h"
+#include "lib/version.h"
 #include "process/directory.h"
 #include "store/releases.h"
 #include "store/state.h"

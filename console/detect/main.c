@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "exhaustion.h"
+#include "lib/version.h"
 #include "readings.h"
 
 static int

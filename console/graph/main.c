@@ -15,6 +15,7 @@
 #include "lib/clock.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "lib/version.h"
 #include "period.h"
 
 #define VALUES		600	/* values per curve, unless --step is given */

@@ -4,6 +4,7 @@
 #include <jansson.h>
 
 #include "drovergraph.h"
+#include "lib/version.h"
 #include "store/counts.h"
 #include "utc.h"
 

@@ -6,6 +6,7 @@
 #include <jansson.h>
 
 #include "droverstat.h"
+#include "lib/version.h"
 #include "segment_json.h"
 #include "text.h"
 #include "segment_value.h"

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "droverstat.h"
+#include "lib/version.h"
 
 static int
 print_selection(const struct stat_source *source,

@@ -9,6 +9,7 @@
 #include "api/server.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "lib/version.h"
 #include "text/utc.h"
 
 bool

@@ -7,6 +7,7 @@
 #include "api/rights.h"
 #include "api/resources.h"
 #include "api/server.h"
+#include "lib/version.h"
 
 #define API_VERSION	1
 

@@ -12,6 +12,7 @@
 #include "core/tick.h"
 #include "join/settle.h"
 #include "lib/clock.h"
+#include "lib/version.h"
 #include "process/grant.h"
 #include "process/log.h"
 #include "process/memory.h"

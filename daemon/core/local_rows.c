@@ -14,6 +14,7 @@
 #include "core/sample/reclaimable.h"
 #include "effector/spread_status.h"
 #include "lib/str.h"
+#include "lib/version.h"
 
 static enum drover_severity
 max_severity(enum drover_severity one, enum drover_severity other)

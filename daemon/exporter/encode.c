@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/version.h"
 #include "text/utc.h"
 
 #define KIND_SERVER	"2"

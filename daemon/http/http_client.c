@@ -8,6 +8,7 @@
 #include "http/http_proxy.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "lib/version.h"
 
 #define ADDRESSES_MAX	8
 #define JSON_TYPE	"Content-Type: application/json\r\n"

@@ -6,6 +6,7 @@
 #include "http/http_curl.h"
 #include "lib/protected.h"
 #include "lib/str.h"
+#include "lib/version.h"
 
 #define CALLS								\
 	CALL(easy_init) CALL(easy_reset) CALL(easy_setopt)		\

@@ -18,6 +18,7 @@
 #include "join/join.h"
 #include "lib/clock.h"
 #include "lib/str.h"
+#include "lib/version.h"
 #include "tls/token.h"
 
 #define ANSWER_BYTES_MAX	((size_t)1 << 20)

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "config/node_name.h"
+#include "lib/version.h"
 #include "parent/program.h"
 #include "parent/replace.h"
 #include "parent/run.h"

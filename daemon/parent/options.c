@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/version.h"
 #include "usage.h"
 
 static const struct option described[] = {

@@ -21,6 +21,7 @@
 #include "core/sample/rows.h"
 #include "join/join.h"
 #include "join/settle.h"
+#include "lib/version.h"
 #include "tls/context.h"
 #include "tls/token.h"
 

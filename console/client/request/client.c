@@ -6,6 +6,7 @@
 
 #include "client.h"
 #include "lib/str.h"
+#include "lib/version.h"
 #include "request.h"
 #include "who_may.h"
 

@@ -17,6 +17,7 @@
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "lib/version.h"
 #include "usage.h"
 #include "view/view.h"
 #include "when.h"

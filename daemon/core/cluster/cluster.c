@@ -9,6 +9,7 @@
 #include <sys/random.h>
 
 #include "cluster/discovery.h"
+#include "lib/version.h"
 #include "raft/transport.h"
 #include "core/state/shared_marks.h"
 #include "core/heal/step_route.h"

@@ -15,6 +15,7 @@
 #include "api/limits.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "lib/version.h"
 #include "router/engine/response.h"
 #include "router/engine/router.h"
 #include "router/engine/worker.h"

@@ -9,6 +9,7 @@
 #include "lib/secret.h"
 #include "lib/str.h"
 #include "lib/util.h"
+#include "lib/version.h"
 #include "lib/words.h"
 #include "process/log.h"
 #include "replica/alias_list.h"

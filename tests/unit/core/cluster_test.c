@@ -15,6 +15,7 @@
 #include "core/core.h"
 #include "core/provider.h"
 #include "lib/file.h"
+#include "lib/version.h"
 #include "process/grant.h"
 #include "tests/unit/core/node.h"
 #include "tests/unit/rules/level.h"

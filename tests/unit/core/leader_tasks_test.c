@@ -9,6 +9,7 @@
 
 #include <sqlite3.h>
 
+#include "lib/version.h"
 #include "tests/unit/core/damage.h"
 #include "tests/unit/loop_clock.h"
 #include "tests/unit/suite.h"

@@ -13,6 +13,7 @@
 
 #include "core/core.h"
 #include "lib/file.h"
+#include "lib/version.h"
 #include "rules/raft_role.h"
 #include "tests/unit/core/node.h"
 #include "tests/unit/suite.h"

@@ -1,4 +1,5 @@
 /* A test node with real shared state; see node.h. */
+#include "lib/version.h"
 #include "tests/unit/core/node.h"
 
 #include <sys/stat.h>

@@ -10,6 +10,7 @@
 
 #include "core/core.h"
 #include "core/provider.h"
+#include "lib/version.h"
 #include "tests/unit/core/damage.h"
 #include "tests/unit/core/rows.h"
 #include "tests/unit/suite.h"
