@@ -327,11 +327,34 @@ when_is_zoneless(const char *text)
 }
 
 int
-when_parse_end(const char *text, int64_t now_ns, int64_t start_ns,
+when_parse_in(when_zone *zone, const char *text, int64_t now_ns,
+    int64_t *time_ns)
+{
+	int64_t offset_s, local_ns;
+
+	if (zone == NULL || when_is_zoneless(text))
+		return when_parse(text, now_ns, time_ns);
+	offset_s = zone(now_ns / NS_PER_S);
+	if (when_parse(text, now_ns + offset_s * NS_PER_S, &local_ns) != 0)
+		return -EINVAL;
+	/* Daylight saving time may have changed between then and now. */
+	*time_ns = local_ns - zone(local_ns / NS_PER_S - offset_s) * NS_PER_S;
+	return 0;
+}
+
+static int
+parse_end(when_zone *zone, const char *text, int64_t now_ns, int64_t start_ns,
     int64_t *end_ns)
 {
-	return when_parse(text, when_is_time_of_day(text) ?
-	    start_ns + UTC_DAY_NS - 1 : now_ns, end_ns);
+	int64_t latest_ns = start_ns + UTC_DAY_NS - 1;
+
+	if (!when_is_time_of_day(text))
+		return when_parse_in(zone, text, now_ns, end_ns);
+	/* A local day is shorter or longer if the clocks change during it. */
+	if (zone != NULL && !when_is_zoneless(text))
+		latest_ns += (zone(start_ns / NS_PER_S) -
+		    zone(latest_ns / NS_PER_S)) * NS_PER_S;
+	return when_parse_in(zone, text, latest_ns, end_ns);
 }
 
 /*
@@ -364,8 +387,8 @@ has_negative_offset(const char *first, const char *rest)
 }
 
 int
-when_parse_period(const char *text, int64_t now_ns, int64_t *start_ns,
-    int64_t *end_ns)
+when_parse_period(when_zone *zone, const char *text, int64_t now_ns,
+    int64_t *start_ns, int64_t *end_ns)
 {
 	const char *end = text;
 	char start[TEXT_BYTES];
@@ -376,15 +399,15 @@ when_parse_period(const char *text, int64_t now_ns, int64_t *start_ns,
 	while ((end = strpbrk(end, " -")) != NULL) {
 		end++;
 		str_copy(start, (size_t)(end - text), text);
-		if (when_parse(start, now_ns, start_ns) == 0 &&
-		    when_parse_end(end, now_ns, *start_ns, end_ns) == 0 &&
+		if (when_parse_in(zone, start, now_ns, start_ns) == 0 &&
+		    parse_end(zone, end, now_ns, *start_ns, end_ns) == 0 &&
 		    !is_one_time(start, end) &&
 		    !has_negative_offset(start, end - 1))
 			break;
 	}
 	if (end == NULL) {
 		*end_ns = now_ns;
-		if (when_parse(text, now_ns, start_ns) != 0)
+		if (when_parse_in(zone, text, now_ns, start_ns) != 0)
 			return -EINVAL;
 	}
 	/* An end far in the future means that the times are reversed. */

@@ -41,18 +41,23 @@ bool	when_is_time_of_day(const char *text);
  * from now, a Unix time, or a time of day followed by a zone.
  */
 bool	when_is_zoneless(const char *text);
+
+/* A time zone returns how many seconds it is ahead of UTC at a Unix time. */
+typedef int64_t	when_zone(int64_t second);
+
 /*
- * Parse the end of a period like when_parse(), except that a time of day means
- * its first occurrence from start_ns on.
+ * Parse a time like when_parse(), in a zone unless the text names its own.  A
+ * NULL zone means UTC.
  */
-int	when_parse_end(const char *text, int64_t now_ns, int64_t start_ns,
-	    int64_t *end_ns);
+int	when_parse_in(when_zone *zone, const char *text, int64_t now_ns,
+	    int64_t *time_ns);
 /*
- * Parse "START END", "START-END", or "START" for a period that ends now.
- * Returns 0, or -EINVAL if a time is invalid or the two are in the wrong order.
+ * Parse "START END", "START-END", or "START" for a period that ends now, with
+ * when_parse_in().  A time of day in END means its first occurrence from START
+ * on.  Returns 0, or -EINVAL if a time is invalid or the order is wrong.
  */
-int	when_parse_period(const char *text, int64_t now_ns, int64_t *start_ns,
-	    int64_t *end_ns);
+int	when_parse_period(when_zone *zone, const char *text, int64_t now_ns,
+	    int64_t *start_ns, int64_t *end_ns);
 /*
  * Parse a time into days since 1970.  A month without a day means its first
  * day, or its last day if "last" is true.  Returns 0 or -EINVAL.

@@ -58,7 +58,7 @@ select_period(struct export *export, const struct verb_call *call)
 		export->fault = 0;
 		snprintf(text, sizeof(text), "%s%s%s", word, call->count > 1 ?
 		    " " : "", call->count > 1 ? call->arguments[1] : "");
-		if (when_parse_period(text, at, &export->from_ns,
+		if (when_parse_period(NULL, text, at, &export->from_ns,
 		    &export->to_ns) == 0)
 			return true;
 		fputs("droverctl: invalid period: expected a fault such as "

@@ -320,53 +320,23 @@ past_change(const struct ui_data *live, const struct ui_data *past,
 int
 past_parse(const char *text, int64_t now_ns, int64_t *wall_ns)
 {
-	bool universal = when_is_zoneless(text);
-	int64_t offset_ns = universal ? 0 : format_offset_s(now_ns /
-	    NS_PER_S) * NS_PER_S;
-	int error = when_parse(text, now_ns + offset_ns, wall_ns);
-
-	if (error != 0)
-		return error;
-	*wall_ns -= offset_ns;
-	/* Correct for a daylight saving change between then and now. */
-	if (!universal)
-		*wall_ns += offset_ns - format_offset_s(*wall_ns / NS_PER_S) *
-		    NS_PER_S;
-	return 0;
-}
-
-/* A hyphen is a UTC offset only after a date; "01:30-03:00" has none. */
-static bool
-period_has_zone(const char *text)
-{
-	return strpbrk(text, "Z@+") != NULL || strstr(text, "UTC") != NULL ||
-	    strspn(text, "0123456789") > strlen("YYYY") ||
-	    (when_is_zoneless(text) && text[strcspn(text, "-/:")] != ':');
+	return when_parse_in(format_offset_s, text, now_ns, wall_ns);
 }
 
 void
 past_convert_period(char *text, size_t size, int64_t now_ns)
 {
-	int64_t offset_ns = format_offset_s(now_ns / NS_PER_S) * NS_PER_S;
-	int64_t local_ns = now_ns / NS_PER_S * NS_PER_S + offset_ns + 1;
-	int64_t ends[2], shift_s;
-	bool shifted = false;
+	int64_t local_ns[2], utc_ns[2];
 
-	if (period_has_zone(text) ||
-	    when_parse_period(text, local_ns, &ends[0], &ends[1]) != 0)
+	if (when_parse_period(format_offset_s, text, now_ns, &local_ns[0],
+	    &local_ns[1]) != 0)
 		return;
-	for (size_t i = 0; i < ARRAY_SIZE(ends); i++) {
-		/* Only a relative time keeps the nanosecond added above. */
-		bool relative = ends[i] % NS_PER_S != 0;
-
-		shift_s = format_offset_s((relative ? now_ns :
-		    ends[i] - offset_ns) / NS_PER_S);
-		shifted |= !relative && shift_s != 0;
-		ends[i] = ends[i] / NS_PER_S - shift_s;
-	}
-	if (shifted)
-		snprintf(text, size, "@%lld @%lld", (long long)ends[0],
-		    (long long)ends[1]);
+	if (when_parse_period(NULL, text, now_ns, &utc_ns[0],
+	    &utc_ns[1]) != 0 || local_ns[0] != utc_ns[0] ||
+	    local_ns[1] != utc_ns[1])
+		snprintf(text, size, "@%lld @%lld",
+		    (long long)(local_ns[0] / NS_PER_S),
+		    (long long)(local_ns[1] / NS_PER_S));
 }
 
 void

@@ -96,12 +96,12 @@ periods_are_parsed(void)
 	int64_t start_ns = 0, end_ns = 0;
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		CU_ASSERT_EQUAL(when_parse_period(cases[i].text,
+		CU_ASSERT_EQUAL(when_parse_period(NULL, cases[i].text,
 		    NOW_S * NS_PER_S, &start_ns, &end_ns), 0);
 		CU_ASSERT_EQUAL(NOW_S - start_ns / NS_PER_S, cases[i].start);
 		CU_ASSERT_EQUAL(NOW_S - end_ns / NS_PER_S, cases[i].end);
 	}
-	CU_ASSERT_EQUAL(when_parse_period("30m 2h", NOW_S * NS_PER_S,
+	CU_ASSERT_EQUAL(when_parse_period(NULL, "30m 2h", NOW_S * NS_PER_S,
 	    &start_ns, &end_ns), -EINVAL);
 }
 
