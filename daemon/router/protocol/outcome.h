@@ -15,7 +15,7 @@
 #include "router/protocol/json_index.h"
 #include "schedule/schedule.h"
 
-/* Longer error bodies are truncated, also for the client. */
+/* Longer error bodies are truncated. */
 #define OUTCOME_BYTES_MAX	((size_t)64 << 10)
 
 /*

@@ -137,6 +137,14 @@ void	forward_mask_key(struct forward *forward);
 /* Remove the client's data from a backend's message; see redact_message(). */
 void	forward_redact(const struct forward *forward, char *message,
 	    size_t size);
+/* forward_error.c: append to the error body, up to OUTCOME_BYTES_MAX. */
+void	forward_save_error(struct forward *forward, const char *bytes,
+	    size_t length);
+/*
+ * Replace a JSON error that was truncated at that limit, which no client could
+ * parse, with a valid one that quotes its start.
+ */
+void	forward_wrap_long_error(struct forward *forward);
 /* forward_response.c: the response callbacks, whose context is the forward. */
 extern const struct upstream_events forward_events;
 /* Reset the response state before trying another backend. */

@@ -247,20 +247,6 @@ begin_response(struct forward *forward, const char *part, size_t length)
 	return result;
 }
 
-static void
-save_error(struct forward *forward, const char *bytes, size_t length)
-{
-	char *grown;
-
-	length = MIN(length, OUTCOME_BYTES_MAX - forward->error_bytes);
-	grown = realloc(forward->error, forward->error_bytes + length + 1);
-	if (grown == NULL)
-		return;
-	memcpy(grown + forward->error_bytes, bytes, length);
-	forward->error = grown;
-	forward->error_bytes += length;
-}
-
 /*
  * Return how much to read from the backend after relaying a part of this
  * length.  All of a read has to be queued if the client blocks, so it must fit
@@ -383,7 +369,7 @@ on_part(void *context, const char *bytes, size_t length)
 	    !check_start(forward, bytes, length))
 		return;
 	if (forward->is_error && !forward->direct) {
-		save_error(forward, bytes, length);
+		forward_save_error(forward, bytes, length);
 		return;
 	}
 	if (forward->probing) {
@@ -525,6 +511,7 @@ forward_reply_error(struct forward *forward)
 	size_t reported;
 
 	record_error(forward);
+	forward_wrap_long_error(forward);
 	if (forward->status == 200) {
 		request->response.state = DROVER_REQUEST_STATE_FAILED;
 		if (!forward->streams)

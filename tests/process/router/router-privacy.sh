@@ -13,6 +13,8 @@ replies=$(jq -nc '
     as $error | "data: \($error | tojson)\n\n" as $event |
     {choices: [{index: 0, delta: {content: "MARKoutput"}}]} as $token |
     [(400, 422, 429, 500) | {match: "case-\(.)", status: ., body: $error}] + [
+    {match: "case-long", status: 400,
+        body: ($error | .error.message += " é" * 25000)},
     {match: "case-text", status: 502, body: "cannot parse MARKprompt"},
     {match: "case-first", chunks: [[$event, 1]]},
     {match: "case-late",
@@ -54,6 +56,13 @@ for model in small paid; do
 			    fail "$path $case: the client got the backend's key"
 		done
 	done
+done
+for path in /v1/chat/completions /api/chat; do
+	await 60 "small to respond" send $path small none
+	send $path small long >"$work/response" 2>&1 || true
+	! grep -q MARKbackend "$work/response" &&
+	    grep -o '{.*}' "$work/response" | jq -e .error | grep -q MARKprompt ||
+	    fail "$path: invalid long error: $(head -c 300 "$work/response")"
 done
 ! post /api/chat '{"model": "small", MARKprompt}' || fail "invalid JSON passed"
 ! secret=drover-key-MARKwrongkey chat small hello || fail "a wrong key passed"
