@@ -143,6 +143,17 @@ advise_plan(long long id, char detail[PART_BYTES], char advice[PART_BYTES])
 	    "reject %lld if it has not started", id, id);
 }
 
+/* The detail is the name of the plan's state, or else the reason. */
+static void
+explain_rollback(const char *detail, char text[PART_BYTES],
+    char advice[PART_BYTES])
+{
+	str_copy(text, PART_BYTES, "cannot roll back the plan");
+	if (strcmp(detail, "proposed") == 0)
+		str_copy(advice, PART_BYTES,
+		    "it has not started, so cancel it with droverctl reject");
+}
+
 const char *
 refusal_line(const struct ctl_options *options, const json_t *reply,
     const json_t *result, char line[REFUSAL_BYTES])
@@ -165,11 +176,9 @@ refusal_line(const struct ctl_options *options, const json_t *reply,
 	    advice);
 	if (number == NUMBER_PLANNED)
 		advise_plan(json_get_integer(result, "have"), detail, advice);
-	/* The detail of this reply is the name of the plan's state. */
-	if (number == NUMBER_PLAN_STATE && strcmp(detail, "proposed") == 0 &&
+	if (number == NUMBER_PLAN_STATE &&
 	    options->call.verb->id == VERB_ROLLBACK)
-		str_copy(advice, sizeof(advice),
-		    "it has not started, so cancel it with droverctl reject");
+		explain_rollback(detail, text, advice);
 	if (replacement != 0)
 		snprintf(advice, sizeof(advice), "plan %lld replaces it; "
 		    "review it with droverctl plan %lld", replacement,
