@@ -153,10 +153,7 @@ static void
 show_audit(struct ui *ui, json_t *response)
 {
 	const json_t *before = json_object_get(response, "next_before");
-	const char *target = ui->flow.action.target;
-	bool filtered = strstr(target, "actor=") != NULL ||
-	    strstr(target, "object=") != NULL ||
-	    strstr(target, "after=") != NULL;
+	bool filtered = ui->flow.action.filtered;
 	const json_t *action;
 	size_t i;
 
@@ -166,8 +163,7 @@ show_audit(struct ui *ui, json_t *response)
 		flow_add(ui, ROLE_DIM, "", "older records: %s --before %lld%s",
 		    filtered ? "repeat the command with" : ":audit",
 		    (long long)json_integer_value(before),
-		    !filtered && strstr(target, "people=") != NULL ?
-		    " --people" : "");
+		    !filtered && ui->flow.action.people ? " --people" : "");
 }
 
 int
@@ -190,6 +186,10 @@ flow_begin_verb(struct ui *ui, struct verb_call *call)
 	if (verb_request(&request, call, diagnostic) != 0)
 		return ui_refuse(ui, diagnostic);
 	action.verb = call->verb->id;
+	action.people = call->options[VERB_OPTION_PEOPLE] != NULL;
+	action.filtered = call->options[VERB_OPTION_ACTOR] != NULL ||
+	    call->options[VERB_OPTION_OBJECT] != NULL ||
+	    call->options[VERB_OPTION_AFTER] != NULL;
 	format_title(call, action.title);
 	format_success(call, action.title, action.done);
 	str_copy(action.method, sizeof(action.method), request.method);
