@@ -36,9 +36,7 @@ must_stay_awake(const struct core_services *core, const char *backend)
 	char target[TARGET_BYTES];
 	bool stays = false;
 
-	target_of_backend(target, core->name, backend);
-	/* The published rows lack the last byte of the longest targets. */
-	target[sizeof(hold->scope) - 1] = '\0';
+	target_in_segment(target, core->name, backend);
 	TABLE_IMAGE_EACH(hold, CORE_TABLE(core, HOLD))
 		stays |= hold->kind != DROVER_HOLD_KIND_SILENCE &&
 		    target_is_held(hold->scope, core->name, target);

@@ -48,6 +48,14 @@ target_of_backend(char target[TARGET_BYTES], const char *node,
 	snprintf(target, TARGET_BYTES, "%s/%s", node_part, backend_part);
 }
 
+void
+target_in_segment(char target[TARGET_BYTES], const char *node,
+    const char *backend)
+{
+	target_of_backend(target, node, backend);
+	target[TARGET_BYTES - 2] = '\0';
+}
+
 bool
 target_is_held(const char *scope, const char *node, const char *target)
 {

@@ -12,6 +12,9 @@
 
 void	target_of_backend(char target[TARGET_BYTES], const char *node,
 	    const char *backend);
+/* Likewise, but truncated as in the segment's rows, which hold a byte less. */
+void	target_in_segment(char target[TARGET_BYTES], const char *node,
+	    const char *backend);
 /* Return whether a hold with this scope covers the target on the node. */
 bool	target_is_held(const char *scope, const char *node, const char *target);
 /* Return whether the target is the node itself or an object on it. */

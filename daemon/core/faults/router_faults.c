@@ -97,9 +97,7 @@ replica_has_fault(const struct router_faults_view *view, const char *node,
 	const struct drover_fault_row *fault;
 	char target[TARGET_BYTES];
 
-	target_of_backend(target, node, backend);
-	/* The published rows lack the last byte of the longest targets. */
-	target[sizeof(fault->target) - 1] = '\0';
+	target_in_segment(target, node, backend);
 	TABLE_IMAGE_EACH(fault, view->faults)
 		if (fault_explains(fault, node, target, model))
 			return true;
