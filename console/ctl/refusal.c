@@ -145,13 +145,23 @@ advise_plan(long long id, char detail[PART_BYTES], char advice[PART_BYTES])
 
 /* The detail is the name of the plan's state, or else the reason. */
 static void
-explain_rollback(const char *detail, char text[PART_BYTES],
+explain_rollback(char text[PART_BYTES], char detail[PART_BYTES],
     char advice[PART_BYTES])
 {
+	static const char *const states[] = {
+#define PLAN_STATE(NAME, number, word, live, help)	word,
+#include "drover/tables/plan_states.def"
+#undef PLAN_STATE
+	};
+
 	str_copy(text, PART_BYTES, "cannot roll back the plan");
 	if (strcmp(detail, "proposed") == 0)
 		str_copy(advice, PART_BYTES,
 		    "it has not started, so cancel it with droverctl reject");
+	for (size_t i = 0; i < ARRAY_SIZE(states); i++)
+		if (strcmp(detail, states[i]) == 0)
+			snprintf(detail, PART_BYTES, "its state is \"%s\"",
+			    states[i]);
 }
 
 const char *
@@ -178,7 +188,7 @@ refusal_line(const struct ctl_options *options, const json_t *reply,
 		advise_plan(json_get_integer(result, "have"), detail, advice);
 	if (number == NUMBER_PLAN_STATE &&
 	    options->call.verb->id == VERB_ROLLBACK)
-		explain_rollback(detail, text, advice);
+		explain_rollback(text, detail, advice);
 	if (replacement != 0)
 		snprintf(advice, sizeof(advice), "plan %lld replaces it; "
 		    "review it with droverctl plan %lld", replacement,

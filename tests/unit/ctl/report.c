@@ -514,7 +514,30 @@ refusal_names_token_file_from_environment(void)
 	json_decref(reply);
 }
 
+static void
+refused_rollback_gives_reason(void)
+{
+	static const char *const cases[][2] = {
+		{ "failed", "roll back the plan: its state is \"failed\"" },
+		{ "proposed", "cancel it with droverctl reject" },
+		{ "nothing to undo", "roll back the plan: nothing to undo" },
+	};
+	struct ctl_options options = options_of(VERB_ROLLBACK, NULL, 0);
+	char line[REFUSAL_BYTES];
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		json_t *reply = json_pack("{s:i, s:s}", "number",
+		    NUMBER_PLAN_STATE, "detail", cases[i][0]);
+
+		CU_ASSERT_PTR_NOT_NULL(strstr(refusal_line(&options, reply,
+		    NULL, line), cases[i][1]));
+		json_decref(reply);
+	}
+}
+
 static const struct suite_test tests[] = {
+	{ "a refused rollback gives its reason",
+	    refused_rollback_gives_reason },
 	{ "fault that came true is not cleared",
 	    fault_that_came_true_is_not_cleared },
 	{ "refusal names the new plan",
