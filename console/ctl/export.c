@@ -259,6 +259,21 @@ suggest_node(const struct export *export, const struct ctl_options *options)
 		    utc_text(other, best_ns / NS_PER_S), node);
 }
 
+static void
+report_failure(const struct export *export, const char *path, int error)
+{
+	char from[UTC_BYTES], to[UTC_BYTES];
+
+	if (error == -ENODATA)
+		fprintf(stderr, "droverctl: the flight log does not cover the "
+		    "period from %s to %s\n",
+		    utc_text(from, export->from_ns / NS_PER_S),
+		    utc_text(to, export->to_ns / NS_PER_S));
+	else
+		fprintf(stderr, "droverctl: cannot export to \"%s\": %s\n",
+		    path, incident_error(error));
+}
+
 int
 act_export(const struct ctl_options *options)
 {
@@ -314,9 +329,7 @@ act_export(const struct ctl_options *options)
 	else if (error == 0)
 		printf("saved %s\n", path);
 	else
-		fprintf(stderr, "droverctl: cannot export to \"%s\": %s\n",
-		    path, error == -ENODATA ? "the flight log does not cover "
-		    "this period" : incident_error(error));
+		report_failure(&export, path, error);
 	if (error == 0 || error == -ENODATA)
 		suggest_node(&export, options);
 	incident_close(&incident);

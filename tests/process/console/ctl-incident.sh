@@ -91,7 +91,8 @@ refuses() {
 refuses 'File exists' "$ctl" incident export "$id"
 refuses 'F99999 is not in' "$ctl" incident export F99999
 refuses 'invalid period' "$ctl" incident export 1m 2m
-refuses 'does not cover' "$ctl" incident export 3d 2d
+refuses 'from 2020-01-02T03:00:00Z to 2020-01-02T04:00:00Z' \
+    "$ctl" incident export '2020-01-02 03:00' 04:00
 refuses 'does not cover' "$ctl" incident export \
     "$(date -ud '-3 days' +%F) 01:30" 03:00
 finish
