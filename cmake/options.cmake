@@ -25,6 +25,17 @@ add_compile_definitions(_GNU_SOURCE DROVER_OWN_SOURCE)
 add_compile_options(-Wall -Wextra -Wshadow -Wstrict-prototypes
 	-Wmissing-prototypes -Wpointer-arith -Wformat=2 -Wundef
 	-fno-strict-aliasing -fstack-protector-strong)
+# Each processor has its own option for control-flow protection.
+include(CheckCCompilerFlag)
+foreach(option -fstack-clash-protection -fcf-protection=full
+	-mbranch-protection=standard)
+	string(MAKE_C_IDENTIFIER "DROVER_HAS${option}" supported)
+	check_c_compiler_flag("-Werror ${option}" ${supported})
+	if(${supported})
+		add_compile_options(${option})
+	endif()
+endforeach()
+add_link_options(-Wl,-z,relro,-z,now)
 # char is unsigned on Arm.  Give it the same range on every node of a cluster.
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
 	add_compile_options(-fsigned-char)
