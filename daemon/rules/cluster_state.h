@@ -18,7 +18,7 @@
 #include "rules/row.h"
 
 /* The highest feature level that this version supports. */
-#define FEATURE_NEWEST		21
+#define FEATURE_NEWEST		22
 /*
  * The initial level of every log, whichever version creates it, so that a
  * replay from the first entry gives the same state.  The leader raises it.
@@ -57,6 +57,11 @@
 #define FEATURE_DIAGNOSIS	20
 /* This level treats the failure of many machines as one incident. */
 #define FEATURE_GROUPS		21
+/*
+ * From this level on, routers have keys of their own, and the guards and the
+ * current policy also apply to rollbacks and retries.
+ */
+#define FEATURE_BOUNDARIES	22
 
 /* State that belongs to no table. */
 struct state_meta {
