@@ -38,6 +38,7 @@
 /* server_state.c */
 
 struct state_source {
+	const char		*state_directory;
 	const struct config_backend_entry *backend;
 	const struct owner	*owner;
 	pid_t			 server;	/* 0 if none runs */
