@@ -15,6 +15,7 @@
 #include "collect/sample.h"
 #include "config/config.h"
 #include "core/cluster/cluster.h"
+#include "core/heal/hook_view.h"
 #include "core/modules.h"
 #include "core/publish/feed.h"
 #include "core/publish/publish.h"
@@ -80,6 +81,7 @@ struct core {
 	struct reclaimable_scan		 reclaimable;
 	struct state_sizes		 sizes;
 	struct log_reader		 logs;
+	struct hook_view		 hooks;
 	/* Log index of the last late drain whose requests were reported. */
 	int64_t				 leftovers;
 

@@ -80,7 +80,7 @@ describe_cleanup(struct core *core, struct drover_node_row *row)
 		    store->store.path);
 	row->garbage = NAN;
 	row->store_shared = report.shared;
-	if (repair_has_hook(core->config, "disk.clean", false))
+	if (hook_view_has(&core->hooks, OPERATION_DISK_CLEAN))
 		snprintf(row->cleanup, sizeof(row->cleanup), "runs the hook "
 		    "disk.clean: drover cannot tell which files it removes");
 	else if (report.known) {
@@ -112,8 +112,8 @@ set_node_row(struct core *core)
 	repair_list_owners(core->backends.statuses, core->backends.published,
 	    row.launchers, sizeof(row.launchers));
 	row.upgrade_hooks =
-	    repair_has_hook(core->config, "backend.upgrade", true) &&
-	    repair_has_hook(core->config, "backend.downgrade", true) ?
+	    hook_view_can_run(&core->hooks, OPERATION_BACKEND_UPGRADE) &&
+	    hook_view_can_run(&core->hooks, OPERATION_BACKEND_DOWNGRADE) ?
 	    DROVER_SUPPORT_YES : DROVER_SUPPORT_NO;
 	if (cluster_is_joined(&core->cluster))
 		router_rows_address(core->cluster.hello.address,
@@ -290,7 +290,8 @@ set_backend_rows(struct core *core)
 		steady = status->state == DROVER_BACKEND_STATE_UP &&
 		    before != NULL && before->state == DROVER_BACKEND_STATE_UP;
 		row_of_backend(&row, status, core->name);
-		row.repair = repair_get_method(core->config, status->name);
+		row.repair = hook_view_get_method(&core->hooks, core->config,
+		    status->name);
 		if (status->owner_kind != DROVER_REPAIR_UNKNOWN &&
 		    (row.repair == DROVER_REPAIR_NONE ||
 		    row.repair == DROVER_REPAIR_UNLISTED))
@@ -385,8 +386,11 @@ fill_route_health(struct core *core)
 int
 local_rows_build(struct core *core)
 {
-	int error = set_node_row(core);
+	int error;
 
+	hook_view_update(&core->hooks, core->config, &core->logs,
+	    uv_now(&core->loop));
+	error = set_node_row(core);
 	if (error == 0)
 		error = set_device_rows(core);
 	if (error == 0)
