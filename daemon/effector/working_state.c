@@ -95,10 +95,12 @@ get_latest_state(const json_t *record)
 
 /* Read the present state.  "owner" may be of an unknown kind. */
 static json_t *
-read_state(const json_t *record, const struct config_backend_entry *backend,
-    const struct owner *owner, pid_t server)
+read_state(const json_t *record, const char *state_directory,
+    const struct config_backend_entry *backend, const struct owner *owner,
+    pid_t server)
 {
 	struct state_source source = { .backend = backend, .owner = owner,
+		.state_directory = state_directory,
 		.server = server, .seen = get_latest_state(record),
 		.working = json_object_get(record, "working") };
 
@@ -188,8 +190,8 @@ working_state_observe(const struct config *config, const char *state_directory,
 	if (working_record_open(&record, state_directory, backend->name) != 0)
 		return NULL;
 	restore_refresh(&record);
-	state = read_state(record.object, backend, &search.owner,
-	    search.server);
+	state = read_state(record.object, state_directory, backend,
+	    &search.owner, search.server);
 	process = json_object_get(state, STATE_PROCESS);
 	if (process != NULL && version[0] != '\0')
 		(void)settings_put(process, SETTING_PROPERTY, "the version",
@@ -260,8 +262,8 @@ working_state_compare(const char *state_directory,
 		if (server == 0 && chosen.kind == DROVER_REPAIR_UNIT &&
 		    unit_read(&status, &chosen))
 			server = status.pid;
-		present = read_state(record.object, backend, &chosen,
-		    is_server(server, working) ? server : 0);
+		present = read_state(record.object, state_directory, backend,
+		    &chosen, is_server(server, working) ? server : 0);
 		count = list_changes(record.object, working, present, changes);
 		json_decref(present);
 	}

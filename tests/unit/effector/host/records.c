@@ -37,6 +37,7 @@ read_state(pid_t server, const json_t *seen)
 	static const struct owner none;
 
 	return server_state_read(&(struct state_source){ .owner = &none,
+	    .state_directory = host_scratch,
 	    .backend = &host_backend, .server = server, .seen = seen });
 }
 
