@@ -78,9 +78,6 @@ choose_template(enum guard_number guard, int64_t have, int64_t need)
 		return "a plan for {have} node{s} needs two approvals";
 	case GUARD_ONE_CHANGE:
 		return "plan {have} must finish first";
-	case GUARD_LOAD:
-		return "the other backends would run at {have}% load (limit "
-		    "{need}%)";
 	case GUARD_DISK:
 		return "the state directory has {have} MiB free but needs "
 		    "{need} MiB";
@@ -97,7 +94,7 @@ choose_template(enum guard_number guard, int64_t have, int64_t need)
 	}
 }
 
-/* Convert milliseconds to seconds, and thousandths to percent. */
+/* Convert milliseconds to seconds. */
 static int64_t
 scale(enum guard_number guard, int64_t have, int64_t need, bool is_need)
 {
@@ -106,7 +103,7 @@ scale(enum guard_number guard, int64_t have, int64_t need, bool is_need)
 	if (guard == GUARD_FRESH || (guard == GUARD_PACE && have == 0) ||
 	    (guard == GUARD_BATCH_STOP && is_need))
 		return value / MS_PER_S + (value % MS_PER_S > 0);
-	return guard == GUARD_LOAD ? value / 10 : value;
+	return value;
 }
 
 const char *

@@ -427,20 +427,6 @@ check_one_change(const struct guard_case *input)
 	return passed;
 }
 
-/* A plan that lowers the concurrency limit sheds the excess load itself. */
-static struct guard_result
-check_load(const struct guard_case *input)
-{
-	const struct entry_fact *after = entry_fact(input->entry,
-	    FACT_LOAD_AFTER, NULL);
-
-	if (!removes_slots(input) || after == NULL ||
-	    has_operation(input, OPERATION_LIMIT_LOWER))
-		return passed;
-	return after->value >= GUARD_LOAD_MAX ?
-	    denied(GUARD_LOAD, after->value, GUARD_LOAD_MAX) : passed;
-}
-
 /*
  * A plan needs disk space to record its progress.  Plans that only watch or
  * that free space are exempt.
@@ -506,7 +492,6 @@ static struct guard_result (*const functions[])(const struct guard_case *) = {
 	[GUARD_FRESH] = check_fresh,
 	[GUARD_EXTENT] = check_extent,
 	[GUARD_ONE_CHANGE] = check_one_change,
-	[GUARD_LOAD] = check_load,
 	[GUARD_DISK] = check_disk,
 	[GUARD_VANISHED] = check_vanished,
 	[GUARD_BATCH_WAIT] = batch_check_wait,
@@ -517,7 +502,7 @@ static struct guard_result (*const functions[])(const struct guard_case *) = {
 static const enum guard_number order[] = {
 	GUARD_HOLD, GUARD_EXTENT, GUARD_VANISHED, GUARD_STORM,
 	GUARD_ATTEMPTS, GUARD_QUORUM, GUARD_LEADER, GUARD_MIN_READY,
-	GUARD_LOAD, GUARD_ONE_CHANGE, GUARD_DRAINS, GUARD_FLAP, GUARD_BUDGET,
+	GUARD_ONE_CHANGE, GUARD_DRAINS, GUARD_FLAP, GUARD_BUDGET,
 	GUARD_PACE, GUARD_BATCH_STOP, GUARD_BATCH_WAIT, GUARD_FRESH, GUARD_DISK
 };
 
@@ -531,8 +516,8 @@ guard_ask_one(const struct guard_case *input, enum guard_number guard)
 {
 	bool automatic_only = guard == GUARD_PACE || guard == GUARD_ATTEMPTS ||
 	    guard == GUARD_FLAP || guard == GUARD_STORM ||
-	    guard == GUARD_FRESH || (!plan_is_drill(input->plan) &&
-	    (guard == GUARD_LOAD || guard == GUARD_VANISHED));
+	    guard == GUARD_FRESH ||
+	    (guard == GUARD_VANISHED && !plan_is_drill(input->plan));
 
 	/* For a dead server, G17 and G18 take the place of these two. */
 	if ((guard == GUARD_PACE || guard == GUARD_STORM) &&

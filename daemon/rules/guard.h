@@ -25,8 +25,6 @@
 /* G9: number of nodes with the same fault that make a storm, and the window. */
 #define GUARD_STORM_NODES	3
 #define GUARD_STORM_MS		30000
-/* G14: maximum load, in thousandths.  G11 uses RULES_FACT_AGE_MS. */
-#define GUARD_LOAD_MAX		1000
 
 /* G16: delay after the last of many nodes has gone down. */
 #define GUARD_VANISHED_MS	60000

@@ -332,8 +332,6 @@ a_guard_explains_itself_with_units(void)
 		    "G3 pace: waiting 25 s after a failed repair" },
 		{ { GUARD_FRESH, INT64_MAX, 30000 },
 		    "G11 fresh: the node has sent no measurements" },
-		{ { GUARD_LOAD, 1250, 1000 }, "G14 load: the other backends "
-		    "would run at 125% load (limit 100%)" },
 	};
 	const struct guard_kind *guard;
 	char text[OBSTACLE_BYTES];

@@ -423,15 +423,10 @@ g13_allows_one_change_at_time(void)
 }
 
 static void
-g14_prevents_overload_of_remaining_backends(void)
+number_14_is_not_a_guard(void)
 {
-	begin_restart();
-	CU_ASSERT_TRUE(lets(GUARD_LOAD));
-	fact(FACT_LOAD_AFTER, "m", GUARD_LOAD_MAX);
-	denies(GUARD_LOAD, GUARD_LOAD_MAX, GUARD_LOAD_MAX);
-	asked.count = 2;
-	steps[1].operation = OPERATION_LIMIT_LOWER;
-	CU_ASSERT_TRUE(lets(GUARD_LOAD));
+	CU_ASSERT_PTR_NULL(guard_find(14));
+	CU_ASSERT_STRING_EQUAL(guard_find(15)->id, "G15");
 }
 
 static void
@@ -524,8 +519,7 @@ static const struct suite_test tests[] = {
 	{ "G12 needs two approvals for two nodes",
 	    g12_needs_two_approvals_for_two_nodes },
 	{ "G13 allows one change at a time", g13_allows_one_change_at_time },
-	{ "G14 prevents overload of remaining backends",
-	    g14_prevents_overload_of_remaining_backends },
+	{ "number 14 is not a guard", number_14_is_not_a_guard },
 	{ "G15 requires that actions can be recorded",
 	    g15_requires_that_actions_can_be_recorded },
 	{ "G16 waits when many nodes vanish at once",
