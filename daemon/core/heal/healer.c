@@ -329,14 +329,15 @@ withdraw_if_unwanted(struct healer *healer, const struct cluster_state *state,
     const struct row_plan *plan)
 {
 	struct entry entry = { .kind = ENTRY_PLAN_SUPERSEDE };
-	const char *why = policies_check_strategy(healer->config,
-	    (unsigned int)plan->class, (enum strategy_number)plan->strategy);
+	const char *why;
 
+	if (plan_is_asked(plan) || (plan->state != PLAN_STATE_PROPOSED &&
+	    plan->state != PLAN_STATE_APPROVED))
+		return false;
+	why = policies_check_plan(healer->config, state, plan);
 	if (why == NULL && plan->state == PLAN_STATE_PROPOSED)
 		why = why_unneeded(healer, state, plan);
-	if (why == NULL || plan_is_asked(plan) ||
-	    (plan->state != PLAN_STATE_PROPOSED &&
-	    plan->state != PLAN_STATE_APPROVED))
+	if (why == NULL)
 		return false;
 	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
 	(void)entry_add_text(&entry, ARGUMENT_REASON, why);

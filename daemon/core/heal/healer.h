@@ -182,7 +182,10 @@ const struct service *healer_get_service(const struct healer *healer,
 void	healer_build_case(const struct healer *healer,
 	    const struct cluster_state *state,
 	    const struct row_fault *fault, struct planner_input *asked);
-/* healer_offers.c: add the backends that could take over the models. */
+/*
+ * healer_offers.c: complete that input with the backends that could take over
+ * the models, and bar the strategies whose steps a setting forbids.
+ */
 void	healer_add_offers(const struct healer *healer,
 	    struct planner_input *asked);
 /* Return true if the plan loads a model that only "node" could serve. */

@@ -7,6 +7,7 @@
 #include <drover/rows.h>
 
 #include "core/heal/healer.h"
+#include "core/heal/policies.h"
 #include "replica/model_name.h"
 #include "rules/fault.h"
 
@@ -72,6 +73,7 @@ healer_add_offers(const struct healer *healer, struct planner_input *input)
 		if (offer.node != NULL)
 			input->offers[input->offer_count++] = offer;
 	}
+	policies_bar_strategies(healer->config, input);
 }
 
 bool

@@ -3,40 +3,89 @@
 
 #include <string.h>
 
+#include "config/knob.h"
 #include "detect/fault.h"
 #include "plan/planner.h"
+#include "plan/planner_parts.h"
+#include "plan/strategies/ops.h"
 #include "rules/plan_work.h"
 
 #define SETTING(name)							\
 	offsetof(struct config, name), #name " is false"
 
-/* Settings that forbid a strategy when they are false. */
+/* The steps of a plan, and the one that is being checked. */
+struct step_view {
+	const char		*target;
+	const struct row_step	*step, *end;
+};
+
+static bool
+restarts_server(const struct step_view *view)
+{
+	switch (view->step->operation) {
+	case OPERATION_BACKEND_RESTART:
+	case OPERATION_SETTINGS_RESTORE:
+	case OPERATION_NODE_REBOOT:
+		return true;
+	case OPERATION_TUNE_TRY:
+		return !knob_sets_router(view->step->operand);
+	default:
+		return false;
+	}
+}
+
+static bool
+unloads_model(const struct step_view *view)
+{
+	return view->step->operation == OPERATION_MODEL_UNLOAD;
+}
+
+static bool
+is_followed_by(const struct step_view *view, enum operation_number operation)
+{
+	for (const struct row_step *step = view->step; step < view->end; step++)
+		if (step->operation == (int64_t)operation && step->undo_of == 0)
+			return true;
+	return false;
+}
+
+/* A quarantine or drain that ends with its plan only protects the requests. */
+static bool
+sheds_load(const struct step_view *view)
+{
+	switch (view->step->operation) {
+	case OPERATION_LIMIT_LOWER:
+		return true;
+	case OPERATION_QUARANTINE:
+		return !is_followed_by(view, OPERATION_RELEASE);
+	case OPERATION_DRAIN:
+		return !is_followed_by(view, OPERATION_UNDRAIN);
+	default:
+		return false;
+	}
+}
+
+static bool
+loads_elsewhere(const struct step_view *view)
+{
+	return view->step->operation == OPERATION_MODEL_LOAD &&
+	    strcmp(view->step->target, view->target) != 0;
+}
+
+/* Settings that forbid a kind of step when they are false. */
 static const struct {
-	enum strategy_number	 strategy;
-	size_t			 offset;
-	const char		*why;
+	bool		(*matches)(const struct step_view *view);
+	size_t		 offset;
+	const char	*why;
 } switches[] = {
-	{ STRATEGY_BACKEND_RESTART,
+	{ restarts_server,
 	    SETTING(fault_tolerance.self_healing.service_restart) },
-	{ STRATEGY_UNLOAD_RESTART,
-	    SETTING(fault_tolerance.self_healing.service_restart) },
-	{ STRATEGY_BACKEND_RECOVER,
-	    SETTING(fault_tolerance.self_healing.service_restart) },
-	{ STRATEGY_SETTINGS_RESTORE,
-	    SETTING(fault_tolerance.self_healing.service_restart) },
-	{ STRATEGY_MODEL_UNLOAD,
+	{ unloads_model,
 	    SETTING(fault_tolerance.self_healing.resource_reallocation) },
-	{ STRATEGY_LIMIT_LOWER,
+	{ sheds_load,
 	    SETTING(fault_tolerance.self_healing.load_redistribution) },
-	{ STRATEGY_QUARANTINE,
-	    SETTING(fault_tolerance.self_healing.load_redistribution) },
-	{ STRATEGY_DRAIN,
-	    SETTING(fault_tolerance.self_healing.load_redistribution) },
-	{ STRATEGY_FAILOVER,
+	{ loads_elsewhere,
 	    SETTING(fault_tolerance.self_healing.enable_failover) },
-	{ STRATEGY_TUNE, SETTING(fault_tolerance.enabled) },
-	{ STRATEGY_TUNE, SETTING(fault_tolerance.self_healing.enabled) },
-	{ STRATEGY_TUNE, SETTING(fault_tolerance.config_adaptation.enabled) },
 };
 
 static const struct {
@@ -45,6 +94,10 @@ static const struct {
 } foresight[] = {
 	{ SETTING(fault_tolerance.self_healing.enable_predictive) },
 	{ SETTING(fault_tolerance.self_healing.enable_proactive) },
+}, tuning[] = {
+	{ SETTING(fault_tolerance.enabled) },
+	{ SETTING(fault_tolerance.self_healing.enabled) },
+	{ SETTING(fault_tolerance.config_adaptation.enabled) },
 };
 
 static bool
@@ -72,11 +125,83 @@ policies_check_strategy(const struct config *config, unsigned int class,
 {
 	size_t i;
 
-	for (i = 0; i < ARRAY_SIZE(switches); i++)
-		if (switches[i].strategy == strategy &&
-		    !is_on(config, switches[i].offset))
-			return switches[i].why;
+	for (i = 0; strategy == STRATEGY_TUNE && i < ARRAY_SIZE(tuning); i++)
+		if (!is_on(config, tuning[i].offset))
+			return tuning[i].why;
 	return bar_predicted(config, class);
+}
+
+/* Undo steps are exempt, because a plan that has acted must be undoable. */
+const char *
+policies_check_steps(const struct config *config, const char *target,
+    const struct row_step *steps, size_t count)
+{
+	struct step_view view = { .target = target, .end = steps + count };
+
+	for (size_t i = 0; i < ARRAY_SIZE(switches); i++) {
+		if (is_on(config, switches[i].offset))
+			continue;
+		for (view.step = steps; view.step < view.end; view.step++)
+			if (view.step->undo_of == 0 &&
+			    switches[i].matches(&view))
+				return switches[i].why;
+	}
+	return NULL;
+}
+
+const char *
+policies_check_plan(const struct config *config,
+    const struct cluster_state *state, const struct row_plan *plan)
+{
+	struct row_step steps[PLAN_STEPS_MAX];
+	const char *why = policies_check_strategy(config,
+	    (unsigned int)plan->class, (enum strategy_number)plan->strategy);
+
+	return why != NULL ? why : policies_check_steps(config, plan->target,
+	    steps, state_steps(state, plan->id, steps, PLAN_STEPS_MAX));
+}
+
+static bool
+are_all_switches_on(const struct config *config)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(switches); i++)
+		if (!is_on(config, switches[i].offset))
+			return false;
+	return true;
+}
+
+/* Bar the first strategy with a forbidden step.  Returns false if none has. */
+static bool
+bar_next_strategy(const struct config *config, struct planner_input *input)
+{
+	const struct strategy_ops *ops;
+	const struct strategy *strategy;
+	struct planner_plan plan;
+
+	for (size_t i = 0; i < PLANNER_ARMS_MAX && (strategy = strategy_for(
+	    (unsigned int)input->fault->class, i)) != NULL; i++) {
+		ops = strategy_get_ops(strategy->number);
+		if (input->bars[i] != NULL ||
+		    (ops->check != NULL && ops->check(input) != NULL))
+			continue;
+		planner_steps(input, strategy->number, &plan);
+		input->bars[i] = policies_check_steps(config,
+		    input->fault->target, plan.steps, plan.step_count);
+		if (input->bars[i] != NULL)
+			return true;
+	}
+	return false;
+}
+
+/* Barring one strategy can make another apply, so start over after each. */
+void
+policies_bar_strategies(const struct config *config,
+    struct planner_input *input)
+{
+	if (are_all_switches_on(config))
+		return;
+	while (bar_next_strategy(config, input))
+		continue;
 }
 
 /* Apply healing_threshold only if it has been changed from its default. */

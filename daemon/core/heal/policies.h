@@ -28,10 +28,24 @@ struct policy policies_find(const struct config *config, const char *class);
 
 /*
  * Return a text that names the fault_tolerance setting that forbids using this
- * strategy automatically for this class, or NULL if there is none.
+ * strategy automatically for this class, whatever its steps, or NULL if there
+ * is none.
  */
 const char *policies_check_strategy(const struct config *config,
 	    unsigned int class, enum strategy_number strategy);
+/* Likewise for a setting that forbids one of the steps of a plan. */
+const char *policies_check_steps(const struct config *config,
+	    const char *target, const struct row_step *steps, size_t count);
+/* Apply both checks to a stored plan. */
+const char *policies_check_plan(const struct config *config,
+	    const struct cluster_state *state, const struct row_plan *plan);
+/*
+ * Build the steps of each strategy that applies, and bar those that a setting
+ * forbids.  The input must be complete, including its offers.
+ */
+struct planner_input;
+void	policies_bar_strategies(const struct config *config,
+	    struct planner_input *input);
 /* Return true if the fault is neither healed nor escalated. */
 bool	policies_ignore(const struct config *config,
 	    const struct row_fault *fault);

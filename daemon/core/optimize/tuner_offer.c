@@ -207,14 +207,15 @@ read_knobs(const struct tuner *tuner,
     struct tuning_case *asked)
 {
 	bool ollama = backend_traits_configured(entry)->tuned_by_variables;
+	bool may_restart = (row->repair == DROVER_REPAIR_COMMAND ||
+	    row->repair == DROVER_REPAIR_UNIT) &&
+	    tuner->healer->config->fault_tolerance.self_healing.service_restart;
 	enum knob_number knob;
 	struct tuned tuned;
 
 	for (knob = 0; knob < KNOBS; knob++)
 		asked->tuned[knob] = knob_is_tuned(knob, entry) &&
-		    (knob_is_of_router(knob) ||
-		    row->repair == DROVER_REPAIR_COMMAND ||
-		    row->repair == DROVER_REPAIR_UNIT);
+		    (knob_is_of_router(knob) || may_restart);
 	asked->slots = row->slots_total >= 1 ? (long)row->slots_total : 0;
 	asked->processors = sysconf(_SC_NPROCESSORS_ONLN);
 	read_tuned(tuner, entry, &tuned);

@@ -158,9 +158,12 @@ want_backend(struct tuner *tuner, const struct drover_backend_row *row)
 void
 tuner_want_discovered(struct tuner *tuner)
 {
+	const struct config *config = tuner->healer->config;
 	const struct drover_backend_row *row;
 
-	if (tuner->healer->config->backend_count > 0)
+	/* The trial would restart the server. */
+	if (config->backend_count > 0 ||
+	    !config->fault_tolerance.self_healing.service_restart)
 		return;
 	TABLE_IMAGE_EACH(row, tuner->healer->rows.backends)
 		if (row->repair == DROVER_REPAIR_UNIT &&

@@ -1,9 +1,12 @@
 /* Test which settings disable which healing strategies. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/heal/policies.h"
 #include "detect/fault.h"
+#include "lib/util.h"
+#include "plan/planner.h"
 #include "rules/plan.h"
 #include "tests/unit/suite.h"
 
@@ -18,46 +21,102 @@ load(const char *text)
 	return config;
 }
 
-static void
-each_switch_disables_only_own_strategies(void)
+/* Return the setting that bars the strategy for a fault, or NULL. */
+static const char *
+find_bar(const struct config *config, enum fault_class class,
+    const char *device, enum strategy_number number)
 {
+	struct cluster_state *state = state_new();
+	struct row_fault fault = { .id = 1, .class = class, .node = "n1",
+		.target = "n1/a" };
+	struct planner_input input = { .state = state, .fault = &fault,
+		.models = { "m" }, .model_count = 1, .ready_slots = 8,
+		.target_slots = 4, .diagnosis.blames_settings = true,
+		.offers = { { .node = "n2", .target = "n2/a", .model = "m" } },
+		.offer_count = 1, .backend = { .repair = DROVER_REPAIR_UNIT,
+		    .kind = DROVER_BACKEND_KIND_OLLAMA,
+		    .state = DROVER_BACKEND_STATE_UP } };
+	const struct strategy *strategy;
+	size_t i = 0;
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(state);
+	snprintf(fault.device, sizeof(fault.device), "%s", device);
+	policies_bar_strategies(config, &input);
+	state_drop(state);
+	while ((strategy = strategy_for(class, i)) != NULL &&
+	    strategy->number != number)
+		i++;
+	CU_ASSERT_PTR_NOT_NULL_FATAL(strategy);
+	return input.bars[i];
+}
+
+static void
+each_switch_bars_the_strategies_with_its_steps(void)
+{
+	static const char *const switches[] = { "service_restart",
+		"resource_reallocation", "load_redistribution",
+		"enable_failover" };
 	static const struct {
-		const char		*name;
-		enum strategy_number	 barred[4];
-	} switches[] = {
-		{ "service_restart", { STRATEGY_BACKEND_RESTART,
-		    STRATEGY_UNLOAD_RESTART, STRATEGY_BACKEND_RECOVER,
-		    STRATEGY_SETTINGS_RESTORE } },
-		{ "resource_reallocation", { STRATEGY_MODEL_UNLOAD } },
-		{ "load_redistribution", { STRATEGY_LIMIT_LOWER,
-		    STRATEGY_QUARANTINE, STRATEGY_DRAIN } },
-		{ "enable_failover", { STRATEGY_FAILOVER } },
+		enum fault_class	 class;
+		enum strategy_number	 strategy;
+		const char		*device, *barred_by;
+	} cases[] = {
+		{ FAULT_BACKEND_CRASH, STRATEGY_WATCH, "", "" },
+		{ FAULT_BACKEND_CRASH, STRATEGY_BACKEND_RESTART, "",
+		    "service_restart" },
+		{ FAULT_MODEL_FAILING, STRATEGY_BACKEND_RECOVER, "gone",
+		    "service_restart" },
+		{ FAULT_BACKEND_CRASH, STRATEGY_SETTINGS_RESTORE, "",
+		    "service_restart" },
+		{ FAULT_TUNE_TRIAL, STRATEGY_TUNE, "slots=2",
+		    "service_restart" },
+		{ FAULT_TUNE_TRIAL, STRATEGY_TUNE, "limit=2", "" },
+		{ FAULT_GPU_LOST, STRATEGY_NODE_REBOOT, "", "service_restart" },
+		{ FAULT_GPU_ECC, STRATEGY_GPU_RESET, "", "" },
+		/* This one applies only if the plain unload is barred. */
+		{ FAULT_BACKEND_STUCK, STRATEGY_UNLOAD_RESTART, "",
+		    "resource_reallocation" },
+		{ FAULT_BACKEND_STUCK, STRATEGY_MODEL_UNLOAD, "",
+		    "resource_reallocation" },
+		{ FAULT_PLACEMENT_SHORT, STRATEGY_MODEL_PLACE, "m", "" },
+		{ FAULT_BACKEND_SLOW, STRATEGY_LIMIT_LOWER, "",
+		    "load_redistribution" },
+		{ FAULT_BACKEND_BADOUTPUT, STRATEGY_QUARANTINE, "",
+		    "load_redistribution" },
+		{ FAULT_GPU_THERMAL, STRATEGY_DRAIN, "",
+		    "load_redistribution" },
+		{ FAULT_NODE_DOWN, STRATEGY_FAILOVER, "", "enable_failover" },
 	};
 	char text[128], want[128];
 	struct config *config;
 	const char *why;
-	unsigned int n;
-	size_t i, j;
-	bool barred;
 
-	for (i = 0; i < sizeof(switches) / sizeof(switches[0]); i++) {
+	for (size_t i = 0; i < ARRAY_SIZE(switches); i++) {
 		snprintf(text, sizeof(text), "fault_tolerance:\n"
-		    "  self_healing: {%s: false}\n", switches[i].name);
+		    "  self_healing: {%s: false}\n", switches[i]);
 		snprintf(want, sizeof(want),
-		    "fault_tolerance.self_healing.%s is false",
-		    switches[i].name);
+		    "fault_tolerance.self_healing.%s is false", switches[i]);
 		config = load(text);
-		for (n = 1; strategy_find(n) != NULL; n++) {
-			for (j = 0, barred = false; j < 4; j++)
-				barred = barred || switches[i].barred[j] == n;
-			why = policies_check_strategy(config,
-			    FAULT_BACKEND_STUCK, (enum strategy_number)n);
-			CU_ASSERT_EQUAL(why != NULL, barred);
-			if (why != NULL)
-				CU_ASSERT_STRING_EQUAL(why, want);
+		for (size_t j = 0; j < ARRAY_SIZE(cases); j++) {
+			why = find_bar(config, cases[j].class, cases[j].device,
+			    cases[j].strategy);
+			CU_ASSERT_STRING_EQUAL(why == NULL ? "" : why, strstr(
+			    cases[j].barred_by, switches[i]) ? want : "");
 		}
 		config_free(config);
 	}
+}
+
+/* A restart applies to a hung model only once its unload has been barred. */
+static void
+a_strategy_that_replaces_a_barred_one_is_checked(void)
+{
+	struct config *config = load("fault_tolerance: {self_healing: "
+	    "{service_restart: false, resource_reallocation: false}}");
+
+	CU_ASSERT_PTR_NOT_NULL(find_bar(config, FAULT_BACKEND_STUCK, "",
+	    STRATEGY_BACKEND_RESTART));
+	config_free(config);
 }
 
 static void
@@ -238,8 +297,10 @@ static const struct suite_test tests[] = {
 	    restart_commands_are_listed_without_secrets },
 	{ "anomalies alone are not healed", anomalies_alone_not_healed },
 	{ "changed intervals take effect", changed_intervals_take_effect },
-	{ "each switch disables only its own strategies",
-	    each_switch_disables_only_own_strategies },
+	{ "each switch bars the strategies with its steps",
+	    each_switch_bars_the_strategies_with_its_steps },
+	{ "a strategy that replaces a barred one is checked",
+	    a_strategy_that_replaces_a_barred_one_is_checked },
 	{ "healing of predicted faults can be disabled",
 	    healing_of_predicted_faults_can_be_disabled },
 	{ "a prediction without a remedy is not escalated",

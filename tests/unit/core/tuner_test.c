@@ -404,6 +404,10 @@ an_offer_needs_a_queue_and_a_unit_that_can_be_tuned(void)
 	ASSERT_OFFER("");
 	strcpy(scene.record.variables, "OLLAMA_NUM_PARALLEL=2");
 	ASSERT_OFFER("slots=3");
+	config->fault_tolerance.self_healing.service_restart = false;
+	ASSERT_OFFER("");
+	config->fault_tolerance.self_healing.service_restart = true;
+	ASSERT_OFFER("slots=3");
 	config->fault_tolerance.config_adaptation.enabled = false;
 	ASSERT_OFFER("");
 	end_scene();
