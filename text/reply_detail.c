@@ -55,6 +55,8 @@ reply_detail(long long reply, const char *subject, long long have,
 		if (strcmp(subject, "approvals") == 0)
 			snprintf(text, size, "%lld of %lld approvals; the plan "
 			    "needs a second approval", have, need);
+		else if (strcmp(subject, "waiting") == 0)
+			str_copy(text, size, "the rollback waits for its turn");
 		break;
 	case REPLY_BAD_FIELD:
 		describe_field(subject, have, need, text, size);

@@ -384,7 +384,8 @@ run_action(struct verb_action *action)
 static bool
 needs_confirmation(const struct verb *verb)
 {
-	return verb_takes(verb, VERB_OPTION_YES) && !verb_is_decision(verb);
+	return verb_takes(verb, VERB_OPTION_YES) &&
+	    (!verb_is_decision(verb) || verb->id == VERB_ROLLBACK);
 }
 
 /* The target is still in use, so require the user to type its name. */
@@ -398,13 +399,17 @@ confirm_by_name(struct verb_action *action)
 	    call->verb->id == VERB_CLUSTER_REMOVE))
 		return report_error(CTL_EXIT_REFUSED,
 		    "to override this check, name one node at a time");
-	snprintf(question, sizeof(question),
-	    "To %s it anyway, type its name (%.64s):",
-	    call->verb->id == VERB_CLUSTER_REMOVE ||
-	    call->verb->id == VERB_MODEL_REMOVE ?
-	    "remove" : call->verb->id == VERB_UNLOAD ||
-	    call->verb->id == VERB_ROLLOUT ? "do" :
-	    call->verb->name, call->arguments[0]);
+	if (call->verb->id == VERB_ROLLBACK)
+		snprintf(question, sizeof(question), "To roll the plan back "
+		    "anyway, type its number (%.64s):", call->arguments[0]);
+	else
+		snprintf(question, sizeof(question),
+		    "To %s it anyway, type its name (%.64s):",
+		    call->verb->id == VERB_CLUSTER_REMOVE ||
+		    call->verb->id == VERB_MODEL_REMOVE ?
+		    "remove" : call->verb->id == VERB_UNLOAD ||
+		    call->verb->id == VERB_ROLLOUT ? "do" :
+		    call->verb->name, call->arguments[0]);
 	if (!person_line(question, action->typed,
 	    sizeof(action->typed)) ||
 	    strcmp(action->typed, call->arguments[0]) != 0)
@@ -421,6 +426,10 @@ confirm_preview(struct verb_action *action, const json_t *document)
 	json_int_t number = json_get_integer(would, "number");
 	int status = 0;
 
+	/* A rollback may be urgent, so it prompts only for a last replica. */
+	if (action->options.call.verb->id == VERB_ROLLBACK &&
+	    number != NUMBER_LAST_COPY)
+		return 0;
 	report_moves(stderr, document);
 	if (refusal_status(number) != CTL_EXIT_DONE ||
 	    number == NUMBER_UNCHANGED)

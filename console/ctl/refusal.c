@@ -114,7 +114,10 @@ choose_advice(const struct ctl_options *options, int number,
 		role[i] = (char)tolower((unsigned char)verb->role[i]);
 	text_clean(clean, sizeof(clean), name != NULL ? name :
 	    first_argument(options));
-	if (number == NUMBER_LAST_COPY && (options->call.count == 1 ||
+	if (number == NUMBER_LAST_COPY && verb_decides_several(&options->call))
+		snprintf(advice, PART_BYTES, "to override, roll back one plan "
+		    "at a time with --force ID");
+	else if (number == NUMBER_LAST_COPY && (options->call.count == 1 ||
 	    verb->id == VERB_UNLOAD || verb->id == VERB_MODEL_REMOVE ||
 	    verb->id == VERB_ROLLOUT || verb->id == VERB_DRILL))
 		snprintf(advice, PART_BYTES, "use --force %s to override",

@@ -216,6 +216,10 @@ report_done(FILE *stream, const struct ctl_options *options, const json_t *body,
 		text_clean(clean, sizeof(clean), reason);
 		fprintf(stream, ": '%s'", clean);
 	}
+	if (options->call.verb->id == VERB_ROLLBACK &&
+	    strcmp(json_get_text(response, "subject"), "waiting") == 0)
+		fprintf(stream, "; it waits for its turn, see droverctl plan "
+		    "%s", get_argument(options, 0, clean));
 	if (json_get_integer(reply, "number") == 1001)
 		fputs(", unchanged", stream);
 	/* The backend's state is only as recent as its last probe. */

@@ -19,6 +19,7 @@
 #include "rules/kind.h"
 #include "rules/line.h"
 #include "rules/plan_work.h"
+#include "rules/rollback.h"
 #include "rules/strategy.h"
 
 /* Space in a request ID for a slash and the ID of a plan. */
@@ -149,7 +150,8 @@ is_concerned(const struct decision *decision, const struct cluster_state *state,
 		    plan->blocked_by == GUARD_BATCH_STOP);
 	if (decision->kind == ENTRY_PLAN_REJECT)
 		return plan->state == PLAN_STATE_PROPOSED ||
-		    plan->state == PLAN_STATE_APPROVED;
+		    plan->state == PLAN_STATE_APPROVED ||
+		    rollback_is_waiting(plan);
 	/* A plan that only watches its fault has changed nothing. */
 	if (strategy_has(plan->strategy, TRAIT_WAITS))
 		return false;
@@ -255,6 +257,10 @@ parse_fields(struct decision *decision, char detail[FIELDS_DETAIL_BYTES])
 	    set_detail(detail, REPLY_UNKNOWN_FIELD, "hash") :
 	    api_fields_read(&decision->fields, &entry, common, 0, detail);
 	json_decref(common);
+	if (reply == REPLY_OK &&
+	    json_object_get(decision->object, "typed") != NULL)
+		reply = set_detail(detail, REPLY_BAD_FIELD, "typed: confirm "
+		    "the rollback of one plan at a time");
 	decision->reason = json_get_string(decision->object, "reason");
 	if (decision->fields.request == NULL)
 		decision->fields.request = exchange->id;

@@ -95,11 +95,12 @@ plan_object(const struct decision_plan *plan, const struct cluster_state *state)
 	    state_plan(state, plan->id);
 	const struct rules_result *result = &plan->result;
 	const struct row_plan *other = NULL;
-	json_t *object = json_pack("{s:I, s:o, s:I, s:b, s:O*, s:O*}",
+	json_t *object = json_pack("{s:I, s:o, s:I, s:b, s:O*, s:O*, s:O*}",
 	    "id", (json_int_t)plan->id, "result", act_result_object(result),
 	    "approvals_missing", (json_int_t)act_approvals_missing(result),
 	    "repeated", result->repeated,
 	    "impact", json_object_get(plan->preview, "impact"),
+	    "guarded", json_object_get(plan->preview, "guarded"),
 	    "warnings", json_object_get(plan->preview, "warnings"));
 
 	if (!plan->decision->fields.preview)

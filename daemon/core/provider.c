@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "core/core.h"
+#include "core/heal/decisions.h"
 #include "core/heal/impact.h"
 #include "core/notify/notify.h"
 #include "core/provider.h"
@@ -118,8 +119,9 @@ proposal_done(void *context, const struct rules_result *result)
 }
 
 /*
- * Build the plan that an entry requests, if any.  Returns false if the entry
- * must not be proposed, with the reason in result.
+ * Build the plan that an entry requests, or add the facts for a decision on a
+ * plan.  Returns false if the entry must not be proposed, with the reason in
+ * result.
  */
 static bool
 build_requested_plan(struct core *core, struct entry *entry,
@@ -129,6 +131,9 @@ build_requested_plan(struct core *core, struct entry *entry,
 	    healer_plan_request(&core->modules.healing.healer, entry, plan) :
 	    series_redirect(&core->modules.healing.healer, entry, plan);
 
+	if (reply == REPLY_OK)
+		reply = decisions_add_facts(&core->modules.healing.healer,
+		    entry, plan);
 	if (reply == REPLY_OK)
 		return true;
 	*result = (struct rules_result){ .reply = reply };
@@ -281,10 +286,13 @@ preview_entry(void *context, struct entry *entry, struct rules_result *result)
 		(void)check_waiting_drain(core, entry, result);
 	if (body != NULL && needs_effects(entry))
 		json_object_set_new(body, "effects", list_effects(&changes));
-	if (body != NULL && entry->kind == ENTRY_PLAN_ROLLBACK)
+	if (body != NULL && entry->kind == ENTRY_PLAN_ROLLBACK) {
 		json_object_set_new(body, "warnings", plan_preview_rollback(
 		    shared_current(&core->shared),
 		    entry_number(entry, ARGUMENT_ID, 0), &changes));
+		decisions_preview_rollback(&core->modules.healing.healer,
+		    entry_number(entry, ARGUMENT_ID, 0), body);
+	}
 	changes_free(&changes);
 	if (body != NULL && entry->kind == ENTRY_NODE_DRAIN)
 		json_object_set_new(body, "preview", serving_preview(

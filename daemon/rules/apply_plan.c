@@ -10,6 +10,7 @@
 #include "rules/guard.h"
 #include "rules/plan.h"
 #include "rules/plan_work.h"
+#include "rules/rollback.h"
 #include "rules/strategy.h"
 #include "rules/typed.h"
 
@@ -20,6 +21,12 @@ static int64_t
 id_of(const struct applying *applying)
 {
 	return entry_number(applying->entry, ARGUMENT_ID, 0);
+}
+
+static bool
+has_boundaries(const struct applying *applying)
+{
+	return state_meta(applying->state)->feature_level >= FEATURE_BOUNDARIES;
 }
 
 static int
@@ -81,7 +88,8 @@ reserve_plan(const struct plan_work *work)
 		return REPLY_OK;
 	for (i = 0; i < count && removed < ENDED_MAX; i++) {
 		plan = state_at(state, ROW_TABLE_PLAN, i);
-		if (plan_is_live(plan->state) || plan->kept != 0)
+		if (plan_is_live(plan->state) || plan->kept != 0 ||
+		    rollback_is_waiting(plan))
 			continue;
 		/* The entry may already have changed the plan that it names. */
 		if (plan->id == id_of(applying) && eviction_is_enabled(state))
@@ -194,6 +202,9 @@ apply_plan_propose(struct applying *applying)
 		    work.fault.revision, entry_number(entry,
 		    ARGUMENT_REVISION, 0));
 	fill_plan(&work);
+	if (has_boundaries(applying) &&
+	    strategy_has(work.plan.strategy, TRAIT_ATTENDED))
+		work.plan.mode = MAX(work.plan.mode, (int64_t)PLAN_MODE_MANUAL);
 	reply = parse_steps(&work);
 	if (reply == REPLY_OK)
 		reply = reserve_plan(&work);
@@ -442,18 +453,38 @@ renew_plan(struct plan_work *work)
 
 /*
  * Approving a failed plan retries it.  The retry is a new plan with the same
- * actions, so that the record of the failure is kept.
+ * actions, so that the record of the failure is kept.  It needs the approvals
+ * that the policy requires now, which only the leader knows.
  */
 static int
 check_retry(struct plan_work *work)
 {
+	const struct entry_fact *mode = entry_fact(work->applying->entry,
+	    FACT_APPROVAL_MODE, NULL);
+	char text[sizeof(work->plan.reason) + 40];
 	int reply;
 
 	if (!may_revert_setting(work))
 		return refuse_state(work->applying, work);
+	if (has_boundaries(work->applying)) {
+		if (mode == NULL || mode->value > PLAN_MODE_TWO)
+			return refuse(work->applying, REPLY_NOT_MEASURED,
+			    "policy", 0, 0);
+		work->plan.mode = mode->value;
+		put_text(work->plan.policy, mode->subject);
+	}
 	renew_plan(work);
 	reply = check_approval(work);
-	return reply == REPLY_OK ? reserve_plan(work) : reply;
+	if (reply != REPLY_OK)
+		return reply;
+	/* Only the reason says what some plans change, such as a restore. */
+	if (has_boundaries(work->applying)) {
+		snprintf(text, sizeof(text), "retry of plan %" PRId64 ": %s",
+		    id_of(work->applying), work->plan.reason);
+		applying_auditf(work->applying, "", text, "plan/%" PRId64,
+		    work->plan.id);
+	}
+	return reserve_plan(work);
 }
 
 /*
@@ -516,72 +547,14 @@ apply_plan_reject(struct applying *applying)
 
 	if (reply != REPLY_OK)
 		return reply;
+	if (rollback_is_waiting(&work.plan))
+		return rollback_cancel(&work);
 	if (plan_next((enum plan_state)work.plan.state,
 	    PLAN_EVENT_REJECT) == PLAN_STATE_NONE)
 		return refuse_state(applying, &work);
 	put_text(work.plan.decided_by, applying->entry->caller.name);
 	plan_work_reason(&work, entry_text(applying->entry, ARGUMENT_REASON));
 	(void)plan_work_go(&work, PLAN_EVENT_REJECT);
-	plan_work_store(&work);
-	return REPLY_OK;
-}
-
-/* A successful plan can be rolled back only if no other plan conflicts. */
-static int
-check_rollback(struct plan_work *work)
-{
-	struct applying *applying = work->applying;
-	const struct row_plan *other;
-	int64_t holder;
-
-	if (work->plan.state != PLAN_STATE_SUCCEEDED)
-		return REPLY_OK;
-	other = state_plan_of(applying->state, work->plan.fault);
-	if (other != NULL)
-		return refuse(applying, REPLY_PLANNED, "", other->id, 0);
-	if (!plan_work_can_undo(work))
-		return refuse(applying, REPLY_PLAN_STATE,
-		    plan_message(applying, PLAN_MESSAGE_NOTHING_TO_UNDO), 0, 0);
-	holder = plan_lock_held(applying->state, &work->plan,
-	    batch_includes(&work->plan));
-	if (holder != 0)
-		return refuse(applying, REPLY_GUARDED, "G2 budget", holder, 0);
-	work->locks = true;
-	work->plan.end_ms = work->plan.end_wall_ms = 0;
-	return REPLY_OK;
-}
-
-int
-apply_plan_rollback(struct applying *applying)
-{
-	struct plan_work work;
-	int reply = plan_work_load(&work, applying, id_of(applying));
-
-	if (reply != REPLY_OK)
-		return reply;
-	if (work.plan.state == PLAN_STATE_ROLLING_BACK)
-		return REPLY_UNCHANGED;
-	if (plan_next((enum plan_state)work.plan.state, PLAN_EVENT_BACK) ==
-	    PLAN_STATE_NONE)
-		return refuse_state(applying, &work);
-	reply = check_rollback(&work);
-	if (reply != REPLY_OK)
-		return reply;
-	/*
-	 * Learn only from an operator's rollback.  The leader also uses this
-	 * entry, to withdraw a plan whose preconditions no longer hold.
-	 */
-	if (plan_has_availability(applying->state) &&
-	    applying_role(applying) != ROLE_SYSTEM)
-		plan_learn_rollback(&work);
-	work.plan.end_reason[0] = '\0';
-	plan_work_reason(&work, entry_text(applying->entry, ARGUMENT_REASON));
-	if (work.plan.state == PLAN_STATE_RUNNING &&
-	    !plan_work_has_begun(&work))
-		(void)plan_work_go(&work, PLAN_EVENT_SUPERSEDE);
-	else
-		(void)plan_work_go(&work, PLAN_EVENT_BACK);
-	plan_work_settle(&work);
 	plan_work_store(&work);
 	return REPLY_OK;
 }
@@ -614,6 +587,8 @@ apply_plan_start(struct applying *applying)
 
 	if (reply != REPLY_OK)
 		return reply;
+	if (rollback_is_waiting(&work.plan))
+		return rollback_continue(&work);
 	if (work.plan.state != PLAN_STATE_APPROVED)
 		return refuse_state(applying, &work);
 	if (plan_is_lost(applying->state, &work.plan)) {

@@ -216,7 +216,10 @@ step_effect(struct plan_work *work, const struct row_step *step,
 
 /* Apply the entries about steps. */
 
-/* Undo, restore and non-disruptive steps bypass all guards (invariant R5). */
+/*
+ * Undo, restore and non-disruptive steps bypass all guards.  An operator's
+ * rollback is checked as a whole, before it starts (invariant R5).
+ */
 static bool
 bypasses_guards(const struct row_step *step)
 {

@@ -37,7 +37,11 @@
 enum plan_end_code {
 	PLAN_END_NONE,
 	/* The leader stopped it, because a precondition no longer held. */
-	PLAN_END_WITHDRAWN
+	PLAN_END_WITHDRAWN,
+	/* It has succeeded, and an operator's rollback waits for a guard. */
+	PLAN_END_ROLLBACK_WAITS,
+	/* The same, but the operator accepts the loss of a last replica. */
+	PLAN_END_ROLLBACK_FORCED
 };
 
 /* Exit codes of a step; see drover-hooks(5). */

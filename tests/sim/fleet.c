@@ -6,6 +6,7 @@
 
 #include <drover/rows.h>
 
+#include "core/heal/decisions.h"
 #include "core/heal/availability.h"
 #include "core/notify/notice.h"
 #include "lib/str.h"
@@ -297,6 +298,7 @@ check_reply(void *context, const struct rules_result *result)
 void
 fleet_approve(int64_t plan)
 {
+	struct healer_request asked;
 	struct entry entry;
 	char request[32];
 
@@ -308,6 +310,7 @@ fleet_approve(int64_t plan)
 	(void)entry_add_number(&entry, ARGUMENT_ID, plan);
 	(void)entry_add_text(&entry, ARGUMENT_PLAN_HASH,
 	    state_plan(door.state, plan)->hash);
+	CU_ASSERT_EQUAL(decisions_add_facts(&healer, &entry, &asked), REPLY_OK);
 	shared_propose(&door.members[0], &entry, check_reply, NULL);
 	door_commit();
 }

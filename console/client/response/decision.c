@@ -147,6 +147,23 @@ key_unstarted(const json_t *plan, char text[LINE_BYTES])
 }
 
 static void
+key_last_replica(const json_t *plan, char text[LINE_BYTES])
+{
+	if (get_code(plan) == DECISION_LAST_COPY)
+		snprintf(text, LINE_BYTES, "to accept that, roll back one plan "
+		    "at a time and confirm it");
+}
+
+static void
+key_waiting(const json_t *plan, char text[LINE_BYTES])
+{
+	if (is_accepted(plan) && strcmp(json_get_text(json_object_get(plan,
+	    "result"), "subject"), "waiting") == 0)
+		snprintf(text, LINE_BYTES, "starts in its turn, unless a model "
+		    "would then lose its last ready replica");
+}
+
+static void
 key_second_approval(const json_t *plan, char text[LINE_BYTES])
 {
 	if (json_get_integer(plan, "approvals_missing") > 0)
@@ -287,18 +304,30 @@ describe_risk(const json_t *preview, const struct decision_output *output)
 		    final, final == 1 ? "" : "s");
 }
 
-/* Unlike an approval, a rollback does not make the plans take turns. */
+/* An older daemon omits "guarded", and undoes all plans at once. */
 static void
 describe_rollback(const json_t *preview, const struct decision_output *output)
 {
+	size_t guarded = 0, at_once = 0, i;
 	const json_t *plan;
-	size_t count = 0, i;
 
-	json_array_foreach(json_object_get(preview, "plans"), i, plan)
-		count += is_accepted(plan) && json_get_flag(plan, "reversible");
-	if (count > 1)
+	json_array_foreach(json_object_get(preview, "plans"), i, plan) {
+		if (!is_accepted(plan))
+			continue;
+		if (json_get_flag(plan, "guarded"))
+			guarded++;
+		else if (json_get_flag(plan, "reversible") &&
+		    (json_object_get(plan, "guarded") == NULL ||
+		    strcmp(json_get_text(plan, "state"), "succeeded") != 0))
+			at_once++;
+	}
+	if (guarded > 1)
+		emit_line(output, "impact", true, "%zu plans are undone one at "
+		    "a time, and only while every model keeps a ready replica",
+		    guarded);
+	if (at_once > 1)
 		emit_line(output, "impact", true, "%zu plans are undone at "
-		    "once, even if that interrupts all their servers", count);
+		    "once, even if that interrupts all their servers", at_once);
 }
 
 /* List each distinct warning once. */
@@ -330,8 +359,10 @@ describe_refusals(enum verb_id verb, const json_t *response,
     const struct decision_output *output)
 {
 	describe_each(response, "refused", key_refusal, output);
-	if (verb == VERB_ROLLBACK)
-		describe_each(response, "warning", key_unstarted, output);
+	if (verb != VERB_ROLLBACK)
+		return;
+	describe_each(response, "", key_last_replica, output);
+	describe_each(response, "warning", key_unstarted, output);
 }
 
 void
@@ -372,7 +403,8 @@ decision_describe_result(enum verb_id verb, const json_t *result,
 	    "%s for %lld of %zu plan%s", verb == VERB_APPROVE ?
 	    "approval recorded" : verb == VERB_REJECT ? "rejection recorded" :
 	    "rollback requested", done, count, count == 1 ? "" : "s");
-	describe_each(result, "waiting", key_second_approval, output);
+	describe_each(result, "waiting", verb == VERB_ROLLBACK ? key_waiting :
+	    key_second_approval, output);
 	describe_refusals(verb, result, output);
 }
 

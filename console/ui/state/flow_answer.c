@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "draw/sign.h"
 #include "lib/json_get.h"
@@ -68,6 +69,10 @@ report_result(struct ui *ui, const char *title, const char *done,
 	    json_get_integer(response, "awaiting_approval") > 0))
 		ui_say(ui, false, "%.160s; a second operator must approve too",
 		    done);
+	else if (number == FLOW_DONE &&
+	    strcmp(json_get_text(response, "subject"), "waiting") == 0)
+		ui_say(ui, false, "%.160s: waiting for its turn%s", title,
+		    entry);
 	else if (number == FLOW_DONE)
 		ui_say(ui, false, "%.160s%s", done, entry);
 	else

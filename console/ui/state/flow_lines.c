@@ -215,8 +215,9 @@ add_advice(struct ui *ui)
 		    "To force this, select one node at a time.");
 	else if ((flow->predicted_reply == 3001 ||
 	    flow->predicted_reply == 3030) && flow->action.guarded)
-		flow_add(ui, ROLE_TEXT, "",
-		    "You can force this by typing the name.");
+		flow_add(ui, ROLE_TEXT, "", "You can force this by typing %s.",
+		    flow->action.thing == FLOW_PLAN ? "the plan's number" :
+		    "the name");
 }
 
 static void

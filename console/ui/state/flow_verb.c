@@ -197,7 +197,8 @@ flow_begin_verb(struct ui *ui, struct verb_call *call)
 	if (verb_is_action(call->verb) && verb_new_id(id) == 0)
 		str_copy(action.id, sizeof(action.id), id);
 	action.deadline = verb_takes(call->verb, VERB_OPTION_DEADLINE);
-	action.guarded = verb_takes(call->verb, VERB_OPTION_FORCE);
+	action.guarded = verb_takes(call->verb, VERB_OPTION_FORCE) &&
+	    !verb_decides_several(call);
 	action.forced = call->options[VERB_OPTION_FORCE] != NULL;
 	if (call->count > 0)
 		str_copy(action.name, sizeof(action.name), call->arguments[0]);

@@ -9,6 +9,7 @@
 
 #include <drover/rows.h>
 
+#include "core/heal/decisions.h"
 #include "core/heal/healer_parts.h"
 #include "core/heal/hooks.h"
 #include "core/heal/policies.h"
@@ -22,6 +23,7 @@
 #include "rules/fault.h"
 #include "rules/kind.h"
 #include "rules/plan_work.h"
+#include "rules/rollback.h"
 #include "rules/typed.h"
 
 #define PLANS_LEVEL	4
@@ -360,6 +362,8 @@ advance_plan(struct healer *healer, const struct cluster_state *state,
 {
 	const struct leader_hooks *hooks = hooks_get(plan->strategy);
 
+	if (rollback_is_waiting(plan))
+		return decisions_advance_rollback(healer, state, plan);
 	if (hooks->successor != NULL &&
 	    plan_awaits_successor(plan, shared_time_ms(healer->shared)))
 		return healer_claim_attempt(healer->tries, -plan->id,

@@ -16,6 +16,7 @@
 #include "replica/model_name.h"
 #include "rules/line.h"
 #include "rules/plan_work.h"
+#include "rules/rollback.h"
 
 /* A model must keep six tenths of its slots, and at least one. */
 #define NEEDED_NUM	6
@@ -104,7 +105,7 @@ is_affected(const struct impact_scope *scope,
 	return replica->state == DROVER_MODEL_STATE_LOADED ||
 	    replica->state == DROVER_MODEL_STATE_LOADING ||
 	    (replica->state == DROVER_MODEL_STATE_STORED &&
-	    scope->node != NULL);
+	    (scope->node != NULL || scope->lasting));
 }
 
 /* Find or append the entry for a model.  Returns NULL if out of memory. */
@@ -211,6 +212,24 @@ compare_harm(const void *left, const void *right)
 	return compare_names(left, right);
 }
 
+/* Drop the models that lose nothing, and sort the others. */
+static void
+rank_models(struct impact *impact, const struct impact_scope *scope)
+{
+	size_t i, kept = 0;
+
+	if (impact->models == NULL)
+		return;
+	for (i = 0; i < impact->count; i++)
+		if (has_other_replica(scope, impact->models[i].name))
+			impact->models[i].unavailable = false;
+	for (i = 0; i < impact->count; i++)
+		if (impact->models[i].unavailable || impact->models[i].lost > 0)
+			impact->models[kept++] = impact->models[i];
+	impact->count = kept;
+	qsort(impact->models, kept, sizeof(*impact->models), compare_harm);
+}
+
 int
 impact_measure(struct impact *impact, const struct healer *healer,
     const struct cluster_state *state, const struct row_plan *plan)
@@ -218,7 +237,7 @@ impact_measure(struct impact *impact, const struct healer *healer,
 	const struct leader_hooks *hooks = hooks_get(plan->strategy);
 	struct impact_scope scope = find_scope(healer, state, plan);
 	const struct service_backend *backend;
-	size_t i, kept = 0;
+	size_t i;
 
 	*impact = (struct impact){ .models = NULL };
 	if (hooks->impact != NULL)
@@ -232,17 +251,39 @@ impact_measure(struct impact *impact, const struct healer *healer,
 			return -ENOMEM;
 		}
 	}
-	if (impact->models == NULL)
-		return 0;
-	for (i = 0; i < impact->count; i++)
-		if (has_other_replica(&scope, impact->models[i].name))
-			impact->models[i].unavailable = false;
-	for (i = 0; i < impact->count; i++)
-		if (impact->models[i].unavailable || impact->models[i].lost > 0)
-			impact->models[kept++] = impact->models[i];
-	impact->count = kept;
-	qsort(impact->models, kept, sizeof(*impact->models), compare_harm);
+	rank_models(impact, &scope);
 	return 0;
+}
+
+int64_t
+impact_measure_rollback(struct impact *impact, const struct healer *healer,
+    const struct cluster_state *state, const struct row_plan *plan)
+{
+	struct impact_scope scope = {
+		.service = healer_get_service(healer, state) };
+	const struct row_step *step;
+	int64_t slots = 0;
+
+	*impact = (struct impact){ .models = NULL };
+	/* A plan either unloads models, or restarts its one backend. */
+	for (int64_t n = 0; !scope.lasting &&
+	    (step = state_step(state, plan->id, n)) != NULL; n++) {
+		if (!rollback_step_disrupts(state, step))
+			continue;
+		scope.backend = service_backend(scope.service, step->target);
+		scope.lasting = step->operation != OPERATION_MODEL_UNLOAD;
+		scope.model = scope.lasting ? NULL : step->operand;
+		if (scope.backend == NULL ||
+		    !has_something_to_lose(&scope, scope.backend))
+			continue;
+		slots += service_ready_slots(scope.backend);
+		if (add_backend(impact, &scope, scope.backend) != 0) {
+			impact_free(impact);
+			return -ENOMEM;
+		}
+	}
+	rank_models(impact, &scope);
+	return slots;
 }
 
 void

@@ -40,6 +40,8 @@ struct impact_scope {
 	bool				 approved_restart;
 	/* An operator accepts any loss of capacity; see TRAIT_ATTENDED. */
 	bool				 attended;
+	/* The backend may not return, so its stored replicas count too. */
+	bool				 lasting;
 };
 
 /*
@@ -56,6 +58,13 @@ void	impact_allow_restart(struct impact_scope *scope,
  */
 int	impact_measure(struct impact *impact, const struct healer *healer,
 	    const struct cluster_state *state, const struct row_plan *plan);
+/*
+ * Like impact_measure(), for the undo steps of the plan.  Returns the sum of
+ * the ready slots of the backends that those steps disrupt, or -ENOMEM.
+ */
+int64_t	impact_measure_rollback(struct impact *impact,
+	    const struct healer *healer, const struct cluster_state *state,
+	    const struct row_plan *plan);
 void	impact_free(struct impact *impact);
 
 /* Return the number of ready slots that a model must keep. */

@@ -15,6 +15,7 @@
 #include "replica/model_name.h"
 #include "rules/correlate.h"
 #include "rules/plan.h"
+#include "rules/rollback.h"
 #include "rules/strategy.h"
 
 /* Older plans are published only while they are live or keep their locks. */
@@ -86,7 +87,10 @@ fill_end_reason(struct drover_plan_row *row, const struct cluster_state *state,
 	if (other != NULL)
 		snprintf(text, sizeof(text), "replaced by P%" PRId64 "; %s",
 		    other->id, plan->end_reason);
-	COPY(row->end_reason, other != NULL ? text : plan->end_reason);
+	else
+		snprintf(text, sizeof(text), "%s%s", rollback_is_waiting(plan) ?
+		    "a rollback is waiting: " : "", plan->end_reason);
+	COPY(row->end_reason, text);
 }
 
 static void

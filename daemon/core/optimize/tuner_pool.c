@@ -11,6 +11,7 @@
 #include "lib/util.h"
 #include "replica/model_name.h"
 #include "rules/fault.h"
+#include "rules/rollback.h"
 
 const struct drover_model_row *
 tuner_find_replica(const struct tuner *tuner, const char *target,
@@ -127,10 +128,11 @@ blocks_other_plan(const struct cluster_state *shared)
 	const struct row_plan *plan;
 
 	STATE_EACH(plan, shared, PLAN)
-		if (plan->state == PLAN_STATE_APPROVED &&
-		    plan->blocked_by == GUARD_BUDGET &&
+		if (plan->blocked_by == GUARD_BUDGET &&
+		    (rollback_is_waiting(plan) ||
+		    (plan->state == PLAN_STATE_APPROVED &&
 		    plan->class != FAULT_TUNE_TRIAL &&
-		    !strategy_has(plan->strategy, TRAIT_WAITS))
+		    !strategy_has(plan->strategy, TRAIT_WAITS))))
 			return true;
 	return false;
 }

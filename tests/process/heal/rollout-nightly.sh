@@ -70,7 +70,7 @@ said 0 'succeeded *passed' rollout mock --to 2 --tolerance 99 --force mock \
 [ "$(readlink "$work/opt/current")" = 2 ] || fail "the hook did not run"
 
 echo "a failed undo leaves the backend out of service until it is restarted"
-said 0 '' rollback "$(last_plan)" -r test
+said 0 '' rollback "$(last_plan)" --force n1/mock -r test
 await 100 "the undo to fail" last_is '.plans[0].state == "failed"'
 await 30 "the quarantine" mock_is true
 said 0 '' plan release "$(last_plan)" -r test

@@ -70,7 +70,7 @@ lister=$last
 await_verdict 200
 offer_is '.state == "succeeded"' || fail "twice the throughput was not kept"
 
-on n1 droverctl rollback "$plan" -r test >"$work/rollback.log"
+on n1 droverctl rollback "$plan" --force "$plan" -r test >"$work/rollback.log"
 await 100 "the rollback" offer_is '.state == "rolled-back"'
 check_undone
 end_load

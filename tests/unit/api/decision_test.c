@@ -11,6 +11,7 @@
 #include "lib/json_get.h"
 #include "rules/fault.h"
 #include "rules/guard.h"
+#include "rules/kind.h"
 #include "rules/plan.h"
 #include "rules/strategy.h"
 
@@ -31,6 +32,12 @@ apply_entry(struct entry *entry, struct changes *changes)
 	struct entry decoded;
 	size_t length;
 
+	/* The core would add these facts. */
+	if (entry->kind == ENTRY_PLAN_APPROVE)
+		(void)entry_add_fact(entry, FACT_APPROVAL_MODE, "default",
+		    PLAN_MODE_MANUAL);
+	if (entry->kind == ENTRY_PLAN_ROLLBACK)
+		(void)entry_add_fact(entry, FACT_TARGET_SLOTS, "", 2);
 	entry->version = ENTRY_VERSION;
 	entry->measured_index = state_meta(fixture.shared)->applied_index;
 	entry->cluster_ms = entry->measured_ms = fixture.now_ms;
@@ -73,8 +80,8 @@ preview(void *context, struct entry *entry, struct rules_result *result)
 	apply_entry(entry, &changes);
 	*result = changes.result;
 	changes_free(&changes);
-	return json_pack("{s:{s:[{s:s, s:i, s:i}]}}", "impact", "models",
-	    "name", "llama3", "before", 16, "after", 14);
+	return json_pack("{s:{s:[{s:s, s:i, s:i}]}, s:b}", "impact", "models",
+	    "name", "llama3", "before", 16, "after", 14, "guarded", true);
 }
 
 static void
@@ -430,7 +437,7 @@ complete_restore(struct row_plan *plan)
 		step = calloc(1, sizeof(*step));
 		CU_ASSERT_PTR_NOT_NULL_FATAL(step);
 		*step = (struct row_step){ .plan = plan->id, .n = n,
-			.undo_of = n, .operation = n == 0 ?
+			.begin_ms = n == 0, .undo_of = n, .operation = n == 0 ?
 			OPERATION_SETTINGS_RESTORE : OPERATION_SETTINGS_UNDO,
 			.state = n == 0 ? STEP_STATE_DONE :
 			    STEP_STATE_WAITING };
@@ -456,14 +463,18 @@ group_is_rolled_back(void)
 	decision_describe_preview(VERB_ROLLBACK, response,
 	    &(struct decision_output){ collect_line, stream });
 	fclose(stream);
-	CU_ASSERT_PTR_NOT_NULL(strstr(text, "impact|3 plans are undone at"));
+	CU_ASSERT_PTR_NOT_NULL(strstr(text, "impact|3 plans are undone one"));
 	body = bind_preview("r1");
 	CU_ASSERT_EQUAL(decide("alice", "rollback", body), REPLY_OK);
-	CU_ASSERT_EQUAL(count_plans(PLAN_STATE_ROLLING_BACK), 3);
+	CU_ASSERT_EQUAL(count_plans(PLAN_STATE_ROLLING_BACK), 1);
 	for (int n = 0; n < 3; n++)
-		CU_ASSERT_NOT_EQUAL(state_step(fixture.shared, FIRST_PLAN + n,
-		    1)->state, STEP_STATE_WAITING);
-	CU_ASSERT_EQUAL(audited, 3);
+		CU_ASSERT_EQUAL(state_step(fixture.shared, FIRST_PLAN + n,
+		    1)->state, n == 0 ? STEP_STATE_READY : STEP_STATE_WAITING);
+	/* Each plan has a record of the request, and one of its effect. */
+	CU_ASSERT_EQUAL(audited, 6);
+	CU_ASSERT_EQUAL(decide("alice", "reject", "{\"group\":1000,"
+	    "\"preview\":true,\"reason\":\"why\"}"), REPLY_PREVIEW);
+	CU_ASSERT_EQUAL(json_get_integer(response, "done"), 2);
 	free(text);
 	free(body);
 	close_cluster();
@@ -481,7 +492,7 @@ static const struct suite_test tests[] = {
 	{ "invalid requests change nothing", invalid_requests_change_nothing },
 	{ "a group resumes a stopped batch", group_resumes_a_stopped_batch },
 	{ "a group retries the failed pilot", group_retries_the_failed_pilot },
-	{ "a group is rolled back", group_is_rolled_back },
+	{ "a group is rolled back in turn", group_is_rolled_back },
 };
 
 SUITE_MAIN("api-decision", tests)

@@ -66,7 +66,8 @@ foreach(subject leader_tasks_nodes healer healer_ask tuner)
 	drover_unit_test(core-${subject} SOURCES ${subject}_test.c door.c rows.c
 		LIBS drover-core-parts rules-generate)
 endforeach()
-foreach(subject healer_plans healer_outcome healer_recover healer_withdraw)
+foreach(subject healer_plans healer_outcome healer_recover healer_rollback
+		healer_withdraw)
 	drover_unit_test(core-${subject}
 		SOURCES ${subject}_test.c door.c plan_fixture.c rows.c
 		LIBS drover-core-parts rules-generate)
@@ -91,3 +92,5 @@ drover_unit_test(core-recovery SOURCES recovery_test.c LIBS drover-core-parts)
 drover_unit_test(core-incidents SOURCES incidents_test.c LIBS drover-core-parts)
 drover_unit_test(core-severity SOURCES severity_test.c door.c rows.c
 	LIBS drover-core-parts rules-generate)
+drover_unit_test(core-hook_view SOURCES hook_view_test.c LIBS drover-core-parts)
+target_link_options(test-core-hook_view PRIVATE -Wl,--wrap=log_reader_ask)

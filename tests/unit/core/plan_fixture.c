@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/heal/decisions.h"
 #include "tests/unit/core/door.h"
 #include "tests/unit/core/rows.h"
 #include "tests/unit/rules/generate.h"
@@ -189,10 +190,9 @@ plan_at(size_t i)
 }
 
 static void
-check_reply(void *context, const struct rules_result *result)
+keep_result(void *context, const struct rules_result *result)
 {
-	(void)context;
-	CU_ASSERT_EQUAL(result->reply, REPLY_OK);
+	*(struct rules_result *)context = *result;
 }
 
 void
@@ -204,6 +204,16 @@ decide(enum entry_kind kind, const struct row_plan *plan)
 void
 decide_as(const char *user, enum entry_kind kind, const struct row_plan *plan)
 {
+	CU_ASSERT_EQUAL(request_decision(user, kind, plan, NULL).reply,
+	    REPLY_OK);
+}
+
+struct rules_result
+request_decision(const char *user, enum entry_kind kind,
+    const struct row_plan *plan, const char *typed)
+{
+	struct healer_request asked = { .subject = "" };
+	struct rules_result result = { .reply = 0 };
 	struct entry entry;
 	char request[32];
 
@@ -215,6 +225,14 @@ decide_as(const char *user, enum entry_kind kind, const struct row_plan *plan)
 	(void)entry_add_text(&entry, ARGUMENT_REASON, "a test");
 	if (kind == ENTRY_PLAN_APPROVE)
 		(void)entry_add_text(&entry, ARGUMENT_PLAN_HASH, plan->hash);
-	shared_propose(&door.members[0], &entry, check_reply, NULL);
+	if (typed != NULL)
+		(void)entry_add_text(&entry, ARGUMENT_TYPED, typed);
+	entry.measured_index = shared_applied(&door.members[0]);
+	result.reply = decisions_add_facts(&healer, &entry, &asked);
+	memcpy(result.subject, asked.subject, sizeof(result.subject));
+	if (result.reply != REPLY_OK)
+		return result;
+	shared_propose(&door.members[0], &entry, keep_result, &result);
 	door_commit();
+	return result;
 }

@@ -37,5 +37,8 @@ const struct row_plan *plan_at(size_t i);
 void	decide(enum entry_kind kind, const struct row_plan *plan);
 void	decide_as(const char *user, enum entry_kind kind,
 	    const struct row_plan *plan);
+/* Likewise with a confirmation, which may be NULL, and return the result. */
+struct rules_result request_decision(const char *user, enum entry_kind kind,
+	    const struct row_plan *plan, const char *typed);
 
 #endif

@@ -1,0 +1,143 @@
+#include "core/heal/decisions.h"
+
+#include <stdio.h>
+
+#include "core/heal/healer_parts.h"
+#include "core/heal/impact.h"
+#include "core/heal/policies.h"
+#include "detect/fault.h"
+#include "rules/rollback.h"
+
+#define IMPACT_BYTES	256
+
+static enum reply
+add_retry_facts(const struct healer *healer, const struct cluster_state *state,
+    const struct row_plan *plan, struct entry *entry,
+    struct healer_request *asked)
+{
+	const struct row_fault *fault = state_fault(state, plan->fault);
+	const struct fault_kind *kind = fault_kind_find(
+	    (unsigned int)plan->class);
+	const char *strategy = strategy_find(
+	    (unsigned int)plan->strategy)->name;
+	const char *why = policies_check_plan(healer->config, state, plan);
+	struct policy policy = policies_find(healer->config,
+	    kind == NULL ? "" : kind->name);
+
+	if (why != NULL)
+		return REFUSE(asked, "%s", why);
+	if (policies_ignore(healer->config, fault))
+		return REFUSE(asked, "the fault_tolerance settings exclude "
+		    "this fault from repair");
+	if (policy.stage == POLICY_OBSERVE)
+		return REFUSE(asked, "policy %.64s only observes this fault",
+		    policy.name);
+	if (!policy_allows(&policy, strategy))
+		return REFUSE(asked, "policy %.64s does not allow %.32s",
+		    policy.name, strategy);
+	/* Older nodes cannot decode the fact. */
+	if (state_meta(state)->feature_level >= FEATURE_BOUNDARIES)
+		(void)entry_add_fact(entry, FACT_APPROVAL_MODE, policy.name,
+		    mode_of(&policy, plan->risk, fault->confidence_ppm));
+	return REPLY_OK;
+}
+
+/* Without the facts, the rules refuse the rollback. */
+static void
+add_rollback_facts(const struct healer *healer,
+    const struct cluster_state *state, const struct row_plan *plan,
+    struct entry *entry)
+{
+	const struct config *config = healer->config;
+	struct impact impact;
+	int64_t slots = impact_measure_rollback(&impact, healer, state, plan);
+
+	if (slots < 0)
+		return;
+	(void)entry_add_fact(entry, FACT_TARGET_SLOTS, "", slots);
+	/* A backend's state is probed, sampled and then sent to the leader. */
+	(void)entry_add_fact(entry, FACT_EVIDENCE_AGE, "",
+	    (int64_t)(config->backend.probe_interval_ms +
+	    config->backend.probe_timeout_ms +
+	    2 * config->collect.interval_ms));
+	impact_add_facts(&impact, entry);
+	impact_free(&impact);
+}
+
+enum reply
+decisions_add_facts(const struct healer *healer, struct entry *entry,
+    struct healer_request *asked)
+{
+	const struct cluster_state *state;
+	const struct row_plan *plan;
+
+	if (entry->kind != ENTRY_PLAN_APPROVE &&
+	    entry->kind != ENTRY_PLAN_ROLLBACK)
+		return REPLY_OK;
+	state = shared_current(healer->shared);
+	plan = state == NULL ? NULL :
+	    state_plan(state, entry_number(entry, ARGUMENT_ID, 0));
+	if (plan == NULL)
+		return REPLY_OK;
+	if (entry->kind == ENTRY_PLAN_APPROVE && plan_can_retry(state, plan))
+		return add_retry_facts(healer, state, plan, entry, asked);
+	if (entry->kind == ENTRY_PLAN_ROLLBACK &&
+	    rollback_is_guarded(state, plan))
+		add_rollback_facts(healer, state, plan, entry);
+	return REPLY_OK;
+}
+
+bool
+decisions_advance_rollback(struct healer *healer,
+    const struct cluster_state *state, const struct row_plan *plan)
+{
+	struct entry entry = { .kind = ENTRY_PLAN_START };
+
+	if (!healer_claim_attempt(healer->tries, -plan->id, healer->now_ms,
+	    HEALER_START_MS))
+		return false;
+	(void)entry_add_number(&entry, ARGUMENT_ID, plan->id);
+	add_rollback_facts(healer, state, plan, &entry);
+	if (!rollback_is_due(state, plan, &entry,
+	    shared_time_ms(healer->shared)))
+		return false;
+	healer_propose(healer, &entry);
+	return true;
+}
+
+static void
+add_warnings(json_t *warnings, const struct cluster_state *state,
+    const struct row_plan *plan, const struct impact *impact)
+{
+	const struct row_step *step;
+	char text[IMPACT_BYTES];
+
+	impact_format(impact, text, sizeof(text));
+	if (impact->count > 0)
+		(void)json_array_append_new(warnings, json_sprintf(
+		    "impact of the rollback: %s", text));
+	for (int64_t n = 0; (step = state_step(state, plan->id, n)) != NULL;
+	    n++)
+		if (step->operation == OPERATION_SETTINGS_UNDO)
+			(void)json_array_append_new(warnings, json_sprintf(
+			    "%s stays down if the settings of its unit are "
+			    "still wrong", step->target));
+}
+
+void
+decisions_preview_rollback(const struct healer *healer, int64_t id,
+    json_t *preview)
+{
+	const struct cluster_state *state = shared_current(healer->shared);
+	const struct row_plan *plan = state_plan(state, id);
+	bool guarded = plan != NULL && rollback_is_guarded(state, plan);
+	struct impact impact;
+
+	json_object_set_new(preview, "guarded", json_boolean(guarded));
+	if (!guarded ||
+	    impact_measure_rollback(&impact, healer, state, plan) < 0)
+		return;
+	add_warnings(json_object_get(preview, "warnings"), state, plan,
+	    &impact);
+	impact_free(&impact);
+}
