@@ -1,7 +1,7 @@
 /*
  * Returns a systemd service to its last working settings; see
  * drover-changes(7).  The values come from the effector's own record of the
- * unit, and never from the step.
+ * unit, and never from the step, which only has a digest of those approved.
  */
 #include <stdio.h>
 
@@ -10,8 +10,10 @@
 #include "effector/unit.h"
 #include "effector/working_state.h"
 #include "lib/buf.h"
+#include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
+#include "plan/terms.h"
 #include "rules/plan.h"
 
 #define ADVICE_BYTES	64
@@ -189,10 +191,23 @@ accept_offer(struct working_record *record, json_t *offer, const json_t *state,
 		    (json_int_t)plan));
 }
 
+/*
+ * An older leader sends no digest.  Its plan must have shown this offer if no
+ * other was made in the time that a plan can wait for approval and for guards.
+ */
+static bool
+is_approved(const json_t *offer, int64_t digest)
+{
+	if (digest != 0)
+		return json_get_integer(offer, "digest") == digest;
+	return clock_ms(CLOCK_REALTIME) - json_get_integer(offer, "other_ms") >
+	    2 * PLAN_DECIDE_MS;
+}
+
 /* Returns false after printing the reason. */
 static bool
 restore_offer(struct working_record *record, const struct step_context *asked,
-    const struct config_backend_entry *backend)
+    const struct config_backend_entry *backend, int64_t digest)
 {
 	json_t *offer = json_object_get(record->object, "offer"), *state;
 	struct owner owner = server_state_get_owner(offer);
@@ -202,6 +217,10 @@ restore_offer(struct working_record *record, const struct step_context *asked,
 	if (owner.kind != DROVER_REPAIR_UNIT)
 		return builtin_report(false, "no setting that drover can "
 		    "restore has changed since %s last served", backend->name);
+	if (!is_approved(offer, digest))
+		return builtin_report(false, "the settings to restore %s "
+		    "changed since the plan was proposed", digest != 0 ?
+		    "have" : "may have");
 	if (!owner_find(&search, asked->state_directory, backend) ||
 	    search.owner.kind != owner.kind ||
 	    search.owner.user != owner.user ||
@@ -249,18 +268,21 @@ settings_restore(const struct step_context *asked)
 	struct working_record record;
 	const struct config_backend_entry *backend = open_record(&record,
 	    asked);
+	struct step_context restart = *asked;
 	struct owner owner;
+	int64_t digest;
 	bool done;
 
 	if (backend == NULL)
 		return STEP_CODE_REFUSED;
+	restart.argument = terms_parse_offer(asked->argument, &digest);
 	owner = server_state_get_owner(get_restored(&record));
 	/* A repeated step finds its own values in the unit. */
 	done = has_restored(&record, asked->plan) ?
 	    write_drop_in(&record, &owner) :
-	    restore_offer(&record, asked, backend);
+	    restore_offer(&record, asked, backend, digest);
 	working_record_close(&record);
-	return done ? backend_restart(asked) : STEP_CODE_REFUSED;
+	return done ? backend_restart(&restart) : STEP_CODE_REFUSED;
 }
 
 int

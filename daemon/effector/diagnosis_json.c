@@ -10,13 +10,14 @@ diagnosis_to_json(const struct diagnosis *diagnosis)
 {
 	if (diagnosis->cause == DIAGNOSIS_NONE)
 		return NULL;
-	return json_pack("{s:s, s:b, s:b, s:b, s:s, s:s, s:s, s:s}",
+	return json_pack("{s:s, s:b, s:b, s:b, s:s, s:s, s:s, s:s, s:I}",
 	    "cause", diagnosis_word(diagnosis->cause),
 	    "restart_is_useless", diagnosis->restart_is_useless,
 	    "blames_settings", diagnosis->blames_settings,
 	    "is_dead", diagnosis->is_dead,
 	    "explanation", diagnosis->explanation, "advice", diagnosis->advice,
-	    "evidence", diagnosis->evidence, "restores", diagnosis->restores);
+	    "evidence", diagnosis->evidence, "restores", diagnosis->restores,
+	    "offer", (json_int_t)diagnosis->offer);
 }
 
 void
@@ -30,6 +31,7 @@ diagnosis_from_json(struct diagnosis *diagnosis, const json_t *object)
 	    "restart_is_useless");
 	diagnosis->blames_settings = json_get_flag(object, "blames_settings");
 	diagnosis->is_dead = json_get_flag(object, "is_dead");
+	diagnosis->offer = json_get_integer(object, "offer");
 	text_clean(diagnosis->explanation, sizeof(diagnosis->explanation),
 	    json_get_text(object, "explanation"));
 	text_clean(diagnosis->advice, sizeof(diagnosis->advice),

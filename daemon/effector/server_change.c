@@ -6,10 +6,13 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "lib/buf.h"
+#include "lib/hash.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "text.h"
+#include "text/stored/measurements.h"
 
 /* An upgrade replaces many files, which must not displace other changes. */
 #define FILES_LISTED_MAX	2
@@ -224,6 +227,25 @@ describe_remedy(struct server_change *change, const struct setting_pair *pair,
 	text_clean(change->remedy, sizeof(change->remedy), text);
 }
 
+/* A hidden value is left out, because the digest would help to guess it. */
+static uint64_t
+add_value(uint64_t hash, const json_t *item)
+{
+	return hash_string(hash_add(hash, (item != NULL) + is_shown(item)),
+	    is_shown(item) ? json_get_text(item, "value") : "");
+}
+
+static uint64_t
+digest_reversal(const struct setting_pair *pair, const json_t *state)
+{
+	const struct owner owner = server_state_get_owner(state);
+	uint64_t hash = hash_string(hash_add(hash_string(HASH_START,
+	    owner.name), owner.user), pair->key);
+
+	return hash_mix(add_value(add_value(hash, pair->former),
+	    pair->present));
+}
+
 static void
 describe_reversal(struct server_change *change, const struct setting_pair *pair)
 {
@@ -232,10 +254,12 @@ describe_reversal(struct server_change *change, const struct setting_pair *pair)
 	    "invalid";
 	char text[sizeof(change->reversal)];
 
-	snprintf(text, sizeof(text), "%s%s%.42s (now %.42s)", change->name,
+	snprintf(text, sizeof(text), "%s%s%.42s", change->name,
 	    pair->former == NULL ? " unset" : "=",
-	    json_get_text(pair->former, "value"), present);
-	str_copy(change->reversal, sizeof(change->reversal), text);
+	    json_get_text(pair->former, "value"));
+	change->reversal_brief_bytes = strlen(text);
+	snprintf(change->reversal, sizeof(change->reversal),
+	    "%.120s (now %.42s)", text, present);
 }
 
 /* Return a lower number for a likelier cause. */
@@ -296,6 +320,7 @@ report_change(struct state_comparison *comparison,
 	    json_object_size(comparison->restorable) < SERVER_CHANGES_MAX;
 	if (change.restorable) {
 		describe_reversal(&change, pair);
+		change.digest = digest_reversal(pair, comparison->present);
 		(void)json_object_set_new(comparison->restorable, pair->key,
 		    json_pack("{s:O*, s:O*}", "former", pair->former,
 		    "present", pair->present));
@@ -379,4 +404,48 @@ server_change_list(const json_t *former, const json_t *present, int64_t now_ms,
 	json_decref(comparison.restorable);
 	json_decref(comparison.reported);
 	return comparison.count;
+}
+
+int64_t
+server_change_digest_offer(const struct server_change *changes, size_t count)
+{
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < count; i++)
+		if (changes[i].restorable)
+			sum += changes[i].digest;
+	return sum == 0 ? 0 : (int64_t)(sum % MEASUREMENT_MAX) + 1;
+}
+
+enum offer_detail { OFFER_BOTH_VALUES, OFFER_FORMER_VALUE, OFFER_NAME };
+
+/* Returns false if the list does not fit. */
+static bool
+list_offer(const struct server_change *changes, size_t count,
+    enum offer_detail detail, char *text, size_t size)
+{
+	struct buf out = { .text = text, .capacity = size };
+	char item[sizeof(changes->reversal)];
+
+	for (size_t i = 0; i < count; i++) {
+		if (!changes[i].restorable)
+			continue;
+		str_copy(item, detail == OFFER_FORMER_VALUE ?
+		    changes[i].reversal_brief_bytes + 1 : sizeof(item),
+		    detail == OFFER_NAME ? changes[i].name :
+		    changes[i].reversal);
+		buf_text(&out, out.length > 0 ? ", " : "");
+		buf_text(&out, item);
+	}
+	text[MIN(out.length, size - 1)] = '\0';
+	return !out.failed && out.length < size;
+}
+
+void
+server_change_describe_offer(const struct server_change *changes, size_t count,
+    char *text, size_t size)
+{
+	if (!list_offer(changes, count, OFFER_BOTH_VALUES, text, size) &&
+	    !list_offer(changes, count, OFFER_FORMER_VALUE, text, size))
+		(void)list_offer(changes, count, OFFER_NAME, text, size);
 }

@@ -38,6 +38,23 @@ struct server_change {
 	bool	restorable;
 	/* What that plan does, such as "OLLAMA_NUM_PARALLEL=1 (now 64)". */
 	char	reversal[176];
+	/* The length of that text without the present value. */
+	size_t	reversal_brief_bytes;
+	/* A digest of the unit, the setting and the values as shown. */
+	uint64_t digest;
 };
+
+/*
+ * Return a positive digest of the offer, which consists of the restorable
+ * changes in any order, or 0 if there are none.
+ */
+int64_t	server_change_digest_offer(const struct server_change *changes,
+	    size_t count);
+/*
+ * Describe the offer.  A long list omits the present values, and if necessary
+ * the former ones, so that every name fits in DIAGNOSIS_RESTORES_BYTES.
+ */
+void	server_change_describe_offer(const struct server_change *changes,
+	    size_t count, char *text, size_t size);
 
 #endif

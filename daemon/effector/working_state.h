@@ -50,8 +50,10 @@ size_t	working_state_compare_earlier(const char *state_directory,
  *	"served_ms"	the time of the last request that is known to be served
  *	"seen"		the latest states, oldest first
  *	"offer"		the "owner" and "settings" that a plan can restore; see
- *			server_change_list()
- *	"restored"	the same for those in force, each with its "plan"
+ *			server_change_list().  It also has its "digest",
+ *			"made_ms", when it was last made, and "other_ms", when a
+ *			different offer was last made
+ *	"restored"	the owner and settings in force, each with its "plan"
  */
 struct working_record {
 	json_t	*object;

@@ -5,6 +5,6 @@ file(GLOB strategies CONFIGURE_DEPENDS strategies/*.c)
 # machine must not call it.
 add_library(drover-plan STATIC cover.c draw.c history.c placement.c planner.c
 	planner_text.c precondition.c restarting.c rollout.c
-	simulate.c snapshot.c trial.c tuning.c ${strategies})
+	simulate.c snapshot.c terms.c trial.c tuning.c ${strategies})
 target_link_libraries(drover-plan PUBLIC drover-backend drover-rules
 	drover-text PkgConfig::JANSSON m)

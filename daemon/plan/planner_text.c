@@ -7,6 +7,7 @@
 #include "plan/draw.h"
 #include "plan/planner_parts.h"
 #include "plan/strategies/ops.h"
+#include "plan/terms.h"
 
 struct json {
 	char	*at;
@@ -66,6 +67,8 @@ planner_measure(const struct planner_input *asked,
 		measurements_set(&set, MEASUREMENT_RISK_NOVELTY, risk->novelty);
 		measurements_set(&set, MEASUREMENT_RISK_TRUST, risk->trust);
 	}
+	for (size_t i = 0; i < plan->step_count; i++)
+		terms_add(&set, asked, &plan->steps[i]);
 	(void)measurements_encode(&set, plan->measurements);
 }
 
@@ -102,6 +105,9 @@ planner_explain(const struct planner_input *asked, struct planner_plan *plan)
 		snprintf(owner, sizeof(owner), " through the %s %s",
 		    asked->backend.repair == DROVER_REPAIR_UNIT ? "unit" :
 		    "container", asked->backend.owner);
+	else if (asked->backend.repair == DROVER_REPAIR_HOOK && strategy_effect(
+	    arm->strategy->number)->needs == STRATEGY_NEEDS_RESTART)
+		snprintf(owner, sizeof(owner), " through a hook");
 	snprintf(plan->reason, sizeof(plan->reason),
 	    "%s of %s%s%s: %s%s; estimated success rate %.0f%%, cost %lld "
 	    "slot-second%s%s%s", kind == NULL ? "?" : kind->name, fault->target,

@@ -116,7 +116,17 @@ const struct diagnosis *replan_get_diagnosis(const struct healer *healer,
 /* Record which running or failed plans face an obstacle now. */
 void	replan_watch_obstacles(struct healer *healer,
 	    const struct cluster_state *state);
-/* Return the newest failed plan whose obstacle has been removed, or 0. */
+/*
+ * Return why the plan's steps would no longer do what was proposed, or NULL;
+ * see plan/terms.h.  Unless the plan has ended, a step that has begun does not
+ * count, because its own effect can change the terms.
+ */
+const char *replan_why_changed(const struct healer *healer,
+	    const struct cluster_state *state, const struct row_plan *plan);
+/*
+ * Return the newest failed plan whose obstacle has been removed or whose terms
+ * have changed, or 0.
+ */
 int64_t	replan_find_retry(const struct healer *healer,
 	    const struct cluster_state *state, const struct row_fault *fault);
 /*

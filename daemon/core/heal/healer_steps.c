@@ -178,9 +178,13 @@ why_obsolete(struct healer *healer, const struct cluster_state *state,
     const struct entry *entry)
 {
 	enum precondition precondition = precondition_of(state, plan, step);
+	const char *changed;
 
 	if (plan->state != PLAN_STATE_RUNNING)
 		return NULL;
+	changed = replan_why_changed(healer, state, plan);
+	if (changed != NULL)
+		return changed;
 	if (entry_fact(entry, FACT_FAULT_GONE, NULL) != NULL &&
 	    (precondition == PRECONDITION_HUNG ||
 	    precondition == PRECONDITION_STALLED ||

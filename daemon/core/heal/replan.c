@@ -1,7 +1,8 @@
 /*
  * Reconsiders plans when their circumstances change.  A failed plan is proposed
  * again only if the leader has seen an obstacle since the plan started, and
- * that obstacle has gone.  Each retry thus needs a new event, and cannot loop.
+ * that obstacle has gone, or if the plan would now do something else.  Each
+ * retry thus needs a new event, and cannot loop.
  */
 #include <string.h>
 
@@ -9,6 +10,8 @@
 
 #include "core/heal/healer_parts.h"
 #include "core/heal/hooks.h"
+#include "core/heal/policies.h"
+#include "plan/terms.h"
 #include "rules/fault.h"
 #include "rules/plan_work.h"
 
@@ -101,6 +104,50 @@ is_obstacle_gone(const struct healer *healer, const struct row_plan *plan)
 	    shared_time_ms(healer->shared) - seen->at_ms >= OBSTACLE_GONE_MS;
 }
 
+/* Fill in what terms_add() needs, which is much cheaper than a whole case. */
+static void
+get_present_terms(const struct healer *healer, const struct row_plan *plan,
+    const struct row_fault *fault, struct planner_input *input)
+{
+	const struct service_backend *backend = service_backend(
+	    healer_get_service(healer, input->state), plan->target);
+
+	if (backend == NULL)
+		return;
+	if (strcmp(fault->node, backend->row->node) == 0)
+		input->diagnosis = *replan_get_diagnosis(healer, fault);
+	input->backend.repair = backend->row->repair;
+	if (backend->node != NULL &&
+	    (backend->row->repair == DROVER_REPAIR_UNIT ||
+	    backend->row->repair == DROVER_REPAIR_CONTAINER))
+		repair_find_launcher(backend->node->row->launchers,
+		    backend->row->name, input->backend.owner,
+		    sizeof(input->backend.owner));
+}
+
+const char *
+replan_why_changed(const struct healer *healer,
+    const struct cluster_state *state, const struct row_plan *plan)
+{
+	const struct row_fault *fault = state_fault(state, plan->fault);
+	struct measurements former, present = { .version = "" };
+	struct planner_input input = { .state = state };
+	const struct row_step *step;
+
+	if (fault == NULL || plan_is_asked(plan))
+		return NULL;
+	for (int64_t n = 0; (step = state_step(state, plan->id, n)) != NULL;
+	    n++) {
+		if (!terms_affect(step) ||
+		    (step->begin_ms != 0 && plan_is_live(plan->state)))
+			continue;
+		get_present_terms(healer, plan, fault, &input);
+		terms_add(&present, &input, step);
+	}
+	former = measurements_decode(plan->measurements);
+	return terms_compare(&former, &present);
+}
+
 int64_t
 replan_find_retry(const struct healer *healer,
     const struct cluster_state *state, const struct row_fault *fault)
@@ -111,7 +158,8 @@ replan_find_retry(const struct healer *healer,
 	STATE_EACH(plan, state, PLAN)
 		if (plan->fault == fault->id && plan_has_failed(plan) &&
 		    get_open_fault(state, plan) != NULL &&
-		    is_obstacle_gone(healer, plan) &&
+		    (is_obstacle_gone(healer, plan) ||
+		    replan_why_changed(healer, state, plan) != NULL) &&
 		    !has_obstacle(healer, state, plan, fault))
 			retry = plan->id;
 	return retry;
@@ -151,10 +199,11 @@ replan_why_outdated(struct healer *healer, const struct cluster_state *state,
 	const struct diagnosis *diagnosis;
 	const struct planner_arm *own;
 	struct planner_input input;
+	const char *changed = replan_why_changed(healer, state, plan);
 	int64_t chosen;
 
-	if (fault == NULL)
-		return NULL;
+	if (fault == NULL || changed != NULL)
+		return changed;
 	diagnosis = replan_get_diagnosis(healer, fault);
 	if (diagnosis->cause == DIAGNOSIS_PENDING ||
 	    (!diagnosis->restart_is_useless && !diagnosis->blames_settings &&

@@ -7,6 +7,7 @@
 #define DROVER_DETECT_DIAGNOSIS_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 /* These are the sizes of the columns in the fault table. */
 #define DIAGNOSIS_EXPLANATION_BYTES	448
@@ -43,6 +44,8 @@ struct diagnosis {
 	char	evidence[DIAGNOSIS_EVIDENCE_BYTES];
 	/* With blames_settings, the values that a plan would restore. */
 	char	restores[DIAGNOSIS_RESTORES_BYTES];
+	/* A digest of those values, or 0 if the node is too old to check it. */
+	int64_t	offer;
 };
 
 const char *diagnosis_word(enum diagnosis_cause cause);

@@ -1,12 +1,13 @@
 /*
  * The settings.restore strategy: return a systemd service to its last working
- * settings; see drover-changes(7).  The steps carry no values, because the
- * effector must not accept any from the cluster.
+ * settings; see drover-changes(7).  The step carries only a digest of the
+ * values, because the effector must not accept any from the cluster.
  */
 #include <stdio.h>
 
 #include "plan/precondition.h"
 #include "plan/strategies/common.h"
+#include "plan/terms.h"
 
 /* Requests that are still running after this time are cut. */
 #define SETTLE_MS	15000
@@ -37,6 +38,9 @@ build_restore(const struct planner_input *asked, struct planner_plan *plan)
 	}
 	restart = strategy_add_step(plan, STEP_PHASE_ACT,
 	    OPERATION_SETTINGS_RESTORE, fault->node, fault->target);
+	/* An older effector would mistake the digest for a model. */
+	if (asked->diagnosis.offer != 0)
+		terms_put_offer(&plan->steps[restart], asked->diagnosis.offer);
 	strategy_name_models(asked, &plan->steps[restart]);
 	(void)strategy_add_step(plan, STEP_PHASE_VERIFY, OPERATION_RELEASE,
 	    fault->node, fault->target);

@@ -3,10 +3,12 @@
 
 #include <inttypes.h>
 
+#include "detect/health/diagnosis.h"
 #include "effector/server_state.h"
 #include "effector/working_state.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
+#include "plan/terms.h"
 #include "tests/unit/effector/host/host.h"
 
 #define DROP_IN	".config/systemd/user/s.service.d/zz-drover-restore.conf"
@@ -14,13 +16,16 @@
 WRAP(backend_restart);
 
 static struct server_change changes[SERVER_CHANGES_MAX];
+/* The operand of the next step. */
+static char operand[sizeof(((struct row_step *)NULL)->operand)];
 
 int
 __wrap_backend_restart(const struct step_context *asked)
 {
 	if (host.restart != NULL)
 		return host.restart(asked);
-	APPEND(host.commands, "restart %s\n", asked->target);
+	APPEND(host.commands, "restart %s%s%s\n", asked->target,
+	    asked->argument[0] != '\0' ? " with " : "", asked->argument);
 	return STEP_CODE_DONE;
 }
 
@@ -265,6 +270,18 @@ compare(void)
 	    changes);
 }
 
+/* Diagnose the fault and approve the offer.  Returns the number of changes. */
+static size_t
+approve_offer(void)
+{
+	struct row_step step = { .operation = OPERATION_SETTINGS_RESTORE };
+	size_t count = compare();
+
+	terms_put_offer(&step, server_change_digest_offer(changes, count));
+	str_copy(operand, sizeof(operand), step.operand);
+	return count;
+}
+
 #define FAILED		"ActiveState=failed\n"
 #define BROKEN		"OLLAMA_NUM_PARALLEL=64 GOMAXPROCS=1"
 
@@ -277,6 +294,7 @@ break_unit(void)
 	host_reset();
 	host_remove("working");
 	host_remove(".config");
+	operand[0] = '\0';
 	server = host_spawn_as(1, "ollama serve");
 	host_join_unit(server);
 	host_put_proc(server, "environ", "OLLAMA_NUM_PARALLEL=1");
@@ -298,7 +316,7 @@ run_step(builtin_function *operation, int64_t plan)
 	host.commands[0] = host.report[0] = '\0';
 	return operation(&(struct step_context){ .config = &host_config,
 	    .state_directory = host_scratch, .target = "n1/one",
-	    .plan = plan });
+	    .argument = operand, .plan = plan });
 }
 
 static const char *
@@ -317,7 +335,7 @@ static void
 settings_are_restored_and_undone(void)
 {
 	break_unit();
-	CU_ASSERT_EQUAL(compare(), 3);
+	CU_ASSERT_EQUAL(approve_offer(), 3);
 	EXPECT_TEXT(changes[1].reversal, "OLLAMA_NUM_PARALLEL=1 (now 64)");
 	/* The repeated step finds the restored values in the unit. */
 	for (int i = 0; i < 2; i++) {
@@ -333,7 +351,7 @@ settings_are_restored_and_undone(void)
 
 	/* A second plan adds its settings, and removes only those. */
 	define_unit(FAILED, "OLLAMA_NUM_PARALLEL=1 GOMEMLIMIT=1", "100");
-	CU_ASSERT_EQUAL(compare(), 1);
+	CU_ASSERT_EQUAL(approve_offer(), 1);
 	CU_ASSERT_EQUAL(run_step(settings_restore, 8), STEP_CODE_DONE);
 	EXPECT_TEXT(get_restored_lines(),
 	    RESTORED "UnsetEnvironment=GOMEMLIMIT\n");
@@ -396,6 +414,96 @@ outdated_offer_is_refused(void)
 }
 
 static void
+only_the_approved_offer_is_restored(void)
+{
+	static const struct {
+		const char	*environment, *tasks;
+	} edits[] = {
+		{ BROKEN, "5" },
+		{ "OLLAMA_NUM_PARALLEL=32 GOMAXPROCS=1", "100" },
+		{ "OLLAMA_NUM_PARALLEL=64", "100" },
+	};
+
+	break_unit();
+	define_unit(FAILED, BROKEN, "100");
+	CU_ASSERT_EQUAL(approve_offer(), 2);
+	for (size_t i = 0; i < ARRAY_SIZE(edits); i++) {
+		define_unit(FAILED, edits[i].environment, edits[i].tasks);
+		(void)compare();
+		expect_refusal("the settings to restore have changed since the "
+		    "plan was proposed");
+	}
+	/* Neither the order nor a setting that is left alone matters. */
+	define_unit(FAILED, "TZ=a GOMAXPROCS=1 OLLAMA_NUM_PARALLEL=64", "100");
+	CU_ASSERT_EQUAL(compare(), 3);
+	APPEND(operand, " big small");
+	CU_ASSERT_EQUAL(run_step(settings_restore, 7), STEP_CODE_DONE);
+	CU_ASSERT_TRUE(str_has_suffix(host.commands, "one with big small\n"));
+	host_remove("owners/one.json");
+}
+
+static void
+a_step_without_a_digest_needs_a_stable_offer(void)
+{
+	struct working_record record;
+
+	break_unit();
+	define_unit(FAILED, BROKEN, "100");
+	CU_ASSERT_EQUAL(compare(), 2);
+	define_unit(FAILED, BROKEN, "5");
+	for (int i = 0; i < 2; i++) {
+		CU_ASSERT_EQUAL(compare(), 3);
+		expect_refusal("the settings to restore may have changed since "
+		    "the plan was proposed");
+	}
+	CU_ASSERT_EQUAL_FATAL(working_record_open(&record, host_scratch, "one"),
+	    0);
+	json_object_set_new(json_object_get(record.object, "offer"), "other_ms",
+	    json_integer(clock_ms(CLOCK_REALTIME) - 3600000));
+	working_record_close(&record);
+	CU_ASSERT_EQUAL(run_step(settings_restore, 7), STEP_CODE_DONE);
+	host_remove("owners/one.json");
+}
+
+static int
+compare_lengths(const void *one, const void *other)
+{
+	return (int)strlen(*(const char *const *)other) -
+	    (int)strlen(*(const char *const *)one);
+}
+
+static void
+a_long_offer_names_every_setting(void)
+{
+	const char *names[] = {
+#define SETTING(KIND, name, source, TOPIC, FORM, restored)		\
+	(restored) ? (name) : "",
+#include "effector/server_settings.def"
+#undef SETTING
+	};
+	char environment[1024] = "OLLAMA_NUM_PARALLEL=1";
+	char text[DIAGNOSIS_RESTORES_BYTES];
+
+	qsort(names, ARRAY_SIZE(names), sizeof(*names), compare_lengths);
+	break_unit();
+	for (size_t count = 1; count <= SERVER_CHANGES_MAX; count++) {
+		APPEND(environment, " %s=1234567", names[count - 1]);
+		define_unit(FAILED, environment, "100");
+		CU_ASSERT_EQUAL(compare(), count);
+		server_change_describe_offer(changes, count, text,
+		    sizeof(text));
+		for (size_t i = 0; i < count; i++)
+			CU_ASSERT_PTR_NOT_NULL(strstr(text, names[i]));
+		if (count == 1)
+			EXPECT_TEXT(text, changes[0].reversal);
+		if (count == 12)
+			CU_ASSERT(strstr(text, " unset, ") != NULL &&
+			    strstr(text, "now") == NULL);
+	}
+	host_remove("owners/one.json");
+}
+
+static void
 each_edit_is_checked_once(void)
 {
 	struct working_record record = { .object = host_json("{'restored':{"
@@ -452,6 +560,12 @@ const struct suite_test records_tests[] = {
 	{ "settings are restored and undone",
 	    settings_are_restored_and_undone },
 	{ "an outdated offer is refused", outdated_offer_is_refused },
+	{ "only the approved offer is restored",
+	    only_the_approved_offer_is_restored },
+	{ "a step without a digest needs a stable offer",
+	    a_step_without_a_digest_needs_a_stable_offer },
+	{ "a long offer names every setting",
+	    a_long_offer_names_every_setting },
 	{ "each edit is checked once", each_edit_is_checked_once },
 	{ "an unchanged server is recorded once",
 	    unchanged_server_is_recorded_once },
