@@ -194,16 +194,6 @@ is_permanent_if_changed(enum diagnosis_cause cause)
 }
 
 static void
-list_restored(char text[DRAFT_BYTES], const struct examination *exam,
-    unsigned int set)
-{
-	for (size_t i = 0; i < exam->change_count; i++)
-		if ((set & 1U << i) != 0)
-			clue_append(text, DRAFT_BYTES, "%s%s", text[0] != '\0' ?
-			    ", " : "", exam->changes[i].reversal);
-}
-
-static void
 finish_text(char *text, size_t size, const char *draft)
 {
 	char clean[DRAFT_BYTES];
@@ -219,7 +209,7 @@ clue_conclude(const struct examination *exam, struct diagnosis *diagnosis)
 	unsigned int suspects = find_suspects(exam, best);
 	unsigned int restored = find_restorable(exam);
 	char explanation[DRAFT_BYTES] = "", advice[DRAFT_BYTES] = "";
-	char evidence[DRAFT_BYTES] = "", restores[DRAFT_BYTES] = "";
+	char evidence[DRAFT_BYTES] = "";
 
 	*diagnosis = (struct diagnosis){ .cause = best != NULL ? best->cause :
 		suspects != 0 ? DIAGNOSIS_CHANGE : DIAGNOSIS_UNKNOWN };
@@ -256,6 +246,10 @@ clue_conclude(const struct examination *exam, struct diagnosis *diagnosis)
 	    explanation);
 	finish_text(diagnosis->advice, sizeof(diagnosis->advice), advice);
 	finish_text(diagnosis->evidence, sizeof(diagnosis->evidence), evidence);
-	list_restored(restores, exam, restored);
-	finish_text(diagnosis->restores, sizeof(diagnosis->restores), restores);
+	if (!diagnosis->blames_settings)
+		return;
+	server_change_describe_offer(exam->changes, exam->change_count,
+	    diagnosis->restores, sizeof(diagnosis->restores));
+	diagnosis->offer = server_change_digest_offer(exam->changes,
+	    exam->change_count);
 }
