@@ -2,9 +2,30 @@
 #include "api/resources.h"
 #include "api/server.h"
 
+/* A receiver's destination and error output must stay on its node. */
+static void
+resolve_local_members(const struct api_exchange *exchange, json_t *list)
+{
+	bool local = exchange->performed == NULL &&
+	    exchange->peer.via == VIA_LOCAL;
+	json_t *receiver;
+	size_t i;
+
+	json_array_foreach(list, i, receiver) {
+		json_t *members = json_incref(json_object_get(receiver,
+		    "local"));
+
+		(void)json_object_del(receiver, "local");
+		if (local)
+			(void)json_object_update(receiver, members);
+		json_decref(members);
+	}
+}
+
 static void
 answer(struct api_exchange *exchange, json_t *list)
 {
+	resolve_local_members(exchange, list);
 	if (list == NULL)
 		exchange_refuse(exchange, REPLY_NO_RECEIVER,
 		    exchange->match.name[0] != '\0' ? exchange->match.name :

@@ -125,7 +125,7 @@ struct config_change {
 	char	old_text[CONFIG_CHANGE_BYTES];
 	char	new_text[CONFIG_CHANGE_BYTES];
 	bool	live;		/* applied on reload, without a restart */
-	bool	secret;		/* the values are redacted */
+	bool	secret;		/* not for the audit log */
 };
 
 /* Call found() for each difference, in table order.  Returns the count. */

@@ -7,6 +7,7 @@
 #include "config/loader.h"
 #include "config/schema.h"
 #include "config/value.h"
+#include "lib/util.h"
 
 struct difference_report {
 	void	(*found)(const struct config_change *change, void *context);
@@ -34,6 +35,20 @@ write_side(const struct config_parameter *parameter, const void *field,
 	text[end] = '\0';
 }
 
+/* The addresses and files of a receiver must stay on its node. */
+static bool
+is_private(const struct config_parameter *parameter)
+{
+	static const char *const names[] = { "mail", "from", "login",
+		"key_file", "password_file" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+		if (strcmp(parameter->section, "notify") == 0 &&
+		    strcmp(parameter->name, names[i]) == 0)
+			return true;
+	return parameter->type == CONFIG_SECRET;
+}
+
 /* Report a difference. "from" or "to" is NULL if that side lacks the value. */
 static void
 compare(struct difference_report *report,
@@ -41,7 +56,7 @@ compare(struct difference_report *report,
     const void *from, const void *to)
 {
 	struct config_change change = { .live = parameter->live,
-		.secret = parameter->type == CONFIG_SECRET };
+		.secret = is_private(parameter) };
 
 	if (from != NULL && to != NULL && value_equal(parameter, from, to))
 		return;

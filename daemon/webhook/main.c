@@ -21,6 +21,7 @@
 #include "lib/json_get.h"
 #include "lib/protected.h"
 #include "lib/str.h"
+#include "webhook/status.h"
 
 #define TIMEOUT_MS	20000L	/* shorter than the core's timeout */
 #define PROBE_MS	6000L
@@ -68,7 +69,8 @@ send_http(const json_t *body)
 		part++;
 		mask(response, part, strcspn(part, "/?&"));
 	}
-	errx(1, "receiver returned HTTP status %ld%s%.160s", request.status,
+	errx(webhook_exit_status(request.status),
+	    "receiver returned HTTP status %ld%s%.160s", request.status,
 	    response[0] != '\0' ? ": " : "", response);
 }
 
@@ -219,7 +221,7 @@ main(void)
 
 	input = json_loadf(stdin, 0, NULL);
 	if (json_object_get(input, "url") == NULL)
-		errx(64, "no valid request on standard input");
+		errx(1, "no valid request on standard input");
 	if (json_get_integer(input, "pause_ms") > 0 && member("url")[0] != '\0')
 		probe_and_pause((int)json_get_integer(input, "pause_ms"));
 	if (member("to")[0] == '\0') {

@@ -142,7 +142,7 @@ on_delivered(void *context, int status, const char *said)
 	outlets_sync(notify);
 	if (outlet->lost_ms != 0)
 		finish_delivery(outlet,
-		    outlets_get_problem(status, said, problem));
+		    outlets_get_problem(outlet, status, said, problem));
 }
 
 /*

@@ -50,8 +50,9 @@ struct outlet {
 	struct spawn		*ordered;
 	int64_t			 order;
 	char			 leader[65];
-	/* Its error output may quote a command or an address. */
-	bool			 hides_output;
+	bool			 runs_helper;	/* drover-webhook */
+	/* The last failure in full, which may quote a command or an address. */
+	char			 detail[SPAWN_SAID_BYTES];
 
 	/* The remaining fields concern the loss of the leader. */
 	struct spawn		*spawn;	/* delivery in progress, or NULL */
@@ -182,14 +183,17 @@ struct outlet *outlets_find(struct notifier *notify, const char *name);
 void	outlets_free(struct notifier *notify);
 /*
  * Start drover-webhook or the outlet's command, with the outlet as the context
- * of "done".  Returns NULL with the reason in problem if that fails.
+ * of "done".  Returns NULL and a problem like that below if that fails.
  */
 struct spawn *outlets_run(struct outlet *outlet,
 	    const struct fault_notice *notice, spawn_done *done,
 	    char problem[SPAWN_SAID_BYTES]);
-/* Convert the arguments of spawn_done to a problem, or to "" for a success. */
-const char *outlets_get_problem(int status, const char *said,
-	    char problem[SPAWN_SAID_BYTES]);
+/*
+ * Convert the arguments of spawn_done to a problem that other nodes may read,
+ * or to "" for a success.  The error output is logged and kept in the outlet.
+ */
+const char *outlets_get_problem(struct outlet *outlet, int status,
+	    const char *said, char problem[SPAWN_SAID_BYTES]);
 void	outlets_handle_order(struct notifier *notify, const char *leader,
 	    const json_t *order);
 

@@ -72,7 +72,10 @@ void	notify_receive(void *notifier, const struct peers_node *node,
 typedef void	notify_tested(void *context, json_t *list);
 void	notify_test(struct notifier *notify, const struct config *config,
 	    const char *name, notify_tested *done, void *context);
-/* Return a new JSON list of the receivers and their status, or NULL. */
+/*
+ * Return a new JSON list of the receivers and their status, or NULL.  A
+ * receiver's member "local" has the values that only this node's users may see.
+ */
 json_t	*notify_list(struct notifier *notify, const struct config *config);
 /*
  * Return true if the cluster has lost its last receiver, and store the reason

@@ -17,6 +17,7 @@
 #include "process/command_line.h"
 #include "process/log.h"
 #include "rules/line.h"
+#include "webhook/status.h"
 
 #define HELPER_PREFIX	"drover-webhook: "
 
@@ -115,6 +116,22 @@ read_password(const char *path, char password[KEY_FILE_BYTES])
 	return password[0] == '\0' ? -ENODATA : 0;
 }
 
+/* Keep the details of a failure on this node, and log each new one. */
+static void
+record_failure(struct outlet *outlet, const char *detail, const char *summary,
+    char problem[SPAWN_SAID_BYTES])
+{
+	char line[SPAWN_SAID_BYTES];
+
+	str_copy(line, sizeof(line), detail);
+	line_make(line);
+	if (strcmp(line, outlet->detail) != 0)
+		log_warnx("cannot notify %s: %s", outlet->name, line);
+	memcpy(outlet->detail, line, sizeof(line));
+	snprintf(problem, SPAWN_SAID_BYTES, "%.100s; see the log of %.64s",
+	    summary, outlet->notify->options.node);
+}
+
 struct spawn *
 outlets_run(struct outlet *outlet, const struct fault_notice *notice,
     spawn_done *done, char problem[SPAWN_SAID_BYTES])
@@ -132,6 +149,8 @@ outlets_run(struct outlet *outlet, const struct fault_notice *notice,
 	if (error != 0) {
 		snprintf(problem, SPAWN_SAID_BYTES, "cannot read %.180s: %s",
 		    file, error == -ENODATA ? "it is empty" : strerror(-error));
+		record_failure(outlet, problem, "cannot read the credentials",
+		    problem);
 		return NULL;
 	}
 	object = own ? notice_request(notice, entry, key) :
@@ -140,6 +159,7 @@ outlets_run(struct outlet *outlet, const struct fault_notice *notice,
 	if (own && notice->pause_ms > 0)
 		json_object_set_new(object, "pause_ms",
 		    json_integer(notice->pause_ms));
+	outlet->runs_helper = own;
 	input = json_dumps(object, JSON_COMPACT);
 	json_decref(object);
 	program_path(NULL, "drover-webhook", path);
@@ -153,25 +173,36 @@ outlets_run(struct outlet *outlet, const struct fault_notice *notice,
 			free(words[0]);
 	}
 	free(input);
-	if (spawn == NULL)
+	if (spawn == NULL) {
 		snprintf(problem, SPAWN_SAID_BYTES, "cannot run %s: %s",
 		    own ? "drover-webhook" : "the command", strerror(-error));
+		str_copy(outlet->detail, sizeof(outlet->detail), problem);
+	}
 	return spawn;
 }
 
 const char *
-outlets_get_problem(int status, const char *said,
+outlets_get_problem(struct outlet *outlet, int status, const char *said,
     char problem[SPAWN_SAID_BYTES])
 {
+	char summary[64];
+
+	if (status == 0) {
+		outlet->detail[0] = problem[0] = '\0';
+		return problem;
+	}
+	if (outlet->runs_helper && webhook_http_status(status) != 0)
+		snprintf(summary, sizeof(summary), "receiver returned HTTP "
+		    "status %d", webhook_http_status(status));
+	else if (outlet->runs_helper)
+		str_copy(summary, sizeof(summary), "the delivery failed");
+	else
+		snprintf(summary, sizeof(summary), "exited with status %d",
+		    status);
 	if (str_has_prefix(said, HELPER_PREFIX))
 		said += strlen(HELPER_PREFIX);
-	if (status == 0)
-		problem[0] = '\0';
-	else if (said[0] != '\0')
-		str_copy(problem, SPAWN_SAID_BYTES, said);
-	else
-		snprintf(problem, SPAWN_SAID_BYTES, "exited with status %d",
-		    status);
+	record_failure(outlet, said[0] != '\0' ? said : summary, summary,
+	    problem);
 	return problem;
 }
 
@@ -192,12 +223,7 @@ on_order_done(void *context, int status, const char *said)
 	char problem[SPAWN_SAID_BYTES];
 
 	outlet->ordered = NULL;
-	(void)outlets_get_problem(status, said, problem);
-	if (status != 0 && outlet->hides_output) {
-		log_warnx("cannot notify %s: %s", outlet->name, problem);
-		snprintf(problem, sizeof(problem), "exited with status %d; see "
-		    "the log of that node", status);
-	}
+	(void)outlets_get_problem(outlet, status, said, problem);
 	send_result(notify, outlet->leader, outlet->order, problem);
 	notify_poll(notify, notify->config, NULL);
 }
@@ -221,9 +247,6 @@ outlets_handle_order(struct notifier *notify, const char *leader,
 			spawn_forget(outlet->ordered);
 		outlet->order = number;
 		str_copy(outlet->leader, sizeof(outlet->leader), leader);
-		/* drover-webhook masks the secrets in an HTTP response. */
-		outlet->hides_output = outlet->entry->webhook[0] == '\0' &&
-		    strcmp(leader, notify->options.node) != 0;
 		notice.sent_ms = notifier_wall_ms();
 		outlet->ordered = outlets_run(outlet, &notice, on_order_done,
 		    problem);

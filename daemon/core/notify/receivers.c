@@ -199,6 +199,20 @@ describe_destination(const struct config_notify_entry *entry, char to[288])
 	}
 }
 
+/* Return the members that differ for a user of this node, or NULL. */
+static json_t *
+describe_locally(const struct receiver *receiver, const struct outlet *outlet)
+{
+	char to[288];
+
+	if (outlet == NULL)
+		return NULL;
+	describe_destination(outlet->entry, to);
+	return json_pack("{s:s, s:s*}", "to", to, "problem",
+	    receiver->retry.problem[0] != '\0' && outlet->detail[0] != '\0' ?
+	    outlet->detail : NULL);
+}
+
 json_t *
 receivers_describe(const struct receiver *receiver, bool testing)
 {
@@ -210,26 +224,24 @@ receivers_describe(const struct receiver *receiver, bool testing)
 	    receiver->holders : receiver->absent, 0));
 	char to[288], problem[SPAWN_SAID_BYTES], form[FORM_BYTES];
 
-	if (outlet != NULL)
-		describe_destination(outlet->entry, to);
-	else
-		snprintf(to, sizeof(to), "%s on %.64s",
-		    json_get_flag(receiver->offer, "command") ? "command" :
-		    json_get_flag(receiver->offer, "mail") ? "mail" :
-		    format_form(entry, form), holder);
+	snprintf(to, sizeof(to), "%s on %.64s",
+	    json_get_flag(receiver->offer, "command") ? "command" :
+	    json_get_flag(receiver->offer, "mail") ? "mail" :
+	    format_form(entry, form), holder);
 	if (reachable)
 		str_copy(problem, sizeof(problem), receiver->retry.problem);
 	else
 		snprintf(problem, sizeof(problem), "%.64s is unreachable",
 		    holder);
 	return json_pack("{s:s, s:s, s:s, s:s, s:s, s:I, s:b, s:b, s:s, s:b, "
-	    "s:o}", "name", entry->name, "to", to,
+	    "s:o, s:o*}", "name", entry->name, "to", to,
 	    "severity", severity_word(entry->severity), "class", entry->class,
 	    "node", entry->node, "last_ms", (json_int_t)receiver->last_ms,
 	    "sending", receiver->order != 0, "testing", testing,
 	    "problem", problem,
 	    "heartbeat", entry->form == CONFIG_NOTIFY_HEARTBEAT,
-	    "nodes", json_copy(receiver->holders));
+	    "nodes", json_copy(receiver->holders),
+	    "local", describe_locally(receiver, outlet));
 }
 
 bool
