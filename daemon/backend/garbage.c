@@ -203,8 +203,6 @@ scan_blobs(struct clean *clean, int store)
 
 	if (stream == NULL)
 		return -errno;
-	if (clean->remove)
-		manifests_become_owner(fd);
 	while ((found = readdir(stream)) != NULL) {
 		if (fstatat(fd, found->d_name, &status,
 		    AT_SYMLINK_NOFOLLOW) != 0 ||
@@ -218,8 +216,6 @@ scan_blobs(struct clean *clean, int store)
 		else if (error != -ENOENT)
 			clean->found->error = error;
 	}
-	if (clean->remove)
-		manifests_give_rights_back();
 	closedir(stream);
 	return 0;
 }
@@ -251,15 +247,15 @@ scan_store(int parent, const char *path, bool remove, struct garbage *found)
 }
 
 int
-garbage_find(const char *store, bool remove, struct garbage *found)
+garbage_find(const char *store, struct garbage *found)
 {
-	return scan_store(AT_FDCWD, store, remove, found);
+	return scan_store(AT_FDCWD, store, false, found);
 }
 
 int
-garbage_find_at(int store, struct garbage *found)
+garbage_find_at(int store, bool remove, struct garbage *found)
 {
-	return scan_store(store, ".", false, found);
+	return scan_store(store, ".", remove, found);
 }
 
 void

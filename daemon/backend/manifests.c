@@ -6,7 +6,6 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -255,22 +254,4 @@ manifests_open_blobs(int store)
 	int fd = openat(store, "blobs", OPEN_DIRECTORY);
 
 	return fd == -1 ? -errno : fd;
-}
-
-void
-manifests_become_owner(int blobs)
-{
-	struct stat status;
-
-	if (geteuid() != 0 || fstat(blobs, &status) != 0)
-		return;
-	(void)setfsgid(status.st_gid);
-	(void)setfsuid(status.st_uid);
-}
-
-void
-manifests_give_rights_back(void)
-{
-	(void)setfsgid(getegid());
-	(void)setfsuid(geteuid());
 }

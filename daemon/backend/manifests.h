@@ -48,9 +48,6 @@ bool	manifests_parse_store(const char *modelfile,
 	    char store[MANIFEST_STORE_BYTES]);
 /* Open the blob directory, and return its descriptor. */
 int	manifests_open_blobs(int store);
-/* Switch to the file system identity of the directory's owner, and back. */
-void	manifests_become_owner(int blobs);
-void	manifests_give_rights_back(void);
 
 /* blob_check.c */
 enum blob_verdict {
@@ -94,14 +91,13 @@ struct garbage {
 };
 
 /*
- * Find the unused files in a store, and delete them if "remove" is true.
- * Returns 0 or a negative errno.  Nothing is deleted if a manifest cannot be
- * read, or if the layout is unknown (-EPROTO), because any blob could then be
- * in use.
+ * Find the unused files in a store.  Returns 0 or a negative errno.  It fails
+ * if a manifest cannot be read, or if the layout is unknown (-EPROTO), because
+ * any blob could then be in use.
  */
-int	garbage_find(const char *store, bool remove, struct garbage *found);
-/* Like garbage_find(), for an open store.  Nothing is deleted. */
-int	garbage_find_at(int store, struct garbage *found);
+int	garbage_find(const char *store, struct garbage *found);
+/* Like garbage_find(), for an open store, and delete them if "remove". */
+int	garbage_find_at(int store, bool remove, struct garbage *found);
 /*
  * Write a one-line summary that starts with "verb", gives the totals and names
  * as many of the largest files as fit.  "size" must be at least 96.

@@ -238,7 +238,7 @@ store_reader_walk(struct store_reader *reader, manifest_visit *visit,
 int
 store_reader_garbage(struct store_reader *reader, struct garbage *found)
 {
-	int file, error = garbage_find(reader->store.path, false, found);
+	int file, error = garbage_find(reader->store.path, found);
 
 	if (error != -EACCES)
 		return error;

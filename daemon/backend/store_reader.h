@@ -42,7 +42,7 @@ int	store_reader_manifest(struct store_reader *reader, const char *model,
 /* Like manifests_walk(), but a file may be visited twice. */
 int	store_reader_walk(struct store_reader *reader, manifest_visit *visit,
 	    void *context);
-/* Like garbage_find(), but nothing is deleted. */
+/* Like garbage_find(). */
 int	store_reader_garbage(struct store_reader *reader,
 	    struct garbage *found);
 

@@ -11,7 +11,7 @@ add_library(drover-effector-room STATIC ask.c builtin.c builtin_backend.c
 	dead_server.c family.c journal.c log_main.c
 	log_rotate.c log_tail.c occupant.c owner.c owner_group.c owner_inspect.c
 	place.c proof.c runner.c socket.c store_main.c store_session.c
-	server_task.c server_user.c
+	repair_files.c server_store.c server_task.c server_user.c store_request.c
 	supervised.c transient.c unit.c unit_drop_in.c
 	builtin_restore.c server_change.c server_definition.c server_settings.c
 	environment_file.c server_state.c working_state.c)

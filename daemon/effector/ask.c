@@ -1,39 +1,133 @@
 /* Blocking JSON requests to model servers, for built-in operations. */
 #include "effector/builtin.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "config/key_file.h"
+#include "effector/server_user.h"
 #include "http/http_curl.h"
 #include "http/http_url.h"
+#include "lib/file.h"
 #include "lib/str.h"
 #include "process/log.h"
 
 #define ANSWER_BYTES_MAX	((size_t)1 << 20)
+/* Formatting a number can make the response several times longer. */
+#define OUTPUT_BYTES_MAX	(8 * ANSWER_BYTES_MAX)
 
-/* Send a request, with a body if not NULL, and free it.  Returns as ask(). */
+/* The output of a transfer starts with this, then the headers and the JSON. */
+struct transfer_summary {
+	long	status;
+	size_t	head_bytes;
+};
+
+static int
+run_transfer(void *context, int output)
+{
+	struct http_curl *request = context;
+	struct transfer_summary summary = { 0 };
+	char *text, *head = NULL;
+	json_t *object;
+	bool failed;
+
+	request->head = open_memstream(&head, &summary.head_bytes);
+	if (request->head == NULL)
+		return -ENOMEM;
+	object = http_curl_perform(request) != NULL ? NULL :
+	    json_loadb(request->response.text, request->response.length,
+	    JSON_DISABLE_EOF_CHECK, NULL);
+	summary.status = request->status;
+	text = json_dumps(object, JSON_COMPACT);
+	failed = fclose(request->head) != 0 ||
+	    file_write_all(output, &summary, sizeof(summary)) != 0 ||
+	    file_write_all(output, head, summary.head_bytes) != 0 ||
+	    (text != NULL && file_write_all(output, text, strlen(text)) != 0);
+	json_decref(object);
+	free(text);
+	free(head);
+	return failed ? -EIO : 0;
+}
+
+static long
+parse_transfer(const struct buf *output, FILE *head, json_t **object)
+{
+	struct transfer_summary summary;
+	const char *rest;
+	size_t length;
+
+	if (output->length < sizeof(summary))
+		return 0;
+	memcpy(&summary, output->text, sizeof(summary));
+	rest = output->text + sizeof(summary);
+	length = output->length - sizeof(summary);
+	if (summary.head_bytes > length)
+		return 0;
+	if (head != NULL)
+		(void)fwrite(rest, 1, summary.head_bytes, head);
+	*object = json_loadb(rest + summary.head_bytes,
+	    length - summary.head_bytes, 0, NULL);
+	return summary.status;
+}
+
+/* The transfer's user may be unable to read the CA file, so it gets a copy. */
+static int
+copy_ca_file(const char *path)
+{
+	int from, copy;
+
+	if (path == NULL || path[0] == '\0' ||
+	    (from = open(path, O_RDONLY | O_CLOEXEC)) == -1)
+		return -1;
+	copy = memfd_create("ca", MFD_CLOEXEC);
+	if (copy != -1)
+		(void)file_copy(from, copy);
+	close(from);
+	return copy;
+}
+
+/*
+ * Send a request, with a body if not NULL, and free it.  Returns as ask().  Any
+ * local user can listen on a backend's port, so TLS, HTTP and the response's
+ * own bytes are parsed without privileges.
+ */
 static long
 perform(struct http_curl *request, const json_t *body, json_t **object)
 {
-	char *text = body == NULL ? NULL : json_dumps(body, 0);
+	char ca_path[32], *text = body == NULL ? NULL : json_dumps(body, 0);
+	int ca = copy_ca_file(request->ca);
+	struct buf output = { .grows = true };
 	static bool logged;
+	long status = 0;
 
 	if (http_curl_load() != NULL && !logged) {
 		logged = true;
 		log_warnx("cannot load libcurl to query model servers: %s",
 		    http_curl_load());
 	}
+	snprintf(ca_path, sizeof(ca_path), "/proc/self/fd/%d", ca);
+	if (ca != -1)
+		request->ca = ca_path;
 	request->body = text;
 	request->no_memory |= body != NULL && text == NULL;
 	request->limit = ANSWER_BYTES_MAX;
 	http_curl_header(request, "Content-Type: application/json");
-	*object = http_curl_perform(request) != NULL ? NULL :
-	    json_loadb(request->response.text, request->response.length,
-	    JSON_DISABLE_EOF_CHECK, NULL);
+	*object = NULL;
+	if (server_user_run(NULL, &(struct server_task){ .run = run_transfer,
+	    .context = request, .files = { ca }, .output = &output,
+	    .output_max = OUTPUT_BYTES_MAX }) == 0)
+		status = parse_transfer(&output, request->head, object);
+	if (ca != -1)
+		close(ca);
+	request->ca = NULL;
 	http_curl_free(request);
+	free(output.text);
 	free(text);
-	return request->status;
+	return status;
 }
 
 static long

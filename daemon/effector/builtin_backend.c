@@ -15,6 +15,7 @@
 #include "config/backend_kind.h"
 #include "effector/builtin.h"
 #include "effector/container.h"
+#include "effector/server_store.h"
 #include "effector/spread_status.h"
 #include "effector/unit.h"
 #include "http/http_url.h"
@@ -350,7 +351,9 @@ restart_command(const struct step_context *asked,
 	    backend->name, &child) != 0)
 		return code;
 	kill_orphans(backend, left);
-	return proof_of_backend(backend, &child, models);
+	code = proof_of_backend(backend, &child, models);
+	server_store_remember(asked->state_directory, backend, "");
+	return code;
 }
 
 int
@@ -624,8 +627,13 @@ backend_start(const struct step_context *asked)
 			record_user(asked, backend);
 	}
 	/* Wait only now, so that a slow server does not delay the others. */
-	for (i = 0; i < asked->config->backend_count; i++)
-		await_start(asked, &asked->config->backends[i], began_ms);
+	for (i = 0; i < asked->config->backend_count; i++) {
+		backend = &asked->config->backends[i];
+		await_start(asked, backend, began_ms);
+		if (backend->command[0] != '\0')
+			server_store_remember(asked->state_directory, backend,
+			    "");
+	}
 	close(lock);
 	return STEP_CODE_DONE;
 }

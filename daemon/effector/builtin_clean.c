@@ -6,66 +6,87 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <drover/rows.h>
 
 #include "backend/manifest_file.h"
 #include "config/backend_kind.h"
 #include "effector/builtin.h"
+#include "effector/server_store.h"
+#include "lib/file.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "rules/plan.h"
 
 #define LIST_TIMEOUT_MS	30000
 
-static bool
-has_manifest(const char *store, const char *model)
+/* The node's servers that have a model store. */
+struct server_list {
+	struct drover_backend_row	*rows;
+	size_t				 count;
+};
+
+static int
+read_manifest(int store, void *model, int output)
 {
 	struct manifest_file file;
-	int error = manifest_read_model(&file, store, model);
+	int error = manifest_read_model_at(&file, store, model);
 
+	(void)output;
 	manifest_free(&file);
-	return error == 0;
+	return error;
+}
+
+static bool
+has_manifest(const struct server_store *store, const char *model)
+{
+	return server_store_run(store, read_manifest,
+	    &(struct server_task){ .context = (void *)model }) == 0;
 }
 
 /* A node can have several servers, each with a store of its own. */
 static bool
-is_accounted_for(const struct step_context *asked, const char *backend,
-    const json_t *model)
+is_accounted_for(const struct step_context *asked,
+    const struct server_store *store,
+    const struct config_backend_entry *backend, const json_t *model)
 {
 	const char *name = json_get_text(model, "name");
-	char other[MANIFEST_STORE_BYTES];
+	char path[MANIFEST_STORE_BYTES];
+	struct server_store other;
+	bool found;
 
 	if (json_get_text(model, "remote_host")[0] != '\0' ||
-	    has_manifest(asked->argument, name))
+	    has_manifest(store, name))
 		return true;
-	return manifests_find_store(asked->runtime_directory, backend, other) &&
-	    has_manifest(other, name);
+	if (!manifests_find_store(asked->runtime_directory, backend->name,
+	    path))
+		return false;
+	found = server_store_find(&other, asked->state_directory, backend, path,
+	    false) == 0 && has_manifest(&other, name);
+	server_store_close(&other);
+	return found;
 }
 
-/* Like ask(), for the list of models of a configured or discovered server. */
-static long
-request_models(const struct config *config,
-    const struct drover_backend_row *row, json_t **response)
+/* The result is valid until the next call. */
+static const struct config_backend_entry *
+get_backend(const struct config *config, const struct drover_backend_row *row)
 {
-	char url[sizeof(row->url)];
-	const struct config_backend_entry discovered = { .url = url, .ca = "",
-		.key_file = "" };
-	const struct config_backend_entry *backend = &discovered;
-
-	str_copy(url, sizeof(url), row->url);
 	for (size_t i = 0; i < config->backend_count; i++)
 		if (strcmp(config->backends[i].name, row->name) == 0)
-			backend = &config->backends[i];
-	return ask(backend, "/api/tags", NULL, LIST_TIMEOUT_MS, response);
+			return &config->backends[i];
+	return owner_make_backend(row->name, row->url);
 }
 
 static int
-check_server(const struct step_context *asked,
+check_server(const struct step_context *asked, const struct server_store *store,
     const struct drover_backend_row *row)
 {
+	const struct config_backend_entry *backend = get_backend(asked->config,
+	    row);
 	json_t *response, *model;
-	long status = request_models(asked->config, row, &response);
+	long status = ask(backend, "/api/tags", NULL, LIST_TIMEOUT_MS,
+	    &response);
 	const json_t *models = json_object_get(response, "models");
 	/* The full disk may be the reason why the server cannot start. */
 	bool stopped = status == 0 &&
@@ -80,7 +101,7 @@ check_server(const struct step_context *asked,
 		    "get the list of models from %s", row->name);
 	json_array_foreach(models, i, model)
 		if (code == STEP_CODE_DONE &&
-		    !is_accounted_for(asked, row->name, model))
+		    !is_accounted_for(asked, store, backend, model))
 			code = builtin_report(STEP_CODE_REFUSED,
 			    "nothing removed: %s lists %s, which has no "
 			    "manifest in %s", row->name,
@@ -89,41 +110,81 @@ check_server(const struct step_context *asked,
 	return code;
 }
 
-static int
-check_servers(const struct step_context *asked)
+static bool
+list_servers(const struct step_context *asked, struct server_list *list)
 {
 	int64_t count;
 	struct drover_backend_row *rows = builtin_copy_table(asked, "backend",
 	    sizeof(*rows), &count);
 	char node[sizeof(rows->node)];
-	int code = STEP_CODE_DONE;
 
-	if (rows == NULL || count < 0) {
-		free(rows);
-		return builtin_report(STEP_CODE_REFUSED,
-		    "nothing removed: cannot read the list of backends");
-	}
+	list->rows = rows;
+	if (rows == NULL || count < 0)
+		return false;
 	str_copy(node, sizeof(node), asked->target);
 	node[strcspn(node, "/")] = '\0';
-	for (int64_t i = 0; i < count && code == STEP_CODE_DONE; i++)
-		if (strcmp(rows[i].node, node) == 0 &&
-		    backend_traits(rows[i].kind)->manages_models)
-			code = check_server(asked, &rows[i]);
-	free(rows);
-	return code;
+	for (int64_t i = 0; i < count; i++) {
+		if (strncmp(rows[i].node, node, sizeof(node)) != 0 ||
+		    !backend_traits(rows[i].kind)->manages_models)
+			continue;
+		rows[i].name[sizeof(rows->name) - 1] = '\0';
+		rows[i].url[sizeof(rows->url) - 1] = '\0';
+		rows[list->count++] = rows[i];
+	}
+	return true;
 }
 
-int
-disk_clean(const struct step_context *asked)
+/* The step's argument comes from the core, and is only a proposal. */
+static int
+find_store(struct server_store *store, const struct step_context *asked,
+    const struct server_list *list)
 {
-	char text[sizeof(((struct drover_step_row *)NULL)->result)];
-	struct garbage found;
+	const char *path = asked->argument;
 	int error;
 
-	if (asked->runtime_directory != NULL &&
-	    check_servers(asked) != STEP_CODE_DONE)
-		return STEP_CODE_REFUSED;
-	error = garbage_find(asked->argument, true, &found);
+	for (size_t i = 0; i < list->count; i++) {
+		if (server_store_find(store, asked->state_directory,
+		    get_backend(asked->config, &list->rows[i]), path,
+		    false) == 0)
+			return STEP_CODE_DONE;
+		server_store_close(store);
+	}
+	if (geteuid() == 0 &&
+	    strcmp(path, asked->config->collect.model_store) != 0)
+		return builtin_report(STEP_CODE_REFUSED, "nothing removed: "
+		    "cannot verify that %s is a server's model store; set "
+		    "collect.model_store", path);
+	error = server_store_of_path(store, path);
+	if (error == -ENOTDIR)
+		return builtin_report(STEP_CODE_REFUSED, "nothing removed: "
+		    "the server of %s is unknown, so collect.model_store must "
+		    "not contain a symbolic link", path);
+	return error == 0 ? STEP_CODE_DONE : builtin_report(STEP_CODE_REFUSED,
+	    "nothing removed: cannot read %s: %s", path, strerror(-error));
+}
+
+static int
+remove_garbage(int store, void *context, int output)
+{
+	struct garbage found;
+	int error = garbage_find_at(store, true, &found);
+
+	(void)context;
+	(void)file_write_all(output, &found, sizeof(found));
+	return error;
+}
+
+static int
+clean_store(const struct step_context *asked, const struct server_store *store)
+{
+	char text[sizeof(((struct drover_step_row *)NULL)->result)];
+	struct garbage found = { .files = 0 };
+	struct buf output = { .text = (char *)&found,
+		.capacity = sizeof(found) };
+	int error = server_store_run(store, remove_garbage,
+	    &(struct server_task){ .output = &output });
+
+	found.unknown[sizeof(found.unknown) - 1] = '\0';
 	if (error == -EPROTO)
 		return builtin_report(STEP_CODE_REFUSED,
 		    "nothing removed: \"%s\" "
@@ -136,8 +197,29 @@ disk_clean(const struct step_context *asked)
 		    strerror(-error));
 	if (found.files == 0 && found.error != 0)
 		return builtin_report(STEP_CODE_REFUSED,
-		    "nothing removed: %s; droverd cannot write to %s",
-		    strerror(-found.error), asked->argument);
+		    "nothing removed: %s; the server's user cannot write to "
+		    "%s", strerror(-found.error), asked->argument);
 	garbage_format(&found, "removed", text, sizeof(text));
 	return builtin_report(STEP_CODE_DONE, "%s", text);
+}
+
+int
+disk_clean(const struct step_context *asked)
+{
+	struct server_store store = { .user.process = -1 };
+	struct server_list list = { .rows = NULL };
+	int code;
+
+	if (asked->runtime_directory != NULL && !list_servers(asked, &list))
+		code = builtin_report(STEP_CODE_REFUSED,
+		    "nothing removed: cannot read the list of backends");
+	else
+		code = find_store(&store, asked, &list);
+	for (size_t i = 0; i < list.count && code == STEP_CODE_DONE; i++)
+		code = check_server(asked, &store, &list.rows[i]);
+	if (code == STEP_CODE_DONE)
+		code = clean_store(asked, &store);
+	server_store_close(&store);
+	free(list.rows);
+	return code;
 }

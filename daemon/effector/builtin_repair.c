@@ -4,125 +4,29 @@
  * it fails, because a model with a flipped bit may be better than none.  They
  * are kept outside the blob directory, which Ollama cleans at startup.
  */
-#include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
-#include "backend/manifests.h"
-#include "backend/store_protocol.h"
 #include "effector/builtin.h"
+#include "effector/repair_files.h"
+#include "effector/server_store.h"
 #include "lib/str.h"
-#include "replica/model_name.h"
 #include "replica/name.h"
 #include "rules/plan.h"
 
-#define DAMAGED_MAX	16
-#define ASIDE		"drover-damaged-"
-#define ASIDE_BYTES	(sizeof(ASIDE) + BLOB_NAME_BYTES)
 #define ANSWER_MS	30000
 #define UNLOAD_MS	2000
 
 struct repair {
-	const char	*model;
+	const char		*model;
 	/* Name under which the manifest is backed up. */
-	char		 retained[sizeof(MANIFEST_KEPT) + 16];
-	int		 store;
-	int		 blobs;
-	size_t		 seen;
-	char		 damaged[DAMAGED_MAX][BLOB_NAME_BYTES];
-	size_t		 count;
+	char			 retained[sizeof(MANIFEST_KEPT) + 16];
+	struct server_store	 store;
+	/* Only its counts are used here, because the user controls it. */
+	struct damage		 damage;
 };
-
-static int
-check_blob(void *context, const struct manifest_blob *blob)
-{
-	struct repair *repair = context;
-
-	if (blob->optional || !model_name_same(blob->model, repair->model))
-		return 0;
-	repair->seen++;
-	if (repair->count < DAMAGED_MAX &&
-	    blob_check_whole(repair->blobs, blob->name) == BLOB_DAMAGED)
-		memcpy(repair->damaged[repair->count++], blob->name,
-		    sizeof(blob->name));
-	return 0;
-}
-
-static const char *
-aside_of(const char *name, char aside[ASIDE_BYTES])
-{
-	snprintf(aside, ASIDE_BYTES, ASIDE "%s", name);
-	return aside;
-}
-
-/* A missing file may have been moved aside by an interrupted repair. */
-static int
-set_aside(const struct repair *repair)
-{
-	char aside[ASIDE_BYTES];
-	size_t i;
-
-	for (i = 0; i < repair->count; i++)
-		if (renameat(repair->blobs, repair->damaged[i], repair->store,
-		    aside_of(repair->damaged[i], aside)) != 0 &&
-		    errno != ENOENT)
-			return -errno;
-	return 0;
-}
-
-/*
- * Remove Ollama's partial downloads of the damaged files.  They take as much
- * space as the complete files, and may hold the data that caused the failure.
- */
-static void
-remove_partial(const struct repair *repair)
-{
-	int directory = openat(repair->blobs, ".",
-	    O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	DIR *stream = directory < 0 ? NULL : fdopendir(directory);
-	const struct dirent *entry;
-	size_t i;
-
-	if (stream == NULL) {
-		if (directory >= 0)
-			close(directory);
-		return;
-	}
-	while ((entry = readdir(stream)) != NULL)
-		for (i = 0; i < repair->count; i++)
-			if (str_has_prefix(entry->d_name, repair->damaged[i]) &&
-			    str_has_prefix(entry->d_name +
-			    strlen(repair->damaged[i]), STORE_PARTIAL))
-				(void)unlinkat(repair->blobs, entry->d_name, 0);
-	closedir(stream);
-}
-
-/* Restore files that were not replaced, and return their number. */
-static size_t
-put_back(const struct repair *repair)
-{
-	char aside[ASIDE_BYTES];
-	struct stat status;
-	size_t lacking = 0, i;
-
-	for (i = 0; i < repair->count; i++) {
-		(void)aside_of(repair->damaged[i], aside);
-		if (fstatat(repair->blobs, repair->damaged[i], &status,
-		    AT_SYMLINK_NOFOLLOW) == 0) {
-			(void)unlinkat(repair->store, aside, 0);
-			continue;
-		}
-		lacking++;
-		(void)renameat(repair->store, aside, repair->blobs,
-		    repair->damaged[i]);
-	}
-	return lacking;
-}
 
 static bool
 copy(const struct config_backend_entry *backend, const char *from,
@@ -169,26 +73,26 @@ fetch(const struct step_context *asked,
 }
 
 static int
-repair_files(const struct step_context *asked,
-    const struct config_backend_entry *backend, const struct repair *repair)
+run_on_files(struct repair *repair, server_store_work *work, struct buf *output)
 {
-	char why[129];
-	size_t lacking;
-	int error;
+	return server_store_run(&repair->store, work, &(struct server_task){
+	    .context = &repair->damage, .output = output });
+}
 
-	manifests_become_owner(repair->blobs);
-	error = set_aside(repair);
-	manifests_give_rights_back();
+static int
+repair_files(const struct step_context *asked,
+    const struct config_backend_entry *backend, struct repair *repair)
+{
+	int error = run_on_files(repair, repair_files_set_aside, NULL);
+	char why[129];
+
 	if (error == 0)
 		fetch(asked, backend, repair, why);
 	else
 		snprintf(why, sizeof(why), "cannot move it aside: %s",
 		    strerror(-error));
-	manifests_become_owner(repair->blobs);
-	lacking = put_back(repair);
-	remove_partial(repair);
-	manifests_give_rights_back();
-	if (error != 0 || lacking > 0)
+	if (run_on_files(repair, repair_files_put_back, NULL) != 0 ||
+	    error != 0)
 		return builtin_report(STEP_CODE_REFUSED,
 		    "a file of %s is still "
 		    "damaged: %s", asked->argument, why);
@@ -196,16 +100,50 @@ repair_files(const struct step_context *asked,
 	(void)ask_unload(backend, asked->argument, UNLOAD_MS);
 	return builtin_report(STEP_CODE_DONE,
 	    "files of %s downloaded again: %zu",
-	    asked->argument, repair->count);
+	    asked->argument, repair->damage.count);
+}
+
+static int
+find_store(struct server_store *store, const struct step_context *asked,
+    const struct config_backend_entry *backend)
+{
+	const char *configured = asked->config->collect.model_store;
+	char proposed[MANIFEST_STORE_BYTES];
+
+	if (configured[0] == '\0')
+		return asked->runtime_directory == NULL ||
+		    !manifests_find_store(asked->runtime_directory,
+		    backend->name, proposed) ? -ENOENT :
+		    server_store_find(store, asked->state_directory, backend,
+		    proposed, false);
+	if (server_store_find(store, asked->state_directory, backend,
+	    configured, true) == 0)
+		return 0;
+	server_store_close(store);
+	return server_store_of_path(store, configured);
+}
+
+static bool
+find_damage(struct repair *repair)
+{
+	struct damage found;
+	struct buf output = { .text = (char *)&found,
+		.capacity = sizeof(found) };
+
+	str_copy(repair->damage.model, sizeof(found.model), repair->model);
+	if (run_on_files(repair, repair_files_find, &output) != 0 ||
+	    output.length != sizeof(found) || found.count > DAMAGED_MAX)
+		return false;
+	repair->damage = found;
+	return found.seen > 0;
 }
 
 int
 model_repair(const struct step_context *asked)
 {
 	const struct config_backend_entry *backend = builtin_backend(asked);
-	struct repair repair = { .model = asked->argument, .blobs = -1 };
-	const char *store = asked->config->collect.model_store;
-	char found[MANIFEST_STORE_BYTES];
+	struct repair repair = { .model = asked->argument,
+		.store.user.process = -1 };
 	int code;
 
 	if (backend == NULL)
@@ -214,27 +152,16 @@ model_repair(const struct step_context *asked)
 	    MANIFEST_KEPT "%016" PRIx64,
 	    name_hash(repair.model, strlen(repair.model)));
 	restore(backend, &repair);
-	if (store[0] == '\0' && asked->runtime_directory != NULL &&
-	    manifests_find_store(asked->runtime_directory, backend->name,
-	    found))
-		store = found;
-	repair.store = open(store, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (repair.store >= 0)
-		repair.blobs = manifests_open_blobs(repair.store);
-	if (repair.blobs >= 0)
-		(void)manifests_walk(repair.store, check_blob, &repair);
-	if (repair.seen == 0)
+	if (find_store(&repair.store, asked, backend) != 0 ||
+	    !find_damage(&repair))
 		code = builtin_report(STEP_CODE_REFUSED,
 		    "cannot find the files "
 		    "of %s; set collect.model_store", asked->argument);
-	else if (repair.count == 0)
+	else if (repair.damage.count == 0)
 		code = builtin_report(STEP_CODE_DONE,
 		    "the files of %s are intact", asked->argument);
 	else
 		code = repair_files(asked, backend, &repair);
-	if (repair.blobs >= 0)
-		close(repair.blobs);
-	if (repair.store >= 0)
-		close(repair.store);
+	server_store_close(&repair.store);
 	return code;
 }

@@ -11,8 +11,10 @@
 #include "collect/process_table.h"
 #include "effector/builtin.h"
 #include "effector/container.h"
+#include "effector/server_user.h"
 #include "effector/unit.h"
 #include "http/http_url.h"
+#include "lib/file.h"
 #include "lib/str.h"
 
 #define SET_PROBLEM(search, ...)					\
@@ -110,20 +112,36 @@ parse_variable(const char *word, char name[32], char value[KNOB_VALUE_BYTES])
 	    sscanf(word, "%31[A-Z_]=%*[ \"']%11[a-zA-Z0-9_]", name, value) == 2;
 }
 
-void
-owner_read_variables(pid_t pid, char text[OWNER_VARIABLES_BYTES])
+static int
+write_variables(void *context, int output)
 {
-	char words[FAMILY_WORDS_BYTES], name[32], value[KNOB_VALUE_BYTES];
-	size_t length = process_read_file(pid, "environ", words, sizeof(words));
+	const struct buf *environment = context;
+	char text[OWNER_VARIABLES_BYTES] = "";
+	char name[32], value[KNOB_VALUE_BYTES];
+	const char *words = environment->text;
 	size_t at, used = 0;
 
-	text[0] = '\0';
-	for (at = 0; at < length && used < OWNER_VARIABLES_BYTES;
+	for (at = 0; at < environment->length && used < sizeof(text);
 	    at += strlen(words + at) + 1)
 		if (parse_variable(words + at, name, value) && is_tunable(name))
 			used += (size_t)snprintf(text + used,
-			    OWNER_VARIABLES_BYTES - used, "%s%s=%s",
-			    used > 0 ? " " : "", name, value);
+			    sizeof(text) - used, "%s%s=%s", used > 0 ? " " : "",
+			    name, value);
+	return file_write_all(output, text, sizeof(text));
+}
+
+void
+owner_read_variables(pid_t pid, char text[OWNER_VARIABLES_BYTES])
+{
+	char words[FAMILY_WORDS_BYTES];
+	struct buf environment = { .text = words, .length = process_read_file(
+		pid, "environ", words, sizeof(words)) };
+
+	if (server_user_run_fixed(NULL, &(struct server_task){
+	    .run = write_variables, .context = &environment }, text,
+	    OWNER_VARIABLES_BYTES) != 0)
+		text[0] = '\0';
+	text[OWNER_VARIABLES_BYTES - 1] = '\0';
 }
 
 static void

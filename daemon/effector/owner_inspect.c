@@ -10,9 +10,11 @@
 #include "effector/builtin.h"
 #include "effector/container.h"
 #include "effector/log_tail.h"
+#include "effector/server_store.h"
 #include "effector/unit.h"
 #include "http/http_url.h"
 #include "lib/clock.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "process/log.h"
 #include "text.h"
@@ -180,20 +182,15 @@ report_command(const struct config_backend_entry *backend, const char *state)
 	    "owner_state", DROVER_OWNER_STATE_STARTING, "pid", (int)child.pid);
 }
 
-json_t *
-owner_inspect(const struct config *config, const char *state, const char *name,
-    const char *url)
+static json_t *
+report_owner(const struct config_backend_entry *backend, const char *state,
+    bool discovered)
 {
-	const struct config_backend_entry *backend = owner_resolve_backend(
-	    config, name, url);
-	bool discovered = config->backend_count == 0, missing = false;
 	struct owner_search search;
 	char text[OWNER_TEXT_BYTES];
 	json_t *response;
-	bool configured;
+	bool configured, missing = false;
 
-	if (backend == NULL)
-		return NULL;
 	if (backend->command[0] != '\0' && backend->container[0] == '\0')
 		return report_command(backend, state);
 	if (!owner_find(&search, state, backend))
@@ -207,7 +204,7 @@ owner_inspect(const struct config *config, const char *state, const char *name,
 	if (configured)
 		return response;
 	if (missing) {
-		forget(state, name);
+		forget(state, backend->name);
 		json_decref(response);
 		return report_text("unowned", "");
 	}
@@ -215,5 +212,20 @@ owner_inspect(const struct config *config, const char *state, const char *name,
 	(void)json_object_set_new(response, "owner", json_string(text));
 	(void)json_object_set_new(response, "kind",
 	    json_integer(search.owner.kind));
+	return response;
+}
+
+json_t *
+owner_inspect(const struct config *config, const char *state, const char *name,
+    const char *url)
+{
+	const struct config_backend_entry *backend = owner_resolve_backend(
+	    config, name, url);
+	json_t *response;
+
+	if (backend == NULL)
+		return NULL;
+	response = report_owner(backend, state, config->backend_count == 0);
+	server_store_remember(state, backend, json_get_text(response, "store"));
 	return response;
 }

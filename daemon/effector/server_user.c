@@ -15,6 +15,8 @@
 #include "lib/file.h"
 #include "lib/json_get.h"
 
+#define RECORD	"user"
+
 static void
 clear_user(struct server_user *user)
 {
@@ -86,59 +88,76 @@ server_user_of_file(struct server_user *user, const struct stat *status)
 }
 
 static bool
-get_record_path(char path[PATH_MAX], const char *state, const char *backend)
+get_record_path(char path[PATH_MAX], const char *state, const char *backend,
+    const char *kind)
 {
 	static char directory[PLACE_BYTES];
 
-	if (directory[0] == '\0' &&
-	    place_open(state, SERVER_USER_DIRECTORY, directory) != 0)
+	if (state == NULL || (directory[0] == '\0' &&
+	    place_open(state, SERVER_USER_DIRECTORY, directory) != 0))
 		return false;
-	snprintf(path, PATH_MAX, "%s/%.63s.json", directory, backend);
+	snprintf(path, PATH_MAX, "%s/%.63s.%s.json", directory, backend, kind);
 	return strchr(backend, '/') == NULL;
 }
 
-/* A failure is harmless, because a user without a record is refused. */
+json_t *
+server_record_read(const char *state,
+    const struct config_backend_entry *backend, const char *kind)
+{
+	char path[PATH_MAX];
+	json_t *record = get_record_path(path, state, backend->name, kind) ?
+	    json_load_file(path, 0, NULL) : NULL;
+
+	if (strcmp(json_get_text(record, "url"), backend->url) == 0)
+		return record;
+	json_decref(record);
+	return NULL;
+}
+
+void
+server_record_write(const char *state,
+    const struct config_backend_entry *backend, const char *kind,
+    json_t *record)
+{
+	json_t *old = server_record_read(state, backend, kind);
+	char path[PATH_MAX], *text = NULL;
+
+	if (json_object_set_new(record, "url",
+	    json_string(backend->url)) == 0 && !json_equal(old, record))
+		text = json_dumps(record, 0);
+	if (text != NULL && get_record_path(path, state, backend->name, kind))
+		(void)file_replace(path, 0600,
+		    &(struct file_piece){ text, strlen(text) }, 1,
+		    FILE_UNSYNCED);
+	free(text);
+	json_decref(old);
+	json_decref(record);
+}
+
 static void
 remember_user(const struct server_user *user, const char *state,
     const struct config_backend_entry *backend)
 {
 	const struct process_identity *identity = &user->identity;
-	json_t *groups = json_array(), *record, *old;
-	char path[PATH_MAX], *text;
+	json_t *groups = json_array();
 
 	for (int i = 0; i < identity->group_count; i++)
 		(void)json_array_append_new(groups,
 		    json_integer(identity->groups[i]));
-	record = json_pack("{s:s, s:I, s:I, s:o}", "url", backend->url,
+	server_record_write(state, backend, RECORD, json_pack("{s:I, s:I, s:o}",
 	    "uid", (json_int_t)identity->uid, "gid", (json_int_t)identity->gid,
-	    "groups", groups);
-	if (!get_record_path(path, state, backend->name)) {
-		json_decref(record);
-		return;
-	}
-	old = json_load_file(path, 0, NULL);
-	text = json_equal(old, record) ? NULL : json_dumps(record, 0);
-	if (text != NULL)
-		(void)file_save(path, 0600,
-		    &(struct file_piece){ text, strlen(text) }, 1);
-	free(text);
-	json_decref(old);
-	json_decref(record);
+	    "groups", groups));
 }
 
 static int
 recall_user(struct server_user *user, const char *state,
     const struct config_backend_entry *backend)
 {
-	char path[PATH_MAX];
-	json_t *record = get_record_path(path, state, backend->name) ?
-	    json_load_file(path, 0, NULL) : NULL;
-	json_t *group;
+	json_t *group, *record = server_record_read(state, backend, RECORD);
 	int error = -ESRCH;
 	size_t i;
 
-	if (json_is_integer(json_object_get(record, "uid")) &&
-	    strcmp(json_get_text(record, "url"), backend->url) == 0)
+	if (json_is_integer(json_object_get(record, "uid")))
 		error = set_identity(user,
 		    (uid_t)json_get_integer(record, "uid"),
 		    (gid_t)json_get_integer(record, "gid"));
@@ -246,25 +265,44 @@ find_former_user(struct server_user *user, const char *state,
 	return error;
 }
 
-int
-server_user_find(struct server_user *user, const char *state,
+static int
+find_running_user(struct server_user *user, const char *state,
     const struct config_backend_entry *backend, pid_t known)
 {
 	struct occupant occupant = occupant_find(backend);
 	pid_t server = known > 1 ? known : occupant.server;
-	int error = -ESRCH;
+	int error;
 
 	clear_user(user);
-	if (server > 1)
-		error = server_user_of_process(user, server);
-	if (error == -ESRCH) {
-		server_user_free(user);
-		return find_former_user(user, state, backend);
-	}
+	if (server <= 1)
+		return -ESRCH;
+	error = server_user_of_process(user, server);
 	if (error == 0 && occupant.port != 0 &&
 	    (server == occupant.server || server == occupant.holder))
 		error = verify_port(user, &occupant);
 	if (error == 0 && server == occupant.server)
 		remember_user(user, state, backend);
 	return error;
+}
+
+int
+server_user_find_running(struct server_user *user, const char *state,
+    const struct config_backend_entry *backend)
+{
+	return find_running_user(user, state, backend, 0);
+}
+
+int
+server_user_find(struct server_user *user, const char *state,
+    const struct config_backend_entry *backend, pid_t known)
+{
+	int error = -ESRCH;
+
+	clear_user(user);
+	if (known != SERVER_USER_EXITED)
+		error = find_running_user(user, state, backend, known);
+	if (error != -ESRCH)
+		return error;
+	server_user_free(user);
+	return find_former_user(user, state, backend);
 }

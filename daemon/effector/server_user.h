@@ -21,6 +21,8 @@
 /* The directory in STATE that has the last verified user of each backend. */
 #define SERVER_USER_DIRECTORY	"server-users"
 #define SERVER_TASK_FILES	8
+/* For server_user_find(): ignore any server that listens now. */
+#define SERVER_USER_EXITED	(-1)
 
 /* Each function that fills one in needs server_user_free(), even on failure. */
 struct server_user {
@@ -42,6 +44,9 @@ struct server_user {
  */
 int	server_user_find(struct server_user *user, const char *state,
 	    const struct config_backend_entry *backend, pid_t known);
+/* Like server_user_find(), but only for a server that listens. */
+int	server_user_find_running(struct server_user *user, const char *state,
+	    const struct config_backend_entry *backend);
 /* Take the user of a process that is already known to be a server. */
 int	server_user_of_process(struct server_user *user, pid_t server);
 /* Take the user whose systemd instance or container engine has the owner. */
@@ -54,6 +59,18 @@ void	server_user_free(struct server_user *user);
 
 /* Open the running server's root directory with O_PATH, or return an errno. */
 int	server_user_open_root(const struct server_user *user);
+
+/*
+ * Store what was verified about a running server, as the backend's record of
+ * the given kind, and release "record".  A failure is ignored, because the only
+ * consequence of a missing record is a refusal.
+ */
+void	server_record_write(const char *state,
+	    const struct config_backend_entry *backend, const char *kind,
+	    json_t *record);
+/* Return a record for the caller to release, or NULL if its URL differs. */
+json_t	*server_record_read(const char *state,
+	    const struct config_backend_entry *backend, const char *kind);
 
 struct server_task {
 	/*

@@ -1,6 +1,6 @@
 /*
  * Serves one connection to stores.sock.  The client names only a backend and a
- * path, and this process determines the server and its user itself.
+ * path, and this process determines the server, its user and its store itself.
  */
 #include "effector/socket.h"
 
@@ -11,7 +11,6 @@
 
 #include <drover/rows.h>
 
-#include "collect/process_table.h"
 #include "effector/builtin.h"
 #include "effector/log_tail.h"
 #include "effector/owner.h"
@@ -28,18 +27,6 @@ read_selection(struct store_selection *store)
 	    memchr(store->path, '\0', sizeof(store->path)) != NULL &&
 	    memchr(store->backend, '\0', sizeof(store->backend)) != NULL &&
 	    strchr(store->backend, '/') == NULL;
-}
-
-/* The router must not be able to select a directory of its own choice. */
-static bool
-is_known_store(const struct config *config, const char *runtime,
-    const struct store_selection *store)
-{
-	char linked[MANIFEST_STORE_BYTES];
-
-	return strcmp(store->path, config->collect.model_store) == 0 ||
-	    (manifests_find_store(runtime, store->backend, linked) &&
-	    strcmp(store->path, linked) == 0);
 }
 
 static const struct config_backend_entry *
@@ -65,46 +52,32 @@ find_backend(const struct config *config, const char *runtime, const char *name)
 	return backend;
 }
 
-/*
- * Any user can pass a socket to another user's process, or imitate a forwarder
- * that leads to another user's container.  The port must therefore have been
- * opened by root or by the server's own user.
- */
-static bool
-open_session(struct store_session *session,
-    const struct config_backend_entry *backend, const char *path)
-{
-	struct occupant occupant = occupant_find(backend);
-
-	return occupant.server > 1 &&
-	    store_session_open(session, occupant.server, path) == 0 &&
-	    (occupant.user == 0 || occupant.user == session->identity.uid);
-}
-
 void
 store_main(int argc, char **argv)
 {
 	const char *runtime = getenv(ACT_RUNTIME_ENVIRONMENT);
 	const struct config_backend_entry *backend = NULL;
-	struct store_session session = { .process = -1 };
-	struct store_selection store;
+	struct server_store store = { .user.process = -1 };
+	struct store_selection selection;
 	struct config *config;
 	bool accepted;
 
 	(void)prctl(PR_SET_NAME, "drover-store");
 	(void)alarm(STORE_TIMEOUT_S);
 	if (argc != STORE_ARGUMENTS || runtime == NULL ||
-	    !read_selection(&store))
+	    !read_selection(&selection))
 		exit(CHILD_EXIT_USAGE);
 	config = act_inherit_configuration(argv[STORE_CONFIGURATION], NULL);
-	if (config != NULL && is_known_store(config, runtime, &store))
-		backend = find_backend(config, runtime, store.backend);
-	accepted = backend != NULL && open_session(&session, backend,
-	    store.path);
+	if (config != NULL)
+		backend = find_backend(config, runtime, selection.backend);
+	accepted = backend != NULL && server_user_find_running(&store.user,
+	    argv[STORE_STATE], backend) == 0 &&
+	    server_store_verify(&store, selection.path,
+	    strcmp(selection.path, config->collect.model_store) == 0) == 0;
 	config_free(config);
 	(void)alarm(0);
 	if (accepted)
-		store_session_serve(&session, STDIN_FILENO);
-	store_session_close(&session);
+		store_session_serve(&store, STDIN_FILENO);
+	server_store_close(&store);
 	exit(CHILD_EXIT_ORDERLY);
 }

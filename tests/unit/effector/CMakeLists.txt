@@ -41,3 +41,10 @@ foreach(function ask ask_delete ask_unload ask_with backend_restart
 	spawn_program spawn_wait usleep)
 	target_link_options(test-effector-host PRIVATE -Wl,--wrap=${function})
 endforeach()
+drover_unit_test(effector-server-user SOURCES server_user.c
+	LIBS drover-effector-room)
+foreach(function ask ask_with builtin_copy_table occupant_find owner_find
+	unit_run_tool)
+	target_link_options(test-effector-server-user PRIVATE
+		-Wl,--wrap=${function})
+endforeach()

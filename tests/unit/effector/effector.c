@@ -316,6 +316,7 @@ make_store(void)
 	/*
 	 * When run as root, the cleanup uses the owner's rights, which suffice.
 	 */
+	CU_ASSERT_EQUAL(chmod(place, 0755), 0);
 	if (geteuid() == 0)
 		CU_ASSERT_EQUAL(chown(path_of("blobs"), 65534, 65534), 0);
 }
@@ -328,6 +329,7 @@ clean(void)
 		.state_directory = place, .target = "n1",
 		.argument = place };
 
+	config.collect.model_store = place;
 	return disk_clean(&asked);
 }
 
@@ -341,11 +343,11 @@ only_unreferenced_files_removed(void)
 	write_old("blobs/sha256-4039455774");
 	write_old("blobs/sha256-1.mine");
 	/* A dry run reports the garbage without removing it. */
-	CU_ASSERT_EQUAL(garbage_find(place, false, &found), 0);
+	CU_ASSERT_EQUAL(garbage_find(place, &found), 0);
 	CU_ASSERT_EQUAL(found.files, 3);
 	CU_ASSERT_TRUE(is_there("blobs/" B));
 	CU_ASSERT_EQUAL(clean(), STEP_CODE_DONE);
-	CU_ASSERT_EQUAL(garbage_find(place, false, &found), 0);
+	CU_ASSERT_EQUAL(garbage_find(place, &found), 0);
 	CU_ASSERT_EQUAL(found.files, 0);
 	CU_ASSERT_TRUE(is_there("blobs/" A));
 	CU_ASSERT_FALSE(is_there("blobs/" B));
@@ -393,7 +395,7 @@ the_largest_unused_files_are_named(void)
 		write_file(name, content, 0644);
 		CU_ASSERT_EQUAL(utimensat(AT_FDCWD, path_of(name), old, 0), 0);
 	}
-	CU_ASSERT_EQUAL(garbage_find(place, false, &found), 0);
+	CU_ASSERT_EQUAL(garbage_find(place, &found), 0);
 	CU_ASSERT_STRING_EQUAL(found.largest[0].name,
 	    "sha256-cccccccccccc*-partial-5");
 	CU_ASSERT_STRING_EQUAL(found.largest[3].name,

@@ -117,8 +117,10 @@ static long long
 clean(void)
 {
 	struct garbage found;
-	int error = garbage_find(store, true, &found);
+	int directory = open(store, O_RDONLY | O_DIRECTORY);
+	int error = garbage_find_at(directory, true, &found);
 
+	close(directory);
 	CU_ASSERT_EQUAL(access(unused.path, F_OK) == 0, error != 0);
 	return error != 0 ? error : found.files;
 }

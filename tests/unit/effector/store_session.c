@@ -102,11 +102,12 @@ stop_server(void)
 static void
 start_session(void)
 {
-	struct store_session session;
+	struct server_store session = { .refuses_links = false };
 	int pair[2];
 
 	CU_ASSERT_EQUAL_FATAL(socketpair(AF_UNIX, SOCK_STREAM, 0, pair), 0);
-	CU_ASSERT_EQUAL(store_session_open(&session, server, store), 0);
+	CU_ASSERT_EQUAL(server_user_of_process(&session.user, server), 0);
+	CU_ASSERT_EQUAL(server_store_verify(&session, store, true), 0);
 	helper = fork();
 	CU_ASSERT_FATAL(helper != -1);
 	if (helper == 0) {
@@ -114,7 +115,7 @@ start_session(void)
 		store_session_serve(&session, pair[1]);
 		_exit(0);
 	}
-	store_session_close(&session);
+	server_store_close(&session);
 	close(pair[1]);
 	connection = pair[0];
 }

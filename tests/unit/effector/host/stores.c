@@ -207,12 +207,13 @@ cleaning_needs_agreement_with_server(void)
 		{ 200, LISTS("'name':'big'"), DROVER_BACKEND_STATE_UP,
 		    "nothing removed: one lists big, which has no manifest" },
 	};
-	struct step_context step = { .config = &host_config,
+	struct config config = host_config;
+	struct step_context step = { .config = &config,
 		.runtime_directory = host_scratch, .target = "n1/disk" };
 
 	make_store();
 	host_write(BLOB(ABC), "abc");
-	step.argument = host_path("store");
+	step.argument = config.collect.model_store = (char *)host_path("store");
 	CU_ASSERT_EQUAL(disk_clean(&step), STEP_CODE_REFUSED);
 	EXPECT_TEXT(host.report,
 	    "nothing removed: cannot read the list of backends");
