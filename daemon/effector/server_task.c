@@ -7,6 +7,7 @@
 #include <pwd.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -69,6 +70,8 @@ become_user(const struct server_user *user)
 	    prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0))
 		error = -errno;
 	/* droverd's environment may contain secrets. */
+	for (char **each = environ; each != NULL && *each != NULL; each++)
+		explicit_bzero(*each, strlen(*each));
 	(void)clearenv();
 	return error;
 }
