@@ -55,9 +55,13 @@ start_service() {
 	await 20 'the backend' logged 'started as user daemon and listening'
 }
 start_service
-router=$(sed -n 's/.*router: up, process //p' "$work/droverd.log")
-[ "$(ps -o user= -p "$router")" = daemon ] ||
-    fail "the router runs as the wrong user: $(ps -o user= -p "$router")"
+for pair in router:daemon core:nobody recorder:nobody effector:root; do
+	name=${pair%:*}
+	await 20 "the $name" logged "$name: up"
+	user=$(ps -o user= -p "$(sed -n "s/.*$name: up, process //p" \
+	    "$work/droverd.log" | tail -n 1)")
+	[ "$user" = "${pair#*:}" ] || fail "the $name runs as the user $user"
+done
 
 # effect OPERATION: run the operation and print its output.
 effect() {

@@ -73,6 +73,16 @@ must_be 405 POST /slots
 must_be 404 GET /api/v1/version
 must_be 405 PUT /api/tags
 
+# A path that is not listed reaches a backend only from that backend's node.
+post_unlisted() {
+	curl -sS --max-time 20 -o "$work/passed" -w '%{http_code}' \
+	    "http://$1/mock/good" -d '{"model": "mock"}'
+}
+[ "$(post_unlisted "$at_n1")" = 404 ] ||
+    fail "an unlisted path reached another node: $(<"$work/passed")"
+[ "$(post_unlisted "$(router_of n2)")" = 200 ] ||
+    fail "an unlisted path was refused on its own node: $(<"$work/passed")"
+
 # For a node that is down, the leader exports its state and its fault, but none
 # of its last measurements.
 has_metric() {

@@ -42,7 +42,8 @@ send() {
 	[[ $3 != first && $3 != late ]] || streams=true
 	post "$1?user=MARKquery" "$(chat_body "$2" "MARKprompt case-$3" \
 	    "\"stream\": $streams")" -H 'X-User-Email: MARKheader' \
-	    -H "X-Token: $secret" -H 'Api-Key: MARKclientkey'
+	    -H "X-Token: $secret" -H 'Api-Key: MARKclientkey' \
+	    -H 'Cookie: session=MARKclientkey'
 }
 for model in small paid; do
 	for path in /v1/chat/completions /api/chat; do
@@ -68,6 +69,11 @@ done
 ! secret=drover-key-MARKwrongkey chat small hello || fail "a wrong key passed"
 
 echo "the servers get only what they need"
+# These are not drover's keys, so only the names of the headers can exclude them.
+for header in 'Authorization: Basic MARKclientkey' 'X-Api-Key: MARKclientkey'; do
+	await 60 "a response with $header" curl -sf -H "$header" \
+	    "$router/v1/chat/completions" -d "$(chat_body small hello)"
+done
 curl -sf "$provider/mock" | jq -e 'length > 0 and all((.path | test("MARK") |
     not) and (.headers | keys) - ["accept", "authorization", "content-length",
     "content-type", "host", "user-agent"] == [])' ||

@@ -153,6 +153,30 @@ node_local_parameters_cannot_be_set(void)
 	}
 }
 
+/* Otherwise an admin of the cluster could run programs on every node. */
+static void
+programs_cannot_be_set(void)
+{
+	static const char *const paths[] = { "healing.hooks", "healing.notify",
+		"checks.directory", "rpc.command", "rpc.user",
+		"collect.nvml_library", "backends.command", "backends.unit",
+		"backends[0].command", "backends[0].unit", "backends[0].user",
+		"backends[0].container", "notify[0].command" };
+	struct config *config = load("backends: [{name: a, url: 'http://h'}]\n"
+	    "notify: [{name: a, command: /bin/true}]\n");
+
+	for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
+		struct config_setting setting = { .path = paths[i],
+			.value = "/x", .who = "alice" };
+		struct config_errors errors = { 0 };
+
+		(void)config_override(config, &setting, 1, &errors);
+		CU_ASSERT_EQUAL(errors.count, 1);
+		config_errors_free(&errors);
+	}
+	config_free(config);
+}
+
 static void
 invalid_values_report_allowed_range(void)
 {
@@ -436,6 +460,7 @@ static const struct suite_test tests[] = {
 	    later_of_two_conflicting_settings_skipped },
 	{ "dependents of a skipped setting are skipped",
 	    dependents_of_skipped_setting_skipped },
+	{ "programs cannot be set", programs_cannot_be_set },
 	{ "the last setting of a path wins", last_setting_of_path_wins },
 	{ "the normal form shows each setting's author",
 	    normal_form_shows_each_setting_author },
