@@ -1,12 +1,12 @@
-# drover_fuzzer(NAME SOURCES ... LIBS ...) builds the program fuzz-NAME, and
-# adds a test that reads the seeds in NAME/ and then fuzzes for
-# DROVER_FUZZ_SECONDS.  If DROVER_FUZZ is off, replay.c runs only the seeds,
-# which works with any compiler.
+# drover_fuzzer(NAME [BRIEF] SOURCES ... LIBS ...) builds the program fuzz-NAME,
+# and adds a test that reads the seeds in NAME/ and then fuzzes for
+# DROVER_FUZZ_SECONDS, or for two fifths of that with BRIEF.  If DROVER_FUZZ is
+# off, replay.c runs only the seeds, which works with any compiler.
 set(DROVER_FUZZ_SECONDS 10 CACHE STRING "how long each fuzzer runs in a test")
 add_custom_target(fuzzers)
 
 function(drover_fuzzer name)
-	cmake_parse_arguments(FUZZ "" "" "SOURCES;LIBS" ${ARGN})
+	cmake_parse_arguments(FUZZ BRIEF "" "SOURCES;LIBS" ${ARGN})
 	set(seeds ${CMAKE_CURRENT_SOURCE_DIR}/${name})
 	add_executable(fuzz-${name} ${FUZZ_SOURCES})
 	target_link_libraries(fuzz-${name} PRIVATE ${FUZZ_LIBS})
@@ -18,7 +18,11 @@ function(drover_fuzzer name)
 		set(corpus ${CMAKE_BINARY_DIR}/fuzz/corpus-${name})
 		file(MAKE_DIRECTORY ${corpus})
 		set(program $<TARGET_FILE:fuzz-${name}>)
-		set(options -seed=1 -max_total_time=${DROVER_FUZZ_SECONDS}
+		set(seconds ${DROVER_FUZZ_SECONDS})
+		if(FUZZ_BRIEF)
+			math(EXPR seconds "(2 * ${seconds} + 4) / 5")
+		endif()
+		set(options -seed=1 -max_total_time=${seconds}
 			-timeout=5 -rss_limit_mb=1024 -print_final_stats=1)
 		string(JOIN " " check fuzz-${name} ${options})
 		add_test(NAME fuzz-${name}
@@ -61,3 +65,29 @@ drover_fuzzer(incident SOURCES incident.c LIBS drover-ui)
 if(NOT DROVER_SANITIZE)
 	target_compile_definitions(fuzz-incident PRIVATE DRAW_EDITED=1)
 endif()
+
+add_library(drover-fuzz-support STATIC support.c)
+target_link_libraries(drover-fuzz-support PUBLIC PkgConfig::JANSSON)
+
+# What a local user can make the effector read.
+drover_fuzzer(manifest BRIEF SOURCES manifest.c
+	LIBS drover-fuzz-support drover-backend)
+foreach(name environment-file)
+	string(REPLACE - _ source ${name}.c)
+	drover_fuzzer(${name} BRIEF SOURCES ${source}
+		LIBS drover-fuzz-support drover-effector-room)
+endforeach()
+
+# Messages between processes and between nodes.
+drover_fuzzer(effector-message BRIEF SOURCES effector_message.c
+	LIBS drover-fuzz-support drover-effector-message)
+drover_fuzzer(raft-message BRIEF SOURCES raft_message.c
+	LIBS drover-fuzz-support drover-cluster)
+drover_fuzzer(link BRIEF SOURCES link.c LIBS drover-fuzz-support drover-cluster)
+foreach(function authority_node tls_link_context tls_is_joining tls_peer
+    stream_watch uv_tcp_connect)
+	target_link_options(fuzz-link PRIVATE -Wl,--wrap=${function})
+endforeach()
+drover_fuzzer(cluster-message BRIEF SOURCES cluster_message.c
+	LIBS drover-fuzz-support drover-core-parts)
+target_link_options(fuzz-cluster-message PRIVATE -Wl,--wrap=publisher_foreign)
