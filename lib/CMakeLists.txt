@@ -1,7 +1,8 @@
 # Code that every layer may use.  It depends on the C library only, never logs,
 # and reports errors as negative errno values.
-add_library(drover-lib STATIC file.c json_scan.c map.c output.c protected.c
-	spawn.c spelling.c time_scale.c vec.c)
+add_library(drover-lib STATIC error_name.c file.c json_scan.c map.c output.c
+	protected.c secret.c secret_name.c secret_set.c spawn.c spelling.c
+	time_scale.c vec.c)
 if(DROVER_TESTS)
 	target_compile_definitions(drover-lib PRIVATE DROVER_TIME_SCALE)
 endif()

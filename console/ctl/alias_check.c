@@ -246,7 +246,7 @@ act_alias_check(struct session *session, const struct ctl_options *options)
 		status = find_backend(&check, config);
 	if (status == 0) {
 		run_check(&check);
-		secret_mask(check.error, strlen(check.error), check.key);
+		secret_remove_key(check.error, sizeof(check.error), check.key);
 		status = print_result(&check, options->json);
 	}
 	explicit_bzero(check.key, sizeof(check.key));

@@ -5,6 +5,7 @@
 
 #include "incident.h"
 #include "lib/json_get.h"
+#include "lib/secret.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "privacy.h"
@@ -15,12 +16,6 @@
 /* The shortest start of a name that is recognized at the end of a text. */
 #define TRUNCATED_MIN	3
 
-#define AUTH_SCHEME	"bearer|basic"
-#define SECRET_FLAG	"(" AUTH_SCHEME "|password( is)?|-key|-token) +"
-#define SECRET_LABEL	"(key|token|secret|passw[a-z]*)[\"']? ?[=:] *"
-#define BEFORE_SECRET	"(" SECRET_FLAG "|" SECRET_LABEL ")"
-#define PREFIXED_TOKEN	"\\<(sk-|hf_|drover-key-)[a-z0-9_-]+"
-#define RANDOM_TOKEN	"[a-z0-9_+-]*[a-z0-9]{20}[a-z0-9_+-]*|[a-z0-9_+-]{32,}"
 #define IPV4		"[0-9]+(\\.[0-9]+){3}"
 #define IPV6_OR_MAC	"[0-9a-f]*(:[0-9a-f]*){3,}|[0-9a-f:]*::[0-9a-f:]*"
 #define MAC_INTERFACE	"enx[0-9a-f]{12}"
@@ -29,7 +24,7 @@
 			"com|net|org|io|lan|local|internal)\\>"
 #define HOST_AND_PORT	"\\<[a-z][a-z0-9.-]*:[0-9]{4,5}\\>"
 
-enum scrub_target { QUOTATION, CREDENTIAL, ADDRESS };
+enum scrub_target { QUOTATION, ADDRESS };
 
 /* Each rule keeps the first group of a match, and replaces the rest. */
 static const struct {
@@ -38,14 +33,6 @@ static const struct {
 } rules[] = {
 	{ QUOTATION, "(every request fails: ).+" },
 	{ QUOTATION, "(^| |=|\\()[\"'`{].*" },
-	{ CREDENTIAL, "(://)[^ ]*@" },		/* user information of a URL */
-	{ CREDENTIAL, "(://[^/? ]*[/?])[^ ]+" }, /* path and query of a URL */
-	/* A quoted secret can contain spaces. */
-	{ CREDENTIAL, "(" BEFORE_SECRET "\")[^\"]+" },
-	{ CREDENTIAL, "(" BEFORE_SECRET "')[^']+" },
-	{ CREDENTIAL, "((" SECRET_FLAG "|" SECRET_LABEL "[\"']?)"
-	    "((" AUTH_SCHEME ") +)?)[^ ]+" },
-	{ CREDENTIAL, "()(" PREFIXED_TOKEN "|" RANDOM_TOKEN ")" },
 	{ ADDRESS, "(://)[^/ ]+" },		/* host of a URL */
 	{ ADDRESS, "(^|[ =(\"])/[^ ]+" },	/* absolute file name */
 	{ ADDRESS, "()(" IPV4 "|" IPV6_OR_MAC "|" MAC_INTERFACE "|" EMAIL "|"
@@ -239,14 +226,15 @@ replace_names(char *text)
 	}
 }
 
+/* A long name can look like a token, but rows are joined by name. */
 static bool
-is_part_of_name(const char *text)
+is_part_of_name(const char *word, size_t length)
 {
 	const char *name;
 	json_t *value;
 
 	json_object_foreach(names, name, value)
-		if (strstr(name, text) != NULL)
+		if (memmem(name, strlen(name), word, length) != NULL)
 			return true;
 	return false;
 }
@@ -259,17 +247,11 @@ reduce_to_symptom(const char *text)
 	return symptom != NULL ? symptom : REMOVED;
 }
 
-/* "found" is the end of "match", after the part that the rule keeps. */
 static const char *
-choose_replacement(enum scrub_target target, const char *match,
-    const char *found)
+choose_replacement(enum scrub_target target, const char *found)
 {
-	if (target == ADDRESS)
-		return get_pseudonym(values, "address", found);
-	/* A long name can look like a token, but rows are joined by name. */
-	if (target == CREDENTIAL && !anonymous && is_part_of_name(match))
-		return found;
-	return reduce_to_symptom(found);
+	return target == ADDRESS ? get_pseudonym(values, "address", found) :
+	    reduce_to_symptom(found);
 }
 
 static void
@@ -286,8 +268,8 @@ apply_rule(size_t rule, char *text)
 		    text + offset + match[0].rm_so);
 		found = matched + (match[1].rm_eo - match[0].rm_so);
 		offset = replace_span(text, offset + (size_t)match[1].rm_eo,
-		    strlen(found),
-		    choose_replacement(rules[rule].target, matched, found));
+		    strlen(found), choose_replacement(rules[rule].target,
+		    found));
 	}
 }
 
@@ -319,11 +301,14 @@ anonymize_endpoint(char *path)
 static void
 filter_text(enum privacy_kind kind, char *text)
 {
+	const struct secret_set known = {
+		.is_public = anonymous ? NULL : is_part_of_name };
+
 	if (anonymous)
 		replace_names(text);
 	if (kind != PRIVACY_KIND_verbatim)
 		apply_rules(QUOTATION, text);
-	apply_rules(CREDENTIAL, text);
+	secret_remove(text, INCIDENT_TEXT_BYTES, &known, REMOVED);
 	if (anonymous)
 		apply_rules(ADDRESS, text);
 }

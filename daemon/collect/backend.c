@@ -15,6 +15,7 @@
 #include "collect/canary.h"
 #include "config/backend_kind.h"
 #include "http/http_proxy.h"
+#include "lib/secret.h"
 #include "lib/str.h"
 
 /*
@@ -510,6 +511,8 @@ backend_watch_status(struct backend_watch *watch, struct backend_status *status)
 	    canary_model(watch->canary.sender));
 	status->canary_errors = canary_errors(watch->canary.sender, &error);
 	str_copy(status->canary_error, sizeof(status->canary_error), error);
+	secret_mask(status->canary_error, strlen(status->canary_error),
+	    watch->details.key);
 	status->batches = backend_driver(status->kind)->has_slots;
 	status->canary_wall_ns = canary_wall_ns(watch->canary.sender);
 	status->canaries = watch->canary.interval_ms != 0 &&

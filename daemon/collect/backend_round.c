@@ -119,8 +119,9 @@ status_message(char *text, size_t size,
 {
 	char detail[96];
 
-	llama_parse_error(result->body, result->body_bytes, detail,
-	    sizeof(detail));
+	llama_parse_error(result->body, result->body_bytes, text, size);
+	secret_remove(text, size, NULL, SECRET_MARK);
+	backend_text_clean(detail, sizeof(detail), text, strlen(text));
 	if (backend_wants_key(result))
 		key_message(text, size, question, result->status);
 	else if (result->status == 200)
@@ -128,8 +129,9 @@ status_message(char *text, size_t size,
 		    question->path);
 	else if (result->status >= 300 && result->status < 400 &&
 	    result->location[0] != '\0')
-		snprintf(text, size, "%s redirects to %s", question->path,
-		    result->location);
+		/* The query of a login page can contain a token. */
+		snprintf(text, size, "%s redirects to %.*s", question->path,
+		    (int)strcspn(result->location, "?#"), result->location);
 	else if (detail[0] != '\0')
 		snprintf(text, size, "%s: %d: %s", question->path,
 		    result->status, detail);

@@ -12,6 +12,7 @@
 #include "config/backend_kind.h"
 #include "http/http_client.h"
 #include "lib/clock.h"
+#include "lib/secret.h"
 #include "lib/util.h"
 
 /* A late canary is abandoned after this many timeouts. */
@@ -139,12 +140,16 @@ describe_error(char *text, size_t size, const struct http_result *result)
 {
 	json_t *response = backend_json_parse(result->body, result->body_bytes);
 	const json_t *error = json_object_get(response, "error");
+	char whole[512];
 
 	if (json_is_object(error))
-		backend_json_text(error, "message", text, size);
+		backend_json_text(error, "message", whole, sizeof(whole));
 	else
-		backend_json_text(response, "error", text, size);
+		backend_json_text(response, "error", whole, sizeof(whole));
 	json_decref(response);
+	/* A secret that has been truncated is harder to recognize. */
+	secret_remove(whole, sizeof(whole), NULL, SECRET_MARK);
+	backend_text_clean(text, size, whole, strlen(whole));
 	if (text[0] == '\0')
 		snprintf(text, size, "HTTP status %d", result->status);
 }

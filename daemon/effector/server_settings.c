@@ -8,6 +8,7 @@
 
 #include "lib/hash.h"
 #include "lib/json_get.h"
+#include "lib/secret.h"
 #include "lib/str.h"
 #include "lib/util.h"
 
@@ -209,13 +210,8 @@ parse_option(const char *word, char name[NAME_BYTES])
 static bool
 takes_secret(const char *name)
 {
-	static const char *const endings[] = { "key", "token", "secret",
-		"password", "prompt", "-hft" };
-
-	for (size_t i = 0; i < ARRAY_SIZE(endings); i++)
-		if (str_has_suffix(name, endings[i]))
-			return true;
-	return false;
+	return secret_is_name(name, strlen(name)) ||
+	    str_has_suffix(name, "prompt");
 }
 
 static void

@@ -1,60 +1,12 @@
 #include "core/heal/policies.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "collect/backend.h"
-#include "effector/hook.h"
+#include "lib/secret.h"
 #include "lib/str.h"
 #include "lib/util.h"
-
-static bool
-has_hook(const char *directory, const char *operation, bool usable)
-{
-	char path[4200];
-	struct stat status;
-
-	snprintf(path, sizeof(path), "%.4000s/%.100s", directory, operation);
-	if (stat(path, &status) != 0)
-		return usable && errno == EACCES;
-	return !usable || ((status.st_mode & 0111) != 0 &&
-	    (status.st_mode & (S_IWGRP | S_IWOTH)) == 0);
-}
-
-bool
-repair_has_hook(const struct config *config, const char *operation, bool usable)
-{
-	char own[4096];
-
-	if (config->healing.hooks[0] != '\0')
-		return has_hook(config->healing.hooks, operation, usable);
-	return has_hook(HOOK_DIRECTORY, operation, usable) ||
-	    (hook_directory(own, sizeof(own)) == 0 &&
-	    has_hook(own, operation, usable));
-}
-
-enum drover_repair
-repair_get_method(const struct config *config, const char *backend)
-{
-	const struct config_backend_entry *entry = config->backends;
-	size_t i;
-
-	if (repair_has_hook(config, "backend.restart", false))
-		return DROVER_REPAIR_HOOK;
-	for (i = 0; i < config->backend_count; i++, entry++)
-		if (strcmp(entry->name, backend) == 0)
-			return entry->command[0] != '\0' ?
-			    DROVER_REPAIR_COMMAND : entry->unit[0] != '\0' ?
-			    DROVER_REPAIR_UNIT : entry->container[0] != '\0' ?
-			    DROVER_REPAIR_CONTAINER : DROVER_REPAIR_NONE;
-	/* A hook can manage the models of an unconfigured backend. */
-	return repair_has_hook(config, "model.load", false) ||
-	    repair_has_hook(config, "model.unload", false) ||
-	    repair_has_hook(config, "model.pull", false) ? DROVER_REPAIR_NONE :
-	    DROVER_REPAIR_UNLISTED;
-}
 
 enum secret_state {
 	SECRET_NONE,
@@ -66,17 +18,12 @@ enum secret_state {
 static void
 mask_word(char *word, enum secret_state *state, char *text, size_t size)
 {
-	/* "-hft" is llama-server's short option for a Hugging Face token. */
-	static const char *const names[] = { "key", "token", "secret", "pass",
-	    "auth", "credential", "-hft" };
 	char *equals = strchr(word, '='), *url = strstr(word, "://");
 	char *at = url == NULL ? NULL : strrchr(url, '@'), *from = NULL;
-	bool secret = false, is_value = *state == SECRET_FIRST ||
+	bool secret = secret_is_name(word, strcspn(word, "="));
+	bool is_value = *state == SECRET_FIRST ||
 	    (*state == SECRET_MORE && word[0] != '-');
-	size_t i;
 
-	for (i = 0; i < ARRAY_SIZE(names); i++)
-		secret |= strcasestr(word, names[i]) != NULL;
 	if (at != NULL)
 		from = url + 3;
 	if (is_value || (secret && equals != NULL)) {

@@ -12,6 +12,7 @@
 #include "backend/backend_llama.h"
 #include "lib/buf.h"
 #include "lib/json_scan.h"
+#include "lib/secret.h"
 #include "lib/str.h"
 #include "router/cache/store.h"
 #include "router/engine/request.h"
@@ -424,6 +425,7 @@ refuse_change(struct request *request, const struct fanout_response *response,
 	else
 		llama_parse_error(response->body, response->body_bytes, message,
 		    sizeof(message));
+	secret_remove(message, sizeof(message), NULL, SECRET_MARK);
 	if (count == 1)
 		str_copy(why, sizeof(why), message);
 	else

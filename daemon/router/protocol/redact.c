@@ -4,11 +4,13 @@
 #include <string.h>
 
 #include "http/request.h"
+#include "lib/error_name.h"
+#include "lib/secret.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "router/protocol/json_index.h"
 
-#define OMISSION	"[...]"
+#define OMISSION	SECRET_MARK
 /* Searching a larger body for each word would hold up other requests. */
 #define BODY_BYTES_MAX	((size_t)1 << 20)
 
@@ -119,7 +121,7 @@ starts_quotation(const char *message, const char *at)
 {
 	if (*at == '\'')
 		return at == message || !isalpha((unsigned char)at[-1]);
-	return strchr("\"`{[<\\", *at) != NULL;
+	return strchr("\"`{[<\\", *at) != NULL && !str_has_prefix(at, OMISSION);
 }
 
 /* Return the length of a quoted parameter or model name at "at", or 0. */
@@ -134,6 +136,21 @@ quoted_name_length(const struct redact_request *request, const char *at)
 	    is_parameter(request->body, at + 1, length)) ? length + 2 : 0;
 }
 
+/* Return the length of a name that gives the cause of the error, or 0. */
+static size_t
+cause_length(const struct redact_request *request, const char *message,
+    const char *at)
+{
+	size_t length = error_name_length(message, at);
+	size_t quotes = strspn(at, "['\"`");
+
+	if (length == 0 || request->body.length == 0 ||
+	    request->body.length > BODY_BYTES_MAX ||
+	    is_in_request(request, at + quotes, length - 2 * quotes))
+		return 0;
+	return length;
+}
+
 void
 redact_message(char *message, size_t size, const struct redact_request *request)
 {
@@ -142,7 +159,11 @@ redact_message(char *message, size_t size, const struct redact_request *request)
 	bool quoted = false;
 	size_t length;
 
+	secret_remove(message, size, NULL, OMISSION);
 	for (char *at = message; *at != '\0'; at += MAX(length, 1)) {
+		length = quoted ? 0 : cause_length(request, message, at);
+		if (length > 0)
+			continue;
 		length = word_length(at);
 		if (length == 0) {
 			length = quoted_name_length(request, at);

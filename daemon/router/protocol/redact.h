@@ -22,10 +22,10 @@ struct redact_request {
 };
 
 /*
- * Replace everything from the first to the last private word with "[...]", in
- * a buffer of the given size.  A word is private if it occurs in the request,
- * or follows a quotation mark or bracket and so may be generated text.  The
- * usual words of error messages are exempt.
+ * Replace whatever looks like a secret, and everything from the first to the
+ * last private word, with "[...]", in a buffer of the given size.  A word is
+ * private if it occurs in the request, or follows a quotation mark or bracket
+ * and so may be generated text.  The usual words of error messages are exempt.
  */
 void	redact_message(char *message, size_t size,
 	    const struct redact_request *request);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/secret.h"
 #include "lib/str.h"
 #include "process/log.h"
 #include "replica/name.h"
@@ -129,6 +130,8 @@ dispatch_attach_error(struct forward *forward, enum ticket_outcome outcome,
 		forward_redact(forward, error->message, sizeof(error->message));
 		return outcome;
 	}
+	secret_remove(error->message, sizeof(error->message), NULL,
+	    SECRET_MARK);
 	forward->ticket->load_key = options.key;
 	atomic_store(&forward->worker->router->dispatch.load_error_ms,
 	    dispatch_now_ms());

@@ -45,7 +45,7 @@ secrets_are_removed(void)
 {
 	static const char *const cases[][2] = {
 		{ "http://bob:p/w@h:1/v1?k=s",
-		    "http://[removed]h:1/[removed]" },
+		    "http://[removed]@h:1/[removed]" },
 		{ "run --api-key abc now", "run --api-key [removed] now" },
 		{ "MY_TOKEN=abc hf_x sk-y", "MY_TOKEN=[removed] [removed] "
 		    "[removed]" },
@@ -57,16 +57,17 @@ secrets_are_removed(void)
 		    "every request fails: out of memory" },
 		{ LONG_NODE "/llama is down", LONG_NODE "/llama is down" },
 		/* A label marks a secret, even one that resembles a name. */
-		{ "run --api-key ollama", "run --api-key [removed]" },
+		{ "run --api-key monkey", "run --api-key [removed]" },
 		{ "password=slot3", "password=[removed]" },
 		{ "monkey:7b is slow", "monkey:7b is slow" },
 		{ "X-Api-Key: Bearer abc", "X-Api-Key: Bearer [removed]" },
 	};
 	static const char *const raw[][2] = {
-		{ "password=\"it's my dog\" ok", "password=\"[removed] ok" },
-		{ "run --api-key 'a b' now", "run --api-key [removed] now" },
+		{ "password=\"it's my dog\" ok",
+		    "password=\"[removed]\" ok" },
+		{ "run --api-key 'a b' now", "run --api-key '[removed]' now" },
 		{ "{\"token\": \"a b\", \"n\": 1}",
-		    "{\"token\": \"[removed] \"n\": 1}" },
+		    "{\"token\": \"[removed]\", \"n\": 1}" },
 	};
 
 	scrub_begin(false);
