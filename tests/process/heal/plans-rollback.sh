@@ -45,7 +45,7 @@ await 60 "both replicas" has n1 models \
     '[.models[] | select(.state == "loaded")] | length == 2'
 await 30 "the feature level" has n1 cluster/status '.state.feature_level >= 22'
 await 30 "the hooks" has n1 nodes '.nodes[0].upgrade_hooks == "yes"'
-said 0 passed rollout all --to 2 --tolerance 99 -r test -w
+said 0 succeeded rollout all --to 2 --tolerance 99 -r test -w
 read -r first second < <(ask n1 rollouts | jq -r '[.rollouts[].plan] | @tsv')
 
 # The hold keeps the second rollback back until the first backend has failed.
@@ -57,7 +57,7 @@ await 60 "the first rollback" plan_is "$first" '.state == "rolled-back"'
 kill -KILL "$server"
 await 60 "the failure" has n1 backends '.backends[0].state == "down"'
 said 0 released release "$(ask n1 holds | jq '.holds[0].id')"
-await 60 "guard G1" plan_is "$second" '.blocked_by | startswith("G1 ")'
+await 60 "guard G1" plan_is "$second" '.blocked_by == "min-ready"'
 said 0 'last ready replica' plan "$second"
 
 said 3 "LAST_COPY.*--force $second" rollback "$second" -r test
@@ -71,7 +71,7 @@ await 60 "the second rollback" plan_is "$second" '.state == "rolled-back"'
     "downgrade n1/a downgrade n1/b" ] || fail "$(cat "$work/calls")"
 
 echo "the console asks for the same confirmation"
-said 0 passed rollout n1/b --to 2 --tolerance 99 --force n1/b -r test -w
+said 0 succeeded rollout n1/b --to 2 --tolerance 99 --force n1/b -r test -w
 third=$(ask n1 rollouts | jq '.rollouts[-1].plan')
 # shellcheck disable=SC2034 # open_console reads it.
 place="-d $work/n1/run"
