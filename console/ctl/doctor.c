@@ -24,6 +24,7 @@
 #include "parent/program.h"
 #include "process/directory.h"
 #include "process/identity.h"
+#include "protections.h"
 #include "text.h"
 #include "tls/certified_name.h"
 #include "tls/listener_address.h"
@@ -58,6 +59,7 @@ struct problem_kind {
 struct doctor {
 	json_t		*problems;
 	json_t		*answers;	/* API responses by resource name */
+	json_t		*protections;	/* the router's, or NULL */
 	struct config	*config;
 	const struct ctl_options *options;
 	int		 errors;
@@ -524,6 +526,26 @@ check_daemon(struct doctor *doctor)
 	}
 }
 
+static void
+check_protections(struct doctor *doctor)
+{
+	const char *fix = "let droverd's container or unit use seccomp(2) and "
+	    "landlock(7), and restart droverd";
+	const json_t *active = doctor->protections;
+
+	if (!is(active, "filter_error", ""))
+		report(doctor, WARNING("confinement"), json_get_text(active,
+		    "filter_error"), fix, "the router cannot install its "
+		    "system call filter");
+	if (!is(active, "landlock_error", ""))
+		report(doctor, WARNING("confinement"), json_get_text(active,
+		    "landlock_error"), fix, "the router cannot use Landlock");
+	if (json_get_integer(active, "unexpected_calls") > 0)
+		report(doctor, WARNING("confinement"), "", "see droverd's log; "
+		    "if requests fail, set router.confinement to deny-list",
+		    "the router has made system calls that are not allowed");
+}
+
 /* Return the first route with the model's lowest cache_tokens, or NULL. */
 static const json_t *
 find_smallest_cache(struct doctor *doctor, const char *model)
@@ -694,6 +716,9 @@ query_daemon(struct doctor *doctor, const struct ctl_options *options)
 	    str_has_prefix(session.client.name, "/run/drover/") :
 	    options->place.directory == NULL && access("/var/lib/drover",
 	    F_OK) == 0;
+	doctor->protections = protections_read(session.client.name,
+	    json_object_get(json_object_get(doctor->answers, "processes"),
+	    "processes"));
 	/* The service's parent is root.  Otherwise it owns the socket. */
 	doctor->uid = doctor->service ? 0 : stat(session.client.name,
 	    &status) == 0 ? status.st_uid : geteuid();
@@ -724,6 +749,11 @@ act_doctor(const struct ctl_options *options)
 		check_node(&doctor, &options->call);
 	check_daemon(&doctor);
 	check_membership(&doctor);
+	check_protections(&doctor);
+	if (doctor.protections != NULL)
+		json_object_set_new(result, "confinement", doctor.protections);
+	if (!options->json)
+		protections_print(doctor.protections);
 	if (options->json)
 		act_print_json(json_incref(result));
 	else if (json_array_size(doctor.problems) == 0)

@@ -1,6 +1,6 @@
 # droverd: the parent process, which supervises all others.
-add_library(drover-parent STATIC launch.c notify.c options.c orphans.c
-	ports.c process.c program.c replace.c supervise.c)
+add_library(drover-parent STATIC launch.c monitor.c notify.c options.c
+	orphans.c ports.c process.c program.c replace.c supervise.c)
 target_compile_definitions(drover-parent PRIVATE
 	DROVER_LIBEXEC="${CMAKE_INSTALL_FULL_LIBEXECDIR}/drover"
 	DROVER_LIBEXEC_DIR="${DROVER_LIBEXEC_DIR}")

@@ -18,6 +18,7 @@
 #define ARGUMENTS_MAX	12
 /* Messages read per call, so that one child cannot starve the others. */
 #define MESSAGES_MAX	64
+#define OPENER_DESCRIPTORS 64
 
 static const struct process entries[PROCESSES] = {
 #define PROCESS(word, file, limit, who, help)				\
@@ -57,6 +58,7 @@ process_init(struct process *process, enum process_index index,
 	*process = entries[index];
 	process->setup = setup;
 	process->control = -1;
+	monitor_init(&process->monitor);
 	/* Restart the router quickly, because clients are waiting. */
 	init_supervision(process, index == PROCESS_router ?
 	    &supervise_rules_prompt : &supervise_rules_default);
@@ -68,6 +70,7 @@ process_renew(struct process *process, const struct process *previous)
 	*process = *previous;
 	process->pid = 0;
 	process->control = -1;
+	monitor_init(&process->monitor);
 	init_supervision(process, previous->supervised.rules);
 }
 
@@ -171,6 +174,8 @@ process_start(struct process *process, int64_t now_ns)
 		    now_ns, why), now_ns);
 		return;
 	}
+	monitor_init(&process->monitor);
+	process->asks_replacement = false;
 	process->started_wall_ns = clock_ns(CLOCK_REALTIME);
 	log_debug("%s: started %s, process %ld", process->name, path,
 	    (long)process->pid);
@@ -245,48 +250,86 @@ process_act(struct process *process, unsigned int acts, int64_t now_ns)
 	}
 }
 
-static void
-control_close(struct process *process)
+void
+process_disconnect(struct process *process)
 {
 	if (process->control != -1)
 		close(process->control);
 	process->control = -1;
+	monitor_close(&process->monitor);
+}
+
+/* The opener is not supervised.  It exits when its socket is closed or idle. */
+static void
+start_opener(const struct process *router, int socket)
+{
+	char path[PROGRAM_PATH_BYTES];
+	char *const arguments[] = { (char *)router->program,
+		(char *)CHILD_OPENER_ARGUMENT, NULL };
+	const struct launch_plan plan = { .path = path, .arguments = arguments,
+		.identity = router->setup->identities[ROUTER],
+		.descriptors = OPENER_DESCRIPTORS, .sockets = &socket,
+		.socket_count = 1 };
+	int control;
+	pid_t pid;
+
+	program_path(router->setup->directory, router->program, path);
+	if (launch(&plan, &pid, &control) == 0)
+		close(control);
+}
+
+/* Handle a message, and take over its descriptor, which may be -1. */
+static void
+handle_message(struct process *process, struct child_status *message, int fd)
+{
+	bool is_router = process->user == ROUTER;
+
+	if (is_router && monitor_accept(&process->monitor, message, fd))
+		return;
+	if (is_router && message->request == CHILD_REQUEST_OPENER && fd != -1)
+		start_opener(process, fd);
+	if (fd != -1)
+		close(fd);
+	if (message->request == CHILD_REQUEST_REPLACEMENT)
+		process->asks_replacement = true;
+	if (message->request != CHILD_REQUEST_NONE || process->retired)
+		return;
+	if (message->reload != 0) {
+		process->asks_reload = true;
+		return;
+	}
+	message->message[sizeof(message->message) - 1] = '\0';
+	if (message->state == DROVER_PROCESS_STATE_UP)
+		supervise_lives(&process->supervised,
+		    clock_ns(CLOCK_MONOTONIC));
+	process_act(process, supervise_said(&process->supervised,
+	    message->state, message->message), 0);
 }
 
 void
 process_listen(struct process *process)
 {
-	struct child_status said;
+	struct child_status message;
 	ssize_t length;
-	int i;
+	int i, fd;
 
+	monitor_refuse_calls(&process->monitor, process->pid);
 	for (i = 0; i < MESSAGES_MAX && process->control != -1; i++) {
-		length = recv(process->control, &said, sizeof(said),
-		    MSG_DONTWAIT);
-		if (length == -1 && errno == EINTR)
+		length = child_message_receive(process->control, &message, &fd);
+		if (length == sizeof(message)) {
+			handle_message(process, &message, fd);
 			continue;
-		if (length == -1 && errno == EAGAIN)
-			return;
-		if (length <= 0) {
-			control_close(process);
-			return;
 		}
-		if (length != sizeof(said)) {
+		if (fd != -1)
+			close(fd);
+		if (length == -EAGAIN)
+			return;
+		if (length <= 0)
+			process_disconnect(process);
+		else
 			log_warnx("%s: received a control message of %zd "
-			    "bytes, expected %zu",
-			    process->name, length, sizeof(said));
-			continue;
-		}
-		if (said.reload != 0) {
-			process->asks_reload = true;
-			continue;
-		}
-		said.message[sizeof(said.message) - 1] = '\0';
-		if (said.state == DROVER_PROCESS_STATE_UP)
-			supervise_lives(&process->supervised,
-			    clock_ns(CLOCK_MONOTONIC));
-		process_act(process, supervise_said(&process->supervised,
-		    said.state, said.message), 0);
+			    "bytes, expected %zu", process->name, length,
+			    sizeof(message));
 	}
 }
 
@@ -295,7 +338,7 @@ process_reaped(struct process *process, int64_t now_ns, int status)
 {
 	/* Read the child's last message, which may explain why it exited. */
 	process_listen(process);
-	control_close(process);
+	process_disconnect(process);
 	process->pid = 0;
 	process_act(process, supervise_ended(&process->supervised, now_ns,
 	    status), now_ns);

@@ -11,6 +11,7 @@
 #include <sys/types.h>
 
 #include "process/identity.h"
+#include "parent/monitor.h"
 #include "parent/supervise.h"
 #include "process/child.h"
 
@@ -97,6 +98,11 @@ struct process {
 	bool				 reported;
 	/* The process has asked for all processes to be reloaded. */
 	bool				 asks_reload;
+	/* The router needs a successor with other confinement. */
+	bool				 asks_replacement;
+	/* A replaced router, whose states no longer matter. */
+	bool				 retired;
+	struct monitor			 monitor;
 	/* The last message logged, to suppress duplicates. */
 	char				 logged[SUPERVISE_MESSAGE_BYTES];
 };
@@ -109,6 +115,8 @@ void	process_renew(struct process *process, const struct process *previous);
 void	process_act(struct process *process, unsigned int acts, int64_t now_ns);
 /* Process pending control messages.  The socket is closed at end of file. */
 void	process_listen(struct process *process);
+/* Close the control socket, which makes the process exit. */
+void	process_disconnect(struct process *process);
 /* Handle the exit of the process, given its wait(2) status. */
 void	process_reaped(struct process *process, int64_t now_ns, int status);
 void	process_status(const struct process *process,

@@ -50,16 +50,16 @@ replace_begin(struct replace *replace, int64_t now_ns)
 static void
 remove_former(struct replace *replace, size_t index)
 {
-	close(replace->formers[index].control);
+	process_disconnect(&replace->formers[index]);
 	replace->former_count--;
 	/* Keep the order, because keep_former() kills the first. */
 	for (size_t i = index; i < replace->former_count; i++)
 		replace->formers[i] = replace->formers[i + 1];
 }
 
-/* Track an old router.  It would exit at once if "control" were closed. */
+/* Track an old router, which exits at once if its control socket is closed. */
 static void
-keep_former(struct replace *replace, pid_t pid, int control)
+keep_former(struct replace *replace, const struct process *router)
 {
 	if (replace->former_count == REPLACE_FORMERS_MAX) {
 		log_warnx("%s: too many old processes are "
@@ -68,23 +68,36 @@ keep_former(struct replace *replace, pid_t pid, int control)
 		(void)kill(replace->formers[0].pid, SIGKILL);
 		remove_former(replace, 0);
 	}
-	replace->formers[replace->former_count].pid = pid;
-	replace->formers[replace->former_count++].control = control;
+	replace->formers[replace->former_count] = *router;
+	replace->formers[replace->former_count++].retired = true;
+}
+
+/* Track a router that the previous version of droverd started. */
+static void
+adopt_router(struct replace *replace, pid_t pid, int control)
+{
+	struct process router;
+
+	process_renew(&router, replace->process);
+	router.pid = pid;
+	router.control = control;
+	router.monitor.sealed = true;
+	keep_former(replace, &router);
+	replace->adopted = true;
 }
 
 /* Do not wait for the exit, because a hung file system may prevent it. */
 static void
 abandon_next(struct replace *replace)
 {
-	const struct process *next = &replace->next;
+	struct process *next = &replace->next;
 
 	log_warnx("%s: the replacement was not ready within %d s, killing "
 	    "process %ld; keeping the old process", next->name,
 	    REPLACE_READY_S, (long)next->pid);
 	if (next->pid != 0)
 		(void)kill(next->pid, SIGKILL);
-	if (next->control != -1)
-		close(next->control);
+	process_disconnect(next);
 	replace->in_progress = false;
 	replace->failed = true;
 }
@@ -95,6 +108,11 @@ replace_listen(struct replace *replace, int64_t now_ns)
 	struct process *process = replace->process;
 	bool stopping = process->supervised.stopping;
 
+	for (size_t i = 0; i < replace->former_count; i++)
+		process_listen(&replace->formers[i]);
+	/* A router that is already starting checks its own confinement. */
+	replace->again |= process->asks_replacement && !replace->in_progress;
+	process->asks_replacement = false;
 	if (!replace->in_progress && !stopping &&
 	    process->supervised.state == DROVER_PROCESS_STATE_UP) {
 		if (replace->adopted)
@@ -116,7 +134,7 @@ replace_listen(struct replace *replace, int64_t now_ns)
 		return;
 	replace->in_progress = false;
 	if (process->pid != 0)
-		keep_former(replace, process->pid, process->control);
+		keep_former(replace, process);
 	replace_end(replace, CHILD_LEAVE_SIGNAL);
 	replace->next.supervised.restarts = process->supervised.restarts;
 	*process = replace->next;
@@ -270,8 +288,7 @@ replace_init(struct replace *replace, struct process *router,
 	replace->process = router;
 	for (; line != NULL && *line != '\0'; line = strchr(line + 1, '\n')) {
 		if (sscanf(line, " router %d %d", &pid, &fd) == 2 && pid > 1) {
-			keep_former(replace, pid, fd);
-			replace->adopted = true;
+			adopt_router(replace, pid, fd);
 		} else if (sscanf(line, " socket %u %127s %d", &index, address,
 		    &fd) == 3 && index < PORTS &&
 		    ports->ports[index].count < PORT_SOCKETS_MAX) {

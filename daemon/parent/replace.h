@@ -33,10 +33,8 @@ struct replace {
 	bool		 failed;
 	/* A router from before an upgrade still accepts connections. */
 	bool		 adopted;
-	struct {
-		pid_t	pid;
-		int	control;
-	}		 formers[REPLACE_FORMERS_MAX];
+	/* The old routers, which may still need the monitor or an opener. */
+	struct process	 formers[REPLACE_FORMERS_MAX];
 	size_t		 former_count;
 };
 
@@ -45,7 +43,10 @@ void	replace_init(struct replace *replace, struct process *router,
 	    struct ports *ports);
 /* Start a replacement.  If the router is not running, just start it. */
 void	replace_begin(struct replace *replace, int64_t now_ns);
-/* Read the new router's messages, and switch over once it is ready. */
+/*
+ * Read the messages of the new and the old routers, and switch over once the
+ * new one is ready.  Start a replacement if the router has asked for one.
+ */
 void	replace_listen(struct replace *replace, int64_t now_ns);
 /*
  * Have a new router reload the configuration as soon as it is ready.  If the

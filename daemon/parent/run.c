@@ -30,9 +30,11 @@ _Static_assert(CHILD_STOP_MS * NS_PER_MS < GIVE_UP_NS,
  */
 #define LAST_WAIT_NS	INT64_C(900000000)
 #define SIGNAL_SLOT	PROCESSES
-#define NEXT_SLOT	(PROCESSES + 1)
-#define BROKER_SLOT	(PROCESSES + 2)
-#define SLOTS		(PROCESSES + 3)
+#define BROKER_SLOT	(PROCESSES + 1)
+#define MONITOR_SLOT	(PROCESSES + 2)
+#define FIXED_SLOTS	(PROCESSES + 3)
+/* The new router and each old one have a control socket and a monitor. */
+#define SLOTS		(FIXED_SLOTS + 2 * (1 + REPLACE_FORMERS_MAX))
 /* Interval for retrying a port that is in use or was not needed before. */
 #define PORTS_NS	(2 * NS_PER_S)
 
@@ -526,6 +528,24 @@ all_ended(const struct parent *parent)
 	    replace_is_over(&parent->replace);
 }
 
+/* Fill the slots of the new and the old routers, and return their number. */
+static size_t
+watch_other_routers(const struct replace *replace, struct pollfd *slots)
+{
+	const struct process *router;
+	size_t count = 0;
+
+	for (size_t i = 0; i < replace->former_count + replace->in_progress;
+	    i++) {
+		router = i < replace->former_count ? &replace->formers[i] :
+		    &replace->next;
+		slots[count++] = (struct pollfd){ router->control, POLLIN, 0 };
+		slots[count++] = (struct pollfd){ router->monitor.listener,
+			POLLIN, 0 };
+	}
+	return count;
+}
+
 static void
 wait_for_events(struct parent *parent, bool core_listens)
 {
@@ -546,9 +566,9 @@ wait_for_events(struct parent *parent, bool core_listens)
 		slots[PROCESS_core].events |= POLLOUT;
 	slots[SIGNAL_SLOT].fd = parent->signals;
 	slots[SIGNAL_SLOT].events = POLLIN;
-	slots[NEXT_SLOT].fd = parent->replace.in_progress ?
-	    parent->replace.next.control : -1;
-	slots[NEXT_SLOT].events = POLLIN;
+	slots[MONITOR_SLOT].fd =
+	    parent->processes[PROCESS_router].monitor.listener;
+	slots[MONITOR_SLOT].events = POLLIN;
 	slots[BROKER_SLOT] = (struct pollfd){ plan->runtime->broker, POLLIN,
 		0 };
 	if (parent->ports_ns < wake_ns && !parent->stopping)
@@ -556,7 +576,8 @@ wait_for_events(struct parent *parent, bool core_listens)
 	wait_ns = wake_ns > now_ns ? wake_ns - now_ns : 0;
 	timeout.tv_sec = wait_ns / NS_PER_S;
 	timeout.tv_nsec = wait_ns % NS_PER_S;
-	(void)ppoll(slots, SLOTS,
+	(void)ppoll(slots, FIXED_SLOTS +
+	    watch_other_routers(&parent->replace, slots + FIXED_SLOTS),
 	    wake_ns == SUPERVISE_NEVER ? NULL : &timeout, NULL);
 	if (slots[BROKER_SLOT].revents != 0)
 		broker_accept(plan->runtime->broker, plan->settings,
@@ -578,6 +599,7 @@ finish_shutdown(struct parent *parent)
 	}
 	if (status == 0)
 		orphans_end(parent->signals, parent->give_up_ns);
+	monitor_unpublish(parent->plan->setup->runtime_directory);
 	close(parent->signals);
 	ports_close(&parent->ports);
 	return status;
@@ -601,6 +623,7 @@ int
 run(const struct run_plan *plan)
 {
 	struct parent parent;
+	struct process *router = &parent.processes[PROCESS_router];
 	bool core_listens;
 	int error, i;
 
@@ -615,6 +638,8 @@ run(const struct run_plan *plan)
 		for (i = 0; i < PROCESSES; i++)
 			process_listen(&parent.processes[i]);
 		replace_listen(&parent.replace, clock_ns(CLOCK_MONOTONIC));
+		monitor_publish(&router->monitor, router->pid,
+		    plan->setup->runtime_directory);
 		reload_asked(&parent);
 		handle_signals(&parent);
 		tick_all(&parent);

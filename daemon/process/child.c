@@ -11,6 +11,11 @@
 
 #include "lib/str.h"
 
+union child_descriptor {
+	struct cmsghdr	header;
+	char		bytes[CMSG_SPACE(sizeof(int))];
+};
+
 static bool attached;
 
 int
@@ -108,6 +113,69 @@ child_ask_reload(void)
 		.reload = 1 };
 
 	return send_status(&status);
+}
+
+/* Send a request, with a descriptor unless fd is -1. */
+static int
+send_request(struct child_status request, int fd)
+{
+	union child_descriptor control = { .bytes = { 0 } };
+	struct iovec part = { &request, sizeof(request) };
+	struct msghdr message = { .msg_iov = &part, .msg_iovlen = 1,
+		.msg_control = &control, .msg_controllen = sizeof(control) };
+
+	if (!attached || fd == -1)
+		return send_status(&request);
+	control.header.cmsg_level = SOL_SOCKET;
+	control.header.cmsg_type = SCM_RIGHTS;
+	control.header.cmsg_len = CMSG_LEN(sizeof(fd));
+	memcpy(control.bytes + CMSG_LEN(0), &fd, sizeof(fd));
+	return sendmsg(CHILD_CONTROL_FD, &message,
+	    MSG_NOSIGNAL | MSG_DONTWAIT) == -1 ? -errno : 0;
+}
+
+int
+child_report_confinement(const struct child_confinement *confinement,
+    int listener)
+{
+	return send_request((struct child_status){
+	    .request = CHILD_REQUEST_MONITOR, .confinement = *confinement },
+	    listener);
+}
+
+int
+child_ask_replacement(void)
+{
+	return send_request((struct child_status){
+	    .request = CHILD_REQUEST_REPLACEMENT }, -1);
+}
+
+int
+child_ask_opener(int socket)
+{
+	return send_request((struct child_status){
+	    .request = CHILD_REQUEST_OPENER }, socket);
+}
+
+ssize_t
+child_message_receive(int control, struct child_status *message, int *fd)
+{
+	union child_descriptor passed = { .bytes = { 0 } };
+	struct iovec part = { message, sizeof(*message) };
+	/* Without padding, a second descriptor does not fit and is closed. */
+	struct msghdr header = { .msg_iov = &part, .msg_iovlen = 1,
+		.msg_control = &passed,
+		.msg_controllen = CMSG_LEN(sizeof(*fd)) };
+	ssize_t length = TEMP_FAILURE_RETRY(recvmsg(control, &header,
+	    MSG_DONTWAIT | MSG_CMSG_CLOEXEC));
+
+	*fd = -1;
+	if (length == -1)
+		return -errno;
+	if (passed.header.cmsg_type == SCM_RIGHTS &&
+	    passed.header.cmsg_len == CMSG_LEN(sizeof(*fd)))
+		memcpy(fd, passed.bytes + CMSG_LEN(0), sizeof(*fd));
+	return length;
 }
 
 int

@@ -17,7 +17,8 @@
  * reports that it is ready, or why it is about to exit.  The parent sends the
  * status of every process to the core, and resends them all to a restarted
  * core.  End of file means that the parent has died.  The child must then
- * exit, or else the kernel kills it.
+ * exit, or else the kernel kills it.  The router also sends requests, some of
+ * them with a descriptor; see enum child_request.
  *
  * On SIGTERM, a child must exit within CHILD_STOP_MS or it receives SIGKILL.
  * The router gets an additional router.stop_time to finish its requests.
@@ -35,6 +36,8 @@
 
 #define CHILD_CONTROL_FD	3
 #define CHILD_SOCKETS_FD	4
+/* The only argument of the router's program when it runs as an opener. */
+#define CHILD_OPENER_ARGUMENT	"--opener"
 #define CHILD_LEAVE_SIGNAL	SIGUSR2
 #define CHILD_STOP_MS		1500
 /* The size at which the access log is rotated, given store.size. */
@@ -77,6 +80,28 @@ struct child_options {
 	unsigned int	 peer_sockets;
 };
 
+/* A message with a request does not report a state. */
+enum child_request {
+	CHILD_REQUEST_NONE,
+	CHILD_REQUEST_MONITOR,		/* see child_report_confinement() */
+	CHILD_REQUEST_REPLACEMENT,	/* see child_ask_replacement() */
+	CHILD_REQUEST_OPENER		/* see child_ask_opener() */
+};
+
+enum child_filter {
+	CHILD_FILTER_NONE,
+	CHILD_FILTER_DENY_LIST,
+	CHILD_FILTER_ALLOW_LIST
+};
+
+/* The router's protections.  An error is 0 or a positive errno. */
+struct child_confinement {
+	uint8_t	filter;		/* enum child_filter */
+	uint8_t	filter_error;
+	uint8_t	landlock;	/* the kernel's version, or 0 if inactive */
+	uint8_t	landlock_error;
+};
+
 /* The status of one process.  This is also the control message format. */
 struct child_status {
 	char			name[24];
@@ -86,7 +111,9 @@ struct child_status {
 	uint32_t		restarts;
 	uint8_t			state;		/* enum drover_process_state */
 	uint8_t			reload;		/* see child_ask_reload() */
-	uint8_t			reserved[6];
+	uint8_t			request;	/* enum child_request */
+	struct child_confinement confinement;
+	uint8_t			reserved[1];
 };
 
 /*
@@ -117,6 +144,26 @@ int	child_report(enum drover_process_state state, const char *message);
  * processes, as SIGHUP would.  The caller has already reloaded it.
  */
 int	child_ask_reload(void);
+/*
+ * Report the router's protections, and pass the listener of its system call
+ * filter unless that is -1.  The parent accepts this only as the first message.
+ */
+int	child_report_confinement(const struct child_confinement *confinement,
+	    int listener);
+/* Ask the parent to replace this router without losing requests. */
+int	child_ask_replacement(void);
+/*
+ * Ask the parent to start an opener, which gets the socket as CHILD_SOCKETS_FD;
+ * see router/transfer/opener.h.
+ */
+int	child_ask_opener(int socket);
+/*
+ * Receive a child's message in the parent, without blocking.  Returns its
+ * length or a negative errno.  *fd is its descriptor, which the caller closes,
+ * or -1.
+ */
+ssize_t	child_message_receive(int control, struct child_status *message,
+	    int *fd);
 /* Returns 1 with a status, 0 without one, or -EPIPE if the parent died. */
 int	child_status_receive(struct child_status *status);
 

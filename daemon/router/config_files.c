@@ -13,8 +13,13 @@ load_configuration(struct config_files *files)
 	struct config *config;
 	char why[256];
 
-	if (child_configuration(&config, router->options.configuration) != 0)
+	if (!confinement_permits_reload(&files->confinement) ||
+	    child_configuration(&config, router->options.configuration) != 0)
 		return;
+	if (!confinement_permits(&files->confinement, config)) {
+		config_free(config);
+		return;
+	}
 	if (backend_keys_change(&router->backend_keys, config) != 0)
 		log_warnx("cannot load the backend keys: out of memory");
 	if (callers_change(router->callers, config, why) != 0)
@@ -38,6 +43,10 @@ read_files(void *context)
 		load_configuration(files);
 		return;
 	}
+	/* Keep the loaded keys while their new files are out of reach. */
+	if (!confinement_poll(&files->confinement,
+	    atomic_load(&router->config)))
+		return;
 	tls_contexts_poll(&router->contexts, atomic_load(&router->config));
 	backend_keys_poll(&router->backend_keys);
 	if (callers_poll(router->callers, why) != 0)

@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -34,6 +35,7 @@
 #include "router/report/truncations.h"
 #include "router/routing_table.h"
 #include "router/seccomp.h"
+#include "router/transfer/opener.h"
 #include "router/transfer/state.h"
 #include "router/upstream/remote_clusters.h"
 #include "router/upstream/upstream.h"
@@ -420,6 +422,16 @@ init_router(struct main_thread *thread)
 	return 0;
 }
 
+static _Noreturn void
+run_opener(void)
+{
+	(void)prctl(PR_SET_NAME, "drover-opener");
+	/* The router has already reported whether filters work here. */
+	(void)seccomp_install_deny_list();
+	opener_serve(CHILD_SOCKETS_FD);
+	_exit(CHILD_EXIT_ORDERLY);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -432,18 +444,22 @@ main(int argc, char **argv)
 	memory_begin();
 	tls_memory_keep();
 	log_init("router", LOG_LEVEL_INFO);
+	if (argc == 2 && strcmp(argv[1], CHILD_OPENER_ARGUMENT) == 0)
+		run_opener();
 	if (child_arguments(argc, argv, &router->options) != 0)
 		fatal(CHILD_EXIT_USAGE, "usage: drover-router -r "
 		    "runtime_directory -s state_directory "
 		    "[-f configuration] [-l sockets] [-p sockets]");
 	if (child_attach(&thread.attended) != 0)
 		fatal(1, "cannot attach to the parent: %s", strerror(errno));
-	/* The router also works without the seccomp filter. */
-	(void)confine();
-	log_start_thread();
 	if (child_configuration(&config, router->options.configuration) != 0)
 		return CHILD_EXIT_CONFIGURATION;
 	signal(SIGPIPE, SIG_IGN);
+	/* Threads that already existed would not be confined. */
+	confinement_enter(&thread.files.confinement, &router->options, config,
+	    thread.attended);
+	log_start_thread();
+	confinement_review(&thread.files.confinement, config);
 	atomic_store(&router->config, config);
 	uv_loop_init(&thread.loop);
 	error = init_router(&thread);

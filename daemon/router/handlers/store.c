@@ -29,6 +29,7 @@
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/handlers/common.h"
+#include "router/transfer/opener.h"
 #include "router/transfer/spool.h"
 #include "router/transfer/state.h"
 #include "router/transfer/store_path.h"
@@ -59,7 +60,7 @@ struct store_reading {
 	const char	*type;		/* content type of the response */
 	bool		 busy;		/* a read is in progress */
 	bool		 gguf;		/* path is a llama-server's file */
-	/* Reads the manifest or opens the blob in Ollama's store. */
+	/* Reads the manifest, or opens the blob or the GGUF file. */
 	uv_work_t	 lookup;
 	struct store_reader store;
 	struct manifest_file manifest;
@@ -119,6 +120,9 @@ refuse_file(struct store_reading *reading, int error)
 		    "drover-router user may not read %.160s",
 		    reading->path);
 		refuse_reading(reading, 403, why);
+	} else if (error == -EBADMSG && reading->gguf) {
+		refuse_reading(reading, 403,
+		    "llama-server's model is not a GGUF file");
 	} else if (error == -ENOENT && reading->gguf && reading->file == -1) {
 		snprintf(why, sizeof(why),
 		    "the router's machine has no file %.180s", reading->path);
@@ -281,9 +285,6 @@ begin_gguf(struct store_reading *reading, int64_t size)
 	if (error == -EAGAIN)
 		refuse_reading(reading, UPLOAD_SLOTS_FULL,
 		    "the file's digest is still being computed");
-	else if (error == -EBADMSG)
-		refuse_reading(reading, 403,
-		    "llama-server's model is not a GGUF file");
 	else if (error != 0)
 		refuse_file(reading, error);
 	else if (reading->digest[0] == '\0')
@@ -318,47 +319,44 @@ begin_opened(struct store_reading *reading, int result)
 		begin_file(reading, 0, status.st_size);
 }
 
-static void
-on_open(uv_fs_t *fs)
+/* The opener comes first, because Landlock makes every store look closed. */
+static int
+read_store(struct store_reading *reading)
 {
-	int result = (int)fs->result;
+	struct store_readers *readers =
+	    &reading->worker->router->transfer->store_readers;
+	bool is_blob = reading->digest[0] != '\0';
+	char name[BLOB_NAME_BYTES];
+	int result;
 
-	uv_fs_req_cleanup(fs);
-	begin_opened((struct store_reading *)fs, result);
-}
-
-static void
-open_file(struct store_reading *reading)
-{
-	reading->busy = true;
-	(void)uv_fs_open(&reading->worker->loop, &reading->fs, reading->path,
-	    O_RDONLY | O_CLOEXEC | O_NONBLOCK, 0, on_open);
+	if (is_blob && (!store_is_digest(reading->digest) ||
+	    !manifest_blob_name(name, reading->digest)))
+		return -ENOENT;
+	result = is_blob ? opener_open_blob(reading->path, reading->digest) :
+	    opener_read_manifest(reading->path, reading->model,
+	    &reading->manifest);
+	if (result != -EACCES)
+		return result;
+	store_readers_acquire(readers, &reading->store);
+	result = is_blob ? store_reader_open(&reading->store, name) :
+	    store_reader_manifest(&reading->store, reading->model,
+	    &reading->manifest);
+	store_readers_release(readers, &reading->store);
+	return result;
 }
 
 /* This runs in the thread pool. */
 static void
-read_store(uv_work_t *work)
+look_up_file(uv_work_t *work)
 {
 	struct store_reading *reading = work->data;
-	struct store_readers *readers =
-	    &reading->worker->router->transfer->store_readers;
-	char name[BLOB_NAME_BYTES];
 
-	store_readers_acquire(readers, &reading->store);
-	if (reading->digest[0] == '\0')
-		reading->lookup_result = store_reader_manifest(&reading->store,
-		    reading->model, &reading->manifest);
-	else if (store_is_digest(reading->digest) &&
-	    manifest_blob_name(name, reading->digest))
-		reading->lookup_result = store_reader_open(&reading->store,
-		    name);
-	else
-		reading->lookup_result = -ENOENT;
-	store_readers_release(readers, &reading->store);
+	reading->lookup_result = reading->gguf ?
+	    opener_open_gguf(reading->path) : read_store(reading);
 }
 
 static void
-on_store_read(uv_work_t *work, int status)
+on_file_found(uv_work_t *work, int status)
 {
 	struct store_reading *reading = work->data;
 	struct request *request = reading->request;
@@ -366,7 +364,7 @@ on_store_read(uv_work_t *work, int status)
 
 	if (error == -EINVAL)
 		error = -ENOENT;
-	if (reading->digest[0] != '\0') {
+	if (reading->gguf || reading->digest[0] != '\0') {
 		begin_opened(reading, error);
 		return;
 	}
@@ -384,6 +382,15 @@ on_store_read(uv_work_t *work, int status)
 	free_reading(reading);
 }
 
+static void
+start_lookup(struct store_reading *reading)
+{
+	reading->busy = true;
+	reading->lookup.data = reading;
+	(void)uv_queue_work(&reading->worker->loop, &reading->lookup,
+	    look_up_file, on_file_found);
+}
+
 /* Serve the requested blob or manifest from one of Ollama's stores. */
 static void
 open_in_store(struct store_reading *reading, const char *store)
@@ -392,10 +399,7 @@ open_in_store(struct store_reading *reading, const char *store)
 	store_reader_init(&reading->store,
 	    reading->worker->router->options.runtime_directory,
 	    request_header(reading->request, "drover-backend"), store);
-	reading->busy = true;
-	reading->lookup.data = reading;
-	(void)uv_queue_work(&reading->worker->loop, &reading->lookup,
-	    read_store, on_store_read);
+	start_lookup(reading);
 }
 
 static struct backend_ref
@@ -446,7 +450,7 @@ on_gguf_location(void *context, const struct subrequest_response *response)
 		query_backend(reading, "/v1/models", NULL, on_gguf_location);
 	} else if (why == NULL) {
 		reading->gguf = true;
-		open_file(reading);
+		start_lookup(reading);
 	} else
 		refuse_reading(reading, 403, why);
 }

@@ -114,7 +114,8 @@ await 30 'the model' output_has tiny ctl models
 await 30 'the gpu process' output_has absent ctl processes
 doctor 0
 says '^warning: backends: drover cannot restart n1/one'
-[ "$(wc -l <"$work/doctor.log")" = 2 ] || fail 'there are other problems'
+[ "$(grep -vc '^router confinement: ' "$work/doctor.log")" = 2 ] ||
+    fail 'there are other problems'
 
 # A receiver is added to the file, but droverd is not reloaded.
 sed -i 's|^notify:|&\n  - {name: new, command: /bin/true}|' "$conf"

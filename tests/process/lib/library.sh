@@ -44,6 +44,18 @@ sanitizer_reported() {
 	printf 'FAIL: a sanitizer found an error\n%s\n' "$reports" >&2
 }
 
+# The router survives a system call that its allow list lacks, so a test could
+# still pass.  A test that provokes such a call sets calls_expected.
+collect_unexpected_calls() {
+	grep -ash 'refused unexpected system call' "$@" \
+	    >>"$work/unexpected-calls" || true
+}
+unexpected_call_logged() {
+	collect_unexpected_calls "$work"/*.log
+	[ -z "${calls_expected:-}" ] && [ -s "$work/unexpected-calls" ] &&
+	    sed 's/^/FAIL: /' "$work/unexpected-calls" >&2
+}
+
 # print_log FILE: print a log with its name before each line.  Ollama's progress
 # bars in create.log are omitted, but not an error message that follows them.
 print_log() {
@@ -77,6 +89,9 @@ cleanup() {
 		cleanup_test
 	fi
 	if [ -n "${DROVER_SANITIZE:-}" ] && sanitizer_reported; then
+		status=1
+	fi
+	if unexpected_call_logged; then
 		status=1
 	fi
 	if [ "$status" -ne 0 ] && [ "$status" -ne 77 ]; then
@@ -171,6 +186,8 @@ not_applicable() {
 start() {
 	local name=$1
 	shift
+	[ ! -s "$work/$name.log" ] ||
+	    collect_unexpected_calls "$work/$name.log"
 	# Truncate the log now, or an await could match the previous run's
 	# output.
 	: >"$work/$name.log"

@@ -375,9 +375,11 @@ static void
 old_routers_stay_in_order_of_age(void)
 {
 	struct process router;
-	struct replace replace = { .process = &router, .former_count = 3,
-		.formers = { { 101, -1 }, { 102, -1 }, { 103, -1 } } };
+	struct replace replace = { .process = &router, .former_count = 3 };
 
+	for (int i = 0; i < 3; i++)
+		replace.formers[i] = (struct process){ .pid = 101 + i,
+			.control = -1, .monitor.listener = -1 };
 	make_router(&router);
 	CU_ASSERT_TRUE(replace_reaped(&replace, 101, EXITED(0), 0));
 	CU_ASSERT_EQUAL(replace.former_count, 2);

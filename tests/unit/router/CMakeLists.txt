@@ -23,9 +23,10 @@ router_tests(batch split)
 router_tests(transfer pieces store transfers)
 router_tests(handlers endpoint)
 router_tests(main tally hang outages explain)
-# A router with a sanitizer installs no seccomp filter.
+# A router with a sanitizer is not confined.
 if(NOT DROVER_SANITIZE)
-	router_tests(main seccomp)
+	router_tests(main confinement seccomp)
+	target_link_libraries(test-router-seccomp PRIVATE drover-parent)
 endif()
 drover_unit_test(router-caller SOURCES caller_test.c ../jwt/sign.c
 	LIBS drover-router-auth)

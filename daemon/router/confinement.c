@@ -1,0 +1,400 @@
+#include "router/confinement.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <openssl/x509.h>
+
+#include "lib/clock.h"
+#include "lib/hash.h"
+#include "lib/str.h"
+#include "lib/util.h"
+#include "process/grant.h"
+#include "process/log.h"
+#include "router/landlock.h"
+#include "router/seccomp.h"
+#include "router/transfer/opener.h"
+
+/* The interval between requests for a replacement that does not start. */
+#define ASK_MS	60000
+
+/* What the C library, its NSS modules, libuv and OpenSSL read. */
+static const char *const system_paths[] = {
+	"/etc", "/usr", "/lib", "/lib64", "/nix/store", "/gnu/store",
+	"/dev/null", "/dev/random", "/dev/urandom",
+	"/proc/self", "/proc/sys", "/proc/cpuinfo", "/proc/meminfo",
+	"/proc/stat", "/sys/devices/system/cpu", "/sys/kernel/mm",
+	"/run/systemd/resolve", "/run/systemd/machines", "/run/resolvconf",
+	"/run/NetworkManager", "/run/netconfig", "/run/connman",
+	"/var/cache/nscd", "/var/db/nscd", "/var/lib/sss/mc",
+	"/var/lib/libvirt/dnsmasq", "/var/lib/ca-certificates"
+};
+
+/* These files are often links, which a network manager may redirect. */
+static const char *const resolver_files[] = {
+	"/etc/resolv.conf", "/etc/hosts", "/etc/nsswitch.conf"
+};
+
+/* The environment variables that give those libraries further paths. */
+static const char *const path_variables[] = {
+	"SSL_CERT_FILE", "SSL_CERT_DIR", "OPENSSL_CONF", "OPENSSL_MODULES",
+	"LD_LIBRARY_PATH", "HOSTALIASES", "TZDIR"
+};
+
+enum path_kind {
+	PATH_FILE,		/* is read, and may be replaced by a new file */
+	PATH_READ_TREE,
+	PATH_OWN_TREE		/* the router creates files in it */
+};
+
+struct path_visitor {
+	void	(*visit)(void *context, const char *path, enum path_kind kind);
+	void	 *context;
+};
+
+struct path_search {
+	struct confinement	*confinement;
+	char			 denied[PATH_MAX];	/* "" if none */
+};
+
+static void
+visit_path(const struct path_visitor *visitor, const char *path,
+    enum path_kind kind)
+{
+	if (path != NULL && path[0] != '\0')
+		visitor->visit(visitor->context, path, kind);
+}
+
+/* Visit the paths that can come to mean another file while the router runs. */
+static void
+visit_changing_paths(const struct path_visitor *visitor,
+    const struct child_options *options, const struct config *config)
+{
+	static const char *const directories[] = { "", "/" GRANT_DOWNLOADS,
+	    "/" GRANT_USAGE };
+	char path[PATH_MAX];
+	size_t i;
+
+	/* In a service, these are links out of the router's directory. */
+	for (i = 0; i < ARRAY_SIZE(directories); i++) {
+		snprintf(path, sizeof(path), "%s%s", options->state_directory,
+		    directories[i]);
+		visit_path(visitor, path, PATH_OWN_TREE);
+	}
+	for (i = 0; i < ARRAY_SIZE(resolver_files); i++)
+		visit_path(visitor, resolver_files[i], PATH_FILE);
+	visit_path(visitor, getenv("SSL_CERT_FILE"), PATH_FILE);
+	visit_path(visitor, config->router.files, PATH_READ_TREE);
+	visit_path(visitor, config->router.certificate, PATH_FILE);
+	visit_path(visitor, config->router.key, PATH_FILE);
+	visit_path(visitor, config->router.jwks, PATH_FILE);
+	for (i = 0; i < config->certificate_count; i++) {
+		visit_path(visitor, config->certificates[i].certificate,
+		    PATH_FILE);
+		visit_path(visitor, config->certificates[i].key, PATH_FILE);
+	}
+	for (i = 0; i < config->backend_count; i++) {
+		visit_path(visitor, config->backends[i].key_file, PATH_FILE);
+		visit_path(visitor, config->backends[i].ca, PATH_FILE);
+	}
+	for (i = 0; i < config->peer_count; i++) {
+		visit_path(visitor, config->peers[i].key_file, PATH_FILE);
+		visit_path(visitor, config->peers[i].ca, PATH_FILE);
+	}
+}
+
+/*
+ * Check whether a directory is likely to hold many unrelated files: /, one
+ * directly below it, a temporary directory, or one that contains a home.
+ */
+static bool
+is_too_broad(const char *directory)
+{
+	const char *variable = getenv("HOME");
+	size_t length = strlen(directory);
+	char home[PATH_MAX];
+	struct stat status;
+
+	if (strchr(directory + 1, '/') == NULL ||
+	    stat(directory, &status) != 0 || (status.st_mode & S_ISVTX) != 0)
+		return true;
+	return variable != NULL && realpath(variable, home) != NULL &&
+	    str_has_prefix(home, directory) &&
+	    (home[length] == '\0' || home[length] == '/');
+}
+
+/*
+ * A rule for a file does not cover the file that is renamed over it.  Permit
+ * its directory if possible, so that a renewal needs no new router.
+ */
+static void
+permit_file(struct landlock *landlock, const char *path)
+{
+	char resolved[PATH_MAX];
+	const char *directory;
+
+	landlock_permit(landlock, path, LANDLOCK_READ);
+	if (realpath(path, resolved) == NULL)
+		return;
+	directory = dirname(resolved);
+	if (!is_too_broad(directory))
+		landlock_permit(landlock, directory, LANDLOCK_READ);
+}
+
+static void
+permit_path(void *landlock, const char *path, enum path_kind kind)
+{
+	if (kind == PATH_FILE)
+		permit_file(landlock, path);
+	else
+		landlock_permit(landlock, path, kind == PATH_OWN_TREE ?
+		    LANDLOCK_MANAGE : LANDLOCK_BROWSE);
+}
+
+/* Permit reading the paths in a list that is separated by colons. */
+static void
+permit_list(struct landlock *landlock, const char *list)
+{
+	char path[PATH_MAX];
+	size_t length;
+
+	for (; list != NULL && *list != '\0';
+	    list += length + (list[length] == ':')) {
+		length = strcspn(list, ":");
+		str_copy(path, MIN(length + 1, sizeof(path)), list);
+		landlock_permit(landlock, path, LANDLOCK_BROWSE);
+	}
+}
+
+/* In a service, the log is a link to a file that droverd rotates. */
+static void
+permit_access_log(struct landlock *landlock, const char *state)
+{
+	char path[PATH_MAX], target[PATH_MAX] = "";
+	struct stat status;
+
+	snprintf(path, sizeof(path), "%s/access.log", state);
+	if (readlink(path, target, sizeof(target) - 1) <= 0)
+		return;
+	if (stat(path, &status) == 0 && !S_ISREG(status.st_mode)) {
+		landlock_permit(landlock, path, LANDLOCK_WRITE);
+		return;
+	}
+	if (target[0] == '/' || realpath(path, target) != NULL)
+		landlock_permit(landlock, dirname(target), LANDLOCK_WRITE);
+}
+
+static void
+permit_fixed_paths(struct landlock *landlock,
+    const struct child_options *options)
+{
+	char segment[PATH_MAX];
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(system_paths); i++)
+		landlock_permit(landlock, system_paths[i], LANDLOCK_BROWSE);
+	for (i = 0; i < ARRAY_SIZE(path_variables); i++)
+		permit_list(landlock, getenv(path_variables[i]));
+	permit_file(landlock, X509_get_default_cert_file());
+	permit_list(landlock, X509_get_default_cert_dir());
+	if (options->configuration != NULL)
+		permit_file(landlock, options->configuration);
+	landlock_permit(landlock, options->runtime_directory, LANDLOCK_BROWSE);
+	(void)grant_segment(options->runtime_directory, segment,
+	    sizeof(segment));
+	landlock_permit(landlock, dirname(segment), LANDLOCK_MANAGE);
+	permit_access_log(landlock, options->state_directory);
+}
+
+/*
+ * Check whether the file's permissions allow reading but the sandbox does not.
+ * Landlock has no effect on stat() and access().  *identity tells the file from
+ * a later one of the same name.
+ */
+static bool
+is_denied(const char *path, uint64_t *identity)
+{
+	struct stat status;
+	int fd;
+
+	/* Opening a FIFO or a device can have side effects. */
+	if (stat(path, &status) != 0 ||
+	    (!S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode)))
+		return false;
+	*identity = hash_add(hash_string(HASH_START, path), status.st_ino);
+	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	if (fd != -1)
+		close(fd);
+	return fd == -1 && errno == EACCES && access(path, R_OK) == 0;
+}
+
+static void
+excuse_path(void *context, const char *path, enum path_kind kind)
+{
+	struct confinement *confinement = context;
+	uint64_t identity;
+
+	(void)kind;
+	if (!is_denied(path, &identity))
+		return;
+	log_warnx("cannot read %s in the sandbox; see router.confinement in "
+	    "droverd(8)", path);
+	if (confinement->excused_count < CONFINEMENT_EXCUSED_MAX)
+		confinement->excused[confinement->excused_count++] = identity;
+}
+
+static void
+search_path(void *context, const char *path, enum path_kind kind)
+{
+	struct path_search *search = context;
+	const struct confinement *confinement = search->confinement;
+	uint64_t identity;
+
+	(void)kind;
+	/* With a full list, every replacement might ask for another one. */
+	if (confinement->active.landlock == 0 || search->denied[0] != '\0' ||
+	    confinement->excused_count == CONFINEMENT_EXCUSED_MAX ||
+	    !is_denied(path, &identity))
+		return;
+	for (size_t i = 0; i < confinement->excused_count; i++)
+		if (confinement->excused[i] == identity)
+			return;
+	str_copy(search->denied, sizeof(search->denied), path);
+}
+
+static void
+restrict_files(struct confinement *confinement, const struct config *config)
+{
+	struct landlock landlock;
+	const struct path_visitor visitor = { permit_path, &landlock };
+	int error = landlock_begin(&landlock);
+
+	if (error == 0) {
+		permit_fixed_paths(&landlock, confinement->options);
+		visit_changing_paths(&visitor, confinement->options, config);
+		error = landlock_enforce(&landlock);
+	}
+	confinement->active.landlock_error = (uint8_t)-error;
+	if (error != 0)
+		return;
+	confinement->active.landlock = (uint8_t)landlock.version;
+	opener_enable();
+}
+
+void
+confinement_enter(struct confinement *confinement,
+    const struct child_options *options, const struct config *config,
+    bool attended)
+{
+	bool strict = config->router.confinement == CONFIG_CONFINEMENT_STRICT;
+	int error, listener = -1;
+
+	*confinement = (struct confinement){ .options = options,
+		.setting = (int)config->router.confinement };
+	/* Only droverd can replace the router, and open model files for it. */
+	if (strict && attended)
+		restrict_files(confinement, config);
+	error = !strict ? seccomp_install_deny_list() :
+	    seccomp_install_allow_list(attended ? &listener : NULL);
+	confinement->active.filter_error = (uint8_t)-error;
+	if (error == 0)
+		confinement->active.filter = strict ? CHILD_FILTER_ALLOW_LIST :
+		    CHILD_FILTER_DENY_LIST;
+	(void)child_report_confinement(&confinement->active, listener);
+	confinement->monitored = listener != -1;
+	if (listener != -1)
+		close(listener);
+}
+
+void
+confinement_review(struct confinement *confinement, const struct config *config)
+{
+	const struct path_visitor visitor = { excuse_path, confinement };
+	const struct child_confinement *active = &confinement->active;
+
+	if (active->filter_error == ENOTSUP)
+		log_info("this build has no system call filter");
+	else if (active->filter_error != 0)
+		log_warnx("cannot install the system call filter: %s",
+		    strerror(active->filter_error));
+	else if (active->filter == CHILD_FILTER_ALLOW_LIST &&
+	    !confinement->monitored)
+		log_info("unexpected system calls appear only in the kernel's "
+		    "audit log");
+	if (active->landlock_error == ENOTSUP)
+		log_info("file access is not restricted, because Landlock is "
+		    "not available");
+	else if (active->landlock_error != 0)
+		log_warnx("cannot restrict file access with Landlock: %s",
+		    strerror(active->landlock_error));
+	else if (active->landlock != 0)
+		visit_changing_paths(&visitor, confinement->options, config);
+}
+
+/* Ask for a replacement if the search found a path.  Returns false if so. */
+static bool
+finish_search(const struct path_search *search)
+{
+	if (search->denied[0] == '\0')
+		return true;
+	log_info("%s is outside the sandbox; asking for a new router",
+	    search->denied);
+	(void)child_ask_replacement();
+	search->confinement->ask_ms = clock_ms(CLOCK_MONOTONIC) + ASK_MS;
+	return false;
+}
+
+bool
+confinement_permits_reload(struct confinement *confinement)
+{
+	struct path_search search = { .confinement = confinement };
+
+	if (confinement->options->configuration != NULL)
+		search_path(&search, confinement->options->configuration,
+		    PATH_FILE);
+	return finish_search(&search);
+}
+
+bool
+confinement_permits(struct confinement *confinement,
+    const struct config *config)
+{
+	struct path_search search = { .confinement = confinement };
+	const struct path_visitor visitor = { search_path, &search };
+
+	if ((int)config->router.confinement != confinement->setting) {
+		log_info("router.confinement has changed; asking for a new "
+		    "router");
+		(void)child_ask_replacement();
+		return false;
+	}
+	visit_changing_paths(&visitor, confinement->options, config);
+	return finish_search(&search);
+}
+
+bool
+confinement_poll(struct confinement *confinement, const struct config *config)
+{
+	struct path_search search = { .confinement = confinement };
+	const struct path_visitor visitor = { search_path, &search };
+	uint64_t identity;
+
+	visit_changing_paths(&visitor, confinement->options, config);
+	if (search.denied[0] == '\0')
+		return true;
+	/*
+	 * If the runtime directory is new, droverd replaces the router anyway,
+	 * but only once the core has published a routing table there.
+	 */
+	if (clock_ms(CLOCK_MONOTONIC) < confinement->ask_ms ||
+	    is_denied(confinement->options->runtime_directory, &identity))
+		return false;
+	return finish_search(&search);
+}

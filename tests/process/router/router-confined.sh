@@ -1,0 +1,129 @@
+#!/bin/bash
+# A confined router resolves names and follows its files when they move, without
+# losing a request, and doctor reports its protections.
+if [ -z "${DROVER_UNSHARED:-}" ] && unshare --mount --net true 2>/dev/null; then
+	exec env DROVER_UNSHARED=yes unshare --mount --net bash "$0" "$@"
+fi
+. "$(dirname "$0")/../lib/library.sh"
+[ -n "${DROVER_UNSHARED:-}" ] || skip 'namespaces need root'
+ip link set lo up
+. "$tests/lib/load-library.sh"
+
+# Only this test sees its changes to /etc, and its name servers.
+mkdir "$work/etc"
+mount -t tmpfs none "$work/etc"
+mkdir "$work"/etc/{upper,work}
+mount -t overlay none /etc \
+    -o "lowerdir=/etc,upperdir=$work/etc/upper,workdir=$work/etc/work"
+cleanup_test() {
+	umount -l /etc "$work/etc"
+}
+echo 'hosts: files dns' >/etc/nsswitch.conf
+
+# use_resolver N: link resolv.conf to a file in a new directory.  Only the name
+# server that it lists knows the host hostN.test.
+use_resolver() {
+	start "dns$1" python3 "$tests/helpers/name-server.py" "127.0.53.$1" \
+	    "host$1.test"
+	await 30 'the name server' grep -q ready "$work/dns$1.log"
+	mkdir "$work/resolver$1"
+	echo "nameserver 127.0.53.$1" >"$work/resolver$1/resolv.conf"
+	ln -sfn "$work/resolver$1/resolv.conf" /etc/resolv.conf
+}
+
+# certify NAME: create a certificate and its key in the new directory NAME.
+certify() {
+	mkdir "$work/$1"
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 \
+	    -nodes -days 30 -subj "/CN=$1" -keyout "$work/$1/key" \
+	    -out "$work/$1/crt" 2>/dev/null
+}
+has_certificate() {
+	timeout 10 openssl s_client -connect "127.0.0.1:$router_port" \
+	    </dev/null 2>&1 | finds "subject=.*CN *= *$1"
+}
+
+# The configuration has its own directory, because the router may read that.
+conf=$work/conf/drover.conf
+mkdir "$work/conf"
+# configure HOST [LINE...]: the LINEs are appended to the "router" section.
+configure() {
+	printf '%s\n' 'cluster: {listen: ""}' \
+	    'backend: {discover: false, probe_interval: 200ms}' 'backends:' \
+	    "  - {name: ${1%.*}, kind: ollama, url: 'http://$1:$backend'}" \
+	    'router:' '  peers: ""' "  listen: 127.0.0.1:$router_port" \
+	    "  certificate: $work/live/crt" "  key: $work/live/key" "${@:2}" \
+	    >"$conf.new"
+	mv "$conf.new" "$conf"
+}
+doctor() {
+	"$bin/droverctl" -d "$work/run" doctor --state-directory "$work/state" \
+	    "$@" || true
+}
+routers() {
+	grep -c 'router: up' "$work/droverd.log"
+}
+serves_page() {
+	curl -sk --noproxy '*' "https://127.0.0.1:$router_port/page.txt" |
+	    finds marker
+}
+
+backend=$((port_base + 1))
+mock b001 $backend -s 64
+use_resolver 1
+certify first
+ln -s first "$work/live"
+configure host1.test
+start droverd "$bin/droverd" -r "$work/run" -s "$work/state" -f "$conf"
+droverd=$last
+await 30 'a backend that is found through DNS' answers "$router_port" -s
+await 30 'the protections' output_has '^router confinement: ' doctor
+! output_has 'Landlock: unavailable' doctor || skip 'the kernel has no Landlock'
+output_has 'filter: allow-list; Landlock: active$' doctor ||
+    fail "doctor says: $(doctor)"
+
+# A file that is replaced within its directory needs no new router.
+certify second
+mv "$work"/second/* "$work/first"
+await 30 'the renewed certificate' has_certificate second
+[ "$(routers)" -eq 1 ] || fail 'a renewal replaced the router'
+
+start_load steady -i 1000 -c 2 -k 10 -g 10 -s "$router_port"
+await_load b001
+certify third
+ln -sfn third "$work/live"
+await 30 'the certificate in another directory' has_certificate third
+mkdir "$work/pages"
+echo marker >"$work/pages/page.txt"
+configure host1.test "  files: $work/pages"
+kill -HUP "$droverd"
+await 30 'the files that the reload added' serves_page
+await_load b001
+stop_load steady
+expect steady '.answered == .asked and .asked > 0'
+
+use_resolver 2
+await 30 'a router that can read the new resolv.conf' \
+    grep -q 'resolv.conf is outside the sandbox' "$work/droverd.log"
+configure host2.test
+kill -HUP "$droverd"
+is_served_by_host2() {
+	answers "$router_port" -s &&
+	    grep -q '"backend":"host2"' "$work/state/access.log"
+}
+await 30 'a backend that the new name server knows' is_served_by_host2
+
+configure host2.test '  confinement: deny-list'
+kill -HUP "$droverd"
+await 30 'the deny list' output_has 'filter: deny-list; Landlock: off$' doctor
+await 30 'a response with the deny list' answers "$router_port" -s
+! output_has 'warning: confinement' doctor || fail "doctor says: $(doctor)"
+
+# The unit tests provoke these failures; here doctor reads their record.
+jq '.filter = 0 | .filter_error = 22 | .landlock_error = 1 |
+    .unexpected_calls = 1' "$work/run/confinement.json" >"$work/record"
+mv "$work/record" "$work/run/confinement.json"
+doctor --json | jq -e '.confinement.filter == "none" and
+    .confinement.landlock == "failed" and
+    ([.problems[] | select(.check == "confinement")] | length) == 3' \
+    >/dev/null || fail "doctor says: $(doctor)"
