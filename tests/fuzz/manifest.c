@@ -18,12 +18,13 @@
 #include "tests/fuzz/support.h"
 
 #define LIBRARY	"manifests/registry.ollama.ai/library"
+#define TINY	"manifests/registry.ollama.ai/library/tiny"
 
 static void
 make_store(void)
 {
 	static const char *const directories[] = { "blobs", "manifests",
-		"manifests/registry.ollama.ai", LIBRARY, LIBRARY "/tiny" };
+		"manifests/registry.ollama.ai", LIBRARY, TINY };
 
 	fuzz_enter_scratch();
 	for (size_t i = 0; i < ARRAY_SIZE(directories); i++)
@@ -127,7 +128,7 @@ write_manifest(struct fuzz_input text, const char *digits)
 			buf_add(&manifest, (const char *)&text.data[i], 1);
 	buf_text(&manifest, "\n");
 	REQUIRE(!manifest.failed);
-	fuzz_write_file(LIBRARY "/tiny/latest", (struct fuzz_input){
+	fuzz_write_file(TINY "/latest", (struct fuzz_input){
 	    (const uint8_t *)manifest.text, manifest.length });
 	free(manifest.text);
 }
