@@ -3,35 +3,32 @@
 #include <errno.h>
 #include <grp.h>
 #include <inttypes.h>
-#include <signal.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "backend/backend_ollama.h"
-#include "backend/store_path.h"
 #include "collect/process_table.h"
 #include "effector/builtin.h"
 #include "effector/log_request.h"
+#include "effector/parser.h"
 #include "effector/unit.h"
 #include "http/http_curl.h"
-#include "lib/clock.h"
-#include "lib/json_get.h"
+#include "lib/file.h"
 #include "lib/str.h"
 #include "rules/plan.h"
 
 #define QUERY_MS		5000
 #define RESPONSE_BYTES_MAX	((size_t)16 << 20)
-#define FRAME_HEADER_BYTES	8
-#define SHORT_ID_LENGTH		12
 #define PODMAN_OUTPUT_BYTES	262144
-#define NAME_CHARACTERS		"abcdefghijklmnopqrstuvwxyz" \
-	"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
+#define ENVIRONMENT_BYTES	32768
 
-#define SET_PROBLEM(container, ...)					\
-	snprintf((container)->problem, sizeof((container)->problem), \
-	    __VA_ARGS__)
+/* This precedes the response that a child has received from a user's engine. */
+struct engine_outcome {
+	long	status;
+	char	failure[104];	/* "" if there is a response */
+};
 
 /* Check the socket first, because libcurl does not say why it failed. */
 static bool
@@ -52,28 +49,143 @@ check_socket(struct container *container)
 	    (group = getgrgid(status.st_gid)) != NULL)
 		snprintf(fix, sizeof(fix), "add droverd's user to the group "
 		    "%.32s", group->gr_name);
-	SET_PROBLEM(container, "cannot open %s: %.32s; %s",
+	CONTAINER_PROBLEM(container, "cannot open %s: %.32s; %s",
 	    container->owner.socket, strerror(error), fix);
 	return false;
 }
 
-/* A user's socket could be a link to root's, so connect as that user. */
-static const char *
-perform_as_user(const struct owner *owner, struct http_curl *request)
+uid_t
+container_engine_user(const struct owner *owner)
 {
-	const char *failure = "cannot switch to its user";
-	struct process_identity identity;
+	struct stat status;
 
-	if (!owner->of_user || owner->user == geteuid())
-		return http_curl_perform(request);
-	if (owner_get_identity(owner, &identity) != 0)
-		return failure;
-	if (identity_borrow(&identity) == 0) {
-		failure = http_curl_perform(request);
-		identity_return();
+	if (owner->of_user)
+		return owner->user;
+	/* The configuration can name the socket of a rootless engine too. */
+	return lstat(owner->socket, &status) == 0 ? status.st_uid : 0;
+}
+
+static int
+relay_request(void *context, int output)
+{
+	struct http_curl *request = context;
+	const char *failure = http_curl_perform(request);
+	struct engine_outcome outcome = { .status = request->status };
+	int error;
+
+	str_copy(outcome.failure, sizeof(outcome.failure),
+	    failure != NULL ? failure : "");
+	error = file_write_all(output, &outcome, sizeof(outcome));
+	return error != 0 ? error : file_write_all(output,
+	    request->response.text, request->response.length);
+}
+
+/*
+ * A user's socket could be a link to root's, and its responses could be
+ * anything, so the whole exchange takes place as that user.
+ */
+static void
+perform_as_user(const struct owner *owner, struct http_curl *request,
+    struct engine_outcome *outcome)
+{
+	struct buf bytes = { .grows = true };
+	struct server_task task = { .run = relay_request, .context = request,
+		.timeout_ms = 2 * (int)request->timeout_ms, .output = &bytes,
+		.output_max = sizeof(*outcome) + RESPONSE_BYTES_MAX };
+	struct stat status = { 0 };
+	struct server_user user;
+	int error;
+
+	/* Each child would otherwise load the library again. */
+	(void)http_curl_load();
+	if (owner->of_user || lstat(owner->socket, &status) != 0)
+		error = server_user_of_owner(&user, owner);
+	else
+		error = server_user_of_file(&user, &status);
+	if (error == 0)
+		error = server_user_run(&user, &task);
+	server_user_free(&user);
+	if (error == 0 && bytes.length < sizeof(*outcome))
+		error = -EPROTO;
+	if (error == 0) {
+		memcpy(outcome, bytes.text, sizeof(*outcome));
+		PARSER_END_TEXT(outcome->failure);
+		request->status = outcome->status;
+		error = http_buffer_add(&request->response,
+		    bytes.text + sizeof(*outcome),
+		    bytes.length - sizeof(*outcome), RESPONSE_BYTES_MAX);
 	}
-	identity_free(&identity);
-	return failure;
+	if (error != 0)
+		str_copy(outcome->failure, sizeof(outcome->failure),
+		    strerror(-error));
+	free(bytes.text);
+}
+
+static const char *
+perform(const struct owner *owner, struct http_curl *request,
+    struct engine_outcome *outcome)
+{
+	uid_t user = container_engine_user(owner);
+
+	if (geteuid() != 0 || user == 0)
+		return http_curl_perform(request);
+	perform_as_user(owner, request, outcome);
+	return outcome->failure[0] != '\0' ? outcome->failure : NULL;
+}
+
+static bool
+is_name(const char *text)
+{
+	return text[strspn(text, CONTAINER_NAME_CHARACTERS)] == '\0';
+}
+
+bool
+container_check(struct container *container)
+{
+	PARSER_END_TEXT(container->name);
+	PARSER_END_TEXT(container->id);
+	PARSER_END_TEXT(container->state);
+	PARSER_END_TEXT(container->store);
+	PARSER_END_TEXT(container->problem);
+	parser_fix_flag(&container->missing);
+	parser_fix_flag(&container->paused);
+	parser_fix_flag(&container->auto_remove);
+	parser_fix_flag(&container->host_network);
+	/* The ID becomes part of the URL of later requests. */
+	return is_name(container->name) && is_name(container->id) &&
+	    container->id[0] != '.' && container->pid >= 0 &&
+	    container->restarts >= 0 && container->restarts < INT_MAX &&
+	    container->port_count <= CONTAINER_PORTS_MAX &&
+	    (unsigned int)container->owner_state <=
+	    DROVER_OWNER_STATE_START_LIMIT;
+}
+
+static void
+parse_error(void *container, const void *reply)
+{
+	container_parse_error(container, reply);
+}
+
+static void
+parse_reply(void *container, const void *reply)
+{
+	container_parse_reply(container, reply);
+}
+
+/* Update the container from a reply.  The parser cannot change its owner. */
+static void
+run_parser(struct container *container, parser_function *parse,
+    const struct container_reply *reply)
+{
+	struct container parsed = *container;
+
+	if (parser_run(parse, reply, &parsed, sizeof(parsed)) &&
+	    container_check(&parsed)) {
+		parsed.owner = container->owner;
+		*container = parsed;
+	} else
+		CONTAINER_PROBLEM(container, "invalid response about container "
+		    "%.100s from its engine", container->owner.name);
 }
 
 /*
@@ -85,8 +197,8 @@ static bool
 call_engine(struct container *container, const char *name, const char *path,
     struct http_curl *request)
 {
+	struct engine_outcome outcome = { 0 };
 	const char *failure;
-	json_t *object;
 	char url[320];
 
 	if (!check_socket(container))
@@ -97,83 +209,20 @@ call_engine(struct container *container, const char *name, const char *path,
 	request->socket = container->owner.socket;
 	request->limit = RESPONSE_BYTES_MAX;
 	request->truncate = true;
-	failure = perform_as_user(&container->owner, request);
+	failure = perform(&container->owner, request, &outcome);
 	request->url = NULL;
 	if (failure != NULL) {
-		SET_PROBLEM(container, "no response from %s: %.100s",
+		CONTAINER_PROBLEM(container, "no response from %s: %.100s",
 		    container->owner.socket, failure);
 		return false;
 	}
 	/* 304 means that the container is already in the requested state. */
 	if (request->status / 100 == 2 || request->status == 304)
 		return true;
-	object = json_loads(http_buffer_text(&request->response), 0, NULL);
-	SET_PROBLEM(container, "%.60s: %.170s (HTTP %ld)",
-	    container->owner.socket, json_get_text(object, "message"),
-	    request->status);
-	json_decref(object);
+	run_parser(container, parse_error, &(struct container_reply){
+	    .text = http_buffer_text(&request->response),
+	    .status = request->status });
 	return false;
-}
-
-static const char *
-get_variable(const json_t *object, const char *prefix, const char *fallback)
-{
-	const json_t *list = json_object_get(json_object_get(object, "Config"),
-	    "Env");
-	const char *text;
-	size_t i;
-
-	for (i = 0; (text = json_string_value(json_array_get(list, i))) != NULL;
-	    i++)
-		if (str_has_prefix(text, prefix) && strcmp(text, prefix) != 0)
-			return text + strlen(prefix);
-	return fallback;
-}
-
-/*
- * Unless HOME is configured, the engine takes it from the image's user database
- * and does not report it.  A user's engine could report any pid.
- */
-static bool
-format_inner_store(char *path, size_t size,
-    const struct container *container, const json_t *object)
-{
-	char text[32768];
-	size_t length = container->pid <= 1 || container->owner.of_user ? 0 :
-	    process_read_file(container->pid, "environ", text, sizeof(text));
-	const char *home = store_path_variable(text, length, "HOME", "/root");
-
-	return store_path_format(path, size,
-	    get_variable(object, "OLLAMA_MODELS=", NULL),
-	    get_variable(object, "HOME=", home));
-}
-
-/* Translate the path of the model store through the innermost mount. */
-static void
-find_store(struct container *container, const json_t *object)
-{
-	char path[sizeof(container->store)];
-	size_t i, length, longest = 0;
-	const char *inside, *outside;
-	json_t *mount;
-
-	container->store[0] = '\0';
-	if (!format_inner_store(path, sizeof(path), container, object))
-		return;
-	json_array_foreach(json_object_get(object, "Mounts"), i, mount) {
-		inside = json_get_text(mount, "Destination");
-		length = strlen(inside) - str_has_suffix(inside, "/");
-		if (length <= longest || strncmp(path, inside, length) != 0 ||
-		    (path[length] != '/' && path[length] != '\0'))
-			continue;
-		longest = length;
-		outside = json_get_text(mount, "Source");
-		/* A tmpfs has no path on the host. */
-		if (snprintf(container->store, sizeof(container->store), "%s%s",
-		    outside, path + length) >= (int)sizeof(path) ||
-		    outside[0] != '/')
-			container->store[0] = '\0';
-	}
 }
 
 bool
@@ -183,108 +232,6 @@ container_publishes(const struct container *container, uint16_t port)
 		if (container->ports[i] == port)
 			return true;
 	return false;
-}
-
-/* Add the host ports of an object like {"80/tcp": [{"HostPort": "8080"}]}. */
-static void
-add_ports(struct container *container, json_t *map)
-{
-	json_t *bindings, *binding;
-	const char *inside;
-	uint16_t port;
-	size_t i;
-
-	json_object_foreach(map, inside, bindings) {
-		if (!str_has_suffix(inside, "/tcp"))
-			continue;
-		json_array_foreach(bindings, i, binding) {
-			port = program_parse_port(json_get_text(binding,
-			    "HostPort"));
-			if (port != 0 &&
-			    !container_publishes(container, port) &&
-			    container->port_count < CONTAINER_PORTS_MAX)
-				container->ports[container->port_count++] =
-				    port;
-		}
-	}
-}
-
-/* A port that the engine chooses is listed only while the container runs. */
-static void
-find_ports(struct container *container, const json_t *object)
-{
-	const json_t *host = json_object_get(object, "HostConfig");
-
-	container->host_network = strcmp(json_get_text(host, "NetworkMode"),
-	    "host") == 0;
-	container->port_count = 0;
-	/* The engines accept -p on the host's network, but ignore it. */
-	if (container->host_network)
-		return;
-	add_ports(container, json_object_get(host, "PortBindings"));
-	add_ports(container, json_object_get(json_object_get(object,
-	    "NetworkSettings"), "Ports"));
-}
-
-/* "docker stop" sends SIGTERM, and SIGKILL if the server ignores that. */
-static enum drover_owner_state
-classify(const struct container *container, const json_t *state)
-{
-	const char *status = json_get_text(state, "Status");
-	json_int_t code = json_get_integer(state, "ExitCode");
-
-	if (container->paused)
-		return DROVER_OWNER_STATE_RUNNING;
-	if (strcmp(status, "running") == 0)
-		return clock_ms(CLOCK_REALTIME) - container->started_ns /
-		    1000000 < UNIT_STARTUP_MS ? DROVER_OWNER_STATE_STARTING :
-		    DROVER_OWNER_STATE_RUNNING;
-	if (strcmp(status, "restarting") == 0)
-		return DROVER_OWNER_STATE_STARTING;
-	if (strcmp(status, "stopping") == 0 || strcmp(status, "removing") == 0)
-		return DROVER_OWNER_STATE_STOPPING;
-	if (json_get_flag(state, "StoppedByUser") || code == 0 ||
-	    code == 128 + SIGTERM ||
-	    (code == 128 + SIGKILL && !json_get_flag(state, "OOMKilled")))
-		return DROVER_OWNER_STATE_STOPPED;
-	return DROVER_OWNER_STATE_FAILED;
-}
-
-void
-container_parse(struct container *container, const char *name,
-    const json_t *object)
-{
-	const json_t *state = json_object_get(object, "State");
-	const char *status = json_get_text(state, "Status");
-	const char *own = basename(json_get_text(object, "Name"));
-
-	if (strlen(own) < sizeof(container->name) &&
-	    own[strspn(own, NAME_CHARACTERS)] == '\0')
-		str_copy(container->name, sizeof(container->name), own);
-	str_copy(container->id, sizeof(container->id),
-	    json_get_text(object, "Id"));
-	container->pid = (int)json_get_integer(state, "Pid");
-	container->started_ns = ollama_parse_time(json_get_text(state,
-	    "StartedAt"));
-	container->paused = json_get_flag(state, "Paused");
-	container->auto_remove = json_get_flag(json_object_get(object,
-	    "HostConfig"), "AutoRemove");
-	container->restarts = (int)json_get_integer(object, "RestartCount");
-	container->owner_state = classify(container, state);
-	find_store(container, object);
-	find_ports(container, object);
-	if (strcmp(status, "running") == 0)
-		container->state[0] = '\0';
-	else if (strcmp(status, "exited") == 0 ||
-	    strcmp(status, "stopped") == 0)
-		snprintf(container->state, sizeof(container->state),
-		    "container %s has exited with status %d%s", name,
-		    (int)json_get_integer(state, "ExitCode"),
-		    json_get_flag(state, "OOMKilled") ? " (out of memory)" :
-		    "");
-	else
-		snprintf(container->state, sizeof(container->state),
-		    "container %s is %.20s", name, status);
 }
 
 /* Other users' sockets are not candidates, since anyone could use the name. */
@@ -337,7 +284,7 @@ needs_command(const struct owner *owner)
  * work in droverd's sandbox.  The processes that it leaves must survive.
  */
 static bool
-run_podman(struct container *container, const char *verb, json_t **result)
+run_podman(struct container *container, const char *verb, struct buf *text)
 {
 	static char output[PODMAN_OUTPUT_BYTES];
 	const struct owner *owner = &container->owner;
@@ -345,60 +292,51 @@ run_podman(struct container *container, const char *verb, json_t **result)
 	    "--quiet", "--collect", "--pipe", "--property=KillMode=process",
 	    "env", "-u", "INVOCATION_ID", "podman", "container", verb, "--",
 	    owner->name, NULL }, output, sizeof(output));
-	json_t *list = json_loads(output, 0, NULL);
 
-	container->missing = json_is_array(list) && json_array_size(list) == 0;
-	if (result != NULL)
-		*result = json_incref(json_array_get(list, 0));
-	json_decref(list);
+	if (text != NULL)
+		(void)http_buffer_add(text, output, strlen(output),
+		    sizeof(output));
 	if (status != 0)
-		SET_PROBLEM(container, "podman %.16s %s exited with status %d",
-		    verb, owner->name, status);
+		CONTAINER_PROBLEM(container, "podman %.16s %s exited with "
+		    "status %d", verb, owner->name, status);
 	return status == 0;
 }
 
-json_t *
-container_describe(struct container *container, const struct owner *owner)
+bool
+container_describe(struct container *container, const struct owner *owner,
+    struct buf *text)
 {
 	struct http_curl request = { .timeout_ms = QUERY_MS };
-	const char *name = owner->name;
-	json_t *object;
+	char environment[ENVIRONMENT_BYTES] = "";
+	struct container_reply reply = { .environment = environment };
 	bool found;
 
 	*container = (struct container){ .owner = *owner };
-	if (needs_command(owner))
-		found = run_podman(container, "inspect", &object);
-	else {
-		found = call_engine(container, name, "json", &request);
-		object = json_loads(http_buffer_text(&request.response), 0,
-		    NULL);
-	}
-	container_parse(container, name, object);
-	/* The engines take a name such as "db" for the prefix of an ID. */
-	if (request.status == 404 || (found && strlen(name) < SHORT_ID_LENGTH &&
-	    strcmp(basename(json_get_text(object, "Name")), name) != 0)) {
-		SET_PROBLEM(container, "there is no container %.100s at %s",
-		    name, container->owner.socket);
-		container->missing = true;
-		found = false;
-	}
-	http_curl_free(&request);
-	if (found && object != NULL)
-		return object;
-	if (found)
-		SET_PROBLEM(container, "invalid description of container "
-		    "%.100s from its engine", name);
-	json_decref(object);
-	return NULL;
+	found = needs_command(owner) ?
+	    run_podman(container, "inspect", &request.response) :
+	    call_engine(container, owner->name, "json", &request);
+	*text = request.response;
+	reply.text = http_buffer_text(text);
+	reply.status = request.status;
+	if (found || reply.status != 0 || text->length > 0)
+		run_parser(container, parse_reply, &reply);
+	found &= container->problem[0] == '\0';
+	/* HOME can decide the store.  A user's engine could report any pid. */
+	if (found && container->pid > 1 && container_engine_user(owner) == 0)
+		reply.environment_length = process_read_file(container->pid,
+		    "environ", environment, sizeof(environment));
+	if (reply.environment_length > 0)
+		run_parser(container, parse_reply, &reply);
+	return found && container->problem[0] == '\0';
 }
 
 bool
 container_find(struct container *container, const struct owner *owner)
 {
-	json_t *object = container_describe(container, owner);
-	bool found = object != NULL;
+	struct buf text;
+	bool found = container_describe(container, owner, &text);
 
-	json_decref(object);
+	free(text.text);
 	return found;
 }
 
@@ -442,29 +380,6 @@ container_control(const struct owner *owner, const char *action)
 	    container.problem);
 }
 
-/*
- * A frame header has the stream number, three zeros and a big-endian length.
- * A container with a terminal has no frames, and its log starts with a digit.
- */
-size_t
-container_strip_frames(char *text, size_t length)
-{
-	size_t at = 0, used = 0, size;
-	const unsigned char *header;
-
-	if (length == 0 || text[0] >= '0')
-		return length;
-	for (; length - at >= FRAME_HEADER_BYTES; at += size, used += size) {
-		header = (const unsigned char *)text + at;
-		at += FRAME_HEADER_BYTES;
-		size = MIN(length - at, (size_t)header[4] << 24 |
-		    (size_t)header[5] << 16 | (size_t)header[6] << 8 |
-		    header[7]);
-		memmove(text + used, text + at, size);
-	}
-	return used;
-}
-
 static bool
 request_log(struct container *container, int64_t since_s, size_t lines,
     struct buf *text)
@@ -493,6 +408,5 @@ container_read_log(struct container *container, int64_t since_s, size_t lines,
 		free(text->text);
 		done = request_log(container, since_s, LOG_LINES_MAX, text);
 	}
-	text->length = container_strip_frames(text->text, text->length);
 	return done;
 }

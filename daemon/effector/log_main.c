@@ -9,6 +9,8 @@
 #include "effector/builtin.h"
 #include "effector/dead_server.h"
 #include "effector/examine/examine.h"
+#include "effector/hook.h"
+#include "effector/log_config.h"
 #include "effector/log_request.h"
 #include "effector/log_tail.h"
 #include "effector/working_state.h"
@@ -81,7 +83,8 @@ log_main(int argc, char **argv)
 	struct log_source source;
 	char problem[512] = "the configuration cannot be read, or has changed";
 	char name[3 * sizeof(source.name)];
-	struct config *config;
+	const struct config *config = NULL;
+	struct log_config part;
 	json_t *request, *response = NULL;
 	bool written;
 
@@ -93,8 +96,13 @@ log_main(int argc, char **argv)
 	if (request == NULL)
 		exit(CHILD_EXIT_USAGE);
 	tail.hides_polls = json_get_flag(request, "hides_polls");
-	config = act_inherit_configuration(argv[LOG_CONFIGURATION], NULL);
-	if (json_get_flag(request, "inspect")) {
+	if (log_config_load(&part, argv[LOG_CONFIGURATION],
+	    json_get_text(request, "backend")))
+		config = &part.config;
+	if (json_get_flag(request, "hooks")) {
+		if (config != NULL)
+			response = hook_list(config->healing.hooks);
+	} else if (json_get_flag(request, "inspect")) {
 		if (config != NULL)
 			response = owner_inspect(config, argv[LOG_STATE],
 			    json_get_text(request, "backend"),
@@ -114,7 +122,8 @@ log_main(int argc, char **argv)
 		    "lines", tail.lines, "cursor", tail.cursor,
 		    "hidden", (json_int_t)tail.hidden);
 	}
-	config_free(config);
+	json_decref(part.texts);
+	json_decref(tail.lines);
 	if (response == NULL) {
 		text_valid(name, sizeof(name), problem);
 		response = json_pack("{s:s}", "problem", name);

@@ -29,6 +29,11 @@
  * diagnosis_json.h.  With "confirm_dead", the response has the flag "dead"; see
  * dead_server.h.
  *
+ * The request {"backend": "", "hooks": true} lists the hooks; see hook.h.
+ *
+ * No request names a file.  "url" is used only if no backend is configured, and
+ * must then be an address at which drover discovers servers.
+ *
  * Lines are valid UTF-8 without colour sequences.  Other control characters
  * must be handled by whoever prints them.
  */

@@ -1,11 +1,7 @@
-#include "collect/process_table.h"
-#include "effector/builtin.h"
+/* Splits a log into lines, and selects them.  This runs only without root. */
 #include "effector/log_tail.h"
-#include "lib/str.h"
-#include "process/identity.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,258 +11,14 @@
 
 #include "backend/backend_ollama.h"
 #include "http/http_buffer.h"
-#include "lib/spawn.h"
+#include "lib/str.h"
 #include "lib/util.h"
 #include "text.h"
 
 #define CURSOR_LINE	"-- cursor: "
-#define CONTAINER_CURSOR "container-%12" SCNd64 "-%9" SCNd64
 #define ESCAPE		'\033'
 /* How far back a search for other lines than polls goes. */
-#define SEARCH_LINES	20000
 #define SEARCH_BYTES	((size_t)4 << 20)
-
-/*
- * Finds where a model server or droverd writes its output: a file, the journal
- * of a systemd unit, or the log of a container.
- */
-
-/*
- * Open a regular file.  Returns 0 or a negative errno.  This may run as root,
- * so callers pass O_NOFOLLOW for paths that others control.
- */
-static int
-open_file(struct log_source *source, const char *path, const char *shown,
-    int flags)
-{
-	struct stat status;
-	int error;
-
-	source->file = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY |
-	    O_CLOEXEC | flags);
-	if (source->file == -1)
-		return -errno;
-	error = fstat(source->file, &status) != 0 ? -errno :
-	    S_ISREG(status.st_mode) ? 0 : -EINVAL;
-	if (error != 0) {
-		close(source->file);
-		source->file = -1;
-	}
-	str_copy(source->name, sizeof(source->name), shown);
-	return error;
-}
-
-/* Reopen the descriptor "held" with the privileges of the process's user. */
-static bool
-reopen_as_user(struct log_source *source, int held, int pid, const char *shown)
-{
-	struct process_identity identity;
-	bool borrowed, taken = false;
-	char path[64];
-
-	if (identity_of_process(&identity, pid) != 0)
-		return false;
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", held);
-	borrowed = identity.uid != geteuid();
-	if (!borrowed || identity_borrow(&identity) == 0) {
-		taken = open_file(source, path, shown, 0) == 0;
-		if (borrowed)
-			identity_return();
-	}
-	identity_free(&identity);
-	return taken;
-}
-
-/*
- * Open the file that a process writes to through fd.  Having a descriptor does
- * not prove the right to read, since anyone can open any file with O_PATH.
- */
-static bool
-open_output(struct log_source *source, int pid, int fd)
-{
-	char path[64], shown[sizeof(source->name)];
-	struct stat link, status;
-	bool taken = false;
-	ssize_t length;
-	int held;
-
-	snprintf(path, sizeof(path), "/proc/%d/fd/%d", pid, fd);
-	length = readlink(path, shown, sizeof(shown) - 1);
-	/* The link's mode reflects the descriptor's access mode. */
-	if (length <= 0 || lstat(path, &link) != 0 ||
-	    (link.st_mode & S_IWUSR) == 0)
-		return false;
-	shown[length] = '\0';
-	held = open(path, O_PATH | O_CLOEXEC);
-	if (held == -1)
-		return false;
-	if (fstat(held, &status) == 0 && S_ISREG(status.st_mode)) {
-		taken = reopen_as_user(source, held, pid, shown);
-		source->closed = !taken;
-	}
-	close(held);
-	return taken;
-}
-
-bool
-log_source_unit(struct log_source *source, const char *group)
-{
-	size_t length;
-
-	source->of_user = false;
-	for (; *group != '\0'; group += length) {
-		group += strspn(group, "/");
-		length = strcspn(group, "/");
-		snprintf(source->name, sizeof(source->name), "%.*s",
-		    (int)length, group);
-		/* Control groups below this one are named by the user. */
-		if (!source->of_user && sscanf(group, "user@%u.service",
-		    &source->user) == 1)
-			source->of_user = true;
-		else if (str_has_suffix(source->name, ".service"))
-			return true;
-		else if (str_has_suffix(source->name, ".scope"))
-			return false;
-	}
-	return false;
-}
-
-static bool
-find_unit(struct log_source *source, int pid)
-{
-	char text[8192], *rest = text, *line;
-
-	(void)process_read_file(pid, "cgroup", text, sizeof(text));
-	while ((line = strsep(&rest, "\n")) != NULL)
-		if ((str_has_prefix(line, "0::") ||
-		    strstr(line, ":name=systemd:") != NULL) &&
-		    log_source_unit(source, line + strcspn(line, "/")))
-			return true;
-	return false;
-}
-
-static bool
-find_process_log(struct log_source *source, int pid)
-{
-	/* Output that goes to a file is not in the journal. */
-	return open_output(source, pid, STDOUT_FILENO) ||
-	    open_output(source, pid, STDERR_FILENO) ||
-	    (!source->closed && find_unit(source, pid));
-}
-
-const struct config_backend_entry *
-log_source_backend(const struct config *config, const char *name)
-{
-	size_t i;
-
-	for (i = 0; i < config->backend_count; i++)
-		if (strcmp(config->backends[i].name, name) == 0)
-			return &config->backends[i];
-	return NULL;
-}
-
-static bool
-open_own_log(struct log_source *source, const struct log_backend *backend)
-{
-	char path[512], shown[512];
-
-	snprintf(path, sizeof(path), "%s/%s.log", backend->logs, backend->name);
-	snprintf(shown, sizeof(shown), "%s/backends/%s.log",
-	    backend->state_directory, backend->name);
-	return open_file(source, path, shown, O_NOFOLLOW) == 0;
-}
-
-/* Use the log of the process that holds the port, unless it is a proxy. */
-static bool
-find_holder_log(struct log_source *source, const char *url)
-{
-	int pid = url[0] == '\0' ? 0 : occupant_find_holder(url);
-
-	return pid > 1 && !holder_is_proxy(pid) && find_process_log(source,
-	    pid);
-}
-
-static bool
-find_owner_log(struct log_source *source, const struct owner *owner,
-    char problem[512])
-{
-	if (owner->kind == DROVER_REPAIR_UNIT) {
-		source->user = owner->user;
-		source->of_user = owner->of_user;
-		str_copy(source->name, sizeof(source->name), owner->name);
-		return true;
-	}
-	snprintf(source->name, sizeof(source->name), "container %s",
-	    owner->name);
-	if (container_find(&source->container, owner))
-		return true;
-	str_copy(problem, 512, source->container.problem);
-	return false;
-}
-
-bool
-log_source_find(struct log_source *source, const struct config *config,
-    const struct log_backend *backend, char problem[512])
-{
-	const struct config_backend_entry *entry = log_source_backend(config,
-	    backend->name);
-	char directory[PLACE_BYTES];
-	struct owner_record record;
-	struct owner_search search;
-	int error;
-
-	*source = (struct log_source){ .file = -1 };
-	if (entry == NULL && backend->url[0] == '\0') {
-		snprintf(problem, 512, "there is no backend named "
-		    "%.64s", backend->name);
-		return false;
-	}
-	if (entry != NULL && entry->log[0] != '\0') {
-		error = open_file(source, entry->log, entry->log, O_NOFOLLOW);
-		snprintf(problem, 512, "%.400s: %s", entry->log,
-		    error == -EINVAL || error == -ELOOP ?
-		    "not a regular file" : strerror(-error));
-		return error == 0;
-	}
-	if (entry != NULL && entry->command[0] != '\0' &&
-	    open_own_log(source, backend))
-		return true;
-	if (entry != NULL && (entry->unit[0] != '\0' ||
-	    entry->container[0] != '\0')) {
-		search.owner = owner_configured(entry);
-		return find_owner_log(source, &search.owner, problem);
-	}
-	if (entry == NULL)
-		entry = owner_make_backend(backend->name, backend->url);
-	/* A unit's running server may write to a file instead. */
-	if (strchr(backend->name, '/') == NULL &&
-	    owner_open_directory(backend->state_directory, directory) == 0 &&
-	    owner_record_read(&record, directory, backend->name) &&
-	    owner_record_has_url(&record, entry->url) &&
-	    owner_find(&search, backend->state_directory, entry) &&
-	    (search.server == 0 || search.owner.kind != DROVER_REPAIR_UNIT))
-		return find_owner_log(source, &search.owner, problem);
-	snprintf(problem, 512, "cannot find the log of %.64s: set its "
-	    "container, unit or log in the configuration", backend->name);
-	return find_holder_log(source, entry->url);
-}
-
-bool
-log_source_own(struct log_source *source, char problem[512])
-{
-	struct stat status;
-
-	*source = (struct log_source){ .file = -1 };
-	snprintf(problem, 512, "droverd logs to its standard error, which is "
-	    "neither a file nor the journal");
-	if (open_output(source, getpid(), STDERR_FILENO))
-		return true;
-	return getenv("JOURNAL_STREAM") != NULL &&
-	    fstat(STDERR_FILENO, &status) == 0 && S_ISSOCK(status.st_mode) &&
-	    find_unit(source, getpid());
-}
-
-/* Read the last lines of a log. */
 
 /* Return how many bytes of the log may be read at once. */
 static size_t
@@ -373,7 +125,7 @@ read_part(struct log_tail *tail, const struct stat *status, const char *text,
 	    "-%" PRId64, (uint64_t)status->st_ino, offset + (at - text));
 }
 
-static bool
+static void
 read_file(struct log_tail *tail, int file, size_t limit, const char *after,
     char problem[512])
 {
@@ -386,7 +138,7 @@ read_file(struct log_tail *tail, int file, size_t limit, const char *after,
 	if (text == NULL || fstat(file, &status) != 0) {
 		free(text);
 		str_copy(problem, 512, strerror(errno));
-		return false;
+		return;
 	}
 	place = place_of(after, &status);
 	offset = place >= 0 ? place : MAX(status.st_size - (off_t)window, 0);
@@ -397,50 +149,6 @@ read_file(struct log_tail *tail, int file, size_t limit, const char *after,
 	else
 		str_copy(problem, 512, strerror(errno));
 	free(text);
-	return length >= 0;
-}
-
-/*
- * --user-unit= covers only the calling user's units, so use the equivalent
- * matches for another user.
- */
-static void
-select_unit(const struct log_source *source, char *words[], char terms[3][600])
-{
-	if (!source->of_user || source->user == geteuid()) {
-		snprintf(terms[0], sizeof(terms[0]), "--%s=%s",
-		    source->of_user ? "user-unit" : "unit", source->name);
-		words[0] = terms[0];
-		return;
-	}
-	snprintf(terms[0], sizeof(terms[0]), "_SYSTEMD_USER_UNIT=%s",
-	    source->name);
-	snprintf(terms[1], sizeof(terms[1]), "USER_UNIT=%s", source->name);
-	snprintf(terms[2], sizeof(terms[2]), "_UID=%u", source->user);
-	words[0] = terms[0];
-	words[1] = words[4] = terms[2];
-	words[2] = (char *)"+";
-	words[3] = terms[1];
-}
-
-/* Start journalctl, which is killed if this process exits. */
-static pid_t
-start_journalctl(const struct log_source *source, size_t limit,
-    const char *after, int output)
-{
-	char terms[3][600], lines[32], cursor[LOG_CURSOR_BYTES + 32];
-	char *words[16] = { (char *)"journalctl", (char *)"--quiet",
-		(char *)"--no-pager", (char *)"--no-hostname",
-		(char *)"--output=short-iso", (char *)"--show-cursor", lines };
-	size_t count = 7;
-
-	snprintf(lines, sizeof(lines), "--lines=%zu", limit);
-	snprintf(cursor, sizeof(cursor), "--after-cursor=%s", after);
-	if (after[0] != '\0')
-		words[count++] = cursor;
-	select_unit(source, words + count, terms);
-	return spawn_program(&(struct spawn_options){ .argv = words,
-	    .dies_with_parent = true }, SPAWN_NULL, output, SPAWN_NULL);
 }
 
 /*
@@ -477,51 +185,6 @@ parse_journal(struct log_tail *tail, FILE *stream, size_t window)
 	return dropped;
 }
 
-/* Run journalctl and return its exit status.  Sets *dropped. */
-static int
-run_journalctl(struct log_tail *tail, const struct log_source *source,
-    size_t limit, const char *after, bool *dropped)
-{
-	int ends[2];
-	FILE *stream;
-	pid_t pid;
-
-	json_array_clear(tail->lines);
-	str_copy(tail->cursor, sizeof(tail->cursor), after);
-	if (pipe2(ends, O_CLOEXEC) != 0 ||
-	    (stream = fdopen(ends[0], "r")) == NULL)
-		return -1;
-	pid = start_journalctl(source, limit, after, ends[1]);
-	close(ends[1]);
-	*dropped = parse_journal(tail, stream, get_window(tail, after));
-	fclose(stream);
-	return spawn_wait(pid);
-}
-
-static bool
-read_journal(struct log_tail *tail, const struct log_source *source,
-    size_t limit, const char *after, char problem[512])
-{
-	bool dropped = false;
-	int status;
-
-	if (str_has_prefix(after, "file-") ||
-	    str_has_prefix(after, "container-"))
-		after = "";
-	status = run_journalctl(tail, source, limit, after, &dropped);
-	/* When following the log, read fewer lines so that none are lost. */
-	while (dropped && after[0] != '\0' && limit > 1) {
-		limit /= 2;
-		status = run_journalctl(tail, source, limit, after, &dropped);
-	}
-	if (status == 0)
-		return true;
-	snprintf(problem, 512, status == 127 ?
-	    "cannot read the log of %.64s: journalctl not found" :
-	    "journalctl cannot read the log of %.64s", source->name);
-	return json_array_size(tail->lines) > 0;
-}
-
 /*
  * Podman's timestamps have whole seconds only.  The cursor therefore consists
  * of a second and the number of lines from that second that were returned.
@@ -535,7 +198,7 @@ log_tail_parse_container(struct log_tail *tail, const char *at, size_t length,
 	size_t window = get_window(tail, after);
 	char stamp[48];
 
-	if (sscanf(after, CONTAINER_CURSOR, &last_s, &count) != 2)
+	if (sscanf(after, LOG_CONTAINER_CURSOR, &last_s, &count) != 2)
 		from = first_line(end - MIN(length, window), end,
 		    length > window, limit);
 	for (skip = count; json_array_size(tail->lines) < limit &&
@@ -559,25 +222,6 @@ log_tail_parse_container(struct log_tail *tail, const char *at, size_t length,
 	}
 	snprintf(tail->cursor, sizeof(tail->cursor), "container-%" PRId64
 	    "-%" PRId64, last_s, count);
-}
-
-static bool
-read_container(struct log_tail *tail, struct container container, size_t limit,
-    const char *after, char problem[512])
-{
-	int64_t since_s, count;
-	struct buf text;
-	bool done;
-
-	if (sscanf(after, CONTAINER_CURSOR, &since_s, &count) != 2)
-		since_s = -1;
-	done = container_read_log(&container, since_s,
-	    MAX(limit, (size_t)LOG_LINES_MAX), &text);
-	str_copy(problem, 512, container.problem);
-	log_tail_parse_container(tail, http_buffer_text(&text), text.length,
-	    limit, after);
-	free(text.text);
-	return done;
 }
 
 /*
@@ -629,26 +273,45 @@ remove_polls(struct log_tail *tail, size_t limit, size_t room)
 	tail->lines = kept;
 }
 
-bool
-log_tail_read(struct log_tail *tail, const struct log_source *source,
-    size_t limit, const char *after, char problem[512])
+static bool
+read_stream(struct log_tail *tail, const struct log_input *input)
 {
-	bool searches = tail->hides_polls && after[0] == '\0', done;
-	size_t count = searches ? SEARCH_LINES : limit;
+	FILE *stream = fdopen(dup(input->file), "r");
+	bool dropped;
 
-	tail->lines = json_array();
-	tail->cursor[0] = '\0';
-	tail->hidden = 0;
-	if (source->container.id[0] != '\0')
-		done = read_container(tail, source->container, count, after,
-		    problem);
-	else if (source->file != -1)
-		done = read_file(tail, source->file, count, after, problem);
-	else
-		done = read_journal(tail, source, count, after, problem);
-	if (searches)
-		remove_polls(tail, limit, LOG_BYTES_MAX);
-	else if (tail->hides_polls)
-		remove_polls(tail, SIZE_MAX, SIZE_MAX);
-	return done;
+	str_copy(tail->cursor, sizeof(tail->cursor), input->after);
+	if (stream == NULL)
+		return false;
+	dropped = parse_journal(tail, stream, get_window(tail, input->after));
+	fclose(stream);
+	return dropped;
+}
+
+json_t *
+log_tail_parse(const struct log_input *input)
+{
+	struct log_tail tail = { .lines = json_array(),
+		.hides_polls = input->hides_polls };
+	size_t count = log_tail_count(input), length;
+	char problem[512] = "", cursor[3 * LOG_CURSOR_BYTES];
+	bool dropped = false;
+
+	if (input->format == LOG_FORMAT_FILE)
+		read_file(&tail, input->file, count, input->after, problem);
+	else if (input->format == LOG_FORMAT_JOURNAL)
+		dropped = read_stream(&tail, input);
+	else {
+		length = container_strip_frames(input->text.text,
+		    input->text.length);
+		log_tail_parse_container(&tail, http_buffer_text(&input->text),
+		    length, count, input->after);
+	}
+	if (tail.hides_polls && input->after[0] == '\0')
+		remove_polls(&tail, input->limit, LOG_BYTES_MAX);
+	else if (tail.hides_polls)
+		remove_polls(&tail, SIZE_MAX, SIZE_MAX);
+	text_valid(cursor, sizeof(cursor), tail.cursor);
+	return json_pack("{s:o, s:s, s:I, s:b, s:s}", "lines", tail.lines,
+	    "cursor", cursor, "hidden", (json_int_t)tail.hidden,
+	    "dropped", dropped, "problem", problem);
 }

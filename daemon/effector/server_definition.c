@@ -1,34 +1,21 @@
 /*
- * Reads the settings with which a unit, container or command starts a server.
- * Unlike those of the process, they are also known if the server does not run.
+ * Parses the settings of a unit, container, command or process.  This does no
+ * I/O, and runs only without root.
  */
 #include "effector/server_state.h"
 
 #include <ctype.h>
-#include <fcntl.h>
-#include <glob.h>
-#include <libgen.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "backend/backend_ollama.h"
-#include "effector/container.h"
 #include "effector/environment_file.h"
-#include "effector/unit.h"
-#include "lib/buf.h"
-#include "lib/file.h"
 #include "lib/hash.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
 
-#define TEXT_BYTES	65536
 #define SHORT_ID_LENGTH	12
-#define UNIT_PROPERTIES	"--property=LoadState,FragmentPath,DropInPaths," \
-	"Environment,EnvironmentFiles,UnsetEnvironment,ExecStart"
 
 /*
  * Copy the value of the next line "NAME=VALUE", and advance *text.  Returns
@@ -97,27 +84,6 @@ get_words(const char *text, const char *name)
 	return words;
 }
 
-/* Read a file of the unit, and note its time.  Returns 0 if that fails. */
-static int64_t
-read_unit_file(json_t *state, const char *path, char text[TEXT_BYTES])
-{
-	int file = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
-	int64_t changed_ms = 0;
-	struct stat status;
-	ssize_t length = 0;
-
-	if (file != -1 && fstat(file, &status) == 0 &&
-	    S_ISREG(status.st_mode)) {
-		length = file_read_all(file, text, TEXT_BYTES - 1);
-		changed_ms = server_state_change_time(&status);
-	}
-	if (file != -1)
-		close(file);
-	text[length > 0 ? length : 0] = '\0';
-	server_state_advance(state, "edited_ms", changed_ms);
-	return changed_ms;
-}
-
 static void
 set_place(json_t *item, const char *path, int64_t changed_ms)
 {
@@ -161,43 +127,65 @@ locate_settings(json_t *set, const char *text, const char *path,
 	}
 }
 
-/* The removal of a drop-in shows only in the time of its directory. */
-static void
-note_directory_time(json_t *state, const char *path)
+/* Note when a file last changed, and return that time. */
+static int64_t
+note_file_time(json_t *state, const json_t *file)
 {
-	char directory[PATH_MAX];
-	struct stat status;
+	int64_t changed_ms = json_get_integer(file, "changed_ms");
 
-	str_copy(directory, sizeof(directory), path);
-	if (str_has_suffix(dirname(directory), ".d") &&
-	    stat(directory, &status) == 0)
-		server_state_advance(state, "edited_ms",
-		    server_state_change_time(&status));
+	server_state_advance(state, "edited_ms", changed_ms);
+	server_state_advance(state, "edited_ms",
+	    json_get_integer(file, "directory_ms"));
+	return changed_ms;
 }
 
 /* Find the file that sets each setting.  Later files override earlier ones. */
 static void
-locate_in_unit(json_t *state, const char *properties)
+locate_in_unit(json_t *state, const json_t *files)
 {
-	static char text[TEXT_BYTES];
-	json_t *paths = get_words(properties, "FragmentPath");
-	json_t *drop_ins = get_words(properties, "DropInPaths"), *entry;
-	const char *path;
+	const char *path, *text;
 	int64_t changed_ms;
+	json_t *file;
 	size_t i;
 
-	(void)json_array_extend(paths, drop_ins);
-	json_array_foreach(paths, i, entry) {
-		path = json_string_value(entry);
-		changed_ms = read_unit_file(state, path, text);
-		note_directory_time(state, path);
+	json_array_foreach(json_object_get(files, "unit"), i, file) {
+		path = json_get_text(file, "path");
+		text = json_get_text(file, "text");
+		changed_ms = note_file_time(state, file);
 		locate_settings(json_object_get(state, STATE_DEFINITION), text,
 		    path, changed_ms);
 		locate_settings(json_object_get(state, STATE_QUOTAS), text,
 		    path, changed_ms);
 	}
+}
+
+static json_t *
+list_environment_files(const char *text)
+{
+	json_t *patterns = json_array();
+	char *path, *end;
+
+	while ((path = next_property(&text, "EnvironmentFiles")) != NULL) {
+		end = strstr(path, " (ignore_errors=");
+		if (end != NULL) {
+			*end = '\0';
+			server_state_add_word(patterns, path);
+		}
+		free(path);
+	}
+	return patterns;
+}
+
+json_t *
+server_definition_list_files(const char *text)
+{
+	json_t *paths = get_words(text, "FragmentPath");
+	json_t *drop_ins = get_words(text, "DropInPaths");
+
+	(void)json_array_extend(paths, drop_ins);
 	json_decref(drop_ins);
-	json_decref(paths);
+	return json_pack("{s:o, s:o}", "unit", paths, "environment",
+	    list_environment_files(text));
 }
 
 /* "values" keeps the variables in clear text, to expand the command. */
@@ -217,11 +205,14 @@ add_variable(json_t *state, json_t *values, const char *assignment)
 }
 
 static void
-read_environment_file(json_t *state, json_t *values, const char *path)
+read_environment_file(json_t *state, json_t *values, const json_t *file)
 {
-	static char text[TEXT_BYTES];
-	int64_t changed_ms = read_unit_file(state, path, text);
-	json_t *assignments = environment_file_parse(text), *assignment, *item;
+	const char *path = json_get_text(file, "path");
+	int64_t changed_ms = note_file_time(state, file);
+	char *text = strdup(json_get_text(file, "text"));
+	json_t *assignment, *item;
+	json_t *assignments = text != NULL ? environment_file_parse(text) :
+	    NULL;
 	size_t i;
 
 	json_array_foreach(assignments, i, assignment) {
@@ -232,41 +223,28 @@ read_environment_file(json_t *state, json_t *values, const char *path)
 		(void)json_object_set_new(item, "overrides", json_true());
 	}
 	json_decref(assignments);
-}
-
-static void
-read_environment_files(json_t *state, json_t *values, const char *pattern)
-{
-	glob_t found = { 0 };
-
-	if (glob(pattern, 0, NULL, &found) == 0)
-		for (size_t i = 0; i < found.gl_pathc; i++)
-			read_environment_file(state, values, found.gl_pathv[i]);
-	globfree(&found);
+	free(text);
 }
 
 /* Apply the unit's settings in the order that systemd.exec(5) gives. */
 static void
-read_environment(json_t *state, json_t *values, const char *text)
+read_environment(json_t *state, json_t *values, const char *text,
+    const json_t *files)
 {
-	json_t *words = get_words(text, "Environment"), *word;
-	char key[SETTING_KEY_BYTES], *path, *end;
-	const char *rest = text;
+	json_t *words = get_words(text, "Environment"), *word, *file;
+	char key[SETTING_KEY_BYTES];
 	size_t i;
 
 	json_array_foreach(words, i, word)
 		(void)add_variable(state, values, json_string_value(word));
 	json_decref(words);
-	while ((path = next_property(&rest, "EnvironmentFiles")) != NULL) {
-		end = strstr(path, " (ignore_errors=");
-		if (end != NULL) {
-			*end = '\0';
-			read_environment_files(state, values, path);
-			(void)json_object_set_new(state, "environment_files",
-			    json_true());
-		}
-		free(path);
-	}
+	json_array_foreach(json_object_get(files, "environment"), i, file)
+		read_environment_file(state, values, file);
+	words = list_environment_files(text);
+	if (json_array_size(words) > 0)
+		(void)json_object_set_new(state, "environment_files",
+		    json_true());
+	json_decref(words);
 	words = get_words(text, "UnsetEnvironment");
 	json_array_foreach(words, i, word) {
 		settings_make_key(key, SETTING_VARIABLE,
@@ -407,12 +385,6 @@ format_cpu_quota(char text[32], const char *span)
 	snprintf(text, 32, "%g%%", percent);
 }
 
-static const char *
-get_property_name(const struct server_setting *setting)
-{
-	return setting->source[0] != '\0' ? setting->source : setting->name;
-}
-
 /* Write a limit as it would appear in a unit file. */
 static void
 format_limit(char text[32], const struct server_setting *setting,
@@ -437,7 +409,7 @@ read_limit(json_t *state, const struct server_setting *setting,
 	char name[64], hard[32], soft[32], both[64], *value;
 	const char *rest = text;
 
-	value = next_property(&rest, get_property_name(setting));
+	value = next_property(&rest, server_definition_property(setting));
 	if (value == NULL || value[0] == '\0') {
 		free(value);
 		return;
@@ -481,8 +453,8 @@ static void
 read_property(json_t *state, const struct server_setting *setting,
     const char *text)
 {
-	json_t *words = get_words(text, get_property_name(setting));
-	char *value = next_property(&text, get_property_name(setting));
+	json_t *words = get_words(text, server_definition_property(setting));
+	char *value = next_property(&text, server_definition_property(setting));
 	char hash[32];
 
 	settings_format_limit(hash, hash_unordered(words), false);
@@ -495,7 +467,8 @@ read_property(json_t *state, const struct server_setting *setting,
 }
 
 void
-server_definition_parse_unit(json_t *state, const char *text)
+server_definition_parse_unit(json_t *state, const char *text,
+    const json_t *files)
 {
 	const struct server_setting *setting = server_settings;
 	const char *rest = text;
@@ -509,7 +482,7 @@ server_definition_parse_unit(json_t *state, const char *text)
 	if (!loaded)
 		return;
 	values = json_object();
-	read_environment(state, values, text);
+	read_environment(state, values, text, files);
 	command = get_command(text);
 	words = expand_command(command, values, "");
 	add_command(state, words);
@@ -523,61 +496,13 @@ server_definition_parse_unit(json_t *state, const char *text)
 		else
 			read_property(state, setting, text);
 	}
-	locate_in_unit(state, text);
+	locate_in_unit(state, files);
 	json_array_foreach(command, i, word)
 		if (get_variable_name(json_string_value(word), name))
 			locate_in_variable(json_object_get(state,
 			    STATE_DEFINITION), command, values, name);
 	json_decref(command);
 	json_decref(values);
-}
-
-/* Returns false if systemd cannot be queried. */
-static bool
-query_unit(const struct owner *owner, char text[TEXT_BYTES])
-{
-	const struct server_setting *setting = server_settings;
-	struct buf option = { .grows = true };
-	bool done;
-
-	buf_text(&option, UNIT_PROPERTIES);
-	for (; setting < server_settings + server_settings_count; setting++) {
-		if (setting->kind != SETTING_UNIT)
-			continue;
-		buf_text(&option, ",");
-		buf_text(&option, get_property_name(setting));
-		if (setting->form == SETTING_FORM_LIMIT) {
-			buf_text(&option, ",");
-			buf_text(&option, setting->name);
-			buf_text(&option, "Soft");
-		}
-	}
-	buf_add(&option, "", 1);
-	done = !option.failed && unit_run_tool(owner, (const char *[]){
-	    "systemctl", "show", option.text, "--", owner->name, NULL }, text,
-	    TEXT_BYTES) == 0;
-	free(option.text);
-	return done;
-}
-
-/* A user's unit can name any file, so read its files as that user. */
-static void
-read_unit(json_t *state, const struct owner *owner)
-{
-	static char text[TEXT_BYTES];
-	struct process_identity identity;
-
-	if (!query_unit(owner, text))
-		return;
-	if (!owner->of_user || owner->user == geteuid())
-		server_definition_parse_unit(state, text);
-	else if (owner_get_identity(owner, &identity) == 0) {
-		if (identity_borrow(&identity) == 0) {
-			server_definition_parse_unit(state, text);
-			identity_return();
-		}
-		identity_free(&identity);
-	}
 }
 
 /* The engines report an option that was not given as 0, "", null or empty. */
@@ -638,46 +563,35 @@ server_definition_parse_container(json_t *state, const json_t *object)
 	    ollama_parse_time(json_get_text(object, "Created")) / 1000000);
 }
 
-static void
-read_configured_command(json_t *state,
-    const struct config_backend_entry *backend)
+void
+server_definition_parse_command(json_t *state, const char *command)
 {
-	char *copy = strdup(backend->command);
+	char *copy = strdup(command);
 	json_t *words = json_array();
 
 	split_words(words, copy);
 	add_command(state, words);
 	json_decref(words);
 	free(copy);
-	(void)json_object_set_new(state, "place",
-	    json_string("the backend's command in drover.conf"));
 }
 
-void
-server_definition_read(json_t *state,
-    const struct config_backend_entry *backend, const struct owner *owner)
+json_t *
+server_definition_parse_process(const struct process_words *process)
 {
-	struct container container;
-	json_t *object;
+	json_t *set = json_object(), *words = json_array();
+	const char *text = process->environment;
+	size_t at;
 
-	if (backend->command[0] != '\0') {
-		read_configured_command(state, backend);
-		return;
-	}
-	if (owner->kind == DROVER_REPAIR_UNKNOWN)
-		return;
-	(void)json_object_set_new(state, "owner",
-	    server_state_pack_owner(owner));
-	(void)json_object_set_new(state, "place", json_sprintf("%s%s",
-	    owner->kind == DROVER_REPAIR_UNIT ? "" : "container ",
-	    owner->name));
-	if (owner->kind == DROVER_REPAIR_UNIT)
-		read_unit(state, owner);
-	else if ((object = container_describe(&container, owner)) != NULL) {
-		server_definition_parse_container(state, object);
-		json_decref(object);
-	}
-	if (json_object_get(state, STATE_DEFINITION) != NULL)
-		(void)settings_put(json_object_get(state, STATE_DEFINITION),
-		    SETTING_PROPERTY, "the unit or container", owner->name);
+	(void)settings_put(set, SETTING_PROPERTY, "the program",
+	    process->program);
+	for (at = 0; at < process->environment_length;
+	    at += strlen(text + at) + 1)
+		(void)settings_put_variable(set, text + at);
+	text = process->arguments;
+	for (at = strlen(text) + 1; at < process->arguments_length;
+	    at += strlen(text + at) + 1)
+		server_state_add_word(words, text + at);
+	settings_put_options(set, words);
+	json_decref(words);
+	return set;
 }

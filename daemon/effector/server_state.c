@@ -1,10 +1,13 @@
-/* Reads the state of a server's process, and of the files that it uses. */
+/*
+ * Collects the state of a server's process.  Children without privileges parse
+ * what the server controls, and examine the files that it uses.
+ */
 #include "effector/server_state.h"
 
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
 
-#include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <pwd.h>
@@ -14,10 +17,11 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#include "backend/store_path.h"
 #include "collect/process_table.h"
 #include "config/backend_kind.h"
+#include "effector/parser.h"
 #include "effector/supervised.h"
+#include "http/http_buffer.h"
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/json_get.h"
@@ -25,9 +29,7 @@
 #include "lib/util.h"
 #include "text.h"
 
-/* A server in Python maps hundreds of libraries. */
-#define FILES_MAX	256
-#define DELETED		" (deleted)"
+#define MAPS_BYTES_MAX	((size_t)16 << 20)
 
 struct listener_search {
 	pid_t			pid;
@@ -102,6 +104,38 @@ server_state_get_owner(const json_t *object)
 	str_copy(owner.socket, sizeof(owner.socket),
 	    json_get_text(packed, "socket"));
 	return owner;
+}
+
+/* An item may show its value only if settings_put() would have done so. */
+static bool
+is_valid_item(const char *key, const json_t *item)
+{
+	const struct server_setting *setting = settings_lookup(key);
+	const char *value = json_get_string(item, "value");
+
+	if (value == NULL || key[0] == '\0' || key[1] != ':' ||
+	    strlen(key) >= SETTING_KEY_BYTES ||
+	    strlen(json_get_text(item, "place")) >= PATH_MAX)
+		return false;
+	if (json_get_flag(item, "hidden"))
+		return settings_has_form(value, SETTING_FORM_WORD);
+	if (key[0] == SETTING_FILE)
+		return settings_has_form(value, SETTING_FORM_PATH);
+	return setting != NULL && settings_has_form(value, setting->form);
+}
+
+void
+server_state_accept_set(json_t *state, const char *name, json_t *set)
+{
+	const char *key;
+	json_t *item;
+
+	if (!json_is_object(set))
+		return;
+	json_object_foreach(set, key, item)
+		if (!is_valid_item(key, item))
+			return;
+	(void)json_object_set(state, name, set);
 }
 
 /* Returns false if the process has exited. */
@@ -196,34 +230,41 @@ read_address(json_t *set, pid_t pid)
 static void
 strip_deleted(char *path)
 {
-	if (str_has_suffix(path, DELETED))
-		path[strlen(path) - strlen(DELETED)] = '\0';
+	if (str_has_suffix(path, STATE_DELETED))
+		path[strlen(path) - strlen(STATE_DELETED)] = '\0';
+}
+
+static json_t *
+parse_process(const void *process)
+{
+	return server_definition_parse_process(process);
 }
 
 static void
 read_process(json_t *state, pid_t pid)
 {
-	static char text[FAMILY_WORDS_BYTES];
-	size_t length = process_read_file(pid, "environ", text, sizeof(text));
-	json_t *set, *words;
+	static char environment[FAMILY_WORDS_BYTES];
+	static char arguments[FAMILY_WORDS_BYTES];
 	char link[32], program[PATH_MAX] = "";
-	size_t at;
+	struct process_words words = { .program = program,
+		.environment = environment, .arguments = arguments };
+	json_t *set;
 
 	snprintf(link, sizeof(link), "/proc/%d/exe", (int)pid);
 	/* Only root can inspect the process of another user. */
 	if (readlink(link, program, sizeof(program) - 1) <= 0)
 		return;
 	strip_deleted(program);
-	set = server_state_set(state, STATE_PROCESS);
-	(void)settings_put(set, SETTING_PROPERTY, "the program", program);
-	for (at = 0; at < length; at += strlen(text + at) + 1)
-		(void)settings_put_variable(set, text + at);
-	length = process_read_file(pid, "cmdline", text, sizeof(text));
-	words = json_array();
-	for (at = strlen(text) + 1; at < length; at += strlen(text + at) + 1)
-		server_state_add_word(words, text + at);
-	settings_put_options(set, words);
-	json_decref(words);
+	words.environment_length = process_read_file(pid, "environ",
+	    environment, sizeof(environment));
+	words.arguments_length = process_read_file(pid, "cmdline", arguments,
+	    sizeof(arguments));
+	set = parser_run_json(NULL, parse_process, &words, -1);
+	server_state_accept_set(state, STATE_PROCESS, set);
+	json_decref(set);
+	set = json_object_get(state, STATE_PROCESS);
+	if (set == NULL)
+		return;
 	read_user(set, pid, (uid_t)json_get_integer(state, "uid"));
 	read_address(set, pid);
 }
@@ -260,55 +301,6 @@ read_limits(json_t *state, pid_t pid)
 	}
 }
 
-/* droverd.service has its own temporary directories. */
-static bool
-is_visible(const char *path)
-{
-	return path[0] == '/' && !str_has_prefix(path, "/dev/") &&
-	    !str_has_prefix(path, "/tmp/") &&
-	    !str_has_prefix(path, "/var/tmp/");
-}
-
-static void
-add_path(json_t *paths, const char *path)
-{
-	if (path[0] == '/' && settings_has_form(path, SETTING_FORM_PATH))
-		(void)json_object_set_new(paths, path, json_null());
-}
-
-static void
-add_mapped_paths(json_t *paths, pid_t pid)
-{
-	char line[PATH_MAX + 128], path[256], modes[5];
-	FILE *stream;
-
-	snprintf(path, sizeof(path), "/proc/%d/maps", (int)pid);
-	stream = fopen(path, "re");
-	if (stream == NULL)
-		return;
-	while (json_object_size(paths) < FILES_MAX &&
-	    fgets(line, sizeof(line), stream) != NULL)
-		if (sscanf(line, "%*s %4s %*s %*s %*s %255[^\n]", modes,
-		    path) == 2 && strchr(modes, 'x') != NULL &&
-		    !str_has_suffix(path, DELETED) && is_visible(path))
-			add_path(paths, path);
-	fclose(stream);
-}
-
-static void
-add_recorded_paths(json_t *paths, const json_t *state)
-{
-	const char *key;
-	json_t *item;
-
-	json_object_foreach(json_object_get(state, STATE_FILES_AT_START), key,
-	    item)
-		if (key[0] == SETTING_FILE &&
-		    json_object_size(paths) < (size_t)2 * FILES_MAX &&
-		    strcmp(json_get_text(item, "value"), STATE_MISSING) != 0)
-			add_path(paths, settings_name(key));
-}
-
 /* The paths of a process in a container mean nothing on the host. */
 static bool
 shares_root(pid_t pid)
@@ -319,118 +311,6 @@ shares_root(pid_t pid)
 	snprintf(path, sizeof(path), "/proc/%d/root", (int)pid);
 	return stat("/", &own) == 0 && stat(path, &other) == 0 &&
 	    own.st_dev == other.st_dev && own.st_ino == other.st_ino;
-}
-
-static void
-find_store(json_t *state, pid_t server)
-{
-	const json_t *set = json_object_get(state, STATE_PROCESS);
-	const json_t *models = json_object_get(set, "v:OLLAMA_MODELS");
-	const json_t *home = json_object_get(set, "v:HOME");
-	char path[PATH_MAX];
-
-	if (store_path_format(path, sizeof(path),
-	    json_get_text(models, "value"), json_get_text(home, "value")) &&
-	    is_visible(path) &&
-	    backend_traits(program_of_process(server).kind)->manages_models)
-		(void)json_object_set_new(state, "store", json_string(path));
-}
-
-/* Return when a file last changed.  A removal changes its directory. */
-static int64_t
-get_change_time(const char *path)
-{
-	char copy[PATH_MAX], *slash;
-	struct stat status;
-
-	str_copy(copy, sizeof(copy), path);
-	while (stat(copy, &status) != 0) {
-		slash = strrchr(copy, '/');
-		if (slash == NULL)
-			return 0;
-		*slash = '\0';
-	}
-	return server_state_change_time(&status);
-}
-
-static void
-read_file(json_t *state, const char *path)
-{
-	char key[SETTING_KEY_BYTES], value[64] = STATE_MISSING;
-	int64_t changed_ms;
-	struct stat status;
-
-	if (stat(path, &status) == 0)
-		snprintf(value, sizeof(value), "%lld %lld.%ld",
-		    (long long)status.st_size, (long long)status.st_mtim.tv_sec,
-		    status.st_mtim.tv_nsec);
-	else if (errno != ENOENT)
-		return;
-	changed_ms = get_change_time(path);
-	settings_make_key(key, SETTING_FILE, path);
-	(void)json_object_set_new(server_state_set(state, STATE_FILES), key,
-	    json_pack("{s:s, s:I}", "value", value, "changed_ms",
-	    (json_int_t)changed_ms));
-	server_state_advance(state, "since_ms", changed_ms);
-}
-
-/*
- * The process maps only the target of a link such as libggml.so.0.  Look for
- * that link beside the library, and in the lib directory of the program's
- * prefix.
- */
-static void
-read_library_links(json_t *state, const char *library)
-{
-	const char *program = json_get_text(state, "executable");
-	const char *name = basename(library), *version = strstr(name, ".so.");
-	const char *bin = strstr(program, "/bin/");
-	char path[2 * SETTING_VALUE_BYTES + 8];
-	int length;
-
-	if (version == NULL)
-		return;
-	version += strlen(".so.");
-	length = (int)(version - name) + (int)strcspn(version, ".");
-	snprintf(path, sizeof(path), "%.*s", (int)(name - library) + length,
-	    library);
-	if (euidaccess(path, F_OK) == 0)
-		read_file(state, path);
-	if (bin == NULL)
-		return;
-	snprintf(path, sizeof(path), "%.*s/lib/%.*s", (int)(bin - program),
-	    program, length, name);
-	if (settings_has_form(path, SETTING_FORM_PATH) &&
-	    euidaccess(path, F_OK) == 0)
-		read_file(state, path);
-}
-
-/* Name the file system too, to notice a disk that is no longer mounted. */
-static void
-read_store(json_t *set, const char *path)
-{
-	char real[PATH_MAX], parent[PATH_MAX], text[2 * PATH_MAX + 32], *slash;
-	struct stat store, status;
-	size_t length;
-
-	if (realpath(path, real) == NULL || stat(real, &store) != 0) {
-		if (errno == ENOENT)
-			(void)settings_put(set, SETTING_PROPERTY,
-			    "the model store", STATE_MISSING);
-		return;
-	}
-	str_copy(parent, sizeof(parent), real);
-	length = strlen(real);
-	while ((slash = strrchr(parent, '/')) != NULL) {
-		*slash = '\0';
-		if (stat(slash == parent ? "/" : parent, &status) != 0 ||
-		    status.st_dev != store.st_dev)
-			break;
-		length = strlen(parent);
-	}
-	snprintf(text, sizeof(text), "%s (file system %.*s)", real,
-	    (int)MAX(length, (size_t)1), real);
-	(void)settings_put(set, SETTING_PROPERTY, "the model store", text);
 }
 
 static void
@@ -451,75 +331,70 @@ read_drivers(json_t *set)
 		    version);
 }
 
-/* The server chooses these paths, so examine them only with its rights. */
 static void
-read_files(json_t *state, json_t *paths, const json_t *former)
+collect_maps(struct buf *maps, pid_t pid)
 {
-	const json_t *user = json_object_get(state, "uid") != NULL ? state :
-	    former;
-	gid_t group = (gid_t)json_get_integer(user, "gid");
-	const struct process_identity identity = { .gid = group,
-		.uid = (uid_t)json_get_integer(user, "uid"), .group_count = 1,
-		.groups = &group };
-	bool borrows = geteuid() == 0 && identity.uid != 0;
-	const char *path;
-	json_t *unused;
+	char path[32], bytes[16384];
+	ssize_t length;
+	int file;
 
-	if (user == NULL || (borrows && identity_borrow(&identity) != 0))
+	snprintf(path, sizeof(path), "/proc/%d/maps", (int)pid);
+	file = open(path, O_RDONLY | O_CLOEXEC);
+	if (file == -1)
 		return;
-	json_object_foreach(paths, path, unused) {
-		read_file(state, path);
-		read_library_links(state, path);
-	}
-	path = json_get_string(user, "store");
-	if (path != NULL)
-		read_store(server_state_set(state, STATE_FILES), path);
-	if (borrows)
-		identity_return();
+	while ((length = read(file, bytes, sizeof(bytes))) > 0)
+		if (http_buffer_add(maps, bytes, (size_t)length,
+		    MAPS_BYTES_MAX) != 0)
+			break;
+	close(file);
 }
 
-static bool
-runs_other_program(const json_t *state, const json_t *former)
+static json_t *
+examine_files(const void *input)
 {
-	const json_t *program = json_object_get(json_object_get(state,
-	    STATE_PROCESS), "p:the program");
-	const json_t *other = json_object_get(json_object_get(former,
-	    STATE_PROCESS), "p:the program");
-
-	return program != NULL && other != NULL &&
-	    !settings_are_equal(program, other);
+	return server_files_read(input);
 }
 
+void
+server_state_accept_files(json_t *state, const json_t *result)
+{
+	const char *store = json_get_text(result, "store");
+
+	server_state_accept_set(state, STATE_FILES,
+	    json_object_get(result, STATE_FILES));
+	server_state_accept_set(state, STATE_FILES_AT_START,
+	    json_object_get(result, STATE_FILES_AT_START));
+	server_state_advance(state, "since_ms",
+	    json_get_integer(result, "since_ms"));
+	if (store[0] == '/' && strlen(store) < PATH_MAX)
+		(void)json_object_set_new(state, "store", json_string(store));
+}
+
+/* "user" is NULL if it is unknown.  Only public files are then examined. */
 static void
-read_installation(json_t *state, const struct state_source *source, bool runs)
+read_installation(json_t *state, const struct state_source *source,
+    const struct server_user *user, bool runs)
 {
-	bool replaced = runs_other_program(state, source->working);
-	json_t *paths = json_object();
+	struct files_input input = { .state = state, .source = source };
+	struct buf maps = { 0 };
 	struct family runners;
+	json_t *result;
 
-	add_path(paths, json_get_text(state, "executable"));
 	if (runs && shares_root(source->server)) {
-		find_store(state, source->server);
-		add_mapped_paths(paths, source->server);
+		input.has_store = backend_traits(program_of_process(
+		    source->server).kind)->manages_models;
+		collect_maps(&maps, source->server);
 		family_of(&runners, source->server);
 		for (size_t i = 0; i < runners.count; i++)
-			add_mapped_paths(paths, runners.members[i].pid);
+			collect_maps(&maps, runners.members[i].pid);
 	}
-	if (!replaced)
-		add_recorded_paths(paths, source->working);
-	if (server_state_same_process(state, source->seen))
-		add_recorded_paths(paths, source->seen);
+	input.maps = http_buffer_text(&maps);
+	result = parser_run_json(user, examine_files, &input, -1);
+	server_state_accept_files(state, result);
 	read_drivers(server_state_set(state, STATE_FILES));
-	read_files(state, paths, source->working);
-	(void)json_object_set_new(state, STATE_FILES_AT_START,
-	    json_copy(json_object_get(state, STATE_FILES)));
-	/* The files of a former program matter only until this one serves. */
-	if (replaced) {
-		(void)json_object_clear(paths);
-		add_recorded_paths(paths, source->working);
-		read_files(state, paths, source->working);
-	}
-	json_decref(paths);
+	read_drivers(server_state_set(state, STATE_FILES_AT_START));
+	json_decref(result);
+	free(maps.text);
 }
 
 /* A running server has not seen the edits and upgrades since its start. */
@@ -544,15 +419,22 @@ json_t *
 server_state_read(const struct state_source *source)
 {
 	json_t *state = json_object();
-	bool runs = source->server > 1 && read_identity(state, source->server);
+	bool runs = source->server > 1 &&
+	    server_owner_may_run(source->owner, source->server);
+	struct server_user user;
+	bool has_user = server_user_find(&user, source->state_directory,
+	    source->backend, runs ? source->server : SERVER_USER_EXITED) == 0;
 	struct program_line line;
 
+	runs = runs && has_user && user.server == source->server &&
+	    read_identity(state, source->server);
 	if (runs) {
 		read_process(state, source->server);
 		read_limits(state, source->server);
 	}
 	server_definition_read(state, source->backend, source->owner);
-	read_installation(state, source, runs);
+	read_installation(state, source, has_user ? &user : NULL, runs);
+	server_user_free(&user);
 	/* If the process has exited meanwhile, its sets may be incomplete. */
 	if (runs && !program_line_read(&line, source->server)) {
 		(void)json_object_del(state, "id");

@@ -34,6 +34,8 @@
 
 /* The value of a file or store that does not exist. */
 #define STATE_MISSING		"missing"
+/* The kernel appends this to the path of a file that has been removed. */
+#define STATE_DELETED		" (deleted)"
 
 /* server_state.c */
 
@@ -64,17 +66,73 @@ bool	server_state_same_process(const json_t *state, const json_t *other);
 json_t	*server_state_pack_owner(const struct owner *owner);
 /* Return the member "owner" of an object.  Its kind is 0 if there is none. */
 struct owner server_state_get_owner(const json_t *object);
+/* Add a set that a child has returned, unless one of its items is invalid. */
+void	server_state_accept_set(json_t *state, const char *name, json_t *set);
+/* Add the valid members of a result of server_files_read(). */
+void	server_state_accept_files(json_t *state, const json_t *result);
 
-/* server_definition.c */
+/* server_owner.c */
 
 /* Add the settings of the unit, container or command.  This blocks. */
 void	server_definition_read(json_t *state,
 	    const struct config_backend_entry *backend,
 	    const struct owner *owner);
-/* Add the output of "systemctl show", and read the files that it names. */
-void	server_definition_parse_unit(json_t *state, const char *text);
+/* Add the valid members of a definition that a child has parsed. */
+void	server_definition_accept(json_t *state, const json_t *result);
+/*
+ * Read the files that server_definition_list_files() names, with the caller's
+ * rights.  The new object has the same two arrays, whose entries have "path",
+ * "text", "changed_ms" and, for a drop-in, "directory_ms".
+ */
+json_t	*server_owner_load_files(const json_t *names);
+/*
+ * Return false if a process cannot belong to the owner.  A user's systemd
+ * instance or container engine can report any process as its main one.
+ */
+bool	server_owner_may_run(const struct owner *owner, pid_t pid);
+
+/* server_definition.c, which does no I/O and runs only without root. */
+
+/* The contents of /proc/PID/environ and cmdline, each followed by a NUL. */
+struct process_words {
+	const char	*program, *environment, *arguments;
+	size_t		 environment_length, arguments_length;
+};
+
+/* Return the property under which "systemctl show" prints a setting. */
+static inline const char *
+server_definition_property(const struct server_setting *setting)
+{
+	return setting->source[0] != '\0' ? setting->source : setting->name;
+}
+
+/*
+ * List the files that the output of "systemctl show" names.  The new object has
+ * the arrays "unit", of paths, and "environment", of patterns.
+ */
+json_t	*server_definition_list_files(const char *text);
+/* Add that output.  "files" is from server_owner_load_files(), or NULL. */
+void	server_definition_parse_unit(json_t *state, const char *text,
+	    const json_t *files);
 /* Add a container engine's description of a container. */
 void	server_definition_parse_container(json_t *state, const json_t *object);
+void	server_definition_parse_command(json_t *state, const char *command);
+/* Return a new set with the program, variables and options of a process. */
+json_t	*server_definition_parse_process(const struct process_words *process);
+
+/* server_files.c, which runs only as the server's user. */
+
+struct files_input {
+	const json_t			*state;
+	const struct state_source	*source;
+	/* The contents of /proc/PID/maps of all its processes, or "". */
+	const char			*maps;
+	/* The environment of the process names a store on this host. */
+	bool				 has_store;
+};
+
+/* Return a copy of the state, to which its files and store have been added. */
+json_t	*server_files_read(const struct files_input *input);
 
 /* server_change.c, which does no I/O. */
 

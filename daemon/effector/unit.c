@@ -2,13 +2,16 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include "collect/process_table.h"
 #include "effector/builtin.h"
+#include "effector/parser.h"
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/spawn.h"
@@ -21,50 +24,94 @@
  */
 #define GRACE_MS	10000
 #define WORDS_MAX	32
+#define TOOL_BYTES_MAX	((size_t)8 << 20)
+#define STATUS_NOT_RUN	127
 #define PROPERTIES	"--property=ActiveEnterTimestampMonotonic," \
 	"ActiveExitTimestampMonotonic,ActiveState,ExecMainCode," \
 	"ExecMainExitTimestampMonotonic,ExecMainStartTimestampMonotonic," \
 	"ExecMainStatus,Job,LoadState,MainPID,NRestarts,Result,UnitFileState"
 
-/* The user must not see droverd's environment, which may contain secrets. */
+struct tool_call {
+	const struct owner	*owner;
+	char *const		*argv;
+	bool			 shows_output, shows_errors;
+};
+
 static int
-become_user(const void *context)
+find_user_manager(const void *context)
 {
 	const struct owner *owner = context;
-	struct process_identity identity;
 	char directory[32];
-	int error;
 
 	if (!owner->of_user)
 		return 0;
-	if (owner->user != geteuid()) {
-		error = owner_get_identity(owner, &identity);
-		if (error != 0)
-			return error;
-		error = identity_assume(&identity);
-		identity_free(&identity);
-		if (error != 0)
-			return error;
-		(void)clearenv();
-	}
 	snprintf(directory, sizeof(directory), "/run/user/%u", owner->user);
 	return setenv("XDG_RUNTIME_DIR", directory, 0) == 0 ? 0 : -errno;
 }
 
+/* The exit status of the tool becomes the result of the task. */
+static int
+execute_tool(void *context, int output)
+{
+	const struct tool_call *call = context;
+
+	if (find_user_manager(call->owner) == 0 &&
+	    (!call->shows_output || dup2(output, STDOUT_FILENO) != -1) &&
+	    (!call->shows_errors || dup2(output, STDERR_FILENO) != -1))
+		execvp(call->argv[0], call->argv);
+	return -STATUS_NOT_RUN;
+}
+
+/*
+ * The user can trace the tool, so it gets no descriptor of ours.  This process
+ * relays its output, and exits with its status.
+ */
+static void __attribute__((noreturn))
+relay_tool(struct tool_call *call, int target, pid_t parent)
+{
+	struct buf text = { .grows = true };
+	struct server_task task = { .run = execute_tool, .context = call,
+		.output = &text, .output_max = TOOL_BYTES_MAX };
+	struct server_user user;
+	int result = -STATUS_NOT_RUN;
+
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent ||
+	    dup2(target, STDOUT_FILENO) == -1)
+		_exit(STATUS_NOT_RUN);
+	/* Otherwise the pipe would never break when its reader has enough. */
+	spawn_close_range(STDERR_FILENO + 1, ~0U);
+	if (server_user_of_owner(&user, call->owner) == 0)
+		result = server_user_run(&user, &task);
+	(void)file_write_all(STDOUT_FILENO, text.text, text.length);
+	_exit(-result);
+}
+
+/* If both streams are wanted, they must have the same destination. */
 static pid_t
 start_tool(const struct owner *owner, const char *const words[], int output,
     int errors)
 {
 	const char *all[WORDS_MAX + 2] = { words[0],
 		owner->of_user ? "--user" : "--system" };
-	size_t i;
+	struct tool_call call = { owner, (char *const *)all,
+		output != SPAWN_NULL, errors != SPAWN_NULL };
+	pid_t child, parent = getpid();
 
-	for (i = 1; i < WORDS_MAX && words[i] != NULL; i++)
+	for (size_t i = 1; i < WORDS_MAX && words[i] != NULL; i++)
 		all[i + 1] = words[i];
-	return spawn_program(&(struct spawn_options){
-	    .argv = (char *const *)all, .dies_with_parent = true,
-	    .prepare = become_user, .context = owner }, SPAWN_NULL, output,
-	    errors);
+	if (!owner->of_user || owner->user == geteuid())
+		return spawn_program(&(struct spawn_options){
+		    .argv = call.argv, .dies_with_parent = true,
+		    .prepare = find_user_manager, .context = owner },
+		    SPAWN_NULL, output, errors);
+	/* Only root can act for another user. */
+	if (geteuid() != 0)
+		return -EPERM;
+	child = fork();
+	if (child == 0)
+		relay_tool(&call, call.shows_output ? output : STDERR_FILENO,
+		    parent);
+	return child == -1 ? -errno : child;
 }
 
 int
@@ -96,90 +143,24 @@ unit_control(const struct owner *owner, const char *verb)
 	    owner->name, NULL }, NULL, 0);
 }
 
-/* Return the rest of the line "NAME=VALUE", or "". */
-static const char *
-find_property(const char *text, const char *name)
+static void
+parse_status(void *status, const void *text)
 {
-	size_t length = strlen(name);
-
-	while (*text != '\0') {
-		if (str_has_prefix(text, name) && text[length] == '=')
-			return text + length + 1;
-		text += strcspn(text, "\n");
-		text += strspn(text, "\n");
-	}
-	return "";
+	unit_parse(status, text, clock_ms(CLOCK_MONOTONIC));
 }
 
-static int64_t
-get_number(const char *text, const char *name)
+bool
+unit_check_status(struct unit_status *status)
 {
-	return strtoll(find_property(text, name), NULL, 10);
-}
-
-static bool
-is_one_of(const char *text, const char *name, const char *values)
-{
-	const char *value = find_property(text, name);
-
-	return str_lists_word(values, value, strcspn(value, "\n"));
-}
-
-/*
- * A unit also fails if its server does not exit cleanly on "systemctl stop".
- * In that case the unit left the active state before the server exited.
- */
-static bool
-failed_while_stopping(const char *text)
-{
-	int64_t left_us = get_number(text, "ActiveExitTimestampMonotonic");
-
-	return left_us > get_number(text, "ExecMainStartTimestampMonotonic") &&
-	    left_us < get_number(text, "ExecMainExitTimestampMonotonic") &&
-	    !is_one_of(text, "Result", "oom-kill start-limit-hit watchdog");
-}
-
-static enum drover_owner_state
-classify(const struct unit_status *status, const char *text, int64_t now_ms)
-{
-	if (is_one_of(text, "ActiveState", "active reloading"))
-		return status->pid != 0 &&
-		    now_ms - status->active_ms < UNIT_STARTUP_MS ?
-		    DROVER_OWNER_STATE_STARTING : DROVER_OWNER_STATE_RUNNING;
-	if (is_one_of(text, "ActiveState", "deactivating"))
-		return DROVER_OWNER_STATE_STOPPING;
-	/* During boot, the unit is inactive while its start job waits. */
-	if (is_one_of(text, "ActiveState", "activating") ||
-	    get_number(text, "Job") != 0)
-		return DROVER_OWNER_STATE_STARTING;
-	if (is_one_of(text, "ActiveState", "inactive"))
-		return DROVER_OWNER_STATE_STOPPED;
-	if (!is_one_of(text, "ActiveState", "failed"))
-		return DROVER_OWNER_STATE_UNKNOWN;
-	if (is_one_of(text, "LoadState", "masked") ||
-	    failed_while_stopping(text))
-		return DROVER_OWNER_STATE_STOPPED;
-	/* After a crash loop, Result still describes the last exit. */
-	return is_one_of(text, "Result", "start-limit-hit") ||
-	    status->restarts > 0 ? DROVER_OWNER_STATE_START_LIMIT :
-	    DROVER_OWNER_STATE_FAILED;
-}
-
-void
-unit_parse(struct unit_status *status, const char *text, int64_t now_ms)
-{
-	*status = (struct unit_status){
-		.pid = (pid_t)get_number(text, "MainPID"),
-		.restarts = (int)get_number(text, "NRestarts"),
-		.exit_status = (int)get_number(text, "ExecMainStatus"),
-		.killed = get_number(text, "ExecMainCode") > CLD_EXITED,
-		.enabled = is_one_of(text, "UnitFileState",
-		    "enabled generated"),
-		.missing = is_one_of(text, "LoadState", "not-found"),
-		.active_ms = get_number(text,
-		    "ActiveEnterTimestampMonotonic") / 1000 };
-	if (!status->missing)
-		status->state = classify(status, text, now_ms);
+	parser_fix_flag(&status->killed);
+	parser_fix_flag(&status->enabled);
+	parser_fix_flag(&status->missing);
+	if (status->pid >= 0 && status->restarts >= 0 &&
+	    status->restarts < INT_MAX && status->active_ms >= 0 &&
+	    (unsigned int)status->state <= DROVER_OWNER_STATE_START_LIMIT)
+		return true;
+	*status = (struct unit_status){ .state = DROVER_OWNER_STATE_UNKNOWN };
+	return false;
 }
 
 bool
@@ -191,7 +172,10 @@ unit_read(struct unit_status *status, const struct owner *owner)
 
 	(void)unit_run_tool(owner, (const char *[]){ "systemctl", "show",
 	    properties, "--", owner->name, NULL }, text, sizeof(text));
-	unit_parse(status, text, clock_ms(CLOCK_MONOTONIC));
+	*status = (struct unit_status){ .state = DROVER_OWNER_STATE_UNKNOWN };
+	if (!parser_run(parse_status, text, status, sizeof(*status)) ||
+	    !unit_check_status(status))
+		return false;
 	/* A frozen server will never finish starting. */
 	if (status->state == DROVER_OWNER_STATE_STARTING &&
 	    supervised_of_pid(&server, status->pid) == 0 &&
@@ -200,16 +184,20 @@ unit_read(struct unit_status *status, const struct owner *owner)
 	return status->state != DROVER_OWNER_STATE_UNKNOWN;
 }
 
-/* Return "NAME=VALUE" from the contents of /proc/PID/environ, or NULL. */
-static const char *
-find_variable(const char *words, size_t length, const char *name)
-{
-	const char *word;
+struct control_input {
+	const char	*variable;
+	char		 properties[UNIT_CONTROL_BYTES];
+	char		 environment[FAMILY_WORDS_BYTES];
+	size_t		 length;
+};
 
-	for (word = words; word < words + length; word += strlen(word) + 1)
-		if (str_has_prefix(word, name) && word[strlen(name)] == '=')
-			return word;
-	return NULL;
+static void
+parse_control(void *controls, const void *context)
+{
+	const struct control_input *input = context;
+
+	*(bool *)controls = unit_parse_control(input->properties,
+	    input->environment, input->length, input->variable);
 }
 
 bool
@@ -218,26 +206,17 @@ unit_controls_variable(const struct owner *owner, pid_t server,
 {
 	static const char properties[] = "--property=Environment,InvocationID,"
 	    "RefuseManualStart,RefuseManualStop";
-	char words[FAMILY_WORDS_BYTES], text[8192], settings[sizeof(text)];
-	size_t length = process_read_file(server, "environ", words,
-	    sizeof(words));
-	const char *id = find_variable(words, length, "INVOCATION_ID");
-	const char *assignment = find_variable(words, length, variable);
+	struct control_input input = { .variable = variable };
+	bool controls = false;
 
+	input.length = process_read_file(server, "environ", input.environment,
+	    sizeof(input.environment));
 	(void)unit_run_tool(owner, (const char *[]){ "systemctl", "show",
-	    properties, "--", owner->name, NULL }, text, sizeof(text));
-	if (!is_one_of(text, "RefuseManualStart", "no") ||
-	    !is_one_of(text, "RefuseManualStop", "no"))
-		return false;
-	/* A container or sudo passes on nothing of the unit's environment. */
-	if (id == NULL || !is_one_of(text, "InvocationID", strchr(id, '=') + 1))
-		return false;
-	/* An EnvironmentFile or a script would override a drop-in file too. */
-	str_copy(settings, sizeof(settings), find_property(text,
-	    "Environment"));
-	settings[strcspn(settings, "\n")] = '\0';
-	return assignment == NULL ||
-	    str_lists_word(settings, assignment, strlen(assignment));
+	    properties, "--", owner->name, NULL }, input.properties,
+	    sizeof(input.properties));
+	(void)parser_run(parse_control, &input, &controls, sizeof(controls));
+	parser_fix_flag(&controls);
+	return controls;
 }
 
 void
@@ -286,7 +265,7 @@ unit_restart(const struct owner *owner)
 		(void)unit_run_tool(owner, (const char *[]){ "systemctl",
 		    "kill", "-s", "KILL", "--", owner->name, NULL }, NULL, 0);
 	status = spawn_wait(pid);
-	if (status == 127)
+	if (status == STATUS_NOT_RUN)
 		return builtin_report(STEP_CODE_REFUSED,
 		    "cannot restart %s: systemctl not found", owner->name);
 	if (status != 0)

@@ -42,9 +42,8 @@ int	unit_restart(const struct owner *owner);
  * starting for UNIT_STARTUP_MS; the core knows whether it has served since.
  */
 bool	unit_read(struct unit_status *status, const struct owner *owner);
-/* Interpret the output of "systemctl show" at a time in CLOCK_MONOTONIC. */
-void	unit_parse(struct unit_status *status, const char *text,
-	    int64_t now_ms);
+/* Validate a status that a parser has returned.  Clears an invalid one. */
+bool	unit_check_status(struct unit_status *status);
 /*
  * Return true if the unit may be restarted, and its Environment setting decides
  * the value that the variable has in the server.
@@ -54,6 +53,20 @@ bool	unit_controls_variable(const struct owner *owner, pid_t server,
 /* Write a sentence about the state, or "" if the unit is running. */
 void	unit_describe(const struct unit_status *status,
 	    const struct owner *owner, char text[OWNER_PROBLEM_BYTES]);
+
+/* unit_parse.c, which does no I/O and runs only without root. */
+
+#define UNIT_CONTROL_BYTES	8192
+
+/* Interpret the output of "systemctl show" at a time in CLOCK_MONOTONIC. */
+void	unit_parse(struct unit_status *status, const char *text,
+	    int64_t now_ms);
+/*
+ * Decide unit_controls_variable() from the unit's properties and the contents
+ * of /proc/PID/environ, which must be followed by a NUL.
+ */
+bool	unit_parse_control(const char *text, const char *words, size_t length,
+	    const char *variable);
 
 /* unit_drop_in.c */
 

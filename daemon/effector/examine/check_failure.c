@@ -276,6 +276,7 @@ add_response(struct examination *exam)
 	if (exam->message[0] == '\0' || (kind != NULL && !is_in_log)) {
 		str_copy(exam->message, sizeof(exam->message), response);
 		exam->message_kind = kind;
+		exam->message_is_response = true;
 		is_in_log = true;
 	}
 	clue = explain_message(exam, DIAGNOSIS_ERROR);

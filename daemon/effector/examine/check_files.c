@@ -281,6 +281,49 @@ mentions_execution(const char *message)
 	return false;
 }
 
+/* Determine the model directory of a running Ollama. */
+static bool
+find_store(const struct examination *exam, char path[EXAMINE_PATH_BYTES])
+{
+	char words[FAMILY_WORDS_BYTES];
+	size_t length = query_text(exam, QUERY_ENVIRONMENT, exam->server, 0,
+	    words, sizeof(words));
+
+	return store_path_of_environment(path, EXAMINE_PATH_BYTES, words,
+	    length, NULL);
+}
+
+static bool
+is_in_command_line(const struct examination *exam, const char *path)
+{
+	char words[FAMILY_WORDS_BYTES];
+	size_t length = process_read_file(exam->server, "cmdline", words,
+	    sizeof(words));
+
+	return memmem(words, length, path, strlen(path)) != NULL ||
+	    strstr(json_get_text(exam->unit, "ExecStart"), path) != NULL;
+}
+
+/*
+ * The core must not be able to have a path of its choice examined, so a path in
+ * an error response counts only if the server is known to use it.
+ */
+static bool
+is_used_by_server(const struct examination *exam, const char *path)
+{
+	char known[EXAMINE_PATH_BYTES];
+
+	for (size_t i = 0; i < exam->log_count; i++)
+		if (strstr(exam->log[i].text, path) != NULL)
+			return true;
+	if (find_store(exam, known) && strstr(path, "/..") == NULL &&
+	    (is_below(path, known) || is_below(known, path)))
+		return true;
+	(void)query_text(exam, QUERY_EXECUTABLE, exam->server, 0, known,
+	    sizeof(known));
+	return str_has_prefix(known, path) || is_in_command_line(exam, path);
+}
+
 bool
 files_explain_message(struct examination *exam, struct clue *clue)
 {
@@ -293,6 +336,8 @@ files_explain_message(struct examination *exam, struct clue *clue)
 
 	if (!find_path(message, path))
 		return explain_unit_file(exam, clue);
+	if (exam->message_is_response && !is_used_by_server(exam, path))
+		return false;
 	/* Without an error number, only an argument is known to matter. */
 	if (cause != DIAGNOSIS_PERMISSION && cause != DIAGNOSIS_MISSING &&
 	    cause != DIAGNOSIS_SPACE && (is_startup_program(exam, path) ||
@@ -320,19 +365,17 @@ bool
 check_program(struct examination *exam)
 {
 	const char *error = exam->complaint.error;
-	char link[48], path[EXAMINE_PATH_BYTES];
+	char path[EXAMINE_PATH_BYTES];
+	size_t length = query_text(exam, QUERY_EXECUTABLE, exam->server, 0,
+	    path, sizeof(path));
 	struct clue *clue;
-	ssize_t length;
 	bool matters;
 
-	snprintf(link, sizeof(link), "/proc/%d/exe", exam->server);
-	length = readlink(link, path, sizeof(path) - 1);
-	if (length <= 0)
+	if (length == 0)
 		return false;
-	path[length] = '\0';
 	if (!str_has_suffix(path, DELETED))
 		return true;
-	path[(size_t)length - strlen(DELETED)] = '\0';
+	path[length - strlen(DELETED)] = '\0';
 	matters = exam->exit.count == 0 && strstr(error, "/blobs/") == NULL &&
 	    (strstr(error, "exec") != NULL || strstr(error, "binary") != NULL ||
 	    strstr(error, "starting") != NULL || strstr(error, path) != NULL);
@@ -344,24 +387,12 @@ check_program(struct examination *exam)
 	return true;
 }
 
-/* Determine the model directory of a running Ollama. */
-static bool
-find_store(const struct examination *exam, char path[EXAMINE_PATH_BYTES])
-{
-	char words[FAMILY_WORDS_BYTES];
-	size_t length = process_read_file(exam->server, "environ", words,
-	    sizeof(words));
-
-	return store_path_of_environment(path, EXAMINE_PATH_BYTES, words,
-	    length, NULL);
-}
-
 bool
 check_store(struct examination *exam)
 {
 	const struct complaint *complaint = &exam->complaint;
 	const struct clue *best = clue_find_best(exam);
-	struct program_info program = program_of_process(exam->server);
+	struct program_info program = query_program(exam);
 	bool lacks_model = complaint->class == FAULT_BACKEND_EMPTY ||
 	    complaint->class == FAULT_MODEL_MISSING ||
 	    complaint->status == STATUS_NOT_FOUND;

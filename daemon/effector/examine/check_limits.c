@@ -258,8 +258,7 @@ check_open_files(struct examination *exam)
 		(void)process_read_file(exam->processes[i], "limits", text,
 		    sizeof(text));
 		limit = parse_number(text, "Max open files");
-		used = process_limits_files("", exam->processes[i]) / 100 *
-		    limit;
+		used = query_file_share(exam, exam->processes[i]) / 100 * limit;
 		if (!(used >= limit - SPARE_FILES))
 			continue;
 		clue = clue_add(exam, DIAGNOSIS_FILES, CLUE_STRONG,

@@ -94,7 +94,14 @@ is_own_listener(const struct examination *exam, const struct tcp_entry *entry,
 {
 	return entry->state == TCP_LISTEN &&
 	    (port == 0 || entry->port == port) &&
-	    holder_holds(exam->server, entry->inode) == 1;
+	    query_number(exam, QUERY_HOLDS, exam->server, entry->inode) == 1;
+}
+
+static pid_t
+find_holder(const struct examination *exam, uint64_t inode)
+{
+	return inode == 0 ? 0 :
+	    (pid_t)query_number(exam, QUERY_HOLDER, 0, inode);
 }
 
 static uint16_t
@@ -255,10 +262,11 @@ check_address(struct examination *exam)
 		return true;
 	if (exam->occupant.port != 0)
 		check_filter(exam, port);
-	if (netns_of_process(exam->server) == netns_of_process(getpid())) {
+	if ((uint64_t)query_number(exam, QUERY_NETWORK, exam->server, 0) ==
+	    netns_of_process(getpid())) {
 		/* The server may have started since the port was examined. */
 		if (exam->occupant.port != 0 ||
-		    occupant_find_holder(exam->backend->url) != 0)
+		    query_number(exam, QUERY_HOLDER, 0, 0) != 0)
 			return true;
 		clue = add_address(exam);
 		APPEND(clue->text, "%s is running, but listens on %s:%u "
@@ -334,7 +342,7 @@ network_explain_message(struct examination *exam, struct clue *clue)
 		port = get_port(exam);
 	if (!find_socket(exam, getpid(), is_listener, port, &listener))
 		return false;
-	holder = holder_of_socket(listener.inode);
+	holder = find_holder(exam, listener.inode);
 	if (holder == 0 || examine_has_process(exam, holder))
 		return false;
 	describe_holder(clue, holder, port);
@@ -405,7 +413,7 @@ is_direct_client(const struct examination *exam, const struct tcp_entry *entry,
 	if (entry->state != TCP_ESTABLISHED || entry->remote_port != port ||
 	    !has_request(port, entry->port))
 		return false;
-	holder = holder_of_socket(entry->inode);
+	holder = find_holder(exam, entry->inode);
 	holder_name(holder, name);
 	return holder != 0 && !str_has_prefix(name, "drover") &&
 	    holder != exam->occupant.holder;
@@ -417,5 +425,5 @@ network_find_direct_client(const struct examination *exam)
 	struct tcp_entry client;
 
 	return find_socket(exam, getpid(), is_direct_client, get_port(exam),
-	    &client) ? holder_of_socket(client.inode) : 0;
+	    &client) ? find_holder(exam, client.inode) : 0;
 }

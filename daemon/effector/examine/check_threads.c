@@ -206,18 +206,19 @@ survey_threads(struct thread_survey *survey, const struct examination *exam)
  * take long.  Waiting for input from a socket or a pipe is normal.
  */
 static bool
-describe_call(const struct thread_watch *thread, struct clue *clue)
+describe_call(const struct examination *exam, const struct thread_watch *thread,
+    struct clue *clue)
 {
-	char text[256], link[64], file[EXAMINE_PATH_BYTES] = "";
+	char text[256], file[EXAMINE_PATH_BYTES];
 	unsigned long descriptor;
 	long call;
 
-	(void)read_thread_file(thread, "syscall", text, sizeof(text));
+	(void)query_text(exam, QUERY_SYSTEM_CALL, thread->pid,
+	    (uint64_t)thread->id, text, sizeof(text));
 	if (sscanf(text, "%ld %lx", &call, &descriptor) != 2)
 		return false;
-	snprintf(link, sizeof(link), "/proc/%d/fd/%lu", thread->pid,
-	    descriptor);
-	(void)!readlink(link, file, sizeof(file) - 1);
+	(void)query_text(exam, QUERY_DESCRIPTOR, thread->pid, descriptor, file,
+	    sizeof(file));
 	if ((call == SYS_write || call == SYS_writev) &&
 	    (descriptor == STDOUT_FILENO || descriptor == STDERR_FILENO)) {
 		APPEND(clue->text, " while writing its log to %s", file);
@@ -247,9 +248,10 @@ add_blocked(struct examination *exam, const struct thread_watch *thread)
 
 	APPEND(clue.text, "%s is blocked%s", PROCESS_NAME(thread->pid),
 	    uninterruptible ? " in uninterruptible sleep" : "");
-	if (!describe_call(thread, &clue) && !uninterruptible)
+	if (!describe_call(exam, thread, &clue) && !uninterruptible)
 		return false;
-	(void)read_thread_file(thread, "wchan", function, sizeof(function));
+	(void)query_text(exam, QUERY_WAIT_CHANNEL, thread->pid,
+	    (uint64_t)thread->id, function, sizeof(function));
 	if (strlen(function) > 1)
 		APPEND(clue.text, " (kernel function %s)", function);
 	if (strstr(function, "refrigerator") != NULL) {

@@ -1,23 +1,22 @@
-/* Gathers the facts about a server, and runs the checks on them. */
+/*
+ * Identifies a server, has its evidence analyzed without privileges, and draws
+ * the conclusion from the clues that are returned.
+ */
 #include "effector/examine/examine.h"
 
+#include <errno.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "effector/dead_server.h"
 #include "effector/diagnosis_json.h"
+#include "effector/parser.h"
+#include "effector/server_state.h"
 #include "effector/working_state.h"
+#include "lib/file.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 #include "lib/util.h"
-
-static const struct {
-	bool		(*run)(struct examination *exam);
-	const char	*subject;
-} checks[] = {
-#define CHECK(name, subject)	{ check_##name, subject },
-#include "effector/examine/checks.def"
-#undef CHECK
-};
 
 static struct complaint
 parse_complaint(const json_t *object)
@@ -75,6 +74,15 @@ examine_has_process(const struct examination *exam, pid_t pid)
 	return false;
 }
 
+int64_t
+examine_failure_start_ms(const struct examination *exam)
+{
+	const struct complaint *complaint = &exam->complaint;
+
+	return complaint->up_ms == 0 ? complaint->onset_ms :
+	    MIN(complaint->up_ms, complaint->onset_ms);
+}
+
 static void
 add_family(struct examination *exam, pid_t root)
 {
@@ -90,10 +98,11 @@ add_family(struct examination *exam, pid_t root)
 }
 
 static void
-find_processes(struct examination *exam, pid_t main_pid)
+find_processes(struct examination *exam, pid_t main_pid,
+    const struct occupant *occupant)
 {
-	const struct occupant *occupant = &exam->occupant;
-	bool has_owner = exam->unit != NULL || exam->container != NULL;
+	bool has_owner = exam->evidence.properties != NULL ||
+	    exam->evidence.description.text != NULL;
 
 	process_table_fill(&exam->table);
 	add_family(exam, main_pid);
@@ -114,27 +123,135 @@ find_processes(struct examination *exam, pid_t main_pid)
 		exam->server = main_pid;
 }
 
-bool
-examine_is_gone(const struct examination *exam)
+/*
+ * Any user can pass a socket to another user's process, which must not be
+ * examined for that reason.
+ */
+static bool
+is_port_verified(const struct examination *exam, const char *state)
 {
-	return exam->server == 0 &&
-	    exam->complaint.state == DROVER_BACKEND_STATE_DOWN;
+	const struct occupant *occupant = &exam->occupant;
+	pid_t pid = occupant->server != 0 ? occupant->server : occupant->holder;
+	struct server_user user;
+	int error;
+
+	if (pid <= 1)
+		return true;
+	error = server_user_find(&user, state, exam->backend, pid);
+	server_user_free(&user);
+	return error != -EPERM;
+}
+
+/* Find the server's processes and its user, which the caller frees. */
+static void
+find_server(struct examination *exam, const char *state, pid_t main_pid,
+    struct server_user *user)
+{
+	static const struct occupant none;
+	int error;
+
+	if (!server_owner_may_run(&exam->owner, main_pid))
+		main_pid = 0;
+	find_processes(exam, main_pid,
+	    is_port_verified(exam, state) ? &exam->occupant : &none);
+	error = server_user_find(user, state, exam->backend,
+	    exam->server != 0 ? exam->server : SERVER_USER_EXITED);
+	/* Without root, there are no other rights than our own to choose. */
+	if (error == -ESRCH && exam->server == 0 && geteuid() != 0) {
+		server_user_free(user);
+		error = server_user_of_process(user, getpid());
+	}
+	/* A user's unit or container could name any path in its log. */
+	if (error == 0 && (exam->server == 0 ||
+	    server_owner_may_run(&exam->owner, exam->server)))
+		exam->user = user;
+}
+
+static void
+look_for_process(void *found, const void *pid)
+{
+	struct process_stat process;
+
+	*(bool *)found = process_read(*(const pid_t *)pid, &process);
+}
+
+/*
+ * The checks run as nobody, whom the server's user cannot even signal.  If
+ * /proc is mounted with hidepid, only that user can see the server.
+ */
+static const struct server_user *
+choose_analyst(const struct examination *exam)
+{
+	bool is_visible = true;
+
+	if (geteuid() == 0 && exam->server != 0 && exam->user != NULL &&
+	    exam->user->identity.uid != 0)
+		(void)parser_run(look_for_process, &exam->server, &is_visible,
+		    sizeof(is_visible));
+	parser_fix_flag(&is_visible);
+	return is_visible ? NULL : exam->user;
+}
+
+static int
+write_analysis(void *exam, int output)
+{
+	static struct analysis analysis;
+
+	analysis_run(exam, &analysis);
+	return file_write_all(output, &analysis, sizeof(analysis));
 }
 
 bool
-examine_is_stalled(const struct examination *exam)
+examine_accept(struct examination *exam, struct analysis *analysis)
 {
-	const struct complaint *complaint = &exam->complaint;
+	struct clue *clue = analysis->clues;
 
-	if (exam->exit.count > 0 || complaint->class == FAULT_BACKEND_EMPTY ||
-	    complaint->class == FAULT_BACKEND_BADOUTPUT ||
-	    complaint->class == FAULT_MODEL_MISSING ||
-	    complaint->class == FAULT_MODEL_OFFGPU)
+	if (analysis->clue_count > CLUES_MAX)
 		return false;
-	return complaint->error[0] == '\0' ||
-	    strcasestr(complaint->error, "timed out") != NULL ||
-	    strcasestr(complaint->error, "timeout") != NULL ||
-	    strcasestr(complaint->error, "deadline") != NULL;
+	for (; clue < analysis->clues + analysis->clue_count; clue++) {
+		if ((unsigned int)clue->cause >= DIAGNOSIS_CAUSES ||
+		    clue->cause == DIAGNOSIS_NONE ||
+		    (unsigned int)clue->weight > CLUE_CERTAIN)
+			return false;
+		parser_fix_flag(&clue->survives_restart);
+		PARSER_END_TEXT(clue->text);
+		PARSER_END_TEXT(clue->advice);
+	}
+	PARSER_END_TEXT(analysis->message);
+	PARSER_END_TEXT(analysis->checked);
+	parser_fix_flag(&analysis->has_log);
+	exam->clue_count = analysis->clue_count;
+	memcpy(exam->clues, analysis->clues,
+	    exam->clue_count * sizeof(*exam->clues));
+	str_copy(exam->message, sizeof(exam->message), analysis->message);
+	str_copy(exam->checked, sizeof(exam->checked), analysis->checked);
+	exam->has_log = analysis->has_log;
+	return true;
+}
+
+static void
+analyze(struct examination *exam)
+{
+	struct server_task task = { .run = write_analysis, .context = exam };
+	pid_t monitor = geteuid() == 0 ? monitor_start(exam) : 0;
+	static struct analysis analysis;
+	int error = -EAGAIN;
+
+	task.files[0] = exam->evidence.log_file != 0 ? exam->evidence.log_file :
+	    -1;
+	/* Without a monitor, the child examines the server's paths itself. */
+	task.files[1] = monitor > 0 ? exam->monitor : exam->user != NULL ?
+	    exam->user->process : -1;
+	if (monitor >= 0)
+		error = server_user_run_fixed(choose_analyst(exam), &task,
+		    &analysis, sizeof(analysis));
+	if (monitor > 0)
+		monitor_stop(exam, monitor);
+	if (error == 0 && !examine_accept(exam, &analysis))
+		error = -EPROTO;
+	if (error != 0)
+		APPEND(clue_add(exam, DIAGNOSIS_UNKNOWN, CLUE_CONTEXT, 0)->text,
+		    "cannot run the checks: %s", strerror(-error));
 }
 
 /* A server may work for a while under settings that harm it. */
@@ -162,6 +279,7 @@ examine_backend(const struct config *config, const char *state,
 {
 	struct examination *exam = calloc(1, sizeof(*exam));
 	struct diagnosis diagnosis;
+	struct server_user user;
 
 	if (exam == NULL)
 		return NULL;
@@ -169,20 +287,17 @@ examine_backend(const struct config *config, const char *state,
 	exam->complaint = parse_complaint(request);
 	exam->occupant = occupant_find(backend);
 	find_owner(exam, state);
-	find_processes(exam, history_read_owner(exam));
-	history_read_file(exam, config, state);
-	message_choose(exam);
-	for (size_t i = 0; i < ARRAY_SIZE(checks); i++)
-		if (checks[i].run(exam))
-			APPEND(exam->checked, "%s%s", exam->checked[0] != '\0' ?
-			    ", " : "", checks[i].subject);
+	find_server(exam, state, evidence_read_owner(exam), &user);
+	evidence_open_log(exam, config, state);
+	analyze(exam);
+	evidence_release(&exam->evidence);
 	find_changes(exam, state);
 	clue_conclude(exam, &diagnosis);
 	diagnosis.is_dead = exam->complaint.class == FAULT_BACKEND_CRASH &&
 	    exam->complaint.state == DROVER_BACKEND_STATE_DOWN &&
 	    dead_server_confirm(backend, state);
 	process_table_clear(&exam->table);
-	history_release(exam);
+	server_user_free(&user);
 	free(exam);
 	return diagnosis_to_json(&diagnosis);
 }

@@ -1,7 +1,8 @@
 /*
  * Diagnoses a fault of a backend; see docs/diagnosis.md.  The checks of
  * checks.def produce clues, and the best clue becomes the diagnosis.  This runs
- * in a short-lived child of the effector, and all functions may block.
+ * in a short-lived child of the effector, and all functions may block.  Only
+ * examine.c, evidence.c, monitor.c and clue.c run as root.
  */
 #ifndef DROVER_EFFECTOR_EXAMINE_H
 #define DROVER_EFFECTOR_EXAMINE_H
@@ -17,12 +18,18 @@
 #include "detect/fault.h"
 #include "detect/health/diagnosis.h"
 #include "effector/builtin.h"
+#include "effector/container.h"
 #include "effector/server_change.h"
+#include "effector/server_user.h"
+#include "effector/unit.h"
 
 #define CLUES_MAX		16
 #define EXAMINE_PROCESSES_MAX	64
 #define EXAMINE_PATH_BYTES	512
 #define QUOTE_BYTES		384
+#define CHECKED_BYTES		256
+/* The log is read from this long before the failure. */
+#define LOG_LEAD_MS		60000
 /* This replaces each part that is removed from a quote. */
 #define OMISSION		"[...]"
 
@@ -89,6 +96,27 @@ struct message_kind {
 	const char		*advice;
 };
 
+/* What root collects without parsing it.  Zero it before use. */
+struct evidence {
+	/* If the owner is a unit that exists, "properties" is not NULL. */
+	struct unit_status	 unit;
+	char			*properties, *journal;
+	/* Likewise, a container has a description. */
+	struct container	 container;
+	struct buf		 description, container_log;
+	bool			 has_container_log;
+	int			 log_file;	/* a descriptor, or 0 */
+};
+
+/* What the checks return to root. */
+struct analysis {
+	struct clue	clues[CLUES_MAX];
+	size_t		clue_count;
+	char		message[QUOTE_BYTES];
+	char		checked[CHECKED_BYTES];
+	bool		has_log;
+};
+
 struct examination {
 	const struct config_backend_entry *backend;
 	struct complaint	 complaint;
@@ -97,6 +125,11 @@ struct examination {
 	/* Such as "ollama.service", "container llama" or "the server". */
 	char			 subject[OWNER_TEXT_BYTES + 16];
 	enum drover_owner_state	 owner_state;
+	struct evidence		 evidence;
+	/* The server's user, or NULL if it could not be verified. */
+	const struct server_user *user;
+	/* The socket of the monitor, or 0 if the effector is not root. */
+	int			 monitor;
 	/* The properties of the unit, or the description of the container. */
 	json_t			*unit, *container;
 	char			 owner_problem[OWNER_PROBLEM_BYTES];
@@ -120,12 +153,14 @@ struct examination {
 	/* The best error message without secrets or prompts, or "". */
 	char			 message[QUOTE_BYTES];
 	const struct message_kind *message_kind;	/* may be NULL */
+	/* The message is the error response that the core has reported. */
+	bool			 message_is_response;
 
 	struct server_change	 changes[SERVER_CHANGES_MAX];
 	size_t			 change_count;
 	struct clue		 clues[CLUES_MAX];
 	size_t			 clue_count;
-	char			 checked[256];
+	char			 checked[CHECKED_BYTES];
 };
 
 /* examine.c */
@@ -135,6 +170,24 @@ json_t	*examine_backend(const struct config *config, const char *state,
 	    const struct config_backend_entry *backend, const json_t *request);
 /* Return true if a process belongs to the server. */
 bool	examine_has_process(const struct examination *exam, pid_t pid);
+/* Return when the server was last known to work. */
+int64_t	examine_failure_start_ms(const struct examination *exam);
+/* Copy the result of the checks.  Returns false if it is invalid. */
+bool	examine_accept(struct examination *exam, struct analysis *analysis);
+
+/* evidence.c */
+
+/* Collect the state and the log of the owner.  Returns its main pid, or 0. */
+pid_t	evidence_read_owner(struct examination *exam);
+/* Open the file to which the server writes, if there is one. */
+void	evidence_open_log(struct examination *exam, const struct config *config,
+	    const char *state);
+void	evidence_release(struct evidence *evidence);
+
+/* analysis.c */
+
+/* Parse the evidence, which this modifies, and run the checks. */
+void	analysis_run(struct examination *exam, struct analysis *analysis);
 /* Return true if the backend is down, and no process of it is known. */
 bool	examine_is_gone(const struct examination *exam);
 /* Return true if requests are slow or stalled, as opposed to rejected. */
@@ -170,11 +223,12 @@ const char *clue_size(double bytes, char text[32]);
 
 /* history.c */
 
-/* Read the owner's state, the last exit and the log.  Returns the main pid. */
-pid_t	history_read_owner(struct examination *exam);
-/* Read the log of a server whose owner has none. */
-void	history_read_file(struct examination *exam, const struct config *config,
-	    const char *state);
+/* Find the last exit and the log in the owner's evidence, which is modified. */
+void	history_parse_owner(struct examination *exam);
+/* Read the log file, unless the owner has output of the server. */
+void	history_parse_file(struct examination *exam);
+/* Return a new object for the output of "systemctl show", which is modified. */
+json_t	*history_parse_properties(char *text);
 /* Process an array of journal entries, oldest first. */
 void	history_parse_journal(struct examination *exam, const json_t *entries,
 	    pid_t main_pid);
@@ -232,6 +286,59 @@ struct path_report {
 	bool	lacks_inodes;
 };
 
+/* Test a path below a root directory, with the caller's rights. */
+struct path_report path_test(int root, const char *path, enum path_use use);
+
+/* monitor.c */
+
+/* The comments give the meaning of a query's number. */
+enum query_subject {
+	QUERY_PATH,		/* an enum path_use */
+	QUERY_HOLDER,		/* a socket's inode, or 0 for the backend's */
+	/* These concern one of the server's processes. */
+	QUERY_HOLDS,		/* a socket's inode */
+	QUERY_NETWORK,
+	QUERY_FILE_SHARE,
+	QUERY_PROGRAM,
+	QUERY_ENVIRONMENT,
+	QUERY_EXECUTABLE,
+	QUERY_DESCRIPTOR,	/* a descriptor */
+	QUERY_SYSTEM_CALL,	/* a thread */
+	QUERY_WAIT_CHANNEL	/* a thread */
+};
+
+struct query {
+	enum query_subject	subject;
+	pid_t			pid;
+	uint64_t		number;
+	char			path[EXAMINE_PATH_BYTES];
+};
+
+union query_response {
+	int64_t			number;
+	double			share;
+	struct program_info	program;
+	struct path_report	report;
+	char			text[FAMILY_WORDS_BYTES];
+};
+
+/* Start the monitor, and set exam->monitor.  Returns its pid, or -1. */
+pid_t	monitor_start(struct examination *exam);
+void	monitor_stop(struct examination *exam, pid_t pid);
+/* Serve any query.  Returns the length of the response, or 0 if refused. */
+size_t	monitor_respond(const struct examination *exam,
+	    const struct query *query, union query_response *response);
+
+/* query.c */
+
+/* These return 0 and "" if there is no response. */
+int64_t	query_number(const struct examination *exam, enum query_subject subject,
+	    pid_t pid, uint64_t number);
+size_t	query_text(const struct examination *exam, enum query_subject subject,
+	    pid_t pid, uint64_t number, char *text, size_t size);
+/* Return the open files of a process in percent of its limit, or NaN. */
+double	query_file_share(const struct examination *exam, pid_t pid);
+struct program_info query_program(const struct examination *exam);
 /* Test a path with the server's identity and mounts, within a time limit. */
 struct path_report path_examine(const struct examination *exam,
 	    const char *path, enum path_use use);

@@ -1,17 +1,14 @@
 /*
- * Reads what has happened to a server: the state of its owner, its last exit,
- * and the output of the run that failed.  Older output would suggest causes
- * that no longer apply, so it is dropped.
+ * Finds in the evidence what has happened to a server: its last exit, and the
+ * output of the run that failed.  Older output would suggest causes that no
+ * longer apply, so it is dropped.
  */
 #include "effector/examine/examine.h"
 
-#include <fcntl.h>
-#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "backend/backend_ollama.h"
 #include "effector/container.h"
@@ -22,39 +19,18 @@
 #include "lib/util.h"
 #include "lib/vec.h"
 
-/* The log is read from this long before the failure. */
-#define LOG_LEAD_MS	60000
 /* An exit can precede the symptom by this long, and still be its cause. */
 #define EXIT_LEAD_MS	5000
-#define LOG_RECORDS	2000
-#define JOURNAL_BYTES	((size_t)4 << 20)
 /* The lines of a file have no times, so only the last ones are trusted. */
 #define FILE_LINES	400
 #define PRIORITY_WARNING 4
-
-#define PROPERTIES	"--property=Environment,EnvironmentFiles," \
-	"ExecMainCode,ExecStart,FreezerState,LimitAS,LimitNOFILESoft," \
-	"LimitNPROC,LoadState,MemoryMax,ProtectHome,ProtectSystem,Result," \
-	"TasksMax,User"
-#define FIELDS		"--output-fields=EXIT_CODE,EXIT_STATUS,JOB_RESULT," \
-	"JOB_TYPE,MESSAGE,N_RESTARTS,PRIORITY,UNIT,UNIT_RESULT,USER_UNIT"
-
-/* Return when the server was last known to work. */
-static int64_t
-get_failure_start_ms(const struct examination *exam)
-{
-	const struct complaint *complaint = &exam->complaint;
-
-	return complaint->up_ms == 0 ? complaint->onset_ms :
-	    MIN(complaint->up_ms, complaint->onset_ms);
-}
 
 /* A server that is still down has been down since its last exit. */
 static bool
 is_exit_relevant(const struct examination *exam, pid_t main_pid)
 {
 	return exam->exit.count > 0 && (main_pid == 0 ||
-	    exam->exit.at_ms >= get_failure_start_ms(exam) - EXIT_LEAD_MS);
+	    exam->exit.at_ms >= examine_failure_start_ms(exam) - EXIT_LEAD_MS);
 }
 
 void
@@ -238,43 +214,27 @@ history_parse_journal(struct examination *exam, const json_t *entries,
 	}
 }
 
-/* Read the newest entries first, so that a full buffer loses the oldest. */
+/* The text has the newest entry first. */
 static void
-read_journal(struct examination *exam, pid_t main_pid)
+parse_journal(struct examination *exam, char *text, pid_t main_pid)
 {
-	char unit[sizeof(exam->owner.name) + 16], since[48], lines[32];
-	char *text = malloc(JOURNAL_BYTES), *rest = text;
 	json_t *entries = json_array(), *entry;
-	static const char fields[] = FIELDS;
+	char *rest = text;
 
-	snprintf(unit, sizeof(unit), "--%s=%s", exam->owner.of_user ?
-	    "user-unit" : "unit", exam->owner.name);
-	snprintf(since, sizeof(since), "--since=@%" PRId64,
-	    MAX(get_failure_start_ms(exam) - LOG_LEAD_MS, 0) / MS_PER_S);
-	snprintf(lines, sizeof(lines), "--lines=%d", LOG_RECORDS);
-	if (text != NULL)
-		(void)unit_run_tool(&exam->owner, (const char *[]){
-		    "journalctl", "--quiet", "--no-pager", "--reverse",
-		    lines, "--output=json", fields, since, unit,
-		    NULL }, text, JOURNAL_BYTES);
 	while (rest != NULL)
 		if ((entry = json_loads(strsep(&rest, "\n"), 0, NULL)) != NULL)
 			json_array_insert_new(entries, 0, entry);
 	history_parse_journal(exam, entries, main_pid);
 	json_decref(entries);
-	free(text);
 }
 
-static json_t *
-read_properties(const struct owner *owner)
+json_t *
+history_parse_properties(char *text)
 {
-	static const char properties[] = PROPERTIES;
-	char text[32768], *rest = text, *line, *name;
 	json_t *object = json_object();
+	char *rest = text, *line, *name;
 	const char *earlier;
 
-	(void)unit_run_tool(owner, (const char *[]){ "systemctl", "show",
-	    properties, "--", owner->name, NULL }, text, sizeof(text));
 	while ((line = strsep(&rest, "\n")) != NULL) {
 		name = strsep(&line, "=");
 		if (line == NULL)
@@ -309,20 +269,14 @@ complete_exit(struct examination *exam, const struct unit_status *status)
 	}
 }
 
-static pid_t
-read_unit(struct examination *exam)
+static void
+parse_unit(struct examination *exam)
 {
-	struct unit_status status;
+	struct evidence *evidence = &exam->evidence;
 
-	if (!unit_read(&status, &exam->owner)) {
-		exam->owner_is_missing = status.missing;
-		return 0;
-	}
-	exam->owner_state = status.state;
-	exam->unit = read_properties(&exam->owner);
-	read_journal(exam, status.pid);
-	complete_exit(exam, &status);
-	return status.pid;
+	exam->unit = history_parse_properties(evidence->properties);
+	parse_journal(exam, evidence->journal, evidence->unit.pid);
+	complete_exit(exam, &evidence->unit);
 }
 
 static int64_t
@@ -334,15 +288,15 @@ get_time_ms(const json_t *object, const char *member)
 
 /* Add the container's output from the given period. */
 static void
-read_container_log(struct examination *exam, struct container *container,
-    int64_t from_ms, int64_t until_ms)
+parse_container_log(struct examination *exam, int64_t from_ms, int64_t until_ms)
 {
+	struct buf text = exam->evidence.container_log;
 	const char *at, *end, *next, *space;
 	char stamp[48];
-	struct buf text;
 	int64_t at_ms;
 
-	exam->has_log = container_read_log(container, -1, LOG_RECORDS, &text);
+	exam->has_log = exam->evidence.has_container_log;
+	text.length = container_strip_frames(text.text, text.length);
 	end = text.length == 0 ? text.text : text.text + text.length;
 	for (at = text.text; exam->has_log && at != end &&
 	    (next = memchr(at, '\n', (size_t)(end - at))) != NULL;
@@ -356,55 +310,47 @@ read_container_log(struct examination *exam, struct container *container,
 			history_add_line(exam, at_ms, space + 1,
 			    (size_t)(next - space - 1), false);
 	}
-	free(text.text);
 }
 
-static pid_t
-read_container(struct examination *exam)
+static void
+parse_container(struct examination *exam)
 {
 	struct exit_record *exit = &exam->exit;
-	int64_t from_ms = get_failure_start_ms(exam) - LOG_LEAD_MS;
+	int64_t from_ms = examine_failure_start_ms(exam) - LOG_LEAD_MS;
 	int64_t started_ms;
-	struct container container;
+	const struct container *container = &exam->evidence.container;
 	const json_t *state;
 
-	exam->container = container_describe(&container, &exam->owner);
-	if (exam->container == NULL) {
-		exam->owner_is_missing = container.missing;
-		APPEND(exam->owner_problem, "%s", container.problem);
-		return 0;
-	}
-	exam->owner_state = container.owner_state;
+	exam->container = container_load(exam->evidence.description.text);
 	state = json_object_get(exam->container, "State");
 	started_ms = get_time_ms(state, "StartedAt");
 	/* The engine forgets the status when it starts the container again. */
 	*exit = (struct exit_record){ .at_ms = get_time_ms(state, "FinishedAt"),
-		.count = container.restarts + (container.pid == 0),
-		.status = container.pid != 0 ? -1 :
+		.count = container->restarts + (container->pid == 0),
+		.status = container->pid != 0 ? -1 :
 		(int)json_get_integer(state, "ExitCode") };
 	if (exit->status > 128 && exit->status < 128 + NSIG)
 		exit->signal = exit->status - 128;
-	if (container.pid == 0 && json_get_flag(state, "OOMKilled"))
+	if (container->pid == 0 && json_get_flag(state, "OOMKilled"))
 		str_copy(exit->result, sizeof(exit->result), "oom-kill");
-	if (!is_exit_relevant(exam, container.pid))
+	if (!is_exit_relevant(exam, container->pid))
 		*exit = (struct exit_record){ 0 };
-	if (exit->count == 0 || container.pid == 0)
-		read_container_log(exam, &container, exit->count > 0 ?
+	if (exit->count == 0 || container->pid == 0)
+		parse_container_log(exam, exit->count > 0 ?
 		    started_ms - MS_PER_S / 10 : MAX(from_ms, started_ms),
 		    INT64_MAX);
 	else
-		read_container_log(exam, &container, from_ms, started_ms);
+		parse_container_log(exam, from_ms, started_ms);
 	exam->log_is_from_startup = exit->count > 0 && never_responded(exam);
-	return container.pid;
 }
 
-pid_t
-history_read_owner(struct examination *exam)
+void
+history_parse_owner(struct examination *exam)
 {
-	if (exam->owner.kind == DROVER_REPAIR_UNIT)
-		return read_unit(exam);
-	return exam->owner.kind == DROVER_REPAIR_CONTAINER ?
-	    read_container(exam) : 0;
+	if (exam->evidence.properties != NULL)
+		parse_unit(exam);
+	else if (exam->evidence.description.text != NULL)
+		parse_container(exam);
 }
 
 static bool
@@ -416,62 +362,25 @@ has_server_output(const struct examination *exam)
 	return false;
 }
 
-/*
- * Open the file to which a system unit sends its errors.  systemd opens it as
- * root too, but shows its path only in the unit's text.
- */
-static bool
-open_unit_output(const struct examination *exam, struct log_source *source)
-{
-	static const char *const settings[] = { "StandardOutput=",
-		"StandardError=" };
-	const char *paths[ARRAY_SIZE(settings)] = { NULL }, *path;
-	char text[32768], *rest = text, *line;
-
-	if (exam->unit == NULL || exam->owner.of_user)
-		return false;
-	(void)unit_run_tool(&exam->owner, (const char *[]){ "systemctl", "cat",
-	    "--", exam->owner.name, NULL }, text, sizeof(text));
-	while ((line = strsep(&rest, "\n")) != NULL)
-		for (size_t i = 0; i < ARRAY_SIZE(settings); i++)
-			if (str_has_prefix(line, settings[i]))
-				paths[i] = strstr(line, ":/");
-	path = paths[1] != NULL ? paths[1] : paths[0];
-	*source = (struct log_source){ .file = path == NULL ? -1 :
-		open(path + 1, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_NOFOLLOW |
-		O_CLOEXEC) };
-	return source->file != -1;
-}
-
 void
-history_read_file(struct examination *exam, const struct config *config,
-    const char *state)
+history_parse_file(struct examination *exam)
 {
-	char logs[PLACE_BYTES] = "", problem[512];
-	const struct log_backend backend = { .name = exam->backend->name,
-		.url = exam->backend->url, .logs = logs,
-		.state_directory = state };
-	struct log_tail tail = { .lines = NULL };
-	struct log_source source;
+	const struct log_input input = { .format = LOG_FORMAT_FILE,
+		.file = exam->evidence.log_file, .limit = FILE_LINES,
+		.after = "" };
+	json_t *tail = NULL, *line;
 	struct stat status;
-	const json_t *line;
 	size_t i;
 
-	if (has_server_output(exam) || exam->container != NULL)
-		return;
-	(void)place_open(state, "backends", logs);
-	if ((!log_source_find(&source, config, &backend, problem) ||
-	    source.file == -1) && !open_unit_output(exam, &source))
+	if (input.file == 0 || has_server_output(exam))
 		return;
 	exam->has_log = true;
 	exam->log_is_from_startup = false;
-	if (fstat(source.file, &status) == 0 && S_ISREG(status.st_mode) &&
-	    status.st_mtime >=
-	    (get_failure_start_ms(exam) - LOG_LEAD_MS) / MS_PER_S)
-		(void)log_tail_read(&tail, &source, FILE_LINES, "", problem);
-	json_array_foreach(tail.lines, i, line)
+	if (fstat(input.file, &status) == 0 && status.st_mtime >=
+	    (examine_failure_start_ms(exam) - LOG_LEAD_MS) / MS_PER_S)
+		tail = log_tail_parse(&input);
+	json_array_foreach(json_object_get(tail, "lines"), i, line)
 		history_add_line(exam, 0, json_string_value(line),
 		    json_string_length(line), false);
-	json_decref(tail.lines);
-	close(source.file);
+	json_decref(tail);
 }

@@ -8,18 +8,13 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include "lib/json_get.h"
 #include "lib/str.h"
 
-#define LIMIT_MS	2500
 #define LINKS_MAX	16
 #define DEPTH_MAX	5
 #define ENTRIES_MAX	4000
@@ -194,94 +189,19 @@ test_path(struct path_walk *walk, const char *path, enum path_use use)
 	    PATH_FINE;
 }
 
-static int
-find_identity(const struct examination *exam, struct process_identity *identity)
+struct path_report
+path_test(int root, const char *path, enum path_use use)
 {
-	const char *user = json_get_text(exam->unit, "User");
-
-	if (exam->server != 0)
-		return identity_of_process(identity, exam->server);
-	if (exam->owner.of_user)
-		return owner_get_identity(&exam->owner, identity);
-	if (exam->unit != NULL)
-		return identity_find(identity, user[0] != '\0' ? user : "root");
-	if (exam->backend->user[0] != '\0')
-		return identity_find(identity, exam->backend->user);
-	return geteuid() != 0 ? identity_of_process(identity, getpid()) :
-	    -ENOENT;
-}
-
-/* droverd's own mounts are restricted, so look through another process. */
-static int
-open_root(const struct examination *exam)
-{
-	char path[48] = "/";
-
-	if (exam->server != 0)
-		snprintf(path, sizeof(path), "/proc/%d/root", exam->server);
-	else if (exam->owner.kind == DROVER_REPAIR_CONTAINER)
-		return -1;
-	else if (exam->unit != NULL && geteuid() == 0)
-		snprintf(path, sizeof(path), "/proc/1/root");
-	return open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
-}
-
-static void
-run_child(const struct examination *exam, const char *path, enum path_use use,
-    int output)
-{
-	struct path_report report = { .problem = PATH_UNKNOWN };
-	struct path_walk walk = { .root = open_root(exam), .report = &report };
-	struct process_identity identity;
+	struct path_report report = { .user = geteuid() };
+	struct path_walk walk = { .root = root, .report = &report };
 	struct stat status;
 
-	/* If this process blocks, it must not hold the core's connection. */
-	close(STDIN_FILENO);
-	close(STDOUT_FILENO);
-	if (walk.root == -1 || find_identity(exam, &identity) != 0 ||
-	    (identity.uid != geteuid() && identity_assume(&identity) != 0))
-		_exit(1);
-	report.user = identity.uid;
 	report.problem = test_path(&walk, path, use);
-	if (fstatat(walk.root, relative(report.path), &status, 0) == 0) {
+	if (fstatat(root, relative(report.path), &status, 0) == 0) {
 		report.owner = status.st_uid;
 		report.mode = status.st_mode & 07777;
 	}
 	if (report.path[0] == '\0')
 		strcpy(report.path, "/");
-	_exit(write(output, &report, sizeof(report)) != sizeof(report));
-}
-
-struct path_report
-path_examine(const struct examination *exam, const char *path,
-    enum path_use use)
-{
-	struct path_report report = { .problem = PATH_UNKNOWN };
-	struct pollfd input = { .events = POLLIN };
-	int ends[2];
-	pid_t child;
-
-	if (path[0] != '/' || pipe2(ends, O_CLOEXEC) != 0)
-		return report;
-	child = fork();
-	if (child == 0)
-		run_child(exam, path, use, ends[1]);
-	close(ends[1]);
-	input.fd = ends[0];
-	if (child > 0 && poll(&input, 1, LIMIT_MS) == 0) {
-		struct process_stat process;
-
-		/* On a busy machine, the child may merely not have run. */
-		if (process_read(child, &process) && process.state != 'R')
-			report.problem = PATH_HANGS;
-		str_copy(report.path, sizeof(report.path), path);
-		(void)kill(child, SIGKILL);
-	} else if (child > 0) {
-		if (read(ends[0], &report, sizeof(report)) != sizeof(report))
-			report.problem = PATH_UNKNOWN;
-		report.path[sizeof(report.path) - 1] = '\0';
-		(void)waitpid(child, NULL, 0);
-	}
-	close(ends[0]);
 	return report;
 }

@@ -226,14 +226,20 @@ configured_logs_are_tried_in_order(void)
 static void
 discovered_backend_may_have_no_log(void)
 {
-	const struct log_backend wanted = { "one", "none", place, place };
+	struct log_backend wanted = { "one", "http://127.0.0.1:1", place,
+		place };
 	const struct config config = { .backend_count = 0 };
 	struct log_source source;
 	char problem[512];
 
 	begin();
+	CU_ASSERT_EQUAL(setenv("OLLAMA_HOST", "127.0.0.1:1", 1), 0);
 	CU_ASSERT_FALSE(log_source_find(&source, &config, &wanted, problem));
 	CU_ASSERT_PTR_NOT_NULL(strstr(problem, "cannot find the log of one"));
+	/* The core cannot select the log of another service by its port. */
+	wanted.url = "http://127.0.0.1:2";
+	CU_ASSERT_FALSE(log_source_find(&source, &config, &wanted, problem));
+	CU_ASSERT_STRING_EQUAL(problem, "there is no backend named one");
 	end();
 }
 

@@ -143,16 +143,17 @@ path_is_tested_as_server_user(void)
 		{ "empty", PATH_STORE, PATH_EMPTY, "empty" },
 		{ "bad", PATH_STORE, PATH_UNREADABLE, "bad/blobs/a" },
 	};
+	const struct stat owner = { .st_uid = 4001, .st_gid = 4001 };
 	struct path_report report;
+	struct server_user user;
 
 	host_reset();
 	make_tree();
-	if (geteuid() == 0) {
-		/* Root must not lend its rights to an unknown server. */
-		CU_ASSERT_EQUAL(examine_in_tree("file", PATH_READ).problem,
-		    PATH_UNKNOWN);
-		host_backend.user = "nobody";
-	}
+	/* Root must not lend its rights to an unknown server. */
+	CU_ASSERT_EQUAL(examine_in_tree("file", PATH_READ).problem,
+	    PATH_UNKNOWN);
+	CU_ASSERT_EQUAL(server_user_of_file(&user, &owner), 0);
+	exam.user = &user;
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		report = examine_in_tree(cases[i].name, cases[i].use);
 		EXPECT_TEXT(host_format("%d %s", report.problem, report.path),
@@ -172,6 +173,8 @@ path_is_tested_as_server_user(void)
 	    PATH_UNKNOWN);
 	CU_ASSERT_EQUAL(chmod(host_path("tree/fixed"), 0755), 0);
 	host_remove("tree");
+	exam.user = NULL;
+	server_user_free(&user);
 }
 
 struct message_case {

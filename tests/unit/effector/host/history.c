@@ -42,6 +42,22 @@ set_journal(const char *entries)
 	}
 }
 
+static pid_t
+read_owner(void)
+{
+	pid_t pid = evidence_read_owner(&exam);
+
+	history_parse_owner(&exam);
+	return pid;
+}
+
+static void
+read_file(void)
+{
+	evidence_open_log(&exam, &host_config, host_scratch);
+	history_parse_file(&exam);
+}
+
 static const char *
 summarize(void)
 {
@@ -117,7 +133,7 @@ failed_run_is_taken_from_journal(void)
 			exam.complaint.up_ms = ONSET_MS +
 			    (cases[i].up_s - 50) * INT64_C(1000);
 		set_journal(cases[i].journal);
-		CU_ASSERT_EQUAL(history_read_owner(&exam),
+		CU_ASSERT_EQUAL(read_owner(),
 		    strstr(host.properties, "MainPID") != NULL ? 7 : 0);
 		EXPECT_TEXT(summarize(), cases[i].summary);
 		CU_ASSERT_EQUAL(exam.has_log, cases[i].journal[0] != '\0');
@@ -128,7 +144,7 @@ failed_run_is_taken_from_journal(void)
 	    "--unit=s.service\n");
 	host_reset();
 	host.properties = "LoadState=not-found\n";
-	CU_ASSERT_EQUAL(history_read_owner(&exam), 0);
+	CU_ASSERT_EQUAL(read_owner(), 0);
 	CU_ASSERT(exam.owner_is_missing && exam.unit == NULL);
 }
 
@@ -140,7 +156,7 @@ colours_are_removed(void)
 	host_reset();
 	host.properties = ACTIVE;
 	host.journal = "{\"MESSAGE\":[27,91,109,99]}\n{\"MESSAGE\":null}\n";
-	(void)history_read_owner(&exam);
+	(void)read_owner();
 	history_add_line(&exam, 0, line, strlen(line), false);
 	EXPECT_TEXT(summarize(), ": c a b");
 }
@@ -179,7 +195,7 @@ failed_run_is_taken_from_container(void)
 		host.container = cases[i].container;
 		host.container_log = AT("13:09") " a\n" AT("13:10") " b\n\n"
 		    AT("14:06") " c\n" AT("14:08") " d\n";
-		CU_ASSERT_EQUAL(history_read_owner(&exam),
+		CU_ASSERT_EQUAL(read_owner(),
 		    strstr(host.container, UP) != NULL ? 7 : 0);
 		EXPECT_TEXT(summarize(), cases[i].summary);
 	}
@@ -188,7 +204,7 @@ failed_run_is_taken_from_container(void)
 		host_reset();
 		exam.owner.kind = DROVER_REPAIR_CONTAINER;
 		host.engine_is_down = down;
-		CU_ASSERT_EQUAL(history_read_owner(&exam), 0);
+		CU_ASSERT_EQUAL(read_owner(), 0);
 		CU_ASSERT_EQUAL(exam.owner_is_missing, !down);
 	}
 	EXPECT_TEXT(exam.owner_problem, "no response");
@@ -225,18 +241,18 @@ log_file_is_read_if_recent(void)
 		host.unit_text = host_format("%s=append:%s\n%s=file:%s\n",
 		    cases[i].out, host_path("out"), cases[i].err,
 		    host_path("err"));
-		exam.unit = json_object();
+		exam.evidence.properties = strdup("");
 		exam.owner.of_user = cases[i].of_user;
 		if (cases[i].has_output)
 			history_add_line(&exam, 0, "a", 1, false);
-		history_read_file(&exam, &host_config, host_scratch);
+		read_file();
 		EXPECT_TEXT(summarize(), cases[i].summary);
 	}
 	host_reset();
 	host_backend.log = (char *)host_path("err");
 	history_add_line(&exam, 0, "a", 1, true);
 	exam.log_is_from_startup = true;
-	history_read_file(&exam, &host_config, host_scratch);
+	read_file();
 	EXPECT_TEXT(summarize(), ": systemd:a err");
 	CU_ASSERT(exam.has_log && !exam.log_is_from_startup);
 }
@@ -305,7 +321,7 @@ all_environment_files_are_kept(void)
 {
 	host_reset();
 	host.properties = ACTIVE "EnvironmentFiles=/a\nEnvironmentFiles=/b\n";
-	(void)history_read_owner(&exam);
+	(void)read_owner();
 	EXPECT_TEXT(json_string_value(json_object_get(exam.unit,
 	    "EnvironmentFiles")), "/a\n/b");
 }

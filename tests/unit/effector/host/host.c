@@ -51,6 +51,7 @@ host_reset(void)
 	while (child_count > 0)
 		stopped_kill(children[--child_count]);
 	history_release(&exam);
+	evidence_release(&exam.evidence);
 	(void)json_object_clear(replaced_files);
 	(void)json_array_clear(texts);
 	host = (struct host){ .properties = "", .unit_text = "", .journal = "",
@@ -385,27 +386,33 @@ __wrap_spawn_wait(pid_t pid)
 	return tool_status;
 }
 
-json_t *
+bool
 __wrap_container_describe(struct container *container,
-    const struct owner *owner)
+    const struct owner *owner, struct buf *text)
 {
 	json_t *object = host_json(host.container);
 
 	*container = (struct container){ .owner = *owner,
 		.missing = object == NULL && !host.engine_is_down };
-	if (object != NULL)
+	*text = (struct buf){ .text = json_dumps(object, 0) };
+	if (text->text != NULL) {
+		text->length = strlen(text->text);
 		container_parse(container, owner->name, object);
-	else
+	} else
 		APPEND(container->problem, "%s", container->missing ?
 		    "no such container" : "no response");
-	return object;
+	json_decref(object);
+	return host.container != NULL;
 }
 
 bool
 __wrap_container_find(struct container *container, const struct owner *owner)
 {
-	json_decref(__wrap_container_describe(container, owner));
-	return host.container != NULL;
+	struct buf text;
+	bool found = __wrap_container_describe(container, owner, &text);
+
+	free(text.text);
+	return found;
 }
 
 bool

@@ -1,0 +1,149 @@
+/*
+ * Collects the evidence that needs privileges: what a server's unit or
+ * container says about it, and its log.  history.c parses the bytes.
+ */
+#include "effector/examine/examine.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "effector/log_tail.h"
+#include "lib/str.h"
+#include "lib/util.h"
+
+#define LOG_RECORDS	2000
+#define JOURNAL_BYTES	((size_t)4 << 20)
+#define UNIT_BYTES	32768
+
+#define PROPERTIES	"--property=Environment,EnvironmentFiles," \
+	"ExecMainCode,ExecStart,FreezerState,LimitAS,LimitNOFILESoft," \
+	"LimitNPROC,LoadState,MemoryMax,ProtectHome,ProtectSystem,Result," \
+	"TasksMax,User"
+#define FIELDS		"--output-fields=EXIT_CODE,EXIT_STATUS,JOB_RESULT," \
+	"JOB_TYPE,MESSAGE,N_RESTARTS,PRIORITY,UNIT,UNIT_RESULT,USER_UNIT"
+
+/* Read the newest entries first, so that a full buffer loses the oldest. */
+static char *
+read_journal(const struct examination *exam)
+{
+	char unit[sizeof(exam->owner.name) + 16], since[48], lines[32];
+	static const char fields[] = FIELDS;
+	char *text = malloc(JOURNAL_BYTES);
+
+	snprintf(unit, sizeof(unit), "--%s=%s", exam->owner.of_user ?
+	    "user-unit" : "unit", exam->owner.name);
+	snprintf(since, sizeof(since), "--since=@%" PRId64,
+	    MAX(examine_failure_start_ms(exam) - LOG_LEAD_MS, 0) / MS_PER_S);
+	snprintf(lines, sizeof(lines), "--lines=%d", LOG_RECORDS);
+	if (text != NULL)
+		(void)unit_run_tool(&exam->owner, (const char *[]){
+		    "journalctl", "--quiet", "--no-pager", "--reverse",
+		    lines, "--output=json", fields, since, unit,
+		    NULL }, text, JOURNAL_BYTES);
+	return text;
+}
+
+static pid_t
+read_unit(struct examination *exam)
+{
+	static const char properties[] = PROPERTIES;
+	struct evidence *evidence = &exam->evidence;
+
+	if (!unit_read(&evidence->unit, &exam->owner)) {
+		exam->owner_is_missing = evidence->unit.missing;
+		return 0;
+	}
+	exam->owner_state = evidence->unit.state;
+	evidence->properties = malloc(UNIT_BYTES);
+	if (evidence->properties != NULL)
+		(void)unit_run_tool(&exam->owner, (const char *[]){ "systemctl",
+		    "show", properties, "--", exam->owner.name, NULL },
+		    evidence->properties, UNIT_BYTES);
+	evidence->journal = read_journal(exam);
+	return evidence->unit.pid;
+}
+
+static pid_t
+read_container(struct examination *exam)
+{
+	struct evidence *evidence = &exam->evidence;
+	struct container *container = &evidence->container;
+
+	if (!container_describe(container, &exam->owner,
+	    &evidence->description)) {
+		free(evidence->description.text);
+		evidence->description = (struct buf){ 0 };
+		exam->owner_is_missing = container->missing;
+		APPEND(exam->owner_problem, "%s", container->problem);
+		return 0;
+	}
+	exam->owner_state = container->owner_state;
+	evidence->has_container_log = container_read_log(container, -1,
+	    LOG_RECORDS, &evidence->container_log);
+	return container->pid;
+}
+
+pid_t
+evidence_read_owner(struct examination *exam)
+{
+	if (exam->owner.kind == DROVER_REPAIR_UNIT)
+		return read_unit(exam);
+	return exam->owner.kind == DROVER_REPAIR_CONTAINER ?
+	    read_container(exam) : 0;
+}
+
+/*
+ * Open the file to which a system unit sends its errors.  systemd shows its
+ * path only in the unit's text, which the administrator has written.
+ */
+static bool
+open_unit_output(const struct examination *exam, struct log_source *source)
+{
+	static const char *const settings[] = { "StandardOutput=",
+		"StandardError=" };
+	const char *paths[ARRAY_SIZE(settings)] = { NULL }, *path;
+	char text[UNIT_BYTES], *rest = text, *line;
+
+	if (exam->evidence.properties == NULL || exam->owner.of_user)
+		return false;
+	(void)unit_run_tool(&exam->owner, (const char *[]){ "systemctl", "cat",
+	    "--", exam->owner.name, NULL }, text, sizeof(text));
+	while ((line = strsep(&rest, "\n")) != NULL)
+		for (size_t i = 0; i < ARRAY_SIZE(settings); i++)
+			if (str_has_prefix(line, settings[i]))
+				paths[i] = strstr(line, ":/");
+	path = paths[1] != NULL ? paths[1] : paths[0];
+	return path != NULL && log_source_open(source, path + 1) == 0;
+}
+
+void
+evidence_open_log(struct examination *exam, const struct config *config,
+    const char *state)
+{
+	char logs[PLACE_BYTES] = "", problem[512];
+	const struct log_backend backend = { .name = exam->backend->name,
+		.url = exam->backend->url, .logs = logs,
+		.state_directory = state };
+	struct log_source source;
+
+	if (exam->evidence.description.text != NULL)
+		return;
+	(void)place_open(state, "backends", logs);
+	if ((log_source_find(&source, config, &backend, problem) &&
+	    source.file != -1) || open_unit_output(exam, &source))
+		exam->evidence.log_file = source.file;
+}
+
+void
+evidence_release(struct evidence *evidence)
+{
+	free(evidence->properties);
+	free(evidence->journal);
+	free(evidence->description.text);
+	free(evidence->container_log.text);
+	if (evidence->log_file != 0)
+		close(evidence->log_file);
+	*evidence = (struct evidence){ 0 };
+}
