@@ -331,9 +331,11 @@ paths_resolved_through_links(void)
 {
 	char place[SCRATCH_BYTES], path[256], target[256];
 	struct path_report report;
+	struct server_user user;
 
 	scratch_make(place, "effector-examine");
-	exam = (struct examination){ .server = getpid() };
+	CU_ASSERT_EQUAL(server_user_of_process(&user, getpid()), 0);
+	exam = (struct examination){ .server = getpid(), .user = &user };
 	CU_ASSERT_EQUAL(path_examine(&exam, place, PATH_STORE).problem,
 	    PATH_EMPTY);
 	snprintf(path, sizeof(path), "%s/link", place);
@@ -346,6 +348,8 @@ paths_resolved_through_links(void)
 	CU_ASSERT_EQUAL(mkfifo(path, 0600), 0);
 	CU_ASSERT_EQUAL(path_examine(&exam, path, PATH_READ).problem,
 	    PATH_SPECIAL);
+	exam.user = NULL;
+	server_user_free(&user);
 	scratch_remove(place);
 }
 

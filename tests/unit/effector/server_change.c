@@ -27,10 +27,15 @@ unit_state(const char *properties)
 		.name = "llm.service" };
 	json_t *state = json_pack("{s:o, s:s}", "owner",
 	    server_state_pack_owner(&owner), "place", owner.name);
+	json_t *names, *files;
 	char text[4096];
 
 	snprintf(text, sizeof(text), "LoadState=loaded\n%s", properties);
-	server_definition_parse_unit(state, text);
+	names = server_definition_list_files(text);
+	files = server_owner_load_files(names);
+	server_definition_parse_unit(state, text, files);
+	json_decref(files);
+	json_decref(names);
 	return state;
 }
 
@@ -478,7 +483,8 @@ remove_former_library(const char *program)
 {
 	const struct owner owner = { .kind = DROVER_REPAIR_UNKNOWN };
 	struct state_source source = { .owner = &owner, .server = getpid(),
-		.backend = owner_make_backend("llm", "") };
+		.backend = owner_make_backend("llm", ""),
+		.state_directory = "/nonexistent" };
 	char path[32], key[SETTING_KEY_BYTES];
 	json_t *former, *working, *stopped;
 
