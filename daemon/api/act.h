@@ -106,8 +106,12 @@ bool	act_begins_again(const struct api_action *action);
 enum reply cluster_word(const struct api_exchange *exchange,
 	    char secret[TOKEN_BYTES], char detail[FIELDS_DETAIL_BYTES]);
 
-/* Sign a PEM certificate request, and respond as api_join() describes. */
+/*
+ * Sign the PEM certificate requests of a node's core and router, and respond as
+ * api_join() describes.  router may be NULL.
+ */
 void	cluster_certify(struct api_exchange *exchange,
-	    const struct row_node *node, const char *request);
+	    const struct row_node *node, const char *request,
+	    const char *router);
 
 #endif

@@ -12,6 +12,7 @@
 #include "api/resources.h"
 #include "api/rights.h"
 #include "api/server.h"
+#include "lib/json_get.h"
 #include "rules/kind.h"
 #include "tls/authority.h"
 
@@ -78,6 +79,18 @@ cluster_word(const struct api_exchange *exchange, char secret[TOKEN_BYTES],
 	return REPLY_OK;
 }
 
+/*
+ * Return a member's key if a joining node must insist on it, because the router
+ * may hold an earlier one.  Otherwise return NULL: the key may be about to be
+ * replaced, and an older version would not accept its successor.
+ */
+static const char *
+find_required_key(const struct cluster_state *state, const char *node)
+{
+	return state_router_pin(state, node) == NULL ? NULL :
+	    state_pin(state, node)->key;
+}
+
 static json_t *
 members_of(const struct api_provider *provider,
     const struct cluster_state *state)
@@ -88,19 +101,20 @@ members_of(const struct api_provider *provider,
 	size_t at = 0;
 
 	while ((node = next_member(provider, state, &at, address)) != NULL)
-		json_array_append_new(list, json_pack("{s:s, s:I, s:s}", "name",
-		    node->name, "number", (json_int_t)node->number, "address",
-		    address));
+		json_array_append_new(list, json_pack("{s:s, s:I, s:s, s:s*}",
+		    "name", node->name, "number", (json_int_t)node->number,
+		    "address", address,
+		    "key", find_required_key(state, node->name)));
 	return list;
 }
 
 void
 cluster_certify(struct api_exchange *exchange, const struct row_node *node,
-    const char *request)
+    const char *request, const char *router)
 {
 	const struct api_provider *provider = &exchange->api->provider;
 	const struct cluster_state *state = exchange_state(exchange);
-	char certificate[PEM_BYTES], authority[PEM_BYTES];
+	char certificate[PEM_BYTES], authority[PEM_BYTES], of_router[PEM_BYTES];
 	char detail[TLS_DETAIL_BYTES];
 	struct identity identity = { .number = (uint64_t)node->number };
 	int error;
@@ -110,6 +124,13 @@ cluster_certify(struct api_exchange *exchange, const struct row_node *node,
 	str_copy(identity.node, sizeof(identity.node), node->name);
 	error = authority_sign(provider->authority, request, &identity,
 	    API_CERTIFICATE_S, certificate, detail);
+	/* Below this level, the router's key could not be pinned. */
+	if (state_meta(state)->feature_level < FEATURE_BOUNDARIES)
+		router = NULL;
+	identity.is_router = true;
+	if (error == 0 && router != NULL)
+		error = authority_sign(provider->authority, router, &identity,
+		    API_CERTIFICATE_S, of_router, detail);
 	if (error == 0)
 		error = authority_certificate(provider->authority, authority,
 		    detail);
@@ -118,10 +139,12 @@ cluster_certify(struct api_exchange *exchange, const struct row_node *node,
 		    REPLY_BAD_FIELD : REPLY_INTERNAL, detail);
 	else
 		exchange_reply(exchange, REPLY_OK, json_pack(
-		    "{s:s, s:I, s:s, s:s, s:o}", "cluster", identity.cluster,
-		    "number", (json_int_t)node->number, "authority",
-		    authority, "certificate", certificate, "members",
-		    members_of(provider, state)));
+		    "{s:s, s:I, s:s, s:s, s:s*, s:o}",
+		    "cluster", identity.cluster,
+		    "number", (json_int_t)node->number, "authority", authority,
+		    "certificate", certificate,
+		    "router", router != NULL ? of_router : NULL,
+		    "members", members_of(provider, state)));
 }
 
 /* Add a local user's roles on the calling node and on other nodes. */
@@ -207,6 +230,7 @@ struct certifying {
 	struct api_exchange	*exchange;
 	json_t		*body;
 	const char	*request;
+	const char	*router;	/* the router's request, or NULL */
 	char		 actor[ENTRY_NAME_MAX + 1];
 	char		 key[IDENTITY_FINGERPRINT_BYTES];
 };
@@ -221,7 +245,8 @@ certify(struct certifying *certifying, enum reply reply)
 	if (!reply_is_done(reply))
 		exchange_refuse(exchange, reply, "");
 	else if ((node = asking_node(exchange)) != NULL)
-		cluster_certify(exchange, node, certifying->request);
+		cluster_certify(exchange, node, certifying->request,
+		    certifying->router);
 	json_decref(certifying->body);
 	free(certifying);
 }
@@ -283,6 +308,28 @@ ask_leader(struct certifying *certifying)
 	pass_on(exchange);
 }
 
+/*
+ * Check a request that leaves the pinned key to the router.  Nothing is pinned
+ * until the node uses its new key; see core/cluster/router_key.c.
+ */
+static enum reply
+check_succession(const struct certifying *certifying)
+{
+	const struct api_exchange *exchange = certifying->exchange;
+	const struct cluster_state *state = exchange_state(exchange);
+	const struct row_pin *pin = state_pin(state, exchange->node);
+	char router[IDENTITY_FINGERPRINT_BYTES];
+
+	if (state_meta(state)->feature_level < FEATURE_BOUNDARIES)
+		return REPLY_LEVEL_TOO_LOW;
+	if (certifying->router == NULL)
+		return REPLY_MISSING_FIELD;
+	read_key(certifying->router, router);
+	return pin != NULL && state_router_pin(state, exchange->node) == NULL &&
+	    strcmp(pin->key, router) == 0 &&
+	    strcmp(pin->key, certifying->key) != 0 ? REPLY_OK : REPLY_BAD_FIELD;
+}
+
 /* Renew a node's certificate.  Older versions renew with a new key. */
 void
 resource_cluster_certificate(struct api_exchange *exchange)
@@ -290,6 +337,7 @@ resource_cluster_certificate(struct api_exchange *exchange)
 	const struct row_node *node = asking_node(exchange);
 	struct certifying *certifying;
 	const struct row_pin *known;
+	const char *successor;
 	json_t *body;
 
 	if (node == NULL)
@@ -297,10 +345,11 @@ resource_cluster_certificate(struct api_exchange *exchange)
 	body = body_object(exchange);
 	if (body == NULL)
 		return;
+	successor = json_get_string(body, "successor");
 	certifying = calloc(1, sizeof(*certifying));
 	if (certifying == NULL || exchange_make_id(exchange) != 0 ||
-	    json_unpack(body, "{s:s}", "request",
-	    &certifying->request) != 0) {
+	    json_unpack(body, "{s:s}", successor != NULL ? "successor" :
+	    "request", &certifying->request) != 0) {
 		free(certifying);
 		json_decref(body);
 		exchange_refuse(exchange, REPLY_MISSING_FIELD, "request");
@@ -308,11 +357,17 @@ resource_cluster_certificate(struct api_exchange *exchange)
 	}
 	certifying->exchange = exchange;
 	certifying->body = body;
+	certifying->router = json_get_string(body, "router");
 	read_key(certifying->request, certifying->key);
 	known = state_pin(resource_state(exchange), exchange->node);
-	if (certifying->key[0] == '\0' || (known != NULL &&
+	if (successor != NULL)
+		certify(certifying, check_succession(certifying));
+	else if (certifying->key[0] == '\0' || (known != NULL &&
 	    strcmp(known->key, certifying->key) == 0))
 		certify(certifying, REPLY_OK);
+	else if (known != NULL && certifying->router != NULL)
+		/* The node has replaced its key, which is not pinned yet. */
+		certify(certifying, REPLY_BUSY);
 	else if (known != NULL && pass_is_elsewhere(exchange, API_SCOPE_LEADER))
 		ask_leader(certifying);
 	else if (known != NULL)

@@ -14,6 +14,7 @@
 #include "api/resources.h"
 #include "api/server.h"
 #include "lib/clock.h"
+#include "lib/json_get.h"
 #include "lib/str.h"
 #include "rules/expiry.h"
 #include "rules/kind.h"
@@ -31,6 +32,7 @@ struct join_call {
 	const char	*name;
 	const char	*secret;	/* the invitation, as "ID-SECRET" */
 	const char	*request;	/* certificate request in PEM */
+	const char	*router;	/* the same for the router, or NULL */
 	const char	*version;
 	const char	*address; /* "" if the node accepts no connections */
 	char		 actor[ENTRY_NAME_MAX + 1];
@@ -97,6 +99,7 @@ read_body(struct join_call *joining, const char **detail)
 	    &joining->request, "version", &joining->version, "address",
 	    &joining->address) != 0)
 		return REPLY_MISSING_FIELD;
+	joining->router = json_get_string(joining->body, "router");
 	*detail = "name";
 	if (!identity_name_is_valid(joining->name))
 		return REPLY_BAD_NAME;
@@ -266,7 +269,8 @@ joined(void *context, const struct api_outcome *outcome)
 		return;
 	}
 	if (node != NULL)
-		cluster_certify(joining->exchange, node, joining->request);
+		cluster_certify(joining->exchange, node, joining->request,
+		    joining->router);
 	else
 		exchange_refuse(joining->exchange,
 		    reply_is_done(result->reply) ? REPLY_NO_NODE :

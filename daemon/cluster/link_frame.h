@@ -123,7 +123,7 @@ const char *roster_leader(const json_t *roster);
 const char *roster_address(const json_t *roster, const char *name);
 /*
  * Return true if the node is a member.  If by_key is set, the roster must also
- * list its key.
+ * list its key, or the key that it has succeeded.
  */
 bool	 roster_has(const json_t *roster, const struct identity *identity,
 	    bool by_key);

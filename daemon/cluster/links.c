@@ -644,3 +644,15 @@ links_status(const struct links *links, const char *node,
 		describe_link(link, status);
 	return 0;
 }
+
+int
+links_identity(const struct links *links, const char *node,
+    struct identity *identity)
+{
+	const struct link *link = link_with(links, node);
+
+	if (link == NULL)
+		return -ENOTCONN;
+	*identity = link->peer.identity;
+	return 0;
+}

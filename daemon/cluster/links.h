@@ -195,5 +195,8 @@ int	links_renew(struct links *links, char detail[LINKS_DETAIL_BYTES]);
 /* Get a link's status.  Returns -ENOENT if it neither exists nor is wanted. */
 int	links_status(const struct links *links, const char *node,
 	    struct link_status *status);
+/* Get the identity of a linked node.  Returns -ENOTCONN if there is no link. */
+int	links_identity(const struct links *links, const char *node,
+	    struct identity *identity);
 
 #endif

@@ -84,7 +84,7 @@ roster_has(const json_t *roster, const struct identity *identity, bool by_key)
 
 	return member != NULL &&
 	    (number == 0 || number == (json_int_t)identity->number) &&
-	    (strcmp(key, identity->key) == 0 || (key[0] == '\0' && !by_key));
+	    (identity_has_key(identity, key) || (key[0] == '\0' && !by_key));
 }
 
 bool

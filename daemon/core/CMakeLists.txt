@@ -46,6 +46,7 @@ add_library(drover-core-parts STATIC
 
 	cluster/address.c cluster/authority.c cluster/baseline_sync.c
 	cluster/certificate.c cluster/cluster.c cluster/epoch.c
+	cluster/router_key.c
 	cluster/clones.c cluster/forward.c cluster/search.c
 	cluster/leader.c cluster/liveness.c cluster/members.c
 	cluster/repair_audit.c cluster/report.c

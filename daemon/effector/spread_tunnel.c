@@ -511,10 +511,10 @@ tunnel_run(const struct tunnel_options *options)
 		exit_with(&tunnel, false, "this node", strerror(errno));
 	find_members(&tunnel, options);
 	snprintf(directory, sizeof(directory), "%s/cluster", options->state);
-	tunnel.context = tls_link_context(directory, detail);
+	tunnel.context = tls_router_context(directory, detail);
 	if (tunnel.context == NULL)
 		exit_with(&tunnel, false, "this node", detail);
-	/* Keep the server's user from reading the node's key from memory. */
+	/* Keep the server's user from reading the router's key in memory. */
 	if (seteuid(user) != 0 || runner_become(options->runner) != 0 ||
 	    prctl(PR_SET_DUMPABLE, 0) != 0 ||
 	    prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent ||

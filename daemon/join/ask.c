@@ -288,9 +288,9 @@ ask_who(const char *address, SSL_CTX *context, struct identity *member,
 /*
  * The JSON request to join a cluster, and the cluster's response:
  *
- *	{"name", "secret", "request", "version", "address"}
+ *	{"name", "secret", "request", "version", "address", "router"}
  *	{"reply": {"number", "name", "text", "detail"}, "certificate",
- *	    "authority", "members": [{"name", "address"}]}
+ *	    "authority", "router", "members": [{"name", "address", "key"}]}
  */
 
 #define REPLY_DONE	1000
@@ -301,10 +301,10 @@ ask_who(const char *address, SSL_CTX *context, struct identity *member,
 char *
 question_write(const struct join_question *question)
 {
-	json_t *json = json_pack("{s:s, s:s, s:s, s:s, s:s}",
+	json_t *json = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s*}",
 	    "name", question->name, "secret", question->secret,
 	    "request", question->request, "version", DROVER_VERSION,
-	    "address", question->address);
+	    "address", question->address, "router", question->router);
 	char *text = json_dumps(json, JSON_COMPACT);
 
 	json_decref(json);
@@ -344,9 +344,10 @@ parse_response(struct join_response *response, char detail[TLS_DETAIL_BYTES])
 			return -EEXIST;
 		return number < REPLY_SERVER ? -EACCES : -EAGAIN;
 	}
-	if (json_unpack(response->json, "{s:s, s:s}",
+	if (json_unpack(response->json, "{s:s, s:s, s?s}",
 	    "certificate", &response->stage.certificate,
-	    "authority", &response->stage.authority) != 0 ||
+	    "authority", &response->stage.authority,
+	    "router", &response->stage.router) != 0 ||
 	    json_array_size(members) == 0)
 		return -EBADMSG;
 	members = json_pack("{s:O}", "members", members);

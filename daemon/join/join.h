@@ -32,6 +32,7 @@ struct stage_response {
 	const char	*certificate;
 	const char	*authority;
 	const char	*roster;	/* the member list, in JSON */
+	const char	*router;	/* its certificate, or NULL */
 };
 
 /*
@@ -41,6 +42,9 @@ struct stage_response {
  */
 int	stage_request(const char *directory, const char *fingerprint,
 	    char request[PEM_BYTES], char detail[TLS_DETAIL_BYTES]);
+/* Create the router's certificate request, after stage_request(). */
+int	stage_request_router(const char *directory, char request[PEM_BYTES],
+	    char detail[TLS_DETAIL_BYTES]);
 /*
  * Check whether a member belongs to this node's current cluster.  The member
  * is identified by its key, which does not change when the CA is renewed.
@@ -60,6 +64,7 @@ struct join_question {
 	const char	*secret;
 	const char	*request;	/* certificate request */
 	const char	*address;	/* advertised address, or "" */
+	const char	*router;	/* the router's request, or NULL */
 };
 
 /* Encode a request.  The caller frees the result, which is NULL on failure. */

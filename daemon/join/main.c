@@ -34,7 +34,7 @@ struct join {
 	const char	*name;		/* name of this node */
 	const char	*address;
 	struct token	 token;
-	char		 request[PEM_BYTES];
+	char		 request[PEM_BYTES], router[PEM_BYTES];
 	struct join_response	 response;
 	/* The reason why each address failed. */
 	char		 why[TOKEN_ADDRESSES_MAX][TLS_DETAIL_BYTES];
@@ -177,7 +177,8 @@ static int
 request_admission(struct join *join, SSL_CTX *context)
 {
 	struct join_question question = { join->name, join->token.secret,
-		join->request, join->address };
+		join->request, join->address,
+		join->router[0] != '\0' ? join->router : NULL };
 	char *text = question_write(&question);
 	const char *refusal = "";
 	int error;
@@ -230,6 +231,9 @@ make_request(struct join *join, SSL_CTX *context)
 
 	if (error == -EEXIST && is_of_cluster(join, context))
 		error = stage_request(join->directory, NULL, join->request,
+		    detail);
+	if (error == 0)
+		error = stage_request_router(join->directory, join->router,
 		    detail);
 	return error == 0 ? 0 : report_error(detail);
 }

@@ -25,11 +25,12 @@ static const char *const marks[] = { "state.lost", "state.mended",
 	"state.restored", "cluster/log.incomplete", "cluster/others",
 	"cluster/seat", "cluster/dismissed", "cluster/epoch",
 	"cluster/yielded", "cluster/ca.next", "cluster/clone",
-	"cluster/receivers.json", "cluster/leader.epoch" };
+	"cluster/receivers.json", "cluster/leader.epoch",
+	"cluster/node.key.new", "cluster/router.key.new" };
 
 /* Files to install.  The last one marks the node as joined. */
 static const char *const staged[] = { "name", "roster.json", "ca.crt",
-	"node.pem" };
+	"router.pem", "node.pem" };
 
 static void
 path_of(const char *directory, const char *name, char path[PATH_MAX])

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "cluster/link_frame.h"
 #include "join/join.h"
@@ -74,6 +75,16 @@ stage_request(const char *directory, const char *fingerprint,
 	return error == 0 ? authority_request(path, request, detail) : error;
 }
 
+int
+stage_request_router(const char *directory, char request[PEM_BYTES],
+    char detail[TLS_DETAIL_BYTES])
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/" STAGE, directory);
+	return authority_request_router(path, request, detail);
+}
+
 bool
 stage_knows(const char *directory, const struct identity *member)
 {
@@ -131,6 +142,23 @@ check_staged_identity(const char *stage, const char *name,
 	return -EKEYREJECTED;
 }
 
+/* An older cluster issues no certificate for the router. */
+static int
+install_router(const char *stage, const struct stage_response *response,
+    char detail[TLS_DETAIL_BYTES])
+{
+	char path[PATH_MAX + sizeof(ROUTER_KEY_NEW)];
+
+	if (response->router != NULL)
+		return authority_install_router(stage, response->router,
+		    response->authority, detail);
+	snprintf(path, sizeof(path), "%s/" ROUTER_KEY_NEW, stage);
+	(void)unlink(path);
+	snprintf(path, sizeof(path), "%s/" ROUTER_PEM, stage);
+	(void)unlink(path);
+	return 0;
+}
+
 int
 stage_commit(const char *directory, const char *name,
     const char *fingerprint, const struct stage_response *response,
@@ -141,8 +169,10 @@ stage_commit(const char *directory, const char *name,
 
 	snprintf(stage, sizeof(stage), "%s/" STAGE, directory);
 	snprintf(joining, sizeof(joining), "%s/" JOINING, directory);
-	error = authority_install(stage, response->certificate,
-	    response->authority, detail);
+	error = install_router(stage, response, detail);
+	if (error == 0)
+		error = authority_install(stage, response->certificate,
+		    response->authority, detail);
 	if (error == 0)
 		error = check_staged_identity(stage, name, fingerprint, node,
 		    detail);

@@ -25,6 +25,7 @@
 #include "process/log.h"
 
 #define NAME_CONFIGURATION	"drover.conf"
+#define NAME_IDENTITY		"cluster/node.pem"
 #define PATH_ROOM		(CONFIG_PATH_BYTES + 80)
 /* How long to wait for the copying process, which may hang. */
 #define COPY_MS			2000
@@ -214,13 +215,34 @@ copy_file(const struct lend *lend, int from, const char *path)
 	return install_file(lend, new, path, error);
 }
 
+/*
+ * Open a file's source.  The core's node.pem is lent only if there is no
+ * router.pem.  The core writes router.pem before it takes a new key, so opening
+ * the files in the opposite order guarantees that the new key is never lent.
+ */
+static int
+open_source(const struct lend *lend, const struct lent *lent)
+{
+	char path[PATH_ROOM];
+	int fd = broker_open(lent->source, lend->owner), router;
+
+	if (fd < 0 || strcmp(lent->name, NAME_IDENTITY) != 0)
+		return fd;
+	snprintf(path, sizeof(path), "%s/cluster/router.pem", lend->state);
+	router = broker_open(path, lend->owner);
+	if (router == -ENOENT)
+		return fd;
+	close(fd);
+	return router;
+}
+
 static void
 refresh_copy(const struct lend *lend, struct lent *lent)
 {
 	struct lent_seen *seen = &lent->seen;
 	char path[PATH_ROOM];
 	struct stat status = { 0 };
-	int from = broker_open(lent->source, lend->owner);
+	int from = open_source(lend, lent);
 	int error = from < 0 ? from : fstat(from, &status) != 0 ? -errno : 0;
 
 	snprintf(path, sizeof(path), "%s/%s", lend->directory, lent->name);
@@ -524,7 +546,7 @@ lend_configuration(struct lend *lend, struct config *config)
 	snprintf(source, sizeof(source), "%s/cluster/ca.crt", lend->state);
 	add_file(lend, "cluster/ca.crt", source);
 	snprintf(source, sizeof(source), "%s/cluster/node.pem", lend->state);
-	add_file(lend, "cluster/node.pem", source);
+	add_file(lend, NAME_IDENTITY, source);
 	count = redirect_settings(lend, config, told);
 	error = identity_borrow(lend->owner);
 	if (error == 0) {

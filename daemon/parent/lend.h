@@ -8,7 +8,7 @@
  *	backend-HASH.key, ...	API keys and CA files (.crt) for backends
  *	peer-HASH.key, ...	API keys for other clusters
  *	cluster/ca.crt		the cluster's CA certificate
- *	cluster/node.pem	this node's certificate and key
+ *	cluster/node.pem	the router's certificate and key
  *	access.log		link to STATE/access.log, which is writable
  *	downloads		link to the directory STATE/downloads
  *

@@ -248,6 +248,7 @@ main(int argc, char **argv)
 	open_standard_descriptors();
 	/* After an upgrade, the previous version has set the variable. */
 	(void)unsetenv(NODE_NAME_ENVIRONMENT);
+	(void)setenv(ROUTER_KEY_ENVIRONMENT, "yes", 1);
 	options_read(argc, argv, &options);
 	log_init("droverd", options.verbose ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO);
 	settings.service = options.service;

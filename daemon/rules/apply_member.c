@@ -333,9 +333,30 @@ apply_node_seat(struct applying *applying)
 	return applying->acts > 0 ? REPLY_OK : REPLY_UNCHANGED;
 }
 
+/* Pin the key of a node's router, or remove its pin if key is "". */
+static void
+pin_router(struct applying *applying, const char *node, const char *key)
+{
+	const struct row_pin *before = state_router_pin(applying->state, node);
+	struct row_pin pin = { .former = "" };
+
+	if (strcmp(before == NULL ? "" : before->key, key) == 0)
+		return;
+	snprintf(pin.node, sizeof(pin.node), "%.63s" ROUTER_PIN_SUFFIX, node);
+	put_text(pin.key, key);
+	applying_auditf(applying, before == NULL ? "" : before->key, key,
+	    "node/%s/router", node);
+	if (key[0] == '\0')
+		applying_delete(applying, ROW_TABLE_PIN, before);
+	else
+		applying_put(applying, ROW_TABLE_PIN, &pin);
+}
+
 /*
- * Pin a node's new key.  The previous key stays valid until the next change,
- * because the node may not have received its new certificate.
+ * Pin a node's new key, and its router's key if the entry has one.  Without
+ * one, the previous key stays valid until the next change, because the node may
+ * not have received its new certificate.  With one, the node is already using
+ * the new key, and the router may hold the previous one.
  */
 int
 apply_node_pin(struct applying *applying)
@@ -344,6 +365,7 @@ apply_node_pin(struct applying *applying)
 	const struct row_node *node = find_node(applying, 0);
 	const struct row_pin *before = state_pin(applying->state,
 	    entry->targets[0]);
+	const char *router = entry_text(entry, ARGUMENT_VALUE);
 	int64_t number = entry_number(entry, ARGUMENT_ID, 0);
 	struct row_pin pin = { .former = "" };
 	char object[129];
@@ -354,12 +376,17 @@ apply_node_pin(struct applying *applying)
 		    node == NULL ? 0 : node->number, number);
 	put_text(pin.node, node->name);
 	put_text(pin.key, entry_text(entry, ARGUMENT_HASH));
-	if (before != NULL && strcmp(before->key, pin.key) == 0)
-		return REPLY_UNCHANGED;
-	if (before != NULL)
-		put_text(pin.former, before->key);
-	applying_put(applying, ROW_TABLE_PIN, &pin);
-	applying_audit(applying, object_of_node(applying, 0, object),
-	    pin.former, pin.key);
-	return REPLY_OK;
+	if (router[0] != '\0' && (strlen(router) != sizeof(pin.key) - 1 ||
+	    strcmp(router, pin.key) == 0 ||
+	    strlen(node->name) + sizeof(ROUTER_PIN_SUFFIX) > sizeof(pin.node)))
+		return refuse(applying, REPLY_BAD_FIELD, "value", 0, 0);
+	if (before == NULL || strcmp(before->key, pin.key) != 0) {
+		if (before != NULL && router[0] == '\0')
+			put_text(pin.former, before->key);
+		applying_put(applying, ROW_TABLE_PIN, &pin);
+		applying_audit(applying, object_of_node(applying, 0, object),
+		    before == NULL ? "" : before->key, pin.key);
+	}
+	pin_router(applying, node->name, router);
+	return applying->acts > 0 ? REPLY_OK : REPLY_UNCHANGED;
 }

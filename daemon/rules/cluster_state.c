@@ -1,5 +1,6 @@
 #include <assert.h>
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -485,6 +486,17 @@ state_cluster(const struct cluster_state *state)
 {
 	return state_count(state, ROW_TABLE_CLUSTER) == 0 ? NULL :
 	    state_at(state, ROW_TABLE_CLUSTER, 0);
+}
+
+const struct row_pin *
+state_router_pin(const struct cluster_state *state, const char *node)
+{
+	struct row_pin key;
+
+	if (snprintf(key.node, sizeof(key.node), "%s" ROUTER_PIN_SUFFIX,
+	    node) >= (int)sizeof(key.node))
+		return NULL;
+	return state_pin(state, key.node);
 }
 
 bool

@@ -134,6 +134,14 @@ const struct row_key *state_key(const struct cluster_state *state,
 	    const char *name);
 const struct row_pin *state_pin(const struct cluster_state *state,
 	    const char *node);
+/*
+ * A router's key is pinned in a row of its own, under the node's name with this
+ * suffix.  No node name can contain it.
+ */
+#define ROUTER_PIN_SUFFIX	"/"
+/* Return the pin of a node's router, or NULL if it uses the core's key. */
+const struct row_pin *state_router_pin(const struct cluster_state *state,
+	    const char *node);
 const struct row_placement *state_placement(const struct cluster_state *state,
 	    const char *name);
 /* Return whether the node is pinned to this public key, or has no pin yet. */

@@ -113,6 +113,10 @@ remove_pins(struct applying *applying)
 		pin = state_pin(applying->state, applying->entry->targets[i]);
 		if (pin != NULL)
 			applying_delete(applying, ROW_TABLE_PIN, pin);
+		pin = state_router_pin(applying->state,
+		    applying->entry->targets[i]);
+		if (pin != NULL)
+			applying_delete(applying, ROW_TABLE_PIN, pin);
 	}
 }
 

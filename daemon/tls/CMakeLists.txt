@@ -1,7 +1,7 @@
 # TLS sessions on memory buffers, and the certificates that identify nodes.
 add_library(drover-tls STATIC authority.c authority_node.c
 	certificate.c context.c identity.c
-	memory.c pem.c tls.c token.c)
+	memory.c pairing.c pem.c tls.c token.c)
 target_link_libraries(drover-tls PUBLIC drover-flight PkgConfig::SSL
 	PkgConfig::CRYPTO drover-certified-name)
 

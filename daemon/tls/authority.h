@@ -6,10 +6,13 @@
  *	ca.key		the CA's private key, on Raft members only
  *	ca.next		the key and certificate of a new CA, while it
  *			is being installed
- *	node.pem	this node's key and certificate, in one file so
+ *	node.pem	the core's key and certificate, in one file so
  *			that they change atomically; absent if the node
  *			is not in a cluster
+ *	router.pem	the same for the router; absent if the router
+ *			uses node.pem, as it did before version 0.11.0
  *	node.key.new	the key of a pending certificate request
+ *	router.key.new	the same for the router
  *
  * Keys use the P-256 curve and have mode 0600.  Files are replaced atomically
  * and synced before a call returns, which can take milliseconds.
@@ -62,6 +65,19 @@ int64_t	authority_since(const char *directory);
 int	authority_request(const char *directory, char request[PEM_BYTES],
 	    char detail[TLS_DETAIL_BYTES]);
 /*
+ * Create a certificate request for the router, in the same way.  The request is
+ * "" if this node has a certificate, and its router has no key of its own.
+ */
+int	authority_request_router(const char *directory, char request[PEM_BYTES],
+	    char detail[TLS_DETAIL_BYTES]);
+/*
+ * Create the requests that leave the core's current key to the router, and give
+ * the core a new one.
+ */
+int	authority_request_successor(const char *directory,
+	    char core[PEM_BYTES], char router[PEM_BYTES],
+	    char detail[TLS_DETAIL_BYTES]);
+/*
  * Sign a certificate request, using only its public key.  The certificate is
  * valid from 60 days ago, to tolerate wrong clocks, until life_s from now.
  * Returns -EBADMSG for an invalid request, -EINVAL if the identity is invalid
@@ -77,6 +93,12 @@ int	authority_sign(const char *directory, const char *request,
  * the caller must create a new TLS context; see tls/context.h.
  */
 int	authority_install(const char *directory, const char *certificate,
+	    const char *authority, char detail[TLS_DETAIL_BYTES]);
+/*
+ * Install the router's certificate.  Do this before installing the core's,
+ * because node.pem is lent to the router for as long as router.pem is missing.
+ */
+int	authority_install_router(const char *directory, const char *certificate,
 	    const char *authority, char detail[TLS_DETAIL_BYTES]);
 
 /*

@@ -9,6 +9,7 @@
 #include <openssl/x509v3.h>
 
 #include "tls/authority.h"
+#include "tls/pairing.h"
 #include "tls/pem.h"
 
 static X509_REQ *
@@ -23,37 +24,96 @@ make_request(EVP_PKEY *key)
 	return NULL;
 }
 
-static int
-find_key(const char *directory, EVP_PKEY **key, char detail[TLS_DETAIL_BYTES])
-{
-	int error = files_key(directory, NODE_PEM, key, detail);
+/* The names of a holder's key and certificate, and of its pending key. */
+struct holder {
+	const char	*pem;
+	const char	*pending;
+	bool		 is_router;
+};
 
-	if (error == -ENOENT)
-		return files_have_key(directory, NODE_KEY_NEW, key, detail);
-	return error != 0 ? error :
-	    files_save(directory, NODE_KEY_NEW, *key, NULL, detail);
+static const struct holder core_files = { NODE_PEM, NODE_KEY_NEW, false };
+static const struct holder router_files = { ROUTER_PEM, ROUTER_KEY_NEW, true };
+
+static int
+remove_pending_key(const char *directory, const struct holder *holder)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/%s", directory, holder->pending);
+	return unlink(path) == 0 || errno == ENOENT ? 0 : -errno;
 }
 
-int
-authority_request(const char *directory, char request[PEM_BYTES],
-    char detail[TLS_DETAIL_BYTES])
+/* Use the key in source, or else the pending key, which may be created. */
+static int
+find_key(const char *directory, const struct holder *holder, const char *source,
+    EVP_PKEY **key, char detail[TLS_DETAIL_BYTES])
+{
+	int error = source == NULL ? -ENOENT :
+	    files_key(directory, source, key, detail);
+
+	if (error == -ENOENT)
+		return files_have_key(directory, holder->pending, key, detail);
+	return error != 0 ? error :
+	    files_save(directory, holder->pending, *key, NULL, detail);
+}
+
+static int
+write_request(const char *directory, const struct holder *holder,
+    const char *source, char request[PEM_BYTES], char detail[TLS_DETAIL_BYTES])
 {
 	X509_REQ *made = NULL;
-	EVP_PKEY *key;
-	int error = find_key(directory, &key, detail);
+	EVP_PKEY *key = NULL;
+	int error = find_key(directory, holder, source, &key, detail);
 
 	if (error == 0) {
 		made = make_request(key);
 		error = made == NULL ? -ENOMEM :
 		    pem_request_text(made, request);
 		if (error != 0)
-			(void)files_complain(directory, NODE_KEY_NEW, error,
+			(void)files_complain(directory, holder->pending, error,
 			    NULL, detail);
 	}
 	ERR_clear_error();
 	X509_REQ_free(made);
 	EVP_PKEY_free(key);
 	return error;
+}
+
+int
+authority_request(const char *directory, char request[PEM_BYTES],
+    char detail[TLS_DETAIL_BYTES])
+{
+	return write_request(directory, &core_files, NODE_PEM, request, detail);
+}
+
+int
+authority_request_router(const char *directory, char request[PEM_BYTES],
+    char detail[TLS_DETAIL_BYTES])
+{
+	struct tls_peer node;
+
+	request[0] = '\0';
+	if (authority_node(directory, &node, detail) == 0 &&
+	    node.identity.router_key[0] == '\0')
+		return 0;
+	return write_request(directory, &router_files, ROUTER_PEM, request,
+	    detail);
+}
+
+int
+authority_request_successor(const char *directory, char core[PEM_BYTES],
+    char router[PEM_BYTES], char detail[TLS_DETAIL_BYTES])
+{
+	/* An unanswered renewal leaves the current key as the pending one. */
+	int error = remove_pending_key(directory, &core_files);
+
+	if (error != 0)
+		return files_complain(directory, NODE_KEY_NEW, error, NULL,
+		    detail);
+	error = write_request(directory, &router_files, NODE_PEM, router,
+	    detail);
+	return error != 0 ? error :
+	    write_request(directory, &core_files, NULL, core, detail);
 }
 
 /* Parse the CA certificate from a response, or read ours if text is NULL. */
@@ -71,9 +131,10 @@ load_authority(const char *directory, const char *text, X509 **authority,
 }
 
 static int
-check_match(X509 *certificate, EVP_PKEY *key, X509 *authority,
-    char detail[TLS_DETAIL_BYTES])
+check_match(const struct holder *holder, X509 *certificate, EVP_PKEY *key,
+    X509 *authority, char detail[TLS_DETAIL_BYTES])
 {
+	struct identity identity;
 	const char *why = NULL;
 
 	if (X509_check_private_key(certificate, key) != 1)
@@ -83,6 +144,9 @@ check_match(X509 *certificate, EVP_PKEY *key, X509 *authority,
 		why = "not signed by the cluster CA";
 	else if (!identity_is_of(certificate, authority))
 		why = "not for a node of this cluster";
+	else if (identity_read(certificate, &identity) != 0 ||
+	    identity.is_router != holder->is_router)
+		why = holder->is_router ? "not for a router" : "for a router";
 	if (why == NULL)
 		return 0;
 	snprintf(detail, TLS_DETAIL_BYTES, "received certificate is %s", why);
@@ -91,32 +155,30 @@ check_match(X509 *certificate, EVP_PKEY *key, X509 *authority,
 
 /* Write node.pem last, because its presence means that the node has joined. */
 static int
-save_credentials(const char *directory, const EVP_PKEY *key,
-    const X509 *certificate, const X509 *authority,
+save_credentials(const char *directory, const struct holder *holder,
+    const EVP_PKEY *key, const X509 *certificate, const X509 *authority,
     char detail[TLS_DETAIL_BYTES])
 {
-	char path[PATH_MAX];
 	int error = 0;
 
-	if (authority != NULL)
+	if (authority != NULL && !holder->is_router)
 		error = files_save(directory, CA_CRT, NULL, authority, detail);
 	if (error == 0)
-		error = files_save(directory, NODE_PEM, key, certificate,
+		error = files_save(directory, holder->pem, key, certificate,
 		    detail);
-	if (error == 0) {
-		snprintf(path, sizeof(path), "%s/" NODE_KEY_NEW, directory);
-		(void)unlink(path);
-	}
+	if (error == 0)
+		(void)remove_pending_key(directory, holder);
 	return error;
 }
 
-int
-authority_install(const char *directory, const char *certificate,
-    const char *authority, char detail[TLS_DETAIL_BYTES])
+static int
+install(const char *directory, const struct holder *holder,
+    const char *certificate, const char *authority,
+    char detail[TLS_DETAIL_BYTES])
 {
 	X509 *response = NULL, *issuer = NULL;
 	EVP_PKEY *key;
-	int error = files_key(directory, NODE_KEY_NEW, &key, detail);
+	int error = files_key(directory, holder->pending, &key, detail);
 
 	if (error == 0)
 		error = load_authority(directory, authority, &issuer, detail);
@@ -126,15 +188,30 @@ authority_install(const char *directory, const char *certificate,
 		error = -EKEYREJECTED;
 	}
 	if (error == 0)
-		error = check_match(response, key, issuer, detail);
+		error = check_match(holder, response, key, issuer, detail);
 	if (error == 0)
-		error = save_credentials(directory, key, response,
+		error = save_credentials(directory, holder, key, response,
 		    authority != NULL ? issuer : NULL, detail);
 	ERR_clear_error();
 	X509_free(response);
 	X509_free(issuer);
 	EVP_PKEY_free(key);
 	return error;
+}
+
+int
+authority_install(const char *directory, const char *certificate,
+    const char *authority, char detail[TLS_DETAIL_BYTES])
+{
+	return install(directory, &core_files, certificate, authority, detail);
+}
+
+int
+authority_install_router(const char *directory, const char *certificate,
+    const char *authority, char detail[TLS_DETAIL_BYTES])
+{
+	return install(directory, &router_files, certificate, authority,
+	    detail);
 }
 
 static bool
@@ -144,9 +221,7 @@ has_identity(const char *text, const struct identity *node)
 	X509 *certificate = NULL;
 	bool same = pem_certificate(text, &certificate) == 0 &&
 	    identity_read(certificate, &identity) == 0 &&
-	    strcmp(identity.cluster, node->cluster) == 0 &&
-	    strcmp(identity.node, node->node) == 0 &&
-	    identity.number == node->number;
+	    identity_is_same_node(&identity, node);
 
 	ERR_clear_error();
 	X509_free(certificate);
@@ -181,6 +256,8 @@ authority_node(const char *directory, struct tls_peer *node,
 	if (error == 0 && tls_peer_read(certificate, node) != 0)
 		error = files_complain(directory, NODE_PEM, -EBADMSG,
 		    "not a node certificate", detail);
+	if (error == 0)
+		EVP_PKEY_free(pairing_load_key(directory, &node->identity));
 	X509_free(certificate);
 	return error;
 }

@@ -2,6 +2,7 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -10,6 +11,7 @@
 
 #include "lib/protected.h"
 #include "tls/context.h"
+#include "tls/pairing.h"
 #include "tls/pem.h"
 
 /* Length-prefixed ALPN protocol names. */
@@ -253,13 +255,15 @@ is_known(X509_STORE_CTX *store)
 	    NULL : SSL_CTX_get_ex_data(SSL_get_SSL_CTX(ssl), known_index);
 	struct identity identity;
 
-	return known != NULL &&
-	    identity_read(X509_STORE_CTX_get0_cert(store), &identity) == 0 &&
-	    known->knows(known->context, &identity);
+	if (known == NULL ||
+	    identity_read(X509_STORE_CTX_get0_cert(store), &identity) != 0)
+		return false;
+	pairing_read(X509_STORE_CTX_get0_untrusted(store), &identity);
+	return known->knows(known->context, &identity);
 }
 
 static int
-on_link_verified(int valid, X509_STORE_CTX *store)
+on_peer_verified(int valid, X509_STORE_CTX *store)
 {
 	if (on_verified(valid, store) == 1)
 		return 1;
@@ -267,6 +271,31 @@ on_link_verified(int valid, X509_STORE_CTX *store)
 		return 0;
 	X509_STORE_CTX_set_error(store, X509_V_OK);
 	return 1;
+}
+
+/* Fail the verification and return true if the peer is a router. */
+static bool
+refuse_router(X509_STORE_CTX *store)
+{
+	struct identity identity;
+
+	if (identity_read(X509_STORE_CTX_get0_cert(store), &identity) != 0 ||
+	    !identity.is_router)
+		return false;
+	X509_STORE_CTX_set_error(store, X509_V_ERR_INVALID_PURPOSE);
+	return true;
+}
+
+static int
+on_link_verified(int valid, X509_STORE_CTX *store)
+{
+	return refuse_router(store) ? 0 : on_peer_verified(valid, store);
+}
+
+static int
+on_join_verified(int valid, X509_STORE_CTX *store)
+{
+	return refuse_router(store) ? 0 : on_verified(valid, store);
 }
 
 /* Trust the CA and send it, since a joining node has only its fingerprint. */
@@ -278,31 +307,79 @@ add_authority(SSL_CTX *context, X509 *authority)
 	    authority) == 1;
 }
 
-SSL_CTX *
-tls_link_context(const char *directory, char detail[TLS_DETAIL_BYTES])
+static SSL_CTX *
+create_mutual_context(const char *directory, const char *name,
+    SSL_verify_cb verify, char detail[TLS_DETAIL_BYTES])
 {
 	SSL_CTX *context;
-	char node[PATH_MAX];
+	char own[PATH_MAX];
 	X509 *authority;
 
 	if (files_certificate(directory, CA_CRT, &authority, detail) != 0)
 		return NULL;
-	snprintf(node, sizeof(node), "%s/" NODE_PEM, directory);
+	snprintf(own, sizeof(own), "%s/%s", directory, name);
 	context = create_context(TLS_method());
 	if (context == NULL ||
-	    SSL_CTX_use_certificate_chain_file(context, node) != 1 ||
-	    SSL_CTX_use_PrivateKey_file(context, node,
+	    SSL_CTX_use_certificate_chain_file(context, own) != 1 ||
+	    SSL_CTX_use_PrivateKey_file(context, own,
 	    SSL_FILETYPE_PEM) != 1 || !add_authority(context, authority) ||
 	    SSL_CTX_set_alpn_protos(context, (const unsigned char *)LINK,
-	    sizeof(LINK) - 1) != 0) {
-		context = fail_context(context, node, detail);
-		goto out;
-	}
-	SSL_CTX_set_alpn_select_cb(context, on_link_offered, LINK JOIN);
-	SSL_CTX_set_verify(context, SSL_VERIFY_PEER |
-	    SSL_VERIFY_FAIL_IF_NO_PEER_CERT, on_link_verified);
-out:
+	    sizeof(LINK) - 1) != 0)
+		context = fail_context(context, own, detail);
+	else
+		SSL_CTX_set_verify(context, SSL_VERIFY_PEER |
+		    SSL_VERIFY_FAIL_IF_NO_PEER_CERT, verify);
 	X509_free(authority);
+	return context;
+}
+
+/* Append the pairing to the chain, if the router has a key of its own. */
+static bool
+add_pairing(SSL_CTX *context, const char *directory)
+{
+	struct identity core;
+	EVP_PKEY *router;
+	X509 *pairing;
+	bool added;
+
+	if (identity_read(SSL_CTX_get0_certificate(context), &core) != 0)
+		return true;
+	router = pairing_load_key(directory, &core);
+	if (router == NULL)
+		return true;
+	pairing = pairing_create(router, &core);
+	added = pairing != NULL &&
+	    SSL_CTX_add1_chain_cert(context, pairing) == 1;
+	X509_free(pairing);
+	EVP_PKEY_free(router);
+	return added;
+}
+
+SSL_CTX *
+tls_link_context(const char *directory, char detail[TLS_DETAIL_BYTES])
+{
+	SSL_CTX *context = create_mutual_context(directory, NODE_PEM,
+	    on_link_verified, detail);
+
+	if (context == NULL)
+		return NULL;
+	if (!add_pairing(context, directory))
+		return fail_context(context, ROUTER_PEM, detail);
+	SSL_CTX_set_alpn_select_cb(context, on_link_offered, LINK JOIN);
+	return context;
+}
+
+SSL_CTX *
+tls_router_context(const char *directory, char detail[TLS_DETAIL_BYTES])
+{
+	char router[PATH_MAX];
+	SSL_CTX *context;
+
+	snprintf(router, sizeof(router), "%s/" ROUTER_PEM, directory);
+	context = create_mutual_context(directory, access(router, F_OK) == 0 ?
+	    ROUTER_PEM : NODE_PEM, on_peer_verified, detail);
+	if (context != NULL)
+		SSL_CTX_set_alpn_select_cb(context, select_protocol, LINK);
 	return context;
 }
 
@@ -339,7 +416,7 @@ tls_join_context(const char *fingerprint, char detail[TLS_DETAIL_BYTES])
 	if (context == NULL || SSL_CTX_set_alpn_protos(context,
 	    (const unsigned char *)JOIN, sizeof(JOIN) - 1) != 0)
 		return fail_context(context, "TLS", detail);
-	SSL_CTX_set_verify(context, SSL_VERIFY_PEER, on_verified);
+	SSL_CTX_set_verify(context, SSL_VERIFY_PEER, on_join_verified);
 	SSL_CTX_set_cert_verify_callback(context, verify_pinned_authority,
 	    (void *)fingerprint);
 	return context;

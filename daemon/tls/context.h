@@ -4,6 +4,7 @@
  *			server			client
  *	API		certificate		token
  *	links		node certificate	node certificate
+ *	routers		router certificate	router certificate
  *	joining		node certificate	invitation
  *
  * TLS 1.3 is required unless older clients are enabled.  Session tickets and
@@ -54,13 +55,20 @@ SSL_CTX	*tls_public_context(const char *authority,
  * using the directory described in authority.h.  Each side requires a
  * certificate from the cluster's CA that names a node of the cluster.  The
  * caller must check in the model that the node is still registered; see
- * tls_peer().
+ * tls_peer().  The certificate of a router is refused.
  *
  * A client that requests drover-join/1 presents no certificate, and
  * tls_is_joining() returns true for it.  The caller must demand its invitation
  * and serve nothing else.
  */
 SSL_CTX	*tls_link_context(const char *directory, char detail[TLS_DETAIL_BYTES]);
+/*
+ * Create a context for both ends of a connection between routers.  It presents
+ * router.pem, or node.pem if the router has no key of its own.  It accepts both
+ * kinds of certificate, so the caller must compare the peer's key with the pin.
+ */
+SSL_CTX	*tls_router_context(const char *directory,
+	    char detail[TLS_DETAIL_BYTES]);
 
 /*
  * Key pinning.  A certificate that has expired or was signed by another CA is

@@ -12,6 +12,7 @@
 #include "tls/identity.h"
 
 #define SCHEME		"drover://"
+#define ROUTER		"_router"
 #define NAME_CHARACTERS	"0123456789._-"					\
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 #define NUMBER_BYTES	24
@@ -31,6 +32,20 @@ identity_is_valid(const struct identity *identity)
 {
 	return identity_name_is_valid(identity->cluster) &&
 	    identity_name_is_valid(identity->node) && identity->number != 0;
+}
+
+bool
+identity_is_same_node(const struct identity *one, const struct identity *other)
+{
+	return strcmp(one->cluster, other->cluster) == 0 &&
+	    strcmp(one->node, other->node) == 0 && one->number == other->number;
+}
+
+bool
+identity_has_key(const struct identity *core, const char *pinned)
+{
+	return pinned[0] != '\0' && (strcmp(core->key, pinned) == 0 ||
+	    strcmp(core->router_key, pinned) == 0);
 }
 
 /* Copy an ASN.1 string.  Fails if it is empty, too long or contains a NUL. */
@@ -117,6 +132,19 @@ read_number(const X509 *certificate, uint64_t *number)
 	return errno == 0;
 }
 
+/* A cluster may itself be named like ROUTER, so the subject decides. */
+static bool
+read_router(const X509 *certificate, struct identity *identity)
+{
+	identity->is_router = X509_NAME_get_index_by_NID(
+	    X509_get_subject_name(certificate), NID_organizationName, -1) >= 0;
+	return !identity->is_router ||
+	    (strcmp(identity->cluster, ROUTER) == 0 &&
+	    read_subject(certificate, NID_organizationName, identity->cluster,
+	    sizeof(identity->cluster)) &&
+	    identity_name_is_valid(identity->cluster));
+}
+
 int
 identity_read(const X509 *certificate, struct identity *identity)
 {
@@ -124,7 +152,8 @@ identity_read(const X509 *certificate, struct identity *identity)
 
 	memset(identity, 0, sizeof(*identity));
 	valid = read_address(certificate, identity) &&
-	    read_number(certificate, &identity->number);
+	    read_number(certificate, &identity->number) &&
+	    read_router(certificate, identity);
 	identity_key(X509_get_X509_PUBKEY(certificate), identity->key);
 	ERR_clear_error();
 	return valid ? 0 : -EINVAL;
@@ -147,10 +176,12 @@ identity_write(X509 *certificate, const struct identity *identity)
 	if (!identity_is_valid(identity))
 		return -EINVAL;
 	snprintf(address, sizeof(address), "URI:" SCHEME "%s/%s",
-	    identity->cluster, identity->node);
+	    identity->is_router ? ROUTER : identity->cluster, identity->node);
 	snprintf(number, sizeof(number), "%" PRIu64, identity->number);
 	written = add_name(certificate, "CN", identity->node) == 1 &&
 	    add_name(certificate, "serialNumber", number) == 1 &&
+	    (!identity->is_router ||
+	    add_name(certificate, "O", identity->cluster) == 1) &&
 	    issue_extend(certificate, certificate,
 	    NID_subject_alt_name, address) == 1;
 	ERR_clear_error();

@@ -5,6 +5,13 @@
  *	subjectAltName		URI:drover://CLUSTER/NODE
  *
  * NUMBER distinguishes nodes that have used the same name at different times.
+ * The certificate of a node's router has this form:
+ *
+ *	subject			CN = NODE, serialNumber = NUMBER, O = CLUSTER
+ *	subjectAltName		URI:drover://_router/NODE
+ *
+ * Versions before 0.11.0 read that as a node of another cluster.  Their cluster
+ * port therefore refuses it, while their routers accept it by its pinned key.
  */
 #ifndef DROVER_TLS_IDENTITY_H
 #define DROVER_TLS_IDENTITY_H
@@ -24,6 +31,9 @@ struct identity {
 	uint64_t	number;
 	/* Hex SHA-256 of the public key.  Ignored by identity_write(). */
 	char		key[IDENTITY_FINGERPRINT_BYTES];
+	/* For a core, the hash of its router's key or ""; see tls/pairing.h. */
+	char		router_key[IDENTITY_FINGERPRINT_BYTES];
+	bool		is_router;
 };
 
 /*
@@ -32,6 +42,11 @@ struct identity {
  */
 bool	identity_name_is_valid(const char *name);
 bool	identity_is_valid(const struct identity *identity);
+/* Compare the cluster, the node and its number. */
+bool	identity_is_same_node(const struct identity *one,
+	    const struct identity *other);
+/* Check whether a core has the pinned key, or the successor of that key. */
+bool	identity_has_key(const struct identity *core, const char *pinned);
 
 /*
  * Extract the identity from a certificate, without verifying the signature.

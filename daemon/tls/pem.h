@@ -36,6 +36,8 @@ int	pem_no_phrase(char *phrase, int size, int writing, void *context);
 #define CA_NEXT		"ca.next"
 #define NODE_PEM	"node.pem"
 #define NODE_KEY_NEW	"node.key.new"
+#define ROUTER_PEM	"router.pem"
+#define ROUTER_KEY_NEW	"router.key.new"
 
 /*
  * Write "DIRECTORY/NAME: why" to detail and return error.  If why is NULL, use

@@ -12,6 +12,7 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "lib/vec.h"
+#include "tls/pairing.h"
 #include "tls/tls.h"
 
 /* Initial size of the output buffer.  Larger sizes are slower to allocate. */
@@ -298,9 +299,15 @@ int
 tls_peer(const struct tls *tls, struct tls_peer *peer)
 {
 	const X509 *certificate = SSL_get0_peer_certificate(tls->ssl);
+	int error;
 
 	memset(peer, 0, sizeof(*peer));
-	return certificate == NULL ? -ENOENT : tls_peer_read(certificate, peer);
+	error = certificate == NULL ? -ENOENT :
+	    tls_peer_read(certificate, peer);
+	if (error == 0)
+		pairing_read(SSL_get_peer_cert_chain(tls->ssl),
+		    &peer->identity);
+	return error;
 }
 
 const char *

@@ -55,7 +55,8 @@ static void
 join(const char *directory, const char *name, SSL_CTX *context)
 {
 	char path[256], request[PEM_BYTES], detail[DETAIL_BYTES];
-	struct join_question question = { name, token.secret, request, "" };
+	struct join_question question = { name, token.secret, request, "",
+		NULL };
 	struct settled settled;
 	struct identity identity;
 	struct join_response answer;

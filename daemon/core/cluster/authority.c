@@ -132,33 +132,79 @@ find_incompatible_node(const struct cluster *cluster)
 	return NULL;
 }
 
-int
-cluster_certify_self(struct shared *shared, char detail[TLS_DETAIL_BYTES])
+static int
+get_own_identity(const struct shared *shared, struct identity *identity,
+    char detail[TLS_DETAIL_BYTES])
 {
 	const struct cluster_state *state = shared_current(shared);
 	const struct row_node *node = state == NULL ? NULL :
 	    state_node(state, shared->node);
-	char directory[PATH_MAX], request[PEM_BYTES];
-	char certificate[PEM_BYTES];
-	struct identity identity;
-	int error;
 
 	if (node == NULL || node->number == 0 || state_cluster(state) == NULL) {
 		snprintf(detail, TLS_DETAIL_BYTES, "%s is not in a cluster",
 		    shared->node);
 		return -ENOENT;
 	}
-	identity.number = (uint64_t)node->number;
-	str_copy(identity.cluster, sizeof(identity.cluster),
+	*identity = (struct identity){ .number = (uint64_t)node->number };
+	str_copy(identity->cluster, sizeof(identity->cluster),
 	    state_cluster(state)->name);
-	str_copy(identity.node, sizeof(identity.node), node->name);
-	mark_path(shared, "cluster", directory);
-	error = authority_request(directory, request, detail);
+	str_copy(identity->node, sizeof(identity->node), node->name);
+	return 0;
+}
+
+/* Sign the requests and install the results.  router may be "". */
+static int
+sign_own_requests(const char *directory, const struct identity *identity,
+    const char *core, const char *router, char detail[TLS_DETAIL_BYTES])
+{
+	struct identity of_router = *identity;
+	char certificate[PEM_BYTES];
+	int error = 0;
+
+	of_router.is_router = true;
+	if (router[0] != '\0')
+		error = authority_sign(directory, router, &of_router,
+		    API_CERTIFICATE_S, certificate, detail);
+	if (router[0] != '\0' && error == 0)
+		error = authority_install_router(directory, certificate, NULL,
+		    detail);
 	if (error == 0)
-		error = authority_sign(directory, request, &identity,
+		error = authority_sign(directory, core, identity,
 		    API_CERTIFICATE_S, certificate, detail);
 	return error != 0 ? error :
 	    authority_install(directory, certificate, NULL, detail);
+}
+
+int
+cluster_certify_self(struct shared *shared, char detail[TLS_DETAIL_BYTES])
+{
+	char directory[PATH_MAX], core[PEM_BYTES], router[PEM_BYTES] = "";
+	struct identity identity;
+	int error = get_own_identity(shared, &identity, detail);
+
+	mark_path(shared, "cluster", directory);
+	if (error == 0)
+		error = authority_request(directory, core, detail);
+	if (error == 0 &&
+	    cluster_router_key_is_supported(shared_current(shared)))
+		error = authority_request_router(directory, router, detail);
+	return error != 0 ? error :
+	    sign_own_requests(directory, &identity, core, router, detail);
+}
+
+int
+cluster_certify_successor(struct shared *shared, char detail[TLS_DETAIL_BYTES])
+{
+	char directory[PATH_MAX], core[PEM_BYTES], router[PEM_BYTES];
+	struct identity identity;
+	int error = get_own_identity(shared, &identity, detail);
+
+	mark_path(shared, "cluster", directory);
+	if (error == 0)
+		error = authority_request_successor(directory, core, router,
+		    detail);
+	return error != 0 ? error :
+	    sign_own_requests(directory, &identity, core, router, detail);
 }
 
 static bool

@@ -2,7 +2,8 @@
  * Renews this node's certificate after two thirds of its lifetime, or if it
  * was issued by a clock that was ahead.  Also fetches the key of the
  * certificate authority on members that lack it, so that the cluster survives
- * the loss of any other member.
+ * the loss of any other member.  The router's certificate is renewed together
+ * with the core's.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -94,6 +95,11 @@ cluster_certificate_use(struct cluster *cluster)
 		    detail);
 		return;
 	}
+	if (strcmp(cluster->identity.key, self.identity.key) != 0) {
+		cluster->renewal.replace_key = false;
+		log_info("the core has a new key, which the router cannot "
+		    "read");
+	}
 	cluster->identity = self.identity;
 	cluster->expires_s = self.expires_s;
 	if (has_clock_mismatch(cluster))
@@ -142,7 +148,7 @@ handle_certificate(void *context, enum reply reply, const void *bytes,
 	char path[PATH_MAX], detail[TLS_DETAIL_BYTES];
 	char *certificate = reply == REPLY_OK ?
 	    get_response_string(bytes, length, "certificate") : NULL;
-	char *authority;
+	char *authority, *router;
 
 	cluster->renewal.pending = false;
 	cluster->renewal.refusals = certificate == NULL ?
@@ -155,7 +161,10 @@ handle_certificate(void *context, enum reply reply, const void *bytes,
 	mark_path(cluster->shared, "cluster", path);
 	authority = cluster_authority_later(cluster) == NULL ? NULL :
 	    get_response_string(bytes, length, "authority");
-	if (authority_renewed(path, certificate, authority, detail) != 0) {
+	router = get_response_string(bytes, length, "router");
+	if ((router != NULL &&
+	    authority_install_router(path, router, authority, detail) != 0) ||
+	    authority_renewed(path, certificate, authority, detail) != 0) {
 		report_failure(cluster, "cannot install the new certificate",
 		    detail);
 	} else {
@@ -166,6 +175,7 @@ handle_certificate(void *context, enum reply reply, const void *bytes,
 	}
 	free(certificate);
 	free(authority);
+	free(router);
 }
 
 /* Send the request to the node "whom", or to any member if that is NULL. */
@@ -189,12 +199,35 @@ send_request(struct cluster *cluster, const struct peers_node *whom,
 	free(bytes);
 }
 
+/* Create the body of a request.  Returns NULL after reporting a failure. */
+static json_t *
+build_request(struct cluster *cluster, bool replace)
+{
+	char path[PATH_MAX], detail[TLS_DETAIL_BYTES];
+	char core[PEM_BYTES], router[PEM_BYTES];
+	int error;
+
+	mark_path(cluster->shared, "cluster", path);
+	error = replace ?
+	    authority_request_successor(path, core, router, detail) :
+	    authority_request(path, core, detail);
+	if (error == 0 && !replace)
+		error = authority_request_router(path, router, detail);
+	if (error != 0) {
+		report_failure(cluster, "cannot create a certificate request",
+		    detail);
+		return NULL;
+	}
+	/* An older member would pin a new key in "request" at once. */
+	return json_pack("{s:s, s:s*}", replace ? "successor" : "request", core,
+	    "router", router[0] != '\0' ? router : NULL);
+}
+
 static void
-request_certificate(struct cluster *cluster)
+request_certificate(struct cluster *cluster, bool replace)
 {
 	const struct peers_node *whom = cluster_authority_later(cluster);
-	char path[PATH_MAX], detail[TLS_DETAIL_BYTES], request[PEM_BYTES];
-	json_t *body;
+	json_t *body = build_request(cluster, replace);
 
 	/*
 	 * Prefer a node that has announced our authority, because others may
@@ -202,13 +235,6 @@ request_certificate(struct cluster *cluster)
 	 */
 	if (whom == NULL)
 		whom = cluster_authority_holder(cluster);
-	mark_path(cluster->shared, "cluster", path);
-	if (authority_request(path, request, detail) != 0) {
-		report_failure(cluster, "cannot create a certificate request",
-		    detail);
-		return;
-	}
-	body = json_pack("{s:s}", "request", request);
 	if (body != NULL)
 		send_request(cluster, whom, REQUEST_POST,
 		    "/api/v1/cluster/certificate", body, handle_certificate);
@@ -262,10 +288,11 @@ clock_has_jumped(struct cluster *cluster, int64_t now_ms)
 
 /*
  * A node with the authority's key and the shared state signs its own
- * certificate, unless its clock may be wrong or a newer authority exists.
+ * certificate, unless its clock may be wrong or a newer authority exists.  If
+ * replace is set, the core takes a new key; see router_key.c.
  */
 static void
-renew_certificate(struct cluster *cluster)
+renew_certificate(struct cluster *cluster, bool replace)
 {
 	char detail[TLS_DETAIL_BYTES];
 
@@ -273,8 +300,9 @@ renew_certificate(struct cluster *cluster)
 	    cluster_authority_later(cluster) != NULL ||
 	    !mark_is_there(cluster->shared, MARK_AUTHORITY) ||
 	    cluster_shared(cluster) == NULL)
-		request_certificate(cluster);
-	else if (cluster_certify_self(cluster->shared, detail) != 0)
+		request_certificate(cluster, replace);
+	else if ((replace ? cluster_certify_successor(cluster->shared, detail) :
+	    cluster_certify_self(cluster->shared, detail)) != 0)
 		report_failure(cluster, "cannot sign a new certificate",
 		    detail);
 	else
@@ -287,17 +315,23 @@ cluster_certificate_poll(struct cluster *cluster)
 	const struct row_node *row = cluster_node_row(cluster, cluster->name);
 	int64_t now_ms = (int64_t)uv_now(cluster->loop);
 	bool is_reissued = cluster_authority_later(cluster) != NULL;
+	bool replace = cluster->renewal.replace_key;
 
 	if (cluster->renewal.pending || now_ms - cluster->renewal.checked_ms <
-	    (is_reissued ? REISSUE_MS : POLL_MS))
+	    (is_reissued || replace ? REISSUE_MS : POLL_MS))
 		return;
 	cluster->renewal.checked_ms = now_ms;
+	/* The leader repeats its order for as long as it applies. */
+	cluster->renewal.replace_key = false;
 	/* Wait for the clock to settle, unless the certificate has expired. */
 	if (clock_has_jumped(cluster, now_ms) && seconds_left(cluster) > 0)
 		return;
 	if (seconds_left(cluster) < API_CERTIFICATE_S / 3 || is_reissued ||
 	    !cluster->renewal.is_current || has_clock_mismatch(cluster))
-		renew_certificate(cluster);
+		renew_certificate(cluster, false);
+	else if (replace && (mark_is_there(cluster->shared, MARK_AUTHORITY) ||
+	    row == NULL || row->member == MEMBER_PLAIN))
+		renew_certificate(cluster, true);
 	else if (row != NULL && row->member != MEMBER_PLAIN &&
 	    !mark_is_there(cluster->shared, MARK_AUTHORITY))
 		send_request(cluster, cluster_authority_holder(cluster),

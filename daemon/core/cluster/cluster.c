@@ -82,7 +82,7 @@ admit_peer(void *context, const struct identity *identity,
 		snprintf(detail, LINKS_DETAIL_BYTES,
 		    "%.64s presented a key that differs from its pinned key",
 		    identity->node);
-		return state_pin_is(state, identity->node, identity->key);
+		return cluster_key_is_accepted(state, identity);
 	}
 	if ((int64_t)identity->number > shared_applied(shared)) {
 		snprintf(detail, LINKS_DETAIL_BYTES,
@@ -107,9 +107,9 @@ is_pinned_peer(void *context, const struct identity *identity)
 		return cluster_roster_knows(cluster, identity);
 	row = state_node(state, identity->node);
 	pin = state_pin(state, identity->node);
-	/* Accept only the current key, because an earlier one may be stolen. */
+	/* Do not accept the former key, because it may be stolen. */
 	return row != NULL && row->number == (int64_t)identity->number &&
-	    pin != NULL && strcmp(pin->key, identity->key) == 0;
+	    pin != NULL && identity_has_key(identity, pin->key);
 }
 
 static void
@@ -235,6 +235,7 @@ handle_text(struct cluster *cluster, struct peers_node *node,
 		break;
 	case MESSAGE_SEAT:
 		if (!cluster_authority_hear(node, text) &&
+		    !cluster_router_key_hear(cluster, node, text) &&
 		    !repair_audit_receive(cluster, node, text) &&
 		    !cluster_epoch_hear(cluster, node, text))
 			roles_handle_command(cluster, node, text);
@@ -343,6 +344,7 @@ run_periodic_checks(uv_timer_t *timer)
 	repair_audit_send(cluster);
 	cluster_view_poll(cluster);
 	cluster_authority_poll(cluster);
+	cluster_router_key_poll(cluster);
 	cluster_certificate_poll(cluster);
 }
 

@@ -20,6 +20,7 @@
  *   tasks.c             input for the leader's housekeeping tasks
  *   certificate.c       renewal of this node's certificate
  *   authority.c         replacement of the certificate authority
+ *   router_key.c        replacement of a key that the router has held
  *   epoch.c             log epochs after a recovery
  *   repair_audit.c      audit records for local repairs
  *   baseline_sync.c     copies of each node's baselines on the members
@@ -129,7 +130,7 @@ struct cluster_clones {
 	uint64_t		until_ms;
 };
 
-/* The state of certificate.c and authority.c. */
+/* The state of certificate.c, authority.c and router_key.c. */
 struct cluster_renewal {
 	bool		pending;	/* a certificate has been requested */
 	int64_t		checked_ms;
@@ -139,6 +140,8 @@ struct cluster_renewal {
 	bool		is_current;	/* the current CA has signed for us */
 	unsigned int	refusals;	/* consecutive */
 	uint64_t	rekey_ms;	/* when to create a new CA, or 0 */
+	bool		replace_key;	/* the leader has ordered a new key */
+	uint64_t	keys_checked_ms;
 };
 
 /* The wait in epoch.c until every known member has linked or failed to. */
@@ -503,6 +506,9 @@ void	cluster_certificate_use(struct cluster *cluster);
  */
 int	cluster_certify_self(struct shared *shared,
 	    char detail[TLS_DETAIL_BYTES]);
+/* Do the same for a new key, and leave the current key to the router. */
+int	cluster_certify_successor(struct shared *shared,
+	    char detail[TLS_DETAIL_BYTES]);
 void	cluster_authority_load(struct cluster *cluster);
 /* Announce the start time of this node's CA to a linked node. */
 void	cluster_authority_send(const struct cluster *cluster, const char *node);
@@ -524,6 +530,23 @@ enum reply cluster_authority_renew(struct cluster *cluster,
  * exist yet, and revoke the invitations of the previous one.
  */
 void	cluster_authority_poll(struct cluster *cluster);
+
+/* Functions in router_key.c. */
+/* Return true if this node's router can be given a key of its own. */
+bool	cluster_router_key_is_supported(const struct cluster_state *state);
+/* Close links with a replaced key.  The leader also orders the replacements. */
+void	cluster_router_key_poll(struct cluster *cluster);
+/* Handle a MESSAGE_SEAT text.  Returns true if it was such an order. */
+bool	cluster_router_key_hear(struct cluster *cluster,
+	    const struct peers_node *node, const char *word);
+/* Return true if a core has a pinned key or its successor, or has no pin. */
+bool	cluster_key_is_accepted(const struct cluster_state *state,
+	    const struct identity *identity);
+/*
+ * Return a new array with the names of the nodes whose routers hold the core's
+ * key.  A node without the log knows this only about itself.
+ */
+struct json_t *cluster_list_shared_keys(const struct cluster *cluster);
 
 /* Functions in epoch.c. */
 void	cluster_epoch_load(struct cluster *cluster);

@@ -208,17 +208,12 @@ cluster_roster_free(struct cluster *cluster)
 static bool
 is_saved_member(const struct cluster *cluster, const struct peers_node *node)
 {
-	struct identity identity = { .number = 0 };
-	struct link_status status;
+	struct identity identity;
 
 	if (cluster->rosters.saved == NULL)
 		return true;
-	if (links_status(cluster->links, node->name, &status) != 0)
-		return false;
-	memcpy(identity.node, node->name, sizeof(identity.node));
-	memcpy(identity.key, status.key, sizeof(identity.key));
-	identity.number = status.number;
-	return roster_has(cluster->rosters.saved, &identity, false);
+	return links_identity(cluster->links, node->name, &identity) == 0 &&
+	    roster_has(cluster->rosters.saved, &identity, false);
 }
 
 /* Count the saved members that report the same set of members as roster. */

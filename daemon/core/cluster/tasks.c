@@ -51,23 +51,21 @@ reported_row(const struct peers_node *node)
 	    (const void *)flight_row(table, 0);
 }
 
-/* Return the key to pin for a node that has none yet, and otherwise "". */
-static const char *
-get_key_to_pin(const struct cluster *cluster, struct peers_node *node,
+/* Store the keys that the node has proved on its link, or "" for both. */
+static void
+read_link_keys(const struct cluster *cluster, struct peers_node *node,
     const struct row_node *row)
 {
-	const struct cluster_state *state = cluster->shared->current;
-	struct link_status status;
+	struct identity identity;
 
-	node->key[0] = '\0';
+	node->key[0] = node->router_key[0] = '\0';
 	/* The previous machine with this name may still be linked. */
-	if (row != NULL &&
-	    state_meta(state)->feature_level >= FEATURE_PINS &&
-	    state_pin(state, node->name) == NULL &&
-	    links_status(cluster->links, node->name, &status) == 0 &&
-	    status.up && (int64_t)status.number == row->number)
-		memcpy(node->key, status.key, sizeof(node->key));
-	return node->key;
+	if (row == NULL ||
+	    links_identity(cluster->links, node->name, &identity) != 0 ||
+	    (int64_t)identity.number != row->number)
+		return;
+	memcpy(node->key, identity.key, sizeof(node->key));
+	memcpy(node->router_key, identity.router_key, sizeof(node->router_key));
 }
 
 /* Draining a node also waits for the requests of its backend group. */
@@ -132,7 +130,9 @@ describe_node(const struct cluster *cluster, struct peers_node *node)
 	    &node->about);
 
 	described.says = node->linked;
-	described.key = get_key_to_pin(cluster, node, row);
+	read_link_keys(cluster, node, row);
+	described.key = node->key;
+	described.router_key = node->router_key;
 	/* The state of a node that has rejoined is not known yet. */
 	described.found = row != NULL && row->number != node->number ?
 	    NODE_UNKNOWN : (enum node_found)node->found;
@@ -155,6 +155,7 @@ describe_self(const struct cluster *cluster)
 
 	self.says = true;
 	self.key = cluster->identity.key;
+	self.router_key = cluster->identity.router_key;
 	self.found = NODE_UP;
 	self.reason = "it runs";
 	self.in_flight = cluster->sample->node[NODE_METRIC_in_flight];

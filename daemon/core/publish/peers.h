@@ -68,8 +68,10 @@ struct peers_node {
 	bool		 linked;
 	/* The node has proved its Raft membership; see members.c. */
 	bool		 proven;
-	/* Key of the node's certificate; see cluster/tasks.c. */
-	char		 key[65];
+	/* Keys of the node's core and router; see cluster/tasks.c. */
+	char		 key[65], router_key[65];
+	/* When a link with a replaced key is closed, or 0. */
+	uint64_t	 redial_by_ms;
 	/*
 	 * Start of the validity of the node's CA, or 0; see
 	 * cluster/authority.c.

@@ -167,14 +167,27 @@ admit_self(struct leader_tasks *tasks, const struct cluster_state *state,
 	propose_entry(tasks, &entry);
 }
 
+/* Return the router's key if it can be pinned, and otherwise "". */
+static const char *
+get_router_key(const struct cluster_state *state,
+    const struct leader_tasks_node *node)
+{
+	return node->router_key != NULL && state_meta(state)->feature_level >=
+	    FEATURE_BOUNDARIES ? node->router_key : "";
+}
+
 static void
 pin_node(struct leader_tasks *tasks, const struct leader_tasks_node *node,
     int64_t number)
 {
 	struct entry entry = { .kind = ENTRY_NODE_PIN };
+	const char *router = get_router_key(shared_current(tasks->shared),
+	    node);
 
 	(void)entry_add_number(&entry, ARGUMENT_ID, number);
 	(void)entry_add_text(&entry, ARGUMENT_HASH, node->key);
+	if (router[0] != '\0')
+		(void)entry_add_text(&entry, ARGUMENT_VALUE, router);
 	propose_on_node(tasks, &entry, node->name);
 }
 
@@ -344,6 +357,7 @@ needs_pin(const struct leader_tasks *tasks,
     const struct cluster_state *state,
     const struct leader_tasks_node *node, const struct row_node *row)
 {
+	const char *router = get_router_key(state, node);
 	const struct row_pin *pin;
 
 	if (state_meta(state)->feature_level < FEATURE_PINS ||
@@ -351,9 +365,21 @@ needs_pin(const struct leader_tasks *tasks,
 	    row->number == 0)
 		return false;
 	pin = state_pin(state, node->name);
-	/* After a restore, the leader itself may have a different key. */
-	return pin == NULL || (strcmp(node->name, tasks->node) == 0 &&
-	    strcmp(pin->key, node->key) != 0);
+	if (pin == NULL)
+		return true;
+	/*
+	 * The node may have left the pinned key to its router.  After a
+	 * restore, the leader itself may have an unrelated key.
+	 */
+	if (strcmp(pin->key, node->key) != 0)
+		return strcmp(pin->key, router) == 0 ||
+		    strcmp(node->name, tasks->node) == 0;
+	/*
+	 * A downgraded node lends the core's key to its router again.  That key
+	 * then counts as shared until it has been replaced.
+	 */
+	pin = state_router_pin(state, node->name);
+	return pin != NULL && strcmp(pin->key, router) != 0;
 }
 
 /*

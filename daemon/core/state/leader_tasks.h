@@ -45,6 +45,8 @@ struct leader_tasks_node {
 						   level */
 	const char		*key;		/* verified key; "" if
 						   unknown */
+	/* The verified key of its router; "" or NULL if it has none. */
+	const char		*router_key;
 	enum node_member	 member;	/* current Raft role */
 	/* The node's description has been received. */
 	bool			 says;

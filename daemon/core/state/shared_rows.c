@@ -65,10 +65,13 @@ row_of_drain(struct drover_node_row *row, const struct shared *shared)
 	const struct row_node *node = state == NULL ? NULL :
 	    state_node(state, row->name);
 	const struct row_pin *pin = state == NULL ? NULL :
-	    state_pin(state, row->name);
+	    state_router_pin(state, row->name);
 
 	if (node == NULL)
 		return;
+	/* Routers of all versions identify each other by this column. */
+	if (pin == NULL)
+		pin = state_pin(state, row->name);
 	row->role = (uint8_t)node->member;
 	row->joined = node->number;
 	/* Show the pinned key, since the reported one is unverified. */

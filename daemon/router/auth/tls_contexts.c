@@ -149,13 +149,15 @@ reload_peer_context(struct router_contexts *contexts)
 
 	snprintf(directory, sizeof(directory), "%.4000s/cluster",
 	    contexts->state_directory);
-	snprintf(node, sizeof(node), "%.4050s/node.pem", directory);
+	snprintf(node, sizeof(node), "%.4050s/router.pem", directory);
+	if (file_stamp(node) == FILE_STAMP_MISSING)
+		snprintf(node, sizeof(node), "%.4050s/node.pem", directory);
 	snprintf(authority, sizeof(authority), "%.4050s/ca.crt", directory);
 	now = fingerprint_files(node, authority);
 	if (now == FILE_STAMP_MISSING ||
 	    (now == contexts->peers_fingerprint && !contexts->peers_failed))
 		return;
-	context = tls_link_context(directory, detail);
+	context = tls_router_context(directory, detail);
 	if (context == NULL && now != contexts->peers_fingerprint)
 		log_warnx("%s", detail);
 	contexts->peers_fingerprint = now;

@@ -68,8 +68,8 @@ await 20 'an operator to be known at n2' by_n2 200 POST /api/copy \
 by_n2 403 DELETE /api/delete '{"model": "ann"}' -H "Authorization: Bearer $bo" ||
     fail "a viewer can remove models: $(cat "$work/answer")"
 
-# Send what root on n2 could send with the node's certificate.
-as_node=(-k --no-alpn --cert "$work/n2/state/cluster/node.pem"
+# Send what root on n2 could send with its router's certificate.
+as_node=(-k --no-alpn --cert "$work/n2/state/cluster/router.pem"
     -H 'Drover-Node: n1' -H 'Drover-Backend: ollama')
 at_n1=https://$(router_of n1 8)
 must 200 "${as_node[@]}" "$at_n1/api/tags"

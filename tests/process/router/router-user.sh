@@ -139,6 +139,9 @@ has_another_core() {
 	[ "$(pid_of core)" != "$core" ]
 }
 await 30 'the core to restart in a cluster' has_another_core
+cmp -s "$run/lent/cluster/node.pem" "$state/cluster/router.pem" &&
+    ! grep -rqF "$(sed -n 3p "$state/cluster/node.pem")" "$run/lent" ||
+    fail "the router was lent the core's key"
 
 # The router was replaced to open that port, and the old one exits.
 only_one() {

@@ -353,7 +353,56 @@ drained_nodes_do_not_block_a_drain(void)
 	door_close();
 }
 
+/* Let n2 present two keys, each of which repeats one digit or is "". */
+static void
+present_keys(char core, char router)
+{
+	static char keys[2][65];
+
+	memset(keys[0], core, 64);
+	memset(keys[1], router, 64);
+	known[1].key = keys[0];
+	known[1].router_key = keys[1];
+	tick();
+}
+
+static bool
+has_pins(char core, char router)
+{
+	const struct row_pin *pin = state_router_pin(door.state, "n2");
+
+	return state_pin(door.state, "n2")->key[0] == core &&
+	    (pin == NULL ? '\0' : pin->key[0]) == router;
+}
+
+static void
+only_a_successor_replaces_a_shared_key(void)
+{
+	begin(FEATURE_NEWEST);
+	join("n2", MEMBER_PLAIN);
+	((struct row_node *)state_node(door.state, "n2"))->number = 1;
+	present_keys('a', '\0');
+	CU_ASSERT_TRUE(has_pins('a', '\0'));
+	/* A new key for the router does not take back the one that it held. */
+	present_keys('a', 'b');
+	CU_ASSERT_TRUE(has_pins('a', '\0'));
+	present_keys('c', 'b');
+	CU_ASSERT_TRUE(has_pins('a', '\0'));
+	present_keys('b', 'a');
+	CU_ASSERT_TRUE(has_pins('b', 'a'));
+	/* The router's key can neither return nor name another successor. */
+	present_keys('a', '\0');
+	present_keys('c', 'a');
+	CU_ASSERT_TRUE(has_pins('b', 'a'));
+	/* The node was downgraded. */
+	present_keys('b', '\0');
+	CU_ASSERT_TRUE(has_pins('b', '\0'));
+	door_close();
+}
+
 static const struct suite_test tests[] = {
+	{ "only a successor replaces a shared key",
+	    only_a_successor_replaces_a_shared_key },
 	{ "a suspect node turns out to be cut off",
 	    a_suspect_node_turns_out_to_be_cut_off },
 	{ "node states are reported at once", node_states_reported_at_once },

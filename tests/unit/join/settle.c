@@ -18,7 +18,7 @@
 #include "join/join.h"
 #include "join/settle.h"
 
-static const struct identity n4 = { "prod", "n4", 17, "" };
+static const struct identity n4 = { "prod", "n4", 17, "", "", false };
 
 static char root[SCRATCH_BYTES], state[SCRATCH_BYTES + 8];
 static char member[SCRATCH_BYTES + 8], detail[TLS_DETAIL_BYTES];
@@ -63,7 +63,7 @@ static int
 commit(const char *name)
 {
 	const struct stage_response answer = { certificate, authority,
-		"{\"members\":[]}" };
+		"{\"members\":[]}", NULL };
 	struct identity node;
 
 	return stage_commit(state, name, fingerprint, &answer, &node,

@@ -537,6 +537,41 @@ node_identified_by_key(void)
 	CU_ASSERT_EQUAL(pin("n2", number, HASH_A), REPLY_NO_NODE);
 }
 
+static int
+pin_both(const char *core, const char *router)
+{
+	new_system_entry(&entry, ENTRY_NODE_PIN);
+	entry_add_target(&entry, "n2");
+	entry_add_number(&entry, ARGUMENT_ID, state_node(rows, "n2")->number);
+	entry_add_text(&entry, ARGUMENT_HASH, core);
+	entry_add_text(&entry, ARGUMENT_VALUE, router);
+	return apply(&entry);
+}
+
+static void
+router_key_is_pinned_separately(void)
+{
+	int64_t number;
+
+	begin_two();
+	number = state_node(rows, "n2")->number;
+	CU_ASSERT_EQUAL(pin("n2", number, HASH_A), REPLY_OK);
+	CU_ASSERT_EQUAL(pin_both(HASH_A, HASH_A), REPLY_BAD_FIELD);
+	CU_ASSERT_EQUAL(pin_both(HASH_B, "short"), REPLY_BAD_FIELD);
+	CU_ASSERT_EQUAL(pin_both(HASH_B, HASH_A), REPLY_OK);
+	CU_ASSERT_EQUAL(rules_level(&entry), FEATURE_BOUNDARIES);
+	CU_ASSERT_EQUAL(pin_both(HASH_B, HASH_A), REPLY_UNCHANGED);
+	CU_ASSERT_FALSE(state_pin_is(rows, "n2", HASH_A));
+	CU_ASSERT_STRING_EQUAL(state_router_pin(rows, "n2")->key, HASH_A);
+	/* A downgraded node has one key again. */
+	CU_ASSERT_EQUAL(pin("n2", number, HASH_B), REPLY_OK);
+	CU_ASSERT_PTR_NULL(state_router_pin(rows, "n2"));
+	CU_ASSERT_FALSE(state_pin_is(rows, "n2", HASH_A));
+	CU_ASSERT_EQUAL(pin_both(HASH_A, HASH_B), REPLY_OK);
+	CU_ASSERT_EQUAL(remove_node("n2", "n2"), REPLY_OK);
+	CU_ASSERT_PTR_NULL(state_router_pin(rows, "n2"));
+}
+
 static void
 only_cluster_can_be_rekeyed(void)
 {
@@ -609,6 +644,8 @@ static const struct suite_test tests[] = {
 	{ "an administrator can transfer leadership",
 	    administrator_can_transfer_leadership },
 	{ "a node is identified by its key", node_identified_by_key },
+	{ "a router's key is pinned separately",
+	    router_key_is_pinned_separately },
 	{ "only a cluster can be rekeyed", only_cluster_can_be_rekeyed },
 	{ "removing a node removes only its thresholds",
 	    removing_node_removes_only_its_thresholds },

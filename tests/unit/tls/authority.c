@@ -17,8 +17,8 @@
 #include "../suite.h"
 #include "nodes.h"
 
-static const struct identity n1 = { "prod", "n1", 5, "" };
-static const struct identity n2 = { "prod", "n2", 9, "" };
+static const struct identity n1 = { "prod", "n1", 5, "", "", false };
+static const struct identity n2 = { "prod", "n2", 9, "", "", false };
 
 static char root[SCRATCH_BYTES], member[SCRATCH_BYTES + 8];
 static char guest[SCRATCH_BYTES + 8], detail[TLS_DETAIL_BYTES];
@@ -117,8 +117,10 @@ any_pending_request_may_be_signed(void)
 static void
 only_certificates_of_cluster_nodes_signed(void)
 {
-	static const struct identity others[] = { { "test", "n2", 9, "" },
-		{ "prod", "n2", 0, "" }, { "prod", "n 2", 9, "" } };
+	static const struct identity others[] = {
+		{ "test", "n2", 9, "", "", false },
+		{ "prod", "n2", 0, "", "", false },
+		{ "prod", "n 2", 9, "", "", false } };
 	char request[PEM_BYTES], answer[PEM_BYTES];
 	size_t i;
 

@@ -38,7 +38,7 @@ static void
 identity_round_trip(void)
 {
 	const struct identity written = { "prod-2", "n1.rack_7",
-		UINT64_MAX, "" };
+		UINT64_MAX, "", "", false };
 	X509 *certificate = X509_new();
 	struct identity read;
 
@@ -54,10 +54,12 @@ static void
 ambiguous_name_not_written(void)
 {
 	static const struct identity identities[] = {
-		{ "prod", "", 1, "" }, { "", "n1", 1, "" },
-		{ "prod", "n1", 0, "" },
-		{ "prod", "n1,URI:drover://prod/n2", 1, "" },
-		{ "prod/n2", "n1", 1, "" }, { "..", "n1", 1, "" },
+		{ "prod", "", 1, "", "", false },
+		{ "", "n1", 1, "", "", false },
+		{ "prod", "n1", 0, "", "", false },
+		{ "prod", "n1,URI:drover://prod/n2", 1, "", "", false },
+		{ "prod/n2", "n1", 1, "", "", false },
+		{ "..", "n1", 1, "", "", false },
 	};
 	X509 *certificate = X509_new();
 	size_t i;

@@ -13,7 +13,7 @@
 #include "nodes.h"
 #include "pair.h"
 
-static const struct identity n1 = { "prod", "n1", 5, "" };
+static const struct identity n1 = { "prod", "n1", 5, "", "", false };
 
 static char root[SCRATCH_BYTES], member[SCRATCH_BYTES + 8];
 static char fingerprint[IDENTITY_FINGERPRINT_BYTES];

@@ -12,8 +12,8 @@
 #include "pair.h"
 #include "tls/certificate.h"
 
-static const struct identity n1 = { "prod", "n1", 5, "" };
-static const struct identity n2 = { "prod", "n2", 9, "" };
+static const struct identity n1 = { "prod", "n1", 5, "", "", false };
+static const struct identity n2 = { "prod", "n2", 9, "", "", false };
 
 /* Directories of node n1, a connecting node and a foreign cluster. */
 struct scene {
@@ -179,7 +179,7 @@ forge(const struct scene *scene, const struct identity *identity)
 static void
 a_certificate_of_another_cluster_is_refused(void)
 {
-	static const struct identity other = { "test", "n2", 9, "" };
+	static const struct identity other = { "test", "n2", 9, "", "", false };
 	struct scene scene;
 
 	scene_open(&scene);
@@ -232,7 +232,8 @@ old_tls_version_rejected(void)
 static void
 next_session_uses_renewed_certificate(void)
 {
-	static const struct identity renewed = { "prod", "n1", 12, "" };
+	static const struct identity renewed = { "prod", "n1", 12, "", "",
+		false };
 	struct pair before, after;
 	struct tls_peer peer;
 	struct scene scene;

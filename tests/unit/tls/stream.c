@@ -162,7 +162,7 @@ plain_bytes_arrive_in_order(void)
 static void
 encrypted_bytes_arrive_in_order(void)
 {
-	static const struct identity n1 = { "prod", "n1", 5, "" };
+	static const struct identity n1 = { "prod", "n1", 5, "", "", false };
 	char directory[SCRATCH_BYTES];
 	SSL_CTX *context;
 
