@@ -1,10 +1,11 @@
 # droverctl(8), the command-line client of the management API.
 add_library(drover-ctl STATIC act.c alias_check.c api.c audit.c backup.c
-	bundle.c candidates.c complete.c copy.c decide.c doctor.c episode.c
-	events.c export.c follow.c help.c history.c image.c left.c logs.c offline.c
-	options.c perform.c person.c post_mortem.c precheck.c preview.c
-	protections.c recover.c refusal.c reload.c report.c restore.c revived.c
-	series.c session.c setting.c wait.c)
+	bundle.c candidates.c complete.c copy.c decide.c doctor.c
+	doctor_router_key.c episode.c events.c export.c follow.c help.c
+	history.c image.c left.c logs.c offline.c options.c perform.c person.c
+	post_mortem.c precheck.c preview.c protections.c recover.c refusal.c
+	reload.c report.c restore.c revived.c series.c session.c setting.c
+	wait.c)
 target_include_directories(drover-ctl PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(drover-ctl PUBLIC drover-answer drover-client drover-text
 	drover-verb PkgConfig::JANSSON PRIVATE drover-cluster drover-incident

@@ -16,6 +16,7 @@
 #include "detect/fault.h"
 #include "diagnose/diagnose.h"
 #include "diagnose/path_probe.h"
+#include "doctor_router_key.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "lib/spawn.h"
@@ -455,6 +456,7 @@ check_membership(struct doctor *doctor)
 	json_t *status = json_object_get(doctor->answers, "cluster/status");
 	json_t *zone = json_object_get(json_object_get(status, "state"),
 	    "crowded_zone");
+	struct router_key_problem shared;
 	json_t *row;
 	size_t i;
 
@@ -470,6 +472,9 @@ check_membership(struct doctor *doctor)
 			    json_get_text(row, "problem"), "join the cluster "
 			    "again; for a clone, see drover-node-cloned(7)",
 			    "the cluster refuses this node");
+	if (router_key_find_problem(doctor->answers, &shared))
+		report(doctor, WARNING("boundaries"), "", shared.fix, "%s",
+		    shared.summary);
 }
 
 static struct problem_kind
