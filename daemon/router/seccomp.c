@@ -31,20 +31,20 @@
 
 #ifdef ARCHITECTURE
 /* Older headers lack these numbers, which both architectures share. */
-#ifndef SYS_openat2
-#define SYS_openat2		437
+#ifndef __NR_openat2
+#define __NR_openat2		437
 #endif
-#ifndef SYS_faccessat2
-#define SYS_faccessat2		439
+#ifndef __NR_faccessat2
+#define __NR_faccessat2		439
 #endif
-#ifndef SYS_epoll_pwait2
-#define SYS_epoll_pwait2	441
+#ifndef __NR_epoll_pwait2
+#define __NR_epoll_pwait2	441
 #endif
-#ifndef SYS_map_shadow_stack
-#define SYS_map_shadow_stack	453
+#ifndef __NR_map_shadow_stack
+#define __NR_map_shadow_stack	453
 #endif
-#ifndef SYS_mseal
-#define SYS_mseal		462
+#ifndef __NR_mseal
+#define __NR_mseal		462
 #endif
 #ifndef PR_SET_VMA
 #define PR_SET_VMA		0x53564d41
@@ -91,9 +91,9 @@ static const struct call_rule rules[] = {
 #define BITS(n, bits, wanted)	{ (uint32_t)(bits), wanted, n, false }
 #define IS(n, wanted)		BITS(n, UINT32_MAX, wanted)
 #define IS_SELF(n)		{ UINT32_MAX, 0, n, true }
-#define ALLOW(name)		{ .number = SYS_##name },
-#define ALLOW_IF(name, ...)	{ SYS_##name, false, { __VA_ARGS__ } },
-#define REFUSE(name)		{ .number = SYS_##name, .refused = true },
+#define ALLOW(name)		{ .number = __NR_##name },
+#define ALLOW_IF(name, ...)	{ __NR_##name, false, { __VA_ARGS__ } },
+#define REFUSE(name)		{ .number = __NR_##name, .refused = true },
 #include "router/system_calls.def"
 };
 
@@ -180,7 +180,7 @@ seccomp_install_allow_list(int *listener)
 
 #define DENY		RETURN(SECCOMP_RET_ERRNO | EPERM)
 /* Deny one system call, or fall through to the next check. */
-#define WITHOUT(name)	SKIP(BPF_JEQ, SYS_##name, 0, 1), DENY
+#define WITHOUT(name)	SKIP(BPF_JEQ, __NR_##name, 0, 1), DENY
 
 int
 seccomp_install_deny_list(void)
