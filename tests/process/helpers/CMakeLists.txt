@@ -29,6 +29,9 @@ add_helper(state-audit drover-store)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/programs)
 add_helper(stand-in drover-process)
 add_helper(notify-listener)
+add_library(nss_odd MODULE nss-odd.c)
+set_target_properties(nss_odd PROPERTIES SUFFIX .so.2
+	LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/programs)
 add_library(hung-file MODULE hung-file.c)
 set_target_properties(hung-file PROPERTIES
 	LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests/programs)

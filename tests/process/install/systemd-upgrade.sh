@@ -71,6 +71,11 @@ on n2 systemctl kill -s STOP ollama
 await_proposal n1 "n2/ollama: restart the backend through the unit"
 approve n1
 
+# The unit's own filter must let the new router confine itself.
+await 60 "the router's protections" output_has \
+    'filter: allow-list; Landlock: \(active\|unavailable\)$' \
+    on n1 droverctl doctor
+
 touch "$work/enough"
 wait "${clients[@]}"
 cat "$work"/n?.responses >"$work/all"

@@ -92,7 +92,10 @@ run_nspawn() {
 		mkdir -p "$directory/$cgroup-$1"
 		echo 0 >"$directory/$cgroup-$1/cgroup.procs"
 	done
+	# The nspawn of Debian 12 denies Landlock, which a real machine has.
 	exec systemd-nspawn -q -b -D "$work/$1/root" -M "$cgroup-$1" \
+	    --system-call-filter=landlock_{create_ruleset,add_rule} \
+	    --system-call-filter=landlock_restrict_self \
 	    --hostname="$1" --network-namespace-path="$work/$1/net" \
 	    --register=no --keep-unit --link-journal=no --resolv-conf=off \
 	    --console=pipe --bind-ro="$real:/srv/real" "${nspawn_options[@]}" \

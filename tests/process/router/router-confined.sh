@@ -74,7 +74,10 @@ use_resolver 1
 certify first
 ln -s first "$work/live"
 configure host1.test
-start droverd "$bin/droverd" -r "$work/run" -s "$work/state" -f "$conf"
+echo marker >"$work/marker"
+start droverd env LD_LIBRARY_PATH="$DROVER_BUILD/tests/programs" \
+    ODD_FILE="$work/marker" "$bin/droverd" -r "$work/run" -s "$work/state" \
+    -f "$conf"
 droverd=$last
 await 30 'a backend that is found through DNS' answers "$router_port" -s
 await 30 'the protections' output_has '^router confinement: ' doctor
@@ -102,6 +105,10 @@ await_load b001
 stop_load steady
 expect steady '.answered == .asked and .asked > 0'
 
+! unexpected_call_logged || fail 'the allow list is incomplete'
+
+# The next router loads an NSS module that exceeds its rights.
+sed -i 's/files/odd &/' /etc/nsswitch.conf
 use_resolver 2
 await 30 'a router that can read the new resolv.conf' \
     grep -q 'resolv.conf is outside the sandbox' "$work/droverd.log"
@@ -112,18 +119,28 @@ is_served_by_host2() {
 	    grep -q '"backend":"host2"' "$work/state/access.log"
 }
 await 30 'a backend that the new name server knows' is_served_by_host2
+grep -q 'odd: call refused, file refused' "$work/droverd.log" &&
+    ! grep -q 'odd: .*permitted' "$work/droverd.log" ||
+    fail 'the NSS module was not confined'
+unexpected_call_logged 2>/dev/null || fail 'the call was not logged'
+# shellcheck disable=SC2034 # for library.sh
+calls_expected=yes
+output_has '^warning: confinement: .*calls that are not allowed' doctor ||
+    fail "doctor says: $(doctor)"
 
 configure host2.test '  confinement: deny-list'
 kill -HUP "$droverd"
 await 30 'the deny list' output_has 'filter: deny-list; Landlock: off$' doctor
 await 30 'a response with the deny list' answers "$router_port" -s
+grep -q 'odd: call permitted, file permitted' "$work/droverd.log" ||
+    fail 'the deny list refuses too much'
 ! output_has 'warning: confinement' doctor || fail "doctor says: $(doctor)"
 
 # The unit tests provoke these failures; here doctor reads their record.
-jq '.filter = 0 | .filter_error = 22 | .landlock_error = 1 |
-    .unexpected_calls = 1' "$work/run/confinement.json" >"$work/record"
+jq '.filter = 0 | .filter_error = 22 | .landlock_error = 1' \
+    "$work/run/confinement.json" >"$work/record"
 mv "$work/record" "$work/run/confinement.json"
 doctor --json | jq -e '.confinement.filter == "none" and
     .confinement.landlock == "failed" and
-    ([.problems[] | select(.check == "confinement")] | length) == 3' \
+    ([.problems[] | select(.check == "confinement")] | length) == 2' \
     >/dev/null || fail "doctor says: $(doctor)"
