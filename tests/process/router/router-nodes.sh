@@ -58,7 +58,8 @@ peers=$(router_of n2 8)
 #
 # by_n1 METHOD PATH: send a request to n2's backend as n1's router would.
 by_n1() {
-	curl -sSk --no-alpn --max-time 10 --cert "$work/n1/state/cluster/node.pem" \
+	curl -sSk --no-alpn --max-time 10 \
+	    --cert "$work/n1/state/cluster/router.pem" \
 	    -H 'Drover-Node: n2' -H 'Drover-Backend: mock' -X "$1" \
 	    -o "$work/passed" -w '%{http_code}' "https://$peers$2"
 }
