@@ -5,6 +5,7 @@
  */
 #include "effector/server_state.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
 #include <libgen.h>
@@ -49,6 +50,24 @@ server_owner_may_run(const struct owner *owner, pid_t pid)
 		if (process.uid == user)
 			return true;
 	return false;
+}
+
+int
+server_owner_find_user(struct server_user *user,
+    const struct state_source *source)
+{
+	const struct owner *owner = source->owner;
+
+	/* The last verified server may have been that of another user. */
+	if (owner->of_user && source->server == 0)
+		return server_user_of_owner(user, owner);
+	if (source->server != 0 &&
+	    !server_owner_may_run(owner, source->server)) {
+		*user = (struct server_user){ .process = -1 };
+		return -EPERM;
+	}
+	return server_user_find(user, source->state_directory, source->backend,
+	    source->server != 0 ? source->server : SERVER_USER_EXITED);
 }
 
 /* Append a file to a list, and return its entry.  Its text may be empty. */

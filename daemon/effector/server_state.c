@@ -419,15 +419,13 @@ json_t *
 server_state_read(const struct state_source *source)
 {
 	json_t *state = json_object();
-	bool runs = source->server > 1 &&
-	    server_owner_may_run(source->owner, source->server);
 	struct server_user user;
-	bool has_user = server_user_find(&user, source->state_directory,
-	    source->backend, runs ? source->server : SERVER_USER_EXITED) == 0;
+	bool has_user = server_owner_find_user(&user, source) == 0;
+	bool runs = has_user && source->server > 1 &&
+	    user.server == source->server &&
+	    read_identity(state, source->server);
 	struct program_line line;
 
-	runs = runs && has_user && user.server == source->server &&
-	    read_identity(state, source->server);
 	if (runs) {
 		read_process(state, source->server);
 		read_limits(state, source->server);

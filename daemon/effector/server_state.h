@@ -22,6 +22,7 @@
 
 #include "effector/owner.h"
 #include "effector/server_settings.h"
+#include "effector/server_user.h"
 
 /* These sets are fixed when the server starts. */
 #define STATE_DEFINITION	"definition"	/* unit, container or command */
@@ -90,6 +91,9 @@ json_t	*server_owner_load_files(const json_t *names);
  * instance or container engine can report any process as its main one.
  */
 bool	server_owner_may_run(const struct owner *owner, pid_t pid);
+/* Like server_user_find(), but never choose rights that the owner lacks. */
+int	server_owner_find_user(struct server_user *user,
+	    const struct state_source *source);
 
 /* server_definition.c, which does no I/O and runs only without root. */
 

@@ -154,16 +154,16 @@ find_server(struct examination *exam, const char *state, pid_t main_pid,
 		main_pid = 0;
 	find_processes(exam, main_pid,
 	    is_port_verified(exam, state) ? &exam->occupant : &none);
-	error = server_user_find(user, state, exam->backend,
-	    exam->server != 0 ? exam->server : SERVER_USER_EXITED);
+	error = server_owner_find_user(user, &(struct state_source){
+	    .state_directory = state, .backend = exam->backend,
+	    .owner = &exam->owner, .server = exam->server });
 	/* Without root, there are no other rights than our own to choose. */
 	if (error == -ESRCH && exam->server == 0 && geteuid() != 0) {
 		server_user_free(user);
 		error = server_user_of_process(user, getpid());
 	}
-	/* A user's unit or container could name any path in its log. */
-	if (error == 0 && (exam->server == 0 ||
-	    server_owner_may_run(&exam->owner, exam->server)))
+	/* A server that has just exited has no root directory to open. */
+	if (error == 0 && (exam->server == 0 || user->server == exam->server))
 		exam->user = user;
 }
 

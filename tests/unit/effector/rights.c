@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <sys/un.h>
 
+#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <unistd.h>
@@ -238,6 +239,27 @@ state_is_read_without_root(void)
 }
 
 static void
+users_unit_gets_only_its_rights(void)
+{
+	const struct owner owner = { .kind = DROVER_REPAIR_UNIT,
+		.name = "s.service", .of_user = true, .user = USER };
+	struct state_source source = { .state_directory = place,
+		.backend = owner_make_backend("one", URL), .owner = &owner,
+		.server = getpid() };
+	struct server_user user;
+
+	if (!begin())
+		return;
+	CU_ASSERT_EQUAL(server_owner_find_user(&user, &source), -EPERM);
+	server_user_free(&user);
+	source.server = 0;
+	CU_ASSERT(server_owner_find_user(&user, &source) == 0 &&
+	    user.identity.uid == USER);
+	server_user_free(&user);
+	scratch_remove(place);
+}
+
+static void
 unit_and_logs_are_parsed_without_root(void)
 {
 	struct log_source source = { .file = -1, .name = "s.service" };
@@ -437,6 +459,8 @@ other_credentials_are_never_loaded(void)
 
 static const struct suite_test tests[] = {
 	{ "a state is read without root", state_is_read_without_root },
+	{ "a user's unit gets only that user's rights",
+	    users_unit_gets_only_its_rights },
 	{ "a unit and its logs are parsed without root",
 	    unit_and_logs_are_parsed_without_root },
 	{ "the checks run without root", checks_run_without_root },
