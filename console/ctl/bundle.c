@@ -10,11 +10,28 @@
 #include "act.h"
 #include "config/config.h"
 #include "lib/output.h"
+#include "lib/secret.h"
+#include "lib/str.h"
 #include "lib/util.h"
 
 #define BLOCK	512
+#define SENTENCE_BYTES	4096
 
 static const char zeros[2 * BLOCK];
+
+/* A single word is a name or an ID, which would be mistaken for a secret. */
+static void
+remove_secrets(json_t *string)
+{
+	char text[SENTENCE_BYTES];
+
+	if (strchr(json_string_value(string), ' ') == NULL)
+		return;
+	str_copy(text, sizeof(text), json_string_value(string));
+	secret_remove(text, sizeof(text), NULL, SECRET_MARK);
+	if (json_string_set(string, text) != 0)
+		(void)json_string_set(string, SECRET_MARK);
+}
 
 /* Free text may quote a server's error, and thus a prompt or a credential. */
 static void
@@ -26,6 +43,8 @@ remove_free_text(json_t *value)
 	json_t *member;
 	size_t i;
 
+	if (json_is_string(value))
+		remove_secrets(value);
 	for (i = 0; i < ARRAY_SIZE(names); i++)
 		json_object_del(value, names[i]);
 	json_object_foreach(value, name, member)

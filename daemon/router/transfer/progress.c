@@ -6,6 +6,7 @@
 
 #include "backend/backend_json.h"
 #include "lib/json_get.h"
+#include "lib/secret.h"
 #include "replica/name.h"
 
 static struct progress_layer *
@@ -51,8 +52,11 @@ parse_line(struct progress *progress)
 	progress->complete = true;
 	if (error != NULL) {
 		str_copy(progress->error, sizeof(progress->error), error);
-		backend_json_text(line, "error", progress->message,
-		    sizeof(progress->message));
+		/* A failed download names its signed URL, or the proxy. */
+		secret_remove(progress->error, sizeof(progress->error), NULL,
+		    SECRET_MARK);
+		backend_text_clean(progress->message, sizeof(progress->message),
+		    progress->error, strlen(progress->error));
 		progress->failed = true;
 	} else if (json_is_string(json_object_get(line, "status"))) {
 		backend_json_text(line, "status", progress->message,
