@@ -13,6 +13,7 @@
 #include "effector/log_config.h"
 #include "effector/log_request.h"
 #include "effector/log_tail.h"
+#include "effector/server_secrets.h"
 #include "effector/working_state.h"
 #include "lib/json_get.h"
 #include "process/child.h"
@@ -60,13 +61,53 @@ limit_of(const json_t *request)
 	    (size_t)limit;
 }
 
+static const struct config_backend_entry *
+get_backend(const struct config *config, const json_t *request)
+{
+	const char *name = json_get_text(request, "backend");
+
+	return config == NULL || name[0] == '\0' ? NULL :
+	    owner_resolve_backend(config, name, json_get_text(request, "url"));
+}
+
+/* Read a log.  That of a server can leave the node only without its secrets. */
+static bool
+read_log(struct log_tail *tail, const struct log_source *source,
+    const struct config_backend_entry *backend, const char *state,
+    const json_t *request, char problem[512])
+{
+	static struct secret_set secrets;
+	bool done;
+
+	if (backend != NULL) {
+		server_secrets_find(&secrets, state, backend);
+		tail->secrets = &secrets;
+	}
+	done = log_tail_read(tail, source, limit_of(request),
+	    json_get_text(request, "after"), problem);
+	secret_set_free(&secrets);
+	return done;
+}
+
+/* Record the state of a server.  Returns NULL if the request is invalid. */
+static json_t *
+observe(const struct config *config, const char *state, const json_t *request)
+{
+	const struct config_backend_entry *backend = get_backend(config,
+	    request);
+
+	if (backend == NULL)
+		return NULL;
+	server_secrets_remember(state, backend);
+	return working_state_observe(config, state, request);
+}
+
 /* Serve a request about the server itself.  Returns NULL if it is invalid. */
 static json_t *
 examine(const struct config *config, const char *state, const json_t *request)
 {
-	const struct config_backend_entry *backend = config == NULL ? NULL :
-	    owner_resolve_backend(config, json_get_text(request, "backend"),
-	    json_get_text(request, "url"));
+	const struct config_backend_entry *backend = get_backend(config,
+	    request);
 
 	if (backend == NULL)
 		return NULL;
@@ -108,15 +149,13 @@ log_main(int argc, char **argv)
 			    json_get_text(request, "backend"),
 			    json_get_text(request, "url"));
 	} else if (json_get_flag(request, "observe")) {
-		if (config != NULL)
-			response = working_state_observe(config,
-			    argv[LOG_STATE], request);
+		response = observe(config, argv[LOG_STATE], request);
 	} else if (json_get_flag(request, "diagnose") ||
 	    json_get_flag(request, "confirm_dead")) {
 		response = examine(config, argv[LOG_STATE], request);
 	} else if (find(&source, config, request, argv[LOG_STATE], problem) &&
-	    log_tail_read(&tail, &source, limit_of(request),
-	    json_get_text(request, "after"), problem)) {
+	    read_log(&tail, &source, get_backend(config, request),
+	    argv[LOG_STATE], request, problem)) {
 		text_valid(name, sizeof(name), source.name);
 		response = json_pack("{s:s, s:O, s:s, s:I}", "source", name,
 		    "lines", tail.lines, "cursor", tail.cursor,

@@ -163,7 +163,8 @@ log_tail_read(struct log_tail *tail, const struct log_source *source,
     size_t limit, const char *after, char problem[512])
 {
 	struct log_input input = { .file = source->file, .limit = limit,
-		.after = after, .hides_polls = tail->hides_polls };
+		.after = after, .hides_polls = tail->hides_polls,
+		.secrets = tail->secrets };
 	const char *failure;
 	json_t *reply;
 	bool done;

@@ -34,8 +34,9 @@
  * No request names a file.  "url" is used only if no backend is configured, and
  * must then be an address at which drover discovers servers.
  *
- * Lines are valid UTF-8 without colour sequences.  Other control characters
- * must be handled by whoever prints them.
+ * Lines are valid UTF-8 without colour sequences, and those of a backend are
+ * without its secrets.  Other control characters must be handled by whoever
+ * prints them.
  */
 #ifndef DROVER_EFFECTOR_LOG_REQUEST_H
 #define DROVER_EFFECTOR_LOG_REQUEST_H

@@ -287,6 +287,21 @@ read_stream(struct log_tail *tail, const struct log_input *input)
 	return dropped;
 }
 
+static void
+remove_secrets(json_t *lines, const struct secret_set *secrets)
+{
+	char text[3 * LOG_LINE_BYTES];
+	json_t *line;
+	size_t i;
+
+	json_array_foreach(lines, i, line) {
+		str_copy(text, sizeof(text), json_string_value(line));
+		secret_remove(text, sizeof(text), secrets, SECRET_MARK);
+		if (json_string_set(line, text) != 0)
+			(void)json_string_set(line, SECRET_MARK);
+	}
+}
+
 json_t *
 log_tail_parse(const struct log_input *input)
 {
@@ -310,6 +325,8 @@ log_tail_parse(const struct log_input *input)
 		remove_polls(&tail, input->limit, LOG_BYTES_MAX);
 	else if (tail.hides_polls)
 		remove_polls(&tail, SIZE_MAX, SIZE_MAX);
+	if (input->secrets != NULL)
+		remove_secrets(tail.lines, input->secrets);
 	text_valid(cursor, sizeof(cursor), tail.cursor);
 	return json_pack("{s:o, s:s, s:I, s:b, s:s}", "lines", tail.lines,
 	    "cursor", cursor, "hidden", (json_int_t)tail.hidden,

@@ -12,6 +12,7 @@
 #include "config/config.h"
 #include "effector/container.h"
 #include "effector/log_request.h"
+#include "lib/secret.h"
 
 #define LOG_CONTAINER_CURSOR	"container-%12" SCNd64 "-%9" SCNd64
 /* How far back a search for other lines than polls goes. */
@@ -23,6 +24,8 @@ struct log_tail {
 	/* Set by the caller to omit successful status requests. */
 	bool	 hides_polls;
 	size_t	 hidden;	/* number of lines that were omitted */
+	/* Set by the caller to remove these and all likely secrets. */
+	const struct secret_set *secrets;
 };
 
 struct log_source {
@@ -90,6 +93,7 @@ struct log_input {
 	size_t		 limit;
 	const char	*after;
 	bool		 hides_polls;
+	const struct secret_set *secrets;	/* NULL: change no line */
 };
 
 /* Return the number of lines to read before polls are removed. */

@@ -6,4 +6,5 @@ target_sources(drover-effector-room PRIVATE analysis.c check_failure.c
 # The collection of untrusted input, and its parsers.
 target_sources(drover-effector-room PRIVATE ../container_parse.c
 	../log_config.c ../log_read.c ../log_source.c ../parser.c
-	../server_files.c ../server_owner.c ../unit_parse.c)
+	../server_files.c ../server_owner.c ../server_secrets.c
+	../unit_parse.c)

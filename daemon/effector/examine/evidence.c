@@ -49,7 +49,7 @@ static pid_t
 read_unit(struct examination *exam)
 {
 	static const char properties[] = PROPERTIES;
-	struct evidence *evidence = &exam->evidence;
+	struct server_evidence *evidence = &exam->evidence;
 
 	if (!unit_read(&evidence->unit, &exam->owner)) {
 		exam->owner_is_missing = evidence->unit.missing;
@@ -68,7 +68,7 @@ read_unit(struct examination *exam)
 static pid_t
 read_container(struct examination *exam)
 {
-	struct evidence *evidence = &exam->evidence;
+	struct server_evidence *evidence = &exam->evidence;
 	struct container *container = &evidence->container;
 
 	if (!container_describe(container, &exam->owner,
@@ -137,7 +137,7 @@ evidence_open_log(struct examination *exam, const struct config *config,
 }
 
 void
-evidence_release(struct evidence *evidence)
+evidence_release(struct server_evidence *evidence)
 {
 	free(evidence->properties);
 	free(evidence->journal);
@@ -145,5 +145,5 @@ evidence_release(struct evidence *evidence)
 	free(evidence->container_log.text);
 	if (evidence->log_file != 0)
 		close(evidence->log_file);
-	*evidence = (struct evidence){ 0 };
+	*evidence = (struct server_evidence){ 0 };
 }

@@ -11,6 +11,7 @@
 #include "effector/dead_server.h"
 #include "effector/diagnosis_json.h"
 #include "effector/parser.h"
+#include "effector/server_secrets.h"
 #include "effector/server_state.h"
 #include "effector/working_state.h"
 #include "lib/file.h"
@@ -289,7 +290,10 @@ examine_backend(const struct config *config, const char *state,
 	find_owner(exam, state);
 	find_server(exam, state, evidence_read_owner(exam), &user);
 	evidence_open_log(exam, config, state);
+	server_secrets_read(&exam->secrets, state, backend, &exam->owner,
+	    exam->server);
 	analyze(exam);
+	secret_set_free(&exam->secrets);
 	evidence_release(&exam->evidence);
 	find_changes(exam, state);
 	clue_conclude(exam, &diagnosis);

@@ -22,6 +22,7 @@
 #include "effector/server_change.h"
 #include "effector/server_user.h"
 #include "effector/unit.h"
+#include "lib/secret.h"
 
 #define CLUES_MAX		16
 #define EXAMINE_PROCESSES_MAX	64
@@ -97,7 +98,7 @@ struct message_kind {
 };
 
 /* What root collects without parsing it.  Zero it before use. */
-struct evidence {
+struct server_evidence {
 	/* If the owner is a unit that exists, "properties" is not NULL. */
 	struct unit_status	 unit;
 	char			*properties, *journal;
@@ -125,7 +126,7 @@ struct examination {
 	/* Such as "ollama.service", "container llama" or "the server". */
 	char			 subject[OWNER_TEXT_BYTES + 16];
 	enum drover_owner_state	 owner_state;
-	struct evidence		 evidence;
+	struct server_evidence	 evidence;
 	/* The server's user, or NULL if it could not be verified. */
 	const struct server_user *user;
 	/* The socket of the monitor, or 0 if the effector is not root. */
@@ -150,6 +151,8 @@ struct examination {
 	bool			 has_log;
 	/* The run ended before it could have received a prompt. */
 	bool			 log_is_from_startup;
+	/* The values that quote_make() removes; see server_secrets.h. */
+	struct secret_set	 secrets;
 	/* The best error message without secrets or prompts, or "". */
 	char			 message[QUOTE_BYTES];
 	const struct message_kind *message_kind;	/* may be NULL */
@@ -182,7 +185,7 @@ pid_t	evidence_read_owner(struct examination *exam);
 /* Open the file to which the server writes, if there is one. */
 void	evidence_open_log(struct examination *exam, const struct config *config,
 	    const char *state);
-void	evidence_release(struct evidence *evidence);
+void	evidence_release(struct server_evidence *evidence);
 
 /* analysis.c */
 

@@ -272,7 +272,7 @@ complete_exit(struct examination *exam, const struct unit_status *status)
 static void
 parse_unit(struct examination *exam)
 {
-	struct evidence *evidence = &exam->evidence;
+	struct server_evidence *evidence = &exam->evidence;
 
 	exam->unit = history_parse_properties(evidence->properties);
 	parse_journal(exam, evidence->journal, evidence->unit.pid);
