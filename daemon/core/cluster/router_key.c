@@ -70,17 +70,17 @@ find_shared_key(const struct cluster_state *state, const char *node)
 }
 
 /*
- * After a downgrade, the other routers expect the core's key, which the older
- * version has lent.  The router must keep using it until it can be replaced.
+ * If router.pem has been deleted, the parent lends the core's key.  Stop
+ * sending the pairing, so that the leader has that key replaced.
  */
 static void
-share_key(struct cluster *cluster)
+check_router_file(struct cluster *cluster)
 {
-	if (!mark_is_there(cluster->shared, MARK_ROUTER))
+	if (cluster->identity.router_key[0] == '\0' ||
+	    mark_is_there(cluster->shared, MARK_ROUTER))
 		return;
-	mark_clear(cluster->shared, MARK_ROUTER);
-	if (!mark_is_there(cluster->shared, MARK_ROUTER))
-		cluster_certificate_use(cluster);
+	cluster->identity.router_key[0] = '\0';
+	cluster_certificate_use(cluster);
 }
 
 static void
@@ -91,8 +91,12 @@ obey_order(struct cluster *cluster, bool replace, const char *key)
 		return;
 	cluster->renewal.replace_key = replace &&
 	    getenv(ROUTER_KEY_ENVIRONMENT) != NULL;
-	if (!replace)
-		share_key(cluster);
+	/*
+	 * After a downgrade, the other routers expect the core's key.  The
+	 * router must keep using it until it can be replaced.
+	 */
+	if (!replace && mark_is_there(cluster->shared, MARK_ROUTER))
+		mark_clear(cluster->shared, MARK_ROUTER);
 }
 
 bool
@@ -173,6 +177,7 @@ cluster_router_key_poll(struct cluster *cluster)
 	if (now_ms - cluster->renewal.keys_checked_ms < CHECK_MS)
 		return;
 	cluster->renewal.keys_checked_ms = now_ms;
+	check_router_file(cluster);
 	drop_outdated_links(cluster, now_ms);
 	if (state != NULL && shared_leads(cluster->shared))
 		send_orders(cluster, state);

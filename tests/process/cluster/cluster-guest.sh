@@ -47,9 +47,10 @@ await 30 "n3 is back" is_up n1 n3
 # does not have that node's private key.
 run_node n4
 await_keys 4
-# The roster from the join has no keys.  Once it has them, n4 is also listening.
-await 30 "n4 knows the key of n2" jq -e '.members[] | select(.name == "n2") |
-    .key | length > 0' "$work/n4/state/cluster/roster.json"
+# The roster from the join has no index.  Once it has one, n4 is also listening.
+await 30 "n4 knows the key of n2" jq -e '.index > 0 and
+    any(.members[]; .name == "n2" and .key != "")' \
+    "$work/n4/state/cluster/roster.json"
 await 30 "n3 has the CA key" test -e "$work/n3/state/cluster/ca.key"
 stop_node n3
 ctl n1 cluster remove n3 --force n3 -r stolen >/dev/null ||

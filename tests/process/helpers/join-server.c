@@ -110,16 +110,19 @@ print_token(char **addresses, int count, const char *own)
 static json_t *
 answer_to(const json_t *question, const char *how)
 {
-	const char *name, *secret, *request, *version, *address;
+	const char *name, *secret, *request, *version, *address, *router;
 	char certificate[PEM_BYTES], authority[PEM_BYTES];
 
 	if (strcmp(how, "busy") == 0)
 		return json_pack("{s:{s:i, s:s, s:s, s:s}}", "reply",
 		    "number", 5002, "name", "NO_LEADER", "text",
 		    "the cluster currently has no leader", "detail", "");
-	require(json_unpack((json_t *)question, "{s:s, s:s, s:s, s:s, s:s!}",
+	/* Like an older cluster, issue no certificate for the router. */
+	require(json_unpack((json_t *)question,
+	    "{s:s, s:s, s:s, s:s, s:s, s:s!}",
 	    "name", &name, "secret", &secret, "request", &request,
-	    "version", &version, "address", &address) == 0, "question");
+	    "version", &version, "address", &address,
+	    "router", &router) == 0, "question");
 	if (strcmp(secret, SECRET) != 0)
 		return json_pack("{s:{s:i, s:s, s:s, s:s}}", "reply",
 		    "number", 2001, "name", "NO_INVITATION", "text",

@@ -139,9 +139,14 @@ has_another_core() {
 	[ "$(pid_of core)" != "$core" ]
 }
 await 30 'the core to restart in a cluster' has_another_core
-cmp -s "$run/lent/cluster/node.pem" "$state/cluster/router.pem" &&
-    ! grep -rqF "$(sed -n 3p "$state/cluster/node.pem")" "$run/lent" ||
-    fail "the router was lent the core's key"
+has_own_key() {
+	cmp -s "$run/lent/cluster/node.pem" "$state/cluster/router.pem" &&
+	    ! grep -rqF "$(sed -n 3p "$state/cluster/node.pem")" "$run/lent"
+}
+has_own_key || fail "the router was lent the core's key"
+# Without a key of its own it gets the core's, which is then replaced.
+rm "$state/cluster/router.pem"
+await 30 'the core to replace its key' has_own_key
 
 # The router was replaced to open that port, and the old one exits.
 only_one() {
