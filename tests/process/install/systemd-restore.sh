@@ -20,6 +20,15 @@ runs_with() {
 	on n1 grep -qzx "$1" "/proc/$(property n1 ollama MainPID)/environ"
 }
 
+# is_recorded SLOTS: the running server, which has this value, is on record as
+# working.  The core can miss a server that is replaced within a second.
+is_recorded() {
+	on n1 cat /var/lib/drover/working/ollama.json | jq -e ".working.id ==
+	    .seen[-1].id and
+	    .working.process[\"v:OLLAMA_NUM_PARALLEL\"].value == \"$1\"" \
+	    >/dev/null
+}
+
 has_drop_in() {
 	output_has zz-drover-restore on n1 systemctl cat ollama
 }
@@ -86,6 +95,7 @@ await 30 "the unit's own value" runs_with "$bad"
 await 30 "the end of the report" is_not_reported
 edit Environment=OLLAMA_NUM_PARALLEL=1
 await 60 "the operator's repair" generate n1
+await 30 "the record of the repair" is_recorded 1
 
 # An environment file overrides every Environment line.
 put n1 /etc/ollama.env "$bad"
@@ -104,10 +114,22 @@ await 30 "the operator's value" runs_with OLLAMA_NUM_PARALLEL=2
 ! has_drop_in || fail "the edit left the drop-in"
 on n1 systemctl start droverd
 await 60 "service with the operator's value" generate n1
+await 30 "the record of the operator's value" is_recorded 2
 
 # With this limit, the server does not start at all.
 edit EnvironmentFile=/etc/ollama.env LimitNOFILE=4
-restore "(now 4)"
+await 120 "the offer for the limit" is_offered "(now 4)"
+# A further edit needs a new plan, which names that setting too.
+outdated=$plan
+edit EnvironmentFile=/etc/ollama.env LimitNOFILE=4 TasksMax=200
+restore "(now 200)"
+has n1 'plans?ended=yes' \
+    ".plans | any(.id == $outdated and .state == \"superseded\")" ||
+    fail "the outdated plan was not replaced"
+output_has 'TasksMax=.*(now 200)' on n1 droverctl audit --json ||
+    fail "the audit log does not name the setting"
+output_has 'settings.restore of [^ ]* offer=' on n1 droverctl audit --json ||
+    fail "the step has no digest"
 on n1 /opt/drover/uninstall >"$work/uninstall.log" 2>&1
 [ -z "$(on n1 find /etc/systemd/system -name '*drover-restore*')" ] ||
     fail "uninstallation left files"
