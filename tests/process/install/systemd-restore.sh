@@ -87,7 +87,7 @@ await 30 "the report" is_reported OLLAMA_NUM_PARALLEL=1
 ! on n1 grep -rqs $secret /var/lib/drover /run/drover "$drop_ins"/zz-* &&
     ! output_has $secret on n1 journalctl -u droverd || fail "a secret leaked"
 
-on n1 droverctl rollback "$plan" -r test >"$work/rollback.log"
+on n1 droverctl rollback "$plan" --force "$plan" -r test >"$work/rollback.log"
 await 60 "the rollback" has n1 'plans?ended=yes' \
     ".plans | any(.id == $plan and .state == \"rolled-back\")"
 await 30 "the unit's own value" runs_with "$bad"
@@ -130,6 +130,12 @@ output_has 'TasksMax=.*(now 200)' on n1 droverctl audit --json ||
     fail "the audit log does not name the setting"
 output_has 'settings.restore of [^ ]* offer=' on n1 droverctl audit --json ||
     fail "the step has no digest"
+
+# Only the effector can see a hook in this directory.
+on n1 mkdir -m 0700 /etc/drover/hooks
+on n1 install /bin/true /etc/drover/hooks/backend.restart
+await 30 "the hook" output_has hook on n1 droverstat -t backend -c repair
+
 on n1 /opt/drover/uninstall >"$work/uninstall.log" 2>&1
 [ -z "$(on n1 find /etc/systemd/system -name '*drover-restore*')" ] ||
     fail "uninstallation left files"
