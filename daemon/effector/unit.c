@@ -91,14 +91,17 @@ static pid_t
 start_tool(const struct owner *owner, const char *const words[], int output,
     int errors)
 {
-	const char *all[WORDS_MAX + 2] = { words[0],
-		owner->of_user ? "--user" : "--system" };
+	const char *all[WORDS_MAX + 2] = { words[0] };
 	struct tool_call call = { owner, (char *const *)all,
 		output != SPAWN_NULL, errors != SPAWN_NULL };
 	pid_t child, parent = getpid();
+	size_t count = 1;
 
+	/* The output of a system unit with User= is in that user's journal. */
+	if (owner->of_user || strcmp(words[0], "journalctl") != 0)
+		all[count++] = owner->of_user ? "--user" : "--system";
 	for (size_t i = 1; i < WORDS_MAX && words[i] != NULL; i++)
-		all[i + 1] = words[i];
+		all[count++] = words[i];
 	if (!owner->of_user || owner->user == geteuid())
 		return spawn_program(&(struct spawn_options){
 		    .argv = call.argv, .dies_with_parent = true,

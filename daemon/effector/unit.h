@@ -28,6 +28,7 @@ struct unit_status {
 
 /*
  * Run a tool such as systemctl, with --system or --user before its arguments.
+ * For a system unit, journalctl gets neither, and reads all journals.
  * Returns the same values as spawn_wait().  The start of its standard output is
  * stored in "output".  If that is NULL, its errors go to our standard output.
  */

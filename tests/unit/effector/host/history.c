@@ -139,7 +139,7 @@ failed_run_is_taken_from_journal(void)
 		CU_ASSERT_EQUAL(exam.has_log, cases[i].journal[0] != '\0');
 	}
 	CU_ASSERT_EQUAL(exam.owner_state, DROVER_OWNER_STATE_STOPPED);
-	EXPECT_TEXT(host.commands, "journalctl --system --quiet --no-pager "
+	EXPECT_TEXT(host.commands, "journalctl --quiet --no-pager "
 	    "--reverse --lines=2000 --output=json --since=@1699999990 "
 	    "--unit=s.service\n");
 	host_reset();
