@@ -60,7 +60,7 @@ begin(void)
 
 	memset(&core, 0, sizeof(core));
 	node_make(&node);
-	node.shared = &core.shared;
+	node.shared = core.cluster.shared = &core.shared;
 	node_start(&node);
 	node_settle(&node, NAN);
 	register_node("n2");
