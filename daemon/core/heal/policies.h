@@ -58,24 +58,8 @@ bool	policies_is_early(const struct config *config,
 	    const struct cluster_state *state, const struct row_fault *fault,
 	    int64_t now_ms);
 
-/*
- * repair.c: determines how a local backend can be restarted, as published in
- * its row.
- */
+/* repair.c: names what starts each local backend, for the row of its node. */
 
-/*
- * Return the backend's restart method.  This is an estimate, because the
- * effector may run as another user: a hook is assumed to work if this process
- * can see it.
- */
-enum drover_repair repair_get_method(const struct config *config,
-	    const char *backend);
-/*
- * Return true if the hook exists.  With "usable", its mode must also allow the
- * effector to run it; a hook in a directory that only root can read passes.
- */
-bool	repair_has_hook(const struct config *config, const char *operation,
-	    bool usable);
 /*
  * List the unit or command of each backend, as in "a=a.service;b=ollama serve".
  * Secrets are masked.  A command that is too long or has quotes ends in "...",
