@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "config/key_file.h"
+#include "effector/server_secrets.h"
 #include "effector/server_user.h"
 #include "http/http_curl.h"
 #include "http/http_url.h"
@@ -19,6 +20,14 @@
 #define ANSWER_BYTES_MAX	((size_t)1 << 20)
 /* Formatting a number can make the response several times longer. */
 #define OUTPUT_BYTES_MAX	(8 * ANSWER_BYTES_MAX)
+
+static const char *secrets_state;
+
+void
+ask_hide_secrets(const char *state)
+{
+	secrets_state = state;
+}
 
 /* The output of a transfer starts with this, then the headers and the JSON. */
 struct transfer_summary {
@@ -138,6 +147,7 @@ ask_backend(const struct config_backend_entry *backend, const char *method,
 	struct http_curl request = { .url = url, .method = method,
 		.timeout_ms = wait_ms, .ca = backend->ca };
 	struct http_url base;
+	long status;
 
 	(void)http_url_parse(&base, backend->url);
 	/* The authority omits the zone of an IPv6 address, so copy the URL. */
@@ -151,7 +161,10 @@ ask_backend(const struct config_backend_entry *backend, const char *method,
 		http_curl_header(&request, "Authorization: %s%s",
 		    backend->url_secret != NULL ? "" : "Bearer ", key);
 	explicit_bzero(key, sizeof(key));
-	return perform(&request, body, object);
+	status = perform(&request, body, object);
+	if (secrets_state != NULL)
+		server_secrets_filter_error(secrets_state, backend, *object);
+	return status;
 }
 
 long

@@ -339,6 +339,7 @@ act_main(int argc, char **argv)
 
 	if (argc != ACT_ARGUMENTS)
 		exit(CHILD_EXIT_USAGE);
+	ask_hide_secrets(argv[ACT_STATE]);
 	probe = strcmp(argv[ACT_HOW], "--probe") == 0;
 	config = act_inherit_configuration(argv[ACT_CONFIGURATION], &uses_copy);
 	if (config == NULL ||

@@ -171,6 +171,8 @@ void	act_main(int argc, char **argv) __attribute__((noreturn));
 
 /* ask.c */
 
+/* From now on, remove a server's secrets from the errors that it returns. */
+void	ask_hide_secrets(const char *state);
 /*
  * Send a POST, or a GET if "body" is NULL. A wait_ms of 0 leaves only the
  * step's timeout. Returns the HTTP status, or 0 if there was no response.

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "effector/builtin.h"
+#include "lib/secret.h"
 #include "lib/utf8.h"
 #include "lib/util.h"
 #include "process/read_room.h"
@@ -94,6 +95,10 @@ finish(struct effect *effect)
 		return;
 	message.code = code_of(effect);
 	describe(effect, message.text);
+	/* Older nodes parse the text of a result that has measurements. */
+	if (message.measurements[0] == '\0')
+		secret_remove(message.text, sizeof(message.text), NULL,
+		    SECRET_MARK);
 	uv_close((uv_handle_t *)&effect->limit, handle_closed);
 	effect->setup->done(effect->setup->context, &message, effect->probe);
 }

@@ -249,7 +249,7 @@ hook_result_reported(void)
 	CU_ASSERT_STRING_EQUAL(heard.text, "no");
 	carry_out("echo fine; printf 'error:\\tbusy\\a\\r\\n'");
 	CU_ASSERT_STRING_EQUAL(heard.text, "error: busy?");
-	carry_out("echo fine; printf '%0255d\\303\\251\\n' 0");
+	carry_out("echo fine; printf '%255s\\303\\251\\n' x");
 	CU_ASSERT_EQUAL(strlen(heard.text), 255);
 	carry_out("exit 30");
 	CU_ASSERT_EQUAL(heard.code, STEP_CODE_UNKNOWN);
@@ -259,6 +259,8 @@ hook_result_reported(void)
 	CU_ASSERT_STRING_EQUAL(heard.text, "gpu.reset exited with status 1");
 	carry_out("kill -9 $$");
 	CU_ASSERT_EQUAL(heard.code, STEP_CODE_UNKNOWN);
+	carry_out("echo 'cannot run vllm --api-key swordfish1'; exit 77");
+	CU_ASSERT_STRING_EQUAL(heard.text, "cannot run vllm --api-key [...]");
 	end();
 }
 
