@@ -1,6 +1,7 @@
 /*
  * Removes secrets and prompts from a message, which then leaves the node in
- * notifications.  In case of doubt, a word is removed.
+ * notifications.  Prompts have no form by which to recognize them, so a word
+ * remains only if it belongs to the language of error messages.
  */
 #include "effector/examine/examine.h"
 
@@ -8,7 +9,7 @@
 #include <stdio.h>
 
 #include "effector/log_request.h"
-#include "lib/json_get.h"
+#include "lib/error_name.h"
 #include "lib/secret.h"
 #include "lib/str.h"
 #include "lib/utf8.h"
@@ -16,231 +17,112 @@
 
 #define WORK_BYTES	(2 * LOG_LINE_BYTES)
 #define TOKEN_ENDS	" \t\"'`,;()[]{}<>"
-/* A word of this length that mixes letters and digits may be a key. */
-#define RANDOM_BYTES_MIN 16
+#define DIGITS		"0123456789"
+#define PART_BYTES	24
 #define NUMBER_DIGITS_MAX 5
 #define QUOTED_NAME_MAX	64
+/* So many terms between two unknown words are taken to be the server's own. */
+#define CLAUSE_TERMS_MIN 3
 
-/* The words of error messages.  Any other word may be part of a prompt. */
-static const char vocabulary[] =
-    "a abort aborted accept access address after alloc allocate allocated "
-    "allocating allocation allowed already an and apply architecture are "
-    "argument assert assertion assign at attempted available backend bad "
-    "batch be been bind block bounds broken buffer bus busy by bytes cache "
-    "call called can canceled cannot cgo characters chat check closed code "
-    "compute connect connection context core corrupt corrupted could couldn "
-    "cpu create creation cublas cuda data deadline decode defined denied "
-    "dereference device dial directory disk does driver due dumped during "
-    "embedding embeddings empty encountered end eof errno error exceed "
-    "exceeded exceeds exception exec execution exist exit exiting expected "
-    "failed failure fatal fault file files find flag for fork format found "
-    "from function gb ggml gguf gib go gpu graph has have header hip host "
-    "hostname http illegal image in incomplete index init initialize input "
-    "instance instruction insufficient internal invalid io is it kernel key "
-    "killed kv large layer layers left length libraries library limit listen "
-    "llama load loading log long lookup magic main malloc many map mb memory "
-    "mib missing mkdir mmap model more must new nil no not null number object "
-    "of offset ollama on only open operation option or os out output panic "
-    "parse parsing path peer permission permitted pipe pointer port process "
-    "provided quantization quota range read refused request requested "
-    "required requires reserve reset resource retrying rocm runner running "
-    "runtime s segment segmentation server shared signal size slot small "
-    "socket space srv start starting startup stat status std stopped such "
-    "support supported symbol system t tcp template temporarily tensor "
-    "terminate terminated than the this thread threads throwing time timed "
-    "timeout to token tokens too type unable unavailable undefined unexpected "
-    "unexpectedly unknown unsupported use v value version violation vulkan "
-    "waiting was what while with within write wrong";
+enum word_class { WORD_UNKNOWN, WORD_NUMBER, WORD_GRAMMAR, WORD_TERM };
 
-static bool
-is_secret_name(const char *name, size_t length)
+static const struct {
+	enum word_class	 class;
+	const char	*words;
+} vocabulary[] = {
+#define GRAMMAR(words)	{ WORD_GRAMMAR, words },
+#define TERMS(words)	{ WORD_TERM, words },
+#include "effector/examine/quote.def"
+#undef TERMS
+#undef GRAMMAR
+};
+
+static enum word_class
+look_up(const char *word, size_t length)
 {
-	static const char *const parts[] = { "key", "token", "secret", "pass",
-		"auth", "credential", "bearer", "cookie" };
-	char copy[64];
-
-	snprintf(copy, sizeof(copy), "%.*s", (int)MIN(length, 63), name);
-	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
-		if (strcasestr(copy, parts[i]) != NULL)
-			return true;
-	return false;
+	for (size_t i = 0; i < ARRAY_SIZE(vocabulary); i++)
+		if (str_lists_word(vocabulary[i].words, word, length))
+			return vocabulary[i].class;
+	return WORD_UNKNOWN;
 }
 
-/* Mask the values that follow secret names in a list of words. */
-static void
-mask_definition(char *text, const char *words)
+/* Classify a run of letters, which may be an inflected form of a term. */
+static enum word_class
+classify_letters(const char *letters, size_t length)
 {
-	bool follows_name = false;
-	size_t length, name;
-	char value[256];
+	static const struct {
+		const char *inflected, *plain;
+	} endings[] = { { "s", "" }, { "es", "" }, { "ed", "" }, { "ed", "e" },
+		{ "ing", "" }, { "ing", "e" }, { "ly", "" }, { "ied", "y" },
+		{ "ies", "y" }, { "rred", "r" }, { "pped", "p" },
+		{ "tted", "t" }, { "lled", "l" }, { "nning", "n" },
+		{ "pping", "p" }, { "tting", "t" }, { "rger", "rge" },
+		{ "ller", "ll" }, { "nger", "ng" }, { "ewer", "ew" } };
+	char word[PART_BYTES] = "", stem[PART_BYTES];
+	enum word_class class;
 
-	for (; *(words += strspn(words, " \"")) != '\0'; words += length) {
-		length = strcspn(words, " \"");
-		name = strcspn(words, " \"=");
-		snprintf(value, sizeof(value), "%.*s", (int)length, words);
-		if (follows_name && value[0] != '/' && value[0] != '-')
-			secret_mask(text, strlen(text), value);
-		else if (name < MIN(length, sizeof(value) - 1) &&
-		    is_secret_name(words, name) && value[name + 1] != '/')
-			secret_mask(text, strlen(text), value + name + 1);
-		follows_name = words[0] == '-' && name == length &&
-		    is_secret_name(words, name);
-	}
-}
-
-static void
-mask_list(char *text, const json_t *list)
-{
-	char words[WORK_BYTES] = "";
-
-	for (size_t i = 0; i < json_array_size(list); i++)
-		if (json_is_string(json_array_get(list, i)))
-			APPEND(words, "%s ", json_string_value(
-			    json_array_get(list, i)));
-	mask_definition(text, words);
-}
-
-static void
-mask_process(char *text, pid_t pid, const char *file)
-{
-	char words[FAMILY_WORDS_BYTES];
-	size_t length = process_read_file(pid, file, words, sizeof(words));
-
+	if (length >= sizeof(word))
+		return WORD_UNKNOWN;
+	if (length == 1)
+		return WORD_NUMBER;
 	for (size_t i = 0; i < length; i++)
-		if (words[i] == '\0')
-			words[i] = ' ';
-	words[length] = '\0';
-	mask_definition(text, words);
-}
-
-static void
-mask_known_secrets(char *text, const struct examination *exam)
-{
-	mask_definition(text, json_get_text(exam->unit, "Environment"));
-	mask_definition(text, json_get_text(exam->unit, "ExecStart"));
-	mask_list(text, json_object_get(exam->container, "Args"));
-	mask_list(text, json_object_get(json_object_get(exam->container,
-	    "Config"), "Env"));
-	if (exam->backend != NULL)
-		mask_definition(text, exam->backend->command);
-	if (exam->server != 0) {
-		mask_process(text, exam->server, "environ");
-		mask_process(text, exam->server, "cmdline");
-	}
-}
-
-static bool
-looks_random(const char *token)
-{
-	size_t length;
-	bool digits, letters;
-
-	if (str_has_prefix(token, "sk-") || str_has_prefix(token, "hf_"))
-		return true;
-	for (; *token != '\0'; token += MAX(length, 1)) {
-		digits = letters = false;
-		for (length = 0; isalnum((unsigned char)token[length]);
-		    length++) {
-			digits |= isdigit((unsigned char)token[length]) != 0;
-			letters |= isalpha((unsigned char)token[length]) != 0;
-		}
-		if (length >= RANDOM_BYTES_MIN && digits && letters)
-			return true;
-	}
-	return false;
-}
-
-/* Reduce a URL to its scheme and host. */
-static void
-append_url(char out[WORK_BYTES], const char *token)
-{
-	const char *host = strstr(token, "://") + 3, *at = strrchr(host, '@');
-
-	clue_append(out, WORK_BYTES, "%.*s", (int)(host - token), token);
-	if (at != NULL)
-		host = at + 1;
-	clue_append(out, WORK_BYTES, "%.*s", (int)strcspn(host, "/?#"), host);
-}
-
-/* Append one token.  Returns true if the next token is its secret value. */
-static bool
-append_token(char out[WORK_BYTES], const char *token, const char *rest,
-    bool is_secret)
-{
-	size_t name = strcspn(token, "="), length = strlen(token);
-	const char *url = strstr(token, "://");
-	bool is_setting = name > 0 && name < length &&
-	    (url == NULL || url > token + name) && (token[0] == '-' ||
-	    strspn(token, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") == name ||
-	    is_secret_name(token, name));
-
-	if (is_setting)
-		clue_append(out, WORK_BYTES, "%.*s=" OMISSION, (int)name,
-		    token);
-	else if (!is_secret && url != NULL)
-		append_url(out, token);
-	else if (is_secret || (token[0] != '/' && (looks_random(token) ||
-	    strchr(token, '@') != NULL)))
-		clue_append(out, WORK_BYTES, OMISSION);
-	else
-		clue_append(out, WORK_BYTES, "%s", token);
-	if (is_setting)
-		return name + 1 == length;
-	return strcasecmp(token, "bearer") == 0 || (token[0] != '/' &&
-	    is_secret_name(token, length) &&
-	    (token[0] == '-' || token[length - 1] == ':' ||
-	    str_has_prefix(rest, "\":")));
-}
-
-static void
-remove_secrets(char text[WORK_BYTES])
-{
-	char out[WORK_BYTES] = "", token[WORK_BYTES];
-	bool is_secret = false;
-	size_t length;
-
-	for (const char *at = text; *at != '\0'; at += length) {
-		length = strspn(at, TOKEN_ENDS);
-		if (length > 0) {
-			APPEND(out, "%.*s", (int)length, at);
+		word[i] = (char)tolower((unsigned char)letters[i]);
+	class = look_up(word, length);
+	for (size_t i = 0; class == WORD_UNKNOWN && i < ARRAY_SIZE(endings);
+	    i++) {
+		if (!str_has_suffix(word, endings[i].inflected))
 			continue;
-		}
-		length = strcspn(at, TOKEN_ENDS);
-		snprintf(token, sizeof(token), "%.*s", (int)length, at);
-		if (is_secret && (strcmp(token, ":") == 0 ||
-		    strcasecmp(token, "basic") == 0 ||
-		    strcasecmp(token, "bearer") == 0))
-			APPEND(out, "%s", token);
-		else
-			is_secret = append_token(out, token, at + length,
-			    is_secret);
+		snprintf(stem, sizeof(stem), "%.*s%s", (int)(length -
+		    strlen(endings[i].inflected)), word, endings[i].plain);
+		if (look_up(stem, strlen(stem)) == WORD_TERM)
+			class = WORD_TERM;
 	}
-	str_copy(text, WORK_BYTES, out);
+	return class;
 }
 
-/*
- * A server puts the parts of a request in quotes or brackets.  While it loads a
- * model, a quoted name is that of a file, a tensor or an architecture.
- */
-static void
-remove_quotations(char *text)
+/* Return the length of the first word in a name such as "CUDAOutOfMemory". */
+static size_t
+part_length(const char *name)
 {
-	const char *load = strcasestr(text, "load");
-	size_t length;
+	const unsigned char *at = (const unsigned char *)name + 1;
 
-	for (char *at = text; *at != '\0'; at++) {
-		if (strchr("\"'`{[<", *at) == NULL || (*at == '\'' &&
-		    at > text && isalpha((unsigned char)at[-1])) ||
-		    str_has_prefix(at, "<= "))
-			continue;
-		length = strcspn(at + 1, TOKEN_ENDS);
-		if (load == NULL || load > at || at[length + 1] != *at ||
-		    (length > QUOTED_NAME_MAX && at[1] != '/')) {
-			strcpy(at, OMISSION);
-			return;
+	while (isalpha(*at) && !(isupper(*at) && (islower(at[-1]) ||
+	    islower(at[1]))))
+		at++;
+	return (size_t)((const char *)at - name);
+}
+
+/* An identifier is known if all of its parts are. */
+static enum word_class
+classify_word(const char *word, size_t length)
+{
+	static const char *const prefixes[] = { "llama_", "ggml_", "gguf_",
+		"GGML_", "common_", "pthread_", "CUBLAS_", "SIG" };
+	enum word_class class = WORD_NUMBER, own;
+	size_t part;
+
+	for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++)
+		if (str_has_prefix(word, prefixes[i]))
+			return WORD_TERM;
+	if (classify_letters(word, length) == WORD_TERM)
+		return WORD_TERM;
+	for (size_t i = 0; i < length; i += part) {
+		if (isalpha((unsigned char)word[i])) {
+			part = part_length(word + i);
+			own = classify_letters(word + i, part);
+		} else {
+			part = MAX(strspn(word + i, DIGITS), 1);
+			own = part <= NUMBER_DIGITS_MAX &&
+			    (unsigned char)word[i] < 0x80 ? WORD_NUMBER :
+			    WORD_UNKNOWN;
 		}
-		at += length + 1;
+		if (own == WORD_UNKNOWN)
+			return own;
+		class = MAX(class, own);
 	}
+	/* Single letters and digits can spell any code. */
+	return class == WORD_NUMBER && length > NUMBER_DIGITS_MAX + 1 ?
+	    WORD_UNKNOWN : class;
 }
 
 static size_t
@@ -253,50 +135,201 @@ word_length(const char *text)
 	return (size_t)((const char *)at - text);
 }
 
+/* A long number could identify someone, unless it is evidently a size. */
 static bool
-is_public_word(const char *word, size_t length)
+is_size(const char *text, const char *number, size_t length)
 {
-	static const char *const prefixes[] = { "llama_", "ggml_", "gguf_",
-		"GGML_", "common_", "pthread_", "cudaMalloc", "bad_alloc",
-		"load_model", "SIG" };
-	char lower[16];
+	const char *end = number, *start;
 
-	if (strspn(word, "0123456789") == length)
-		return length <= NUMBER_DIGITS_MAX;
-	for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++)
-		if (str_has_prefix(word, prefixes[i]))
-			return true;
-	for (size_t i = 0; i < length && i < sizeof(lower); i++)
-		lower[i] = (char)tolower((unsigned char)word[i]);
-	return length <= sizeof(lower) &&
-	    str_lists_word(vocabulary, lower, length);
+	if (strspn(number, DIGITS) != length)
+		return false;
+	if (str_has_prefix(number + length, " bytes") ||
+	    str_has_prefix(number + length, " tokens"))
+		return true;
+	while (end > text && strchr(" (=:", end[-1]) != NULL)
+		end--;
+	for (start = end; start > text && isalpha((unsigned char)start[-1]);)
+		start--;
+	return str_lists_word("allocate allocating cache ctx expected got len "
+	    "length needed offset pid size", start, (size_t)(end - start));
 }
 
-/* Replace everything from the first to the last unknown word. */
+/* Return the length of a place in the source, such as "core.py:12", or 0. */
+static size_t
+location_length(const char *at)
+{
+	size_t length = strcspn(at, TOKEN_ENDS ":");
+	const char *dot = memrchr(at, '.', length);
+
+	if (dot == NULL || at[length] != ':' ||
+	    !isdigit((unsigned char)at[length + 1]) ||
+	    !str_lists_word("c cc cpp cu cuh go h py", dot + 1,
+	    (size_t)(at + length - dot) - 1))
+		return 0;
+	return length + 1 + strspn(at + length + 1, DIGITS);
+}
+
+static bool
+is_program_file(const char *path)
+{
+	size_t length = strcspn(path, TOKEN_ENDS ":");
+	const char *dot = memrchr(path, '.', length);
+
+	return dot != NULL && str_lists_word("gguf safetensors so", dot + 1,
+	    (size_t)(path + length - dot) - 1);
+}
+
+/* Return the length of a name that only a program would write, or 0. */
+static size_t
+technical_length(const char *text, const char *at, bool keeps_paths)
+{
+	bool starts_token = at == text || strchr(TOKEN_ENDS, at[-1]) != NULL;
+
+	if (!starts_token)
+		return 0;
+	if (*at == '/' && (keeps_paths || is_program_file(at)))
+		return strcspn(at, TOKEN_ENDS);
+	if (str_has_prefix(at, "--"))
+		return strspn(at, "-abcdefghijklmnopqrstuvwxyz");
+	return location_length(at);
+}
+
+/* An apostrophe after a letter, as in "model's", starts no quotation. */
+static bool
+starts_quotation(const char *text, const char *at)
+{
+	if (*at == '\'')
+		return at == text || !isalpha((unsigned char)at[-1]);
+	return strchr("\"`{[<", *at) != NULL && !str_has_prefix(at, "<= ") &&
+	    !str_has_prefix(at, "< ") && !str_has_prefix(at, OMISSION);
+}
+
+/* The state of remove_unknown_words(). */
+struct omission {
+	struct buf	 out;
+	const char	*copied;	/* the end of the text that is done */
+	bool		 is_open;	/* the output ends with an omission */
+	bool		 is_final;	/* it ends at the last unknown word */
+	size_t		 terms;		/* since the last unknown word */
+};
+
+static void
+omit(struct omission *state, const char *word, size_t length)
+{
+	if (!state->is_open ||
+	    (!state->is_final && state->terms >= CLAUSE_TERMS_MIN)) {
+		buf_add(&state->out, state->copied,
+		    (size_t)(word - state->copied));
+		buf_text(&state->out, OMISSION);
+	}
+	state->is_open = true;
+	state->copied = word + length;
+	state->terms = 0;
+}
+
+/*
+ * Replace the unknown words, and all that lies between them except for whole
+ * clauses of terms.  A quotation may be a prompt that consists of such clauses,
+ * so none is kept from there on.
+ */
 static void
 remove_unknown_words(char text[WORK_BYTES])
 {
-	bool keeps_paths = message_classify(text) != NULL;
-	char *first = NULL, *rest = NULL;
+	char out[WORK_BYTES];
+	struct omission state = { .copied = text,
+		.out = { .text = out, .capacity = sizeof(out) - 1 } };
+	bool keeps_paths = message_classify(text) != NULL, quoted = false;
+	enum word_class class;
+	size_t length;
+
+	for (const char *at = text; *at != '\0'; at += MAX(length, 1)) {
+		length = technical_length(text, at, keeps_paths);
+		if (length == 0 && !quoted && (!state.is_open ||
+		    state.terms >= CLAUSE_TERMS_MIN))
+			length = error_name_length(text, at);
+		if (length > 0) {
+			/* Loggers put the place in brackets. */
+			quoted &= at == text || at[-1] != '[';
+			state.terms += CLAUSE_TERMS_MIN;
+			continue;
+		}
+		length = word_length(at);
+		quoted |= starts_quotation(text, at);
+		if (length == 0)
+			continue;
+		class = is_size(text, at, length) ? WORD_TERM :
+		    classify_word(at, length);
+		state.terms += class == WORD_TERM;
+		/* A number after an unknown word is probably its value. */
+		if (class == WORD_UNKNOWN || (class == WORD_NUMBER &&
+		    state.is_open && state.terms == 0)) {
+			omit(&state, at, length);
+			state.is_final |= quoted;
+		}
+	}
+	buf_text(&state.out, state.copied);
+	out[state.out.length] = '\0';
+	str_copy(text, WORK_BYTES, out);
+}
+
+/*
+ * A server puts the parts of a request in quotes or brackets.  While it loads a
+ * model, a quoted name is that of a file, a tensor or an architecture.
+ */
+static void
+remove_quotations(char text[WORK_BYTES])
+{
+	const char *load = strcasestr(text, "load");
 	size_t length;
 
 	for (char *at = text; *at != '\0'; at += MAX(length, 1)) {
-		length = word_length(at);
-		if (keeps_paths && *at == '/' &&
-		    (at == text || strchr(TOKEN_ENDS, at[-1]) != NULL)) {
-			length = strcspn(at, TOKEN_ENDS);
-		} else if (at > text && str_has_prefix(at - 1, " --")) {
-			length = strspn(at, "-abcdefghijklmnopqrstuvwxyz");
-		} else if (length > 0 && !is_public_word(at, length)) {
-			if (first == NULL)
-				first = at;
-			rest = at + length;
+		length = error_name_length(text, at);
+		if (length > 0 || !starts_quotation(text, at))
+			continue;
+		length = strcspn(at + 1, TOKEN_ENDS) + 2;
+		if (load == NULL || load > at || at[length - 1] != *at ||
+		    (length > QUOTED_NAME_MAX + 2 && at[1] != '/')) {
+			str_copy(at, WORK_BYTES - (size_t)(at - text),
+			    OMISSION);
+			return;
 		}
 	}
-	if (first == NULL)
-		return;
-	memmove(first + strlen(OMISSION), rest, strlen(rest) + 1);
-	memcpy(first, OMISSION, strlen(OMISSION));
+}
+
+/* Replace each mail address.  A unit such as user@1000.service is none. */
+static void
+remove_addresses(char text[WORK_BYTES])
+{
+	char out[WORK_BYTES] = "", token[WORK_BYTES];
+	const char *sign;
+	size_t length;
+
+	for (const char *at = text; *at != '\0'; at += length) {
+		length = MAX(strcspn(at, TOKEN_ENDS), 1);
+		str_copy(token, length + 1, at);
+		sign = strchr(token, '@');
+		APPEND(out, "%s", sign != NULL && sign > token &&
+		    strchr(token, '/') == NULL && strchr(sign, '.') != NULL &&
+		    strstr(sign, ".service") == NULL ? OMISSION : token);
+	}
+	str_copy(text, WORK_BYTES, out);
+}
+
+/* Skip the process, level, time and place that vLLM puts before each line. */
+static const char *
+skip_log_prefix(const char *text)
+{
+	int end = 0;
+
+	(void)sscanf(text, "(%*[A-Za-z0-9_] pid=%*[0-9]) %n", &end);
+	text += end;
+	end = 0;
+	(void)sscanf(text, "%*[A-Z] %*[0-9]-%*[0-9] %*[0-9:] [%*[^] ]] %n",
+	    &end);
+	text += end;
+	end = 0;
+	(void)sscanf(text, "[rank%*[0-9]]: %n", &end);
+	return text + end;
 }
 
 void
@@ -308,13 +341,14 @@ quote_make(char quote[QUOTE_BYTES], const char *text, enum quote_trust trust,
 	size_t length;
 
 	/* The rest of the buffer is for omissions that lengthen the text. */
-	str_copy(work, LOG_LINE_BYTES, text);
+	str_copy(work, LOG_LINE_BYTES, skip_log_prefix(text));
+	/* Secrets come first, while they and their labels are still whole. */
+	secret_remove(work, sizeof(work), &exam->secrets, OMISSION);
+	remove_addresses(work);
 	if (trust == QUOTE_MESSAGE)
 		remove_quotations(work);
 	else if (trust == QUOTE_UNKNOWN)
 		remove_unknown_words(work);
-	mask_known_secrets(work, exam);
-	remove_secrets(work);
 	for (length = strlen(work); length > 0 && work[length - 1] == ' ';)
 		work[--length] = '\0';
 	if (length < QUOTE_BYTES) {

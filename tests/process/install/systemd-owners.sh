@@ -1,6 +1,7 @@
 #!/bin/bash
 # Which units drover accepts as the owner of a server, under real systemd, and
-# what it does at systemd's start limit.  The servers are mocks.
+# what it does at systemd's start limit.  Also, that it finds the secrets of a
+# unit.  The servers are mocks.
 . "$(dirname "$0")/../lib/library.sh"
 . "$tests/lib/machine-library.sh"
 time_scale 4
@@ -88,6 +89,36 @@ approve n1
 on n1 systemctl stop model
 [ "$(property n1 model ActiveState)" = failed ] || fail "the unit did not fail"
 await 60 "the stop" backend_is n1 ollama '.owner_state == "stopped"'
+
+# A key from a closed environment file is removed after the server has exited.
+# Neither the keys nor their variable look like secrets.  The server waits for
+# journald, which cannot find the unit of a process that has exited.
+put n1 /usr/local/bin/serve '[ $# -gt 2 ] || exec '"$server" \
+    'echo "error: invalid argument: $3" >&2' \
+    'until [ -e /logged ]; do sleep 0.1; done; exit 1'
+put n1 /etc/model.env TEAM=quince
+on n1 chmod 600 /etc/model.env
+put n1 /etc/systemd/system/model.service '[Service]' User=daemon \
+    EnvironmentFile=/etc/model.env \
+    'ExecStart=sh /usr/local/bin/serve --api-key $TEAM'
+on n1 systemctl daemon-reload
+on n1 systemctl reset-failed model
+on n1 systemctl start model
+await 60 "the server with one key" backend_is n1 ollama \
+    '.state == "up" and .owner_state == "running"'
+await 60 "the fault to end" is_calm n1
+put n1 /etc/model.env 'TEAM=quince medlar'
+on n1 systemctl restart model
+await 60 "the error" output_has 'argument: medlar' on n1 journalctl -u model
+on n1 touch /logged
+await 60 "the diagnosis" has n1 faults \
+    '.faults | any(.explanation // "" | test("invalid argument"))'
+! grep -q medlar "$work/response.log" || fail "the diagnosis has the key"
+# The log still has the key when the file no longer does.
+put n1 /etc/model.env TEAM=quince
+on n1 droverctl logs n1/ollama >"$work/lines.log"
+grep -qF 'invalid argument: [...]' "$work/lines.log" ||
+    fail "the log lacks the error, or has the key"
 
 # A server that has moved to another port is left alone, even behind a wrapper.
 put n1 /etc/systemd/system/model.service '[Service]' \

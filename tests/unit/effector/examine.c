@@ -261,35 +261,6 @@ quote(const char *text, enum quote_trust trust)
 }
 
 static void
-secrets_removed(void)
-{
-	static const char *const lines[] = {
-		"invalid argument: --api-key=swordfish",
-		"cannot parse --hf-token swordfish",
-		"Invalid environment assignment, ignoring: ANY=swordfish",
-		"bad value ANY=\"swordfish\"",
-		"proxy http://ann:swordfish@proxy:3128 failed",
-		"GET https://host/path?signature=swordfish failed",
-		"GET https://ann:swordfish@host/a?token=1 failed",
-		"GET https://auth.example.org/swordfish?page=1 failed",
-		"rejected Authorization: Bearer swordfish",
-		"rejected Authorization: Basic swordfish",
-		"failed: {\"password\": \"swordfish\"}",
-		"stray word sk-swordfish", "stray word 4f9swordfish77a01b",
-		"stray word swordfish-one", "stray word swordfish-two",
-	};
-
-	exam = (struct examination){ .unit = json_pack("{ss ss}", "Environment",
-	    "A=1 HF_TOKEN=swordfish-one", "ExecStart",
-	    "{ argv[]=/bin/x --api-key swordfish-two ; }") };
-	for (size_t i = 0; i < ARRAY_SIZE(lines); i++)
-		LACKS(quote(lines[i], QUOTE_PLAIN), "swordfish");
-	CU_ASSERT_STRING_EQUAL(quote("open /a/b1c2d3e4f5a6b7c8d9: denied",
-	    QUOTE_PLAIN), "open /a/b1c2d3e4f5a6b7c8d9: denied");
-	json_decref(exam.unit);
-}
-
-static void
 prompts_removed(void)
 {
 	static const char *const lines[] = {
@@ -486,7 +457,6 @@ static const struct suite_test tests[] = {
 	{ "a change without evidence is only a lead",
 	    lone_change_is_only_a_lead },
 	{ "the advice names every suspect", advice_names_every_suspect },
-	{ "secrets are removed", secrets_removed },
 	{ "prompts are removed", prompts_removed },
 	{ "a long message keeps its end", long_message_keeps_its_end },
 	{ "paths are resolved through links", paths_resolved_through_links },

@@ -1,0 +1,109 @@
+/* Test where the effector finds the secrets of a server. */
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "effector/server_secrets.h"
+#include "lib/file.h"
+#include "lib/str.h"
+#include "tests/unit/scratch.h"
+#include "tests/unit/suite.h"
+
+static const struct owner no_owner;
+
+/* Check the result for a text, and release the set. */
+static void
+expect(struct secret_set *set, const char *message, const char *wanted)
+{
+	char text[256];
+
+	str_copy(text, sizeof(text), message);
+	secret_remove(text, sizeof(text), set, "*");
+	CU_ASSERT_STRING_EQUAL(text, wanted);
+	secret_set_free(set);
+}
+
+/* Start a shell that stops itself, and return once it has. */
+static pid_t
+start_server(void)
+{
+	pid_t pid = fork();
+
+	if (pid == 0) {
+		execle("/bin/sh", "sh", "-c", "kill -STOP $$", "sh",
+		    "--api-key", "quince", "two words", "--alias", "medlar",
+		    NULL, (const char *[]){ "HF_TOKEN=plumtree", NULL });
+		_exit(1);
+	}
+	CU_ASSERT_FATAL(pid > 0 && waitpid(pid, NULL, WUNTRACED) == pid);
+	return pid;
+}
+
+static void
+secrets_outlast_the_process(void)
+{
+	static const char message[] = "quince, two words, plumtree, medlar";
+	const struct config_backend_entry *backend = owner_make_backend("one",
+	    "http://127.0.0.1:1");
+	char state[SCRATCH_BYTES], path[256], stored[1024];
+	struct secret_set set = { .digest_count = 0 };
+	pid_t server = start_server();
+	struct stat status;
+
+	scratch_make(state, "secret-sources");
+	server_secrets_read(&set, state, backend, &no_owner, server);
+	expect(&set, message, "*, *, *, medlar");
+	(void)kill(server, SIGKILL);
+	(void)waitpid(server, NULL, 0);
+	server_secrets_read(&set, state, backend, &no_owner, 0);
+	expect(&set, message, "*, *, *, medlar");
+
+	snprintf(path, sizeof(path), "%s/secrets/one.digests", state);
+	CU_ASSERT_TRUE(file_read_text(path, 0, stored, sizeof(stored)) > 0);
+	CU_ASSERT_PTR_NULL(strstr(stored, "quince"));
+	CU_ASSERT_TRUE(stat(path, &status) == 0 && (status.st_mode & 077) == 0);
+	scratch_remove(state);
+}
+
+static void
+containers_have_secrets(void)
+{
+	json_t *container = json_pack("{s:[s,s,s,i,s,s], s:{s:[s,s]}}", "Args",
+	    "--api-key", "quince", "medlar", 7, "--model", "cherrystone",
+	    "Config", "Env", "HF_TOKEN=plumtree", "NV_PACKAGE=libcublas-12");
+	struct secret_set set = { .digest_count = 0 };
+
+	server_secrets_parse_container(&set, container);
+	expect(&set, "quince medlar cherrystone plumtree libcublas-12",
+	    "* * cherrystone * libcublas-12");
+	json_decref(container);
+}
+
+static void
+errors_of_steps_are_filtered(void)
+{
+	struct config_backend_entry backend = *owner_make_backend("two",
+	    "http://127.0.0.1:1");
+	json_t *response = json_pack("{s:{s:s}}", "error", "message",
+	    "medlar is refused");
+	char state[SCRATCH_BYTES];
+
+	backend.command = "serve --api-key quince medlar";
+	scratch_make(state, "secret-sources");
+	server_secrets_filter_error(state, &backend, response);
+	CU_ASSERT_STRING_EQUAL(json_string_value(json_object_get(
+	    json_object_get(response, "error"), "message")),
+	    "[...] is refused");
+	json_decref(response);
+	scratch_remove(state);
+}
+
+static const struct suite_test tests[] = {
+	{ "secrets outlast the process", secrets_outlast_the_process },
+	{ "containers have secrets", containers_have_secrets },
+	{ "errors of steps are filtered", errors_of_steps_are_filtered },
+};
+
+SUITE_MAIN("secret-sources", tests)
