@@ -72,11 +72,16 @@ target_link_libraries(drover-fuzz-support PUBLIC PkgConfig::JANSSON)
 # What a local user can make the effector read.
 drover_fuzzer(manifest BRIEF SOURCES manifest.c
 	LIBS drover-fuzz-support drover-backend)
-foreach(name environment-file)
-	string(REPLACE - _ source ${name}.c)
-	drover_fuzzer(${name} BRIEF SOURCES ${source}
-		LIBS drover-fuzz-support drover-effector-room)
-endforeach()
+drover_fuzzer(environment-file BRIEF SOURCES environment_file.c
+	LIBS drover-fuzz-support drover-effector-room)
+drover_fuzzer(unit BRIEF SOURCES unit.c definition.c
+	LIBS drover-fuzz-support drover-effector-room)
+drover_fuzzer(container BRIEF SOURCES container.c definition.c
+	LIBS drover-fuzz-support drover-effector-room)
+drover_fuzzer(log-tail BRIEF SOURCES log_tail.c
+	LIBS drover-fuzz-support drover-effector-room)
+drover_fuzzer(log-message BRIEF SOURCES log_message.c
+	LIBS drover-fuzz-support drover-effector-room)
 
 # Messages between processes and between nodes.
 drover_fuzzer(effector-message BRIEF SOURCES effector_message.c
