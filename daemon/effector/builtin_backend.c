@@ -33,6 +33,8 @@
 #define GRACE_MS	5000
 #define GRACE_STOPPED_MS 1000
 #define FORWARDER_EXIT_MS 2000
+/* Time in which an engine notices that a container has exited. */
+#define ENGINE_LAG_MS	1000
 /* Polling interval.  No deadline is needed, because the step has a timeout. */
 #define POLL_MS		100
 /*
@@ -384,15 +386,16 @@ backend_start_command(const struct step_context *asked,
 	return code;
 }
 
-/* Verify the server that a unit or container has started as "pid". */
+/* Verify the server that a unit has started as "pid". */
 static int
 verify_process(const struct config_backend_entry *backend, pid_t pid,
     const char *models)
 {
 	struct supervised_child child;
 
-	return proof_of_backend(backend, pid > 1 &&
-	    supervised_of_pid(&child, pid) == 0 ? &child : NULL, models);
+	/* If the process is already gone, the child counts as exited. */
+	(void)supervised_of_pid(&child, pid);
+	return proof_of_backend(backend, pid > 1 ? &child : NULL, models);
 }
 
 static int
@@ -426,18 +429,28 @@ restart_container(const struct config_backend_entry *backend,
     const struct owner *owner, const char *models)
 {
 	int code = container_control(owner, "restart");
+	struct supervised_child child;
 	struct container container;
+	bool found, is_visible;
 
 	if (code != STEP_CODE_DONE)
 		return code;
-	if (!container_find(&container, owner))
+	found = container_find(&container, owner);
+	is_visible = container.pid > 1 &&
+	    supervised_of_pid(&child, container.pid) == 0;
+	/* Only the engine knows whether its process has exited or is hidden. */
+	if (found && container.pid > 1 && !is_visible) {
+		(void)poll(NULL, 0, ENGINE_LAG_MS);
+		found = container_find(&container, owner);
+	}
+	if (!found)
 		return builtin_report(STEP_CODE_UNKNOWN, "%s",
 		    container.problem);
 	if (container.state[0] != '\0')
 		return builtin_report(STEP_CODE_REFUSED, "%s after the restart",
 		    container.state);
 	builtin_note("restarted container %s; ", owner->name);
-	return verify_process(backend, container.pid, models);
+	return proof_of_backend(backend, is_visible ? &child : NULL, models);
 }
 
 /* List the models to reload: those in the step, or else those loaded now. */
