@@ -1,5 +1,6 @@
 #include "router/config_files.h"
 
+#include "lib/clock.h"
 #include "process/child_configuration.h"
 #include "process/log.h"
 #include "router/cache/filter.h"
@@ -44,8 +45,8 @@ read_files(void *context)
 		return;
 	}
 	/* Keep the loaded keys while their new files are out of reach. */
-	if (!confinement_poll(&files->confinement,
-	    atomic_load(&router->config)))
+	if (!confinement_poll(&files->confinement, atomic_load(&router->config),
+	    clock_ms(CLOCK_MONOTONIC)))
 		return;
 	tls_contexts_poll(&router->contexts, atomic_load(&router->config));
 	backend_keys_poll(&router->backend_keys);

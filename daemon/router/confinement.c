@@ -12,7 +12,6 @@
 
 #include <openssl/x509.h>
 
-#include "lib/clock.h"
 #include "lib/hash.h"
 #include "lib/str.h"
 #include "lib/util.h"
@@ -21,9 +20,6 @@
 #include "router/landlock.h"
 #include "router/seccomp.h"
 #include "router/transfer/opener.h"
-
-/* The interval between requests for a replacement that does not start. */
-#define ASK_MS	60000
 
 /* What the C library, its NSS modules, libuv and OpenSSL read. */
 static const char *const system_paths[] = {
@@ -347,7 +343,6 @@ finish_search(const struct path_search *search)
 	log_info("%s is outside the sandbox; asking for a new router",
 	    search->denied);
 	(void)child_ask_replacement();
-	search->confinement->ask_ms = clock_ms(CLOCK_MONOTONIC) + ASK_MS;
 	return false;
 }
 
@@ -380,21 +375,28 @@ confinement_permits(struct confinement *confinement,
 }
 
 bool
-confinement_poll(struct confinement *confinement, const struct config *config)
+confinement_poll(struct confinement *confinement, const struct config *config,
+    int64_t now_ms)
 {
 	struct path_search search = { .confinement = confinement };
 	const struct path_visitor visitor = { search_path, &search };
 	uint64_t identity;
 
 	visit_changing_paths(&visitor, confinement->options, config);
-	if (search.denied[0] == '\0')
+	if (search.denied[0] == '\0') {
+		confinement->requests = 0;
 		return true;
+	}
 	/*
 	 * If the runtime directory is new, droverd replaces the router anyway,
 	 * but only once the core has published a routing table there.
 	 */
-	if (clock_ms(CLOCK_MONOTONIC) < confinement->ask_ms ||
-	    is_denied(confinement->options->runtime_directory, &identity))
-		return false;
-	return finish_search(&search);
+	if ((confinement->requests == 0 || now_ms >= confinement->ask_ms) &&
+	    !is_denied(confinement->options->runtime_directory, &identity)) {
+		confinement->requests++;
+		confinement->ask_ms = now_ms + CONFINEMENT_ASK_MS;
+		(void)finish_search(&search);
+	}
+	/* If no replacement comes, the other files must still be renewed. */
+	return confinement->requests > 1;
 }

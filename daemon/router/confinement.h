@@ -10,13 +10,16 @@
 #include "process/child.h"
 
 #define CONFINEMENT_EXCUSED_MAX	32
+/* The interval between requests for a replacement that does not start. */
+#define CONFINEMENT_ASK_MS	60000
 
 struct confinement {
 	const struct child_options	*options;
 	struct child_confinement	 active;
 	int				 setting;	/* router.confinement */
 	bool				 monitored;	/* droverd logs calls */
-	/* When the router may next ask for a replacement without a reload. */
+	/* The polls that asked for a replacement, and the time of the next. */
+	unsigned int			 requests;
 	int64_t				 ask_ms;
 	/*
 	 * The files that were denied in spite of their rules, for example by
@@ -50,9 +53,10 @@ bool	confinement_permits(struct confinement *confinement,
 	    const struct config *config);
 /*
  * Check that the files in use are still within reach, since a link may lead
- * elsewhere by now.  If not, ask for a replacement and return false.
+ * elsewhere by now.  If not, ask for a replacement.  Returns false while that
+ * replacement is expected, and the files should not be reread.
  */
 bool	confinement_poll(struct confinement *confinement,
-	    const struct config *config);
+	    const struct config *config, int64_t now_ms);
 
 #endif

@@ -214,17 +214,19 @@ try_polling(void)
 {
 	const struct config *config = enter("run/lent/link", "strict");
 
-	REQUIRE(confinement_poll(&confinement, config));
+	REQUIRE(confinement_poll(&confinement, config, 0));
 	config = configure("run/lent/moved", "strict");
-	REQUIRE(!confinement_poll(&confinement, config));
-	REQUIRE(!confinement_poll(&confinement, config));
+	for (int64_t ms = 0; ms < CONFINEMENT_ASK_MS; ms += 1000)
+		REQUIRE(!confinement_poll(&confinement, config, ms));
+	/* No replacement has come, so the other files are reread again. */
+	REQUIRE(confinement_poll(&confinement, config, CONFINEMENT_ASK_MS));
 }
 
 static void
-moved_link_asks_once(void)
+moved_link_asks_rarely(void)
 {
 	if (run_child(try_polling))
-		CU_ASSERT_EQUAL(replacements, 1);
+		CU_ASSERT_EQUAL(replacements, 2);
 }
 
 static void
@@ -321,8 +323,8 @@ static const struct suite_test tests[] = {
 	    key_does_not_open_home },
 	{ "a reload that needs other rules asks for a replacement",
 	    reload_asks_for_replacement },
-	{ "a link that leads elsewhere asks for one replacement",
-	    moved_link_asks_once },
+	{ "a link that leads elsewhere asks for a replacement once a minute",
+	    moved_link_asks_rarely },
 	{ "the opener provides only model files",
 	    opener_provides_only_models },
 	{ "the setting restores the deny list", setting_restores_deny_list },
