@@ -18,7 +18,7 @@ struct confinement {
 	struct child_confinement	 active;
 	int				 setting;	/* router.confinement */
 	bool				 monitored;	/* droverd logs calls */
-	/* The polls that asked for a replacement, and the time of the next. */
+	/* The requests of confinement_poll(), and when the next is due. */
 	unsigned int			 requests;
 	int64_t				 ask_ms;
 	/*

@@ -110,7 +110,7 @@ serve_child(int control)
 static bool
 run_child(void (*run)(void))
 {
-	int status, ends[2];
+	int status, ends[2] = { -1, -1 };
 	bool attended;
 	pid_t child;
 

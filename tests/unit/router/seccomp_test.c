@@ -73,7 +73,7 @@ serve_child(int control, pid_t child)
 static bool
 run_child(void (*run)(void))
 {
-	int status, ends[2], saved = dup(STDERR_FILENO);
+	int status, ends[2] = { -1, -1 }, saved = dup(STDERR_FILENO);
 	FILE *log = tmpfile();
 	bool attended;
 	pid_t child;
