@@ -19,7 +19,7 @@ static const struct {
 	MEMBER(container), MEMBER(container_socket), MEMBER(command),
 	MEMBER(user), MEMBER(log), MEMBER(key_file), MEMBER(spread) };
 
-struct selection {
+struct config_selection {
 	const char	*path, *backend;
 };
 
@@ -42,7 +42,7 @@ pack_backend(const struct config_backend_entry *backend)
 static json_t *
 extract_part(const void *context)
 {
-	const struct selection *selection = context;
+	const struct config_selection *selection = context;
 	struct config *config = act_inherit_configuration(selection->path,
 	    NULL);
 	const struct config_backend_entry *backend;
@@ -63,7 +63,7 @@ extract_part(const void *context)
 bool
 log_config_load(struct log_config *part, const char *path, const char *backend)
 {
-	const struct selection selection = { path, backend };
+	const struct config_selection selection = { path, backend };
 	int copy = fcntl(ACT_COPY_FD, F_GET_SEALS) != -1 ? ACT_COPY_FD : -1;
 	struct server_user self;
 	const json_t *entry;
