@@ -1,0 +1,82 @@
+#!/bin/bash
+# Once the last node is upgraded, the cores replace the keys that their routers
+# have held, and no request fails.  A node that is then downgraded keeps serving,
+# and replaces its key again after the next upgrade.
+. "$(dirname "$0")/../lib/library.sh"
+. "$tests/lib/cluster-library.sh"
+. "$tests/lib/load-library.sh"
+. "$tests/lib/released-library.sh"
+. "$tests/lib/router-key-library.sh"
+
+! grep -q ROUTER_PEM "$released_source/daemon/tls/pem.h" ||
+    not_applicable "the routers of this release have keys of their own"
+
+released_cluster n4
+await_keys 4
+for node in $all; do
+	keep_key "$node"
+done
+for node in $nodes; do
+	change "$node" new
+done
+await 60 "the feature level to rise" has n1 cluster/status \
+    '.state.feature_level >= 22'
+show_everywhere
+serve_everywhere
+say "a non-member holds up the replacement"
+warns_of_open_boundary n1 && grep -q 'upgrade n4 ' "$work/doctor.out" ||
+    fail "doctor: $(cat "$work/doctor.out")"
+
+loads=()
+for number in 1 2 3; do
+	router=$(router_of n$number)
+	loads+=("n$number")
+	start_load "n$number" -r 20 -k 5 -g 30 -m "of-n$((number % 3 + 1))" \
+	    -i $((number * 100000)) "${router#*:}"
+done
+await_requests 200
+shares_keys n1 '["n1", "n2", "n3", "n4"]' || fail "a key was replaced early"
+change n4 new
+for node in $all; do
+	await 60 "$node to replace its key" has_replaced "$node"
+done
+for node in $all; do
+	for other in $all; do
+		await 30 "$node to refuse the old key of $other" \
+		    refuses "$node" "$work/$other.held"
+	done
+done
+await_requests 200
+for name in "${loads[@]}"; do
+	stop_load "$name"
+	expect "$name" '.asked > 0 and .answered == .asked'
+done
+say "the keys are replaced"
+! warns_of_open_boundary n1 || fail "doctor: $(cat "$work/doctor.out")"
+serve_everywhere
+
+change n4 old
+await 30 "the key of n4 to count as shared" shares_keys n1 '["n4"]'
+say "a node is downgraded"
+serve_everywhere
+refuses n4 "$(pem_of n1 router)" && refuses n4 "$work/n1.held" ||
+    fail "the old version accepts a key of n1's router"
+keep_key n4
+change n4 new
+await 60 "n4 to replace its key again" has_replaced n4
+await 30 "n1 to refuse the old key of n4" refuses n1 "$work/n4.held"
+serve_everywhere
+
+stop_node n4
+succeed new n1 cluster remove n4 --force n4
+rm -r "$work/n4/state"
+# shellcheck disable=SC2034 # for released-library.sh
+version[n4]=old
+old join n4 "$(invite n1 --plain)" || fail "join: $(cat "$work/join.out")"
+come_back n4
+say "the old version joins"
+serve_everywhere
+refuses n4 "$(pem_of n1 router)" && refuses n4 "$work/n1.held" ||
+    fail "the old version accepts a key of n1's router"
+warns_of_open_boundary n1 || fail "doctor: $(cat "$work/doctor.out")"
+no_trouble
