@@ -80,8 +80,8 @@ address_has_one_canonical_form(void)
 		"URI:https://prod/n1", "URI:drover://prod", "URI:drover:///n1",
 		"URI:drover://prod/", "URI:drover://prod/n1/n2",
 		"URI:drover://prod/n1?x", "URI:drover://prod/-n1",
-		"URI:drover://prod/" "0123456789012345678901234567890123456789"
-		    "0123456789012345678901234",
+		("URI:drover://prod/0123456789012345678901234567890123456789"
+		    "0123456789012345678901234"),
 	};
 	struct identity identity;
 	size_t i;
