@@ -2,6 +2,7 @@
 #include "effector/hook.h"
 #include "lib/file.h"
 #include "lib/util.h"
+#include "plan/terms.h"
 #include "process/child.h"
 #include "rules/plan.h"
 #include "text/stored/legacy_text.h"
@@ -229,16 +230,20 @@ find_hook(const char *op, const struct config *config, bool probe, char *path,
 
 /*
  * Strip the parts of the argument that only built-in operations use: the
- * models to reload after a restart, and the unload mode.  They are not part of
- * the hook interface.
+ * models to reload after a restart, the unload mode, and the digest of an
+ * offer.  They are not part of the hook interface.
  */
 static char *
 argument_of(char **argv, struct step_input *input)
 {
+	int64_t offer;
+
 	if (strcmp(argv[ACT_OP], "backend.restart") == 0)
 		return (char *)"";
 	if (strcmp(argv[ACT_OP], "model.unload") == 0)
 		return input->operand;
+	if (strcmp(argv[ACT_OP], "settings.restore") == 0)
+		return (char *)terms_parse_offer(input->operand, &offer);
 	return argv[ACT_ARGUMENT];
 }
 

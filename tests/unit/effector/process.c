@@ -145,14 +145,17 @@ hook(const char *script)
 	write_file("hooks/gpu.reset", text, 0700);
 }
 
+static const char *argument = "gpu/0";
+
 static struct effector_message
 message_of(enum effector_message_type type)
 {
 	struct effector_message message = { .type = type, .plan = 7,
 		.step = 1, .attempt = 1, .token = token,
 		.timeout_ms = timeout_ms,
-		.node = "n1", .target = "n1/a", .argument = "gpu/0" };
+		.node = "n1", .target = "n1/a" };
 
+	snprintf(message.argument, sizeof(message.argument), "%s", argument);
 	snprintf(message.op, sizeof(message.op), "%s", op);
 	return message;
 }
@@ -478,6 +481,21 @@ children_of_late_hook_killed(void)
 }
 
 static void
+restore_hook_gets_no_digest(void)
+{
+	begin();
+	write_file("hooks/settings.restore", "#!/bin/sh\necho \"<$5>\"\n",
+	    0700);
+	op = "settings.restore";
+	argument = "offer=1f";
+	carry_out("");
+	op = "gpu.reset";
+	argument = "gpu/0";
+	CU_ASSERT_STRING_EQUAL(heard.text, "<>");
+	end();
+}
+
+static void
 restart_hook_needs_no_configured_backend(void)
 {
 	begin();
@@ -554,6 +572,7 @@ steps_run_despite_invalid_configuration(void)
 static const struct suite_test tests[] = {
 	{ "a hook's result is reported", hook_result_reported },
 	{ "a hook gets the documented input", hook_gets_documented_input },
+	{ "a restore hook gets no digest", restore_hook_gets_no_digest },
 	{ "a hung hook is killed", hung_hook_killed },
 	{ "a step does not start without permission",
 	    step_does_not_start_without_permission },
