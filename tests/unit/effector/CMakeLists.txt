@@ -54,3 +54,5 @@ foreach(function analysis_run container_parse_reply log_tail_parse
 	server_files_read unit_parse)
 	target_link_options(test-effector-rights PRIVATE -Wl,--wrap=${function})
 endforeach()
+drover_unit_test(effector-ask SOURCES ask.c LIBS drover-effector-room)
+target_link_options(test-effector-ask PRIVATE -Wl,--wrap=http_curl_perform)

@@ -1,6 +1,6 @@
 /*
- * Test the effector's messages, journal, command parsing, hook checks, model
- * store cleanup and start of servers, with real files.
+ * Test the effector's messages, journal, hook checks, model store cleanup and
+ * start of servers, with real files.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -24,7 +24,6 @@
 #include "effector/journal.h"
 #include "lib/json_get.h"
 #include "lib/util.h"
-#include "process/command_line.h"
 #include "rules/plan.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
@@ -197,36 +196,6 @@ torn_journal_loads_as_earlier_state(void)
 	close(fd);
 	CU_ASSERT_EQUAL(journal_open(&journal, place), -EUCLEAN);
 	end();
-}
-
-static void
-commands_split_into_words(void)
-{
-	static const struct {
-		const char	*line;
-		int		 count;
-		const char	*last;
-	} cases[] = {
-		{ "a", 1, "a" }, { "  a   b ", 2, "b" },
-		{ "a 'b c'", 2, "b c" }, { "a \"b c\"d", 2, "b cd" },
-		{ "a b\\ c", 2, "b c" }, { "a ''", 2, "" },
-		{ "a '\\'", 2, "\\" }, { "a $HOME *", 3, "*" },
-		{ "", -EINVAL, NULL }, { "   ", -EINVAL, NULL },
-		{ "a 'b", -EINVAL, NULL }, { "a \\", -EINVAL, NULL },
-	};
-	char *words[COMMAND_WORDS_MAX + 1];
-	size_t i;
-	int count;
-
-	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		count = command_split(cases[i].line, words);
-		CU_ASSERT_EQUAL_FATAL(count, cases[i].count);
-		if (count < 0)
-			continue;
-		CU_ASSERT_STRING_EQUAL(words[count - 1], cases[i].last);
-		CU_ASSERT_PTR_NULL(words[count]);
-		free(words[0]);
-	}
 }
 
 static void
@@ -772,7 +741,6 @@ static const struct suite_test tests[] = {
 	    journal_records_starts_and_results },
 	{ "a torn journal loads as an earlier state",
 	    torn_journal_loads_as_earlier_state },
-	{ "commands are split into words", commands_split_into_words },
 	{ "a hook that others could have written is not run",
 	    a_hook_that_others_could_have_written_is_not_run },
 	{ "only unreferenced files are removed",
