@@ -91,14 +91,15 @@ on n1 systemctl stop model
 await 60 "the stop" backend_is n1 ollama '.owner_state == "stopped"'
 
 # A key from a closed environment file is removed after the server has exited.
-# Neither the keys nor their variable look like secrets.  The server waits for
-# journald, which cannot find the unit of a process that has exited.
+# Neither the key nor its variable looks like a secret, and the removal of
+# prompts keeps the word too.  The server waits for journald, which cannot find
+# the unit of a process that has exited.
 put n1 /usr/local/bin/serve '[ $# -gt 2 ] || exec '"$server" \
     'echo "error: invalid argument: $3" >&2' \
     'until [ -e /logged ]; do sleep 0.1; done; exit 1'
 put n1 /etc/model.env TEAM=quince
 on n1 chmod 600 /etc/model.env
-put n1 /etc/systemd/system/model.service '[Service]' User=daemon \
+put n1 /etc/systemd/system/model.service '[Service]' User=ann \
     EnvironmentFile=/etc/model.env \
     'ExecStart=sh /usr/local/bin/serve --api-key $TEAM'
 on n1 systemctl daemon-reload
@@ -107,13 +108,13 @@ on n1 systemctl start model
 await 60 "the server with one key" backend_is n1 ollama \
     '.state == "up" and .owner_state == "running"'
 await 60 "the fault to end" is_calm n1
-put n1 /etc/model.env 'TEAM=quince medlar'
+put n1 /etc/model.env 'TEAM=quince window'
 on n1 systemctl restart model
-await 60 "the error" output_has 'argument: medlar' on n1 journalctl -u model
+await 60 "the error" output_has 'argument: window' on n1 journalctl -u model
 on n1 touch /logged
 await 60 "the diagnosis" has n1 faults \
     '.faults | any(.explanation // "" | test("invalid argument"))'
-! grep -q medlar "$work/response.log" || fail "the diagnosis has the key"
+! grep -q window "$work/response.log" || fail "the diagnosis has the key"
 # The log still has the key when the file no longer does.
 put n1 /etc/model.env TEAM=quince
 on n1 droverctl logs n1/ollama >"$work/lines.log"
