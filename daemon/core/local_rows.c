@@ -12,7 +12,7 @@
 #include "core/state/shared_rows.h"
 #include "core/publish/summary.h"
 #include "core/sample/reclaimable.h"
-#include "effector/spread_status.h"
+#include "effector/spread/spread_status.h"
 #include "lib/str.h"
 #include "lib/version.h"
 

@@ -1,7 +1,7 @@
 /*
  * Tells the effector when a local server has started or served, so that it can
- * record the last working state; see effector/working_state.h.  Also raises
- * settings.restored while restored settings are in force.
+ * record the last working state; see effector/settings/working_state.h.  Also
+ * raises settings.restored while restored settings are in force.
  */
 #ifndef DROVER_CORE_WORKING_WATCH_H
 #define DROVER_CORE_WORKING_WATCH_H

@@ -1,31 +1,52 @@
 # drover-effector: runs plan steps.  The core also links the message format
 # and the code that determines which operations are available.
-add_library(drover-effector-message STATIC diagnosis_json.c hook.c message.c
-	owner_record.c spread_status.c tuned.c)
+add_library(drover-effector-message STATIC
+	diagnosis_json.c hook.c message.c tuned.c server/owner_record.c
+	spread/spread_status.c)
 target_link_libraries(drover-effector-message PUBLIC drover-backend
 	drover-detect drover-flight drover-rules drover-text PkgConfig::JANSSON)
-add_library(drover-effector-room STATIC ask.c builtin.c builtin_backend.c
-	builtin_bench.c builtin_clean.c
-	builtin_drill.c builtin_model.c builtin_repair.c
-	builtin_spread.c builtin_reload.c builtin_sleep.c builtin_tune.c container.c effect.c
-	dead_server.c family.c journal.c log_main.c
-	log_rotate.c log_tail.c occupant.c owner.c owner_group.c owner_inspect.c
-	place.c proof.c runner.c socket.c store_main.c store_session.c
-	repair_files.c server_store.c server_task.c server_user.c store_request.c
-	supervised.c transient.c unit.c unit_drop_in.c
-	builtin_restore.c server_change.c server_definition.c server_settings.c
-	environment_file.c server_state.c working_state.c)
+add_library(drover-effector-room STATIC
+	builtin.c effect.c journal.c place.c socket.c
+	examine/clue.c examine/evidence.c examine/examine.c examine/monitor.c
+	logs/log_config.c logs/log_main.c logs/log_read.c logs/log_source.c
+	rights/parser.c rights/server_store.c rights/server_task.c
+	rights/server_user.c
+	server/container.c server/dead_server.c server/family.c
+	server/occupant.c server/owner.c server/owner_group.c
+	server/owner_inspect.c server/runner.c server/supervised.c
+	server/transient.c server/unit.c server/unit_drop_in.c
+	settings/server_change.c settings/server_owner.c
+	settings/server_secrets.c settings/server_settings.c
+	settings/server_state.c settings/working_state.c
+	steps/ask.c steps/builtin_backend.c steps/builtin_bench.c
+	steps/builtin_clean.c steps/builtin_drill.c steps/builtin_model.c
+	steps/builtin_reload.c steps/builtin_repair.c steps/builtin_restore.c
+	steps/builtin_sleep.c steps/builtin_spread.c steps/builtin_tune.c
+	steps/log_rotate.c steps/proof.c
+	stores/store_main.c stores/store_session.c)
+# These files run only in the children of server_user_run().
+target_sources(drover-effector-room PRIVATE
+	unprivileged/container_parse.c unprivileged/environment_file.c
+	unprivileged/log_tail.c unprivileged/repair_files.c
+	unprivileged/server_definition.c unprivileged/server_files.c
+	unprivileged/store_request.c unprivileged/unit_parse.c
+	unprivileged/examine/analysis.c unprivileged/examine/check_failure.c
+	unprivileged/examine/check_files.c unprivileged/examine/check_limits.c
+	unprivileged/examine/check_network.c
+	unprivileged/examine/check_requests.c
+	unprivileged/examine/check_threads.c unprivileged/examine/history.c
+	unprivileged/examine/message.c unprivileged/examine/path.c
+	unprivileged/examine/query.c unprivileged/examine/quote.c)
 target_link_libraries(drover-effector-room PUBLIC drover-effector-message
 	drover-child-loop drover-collect drover-config drover-process
 	drover-http-curl drover-plan drover-rules drover-replica
 	drover-static drover-text PkgConfig::LIBUV ${CMAKE_DL_LIBS})
-add_subdirectory(examine)
 add_executable(drover-effector effector.c sha.c)
 target_link_libraries(drover-effector PRIVATE drover-child-configuration
 	drover-effector-room)
 
 # drover-spread: supervises a model that is spread over several nodes.
-add_executable(drover-spread spread_main.c spread_tunnel.c)
+add_executable(drover-spread spread/spread_main.c spread/spread_tunnel.c)
 target_link_libraries(drover-spread PRIVATE drover-child-configuration
 	drover-effector-room drover-stream)
 install(TARGETS drover-effector drover-spread

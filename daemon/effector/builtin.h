@@ -13,8 +13,8 @@
 
 #include "config/config.h"
 #include "config/knob.h"
-#include "effector/owner.h"
-#include "effector/supervised.h"
+#include "effector/server/owner.h"
+#include "effector/server/supervised.h"
 #include "process/identity.h"
 #include "text/stored/measurements.h"
 

@@ -6,8 +6,8 @@
  */
 #include <stdlib.h>
 
-#include "effector/container.h"
-#include "effector/server_state.h"
+#include "effector/server/container.h"
+#include "effector/settings/server_state.h"
 #include "lib/util.h"
 #include "tests/fuzz/definition.h"
 #include "tests/fuzz/support.h"

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "effector/server_state.h"
+#include "effector/settings/server_state.h"
 #include "lib/json_get.h"
 #include "tests/fuzz/support.h"
 

@@ -5,7 +5,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 
-#include "effector/environment_file.h"
+#include "effector/unprivileged/environment_file.h"
 #include "lib/buf.h"
 #include "tests/fuzz/support.h"
 

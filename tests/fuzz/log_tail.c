@@ -7,7 +7,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "effector/log_tail.h"
+#include "effector/logs/log_tail.h"
 #include "lib/json_get.h"
 #include "tests/fuzz/support.h"
 

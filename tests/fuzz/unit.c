@@ -6,8 +6,8 @@
 #include <stdlib.h>
 
 #include "effector/examine/examine.h"
-#include "effector/server_state.h"
-#include "effector/unit.h"
+#include "effector/server/unit.h"
+#include "effector/settings/server_state.h"
 #include "lib/util.h"
 #include "tests/fuzz/definition.h"
 #include "tests/fuzz/support.h"

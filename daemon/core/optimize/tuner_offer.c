@@ -9,7 +9,7 @@
 
 #include "config/backend_kind.h"
 #include "core/optimize/tuner_parts.h"
-#include "effector/owner.h"
+#include "effector/server/owner.h"
 #include "effector/tuned.h"
 #include "plan/trial.h"
 #include "process/log.h"

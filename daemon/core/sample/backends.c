@@ -12,7 +12,7 @@
 #include "core/sample/mirror.h"
 #include "core/sample/startup.h"
 #include "detect/health/judge.h"
-#include "effector/owner.h"
+#include "effector/server/owner.h"
 #include "http/http_proxy.h"
 #include "http/http_url.h"
 #include "lib/clock.h"

@@ -193,7 +193,7 @@ void	traffic_step(struct traffic *traffic,
 /*
  * owner_watch.c: tracks the systemd unit or container that runs a backend.  The
  * core has no access to other users' processes or to the container engine, so
- * it queries the effector; see effector/log_request.h.
+ * it queries the effector; see effector/logs/log_request.h.
  */
 
 /* Zero it first, and do not move or free it while a query is pending. */

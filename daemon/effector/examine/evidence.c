@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "effector/log_tail.h"
+#include "effector/logs/log_tail.h"
 #include "lib/str.h"
 #include "lib/util.h"
 

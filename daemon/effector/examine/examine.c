@@ -8,12 +8,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "effector/dead_server.h"
 #include "effector/diagnosis_json.h"
-#include "effector/parser.h"
-#include "effector/server_secrets.h"
-#include "effector/server_state.h"
-#include "effector/working_state.h"
+#include "effector/rights/parser.h"
+#include "effector/server/dead_server.h"
+#include "effector/settings/server_secrets.h"
+#include "effector/settings/server_state.h"
+#include "effector/settings/working_state.h"
 #include "lib/file.h"
 #include "lib/json_get.h"
 #include "lib/str.h"

@@ -18,10 +18,10 @@
 #include "detect/fault.h"
 #include "detect/health/diagnosis.h"
 #include "effector/builtin.h"
-#include "effector/container.h"
-#include "effector/server_change.h"
-#include "effector/server_user.h"
-#include "effector/unit.h"
+#include "effector/rights/server_user.h"
+#include "effector/server/container.h"
+#include "effector/server/unit.h"
+#include "effector/settings/server_change.h"
 #include "lib/secret.h"
 
 #define CLUES_MAX		16
@@ -198,7 +198,7 @@ bool	examine_is_stalled(const struct examination *exam);
 
 /* Each check returns false if it had nothing to examine. */
 #define CHECK(name, subject)	bool check_##name(struct examination *exam);
-#include "effector/examine/checks.def"
+#include "effector/unprivileged/examine/checks.def"
 #undef CHECK
 
 /* clue.c */

@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 #include "collect/process_limits.h"
-#include "effector/parser.h"
+#include "effector/rights/parser.h"
 #include "lib/file.h"
 #include "lib/str.h"
 

@@ -1,7 +1,7 @@
 /*
  * GET /api/v1/rpc: turns a connection from the head of a group into a tunnel
  * to the local RPC server; see drover-spread(7).  The other end is
- * effector/spread_tunnel.c.
+ * effector/spread/spread_tunnel.c.
  */
 #include <errno.h>
 #include <stdio.h>

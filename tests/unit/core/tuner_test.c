@@ -12,7 +12,7 @@
 #include "core/faults/faults_parts.h"
 #include "core/heal/healer.h"
 #include "core/optimize/tuner_parts.h"
-#include "effector/owner.h"
+#include "effector/server/owner.h"
 #include "effector/tuned.h"
 #include "rules/fault.h"
 #include "tests/unit/core/door.h"

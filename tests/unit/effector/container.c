@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "effector/container.h"
-#include "effector/log_tail.h"
+#include "effector/logs/log_tail.h"
+#include "effector/server/container.h"
 #include "lib/hash.h"
 #include "lib/str.h"
 #include "lib/util.h"

@@ -8,7 +8,7 @@
 
 #include "collect/socket_diag.h"
 #include "effector/builtin.h"
-#include "effector/dead_server.h"
+#include "effector/server/dead_server.h"
 #include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 

@@ -1,5 +1,5 @@
 /* Tests of a drill's choice of a process, and the report on its requests. */
-#include "effector/builtin_drill.c"	/* NOLINT: the record is private */
+#include "effector/steps/builtin_drill.c"	/* NOLINT: a private record */
 
 #include <sys/prctl.h>
 #include <sys/wait.h>

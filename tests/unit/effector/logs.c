@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "effector/builtin.h"
-#include "effector/log_tail.h"
-#include "effector/owner.h"
-#include "effector/supervised.h"
+#include "effector/logs/log_tail.h"
+#include "effector/server/owner.h"
+#include "effector/server/supervised.h"
 #include "lib/util.h"
 #include "rules/plan.h"
 #include "tests/unit/scratch.h"

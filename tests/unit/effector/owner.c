@@ -2,7 +2,7 @@
 #include <unistd.h>
 
 #include "effector/builtin.h"
-#include "effector/unit.h"
+#include "effector/server/unit.h"
 #include "lib/file.h"
 #include "lib/util.h"
 #include "tests/unit/scratch.h"

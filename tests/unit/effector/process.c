@@ -16,7 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "effector/log_request.h"
+#include "effector/logs/log_request.h"
 #include "effector/message.h"
 #include "rules/plan.h"
 #include "tests/unit/scratch.h"

@@ -14,9 +14,9 @@
 #include <unistd.h>
 
 #include "effector/examine/examine.h"
-#include "effector/log_config.h"
-#include "effector/log_tail.h"
-#include "effector/server_state.h"
+#include "effector/logs/log_config.h"
+#include "effector/logs/log_tail.h"
+#include "effector/settings/server_state.h"
 #include "lib/file.h"
 #include "lib/json_get.h"
 #include "lib/spawn.h"

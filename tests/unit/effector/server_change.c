@@ -2,9 +2,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "effector/server_state.h"
-#include "effector/unit.h"
-#include "effector/working_state.h"
+#include "effector/server/unit.h"
+#include "effector/settings/server_state.h"
+#include "effector/settings/working_state.h"
 #include "lib/clock.h"
 #include "lib/file.h"
 #include "lib/json_get.h"

@@ -16,8 +16,8 @@
 
 #include "backend/manifests.h"
 #include "effector/builtin.h"
-#include "effector/server_store.h"
-#include "effector/unit.h"
+#include "effector/rights/server_store.h"
+#include "effector/server/unit.h"
 #include "lib/file.h"
 #include "lib/str.h"
 #include "rules/plan.h"

@@ -16,7 +16,7 @@
 
 #include "effector/builtin.h"
 #include "effector/socket.h"
-#include "effector/store_session.h"
+#include "effector/stores/store_session.h"
 #include "lib/file.h"
 #include "lib/str.h"
 #include "process/child.h"

@@ -9,7 +9,7 @@
 #include "console/ctl/act.h"
 #include "console/incident/incident.h"
 #include "effector/examine/examine.h"
-#include "effector/server_secrets.h"
+#include "effector/settings/server_secrets.h"
 #include "http/http_client.h"
 #include "lib/json_get.h"
 #include "lib/str.h"

@@ -5,7 +5,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "effector/server_secrets.h"
+#include "effector/settings/server_secrets.h"
 #include "lib/file.h"
 #include "lib/str.h"
 #include "tests/unit/scratch.h"

@@ -10,7 +10,7 @@
 #include <pwd.h>
 #include <stdarg.h>
 
-#include "effector/container.h"
+#include "effector/server/container.h"
 #include "lib/file.h"
 #include "lib/spawn.h"
 #include "tests/unit/effector/stopped.h"

@@ -4,8 +4,8 @@
 #include <inttypes.h>
 
 #include "detect/health/diagnosis.h"
-#include "effector/server_state.h"
-#include "effector/working_state.h"
+#include "effector/settings/server_state.h"
+#include "effector/settings/working_state.h"
 #include "lib/clock.h"
 #include "lib/json_get.h"
 #include "plan/terms.h"
@@ -478,7 +478,7 @@ a_long_offer_names_every_setting(void)
 	const char *names[] = {
 #define SETTING(KIND, name, source, TOPIC, FORM, restored)		\
 	(restored) ? (name) : "",
-#include "effector/server_settings.def"
+#include "effector/settings/server_settings.def"
 #undef SETTING
 	};
 	char environment[1024] = "OLLAMA_NUM_PARALLEL=1";

@@ -1,6 +1,6 @@
 /* Test the commands that control a unit, its drop-ins, and tuned values. */
+#include "effector/server/unit.h"
 #include "effector/tuned.h"
-#include "effector/unit.h"
 #include "tests/unit/effector/host/host.h"
 
 #define UNITS		".config/systemd/user/"

@@ -1,0 +1,186 @@
+/* Collects the bytes of a log, and has them parsed without privileges. */
+#include "effector/logs/log_tail.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "effector/rights/parser.h"
+#include "lib/json_get.h"
+#include "lib/spawn.h"
+#include "lib/str.h"
+#include "lib/util.h"
+
+/*
+ * --user-unit= covers only the calling user's units, so use the equivalent
+ * matches for another user.
+ */
+static void
+select_unit(const struct log_source *source, char *words[], char terms[3][600])
+{
+	if (!source->of_user || source->user == geteuid()) {
+		snprintf(terms[0], sizeof(terms[0]), "--%s=%s",
+		    source->of_user ? "user-unit" : "unit", source->name);
+		words[0] = terms[0];
+		return;
+	}
+	snprintf(terms[0], sizeof(terms[0]), "_SYSTEMD_USER_UNIT=%s",
+	    source->name);
+	snprintf(terms[1], sizeof(terms[1]), "USER_UNIT=%s", source->name);
+	snprintf(terms[2], sizeof(terms[2]), "_UID=%u", source->user);
+	words[0] = terms[0];
+	words[1] = words[4] = terms[2];
+	words[2] = (char *)"+";
+	words[3] = terms[1];
+}
+
+/* Start journalctl, which is killed if this process exits. */
+static pid_t
+start_journalctl(const struct log_source *source, size_t limit,
+    const char *after, int output)
+{
+	char terms[3][600], lines[32], cursor[LOG_CURSOR_BYTES + 32];
+	char *words[16] = { (char *)"journalctl", (char *)"--quiet",
+		(char *)"--no-pager", (char *)"--no-hostname",
+		(char *)"--output=short-iso", (char *)"--show-cursor", lines };
+	size_t count = 7;
+
+	snprintf(lines, sizeof(lines), "--lines=%zu", limit);
+	snprintf(cursor, sizeof(cursor), "--after-cursor=%s", after);
+	if (after[0] != '\0')
+		words[count++] = cursor;
+	select_unit(source, words + count, terms);
+	return spawn_program(&(struct spawn_options){ .argv = words,
+	    .dies_with_parent = true }, SPAWN_NULL, output, SPAWN_NULL);
+}
+
+static json_t *
+parse_input(const void *input)
+{
+	return log_tail_parse(input);
+}
+
+/* Returns NULL if the parser has failed. */
+static json_t *
+run_parser(const struct log_input *input)
+{
+	return parser_run_json(NULL, parse_input, input, input->file);
+}
+
+/* Returns the parser's reply, and sets *status to journalctl's exit status. */
+static json_t *
+run_journalctl(const struct log_source *source, struct log_input *input,
+    int *status)
+{
+	json_t *reply;
+	int ends[2];
+	pid_t pid;
+
+	*status = -1;
+	if (pipe2(ends, O_CLOEXEC) != 0)
+		return NULL;
+	pid = start_journalctl(source, log_tail_count(input), input->after,
+	    ends[1]);
+	close(ends[1]);
+	input->file = ends[0];
+	reply = run_parser(input);
+	close(ends[0]);
+	*status = spawn_wait(pid);
+	return reply;
+}
+
+static json_t *
+read_journal(const struct log_source *source, struct log_input *input,
+    char problem[512])
+{
+	json_t *reply;
+	int status;
+
+	input->format = LOG_FORMAT_JOURNAL;
+	if (str_has_prefix(input->after, "file-") ||
+	    str_has_prefix(input->after, "container-"))
+		input->after = "";
+	reply = run_journalctl(source, input, &status);
+	/* When following the log, read fewer lines so that none are lost. */
+	while (json_get_flag(reply, "dropped") && input->after[0] != '\0' &&
+	    input->limit > 1) {
+		input->limit /= 2;
+		json_decref(reply);
+		reply = run_journalctl(source, input, &status);
+	}
+	if (status == 0 || json_get_integer(reply, "hidden") > 0 ||
+	    json_array_size(json_object_get(reply, "lines")) > 0)
+		return reply;
+	snprintf(problem, 512, status == 127 ?
+	    "cannot read the log of %.64s: journalctl not found" :
+	    "journalctl cannot read the log of %.64s", source->name);
+	json_decref(reply);
+	return NULL;
+}
+
+static json_t *
+read_container(struct container container, struct log_input *input,
+    char problem[512])
+{
+	int64_t since_s, count;
+	json_t *reply = NULL;
+
+	input->format = LOG_FORMAT_CONTAINER;
+	if (sscanf(input->after, LOG_CONTAINER_CURSOR, &since_s, &count) != 2)
+		since_s = -1;
+	if (container_read_log(&container, since_s, MAX(log_tail_count(input),
+	    (size_t)LOG_LINES_MAX), &input->text))
+		reply = run_parser(input);
+	else
+		str_copy(problem, 512, container.problem);
+	free(input->text.text);
+	return reply;
+}
+
+bool
+log_tail_accept(struct log_tail *tail, const json_t *reply)
+{
+	json_t *lines = json_object_get(reply, "lines"), *line;
+	const char *cursor = json_get_string(reply, "cursor");
+	size_t i;
+
+	if (!json_is_array(lines) || cursor == NULL ||
+	    strlen(cursor) >= sizeof(tail->cursor) ||
+	    json_get_integer(reply, "hidden") < 0)
+		return false;
+	json_array_foreach(lines, i, line)
+		if (!json_is_string(line))
+			return false;
+	tail->lines = json_incref(lines);
+	str_copy(tail->cursor, sizeof(tail->cursor), cursor);
+	tail->hidden = (size_t)json_get_integer(reply, "hidden");
+	return true;
+}
+
+bool
+log_tail_read(struct log_tail *tail, const struct log_source *source,
+    size_t limit, const char *after, char problem[512])
+{
+	struct log_input input = { .file = source->file, .limit = limit,
+		.after = after, .hides_polls = tail->hides_polls,
+		.secrets = tail->secrets };
+	const char *failure;
+	json_t *reply;
+	bool done;
+
+	tail->lines = NULL;
+	snprintf(problem, 512, "cannot parse the log of %.400s", source->name);
+	if (source->container.id[0] != '\0')
+		reply = read_container(source->container, &input, problem);
+	else if (source->file != -1)
+		reply = run_parser(&input);
+	else
+		reply = read_journal(source, &input, problem);
+	failure = json_get_text(reply, "problem");
+	if (failure[0] != '\0')
+		str_copy(problem, 512, failure);
+	done = failure[0] == '\0' && log_tail_accept(tail, reply);
+	json_decref(reply);
+	return done;
+}

@@ -1,0 +1,346 @@
+/*
+ * Finds where a model server or droverd writes its output: a file, the journal
+ * of a systemd unit, or the log of a container.
+ */
+#include "effector/logs/log_tail.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "backend/store_protocol.h"
+#include "collect/process_table.h"
+#include "effector/builtin.h"
+#include "effector/rights/server_user.h"
+#include "lib/str.h"
+
+#define OPEN_MS	5000
+
+struct open_request {
+	const char	*path;
+	int		 flags;
+	int		 socket;
+};
+
+/* Keep a descriptor if it is of a regular file.  Returns 0 or an errno. */
+static int
+keep_file(struct log_source *source, int file, const char *shown)
+{
+	struct stat status;
+	int error = file < 0 ? file : fstat(file, &status) != 0 ? -errno :
+	    S_ISREG(status.st_mode) ? 0 : -EINVAL;
+
+	if (file >= 0 && error != 0)
+		close(file);
+	source->file = error == 0 ? file : -1;
+	str_copy(source->name, sizeof(source->name), shown);
+	return error;
+}
+
+/* Returns a descriptor or a negative errno. */
+static int
+open_log(int directory, const char *path, int flags)
+{
+	int file = openat(directory, path, O_RDONLY | O_NONBLOCK | O_NOCTTY |
+	    O_CLOEXEC | flags);
+
+	return file == -1 ? -errno : file;
+}
+
+static int
+send_log(void *context, int output)
+{
+	const struct open_request *request = context;
+	int file = open_log(AT_FDCWD, request->path, request->flags);
+
+	(void)output;
+	if (file < 0)
+		return file;
+	return store_protocol_send(request->socket, &(struct store_reply){ 0 },
+	    file) ? 0 : -EPIPE;
+}
+
+/* Like open_log(), with a user's rights.  The path can refer to "held". */
+static int
+open_as_user(const struct server_user *user, const char *path, int flags,
+    int held)
+{
+	struct open_request request = { path, flags, -1 };
+	struct server_task task = { .run = send_log, .context = &request,
+		.timeout_ms = OPEN_MS };
+	struct store_reply reply;
+	int ends[2], error, file = -1;
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+		return -errno;
+	task.files[0] = request.socket = ends[1];
+	task.files[1] = held;
+	error = server_user_run(user, &task);
+	close(ends[1]);
+	if (error == 0 && !store_protocol_receive(ends[0], &reply, &file))
+		error = -EPROTO;
+	close(ends[0]);
+	return error != 0 ? error : file;
+}
+
+static int
+open_as_owner(const struct stat *link, const char *path)
+{
+	struct server_user user;
+	int result = server_user_of_file(&user, link);
+
+	if (result == 0)
+		result = open_as_user(&user, path, O_NOFOLLOW, -1);
+	server_user_free(&user);
+	return result;
+}
+
+/*
+ * A log is often in a directory of the server's user, who could replace a part
+ * of its path with a link.  Such a link is followed only with its owner's
+ * rights.
+ */
+static int
+open_named(const char *path)
+{
+	int next, directory = open(path[0] == '/' ? "/" : ".",
+	    O_PATH | O_CLOEXEC);
+	char copy[PATH_MAX], *rest = copy, *name;
+	struct stat status = { 0 };
+
+	str_copy(copy, sizeof(copy), path);
+	for (name = strsep(&rest, "/"); rest != NULL;
+	    name = strsep(&rest, "/")) {
+		if (name[0] == '\0')
+			continue;
+		next = open_log(directory, name, O_PATH | O_NOFOLLOW);
+		if (next >= 0 && fstat(next, &status) == 0 &&
+		    S_ISLNK(status.st_mode)) {
+			close(next);
+			if (status.st_uid != 0) {
+				close(directory);
+				return open_as_owner(&status, path);
+			}
+			next = open_log(directory, name, O_PATH);
+		}
+		close(directory);
+		if (next < 0)
+			return next;
+		directory = next;
+	}
+	next = open_log(directory, name, O_NOFOLLOW);
+	close(directory);
+	return next;
+}
+
+int
+log_source_open(struct log_source *source, const char *path)
+{
+	*source = (struct log_source){ .file = -1 };
+	return keep_file(source, open_named(path), path);
+}
+
+/*
+ * Open the file that a process writes to through fd.  Having a descriptor does
+ * not prove the right to read, since anyone can open any file with O_PATH.
+ */
+static bool
+open_output(struct log_source *source, const struct server_user *user, int fd)
+{
+	char path[64], shown[sizeof(source->name)];
+	struct stat link, status;
+	bool taken = false;
+	ssize_t length;
+	int held;
+
+	snprintf(path, sizeof(path), "/proc/%d/fd/%d", user->server, fd);
+	length = readlink(path, shown, sizeof(shown) - 1);
+	/* The link's mode reflects the descriptor's access mode. */
+	if (length <= 0 || lstat(path, &link) != 0 ||
+	    (link.st_mode & S_IWUSR) == 0)
+		return false;
+	shown[length] = '\0';
+	held = open(path, O_PATH | O_CLOEXEC);
+	if (held == -1)
+		return false;
+	if (fstat(held, &status) == 0 && S_ISREG(status.st_mode)) {
+		snprintf(path, sizeof(path), "/proc/self/fd/%d", held);
+		taken = keep_file(source, open_as_user(user, path, 0, held),
+		    shown) == 0;
+		source->closed = !taken;
+	}
+	close(held);
+	return taken;
+}
+
+bool
+log_source_unit(struct log_source *source, const char *group)
+{
+	size_t length;
+
+	source->of_user = false;
+	for (; *group != '\0'; group += length) {
+		group += strspn(group, "/");
+		length = strcspn(group, "/");
+		snprintf(source->name, sizeof(source->name), "%.*s",
+		    (int)length, group);
+		/* Control groups below this one are named by the user. */
+		if (!source->of_user && sscanf(group, "user@%u.service",
+		    &source->user) == 1)
+			source->of_user = true;
+		else if (str_has_suffix(source->name, ".service"))
+			return true;
+		else if (str_has_suffix(source->name, ".scope"))
+			return false;
+	}
+	return false;
+}
+
+static bool
+find_unit(struct log_source *source, int pid)
+{
+	char text[8192], *rest = text, *line;
+
+	(void)process_read_file(pid, "cgroup", text, sizeof(text));
+	while ((line = strsep(&rest, "\n")) != NULL)
+		if ((str_has_prefix(line, "0::") ||
+		    strstr(line, ":name=systemd:") != NULL) &&
+		    log_source_unit(source, line + strcspn(line, "/")))
+			return true;
+	return false;
+}
+
+static bool
+find_process_log(struct log_source *source, const struct server_user *user)
+{
+	/* Output that goes to a file is not in the journal. */
+	return open_output(source, user, STDOUT_FILENO) ||
+	    open_output(source, user, STDERR_FILENO) ||
+	    (!source->closed && find_unit(source, user->server));
+}
+
+const struct config_backend_entry *
+log_source_backend(const struct config *config, const char *name)
+{
+	size_t i;
+
+	for (i = 0; i < config->backend_count; i++)
+		if (strcmp(config->backends[i].name, name) == 0)
+			return &config->backends[i];
+	return NULL;
+}
+
+static bool
+open_own_log(struct log_source *source, const struct log_backend *backend)
+{
+	char path[512], shown[512];
+
+	snprintf(path, sizeof(path), "%s/%s.log", backend->logs, backend->name);
+	snprintf(shown, sizeof(shown), "%s/backends/%s.log",
+	    backend->state_directory, backend->name);
+	return keep_file(source, open_log(AT_FDCWD, path, O_NOFOLLOW),
+	    shown) == 0;
+}
+
+/* Use the log of the process that holds the port, unless it is a proxy. */
+static bool
+find_holder_log(struct log_source *source, const char *state,
+    const struct config_backend_entry *entry)
+{
+	int pid = occupant_find_holder(entry->url);
+	struct server_user user;
+	bool found;
+
+	if (pid <= 1 || holder_is_proxy(pid))
+		return false;
+	found = server_user_find(&user, state, entry, pid) == 0 &&
+	    user.server == pid && find_process_log(source, &user);
+	server_user_free(&user);
+	return found;
+}
+
+static bool
+find_owner_log(struct log_source *source, const struct owner *owner,
+    char problem[512])
+{
+	if (owner->kind == DROVER_REPAIR_UNIT) {
+		source->user = owner->user;
+		source->of_user = owner->of_user;
+		str_copy(source->name, sizeof(source->name), owner->name);
+		return true;
+	}
+	snprintf(source->name, sizeof(source->name), "container %s",
+	    owner->name);
+	if (container_find(&source->container, owner))
+		return true;
+	str_copy(problem, 512, source->container.problem);
+	return false;
+}
+
+bool
+log_source_find(struct log_source *source, const struct config *config,
+    const struct log_backend *backend, char problem[512])
+{
+	const struct config_backend_entry *entry = owner_resolve_backend(
+	    config, backend->name, backend->url);
+	char directory[PLACE_BYTES];
+	struct owner_record record;
+	struct owner_search search;
+	int error;
+
+	*source = (struct log_source){ .file = -1 };
+	if (entry == NULL) {
+		snprintf(problem, 512, "there is no backend named "
+		    "%.64s", backend->name);
+		return false;
+	}
+	if (entry->log[0] != '\0') {
+		error = log_source_open(source, entry->log);
+		snprintf(problem, 512, "%.400s: %s", entry->log,
+		    error == -EINVAL || error == -ELOOP ?
+		    "not a regular file" : strerror(-error));
+		return error == 0;
+	}
+	if (entry->command[0] != '\0' && open_own_log(source, backend))
+		return true;
+	if (entry->unit[0] != '\0' || entry->container[0] != '\0') {
+		search.owner = owner_configured(entry);
+		return find_owner_log(source, &search.owner, problem);
+	}
+	/* A unit's running server may write to a file instead. */
+	if (owner_open_directory(backend->state_directory, directory) == 0 &&
+	    owner_record_read(&record, directory, backend->name) &&
+	    owner_record_has_url(&record, entry->url) &&
+	    owner_find(&search, backend->state_directory, entry) &&
+	    (search.server == 0 || search.owner.kind != DROVER_REPAIR_UNIT))
+		return find_owner_log(source, &search.owner, problem);
+	snprintf(problem, 512, "cannot find the log of %.64s: set its "
+	    "container, unit or log in the configuration", backend->name);
+	return find_holder_log(source, backend->state_directory, entry);
+}
+
+bool
+log_source_own(struct log_source *source, char problem[512])
+{
+	struct server_user user;
+	struct stat status;
+	bool is_file;
+
+	*source = (struct log_source){ .file = -1 };
+	snprintf(problem, 512, "droverd logs to its standard error, which is "
+	    "neither a file nor the journal");
+	is_file = server_user_of_process(&user, getpid()) == 0 &&
+	    open_output(source, &user, STDERR_FILENO);
+	server_user_free(&user);
+	if (is_file)
+		return true;
+	return getenv("JOURNAL_STREAM") != NULL &&
+	    fstat(STDERR_FILENO, &status) == 0 && S_ISSOCK(status.st_mode) &&
+	    find_unit(source, getpid());
+}

@@ -1,0 +1,327 @@
+#include "effector/rights/server_store.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "backend/store_file.h"
+#include "backend/store_path.h"
+#include "collect/process_table.h"
+#include "lib/file.h"
+#include "lib/json_get.h"
+#include "lib/str.h"
+
+#define OPEN_DIRECTORY	(O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+#define RECORD		"store"
+
+struct environment {
+	char	text[131072];
+	size_t	length;
+};
+
+struct store_call {
+	const struct server_store	*store;
+	server_store_work		*work;
+	void				*context;
+	/* The server's root directory, or else the store itself, or -1. */
+	int				 start;
+};
+
+static bool
+is_same_file(const struct stat *one, const struct stat *other)
+{
+	return one->st_dev == other->st_dev && one->st_ino == other->st_ino;
+}
+
+static int
+parse_environment(void *context, int output)
+{
+	const struct environment *environment = context;
+	char path[SERVER_STORE_PATH_BYTES] = "";
+
+	(void)store_path_of_environment(path, sizeof(path), environment->text,
+	    environment->length, "/root");
+	return file_write_all(output, path, sizeof(path));
+}
+
+/* Derive the store's path from the server's environment, as Ollama does. */
+static void
+read_own_path(pid_t server, char path[SERVER_STORE_PATH_BYTES])
+{
+	static struct environment environment;
+
+	environment.length = process_read_file(server, "environ",
+	    environment.text, sizeof(environment.text));
+	if (server_user_run_fixed(NULL, &(struct server_task){
+	    .run = parse_environment, .context = &environment }, path,
+	    SERVER_STORE_PATH_BYTES) != 0)
+		path[0] = '\0';
+	path[SERVER_STORE_PATH_BYTES - 1] = '\0';
+}
+
+/* Return 1 if the server has its own root directory, 0 if not, or an errno. */
+static int
+is_contained(const struct server_user *user)
+{
+	struct stat own_root, root;
+
+	if (stat("/", &own_root) != 0 ||
+	    fstatat(user->process, "root", &root, 0) != 0)
+		return -errno;
+	return !is_same_file(&own_root, &root);
+}
+
+/* Return true if the requested path leads to the server's own store. */
+static bool
+leads_to(const char *path, const char *own)
+{
+	struct stat one, other;
+
+	return strcmp(path, own) == 0 || (stat(path, &one) == 0 &&
+	    stat(own, &other) == 0 && is_same_file(&one, &other));
+}
+
+int
+server_store_verify(struct server_store *store, const char *path,
+    bool configured)
+{
+	char own[SERVER_STORE_PATH_BYTES];
+	int contained = is_contained(&store->user);
+	int error = stat(path, &store->directory) == 0 ? 0 : -errno;
+
+	if (contained < 0)
+		return contained;
+	str_copy(store->path, sizeof(store->path), path);
+	if (configured && !contained)
+		return 0;
+	read_own_path(store->user.server, own);
+	if (own[0] == '\0' || (!contained && !leads_to(path, own)))
+		return -EACCES;
+	/* From here on, the core cannot change where the path leads. */
+	str_copy(contained ? store->inner_path : store->path, sizeof(own), own);
+	return contained ? error : 0;
+}
+
+void
+server_store_remember(const char *state,
+    const struct config_backend_entry *backend, const char *volume)
+{
+	char own[SERVER_STORE_PATH_BYTES];
+	struct server_user user;
+	int contained;
+
+	if (geteuid() != 0)
+		return;
+	if (server_user_find_running(&user, state, backend) == 0 &&
+	    (contained = is_contained(&user)) >= 0) {
+		if (!contained)
+			read_own_path(user.server, own);
+		server_record_write(state, backend, RECORD, json_pack(
+		    "{s:I, s:s, s:b}", "uid", (json_int_t)user.identity.uid,
+		    "path", contained ? volume : own, "contained", contained));
+	}
+	server_user_free(&user);
+}
+
+/* The record counts only for the user whose server it describes. */
+static int
+recall_store(struct server_store *store, const char *state,
+    const struct config_backend_entry *backend, const char *path)
+{
+	json_t *record = server_record_read(state, backend, RECORD);
+	bool matches;
+
+	str_copy(store->path, sizeof(store->path),
+	    json_get_text(record, "path"));
+	store->refuses_links = json_get_flag(record, "contained") &&
+	    store->user.identity.uid == 0;
+	matches = store->path[0] == '/' && leads_to(path, store->path) &&
+	    json_get_integer(record, "uid") == store->user.identity.uid;
+	json_decref(record);
+	return matches ? 0 : -EACCES;
+}
+
+/* An effector that is not root has only its own rights to offer. */
+static int
+use_own_rights(struct server_store *store, const char *path)
+{
+	str_copy(store->path, sizeof(store->path), path);
+	return server_user_of_owner(&store->user, &(struct owner){ 0 });
+}
+
+int
+server_store_find(struct server_store *store, const char *state,
+    const struct config_backend_entry *backend, const char *path,
+    bool configured)
+{
+	int error;
+
+	*store = (struct server_store){ .user.process = -1 };
+	if (geteuid() != 0)
+		return use_own_rights(store, path);
+	error = server_user_find(&store->user, state, backend, 0);
+	if (error != 0)
+		return error;
+	if (store->user.server != 0)
+		return server_store_verify(store, path, configured);
+	return recall_store(store, state, backend, path);
+}
+
+static int
+find_without_links(const char *path)
+{
+	int root = open("/", O_PATH | O_CLOEXEC), found;
+
+	if (root == -1)
+		return -errno;
+	found = store_file_find(root, path);
+	close(root);
+	return found;
+}
+
+int
+server_store_of_path(struct server_store *store, const char *path)
+{
+	struct stat blobs;
+	int found, error;
+
+	*store = (struct server_store){ .user.process = -1 };
+	if (geteuid() != 0)
+		return use_own_rights(store, path);
+	str_copy(store->path, sizeof(store->path), path);
+	store->refuses_links = true;
+	found = find_without_links(path);
+	if (found < 0)
+		return found;
+	error = fstatat(found, "blobs", &blobs, AT_SYMLINK_NOFOLLOW) == 0 ?
+	    server_user_of_file(&store->user, &blobs) : -errno;
+	close(found);
+	return error;
+}
+
+void
+server_store_close(struct server_store *store)
+{
+	server_user_free(&store->user);
+}
+
+static int
+open_directory(int parent, const char *path)
+{
+	int directory = openat(parent, path, OPEN_DIRECTORY);
+
+	return directory == -1 ? -errno : directory;
+}
+
+/* Open a directory, unless it is another one than the verified store. */
+static int
+open_expected(const struct server_store *store, int parent, const char *path)
+{
+	int directory = open_directory(parent, path);
+	struct stat status;
+
+	if (directory < 0)
+		return -EACCES;
+	if (fstat(directory, &status) == 0 &&
+	    is_same_file(&status, &store->directory))
+		return directory;
+	close(directory);
+	return -EACCES;
+}
+
+/*
+ * The user of a container may be root, and may be unable to reach its volume on
+ * the host.  Its store is therefore opened from the container's own root, where
+ * a link would be resolved against the wrong root.
+ */
+static int
+open_in_container(const struct server_store *store, int root)
+{
+	int directory, found = store_file_find(root, store->inner_path);
+
+	if (found < 0)
+		return -EACCES;
+	directory = open_expected(store, found, ".");
+	close(found);
+	return directory;
+}
+
+/*
+ * A service can have mounts of its own.  With DynamicUser=, only they lead its
+ * user past the closed directory /var/lib/private.
+ */
+static int
+open_store(const struct server_store *store, int start)
+{
+	int directory;
+
+	if (store->user.server == 0 && start != -1)
+		return open_directory(start, ".");
+	if (store->inner_path[0] != '\0')
+		return open_in_container(store, start);
+	directory = open_directory(AT_FDCWD, store->path);
+	if (directory != -EACCES || start == -1)
+		return directory;
+	return open_expected(store, start,
+	    store->path + strspn(store->path, "/"));
+}
+
+static int
+run_call(void *context, int output)
+{
+	const struct store_call *call = context;
+	int directory = open_store(call->store, call->start);
+
+	if (directory < 0)
+		return directory;
+	if (call->start != -1)
+		close(call->start);
+	return call->work(directory, call->context, output);
+}
+
+/*
+ * Without the mounts of its server, a user may be unable to reach the store.
+ * Root leads the way, but only to a directory that this user owns.
+ */
+static int
+find_owned_directory(const struct server_store *store)
+{
+	int found = open(store->path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	struct stat status;
+
+	if (found == -1 || (fstat(found, &status) == 0 &&
+	    status.st_uid == store->user.identity.uid))
+		return found;
+	close(found);
+	return -1;
+}
+
+int
+server_store_run(const struct server_store *store, server_store_work *work,
+    const struct server_task *task)
+{
+	struct store_call call = { .store = store, .work = work,
+		.context = task->context, .start = -1 };
+	struct server_task outer = *task;
+	size_t count = 0;
+	int error;
+
+	if (store->user.server != 0 || store->refuses_links) {
+		call.start = store->user.server != 0 ?
+		    server_user_open_root(&store->user) :
+		    find_without_links(store->path);
+		if (call.start < 0)
+			return store->user.server != 0 ? -ESRCH : call.start;
+	} else if (geteuid() == 0)
+		call.start = find_owned_directory(store);
+	while (outer.files[count] != 0)
+		count++;
+	outer.files[count] = call.start;
+	outer.run = run_call;
+	outer.context = &call;
+	error = server_user_run(&store->user, &outer);
+	if (call.start != -1)
+		close(call.start);
+	return error;
+}

@@ -1,0 +1,123 @@
+/* Stores the owners of servers, so that a stopped server can be started. */
+#include "effector/server/owner.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "lib/file.h"
+#include "lib/json_get.h"
+#include "lib/str.h"
+
+#define SUFFIX	".json"
+
+static void
+get_path(char path[PATH_MAX], const char *directory, const char *backend)
+{
+	snprintf(path, PATH_MAX, "%.4000s/%.63s" SUFFIX, directory, backend);
+}
+
+bool
+owner_record_read(struct owner_record *record, const char *directory,
+    const char *backend)
+{
+	struct owner *owner = &record->owner;
+	char path[PATH_MAX];
+	json_t *object;
+
+	memset(record, 0, sizeof(*record));
+	get_path(path, directory, backend);
+	object = json_load_file(path, 0, NULL);
+	if (object == NULL)
+		return false;
+	str_copy(record->backend, sizeof(record->backend), backend);
+	str_copy(record->url, sizeof(record->url),
+	    json_get_text(object, "url"));
+	record->discovered = json_get_flag(object, "discovered");
+	str_copy(record->variables, sizeof(record->variables),
+	    json_get_text(object, "variables"));
+	record->tunable = json_get_flag(object, "tunable");
+	record->memory_limit_bytes = json_get_integer(object, "memory_limit");
+	owner->kind = (enum drover_repair)json_get_integer(object, "kind");
+	str_copy(owner->name, sizeof(owner->name),
+	    json_get_text(object, "name"));
+	owner->of_user = json_get_flag(object, "of_user");
+	owner->user = (uid_t)json_get_integer(object, "user");
+	str_copy(owner->socket, sizeof(owner->socket),
+	    json_get_text(object, "socket"));
+	owner->podman = json_get_flag(object, "podman");
+	json_decref(object);
+	return true;
+}
+
+bool
+owner_record_has_url(const struct owner_record *record, const void *url)
+{
+	return strcmp(record->url, url) == 0;
+}
+
+bool
+owner_record_find(struct owner_record *record, const char *directory,
+    owner_record_test *test, const void *context)
+{
+	DIR *list = opendir(directory);
+	const struct dirent *entry;
+	char name[sizeof(entry->d_name)];
+	bool found = false;
+
+	if (list == NULL)
+		return false;
+	while (!found && (entry = readdir(list)) != NULL) {
+		if (!str_has_suffix(entry->d_name, SUFFIX))
+			continue;
+		str_copy(name, strlen(entry->d_name) - strlen(SUFFIX) + 1,
+		    entry->d_name);
+		found = owner_record_read(record, directory, name) &&
+		    record->discovered && test(record, context);
+	}
+	closedir(list);
+	return found;
+}
+
+int
+owner_record_write(const struct owner_record *record, const char *directory)
+{
+	const struct owner *owner = &record->owner;
+	json_t *object = json_pack("{s:s, s:b, s:s, s:i, s:s, s:b, s:I, s:s, "
+	    "s:b, s:b, s:I}", "url", record->url,
+	    "discovered", record->discovered,
+	    "variables", record->variables, "kind", (int)owner->kind,
+	    "name", owner->name, "of_user", owner->of_user,
+	    "user", (json_int_t)owner->user, "socket", owner->socket,
+	    "podman", owner->podman, "tunable", record->tunable,
+	    "memory_limit", (json_int_t)record->memory_limit_bytes);
+	char path[PATH_MAX], old[1024], *text = json_dumps(object, 0);
+	int error = 0;
+
+	json_decref(object);
+	if (text == NULL)
+		return -ENOMEM;
+	get_path(path, directory, record->backend);
+	(void)file_read_text(path, 0, old, sizeof(old));
+	/* The core may run as another user and must be able to read it. */
+	if (chmod(directory, 0755) != 0)
+		error = -errno;
+	else if (strcmp(old, text) != 0)
+		error = file_replace(path, 0644,
+		    &(struct file_piece){ text, strlen(text) }, 1, FILE_SHARED);
+	free(text);
+	return error;
+}
+
+void
+owner_record_remove(const char *directory, const char *backend)
+{
+	char path[PATH_MAX];
+
+	get_path(path, directory, backend);
+	(void)unlink(path);
+}

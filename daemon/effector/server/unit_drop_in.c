@@ -1,0 +1,363 @@
+/*
+ * Applies tuned and restored values to a unit through drop-in files, which
+ * packaging/remove-drop-ins deletes when drover is uninstalled.
+ */
+#include "effector/server/unit.h"
+
+#include <limits.h>
+#include <pwd.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#include "effector/builtin.h"
+#include "lib/str.h"
+
+/* systemd applies these in order of name, and so after override.conf. */
+#define KEPT_FILE	"zz-drover-kept.conf"
+#define TRIAL_FILE	"zz-drover-trial.conf"
+#define TEXT_BYTES	512
+#define NAME_BYTES	160
+
+/* The drop-in, an environment file, a script and its checksum. */
+#define RESTORE_FILES	"zz-drover-restore"
+#define RESTORE_BYTES	4096
+#define RESTORE_HEADER	"# Written by drover; see drover-changes(7).\n"
+#define UNIT_CHARACTERS	"abcdefghijklmnopqrstuvwxyz" \
+	"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:@"
+
+static void
+add_variable(char text[TEXT_BYTES], const char *name, const char *value)
+{
+	size_t length = strlen(text);
+
+	snprintf(text + length, TEXT_BYTES - length, "%sEnvironment=%s=%s\n",
+	    length > 0 ? "" : "# Written by drover; see drover-tuning(7).\n"
+	    "[Service]\n", name, value);
+}
+
+static void
+format_values(char text[TEXT_BYTES], const struct knob_values *values,
+    const char *variables)
+{
+	enum knob_number knob;
+
+	text[0] = '\0';
+	for (knob = 0; knob < KNOBS; knob++)
+		if (values->of[knob][0] != '\0' &&
+		    knobs[knob].variable[0] != '\0')
+			add_variable(text, knobs[knob].variable,
+			    values->of[knob]);
+	if (knob_compare(KNOB_KV, values->of[KNOB_KV],
+	    knobs[KNOB_KV].default_value) != 0 &&
+	    strstr(variables, KNOB_FLASH_VARIABLE "=0") == NULL &&
+	    strcasestr(variables, KNOB_FLASH_VARIABLE "=f") == NULL)
+		add_variable(text, KNOB_FLASH_VARIABLE, "1");
+}
+
+/* Write the path of a unit's drop-in directory, relative to the unit files. */
+static void
+get_drop_in_name(char name[NAME_BYTES], const struct owner *owner)
+{
+	snprintf(name, NAME_BYTES, "%s%s.d", owner->name,
+	    str_has_suffix(owner->name, ".service") ? "" : ".service");
+}
+
+/* Write the directory of the unit files or, with "drop_in", of the drop-ins. */
+static void
+get_directory(char path[PATH_MAX], const struct owner *owner, bool lasting,
+    bool drop_in)
+{
+	char base[1024], name[NAME_BYTES];
+	const struct passwd *user;
+
+	if (!owner->of_user)
+		str_copy(base, sizeof(base), lasting ? "/etc" : "/run");
+	else if (!lasting)
+		snprintf(base, sizeof(base), "/run/user/%u", owner->user);
+	else {
+		user = getpwuid(owner->user);
+		snprintf(base, sizeof(base), "%.1000s/.config",
+		    user != NULL ? user->pw_dir : "/nonexistent");
+	}
+	get_drop_in_name(name, owner);
+	snprintf(path, PATH_MAX, "%s/systemd/%s%s%s", base,
+	    owner->of_user ? "user" : "system", drop_in ? "/" : "",
+	    drop_in ? name : "");
+}
+
+static bool
+file_exists(const char *directory, const char *file)
+{
+	char path[PATH_MAX + NAME_BYTES];
+	struct stat status;
+
+	snprintf(path, sizeof(path), "%s/%s", directory, file);
+	return lstat(path, &status) == 0;
+}
+
+/*
+ * Write a file, or remove it if the text is empty.  droverd's sandbox makes
+ * these directories read-only, so the unit's systemd instance runs the
+ * commands.  It reduces "$$" to "$".
+ */
+static bool
+update_file(const struct owner *owner, const char *directory, const char *file,
+    const char *text)
+{
+	static const char write_script[] = "mkdir -p \"$$1\" && cd \"$$1\" && "
+	    "printf %s \"$$3\" >\"$$2+\" && sync \"$$2+\" && "
+	    "mv \"$$2+\" \"$$2\"";
+	static const char remove_script[] = "rm -f \"$$1/$$2\" && "
+	    "case $$1 in *.d) rmdir --ignore-fail-on-non-empty \"$$1\"; esac";
+
+	if (text[0] == '\0' && !file_exists(directory, file))
+		return true;
+	if (unit_run_tool(owner, (const char *[]){ "systemd-run", "--quiet",
+	    "--collect", "--service-type=oneshot",
+	    "--description=drover: update a drop-in file", "/bin/sh", "-c",
+	    text[0] != '\0' ? write_script : remove_script, "sh", directory,
+	    file, text, NULL }, NULL, 0) == 0)
+		return true;
+	return builtin_report(false, "cannot update %s/%s; see the journal",
+	    directory, file);
+}
+
+static bool
+update_values(const struct owner *owner, bool lasting, const char *text,
+    bool *changed)
+{
+	const char *file = lasting ? KEPT_FILE : TRIAL_FILE;
+	char directory[PATH_MAX];
+
+	get_directory(directory, owner, lasting, true);
+	if (text[0] != '\0' || file_exists(directory, file))
+		*changed = true;
+	return update_file(owner, directory, file, text);
+}
+
+bool
+unit_reload_files(const struct owner *owner)
+{
+	return unit_run_tool(owner, (const char *[]){ "systemctl",
+	    "daemon-reload", NULL }, NULL, 0) == 0;
+}
+
+bool
+unit_can_store_values(const struct owner *owner)
+{
+	struct statvfs status;
+
+	/* Check systemd's view, because our own /etc is always read-only. */
+	return owner->of_user ||
+	    statvfs("/proc/1/root/etc/systemd/system", &status) != 0 ||
+	    (status.f_flag & ST_RDONLY) == 0;
+}
+
+bool
+unit_set_values(const struct owner *owner, const struct knob_values *kept,
+    const struct knob_values *trial, const char *variables)
+{
+	char text[TEXT_BYTES];
+	bool changed = false, done;
+
+	format_values(text, kept, variables);
+	done = update_values(owner, true, text, &changed);
+	format_values(text, trial, variables);
+	if (!update_values(owner, false, text, &changed))
+		done = false;
+	if (changed && !unit_reload_files(owner))
+		return false;
+	return done;
+}
+
+/*
+ * A drop-in cannot yield to a later edit by itself.  Its unit therefore waits
+ * at each start for a check, which removes the drop-in if a line that mentions
+ * one of its settings has changed.  The check is a separate unit, because
+ * ExecStartPre would run it with the server's environment.
+ */
+static const char check_script[] =
+    "base=$${0%.sh}\n"
+    "text=$$(systemctl $$scope cat -- \"$$unit\") || exit 0\n"
+    "sum=$$({\n"
+    "\tprintf '%s\\n' \"$$text\"\n"
+    "\tsystemctl $$scope show --value -p EnvironmentFiles -- \"$$unit\" |\n"
+    "\t    sed 's/ (ignore_errors=.*//' | {\n"
+    "\t\tIFS=\n"
+    "\t\twhile read -r pattern; do grep -h '' $$pattern </dev/null; done\n"
+    "\t}\n"
+    "} 2>/dev/null | grep -wE \"$$names\" | sha256sum)\n"
+    "[ -s \"$$base.sum\" ] || echo \"$$sum\" >\"$$base.sum\" || exit\n"
+    "[ \"$$sum\" != \"$$(cat \"$$base.sum\")\" ] || exit 0\n"
+    "echo \"$$unit was edited; removing its restored settings\"\n"
+    "rm -f \"$$base\".* \"$${base%/*/*}/$$check\"\n"
+    "rmdir --ignore-fail-on-non-empty \"$${base%/*}\"\n"
+    "systemctl $$scope daemon-reload\n";
+
+/* The contents of the files.  An empty text removes its file. */
+struct restore_texts {
+	char	drop_in[RESTORE_BYTES];
+	char	environment[RESTORE_BYTES];
+	char	script[RESTORE_BYTES];
+	char	check[RESTORE_BYTES];
+};
+
+static void __attribute__((format(printf, 2, 3)))
+append_text(char text[RESTORE_BYTES], const char *format, ...)
+{
+	size_t length = strlen(text);
+	va_list list;
+
+	va_start(list, format);
+	(void)vsnprintf(text + length, RESTORE_BYTES - length, format, list);
+	va_end(list);
+}
+
+/* The name must not be that of a template's instance. */
+static void
+get_check_name(char name[NAME_BYTES], const struct owner *owner)
+{
+	char *at;
+
+	snprintf(name, NAME_BYTES, "drover-restore-%s%s", owner->name,
+	    str_has_suffix(owner->name, ".service") ? "" : ".service");
+	while ((at = strchr(name, '@')) != NULL)
+		*at = '_';
+}
+
+bool
+unit_may_restore(const struct restored_setting *restored)
+{
+	const struct server_setting *setting = restored->setting;
+
+	if (setting == NULL || !setting->restored)
+		return false;
+	return restored->value == NULL ? setting->kind == SETTING_VARIABLE :
+	    settings_has_form(restored->value, setting->form);
+}
+
+static void
+format_setting(struct restore_texts *texts,
+    const struct restored_setting *restored)
+{
+	const char *name = restored->setting->name, *value = restored->value;
+
+	if (value == NULL)
+		append_text(texts->drop_in, "UnsetEnvironment=%s\n", name);
+	else if (restored->setting->kind == SETTING_VARIABLE) {
+		append_text(texts->drop_in, "Environment=%s=%s\n", name, value);
+		append_text(texts->environment, "%s=%s\n", name, value);
+	} else if (strcmp(name, "CPUQuota") == 0 &&
+	    strcmp(value, "infinity") == 0)
+		append_text(texts->drop_in, "%s=\n", name);
+	else
+		append_text(texts->drop_in, "%s=%s\n", name, value);
+}
+
+static void
+format_restore(struct restore_texts *texts, const struct owner *owner,
+    const struct restored_setting *list, size_t count, bool environment_files)
+{
+	const char *scope = owner->of_user ? "user" : "system";
+	char check[NAME_BYTES], drop_in[NAME_BYTES], base[2 * NAME_BYTES];
+	size_t i;
+
+	get_check_name(check, owner);
+	get_drop_in_name(drop_in, owner);
+	/* systemd expands %E and %t to the roots that get_directory() uses. */
+	snprintf(base, sizeof(base), "%s/systemd/%s/%s/" RESTORE_FILES,
+	    unit_can_store_values(owner) ? "%E" : "%t", scope, drop_in);
+
+	append_text(texts->drop_in, RESTORE_HEADER
+	    "# It is removed when you edit one of these settings elsewhere.\n"
+	    "[Unit]\nWants=%s\nAfter=%s\n[Service]\n", check, check);
+	for (i = 0; i < count; i++)
+		format_setting(texts, &list[i]);
+	/* Only a later environment file can override an environment file. */
+	if (environment_files && texts->environment[0] != '\0')
+		append_text(texts->drop_in, "EnvironmentFile=-%s.env\n", base);
+	else
+		texts->environment[0] = '\0';
+
+	append_text(texts->script, RESTORE_HEADER
+	    "scope=--%s\nunit=%s\ncheck=%s\nnames='", scope, owner->name,
+	    check);
+	for (i = 0; i < count; i++)
+		append_text(texts->script, "%s%s", i > 0 ? "|" : "",
+		    list[i].setting->name);
+	append_text(texts->script, "'\n%s", check_script);
+
+	append_text(texts->check, RESTORE_HEADER
+	    "[Unit]\nDescription=drover: check %s for edits\n"
+	    "DefaultDependencies=no\nAfter=local-fs.target\n"
+	    "StartLimitIntervalSec=0\n"
+	    "[Service]\nType=oneshot\nTimeoutStartSec=30\n"
+	    "ExecStart=/bin/sh %s.sh\n", owner->name, base);
+}
+
+/* The drop-in exists only while the other files do. */
+static bool
+write_restore(const struct restore_texts *texts, const struct owner *owner)
+{
+	char units[PATH_MAX], drop_ins[PATH_MAX], check[NAME_BYTES];
+	bool lasting = unit_can_store_values(owner);
+
+	get_directory(units, owner, lasting, false);
+	get_directory(drop_ins, owner, lasting, true);
+	get_check_name(check, owner);
+	return update_file(owner, drop_ins, RESTORE_FILES ".conf", "") &&
+	    update_file(owner, drop_ins, RESTORE_FILES ".sum", "") &&
+	    update_file(owner, drop_ins, RESTORE_FILES ".env",
+	    texts->environment) &&
+	    update_file(owner, drop_ins, RESTORE_FILES ".sh", texts->script) &&
+	    update_file(owner, units, check, texts->check) &&
+	    update_file(owner, drop_ins, RESTORE_FILES ".conf", texts->drop_in);
+}
+
+bool
+unit_restore(const struct owner *owner, const struct restored_setting *list,
+    size_t count, bool environment_files)
+{
+	struct restore_texts texts = { .drop_in = "" };
+
+	if (owner->name[strspn(owner->name, UNIT_CHARACTERS)] != '\0')
+		return builtin_report(false, "cannot restore the settings of a "
+		    "unit whose name contains an escape");
+	for (size_t i = 0; i < count; i++)
+		if (!unit_may_restore(&list[i]))
+			return builtin_report(false, "the record of %s has a "
+			    "setting that cannot be restored", owner->name);
+	if (count > 0)
+		format_restore(&texts, owner, list, count, environment_files);
+	if (!write_restore(&texts, owner))
+		return false;
+	if (!unit_reload_files(owner))
+		return builtin_report(false, "systemctl daemon-reload failed");
+	/* The first run of the check stores the checksum. */
+	if (count > 0 && !unit_check_restored(owner, true))
+		return builtin_report(false, "cannot watch %s for edits; see "
+		    "the journal", owner->name);
+	return true;
+}
+
+bool
+unit_is_restored(const struct owner *owner)
+{
+	char directory[PATH_MAX];
+
+	get_directory(directory, owner, unit_can_store_values(owner), true);
+	return file_exists(directory, RESTORE_FILES ".conf");
+}
+
+bool
+unit_check_restored(const struct owner *owner, bool wait)
+{
+	char check[NAME_BYTES], output[64];
+
+	get_check_name(check, owner);
+	return unit_run_tool(owner, (const char *[]){ "systemctl", "start",
+	    wait ? "--quiet" : "--no-block", "--", check, NULL }, output,
+	    sizeof(output)) == 0;
+}

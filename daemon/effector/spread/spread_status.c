@@ -1,0 +1,48 @@
+#include "effector/spread/spread_status.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "lib/file.h"
+
+static void
+path_of(char path[PATH_MAX], const char *runtime, const char *backend)
+{
+	snprintf(path, PATH_MAX, "%.3900s/spread.%.64s", runtime, backend);
+}
+
+int
+spread_status_write(const char *runtime, const char *backend, const char *text)
+{
+	const struct file_piece piece = { text,
+		strnlen(text, SPREAD_STATUS_BYTES - 1) };
+	char path[PATH_MAX];
+
+	path_of(path, runtime, backend);
+	if (piece.length == 0)
+		return unlink(path) == 0 || errno == ENOENT ? 0 : -errno;
+	return file_replace(path, 0644, &piece, 1, FILE_UNSYNCED | FILE_SHARED);
+}
+
+bool
+spread_status_read(const char *runtime, const char *backend,
+    char text[SPREAD_STATUS_BYTES])
+{
+	char path[PATH_MAX], bytes[SPREAD_STATUS_BYTES] = "";
+	ssize_t length, i;
+
+	path_of(path, runtime, backend);
+	length = file_read_text(path, O_NOFOLLOW | O_NONBLOCK, bytes,
+	    sizeof(bytes));
+	if (length <= 0)
+		return false;
+	for (i = 0; i < length; i++)
+		if (bytes[i] < ' ' || bytes[i] > '~')
+			bytes[i] = '?';
+	memcpy(text, bytes, sizeof(bytes));
+	return true;
+}

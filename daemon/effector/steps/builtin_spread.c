@@ -1,0 +1,70 @@
+/*
+ * Starts drover-spread (spread_main.c) on the head or on a member of a group,
+ * the set of nodes that serve one model together.
+ */
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "effector/builtin.h"
+#include "effector/spread/spread_status.h"
+#include "process/log.h"
+
+#define PROGRAM		"drover-spread"
+/*
+ * The name under which the RPC server's process is recorded.  It cannot clash
+ * with a backend name.
+ */
+#define MEMBER		"+rpc"
+#define GRACE_MS	5000
+
+/* Start drover-spread from the directory of this executable. */
+static int
+start(const struct step_context *asked, const char *name, const char *backend,
+    const char *log)
+{
+	const struct runner as_we_are = { .changes = false };
+	char program[PATH_MAX];
+	char *const words[] = { program, (char *)asked->runtime_directory,
+		(char *)asked->state_directory, (char *)asked->configuration,
+		(char *)backend, NULL };
+	ssize_t length = readlink("/proc/self/exe", program,
+	    sizeof(program) - sizeof(PROGRAM));
+	char *slash = length <= 0 ? NULL : memrchr(program, '/',
+	    (size_t)length);
+
+	if (slash == NULL || asked->runtime_directory == NULL)
+		return -ENOENT;
+	memcpy(slash + 1, PROGRAM, sizeof(PROGRAM));
+	return transient_run(asked, name, words, log, &as_we_are);
+}
+
+int
+spread_start_group(const struct step_context *asked,
+    const struct config_backend_entry *backend, const char *log)
+{
+	if (asked->runtime_directory != NULL)
+		(void)spread_status_write(asked->runtime_directory,
+		    backend->name, "");
+	return start(asked, backend->name, backend->name, log);
+}
+
+void
+spread_start_member(const struct step_context *asked)
+{
+	struct supervised_child child;
+	bool lives = supervised_read(asked->directory, MEMBER, &child) == 0 &&
+	    supervised_lives(&child);
+	char log[PATH_MAX];
+	int error = 0;
+
+	snprintf(log, sizeof(log), "%s/rpc-server.log", asked->logs);
+	if (asked->config->rpc.command[0] != '\0')
+		error = lives ? 0 : start(asked, MEMBER, NULL, log);
+	else if (lives)
+		error = supervised_stop(&child, GRACE_MS);
+	if (error != 0)
+		log_warnx("rpc.command: %s", strerror(-error));
+}

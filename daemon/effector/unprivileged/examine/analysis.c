@@ -1,0 +1,55 @@
+/* Parses the evidence, and runs the checks on it. */
+#include "effector/examine/examine.h"
+
+#include "lib/str.h"
+#include "lib/util.h"
+
+static const struct {
+	bool		(*run)(struct examination *exam);
+	const char	*subject;
+} checks[] = {
+#define CHECK(name, subject)	{ check_##name, subject },
+#include "effector/unprivileged/examine/checks.def"
+#undef CHECK
+};
+
+bool
+examine_is_gone(const struct examination *exam)
+{
+	return exam->server == 0 &&
+	    exam->complaint.state == DROVER_BACKEND_STATE_DOWN;
+}
+
+bool
+examine_is_stalled(const struct examination *exam)
+{
+	const struct complaint *complaint = &exam->complaint;
+
+	if (exam->exit.count > 0 || complaint->class == FAULT_BACKEND_EMPTY ||
+	    complaint->class == FAULT_BACKEND_BADOUTPUT ||
+	    complaint->class == FAULT_MODEL_MISSING ||
+	    complaint->class == FAULT_MODEL_OFFGPU)
+		return false;
+	return complaint->error[0] == '\0' ||
+	    strcasestr(complaint->error, "timed out") != NULL ||
+	    strcasestr(complaint->error, "timeout") != NULL ||
+	    strcasestr(complaint->error, "deadline") != NULL;
+}
+
+void
+analysis_run(struct examination *exam, struct analysis *analysis)
+{
+	history_parse_owner(exam);
+	history_parse_file(exam);
+	message_choose(exam);
+	for (size_t i = 0; i < ARRAY_SIZE(checks); i++)
+		if (checks[i].run(exam))
+			APPEND(exam->checked, "%s%s", exam->checked[0] != '\0' ?
+			    ", " : "", checks[i].subject);
+	memcpy(analysis->clues, exam->clues, sizeof(analysis->clues));
+	analysis->clue_count = exam->clue_count;
+	str_copy(analysis->message, sizeof(analysis->message), exam->message);
+	str_copy(analysis->checked, sizeof(analysis->checked), exam->checked);
+	analysis->has_log = exam->has_log;
+	history_release(exam);
+}

@@ -1,0 +1,383 @@
+/*
+ * Finds the error message that explains a failure.  Servers also log errors
+ * that do no harm, so a line counts only by its position: at the end of a run
+ * that failed, or after the last request that succeeded.
+ */
+#include "effector/examine/examine.h"
+
+#include <ctype.h>
+#include <signal.h>
+#include <stdio.h>
+
+#include "config/backend_kind.h"
+#include "effector/logs/log_request.h"
+#include "lib/json_get.h"
+#include "lib/str.h"
+#include "lib/util.h"
+
+/* Errors with at most this many lines between them are about one failure. */
+#define GAP_LINES	6
+/* Unless a stack trace follows, a fatal error is among the last lines. */
+#define TAIL_LINES	20
+/* A running server's log matters for this long before its last error. */
+#define RECENT_MS	10000
+/* systemd uses these statuses if it cannot set up the process. */
+#define SETUP_STATUS_MIN 200
+#define SETUP_STATUS_MAX 245
+#define GO_PANIC_STATUS	2
+
+enum line_level {
+	LINE_OTHER,
+	LINE_NOTICE,	/* reports an error, but at a low log level */
+	LINE_FAILURE,	/* says that something failed */
+	LINE_ERROR,
+	LINE_FATAL	/* a crash, or a program's last message */
+};
+
+struct parsed_line {
+	enum line_level	level;
+	bool		is_structured;
+	char		text[LOG_LINE_BYTES + 8];
+};
+
+static const struct message_kind kinds[] = {
+#define MESSAGE(phrase, CAUSE, topics, advice)				\
+	{ phrase, DIAGNOSIS_##CAUSE, topics, advice },
+#include "effector/unprivileged/examine/messages.def"
+#undef MESSAGE
+};
+
+const struct message_kind *
+message_classify(const char *text)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(kinds); i++)
+		if (strcasestr(text, kinds[i].phrase) != NULL)
+			return &kinds[i];
+	return NULL;
+}
+
+/* Search for words of a list, but not in the names in a stack trace. */
+static bool
+has_word(const char *text, const char *list)
+{
+	char word[16];
+	size_t length;
+
+	for (const char *at = text; *at != '\0'; at += MAX(length, 1)) {
+		for (length = 0; isalnum((unsigned char)at[length]) ||
+		    at[length] == '_'; length++)
+			if (length < sizeof(word))
+				word[length] = (char)tolower(
+				    (unsigned char)at[length]);
+		if (length == 0 || length > sizeof(word) ||
+		    (at > text && strchr("./-*", at[-1]) != NULL) ||
+		    at[length] == '(' || at[length] == '=')
+			continue;
+		if (str_lists_word(list, word, length))
+			return true;
+	}
+	return false;
+}
+
+/* Append the value of a key in a line of the form KEY=VALUE KEY="VALUE". */
+static bool
+append_value(struct parsed_line *parsed, const char *line, const char *key)
+{
+	size_t used = strlen(parsed->text);
+	const char *at = line;
+	bool quoted = false;
+
+	for (; *at != '\0' && (quoted || !str_has_prefix(at, key)); at++)
+		if (*at == '\\' && at[1] != '\0')
+			at++;
+		else if (*at == '"')
+			quoted = !quoted;
+	if (*at == '\0')
+		return false;
+	at += strlen(key);
+	quoted = *at == '"';
+	if (used > 0) {
+		APPEND(parsed->text, ": ");
+		used = strlen(parsed->text);
+	}
+	for (at += quoted; *at != '\0' && *at != (quoted ? '"' : ' ') &&
+	    used + 1 < sizeof(parsed->text); at++)
+		if (*at != '\\' || at[1] == '\0')
+			parsed->text[used++] = *at;
+		else
+			parsed->text[used++] = *++at == 'n' ? ' ' : *at;
+	parsed->text[used] = '\0';
+	return true;
+}
+
+/* Keep only the message and the error.  Other keys may hold a prompt. */
+static void
+parse_structured(struct parsed_line *parsed, const char *line)
+{
+	const char *level = strstr(line, " level=") + strlen(" level=");
+	bool has_error;
+
+	parsed->is_structured = true;
+	(void)append_value(parsed, line, " msg=");
+	has_error = append_value(parsed, line, " error=") ||
+	    append_value(parsed, line, " err=");
+	if (str_has_prefix(level, "ERROR"))
+		parsed->level = LINE_ERROR;
+	else if (has_error)
+		parsed->level = LINE_NOTICE;
+}
+
+/* Skip a time and a one-letter level, such as "0.01.234 E ". */
+static const char *
+skip_prefix(const char *line, char *level)
+{
+	size_t length = strspn(line, "0123456789.:/ ");
+
+	if (length > 0 && line[length - 1] == ' ')
+		line += length;
+	*level = '\0';
+	if (line[0] != '\0' && strchr("DIWE", line[0]) != NULL &&
+	    line[1] == ' ') {
+		*level = line[0];
+		line += 2;
+	}
+	return line + strspn(line, " \t");
+}
+
+static void
+parse_line(struct parsed_line *parsed, const char *line)
+{
+	static const char *const fatal[] = { "error:", "error while ", "panic:",
+		"fatal error:", "fatal:", "what():" };
+	char level;
+
+	parsed->level = LINE_OTHER;
+	parsed->is_structured = false;
+	parsed->text[0] = '\0';
+	if (str_has_prefix(line, "time=") && strstr(line, " level=") != NULL) {
+		parse_structured(parsed, line);
+		return;
+	}
+	line = skip_prefix(line, &level);
+	str_copy(parsed->text, sizeof(parsed->text), line);
+	if (level == 'D' || level == 'W' || str_has_prefix(line, "[GIN]") ||
+	    has_word(line, "warn warning") || line[0] == '\0')
+		return;
+	if (has_word(line, "failed failure cannot couldn unable denied") ||
+	    message_classify(line) != NULL)
+		parsed->level = LINE_FAILURE;
+	if (level == 'E' || has_word(line, "error exception fatal invalid") ||
+	    strstr(line, "Error: ") != NULL)
+		parsed->level = LINE_ERROR;
+	if (strcasestr(line, "assert") != NULL && parsed->level != LINE_OTHER)
+		parsed->level = LINE_FATAL;
+	for (size_t i = 0; i < ARRAY_SIZE(fatal); i++)
+		if (strncasecmp(line, fatal[i], strlen(fatal[i])) == 0)
+			parsed->level = LINE_FATAL;
+}
+
+static enum line_level
+get_level(const struct log_record *record, bool *is_classified)
+{
+	struct parsed_line parsed;
+
+	parse_line(&parsed, record->text);
+	*is_classified = message_classify(parsed.text) != NULL;
+	return record->of_manager ? LINE_OTHER : parsed.level;
+}
+
+/* The status must be a whole word, because a duration can start with 200. */
+static bool
+is_successful_request(const char *line)
+{
+	return (strstr(line, " 200 ") != NULL ||
+	    str_has_suffix(line, " 200")) && strstr(line, " POST ") != NULL &&
+	    strstr(line, "/api/show") == NULL;
+}
+
+/* Return the index of the first record after the last successful request. */
+static size_t
+find_start(const struct examination *exam)
+{
+	size_t start = exam->log_count;
+
+	while (start > 0 && !is_successful_request(exam->log[start - 1].text))
+		start--;
+	return start;
+}
+
+/*
+ * Choose from the group of errors that ends with record "last".  An error is
+ * passed up through the program, so the first line is the most specific.
+ */
+static size_t
+choose_in_group(const struct examination *exam, size_t start, size_t last)
+{
+	size_t best = last, previous = last;
+	enum line_level level;
+	int score, best_score = 0;
+	bool is_classified;
+
+	for (size_t i = last + 1; i-- > start && previous - i <= GAP_LINES;) {
+		level = get_level(&exam->log[i], &is_classified);
+		if (level < LINE_FAILURE)
+			continue;
+		previous = i;
+		score = level == LINE_FATAL ? 4 + is_classified :
+		    is_classified ? 3 : level == LINE_ERROR ? 2 : 1;
+		/* Of two fatal lines, the earlier may be from another run. */
+		if (score > best_score ||
+		    (score == best_score && level != LINE_FATAL)) {
+			best = i;
+			best_score = score;
+		}
+	}
+	return best;
+}
+
+/* Return how many lines before the end of a run an error can be its cause. */
+static size_t
+get_reach(const struct exit_record *exit, bool is_fatal, bool is_classified)
+{
+	bool has_trace = exit->signal != 0 || exit->status == GO_PANIC_STATUS;
+
+	/* Without a record of the exit, the server may have been killed. */
+	if (exit->count == 0)
+		return is_fatal ? TAIL_LINES / 2 : 1;
+	return is_fatal || (has_trace && is_classified) ? SIZE_MAX : TAIL_LINES;
+}
+
+/* Return the record that explains an exit, or NULL. */
+static const struct log_record *
+find_fatal_record(const struct examination *exam)
+{
+	const struct exit_record *exit = &exam->exit;
+	size_t start = find_start(exam);
+	enum line_level level;
+	bool is_classified;
+
+	if (exit->signal == SIGKILL || exit->signal == SIGTERM)
+		return NULL;
+	for (size_t i = exam->log_count; i-- > start;) {
+		level = get_level(&exam->log[i], &is_classified);
+		if (level >= LINE_FAILURE && exam->log_count - i <=
+		    get_reach(exit, level == LINE_FATAL, is_classified))
+			return &exam->log[choose_in_group(exam, start, i)];
+	}
+	return NULL;
+}
+
+/* Return the record that best explains the errors of a running server. */
+static const struct log_record *
+find_recent_record(const struct examination *exam)
+{
+	const char *error = exam->complaint.error;
+	const struct log_record *best = NULL, *record;
+	size_t start = find_start(exam);
+	struct parsed_line parsed;
+	int score, best_score = 0;
+	int64_t newest_ms = 0;
+	char head[25];
+
+	str_copy(head, sizeof(head), error);
+	for (size_t i = exam->log_count; i-- > start;) {
+		record = &exam->log[i];
+		parse_line(&parsed, record->text);
+		/* The log has the whole of a response that was truncated. */
+		if (parsed.level == LINE_NOTICE && error[0] != '\0' &&
+		    strstr(parsed.text, head) != NULL)
+			parsed.level = LINE_ERROR;
+		if (record->of_manager || parsed.level < LINE_FAILURE)
+			continue;
+		if (newest_ms == 0)
+			newest_ms = record->at_ms;
+		if (newest_ms - record->at_ms > RECENT_MS)
+			break;
+		score = message_classify(parsed.text) != NULL ? 3 :
+		    parsed.level == LINE_FATAL ? 2 : parsed.level == LINE_ERROR;
+		if (score > best_score) {
+			best = record;
+			best_score = score;
+		}
+	}
+	return best;
+}
+
+/* Return systemd's message if it could not even start the program. */
+static const struct log_record *
+find_manager_record(const struct examination *exam)
+{
+	const struct log_record *found = NULL;
+
+	if (exam->server != 0 && exam->exit.count == 0)
+		return NULL;
+	if (exam->exit.count > 0 && (exam->exit.status < SETUP_STATUS_MIN ||
+	    exam->exit.status > SETUP_STATUS_MAX) &&
+	    strcmp(exam->exit.result, "resources") != 0)
+		return NULL;
+	for (size_t i = 0; i < exam->log_count; i++)
+		if (exam->log[i].of_manager && (found == NULL ||
+		    !has_word(found->text, "failed")))
+			found = &exam->log[i];
+	return found;
+}
+
+/* Servers that log prompts do so after a label. */
+static bool
+may_have_prompt(const struct examination *exam)
+{
+	static const char *const labels[] = { "request:", "prompt:", "prompt=",
+		" POST " };
+
+	for (size_t i = 0; i < exam->log_count; i++)
+		for (size_t j = 0; j < ARRAY_SIZE(labels); j++)
+			if (strstr(exam->log[i].text, labels[j]) != NULL)
+				return true;
+	return !exam->log_is_from_startup;
+}
+
+static void
+quote_record(struct examination *exam, const struct log_record *record)
+{
+	size_t length = strlen(exam->owner.name);
+	enum quote_trust trust = QUOTE_UNKNOWN;
+	struct parsed_line parsed;
+	const char *text = parsed.text;
+
+	parse_line(&parsed, record->text);
+	if (record->of_manager || !may_have_prompt(exam))
+		trust = QUOTE_PLAIN;
+	else if (parsed.is_structured &&
+	    backend_traits(exam->complaint.kind)->ollama_api)
+		trust = QUOTE_MESSAGE;
+	if (record->of_manager && str_has_prefix(text, exam->owner.name) &&
+	    str_has_prefix(text + length, ": "))
+		text += length + 2;
+	quote_make(exam->message, text, trust, exam);
+	exam->message_kind = message_classify(text);
+}
+
+void
+message_choose(struct examination *exam)
+{
+	const char *refusal = json_get_text(json_object_get(exam->container,
+	    "State"), "Error");
+	const struct log_record *record = find_manager_record(exam);
+
+	if (refusal[0] != '\0' && exam->server == 0) {
+		quote_make(exam->message, refusal, QUOTE_PLAIN, exam);
+		exam->message_kind = message_classify(refusal);
+		return;
+	}
+	if (record == NULL)
+		record = exam->exit.count > 0 || examine_is_gone(exam) ?
+		    find_fatal_record(exam) : find_recent_record(exam);
+	/* A program that fails at once says why, in whatever words. */
+	if (record == NULL && exam->log_count > 0 && exam->exit.signal == 0 &&
+	    exam->exit.status > 0 && !may_have_prompt(exam))
+		for (size_t i = exam->log_count; record == NULL && i-- > 0;)
+			if (!exam->log[i].of_manager)
+				record = &exam->log[i];
+	if (record != NULL)
+		quote_record(exam, record);
+}

@@ -1,0 +1,127 @@
+/* Parses the output of "systemctl show".  This runs only without root. */
+#include "effector/server/unit.h"
+
+#include <signal.h>
+#include <stdlib.h>
+
+#include "lib/str.h"
+
+/* Return the rest of the line "NAME=VALUE", or "". */
+static const char *
+find_property(const char *text, const char *name)
+{
+	size_t length = strlen(name);
+
+	while (*text != '\0') {
+		if (str_has_prefix(text, name) && text[length] == '=')
+			return text + length + 1;
+		text += strcspn(text, "\n");
+		text += strspn(text, "\n");
+	}
+	return "";
+}
+
+static int64_t
+get_number(const char *text, const char *name)
+{
+	return strtoll(find_property(text, name), NULL, 10);
+}
+
+static bool
+is_one_of(const char *text, const char *name, const char *values)
+{
+	const char *value = find_property(text, name);
+
+	return str_lists_word(values, value, strcspn(value, "\n"));
+}
+
+/*
+ * A unit also fails if its server does not exit cleanly on "systemctl stop".
+ * In that case the unit left the active state before the server exited.
+ */
+static bool
+failed_while_stopping(const char *text)
+{
+	int64_t left_us = get_number(text, "ActiveExitTimestampMonotonic");
+
+	return left_us > get_number(text, "ExecMainStartTimestampMonotonic") &&
+	    left_us < get_number(text, "ExecMainExitTimestampMonotonic") &&
+	    !is_one_of(text, "Result", "oom-kill start-limit-hit watchdog");
+}
+
+static enum drover_owner_state
+classify(const struct unit_status *status, const char *text, int64_t now_ms)
+{
+	if (is_one_of(text, "ActiveState", "active reloading"))
+		return status->pid != 0 &&
+		    now_ms - status->active_ms < UNIT_STARTUP_MS ?
+		    DROVER_OWNER_STATE_STARTING : DROVER_OWNER_STATE_RUNNING;
+	if (is_one_of(text, "ActiveState", "deactivating"))
+		return DROVER_OWNER_STATE_STOPPING;
+	/* During boot, the unit is inactive while its start job waits. */
+	if (is_one_of(text, "ActiveState", "activating") ||
+	    get_number(text, "Job") != 0)
+		return DROVER_OWNER_STATE_STARTING;
+	if (is_one_of(text, "ActiveState", "inactive"))
+		return DROVER_OWNER_STATE_STOPPED;
+	if (!is_one_of(text, "ActiveState", "failed"))
+		return DROVER_OWNER_STATE_UNKNOWN;
+	if (is_one_of(text, "LoadState", "masked") ||
+	    failed_while_stopping(text))
+		return DROVER_OWNER_STATE_STOPPED;
+	/* After a crash loop, Result still describes the last exit. */
+	return is_one_of(text, "Result", "start-limit-hit") ||
+	    status->restarts > 0 ? DROVER_OWNER_STATE_START_LIMIT :
+	    DROVER_OWNER_STATE_FAILED;
+}
+
+void
+unit_parse(struct unit_status *status, const char *text, int64_t now_ms)
+{
+	*status = (struct unit_status){
+		.pid = (pid_t)get_number(text, "MainPID"),
+		.restarts = (int)get_number(text, "NRestarts"),
+		.exit_status = (int)get_number(text, "ExecMainStatus"),
+		.killed = get_number(text, "ExecMainCode") > CLD_EXITED,
+		.enabled = is_one_of(text, "UnitFileState",
+		    "enabled generated"),
+		.missing = is_one_of(text, "LoadState", "not-found"),
+		.active_ms = get_number(text,
+		    "ActiveEnterTimestampMonotonic") / 1000 };
+	if (!status->missing)
+		status->state = classify(status, text, now_ms);
+}
+
+/* Return "NAME=VALUE" from the contents of /proc/PID/environ, or NULL. */
+static const char *
+find_variable(const char *words, size_t length, const char *name)
+{
+	const char *word;
+
+	for (word = words; word < words + length; word += strlen(word) + 1)
+		if (str_has_prefix(word, name) && word[strlen(name)] == '=')
+			return word;
+	return NULL;
+}
+
+bool
+unit_parse_control(const char *text, const char *words, size_t length,
+    const char *variable)
+{
+	const char *id = find_variable(words, length, "INVOCATION_ID");
+	const char *assignment = find_variable(words, length, variable);
+	char settings[UNIT_CONTROL_BYTES];
+
+	if (!is_one_of(text, "RefuseManualStart", "no") ||
+	    !is_one_of(text, "RefuseManualStop", "no"))
+		return false;
+	/* A container or sudo passes on nothing of the unit's environment. */
+	if (id == NULL || !is_one_of(text, "InvocationID", strchr(id, '=') + 1))
+		return false;
+	/* An EnvironmentFile or a script would override a drop-in file too. */
+	str_copy(settings, sizeof(settings), find_property(text,
+	    "Environment"));
+	settings[strcspn(settings, "\n")] = '\0';
+	return assignment == NULL ||
+	    str_lists_word(settings, assignment, strlen(assignment));
+}
