@@ -1,4 +1,5 @@
 /* Remove prompts and secrets from text, and optionally names and addresses. */
+#include <arpa/inet.h>
 #include <ctype.h>
 #include <regex.h>
 #include <stdio.h>
@@ -109,11 +110,23 @@ is_opaque(enum privacy_kind kind)
 	return kind == PRIVACY_KIND_id || kind == PRIVACY_KIND_address;
 }
 
+static bool
+is_ip_address(const char *text)
+{
+	struct in6_addr address;
+
+	return inet_pton(AF_INET, text, &address) == 1 ||
+	    inet_pton(AF_INET6, text, &address) == 1;
+}
+
 static void
 collect_name(enum privacy_kind kind, char *name)
 {
 	/* Names are exempt from the token rules, but comments must not be. */
 	if (kind == PRIVACY_KIND_comment && !anonymous)
+		return;
+	/* A caller without a key is named by its address. */
+	if (kind == PRIVACY_KIND_key && is_ip_address(name))
 		return;
 	if (str_has_suffix(name, ":latest"))
 		*strrchr(name, ':') = '\0';

@@ -41,6 +41,18 @@ becomes(const char *table, const char *column, const char *from,
 }
 
 static void
+address_is_no_key(void)
+{
+	scrub_begin(true);
+	collect("usage", "key", "127.0.0.1");
+	collect("usage", "key", "::1");
+	becomes("fault", "text", "connection to 127.0.0.1:11434 refused",
+	    "connection to address1:11434 refused");
+	becomes("usage", "key", "127.0.0.1", "address1");
+	becomes("usage", "key", "::1", "address2");
+}
+
+static void
 secrets_are_removed(void)
 {
 	static const char *const cases[][2] = {
@@ -218,6 +230,7 @@ other_schemas_are_converted(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a caller's address is no key", address_is_no_key },
 	{ "secrets and quoted text are removed", secrets_are_removed },
 	{ "names and addresses are replaced", names_are_replaced },
 	{ "requests are anonymous", requests_are_anonymous },
