@@ -212,6 +212,6 @@ identity_assume(const struct process_identity *identity)
 		return -errno;
 	/* Verify that root privileges are really gone (see CVE-2000-0506). */
 	if (identity->uid != 0 && setuid(0) == 0)
-		return -EPERM;
+		return -ENOTRECOVERABLE;
 	return 0;
 }

@@ -33,6 +33,7 @@ int	identity_copy(struct process_identity *copy,
 /*
  * Permanently switch from root to this identity.  This is async-signal-safe.
  * It clears the parent-death signal, which the caller must then set again.
+ * Returns -ENOTRECOVERABLE if the process was able to become root again.
  */
 int	identity_assume(const struct process_identity *identity);
 /*

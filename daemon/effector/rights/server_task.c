@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <pthread.h>
 #include <pwd.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -20,8 +21,6 @@
 #include "lib/spawn.h"
 #include "lib/util.h"
 
-/* The kernel's overflow ID, for a system that has no user nobody. */
-#define NOBODY_ID	65534
 /* The time in which a killed child exits, unless it is blocked. */
 #define EXIT_MS		100
 
@@ -31,6 +30,31 @@ struct child {
 	int64_t	deadline_ms;	/* in CLOCK_MONOTONIC, or INT64_MAX */
 	bool	exited;
 };
+
+static struct process_identity nobody = { .uid = SERVER_USER_NOBODY,
+	.gid = SERVER_USER_NOBODY, .groups = &nobody.gid, .group_count = 1 };
+
+static void
+find_nobody(void)
+{
+	struct passwd entry, *found = NULL;
+	char texts[4096];
+
+	(void)getpwnam_r("nobody", &entry, texts, sizeof(texts), &found);
+	if (found != NULL) {
+		nobody.uid = found->pw_uid;
+		nobody.gid = found->pw_gid;
+	}
+}
+
+/* A child could wait forever for a lock of NSS that another thread held. */
+void
+server_user_prepare(void)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	(void)pthread_once(&once, find_nobody);
+}
 
 static int
 drop_capabilities(void)
@@ -42,15 +66,14 @@ drop_capabilities(void)
 	return syscall(SYS_capset, &header, none) == 0 ? 0 : -errno;
 }
 
-/* In a user namespace that maps only root, there is no other user. */
+/*
+ * There is no other user in a user namespace that maps only root, or in a
+ * container without CAP_SETUID.
+ */
 static int
 become_nobody(void)
 {
-	const struct passwd *entry = getpwnam("nobody");
-	gid_t gid = entry != NULL ? entry->pw_gid : NOBODY_ID;
-	int error = identity_assume(&(struct process_identity){ .gid = gid,
-	    .uid = entry != NULL ? entry->pw_uid : NOBODY_ID,
-	    .groups = &gid, .group_count = 1 });
+	int error = identity_assume(&nobody);
 
 	return error == -EPERM || error == -EINVAL ? 0 : error;
 }
@@ -207,6 +230,8 @@ server_user_run(const struct server_user *user, struct server_task *task)
 	int ends[2], error;
 
 	task->blocked = false;
+	if (user == NULL && geteuid() == 0)
+		server_user_prepare();
 	if (pipe2(ends, O_CLOEXEC) != 0)
 		return -errno;
 	child.pid = fork();

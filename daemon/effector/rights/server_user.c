@@ -11,6 +11,7 @@
 #include <jansson.h>
 
 #include "effector/builtin.h"
+#include "effector/server/container.h"
 #include "effector/server/unit.h"
 #include "lib/file.h"
 #include "lib/json_get.h"
@@ -79,6 +80,16 @@ set_identity(struct server_user *user, uid_t uid, gid_t gid)
 	user->identity.uid = uid;
 	user->identity.gid = gid;
 	return identity_join(&user->identity, gid);
+}
+
+int
+server_user_of_id(struct server_user *user, uid_t uid)
+{
+	if (server_user_of_owner(user, &(struct owner){ .of_user = true,
+	    .user = uid }) == 0)
+		return 0;
+	server_user_free(user);
+	return set_identity(user, uid, SERVER_USER_NOBODY);
 }
 
 int
@@ -239,6 +250,26 @@ find_command_user(struct process_identity *identity, const char *state,
 }
 
 /*
+ * A unit can add groups, and its program can give up root, which only the last
+ * verified server shows.  Any user can become that one by listening on the free
+ * port, but a task then has merely the rights that this user already has.
+ */
+static void
+prefer_record(struct server_user *user, const char *state,
+    const struct config_backend_entry *backend)
+{
+	struct server_user last = { .process = -1 };
+
+	if (recall_user(&last, state, backend) == 0 &&
+	    (user->identity.uid == 0 ||
+	    user->identity.uid == last.identity.uid)) {
+		server_user_free(user);
+		*user = last;
+	} else
+		server_user_free(&last);
+}
+
+/*
  * The name of a container's user has a meaning only inside the container, so
  * the last verified user is the better source.
  */
@@ -249,20 +280,28 @@ find_former_user(struct server_user *user, const char *state,
 	struct owner_search search;
 	bool owned = owner_find(&search, state, backend);
 	int error = -ESRCH;
+	uid_t engine;
 
 	if (backend->command[0] != '\0' && backend->container[0] == '\0')
 		error = find_command_user(&user->identity, state, backend);
-	else if (owned && search.owner.kind == DROVER_REPAIR_UNIT)
+	else if (owned && search.owner.kind == DROVER_REPAIR_UNIT) {
 		error = search.owner.of_user ?
 		    server_user_of_owner(user, &search.owner) :
 		    find_unit_user(&user->identity, &search.owner);
+		if (error == 0)
+			prefer_record(user, state, backend);
+	}
 	if (error == 0)
 		return 0;
 	server_user_free(user);
 	error = recall_user(user, state, backend);
-	if (error == -ESRCH && owned && search.owner.of_user)
-		error = server_user_of_owner(user, &search.owner);
-	return error;
+	if (error != -ESRCH || !owned)
+		return error;
+	if (search.owner.of_user)
+		return server_user_of_owner(user, &search.owner);
+	engine = search.owner.kind == DROVER_REPAIR_CONTAINER ?
+	    container_engine_user(&search.owner) : 0;
+	return engine != 0 ? server_user_of_id(user, engine) : -ESRCH;
 }
 
 static int

@@ -21,6 +21,8 @@
 /* The directory in STATE that has the last verified user of each backend. */
 #define SERVER_USER_DIRECTORY	"server-users"
 #define SERVER_TASK_FILES	8
+/* The kernel's overflow ID, which is usually that of the user nobody. */
+#define SERVER_USER_NOBODY	65534
 /* For server_user_find(): ignore any server that listens now. */
 #define SERVER_USER_EXITED	(-1)
 
@@ -39,8 +41,9 @@ struct server_user {
  *
  * A server that listens must have its port opened by root or by its own user;
  * otherwise the result is -EPERM.  For a server that has exited, the user is
- * that of its unit, container or command, or else the last verified one.
- * Returns -ESRCH if there is none.
+ * that of its unit or command, or else the last verified one, or else that of
+ * its rootless container engine.  The last verified user also takes precedence
+ * over a unit that runs as root.  Returns -ESRCH if there is none.
  */
 int	server_user_find(struct server_user *user, const char *state,
 	    const struct config_backend_entry *backend, pid_t known);
@@ -52,6 +55,8 @@ int	server_user_of_process(struct server_user *user, pid_t server);
 /* Take the user whose systemd instance or container engine has the owner. */
 int	server_user_of_owner(struct server_user *user,
 	    const struct owner *owner);
+/* Take a user by ID.  One without an account has the rights of no group. */
+int	server_user_of_id(struct server_user *user, uid_t uid);
 /* Take the owner of a file that the administrator has named. */
 int	server_user_of_file(struct server_user *user,
 	    const struct stat *status);
@@ -108,6 +113,11 @@ struct server_task {
  */
 int	server_user_run(const struct server_user *user,
 	    struct server_task *task);
+/*
+ * Look up the user nobody, which server_user_run() otherwise does on its first
+ * call.  Call this before starting threads that run tasks.
+ */
+void	server_user_prepare(void);
 /* Like server_user_run(), for a task that writes exactly "size" bytes. */
 int	server_user_run_fixed(const struct server_user *user,
 	    struct server_task *task, void *result, size_t size);

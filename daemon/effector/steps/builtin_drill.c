@@ -17,6 +17,7 @@
 #include "collect/process_table.h"
 #include "config/key_file.h"
 #include "effector/builtin.h"
+#include "effector/rights/server_user.h"
 #include "http/http_curl.h"
 #include "lib/clock.h"
 #include "lib/str.h"
@@ -74,6 +75,12 @@ map_record(const char *directory, int flags)
 	    MAP_FAILED)
 		drill = NULL;
 	close(fd);
+	/* Root acts on the record, so no child without root may write to it. */
+	if (drill != NULL &&
+	    madvise(drill, sizeof(*drill), MADV_DONTFORK) != 0) {
+		(void)munmap(drill, sizeof(*drill));
+		drill = NULL;
+	}
 	return drill != NULL;
 }
 
@@ -141,9 +148,13 @@ clean_up(const struct step_context *asked)
 	const struct config_backend_entry *backend;
 	struct step_context restart = *asked;
 	int lock = builtin_lock(asked), code = STEP_CODE_DONE;
+	char target[sizeof(drill->target)], model[sizeof(drill->model)];
 
-	restart.target = drill->target;
-	restart.argument = drill->model;
+	/* Child processes use these, and do not inherit the record. */
+	str_copy(target, sizeof(target), drill->target);
+	str_copy(model, sizeof(model), drill->model);
+	restart.target = target;
+	restart.argument = model;
 	if (!drill->cleaned && (strcmp(asked->target, "-") == 0 ||
 	    strcmp(asked->argument, "abort") == 0))
 		drill->interrupted = true;
@@ -264,6 +275,8 @@ drill_traffic(const struct step_context *asked)
 	int polls = 0;
 
 	config = asked->config;
+	/* The threads fork, so load NSS and libcurl before they start. */
+	server_user_prepare();
 	if (!map_record(asked->directory, 0) || http_curl_load() != NULL)
 		return STEP_CODE_REFUSED;
 	while (!drill->stopping && clock_ms(CLOCK_BOOTTIME) < end_ms &&

@@ -4,6 +4,7 @@
 #include <sys/prctl.h>
 #include <sys/wait.h>
 
+#include "tests/unit/scratch.h"
 #include "tests/unit/suite.h"
 #include "text/stored/legacy_text.h"
 
@@ -89,6 +90,31 @@ victim_is_router_beside_effector(void)
 	(void)waitpid(router, NULL, 0);
 }
 
+/* msync() fails if the record is not mapped. */
+static int
+change_victim(void *context, int output)
+{
+	(void)context;
+	(void)output;
+	if (msync(drill, sizeof(*drill), MS_ASYNC) == 0)
+		drill->victim.pid = 1;
+	return 0;
+}
+
+static void
+task_cannot_change_record(void)
+{
+	char scratch[SCRATCH_BYTES];
+
+	scratch_make(scratch, "effector-drill");
+	drill = NULL;
+	CU_ASSERT_FATAL(map_record(scratch, O_CREAT));
+	CU_ASSERT_EQUAL(server_user_run(NULL,
+	    &(struct server_task){ .run = change_victim }), 0);
+	CU_ASSERT_EQUAL(drill->victim.pid, 0);
+	scratch_remove(scratch);
+}
+
 static const struct suite_test tests[] = {
 	{ "lost and delayed requests are counted",
 	    counts_lost_and_delayed_requests },
@@ -96,6 +122,7 @@ static const struct suite_test tests[] = {
 	    avoidance_needs_a_run_of_normal_requests },
 	{ "the victim is the router beside the effector",
 	    victim_is_router_beside_effector },
+	{ "a task cannot change the record", task_cannot_change_record },
 };
 
 SUITE_MAIN("effector-drill", tests)
