@@ -21,8 +21,11 @@ check_status(const char *text)
 	const struct owner owner = { .kind = DROVER_REPAIR_UNIT,
 		.name = "ollama.service" };
 	char description[OWNER_PROBLEM_BYTES];
+	size_t output = unit_parse_output(text);
 	struct unit_status status;
 
+	REQUIRE(output == SIZE_MAX ||
+	    (output < strlen(text) && text[output] == ':'));
 	unit_parse(&status, text, NOW_MS);
 	REQUIRE(!status.missing || status.state == DROVER_OWNER_STATE_UNKNOWN);
 	(void)unit_check_status(&status);

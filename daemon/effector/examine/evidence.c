@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "effector/logs/log_tail.h"
+#include "effector/rights/parser.h"
 #include "lib/str.h"
 #include "lib/util.h"
 
@@ -94,28 +95,33 @@ evidence_read_owner(struct examination *exam)
 	    read_container(exam) : 0;
 }
 
+static void
+parse_output(void *offset, const void *text)
+{
+	*(size_t *)offset = unit_parse_output(text);
+}
+
 /*
  * Open the file to which a system unit sends its errors.  systemd shows its
- * path only in the unit's text, which the administrator has written.
+ * path only in the unit's text, which the administrator has written.  The
+ * parser returns a position, so it cannot name a file that the text does not.
  */
 static bool
 open_unit_output(const struct examination *exam, struct log_source *source)
 {
-	static const char *const settings[] = { "StandardOutput=",
-		"StandardError=" };
-	const char *paths[ARRAY_SIZE(settings)] = { NULL }, *path;
-	char text[UNIT_BYTES], *rest = text, *line;
+	char text[UNIT_BYTES], *path;
+	size_t offset = 0;
 
 	if (exam->evidence.properties == NULL || exam->owner.of_user)
 		return false;
 	(void)unit_run_tool(&exam->owner, (const char *[]){ "systemctl", "cat",
 	    "--", exam->owner.name, NULL }, text, sizeof(text));
-	while ((line = strsep(&rest, "\n")) != NULL)
-		for (size_t i = 0; i < ARRAY_SIZE(settings); i++)
-			if (str_has_prefix(line, settings[i]))
-				paths[i] = strstr(line, ":/");
-	path = paths[1] != NULL ? paths[1] : paths[0];
-	return path != NULL && log_source_open(source, path + 1) == 0;
+	if (!parser_run(parse_output, text, &offset, sizeof(offset)) ||
+	    offset >= strlen(text) || !str_has_prefix(text + offset, ":/"))
+		return false;
+	path = text + offset + 1;
+	path[strcspn(path, "\n")] = '\0';
+	return log_source_open(source, path) == 0;
 }
 
 void

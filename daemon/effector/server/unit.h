@@ -68,6 +68,11 @@ void	unit_parse(struct unit_status *status, const char *text,
  */
 bool	unit_parse_control(const char *text, const char *words, size_t length,
 	    const char *variable);
+/*
+ * Find the file for a unit's errors, or else for its output, in the output of
+ * "systemctl cat".  Returns the offset of the ":/" in its setting, or SIZE_MAX.
+ */
+size_t	unit_parse_output(const char *text);
 
 /* unit_drop_in.c */
 

@@ -1,4 +1,4 @@
-/* Parses the output of "systemctl show".  This runs only without root. */
+/* Parses the output of systemctl.  This runs only without root. */
 #include "effector/server/unit.h"
 
 #include <signal.h>
@@ -124,4 +124,22 @@ unit_parse_control(const char *text, const char *words, size_t length,
 	settings[strcspn(settings, "\n")] = '\0';
 	return assignment == NULL ||
 	    str_lists_word(settings, assignment, strlen(assignment));
+}
+
+size_t
+unit_parse_output(const char *text)
+{
+	const char *output = NULL, *errors = NULL, *end;
+
+	for (const char *line = text; *line != '\0';
+	    line = end + (*end != '\0')) {
+		end = strchrnul(line, '\n');
+		if (str_has_prefix(line, "StandardOutput="))
+			output = memmem(line, (size_t)(end - line), ":/", 2);
+		else if (str_has_prefix(line, "StandardError="))
+			errors = memmem(line, (size_t)(end - line), ":/", 2);
+	}
+	if (errors != NULL)
+		output = errors;
+	return output != NULL ? (size_t)(output - text) : SIZE_MAX;
 }
