@@ -9,8 +9,8 @@ add_library(drover-effector-room STATIC
 	builtin.c effect.c journal.c place.c socket.c
 	examine/clue.c examine/evidence.c examine/examine.c examine/monitor.c
 	logs/log_config.c logs/log_main.c logs/log_read.c logs/log_source.c
-	rights/parser.c rights/server_store.c rights/server_task.c
-	rights/server_user.c
+	rights/parser.c rights/path_walk.c rights/server_store.c
+	rights/server_task.c rights/server_user.c
 	server/container.c server/dead_server.c server/family.c
 	server/occupant.c server/owner.c server/owner_group.c
 	server/owner_inspect.c server/runner.c server/supervised.c

@@ -17,6 +17,7 @@
 #include "backend/store_protocol.h"
 #include "collect/process_table.h"
 #include "effector/builtin.h"
+#include "effector/rights/path_walk.h"
 #include "effector/rights/server_user.h"
 #include "lib/str.h"
 
@@ -90,10 +91,10 @@ open_as_user(const struct server_user *user, const char *path, int flags,
 }
 
 static int
-open_as_owner(const struct stat *link, const char *path)
+open_as_owner(uid_t owner, const char *path)
 {
 	struct server_user user;
-	int result = server_user_of_file(&user, link);
+	int result = server_user_of_id(&user, owner);
 
 	if (result == 0)
 		result = open_as_user(&user, path, O_NOFOLLOW, -1);
@@ -109,34 +110,23 @@ open_as_owner(const struct stat *link, const char *path)
 static int
 open_named(const char *path)
 {
-	int next, directory = open(path[0] == '/' ? "/" : ".",
-	    O_PATH | O_CLOEXEC);
-	char copy[PATH_MAX], *rest = copy, *name;
-	struct stat status = { 0 };
+	const char *slash = strrchr(path, '/');
+	const char *name = slash != NULL ? slash + 1 : path;
+	struct path_owners owners;
+	char parent[PATH_MAX];
+	int directory, file;
 
-	str_copy(copy, sizeof(copy), path);
-	for (name = strsep(&rest, "/"); rest != NULL;
-	    name = strsep(&rest, "/")) {
-		if (name[0] == '\0')
-			continue;
-		next = open_log(directory, name, O_PATH | O_NOFOLLOW);
-		if (next >= 0 && fstat(next, &status) == 0 &&
-		    S_ISLNK(status.st_mode)) {
-			close(next);
-			if (status.st_uid != 0) {
-				close(directory);
-				return open_as_owner(&status, path);
-			}
-			next = open_log(directory, name, O_PATH);
-		}
-		close(directory);
-		if (next < 0)
-			return next;
-		directory = next;
-	}
-	next = open_log(directory, name, O_NOFOLLOW);
+	if (strlen(path) >= sizeof(parent))
+		return -ENAMETOOLONG;
+	snprintf(parent, sizeof(parent), "%.*s", (int)(name - path), path);
+	directory = path_walk(parent, &owners);
+	if (owners.link != 0)
+		return open_as_owner(owners.link, path);
+	if (directory < 0)
+		return directory;
+	file = open_log(directory, name, O_NOFOLLOW);
 	close(directory);
-	return next;
+	return file;
 }
 
 int

@@ -8,16 +8,23 @@
 #include "backend/store_file.h"
 #include "backend/store_path.h"
 #include "collect/process_table.h"
+#include "effector/rights/path_walk.h"
 #include "lib/file.h"
 #include "lib/json_get.h"
 #include "lib/str.h"
 
 #define OPEN_DIRECTORY	(O_RDONLY | O_DIRECTORY | O_CLOEXEC)
 #define RECORD		"store"
+#define RESOLVE_MS	2000
 
 struct environment {
 	char	text[131072];
 	size_t	length;
+};
+
+struct volume {
+	int		 root;		/* of the container */
+	const char	*inner_path, *path;
 };
 
 struct store_call {
@@ -103,11 +110,59 @@ server_store_verify(struct server_store *store, const char *path,
 	return contained ? error : 0;
 }
 
+/*
+ * Write the volume's real path, or "" if it is not the container's store.  The
+ * comparison makes it harmless to follow any link on the host.
+ */
+static int
+write_real_path(void *context, int output)
+{
+	const struct volume *volume = context;
+	int inner = store_file_find(volume->root, volume->inner_path);
+	int outer = open(volume->path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	char link[32], path[SERVER_STORE_PATH_BYTES] = "";
+	struct stat one, other;
+
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", outer);
+	if (inner < 0 || outer == -1 || fstat(inner, &one) != 0 ||
+	    fstat(outer, &other) != 0 || !is_same_file(&one, &other) ||
+	    readlink(link, path, sizeof(path)) == (ssize_t)sizeof(path))
+		memset(path, 0, sizeof(path));
+	if (inner >= 0)
+		close(inner);
+	if (outer != -1)
+		close(outer);
+	return file_write_all(output, path, sizeof(path));
+}
+
+/*
+ * Replace a store's path in a container with its real path on the host.  The
+ * child keeps root, and exists because the store's file system may hang.
+ */
+static int
+resolve_volume(const struct server_user *user, const char *outer_path,
+    char path[SERVER_STORE_PATH_BYTES])
+{
+	struct volume volume = { .root = server_user_open_root(user),
+		.inner_path = path, .path = outer_path };
+	const struct server_user root = { .process = -1 };
+	int error;
+
+	if (volume.root < 0)
+		return volume.root;
+	error = server_user_run_fixed(&root, &(struct server_task){
+	    .run = write_real_path, .context = &volume,
+	    .files = { volume.root }, .timeout_ms = RESOLVE_MS }, path,
+	    SERVER_STORE_PATH_BYTES);
+	close(volume.root);
+	return error;
+}
+
 void
 server_store_remember(const char *state,
     const struct config_backend_entry *backend, const char *volume)
 {
-	char own[SERVER_STORE_PATH_BYTES];
+	char path[SERVER_STORE_PATH_BYTES];
 	struct server_user user;
 	int contained;
 
@@ -115,11 +170,13 @@ server_store_remember(const char *state,
 		return;
 	if (server_user_find_running(&user, state, backend) == 0 &&
 	    (contained = is_contained(&user)) >= 0) {
-		if (!contained)
-			read_own_path(user.server, own);
-		server_record_write(state, backend, RECORD, json_pack(
-		    "{s:I, s:s, s:b}", "uid", (json_int_t)user.identity.uid,
-		    "path", contained ? volume : own, "contained", contained));
+		read_own_path(user.server, path);
+		if (!contained || path[0] == '\0' ||
+		    resolve_volume(&user, volume, path) == 0)
+			server_record_write(state, backend, RECORD, json_pack(
+			    "{s:I, s:s, s:b}",
+			    "uid", (json_int_t)user.identity.uid,
+			    "path", path, "contained", contained));
 	}
 	server_user_free(&user);
 }
@@ -134,8 +191,7 @@ recall_store(struct server_store *store, const char *state,
 
 	str_copy(store->path, sizeof(store->path),
 	    json_get_text(record, "path"));
-	store->refuses_links = json_get_flag(record, "contained") &&
-	    store->user.identity.uid == 0;
+	store->refuses_links = json_get_flag(record, "contained");
 	matches = store->path[0] == '/' && leads_to(path, store->path) &&
 	    json_get_integer(record, "uid") == store->user.identity.uid;
 	json_decref(record);
@@ -282,16 +338,19 @@ run_call(void *context, int output)
 
 /*
  * Without the mounts of its server, a user may be unable to reach the store.
- * Root leads the way, but only to a directory that this user owns.
+ * Root therefore opens it, if this user owns it and no user's link leads there.
  */
 static int
 find_owned_directory(const struct server_store *store)
 {
-	int found = open(store->path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	struct path_owners owners;
+	int found = path_walk(store->path, &owners);
 	struct stat status;
 
-	if (found == -1 || (fstat(found, &status) == 0 &&
-	    status.st_uid == store->user.identity.uid))
+	if (found < 0)
+		return -1;
+	if (fstat(found, &status) == 0 &&
+	    status.st_uid == store->user.identity.uid)
 		return found;
 	close(found);
 	return -1;

@@ -17,7 +17,7 @@ struct server_store {
 	char		path[SERVER_STORE_PATH_BYTES];	/* on the host */
 	/* The path in the container of a running server, or "". */
 	char		inner_path[SERVER_STORE_PATH_BYTES];
-	/* Root in a container, or an unknown user, may control the path. */
+	/* A container or an unknown user may control the path. */
 	bool		refuses_links;
 	struct stat	directory;	/* the store's inode, or 0 */
 };
@@ -43,6 +43,8 @@ void	server_store_close(struct server_store *store);
 /*
  * Record the user and the store of a running server, for use after it has
  * exited.  "volume" is the store's path on the host, if it is in a container.
+ * That path is recorded without links, and only if it leads to the directory
+ * that the server uses.
  */
 void	server_store_remember(const char *state,
 	    const struct config_backend_entry *backend, const char *volume);

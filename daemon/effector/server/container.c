@@ -13,6 +13,7 @@
 #include "effector/builtin.h"
 #include "effector/logs/log_request.h"
 #include "effector/rights/parser.h"
+#include "effector/rights/path_walk.h"
 #include "effector/server/unit.h"
 #include "http/http_curl.h"
 #include "lib/file.h"
@@ -57,12 +58,19 @@ check_socket(struct container *container)
 uid_t
 container_engine_user(const struct owner *owner)
 {
-	struct stat status;
+	struct path_owners owners;
+	int socket;
 
 	if (owner->of_user)
 		return owner->user;
-	/* The configuration can name the socket of a rootless engine too. */
-	return lstat(owner->socket, &status) == 0 ? status.st_uid : 0;
+	/*
+	 * The configuration can name the socket of a rootless engine too, and
+	 * the owner of any part of its path can choose where it leads.
+	 */
+	socket = path_walk(owner->socket, &owners);
+	if (socket >= 0)
+		close(socket);
+	return owners.first;
 }
 
 static int
@@ -85,23 +93,19 @@ relay_request(void *context, int output)
  * anything, so the whole exchange takes place as that user.
  */
 static void
-perform_as_user(const struct owner *owner, struct http_curl *request,
+perform_as_user(uid_t uid, struct http_curl *request,
     struct engine_outcome *outcome)
 {
 	struct buf bytes = { .grows = true };
 	struct server_task task = { .run = relay_request, .context = request,
 		.timeout_ms = 2 * (int)request->timeout_ms, .output = &bytes,
 		.output_max = sizeof(*outcome) + RESPONSE_BYTES_MAX };
-	struct stat status = { 0 };
 	struct server_user user;
 	int error;
 
 	/* Each child would otherwise load the library again. */
 	(void)http_curl_load();
-	if (owner->of_user || lstat(owner->socket, &status) != 0)
-		error = server_user_of_owner(&user, owner);
-	else
-		error = server_user_of_file(&user, &status);
+	error = server_user_of_id(&user, uid);
 	if (error == 0)
 		error = server_user_run(&user, &task);
 	server_user_free(&user);
@@ -129,7 +133,7 @@ perform(const struct owner *owner, struct http_curl *request,
 
 	if (geteuid() != 0 || user == 0)
 		return http_curl_perform(request);
-	perform_as_user(owner, request, outcome);
+	perform_as_user(user, request, outcome);
 	return outcome->failure[0] != '\0' ? outcome->failure : NULL;
 }
 

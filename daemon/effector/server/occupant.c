@@ -14,6 +14,7 @@
 #include "collect/process_table.h"
 #include "config/backend_kind.h"
 #include "effector/server/container.h"
+#include "effector/settings/server_state.h"
 #include "http/http_url.h"
 #include "process/command_line.h"
 
@@ -95,8 +96,11 @@ occupant_find(const struct config_backend_entry *backend)
 	struct forwarder forwarder;
 	struct container container;
 	char name[HOLDER_NAME_BYTES];
-	pid_t located, first = backend->container[0] != '\0' &&
-	    container_inspect(&container, backend) ? container.pid : 0;
+	/* A rootless engine could report any process. */
+	bool contained = backend->container[0] != '\0' &&
+	    container_inspect(&container, backend) && container.pid != 0 &&
+	    server_owner_may_run(&container.owner, container.pid);
+	pid_t located, first = contained ? container.pid : 0;
 
 	if (!find_listener(backend->url, &listener) && first == 0)
 		return occupant;
@@ -115,6 +119,10 @@ occupant_find(const struct config_backend_entry *backend)
 	    .port = listener.local.port, .holder = occupant.holder,
 	    .container = first, .kind = kind });
 	process_table_clear(&table);
+	/* Through sudo, a user's process can have root's as a descendant. */
+	if (contained && located > 1 &&
+	    !server_owner_may_run(&container.owner, located))
+		located = 0;
 	program = program_of_process(located);
 	if (located > 1 && program_serves(&program, kind))
 		occupant.server = located;

@@ -68,14 +68,23 @@ is_accounted_for(const struct step_context *asked,
 	return found;
 }
 
-/* The result is valid until the next call. */
+/* Returns NULL for an unknown backend.  Valid until the next call. */
 static const struct config_backend_entry *
 get_backend(const struct config *config, const struct drover_backend_row *row)
 {
-	for (size_t i = 0; i < config->backend_count; i++)
-		if (strcmp(config->backends[i].name, row->name) == 0)
-			return &config->backends[i];
-	return owner_make_backend(row->name, row->url);
+	return owner_resolve_backend(config, row->name, row->url);
+}
+
+/* The rows come from the core, which must not be able to invent a server. */
+static int
+check_rows(const struct config *config, const struct server_list *list)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (get_backend(config, &list->rows[i]) == NULL)
+			return builtin_report(STEP_CODE_REFUSED,
+			    "nothing removed: %s is not a configured backend",
+			    list->rows[i].name);
+	return STEP_CODE_DONE;
 }
 
 static int
@@ -195,10 +204,12 @@ clean_store(const struct step_context *asked, const struct server_store *store)
 		    "nothing removed: cannot "
 		    "read %s or one of its manifests: %s", asked->argument,
 		    strerror(-error));
+	/* The remedy for EROFS is ReadWritePaths= in droverd's own unit. */
 	if (found.files == 0 && found.error != 0)
 		return builtin_report(STEP_CODE_REFUSED,
-		    "nothing removed: %s; the server's user cannot write to "
-		    "%s", strerror(-found.error), asked->argument);
+		    "nothing removed: %s; %s cannot write to %s",
+		    strerror(-found.error), found.error == -EROFS ? "droverd" :
+		    "the server's user", asked->argument);
 	garbage_format(&found, "removed", text, sizeof(text));
 	return builtin_report(STEP_CODE_DONE, "%s", text);
 }
@@ -214,6 +225,8 @@ disk_clean(const struct step_context *asked)
 		code = builtin_report(STEP_CODE_REFUSED,
 		    "nothing removed: cannot read the list of backends");
 	else
+		code = check_rows(asked->config, &list);
+	if (code == STEP_CODE_DONE)
 		code = find_store(&store, asked, &list);
 	for (size_t i = 0; i < list.count && code == STEP_CODE_DONE; i++)
 		code = check_server(asked, &store, &list.rows[i]);

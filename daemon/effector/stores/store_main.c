@@ -47,7 +47,8 @@ find_backend(const struct config *config, const char *runtime, const char *name)
 		if (strncmp(rows[i].node, node, sizeof(rows[i].node)) == 0 &&
 		    strncmp(rows[i].name, name, sizeof(rows[i].name)) == 0 &&
 		    memchr(rows[i].url, '\0', sizeof(rows[i].url)) != NULL)
-			backend = owner_make_backend(name, rows[i].url);
+			backend = owner_resolve_backend(config, name,
+			    rows[i].url);
 	free(rows);
 	return backend;
 }

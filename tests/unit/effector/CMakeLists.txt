@@ -51,7 +51,7 @@ endforeach()
 drover_unit_test(effector-rights SOURCES rights.c LIBS drover-effector-room)
 foreach(function analysis_run container_parse_reply log_tail_parse
 	server_definition_parse_process server_definition_parse_unit
-	server_files_read unit_parse)
+	server_files_read unit_parse unit_run_tool)
 	target_link_options(test-effector-rights PRIVATE -Wl,--wrap=${function})
 endforeach()
 drover_unit_test(effector-ask SOURCES ask.c LIBS drover-effector-room)

@@ -4,18 +4,23 @@
  * its input has subverted.
  */
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
+
+#include <linux/securebits.h>
 
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <unistd.h>
 
+#include "effector/builtin.h"
 #include "effector/examine/examine.h"
 #include "effector/logs/log_config.h"
 #include "effector/logs/log_tail.h"
+#include "effector/rights/path_walk.h"
 #include "effector/settings/server_state.h"
 #include "lib/file.h"
 #include "lib/json_get.h"
@@ -27,6 +32,7 @@
 
 #define WRAP(name)	extern __typeof__(name) __wrap_##name, __real_##name
 #define USER		1	/* daemon */
+#define OTHER_USER	2
 #define URL		"http://127.0.0.1:1"
 #define NOT_RUN		((uid_t)-1)
 
@@ -37,6 +43,7 @@ WRAP(server_definition_parse_process);
 WRAP(server_definition_parse_unit);
 WRAP(server_files_read);
 WRAP(unit_parse);
+WRAP(unit_run_tool);
 
 enum parser { ANALYSIS, CONTAINER, LOG, PROCESS, DEFINITION, FILES, UNIT,
 	PARSERS };
@@ -113,6 +120,15 @@ __wrap_unit_parse(struct unit_status *status, const char *text, int64_t now_ms)
 	__real_unit_parse(status, text, now_ms);
 	if (is_subverted)
 		status->state = (enum drover_owner_state)100;
+}
+
+/* A user's tool has no PATH, and would not find the test's systemctl. */
+int
+__wrap_unit_run_tool(const struct owner *owner, const char *const words[],
+    char *output, size_t size)
+{
+	(void)owner;
+	return __real_unit_run_tool(&system_unit, words, output, size);
 }
 
 static const char *
@@ -247,6 +263,7 @@ users_unit_gets_only_its_rights(void)
 		.backend = owner_make_backend("one", URL), .owner = &owner,
 		.server = getpid() };
 	struct server_user user;
+	json_t *state;
 
 	if (!begin())
 		return;
@@ -256,6 +273,17 @@ users_unit_gets_only_its_rights(void)
 	CU_ASSERT(server_owner_find_user(&user, &source) == 0 &&
 	    user.identity.uid == USER);
 	server_user_free(&user);
+
+	/* The environment file is read only once the user can read it. */
+	for (int is_open = 0; is_open < 2; is_open++) {
+		(void)write_file("environment", is_open ? 0644 : 0600,
+		    "GOMAXPROCS=3\n");
+		state = server_state_read(&source);
+		CU_ASSERT_EQUAL(users[DEFINITION], USER);
+		CU_ASSERT_STRING_EQUAL(get_value(state, STATE_DEFINITION,
+		    "v:GOMAXPROCS"), is_open ? "3" : "");
+		json_decref(state);
+	}
 	scratch_remove(place);
 }
 
@@ -377,6 +405,173 @@ rootless_engine_is_not_trusted(void)
 }
 
 static void
+shell(const char *command)
+{
+	char text[512];
+
+	snprintf(text, sizeof(text), "umask 022; cd %s && %s", place, command);
+	CU_ASSERT_EQUAL(system(text), 0);
+}
+
+static int
+create_marker(void *path, int output)
+{
+	(void)output;
+	return creat(path, 0600) == -1 ? -errno : 0;
+}
+
+/* With this bit, a process keeps its capabilities when its user changes. */
+static void
+task_that_could_regain_root_not_run(void)
+{
+	int bits = prctl(PR_GET_SECUREBITS, 0, 0, 0, 0);
+	char marker[SCRATCH_BYTES + 8];
+
+	if (!begin())
+		return;
+	if (prctl(PR_SET_SECUREBITS, bits | SECBIT_NO_SETUID_FIXUP, 0, 0,
+	    0) != 0) {
+		suite_skip("cannot set the secure bits");
+		scratch_remove(place);
+		return;
+	}
+	snprintf(marker, sizeof(marker), "%s/marker", place);
+	CU_ASSERT_EQUAL(server_user_run(NULL, &(struct server_task){
+	    .run = create_marker, .context = marker }), -ENOTRECOVERABLE);
+	CU_ASSERT_EQUAL(prctl(PR_SET_SECUREBITS, bits, 0, 0, 0), 0);
+	CU_ASSERT_NOT_EQUAL(access(marker, F_OK), 0);
+	scratch_remove(place);
+}
+
+static void
+walk_finds_first_user(void)
+{
+	static const struct {
+		const char	*path;
+		int		 error;
+		uid_t		 first, link;
+	} cases[] = {
+		{ "srv/file", 0, 0, 0 },
+		{ "srv/absolute//../srv/file", 0, 0, 0 },
+		{ "srv/missing", -ENOENT, 0, 0 },
+		{ "srv/file/x", -ENOTDIR, 0, 0 },
+		{ "srv/loop", -ELOOP, 0, 0 },
+		{ "srv/owned", 0, OTHER_USER, 0 },
+		{ "srv/home/store", 0, USER, 0 },
+		{ "srv/home/missing", -ENOENT, USER, 0 },
+		{ "srv/home/root/file", -ELOOP, USER, USER },
+		{ "srv/home/other/file", -ELOOP, USER, OTHER_USER },
+		{ "srv/sticky/file", 0, 0, 0 },
+		{ "srv/sticky/missing", -ENOENT, PATH_WALK_ANYONE, 0 },
+		{ "srv/open/file", 0, PATH_WALK_ANYONE, 0 },
+	};
+	struct path_owners owners;
+	int found;
+
+	if (!begin())
+		return;
+	CU_ASSERT_EQUAL_FATAL(chdir(place), 0);
+	shell("mkdir srv user; chown 1 user; touch user/store");
+	shell("cd srv; mkdir -m 1777 sticky; "
+	    "mkdir -m 777 open; touch file owned sticky/file open/file; "
+	    "ln -s \"$PWD\" absolute; ln -s loop loop; ln -s ../user home; "
+	    "ln -s ../srv home/root; ln -s ../srv home/other; "
+	    "chown -h 2 owned home/other");
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		found = path_walk(cases[i].path, &owners);
+		CU_ASSERT_EQUAL(found < 0 ? found : 0, cases[i].error);
+		CU_ASSERT_EQUAL(owners.first, cases[i].first);
+		CU_ASSERT_EQUAL(owners.link, cases[i].link);
+		if (found >= 0)
+			close(found);
+	}
+	CU_ASSERT_EQUAL(chdir("/"), 0);
+	scratch_remove(place);
+}
+
+static void
+engine_belongs_to_first_user_on_path(void)
+{
+	struct container container;
+	struct owner owner;
+	pid_t engine;
+
+	if (!begin())
+		return;
+	engine = start_engine(&owner, "12ab", 0);
+	shell("ln -s engine docker.sock");
+	snprintf(owner.socket, sizeof(owner.socket), "%s/docker.sock", place);
+	CU_ASSERT_EQUAL(container_engine_user(&owner), USER);
+	CU_ASSERT_TRUE(container_find(&container, &owner));
+
+	/* The socket is now root's, and a user's link leads to it. */
+	shell("mkdir -m 700 closed; mkdir home; chown 0:0 engine; "
+	    "mv engine closed; ln -s ../closed home/run; "
+	    "chown -h 1 home home/run");
+	snprintf(owner.socket, sizeof(owner.socket), "%s/home/run/engine",
+	    place);
+	CU_ASSERT_EQUAL(container_engine_user(&owner), USER);
+	CU_ASSERT_FALSE(container_find(&container, &owner));
+	snprintf(owner.socket, sizeof(owner.socket), "%s/closed/engine", place);
+	CU_ASSERT_EQUAL(container_engine_user(&owner), 0);
+	CU_ASSERT_TRUE(container_find(&container, &owner));
+	stop_process(engine);
+	scratch_remove(place);
+}
+
+static void
+engine_cannot_name_roots_server(void)
+{
+	struct config_backend_entry backend = *owner_make_backend("one", URL);
+	char program[SCRATCH_BYTES + 8], byte;
+	struct owner owner;
+	pid_t engine, server;
+	int ends[2];
+
+	if (!begin())
+		return;
+	shell("cp /bin/sh ollama; echo 'echo; kill -STOP $$' >serve");
+	snprintf(program, sizeof(program), "%s/ollama", place);
+	CU_ASSERT_EQUAL_FATAL(chdir(place), 0);
+	CU_ASSERT_EQUAL_FATAL(pipe2(ends, O_CLOEXEC), 0);
+	server = spawn_program(&(struct spawn_options){ .argv = (char *[]){
+	    program, (char *)"serve", NULL } }, SPAWN_NULL, ends[1],
+	    SPAWN_NULL);
+	close(ends[1]);
+	CU_ASSERT_FATAL(server > 0 && read(ends[0], &byte, 1) == 1);
+	close(ends[0]);
+	engine = start_engine(&owner, "12ab", server);
+	backend.container = owner.name;
+	backend.container_socket = owner.socket;
+	CU_ASSERT_EQUAL(occupant_find(&backend).server, 0);
+	shell("chown 0 engine");
+	CU_ASSERT_EQUAL(occupant_find(&backend).server, server);
+	stop_process(engine);
+	stop_process(server);
+	CU_ASSERT_EQUAL(chdir("/"), 0);
+	scratch_remove(place);
+}
+
+static void
+users_link_behind_roots_not_followed(void)
+{
+	char path[SCRATCH_BYTES + 16];
+	struct log_source source;
+
+	if (!begin())
+		return;
+	shell("mkdir -m 700 closed; echo marker >closed/log; mkdir home; "
+	    "ln -s ../closed home/logs; chown -h 1 home home/logs; "
+	    "ln -s home/logs logs");
+	snprintf(path, sizeof(path), "%s/logs/log", place);
+	CU_ASSERT_EQUAL(log_source_open(&source, path), -EACCES);
+	shell("chmod 755 closed");
+	CU_ASSERT_EQUAL(log_source_open(&source, path), 0);
+	close(source.file);
+	scratch_remove(place);
+}
+
+static void
 monitor_serves_only_the_server(void)
 {
 	static union query_response response;
@@ -443,10 +638,13 @@ other_credentials_are_never_loaded(void)
 		return;
 	path = write_file("drover.conf", 0600, "backends:\n"
 	    "  - {name: one, url: 'http://a:marker-one@127.0.0.1:1'}\n"
-	    "  - {name: two, url: 'http://a:marker-two@127.0.0.1:2'}\n");
+	    "  - {name: two, url: 'http://a:marker-two@127.0.0.1:2'}\n"
+	    "notify:\n"
+	    "  - {name: phone, webhook: 'https://h/marker-receiver'}\n");
 	CU_ASSERT_TRUE(log_config_load(&part, path, "two"));
 	CU_ASSERT_STRING_EQUAL(part.backend.url, "http://127.0.0.1:2");
 	CU_ASSERT_FALSE(heap_has("eno-rekram"));
+	CU_ASSERT_FALSE(heap_has("reviecer-rekram"));
 	json_decref(part.texts);
 	/* An unknown name must not make it seem that none is configured. */
 	CU_ASSERT_TRUE(log_config_load(&part, path, "three"));
@@ -465,6 +663,15 @@ static const struct suite_test tests[] = {
 	    unit_and_logs_are_parsed_without_root },
 	{ "the checks run without root", checks_run_without_root },
 	{ "a rootless engine is not trusted", rootless_engine_is_not_trusted },
+	{ "a task that could regain root is not run",
+	    task_that_could_regain_root_not_run },
+	{ "a walk finds the first user", walk_finds_first_user },
+	{ "an engine belongs to the first user on its path",
+	    engine_belongs_to_first_user_on_path },
+	{ "a user's engine cannot name root's server",
+	    engine_cannot_name_roots_server },
+	{ "a user's link behind root's is not followed",
+	    users_link_behind_roots_not_followed },
 	{ "the monitor serves only the server",
 	    monitor_serves_only_the_server },
 	{ "other credentials are never loaded",
