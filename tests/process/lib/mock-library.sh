@@ -2,12 +2,18 @@
 
 mock_program=${tests%/*}/mock/serve
 
+# The port and its newline can arrive separately.
+mock_has_port() {
+	local line
+	read -r line <"$1" && [[ $line = [0-9]* ]]
+}
+
 # mock_server NAME KIND PORT MODELS [SETTING=VALUE...]: start a mock and wait
 # until it listens.  PORT 0 selects a free port.  Sets mock_port, mock_url and
 # last, and logs to NAME.log.
 mock_server() {
 	start "$1" python3 "$mock_program" "${@:2}"
-	await 60 "$1 to listen" grep -q '^[0-9]' "$work/$1.log"
+	await 60 "$1 to listen" mock_has_port "$work/$1.log"
 	read -r mock_port <"$work/$1.log"
 	mock_url=http://127.0.0.1:$mock_port
 }
