@@ -239,6 +239,12 @@ list_changes(json_t *record, const json_t *former, const json_t *present,
 	    json_get_integer(previous, "digest") == digest ? "other_ms" :
 	    "made_ms");
 
+	/* An older effector's offer has no time, so assume it is recent. */
+	if (previous != NULL && json_object_get(previous, "made_ms") == NULL &&
+	    (!json_equal(json_object_get(previous, "settings"), settings) ||
+	    !json_equal(json_object_get(previous, "owner"),
+	    json_object_get(present, "owner"))))
+		other_ms = now_ms;
 	if (json_object_size(settings) > 0)
 		(void)json_object_set_new(record, "offer", json_pack(
 		    "{s:O, s:O, s:I, s:I, s:I}",

@@ -70,6 +70,7 @@ worked_with 2 || fail "a request counted for the process before its own"
 finds '"v:KEY"' "$record" && ! finds hunter2 "$record" ||
     fail "the record has more or less than the name of the secret"
 [ "$(stat -c %a "$record")" = 600 ] || fail "others can read the record"
+[ "$(stat -c %a "${record%/*}")" = 700 ] || fail "the directory is open"
 
 echo '{"working": [' >"$record"
 observe "$(now_ms)"

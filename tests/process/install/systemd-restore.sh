@@ -6,6 +6,7 @@
 time_scale 4
 
 drop_ins=/etc/systemd/system/ollama.service.d
+own_unit=/etc/systemd/system/drover-restore-ollama.service
 secret=hunter2
 # The engine accepts at most 256 slots, but only fails when it loads a model.
 bad=OLLAMA_NUM_PARALLEL=300
@@ -62,6 +63,12 @@ restore() {
 	await 30 "service after the approval" generate n1
 }
 
+# List the files and links below /etc/systemd, with their contents or targets.
+list_systemd() {
+	on n1 find /etc/systemd -type f -exec cksum {} + -o \
+	    -type l -printf '%p -> %l\n' | sort
+}
+
 add_machine n1
 install_ollama n1
 edit Environment=OLLAMA_NUM_PARALLEL=1
@@ -77,7 +84,12 @@ await 30 "the record" on n1 grep -q '"working"' \
 on n1 systemctl stop droverd
 edit "Environment=$bad HF_TOKEN=$secret"
 on n1 systemctl start droverd
+list_systemd >"$work/before.log"
 restore "OLLAMA_NUM_PARALLEL=1 (now 300)"
+list_systemd | comm -3 "$work/before.log" - >"$work/written.log"
+finds zz-drover-restore "$work/written.log" || fail "no drop-in was listed"
+! grep -Ev " ($drop_ins/zz-drover-restore\.[a-z]+|$own_unit)\$" \
+    "$work/written.log" || fail "the plan changed other files"
 finds "OLLAMA_NUM_PARALLEL changed from 1 to 300 at" "$work/plans.log" ||
     fail "the plan does not show the change"
 runs_with OLLAMA_NUM_PARALLEL=1 && runs_with "HF_TOKEN=$secret" ||
@@ -92,6 +104,7 @@ await 60 "the rollback" has n1 'plans?ended=yes' \
     ".plans | any(.id == $plan and .state == \"rolled-back\")"
 await 30 "the unit's own value" runs_with "$bad"
 ! has_drop_in || fail "the rollback left the drop-in"
+list_systemd | diff "$work/before.log" - || fail "the rollback left changes"
 await 30 "the end of the report" is_not_reported
 edit Environment=OLLAMA_NUM_PARALLEL=1
 await 60 "the operator's repair" generate n1

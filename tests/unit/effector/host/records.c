@@ -465,6 +465,36 @@ a_step_without_a_digest_needs_a_stable_offer(void)
 	host_remove("owners/one.json");
 }
 
+/* Before version 0.11.0, an offer had only its owner and its settings. */
+static void
+an_older_effectors_offer_is_compared(void)
+{
+	struct working_record record;
+	json_t *offer;
+
+	for (size_t edits = 0; edits <= 1; edits++) {
+		break_unit();
+		define_unit(FAILED, BROKEN, "100");
+		CU_ASSERT_EQUAL(compare(), 2);
+		CU_ASSERT_EQUAL_FATAL(working_record_open(&record, host_scratch,
+		    "one"), 0);
+		offer = json_object_get(record.object, "offer");
+		json_object_del(offer, "digest");
+		json_object_del(offer, "made_ms");
+		json_object_del(offer, "other_ms");
+		working_record_close(&record);
+		define_unit(FAILED, BROKEN, edits ? "5" : "100");
+		CU_ASSERT_EQUAL(compare(), 2 + edits);
+		if (edits)
+			expect_refusal("the settings to restore may have "
+			    "changed since the plan was proposed");
+		else
+			CU_ASSERT_EQUAL(run_step(settings_restore, 7),
+			    STEP_CODE_DONE);
+		host_remove("owners/one.json");
+	}
+}
+
 static int
 compare_lengths(const void *one, const void *other)
 {
@@ -564,6 +594,8 @@ const struct suite_test records_tests[] = {
 	    only_the_approved_offer_is_restored },
 	{ "a step without a digest needs a stable offer",
 	    a_step_without_a_digest_needs_a_stable_offer },
+	{ "an older effector's offer is compared",
+	    an_older_effectors_offer_is_compared },
 	{ "a long offer names every setting",
 	    a_long_offer_names_every_setting },
 	{ "each edit is checked once", each_edit_is_checked_once },
