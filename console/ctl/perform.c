@@ -414,6 +414,8 @@ confirm_by_name(struct verb_action *action)
 	    sizeof(action->typed)) ||
 	    strcmp(action->typed, call->arguments[0]) != 0)
 		return report_error(CTL_EXIT_REFUSED,
+		    call->verb->id == VERB_ROLLBACK ?
+		    "the number does not match; nothing was done" :
 		    "the name does not match; nothing was done");
 	call->options[VERB_OPTION_FORCE] = action->typed;
 	return build_request(action);

@@ -11,6 +11,7 @@
 #include "rules/expiry.h"
 #include "rules/fault.h"
 #include "rules/plan_work.h"
+#include "rules/rollback.h"
 
 const struct cluster_state *
 resource_state(struct api_exchange *exchange)
@@ -182,7 +183,7 @@ is_going_on(const struct api_exchange *exchange, const void *row)
 	const struct row_plan *plan = row;
 
 	return plan_is_live(plan->state) || plan->kept != 0 ||
-	    query_is_yes(exchange, "ended");
+	    rollback_is_waiting(plan) || query_is_yes(exchange, "ended");
 }
 
 /* Select the requested plan's rows, all of which start with the plan ID. */

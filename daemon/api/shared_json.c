@@ -19,6 +19,21 @@
 #include "text/stored/measurements.h"
 
 static const char *
+word_of_end_code(int64_t code)
+{
+	switch (code) {
+	case PLAN_END_WITHDRAWN:
+		return "withdrawn";
+	case PLAN_END_ROLLBACK_WAITS:
+		return "rollback-waiting";
+	case PLAN_END_ROLLBACK_FORCED:
+		return "rollback-forced";
+	default:
+		return "none";
+	}
+}
+
+static const char *
 word_of_plan(const char *table, const char *field, int64_t value)
 {
 	bool is_step = strcmp(table, "step") == 0;
@@ -33,7 +48,7 @@ word_of_plan(const char *table, const char *field, int64_t value)
 	if (strcmp(field, "verdict") == 0)
 		return plan_verdict_word(value);
 	if (strcmp(field, "end_code") == 0)
-		return value == PLAN_END_WITHDRAWN ? "withdrawn" : "none";
+		return word_of_end_code(value);
 	if (strcmp(field, "blocked_by") == 0)
 		return value == 0 ? "" : guard_find(value)->name;
 	if (strcmp(field, "state") == 0)

@@ -72,14 +72,26 @@ planner_measure(const struct planner_input *asked,
 	(void)measurements_encode(&set, plan->measurements);
 }
 
+/* Say why a failed plan is worth repeating.  Needs the plan's measurements. */
 static void
 add_retry(const struct planner_input *asked, struct planner_plan *plan)
 {
 	const struct row_plan *failed = state_plan(asked->state, asked->retry);
 	size_t length = strlen(plan->reason);
+	struct measurements former, present;
+	const char *change;
 
-	if (failed != NULL &&
-	    failed->strategy == plan->arms[plan->chosen].strategy->number)
+	if (failed == NULL ||
+	    failed->strategy != plan->arms[plan->chosen].strategy->number)
+		return;
+	former = measurements_decode(failed->measurements);
+	present = measurements_decode(plan->measurements);
+	change = terms_compare(&former, &present);
+	if (change != NULL)
+		snprintf(plan->reason + length, sizeof(plan->reason) - length,
+		    "; plan %lld failed, but %s", (long long)failed->id,
+		    change);
+	else
 		snprintf(plan->reason + length, sizeof(plan->reason) - length,
 		    "; the obstacle to plan %lld has been removed",
 		    (long long)failed->id);
@@ -124,8 +136,8 @@ planner_explain(const struct planner_input *asked, struct planner_plan *plan)
 	    "and waits for them to finish" : "");
 	if (ops->describe != NULL)
 		ops->describe(asked, plan->reason, sizeof(plan->reason));
-	add_retry(asked, plan);
 	planner_measure(asked, arm->strategy->number, &arm->risk, plan);
+	add_retry(asked, plan);
 	add(&json, "{\"arms\":[");
 	for (i = 0; i < plan->arm_count; i++)
 		explain_arm(&json, &plan->arms[i], i == 0);

@@ -215,6 +215,24 @@ key_action(const json_t *plan, char text[LINE_BYTES])
 		    class[0] != '\0' ? " for " : "", class);
 }
 
+/*
+ * The first plan's reason stands for the others, except that each restore lists
+ * its own settings there.
+ */
+static void
+describe_reasons(const json_t *plans, const struct decision_output *output)
+{
+	const json_t *plan;
+	size_t i;
+
+	json_array_foreach(plans, i, plan)
+		if (i == 0 || strcmp(json_get_text(plan, "strategy"),
+		    "settings.restore") == 0)
+			emit_line(output, "", false, "P%lld: %s",
+			    (long long)json_get_integer(plan, "id"),
+			    json_get_text(plan, "reason"));
+}
+
 static void
 describe_actions(enum verb_id verb, const json_t *preview,
     const struct decision_output *output)
@@ -222,10 +240,8 @@ describe_actions(enum verb_id verb, const json_t *preview,
 	json_t *lists = partition_plans(preview, key_action), *plans;
 	const char *action, *label = "action";
 	char names[NAMES_BYTES];
-	const json_t *first;
 
 	json_object_foreach(lists, action, plans) {
-		first = json_array_get(plans, 0);
 		emit_line(output, label, false, "%s %zu plan%s, %s: %s",
 		    verb == VERB_APPROVE ? "run" : verb == VERB_REJECT ?
 		    "cancel" : "roll back", json_array_size(plans),
@@ -233,9 +249,7 @@ describe_actions(enum verb_id verb, const json_t *preview,
 		    name_plans(plans, true, names));
 		label = "";
 		if (verb == VERB_APPROVE)
-			emit_line(output, label, false, "P%lld: %s",
-			    (long long)json_get_integer(first, "id"),
-			    json_get_text(first, "reason"));
+			describe_reasons(plans, output);
 	}
 	json_decref(lists);
 }

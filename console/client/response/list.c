@@ -114,7 +114,7 @@ list_plain(enum verb_id verb, FILE *stream, const json_t *response)
 	return false;
 }
 
-/* Put the guard that blocks an approved plan before the plan's reason. */
+/* Put the guard that blocks a plan or its rollback before its reason. */
 static void
 add_obstacle(json_t *plan)
 {
@@ -126,7 +126,8 @@ add_obstacle(json_t *plan)
 	(void)guard_text(guard, json_get_integer(plan, "blocked_have"),
 	    json_get_integer(plan, "blocked_need"), text);
 	json_object_set_new(plan, "reason", json_sprintf(
-	    "blocked by guard %s: %s; %s", guard, text,
+	    "%sblocked by guard %s: %s; %s", strcmp(json_get_text(plan,
+	    "state"), "succeeded") == 0 ? "rollback " : "", guard, text,
 	    json_get_text(plan, "reason")));
 }
 

@@ -437,7 +437,9 @@ accept_name(struct ui *ui, const char *line)
 	if (strcmp(text, flow->action.name) != 0) {
 		prompt_again(ui, PROMPT_TYPED, text);
 		snprintf(flow->note, sizeof(flow->note),
-		    "the name does not match %.64s", flow->action.name);
+		    "the %s does not match %.64s",
+		    flow->action.thing == FLOW_PLAN ? "number" : "name",
+		    flow->action.name);
 		return;
 	}
 	/* droverd accepts a typed name only for a single target. */

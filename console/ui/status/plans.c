@@ -103,6 +103,14 @@ step_text(const struct drover_step_row *step, char *text, size_t size)
 	    step->result[0] != '\0' ? ": " : "", step->result);
 }
 
+/* A plan loses its guard when it ends, so only a rollback can set one. */
+bool
+plan_awaits_rollback(const struct drover_plan_row *plan)
+{
+	return plan->state == DROVER_PLAN_STATE_SUCCEEDED &&
+	    plan->blocked_by[0] != '\0';
+}
+
 bool
 plan_takes(const struct drover_plan_row *plan, const char *event)
 {
@@ -120,6 +128,8 @@ plan_takes(const struct drover_plan_row *plan, const char *event)
 	if (plan->state == DROVER_PLAN_STATE_APPROVED &&
 	    str_has_suffix(plan->blocked_by, "batch-stop") &&
 	    strcmp(event, "APPROVE") == 0)
+		return true;
+	if (plan_awaits_rollback(plan) && strcmp(event, "REJECT") == 0)
 		return true;
 	for (i = 0; i < ARRAY_SIZE(edges); i++)
 		if (edges[i].from == plan->state &&
@@ -267,7 +277,8 @@ format_blocked(const struct drover_plan_row *plan, char *text, size_t size)
 	for (i = 0; plan_row_get_guard(plan, i, &guard); i++)
 		if (strcmp(guard.name, plan->blocked_by) == 0)
 			chosen = i;
-	snprintf(text, size, "blocked: %s",
+	snprintf(text, size, "%sblocked: %s",
+	    plan_awaits_rollback(plan) ? "rollback " : "",
 	    guard_phrase(plan, chosen, phrase) ? phrase : plan->blocked_by);
 }
 

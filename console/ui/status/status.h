@@ -218,6 +218,8 @@ bool	plan_cuts(const struct ui_data *data,
 /* Format the state and decision, as in "running; approved by alice 5s ago". */
 void	plan_decision(const struct drover_plan_row *plan, int64_t now_ns,
 	    char *text, size_t size);
+/* Return true if a guard delays the rollback of a plan that has succeeded. */
+bool	plan_awaits_rollback(const struct drover_plan_row *plan);
 /* Return true if the plan is waiting for an operator. */
 bool	plan_waits(const struct drover_plan_row *plan);
 /* Return true if the plan has not finished. */

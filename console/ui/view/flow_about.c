@@ -283,8 +283,17 @@ add_plan(struct flow *flow, const struct ui_data *data)
 
 	if (plan == NULL)
 		return;
+	if (flow->action.verb == VERB_REJECT && plan_awaits_rollback(plan)) {
+		add_line(flow, ROLE_TEXT, "action", "cancel the waiting "
+		    "rollback of %s of %s", plan->strategy, plan->target);
+		return;
+	}
 	count = plan_steps(data, plan, steps);
 	fault = plan_fault(data, plan);
+	/* Only the reason lists the settings that the approval covers. */
+	if (fault != NULL && flow->action.verb == VERB_APPROVE &&
+	    strcmp(plan->strategy, "settings.restore") == 0)
+		add_line(flow, ROLE_STRONG, "settings", "%s", plan->reason);
 	if (fault != NULL)
 		add_fault(flow, fault);
 	else

@@ -23,7 +23,9 @@ rank_plan(const struct drover_plan_row *row)
 {
 	if (row->state == DROVER_PLAN_STATE_PROPOSED)
 		return 0;
-	return plan_waits(row) ? 1 : plan_goes_on(row) ? 2 : 3;
+	if (plan_waits(row))
+		return 1;
+	return plan_goes_on(row) || plan_awaits_rollback(row) ? 2 : 3;
 }
 
 static int
@@ -66,7 +68,8 @@ fill_cell(const struct ui_data *data, const void *of, int column,
 {
 	const struct drover_plan_row *row = of;
 
-	if (!plan_waits(row) && !plan_goes_on(row))
+	if (!plan_waits(row) && !plan_goes_on(row) &&
+	    !plan_awaits_rollback(row))
 		cell->role = ROLE_DIM;
 	switch ((enum plans_column)column) {
 	case PLANS_ID:

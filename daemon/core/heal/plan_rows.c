@@ -18,7 +18,7 @@
 #include "rules/rollback.h"
 #include "rules/strategy.h"
 
-/* Older plans are published only while they are live or keep their locks. */
+/* Older plans are published only while they are live or need attention. */
 #define PLANS_SHOWN	128
 
 static int64_t
@@ -77,6 +77,23 @@ count_approvals(const struct cluster_state *state, const struct row_plan *plan)
 	return count;
 }
 
+/* The reason can list what an approval covers, so a cut must be visible. */
+static void
+fill_reason(struct drover_plan_row *row, const struct row_plan *plan)
+{
+	char mark[64];
+	size_t length;
+
+	if (strlen(plan->reason) < sizeof(row->reason)) {
+		COPY(row->reason, plan->reason);
+		return;
+	}
+	length = (size_t)snprintf(mark, sizeof(mark),
+	    "... (truncated; see droverctl plan %" PRId64 ")", plan->id);
+	copy_line(row->reason, sizeof(row->reason) - length, plan->reason);
+	memcpy(row->reason + strlen(row->reason), mark, length + 1);
+}
+
 static void
 fill_end_reason(struct drover_plan_row *row, const struct cluster_state *state,
     const struct row_plan *plan)
@@ -129,7 +146,7 @@ fill_plan(struct drover_plan_row *row, const struct shared *shared,
 	COPY(row->policy, plan->policy);
 	COPY(row->hash, plan->hash);
 	COPY(row->decided_by, plan->decided_by);
-	COPY(row->reason, plan->reason);
+	fill_reason(row, plan);
 	fill_end_reason(row, state, plan);
 	row->proposed = MS_TO_NS(plan->proposed_wall_ms);
 	row->decide_by = wall_of_deadline(shared, plan,
@@ -260,7 +277,7 @@ plan_rows_publish(struct publisher *publisher, const struct shared *shared,
 	for (i = 0; error == 0 && i < count; i++) {
 		plan = state_at(state, ROW_TABLE_PLAN, i);
 		if (count - i <= PLANS_SHOWN || plan_is_live(plan->state) ||
-		    plan->kept != 0)
+		    plan->kept != 0 || rollback_is_waiting(plan))
 			error = set_plan_row(plans, steps, shared, healer,
 			    state, plan);
 	}

@@ -480,6 +480,30 @@ group_is_rolled_back(void)
 	close_cluster();
 }
 
+static void
+preview_lists_the_settings_of_each_plan(void)
+{
+	char *text = NULL;
+	size_t length;
+	FILE *stream = open_memstream(&text, &length);
+	struct row_plan *plan;
+
+	open_cluster(2, PLAN_MODE_MANUAL);
+	for (int n = 0; n < 2; n++) {
+		plan = get_plan(n);
+		plan->strategy = STRATEGY_SETTINGS_RESTORE;
+		snprintf(plan->reason, sizeof(plan->reason), "TasksMax=%d", n);
+	}
+	CU_ASSERT_EQUAL(decide("alice", "approve", GROUP), REPLY_PREVIEW);
+	decision_describe_preview(VERB_APPROVE, response,
+	    &(struct decision_output){ collect_line, stream });
+	fclose(stream);
+	CU_ASSERT_PTR_NOT_NULL(strstr(text,
+	    "|P2000: TasksMax=0\n|P2001: TasksMax=1\n"));
+	free(text);
+	close_cluster();
+}
+
 static const struct suite_test tests[] = {
 	{ "only the plans that were shown are approved",
 	    only_shown_plans_are_approved },
@@ -489,6 +513,8 @@ static const struct suite_test tests[] = {
 	{ "an oversized group is reported", oversized_group_is_reported },
 	{ "the preview states the combined impact",
 	    preview_states_combined_impact },
+	{ "preview lists the settings of each plan",
+	    preview_lists_the_settings_of_each_plan },
 	{ "invalid requests change nothing", invalid_requests_change_nothing },
 	{ "a group resumes a stopped batch", group_resumes_a_stopped_batch },
 	{ "a group retries the failed pilot", group_retries_the_failed_pilot },

@@ -214,6 +214,9 @@ a_retry_does_not_outlive_its_terms(void)
 		advance(60000);
 		expect_waiting(2 + (size_t)retries);
 		CU_ASSERT_STRING_EQUAL(effects, "");
+		if (!retries)
+			CU_ASSERT_TRUE(str_has_suffix(plan_at(1)->reason,
+			    "now belongs to another unit or container"));
 		/* The new plan fails too, and is not proposed again. */
 		decide(ENTRY_PLAN_APPROVE, plan_at(count_plans() - 1));
 		advance(200000);

@@ -658,6 +658,10 @@ an_old_waiting_plan_is_published(void)
 		CU_ASSERT_PTR_NOT_NULL_FATAL(plan);
 		plan->id = id;
 		plan->state = id == 1 ? PLAN_STATE_PROPOSED : PLAN_STATE_FAILED;
+		if (id == 3) {
+			plan->state = PLAN_STATE_SUCCEEDED;
+			plan->end_code = PLAN_END_ROLLBACK_WAITS;
+		}
 		CU_ASSERT_EQUAL_FATAL(state_put(node.shared->current,
 		    ROW_TABLE_PLAN, plan), 0);
 	}
@@ -666,8 +670,33 @@ an_old_waiting_plan_is_published(void)
 	plans = publisher_table(&publisher, DROVER_TABLE_PLAN);
 	CU_ASSERT_PTR_NOT_NULL(table_image_row(plans, "1"));
 	CU_ASSERT_PTR_NULL(table_image_row(plans, "2"));
+	CU_ASSERT_PTR_NOT_NULL(table_image_row(plans, "3"));
 	CU_ASSERT_PTR_NOT_NULL(table_image_row(plans, "300"));
 	end();
+}
+
+static void
+a_shortened_reason_is_marked(void)
+{
+	const struct drover_plan_row *shown;
+	struct row_plan *plan;
+
+	for (size_t bytes = 255; bytes <= 256; bytes++) {
+		begin();
+		plan = calloc(1, sizeof(*plan));
+		CU_ASSERT_PTR_NOT_NULL_FATAL(plan);
+		plan->id = 7;
+		memset(plan->reason, 'x', bytes);
+		CU_ASSERT_EQUAL_FATAL(state_put(node.shared->current,
+		    ROW_TABLE_PLAN, plan), 0);
+		CU_ASSERT_EQUAL_FATAL(plan_rows_publish(&publisher, node.shared,
+		    NULL, node.shared->current), 0);
+		shown = row(DROVER_TABLE_PLAN, 0);
+		CU_ASSERT_EQUAL(strlen(shown->reason), 255);
+		CU_ASSERT_EQUAL(strstr(shown->reason, "x... (truncated; see "
+		    "droverctl plan 7)") != NULL, bytes == 256);
+		end();
+	}
 }
 
 static void
@@ -719,6 +748,7 @@ the_event_says_that_a_prediction_came_true(void)
 }
 
 static const struct suite_test tests[] = {
+	{ "a shortened reason is marked", a_shortened_reason_is_marked },
 	{ "the event says that a prediction came true",
 	    the_event_says_that_a_prediction_came_true },
 	{ "a fault storm keeps people's records and limits events",

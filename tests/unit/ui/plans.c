@@ -384,7 +384,48 @@ long_reason_shown_whole(void)
 	stage_close(&stage);
 }
 
+static void
+approval_shows_settings_to_restore(void)
+{
+	struct drover_plan_row *plan;
+
+	open_stage(80, 24);
+	plan = (struct drover_plan_row *)plan_find(&stage.data, 500);
+	strcpy(plan->strategy, "settings.restore");
+	snprintf(plan->reason, sizeof(plan->reason), "%0200d TasksMax=9", 0);
+	stage.ui.screen = SCREEN_PLANS;
+	stage.ui.list[SCREEN_PLANS].cursor_key = 500;
+	stage_draw(&stage);
+	stage_type(&stage, "a");
+	CU_ASSERT_TRUE(stage_shows(&stage, "Settings   000"));
+	CU_ASSERT_TRUE(stage_shows(&stage, "TasksMax=9"));
+	stage_close(&stage);
+}
+
+static void
+waiting_rollback_can_be_rejected(void)
+{
+	struct drover_plan_row *plan;
+
+	open_stage(120, 24);
+	plan = (struct drover_plan_row *)plan_find(&stage.data, 500);
+	plan->state = DROVER_PLAN_STATE_SUCCEEDED;
+	plan->guards_pass = false;
+	strcpy(plan->blocked_by, "G1 min-ready");
+	ui_show_plan(&stage.ui, 500);
+	stage_draw(&stage);
+	CU_ASSERT_TRUE(stage_shows(&stage, "rollback blocked: "));
+	CU_ASSERT_TRUE(stage_shows(&stage, "x reject"));
+	stage_type(&stage, "x");
+	CU_ASSERT_TRUE(stage_shows(&stage, "cancel the waiting rollback"));
+	stage_close(&stage);
+}
+
 static const struct suite_test tests[] = {
+	{"an approval shows the settings to restore",
+	    approval_shows_settings_to_restore},
+	{"a waiting rollback can be rejected",
+	    waiting_rollback_can_be_rejected},
 	{"a long reason is shown whole",
 	    long_reason_shown_whole},
 	{"restoring settings shows the interrupted requests",
