@@ -87,6 +87,43 @@ holder_of(const struct plan_work *work, const struct row_curb *curb)
 	    PLAN_STATE_NONE ? NULL : holder;
 }
 
+/* Return whether the plan has quarantined the target, and not released it. */
+static bool
+needs_quarantine(const struct cluster_state *state, const struct row_plan *plan,
+    const char *target)
+{
+	const struct row_step *step;
+	int balance = 0;
+
+	for (int64_t n = 0; (step = state_step(state, plan->id, n)) != NULL;
+	    n++)
+		if (step->state == STEP_STATE_DONE &&
+		    strcmp(step->target, target) == 0)
+			balance += (step->operation == OPERATION_QUARANTINE) -
+			    (step->operation == OPERATION_RELEASE);
+	return balance > 0;
+}
+
+/*
+ * Return another active plan that relies on the quarantine, or NULL.  There can
+ * be one because a rollback that ends a quarantine does not wait for locks.
+ */
+static const struct row_plan *
+find_heir(const struct plan_work *work, const struct row_curb *curb)
+{
+	const struct cluster_state *state = work->applying->state;
+	const struct row_plan *plan;
+
+	if (state_meta(state)->feature_level < FEATURE_BOUNDARIES ||
+	    curb->quarantined == 0)
+		return NULL;
+	STATE_EACH(plan, state, PLAN)
+		if (plan->id != work->plan.id && plan_is_acting(plan->state) &&
+		    needs_quarantine(state, plan, curb->target))
+			return plan;
+	return NULL;
+}
+
 static int
 release_target(struct plan_work *work, const struct row_step *step,
     char result[257])
@@ -94,6 +131,10 @@ release_target(struct plan_work *work, const struct row_step *step,
 	struct row_curb curb = curb_of(work, step->target);
 	const struct row_plan *holder = holder_of(work, &curb);
 
+	if (holder == NULL && (holder = find_heir(work, &curb)) != NULL) {
+		curb.quarantined = holder->id;
+		put_curb(work, &curb);
+	}
 	if (holder != NULL) {
 		snprintf(result, 257, applying_words(work->applying,
 		    "plan %" PRId64 " goes on holding it back",

@@ -9,6 +9,7 @@
 #include "rules/guard.h"
 #include "rules/plan_rate.h"
 #include "rules/plan_work.h"
+#include "rules/rollback.h"
 #include "rules/strategy.h"
 #include "rules/target.h"
 
@@ -99,7 +100,7 @@ plan_disrupts(const struct cluster_state *state, const struct row_plan *plan)
 	for (n = 0; (step = state_step(state, plan->id, n)) != NULL; n++)
 		if (is_disruptive(step))
 			return true;
-	return false;
+	return rollback_is_disrupting(state, plan);
 }
 
 const char *
@@ -137,6 +138,13 @@ is_unloaded_elsewhere(const struct guard_case *input)
 	return false;
 }
 
+bool
+guard_risks_last_replica(const struct guard_case *input)
+{
+	return guard_last_copy(input->entry) != NULL ||
+	    is_unloaded_elsewhere(input);
+}
+
 /*
  * A plan that an operator requested must leave one ready replica of each model,
  * unless the operator confirmed it by typing the target's name.
@@ -147,8 +155,7 @@ check_last_replica(const struct guard_case *input)
 	if (!removes_slots(input) ||
 	    strcmp(input->plan->policy, PLAN_FORCED) == 0)
 		return passed;
-	return guard_last_copy(input->entry) != NULL ||
-	    is_unloaded_elsewhere(input) ?
+	return guard_risks_last_replica(input) ?
 	    denied(GUARD_MIN_READY, 0, 1) : passed;
 }
 
@@ -188,6 +195,19 @@ zone_of(const struct cluster_state *state, const struct row_plan *plan)
 	return node == NULL ? "" : node->zone;
 }
 
+/*
+ * G1 leaves an operator's plan no margin, so it must not judge one on replicas
+ * that a rollback has removed.  A rollback has no verification to wait for.
+ */
+static bool
+awaits_measurements(const struct guard_case *input)
+{
+	return plan_is_asked(input->plan) &&
+	    strcmp(input->plan->policy, PLAN_FORCED) != 0 &&
+	    entry_fact(input->entry, FACT_READY_AFTER, NULL) != NULL &&
+	    rollback_is_recent(input);
+}
+
 static struct guard_result
 check_budget(const struct guard_case *input)
 {
@@ -204,8 +224,11 @@ check_budget(const struct guard_case *input)
 	holder = plan_lock_held(state, input->plan, in_batch);
 	if (holder != 0)
 		return denied(GUARD_BUDGET, holder, 0);
-	if (!disrupts(input) || in_batch)
+	if (in_batch ||
+	    (!disrupts(input) && !rollback_is_guarded(state, input->plan)))
 		return passed;
+	if (awaits_measurements(input))
+		return denied(GUARD_BUDGET, 1, 1);
 	STATE_EACH(plan, state, PLAN)
 		if (plan->id != input->plan->id &&
 		    plan_is_acting(plan->state) && plan_disrupts(state, plan)) {

@@ -59,5 +59,7 @@ struct guard_result guard_ask_one(const struct guard_case *input,
 int64_t	guard_count_drains(const struct cluster_state *state, int64_t now_ms);
 /* Return a model that would lose its last ready replica, or NULL. */
 const char *guard_last_copy(const struct entry *entry);
+/* Return whether there is such a model, or may be after a running unload. */
+bool	guard_risks_last_replica(const struct guard_case *input);
 
 #endif

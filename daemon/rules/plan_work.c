@@ -229,6 +229,17 @@ fault_event_of(int64_t strategy)
 	    FAULT_EVENT_HELPED;
 }
 
+/* A rollback that restores service can run beside the fault's newer plan. */
+static bool
+has_newer_plan(const struct plan_work *work)
+{
+	const struct cluster_state *state = work->applying->state;
+	const struct row_plan *newest = state_plan_of(state, work->plan.fault);
+
+	return state_meta(state)->feature_level >= FEATURE_BOUNDARIES &&
+	    newest != NULL && newest->id > work->plan.id;
+}
+
 static void
 propagate_to_fault(struct plan_work *work, enum plan_event event)
 {
@@ -249,7 +260,8 @@ propagate_to_fault(struct plan_work *work, enum plan_event event)
 	case PLAN_EVENT_BACK:
 		break;
 	default:
-		advance_fault(work, FAULT_EVENT_UNPLAN);
+		if (!has_newer_plan(work))
+			advance_fault(work, FAULT_EVENT_UNPLAN);
 	}
 }
 

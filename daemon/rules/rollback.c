@@ -71,6 +71,14 @@ rollback_is_guarded(const struct cluster_state *state,
 }
 
 bool
+rollback_is_disrupting(const struct cluster_state *state,
+    const struct row_plan *plan)
+{
+	return has_guards(state) && plan->state == PLAN_STATE_ROLLING_BACK &&
+	    undo_disrupts(state, plan, UNDO_REACHABLE);
+}
+
+bool
 rollback_is_waiting(const struct row_plan *plan)
 {
 	return plan->end_code == PLAN_END_ROLLBACK_WAITS ||
@@ -100,12 +108,33 @@ follows_another(const struct guard_case *input, int64_t period_ms)
 	return false;
 }
 
+bool
+rollback_is_recent(const struct guard_case *input)
+{
+	return has_guards(input->state) &&
+	    follows_another(input, ROLLBACK_PAUSE_MS);
+}
+
 static int64_t
 get_fact(const struct guard_case *input, enum entry_fact_number number)
 {
 	const struct entry_fact *fact = entry_fact(input->entry, number, "");
 
 	return fact == NULL ? 0 : fact->value;
+}
+
+/* The leader omits this fact while it does not know the target's state. */
+static bool
+is_measured(const struct entry *entry)
+{
+	return entry_fact(entry, FACT_TARGET_SLOTS, "") != NULL;
+}
+
+static bool
+has_nothing_to_lose(const struct guard_case *input)
+{
+	return is_measured(input->entry) &&
+	    get_fact(input, FACT_TARGET_SLOTS) == 0;
 }
 
 /*
@@ -122,22 +151,23 @@ find_obstacle(const struct guard_case *input)
 
 	if (holder != 0)
 		return (struct guard_result){ GUARD_BUDGET, holder, 0 };
-	/* A backend that is out of service has no capacity to lose. */
-	if (get_fact(input, FACT_TARGET_SLOTS) == 0)
-		return passed;
-	if (follows_another(input, ROLLBACK_PAUSE_MS +
-	    get_fact(input, FACT_EVIDENCE_AGE)))
-		return (struct guard_result){ GUARD_BUDGET, 1, 1 };
 	/* A hold stops whatever would start without an operator's command. */
 	if (input->entry->kind == ENTRY_PLAN_START)
 		result = guard_ask_one(input, GUARD_HOLD);
-	if (result.guard == GUARD_NONE)
-		result = guard_ask_one(input, GUARD_BUDGET);
-	if (result.guard == GUARD_NONE &&
-	    plan->end_code != PLAN_END_ROLLBACK_FORCED &&
-	    guard_last_copy(input->entry) != NULL)
-		return (struct guard_result){ GUARD_MIN_READY, 0, 1 };
-	return result;
+	if (result.guard != GUARD_NONE || has_nothing_to_lose(input))
+		return result;
+	if (follows_another(input, ROLLBACK_PAUSE_MS +
+	    get_fact(input, FACT_EVIDENCE_AGE)))
+		return (struct guard_result){ GUARD_BUDGET, 1, 1 };
+	result = guard_ask_one(input, GUARD_BUDGET);
+	if (result.guard != GUARD_NONE ||
+	    plan->end_code == PLAN_END_ROLLBACK_FORCED)
+		return result;
+	if (!is_measured(input->entry))
+		return (struct guard_result){ GUARD_FRESH, INT64_MAX,
+		    RULES_FACT_AGE_MS };
+	return guard_risks_last_replica(input) ?
+	    (struct guard_result){ GUARD_MIN_READY, 0, 1 } : passed;
 }
 
 /* The time limit does not run while the rollbacks ahead of it proceed. */
@@ -156,7 +186,7 @@ why_abandoned(const struct guard_case *input)
 		return "not rolled back, because the fault has another plan";
 	/* It must not start when the node returns, on old measurements. */
 	if (is_node_down(input->state, input->plan->node) &&
-	    get_fact(input, FACT_TARGET_SLOTS) == 0)
+	    has_nothing_to_lose(input))
 		return "not rolled back, because " PLAN_LOST;
 	return has_expired(input) ? "not rolled back, because a guard blocked "
 	    "it for 15 minutes" : NULL;
@@ -240,10 +270,9 @@ check_facts(struct applying *applying, bool forced)
 	int64_t measured = applying->entry->measured_index;
 	int64_t serving = state_meta(applying->state)->serving_index;
 
-	if (entry_fact(applying->entry, FACT_TARGET_SLOTS, "") == NULL)
-		return refuse(applying, REPLY_NOT_MEASURED, "", 0, 0);
-	return forced || measured >= serving ? REPLY_OK :
-	    refuse(applying, REPLY_STALE_FACTS, "index", measured, serving);
+	if (forced || !is_measured(applying->entry) || measured >= serving)
+		return REPLY_OK;
+	return refuse(applying, REPLY_STALE_FACTS, "index", measured, serving);
 }
 
 static int
@@ -314,9 +343,9 @@ request_guarded(struct plan_work *work)
 	return start_or_wait(work);
 }
 
-/* Return whether a plan has locked the same target, or its whole node. */
+/* Return whether an active plan has locked the same target, or its node. */
 static bool
-is_target_locked(const struct plan_work *work)
+is_target_busy(const struct plan_work *work)
 {
 	const struct cluster_state *state = work->applying->state;
 	const struct strategy_effect *effect;
@@ -325,8 +354,8 @@ is_target_locked(const struct plan_work *work)
 
 	STATE_EACH(lock, state, LOCK) {
 		holder = state_plan(state, lock->plan);
-		effect = holder == NULL ? NULL :
-		    strategy_effect(holder->strategy);
+		effect = holder == NULL || !plan_is_acting(holder->state) ?
+		    NULL : strategy_effect(holder->strategy);
 		if (effect != NULL &&
 		    (strcmp(holder->target, work->plan.target) == 0 ||
 		    (effect->takes == STRATEGY_TAKES_NODE &&
@@ -336,21 +365,41 @@ is_target_locked(const struct plan_work *work)
 	return false;
 }
 
+/* Return whether an undo step changes more than the shared state. */
+static bool
+undo_needs_effector(const struct plan_work *work)
+{
+	const struct operation *operation;
+
+	for (size_t i = 0; i < work->count; i++) {
+		operation = operation_find(work->steps[i].operation);
+		if (work->steps[i].undo_of > 0 && operation != NULL &&
+		    operation->by == BY_EFFECTOR)
+			return true;
+	}
+	return false;
+}
+
+static bool
+only_restores_service(const struct plan_work *work)
+{
+	return has_guards(work->applying->state) &&
+	    !undo_disrupts(work->applying->state, &work->plan, UNDO_ALL);
+}
+
 /*
  * Take the locks for a rollback that needs no guards.  One that only restores
- * service does without them if a plan for another backend has locked the node.
+ * service does without them, unless two plans would then act on one server.
  */
 static int
 lock_unguarded(struct plan_work *work)
 {
-	const struct cluster_state *state = work->applying->state;
-	int64_t holder = plan_lock_held(state, &work->plan,
+	int64_t holder = plan_lock_held(work->applying->state, &work->plan,
 	    batch_includes(&work->plan));
 
 	work->locks = holder == 0;
-	if (holder == 0 || (has_guards(state) &&
-	    !undo_disrupts(state, &work->plan, UNDO_ALL) &&
-	    !is_target_locked(work)))
+	if (holder == 0 || (only_restores_service(work) &&
+	    !(undo_needs_effector(work) && is_target_busy(work))))
 		return REPLY_OK;
 	return refuse(work->applying, REPLY_GUARDED, "G2 budget", holder, 0);
 }
@@ -362,7 +411,7 @@ check_succeeded(struct plan_work *work)
 	const struct row_plan *other = state_plan_of(applying->state,
 	    work->plan.fault);
 
-	if (other != NULL)
+	if (other != NULL && !only_restores_service(work))
 		return refuse(applying, REPLY_PLANNED, "", other->id, 0);
 	if (!plan_work_can_undo(work))
 		return refuse(applying, REPLY_PLAN_STATE,

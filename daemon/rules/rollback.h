@@ -21,6 +21,14 @@ bool	rollback_step_disrupts(const struct cluster_state *state,
 /* Return whether the guards apply to an operator's rollback of the plan. */
 bool	rollback_is_guarded(const struct cluster_state *state,
 	    const struct row_plan *plan);
+/* Return whether the plan is being undone, and that takes capacity away. */
+bool	rollback_is_disrupting(const struct cluster_state *state,
+	    const struct row_plan *plan);
+/*
+ * Return whether the measurements may not yet show the capacity that a rollback
+ * takes from a target other than the plan's.
+ */
+bool	rollback_is_recent(const struct guard_case *input);
 /* Return whether a rollback of the plan was requested and has not started. */
 bool	rollback_is_waiting(const struct row_plan *plan);
 /* Return whether a plan.start entry would change a waiting rollback. */

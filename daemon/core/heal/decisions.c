@@ -1,5 +1,6 @@
 #include "core/heal/decisions.h"
 
+#include <errno.h>
 #include <stdio.h>
 
 #include "core/heal/healer_parts.h"
@@ -42,7 +43,7 @@ add_retry_facts(const struct healer *healer, const struct cluster_state *state,
 	return REPLY_OK;
 }
 
-/* Without the facts, the rules refuse the rollback. */
+/* Without the slots, the rollback waits unless the operator has forced it. */
 static void
 add_rollback_facts(const struct healer *healer,
     const struct cluster_state *state, const struct row_plan *plan,
@@ -52,9 +53,8 @@ add_rollback_facts(const struct healer *healer,
 	struct impact impact;
 	int64_t slots = impact_measure_rollback(&impact, healer, state, plan);
 
-	if (slots < 0)
-		return;
-	(void)entry_add_fact(entry, FACT_TARGET_SLOTS, "", slots);
+	if (slots >= 0)
+		(void)entry_add_fact(entry, FACT_TARGET_SLOTS, "", slots);
 	/* A backend's state is probed, sampled and then sent to the leader. */
 	(void)entry_add_fact(entry, FACT_EVIDENCE_AGE, "",
 	    (int64_t)(config->backend.probe_interval_ms +
@@ -62,6 +62,18 @@ add_rollback_facts(const struct healer *healer,
 	    2 * config->collect.interval_ms));
 	impact_add_facts(&impact, entry);
 	impact_free(&impact);
+}
+
+/* Older nodes cannot decode a confirmation, and their rules need none. */
+static void
+drop_confirmation(struct entry *entry)
+{
+	uint8_t count = 0;
+
+	for (size_t i = 0; i < entry->argument_count; i++)
+		if (entry->arguments[i].number != ARGUMENT_TYPED)
+			entry->arguments[count++] = entry->arguments[i];
+	entry->argument_count = count;
 }
 
 enum reply
@@ -75,8 +87,12 @@ decisions_add_facts(const struct healer *healer, struct entry *entry,
 	    entry->kind != ENTRY_PLAN_ROLLBACK)
 		return REPLY_OK;
 	state = shared_current(healer->shared);
-	plan = state == NULL ? NULL :
-	    state_plan(state, entry_number(entry, ARGUMENT_ID, 0));
+	if (state == NULL)
+		return REPLY_OK;
+	if (entry->kind == ENTRY_PLAN_ROLLBACK &&
+	    state_meta(state)->feature_level < FEATURE_BOUNDARIES)
+		drop_confirmation(entry);
+	plan = state_plan(state, entry_number(entry, ARGUMENT_ID, 0));
 	if (plan == NULL)
 		return REPLY_OK;
 	if (entry->kind == ENTRY_PLAN_APPROVE && plan_can_retry(state, plan))
@@ -131,13 +147,16 @@ decisions_preview_rollback(const struct healer *healer, int64_t id,
 	const struct cluster_state *state = shared_current(healer->shared);
 	const struct row_plan *plan = state_plan(state, id);
 	bool guarded = plan != NULL && rollback_is_guarded(state, plan);
+	json_t *warnings = json_object_get(preview, "warnings");
 	struct impact impact;
 
 	json_object_set_new(preview, "guarded", json_boolean(guarded));
-	if (!guarded ||
-	    impact_measure_rollback(&impact, healer, state, plan) < 0)
+	if (!guarded)
 		return;
-	add_warnings(json_object_get(preview, "warnings"), state, plan,
-	    &impact);
+	if (impact_measure_rollback(&impact, healer, state, plan) == -ENODATA)
+		(void)json_array_append_new(warnings, json_string("the state "
+		    "of the backend is unknown; without --force, the rollback "
+		    "waits until it is known"));
+	add_warnings(warnings, state, plan, &impact);
 	impact_free(&impact);
 }

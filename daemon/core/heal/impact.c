@@ -255,6 +255,24 @@ impact_measure(struct impact *impact, const struct healer *healer,
 	return 0;
 }
 
+/*
+ * Return true if the backend may be serving although its rows do not say so,
+ * as after a restart of droverd or a change of leader.
+ */
+static bool
+is_unmeasured(const struct cluster_state *state, const struct row_step *step,
+    const struct service_backend *backend)
+{
+	const struct row_node *node = state_node(state, step->node);
+
+	if (node != NULL && node->state == NODE_DOWN)
+		return false;
+	return backend == NULL ||
+	    backend->row->state == DROVER_BACKEND_STATE_UNKNOWN ||
+	    (backend->node != NULL &&
+	    backend->node->row->state == DROVER_NODE_STATE_SUSPECT);
+}
+
 int64_t
 impact_measure_rollback(struct impact *impact, const struct healer *healer,
     const struct cluster_state *state, const struct row_plan *plan)
@@ -273,6 +291,10 @@ impact_measure_rollback(struct impact *impact, const struct healer *healer,
 		scope.backend = service_backend(scope.service, step->target);
 		scope.lasting = step->operation != OPERATION_MODEL_UNLOAD;
 		scope.model = scope.lasting ? NULL : step->operand;
+		if (is_unmeasured(state, step, scope.backend)) {
+			impact_free(impact);
+			return -ENODATA;
+		}
 		if (scope.backend == NULL ||
 		    !has_something_to_lose(&scope, scope.backend))
 			continue;

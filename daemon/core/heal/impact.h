@@ -60,7 +60,8 @@ int	impact_measure(struct impact *impact, const struct healer *healer,
 	    const struct cluster_state *state, const struct row_plan *plan);
 /*
  * Like impact_measure(), for the undo steps of the plan.  Returns the sum of
- * the ready slots of the backends that those steps disrupt, or -ENOMEM.
+ * the ready slots of the backends that those steps disrupt, -ENODATA if the
+ * state of one of them is unknown, or -ENOMEM.  An error leaves impact empty.
  */
 int64_t	impact_measure_rollback(struct impact *impact,
 	    const struct healer *healer, const struct cluster_state *state,

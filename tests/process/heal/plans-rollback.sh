@@ -59,11 +59,22 @@ await 60 "the failure" has n1 backends '.backends[0].state == "down"'
 said 0 released release "$(ask n1 holds | jq '.holds[0].id')"
 await 60 "guard G1" plan_is "$second" '.blocked_by == "min-ready"'
 said 0 'last ready replica' plan "$second"
+said 0 "$second .*rollback blocked by guard min-ready" plans
+plan_is "$second" '.end_code == "rollback-waiting"' || fail "no end_code"
+
+echo "the rollback does not start while droverd has yet to probe the backend"
+stop_node n1
+run_node n1
+await 60 "the probe" has n1 backends '.backends[1].state == "up"'
+await 60 "guard G1" plan_is "$second" \
+    '.state != "succeeded" or .blocked_by == "min-ready"'
+plan_is "$second" '.state == "succeeded"' || fail "the rollback has started"
 
 said 3 "LAST_COPY.*--force $second" rollback "$second" -r test
 said 3 NOT_TYPED rollback "$second" --force n1/a -r test
 said 0 'would succeed' rollback "$second" --force "$second" --preview
-! type_at_prompt "$first" || fail "a wrong number was accepted"
+! type_at_prompt "$first" >"$work/said" || fail "a wrong number was accepted"
+finds 'the number does not match' "$work/said" || fail "$(cat "$work/said")"
 type_at_prompt "$second" | finds 'unavailable: mock' ||
     fail "the prompt does not name the model"
 await 60 "the second rollback" plan_is "$second" '.state == "rolled-back"'

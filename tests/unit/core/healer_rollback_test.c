@@ -10,9 +10,12 @@
 #include "lib/str.h"
 #include "lib/util.h"
 #include "plan/planner_parts.h"
+#include "rules/fault.h"
 #include "rules/rollback.h"
 #include "tests/unit/core/door.h"
 #include "tests/unit/core/plan_fixture.h"
+#include "tests/unit/core/rows.h"
+#include "tests/unit/rules/generate.h"
 #include "tests/unit/suite.h"
 
 /* Longer than the pause between two rollbacks. */
@@ -186,7 +189,9 @@ an_older_cluster_rolls_back_at_once(void)
 	    DROVER_MODEL_STATE_LOADED);
 
 	CU_ASSERT_EQUAL(plan_of(second)->state, PLAN_STATE_ROLLED_BACK);
-	CU_ASSERT_EQUAL(roll_back(second, "n2/a"), REPLY_LEVEL_TOO_LOW);
+	/* A script that confirms its rollbacks works during an upgrade. */
+	CU_ASSERT_EQUAL(roll_back(add_success(STRATEGY_SETTINGS_RESTORE, "n1",
+	    ""), "n1/a"), REPLY_OK);
 	end();
 }
 
@@ -285,6 +290,163 @@ a_confirmed_rollback_still_takes_its_turn(void)
 	end();
 }
 
+enum ignorance { NOT_PROBED, NO_ROW, NODE_SUSPECTED, IGNORANCES };
+
+/* Leave the leader without a measurement of the backend on n2. */
+static void
+forget_backend(enum ignorance how)
+{
+	healer_forget_rows(&healer);
+	if (how == NOT_PROBED) {
+		publish_backend("n2", DROVER_BACKEND_STATE_UNKNOWN);
+	} else if (how == NO_ROW) {
+		table_image_free(&backends);
+		begin_image(&backends, DROVER_TABLE_BACKEND);
+	} else {
+		rows_name_node(&nodes, "n2", DROVER_NODE_STATE_SUSPECT, 0);
+	}
+}
+
+static void
+unknown_capacity_makes_a_rollback_wait(void)
+{
+	int64_t second;
+
+	for (enum ignorance how = 0; how < IGNORANCES; how++) {
+		second = block_second(DROVER_MODEL_STATE_LOADED);
+		forget_backend(how);
+		advance(TURN_MS);
+		CU_ASSERT_EQUAL(plan_of(second)->blocked_by, GUARD_FRESH);
+		advance(PLAN_DECIDE_MS);
+		CU_ASSERT_FALSE(rollback_is_waiting(plan_of(second)));
+		/* A new request waits too, until it is confirmed. */
+		CU_ASSERT_EQUAL(roll_back(second, NULL), REPLY_OK);
+		advance(TURN_MS);
+		CU_ASSERT_EQUAL(plan_of(second)->state, PLAN_STATE_SUCCEEDED);
+		CU_ASSERT_EQUAL(roll_back(second, "n2/a"), REPLY_OK);
+		CU_ASSERT_EQUAL(plan_of(second)->state,
+		    PLAN_STATE_ROLLING_BACK);
+		end();
+	}
+}
+
+static void
+a_node_that_is_down_has_nothing_to_lose(void)
+{
+	int64_t second = block_second(DROVER_MODEL_STATE_LOADED);
+	struct row_node node = *state_node(door.state, "n2");
+
+	node.state = NODE_DOWN;
+	put(ROW_TABLE_NODE, &node);
+	forget_backend(NOT_PROBED);
+	advance(5000);
+	CU_ASSERT_FALSE(rollback_is_waiting(plan_of(second)));
+	CU_ASSERT_EQUAL(plan_of(second)->state, PLAN_STATE_SUCCEEDED);
+	CU_ASSERT_EQUAL(roll_back(second, NULL), REPLY_OK);
+	CU_ASSERT_EQUAL(plan_of(second)->state, PLAN_STATE_ROLLING_BACK);
+	end();
+}
+
+static void
+a_hold_protects_a_stopped_server(void)
+{
+	int64_t second = roll_back_both(FEATURE_NEWEST,
+	    DROVER_MODEL_STATE_LOADED);
+
+	put(ROW_TABLE_HOLD, &(struct row_hold){ .id = 1, .scope = "n2/a",
+	    .kind = HOLD_MAINTENANCE, .until_ms = door.now_ms + 2 * TURN_MS });
+	publish_backend("n2", DROVER_BACKEND_STATE_DOWN);
+	advance(TURN_MS);
+	CU_ASSERT_EQUAL(plan_of(second)->blocked_by, GUARD_HOLD);
+	CU_ASSERT_STRING_EQUAL(effects, "n1/a ");
+	advance(2 * TURN_MS);
+	CU_ASSERT_STRING_EQUAL(effects, "n1/a n2/a ");
+	end();
+}
+
+static void
+expect_accepted(void *id, const struct rules_result *result)
+{
+	CU_ASSERT_EQUAL(result->reply, REPLY_ACCEPTED);
+	*(int64_t *)id = result->index;
+}
+
+/* Request an operator's plan, and return its ID. */
+static int64_t
+request_plan(enum entry_kind kind, const char *target, const char *model)
+{
+	static struct healer_request asked;
+	struct entry entry;
+	int64_t id = 0;
+
+	begin_entry(&entry, kind, "request");
+	entry.caller = (struct entry_caller){ .name = "alice", .origin = "",
+		.role = ROLE_OPERATOR, .via = VIA_LOCAL };
+	(void)entry_add_target(&entry, target);
+	(void)entry_add_text(&entry, ARGUMENT_DEVICE, model);
+	(void)entry_add_text(&entry, ARGUMENT_REASON, "a test");
+	CU_ASSERT_EQUAL_FATAL(healer_plan_request(&healer, &entry, &asked),
+	    REPLY_OK);
+	entry.measured_index = shared_applied(&door.members[0]);
+	shared_propose(&door.members[0], &entry, expect_accepted, &id);
+	door_commit();
+	CU_ASSERT_PTR_NOT_NULL_FATAL(plan_of(id));
+	return id;
+}
+
+/* With 20 nodes, G2 lets two disruptive plans run at once. */
+static void
+set_up_nodes(int count)
+{
+	struct row_node node = { .state = NODE_UP };
+
+	set_up(FEATURE_NEWEST, DROVER_MODEL_STATE_LOADED);
+	for (int n = NODES + 1; n <= count; n++) {
+		snprintf(node.name, sizeof(node.name), "n%d", n);
+		put(ROW_TABLE_NODE, &node);
+	}
+}
+
+static void
+a_rollback_waits_for_an_unload(void)
+{
+	int64_t load;
+
+	for (int count = NODES; count <= 20; count += 20 - NODES) {
+		set_up_nodes(count);
+		load = add_success(STRATEGY_MODEL_LOAD, "n1", "m");
+		(void)request_plan(ENTRY_MODEL_UNLOAD, "n2/a", "m");
+		advance(2000);
+		CU_ASSERT_EQUAL(roll_back(load, NULL), REPLY_OK);
+		advance(2000);
+		add_replica("n2", "m", DROVER_MODEL_STATE_STORED);
+		advance(4 * TURN_MS);
+		CU_ASSERT_STRING_EQUAL(effects, "n2/a ");
+		CU_ASSERT_EQUAL(plan_of(load)->blocked_by, GUARD_MIN_READY);
+		end();
+	}
+}
+
+static void
+an_unload_waits_for_a_rollback(void)
+{
+	int64_t unload;
+
+	for (int count = NODES; count <= 20; count += 20 - NODES) {
+		set_up_nodes(count);
+		CU_ASSERT_EQUAL(roll_back(add_success(STRATEGY_MODEL_LOAD, "n1",
+		    "m"), NULL), REPLY_OK);
+		unload = request_plan(ENTRY_MODEL_UNLOAD, "n2/a", "m");
+		/* The effect shows only after the rollback has ended. */
+		advance(6000);
+		add_replica("n1", "m", DROVER_MODEL_STATE_STORED);
+		advance(TURN_MS);
+		CU_ASSERT_STRING_EQUAL(effects, "n1/a ");
+		CU_ASSERT_EQUAL(plan_of(unload)->blocked_by, GUARD_MIN_READY);
+		end();
+	}
+}
+
 /* Start a rollback on n1, which locks that node and uses up the budget. */
 static void
 begin_other_rollback(void)
@@ -320,15 +482,106 @@ restoring_service_is_not_guarded(void)
 		end();
 	}
 
-	/* Only a plan for the same backend keeps a quarantine in force. */
+	/* A model is not loaded while another plan restarts its server. */
 	begin_other_rollback();
-	id = add_success(STRATEGY_QUARANTINE, "n1", "");
+	id = add_success(STRATEGY_MODEL_UNLOAD, "n1", "m");
 	CU_ASSERT_EQUAL(roll_back(id, NULL), REPLY_GUARDED);
 	sibling = *plan_of(id);
 	strcpy(sibling.target, "n1/b");
 	put(ROW_TABLE_PLAN, &sibling);
 	CU_ASSERT_EQUAL(roll_back(id, NULL), REPLY_OK);
 	CU_ASSERT_EQUAL(state_lock_on(door.state, "node/n1")->plan, id - 1);
+	end();
+}
+
+static int64_t
+add_quarantine(void)
+{
+	int64_t id = add_success(STRATEGY_QUARANTINE, "n1", "");
+
+	put(ROW_TABLE_CURB, &(struct row_curb){ .target = "n1/a",
+	    .quarantined = id, .limit_ppm = 1000000 });
+	return id;
+}
+
+static void
+kept_locks_do_not_block_a_return_to_service(void)
+{
+	int64_t failed, quarantine, unload;
+
+	set_up(FEATURE_NEWEST, DROVER_MODEL_STATE_LOADED);
+	failed = add_success(STRATEGY_SETTINGS_RESTORE, "n1", "");
+	step_code = STEP_CODE_REFUSED;
+	CU_ASSERT_EQUAL(roll_back(failed, NULL), REPLY_OK);
+	advance(5000);
+	CU_ASSERT_TRUE(plan_of(failed)->kept);
+	step_code = STEP_CODE_DONE;
+	put(ROW_TABLE_LOCK, &(struct row_lock){ .resource = "n1/a",
+	    .plan = failed });
+	quarantine = add_quarantine();
+	unload = add_success(STRATEGY_MODEL_UNLOAD, "n1", "m");
+	CU_ASSERT_EQUAL(roll_back(quarantine, NULL), REPLY_OK);
+	CU_ASSERT_EQUAL(roll_back(unload, NULL), REPLY_OK);
+	advance(5000);
+	CU_ASSERT_PTR_NULL(state_curb(door.state, "n1/a"));
+	CU_ASSERT_EQUAL(plan_of(unload)->state, PLAN_STATE_ROLLED_BACK);
+	CU_ASSERT_EQUAL(state_lock_on(door.state, "n1/a")->plan, failed);
+	end();
+}
+
+static int
+keep_settling(void *context, const struct row_step *step, char text[257])
+{
+	(void)context;
+	(void)step;
+	text[0] = '\0';
+	return step_code == STEP_CODE_DONE ? STEP_CODE_DONE : -1;
+}
+
+static void
+a_running_plan_takes_over_an_ended_quarantine(void)
+{
+	int64_t quarantine, tuning;
+
+	set_up(FEATURE_NEWEST, DROVER_MODEL_STATE_LOADED);
+	healer.calls.carry_out = keep_settling;
+	step_code = STEP_CODE_UNKNOWN;
+	quarantine = add_quarantine();
+	tuning = add_success(STRATEGY_TUNE, "n1", "slots=2");
+	CU_ASSERT_EQUAL(roll_back(tuning, NULL), REPLY_OK);
+	advance(3000);
+	CU_ASSERT_EQUAL(roll_back(quarantine, NULL), REPLY_OK);
+	advance(3000);
+	CU_ASSERT_EQUAL(plan_of(quarantine)->state, PLAN_STATE_ROLLED_BACK);
+	CU_ASSERT_PTR_NOT_NULL_FATAL(state_curb(door.state, "n1/a"));
+	CU_ASSERT_EQUAL(state_curb(door.state, "n1/a")->quarantined, tuning);
+	step_code = STEP_CODE_DONE;
+	advance(10000);
+	CU_ASSERT_PTR_NULL(state_curb(door.state, "n1/a"));
+	end();
+}
+
+static void
+a_newer_plan_does_not_block_a_return_to_service(void)
+{
+	struct row_plan older;
+	int64_t newer;
+
+	set_up(FEATURE_NEWEST, DROVER_MODEL_STATE_LOADED);
+	find(FAULT_BACKEND_SLOW, "n1/a", "");
+	advance(60000);
+	CU_ASSERT_EQUAL_FATAL(plan_at(0)->state, PLAN_STATE_PROPOSED);
+	newer = plan_at(0)->id;
+	next_id = 0;
+	older = *plan_of(add_quarantine());
+	older.fault = plan_of(newer)->fault;
+	put(ROW_TABLE_PLAN, &older);
+	CU_ASSERT_EQUAL(roll_back(older.id, NULL), REPLY_OK);
+	advance(3000);
+	CU_ASSERT_PTR_NULL(state_curb(door.state, "n1/a"));
+	CU_ASSERT_EQUAL(plan_of(newer)->state, PLAN_STATE_PROPOSED);
+	CU_ASSERT_EQUAL(state_fault(door.state, older.fault)->state,
+	    FAULT_STATE_PLANNED);
 	end();
 }
 
@@ -470,8 +723,24 @@ static const struct suite_test tests[] = {
 	    the_last_replica_needs_a_confirmation },
 	{ "a confirmed rollback still takes its turn",
 	    a_confirmed_rollback_still_takes_its_turn },
+	{ "unknown capacity makes a rollback wait",
+	    unknown_capacity_makes_a_rollback_wait },
+	{ "a node that is down has nothing to lose",
+	    a_node_that_is_down_has_nothing_to_lose },
+	{ "a hold protects a stopped server",
+	    a_hold_protects_a_stopped_server },
+	{ "a rollback waits for an unload",
+	    a_rollback_waits_for_an_unload },
+	{ "an unload waits for a rollback",
+	    an_unload_waits_for_a_rollback },
 	{ "restoring service is not guarded",
 	    restoring_service_is_not_guarded },
+	{ "kept locks do not block a return to service",
+	    kept_locks_do_not_block_a_return_to_service },
+	{ "a running plan takes over an ended quarantine",
+	    a_running_plan_takes_over_an_ended_quarantine },
+	{ "a newer plan does not block a return to service",
+	    a_newer_plan_does_not_block_a_return_to_service },
 	{ "a failed plan is undone on the last replica",
 	    a_failed_plan_is_undone_on_the_last_replica },
 	{ "a retry needs the approvals of the current policy",
