@@ -17,15 +17,18 @@
 #define SMALL_LETTERS	"abcdefghijklmnopqrstuvwxyz"
 #define CAPITALS	"ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define NAME_BYTES	SMALL_LETTERS CAPITALS DIGITS "_-"
+#define BASE64_BYTES	SMALL_LETTERS CAPITALS DIGITS "+/="
+#define BASIC_BYTES_MIN	8
+#define DIRECTORY_BYTES_MIN 4
 #define SHA1_DIGITS	40
 #define SHA256_DIGITS	64
 
 /* These words continue a sentence about a secret, and are not its value. */
 static const char sentence_words[] = "a an and are argument as at auth "
-    "authentication but by can cannot expected failed flag for from has header "
-    "if in incorrect instead invalid is missing must no not now of on option "
-    "or required requires set should that the to token too was when will with "
-    "wrong";
+    "authentication but by can cannot connection exited expected failed flag "
+    "for from has header if in incorrect instead invalid is missing must no "
+    "not now of on option or permission required requires set should that the "
+    "timed timeout to token too unable was when will with wrong";
 
 struct secret_scan {
 	const char		*text;
@@ -56,6 +59,28 @@ static bool
 is_one_of(char byte, const char *set)
 {
 	return byte != '\0' && strchr(set, byte) != NULL;
+}
+
+static bool
+ends_nocase(const char *name, size_t length, const char *ending)
+{
+	size_t size = strlen(ending);
+
+	return length >= size &&
+	    strncasecmp(name + length - size, ending, size) == 0;
+}
+
+/* Return true if a space and one of the listed words precede a name. */
+static bool
+follows_word(const struct secret_scan *scan, const char *name, const char *list)
+{
+	const char *start = name;
+
+	if (name == scan->text || *--start != ' ')
+		return false;
+	while (start > scan->text && isalpha((unsigned char)start[-1]))
+		start--;
+	return lists_nocase(list, start, (size_t)(name - start) - 1);
 }
 
 /* Return how many bytes at the start of a text belong to a secret, or 0. */
@@ -180,6 +205,37 @@ is_dotted_name(struct secret_value value)
 	    !secret_is_random(value.start, value.length);
 }
 
+/* Servers also use "key" for metadata, and "token" for a part of a text. */
+static bool
+is_model_term(const struct secret_scan *scan, const char *name, size_t length,
+    struct secret_value value)
+{
+	if (!lists_nocase("key keys token", name, length))
+		return false;
+	if (strspn(value.start, DIGITS) >= value.length)
+		return value.length < SECRET_BYTES_MIN ||
+		    follows_word(scan, name, "bos cls control eog eom eos eot "
+		    "lf looking mask mid pad pre rep sep special suf unk");
+	if (is_dotted_name(value))
+		return true;
+	return strspn(value.start, SMALL_LETTERS "_") >= value.length &&
+	    (follows_word(scan, name, "missing") ||
+	    (memchr(value.start, '_', value.length) != NULL &&
+	    follows_word(scan, name, "config duplicate required unexpected")));
+}
+
+/* Return true for the "8b" or "latest" after the name of a model. */
+static bool
+is_model_tag(struct secret_value value)
+{
+	size_t number = strspn(value.start, DIGITS ".");
+
+	return str_lists_word("latest", value.start, value.length) ||
+	    (number > 0 && number < SECRET_BYTES_MIN &&
+	    is_one_of(value.start[number], "bm") &&
+	    (number + 1 == value.length || value.start[number + 1] == '-'));
+}
+
 static void
 hide_value(const struct secret_scan *scan, struct secret_value value)
 {
@@ -209,28 +265,67 @@ find_option_values(const struct secret_scan *scan, const char *at, bool is_list)
 	}
 }
 
+/* Hide the "; NAME=VALUE" or ", NAME=VALUE" that continue a header. */
+static void
+find_parameters(const struct secret_scan *scan, const char *at)
+{
+	struct secret_value value;
+
+	while (is_one_of(*(at += quote_length(at)), ";,")) {
+		value = parse_value(at + 1 + strspn(at + 1, " "));
+		if (value.is_quoted ||
+		    memchr(value.start, '=', value.length) == NULL)
+			return;
+		hide_value(scan, value);
+		at = value.end;
+	}
+}
+
+/* Any word can be a scheme, but it can also be the credential itself. */
+static void
+find_credentials(const struct secret_scan *scan, struct secret_value first)
+{
+	struct secret_value second = parse_value(first.end +
+	    strspn(first.end, " "));
+
+	if (*first.end == ' ' && !is_sentence_word(second) &&
+	    memchr(first.start, '=', first.length) == NULL) {
+		hide_value(scan, second);
+		first = second;
+	}
+	find_parameters(scan, first.end);
+}
+
 /* Hide the value in "NAME=VALUE", "NAME: VALUE" or a member of an object. */
 static void
 find_labelled_value(const struct secret_scan *scan, const char *name,
     size_t length, const char *at)
 {
 	struct secret_value value = parse_value(at + strspn(at, " \t"));
+	bool has_scheme;
 
 	/* "NAME= OTHER" has an empty value, unlike "NAME = VALUE". */
 	if (at == name + length + 1 && at[-1] == '=' && value.start > at &&
 	    !value.is_quoted)
 		return;
-	if (lists_nocase("basic bearer token", value.start, value.length) &&
-	    *value.end == ' ')
+	has_scheme = lists_nocase("basic bearer token", value.start,
+	    value.length) && *value.end == ' ';
+	if (has_scheme)
 		value = parse_value(value.end + strspn(value.end, " "));
-	if (at[-1] == ':' && is_sentence_word(value))
+	/* A backend or a model can have a name such as "llama-key". */
+	if (at[-1] == ':' && (is_sentence_word(value) ||
+	    (value.start == at && islower((unsigned char)name[0]) &&
+	    is_model_tag(value)) ||
+	    follows_word(scan, name, "drain restart start stop unload")))
 		return;
-	/* Servers also use these words for metadata and for parts of a text. */
-	if (lists_nocase("key keys token", name, length) &&
-	    (is_dotted_name(value) || (value.length < SECRET_BYTES_MIN &&
-	    strspn(value.start, DIGITS) >= value.length)))
+	if (is_model_term(scan, name, length, value))
 		return;
 	hide_value(scan, value);
+	if (!value.is_quoted && !has_scheme &&
+	    ends_nocase(name, length, "authorization"))
+		find_credentials(scan, value);
+	if (!value.is_quoted && ends_nocase(name, length, "cookie"))
+		find_parameters(scan, value.end);
 	if (!value.is_quoted && name[0] == '-' &&
 	    secret_takes_list(name, length))
 		find_option_values(scan, value.end, true);
@@ -251,13 +346,25 @@ find_mentioned_value(const struct secret_scan *scan, const char *name,
 		value = parse_value(value.end + strspn(value.end, ": "));
 	}
 	if (is_sentence_word(value) || is_dotted_name(value) ||
+	    is_model_term(scan, name, length, value) ||
 	    value.start[0] == '/' || value.start[0] == '-')
 		return;
 	if (is_certain || (value.length >= SECRET_BYTES_MIN &&
-	    lists_nocase("apikey key secret token", name, length) &&
+	    !lists_nocase("auth keys pass", name, length) &&
 	    (value.is_quoted || strcspn(value.start, DIGITS) < value.length) &&
 	    strspn(value.start, DIGITS) < value.length))
 		hide_value(scan, value);
+}
+
+/* Hide the word after "Basic" if it is in base64, unlike an English word. */
+static void
+find_basic_value(const struct secret_scan *scan, const char *word)
+{
+	size_t length = strspn(word, BASE64_BYTES);
+
+	if (length >= BASIC_BYTES_MIN &&
+	    strcspn(word + 1, CAPITALS) < length - 1)
+		hide(scan, word, length);
 }
 
 /* Any variable may hold a secret, unless its name or value shows otherwise. */
@@ -280,9 +387,13 @@ find_named_value(const struct secret_scan *scan, const char *name,
 {
 	const char *after = name + length, *sign = after + quote_length(after);
 	bool in_path = name > scan->text && name[-1] == '/';
+	size_t gap = strspn(sign, " ");
 
-	sign += sign[0] == ' ' && sign[1] == '=';
-	if (!secret_is_name(name, length)) {
+	if (sign[gap] == '=' || (sign[gap] == ':' && name[0] != '-'))
+		sign += gap;
+	if (*after == ' ' && lists_nocase("basic", name, length))
+		find_basic_value(scan, after + 1);
+	else if (!secret_is_name(name, length)) {
 		if (*after == '=' && isupper((unsigned char)name[0]) &&
 		    strspn(name, CAPITALS DIGITS "_") == length)
 			find_variable_value(scan, name, length);
@@ -303,9 +414,13 @@ is_public_id(const struct secret_scan *scan, const char *word)
 {
 	static const char labels[] = "blob build chatcmpl cmpl commit "
 	    "container digest gpu hash id mig req request revision sha256 uuid";
-	const char *end = word;
+	const char *end = word, *suffix = word + strspn(word, NAME_BYTES);
 	size_t length = 0;
 
+	/* systemd generates the names of transient units. */
+	if (*suffix == '.' && str_lists_word("mount scope service slice",
+	    suffix + 1, strspn(suffix + 1, SMALL_LETTERS)))
+		return true;
 	if (str_has_prefix(word, "_Z") || str_has_prefix(word, "0x") ||
 	    lists_nocase(labels, word, strcspn(word, "-")))
 		return true;
@@ -349,7 +464,21 @@ find_token(const struct secret_scan *scan, const char *word, size_t length,
 	hide(scan, word, length + strspn(word + length, "="));
 }
 
-/* Find the words that look like keys.  A slash can be a digit of base64. */
+/* Distinguish a path from base64, in which a slash is a digit. */
+static bool
+is_file_path(const struct secret_scan *scan, const char *word, size_t length)
+{
+	size_t directory = strspn(word, SMALL_LETTERS "_-");
+
+	if (word[length] == '=' || memchr(word, '+', length) != NULL ||
+	    memchr(word, '/', length) == NULL)
+		return false;
+	return *word == '/' || (word > scan->text && word[-1] == '.') ||
+	    (directory >= DIRECTORY_BYTES_MIN && word[directory] == '/') ||
+	    memmem(word, length, "/sha256-", strlen("/sha256-")) != NULL;
+}
+
+/* Find the words that look like keys. */
 static void
 find_tokens(const struct secret_scan *scan)
 {
@@ -358,9 +487,7 @@ find_tokens(const struct secret_scan *scan)
 
 	for (const char *at = scan->text; *at != '\0'; at += MAX(length, 1)) {
 		length = strspn(at, NAME_BYTES "+/");
-		is_path = (*at == '/' || (at > scan->text && at[-1] == '.' &&
-		    memchr(at, '/', length) != NULL)) && at[length] != '=' &&
-		    memchr(at, '+', length) == NULL;
+		is_path = is_file_path(scan, at, length);
 		if (!is_path)
 			find_token(scan, at, length, false);
 		for (size_t i = 0; i < length; i += part + 1) {
@@ -372,23 +499,12 @@ find_tokens(const struct secret_scan *scan)
 	}
 }
 
-/* The path of any other URL may be a secret, as that of a webhook is. */
-static bool
-has_public_paths(const char *host)
-{
-	static const char hosts[] = "0.0.0.0 127.0.0.1 docs.vllm.ai github.com "
-	    "hf.co huggingface.co localhost ollama.com pytorch.org "
-	    "registry.ollama.ai";
-
-	return lists_nocase(hosts, host, strcspn(host, ":/?#"));
-}
-
 /* Check the URL whose authority starts at "host".  Returns its end. */
 static const char *
 find_in_url(const struct secret_scan *scan, const char *host)
 {
 	size_t length = strcspn(host, BLANKS "\"<>");
-	const char *user_end = memrchr(host, '@', length), *end, *rest;
+	const char *user_end = secret_find_user_end(host, length), *end, *rest;
 
 	while (length > 0 && is_one_of(host[length - 1], QUOTES "\\,;:.)"))
 		length--;
@@ -397,7 +513,8 @@ find_in_url(const struct secret_scan *scan, const char *host)
 		hide(scan, host, (size_t)(user_end - host));
 		host = user_end + 1;
 	}
-	rest = host + strcspn(host, has_public_paths(host) ? "?#" : "/?#");
+	rest = host + strcspn(host,
+	    secret_has_public_path(host) ? "?#" : "/?#");
 	if (rest < end)
 		hide(scan, rest + 1, (size_t)(end - rest) - 1);
 	return end;
@@ -456,9 +573,26 @@ hide_whole_characters(const struct secret_scan *scan)
 			scan->hidden[i] |= scan->hidden[i - 1];
 }
 
-void
-secret_remove(char *text, size_t size, const struct secret_set *known,
-    const char *mark)
+/* An apostrophe after a letter starts no quotation, and neither does a mark. */
+static void
+hide_opened_quotation(const struct secret_scan *scan)
+{
+	const char *at;
+
+	for (size_t i = 0; i < scan->length; i++) {
+		at = scan->text + i;
+		if (!scan->hidden[i] || !is_one_of(*at, QUOTES "{[<\\") ||
+		    (*at == '\'' && i > 0 && isalpha((unsigned char)at[-1])) ||
+		    str_has_prefix(at, SECRET_MARK))
+			continue;
+		hide(scan, at, scan->length - i);
+		return;
+	}
+}
+
+static void
+replace_secrets(char *text, size_t size, const struct secret_set *known,
+    const char *mark, bool with_quotation)
 {
 	static const struct secret_set none;
 	char *copy = strdup(text);
@@ -473,6 +607,8 @@ secret_remove(char *text, size_t size, const struct secret_set *known,
 	} else {
 		find_known(&scan);
 		find_likely(&scan);
+		if (with_quotation)
+			hide_opened_quotation(&scan);
 		hide_whole_characters(&scan);
 	}
 	for (size_t i = 0; i < length; i += run) {
@@ -485,6 +621,20 @@ secret_remove(char *text, size_t size, const struct secret_set *known,
 	text[out.length] = '\0';
 	free(scan.hidden);
 	free(copy);
+}
+
+void
+secret_remove(char *text, size_t size, const struct secret_set *known,
+    const char *mark)
+{
+	replace_secrets(text, size, known, mark, false);
+}
+
+void
+secret_remove_with_quotation(char *text, size_t size,
+    const struct secret_set *known)
+{
+	replace_secrets(text, size, known, SECRET_MARK, true);
 }
 
 void

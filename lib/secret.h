@@ -30,6 +30,8 @@ struct secret_set {
 	struct buf		values;		/* each ends with a NUL */
 	struct secret_digest	digests[SECRET_DIGESTS_MAX];
 	size_t			digest_count;
+	/* Some of the sources could not be read. */
+	bool			is_incomplete;
 	/* If set, returns true for a name that only resembles a secret. */
 	bool			(*is_public)(const char *word, size_t length);
 };
@@ -42,6 +44,12 @@ struct secret_set {
  */
 void	secret_remove(char *text, size_t size, const struct secret_set *known,
 	    const char *mark);
+/*
+ * Like secret_remove(), for a caller that goes on to look for quotations.  If a
+ * secret includes the start of one, the rest of the text is removed with it.
+ */
+void	secret_remove_with_quotation(char *text, size_t size,
+	    const struct secret_set *known);
 /* Like secret_remove(), where the only known secret is the given key. */
 void	secret_remove_key(char *text, size_t size, const char *key);
 /* Overwrite one secret with asterisks, in text whose length must not change. */
@@ -61,6 +69,10 @@ bool	secret_is_placeholder(const char *value, size_t length);
 bool	secret_has_prefix(const char *word, size_t length);
 /* Return true if a word seems to have been generated at random. */
 bool	secret_is_random(const char *word, size_t length);
+/* Return true if the URL that has this text after "://" has a public path. */
+bool	secret_has_public_path(const char *authority);
+/* Return the "@" that ends the credentials in such a text, or NULL. */
+const char *secret_find_user_end(const char *authority, size_t length);
 
 /* secret_set.c.  Values beyond SECRET_SET_BYTES are not added. */
 

@@ -15,19 +15,24 @@
 #define UUID_FORM	"xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"
 
 /* "hft" is llama-server's short option for a Hugging Face token. */
-static const char secret_words[] = "apikey apikeys accesskey auth "
-    "authorization bearer cookie credential credentials creds hft key keys "
-    "masterkey pass privatekey psk secretkey";
+static const char secret_words[] = "auth authorization bearer cookie "
+    "credential credentials creds hft psk";
 static const char *const secret_endings[] = { "passphrase", "passwd",
-	"password", "passwords", "secret", "secrets", "token" };
+	"password", "passwords", "pwd", "secret", "secrets" };
+/* These end in "key", but are no keys that must be kept secret. */
+static const char *const other_keys[] = { "donkey", "hockey", "hotkey",
+	"jockey", "lackey", "lowkey", "mickey", "monkey", "pubkey", "publickey",
+	"smokey", "turkey", "turnkey", "whiskey" };
 /* A name with such a last word is about a secret, but does not hold one. */
 static const char public_endings[] = "backend bytes class config count dim dir "
-    "enabled endpoint env error file format header id ids index len length "
-    "limit method mode name path prefix required size timeout type url";
-/* With these words, "token" and "key" are terms of language models. */
-static const char model_words[] = "attention attn bos budget cls embd embed "
-    "embedding eog eom eos eot fim first image last lf mask max min next num "
-    "pad per sep special stop tokenizer unk video";
+    "embed embedding enabled endpoint env error file format id ids index len "
+    "length limit method mode name path prefix required size timeout type url";
+/* With these words, "token" and "pass" are terms of language models. */
+static const char token_words[] = "attention attn bos budget cls embd eog eom "
+    "eos eot fim first image last lf mask max min next num pad per sep special "
+    "stop tokenizer unk video";
+/* Likewise for "key". */
+static const char key_words[] = "attention attn mask max min num per";
 
 /* Copy the next word of a name in lower case, and return its end. */
 static const char *
@@ -64,25 +69,43 @@ is_secret_word(const char *word)
 	return lists(secret_words, word);
 }
 
+static bool
+is_key_word(const char *word)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(other_keys); i++)
+		if (strstr(word, other_keys[i]) != NULL)
+			return false;
+	return str_has_suffix(word, "key") || str_has_suffix(word, "keys");
+}
+
 bool
 secret_is_name(const char *name, size_t length)
 {
-	bool is_secret = false, of_model = false, of_access = false;
-	bool is_public = false;
+	bool is_secret = false, is_public = false, of_access = false;
+	bool has_key = false, is_model_key = false;
+	bool has_token = false, is_model_token = false;
 	const char *end = name + length;
 	char part[PART_BYTES];
 
+	if (str_lists_word("OLDPWD PWD", name, length))
+		return false;
 	for (;;) {
 		name = next_part(name, end, part);
 		if (part[0] == '\0')
 			break;
 		is_secret |= is_secret_word(part) ||
 		    (of_access && strcmp(part, "tokens") == 0);
+		has_key |= is_key_word(part);
+		has_token |= str_has_suffix(part, "token") ||
+		    strcmp(part, "pass") == 0;
 		of_access |= lists("access api auth hf password secret", part);
-		of_model |= lists(model_words, part);
+		is_model_key |= lists(key_words, part);
+		is_model_token |= lists(token_words, part);
 		is_public = lists(public_endings, part);
 	}
-	return is_secret && !is_public && (of_access || !of_model);
+	return !is_public && (is_secret ||
+	    (has_key && (of_access || !is_model_key)) ||
+	    (has_token && (of_access || !is_model_token)));
 }
 
 bool
@@ -232,4 +255,26 @@ secret_is_random(const char *word, size_t length)
 			random += run;
 	}
 	return random >= RANDOM_BYTES_MIN;
+}
+
+/* The path of any other URL may be a secret, as that of a webhook is. */
+bool
+secret_has_public_path(const char *authority)
+{
+	static const char hosts[] = "0.0.0.0 127.0.0.1 docs.vllm.ai github.com "
+	    "hf.co huggingface.co localhost ollama.com pytorch.org "
+	    "registry.ollama.ai";
+
+	return authority[0] == '/' || str_has_prefix(authority, "[::1]") ||
+	    str_has_prefix(authority, "[::]") ||
+	    str_lists_word(hosts, authority, strcspn(authority, ":/?#"));
+}
+
+/* A password can contain a slash, and a public path can contain "@". */
+const char *
+secret_find_user_end(const char *authority, size_t length)
+{
+	if (secret_has_public_path(authority))
+		length = MIN(length, strcspn(authority, "/"));
+	return memrchr(authority, '@', length);
 }

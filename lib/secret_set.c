@@ -94,7 +94,7 @@ add_url(struct secret_set *set, const char *url)
 {
 	const char *host = strstr(url, "://") + strlen("://"), *colon;
 	const char *end = host + strcspn(host, BLANKS), *at = host;
-	const char *user_end = memrchr(host, '@', (size_t)(end - host));
+	const char *user_end = secret_find_user_end(host, (size_t)(end - host));
 	size_t name;
 
 	if (user_end != NULL) {

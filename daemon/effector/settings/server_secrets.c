@@ -270,33 +270,38 @@ parse_sources(void *context, int output)
 	return error;
 }
 
-static void
+/* Returns false if the unit or the container cannot be read. */
+static bool
 read_sources(struct secret_sources *sources, const struct owner *owner,
     pid_t server)
 {
 	static const char properties[] = PROPERTIES;
 	struct container container;
+	bool done = true;
 
 	sources->files.grows = true;
 	if (owner->kind == DROVER_REPAIR_UNIT) {
 		/* Every property then follows a newline. */
 		sources->properties[0] = '\n';
-		(void)unit_run_tool(owner, (const char *[]){ "systemctl",
+		done = unit_run_tool(owner, (const char *[]){ "systemctl",
 		    "show", properties, "--", owner->name, NULL },
-		    sources->properties + 1, TEXT_BYTES - 1);
+		    sources->properties + 1, TEXT_BYTES - 1) == 0;
 		sources->of_user_unit = owner->of_user;
 		/* systemd opens the files of a system unit as root too. */
 		if (!owner->of_user)
 			read_environment_files(sources);
 	} else if (owner->kind == DROVER_REPAIR_CONTAINER &&
-	    !container_describe(&container, owner, &sources->container))
+	    !container_describe(&container, owner, &sources->container)) {
 		sources->container.length = 0;
+		done = false;
+	}
 	if (server <= 1)
-		return;
+		return done;
 	sources->argument_bytes = process_read_file(server, "cmdline",
 	    sources->arguments, TEXT_BYTES - 1);
 	sources->variable_bytes = process_read_file(server, "environ",
 	    sources->variables, TEXT_BYTES - 1);
+	return done;
 }
 
 static int
@@ -329,7 +334,7 @@ add_server_secrets(struct secret_set *set, const struct owner *owner,
 
 	if (sources == NULL)
 		return -ENOMEM;
-	read_sources(sources, owner, server);
+	set->is_incomplete |= !read_sources(sources, owner, server);
 	error = run_parser(sources, owner, &output);
 	for (size_t at = 0; at < output.length; at += length + 1) {
 		length = strnlen(output.text + at, output.length - at);
@@ -405,6 +410,7 @@ server_secrets_read(struct secret_set *set, const char *state,
 		secret_set_add_command(set, backend->url_secret);
 	secret_set_add_command(set, backend->command);
 	error = add_server_secrets(set, owner, server);
+	set->is_incomplete |= error != 0;
 	if (error != 0)
 		log_warnx("cannot read the secrets of %s to remove them from "
 		    "its messages: %s", backend->name, strerror(-error));

@@ -159,7 +159,7 @@ redact_message(char *message, size_t size, const struct redact_request *request)
 	bool quoted = false;
 	size_t length;
 
-	secret_remove(message, size, NULL, OMISSION);
+	secret_remove_with_quotation(message, size, NULL);
 	for (char *at = message; *at != '\0'; at += MAX(length, 1)) {
 		length = quoted ? 0 : cause_length(request, message, at);
 		if (length > 0)

@@ -31,6 +31,10 @@ static const char environment[] = "A=alpha-team-key bravo-team-key\n"
     "MODEL=Qwen/Qwen3-8B-Instruct\n"
     "https_proxy=http://ann:tangerine@proxy:3128\n"
     "TEAM=marmalade-from-a-script\n"
+    "VLLM_EMBEDDING_KEY=embed-team-secret\n"
+    "REDIS_PWD=correct-horse-battery\n"
+    "PWD=workspace-one\n"
+    "MODEL_URL=https://huggingface.co/org/model@main/file.gguf\n"
     "#API_KEY=last-years-key\n"
     "export TEAM_KEYS=gooseberry elderflower\n";
 

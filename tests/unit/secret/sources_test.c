@@ -5,6 +5,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "effector/examine/examine.h"
 #include "effector/settings/server_secrets.h"
 #include "lib/file.h"
 #include "lib/str.h"
@@ -100,10 +101,40 @@ errors_of_steps_are_filtered(void)
 	scratch_remove(state);
 }
 
+static void
+unusual_words_are_omitted_without_the_unit(void)
+{
+	static const char message[] = "invalid argument: plumtree";
+	const struct owner unit = { .kind = DROVER_REPAIR_UNIT,
+		.name = "llama.service" };
+	const struct config_backend_entry *backend = owner_make_backend("three",
+	    "http://127.0.0.1:1");
+	char state[SCRATCH_BYTES], tool[256], path[256], quote[QUOTE_BYTES];
+	static struct examination exam;
+
+	scratch_make(state, "secret-sources");
+	snprintf(tool, sizeof(tool), "%s/systemctl", state);
+	snprintf(path, sizeof(path), "%s:/usr/bin:/bin", state);
+	CU_ASSERT_EQUAL_FATAL(setenv("PATH", path, 1), 0);
+	for (int fails = 0; fails < 2; fails++) {
+		(void)unlink(tool);
+		CU_ASSERT_EQUAL_FATAL(symlink(fails ? "/bin/false" :
+		    "/bin/true", tool), 0);
+		server_secrets_read(&exam.secrets, state, backend, &unit, 0);
+		quote_make(quote, message, QUOTE_PLAIN, &exam);
+		CU_ASSERT_STRING_EQUAL(quote, fails ?
+		    "invalid argument: [...]" : message);
+		secret_set_free(&exam.secrets);
+	}
+	scratch_remove(state);
+}
+
 static const struct suite_test tests[] = {
 	{ "secrets outlast the process", secrets_outlast_the_process },
 	{ "containers have secrets", containers_have_secrets },
 	{ "errors of steps are filtered", errors_of_steps_are_filtered },
+	{ "unusual words are omitted if the unit cannot be read",
+	    unusual_words_are_omitted_without_the_unit },
 };
 
 SUITE_MAIN("secret-sources", tests)

@@ -20,6 +20,8 @@
 #define DIGITS		"0123456789"
 #define PART_BYTES	24
 #define NUMBER_DIGITS_MAX 5
+/* This allows for any size below a terabyte, but not for a card number. */
+#define SIZE_DIGITS_MAX	12
 #define QUOTED_NAME_MAX	64
 /* So many terms between two unknown words are taken to be the server's own. */
 #define CLAUSE_TERMS_MIN 3
@@ -97,14 +99,18 @@ static enum word_class
 classify_word(const char *word, size_t length)
 {
 	static const char *const prefixes[] = { "llama_", "ggml_", "gguf_",
-		"GGML_", "common_", "pthread_", "CUBLAS_", "SIG" };
+		"GGML_", "common_", "pthread_", "CUBLAS_" };
+	static const char signals[] = "SIGABRT SIGALRM SIGBUS SIGCHLD SIGCONT "
+	    "SIGFPE SIGHUP SIGILL SIGINT SIGKILL SIGPIPE SIGQUIT SIGSEGV "
+	    "SIGSTOP SIGSYS SIGTERM SIGTRAP SIGUSR1 SIGUSR2 SIGXCPU SIGXFSZ";
 	enum word_class class = WORD_NUMBER, own;
 	size_t part;
 
 	for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++)
 		if (str_has_prefix(word, prefixes[i]))
 			return WORD_TERM;
-	if (classify_letters(word, length) == WORD_TERM)
+	if (str_lists_word(signals, word, length) ||
+	    classify_letters(word, length) == WORD_TERM)
 		return WORD_TERM;
 	for (size_t i = 0; i < length; i += part) {
 		if (isalpha((unsigned char)word[i])) {
@@ -146,6 +152,8 @@ is_size(const char *text, const char *number, size_t length)
 	if (str_has_prefix(number + length, " bytes") ||
 	    str_has_prefix(number + length, " tokens"))
 		return true;
+	if (length > SIZE_DIGITS_MAX)
+		return false;
 	while (end > text && strchr(" (=:", end[-1]) != NULL)
 		end--;
 	for (start = end; start > text && isalpha((unsigned char)start[-1]);)
@@ -243,7 +251,8 @@ remove_unknown_words(char text[WORK_BYTES])
 	size_t length;
 
 	for (const char *at = text; *at != '\0'; at += MAX(length, 1)) {
-		length = technical_length(text, at, keeps_paths);
+		length = technical_length(text, at,
+		    keeps_paths && !state.is_final);
 		if (length == 0 && !quoted && (!state.is_open ||
 		    state.terms >= CLAUSE_TERMS_MIN))
 			length = error_name_length(text, at);
@@ -296,6 +305,19 @@ remove_quotations(char text[WORK_BYTES])
 	}
 }
 
+/* An error about a part of a request may repeat that part without quotes. */
+static bool
+concerns_request(const char *text)
+{
+	static const char *const parts[] = { "content", "grammar", "input",
+		"message", "prompt", "role", "schema", "template", "tool" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
+		if (strcasestr(text, parts[i]) != NULL)
+			return true;
+	return false;
+}
+
 /* Replace each mail address.  A unit such as user@1000.service is none. */
 static void
 remove_addresses(char text[WORK_BYTES])
@@ -343,11 +365,17 @@ quote_make(char quote[QUOTE_BYTES], const char *text, enum quote_trust trust,
 	/* The rest of the buffer is for omissions that lengthen the text. */
 	str_copy(work, LOG_LINE_BYTES, skip_log_prefix(text));
 	/* Secrets come first, while they and their labels are still whole. */
-	secret_remove(work, sizeof(work), &exam->secrets, OMISSION);
+	if (trust == QUOTE_PLAIN)
+		secret_remove(work, sizeof(work), &exam->secrets, OMISSION);
+	else
+		secret_remove_with_quotation(work, sizeof(work),
+		    &exam->secrets);
 	remove_addresses(work);
 	if (trust == QUOTE_MESSAGE)
 		remove_quotations(work);
-	else if (trust == QUOTE_UNKNOWN)
+	/* If some secrets are not known, any unusual word may be one. */
+	if (trust == QUOTE_UNKNOWN || exam->secrets.is_incomplete ||
+	    (trust == QUOTE_MESSAGE && concerns_request(work)))
 		remove_unknown_words(work);
 	for (length = strlen(work); length > 0 && work[length - 1] == ' ';)
 		work[--length] = '\0';
