@@ -8,61 +8,42 @@
 #include "lib/str.h"
 #include "lib/util.h"
 
-enum secret_state {
-	SECRET_NONE,
-	SECRET_FIRST,	/* the next word is the value of a secret option */
-	SECRET_MORE	/* it may be another value, as for vLLM's --api-key */
-};
-
-/* Copy a word of a command, with its secret part replaced by "***". */
+/* Copy a backend's command without its secrets, or its unit or container. */
 static void
-mask_word(char *word, enum secret_state *state, char *text, size_t size)
+describe_launcher(const struct config_backend_entry *entry, char *line,
+    size_t size)
 {
-	char *equals = strchr(word, '='), *url = strstr(word, "://");
-	char *at = url == NULL ? NULL : strrchr(url, '@'), *from = NULL;
-	bool secret = secret_is_name(word, strcspn(word, "="));
-	bool is_value = *state == SECRET_FIRST ||
-	    (*state == SECRET_MORE && word[0] != '-');
+	struct secret_set known = { .digest_count = 0 };
 
-	if (at != NULL)
-		from = url + 3;
-	if (is_value || (secret && equals != NULL)) {
-		from = is_value ? word :
-		    from != NULL && from < equals ? from : equals + 1;
-		at = NULL;
+	if (entry->command[0] == '\0') {
+		str_copy(line, size, entry->unit[0] != '\0' ? entry->unit :
+		    entry->container);
+		return;
 	}
-	snprintf(text, size, "%.*s%s%s", from == NULL ? (int)size :
-	    (int)(from - word), word, from == NULL ? "" : "***",
-	    at == NULL ? "" : at);
-	if (secret && equals == NULL && word[0] == '-')
-		*state = SECRET_FIRST;
-	else
-		*state = is_value ? SECRET_MORE : SECRET_NONE;
+	str_copy(line, size, entry->command);
+	secret_set_add_command(&known, entry->command);
+	secret_remove(line, size, &known, "***");
+	secret_set_free(&known);
 }
 
 void
 repair_list_launchers(const struct config *config, char *text, size_t size)
 {
 	const struct config_backend_entry *entry = config->backends;
-	char line[512], shown[128], *word, *rest;
+	char line[512], *word, *rest;
 	size_t i, end, words, used = 0;
-	enum secret_state state;
 
 	for (i = 0; i < config->backend_count; i++, entry++) {
-		snprintf(line, sizeof(line), "%s", entry->command[0] != '\0' ?
-		    entry->command : entry->unit[0] != '\0' ? entry->unit :
-		    entry->container);
+		describe_launcher(entry, line, sizeof(line));
 		/* Each backend gets an equal share of the remaining space. */
 		end = used + (size - used) / (config->backend_count - i);
-		state = SECRET_NONE;
 		word = strtok_r(line, " \t\n", &rest);
 		for (words = 0; word != NULL; words++) {
 			if (words == 0 && strpbrk(word, "=\"'\\;`(") == NULL)
 				word = basename(word);
-			mask_word(word, &state, shown, sizeof(shown));
 			/* A quoted secret could span several words. */
 			if (strpbrk(word, "\"'\\;`(") != NULL || used +
-			    strlen(shown) + sizeof("  ...") + (words == 0 ?
+			    strlen(word) + sizeof("  ...") + (words == 0 ?
 			    strlen(entry->name) + 1 : 0) > (words == 0 ? size :
 			    end + (rest == NULL || !*rest ? 4 : 0)))
 				break;
@@ -71,7 +52,7 @@ repair_list_launchers(const struct config *config, char *text, size_t size)
 				    size - used, "%s%s", used > 0 ? ";" : "",
 				    entry->name);
 			used += (size_t)snprintf(text + used, size - used,
-			    "%c%s", words == 0 ? '=' : ' ', shown);
+			    "%c%s", words == 0 ? '=' : ' ', word);
 			word = strtok_r(NULL, " \t\n", &rest);
 		}
 		if (word != NULL && words > 0)
