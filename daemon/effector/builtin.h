@@ -173,6 +173,9 @@ void	act_main(int argc, char **argv) __attribute__((noreturn));
 
 /* From now on, remove a server's secrets from the errors that it returns. */
 void	ask_hide_secrets(const char *state);
+/* Remove them from a backend's response that has come through the router. */
+void	ask_filter_error(const struct config_backend_entry *backend,
+	    json_t *object);
 /*
  * Send a POST, or a GET if "body" is NULL. A wait_ms of 0 leaves only the
  * step's timeout. Returns the HTTP status, or 0 if there was no response.

@@ -29,6 +29,13 @@ ask_hide_secrets(const char *state)
 	secrets_state = state;
 }
 
+void
+ask_filter_error(const struct config_backend_entry *backend, json_t *object)
+{
+	if (secrets_state != NULL)
+		server_secrets_filter_error(secrets_state, backend, object);
+}
+
 /* The output of a transfer starts with this, then the headers and the JSON. */
 struct transfer_summary {
 	long	status;
@@ -162,8 +169,7 @@ ask_backend(const struct config_backend_entry *backend, const char *method,
 		    backend->url_secret != NULL ? "" : "Bearer ", key);
 	explicit_bzero(key, sizeof(key));
 	status = perform(&request, body, object);
-	if (secrets_state != NULL)
-		server_secrets_filter_error(secrets_state, backend, *object);
+	ask_filter_error(backend, *object);
 	return status;
 }
 

@@ -318,6 +318,7 @@ builtin_pull(const struct step_context *asked,
 	    NULL);
 	if (status != 0 && status != 401 && status != 403 && status != 404) {
 		json_decref(body);
+		ask_filter_error(backend, *object);
 		return status;
 	}
 	json_decref(*object);

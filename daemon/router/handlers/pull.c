@@ -274,6 +274,7 @@ create_pull(struct worker *worker, const struct backend_ref *target,
 		return NULL;
 	pull->worker = worker;
 	pull->target = *target;
+	subrequest_get_key(worker, target, pull->progress.key);
 	pull->row.size = NAN;
 	str_copy(pull->row.id, sizeof(pull->row.id), id);
 	str_copy(pull->row.node, sizeof(pull->row.node), target->node);

@@ -52,9 +52,11 @@ parse_line(struct progress *progress)
 	progress->complete = true;
 	if (error != NULL) {
 		str_copy(progress->error, sizeof(progress->error), error);
+		secret_mask(progress->line, progress->line_bytes,
+		    progress->key);
 		/* A failed download names its signed URL, or the proxy. */
-		secret_remove(progress->error, sizeof(progress->error), NULL,
-		    SECRET_MARK);
+		secret_remove_key(progress->error, sizeof(progress->error),
+		    progress->key);
 		backend_text_clean(progress->message, sizeof(progress->message),
 		    progress->error, strlen(progress->error));
 		progress->failed = true;

@@ -1,4 +1,3 @@
-#include "lib/str.h"
 #include "router/transfer/pull.h"
 
 #include <errno.h>
@@ -10,9 +9,12 @@
 
 #include <jansson.h>
 
+#include "backend/backend_json.h"
 #include "backend/backend_llama.h"
 #include "backend/manifests.h"
 #include "lib/json_get.h"
+#include "lib/secret.h"
+#include "lib/str.h"
 #include "router/engine/shared_state.h"
 #include "router/engine/worker.h"
 #include "router/protocol/json_output.h"
@@ -162,6 +164,14 @@ begin_search(struct model_fetch *fetch, bool whole)
 	return fetch->search != NULL;
 }
 
+static void
+reset_progress(struct model_fetch *fetch)
+{
+	memset(&fetch->progress, 0, sizeof(fetch->progress));
+	subrequest_get_key(fetch->worker, &fetch->query.target,
+	    fetch->progress.key);
+}
+
 /* Query the target Ollama.  Consumes the body. */
 static bool
 query_target(struct model_fetch *fetch, const char *method, const char *path,
@@ -271,6 +281,20 @@ on_removed(void *context, const struct subrequest_response *response)
 		    "the llama-server's file: ", fetch->refusal);
 }
 
+/* A secret that has been truncated is harder to recognize. */
+static void
+record_refusal(struct model_fetch *fetch,
+    const struct subrequest_response *response)
+{
+	char whole[4096] = "";
+
+	llama_parse_error(response->body, response->body_bytes, whole,
+	    sizeof(whole));
+	secret_remove(whole, sizeof(whole), NULL, SECRET_MARK);
+	backend_text_clean(fetch->refusal, sizeof(fetch->refusal), whole,
+	    strlen(whole));
+}
+
 static void
 on_named(void *context, const struct subrequest_response *response)
 {
@@ -280,8 +304,7 @@ on_named(void *context, const struct subrequest_response *response)
 		return;
 	/* The file arrived intact, so another attempt would not help. */
 	if (fetch->creates && response->error == 0 && response->status != 200)
-		llama_parse_error(response->body, response->body_bytes,
-		    fetch->refusal, sizeof(fetch->refusal));
+		record_refusal(fetch, response);
 	if (fetch->refusal[0] == '\0' &&
 	    (response->error != 0 || response->status != 200))
 		fail_peer_pull(fetch, "cannot name the model");
@@ -374,7 +397,7 @@ pull_from_origin(struct model_fetch *fetch)
 		.head = on_head, .context = fetch,
 		.part = fetch->why[0] != '\0' ? on_peer_pull_part : on_part };
 
-	memset(&fetch->progress, 0, sizeof(fetch->progress));
+	reset_progress(fetch);
 	fetch->corrupt = false;
 	fetch->subrequest = subrequest_start(fetch->worker, &fetch->query,
 	    fetch->timeout_ms, &events);
@@ -494,7 +517,7 @@ pull_from_peers(struct model_fetch *fetch)
 		peers.alone = true;
 	}
 	fetch->tries++;
-	memset(&fetch->progress, 0, sizeof(fetch->progress));
+	reset_progress(fetch);
 	if (registry_start(&fetch->registry, fetch->worker, &options,
 	    &peers) != 0)
 		return false;

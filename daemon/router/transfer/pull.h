@@ -52,6 +52,8 @@ struct progress {
 	bool		 success;	/* Ollama reported success */
 	bool		 failed; /* Ollama reported an error */
 	char		 error[PROGRESS_LINE_BYTES_MAX];
+	/* The backend's key, which is masked in a line with an error. */
+	char		 key[KEY_FILE_BYTES];
 };
 
 /*

@@ -5,6 +5,7 @@
 #include <jansson.h>
 
 #include "lib/buf.h"
+#include "lib/secret.h"
 #include "lib/str.h"
 #include "router/engine/request.h"
 #include "router/engine/worker.h"
@@ -19,6 +20,7 @@
 struct subrequest {
 	uv_timer_t		 timer;		/* timeout */
 	struct worker		*worker;
+	struct backend_ref	 target;
 	struct upstream_request	*outgoing; /* NULL if not running */
 	struct subrequest_events	 events;
 	char			*request;	/* request body */
@@ -64,6 +66,18 @@ subrequest_stop(struct subrequest *subrequest)
 		uv_close((uv_handle_t *)&subrequest->timer, on_closed);
 }
 
+void
+subrequest_get_key(struct worker *worker, const struct backend_ref *target,
+    char key[KEY_FILE_BYTES])
+{
+	struct upstream upstream;
+
+	key[0] = '\0';
+	if (dispatch_upstream(&worker->router->dispatch, target->node,
+	    target->backend, &upstream))
+		credentials_get_key(worker->router, &upstream, key);
+}
+
 static void
 finish_subrequest(struct subrequest *subrequest, int error)
 {
@@ -75,7 +89,14 @@ finish_subrequest(struct subrequest *subrequest, int error)
 		.body_bytes = subrequest->body.length,
 	};
 	const struct subrequest_events events = subrequest->events;
+	char key[KEY_FILE_BYTES];
 
+	if (subrequest->status >= 400) {
+		subrequest_get_key(subrequest->worker, &subrequest->target,
+		    key);
+		secret_mask(subrequest->body.text, subrequest->body.length,
+		    key);
+	}
 	/* The memory is freed later by the loop, after done() has returned. */
 	subrequest_stop(subrequest);
 	events.done(events.context, &response);
@@ -247,6 +268,7 @@ subrequest_start(struct worker *worker,
 	if (length > 0)
 		memcpy(subrequest->request, query->body, length);
 	subrequest->worker = worker;
+	subrequest->target = query->target;
 	subrequest->events = *events;
 	uv_timer_init(&worker->loop, &subrequest->timer);
 	subrequest->error = send_subrequest(subrequest, query);

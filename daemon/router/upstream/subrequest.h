@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "config/key_file.h"
 #include "router/catalog/catalog.h"
 
 struct json_t;
@@ -18,7 +19,8 @@ struct worker;
  * response is valid only during that call.  The optional head() receives the
  * status and content type.  If part() is set, it receives the body
  * incrementally and done() gets none.  subrequest_stop() cancels all callbacks,
- * and may be called from within them.
+ * and may be called from within them.  The backend's key is masked in the body
+ * of an error that done() receives.
  */
 struct subrequest_response {
 	int		 error;
@@ -65,6 +67,9 @@ bool	subrequest_part(struct subrequest *subrequest, const char *bytes,
 /* Pause or resume reading the response. */
 void	subrequest_pause(struct subrequest *subrequest, bool paused);
 void	subrequest_stop(struct subrequest *subrequest);
+/* Copy the key that this router sends to a backend, or "" if it sends none. */
+void	subrequest_get_key(struct worker *worker,
+	    const struct backend_ref *target, char key[KEY_FILE_BYTES]);
 
 /*
  * Sends subrequests to several backends in parallel, for model lists and for
