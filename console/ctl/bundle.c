@@ -8,7 +8,7 @@
 #include <zlib.h>
 
 #include "act.h"
-#include "config/config.h"
+#include "config/privacy.h"
 #include "lib/output.h"
 #include "lib/secret.h"
 #include "lib/str.h"
@@ -53,6 +53,17 @@ remove_free_text(json_t *value)
 		remove_free_text(member);
 }
 
+/* A receiver's destination is a mail address, a host or a program. */
+static void
+remove_destinations(const json_t *response)
+{
+	json_t *receiver;
+	size_t i;
+
+	json_array_foreach(json_object_get(response, "notify"), i, receiver)
+		json_object_del(receiver, "to");
+}
+
 /* Add a file to the archive, and free its text. */
 static void
 add_file(gzFile archive, const char *name, const char *suffix, char *text)
@@ -89,11 +100,12 @@ write_archive(int file, json_t *documents, const struct config *config)
 	if (archive == NULL)
 		return -errno;
 	remove_free_text(documents);
+	remove_destinations(json_object_get(documents, "notify"));
 	json_object_foreach(documents, name, document)
 		add_file(archive, name, ".json", json_dumps(document,
 		    JSON_INDENT(1)));
 	if (config != NULL && (stream = open_memstream(&text, &length))) {
-		(void)config_print_redacted(config, stream);
+		(void)config_print_public(config, stream);
 		fclose(stream);
 		add_file(archive, "drover", ".conf", text);
 	}

@@ -7,6 +7,7 @@
 
 #include "api/resources.h"
 #include "api/server.h"
+#include "config/privacy.h"
 #include "lib/str.h"
 #include "lib/util.h"
 #include "lib/version.h"
@@ -179,7 +180,12 @@ resource_config(struct api_exchange *exchange)
 		fprintf(stream, "# in force until %s, and then reverted "
 		    "unless it is confirmed\n",
 		    utc_text(until, confirm_by_ns / 1000000000));
-	error = stream == NULL ? -1 : config_print_redacted(config, stream);
+	if (stream == NULL)
+		error = -1;
+	else if (exchange->performed == NULL && exchange->peer.via == VIA_LOCAL)
+		error = config_print_redacted(config, stream);
+	else
+		error = config_print_public(config, stream);
 	if (stream != NULL && fclose(stream) != 0)
 		error = -1;
 	if (error == 0)

@@ -5,6 +5,7 @@
 #include "config/config.h"
 #include "config/idle.h"
 #include "config/loader.h"
+#include "config/privacy.h"
 #include "config/schema.h"
 #include "config/value.h"
 #include "lib/util.h"
@@ -35,9 +36,8 @@ write_side(const struct config_parameter *parameter, const void *field,
 	text[end] = '\0';
 }
 
-/* The addresses and files of a receiver must stay on its node. */
-static bool
-is_private(const struct config_parameter *parameter)
+bool
+config_is_private(const struct config_parameter *parameter)
 {
 	static const char *const names[] = { "mail", "from", "login",
 		"key_file", "password_file" };
@@ -56,7 +56,7 @@ compare(struct difference_report *report,
     const void *from, const void *to)
 {
 	struct config_change change = { .live = parameter->live,
-		.secret = is_private(parameter) };
+		.secret = config_is_private(parameter) };
 
 	if (from != NULL && to != NULL && value_equal(parameter, from, to))
 		return;

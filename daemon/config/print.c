@@ -7,12 +7,19 @@
 #include "config/config.h"
 #include "config/idle.h"
 #include "config/loader.h"
+#include "config/privacy.h"
 #include "config/value.h"
 #include "lib/protected.h"
 #include "lib/words.h"
 
 #define VALUE_BYTES	1024
 #define INDENT		4
+
+enum audience {
+	AUDIENCE_OWNER,		/* may read the file */
+	AUDIENCE_NODE,		/* the node's other users and processes */
+	AUDIENCE_PUBLIC
+};
 
 /* Return true for words that YAML parsers read as null or a boolean. */
 static bool
@@ -57,14 +64,16 @@ print_text(const char *text, FILE *stream)
 /* Print a value.  "who" is the user who set it cluster-wide, or NULL. */
 static void
 print_value(const struct config_parameter *parameter, const void *field,
-    const char *who, int indent, bool redact, FILE *stream)
+    const char *who, int indent, enum audience audience, FILE *stream)
 {
 	char value[VALUE_BYTES], path[CONFIG_PATH_BYTES];
 
 	snprintf(path, sizeof(path), "%s.%s", parameter->section,
 	    parameter->name);
 	value_write(parameter, field, value, sizeof(value));
-	if (redact && parameter->type == CONFIG_SECRET && value[0] != '\0')
+	if (value[0] != '\0' &&
+	    ((audience == AUDIENCE_NODE && parameter->type == CONFIG_SECRET) ||
+	    (audience == AUDIENCE_PUBLIC && config_is_private(parameter))))
 		strcpy(value, VALUE_REDACTED);
 	fprintf(stream, "%*s%s: ", indent, "", parameter->name);
 	if (value_is_text(parameter->type) || parameter->type == CONFIG_WORD)
@@ -85,7 +94,7 @@ print_value(const struct config_parameter *parameter, const void *field,
 
 static void
 print_section(const struct config *config, const char *path, const char *name,
-    bool redact, FILE *stream)
+    enum audience audience, FILE *stream)
 {
 	int indent = 0;
 	size_t i;
@@ -98,12 +107,12 @@ print_section(const struct config *config, const char *path, const char *name,
 			print_value(&config_parameters[i],
 			    config_field_of(config, &config_parameters[i]),
 			    config->set_by != NULL ? config->set_by[i] : NULL,
-			    indent + INDENT, redact, stream);
+			    indent + INDENT, audience, stream);
 }
 
 static void
-print_list(const struct config *config, const char *name, bool redact,
-    FILE *stream)
+print_list(const struct config *config, const char *name,
+    enum audience audience, FILE *stream)
 {
 	const struct config_list *list = config_lists;
 	const struct config_parameter *member;
@@ -119,18 +128,18 @@ print_list(const struct config *config, const char *name, bool redact,
 			member = &config_members[list->first + j];
 			fputs(j == 0 ? "  - " : "    ", stream);
 			print_value(member, items + i * list->item_bytes +
-			    member->offset, NULL, 0, redact, stream);
+			    member->offset, NULL, 0, audience, stream);
 		}
 	}
 }
 
 static int
-print_config(const struct config *config, bool redact, FILE *stream)
+print_config(const struct config *config, enum audience audience, FILE *stream)
 {
 #define SECTION(path, name, help)					\
-	print_section(config, #path, #name, redact, stream);
+	print_section(config, #path, #name, audience, stream);
 #define LIST(list, item, count, maximum, help)				\
-	print_list(config, #list, redact, stream);
+	print_list(config, #list, audience, stream);
 #include <drover/tables/config.def>
 	return ferror(stream) ? -EIO : 0;
 }
@@ -138,13 +147,19 @@ print_config(const struct config *config, bool redact, FILE *stream)
 int
 config_print(const struct config *config, FILE *stream)
 {
-	return print_config(config, false, stream);
+	return print_config(config, AUDIENCE_OWNER, stream);
 }
 
 int
 config_print_redacted(const struct config *config, FILE *stream)
 {
-	return print_config(config, true, stream);
+	return print_config(config, AUDIENCE_NODE, stream);
+}
+
+int
+config_print_public(const struct config *config, FILE *stream)
+{
+	return print_config(config, AUDIENCE_PUBLIC, stream);
 }
 
 /* Implements droverd -n and -nv. */

@@ -39,7 +39,12 @@ is() {
 configure() {
 	printf 'api:\n  listen: "127.0.0.1:%s"\n%s' "$port" "$1" \
 	    >"$work/drover.conf"
+	printf '\n%s\n' 'notify:' '  - {name: post, mail: MARK@example.invalid,' \
+	    '     from: MARK@example.invalid, smtp: "smtps://127.0.0.1:9",' \
+	    "     login: MARK, password_file: $work/MARK," \
+	    '     class: disk.full}' >>"$work/drover.conf"
 }
+echo password >"$work/MARK"
 
 mkdir -m 0700 "$work/run" "$work/state"
 configure ""
@@ -112,6 +117,17 @@ ask "$viewer" "audit?limit=5" | jq -e '.audit[0] | .actor ==
     "audit?limit=1")"
 ! ask "$admin" accounts | grep -q "${admin##*-}" ||
     fail "a secret is shown"
+
+# Only the node's own users see the addresses and the login of a receiver.
+local_ask config | grep -q 'login: MARK' || fail "a local user lacks the login"
+ask "$admin" config >"$work/config.log"
+grep -q 'name: post' "$work/config.log" && ! grep -o MARK "$work/config.log" ||
+    fail "a token reveals the receiver's addresses"
+"$bin/droverctl" -d "$work/run" doctor --state-directory "$work/state" \
+    --bundle "$work/bundle.gz" >"$work/doctor.log" 2>&1 || true
+gzip -dc "$work/bundle.gz" >"$work/bundle"
+grep -aq 'name: post' "$work/bundle" && ! grep -a MARK "$work/bundle" ||
+    fail "the bundle reveals the receiver's addresses"
 
 # Expiry, revocation and role changes take effect at once.
 await 10 "a token expires" is 4042 number "$short" nodes
