@@ -33,6 +33,25 @@ greets n1 "$(pem_of n2 node)" || fail "n1 refuses the core of n2"
 has n1 'audit?limit=1000' '[.audit[] | select(.verb == "node.pin")] |
     length == 8 and all(.old == "")' || fail "a new node has shared its key"
 
+# accepts_as_n2 KEY: certify a key as that of n2's router, and succeed if the
+# router of n1 then responds to its holder.
+accepts_as_n2() {
+	local ca=$work/n1/state/cluster/ca
+	openssl x509 -in "$(pem_of n2 router)" -x509toreq -copy_extensions copy \
+	    -signkey "$(pem_of n2 router)" -out "$work/request.pem"
+	key_in "$1" >"$work/public.pem"
+	openssl x509 -req -in "$work/request.pem" -copy_extensions copy \
+	    -force_pubkey "$work/public.pem" \
+	    -CA "$ca.crt" -CAkey "$ca.key" -out "$work/signed.crt" ||
+	    fail "cannot sign a certificate"
+	curl -sk --no-alpn --max-time 30 --cert "$work/signed.crt" \
+	    --key "$1" "https://$(router_of n1 8)/api/version"
+}
+openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 \
+    -out "$work/other.key"
+accepts_as_n2 "$(pem_of n2 router)" || fail "a router refuses a pinned key"
+! accepts_as_n2 "$work/other.key" || fail "a router accepts an unpinned key"
+
 # Without router.pem, the router uses the core's key, as older versions do.
 # Every member that n3 and n4 can return to then has a key that they do not know.
 stop_node n3

@@ -20,6 +20,21 @@ patient='  election_timeout: 20s'
 found_cluster "$patient"
 join_node n2 "$patient"
 
+# An invitation is displayed once, even if its request is repeated.
+shown=$(invite n2 --request once)
+[ -n "$shown" ] || fail "no invitation: $(cat "$work/invite.err")"
+ctl n2 -j cluster token --request once >"$work/later.log" || true
+jq -e '.repeated and (has("token") or has("command") | not)' \
+    "$work/later.log" || fail "unexpected repetition: $(cat "$work/later.log")"
+id=$(jq -r .id "$work/later.log")
+for verb in 'cluster tokens' audit events; do
+	# shellcheck disable=SC2086 # a verb can have two words
+	ctl n1 -j $verb
+done >>"$work/later.log"
+! grep -raE -D skip "drover1\.|$id-[0-9a-f]{64}" "$work/later.log" \
+    "$work"/n[12].log "$work"/n[12]/state || fail "the invitation was kept"
+ctl n2 cluster revoke "$id" >/dev/null || fail "cannot revoke the invitation"
+
 configure n9
 revoked=$(invite n2)
 refused 'incomplete or corrupt' "${revoked}x"
