@@ -21,6 +21,12 @@
  * router of that node.  The caller frees the key.
  */
 EVP_PKEY *pairing_load_key(const char *directory, struct identity *core);
+/*
+ * Check whether DIRECTORY/router.pem is left from an earlier membership: it is
+ * for another node, or it is neither signed by ca.crt nor has the key "pinned",
+ * which may be "".  Returns false if the files cannot be read.
+ */
+bool	 pairing_key_is_stale(const char *directory, const char *pinned);
 /* Create a pairing, which the caller frees.  Returns NULL on failure. */
 X509	*pairing_create(EVP_PKEY *router, const struct identity *core);
 /*

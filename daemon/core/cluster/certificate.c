@@ -97,8 +97,7 @@ cluster_certificate_use(struct cluster *cluster)
 	}
 	if (strcmp(cluster->identity.key, self.identity.key) != 0) {
 		cluster->renewal.replace_key = false;
-		log_info("the core has a new key, which the router cannot "
-		    "read");
+		log_info("the core has a new key");
 	}
 	cluster->identity = self.identity;
 	cluster->expires_s = self.expires_s;

@@ -235,7 +235,7 @@ handle_text(struct cluster *cluster, struct peers_node *node,
 		break;
 	case MESSAGE_SEAT:
 		if (!cluster_authority_hear(node, text) &&
-		    !cluster_router_key_hear(cluster, node, text) &&
+		    !cluster_router_key_handle_message(cluster, node, text) &&
 		    !repair_audit_receive(cluster, node, text) &&
 		    !cluster_epoch_hear(cluster, node, text))
 			roles_handle_command(cluster, node, text);
@@ -490,6 +490,7 @@ cluster_start(struct cluster *cluster)
 	if (authority_settle(path, detail) != 0)
 		log_warnx("%s", detail);
 	cluster_authority_load(cluster);
+	cluster_router_key_remove_stale(cluster);
 	error = authority_node(path, &self, detail);
 	/* Abandon the log first, because our hello says whether we have one. */
 	if (error == 0 && mark_is_there(cluster->shared, MARK_DISMISSED)) {

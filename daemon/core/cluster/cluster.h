@@ -537,8 +537,10 @@ bool	cluster_router_key_is_supported(const struct cluster_state *state);
 /* Close links with a replaced key.  The leader also orders the replacements. */
 void	cluster_router_key_poll(struct cluster *cluster);
 /* Handle a MESSAGE_SEAT text.  Returns true if it was such an order. */
-bool	cluster_router_key_hear(struct cluster *cluster,
-	    const struct peers_node *node, const char *word);
+bool	cluster_router_key_handle_message(struct cluster *cluster,
+	    const struct peers_node *node, const char *text);
+/* Remove a router.pem that is left from an earlier membership. */
+void	cluster_router_key_remove_stale(const struct cluster *cluster);
 /* Return true if a core has a pinned key or its successor, or has no pin. */
 bool	cluster_key_is_accepted(const struct cluster_state *state,
 	    const struct identity *identity);

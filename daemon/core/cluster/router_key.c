@@ -17,8 +17,10 @@
 #include "core/cluster/cluster.h"
 #include "core/state/shared_marks.h"
 #include "lib/str.h"
+#include "process/log.h"
 #include "store/releases.h"
 #include "tls/certified_name.h"
+#include "tls/pairing.h"
 #include "tls/pem.h"
 
 /*
@@ -69,6 +71,23 @@ find_shared_key(const struct cluster_state *state, const char *node)
 	    NULL;
 }
 
+/* Older versions do not know the file, so they keep it when the node leaves. */
+void
+cluster_router_key_remove_stale(const struct cluster *cluster)
+{
+	const struct cluster_state *state = cluster->shared->current;
+	const struct row_pin *pin = state == NULL ? NULL :
+	    state_router_pin(state, cluster->name);
+	char directory[PATH_MAX];
+
+	mark_path(cluster->shared, "cluster", directory);
+	if (!pairing_key_is_stale(directory, pin == NULL ? "" : pin->key))
+		return;
+	mark_clear(cluster->shared, MARK_ROUTER);
+	log_info("removed " MARK_ROUTER ", which was left from an earlier "
+	    "membership");
+}
+
 /*
  * If router.pem has been deleted, the parent lends the core's key.  Stop
  * sending the pairing, so that the leader has that key replaced.
@@ -84,7 +103,7 @@ check_router_file(struct cluster *cluster)
 }
 
 static void
-obey_order(struct cluster *cluster, bool replace, const char *key)
+apply_order(struct cluster *cluster, bool replace, const char *key)
 {
 	/* The order may have been sent before the key was replaced. */
 	if (strcmp(key, cluster->identity.key) != 0)
@@ -100,17 +119,17 @@ obey_order(struct cluster *cluster, bool replace, const char *key)
 }
 
 bool
-cluster_router_key_hear(struct cluster *cluster, const struct peers_node *node,
-    const char *word)
+cluster_router_key_handle_message(struct cluster *cluster,
+    const struct peers_node *node, const char *text)
 {
-	bool replace = str_has_prefix(word, REPLACE);
+	bool replace = str_has_prefix(text, REPLACE);
 
-	if (!replace && !str_has_prefix(word, SHARE))
+	if (!replace && !str_has_prefix(text, SHARE))
 		return false;
 	if (strcmp(node->name, cluster->leader) == 0 &&
 	    cluster_roster_is_sure(cluster))
-		obey_order(cluster, replace,
-		    word + strlen(replace ? REPLACE : SHARE));
+		apply_order(cluster, replace,
+		    text + strlen(replace ? REPLACE : SHARE));
 	return true;
 }
 
@@ -129,7 +148,7 @@ send_orders(struct cluster *cluster, const struct cluster_state *state)
 		snprintf(text, sizeof(text), "%s%s", replace ? REPLACE : SHARE,
 		    key);
 		if (strcmp(node->name, cluster->name) == 0)
-			obey_order(cluster, replace, key);
+			apply_order(cluster, replace, key);
 		else
 			(void)links_offer(cluster->links, node->name,
 			    MESSAGE_SEAT, text, strlen(text));

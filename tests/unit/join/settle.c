@@ -34,7 +34,7 @@ make_alone(void)
 	snprintf(command, sizeof(command), "mkdir -p '%s'/cluster/log && "
 	    "cd '%s' && for file in state.db state.db-wal state.restored "
 	    "config.confirmed cluster/id cluster/log/open-1 cluster/reserve "
-	    "cluster/log.incomplete cluster/receivers.json; "
+	    "cluster/log.incomplete cluster/receivers.json cluster/router.pem; "
 	    "do echo $file >$file; done", state, state);
 	CU_ASSERT_EQUAL_FATAL(system(command), 0);
 }
@@ -139,6 +139,8 @@ is_in_the_cluster(void)
 	CU_ASSERT_FALSE(is_there("cluster/log.incomplete"));
 	CU_ASSERT_FALSE(is_there("cluster/receivers.json"));
 	CU_ASSERT_FALSE(is_there("cluster/joining"));
+	/* This cluster has issued no certificate for the router. */
+	CU_ASSERT_FALSE(is_there("cluster/router.pem"));
 	CU_ASSERT_TRUE(holds("effector.rewind", "0"));
 	/* Files that belong to the machine stay in place. */
 	CU_ASSERT_TRUE(holds("config.confirmed", "config.confirmed"));
