@@ -1,4 +1,5 @@
 /* Check that a link does not outlast the replacement of its key. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "core/cluster/cluster.h"
@@ -12,6 +13,14 @@ int	__wrap_links_identity(const struct links *links, const char *node,
 	    struct identity *identity);
 void	__wrap_links_drop(struct links *links, const char *node,
 	    const char *why);
+bool	__wrap_shared_leads(const struct shared *shared);
+
+bool
+__wrap_shared_leads(const struct shared *shared)
+{
+	(void)shared;
+	return false;
+}
 
 int
 __wrap_links_identity(const struct links *links, const char *node,
@@ -48,33 +57,67 @@ is_dropped(struct cluster *cluster, const char *key, const char *router,
 	return drops > 0;
 }
 
+/* The cluster must know the key "new" for n1. */
 static void
-link_with_replaced_key_is_closed(void)
+check_links(struct cluster *cluster, struct shared *shared)
+{
+	static uv_loop_t loop;
+	static struct peers_node node, *nodes[] = { &node };
+
+	node = (struct peers_node){ .name = "n1", .linked = true };
+	cluster->loop = &loop;
+	cluster->shared = shared;
+	cluster->peers.nodes = nodes;
+	cluster->peers.count = 1;
+	/* The node has time to redial. */
+	CU_ASSERT_FALSE(is_dropped(cluster, "old", "", 9));
+	CU_ASSERT_FALSE(is_dropped(cluster, "new", "old", 60));
+	/* The latest key may not be known yet. */
+	CU_ASSERT_FALSE(is_dropped(cluster, "next", "new", 60));
+	CU_ASSERT_TRUE(is_dropped(cluster, "old", "", 11));
+}
+
+static void
+non_member_closes_link(void)
 {
 	static struct cluster cluster;
 	static struct shared shared;
-	static uv_loop_t loop;
-	struct peers_node node = { .name = "n1", .linked = true };
-	struct peers_node *nodes[] = { &node };
 
-	cluster.loop = &loop;
-	cluster.shared = &shared;
-	cluster.peers.nodes = nodes;
-	cluster.peers.count = 1;
 	cluster.rosters.current = roster_read("{\"members\":[{\"name\":\"n1\","
 	    "\"number\":5,\"key\":\"new\"}]}");
-	/* The node has time to redial. */
-	CU_ASSERT_FALSE(is_dropped(&cluster, "old", "", 9));
-	CU_ASSERT_FALSE(is_dropped(&cluster, "new", "old", 60));
-	/* The roster may not list the latest key yet. */
-	CU_ASSERT_FALSE(is_dropped(&cluster, "next", "new", 60));
-	CU_ASSERT_TRUE(is_dropped(&cluster, "old", "", 11));
+	check_links(&cluster, &shared);
 	json_decref(cluster.rosters.current);
 }
 
+static void
+put_row(struct cluster_state *state, enum row_table table, const void *row,
+    size_t size)
+{
+	void *copy = malloc(size);
+
+	CU_ASSERT_PTR_NOT_NULL_FATAL(copy);
+	CU_ASSERT_EQUAL(state_put(state, table, memcpy(copy, row, size)), 0);
+}
+
+static void
+member_closes_link(void)
+{
+	static struct cluster cluster = { .hello.has_log = true };
+	static struct shared shared = { .phase = SHARED_READY };
+	struct row_node node = { .name = "n1", .number = 5 };
+	struct row_pin pin = { .node = "n1", .key = "new" };
+
+	shared.current = state_new();
+	put_row(shared.current, ROW_TABLE_NODE, &node, sizeof(node));
+	put_row(shared.current, ROW_TABLE_PIN, &pin, sizeof(pin));
+	check_links(&cluster, &shared);
+	state_drop(shared.current);
+}
+
 static const struct suite_test tests[] = {
-	{ "a link with a replaced key is closed",
-	    link_with_replaced_key_is_closed },
+	{ "a non-member closes a link with a replaced key",
+	    non_member_closes_link },
+	{ "a member closes a link with a replaced key", member_closes_link },
 };
 
 SUITE_MAIN("core-router-key", tests)
