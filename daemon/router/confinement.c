@@ -46,6 +46,7 @@ static const char *const path_variables[] = {
 
 enum path_kind {
 	PATH_FILE,		/* is read, and may be replaced by a new file */
+	PATH_LOG,		/* is written, and may be a link */
 	PATH_READ_TREE,
 	PATH_OWN_TREE		/* the router creates files in it */
 };
@@ -68,7 +69,7 @@ visit_path(const struct path_visitor *visitor, const char *path,
 		visitor->visit(visitor->context, path, kind);
 }
 
-/* Visit the paths that can come to mean another file while the router runs. */
+/* Visit the paths whose files can be replaced while the router runs. */
 static void
 visit_changing_paths(const struct path_visitor *visitor,
     const struct child_options *options, const struct config *config)
@@ -84,6 +85,8 @@ visit_changing_paths(const struct path_visitor *visitor,
 		    directories[i]);
 		visit_path(visitor, path, PATH_OWN_TREE);
 	}
+	snprintf(path, sizeof(path), "%s/access.log", options->state_directory);
+	visit_path(visitor, path, PATH_LOG);
 	for (i = 0; i < ARRAY_SIZE(resolver_files); i++)
 		visit_path(visitor, resolver_files[i], PATH_FILE);
 	visit_path(visitor, getenv("SSL_CERT_FILE"), PATH_FILE);
@@ -106,24 +109,39 @@ visit_changing_paths(const struct path_visitor *visitor,
 	}
 }
 
+/* Check whether a resolved directory is the path, or one of its ancestors. */
+static bool
+contains_path(const char *directory, const char *path)
+{
+	size_t length = strlen(directory);
+	char resolved[PATH_MAX];
+
+	return path != NULL && realpath(path, resolved) != NULL &&
+	    str_has_prefix(resolved, directory) &&
+	    (resolved[length] == '\0' || resolved[length] == '/');
+}
+
 /*
- * Check whether a directory is likely to hold many unrelated files: /, one
- * directly below it, a temporary directory, or one that contains a home.
+ * Check whether a resolved directory is likely to hold many unrelated files: /,
+ * one directly below / or /home, a temporary directory, or one that contains
+ * the home of root or of this user.  /home and /root may be links.
  */
 static bool
 is_too_broad(const char *directory)
 {
-	const char *variable = getenv("HOME");
-	size_t length = strlen(directory);
-	char home[PATH_MAX];
+	char parent[PATH_MAX], homes[PATH_MAX];
 	struct stat status;
 
 	if (strchr(directory + 1, '/') == NULL ||
 	    stat(directory, &status) != 0 || (status.st_mode & S_ISVTX) != 0)
 		return true;
-	return variable != NULL && realpath(variable, home) != NULL &&
-	    str_has_prefix(home, directory) &&
-	    (home[length] == '\0' || home[length] == '/');
+	str_copy(parent, sizeof(parent), directory);
+	if (realpath("/home", homes) != NULL &&
+	    strcmp(dirname(parent), homes) == 0)
+		return true;
+	return contains_path(directory, "/home") ||
+	    contains_path(directory, "/root") ||
+	    contains_path(directory, getenv("HOME"));
 }
 
 /*
@@ -144,11 +162,67 @@ permit_file(struct landlock *landlock, const char *path)
 		landlock_permit(landlock, directory, LANDLOCK_READ);
 }
 
+/*
+ * Resolve the directory of a link's target, which need not exist.  Returns
+ * false if the path is not a link, or the directory is missing.
+ */
+static bool
+find_link_directory(const char *path, char directory[PATH_MAX])
+{
+	char target[PATH_MAX] = "", file[2 * PATH_MAX];
+	int length = (int)(strrchr(path, '/') + 1 - path);
+
+	if (readlink(path, target, sizeof(target) - 1) <= 0)
+		return false;
+	if (realpath(path, file) == NULL)
+		snprintf(file, sizeof(file), "%.*s%s",
+		    target[0] == '/' ? 0 : length, path, target);
+	return realpath(dirname(file), directory) != NULL;
+}
+
+/* Open the log for writing, and close it.  Returns 0 or a negative errno. */
+static int
+touch_log(const char *path)
+{
+	int fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC |
+	    O_NONBLOCK, 0640);
+
+	if (fd == -1)
+		return -errno;
+	close(fd);
+	return 0;
+}
+
+/*
+ * The log may be a link, as it is in a service.  Permit the directory of its
+ * target if possible, so that a rotation needs no new router.
+ */
+static void
+permit_log(struct landlock *landlock, const char *path)
+{
+	char directory[PATH_MAX];
+	struct stat status;
+
+	/* Only an existing file can have a rule of its own. */
+	if (stat(path, &status) != 0 && find_link_directory(path, directory))
+		(void)touch_log(path);
+	if (stat(path, &status) == 0) {
+		if (!S_ISDIR(status.st_mode))
+			landlock_permit(landlock, path, LANDLOCK_WRITE);
+		if (!S_ISREG(status.st_mode))
+			return;
+	}
+	if (find_link_directory(path, directory) && !is_too_broad(directory))
+		landlock_permit(landlock, directory, LANDLOCK_WRITE);
+}
+
 static void
 permit_path(void *landlock, const char *path, enum path_kind kind)
 {
 	if (kind == PATH_FILE)
 		permit_file(landlock, path);
+	else if (kind == PATH_LOG)
+		permit_log(landlock, path);
 	else
 		landlock_permit(landlock, path, kind == PATH_OWN_TREE ?
 		    LANDLOCK_MANAGE : LANDLOCK_BROWSE);
@@ -167,24 +241,6 @@ permit_list(struct landlock *landlock, const char *list)
 		str_copy(path, MIN(length + 1, sizeof(path)), list);
 		landlock_permit(landlock, path, LANDLOCK_BROWSE);
 	}
-}
-
-/* In a service, the log is a link to a file that droverd rotates. */
-static void
-permit_access_log(struct landlock *landlock, const char *state)
-{
-	char path[PATH_MAX], target[PATH_MAX] = "";
-	struct stat status;
-
-	snprintf(path, sizeof(path), "%s/access.log", state);
-	if (readlink(path, target, sizeof(target) - 1) <= 0)
-		return;
-	if (stat(path, &status) == 0 && !S_ISREG(status.st_mode)) {
-		landlock_permit(landlock, path, LANDLOCK_WRITE);
-		return;
-	}
-	if (target[0] == '/' || realpath(path, target) != NULL)
-		landlock_permit(landlock, dirname(target), LANDLOCK_WRITE);
 }
 
 static void
@@ -206,20 +262,37 @@ permit_fixed_paths(struct landlock *landlock,
 	(void)grant_segment(options->runtime_directory, segment,
 	    sizeof(segment));
 	landlock_permit(landlock, dirname(segment), LANDLOCK_MANAGE);
-	permit_access_log(landlock, options->state_directory);
+}
+
+/* Check whether the sandbox alone prevents writing or creating a linked log. */
+static bool
+is_log_denied(const char *path, uint64_t *identity)
+{
+	char directory[PATH_MAX];
+	struct stat status = { 0 };
+	bool exists = stat(path, &status) == 0;
+
+	if ((exists && !S_ISREG(status.st_mode)) ||
+	    !find_link_directory(path, directory))
+		return false;
+	*identity = hash_add(hash_string(HASH_START, path), status.st_ino);
+	return touch_log(path) == -EACCES &&
+	    access(exists ? path : directory, W_OK) == 0;
 }
 
 /*
- * Check whether the file's permissions allow reading but the sandbox does not.
- * Landlock has no effect on stat() and access().  *identity tells the file from
- * a later one of the same name.
+ * Check whether the file's permissions allow its use but the sandbox does not.
+ * Landlock has no effect on stat() and access().  *identity is a hash of the
+ * path and the inode number, so it changes when the file is replaced.
  */
 static bool
-is_denied(const char *path, uint64_t *identity)
+is_denied(const char *path, enum path_kind kind, uint64_t *identity)
 {
 	struct stat status;
 	int fd;
 
+	if (kind == PATH_LOG)
+		return is_log_denied(path, identity);
 	/* Opening a FIFO or a device can have side effects. */
 	if (stat(path, &status) != 0 ||
 	    (!S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode)))
@@ -237,10 +310,9 @@ excuse_path(void *context, const char *path, enum path_kind kind)
 	struct confinement *confinement = context;
 	uint64_t identity;
 
-	(void)kind;
-	if (!is_denied(path, &identity))
+	if (!is_denied(path, kind, &identity))
 		return;
-	log_warnx("cannot read %s in the sandbox; see router.confinement in "
+	log_warnx("cannot open %s in the sandbox; see router.confinement in "
 	    "droverd(8)", path);
 	if (confinement->excused_count < CONFINEMENT_EXCUSED_MAX)
 		confinement->excused[confinement->excused_count++] = identity;
@@ -253,11 +325,10 @@ search_path(void *context, const char *path, enum path_kind kind)
 	const struct confinement *confinement = search->confinement;
 	uint64_t identity;
 
-	(void)kind;
 	/* With a full list, every replacement might ask for another one. */
 	if (confinement->active.landlock == 0 || search->denied[0] != '\0' ||
 	    confinement->excused_count == CONFINEMENT_EXCUSED_MAX ||
-	    !is_denied(path, &identity))
+	    !is_denied(path, kind, &identity))
 		return;
 	for (size_t i = 0; i < confinement->excused_count; i++)
 		if (confinement->excused[i] == identity)
@@ -392,7 +463,8 @@ confinement_poll(struct confinement *confinement, const struct config *config,
 	 * but only once the core has published a routing table there.
 	 */
 	if ((confinement->requests == 0 || now_ms >= confinement->ask_ms) &&
-	    !is_denied(confinement->options->runtime_directory, &identity)) {
+	    !is_denied(confinement->options->runtime_directory, PATH_READ_TREE,
+	    &identity)) {
 		confinement->requests++;
 		confinement->ask_ms = now_ms + CONFINEMENT_ASK_MS;
 		(void)finish_search(&search);

@@ -59,7 +59,7 @@
 	(CLONE_SYSVSEM | CLONE_SETTLS | CLONE_PARENT_SETTID |		\
 	CLONE_CHILD_SETTID | CLONE_CHILD_CLEARTID | CLONE_DETACHED)
 
-#define CONDITIONS_MAX	2
+#define CONDITIONS_MAX	3
 /* The most instructions for a rule, and the number outside of the rules. */
 #define RULE_LENGTH	(3 + 3 * CONDITIONS_MAX)
 #define FRAME_LENGTH	5
@@ -91,6 +91,7 @@ static const struct call_rule rules[] = {
 #define BITS(n, bits, wanted)	{ (uint32_t)(bits), wanted, n, false }
 #define IS(n, wanted)		BITS(n, UINT32_MAX, wanted)
 #define IS_SELF(n)		{ UINT32_MAX, 0, n, true }
+#define IS_TYPE(type)		BITS(1, ~(SOCK_CLOEXEC | SOCK_NONBLOCK), type)
 #define ALLOW(name)		{ .number = __NR_##name },
 #define ALLOW_IF(name, ...)	{ __NR_##name, false, { __VA_ARGS__ } },
 #define REFUSE(name)		{ .number = __NR_##name, .refused = true },

@@ -5,6 +5,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <sched.h>
+#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -133,7 +135,7 @@ run_child(void (*run)(void))
 	CU_ASSERT_EQUAL(chdir("/"), 0);
 	scratch_remove(directory);
 	if (status == W_EXITCODE(77, 0))
-		suite_skip("the kernel has no Landlock");
+		suite_skip("Landlock or mount namespaces are not available");
 	else
 		CU_ASSERT_EQUAL(status, 0);
 	return status == 0;
@@ -144,7 +146,9 @@ try_files(void)
 {
 	(void)enter("keys/key", "strict");
 	REQUIRE(can_open("/etc/passwd", O_RDONLY));
-	REQUIRE(can_open(X509_get_default_cert_file(), O_RDONLY));
+	/* A minimal system has no trusted certificates. */
+	REQUIRE(access(X509_get_default_cert_file(), F_OK) != 0 ||
+	    can_open(X509_get_default_cert_file(), O_RDONLY));
 	REQUIRE(can_open("/proc/thread-self/status", O_RDONLY));
 	REQUIRE(can_open("run/core.seg", O_RDONLY));
 	REQUIRE(can_open("www/index.html", O_RDONLY));
@@ -186,6 +190,110 @@ static void
 key_does_not_open_home(void)
 {
 	(void)run_child(try_home);
+}
+
+static void
+try_other_home(void)
+{
+	REQUIRE(system("mkdir -p homes/alice && touch homes/alice/key "
+	    "homes/alice/marker && ln -s /home/alice/key other/link") == 0);
+	if (unshare(CLONE_NEWNS) != 0 ||
+	    mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
+	    mount("homes", "/home", NULL, MS_BIND, NULL) != 0)
+		_exit(77);
+	(void)enter("other/link", "strict");
+	REQUIRE(can_open("/home/alice/key", O_RDONLY));
+	REQUIRE(!can_open("/home/alice/marker", O_RDONLY));
+}
+
+static void
+key_does_not_open_other_home(void)
+{
+	(void)run_child(try_other_home);
+}
+
+static void
+link_access_log(const char *target)
+{
+	REQUIRE(unlink("run/lent/access.log") == 0 &&
+	    symlink(target, "run/lent/access.log") == 0);
+}
+
+/*
+ * Start a process that will not be confined.  It runs the command when
+ * finish_command() is called with the returned socket.
+ */
+static int
+prepare_command(const char *command)
+{
+	int ends[2] = { -1, -1 };
+	char byte;
+
+	REQUIRE(socketpair(AF_UNIX, SOCK_STREAM, 0, ends) == 0);
+	if (fork() == 0) {
+		close(ends[0]);
+		_exit(read(ends[1], &byte, 1) != 1 || system(command) != 0 ||
+		    write(ends[1], "", 1) != 1);
+	}
+	close(ends[1]);
+	return ends[0];
+}
+
+static void
+finish_command(int socket)
+{
+	char byte;
+
+	REQUIRE(write(socket, "", 1) == 1 && read(socket, &byte, 1) == 1);
+}
+
+static void
+try_linked_log(void)
+{
+	int rotation = prepare_command("mv other/access.log other/old");
+	const struct config *config;
+
+	link_access_log("../../other/access.log");
+	config = enter("keys/key", "strict");
+	REQUIRE(can_open("run/lent/access.log", O_WRONLY | O_CREAT));
+	finish_command(rotation);
+	REQUIRE(can_open("run/lent/access.log", O_WRONLY | O_CREAT));
+	REQUIRE(confinement_poll(&confinement, config, 0));
+}
+
+static void
+linked_log_is_created(void)
+{
+	(void)run_child(try_linked_log);
+}
+
+static void
+try_log_in_home(void)
+{
+	int removal = prepare_command("mv home/access.log home/old");
+	int creation = prepare_command("touch home/access.log");
+	const struct config *config;
+	char target[PATH_MAX];
+
+	snprintf(target, sizeof(target), "%s/home/access.log", directory);
+	link_access_log(target);
+	config = enter("keys/key", "strict");
+	REQUIRE(!can_open("home/marker", O_WRONLY));
+	REQUIRE(!can_open("home/new", O_WRONLY | O_CREAT));
+	REQUIRE(can_open("run/lent/access.log", O_WRONLY | O_CREAT));
+	REQUIRE(confinement_poll(&confinement, config, 0));
+	/* The rule does not cover the next file. */
+	finish_command(removal);
+	REQUIRE(!confinement_permits(&confinement, config));
+	finish_command(creation);
+	REQUIRE(!confinement_poll(&confinement, config, 0));
+}
+
+static void
+log_does_not_open_home(void)
+{
+	if (run_child(try_log_in_home))
+		CU_ASSERT_EQUAL(replacements, 2);
 }
 
 static void
@@ -321,6 +429,11 @@ static const struct suite_test tests[] = {
 	    only_own_files_are_open },
 	{ "a key in a home directory does not open that directory",
 	    key_does_not_open_home },
+	{ "a key does not open the home directory of another user",
+	    key_does_not_open_other_home },
+	{ "a linked access log can be created", linked_log_is_created },
+	{ "an access log in a home directory does not open that directory",
+	    log_does_not_open_home },
 	{ "a reload that needs other rules asks for a replacement",
 	    reload_asks_for_replacement },
 	{ "a link that leads elsewhere asks for a replacement once a minute",
